@@ -60,7 +60,6 @@ func (a *Archiver) claim(ctx context.Context, now Time, p Policy) error {
 	}
 	if p.PinnedSweep > 0 {
 		next.Sweep = max(next.Sweep, 1)
-		a.sweepAt = min(a.sweepAt, now.Monotonic.Add(p.PinnedSweep))
 	}
 	next.Missing = slices.Concat(next.Missing, a.schedule.missing).Within(next.Start, next.End)
 	a.schedule.missing, a.readableFor = next.Missing, s.EpochStart

@@ -3,6 +3,8 @@ package archive
 import (
 	"context"
 	"errors"
+	"fmt"
+	"hash/crc32"
 	"strings"
 	"time"
 
@@ -23,7 +25,22 @@ const (
 	maxSwept = 1000
 )
 
-func (a *Archiver) sweepSoon(now Time) { a.sweepAt = min(a.sweepAt, now.Monotonic.Add(sweepDelay)) }
+// sweepSoon leaves the garbage of a partition with restore points to its periodic sweep. That reads every pin, so all
+// partitions of a restarted broker must not sweep together, or they would hold up the uploads.
+func (a *Archiver) sweepSoon(now Time) {
+	delay := sweepDelay
+	if period := a.schedule.policy.PinnedSweep; period > 0 {
+		delay = a.untilTurn(now, period)
+	}
+	a.sweepAt = min(a.sweepAt, now.Monotonic.Add(delay))
+}
+
+// untilTurn returns the time until the partition's own instant in a period. That is the same for each of its leaders, so
+// elections do not postpone it.
+func (a *Archiver) untilTurn(now Time, period time.Duration) time.Duration {
+	phase := int64(crc32.Checksum(fmt.Appendf(nil, "%s-%d", a.o.Topic, a.o.Index), layout.Castagnoli))
+	return period - time.Duration((now.WallMillis+phase)%period.Milliseconds())*time.Millisecond
+}
 
 // sweep compares the bucket with the manifest. It deletes the objects that neither it nor a pin lists, which needs no grace
 // period and is safe in a deposed leader: a later manifest lists only objects of this one and objects of later claims.
@@ -73,7 +90,7 @@ func (a *Archiver) sweep(ctx context.Context, now Time, p Policy) error {
 		a.sweepAt = now.Monotonic.Add(sweepInterval)
 	}
 	if p.PinnedSweep > 0 && !denied {
-		a.sweepAt = min(a.sweepAt, now.Monotonic.Add(p.PinnedSweep))
+		a.sweepSoon(now)
 	}
 	return nil
 }
@@ -92,7 +109,7 @@ func (a *Archiver) compare(ctx context.Context, now Time, pins *pinned) (garbage
 			unseen[object.Name] = object
 		}
 	}
-	mayDelete := len(missing) == 0 && now.WallMillis >= m.KeepUntilMs // The objects of a lost page may be intact.
+	mayDelete := len(missing) == 0 // The objects of a lost page may be intact.
 	err = a.o.Stores.Own.List(ctx, layout.DataDir, func(o objstore.Object) bool {
 		name := strings.TrimPrefix(o.Key, layout.DataDir)
 		e, referenced := unseen[name]
@@ -100,7 +117,8 @@ func (a *Archiver) compare(ctx context.Context, now Time, pins *pinned) (garbage
 			delete(unseen, name)
 		}
 		writer, ours := layout.ParseName(name)
-		if ours && !writer.After(a.writer) && !referenced && !pins.has(o.Key) && mayDelete && len(garbage) < maxSwept {
+		needed := referenced || pins.has(o.Key) || isHeld(m, name, now.WallMillis)
+		if ours && !writer.After(a.writer) && !needed && mayDelete && len(garbage) < maxSwept {
 			garbage = append(garbage, o.Key)
 		}
 		return true
@@ -111,4 +129,13 @@ func (a *Archiver) compare(ctx context.Context, now Time, pins *pinned) (garbage
 		}
 	}
 	return garbage, missing, err
+}
+
+// isHeld reports whether KeepUntilMs protects an unreferenced object. A backup with restore points deletes only in
+// sweeps, so these must spare no more than its superseded manifests and what they may list.
+func isHeld(m *layout.Manifest, name string, nowMs int64) bool {
+	if m.Sweep == 0 || m.Tiered || m.Superseded == "" || strings.HasSuffix(name, layout.Superseded) {
+		return nowMs < m.KeepUntilMs
+	}
+	return m.Keeps(layout.Extent{Name: name}, nowMs)
 }

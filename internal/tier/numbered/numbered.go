@@ -12,7 +12,7 @@ import (
 )
 
 // ErrOvertaken reports that another writer has stored a value, or that an earlier write of this one has arrived late.
-var ErrOvertaken = errors.New("another manifest was written concurrently")
+var ErrOvertaken = errors.New("another writer was faster")
 
 // maxPruned bounds the older objects that one write removes.
 const maxPruned = 100

@@ -43,8 +43,8 @@ type Catalog struct {
 	Points []Point `json:"points,omitempty"`
 	// Erasures has at most 1 entry for a topic.
 	Erasures []backupmark.Erasure `json:"erasures,omitempty"`
-	// Served is the last request for which a point was created.
-	Served backupmark.Request `json:"served,omitzero"`
+	// Fulfilled is the last request for which a point was created.
+	Fulfilled backupmark.Request `json:"fulfilled,omitzero"`
 	// Repin makes the next point write all of its pins, because one that it would share is lost.
 	Repin bool `json:"repin,omitempty"`
 
@@ -102,6 +102,7 @@ func rebuild(ctx context.Context, store objstore.Store, head numbered.Head) (Cat
 	if err != nil {
 		return Catalog{}, err
 	}
+	var erasures []backupmark.Erasure
 	for _, key := range keys {
 		index, err := readIndex(ctx, store, strings.TrimPrefix(key, indexDir))
 		if errors.Is(err, layout.ErrInvalid) {
@@ -111,8 +112,10 @@ func rebuild(ctx context.Context, store objstore.Store, head numbered.Head) (Cat
 		}
 		c.Points = append(c.Points, index.Point)
 		c.head.Sequence = max(c.head.Sequence, index.Point.number())
+		erasures = append(erasures, index.Erasures...)
 	}
 	slices.SortStableFunc(c.Points, func(a, b Point) int { return cmp.Compare(a.number(), b.number()) })
+	c.erase(erasures)
 	c.rebuilt, c.Repin = len(c.Points) > 0, true
 	return c, nil
 }
@@ -161,17 +164,17 @@ func (c Catalog) Erases(p Point, topic string) bool {
 	})
 }
 
-// Applies reports whether an erasure has nothing left to do.
-func (c Catalog) Applies(e backupmark.Erasure) bool {
+// HasApplied reports whether an erasure has nothing left to do.
+func (c Catalog) HasApplied(e backupmark.Erasure) bool {
 	return !slices.ContainsFunc(c.Points, func(p Point) bool { return p.BeganAtMs <= e.BeforeMs && !c.Erases(p, e.Topic) })
 }
 
-// erase records erasures for the points that exist. A time in the future thus erases later points only while the spec
-// has it.
+// erase records erasures, with their times lowered to that of the newest point. Otherwise one with a future time would
+// keep erasing new points after it has left the spec.
 func (c *Catalog) erase(erasures []backupmark.Erasure) {
 	c.Erasures = slices.Clone(c.Erasures)
 	for _, e := range erasures {
-		if c.Applies(e) {
+		if c.HasApplied(e) {
 			continue
 		}
 		var newest int64
@@ -202,7 +205,7 @@ func (c Catalog) Report(erasures []backupmark.Erasure) nodeapi.RestorePointRepor
 		}
 	}
 	for _, e := range erasures {
-		if c.Applies(e) {
+		if c.HasApplied(e) {
 			r.Erased = append(r.Erased, e.Topic)
 		}
 	}

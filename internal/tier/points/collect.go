@@ -9,6 +9,7 @@ import (
 	"strconv"
 	"strings"
 	"sync"
+	"sync/atomic"
 
 	"github.com/highwater-io/highwater/internal/kafka/backupmark"
 	"github.com/highwater-io/highwater/internal/nodeapi"
@@ -32,7 +33,9 @@ func (k Keeper) Retire(ctx context.Context, nowMs int64, erasures []backupmark.E
 	c.Points = slices.DeleteFunc(c.Points, func(p Point) bool {
 		return p.RetiredAtMs != 0 && nowMs-p.RetiredAtMs >= k.Period().Milliseconds() && !slices.Contains(held, p.ID)
 	})
-	return c, c.commit(ctx, k.Store)
+	// Even an unchanged catalog is written. Its number makes abandoned drafts garbage, and its time confirms the clock.
+	err = c.commit(ctx, k.Store)
+	return c, err
 }
 
 // collection is one pass over the objects of all points.
@@ -44,11 +47,14 @@ type collection struct {
 	pins map[ident.TopicPartition]*usedPins
 	// doubtfulUpTo is the number of the newest point whose index is lost. It may have used any pin up to that number.
 	doubtfulUpTo int64
+	// erased has the topics that some point has lost to an erasure, which no doubt may delay.
+	erased map[ident.UUID]bool
 
 	mu sync.Mutex
 	// faults has what each point lacks, by its position.
 	faults map[int][]string
-	repin  bool
+	// repin is set if the newest point has lost a pin.
+	repin atomic.Bool
 }
 
 // usedPins has the pins of a partition, with the positions of the consecutive points that use each.
@@ -70,14 +76,14 @@ func (k Keeper) Collect(ctx context.Context, catalog Catalog) (Catalog, error) {
 	}
 	c := &collection{
 		Keeper: k, catalog: catalog, used: map[string]bool{}, pins: map[ident.TopicPartition]*usedPins{},
-		faults: map[int][]string{},
+		faults: map[int][]string{}, erased: map[ident.UUID]bool{},
 	}
 	if err := c.readIndexes(ctx); err != nil {
 		return catalog, err
 	}
 	partitions, err := c.partitions(ctx)
 	if err == nil {
-		err = k.each(ctx, len(partitions), func(ctx context.Context, i int) error { return c.partition(ctx, partitions[i]) })
+		err = k.each(ctx, len(partitions), func(i int) error { return c.partition(ctx, partitions[i]) })
 	}
 	if err != nil {
 		return catalog, err
@@ -93,7 +99,7 @@ func (c *collection) readIndexes(ctx context.Context) error {
 		x, err := readIndex(ctx, c.Store, p.ID)
 		if errors.Is(err, layout.ErrInvalid) {
 			c.doubtfulUpTo = max(c.doubtfulUpTo, p.number())
-			c.fault(run{first: i, last: i}, "its index")
+			c.fault(i, i, "its index")
 			continue
 		} else if err != nil {
 			return err
@@ -101,7 +107,9 @@ func (c *collection) readIndexes(ctx context.Context) error {
 		metadataKeys[i] = x.metadataKey()
 		c.used[x.metadataKey()] = true
 		for _, t := range x.Topics {
-			if !c.catalog.Erases(p, t.Name) {
+			if c.catalog.Erases(p, t.Name) {
+				c.erased[t.ID] = true
+			} else {
 				c.use(i, t)
 			}
 		}
@@ -112,7 +120,7 @@ func (c *collection) readIndexes(ctx context.Context) error {
 	existing, err := c.deleteUnused(ctx, metadataDir)
 	for i, key := range metadataKeys {
 		if !slices.Contains(existing, key) {
-			c.fault(run{first: i, last: i}, "its metadata")
+			c.fault(i, i, "its metadata")
 		}
 	}
 	return err
@@ -133,9 +141,10 @@ func (c *collection) use(position int, t topic) {
 	}
 }
 
-// isGarbage takes the number of an unused object. A draft that can still be committed has a higher one than the catalog.
-func (c *collection) isGarbage(number int64) bool {
-	return number > c.doubtfulUpTo && number <= c.catalog.head.Sequence
+// isGarbage reports whether an object that no point uses may be deleted, by the catalog number in its name. One of a
+// draft that can still be committed has a higher number than the current catalog.
+func (c *collection) isGarbage(number int64, erased bool) bool {
+	return (erased || number > c.doubtfulUpTo) && number <= c.catalog.head.Sequence
 }
 
 // deleteUnused returns the keys that it has found in a directory whose entries begin with a catalog's number.
@@ -144,7 +153,7 @@ func (c *collection) deleteUnused(ctx context.Context, dir string) ([]string, er
 	for i := 0; i < len(keys) && err == nil; i++ {
 		name := strings.TrimPrefix(keys[i], dir)
 		number, parseErr := strconv.ParseInt(name[:max(strings.IndexAny(name, "-/"), 0)], 10, 64)
-		if parseErr == nil && !c.used[keys[i]] && c.isGarbage(number) {
+		if parseErr == nil && !c.used[keys[i]] && c.isGarbage(number, false) {
 			err = c.delete(ctx, c.Store, keys[i])
 		}
 	}
@@ -166,7 +175,7 @@ func (c *collection) partitions(ctx context.Context) ([]ident.TopicPartition, er
 		return nil, err
 	}
 	found := make([][]ident.TopicPartition, len(dirs))
-	err = c.each(ctx, len(dirs), func(ctx context.Context, i int) error {
+	err = c.each(ctx, len(dirs), func(i int) error {
 		topic, parseErr := ident.ParseUUID(dirs[i])
 		if parseErr != nil {
 			return nil //nolint:nilerr // The directory is not ours.
@@ -192,7 +201,8 @@ func (c *collection) partition(ctx context.Context, id ident.TopicPartition) err
 	names, err := archive.ListPins(ctx, store)
 	for i := 0; i < len(names) && err == nil; i++ {
 		number, _ := layout.ParseContentName(names[i])
-		if c.isGarbage(number) && !slices.ContainsFunc(used.runs, func(r run) bool { return r.pin == names[i] }) {
+		isUsed := slices.ContainsFunc(used.runs, func(r run) bool { return r.pin == names[i] })
+		if !isUsed && c.isGarbage(number, c.erased[id.Topic]) {
 			err = c.delete(ctx, store, layout.PinsDir+names[i])
 		}
 	}
@@ -216,7 +226,10 @@ func (c *collection) check(ctx context.Context, store objstore.Store, index int3
 		}
 		m, err := archive.ReadPin(ctx, store, r.pin)
 		if errors.Is(err, layout.ErrInvalid) {
-			c.fault(r, fmt.Sprintf("%s-%d all offsets", used.topic, index))
+			c.fault(r.first, r.last, fmt.Sprintf("%s-%d all offsets", used.topic, index))
+			if r.last == len(c.catalog.Points)-1 {
+				c.repin.Store(true)
+			}
 			continue
 		} else if err != nil {
 			return err
@@ -226,7 +239,7 @@ func (c *collection) check(ctx context.Context, store objstore.Store, index int3
 			return err
 		}
 		if len(missing) > 0 {
-			c.fault(run{first: r.first, last: r.last}, archive.Describe(used.topic, index, missing...))
+			c.fault(r.first, r.last, archive.Describe(used.topic, index, missing...))
 		}
 	}
 	return nil
@@ -251,16 +264,15 @@ func missingFrom(ctx context.Context, m *layout.Manifest, pages *archive.Pages, 
 	return missing.Within(m.Start, m.End), nil
 }
 
-// fault notes what the points of a run lack. The run has a pin if that is what they lack.
-func (c *collection) fault(r run, what string) {
+// fault notes something that the points at some positions lack.
+func (c *collection) fault(first, last int, what string) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	for i := r.first; i <= r.last; i++ {
+	for i := first; i <= last; i++ {
 		if len(c.faults[i]) < maxFaults {
 			c.faults[i] = append(c.faults[i], what)
 		}
 	}
-	c.repin = c.repin || r.pin != "" && r.last == len(c.catalog.Points)-1
 }
 
 // record writes the findings into the current catalog, which may have newer points.
@@ -269,8 +281,8 @@ func (c *collection) record(ctx context.Context) (Catalog, error) {
 	if err != nil {
 		return c.catalog, err
 	}
-	changed := c.repin && !current.Repin
-	current.Repin = current.Repin || c.repin
+	changed := c.repin.Load() && !current.Repin
+	current.Repin = current.Repin || changed
 	for i, checked := range c.catalog.Points {
 		slices.Sort(c.faults[i])
 		damage := nodeapi.JoinRanges(c.faults[i])

@@ -96,15 +96,18 @@ func (d *Draft) addSlots(t *topic) {
 }
 
 // Pin tries each partition that has no pin yet, and reports whether another attempt may pin more. A new partition, for
-// example, gets its manifest within seconds.
+// example, gets its manifest within seconds. It fails only if the requests of many partitions do.
 func (d *Draft) Pin(ctx context.Context) (pending bool, err error) {
-	err = d.keeper.each(ctx, len(d.pending), func(ctx context.Context, i int) error {
+	err = d.keeper.each(ctx, len(d.pending), func(i int) error {
 		err := d.pin(ctx, d.pending[i])
 		if errors.Is(err, layout.ErrInvalid) || errors.Is(err, archive.ErrOvertaken) {
 			return nil
 		}
 		return err
 	})
+	if errors.Is(err, errAborted) {
+		return false, err
+	}
 	d.pending = slices.DeleteFunc(d.pending, func(s *slot) bool {
 		pinned := s.topic.Partitions[s.index].Pin != ""
 		if pinned && len(s.missing) > 0 {
@@ -112,10 +115,11 @@ func (d *Draft) Pin(ctx context.Context) (pending bool, err error) {
 		}
 		return pinned
 	})
-	return slices.ContainsFunc(d.pending, func(s *slot) bool { return !s.restoring }), err
+	return slices.ContainsFunc(d.pending, func(s *slot) bool { return !s.restoring }), nil
 }
 
-// pin leaves the partition without a pin if it has no manifest that its leader protects.
+// pin leaves the partition without a pin if it has no manifest yet, or if its leader still deletes objects without
+// checking the pins.
 func (d *Draft) pin(ctx context.Context, s *slot) error {
 	if s.restoring {
 		return nil
@@ -135,6 +139,7 @@ func (d *Draft) pin(ctx context.Context, s *slot) error {
 		if err := create(ctx, store, layout.PinsDir+name, content); err != nil {
 			return err
 		}
+		// A sweep that began since the first read may have missed the pin. The next attempt then writes another.
 		if now, _, err := archive.Latest(ctx, store); now == nil || now.Sweep != m.Sweep {
 			return err
 		}
@@ -159,10 +164,10 @@ func create(ctx context.Context, store objstore.Store, key string, content []byt
 	return nil
 }
 
-// Serves reports whether a point with this state of the metadata fulfils a request that the catalog has not served.
-func (c Catalog) Serves(state backupmark.State) bool {
+// CanFulfil reports whether the metadata has a new request, and the recovery point that it asks for.
+func (c Catalog) CanFulfil(state backupmark.State) bool {
 	r := state.Request
-	return r != backupmark.Request{} && r != c.Served && state.RecoveryPointMs >= r.CompleteByMs
+	return r != backupmark.Request{} && r != c.Fulfilled && state.RecoveryPointMs >= r.CompleteByMs
 }
 
 // Commit adds the point, without the partitions that are pending, and returns the new catalog. nowMs must follow the
@@ -171,11 +176,11 @@ func (d *Draft) Commit(ctx context.Context, nowMs int64) (Catalog, error) {
 	c, store := d.catalog, d.keeper.Store
 	number := c.head.Sequence + 1
 	d.index.Point = d.summary(nowMs)
-	if c.Serves(d.state) {
-		c.Served, d.index.Point.RequestedAtMs = d.state.Request, d.state.Request.AtMs
+	if c.CanFulfil(d.state) {
+		c.Fulfilled, d.index.Point.RequestedAtMs = d.state.Request, d.state.Request.AtMs
 	}
 	d.index.MetadataOffset, _ = d.backup.Image.Position()
-	d.index.MetadataAtMs = d.backup.AtMs
+	d.index.MetadataAtMs, d.index.Erasures = d.backup.AtMs, c.Erasures
 	if err := metabackup.Save(ctx, store, metadataDirOf(number), d.backup); err != nil {
 		return Catalog{}, err
 	}
@@ -186,11 +191,12 @@ func (d *Draft) Commit(ctx context.Context, nowMs int64) (Catalog, error) {
 		return Catalog{}, err
 	}
 	c.Points, c.Repin = append(slices.Clone(c.Points), point), false
-	if n := len(c.Points); n > 1 && d.followsLoss() {
-		c.Points[n-2].BeforeLoss = true
+	for i, n := len(c.Points)-2, d.pointsBeforeLoss(); i >= 0 && n > 0; i, n = i-1, n-1 {
+		c.Points[i].BeforeLoss = true
 	}
 	d.keeper.update(&c, nowMs, d.state.Erasures)
-	return c, c.commit(ctx, store)
+	err := c.commit(ctx, store)
+	return c, err
 }
 
 func (d *Draft) summary(nowMs int64) Point {
@@ -219,18 +225,22 @@ func (d *Draft) summary(nowMs int64) Point {
 	return p
 }
 
-// followsLoss reports whether the previous point may be the last one that has some records.
-func (d *Draft) followsLoss() bool {
+// pointsBeforeLoss returns how many of the previous points may be the last that has some records.
+func (d *Draft) pointsBeforeLoss() (points int) {
 	for _, before := range d.previous.Topics {
 		now := d.index.topic(before.Name)
-		if now == nil || now.ID != before.ID || now.Cleanup != before.Cleanup {
-			return true
+		if now == nil || now.ID != before.ID {
+			points = 1
+			continue
+		}
+		if now.Cleanup != before.Cleanup { // The previous point read its manifests after its configs, so it may have the loss.
+			return 2
 		}
 		for i, p := range before.Partitions[:min(len(before.Partitions), len(now.Partitions))] {
 			if next := now.Partitions[i]; p.Pin != "" && (next.Pin == "" || next.Cut != p.Cut) {
-				return true
+				points = 1
 			}
 		}
 	}
-	return false
+	return points
 }

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/highwater-io/highwater/internal/kafka/backupmark"
 	"github.com/highwater-io/highwater/internal/tier/layout"
 	"github.com/highwater-io/highwater/internal/tier/metabackup"
 	"github.com/highwater-io/highwater/internal/tier/objstore"
@@ -29,6 +30,8 @@ type index struct {
 	// MetadataOffset and MetadataAtMs identify the backup of the metadata.
 	MetadataOffset ident.Offset `json:"metadataOffset"`
 	MetadataAtMs   int64        `json:"metadataAtMs"`
+	// Erasures are those of the catalog at the time, in case that is lost.
+	Erasures []backupmark.Erasure `json:"erasures,omitempty"`
 	// Topics is sorted by name.
 	Topics []topic `json:"topics"`
 }
@@ -47,7 +50,7 @@ type partition struct {
 	Start ident.Offset `json:"start,omitempty"`
 	End   ident.Offset `json:"end,omitempty"`
 	Bytes int64        `json:"bytes,omitempty"`
-	// Cut is the manifest's DroppedBelow and Superseded, of which one changes when it loses records.
+	// Cut is a text that changes whenever the partition loses uploaded records, as in an unclean election.
 	Cut string `json:"cut,omitempty"`
 }
 

@@ -2,7 +2,10 @@ package points
 
 import (
 	"context"
+	"errors"
+	"fmt"
 	"slices"
+	"sync/atomic"
 	"time"
 
 	"golang.org/x/sync/errgroup"
@@ -29,31 +32,47 @@ func (k Keeper) Period() time.Duration {
 	return min(max(min(k.Keep/48, 72*k.Interval), 5*time.Second), 24*time.Hour)
 }
 
-// each calls f for the numbers below n, until one fails.
-func (k Keeper) each(ctx context.Context, n int, f func(ctx context.Context, i int) error) error {
-	if k.Concurrency <= 1 {
-		for i := range n {
-			if err := f(ctx, i); err != nil {
-				return err
-			}
+// maxFailures tells a few partitions with a fault of their own from an outage of the store.
+const maxFailures = 32
+
+var errAborted = errors.New("the requests of many partitions have failed")
+
+// each calls f for the numbers below n, and returns the first error. A failure stops no other call, so that one
+// partition cannot starve the rest. After maxFailures it does stop, and the error wraps errAborted.
+func (k Keeper) each(ctx context.Context, n int, f func(i int) error) error {
+	var failures atomic.Int32
+	var first atomic.Pointer[error]
+	call := func(i int) error {
+		if err := f(i); err != nil {
+			failures.Add(1)
+			first.CompareAndSwap(nil, &err)
 		}
 		return nil
 	}
-	group, groupCtx := errgroup.WithContext(ctx)
-	group.SetLimit(k.Concurrency)
-	for i := 0; i < n && groupCtx.Err() == nil; i++ {
-		group.Go(func() error { return f(groupCtx, i) })
+	var group errgroup.Group
+	group.SetLimit(max(k.Concurrency, 1))
+	for i := 0; i < n && failures.Load() < maxFailures; i++ {
+		if k.Concurrency > 1 {
+			group.Go(func() error { return call(i) })
+		} else {
+			_ = call(i)
+		}
 	}
-	if err := group.Wait(); err != nil {
-		return err
+	_ = group.Wait() // No call returns an error.
+	switch err := first.Load(); {
+	case err == nil:
+		return nil
+	case failures.Load() >= maxFailures || ctx.Err() != nil:
+		return fmt.Errorf("%w: %w", errAborted, *err)
+	default:
+		return *err
 	}
-	return ctx.Err()
 }
 
 const (
 	// newestKept points are never thinned, and neither are the newest maxExempt of each special kind.
 	newestKept, maxExempt = 12, 100
-	// maxClockLead limits how far a broker's clock counts beyond the time at which the store received the last
+	// maxClockLead limits how far a broker's clock counts beyond the time at which the store expects the next
 	// catalog. A wrong clock must not expire the whole history.
 	maxClockLead = time.Hour
 )
@@ -73,7 +92,7 @@ func spacing(age time.Duration) time.Duration {
 // update applies the erasures, and retires the points that have expired or are thinned.
 func (k Keeper) update(c *Catalog, nowMs int64, erasures []backupmark.Erasure) {
 	c.erase(erasures)
-	wanted := k.wanted(c.Points, c.trustedNow(nowMs))
+	wanted := k.wanted(c.Points, k.trustedNow(*c, nowMs))
 	c.Points = slices.Clone(c.Points)
 	for i := range c.Points {
 		if p := &c.Points[i]; wanted[i] {
@@ -84,11 +103,11 @@ func (k Keeper) update(c *Catalog, nowMs int64, erasures []backupmark.Erasure) {
 	}
 }
 
-func (c Catalog) trustedNow(nowMs int64) int64 {
+func (k Keeper) trustedNow(c Catalog, nowMs int64) int64 {
 	if c.head.Modified.IsZero() { // The catalog was lost. No point has an age until it is written again.
 		return 0
 	}
-	return min(nowMs, c.head.Modified.Add(maxClockLead).UnixMilli())
+	return min(nowMs, c.head.Modified.Add(k.Period()+maxClockLead).UnixMilli())
 }
 
 // wanted returns which of the points to keep.

@@ -10,6 +10,8 @@ import (
 	"github.com/highwater-io/highwater/internal/kafka/backupmark"
 	"github.com/highwater-io/highwater/internal/tier/archive"
 	"github.com/highwater-io/highwater/internal/tier/layout"
+	"github.com/highwater-io/highwater/internal/tier/objstore"
+	"github.com/highwater-io/highwater/internal/tier/objstore/storetest"
 	"github.com/highwater-io/highwater/pkg/metadata"
 )
 
@@ -44,7 +46,7 @@ func TestThinningKeepsFewerPointsWithAgeAndTheSpecialOnes(t *testing.T) {
 	if !offers(catalog, requested) || !offers(catalog, beforeLoss) || requested.RequestedAtMs == 0 {
 		t.Errorf("%+v or %+v is not among %+v", requested, beforeLoss, offered)
 	}
-	if n := len(offered); n < 12+23+2 || n > 13+24+3+2 {
+	if n := len(offered); n < 12+23+2 || n > 13+24+3+3 {
 		t.Errorf("%d points are offered", n)
 	}
 	for i, p := range offered[1:] {
@@ -184,5 +186,44 @@ func TestTimeSelectsTheLastPointAtOrBeforeIt(t *testing.T) {
 		if got, err := catalog.At(atMs); got.ID != want || errors.Is(err, ErrNotInBackup) != (want == "") {
 			t.Errorf("at %s: got %q, %v; want %q", FormatTime(atMs), got.ID, err, want)
 		}
+	}
+}
+
+func TestDeniedPartitionIsOmittedAndStopsNoCollection(t *testing.T) {
+	c := newCluster(t, day)
+	c.write(10)
+	c.store.Intercept = func(op storetest.Op, key string, do func() error) error {
+		if op == storetest.OpGet && strings.HasPrefix(key, layout.PartitionDir(orders)) {
+			return objstore.ErrDenied
+		}
+		return do()
+	}
+	if p := c.point(); p.Omitted != "orders-0" {
+		t.Errorf("got %+v", p)
+	}
+	var visited int
+	err := c.keeper.each(t.Context(), 100, func(i int) error {
+		visited++
+		return map[int]error{3: objstore.ErrDenied}[i]
+	})
+	if visited != 100 || !errors.Is(err, objstore.ErrDenied) || errors.Is(err, errAborted) {
+		t.Errorf("got %v after %d partitions", err, visited)
+	}
+}
+
+func TestErasureOutlastsALostIndexAndALostCatalog(t *testing.T) {
+	c := newCluster(t, 7*day)
+	c.write(large)
+	erased := c.point()
+	lost := c.point()
+	c.expire(0)
+	c.must(c.store.Delete(t.Context(), indexDir+lost.ID))
+	c.record(backupmark.State{Erasures: []backupmark.Erasure{{Topic: "orders", BeforeMs: c.now.UnixMilli()}}})
+	c.collect(c.keeper.Period())
+	c.record(backupmark.State{})
+	c.point()
+	c.must(c.store.Delete(t.Context(), c.keys(catalogDir + layout.ManifestsDir)[0]))
+	if catalog := c.collect(0); !catalog.Erases(erased, "orders") || len(c.keys(".records")) > 0 {
+		t.Errorf("got %+v and the objects %v", catalog, c.keys(".records"))
 	}
 }

@@ -25,6 +25,9 @@ const (
 	pinPatience = 30 * time.Second
 	// catalogLifetime bounds how long this broker can miss the work of another keeper.
 	catalogLifetime = time.Minute
+	// maxImageAge is far above the 500 ms between the controller's records. A broker that has lost the quorum still
+	// believes that it is the keeper, and must not give its outdated metadata a new time.
+	maxImageAge = 10 * time.Second
 	// maxPinned limits the partitions that are pinned at a time, and likewise those that are checked.
 	maxPinned = 16
 )
@@ -58,7 +61,8 @@ func newRestorePoints(o *Options, running *loop.Group) *restorePoints {
 }
 
 func (r *restorePoints) maintain(ctx context.Context, image *observedImage) {
-	if r.o.Clock.Now() < r.retryAt || restoremark.AwaitsImport(image.Image, r.o.Config.Restore != nil) {
+	outdated := r.o.Clock.WallMillis()-image.atMs > maxImageAge.Milliseconds()
+	if outdated || r.o.Clock.Now() < r.retryAt || restoremark.AwaitsImport(image.Image, r.o.Config.Restore != nil) {
 		return
 	}
 	err := r.pass(ctx, image)
@@ -84,21 +88,24 @@ func (r *restorePoints) pass(ctx context.Context, image *observedImage) error {
 	catalog, state := r.current(), backupmark.Of(image.Image)
 	// Each is attempted even if the other fails, so that neither starves.
 	var retireErr, createErr error
-	erasing := slices.ContainsFunc(state.Erasures, func(e backupmark.Erasure) bool { return !catalog.Applies(e) })
+	erasing := slices.ContainsFunc(state.Erasures, func(e backupmark.Erasure) bool { return !catalog.HasApplied(e) })
 	if erasing || catalog.Exists() && int64(now) >= r.collectAt.Load() && !r.collecting.Load() {
 		retireErr = r.retire(ctx, image.Image, state)
 	}
-	if keeper.Keep > 0 && (catalog.Serves(state) || isDue(catalog, image.atMs, keeper.Interval)) {
+	if keeper.Keep > 0 && (catalog.CanFulfil(state) || isDue(catalog, image.atMs, keeper.Interval)) {
 		createErr = r.create(ctx, image)
 	}
 	return errors.Join(retireErr, createErr)
 }
 
-// isDue goes by the time of the metadata, so a broker that has lost the quorum creates no points. A point from the
-// future, by a wrong clock, delays no other.
+// isDue also holds if the newest point is far ahead of the metadata, which only a wrong clock explains.
 func isDue(catalog points.Catalog, imageAtMs int64, interval time.Duration) bool {
 	n := len(catalog.Points)
-	return n == 0 || (time.Duration(imageAtMs-catalog.Points[n-1].BeganAtMs)*time.Millisecond).Abs() >= interval
+	if n == 0 {
+		return true
+	}
+	age := time.Duration(imageAtMs-catalog.Points[n-1].BeganAtMs) * time.Millisecond
+	return age >= interval || age < -catalogLifetime
 }
 
 func (r *restorePoints) create(ctx context.Context, image *observedImage) error {
@@ -110,10 +117,11 @@ func (r *restorePoints) create(ctx context.Context, image *observedImage) error 
 	var deadline ident.Instant
 	for {
 		pending, err := draft.Pin(ctx)
-		deadline = cmp.Or(deadline, r.o.Clock.Now().Add(pinPatience))
-		if expired := r.o.Clock.Now() >= deadline; expired && err != nil {
+		if err != nil {
 			return err
-		} else if expired || !pending && err == nil {
+		}
+		deadline = cmp.Or(deadline, r.o.Clock.Now().Add(pinPatience))
+		if !pending || r.o.Clock.Now() >= deadline {
 			break
 		}
 		select {
@@ -129,7 +137,8 @@ func (r *restorePoints) create(ctx context.Context, image *observedImage) error 
 	return err
 }
 
-// retire changes the catalog, which would fail a draft in progress, and leaves the slow part to the background.
+// retire starts a collection. It changes the catalog on the goroutine that also creates points, because a change would
+// fail a draft in progress. Only the slow part runs in the background.
 func (r *restorePoints) retire(ctx context.Context, image *metadata.Image, state backupmark.State) error {
 	var held []string
 	for _, request := range backupmark.TopicRestores(image) {
@@ -154,7 +163,7 @@ func (r *restorePoints) retire(ctx context.Context, image *metadata.Image, state
 		if err == nil {
 			r.remember(checked)
 		} else {
-			r.collectAt.Store(int64(r.o.Clock.Now().Add(min(keeper.Period(), catalogLifetime))))
+			r.collectAt.Store(int64(r.o.Clock.Now().Add(max(keeper.Period()/8, keeperRetry))))
 		}
 		r.note(ctx, &r.collectProblem, err)
 	})

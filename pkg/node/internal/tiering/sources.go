@@ -35,7 +35,7 @@ func (s *sources) of(image *metadata.Image, id ident.TopicPartition) objstore.St
 		return nil
 	}
 	imported, _ := restoremark.Imported(image)
-	return s.cached(ident.UUID{}, points.NewSource(s.o.Source, imported.Point)).Partition(id)
+	return s.cached(ident.UUID{}, s.o.Source, imported.Point).Partition(id)
 }
 
 // inOrigin returns a partition of the backup that a topic is restored from: one of its source, or of the group offsets.
@@ -44,15 +44,15 @@ func (s *sources) inOrigin(topic ident.UUID, origin restoremark.Origin, id ident
 	if err != nil { // The controller has opened it, so this node's bucket differs.
 		return nil
 	}
-	return s.cached(topic, points.NewSource(store, origin.Source.Point, origin.TopicID, origin.OffsetsID)).Partition(id)
+	return s.cached(topic, store, origin.Source.Point, origin.TopicID, origin.OffsetsID).Partition(id)
 }
 
 // cached lets all partitions share one read of a restore point's index.
-func (s *sources) cached(key ident.UUID, fresh *points.Source) *points.Source {
+func (s *sources) cached(key ident.UUID, store objstore.Store, point string, only ...ident.UUID) *points.Source {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if s.opened[key] == nil {
-		s.opened[key] = fresh
+		s.opened[key] = points.NewSource(store, point, only...)
 	}
 	return s.opened[key]
 }
