@@ -45,6 +45,7 @@ func Routes() []Route {
 		{Method: http.MethodGet, Path: RestorePointPath, Roles: []identity.Role{identity.Operator, identity.Viewer}},
 		{Method: http.MethodGet, Path: RestorePointVerifyPath, Roles: []identity.Role{identity.Operator, identity.Viewer}},
 		{Method: http.MethodGet, Path: RestoredOffsetsPath, Roles: operator},
+		{Method: http.MethodPost, Path: RestoredOffsetsPath, Roles: operator},
 		{Method: http.MethodGet, Path: "/quorum/position", Roles: node},
 		{Method: http.MethodGet, Path: "/quorum/snapshot", Roles: node},
 	}

@@ -3,6 +3,7 @@ package node
 import (
 	"encoding/json"
 	"fmt"
+	"net/http"
 	"strings"
 	"testing"
 	"time"
@@ -103,6 +104,11 @@ func TestRestorePointsUndoADeletedTopicAndABadRetention(t *testing.T) {
 	if err := json.Unmarshal([]byte(body), &offsets); err != nil || len(offsets.Offsets) != 1 || offsets.Offsets[0].Offset != 133 {
 		t.Errorf("got the offsets %s, want 133", body)
 	}
+	target := fmt.Sprintf("http://%s%s?topicId=%s", c.nodes[0].config.HTTPListener, nodeapi.RestoredOffsetsPath, restored.TopicID)
+	response, err := http.Post(target, "application/json", strings.NewReader(body))
+	c.must(err)
+	c.must(response.Body.Close())
+	c.expect("orders", 133, 300, kgo.ConsumerGroup("readers"))
 
 	// A new cluster gets the same time.
 	clone := prepareTiered(t, 1, func(t *nodeapi.Tiering) {

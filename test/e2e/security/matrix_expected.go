@@ -144,6 +144,7 @@ var routeRules = map[string][]standing{
 	"GET /backup/point":        {asOperator, asViewer},
 	"GET /backup/verify":       {asOperator, asViewer},
 	"GET /backup/offsets":      {asOperator},
+	"POST /backup/offsets":     {asOperator},
 	"GET /quorum/position":     {asNamedNode, asOtherNode},
 	"GET /quorum/snapshot":     {asNamedNode, asOtherNode},
 }

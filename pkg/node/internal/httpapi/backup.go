@@ -70,6 +70,7 @@ func serveBackup[T any](s *Server, path string, available bool, read func(*http.
 			http.Error(w, "this node has no bucket, or is no broker", http.StatusNotFound)
 			return
 		}
+		_ = http.NewResponseController(w).SetWriteDeadline(time.Now().Add(backupTimeout + time.Minute))
 		ctx, cancel := context.WithTimeout(r.Context(), backupTimeout)
 		defer cancel()
 		switch body, err := read(r.WithContext(ctx)); {
