@@ -52,7 +52,7 @@ func newCluster(tb testing.TB, keep time.Duration) *cluster {
 	var err error
 	c.replica, _, err = exec.OpenPartition(exec.PartitionConfig{FS: vfs.NewMem(), Dir: "/p", Cluster: c})
 	c.must(err)
-	c.must(c.replica.Log().SetSettings(log.Settings{SegmentBytes: 8 << 20, IndexBytes: 1 << 20, IndexIntervalBytes: 4096}))
+	c.must(c.replica.Log().SetSettings(log.Settings{SegmentBytes: 2 << 20, IndexBytes: 1 << 20, IndexIntervalBytes: 4096}))
 	c.replica.ApplyMetadata(0, replication.MetadataChanged{Replicas: []ident.NodeID{0}, ISR: []ident.NodeID{0}, MinISR: 1})
 	c.archiver = archive.New(archive.Options{
 		Topic: "orders", Stores: archive.Stores{Own: partitionStore(c.store, orders)}, ObjectBytes: archive.DefaultObjectBytes,

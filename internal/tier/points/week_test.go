@@ -13,12 +13,12 @@ import (
 )
 
 // BenchmarkWeek writes to 1 partition with a retention of 1 day for 9 simulated days. It reports the last day's
-// requests and largest size of the bucket, also relative to the records that the offered points and the log have.
+// requests and the bucket's hourly size, also relative to the records that the offered points and the log have.
 func BenchmarkWeek(b *testing.B) {
 	for _, load := range []struct {
 		name  string
 		bytes int // per interval
-	}{{"busy", 1 << 20}, {"slow", 1 << 10}} {
+	}{{"busy", 300 << 10}, {"slow", 1 << 10}} {
 		for _, keep := range []time.Duration{0, 7 * day} {
 			b.Run(load.name+"/keep="+keep.String(), func(b *testing.B) {
 				for b.Loop() {
@@ -32,7 +32,7 @@ func BenchmarkWeek(b *testing.B) {
 func runWeek(b *testing.B, keep time.Duration, bytes int) {
 	c := newCluster(b, keep)
 	requests := map[storetest.Op]int{}
-	var largest, ratio float64
+	var meanSize, meanRatio, peakRatio float64
 	for i, collectAt := time.Duration(0), c.now; i < 9*day; i += interval {
 		measuring := i >= 8*day
 		if measuring {
@@ -49,11 +49,15 @@ func runWeek(b *testing.B, keep time.Duration, bytes int) {
 		c.store.Intercept = nil
 		if measuring && i%time.Hour == 0 {
 			size := c.size()
-			largest, ratio = max(largest, size), max(ratio, size/(float64(bytes)*c.neededRecords()))
+			ratio := size / (float64(bytes) * c.neededRecords())
+			meanSize += size / 24
+			meanRatio += ratio / 24
+			peakRatio = max(peakRatio, ratio)
 		}
 	}
-	b.ReportMetric(largest/1e6, "MB")
-	b.ReportMetric(ratio, "x-needed")
+	b.ReportMetric(meanSize/1e6, "MB")
+	b.ReportMetric(meanRatio, "mean/needed")
+	b.ReportMetric(peakRatio, "peak/needed")
 	b.ReportMetric(float64(requests[storetest.OpPut]+requests[storetest.OpCreate]), "puts/day")
 	for _, op := range []storetest.Op{storetest.OpList, storetest.OpGet, storetest.OpDelete} {
 		b.ReportMetric(float64(requests[op]), string(op)+"s/day")
