@@ -28,6 +28,12 @@ type GroupRestorer interface {
 	CommitRestored(ctx context.Context, broker ident.NodeID, topic ident.UUID, offsets []nodeapi.RestoredOffset) (nodeapi.RestoredCommit, error)
 }
 
+// FitsCommit reports whether CommitRestored can send an offset. The ID of its group or its metadata can be too large.
+func FitsCommit(offset nodeapi.RestoredOffset) bool {
+	body, err := json.Marshal(nodeapi.RestoredOffsets{Offsets: []nodeapi.RestoredOffset{offset}})
+	return err == nil && len(body) <= nodeapi.MaxRestoredCommitBytes
+}
+
 var _ GroupRestorer = (*live)(nil)
 
 func (l *live) restoredOffsetsURL(broker ident.NodeID, query url.Values) (url.URL, error) {

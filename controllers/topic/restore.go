@@ -139,12 +139,14 @@ func (o observed) requestObsolete(rejected rejection) bool {
 	return rejected.reason != "" || !o.wantsRestore()
 }
 
-// mayHaveRequest is for a deleted Topic, whose last request may be newer than the metadata.
+// mayHaveRequest is for a deleted Topic, whose last request may be newer than the metadata. One that has begun does not
+// count, because a retained topic still reads its restore point. The controller removes that request with the topic, and
+// the ReplicaSet's reconciler once the restore has ended.
 func (o observed) mayHaveRequest() bool {
 	t := o.t
 	if o.state.Image != nil {
 		if stored, found := backupmark.TopicRestoreOf(o.state.Image, t.EffectiveTopic()); found {
-			return stored.Requester == string(t.UID)
+			return stored.Requester == string(t.UID) && !stored.Begun()
 		}
 	}
 	return t.Spec.Restore != nil && t.Status.Origin == hwv1alpha1.OriginCreated && t.Status.TopicID == ""

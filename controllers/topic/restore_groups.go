@@ -13,6 +13,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"sigs.k8s.io/controller-runtime/pkg/log"
 
+	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
 	"github.com/highwater-io/highwater/controllers/cluster"
 	"github.com/highwater-io/highwater/internal/nodeapi"
 	"github.com/highwater-io/highwater/pkg/ident"
@@ -22,11 +23,13 @@ import (
 type groupsProgress struct {
 	// pending is set while some offsets have not been read, or not been offered to their group.
 	pending bool
-	// failure is the first error of the last round, and invalid what the backup lacks.
+	// failure is the timeout or first error of the last round, and invalid what the backup lacks.
 	failure error
 	invalid string
 	// active has the groups that wait until they have no members, and differing those that keep offsets of their own.
 	active, differing []string
+	// oversized has the groups with an offset that is skipped, because no request can hold it.
+	oversized []string
 }
 
 // groupRestore commits the group offsets of one restored topic, in rounds outside the reconciliation. It is only in memory:
@@ -46,12 +49,14 @@ type groupRestore struct {
 	waiting   map[string][]nodeapi.RestoredOffset
 	active    map[string]bool
 	differing map[string]bool
+	oversized map[string]bool
 }
 
 func newGroupRestore(topic ident.UUID, sourcePartitions int32) *groupRestore {
 	g := &groupRestore{
 		topic: topic, progress: groupsProgress{pending: sourcePartitions > 0},
 		waiting: map[string][]nodeapi.RestoredOffset{}, active: map[string]bool{}, differing: map[string]bool{},
+		oversized: map[string]bool{},
 	}
 	for index := range sourcePartitions {
 		g.unread = append(g.unread, index)
@@ -59,11 +64,15 @@ func newGroupRestore(topic ident.UUID, sourcePartitions int32) *groupRestore {
 	return g
 }
 
+func wantsGroups(t *hwv1alpha1.Topic) bool {
+	return t.Spec.Restore != nil && t.Spec.Restore.Groups && !restoreCompleted(t)
+}
+
 // restoreGroups returns the progress of o.t's groups, and starts another round if one is due. It does not block.
 func (r *Reconciler) restoreGroups(ctx context.Context, connection cluster.Connection, o observed) groupsProgress {
 	t := o.t
 	origin, own := o.restoreOrigin()
-	if !own || t.Spec.Restore == nil || !t.Spec.Restore.Groups || restoreCompleted(t) {
+	if !own || !wantsGroups(t) {
 		r.forgetGroups(t)
 		return groupsProgress{}
 	}
@@ -120,17 +129,28 @@ func (g *groupRestore) round(ctx context.Context, restorer cluster.GroupRestorer
 			return false
 		}
 		for _, offset := range read.Offsets {
-			if selects(offset.Group) {
+			switch {
+			case !selects(offset.Group):
+			case cluster.FitsCommit(offset):
 				g.waiting[offset.Group] = append(g.waiting[offset.Group], offset)
+			default:
+				g.oversized[offset.Group] = true
 			}
 		}
 		return true
 	})
 	progress.pending = progress.failure != nil
 	for _, group := range slices.Sorted(maps.Keys(g.waiting)) {
+		// A broker that does not respond would cost a timeout for each group. The next round asks another one.
+		if errors.Is(progress.failure, context.DeadlineExceeded) {
+			progress.pending = progress.pending || !g.active[group]
+			continue
+		}
 		switch result, err := g.commit(ctx, restorer, broker, g.waiting[group]); {
 		case err != nil:
-			progress.failure = cmp.Or(progress.failure, fmt.Errorf("group %.100q: %w", group, err))
+			if progress.failure == nil || errors.Is(err, context.DeadlineExceeded) {
+				progress.failure = fmt.Errorf("group %.100q: %w", group, err)
+			}
 			progress.pending = progress.pending || !g.active[group]
 		case result.Active:
 			g.active[group] = true
@@ -142,6 +162,7 @@ func (g *groupRestore) round(ctx context.Context, restorer cluster.GroupRestorer
 		}
 	}
 	progress.active, progress.differing = slices.Sorted(maps.Keys(g.active)), slices.Sorted(maps.Keys(g.differing))
+	progress.oversized = slices.Sorted(maps.Keys(g.oversized))
 	return progress
 }
 

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"slices"
+	"strings"
 	"testing"
 
 	"github.com/highwater-io/highwater/internal/nodeapi"
@@ -17,6 +18,9 @@ type coordinators struct {
 	invalid   map[int32]string
 	reads     int
 	committed []string
+	// While hung is set, every commit times out.
+	hung     bool
+	timeouts int
 }
 
 func (c *coordinators) RestoredOffsets(_ context.Context, broker ident.NodeID, _ ident.UUID, index int32) (nodeapi.RestoredOffsets, error) {
@@ -30,6 +34,10 @@ func (c *coordinators) RestoredOffsets(_ context.Context, broker ident.NodeID, _
 }
 
 func (c *coordinators) CommitRestored(_ context.Context, broker ident.NodeID, _ ident.UUID, offsets []nodeapi.RestoredOffset) (nodeapi.RestoredCommit, error) {
+	if c.hung {
+		c.timeouts++
+		return nodeapi.RestoredCommit{}, context.DeadlineExceeded
+	}
 	if broker != 1 {
 		return nodeapi.RestoredCommit{Coordinator: new(ident.NodeID(1))}, nil
 	}
@@ -63,5 +71,27 @@ func TestRoundsRetryOnlyWhatRemainsOfATenantsGroups(t *testing.T) {
 	}
 	if want := []string{"shop.idle", "shop.busy", "shop.late"}; !slices.Equal(c.committed, want) || c.reads != 5 {
 		t.Errorf("committed %v after %d reads, want %v after 5", c.committed, c.reads, want)
+	}
+}
+
+func everyGroup(string) bool { return true }
+
+func TestAnOffsetThatFitsNoRequestIsSkippedAndNamed(t *testing.T) {
+	large := strings.Repeat("g", nodeapi.MaxRestoredCommitBytes)
+	c := &coordinators{groups: []string{large, "small"}}
+	got := newGroupRestore(ident.UUID{1}, 2).round(t.Context(), c, []ident.NodeID{1}, everyGroup)
+	if got.pending || !slices.Equal(got.oversized, []string{large}) || !slices.Equal(c.committed, []string{"small"}) {
+		t.Errorf("pending: %t, skipped %.9q, committed %.9q", got.pending, got.oversized, c.committed)
+	}
+}
+
+func TestATimeoutEndsTheRound(t *testing.T) {
+	c, g := &coordinators{groups: []string{"a", "b", "c"}, hung: true}, newGroupRestore(ident.UUID{1}, 3)
+	if got := g.round(t.Context(), c, []ident.NodeID{0, 1}, everyGroup); !got.pending || c.timeouts != 1 {
+		t.Errorf("got %+v after %d timeouts", got, c.timeouts)
+	}
+	c.hung = false
+	if got := g.round(t.Context(), c, []ident.NodeID{0, 1}, everyGroup); got.pending || !slices.Equal(c.committed, c.groups) {
+		t.Errorf("got %+v, and committed %v", got, c.committed)
 	}
 }

@@ -106,6 +106,11 @@ func setBegun(c *report.Conditions, o observed, origin restoremark.Origin, now m
 	} else if len(restoremark.Losses(o.state.Image)) >= restoremark.MaxLosses {
 		message += "; the cluster's list of skipped records is full, so a loss would not be named"
 	}
+	if groups := o.groups.oversized; len(groups) > 0 {
+		reason = hwv1alpha1.ReasonRestoredWithLoss
+		message += fmt.Sprintf("; these groups lack offsets whose group ID and metadata exceed %d KiB as JSON, so reset those: %s",
+			nodeapi.MaxRestoredCommitBytes>>10, groupsText(groups))
+	}
 	if groups := o.groups.differing; len(groups) > 0 {
 		message += "; these groups keep other offsets that they already had: " + groupsText(groups)
 	}
@@ -206,7 +211,7 @@ func restoreRecheck(o observed, next *hwv1alpha1.TopicStatus) time.Duration {
 		return 0
 	case restored.Status == metav1.ConditionTrue && restoreCompleted(o.t):
 		return 0
-	case restored.Status == metav1.ConditionTrue, o.groups.pending && o.groups.failure == nil:
+	case restored.Status == metav1.ConditionTrue, o.groups.pending && o.groups.failure == nil && !o.outranked:
 		return groupsRecheck
 	}
 	return afterRequest

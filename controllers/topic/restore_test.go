@@ -245,8 +245,47 @@ func TestOnlyItsOwnUnrecordedRestoreIsDeletedWithATopic(t *testing.T) {
 	if (deletion{observed: c.observe()}).plan().topic == nil {
 		t.Error("its own topic is kept")
 	}
+	if c.observe().mayHaveRequest() {
+		t.Error("a retained topic would lose its restore point during the restore")
+	}
 	c.topic.UID = "other"
 	if d := (deletion{observed: c.observe()}); d.plan().topic != nil || d.mayHaveRequest() {
 		t.Error("another object's topic or request is deleted")
+	}
+}
+
+func TestSkippedGroupOffsetsAreALoss(t *testing.T) {
+	c := newRestoreCase(t)
+	c.begin()
+	c.expect(hwv1alpha1.ReasonRecovering, "", false)
+	c.finish()
+	c.groups = groupsProgress{oversized: []string{"billing"}}
+	c.expect(hwv1alpha1.ReasonRestoredWithLoss, `exceed 16 KiB as JSON, so reset those: "billing"`, false)
+}
+
+func TestReadyWaitsForTheGroupsWhileTheMetadataIsUnknown(t *testing.T) {
+	for groups, want := range map[bool]bool{false: true, true: false} {
+		c := newRestoreCase(t)
+		c.topic.Spec.Partitions, c.topic.Spec.Restore.Groups = 1, groups
+		c.topic.Status.TopicID = "id"
+		ready := &hwv1alpha1.Partition{}
+		ready.Status.Conditions = []metav1.Condition{{Type: hwv1alpha1.PartitionReady, Status: metav1.ConditionTrue}}
+		o := observed{t: c.topic, set: c.set, children: map[int32]*hwv1alpha1.Partition{0: ready}}
+		got := status(o, rejection{}, outcome{}, rejection{}, metav1.Now()).Conditions
+		if meta.IsStatusConditionTrue(got, hwv1alpha1.TopicReady) != want {
+			t.Errorf("with groups %t: %+v", groups, got)
+		}
+	}
+}
+
+func TestAnOutrankedTopicDoesNotPollForItsGroups(t *testing.T) {
+	c := newRestoreCase(t)
+	c.begin()
+	c.groups = groupsProgress{pending: true}
+	c.expect(hwv1alpha1.ReasonRecovering, "", false)
+	o := c.observe()
+	o.outranked = true
+	if got := restoreRecheck(o, &c.topic.Status); got != afterRequest {
+		t.Errorf("rechecks after %s", got)
 	}
 }

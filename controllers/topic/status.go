@@ -140,12 +140,15 @@ func setAccepted(c *report.Conditions, o observed, children tally, rejected reje
 func setReady(c *report.Conditions, o observed) tally {
 	const condition = hwv1alpha1.TopicReady
 	accepted, children := c.Get(hwv1alpha1.TopicAccepted), tallyOf(o, hwv1alpha1.PartitionReady, false)
+	wasReady := meta.IsStatusConditionTrue(o.t.Status.Conditions, condition)
 	switch offline := children.withReason(hwv1alpha1.ReasonNoLeader); {
 	case accepted.Status == metav1.ConditionFalse:
 		c.Set(condition, metav1.ConditionFalse, hwv1alpha1.ReasonNotAccepted, accepted.Message)
 	case len(offline) > 0:
 		c.Set(condition, metav1.ConditionFalse, hwv1alpha1.ReasonNoLeader, children.describe(offline, "without a leader"))
-	case o.groups.pending && !meta.IsStatusConditionTrue(o.t.Status.Conditions, condition):
+	case o.state.Image == nil && wantsGroups(o.t) && !wasReady: // The Partitions may still be ready from before.
+		c.Set(condition, metav1.ConditionUnknown, hwv1alpha1.ReasonMetadataUnavailable, unavailableText)
+	case o.groups.pending && !wasReady:
 		c.Set(condition, metav1.ConditionUnknown, hwv1alpha1.ReasonPending, "the group offsets are being restored; see the Restored condition")
 	case children.count(metav1.ConditionTrue) == o.t.Spec.Partitions:
 		c.Set(condition, metav1.ConditionTrue, hwv1alpha1.ReasonLeaderElected, "every partition has a leader")
