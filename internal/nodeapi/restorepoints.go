@@ -91,8 +91,8 @@ type RestorePointReport struct {
 	// Damaged counts the points with Damage, and NewestDamaged is one of them.
 	Damaged       int           `json:"damaged,omitempty"`
 	NewestDamaged *RestorePoint `json:"newestDamaged,omitempty"`
-	// Erased has the topics of the recorded erasures that no listed point offers any longer.
-	Erased []string `json:"erased,omitempty"`
+	// Erased has the time of each recorded erasure whose topic the selected points no longer offer, by topic.
+	Erased map[string]int64 `json:"erased,omitempty"`
 	// Problem is why the last attempt to create or check restore points has failed.
 	Problem *TieringProblem `json:"problem,omitempty"`
 }

@@ -184,7 +184,7 @@ func addErasure(spec *hwv1alpha1.BackupSpec, e Erasure) error {
 	return nil
 }
 
-// erased also reads the newest affected point, because the status may still confirm an earlier entry for the topic.
+// erased also reads the newest affected point, so that success does not rest on the status alone.
 func (r *request) erased(ctx context.Context, rs *hwv1alpha1.ReplicaSet, e Erasure, newest nodeapi.RestorePoint) (bool, error) {
 	entries, status := rs.Spec.TieredStorage.Backup.Erase, rs.Status.RestorePoints
 	switch {

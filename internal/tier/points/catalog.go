@@ -192,7 +192,7 @@ func (c *Catalog) erase(erasures []backupmark.Erasure) {
 // Report summarizes the offered points, and which of the erasures apply.
 func (c Catalog) Report(erasures []backupmark.Erasure) nodeapi.RestorePointReport {
 	offered := c.Offered()
-	r := nodeapi.RestorePointReport{Sequence: c.head.Sequence, Count: len(offered)}
+	r := nodeapi.RestorePointReport{Sequence: c.head.Sequence, Count: len(offered), Erased: map[string]int64{}}
 	for i := range offered {
 		p := &offered[i].RestorePoint
 		r.Oldest, r.Newest = cmp.Or(r.Oldest, p), p
@@ -206,7 +206,7 @@ func (c Catalog) Report(erasures []backupmark.Erasure) nodeapi.RestorePointRepor
 	}
 	for _, e := range erasures {
 		if c.HasApplied(e) {
-			r.Erased = append(r.Erased, e.Topic)
+			r.Erased[e.Topic] = e.BeforeMs
 		}
 	}
 	return r

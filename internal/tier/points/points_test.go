@@ -118,6 +118,9 @@ func TestErasureRemovesATopicFromEarlierPointsOnly(t *testing.T) {
 	later := c.point()
 	c.record(backupmark.State{})
 	catalog := c.collect(c.keeper.Period())
+	if got := catalog.Report([]backupmark.Erasure{erasure}).Erased["orders"]; got != erasure.BeforeMs {
+		t.Errorf("confirmed the time %d, want %d", got, erasure.BeforeMs)
+	}
 	backup, names, err := catalog.Metadata(t.Context(), c.store, erased)
 	if _, exists := backup.Image.Topic("orders"); err != nil || exists || !slices.Equal(names, []string{"orders"}) {
 		t.Errorf("the erased point has the topic: %t, %v, %v", exists, names, err)

@@ -49,6 +49,10 @@ func (p points) listed() bool { return p.keeper.Sequence > 0 && p.allAsked() }
 func (p points) status() *hwv1alpha1.RestorePointsStatus {
 	stored, keeper := p.RS.Status.RestorePoints, p.keeper
 	switch {
+	case !p.listed() && stored != nil && p.RS.Status.ObservedGeneration != p.RS.Generation:
+		unconfirmed := *stored
+		unconfirmed.Erased = nil // The edit may have raised their times.
+		return &unconfirmed
 	case !p.listed():
 		return stored
 	case keeper.Oldest == nil || keeper.Newest == nil:
@@ -79,13 +83,10 @@ func fulfilled(requestedAt *metav1.Time, status *hwv1alpha1.RestorePointsStatus)
 	return status != nil && requestedAt.Equal(status.RequestedAt)
 }
 
-// erased omits a topic whose entry in the spec is not the recorded one, to which the keeper's report refers.
+// erased omits a topic for which the keeper has confirmed only an earlier time than the spec's.
 func (p points) erased() (topics []string) {
-	if stored := p.RS.Status.RestorePoints; p.State.Image == nil && stored != nil {
-		return stored.Erased
-	}
 	for _, e := range erasures(p.RS) {
-		if slices.Contains(p.recorded.Erasures, e) && slices.Contains(p.keeper.Erased, e.Topic) {
+		if beforeMs, confirmed := p.keeper.Erased[e.Topic]; confirmed && beforeMs >= e.BeforeMs {
 			topics = append(topics, e.Topic)
 		}
 	}

@@ -147,12 +147,25 @@ func TestTenantsAndErasuresAreRecordedFromTheLiveSpec(t *testing.T) {
 	if got := k.record(); !reflect.DeepEqual(got, want) {
 		t.Errorf("recorded %+v, want %+v", got, want)
 	}
-	k.list(10_000, func(r *nodeapi.RestorePointReport) { r.Erased = []string{"t"} })
+	k.list(10_000, func(r *nodeapi.RestorePointReport) { r.Erased = map[string]int64{"t": 9000} })
 	k.expect(valid, hwv1alpha1.ReasonRestorePointsIntact, "")
 	k.expectEvents(hwv1alpha1.EventRestorePointsValid, hwv1alpha1.EventTopicErased)
 	(*k.backup.Erase)[0].Before = metav1.Unix(10, 0)
 	if got := Evaluate(k.Input).Points.Erased; got != nil {
 		t.Errorf("%v is erased before the new time is recorded", got)
+	}
+	k.record()
+	if got := Evaluate(k.Input).Points.Erased; got != nil {
+		t.Errorf("%v is erased before the keeper has confirmed the new time", got)
+	}
+	unlisted := points{Input: k.Input}
+	unlisted.RS = rs.DeepCopy()
+	unlisted.RS.Status.RestorePoints = &hwv1alpha1.RestorePointsStatus{Erased: []string{"t"}}
+	for edits, want := range []int{1, 0} {
+		unlisted.RS.Generation = unlisted.RS.Status.ObservedGeneration + int64(edits)
+		if got := unlisted.status().Erased; len(got) != want {
+			t.Errorf("without a keeper, %v is erased after %d edits", got, edits)
+		}
 	}
 	rs.Spec.TieredStorage.Backup = nil
 	if got := k.record(); !reflect.DeepEqual(got, backupmark.State{}) {

@@ -74,7 +74,9 @@ func (w *world) evaluate() hwv1alpha1.ReplicaSetStatus {
 	}
 	r.SetConditions(c, false)
 	w.skipped = r.Skipped
-	return hwv1alpha1.ReplicaSetStatus{Bucket: r.Bucket, Backup: r.Backup, Restore: r.Restore, RestorePoints: r.Points, Conditions: c.Done()}
+	next := hwv1alpha1.ReplicaSetStatus{Bucket: r.Bucket, Backup: r.Backup, Restore: r.Restore, RestorePoints: r.Points, Conditions: c.Done()}
+	next.ObservedGeneration = w.RS.Generation
+	return next
 }
 
 // expect evaluates, and checks a condition. The reason "" means that it is absent. Every result must be a fixed point, and
