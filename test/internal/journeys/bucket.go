@@ -86,25 +86,32 @@ func (s *site) awaitBackup() {
 }
 
 // loseObjects deletes the manifest or the newest object of idle partitions, whose records the volumes still have. Once
-// the leaders have noticed, neither eviction nor a restore may lose those records.
+// the leaders have noticed, neither eviction nor a restore may lose those records. A restore point that shares
+// the object cannot be repaired, so a restore from it must name the missing range.
 func (j *journey) loseObjects() {
 	for _, p := range j.where(isTiered) {
 		j.primary.configure(p, "local.retention.ms", "-2") // A promoted copy may have kept the value of evict.
 	}
 	j.write()
 	j.primary.awaitBackup()
+	j.remember()
 	j.primary.restart() // A leader lists its objects a minute after its election, and then daily.
 	for _, p := range j.partitions {
 		m := j.primary.awaitUploads(p)[0]
-		lost := pick(j.random, []string{m.path, m.objects()[len(m.Extents)-1]})
-		if filepath.Ext(lost) != ".page" { // A page also lists evicted records.
-			must(os.RemoveAll(lost))
+		switch newest := m.objects()[len(m.Extents)-1]; {
+		case j.random.IntN(2) == 0:
+			must(os.RemoveAll(m.path))
+		case filepath.Ext(newest) != ".page": // A page also lists evicted records.
+			j.loseObject(p, newest)
 		}
 	}
 	regardless(j.awaitRepair, func() {
 		j.evict()
 		j.check(j.primary)
 	})
+	if j.primary.keepsPoints() {
+		j.tryCopy(j.newestPoint(), pick(j.random, j.partitions).name)
+	}
 }
 
 func (j *journey) awaitRepair() {

@@ -15,21 +15,24 @@ import (
 	"github.com/highwater-io/highwater/test/internal/journeys/oracle"
 )
 
-// journey is one sequence of steps. No step destroys the last copy of a record in the model.
+// journey is one sequence of steps. No step destroys the last copy of a record in the current model.
 type journey struct {
 	*env
 	seed   uint64
-	newBin string
+	newBin string // the binaries of the step upgrade
 	random *rand.Rand
 	taken  []step
 	serial int // makes names unique
 	writes int // makes values unique
 
 	partitions []*partition // the model
+	points     []*point     // earlier models, the oldest first
 	primary    *site        // has the clients
 	standby    *site        // nil, a copy of the primary, or a former primary without a Mirror
 	// mayDiverge is set while a step justifies a resync. At any other time, a Mirror that needs one fails the journey.
 	mayDiverge bool
+	// oldRelease is set until the step upgrade. Sites then have no restore points, which 0.3.0 lacks.
+	oldRelease bool
 }
 
 func (j *journey) run(route iter.Seq[step]) error {
@@ -43,6 +46,7 @@ func (j *journey) run(route iter.Seq[step]) error {
 			j.check(j.primary) // before new commits replace the group offsets
 			j.write()
 			j.checkAll()
+			j.remember()
 		}
 	})
 	if err != nil {
@@ -58,7 +62,7 @@ func (j *journey) begin() {
 	j.random = rand.New(rand.NewPCG(j.seed, 0))
 	j.create(&corev1.Namespace{ObjectMeta: metav1.ObjectMeta{Name: j.namespace}})
 	j.createBucket()
-	j.primary = j.newSite(j.unique("site"), nil)
+	j.primary = j.newSite(nil)
 	j.primary.awaitReady()
 	for _, t := range []topic{
 		{name: "plain"},
@@ -72,6 +76,7 @@ func (j *journey) begin() {
 	}
 	j.write()
 	j.checkAll()
+	j.remember()
 }
 
 func (j *journey) unique(prefix string) string {

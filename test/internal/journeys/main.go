@@ -101,7 +101,7 @@ func (o *options) run(ctx context.Context, p *devcluster.Proof) error {
 			route = randomSteps(seed, func() bool { return time.Now().Before(end) })
 		}
 		e := &env{Proof: p, ctx: ctx, namespace: fmt.Sprintf("journey%d", i+1), patience: o.patience}
-		j := &journey{env: e, seed: seed, newBin: o.newBin}
+		j := &journey{env: e, seed: seed, newBin: o.newBin, oldRelease: o.newBin != ""}
 		running.Go(func() { failures[i] = j.run(route) })
 	}
 	running.Wait()

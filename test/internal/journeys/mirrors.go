@@ -25,11 +25,16 @@ func (j *journey) takeOver() {
 	j.follow(j.unique("mirror"), hwv1alpha1.ExistingTopicsTakeOver)
 }
 
-func (j *journey) emptyStandby() {
+func (j *journey) dropStandby() {
 	if j.standby != nil {
 		j.standby.destroy()
 	}
-	j.standby, j.mayDiverge = j.newSite(j.unique("site"), nil), false
+	j.standby, j.mayDiverge = nil, false
+}
+
+func (j *journey) emptyStandby() {
+	j.dropStandby()
+	j.standby = j.newSite(nil)
 	j.standby.awaitReady()
 }
 
@@ -50,9 +55,11 @@ func (s *site) address() string {
 func (j *journey) follow(name string, existing hwv1alpha1.ExistingTopicsPolicy) {
 	j.say("  %s copies %s to %s (%s)", name, j.primary.set.Name, j.standby.set.Name, existing)
 	j.standby.mirror = &hwv1alpha1.Mirror{ObjectMeta: j.named(name), Spec: hwv1alpha1.MirrorSpec{
-		ReplicaSetRef:  hwv1alpha1.LocalReplicaSetReference{Name: j.standby.set.Name},
-		Source:         hwv1alpha1.MirrorSource{BootstrapServers: []string{j.primary.address()}},
-		Topics:         hwv1alpha1.NameSelector{Include: []hwv1alpha1.NamePattern{".*"}},
+		ReplicaSetRef: hwv1alpha1.LocalReplicaSetReference{Name: j.standby.set.Name},
+		Source:        hwv1alpha1.MirrorSource{BootstrapServers: []string{j.primary.address()}},
+		Topics: hwv1alpha1.NameSelector{
+			Include: []hwv1alpha1.NamePattern{".*"}, Exclude: []hwv1alpha1.NamePattern{scratchPrefix + ".*"},
+		},
 		ExistingTopics: existing,
 	}}
 	clear(j.standby.views)

@@ -19,24 +19,29 @@ func (j *journey) backUpMidTransaction(s *site) {
 // beginRestore replaces a site with one that has only its bucket.
 func (j *journey) beginRestore(lost *site) *site {
 	lost.destroy()
-	from := hwv1alpha1.RestoreSource{Prefix: lost.set.Spec.TieredStorage.Prefix}
-	s := j.newSite(j.unique("site"), &hwv1alpha1.RestoreSpec{From: from})
+	from := hwv1alpha1.RestoreSource{Prefix: lost.prefix()}
+	s := j.newSite(&hwv1alpha1.RestoreSpec{From: from})
 	j.say("  %s is restored from %s", s.set.Name, lost.set.Name)
 	return s
 }
 
-// finishRestore takes the source away as soon as the status allows it.
-func (s *site) finishRestore() {
+// finishRestore takes the source away as soon as the status allows it. Its points continue under another prefix.
+func (j *journey) finishRestore(s *site) {
 	s.await("the restore", func(context.Context) error { return s.has(hwv1alpha1.ReplicaSetRestored) })
-	source := filepath.Join(s.volumeDir(s.namespace), string(s.set.Spec.TieredStorage.Restore.From.Prefix))
-	must(os.Rename(source, source+".deleted"))
+	bucket, source, moved := j.volumeDir(j.namespace), s.set.Spec.TieredStorage.Restore.From.Prefix, j.unique("moved")
+	must(os.Rename(filepath.Join(bucket, string(source)), filepath.Join(bucket, moved)))
+	for _, p := range j.points {
+		if p.prefix == source {
+			p.prefix = hwv1alpha1.BucketPrefix(moved)
+		}
+	}
 	s.patch(s.set, `{"spec":{"tieredStorage":{"restore":null}}}`)
 	s.awaitReady()
 }
 
 // resumeOnRestored points the Mirror at the restored primary, whose new cluster id needs a resync.
 func (j *journey) resumeOnRestored() {
-	j.primary.finishRestore()
+	j.finishRestore(j.primary)
 	j.mayDiverge = true
 	if len(j.copies()) > 1 {
 		j.patch(j.standby.mirror, `{"spec":{"source":{"bootstrapServers":[%q]}}}`, j.primary.address())
@@ -55,7 +60,7 @@ func (j *journey) restoreStandby() {
 	j.backUpMidTransaction(j.standby)
 	m := j.standby.mirror
 	j.standby = j.beginRestore(j.standby)
-	j.standby.finishRestore()
+	j.finishRestore(j.standby)
 	j.follow(m.Name, m.Spec.ExistingTopics)
 }
 

@@ -30,8 +30,10 @@ type site struct {
 	views  map[*partition]oracle.View // from the last check
 }
 
-func (e *env) newSite(name string, restore *hwv1alpha1.RestoreSpec) *site {
-	set := &hwv1alpha1.ReplicaSet{ObjectMeta: e.named(name), Spec: hwv1alpha1.ReplicaSetSpec{
+// newSite gives 3 of 4 sites restore points.
+func (j *journey) newSite(restore *hwv1alpha1.RestoreSpec) *site {
+	name := j.unique("site")
+	set := &hwv1alpha1.ReplicaSet{ObjectMeta: j.named(name), Spec: hwv1alpha1.ReplicaSetSpec{
 		Replicas: brokers,
 		Quorum:   hwv1alpha1.QuorumSpec{Voters: 1, Mode: hwv1alpha1.QuorumCombined},
 		Storage:  hwv1alpha1.StorageSpec{Size: resource.MustParse("1Gi")},
@@ -40,7 +42,7 @@ func (e *env) newSite(name string, restore *hwv1alpha1.RestoreSpec) *site {
 		TieredStorage: &hwv1alpha1.TieredStorageSpec{
 			Bucket: hwv1alpha1.Bucket{
 				Provider: hwv1alpha1.ProviderDirectory,
-				Bucket:   hwv1alpha1.BucketName(e.namespace),
+				Bucket:   hwv1alpha1.BucketName(j.namespace),
 				Prefix:   hwv1alpha1.BucketPrefix(name),
 			},
 			Backup:        &hwv1alpha1.BackupSpec{Interval: new(hwv1alpha1.Duration("3s"))},
@@ -48,8 +50,11 @@ func (e *env) newSite(name string, restore *hwv1alpha1.RestoreSpec) *site {
 			Restore:       restore,
 		},
 	}}
-	e.create(set)
-	return &site{env: e, set: set, views: map[*partition]oracle.View{}}
+	if j.random.IntN(4) > 0 && !j.oldRelease {
+		set.Spec.TieredStorage.Backup.Keep = new(keep)
+	}
+	j.create(set)
+	return &site{env: j.env, set: set, views: map[*partition]oracle.View{}}
 }
 
 func (s *site) pod(id int) string { return fmt.Sprintf("%s-%d", s.set.Name, id) }
@@ -122,7 +127,8 @@ func (s *site) destroy() {
 
 // messages returns the status as it was last read.
 func (s *site) messages() (messages []string) {
-	unrelated := []string{"Secured", "CertificatesValid", "Balanced", "SnapshotInstalling"}
+	// A range that a restore point lacks excuses nothing in the cluster.
+	unrelated := []string{"Secured", "CertificatesValid", "Balanced", "SnapshotInstalling", "RestorePointsValid"}
 	for _, c := range s.set.Status.Conditions {
 		if !slices.Contains(unrelated, c.Type) {
 			messages = append(messages, describe(c))

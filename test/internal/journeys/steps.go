@@ -26,6 +26,11 @@ var steps = []step{
 	{"restore-incomplete", 1, (*journey).restoreIncomplete},
 	{"lose-objects", 1, (*journey).loseObjects},
 
+	{"rewind", 2, (*journey).rewind},
+	{"restore-topic", 3, (*journey).restoreTopic},
+	{"undo-deletion", 1, (*journey).undoDeletion},
+	{"undo-retention", 1, (*journey).undoRetention},
+
 	{"lose-volume", 1, (*journey).loseVolume},
 	{"lose-only-volume", 1, (*journey).loseOnlyVolume},
 	{"old-volume", 1, (*journey).oldVolume},

@@ -39,12 +39,17 @@ func (j *journey) where(matches func(*partition) bool) []*partition {
 
 type configs map[string]string
 
-// addTopic rolls segments by time, so that compaction and eviction need few records.
-func (j *journey) addTopic(t topic, more configs) *partition {
+// logConfigs rolls segments by time, so that compaction and eviction need few records.
+func (t *topic) logConfigs() configs {
 	all := configs{"segment.ms": "1000", "min.cleanable.dirty.ratio": "0.01"}
 	if t.compacted {
 		all["cleanup.policy"] = "compact"
 	}
+	return all
+}
+
+func (j *journey) addTopic(t topic, more configs) *partition {
+	all := t.logConfigs()
 	if t.tiered {
 		all["remote.storage.enable"] = "true"
 	}

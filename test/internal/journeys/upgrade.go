@@ -20,6 +20,7 @@ func (j *journey) upgrade() {
 		must(os.Rename(path+".new", path))
 	}
 	value(localkube.Signal(j.Dir, "operator", syscall.SIGTERM))
+	j.oldRelease = false
 	for _, s := range []*site{j.primary, j.standby} {
 		if s != nil {
 			s.restart()

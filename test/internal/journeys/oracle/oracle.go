@@ -26,6 +26,11 @@ type Log struct {
 	Groups map[string]int64
 }
 
+// Clone returns a copy that later changes do not affect.
+func (l *Log) Clone() Log {
+	return Log{l.Start, slices.Clone(l.Records), l.Compacted, maps.Clone(l.Groups)}
+}
+
 // View is what a consumer got from one copy of a partition.
 type View struct {
 	// End is the last stable offset.
