@@ -104,6 +104,7 @@ func suites() []suite {
 		{Name: "e2e-voters", label: "voters", lane: e2eLane},
 		{Name: "e2e-operations", label: "operations", lane: e2eLane},
 		{Name: "e2e-security", label: "security", args: []string{"e2e", "LABEL=security"}, lane: e2eLane, docs: guides},
+		{Name: "e2e-backup", label: "backup", args: []string{"e2e", "LABEL=backup"}, lane: e2eLane, docs: []string{"docs/backup.md"}},
 		{Name: "helm-test", label: "chart", Root: true, docs: []string{"charts/"}},
 	}
 	return append(list,

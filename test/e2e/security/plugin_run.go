@@ -59,6 +59,6 @@ func (t *terminal) applyRemedy(ctx context.Context, args string) {
 // documented returns the first shell block of a section, with the cluster's namespace in place of kafka.
 func (t *terminal) documented(page, heading string) string {
 	GinkgoHelper()
-	block := regexp.MustCompile(`(?m)^kubectl \w+ namespace .*\n`).ReplaceAllString(fw.CodeBlock(page, heading, "sh"), "")
+	block := regexp.MustCompile(`(?m)^kubectl \w+ namespace .*\n`).ReplaceAllString(fw.CodeBlocks(page, heading, "sh")[0], "")
 	return strings.ReplaceAll(block, "-n kafka", "-n "+t.cluster.Namespace)
 }

@@ -44,6 +44,12 @@ type site struct {
 func newSite(ctx context.Context, c *fw.Cluster, namespace string, brokers int32, prefix hwv1alpha1.BucketPrefix) site {
 	GinkgoHelper()
 	Expect(c.Client.Create(ctx, fw.RestrictedNamespace(namespace))).To(Succeed())
+	return siteIn(ctx, c, namespace, brokers, prefix)
+}
+
+// siteIn is newSite in a namespace that exists.
+func siteIn(ctx context.Context, c *fw.Cluster, namespace string, brokers int32, prefix hwv1alpha1.BucketPrefix) site {
+	GinkgoHelper()
 	Expect(c.Client.Create(ctx, &corev1.PersistentVolumeClaim{
 		ObjectMeta: metav1.ObjectMeta{Namespace: namespace, Name: bucketClaim},
 		Spec: corev1.PersistentVolumeClaimSpec{

@@ -7,6 +7,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"regexp"
 	"strings"
 
 	. "github.com/onsi/ginkgo/v2"
@@ -69,13 +70,15 @@ func ExitWith(code int, parts ...string) types.GomegaMatcher {
 	return And(matchers...)
 }
 
-// CodeBlock returns the first code block in a language after a heading of a page, without the indentation of a list item.
-func CodeBlock(page, heading, language string) string {
+// CodeBlocks returns the code blocks in a language from a heading of a page up to the next second-level heading. There
+// must be one. Those in a list lose their indentation.
+func CodeBlocks(page, heading, language string) (blocks []string) {
 	GinkgoHelper()
 	_, section, _ := strings.Cut(string(Must(os.ReadFile(Path(page)))), "# "+heading+"\n")
-	_, block, _ := strings.Cut(section, "```"+language+"\n")
-	block, _, found := strings.Cut(block, "```")
-	Expect(found).To(BeTrue(), "%s has no %s block under %q", page, language, heading)
-	indent := block[strings.LastIndex(block, "\n")+1:]
-	return strings.ReplaceAll("\n"+block, "\n"+indent, "\n")[1:]
+	section, _, _ = strings.Cut(section, "\n## ")
+	for _, match := range regexp.MustCompile("(?s)( *)```"+language+"(\n.*?)```").FindAllStringSubmatch(section, -1) {
+		blocks = append(blocks, strings.ReplaceAll(match[2], "\n"+match[1], "\n")[1:])
+	}
+	Expect(blocks).NotTo(BeEmpty(), "%s has no %s block under %q", page, language, heading)
+	return blocks
 }
