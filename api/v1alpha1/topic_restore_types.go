@@ -12,7 +12,7 @@ type TopicRestore struct {
 	Topic string `json:"topic,omitempty"`
 
 	// at selects the last restore point at or before a time, such as 2026-01-31T12:00:00Z. Defaults to the last restore
-	// point that has the topic, or to the current backup if there is no restore point.
+	// point that has the topic, or to the current backup if there is none or the backup no longer has keep.
 	// +optional
 	At *metav1.Time `json:"at,omitempty"`
 

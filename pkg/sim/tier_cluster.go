@@ -136,6 +136,9 @@ func (a *tierArchiver) policy() archive.Policy {
 	var pinnedSweep time.Duration
 	if s := a.cluster.s; s.points != nil && a.cluster == s.source {
 		pinnedSweep = s.points.sweep
+		if s.healed { // The archiver must come to rest between sweeps.
+			pinnedSweep = s.points.keeper.Period()
+		}
 	}
 	return archive.Policy{
 		PinnedSweep: pinnedSweep,

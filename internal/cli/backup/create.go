@@ -13,6 +13,7 @@ import (
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
 	"github.com/highwater-io/highwater/internal/cli/operate"
 	"github.com/highwater-io/highwater/internal/cli/session"
+	"github.com/highwater-io/highwater/internal/operator/apiview"
 )
 
 func createCommand(s *session.Session) *cobra.Command {
@@ -39,6 +40,9 @@ func (r *request) create(ctx context.Context, now time.Time) error {
 	if err := r.change(ctx, func(spec *hwv1alpha1.BackupSpec) error {
 		if spec.Keep == nil {
 			return fmt.Errorf("ReplicaSet %s keeps no restore points; set spec.tieredStorage.backup.keep, such as 7d", r.rs.Name)
+		}
+		if spec.RequestedAt != nil && spec.RequestedAt.After(now.Add(apiview.MaxRequestLead)) {
+			spec.RequestedAt = nil // The operator ignores it, and any later one.
 		}
 		requestedAt.Time = operate.NextTimestamp(spec.RequestedAt, now)
 		spec.RequestedAt = &requestedAt

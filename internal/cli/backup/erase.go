@@ -15,6 +15,7 @@ import (
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
 	"github.com/highwater-io/highwater/internal/cli/session"
+	"github.com/highwater-io/highwater/internal/operator/apiview"
 	"github.com/highwater-io/highwater/internal/nodeapi"
 )
 
@@ -134,8 +135,12 @@ func planErasure(ctx context.Context, r reader, o eraseOptions, now time.Time) (
 	} else if !o.before.IsZero() {
 		e.Before = timeOf(o.before.UnixMilli())
 	}
-	if _, err := choose(all.Points, e.Before); err != nil {
+	last, err := choose(all.Points, e.Before)
+	if err != nil {
 		return e, nil, err
+	}
+	if !o.before.IsZero() { // The next point may have been begun by then, and is not in the preview.
+		e.Before = timeOf(last.AtMs)
 	}
 	selected := upTo(all.Points, e.Before)
 	contents, err := history(ctx, r, selected, o.topic)
@@ -167,7 +172,7 @@ func (e Erasure) writePlan(w io.Writer) {
 	}
 }
 
-// addErasure never narrows an entry, which may not have been applied yet.
+// addErasure never narrows an entry, which may not have been applied yet, unless the operator ignores its time.
 func addErasure(spec *hwv1alpha1.BackupSpec, e Erasure) error {
 	if spec.Erase == nil {
 		spec.Erase = &[]hwv1alpha1.Erasure{}
@@ -178,7 +183,7 @@ func addErasure(spec *hwv1alpha1.BackupSpec, e Erasure) error {
 		return fmt.Errorf("spec.tieredStorage.backup.erase has its maximum of %d entries; remove those in status.restorePoints.erased", maxErasures)
 	case i < 0:
 		*spec.Erase = append(entries, hwv1alpha1.Erasure{Topic: e.Topic, Before: metav1.NewTime(e.Before)})
-	case entries[i].Before.Time.Before(e.Before):
+	case entries[i].Before.Time.Before(e.Before), time.Until(entries[i].Before.Time) > apiview.MaxRequestLead:
 		entries[i].Before.Time = e.Before
 	}
 	return nil

@@ -2,11 +2,16 @@ package apiview
 
 import (
 	"slices"
+	"time"
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
 	"github.com/highwater-io/highwater/internal/kafka/restoremark"
 	"github.com/highwater-io/highwater/pkg/metadata"
 )
+
+// MaxRequestLead is how far the time of a request for a restore point or an erasure may be ahead of the clock. A later
+// one is mistyped.
+const MaxRequestLead = 5 * time.Minute
 
 // AwaitsImport reports whether a restore has yet to import all of its source's metadata. Unlike a node, the operator may have no
 // image or an outdated one, and then goes by the ReplicaSet.

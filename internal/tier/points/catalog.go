@@ -45,6 +45,8 @@ type Catalog struct {
 	Erasures []backupmark.Erasure `json:"erasures,omitempty"`
 	// Fulfilled is the last request for which a point was created.
 	Fulfilled backupmark.Request `json:"fulfilled,omitzero"`
+	// Stopped is set while the cluster creates no points, so that its current backup can be far newer than the last.
+	Stopped bool `json:"stopped,omitempty"`
 	// Repin makes the next point write all of its pins, because one that it would share is lost.
 	Repin bool `json:"repin,omitempty"`
 
@@ -102,23 +104,32 @@ func rebuild(ctx context.Context, store objstore.Store, head numbered.Head) (Cat
 	if err != nil {
 		return Catalog{}, err
 	}
+	listed := make([]Point, len(keys))
+	for i, key := range keys {
+		listed[i].ID = strings.TrimPrefix(key, indexDir)
+	}
+	slices.SortStableFunc(listed, func(a, b Point) int { return cmp.Compare(a.number(), b.number()) })
 	var erasures []backupmark.Erasure
-	for _, key := range keys {
-		index, err := readIndex(ctx, store, strings.TrimPrefix(key, indexDir))
+	previous := &index{}
+	for _, p := range listed {
+		x, err := readIndex(ctx, store, p.ID)
 		if errors.Is(err, layout.ErrInvalid) {
 			continue
 		} else if err != nil {
 			return Catalog{}, err
 		}
-		c.Points = append(c.Points, index.Point)
-		c.head.Sequence = max(c.head.Sequence, index.Point.number())
-		erasures = append(erasures, index.Erasures...)
+		c.Points = append(c.Points, x.Point)
+		markLoss(c.Points, previous, x)
+		c.head.Sequence = max(c.head.Sequence, p.number())
+		erasures, previous = append(erasures, x.Erasures...), x
 	}
-	slices.SortStableFunc(c.Points, func(a, b Point) int { return cmp.Compare(a.number(), b.number()) })
 	c.erase(erasures)
 	c.rebuilt, c.Repin = len(c.Points) > 0, true
 	return c, nil
 }
+
+// Rebuilt reports whether the catalog was missing or corrupt, and has yet to be written again.
+func (c Catalog) Rebuilt() bool { return c.rebuilt }
 
 // Exists reports whether the backup has ever had restore points.
 func (c Catalog) Exists() bool { return c.head.Sequence > 0 }

@@ -191,9 +191,7 @@ func (d *Draft) Commit(ctx context.Context, nowMs int64) (Catalog, error) {
 		return Catalog{}, err
 	}
 	c.Points, c.Repin = append(slices.Clone(c.Points), point), false
-	for i, n := len(c.Points)-2, d.pointsBeforeLoss(); i >= 0 && n > 0; i, n = i-1, n-1 {
-		c.Points[i].BeforeLoss = true
-	}
+	markLoss(c.Points, d.previous, &d.index)
 	d.keeper.update(&c, nowMs, d.state.Erasures)
 	err := c.commit(ctx, store)
 	return c, err
@@ -223,24 +221,4 @@ func (d *Draft) summary(nowMs int64) Point {
 	}
 	p.Omitted, p.Damage = nodeapi.JoinRanges(omitted), nodeapi.JoinRanges(d.faults)
 	return p
-}
-
-// pointsBeforeLoss returns how many of the previous points may be the last that has some records.
-func (d *Draft) pointsBeforeLoss() (points int) {
-	for _, before := range d.previous.Topics {
-		now := d.index.topic(before.Name)
-		if now == nil || now.ID != before.ID {
-			points = 1
-			continue
-		}
-		if now.Cleanup != before.Cleanup { // The previous point read its manifests after its configs, so it may have the loss.
-			return 2
-		}
-		for i, p := range before.Partitions[:min(len(before.Partitions), len(now.Partitions))] {
-			if next := now.Partitions[i]; p.Pin != "" && (next.Pin == "" || next.Cut != p.Cut) {
-				points = 1
-			}
-		}
-	}
-	return points
 }

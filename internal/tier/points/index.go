@@ -109,3 +109,31 @@ func (x *index) metadata(ctx context.Context, store objstore.Store) (metabackup.
 func partitionStore(store objstore.Store, id ident.TopicPartition) objstore.Store {
 	return objstore.WithPrefix(store, layout.PartitionDir(id))
 }
+
+// markLoss sets BeforeLoss on the points before the last one, given the indexes of the last 2.
+func markLoss(points []Point, previous, newest *index) {
+	earlier := points[:len(points)-1]
+	for i := max(len(earlier)-pointsBeforeLoss(previous, newest), 0); i < len(earlier); i++ {
+		earlier[i].BeforeLoss = true
+	}
+}
+
+// pointsBeforeLoss returns how many of the previous points may be the last that has some records.
+func pointsBeforeLoss(previous, newest *index) (points int) {
+	for _, before := range previous.Topics {
+		now := newest.topic(before.Name)
+		if now == nil || now.ID != before.ID {
+			points = 1
+			continue
+		}
+		if now.Cleanup != before.Cleanup { // The previous point read its manifests after its configs, so it may have the loss.
+			return 2
+		}
+		for i, p := range before.Partitions[:min(len(before.Partitions), len(now.Partitions))] {
+			if next := now.Partitions[i]; p.Pin != "" && (next.Pin == "" || next.Cut != p.Cut) {
+				points = 1
+			}
+		}
+	}
+	return points
+}

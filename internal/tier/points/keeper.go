@@ -91,6 +91,7 @@ func spacing(age time.Duration) time.Duration {
 
 // update applies the erasures, and retires the points that have expired or are thinned.
 func (k Keeper) update(c *Catalog, nowMs int64, erasures []backupmark.Erasure) {
+	c.Stopped = k.Keep == 0
 	c.erase(erasures)
 	wanted := k.wanted(c.Points, k.trustedNow(*c, nowMs))
 	c.Points = slices.Clone(c.Points)

@@ -230,3 +230,19 @@ func TestErasureOutlastsALostIndexAndALostCatalog(t *testing.T) {
 		t.Errorf("got %+v and the objects %v", catalog, c.keys(".records"))
 	}
 }
+
+func TestPointBeforeADeletionOutlastsALostCatalog(t *testing.T) {
+	c := newCluster(t, 7*day)
+	c.point()
+	c.point()
+	last := c.point()
+	c.apply(&metadata.RemoveTopicRecord{TopicID: orders.Topic})
+	c.point()
+	c.must(c.store.Delete(t.Context(), c.keys(catalogDir + layout.ManifestsDir)[0]))
+	for range 3 * newestKept {
+		c.point()
+	}
+	if got, err := c.collect(day).LastWith(t.Context(), c.store, "orders"); got.ID != last.ID {
+		t.Errorf("got %+v, %v; want %+v", got, err, last)
+	}
+}

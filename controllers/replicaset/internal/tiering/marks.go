@@ -5,6 +5,7 @@ import (
 	"errors"
 	"maps"
 	"slices"
+	"strings"
 	"time"
 
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
@@ -38,6 +39,8 @@ type Marks struct {
 	recorded, wanted backupmark.State
 	// idle has the requests to restore a topic whose restore point nothing reads.
 	idle []backupmark.TopicRestore
+	// premature names the fields whose time is in the future.
+	premature []string
 }
 
 func (p points) marks(available finding) (m Marks) {
@@ -49,8 +52,18 @@ func (p points) marks(available finding) (m Marks) {
 	if spec.BackupInterval() == 0 {
 		return m
 	}
-	m.wanted = backupmark.State{Tenants: tenancy.Prefixes(p.RS), Erasures: erasures(p.RS)}
-	if at := spec.Backup.RequestedAt; at != nil && spec.BackupKeep() > 0 {
+	m.wanted = backupmark.State{Tenants: tenancy.Prefixes(p.RS)}
+	latest := p.Now.Add(apiview.MaxRequestLead)
+	for _, e := range erasures(p.RS) {
+		if e.BeforeMs > latest.UnixMilli() { // It would erase the topic from every new point.
+			m.premature = append(m.premature, "erase["+e.Topic+"].before")
+		} else {
+			m.wanted.Erasures = append(m.wanted.Erasures, e)
+		}
+	}
+	if at := spec.Backup.RequestedAt; at != nil && at.After(latest) {
+		m.premature = append(m.premature, "requestedAt")
+	} else if at != nil && spec.BackupKeep() > 0 {
 		if m.wanted.Request = m.recorded.Request; m.wanted.Request.AtMs != requestID(at) {
 			m.wanted.Request = backupmark.Request{AtMs: requestID(at), CompleteByMs: max(at.UnixMilli(), p.Now.UnixMilli())}
 		}
@@ -111,6 +124,10 @@ func Record(ctx context.Context, api *kube.API, memory *Memory, snap observed.Sn
 	admin, supported := snap.Admin.(cluster.BackupMarks)
 	if !supported {
 		return nil
+	}
+	if len(m.premature) > 0 {
+		api.Notes.Skip("%s in spec.tieredStorage.backup: the time is in the future; set it to the current time, or remove it",
+			strings.Join(m.premature, ", "))
 	}
 	changes := m.wanted.ChangesFrom(m.recorded)
 	if len(m.idle) > 0 && api.Now.Sub(memory.orphansAt) >= orphanInterval {

@@ -382,3 +382,13 @@ func TestOnlyANewClusterIsNotReadyWithAForeignPrefix(t *testing.T) {
 		w.Now = w.Now.Add(firstCheckDelay)
 	}
 }
+
+func TestTimesInTheFutureAreReportedAndNotRecorded(t *testing.T) {
+	k := newKeeping(t)
+	future := metav1.NewTime(k.Now.Add(time.Hour))
+	k.backup.RequestedAt, k.backup.Erase = &future, &[]hwv1alpha1.Erasure{{Topic: "t", Before: future}}
+	got, premature := k.record(), Evaluate(k.Input).Marks.premature
+	if got.Request.AtMs != 0 || len(got.Erasures) > 0 || !slices.Equal(premature, []string{"erase[t].before", "requestedAt"}) {
+		t.Errorf("recorded %+v, and reported %v", got, premature)
+	}
+}

@@ -161,7 +161,7 @@ func (t *Topics) find(ctx context.Context, request backupmark.TopicRestore) (con
 }
 
 // stateWith returns the state that a request selects. Without a time, that is the current backup if no restore point
-// has the topic.
+// has the topic, or if it has the topic and no more points are created.
 func stateWith(ctx context.Context, store objstore.Store, source backupmark.TopicSource) (state, error) {
 	if source.AtMs != 0 {
 		return stateAt(ctx, store, source.AtMs)
@@ -169,6 +169,18 @@ func stateWith(ctx context.Context, store objstore.Store, source backupmark.Topi
 	catalog, err := points.Load(ctx, store)
 	if err != nil {
 		return state{}, err
+	}
+	if catalog.Stopped {
+		current, err := currentState(ctx, store)
+		if err != nil {
+			return state{}, err
+		}
+		// Without a backup, the metadata in the bucket is older than the points.
+		offered := catalog.Offered()
+		isNewer := len(offered) == 0 || current.AtMs > offered[len(offered)-1].AtMs
+		if _, exists := current.Image.Topic(source.Topic); exists && isNewer {
+			return current, nil
+		}
 	}
 	point, err := catalog.LastWith(ctx, store, source.Topic)
 	if errors.Is(err, points.ErrNotInBackup) {

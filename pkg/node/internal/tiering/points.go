@@ -79,6 +79,10 @@ func (r *restorePoints) pass(ctx context.Context, image *observedImage) error {
 		if err != nil {
 			return err
 		}
+		if catalog.Rebuilt() {
+			r.o.Logger.Warn("the list of restore points is missing or corrupt; rebuilding it from their indexes",
+				"points", len(catalog.Points))
+		}
 		r.remember(catalog)
 		r.loadAt = now.Add(catalogLifetime)
 		if keeper.Keep == 0 && !catalog.Exists() {
