@@ -35,7 +35,7 @@ for baseline in "${baselines[@]}"; do
   [[ $baseline != "${releases[${#releases[@]} - 1]}" ]] || flags+=(-rollback)
   check "$baseline" upgrade -old-bin "$baseline_bin" -old-config "$work/src/config" ${flags[@]+"${flags[@]}"} "$@"
   if [[ -d $work/src/internal/tier ]]; then
-    check "$baseline, buckets and Mirrors" journeys -new-bin bin -seed 1 -steps mirror,evict,upgrade,restore,promote
+    check "$baseline, buckets and Mirrors" journeys -new-bin bin -seed 1 -steps mirror,evict,upgrade,restore,promote,restore-topic
   fi
 done
 printf 'upgrade-test: %s\n' "${results[@]}"
