@@ -14,6 +14,7 @@ import (
 	"github.com/highwater-io/highwater/internal/nodeapi"
 	"github.com/highwater-io/highwater/internal/tier/archive"
 	"github.com/highwater-io/highwater/internal/tier/layout"
+	"github.com/highwater-io/highwater/internal/tier/metabackup"
 	"github.com/highwater-io/highwater/internal/tier/objstore"
 	"github.com/highwater-io/highwater/internal/tier/points"
 	"github.com/highwater-io/highwater/pkg/metadata"
@@ -129,6 +130,9 @@ func (t *Topics) find(ctx context.Context, request backupmark.TopicRestore) (con
 		return controller.TopicBackup{}, fmt.Errorf("%w: %w", points.ErrNotInBackup, err)
 	}
 	s, err := stateWith(ctx, store, request.TopicSource)
+	if errors.Is(err, metabackup.ErrNoBackup) && request.Prefix != "" {
+		err = fmt.Errorf("prefix %s: %w; check restore.from", request.Prefix, err)
+	}
 	if err != nil {
 		return controller.TopicBackup{}, err
 	}

@@ -46,6 +46,9 @@ func (s *Service) Report() nodeapi.TieringReport {
 			// A request that hangs, or was never made, has produced no error of its own.
 			if reason := status.Problem.Reason; report.Bucket != nil && (reason == nodeapi.Backlog || reason == nodeapi.StoreUnreachable) {
 				entry.Behind = report.Bucket
+			} else if report.Bucket != nil && reason == nodeapi.Recovering && !status.Problem.Retrying {
+				message := status.Problem.Message + ": " + report.Bucket.Message
+				entry.Behind = &nodeapi.TieringProblem{Reason: reason, Message: message, Retrying: true}
 			}
 		}
 		report.Partitions = append(report.Partitions, entry)
