@@ -29,9 +29,10 @@ type tierPoints struct {
 	keeper points.Keeper
 	image  *metadata.Image
 	// sweep is archive.Policy.PinnedSweep. It is far shorter than in production, so that sweeps meet new pins.
-	sweep    time.Duration
-	running  int
-	erasures []backupmark.Erasure
+	sweep time.Duration
+	// running counts the tasks in progress. With a limit of 1, even a slow draft is not overtaken.
+	running, maxRunning int
+	erasures            []backupmark.Erasure
 
 	catalog points.Catalog
 	// known has every point that was ever listed, and needed the keys of the listed ones.
@@ -57,6 +58,7 @@ func newTierPoints(s *tierSim, d Dice) *tierPoints {
 	}
 	return &tierPoints{
 		s: s, image: delta.Image(1, 1), known: map[string]*tierPoint{}, sweep: d.Between(50*time.Millisecond, time.Second),
+		maxRunning: 1 + 2*d.IntN(2),
 		keeper: points.Keeper{
 			Store: objstore.WithPrefix(s.store, s.source.name), Keep: d.Between(time.Second, 15*time.Second), Interval: time.Second,
 		},
@@ -66,7 +68,7 @@ func newTierPoints(s *tierSim, d Dice) *tierPoints {
 func (p *tierPoints) tick() {
 	w := p.s.w
 	switch {
-	case p.s.healed || p.running >= 3:
+	case p.s.healed || p.running >= p.maxRunning:
 	case w.Chance(80):
 		p.run(p.create)
 	case w.Chance(30):

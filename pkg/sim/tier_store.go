@@ -7,6 +7,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/highwater-io/highwater/internal/tier/layout"
 	"github.com/highwater-io/highwater/internal/tier/objstore/storetest"
 	"github.com/highwater-io/highwater/pkg/ident"
 )
@@ -78,6 +79,15 @@ func (b *tierStore) latency() time.Duration {
 	return w.Between(0, 6*time.Millisecond)
 }
 
+// pinLatency widens the race between a keeper and a sweep: a pin is often written late, and a listing of the pins is
+// often outdated when it arrives.
+func (b *tierStore) pinLatency(key string) time.Duration {
+	if w := b.s.w; b.s.points != nil && !b.s.healed && strings.Contains(key, layout.PinsDir) && w.Chance(500) {
+		return w.Between(0, 1500*time.Millisecond)
+	}
+	return 0
+}
+
 func (b *tierStore) intercept(op storetest.Op, key string, do func() error) error {
 	a, s := b.running, b.s
 	if b.closed || a != nil && !a.alive() {
@@ -89,6 +99,9 @@ func (b *tierStore) intercept(op storetest.Op, key string, do func() error) erro
 		s.counts.DeposedRequests++
 	}
 	delay, err := b.latency(), error(nil)
+	if op == storetest.OpCreate {
+		delay += b.pinLatency(key)
+	}
 	if b.script != nil {
 		delay, err = b.script(a, op, key)
 	}
@@ -100,7 +113,11 @@ func (b *tierStore) intercept(op storetest.Op, key string, do func() error) erro
 		return errStoreDown
 	}
 	err = b.apply(op, key, do)
-	if b.wait(a, b.latency()); b.closed {
+	delay = b.latency()
+	if op == storetest.OpList {
+		delay += b.pinLatency(key)
+	}
+	if b.wait(a, delay); b.closed {
 		return errStoreDown
 	}
 	return err

@@ -3,12 +3,8 @@ package main
 // tierMutants break tiered storage, backups and restores.
 var tierMutants = []overlay{
 	{
-		name: "pin-unconfirmed", mistake: "a keeper uses a pin although a sweep began while it was written", within: 2000,
+		name: "pin-unconfirmed", mistake: "a keeper uses a pin although a sweep began while it was written", within: 400,
 		file: "internal/tier/points/draft.go", from: "now == nil || now.Sweep != m.Sweep {", to: "now == nil {",
-	},
-	{
-		name: "sweep-misses-new-pins", mistake: "a sweep lists the pins only before it announces itself", within: 2000,
-		file: "internal/tier/archive/pins.go", from: "slices.DeleteFunc(garbage, pins.has)", to: "slices.Clone(garbage)",
 	},
 	{
 		name: "commit-deletes-pinned", mistake: "a commit deletes the objects that it drops, although a pin may list them", within: 200,

@@ -15,8 +15,8 @@ import (
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
 	"github.com/highwater-io/highwater/internal/cli/session"
-	"github.com/highwater-io/highwater/internal/operator/apiview"
 	"github.com/highwater-io/highwater/internal/nodeapi"
+	"github.com/highwater-io/highwater/internal/operator/apiview"
 )
 
 // maxErasures is the schema's limit on backup.erase.

@@ -246,3 +246,33 @@ func TestPointBeforeADeletionOutlastsALostCatalog(t *testing.T) {
 		t.Errorf("got %+v, %v; want %+v", got, err, last)
 	}
 }
+
+// The simulator rarely finds this order: the pin is written and confirmed between a sweep's 2 listings of the pins.
+func TestSweepSparesAPinThatIsConfirmedAfterItsFirstListing(t *testing.T) {
+	c := newCluster(t, 7*day)
+	c.write(large)
+	listed, confirmed, swept := make(chan struct{}), make(chan struct{}), make(chan struct{})
+	c.store.Intercept = func(op storetest.Op, key string, do func() error) error {
+		switch {
+		case op == storetest.OpCreate && strings.Contains(key, layout.PinsDir):
+			c.now = c.now.Add(c.keeper.Period())
+			go func() {
+				defer close(swept)
+				c.expire(0)
+			}()
+			<-listed
+		case op == storetest.OpList && strings.HasSuffix(key, layout.DataDir):
+			close(listed)
+			<-confirmed
+		case op == storetest.OpCreate && strings.HasPrefix(key, metadataDir):
+			close(confirmed)
+			<-swept
+		}
+		return do()
+	}
+	p := c.point()
+	c.store.Intercept = nil
+	if invalid := c.verify(p); len(invalid) > 0 || p.Bytes == 0 {
+		t.Errorf("the point with %d bytes lacks %v", p.Bytes, invalid)
+	}
+}
