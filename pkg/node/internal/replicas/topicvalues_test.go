@@ -7,6 +7,8 @@ import (
 	"time"
 
 	"github.com/highwater-io/highwater/internal/kafka/mirrorlink"
+	"github.com/highwater-io/highwater/internal/kafka/restoremark"
+	"github.com/highwater-io/highwater/pkg/ident"
 	"github.com/highwater-io/highwater/pkg/metadata"
 	"github.com/highwater-io/highwater/pkg/node/internal/nodetest"
 	"github.com/highwater-io/highwater/pkg/vfs"
@@ -97,4 +99,28 @@ func TestDelayedRetentionDoesNotFillTheVolume(t *testing.T) {
 		t.Errorf("the log starts at %d, although half of the volume is free", start)
 	}
 	b.fillOrders(volume)
+}
+
+func TestRestoredRecordsAgeAsIfNoTimeHadPassedSinceTheirPoint(t *testing.T) {
+	const day = 24 * time.Hour
+	for name, test := range map[string]struct {
+		epoch       ident.Epoch
+		restoredAgo time.Duration
+		wantMs      int64
+	}{
+		"the first hour":        {10_000, time.Minute, -1},
+		"until they expire":     {10_000, 6 * day, (10 * day).Milliseconds()},
+		"afterwards":            {10_000, 8 * day, (7 * day).Milliseconds()},
+		"a topic that is newer": {1, time.Minute, (7 * day).Milliseconds()},
+	} {
+		b := newTestBroker(t, vfs.NewMem())
+		b.Register()
+		b.Apply(nodetest.TopicRecords("orders", nodetest.OrdersID, 1, func(p *metadata.PartitionRecord) { p.LeaderEpoch = test.epoch })...)
+		started := time.Now().Add(-test.restoredAgo)
+		source := restoremark.Source{AtMs: started.Add(-3 * day).UnixMilli(), StartedAtMs: started.UnixMilli()}
+		b.Apply(restoremark.Progress{Source: source, Done: true}.Record())
+		if got := b.TopicValues(b.Image(), "orders").RetentionMs; got != test.wantMs {
+			t.Errorf("%s: retention.ms is %d, want %d", name, got, test.wantMs)
+		}
+	}
 }
