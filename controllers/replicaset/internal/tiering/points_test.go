@@ -41,7 +41,7 @@ type keeping struct {
 
 func newKeeping(t *testing.T) *keeping {
 	k := &keeping{world: backupWorld(t)}
-	k.backup, k.LiveObjects.RS = k.world.RS.Spec.TieredStorage.Backup, k.world.RS
+	k.backup, k.RS = k.world.RS.Spec.TieredStorage.Backup, k.world.RS
 	k.backup.Keep = new(hwv1alpha1.Duration("7d"))
 	k.roll()
 	for _, pod := range k.Pods {
@@ -137,12 +137,12 @@ func TestTenantsAndErasuresAreRecordedFromTheLiveSpec(t *testing.T) {
 	rs := k.world.RS
 	rs.Spec.Tenants = &[]hwv1alpha1.Tenant{{Namespace: "shop", Prefix: "shop."}, {Namespace: "a", Prefix: "a."}, {Namespace: "b", Prefix: "a.b"}}
 	k.backup.Erase = &[]hwv1alpha1.Erasure{{Topic: "t", Before: metav1.Unix(9, 0)}}
-	k.LiveObjects.RS = rs.DeepCopy()
-	k.LiveObjects.RS.Generation++
+	k.RS = rs.DeepCopy()
+	k.RS.Generation++
 	if _, err := k.tryRecord(); !errors.Is(err, kube.ErrStale) || k.calls > 0 {
 		t.Fatalf("got %v after %d requests", err, k.calls)
 	}
-	k.LiveObjects.RS = rs
+	k.RS = rs
 	want := backupmark.State{Tenants: map[string]string{"shop": "shop."}, Erasures: []backupmark.Erasure{{Topic: "t", BeforeMs: 9000}}}
 	if got := k.record(); !reflect.DeepEqual(got, want) {
 		t.Errorf("recorded %+v, want %+v", got, want)
