@@ -152,7 +152,7 @@ spec:
                   at:
                     description: |-
                       at selects the last restore point at or before a time, such as 2026-01-31T12:00:00Z. Defaults to the last restore
-                      point that has the topic, or to the current backup if there is no restore point.
+                      point that has the topic, or to the current backup if there is none or the backup no longer has keep.
                     format: date-time
                     pattern: ^[0-9]{4}-[0-9]{2}-[0-9]{2}T[0-9]{2}:[0-9]{2}:[0-9]{2}([.,][0-9]+)?(Z|[+-]([01][0-9]|2[0-3]):[0-5][0-9])$
                     type: string

@@ -3,6 +3,7 @@ package main
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"maps"
 	"os"
@@ -73,7 +74,7 @@ func (j *journey) remember() {
 		j.refresh(s.set)
 		status := s.set.Status.RestorePoints
 		if status == nil || status.Requested == nil || !status.RequestedAt.Equal(&now) {
-			return fmt.Errorf("the status has %+v, and %w", status, s.has(hwv1alpha1.ReplicaSetRestorePointsValid))
+			return errors.Join(fmt.Errorf("the status has %+v", status), s.has(hwv1alpha1.ReplicaSetRestorePointsValid))
 		}
 		// Times are rounded up, so until then another point could get the same time and the next step's changes.
 		return expect(time.Now().After(status.Requested.Time), "its time has not passed")
