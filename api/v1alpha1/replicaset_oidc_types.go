@@ -82,3 +82,18 @@ type OIDCProviderCA struct {
 	// +kubebuilder:validation:Pattern=`^[-._a-zA-Z0-9]+$`
 	Key string `json:"key,omitempty"`
 }
+
+// OIDCBrokers lists the brokers that cannot fetch an OIDC provider's keys.
+type OIDCBrokers struct {
+	// withStaleKeys lists those that use the keys on their volumes.
+	// +optional
+	// +listType=atomic
+	// +kubebuilder:validation:MaxItems=1024
+	WithStaleKeys []int32 `json:"withStaleKeys,omitempty"`
+
+	// withoutKeys lists those that have never been able to fetch the keys.
+	// +optional
+	// +listType=atomic
+	// +kubebuilder:validation:MaxItems=1024
+	WithoutKeys []int32 `json:"withoutKeys,omitempty"`
+}

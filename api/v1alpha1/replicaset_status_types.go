@@ -316,17 +316,9 @@ type ListenerStatus struct {
 	// +kubebuilder:validation:MaxLength=1024
 	OIDCProblem string `json:"oidcProblem,omitempty"`
 
-	// brokersWithStaleKeys lists the brokers that cannot fetch the OIDC provider's keys, and use those on their volumes.
+	// oidcBrokers lists the brokers that cannot fetch the OIDC provider's keys. It is unset if there is none.
 	// +optional
-	// +listType=atomic
-	// +kubebuilder:validation:MaxItems=1024
-	BrokersWithStaleKeys []int32 `json:"brokersWithStaleKeys,omitempty"`
-
-	// brokersWithoutKeys lists the brokers that have never been able to fetch the OIDC provider's keys.
-	// +optional
-	// +listType=atomic
-	// +kubebuilder:validation:MaxItems=1024
-	BrokersWithoutKeys []int32 `json:"brokersWithoutKeys,omitempty"`
+	OIDCBrokers *OIDCBrokers `json:"oidcBrokers,omitempty"`
 
 	// applied is the entry of spec.listeners that is in force, as JSON. While state is Changing or Removing, it is the
 	// previous entry, which new pods get for as long as restarts wait.

@@ -5253,32 +5253,37 @@ spec:
                         the listener and it has an address.
                       maxLength: 1024
                       type: string
-                    brokersWithStaleKeys:
-                      description: brokersWithStaleKeys lists the brokers that cannot
-                        fetch the OIDC provider's keys, and use those on their volumes.
-                      items:
-                        format: int32
-                        maximum: 2147483647
-                        minimum: -2147483648
-                        type: integer
-                      maxItems: 1024
-                      type: array
-                      x-kubernetes-list-type: atomic
-                    brokersWithoutKeys:
-                      description: brokersWithoutKeys lists the brokers that have
-                        never been able to fetch the OIDC provider's keys.
-                      items:
-                        format: int32
-                        maximum: 2147483647
-                        minimum: -2147483648
-                        type: integer
-                      maxItems: 1024
-                      type: array
-                      x-kubernetes-list-type: atomic
                     name:
                       description: name of the listener.
                       maxLength: 63
                       type: string
+                    oidcBrokers:
+                      description: oidcBrokers lists the brokers that cannot fetch
+                        the OIDC provider's keys. It is unset if there is none.
+                      properties:
+                        withStaleKeys:
+                          description: withStaleKeys lists those that use the keys
+                            on their volumes.
+                          items:
+                            format: int32
+                            maximum: 2147483647
+                            minimum: -2147483648
+                            type: integer
+                          maxItems: 1024
+                          type: array
+                          x-kubernetes-list-type: atomic
+                        withoutKeys:
+                          description: withoutKeys lists those that have never been
+                            able to fetch the keys.
+                          items:
+                            format: int32
+                            maximum: 2147483647
+                            minimum: -2147483648
+                            type: integer
+                          maxItems: 1024
+                          type: array
+                          x-kubernetes-list-type: atomic
+                      type: object
                     oidcProblem:
                       description: oidcProblem is set while a broker cannot fetch
                         the keys of the listener's OIDC provider.

@@ -20,7 +20,7 @@ func (s *simulation) failingProviders() (failing []hwv1alpha1.ListenerStatus) {
 			return a.Port == l.Port && !equality.Semantic.DeepEqual(a.OIDC, wanted[i].OIDC)
 		}
 		switch {
-		case i < 0 || len(l.BrokersWithStaleKeys)+len(l.BrokersWithoutKeys) == 0:
+		case i < 0 || l.OIDCBrokers == nil:
 		case slices.ContainsFunc(applied, edited):
 			s.rec.assume("the new oidc of listener %s lets the brokers fetch the provider's keys, which fails now", wanted[i].Name)
 		default:
@@ -59,10 +59,10 @@ func oidcProblems(failing []hwv1alpha1.ListenerStatus, broker *metadata.Broker, 
 ) (problems []nodefact.OIDCProblem) {
 	sameVolume := len(broker.LogDirs) > 0 && broker.LogDirs[0].String() == before.DirectoryID
 	for _, l := range failing {
-		listed := slices.Concat(l.BrokersWithStaleKeys, l.BrokersWithoutKeys)
+		listed := slices.Concat(l.OIDCBrokers.WithStaleKeys, l.OIDCBrokers.WithoutKeys)
 		if slices.Contains(listed, int32(broker.ID)) || before.Pod == "" && len(listed) >= int(existing) {
 			problems = append(problems, nodefact.OIDCProblem{
-				Listener: specs.KafkaListenerName(l.Port), HasKeys: sameVolume && slices.Contains(l.BrokersWithStaleKeys, int32(broker.ID)),
+				Listener: specs.KafkaListenerName(l.Port), HasKeys: sameVolume && slices.Contains(l.OIDCBrokers.WithStaleKeys, int32(broker.ID)),
 				Message: "see oidcProblem in status.listeners",
 			})
 		}

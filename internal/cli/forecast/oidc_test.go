@@ -34,7 +34,9 @@ func TestAPlanWaitsForOIDCKeysAsTheOperatorDoes(t *testing.T) {
 			}}
 			f := newFixture(t, rs, partitions("orders", 2, 3)...)
 			status := &f.last.replicaSet().Status.Listeners[0]
-			status.BrokersWithStaleKeys, status.BrokersWithoutKeys = c.stale, c.without
+			if len(c.stale)+len(c.without) > 0 {
+				status.OIDCBrokers = &hwv1alpha1.OIDCBrokers{WithStaleKeys: c.stale, WithoutKeys: c.without}
+			}
 
 			plan := f.plan(f.spec(c.edit))
 			restarts := 0

@@ -21,7 +21,7 @@ func TestAnUnavailableProviderDelaysTheSpecOnlyForABrokerWithoutKeys(t *testing.
 
 	snap.OIDC[1] = []nodefact.OIDCProblem{{Listener: "CLIENT_9093", Message: "status 503"}}
 	g.Expect(Progress(snap, nil)).To(ConsistOf(HaveField("Message", HavePrefix("broker 1 accepts no OIDC token on listener sso"))))
-	g.Expect(Statuses(snap, nil)).To(ConsistOf(And(HaveField("BrokersWithStaleKeys", []int32{0}), HaveField("BrokersWithoutKeys", []int32{1}))))
+	g.Expect(Statuses(snap, nil)).To(ConsistOf(And(HaveField("OIDCBrokers.WithStaleKeys", []int32{0}), HaveField("OIDCBrokers.WithoutKeys", []int32{1}))))
 	clear(snap.Pods)
 	g.Expect(Statuses(snap, nil)).To(ConsistOf(HaveField("OIDCProblem", "")))
 }

@@ -39,7 +39,9 @@ func Statuses(snap observed.Snapshot, assigned Addresses) []hwv1alpha1.ListenerS
 		return []hwv1alpha1.ListenerStatus{{Name: all[0].Name, Bootstrap: all[0].Bootstrap}}
 	}
 	for i := range all {
-		all[i].BrokersWithStaleKeys, all[i].BrokersWithoutKeys = failingBrokers(snap, all[i].Port)
+		if stale, without := failingBrokers(snap, all[i].Port); len(stale)+len(without) > 0 {
+			all[i].OIDCBrokers = &hwv1alpha1.OIDCBrokers{WithStaleKeys: stale, WithoutKeys: without}
+		}
 	}
 	// Tools and the Bootstrap column read the first entry.
 	slices.SortStableFunc(all, func(a, b hwv1alpha1.ListenerStatus) int { return min(len(b.Bootstrap), 1) - min(len(a.Bootstrap), 1) })
