@@ -151,3 +151,9 @@ func (s *Shard) HasMembers(id string) bool {
 	g := s.groups.byID[id]
 	return g != nil && !g.protocol.empty()
 }
+
+// HasCommit is LatestCommit that includes offsets which are not replicated yet, and so may still be lost.
+func (s *Shard) HasCommit(id, topic string, partition int32) bool {
+	g := s.groups.byID[id]
+	return g != nil && g.offsets.committed[topic][partition] != nil
+}
