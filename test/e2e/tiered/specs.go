@@ -136,10 +136,11 @@ var _ = Describe("A cluster with a bucket", Ordered, Label("tiered", "slow"), fw
 
 	It("keeps another cluster out of its prefix, until that one is corrected", func(ctx SpecContext) {
 		intruder := newSite(ctx, c, "intruder", 1, "east")
-		Expect(c.Local.CreateReplicaSet(ctx, intruder.set)).To(Succeed())
+		Expect(c.Client.Create(ctx, intruder.set)).To(Succeed())
 		intruder.await(ctx, intruder.set, fw.HaveFalse(hwv1alpha1.ReplicaSetBucketAvailable).WithReason(hwv1alpha1.ReasonForeignBucket), fw.HaveTrue(hwv1alpha1.ConditionStalled))
+		intruder.await(ctx, intruder.set, fw.HaveFalse(hwv1alpha1.ReplicaSetReady).WithReason(hwv1alpha1.ReasonForeignBucket))
 		intruder.edit(ctx, func(spec *hwv1alpha1.ReplicaSetSpec) { spec.TieredStorage.Prefix = "intruder" })
-		intruder.await(ctx, intruder.set, available)
+		intruder.await(ctx, intruder.set, available, fw.HaveTrue(hwv1alpha1.ReplicaSetReady))
 		intruder.delete(ctx)
 		east.await(ctx, east.set, available)
 	})
