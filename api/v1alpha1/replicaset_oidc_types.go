@@ -84,6 +84,7 @@ type OIDCProviderCA struct {
 }
 
 // OIDCBrokers lists the brokers that cannot fetch an OIDC provider's keys.
+// +structType=atomic
 type OIDCBrokers struct {
 	// withStaleKeys lists those that use the keys on their volumes.
 	// +optional

@@ -5284,6 +5284,7 @@ spec:
                           type: array
                           x-kubernetes-list-type: atomic
                       type: object
+                      x-kubernetes-map-type: atomic
                     oidcProblem:
                       description: oidcProblem is set while a broker cannot fetch
                         the keys of the listener's OIDC provider.
