@@ -168,7 +168,8 @@ func (e Erasure) writePlan(w io.Writer) {
 	}
 	if e.TopicExists {
 		session.Section(w, "Warnings", []string{"The topic still exists, so the current backup and later restore points will have its records. " +
-			"Delete the topic or the records first, and wait until the recovery point is later than that."})
+			"Delete the topic or all of its records first, and wait until the recovery point is later than that. " +
+			"Deleted records stay in the bucket while they share an object with later ones."})
 	}
 }
 
