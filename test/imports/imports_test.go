@@ -170,6 +170,7 @@ var mayKnow = map[string][]string{
 	"internal/testkit/benchpage":    {"internal/testkit/program"},
 	"internal/testkit/bigcluster":   {"pkg/ident", "pkg/metadata"},
 	"internal/testkit/checkout":     {},
+	"internal/testkit/delayproxy":   {},
 	"internal/testkit/imagetest":    {"pkg/metadata"},
 	"internal/testkit/kafkacluster": {"internal/procs"},
 	"internal/testkit/nodeproc":     {"internal/procs"},
