@@ -37,25 +37,22 @@ func sendRestore(ctx context.Context, connection cluster.Connection, o *observed
 	return outcome{}
 }
 
-// withdraw removes the request for a topic. It returns false if that must be repeated. Nodes that reject it have none.
-func withdraw(ctx context.Context, connection cluster.Connection, topic string) bool {
-	err := alterMarks(ctx, connection, backupmark.TopicRestore{Name: topic}.Remove())
-	if _, refused := errors.AsType[*cluster.RefusedError](err); err != nil && !refused {
-		log.FromContext(ctx).Info("failed to remove the restore request; retrying", "topic", topic, "error", err.Error())
-		return false
-	}
-	return true
-}
-
-// withdrawObsolete updates o.state to metadata without the request, which shows whether the restore began before.
+// withdrawObsolete removes the Topic's request, unless the restore has begun after o.state. It updates o.state to
+// metadata that shows the outcome, and returns false if it must be repeated. Nodes that reject it have no request.
 func withdrawObsolete(ctx context.Context, connection cluster.Connection, o *observed) bool {
-	name := o.t.EffectiveTopic()
-	if !withdraw(ctx, connection, name) {
+	seen, found := o.storedRequest()
+	if !found {
+		seen = backupmark.TopicRestore{Name: o.t.EffectiveTopic()}
+		seen.Requester = string(o.t.UID)
+	}
+	err := alterMarks(ctx, connection, seen.Remove())
+	if _, refused := errors.AsType[*cluster.RefusedError](err); err != nil && !refused {
+		log.FromContext(ctx).Info("failed to remove the restore request; retrying", "topic", seen.Name, "error", err.Error())
 		return false
 	}
 	o.state = cluster.Await(ctx, connection, func(image *metadata.Image) bool {
-		stored, found := backupmark.TopicRestoreOf(image, name)
-		return !found || stored.Requester != string(o.t.UID)
+		stored, found := backupmark.TopicRestoreOf(image, seen.Name)
+		return !found || !stored.SameAttempt(seen)
 	})
 	return true
 }

@@ -254,6 +254,17 @@ func TestOnlyItsOwnUnrecordedRestoreIsDeletedWithATopic(t *testing.T) {
 	}
 }
 
+func TestWithdrawalThatRacesWithTheStartKeepsTheRequest(t *testing.T) {
+	c := newRestoreCase(t)
+	c.store(backupmark.Problem{})
+	o := c.observe()
+	c.begin()
+	done := withdrawObsolete(t.Context(), c.cluster.Open(cluster.Target{}, func(cluster.Change) {}), &o)
+	if stored, _ := c.cluster.TopicRestore("shop.orders"); !done || !stored.Begun() || !o.restoredForTopic() {
+		t.Errorf("got %t and the request %+v", done, stored)
+	}
+}
+
 func TestSkippedGroupOffsetsAreALoss(t *testing.T) {
 	c := newRestoreCase(t)
 	c.begin()

@@ -94,20 +94,26 @@ func (s State) values() map[string]string {
 	return values
 }
 
-// Changes are new values by key. A nil value deletes its key.
-type Changes map[string]*string
+// Changes has the change of each key.
+type Changes map[string]change
+
+type change struct {
+	op kmsg.IncrementalAlterConfigOp
+	// value is the new one. For the deletion of a TopicRestore, it is the one that the sender has seen.
+	value *string
+}
 
 // ChangesFrom returns what turns the recorded state into s. It is empty if they are equal.
 func (s State) ChangesFrom(recorded State) Changes {
 	changes, wanted, old := Changes{}, s.values(), recorded.values()
 	for key, value := range wanted {
 		if old[key] != value {
-			changes[key] = &value
+			changes[key] = change{kmsg.IncrementalAlterConfigOpSet, &value}
 		}
 	}
 	for key := range old {
 		if _, remains := wanted[key]; !remains {
-			changes[key] = nil
+			changes[key] = change{op: kmsg.IncrementalAlterConfigOpDelete}
 		}
 	}
 	return changes
@@ -120,10 +126,7 @@ func (c Changes) Request() *kmsg.IncrementalAlterConfigsRequest {
 		ResourceType: kmsg.ConfigResourceTypeBroker, ResourceName: ResourceName,
 	}
 	for _, key := range slices.Sorted(maps.Keys(c)) {
-		config := kmsg.IncrementalAlterConfigsRequestResourceConfig{Name: key, Value: c[key]}
-		if config.Value == nil {
-			config.Op = kmsg.IncrementalAlterConfigOpDelete
-		}
+		config := kmsg.IncrementalAlterConfigsRequestResourceConfig{Name: key, Op: c[key].op, Value: c[key].value}
 		resource.Configs = append(resource.Configs, config)
 	}
 	return &kmsg.IncrementalAlterConfigsRequest{Resources: []kmsg.IncrementalAlterConfigsRequestResource{resource}}
@@ -140,18 +143,19 @@ func Alters(request kmsg.Request) bool {
 	return ok && slices.ContainsFunc(alter.Resources, Names)
 }
 
-// Records returns those that apply a request for the resource. A restore that has begun can only be removed: the
-// operator may repeat its request with outdated metadata, which must not restore the topic twice.
+// Records returns those that apply a request for the resource. It skips the change of a TopicRestore that outdated
+// metadata has caused.
 func Records(image *metadata.Image, r *kmsg.IncrementalAlterConfigsRequestResource) (records []metadata.Record) {
-	for _, change := range r.Configs {
-		old, set := configs(image).Get(change.Name)
+	for _, c := range r.Configs {
+		old, set := configs(image).Get(c.Name)
 		switch {
-		case change.Op == kmsg.IncrementalAlterConfigOpDelete || change.Value == nil:
+		case isOutdated(image, c):
+		case c.Op == kmsg.IncrementalAlterConfigOpDelete || c.Value == nil:
 			if set {
-				records = append(records, record(change.Name, nil))
+				records = append(records, record(c.Name, nil))
 			}
-		case old != *change.Value && !repeatsBegunRestore(image, change.Name, *change.Value):
-			records = append(records, record(change.Name, change.Value))
+		case old != *c.Value:
+			records = append(records, record(c.Name, c.Value))
 		}
 	}
 	return records

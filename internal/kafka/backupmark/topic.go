@@ -6,6 +6,8 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/twmb/franz-go/pkg/kmsg"
+
 	"github.com/highwater-io/highwater/pkg/ident"
 	"github.com/highwater-io/highwater/pkg/metadata"
 )
@@ -58,6 +60,11 @@ func (r TopicRestore) SameRequest(o TopicRestore) bool {
 		r.ReplicationFactor == o.ReplicationFactor && maps.Equal(r.Configs, o.Configs)
 }
 
+// SameAttempt reports whether both are of one Topic, and have created either the same topic or none.
+func (r TopicRestore) SameAttempt(o TopicRestore) bool {
+	return r.Requester == o.Requester && r.TopicID == o.TopicID
+}
+
 // TopicRestoreOf returns the request for a new topic.
 func TopicRestoreOf(image *metadata.Image, name string) (TopicRestore, bool) {
 	r := read[TopicRestore](image, restorePrefix+name)
@@ -78,10 +85,16 @@ func TopicRestores(image *metadata.Image) (all []TopicRestore) {
 }
 
 // Set returns the change that stores the request.
-func (r TopicRestore) Set() Changes { return Changes{restorePrefix + r.Name: new(encode(r))} }
+func (r TopicRestore) Set() Changes {
+	return Changes{restorePrefix + r.Name: {kmsg.IncrementalAlterConfigOpSet, new(encode(r))}}
+}
 
-// Remove returns the change that removes it.
-func (r TopicRestore) Remove() Changes { return Changes{restorePrefix + r.Name: nil} }
+// Remove returns the change that removes the stored request, if SameAttempt still holds for it. A restore that has
+// begun meanwhile thus keeps its restore point.
+func (r TopicRestore) Remove() Changes {
+	seen := TopicRestore{TopicSource: TopicSource{Requester: r.Requester}, TopicID: r.TopicID}
+	return Changes{restorePrefix + r.Name: {kmsg.IncrementalAlterConfigOpDelete, new(encode(seen))}}
+}
 
 // Record is Set for the controller.
 func (r TopicRestore) Record() *metadata.ConfigRecord {
@@ -91,10 +104,20 @@ func (r TopicRestore) Record() *metadata.ConfigRecord {
 // Removal is Remove for the controller.
 func (r TopicRestore) Removal() *metadata.ConfigRecord { return record(restorePrefix+r.Name, nil) }
 
-func repeatsBegunRestore(image *metadata.Image, key, value string) bool {
-	name, isRestore := strings.CutPrefix(key, restorePrefix)
+// isOutdated reports whether the sender of a change has missed the start or the replacement of a restore. The change
+// would release the restore point of a running restore, or restore a topic twice.
+func isOutdated(image *metadata.Image, c kmsg.IncrementalAlterConfigsRequestResourceConfig) bool {
+	name, isRestore := strings.CutPrefix(c.Name, restorePrefix)
 	stored, exists := TopicRestoreOf(image, name)
-	var next TopicRestore
-	return isRestore && exists && stored.Begun() &&
-		json.Unmarshal([]byte(value), &next) == nil && next.Requester == stored.Requester
+	var sent TopicRestore
+	switch {
+	case !isRestore || !exists:
+		return false
+	case c.Value == nil || json.Unmarshal([]byte(*c.Value), &sent) != nil:
+		return true
+	case c.Op == kmsg.IncrementalAlterConfigOpDelete:
+		return !stored.SameAttempt(sent)
+	}
+	_, hasTopic := image.TopicByID(stored.TopicID)
+	return stored.Begun() && (hasTopic || sent.Requester == stored.Requester)
 }
