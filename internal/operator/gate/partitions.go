@@ -134,7 +134,8 @@ func (g *Gate) Retire(id ident.NodeID) string {
 	}
 	for _, r := range g.Hosted(id) {
 		if left := g.inSync(r, []ident.NodeID{id}); left < r.minISR {
-			return fmt.Sprintf("partition %s has %d intact in-sync replicas on other brokers and needs %d", r, left, r.minISR)
+			return fmt.Sprintf("%s has %d intact in-sync replicas on other brokers and needs %d",
+				Names([]Replica{r}), left, r.minISR)
 		}
 	}
 	return ""
@@ -160,8 +161,17 @@ func (g *Gate) Outages(id ident.NodeID) []string {
 	return outages
 }
 
-// Names lists the first few partitions for a message.
+// Names lists the first few partitions for a message. It points out a restore, because no replica can copy a partition
+// that awaits one.
 func Names(replicas []Replica) string {
+	if i := slices.IndexFunc(replicas, func(r Replica) bool { return r.AwaitsRestore }); i >= 0 {
+		return fmt.Sprintf("%s (topic %s is still being restored: see its Topic's condition Restored, or delete the topic)",
+			list(replicas), replicas[i].Topic)
+	}
+	return list(replicas)
+}
+
+func list(replicas []Replica) string {
 	const listed = 3
 	if len(replicas) == 1 {
 		return "partition " + replicas[0].String()
