@@ -71,6 +71,12 @@ var _ = Describe("A Topic with a restore", Label("topic"), func() {
 		eventuallyRejected(ctx, t, hwv1alpha1.ReasonTopicExists)
 		Expect(requested("orders")()).To(BeFalse())
 
+		By("requesting the restore again once that topic is deleted")
+		f.cluster.RemoveTopic(f.cluster.TopicID("orders"))
+		Eventually(requested("orders")).Should(BeTrue())
+		f.cluster.MakeTopic(cluster.NewTopic{Name: "orders", Partitions: 1, ReplicationFactor: 3})
+		Eventually(requested("orders")).Should(BeFalse())
+
 		By("deleting a Topic whose restore has not begun")
 		change(ctx, t, func(t *hwv1alpha1.Topic) { t.Spec.Topic = "other" })
 		Eventually(requested("other")).Should(BeTrue())

@@ -12,8 +12,10 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
+	"github.com/highwater-io/highwater/controllers/internal/tenants"
 	"github.com/highwater-io/highwater/controllers/report"
 	"github.com/highwater-io/highwater/internal/operator/apiview"
+	"github.com/highwater-io/highwater/internal/operator/tenancy"
 	"github.com/highwater-io/highwater/pkg/metadata"
 	"github.com/highwater-io/highwater/pkg/topicconfig"
 )
@@ -87,6 +89,9 @@ func setUploadsCurrent(c *report.Conditions, f facts, partition *metadata.Partit
 		c.Keep(condition)
 	case entry.Behind != nil:
 		reason, prefix, text := entry.Behind.Reason, fmt.Sprintf("broker %d: ", partition.Leader), entry.Behind.Message
+		if tenancy.IsTenant(f.p) {
+			text = tenants.TieringText(*entry.Behind)
+		}
 		if !slices.Contains(hwv1alpha1.ConditionTable, hwv1alpha1.ConditionRow{Kind: hwv1alpha1.KindPartition, Type: condition, Status: metav1.ConditionFalse, Reason: reason}) {
 			reason, text = hwv1alpha1.ReasonBacklog, reason+": "+text // A later release has chosen it.
 		}

@@ -34,8 +34,8 @@ func setRestored(c *report.Conditions, o observed, now metav1.Time) *hwv1alpha1.
 	switch {
 	case restoreCompleted(t) && (t.Status.TopicID != "" || o.state.Image == nil || o.kafkaTopic() != nil):
 		// A leader's report can show the end before the operator's metadata has the loss.
-		if lost := o.losses(); stored != nil && stored.Reason == hwv1alpha1.ReasonRestoreComplete && own && len(lost) > 0 {
-			c.Set(condition, metav1.ConditionTrue, hwv1alpha1.ReasonRestoredWithLoss, stored.Message+lossText(lost))
+		if lost := o.losses(); stored != nil && stored.Status == metav1.ConditionTrue && own && len(lost) > 0 {
+			c.Set(condition, metav1.ConditionTrue, hwv1alpha1.ReasonRestoredWithLoss, withLosses(stored.Message, lost))
 		} else if !c.Keep(condition) {
 			c.Set(condition, metav1.ConditionTrue, hwv1alpha1.ReasonRestoreComplete, "")
 		}
@@ -102,7 +102,7 @@ func setBegun(c *report.Conditions, o observed, origin restoremark.Origin, now m
 	status.CompletedAt = &now
 	reason, message := hwv1alpha1.ReasonRestoreComplete, "restored "+sourceText(origin.Topic, status)
 	if lost := o.losses(); len(lost) > 0 {
-		reason, message = hwv1alpha1.ReasonRestoredWithLoss, message+lossText(lost)
+		reason, message = hwv1alpha1.ReasonRestoredWithLoss, withLosses(message, lost)
 	} else if len(restoremark.Losses(o.state.Image)) >= restoremark.MaxLosses {
 		message += "; the cluster's list of skipped records is full, so a loss would not be named"
 	}
@@ -121,6 +121,7 @@ func setBegun(c *report.Conditions, o observed, origin restoremark.Origin, now m
 // remainingWork returns the zero value once the restore is complete. What needs an action comes first.
 func (o observed) remainingWork() restoring.Finding {
 	topics := restoring.Topics{Kind: hwv1alpha1.KindTopic, Image: o.state.Image, Sorted: []*metadata.Topic{o.kafkaTopic()}, Report: o.report}
+	topics.Tenant = tenancy.IsTenant(o.t)
 	stored := o.storedRestored()
 	records := topics.Remaining(stored)
 	if records.Reason != "" && stored.Reason != "" && stored.Reason != hwv1alpha1.ReasonPending && !o.leadersAsked() {
@@ -184,7 +185,15 @@ func (o observed) losses() (texts []string) {
 	return texts
 }
 
-func lossText(lost []string) string { return "; it lacks " + nodeapi.JoinRanges(lost) }
+// withLosses sets the second clause of a completed restore's message.
+func withLosses(message string, lost []string) string {
+	const lacks = "it lacks "
+	clauses := strings.Split(message, "; ")
+	if len(clauses) > 1 && strings.HasPrefix(clauses[1], lacks) {
+		clauses = slices.Delete(clauses, 1, 2)
+	}
+	return strings.Join(slices.Insert(clauses, 1, lacks+nodeapi.JoinRanges(lost)), "; ")
+}
 
 func timeOf(ms int64) metav1.Time { return metav1.NewTime(time.UnixMilli(ms).Truncate(time.Second)) }
 

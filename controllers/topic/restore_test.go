@@ -1,6 +1,7 @@
 package topic
 
 import (
+	"fmt"
 	"strings"
 	"testing"
 	"time"
@@ -215,7 +216,31 @@ func TestARestoreIsCompleteOnlyWithItsRecordsAndGroups(t *testing.T) {
 	c.cluster.Commit(restoremark.Loss{Topic: id, Text: "shop.orders-0 offsets 1-2"}.Record())
 	c.expect(hwv1alpha1.ReasonRestoredWithLoss, "it lacks shop.orders-0 offsets 1-2", false)
 	c.topic.Spec.Restore = nil
-	c.expect(hwv1alpha1.ReasonRestoredWithLoss, "it lacks shop.orders-0 offsets 1-2", false)
+	c.cluster.Commit(restoremark.Loss{Topic: id, Text: "shop.orders-1 offsets 3-4"}.Record())
+	for range 2 {
+		c.expect(hwv1alpha1.ReasonRestoredWithLoss,
+			"00:55:00Z; it lacks shop.orders-0 offsets 1-2, shop.orders-1 offsets 3-4; these groups keep", false)
+	}
+}
+
+func TestOnlyTheReplicaSetsNamespaceSeesTheStoresError(t *testing.T) {
+	const failure = "lookup acme.s3.example: no such host"
+	for namespace, want := range map[string]string{"kafka": failure, "shop": "ask the administrator"} {
+		for _, problem := range []nodeapi.TieringProblem{
+			{Reason: nodeapi.Recovering, Message: failure, Retrying: true},
+			{Reason: nodeapi.StoreUnreachable, Message: failure},
+		} {
+			c := newRestoreCase(t)
+			c.topic.Namespace = namespace
+			c.begin()
+			entries := []nodeapi.TieredPartition{{TopicID: c.cluster.TopicID("shop.orders"), Behind: &problem}}
+			c.facts.SetTiering(0, cluster.NewNodeTiering("pod", &nodeapi.TieringReport{Partitions: entries}))
+			c.expect(problem.Reason, want, false)
+			if status := fmt.Sprint(c.topic.Status.Conditions); strings.Contains(status, "acme") != (want == failure) {
+				t.Errorf("namespace %s reads %s", namespace, status)
+			}
+		}
+	}
 }
 
 func TestAnEditThatRacesWithTheStartIsReported(t *testing.T) {

@@ -12,6 +12,7 @@ import (
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
 	"github.com/highwater-io/highwater/controllers/cluster"
+	"github.com/highwater-io/highwater/controllers/internal/tenants"
 	"github.com/highwater-io/highwater/internal/kafka/restoremark"
 	"github.com/highwater-io/highwater/internal/nodeapi"
 	"github.com/highwater-io/highwater/internal/operator/apiview"
@@ -38,8 +39,10 @@ func (f Finding) Steady(before Finding) Finding {
 // Topics are restored together.
 type Topics struct {
 	// Kind is that of the object with the condition.
-	Kind  string
-	Image *metadata.Image
+	Kind string
+	// Tenant is set if that object is a tenant's.
+	Tenant bool
+	Image  *metadata.Image
 	// Sorted has a stable order, so that a message names the same partition each time.
 	Sorted []*metadata.Topic
 	// Report returns a leader's report, or the zero value.
@@ -148,7 +151,11 @@ func (t Topics) reported(p partition) (Finding, bool) {
 		return Finding{}, false
 	}
 	row := hwv1alpha1.ConditionRow{Kind: t.Kind, Type: hwv1alpha1.ReplicaSetRestored, Status: metav1.ConditionFalse, Reason: problem.Reason}
-	return Findingf(problem.Reason, "%s: %s", p, problem.Message), slices.Contains(hwv1alpha1.ConditionTable, row)
+	text := problem.Message
+	if t.Tenant {
+		text = tenants.TieringText(*problem)
+	}
+	return Findingf(problem.Reason, "%s: %s", p, text), slices.Contains(hwv1alpha1.ConditionTable, row)
 }
 
 // MayNeedSource is true in doubt, because a complete restore invites the deletion of the source. A tiered partition copies after
