@@ -55,7 +55,7 @@ func (c comparison) run(ctx context.Context) (report.Workload, error) {
 		who.series.Rounds = samples[i]
 		result[who.cluster.System] = who.series
 	}
-	fmt.Printf("%-11s took %v\n", c.workload.Name, time.Since(began).Round(time.Second))
+	fmt.Printf("%-12s took %v\n", c.workload.Name, time.Since(began).Round(time.Second))
 	return result, nil
 }
 
@@ -70,6 +70,7 @@ func forEach(ctx context.Context, contenders []*contender, step func(context.Con
 
 // prepare opens the session, and warms the system up until it is stable or the time is up. The floor gets one round.
 func (c comparison) prepare(ctx context.Context, who *contender) (err error) {
+	who.cluster.SetRoundTrip(c.workload.RoundTrip)
 	if who.session, err = c.workload.Open(ctx, load.Target{Cluster: who.cluster, Scale: c.options.scale}); err != nil {
 		return err
 	}
@@ -120,11 +121,12 @@ func (c comparison) round(ctx context.Context, who *contender, label string, cou
 		}
 	}
 	sample, err := who.session.Round(ctx, meter)
+	sample.RoundTrip = c.workload.RoundTrip
 	if !c.workload.Metered { // the CPU per record of a system that was not warmed up is not comparable
 		sample.CPU, sample.CompilerCPU = 0, 0
 	}
 	if err == nil {
-		fmt.Printf("%-11s %-9s %-9s %v\n", c.workload.Name, label, who.cluster.System, sample)
+		fmt.Printf("%-12s %-9s %-9s %v\n", c.workload.Name, label, who.cluster.System, sample)
 	}
 	return sample, err
 }

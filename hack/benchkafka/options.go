@@ -40,6 +40,9 @@ const (
 	maxWarmup          = 10 * time.Minute
 )
 
+// delayedOnly is the value of -only for the workloads that have their own table in the docs.
+const delayedOnly = report.DelayedPrefix + "*"
+
 var versionPattern = regexp.MustCompile(`^\d+\.\d+\.\d+$`)
 
 func parseOptions(args []string, usage io.Writer) (options, error) {
@@ -48,9 +51,11 @@ func parseOptions(args []string, usage io.Writer) (options, error) {
 	systemName := func(s report.System) string { return string(s) }
 	flags := flag.NewFlagSet("bench-kafka", flag.ContinueOnError)
 	flags.SetOutput(usage)
-	only := flags.String("only", names(load.Workloads(), workloadName), "workloads to run")
+	only := flags.String("only", names(load.Workloads(), workloadName),
+		"workloads to run; * matches any text, so "+delayedOnly+" selects those with a delay between brokers")
 	systems := flags.String("systems", names(report.Systems(), systemName), "systems to run")
-	flags.IntVar(&o.rounds, "rounds", publishedRounds, fmt.Sprintf("measured rounds of each workload, 1 to %d; create, rejoin and idle run at most 3", maxRounds))
+	flags.IntVar(&o.rounds, "rounds", publishedRounds, fmt.Sprintf(
+		"measured rounds of each workload, 1 to %d; create, rejoin, idle and %s run at most 3", maxRounds, delayedOnly))
 	flags.Float64Var(&o.scale, "scale", 1, fmt.Sprintf("factor for the length of a round, %v to %v", minScale, maxScale))
 	flags.DurationVar(&o.warmup, "warmup", 3*time.Minute, fmt.Sprintf("limit of a cluster's first warm-up, 0 to %v; later workloads get half", maxWarmup))
 	flags.StringVar(&o.node, "node", "bin/highwater-node", "Highwater's executable")
@@ -79,8 +84,11 @@ func parseOptions(args []string, usage io.Writer) (options, error) {
 
 func (o options) validate() error {
 	runs := func(s report.System) bool { return slices.Contains(o.systems, s) }
-	complete := len(o.workloads) == len(load.Workloads()) && o.rounds >= publishedRounds && o.scale >= 1 &&
-		runs(report.Highwater) && runs(report.Kafka) && runs(report.Floor)
+	delayed := slices.DeleteFunc(load.Workloads(), func(w load.Workload) bool { return w.Stage != load.Proxied })
+	wholeTables := len(o.workloads) == len(load.Workloads()) && runs(report.Floor) ||
+		slices.EqualFunc(o.workloads, delayed, func(a, b load.Workload) bool { return a.Name == b.Name })
+	complete := wholeTables && o.rounds >= publishedRounds && o.scale >= 1 &&
+		runs(report.Highwater) && runs(report.Kafka)
 	switch {
 	case o.rounds < 1 || o.rounds > maxRounds:
 		return fmt.Errorf("-rounds is %d; use 1 to %d", o.rounds, maxRounds)
@@ -97,7 +105,8 @@ func (o options) validate() error {
 	case o.write && o.warmup == 0:
 		return errors.New("-write does not publish results of a cold JVM; remove -warmup")
 	case o.write && !complete:
-		return fmt.Errorf("-write needs every workload and system, and at least %d full-length rounds; remove -only, -systems, -rounds and -scale", publishedRounds)
+		return fmt.Errorf("-write needs every workload and system, and at least %d full-length rounds; "+
+			"remove -systems, -rounds and -scale, and remove -only or set it to %s", publishedRounds, delayedOnly)
 	}
 	return nil
 }
@@ -111,15 +120,21 @@ func (o options) needsJavaClient() bool {
 	return slices.ContainsFunc(o.workloads, func(w load.Workload) bool { return w.Java })
 }
 
-// choose returns the items that a comma-separated list names, in the order of all.
+// choose returns the items that a comma-separated list of names or patterns selects, in the order of all.
 func choose[T any](flagName, list string, all []T, name func(T) string) ([]T, error) {
 	wanted := strings.Split(list, ",")
+	matches := func(want string, item T) bool {
+		matched, _ := filepath.Match(want, name(item)) // A malformed pattern is reported as an unknown name.
+		return matched
+	}
 	for _, want := range wanted {
-		if !slices.ContainsFunc(all, func(item T) bool { return name(item) == want }) {
+		if !slices.ContainsFunc(all, func(item T) bool { return matches(want, item) }) {
 			return nil, fmt.Errorf("%s has the unknown name %q; choose from %s", flagName, want, names(all, name))
 		}
 	}
-	return slices.DeleteFunc(slices.Clone(all), func(item T) bool { return !slices.Contains(wanted, name(item)) }), nil
+	return slices.DeleteFunc(slices.Clone(all), func(item T) bool {
+		return !slices.ContainsFunc(wanted, func(want string) bool { return matches(want, item) })
+	}), nil
 }
 
 func names[T any](all []T, name func(T) string) string {

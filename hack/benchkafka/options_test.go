@@ -1,7 +1,9 @@
 package main
 
 import (
+	"errors"
 	"io"
+	"os"
 	"path/filepath"
 	"reflect"
 	"strings"
@@ -9,6 +11,7 @@ import (
 
 	"github.com/highwater-io/highwater/hack/benchkafka/load"
 	"github.com/highwater-io/highwater/hack/benchkafka/report"
+	"github.com/highwater-io/highwater/internal/testkit/benchpage"
 )
 
 func TestBadOptionsNameTheRemedy(t *testing.T) {
@@ -24,6 +27,8 @@ func TestBadOptionsNameTheRemedy(t *testing.T) {
 		"-systems=kafka -only=idle":       "add highwater to -systems",
 		"-systems=kafka -profile=x":       "needs highwater",
 		"-write -only=steady":             "-write needs every workload",
+		"-write -only=rtt10-*":            "set it to rtt*",
+		"-only=rtt[":                      `unknown name "rtt["`,
 		"-write -rounds=4":                "-write needs every workload",
 		"-write -scale=0.5":               "-write needs every workload",
 		"-write -systems=highwater,kafka": "-write needs every workload",
@@ -42,11 +47,41 @@ func TestWorkloadsRunInTheirOwnOrder(t *testing.T) {
 	}
 }
 
+func TestAPatternSelectsWorkloadsWithTheirDelays(t *testing.T) {
+	o, err := parseOptions([]string{"-only=rtt*-copy"}, io.Discard)
+	got := names(o.workloads, func(w load.Workload) string { return w.Name + "=" + w.RoundTrip.String() })
+	if err != nil || got != "rtt0-copy=0s,rtt10-copy=10ms,rtt2-copy=2ms" {
+		t.Errorf("got %s, %v", got, err)
+	}
+}
+
+func TestTheDelayedWorkloadsArePublishedWithoutTheOthers(t *testing.T) {
+	page, err := os.ReadFile("../../" + benchpage.Page)
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Chdir(t.TempDir())
+	o, err := parseOptions([]string{"-write", "-only=rtt*"}, io.Discard)
+	_, delayed := allWorkloads().Split()
+	if err := errors.Join(err, writeFile(benchpage.Page, page), publish(delayed, o)); err != nil {
+		t.Fatal(err)
+	}
+	written, err := os.ReadFile(benchpage.Page)
+	loopback, _, _ := strings.Cut(string(page), "<!-- end: make bench-kafka -->")
+	if err != nil || !strings.HasPrefix(string(written), loopback) ||
+		!strings.Contains(string(written), delayed.Markdown()) {
+		t.Errorf("got %v and the page:\n%s", err, written)
+	}
+}
+
 // allWorkloads returns results in which every system ran all its workloads.
 func allWorkloads() report.Results {
 	series := report.Series{Rounds: make([]report.Sample, publishedRounds)}
 	for i := range series.Rounds {
-		series.Rounds[i] = report.Sample{Records: 1, Elapsed: 2, CPU: 3, P50: 4, P99: 5, UndisturbedP99: 4, NodeCPU: 1, PeakRSS: 6}
+		series.Rounds[i] = report.Sample{
+			Records: 1, Bytes: 7, Elapsed: 2, CPU: 3, P50: 4, P99: 5, UndisturbedP99: 4, NodeCPU: 1, PeakRSS: 6,
+			RoundTrip: 2,
+		}
 	}
 	results := report.Results{Scale: 1, Release: "0.3.0", Workloads: map[string]report.Workload{}}
 	for _, w := range load.Workloads() {

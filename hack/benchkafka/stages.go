@@ -13,7 +13,8 @@ import (
 
 // runStages adds each selected workload to results.
 func runStages(ctx context.Context, o options, dir string, results map[string]report.Workload) error {
-	for _, stage := range []load.Stage{load.Plaintext, load.TLS, load.Crowded, load.Alone, load.Unstarted} {
+	stages := []load.Stage{load.Plaintext, load.TLS, load.Crowded, load.Alone, load.Unstarted, load.Proxied}
+	for _, stage := range stages {
 		if err := runStage(ctx, o, stage, filepath.Join(dir, fmt.Sprint("stage-", stage)), results); err != nil {
 			return err
 		}
@@ -40,7 +41,7 @@ func runStage(ctx context.Context, o options, stage load.Stage, dir string, resu
 		}
 		options := cluster.Options{
 			System: system, Dir: filepath.Join(dir, string(system)), Node: o.node, TLS: stage == load.TLS,
-			Profiling: o.profile != "" && system == report.Highwater,
+			Profiling: o.profile != "" && system == report.Highwater, Proxied: stage == load.Proxied,
 		}
 		if system == report.Release {
 			options.Node = o.releaseNode

@@ -13,6 +13,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"github.com/highwater-io/highwater/hack/benchkafka/report"
+	"github.com/highwater-io/highwater/internal/testkit/delayproxy"
 	"github.com/highwater-io/highwater/test/nodes"
 )
 
@@ -33,6 +34,8 @@ type Options struct {
 	TLS bool
 	// Profiling makes Highwater's nodes serve CPU profiles.
 	Profiling bool
+	// Proxied puts a delay proxy before each node's listener for replication. Clients and the quorum connect directly.
+	Proxied bool
 }
 
 // Process controls a node's process.
@@ -60,6 +63,7 @@ type Cluster struct {
 	clientTLS *tls.Config
 	admin     *kgo.Client
 	topics    int
+	proxies   []*delayproxy.Proxy
 }
 
 // New configures a cluster without starting it.
@@ -99,6 +103,9 @@ func (c *Cluster) Stop() {
 	c.admin.Close()
 	for _, n := range c.Nodes {
 		n.Crash()
+	}
+	for _, p := range c.proxies {
+		p.Close()
 	}
 }
 

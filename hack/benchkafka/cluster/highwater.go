@@ -30,6 +30,11 @@ func (c *Cluster) configureHighwater() error {
 				"--listener-external=", "--advertised-external=",
 			}
 		}
+		if c.Proxied {
+			if n.BindInternal, err = c.proxy(n.Internal, combined.Free); err != nil {
+				return err
+			}
+		}
 		node := Node{Process: n, ID: n.ID, Address: n.External, Metrics: n.HTTP}
 		if c.Profiling {
 			if node.Pprof, err = combined.Free(); err != nil {

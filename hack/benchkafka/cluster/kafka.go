@@ -55,6 +55,14 @@ func (c *Cluster) configureKafka(ctx context.Context) error {
 		return err
 	}
 	for i, n := range combined {
+		if c.Proxied {
+			bind, err := c.proxy(n.Addresses["INTERNAL"], free.Free)
+			if err != nil {
+				return err
+			}
+			n.Properties += fmt.Sprintf("listeners=CONTROLLER://%s,INTERNAL://%s,EXTERNAL://%s\n",
+				n.Addresses["CONTROLLER"], bind, n.Addresses["EXTERNAL"])
+		}
 		c.Nodes = append(c.Nodes, Node{Process: n, ID: int32(i + 1), Address: n.Addresses["EXTERNAL"]})
 	}
 	return combined.Format(ctx, nodes.ClusterID.String())

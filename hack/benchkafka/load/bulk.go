@@ -38,6 +38,7 @@ func (b *bulk) Round(ctx context.Context, meter *Meter) (report.Sample, error) {
 	}
 	p := b.producer
 	sample, err := p.measure(ctx, meter, b.records, func() (int, error) { return b.records, p.sendAll(ctx, b.records) })
+	sample.Bytes = sample.Records * int64(len(p.values[0]))
 	if err == nil && (!b.keepTopic || int64(p.sent+b.records)*int64(len(p.values[0]))*cluster.Size > maxTopicBytes) {
 		err = b.Close(ctx)
 	}

@@ -13,6 +13,7 @@ import (
 // steady produces on a fixed schedule, whether or not earlier records were acknowledged.
 type steady struct {
 	partitions, records int
+	rate                int // in records per second
 
 	*producer
 }
@@ -30,7 +31,7 @@ func (s steady) Round(ctx context.Context, meter *Meter) (report.Sample, error) 
 	sample, err := s.measure(ctx, meter, s.records, func() (int, error) {
 		began := time.Now()
 		for i := 0; i < s.records && ctx.Err() == nil; i++ {
-			due := began.Add(time.Duration(i) * time.Second / steadyRate)
+			due := began.Add(time.Duration(i) * time.Second / time.Duration(s.rate))
 			sleepUntil(due)
 			s.send(ctx, func(r *kgo.Record, err error) {
 				latencies[i] = time.Since(due)

@@ -3,6 +3,7 @@ package load
 
 import (
 	"context"
+	"fmt"
 	"time"
 
 	"github.com/highwater-io/highwater/hack/benchkafka/cluster"
@@ -19,12 +20,15 @@ const (
 	Unstarted // the workload starts its own clusters
 	Crowded   // for one workload, whose partitions would take long to delete and are discarded with the clusters
 	Alone     // like Crowded, with only Highwater and its release running
+	Proxied   // brokers replicate through delay proxies
 )
 
 // Workload is one kind of load.
 type Workload struct {
 	Name  string
 	Stage Stage
+	// RoundTrip is the delay between brokers in the stage Proxied.
+	RoundTrip time.Duration
 	// Floor is set if the floor can run it.
 	Floor bool
 	// HighwaterOnly is set if only Highwater and its release run it.
@@ -76,10 +80,10 @@ func Workloads() []Workload {
 	large := bulk{partitions: 12, records: 200_000, values: randomValues}
 	wide := bulk{partitions: 500, records: 100_000, values: randomValues, keepTopic: true}
 	small := bulk{partitions: 12, records: 1_200_000, values: textValues, lz4: true}
-	paced := steady{partitions: 12, records: 3 * steadyRate}
+	paced := steady{partitions: 12, records: 3 * steadyRate, rate: steadyRate}
 	// Each round fills a file of Highwater's flush journal, so that it includes the deferred syncs of the segments.
 	const journalRecords = 32_000
-	return []Workload{
+	return append([]Workload{
 		{Name: "steady", Floor: true, Metered: true, Counted: true, Open: paced.open},
 		{Name: "single", Floor: true, Metered: true, Counted: true, Open: single{duration: 1500 * time.Millisecond}.open},
 		{Name: "bulk", Floor: true, Metered: true, Open: large.open},
@@ -104,5 +108,24 @@ func Workloads() []Workload {
 		{Name: "rejoin", Stage: Crowded, Open: rejoin{partitions: 4000}.open},
 		{Name: "idle", Stage: Alone, HighwaterOnly: true, Profiled: true, Open: idle{topics: 5, partitions: 4000, duration: 30 * time.Second}.open},
 		{Name: "cold-start", Stage: Unstarted, Open: openColdStart},
+	}, delayedWorkloads()...)
+}
+
+// delayedWorkloads warm up only without delay, because a delay leaves a JVM too few requests for that.
+func delayedWorkloads() (all []Workload) {
+	onePartition := bulk{partitions: 1, records: 150_000, values: randomValues}
+	for _, millis := range []int{0, 10, 2} {
+		add := func(name string, w Workload) {
+			w.Name = fmt.Sprint(report.DelayedPrefix, millis, "-", name)
+			w.Stage, w.RoundTrip, w.Profiled = Proxied, time.Duration(millis)*time.Millisecond, true
+			all = append(all, w)
+		}
+		add("single", Workload{Metered: millis == 0, Open: single{duration: time.Second}.open})
+		if millis > 0 {
+			add("steady", Workload{Open: steady{partitions: 12, records: 3000, rate: 1000}.open})
+		}
+		add("bulk", Workload{Metered: millis == 0, Open: onePartition.open})
+		add("copy", Workload{Open: replicaCopy{bytes: 500e6}.open})
 	}
+	return all
 }

@@ -32,6 +32,11 @@ var (
 	elapsedFactor = metric{value: elapsed.value, format: formatFactor, relative: true}
 	nodeLoad      = metric{value: Sample.nodeLoad, format: formatLoad, highwaterOnly: true}
 	nodeRSS       = metric{value: rss.value, format: formatMebibytes, memory: true, highwaterOnly: true}
+
+	p50RoundTrips   = metric{value: Sample.p50RoundTrips, format: formatRoundTrips}
+	p99RoundTrips   = metric{value: Sample.p99RoundTrips, format: formatRoundTrips}
+	bandwidth       = metric{value: Sample.bytesPerSecond, format: formatBandwidth, higherIsBetter: true}
+	bandwidthFactor = metric{value: Sample.bytesPerSecond, format: formatFactor, relative: true}
 )
 
 // significant formats a value with the given number of significant digits, or more if its integer part is longer.
@@ -53,6 +58,10 @@ func formatNanoseconds(value float64) string {
 }
 
 func formatBytes(value float64) string { return fmt.Sprintf("%.0f MB", value/1e6) }
+
+func formatBandwidth(value float64) string { return formatBytes(value) + "/s" }
+
+func formatRoundTrips(value float64) string { return significant(value, 3) + " round trips" }
 
 func formatMebibytes(value float64) string { return fmt.Sprintf("%.0f MiB", value/(1<<20)) }
 
@@ -85,6 +94,12 @@ func (s Sample) String() string {
 	}
 	if s.P99 > 0 {
 		parts = append(parts, "p50 "+formatNanoseconds(float64(s.P50)), "p99 "+formatNanoseconds(float64(s.P99)))
+	}
+	if s.P99 > 0 && s.RoundTrip > 0 {
+		parts = append(parts, significant(s.p50RoundTrips(), 3)+" and "+formatRoundTrips(s.p99RoundTrips()))
+	}
+	if s.Bytes > 0 {
+		parts = append(parts, formatBandwidth(s.bytesPerSecond()))
 	}
 	if s.UndisturbedP99 > 0 {
 		parts = append(parts, "undisturbed p99 "+formatNanoseconds(float64(s.UndisturbedP99)))

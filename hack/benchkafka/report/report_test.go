@@ -87,6 +87,27 @@ The idle systems used a median of 2% of a core during a round, and at most 3%.
 	}
 }
 
+func TestDelayedRowsAreInRoundTripsAndRelativeToNoDelay(t *testing.T) {
+	const ms = time.Millisecond
+	r := Results{Workloads: map[string]Workload{
+		"rtt2-steady": {Highwater: thrice(Sample{P50: 3 * ms, P99: 5 * ms, RoundTrip: 2 * ms})},
+		"rtt10-bulk":  {Highwater: thrice(Sample{Bytes: 160e6, Elapsed: 2 * time.Second})},
+		"rtt0-bulk":   {Highwater: thrice(Sample{Bytes: 100e6, Elapsed: time.Second})},
+	}}
+	want := `| Measurement | Highwater | Kafka | Ratio (min–max) |
+|---|---:|---:|---:|
+| 10 ms: bulk into 1 partition | 80 MB/s |  |  |
+| 10 ms: that rate relative to no delay | 0.80 × |  |  |
+| 2 ms: p50 latency, steady 1,000/s | 1.50 round trips |  |  |
+| 2 ms: p99 latency, steady 1,000/s | 2.50 round trips |  |  |
+| No delay: bulk into 1 partition | 100 MB/s |  |  |
+
+`
+	if got := r.comparisonTable(); got != want {
+		t.Errorf("got:\n%s\nwant:\n%s", got, want)
+	}
+}
+
 func TestChartPlacesEachRatioAndMarksLosses(t *testing.T) {
 	type dot struct {
 		X     string `xml:"cx,attr"`

@@ -54,6 +54,10 @@ type Sample struct {
 	P50        time.Duration `json:"p50,omitempty"`
 	P99        time.Duration `json:"p99,omitempty"`
 	CPU        time.Duration `json:"cpu,omitempty"`
+	// Bytes is the size of the records' values in a bulk workload.
+	Bytes int64 `json:"bytes,omitempty"`
+	// RoundTrip is the delay that a proxy added between brokers.
+	RoundTrip time.Duration `json:"roundTrip,omitempty"`
 	// UndisturbedP99 is the P99 of the same load just before a disturbance.
 	UndisturbedP99 time.Duration `json:"undisturbedP99,omitempty"`
 	// NodeCPU is the CPU time of the busiest node.
@@ -81,6 +85,12 @@ func (s Sample) compilerShare() float64 { return float64(s.CompilerCPU) / float6
 func (s Sample) slowdown() float64 { return float64(s.P99) / float64(s.UndisturbedP99) }
 
 func (s Sample) nodeLoad() float64 { return float64(s.NodeCPU) / float64(s.Elapsed) }
+
+func (s Sample) p50RoundTrips() float64 { return float64(s.P50) / float64(s.RoundTrip) }
+
+func (s Sample) p99RoundTrips() float64 { return float64(s.P99) / float64(s.RoundTrip) }
+
+func (s Sample) bytesPerSecond() float64 { return float64(s.Bytes) / s.Elapsed.Seconds() }
 
 func (s Sample) perSecond() float64 {
 	if s.ClientRate > 0 {

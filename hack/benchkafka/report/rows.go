@@ -28,6 +28,9 @@ var maxRounds = map[string]int{"create": 3, "rejoin": 3, "idle": 3}
 
 // Rounds returns how many of the requested rounds a workload runs.
 func Rounds(workload string, requested int) int {
+	if isDelayed(workload) {
+		return min(requested, minJudgedRounds)
+	}
 	return min(requested, cmp.Or(maxRounds[workload], requested))
 }
 
@@ -107,7 +110,7 @@ func (r row) compare(rounds map[System][]float64) comparison {
 // comparisons returns the rows that any system has results for.
 func (r Results) comparisons() []comparison {
 	var all []comparison
-	for _, row := range rows {
+	for _, row := range slices.Concat(rows, delayedRows) {
 		rounds := map[System][]float64{}
 		for _, system := range Systems() {
 			if values := r.rounds(row, system); len(values) > 0 {
@@ -146,11 +149,20 @@ func (r Results) rounds(row row, system System) []float64 {
 var floorWorkloads = []string{"steady", "single", "bulk", "bulk-lz4", "bulk-500", "consume"}
 
 // Complete returns an error unless every row has the full-length rounds of a request for minRounds, on each system that it needs.
+// It ignores a part of Split that did not run at all.
 func (r Results) Complete(minRounds int) error {
 	if r.Scale < 1 {
 		return fmt.Errorf("the rounds were shortened by -scale=%v", r.Scale)
 	}
-	for _, row := range rows {
+	loopback, delayed := r.Split()
+	var expected []row
+	if len(loopback.Workloads) > 0 {
+		expected = rows
+	}
+	if len(delayed.Workloads) > 0 {
+		expected = slices.Concat(expected, delayedRows)
+	}
+	for _, row := range expected {
 		want := Rounds(row.workloads[0], minRounds)
 		for _, system := range Systems() {
 			needed := system == Highwater || system == Release && r.Release != "" ||

@@ -30,18 +30,21 @@ func (r Results) Comparison() string {
 func (r Results) Diagnostics() string { return r.countTable() + r.conditions() }
 
 func (r Results) comparisonTable() string {
-	table := benchpage.Table{
-		Columns: []string{"Measurement", "Highwater", "Kafka", "Ratio (min–max)", "Floor", "Ratio to floor"},
+	table := benchpage.Table{Columns: []string{"Measurement", "Highwater", "Kafka", "Ratio (min–max)"}}
+	hasFloor := slices.ContainsFunc(r.comparisons(), func(c comparison) bool { return c.values[Floor].Rounds > 0 })
+	if hasFloor {
+		table.Columns = append(table.Columns, "Floor", "Ratio to floor")
 	}
 	if r.Release != "" {
 		table.Columns = append(table.Columns, r.Release, "Ratio to "+r.Release)
 	}
 	for _, c := range r.comparisons() {
 		value := func(system System) string { return median(c.values[system], c.metric.format) }
-		cells := []string{
-			c.title, value(Highwater), value(Kafka), formatSpread(c.ratios[Kafka]),
-			value(Floor), median(c.ratios[Floor], formatRatio), value(Release), formatSpread(c.ratios[Release]),
+		cells := []string{c.title, value(Highwater), value(Kafka), formatSpread(c.ratios[Kafka])}
+		if hasFloor {
+			cells = append(cells, value(Floor), median(c.ratios[Floor], formatRatio))
 		}
+		cells = append(cells, value(Release), formatSpread(c.ratios[Release]))
 		table.Add(cells[:len(table.Columns)]...)
 	}
 	return table.String()
