@@ -31,10 +31,10 @@
 //
 // # Mirrors and tiered storage
 //
-// The invariants are in mirror_check.go and tier_check.go. Both kinds model the controller and the loops. Mirror
-// schedules have elections on both sides, truncations of the source, and delayed and partial responses. Tier schedules
-// have failed, lost and late store requests, power loss and replaced volumes. Each archiver is suspended before and
-// after every request, so deposed and current leaders interleave.
+// The invariants are in mirror_check.go, tier_check.go and tier_points.go. Both kinds model the controller and the
+// loops. Mirror schedules have elections on both sides, truncations of the source, and delayed and partial responses.
+// Tier schedules have failed, lost and late store requests, power loss and replaced volumes. Each archiver is suspended
+// before and after every request, so deposed and current leaders interleave. So do the keepers of restore points.
 //
 // Tier schedules read without the cache. They do not mirror a tiered topic, corrupt segments, inject broker faults into
 // a restore, or combine compaction with unclean elections or deletions.

@@ -65,9 +65,22 @@ type Mark struct {
 	Partitions int32 `json:"partitions"`
 }
 
-// FirstEpoch is the leader epoch at which every restored partition of the topic starts. It is at least 10,000 above each leader
-// epoch of the topic in the source's metadata.
+// EpochGap covers the elections in the source after its metadata was uploaded, whose epochs clients and records can have.
+const EpochGap = 10_000
+
+// FirstEpoch is the leader epoch at which every restored partition of the topic starts. It is at least EpochGap above
+// each leader epoch of the topic in the source's metadata.
 func (m Mark) FirstEpoch() ident.Epoch { return m.Epoch }
+
+// WasRestored distinguishes the topics of a restored cluster from those created in it later, by their leader epoch.
+func WasRestored(image *metadata.Image, name string) bool {
+	topic, exists := image.Topic(name)
+	if !exists {
+		return false
+	}
+	first, exists := topic.Partition(0)
+	return exists && first.LeaderEpoch >= EpochGap
+}
 
 // Started returns the progress of an import that has begun or is done.
 func Started(image *metadata.Image) (Progress, bool) { return read[Progress](image, progressKey) }

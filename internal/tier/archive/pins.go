@@ -58,13 +58,10 @@ type pageResult struct {
 
 // Objects returns an object itself, or those of a page.
 func (p *Pages) Objects(ctx context.Context, e layout.Extent) ([]layout.Extent, error) {
-	if !e.IsPage() {
-		return []layout.Extent{e}, nil
-	}
 	key := pageKey{e.Name, int64(e.End)}
 	result, known := p.read[key]
 	if !known {
-		result.objects, result.err = History{Stores: Stores{Own: p.Store}}.Page(ctx, e)
+		result.objects, result.err = History{Stores: Stores{Own: p.Store}}.objects(ctx, e)
 		if p.read == nil {
 			p.read = map[pageKey]pageResult{}
 		}

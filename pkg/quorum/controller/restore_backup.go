@@ -23,9 +23,6 @@ import (
 	"github.com/highwater-io/highwater/pkg/topicconfig"
 )
 
-// restoreEpochGap covers the elections in the source after its metadata was uploaded, whose epochs clients and records can have.
-const restoreEpochGap = 10_000
-
 // A Backup is the validated metadata of another cluster, ready for Restore. It is immutable.
 type Backup struct {
 	source restoremark.Source
@@ -168,10 +165,10 @@ func markFor(topic *metadata.Topic) (mark restoremark.Mark, err error) {
 		mark.Epoch = max(mark.Epoch, p.LeaderEpoch)
 		mark.Partitions++
 	}
-	if mark.Epoch > math.MaxInt32-2*restoreEpochGap {
+	if mark.Epoch > math.MaxInt32-2*restoremark.EpochGap {
 		return mark, errors.New("its leader epochs are exhausted")
 	}
-	mark.Epoch += restoreEpochGap
+	mark.Epoch += restoremark.EpochGap
 	return mark, nil
 }
 

@@ -59,7 +59,7 @@ func (t *topicSettings) parse(image *metadata.Image, topic string) (topicconfig.
 		return parsedValues{link.Effective(values), invalid, link.RetentionStartsAtMs()}
 	})
 	nowMs := t.env.Clock.WallMillis()
-	if source := restoremark.SourceOf(image, topic); source.StartedAtMs > 0 && wasRestored(image, topic) {
+	if source := restoremark.SourceOf(image, topic); source.StartedAtMs > 0 && restoremark.WasRestored(image, topic) {
 		entry.values.RetentionMs = source.Retention(entry.values.RetentionMs, nowMs)
 		// Like a Mirror's copy, a restored log has other segments than its source.
 		entry.retentionStartsAtMs = max(entry.retentionStartsAtMs, source.StartedAtMs+mirrorlink.RetentionDelay.Milliseconds())
@@ -70,18 +70,6 @@ func (t *topicSettings) parse(image *metadata.Image, topic string) (topicconfig.
 		entry.values.RetentionMs, entry.values.RetentionBytes = -1, -1
 	}
 	return entry.values, entry.invalid
-}
-
-// wasRestored tells the topics of a restored cluster from those that were created in it later, by the leader epoch that
-// restoremark.Mark.FirstEpoch guarantees.
-func wasRestored(image *metadata.Image, name string) bool {
-	const leastFirstEpoch = 10_000
-	topic, exists := image.Topic(name)
-	if !exists {
-		return false
-	}
-	first, exists := topic.Partition(0)
-	return exists && first.LeaderEpoch >= leastFirstEpoch
 }
 
 func underPressure(dir *logdir.Dir) bool {
