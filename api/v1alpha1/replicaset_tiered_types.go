@@ -125,8 +125,8 @@ type BackupSpec struct {
 	Interval *Duration `json:"interval,omitempty"`
 
 	// keep adds a restore point after every interval, and keeps it for this long, such as 7d. Restore points are thinned
-	// to 1 per hour after an hour, and to 1 per day after a day. Lowering or removing keep does not shorten the life of
-	// those that exist. Release 0.3.0 does not support it.
+	// to 1 per hour after an hour, 2 per day after a day, and 1 per day after 14 days. Lowering or removing keep does
+	// not shorten the life of those that exist. Release 0.3.0 does not support it.
 	// +optional
 	// +kubebuilder:validation:XValidation:rule="self != '' && self.matches('^([0-9]{1,5}d)?([0-9]+([.][0-9]+)?(ms|s|m|h))*$') && duration(self.replace('d', 'h')) >= duration('1m') && duration(self.replace('d', 'h')).getSeconds() + (self.contains('d') ? int(self.split('d')[0]) : 0) * 23 * 3600 <= 365 * 86400",message="tieredStorage.backup.keep must be between 1m and 365d: write a duration like 12h or 7d"
 	Keep *Duration `json:"keep,omitempty"`

@@ -4413,8 +4413,8 @@ spec:
                       keep:
                         description: |-
                           keep adds a restore point after every interval, and keeps it for this long, such as 7d. Restore points are thinned
-                          to 1 per hour after an hour, and to 1 per day after a day. Lowering or removing keep does not shorten the life of
-                          those that exist. Release 0.3.0 does not support it.
+                          to 1 per hour after an hour, 2 per day after a day, and 1 per day after 14 days. Lowering or removing keep does
+                          not shorten the life of those that exist. Release 0.3.0 does not support it.
                         maxLength: 32
                         minLength: 2
                         type: string

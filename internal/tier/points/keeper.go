@@ -85,6 +85,8 @@ func spacing(age time.Duration) time.Duration {
 		return 5 * time.Minute
 	case age <= 24*time.Hour:
 		return time.Hour
+	case age <= 14*24*time.Hour: // A day would be a large part of a shorter history, and expire all at once.
+		return 12 * time.Hour
 	}
 	return 24 * time.Hour
 }

@@ -46,7 +46,7 @@ func TestThinningKeepsFewerPointsWithAgeAndTheSpecialOnes(t *testing.T) {
 	if !offers(catalog, requested) || !offers(catalog, beforeLoss) || requested.RequestedAtMs == 0 {
 		t.Errorf("%+v or %+v is not among %+v", requested, beforeLoss, offered)
 	}
-	if n := len(offered); n < 12+23+2 || n > 13+24+3+3 {
+	if n := len(offered); n < 12+23+4 || n > 13+24+5+3 {
 		t.Errorf("%d points are offered", n)
 	}
 	for i, p := range offered[1:] {
@@ -57,6 +57,27 @@ func TestThinningKeepsFewerPointsWithAgeAndTheSpecialOnes(t *testing.T) {
 	}
 	if pins := c.keys(layout.PinsDir); len(pins) != 1 {
 		t.Errorf("the idle partition has the pins %v", pins)
+	}
+}
+
+func TestOldPointsAreThinnedTo2AndThen1PerDay(t *testing.T) {
+	k, now := Keeper{Keep: 20 * day}, 30*day
+	var c Catalog
+	c.head.Modified = time.UnixMilli(now.Milliseconds())
+	for at := time.Hour; at <= now; at += time.Hour {
+		var p Point
+		p.AtMs = at.Milliseconds()
+		c.Points = append(c.Offered(), p)
+		k.update(&c, p.AtMs, nil)
+	}
+	perDay := map[int64]int{}
+	for _, p := range c.Offered() {
+		perDay[p.AtMs/day.Milliseconds()]++
+	}
+	for number, want := range map[int64]int{9: 0, 10: 1, 15: 1, 16: 2, 28: 2, 29: 24} {
+		if perDay[number] != want {
+			t.Errorf("day %d has %d points, want %d", number, perDay[number], want)
+		}
 	}
 }
 
