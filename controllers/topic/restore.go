@@ -68,8 +68,9 @@ func (o observed) judgeRestore() rejection {
 		return reject(hwv1alpha1.ReasonInvalidSpec, "spec.restore.topic names the internal topic %s: name another, and set spec.restore.groups for its group offsets", source.Topic)
 	case o.kafkaTopic() != nil, o.state.Image == nil && existed:
 		return reject(hwv1alpha1.ReasonTopicExists,
-			"topic %s exists, and a restore never overwrites a topic: set another spec.topic and name the source in spec.restore.topic, or remove spec.restore to adopt the existing topic. "+
-				"If a client has just created it, stop the clients and delete that topic with its records; the restore then begins",
+			"topic %s exists, and a restore never overwrites a topic: set another spec.topic and name the source in "+
+				"spec.restore.topic, or remove spec.restore to adopt the existing topic. If a client has just "+
+				"created it, stop the clients and delete that topic with its records; the restore then begins",
 			t.EffectiveTopic())
 	case bucket == nil:
 		return reject(hwv1alpha1.ReasonRefused, "ReplicaSet %s has no bucket to restore from: its spec.tieredStorage must be set, or remove spec.restore for an empty topic", o.set.Name)

@@ -47,7 +47,8 @@ func withdrawObsolete(ctx context.Context, connection cluster.Connection, o *obs
 	}
 	err := alterMarks(ctx, connection, seen.Remove())
 	if _, refused := errors.AsType[*cluster.RefusedError](err); err != nil && !refused {
-		log.FromContext(ctx).Info("failed to remove the restore request; retrying", "topic", seen.Name, "error", err.Error())
+		log.FromContext(ctx).Info("failed to remove the restore request; retrying",
+			"topic", seen.Name, "error", err.Error())
 		return false
 	}
 	o.state = cluster.Await(ctx, connection, func(image *metadata.Image) bool {

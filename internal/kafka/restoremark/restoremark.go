@@ -65,7 +65,7 @@ type Mark struct {
 	Partitions int32 `json:"partitions"`
 }
 
-// EpochGap covers the elections in the source after its metadata was uploaded, whose epochs clients and records can have.
+// EpochGap covers the source's elections after its metadata was uploaded, whose epochs clients and records can have.
 const EpochGap = 10_000
 
 // FirstEpoch is the leader epoch at which every restored partition of the topic starts. It is at least EpochGap above

@@ -165,8 +165,8 @@ func (g *Gate) Outages(id ident.NodeID) []string {
 // that awaits one.
 func Names(replicas []Replica) string {
 	if i := slices.IndexFunc(replicas, func(r Replica) bool { return r.AwaitsRestore }); i >= 0 {
-		return fmt.Sprintf("%s (topic %s is still being restored: see its Topic's condition Restored, or delete the topic)",
-			list(replicas), replicas[i].Topic)
+		const remedy = "see its Topic's condition Restored, or delete the topic"
+		return fmt.Sprintf("%s (topic %s is still being restored: %s)", list(replicas), replicas[i].Topic, remedy)
 	}
 	return list(replicas)
 }
