@@ -111,7 +111,7 @@ func TestBuffersAreNobodyElsesWhileTheyAreUsed(t *testing.T) {
 
 // slowFetch is a consumer that has asked and does not read on.
 type slowFetch struct {
-	t    *testing.T
+	t    testing.TB
 	conn net.Conn
 	size uint32
 }

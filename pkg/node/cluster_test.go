@@ -30,7 +30,7 @@ import (
 
 // testCluster is a cluster of nodes inside the test's process, on real sockets and files.
 type testCluster struct {
-	t      *testing.T
+	t      testing.TB
 	dir    string
 	shared SharedConfig
 	nodes  map[ident.NodeID]*testNode
@@ -47,7 +47,7 @@ type testNode struct {
 // logs collects what nodes say; a failing test prints it.
 type logs struct {
 	mu sync.Mutex
-	t  *testing.T
+	t  testing.TB
 	b  []byte
 }
 
@@ -81,7 +81,7 @@ func newCombinedCluster(t *testing.T, nodes int) *testCluster {
 	return c
 }
 
-func emptyCluster(t *testing.T) *testCluster {
+func emptyCluster(t testing.TB) *testCluster {
 	c := &testCluster{t: t, dir: t.TempDir(), nodes: map[ident.NodeID]*testNode{}}
 	c.shared = SharedConfig{
 		ClusterID: ident.UUID{0: 7, 15: 200},

@@ -36,7 +36,7 @@ type tieredCluster struct {
 }
 
 // prepareTiered returns a cluster with voter 1000 that has not started. Topics are removed from its bucket without a delay.
-func prepareTiered(t *testing.T, brokers int, change func(*nodeapi.Tiering)) *tieredCluster {
+func prepareTiered(t testing.TB, brokers int, change func(*nodeapi.Tiering)) *tieredCluster {
 	t.Helper()
 	c := &tieredCluster{testCluster: emptyCluster(t), firstMs: time.Now().Add(-time.Hour).UnixMilli()}
 	c.tiering = nodeapi.Tiering{Bucket: nodeapi.Bucket{Provider: nodeapi.ProviderDirectory, Bucket: filepath.Join(c.dir, "bucket")}, DeletionDelayMillis: 1}
