@@ -398,6 +398,9 @@ func (c *quorumChecker) sent(n *quorumNode, to ident.NodeID, m raft.Message) {
 		c.tell(n, m.Epoch)
 	case *raft.FetchRequest:
 		c.tell(n, m.Epoch)
+		if m.MaxWait < raft.DefaultFetchMaxWait {
+			c.s.counts.Overlapping++
+		}
 		if flushed := n.q.Log().FlushedOffset(); m.Offset > flushed {
 			c.fail("MajorityReached: node %d acknowledges up to %d and has on disk %d", n.id, m.Offset, flushed)
 		}

@@ -17,6 +17,7 @@ type QuorumCounts struct {
 	Changes, RefusedChanges           int // changes of the voters committed; refused
 	Wiped, LostVoters                 int // disks that were wiped; of these of voters
 	Rots, Found, SetAside, Replaced   int // snapshots damaged; found when served; put aside at a start; nodes that needed a new disk
+	Overlapping                       int // fetches sent behind others
 	Calm                              int // disturbances of a follower that the leader outlived
 }
 

@@ -123,6 +123,7 @@ func (n *quorumNode) boot() {
 			Self: n.key(), ClusterID: "sim", Seed: s.opts.Seed + uint64(n.life)<<32, FetchMaxBytes: s.plan.fetchMaxBytes,
 			ElectionTimeout: s.electionTimeout(), Mutant: s.opts.Mutant, SnapshotChunkBytes: s.plan.snapshotChunk,
 			Endpoints: n.endpoints(), Bootstrap: n.configured(), VoterLagMax: s.plan.voterLagMax,
+			DistantRoundTrip: s.plan.distantRoundTrip(n.life),
 		},
 		WallMillis: n.wallMillis,
 	})

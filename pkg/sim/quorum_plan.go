@@ -36,6 +36,8 @@ type quorumPlan struct {
 	snapshotBytes int // of new metadata make a snapshot due
 	snapshotChunk int32
 	voterLagMax   time.Duration
+	// distant makes the noisy network slow enough for overlapping fetches and larger snapshot chunks.
+	distant bool
 }
 
 func newQuorumPlan(opts QuorumOptions) *quorumPlan {
@@ -75,7 +77,19 @@ func newQuorumPlan(opts QuorumOptions) *quorumPlan {
 	p.faultTime = d.Between(4*time.Second, 10*time.Second)
 	p.faults = drawEvents(opts.Seed, 'f', d, d.Between(0, 500*time.Millisecond), p.faultTime, 20*time.Millisecond, 300*time.Millisecond)
 	p.proposals = drawEvents(opts.Seed, 'p', d, 0, p.faultTime, time.Millisecond, 70*time.Millisecond)
+	if p.distant = d.Chance(600) && p.traits[traitNoise]; p.distant {
+		p.noise.DelayMax += 4 * time.Millisecond
+		p.noise.DelayMin = p.noise.DelayMax / 2
+	}
 	return p
+}
+
+// distantRoundTrip is a node's raft.Config.DistantRoundTrip. After some restarts it is 0, as in earlier releases.
+func (p *quorumPlan) distantRoundTrip(life int) time.Duration {
+	if !p.distant || life%3 == 0 {
+		return 0
+	}
+	return 4 * time.Millisecond
 }
 
 // start puts the plan into the world's queue, without what is left out.

@@ -231,3 +231,24 @@ func TestFollowerOfADeposedLeaderMayDropALaterCommit(t *testing.T) {
 		t.Error(r.Violation)
 	}
 }
+
+func TestConsecutiveCommitsOfADistantQuorumTakeLittleMoreThanARoundTrip(t *testing.T) {
+	const roundTrip, commits = 70 * time.Millisecond, 40
+	s := newQuorumSim(QuorumOptions{Seed: 1, Voters: 3})
+	s.plan.distant, s.plan.fetchMaxBytes, s.plan.snapshotBytes = true, 1<<20, 0
+	clear(s.plan.traits)
+	s.net.Faults = Faults{DelayMin: roundTrip / 2, DelayMax: roundTrip / 2}
+	s.populate()
+	for _, n := range s.nodes {
+		n.boot()
+	}
+	s.until(t, 10*time.Second, "a leader", func() bool { return s.leading(s.w.Dice) != nil })
+	l, start := s.leading(s.w.Dice), s.w.Now()
+	for range commits {
+		l.propose(s.w.Dice)
+		s.until(t, time.Second, "a commit", func() bool { return l.q.HighWatermark() == l.q.EndOffset() })
+	}
+	if mean := s.w.Now().Sub(start) / commits; mean > roundTrip*14/10 {
+		t.Fatalf("a commit takes %v, want at most 1.4 round trips of %v", mean, roundTrip)
+	}
+}

@@ -40,7 +40,7 @@ type result struct {
 var simulations = []simulation{
 	{
 		name: "quorum", replayFlag: "replay", about: "the metadata quorum",
-		schedules: 20_000, builtIn: builtInQuorumMutants(),
+		schedules: 20_000, builtIn: builtInQuorumMutants(), overlays: quorumMutants,
 		run: func(s schedule) result {
 			r := sim.RunQuorum(sim.QuorumOptions{
 				Seed: s.seed, Skip: s.skip, Mutant: raft.Mutant(s.mutant), Verbose: s.verbose, Visit: s.visit,

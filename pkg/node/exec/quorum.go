@@ -515,7 +515,7 @@ func (q *Quorum) appendFetched(e *raft.Effects) (raft.Event, error) {
 	if e.Append == nil {
 		return nil, nil
 	}
-	whole := 0
+	repeated, whole := 0, 0
 	for rest := e.Append.Records; len(rest) > 0; {
 		_, after, h, err := batch.Next(rest)
 		if err != nil && (whole == 0 || !errors.Is(err, batch.ErrTruncated)) {
@@ -526,10 +526,16 @@ func (q *Quorum) appendFetched(e *raft.Effects) (raft.Event, error) {
 		}
 		whole = len(e.Append.Records) - len(after)
 		rest = after
+		if h.BaseOffset >= e.Append.Offset && h.NextOffset() <= q.log.EndOffset() {
+			repeated = whole
+		}
 	}
-	records := e.Append.Records[:whole]
+	records := e.Append.Records[repeated:whole]
 	if whole == 0 {
 		return raft.AppendRefused{Err: fmt.Errorf("records at offset %d have an epoch greater than %d", e.Append.Offset, e.Append.Epoch)}, nil
+	}
+	if len(records) == 0 {
+		return raft.AppendDone{End: q.log.EndOffset()}, nil
 	}
 	voters, err := votersIn(records)
 	if err != nil {

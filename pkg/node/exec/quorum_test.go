@@ -6,6 +6,7 @@ import (
 	"io/fs"
 	"math/rand/v2"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -319,6 +320,38 @@ func TestFollowerAppendsFlushesAndOnlyThenFetchesOn(t *testing.T) {
 	q = openQuorum(t, crashed(fsys), 2)
 	if q.EndOffset() != 3 {
 		t.Fatalf("after a power cut the log ends at %d, although it was acknowledged to 3", q.EndOffset())
+	}
+}
+
+func TestFollowerSkipsTheBatchesThatOverlappingFetchesRepeat(t *testing.T) {
+	const roundTrip = ident.Instant(80 * time.Millisecond)
+	cfg := quorumConfig(formatted(t, 1, 2, 3), 2)
+	cfg.Raft.DistantRoundTrip = time.Millisecond
+	q, _, err := exec.OpenQuorum(cfg)
+	if err != nil {
+		t.Fatal(err)
+	}
+	begin := &raft.BeginQuorumEpochRequest{Voter: raft.Nobody, Leader: 1, Epoch: 5}
+	if err := errors.Join(q.Start(0), q.HandleRequest(0, 1, begin)); err != nil {
+		t.Fatal(err)
+	}
+	a, b, c := batchAt(0, 5, "a"), batchAt(1, 5, "b", "b"), batchAt(3, 5, "c")
+	serve(t, q, roundTrip, &raft.FetchResponse{Records: slices.Clone(a)})
+	if err := errors.Join(q.Flush(roundTrip), q.Tick(roundTrip*5/4), q.Tick(roundTrip*6/4)); err != nil {
+		t.Fatal(err)
+	}
+	var out exec.QuorumOutput
+	q.Drain(&out)
+	for i, records := range [][]byte{slices.Clone(b), slices.Clone(b), slices.Concat(b, c)} {
+		response := &raft.FetchResponse{HighWatermark: 4, Records: records}
+		response.Current = raft.LeaderInfo{Leader: 1, Epoch: 5}
+		err := q.HandleResponse(2*roundTrip, 1, out.Sends[i].Correlation, response, nil)
+		if err := errors.Join(err, q.Core().Trouble()); err != nil {
+			t.Fatalf("response %d: %v", i, err)
+		}
+	}
+	if got, _, err := q.ReadCommitted(nil, 0, 1<<20); err != nil || !bytes.Equal(got, slices.Concat(a, b, c)) {
+		t.Fatalf("the log ends at %d and lacks or repeats a batch: %v", q.EndOffset(), err)
 	}
 }
 

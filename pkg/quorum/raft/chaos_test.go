@@ -118,6 +118,7 @@ func TestNodeKeepsItsOwnRulesWhateverPeersSay(t *testing.T) {
 		d := draws{rt}
 		cfg := config(1)
 		cfg.Seed = rapid.Uint64().Draw(rt, "seed")
+		cfg.DistantRoundTrip = time.Duration(rapid.IntRange(0, 1).Draw(rt, "distant")) * time.Millisecond
 		log := logOf()
 		for e := range rapid.IntRange(0, 3).Draw(rt, "epochs") {
 			log.append(ident.Epoch(e), rapid.IntRange(1, 3).Draw(rt, "count"))

@@ -44,8 +44,13 @@ type Config struct {
 	FetchMaxBytes int32
 	// ProposeMaxBytes limits what is appended in one piece.
 	ProposeMaxBytes int32
-	// SnapshotChunkBytes is how much of a snapshot is asked for at a time, at most; on a slow link it is less, as above.
+	// SnapshotChunkBytes is how much of a snapshot is requested at a time. On a slow link it is less, as above, and
+	// from a distant leader up to 4 times as much.
 	SnapshotChunkBytes int32
+	// DistantRoundTrip is the round trip from which a leader counts as distant. A voter then has up to 4 fetches in
+	// flight while records arrive, so FetchedRecords may repeat the end of the log. It has no default: with 0, no
+	// leader is distant.
+	DistantRoundTrip time.Duration
 	// VoterLagMax is how long ago a replica that is to become a voter may have been caught up with the leader.
 	VoterLagMax time.Duration
 	// ChangeVotersTimeout bounds the wait for a change of the voters, unless its request names a shorter one.
@@ -115,7 +120,7 @@ func (c *Config) validate() error {
 		return fmt.Errorf("raft: node id %d: must not be negative", c.Self.ID)
 	case c.ElectionTimeout < 0 || c.FetchTimeout < 0 || c.CheckQuorumTimeout < 0 || c.RequestTimeout < 0 ||
 		c.RetryBackoff < 0 || c.FetchMaxWait < 0 || c.ParkMax < 0 || c.ObserverTimeout < 0 || c.VoterLagMax < 0 ||
-		c.ChangeVotersTimeout < 0:
+		c.ChangeVotersTimeout < 0 || c.DistantRoundTrip < 0:
 		return fmt.Errorf("raft: node %d: a timeout is negative", c.Self.ID)
 	case c.FetchMaxWait >= c.FetchTimeout:
 		return fmt.Errorf("raft: node %d: FetchMaxWait %v must be below FetchTimeout %v, or an idle leader looks dead",

@@ -3,7 +3,7 @@
 // randomness or I/O, and never handles record bytes.
 //
 // Start with role.go (states) and node.go (the step function), then election.go, leader.go and follower.go. effects.go
-// defines the contract with the executor.
+// defines the contract with the executor, and distant.go saves round trips to a distant leader.
 //
 // A voter that loses its leader runs a pre-vote before it starts an election. Repeated failures lengthen the election
 // timeout up to 8 times, to allow for slow disks. A leader that loses contact with a majority resigns. Nodes locate the

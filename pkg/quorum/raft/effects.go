@@ -129,7 +129,8 @@ type LeaderStart struct {
 
 // FetchedRecords are to be appended behind the log's end.
 type FetchedRecords struct {
-	// Offset is where they must begin.
+	// Offset is where they must begin. After overlapping fetches it can be below the log's end, and the batches that
+	// the log already has are to be skipped. AppendDone follows even if none remains.
 	Offset ident.Offset
 	// Epoch: a batch of a later one is not to be appended, nor what follows it.
 	Epoch   ident.Epoch

@@ -2,22 +2,34 @@ package raft
 
 import (
 	"fmt"
+	"time"
 
 	"github.com/highwater-io/highwater/pkg/ident"
 )
 
-// fetcher is the one fetch that a follower or a node in search of the leader has under way.
-type fetcher struct {
+// sentFetch is a fetch in flight.
+type sentFetch struct {
 	correlation uint64 // 0 when there is none
-	to          target
-	epoch       ident.Epoch
 	offset      ident.Offset
 	sentAt      ident.Instant
 	deadline    ident.Instant
-	retryAt     ident.Instant
-	// asked is how many bytes it asked for, pieceBytes how many the next one asks for at most; 0 is the limits of the
-	// configuration. It follows what the link carries within the time that an answer has.
-	asked, pieceBytes int32
+	asked       int32 // its MaxBytes
+}
+
+// fetcher has the fetches of a follower, or of a node in search of the leader.
+type fetcher struct {
+	// sentFetch is the oldest fetch in flight. later has those that overlap it, to the same target in the same epoch.
+	sentFetch
+	later   []sentFetch
+	to      target
+	epoch   ident.Epoch
+	retryAt ident.Instant
+	// roundTrip is the estimate for the current leader, or 0. Fetches overlap until overlapUntil (distant.go).
+	roundTrip    time.Duration
+	overlapUntil ident.Instant
+	// pieceBytes limits the next fetch; 0 is the limits of the configuration. It follows what the link carries within
+	// the timeout.
+	pieceBytes int32
 	// appending: fetched records are on their way into the log; highWatermark is what came with them.
 	appending     bool
 	highWatermark ident.Offset
@@ -37,7 +49,7 @@ func (n *Node) fetchDue() ident.Instant {
 	f := &n.fetch
 	switch {
 	case f.correlation != 0:
-		return f.deadline
+		return min(f.deadline, n.overlapDue())
 	case n.fetchBlocked():
 		return ident.Never
 	}
@@ -50,20 +62,23 @@ func (n *Node) fetchDue() ident.Instant {
 // fetchBlocked: a fetch says that all below its offset is on disk, so it waits until that is so. Observers
 // wait too: the leader may already count one that does not know yet that it became a voter.
 func (n *Node) fetchBlocked() bool {
-	if n.fetch.appending || n.fetch.truncating || n.fetch.storing {
-		return true
-	}
-	return n.flushed < n.log.EndOffset()
+	return n.fetch.writing() || n.flushed < n.log.EndOffset()
 }
+
+func (f *fetcher) writing() bool { return f.appending || f.truncating || f.storing }
 
 func (n *Node) maybeFetch() {
 	f := &n.fetch
 	if f.correlation != 0 && n.now >= f.deadline {
-		f.correlation = 0
+		f.abandon()
 		n.askForLess()
 		n.fetchLost(fmt.Errorf("node %d did not respond to a fetch within %v", f.to.id, n.cfg.FetchMaxWait+n.cfg.RequestTimeout))
 	}
-	if f.correlation != 0 || n.fetchBlocked() || n.now < f.retryAt {
+	if f.correlation != 0 {
+		n.maybeOverlap()
+		return
+	}
+	if n.fetchBlocked() || n.now < f.retryAt {
 		return
 	}
 	to, ok := n.fetchTarget()
@@ -73,24 +88,33 @@ func (n *Node) maybeFetch() {
 	if to.other {
 		f.rotation++
 	}
-	f.to, f.epoch, f.offset = to, n.vote.Epoch, n.log.EndOffset()
-	f.sentAt, f.deadline = n.now, n.now.Add(n.cfg.FetchMaxWait+n.cfg.RequestTimeout)
+	f.to, f.epoch = to, n.vote.Epoch
 	if n.download != nil && n.role == Follower && to.id == n.vote.Leader {
-		f.asked = n.pieceBytes(n.cfg.SnapshotChunkBytes)
-		f.correlation = n.sendTo(to.endpoints, to.id, n.fetchSnapshotRequest())
+		maxBytes := n.pieceBytes(n.download.chunkBytes)
+		f.sentFetch = n.sendToTarget(n.fetchSnapshotRequest(maxBytes), maxBytes)
 		return
 	}
-	f.asked = n.pieceBytes(n.cfg.FetchMaxBytes)
-	f.correlation = n.sendTo(to.endpoints, to.id, &FetchRequest{
+	f.sentFetch = n.sendFetch(n.pieceBytes(n.cfg.FetchMaxBytes), n.cfg.FetchMaxWait)
+}
+
+func (n *Node) sendFetch(maxBytes int32, maxWait time.Duration) sentFetch {
+	return n.sendToTarget(&FetchRequest{
 		ClusterID:     n.cfg.ClusterID,
 		Replica:       n.cfg.Self,
-		Epoch:         f.epoch,
-		Offset:        f.offset,
+		Epoch:         n.fetch.epoch,
+		Offset:        n.log.EndOffset(),
 		LastEpoch:     n.lastEpoch(),
 		HighWatermark: n.highWatermark,
-		MaxBytes:      f.asked,
-		MaxWait:       n.cfg.FetchMaxWait,
-	})
+		MaxBytes:      maxBytes,
+		MaxWait:       maxWait,
+	}, maxBytes)
+}
+
+func (n *Node) sendToTarget(request Message, maxBytes int32) sentFetch {
+	return sentFetch{
+		correlation: n.sendTo(n.fetch.to.endpoints, n.fetch.to.id, request), offset: n.log.EndOffset(), asked: maxBytes,
+		sentAt: n.now, deadline: n.now.Add(n.cfg.FetchMaxWait + n.cfg.RequestTimeout),
+	}
 }
 
 // onFetchReceiving restarts the timeout of the fetch in flight. It does not delay an election.
@@ -144,7 +168,8 @@ func (n *Node) fetchLost(why error) {
 
 func (n *Node) onFetchResponse(r Response) {
 	f := &n.fetch
-	f.correlation = 0
+	later, overlapUntil := f.later, f.overlapUntil
+	f.abandon() // Only an ordinary response lets the later fetches continue.
 	if r.Err != nil {
 		n.askForLess()
 		n.fetchLost(fmt.Errorf("fetch from node %d: %w", r.From, r.Err))
@@ -174,20 +199,29 @@ func (n *Node) onFetchResponse(r Response) {
 		}
 		return
 	}
-	// Used only if it comes from the leader that is followed now, in the epoch and at the position that it
-	// was asked for.
-	if n.role != Follower || from != n.vote.Leader || epoch != n.vote.Epoch || offset != n.log.EndOffset() || n.fetchBlocked() {
+	// Used only if it comes from the leader that is followed now, in the epoch that it was requested in. The log may
+	// have grown since, by the responses to overlapping fetches. It is then a prefix of the leader's.
+	ordinary := m.Diverging == nil && m.Snapshot == nil
+	if n.role != Follower || from != n.vote.Leader || epoch != n.vote.Epoch || f.writing() ||
+		!ordinary && (offset != n.log.EndOffset() || n.fetchBlocked()) {
 		f.retryAt = n.retryAt()
 		return
 	}
 	n.heardLeader()
 	n.leaderHighWatermark = m.HighWatermark
+	f.measureRoundTrip(n.now.Sub(f.sentAt))
+	if ordinary {
+		if f.overlapUntil = overlapUntil; len(later) > 0 {
+			f.sentFetch, f.later = later[0], later[1:]
+		}
+	}
 	switch {
 	case m.Diverging != nil:
 		n.onDiverging(*m.Diverging)
 	case m.Snapshot != nil:
 		n.onSnapshotOffered(*m.Snapshot, m.HighWatermark)
 	case len(m.Records) > 0:
+		n.receivedRecords(len(m.Records))
 		f.appending, f.highWatermark = true, m.HighWatermark
 		n.out.Append = &FetchedRecords{Offset: offset, Epoch: epoch, Records: m.Records}
 	default:

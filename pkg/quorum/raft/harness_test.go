@@ -398,11 +398,11 @@ func (p *peer) readSnapshot(r raft.SnapshotRead) {
 }
 
 func (p *peer) appendFetched(a *raft.FetchedRecords) raft.Event {
-	if a.Offset != p.log.EndOffset() {
+	if a.Offset > p.log.EndOffset() || a.Offset < p.log.EndOffset() && p.cfg.DistantRoundTrip == 0 {
 		return raft.AppendRefused{Err: fmt.Errorf("offset %d, log ends at %d", a.Offset, p.log.EndOffset())}
 	}
 	ev := raft.AppendDone{}
-	for i, e := range a.Records {
+	for i, e := range a.Records[min(len(a.Records), int(p.log.EndOffset()-a.Offset)):] {
 		if ident.Epoch(e) < p.log.LatestEpoch() || e > 127 {
 			if i > 0 {
 				break

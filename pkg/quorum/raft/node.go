@@ -124,6 +124,7 @@ func (n *Node) handle(ev Event) {
 		n.onAppendDone(ev)
 	case AppendRefused:
 		n.fetch.appending = false
+		n.fetch.abandon()
 		n.fetchFailed(ev.Err)
 	case TruncateDone:
 		n.fetch.truncating = false
@@ -289,7 +290,7 @@ func (n *Node) onResponse(r Response) {
 	if r.Correlation == 0 {
 		return
 	}
-	if r.Correlation == n.fetch.correlation {
+	if n.fetch.awaits(r.Correlation) {
 		n.onFetchResponse(r)
 		return
 	}

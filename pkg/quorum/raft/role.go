@@ -57,8 +57,8 @@ func (n *Node) transition(role Role, v VoteState) {
 	}
 	n.calls = n.calls[:0]
 	n.trouble = nil
-	n.fetch.correlation = 0
-	n.fetch.retryAt = 0
+	n.fetch.abandon()
+	n.fetch.retryAt, n.fetch.roundTrip = 0, 0
 	n.update = call{}
 	if role != Leader {
 		n.out.AppendVoters, n.out.Leading = nil, nil // of this very step

@@ -104,6 +104,8 @@ type download struct {
 	epoch    ident.Epoch
 	position int64
 	size     int64 // -1: not known yet
+	// chunkBytes is the size of the next chunk, unless timeouts have shown that the link carries less.
+	chunkBytes int32
 }
 
 // onSnapshotOffered begins a download.
@@ -118,7 +120,9 @@ func (n *Node) onSnapshotOffered(id SnapshotID, highWatermark ident.Offset) {
 			n.vote.Leader, id, n.highWatermark))
 		return
 	}
-	n.download = &download{id: id, leader: n.vote.Leader, epoch: n.vote.Epoch, size: -1}
+	n.download = &download{
+		id: id, leader: n.vote.Leader, epoch: n.vote.Epoch, size: -1, chunkBytes: n.cfg.SnapshotChunkBytes,
+	}
 	if !n.install.Active {
 		n.install = Install{Active: true, Since: n.now, FromEpoch: n.lastEpoch()}
 	}
@@ -148,11 +152,11 @@ func (n *Node) dropDownload(why error) {
 	n.out.DropSnapshot = true
 }
 
-func (n *Node) fetchSnapshotRequest() Message {
+func (n *Node) fetchSnapshotRequest(maxBytes int32) Message {
 	d := n.download
 	return &FetchSnapshotRequest{
 		ClusterID: n.cfg.ClusterID, Replica: n.cfg.Self, Epoch: n.vote.Epoch,
-		Snapshot: d.id, Position: d.position, MaxBytes: n.fetch.asked,
+		Snapshot: d.id, Position: d.position, MaxBytes: maxBytes,
 	}
 }
 
@@ -187,7 +191,7 @@ func (n *Node) onFetchSnapshotResponse(m *FetchSnapshotResponse, from ident.Node
 		n.fetch.askOther = false
 		return
 	}
-	d.size = m.Size
+	d.size, d.chunkBytes = m.Size, n.nextChunkBytes(len(m.Bytes))
 	n.install.Size = m.Size
 	n.fetch.storing = true
 	n.out.Chunk = &SnapshotChunk{Snapshot: d.id, Position: d.position, Bytes: m.Bytes}

@@ -20,6 +20,9 @@ import (
 	"github.com/highwater-io/highwater/pkg/wire"
 )
 
+// distantRoundTrip keeps overlapping fetches at least 1 ms apart. Below it, an fsync costs about as much as they save.
+const distantRoundTrip = 4 * time.Millisecond
+
 // quorum is this node's member of the metadata quorum, voter or observer: the executor under its mutex, the calls
 // to the other members (quorumpeers.go), and the fsync that runs beside it.
 type quorum struct {
@@ -65,6 +68,7 @@ func openQuorum(m *Member) (*quorum, error) {
 	}
 	config := raft.Config{Self: self, ClusterID: m.cfg.ClusterID.String(), Bootstrap: voters, Seed: uint64(m.incarnation[0])<<32 | uint64(uint32(m.cfg.NodeID))}
 	config.FetchTimeout, config.CheckQuorumTimeout = m.cfg.Timing.QuorumFetchTimeout, 2*m.cfg.Timing.QuorumFetchTimeout
+	config.DistantRoundTrip = distantRoundTrip
 	if m.cfg.Voter {
 		endpoint, err := controllerEndpoint(m.cfg.AdvertisedController)
 		if err != nil {

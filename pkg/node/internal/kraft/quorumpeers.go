@@ -18,12 +18,12 @@ import (
 	"github.com/highwater-io/highwater/pkg/wire"
 )
 
-// quorumPeers carries the core's requests to the other members and their answers back. The core has one request to
-// each of them under way at most, so this needs no queue.
+// quorumPeers carries the core's requests to the other members and their answers back. The core has at most 4
+// requests to each of them in flight, in any order, so this needs no queue.
 type quorumPeers struct {
 	quorum *quorum
 	pool   *wire.Pool
-	// lastFetch is the correlation of the newest fetch. The core has abandoned all earlier ones.
+	// lastFetch is the correlation of the newest fetch. Only that one may outlast its timeout.
 	lastFetch atomic.Uint64
 
 	mu      sync.Mutex
