@@ -13,6 +13,9 @@ import (
 // producers in one request, and they share the response.
 const DefaultMarkerWait = 20 * time.Millisecond
 
+// maxMarkerWait limits the wait where markers are slow, as they are between distant brokers.
+const maxMarkerWait = time.Second
+
 // maxDelayed limits the additions that wait in a shard, all of which each completed transaction visits.
 const maxDelayed = 256
 
@@ -35,12 +38,22 @@ func (s *Shard) delay(a delayedAddition) bool {
 	if e == nil || !e.ending() || len(s.delayed) == maxDelayed {
 		return false
 	}
-	if age := s.now.WallMillis - e.updateMillis; age < 0 || age >= s.cfg.MarkerWait.Milliseconds() {
+	wait := s.markerWait()
+	if age := s.now.WallMillis - e.updateMillis; age < 0 || age >= wait.Milliseconds() {
 		return false
 	}
-	a.deadline = s.now.Monotonic.Add(s.cfg.MarkerWait)
+	a.deadline = s.now.Monotonic.Add(wait)
 	s.delayed = append(s.delayed, a)
 	return true
+}
+
+// markerWait is twice the time that markers have lately taken, but at least Config.MarkerWait. It uses the faster of
+// the last 2, so that one stuck marker does not raise it.
+func (s *Shard) markerWait() time.Duration {
+	if s.cfg.MarkerWait == 0 {
+		return 0
+	}
+	return max(s.cfg.MarkerWait, min(2*min(s.markerTimes[0], s.markerTimes[1]), maxMarkerWait))
 }
 
 // resumeDelayed serves the delayed additions that are due, in the order of their arrival.
@@ -62,8 +75,9 @@ func (s *Shard) failDelayed() {
 }
 
 func (s *Shard) delayedDeadline() ident.Instant {
-	if len(s.delayed) == 0 {
-		return ident.Never
+	next := ident.Never
+	for i := range s.delayed {
+		next = min(next, s.delayed[i].deadline)
 	}
-	return s.delayed[0].deadline
+	return next
 }

@@ -60,3 +60,34 @@ func TestDelayedAdditionsAreLimited(t *testing.T) {
 	}
 	h.add(p, TV2, orders).fails(kerr.ConcurrentTransactions)
 }
+
+func TestAdditionsWaitForTwiceTheUsualTimeOfMarkers(t *testing.T) {
+	const ms = time.Millisecond
+	for name, c := range map[string]struct {
+		markers []time.Duration
+		want    time.Duration
+	}{
+		"near brokers":      {[]time.Duration{ms, ms}, DefaultMarkerWait},
+		"distant brokers":   {[]time.Duration{210 * ms, 250 * ms}, 420 * ms},
+		"one stuck marker":  {[]time.Duration{ms, 4 * time.Second}, DefaultMarkerWait},
+		"an outage":         {[]time.Duration{4 * time.Second, 4 * time.Second}, maxMarkerWait},
+		"the end of outage": {[]time.Duration{4 * time.Second, 4 * time.Second, ms}, DefaultMarkerWait},
+	} {
+		t.Run(name, func(t *testing.T) {
+			h, p := awaitingMarkers(t)
+			for _, took := range c.markers {
+				h.advance(took)
+				h.holdMarkers = false
+				h.drain()
+				h.add(p, TV2, orders).ok()
+				h.holdMarkers = true
+				p = h.end(p, TV2, true).ok()
+			}
+			addition := h.add(p, TV2, orders)
+			h.advance(c.want - ms)
+			addition.waits()
+			h.advance(ms)
+			addition.fails(kerr.ConcurrentTransactions)
+		})
+	}
+}

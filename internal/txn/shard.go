@@ -2,6 +2,7 @@ package txn
 
 import (
 	"strings"
+	"time"
 
 	"github.com/twmb/franz-go/pkg/kerr"
 
@@ -24,8 +25,10 @@ type Shard struct {
 	ending  int // entries in a Prepare state
 	// markers wait for their Prepare records, in the order of those records.
 	markers []Marker
-	// delayed is in the order of the deadlines.
+	// delayed is in the order of arrival.
 	delayed []delayedAddition
+	// markerTimes is how long the last 2 transactions took from their decisions until their markers were written.
+	markerTimes [2]time.Duration
 
 	journal journal.Journal
 	// latest is the last record of any id, and removed the last tombstone.
