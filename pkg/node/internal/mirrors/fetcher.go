@@ -25,13 +25,15 @@ const (
 	idleWait        = 100 * time.Millisecond
 )
 
-// fetcher serves the partitions that one broker of the source leads, one request at a time.
+// fetcher serves partitions that one broker of the source leads, over one connection and one request at a time.
 type fetcher struct {
 	worker   *worker
 	address  string
 	conn     *source.Conn
 	cancel   context.CancelFunc
-	assigned atomic.Pointer[[]*partition]
+	assigned atomic.Pointer[assignment]
+	// maxBytes is the size of the next fetch, before the assignment's limits.
+	maxBytes int32
 	// served is the round in which each partition last received records. The source fills a response in the order of the
 	// request, so those that have waited longest go first.
 	served map[*partition]int64
@@ -39,6 +41,11 @@ type fetcher struct {
 	// suspects were in a fetch whose response was invalid, as it is if one batch is too large or a partition is omitted. Each is
 	// fetched on its own until that succeeds, so that it cannot stop the others.
 	suspects map[*partition]bool
+}
+
+type assignment struct {
+	partitions []*partition
+	sizes      sizes
 }
 
 // want is one partition's part of a request.
@@ -50,13 +57,15 @@ type want struct {
 
 func startFetcher(ctx context.Context, w *worker, address string) *fetcher {
 	f := &fetcher{worker: w, address: address, conn: w.client.Conn(address), served: map[*partition]int64{}, suspects: map[*partition]bool{}}
-	f.assign(nil)
+	f.assign(nil, sizes{})
 	ctx, f.cancel = context.WithCancel(ctx)
 	w.running.Go(func() { f.run(ctx) })
 	return f
 }
 
-func (f *fetcher) assign(partitions []*partition) { f.assigned.Store(&partitions) }
+func (f *fetcher) assign(partitions []*partition, s sizes) {
+	f.assigned.Store(&assignment{partitions, s})
+}
 
 func (f *fetcher) run(ctx context.Context) {
 	defer f.conn.Close()
@@ -89,7 +98,7 @@ func (f *fetcher) run(ctx context.Context) {
 }
 
 func (f *fetcher) wants() (bounds, fetches []want, replicating bool) {
-	now, assigned := f.worker.service.now(), *f.assigned.Load()
+	now, assigned := f.worker.service.now(), f.assigned.Load().partitions
 	if max(len(f.served), len(f.suspects)) > 2*len(assigned) { // They have the partitions of earlier epochs.
 		clear(f.served)
 		clear(f.suspects)
@@ -137,7 +146,8 @@ func requested(wants []want, maxBytes int32) []source.Partition {
 
 // fetch returns when the Mirror's rate limit and the source's quota allow the next one.
 func (f *fetcher) fetch(ctx context.Context, wants []want, patience time.Duration) {
-	maxBytes := f.worker.client.MaxFetchBytes()
+	sizes := f.assigned.Load().sizes
+	maxBytes := sizes.limit(f.maxBytes)
 	if limit := f.worker.pace.bytesPerSecond; limit > 0 {
 		maxBytes = int32(min(int64(maxBytes), limit/4+1))
 	}
@@ -149,6 +159,10 @@ func (f *fetcher) fetch(ctx context.Context, wants []want, patience time.Duratio
 		received += len(p.RecordBatches)
 		f.deliver(ctx, sent, wants[i], p)
 	})
+	f.maxBytes = sizes.next(maxBytes, received, f.worker.service.now().Monotonic.Sub(sent.Monotonic))
+	if problem != nil {
+		f.maxBytes = sizes.least
+	}
 	if problem != nil && problem.Reason == nodeapi.MirrorInvalid && len(wants) > 1 {
 		for _, w := range wants {
 			f.suspects[w.partition] = true

@@ -64,7 +64,7 @@ func runFetcher(t *testing.T, fetches int32, respond func(*kmsg.FetchRequest) *k
 		})
 	}
 	start := time.Now()
-	startFetcher(ctx, w, address).assign(partitions)
+	startFetcher(ctx, w, address).assign(partitions, sizes{1 << 20, 1 << 20})
 	w.running.Wait()
 	if took = time.Since(start); received.Load() < fetches {
 		t.Fatalf("the source received only %d fetches", received.Load())

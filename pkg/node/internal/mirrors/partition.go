@@ -24,6 +24,8 @@ type partition struct {
 	epoch ident.Epoch
 	link  mirrorlink.Link
 	since ident.Instant
+	// connection selects the fetcher among those of the source's leader, from 1 on. Only worker.route uses it.
+	connection int
 
 	mu     sync.Mutex
 	copier *mirror.Copier

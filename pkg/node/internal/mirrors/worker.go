@@ -57,9 +57,15 @@ func (w *worker) stop() {
 	w.running.Wait()
 }
 
+// fetcherKey names one of the connections to a broker of the source.
+type fetcherKey struct {
+	address    string
+	connection int
+}
+
 // route assigns the partitions to the fetchers of their source's leaders.
 func (w *worker) route(ctx context.Context) {
-	cluster, fetchers := w.client.Cluster(), map[string]*fetcher{}
+	cluster, fetchers := w.client.Cluster(), map[fetcherKey]*fetcher{}
 	defer cluster.Close()
 	for {
 		partitions := w.partitions()
@@ -74,18 +80,7 @@ func (w *worker) route(ctx context.Context) {
 			}
 			p.mu.Unlock()
 		}
-		for address, f := range fetchers {
-			if byLeader[address] == nil {
-				f.cancel()
-				delete(fetchers, address)
-			}
-		}
-		for address, assigned := range byLeader {
-			if fetchers[address] == nil {
-				fetchers[address] = startFetcher(ctx, w, address)
-			}
-			fetchers[address].assign(assigned)
-		}
+		w.assign(ctx, fetchers, byLeader, cluster.RoundTrip())
 		if !sleep(ctx, minRefreshInterval) {
 			break
 		}
@@ -97,6 +92,29 @@ func (w *worker) route(ctx context.Context) {
 	}
 	for _, p := range w.partitions() {
 		p.reroute(w.service.now(), nil, nil)
+		p.connection = 0 // The next worker starts after these fetchers have ended.
+	}
+}
+
+// assign starts and stops fetchers. It takes the round trip to one broker of the source for that to all.
+func (w *worker) assign(
+	ctx context.Context, fetchers map[fetcherKey]*fetcher, byLeader map[string][]*partition, roundTrip time.Duration,
+) {
+	window := newWindow(roundTrip, w.pace.bytesPerSecond, w.client.MaxFetchBytes(), w.client.MaxDistantFetchBytes())
+	unused := maps.Clone(fetchers)
+	for address, led := range byLeader {
+		groups := window.spread(led)
+		for connection, partitions := range groups {
+			key := fetcherKey{address, connection}
+			if delete(unused, key); fetchers[key] == nil {
+				fetchers[key] = startFetcher(ctx, w, address)
+			}
+			fetchers[key].assign(partitions, window.split(len(groups)))
+		}
+	}
+	for key, f := range unused {
+		f.cancel()
+		delete(fetchers, key)
 	}
 }
 

@@ -73,6 +73,12 @@ func (c *Client) MaxFetchBytes() int32 {
 	return int32(min(preferred, c.memory.Largest()/4))
 }
 
+// MaxDistantFetchBytes returns the limit for a fetch that must cover a long round trip. It is at least MaxFetchBytes.
+func (c *Client) MaxDistantFetchBytes() int32 {
+	const preferred = 15 << 20 // With its headers, the response fits the largest pooled buffer.
+	return int32(min(preferred, c.memory.Largest()/4))
+}
+
 // ProblemOf returns nil for the error code 0. subject completes "the source rejected ...".
 func ProblemOf(code int16, subject string) *nodeapi.MirrorProblem {
 	if code == 0 {

@@ -39,6 +39,8 @@ type Conn struct {
 	lastUsed time.Time
 	// expires precedes the end of the SASL session (KIP-368). It is zero if that has no end.
 	expires time.Time
+	// fastest is the shortest time from a request to the start of its response, or 0.
+	fastest time.Duration
 }
 
 // Conn returns a connection that the caller closes.
@@ -109,13 +111,17 @@ func (c *Conn) roundTrip(ctx context.Context, request kmsg.Request, use func(kms
 	c.next++
 	out := wire.AppendRequest(make([]byte, 4, 512), wire.Header{CorrelationID: c.next, ClientID: &c.client.id}, request)
 	binary.BigEndian.PutUint32(out, uint32(len(out)-4))
-	_ = c.socket.SetDeadline(time.Now().Add(requestTimeout)) // It fails only if the socket is closed.
+	sent := time.Now()
+	_ = c.socket.SetDeadline(sent.Add(requestTimeout)) // It fails only if the socket is closed.
 	if _, err := c.socket.Write(out); err != nil {
 		return err
 	}
 	var head [8]byte
 	if _, err := io.ReadFull(c.socket, head[:]); err != nil {
 		return err
+	}
+	if took := time.Since(sent); c.fastest == 0 || took < c.fastest {
+		c.fastest = took
 	}
 	key, size := kmsg.Key(request.Key()), int(int32(binary.BigEndian.Uint32(head[:])))
 	if size < 4 || int32(binary.BigEndian.Uint32(head[4:])) != c.next {

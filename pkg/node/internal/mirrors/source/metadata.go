@@ -8,6 +8,7 @@ import (
 	"regexp"
 	"slices"
 	"strconv"
+	"time"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
@@ -50,8 +51,9 @@ type Cluster struct {
 	client *Client
 	conn   *Conn
 	// known has the brokers of the last response, in case the bootstrap servers are down. attempt selects the next address.
-	known   []string
-	attempt int
+	known     []string
+	attempt   int
+	roundTrip time.Duration
 }
 
 // Cluster returns a connection that the caller closes.
@@ -70,6 +72,9 @@ func (c *Cluster) Rotate() {
 	c.conn, c.attempt = nil, c.attempt+1
 }
 
+// RoundTrip estimates the round trip to the broker that has responded last. It is 0 without one.
+func (c *Cluster) RoundTrip() time.Duration { return c.roundTrip }
+
 // Addresses returns the number of rotations after which every broker has had its turn.
 func (c *Cluster) Addresses() int { return len(c.client.bootstrap) + len(c.known) }
 
@@ -85,6 +90,7 @@ func Any[R kmsg.Response](ctx context.Context, c *Cluster, build func() kmsg.Req
 		}
 		problem := Do(ctx, c.conn, build(), use)
 		if problem == nil {
+			c.roundTrip = c.conn.fastest
 			return nil
 		} else if first == nil {
 			first = problem
