@@ -60,7 +60,7 @@ const (
 )
 
 // Condition types of a Topic. Every status has all of them, except Compacted, TransactionOverdue and UploadsCurrent. Each
-// summarizes the condition of the same type of the Topic's Partitions, and its message lists the affected indexes.
+// summarizes the Partition condition of the same type over all partitions, and its message lists the affected indexes.
 const (
 	// TopicAccepted indicates whether this object manages the Kafka topic, and its partition count and settings are in
 	// force.
@@ -75,9 +75,9 @@ const (
 	TopicMinISRSatisfied = "MinISRSatisfied"
 	// TopicIntact indicates whether all replicas of all partitions are free of known corruption.
 	TopicIntact = "Intact"
-	// TopicCompacted indicates whether log compaction keeps up on all partitions. It is present only if a Partition has it.
+	// TopicCompacted indicates whether log compaction keeps up on all partitions. It is present only if a partition has it.
 	TopicCompacted = "Compacted"
-	// TopicTransactionOverdue indicates that a partition has an overdue transaction. It is present only if a Partition has it.
+	// TopicTransactionOverdue indicates that a partition has an overdue transaction. It is present only if a partition has it.
 	TopicTransactionOverdue = "TransactionOverdue"
 	// TopicReassigning indicates whether any partition has a reassignment in progress.
 	TopicReassigning = "Reassigning"
@@ -128,6 +128,9 @@ const (
 	// ReasonTooManyPartitions: the Kafka topic has more partitions than spec.partitions, and Kafka cannot remove any.
 	// Remedy: raise spec.partitions.
 	ReasonTooManyPartitions = "TooManyPartitions"
+	// ReasonTopicNotFound: the Partition has managedBy, and no Topic in its namespace manages that partition.
+	// Remedy: create or grow the Topic, or recreate the Partition with the right topic and index.
+	ReasonTopicNotFound = "TopicNotFound"
 	// ReasonWaitingForLowerIndex: a lower index of the topic is missing or not accepted; indexes must be contiguous.
 	// Remedy: create or correct that Partition.
 	ReasonWaitingForLowerIndex = "WaitingForLowerIndex"

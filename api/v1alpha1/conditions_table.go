@@ -31,6 +31,7 @@ var ConditionTable = append([]ConditionRow{
 	{KindPartition, PartitionAccepted, no, ReasonReplicaSetNotFound},
 	{KindPartition, PartitionAccepted, no, ReasonOutsideGrant},
 	{KindPartition, PartitionAccepted, no, ReasonAlreadyClaimed},
+	{KindPartition, PartitionAccepted, no, ReasonTopicNotFound},
 	{KindPartition, PartitionAccepted, no, ReasonWaitingForLowerIndex},
 	{KindPartition, PartitionAccepted, no, ReasonConflictingConfig},
 	{KindPartition, PartitionAccepted, no, ReasonTopicDeletedElsewhere},

@@ -21,7 +21,7 @@ const (
 // partition is tiered or backed up, and does not affect readiness.
 const PartitionUploadsCurrent = "UploadsCurrent"
 
-// TopicUploadsCurrent indicates whether the uploads of all partitions keep up. It is present only if a Partition has it.
+// TopicUploadsCurrent indicates whether the uploads of all partitions keep up. It is present only if a partition has it.
 const TopicUploadsCurrent = "UploadsCurrent"
 
 // Reasons that concern tiered storage.

@@ -2,10 +2,10 @@ package v1alpha1
 
 // Event reasons. The operator emits events on state transitions and does not repeat them after a restart.
 const (
-	// EventISRShrunk (Partition, Warning): replicas left the ISR; the message gives the replicas, the cause and their
+	// EventISRShrunk (Partition and Topic, Warning): replicas left the ISR; the message gives the replicas, the cause and their
 	// lag.
 	EventISRShrunk = "ISRShrunk"
-	// EventISRExpanded (Partition, Normal): replicas joined the ISR.
+	// EventISRExpanded (Partition and Topic, Normal): replicas joined the ISR.
 	EventISRExpanded = "ISRExpanded"
 	// EventISRFlapping (Partition, Warning): a replica left the ISR 3 times within 10 minutes. Until ISRSettled, its
 	// ISR changes emit no events and update the status only every 30s.
@@ -13,15 +13,15 @@ const (
 	// EventISRSettled (Partition, Normal): the ISR has been stable for 10 minutes after ISRFlapping; the message gives
 	// the replica's state and how often it left.
 	EventISRSettled = "ISRSettled"
-	// EventUnderMinISR (Partition, Warning): the ISR fell below minInSyncReplicas, so writes with acks=all are
+	// EventUnderMinISR (Partition and Topic, Warning): the ISR fell below minInSyncReplicas, so writes with acks=all are
 	// rejected.
 	EventUnderMinISR = "UnderMinISR"
-	// EventMinISRRestored (Partition, Normal): the ISR reached minInSyncReplicas, so writes with acks=all are accepted
+	// EventMinISRRestored (Partition and Topic, Normal): the ISR reached minInSyncReplicas, so writes with acks=all are accepted
 	// again.
 	EventMinISRRestored = "MinISRRestored"
-	// EventLeaderElected (Partition, Normal): the partition has a new leader.
+	// EventLeaderElected (Partition and Topic, Normal): the partition has a new leader.
 	EventLeaderElected = "LeaderElected"
-	// EventUncleanLeaderElected (Partition, Warning): the new leader was in neither the ISR nor the ELR, so
+	// EventUncleanLeaderElected (Partition and Topic, Warning): the new leader was in neither the ISR nor the ELR, so
 	// acknowledged records may be lost. The message starts with LastKnownLeader if the previous leader was elected
 	// because both were empty. Otherwise the new leader's log extended the previous leader's, uncleanLeaderElection
 	// allowed the election, or an administrator requested it.
@@ -30,9 +30,9 @@ const (
 	// was much slower than its followers'. The broker stays in the ISR while it keeps up, and can regain preferred
 	// leadership 5 minutes after its last slow append.
 	EventLeaderTooSlow = "LeaderTooSlow"
-	// EventLeaderLost (Partition, Warning): the partition has no leader.
+	// EventLeaderLost (Partition and Topic, Warning): the partition has no leader.
 	EventLeaderLost = "LeaderLost"
-	// EventReassignmentStarted (Partition, Normal): a reassignment started or its target changed; the message lists the
+	// EventReassignmentStarted (Partition and Topic, Normal): a reassignment started or its target changed; the message lists the
 	// replicas being added and removed.
 	EventReassignmentStarted = "ReassignmentStarted"
 	// EventReassignmentCompleted (Partition, Normal): a reassignment completed, and the removed replicas left the
@@ -43,18 +43,18 @@ const (
 	EventReassignmentCancelled = "ReassignmentCancelled"
 	// EventReplicaRemoved (Partition, Normal): a broker deleted the data of a removed replica.
 	EventReplicaRemoved = "ReplicaRemoved"
-	// EventReplicaDamaged (Partition, Warning): a replica has corrupt records; the message gives the offsets and the
+	// EventReplicaDamaged (Partition and Topic, Warning): a replica has corrupt records; the message gives the offsets and the
 	// recovery state.
 	EventReplicaDamaged = "ReplicaDamaged"
 	// EventReplicaRefilled (Partition, Normal): a corrupt replica was repaired by re-replicating its records.
 	EventReplicaRefilled = "ReplicaRefilled"
-	// EventCompactionProblem (Partition, Warning): the condition Compacted became False or changed its reason; the
+	// EventCompactionProblem (Partition and Topic, Warning): the condition Compacted became False or changed its reason; the
 	// message gives the reason, the broker and the cause.
 	EventCompactionProblem = "CompactionProblem"
-	// EventTransactionOverdue (Partition, Warning): the condition TransactionOverdue became True, or its transaction or cause
+	// EventTransactionOverdue (Partition and Topic, Warning): the condition TransactionOverdue became True, or its transaction or cause
 	// changed.
 	EventTransactionOverdue = "TransactionOverdue"
-	// EventTransactionResolved (Partition, Normal): the condition TransactionOverdue became False.
+	// EventTransactionResolved (Partition and Topic, Normal): the condition TransactionOverdue became False.
 	EventTransactionResolved = "TransactionResolved"
 	// EventPartitionCreated (Partition, Normal): the operator created the partition.
 	EventPartitionCreated = "PartitionCreated"
@@ -63,9 +63,9 @@ const (
 	// EventSpecNotApplied (Partition and ReplicaSet and Topic, Warning): the spec was rejected, or part of it has no effect; the message gives the cause.
 	// On a ReplicaSet, the message starts with the condition reason, such as ScaleDownBlocked or RollStalled.
 	EventSpecNotApplied = "SpecNotApplied"
-	// EventUnmanagedConfig (Partition, Warning): an adopted topic has configs that the spec does not set; they stay in force.
+	// EventUnmanagedConfig (Partition and Topic, Warning): an adopted topic has configs that the spec does not set; they stay in force.
 	EventUnmanagedConfig = "UnmanagedConfig"
-	// EventDriftReverted (Partition and ReplicaSet, Warning): another client changed a topic config, a broker config or the replicas
+	// EventDriftReverted (Partition and ReplicaSet and Topic, Warning): another client changed a topic config, a broker config or the replicas
 	// in a way that contradicts the spec, and the operator reverts the change; the message names the values.
 	EventDriftReverted = "DriftReverted"
 	// EventTopicCreated (Topic, Normal): the operator created the Kafka topic with all its partitions.

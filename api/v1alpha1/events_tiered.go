@@ -30,7 +30,7 @@ const (
 	EventRestorePointCreated = "RestorePointCreated"
 	// EventTopicErased (ReplicaSet, Normal): the restore points that an entry of backup.erase selects no longer offer its topic.
 	EventTopicErased = "TopicErased"
-	// EventUploadsBehind (Partition, Warning): the condition UploadsCurrent became False or changed its reason. A problem of
+	// EventUploadsBehind (Partition and Topic, Warning): the condition UploadsCurrent became False or changed its reason. A problem of
 	// the whole bucket has an event only on the ReplicaSet.
 	EventUploadsBehind = "UploadsBehind"
 )

@@ -12,12 +12,15 @@ import (
 // values.
 //
 // +kubebuilder:validation:XValidation:rule="!(has(self.replicationFactor) && has(self.assignment))",message="set replicationFactor or assignment, not both"
-// +kubebuilder:validation:XValidation:rule="self.index > 0 || has(self.replicationFactor) || has(self.assignment)",message="index 0 configures the topic: set replicationFactor or assignment"
+// +kubebuilder:validation:XValidation:rule="self.index > 0 || has(self.replicationFactor) || has(self.assignment) || has(self.managedBy)",message="index 0 configures the topic: set replicationFactor or assignment"
 // +kubebuilder:validation:XValidation:rule="!has(self.minInSyncReplicas) || !has(self.replicationFactor) || self.minInSyncReplicas <= self.replicationFactor",message="minInSyncReplicas must not exceed replicationFactor"
 // +kubebuilder:validation:XValidation:rule="!has(self.minInSyncReplicas) || !has(self.assignment) || self.minInSyncReplicas <= size(self.assignment)",message="minInSyncReplicas must not exceed the number of brokers in assignment"
 // +kubebuilder:validation:XValidation:rule="has(self.topic) == has(oldSelf.topic) && (!has(self.topic) || self.topic == oldSelf.topic)",message="topic is immutable: create a Partition with another name and delete this one, which applies its deletionPolicy"
 // +kubebuilder:validation:XValidation:rule="self.replicaSetRef.name == oldSelf.replicaSetRef.name",fieldPath=".replicaSetRef.name",message="replicaSetRef.name is immutable: create a Partition with another name and delete this one, which applies its deletionPolicy"
 // +kubebuilder:validation:XValidation:rule="(has(self.replicaSetRef.__namespace__) ? has(oldSelf.replicaSetRef.__namespace__) && self.replicaSetRef.__namespace__ == oldSelf.replicaSetRef.__namespace__ : !has(oldSelf.replicaSetRef.__namespace__))",fieldPath=".replicaSetRef.namespace",message="replicaSetRef.namespace is immutable"
+// +kubebuilder:validation:XValidation:rule="has(self.managedBy) == has(oldSelf.managedBy)",message="managedBy is immutable: create a Partition with another name and delete this one, which applies its deletionPolicy"
+// +kubebuilder:validation:XValidation:rule="!has(self.managedBy) || has(self.topic)",message="managedBy requires topic: set it to the status.topic of the Topic"
+// +kubebuilder:validation:XValidation:rule="!has(self.managedBy) || !(has(self.replicationFactor) || has(self.minInSyncReplicas) || has(self.uncleanLeaderElection) || has(self.retention) || has(self.tiering) || has(self.deletionPolicy))",message="with managedBy, the only setting is assignment: move the others to the Topic"
 type PartitionSpec struct {
 	// replicaSetRef references the ReplicaSet that hosts the partition. It must be in the same namespace, unless the
 	// Partition belongs to a Topic. Immutable.
@@ -42,9 +45,15 @@ type PartitionSpec struct {
 	// +kubebuilder:validation:XValidation:rule="self == oldSelf",message="index is immutable: create a Partition with another name and delete this one, which applies its deletionPolicy"
 	Index int32 `json:"index"`
 
+	// managedBy Topic makes this Partition a view of one partition of the Topic in the same namespace that names topic.
+	// It reports the partition's state, and pins it if assignment is set. It never creates, configures or deletes
+	// anything. Immutable.
+	// +optional
+	ManagedBy PartitionManager `json:"managedBy,omitempty"`
+
 	// replicationFactor is the number of replicas, placed on brokers automatically. Changing it starts a reassignment.
-	// Index 0 requires either replicationFactor or assignment. Other indexes that set neither inherit the
-	// replicationFactor of index 0.
+	// Without managedBy, index 0 requires either replicationFactor or assignment. Other indexes that set neither
+	// inherit the replicationFactor of index 0.
 	// +optional
 	// +kubebuilder:validation:Minimum=1
 	// +kubebuilder:validation:Maximum=32

@@ -47,6 +47,12 @@ type Defaults struct {
 	// +kubebuilder:validation:Minimum=1
 	// +kubebuilder:validation:Maximum=32
 	ReplicationFactor *int32 `json:"replicationFactor,omitempty"`
+
+	// partitionObjects controls whether Mirrors, and Topics that do not set their own, have a Partition object for each
+	// partition (All) or not (None). Defaults to All. Use None above about 5,000 partitions. A change moves and deletes
+	// no records, and restarts nothing.
+	// +optional
+	PartitionObjects PartitionObjects `json:"partitionObjects,omitempty"`
 }
 
 // SlowLeaderDetection controls whether a broker with a slow disk transfers its leaderships.

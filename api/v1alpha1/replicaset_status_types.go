@@ -357,7 +357,7 @@ type PartitionCounts struct {
 	// +optional
 	Reassigning int32 `json:"reassigning"`
 
-	// unmanaged is the number of partitions without a Partition object, not counting internal topics such as
+	// unmanaged is the number of partitions without a Topic or Partition object, not counting internal topics such as
 	// __consumer_offsets.
 	// +required
 	Unmanaged int32 `json:"unmanaged"`

@@ -28,6 +28,17 @@ func (t *Topic) PartitionSpec(index int32) PartitionSpec {
 	return spec
 }
 
+// IsView reports whether p only watches or pins a partition of a Topic, which does not own p.
+func (p *Partition) IsView() bool { return p.Spec.ManagedBy == ManagedByTopic }
+
+// DefaultPartitionObjects returns defaults.partitionObjects, or its default.
+func (s *ReplicaSetSpec) DefaultPartitionObjects() PartitionObjects {
+	if s.Defaults == nil || s.Defaults.PartitionObjects == "" {
+		return PartitionObjectsAll
+	}
+	return s.Defaults.PartitionObjects
+}
+
 // OwningTopic returns the reference to the Topic that controls p, or nil for a standalone Partition.
 func (p *Partition) OwningTopic() *metav1.OwnerReference {
 	ref := metav1.GetControllerOf(p)

@@ -76,6 +76,12 @@ type TopicSpec struct {
 	// +optional
 	DeletionPolicy *DeletionPolicy `json:"deletionPolicy,omitempty"`
 
+	// partitionObjects controls whether the operator creates a Partition object for each partition (All) or not (None).
+	// Defaults to the ReplicaSet's defaults.partitionObjects. Changing it moves and deletes no records, and pinned
+	// Partitions stay.
+	// +optional
+	PartitionObjects PartitionObjects `json:"partitionObjects,omitempty"`
+
 	// restore creates the topic with the records and offsets of one in a backup. It never overwrites or adopts a topic
 	// that exists. Once status.origin is set, it can be removed but not added. Once status.restore is set, only groups can
 	// change.
@@ -83,7 +89,7 @@ type TopicSpec struct {
 	Restore *TopicRestore `json:"restore,omitempty"`
 }
 
-// TopicStatus is the observed state of a topic. It summarizes the status of the Topic's Partitions.
+// TopicStatus is the observed state of a topic. It summarizes the committed state of its partitions.
 type TopicStatus struct {
 	// observedGeneration is the metadata.generation that this status reflects.
 	// +optional
@@ -125,27 +131,51 @@ type TopicStatus struct {
 	// +optional
 	Partitions int32 `json:"partitions"`
 
-	// readyPartitions is the number of Partitions that are accepted and have a leader.
+	// readyPartitions is the number of partitions that are accepted and have a leader.
 	// +optional
 	ReadyPartitions int32 `json:"readyPartitions"`
 
-	// onlinePartitions is the number of Partitions that are known to have a leader, even if their spec is rejected.
+	// onlinePartitions is the number of partitions that are known to have a leader, even if their spec is rejected.
 	// +optional
 	OnlinePartitions int32 `json:"onlinePartitions"`
 
-	// inSyncPartitions is the number of Partitions whose replicas are all known to be in sync.
+	// inSyncPartitions is the number of partitions whose replicas are all known to be in sync.
 	// +optional
 	InSyncPartitions int32 `json:"inSyncPartitions"`
 
-	// underMinISRPartitions is the number of Partitions that are known to reject writes with acks=all.
+	// underMinISRPartitions is the number of partitions that are known to reject writes with acks=all.
 	// +optional
 	UnderMinISRPartitions int32 `json:"underMinISRPartitions"`
 
-	// reassigningPartitions is the number of Partitions with a reassignment in progress.
+	// reassigningPartitions is the number of partitions with a reassignment in progress.
 	// +optional
 	ReassigningPartitions int32 `json:"reassigningPartitions"`
 
-	// selector is the label selector of the Topic's Partitions.
+	// worstPartitions lists up to 8 partitions with a problem, the most severe first. It has at least 1 for each kind
+	// of problem that occurs.
+	// +optional
+	// +listType=atomic
+	// +kubebuilder:validation:MaxItems=8
+	WorstPartitions []UnhealthyPartition `json:"worstPartitions,omitempty"`
+
+	// config holds the topic configs that are committed for the topic; all others have their defaults.
+	// +optional
+	Config map[string]string `json:"config,omitempty"`
+
+	// managedConfigKeys lists the configs of an adopted topic that this Topic has ever specified. Each returns to its
+	// default when it is removed from the spec. On any topic, it also lists the throttled-replicas configs that the
+	// spec sets.
+	// +optional
+	// +listType=atomic
+	// +kubebuilder:validation:MaxItems=128
+	// +kubebuilder:validation:items:MaxLength=128
+	ManagedConfigKeys []string `json:"managedConfigKeys,omitempty"`
+
+	// partitionObjects is the effective value: that of the spec, or else the ReplicaSet's default.
+	// +optional
+	PartitionObjects PartitionObjects `json:"partitionObjects,omitempty"`
+
+	// selector is the label selector of the Partitions that the operator creates for the Topic.
 	// +optional
 	// +kubebuilder:validation:MaxLength=128
 	Selector string `json:"selector,omitempty"`
@@ -154,16 +184,17 @@ type TopicStatus struct {
 	// +optional
 	Restore *TopicRestoreStatus `json:"restore,omitempty"`
 
-	// asOf is the metadata log position at which the operator observed topicId and partitions.
+	// asOf is the metadata log position that this status reflects. It advances only when the status changes.
 	// +optional
 	AsOf *MetadataPosition `json:"asOf,omitempty"`
 }
 
-// Topic is a Kafka topic hosted by a ReplicaSet. It owns one Partition object for each of its partitions.
+// Topic is a Kafka topic hosted by a ReplicaSet. By default, it owns one Partition object for each of its partitions.
 //
 // +kubebuilder:object:root=true
 // +kubebuilder:resource:path=topics,singular=topic,shortName=hwt,categories=highwater
 // +kubebuilder:subresource:status
+// +kubebuilder:selectablefield:JSONPath=`.spec.topic`
 // +kubebuilder:printcolumn:name="Topic",type=string,JSONPath=`.status.topic`,priority=1
 // +kubebuilder:printcolumn:name="Cluster",type=string,JSONPath=`.spec.replicaSetRef.name`
 // +kubebuilder:printcolumn:name="Partitions",type=integer,JSONPath=`.spec.partitions`
@@ -174,6 +205,7 @@ type TopicStatus struct {
 // +kubebuilder:printcolumn:name="Ready",type=string,JSONPath=`.status.conditions[?(@.type=="Ready")].status`
 // +kubebuilder:printcolumn:name="Accepted",type=string,JSONPath=`.status.conditions[?(@.type=="Accepted")].reason`
 // +kubebuilder:printcolumn:name="Deletion",type=string,JSONPath=`.status.deletionPolicy`,priority=1
+// +kubebuilder:printcolumn:name="Objects",type=string,JSONPath=`.status.partitionObjects`,priority=1
 // +kubebuilder:printcolumn:name="Age",type=date,JSONPath=`.metadata.creationTimestamp`
 // +kubebuilder:validation:XValidation:rule="has(self.spec.topic) || size(self.metadata.name) <= 249",message="the topic name must have at most 249 characters: set spec.topic or shorten metadata.name"
 // +kubebuilder:validation:XValidation:rule="self.spec.replicaSetRef.name == oldSelf.spec.replicaSetRef.name || (oldSelf.?status.observedGeneration.orValue(0) > 0 && !has(oldSelf.status.origin))",fieldPath=".spec.replicaSetRef.name",message="replicaSetRef.name is immutable once status.origin is set: create a Topic with another name and delete this one, which applies its deletionPolicy"

@@ -17,7 +17,6 @@ import (
 
 	"github.com/highwater-io/highwater/controllers/certificates"
 	"github.com/highwater-io/highwater/controllers/cluster"
-	"github.com/highwater-io/highwater/controllers/partition"
 	"github.com/highwater-io/highwater/controllers/setup"
 	"github.com/highwater-io/highwater/internal/operator/statusmetric"
 	"github.com/highwater-io/highwater/internal/operator/teardown"
@@ -80,7 +79,7 @@ func newManager(ctx context.Context, config *rest.Config, scheme *runtime.Scheme
 		}
 	}
 	for _, collector := range []prometheus.Collector{
-		partition.FlappingCollector{Cache: mgr.GetCache()}, certificates.Collector{Cache: mgr.GetCache()}, statusmetric.Collector{Cache: mgr.GetCache()},
+		certificates.Collector{Cache: mgr.GetCache()}, statusmetric.Collector{Cache: mgr.GetCache()},
 	} {
 		if err := metrics.Registry.Register(collector); err != nil {
 			return nil, fmt.Errorf("register the metrics: %w", err)
@@ -96,7 +95,11 @@ func newManager(ctx context.Context, config *rest.Config, scheme *runtime.Scheme
 	}
 	ctrl.Log.Info("pod defaults", "image", o.nodeImage, "platformAssignsIDs", platformIDs, "minReady", o.minReady())
 	open := cluster.OpenLive(hosts, ctrl.Log.WithName("cluster"))
-	controllers := setup.Options{NodeImage: o.nodeImage, PlatformAssignsIDs: platformIDs, MinReady: o.minReady(), Operator: own, Namespaces: &namespaces}
+	controllers := setup.Options{
+		NodeImage: o.nodeImage, PlatformAssignsIDs: platformIDs, MinReady: o.minReady(), Operator: own,
+		Namespaces: &namespaces,
+		Metrics:    metrics.Registry,
+	}
 	if err := setup.Controllers(ctx, mgr, open, controllers); err != nil {
 		return nil, err
 	}

@@ -31,7 +31,7 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: "An unclean leader election may have lost acknowledged records"
-          description: See the UncleanLeaderElected events for the affected Partitions and the cause.
+          description: See the UncleanLeaderElected events for the affected partitions and the cause.
           runbook_url: docs/runbooks.md#highwateruncleanelection
       - alert: HighwaterAtMinISR
         expr: sum by (namespace, replicaset) (highwater_at_min_isr_partitions) > 0 and sum by (namespace, replicaset) (highwater_under_replicated_partitions) > 0

@@ -3,6 +3,7 @@ package cluster
 import (
 	"slices"
 	"sync"
+	"time"
 
 	"github.com/highwater-io/highwater/internal/nodeapi"
 	"github.com/highwater-io/highwater/pkg/ident"
@@ -161,6 +162,24 @@ func (b *FactBook) Shrink(partition ident.TopicPartition, replica ident.NodeID, 
 // partition epochs above after and not above until, in the order in which they came.
 func (b *FactBook) Exits(partition ident.TopicPartition, replica ident.NodeID, after, until int32) []nodefact.Fact {
 	return slices.DeleteFunc(b.changes(partition, replica, after, until), func(f nodefact.Fact) bool { return f.Reason != ReasonLagTimeExceeded })
+}
+
+// Repeated returns 1 fact for each replica that its leader has removed from the ISR at least n times since a time.
+func (b *FactBook) Repeated(n int, since time.Time) (repeated []nodefact.Fact) {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	exits := map[ident.NodeID]int{}
+	for _, facts := range b.facts {
+		clear(exits)
+		for _, f := range facts {
+			if f.Reason == ReasonLagTimeExceeded && f.Time.After(since) {
+				if exits[f.Replica]++; exits[f.Replica] == n {
+					repeated = append(repeated, f)
+				}
+			}
+		}
+	}
+	return repeated
 }
 
 // changes returns the facts about a replica's exits and returns at partition epochs above after and not above until.

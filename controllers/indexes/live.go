@@ -36,6 +36,26 @@ func LivePartitionsOfTopic(ctx context.Context, live client.Reader, replicaSet t
 	return found, nil
 }
 
+// LiveTopicsOf is LivePartitionsOfTopic for Topics.
+func LiveTopicsOf(ctx context.Context, live client.Reader, replicaSet types.NamespacedName,
+	topic string) ([]*hwv1alpha1.Topic, error) {
+	found, err := listTopics(ctx, live, replicaSet, topic, client.MatchingFields{topicField: topic})
+	if apierrors.IsBadRequest(err) { // The installed CRD predates the selectable field.
+		return TopicsOf(ctx, live, replicaSet, topic)
+	}
+	if err != nil {
+		return nil, err
+	}
+	named := &hwv1alpha1.Topic{}
+	switch err := live.Get(ctx, client.ObjectKey{Namespace: replicaSet.Namespace, Name: topic}, named); {
+	case client.IgnoreNotFound(err) != nil:
+		return nil, fmt.Errorf("read Topic %s: %w", topic, err)
+	case err == nil && named.ReplicaSetKey() == replicaSet && named.EffectiveTopic() == topic:
+		found = append(slices.DeleteFunc(found, func(t *hwv1alpha1.Topic) bool { return t.Name == topic }), named)
+	}
+	return found, nil
+}
+
 // ScanPartitionsOfTopic returns one snapshot of the Partitions of a ReplicaSet that name a Kafka topic. It pages through
 // all Partitions of the namespace on the API server that match the options.
 func ScanPartitionsOfTopic(ctx context.Context, live client.Reader, replicaSet types.NamespacedName, topic string, options ...client.ListOption) (found []hwv1alpha1.Partition, _ error) {

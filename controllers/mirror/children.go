@@ -31,6 +31,8 @@ type objects struct {
 	children map[types.UID]map[string]types.UID
 	// wanted counts the Partitions of the Mirrors that were reconciled so far.
 	wanted int
+	// none means that the ReplicaSet goes without Partition objects.
+	none bool
 }
 
 func newObjects() objects {
@@ -39,6 +41,7 @@ func newObjects() objects {
 
 func (r *Reconciler) listObjects(ctx context.Context, set *hwv1alpha1.ReplicaSet) (objects, error) {
 	o := newObjects()
+	o.none = set.Spec.DefaultPartitionObjects() == hwv1alpha1.PartitionObjectsNone
 	everywhere, key := indexes.In(r.Client, metav1.NamespaceAll), client.ObjectKeyFromObject(set)
 	topics, err := indexes.TopicsOf(ctx, everywhere, key, "")
 	if err != nil && !meta.IsNoMatchError(err) {
@@ -68,6 +71,9 @@ func (o objects) addPartition(p *hwv1alpha1.Partition) {
 		o.children[owner.UID][p.Name] = p.UID
 		return
 	}
+	if p.IsView() { // Its Topic counts.
+		return
+	}
 	o.claimed[p.EffectiveTopic()] = true
 	// Only index 0 configures a topic. It keeps doing so while the cluster refuses one of its requests.
 	accepted := meta.FindStatusCondition(p.Status.Conditions, hwv1alpha1.PartitionAccepted)
@@ -84,7 +90,7 @@ func (o objects) manages(topic ident.UUID) bool { return o.managed[topic.String(
 func (r *Reconciler) syncChildren(ctx context.Context, s *subject, o *objects) (pending bool, err error) {
 	existing, writes := o.children[s.UID], 0
 	for _, t := range s.topics {
-		if !t.Link.ReadOnly() || o.claimed[t.Name] {
+		if !t.Link.ReadOnly() || o.claimed[t.Name] || o.none {
 			continue
 		}
 		if o.wanted += t.Local.NumPartitions(); o.wanted > hwv1alpha1.MaxMirrorPartitions {

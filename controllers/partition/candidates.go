@@ -30,5 +30,10 @@ func electionRemedy(f facts, partition *metadata.Partition) string {
 	if !live {
 		return ""
 	}
+	if f.p.Name == "" { // A stand-in.
+		return fmt.Sprintf(". To compare the replicas that an unclean election can choose, run: kubectl highwater "+
+			"partition %s/%d -n %s -r %s",
+			f.family.topic, f.p.Spec.Index, f.p.ReplicaSetKey().Namespace, f.p.Spec.ReplicaSetRef.Name)
+	}
 	return fmt.Sprintf(". To elect one of status.candidates now and lose the records that it lacks, run: kubectl highwater elect %s -n %s", f.p.Name, f.p.Namespace)
 }

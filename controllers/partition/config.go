@@ -104,7 +104,7 @@ func (f facts) planRetentionRepair() plan {
 
 // mirrorConfig records the topic's configs in the status of index 0.
 func mirrorConfig(f facts, next *hwv1alpha1.PartitionStatus) {
-	if f.p.Spec.Index != 0 {
+	if f.p.Spec.Index != 0 || f.p.IsView() {
 		return
 	}
 	next.Config = committedConfig(f.state.Image, f.family.topic)

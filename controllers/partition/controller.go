@@ -24,6 +24,7 @@ import (
 	"github.com/highwater-io/highwater/controllers/internal/fairqueue"
 	"github.com/highwater-io/highwater/controllers/internal/precedence"
 	"github.com/highwater-io/highwater/controllers/internal/stall"
+	"github.com/highwater-io/highwater/controllers/internal/summaries"
 	"github.com/highwater-io/highwater/controllers/internal/tenants"
 	"github.com/highwater-io/highwater/controllers/report"
 	"github.com/highwater-io/highwater/controllers/specs"
@@ -56,7 +57,7 @@ type Reconciler struct {
 	unseen    unseenWrites
 	shrinks   shrinks
 	arrivals  arrivals
-	summaries summaries
+	summaries summaries.Collector
 	// deletionStarts maps the UID of a terminating Partition to the time of the first attempt to finalize it.
 	deletionStarts sync.Map
 	controller     controller.Controller
@@ -71,8 +72,9 @@ type Reconciler struct {
 func (r *Reconciler) SetUp(mgr ctrl.Manager, changes <-chan event.TypedGenericEvent[cluster.Change]) error {
 	r.apiReader = mgr.GetAPIReader()
 	r.requests = r.newQueue()
-	r.summaries.backlog = r.requests.Backlog
-	if err := mgr.Add(manager.RunnableFunc(r.writeSummaries)); err != nil {
+	r.summaries = summaries.Collector{Kind: hwv1alpha1.KindPartition, Reasons: summarized, Backlog: r.requests.Backlog}
+	writeSummaries := func(ctx context.Context) error { return r.summaries.Run(ctx, r.Client, r.Events) }
+	if err := mgr.Add(manager.RunnableFunc(writeSummaries)); err != nil {
 		return fmt.Errorf("add the writer of event summaries: %w", err)
 	}
 	var err error
@@ -129,18 +131,23 @@ func (r *Reconciler) Reconcile(ctx context.Context, request ctrl.Request) (ctrl.
 }
 
 // siblings returns the cached Partitions that p's reconciliation depends on, including p. They are in p's namespace.
-// For a Topic's Partition, they are only index 0 and its own index, so the cost does not grow with the Topic.
-func (r *Reconciler) siblings(ctx context.Context, p *hwv1alpha1.Partition) ([]hwv1alpha1.Partition, error) {
+// For a Topic's Partition, they are only index 0 and its own index, so the cost does not grow with the Topic. A view
+// depends only on its own index, and no other Partition depends on a view.
+func (r *Reconciler) siblings(ctx context.Context, p *hwv1alpha1.Partition) (all []hwv1alpha1.Partition, err error) {
 	set, topic, cache := p.ReplicaSetKey(), p.EffectiveTopic(), indexes.In(r.Client, p.Namespace)
-	if standalone(p) || !p.DeletionTimestamp.IsZero() {
-		return indexes.PartitionsOfTopic(ctx, cache, set, topic)
+	switch {
+	case p.IsView():
+		return indexes.PartitionsAt(ctx, cache, set, topic, p.Spec.Index)
+	case standalone(p) || !p.DeletionTimestamp.IsZero():
+		all, err = indexes.PartitionsOfTopic(ctx, cache, set, topic)
+	default:
+		if all, err = indexes.PartitionsAt(ctx, cache, set, topic, 0); err == nil && p.Spec.Index > 0 {
+			var own []hwv1alpha1.Partition
+			own, err = indexes.PartitionsAt(ctx, cache, set, topic, p.Spec.Index)
+			all = append(all, own...)
+		}
 	}
-	first, err := indexes.PartitionsAt(ctx, cache, set, topic, 0)
-	if err != nil || p.Spec.Index == 0 {
-		return first, err
-	}
-	own, err := indexes.PartitionsAt(ctx, cache, set, topic, p.Spec.Index)
-	return append(first, own...), err
+	return slices.DeleteFunc(all, func(other hwv1alpha1.Partition) bool { return other.IsView() }), err
 }
 
 // keep judges, asks, and tells.
@@ -171,6 +178,7 @@ func (r *Reconciler) keep(ctx context.Context, p *hwv1alpha1.Partition, set *hwv
 	if err := r.Events.Write(ctx, hwv1alpha1.KindPartition, p, f.forgetReplacedCluster(siblings)...); err != nil {
 		return ctrl.Result{}, err
 	}
+	f.forgetOtherTopic()
 	f.judge(siblings, set != nil)
 	if needsFinalizer(p) {
 		return ctrl.Result{}, r.addFinalizer(ctx, &f)
@@ -181,7 +189,7 @@ func (r *Reconciler) keep(ctx context.Context, p *hwv1alpha1.Partition, set *hwv
 	if f.following() {
 		planned = f.planRetentionRepair()
 		if f.verdict.accepted() {
-			planned = f.family.planFor(p, f.state.Image, r.withVolume(ctx, set, mayHold(set)))
+			planned = f.family.planFor(p, f.state.Image, withVolume(ctx, r.Client, set, mayHold(set)))
 			planned = f.awaitDefaults(set, f.keepRemoteData(planned))
 		}
 		if planned.alter != nil {

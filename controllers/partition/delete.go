@@ -41,6 +41,9 @@ func (r *Reconciler) finish(ctx context.Context, cached *hwv1alpha1.Partition, s
 	}
 	// The cache has seen p's deletion, so it has also seen every sibling created before that.
 	members := membersOf(p, siblings).with(p)
+	if p.IsView() { // It has the finalizer from an earlier release, and no policy to hand over.
+		members = members[:1]
+	}
 	if err := r.handOverPolicy(ctx, p, members[1:]); err != nil {
 		return ctrl.Result{}, err
 	}

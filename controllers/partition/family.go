@@ -64,7 +64,7 @@ func (f *family) resolveClaims() {
 		return !p.DeletionTimestamp.IsZero() || f.displaced(p) || f.yields(p)
 	})
 	for _, p := range claimants {
-		if holder, taken := f.claims[p.Spec.Index]; !taken || Older(p, holder) {
+		if holder, taken := f.claims[p.Spec.Index]; !taken || outbids(p, holder) {
 			f.claims[p.Spec.Index] = p
 		}
 	}
@@ -85,8 +85,15 @@ func Older(a, b metav1.Object) bool {
 
 // offline judges what can be judged without the cluster's metadata.
 func (f family) offline(p *hwv1alpha1.Partition) verdict {
+	if p.IsView() {
+		if v := f.judgeView(p); !v.accepted() {
+			return v
+		}
+	}
 	if f.displaced(p) {
-		return deny(hwv1alpha1.ReasonAlreadyClaimed, "Topic %s manages topic %s: delete this Partition and change the Topic instead", f.owner.Name, f.topic)
+		return deny(hwv1alpha1.ReasonAlreadyClaimed,
+			"Topic %s manages topic %s: delete this Partition and change the Topic "+
+				"instead, or recreate it with managedBy: Topic", f.owner.Name, f.topic)
 	}
 	if holder, outbid := f.outbid[p.UID]; outbid {
 		return deny(hwv1alpha1.ReasonAlreadyClaimed, "the older Partition %s already manages index %d of topic %s", holder.Name, p.Spec.Index, f.topic)
@@ -94,7 +101,7 @@ func (f family) offline(p *hwv1alpha1.Partition) verdict {
 	if err := validateSpec(p); err != nil {
 		return deny(hwv1alpha1.ReasonInvalidSpec, "%v", err)
 	}
-	if p.OwningTopic() != nil {
+	if p.OwningTopic() != nil || p.IsView() {
 		return f.judgePin(p)
 	}
 	if authority := f.claims[0]; authority != nil && p.Spec.Index > 0 {
@@ -111,7 +118,7 @@ func (f family) judge(p *hwv1alpha1.Partition, image *metadata.Image) verdict {
 	if v := f.offline(p); !v.accepted() {
 		return v
 	}
-	if f.vanished(p, image) && f.owns(p) {
+	if f.vanished(p, image) && f.includes(p) {
 		return deny(hwv1alpha1.ReasonTopicDeletedElsewhere, "topic %s no longer exists; see Topic %s", f.topic, f.owner.Name)
 	}
 	if f.vanished(p, image) {
@@ -142,7 +149,7 @@ func (f family) judgeMissing(p *hwv1alpha1.Partition, image *metadata.Image) ver
 // vanished says whether the topic that p once had is no more. One of the same name with another id is another topic.
 func (f family) vanished(p *hwv1alpha1.Partition, image *metadata.Image) bool {
 	id := p.Status.TopicID
-	if f.owns(p) {
+	if f.includes(p) {
 		id = f.owner.Status.TopicID
 	}
 	if id == "" || image == nil {

@@ -473,7 +473,7 @@ func (c cacheOf) List(_ context.Context, into client.ObjectList, _ ...client.Lis
 func TestMetricShowsWhoFlapsUntilItHasSettled(t *testing.T) {
 	w := watch(t)
 	registry := prometheus.NewPedanticRegistry()
-	registry.MustRegister(FlappingCollector{cacheOf{p: &w.p}})
+	registry.MustRegister(FlappingCollector{Cache: cacheOf{p: &w.p}})
 	expect := func(byNode ...float64) {
 		t.Helper()
 		families, err := registry.Gather()

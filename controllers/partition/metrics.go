@@ -6,17 +6,22 @@ import (
 	"time"
 
 	"github.com/prometheus/client_golang/prometheus"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 	"sigs.k8s.io/controller-runtime/pkg/log"
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
+	"github.com/highwater-io/highwater/controllers/cluster"
+	"github.com/highwater-io/highwater/controllers/indexes"
 	"github.com/highwater-io/highwater/controllers/internal/tenants"
 	"github.com/highwater-io/highwater/internal/operator/tenancy"
 )
 
 // FlappingMetric describes what a FlappingCollector shows.
 var FlappingMetric = prometheus.NewDesc("highwater_operator_flapping_replicas",
-	"Replicas on a broker that repeatedly leave and rejoin the ISR, counted from ISRFlapping until ISRSettled. Every operator pod exports the same value; aggregate with max.",
+	"Replicas on a broker that repeatedly leave and rejoin the ISR, counted from ISRFlapping until ISRSettled. "+
+		"Without a Partition object, a replica counts while lag has removed it 3 times in the last 10 minutes. "+
+		"Aggregate with max.",
 	[]string{"namespace", "replicaset", "node_id"}, nil)
 
 // FlappingCollector counts the replicas that flap by the Partitions' statuses, so that metric and objects agree, also after
@@ -24,6 +29,8 @@ var FlappingMetric = prometheus.NewDesc("highwater_operator_flapping_replicas",
 type FlappingCollector struct {
 	// Cache is the manager's.
 	Cache client.Reader
+	// Clusters, if set, adds the partitions without an object, by the leaders' reports of replicas that lagged.
+	Clusters *cluster.Registry
 }
 
 // Describe is prometheus.Collector's.
@@ -57,8 +64,31 @@ func (c FlappingCollector) countBySet(ctx context.Context) (flappingCounts, erro
 		if err := tenants.EachGrantedPartition(ctx, c.Cache, &sets.Items[i], counts.add); err != nil {
 			return nil, err
 		}
+		if err := c.countWithoutObject(ctx, client.ObjectKeyFromObject(&sets.Items[i]), counts); err != nil {
+			return nil, err
+		}
 	}
 	return counts, nil
+}
+
+func (c FlappingCollector) countWithoutObject(ctx context.Context, set client.ObjectKey, counts flappingCounts) error {
+	if c.Clusters == nil {
+		return nil
+	}
+	connection, found := c.Clusters.Get(set)
+	if !found {
+		return nil
+	}
+	for _, exit := range connection.Facts().Repeated(DefaultFlapping.Exits, time.Now().Add(-DefaultFlapping.Window)) {
+		objects, err := indexes.PartitionsAt(ctx, indexes.In(c.Cache, metav1.NamespaceAll), set, exit.Topic, exit.Index)
+		if err != nil {
+			return err
+		}
+		if len(objects) == 0 {
+			counts[brokerOfSet{set.Namespace, set.Name, int32(exit.Replica)}]++
+		}
+	}
+	return nil
 }
 
 func (c FlappingCollector) countAll(ctx context.Context) (flappingCounts, error) {

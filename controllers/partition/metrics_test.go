@@ -3,6 +3,7 @@ package partition
 import (
 	"context"
 	"testing"
+	"time"
 
 	"github.com/prometheus/client_golang/prometheus"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -12,7 +13,10 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client/interceptor"
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
+	"github.com/highwater-io/highwater/controllers/cluster"
+	"github.com/highwater-io/highwater/controllers/clustertest"
 	"github.com/highwater-io/highwater/controllers/indexes"
+	"github.com/highwater-io/highwater/pkg/nodefact"
 )
 
 type builderIndexer struct{ *fake.ClientBuilder }
@@ -57,5 +61,33 @@ func TestScrapeDoesNotListAllPartitionsAtOnce(t *testing.T) {
 	}
 	if got := families[0].GetMetric()[0].GetGauge().GetValue(); got != partitions {
 		t.Errorf("%v replicas flap, want %d", got, partitions)
+	}
+}
+
+func TestLagCountsAsFlappingOnPartitionsWithoutAnObject(t *testing.T) {
+	scheme := runtime.NewScheme()
+	if err := hwv1alpha1.AddToScheme(scheme); err != nil {
+		t.Fatal(err)
+	}
+	set, withObject := &hwv1alpha1.ReplicaSet{ObjectMeta: metav1.ObjectMeta{Namespace: "n", Name: "logs"}}, member(0,
+		nil)
+	builder := fake.NewClientBuilder().WithScheme(scheme).WithObjects(set, &withObject)
+	if err := indexes.Add(t.Context(), builderIndexer{builder}); err != nil {
+		t.Fatal(err)
+	}
+	c := clustertest.New()
+	clusters := cluster.NewRegistry(c.Open)
+	clusters.Ensure(cluster.Target{ReplicaSet: client.ObjectKeyFromObject(set)})
+	for index, minutesAgo := range [][]time.Duration{{1, 2, 3}, {1, 2, 3, 4}, {1, 2, 60}} {
+		for _, ago := range minutesAgo {
+			c.Fact(0, "t", nodefact.Fact{
+				Topic: "t", Index: int32(index), Replica: 2, Reason: cluster.ReasonLagTimeExceeded,
+				Time: time.Now().Add(-ago * time.Minute),
+			})
+		}
+	}
+	counts, err := FlappingCollector{Cache: builder.Build(), Clusters: clusters}.countBySet(t.Context())
+	if err != nil || len(counts) != 1 || counts[brokerOfSet{"n", "logs", 2}] != 1 {
+		t.Errorf("got %v, %v; want only index 1", counts, err)
 	}
 }

@@ -35,7 +35,7 @@ func setCaughtUp(c *report.Conditions, f facts, partition *metadata.Partition) {
 
 // standalone reports whether p manages its partition together with the other Partitions of the Kafka topic.
 func standalone(p *hwv1alpha1.Partition) bool {
-	return p.OwningTopic() == nil && p.OwningMirror() == nil
+	return p.OwningTopic() == nil && p.OwningMirror() == nil && !p.IsView()
 }
 
 // yields reports whether p is a Mirror's, and another object names its topic. The Mirror is then about to delete it.

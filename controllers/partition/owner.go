@@ -40,7 +40,9 @@ func (r *Reconciler) WatchTopics(informers cache.Cache) error {
 			members(ctx, e.Object, q)
 		},
 		UpdateFunc: func(ctx context.Context, e event.TypedUpdateEvent[*hwv1alpha1.Topic], q queue) {
-			if before, after := e.ObjectOld, e.ObjectNew; before.UID != after.UID || before.Generation != after.Generation || before.Status.Origin != after.Status.Origin {
+			if before, after := e.ObjectOld, e.ObjectNew; before.UID != after.UID ||
+				before.Generation != after.Generation ||
+				before.Status.Origin != after.Status.Origin || before.Status.TopicID != after.Status.TopicID {
 				members(ctx, before, q)
 				members(ctx, after, q)
 			}
@@ -105,11 +107,17 @@ func (f family) withOwner(owner *hwv1alpha1.Topic) family {
 // owns reports whether p belongs to the Topic that has claimed the Kafka topic.
 func (f family) owns(p *hwv1alpha1.Partition) bool {
 	ref := p.OwningTopic()
-	return ref != nil && f.owner != nil && ref.UID == f.owner.UID
+	return ref != nil && f.owner != nil && ref.UID == f.owner.UID && !p.IsView()
 }
+
+// includes reports whether p describes a partition of the Topic that has claimed the Kafka topic.
+func (f family) includes(p *hwv1alpha1.Partition) bool { return f.owns(p) || f.views(p) }
 
 // displaced reports whether a Topic's claim excludes p. The orphans of a terminating Topic keep their partitions.
 func (f family) displaced(p *hwv1alpha1.Partition) bool {
+	if p.IsView() {
+		return !f.views(p)
+	}
 	return f.owner != nil && !f.owns(p) && (f.owner.DeletionTimestamp.IsZero() || p.Status.TopicID == "")
 }
 
@@ -121,7 +129,7 @@ func (f family) outOfStep(p *hwv1alpha1.Partition) bool {
 
 // judgePin rejects an assignment that contradicts the replication factor of p's Topic.
 func (f family) judgePin(p *hwv1alpha1.Partition) verdict {
-	if n := len(p.Spec.Assignment); n > 0 && f.owns(p) && n != int(*f.owner.Spec.ReplicationFactor) {
+	if n := len(p.Spec.Assignment); n > 0 && f.includes(p) && n != int(*f.owner.Spec.ReplicationFactor) {
 		return deny(hwv1alpha1.ReasonConflictingConfig, "spec.assignment has %d brokers, but the replicationFactor of Topic %s is %d: change or remove the assignment",
 			n, f.owner.Name, *f.owner.Spec.ReplicationFactor)
 	}

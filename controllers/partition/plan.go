@@ -43,6 +43,7 @@ func (f family) planFor(p *hwv1alpha1.Partition, image *metadata.Image, mayHold 
 	switch {
 	case p.OwningMirror() != nil, f.claims[p.Spec.Index] == nil || f.claims[p.Spec.Index].UID != p.UID:
 		return plan{}
+	case p.IsView(): // It can only pin.
 	case p.OwningTopic() != nil && (p.Spec.Index >= first || f.outOfStep(p)):
 		return plan{} // The Topic creates its partitions, and decides their specs.
 	case p.Spec.Index == first && mirrorlink.Of(image, f.topic).ReadOnly():
@@ -57,6 +58,10 @@ func (f family) planFor(p *hwv1alpha1.Partition, image *metadata.Image, mayHold 
 			return plan{alter: change}
 		}
 	}
+	return f.planReassignment(p, image, mayHold)
+}
+
+func (f family) planReassignment(p *hwv1alpha1.Partition, image *metadata.Image, mayHold func(ident.NodeID) bool) plan {
 	switch replicas, tooFew := f.planMove(p, image, mayHold); {
 	case tooFew != nil:
 		return plan{impossible: tooFew}

@@ -30,10 +30,13 @@ func (r *Reconciler) restarting(ctx context.Context, set *hwv1alpha1.ReplicaSet,
 }
 
 // withVolume narrows a choice of brokers to those whose PVC exists and is not being deleted.
-func (r *Reconciler) withVolume(ctx context.Context, set *hwv1alpha1.ReplicaSet, eligible func(ident.NodeID) bool) func(ident.NodeID) bool {
+func withVolume(
+	ctx context.Context, cache client.Reader, set *hwv1alpha1.ReplicaSet, eligible func(ident.NodeID) bool,
+) func(ident.NodeID) bool {
 	return func(id ident.NodeID) bool {
 		var claim corev1.PersistentVolumeClaim
 		key := client.ObjectKey{Namespace: set.Namespace, Name: specs.ClaimName(set, int32(id))}
-		return eligible(id) && r.Client.Get(ctx, key, &claim, client.UnsafeDisableDeepCopy) == nil && claim.DeletionTimestamp.IsZero()
+		return eligible(id) && cache.Get(ctx, key, &claim, client.UnsafeDisableDeepCopy) == nil &&
+			claim.DeletionTimestamp.IsZero()
 	}
 }

@@ -18,7 +18,7 @@ func membersOf(p *hwv1alpha1.Partition, all []hwv1alpha1.Partition) topicMembers
 			members = append(members, m)
 		}
 	}
-	return members
+	return slices.DeleteFunc(members, (*hwv1alpha1.Partition).IsView)
 }
 
 // with returns the members with p first, in place of any other version of p.
@@ -68,6 +68,8 @@ func (members topicMembers) retainReason() string {
 	authorized := false
 	for _, m := range members {
 		switch {
+		case m.IsView():
+			return "only deleting its Topic can delete it"
 		case m.OwningTopic() != nil:
 			return fmt.Sprintf("only deleting Topic %s can delete it", m.OwningTopic().Name)
 		case specifiedPolicy(m) == hwv1alpha1.DeletionRetain:

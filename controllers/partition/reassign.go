@@ -22,7 +22,8 @@ import (
 // and names a factor: an assignment speaks of its own partition, and must not have the copies of others deleted.
 func (f family) wantedFactor(p *hwv1alpha1.Partition, image *metadata.Image) int {
 	own, authority := p.WantedReplicationFactor(), f.claims[0]
-	if own != 0 || authority == nil || authority.Spec.ReplicationFactor == nil || !f.judge(authority, image).accepted() {
+	if own != 0 || p.IsView() || authority == nil || authority.Spec.ReplicationFactor == nil ||
+		!f.judge(authority, image).accepted() {
 		return int(own)
 	}
 	return int(*authority.Spec.ReplicationFactor)

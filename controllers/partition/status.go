@@ -203,6 +203,9 @@ func mirror(f facts, partition *metadata.Partition, next *hwv1alpha1.PartitionSt
 	if before.TopicID == "" {
 		next.TopicID = f.family.made.ID.String()
 		next.Origin = origin(f)
+		if f.family.owns(f.p) && f.p.Spec.Index == 0 { // The Topic has configured the topic so far.
+			next.ManagedConfigKeys = slices.Clone(f.family.owner.Status.ManagedConfigKeys)
+		}
 	}
 	mirrorConfig(f, next)
 	next.OwnedPartitions = owned(f, next)
@@ -217,6 +220,9 @@ func mirror(f facts, partition *metadata.Partition, next *hwv1alpha1.PartitionSt
 // record and the controller did not refuse it since. In doubt it was adopted: an adopted topic is never deleted.
 func origin(f facts) hwv1alpha1.Origin {
 	switch {
+	case f.p.IsView():
+		// An earlier release takes it for a standalone Partition, which must then reset and delete nothing.
+		return hwv1alpha1.OriginAdopted
 	case f.family.owns(f.p):
 		return f.family.owner.Status.Origin
 	case f.foreign:
@@ -363,7 +369,7 @@ func setAccepted(c *report.Conditions, f facts, partition *metadata.Partition, n
 		c.Set(condition, metav1.ConditionUnknown, hwv1alpha1.ReasonPending, "the partition is being created")
 	case f.unasked && refusedThis(f.p) && c.Keep(condition):
 		// It is not known to be otherwise.
-	case f.p.Spec.Index == 0 && f.family.configChange(next, f.state.Image) != nil:
+	case f.p.Spec.Index == 0 && !f.p.IsView() && f.family.configChange(next, f.state.Image) != nil:
 		c.Set(condition, metav1.ConditionUnknown, hwv1alpha1.ReasonPending, "the topic config change is not committed yet")
 	default:
 		c.Set(condition, metav1.ConditionTrue, hwv1alpha1.ReasonAccepted, "")

@@ -19,7 +19,8 @@ func (r *Reconciler) admit(ctx context.Context, p *hwv1alpha1.Partition) (*hwv1a
 	if err := grant.CheckTopicName(p.EffectiveTopic()); err != nil {
 		return nil, deny(hwv1alpha1.ReasonOutsideGrant, "%v", err), nil
 	}
-	if p.OwningTopic() == nil || !p.DeletionTimestamp.IsZero() { // Only a Topic may create or delete a tenant's topic.
+	// Only a Topic may create or delete a tenant's topic.
+	if p.OwningTopic() == nil && !p.IsView() || !p.DeletionTimestamp.IsZero() {
 		return nil, deny(hwv1alpha1.ReasonOutsideGrant, "a standalone Partition must be in its ReplicaSet's namespace: delete it, and create a Topic"), nil
 	}
 	if outranked, err := tenants.Outranked(ctx, r.Client, p.ReplicaSetKey(), p.EffectiveTopic()); err != nil || outranked {

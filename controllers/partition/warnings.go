@@ -32,7 +32,7 @@ func specWarnings(f *facts, next *hwv1alpha1.PartitionStatus) []report.Event {
 	if now := rejection(next); now.Reason != "" && (changed || now.Reason != rejection(before).Reason) {
 		warn(hwv1alpha1.EventSpecNotApplied, now.Reason, "%s: %s", now.Reason, now.Message)
 	}
-	if f.committed() == nil || !f.verdict.accepted() {
+	if f.committed() == nil || !f.verdict.accepted() || f.p.IsView() {
 		return warnings
 	}
 	if specifiedPolicy(f.p) == hwv1alpha1.DeletionDelete && next.DeletionPolicy != hwv1alpha1.DeletionDelete &&
@@ -45,18 +45,30 @@ func specWarnings(f *facts, next *hwv1alpha1.PartitionStatus) []report.Event {
 				strings.Join(keys, ", "), next.Topic)
 		}
 	}
-	if configs := unmanagedConfigs(next, f.state.Image); configs != "" && (changed || configs != unmanagedConfigs(before, f.state.Image)) {
-		warn(hwv1alpha1.EventUnmanagedConfig, configs, "adopted topic %s keeps configs that the spec does not set: %s; add them to spec.config to manage them",
-			next.Topic, configs)
+	return append(warnings, unmanagedWarning(f, next, changed)...)
+}
+
+// unmanagedWarning lists the configs that an adopted topic keeps, if they or the spec have changed.
+func unmanagedWarning(f *facts, next *hwv1alpha1.PartitionStatus, changed bool) []report.Event {
+	configs := unmanagedConfigs(next, f.state.Image)
+	if configs == "" || !changed && configs == unmanagedConfigs(&f.p.Status, f.state.Image) {
+		return nil
 	}
-	return warnings
+	return []report.Event{{
+		Reason: hwv1alpha1.EventUnmanagedConfig, Warning: true, Key: fmt.Sprintf("%d/%s", f.p.Generation, configs),
+		Message: fmt.Sprintf("adopted topic %s keeps configs that the spec does not set: %s; add them to spec.config "+
+			"to manage them",
+			f.family.topic, configs),
+	}}
 }
 
 // rejection returns the Accepted condition if the spec was rejected. Waiting for another object is not a rejection: it
 // is normal while a set of manifests is being applied.
 func rejection(status *hwv1alpha1.PartitionStatus) metav1.Condition {
 	c := meta.FindStatusCondition(status.Conditions, hwv1alpha1.PartitionAccepted)
-	if c == nil || c.Status != metav1.ConditionFalse || c.Reason == hwv1alpha1.ReasonReplicaSetNotFound || c.Reason == hwv1alpha1.ReasonWaitingForLowerIndex {
+	if c == nil || c.Status != metav1.ConditionFalse || c.Reason == hwv1alpha1.ReasonReplicaSetNotFound ||
+		c.Reason == hwv1alpha1.ReasonWaitingForLowerIndex ||
+		c.Reason == hwv1alpha1.ReasonTopicNotFound {
 		return metav1.Condition{}
 	}
 	return *c

@@ -83,6 +83,15 @@ func (r *Reconciler) enqueueSiblings(ctx context.Context, p *hwv1alpha1.Partitio
 	// The Partitions of a Topic or Mirror do not depend on each other, and nothing depends on a tenant's standalone one.
 	if standalone(p) && !tenancy.IsTenant(p) {
 		r.enqueueTopics(ctx, p.ReplicaSetKey(), metav1.NamespaceAll, q, p.EffectiveTopic())
+		return
+	}
+	// A view depends on the other Partitions of its index.
+	others, _ := indexes.PartitionsAt(ctx, indexes.In(r.Client, p.Namespace), p.ReplicaSetKey(), p.EffectiveTopic(),
+		p.Spec.Index)
+	for i := range others {
+		if others[i].IsView() {
+			q.Add(requestFor(&others[i]))
+		}
 	}
 }
 

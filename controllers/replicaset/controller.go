@@ -87,6 +87,8 @@ type Reconciler struct {
 	histories histories
 	paces     paces
 	managed   managedCache
+
+	controller controller.Controller
 }
 
 // +kubebuilder:rbac:groups=replication.highwater.dev,resources=hwreplicasets,verbs=get;list;watch;patch
@@ -112,7 +114,8 @@ func (r *Reconciler) SetUp(mgr ctrl.Manager, changes <-chan event.TypedGenericEv
 	byLabel := handler.EnqueueRequestsFromMapFunc(func(_ context.Context, object client.Object) []reconcile.Request {
 		return toReplicaSet(object.GetNamespace(), object.GetLabels()[specs.LabelReplicaSet])
 	})
-	err := ctrl.NewControllerManagedBy(mgr).
+	var err error
+	r.controller, err = ctrl.NewControllerManagedBy(mgr).
 		Named("replicaset").
 		For(&hwv1alpha1.ReplicaSet{}, builder.WithPredicates(predicate.Funcs{UpdateFunc: func(e event.UpdateEvent) bool { return !recounted(e) }})).
 		Watches(&hwv1alpha1.ReplicaSet{}, handler.Funcs{UpdateFunc: func(_ context.Context, e event.UpdateEvent, q queue) {
@@ -135,7 +138,7 @@ func (r *Reconciler) SetUp(mgr ctrl.Manager, changes <-chan event.TypedGenericEv
 			},
 		})).
 		WithOptions(controller.Options{MaxConcurrentReconciles: workers, ReconciliationTimeout: time.Minute}).
-		Complete(r)
+		Build(r)
 	if err != nil {
 		return fmt.Errorf("set up the ReplicaSet controller: %w", err)
 	}

@@ -4,18 +4,22 @@ import (
 	"context"
 	"fmt"
 	"sync"
+	"sync/atomic"
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/types"
+	"sigs.k8s.io/controller-runtime/pkg/cache"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 	"sigs.k8s.io/controller-runtime/pkg/event"
 	"sigs.k8s.io/controller-runtime/pkg/handler"
 	"sigs.k8s.io/controller-runtime/pkg/reconcile"
+	"sigs.k8s.io/controller-runtime/pkg/source"
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
 	"github.com/highwater-io/highwater/controllers/indexes"
 	"github.com/highwater-io/highwater/controllers/internal/tenants"
 	"github.com/highwater-io/highwater/controllers/replicaset/internal/observed"
+	"github.com/highwater-io/highwater/internal/operator/tenancy"
 )
 
 // pinnedPartitions returns the Partitions with an explicit assignment. Of several for one partition, the first by name counts.
@@ -31,22 +35,25 @@ func pinnedPartitions(ctx context.Context, reader client.Reader, set types.Names
 	return pinned, err
 }
 
-// managedCache keeps each ReplicaSet's set of partitions with a Partition object, until a watch reports a change of a spec.
-// An outage changes only statuses, so its reconciliations need not read every Partition. The set can be slightly older than
-// the client's cache, so it is only for counting. Without a watch, nothing is kept.
+// managedCache keeps each ReplicaSet's set of partitions with a Topic or Partition, until a watch reports a change of a
+// spec. An outage changes only statuses, so its reconciliations need not read every Partition. The set can be slightly
+// older than the client's cache, so it is only for counting. Without a watch, nothing is kept.
 type managedCache struct {
 	mu  sync.Mutex
 	all map[types.NamespacedName]*managedEntry // nil without a watch
+	// topicsServed is set once Topics are watched.
+	topicsServed atomic.Bool
 }
 
 type managedEntry struct {
-	partitions map[observed.TopicIndex]bool
+	partitions *observed.Managed
 	// generation is that of the ReplicaSet, whose grants decide which tenants' Partitions count.
 	generation int64
 }
 
 // get must not be called concurrently for one ReplicaSet. Do not modify the result.
-func (c *managedCache) get(ctx context.Context, reader client.Reader, set types.NamespacedName) (map[observed.TopicIndex]bool, error) {
+func (c *managedCache) get(ctx context.Context, reader client.Reader, set types.NamespacedName) (*observed.Managed,
+	error) {
 	// The entry is added before it is filled, so a change during the read discards it.
 	entry := c.entry(set)
 	rs := &hwv1alpha1.ReplicaSet{ObjectMeta: metav1.ObjectMeta{Namespace: set.Namespace, Name: set.Name}}
@@ -54,16 +61,75 @@ func (c *managedCache) get(ctx context.Context, reader client.Reader, set types.
 		return nil, fmt.Errorf("read ReplicaSet %s: %w", set, err)
 	}
 	if entry.partitions == nil || entry.generation != rs.Generation {
-		partitions := map[observed.TopicIndex]bool{}
-		err := tenants.EachGrantedPartition(ctx, reader, rs, func(p *hwv1alpha1.Partition) {
-			partitions[observed.TopicIndex{Topic: p.EffectiveTopic(), Index: p.Spec.Index}] = true
-		})
+		partitions, err := c.read(ctx, reader, rs)
 		if err != nil {
 			return nil, err
 		}
 		entry.partitions, entry.generation = partitions, rs.Generation
 	}
 	return entry.partitions, nil
+}
+
+func (c *managedCache) read(ctx context.Context, reader client.Reader, rs *hwv1alpha1.ReplicaSet) (*observed.Managed,
+	error) {
+	m := &observed.Managed{Partitions: map[observed.TopicIndex]bool{}, Topics: map[string]int32{}}
+	err := tenants.EachGrantedPartition(ctx, reader, rs, func(p *hwv1alpha1.Partition) {
+		if !p.IsView() {
+			m.Partitions[observed.TopicIndex{Topic: p.EffectiveTopic(), Index: p.Spec.Index}] = true
+		}
+	})
+	if err != nil || !c.topicsServed.Load() {
+		return m, err
+	}
+	topics, err := indexes.AllCachedTopicsOf(ctx, indexes.In(reader, metav1.NamespaceAll),
+		client.ObjectKeyFromObject(rs))
+	for _, t := range topics {
+		if n := managedBy(t); n > 0 && tenancy.Includes(rs, t) {
+			m.Topics[t.EffectiveTopic()] = n
+		}
+	}
+	return m, err
+}
+
+// managedBy returns how many partitions a Topic manages.
+func managedBy(t *hwv1alpha1.Topic) int32 {
+	if t.Status.TopicID == "" {
+		return 0
+	}
+	return t.Spec.Partitions
+}
+
+// WatchTopics makes the reconciler count the partitions of Topics as managed. Call it after SetUp and
+// indexes.AddTopics.
+func (r *Reconciler) WatchTopics(informers cache.Cache) error {
+	changed := func(t *hwv1alpha1.Topic, q queue) {
+		if managedBy(t) > 0 {
+			r.managed.forget(t.ReplicaSetKey())
+			q.AddAfter(reconcile.Request{NamespacedName: t.ReplicaSetKey()}, partitionDelay)
+		}
+	}
+	r.managed.topicsServed.Store(true)
+	err := r.controller.Watch(source.Kind(informers, &hwv1alpha1.Topic{},
+		handler.TypedFuncs[*hwv1alpha1.Topic, reconcile.Request]{
+			CreateFunc: func(_ context.Context, e event.TypedCreateEvent[*hwv1alpha1.Topic],
+				q queue) {
+				changed(e.Object, q)
+			},
+			DeleteFunc: func(_ context.Context, e event.TypedDeleteEvent[*hwv1alpha1.Topic],
+				q queue) {
+				changed(e.Object, q)
+			},
+			UpdateFunc: func(_ context.Context, e event.TypedUpdateEvent[*hwv1alpha1.Topic], q queue) {
+				if managedBy(e.ObjectOld) != managedBy(e.ObjectNew) || e.ObjectOld.UID != e.ObjectNew.UID {
+					changed(e.ObjectOld, q)
+					changed(e.ObjectNew, q)
+				}
+			},
+		}))
+	if err != nil {
+		return fmt.Errorf("watch Topics for the ReplicaSet controller: %w", err)
+	}
+	return nil
 }
 
 func (c *managedCache) entry(set types.NamespacedName) *managedEntry {

@@ -2,9 +2,11 @@ package setup
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"time"
 
+	"github.com/prometheus/client_golang/prometheus"
 	ctrl "sigs.k8s.io/controller-runtime"
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
@@ -45,6 +47,8 @@ type Options struct {
 	Operator *specs.OperatorPods
 	// Namespaces are those that were given to CacheOptions. It is a pointer so that Options is comparable; nil means all.
 	Namespaces *[]string
+	// Metrics, if set, receives the metrics that need the connections to the clusters.
+	Metrics prometheus.Registerer
 }
 
 // Controllers adds the controllers and the connections to the clusters that they share. open makes a connection. ctx
@@ -72,6 +76,12 @@ func Controllers(ctx context.Context, mgr ctrl.Manager, open cluster.Opener, o O
 	clusters := cluster.NewRegistry(withPrecedence(open, first))
 	if err := mgr.Add(clusters); err != nil {
 		return fmt.Errorf("add the cluster connections: %w", err)
+	}
+	if o.Metrics != nil {
+		if err := o.Metrics.Register(partition.FlappingCollector{Cache: mgr.GetCache(),
+			Clusters: clusters}); err != nil {
+			return fmt.Errorf("register the metrics: %w", err)
+		}
 	}
 	events, statuses := report.NewEvents(mgr.GetClient()), leanStatuses{mgr.GetClient().Status()}
 	tokenKeys, err := tokenkeys.New(mgr.GetConfig())
@@ -111,7 +121,7 @@ func Controllers(ctx context.Context, mgr ctrl.Manager, open cluster.Opener, o O
 		if err := indexes.AddTopics(ctx, mgr.GetFieldIndexer()); err != nil {
 			return err
 		}
-		if err := partitions.WatchTopics(mgr.GetCache()); err != nil {
+		if err := errors.Join(sets.WatchTopics(mgr.GetCache()), partitions.WatchTopics(mgr.GetCache())); err != nil {
 			return err
 		}
 		return topics.SetUp(mgr, clusters.Subscribe(ctx))

@@ -24,8 +24,8 @@ import (
 // delays the others. The watch events of those writes trigger the next batch.
 const writesPerReconcile = 128
 
-// wantedChildren is the number of Partitions that t is to have. It follows the stored status, so a Partition exists only
-// after its partition and after the status that it takes its origin from.
+// wantedChildren is the number of indexes for which t can have a Partition. It follows the stored status, so a
+// Partition exists only after its partition and after the status that it takes its origin from.
 func wantedChildren(t *hwv1alpha1.Topic) int32 {
 	if t.Status.TopicID == "" {
 		return 0
@@ -52,8 +52,8 @@ func inStep(t *hwv1alpha1.Topic, p *hwv1alpha1.Partition) bool {
 		(reflect.DeepEqual(p.Spec, desired) || equality.Semantic.DeepEqual(p.Spec, desired))
 }
 
-// syncChildren creates missing Partitions, updates the others and deletes duplicates. It returns the first obstacle.
-// An invalid spec is not passed on, so the Partitions keep serving with the previous one.
+// syncChildren creates missing Partitions, updates the others and deletes duplicate and surplus ones. It returns the
+// first obstacle. An invalid spec is not passed on, so the Partitions keep serving with the previous one.
 func (r *Reconciler) syncChildren(ctx context.Context, o observed) (obstacle rejection, err error) {
 	if o.outsideGrant() != nil {
 		return rejection{}, nil
@@ -71,7 +71,12 @@ func (r *Reconciler) syncChildren(ctx context.Context, o observed) (obstacle rej
 	for index := int32(0); index < wantedChildren(o.t) && writes < writesPerReconcile; index++ {
 		var failed rejection
 		switch p := o.children[index]; {
-		case p == nil && mayCreate:
+		case p != nil && p.DeletionTimestamp.IsZero() && o.surplus(p) && o.handedOver(p):
+			// The version guards against a pin, a managed key or an orphaning that the cache does not show yet.
+			unchanged := client.Preconditions{UID: &p.UID, ResourceVersion: &p.ResourceVersion}
+			failed, err = classify(client.IgnoreNotFound(r.Client.Delete(ctx, p.DeepCopy(), unchanged)), "delete",
+				p.Name)
+		case p == nil && mayCreate && o.wantsChild(index):
 			failed, err = r.createChild(ctx, o.t, index)
 			mayCreate = failed.reason != hwv1alpha1.ReasonResourceRejected // A quota would reject the rest too.
 		case p != nil && invalid == nil && p.DeletionTimestamp.IsZero() && !inStep(o.t, p):

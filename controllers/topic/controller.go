@@ -17,6 +17,7 @@ import (
 	"github.com/highwater-io/highwater/controllers/cluster"
 	"github.com/highwater-io/highwater/controllers/internal/precedence"
 	"github.com/highwater-io/highwater/controllers/internal/stall"
+	"github.com/highwater-io/highwater/controllers/internal/summaries"
 	"github.com/highwater-io/highwater/controllers/internal/tenants"
 	"github.com/highwater-io/highwater/controllers/report"
 	"github.com/highwater-io/highwater/internal/operator/tenancy"
@@ -49,7 +50,10 @@ type Reconciler struct {
 	deletionStarts sync.Map
 	// groupRestores maps the UID of a Topic to its *groupRestore.
 	groupRestores sync.Map
-	tenantLocks   tenants.Locks
+	// lossyElections maps the UID of a Topic to its reportedElections.
+	lossyElections sync.Map
+	tenantLocks    tenants.Locks
+	summaries      summaries.Collector
 }
 
 // +kubebuilder:rbac:groups=replication.highwater.dev,resources=topics,verbs=get;list;watch;patch
@@ -134,6 +138,11 @@ func (r *Reconciler) reconcile(ctx context.Context, t *hwv1alpha1.Topic) (again 
 			again, rejected = afterRequest, o.judge()
 		}
 	}
+	applied, err := r.apply(ctx, connection, o)
+	if err != nil {
+		return 0, err
+	}
+	sent.refused, sent.unknown = cmp.Or(sent.refused, applied.Refused), sent.unknown || applied.Unanswered
 	o.groups = r.restoreGroups(ctx, connection, o)
 	// The status is written even if a Partition cannot be, so that a recorded claim or count is not delayed.
 	obstacle, syncErr := r.syncChildren(ctx, o)
@@ -146,19 +155,34 @@ func (r *Reconciler) reconcile(ctx context.Context, t *hwv1alpha1.Topic) (again 
 	if o.state.AwaitsImport {
 		again = cmp.Or(again, cluster.ImportRecheck)
 	}
-	for _, after := range []time.Duration{stall.Recheck(next.Conditions, now), restoreRecheck(o, &next)} {
+	var warnings []report.Event
+	var untilUnavailable time.Duration
+	if standIns := o.standIns(&next); standIns != nil {
+		_, untilUnavailable = standIns.Unavailable()
+		warnings = o.configStatus(standIns, next.TopicID).Warnings
+		if err := r.reportLossyElections(ctx, o, standIns); err != nil {
+			return 0, err
+		}
+	}
+	rechecks := []time.Duration{stall.Recheck(next.Conditions, now), restoreRecheck(o, &next)}
+	for _, after := range append(rechecks, applied.Again, untilUnavailable) {
 		if after > 0 {
 			again = min(cmp.Or(again, after), after)
 		}
 	}
-	return again, cmp.Or(r.writeStatus(ctx, t, &next), syncErr)
+	return again, cmp.Or(r.writeStatus(ctx, t, &next, warnings...), syncErr)
 }
 
-func (r *Reconciler) writeStatus(ctx context.Context, t *hwv1alpha1.Topic, next *hwv1alpha1.TopicStatus) error {
+func (r *Reconciler) writeStatus(ctx context.Context, t *hwv1alpha1.Topic, next *hwv1alpha1.TopicStatus,
+	more ...report.Event) error {
 	if equality.Semantic.DeepEqual(&t.Status, next) {
 		return nil
 	}
-	if err := r.Events.Write(ctx, hwv1alpha1.KindTopic, t, events(t, next)...); err != nil {
+	all := append(events(t, next), more...)
+	if next.PartitionObjects == hwv1alpha1.PartitionObjectsNone {
+		all = r.summaries.Filter(t, append(all, healthEvents(t, next)...), time.Now())
+	}
+	if err := r.Events.Write(ctx, hwv1alpha1.KindTopic, t, all...); err != nil {
 		return err
 	}
 	return r.Statuses.Apply(ctx, t, next)

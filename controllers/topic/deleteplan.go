@@ -81,6 +81,8 @@ func (d deletion) retainCause() string {
 		return "deletionPolicy is Retain"
 	case d.t.Status.Origin != hwv1alpha1.OriginCreated:
 		return adoptedText
+	case orphaning(d.t) && d.partitionObjects() == hwv1alpha1.PartitionObjectsNone:
+		return "the Topic was deleted with --cascade=orphan"
 	case orphaning(d.t):
 		return "its Partitions are orphaned and continue to manage it"
 	case len(d.foreign) > 0:

@@ -12,7 +12,7 @@ import (
 )
 
 // events reports the differences between t's status and the next one. ISR and leader changes are reported on the
-// Partitions.
+// Partitions, or else by healthEvents.
 func events(t *hwv1alpha1.Topic, next *hwv1alpha1.TopicStatus) (all []report.Event) {
 	add := func(reason string, warning bool, key any, format string, args ...any) {
 		all = append(all, report.Event{Reason: reason, Warning: warning, Key: fmt.Sprint(key), Message: fmt.Sprintf(format, args...)})

@@ -28,6 +28,8 @@ type observed struct {
 	// children are t's Partitions by index. duplicates are the younger ones for an index that has several.
 	children   map[int32]*hwv1alpha1.Partition
 	duplicates []*hwv1alpha1.Partition
+	// views are the Partitions with managedBy that are not being deleted, the oldest for each index.
+	views map[int32]*hwv1alpha1.Partition
 	// foreign are the names of the other Partitions, and rivals the other Topics, that name the same Kafka topic
 	// in t's namespace.
 	foreign []string
@@ -36,6 +38,8 @@ type observed struct {
 	outranked bool
 	// successor is a tenant's Topic that t outranks. Only observeLive sets it.
 	successor *hwv1alpha1.Topic
+	// blocked means that the status is to report only that the Partitions cannot be deleted.
+	blocked bool
 	// facts is nil without a connection.
 	facts  *cluster.FactBook
 	groups groupsProgress
@@ -80,7 +84,7 @@ func (r *Reconciler) observeLive(ctx context.Context, o *observed) error {
 		return err
 	}
 	o.setPartitions(partitions)
-	topics, err := indexes.TopicsOf(ctx, live, o.t.ReplicaSetKey(), o.t.EffectiveTopic())
+	topics, err := indexes.LiveTopicsOf(ctx, live, o.t.ReplicaSetKey(), o.t.EffectiveTopic())
 	o.setRivals(topics)
 	return err
 }
@@ -90,15 +94,21 @@ func (o *observed) setRivals(topics []*hwv1alpha1.Topic) {
 	slices.SortFunc(o.rivals, func(a, b *hwv1alpha1.Topic) int { return strings.Compare(a.Name, b.Name) })
 }
 
-// setPartitions sorts the Partitions of o.t's Kafka topic into children, duplicates and foreign.
+// setPartitions sorts the Partitions of o.t's Kafka topic into children, duplicates, views and foreign.
 func (o *observed) setPartitions(all []hwv1alpha1.Partition) {
 	o.children, o.duplicates, o.foreign = map[int32]*hwv1alpha1.Partition{}, nil, nil
+	o.views = map[int32]*hwv1alpha1.Partition{}
 	for i := range all {
 		p := &all[i]
 		if p.ReplicaSetKey() != o.t.ReplicaSetKey() || p.EffectiveTopic() != o.t.EffectiveTopic() || p.OwningMirror() != nil {
 			continue
 		}
 		switch other := o.children[p.Spec.Index]; {
+		case p.IsView():
+			if oldest := o.views[p.Spec.Index]; p.DeletionTimestamp.IsZero() &&
+				(oldest == nil || partition.Older(p, oldest)) {
+				o.views[p.Spec.Index] = p
+			}
 		case !metav1.IsControlledBy(p, o.t):
 			o.foreign = append(o.foreign, p.Name)
 		case other == nil:

@@ -300,16 +300,17 @@ func TestSkippedGroupOffsetsAreALoss(t *testing.T) {
 }
 
 func TestReadyWaitsForTheGroupsWhileTheMetadataIsUnknown(t *testing.T) {
-	for groups, want := range map[bool]bool{false: true, true: false} {
+	for _, stored := range []metav1.ConditionStatus{metav1.ConditionTrue, metav1.ConditionUnknown} {
 		c := newRestoreCase(t)
-		c.topic.Spec.Partitions, c.topic.Spec.Restore.Groups = 1, groups
-		c.topic.Status.TopicID = "id"
+		c.topic.Spec.Partitions, c.topic.Spec.Restore.Groups = 1, true
+		c.topic.Status.TopicID, c.topic.Status.Partitions = "id", 1
+		c.topic.Status.Conditions = []metav1.Condition{{Type: hwv1alpha1.TopicReady, Status: stored}}
 		ready := &hwv1alpha1.Partition{}
 		ready.Status.Conditions = []metav1.Condition{{Type: hwv1alpha1.PartitionReady, Status: metav1.ConditionTrue}}
 		o := observed{t: c.topic, set: c.set, children: map[int32]*hwv1alpha1.Partition{0: ready}}
 		got := status(o, rejection{}, outcome{}, rejection{}, metav1.Now()).Conditions
-		if meta.IsStatusConditionTrue(got, hwv1alpha1.TopicReady) != want {
-			t.Errorf("with groups %t: %+v", groups, got)
+		if !meta.IsStatusConditionPresentAndEqual(got, hwv1alpha1.TopicReady, stored) {
+			t.Errorf("after Ready=%s: %+v", stored, got)
 		}
 	}
 }

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 
+	"k8s.io/apimachinery/pkg/api/equality"
 	"k8s.io/apimachinery/pkg/api/meta"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
@@ -19,18 +20,23 @@ func status(o observed, rejected rejection, sent outcome, obstacle rejection, no
 	next := hwv1alpha1.TopicStatus{
 		ObservedGeneration: t.Generation, Topic: t.EffectiveTopic(), Selector: selector(t),
 		ClusterID: before.ClusterID, AsOf: before.AsOf, Partitions: o.count(), DeletionPolicy: hwv1alpha1.DeletionRetain,
+		PartitionObjects: o.partitionObjects(),
 	}
 	next.Origin, next.TopicID = claim(o, rejected, sent)
-	if o.state.Image != nil && (next.TopicID != before.TopicID || next.Partitions != before.Partitions || o.clusterID != before.ClusterID) {
-		offset, epoch := o.state.Image.Position()
-		next.ClusterID, next.AsOf = o.clusterID, &hwv1alpha1.MetadataPosition{Epoch: int32(epoch), Offset: int64(offset)}
+	if o.state.Image != nil {
+		next.ClusterID = o.clusterID
 	}
 	if deletionRequested(t) && next.Origin == hwv1alpha1.OriginCreated && !o.outranked && o.outsideGrant() == nil {
 		next.DeletionPolicy = hwv1alpha1.DeletionDelete
 	}
 
+	standIns := o.standIns(&next)
+	config := o.configStatus(standIns, next.TopicID)
+	next.Config, next.ManagedConfigKeys = config.Committed, config.ManagedKeys
+	states := o.states(standIns, next.TopicID, config.Pending)
+
 	c := report.NewConditions(hwv1alpha1.KindTopic, t.Generation, before.Conditions, now)
-	children := tallyOf(o, hwv1alpha1.PartitionAccepted, true)
+	children := tallyOf(states, hwv1alpha1.PartitionAccepted)
 	if own := cmp.Or(rejected, refusal(t, sent), obstacle); own.reason != "" {
 		setAccepted(c, o, children, own)
 		stall.Delay(c, own.response)
@@ -42,23 +48,38 @@ func status(o observed, rejected rejection, sent outcome, obstacle rejection, no
 		}
 	}
 	next.Restore = setRestored(c, o, now)
-	next.ReadyPartitions = setReady(c, o).count(metav1.ConditionTrue)
-	next.OnlinePartitions = online(o)
-	next.InSyncPartitions = inSync.set(c, o).count(metav1.ConditionTrue)
-	next.UnderMinISRPartitions = minISRSatisfied.set(c, o).count(metav1.ConditionFalse)
-	intact.set(c, o)
-	compacted.set(c, o)
-	transactionOverdue.set(c, o)
-	uploadsCurrent.set(c, o)
-	next.ReassigningPartitions = reassigning.set(c, o).count(metav1.ConditionTrue)
+	if standIns != nil && o.state.Image == nil {
+		unavailable, _ := standIns.Unavailable()
+		keepHealth(c, o, &next, unavailable)
+	} else {
+		setHealth(c, o, &next, states)
+	}
 	c.SummarizeAccepted(o.set != nil && report.Settled(o.set))
 	next.Conditions = c.Done()
+	if o.state.Image != nil && !equality.Semantic.DeepEqual(before, &next) {
+		offset, epoch := o.state.Image.Position()
+		next.AsOf = &hwv1alpha1.MetadataPosition{Epoch: int32(epoch), Offset: int64(offset)}
+	}
 	return next
+}
+
+// setHealth summarizes the partitions. Accepted must be set first.
+func setHealth(c *report.Conditions, o observed, next *hwv1alpha1.TopicStatus, states []state) {
+	next.ReadyPartitions = setReady(c, o, states).count(metav1.ConditionTrue)
+	next.OnlinePartitions = online(states)
+	next.InSyncPartitions = inSync.set(c, states).count(metav1.ConditionTrue)
+	next.UnderMinISRPartitions = minISRSatisfied.set(c, states).count(metav1.ConditionFalse)
+	intact.set(c, states)
+	compacted.set(c, states)
+	transactionOverdue.set(c, states)
+	uploadsCurrent.set(c, states)
+	next.ReassigningPartitions = reassigning.set(c, states).count(metav1.ConditionTrue)
+	next.WorstPartitions = worstPartitions(states)
 }
 
 // blockedStatus reports that the Partitions cannot be deleted. It keeps the claim, which may be that of a replaced cluster.
 func blockedStatus(o observed, obstacle rejection, now metav1.Time) hwv1alpha1.TopicStatus {
-	o.state.Image = nil
+	o.state.Image, o.blocked = nil, true
 	return status(o, obstacle, outcome{}, rejection{}, now)
 }
 
@@ -103,7 +124,7 @@ func refusal(t *hwv1alpha1.Topic, sent outcome) rejection {
 // such a rejection stalls the Topic: any other may end with the next manifest, or predate brokers that were just added.
 func childRejection(o observed, children tally) (rejected rejection, stalled bool) {
 	for _, index := range children.indexes[metav1.ConditionFalse] {
-		p, child := o.children[index], children.conditions[index]
+		p, child := o.delegate(index), children.conditions[index]
 		if child.Reason != hwv1alpha1.ReasonConflictingConfig && child.Reason != hwv1alpha1.ReasonRefused {
 			continue
 		}
@@ -132,22 +153,23 @@ func setAccepted(c *report.Conditions, o observed, children tally, rejected reje
 		c.Set(condition, metav1.ConditionUnknown, hwv1alpha1.ReasonPending, "the topic is being created or adopted")
 	case o.count() < t.Spec.Partitions:
 		c.Set(condition, metav1.ConditionUnknown, hwv1alpha1.ReasonPending, fmt.Sprintf("the topic is growing from %d to %d partitions", o.count(), t.Spec.Partitions))
+	case o.configures() && children.conditions[0].Status != metav1.ConditionTrue && o.delegate(0) == nil:
+		c.Set(condition, metav1.ConditionUnknown, hwv1alpha1.ReasonPending,
+			"the topic config change is not committed yet")
 	default:
 		c.Set(condition, metav1.ConditionUnknown, hwv1alpha1.ReasonPending, "the Partitions have not applied the spec yet")
 	}
 }
 
-func setReady(c *report.Conditions, o observed) tally {
+func setReady(c *report.Conditions, o observed, states []state) tally {
 	const condition = hwv1alpha1.TopicReady
-	accepted, children := c.Get(hwv1alpha1.TopicAccepted), tallyOf(o, hwv1alpha1.PartitionReady, false)
+	accepted, children := c.Get(hwv1alpha1.TopicAccepted), tallyOf(states, hwv1alpha1.PartitionReady)
 	wasReady := meta.IsStatusConditionTrue(o.t.Status.Conditions, condition)
 	switch offline := children.withReason(hwv1alpha1.ReasonNoLeader); {
 	case accepted.Status == metav1.ConditionFalse:
 		c.Set(condition, metav1.ConditionFalse, hwv1alpha1.ReasonNotAccepted, accepted.Message)
 	case len(offline) > 0:
 		c.Set(condition, metav1.ConditionFalse, hwv1alpha1.ReasonNoLeader, children.describe(offline, "without a leader"))
-	case o.state.Image == nil && wantsGroups(o.t) && !wasReady: // The Partitions may still be ready from before.
-		c.Set(condition, metav1.ConditionUnknown, hwv1alpha1.ReasonMetadataUnavailable, unavailableText)
 	case o.groups.pending && !wasReady:
 		c.Set(condition, metav1.ConditionUnknown, hwv1alpha1.ReasonPending, "the group offsets are being restored; see the Restored condition")
 	case children.count(metav1.ConditionTrue) == o.t.Spec.Partitions:

@@ -5,7 +5,6 @@ import (
 	"slices"
 	"strconv"
 
-	"k8s.io/apimachinery/pkg/api/meta"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
@@ -13,30 +12,23 @@ import (
 )
 
 const (
-	pendingText     = "some Partitions have not reported this condition yet"
+	pendingText     = "some partitions have not reported this condition yet"
+	notAcceptedText = "the Topic is not accepted"
 	unavailableText = "the metadata quorum has no leader or is unreachable; see the ReplicaSet"
 )
 
-// tally holds one condition of all of a Topic's Partitions.
+// tally holds one condition of all of a Topic's partitions.
 type tally struct {
-	// conditions has an entry for each index of the spec. It is Unknown for a Partition that has not reported.
+	// conditions has an entry for each index of the spec. It is Unknown for a partition that has not reported.
 	conditions []metav1.Condition
 	indexes    map[metav1.ConditionStatus][]int32
 }
 
-// tallyOf collects a condition. With current, it ignores a condition that does not reflect the Topic's current spec.
-func tallyOf(o observed, conditionType string, current bool) tally {
-	all := tally{conditions: make([]metav1.Condition, o.t.Spec.Partitions), indexes: map[metav1.ConditionStatus][]int32{}}
-	for index := range o.t.Spec.Partitions {
-		all.conditions[index].Status = metav1.ConditionUnknown
-		if p := o.children[index]; p != nil && p.DeletionTimestamp.IsZero() {
-			c := meta.FindStatusCondition(p.Status.Conditions, conditionType)
-			if c != nil && (!current || c.ObservedGeneration == p.Generation && inStep(o.t, p)) {
-				all.conditions[index] = *c
-			}
-		}
-		status := all.conditions[index].Status
-		all.indexes[status] = append(all.indexes[status], index)
+func tallyOf(states []state, conditionType string) tally {
+	all := tally{conditions: make([]metav1.Condition, len(states)), indexes: map[metav1.ConditionStatus][]int32{}}
+	for index := range states {
+		c := states[index].get(conditionType)
+		all.conditions[index], all.indexes[c.Status] = c, append(all.indexes[c.Status], int32(index))
 	}
 	return all
 }
@@ -54,13 +46,11 @@ func (t tally) withReason(reason string) (indexes []int32) {
 	return indexes
 }
 
-// online counts the Partitions that are known to have a leader. Ready does not show that while the spec is rejected.
-func online(o observed) (n int32) {
-	for index, c := range tallyOf(o, hwv1alpha1.PartitionInSync, false).conditions {
-		if c.Status == metav1.ConditionUnknown {
-			continue
-		}
-		if leader := o.children[int32(index)].Status.Leader; leader != nil && *leader >= 0 {
+// online counts the partitions that are known to have a leader. Ready does not show that while the spec is rejected.
+func online(states []state) (n int32) {
+	for i := range states {
+		if s := &states[i]; s.get(hwv1alpha1.PartitionInSync).Status != metav1.ConditionUnknown &&
+			s.committed.Leader >= 0 {
 			n++
 		}
 	}
@@ -76,18 +66,16 @@ func (t tally) describe(indexes []int32, state string) string {
 	return fmt.Sprintf("%d of %d partitions %s: %s", len(indexes), len(t.conditions), state, abbreviate(texts))
 }
 
-// summary describes a Topic condition that is abnormal if it is abnormal on any Partition.
+// summary describes a Topic condition that is abnormal if it is abnormal on any partition.
 type summary struct {
 	conditionType string
-	// followsSpec is set if the condition's value depends on the spec.
-	followsSpec bool
-	// optional is set if the Topic has the condition only while a Partition has it.
+	// optional is set if the Topic has the condition only while a partition has it.
 	optional bool
-	// sparse is set if a Partition without the condition is normal.
+	// sparse is set if a partition without the condition is normal.
 	sparse           bool
 	normal, abnormal metav1.ConditionStatus
 	normalReason     string
-	// abnormalReasons is ordered by severity. The Topic shows the last one that a Partition has, or else the first.
+	// abnormalReasons is ordered by severity. The Topic shows the last one that a partition has, or else the first.
 	abnormalReasons []string
 	abnormalText    string
 }
@@ -126,31 +114,33 @@ var (
 		},
 	}
 	reassigning = summary{
-		conditionType: hwv1alpha1.TopicReassigning, followsSpec: true, normal: metav1.ConditionFalse, normalReason: hwv1alpha1.ReasonNotReassigning,
-		abnormal: metav1.ConditionTrue, abnormalReasons: []string{hwv1alpha1.ReasonMoving, hwv1alpha1.ReasonBlocked}, abnormalText: "being reassigned",
+		conditionType: hwv1alpha1.TopicReassigning,
+		normal:        metav1.ConditionFalse, normalReason: hwv1alpha1.ReasonNotReassigning,
+		abnormal: metav1.ConditionTrue, abnormalText: "being reassigned",
+		abnormalReasons: []string{hwv1alpha1.ReasonMoving, hwv1alpha1.ReasonBlocked},
 	}
 )
 
 // set sets the condition. Accepted must be set first.
-func (s summary) set(c *report.Conditions, o observed) tally {
-	children := tallyOf(o, s.conditionType, s.followsSpec)
-	switch abnormal := children.indexes[s.abnormal]; {
+func (s summary) set(c *report.Conditions, states []state) tally {
+	all := tallyOf(states, s.conditionType)
+	switch abnormal := all.indexes[s.abnormal]; {
 	case len(abnormal) > 0:
 		worst := 0
 		for _, index := range abnormal {
-			worst = max(worst, slices.Index(s.abnormalReasons, children.conditions[index].Reason))
+			worst = max(worst, slices.Index(s.abnormalReasons, all.conditions[index].Reason))
 		}
-		c.Set(s.conditionType, s.abnormal, s.abnormalReasons[worst], children.describe(abnormal, s.abnormalText))
-	case s.optional && children.count(s.normal) == 0:
+		c.Set(s.conditionType, s.abnormal, s.abnormalReasons[worst], all.describe(abnormal, s.abnormalText))
+	case s.optional && all.count(s.normal) == 0:
 		c.Omit(s.conditionType)
-	case s.sparse || children.count(s.normal) == o.t.Spec.Partitions:
+	case s.sparse || len(all.indexes[s.normal]) == len(states):
 		c.Set(s.conditionType, s.normal, s.normalReason, "")
 	case c.Get(hwv1alpha1.TopicAccepted).Status == metav1.ConditionFalse:
-		c.Set(s.conditionType, metav1.ConditionUnknown, hwv1alpha1.ReasonNotAccepted, "the Topic is not accepted")
-	case len(children.withReason(hwv1alpha1.ReasonMetadataUnavailable)) > 0:
+		c.Set(s.conditionType, metav1.ConditionUnknown, hwv1alpha1.ReasonNotAccepted, notAcceptedText)
+	case len(all.withReason(hwv1alpha1.ReasonMetadataUnavailable)) > 0:
 		c.Set(s.conditionType, metav1.ConditionUnknown, hwv1alpha1.ReasonMetadataUnavailable, unavailableText)
 	default:
 		c.Set(s.conditionType, metav1.ConditionUnknown, hwv1alpha1.ReasonPending, pendingText)
 	}
-	return children
+	return all
 }

@@ -8,6 +8,8 @@ import (
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
 	"github.com/highwater-io/highwater/controllers/report"
+	"github.com/highwater-io/highwater/pkg/ident"
+	"github.com/highwater-io/highwater/pkg/metadata"
 )
 
 func TestOnlyATopicWithCompactedPartitionsHasTheCondition(t *testing.T) {
@@ -18,17 +20,16 @@ func TestOnlyATopicWithCompactedPartitionsHasTheCondition(t *testing.T) {
 		hwv1alpha1.ReasonPending: {fine},
 		noRoom:                   {fine, noRoom, hwv1alpha1.ReasonCompactionOverdue},
 	} {
-		o := created(nil)
-		o.children = map[int32]*hwv1alpha1.Partition{}
+		states := make([]state, 3)
 		for index, reason := range reasons {
 			own := metav1.Condition{Type: hwv1alpha1.PartitionCompacted, Status: metav1.ConditionFalse, Reason: reason}
 			if reason == fine {
 				own.Status = metav1.ConditionTrue
 			}
-			o.children[int32(index)] = &hwv1alpha1.Partition{Status: hwv1alpha1.PartitionStatus{Conditions: []metav1.Condition{own}}}
+			states[index].set(own)
 		}
 		c := report.NewConditions(hwv1alpha1.KindTopic, 1, nil, metav1.Unix(1, 0))
-		compacted.set(c, o)
+		compacted.set(c, states)
 		if got := c.Get(hwv1alpha1.TopicCompacted); got.Reason != want {
 			t.Errorf("Partitions with %v: got %+v, want reason %q", reasons, got, want)
 		}
@@ -36,15 +37,14 @@ func TestOnlyATopicWithCompactedPartitionsHasTheCondition(t *testing.T) {
 }
 
 func TestATopicShowsAnOverdueTransactionOfAnyPartition(t *testing.T) {
-	o := created(nil)
 	for _, own := range []metav1.Condition{
 		{},
 		{Type: hwv1alpha1.PartitionTransactionOverdue, Status: metav1.ConditionTrue, Reason: hwv1alpha1.ReasonTransactionHanging},
 		{Type: hwv1alpha1.PartitionTransactionOverdue, Status: metav1.ConditionFalse, Reason: hwv1alpha1.ReasonNoOverdueTransaction},
 	} {
-		o.children = map[int32]*hwv1alpha1.Partition{0: {}, 1: {Status: hwv1alpha1.PartitionStatus{Conditions: []metav1.Condition{own}}}}
+		states := []state{{}, {conditions: []metav1.Condition{own}}}
 		c := report.NewConditions(hwv1alpha1.KindTopic, 1, nil, metav1.Unix(1, 0))
-		transactionOverdue.set(c, o)
+		transactionOverdue.set(c, states)
 		if got := c.Get(hwv1alpha1.TopicTransactionOverdue); got.Status != own.Status || got.Reason != own.Reason {
 			t.Errorf("got %+v for a Partition with %+v", got, own)
 		}
@@ -52,14 +52,13 @@ func TestATopicShowsAnOverdueTransactionOfAnyPartition(t *testing.T) {
 }
 
 func TestPartitionsOfARejectedSpecAreOnline(t *testing.T) {
-	o := created(nil)
-	child := func(leader int32, inSync metav1.ConditionStatus) *hwv1alpha1.Partition {
-		return &hwv1alpha1.Partition{Status: hwv1alpha1.PartitionStatus{Leader: &leader, Conditions: []metav1.Condition{
+	with := func(leader ident.NodeID, inSync metav1.ConditionStatus) state {
+		return state{committed: &metadata.Partition{Leader: leader}, conditions: []metav1.Condition{
 			{Type: hwv1alpha1.PartitionReady, Status: metav1.ConditionFalse}, {Type: hwv1alpha1.PartitionInSync, Status: inSync},
-		}}}
+		}}
 	}
-	o.children = map[int32]*hwv1alpha1.Partition{0: child(0, metav1.ConditionTrue), 1: child(-1, metav1.ConditionFalse), 2: child(1, metav1.ConditionUnknown)}
-	if got := online(o); got != 1 {
+	states := []state{with(0, metav1.ConditionTrue), with(-1, metav1.ConditionFalse), with(1, metav1.ConditionUnknown)}
+	if got := online(states); got != 1 {
 		t.Errorf("%d partitions are online, want only the one whose leader is known", got)
 	}
 }

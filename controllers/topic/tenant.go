@@ -47,7 +47,7 @@ func (r *Reconciler) observeOtherNamespace(ctx context.Context, o *observed) (er
 		o.successor, err = tenants.Successor(ctx, r.Live, o.set, name)
 		return err
 	}
-	topics, err := indexes.TopicsOf(ctx, r.Live, key, name)
+	topics, err := indexes.LiveTopicsOf(ctx, r.Live, key, name)
 	if err != nil {
 		return err
 	}

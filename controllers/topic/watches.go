@@ -6,9 +6,9 @@ import (
 	"slices"
 	"time"
 
-	"k8s.io/apimachinery/pkg/api/equality"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/types"
+	"k8s.io/apimachinery/pkg/util/sets"
 	"k8s.io/client-go/util/workqueue"
 	ctrl "sigs.k8s.io/controller-runtime"
 	"sigs.k8s.io/controller-runtime/pkg/builder"
@@ -16,6 +16,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/event"
 	"sigs.k8s.io/controller-runtime/pkg/handler"
 	"sigs.k8s.io/controller-runtime/pkg/log"
+	"sigs.k8s.io/controller-runtime/pkg/manager"
 	"sigs.k8s.io/controller-runtime/pkg/predicate"
 	"sigs.k8s.io/controller-runtime/pkg/reconcile"
 	"sigs.k8s.io/controller-runtime/pkg/source"
@@ -24,12 +25,15 @@ import (
 	"github.com/highwater-io/highwater/controllers/cluster"
 	"github.com/highwater-io/highwater/controllers/indexes"
 	"github.com/highwater-io/highwater/controllers/internal/fairqueue"
+	"github.com/highwater-io/highwater/controllers/internal/summaries"
 	"github.com/highwater-io/highwater/controllers/internal/tenants"
 	"github.com/highwater-io/highwater/controllers/report"
+	"github.com/highwater-io/highwater/controllers/specs"
+	"github.com/highwater-io/highwater/internal/operator/apiview"
 	"github.com/highwater-io/highwater/internal/operator/tenancy"
 )
 
-// childDelay batches the status changes of a Topic's Partitions, such as those of a broker restart, into few writes.
+// childDelay batches the changes of a Topic's partitions, such as those of a broker restart, into few writes.
 const childDelay = 500 * time.Millisecond
 
 // workersPerReplicaSet is how many Topics of one ReplicaSet are reconciled concurrently.
@@ -39,6 +43,12 @@ type queue = workqueue.TypedRateLimitingInterface[reconcile.Request]
 
 // SetUp registers the reconciler with the manager, which may be running already.
 func (r *Reconciler) SetUp(mgr ctrl.Manager, changes <-chan event.TypedGenericEvent[cluster.Change]) error {
+	requests := r.newQueue()
+	r.summaries = summaries.Collector{Kind: hwv1alpha1.KindTopic, Reasons: summarized, Backlog: requests.Backlog}
+	writeSummaries := func(ctx context.Context) error { return r.summaries.Run(ctx, r.Client, r.Events) }
+	if err := mgr.Add(manager.RunnableFunc(writeSummaries)); err != nil {
+		return fmt.Errorf("add the writer of event summaries: %w", err)
+	}
 	err := ctrl.NewControllerManagedBy(mgr).
 		Named("topic").
 		Watches(&hwv1alpha1.Topic{}, handler.EnqueueRequestsFromMapFunc(func(ctx context.Context, object client.Object) []reconcile.Request {
@@ -53,8 +63,9 @@ func (r *Reconciler) SetUp(mgr ctrl.Manager, changes <-chan event.TypedGenericEv
 		Watches(&hwv1alpha1.ReplicaSet{}, handler.EnqueueRequestsFromMapFunc(func(ctx context.Context, set client.Object) []reconcile.Request {
 			return r.requests(ctx, cluster.Change{ReplicaSet: client.ObjectKeyFromObject(set), Everything: true})
 		}), builder.WithPredicates(predicate.Funcs{UpdateFunc: replicaSetChanged})).
-		WatchesRawSource(source.TypedChannel(changes, handler.TypedEnqueueRequestsFromMapFunc(r.requests))).
-		WithOptions(r.newQueue().Options()).
+		WatchesRawSource(source.TypedChannel(changes,
+			handler.TypedFuncs[cluster.Change, reconcile.Request]{GenericFunc: r.clusterChanged})).
+		WithOptions(requests.Options()).
 		Complete(r)
 	if err != nil {
 		return fmt.Errorf("set up the Topic controller: %w", err)
@@ -66,32 +77,58 @@ func (r *Reconciler) newQueue() *fairqueue.Queue[reconcile.Request] {
 	return fairqueue.New(workersPerReplicaSet, r.classify, r.Precedence.Yield)
 }
 
-// classify returns the ReplicaSet of a request, for the work queue.
+// classify returns the ReplicaSet and the rank of a request, for the work queue.
 func (r *Reconciler) classify(request reconcile.Request) (types.NamespacedName, fairqueue.Rank) {
 	var t hwv1alpha1.Topic
 	if err := r.Client.Get(context.Background(), request.NamespacedName, &t, client.UnsafeDisableDeepCopy); err != nil {
 		return types.NamespacedName{}, fairqueue.Recheck
 	}
-	return tenants.QueueKey(r.Client, &t), fairqueue.Changed
+	rank := fairqueue.Changed
+	if t.Status.TopicID != "" {
+		set, _ := tenants.ReplicaSet(context.Background(), r.Client, &t)
+		if connection, found := r.Clusters.Get(t.ReplicaSetKey()); found && set != nil {
+			rank = queueRank(&t, connection.State().Image, specs.MinInSyncReplicas(set))
+		}
+	}
+	return tenants.QueueKey(r.Client, &t), rank
+}
+
+// clusterChanged enqueues the Topics that a change of a cluster affects.
+func (r *Reconciler) clusterChanged(ctx context.Context, e event.TypedGenericEvent[cluster.Change], q queue) {
+	change, delay := e.Object, time.Duration(0)
+	if change.Partitions > 0 {
+		delay = childDelay
+	}
+	topics := sets.New(change.Topics...)
+	for _, ref := range slices.Concat(change.Compaction, change.Transactions, change.Uploads) {
+		topics.Insert(ref.Topic)
+	}
+	change.Topics = sets.List(topics)
+	for _, request := range r.requests(ctx, change) {
+		q.AddAfter(request, delay)
+	}
 }
 
 // topicChanged ignores updates of the summary. A rejection whose text varies would otherwise trigger its own retry.
 func topicChanged(e event.UpdateEvent) bool {
 	before, after := e.ObjectOld.(*hwv1alpha1.Topic), e.ObjectNew.(*hwv1alpha1.Topic)
 	return before.UID != after.UID || before.Generation != after.Generation || !slices.Equal(before.Finalizers, after.Finalizers) ||
-		before.Status.Origin != after.Status.Origin || before.Status.TopicID != after.Status.TopicID || before.Status.Partitions != after.Status.Partitions
+		before.Status.Origin != after.Status.Origin || before.Status.TopicID != after.Status.TopicID ||
+		before.Status.Partitions != after.Status.Partitions ||
+		!slices.Equal(before.Status.ManagedConfigKeys, after.Status.ManagedConfigKeys)
 }
 
 func replicaSetChanged(e event.UpdateEvent) bool {
 	before, after := e.ObjectOld.(*hwv1alpha1.ReplicaSet), e.ObjectNew.(*hwv1alpha1.ReplicaSet)
 	return before.UID != after.UID || !before.DeletionTimestamp.Equal(after.DeletionTimestamp) || report.Settled(before) != report.Settled(after) ||
-		!equality.Semantic.DeepEqual(before.Spec.Tenants, after.Spec.Tenants)
+		before.Generation != after.Generation || apiview.Hibernated(before) != apiview.Hibernated(after)
 }
 
 // forget drops what the reconciler remembers about a deleted Topic, and lets the event pass.
 func (r *Reconciler) forget(e event.DeleteEvent) bool {
 	r.Statuses.Forget(e.Object.GetUID())
 	r.deletionStarts.Delete(e.Object.GetUID())
+	r.lossyElections.Delete(e.Object.GetUID())
 	r.forgetGroups(e.Object)
 	return true
 }

@@ -51,14 +51,18 @@ spec:
       name: Deletion
       priority: 1
       type: string
+    - jsonPath: .status.partitionObjects
+      name: Objects
+      priority: 1
+      type: string
     - jsonPath: .metadata.creationTimestamp
       name: Age
       type: date
     name: v1alpha1
     schema:
       openAPIV3Schema:
-        description: Topic is a Kafka topic hosted by a ReplicaSet. It owns one Partition
-          object for each of its partitions.
+        description: Topic is a Kafka topic hosted by a ReplicaSet. By default, it
+          owns one Partition object for each of its partitions.
         properties:
           apiVersion:
             description: |-
@@ -108,6 +112,15 @@ spec:
                 maximum: 32
                 minimum: 1
                 type: integer
+              partitionObjects:
+                description: |-
+                  partitionObjects controls whether the operator creates a Partition object for each partition (All) or not (None).
+                  Defaults to the ReplicaSet's defaults.partitionObjects. Changing it moves and deletes no records, and pinned
+                  Partitions stay.
+                enum:
+                - All
+                - None
+                type: string
               partitions:
                 description: |-
                   partitions is the number of partitions. Increasing it changes the partition that a key maps to. It cannot be
@@ -311,8 +324,8 @@ spec:
             description: status is the observed state of the topic.
             properties:
               asOf:
-                description: asOf is the metadata log position at which the operator
-                  observed topicId and partitions.
+                description: asOf is the metadata log position that this status reflects.
+                  It advances only when the status changes.
                 properties:
                   epoch:
                     description: epoch is the quorum's leader epoch in which the record
@@ -399,6 +412,12 @@ spec:
                 x-kubernetes-list-map-keys:
                 - type
                 x-kubernetes-list-type: map
+              config:
+                additionalProperties:
+                  type: string
+                description: config holds the topic configs that are committed for
+                  the topic; all others have their defaults.
+                type: object
               deletionPolicy:
                 description: 'deletionPolicy is the effective policy: Retain for an
                   adopted topic, otherwise that of the spec.'
@@ -407,19 +426,30 @@ spec:
                 - Delete
                 type: string
               inSyncPartitions:
-                description: inSyncPartitions is the number of Partitions whose replicas
+                description: inSyncPartitions is the number of partitions whose replicas
                   are all known to be in sync.
                 format: int32
                 maximum: 2147483647
                 minimum: -2147483648
                 type: integer
+              managedConfigKeys:
+                description: |-
+                  managedConfigKeys lists the configs of an adopted topic that this Topic has ever specified. Each returns to its
+                  default when it is removed from the spec. On any topic, it also lists the throttled-replicas configs that the
+                  spec sets.
+                items:
+                  maxLength: 128
+                  type: string
+                maxItems: 128
+                type: array
+                x-kubernetes-list-type: atomic
               observedGeneration:
                 description: observedGeneration is the metadata.generation that this
                   status reflects.
                 format: int64
                 type: integer
               onlinePartitions:
-                description: onlinePartitions is the number of Partitions that are
+                description: onlinePartitions is the number of partitions that are
                   known to have a leader, even if their spec is rejected.
                 format: int32
                 maximum: 2147483647
@@ -432,6 +462,13 @@ spec:
                 - Created
                 - Adopted
                 type: string
+              partitionObjects:
+                description: 'partitionObjects is the effective value: that of the
+                  spec, or else the ReplicaSet''s default.'
+                enum:
+                - All
+                - None
+                type: string
               partitions:
                 description: partitions is the number of partitions that the Kafka
                   topic has.
@@ -440,14 +477,14 @@ spec:
                 minimum: -2147483648
                 type: integer
               readyPartitions:
-                description: readyPartitions is the number of Partitions that are
+                description: readyPartitions is the number of partitions that are
                   accepted and have a leader.
                 format: int32
                 maximum: 2147483647
                 minimum: -2147483648
                 type: integer
               reassigningPartitions:
-                description: reassigningPartitions is the number of Partitions with
+                description: reassigningPartitions is the number of partitions with
                   a reassignment in progress.
                 format: int32
                 maximum: 2147483647
@@ -479,7 +516,8 @@ spec:
                 - restorePoint
                 type: object
               selector:
-                description: selector is the label selector of the Topic's Partitions.
+                description: selector is the label selector of the Partitions that
+                  the operator creates for the Topic.
                 maxLength: 128
                 type: string
               topic:
@@ -492,12 +530,87 @@ spec:
                 maxLength: 22
                 type: string
               underMinISRPartitions:
-                description: underMinISRPartitions is the number of Partitions that
+                description: underMinISRPartitions is the number of partitions that
                   are known to reject writes with acks=all.
                 format: int32
                 maximum: 2147483647
                 minimum: -2147483648
                 type: integer
+              worstPartitions:
+                description: |-
+                  worstPartitions lists up to 8 partitions with a problem, the most severe first. It has at least 1 for each kind
+                  of problem that occurs.
+                items:
+                  description: UnhealthyPartition is a partition of a Topic that has
+                    a problem.
+                  properties:
+                    assignment:
+                      description: assignment lists the brokers that host a replica.
+                      items:
+                        format: int32
+                        maximum: 2147483647
+                        minimum: -2147483648
+                        type: integer
+                      maxItems: 64
+                      type: array
+                      x-kubernetes-list-type: atomic
+                    index:
+                      description: index is the partition number.
+                      format: int32
+                      maximum: 2147483647
+                      minimum: -2147483648
+                      type: integer
+                    isr:
+                      description: isr lists the in-sync replicas.
+                      items:
+                        format: int32
+                        maximum: 2147483647
+                        minimum: -2147483648
+                        type: integer
+                      maxItems: 64
+                      type: array
+                      x-kubernetes-list-type: atomic
+                    leader:
+                      description: leader is the broker ID of the partition leader,
+                        or -1 if there is no leader.
+                      format: int32
+                      maximum: 2147483647
+                      minimum: -2147483648
+                      type: integer
+                    problems:
+                      description: problems lists the abnormal conditions that a Partition
+                        object would show, the most severe first.
+                      items:
+                        description: PartitionProblem is an abnormal condition of
+                          one partition.
+                        properties:
+                          message:
+                            description: message describes the problem.
+                            maxLength: 1024
+                            type: string
+                          reason:
+                            description: reason is the condition's reason.
+                            maxLength: 64
+                            type: string
+                          type:
+                            description: type is the condition's type, such as InSync.
+                            maxLength: 64
+                            type: string
+                        required:
+                        - reason
+                        - type
+                        type: object
+                      maxItems: 16
+                      type: array
+                      x-kubernetes-list-type: atomic
+                  required:
+                  - index
+                  - leader
+                  - problems
+                  type: object
+                maxItems: 8
+                type: array
+                x-kubernetes-list-type: atomic
             type: object
         required:
         - spec
@@ -558,6 +671,8 @@ spec:
             another Topic with it, or reset the groups'' offsets'
           rule: '!self.spec.?restore.groups.orValue(false) || oldSelf.spec.?restore.groups.orValue(false)
             || !oldSelf.?status.restore.completedAt.hasValue()'
+    selectableFields:
+    - jsonPath: .spec.topic
     served: true
     storage: true
     subresources:

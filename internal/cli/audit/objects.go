@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"slices"
 
+	"k8s.io/apimachinery/pkg/api/meta"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
@@ -64,10 +65,39 @@ func topicDiff(s *sample, t *hwv1alpha1.Topic) (d diff) {
 	switch topic, found := s.metadata.Image.Topic(t.EffectiveTopic()); {
 	case found && topic.ID.String() == t.Status.TopicID:
 		d.field("the number of partitions", int(t.Status.Partitions), topic.NumPartitions())
+		if t.Status.PartitionObjects == hwv1alpha1.PartitionObjectsNone && reportsISR(t) && !hasFlappingReplica(s, t) {
+			var online, inSync int32
+			for index, p := range topic.Partitions() {
+				if index < t.Spec.Partitions && p.Leader >= 0 {
+					online++
+				}
+				if index < t.Spec.Partitions && !p.UnderReplicated() {
+					inSync++
+				}
+			}
+			d.field("the number of online partitions", t.Status.OnlinePartitions, online)
+			d.field("the number of partitions in sync", t.Status.InSyncPartitions, inSync)
+		}
 	case t.Status.ReadyPartitions > 0:
 		d = diff{"it reports ready partitions of a topic that does not exist"}
 	}
 	return d
+}
+
+// reportsISR is false if the conditions say why the counts are incomplete.
+func reportsISR(t *hwv1alpha1.Topic) bool {
+	c := meta.FindStatusCondition(t.Status.Conditions, hwv1alpha1.TopicInSync)
+	return c != nil && c.Status != metav1.ConditionUnknown
+}
+
+// hasFlappingReplica reports whether one of a Topic's Partitions delays its counts.
+func hasFlappingReplica(s *sample, t *hwv1alpha1.Topic) bool {
+	return slices.ContainsFunc(s.partitions,
+		func(p hwv1alpha1.Partition) bool { return p.EffectiveTopic() == t.EffectiveTopic() && flaps(&p) })
+}
+
+func flaps(p *hwv1alpha1.Partition) bool {
+	return slices.ContainsFunc(p.Status.Replicas, func(r hwv1alpha1.ReplicaStatus) bool { return r.Flapping != nil })
 }
 
 func partitionDiff(p *hwv1alpha1.Partition, partitions committed) (d diff) {
@@ -79,7 +109,7 @@ func partitionDiff(p *hwv1alpha1.Partition, partitions committed) (d diff) {
 	if want == nil {
 		return diff{fmt.Sprintf("it reports %s, which does not exist", got.Key)}
 	}
-	flapping := slices.ContainsFunc(p.Status.Replicas, func(r hwv1alpha1.ReplicaStatus) bool { return r.Flapping != nil })
+	flapping := flaps(p)
 	d.state(&got, want, flapping)
 	d.set("adding", got.Adding, want.Adding)
 	d.set("removing", got.Removing, want.Removing)

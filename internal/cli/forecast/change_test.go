@@ -304,6 +304,26 @@ func TestATopicIsCreatedGrownAndReassigned(t *testing.T) {
 		"1 Reassign 4 partitions: to match the spec of topic events")
 }
 
+func TestATopicWithoutPartitionObjectsIsPlannedLikeAnyOther(t *testing.T) {
+	f := newFixture(t, newReplicaSet(3), newTopic("events", 40, 2))
+	f.equal([]Notice{{
+		Object: "ReplicaSet/logs", Reason: "PartitionObjects",
+		Message: "the operator deletes the Partition objects of 1 Topic (40 partitions), except pinned ones; that " +
+			"moves and deletes no records",
+	}}, f.plan(f.spec(func(s *spec) { s.Defaults.PartitionObjects = hwv1alpha1.PartitionObjectsNone })).Warnings)
+
+	f.apply(edited(f, "events", func(t *hwv1alpha1.Topic) {
+		t.Spec.PartitionObjects = hwv1alpha1.PartitionObjectsNone
+	}))
+	f.equal(0, len(all[*hwv1alpha1.Partition](f.last.api.store)))
+	plan := f.plan(edited(f, "events", func(t *hwv1alpha1.Topic) {
+		t.Spec.ReplicationFactor = new(int32(3))
+		t.Spec.Retention = &hwv1alpha1.Retention{Time: new(hwv1alpha1.Duration("1h"))}
+	}))
+	f.equal([]string{"events"}, plan.Targets(AlterConfigs))
+	f.equal([]int{40, 1, 0}, []int{len(plan.Moves), len(plan.Losses), len(plan.Blockers)})
+}
+
 func TestATopicThatConflictsWithAPartitionIsBlocked(t *testing.T) {
 	f := newFixture(t, newReplicaSet(1), pinned("orders", 0))
 	rival := newTopic("rival", 2, 1)

@@ -2,6 +2,7 @@ package forecast
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"maps"
 	"reflect"
@@ -78,6 +79,7 @@ func Change(ctx context.Context, in Input) (*Plan, error) {
 	s.reportRestore()
 	s.reportRestorePoints()
 	s.reportTopicRestores()
+	s.reportPartitionObjects(in.Existing)
 	plan := s.rec.finish(s.kafka.copiedBytes)
 	plan.Losses = s.losses(in)
 	s.reportAssumptions(plan)
@@ -123,7 +125,7 @@ func newSimulation(ctx context.Context, in Input) (s *simulation, err error) {
 		clusters.Ensure(cluster.Target{ReplicaSet: client.ObjectKeyFromObject(in.ReplicaSet), UID: in.ReplicaSet.UID, ClusterID: id})
 	}
 	s.reconcilers = newReconcilers(s.api, clusters, s.podDefaults(), s.onProgress)
-	return s, indexes.Add(ctx, s.api)
+	return s, errors.Join(indexes.Add(ctx, s.api), indexes.AddTopics(ctx, s.api))
 }
 
 func newReconcilers(api client.Client, clusters *cluster.Registry, defaults specs.Defaults, onProgress func(reason, message string)) map[string]reconcile.Reconciler {

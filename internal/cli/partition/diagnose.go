@@ -144,6 +144,7 @@ func diagnoseFollower(o *observed, r *Report, replica Replica) {
 
 func diagnoseObject(o *observed, r *Report) {
 	if o.object == nil {
+		diagnoseTopic(o.topic, r)
 		return
 	}
 	conditions := o.object.Status.Conditions
@@ -153,6 +154,35 @@ func diagnoseObject(o *observed, r *Report) {
 	}
 	if c := meta.FindStatusCondition(conditions, hwv1alpha1.PartitionReassigning); c != nil && c.Status == metav1.ConditionTrue {
 		r.Notes = append(r.Notes, fmt.Sprintf("A reassignment is in progress (%s): %s", c.Reason, c.Message))
+	}
+}
+
+// diagnoseTopic is diagnoseObject for a partition that has only a Topic. t may be nil.
+func diagnoseTopic(t *hwv1alpha1.Topic, r *Report) {
+	if t == nil {
+		return
+	}
+	listed := false
+	for _, worst := range t.Status.WorstPartitions {
+		for _, p := range worst.Problems {
+			switch {
+			case worst.Index != r.Index:
+			case p.Type == hwv1alpha1.PartitionCompacted:
+				listed = true
+				diagnoseCompaction([]metav1.Condition{{Type: p.Type, Status: metav1.ConditionFalse, Reason: p.Reason,
+					Message: p.Message}}, r)
+			case p.Type == hwv1alpha1.PartitionReassigning:
+				r.Notes = append(r.Notes, fmt.Sprintf("A reassignment is in progress (%s): %s", p.Reason, p.Message))
+			}
+		}
+	}
+	if c := meta.FindStatusCondition(t.Status.Conditions, hwv1alpha1.TopicCompacted); c != nil &&
+		c.Status == metav1.ConditionFalse && !listed {
+		r.Notes = append(r.Notes, fmt.Sprintf("Topic %s has %s.", t.Name, c.Message))
+	}
+	if c := meta.FindStatusCondition(t.Status.Conditions, hwv1alpha1.TopicAccepted); c != nil &&
+		c.Status == metav1.ConditionFalse {
+		r.add(fmt.Sprintf("Topic %s is not accepted (%s): %s", t.Name, c.Reason, c.Message), "")
 	}
 }
 

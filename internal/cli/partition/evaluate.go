@@ -30,6 +30,9 @@ func evaluate(o *observed) *Report {
 			r.TopicObject = owner.Name
 		}
 	}
+	if o.topic != nil {
+		r.TopicObject = o.topic.Name
+	}
 	for _, id := range o.state.Assignment {
 		r.Replicas = append(r.Replicas, describeReplica(o, id))
 	}

@@ -30,6 +30,8 @@ type observed struct {
 	rs  *hwv1alpha1.ReplicaSet
 	// object is nil if the partition has none.
 	object *hwv1alpha1.Partition
+	// topic is the Topic that manages the partition. It is read only if object does not belong to one.
+	topic *hwv1alpha1.Topic
 	// pods is nil if they could not be listed.
 	pods []corev1.Pod
 	// image is nil if the metadata could not be read.
@@ -82,6 +84,12 @@ func gather(ctx context.Context, s *session.Session, arg string) (*observed, err
 	key, err := o.identify(ctx, c, arg)
 	if err != nil {
 		return nil, err
+	}
+	if o.object == nil || o.object.OwningTopic() == nil {
+		topics, err := session.Topics(ctx, c.Kube, o.rs)
+		if o.topic = topicOf(topics, key); err != nil {
+			o.noteGap("Its Topic is unknown", err)
+		}
 	}
 	if err := o.readState(ctx, c, key, metadataErr); err != nil {
 		return nil, err
@@ -167,7 +175,7 @@ func (o *observed) notFound(key partitionstate.Key, topic *metadata.Topic) error
 		problem = fmt.Sprintf("topic %s has no index %d", key.Topic, key.Index)
 	}
 	if o.object == nil {
-		return fmt.Errorf("%s; list the partitions with kubectl get hwp", problem)
+		return fmt.Errorf("%s; list the topics with kubectl get hwt,hwp", problem)
 	}
 	accepted := meta.FindStatusCondition(o.object.Status.Conditions, hwv1alpha1.PartitionAccepted)
 	if accepted == nil || accepted.Status != metav1.ConditionFalse {

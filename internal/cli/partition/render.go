@@ -40,8 +40,10 @@ func render(w io.Writer, r *Report, all bool) {
 
 func objectSummary(r *Report) string {
 	switch {
-	case r.Object == "":
+	case r.Object == "" && r.TopicObject == "":
 		return "none"
+	case r.Object == "":
+		return "Topic " + r.TopicObject + ", without a Partition object"
 	case r.TopicObject == "":
 		return "Partition " + r.Object
 	default:

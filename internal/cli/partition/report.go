@@ -20,7 +20,7 @@ type Report struct {
 	Namespace  string    `json:"namespace"`
 	ReplicaSet string    `json:"replicaSet"`
 	ObservedAt time.Time `json:"observedAt"`
-	// Object is the name of the Partition, and TopicObject that of the Topic that owns it. Both can be empty.
+	// Object is the name of the Partition, and TopicObject that of the Topic that manages it. Both can be empty.
 	Object      string `json:"object,omitempty"`
 	TopicObject string `json:"topicObject,omitempty"`
 

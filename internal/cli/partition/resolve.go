@@ -66,6 +66,16 @@ func parseKey(arg string, image *metadata.Image) (partitionstate.Key, error) {
 	}
 }
 
+// topicOf returns the Topic that manages a partition, or nil.
+func topicOf(topics []hwv1alpha1.Topic, key partitionstate.Key) *hwv1alpha1.Topic {
+	for i := range topics {
+		if t := &topics[i]; t.EffectiveTopic() == key.Topic && t.Status.TopicID != "" {
+			return t
+		}
+	}
+	return nil
+}
+
 // objectOf returns the Partition that manages a partition, or nil.
 func objectOf(partitions []hwv1alpha1.Partition, key partitionstate.Key) *hwv1alpha1.Partition {
 	for i := range partitions {

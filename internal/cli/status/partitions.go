@@ -43,7 +43,12 @@ func counts(o *observed, states []partitionstate.State) Counts {
 			*counter++
 		}
 	}
-	names := objectNames(o)
+	names, ofTopics := objectNames(o), map[string]int32{}
+	for i := range o.topics {
+		if t := &o.topics[i]; t.Status.TopicID != "" {
+			ofTopics[t.EffectiveTopic()] = t.Spec.Partitions
+		}
+	}
 	for i := range states {
 		s := &states[i]
 		c.Total++
@@ -52,7 +57,8 @@ func counts(o *observed, states []partitionstate.State) Counts {
 		count(&c.UnderReplicated, len(s.OutOfSync()) > 0)
 		count(&c.Damaged, len(s.Corrupt) > 0)
 		count(&c.Reassigning, s.Reassigning())
-		count(&c.Unmanaged, o.objectsErr == nil && names[s.Key] == "" && !topicname.IsInternal(s.Topic))
+		count(&c.Unmanaged, o.objectsErr == nil && names[s.Key] == "" && s.Index >= ofTopics[s.Topic] &&
+			!topicname.IsInternal(s.Topic))
 	}
 	if o.metadata != nil {
 		c.Topics = o.metadata.Image.NumTopics()

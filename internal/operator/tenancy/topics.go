@@ -126,7 +126,8 @@ type TopicObject interface {
 
 // Includes reports whether an object references a ReplicaSet, and may describe its Kafka topic there.
 func Includes(set *hwv1alpha1.ReplicaSet, object TopicObject) bool {
-	if p, isPartition := object.(*hwv1alpha1.Partition); isPartition && IsTenant(p) && p.OwningTopic() == nil {
+	if p, isPartition := object.(*hwv1alpha1.Partition); isPartition && IsTenant(p) && p.OwningTopic() == nil &&
+		!p.IsView() {
 		return false
 	}
 	grant, _ := For(set, object.GetNamespace())

@@ -3,15 +3,20 @@ package topics
 import (
 	"context"
 	"fmt"
+	"os/exec"
 	"slices"
+	"syscall"
 	"time"
 
 	. "github.com/onsi/ginkgo/v2"
 	. "github.com/onsi/gomega"
 	"github.com/twmb/franz-go/pkg/kadm"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
+	"github.com/highwater-io/highwater/controllers/specs"
+	"github.com/highwater-io/highwater/internal/localkube"
 	"github.com/highwater-io/highwater/pkg/highwatertest"
 	fw "github.com/highwater-io/highwater/test/e2e/internal/framework"
 )
@@ -110,6 +115,56 @@ var _ = Describe("A Topic", Ordered, Label("topics"), fw.NeedsLocal, func() {
 		Expect(placement()).To(Equal(placed))
 		producer.verify(ctx, c, "ledger")
 	}, fw.Limit(5*time.Minute))
+
+	It("goes without Partition objects and back, although the operator is killed, and keeps its records",
+		func(ctx SpecContext) {
+			patch := func(spec string) {
+				fw.Must(kubectl(ctx, "patch", "hwt", "wide", "--type=merge", "-p", `{"spec":`+spec+`}`))
+			}
+			create(ctx, "wide", 24)
+			before := awaitApplied(ctx, "wide")
+			producer := startKeyedProducer(c, "wide")
+			producer.awaitRound(ctx)
+			patch(`{"partitionObjects":"None"}`)
+			Eventually(ctx, func() int { return len(partitionsOf(ctx, "wide")) }).ProbeEvery(5 * time.Millisecond).
+				Should(BeNumerically("<", 24))
+			Eventually(ctx, c.KillOperator).Should(Succeed())
+			awaitApplied(ctx, "wide")
+			Expect(partitionsOf(ctx, "wide")).To(BeEmpty())
+
+			By("lowering the replication factor, and pinning a partition")
+			patch(`{"replicationFactor":2}`)
+			pin := &hwv1alpha1.Partition{ObjectMeta: metav1.ObjectMeta{Namespace: c.Namespace, Name: "hot"},
+				Spec: hwv1alpha1.PartitionSpec{
+					ReplicaSetRef: before.Spec.ReplicaSetRef, ManagedBy: hwv1alpha1.ManagedByTopic, Topic: "wide",
+					Index:      3,
+					Assignment: []int32{2, 1},
+				}}
+			Expect(c.Client.Create(ctx, pin)).To(Succeed())
+			Eventually(ctx, c.Partition).WithArguments("hot").Should(HaveField("Status.Assignment", []int32{2, 1}))
+			awaitApplied(ctx, "wide")
+
+			By("freezing a broker")
+			signal := func(s syscall.Signal) {
+				fw.Must(localkube.Signal(c.Local.Dir(), c.Namespace+"/"+specs.PodName(c.ReplicaSet(ctx), 1), s))
+			}
+			signal(localkube.Pause)
+			Eventually(ctx, topic).WithArguments("wide").
+				Should(And(fw.HaveFalse(hwv1alpha1.TopicInSync), HaveField("Status.WorstPartitions", HaveLen(8))))
+			signal(localkube.Resume)
+			awaitApplied(ctx, "wide")
+			explain := exec.CommandContext(ctx, fw.CLI(), "partition", "wide/7", "-n", c.Namespace, "--kubeconfig",
+				c.Kubeconfig())
+			output, _ := explain.CombinedOutput() // A replica that has just rejoined can give exit code 4.
+			Expect(string(output)).To(ContainSubstring("Topic wide, without a Partition object"))
+
+			patch(`{"partitionObjects":"All"}`)
+			Expect(awaitApplied(ctx, "wide").Status.TopicID).To(Equal(before.Status.TopicID))
+			Expect(partitionsOf(ctx, "wide")).To(And(HaveLen(23), HaveEach(HaveField("Status.Assignment", HaveLen(2)))))
+			producer.verify(ctx, c, "wide")
+			fw.Must(kubectl(ctx, "delete", "hwt/wide", "hwp/hot"))
+			awaitKafkaTopicGone(ctx, "wide")
+		}, fw.Limit(10*time.Minute))
 
 	It("is picked up by an operator that started before its CRD was installed", func(ctx SpecContext) {
 		const crd = "config/crd/bases/replication.highwater.dev_topics.yaml"

@@ -174,6 +174,15 @@ spec:
                     maximum: 32
                     minimum: 1
                     type: integer
+                  partitionObjects:
+                    description: |-
+                      partitionObjects controls whether Mirrors, and Topics that do not set their own, have a Partition object for each
+                      partition (All) or not (None). Defaults to All. Use None above about 5,000 partitions. A change moves and deletes
+                      no records, and restarts nothing.
+                    enum:
+                    - All
+                    - None
+                    type: string
                   partitions:
                     description: |-
                       partitions is the partition count of topics that Kafka clients create without specifying one (num.partitions).
@@ -5658,7 +5667,7 @@ spec:
                     type: integer
                   unmanaged:
                     description: |-
-                      unmanaged is the number of partitions without a Partition object, not counting internal topics such as
+                      unmanaged is the number of partitions without a Topic or Partition object, not counting internal topics such as
                       __consumer_offsets.
                     format: int32
                     maximum: 2147483647

@@ -128,6 +128,14 @@ spec:
                 - message: 'index is immutable: create a Partition with another name
                     and delete this one, which applies its deletionPolicy'
                   rule: self == oldSelf
+              managedBy:
+                description: |-
+                  managedBy Topic makes this Partition a view of one partition of the Topic in the same namespace that names topic.
+                  It reports the partition's state, and pins it if assignment is set. It never creates, configures or deletes
+                  anything. Immutable.
+                enum:
+                - Topic
+                type: string
               minInSyncReplicas:
                 description: |-
                   minInSyncReplicas is the minimum ISR size for writes with acks=all (min.insync.replicas). Defaults to the
@@ -159,8 +167,8 @@ spec:
               replicationFactor:
                 description: |-
                   replicationFactor is the number of replicas, placed on brokers automatically. Changing it starts a reassignment.
-                  Index 0 requires either replicationFactor or assignment. Other indexes that set neither inherit the
-                  replicationFactor of index 0.
+                  Without managedBy, index 0 requires either replicationFactor or assignment. Other indexes that set neither
+                  inherit the replicationFactor of index 0.
                 format: int32
                 maximum: 32
                 minimum: 1
@@ -280,6 +288,7 @@ spec:
               rule: '!(has(self.replicationFactor) && has(self.assignment))'
             - message: 'index 0 configures the topic: set replicationFactor or assignment'
               rule: self.index > 0 || has(self.replicationFactor) || has(self.assignment)
+                || has(self.managedBy)
             - message: minInSyncReplicas must not exceed replicationFactor
               rule: '!has(self.minInSyncReplicas) || !has(self.replicationFactor)
                 || self.minInSyncReplicas <= self.replicationFactor'
@@ -300,6 +309,17 @@ spec:
               rule: '(has(self.replicaSetRef.__namespace__) ? has(oldSelf.replicaSetRef.__namespace__)
                 && self.replicaSetRef.__namespace__ == oldSelf.replicaSetRef.__namespace__
                 : !has(oldSelf.replicaSetRef.__namespace__))'
+            - message: 'managedBy is immutable: create a Partition with another name
+                and delete this one, which applies its deletionPolicy'
+              rule: has(self.managedBy) == has(oldSelf.managedBy)
+            - message: 'managedBy requires topic: set it to the status.topic of the
+                Topic'
+              rule: '!has(self.managedBy) || has(self.topic)'
+            - message: 'with managedBy, the only setting is assignment: move the others
+                to the Topic'
+              rule: '!has(self.managedBy) || !(has(self.replicationFactor) || has(self.minInSyncReplicas)
+                || has(self.uncleanLeaderElection) || has(self.retention) || has(self.tiering)
+                || has(self.deletionPolicy))'
           status:
             default:
               observedGeneration: 0

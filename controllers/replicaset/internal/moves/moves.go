@@ -42,7 +42,11 @@ func FreeSlots(snap observed.Snapshot, occupies func(gate.Replica) bool) int {
 
 // PlacementInput describes the cluster to the planner. Partitions with an explicit assignment are always fixed.
 func PlacementInput(snap observed.Snapshot, sizes map[cluster.PartitionRef]Size, receives func(broker int32) bool, fixed func(gate.Replica) bool) rebalance.Cluster {
-	c := rebalance.Cluster{Racks: map[ident.NodeID]string{}, Partitions: make([]rebalance.Partition, 0, len(snap.Managed))}
+	c, size := rebalance.Cluster{Racks: map[ident.NodeID]string{}}, 0
+	for topic := range snap.State.Image.Topics() {
+		size += topic.NumPartitions()
+	}
+	c.Partitions = make([]rebalance.Partition, 0, size)
 	c.VolumeBytes = snap.RS.Spec.Storage.Size.Value()
 	own := snap.Brokers()
 	for broker := range snap.State.Image.Brokers() {

@@ -36,8 +36,8 @@ type Snapshot struct {
 	// EvictionsExcluded means that Pods and Volumes were read from the API server while no eviction could be granted.
 	// Only then may a restart or scale-down delete a running pod.
 	EvictionsExcluded bool
-	// Managed has the partitions with a Partition object. It can be older than Pinned, so use it only for counting.
-	Managed map[TopicIndex]bool
+	// Managed has the partitions with a Topic or Partition. It can be older than Pinned, so use it only for counting.
+	Managed *Managed
 	// Pinned has the Partitions with an explicit assignment. No operation may move those.
 	Pinned map[TopicIndex]*hwv1alpha1.Partition
 	// Retired has the nodes whose PVCs the operator is known to have deleted for a planned replacement.
@@ -51,6 +51,18 @@ type Snapshot struct {
 type TopicIndex struct {
 	Topic string
 	Index int32
+}
+
+// Managed is a set of partitions. A nil one is empty.
+type Managed struct {
+	// Partitions has those with a Partition object, and Topics the partition count of each Topic by Kafka topic.
+	Partitions map[TopicIndex]bool
+	Topics     map[string]int32
+}
+
+// Has reports whether a partition is in the set.
+func (m *Managed) Has(topic string, index int32) bool {
+	return m != nil && (index < m.Topics[topic] || m.Partitions[TopicIndex{Topic: topic, Index: index}])
 }
 
 // Timestamp returns Now with the precision that the API server stores.

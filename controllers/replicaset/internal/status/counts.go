@@ -14,7 +14,7 @@ import (
 
 // count counts the partitions of an image. managed has those with a Partition object. defaultMinISR applies if neither
 // the topic nor the cluster's metadata sets a min ISR.
-func count(image *metadata.Image, managed map[observed.TopicIndex]bool, defaultMinISR int32) hwv1alpha1.PartitionCounts {
+func count(image *metadata.Image, managed *observed.Managed, defaultMinISR int32) hwv1alpha1.PartitionCounts {
 	var c hwv1alpha1.PartitionCounts
 	defaults := topicconfig.Defaults{topicconfig.MinInsyncReplicas: strconv.Itoa(int(defaultMinISR))}
 	for topic := range image.Topics() {
@@ -36,7 +36,7 @@ func count(image *metadata.Image, managed map[observed.TopicIndex]bool, defaultM
 			if slices.Contains(partition.Directories, ident.LostDirectory) {
 				c.Damaged++
 			}
-			if !managed[observed.TopicIndex{Topic: topic.Name, Index: index}] && !topicname.IsInternal(topic.Name) {
+			if !managed.Has(topic.Name, index) && !topicname.IsInternal(topic.Name) {
 				c.Unmanaged++
 			}
 		}

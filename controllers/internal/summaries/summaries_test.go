@@ -1,4 +1,4 @@
-package partition
+package summaries
 
 import (
 	"fmt"
@@ -12,22 +12,28 @@ import (
 )
 
 type summaryFixture struct {
-	summaries
+	Collector
 	queued int
 	now    time.Time
 }
 
 func newSummaryFixture() *summaryFixture {
 	f := &summaryFixture{now: time.Unix(1000, 0)}
-	f.backlog = func(set types.NamespacedName) int { return map[string]int{"logs": f.queued}[set.Name] }
+	f.Kind = hwv1alpha1.KindPartition
+	f.Reasons = []string{
+		hwv1alpha1.EventISRShrunk, hwv1alpha1.EventISRExpanded, hwv1alpha1.EventLeaderElected,
+		hwv1alpha1.EventLeaderLost,
+	}
+	f.Backlog = func(set types.NamespacedName) int { return map[string]int{"logs": f.queued}[set.Name] }
 	return f
 }
 
 // emit gives the first n Partitions of a ReplicaSet an event, and returns how many keep it.
 func (f *summaryFixture) emit(set string, n int, reason string) (own int) {
 	for index := range int32(n) {
-		p := member(index, func(p *hwv1alpha1.Partition) { p.Spec.ReplicaSetRef.Name = set })
-		own += len(f.filter(&p, []report.Event{{Reason: reason, Warning: true, Message: "text"}}, f.now))
+		var p hwv1alpha1.Partition
+		p.Namespace, p.Name, p.Spec.ReplicaSetRef.Name = "n", fmt.Sprint("t-", index), set
+		own += len(f.Filter(&p, []report.Event{{Reason: reason, Warning: true, Message: "text"}}, f.now))
 	}
 	return own
 }

@@ -1,0 +1,48 @@
+package partition
+
+import (
+	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
+	"github.com/highwater-io/highwater/internal/operator/tenancy"
+)
+
+// Pins reports whether p's assignment, and not its Topic's replication factor, decides the replicas. A tenant cannot
+// pin, because that could block a scale-down.
+func Pins(p *hwv1alpha1.Partition) bool { return len(p.Spec.Assignment) > 0 && !tenancy.IsTenant(p) }
+
+// views reports whether p is a view of a partition that the owner manages.
+func (f family) views(p *hwv1alpha1.Partition) bool {
+	return p.IsView() && f.owner != nil && f.owner.Status.TopicID != "" && p.Spec.Index < f.owner.Spec.Partitions
+}
+
+// outbids orders the Partitions of one index. A Topic deletes its own in favor of a view, unless it is pinned.
+func outbids(a, b *hwv1alpha1.Partition) bool {
+	if a.IsView() != b.IsView() {
+		return b.IsView()
+	}
+	return Older(a, b)
+}
+
+// judgeView rejects a view with configs or without a Topic, and a tenant's pin.
+func (f family) judgeView(p *hwv1alpha1.Partition) verdict {
+	switch {
+	case len(p.Spec.Config) > 0: // CEL does not see this field.
+		return deny(hwv1alpha1.ReasonInvalidSpec,
+			"with managedBy, the only setting is assignment: move spec.config to the Topic")
+	case f.owner == nil || f.owner.Status.TopicID == "":
+		return deny(hwv1alpha1.ReasonTopicNotFound, "no Topic in this namespace manages topic %s: create one", f.topic)
+	case !f.views(p):
+		return deny(hwv1alpha1.ReasonTopicNotFound,
+			"Topic %s has no index %d: raise its partitions, or delete this Partition",
+			f.owner.Name, p.Spec.Index)
+	case len(p.Spec.Assignment) > 0 && !Pins(p):
+		return deny(hwv1alpha1.ReasonOutsideGrant, "a tenant cannot pin a partition: remove spec.assignment")
+	}
+	return verdict{}
+}
+
+// forgetOtherTopic clears, in memory, a view's status of a Kafka topic that its Topic no longer manages.
+func (f *facts) forgetOtherTopic() {
+	if id := f.p.Status.TopicID; f.p.IsView() && id != "" && (f.owner == nil || f.owner.Status.TopicID != id) {
+		f.p.Status = hwv1alpha1.PartitionStatus{ObservedGeneration: f.p.Status.ObservedGeneration}
+	}
+}

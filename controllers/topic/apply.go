@@ -1,0 +1,80 @@
+package topic
+
+import (
+	"context"
+	"fmt"
+
+	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
+	"github.com/highwater-io/highwater/controllers/cluster"
+	"github.com/highwater-io/highwater/controllers/internal/tenants"
+	"github.com/highwater-io/highwater/controllers/partition"
+)
+
+// standIns returns those of the Kafka topic that a status claims. It is nil if there is no such topic, or the Topic may
+// not report its state.
+func (o observed) standIns(claim *hwv1alpha1.TopicStatus) *partition.StandIns {
+	if claim.TopicID == "" || o.set == nil || o.outranked || o.blocked || o.vanished() ||
+		o.grant().CheckTopicName(o.t.EffectiveTopic()) != nil {
+		return nil
+	}
+	t := *o.t
+	t.Status.Origin, t.Status.TopicID = claim.Origin, claim.TopicID
+	return partition.NewStandIns(&t, o.set, o.state, o.facts, o.now)
+}
+
+// applicable reports whether the settings of the spec apply. A rejected partition count does not affect them.
+func (o observed) applicable() bool {
+	_, invalid := partition.TopicConfigs(o.t)
+	return invalid == nil && o.outsideGrant() == nil
+}
+
+// apply sends the config change and the reassignments that are not left to a Partition.
+func (r *Reconciler) apply(ctx context.Context, connection cluster.Connection, o observed) (partition.Result, error) {
+	standIns := o.standIns(&o.t.Status)
+	if standIns == nil || !o.reachable() || !o.applicable() {
+		return partition.Result{}, nil
+	}
+	var indexes []int32
+	for index := range min(o.t.Spec.Partitions, o.count()) {
+		if o.reassigns(index) {
+			indexes = append(indexes, index)
+		}
+	}
+	requests := standIns.Plan(ctx, r.Client, o.configures(), indexes)
+	if requests.Empty() {
+		return partition.Result{}, nil
+	}
+	// Both kinds of request can delete data, so they must not follow an outdated spec or grant.
+	var latest hwv1alpha1.Topic
+	if err := r.Live.Get(ctx, client.ObjectKeyFromObject(o.t), &latest); client.IgnoreNotFound(err) != nil {
+		return partition.Result{}, fmt.Errorf("read Topic %s: %w", o.t.Name, err)
+	}
+	current, err := tenants.GrantIsCurrent(ctx, r.Live, o.t, o.set)
+	if err != nil || !current || latest.UID != o.t.UID || latest.Generation != o.t.Generation {
+		return partition.Result{Unanswered: true, Again: afterRequest}, err
+	}
+	// The events come first: once the drift is reverted, nothing shows that there was any.
+	if err := r.Events.Write(ctx, hwv1alpha1.KindTopic, o.t, requests.Events...); err != nil {
+		return partition.Result{}, err
+	}
+	return requests.Send(ctx, connection.Admin()), nil
+}
+
+// configStatus returns the state of the configs for a status that claims a topic. standIns may be nil.
+func (o observed) configStatus(standIns *partition.StandIns, topicID string) partition.ConfigStatus {
+	stored := &o.t.Status
+	config := partition.ConfigStatus{ManagedKeys: stored.ManagedConfigKeys}
+	switch {
+	case standIns == nil:
+	case o.state.Image == nil:
+		config.Committed = stored.Config
+	default:
+		config = standIns.Config(o.configures() && o.applicable())
+	}
+	if first := o.child(0); first != nil && topicID != "" && first.Status.TopicID == topicID {
+		config.ManagedKeys = first.Status.ManagedConfigKeys
+	}
+	return config
+}

@@ -1,0 +1,125 @@
+package topic
+
+import (
+	"context"
+	"slices"
+	"testing"
+
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/runtime"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+	"sigs.k8s.io/controller-runtime/pkg/client/fake"
+
+	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
+	"github.com/highwater-io/highwater/controllers/cluster"
+	"github.com/highwater-io/highwater/controllers/clustertest"
+	"github.com/highwater-io/highwater/controllers/internal/fairqueue"
+	"github.com/highwater-io/highwater/pkg/metadata"
+)
+
+func fakeAPI(t *testing.T, objects ...client.Object) client.Client {
+	t.Helper()
+	scheme := runtime.NewScheme()
+	if err := hwv1alpha1.AddToScheme(scheme); err != nil {
+		t.Fatal(err)
+	}
+	return fake.NewClientBuilder().WithScheme(scheme).WithObjects(objects...).Build()
+}
+
+func TestASwitchDeletesNoPartitionWithSomethingThatOnlyItHas(t *testing.T) {
+	o := created(orders(3, 2, nil))
+	o.t.Spec.PartitionObjects = hwv1alpha1.PartitionObjectsNone
+	api := fakeAPI(t, newChild(o.t, 0, "manages-a-key"), newChild(o.t, 1, "just-pinned"), newChild(o.t, 2, "plain"))
+	list := func(ctx context.Context) (all []hwv1alpha1.Partition, names []string) {
+		var stored hwv1alpha1.PartitionList
+		if err := api.List(ctx, &stored); err != nil {
+			t.Fatal(err)
+		}
+		for _, p := range stored.Items {
+			names = append(names, p.Name)
+		}
+		return stored.Items, names
+	}
+	cached, _ := list(t.Context())
+	o.setPartitions(cached)
+	o.children[0].Status.ManagedConfigKeys = []string{"retention.ms"}
+	pinned := o.children[1].DeepCopy()
+	pinned.Spec.ReplicationFactor, pinned.Spec.Assignment = nil, []int32{1, 0}
+	if err := api.Update(t.Context(), pinned); err != nil {
+		t.Fatal(err)
+	}
+	for _, want := range [][]string{{"just-pinned", "manages-a-key"}, {"just-pinned"}} {
+		obstacle, err := (&Reconciler{Client: api}).syncChildren(t.Context(), o)
+		if _, got := list(t.Context()); err != nil || obstacle.reason != "" || !slices.Equal(got, want) {
+			t.Errorf("got %v, %+v, %v; want %v", got, obstacle, err, want)
+		}
+		o.t.Status.ManagedConfigKeys = []string{"retention.ms"}
+	}
+}
+
+func TestAnOutdatedSpecIsNotApplied(t *testing.T) {
+	o := created(orders(3, 2, map[string]string{"retention.ms": "-1"}))
+	o.t.Spec.PartitionObjects = hwv1alpha1.PartitionObjectsNone
+	for generation, requests := range map[int64]int{o.t.Generation: 1, o.t.Generation + 1: 0} {
+		latest, c := o.t.DeepCopy(), clustertest.New()
+		latest.Generation = generation
+		api := fakeAPI(t, latest)
+		_, err := (&Reconciler{Client: api, Live: api}).apply(t.Context(),
+			c.Open(cluster.Target{}, func(cluster.Change) {}), o)
+		if err != nil || len(c.Calls()) != requests {
+			t.Errorf("generation %d: sent %q, error %v", generation, c.Calls(), err)
+		}
+	}
+}
+
+func TestAnUnknownDefaultChangesNothing(t *testing.T) {
+	o := created(orders(3, 2, nil))
+	o.set, o.t.Status.PartitionObjects = nil, hwv1alpha1.PartitionObjectsNone
+	if o.wantsChild(0) {
+		t.Error("a Topic wants Partitions because its ReplicaSet is missing")
+	}
+}
+
+func TestWorstPartitionsHaveEachKindOfProblem(t *testing.T) {
+	states := make([]state, 20)
+	for i := range states {
+		states[i].committed = &metadata.Partition{}
+		states[i].set(metav1.Condition{Type: hwv1alpha1.PartitionInSync, Status: metav1.ConditionFalse})
+		if i >= 10 {
+			states[i].set(metav1.Condition{Type: hwv1alpha1.PartitionMinISRSatisfied, Status: metav1.ConditionFalse})
+		}
+	}
+	states[15].set(metav1.Condition{Type: hwv1alpha1.PartitionReady, Status: metav1.ConditionFalse,
+		Reason: hwv1alpha1.ReasonNoLeader})
+	states[4].set(metav1.Condition{Type: hwv1alpha1.PartitionCompacted, Status: metav1.ConditionFalse})
+	var got []int32
+	for _, u := range worstPartitions(states) {
+		got = append(got, u.Index)
+	}
+	if want := []int32{15, 10, 11, 12, 13, 14, 16, 4}; !slices.Equal(got, want) ||
+		len(problems) > hwv1alpha1.MaxWorstPartitions {
+		t.Errorf("got %v, want %v", got, want)
+	}
+}
+
+func TestATopicWithAnOutageThatItDoesNotShowGoesFirst(t *testing.T) {
+	c, o := clustertest.New(), created(nil)
+	c.Follow(1000, 1)
+	c.MakeTopic(*orders(3, 3, nil))
+	o.t.Status = hwv1alpha1.TopicStatus{
+		Partitions: 3, OnlinePartitions: 3, InSyncPartitions: 3,
+		Conditions: []metav1.Condition{{Type: hwv1alpha1.TopicAccepted, Status: metav1.ConditionTrue}},
+	}
+	connection := c.Open(cluster.Target{}, func(cluster.Change) {})
+	expect := func(want fairqueue.Rank) {
+		t.Helper()
+		if got := queueRank(o.t, connection.State().Image, 2); got != want {
+			t.Errorf("got rank %d, want %d", got, want)
+		}
+	}
+	expect(fairqueue.Recheck)
+	c.ISR("orders", 1, 0, 0, 1)
+	expect(fairqueue.Changed)
+	c.ISR("orders", 1, 0, 0)
+	expect(fairqueue.Critical)
+}
