@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"regexp"
+	"slices"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -54,6 +55,9 @@ Exit codes: 0 everything was imported, 4 there are warnings, 1 the input could n
 	flags.Int64Var(&o.target.defaultReplicationFactor, "default-replication-factor", 0, "replication factor of a KafkaTopic without spec.replicas, if the input has no Kafka resource")
 	flags.BoolVar(&o.target.keepBrokerDefaults, "keep-broker-defaults", false, "set the source brokers' defaults on each Topic where Highwater's differ")
 	flags.StringVar((*string)(&o.target.deletionPolicy), "deletion-policy", "", "deletionPolicy of the Topics: Retain, or Delete as in Strimzi (default: unset, which means Retain)")
+	flags.StringVar((*string)(&o.target.partitionObjects), "partition-objects", "",
+		fmt.Sprintf("partitionObjects of the new objects: All or None (default: None above %d partitions in a "+
+			"cluster)", manyPartitions))
 	flags.BoolVar(&clusters, "clusters", true, "convert Kafka resources to ReplicaSets; --clusters=false only reads their topic defaults")
 	flags.BoolVar(&o.target.keepCA, "keep-ca", false, "reference the Secrets of Strimzi's CAs, so that clients keep their trust stores and certificates")
 	flags.BoolVar(&o.target.keepAddresses, "keep-addresses", false,
@@ -85,6 +89,9 @@ func (o *options) validate() error {
 		return session.Usagef("--default-replication-factor must be from 1 to %d", maxReplicationFactor)
 	case to.deletionPolicy != "" && to.deletionPolicy != hwv1alpha1.DeletionRetain && to.deletionPolicy != hwv1alpha1.DeletionDelete:
 		return session.Usagef("--deletion-policy must be Retain or Delete")
+	case !slices.Contains([]hwv1alpha1.PartitionObjects{"", hwv1alpha1.PartitionObjectsAll,
+		hwv1alpha1.PartitionObjectsNone}, to.partitionObjects):
+		return session.Usagef("--partition-objects must be All or None")
 	}
 	return nil
 }
@@ -101,6 +108,7 @@ func (o *options) run(ctx context.Context, s *session.Session) error {
 		return err
 	}
 	topics, users := convert(d.topics, o.target, &r), convertUsers(d.accounts, o.target, &r)
+	choosePartitionObjects(d.replicaSets, topics, o.target.partitionObjects, &r)
 	var converted []string
 	if len(d.replicaSets) > 0 {
 		converted = append(converted, session.Count(len(d.replicaSets), "cluster"))

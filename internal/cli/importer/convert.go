@@ -33,6 +33,7 @@ type target struct {
 	defaultPartitions, defaultReplicationFactor int64
 	keepBrokerDefaults                          bool
 	deletionPolicy                              hwv1alpha1.DeletionPolicy
+	partitionObjects                            hwv1alpha1.PartitionObjects
 	skipUsers, generatePasswords                bool
 	skipClusters, keepCA, keepAddresses         bool
 }
