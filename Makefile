@@ -261,7 +261,7 @@ bench-failover: build # Measure client pauses after leader kills, shutdowns and 
 	$(BIN)/proofs/bench-failover -kills=$(KILLS) -seed=$(SEED) $(BENCH_ARGS)
 
 .PHONY: bench-operator
-bench-operator: build # Measure status delays, API writes and operator memory with 1,000 and 10,000 Partitions.
+bench-operator: build # Measure status delays, API writes and operator memory with 1,000 and 10,000 Partitions, and 5,000 Topics without them.
 	@mkdir -p $(BIN)/proofs
 	go build -o $(BIN)/proofs/bench-operator ./test/benchoperator
 	$(BIN)/proofs/bench-operator -bin=$(BIN) $(BENCH_ARGS)

@@ -12,6 +12,7 @@ import (
 	"k8s.io/apimachinery/pkg/util/wait"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
+	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
 	"github.com/highwater-io/highwater/controllers/setup"
 	"github.com/highwater-io/highwater/internal/localkube"
 	"github.com/highwater-io/highwater/internal/localkube/install"
@@ -34,19 +35,22 @@ type bench struct {
 	operator       *localkube.Child
 	metricsAddress string
 
+	// watched are the kinds that statuses records besides Partitions and ReplicaSets.
+	watched  []client.Object
 	statuses *statuses
 	metadata *metadataLog
 	results  results
 }
 
-// measure runs all phases on a new cluster. After a failure, the cluster's directory is kept for its logs.
-func measure(ctx context.Context, bin string, partitions int) (_ results, err error) {
+// measure runs phases on a new cluster. After a failure, the cluster's directory is kept for its logs. With simulated,
+// the brokers are simulated and Topics are watched.
+func measure(ctx context.Context, bin string, simulated bool, phases func(context.Context, *bench) error) (err error) {
 	if bin, err = filepath.Abs(bin); err != nil {
-		return results{}, err
+		return err
 	}
 	dir, err := os.MkdirTemp("", "benchoperator-")
 	if err != nil {
-		return results{}, err
+		return err
 	}
 	defer func() {
 		if err != nil {
@@ -55,23 +59,29 @@ func measure(ctx context.Context, bin string, partitions int) (_ results, err er
 			err = os.RemoveAll(dir)
 		}
 	}()
-	b := &bench{audit: auditLog{path: filepath.Join(dir, "audit.log")}, began: time.Now(), results: results{partitions: partitions}}
+	b := &bench{audit: auditLog{path: filepath.Join(dir, "audit.log")}, began: time.Now()}
+	image := bin
+	if simulated {
+		b.watched = []client.Object{&hwv1alpha1.Topic{}}
+		if image, err = writeSimulatedImage(dir, bin); err != nil {
+			return err
+		}
+	}
 	b.Cluster, err = localkube.Start(ctx, localkube.Options{
-		Dir: dir, AuditLog: b.audit.path, DirectPeers: true, Images: kubelet.Images{kubelet.AnyImage: {Dir: bin}},
+		Dir: dir, AuditLog: b.audit.path, DirectPeers: true, Images: kubelet.Images{kubelet.AnyImage: {Dir: image}},
 		// A container restarts immediately after its first crash. After its second, it stays down until its pod is deleted.
 		Backoff: kubelet.Backoff{Initial: time.Hour, Max: time.Hour},
 	})
 	if err != nil {
-		return results{}, err
+		return err
 	}
 	defer b.Stop()
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	if err := b.install(ctx, bin); err != nil {
-		return results{}, err
+		return err
 	}
-	err = b.runPhases(ctx)
-	return b.results, err
+	return phases(ctx, b)
 }
 
 // install starts the operator with the arguments and permissions of the shipped Deployment.
@@ -100,7 +110,7 @@ func (b *bench) install(ctx context.Context, bin string) error {
 	if b.bare, err = b.newBareClient(ctx); err != nil {
 		return err
 	}
-	if b.statuses, err = watchStatuses(ctx, config, scheme); err != nil {
+	if b.statuses, err = watchStatuses(ctx, config, scheme, b.watched...); err != nil {
 		return err
 	}
 	return b.startOperator(ctx)

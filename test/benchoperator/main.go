@@ -4,7 +4,7 @@
 //
 // Half of the Partitions are standalone and half belong to Topics, in topics of 50 with 3 replicas. Min ISR is 3 on
 // every tenth topic and otherwise 2. One topic has a single replica on a fourth broker. BENCH_ARGS=-partitions=1000
-// runs one size.
+// runs one size, and -topics=0 omits the last cluster.
 //
 //   - Mass change: kill -9 of a broker, and of the fourth when a quarter of the statuses are written. Every Partition
 //     changes once.
@@ -30,12 +30,22 @@
 // saturates. The control rows fail a run whose comparison is skewed in the operator's favor by statuses that it wrote
 // twice, or by writes that outlasted its turn. If the API server used more CPU in the bare client's turns, the last
 // control scales that client's time down accordingly.
+//
+// # Without Partition objects
+//
+// The last cluster has 5,000 Topics of 20 partitions with partitionObjects None; BENCH_ARGS=-partitions= runs only
+// that. The API server, the operator and 1 voter are real. The 6 brokers are simulated (simulated.go), because 300,000
+// replicas do not fit on a small machine. After the creation, the operator is restarted and a broker is killed, which
+// changes half of the partitions of every Topic. Its delays count from the kill. A simulated broker rejoins no ISR, so
+// there is no recovery.
 package main
 
 import (
 	"context"
+	"errors"
 	"flag"
 	"fmt"
+	"os"
 	"runtime"
 	"strconv"
 	"strings"
@@ -51,15 +61,24 @@ import (
 const (
 	minPartitions = 1000
 	maxPartitions = 20000
+	minTopics     = 200
+	maxTopics     = 20000
 )
 
-func main() { program.Main("bench-operator", run) }
+func main() {
+	if len(os.Args) > 1 && os.Args[1] == simulateCommand {
+		program.Main(simulateCommand, func(ctx context.Context) error { return simulateBroker(ctx, os.Args[2:]) })
+		return
+	}
+	program.Main("bench-operator", run)
+}
 
 func run(ctx context.Context) error {
 	if runtime.GOOS != "linux" {
 		return fmt.Errorf("%w: the benchmark reads memory and CPU usage from Linux's /proc", program.ErrNotRun)
 	}
 	partitions := flag.String("partitions", "1000,10000", "comma-separated numbers of Partitions; each gets a new cluster")
+	topics := flag.Int("topics", 5000, "number of Topics in the cluster without Partition objects; 0 omits it")
 	bin := flag.String("bin", "bin", "directory with highwater-node and highwater-operator")
 	write := flag.Bool("write", false, "put the table into "+benchpage.Page)
 	flag.Parse()
@@ -67,22 +86,56 @@ func run(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
+	if *topics != 0 && (*topics < minTopics || *topics > maxTopics) {
+		return fmt.Errorf("-topics: %d is invalid; use 0, or %d to %d", *topics, minTopics, maxTopics)
+	}
 	ctrllog.SetLogger(logr.Discard())
 	klog.SetLogger(logr.Discard())
 
+	return errors.Join(withPartitions(ctx, *bin, sizes, *write), withoutPartitions(ctx, *bin, *topics, *write))
+}
+
+func withPartitions(ctx context.Context, bin string, sizes []int, write bool) error {
+	if len(sizes) == 0 {
+		return nil
+	}
 	var all []results
 	for _, size := range sizes {
-		r, err := measure(ctx, *bin, size)
+		err := measure(ctx, bin, false, func(ctx context.Context, b *bench) error {
+			b.results.partitions = size
+			err := b.runPhases(ctx)
+			all = append(all, b.results)
+			return err
+		})
 		if err != nil {
 			return fmt.Errorf("%d Partitions: %w", size, err)
 		}
-		all = append(all, r)
 	}
 	table, failures := tabulate(all)
-	return benchpage.Report("bench-operator", *write, table.String(), failures)
+	return benchpage.Report("bench-operator", write, table.String(), failures)
+}
+
+func withoutPartitions(ctx context.Context, bin string, topics int, write bool) error {
+	if topics == 0 {
+		return nil
+	}
+	var table benchpage.Table
+	var failures benchpage.Failures
+	err := measure(ctx, bin, true, func(ctx context.Context, b *bench) error {
+		r, err := b.runTopicPhases(ctx, topics)
+		table, failures = tabulateTopics(topics, r, b.results.peakMB)
+		return err
+	})
+	if err != nil {
+		return fmt.Errorf("%d Topics: %w", topics, err)
+	}
+	return benchpage.Report("bench-operator BENCH_ARGS=-partitions=", write, table.String(), failures)
 }
 
 func parseSizes(text string) (sizes []int, _ error) {
+	if text == "" {
+		return nil, nil
+	}
 	for field := range strings.SplitSeq(text, ",") {
 		size, err := strconv.Atoi(strings.TrimSpace(field))
 		if err != nil || size < minPartitions || size > maxPartitions || size%minPartitions != 0 {

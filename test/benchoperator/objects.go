@@ -81,14 +81,20 @@ func soleBrokerPartitions() (all []client.Object) {
 
 func topics(partitions int) (all []client.Object) {
 	for i := range partitions / topicSize {
-		all = append(all, &hwv1alpha1.Topic{
-			ObjectMeta: metav1.ObjectMeta{Namespace: large, Name: fmt.Sprintf("owned%d", i)},
-			Spec: hwv1alpha1.TopicSpec{
-				ReplicaSetRef: hwv1alpha1.ReplicaSetReference{Name: large}, Partitions: topicSize, ReplicationFactor: new(int32(3)), MinInSyncReplicas: minISR(i),
-			},
-		})
+		all = append(all, newTopic(i, topicSize))
 	}
 	return all
+}
+
+func newTopic(i int, partitions int32) *hwv1alpha1.Topic {
+	return &hwv1alpha1.Topic{
+		ObjectMeta: metav1.ObjectMeta{Namespace: large, Name: fmt.Sprintf("owned%d", i)},
+		Spec: hwv1alpha1.TopicSpec{
+			ReplicaSetRef: hwv1alpha1.ReplicaSetReference{Name: large}, Partitions: partitions,
+			ReplicationFactor: new(int32(3)),
+			MinInSyncReplicas: minISR(i),
+		},
+	}
 }
 
 func (b *bench) create(ctx context.Context, objects ...client.Object) error {

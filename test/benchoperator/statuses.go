@@ -35,21 +35,26 @@ type updates struct {
 	last time.Time
 }
 
-// statuses records what watches deliver: the latest version of each Partition and every version of each ReplicaSet.
+// statuses records what watches deliver: the latest version of each Partition and Topic, and every version of each
+// ReplicaSet.
 type statuses struct {
 	mu         sync.Mutex
 	partitions map[string]snapshot // by namespace
 	updates    map[string]updates  // by namespace
 	sets       map[string][]seen[hwv1alpha1.ReplicaSet]
+	topics     map[string]*hwv1alpha1.Topic
+	lastTopic  time.Time
 }
 
-func watchStatuses(ctx context.Context, config *rest.Config, scheme *runtime.Scheme) (*statuses, error) {
+func watchStatuses(ctx context.Context, config *rest.Config, scheme *runtime.Scheme, more ...client.Object) (*statuses,
+	error) {
 	s := &statuses{partitions: map[string]snapshot{}, updates: map[string]updates{}, sets: map[string][]seen[hwv1alpha1.ReplicaSet]{}}
+	s.topics = map[string]*hwv1alpha1.Topic{}
 	informers, err := cache.New(config, cache.Options{Scheme: scheme, DefaultTransform: cache.TransformStripManagedFields()})
 	if err != nil {
 		return nil, err
 	}
-	for _, kind := range []client.Object{&hwv1alpha1.Partition{}, &hwv1alpha1.ReplicaSet{}} {
+	for _, kind := range append(more, &hwv1alpha1.Partition{}, &hwv1alpha1.ReplicaSet{}) {
 		informer, err := informers.GetInformer(ctx, kind)
 		if err != nil {
 			return nil, err
@@ -76,6 +81,8 @@ func (s *statuses) note(object any) {
 		}
 		s.partitions[o.Namespace][o.Name] = seenPartition{now, o}
 		s.updates[o.Namespace] = updates{s.updates[o.Namespace].n + 1, now}
+	case *hwv1alpha1.Topic:
+		s.topics[o.Name], s.lastTopic = o, now
 	case *hwv1alpha1.ReplicaSet:
 		s.sets[o.Name] = append(s.sets[o.Name], seen[hwv1alpha1.ReplicaSet]{now, o})
 	}
@@ -115,6 +122,24 @@ func (s *statuses) all(set string, matches func(seenPartition) bool) bool {
 		}
 	}
 	return true
+}
+
+// allTopics reports whether there are n Topics and all of them match.
+func (s *statuses) allTopics(n int, matches func(*hwv1alpha1.Topic) bool) bool {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	for _, t := range s.topics {
+		if !matches(t) {
+			return false
+		}
+	}
+	return len(s.topics) == n
+}
+
+func (s *statuses) lastTopicWrite() time.Time {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return s.lastTopic
 }
 
 func (s *statuses) history(set string) []seen[hwv1alpha1.ReplicaSet] {
