@@ -35,6 +35,8 @@ type Budget struct {
 	Groups *Quota
 	// Transactions covers the transactional ids that a broker coordinates, and their open transactions.
 	Transactions *Quota
+	// PipelinedBytes bounds the records in flight to pipelined followers. They occupy socket buffers, not the heap.
+	PipelinedBytes int64
 	// CleanerMapBytes bounds the key map of log compaction, and IndexCacheBytes the cached indexes of sealed segments.
 	CleanerMapBytes, IndexCacheBytes int64
 	// MaxReplicasPerBroker and MaxConfigBytes bound the metadata that the active controller lets clients create.
@@ -117,6 +119,7 @@ func divide(limit int64, openFiles int) *Budget {
 		ProducerState:   NewQuota(limit / 16),
 		Groups:          NewQuota(limit / 16),
 		Transactions:    NewQuota(limit / 16),
+		PipelinedBytes:  limit / 32,
 		CleanerMapBytes: limit / 32,
 		IndexCacheBytes: limit / 32,
 

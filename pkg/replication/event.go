@@ -100,6 +100,9 @@ type Fetch struct {
 	CompactionBasis EpochEnd
 	// ReadCommitted limits a consumer to the last stable offset.
 	ReadCommitted bool
+	// Sent is where the records end that a pipelined follower has been sent. The read continues there. Only Offset
+	// acknowledges records.
+	Sent EpochEnd
 }
 
 // ParkFetch keeps a fetch until something it could read or must know has happened since its answer, whose Below is

@@ -126,8 +126,13 @@ func (r *Replica) lacksBasis(f Fetch) bool {
 	if basis.End <= f.Offset || f.Replica < 0 || r.electable(f.Replica) {
 		return false
 	}
-	epoch, end, ok := r.log.EpochEndOffset(basis.Epoch)
-	return !ok || epoch != basis.Epoch || end < basis.End
+	return !r.hasHistory(basis)
+}
+
+// hasHistory reports whether this log has an epoch up to an offset.
+func (r *Replica) hasHistory(upTo EpochEnd) bool {
+	epoch, end, ok := r.log.EpochEndOffset(upTo.Epoch)
+	return ok && epoch == upTo.Epoch && end >= upTo.End
 }
 
 // readRange says what may be read, followers to the log end and consumers to the high watermark, and takes a
@@ -140,6 +145,9 @@ func (r *Replica) readRange(now ident.Instant, f Fetch, a *FetchAnswer, out *Eff
 		return
 	}
 	a.Below = r.log.EndOffset()
+	if f.Sent.End > f.Offset && r.hasHistory(f.Sent) { // a Reposition may have replaced what was sent
+		a.From = f.Sent.End
+	}
 	fol := r.follower(f.Replica)
 	if f.Again {
 		a.Superseded = fol.end < f.Offset

@@ -14,7 +14,7 @@ type follower struct {
 	logStart    ident.Offset  // that survives its restart, -1 before its first fetch
 	since       ident.Instant // when this leader began to track it
 
-	lastFetch          ident.Instant // when the last fetch was handled
+	lastFetch          ident.Instant // when the last fetch was handled, apart from those that fetched passes over
 	lastFetchLeaderEnd ident.Offset  // the leader's log end at that time
 	lastCaughtUp       ident.Instant // latest time at which it is known to have had all that the leader then had
 
@@ -37,7 +37,9 @@ func (r *Replica) endStanding(now ident.Instant, token Token) {
 		if f := &r.leader.followers[i]; f.standing.reader != nil && f.standing.token == token {
 			s := f.standing
 			at := max(f.lastFetch, min(now, s.reader.LastAsked()))
-			f.fetched(at, Fetch{BrokerEpoch: f.brokerEpoch, Offset: f.end, LogStart: f.logStart}, s.leaderEnd)
+			repeated := Fetch{BrokerEpoch: f.brokerEpoch, Offset: f.end, LogStart: f.logStart}
+			repeated.Sent.End = s.leaderEnd // otherwise it would not have been parked
+			f.fetched(at, repeated, s.leaderEnd)
 		}
 	}
 }
@@ -56,7 +58,8 @@ func newFollower(id ident.NodeID, epochStart ident.Offset) follower {
 
 // fetched notes a fetch at offset while the leader's log ended at leaderEnd. A follower of a busy leader never
 // reads up to the end of the moment; that it reached the end of its previous fetch is enough, dated to that
-// (KAFKA-4485).
+// (KAFKA-4485). A pipelined follower fetches several times before it can acknowledge that end, so the end stays its
+// target while the records up to it are in flight.
 func (f *follower) fetched(now ident.Instant, fetch Fetch, leaderEnd ident.Offset) {
 	switch {
 	case fetch.Offset >= leaderEnd:
@@ -68,6 +71,9 @@ func (f *follower) fetched(now ident.Instant, fetch Fetch, leaderEnd ident.Offse
 	f.end = fetch.Offset
 	f.logStart = fetch.LogStart - max(fetch.LogStartPending, 0)
 	f.brokerEpoch = fetch.BrokerEpoch
+	if fetch.Offset < f.lastFetchLeaderEnd && f.lastFetchLeaderEnd <= fetch.Sent.End {
+		return
+	}
 	f.lastFetch = now
 	f.lastFetchLeaderEnd = max(f.lastFetchLeaderEnd, leaderEnd)
 }

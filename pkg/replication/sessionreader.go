@@ -160,9 +160,13 @@ func (s *ReaderSession[K]) Answered(r *ReaderRequest[K], id int32) bool {
 // the next request lists everything, and ends what the leader may still have. It does nothing when r belongs to a session
 // that is over already.
 func (s *ReaderSession[K]) Lost(r *ReaderRequest[K]) {
-	if r.generation != s.generation {
-		return
+	if r.generation == s.generation {
+		s.Reset()
 	}
+}
+
+// Reset has the next request begin a new session.
+func (s *ReaderSession[K]) Reset() {
 	s.generation++
 	s.epoch = InitialSessionEpoch
 	s.nothingToSend()

@@ -70,6 +70,8 @@ type sentTo struct {
 type sentRecords struct {
 	from ident.Offset // of the first
 	at   ident.Instant
+	// ahead is set if earlier records were still in flight.
+	ahead bool
 }
 
 // NewSlowLeader makes one that knows nothing yet.
@@ -110,7 +112,15 @@ func (s *SlowLeader) End(now ident.Instant, t DiskTicket, counts bool) {
 func (s *SlowLeader) Sent(now ident.Instant, follower ident.NodeID, id ident.TopicPartition, from ident.Offset) {
 	to := sentTo{follower, id}
 	if old, waits := s.sent[to]; !waits || from > old.from {
-		s.sent[to] = sentRecords{from, now}
+		s.sent[to] = sentRecords{from: from, at: now}
+	}
+}
+
+// SentAhead is Sent for records that follow unacknowledged ones. Only one response at a time is measured.
+func (s *SlowLeader) SentAhead(now ident.Instant, follower ident.NodeID, id ident.TopicPartition, from ident.Offset) {
+	to := sentTo{follower, id}
+	if _, waits := s.sent[to]; !waits {
+		s.sent[to] = sentRecords{from: from, at: now, ahead: true}
 	}
 }
 
@@ -118,6 +128,9 @@ func (s *SlowLeader) Sent(now ident.Instant, follower ident.NodeID, id ident.Top
 func (s *SlowLeader) Asked(now ident.Instant, follower ident.NodeID, id ident.TopicPartition, at ident.Offset) {
 	to := sentTo{follower, id}
 	sent, waits := s.sent[to]
+	if sent.ahead && at <= sent.from { // it acknowledges the earlier records
+		return
+	}
 	delete(s.sent, to)
 	if !waits || at <= sent.from { // the answer never came, which says nothing of the follower's disk
 		return

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"time"
 
+	"github.com/highwater-io/highwater/internal/kafka/fetchstream"
 	"github.com/highwater-io/highwater/pkg/ident"
 	"github.com/highwater-io/highwater/pkg/metadata"
 )
@@ -100,20 +101,21 @@ type isrSim struct {
 	net     *Network // fetches, produces
 	control *Network // to and from controllers: what an earlier connection carried may arrive after what a later one did
 
-	image     *metadata.Image // committed
-	nodes     []*isrNode
-	topics    []isrTopic
-	parts     []*isrPartition
-	producers []*isrProducer
-	consumers []*isrConsumer
-	check     *clusterChecker
-	counts    ISRCounts
-	faults    bool          // the time of faults
-	calmUntil ident.Instant // nothing but a loss of a machine happens before
-	lost      *isrNode      // whose machine lost what counted, until it is in no ISR by it any more
-	lostLife  ident.UUID    // incarnation of that life
-	flush     isrFlush
-	ambush    isrAmbush
+	image      *metadata.Image // committed
+	nodes      []*isrNode
+	topics     []isrTopic
+	parts      []*isrPartition
+	producers  []*isrProducer
+	consumers  []*isrConsumer
+	check      *clusterChecker
+	counts     ISRCounts
+	faults     bool          // the time of faults
+	calmUntil  ident.Instant // nothing but a loss of a machine happens before
+	lost       *isrNode      // whose machine lost what counted, until it is in no ISR by it any more
+	lostLife   ident.UUID    // incarnation of that life
+	flush      isrFlush
+	ambush     isrAmbush
+	lastStream fetchstream.ID
 	// groups is set if the partitions are the logs of group coordinators, which replace the producers and consumers.
 	groups *groupSim
 	// txns is set if transactional producers replace the producers, and the consumers are read_committed.

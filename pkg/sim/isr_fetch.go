@@ -1,6 +1,8 @@
 package sim
 
 import (
+	"slices"
+
 	"github.com/highwater-io/highwater/pkg/ident"
 	"github.com/highwater-io/highwater/pkg/node/exec"
 	"github.com/highwater-io/highwater/pkg/replication"
@@ -9,6 +11,11 @@ import (
 // nextFetch sends the follower's next question, if it has one and none is under way.
 func (r *isrReplica) nextFetch() {
 	position, ok := r.part.NextFetch()
+	if ok && r.pipelines() {
+		r.followStream(position)
+		return
+	}
+	r.stream = nil
 	if !ok || r.fetching {
 		return
 	}
@@ -23,31 +30,16 @@ func (r *isrReplica) nextFetch() {
 			if r.fetchNo == no {
 				r.fetching = false
 			}
-			end := r.end()
-			r.part.HandleFetchResponse(n.now(), resp)
-			r.p.check.followed(r, end, resp.LeaderLog)
+			r.handleResponse(resp)
 			r.settle()
 		})
 	}
-	leader := n.s.nodes[position.Leader-1]
-	fetch := exec.Fetch{MaxBytes: 1 << 16, MinOne: true, Fetch: replication.Fetch{
-		Replica: n.id, BrokerEpoch: n.brokerEpoch, LeaderEpoch: position.LeaderEpoch, Offset: position.Offset,
-		LastFetchedEpoch: position.LastFetchedEpoch, LogStart: position.LogStart, LogStartPending: position.LogStartPending,
-		CompactionBasis: position.CompactionBasis,
-	}}
-	n.lastFetch = func() {
-		leader.deliver(leader.life, func() { leader.serveFetch(index, fetch, func(exec.FetchResult, []byte) {}) })
-	}
+	leader, fetch := r.fetchOf(position)
 	n.s.net.Send(n.id, leader.id, func() {
 		leader.deliver(leader.life, func() {
 			leader.serveFetch(index, fetch, func(res exec.FetchResult, records []byte) {
-				n.s.net.Send(leader.id, n.id, func() {
-					// Records are used in place: each copy of a doubled message has its own.
-					answered(exec.FetchResponse{
-						Code: res.Code, HighWatermark: res.HighWatermark, LeaderLogStart: res.LogStart,
-						Diverging: res.Diverging, LeaderLog: res.LeaderLog, Records: append([]byte(nil), records...),
-					})
-				})
+				// Records are used in place: each copy of a doubled message has its own.
+				n.s.net.Send(leader.id, n.id, func() { answered(responseOf(res, slices.Clone(records))) })
 			})
 		})
 	})
@@ -58,6 +50,34 @@ func (r *isrReplica) nextFetch() {
 			})
 		}
 	})
+}
+
+// fetchOf returns a follower's leader and request, and keeps a copy of the request for a later life's ghosts.
+func (r *isrReplica) fetchOf(position replication.FetchPosition) (*isrNode, exec.Fetch) {
+	n := r.n
+	leader := n.s.nodes[position.Leader-1]
+	fetch := exec.Fetch{MaxBytes: 1 << 16, MinOne: true, Fetch: replication.Fetch{
+		Replica: n.id, BrokerEpoch: n.brokerEpoch, LeaderEpoch: position.LeaderEpoch, Offset: position.Offset,
+		LastFetchedEpoch: position.LastFetchedEpoch, LogStart: position.LogStart, LogStartPending: position.LogStartPending,
+		CompactionBasis: position.CompactionBasis,
+	}}
+	n.lastFetch = func() {
+		leader.deliver(leader.life, func() { leader.serveFetch(r.p.index, fetch, func(exec.FetchResult, []byte) {}) })
+	}
+	return leader, fetch
+}
+
+func responseOf(res exec.FetchResult, records []byte) exec.FetchResponse {
+	return exec.FetchResponse{
+		Code: res.Code, HighWatermark: res.HighWatermark, LeaderLogStart: res.LogStart,
+		Diverging: res.Diverging, LeaderLog: res.LeaderLog, Records: records,
+	}
+}
+
+func (r *isrReplica) handleResponse(resp exec.FetchResponse) {
+	end := r.end()
+	r.part.HandleFetchResponse(r.n.now(), resp)
+	r.p.check.followed(r, end, resp.LeaderLog)
 }
 
 // serveFetch answers a fetch at once when there is something to say, else it parks it.

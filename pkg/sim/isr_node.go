@@ -44,6 +44,7 @@ type isrNode struct {
 	alter      isrAlter
 	replicas   []*isrReplica // by partition, nil where there is none
 	shards     []*shard      // the coordinators that run here
+	senders    map[isrSenderKey]*isrSender
 	// points are the checkpoints of each partition that the node has a directory for. What is written there is durable.
 	points []isrPoints
 	// keptEpoch is the broker epoch that the node keeps beside its data: nothing was lost since it was registered under it.
@@ -87,6 +88,7 @@ func (n *isrNode) start() {
 	n.leader = raft.Leadership{Leader: ident.NoNode, Epoch: ident.UnknownEpoch}
 	n.alter = isrAlter{waiting: map[int]replication.Proposal{}, number: n.alter.number}
 	clear(n.replicas)
+	n.senders = map[isrSenderKey]*isrSender{}
 	n.s.w.Trace("node %d starts life %d, with what it had in epoch %d", n.id, n.life, n.keptEpoch)
 	n.controller = newISRController(n)
 	n.meta.boot()

@@ -17,13 +17,15 @@ const (
 	traitReassign = "reassign" // partitions get other replicas
 	traitELR      = "elr"      // eligible leader replicas are kept: any machine may lose its memory as long as only one has
 	traitGhosts   = "ghosts"   // what earlier lives of a node have sent arrives late, again and again
+	traitPipeline = "pipeline" // most followers are pipelined
 )
 
 var isrTraitNames = []string{
 	traitNoise, traitSlowDisk, traitLate, traitPolicy, traitUnclean, traitCompact, traitDeletes, traitReassign, traitClocks, traitRot, traitGhosts, traitSnapshot, traitELR,
+	traitPipeline,
 }
 
-// isrTraitChances are per thousand schedules.
+// isrTraitChances are per thousand schedules. traitPipeline is drawn last, so that skipping it replays older seeds.
 var isrTraitChances = []int{800, 300, 500, 500, 300, 250, 400, 750, 300, 400, 300, 300, 750}
 
 // allTraits are those of both kinds of schedule.
@@ -60,7 +62,7 @@ type isrPlan struct {
 func newISRPlan(opts ISROptions) *isrPlan {
 	d := NewDice(opts.Seed, planStream)
 	p := &isrPlan{nodes: 4 + d.IntN(2), minISR: 1 + d.IntN(2), flushApart: d.Chance(500)}
-	p.drawTraits(d, isrTraitNames, isrTraitChances, opts.Skip)
+	p.drawTraits(d, isrTraitNames[:len(isrTraitChances)], isrTraitChances, opts.Skip)
 	p.disk = []DiskMode{PageCache, MachineLoss, FlushAlways, FlushSwitched}[d.IntN(4)]
 	if opts.Disk != "" {
 		p.disk = opts.Disk
@@ -92,6 +94,9 @@ func newISRPlan(opts ISROptions) *isrPlan {
 	}
 	p.faults = drawEvents(opts.Seed, 'f', d, d.Between(0, 500*time.Millisecond), p.faultTime, 50*time.Millisecond, faultGap)
 	p.proposals = drawEvents(opts.Seed, 'p', d, d.Between(0, time.Second), p.faultTime, 50*time.Millisecond, proposalGap)
+	if d.Chance(500) && !opts.Skip[traitPipeline] {
+		p.traits[traitPipeline] = true
+	}
 	return p
 }
 

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"time"
 
+	"github.com/highwater-io/highwater/internal/kafka/fetchstream"
 	"github.com/highwater-io/highwater/pkg/ident"
 	"github.com/highwater-io/highwater/pkg/log"
 	"github.com/highwater-io/highwater/pkg/node/exec"
@@ -23,6 +24,9 @@ type isrReplica struct {
 	timer    *Timer
 	fetchNo  int  // names the fetch under way
 	fetching bool // one is under way
+
+	stream         *fetchstream.Receiver // of a pipelined follower
+	streamRequests int
 
 	token    replication.Token
 	produces map[replication.Token]func(exec.Produced)

@@ -42,7 +42,8 @@ func playISR(t *testing.T, seeds int, disk DiskMode) (sum ISRCounts) {
 // TestISRHolds plays random schedules of faults; see RunISR.
 func TestISRHolds(t *testing.T) {
 	sum := playISR(t, *isrSeeds, "")
-	if sum.Acked == 0 || sum.Elections == 0 || sum.Expands == 0 || sum.Fences == 0 || sum.Reassigned == 0 || sum.Kills == 0 || sum.ReadAtFollowers == 0 || sum.Controllers == 0 {
+	if sum.Acked == 0 || sum.Elections == 0 || sum.Expands == 0 || sum.Fences == 0 || sum.Reassigned == 0 || sum.Kills == 0 || sum.ReadAtFollowers == 0 || sum.Controllers == 0 ||
+		sum.SentAhead == 0 || sum.StreamRestarts == 0 {
 		t.Fatalf("the schedules prove nothing: %+v", sum)
 	}
 }
@@ -60,7 +61,7 @@ func TestISRSchedulesThatOnceFailed(t *testing.T) {
 		8000037474:      "ELR was turned on under an ISR of one, whose machine then died",
 		9000013409:      "a proposal was refused at the instant of a deadline, which the checker took for a hot loop",
 	} {
-		if r := RunISR(ISROptions{Seed: seed}); r.Violation != "" {
+		if r := RunISR(ISROptions{Seed: seed, Skip: Skip{traitPipeline: true}}); r.Violation != "" {
 			t.Errorf("seed %d (%s): %s", seed, what, r.Violation)
 		}
 	}

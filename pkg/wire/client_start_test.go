@@ -45,6 +45,25 @@ func TestHandlerStartsTheNextRequest(t *testing.T) {
 	}
 }
 
+func TestRequestsThatWaitForAConnectionKeepTheirOrder(t *testing.T) {
+	_, peer := startedPeer(t, HandlerFunc(func(r *Request) { r.Reply(&kmsg.DescribeClusterResponse{}) }))
+	const requests = 50
+	order := make(chan int, requests)
+	for i := range requests {
+		peer.Start(t.Context(), describeCluster(), time.Minute, func(_ kmsg.Response, err error) {
+			if err != nil {
+				t.Error(err)
+			}
+			order <- i
+		})
+	}
+	for want := range requests {
+		if got := <-order; got != want {
+			t.Errorf("response %d is to request %d", want, got)
+		}
+	}
+}
+
 func TestStartReportsFailuresOnAnotherGoroutine(t *testing.T) {
 	park := make(parked, 1)
 	pool, peer := startedPeer(t, park)

@@ -15,6 +15,8 @@ type FetchResult struct {
 	Topics         []FetchTopic
 	// Brokers are the endpoints that NOT_LEADER_OR_FOLLOWER hints at (KIP-951).
 	Brokers []kmsg.FetchResponseBroker
+	// UnknownTags must be above Kafka's own. They are sent from version 12 on.
+	UnknownTags kmsg.Tags
 }
 
 // FetchTopic is one topic of a FetchResult: by name up to version 12, by id from 13 on.
@@ -80,7 +82,9 @@ func EncodeFetch(version int16, r *FetchResult) *Response {
 		e.noTags()
 	}
 	if e.flexible {
+		e.uvarint(uint32(min(len(r.Brokers), 1) + r.UnknownTags.Len()))
 		e.brokers(r.Brokers)
+		e.buf = r.UnknownTags.AppendEach(e.buf)
 	}
 	return e.response()
 }
@@ -184,7 +188,6 @@ func (e *fetchEncoder) aborted(txns []kmsg.FetchResponseTopicPartitionAbortedTra
 
 func (e *fetchEncoder) brokers(brokers []kmsg.FetchResponseBroker) {
 	if len(brokers) == 0 {
-		e.uvarint(0)
 		return
 	}
 	inner := fetchEncoder{flexible: true}
@@ -196,7 +199,6 @@ func (e *fetchEncoder) brokers(brokers []kmsg.FetchResponseBroker) {
 		inner.buf = kbin.AppendCompactNullableString(inner.buf, brokers[i].Rack)
 		inner.noTags()
 	}
-	e.uvarint(1)
 	e.tag(0, uint32(len(inner.buf)))
 	e.buf = append(e.buf, inner.buf...)
 }

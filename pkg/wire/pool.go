@@ -120,6 +120,8 @@ type Peer struct {
 	failures int
 	notUntil time.Time
 	lastErr  error
+	// lastStart is closed when the latest Start that waits for a connection has written its request. It is then nil.
+	lastStart chan struct{}
 }
 
 // Addr is the peer's address.

@@ -138,6 +138,23 @@ func (c *chaos) prepare(ctx context.Context) (err error) {
 		return true
 	})
 	c.Say("SEED=%d: %v of faults, %d kinds", c.seed, c.duration, len(c.chosen))
+	return c.separateBrokers(ctx)
+}
+
+// separateBrokers delays all replication for odd seeds, so that followers pipeline their fetches.
+func (c *chaos) separateBrokers(ctx context.Context) error {
+	if c.seed%2 == 0 {
+		return nil
+	}
+	const oneWay = 2 * time.Millisecond
+	c.Say("replication has a round trip of %v", 2*oneWay)
+	// A follower that has measured a short round trip keeps it until its connection fails.
+	for _, action := range []string{"delay", "reset"} {
+		request := localkube.FaultRequest{Action: action, From: "*", To: "*", Listener: "INTERNAL", Delay: oneWay}
+		if err := c.remote.Fault(ctx, request); err != nil {
+			return err
+		}
+	}
 	return nil
 }
 

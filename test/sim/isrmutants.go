@@ -33,4 +33,20 @@ var isrMutants = []overlay{
 		name: "start-not-durable", mistake: "DeleteRecords does not wait for the followers' checkpoints", within: 3000,
 		file: "pkg/replication/progress.go", from: " - max(fetch.LogStartPending, 0)", to: "",
 	},
+	{
+		name: "sent-is-replicated", mistake: "a record counts as replicated when the leader has sent it", within: 300,
+		file: "pkg/replication/progress.go", from: "f.end = fetch.Offset", to: "f.end = max(fetch.Offset, fetch.Sent.End)",
+	},
+	{
+		name: "stream-gap", mistake: "a follower appends a response that does not start at its log end", within: 300,
+		file: "internal/kafka/fetchstream/stream.go", from: "case span.From != r.next:", to: "case false:",
+	},
+	{
+		name: "stream-reused", mistake: "a follower uses the responses of an earlier stream", within: 1000,
+		file: "internal/kafka/fetchstream/stream.go", from: "case span.Stream != r.id:", to: "case false:",
+	},
+	{
+		name: "stream-never-restarts", mistake: "a leader continues after records that the follower discarded", within: 1000,
+		file: "internal/kafka/fetchstream/stream.go", from: "*s = Sender{id: id}", to: "s.id = id",
+	},
 }

@@ -25,6 +25,8 @@ type Fetch struct {
 type FetchResult struct {
 	replication.FetchAnswer
 	Records log.Chunk
+	// Through is where a follower's Records end, for its next Fetch.Sent. It is zero if there are none.
+	Through replication.EpochEnd
 	// LastStable is unknown if the high watermark is. Aborted has the transactions to skip in Records, if the fetch is
 	// ReadCommitted.
 	LastStable ident.Offset
@@ -61,11 +63,20 @@ func (p *Partition) Fetch(now ident.Instant, f Fetch) FetchResult {
 		res.Records, res.Aborted, err = readForConsumer(p.log, f, res.From, res.Below)
 	} else {
 		res.Records, err = p.log.Read(res.From, f.MaxBytes, res.Below, f.MinOne)
+		res.Through = p.through(res.Records)
 	}
 	if err != nil {
 		return p.fetchFailed(now, f, res.LeaderLog, err)
 	}
 	return res
+}
+
+func (p *Partition) through(records log.Chunk) replication.EpochEnd {
+	if records.Bytes == 0 {
+		return replication.EpochEnd{}
+	}
+	epoch, _ := p.log.EpochAt(records.Next - 1)
+	return replication.EpochEnd{Epoch: epoch, End: records.Next}
 }
 
 func (p *Partition) fetchFailed(now ident.Instant, f Fetch, leader replication.LeaderLog, err error) FetchResult {

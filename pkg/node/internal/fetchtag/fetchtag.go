@@ -1,6 +1,6 @@
-// Package fetchtag encodes what Highwater adds to a partition of a replica's Fetch request and response. The values are
-// tagged fields (KIP-482), which Apache Kafka and earlier versions of Highwater ignore. Each is a non-negative int64, and
-// is omitted while it has nothing to report, as it is for an intact, untiered partition whose replicas are in sync.
+// Package fetchtag encodes what Highwater adds to a replica's Fetch request and response. The values are tagged fields
+// (KIP-482), which Apache Kafka and earlier versions of Highwater ignore. Each is a non-negative int64, and is omitted
+// while it has nothing to report, as it is for an intact, untiered partition whose replicas are in sync and nearby.
 package fetchtag
 
 import (
@@ -23,6 +23,11 @@ const (
 	basisEpoch
 	uploaded
 	uploadsLostBelow
+	window
+	heldNanos
+	stream
+	spanFrom
+	spanNext
 )
 
 // SetLogStartPending adds replication.FetchPosition.LogStartPending to a request.
@@ -87,7 +92,7 @@ func LeaderLog(tags *kmsg.Tags) (l replication.LeaderLog) {
 	return l
 }
 
-func set(tags *kmsg.Tags, tag uint32, o ident.Offset) {
+func set[T ~int64](tags *kmsg.Tags, tag uint32, o T) {
 	tags.Set(tag, binary.BigEndian.AppendUint64(nil, uint64(o)))
 }
 

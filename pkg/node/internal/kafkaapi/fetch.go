@@ -9,6 +9,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/highwater-io/highwater/pkg/ident"
+	"github.com/highwater-io/highwater/pkg/node/internal/fetchtag"
 	"github.com/highwater-io/highwater/pkg/node/internal/loop"
 	"github.com/highwater-io/highwater/pkg/node/internal/quota"
 	"github.com/highwater-io/highwater/pkg/replication"
@@ -17,10 +18,6 @@ import (
 
 // fetchMaxBytes bounds the records of an answer, whatever is asked for: Kafka's fetch.max.bytes.
 const fetchMaxBytes = 55 << 20
-
-// maxCarriedOver limits the ready partitions that pass from one overtaken replica fetch to the next. Each request reads them again
-// until a response reports them, so adding thousands of empty partitions to a session would take quadratic time.
-const maxCarriedOver = 64
 
 // Isolation levels (KIP-98).
 const (
@@ -32,7 +29,7 @@ func validIsolation(level int8) bool { return level == readUncommitted || level 
 
 // fetchOp is one Fetch request of a follower or a consumer. The partitions of its reader that have news are looked at,
 // the others are parked at their replicas, and it is evaluated again when one of them wakes it or its time is over. At
-// most one evaluation runs at a time, and a reader has one request at a time.
+// most one evaluation of a reader runs at a time, that of its oldest request.
 type fetchOp struct {
 	reader   *fetchReader
 	req      *wire.Request
@@ -40,6 +37,8 @@ type fetchOp struct {
 	minBytes int
 	maxBytes int
 	deadline ident.Instant
+	window   int // see fetchtag.SetWindow
+	begun    bool
 	stopGone func() bool
 	timer    *time.Timer
 	// fetchScratch is set only during Run, so a delayed fetch holds none.
@@ -79,6 +78,8 @@ func (b *Broker) fetch(req *wire.Request) {
 	}
 	if follower < 0 {
 		b.awaitFetchLeaders(req, body)
+	} else {
+		op.window = fetchtag.Window(&body.UnknownTags)
 	}
 	if limit, ok := b.quotaOf(req, quota.Fetch); ok && follower < 0 {
 		op.maxBytes = limit.CapBytes(op.maxBytes)
@@ -98,7 +99,7 @@ func (b *Broker) fetch(req *wire.Request) {
 	if partitions := countPartitions(body); partitions > 0 && body.SessionEpoch == replication.InitialSessionEpoch {
 		b.sessions.add(reader, body, partitions)
 	}
-	op.begin(body)
+	op.begin()
 	loop.Run(op)
 }
 
@@ -109,9 +110,13 @@ func countPartitions(body *kmsg.FetchRequest) (n int) {
 	return n
 }
 
-// begin takes over what the request asks. The caller then runs the first evaluation.
-func (op *fetchOp) begin(body *kmsg.FetchRequest) {
-	r := op.reader
+// begin takes over what the request asks, unless it has done so. No partition of the reader is being evaluated.
+func (op *fetchOp) begin() {
+	if op.begun {
+		return
+	}
+	op.begun = true
+	r, body := op.reader, op.req.Body.(*kmsg.FetchRequest)
 	r.lastAsked.Store(int64(r.broker.clock.Now()))
 	r.broker.metrics.fetch.Inc()
 	r.mu.Lock()
@@ -166,6 +171,7 @@ func (op *fetchOp) wakeLocked(in *loop.Inline) {
 func (op *fetchOp) Run(in *loop.Inline) {
 	op.fetchScratch = fetchScratches.Get().(*fetchScratch)
 	defer op.recycle() // bound to this scratch now: after wait, another goroutine may run the fetch
+	op.beginQueued()
 	enough := op.look(in)
 	if op.needsConfirmation() {
 		op.confirmAndRepeat()
@@ -193,7 +199,9 @@ func (op *fetchOp) over() bool {
 }
 
 // interrupted reports whether the request must stop waiting before its deadline. The reader's mutex is held.
-func (op *fetchOp) interrupted() bool { return op.expired || op.overtaken || op.reader.closed }
+func (op *fetchOp) interrupted() bool {
+	return op.expired || op.overtaken || op.reader.closed || op.reader.windowExceeded()
+}
 
 // wait ends an evaluation that found too little, unless something has come meanwhile.
 func (op *fetchOp) wait() bool {
@@ -245,18 +253,15 @@ func (op *fetchOp) finish(enough bool, in *loop.Inline) {
 			l := &op.looked[i]
 			if op.full || p.Tells(l.result, l.bytes > 0) {
 				p.Told(l.result)
+				l.placeIn(&p.Of.stream)
 				op.answers = append(op.answers, l)
 				bytes += l.bytes
 			}
 		}
 	}
 	r.parts.Return(op.round, op.verdict)
-	next := r.next
-	r.op, r.next = next, nil
-	if next != nil && !r.consumer && r.parts.Ready() >= maxCarriedOver {
-		next.minBytes = 0
-	}
 	ended := r.closed || !r.session
+	next, unserved := r.advanceQueue(ended)
 	r.mu.Unlock()
 	if abandoned {
 		r.broker.sessions.abandon(r)
@@ -278,25 +283,30 @@ func (op *fetchOp) finish(enough bool, in *loop.Inline) {
 		if !r.consumer && r.byID && op.req.Context().Err() == nil {
 			for _, l := range op.answers {
 				if l.bytes > 0 {
-					r.broker.followers.FollowerServed(r.replica, l.id, l.ask.Offset)
+					r.broker.followers.FollowerServed(r.replica, l.id, l.result.From, l.result.From > l.ask.Offset)
 				}
 			}
+		}
+		if op.window > 0 && !ended {
+			fetchtag.SetHeld(&resp.UnknownTags, time.Since(op.req.Received))
 		}
 		op.reply(&resp)
 	}
 	op.req.Flush()
-	switch {
-	case next == nil:
-	case ended:
-		next.refuse(kerr.FetchSessionIDNotFound)
-	default:
-		next.begin(next.req.Body.(*kmsg.FetchRequest))
+	for _, later := range unserved {
+		later.refuse(kerr.FetchSessionIDNotFound)
+	}
+	if next != nil {
+		next.begin()
 		in.Go(next)
 	}
 }
 
-// refuse answers a request that never began.
+// refuse answers a request that was never evaluated.
 func (op *fetchOp) refuse(code *kerr.Error) {
+	if op.begun {
+		op.stopGone()
+	}
 	op.req.ReplyRaw(wire.EncodeFetch(op.req.Version, &wire.FetchResult{ErrorCode: code.Code}))
 }
 

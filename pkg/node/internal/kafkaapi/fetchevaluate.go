@@ -26,7 +26,9 @@ type partitionFetchResult struct {
 	result replication.FetchAnswer
 	answer wire.FetchPartition
 	bytes  int
-	urgent bool
+	// through is exec.FetchResult.Through.
+	through replication.EpochEnd
+	urgent  bool
 	// unconfirmed is set if only a confirmed leader may send the result; see leaderConfirmer.
 	unconfirmed bool
 }
@@ -123,6 +125,7 @@ func (op *fetchOp) lookAt(image *metadata.Image, rack string, p *readerPart, l *
 	*l = partitionFetchResult{key: p.Key, answer: wire.NewFetchPartition(p.Key.Index)}
 	l.ask = exec.Fetch{Fetch: p.Look(), MaxBytes: max(0, min(p.MaxBytes, op.maxBytes-total)), MinOne: total == 0}
 	l.ask.Rack, l.ask.ReadCommitted = rack, op.readCommitted && r.consumer
+	l.ask.Sent = p.Of.stream.Sent()
 	replica, code := op.find(image, p, l)
 	if code != nil {
 		l.refuse(code)
@@ -189,7 +192,7 @@ func (l *partitionFetchResult) fill(result exec.FetchResult) {
 	if l.result.Diverging != replication.NoEpochEnd {
 		a.DivergingEpoch.Epoch, a.DivergingEpoch.EndOffset = int32(l.result.Diverging.Epoch), int64(l.result.Diverging.End)
 	}
-	l.bytes = result.Records.Bytes
+	l.bytes, l.through = result.Records.Bytes, result.Through
 	if len(result.Records.Ranges) > 0 {
 		records := result.Records // escapes, so it is copied only here
 		a.Records = segmentsOf(records)

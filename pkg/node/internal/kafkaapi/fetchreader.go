@@ -7,6 +7,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/highwater-io/highwater/internal/kafka/fetchstream"
 	"github.com/highwater-io/highwater/pkg/ident"
 	"github.com/highwater-io/highwater/pkg/node/internal/fetchtag"
 	"github.com/highwater-io/highwater/pkg/node/internal/loop"
@@ -37,8 +38,10 @@ type fetchReader struct {
 	brokerEpoch int64
 	aclChanges  uint64   // the broker's count when the last request began
 	op          *fetchOp // under way
-	next        *fetchOp // that overtook it, and begins when it has ended
-	closed      bool     // the session is over
+	// queue has the later requests, oldest first: one that overtook op, or those of a pipelined follower.
+	queue  []*fetchOp
+	window int  // that the latest request specified
+	closed bool // the session is over
 	// early, if set, is closed when the session epoch advances. See awaitPredecessor.
 	early chan struct{}
 }
@@ -47,7 +50,9 @@ type readerPart = replication.SessionPartition[readerSlot]
 
 // readerSlot connects one partition of a reader to its replica.
 type readerSlot struct {
-	watch replicas.Watch // used by the goroutine that evaluates the reader's request
+	// watch and stream are used by the goroutine that evaluates the reader's request.
+	watch  replicas.Watch
+	stream fetchstream.Sender
 	// reader and part are set before the first fetch and never change.
 	reader *fetchReader
 	part   *replication.SessionPartition[readerSlot]
@@ -104,13 +109,16 @@ func (r *fetchReader) update(body *kmsg.FetchRequest) (forgotten []*readerPart) 
 		t := &body.Topics[i]
 		for j := range t.Partitions {
 			asked := &t.Partitions[j]
-			r.parts.Put(fetchKey(r.byID, t.Topic, t.TopicID, asked.Partition), replication.Fetch{
+			p, _ := r.parts.Put(fetchKey(r.byID, t.Topic, t.TopicID, asked.Partition), replication.Fetch{
 				Replica: r.replica, BrokerEpoch: r.brokerEpoch,
 				LeaderEpoch: optionalEpoch(asked.CurrentLeaderEpoch), Offset: ident.Offset(asked.FetchOffset),
 				LastFetchedEpoch: optionalEpoch(asked.LastFetchedEpoch), LogStart: ident.Offset(asked.LogStartOffset),
 				Rack: r.rack, LogStartPending: fetchtag.LogStartPending(&asked.UnknownTags),
 				CompactionBasis: fetchtag.CompactionBasis(&asked.UnknownTags),
 			}, int(asked.PartitionMaxBytes))
+			if !r.consumer {
+				p.Of.stream.Requested(fetchtag.Stream(&asked.UnknownTags))
+			}
 		}
 	}
 	return forgotten

@@ -134,7 +134,7 @@ func (s *fetchSessions) end(req *wire.Request, body *kmsg.FetchRequest) {
 }
 
 // resume goes on with a session. A request that comes while the one before is held back overtakes it: a reader does that
-// when it has a new question and the answer can wait no longer.
+// when it has a new question and the answer can wait no longer. A pipelined follower's request queues behind it instead.
 func (s *fetchSessions) resume(op *fetchOp, body *kmsg.FetchRequest) {
 	r := s.find(op.req, body)
 	if r == nil {
@@ -150,8 +150,7 @@ func (s *fetchSessions) resume(op *fetchOp, body *kmsg.FetchRequest) {
 		code = kerr.FetchSessionIDNotFound
 	case body.SessionEpoch != r.parts.Epoch:
 		code = kerr.InvalidFetchSessionEpoch
-	case r.next != nil:
-		// The one before has not begun, and what it changes must not be passed over. The reader starts anew.
+	case !r.admits(op):
 		code = kerr.InvalidFetchSessionEpoch
 	case r.byID != (body.Version >= 13):
 		code = kerr.FetchSessionTopicIDError
@@ -162,15 +161,20 @@ func (s *fetchSessions) resume(op *fetchOp, body *kmsg.FetchRequest) {
 		return
 	}
 	r.advanceEpoch()
+	r.window = op.window
 	if r.op == nil {
 		r.op = op
 		r.mu.Unlock()
-		op.begin(body)
-		loop.Run(op)
+		op.begin()
+		if op.pipelined() {
+			go loop.Run(op) // the connection's goroutine must read the next acknowledgement, even if the disk is slow
+		} else {
+			loop.Run(op)
+		}
 		return
 	}
-	r.next = op
-	r.op.overtaken = true
+	r.queue = append(r.queue, op)
+	r.op.overtaken = r.op.overtaken || !op.pipelined()
 	r.op.wakeLocked(nil)
 	r.mu.Unlock()
 }

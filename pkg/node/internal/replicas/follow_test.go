@@ -207,13 +207,13 @@ func TestOnlyReplicasThatFlushShareTheFetcherThatWaitsForFlushes(t *testing.T) {
 	f := newFollowTest(t)
 	f.apply(f.topic("orders", nodetest.OrdersID, 2, nil)...)
 	r, fetchers := f.follower.hostedReplica(nodetest.OrdersID, 0), f.follower.fetchers
-	flushMessages := map[fetcher.Lane]*string{fetcher.LaneFlushed: new("1")}
-	for i, want := range []fetcher.Lane{fetcher.LaneInSync, fetcher.LaneFlushed, fetcher.LaneInSync, fetcher.LaneFlushed} {
+	flushMessages := map[bool]*string{true: new("1")}
+	for i, want := range []bool{false, true, false, true} {
 		f.apply(&metadata.ConfigRecord{ResourceType: metadata.ResourceTopic, ResourceName: "orders", Name: "flush.messages", Value: flushMessages[want]})
 		f.leader.MustWrite("orders", 0, nodetest.OrdersID, "v")
 		f.waitFollowed(nodetest.OrdersID, 0, ident.Offset(i+1))
-		if got, _ := fetchers.RouteOf(followerReplica{r}); got.Lane != want {
-			t.Fatalf("after change %d the replica is fetched as %s, want %s", i, got, want)
+		if got, _ := fetchers.RouteOf(followerReplica{r}); got.Flushed != want {
+			t.Fatalf("after change %d the replica is fetched as %s, want flushed %t", i, got, want)
 		}
 	}
 }

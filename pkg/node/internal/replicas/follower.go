@@ -16,7 +16,7 @@ func (r *Replica) route() fetcher.Route {
 	if r.closed || core.Role() != replication.Follower {
 		return fetcher.Route{Leader: ident.NoNode}
 	}
-	route := fetcher.Route{Leader: core.CurrentLeader(), Lane: fetcher.LaneInSync}
+	route := fetcher.Route{Leader: core.CurrentLeader(), Lane: fetcher.LaneInSync, Flushed: core.FlushAlways()}
 	self := r.env.Config.NodeID
 	if !slices.Contains(core.Metadata().ISR, self) {
 		route.Lane = fetcher.LaneCatchUp
@@ -24,8 +24,6 @@ func (r *Replica) route() fetcher.Route {
 		if p, ok := r.env.Image().Partition(r.id); ok && slices.Contains(p.Adding, self) && !core.ReachedLeader() {
 			route.Lane = fetcher.LaneCopy
 		}
-	} else if core.FlushAlways() {
-		route.Lane = fetcher.LaneFlushed
 	}
 	return route
 }

@@ -68,13 +68,17 @@ func (s *slowLeader) inSync(id ident.TopicPartition, follower ident.NodeID) bool
 }
 
 // served and requested together measure how long followers take to append.
-func (s *slowLeader) served(follower ident.NodeID, id ident.TopicPartition, from ident.Offset) {
+func (s *slowLeader) served(follower ident.NodeID, id ident.TopicPartition, from ident.Offset, ahead bool) {
 	if !s.on() || !s.inSync(id, follower) {
 		return
 	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	s.core.Sent(s.env.Clock.Now(), follower, id, from)
+	if ahead {
+		s.core.SentAhead(s.env.Clock.Now(), follower, id, from)
+	} else {
+		s.core.Sent(s.env.Clock.Now(), follower, id, from)
+	}
 }
 
 // requested records a follower's fetch offsets.
@@ -155,9 +159,10 @@ func (s *slowLeader) metadataChanged(delta *metadata.Delta, image *metadata.Imag
 	}
 }
 
-// FollowerServed records that a follower is about to receive the records from an offset on.
-func (m *Manager) FollowerServed(follower ident.NodeID, id ident.TopicPartition, from ident.Offset) {
-	m.slowLeader.served(follower, id, from)
+// FollowerServed records that a follower is about to receive the records from an offset on. ahead means that the
+// offset is beyond its fetch offset.
+func (m *Manager) FollowerServed(follower ident.NodeID, id ident.TopicPartition, from ident.Offset, ahead bool) {
+	m.slowLeader.served(follower, id, from, ahead)
 }
 
 // FollowerRequested records a follower's fetch offsets. It must be called on arrival, before the request can be delayed

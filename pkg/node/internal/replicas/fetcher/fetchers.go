@@ -3,6 +3,7 @@ package fetcher
 import (
 	"context"
 	"sync"
+	"sync/atomic"
 
 	"github.com/highwater-io/highwater/pkg/ident"
 	"github.com/highwater-io/highwater/pkg/node/exec"
@@ -54,6 +55,8 @@ type Fetchers struct {
 	loops   map[Route]*fetchLoop
 	of      map[Replica]*fetchLoop
 	failing map[Replica]*fetchFailure
+
+	pipelined atomic.Int64 // the number of loops with a pipelined session that has partitions
 }
 
 // Route selects the loop that fetches for a replica.
@@ -62,14 +65,21 @@ type Route struct {
 	Lane   Lane
 	// Listed is set for replicas in follower.replication.throttled.replicas that have not caught up.
 	Listed bool
+	// Flushed is set for replicas with flush: Always. A request waits for the flushes of the last response, so their
+	// loops are not pipelined.
+	Flushed bool
 }
 
 // String names the route's connections, and the route in log messages.
 func (r Route) String() string {
-	if r.Listed {
-		return string(r.Lane) + "-throttled"
+	name := string(r.Lane)
+	if r.Flushed {
+		name += "-flushed"
 	}
-	return string(r.Lane)
+	if r.Listed {
+		name += "-throttled"
+	}
+	return name
 }
 
 // Throttles returns the throttles that apply to the route.
@@ -89,7 +99,6 @@ type Lane string
 // The fetcher classes.
 const (
 	LaneInSync  Lane = "in-sync"  // acks=all waits for these
-	LaneFlushed Lane = "flushed"  // in sync with flush: Always: a request waits for the flushes of the last response
 	LaneCatchUp Lane = "catch-up" // not in the ISR: large responses, cold data
 	LaneCopy    Lane = "copy"     // added by a reassignment and not caught up: throttled
 )

@@ -2,11 +2,13 @@ package fetcher
 
 import (
 	"context"
+	"slices"
 	"sync"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/highwater-io/highwater/internal/kafka/fetchstream"
 	"github.com/highwater-io/highwater/pkg/node/internal/loop"
 	"github.com/highwater-io/highwater/pkg/node/internal/replicas/throttle"
 	"github.com/highwater-io/highwater/pkg/replication"
@@ -29,13 +31,15 @@ const (
 	// network disk, because each replica that finishes later leaves the session and rejoins it with an overtaking
 	// request.
 	flushLinger = 10 * time.Millisecond
+	// throttledPause is between checks whether a throttle allows another request in flight.
+	throttledPause = 20 * time.Millisecond
 	// replicaFetchPatience is the longest wait for a response: Kafka's replica.socket.timeout.ms.
 	replicaFetchPatience = 30 * time.Second
 )
 
 // fetchLoop fetches on one route, in a fetch session. The leader delays a request while it has no new records. If a
 // fetch position changes meanwhile, the next request overtakes the delayed one. It uses the other of 2 connections,
-// because the responses on one connection arrive in order.
+// because the responses on one connection arrive in order. A pipelined session has all its requests on one.
 //
 // The goroutine that reads a response also appends it and sends the next request. The loop's own goroutine runs only
 // for timers and for changes from elsewhere.
@@ -56,8 +60,9 @@ type fetchLoop struct {
 	stopped   bool
 	session   *replication.ReaderSession[Replica]
 	flushing  map[Replica]bool // without a fetch position until their log is flushed
-	flights   [2]*fetchFlight  // in flight, one for each connection
-	current   *fetchFlight     // the one of them that was not overtaken
+	flights   [2]int           // the number of requests in flight on each connection
+	pending   []*fetchFlight   // those of them that are of this session and were not overtaken, oldest first
+	pipeline  pipeline
 	lastSent  time.Time
 	linger    time.Time     // until when a request waits for flushes
 	pause     time.Time     // no request before
@@ -71,11 +76,8 @@ type fetchLoop struct {
 type fetchFlight struct {
 	connection int
 	request    replication.ReaderRequest[Replica]
-	overtaken  bool
-
-	message *kmsg.FetchRequest
-	timeout time.Duration
-	peer    *wire.Peer
+	sent       time.Time
+	pipelined  bool
 }
 
 func newFetchLoop(f *Fetchers, route Route) *fetchLoop {
@@ -93,9 +95,8 @@ func (l *fetchLoop) run(ctx context.Context) {
 	defer timer.Stop()
 	for ctx.Err() == nil {
 		l.mu.Lock()
-		flight, wait := l.next()
+		wait := l.sendDue(ctx)
 		l.mu.Unlock()
-		l.send(ctx, flight)
 		timer.Reset(wait)
 		select {
 		case <-ctx.Done():
@@ -108,15 +109,6 @@ func (l *fetchLoop) run(ctx context.Context) {
 	l.stopped = true
 }
 
-// send starts a request, unless flight is nil. The mutex is not held.
-func (l *fetchLoop) send(ctx context.Context, flight *fetchFlight) {
-	if flight != nil {
-		flight.peer.Start(ctx, flight.message, flight.timeout, func(resp kmsg.Response, err error) {
-			l.completed(ctx, flight, resp, err)
-		})
-	}
-}
-
 // completed handles the outcome of a request and sends the next one.
 func (l *fetchLoop) completed(ctx context.Context, flight *fetchFlight, resp kmsg.Response, err error) {
 	l.mu.Lock()
@@ -126,9 +118,8 @@ func (l *fetchLoop) completed(ctx context.Context, flight *fetchFlight, resp kms
 	}
 	l.suspendKicks()
 	l.handle(flight, resp, err)
-	next, wait := l.next()
+	wait := l.sendDue(ctx)
 	l.mu.Unlock()
-	l.send(ctx, next)
 	if wait != never {
 		loop.Wake(l.kick)
 	}
@@ -138,15 +129,15 @@ func (l *fetchLoop) completed(ctx context.Context, flight *fetchFlight, resp kms
 func (l *fetchLoop) refreshPositions() {
 	changed, left := l.changes()
 	for _, r := range left {
-		l.session.Drop(r)
+		l.drop(r)
 		delete(l.flushing, r)
 	}
 	for _, r := range changed {
 		position, ok, flushing := r.NextFetch(l.route.Leader)
 		if ok {
-			l.session.Want(r, position)
+			l.want(r, position)
 		} else {
-			l.session.Drop(r)
+			l.drop(r)
 		}
 		if flushing {
 			l.flushing[r] = true
@@ -156,56 +147,115 @@ func (l *fetchLoop) refreshPositions() {
 	}
 }
 
+// want fetches a replica from a position.
+func (l *fetchLoop) want(r Replica, position replication.FetchPosition) {
+	if l.pipeline.on() && !l.pipeline.continues(r, position) {
+		l.restartStream(r, position)
+		return
+	}
+	l.session.Want(r, position)
+}
+
+// drop stops fetching a replica.
+func (l *fetchLoop) drop(r Replica) {
+	l.session.Drop(r)
+	delete(l.pipeline.streams, r)
+}
+
 const never = time.Duration(1<<63 - 1)
 
-// next returns the request to send now, or else how long to wait for one.
-func (l *fetchLoop) next() (*fetchFlight, time.Duration) {
+// sendDue sends the requests that are due, and returns how long to wait for the next. It keeps the mutex while it
+// writes, so that the requests of a connection keep the order of their session epochs.
+func (l *fetchLoop) sendDue(ctx context.Context) time.Duration {
 	l.refreshPositions()
-	now := time.Now()
-	wait := l.pause.Sub(now)
-	switch {
-	case l.session.Len() == 0 && l.current == nil:
-		return nil, never
-	case l.current == nil && len(l.flushing) > 0:
-		wait = max(wait, l.linger.Sub(now))
-	case l.current == nil:
-	case !l.current.request.Full() && l.session.Established() && l.session.Changed():
-		wait = max(wait, l.lastSent.Add(overtakePause).Sub(now))
-	default:
-		return nil, never
-	}
-	if wait > 0 {
-		return nil, wait
-	}
-	maxBytes := replicaFetchResponseMaxBytes
-	for _, t := range l.throttles {
-		maxBytes, wait = t.Allow(l.owner.Env.Clock.Now(), maxBytes)
+	l.updatePipeline()
+	for {
+		now := time.Now()
+		if wait := l.delay(now); wait > 0 {
+			return wait
+		}
+		maxBytes, wait := l.allowance()
 		if wait > 0 {
-			return nil, wait
+			return wait
 		}
-	}
-	connection := 0
-	for l.flights[connection] != nil {
-		connection++
-		if connection == len(l.flights) {
-			return nil, never // until one of them completes
+		connection, ok := l.freeConnection()
+		if !ok {
+			return never // until one of them completes
 		}
+		l.send(ctx, now, connection, maxBytes)
 	}
-	if l.current != nil {
-		l.current.overtaken = true
+}
+
+// delay returns the time until the next request is due.
+func (l *fetchLoop) delay(now time.Time) time.Duration {
+	wait, pending := l.pause.Sub(now), len(l.pending)
+	switch {
+	case pending == 0 && l.session.Len() == 0:
+		return never
+	case pending == 0 && len(l.flushing) > 0:
+		return max(wait, l.linger.Sub(now))
+	case pending == 0:
+		return wait
+	case !l.session.Established():
+		return never
+	case l.pipeline.sendsAhead(pending) && l.session.Len() > 0:
+		return wait
+	case l.session.Changed():
+		return max(wait, l.lastSent.Add(overtakePause).Sub(now))
 	}
-	flight := &fetchFlight{connection: connection, request: l.session.Next()}
-	l.flights[connection] = flight
-	l.current = flight
+	return never
+}
+
+// allowance returns the size of the next response, or how long the throttles delay its request.
+func (l *fetchLoop) allowance() (maxBytes int, wait time.Duration) {
+	maxBytes = l.responseBytes()
+	// A throttle counts a response when it arrives, so a request is sent ahead only if it covers those in flight too.
+	inFlight := 0
+	if l.pipeline.on() {
+		inFlight = len(l.pending) * max(maxBytes, l.pipeline.lastBytes) // a batch can exceed the limit
+	}
+	for _, t := range l.throttles {
+		allowed, wait := t.Allow(l.owner.Env.Clock.Now(), inFlight+maxBytes)
+		if wait > 0 {
+			return 0, wait
+		}
+		if inFlight > 0 && allowed <= inFlight {
+			return 0, throttledPause
+		}
+		maxBytes = allowed - inFlight
+	}
+	return maxBytes, 0
+}
+
+// freeConnection returns the connection for the next request, unless it must wait for a response.
+func (l *fetchLoop) freeConnection() (int, bool) {
+	if l.pipeline.on() && len(l.pending) > 0 {
+		return l.pending[0].connection, len(l.pending) < l.pipeline.window+fetchstream.Spare
+	}
+	connection := slices.Index(l.flights[:], 0)
+	return connection, connection >= 0
+}
+
+// send starts a request.
+func (l *fetchLoop) send(ctx context.Context, now time.Time, connection, maxBytes int) {
+	flight := &fetchFlight{connection: connection, request: l.session.Next(), sent: now}
+	if flight.request.Full() {
+		l.beginSession(flight.request.Ask)
+	}
+	flight.pipelined = l.pipeline.on()
+	if !flight.pipelined {
+		l.pending = l.pending[:0] // overtaken
+	}
+	l.pending = append(l.pending, flight)
+	l.flights[connection]++
 	l.lastSent = now
 	clear(l.flushing) // a slow flush or a backoff delays only one request
-	var err error
-	flight.peer, err = l.peer(connection)
+	peer, err := l.peer(connection)
 	if err != nil {
 		l.handle(flight, nil, err)
-		return nil, time.Until(l.pause)
+		return
 	}
-	flight.message = l.message(&flight.request, maxBytes)
-	flight.timeout = l.timeout()
-	return flight, never
+	peer.Start(ctx, l.message(&flight.request, maxBytes), l.timeout(), func(resp kmsg.Response, err error) {
+		l.completed(ctx, flight, resp, err)
+	})
 }

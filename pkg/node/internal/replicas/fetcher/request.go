@@ -16,10 +16,11 @@ import (
 
 // timeout is short while responses are quick, so that a dead connection delays acks=all only for seconds. It grows with
 // the duration of requests, including those that timed out. Otherwise a large response from a slow link or disk would
-// be requested and discarded forever.
+// be requested and discarded forever. A pipelined request also waits for the responses before its own.
 func (l *fetchLoop) timeout() time.Duration {
 	timing := l.owner.Env.Config.Timing
-	return timing.FetchMaxWait + max(timing.RequestTimeout, l.patience)
+	queued := min(2*time.Duration(len(l.pending)-1)*l.pipeline.lastTook, replicaFetchPatience)
+	return timing.FetchMaxWait + max(timing.RequestTimeout, l.patience, queued)
 }
 
 // peer returns one of the connections to the leader's current address.
@@ -46,6 +47,9 @@ func (l *fetchLoop) message(r *replication.ReaderRequest[Replica], maxBytes int)
 	}
 	req.MinBytes, req.MaxBytes = 1, int32(maxBytes)
 	req.SessionID, req.SessionEpoch = r.SessionID, r.SessionEpoch
+	if l.measures() {
+		fetchtag.SetWindow(&req.UnknownTags, l.pipeline.window)
+	}
 	topics := map[ident.UUID]int{}
 	for _, q := range r.Ask {
 		id := q.Key.ID()
@@ -66,6 +70,9 @@ func (l *fetchLoop) message(r *replication.ReaderRequest[Replica], maxBytes int)
 		part.PartitionMaxBytes = replicaFetchMaxBytes
 		fetchtag.SetLogStartPending(&part.UnknownTags, q.Position.LogStartPending)
 		fetchtag.SetCompactionBasis(&part.UnknownTags, q.Position.CompactionBasis)
+		if stream := l.pipeline.streams[q.Key]; stream != nil {
+			fetchtag.SetStream(&part.UnknownTags, stream.ID())
+		}
 		req.Topics[n].Partitions = append(req.Topics[n].Partitions, part)
 	}
 	clear(topics)

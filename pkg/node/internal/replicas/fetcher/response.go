@@ -5,11 +5,13 @@ import (
 	"errors"
 	"fmt"
 	"math/rand/v2"
+	"slices"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/highwater-io/highwater/internal/kafka/fetchstream"
 	"github.com/highwater-io/highwater/pkg/ident"
 	"github.com/highwater-io/highwater/pkg/node/exec"
 	"github.com/highwater-io/highwater/pkg/node/internal/fetchtag"
@@ -18,28 +20,31 @@ import (
 
 // handle processes the response to a request, or its failure.
 func (l *fetchLoop) handle(flight *fetchFlight, response kmsg.Response, err error) {
-	l.flights[flight.connection] = nil
-	if l.current == flight {
-		l.current = nil
-		l.patience = min(max(2*time.Since(l.lastSent), l.patience/2), replicaFetchPatience)
+	l.flights[flight.connection]--
+	took := time.Since(flight.sent)
+	i := slices.Index(l.pending, flight)
+	current := i >= 0 // otherwise it was overtaken or its session has ended, and it does not affect the session
+	if current {
+		l.pending = slices.Delete(l.pending, i, i+1)
+		l.patience = min(max(2*took, l.patience/2), replicaFetchPatience)
 	}
 	if err != nil {
 		l.owner.Leaders.FetchFailed(l.route.Leader, err)
-		if !flight.overtaken { // an overtaken request does not affect the session
-			l.failed(flight, err)
+		if current {
+			l.failed(err)
 		}
 		return
 	}
 	l.owner.Leaders.FetchSucceeded(l.route.Leader)
 	resp := response.(*kmsg.FetchResponse)
 	if resp.ErrorCode != 0 {
-		if !flight.overtaken {
-			l.rejected(flight, kerr.TypedErrorForCode(resp.ErrorCode))
+		if current {
+			l.rejected(kerr.TypedErrorForCode(resp.ErrorCode))
 		}
 		return
 	}
 	if !l.session.Answered(&flight.request, resp.SessionID) {
-		l.failed(flight, fmt.Errorf("the leader responded with fetch session %d instead of %d", resp.SessionID,
+		l.failed(fmt.Errorf("the leader responded with fetch session %d instead of %d", resp.SessionID,
 			flight.request.SessionID))
 		return
 	}
@@ -62,23 +67,33 @@ func (l *fetchLoop) handle(flight *fetchFlight, response kmsg.Response, err erro
 		t.Record(l.owner.Env.Clock.Now(), bytes)
 	}
 	l.linger = time.Now().Add(flushLinger)
+	if current && l.measures() && !l.pipeline.observe(resp, took, bytes) {
+		l.endSession()
+	}
+}
+
+// endSession has the next request begin a new session, which also ends the requests that the leader holds.
+func (l *fetchLoop) endSession() {
+	l.session.Reset()
+	l.pending = l.pending[:0]
 }
 
 // rejected handles a top-level error code.
-func (l *fetchLoop) rejected(flight *fetchFlight, err *kerr.Error) {
+func (l *fetchLoop) rejected(err *kerr.Error) {
 	over := err == kerr.FetchSessionIDNotFound || err == kerr.InvalidFetchSessionEpoch ||
 		err == kerr.FetchSessionTopicIDError
 	l.lost++
 	if over && l.lost == 1 { // the leader has restarted, or evicted the session
-		l.session.Lost(&flight.request)
+		l.endSession()
 		return
 	}
-	l.failed(flight, err)
+	l.failed(err)
 }
 
 // failed begins a new session after a pause.
-func (l *fetchLoop) failed(flight *fetchFlight, err error) {
-	l.session.Lost(&flight.request)
+func (l *fetchLoop) failed(err error) {
+	l.endSession()
+	l.pipeline.roundTrip = fetchstream.RoundTrip{} // the leader may return elsewhere, or as another release
 	if err.Error() != l.lastError && !errors.Is(err, context.Canceled) {
 		l.lastError = err.Error()
 		l.owner.Env.Logger.Info("fetch from the leader failed; retrying",
@@ -94,7 +109,19 @@ func (l *fetchLoop) take(flight *fetchFlight, id ident.TopicPartition, part *kms
 	if !ok {
 		return
 	}
-	requested, ok := l.session.Question(&flight.request, r)
+	diverging := replication.NoEpochEnd
+	if part.DivergingEpoch.Epoch != -1 || part.DivergingEpoch.EndOffset != -1 {
+		diverging = replication.EpochEnd{
+			Epoch: ident.Epoch(part.DivergingEpoch.Epoch), End: ident.Offset(part.DivergingEpoch.EndOffset),
+		}
+	}
+	var requested replication.FetchPosition
+	if flight.pipelined {
+		rejected := part.ErrorCode != 0 || diverging != replication.NoEpochEnd
+		requested, ok = l.streamPosition(r, part, rejected)
+	} else {
+		requested, ok = l.session.Question(&flight.request, r)
+	}
 	if !ok {
 		return
 	}
@@ -102,12 +129,6 @@ func (l *fetchLoop) take(flight *fetchFlight, id ident.TopicPartition, part *kms
 		l.owner.failed(l, r, part.ErrorCode)
 	} else {
 		l.owner.succeeded(l, r)
-	}
-	diverging := replication.NoEpochEnd
-	if part.DivergingEpoch.Epoch != -1 || part.DivergingEpoch.EndOffset != -1 {
-		diverging = replication.EpochEnd{
-			Epoch: ident.Epoch(part.DivergingEpoch.Epoch), End: ident.Offset(part.DivergingEpoch.EndOffset),
-		}
 	}
 	r.HandleResponse(exec.FetchResponse{
 		Asked: requested, Code: replication.Code(part.ErrorCode),

@@ -1,0 +1,44 @@
+package fetchstream
+
+import "time"
+
+const (
+	// MaxWindow limits the requests that a leader holds for a session. With Spare it stays below the 16 requests that
+	// a server reads from a connection, so that an acknowledgement is always read.
+	MaxWindow = 12
+	// Spare is the number of requests beyond the window that may report a changed fetch position. For each, the leader
+	// responds to its oldest request.
+	Spare = 2
+
+	// spacing is the part of a round trip that one request covers. More requests would add more CPU time than they
+	// save in latency, because records no longer share a response.
+	spacing = 500 * time.Microsecond
+	// minSamples keeps a slow first response, which includes connecting, from deciding the window.
+	minSamples = 4
+)
+
+// RoundTrip estimates the delay of the path to a leader as the shortest one observed. Every sample also includes
+// transfer and scheduling, so none is too short. The zero value has no samples.
+type RoundTrip struct {
+	shortest time.Duration
+	samples  int
+}
+
+// Observe takes the duration of a request, less the time for which the leader held it.
+func (r *RoundTrip) Observe(sample time.Duration) {
+	if r.samples == 0 || sample < r.shortest {
+		r.shortest = max(sample, 0)
+	}
+	r.samples = min(r.samples+1, minSamples)
+}
+
+// Near reports that no further sample can raise the window above 1.
+func (r *RoundTrip) Near() bool { return r.samples > 0 && r.shortest < 2*spacing }
+
+// Window returns how many requests to keep in flight while records arrive.
+func (r *RoundTrip) Window() int {
+	if r.samples < minSamples {
+		return 1
+	}
+	return int(max(1, min(r.shortest/spacing, MaxWindow)))
+}
