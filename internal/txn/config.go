@@ -62,7 +62,7 @@ type Config struct {
 	// Observe receives events for logs and metrics.
 	Observe func(kind EventKind, transactionalID string)
 	// MarkerWait is how long AddPartitions waits for the markers of the previous transaction before it responds with
-	// CONCURRENT_TRANSACTIONS. Unless it is 0, the wait grows to up to 1 s where markers usually take longer.
+	// CONCURRENT_TRANSACTIONS. Unless it is 0, the wait grows to up to 500 ms where markers usually take longer.
 	MarkerWait time.Duration
 }
 

@@ -14,7 +14,7 @@ import (
 const DefaultMarkerWait = 20 * time.Millisecond
 
 // maxMarkerWait limits the wait where markers are slow, as they are between distant brokers.
-const maxMarkerWait = time.Second
+const maxMarkerWait = 500 * time.Millisecond
 
 // maxDelayed limits the additions that wait in a shard, all of which each completed transaction visits.
 const maxDelayed = 256
@@ -45,6 +45,16 @@ func (s *Shard) delay(a delayedAddition) bool {
 	a.deadline = s.now.Monotonic.Add(wait)
 	s.delayed = append(s.delayed, a)
 	return true
+}
+
+// measureMarkers records the time since a transaction's decision. It counts as 0 after an outage or a failover, when
+// a longer wait would only delay the other producers that share the request.
+func (s *Shard) measureMarkers(e *entry) {
+	took := time.Duration(s.now.WallMillis-e.updateMillis) * time.Millisecond
+	if loaded := e.sequence == 0; loaded || took > maxMarkerWait {
+		took = 0
+	}
+	s.markerTimes = [2]time.Duration{s.markerTimes[1], took}
 }
 
 // markerWait is twice the time that markers have lately taken, but at least Config.MarkerWait. It uses the faster of

@@ -70,7 +70,8 @@ func TestAdditionsWaitForTwiceTheUsualTimeOfMarkers(t *testing.T) {
 		"near brokers":      {[]time.Duration{ms, ms}, DefaultMarkerWait},
 		"distant brokers":   {[]time.Duration{210 * ms, 250 * ms}, 420 * ms},
 		"one stuck marker":  {[]time.Duration{ms, 4 * time.Second}, DefaultMarkerWait},
-		"an outage":         {[]time.Duration{4 * time.Second, 4 * time.Second}, maxMarkerWait},
+		"an outage":         {[]time.Duration{4 * time.Second, 4 * time.Second}, DefaultMarkerWait},
+		"very distant":      {[]time.Duration{400 * ms, 400 * ms}, maxMarkerWait},
 		"the end of outage": {[]time.Duration{4 * time.Second, 4 * time.Second, ms}, DefaultMarkerWait},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -90,4 +91,15 @@ func TestAdditionsWaitForTwiceTheUsualTimeOfMarkers(t *testing.T) {
 			addition.fails(kerr.ConcurrentTransactions)
 		})
 	}
+}
+
+func TestMarkersOfALoadedTransactionDoNotRaiseTheWait(t *testing.T) {
+	h, _ := awaitingMarkers(t)
+	h.advance(200 * time.Millisecond)
+	h.failover()
+	h.shard.cfg.MarkerWait, h.shard.markerTimes[1] = DefaultMarkerWait, 200*time.Millisecond
+	h.holdMarkers = false
+	h.drain()
+	equal(t, len(h.written), 1)
+	equal(t, h.shard.markerWait(), DefaultMarkerWait)
 }

@@ -3,7 +3,6 @@ package txn
 import (
 	"slices"
 	"strings"
-	"time"
 )
 
 // Marker is the outcome of a transaction, which each of its partitions must receive.
@@ -55,8 +54,7 @@ func (s *Shard) TakeMarkers() []Marker {
 func (s *Shard) MarkerWritten(now Time, m Marker) {
 	s.now = now
 	if e := s.entries[m.ID]; e != nil && e == m.entry {
-		took := time.Duration(now.WallMillis-e.updateMillis) * time.Millisecond
-		s.markerTimes = [2]time.Duration{s.markerTimes[1], took}
+		s.measureMarkers(e)
 		s.complete(m.ID, e)
 		s.resumeDelayed(func(a delayedAddition) bool { return a.request.ID == m.ID })
 	}
