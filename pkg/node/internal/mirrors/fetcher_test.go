@@ -32,7 +32,8 @@ func workerOf(t *testing.T, fetch func(*kmsg.FetchRequest) *kmsg.FetchResponse) 
 		}
 		return &kmsg.ListOffsetsResponse{Topics: []kmsg.ListOffsetsResponseTopic{{Topic: "orders", Partitions: []kmsg.ListOffsetsResponseTopicPartition{{}, {Partition: 1}}}}}
 	}}.Start(t)
-	s := New(Options{Clock: loop.NewClock(), Memory: membudget.New(membudget.MinLimit).Mirrors, Resolve: func(string) string { return address }})
+	memory := membudget.New(512 << 20).Mirrors
+	s := New(Options{Clock: loop.NewClock(), Memory: memory, Resolve: func(string) string { return address }})
 	w, err := newWorker(s, nodeapi.MirrorConfig{Name: "dr", Bootstrap: []string{address}})
 	if err != nil {
 		t.Fatal(err)

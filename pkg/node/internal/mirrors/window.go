@@ -1,6 +1,10 @@
 package mirrors
 
-import "time"
+import (
+	"time"
+
+	"github.com/highwater-io/highwater/pkg/buffer"
+)
 
 // A fetch cannot be sent before the response to the previous one, which has its offsets. So the bytes in flight from a
 // distant broker grow in 2 ways: its partitions are spread over several connections, each of which also has its own TCP
@@ -17,27 +21,31 @@ const (
 type window struct {
 	// connections is the number over which new partitions are spread.
 	connections int
-	// usual is the size of a fetch from a near broker, and largest the limit that memory sets for any.
+	// usual is the size of a fetch from a near broker, and largest the limit that memory sets for 1 alone.
 	usual, largest int32
 }
 
-// newWindow covers a round trip at targetRate, or at twice the Mirror's rate limit unless that is 0.
-func newWindow(roundTrip time.Duration, bytesPerSecond int64, usual, largest int32) window {
+// newWindow covers a round trip at targetRate, or at twice the Mirror's rate limit unless that is 0. The buffers of all
+// connections fit in memory, which is at least twice largest.
+func newWindow(roundTrip time.Duration, bytesPerSecond int64, usual, largest int32, memory int64) window {
 	rate := float64(targetRate)
 	if bytesPerSecond > 0 {
 		rate = min(rate, 2*float64(bytesPerSecond))
 	}
-	return window{min(1+int(rate*roundTrip.Seconds()/float64(usual)), maxConnections), usual, largest}
+	needed := 1 + int(rate*roundTrip.Seconds()/float64(usual))
+	fitting := max(1, int(memory/int64(buffer.Capacity(int(usual)))))
+	return window{min(needed, fitting, maxConnections), usual, largest}
 }
 
 // sizes is the range of one connection's fetch size.
 type sizes struct{ least, most int32 }
 
 // split divides the window among the connections that have partitions. Together they start at the usual size, so a slow
-// link carries as much as it would with 1 connection.
+// link carries as much as it would with 1 connection. Each grows to the usual size, or to its part of largest if that
+// is more: a buffer can be twice as large as its response.
 func (w window) split(used int) sizes {
 	share := int64(w.usual) * int64(max(w.connections, used)) / int64(used)
-	return sizes{w.usual / int32(used), int32(min(share, int64(w.largest)))}
+	return sizes{w.usual / int32(used), max(w.usual, int32(min(share, int64(w.largest)/int64(used))))}
 }
 
 // next returns the size that follows a fetch of maxBytes. A short response reveals nothing about the link.

@@ -11,6 +11,7 @@ import (
 
 	"github.com/highwater-io/highwater/internal/kafka/mirrorlink"
 	"github.com/highwater-io/highwater/internal/mirror"
+	"github.com/highwater-io/highwater/pkg/buffer"
 	"github.com/highwater-io/highwater/pkg/ident"
 	"github.com/highwater-io/highwater/pkg/node/internal/mirrors/source"
 )
@@ -34,10 +35,21 @@ func TestWindowFollowsTheRoundTripAndTheRateLimit(t *testing.T) {
 		"a low limit":  {distant, 20 * mib, 1, sizes{4 * mib, 4 * mib}, sizes{4 * mib, 4 * mib}},
 		"a high limit": {distant, 100 * mib, 4, sizes{4 * mib, 15 * mib}, sizes{mib, 4 * mib}},
 	} {
-		w := newWindow(c.roundTrip, c.limit, 4*mib, 15*mib)
+		w := newWindow(c.roundTrip, c.limit, 4*mib, 15*mib, 64*mib)
 		alone, all := w.split(1), w.split(w.connections)
 		if w.connections != c.connections || alone != c.alone || all != c.all {
 			t.Errorf("%s: got %d connections with %v and %v, want %+v", name, w.connections, alone, all, c)
+		}
+	}
+}
+
+func TestBuffersForOneBrokerLeaveHalfOfThePool(t *testing.T) {
+	for pool := int64(mib); pool < 200*mib; pool += mib {
+		w := newWindow(distant, 0, int32(min(7*mib/2, pool/4)), int32(min(15*mib, pool/4)), pool/2)
+		for used := 1; used <= w.connections; used++ {
+			if held := used * buffer.Capacity(int(w.split(used).most)); int64(held) > pool/2 {
+				t.Fatalf("%d connections hold %d of %d bytes", used, held, pool)
+			}
 		}
 	}
 }

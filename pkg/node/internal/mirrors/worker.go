@@ -96,11 +96,12 @@ func (w *worker) route(ctx context.Context) {
 	}
 }
 
-// assign starts and stops fetchers. It takes the round trip to one broker of the source for that to all.
+// assign starts and stops fetchers. It assumes that all brokers have the same round trip.
 func (w *worker) assign(
 	ctx context.Context, fetchers map[fetcherKey]*fetcher, byLeader map[string][]*partition, roundTrip time.Duration,
 ) {
-	window := newWindow(roundTrip, w.pace.bytesPerSecond, w.client.MaxFetchBytes(), w.client.MaxDistantFetchBytes())
+	window := newWindow(roundTrip, w.pace.bytesPerSecond,
+		w.client.MaxFetchBytes(), w.client.MaxDistantFetchBytes(), w.client.MemoryPerBroker())
 	unused := maps.Clone(fetchers)
 	for address, led := range byLeader {
 		groups := window.spread(led)

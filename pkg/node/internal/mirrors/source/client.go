@@ -79,6 +79,10 @@ func (c *Client) MaxDistantFetchBytes() int32 {
 	return int32(min(preferred, c.memory.Largest()/4))
 }
 
+// MemoryPerBroker returns the limit for the buffers of all fetches from one broker. If that broker stalls, the rest
+// remains for the others.
+func (c *Client) MemoryPerBroker() int64 { return c.memory.Largest() / 2 }
+
 // ProblemOf returns nil for the error code 0. subject completes "the source rejected ...".
 func ProblemOf(code int16, subject string) *nodeapi.MirrorProblem {
 	if code == 0 {

@@ -18,6 +18,9 @@ import (
 
 const (
 	requestTimeout = 30 * time.Second
+	// maxTransfer limits a response that keeps arriving. Up to 8 connections share the link to a broker, and each
+	// receives at least 1 whole batch.
+	maxTransfer = 8 * requestTimeout
 	// maxIdle is below Kafka's connections.max.idle.ms and the timeouts of cloud load balancers.
 	maxIdle = time.Minute
 
@@ -143,8 +146,7 @@ func (c *Conn) roundTrip(ctx context.Context, request kmsg.Request, use func(kms
 	frame := buffer.Get(size)
 	defer frame.Release()
 	frame.B = append(frame.B[:0], head[4:]...)[:size]
-	_ = c.socket.SetDeadline(time.Now().Add(requestTimeout))
-	if _, err := io.ReadFull(c.socket, frame.B[4:]); err != nil {
+	if _, err := io.ReadFull(patientReader{c.socket, time.Now().Add(maxTransfer)}, frame.B[4:]); err != nil {
 		return err
 	}
 	response := request.ResponseKind()
@@ -159,6 +161,17 @@ func (c *Conn) roundTrip(ctx context.Context, request kmsg.Request, use func(kms
 	}
 	use(response)
 	return nil
+}
+
+// patientReader times out after requestTimeout without bytes, or at its deadline.
+type patientReader struct {
+	socket   net.Conn
+	deadline time.Time
+}
+
+func (r patientReader) Read(p []byte) (int, error) {
+	_ = r.socket.SetDeadline(time.Now().Add(min(requestTimeout, time.Until(r.deadline))))
+	return r.socket.Read(p)
 }
 
 func decodedAllowance(request kmsg.Request, size int) int64 {

@@ -4,11 +4,14 @@ import (
 	"cmp"
 	"context"
 	"encoding/binary"
+	"io"
 	"maps"
 	"math"
+	"net"
 	"slices"
 	"sync/atomic"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kerr"
@@ -185,4 +188,32 @@ func read(ctx context.Context, conn *Conn, maxBytes int32, use func(batches []by
 		}
 	})
 	return cmp.Or(problem, ReadProblem(code))
+}
+
+func TestResponseTimesOutOnlyAfterSilenceOrTheLongestTransfer(t *testing.T) {
+	const size = 20
+	for pause, want := range map[time.Duration]time.Duration{
+		10 * time.Second: size * 10 * time.Second,
+		25 * time.Second: maxTransfer,
+		time.Minute:      requestTimeout,
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			client, server := net.Pipe()
+			ended := make(chan struct{})
+			go func() {
+				defer close(ended)
+				for range size {
+					time.Sleep(pause)
+					_, _ = server.Write([]byte{1}) // It fails after the timeout.
+				}
+			}()
+			start := time.Now()
+			_, err := io.ReadFull(patientReader{client, start.Add(maxTransfer)}, make([]byte, size))
+			if took := time.Since(start); took != want || (err == nil) != (want == size*pause) {
+				t.Errorf("with a byte every %v, reading ended after %v with %v, want %v", pause, took, err, want)
+			}
+			client.Close()
+			<-ended
+		})
+	}
 }
