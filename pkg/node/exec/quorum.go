@@ -553,11 +553,14 @@ func (q *Quorum) appendFetched(e *raft.Effects) (raft.Event, error) {
 
 func (q *Quorum) read(r *raft.Read) error {
 	q.snapshots.passed(r.Replica, r.Offset)
-	records, _, err := readLog(q.log, nil, r.Offset, int(r.MaxBytes), q.log.EndOffset())
+	chunk, err := q.log.Read(r.Offset, int(r.MaxBytes), q.log.EndOffset(), !r.StrictMaxBytes)
+	if err == nil {
+		defer chunk.Release()
+		r.Response.Records, err = chunk.AppendTo(nil)
+	}
 	if err != nil {
 		return q.fail(fmt.Sprintf("read at offset %d", r.Offset), err)
 	}
-	r.Response.Records = records
 	q.out.Replies = append(q.out.Replies, raft.Reply{Token: r.Token, Msg: r.Response})
 	return nil
 }

@@ -355,6 +355,34 @@ func TestFollowerSkipsTheBatchesThatOverlappingFetchesRepeat(t *testing.T) {
 	}
 }
 
+func TestOnlyAStrictFetchOmitsAFirstBatchAboveItsLimit(t *testing.T) {
+	q := openQuorum(t, formatted(t, 7), 7)
+	if err := q.Flush(1); err != nil {
+		t.Fatal(err)
+	}
+	large := records(strings.Repeat("x", 1000))
+	offset, err := q.Propose(2, 1, large)
+	if err := errors.Join(err, q.Flush(2)); err != nil {
+		t.Fatal(err)
+	}
+	for _, c := range []struct {
+		strict         bool
+		maxBytes, want int
+	}{{false, 100, len(large)}, {true, 100, 0}, {true, len(large), len(large)}} {
+		err := q.HandleRequest(3, 1, &raft.FetchRequest{
+			Replica: quorumKey(9), Epoch: 1, Offset: offset, LastEpoch: 1,
+			MaxBytes: int32(c.maxBytes), StrictMaxBytes: c.strict,
+		})
+		var out exec.QuorumOutput
+		if q.Drain(&out); err != nil || len(out.Replies) != 1 {
+			t.Fatalf("%+v: got %d responses and %v", c, len(out.Replies), err)
+		}
+		if r := out.Replies[0].Msg.(*raft.FetchResponse); r.Code != raft.None || len(r.Records) != c.want {
+			t.Errorf("%+v: got %d bytes and the code %d", c, len(r.Records), r.Code)
+		}
+	}
+}
+
 func TestFollowerRefusesDamagedAndForeignRecords(t *testing.T) {
 	damaged := batchAt(0, 5, "abcdef")
 	damaged[len(damaged)-2] ^= 1

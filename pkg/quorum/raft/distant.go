@@ -10,15 +10,16 @@ import (
 // This file has what a follower does if the round trip to its leader is at least Config.DistantRoundTrip.
 //
 // With 1 fetch in flight, the leader has none to respond to for a round trip after each response, so a commit that
-// follows another takes 2. While records keep arriving, a voter therefore overlaps its fetches. Each is an ordinary
-// one from the flushed end of the log, so the leader needs no support for them, and may send a record once for each.
+// follows another takes 2. While records keep arriving, a voter therefore overlaps its fetches. Each starts at the
+// flushed end of the log, so the leader may send a record once for each. Their size is therefore strictly limited, and
+// a larger batch waits until the overlap has ended.
 
 const (
 	// maxFetchesInFlight are spread over a round trip, so a record waits for at most a quarter of one.
 	maxFetchesInFlight = 4
 	// overlapBytes limits an overlapping fetch. A response of half that size ends the overlap, because its repetitions
 	// would take bandwidth from a follower that is catching up.
-	overlapBytes = 256 << 10
+	overlapBytes = 32 << 10
 	// chunkGrowth limits a snapshot chunk to this multiple of Config.SnapshotChunkBytes.
 	chunkGrowth = 4
 )
@@ -41,10 +42,17 @@ func (n *Node) overlapInterval() time.Duration {
 	return min(n.fetch.roundTrip/maxFetchesInFlight, n.cfg.FetchMaxWait)
 }
 
-// receivedRecords starts, extends or ends the overlap.
+// overlapMaxBytes is the MaxBytes of an overlapping fetch.
+func (n *Node) overlapMaxBytes() int32 { return min(overlapBytes, n.cfg.FetchMaxBytes) }
+
+// receivedRecords starts, extends or ends the overlap. Ending it abandons the fetches in flight, so that the records
+// are acknowledged as soon as they are flushed. A link on which fetches time out has no bandwidth for repetitions.
 func (n *Node) receivedRecords(bytes int) {
-	if n.fetch.overlapUntil = 0; n.leaderIsDistant() && n.IsVoter() && 2*bytes < overlapBytes {
+	slowLink := n.pieceBytes(overlapBytes) < overlapBytes
+	if n.leaderIsDistant() && n.IsVoter() && !slowLink && 2*bytes < int(n.overlapMaxBytes()) {
 		n.fetch.overlapUntil = n.now.Add(2 * n.fetch.roundTrip)
+	} else {
+		n.fetch.abandon()
 	}
 }
 
@@ -70,8 +78,9 @@ func (n *Node) overlapDue() ident.Instant {
 
 func (n *Node) maybeOverlap() {
 	if f := &n.fetch; n.now >= n.overlapDue() {
-		maxBytes := n.pieceBytes(min(overlapBytes, n.cfg.FetchMaxBytes))
-		f.later = append(f.later, n.sendFetch(maxBytes, n.overlapInterval()))
+		request := n.fetchRequest(n.overlapMaxBytes(), n.overlapInterval())
+		request.StrictMaxBytes = true
+		f.later = append(f.later, n.sendToTarget(request, request.MaxBytes))
 	}
 }
 
@@ -86,14 +95,14 @@ func (f *fetcher) awaits(correlation uint64) bool {
 // abandon makes the node ignore the responses to all fetches in flight.
 func (f *fetcher) abandon() { f.correlation, f.later, f.overlapUntil = 0, nil, 0 }
 
-// nextChunkBytes sizes a snapshot chunk to take half of its timeout, at the rate of the last one.
+// nextChunkBytes sizes a snapshot chunk to take half of its timeout, at the rate of the last one. That rate includes
+// the round trip, so it never exceeds the link's.
 func (n *Node) nextChunkBytes(lastBytes int) int32 {
-	least, roundTrip := n.cfg.SnapshotChunkBytes, n.fetch.roundTrip
+	least := n.cfg.SnapshotChunkBytes
 	if !n.leaderIsDistant() {
 		return least
 	}
-	transfer := max(n.now.Sub(n.fetch.sentAt)-roundTrip, 1)
-	available := (n.cfg.FetchMaxWait+n.cfg.RequestTimeout)/2 - roundTrip
-	fitting := float64(lastBytes) * float64(available) / float64(transfer)
+	took, available := max(n.now.Sub(n.fetch.sentAt), 1), (n.cfg.FetchMaxWait+n.cfg.RequestTimeout)/2
+	fitting := float64(lastBytes) * float64(available) / float64(took)
 	return int32(max(float64(least), min(fitting, chunkGrowth*float64(least), float64(n.cfg.FetchMaxBytes))))
 }

@@ -102,17 +102,51 @@ func TestOverlapEndsWhenRecordsStop(t *testing.T) {
 	}
 }
 
-func TestOverlapEndsWithALargeResponse(t *testing.T) {
-	const large = 128 << 10
+func TestLargeResponseEndsTheOverlapAndIsAcknowledgedImmediately(t *testing.T) {
+	const large = 16 << 10
 	r := overlapping(t)
-	for range 4 {
-		r.respond(0, withRecords(large), nil)
-		r.pass(farRoundTrip / 4)
+	for _, s := range r.inFlight {
+		if m := s.Msg.(*raft.FetchRequest); (m.MaxWait < raft.DefaultFetchMaxWait) != m.StrictMaxBytes {
+			t.Fatalf("exactly the overlapping fetches must have a strict limit: %+v", m)
+		}
+	}
+	r.respond(0, withRecords(large), nil)
+	r.wantFetches(3, 3, 3, 3+large)
+	for range 3 {
+		r.respond(0, nil, errors.New("abandoned"))
 	}
 	r.pass(farRoundTrip)
 	r.wantFetches(3 + large)
-	if size := r.inFlight[0].Msg.(*raft.FetchRequest).MaxBytes; size != raft.DefaultFetchMaxBytes {
-		t.Fatalf("a follower that catches up requests %d bytes", size)
+	m := r.inFlight[0].Msg.(*raft.FetchRequest)
+	if m.MaxBytes != raft.DefaultFetchMaxBytes || m.StrictMaxBytes || r.node.Trouble() != nil {
+		t.Fatalf("a follower that catches up requests %+v, and has the trouble %v", m, r.node.Trouble())
+	}
+}
+
+func TestBatchThatOverlappingFetchesOmitIsFetchedAfterThem(t *testing.T) {
+	r := overlapping(t)
+	for range 12 {
+		r.respond(0, &raft.FetchResponse{Current: leader1, HighWatermark: 9}, nil)
+		r.pass(farRoundTrip / 4)
+	}
+	r.wantFetches(3)
+	if m := r.inFlight[0].Msg.(*raft.FetchRequest); m.StrictMaxBytes || m.HighWatermark != 3 {
+		t.Fatalf("the fetch after the overlap is %+v", m)
+	}
+}
+
+func TestFetchesOfTheSmallestSizeDoNotOverlap(t *testing.T) {
+	r := overlapping(t)
+	r.respond(0, withRecords(0), nil)
+	r.pass(5 * farRoundTrip)
+	r.respond(0, nil, errors.New("timeout"))
+	r.inFlight = nil
+	r.pass(farRoundTrip)
+	r.respond(0, withRecords(1), nil)
+	r.pass(farRoundTrip)
+	r.wantFetches(4)
+	if size := r.inFlight[0].Msg.(*raft.FetchRequest).MaxBytes; size != raft.SmallestFetchBytes {
+		t.Fatalf("the fetch after a timeout requests %d bytes", size)
 	}
 }
 
@@ -158,18 +192,20 @@ func TestSnapshotChunksGrowOnlyOverAFastDistantLink(t *testing.T) {
 	const mib = 1 << 20
 	snapshot := make([]byte, 8*mib)
 	for name, c := range map[string]struct {
-		roundTrip, transfer time.Duration // the latter for the first chunk
-		want                int32
+		offer, chunk time.Duration // the times of the first 2 responses
+		want         int32
 	}{
-		"near":   {time.Millisecond, time.Millisecond, mib},
-		"fast":   {farRoundTrip, 10 * time.Millisecond, 4 * mib},
-		"medium": {farRoundTrip, 135 * time.Millisecond, 2 * mib},
-		"slow":   {farRoundTrip, 400 * time.Millisecond, mib},
+		"near":                 {time.Millisecond, 2 * time.Millisecond, mib},
+		"fast":                 {farRoundTrip, 85 * time.Millisecond, 4 * mib},
+		"medium":               {farRoundTrip, 175 * time.Millisecond, 2 * mib},
+		"slow":                 {farRoundTrip, 480 * time.Millisecond, mib},
+		"medium, after a dial": {280 * time.Millisecond, 175 * time.Millisecond, 2 * mib},
+		"fast, after a dial":   {400 * time.Millisecond, 85 * time.Millisecond, 4 * mib},
 	} {
 		r := newRemote(t, 2)
-		r.pass(c.roundTrip)
+		r.pass(c.offer)
 		r.respond(0, &raft.FetchResponse{Current: leader1, Snapshot: &raft.SnapshotID{End: 8 * mib, Epoch: 4}}, nil)
-		r.pass(c.roundTrip + c.transfer)
+		r.pass(c.chunk)
 		r.respond(0, piece(r.inFlight[0], snapshot), nil)
 		if got := r.inFlight[0].Msg.(*raft.FetchSnapshotRequest); got.Position != mib || got.MaxBytes != c.want {
 			t.Errorf("%s: the second request is %+v, want %d bytes", name, got, c.want)

@@ -144,6 +144,8 @@ type Read struct {
 	Replica  ReplicaKey
 	Offset   ident.Offset
 	MaxBytes int32
+	// StrictMaxBytes omits a first batch that exceeds MaxBytes.
+	StrictMaxBytes bool
 	// Response lacks only the records.
 	Response *FetchResponse
 }

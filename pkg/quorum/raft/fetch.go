@@ -127,6 +127,8 @@ func (n *Node) answerFetch(token uint64, m *FetchRequest) bool {
 			Offset:   m.Offset,
 			MaxBytes: min(m.MaxBytes, n.cfg.FetchMaxBytes),
 			Response: n.fetchResponse(),
+
+			StrictMaxBytes: m.StrictMaxBytes,
 		})
 	case m.HighWatermark < n.told():
 		n.reply(token, n.fetchResponse())
@@ -152,7 +154,8 @@ func (n *Node) expireParked() {
 	})
 }
 
-// dropParkedOf ends the wait of an earlier fetch of a replica that fetches anew: it lost the connection.
+// dropParkedOf responds to the delayed fetch of a replica that has sent another, because it overlaps its fetches or
+// has lost the connection.
 func (n *Node) dropParkedOf(k ReplicaKey) {
 	n.parked = slices.DeleteFunc(n.parked, func(p parkedFetch) bool {
 		if p.request.Replica != k {

@@ -94,11 +94,12 @@ func (n *Node) maybeFetch() {
 		f.sentFetch = n.sendToTarget(n.fetchSnapshotRequest(maxBytes), maxBytes)
 		return
 	}
-	f.sentFetch = n.sendFetch(n.pieceBytes(n.cfg.FetchMaxBytes), n.cfg.FetchMaxWait)
+	maxBytes := n.pieceBytes(n.cfg.FetchMaxBytes)
+	f.sentFetch = n.sendToTarget(n.fetchRequest(maxBytes, n.cfg.FetchMaxWait), maxBytes)
 }
 
-func (n *Node) sendFetch(maxBytes int32, maxWait time.Duration) sentFetch {
-	return n.sendToTarget(&FetchRequest{
+func (n *Node) fetchRequest(maxBytes int32, maxWait time.Duration) *FetchRequest {
+	return &FetchRequest{
 		ClusterID:     n.cfg.ClusterID,
 		Replica:       n.cfg.Self,
 		Epoch:         n.fetch.epoch,
@@ -107,7 +108,7 @@ func (n *Node) sendFetch(maxBytes int32, maxWait time.Duration) sentFetch {
 		HighWatermark: n.highWatermark,
 		MaxBytes:      maxBytes,
 		MaxWait:       maxWait,
-	}, maxBytes)
+	}
 }
 
 func (n *Node) sendToTarget(request Message, maxBytes int32) sentFetch {

@@ -114,6 +114,8 @@ type FetchRequest struct {
 	HighWatermark ident.Offset
 	MaxBytes      int32
 	MaxWait       time.Duration
+	// StrictMaxBytes applies MaxBytes to the first batch too, so the response may have no records although the log does.
+	StrictMaxBytes bool
 }
 
 // EpochEnd says where an epoch ends in the leader's log.

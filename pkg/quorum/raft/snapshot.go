@@ -191,6 +191,7 @@ func (n *Node) onFetchSnapshotResponse(m *FetchSnapshotResponse, from ident.Node
 		n.fetch.askOther = false
 		return
 	}
+	n.fetch.measureRoundTrip(n.now.Sub(n.fetch.sentAt)) // A pre-vote resets the estimate.
 	d.size, d.chunkBytes = m.Size, n.nextChunkBytes(len(m.Bytes))
 	n.install.Size = m.Size
 	n.fetch.storing = true

@@ -132,6 +132,9 @@ func endQuorumEpochRequest(m *raft.EndQuorumEpochRequest) *kmsg.EndQuorumEpochRe
 	return req
 }
 
+// strictMaxBytesTag marks the partition of a fetch with StrictMaxBytes. Kafka and earlier releases ignore it.
+const strictMaxBytesTag = 10100
+
 func fetchRequest(m *raft.FetchRequest) *kmsg.FetchRequest {
 	p := kmsg.NewFetchRequestTopicPartition()
 	p.CurrentLeaderEpoch = int32(m.Epoch)
@@ -140,6 +143,9 @@ func fetchRequest(m *raft.FetchRequest) *kmsg.FetchRequest {
 	p.PartitionMaxBytes = m.MaxBytes
 	p.ReplicaDirectoryID = m.Replica.DirectoryID
 	p.HighWatermark = int64(m.HighWatermark)
+	if m.StrictMaxBytes {
+		p.UnknownTags.Set(strictMaxBytesTag, []byte{1})
+	}
 	t := kmsg.NewFetchRequestTopic()
 	t.Topic, t.TopicID = ident.MetadataTopic, ident.MetadataTopicID
 	t.Partitions = append(t.Partitions, p)
@@ -275,6 +281,7 @@ func fromFetch(req *kmsg.FetchRequest) raft.Message {
 		MaxBytes:      req.MaxBytes,
 		MaxWait:       time.Duration(req.MaxWaitMillis) * time.Millisecond,
 	}
+	p.UnknownTags.Each(func(tag uint32, _ []byte) { m.StrictMaxBytes = m.StrictMaxBytes || tag == strictMaxBytesTag })
 	if p.PartitionMaxBytes > 0 {
 		// Kafka's own raft client leaves it at 0.
 		m.MaxBytes = min(m.MaxBytes, p.PartitionMaxBytes)

@@ -95,6 +95,7 @@ func TestRequestsComeBackAsTheyWere(t *testing.T) {
 				HighWatermark: rapid.OneOf(offsets, rapid.Just(ident.UnknownOffset), rapid.Just(raft.HighWatermarkNotNamed)).Draw(t, "hw"),
 				MaxBytes:      rapid.Int32Min(0).Draw(t, "bytes"), MaxWait: time.Duration(rapid.Int32Range(0, 100000).Draw(t, "wait")) * time.Millisecond,
 			}
+			m.StrictMaxBytes = rapid.Bool().Draw(t, "strict")
 			return m
 		}),
 		rapid.Custom(func(t *rapid.T) raft.Message {
