@@ -106,7 +106,9 @@ func TestWindowFollowsTheShortestRoundTrip(t *testing.T) {
 	}{
 		{nil, 1, false},
 		{[]time.Duration{50 * ms, 50 * ms, 50 * ms}, 1, false},
-		{[]time.Duration{50 * ms, 2 * ms, 9 * ms, 3 * ms}, 4, false},
+		{[]time.Duration{50 * ms, 2 * ms, 9 * ms, 3 * ms}, 2, false},
+		{[]time.Duration{ms, ms, ms, ms}, 2, false},
+		{[]time.Duration{5 * ms, 5 * ms, 5 * ms, 5 * ms}, 5, false},
 		{[]time.Duration{70 * ms, 70 * ms, 70 * ms, 70 * ms}, MaxWindow, false},
 		{[]time.Duration{9 * ms, 9 * ms, 9 * ms, 9 * ms, ms - 1}, 1, true},
 		{[]time.Duration{-ms}, 1, true},

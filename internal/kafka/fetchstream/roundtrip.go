@@ -10,9 +10,9 @@ const (
 	// responds to its oldest request.
 	Spare = 2
 
-	// spacing is the part of a round trip that one request covers. More requests would add more CPU time than they
-	// save in latency, because records no longer share a response.
-	spacing = 500 * time.Microsecond
+	// spacing is the shortest round trip that is pipelined, and the part of a longer one that each request covers. More
+	// requests would cost more CPU time than they save in latency, because fewer records share a response.
+	spacing = time.Millisecond
 	// minSamples keeps a slow first response, which includes connecting, from deciding the window.
 	minSamples = 4
 )
@@ -33,12 +33,12 @@ func (r *RoundTrip) Observe(sample time.Duration) {
 }
 
 // Near reports that no further sample can raise the window above 1.
-func (r *RoundTrip) Near() bool { return r.samples > 0 && r.shortest < 2*spacing }
+func (r *RoundTrip) Near() bool { return r.samples > 0 && r.shortest < spacing }
 
 // Window returns how many requests to keep in flight while records arrive.
 func (r *RoundTrip) Window() int {
-	if r.samples < minSamples {
+	if r.samples < minSamples || r.Near() {
 		return 1
 	}
-	return int(max(1, min(r.shortest/spacing, MaxWindow)))
+	return int(max(2, min(r.shortest/spacing, MaxWindow)))
 }
