@@ -7,6 +7,8 @@ import (
 	. "github.com/onsi/ginkgo/v2"
 	. "github.com/onsi/gomega"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+	"sigs.k8s.io/controller-runtime/pkg/controller/controllerutil"
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
 	"github.com/highwater-io/highwater/controllers/cluster"
@@ -71,7 +73,7 @@ var _ = Describe("A Topic without Partition objects", Label("topic"), func() {
 	}
 
 	It("is created, grown, configured, reassigned and deleted", core, func(ctx SpecContext) {
-		t := createTopic(ctx, f.newTopic("orders", 2, withoutObjects, deletes, withRetention("1h")))
+		t := createTopic(ctx, f.newTopic("orders", 2, withoutObjects, withRetention("1h")))
 		edit(ctx, t, func(s *hwv1alpha1.TopicSpec) {
 			s.Partitions, s.ReplicationFactor, s.Retention, s.MinInSyncReplicas = 40, ptr(int32(2)), nil, ptr(int32(2))
 		})
@@ -86,10 +88,40 @@ var _ = Describe("A Topic without Partition objects", Label("topic"), func() {
 			Should(And(HaveField("Total", int32(40)), HaveField("Unmanaged", int32(0))))
 		Expect(f.allEvents(ctx)).NotTo(ContainElement(HaveField("Type", "Warning")))
 		Expect(childrenOf(ctx, t)).To(BeEmpty())
+
+		By("keeping a witness for deletionPolicy Delete")
+		edit(ctx, t, deletes)
+		eventuallyApplied(ctx, t)
+		Expect(indexes(ctx, t)).To(Equal([]int32{0}))
 		restartSilently(ctx)
 		deleteAndWait(ctx, t)
 		Expect(f.hasKafkaTopic("orders")).To(BeFalse())
 	})
+
+	DescribeTable("keeps the records if the garbage collector completes --cascade=orphan first",
+		func(ctx SpecContext, objects hwv1alpha1.PartitionObjects, views ...string) {
+			for index, name := range views {
+				Expect(api.Create(ctx, f.view(name, int32(index)))).To(Succeed())
+			}
+			t := createTopic(ctx, f.newTopic("orders", 2, deletes,
+				func(s *hwv1alpha1.TopicSpec) { s.PartitionObjects = objects }))
+			f.settleTopics(ctx)
+			Expect(t.Status.DeletionPolicy).To(Equal(hwv1alpha1.DeletionDelete))
+			release := f.holdTopic("orders")
+			Expect(api.Delete(ctx, t, client.PropagationPolicy(metav1.DeletePropagationOrphan))).To(Succeed())
+			for _, p := range childrenOf(ctx, t) {
+				change(ctx, &p, func(p *hwv1alpha1.Partition) { p.OwnerReferences = nil })
+			}
+			change(ctx, t, func(t *hwv1alpha1.Topic) {
+				controllerutil.RemoveFinalizer(t, metav1.FinalizerOrphanDependents)
+			})
+			release()
+			eventuallyDeleted(ctx, t)
+			Expect(f.topicRequests()).To(HaveExactElements(HavePrefix("create")))
+			Expect(events(ctx, hwv1alpha1.EventTopicKept)).To(ConsistOf(ContainSubstring("name it: orders-0.")))
+		},
+		Entry("with None", hwv1alpha1.PartitionObjectsNone),
+		Entry("with a view for each index", hwv1alpha1.PartitionObjectsAll, "first", "second"))
 
 	It("has the same status as a Topic with objects", func(ctx SpecContext) {
 		strict := func(s *hwv1alpha1.TopicSpec) { s.MinInSyncReplicas = ptr(int32(2)) }

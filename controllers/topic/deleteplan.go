@@ -43,7 +43,7 @@ func deletionRequested(t *hwv1alpha1.Topic) bool {
 }
 
 // orphaning reports whether t was deleted with --cascade=orphan. Once the garbage collector has removed this finalizer,
-// the orphans count as foreign Partitions.
+// the orphans count as foreign Partitions; see witness.
 func orphaning(t *hwv1alpha1.Topic) bool {
 	return slices.Contains(t.Finalizers, metav1.FinalizerOrphanDependents)
 }
@@ -68,6 +68,8 @@ func (d deletion) plan() deletionPlan {
 		return d.keep("the operator cannot confirm that it created it")
 	case d.count() > t.Spec.Partitions:
 		return d.keep(fmt.Sprintf("another client has grown it to %d partitions", d.count()))
+	case d.dependsOnWitness() && t.Status.DeletionPolicy != hwv1alpha1.DeletionDelete:
+		return d.keep("status.deletionPolicy was not Delete yet, so the operator cannot rule out --cascade=orphan")
 	default:
 		return deletionPlan{topic: topic}
 	}
@@ -81,7 +83,7 @@ func (d deletion) retainCause() string {
 		return "deletionPolicy is Retain"
 	case d.t.Status.Origin != hwv1alpha1.OriginCreated:
 		return adoptedText
-	case orphaning(d.t) && d.partitionObjects() == hwv1alpha1.PartitionObjectsNone:
+	case orphaning(d.t) && !d.hasChild() && len(d.foreign) == 0:
 		return "the Topic was deleted with --cascade=orphan"
 	case orphaning(d.t):
 		return "its Partitions are orphaned and continue to manage it"

@@ -20,9 +20,10 @@ func (o observed) partitionObjects() hwv1alpha1.PartitionObjects {
 	return o.set.Spec.DefaultPartitionObjects()
 }
 
-// wantsChild reports whether the Topic is to create a Partition for an index. A view takes its place.
+// wantsChild reports whether the Topic is to create a Partition for an index. A view takes its place, except
+// that of the witness.
 func (o observed) wantsChild(index int32) bool {
-	return o.views[index] == nil && o.partitionObjects() != hwv1alpha1.PartitionObjectsNone
+	return o.views[index] == nil && o.partitionObjects() != hwv1alpha1.PartitionObjectsNone || index == o.witness()
 }
 
 // child returns the Topic's Partition for an index, unless it is being deleted.

@@ -28,7 +28,7 @@ func fakeAPI(t *testing.T, objects ...client.Object) client.Client {
 
 func TestASwitchDeletesNoPartitionWithSomethingThatOnlyItHas(t *testing.T) {
 	o := created(orders(3, 2, nil))
-	o.t.Spec.PartitionObjects = hwv1alpha1.PartitionObjectsNone
+	o.t.Spec.PartitionObjects, o.t.Spec.DeletionPolicy = hwv1alpha1.PartitionObjectsNone, nil
 	api := fakeAPI(t, newChild(o.t, 0, "manages-a-key"), newChild(o.t, 1, "just-pinned"), newChild(o.t, 2, "plain"))
 	list := func(ctx context.Context) (all []hwv1alpha1.Partition, names []string) {
 		var stored hwv1alpha1.PartitionList
@@ -59,7 +59,7 @@ func TestASwitchDeletesNoPartitionWithSomethingThatOnlyItHas(t *testing.T) {
 
 func TestAnOutdatedSpecIsNotApplied(t *testing.T) {
 	o := created(orders(3, 2, map[string]string{"retention.ms": "-1"}))
-	o.t.Spec.PartitionObjects = hwv1alpha1.PartitionObjectsNone
+	o.t.Spec.PartitionObjects, o.t.Spec.DeletionPolicy = hwv1alpha1.PartitionObjectsNone, nil
 	for generation, requests := range map[int64]int{o.t.Generation: 1, o.t.Generation + 1: 0} {
 		latest, c := o.t.DeepCopy(), clustertest.New()
 		latest.Generation = generation
@@ -75,7 +75,7 @@ func TestAnOutdatedSpecIsNotApplied(t *testing.T) {
 func TestAnUnknownDefaultChangesNothing(t *testing.T) {
 	o := created(orders(3, 2, nil))
 	o.set, o.t.Status.PartitionObjects = nil, hwv1alpha1.PartitionObjectsNone
-	if o.wantsChild(0) {
+	if o.wantsChild(1) {
 		t.Error("a Topic wants Partitions because its ReplicaSet is missing")
 	}
 }

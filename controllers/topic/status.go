@@ -26,7 +26,8 @@ func status(o observed, rejected rejection, sent outcome, obstacle rejection, no
 	if o.state.Image != nil {
 		next.ClusterID = o.clusterID
 	}
-	if deletionRequested(t) && next.Origin == hwv1alpha1.OriginCreated && !o.outranked && o.outsideGrant() == nil {
+	if deletionRequested(t) && next.Origin == hwv1alpha1.OriginCreated && !o.outranked && o.outsideGrant() == nil &&
+		(o.hasChild() || !o.dependsOnWitness()) {
 		next.DeletionPolicy = hwv1alpha1.DeletionDelete
 	}
 

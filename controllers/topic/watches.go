@@ -115,6 +115,7 @@ func topicChanged(e event.UpdateEvent) bool {
 	return before.UID != after.UID || before.Generation != after.Generation || !slices.Equal(before.Finalizers, after.Finalizers) ||
 		before.Status.Origin != after.Status.Origin || before.Status.TopicID != after.Status.TopicID ||
 		before.Status.Partitions != after.Status.Partitions ||
+		before.Status.DeletionPolicy != after.Status.DeletionPolicy ||
 		!slices.Equal(before.Status.ManagedConfigKeys, after.Status.ManagedConfigKeys)
 }
 

@@ -130,7 +130,7 @@ var _ = Describe("A Topic", Ordered, Label("topics"), fw.NeedsLocal, func() {
 				Should(BeNumerically("<", 24))
 			Eventually(ctx, c.KillOperator).Should(Succeed())
 			awaitApplied(ctx, "wide")
-			Expect(partitionsOf(ctx, "wide")).To(BeEmpty())
+			Expect(partitionsOf(ctx, "wide")).To(HaveLen(1), "deletionPolicy Delete keeps a witness")
 
 			By("lowering the replication factor, and pinning a partition")
 			patch(`{"replicationFactor":2}`)
