@@ -5,6 +5,7 @@ import (
 	"slices"
 	"testing"
 
+	"k8s.io/apimachinery/pkg/api/meta"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/runtime"
 	"sigs.k8s.io/controller-runtime/pkg/client"
@@ -122,4 +123,20 @@ func TestATopicWithAnOutageThatItDoesNotShowGoesFirst(t *testing.T) {
 	expect(fairqueue.Changed)
 	c.ISR("orders", 1, 0, 0)
 	expect(fairqueue.Critical)
+}
+
+func TestAnInvalidPinStallsItsTopic(t *testing.T) {
+	o, pin := created(orders(3, 2, nil)), view(0, 1)
+	pin.Status.Conditions = []metav1.Condition{
+		{Type: hwv1alpha1.PartitionAccepted, Status: metav1.ConditionFalse, Reason: hwv1alpha1.ReasonInvalidSpec,
+			Message: "move spec.config"},
+		{Type: hwv1alpha1.ConditionStalled, Status: metav1.ConditionTrue},
+	}
+	o.views = map[int32]*hwv1alpha1.Partition{1: pin}
+	next := status(o, rejection{}, outcome{}, rejection{}, metav1.Unix(200, 0))
+	c := meta.FindStatusCondition(next.Conditions, hwv1alpha1.TopicAccepted)
+	if c.Reason != hwv1alpha1.ReasonInvalidSpec || c.Message != "Partition view: move spec.config" ||
+		!meta.IsStatusConditionTrue(next.Conditions, hwv1alpha1.ConditionStalled) {
+		t.Errorf("got %+v", next.Conditions)
+	}
 }

@@ -126,7 +126,8 @@ func refusal(t *hwv1alpha1.Topic, sent outcome) rejection {
 func childRejection(o observed, children tally) (rejected rejection, stalled bool) {
 	for _, index := range children.indexes[metav1.ConditionFalse] {
 		p, child := o.delegate(index), children.conditions[index]
-		if child.Reason != hwv1alpha1.ReasonConflictingConfig && child.Reason != hwv1alpha1.ReasonRefused {
+		if child.Reason != hwv1alpha1.ReasonConflictingConfig && child.Reason != hwv1alpha1.ReasonRefused &&
+			(child.Reason != hwv1alpha1.ReasonInvalidSpec || !p.IsView()) {
 			continue
 		}
 		found := reject(child.Reason, "Partition %s: %s", p.Name, child.Message)
