@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"maps"
+	"slices"
 
 	"k8s.io/apimachinery/pkg/api/meta"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -52,8 +53,15 @@ func healthEvents(t *hwv1alpha1.Topic, next *hwv1alpha1.TopicStatus) (all []repo
 	for _, tr := range transitions {
 		was := meta.FindStatusCondition(t.Status.Conditions, tr.conditionType)
 		is := meta.FindStatusCondition(next.Conditions, tr.conditionType)
+		if tr.conditionType == hwv1alpha1.TopicReady {
+			was, is = leadership(t, &t.Status), leadership(t, next)
+		}
 		event := report.Event{Key: t.ResourceVersion}
 		switch {
+		case tr.conditionType == hwv1alpha1.TopicIntact && tr.matches(was) && tr.matches(is) &&
+			describesMore(was.Message, is.Message):
+			event.Reason, event.Warning = tr.began, true
+			event.Message = is.Message + example(newlyAffected(&t.Status, next, tr.conditionType), tr.conditionType)
 		case tr.matches(is) && !tr.matches(was):
 			event.Reason, event.Warning = tr.began, tr.conditionType != hwv1alpha1.TopicReassigning
 			event.Message = is.Message + example(next.WorstPartitions, tr.conditionType)
@@ -66,6 +74,30 @@ func healthEvents(t *hwv1alpha1.Topic, next *hwv1alpha1.TopicStatus) (all []repo
 		all = append(all, event)
 	}
 	return all
+}
+
+// leadership returns Ready as it would be if the spec were accepted, or nil if that is unknown.
+func leadership(t *hwv1alpha1.Topic, s *hwv1alpha1.TopicStatus) *metav1.Condition {
+	ready := meta.FindStatusCondition(s.Conditions, hwv1alpha1.TopicReady)
+	switch total := min(t.Spec.Partitions, s.Partitions); {
+	case ready == nil || ready.Reason != hwv1alpha1.ReasonNotAccepted:
+		return ready
+	case example(s.WorstPartitions, hwv1alpha1.PartitionReady) != "":
+		return &metav1.Condition{Status: metav1.ConditionFalse, Reason: hwv1alpha1.ReasonNoLeader,
+			Message: fmt.Sprintf("%d of %d partitions without a leader", total-s.OnlinePartitions, total)}
+	case total > 0 && s.OnlinePartitions >= total:
+		return &metav1.Condition{Status: metav1.ConditionTrue}
+	}
+	return nil
+}
+
+// newlyAffected returns the worst partitions of next, except those that before lists with a problem.
+func newlyAffected(before, next *hwv1alpha1.TopicStatus, conditionType string) []hwv1alpha1.UnhealthyPartition {
+	return slices.DeleteFunc(slices.Clone(next.WorstPartitions), func(u hwv1alpha1.UnhealthyPartition) bool {
+		return slices.ContainsFunc(before.WorstPartitions, func(old hwv1alpha1.UnhealthyPartition) bool {
+			return old.Index == u.Index && meta.FindStatusCondition(conditionsOf(old), conditionType) != nil
+		})
+	})
 }
 
 // example describes the worst partition that has a problem, as the end of a message.

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"slices"
 	"strconv"
+	"strings"
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
@@ -64,6 +65,22 @@ func (t tally) describe(indexes []int32, state string) string {
 		texts[i] = strconv.Itoa(int(index))
 	}
 	return fmt.Sprintf("%d of %d partitions %s: %s", len(indexes), len(t.conditions), state, abbreviate(texts))
+}
+
+// describesMore reports whether a later result of describe must include a partition that an earlier one does not.
+func describesMore(earlier, later string) bool {
+	parse := func(text string) (count int, listed []string) {
+		number, _, _ := strings.Cut(text, " ")
+		count, _ = strconv.Atoi(number)
+		_, list, _ := strings.Cut(text, ": ")
+		list, _, _ = strings.Cut(list, " and ")
+		return count, strings.Split(list, ", ")
+	}
+	before, known := parse(earlier)
+	now, listed := parse(later)
+	// A repair also brings a partition into an abbreviated list.
+	return now > before || (now == before || len(known) == before) &&
+		slices.ContainsFunc(listed, func(index string) bool { return !slices.Contains(known, index) })
 }
 
 // summary describes a Topic condition that is abnormal if it is abnormal on any partition.
