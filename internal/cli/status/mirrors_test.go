@@ -9,6 +9,8 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
+	"github.com/highwater-io/highwater/internal/kafka/mirrorlink"
+	"github.com/highwater-io/highwater/internal/testkit/imagetest"
 )
 
 func mirrorWith(name string, caughtUp metav1.ConditionStatus, reason, message string) hwv1alpha1.Mirror {
@@ -49,5 +51,16 @@ func TestUnreadableMirrorsAreOnlyANote(t *testing.T) {
 	o.mirrorsErr = errors.New("list Mirrors: forbidden")
 	if r := evaluate(o); r.Health != Healthy || !slices.Equal(r.Notes, []string{"The report is incomplete: list Mirrors: forbidden."}) {
 		t.Errorf("the health is %s, with the notes %q", r.Health, r.Notes)
+	}
+}
+
+func TestAMirroredPartitionIsManagedUntilItsPromotion(t *testing.T) {
+	for state, want := range map[mirrorlink.State]int32{mirrorlink.Copying: 0, mirrorlink.Promoted: 1} {
+		o, link := withISR(0, 1, 2), mirrorlink.Link{Serial: 1, Mirror: "m", State: state}
+		o.partitions = nil
+		o.metadata.Image = imagetest.WithConfig(o.metadata.Image, "t0", mirrorlink.ConfigName, link.String())
+		if got := counts(o, partitionStates(o)).Unmanaged; got != want {
+			t.Errorf("%s: %d unmanaged partitions, want %d", state, got, want)
+		}
 	}
 }

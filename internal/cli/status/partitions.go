@@ -2,12 +2,14 @@ package status
 
 import (
 	"cmp"
+	"math"
 	"slices"
 	"strings"
 	"time"
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
 	"github.com/highwater-io/highwater/internal/cli/partitionstate"
+	"github.com/highwater-io/highwater/internal/kafka/mirrorlink"
 	"github.com/highwater-io/highwater/internal/kafka/topicname"
 	"github.com/highwater-io/highwater/internal/operator/tenancy"
 )
@@ -47,6 +49,13 @@ func counts(o *observed, states []partitionstate.State) Counts {
 	for i := range o.topics {
 		if t := &o.topics[i]; t.Status.TopicID != "" {
 			ofTopics[t.EffectiveTopic()] = t.Spec.Partitions
+		}
+	}
+	if o.metadata != nil {
+		for topic := range o.metadata.Image.Topics() {
+			if mirrorlink.Of(o.metadata.Image, topic.Name).ReadOnly() {
+				ofTopics[topic.Name] = math.MaxInt32 // Its Mirror manages all of them.
+			}
 		}
 	}
 	for i := range states {
