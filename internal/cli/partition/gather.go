@@ -87,7 +87,7 @@ func gather(ctx context.Context, s *session.Session, arg string) (*observed, err
 	}
 	if o.object == nil || o.object.OwningTopic() == nil {
 		topics, err := session.Topics(ctx, c.Kube, o.rs)
-		if o.topic = topicOf(topics, key); err != nil {
+		if o.topic = topicOf(topics, key, o.image); err != nil {
 			o.noteGap("Its Topic is unknown", err)
 		}
 	}

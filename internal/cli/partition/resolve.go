@@ -66,10 +66,17 @@ func parseKey(arg string, image *metadata.Image) (partitionstate.Key, error) {
 	}
 }
 
-// topicOf returns the Topic that manages a partition, or nil.
-func topicOf(topics []hwv1alpha1.Topic, key partitionstate.Key) *hwv1alpha1.Topic {
+// topicOf returns the Topic that manages a partition, or nil. Without an image, it cannot compare the topic ID.
+func topicOf(topics []hwv1alpha1.Topic, key partitionstate.Key, image *metadata.Image) *hwv1alpha1.Topic {
 	for i := range topics {
-		if t := &topics[i]; t.EffectiveTopic() == key.Topic && t.Status.TopicID != "" {
+		t := &topics[i]
+		if t.EffectiveTopic() != key.Topic || t.Status.TopicID == "" {
+			continue
+		}
+		if image == nil {
+			return t
+		}
+		if topic, found := image.Topic(key.Topic); found && topic.ID.String() == t.Status.TopicID {
 			return t
 		}
 	}

@@ -1,6 +1,7 @@
 package partition
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -35,8 +36,39 @@ func (o *observed) tiered() bool {
 	return slices.ContainsFunc(o.state.Assignment, func(id int32) bool { view := viewOf(o.views, id); return view != nil && view.Tier != nil })
 }
 
-// uploadsBehind returns the object's condition UploadsCurrent if it is False.
+// worstEntry returns the partition's entry in its Topic's worstPartitions, or nil.
+func (o *observed) worstEntry() *hwv1alpha1.UnhealthyPartition {
+	if o.topic != nil {
+		for _, u := range o.topic.Status.WorstPartitions {
+			if u.Index == o.state.Index {
+				return &u
+			}
+		}
+	}
+	return nil
+}
+
+// topicUploadsBehind returns the Topic's UploadsCurrent if it is False, and nothing shows whether that concerns this
+// partition.
+func (o *observed) topicUploadsBehind() *metav1.Condition {
+	if o.object != nil || o.topic == nil || o.worstEntry() != nil ||
+		len(o.topic.Status.WorstPartitions) < hwv1alpha1.MaxWorstPartitions ||
+		!meta.IsStatusConditionFalse(o.topic.Status.Conditions, hwv1alpha1.TopicUploadsCurrent) {
+		return nil
+	}
+	return meta.FindStatusCondition(o.topic.Status.Conditions, hwv1alpha1.TopicUploadsCurrent)
+}
+
+// uploadsBehind returns the partition's UploadsCurrent if it is False, from its object or else from its Topic.
 func (o *observed) uploadsBehind() *metav1.Condition {
+	if entry := o.worstEntry(); o.object == nil && entry != nil {
+		for _, p := range entry.Problems {
+			if p.Type == hwv1alpha1.PartitionUploadsCurrent {
+				return &metav1.Condition{Type: p.Type, Status: metav1.ConditionFalse, Reason: p.Reason,
+					Message: p.Message}
+			}
+		}
+	}
 	if o.object == nil || !meta.IsStatusConditionFalse(o.object.Status.Conditions, hwv1alpha1.PartitionUploadsCurrent) {
 		return nil
 	}
@@ -60,9 +92,10 @@ func diagnoseUploads(o *observed, r *Report) {
 	}
 	if c := o.uploadsBehind(); c != nil {
 		r.add(fmt.Sprintf("Uploads are behind (%s) on %s.", c.Reason, strings.TrimSuffix(c.Message, ".")), "")
-		if remedy = uploadRemedies[c.Reason]; remedy == "" {
-			remedy = checkBucket
-		}
+		remedy = cmp.Or(uploadRemedies[c.Reason], checkBucket)
+	} else if c := o.topicUploadsBehind(); c != nil {
+		r.add(fmt.Sprintf("Uploads may be behind (%s): Topic %s reports %s.", c.Reason, o.topic.Name, c.Message), "")
+		remedy = cmp.Or(uploadRemedies[c.Reason], checkBucket)
 	}
 	r.add("", remedy)
 }

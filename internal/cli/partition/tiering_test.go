@@ -74,3 +74,40 @@ func TestAnElectionInATieredPartitionKeepsWhatWasUploaded(t *testing.T) {
 	compareCandidates(o, new(int32(1))).render(&out)
 	expectWords(t, out.String(), "at least 40 offsets, unless uploaded", "until the object store responds", "acknowledged. Those that were uploaded are kept.")
 }
+
+func TestUploadsOfAPartitionWithoutAnObjectComeFromItsTopic(t *testing.T) {
+	const uploads, reason = hwv1alpha1.TopicUploadsCurrent, hwv1alpha1.ReasonBacklog
+	entries := func(first, n int32) (all []hwv1alpha1.UnhealthyPartition) {
+		for i := range n {
+			all = append(all, hwv1alpha1.UnhealthyPartition{Index: first + i,
+				Problems: []hwv1alpha1.PartitionProblem{{Type: uploads, Reason: reason, Message: "broker 0"}}})
+		}
+		return all
+	}
+	for want, worst := range map[string][]hwv1alpha1.UnhealthyPartition{
+		"Uploads are behind (Backlog) on broker 0.":                  entries(0, 1),
+		"Uploads may be behind (Backlog): Topic t0 reports 9 of 12.": entries(1, hwv1alpha1.MaxWorstPartitions),
+		"": entries(1, 1),
+	} {
+		o, r := observeTiered(gatetest.Partition{ISR: ids{0, 1, 2}}), &Report{}
+		o.object, o.topic = nil, &hwv1alpha1.Topic{ObjectMeta: metav1.ObjectMeta{Name: "t0"}}
+		o.topic.Status = hwv1alpha1.TopicStatus{WorstPartitions: worst, Conditions: []metav1.Condition{
+			{Type: uploads, Status: metav1.ConditionFalse, Reason: reason, Message: "9 of 12"},
+		}}
+		if diagnoseUploads(o, r); strings.Join(r.Problems, "") != want || len(r.Remedies) != len(r.Problems) {
+			t.Errorf("problems %q, remedies %q; want %q", r.Problems, r.Remedies, want)
+		}
+	}
+}
+
+func TestTheTopicOfAPartitionHasItsTopicID(t *testing.T) {
+	o := observe(gatetest.Partition{ISR: ids{0, 1, 2}})
+	committed, _ := o.image.Topic("t0")
+	topics := make([]hwv1alpha1.Topic, 2)
+	for i, id := range []string{"deleted", committed.ID.String()} {
+		topics[i].Name, topics[i].Status.TopicID = "t0", id
+	}
+	if got := topicOf(topics, o.state.Key, o.image); got != &topics[1] {
+		t.Errorf("got %+v", got)
+	}
+}
