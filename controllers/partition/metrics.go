@@ -3,9 +3,11 @@ package partition
 import (
 	"context"
 	"fmt"
+	"slices"
 	"time"
 
 	"github.com/prometheus/client_golang/prometheus"
+	"k8s.io/apimachinery/pkg/api/meta"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 	"sigs.k8s.io/controller-runtime/pkg/log"
@@ -29,7 +31,7 @@ var FlappingMetric = prometheus.NewDesc("highwater_operator_flapping_replicas",
 type FlappingCollector struct {
 	// Cache is the manager's.
 	Cache client.Reader
-	// Clusters, if set, adds the partitions without an object, by the leaders' reports of replicas that lagged.
+	// Clusters, if set, adds the partitions of Topics without an object, by the leaders' reports of lagging replicas.
 	Clusters *cluster.Registry
 }
 
@@ -80,11 +82,20 @@ func (c FlappingCollector) countWithoutObject(ctx context.Context, set client.Ob
 		return nil
 	}
 	for _, exit := range connection.Facts().Repeated(DefaultFlapping.Exits, time.Now().Add(-DefaultFlapping.Window)) {
-		objects, err := indexes.PartitionsAt(ctx, indexes.In(c.Cache, metav1.NamespaceAll), set, exit.Topic, exit.Index)
+		cache := indexes.In(c.Cache, metav1.NamespaceAll)
+		objects, err := indexes.PartitionsAt(ctx, cache, set, exit.Topic, exit.Index)
 		if err != nil {
 			return err
 		}
-		if len(objects) == 0 {
+		if len(objects) > 0 {
+			continue
+		}
+		topics, err := indexes.CachedTopicsOf(ctx, cache, set, exit.Topic)
+		if err != nil && !meta.IsNoMatchError(err) { // The CRD of Topics may be missing.
+			return err
+		}
+		manages := func(t *hwv1alpha1.Topic) bool { return t.Status.TopicID != "" && exit.Index < t.Spec.Partitions }
+		if slices.ContainsFunc(topics, manages) {
 			counts[brokerOfSet{set.Namespace, set.Name, int32(exit.Replica)}]++
 		}
 	}

@@ -71,19 +71,27 @@ func TestLagCountsAsFlappingOnPartitionsWithoutAnObject(t *testing.T) {
 	}
 	set, withObject := &hwv1alpha1.ReplicaSet{ObjectMeta: metav1.ObjectMeta{Namespace: "n", Name: "logs"}}, member(0,
 		nil)
-	builder := fake.NewClientBuilder().WithScheme(scheme).WithObjects(set, &withObject)
+	topic := &hwv1alpha1.Topic{ObjectMeta: metav1.ObjectMeta{Namespace: "n", Name: "t"}}
+	topic.Spec.ReplicaSetRef.Name, topic.Spec.Partitions, topic.Status.TopicID = "logs", 3, "id"
+	builder := fake.NewClientBuilder().WithScheme(scheme).WithObjects(set, &withObject, topic)
 	if err := indexes.Add(t.Context(), builderIndexer{builder}); err != nil {
 		t.Fatal(err)
 	}
 	c := clustertest.New()
 	clusters := cluster.NewRegistry(c.Open)
 	clusters.Ensure(cluster.Target{ReplicaSet: client.ObjectKeyFromObject(set)})
+	c.Follow(1000, 1)
+	for _, name := range []string{"t", "__consumer_offsets"} {
+		c.MakeTopic(cluster.NewTopic{Name: name, Partitions: 3, ReplicationFactor: 3})
+	}
 	for index, minutesAgo := range [][]time.Duration{{1, 2, 3}, {1, 2, 3, 4}, {1, 2, 60}} {
 		for _, ago := range minutesAgo {
-			c.Fact(0, "t", nodefact.Fact{
-				Topic: "t", Index: int32(index), Replica: 2, Reason: cluster.ReasonLagTimeExceeded,
-				Time: time.Now().Add(-ago * time.Minute),
-			})
+			for _, name := range []string{"t", "__consumer_offsets"} {
+				c.Fact(0, name, nodefact.Fact{
+					Topic: name, Index: int32(index), Replica: 2, Reason: cluster.ReasonLagTimeExceeded,
+					Time: time.Now().Add(-ago * time.Minute),
+				})
+			}
 		}
 	}
 	counts, err := FlappingCollector{Cache: builder.Build(), Clusters: clusters}.countBySet(t.Context())
