@@ -95,17 +95,14 @@ func (r *Reconciler) classify(request reconcile.Request) (types.NamespacedName, 
 
 // clusterChanged enqueues the Topics that a change of a cluster affects.
 func (r *Reconciler) clusterChanged(ctx context.Context, e event.TypedGenericEvent[cluster.Change], q queue) {
-	change, delay := e.Object, time.Duration(0)
-	if change.Partitions > 0 {
-		delay = childDelay
-	}
+	change := e.Object
 	topics := sets.New(change.Topics...)
 	for _, ref := range slices.Concat(change.Compaction, change.Transactions, change.Uploads) {
 		topics.Insert(ref.Topic)
 	}
 	change.Topics = sets.List(topics)
 	for _, request := range r.requests(ctx, change) {
-		q.AddAfter(request, delay)
+		q.AddAfter(request, childDelay)
 	}
 }
 

@@ -11,9 +11,11 @@ import (
 	"k8s.io/client-go/util/workqueue"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 	"sigs.k8s.io/controller-runtime/pkg/client/fake"
+	"sigs.k8s.io/controller-runtime/pkg/event"
 	"sigs.k8s.io/controller-runtime/pkg/reconcile"
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
+	"github.com/highwater-io/highwater/controllers/cluster"
 	"github.com/highwater-io/highwater/controllers/internal/precedence"
 )
 
@@ -55,4 +57,20 @@ func TestAnotherNamespaceEnqueuesOnlyItsOwnTopics(t *testing.T) {
 	if got := r.requestsFor(t.Context(), own); len(got) != 2 {
 		t.Errorf("the Topic that outranks it enqueues %v", got)
 	}
+}
+
+func TestChangesOfReportsAreDelayed(t *testing.T) {
+	orders := &hwv1alpha1.Topic{ObjectMeta: metav1.ObjectMeta{Namespace: "shop", Name: "orders"}}
+	orders.Spec.ReplicaSetRef.Name = "logs"
+	r := &Reconciler{Client: fakeAPI(t, orders)}
+	synctest.Test(t, func(t *testing.T) {
+		work, began := workqueue.NewTypedRateLimitingQueue(
+			workqueue.DefaultTypedControllerRateLimiter[reconcile.Request]()), time.Now()
+		defer work.ShutDown()
+		change := cluster.Change{ReplicaSet: orders.ReplicaSetKey(), Uploads: []cluster.PartitionRef{{Topic: "orders"}}}
+		r.clusterChanged(t.Context(), event.TypedGenericEvent[cluster.Change]{Object: change}, work)
+		if work.Get(); time.Since(began) != childDelay {
+			t.Errorf("the Topic was enqueued after %s, want %s", time.Since(began), childDelay)
+		}
+	})
 }
