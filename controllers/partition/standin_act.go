@@ -4,6 +4,8 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"math/rand/v2"
+	"slices"
 	"time"
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -17,6 +19,19 @@ import (
 // maxReassignments bounds the requests of one reconciliation, each of which is planned over all partitions of the
 // cluster. Their results trigger the next one.
 const maxReassignments = 32
+
+// nextReassignments chooses up to maxReassignments of the sorted indexes, which it reorders. Half are the lowest, so
+// that the reported rejection stays the same. The rest vary with the seed, so that rejected ones cannot starve others.
+func nextReassignments(indexes []int32, seed int64) []int32 {
+	if len(indexes) <= maxReassignments {
+		return indexes
+	}
+	rest := indexes[maxReassignments/2:]
+	random := rand.New(rand.NewPCG(uint64(seed), 0)) //nolint:gosec // for fairness, not secrecy
+	random.Shuffle(len(rest), func(i, j int) { rest[i], rest[j] = rest[j], rest[i] })
+	slices.Sort(indexes[:maxReassignments])
+	return indexes[:maxReassignments]
+}
 
 // Requests are the admin requests that bring a topic in line with its Topic.
 type Requests struct {
@@ -43,16 +58,12 @@ func (s *StandIns) Plan(ctx context.Context, cache client.Reader, configures boo
 		r.plans, r.Events = append(r.plans, planned), f.driftEvents(planned)
 	}
 	var moved []int32
-	for _, index := range indexes {
-		if p := s.at(index, nil).p; f.family.wantsMove(p, image) {
-			r.plans = append(r.plans, f.family.planReassignment(p, image,
-				withVolume(ctx, cache, s.set, mayHold(s.set))))
-			if r.plans[len(r.plans)-1].move != nil {
-				moved = append(moved, index)
-			}
-		}
-		if len(r.plans) >= maxReassignments {
-			break
+	wanted := slices.DeleteFunc(slices.Clone(indexes),
+		func(index int32) bool { return !f.family.wantsMove(s.at(index, nil).p, image) })
+	for _, index := range nextReassignments(wanted, f.now.Unix()) {
+		planned := f.family.planReassignment(s.at(index, nil).p, image, withVolume(ctx, cache, s.set, mayHold(s.set)))
+		if r.plans = append(r.plans, planned); planned.move != nil {
+			moved = append(moved, index)
 		}
 	}
 	if stored := f.p.Status.AsOf; len(moved) > 0 && stored != nil &&
