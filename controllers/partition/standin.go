@@ -29,7 +29,7 @@ type StandIns struct {
 // NewStandIns returns the stand-ins of a Topic whose status has a topic ID. All methods except Unavailable require that
 // state has that topic.
 func NewStandIns(
-	t *hwv1alpha1.Topic, set *hwv1alpha1.ReplicaSet, state cluster.State, told *cluster.FactBook, now time.Time,
+	t *hwv1alpha1.Topic, set *hwv1alpha1.ReplicaSet, state cluster.State, reports *cluster.FactBook, now time.Time,
 ) *StandIns {
 	owner := metav1.NewControllerRef(t, hwv1alpha1.GroupVersion.WithKind(hwv1alpha1.KindTopic))
 	first := []hwv1alpha1.Partition{{
@@ -44,11 +44,11 @@ func NewStandIns(
 			Conditions: t.Status.Conditions,
 		},
 	}}
-	if told == nil {
-		told = cluster.NewFactBook()
+	if reports == nil {
+		reports = cluster.NewFactBook()
 	}
 	s := &StandIns{set: set, first: facts{
-		p: &first[0], state: state, told: told, now: metav1.NewTime(now.Truncate(time.Second)), leftAfter: -1,
+		p: &first[0], state: state, told: reports, now: metav1.NewTime(now.Truncate(time.Second)), leftAfter: -1,
 		defaultMinISR: specs.MinInSyncReplicas(set), backedUp: set.Spec.TieredStorage.BackupInterval() > 0,
 		unavailable: apiview.Hibernated(set),
 		family:      newFamily(t.EffectiveTopic(), first, state.Image).withOwner(t),

@@ -84,7 +84,7 @@ func topicDiff(s *sample, t *hwv1alpha1.Topic) (d diff) {
 	return d
 }
 
-// reportsISR is false if the conditions say why the counts are incomplete.
+// reportsISR is false if the conditions indicate why the counts are incomplete.
 func reportsISR(t *hwv1alpha1.Topic) bool {
 	c := meta.FindStatusCondition(t.Status.Conditions, hwv1alpha1.TopicInSync)
 	return c != nil && c.Status != metav1.ConditionUnknown
