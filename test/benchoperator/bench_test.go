@@ -99,7 +99,7 @@ func TestParseSizes(t *testing.T) {
 	if sizes, err := parseSizes("1000, 10000"); err != nil || len(sizes) != 2 || sizes[1] != 10000 {
 		t.Errorf("got %v, %v", sizes, err)
 	}
-	for _, text := range []string{"", "0", "1500", "21000", "many"} {
+	for _, text := range []string{",", "0", "1500", "21000", "many"} {
 		if _, err := parseSizes(text); err == nil {
 			t.Errorf("%q was accepted", text)
 		}
