@@ -84,12 +84,12 @@ func TestLagCountsAsFlappingOnPartitionsWithoutAnObject(t *testing.T) {
 	for _, name := range []string{"t", "__consumer_offsets"} {
 		c.MakeTopic(cluster.NewTopic{Name: name, Partitions: 3, ReplicationFactor: 3})
 	}
-	for index, minutesAgo := range [][]time.Duration{{1, 2, 3}, {1, 2, 3, 4}, {1, 2, 60}} {
+	for index, minutesAgo := range [][]int{{1, 2, 3}, {1, 2, 3, 4}, {1, 2, 60}} {
 		for _, ago := range minutesAgo {
 			for _, name := range []string{"t", "__consumer_offsets"} {
 				c.Fact(0, name, nodefact.Fact{
 					Topic: name, Index: int32(index), Replica: 2, Reason: cluster.ReasonLagTimeExceeded,
-					Time: time.Now().Add(-ago * time.Minute),
+					Time: time.Now().Add(-time.Duration(ago) * time.Minute),
 				})
 			}
 		}

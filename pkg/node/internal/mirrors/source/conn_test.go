@@ -18,6 +18,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/highwater-io/highwater/internal/nodeapi"
+	"github.com/highwater-io/highwater/internal/testkit/virtualtime"
 	"github.com/highwater-io/highwater/internal/testkit/wait"
 	"github.com/highwater-io/highwater/pkg/node/internal/mirrors/sourcetest"
 )
@@ -203,7 +204,7 @@ func TestResponseTimesOutOnlyAfterSilenceOrTheLongestTransfer(t *testing.T) {
 			go func() {
 				defer close(ended)
 				for range size {
-					time.Sleep(pause)
+					virtualtime.Sleep(pause)
 					_, _ = server.Write([]byte{1}) // It fails after the timeout.
 				}
 			}()
