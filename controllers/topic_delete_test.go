@@ -1,8 +1,11 @@
 package controllers_test
 
 import (
+	"time"
+
 	. "github.com/onsi/ginkgo/v2"
 	. "github.com/onsi/gomega"
+	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 	"sigs.k8s.io/controller-runtime/pkg/controller/controllerutil"
@@ -11,6 +14,7 @@ import (
 )
 
 var _ = Describe("Deleting", Label("topic"), func() {
+	const finalizer = "replication.highwater.dev/topic"
 	var (
 		f *fixture
 		t *hwv1alpha1.Topic
@@ -21,19 +25,142 @@ var _ = Describe("Deleting", Label("topic"), func() {
 		t = createTopic(ctx, f.newTopic("orders", 3, deletes))
 	})
 	// collect plays the garbage collector's last step.
-	collect := func(ctx SpecContext, finalizer string) {
-		change(ctx, t, func(t *hwv1alpha1.Topic) { controllerutil.RemoveFinalizer(t, finalizer) })
+	collect := func(ctx SpecContext, name string) {
+		change(ctx, t, func(t *hwv1alpha1.Topic) { controllerutil.RemoveFinalizer(t, name) })
 	}
 	eventuallyFinalizers := func(ctx SpecContext, finalizers ...string) {
 		GinkgoHelper()
 		Eventually(func() []string { return f.topics(ctx, api)[0].Finalizers }).Should(Equal(finalizers))
 	}
+	children := func(ctx SpecContext) []hwv1alpha1.Partition { return childrenOf(ctx, t) }
+	deletePartitions := func(ctx SpecContext, namespace string) {
+		GinkgoHelper()
+		Expect(api.DeleteAllOf(ctx, &hwv1alpha1.Partition{}, client.InNamespace(namespace))).To(Succeed())
+	}
+	// orphan deletes t with --cascade=orphan, and plays the garbage collector.
+	orphan := func(ctx SpecContext) {
+		GinkgoHelper()
+		Expect(api.Delete(ctx, t, client.PropagationPolicy(metav1.DeletePropagationOrphan))).To(Succeed())
+		for _, p := range children(ctx) {
+			change(ctx, &p, func(p *hwv1alpha1.Partition) { p.OwnerReferences = nil })
+		}
+		collect(ctx, metav1.FinalizerOrphanDependents)
+	}
+	edit := func(ctx SpecContext, edit func(*hwv1alpha1.TopicSpec)) {
+		GinkgoHelper()
+		change(ctx, t, func(t *hwv1alpha1.Topic) { edit(&t.Spec) })
+	}
+	retains := func(s *hwv1alpha1.TopicSpec) { s.DeletionPolicy = nil }
+	withObjects := func(*hwv1alpha1.TopicSpec) {}
+	keptForLackOfEvidence := func(ctx SpecContext) {
+		GinkgoHelper()
+		eventuallyDeleted(ctx, t)
+		Expect(f.topicRequests()).To(HaveExactElements(HavePrefix("create")))
+		Expect(f.events(ctx, hwv1alpha1.KindTopic, "orders", hwv1alpha1.EventTopicKept)).To(ConsistOf(
+			And(ContainSubstring("--cascade=orphan cannot be ruled out"), HaveSuffix("use kafka-topics --delete"))))
+	}
+
+	DescribeTable("an orphaning Topic and then its orphans keeps the records",
+		func(ctx SpecContext, objects func(*hwv1alpha1.TopicSpec)) {
+			edit(ctx, objects)
+			f.settleTopics(ctx)
+			release := f.holdTopic("orders")
+			orphan(ctx)
+			deletePartitions(ctx, f.namespace)
+			eventuallyDeleted(ctx, f.partition("orders-0", nil))
+			release()
+			keptForLackOfEvidence(ctx)
+		}, Entry("with All", withObjects), Entry("with None", withoutObjects))
+
+	It("an orphaning Topic and its views right after a change to Delete keeps the records", func(ctx SpecContext) {
+		edit(ctx, retains)
+		for index, name := range []string{"first", "second", "third"} {
+			Expect(api.Create(ctx, f.view(name, int32(index)))).To(Succeed())
+		}
+		Eventually(children).WithArguments(ctx).Should(BeEmpty())
+		release := f.holdTopic("orders")
+		edit(ctx, deletes)
+		deletePartitions(ctx, f.namespace)
+		orphan(ctx)
+		release()
+		keptForLackOfEvidence(ctx)
+	})
+
+	DescribeTable("a Topic in the foreground deletes the records after the garbage collector",
+		func(ctx SpecContext, objects func(*hwv1alpha1.TopicSpec)) {
+			edit(ctx, objects)
+			f.settleTopics(ctx)
+			release := f.holdTopic("orders")
+			Expect(api.Delete(ctx, t, client.PropagationPolicy(metav1.DeletePropagationForeground))).To(Succeed())
+			deletePartitions(ctx, f.namespace)
+			Consistently(children, 3*time.Second).WithArguments(ctx).Should(HaveLen(1), "beyond the grace period")
+			release()
+			Eventually(children).WithArguments(ctx).Should(BeEmpty(), "the garbage collector waits for this")
+			Expect(f.hasKafkaTopic("orders")).To(BeFalse())
+			Expect(f.allEvents(ctx)).NotTo(ContainElement(HaveField("Reason", hwv1alpha1.EventTopicKept)))
+			collect(ctx, metav1.FinalizerDeleteDependents)
+			eventuallyDeleted(ctx, t)
+		}, Entry("with All", withObjects), Entry("with None", withoutObjects))
+
+	It("a Topic right after a change to Delete deletes the records, also in several batches", func(ctx SpecContext) {
+		edit(ctx, func(s *hwv1alpha1.TopicSpec) { s.DeletionPolicy, s.Partitions = nil, 130 })
+		eventuallyApplied(ctx, t)
+		Expect(children(ctx)).To(HaveEach(HaveField("Finalizers", BeEmpty())))
+		release := f.holdTopic("orders")
+		edit(ctx, deletes)
+		Expect(api.Delete(ctx, t)).To(Succeed())
+		release()
+		eventuallyDeleted(ctx, t)
+		Expect(f.hasKafkaTopic("orders")).To(BeFalse())
+		Eventually(children).WithArguments(ctx).Should(BeEmpty())
+	})
+
+	It("a Topic's finalizer by hand releases its Partitions and keeps the records", func(ctx SpecContext) {
+		f.holdTopic("orders")
+		Expect(api.Delete(ctx, t, client.PropagationPolicy(metav1.DeletePropagationForeground))).To(Succeed())
+		deletePartitions(ctx, f.namespace)
+		collect(ctx, finalizer)
+		Eventually(children).WithArguments(ctx).Should(BeEmpty())
+		Expect(f.hasKafkaTopic("orders")).To(BeTrue())
+		collect(ctx, metav1.FinalizerDeleteDependents)
+	})
+
+	Context("as a tenant", func() {
+		var shop tenantFixture
+		BeforeEach(func(ctx SpecContext) {
+			shop = f.newTenant(ctx, "shop")
+			f.grant(ctx, shop.entry())
+			t = createTopic(ctx, shop.topic("shop.orders", 1, deletes))
+			Expect(children(ctx)).To(ConsistOf(HaveField("Finalizers", ConsistOf(finalizer))))
+		})
+		finalizers := func(ctx SpecContext) []string { return shop.getPartition(ctx, "shop.orders-0").Finalizers }
+
+		It("the namespace deletes the records, even if the Partitions go first", func(ctx SpecContext) {
+			Expect(api.Delete(ctx, &corev1.Namespace{ObjectMeta: metav1.ObjectMeta{Name: t.Namespace}})).To(Succeed())
+			deletePartitions(ctx, t.Namespace)
+			Consistently(children, 3*time.Second).WithArguments(ctx).Should(HaveLen(1), "beyond the grace period")
+			deleteAndWait(ctx, t)
+			Expect(f.hasKafkaTopic("shop.orders")).To(BeFalse())
+			Eventually(children).WithArguments(ctx).Should(BeEmpty())
+		})
+
+		It("the grant leaves no finalizer", func(ctx SpecContext) {
+			f.grant(ctx)
+			Eventually(finalizers).WithArguments(ctx).Should(BeEmpty())
+		})
+
+		It("a Topic with --cascade=orphan leaves no finalizer", func(ctx SpecContext) {
+			orphan(ctx)
+			Eventually(finalizers).WithArguments(ctx).Should(BeEmpty())
+			Expect(f.hasKafkaTopic("shop.orders")).To(BeTrue())
+		})
+	})
 
 	It("a Topic with Delete deletes its Partitions and the Kafka topic", core, func(ctx SpecContext) {
 		Expect(t.Status.DeletionPolicy).To(Equal(hwv1alpha1.DeletionDelete))
 		deleteAndWait(ctx, t)
 		Expect(f.hasKafkaTopic("orders")).To(BeFalse())
-		Expect(childrenOf(ctx, t)).To(BeEmpty())
+		Eventually(children).WithArguments(ctx).Should(BeEmpty())
 		Expect(f.events(ctx, hwv1alpha1.KindTopic, "orders", hwv1alpha1.EventTopicDeleted)).NotTo(BeEmpty())
 	})
 
@@ -83,7 +210,7 @@ var _ = Describe("Deleting", Label("topic"), func() {
 	It("all Partitions of a Topic keeps the records, whatever their policy, and they come back", func(ctx SpecContext) {
 		release := f.holdTopic("orders")
 		change(ctx, f.getPartition(ctx, "orders-0"), func(p *hwv1alpha1.Partition) {
-			p.Spec.DeletionPolicy, p.Finalizers = ptr(hwv1alpha1.DeletionDelete), []string{"replication.highwater.dev/topic"}
+			p.Spec.DeletionPolicy, p.Finalizers = ptr(hwv1alpha1.DeletionDelete), []string{finalizer}
 		})
 		Expect(api.DeleteAllOf(ctx, &hwv1alpha1.Partition{}, client.InNamespace(f.namespace))).To(Succeed())
 		Eventually(func() []hwv1alpha1.Partition { return childrenOf(ctx, t) }).Should(BeEmpty())

@@ -66,7 +66,7 @@ var _ = Describe("A Topic", Label("topic"), func() {
 		t := createTopic(ctx, f.newTopic("orders", 130, deletes))
 		Expect(t.Status.ReadyPartitions).To(BeEquivalentTo(130))
 		deleteAndWait(ctx, t)
-		Expect(childrenOf(ctx, t)).To(BeEmpty())
+		Eventually(childrenOf).WithArguments(ctx, t).Should(BeEmpty())
 		Expect(f.topicRequests()).To(HaveExactElements(HavePrefix("create orders: 130 partitions"), HavePrefix("delete")))
 	})
 

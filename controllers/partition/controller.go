@@ -100,6 +100,9 @@ func (r *Reconciler) Reconcile(ctx context.Context, request ctrl.Request) (ctrl.
 	if r.Statuses.Behind(&p) {
 		return ctrl.Result{RequeueAfter: 50 * time.Millisecond}, nil
 	}
+	if isTenantsOrphanedWitness(&p) {
+		return retryConflict(ctrl.Result{}, r.removeFinalizer(ctx, &p))
+	}
 	if needsFinalizer(&p) {
 		if wait := r.arrivals.wait(&p, time.Now()); wait > 0 {
 			return ctrl.Result{RequeueAfter: wait}, nil
@@ -118,12 +121,13 @@ func (r *Reconciler) Reconcile(ctx context.Context, request ctrl.Request) (ctrl.
 	if i := slices.IndexFunc(siblings, func(s hwv1alpha1.Partition) bool { return s.UID == p.UID }); i >= 0 {
 		siblings[i] = p
 	}
-	var result ctrl.Result
 	if p.DeletionTimestamp.IsZero() {
-		result, err = r.keep(ctx, &p, set, denied, siblings)
-	} else {
-		result, err = r.finish(ctx, &p, set, siblings)
+		return retryConflict(r.keep(ctx, &p, set, denied, siblings))
 	}
+	return retryConflict(r.finish(ctx, &p, set, siblings))
+}
+
+func retryConflict(result ctrl.Result, err error) (ctrl.Result, error) {
 	if apierrors.IsConflict(err) {
 		return ctrl.Result{RequeueAfter: 50 * time.Millisecond}, nil
 	}

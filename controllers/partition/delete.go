@@ -20,7 +20,7 @@ import (
 	"github.com/highwater-io/highwater/internal/operator/tenancy"
 )
 
-// finalizer lets the operator delete the topic with its last Partition.
+// finalizer lets the operator delete the topic with its last Partition. A Topic adds it to its witness.
 const finalizer = "replication.highwater.dev/topic"
 
 // deletePatience bounds how long an unreachable cluster delays the removal of the finalizer. It counts from this
@@ -39,6 +39,9 @@ func (r *Reconciler) finish(ctx context.Context, cached *hwv1alpha1.Partition, s
 		r.deletionStarts.Delete(cached.UID)
 		return ctrl.Result{}, nil
 	}
+	if p.OwningTopic() != nil {
+		return r.finishWitness(ctx, p)
+	}
 	// The cache has seen p's deletion, so it has also seen every sibling created before that.
 	members := membersOf(p, siblings).with(p)
 	if p.IsView() { // It has the finalizer from an earlier release, and no policy to hand over.
@@ -55,13 +58,17 @@ func (r *Reconciler) finish(ctx context.Context, cached *hwv1alpha1.Partition, s
 		return ctrl.Result{}, err
 	}
 	// The optimistic lock repeats the handover if the policy was edited meanwhile.
-	changed := p.DeepCopy()
-	controllerutil.RemoveFinalizer(changed, finalizer)
-	if err := r.patch(ctx, p, changed); err != nil {
+	if err := r.removeFinalizer(ctx, p); err != nil {
 		return ctrl.Result{}, err
 	}
 	r.deletionStarts.Delete(p.UID)
 	return ctrl.Result{}, nil
+}
+
+func (r *Reconciler) removeFinalizer(ctx context.Context, p *hwv1alpha1.Partition) error {
+	changed := p.DeepCopy()
+	controllerutil.RemoveFinalizer(changed, finalizer)
+	return r.patch(ctx, p, changed)
 }
 
 // liveReader bypasses the cache. A Reconciler that runs without a manager has only its Client.

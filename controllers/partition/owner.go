@@ -41,7 +41,7 @@ func (r *Reconciler) WatchTopics(informers cache.Cache) error {
 		},
 		UpdateFunc: func(ctx context.Context, e event.TypedUpdateEvent[*hwv1alpha1.Topic], q queue) {
 			if before, after := e.ObjectOld, e.ObjectNew; before.UID != after.UID ||
-				before.Generation != after.Generation ||
+				before.Generation != after.Generation || !slices.Equal(before.Finalizers, after.Finalizers) ||
 				before.Status.Origin != after.Status.Origin || before.Status.TopicID != after.Status.TopicID {
 				members(ctx, before, q)
 				members(ctx, after, q)

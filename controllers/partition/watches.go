@@ -41,7 +41,7 @@ func (r *Reconciler) ofPartition() handler.EventHandler {
 			}
 		},
 		DeleteFunc: func(ctx context.Context, e event.DeleteEvent, q queue) {
-			// A Topic's Partitions have no finalizer, so no reconciliation sees their deletion.
+			// Most of a Topic's Partitions have no finalizer, so no reconciliation sees their deletion.
 			p := e.Object.(*hwv1alpha1.Partition)
 			r.shrinks.drop(p.UID)
 			r.Statuses.Forget(p.UID)

@@ -55,15 +55,15 @@ func inStep(t *hwv1alpha1.Topic, p *hwv1alpha1.Partition) bool {
 // syncChildren creates missing Partitions, updates the others and deletes duplicate and surplus ones. It returns the
 // first obstacle. An invalid spec is not passed on, so the Partitions keep serving with the previous one.
 func (r *Reconciler) syncChildren(ctx context.Context, o observed) (obstacle rejection, err error) {
-	if o.outsideGrant() != nil {
-		return rejection{}, nil
+	if obstacle, err = r.syncWitness(ctx, o); err != nil || o.outsideGrant() != nil {
+		return obstacle, err
 	}
 	for _, p := range o.duplicates {
-		if obstacle, err = classify(r.deleteChild(ctx, p), "delete", p.Name); err != nil {
-			return rejection{}, err
-		}
 		if obstacle.reason != "" {
 			break
+		}
+		if obstacle, err = classify(r.deleteChild(ctx, p), "delete", p.Name); err != nil {
+			return rejection{}, err
 		}
 	}
 	_, invalid := partition.TopicConfigs(o.t)
@@ -77,7 +77,7 @@ func (r *Reconciler) syncChildren(ctx context.Context, o observed) (obstacle rej
 			failed, err = classify(client.IgnoreNotFound(r.Client.Delete(ctx, p.DeepCopy(), unchanged)), "delete",
 				p.Name)
 		case p == nil && mayCreate && o.wantsChild(index):
-			failed, err = r.createChild(ctx, o.t, index)
+			failed, err = r.createChild(ctx, o, index)
 			mayCreate = failed.reason != hwv1alpha1.ReasonResourceRejected // A quota would reject the rest too.
 		case p != nil && invalid == nil && p.DeletionTimestamp.IsZero() && !inStep(o.t, p):
 			failed, err = r.updateChild(ctx, o.t, p)
@@ -96,13 +96,18 @@ func (r *Reconciler) syncChildren(ctx context.Context, o observed) (obstacle rej
 	return obstacle, nil
 }
 
-func (r *Reconciler) createChild(ctx context.Context, t *hwv1alpha1.Topic, index int32) (rejection, error) {
+func (r *Reconciler) createChild(ctx context.Context, o observed, index int32) (rejection, error) {
+	t := o.t
 	names := childNames(t, index)
 	for _, name := range names {
 		var holder hwv1alpha1.Partition
 		switch err := r.Client.Get(ctx, client.ObjectKey{Namespace: t.Namespace, Name: name}, &holder, client.UnsafeDisableDeepCopy); {
 		case apierrors.IsNotFound(err):
-			return classify(r.Client.Create(ctx, newChild(t, index, name)), "create", name)
+			child := newChild(t, index, name)
+			if index == o.witness() {
+				child.Finalizers = []string{finalizer}
+			}
+			return classify(r.Client.Create(ctx, child), "create", name)
 		case err != nil:
 			return rejection{}, fmt.Errorf("read Partition %s: %w", name, err)
 		case metav1.IsControlledBy(&holder, t) && holder.ReplicaSetKey() != t.ReplicaSetKey():

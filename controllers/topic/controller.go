@@ -23,7 +23,7 @@ import (
 	"github.com/highwater-io/highwater/internal/operator/tenancy"
 )
 
-// finalizer lets the operator apply the deletion policy.
+// finalizer lets the operator apply the deletion policy. The Topic's witness has it too.
 const finalizer = "replication.highwater.dev/topic"
 
 // Delays before the next reconciliation, unless a watch triggers it earlier.
@@ -75,9 +75,9 @@ func (r *Reconciler) Reconcile(ctx context.Context, request ctrl.Request) (ctrl.
 	case !t.DeletionTimestamp.IsZero():
 		again, err = r.finalize(ctx, t)
 	case needs && !has:
-		err = r.editFinalizers(ctx, t, controllerutil.AddFinalizer)
+		_, err = editFinalizers(ctx, r.Client, t, controllerutil.AddFinalizer)
 	case has && !needs:
-		err = r.editFinalizers(ctx, t, controllerutil.RemoveFinalizer)
+		_, err = editFinalizers(ctx, r.Client, t, controllerutil.RemoveFinalizer)
 	default:
 		t.Status.Conditions = report.OwnConditions(hwv1alpha1.KindTopic, t.Status.Conditions)
 		again, err = r.reconcile(ctx, t)
@@ -91,10 +91,19 @@ func (r *Reconciler) Reconcile(ctx context.Context, request ctrl.Request) (ctrl.
 	return ctrl.Result{RequeueAfter: again}, nil
 }
 
-func (r *Reconciler) editFinalizers(ctx context.Context, t *hwv1alpha1.Topic, edit func(client.Object, string) bool) error {
-	changed := t.DeepCopy()
-	edit(changed, finalizer)
-	return client.IgnoreNotFound(r.Client.Patch(ctx, changed, client.MergeFromWithOptions(t, client.MergeFromWithOptimisticLock{})))
+type finalizerEdit func(client.Object, string) (changed bool)
+
+// editFinalizers returns the object as it is stored afterwards, or unchanged if the write fails.
+func editFinalizers[T client.Object](ctx context.Context, c client.Client, object T, edit finalizerEdit) (T, error) {
+	changed := object.DeepCopyObject().(T)
+	if !edit(changed, finalizer) {
+		return object, nil
+	}
+	patch := client.MergeFromWithOptions(object, client.MergeFromWithOptimisticLock{})
+	if err := c.Patch(ctx, changed, patch); err != nil {
+		return object, client.IgnoreNotFound(err)
+	}
+	return changed, nil
 }
 
 // reconcile returns when to run again at the latest, or 0 to wait for a change.

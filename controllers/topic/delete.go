@@ -19,7 +19,7 @@ import (
 )
 
 // finalize deletes the Partitions of a deleted Topic, then the Kafka topic if the policy allows it. It reads the Topic
-// and the related objects from the API server, because a stale policy or a missed object could destroy records.
+// and then the related objects from the API server, because a stale policy or a missed object could destroy records.
 func (r *Reconciler) finalize(ctx context.Context, cached *hwv1alpha1.Topic) (again time.Duration, err error) {
 	t := &hwv1alpha1.Topic{}
 	if err := r.Live.Get(ctx, client.ObjectKeyFromObject(cached), t); client.IgnoreNotFound(err) != nil {
@@ -37,7 +37,11 @@ func (r *Reconciler) finalize(ctx context.Context, cached *hwv1alpha1.Topic) (ag
 		return 0, err
 	}
 	if !orphaning(t) {
-		// The Partitions go first, so that they do not report the topic as deleted elsewhere.
+		if err := r.holdWitness(ctx, o); err != nil {
+			return 0, err
+		}
+		// The Partitions go first, so that they do not report the topic as deleted elsewhere. The witness stays
+		// terminating until t has lost its finalizer.
 		if again, err := r.deleteChildren(ctx, o); err != nil || again > 0 {
 			return again, err
 		}
@@ -61,16 +65,17 @@ func (r *Reconciler) finalize(ctx context.Context, cached *hwv1alpha1.Topic) (ag
 	if err := r.Events.Write(ctx, hwv1alpha1.KindTopic, t, planned.events...); err != nil {
 		return 0, err
 	}
-	return 0, r.editFinalizers(ctx, t, controllerutil.RemoveFinalizer)
+	_, err = editFinalizers(ctx, r.Client, t, controllerutil.RemoveFinalizer)
+	return 0, err
 }
 
 func (r *Reconciler) deleteKafkaTopic(ctx context.Context, admin cluster.Admin, d deletion, id ident.UUID) (deletionPlan, error) {
-	// Deleting the Partitions can take seconds, in which a user may have changed the policy.
+	// Deleting the Partitions can take seconds, in which a user may have changed the policy or the cascade.
 	var latest hwv1alpha1.Topic
 	if err := r.Live.Get(ctx, client.ObjectKeyFromObject(d.t), &latest); client.IgnoreNotFound(err) != nil {
 		return deletionPlan{}, fmt.Errorf("read Topic %s: %w", d.t.Name, err)
 	}
-	if latest.UID != d.t.UID || latest.Generation != d.t.Generation || orphaning(&latest) {
+	if latest.ResourceVersion != d.t.ResourceVersion {
 		return deletionPlan{retry: true}, nil
 	}
 	if current, err := tenants.GrantIsCurrent(ctx, r.Live, d.t, d.set); err != nil || !current {

@@ -42,8 +42,8 @@ func deletionRequested(t *hwv1alpha1.Topic) bool {
 	return t.Spec.DeletionPolicy != nil && *t.Spec.DeletionPolicy == hwv1alpha1.DeletionDelete
 }
 
-// orphaning reports whether t was deleted with --cascade=orphan. Once the garbage collector has removed this finalizer,
-// the orphans count as foreign Partitions; see witness.
+// orphaning reports whether t was deleted with --cascade=orphan. The garbage collector may have removed this
+// finalizer already; see witness.
 func orphaning(t *hwv1alpha1.Topic) bool {
 	return slices.Contains(t.Finalizers, metav1.FinalizerOrphanDependents)
 }
@@ -64,12 +64,12 @@ func (d deletion) plan() deletionPlan {
 		return d.report(hwv1alpha1.EventTopicDeleted, false, fmt.Sprintf("with id %s no longer exists in this cluster", t.Status.TopicID))
 	case topic == nil:
 		return deletionPlan{retry: d.waited < createGracePeriod}
-	case !recorded && !d.createdEarlier(topic):
-		return d.keep("the operator cannot confirm that it created it")
+	case !recorded:
+		return d.keep("the Topic was deleted before the operator could confirm that it created it")
 	case d.count() > t.Spec.Partitions:
 		return d.keep(fmt.Sprintf("another client has grown it to %d partitions", d.count()))
-	case d.dependsOnWitness() && t.Status.DeletionPolicy != hwv1alpha1.DeletionDelete:
-		return d.keep("status.deletionPolicy was not Delete yet, so the operator cannot rule out --cascade=orphan")
+	case !d.witnessed():
+		return d.keep("the Topic has no Partition from before its deletion, so --cascade=orphan cannot be ruled out")
 	default:
 		return deletionPlan{topic: topic}
 	}

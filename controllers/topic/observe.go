@@ -110,7 +110,9 @@ func (o *observed) setPartitions(all []hwv1alpha1.Partition) {
 				o.views[p.Spec.Index] = p
 			}
 		case !metav1.IsControlledBy(p, o.t):
-			o.foreign = append(o.foreign, p.Name)
+			if p.OwningTopic() == nil || p.DeletionTimestamp.IsZero() { // A witness outlasts its Topic briefly.
+				o.foreign = append(o.foreign, p.Name)
+			}
 		case other == nil:
 			o.children[p.Spec.Index] = p
 		case partition.Older(p, other):

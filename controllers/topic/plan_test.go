@@ -104,6 +104,7 @@ func TestWhichOfTwoTopicsYields(t *testing.T) {
 
 func TestDeletionPlan(t *testing.T) {
 	unreachable := func(o *observed) { o.state.Reach = cluster.Disconnected }
+	childless := func(o *observed) { o.children = nil }
 	restored := func(o *observed) { o.t.Status.TopicID, o.t.Status.ClusterID, o.clusterID = "", "empty", "restored" }
 	for name, c := range map[string]struct {
 		existing *cluster.NewTopic
@@ -112,20 +113,22 @@ func TestDeletionPlan(t *testing.T) {
 		want     string
 	}{
 		"created":                 {existing: orders(3, 2, nil), want: "delete"},
+		"without a Partition":     {existing: orders(3, 2, nil), edit: childless, want: "cannot be ruled out"},
 		"not fully grown":         {existing: orders(2, 2, nil), want: "delete"},
 		"grown by another client": {existing: orders(4, 2, nil), want: "grown it to 4"},
 		"recreated elsewhere":     {existing: orders(3, 2, nil), edit: func(o *observed) { o.t.Status.TopicID = "other" }, want: "no longer exists"},
 		"named by a Partition":    {existing: orders(3, 2, nil), edit: func(o *observed) { o.foreign = []string{"p"} }, want: "Partitions name it: p"},
 		"unreachable":             {existing: orders(3, 2, nil), edit: unreachable, want: "retry"},
 		"unreachable for long":    {existing: orders(3, 2, nil), edit: unreachable, waited: deletePatience + 1, want: "could not be reached"},
-		"unrecorded, its own":     {existing: orders(3, 2, nil), edit: unrecorded, want: "delete"},
-		"unrecorded, another's":   {existing: orders(1, 2, nil), edit: unrecorded, want: "cannot confirm"},
-		"unrecorded, restored":    {existing: orders(3, 2, nil), edit: restored, want: "cannot confirm"},
+		"unrecorded, its own":     {existing: orders(3, 2, nil), edit: unrecorded, want: "could confirm"},
+		"unrecorded, another's":   {existing: orders(1, 2, nil), edit: unrecorded, want: "could confirm"},
+		"unrecorded, restored":    {existing: orders(3, 2, nil), edit: restored, want: "could confirm"},
 		"rejected, another's":     {existing: orders(3, 2, nil), edit: refusedBefore, want: "release"},
 		"request in flight":       {want: "retry"},
 		"never created":           {waited: createGracePeriod, want: "release"},
 	} {
 		d := deletion{observed: created(c.existing), waited: c.waited}
+		d.children = map[int32]*hwv1alpha1.Partition{0: newChild(d.t, 0, "witness")}
 		if c.edit != nil {
 			c.edit(&d.observed)
 		}

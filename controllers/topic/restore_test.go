@@ -261,14 +261,14 @@ func TestACompletedRestoreRepeatsInAClusterWithoutTheTopic(t *testing.T) {
 	}
 }
 
-func TestOnlyItsOwnUnrecordedRestoreIsDeletedWithATopic(t *testing.T) {
+func TestADeletedTopicKeepsAnUnrecordedRestoreThatHasBegun(t *testing.T) {
 	c := newRestoreCase(t)
 	if !c.observe().mayHaveRequest() {
 		t.Error("a request that the metadata does not show yet would stay")
 	}
 	c.begin()
-	if (deletion{observed: c.observe()}).plan().topic == nil {
-		t.Error("its own topic is kept")
+	if (deletion{observed: c.observe()}).plan().topic != nil {
+		t.Error("the topic is deleted, although no Partition rules out an orphaning")
 	}
 	if c.observe().mayHaveRequest() {
 		t.Error("a retained topic would lose its restore point during the restore")

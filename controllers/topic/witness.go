@@ -2,8 +2,13 @@ package topic
 
 import (
 	"cmp"
+	"context"
+	"fmt"
+
+	"sigs.k8s.io/controller-runtime/pkg/controller/controllerutil"
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
+	"github.com/highwater-io/highwater/controllers/internal/stall"
 	"github.com/highwater-io/highwater/controllers/partition"
 )
 
@@ -11,8 +16,9 @@ import (
 const noWitness = -1
 
 // witness returns the index whose Partition a Topic keeps in every mode if its deletion would delete the records. The
-// garbage collector can remove the orphan finalizer before the operator sees it, and an orphaned Partition is then the
-// only trace of --cascade=orphan. A witness displaces a view only if every index has one, and a pin only if all pin.
+// garbage collector can remove the orphan finalizer before the operator sees it, but it removes the owner references
+// first, so only a Partition that the Topic still owns rules out --cascade=orphan. A witness displaces a view only if
+// every index has one, and a pin only if all pin.
 func (o observed) witness() int32 {
 	stored := &o.t.Status
 	if stored.DeletionPolicy != hwv1alpha1.DeletionDelete &&
@@ -37,15 +43,67 @@ func (o observed) awaitsWitness() bool {
 	return index != noWitness && o.child(index) == nil
 }
 
-// dependsOnWitness reports whether the Topic may have no Partition other than its witness. Its status.deletionPolicy is
-// then Delete only while it has one, and the records are deleted only if the stored status shows that.
-func (o observed) dependsOnWitness() bool {
+// witnessed reports whether the Topic owns a Partition that an orphaning deletion would have taken from it. A Partition
+// that exists only as a witness counts once the stored status has recorded it: its creation can race with the deletion,
+// and the garbage collector then misses it.
+func (o observed) witnessed() bool {
 	const none = hwv1alpha1.PartitionObjectsNone
-	return o.partitionObjects() == none || o.t.Status.PartitionObjects == none ||
+	onlyWitness := o.partitionObjects() == none || o.t.Status.PartitionObjects == none ||
 		len(o.views) >= int(cmp.Or(wantedChildren(o.t), o.t.Spec.Partitions))
+	return len(o.children) > 0 && (!onlyWitness || o.t.Status.DeletionPolicy == hwv1alpha1.DeletionDelete)
 }
 
-// hasChild reports whether an orphaning deletion would leave a Partition.
+// syncWitness keeps the finalizer on the witness alone, so that it outlasts a deletion that starts with the Partitions.
+// It updates o.children.
+func (r *Reconciler) syncWitness(ctx context.Context, o observed) (rejection, error) {
+	witness := int32(noWitness)
+	if controllerutil.ContainsFinalizer(o.t, finalizer) {
+		witness = o.witness()
+	}
+	if witness != noWitness {
+		if o.child(witness) == nil {
+			return rejection{}, nil
+		}
+		if err := r.editChildFinalizers(ctx, o, witness, controllerutil.AddFinalizer); err != nil {
+			return classify(err, "update", o.children[witness].Name)
+		}
+	}
+	for index, p := range o.children {
+		if index != witness && o.child(index) != nil && controllerutil.ContainsFinalizer(p, finalizer) {
+			return classify(r.editChildFinalizers(ctx, o, index, controllerutil.RemoveFinalizer), "update", p.Name)
+		}
+	}
+	return rejection{}, nil
+}
+
+// holdWitness adds the finalizer to a Partition of a deleted Topic if none has it, as after a last-moment change to
+// Delete. If the API server rejects that, the Topic has its evidence only for this reconciliation.
+func (r *Reconciler) holdWitness(ctx context.Context, o observed) error {
+	witness := int32(noWitness)
+	for index, p := range o.children {
+		if controllerutil.ContainsFinalizer(p, finalizer) {
+			return nil
+		}
+		if o.child(index) != nil {
+			witness = max(witness, index)
+		}
+	}
+	if witness == noWitness || o.witness() == noWitness {
+		return nil
+	}
+	err := r.editChildFinalizers(ctx, o, witness, controllerutil.AddFinalizer)
+	if err != nil && (!stall.IsRejection(err) || stall.IsServerError(err)) {
+		return fmt.Errorf("update Partition %s: %w", o.children[witness].Name, err)
+	}
+	return nil
+}
+
+func (r *Reconciler) editChildFinalizers(ctx context.Context, o observed, index int32, edit finalizerEdit) (err error) {
+	o.children[index], err = editFinalizers(ctx, r.Client, o.children[index], edit)
+	return err
+}
+
+// hasChild reports whether the Topic has a Partition that is not being deleted.
 func (o observed) hasChild() bool {
 	for index := range o.children {
 		if o.child(index) != nil {

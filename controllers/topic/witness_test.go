@@ -1,6 +1,7 @@
 package topic
 
 import (
+	"slices"
 	"testing"
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -35,6 +36,7 @@ func TestTheOldWitnessStaysUntilTheNewOneExists(t *testing.T) {
 	o := created(orders(3, 2, nil))
 	o.t.Spec.PartitionObjects = hwv1alpha1.PartitionObjectsNone
 	old := newChild(o.t, 0, "old")
+	o.t.Finalizers, old.Finalizers = []string{finalizer}, []string{finalizer}
 	api := fakeAPI(t, old)
 	o.children, o.views = map[int32]*hwv1alpha1.Partition{0: old}, map[int32]*hwv1alpha1.Partition{0: view()}
 	for _, want := range []int{2, 1} {
@@ -47,6 +49,9 @@ func TestTheOldWitnessStaysUntilTheNewOneExists(t *testing.T) {
 		}
 		for _, p := range stored.Items {
 			o.children[p.Spec.Index] = &p
+		}
+		if !slices.ContainsFunc(stored.Items, func(p hwv1alpha1.Partition) bool { return len(p.Finalizers) > 0 }) {
+			t.Errorf("none of %d Partitions has the finalizer", want)
 		}
 	}
 }
@@ -62,7 +67,8 @@ func TestRecordsStayUntilTheStatusHasRecordedAWitness(t *testing.T) {
 				o.children = map[int32]*hwv1alpha1.Partition{0: newChild(o.t, 0, "witness")}
 			}
 			o.t.Status = status(o, rejection{}, outcome{}, rejection{}, metav1.Unix(200, 0))
-			o.children = nil // A foreground deletion has removed it.
+			// If it is new, the garbage collector may have missed it.
+			o.children = map[int32]*hwv1alpha1.Partition{0: newChild(o.t, 0, "witness")}
 			if planned := (deletion{observed: o}).plan(); (planned.topic != nil) != exists {
 				t.Errorf("%s, witness %t: got %+v", name, exists, planned)
 			}
