@@ -67,7 +67,9 @@ var _ = Describe("Deleting", Label("topic"), func() {
 			release := f.holdTopic("orders")
 			orphan(ctx)
 			deletePartitions(ctx, f.namespace)
-			eventuallyDeleted(ctx, f.partition("orders-0", nil))
+			for _, name := range []string{"orders-0", "orders-1", "orders-2"} {
+				eventuallyDeleted(ctx, f.partition(name, nil))
+			}
 			release()
 			keptForLackOfEvidence(ctx)
 		}, Entry("with All", withObjects), Entry("with None", withoutObjects))
