@@ -21,6 +21,7 @@ import (
 	"github.com/highwater-io/highwater/pkg/metadata"
 	"github.com/highwater-io/highwater/pkg/node/exec"
 	"github.com/highwater-io/highwater/pkg/node/internal/config"
+	"github.com/highwater-io/highwater/pkg/node/internal/fetchtag"
 	"github.com/highwater-io/highwater/pkg/node/internal/nodetest"
 	"github.com/highwater-io/highwater/pkg/node/internal/replicas/fetcher"
 	"github.com/highwater-io/highwater/pkg/replication"
@@ -29,7 +30,7 @@ import (
 )
 
 // followTest has a leader, node 0, and a follower, node 1, connected by a socket. The leader delays a fetch for an
-// hour, so any earlier result did not wait for that fetch.
+// hour, so any earlier result did not wait for that fetch. It declines pipelining, which a busy machine would trigger.
 type followTest struct {
 	t                *testing.T
 	leader, follower *testBroker
@@ -108,6 +109,7 @@ func (f *followTest) topic(name string, id ident.UUID, partitions int32, change 
 
 func (f *followTest) handle(req *wire.Request) {
 	body := req.Body.(*kmsg.FetchRequest)
+	fetchtag.SetWindow(&body.UnknownTags, 0)
 	f.mu.Lock()
 	f.requests = append(f.requests, body)
 	var held <-chan struct{}
