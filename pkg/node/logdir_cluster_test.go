@@ -63,7 +63,7 @@ func newMemCluster(t *testing.T, combined bool, nodes int) (*testCluster, *memDi
 }
 
 // onMemory starts nodes that have their disks in memory: one voter with id 1000, unless the data nodes vote.
-func (c *testCluster) onMemory(combined bool, nodes int) *memDisks {
+func (c *testCluster) onMemory(combined bool, nodes int, changes ...func(*Config)) *memDisks {
 	c.t.Helper()
 	disks := &memDisks{mem: map[ident.NodeID]*vfs.Mem{}, faults: map[ident.NodeID]func(op, path string) error{}}
 	if !combined {
@@ -78,6 +78,9 @@ func (c *testCluster) onMemory(combined bool, nodes int) *memDisks {
 			c.vote(&config)
 		}
 		c.holdData(&config)
+		for _, change := range changes {
+			change(&config)
+		}
 		c.add(config)
 		c.nodes[config.NodeID].disk = disks.add(config.NodeID)
 	}

@@ -13,6 +13,8 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kgo"
 
+	"github.com/highwater-io/highwater/internal/testkit/delayproxy"
+	"github.com/highwater-io/highwater/internal/testkit/testaddr"
 	"github.com/highwater-io/highwater/pkg/ident"
 	"github.com/highwater-io/highwater/pkg/replication"
 	"github.com/highwater-io/highwater/pkg/vfs"
@@ -99,11 +101,24 @@ func TestLeadershipLeavesASlowDiskBeforeTheISRShrinks(t *testing.T) {
 }
 
 // A write holds its replica's mutex, which a flush does not: a fetch for many partitions meets one after the other.
+// The follower connects only once the writes are slow, so its first request has all partitions.
 func TestSlowWritesToManyPartitionsAreNoticed(t *testing.T) {
 	t.Parallel()
 	const partitions = 24
 	c := emptyCluster(t)
-	disks := c.onMemory(false, 2)
+	address := testaddr.Free(t)
+	connect := func(listener string) *delayproxy.Proxy {
+		proxy, err := delayproxy.Start(address, listener, 0)
+		c.must(err)
+		t.Cleanup(proxy.Close)
+		return proxy
+	}
+	var proxy *delayproxy.Proxy
+	disks := c.onMemory(false, 2, func(config *Config) {
+		if config.NodeID == 0 {
+			proxy, config.AdvertisedInternal = connect(config.InternalListener), address
+		}
+	})
 	ctx, cancel := context.WithCancel(t.Context())
 	var producing sync.WaitGroup
 	defer producing.Wait()
@@ -116,6 +131,7 @@ func TestSlowWritesToManyPartitionsAreNoticed(t *testing.T) {
 	for _, topic := range topics {
 		c.moved(topic, 0, 1)
 	}
+	proxy.Close()
 	var writes atomic.Uint64
 	disks.breaks(0, func(op, path string) error { // not all in step
 		millis := 600 + rand.New(rand.NewPCG(1, writes.Add(1))).IntN(400)
@@ -130,6 +146,13 @@ func TestSlowWritesToManyPartitionsAreNoticed(t *testing.T) {
 			}
 		})
 	}
+	c.eventually("slow writes", func() error {
+		if n := writes.Load(); n < 2*partitions {
+			return fmt.Errorf("%d writes", n)
+		}
+		return nil
+	})
+	connect(c.nodes[0].config.InternalListener)
 	c.eventually("node 0 asks to lead nothing", func() error {
 		if got, err := c.metric(0, "highwater_slow_leader"); err != nil || got != 1 {
 			return fmt.Errorf("highwater_slow_leader is %v: %w", got, err)

@@ -101,13 +101,17 @@ func (op *fetchOp) look(in *loop.Inline) bool {
 		op.lookAt(image, rack, p, l, total, in)
 		total += l.bytes
 		enough = enough || l.tells() || total >= op.minBytes
-		if enough && !op.full && r.broker.clock.Now() >= limit {
+		if enough && op.mayOmit() && r.broker.clock.Now() >= limit {
 			op.endRound(i + 1)
 			break
 		}
 	}
 	return enough
 }
+
+// mayOmit reports whether the response can leave partitions to the next one. Kafka's fetchers reject a response to a
+// full request that lacks a partition, but a follower that sends a window accepts it.
+func (op *fetchOp) mayOmit() bool { return !op.full || op.reader.session && op.window > 0 }
 
 // endRound leaves all but the first n partitions of the round to the next request, where they come first.
 func (op *fetchOp) endRound(n int) {

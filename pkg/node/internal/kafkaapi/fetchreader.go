@@ -179,7 +179,7 @@ func (r *fetchReader) close() {
 	}
 	r.mu.Unlock()
 	if !busy {
-		r.unparkAll()
+		go r.unparkAll() // it waits for each replica's write, which must not delay the session that replaces this one
 	}
 }
 

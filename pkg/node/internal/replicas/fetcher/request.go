@@ -47,7 +47,7 @@ func (l *fetchLoop) message(r *replication.ReaderRequest[Replica], maxBytes int)
 	}
 	req.MinBytes, req.MaxBytes = 1, int32(maxBytes)
 	req.SessionID, req.SessionEpoch = r.SessionID, r.SessionEpoch
-	if l.measures() {
+	if l.measures() || r.Full() {
 		fetchtag.SetWindow(&req.UnknownTags, l.pipeline.window)
 	}
 	topics := map[ident.UUID]int{}
