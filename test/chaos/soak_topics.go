@@ -77,6 +77,15 @@ func (t *topicChurn) useTopicObject(ctx context.Context, namespace, name string)
 	if err := t.writeAndRead(limited, name); err != nil {
 		return fmt.Errorf("topic %s: %w", name, err)
 	}
+	if err := t.Eventually(ctx, within, func(ctx context.Context) error {
+		err := t.Client.Get(ctx, client.ObjectKeyFromObject(topic), topic)
+		if err == nil && topic.Status.DeletionPolicy != hwv1alpha1.DeletionDelete {
+			return fmt.Errorf("the deletion policy of Topic %s is %q", name, topic.Status.DeletionPolicy)
+		}
+		return err
+	}); err != nil {
+		return err
+	}
 	if err := t.Client.Delete(ctx, topic); err != nil {
 		return err
 	}
