@@ -357,8 +357,8 @@ type PartitionCounts struct {
 	// +optional
 	Reassigning int32 `json:"reassigning"`
 
-	// unmanaged is the number of partitions without a Topic or Partition object, not counting internal topics such as
-	// __consumer_offsets.
+	// unmanaged is the number of partitions that no Topic, Partition or Mirror manages, not counting internal topics
+	// such as __consumer_offsets.
 	// +required
 	Unmanaged int32 `json:"unmanaged"`
 }

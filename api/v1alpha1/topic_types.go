@@ -123,7 +123,7 @@ type TopicStatus struct {
 	// +optional
 	Origin Origin `json:"origin,omitempty"`
 
-	// deletionPolicy is the effective policy: Retain for an adopted topic, otherwise that of the spec.
+	// deletionPolicy is the effective policy: Retain if the topic is adopted or has no Partition, otherwise the spec's.
 	// +optional
 	DeletionPolicy DeletionPolicy `json:"deletionPolicy,omitempty"`
 

@@ -5667,8 +5667,8 @@ spec:
                     type: integer
                   unmanaged:
                     description: |-
-                      unmanaged is the number of partitions without a Topic or Partition object, not counting internal topics such as
-                      __consumer_offsets.
+                      unmanaged is the number of partitions that no Topic, Partition or Mirror manages, not counting internal topics
+                      such as __consumer_offsets.
                     format: int32
                     maximum: 2147483647
                     minimum: -2147483648

@@ -419,8 +419,8 @@ spec:
                   the topic; all others have their defaults.
                 type: object
               deletionPolicy:
-                description: 'deletionPolicy is the effective policy: Retain for an
-                  adopted topic, otherwise that of the spec.'
+                description: 'deletionPolicy is the effective policy: Retain if the
+                  topic is adopted or has no Partition, otherwise the spec''s.'
                 enum:
                 - Retain
                 - Delete
