@@ -27,7 +27,7 @@ func status(o observed, rejected rejection, sent outcome, obstacle rejection, no
 		next.ClusterID = o.clusterID
 	}
 	if deletionRequested(t) && next.Origin == hwv1alpha1.OriginCreated && !o.outranked && o.outsideGrant() == nil &&
-		o.hasChild() {
+		o.hasWitness() {
 		next.DeletionPolicy = hwv1alpha1.DeletionDelete
 	}
 

@@ -43,14 +43,28 @@ func (o observed) awaitsWitness() bool {
 	return index != noWitness && o.child(index) == nil
 }
 
-// witnessed reports whether the Topic owns a Partition that an orphaning deletion would have taken from it. A Partition
-// that exists only as a witness counts once the stored status has recorded it: its creation can race with the deletion,
-// and the garbage collector then misses it.
+// witnessed reports whether the Topic owns a Partition that an orphaning deletion would have taken from it. The garbage
+// collector misses one whose creation races with the deletion. Timestamps only have seconds, so a Partition that exists
+// only as a witness must also have been recorded in the stored status.
 func (o observed) witnessed() bool {
 	const none = hwv1alpha1.PartitionObjectsNone
 	onlyWitness := o.partitionObjects() == none || o.t.Status.PartitionObjects == none ||
 		len(o.views) >= int(cmp.Or(wantedChildren(o.t), o.t.Spec.Partitions))
-	return len(o.children) > 0 && (!onlyWitness || o.t.Status.DeletionPolicy == hwv1alpha1.DeletionDelete)
+	if onlyWitness && o.t.Status.DeletionPolicy != hwv1alpha1.DeletionDelete {
+		return false
+	}
+	for _, p := range o.children {
+		if !o.t.DeletionTimestamp.Before(&p.CreationTimestamp) {
+			return true
+		}
+	}
+	return false
+}
+
+// hasWitness reports whether status.deletionPolicy can be Delete. A recorded witness counts until it is gone, because
+// the deletion of a namespace can reach it before the Topic.
+func (o observed) hasWitness() bool {
+	return o.hasChild() || len(o.children) > 0 && o.t.Status.DeletionPolicy == hwv1alpha1.DeletionDelete
 }
 
 // syncWitness keeps the finalizer on the witness alone, so that it outlasts a deletion that starts with the Partitions.

@@ -75,3 +75,19 @@ func TestRecordsStayUntilTheStatusHasRecordedAWitness(t *testing.T) {
 		}
 	}
 }
+
+func TestAWitnessCountsIfItPrecedesTheDeletionEvenWhileItIsDeleted(t *testing.T) {
+	deleted := metav1.Unix(100, 0)
+	for createdAt, deletes := range map[int64]bool{99: true, 100: true, 101: false} {
+		o := created(orders(3, 2, nil))
+		o.t.Spec.PartitionObjects, o.t.Status.DeletionPolicy = hwv1alpha1.PartitionObjectsNone, hwv1alpha1.DeletionDelete
+		witness := newChild(o.t, 0, "witness")
+		witness.CreationTimestamp, witness.DeletionTimestamp = metav1.Unix(createdAt, 0), &deleted
+		o.children = map[int32]*hwv1alpha1.Partition{0: witness}
+		o.t.Status = status(o, rejection{}, outcome{}, rejection{}, deleted)
+		o.t.DeletionTimestamp = &deleted
+		if planned := (deletion{observed: o}).plan(); (planned.topic != nil) != deletes {
+			t.Errorf("created at %d: got %+v", createdAt, planned)
+		}
+	}
+}
