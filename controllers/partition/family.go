@@ -96,7 +96,9 @@ func (f family) offline(p *hwv1alpha1.Partition) verdict {
 				"instead, or recreate it with managedBy: Topic", f.owner.Name, f.topic)
 	}
 	if holder, outbid := f.outbid[p.UID]; outbid {
-		return deny(hwv1alpha1.ReasonAlreadyClaimed, "the older Partition %s already manages index %d of topic %s", holder.Name, p.Spec.Index, f.topic)
+		return deny(hwv1alpha1.ReasonAlreadyClaimed,
+			"Partition %s manages index %d of topic %s, as the oldest or the first by name of the same second",
+			holder.Name, p.Spec.Index, f.topic)
 	}
 	if err := validateSpec(p); err != nil {
 		return deny(hwv1alpha1.ReasonInvalidSpec, "%v", err)

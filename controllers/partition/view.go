@@ -29,7 +29,8 @@ func (f family) judgeView(p *hwv1alpha1.Partition) verdict {
 		return deny(hwv1alpha1.ReasonInvalidSpec,
 			"with managedBy, the only setting is assignment: move spec.config to the Topic")
 	case f.owner == nil || f.owner.Status.TopicID == "":
-		return deny(hwv1alpha1.ReasonTopicNotFound, "no Topic in this namespace manages topic %s: create one", f.topic)
+		return deny(hwv1alpha1.ReasonTopicNotFound,
+			"no Topic in this namespace manages topic %s of ReplicaSet %s: create one", f.topic, p.Spec.ReplicaSetRef.Name)
 	case !f.views(p):
 		return deny(hwv1alpha1.ReasonTopicNotFound,
 			"Topic %s has no index %d: raise its partitions, or delete this Partition",
