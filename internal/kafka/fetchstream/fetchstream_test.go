@@ -122,3 +122,20 @@ func TestWindowFollowsTheShortestRoundTrip(t *testing.T) {
 		}
 	}
 }
+
+func TestResponsesGrowUntilThePathIsSaturated(t *testing.T) {
+	var r RoundTrip
+	r.Observe(10 * time.Millisecond)
+	for _, c := range []struct {
+		took        time.Duration
+		bytes, want int
+	}{
+		{10 * time.Millisecond, 100, 256 << 10},
+		{30 * time.Millisecond, 256 << 10, 512 << 10},
+		{31 * time.Millisecond, 512 << 10, 512 << 10},
+	} {
+		if got := r.NextBytes(8, c.took, c.bytes); got != c.want {
+			t.Errorf("after %d bytes in %s: got %d, want %d", c.bytes, c.took, got, c.want)
+		}
+	}
+}

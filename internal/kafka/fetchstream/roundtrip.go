@@ -15,6 +15,15 @@ const (
 	spacing = time.Millisecond
 	// minSamples keeps a slow first response, which includes connecting, from deciding the window.
 	minSamples = 4
+
+	// SaturatedWindow keeps a saturated path busy: one response is in transfer, and the next waits.
+	SaturatedWindow = 2
+	// A response of at least largeResponse bytes that takes more than slowFactor round trips shows a saturated path.
+	// A smaller one is late because a process has paused.
+	largeResponse = 128 << 10
+	slowFactor    = 3
+	// firstBurst is what a quiet session lets the leader send before the follower can notice a saturated path.
+	firstBurst = 2 << 20
 )
 
 // RoundTrip estimates the delay of the path to a leader as the shortest one observed. Every sample also includes
@@ -41,4 +50,19 @@ func (r *RoundTrip) Window() int {
 		return 1
 	}
 	return int(max(2, min(r.shortest/spacing, MaxWindow)))
+}
+
+// Saturated reports whether a response was limited by the bandwidth of the path or of the follower's disk. More
+// responses in flight would then only queue, and delay the records of other partitions.
+func (r *RoundTrip) Saturated(sample time.Duration, bytes int) bool {
+	return bytes >= largeResponse && sample > slowFactor*r.shortest
+}
+
+// NextBytes returns the size limit for a request in a window, given the last response. The limit doubles with each
+// full response until the path is saturated.
+func (r *RoundTrip) NextBytes(window int, sample time.Duration, bytes int) int {
+	if !r.Saturated(sample, bytes) {
+		bytes *= 2
+	}
+	return max(bytes, firstBurst/window)
 }

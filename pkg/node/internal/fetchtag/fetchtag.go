@@ -28,6 +28,7 @@ const (
 	stream
 	spanFrom
 	spanNext
+	backlog
 )
 
 // SetLogStartPending adds replication.FetchPosition.LogStartPending to a request.

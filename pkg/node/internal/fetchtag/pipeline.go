@@ -27,6 +27,15 @@ func Held(tags *kmsg.Tags) (time.Duration, bool) {
 	return time.Duration(held), ok
 }
 
+// SetBacklog marks a response after which the leader has further records, so that the next one follows immediately.
+func SetBacklog(tags *kmsg.Tags) { set(tags, backlog, int64(1)) }
+
+// Backlog reports whether SetBacklog has marked a response.
+func Backlog(tags *kmsg.Tags) bool {
+	_, ok := get(tags, backlog)
+	return ok
+}
+
 // SetStream adds a stream to a partition of a request.
 func SetStream(tags *kmsg.Tags, id fetchstream.ID) { set(tags, stream, id) }
 

@@ -290,6 +290,9 @@ func (op *fetchOp) finish(enough bool, in *loop.Inline) {
 		if op.window > 0 && !ended {
 			fetchtag.SetHeld(&resp.UnknownTags, time.Since(op.req.Received))
 		}
+		if op.pipelined() && op.leavesRecords() {
+			fetchtag.SetBacklog(&resp.UnknownTags)
+		}
 		op.reply(&resp)
 	}
 	op.req.Flush()

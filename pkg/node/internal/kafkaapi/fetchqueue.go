@@ -5,6 +5,7 @@ import (
 
 	"github.com/highwater-io/highwater/internal/kafka/fetchstream"
 	"github.com/highwater-io/highwater/pkg/node/internal/fetchtag"
+	"github.com/highwater-io/highwater/pkg/replication"
 )
 
 // A session can have several requests at the leader, which get their responses in order. An ordinary request overtakes the
@@ -59,6 +60,16 @@ func (r *fetchReader) advanceQueue(ended bool) (next *fetchOp, unserved []*fetch
 		next.minBytes = 0
 	}
 	return next, nil
+}
+
+// leavesRecords reports whether a size limit has kept records out of the response.
+func (op *fetchOp) leavesRecords() bool {
+	for i := range op.looked {
+		if l := &op.looked[i]; l.result.Code == replication.None && max(l.result.From, l.through.End) < l.result.Below {
+			return true
+		}
+	}
+	return false
 }
 
 // placeIn records that the result is sent, and marks its place in the partition's stream, if there is one.

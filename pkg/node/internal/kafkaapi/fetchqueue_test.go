@@ -95,6 +95,23 @@ func TestARequestBeyondTheWindowReleasesTheOldest(t *testing.T) {
 	})
 }
 
+func TestOnlyAResponseThatLeavesRecordsAnnouncesAnother(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		s := newSessionTest(t, 1, 2)
+		s.MustWrite("orders", 0, nodetest.OrdersID, "first")
+		s.MustWrite("orders", 0, nodetest.OrdersID, "second")
+		for offset, want := range []bool{true, false} {
+			req := s.session.Request(time.Hour, map[int32]int64{0: int64(offset)})
+			req.MaxBytes = 1
+			fetchtag.SetWindow(&req.UnknownTags, testWindow)
+			resp := (<-s.Send(t.Context(), req)).(*kmsg.FetchResponse)
+			if got := fetchtag.Backlog(&resp.UnknownTags); got != want {
+				t.Errorf("offset %d: the backlog is %t", offset, got)
+			}
+		}
+	})
+}
+
 func TestANewSessionEndsAllPipelinedRequests(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		p := newPipelineTest(t)

@@ -196,7 +196,7 @@ func (l *fetchLoop) delay(now time.Time) time.Duration {
 		return max(wait, l.linger.Sub(now))
 	case pending == 0:
 		return wait
-	case !l.session.Established():
+	case !l.session.Established() || l.pipeline.drains(pending):
 		return never
 	case l.pipeline.sendsAhead(pending) && l.session.Len() > 0:
 		return wait

@@ -19,6 +19,7 @@ type pipeline struct {
 	// The size of the last response's records, and its duration apart from the time that the leader held it.
 	lastBytes int
 	lastTook  time.Duration
+	backlog   bool // the last response has announced another
 	// streams has every replica of a pipelined session, and is empty otherwise.
 	streams    map[Replica]*fetchstream.Receiver
 	lastStream fetchstream.ID
@@ -27,7 +28,17 @@ type pipeline struct {
 func (p *pipeline) on() bool { return p.window > 1 }
 
 // sendsAhead reports whether to add a request to those in flight. An idle session falls back to one.
-func (p *pipeline) sendsAhead(inFlight int) bool { return p.lastBytes > 0 && inFlight < p.window }
+func (p *pipeline) sendsAhead(inFlight int) bool {
+	return p.lastBytes > 0 && inFlight < p.window && !p.congested(inFlight)
+}
+
+// drains reports whether even an acknowledgement waits for the next response. Its request would carry more records, so
+// the queue of a saturated path would never shrink.
+func (p *pipeline) drains(inFlight int) bool { return p.backlog && p.congested(inFlight) }
+
+func (p *pipeline) congested(inFlight int) bool {
+	return inFlight >= fetchstream.SaturatedWindow && p.roundTrip.Saturated(p.lastTook, p.lastBytes)
+}
 
 // continues reports whether a replica's new fetch position belongs to its stream.
 func (p *pipeline) continues(r Replica, position replication.FetchPosition) bool {
@@ -48,7 +59,7 @@ func (p *pipeline) observe(resp *kmsg.FetchResponse, took time.Duration, bytes i
 	} else {
 		p.roundTrip = fetchstream.RoundTrip{} // Kafka, an earlier release, or no session
 	}
-	p.lastBytes = bytes
+	p.lastBytes, p.backlog = bytes, fetchtag.Backlog(&resp.UnknownTags)
 	return p.on() == (p.roundTrip.Window() > 1)
 }
 
@@ -111,10 +122,12 @@ func (l *fetchLoop) streamPosition(
 // responseBytes limits the next response. The pipelined loops share their part of the memory budget equally, but each
 // may have as much in flight as a loop that is not pipelined.
 func (l *fetchLoop) responseBytes() int {
-	if !l.pipeline.on() {
+	p := &l.pipeline
+	if !p.on() {
 		return replicaFetchResponseMaxBytes
 	}
 	loops := max(l.owner.pipelined.Load(), 1)
 	share := max(l.owner.Env.Memory.PipelinedBytes/loops, replicaFetchResponseMaxBytes)
-	return int(min(share/int64(l.pipeline.window+fetchstream.Spare), replicaFetchResponseMaxBytes))
+	limit := int(min(share/int64(p.window+fetchstream.Spare), replicaFetchResponseMaxBytes))
+	return min(limit, p.roundTrip.NextBytes(p.window, p.lastTook, p.lastBytes))
 }
