@@ -68,3 +68,23 @@ func BenchmarkNewIndex(b *testing.B) {
 		})
 	}
 }
+
+// BenchmarkFence fences the last of 6 brokers, which has replicas of half of 100,000 partitions.
+func BenchmarkFence(b *testing.B) {
+	h := newHarness(b, testConfig())
+	h.start(1, 2, 3, 4, 5, 6)
+	for i := range 5000 {
+		d := h.c.CreateTopics(h.now, createRequest(automatic(fmt.Sprintf("t%d", i), 20, 3)))
+		h.next, h.committed = d.CommitOffset, d.Image
+	}
+	broker, _ := h.committed.Broker(6)
+	for b.Loop() {
+		b.StopTimer()
+		if _, err := h.c.BecomeLeader(h.now, 2, h.committed, h.next, false); err != nil {
+			b.Fatal(err)
+		}
+		b.StartTimer()
+		decisions := append(h.c.Unreachable(h.now, broker.ID, broker.Epoch, h.now), h.c.Tick(h.now)...)
+		b.ReportMetric(float64(len(decisions)), "decisions")
+	}
+}

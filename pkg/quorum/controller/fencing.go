@@ -87,15 +87,17 @@ func (c *Controller) settle() []Decision {
 	return decisions
 }
 
+// leaveInactive takes the inactive brokers first. They can need many decisions, and each would otherwise search the
+// active brokers' partitions again.
 func (t *tx) leaveInactive() (done bool) {
 	s := *t.state()
 	for id := range s.index.nodes() {
-		switch {
-		case s.active(id):
-			if !t.leaveOffline(id) {
-				return false
-			}
-		case !t.leaveAll(id, s.departureOf(id)):
+		if !s.active(id) && !t.leaveAll(id, s.departureOf(id)) {
+			return false
+		}
+	}
+	for id := range s.index.nodes() {
+		if s.active(id) && !t.leaveOffline(id) {
 			return false
 		}
 	}

@@ -122,7 +122,8 @@ func roleOf(p *metadata.Partition, node ident.NodeID) role {
 
 // after returns the index of the image that delta made out of the one that x is of.
 func (x index) after(image *metadata.Image, delta *metadata.Delta) index {
-	for _, topic := range delta.DeletedTopics() {
+	deleted := delta.DeletedTopics()
+	for _, topic := range deleted {
 		for i, p := range topic.Partitions() {
 			eachRole(p, func(node ident.NodeID, _ role) {
 				x = x.with(indexKey{node, ident.TopicPartition{Topic: topic.ID, Index: i}}, outOfSync)
@@ -134,14 +135,20 @@ func (x index) after(image *metadata.Image, delta *metadata.Delta) index {
 		if !ok {
 			continue
 		}
-		if before, ok := delta.Base().Partition(tp); ok {
+		before, existed := delta.Base().Partition(tp)
+		if existed {
 			eachRole(before, func(node ident.NodeID, _ role) {
 				if roleOf(now, node) == outOfSync {
 					x = x.with(indexKey{node, tp}, outOfSync)
 				}
 			})
 		}
-		eachRole(now, func(node ident.NodeID, r role) { x = x.with(indexKey{node, tp}, r) })
+		indexed := existed && len(deleted) == 0 // a deletion has removed the entries of its topic ID
+		eachRole(now, func(node ident.NodeID, r role) {
+			if !indexed || roleOf(before, node) != r {
+				x = x.with(indexKey{node, tp}, r)
+			}
+		})
 	}
 	return x
 }
