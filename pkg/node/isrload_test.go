@@ -31,6 +31,7 @@ type slowController struct {
 	to       string
 	delay    time.Duration
 
+	holding  atomic.Bool // delays requests further, until it is cleared
 	requests atomic.Int64
 	running  sync.WaitGroup
 }
@@ -79,11 +80,12 @@ func (s *slowController) serve(ctx context.Context, client net.Conn) {
 		}
 		if int16(binary.BigEndian.Uint16(frame[4:])) == kmsg.AlterPartition.Int16() {
 			s.requests.Add(1)
-			timer := time.NewTimer(s.delay)
-			select {
-			case <-timer.C:
-			case <-ctx.Done():
-				return
+			for waits := true; waits; waits = s.holding.Load() {
+				select {
+				case <-time.After(s.delay):
+				case <-ctx.Done():
+					return
+				}
 			}
 		}
 		if _, err := server.Write(frame); err != nil {
@@ -146,6 +148,7 @@ func TestISRsAreFullAFewRoundsAfterARestart(t *testing.T) {
 		return nil
 	})
 	before := slow.requests.Load()
+	slow.holding.Store(true)
 	c.start(2)
 	began, oldest := time.Now(), 0.0
 	c.eventually("all ISRs are full", func() error {
@@ -156,6 +159,7 @@ func TestISRsAreFullAFewRoundsAfterARestart(t *testing.T) {
 			}
 			oldest = max(oldest, age)
 		}
+		slow.holding.Store(oldest < delay.Seconds()/2) // a slow scrape must not miss the wait
 		v, err := c.metric(1000, "highwater_controller_under_replicated_partitions")
 		if err == nil && v != 0 {
 			err = fmt.Errorf("%v partitions are under-replicated", v)
@@ -167,7 +171,7 @@ func TestISRsAreFullAFewRoundsAfterARestart(t *testing.T) {
 	if requests < 2 || requests > 2*rounds {
 		t.Errorf("%d requests of two leaders, want 2 to %d", requests, 2*rounds)
 	}
-	if oldest < delay.Seconds()/2 || oldest > rounds*delay.Seconds() {
+	if oldest > rounds*delay.Seconds() {
 		t.Errorf("the oldest change waited for %v s by the metric", oldest)
 	}
 	for id := range ident.NodeID(3) {
