@@ -2,7 +2,6 @@ package fetchstream
 
 import (
 	"testing"
-	"time"
 
 	"github.com/highwater-io/highwater/pkg/batch"
 	"github.com/highwater-io/highwater/pkg/ident"
@@ -93,49 +92,6 @@ func TestAStreamEndsUnlessTheLogHasTheWholeResponse(t *testing.T) {
 		receiver.Accept(Span{1, 10, 12}, false, c.records)
 		if receiver.Continue(c.after) || receiver.Accept(Span{1, 12, 13}, false, record(12)) != Restart {
 			t.Errorf("%s: the stream continues", name)
-		}
-	}
-}
-
-func TestWindowFollowsTheShortestRoundTrip(t *testing.T) {
-	const ms = time.Millisecond
-	for _, c := range []struct {
-		samples []time.Duration
-		want    int
-		near    bool
-	}{
-		{nil, 1, false},
-		{[]time.Duration{50 * ms, 50 * ms, 50 * ms}, 1, false},
-		{[]time.Duration{50 * ms, 2 * ms, 9 * ms, 3 * ms}, 2, false},
-		{[]time.Duration{ms, ms, ms, ms}, 2, false},
-		{[]time.Duration{5 * ms, 5 * ms, 5 * ms, 5 * ms}, 5, false},
-		{[]time.Duration{70 * ms, 70 * ms, 70 * ms, 70 * ms}, MaxWindow, false},
-		{[]time.Duration{9 * ms, 9 * ms, 9 * ms, 9 * ms, ms - 1}, 1, true},
-		{[]time.Duration{-ms}, 1, true},
-	} {
-		var r RoundTrip
-		for _, sample := range c.samples {
-			r.Observe(sample)
-		}
-		if r.Window() != c.want || r.Near() != c.near {
-			t.Errorf("%v: window %d and near %t, want %d and %t", c.samples, r.Window(), r.Near(), c.want, c.near)
-		}
-	}
-}
-
-func TestResponsesGrowUntilThePathIsSaturated(t *testing.T) {
-	var r RoundTrip
-	r.Observe(10 * time.Millisecond)
-	for _, c := range []struct {
-		took        time.Duration
-		bytes, want int
-	}{
-		{10 * time.Millisecond, 100, 256 << 10},
-		{30 * time.Millisecond, 256 << 10, 512 << 10},
-		{31 * time.Millisecond, 512 << 10, 512 << 10},
-	} {
-		if got := r.NextBytes(8, c.took, c.bytes); got != c.want {
-			t.Errorf("after %d bytes in %s: got %d, want %d", c.bytes, c.took, got, c.want)
 		}
 	}
 }

@@ -10,6 +10,7 @@ import (
 
 // SetWindow adds to a request the number of the session's requests that the leader may hold. Any value, even 1, also
 // requests the time for which the leader held this one, and accepts a response that omits partitions of a new session.
+// With a MaxBytes of 0, such a request gets no records.
 func SetWindow(tags *kmsg.Tags, requests int) { set(tags, window, int64(requests)) }
 
 // Window returns what SetWindow added, up to fetchstream.MaxWindow, or 0.

@@ -127,7 +127,8 @@ func (op *fetchOp) endRound(n int) {
 func (op *fetchOp) lookAt(image *metadata.Image, rack string, p *readerPart, l *partitionFetchResult, total int, in *loop.Inline) {
 	r := op.reader
 	*l = partitionFetchResult{key: p.Key, answer: wire.NewFetchPartition(p.Key.Index)}
-	l.ask = exec.Fetch{Fetch: p.Look(), MaxBytes: max(0, min(p.MaxBytes, op.maxBytes-total)), MinOne: total == 0}
+	l.ask = exec.Fetch{Fetch: p.Look(), MaxBytes: max(0, min(p.MaxBytes, op.maxBytes-total))}
+	l.ask.MinOne = total == 0 && !op.probes()
 	l.ask.Rack, l.ask.ReadCommitted = rack, op.readCommitted && r.consumer
 	l.ask.Sent = p.Of.stream.Sent()
 	replica, code := op.find(image, p, l)

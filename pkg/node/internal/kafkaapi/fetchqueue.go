@@ -18,6 +18,9 @@ const maxCarriedOver = 64
 
 func (op *fetchOp) pipelined() bool { return op.window > 1 }
 
+// probes reports whether the request only measures the round trip. Any other gets a batch even beyond its size limit.
+func (op *fetchOp) probes() bool { return op.window > 0 && op.maxBytes == 0 }
+
 // admits reports whether a request can join the queue. One that overtakes must be alone there, because the changes of
 // a request that has not begun must not be passed over. The mutex is held.
 func (r *fetchReader) admits(op *fetchOp) bool {

@@ -112,6 +112,26 @@ func TestOnlyAResponseThatLeavesRecordsAnnouncesAnother(t *testing.T) {
 	})
 }
 
+func TestAProbeGetsNoRecordsAndLeavesThemToTheNextRequest(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		s := newSessionTest(t, 1, 2)
+		s.MustWrite("orders", 0, nodetest.OrdersID, "v")
+		for maxBytes := range int32(2) {
+			req := s.session.Request(time.Hour, map[int32]int64{0: 0})
+			req.MaxBytes = maxBytes
+			fetchtag.SetWindow(&req.UnknownTags, testWindow)
+			fetchtag.SetStream(&req.Topics[0].Partitions[0].UnknownTags, 1)
+			began, bytes := time.Now(), 0
+			for _, part := range nodetest.FetchedPartitions(t, <-s.Send(t.Context(), req)) {
+				bytes += len(part.RecordBatches)
+			}
+			if waited := time.Since(began); waited > 0 || (bytes > 0) != (maxBytes > 0) {
+				t.Errorf("MaxBytes %d: got %d bytes after %s", maxBytes, bytes, waited)
+			}
+		}
+	})
+}
+
 func TestANewSessionEndsAllPipelinedRequests(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		p := newPipelineTest(t)

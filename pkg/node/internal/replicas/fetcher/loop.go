@@ -78,6 +78,8 @@ type fetchFlight struct {
 	request    replication.ReaderRequest[Replica]
 	sent       time.Time
 	pipelined  bool
+	measured   bool // its response gives a sample of the round trip
+	probe      bool // it requests no records
 }
 
 func newFetchLoop(f *Fetchers, route Route) *fetchLoop {
@@ -196,8 +198,10 @@ func (l *fetchLoop) delay(now time.Time) time.Duration {
 		return max(wait, l.linger.Sub(now))
 	case pending == 0:
 		return wait
-	case !l.session.Established() || l.pipeline.drains(pending):
+	case !l.session.Established():
 		return never
+	case l.pipeline.drains(now, pending):
+		return l.pipeline.nextBy.Sub(now)
 	case l.pipeline.sendsAhead(pending) && l.session.Len() > 0:
 		return wait
 	case l.session.Changed():
@@ -242,7 +246,10 @@ func (l *fetchLoop) send(ctx context.Context, now time.Time, connection, maxByte
 	if flight.request.Full() {
 		l.beginSession(flight.request.Ask)
 	}
-	flight.pipelined = l.pipeline.on()
+	flight.pipelined, flight.measured = l.pipeline.on(), l.measures(now)
+	if flight.probe = len(l.pending) == 0 && l.pipeline.needsProbe(now); flight.probe {
+		maxBytes = 0
+	}
 	if !flight.pipelined {
 		l.pending = l.pending[:0] // overtaken
 	}
@@ -255,7 +262,7 @@ func (l *fetchLoop) send(ctx context.Context, now time.Time, connection, maxByte
 		l.handle(flight, nil, err)
 		return
 	}
-	peer.Start(ctx, l.message(&flight.request, maxBytes), l.timeout(), func(resp kmsg.Response, err error) {
+	peer.Start(ctx, l.message(flight, maxBytes), l.timeout(), func(resp kmsg.Response, err error) {
 		l.completed(ctx, flight, resp, err)
 	})
 }

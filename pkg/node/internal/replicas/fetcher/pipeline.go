@@ -19,7 +19,9 @@ type pipeline struct {
 	// The size of the last response's records, and its duration apart from the time that the leader held it.
 	lastBytes int
 	lastTook  time.Duration
-	backlog   bool // the last response has announced another
+	saturated bool
+	// nextBy is when the response that the last one has announced is overdue, as it is if the leader throttles it.
+	nextBy time.Time
 	// streams has every replica of a pipelined session, and is empty otherwise.
 	streams    map[Replica]*fetchstream.Receiver
 	lastStream fetchstream.ID
@@ -32,13 +34,19 @@ func (p *pipeline) sendsAhead(inFlight int) bool {
 	return p.lastBytes > 0 && inFlight < p.window && !p.congested(inFlight)
 }
 
+func (p *pipeline) congested(inFlight int) bool {
+	return p.saturated && inFlight >= fetchstream.SaturatedWindow
+}
+
 // drains reports whether even an acknowledgement waits for the next response. Its request would carry more records, so
 // the queue of a saturated path would never shrink.
-func (p *pipeline) drains(inFlight int) bool { return p.backlog && p.congested(inFlight) }
-
-func (p *pipeline) congested(inFlight int) bool {
-	return inFlight >= fetchstream.SaturatedWindow && p.roundTrip.Saturated(p.lastTook, p.lastBytes)
+func (p *pipeline) drains(now time.Time, inFlight int) bool {
+	return now.Before(p.nextBy) && (p.congested(inFlight) || p.needsProbe(now))
 }
+
+// needsProbe reports whether to request an empty response once nothing is in flight. Only its duration distinguishes a
+// saturated path from one that has become longer.
+func (p *pipeline) needsProbe(now time.Time) bool { return p.saturated && p.roundTrip.Due(now) }
 
 // continues reports whether a replica's new fetch position belongs to its stream.
 func (p *pipeline) continues(r Replica, position replication.FetchPosition) bool {
@@ -51,21 +59,29 @@ func (p *pipeline) beginStream(r Replica, position replication.FetchPosition) {
 	p.streams[r] = fetchstream.Begin(p.lastStream, position)
 }
 
-// observe measures a response. It returns false if the session must be replaced by one of the other kind.
-func (p *pipeline) observe(resp *kmsg.FetchResponse, took time.Duration, bytes int) bool {
-	if held, ok := fetchtag.Held(&resp.UnknownTags); ok {
-		p.lastTook = took - held
-		p.roundTrip.Observe(p.lastTook)
-	} else {
-		p.roundTrip = fetchstream.RoundTrip{} // Kafka, an earlier release, or no session
+// observe measures a response. It returns false if the session must be replaced by one with another window.
+func (p *pipeline) observe(flight *fetchFlight, resp *kmsg.FetchResponse, took time.Duration, bytes int) bool {
+	held, ok := fetchtag.Held(&resp.UnknownTags)
+	if !ok { // Kafka, an earlier release, or no session
+		p.roundTrip = fetchstream.RoundTrip{}
+		return !p.on()
 	}
-	p.lastBytes, p.backlog = bytes, fetchtag.Backlog(&resp.UnknownTags)
-	return p.on() == (p.roundTrip.Window() > 1)
+	now := flight.sent.Add(took)
+	p.roundTrip.Observe(now, took-held, bytes)
+	if !flight.probe || !p.on() { // Otherwise the session would appear idle, and then send a burst.
+		backlog := fetchtag.Backlog(&resp.UnknownTags)
+		p.lastBytes, p.lastTook, p.nextBy = bytes, took-held, time.Time{}
+		p.saturated = p.roundTrip.Saturated(p.lastTook, bytes, p.saturated && backlog)
+		if backlog {
+			p.nextBy = now.Add(p.lastTook)
+		}
+	}
+	return p.roundTrip.Suits(p.window)
 }
 
-// measures reports whether the loop's requests measure the round trip.
-func (l *fetchLoop) measures() bool {
-	return l.pipeline.on() || !l.route.Flushed && !l.pipeline.roundTrip.Near()
+// measures reports whether a request measures the round trip.
+func (l *fetchLoop) measures(now time.Time) bool {
+	return l.pipeline.on() || !l.route.Flushed && l.pipeline.roundTrip.Wanted(now)
 }
 
 // beginSession chooses the kind of the session that a full request creates.
@@ -129,5 +145,5 @@ func (l *fetchLoop) responseBytes() int {
 	loops := max(l.owner.pipelined.Load(), 1)
 	share := max(l.owner.Env.Memory.PipelinedBytes/loops, replicaFetchResponseMaxBytes)
 	limit := int(min(share/int64(p.window+fetchstream.Spare), replicaFetchResponseMaxBytes))
-	return min(limit, p.roundTrip.NextBytes(p.window, p.lastTook, p.lastBytes))
+	return min(limit, fetchstream.NextBytes(p.window, p.lastBytes, p.saturated))
 }

@@ -10,7 +10,6 @@ import (
 
 	"github.com/highwater-io/highwater/pkg/ident"
 	"github.com/highwater-io/highwater/pkg/node/internal/fetchtag"
-	"github.com/highwater-io/highwater/pkg/replication"
 	"github.com/highwater-io/highwater/pkg/wire"
 )
 
@@ -38,8 +37,8 @@ func (l *fetchLoop) peer(connection int) (*wire.Peer, error) {
 }
 
 // message builds the Fetch request. One that creates a session has no wait time, because it cannot be overtaken.
-func (l *fetchLoop) message(r *replication.ReaderRequest[Replica], maxBytes int) *kmsg.FetchRequest {
-	req := kmsg.NewPtrFetchRequest()
+func (l *fetchLoop) message(flight *fetchFlight, maxBytes int) *kmsg.FetchRequest {
+	r, req := &flight.request, kmsg.NewPtrFetchRequest()
 	req.ClusterID = &l.owner.clusterID
 	wire.SetFetchReplica(req, int32(l.owner.Env.Config.NodeID), l.owner.BrokerEpoch())
 	if !r.Full() || l.declined {
@@ -47,7 +46,7 @@ func (l *fetchLoop) message(r *replication.ReaderRequest[Replica], maxBytes int)
 	}
 	req.MinBytes, req.MaxBytes = 1, int32(maxBytes)
 	req.SessionID, req.SessionEpoch = r.SessionID, r.SessionEpoch
-	if l.measures() || r.Full() {
+	if flight.measured || r.Full() {
 		fetchtag.SetWindow(&req.UnknownTags, l.pipeline.window)
 	}
 	topics := map[ident.UUID]int{}

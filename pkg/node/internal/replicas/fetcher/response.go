@@ -67,7 +67,7 @@ func (l *fetchLoop) handle(flight *fetchFlight, response kmsg.Response, err erro
 		t.Record(l.owner.Env.Clock.Now(), bytes)
 	}
 	l.linger = time.Now().Add(flushLinger)
-	if current && l.measures() && !l.pipeline.observe(resp, took, bytes) {
+	if current && flight.measured && !l.pipeline.observe(flight, resp, took, bytes) {
 		l.endSession()
 	}
 }
