@@ -1,8 +1,10 @@
 package batch
 
 import (
+	"encoding/binary"
 	"errors"
 	"fmt"
+	"math"
 
 	"github.com/highwater-io/highwater/internal/compression"
 )
@@ -18,6 +20,8 @@ var (
 type Rules struct {
 	// MaxBytes is max.message.bytes; 0 means no limit.
 	MaxBytes int
+	// MaxRecordBytes is max.decompressed.message.bytes, which applies only to compressed batches; 0 means no limit.
+	MaxRecordBytes int
 	// RequireKeys is set for compacted topics.
 	RequireKeys bool
 	// LogAppendTime is set if the leader replaces the timestamps, which are then not checked.
@@ -98,7 +102,12 @@ func validateRecords(batch []byte, h Header, rules Rules, job *compression.Job) 
 	maxTimestamp = -1
 	var invalid InvalidRecordsError
 	claimsLogAppendTime := rules.LogAppendTime && h.IsLogAppendTime()
-	for s.next() {
+	maxRecordBytes := rules.maxEncodedRecord(h)
+	for start := int64(0); s.next(); start = s.end {
+		if s.end-start > maxRecordBytes {
+			return 0, 0, fmt.Errorf("%w: record %d exceeds max.decompressed.message.bytes, which is %d",
+				ErrInvalid, s.index+1, rules.MaxRecordBytes)
+		}
 		switch {
 		case s.offsetDelta != int64(s.index):
 			s.fail(fmt.Sprintf("offset delta is %d, expected %d", s.offsetDelta, s.index))
@@ -122,6 +131,15 @@ func validateRecords(batch []byte, h Header, rules Rules, job *compression.Job) 
 		return 0, 0, new(invalid) // a copy, so that a valid batch allocates nothing
 	}
 	return maxTimestamp, s.end, nil
+}
+
+// maxEncodedRecord adds the field with a record's length to MaxRecordBytes, because Kafka does not count it.
+func (r *Rules) maxEncodedRecord(h Header) int64 {
+	if r.MaxRecordBytes == 0 || h.Compression() == None {
+		return math.MaxInt64
+	}
+	var length [binary.MaxVarintLen64]byte
+	return int64(r.MaxRecordBytes) + int64(binary.PutVarint(length[:], int64(r.MaxRecordBytes)))
 }
 
 func (r *Rules) tooFarAhead(timestamp int64) bool {

@@ -15,6 +15,7 @@ const (
 	CompressionLZ4Level         = "compression.lz4.level"
 	CompressionType             = "compression.type"
 	CompressionZstdLevel        = "compression.zstd.level"
+	DeadLetterQueueEnable       = "errors.deadletterqueue.group.enable"
 	DeleteRetentionMs           = "delete.retention.ms"
 	FileDeleteDelayMs           = "file.delete.delay.ms"
 	FlushMessages               = "flush.messages"
@@ -25,6 +26,7 @@ const (
 	LocalRetentionBytes         = "local.retention.bytes"
 	LocalRetentionMs            = "local.retention.ms"
 	MaxCompactionLagMs          = "max.compaction.lag.ms"
+	MaxDecompressedMessageBytes = "max.decompressed.message.bytes"
 	MaxMessageBytes             = "max.message.bytes"
 	MessageTimestampAfterMaxMs  = "message.timestamp.after.max.ms"
 	MessageTimestampBeforeMaxMs = "message.timestamp.before.max.ms"
@@ -33,6 +35,8 @@ const (
 	MinCompactionLagMs          = "min.compaction.lag.ms"
 	MinInsyncReplicas           = "min.insync.replicas"
 	Preallocate                 = "preallocate"
+	RemoteCopyLagBytes          = "remote.copy.lag.bytes"
+	RemoteCopyLagMs             = "remote.copy.lag.ms"
 	RemoteLogCopyDisable        = "remote.log.copy.disable"
 	RemoteLogDeleteOnDisable    = "remote.log.delete.on.disable"
 	RemoteStorageEnable         = "remote.storage.enable"
@@ -53,6 +57,8 @@ const (
 
 // producerCodec is the value of compression.type that disables recompression.
 const producerCodec = "producer"
+
+const undelayedUploads = "a tiered topic's segments are uploaded as soon as they are rolled"
 
 // A Key is one topic config.
 type Key struct {
@@ -103,6 +109,10 @@ var table = []Key{
 		Doc: "Time in milliseconds that a tombstone (a record with a null value) is kept after compaction removes the earlier records for its key. A consumer that takes longer to read the whole log can miss deletions.",
 	},
 	{
+		Name: DeadLetterQueueEnable, Type: kmsg.ConfigTypeBoolean, Default: "false",
+		Doc: "Allows share groups to write the records that they cannot deliver to this topic.",
+	},
+	{
 		Name: FileDeleteDelayMs, Type: kmsg.ConfigTypeLong, Default: "60000", Synonym: "log.segment.delete.delay.ms", min: 0, max: math.MaxInt64,
 		NoEffect: "the files of deleted segments are removed without a delay",
 		Doc:      "Has no effect. Files of deleted segments are removed without a delay, and reads in progress still complete.",
@@ -141,6 +151,13 @@ var table = []Key{
 		Doc: "Time in milliseconds after which a record is compacted regardless of min.cleanable.dirty.ratio. The active segment is rolled if necessary. Defaults to no limit.",
 	},
 	{
+		// Kafka's maximum is its default. Earlier releases accepted any positive value for the broker config.
+		Name: MaxDecompressedMessageBytes, Type: kmsg.ConfigTypeInt, Default: "2147483639",
+		Synonym: MaxDecompressedMessageBytes, min: 1, max: math.MaxInt32,
+		Doc: "Maximum size in bytes of one record in a compressed batch that a producer sends, after decompression. " +
+			"Lowering it does not affect stored records.",
+	},
+	{
 		Name: MaxMessageBytes, Type: kmsg.ConfigTypeInt, Default: "1048588", Synonym: "message.max.bytes", min: 0, max: math.MaxInt32,
 		Doc: "Maximum size of a record batch in bytes.",
 	},
@@ -172,6 +189,16 @@ var table = []Key{
 		Name: Preallocate, Type: kmsg.ConfigTypeBoolean, Default: "false", Synonym: "log.preallocate",
 		NoEffect: "segment files grow as they are written",
 		Doc:      "Has no effect: segment files grow as they are written.",
+	},
+	{
+		Name: RemoteCopyLagBytes, Type: kmsg.ConfigTypeLong, Default: "-1", Synonym: "log.remote.copy.lag.bytes",
+		min: -1, max: math.MaxInt64, NoEffect: undelayedUploads,
+		Doc: "Has no effect: " + undelayedUploads + ".",
+	},
+	{
+		Name: RemoteCopyLagMs, Type: kmsg.ConfigTypeLong, Default: "0", Synonym: "log.remote.copy.lag.ms",
+		min: -1, max: math.MaxInt64, NoEffect: undelayedUploads,
+		Doc: "Has no effect: " + undelayedUploads + ".",
 	},
 	{
 		Name: RemoteLogCopyDisable, Type: kmsg.ConfigTypeBoolean, Default: "false",

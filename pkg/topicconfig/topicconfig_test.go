@@ -25,6 +25,16 @@ func TestTableIsSortedWholeAndItsDefaultsAreValid(t *testing.T) {
 	}
 }
 
+func TestOnlyATopicItselfCanAcceptDeadLetters(t *testing.T) {
+	enabled := func(name string) (string, bool) { return "TRUE", name == DeadLetterQueueEnable }
+	if v, err := (Defaults{}).Values(Set{Topic: enabled}); err != nil || !v.DeadLetterQueue {
+		t.Errorf("set on the topic: %t, %v", v.DeadLetterQueue, err)
+	}
+	if v, err := (Defaults{}).Values(Set{Cluster: enabled, Broker: enabled}); err != nil || v.DeadLetterQueue {
+		t.Errorf("set on the brokers: %t, %v", v.DeadLetterQueue, err)
+	}
+}
+
 func TestValidate(t *testing.T) {
 	for _, c := range []struct{ name, value, want string }{
 		{MinInsyncReplicas, "2", ""},
@@ -51,6 +61,11 @@ func TestValidate(t *testing.T) {
 		{IndexIntervalBytes, "0", ""},
 		{IndexIntervalBytes, "-1", "must be at least 0"},
 		{MaxMessageBytes, "0", ""},
+		{MaxDecompressedMessageBytes, "0", "must be at least 1"},
+		{MaxDecompressedMessageBytes, "2147483647", ""},
+		{RemoteCopyLagMs, "-1", ""},
+		{RemoteCopyLagBytes, "-2", "must be at least -1"},
+		{DeadLetterQueueEnable, "yes", "expected true or false"},
 		{MinInsyncReplicas, "0", "must be at least 1"},
 		{UncleanLeaderElectionEnable, "TRUE", ""},
 		{UncleanLeaderElectionEnable, "yes", "expected true or false"},
@@ -137,7 +152,7 @@ func TestValuesPreferTheTopicThenTheNodeThenKafka(t *testing.T) {
 		FlushMessages: math.MaxInt64, FlushMs: math.MaxInt64,
 		IndexIntervalBytes: 4096, MaxMessageBytes: 1048588, MinInsyncReplicas: 2,
 		RetentionBytes: -1, RetentionMs: -1, LocalRetentionMs: -1, LocalRetentionBytes: -1, SegmentBytes: 1 << 30, SegmentIndexBytes: 10 << 20, SegmentMs: 604800000, UncleanLeaderElection: true, TimestampAfterMaxMs: 3_600_000,
-		TimestampBeforeMaxMs: math.MaxInt64,
+		TimestampBeforeMaxMs: math.MaxInt64, MaxDecompressedMessageBytes: 2147483639,
 	}
 	if err != nil || got != want {
 		t.Errorf("got %+v, %v; want %+v", got, err, want)

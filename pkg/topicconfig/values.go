@@ -168,6 +168,10 @@ type Values struct {
 	// LocalRetentionMs and LocalRetentionBytes never exceed the total retention, and equal it unless the topic is tiered and
 	// uploads. -1 is no limit.
 	LocalRetentionMs, LocalRetentionBytes int64
+	// MaxDecompressedMessageBytes limits each record of a compressed batch.
+	MaxDecompressedMessageBytes int32
+	// DeadLetterQueue is set if share groups may write dead letters to the topic.
+	DeadLetterQueue bool
 }
 
 // codecs has the values of compression.type that name a codec.
@@ -239,6 +243,9 @@ func (d Defaults) Values(set Set) (Values, error) {
 		TimestampBeforeMaxMs:  number(MessageTimestampBeforeMaxMs),
 		Compression:           compression,
 		RemoteStorage:         IsTrue(text(RemoteStorageEnable)),
+		DeadLetterQueue:       IsTrue(text(DeadLetterQueueEnable)),
+
+		MaxDecompressedMessageBytes: small(MaxDecompressedMessageBytes),
 	}
 	v.LocalRetentionMs, v.LocalRetentionBytes = v.RetentionMs, v.RetentionBytes
 	if v.RemoteStorage {

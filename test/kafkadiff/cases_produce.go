@@ -1,6 +1,7 @@
 package main
 
 import (
+	"fmt"
 	"math"
 	"slices"
 	"time"
@@ -166,6 +167,18 @@ func produceWithConfigs(s *session) {
 	try("null keys on a compacted topic", compacted, func(b *batch) { b.records[0].Key, b.records[2].Key = nil, nil })
 	try("above max.message.bytes", compacted, func(b *batch) { b.records[0].Value = s.bytes(500) })
 	try("above max.message.bytes before compression", compacted, func(b *batch) { b.Attributes, b.records[0].Value = 1, make([]byte, 5000) })
+
+	// A record without a key and headers has 7 bytes besides such a value.
+	for _, codec := range []string{"producer", "gzip", "uncompressed"} {
+		limited := s.topic("limited-"+codec, 1, "max.decompressed.message.bytes=1000", "compression.type="+codec)
+		for _, size := range []int{1000, 1001} {
+			for attributes, name := range codecNames[:2] {
+				try(fmt.Sprintf("record of %d bytes, %s to %s", size, name, codec), limited, func(b *batch) {
+					b.Attributes, b.records[0] = int16(attributes), kmsg.Record{Value: make([]byte, size-7)}
+				})
+			}
+		}
+	}
 
 	stamped := s.topic("stamped", 1, "message.timestamp.type=LogAppendTime")
 	try("LogAppendTime topic", stamped, unchanged)

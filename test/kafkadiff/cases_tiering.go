@@ -54,6 +54,8 @@ func tieringConfigs(s *session) {
 	}
 	try("remote.storage.enable=TRUE cleanup.policy=compact")
 	try(tieringOn + " cleanup.policy=")
+	try(tieringOn + " local.retention.ms=1000 remote.copy.lag.ms=1000")
+	try(tieringOn + " local.retention.ms=1000 remote.copy.lag.ms=1001")
 	s.check("tiered offsets topic", validateOnly(incrementalAlter(topicResource, offsetsTopic, changes(tieringOn+" cleanup.policy=delete")...)))
 }
 

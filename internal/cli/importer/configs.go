@@ -44,7 +44,7 @@ func convertConfigs(s source, keepBrokerDefaults bool, r *report) (map[string]st
 		case name == timestampDifference:
 			splitTimestampDifference(s, configs, r)
 		case !known:
-			r.add(warning, s.subject, "dropped %.100q, which is not a topic config of Apache Kafka 4.1", name)
+			r.add(warning, s.subject, "dropped %.100q, which is not a topic config of Apache Kafka 4.4", name)
 		case topicconfig.IsThrottle(name):
 			r.add(note, s.subject, "dropped %s, which refers to the brokers of the source cluster", name)
 		default:

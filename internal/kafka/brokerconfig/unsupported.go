@@ -42,7 +42,7 @@ var withoutEffect = []family{
 	{"Highwater has its own limits on connections, requests and groups", strings.Fields(`
 		max.connections max.connections.per.ip max.connections.per.ip.overrides max.connection.creation.rate connections.max.idle.ms
 		connection.failed.authentication.delay.ms fetch.max.bytes max.incremental.fetch.session.cache.slots max.request.partition.size.limit
-		max.decompressed.message.bytes group.max.size group.consumer.max.size offset.metadata.max.bytes sasl.server.max.receive.size`)},
+		group.max.size group.consumer.max.size offset.metadata.max.bytes sasl.server.max.receive.size`)},
 	{"Highwater's timing of replication, elections and background work is fixed", strings.Fields(`
 		replica.fetch. replica.socket. replica.high.watermark.checkpoint.interval.ms request.timeout.ms controller.socket.timeout.ms
 		broker.heartbeat.interval.ms broker.session.timeout.ms initial.broker.registration.timeout.ms controlled.shutdown.
@@ -64,7 +64,8 @@ var withoutEffect = []family{
 	{"a broker has one log directory", strings.Fields(`num.replica.alter.log.dirs.threads alter.log.dirs. ` + LogDirRate)},
 	{"nodes export Prometheus metrics and load no Java plugins", strings.Fields(`
 		metric.reporters metrics. kafka.metrics. telemetry.max.bytes auto.include.jmx.reporter config.providers config.providers.`)},
-	{"tiered storage is built in, and spec.tieredStorage configures it", strings.Fields(`remote. rsm.config. rlmm.config. log.remote.copy. follower.fetch.last.tiered.offset.enable`)},
+	{"tiered storage is built in, and spec.tieredStorage configures it", strings.Fields(`
+		remote. rsm.config. rlmm.config. follower.fetch.last.tiered.offset.enable`)},
 	{"there are no share groups, Streams groups, two-phase commits or unstable APIs", strings.Fields(`
 		group.share. share. errors.deadletterqueue. group.streams. transaction.two.phase.commit.enable unstable.`)},
 	{"there is no Kerberos or delegation token, and nodes do not log in with SASL", strings.Fields(`
@@ -90,13 +91,10 @@ var dynamicWithoutEffect = map[string]valueType{
 	"log.cleaner.io.buffer.load.factor":                double,
 	"log.cleaner.io.buffer.size":                       intFrom(0),
 	"log.cleaner.threads":                              intFrom(0),
-	"log.remote.copy.lag.bytes":                        longFrom(-1),
-	"log.remote.copy.lag.ms":                           longFrom(-1),
 	"max.connection.creation.rate":                     intFrom(0),
 	"max.connections":                                  intFrom(0),
 	"max.connections.per.ip":                           intFrom(0),
 	"max.connections.per.ip.overrides":                 text,
-	"max.decompressed.message.bytes":                   intFrom(1),
 	"metric.reporters":                                 list,
 	"num.io.threads":                                   intFrom(1),
 	"num.network.threads":                              intFrom(1),

@@ -55,6 +55,7 @@ type Partition struct {
 	// Topic configs for ProduceRules.
 	compression          batch.Target
 	limitAge             bool
+	maxRecordBytes       int
 	timestampBeforeMaxMs int64
 
 	mirrorState mirrorlink.State

@@ -43,7 +43,7 @@ func (p *Partition) produce(now ident.Instant, ev replication.Produce, o offer) 
 func (p *Partition) ProduceRules() batch.Rules {
 	rules := batch.Rules{
 		MaxBytes: p.cfg.MaxMessageBytes, RequireKeys: p.log.Compacted(), LogAppendTime: p.log.StampsAppends(), TimestampAfterMaxMs: -1,
-		Compression: p.compression,
+		Compression: p.compression, MaxRecordBytes: p.maxRecordBytes,
 	}
 	if wall := p.cfg.Log.WallMillis; wall != nil {
 		rules.NowMs, rules.TimestampAfterMaxMs = wall(), p.cfg.TimestampAfterMaxMs
@@ -54,6 +54,9 @@ func (p *Partition) ProduceRules() batch.Rules {
 
 // SetCompression applies the topic's compression.type and level to later batches.
 func (p *Partition) SetCompression(target batch.Target) { p.compression = target }
+
+// SetMaxRecordBytes applies the topic's max.decompressed.message.bytes to later batches.
+func (p *Partition) SetMaxRecordBytes(n int) { p.maxRecordBytes = n }
 
 // SetTimestampBeforeMax applies the topic's message.timestamp.before.max.ms. math.MaxInt64, the default, means no limit.
 func (p *Partition) SetTimestampBeforeMax(ms int64) {

@@ -19,7 +19,7 @@ const replicaSelector = "replica.selector.class"
 var noticeable = map[string]string{
 	"max.connections": "", "max.connections.per.ip": "", "max.connections.per.ip.overrides": "",
 	"max.connection.creation.rate": "", "connections.max.idle.ms": "600000", "sasl.server.max.receive.size": "",
-	"socket.request.max.bytes": "104857600", "fetch.max.bytes": "57671680", "max.decompressed.message.bytes": "",
+	"socket.request.max.bytes": "104857600", "fetch.max.bytes": "57671680",
 	"group.max.size": "", "group.consumer.max.size": "", "offset.metadata.max.bytes": "4096",
 	"group.consumer.assignors": "uniform,range", "group.consumer.migration.policy": "bidirectional",
 	"group.coordinator.rebalance.protocols": "classic,consumer", "group.share.enable": "false",

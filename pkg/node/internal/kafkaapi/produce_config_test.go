@@ -97,3 +97,24 @@ func TestTimestampBeforeMaxRejectsOldRecords(t *testing.T) {
 		}
 	}
 }
+
+func TestMaxDecompressedMessageBytesLimitsEachCompressedRecord(t *testing.T) {
+	b := newFetchTest(t)
+	b.configureOrders(topicconfig.MaxDecompressedMessageBytes, "1000")
+	const otherFields = 7 // attributes, 2 deltas, 3 bytes of lengths and the header count
+	records := func(bytes int) *batch.Builder {
+		return batch.NewBuilder(0, -1, 1000).Append(nil, make([]byte, 900)).Append(nil, make([]byte, bytes-otherFields))
+	}
+	for name, c := range map[string]struct {
+		raw  []byte
+		want int16
+	}{
+		"at the limit":    {gzipped(t, records(1000)), 0},
+		"above the limit": {gzipped(t, records(1001)), kerr.InvalidRecord.Code},
+		"uncompressed":    {records(1001).Build(), 0},
+	} {
+		if got := b.WriteBatch("orders", 0, nodetest.OrdersID, c.raw); got.ErrorCode != c.want {
+			t.Errorf("%s: %+v", name, got)
+		}
+	}
+}
