@@ -103,6 +103,11 @@ func (t *offsetTable) positions(match func(topic string, o committedOffset) bool
 	return list
 }
 
+// ofOtherTopic is false if either id is unknown.
+func (o committedOffset) ofOtherTopic(id ident.UUID) bool {
+	return !o.topicID.IsZero() && !id.IsZero() && o.topicID != id
+}
+
 func everyOffset(string, committedOffset) bool { return true }
 
 // adoptTopicIDs ties offsets from records without a topic id to the current topics. The shard then notices a recreated

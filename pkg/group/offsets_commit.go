@@ -5,6 +5,8 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/highwater-io/highwater/pkg/ident"
 )
 
 // commit is one valid partition of an OffsetCommit request.
@@ -20,7 +22,8 @@ type commit struct {
 func failCommits(resp *kmsg.OffsetCommitResponse, code *kerr.Error) {
 	for _, t := range resp.Topics {
 		for i, p := range t.Partitions {
-			if code != nil && p.ErrorCode != kerr.UnknownTopicOrPartition.Code {
+			unknown := p.ErrorCode == kerr.UnknownTopicOrPartition.Code || p.ErrorCode == kerr.UnknownTopicID.Code
+			if code != nil && !unknown {
 				t.Partitions[i].ErrorCode = code.Code
 			}
 		}
@@ -41,6 +44,8 @@ func parseCommits(e *env, req *kmsg.OffsetCommitRequest) (*kmsg.OffsetCommitResp
 		for i, p := range t.Partitions {
 			results[i].Partition = p.Partition
 			switch metadata := valueOf(p.Metadata); {
+			case !ident.UUID(t.TopicID).IsZero() && t.TopicID != topic.ID:
+				results[i].ErrorCode = kerr.UnknownTopicID.Code
 			case p.Partition < 0 || p.Partition >= topic.Partitions:
 				results[i].ErrorCode = kerr.UnknownTopicOrPartition.Code
 			case len(metadata) > MaxOffsetMetadataBytes && len(javaChars(metadata)) > MaxOffsetMetadataBytes:
@@ -52,7 +57,9 @@ func parseCommits(e *env, req *kmsg.OffsetCommitRequest) (*kmsg.OffsetCommitResp
 				}, &results[i].ErrorCode})
 			}
 		}
-		resp.Topics = append(resp.Topics, kmsg.OffsetCommitResponseTopic{Topic: t.Topic, Partitions: results})
+		resp.Topics = append(resp.Topics, kmsg.OffsetCommitResponseTopic{
+			Topic: t.Topic, TopicID: t.TopicID, Partitions: results,
+		})
 	}
 	return resp, commits
 }
@@ -106,12 +113,14 @@ func (g *group) admitPending(commits []commit, shardPendingBytes int64) *kerr.Er
 }
 
 // authorizeTxnCommit is authorizeCommit with the errors after which a producer aborts its transaction and continues.
-func (g *group) authorizeTxnCommit(req *kmsg.OffsetCommitRequest, commits []commit) *kerr.Error {
+// Version 6 of TxnOffsetCommit added 2 of them (KIP-1319).
+func (g *group) authorizeTxnCommit(req *kmsg.OffsetCommitRequest, version int16, commits []commit) *kerr.Error {
 	if req.Generation < 0 && req.MemberID == "" && req.InstanceID == nil && len(req.Group) <= MaxIDBytes {
 		return nil
 	}
 	code := g.authorizeCommit(req, commits, true)
-	if code == kerr.RebalanceInProgress || code == kerr.StaleMemberEpoch || code == kerr.GroupIDNotFound {
+	tooNew := version < 6 && (code == kerr.StaleMemberEpoch || code == kerr.GroupIDNotFound)
+	if code == kerr.RebalanceInProgress || tooNew {
 		return kerr.IllegalGeneration
 	}
 	return code

@@ -64,7 +64,7 @@ func (g *group) deleteRequested(topics []kmsg.OffsetDeleteRequestTopic) *kmsg.Of
 func (g *group) deleteOrphanedOffsets() {
 	orphaned := func(name string, o committedOffset) bool {
 		topic, exists := g.env.topics.ByName(name)
-		return !exists || !o.topicID.IsZero() && o.topicID != topic.ID
+		return !exists || o.ofOtherTopic(topic.ID)
 	}
 	deleted := g.deleteOffsets(orphaned)
 	g.deletePending(orphaned)

@@ -112,6 +112,35 @@ func TestOffsetWithoutTopicIDEndsWithItsTopic(t *testing.T) {
 	h.expectOffset(orders.Name, -1)
 }
 
+func TestTopicIDsKeepOffsetsApartFromARecreatedTopic(t *testing.T) {
+	h := newHarness(t)
+	commit := func(id ident.UUID, offset int64) *call[kmsg.OffsetCommitResponse] {
+		req := commitRequest("", -1, orders.Name, offset)
+		req.Version, req.Topics[0].TopicID = 10, id
+		return h.sendCommit(req)
+	}
+	fetch := func(topics ...kmsg.OffsetFetchRequestGroupTopic) kmsg.OffsetFetchResponseGroupTopic {
+		req := &kmsg.OffsetFetchRequestGroup{Group: testGroup, MemberEpoch: -1, Topics: topics}
+		return send(h, func(r *kmsg.OffsetFetchResponseGroup) int16 { return r.ErrorCode },
+			func(reply Reply[kmsg.OffsetFetchResponseGroup]) { h.shard.OffsetFetch(h.now, req, reply) }).ok().Topics[0]
+	}
+	offsetIn := func(id ident.UUID) int64 {
+		topic := kmsg.OffsetFetchRequestGroupTopic{Topic: orders.Name, TopicID: id, Partitions: []int32{0}}
+		return fetch(topic).Partitions[0].Offset
+	}
+	other := ident.UUID{9}
+	expectEqual(t, "id in the response", commit(orders.ID, 1).ok().Topics[0].TopicID, orders.ID)
+	commit(other, 2).expect(kerr.UnknownTopicID)
+	expectEqual(t, "offset", offsetIn(orders.ID), 1)
+	expectEqual(t, "offset in the other topic", offsetIn(other), -1)
+	expectEqual(t, "id among all offsets", fetch().TopicID, orders.ID)
+
+	// Kafka before 4.4 stores pending offsets without the id, and their marker can follow a failover.
+	h.shard.groups.byID[testGroup].offsets.committed[orders.Name][0].topicID = ident.UUID{}
+	expectEqual(t, "offset without an id", offsetIn(orders.ID), 1)
+	expectEqual(t, "id of an offset without one", fetch().TopicID, orders.ID)
+}
+
 // jump moves the wall clock, and lets the retention check run without ending a session.
 func (h *harness) jump(d time.Duration) {
 	h.now.WallMillis += d.Milliseconds()

@@ -8,6 +8,9 @@ import (
 // OffsetCommit stores offsets and replies once they are committed. A member must be in its current generation or epoch,
 // or in an earlier epoch since which it has held the partitions (KIP-1251). Other clients can commit only while the
 // group is empty.
+//
+// In all requests for offsets, a topic needs its name, whatever the version. If it has an id too, a topic that was
+// recreated under that name does not match.
 func (s *Shard) OffsetCommit(now Time, req *kmsg.OffsetCommitRequest, reply Reply[kmsg.OffsetCommitResponse]) {
 	s.OffsetCommitFrom(now, Client{}, req, reply)
 }
@@ -88,7 +91,7 @@ func (s *Shard) fetchOffsets(
 		reject(s.env, reply, code)
 		return
 	}
-	resp := g.offsets.fetch(req, stable)
+	resp := g.offsets.fetch(req, s.env.topics, stable)
 	written := g.offsetsWritten
 	if stable {
 		written = s.env.journal.Barrier(now.Monotonic, barrierKey)

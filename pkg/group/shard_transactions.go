@@ -28,7 +28,7 @@ func (s *Shard) TxnOffsetCommit(
 	resp, commits := parseCommits(s.env, plain)
 	code := s.producers.checkTransaction(req.ProducerID, req.ProducerEpoch, v)
 	if code == nil {
-		code = g.authorizeTxnCommit(plain, commits)
+		code = g.authorizeTxnCommit(plain, req.Version, commits)
 	}
 	if code == nil && len(commits) > 0 {
 		code = g.admitPending(commits, s.producers.pendingBytes)
@@ -56,7 +56,8 @@ func withoutTransaction(req *kmsg.TxnOffsetCommitRequest) *kmsg.OffsetCommitRequ
 	}
 	for _, t := range req.Topics {
 		topic := kmsg.OffsetCommitRequestTopic{
-			Topic: t.Topic, Partitions: make([]kmsg.OffsetCommitRequestTopicPartition, len(t.Partitions)),
+			Topic: t.Topic, TopicID: t.TopicID,
+			Partitions: make([]kmsg.OffsetCommitRequestTopicPartition, len(t.Partitions)),
 		}
 		for i, p := range t.Partitions {
 			topic.Partitions[i] = kmsg.OffsetCommitRequestTopicPartition{

@@ -220,6 +220,23 @@ func TestTransactionalCommitFencesOnlyTheMemberThatItNames(t *testing.T) {
 	}
 }
 
+func TestVersion6OfTransactionalCommitGetsSpecificErrors(t *testing.T) {
+	h := newHarness(t)
+	p := h.producer(1)
+	expect := func(specific *kerr.Error) {
+		t.Helper()
+		p.request.Version = 5
+		p.commit(1).expect(kerr.IllegalGeneration)
+		p.request.Version = 6
+		p.commit(1).expect(specific)
+	}
+	p.request.MemberID, p.request.Generation = "stranger", 1
+	expect(kerr.GroupIDNotFound)
+	a, _ := h.stableConsumers()
+	p.request.MemberID, p.request.Generation = a.request.MemberID, a.request.MemberEpoch+1
+	expect(kerr.StaleMemberEpoch)
+}
+
 func TestDeletedOffsetsDoNotReturnWithAMarker(t *testing.T) {
 	for name, remove := range map[string]func(*harness){
 		"group": func(h *harness) {

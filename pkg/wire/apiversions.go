@@ -5,6 +5,8 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/highwater-io/highwater/pkg/ident"
 )
 
 // Feature is a feature level range, as ApiVersions names it (KIP-584).
@@ -24,14 +26,34 @@ type Features struct {
 // clientSoftware is the form that KIP-511 asks of a client's name and version.
 var clientSoftware = regexp.MustCompile(`^[a-zA-Z0-9](?:[a-zA-Z0-9\-.]*[a-zA-Z0-9])?$`)
 
+// checkAPIVersions rejects a malformed request, and one that is meant for another cluster or node (KIP-1242).
+func checkAPIVersions(req *kmsg.ApiVersionsRequest, cfg *ServerConfig) *kerr.Error {
+	namesSoftware := clientSoftware.MatchString(req.ClientSoftwareName) &&
+		clientSoftware.MatchString(req.ClientSoftwareVersion)
+	switch {
+	case req.Version >= 3 && !namesSoftware:
+		return kerr.InvalidRequest
+	case req.Version < 5:
+		return nil
+	case (req.ClusterID == nil) != (req.NodeID == int32(ident.NoNode)):
+		return kerr.InvalidRequest
+	case req.ClusterID == nil || cfg.ClusterID.IsZero():
+		return nil
+	case *req.ClusterID != cfg.ClusterID.String() || req.NodeID != int32(cfg.NodeID):
+		return kerr.RebootstrapRequired
+	}
+	return nil
+}
+
 // apiVersions answers a request whose version is in the table.
-func apiVersions(req *kmsg.ApiVersionsRequest, table VersionTable, f Features) *kmsg.ApiVersionsResponse {
+func apiVersions(req *kmsg.ApiVersionsRequest, cfg *ServerConfig) *kmsg.ApiVersionsResponse {
 	resp := kmsg.NewPtrApiVersionsResponse()
-	if req.Version >= 3 && (!clientSoftware.MatchString(req.ClientSoftwareName) || !clientSoftware.MatchString(req.ClientSoftwareVersion)) {
-		resp.ErrorCode = kerr.InvalidRequest.Code
+	if code := checkAPIVersions(req, cfg); code != nil {
+		resp.ErrorCode = code.Code
 		return resp
 	}
-	for _, row := range table {
+	f := cfg.Features()
+	for _, row := range cfg.Versions {
 		key := kmsg.NewApiVersionsResponseApiKey()
 		key.ApiKey, key.MinVersion, key.MaxVersion = row.Key, row.AdvertisedMin, row.Max
 		resp.ApiKeys = append(resp.ApiKeys, key)

@@ -179,7 +179,9 @@ func versionsFrame(frame []byte) []byte {
 	if err != nil {
 		panic(err)
 	}
-	resp := apiVersions(body.(*kmsg.ApiVersionsRequest), TableFor(External), Features{FinalizedEpoch: -1})
+	resp := apiVersions(body.(*kmsg.ApiVersionsRequest), &ServerConfig{
+		Versions: TableFor(External), Features: func() Features { return Features{FinalizedEpoch: -1} },
+	})
 	b := AppendResponse([]byte{0, 0, 0, 0}, h, resp)
 	binary.BigEndian.PutUint32(b, uint32(len(b)-4))
 	return b

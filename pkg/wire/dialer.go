@@ -97,7 +97,8 @@ func describeTarget(addr, target string) string {
 	return fmt.Sprintf("%s (at %s)", addr, target)
 }
 
-// apiVersionsMax is the highest ApiVersions version that the client speaks.
+// apiVersionsMax is the highest ApiVersions version that the client speaks. It dials addresses, not node ids, so
+// version 5 would only cost a second round trip with earlier releases.
 const apiVersionsMax = 4
 
 // negotiate fills the connection's table; it asks again in the version that a server names with

@@ -92,7 +92,7 @@ func (c *conn) readOne(in *bufio.Reader) (CloseReason, error) {
 		if newerAPIVersions {
 			r.Reply(unsupportedAPIVersions(cfg.Versions))
 		} else {
-			r.Reply(apiVersions(b, cfg.Versions, cfg.Features()))
+			r.Reply(apiVersions(b, cfg))
 		}
 		return "", nil
 	case *kmsg.FetchRequest:

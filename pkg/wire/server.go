@@ -16,6 +16,7 @@ import (
 
 	"github.com/highwater-io/highwater/internal/admission"
 	"github.com/highwater-io/highwater/internal/membudget"
+	"github.com/highwater-io/highwater/pkg/ident"
 )
 
 // Limits that hold when a ServerConfig leaves them zero.
@@ -80,6 +81,10 @@ type ServerConfig struct {
 	Versions VersionTable
 	// Features is asked for each ApiVersions request; nil: no features.
 	Features func() Features
+	// ClusterID and NodeID identify the node. A client that expects another one in its ApiVersions request is told to
+	// bootstrap again (KIP-1242). A zero ClusterID turns the check off.
+	ClusterID ident.UUID
+	NodeID    ident.NodeID
 	// TLS, when not nil, makes every connection a TLS one.
 	TLS *tls.Config
 	// AllowPlaintext also accepts connections without TLS, which it detects by their first byte. Principal and Session

@@ -15,6 +15,8 @@ import (
 	"github.com/twmb/franz-go/pkg/kbin"
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/highwater-io/highwater/pkg/ident"
 )
 
 // countingMetrics keeps what a listener tells.
@@ -244,7 +246,7 @@ func TestApiVersions(t *testing.T) {
 			t.Fatalf("correlation id %d", correlation)
 		}
 		resp := kmsg.NewPtrApiVersionsResponse()
-		if version <= 4 {
+		if version <= 5 {
 			resp.Version = version
 		}
 		// No tagged fields in the response header, whatever the version.
@@ -253,7 +255,7 @@ func TestApiVersions(t *testing.T) {
 		}
 		return resp
 	}
-	for version := range int16(5) {
+	for version := range int16(6) {
 		resp := ask(version, "test-client")
 		if resp.ErrorCode != 0 || len(resp.ApiKeys) != len(TableFor(External)) {
 			t.Fatalf("version %d: error %d, %d keys", version, resp.ErrorCode, len(resp.ApiKeys))
@@ -268,16 +270,45 @@ func TestApiVersions(t *testing.T) {
 			t.Fatalf("version %d: features %+v", version, resp)
 		}
 		listed := slices.ContainsFunc(resp.SupportedFeatures, func(f kmsg.ApiVersionsResponseSupportedFeature) bool { return f.MinVersion == 0 })
-		if want := int(version) - 2; len(resp.SupportedFeatures) != want || listed != (version == 4) {
-			t.Fatalf("version %d: supported features %+v, want %d; only version 4 lists those that start at 0", version, resp.SupportedFeatures, want)
+		if want := min(int(version)-2, 2); len(resp.SupportedFeatures) != want || listed != (version >= 4) {
+			t.Fatalf("version %d: supported features %+v, want %d; version 3 omits those that start at 0", version, resp.SupportedFeatures, want)
 		}
 	}
 	if resp := ask(3, "bad name!"); resp.ErrorCode != kerr.InvalidRequest.Code {
 		t.Fatalf("bad client name: error %d", resp.ErrorCode)
 	}
-	resp := ask(5, "from-the-future")
-	if resp.ErrorCode != kerr.UnsupportedVersion.Code || len(resp.ApiKeys) != 1 || resp.ApiKeys[0].ApiKey != 18 || resp.ApiKeys[0].MaxVersion != 4 {
-		t.Fatalf("version 5: %+v", resp)
+	resp := ask(6, "from-the-future")
+	if resp.ErrorCode != kerr.UnsupportedVersion.Code || len(resp.ApiKeys) != 1 || resp.ApiKeys[0].ApiKey != 18 || resp.ApiKeys[0].MaxVersion != 5 {
+		t.Fatalf("version 6: %+v", resp)
+	}
+}
+
+func TestApiVersionsDetectsMisroutedConnections(t *testing.T) {
+	cluster := ident.UUID{1}
+	_, addr := startServer(t, ServerConfig{
+		Listener: External, Handler: HandlerFunc((*Request).NoReply), ClusterID: cluster, NodeID: 2,
+	})
+	conn := dialRaw(t, addr)
+	for name, c := range map[string]struct {
+		cluster *string
+		node    int32
+		want    *kerr.Error
+	}{
+		"this node":       {new(cluster.String()), 2, nil},
+		"any node":        {nil, -1, nil},
+		"another node":    {new(cluster.String()), 3, kerr.RebootstrapRequired},
+		"another cluster": {new(ident.UUID{2}.String()), 2, kerr.RebootstrapRequired},
+		"only a cluster":  {new(cluster.String()), -1, kerr.InvalidRequest},
+		"only a node":     {nil, 2, kerr.InvalidRequest},
+	} {
+		conn.send(1, &kmsg.ApiVersionsRequest{
+			Version: 5, ClientSoftwareName: "test", ClientSoftwareVersion: "1", ClusterID: c.cluster, NodeID: c.node,
+		})
+		_, body := conn.frame()
+		resp := kmsg.ApiVersionsResponse{Version: 5}
+		if err := resp.ReadFrom(body); err != nil || kerr.TypedErrorForCode(resp.ErrorCode) != c.want {
+			t.Errorf("%s: error code %d, %v; want %v", name, resp.ErrorCode, err, c.want)
+		}
 	}
 }
 

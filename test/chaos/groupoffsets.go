@@ -26,6 +26,16 @@ func neighbor(id string) string {
 	}
 }
 
+// lookupTopicID returns the id by which the latest versions of the offset requests address a topic.
+func lookupTopicID(ctx context.Context, client *kgo.Client, topic string) ([16]byte, error) {
+	request := &kmsg.MetadataRequest{Topics: []kmsg.MetadataRequestTopic{{Topic: &topic}}}
+	response, err := client.RequestCachedMetadata(ctx, request, time.Minute)
+	if err != nil {
+		return [16]byte{}, err
+	}
+	return response.Topics[0].TopicID, kerr.ErrorForCode(response.Topics[0].ErrorCode)
+}
+
 // confirmedCoordinator returns a group's coordinator after it has replicated a write. As in Kafka, a deposed coordinator
 // serves stale offsets without RequireStable until it learns of its successor, but it cannot commit for a neighboring group.
 func (c *clients) confirmedCoordinator(ctx context.Context, id string) (*kgo.Broker, error) {
@@ -39,9 +49,16 @@ func (c *clients) confirmedCoordinator(ctx context.Context, id string) (*kgo.Bro
 		return nil, err
 	}
 	broker := c.admin.Broker(int(found.Coordinators[0].NodeID))
+	topicID, err := lookupTopicID(ctx, c.admin, ordersTopic)
+	if err != nil {
+		return nil, err
+	}
 	commit := kmsg.NewPtrOffsetCommitRequest()
 	commit.Group = neighbor(id)
-	commit.Topics = []kmsg.OffsetCommitRequestTopic{{Topic: ordersTopic, Partitions: []kmsg.OffsetCommitRequestTopicPartition{{Offset: c.record.now()}}}}
+	commit.Topics = []kmsg.OffsetCommitRequestTopic{{
+		Topic: ordersTopic, TopicID: topicID,
+		Partitions: []kmsg.OffsetCommitRequestTopicPartition{{Offset: c.record.now()}},
+	}}
 	committed, err := commit.RequestWith(ctx, broker)
 	if err != nil {
 		return nil, err

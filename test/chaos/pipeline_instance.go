@@ -265,6 +265,9 @@ func (i *instance) sendOffsets(ctx context.Context, txn uint64, inputs []history
 	request := &kmsg.TxnOffsetCommitRequest{TransactionalID: i.id, ProducerID: producerID, ProducerEpoch: epoch, Group: i.name}
 	request.MemberID, request.Generation = client.GroupMetadata()
 	topic := kmsg.TxnOffsetCommitRequestTopic{Topic: inputTopic}
+	if topic.TopicID, err = lookupTopicID(ctx, client, inputTopic); err != nil {
+		return err
+	}
 	for _, r := range inputs {
 		topic.Partitions = append(topic.Partitions, kmsg.TxnOffsetCommitRequestTopicPartition{
 			Partition: r.Partition, Offset: r.To, LeaderEpoch: -1, Metadata: new(strconv.FormatUint(txn, 10)),

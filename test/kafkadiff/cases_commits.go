@@ -102,6 +102,13 @@ func commitCases(s *session) {
 	})
 	s.check("deleted topic", fetchOffsets(group, one(a, 0)))
 	s.check("deleted topic", commitOffsets(group, one(a, 0), 4))
+
+	recreated := s.topic("a", 2)
+	s.settle()
+	s.check("recreated topic", commitOffsets(group, one(recreated, 0), 5))
+	s.check("predecessor of a recreated topic", commitOffsets(group, one(a, 0), 6))
+	s.check("predecessor of a recreated topic", fetchOffsets(group, one(a, 0)))
+	s.check("recreated topic", fetchOffsets(group, one(recreated, 0)))
 }
 
 func fetchOffsetCases(s *session) {

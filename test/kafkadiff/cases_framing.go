@@ -5,6 +5,8 @@ import (
 	"slices"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/highwater-io/highwater/test/nodes"
 )
 
 var framingScenarios = []scenario{
@@ -38,13 +40,28 @@ func framing(s *session) {
 
 func apiVersions(s *session) {
 	request := func(name, version string) *kmsg.ApiVersionsRequest {
-		return &kmsg.ApiVersionsRequest{ClientSoftwareName: name, ClientSoftwareVersion: version}
+		return &kmsg.ApiVersionsRequest{ClientSoftwareName: name, ClientSoftwareVersion: version, NodeID: -1}
 	}
 	s.check("valid", request("kafkadiff", "1.0-rc.1"))
 	if s.version >= 3 {
 		s.check("empty software name", request("", "1"))
 		s.check("invalid software name", request("no spaces", "1"))
 		s.check("invalid software version", request("kafkadiff", "1."))
+	}
+	if s.version >= 5 {
+		expecting := func(label string, cluster *string, node int32) {
+			req := request("kafkadiff", "1")
+			req.ClusterID, req.NodeID = cluster, node
+			s.check(label, req)
+		}
+		cluster := new(nodes.ClusterID.String())
+		expecting("this node", cluster, nodeID)
+		expecting("another node", cluster, nodeID+1)
+		expecting("negative node id", cluster, -2)
+		expecting("another cluster", new("another"), nodeID)
+		expecting("empty cluster id", new(""), nodeID)
+		expecting("only a cluster id", cluster, -1)
+		expecting("only a node id", nil, nodeID)
 	}
 	valid := s.versioned(request("kafkadiff", "1"))
 	s.checkFrame("trailing bytes", valid, func(frame []byte) []byte { return append(frame, 1, 2, 3) })

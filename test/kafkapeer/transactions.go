@@ -126,7 +126,7 @@ func (p *proof) setTransactionLevel(ctx context.Context, level int16, command ..
 	}
 	return nodes.WaitFor(ctx, 30*time.Second, func(ctx context.Context) error {
 		for _, id := range []int{0, 1, kafkaID} {
-			resp, err := (&kmsg.ApiVersionsRequest{ClientSoftwareName: "kafkapeer", ClientSoftwareVersion: "1"}).RequestWith(ctx, p.client.Broker(id))
+			resp, err := (&kmsg.ApiVersionsRequest{ClientSoftwareName: "kafkapeer", ClientSoftwareVersion: "1", NodeID: -1}).RequestWith(ctx, p.client.Broker(id))
 			if err != nil {
 				return err
 			}

@@ -30,7 +30,8 @@ type API struct {
 }
 
 // Served has every API that a node serves, and must not be modified. The lowest versions are those of Kafka 4
-// (KIP-896), and the highest those of Kafka 4.2 that kmsg knows.
+// (KIP-896), and the highest the stable ones of Kafka 4.4. Version 2 of BrokerHeartbeat is left out: it reports
+// cordoned directories, which need metadata.version 30.
 var Served = map[kmsg.Key]API{
 	// Producers and consumers.
 	kmsg.Produce: {On: External, AdvertiseFromZero: true, Request: versions(3, 13).flexible(9).of(
@@ -51,7 +52,8 @@ var Served = map[kmsg.Key]API{
 		str, i32, i64.from(3), i16.from(3))},
 	kmsg.FindCoordinator: {On: External, Request: versions(0, 6).flexible(3).of(
 		str.upTo(3), i8.from(1), scalars(str).from(4).costing(entryBytes))},
-	kmsg.ApiVersions:      {On: everywhere, Request: versions(0, 4).flexible(3).of(str.from(3), str.from(3))},
+	kmsg.ApiVersions: {On: everywhere, Request: versions(0, 5).flexible(3).of(
+		str.from(3), str.from(3), str.from(5), i32.from(5))},
 	kmsg.SASLHandshake:    {On: External, Request: versions(0, 1).flexible(2).of(str)},
 	kmsg.SASLAuthenticate: {On: External, Request: versions(0, 2).flexible(2).of(rawBytes)},
 
@@ -65,11 +67,13 @@ var Served = map[kmsg.Key]API{
 		str, str.upTo(2), array(str, str, str.from(5)).from(3))},
 	kmsg.ConsumerGroupHeartbeat: {On: External, Request: versions(0, 1).of(
 		str, str, i32, str, str, i32, scalars(str), str.from(1), str, array(uuid, scalars(i32)))},
-	kmsg.OffsetCommit: {On: External, Request: versions(2, 9).flexible(8).of(
-		str, i32, str, str.from(7), i64.upTo(4), array(str, array(i32, i64, i32.from(6), str)))},
-	kmsg.OffsetFetch: {On: External, Request: versions(1, 9).flexible(6).of(
+	kmsg.OffsetCommit: {On: External, Request: versions(2, 10).flexible(8).of(
+		str, i32, str, str.from(7), i64.upTo(4), array(str.upTo(9), uuid.from(10), array(i32, i64, i32.from(6), str)))},
+	kmsg.OffsetFetch: {On: External, Request: versions(1, 10).flexible(6).of(
 		str.upTo(7), array(str, scalars(i32).costing(entryBytes)).upTo(7),
-		array(str, str.from(9), i32.from(9), array(str, scalars(i32).costing(entryBytes))).from(8), i8.from(7))},
+		array(str, str.from(9), i32.from(9),
+			array(str.upTo(9), uuid.from(10), scalars(i32).costing(entryBytes))).from(8),
+		i8.from(7))},
 	kmsg.OffsetDelete: {On: External, Request: versions(0, 0).flexible(1).of(
 		str, array(str, array(i32)))},
 	kmsg.ListGroups: {On: External, Request: versions(0, 5).flexible(3).of(
@@ -78,7 +82,7 @@ var Served = map[kmsg.Key]API{
 		scalars(str).costing(entryBytes), i8.from(3))},
 	kmsg.ConsumerGroupDescribe: {On: External, Request: versions(0, 1).of(
 		scalars(str).costing(entryBytes), i8)},
-	kmsg.DeleteGroups: {On: External, Request: versions(0, 2).flexible(2).of(
+	kmsg.DeleteGroups: {On: External, Request: versions(0, 3).flexible(2).of(
 		scalars(str).costing(entryBytes))},
 
 	// Transactions.
@@ -87,8 +91,9 @@ var Served = map[kmsg.Key]API{
 		array(str, i64, i16, i8, array(str, scalars(i32).costing(txnPartitionBytes))).from(4))},
 	kmsg.AddOffsetsToTxn: {On: External, Request: versions(0, 4).flexible(3).of(str, i64, i16, str)},
 	kmsg.EndTxn:          {On: External, Request: versions(0, 5).flexible(3).of(str, i64, i16, i8)},
-	kmsg.TxnOffsetCommit: {On: External, Request: versions(0, 5).flexible(3).of(
-		str, str, i64, i16, i32.from(3), str.from(3), str.from(3), array(str, array(i32, i64, i32.from(2), str)))},
+	kmsg.TxnOffsetCommit: {On: External, Request: versions(0, 6).flexible(3).of(
+		str, str, i64, i16, i32.from(3), str.from(3), str.from(3),
+		array(str.upTo(5), uuid.from(6), array(i32, i64, i32.from(2), str)))},
 	kmsg.WriteTxnMarkers: {On: brokers, Request: versions(1, 2).of(
 		array(i64, i16, i8, array(str, scalars(i32).costing(entryBytes)), i32, i8.from(2)))},
 	kmsg.DescribeTransactions: {On: brokers, Request: versions(0, 0).of(
@@ -107,7 +112,7 @@ var Served = map[kmsg.Key]API{
 		array(str, array(i32, i64)), i32)},
 	kmsg.DescribeConfigs: {On: everywhere, Request: versions(1, 4).flexible(4).of(
 		array(i8, str, scalars(str)), i8, i8.from(3))},
-	kmsg.DescribeLogDirs: {On: brokers, Request: versions(1, 4).flexible(2).of(
+	kmsg.DescribeLogDirs: {On: brokers, Request: versions(1, 5).flexible(2).of(
 		array(str, scalars(i32).costing(entryBytes)))},
 	kmsg.AlterReplicaLogDirs: {On: brokers, Request: versions(1, 2).flexible(2).of(
 		array(str, array(str, scalars(i32).costing(entryBytes))))},

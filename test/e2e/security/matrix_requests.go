@@ -150,11 +150,14 @@ func (s scene) groupProbes() map[string]probe {
 			Group: s.groups.joined, MemberID: member, RebalanceTimeoutMillis: 30_000, SubscribedTopicNames: []string{topicRead}, Topics: []kmsg.ConsumerGroupHeartbeatRequestTopic{},
 		}),
 		"OffsetCommit": send(&kmsg.OffsetCommitRequest{Group: s.groups.committed, Generation: -1, RetentionTimeMillis: -1, Topics: []kmsg.OffsetCommitRequestTopic{{
-			Topic: topicRead, Partitions: []kmsg.OffsetCommitRequestTopicPartition{{Offset: 7, LeaderEpoch: -1}},
+			Topic: topicRead, TopicID: s.topicIDs[topicRead],
+			Partitions: []kmsg.OffsetCommitRequestTopicPartition{{Offset: 7, LeaderEpoch: -1}},
 		}}}),
 		"OffsetFetch": send(&kmsg.OffsetFetchRequest{
 			Group: group, Topics: []kmsg.OffsetFetchRequestTopic{{Topic: topicRead, Partitions: []int32{0}}},
-			Groups: []kmsg.OffsetFetchRequestGroup{{Group: group, MemberEpoch: -1, Topics: []kmsg.OffsetFetchRequestGroupTopic{{Topic: topicRead, Partitions: []int32{0}}}}},
+			Groups: []kmsg.OffsetFetchRequestGroup{{Group: group, MemberEpoch: -1, Topics: []kmsg.OffsetFetchRequestGroupTopic{
+				{Topic: topicRead, TopicID: s.topicIDs[topicRead], Partitions: []int32{0}},
+			}}},
 		}).revealing(canary),
 		"OffsetFetch all topics": send(&kmsg.OffsetFetchRequest{Group: group, Groups: []kmsg.OffsetFetchRequestGroup{{Group: group, MemberEpoch: -1}}}).from(2).revealing(canary),
 		"OffsetDelete": send(&kmsg.OffsetDeleteRequest{Group: s.groups.cleared, Topics: []kmsg.OffsetDeleteRequestTopic{{
@@ -252,7 +255,7 @@ func describeQuorum() *kmsg.DescribeQuorumRequest {
 func (s scene) clusterProbes() map[string]probe {
 	directory := [16]byte{0: 1}
 	return map[string]probe{
-		"ApiVersions":      send(&kmsg.ApiVersionsRequest{ClientSoftwareName: "matrix", ClientSoftwareVersion: "1"}),
+		"ApiVersions":      send(&kmsg.ApiVersionsRequest{ClientSoftwareName: "matrix", ClientSoftwareVersion: "1", NodeID: -1}),
 		"SASLHandshake":    send(&kmsg.SASLHandshakeRequest{Mechanism: "GSSAPI"}, kerr.UnsupportedSaslMechanism, kerr.IllegalSaslState),
 		"SASLAuthenticate": send(&kmsg.SASLAuthenticateRequest{}, kerr.IllegalSaslState),
 

@@ -43,7 +43,10 @@ func (s scene) transactionProbes() map[string]probe {
 		"AddOffsetsToTxn": send(&kmsg.AddOffsetsToTxnRequest{TransactionalID: id, ProducerID: absentProducer, Group: s.groups.committed}, wrongProducer),
 		"TxnOffsetCommit": send(&kmsg.TxnOffsetCommitRequest{
 			TransactionalID: id, ProducerID: absentProducer, Group: s.groups.committed, Generation: -1,
-			Topics: []kmsg.TxnOffsetCommitRequestTopic{{Topic: topicRead, Partitions: []kmsg.TxnOffsetCommitRequestTopicPartition{{Offset: 9, LeaderEpoch: -1}}}},
+			Topics: []kmsg.TxnOffsetCommitRequestTopic{{
+				Topic: topicRead, TopicID: s.topicIDs[topicRead],
+				Partitions: []kmsg.TxnOffsetCommitRequestTopicPartition{{Offset: 9, LeaderEpoch: -1}},
+			}},
 		}, wrongProducer),
 		"EndTxn":                 send(&kmsg.EndTxnRequest{TransactionalID: id, ProducerID: absentProducer}, wrongProducer),
 		"WriteTxnMarkers abort":  send(markers(false)),

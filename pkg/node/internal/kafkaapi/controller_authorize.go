@@ -56,8 +56,10 @@ func (r *Router) createTopics(req *wire.Request, send exec.Send) {
 
 func (r *Router) createPartitions(req *wire.Request, send exec.Send) {
 	body := req.Body.(*kmsg.CreatePartitionsRequest)
-	var denied []kmsg.CreatePartitionsRequestTopic
-	body.Topics, denied = splitTopics(req, wire.OpAlter, body.Topics, func(t *kmsg.CreatePartitionsRequestTopic) string { return t.Topic })
+	var denied []rejectedTopic[kmsg.CreatePartitionsRequestTopic]
+	body.Topics, denied = splitTopics(body.Topics, func(t *kmsg.CreatePartitionsRequestTopic) *kerr.Error {
+		return authorizeTopic(req, wire.OpAlter, t.Topic)
+	})
 	var mirrored []kmsg.CreatePartitionsResponseTopic
 	body.Topics = slices.DeleteFunc(body.Topics, func(t kmsg.CreatePartitionsRequestTopic) bool {
 		if !r.isMirrored(req, t.Topic) {
@@ -70,9 +72,9 @@ func (r *Router) createPartitions(req *wire.Request, send exec.Send) {
 	})
 	decideRest(r.decide, req, send, func(resp *kmsg.CreatePartitionsResponse) {
 		resp.Topics = append(resp.Topics, mirrored...)
-		for _, t := range denied {
+		for _, d := range denied {
 			resp.Topics = append(resp.Topics, kmsg.CreatePartitionsResponseTopic{
-				Topic: t.Topic, ErrorCode: kerr.TopicAuthorizationFailed.Code, ErrorMessage: notAuthorized("Alter"),
+				Topic: d.topic.Topic, ErrorCode: d.code.Code, ErrorMessage: notAuthorized("Alter"),
 			})
 		}
 	})

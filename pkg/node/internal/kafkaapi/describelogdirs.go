@@ -35,7 +35,7 @@ func (b *Broker) describeLogDirs(req *wire.Request) {
 }
 
 // describedDir leaves OffsetLag at 0 and IsFuture false: a log never ends below its own high watermark, and a broker has
-// no second directory to move it to.
+// no second directory to move it to. The directory cannot be cordoned either (KIP-1066).
 func describedDir(usage replicas.DirUsage) kmsg.DescribeLogDirsResponseDir {
 	dir := kmsg.NewDescribeLogDirsResponseDir()
 	dir.Dir = usage.Path

@@ -123,7 +123,7 @@ func (b *Broker) deleteGroups(req *wire.Request) {
 	for i, id := range ids {
 		reply := func(_ *kmsg.DeleteGroupsResponseGroup, code *kerr.Error) {
 			if resp.Groups[i].Group = id; code != nil {
-				resp.Groups[i].ErrorCode = code.Code
+				resp.Groups[i].ErrorCode, resp.Groups[i].ErrorMessage = code.Code, deletionMessage(code)
 			}
 			done()
 		}
@@ -132,4 +132,11 @@ func (b *Broker) deleteGroups(req *wire.Request) {
 		}
 	}
 	done()
+}
+
+func deletionMessage(code *kerr.Error) *string {
+	if code == kerr.NonEmptyGroup {
+		return new("The group has members; stop its consumers, and delete it once their sessions have ended.")
+	}
+	return &code.Description
 }

@@ -7,34 +7,73 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/highwater-io/highwater/pkg/group"
+	"github.com/highwater-io/highwater/pkg/ident"
 	"github.com/highwater-io/highwater/pkg/wire"
 )
 
-// splitTopics separates the topics of a request on which the client may perform op from the others.
-func splitTopics[T any](req *wire.Request, op wire.Operation, topics []T, name func(*T) string) (allowed, denied []T) {
-	allowed = slices.DeleteFunc(topics, func(t T) bool {
-		if mayUseTopic(req, op, name(&t)) {
-			return false
+// The first versions that address topics by id instead of by name (KIP-848, KIP-1319).
+const (
+	offsetsByIDVersion    = 10
+	txnOffsetsByIDVersion = 6
+)
+
+// rejectedTopic is a topic of a request that does not reach the coordinator.
+type rejectedTopic[T any] struct {
+	topic T
+	code  *kerr.Error
+}
+
+// splitTopics separates the topics of a request that pass a check from the others.
+func splitTopics[T any](topics []T, check func(*T) *kerr.Error) (passed []T, rejected []rejectedTopic[T]) {
+	passed = topics[:0] // stays null if it was
+	for i := range topics {
+		if code := check(&topics[i]); code != nil {
+			rejected = append(rejected, rejectedTopic[T]{topics[i], code})
+		} else {
+			passed = append(passed, topics[i])
 		}
-		denied = append(denied, t)
-		return true
-	})
-	return allowed, denied
+	}
+	return passed, rejected
+}
+
+func authorizeTopic(req *wire.Request, op wire.Operation, name string) *kerr.Error {
+	if !mayUseTopic(req, op, name) {
+		return kerr.TopicAuthorizationFailed
+	}
+	return nil
+}
+
+// admitTopic is authorizeTopic for a topic that may be addressed by its id. It then sets the name.
+func (b *Broker) admitTopic(req *wire.Request, op wire.Operation, byID bool, name *string, id ident.UUID) *kerr.Error {
+	if byID {
+		topic, exists := b.replicas.Image().TopicByID(id)
+		if !exists {
+			return kerr.UnknownTopicID
+		}
+		*name = topic.Name
+	}
+	return authorizeTopic(req, op, *name)
 }
 
 func (b *Broker) offsetCommit(req *wire.Request) {
 	body := req.Body.(*kmsg.OffsetCommitRequest)
-	var denied []kmsg.OffsetCommitRequestTopic
-	body.Topics, denied = splitTopics(req, wire.OpRead, body.Topics, func(t *kmsg.OffsetCommitRequestTopic) string { return t.Topic })
+	var rejected []rejectedTopic[kmsg.OffsetCommitRequestTopic]
+	body.Topics, rejected = splitTopics(body.Topics, func(t *kmsg.OffsetCommitRequestTopic) *kerr.Error {
+		return b.admitTopic(req, wire.OpRead, body.Version >= offsetsByIDVersion, &t.Topic, t.TopicID)
+	})
 	reply := func(resp *kmsg.OffsetCommitResponse, code *kerr.Error) {
-		deniedCode := kerr.TopicAuthorizationFailed
-		if code == kerr.GroupAuthorizationFailed {
-			deniedCode = code
-		}
 		if code != nil {
-			resp = &kmsg.OffsetCommitResponse{Topics: failedCommits(body.Topics, code)}
+			resp = &kmsg.OffsetCommitResponse{}
+			for _, t := range body.Topics {
+				resp.Topics = append(resp.Topics, failedCommit(t, code))
+			}
 		}
-		resp.Topics = append(resp.Topics, failedCommits(denied, deniedCode)...)
+		for _, r := range rejected {
+			if code == kerr.GroupAuthorizationFailed {
+				r.code = code
+			}
+			resp.Topics = append(resp.Topics, failedCommit(r.topic, r.code))
+		}
 		req.Reply(resp)
 	}
 	if code := b.withGroup(req, wire.OpRead, body.Group, func(s *group.Shard, now group.Time) { s.OffsetCommitFrom(now, groupClient(req), body, reply) }); code != nil {
@@ -42,30 +81,33 @@ func (b *Broker) offsetCommit(req *wire.Request) {
 	}
 }
 
-func failedCommits(topics []kmsg.OffsetCommitRequestTopic, code *kerr.Error) (failed []kmsg.OffsetCommitResponseTopic) {
-	for _, t := range topics {
-		topic := kmsg.OffsetCommitResponseTopic{Topic: t.Topic}
-		for _, p := range t.Partitions {
-			topic.Partitions = append(topic.Partitions, kmsg.OffsetCommitResponseTopicPartition{Partition: p.Partition, ErrorCode: code.Code})
-		}
-		failed = append(failed, topic)
+func failedCommit(t kmsg.OffsetCommitRequestTopic, code *kerr.Error) kmsg.OffsetCommitResponseTopic {
+	topic := kmsg.OffsetCommitResponseTopic{Topic: t.Topic, TopicID: t.TopicID}
+	for _, p := range t.Partitions {
+		topic.Partitions = append(topic.Partitions, kmsg.OffsetCommitResponseTopicPartition{
+			Partition: p.Partition, ErrorCode: code.Code,
+		})
 	}
-	return failed
+	return topic
 }
 
 func (b *Broker) offsetDelete(req *wire.Request) {
 	body := req.Body.(*kmsg.OffsetDeleteRequest)
-	var denied []kmsg.OffsetDeleteRequestTopic
-	body.Topics, denied = splitTopics(req, wire.OpRead, body.Topics, func(t *kmsg.OffsetDeleteRequestTopic) string { return t.Topic })
+	var rejected []rejectedTopic[kmsg.OffsetDeleteRequestTopic]
+	body.Topics, rejected = splitTopics(body.Topics, func(t *kmsg.OffsetDeleteRequestTopic) *kerr.Error {
+		return authorizeTopic(req, wire.OpRead, t.Topic)
+	})
 	reply := func(resp *kmsg.OffsetDeleteResponse, code *kerr.Error) {
 		if code != nil {
 			req.Reply(&kmsg.OffsetDeleteResponse{ErrorCode: code.Code})
 			return
 		}
-		for _, t := range denied {
-			topic := kmsg.OffsetDeleteResponseTopic{Topic: t.Topic}
-			for _, p := range t.Partitions {
-				topic.Partitions = append(topic.Partitions, kmsg.OffsetDeleteResponseTopicPartition{Partition: p.Partition, ErrorCode: kerr.TopicAuthorizationFailed.Code})
+		for _, r := range rejected {
+			topic := kmsg.OffsetDeleteResponseTopic{Topic: r.topic.Topic}
+			for _, p := range r.topic.Partitions {
+				topic.Partitions = append(topic.Partitions, kmsg.OffsetDeleteResponseTopicPartition{
+					Partition: p.Partition, ErrorCode: r.code.Code,
+				})
 			}
 			resp.Topics = append(resp.Topics, topic)
 		}
@@ -84,7 +126,12 @@ func (b *Broker) offsetFetch(req *wire.Request) {
 		groups = []kmsg.OffsetFetchRequestGroup{singleGroup(body)}
 	}
 	var bytes int64
+	rejected := make([][]rejectedTopic[kmsg.OffsetFetchRequestGroupTopic], len(groups))
+	admit := func(t *kmsg.OffsetFetchRequestGroupTopic) *kerr.Error {
+		return b.admitTopic(req, wire.OpDescribe, body.Version >= offsetsByIDVersion, &t.Topic, t.TopicID)
+	}
 	for i := range groups {
+		groups[i].Topics, rejected[i] = splitTopics(groups[i].Topics, admit)
 		bytes += b.groupBytes(req, groups[i].Group, func(s *group.Shard) int64 { return s.OffsetFetchBytes(&groups[i]) })
 	}
 	if !reserveForState(req, bytes) {
@@ -98,14 +145,15 @@ func (b *Broker) offsetFetch(req *wire.Request) {
 		req.Reply(resp)
 	})
 	for i := range groups {
-		b.fetchGroupOffsets(req, &groups[i], body.RequireStable, &resp.Groups[i], done)
+		b.fetchGroupOffsets(req, &groups[i], rejected[i], &resp.Groups[i], done)
 	}
 	done()
 }
 
-func (b *Broker) fetchGroupOffsets(req *wire.Request, asked *kmsg.OffsetFetchRequestGroup, stable bool, result *kmsg.OffsetFetchResponseGroup, done func()) {
-	var denied []kmsg.OffsetFetchRequestGroupTopic
-	asked.Topics, denied = splitTopics(req, wire.OpDescribe, asked.Topics, func(t *kmsg.OffsetFetchRequestGroupTopic) string { return t.Topic })
+func (b *Broker) fetchGroupOffsets(
+	req *wire.Request, asked *kmsg.OffsetFetchRequestGroup, rejected []rejectedTopic[kmsg.OffsetFetchRequestGroupTopic],
+	result *kmsg.OffsetFetchResponseGroup, done func(),
+) {
 	reply := func(fetched *kmsg.OffsetFetchResponseGroup, code *kerr.Error) {
 		defer done()
 		if result.Group = asked.Group; code != nil {
@@ -113,12 +161,12 @@ func (b *Broker) fetchGroupOffsets(req *wire.Request, asked *kmsg.OffsetFetchReq
 			return
 		}
 		result.Topics = slices.DeleteFunc(fetched.Topics, func(t kmsg.OffsetFetchResponseGroupTopic) bool { return !maySeeTopic(req, t.Topic) })
-		for _, t := range denied {
-			result.Topics = append(result.Topics, unfetched(t.Topic, t.Partitions, kerr.TopicAuthorizationFailed.Code))
+		for _, r := range rejected {
+			result.Topics = append(result.Topics, unfetched(r.topic, r.code.Code))
 		}
 	}
 	fetch := (*group.Shard).OffsetFetch
-	if stable {
+	if req.Body.(*kmsg.OffsetFetchRequest).RequireStable {
 		fetch = (*group.Shard).StableOffsetFetch
 	}
 	if code := b.withGroup(req, wire.OpDescribe, asked.Group, func(s *group.Shard, now group.Time) { fetch(s, now, asked, reply) }); code != nil {
@@ -126,9 +174,9 @@ func (b *Broker) fetchGroupOffsets(req *wire.Request, asked *kmsg.OffsetFetchReq
 	}
 }
 
-func unfetched(name string, partitions []int32, code int16) kmsg.OffsetFetchResponseGroupTopic {
-	topic := kmsg.OffsetFetchResponseGroupTopic{Topic: name}
-	for _, p := range partitions {
+func unfetched(t kmsg.OffsetFetchRequestGroupTopic, code int16) kmsg.OffsetFetchResponseGroupTopic {
+	topic := kmsg.OffsetFetchResponseGroupTopic{Topic: t.Topic, TopicID: t.TopicID}
+	for _, p := range t.Partitions {
 		topic.Partitions = append(topic.Partitions, kmsg.OffsetFetchResponseGroupTopicPartition{Partition: p, Offset: -1, LeaderEpoch: -1, Metadata: new(""), ErrorCode: code})
 	}
 	return topic
@@ -149,8 +197,8 @@ func singleGroup(body *kmsg.OffsetFetchRequest) kmsg.OffsetFetchRequestGroup {
 func flattenOffsets(resp *kmsg.OffsetFetchResponse, body *kmsg.OffsetFetchRequest) {
 	g := resp.Groups[0]
 	if resp.ErrorCode = g.ErrorCode; g.ErrorCode != 0 && body.Version < 2 { // it has no top-level error
-		for _, t := range body.Topics {
-			g.Topics = append(g.Topics, unfetched(t.Topic, t.Partitions, g.ErrorCode))
+		for _, t := range singleGroup(body).Topics {
+			g.Topics = append(g.Topics, unfetched(t, g.ErrorCode))
 		}
 	}
 	for _, t := range g.Topics {

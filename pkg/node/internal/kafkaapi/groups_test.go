@@ -2,6 +2,7 @@ package kafkaapi
 
 import (
 	"fmt"
+	"maps"
 	"slices"
 	"testing"
 
@@ -119,6 +120,55 @@ func TestOffsetsAreAuthorizedPerTopic(t *testing.T) {
 	b.expectOffsets(hidden{}, 7, nil, "orders 8 code 0")
 	b.expectOffsets(hidden{}, 7, fetchBoth, "orders 8 code 0", "secret -1 code 29")
 	b.expectOffsets(hidden{}, 7, fetchBoth[:1], "secret -1 code 29")
+}
+
+func TestOffsetsByTopicID(t *testing.T) {
+	b := newGroupsTest(t)
+	secret, unknown := ident.UUID{9, 9}, ident.UUID{7, 7}
+	commit := &kmsg.OffsetCommitRequest{Version: 10, Group: "g", Generation: -1}
+	var asked []kmsg.OffsetFetchRequestGroupTopic
+	for _, id := range []ident.UUID{nodetest.OrdersID, secret, unknown, {}} {
+		partitions := []kmsg.OffsetCommitRequestTopicPartition{{Offset: 8}}
+		commit.Topics = append(commit.Topics, kmsg.OffsetCommitRequestTopic{TopicID: id, Partitions: partitions})
+		asked = append(asked, kmsg.OffsetFetchRequestGroupTopic{TopicID: id, Partitions: []int32{0}})
+	}
+	want := map[ident.UUID]int16{
+		nodetest.OrdersID: 0, secret: kerr.TopicAuthorizationFailed.Code,
+		unknown: kerr.UnknownTopicID.Code, {}: kerr.UnknownTopicID.Code,
+	}
+	codes := map[ident.UUID]int16{}
+	for _, topic := range b.send(hidden{}, commit).(*kmsg.OffsetCommitResponse).Topics {
+		codes[topic.TopicID] = topic.Partitions[0].ErrorCode
+	}
+	if !maps.Equal(codes, want) {
+		t.Errorf("OffsetCommit: got %v, want %v", codes, want)
+	}
+	b.expectOffsets(wire.AllowAll{}, 7, nil, "orders 8 code 0", "secret 7 code 0")
+
+	for _, topics := range [][]kmsg.OffsetFetchRequestGroupTopic{asked, nil} {
+		if clear(codes); topics == nil {
+			want = map[ident.UUID]int16{nodetest.OrdersID: 0}
+		}
+		fetch := &kmsg.OffsetFetchRequest{Version: 10, Groups: []kmsg.OffsetFetchRequestGroup{
+			{Group: "g", MemberEpoch: -1, Topics: topics},
+		}}
+		fetched := b.send(hidden{}, fetch).(*kmsg.OffsetFetchResponse).Groups[0].Topics
+		for _, topic := range fetched {
+			codes[topic.TopicID] = topic.Partitions[0].ErrorCode
+		}
+		if !maps.Equal(codes, want) || fetched[0].Partitions[0].Offset != 8 {
+			t.Errorf("OffsetFetch: got %+v, want offset 8 and the codes %v", fetched, want)
+		}
+	}
+}
+
+func TestDeleteGroupsExplainsOnlyItsErrors(t *testing.T) {
+	b := newGroupsTest(t)
+	req := &kmsg.DeleteGroupsRequest{Version: 3, Groups: []string{"g", "unknown"}}
+	results := b.send(wire.AllowAll{}, req).(*kmsg.DeleteGroupsResponse).Groups
+	if results[0].ErrorMessage != nil || results[1].ErrorCode == 0 || results[1].ErrorMessage == nil {
+		t.Errorf("%+v", results)
+	}
 }
 
 func TestListGroupsOmitsWhatTheClientMayNotDescribe(t *testing.T) {

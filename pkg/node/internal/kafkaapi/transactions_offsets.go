@@ -24,18 +24,23 @@ func authorizeTxnOffsets(req *wire.Request, transactionalID, groupID string) *ke
 func (b *Broker) txnOffsetCommit(req *wire.Request) {
 	body := req.Body.(*kmsg.TxnOffsetCommitRequest)
 	if code := authorizeTxnOffsets(req, body.TransactionalID, body.Group); code != nil {
-		req.Reply(&kmsg.TxnOffsetCommitResponse{Topics: failedTxnCommits(body.Topics, code.Code)})
+		req.Reply(&kmsg.TxnOffsetCommitResponse{Topics: failedTxnCommits(code.Code, body.Topics...)})
 		return
 	}
-	var denied []kmsg.TxnOffsetCommitRequestTopic
-	body.Topics, denied = splitTopics(req, wire.OpRead, body.Topics, func(t *kmsg.TxnOffsetCommitRequestTopic) string { return t.Topic })
+	var rejected []rejectedTopic[kmsg.TxnOffsetCommitRequestTopic]
+	body.Topics, rejected = splitTopics(body.Topics, func(t *kmsg.TxnOffsetCommitRequestTopic) *kerr.Error {
+		return b.admitTopic(req, wire.OpRead, body.Version >= txnOffsetsByIDVersion, &t.Topic, t.TopicID)
+	})
 	reply := func(committed *kmsg.OffsetCommitResponse, code *kerr.Error) {
-		resp := &kmsg.TxnOffsetCommitResponse{Topics: failedTxnCommits(denied, kerr.TopicAuthorizationFailed.Code)}
+		resp := &kmsg.TxnOffsetCommitResponse{}
+		for _, r := range rejected {
+			resp.Topics = append(resp.Topics, failedTxnCommits(r.code.Code, r.topic)...)
+		}
 		if code == kerr.CoordinatorLoadInProgress && req.Version < 2 { // those clients do not retry it (KAFKA-7296)
 			code = kerr.CoordinatorNotAvailable
 		}
 		if code != nil {
-			resp.Topics = append(resp.Topics, failedTxnCommits(body.Topics, transactionCode(req, code))...)
+			resp.Topics = append(resp.Topics, failedTxnCommits(transactionCode(req, code), body.Topics...)...)
 		} else {
 			resp.Topics = append(resp.Topics, txnCommitResults(committed)...)
 		}
@@ -80,9 +85,10 @@ func (b *Broker) verifyOffsets(req *wire.Request, body *kmsg.TxnOffsetCommitRequ
 	return v, code
 }
 
-func failedTxnCommits(topics []kmsg.TxnOffsetCommitRequestTopic, code int16) (failed []kmsg.TxnOffsetCommitResponseTopic) {
+func failedTxnCommits(code int16, topics ...kmsg.TxnOffsetCommitRequestTopic) []kmsg.TxnOffsetCommitResponseTopic {
+	var failed []kmsg.TxnOffsetCommitResponseTopic
 	for _, t := range topics {
-		topic := kmsg.TxnOffsetCommitResponseTopic{Topic: t.Topic}
+		topic := kmsg.TxnOffsetCommitResponseTopic{Topic: t.Topic, TopicID: t.TopicID}
 		for _, p := range t.Partitions {
 			topic.Partitions = append(topic.Partitions, kmsg.TxnOffsetCommitResponseTopicPartition{Partition: p.Partition, ErrorCode: code})
 		}
@@ -93,7 +99,7 @@ func failedTxnCommits(topics []kmsg.TxnOffsetCommitRequestTopic, code int16) (fa
 
 func txnCommitResults(resp *kmsg.OffsetCommitResponse) (results []kmsg.TxnOffsetCommitResponseTopic) {
 	for _, t := range resp.Topics {
-		topic := kmsg.TxnOffsetCommitResponseTopic{Topic: t.Topic}
+		topic := kmsg.TxnOffsetCommitResponseTopic{Topic: t.Topic, TopicID: t.TopicID}
 		for _, p := range t.Partitions {
 			topic.Partitions = append(topic.Partitions, kmsg.TxnOffsetCommitResponseTopicPartition(p))
 		}
