@@ -33,6 +33,8 @@ type Budget struct {
 	ProducerState *Quota
 	// Groups covers the members and committed offsets of the groups that a broker coordinates.
 	Groups *Quota
+	// Queues covers the share sessions of a broker, and the windows of the share groups in the partitions that it leads.
+	Queues *Quota
 	// Transactions covers the transactional ids that a broker coordinates, and their open transactions.
 	Transactions *Quota
 	// PipelinedBytes bounds the records in flight to pipelined followers. They occupy socket buffers, not the heap.
@@ -118,6 +120,7 @@ func divide(limit int64, openFiles int) *Budget {
 		RemoteReads:     NewQuota(limit / 16),
 		ProducerState:   NewQuota(limit / 16),
 		Groups:          NewQuota(limit / 16),
+		Queues:          NewQuota(limit / 32),
 		Transactions:    NewQuota(limit / 16),
 		PipelinedBytes:  limit / 32,
 		CleanerMapBytes: limit / 32,

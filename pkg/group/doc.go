@@ -1,5 +1,6 @@
 // Package group is the group coordinator: Kafka's classic group protocol, the consumer protocol of KIP-848, online
-// migration between them, and committed offsets. It is pure: it has no goroutines, clock, randomness or I/O.
+// migration between them, committed offsets, and the members and stored states of share groups. It is pure: it has no
+// goroutines, clock, randomness or I/O.
 //
 // A Shard holds the groups of one partition of __consumer_offsets. Its owner loads the partition into it, passes it
 // requests and the time, appends the batches from NextWrite, and calls the functions from TakeReplies. A response that
@@ -13,9 +14,9 @@
 //   - groupTable (table.go) owns the set of groups. Only Shard and the loader (load.go) use it.
 //   - group owns one protocol, one offsetTable and one account. It uses env, and cannot look up another group.
 //   - env holds what groups have in common: the time, settings, topics, journal, timers and budget.
-//   - protocol is implemented by classicGroup (classic*.go) and consumerGroup (consumer*.go), which own the members and
-//     their records. They use the journal, timers and memory only through their group, and never touch offsets. Only
-//     migrate.go converts one to the other.
+//   - protocol is implemented by classicGroup (classic*.go), consumerGroup (consumer*.go) and shareGroup (share*.go),
+//     which own the members and their records. They use the journal, timers and memory only through their group, and
+//     never touch offsets. Only migrate.go converts between the first two.
 //   - offsetTable (offsets.go, offsets_fetch.go, offsets_pending.go) and txnProducers (transactions.go) own the offsets
 //     and open transactions. They touch no other part.
 //   - Package internal/budget charges memory and decides whether a group may grow. It sees only sizes and counts, which
@@ -32,6 +33,7 @@
 //   - Topic name in a KIP-848 subscription, or match of a regular expression: 48 bytes plus the name. Members with the
 //     same subscription share it.
 //   - Partition to which a KIP-848 group subscribes: 136 bytes.
+//   - Partition of a share group: 192 bytes, plus 24 for each range of its state.
 //   - Offset in an open transaction: 384 bytes plus its metadata; without room, the commit gets the retriable
 //     COORDINATOR_NOT_AVAILABLE.
 //   - Offset: 128 bytes plus its metadata, and 512 bytes for each topic.

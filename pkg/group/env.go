@@ -8,6 +8,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 
 	"github.com/highwater-io/highwater/internal/kafka/journal"
+	"github.com/highwater-io/highwater/internal/share"
 	"github.com/highwater-io/highwater/pkg/group/internal/budget"
 	"github.com/highwater-io/highwater/pkg/ident"
 )
@@ -18,7 +19,9 @@ type env struct {
 	now      Time
 	timing   Timing
 	sessions Sessions // may be nil
-	topics   Topics
+	// shareConfig returns the config of a share group.
+	shareConfig func(group string) share.Config
+	topics      Topics
 	// topicsVersion changes with topics, so that consumer groups know when to check their subscriptions again.
 	topicsVersion int
 

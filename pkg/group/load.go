@@ -138,13 +138,17 @@ func (l *loader) finish() {
 	})
 }
 
-// restore selects a group's protocol by its records. After an error the group stays an empty classic group.
+// restore selects a group's protocol by its records. After an error, only a share group keeps its other records.
 func restore(g *group, values map[record.Key]storedValue) error {
 	if _, ok := values[record.Key{Type: record.GroupEpoch, Group: g.id}]; ok {
 		return restoreConsumer(g, values)
 	}
 	if value, ok := values[record.Key{Type: record.ClassicGroup, Group: g.id}]; ok {
 		return restoreClassic(g, value.bytes)
+	}
+	// Offsets mean that an earlier release, which ignores share groups, has given the id to another group.
+	if _, ok := values[record.Key{Type: record.ShareGroup, Group: g.id}]; ok && g.offsets.empty() {
+		return restoreShare(g, values)
 	}
 	return nil
 }

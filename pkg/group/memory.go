@@ -22,6 +22,8 @@ const (
 	offsetOverhead       = 128
 	pendingOverhead      = 256 // an offset in the maps of its group and its transaction
 	producerOverhead     = 128
+	shareStateOverhead   = 192 // a partition of a share group
+	shareRangeBytes      = 24
 	partitionOverhead    = 136 // a partition in a target assignment, a current assignment and the map of owners
 )
 

@@ -69,7 +69,7 @@ func (g *group) authorizeCommit(req *kmsg.OffsetCommitRequest, commits []commit,
 	switch {
 	case len(req.Group) > MaxIDBytes:
 		return kerr.InvalidGroupID
-	case req.Generation < 0 && g.protocol.empty():
+	case req.Generation < 0 && g.protocol.empty() && !g.shares():
 		return nil
 	case !g.exists && req.Version >= 9:
 		return kerr.GroupIDNotFound
@@ -115,7 +115,7 @@ func (g *group) admitPending(commits []commit, shardPendingBytes int64) *kerr.Er
 // authorizeTxnCommit is authorizeCommit with the errors after which a producer aborts its transaction and continues.
 // Version 6 of TxnOffsetCommit added 2 of them (KIP-1319).
 func (g *group) authorizeTxnCommit(req *kmsg.OffsetCommitRequest, version int16, commits []commit) *kerr.Error {
-	if req.Generation < 0 && req.MemberID == "" && req.InstanceID == nil && len(req.Group) <= MaxIDBytes {
+	if req.Generation < 0 && req.MemberID == "" && req.InstanceID == nil && len(req.Group) <= MaxIDBytes && !g.shares() {
 		return nil
 	}
 	code := g.authorizeCommit(req, commits, true)

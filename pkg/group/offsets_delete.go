@@ -66,7 +66,7 @@ func (g *group) deleteOrphanedOffsets() {
 		topic, exists := g.env.topics.ByName(name)
 		return !exists || o.ofOtherTopic(topic.ID)
 	}
-	deleted := g.deleteOffsets(orphaned)
+	deleted := g.deleteOffsets(orphaned) + g.deleteOrphanedStates()
 	g.deletePending(orphaned)
 	if deleted > 0 {
 		g.observe(OffsetsExpired, "deleted %d offsets of topics that no longer exist", deleted)

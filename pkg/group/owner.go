@@ -18,8 +18,10 @@ const (
 	ownerFieldBytes = 3 + journal.MaxOwnerBytes
 )
 
+func (g *group) owner() string { return g.account.Owner() }
+
 func (g *group) ownerTags() (tags kmsg.Tags) {
-	if owner := g.account.Owner(); owner != budget.NoOwner {
+	if owner := g.owner(); owner != budget.NoOwner {
 		tags.Set(journal.OwnerTag, []byte(owner))
 	}
 	return tags

@@ -7,8 +7,8 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-// protocol owns the members of one group and their assignments. classicGroup and consumerGroup implement it. Any
-// request can name a group of any type, so each protocol decides how to serve or reject it.
+// protocol owns the members of one group and their assignments. classicGroup, consumerGroup and shareGroup
+// implement it. Any request can name a group of any type, so each protocol decides how to serve or reject it.
 //
 // A protocol acts through the group that it is passed, and leaves the offsets alone. join, membersLeft and tick can
 // switch the group to another protocol, so the caller must read group.protocol again afterwards.

@@ -4,6 +4,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 
 	"github.com/highwater-io/highwater/internal/kafka/journal"
+	"github.com/highwater-io/highwater/internal/share"
 	"github.com/highwater-io/highwater/pkg/group/internal/budget"
 	"github.com/highwater-io/highwater/pkg/ident"
 )
@@ -26,6 +27,7 @@ func NewShard(cfg Config) *Shard {
 	}
 	producers := &txnProducers{byID: map[int64]*txnProducer{}}
 	e := &env{timing: cfg.Timing, tenants: cfg.Tenants, newID: cfg.NewID, observer: cfg.Observe}
+	e.shareConfig = func(string) share.Config { return share.DefaultConfig }
 	e.budget = budget.New(cfg.Tenants.pool(cfg.Memory), func() int64 { return e.journal.Backlog() + producers.bytes() })
 	groups := &groupTable{env: e, byID: map[string]*group{}}
 	return &Shard{

@@ -119,7 +119,7 @@ type Position struct {
 type Summary struct {
 	Group, State string
 	Members      int
-	// Positions are sorted by topic and partition.
+	// Positions are sorted by topic and partition. Those of a share group are SharePosition.Progress, in its order.
 	Positions []Position
 }
 
@@ -127,9 +127,12 @@ type Summary struct {
 func (s *Shard) Summaries() []Summary {
 	all := make([]Summary, 0, len(s.groups.byID))
 	for _, g := range s.groups.byID {
+		positions := g.offsets.positions(everyOffset)
+		for _, p := range s.SharePositions(g.id) {
+			positions = append(positions, Position{p.Topic.Name, p.Partition, p.Progress})
+		}
 		all = append(all, Summary{
-			Group: g.id, State: g.protocol.listing().GroupState, Members: g.protocol.size(),
-			Positions: g.offsets.positions(everyOffset),
+			Group: g.id, State: g.protocol.listing().GroupState, Members: g.protocol.size(), Positions: positions,
 		})
 	}
 	return all

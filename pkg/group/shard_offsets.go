@@ -49,7 +49,7 @@ func (s *Shard) OffsetDelete(now Time, req *kmsg.OffsetDeleteRequest, reply Repl
 	switch g := s.groups.byID[req.Group]; {
 	case req.Group == "":
 		reject(s.env, reply, kerr.InvalidGroupID)
-	case g == nil:
+	case g == nil || g.shares():
 		reject(s.env, reply, kerr.GroupIDNotFound)
 	case !g.protocol.empty() && g.protocol.listing().ProtocolType != consumerProtocolType:
 		reject(s.env, reply, kerr.NonEmptyGroup)

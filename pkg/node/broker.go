@@ -2,10 +2,13 @@ package node
 
 import (
 	"context"
+	"fmt"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/highwater-io/highwater/pkg/group"
+	"github.com/highwater-io/highwater/pkg/ident"
 	"github.com/highwater-io/highwater/pkg/metadata"
 	"github.com/highwater-io/highwater/pkg/node/internal/authn"
 	"github.com/highwater-io/highwater/pkg/node/internal/coordinator"
@@ -13,6 +16,7 @@ import (
 	"github.com/highwater-io/highwater/pkg/node/internal/lifecycle"
 	"github.com/highwater-io/highwater/pkg/node/internal/logdir"
 	"github.com/highwater-io/highwater/pkg/node/internal/mirrors"
+	"github.com/highwater-io/highwater/pkg/node/internal/queues"
 	"github.com/highwater-io/highwater/pkg/node/internal/replicas"
 	"github.com/highwater-io/highwater/pkg/node/internal/tiering"
 	"github.com/highwater-io/highwater/pkg/wire"
@@ -27,6 +31,7 @@ type broker struct {
 	lag          *coordinator.LagMonitor
 	overdue      *coordinator.OverdueMonitor
 	leaders      *wire.Pool // the coordinators' connections to brokers
+	queues       *queues.Service
 	api          *kafkaapi.Broker
 	mirrors      *mirrors.Service
 	tiering      *tiering.Service // nil without a bucket
@@ -62,10 +67,17 @@ func (n *Node) openBroker() (*broker, error) {
 		n.openTiering(b)
 		remote = b.tiering.Fetch
 	}
+	b.queues = queues.New(queues.Options{
+		NodeID: n.cfg.NodeID, Logger: n.logger, Clock: n.clock, Memory: n.memory, TopicDefaults: cfg.TopicDefaults,
+		Replicas: manager, Remote: remote, Coordinator: b.groups.Find, Send: b.send, MultiTenant: n.multiTenant(),
+	})
 	b.api = kafkaapi.NewBroker(kafkaapi.BrokerOptions{
 		Config: cfg, Logger: n.logger, Clock: n.clock, Memory: n.memory, Metrics: n.metrics.api,
 		Controller: n.controllers, Replicas: manager, Followers: manager, Unreachable: unreachable, Epoch: session.Epoch,
 		Groups: b.groups, Transactions: b.transactions, Settings: n.settings, MultiTenant: n.multiTenant(), Remote: remote,
+		Queues: b.queues, LogEnds: func(req *wire.Request, g group.Summary) func(string, int32) (int64, bool) {
+			return coordinator.HighWatermarks(req.Context(), b.leaders.Request, manager.Image(), g)
+		},
 	})
 	b.mirrors = mirrors.New(mirrors.Options{
 		NodeID: n.cfg.NodeID, ClusterID: n.cfg.Shared.ClusterID, File: n.cfg.MirrorsFile, Logger: n.logger, Clock: n.clock, Memory: n.memory.Mirrors,
@@ -79,7 +91,7 @@ func (n *Node) openBroker() (*broker, error) {
 	}
 	manager.WatchLoops(n.watchdog)
 	session.WatchLoops(n.watchdog)
-	n.metrics.registry.MustRegister(lifecycle.NewCollector(session), logdir.NewCollector(n.dataDir), b.lag, b.overdue, b.mirrors)
+	n.metrics.registry.MustRegister(lifecycle.NewCollector(session), logdir.NewCollector(n.dataDir), b.lag, b.overdue, b.mirrors, b.queues)
 	n.metrics.registry.MustRegister(append(manager.Collectors(), b.api.Collectors()...)...)
 	return b, nil
 }
@@ -113,6 +125,15 @@ func (n *Node) openCoordinators(b *broker) {
 		},
 	})
 	n.facts.SetTransactions(b.overdue.Overdue)
+}
+
+// send sends a request to a broker's INTERNAL listener, on the connection with a given name.
+func (b *broker) send(ctx context.Context, to ident.NodeID, connection string, request kmsg.Request) (kmsg.Response, error) {
+	address, known := coordinator.InternalAddress(b.replicas.Image(), to)
+	if !known {
+		return nil, fmt.Errorf("broker %d is not registered", to)
+	}
+	return b.leaders.Peer(address, connection).Request(ctx, request)
 }
 
 func (b *broker) stopCoordinators() {

@@ -19,6 +19,7 @@ import (
 	"github.com/highwater-io/highwater/pkg/node/internal/lifecycle"
 	"github.com/highwater-io/highwater/pkg/node/internal/logdir"
 	"github.com/highwater-io/highwater/pkg/node/internal/mirrors"
+	"github.com/highwater-io/highwater/pkg/node/internal/queues"
 	"github.com/highwater-io/highwater/pkg/node/internal/replicas"
 	"github.com/highwater-io/highwater/pkg/node/internal/tiering"
 	"github.com/highwater-io/highwater/pkg/wire"
@@ -100,6 +101,7 @@ func MetricDescriptions() []*prometheus.Desc {
 	m.registry.MustRegister(lifecycle.NewCollector(nil), logdir.NewCollector(nil), logdir.NewMetadataCollector(nil), memoryCollector{}, &fdcache.Cache{}, &coordinator.LagMonitor{}, &coordinator.OverdueMonitor{})
 	m.registry.MustRegister(mirrors.New(mirrors.Options{}), &tiering.Service{})
 	m.registry.MustRegister(tiering.NewMetrics().Collectors()...)
+	m.registry.MustRegister(queues.Describer())
 	m.registry.MustRegister(slices.Concat(kraft.Describers(), replicas.Describers(), kafkaapi.Describers(), authz.Describers())...)
 	out := make(chan *prometheus.Desc)
 	go func() {

@@ -64,5 +64,6 @@ func (c memoryCollector) Collect(out chan<- prometheus.Metric) {
 	quota("remote_reads", c.budget.RemoteReads)
 	quota("producer_state", c.budget.ProducerState)
 	quota("groups", c.budget.Groups)
+	quota("queues", c.budget.Queues)
 	quota("transactions", c.budget.Transactions)
 }

@@ -184,6 +184,7 @@ func (n *Node) serve(ctx context.Context) (err error) {
 		n.running.Go(func() { n.broker.session.Run(loops) })
 		n.running.Go(func() { n.broker.lag.Run(loops) })
 		n.running.Go(func() { n.broker.overdue.Run(loops) })
+		n.running.Go(func() { n.broker.queues.Run(loops) })
 		n.running.Go(func() { n.broker.mirrors.Run(loops) })
 		if n.broker.tiering != nil {
 			n.running.Go(func() { n.broker.tiering.Run(loops) })

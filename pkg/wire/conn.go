@@ -240,7 +240,7 @@ func (c *conn) enqueue(e *exchange) {
 
 // headChanged records whether responses now wait for a fetch, whose delay the client chooses. The mutex is held.
 func (c *conn) headChanged() {
-	if len(c.queue) > 0 && c.queue[0].key == int16(kmsg.Fetch) {
+	if len(c.queue) > 0 && (c.queue[0].key == int16(kmsg.Fetch) || c.queue[0].key == int16(kmsg.ShareFetch)) {
 		c.account.Begin(admission.Polling)
 	} else {
 		c.account.End(admission.Polling)

@@ -34,7 +34,8 @@ type API struct {
 // cordoned directories, which need metadata.version 30.
 var Served = map[kmsg.Key]API{
 	// Producers and consumers.
-	kmsg.Produce: {On: External, AdvertiseFromZero: true, Request: versions(3, 13).flexible(9).of(
+	// Brokers produce dead letters.
+	kmsg.Produce: {On: brokers, AdvertiseFromZero: true, Request: versions(3, 13).flexible(9).of(
 		str, i16, i32, array(str.upTo(12), uuid.from(13), array(i32, rawBytes)))},
 	// Replicas and observers need the last fetched epoch of version 12 (KIP-595).
 	kmsg.Fetch: {On: everywhere, PeerMinVersion: 12, Request: versions(4, 18).flexible(12).of(
@@ -84,6 +85,22 @@ var Served = map[kmsg.Key]API{
 		scalars(str).costing(entryBytes), i8)},
 	kmsg.DeleteGroups: {On: External, Request: versions(0, 3).flexible(2).of(
 		scalars(str).costing(entryBytes))},
+
+	// Share groups.
+	kmsg.ShareGroupHeartbeat: {On: External, Request: versions(1, 1).of(str, str, i32, str, scalars(str))},
+	kmsg.ShareGroupDescribe:  {On: External, Request: versions(1, 1).of(scalars(str).costing(entryBytes), i8)},
+	kmsg.ShareFetch: {On: External, Request: versions(1, 2).of(
+		str, str, i32, i32, i32, i32, i32, i32, i8.from(2), i8.from(2),
+		array(uuid, array(i32, acknowledgements)), array(uuid, scalars(i32)))},
+	kmsg.ShareAcknowledge: {On: External, Request: versions(1, 2).of(
+		str, str, i32, i8.from(2), array(uuid, array(i32, acknowledgements)))},
+	kmsg.DescribeShareGroupOffsets: {On: External, Request: versions(0, 1).of(
+		array(str, array(str, scalars(i32).costing(entryBytes))))},
+	kmsg.AlterShareGroupOffsets:  {On: External, Request: versions(0, 0).of(str, array(str, array(i32, i64)))},
+	kmsg.DeleteShareGroupOffsets: {On: External, Request: versions(0, 0).of(str, array(str))},
+	kmsg.ReadShareGroupState:     {On: Internal, Request: versions(0, 0).of(str, array(uuid, array(i32, i32)))},
+	kmsg.WriteShareGroupState: {On: Internal, Request: versions(0, 0).of(
+		str, array(uuid, array(i32, i32, i32, i64, array(i64, i64, i8, i16).costing(rangeBytes))))},
 
 	// Transactions.
 	kmsg.AddPartitionsToTxn: {On: brokers, PeerMinVersion: 4, Request: versions(0, 5).flexible(3).of(
@@ -187,3 +204,6 @@ var Served = map[kmsg.Key]API{
 		i32, i64, array(uuid, array(uuid, array(i32))))},
 	kmsg.Envelope: {On: Controller, Request: versions(0, 0).of(embeddedRequest, opaqueBytes, rawBytes)},
 }
+
+// acknowledgements are the ranges of one partition in ShareFetch and ShareAcknowledge.
+var acknowledgements = array(i64, i64, scalars(i8).costing(2)).costing(rangeBytes)

@@ -14,6 +14,8 @@ const (
 	createdTopicBytes = 4 << 10
 	// txnPartitionBytes covers a partition of AddPartitionsToTxn, whose handler keeps little for it.
 	txnPartitionBytes = 192
+	// rangeBytes covers a range of offsets of a share group.
+	rangeBytes = 192
 )
 
 // Layout describes the body of a request or response, without its tagged fields.

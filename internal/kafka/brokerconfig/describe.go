@@ -74,6 +74,14 @@ func (q Query) Group(image *metadata.Image, name string) []Entry {
 		}
 		entries = append(entries, e)
 	}
+	for _, c := range textConfigs {
+		e := Entry{Name: c.name, ConfigType: c.kind, Documentation: &c.doc}
+		override(&e, c.name, c.byDefault, kmsg.ConfigSourceDefaultConfig)
+		if value, set := own.Get(c.name); set {
+			override(&e, c.name, value, kmsg.ConfigSourceGroupConfig)
+		}
+		entries = append(entries, e)
+	}
 	return q.filter(entries)
 }
 

@@ -3,6 +3,8 @@ package brokerconfig
 import (
 	"fmt"
 	"math"
+	"slices"
+	"strings"
 	"time"
 
 	"github.com/highwater-io/highwater/pkg/metadata"
@@ -34,7 +36,10 @@ type groupConfig struct{ name, byDefault, min, max string }
 var (
 	sessionConfig   = groupConfig{groupSession, consumerSession, minConsumerSession, maxConsumerSession}
 	heartbeatConfig = groupConfig{groupHeartbeat, consumerHeartbeat, minConsumerHeartbeat, maxConsumerHeartbeat}
-	groupConfigs    = []groupConfig{heartbeatConfig, sessionConfig}
+	groupConfigs    = []groupConfig{
+		heartbeatConfig, sessionConfig,
+		shareAssignment, shareDeliveries, shareHeartbeat, shareWindow, shareLock, shareSession,
+	}
 )
 
 // Groups reads the group coordinator's settings from the cluster default.
@@ -74,7 +79,11 @@ func (g Groups) Timing() GroupTiming {
 // Session returns the session timeout and the heartbeat interval of a group with the configs own. The cluster's settings
 // may have changed since those were validated, so they are limited to the current bounds and to each other.
 func (g Groups) Session(own topicconfig.Get) (timeout, heartbeat time.Duration) {
-	timeoutMs, heartbeatMs := g.bounded(sessionConfig, own), g.bounded(heartbeatConfig, own)
+	return g.session(sessionConfig, heartbeatConfig, own)
+}
+
+func (g Groups) session(session, interval groupConfig, own topicconfig.Get) (timeout, heartbeat time.Duration) {
+	timeoutMs, heartbeatMs := g.bounded(session, own), g.bounded(interval, own)
 	if heartbeatMs >= timeoutMs {
 		heartbeatMs = max(timeoutMs/3, 1)
 	}
@@ -91,24 +100,36 @@ func (g Groups) bounded(c groupConfig, own topicconfig.Get) int64 {
 
 // Validate checks that the cluster's settings fit each other.
 func (g Groups) Validate() error {
-	for _, pair := range [][2]string{
-		{minClassicSession, maxClassicSession},
-		{minConsumerSession, consumerSession},
-		{consumerSession, maxConsumerSession},
-		{minConsumerHeartbeat, consumerHeartbeat},
-		{consumerHeartbeat, maxConsumerHeartbeat},
-	} {
+	ascending := [][2]string{{minClassicSession, maxClassicSession}}
+	for _, c := range groupConfigs {
+		ascending = append(ascending, [2]string{c.min, c.byDefault}, [2]string{c.byDefault, c.max})
+	}
+	for _, pair := range ascending {
 		if low, high := g.number(pair[0]), g.number(pair[1]); low > high {
 			return fmt.Errorf("%s (%d) must not exceed %s (%d); change both together", pair[0], low, pair[1], high)
 		}
 	}
-	return checkHeartbeat(consumerHeartbeat, g.number(consumerHeartbeat), consumerSession, g.number(consumerSession))
+	for _, pair := range heartbeats {
+		interval, timeout := pair[0].byDefault, pair[1].byDefault
+		if err := checkHeartbeat(interval, g.number(interval), timeout, g.number(timeout)); err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 // ValidateGroupConfig checks one config of a group.
 func (g Groups) ValidateGroupConfig(name, value string) error {
+	var names []string
+	for _, c := range textConfigs {
+		if c.name == name {
+			return c.validate(g, value)
+		}
+		names = append(names, c.name)
+	}
 	for _, c := range groupConfigs {
 		if c.name != name {
+			names = append(names, c.name)
 			continue
 		}
 		if len(value) > maxGroupValueBytes {
@@ -121,13 +142,22 @@ func (g Groups) ValidateGroupConfig(name, value string) error {
 		}
 		return nil
 	}
-	return fmt.Errorf("unknown group config name: %.128q; supported configs: %s, %s", name, groupHeartbeat, groupSession)
+	slices.Sort(names)
+	return fmt.Errorf("unknown group config name: %.128q; supported configs: %s", name, strings.Join(names, ", "))
 }
 
 // ValidateGroup checks that the configs of a group fit each other.
 func (g Groups) ValidateGroup(own topicconfig.Get) error {
-	return checkHeartbeat(groupHeartbeat, g.bounded(heartbeatConfig, own), groupSession, g.bounded(sessionConfig, own))
+	for _, pair := range heartbeats {
+		if err := checkHeartbeat(pair[0].name, g.bounded(pair[0], own), pair[1].name, g.bounded(pair[1], own)); err != nil {
+			return err
+		}
+	}
+	return nil
 }
+
+// heartbeats pairs each heartbeat interval with its session timeout.
+var heartbeats = [][2]groupConfig{{heartbeatConfig, sessionConfig}, {shareHeartbeat, shareSession}}
 
 func checkHeartbeat(intervalName string, interval int64, timeoutName string, timeout int64) error {
 	if interval >= timeout {

@@ -58,7 +58,7 @@ type setting struct {
 
 // settings has a row for each live setting. With a row, spec.config and Kafka's tools can set it, DescribeConfigs
 // reports it, a restore keeps it, and Number reads it.
-var settings = map[string]setting{
+var settings = withShareSettings(map[string]setting{
 	CleanerBackoff: {
 		longFrom(0), brokerScope, 15_000,
 		"The interval between searches for logs to compact. It is at least 100 ms and at most 1 hour.",
@@ -124,7 +124,7 @@ var settings = map[string]setting{
 		intFrom(1), groupScope, 15_000,
 		"The highest consumer.heartbeat.interval.ms of a group.",
 	},
-}
+})
 
 // lookupSetting includes the configs that are stored without effect.
 func lookupSetting(name string) (setting, bool) {

@@ -66,8 +66,11 @@ var withoutEffect = []family{
 		metric.reporters metrics. kafka.metrics. telemetry.max.bytes auto.include.jmx.reporter config.providers config.providers.`)},
 	{"tiered storage is built in, and spec.tieredStorage configures it", strings.Fields(`
 		remote. rsm.config. rlmm.config. follower.fetch.last.tiered.offset.enable`)},
-	{"there are no share groups, Streams groups, two-phase commits or unstable APIs", strings.Fields(`
-		group.share. share. errors.deadletterqueue. group.streams. transaction.two.phase.commit.enable unstable.`)},
+	{"the group coordinator stores the state of share groups, and has one assignor", strings.Fields(`
+		group.share. share.`)},
+	{"dead-letter topics are never created automatically; create a Topic", strings.Fields(`errors.deadletterqueue.`)},
+	{"there are no Streams groups, two-phase commits or unstable APIs", strings.Fields(`
+		group.streams. transaction.two.phase.commit.enable unstable.`)},
 	{"there is no Kerberos or delegation token, and nodes do not log in with SASL", strings.Fields(`
 		sasl.kerberos. sasl.login.refresh. sasl.login.retry. delegation.token.expiry. delegation.token.max.lifetime.ms connections.max.reauth.ms`)},
 	{"listeners accept TLS 1.2 and 1.3", strings.Fields(`ssl.protocol ssl.enabled.protocols`)},
@@ -85,7 +88,6 @@ var dynamicWithoutEffect = map[string]valueType{
 	"follower.fetch.last.tiered.offset.enable":         boolean,
 	"group.consumer.assignment.interval.ms":            intFrom(0),
 	"group.coordinator.cached.buffer.max.bytes":        intFrom(512 << 10),
-	"group.share.assignment.interval.ms":               intFrom(0),
 	"group.streams.assignment.interval.ms":             intFrom(0),
 	"log.cleaner.dedupe.buffer.size":                   longFrom(0),
 	"log.cleaner.io.buffer.load.factor":                double,

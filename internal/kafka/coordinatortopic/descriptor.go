@@ -86,7 +86,7 @@ var descriptors = []*Descriptor{
 			topicconfig.UncleanLeaderElectionEnable: "false",
 		},
 	},
-	{Topic: "__share_group_state", Contents: "share groups", KeyType: ShareKey, Unsupported: true},
+	{Topic: "__share_group_state", Contents: "share coordinators", KeyType: ShareKey, Unsupported: true},
 }
 
 var ordinary Descriptor

@@ -9,6 +9,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/highwater-io/highwater/internal/kafka/coordinatortopic"
+	"github.com/highwater-io/highwater/internal/share"
 	"github.com/highwater-io/highwater/pkg/ident"
 	"github.com/highwater-io/highwater/pkg/metadata"
 )
@@ -20,8 +21,9 @@ func SupportedFeatures() []metadata.SupportedFeature {
 		{Name: metadata.FeatureELR, MinSupportedVersion: 0, MaxSupportedVersion: metadata.LatestELRVersion},
 		// Brokers serve both group protocols at either level. Apache Kafka's brokers and tools go by it.
 		{Name: metadata.FeatureGroup, MinSupportedVersion: 0, MaxSupportedVersion: groupVersion},
-		// Even a new cluster starts at 0, because neither 0.3.0 nor Apache Kafka can join at level 1.
+		// Even a new cluster starts at 0, because neither 0.3.0 nor Apache Kafka can join at level 1 of these two.
 		{Name: metadata.FeatureACL, MinSupportedVersion: 0, MaxSupportedVersion: aclVersion},
+		{Name: share.Feature, MinSupportedVersion: 0, MaxSupportedVersion: share.Level},
 		{Name: metadata.FeatureMetadataVersion, MinSupportedVersion: int16(minimumLevel), MaxSupportedVersion: int16(metadata.Pinned)},
 		{Name: metadata.FeatureTransaction, MinSupportedVersion: 0, MaxSupportedVersion: transactionVersion},
 	}
@@ -128,6 +130,8 @@ func (t *tx) updateFeature(update *kmsg.UpdateFeaturesRequestFeatureUpdate, vers
 		return nil
 	case name == metadata.FeatureKRaft:
 		return invalid("It is stored with the voter set and is fixed when the quorum is created.")
+	case name == "share.version" && level > 0:
+		return invalid("Highwater does not support Kafka's storage of share groups. Set %s to %d instead.", share.Feature, share.Level)
 	case why != "":
 		return invalid("%s", why)
 	case current == 0 && !knownFeature(name):

@@ -9,7 +9,7 @@ import (
 	"github.com/highwater-io/highwater/pkg/ident"
 )
 
-// A Value is the value of a consumer group record. All are at version 0 and use the flexible encoding (KIP-482).
+// A Value is the value of a consumer or share group record. All are at version 0 and use the flexible encoding (KIP-482).
 type Value interface {
 	appendTo([]byte) []byte
 	readFrom(*kbin.Reader)
@@ -31,19 +31,23 @@ func Decode(b []byte, v Value) error {
 func appendNoTags(b []byte) []byte { return append(b, 0) }
 
 // appendTag ends a struct with tagged field 0.
-func appendTag(b, value []byte) []byte {
-	return append(kbin.AppendUvarint(append(b, 1, 0), uint32(len(value))), value...)
+func appendTag(b, value []byte) []byte { return appendTagged(b, 0, value) }
+
+func appendTagged(b []byte, tag uint32, value []byte) []byte {
+	return append(kbin.AppendUvarint(kbin.AppendUvarint(append(b, 1), tag), uint32(len(value))), value...)
 }
 
 // readTags ends a struct. It passes tagged field 0 to first, which may be nil, and skips all others.
-func readTags(r *kbin.Reader, first func(*kbin.Reader)) {
+func readTags(r *kbin.Reader, first func(*kbin.Reader)) { readTagged(r, 0, first) }
+
+func readTagged(r *kbin.Reader, tag uint32, read func(*kbin.Reader)) {
 	for n := r.Uvarint(); n > 0 && r.Ok(); n-- {
 		number := r.Uvarint()
 		field := kbin.Reader{Src: r.Span(int(r.Uvarint()))}
-		if number != 0 || first == nil {
+		if number != tag || read == nil {
 			continue
 		}
-		first(&field)
+		read(&field)
 		if !field.Ok() {
 			r.Span(-1) // fails the outer reader
 		}

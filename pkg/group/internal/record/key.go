@@ -1,5 +1,6 @@
 // Package record encodes the keys and values of __consumer_offsets in Apache Kafka's format. kmsg provides the values
-// of offsets and classic groups; this package adds the keys and the values of consumer groups (KIP-848).
+// of offsets and classic groups; this package adds the keys and the values of consumer groups (KIP-848)
+// and share groups (KIP-932).
 package record
 
 import (
@@ -11,7 +12,7 @@ import (
 // Type is the first field of a key.
 type Type int16
 
-// The record types of offsets, classic groups and consumer groups.
+// The record types of offsets, and of classic, consumer and share groups.
 const (
 	LegacyOffset      Type = 0
 	Offset            Type = 1
@@ -22,26 +23,37 @@ const (
 	AssignmentEpoch   Type = 6
 	TargetAssignment  Type = 7
 	CurrentAssignment Type = 8
+	ShareMember       Type = 10
+	ShareGroup        Type = 11
 	Regex             Type = 16
+	// ShareState is Highwater's own. Kafka and earlier releases skip it.
+	ShareState Type = 10_000
 )
 
-// ErrOtherType reports a key of another type, such as those of Kafka's share and streams groups.
+// ErrOtherType reports a key of another type, such as those of Kafka's streams groups.
 var ErrOtherType = errors.New("unknown record type")
 
 // Key identifies a record.
 type Key struct {
 	Type  Type
 	Group string
-	// Name is the topic of an offset, the id of a member, or a regular expression.
+	// Name is the topic of an offset, the 16 bytes of a share state's topic id, the id of a member, or a regular
+	// expression.
 	Name      string
 	Partition int32
 }
 
 func (t Type) hasName() bool {
-	return t.hasPartition() || t == Member || t == TargetAssignment || t == CurrentAssignment || t == Regex
+	return t.hasPartition() || t == Member || t == TargetAssignment || t == CurrentAssignment || t == Regex ||
+		t == ShareMember
 }
 
-func (t Type) hasPartition() bool { return t == LegacyOffset || t == Offset }
+func (t Type) hasPartition() bool { return t == LegacyOffset || t == Offset || t == ShareState }
+
+func (t Type) known() bool {
+	return t >= LegacyOffset && t <= CurrentAssignment || t == Regex || t == ShareMember || t == ShareGroup ||
+		t == ShareState
+}
 
 // Encode returns the key's bytes.
 func (k Key) Encode() []byte {
@@ -60,7 +72,7 @@ func (k Key) Encode() []byte {
 func DecodeKey(b []byte) (Key, error) {
 	r := kbin.Reader{Src: b}
 	k := Key{Type: Type(r.Int16())}
-	if k.Type < LegacyOffset || k.Type > CurrentAssignment && k.Type != Regex {
+	if !k.Type.known() {
 		return k, ErrOtherType
 	}
 	k.Group = r.String()

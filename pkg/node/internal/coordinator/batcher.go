@@ -41,8 +41,8 @@ type peers struct {
 	image   func() *metadata.Image
 }
 
-// internalAddress returns the address of a broker's INTERNAL listener, or false if it has none.
-func internalAddress(image *metadata.Image, id ident.NodeID) (string, bool) {
+// InternalAddress returns the address of a broker's INTERNAL listener, or false if it has none.
+func InternalAddress(image *metadata.Image, id ident.NodeID) (string, bool) {
 	if broker, registered := image.Broker(id); registered {
 		if e, ok := broker.Endpoint(string(wire.Internal)); ok {
 			return net.JoinHostPort(e.Host, strconv.Itoa(int(e.Port))), true

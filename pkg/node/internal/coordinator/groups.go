@@ -6,6 +6,8 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kerr"
 
+	"github.com/highwater-io/highwater/internal/kafka/brokerconfig"
+	"github.com/highwater-io/highwater/internal/share"
 	"github.com/highwater-io/highwater/pkg/group"
 	"github.com/highwater-io/highwater/pkg/ident"
 	"github.com/highwater-io/highwater/pkg/metadata"
@@ -78,6 +80,7 @@ type groupMachine struct {
 func (m *groupMachine) Start(now group.Time, v *view) {
 	m.view = v
 	m.Configure(now, v.timing, v.session)
+	m.ConfigureShareGroups(func(id string) share.Config { return brokerconfig.ShareGroup(m.view.image, id) })
 	m.Activate(now, group.TopicsOf(v.image))
 }
 

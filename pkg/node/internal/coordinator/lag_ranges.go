@@ -49,7 +49,7 @@ type rangeCache struct {
 func (c *rangeCache) refresh(ctx context.Context, now ident.Instant, image *metadata.Image, groups []group.Summary) rangeFunc {
 	var queries sync.WaitGroup
 	for leader, partitions := range c.track(image, groups) {
-		if address, ok := internalAddress(image, leader); ok {
+		if address, ok := InternalAddress(image, leader); ok {
 			queries.Go(func() { c.query(ctx, now, address, partitions) })
 		}
 	}

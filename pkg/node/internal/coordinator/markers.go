@@ -92,7 +92,7 @@ func (d *delivery) send(a attempt) {
 		}
 		state, _ := topic.Partition(p.Index)
 		var to route
-		if address, ok := internalAddress(image, state.Leader); ok && (a.premature == nil || !a.premature(address)) {
+		if address, ok := InternalAddress(image, state.Leader); ok && (a.premature == nil || !a.premature(address)) {
 			if to = (route{address, d.fast}); d.stalled.has(p) {
 				to.batcher = d.slow
 			}

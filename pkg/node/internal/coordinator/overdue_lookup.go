@@ -24,7 +24,7 @@ func eachBroker[T any](ctx context.Context, image *metadata.Image, request Reque
 	for broker, item := range work {
 		calls.Go(func() {
 			f(func(r kmsg.Request) kmsg.Response {
-				if address, ok := internalAddress(image, broker); ok {
+				if address, ok := InternalAddress(image, broker); ok {
 					if response, err := request(ctx, address, r); err == nil {
 						return response
 					}

@@ -79,7 +79,7 @@ func (v *verifier) verify(ctx context.Context, r txn.Request, partitions []txn.P
 func (v *verifier) query(ctx context.Context, entry verifyEntry, partitions int) partitionCodes {
 	image := v.batcher.image()
 	leader, _ := v.topic.coordinator(image, entry.TransactionalID)
-	address, known := internalAddress(image, leader)
+	address, known := InternalAddress(image, leader)
 	if !known {
 		return nil
 	}

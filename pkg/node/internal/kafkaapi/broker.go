@@ -16,6 +16,7 @@ import (
 	"github.com/highwater-io/highwater/pkg/node/internal/config"
 	"github.com/highwater-io/highwater/pkg/node/internal/ctrlclient"
 	"github.com/highwater-io/highwater/pkg/node/internal/loop"
+	"github.com/highwater-io/highwater/pkg/node/internal/queues"
 	"github.com/highwater-io/highwater/pkg/node/internal/quota"
 	"github.com/highwater-io/highwater/pkg/node/internal/replicas"
 	"github.com/highwater-io/highwater/pkg/node/internal/sequence"
@@ -62,6 +63,8 @@ type BrokerOptions struct {
 	Unreachable  *UnreachableLeaders
 	Groups       Groups
 	Transactions Transactions
+	Queues       *queues.Service
+	LogEnds      LogEnds
 	Settings     *config.Live
 	// Remote is nil without a bucket.
 	Remote RemoteReader
@@ -86,6 +89,8 @@ type Broker struct {
 	epoch        func() int64
 	groups       Groups
 	transactions Transactions
+	queues       *queues.Service
+	logEnds      LogEnds
 	settings     *config.Live
 	multiTenant  bool
 	remote       RemoteReader
@@ -109,7 +114,7 @@ func NewBroker(o BrokerOptions) *Broker {
 		groups: o.Groups, transactions: o.Transactions, settings: cmp.Or(o.Settings, config.NewLive(config.Settings{})),
 		sessions: newFetchSessions(o.Clock), creator: newTopicCreator(o), quotas: quota.NewLimiter(o.Clock.Now, o.Logger),
 		sequences: sequence.NewGuard(), multiTenant: o.MultiTenant, remote: o.Remote, zones: newZoneTraffic(o.Config.Rack),
-		confirmer: newLeaderConfirmer(o),
+		confirmer: newLeaderConfirmer(o), queues: o.Queues, logEnds: o.LogEnds,
 	}
 	b.producerIDs = newProducerIDs(b)
 	return b

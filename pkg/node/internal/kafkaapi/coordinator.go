@@ -42,7 +42,7 @@ func (b *Broker) coordinatorOf(req *wire.Request, keyType int8, key string) kmsg
 	case !known:
 		return failed(kerr.InvalidRequest, "unknown coordinator key type")
 	case descriptor.Unsupported:
-		return failed(kerr.UnsupportedVersion, "Highwater does not support "+descriptor.Contents+"; use a consumer group")
+		return failed(kerr.UnsupportedVersion, "Highwater does not support "+descriptor.Contents+"; use the group's coordinator")
 	case !descriptor.Enabled(image) && req.Version < 4:
 		return failed(kerr.TransactionalIDAuthorizationFailed, transactionsDisabled)
 	case !descriptor.Enabled(image):

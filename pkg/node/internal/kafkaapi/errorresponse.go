@@ -204,3 +204,17 @@ func deniedOffsetForLeaderEpoch(body *kmsg.OffsetForLeaderEpochRequest, _ *kerr.
 	}
 	return resp
 }
+
+func rejectedProduce(body *kmsg.ProduceRequest, code *kerr.Error) kmsg.Response {
+	resp := kmsg.NewPtrProduceResponse()
+	for _, t := range body.Topics {
+		topic := kmsg.ProduceResponseTopic{Topic: t.Topic, TopicID: t.TopicID}
+		for _, p := range t.Partitions {
+			result := kmsg.NewProduceResponseTopicPartition()
+			result.Partition, result.ErrorCode, result.BaseOffset = p.Partition, code.Code, -1
+			topic.Partitions = append(topic.Partitions, result)
+		}
+		resp.Topics = append(resp.Topics, topic)
+	}
+	return resp
+}

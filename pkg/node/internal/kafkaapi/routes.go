@@ -51,7 +51,11 @@ func (r *Router) table() []route {
 	b := r.backends.Broker
 	return []route{
 		// Records.
-		{key: kmsg.Produce, rule: perResource(wire.OpWrite), handle: b.produce},
+		{key: kmsg.Produce, on: external, rule: perResource(wire.OpWrite), handle: b.produce},
+		{ // Dead letters.
+			key: kmsg.Produce, on: internal, rule: clusterAction, handle: b.produce,
+			peer: anyNode, reject: rejectWith(rejectedProduce),
+		},
 		{key: kmsg.Fetch, on: external, rule: fetchRule, handle: b.fetch, reject: rejectWith(rejectedFetch)},
 		{
 			key: kmsg.Fetch, on: internal, rule: fetchRule, handle: r.internalFetch,
@@ -111,6 +115,23 @@ func (r *Router) table() []route {
 		{key: kmsg.DescribeGroups, rule: perResource(wire.OpDescribe), handle: b.describeGroups},
 		{key: kmsg.ConsumerGroupDescribe, rule: perResource(wire.OpDescribe), handle: b.consumerGroupDescribe},
 		{key: kmsg.DeleteGroups, rule: perResource(wire.OpDelete), handle: b.deleteGroups},
+
+		// Share groups.
+		{key: kmsg.ShareGroupHeartbeat, rule: perResource(wire.OpRead), handle: b.shareGroupHeartbeat},
+		{key: kmsg.ShareGroupDescribe, rule: perResource(wire.OpDescribe), handle: b.shareGroupDescribe},
+		{key: kmsg.ShareFetch, rule: perResource(wire.OpRead), handle: b.shareFetch},
+		{key: kmsg.ShareAcknowledge, rule: perResource(wire.OpRead), handle: b.shareAcknowledge},
+		{key: kmsg.DescribeShareGroupOffsets, rule: perResource(wire.OpDescribe), handle: b.describeShareGroupOffsets},
+		{key: kmsg.AlterShareGroupOffsets, rule: perResource(wire.OpRead), handle: b.alterShareGroupOffsets},
+		{key: kmsg.DeleteShareGroupOffsets, rule: perResource(wire.OpDelete), handle: b.deleteShareGroupOffsets},
+		{
+			key: kmsg.ReadShareGroupState, rule: clusterAction, handle: b.readShareGroupState,
+			peer: anyNode, reject: rejectWith(rejectedShareRead),
+		},
+		{
+			key: kmsg.WriteShareGroupState, rule: clusterAction, handle: b.writeShareGroupState,
+			peer: anyNode, reject: rejectWith(rejectedShareWrite),
+		},
 
 		// Transactions.
 		{

@@ -1,0 +1,38 @@
+package nodeapi
+
+import "github.com/highwater-io/highwater/pkg/ident"
+
+// Queue is a share group's window in a partition that the broker leads.
+type Queue struct {
+	Group   string     `json:"group"`
+	Topic   string     `json:"topic"`
+	TopicID ident.UUID `json:"topicId"`
+	Index   int32      `json:"index"`
+	// Start is the first offset that is not finished, and End follows the last that was delivered. Both are -1 until the
+	// state is loaded.
+	Start ident.Offset `json:"start"`
+	End   ident.Offset `json:"end"`
+	// Locked records are with a member, and Archiving ones wait for their dead letters.
+	Locked    int `json:"locked"`
+	Archiving int `json:"archiving"`
+	// Blocked is nil while the queue makes progress.
+	Blocked *QueueBlock `json:"blocked,omitempty"`
+}
+
+// QueueBlock is what has held up a Queue for some time.
+type QueueBlock struct {
+	Reason string       `json:"reason"`
+	Offset ident.Offset `json:"offset"`
+	// Message has the cause and the remedy. It does not repeat the group, partition or offset.
+	Message string `json:"message"`
+}
+
+// The reasons of a QueueBlock.
+const (
+	// QueueRecordHeld: the window is full, because its first record stays locked.
+	QueueRecordHeld = "RecordHeld"
+	// QueueDeadLetterFailing: a dead letter cannot be stored.
+	QueueDeadLetterFailing = "DeadLetterFailing"
+	// QueueStateUnavailable: the leader cannot load or store the group's state.
+	QueueStateUnavailable = "StateUnavailable"
+)

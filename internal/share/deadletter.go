@@ -1,0 +1,64 @@
+package share
+
+import (
+	"strconv"
+
+	"github.com/highwater-io/highwater/pkg/batch"
+	"github.com/highwater-io/highwater/pkg/ident"
+)
+
+// Letter is a record that waits for its dead letter (KIP-1191).
+type Letter struct {
+	Offset     ident.Offset
+	Deliveries int16
+	// Exhausted is set if the record has reached the delivery limit, although a member may also have rejected it then.
+	Exhausted bool
+}
+
+// HasLetters reports whether Letters would return any.
+func (p *Partition) HasLetters() bool { return p.archiving > 0 }
+
+// Letters returns the first records that wait for their dead letters, at most limit.
+func (p *Partition) Letters(limit int) (letters []Letter) {
+	for i := 0; i < len(p.slots) && len(letters) < min(limit, p.archiving); i++ {
+		if s := p.slots[i]; s.status == Archiving {
+			exhausted := int(s.deliveries) >= p.Config.DeliveryLimit
+			letters = append(letters, Letter{p.start + ident.Offset(i), s.deliveries, exhausted})
+		}
+	}
+	return letters
+}
+
+// Archive finishes records from Letters, once their dead letters are stored or the group has no dead-letter topic any more.
+func (p *Partition) Archive(letters []Letter) {
+	for _, l := range letters {
+		p.finish(p.slot(l.Offset))
+		p.archiving--
+	}
+	p.advance()
+}
+
+// Origin is where dead letters come from.
+type Origin struct {
+	Group, Topic string
+	Partition    int32
+}
+
+// Headers returns Kafka's headers of a dead letter.
+func (o Origin) Headers(l Letter) []batch.RecordHeader {
+	message := "A consumer rejected the record."
+	if l.Exhausted {
+		message = "The record reached the delivery limit."
+	}
+	header := func(name, value string) batch.RecordHeader {
+		return batch.RecordHeader{Key: "__dlq.errors." + name, Value: []byte(value)}
+	}
+	return []batch.RecordHeader{
+		header("topic", o.Topic),
+		header("partition", strconv.Itoa(int(o.Partition))),
+		header("offset", strconv.FormatInt(int64(l.Offset), 10)),
+		header("group", o.Group),
+		header("delivery.count", strconv.Itoa(int(l.Deliveries))),
+		header("message", message),
+	}
+}

@@ -1,0 +1,121 @@
+package group
+
+import (
+	"github.com/twmb/franz-go/pkg/kerr"
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/highwater-io/highwater/internal/share"
+	"github.com/highwater-io/highwater/pkg/ident"
+)
+
+// ConfigureShareGroups sets the source of the share groups' configs, which otherwise have Kafka's defaults. Call it
+// before Activate.
+func (s *Shard) ConfigureShareGroups(configOf func(group string) share.Config) {
+	s.env.shareConfig = configOf
+}
+
+// ShareGroupHeartbeat joins, updates or removes a member of a share group.
+func (s *Shard) ShareGroupHeartbeat(
+	now Time, client Client, req *kmsg.ShareGroupHeartbeatRequest, reply Reply[kmsg.ShareGroupHeartbeatResponse],
+) {
+	g := s.begin(now, client, req.GroupID)
+	resp := kmsg.NewPtrShareGroupHeartbeatResponse()
+	rejected := validateShareHeartbeat(req)
+	if rejected == nil {
+		rejected = shareHeartbeat(g, client, req, resp)
+	}
+	if rejected != nil {
+		respond(s.env, 0, reply, &kmsg.ShareGroupHeartbeatResponse{
+			ErrorCode: rejected.code.Code, ErrorMessage: &rejected.message,
+		})
+	} else {
+		respond(s.env, g.written, reply, resp)
+	}
+	s.groups.settle(g)
+}
+
+// DescribeShareGroup describes a share group for ShareGroupDescribe.
+func (s *Shard) DescribeShareGroup(id string) kmsg.ShareGroupDescribeResponseGroup {
+	d := kmsg.NewShareGroupDescribeResponseGroup()
+	d.GroupID = id
+	g := s.groups.byID[id]
+	switch c, ok := protocolOf[*shareGroup](g); {
+	case id == "":
+		d.ErrorCode = kerr.InvalidGroupID.Code
+	case !ok:
+		d.ErrorCode, d.ErrorMessage = kerr.GroupIDNotFound.Code, notFound(g, id, "share")
+	default:
+		c.describe(s.env.topics, &d)
+	}
+	return d
+}
+
+// ReadShareStates replies to the leader of some partitions with a group's states, once those are committed. A partition
+// without one gets UNKNOWN_TOPIC_OR_PARTITION: only a member or an administrator can create it.
+func (s *Shard) ReadShareStates(
+	now Time, req *kmsg.ReadShareGroupStateRequest, reply Reply[kmsg.ReadShareGroupStateResponse],
+) {
+	s.env.now = now
+	g := s.groups.find(req.GroupID)
+	resp := kmsg.NewPtrReadShareGroupStateResponse()
+	for _, t := range req.Topics {
+		results := make([]share.ReadResult, len(t.Partitions))
+		for i, p := range t.Partitions {
+			results[i] = share.ReadResult{Partition: p.Partition, ErrorCode: kerr.UnknownTopicOrPartition.Code}
+			if state, exists := g.shareState(ident.TopicPartition{Topic: t.TopicID, Index: p.Partition}); exists {
+				results[i] = state.ReadResult(p.Partition)
+			}
+		}
+		resp.Topics = append(resp.Topics, kmsg.ReadShareGroupStateResponseTopic{TopicID: t.TopicID, Partitions: results})
+	}
+	respond(s.env, g.offsetsWritten, reply, resp)
+}
+
+// WriteShareStates stores a leader's states and replies once they are committed. A write that does not continue the
+// stored state gets FENCED_STATE_EPOCH. After any other error, the leader repeats it.
+func (s *Shard) WriteShareStates(
+	now Time, req *kmsg.WriteShareGroupStateRequest, reply Reply[kmsg.WriteShareGroupStateResponse],
+) {
+	s.env.now = now
+	if s.env.busy() {
+		reject(s.env, reply, kerr.CoordinatorNotAvailable)
+		return
+	}
+	g := s.groups.find(req.GroupID)
+	resp := kmsg.NewPtrWriteShareGroupStateResponse()
+	for _, t := range req.Topics {
+		results := make([]kmsg.WriteShareGroupStateResponseTopicPartition, len(t.Partitions))
+		for i, p := range t.Partitions {
+			results[i].Partition, results[i].ErrorCode = p.Partition, errorCode(g.writeShareState(t.TopicID, p))
+		}
+		resp.Topics = append(resp.Topics, kmsg.WriteShareGroupStateResponseTopic{TopicID: t.TopicID, Partitions: results})
+	}
+	respond(s.env, g.offsetsWritten, reply, resp)
+}
+
+func (g *group) shareState(id ident.TopicPartition) (s share.State, exists bool) {
+	if c, ok := protocolOf[*shareGroup](g); ok {
+		s, exists = c.states.byPartition[id]
+	}
+	return s, exists
+}
+
+func (g *group) writeShareState(topic ident.UUID, entry share.WriteEntry) *kerr.Error {
+	id := ident.TopicPartition{Topic: topic, Index: entry.Partition}
+	next, err := share.Written(entry)
+	if err != nil {
+		return kerr.InvalidRequest
+	}
+	stored, exists := g.shareState(id)
+	switch store, err := stored.Admit(next); {
+	case !exists || err != nil:
+		return kerr.FencedStateEpoch
+	case !store:
+		return nil
+	case !g.topicsFit(shareStateBytes(next) - shareStateBytes(stored)):
+		return kerr.CoordinatorNotAvailable
+	}
+	g.protocol.(*shareGroup).storeState(g, id, next)
+	g.settle()
+	return nil
+}

@@ -1,0 +1,124 @@
+package group
+
+import (
+	"github.com/twmb/franz-go/pkg/kerr"
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/highwater-io/highwater/pkg/ident"
+)
+
+// SharePosition is a share group's position in one partition. Both offsets are -1 until its first fetch.
+type SharePosition struct {
+	Topic     Topic
+	Partition int32
+	// Start is the first offset that is not finished. Progress adds the number of finished offsets above it.
+	Start, Progress int64
+}
+
+// SharePositions returns the positions of a share group, sorted by topic id and partition. They may not be committed yet.
+func (s *Shard) SharePositions(id string) (positions []SharePosition) {
+	c, ok := protocolOf[*shareGroup](s.groups.byID[id])
+	if !ok {
+		return nil
+	}
+	for _, p := range c.states.sorted() {
+		if topic, exists := s.env.topics.ByID(p.Topic); exists {
+			state := c.states.byPartition[p]
+			positions = append(positions, SharePosition{topic, p.Index, int64(state.Start), int64(state.Progress())})
+		}
+	}
+	return positions
+}
+
+// changeableShareGroup returns a share group whose positions an administrator may change. It need not exist.
+func changeableShareGroup(g *group) (*shareGroup, *rejection) {
+	c, rejected := asShareGroup(g)
+	switch {
+	case g.id == "" || len(g.id) > MaxIDBytes:
+		return nil, rejectf(kerr.InvalidGroupID, "GroupId must have 1 to %d bytes.", MaxIDBytes)
+	case rejected != nil:
+		return nil, rejected
+	case !c.empty():
+		return nil, rejectf(kerr.NonEmptyGroup, "Group %s has members; stop them first.", g.id)
+	case g.env.busy():
+		return nil, busyRejection
+	}
+	return c, nil
+}
+
+// AlterShareOffsets sets start offsets of a share group without members, and creates the group if necessary. It forgets
+// all deliveries in those partitions.
+func (s *Shard) AlterShareOffsets(
+	now Time, client Client, req *kmsg.AlterShareGroupOffsetsRequest, reply Reply[kmsg.AlterShareGroupOffsetsResponse],
+) {
+	g := s.begin(now, client, req.GroupID)
+	names := make([]string, len(req.Topics))
+	for i, t := range req.Topics {
+		names[i] = t.Topic
+	}
+	topics := existingTopics(s.env.topics, sortedNames(names))
+	c, rejected := changeableShareGroup(g)
+	if rejected == nil && !g.offsetsFit(c.states.missingBytes(topics), true) {
+		rejected = fullRejection
+	}
+	if rejected != nil {
+		respond(s.env, 0, reply, &kmsg.AlterShareGroupOffsetsResponse{
+			ErrorCode: rejected.code.Code, ErrorMessage: &rejected.message,
+		})
+		return
+	}
+	if len(topics) > 0 {
+		g.exists, g.protocol = true, c
+		c.bumpEpoch(g)
+		c.cover(g, topics)
+	}
+	resp := kmsg.NewPtrAlterShareGroupOffsetsResponse()
+	for _, t := range req.Topics {
+		topic, _ := s.env.topics.ByName(t.Topic)
+		result := kmsg.AlterShareGroupOffsetsResponseTopic{Topic: t.Topic, TopicID: topic.ID}
+		for _, p := range t.Partitions {
+			outcome := kmsg.AlterShareGroupOffsetsResponseTopicPartition{Partition: p.Partition}
+			if p.Partition < 0 || p.Partition >= topic.Partitions {
+				outcome.ErrorCode = kerr.UnknownTopicOrPartition.Code
+			} else {
+				start := max(ident.Offset(p.StartOffset), ident.UnknownOffset)
+				c.reset(g, ident.TopicPartition{Topic: topic.ID, Index: p.Partition}, start)
+			}
+			result.Partitions = append(result.Partitions, outcome)
+		}
+		resp.Topics = append(resp.Topics, result)
+	}
+	respond(s.env, g.written, reply, resp)
+	s.groups.settle(g)
+}
+
+// DeleteShareOffsets makes a share group without members forget topics.
+func (s *Shard) DeleteShareOffsets(
+	now Time, req *kmsg.DeleteShareGroupOffsetsRequest, reply Reply[kmsg.DeleteShareGroupOffsetsResponse],
+) {
+	s.env.now = now
+	g := s.groups.find(req.GroupID)
+	c, rejected := changeableShareGroup(g)
+	if rejected == nil && !g.exists {
+		rejected = rejectf(kerr.GroupIDNotFound, "Group %s does not exist.", g.id)
+	}
+	if rejected != nil {
+		respond(s.env, 0, reply, &kmsg.DeleteShareGroupOffsetsResponse{
+			ErrorCode: rejected.code.Code, ErrorMessage: &rejected.message,
+		})
+		return
+	}
+	resp, selected := kmsg.NewPtrDeleteShareGroupOffsetsResponse(), map[ident.UUID]bool{}
+	for _, t := range req.Topics {
+		topic, _ := s.env.topics.ByName(t.Topic)
+		result := kmsg.DeleteShareGroupOffsetsResponseTopic{Topic: t.Topic, TopicID: topic.ID}
+		if selected[topic.ID] = true; c.states.counts[topic.ID] == 0 {
+			result.ErrorCode = kerr.UnknownTopicOrPartition.Code
+			result.ErrorMessage = new("The group has no offsets in this topic.")
+		}
+		resp.Topics = append(resp.Topics, result)
+	}
+	c.deleteStates(g, func(topic ident.UUID) bool { return selected[topic] })
+	respond(s.env, g.offsetsWritten, reply, resp)
+	g.settle()
+}

@@ -1,0 +1,168 @@
+package group
+
+import (
+	"encoding/binary"
+	"errors"
+	"maps"
+	"slices"
+
+	"github.com/highwater-io/highwater/internal/kafka/journal"
+	"github.com/highwater-io/highwater/internal/share"
+	"github.com/highwater-io/highwater/pkg/group/internal/record"
+	"github.com/highwater-io/highwater/pkg/ident"
+)
+
+// shareStates holds a share group's state in each partition of the topics to which it has subscribed.
+type shareStates struct {
+	byPartition map[ident.TopicPartition]share.State
+	counts      map[ident.UUID]int32 // by topic
+	bytes       int64
+}
+
+func newShareStates() shareStates {
+	return shareStates{byPartition: map[ident.TopicPartition]share.State{}, counts: map[ident.UUID]int32{}}
+}
+
+func shareStateBytes(s share.State) int64 {
+	return shareStateOverhead + shareRangeBytes*int64(len(s.Ranges))
+}
+
+func (t *shareStates) set(id ident.TopicPartition, s share.State) {
+	if previous, exists := t.byPartition[id]; exists {
+		t.bytes -= shareStateBytes(previous)
+	} else {
+		t.counts[id.Topic]++
+	}
+	t.byPartition[id] = s
+	t.bytes += shareStateBytes(s)
+}
+
+func (t *shareStates) unset(id ident.TopicPartition) {
+	t.bytes -= shareStateBytes(t.byPartition[id])
+	delete(t.byPartition, id)
+	if t.counts[id.Topic]--; t.counts[id.Topic] == 0 {
+		delete(t.counts, id.Topic)
+	}
+}
+
+func (t *shareStates) sorted() []ident.TopicPartition {
+	return slices.SortedFunc(maps.Keys(t.byPartition), ident.TopicPartition.Compare)
+}
+
+// missingBytes returns the memory that cover would add.
+func (t *shareStates) missingBytes(topics []Topic) (bytes int64) {
+	for _, topic := range topics {
+		bytes += shareStateOverhead * int64(max(topic.Partitions-t.counts[topic.ID], 0))
+	}
+	return bytes
+}
+
+// cover gives each partition of the topics a state. share.auto.offset.reset applies only to a topic that is new to the
+// group. A partition that is added later starts at 0, because the group has seen none of its records.
+func (c *shareGroup) cover(g *group, topics []Topic) {
+	for _, topic := range topics {
+		start := ident.Offset(0)
+		if c.states.counts[topic.ID] == 0 {
+			start = ident.UnknownOffset
+		}
+		for index := int32(0); c.states.counts[topic.ID] < topic.Partitions; index++ {
+			id := ident.TopicPartition{Topic: topic.ID, Index: index}
+			if _, exists := c.states.byPartition[id]; !exists {
+				c.reset(g, id, start)
+			}
+		}
+	}
+}
+
+// reset chooses a random version, which no write in flight continues, not even one for a deleted group of the same id.
+func (c *shareGroup) reset(g *group, id ident.TopicPartition, start ident.Offset) {
+	random := g.env.newID()
+	version := int32(binary.BigEndian.Uint32(random[:4]) ^ binary.BigEndian.Uint32(random[12:]))
+	c.storeState(g, id, share.State{Version: version, LeaderEpoch: ident.UnknownEpoch, Start: start})
+	g.written = g.offsetsWritten
+}
+
+func (c *shareGroup) storeState(g *group, id ident.TopicPartition, s share.State) {
+	c.states.set(id, s)
+	g.journalState(id, record.Encode((*record.ShareStateValue)(&s)))
+}
+
+// deleteStates deletes the states that match, and returns their number.
+func (c *shareGroup) deleteStates(g *group, match func(topic ident.UUID) bool) (deleted int) {
+	for _, id := range c.states.sorted() {
+		if match(id.Topic) {
+			c.states.unset(id)
+			g.journalState(id, nil)
+			deleted++
+		}
+	}
+	return deleted
+}
+
+// journalState ends the current change, because a group can have more states than fit into a batch. It leaves written
+// alone, so that heartbeats do not wait for acknowledgements.
+func (g *group) journalState(id ident.TopicPartition, value []byte) {
+	key := record.Key{Type: record.ShareState, Group: g.id, Name: string(id.Topic[:]), Partition: id.Index}
+	g.offsetsWritten = g.env.journal.Add(journal.Record{Key: key.Encode(), Value: value})
+	g.env.journal.Seal(g.env.now.Monotonic)
+	g.resized()
+}
+
+// deleteOrphanedStates deletes a share group's states in topics that no longer exist.
+func (g *group) deleteOrphanedStates() (deleted int) {
+	c, ok := g.protocol.(*shareGroup)
+	if !ok {
+		return 0
+	}
+	return c.deleteStates(g, func(topic ident.UUID) bool {
+		_, exists := g.env.topics.ByID(topic)
+		return !exists
+	})
+}
+
+func (c *shareGroup) storeEpoch(g *group) {
+	g.store(record.ShareGroup, "", record.Encode(&record.ShareGroupValue{
+		Epoch: c.epoch, MetadataHash: c.topicsHash, Owner: g.owner(),
+	}))
+}
+
+func (c *shareGroup) erase(g *group) {
+	c.deleteStates(g, func(ident.UUID) bool { return true })
+	for _, id := range sortedKeys(c.members) {
+		g.erase(record.ShareMember, id)
+	}
+	g.erase(record.ShareGroup, "")
+}
+
+// restoreShare skips only the records that are malformed. A partition whose state is lost starts again from offset 0.
+func restoreShare(g *group, values map[record.Key]storedValue) error {
+	c := newShareGroup()
+	g.protocol = c
+	var errs []error
+	for key, value := range values {
+		var err error
+		switch key.Type {
+		case record.ShareGroup:
+			var v record.ShareGroupValue
+			err = record.Decode(value.bytes, &v)
+			c.epoch, c.topicsHash = v.Epoch, v.MetadataHash
+			g.offerTo(journal.OwnerName(v.Owner))
+		case record.ShareMember:
+			m := &shareMember{id: key.Name}
+			if err = record.Decode(value.bytes, &m.metadata); err == nil {
+				c.add(g, m)
+				m.extendSession(g)
+			}
+		case record.ShareState:
+			var v record.ShareStateValue
+			id := ident.TopicPartition{Index: key.Partition}
+			copy(id.Topic[:], key.Name)
+			if err = errors.Join(record.Decode(value.bytes, &v), share.State(v).Validate()); err != nil {
+				v = record.ShareStateValue{LeaderEpoch: ident.UnknownEpoch}
+			}
+			c.states.set(id, share.State(v))
+		}
+		errs = append(errs, err)
+	}
+	return errors.Join(errs...)
+}

@@ -1,0 +1,123 @@
+package kafkaapi
+
+import (
+	"fmt"
+	"slices"
+
+	"github.com/twmb/franz-go/pkg/kerr"
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/highwater-io/highwater/internal/share"
+	"github.com/highwater-io/highwater/pkg/group"
+	"github.com/highwater-io/highwater/pkg/wire"
+)
+
+var errSharesDisabled = fmt.Errorf("%w: share groups are not enabled; set spec.queues.enabled of the ReplicaSet, "+
+	"or the feature %s to %d", kerr.UnsupportedVersion, share.Feature, share.Level)
+
+// withShareGroup is withGroup for a cluster that has share groups.
+func (b *Broker) withShareGroup(req *wire.Request, op wire.Operation, id string, f func(*group.Shard, group.Time)) error {
+	if !share.Enabled(b.replicas.Image()) {
+		return errSharesDisabled
+	}
+	if code := b.withGroup(req, op, id, f); code != nil {
+		return code
+	}
+	return nil
+}
+
+func (b *Broker) shareGroupHeartbeat(req *wire.Request) {
+	body := req.Body.(*kmsg.ShareGroupHeartbeatRequest)
+	reply := replyOr(req, func(code int16) *kmsg.ShareGroupHeartbeatResponse {
+		return &kmsg.ShareGroupHeartbeatResponse{ErrorCode: code}
+	})
+	denied := func(topic string) bool { return !mayUseTopic(req, wire.OpDescribe, topic) }
+	if req.Permits(wire.OpRead, groupResource(body.GroupID)) && slices.ContainsFunc(body.SubscribedTopicNames, denied) {
+		reply(nil, kerr.TopicAuthorizationFailed)
+		return
+	}
+	if err := b.withShareGroup(req, wire.OpRead, body.GroupID, func(s *group.Shard, now group.Time) {
+		s.ShareGroupHeartbeat(now, groupClient(req), body, reply)
+	}); err != nil {
+		resp := kmsg.NewPtrShareGroupHeartbeatResponse()
+		resp.ErrorCode, resp.ErrorMessage = codeAndMessage(err)
+		req.Reply(resp)
+	}
+}
+
+func (b *Broker) shareGroupDescribe(req *wire.Request) {
+	body := req.Body.(*kmsg.ShareGroupDescribeRequest)
+	if !b.reserveDescriptions(req, body.GroupIDs) {
+		return
+	}
+	resp := kmsg.NewPtrShareGroupDescribeResponse()
+	for _, id := range body.GroupIDs {
+		var d kmsg.ShareGroupDescribeResponseGroup
+		err := b.withShareGroup(req, wire.OpDescribe, id, func(s *group.Shard, _ group.Time) { d = s.DescribeShareGroup(id) })
+		for _, m := range d.Members {
+			for _, t := range m.Assignment.TopicPartitions {
+				if err == nil && !mayUseTopic(req, wire.OpDescribe, t.Topic) {
+					err = kerr.TopicAuthorizationFailed
+				}
+			}
+		}
+		if err != nil {
+			d = kmsg.NewShareGroupDescribeResponseGroup()
+			d.GroupID = id
+			d.ErrorCode, d.ErrorMessage = codeAndMessage(err)
+		}
+		if body.IncludeAuthorizedOperations && d.ErrorCode == 0 {
+			d.AuthorizedOperations = groupOperations(req, id)
+		}
+		resp.Groups = append(resp.Groups, d)
+	}
+	req.Reply(resp)
+}
+
+// The leaders of a share group's partitions send these two requests. They do not depend on the feature level, so that
+// acknowledgements in flight are stored.
+
+func (b *Broker) readShareGroupState(req *wire.Request) {
+	body := req.Body.(*kmsg.ReadShareGroupStateRequest)
+	reply := replyOr(req, func(code int16) *kmsg.ReadShareGroupStateResponse {
+		return rejectedShareRead(body, kerr.TypedErrorForCode(code)).(*kmsg.ReadShareGroupStateResponse)
+	})
+	if code := b.groups.Do(body.GroupID, func(s *group.Shard, now group.Time) { s.ReadShareStates(now, body, reply) }); code != nil {
+		reply(nil, code)
+	}
+}
+
+func (b *Broker) writeShareGroupState(req *wire.Request) {
+	body := req.Body.(*kmsg.WriteShareGroupStateRequest)
+	reply := replyOr(req, func(code int16) *kmsg.WriteShareGroupStateResponse {
+		return rejectedShareWrite(body, kerr.TypedErrorForCode(code)).(*kmsg.WriteShareGroupStateResponse)
+	})
+	if code := b.groups.Do(body.GroupID, func(s *group.Shard, now group.Time) { s.WriteShareStates(now, body, reply) }); code != nil {
+		reply(nil, code)
+	}
+}
+
+func rejectedShareRead(body *kmsg.ReadShareGroupStateRequest, code *kerr.Error) kmsg.Response {
+	resp := kmsg.NewPtrReadShareGroupStateResponse()
+	for _, t := range body.Topics {
+		topic := kmsg.ReadShareGroupStateResponseTopic{TopicID: t.TopicID}
+		for _, p := range t.Partitions {
+			topic.Partitions = append(topic.Partitions, share.ReadResult{Partition: p.Partition, ErrorCode: code.Code})
+		}
+		resp.Topics = append(resp.Topics, topic)
+	}
+	return resp
+}
+
+func rejectedShareWrite(body *kmsg.WriteShareGroupStateRequest, code *kerr.Error) kmsg.Response {
+	resp := kmsg.NewPtrWriteShareGroupStateResponse()
+	for _, t := range body.Topics {
+		topic := kmsg.WriteShareGroupStateResponseTopic{TopicID: t.TopicID}
+		for _, p := range t.Partitions {
+			topic.Partitions = append(topic.Partitions,
+				kmsg.WriteShareGroupStateResponseTopicPartition{Partition: p.Partition, ErrorCode: code.Code})
+		}
+		resp.Topics = append(resp.Topics, topic)
+	}
+	return resp
+}

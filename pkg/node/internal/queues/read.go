@@ -1,0 +1,237 @@
+package queues
+
+import (
+	"fmt"
+	"sync"
+
+	"github.com/twmb/franz-go/pkg/kerr"
+
+	"github.com/highwater-io/highwater/internal/share"
+	"github.com/highwater-io/highwater/internal/tier/layout"
+	"github.com/highwater-io/highwater/pkg/batch"
+	"github.com/highwater-io/highwater/pkg/ident"
+	"github.com/highwater-io/highwater/pkg/node/exec"
+	"github.com/highwater-io/highwater/pkg/node/internal/replicas"
+	"github.com/highwater-io/highwater/pkg/node/internal/tiering"
+	"github.com/highwater-io/highwater/pkg/replication"
+	"github.com/highwater-io/highwater/pkg/wire"
+)
+
+// maxReadBytes limits one partition's batches in a response, unless the first is larger.
+const maxReadBytes = 4 << 20
+
+// take locks records for a fetch, and reduces its limits accordingly. It wakes the next fetch unless the partition is
+// drained, in which case whatever changes that will wake one.
+func (p *partition) take(f *fetch) Result {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	now := p.o.Clock.Now()
+	p.health.used = now
+	logStart, _, leads := p.bounds()
+	if p.closed != nil {
+		p.waiters.wake()
+	}
+	if !leads || p.closed != nil || p.core == nil {
+		return Result{}
+	}
+	defer p.follow()
+	p.core.Config = p.queue.config()
+	demand := share.Demand{
+		Holder: f.holder, Records: f.limits.MaxRecords, Strict: f.limits.Strict, Window: p.core.Config.Window,
+		Accompanied: f.delivered,
+	}
+	if !p.reserve(demand.Window, optional) {
+		demand.Window = minWindow
+	}
+	a := p.core.Acquire(now, demand, logStart)
+	p.expired.Add(float64(a.Expired))
+	if a.Done {
+		return Result{}
+	}
+	read, err := p.read(f, a.Next)
+	result := Result{ID: p.id, Err: err, Release: read.release}
+	if len(read.segments) == 0 {
+		return result
+	}
+	defer p.waiters.wake()
+	var failed error
+	result.Batches, failed = offer(&a, read)
+	if result.Locked = a.Locked; a.Isolated && a.Records > 0 {
+		f.limits.MaxRecords = 0
+	}
+	if a.Records == 0 {
+		read.release()
+		if result.Release = nil; failed != nil {
+			p.o.Logger.Error("failed to read a batch for a share group", "topic", p.topic, "index", p.id.Index, "error", failed)
+			result.Err = kerr.KafkaStorageError
+		}
+		return result
+	}
+	p.delivered.Add(float64(a.Records))
+	f.delivered, f.remoteHeld = true, f.remoteHeld+read.remoteHeld
+	f.limits.MaxRecords -= a.Records
+	for _, s := range result.Batches {
+		f.limits.MaxBytes -= int(s.Size())
+	}
+	return result
+}
+
+// logRead is a run of complete batches, in files or in the cache of remote reads.
+type logRead struct {
+	segments   []wire.Segment
+	aborts     []share.Abort
+	remoteHeld int64
+	// release is set if there are segments.
+	release func()
+}
+
+func (p *partition) logFetch(from ident.Offset, maxBytes int, minOne bool) exec.Fetch {
+	return exec.Fetch{MaxBytes: maxBytes, MinOne: minOne, Fetch: replication.Fetch{
+		Replica: ident.NoNode, BrokerEpoch: -1, LeaderEpoch: p.epoch, Offset: from, LastFetchedEpoch: ident.UnknownEpoch,
+		LogStart: ident.UnknownOffset, ReadCommitted: p.core.Config.ReadCommitted,
+	}}
+}
+
+// read returns the batches from an offset on. If there are none, it arranges for the waiters to be woken.
+func (p *partition) read(f *fetch, from ident.Offset) (read logRead, code *kerr.Error) {
+	request := p.logFetch(from, min(f.limits.MaxBytes, maxReadBytes), !f.delivered)
+	result, open := p.watch.Fetch(p.replica, request, &p.waiters, nil, func(a replication.FetchAnswer) bool {
+		return a.Code == replication.None && a.From >= a.Below
+	})
+	switch code := kerr.TypedErrorForCode(int16(result.Code)); {
+	case !open || code == kerr.NotLeaderForPartition || code == kerr.FencedLeaderEpoch || result.LogStart > from:
+		p.waiters.wake() // the next read sees the new bounds
+		return read, nil
+	case code == kerr.OffsetOutOfRange || code == kerr.OffsetNotAvailable:
+		return read, nil // a new leader's high watermark is behind
+	case code != nil:
+		return read, code
+	case result.Remote:
+		return p.readRemote(f, layout.Selection{
+			From: result.From, Below: result.Below, MaxBytes: request.MaxBytes, MinOne: request.MinOne,
+		})
+	case result.Records.Bytes == 0 && result.From < result.Below && !request.MinOne:
+		p.waiters.wake() // the batch fits another response
+	}
+	for _, r := range result.Records.Ranges {
+		read.segments = append(read.segments, wire.Segment{File: r.File, Offset: r.Pos, Length: int64(r.Len)})
+	}
+	for _, t := range result.Aborted {
+		read.aborts = append(read.aborts, share.Abort{ProducerID: t.ProducerID, First: t.First})
+	}
+	if len(read.segments) > 0 {
+		read.release = result.Records.Release
+	}
+	return read, nil
+}
+
+func (p *partition) readRemote(f *fetch, selection layout.Selection) (read logRead, code *kerr.Error) {
+	if p.o.Remote == nil {
+		return read, kerr.KafkaStorageError
+	}
+	query := tiering.Query{Selection: selection, Partition: p.id, Waiter: &p.waiters, Held: f.remoteHeld}
+	if p.o.MultiTenant {
+		query.Principal = f.memory.principal
+	}
+	records := p.o.Remote(query)
+	if records.Invalid {
+		return read, kerr.KafkaStorageError
+	}
+	if records.Bytes == 0 && f.delivered {
+		p.waiters.wake() // the limits of this response may be the cause
+	}
+	read.release, read.remoteHeld = records.Release, records.Held
+	for _, batches := range records.Batches {
+		read.segments = append(read.segments, wire.Segment{Bytes: batches, Lent: true})
+	}
+	if p.core.Config.ReadCommitted {
+		for _, t := range records.Aborts {
+			read.aborts = append(read.aborts, share.Abort{ProducerID: t.ProducerID, First: t.First})
+		}
+	}
+	return read, nil
+}
+
+// backlog returns the size of the batches after the window, or at least limit if they exceed that or anything else calls for
+// a read.
+func (p *partition) backlog(limit int) int {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	if p.core == nil || p.closed != nil {
+		return 0
+	}
+	var watch replicas.Watch
+	result, _ := watch.Fetch(p.replica, p.logFetch(p.core.End(), limit, true), &p.waiters, nil,
+		func(replication.FetchAnswer) bool { return false })
+	if result.Records.Bytes > 0 {
+		defer result.Records.Release()
+	}
+	if result.Code != replication.None || result.Remote || result.Records.Bytes > 0 && result.Records.Next < result.Below {
+		return limit
+	}
+	return result.Records.Bytes
+}
+
+// offer passes batches to an acquisition until it is done, and returns those that it has locked records in. It reads only
+// their headers.
+func offer(a *share.Acquisition, read logRead) (included []wire.Segment, err error) {
+	classifier := share.NewClassifier(read.aborts)
+	headers := headerReaders.Get().(*headerReader)
+	defer headerReaders.Put(headers)
+	for _, segment := range read.segments {
+		headers.from, headers.to = 0, 0
+		runStart := int64(-1) // of the last included segment, while the next batch would continue it
+		for position := int64(0); position < segment.Size() && !a.Done; {
+			h, err := headers.at(segment, position)
+			if err != nil {
+				return included, err
+			}
+			next := position + int64(h.Size())
+			switch {
+			case !a.Offer(classifier.Classify(h)):
+				runStart = -1
+			case runStart < 0:
+				runStart, included = position, append(included, slice(segment, position, next))
+			default:
+				included[len(included)-1] = slice(segment, runStart, next)
+			}
+			position = next
+		}
+	}
+	return included, nil
+}
+
+func slice(s wire.Segment, from, to int64) wire.Segment {
+	if s.File == nil {
+		s.Bytes = s.Bytes[from:to]
+	} else {
+		s.Offset, s.Length = s.Offset+from, to-from
+	}
+	return s
+}
+
+// headerReader reads a page at a time, so that small batches share a system call.
+type headerReader struct {
+	page     [4 << 10]byte
+	from, to int64 // the part of the segment that is in page
+}
+
+var headerReaders = sync.Pool{New: func() any { return new(headerReader) }}
+
+func (r *headerReader) at(s wire.Segment, position int64) (h batch.Header, err error) {
+	if s.File == nil {
+		h, err = batch.ParseHeader(s.Bytes[position:])
+	} else {
+		if position+batch.HeaderSize > r.to {
+			r.from, r.to = position, min(position+int64(len(r.page)), s.Length)
+			if n, err := s.File.ReadAt(r.page[:r.to-r.from], s.Offset+position); int64(n) < r.to-r.from {
+				return h, err
+			}
+		}
+		h, err = batch.ParseHeader(r.page[position-r.from : r.to-r.from])
+	}
+	if err == nil && position+int64(h.Size()) > s.Size() {
+		err = fmt.Errorf("batch at offset %d: %w", h.BaseOffset, batch.ErrTruncated)
+	}
+	return h, err
+}
