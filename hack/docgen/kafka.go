@@ -31,7 +31,7 @@ var kafkaNames = map[kmsg.Key]string{
 
 func writeKafkaAPIs(out *markdown) error {
 	out.block("Request versions that each [listener](../security.md#ports) accepts. Clients use EXTERNAL. FindCoordinator " +
-		"[returns an error](../compatibility.md#not-supported) for share groups.")
+		"rejects the key type of share coordinators, which [queues](../queues.md) do not need.")
 	out.table("Key", "API", string(wire.External), string(wire.Internal), string(wire.Controller))
 	for key := range int16(kmsg.MaxKey + 1) {
 		external, internal, controller := versions(wire.External, key), versions(wire.Internal, key), versions(wire.Controller, key)

@@ -279,7 +279,7 @@ func TestLoadingSkipsForeignAndMalformedRecords(t *testing.T) {
 	h.stableConsumers()
 	h.commit("a", 2, 7).ok()
 	h.log = append(h.log,
-		batch.Record{Key: []byte{0, 11, 0, 1, 's'}, Value: []byte{0, 0}}, // a share group of Apache Kafka
+		batch.Record{Key: []byte{0, 17, 0, 1, 's'}, Value: []byte{0, 0}}, // a streams group of Apache Kafka
 		batch.Record{Key: offsetKey(testGroup, payments.Name, 0), Value: []byte{0, 4}},
 		batch.Record{Key: record.Key{Type: record.Member, Group: testGroup, Name: "a"}.Encode(), Value: []byte{0, 0, 9}})
 	h.events = nil
