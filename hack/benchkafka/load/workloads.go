@@ -33,6 +33,8 @@ type Workload struct {
 	Floor bool
 	// HighwaterOnly is set if only Highwater and its release run it.
 	HighwaterOnly bool
+	// Unreleased is set if the release cannot run it.
+	Unreleased bool
 	// Java is set if its client needs Kafka's jars.
 	Java bool
 	// Metered is set if its rounds measure CPU time. Such workloads are warmed up and profiled.
@@ -47,7 +49,7 @@ type Workload struct {
 
 // RunsOn reports whether a system can run the workload.
 func (w Workload) RunsOn(system report.System) bool {
-	return system == report.Highwater || system == report.Release ||
+	return system == report.Highwater || system == report.Release && !w.Unreleased ||
 		system == report.Kafka && !w.HighwaterOnly || system == report.Floor && w.Floor
 }
 
@@ -94,6 +96,9 @@ func Workloads() []Workload {
 		{Name: "java-steady", Java: true, Metered: true, Open: javaProducer{client: new(javaClient), records: 3 * steadyRate, paced: true}.open},
 		{Name: "group", Metered: true, Open: consume{records: 240_000, passes: 5, members: 3}.open},
 		{Name: "rebalance", Open: openRebalance},
+		{Name: "queue-1", Unreleased: true, Metered: true, Open: queue{records: 200_000, members: 1}.open},
+		{Name: "queue-16", Unreleased: true, Metered: true, Open: queue{records: 200_000, members: 16}.open},
+		{Name: "queue-200", Unreleased: true, Metered: true, Open: queue{records: 200_000, members: 200}.open},
 		{Name: "flush-12", Metered: true, Open: flush{partitions: 12, producers: 64, records: journalRecords}.open},
 		{Name: "flush-500", Metered: true, Open: flush{partitions: 500, producers: 64, records: journalRecords}.open},
 		{Name: "txn", Metered: true, Open: transactions{producers: 4, duration: 2 * time.Second}.open},

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
+	"strings"
 
 	"github.com/highwater-io/highwater/internal/testkit/benchload"
 )
@@ -66,6 +67,9 @@ var rows = []row{
 	{"p50 latency, steady 5,000/s", of("steady"), p50},
 	{"CPU per record, one record at a time", of("single"), cpu},
 	{"CPU per record, consumer group", of("group"), cpu},
+	{"CPU per record, queue with 1 consumer", of("queue-1"), cpu},
+	{"CPU per record, queue with 16 consumers", of("queue-16"), cpu},
+	{"CPU per record, queue with 200 consumers", of("queue-200"), cpu},
 	{"CPU per record, Java producer, bulk", of("java-bulk"), cpu},
 	{"CPU per record, Java producer, steady", of("java-steady"), cpu},
 	{"p99 latency, Java producer, steady", of("java-steady"), p99},
@@ -85,6 +89,9 @@ var rows = []row{
 	{"Throughput, bulk 100 B lz4, 12 partitions", of("bulk-lz4"), throughput},
 	{"Throughput, consume", of("consume"), throughput},
 	{"Throughput, consumer group", of("group"), throughput},
+	{"Throughput, queue with 1 consumer", of("queue-1"), throughput},
+	{"Throughput, queue with 16 consumers", of("queue-16"), throughput},
+	{"Throughput, queue with 200 consumers", of("queue-200"), throughput},
 	{"Throughput, Java producer, bulk", of("java-bulk"), throughput},
 	{"Throughput, TLS, bulk", of("tls-bulk"), throughput},
 }
@@ -148,6 +155,9 @@ func (r Results) rounds(row row, system System) []float64 {
 // floorWorkloads are published with their ratio to the floor.
 var floorWorkloads = []string{"steady", "single", "bulk", "bulk-lz4", "bulk-500", "consume"}
 
+// isUnreleased reports whether the release lacks the feature that a row measures.
+func isUnreleased(r row) bool { return strings.HasPrefix(r.workloads[0], "queue-") }
+
 // Complete returns an error unless every row has the full-length rounds of a request for minRounds, on each system that it needs.
 // It ignores a part of Split that did not run at all.
 func (r Results) Complete(minRounds int) error {
@@ -165,7 +175,7 @@ func (r Results) Complete(minRounds int) error {
 	for _, row := range expected {
 		want := Rounds(row.workloads[0], minRounds)
 		for _, system := range Systems() {
-			needed := system == Highwater || system == Release && r.Release != "" ||
+			needed := system == Highwater || system == Release && r.Release != "" && !isUnreleased(row) ||
 				system == Kafka && !row.metric.highwaterOnly ||
 				system == Floor && !row.metric.memory && slices.Contains(floorWorkloads, row.workloads[0])
 			if count := len(r.rounds(row, system)); needed && count < want {
