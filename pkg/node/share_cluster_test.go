@@ -15,6 +15,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
+	"golang.org/x/sync/errgroup"
 
 	"github.com/highwater-io/highwater/internal/share"
 	"github.com/highwater-io/highwater/internal/testkit/testscale"
@@ -111,7 +112,7 @@ func (c *testCluster) expectQueueOffset(id string, start, lag int64) {
 	})
 }
 
-// KAFKA-20505 and KAFKA-19567.
+// KAFKA-20505.
 func TestQueueDeliversEveryRecordWhileEachBrokerRestarts(t *testing.T) {
 	t.Parallel()
 	c := queueCluster(t, 3)
@@ -123,7 +124,7 @@ func TestQueueDeliversEveryRecordWhileEachBrokerRestarts(t *testing.T) {
 	defer consumers.Wait()
 	defer stop()
 	for range 8 {
-		consumer := c.client(kgo.ShareGroup(queueGroup), kgo.ConsumeTopics("orders"), kgo.FetchMaxWait(time.Hour))
+		consumer := c.queueConsumer(queueGroup, "orders")
 		consumers.Go(func() {
 			for ctx.Err() == nil {
 				consumer.PollFetches(ctx).EachRecord(func(r *kgo.Record) { received.Store(string(r.Value), true) })
@@ -176,6 +177,36 @@ func TestQueueRemembersWhereItStartedAndFollowsAReset(t *testing.T) {
 	}
 }
 
+// KAFKA-19567 and KAFKA-19389.
+func TestDelayedShareFetchEndsWhenLeadershipMoves(t *testing.T) {
+	t.Parallel()
+	c := queueCluster(t, 2)
+	c.createOn("orders", 0)
+	client := c.client()
+	var offsets kadm.Offsets
+	offsets.AddOffset("orders", 0, -1, -1)
+	c.eventually("the group exists", func() error {
+		altered, err := kadm.NewClient(client).AlterShareGroupOffsets(t.Context(), queueGroup, offsets)
+		return errors.Join(err, altered.Error())
+	})
+	topics, err := kadm.NewClient(client).ListTopics(t.Context(), "orders")
+	c.must(err)
+	req := kmsg.NewPtrShareFetchRequest()
+	req.GroupID, req.MemberID, req.MaxWaitMillis, req.MaxRecords = new(queueGroup), new("a"), 3_600_000, 1
+	req.Topics = []kmsg.ShareFetchRequestTopic{{TopicID: topics["orders"].ID, Partitions: make([]kmsg.ShareFetchRequestTopicPartition, 1)}}
+	var fetch errgroup.Group
+	fetch.Go(func() error {
+		resp, err := req.RequestWith(c.patience(), client.Broker(0))
+		if err == nil && (len(resp.Topics) != 1 || resp.Topics[0].Partitions[0].CurrentLeader.LeaderID != 1) {
+			err = fmt.Errorf("the response does not name the new leader: %+v", resp)
+		}
+		return err
+	})
+	c.expectQueueOffset(queueGroup, 0, 0)
+	c.must(c.reassign(c.client(), "orders", 1))
+	c.must(fetch.Wait())
+}
+
 // KAFKA-20533.
 func TestDeletedTopicDoesNotStopTheOthersOfAQueue(t *testing.T) {
 	t.Parallel()
@@ -183,9 +214,10 @@ func TestDeletedTopicDoesNotStopTheOthersOfAQueue(t *testing.T) {
 	c.createTopic("orders", 1, 1, nil)
 	c.createTopic("brief", 1, 1, nil)
 	c.configureQueue(queueGroup, "share.auto.offset.reset", "by_duration:PT1H")
-	consumer, producer := c.queueConsumer(queueGroup, "orders", "brief"), c.client()
+	producer := c.client()
 	c.must(producer.ProduceSync(t.Context(), &kgo.Record{Topic: "brief", Timestamp: time.Now().Add(-2 * time.Hour)}).FirstErr())
 	c.produce(producer, "brief", 0, 1)
+	consumer := c.queueConsumer(queueGroup, "orders", "brief")
 	if got := c.takeFromQueue(consumer, 1, kgo.AckAccept); got[0] != "record-0" {
 		t.Fatalf("got %q, which is older than the duration", got)
 	}

@@ -84,7 +84,6 @@ var withoutEffect = []family{
 var dynamicWithoutEffect = map[string]valueType{
 	"background.threads": intFrom(1),
 	"errors.deadletterqueue.auto.create.topics.enable": boolean,
-	"errors.deadletterqueue.topic.name.prefix":         text,
 	"follower.fetch.last.tiered.offset.enable":         boolean,
 	"group.consumer.assignment.interval.ms":            intFrom(0),
 	"group.coordinator.cached.buffer.max.bytes":        intFrom(512 << 10),
