@@ -83,6 +83,17 @@ func Older(a, b metav1.Object) bool {
 	return cmp.Or(a.GetCreationTimestamp().Compare(b.GetCreationTimestamp().Time), cmp.Compare(a.GetName(), b.GetName())) < 0
 }
 
+// Precedes orders competing Partitions. Within the same second, the one that has been accepted keeps its partition.
+func Precedes(a, b *hwv1alpha1.Partition) bool {
+	if a.CreationTimestamp.Equal(&b.CreationTimestamp) && wasAccepted(a) != wasAccepted(b) {
+		return wasAccepted(a)
+	}
+	return Older(a, b)
+}
+
+// wasAccepted reports whether p has held its index. Unlike the Accepted condition, that outlasts an invalid edit.
+func wasAccepted(p *hwv1alpha1.Partition) bool { return p.Status.TopicID != "" || intends(p) }
+
 // offline judges what can be judged without the cluster's metadata.
 func (f family) offline(p *hwv1alpha1.Partition) verdict {
 	if p.IsView() {
@@ -97,7 +108,7 @@ func (f family) offline(p *hwv1alpha1.Partition) verdict {
 	}
 	if holder, outbid := f.outbid[p.UID]; outbid {
 		return deny(hwv1alpha1.ReasonAlreadyClaimed,
-			"Partition %s manages index %d of topic %s, as the oldest or the first by name of the same second",
+			"Partition %s already manages index %d of topic %s: delete one of the two objects",
 			holder.Name, p.Spec.Index, f.topic)
 	}
 	if err := validateSpec(p); err != nil {

@@ -174,6 +174,36 @@ func TestTheOlderClaimWinsAndOfTwoOfOneSecondTheName(t *testing.T) {
 	}
 }
 
+func TestANewcomerOfTheSameSecondDoesNotDisplaceTheAcceptedPartition(t *testing.T) {
+	reported := hwv1alpha1.PartitionStatus{TopicID: topicID.String()}
+	owner := &hwv1alpha1.Topic{
+		Spec: hwv1alpha1.TopicSpec{Partitions: 1}, Status: hwv1alpha1.TopicStatus{TopicID: topicID.String()},
+	}
+	for name, c := range map[string]struct {
+		a, z  hwv1alpha1.PartitionStatus
+		owner *hwv1alpha1.Topic
+		want  string
+	}{
+		"standalone":    {z: reported, want: "z"},
+		"being created": {z: hwv1alpha1.PartitionStatus{Origin: hwv1alpha1.OriginCreated}, want: "z"},
+		"views":         {z: reported, owner: owner, want: "z"},
+		"both accepted": {a: reported, z: reported, want: "a"},
+	} {
+		all := []hwv1alpha1.Partition{member(0, nil), member(0, nil)}
+		all[0].Name, all[0].UID, all[0].Status = "a", "a", c.a
+		all[1].Name, all[1].UID, all[1].Status = "z", "z", c.z
+		if c.owner != nil {
+			all[0].Spec.ManagedBy, all[1].Spec.ManagedBy = hwv1alpha1.ManagedByTopic, hwv1alpha1.ManagedByTopic
+		}
+		for range 2 {
+			if got := newFamily("t", all, image(1, nil)).withOwner(c.owner).claims[0].Name; got != c.want {
+				t.Errorf("%s: %s wins, want %s", name, got, c.want)
+			}
+			all[0], all[1] = all[1], all[0]
+		}
+	}
+}
+
 func TestFieldsBecomeTopicKeys(t *testing.T) {
 	p := member(0, func(p *hwv1alpha1.Partition) {
 		p.Spec.MinInSyncReplicas = ptr(int32(2))

@@ -19,7 +19,7 @@ func outbids(a, b *hwv1alpha1.Partition) bool {
 	if a.IsView() != b.IsView() {
 		return b.IsView()
 	}
-	return Older(a, b)
+	return Precedes(a, b)
 }
 
 // judgeView rejects a view with configs or without a Topic, and a tenant's pin.

@@ -106,7 +106,7 @@ func (o *observed) setPartitions(all []hwv1alpha1.Partition) {
 		switch other := o.children[p.Spec.Index]; {
 		case p.IsView():
 			if oldest := o.views[p.Spec.Index]; p.DeletionTimestamp.IsZero() &&
-				(oldest == nil || partition.Older(p, oldest)) {
+				(oldest == nil || partition.Precedes(p, oldest)) {
 				o.views[p.Spec.Index] = p
 			}
 		case !metav1.IsControlledBy(p, o.t):
@@ -115,7 +115,7 @@ func (o *observed) setPartitions(all []hwv1alpha1.Partition) {
 			}
 		case other == nil:
 			o.children[p.Spec.Index] = p
-		case partition.Older(p, other):
+		case partition.Precedes(p, other):
 			o.children[p.Spec.Index], o.duplicates = p, append(o.duplicates, other)
 		default:
 			o.duplicates = append(o.duplicates, p)
