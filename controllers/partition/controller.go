@@ -22,6 +22,7 @@ import (
 	"github.com/highwater-io/highwater/controllers/cluster"
 	"github.com/highwater-io/highwater/controllers/indexes"
 	"github.com/highwater-io/highwater/controllers/internal/fairqueue"
+	"github.com/highwater-io/highwater/controllers/internal/finalizers"
 	"github.com/highwater-io/highwater/controllers/internal/precedence"
 	"github.com/highwater-io/highwater/controllers/internal/stall"
 	"github.com/highwater-io/highwater/controllers/internal/summaries"
@@ -101,7 +102,8 @@ func (r *Reconciler) Reconcile(ctx context.Context, request ctrl.Request) (ctrl.
 		return ctrl.Result{RequeueAfter: 50 * time.Millisecond}, nil
 	}
 	if isTenantsOrphanedWitness(&p) {
-		return retryConflict(ctrl.Result{}, r.removeFinalizer(ctx, &p))
+		_, err := finalizers.Remove(ctx, r.Client, &p, finalizer)
+		return retryConflict(ctrl.Result{}, err)
 	}
 	if needsFinalizer(&p) {
 		if wait := r.arrivals.wait(&p, time.Now()); wait > 0 {

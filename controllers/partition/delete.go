@@ -16,6 +16,7 @@ import (
 	"github.com/highwater-io/highwater/controllers/cluster"
 	"github.com/highwater-io/highwater/controllers/indexes"
 	"github.com/highwater-io/highwater/controllers/internal/departure"
+	"github.com/highwater-io/highwater/controllers/internal/finalizers"
 	"github.com/highwater-io/highwater/controllers/internal/tenants"
 	"github.com/highwater-io/highwater/internal/operator/tenancy"
 )
@@ -58,17 +59,11 @@ func (r *Reconciler) finish(ctx context.Context, cached *hwv1alpha1.Partition, s
 		return ctrl.Result{}, err
 	}
 	// The optimistic lock repeats the handover if the policy was edited meanwhile.
-	if err := r.removeFinalizer(ctx, p); err != nil {
+	if _, err := finalizers.Remove(ctx, r.Client, p, finalizer); err != nil {
 		return ctrl.Result{}, err
 	}
 	r.deletionStarts.Delete(p.UID)
 	return ctrl.Result{}, nil
-}
-
-func (r *Reconciler) removeFinalizer(ctx context.Context, p *hwv1alpha1.Partition) error {
-	changed := p.DeepCopy()
-	controllerutil.RemoveFinalizer(changed, finalizer)
-	return r.patch(ctx, p, changed)
 }
 
 // liveReader bypasses the cache. A Reconciler that runs without a manager has only its Client.

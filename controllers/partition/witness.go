@@ -14,38 +14,43 @@ import (
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
 	"github.com/highwater-io/highwater/controllers/indexes"
+	"github.com/highwater-io/highwater/controllers/internal/finalizers"
 	"github.com/highwater-io/highwater/internal/operator/tenancy"
 )
 
 // witnessGracePeriod is how long a deleted witness waits for the deletion of its Topic, which one command can request
-// second. It is also the interval at which a held witness is checked.
+// second.
 const witnessGracePeriod = 2 * time.Second
 
 // finishWitness releases a Topic's deleted Partition, unless the Topic needs it as evidence that it was not orphaned.
+// The watch on Topics reports when a deleted Topic no longer does.
 func (r *Reconciler) finishWitness(ctx context.Context, p *hwv1alpha1.Partition) (ctrl.Result, error) {
-	if needed, err := r.witnessNeeded(ctx, p); err != nil {
+	topics, err := r.topicsNaming(ctx, indexes.LiveTopicsOf, r.liveReader(), p)
+	if err != nil {
 		return ctrl.Result{}, err
-	} else if needed {
-		return ctrl.Result{RequeueAfter: witnessGracePeriod}, nil
 	}
-	return ctrl.Result{}, r.removeFinalizer(ctx, p)
+	i := slices.IndexFunc(topics, func(t *hwv1alpha1.Topic) bool { return t.UID == p.OwningTopic().UID })
+	switch grace := time.Until(p.DeletionTimestamp.Add(witnessGracePeriod)); {
+	case i < 0 || !controllerutil.ContainsFinalizer(topics[i], finalizer):
+	case !topics[i].DeletionTimestamp.IsZero():
+		return ctrl.Result{}, nil
+	case grace > 0:
+		return ctrl.Result{RequeueAfter: grace}, nil
+	default: // Kubernetes deletes the kinds in a namespace in any order.
+		if deleted, err := r.namespaceDeleted(ctx, p.Namespace); err != nil || deleted {
+			return ctrl.Result{}, err
+		}
+	}
+	_, err = finalizers.Remove(ctx, r.Client, p, finalizer)
+	return ctrl.Result{}, err
 }
 
-// witnessNeeded reports whether p's Topic has yet to be finalized, and is being deleted or about to be.
-func (r *Reconciler) witnessNeeded(ctx context.Context, p *hwv1alpha1.Partition) (bool, error) {
-	topics, err := r.topicsNaming(ctx, indexes.LiveTopicsOf, r.liveReader(), p)
-	i := slices.IndexFunc(topics, func(t *hwv1alpha1.Topic) bool { return t.UID == p.OwningTopic().UID })
-	switch {
-	case err != nil || i < 0 || !controllerutil.ContainsFinalizer(topics[i], finalizer):
-		return false, err
-	case !topics[i].DeletionTimestamp.IsZero() || time.Since(p.DeletionTimestamp.Time) < witnessGracePeriod:
-		return true, nil
-	}
-	// Kubernetes deletes the kinds in a namespace in any order. A custom Role may lack this permission.
+// namespaceDeleted is false if a custom Role lacks the permission to read the namespace.
+func (r *Reconciler) namespaceDeleted(ctx context.Context, name string) (bool, error) {
 	var namespace corev1.Namespace
-	err = r.liveReader().Get(ctx, client.ObjectKey{Name: p.Namespace}, &namespace)
+	err := r.liveReader().Get(ctx, client.ObjectKey{Name: name}, &namespace)
 	if client.IgnoreNotFound(err) != nil && !apierrors.IsForbidden(err) {
-		return false, fmt.Errorf("read namespace %s: %w", p.Namespace, err)
+		return false, fmt.Errorf("read namespace %s: %w", name, err)
 	}
 	return !namespace.DeletionTimestamp.IsZero(), nil
 }

@@ -15,6 +15,7 @@ import (
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
 	"github.com/highwater-io/highwater/controllers/cluster"
+	"github.com/highwater-io/highwater/controllers/internal/finalizers"
 	"github.com/highwater-io/highwater/controllers/internal/precedence"
 	"github.com/highwater-io/highwater/controllers/internal/stall"
 	"github.com/highwater-io/highwater/controllers/internal/summaries"
@@ -75,9 +76,9 @@ func (r *Reconciler) Reconcile(ctx context.Context, request ctrl.Request) (ctrl.
 	case !t.DeletionTimestamp.IsZero():
 		again, err = r.finalize(ctx, t)
 	case needs && !has:
-		_, err = editFinalizers(ctx, r.Client, t, controllerutil.AddFinalizer)
+		_, err = finalizers.Add(ctx, r.Client, t, finalizer)
 	case has && !needs:
-		_, err = editFinalizers(ctx, r.Client, t, controllerutil.RemoveFinalizer)
+		_, err = finalizers.Remove(ctx, r.Client, t, finalizer)
 	default:
 		t.Status.Conditions = report.OwnConditions(hwv1alpha1.KindTopic, t.Status.Conditions)
 		again, err = r.reconcile(ctx, t)
@@ -89,21 +90,6 @@ func (r *Reconciler) Reconcile(ctx context.Context, request ctrl.Request) (ctrl.
 		return ctrl.Result{}, err
 	}
 	return ctrl.Result{RequeueAfter: again}, nil
-}
-
-type finalizerEdit func(client.Object, string) (changed bool)
-
-// editFinalizers returns the object as it is stored afterwards, or unchanged if the write fails.
-func editFinalizers[T client.Object](ctx context.Context, c client.Client, object T, edit finalizerEdit) (T, error) {
-	changed := object.DeepCopyObject().(T)
-	if !edit(changed, finalizer) {
-		return object, nil
-	}
-	patch := client.MergeFromWithOptions(object, client.MergeFromWithOptimisticLock{})
-	if err := c.Patch(ctx, changed, patch); err != nil {
-		return object, client.IgnoreNotFound(err)
-	}
-	return changed, nil
 }
 
 // reconcile returns when to run again at the latest, or 0 to wait for a change.

@@ -13,6 +13,7 @@ import (
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
 	"github.com/highwater-io/highwater/controllers/cluster"
 	"github.com/highwater-io/highwater/controllers/internal/departure"
+	"github.com/highwater-io/highwater/controllers/internal/finalizers"
 	"github.com/highwater-io/highwater/controllers/internal/tenants"
 	"github.com/highwater-io/highwater/controllers/report"
 	"github.com/highwater-io/highwater/pkg/ident"
@@ -65,7 +66,7 @@ func (r *Reconciler) finalize(ctx context.Context, cached *hwv1alpha1.Topic) (ag
 	if err := r.Events.Write(ctx, hwv1alpha1.KindTopic, t, planned.events...); err != nil {
 		return 0, err
 	}
-	_, err = editFinalizers(ctx, r.Client, t, controllerutil.RemoveFinalizer)
+	_, err = finalizers.Remove(ctx, r.Client, t, finalizer)
 	return 0, err
 }
 

@@ -8,6 +8,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/controller/controllerutil"
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
+	"github.com/highwater-io/highwater/controllers/internal/finalizers"
 	"github.com/highwater-io/highwater/controllers/internal/stall"
 	"github.com/highwater-io/highwater/controllers/partition"
 )
@@ -69,7 +70,7 @@ func (o observed) hasWitness() bool {
 
 // syncWitness keeps the finalizer on the witness alone, so that it outlasts a deletion that starts with the Partitions.
 // It updates o.children.
-func (r *Reconciler) syncWitness(ctx context.Context, o observed) (rejection, error) {
+func (r *Reconciler) syncWitness(ctx context.Context, o observed) (_ rejection, err error) {
 	witness := int32(noWitness)
 	if controllerutil.ContainsFinalizer(o.t, finalizer) {
 		witness = o.witness()
@@ -78,13 +79,14 @@ func (r *Reconciler) syncWitness(ctx context.Context, o observed) (rejection, er
 		if o.child(witness) == nil {
 			return rejection{}, nil
 		}
-		if err := r.editChildFinalizers(ctx, o, witness, controllerutil.AddFinalizer); err != nil {
+		if o.children[witness], err = finalizers.Add(ctx, r.Client, o.children[witness], finalizer); err != nil {
 			return classify(err, "update", o.children[witness].Name)
 		}
 	}
 	for index, p := range o.children {
 		if index != witness && o.child(index) != nil && controllerutil.ContainsFinalizer(p, finalizer) {
-			return classify(r.editChildFinalizers(ctx, o, index, controllerutil.RemoveFinalizer), "update", p.Name)
+			o.children[index], err = finalizers.Remove(ctx, r.Client, p, finalizer)
+			return classify(err, "update", p.Name)
 		}
 	}
 	return rejection{}, nil
@@ -92,7 +94,7 @@ func (r *Reconciler) syncWitness(ctx context.Context, o observed) (rejection, er
 
 // holdWitness adds the finalizer to a Partition of a deleted Topic if none has it, as after a last-moment change to
 // Delete. If the API server rejects that, the Topic has its evidence only for this reconciliation.
-func (r *Reconciler) holdWitness(ctx context.Context, o observed) error {
+func (r *Reconciler) holdWitness(ctx context.Context, o observed) (err error) {
 	witness := int32(noWitness)
 	for index, p := range o.children {
 		if controllerutil.ContainsFinalizer(p, finalizer) {
@@ -105,16 +107,11 @@ func (r *Reconciler) holdWitness(ctx context.Context, o observed) error {
 	if witness == noWitness || o.witness() == noWitness {
 		return nil
 	}
-	err := r.editChildFinalizers(ctx, o, witness, controllerutil.AddFinalizer)
+	o.children[witness], err = finalizers.Add(ctx, r.Client, o.children[witness], finalizer)
 	if err != nil && (!stall.IsRejection(err) || stall.IsServerError(err)) {
 		return fmt.Errorf("update Partition %s: %w", o.children[witness].Name, err)
 	}
 	return nil
-}
-
-func (r *Reconciler) editChildFinalizers(ctx context.Context, o observed, index int32, edit finalizerEdit) (err error) {
-	o.children[index], err = editFinalizers(ctx, r.Client, o.children[index], edit)
-	return err
 }
 
 // hasChild reports whether the Topic has a Partition that is not being deleted.
