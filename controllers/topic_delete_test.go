@@ -74,6 +74,21 @@ var _ = Describe("Deleting", Label("topic"), func() {
 			keptForLackOfEvidence(ctx)
 		}, Entry("with All", withObjects), Entry("with None", withoutObjects))
 
+	It("an orphaning Topic keeps the records despite a Partition from a stale cache", func(ctx SpecContext) {
+		late := children(ctx)[0]
+		Expect(t.Status.WitnessUID).To(BeEquivalentTo(late.UID))
+		release := f.holdTopic("orders")
+		orphan(ctx)
+		deletePartitions(ctx, f.namespace)
+		late.Name, late.ResourceVersion = "late", ""
+		Expect(api.Create(ctx, &late)).To(Succeed())
+		for _, name := range []string{"orders-0", "orders-1", "orders-2"} {
+			eventuallyDeleted(ctx, f.partition(name, nil))
+		}
+		release()
+		keptForLackOfEvidence(ctx)
+	})
+
 	It("an orphaning Topic and its views right after a change to Delete keeps the records", func(ctx SpecContext) {
 		edit(ctx, retains)
 		for index, name := range []string{"first", "second", "third"} {
@@ -220,6 +235,8 @@ var _ = Describe("Deleting", Label("topic"), func() {
 		Eventually(func() []hwv1alpha1.Partition { return childrenOf(ctx, t) }).Should(And(HaveLen(3), HaveEach(HaveField("Status.TopicID", t.Status.TopicID))))
 		Expect(f.topicRequests()).To(HaveLen(1))
 
+		Eventually(func() string { return f.topics(ctx, api)[0].Status.WitnessUID }).
+			Should(BeEquivalentTo(f.getPartition(ctx, "orders-0").UID))
 		deleteAndWait(ctx, t)
 		Expect(f.hasKafkaTopic("orders")).To(BeFalse(), "the Topic's own policy still applies")
 	})

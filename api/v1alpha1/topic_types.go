@@ -127,6 +127,12 @@ type TopicStatus struct {
 	// +optional
 	DeletionPolicy DeletionPolicy `json:"deletionPolicy,omitempty"`
 
+	// witnessUid is the UID of one Partition that the Topic owns. If the Topic still owns it when it is finalized, the
+	// Topic was not deleted with --cascade=orphan.
+	// +optional
+	// +kubebuilder:validation:MaxLength=128
+	WitnessUID string `json:"witnessUid,omitempty"`
+
 	// partitions is the number of partitions that the Kafka topic has.
 	// +optional
 	Partitions int32 `json:"partitions"`

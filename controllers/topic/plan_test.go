@@ -128,7 +128,8 @@ func TestDeletionPlan(t *testing.T) {
 		"never created":           {waited: createGracePeriod, want: "release"},
 	} {
 		d := deletion{observed: created(c.existing), waited: c.waited}
-		d.children = map[int32]*hwv1alpha1.Partition{0: newChild(d.t, 0, "witness")}
+		d.t.DeletionTimestamp = new(metav1.Unix(200, 0))
+		d.children = map[int32]*hwv1alpha1.Partition{0: childAt(d.t, 0, 100)}
 		if c.edit != nil {
 			c.edit(&d.observed)
 		}

@@ -20,14 +20,14 @@ func status(o observed, rejected rejection, sent outcome, obstacle rejection, no
 	next := hwv1alpha1.TopicStatus{
 		ObservedGeneration: t.Generation, Topic: t.EffectiveTopic(), Selector: selector(t),
 		ClusterID: before.ClusterID, AsOf: before.AsOf, Partitions: o.count(), DeletionPolicy: hwv1alpha1.DeletionRetain,
-		PartitionObjects: o.partitionObjects(),
+		PartitionObjects: o.partitionObjects(), WitnessUID: o.witnessUID(),
 	}
 	next.Origin, next.TopicID = claim(o, rejected, sent)
 	if o.state.Image != nil {
 		next.ClusterID = o.clusterID
 	}
 	if deletionRequested(t) && next.Origin == hwv1alpha1.OriginCreated && !o.outranked && o.outsideGrant() == nil &&
-		o.hasWitness() {
+		next.WitnessUID != "" {
 		next.DeletionPolicy = hwv1alpha1.DeletionDelete
 	}
 

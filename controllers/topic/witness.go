@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"time"
 
 	"sigs.k8s.io/controller-runtime/pkg/controller/controllerutil"
 
@@ -44,28 +45,46 @@ func (o observed) awaitsWitness() bool {
 	return index != noWitness && o.child(index) == nil
 }
 
-// witnessed reports whether the Topic owns a Partition that an orphaning deletion would have taken from it. The garbage
-// collector misses one whose creation races with the deletion. Timestamps only have seconds, so a Partition that exists
-// only as a witness must also have been recorded in the stored status.
+// witnessed reports whether the Topic owns a Partition that an orphaning deletion would have taken from it.
 func (o observed) witnessed() bool {
-	const none = hwv1alpha1.PartitionObjectsNone
-	onlyWitness := o.partitionObjects() == none || o.t.Status.PartitionObjects == none ||
-		len(o.views) >= int(cmp.Or(wantedChildren(o.t), o.t.Spec.Partitions))
-	if onlyWitness && o.t.Status.DeletionPolicy != hwv1alpha1.DeletionDelete {
-		return false
-	}
 	for _, p := range o.children {
-		if !o.t.DeletionTimestamp.Before(&p.CreationTimestamp) {
+		if o.precedesDeletion(p) {
 			return true
 		}
 	}
 	return false
 }
 
-// hasWitness reports whether status.deletionPolicy can be Delete. A recorded witness counts until it is gone, because
-// the deletion of a namespace can reach it before the Topic.
-func (o observed) hasWitness() bool {
-	return o.hasChild() || len(o.children) > 0 && o.t.Status.DeletionPolicy == hwv1alpha1.DeletionDelete
+// precedesDeletion reports whether p certainly existed when the Topic was deleted. The garbage collector misses a
+// Partition whose creation races with the deletion. A status write has the Topic's resourceVersion as a precondition,
+// so a recorded Partition came first. For any other, the truncated timestamps must prove a full second.
+func (o observed) precedesDeletion(p *hwv1alpha1.Partition) bool {
+	return string(p.UID) == o.t.Status.WitnessUID || o.t.DeletionTimestamp.Sub(p.CreationTimestamp.Time) > time.Second
+}
+
+// witnessUID returns the Partition to record in the status. Without a witness, another one allows a last-moment change
+// to Delete. A recorded one stays until it is gone, because the deletion of a namespace can reach it before the Topic.
+func (o observed) witnessUID() string {
+	recorded := o.t.Status.WitnessUID
+	if !o.t.DeletionTimestamp.IsZero() {
+		return recorded
+	}
+	if witness := o.child(o.witness()); witness != nil {
+		return string(witness.UID)
+	}
+	var first *hwv1alpha1.Partition
+	for index, p := range o.children {
+		if string(p.UID) == recorded {
+			return recorded
+		}
+		if o.child(index) != nil && (first == nil || index < first.Spec.Index) {
+			first = p
+		}
+	}
+	if first == nil {
+		return ""
+	}
+	return string(first.UID)
 }
 
 // syncWitness keeps the finalizer on the witness alone, so that it outlasts a deletion that starts with the Partitions.
@@ -92,15 +111,16 @@ func (r *Reconciler) syncWitness(ctx context.Context, o observed) (_ rejection, 
 	return rejection{}, nil
 }
 
-// holdWitness adds the finalizer to a Partition of a deleted Topic if none has it, as after a last-moment change to
-// Delete. If the API server rejects that, the Topic has its evidence only for this reconciliation.
+// holdWitness adds the finalizer to a Partition that precedes the Topic's deletion if none has it, as after a
+// last-moment change to Delete. If the API server rejects that, the evidence lasts only for this reconciliation.
 func (r *Reconciler) holdWitness(ctx context.Context, o observed) (err error) {
 	witness := int32(noWitness)
 	for index, p := range o.children {
-		if controllerutil.ContainsFinalizer(p, finalizer) {
+		switch {
+		case !o.precedesDeletion(p):
+		case controllerutil.ContainsFinalizer(p, finalizer):
 			return nil
-		}
-		if o.child(index) != nil {
+		case o.child(index) != nil:
 			witness = max(witness, index)
 		}
 	}

@@ -1,10 +1,12 @@
 package topic
 
 import (
+	"fmt"
 	"slices"
 	"testing"
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/types"
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
 )
@@ -56,38 +58,78 @@ func TestTheOldWitnessStaysUntilTheNewOneExists(t *testing.T) {
 	}
 }
 
-func TestRecordsStayUntilTheStatusHasRecordedAWitness(t *testing.T) {
-	for name, edit := range map[string]func(*observed){
-		"None":  func(o *observed) { o.t.Spec.PartitionObjects = hwv1alpha1.PartitionObjectsNone },
-		"views": func(o *observed) { o.views = map[int32]*hwv1alpha1.Partition{0: view(), 1: view(), 2: view()} },
-	} {
-		for _, exists := range []bool{false, true} {
+// childAt returns a Partition of t that was created in a second.
+func childAt(t *hwv1alpha1.Topic, index int32, second int64) *hwv1alpha1.Partition {
+	p := newChild(t, index, fmt.Sprint("orders-", index))
+	p.UID, p.CreationTimestamp = types.UID(fmt.Sprint(index, "@", second)), metav1.Unix(second, 0)
+	return p
+}
+
+func (o observed) storeStatus() {
+	o.t.Status = status(o, rejection{}, outcome{}, rejection{}, metav1.Unix(200, 0))
+}
+
+func TestAPartitionThatRacesWithAnOrphaningDeletionKeepsTheRecords(t *testing.T) {
+	for _, mode := range []hwv1alpha1.PartitionObjects{hwv1alpha1.PartitionObjectsAll, hwv1alpha1.PartitionObjectsNone} {
+		for createdAt, deletes := range map[int64]bool{198: true, 199: false, 200: false, 201: false} {
 			o := created(orders(3, 2, nil))
-			if edit(&o); exists {
-				o.children = map[int32]*hwv1alpha1.Partition{0: newChild(o.t, 0, "witness")}
-			}
-			o.t.Status = status(o, rejection{}, outcome{}, rejection{}, metav1.Unix(200, 0))
-			// If it is new, the garbage collector may have missed it.
-			o.children = map[int32]*hwv1alpha1.Partition{0: newChild(o.t, 0, "witness")}
-			if planned := (deletion{observed: o}).plan(); (planned.topic != nil) != exists {
-				t.Errorf("%s, witness %t: got %+v", name, exists, planned)
+			o.t.Spec.PartitionObjects = mode
+			o.children = map[int32]*hwv1alpha1.Partition{0: childAt(o.t, 0, 100)}
+			o.storeStatus()
+			// The orphan is deleted, and a reconciliation from a stale cache has created another Partition.
+			o.t.DeletionTimestamp = new(metav1.Unix(200, 0))
+			o.children = map[int32]*hwv1alpha1.Partition{0: childAt(o.t, 0, createdAt)}
+			o.t.Status = blockedStatus(o, rejection{}, metav1.Unix(201, 0))
+			if planned := (deletion{observed: o}).plan(); (planned.topic != nil) != deletes {
+				t.Errorf("%s, created at %d: got %+v", mode, createdAt, planned)
 			}
 		}
 	}
 }
 
-func TestAWitnessCountsIfItPrecedesTheDeletionEvenWhileItIsDeleted(t *testing.T) {
-	deleted := metav1.Unix(100, 0)
-	for createdAt, deletes := range map[int64]bool{99: true, 100: true, 101: false} {
+func TestARecordedPartitionOfTheSameSecondIsHeldAndDeletesTheRecords(t *testing.T) {
+	for _, policy := range []hwv1alpha1.DeletionPolicy{hwv1alpha1.DeletionDelete, hwv1alpha1.DeletionRetain} {
 		o := created(orders(3, 2, nil))
-		o.t.Spec.PartitionObjects, o.t.Status.DeletionPolicy = hwv1alpha1.PartitionObjectsNone, hwv1alpha1.DeletionDelete
-		witness := newChild(o.t, 0, "witness")
-		witness.CreationTimestamp, witness.DeletionTimestamp = metav1.Unix(createdAt, 0), &deleted
-		o.children = map[int32]*hwv1alpha1.Partition{0: witness}
-		o.t.Status = status(o, rejection{}, outcome{}, rejection{}, deleted)
-		o.t.DeletionTimestamp = &deleted
-		if planned := (deletion{observed: o}).plan(); (planned.topic != nil) != deletes {
-			t.Errorf("created at %d: got %+v", createdAt, planned)
+		o.t.Spec.DeletionPolicy = &policy
+		o.children = map[int32]*hwv1alpha1.Partition{0: childAt(o.t, 0, 200), 1: childAt(o.t, 1, 200)}
+		o.storeStatus()
+		o.t.Spec.DeletionPolicy, o.t.DeletionTimestamp = new(hwv1alpha1.DeletionDelete), new(metav1.Unix(200, 0))
+		r := &Reconciler{Client: fakeAPI(t, o.children[0], o.children[1])}
+		if err := r.holdWitness(t.Context(), o); err != nil {
+			t.Fatal(err)
+		}
+		for index, p := range o.children {
+			if p.DeletionTimestamp = o.t.DeletionTimestamp; len(p.Finalizers) == 0 {
+				delete(o.children, index)
+			}
+		}
+		if planned := (deletion{observed: o}).plan(); planned.topic == nil {
+			t.Errorf("after %s: got %+v", policy, planned)
+		}
+	}
+}
+
+func TestTheRecordedPartitionChangesOnlyForTheWitnessOrWhenItIsGone(t *testing.T) {
+	o := created(orders(3, 2, nil))
+	o.t.Spec.DeletionPolicy, o.children = nil, map[int32]*hwv1alpha1.Partition{}
+	add := func(index int32) { o.children[index] = childAt(o.t, index, 100) }
+	for i, step := range []struct {
+		edit    func()
+		want    string
+		deletes bool
+	}{
+		{func() { add(2); add(1) }, "1@100", false},
+		{func() { add(0) }, "1@100", false},
+		{func() { o.t.Spec.DeletionPolicy = new(hwv1alpha1.DeletionDelete) }, "0@100", true},
+		{func() { o.children[0].DeletionTimestamp = new(metav1.Unix(150, 0)) }, "0@100", true},
+		{func() { delete(o.children, 0) }, "1@100", true},
+		{func() { clear(o.children) }, "", false},
+	} {
+		step.edit()
+		o.storeStatus()
+		s := o.t.Status
+		if s.WitnessUID != step.want || (s.DeletionPolicy == hwv1alpha1.DeletionDelete) != step.deletes {
+			t.Errorf("step %d: got %q with %s, want %q", i, s.WitnessUID, s.DeletionPolicy, step.want)
 		}
 	}
 }

@@ -536,6 +536,12 @@ spec:
                 maximum: 2147483647
                 minimum: -2147483648
                 type: integer
+              witnessUid:
+                description: |-
+                  witnessUid is the UID of one Partition that the Topic owns. If the Topic still owns it when it is finalized, the
+                  Topic was not deleted with --cascade=orphan.
+                maxLength: 128
+                type: string
               worstPartitions:
                 description: |-
                   worstPartitions lists up to 8 partitions with a problem, the most severe first. It has at least 1 for each kind
