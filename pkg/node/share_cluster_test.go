@@ -195,12 +195,14 @@ func TestDelayedShareFetchEndsWhenLeadershipMoves(t *testing.T) {
 	req.GroupID, req.MemberID, req.MaxWaitMillis, req.MaxRecords = new(queueGroup), new("a"), 3_600_000, 1
 	req.Topics = []kmsg.ShareFetchRequestTopic{{TopicID: topics["orders"].ID, Partitions: make([]kmsg.ShareFetchRequestTopicPartition, 1)}}
 	var fetch errgroup.Group
+	ctx := c.patience()
 	fetch.Go(func() error {
-		resp, err := req.RequestWith(c.patience(), client.Broker(0))
-		if err == nil && (len(resp.Topics) != 1 || resp.Topics[0].Partitions[0].CurrentLeader.LeaderID != 1) {
-			err = fmt.Errorf("the response does not name the new leader: %+v", resp)
+		for ; ; pace() { // The broker rejects the fetch until it has opened the partition.
+			resp, err := req.RequestWith(ctx, client.Broker(0))
+			if err != nil || len(resp.Topics) == 1 && resp.Topics[0].Partitions[0].CurrentLeader.LeaderID == 1 {
+				return err
+			}
 		}
-		return err
 	})
 	c.expectQueueOffset(queueGroup, 0, 0)
 	c.must(c.reassign(c.client(), "orders", 1))
