@@ -142,7 +142,8 @@ const (
 	// ReasonTopicDeletedElsewhere: the topic was deleted outside the operator, which does not recreate it.
 	// Remedy: delete the object and apply it again, which creates an empty topic.
 	ReasonTopicDeletedElsewhere = "TopicDeletedElsewhere"
-	// ReasonRefused: the active controller rejected the change, or a User has an ACL that would not be enforced.
+	// ReasonRefused: the active controller rejected the change, or a User has an ACL or a quota that would not be
+	// enforced.
 	// Remedy: remove the cause in the message, such as too few brokers. The operator retries.
 	ReasonRefused = "Refused"
 	// ReasonMetadataUnavailable: the operator cannot read the metadata because the quorum has no leader or is

@@ -109,6 +109,7 @@ func withValue(s schema, existing any, path []string, value any) any {
 var companions = map[string]map[string]any{
 	"divisor":           {"resource": "limits.cpu"},
 	"tolerationSeconds": {"operator": "Exists", "effect": "NoExecute"},
+	"users":             {"prefix": "a."},
 }
 
 func simplest(s schema) any {
@@ -154,7 +155,8 @@ func TestWhateverTheAPIServerAdmitsDecodes(t *testing.T) {
 		plural, kind, spec string
 		typed              client.Object
 	}{
-		{"hwreplicasets", "ReplicaSet", "replicas: 3, quorum: {voters: 3, storage: {size: 1Gi}}, storage: {size: 1Gi}", &hwv1alpha1.ReplicaSet{}},
+		{"hwreplicasets", "ReplicaSet", "replicas: 3, quorum: {voters: 3, storage: {size: 1Gi}}, storage: {size: 1Gi}, " +
+			"tls: {}, authorization: {}", &hwv1alpha1.ReplicaSet{}},
 		{"partitions", "Partition", partition + "index: 1", &hwv1alpha1.Partition{}},
 		{"topics", "Topic", topic + "partitions: 1", &hwv1alpha1.Topic{}},
 		{"hwusers", "User", partition + "authentication: {type: Password}", &hwv1alpha1.User{}},

@@ -69,6 +69,20 @@ type TenantUsers struct {
 	// +optional
 	ConsumerByteRate ByteSize `json:"consumerByteRate,omitempty"`
 
+	// requestPercentage is the same for quotas.requestPercentage.
+	// +optional
+	// +kubebuilder:validation:Minimum=1
+	// +kubebuilder:validation:Maximum=100000
+	RequestPercentage *int32 `json:"requestPercentage,omitempty"`
+
+	// controllerMutationRate is the same for quotas.controllerMutationRate.
+	// +optional
+	// +kubebuilder:validation:Schemaless
+	// +kubebuilder:validation:XIntOrString
+	// +kubebuilder:validation:MaxLength=16
+	// +kubebuilder:validation:XValidation:rule="(type(self) == int || self.matches('^[0-9]{1,9}([.][0-9]{1,3}|m|k)?$')) && quantity(string(self)).isGreaterThan(quantity('0')) && !quantity(string(self)).isGreaterThan(quantity('100k'))",message="controllerMutationRate must be between 0.001 and 100000: write a whole number, or a fraction in quotes with at most 3 decimal places"
+	ControllerMutationRate *resource.Quantity `json:"controllerMutationRate,omitempty"`
+
 	// topicAdmin lets ACLs allow Create, Alter, AlterConfigs and All on the tenant's topics, as Kafka Streams requires.
 	// The limits in topics do not apply to the requests of such a client.
 	// +optional

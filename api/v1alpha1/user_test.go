@@ -60,6 +60,12 @@ func init() {
 		{rule: "a CIDR range", spec: withACL("resource: {type: Topic, name: a}, operations: [Read], host: 192.0.2.0/24")},
 		{rule: "a valid range", spec: withACL("resource: {type: Topic, name: a}, operations: [Read], host: 192.0.2.0/33"), wantError: "CIDR range"},
 		{rule: "a rate is a size", spec: passwordUser + "quotas: {producerByteRate: 10MB}", wantError: "between 1Ki and 1Ti"},
+		{rule: "whole quotas", spec: passwordUser + "quotas: {requestPercentage: 200, controllerMutationRate: 100000}"},
+		{rule: "a fraction", spec: passwordUser + "quotas: {controllerMutationRate: '0.001'}"},
+		{rule: "a canonical fraction", spec: passwordUser + "quotas: {controllerMutationRate: 99999999m}"},
+		{rule: "no requests", spec: passwordUser + "quotas: {requestPercentage: 0}", wantError: "requestPercentage"},
+		{rule: "no mutations", spec: passwordUser + "quotas: {controllerMutationRate: 0}", wantError: "between 0.001"},
+		{rule: "a mutation rate is a number", spec: passwordUser + "quotas: {controllerMutationRate: 1/s}", wantError: "between 0.001"},
 		{rule: "a rate is positive", spec: passwordUser + "quotas: {consumerByteRate: 0}", wantError: "between 1Ki and 1Ti"},
 	} {
 		r.kind = hwv1alpha1.KindUser

@@ -57,7 +57,7 @@ type UserSpec struct {
 	// +kubebuilder:validation:MaxItems=256
 	ACLs []ACLRule `json:"acls,omitempty"`
 
-	// quotas limits the byte rates of all of the principal's clients together, on each broker.
+	// quotas limits all of the principal's clients together.
 	// +optional
 	Quotas *UserQuotas `json:"quotas,omitempty"`
 
@@ -116,7 +116,7 @@ type ServiceAccountReference struct {
 	Namespace string `json:"namespace,omitempty"`
 }
 
-// UserQuotas are byte-rate quotas. Where one is absent, the cluster's default quota applies, if it has one.
+// UserQuotas are the quotas of a principal. Where one is absent, the cluster's default quota applies, if it has one.
 type UserQuotas struct {
 	// producerByteRate is the maximum of bytes per second that the principal produces to each broker
 	// (producer_byte_rate).
@@ -135,6 +135,22 @@ type UserQuotas struct {
 	// +kubebuilder:validation:MaxLength=32
 	// +kubebuilder:validation:XValidation:rule="(type(self) == int || self.matches('^[+0-9.]+([kMGTPE]|[KMGTPE]i|[eE][+]?[0-9]{1,2}|[0-9]{9}m)?$')) && isQuantity(string(self)) && !quantity(string(self)).isLessThan(quantity('1Ki')) && !quantity(string(self)).isGreaterThan(quantity('1Ti'))",message="consumerByteRate must be between 1Ki and 1Ti: write a size like 20Mi or 20M (no trailing B; m means thousandths of a byte)"
 	ConsumerByteRate *resource.Quantity `json:"consumerByteRate,omitempty"`
+
+	// requestPercentage is the CPU time that the principal's requests may use on each broker, in percent of one core
+	// (request_percentage).
+	// +optional
+	// +kubebuilder:validation:Minimum=1
+	// +kubebuilder:validation:Maximum=100000
+	RequestPercentage *int32 `json:"requestPercentage,omitempty"`
+
+	// controllerMutationRate is the maximum of partitions per second that the principal creates or deletes in the cluster
+	// (controller_mutation_rate). Write a fraction in quotes, such as "0.5".
+	// +optional
+	// +kubebuilder:validation:Schemaless
+	// +kubebuilder:validation:XIntOrString
+	// +kubebuilder:validation:MaxLength=16
+	// +kubebuilder:validation:XValidation:rule="(type(self) == int || self.matches('^[0-9]{1,9}([.][0-9]{1,3}|m|k)?$')) && quantity(string(self)).isGreaterThan(quantity('0')) && !quantity(string(self)).isGreaterThan(quantity('100k'))",message="controllerMutationRate must be between 0.001 and 100000: write a whole number, or a fraction in quotes with at most 3 decimal places"
+	ControllerMutationRate *resource.Quantity `json:"controllerMutationRate,omitempty"`
 }
 
 // UserSecret configures the Secret of a User.

@@ -74,6 +74,8 @@ type stored struct {
 	credentials map[int8]*metadata.UserScramCredentialRecord
 	// hostRanges is set if the cluster enforces ACLs for CIDR ranges.
 	hostRanges bool
+	// oldBroker enforces only byte-rate quotas. It is nil if there is no such broker.
+	oldBroker *metadata.Broker
 }
 
 // nameOf returns the name under which Kafka stores a principal's SCRAM credentials and quotas.
@@ -81,7 +83,7 @@ func nameOf(principal string) string { return strings.TrimPrefix(principal, "Use
 
 func readStored(image *metadata.Image, principal string) stored {
 	s := stored{quotas: map[string]float64{}, credentials: map[int8]*metadata.UserScramCredentialRecord{}}
-	s.hostRanges = image.ACLHostRanges()
+	s.hostRanges, s.oldBroker = image.ACLHostRanges(), oldBroker(image)
 	offset, epoch := image.Position()
 	s.position = fmt.Sprintf("%s/%d/%d", principal, epoch, offset)
 	for e := range image.ACLsOfPrincipal(principal) {
@@ -166,6 +168,12 @@ func wantedQuotas(u *hwv1alpha1.User) map[string]float64 {
 		}
 		if q.ConsumerByteRate != nil {
 			wanted[clientquota.ConsumerByteRate] = float64(q.ConsumerByteRate.Value())
+		}
+		if q.RequestPercentage != nil {
+			wanted[clientquota.RequestPercentage] = float64(*q.RequestPercentage)
+		}
+		if q.ControllerMutationRate != nil {
+			wanted[clientquota.ControllerMutationRate] = float64(q.ControllerMutationRate.MilliValue()) / 1000
 		}
 	}
 	return wanted

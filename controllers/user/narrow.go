@@ -45,7 +45,7 @@ func planNarrow(have stored, grant tenancy.Grant) (p plan) {
 			quotas[key] = min(value, limit)
 		}
 	}
-	p.alterQuotas(have.quotas, quotas)
+	p.alterQuotas(have, quotas)
 	return p
 }
 

@@ -33,10 +33,12 @@ func (p *plan) remove(rules ...[]rule) {
 	}
 }
 
-func (p *plan) alterQuotas(have, want map[string]float64) {
+func (p *plan) alterQuotas(have stored, want map[string]float64) {
 	s := step{setQuotas: maps.Clone(want)}
-	maps.DeleteFunc(s.setQuotas, func(key string, value float64) bool { return have[key] == value })
-	for _, key := range slices.Sorted(maps.Keys(have)) {
+	maps.DeleteFunc(s.setQuotas, func(key string, value float64) bool {
+		return have.quotas[key] == value || !have.enforces(key)
+	})
+	for _, key := range slices.Sorted(maps.Keys(have.quotas)) {
 		if _, wanted := want[key]; !wanted {
 			s.removeQuotas = append(s.removeQuotas, key)
 		}
@@ -67,7 +69,7 @@ func planApply(have stored, u *hwv1alpha1.User, verify verifier) plan {
 
 func planRules(have stored, want rules, u *hwv1alpha1.User, verify verifier) (p plan) {
 	p.create(without(want.denies, have.denies), without(want.grants, have.grants))
-	p.alterQuotas(have.quotas, wantedQuotas(u))
+	p.alterQuotas(have, wantedQuotas(u))
 	switch kind := u.Spec.Authentication.Type; {
 	case kind == hwv1alpha1.UserPassword:
 		for _, mechanism := range mechanisms {
@@ -93,7 +95,7 @@ func planRevoke(have stored) (p plan) {
 		p.removeCredentials(have)
 	}
 	p.remove(have.allows)
-	p.alterQuotas(have.quotas, nil)
+	p.alterQuotas(have, nil)
 	p.remove(have.grants, have.denies)
 	return p
 }

@@ -25,6 +25,7 @@ import (
 	"github.com/highwater-io/highwater/pkg/node/internal/kraft"
 	"github.com/highwater-io/highwater/pkg/node/internal/logdir"
 	"github.com/highwater-io/highwater/pkg/node/internal/loop"
+	"github.com/highwater-io/highwater/pkg/node/internal/quota"
 	"github.com/highwater-io/highwater/pkg/node/internal/restore"
 	"github.com/highwater-io/highwater/pkg/nodefact"
 	"github.com/highwater-io/highwater/pkg/vfs"
@@ -133,6 +134,10 @@ func (n *Node) open() error {
 			return err
 		}
 		backends.Broker = n.broker.api
+	} else {
+		backends.Quotas = quota.NewLimiter(n.clock.Now, n.logger)
+		n.quorum.Subscribe(backends.Quotas)
+		n.metrics.registry.MustRegister(backends.Quotas)
 	}
 	backends.OnPeerRejected = n.tls.peerRejected
 	n.router, err = kafkaapi.NewRouter(backends)

@@ -45,6 +45,8 @@ type Request struct {
 	Received time.Time
 	// BesideRecords says that the connection has carried a Produce or a Fetch. The next ones wait for this answer.
 	BesideRecords bool
+	// ThrottleMillis is the lowest throttle time that Reply reports. A caller of ReplyRaw encodes it itself.
+	ThrottleMillis int32
 
 	ctx        context.Context
 	authorizer Authorizer
@@ -139,6 +141,7 @@ func (r *Request) Reply(resp kmsg.Response) {
 		panic(fmt.Sprintf("wire: %s answered by a %s", kmsg.NameForKey(r.Key), kmsg.NameForKey(resp.Key())))
 	}
 	r.take()
+	r.reportThrottle(resp)
 	buf := buffer.Get(0)
 	buf.B = append(buf.B, 0, 0, 0, 0)
 	buf.B = AppendResponse(buf.B, r.Header, resp)

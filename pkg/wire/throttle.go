@@ -1,6 +1,10 @@
 package wire
 
-import "time"
+import (
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kmsg"
+)
 
 // SizeBytes returns the size of the request's header and body on the wire, or 0 if it has no connection of its own.
 func (r *Request) SizeBytes() int64 {
@@ -23,6 +27,20 @@ func (r *Request) Mute(d time.Duration) {
 		if earlier != nil && earlier.After(until) || c.mutedUntil.CompareAndSwap(earlier, &until) {
 			return
 		}
+	}
+}
+
+// reportThrottle raises the throttle time of a response that has one to r.ThrottleMillis.
+func (r *Request) reportThrottle(resp kmsg.Response) {
+	if r.ThrottleMillis == 0 {
+		return
+	}
+	if throttled, ok := resp.(interface {
+		kmsg.ThrottleResponse
+		kmsg.SetThrottleResponse
+	}); ok {
+		millis, _ := throttled.Throttle()
+		throttled.SetThrottle(max(millis, r.ThrottleMillis))
 	}
 }
 

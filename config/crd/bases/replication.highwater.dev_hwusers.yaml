@@ -264,8 +264,7 @@ spec:
                     for no other type
                   rule: has(self.serviceAccountRef) == (self.type == 'ServiceAccount')
               quotas:
-                description: quotas limits the byte rates of all of the principal's
-                  clients together, on each broker.
+                description: quotas limits all of the principal's clients together.
                 properties:
                   consumerByteRate:
                     description: |-
@@ -280,6 +279,19 @@ spec:
                       rule: (type(self) == int || self.matches('^[+0-9.]+([kMGTPE]|[KMGTPE]i|[eE][+]?[0-9]{1,2}|[0-9]{9}m)?$'))
                         && isQuantity(string(self)) && !quantity(string(self)).isLessThan(quantity('1Ki'))
                         && !quantity(string(self)).isGreaterThan(quantity('1Ti'))
+                  controllerMutationRate:
+                    description: |-
+                      controllerMutationRate is the maximum of partitions per second that the principal creates or deletes in the cluster
+                      (controller_mutation_rate). Write a fraction in quotes, such as "0.5".
+                    maxLength: 16
+                    x-kubernetes-int-or-string: true
+                    x-kubernetes-validations:
+                    - message: 'controllerMutationRate must be between 0.001 and 100000:
+                        write a whole number, or a fraction in quotes with at most
+                        3 decimal places'
+                      rule: (type(self) == int || self.matches('^[0-9]{1,9}([.][0-9]{1,3}|m|k)?$'))
+                        && quantity(string(self)).isGreaterThan(quantity('0')) &&
+                        !quantity(string(self)).isGreaterThan(quantity('100k'))
                   producerByteRate:
                     description: |-
                       producerByteRate is the maximum of bytes per second that the principal produces to each broker
@@ -293,6 +305,14 @@ spec:
                       rule: (type(self) == int || self.matches('^[+0-9.]+([kMGTPE]|[KMGTPE]i|[eE][+]?[0-9]{1,2}|[0-9]{9}m)?$'))
                         && isQuantity(string(self)) && !quantity(string(self)).isLessThan(quantity('1Ki'))
                         && !quantity(string(self)).isGreaterThan(quantity('1Ti'))
+                  requestPercentage:
+                    description: |-
+                      requestPercentage is the CPU time that the principal's requests may use on each broker, in percent of one core
+                      (request_percentage).
+                    format: int32
+                    maximum: 100000
+                    minimum: 1
+                    type: integer
                 type: object
               replicaSetRef:
                 description: |-

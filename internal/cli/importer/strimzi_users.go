@@ -185,7 +185,7 @@ func readACLRule(rule object) ([]binding, error) {
 
 var strimziQuotas = map[string]string{
 	"producerByteRate": clientquota.ProducerByteRate, "consumerByteRate": clientquota.ConsumerByteRate,
-	"requestPercentage": "request_percentage", "controllerMutationRate": "controller_mutation_rate",
+	"requestPercentage": clientquota.RequestPercentage, "controllerMutationRate": clientquota.ControllerMutationRate,
 }
 
 func (a *account) readQuotas(o object, r *report) error {

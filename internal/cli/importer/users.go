@@ -22,6 +22,7 @@ const (
 	maxCommonName = 64
 	minByteRate   = 1 << 10
 	maxByteRate   = 1 << 40
+	maxOtherQuota = 100_000
 )
 
 // account is a principal as the other installation defines it.
@@ -107,16 +108,21 @@ func (a *account) convert(to target, r *report) bool {
 
 func (a *account) convertQuotas() *hwv1alpha1.UserQuotas {
 	var quotas hwv1alpha1.UserQuotas
-	fields := map[string]**resource.Quantity{clientquota.ProducerByteRate: &quotas.ProducerByteRate, clientquota.ConsumerByteRate: &quotas.ConsumerByteRate}
 	for _, name := range slices.Sorted(maps.Keys(a.quotas)) {
-		rate := min(max(math.Floor(a.quotas[name]), minByteRate), maxByteRate)
-		if fields[name] == nil || math.IsNaN(rate) {
-			a.advise(warning, "dropped the quota %.64q; a User has only byte rates", name)
-			continue
-		}
-		*fields[name] = shortestQuantity(int64(rate))
-		if rate != math.Floor(a.quotas[name]) {
-			a.advise(warning, "changed the quota %s from %.0f to %s, the nearest value that a User can have", name, a.quotas[name], *fields[name])
+		value := a.quotas[name]
+		switch {
+		case math.IsNaN(value):
+			a.advise(warning, "dropped the quota %.64q, which is not a number", name)
+		case name == clientquota.ProducerByteRate:
+			quotas.ProducerByteRate = a.byteRate(name)
+		case name == clientquota.ConsumerByteRate:
+			quotas.ConsumerByteRate = a.byteRate(name)
+		case name == clientquota.RequestPercentage:
+			quotas.RequestPercentage = new(int32(a.nearestQuota(name, 1)))
+		case name == clientquota.ControllerMutationRate:
+			quotas.ControllerMutationRate = resource.NewMilliQuantity(a.nearestQuota(name, 1000), resource.DecimalSI)
+		default:
+			a.advise(warning, "dropped the quota %.64q, which a User does not have", name)
 		}
 	}
 	if quotas == (hwv1alpha1.UserQuotas{}) {
@@ -124,3 +130,23 @@ func (a *account) convertQuotas() *hwv1alpha1.UserQuotas {
 	}
 	return &quotas
 }
+
+func (a *account) byteRate(name string) *resource.Quantity {
+	rate := min(max(math.Floor(a.quotas[name]), minByteRate), maxByteRate)
+	quantity := shortestQuantity(int64(rate))
+	if rate != math.Floor(a.quotas[name]) {
+		a.advise(warning, "changed the quota %s from %.0f to %s, %s", name, a.quotas[name], quantity, nearestValue)
+	}
+	return quantity
+}
+
+// nearestQuota returns a request or mutation quota as a whole number of steps.
+func (a *account) nearestQuota(name string, stepsPerUnit float64) int64 {
+	steps := min(max(math.Round(a.quotas[name]*stepsPerUnit), 1), maxOtherQuota*stepsPerUnit)
+	if nearest := steps / stepsPerUnit; nearest != a.quotas[name] {
+		a.advise(warning, "changed the quota %s from %v to %v, %s", name, a.quotas[name], nearest, nearestValue)
+	}
+	return int64(steps)
+}
+
+const nearestValue = "the nearest value that a User can have"

@@ -16,10 +16,15 @@ const (
 	IP       = "ip"
 )
 
-// The quotas that brokers enforce, in bytes per second and broker.
+// The quotas that are enforced.
 const (
+	// ProducerByteRate and ConsumerByteRate are in bytes per second and broker.
 	ProducerByteRate = "producer_byte_rate"
 	ConsumerByteRate = "consumer_byte_rate"
+	// RequestPercentage is in percent of one CPU core on each broker (KIP-124).
+	RequestPercentage = "request_percentage"
+	// ControllerMutationRate is in partitions created or deleted per second in the cluster (KIP-599).
+	ControllerMutationRate = "controller_mutation_rate"
 )
 
 // Limits of quotas.
@@ -57,9 +62,20 @@ func CheckQuota(entity []metadata.QuotaEntity, key string, value float64) error 
 			return fmt.Errorf("the name of the %s must be UTF-8 text of at most %d bytes", part.EntityType, MaxNameBytes)
 		}
 	}
-	if key != ProducerByteRate && key != ConsumerByteRate {
-		return fmt.Errorf("the quota %.64q is not enforced by Highwater; use %s or %s", key, ProducerByteRate, ConsumerByteRate)
+	switch key {
+	case ProducerByteRate, ConsumerByteRate:
+		return checkByteRate(key, value)
+	case RequestPercentage, ControllerMutationRate:
+		if value > 0 && !math.IsInf(value, 1) {
+			return nil
+		}
+		return fmt.Errorf("%s is %v; use a finite number above 0, or delete the quota", key, value)
 	}
+	return fmt.Errorf("the quota %.64q is not enforced by Highwater; use %s, %s, %s or %s",
+		key, ProducerByteRate, ConsumerByteRate, RequestPercentage, ControllerMutationRate)
+}
+
+func checkByteRate(key string, value float64) error {
 	// The protocol carries a double. Kafka takes one within this distance of a 64-bit integer.
 	const tolerance = 1e-6
 	if whole := math.Round(value); whole >= 1 && whole <= math.MaxInt64 && math.Abs(value-whole) <= tolerance {

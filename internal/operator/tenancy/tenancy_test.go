@@ -199,6 +199,23 @@ func TestQuotasDefaultToTheLimitAndNeverExceedIt(t *testing.T) {
 	}
 }
 
+func TestRequestAndMutationQuotasAreConfinedLikeByteRates(t *testing.T) {
+	grant := shop(t, "users: {maxUsers: 9, requestPercentage: 2000, controllerMutationRate: '0.5'}")
+	for quotas, want := range map[string]struct{ confined, text string }{
+		"": {"2000 500m", ""},
+		"requestPercentage: 5, controllerMutationRate: '0.1'": {"5 100m", ""},
+		"requestPercentage: 2001":                             {"2000 500m", "at most 2000"},
+		"controllerMutationRate: 1":                           {"2000 500m", "at most 500m"},
+	} {
+		confined, err := grant.Confine(user(t, "quotas: {"+quotas+"}"))
+		expect(t, quotas, err, want.text)
+		q := confined.Spec.Quotas
+		if got := fmt.Sprint(*q.RequestPercentage, q.ControllerMutationRate); got != want.confined {
+			t.Errorf("%s: got %s, want %s", quotas, got, want.confined)
+		}
+	}
+}
+
 func TestOverlappingGrantsAreBothSuspendedWithoutNamingEachOther(t *testing.T) {
 	for prefix, overlapping := range map[string]bool{"shop.": true, "shop_": true, "shop_eu.": true, "shop-": false, "shops.": false} {
 		const rest = "topics: {maxPartitions: 9}, users: {maxUsers: 9}"

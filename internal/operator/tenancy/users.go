@@ -1,7 +1,9 @@
 package tenancy
 
 import (
+	"bytes"
 	"cmp"
+	"encoding/json"
 	"errors"
 	"fmt"
 	"slices"
@@ -95,12 +97,14 @@ func (g Grant) Confine(u *hwv1alpha1.User) (_ *hwv1alpha1.User, violation error)
 	if count > hwv1alpha1.MaxTenantACLs {
 		violation = cmp.Or(violation, fmt.Errorf("spec.acls has %d operations in total, but the limit is %d: use Prefixed patterns", count, hwv1alpha1.MaxTenantACLs))
 	}
-	quotas := cmp.Or(confined.Spec.Quotas, &hwv1alpha1.UserQuotas{})
-	var producerErr, consumerErr error
-	quotas.ProducerByteRate, producerErr = confineRate("producerByteRate", quotas.ProducerByteRate, g.tenant.Users.ProducerByteRate)
-	quotas.ConsumerByteRate, consumerErr = confineRate("consumerByteRate", quotas.ConsumerByteRate, g.tenant.Users.ConsumerByteRate)
-	confined.Spec.Quotas = quotas
-	return confined, cmp.Or(violation, producerErr, consumerErr)
+	confined.Spec.Quotas = cmp.Or(confined.Spec.Quotas, &hwv1alpha1.UserQuotas{})
+	quotas, limits := confined.Spec.Quotas, g.tenant.Users
+	compare := func(a, b resource.Quantity) int { return a.Cmp(b) }
+	return confined, cmp.Or(violation,
+		confineQuota("producerByteRate", &quotas.ProducerByteRate, byteRate(limits.ProducerByteRate), compare),
+		confineQuota("consumerByteRate", &quotas.ConsumerByteRate, byteRate(limits.ConsumerByteRate), compare),
+		confineQuota("requestPercentage", &quotas.RequestPercentage, limits.RequestPercentage, cmp.Compare),
+		confineQuota("controllerMutationRate", &quotas.ControllerMutationRate, limits.ControllerMutationRate, compare))
 }
 
 // Allows reports whether the namespace's Users may have an ACL that allows an operation.
@@ -122,20 +126,32 @@ func (g Grant) checkACL(rule hwv1alpha1.ACLRule, operation hwv1alpha1.ACLOperati
 	return nil
 }
 
-// confineRate allows no quota without a limit, because a User's quota replaces the cluster's default.
-func confineRate(field string, wanted *resource.Quantity, limit hwv1alpha1.ByteSize) (*resource.Quantity, error) {
-	most := resource.NewQuantity(limit.Bytes(), resource.BinarySI)
+// confineQuota lowers a quota to its limit, which is also its default. It allows no quota without a limit, because a
+// User's quota replaces the cluster's default.
+func confineQuota[T any](field string, quota **T, limit *T, compare func(a, b T) int) error {
+	wanted := *quota
 	switch {
-	case limit == "" && wanted != nil:
-		return nil, fmt.Errorf("spec.quotas.%s is not granted to this namespace: remove it", field)
-	case limit == "":
-		return nil, nil
+	case limit == nil && wanted != nil:
+		*quota = nil
+		return fmt.Errorf("spec.quotas.%s is not granted to this namespace: remove it", field)
+	case limit == nil:
 	case wanted == nil:
-		return most, nil
-	case wanted.Cmp(*most) > 0:
-		return most, fmt.Errorf("spec.quotas.%s exceeds this namespace's limit: set it to at most %s", field, limit)
+		*quota = new(*limit)
+	case compare(*wanted, *limit) > 0:
+		*quota = new(*limit)
+		text, _ := json.Marshal(*quota) // a number or a quantity
+		return fmt.Errorf("spec.quotas.%s exceeds this namespace's limit: set it to at most %s",
+			field, bytes.Trim(text, `"`))
 	}
-	return wanted, nil
+	return nil
+}
+
+func byteRate(limit hwv1alpha1.ByteSize) *resource.Quantity {
+	if limit == "" {
+		return nil
+	}
+	rate, _ := resource.ParseQuantity(string(limit)) // 0 if it is malformed, like ByteSize.Bytes
+	return &rate
 }
 
 // CheckUserCount returns an error unless the namespace may have one more User, when others have access.

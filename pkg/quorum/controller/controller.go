@@ -5,6 +5,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/highwater-io/highwater/internal/kafka/clientquota"
 	"github.com/highwater-io/highwater/internal/kafka/terms"
 	"github.com/highwater-io/highwater/pkg/ident"
 	"github.com/highwater-io/highwater/pkg/metadata"
@@ -27,6 +28,8 @@ type Controller struct {
 	now      ident.Instant // of the call that is being handled
 	deadline ident.Instant // what NextDeadline promised after the last call
 	resumed  ident.Instant // when the last stall ended
+
+	meter clientquota.Meter // of the request that is being handled; nil if it has no quota
 
 	sessions    map[ident.NodeID]*session
 	lastRecord  ident.Instant // when a record was last decided
@@ -161,6 +164,10 @@ func (c *Controller) LoseAppends(image *metadata.Image, nextOffset ident.Offset)
 // Handle decides a request of any kind that the controller answers; false for other kinds.
 func (c *Controller) Handle(now ident.Instant, request kmsg.Request) (Decision, bool) {
 	switch r := request.(type) {
+	case *clientquota.Metered:
+		c.meter = r.Meter
+		defer func() { c.meter = nil }()
+		return c.Handle(now, r.Request)
 	case *kmsg.BrokerRegistrationRequest:
 		return c.BrokerRegistration(now, r), true
 	case *kmsg.BrokerHeartbeatRequest:

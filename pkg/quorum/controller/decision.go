@@ -38,6 +38,7 @@ type tx struct {
 	applied int // records[:applied] are in view
 	bytes   int
 	err     error // the first record that can't be encoded: a string of the request is too long
+	mutated int   // partitions, see mutate
 }
 
 func (c *Controller) begin() *tx { return &tx{c: c, view: c.appended} }
@@ -127,6 +128,9 @@ func (t *tx) commit(response kmsg.Response) Decision {
 	c := t.c
 	if code, why := t.refused(); code != nil {
 		panic(fmt.Sprintf("controller: a decision of %d records at offset %d passed its checks and can't be appended: %s", len(t.records), c.nextOffset, why))
+	}
+	if c.meter != nil {
+		c.meter.Charge(t.mutated)
 	}
 	d := Decision{Records: t.records, Offset: c.nextOffset, Response: response}
 	c.appended = *t.state()

@@ -136,3 +136,14 @@ func (c *Controller) describeQuotas(request *kmsg.DescribeClientQuotasRequest) D
 	}
 	return c.answer(clientquota.Describe(c.appended.image, request))
 }
+
+// mutate counts the partitions that a valid change of one topic creates or deletes, unless the client has exhausted its
+// controller_mutation_rate (KIP-599). The client is charged only if the decision is committed.
+func (t *tx) mutate(partitions int) *refusal {
+	if t.c.meter != nil && !t.c.meter.Admit(t.mutated) {
+		return refuse(kerr.ThrottlingQuotaExceeded, "The client has exceeded its "+clientquota.ControllerMutationRate+
+			" quota; retry after the throttle time.")
+	}
+	t.mutated += partitions
+	return nil
+}

@@ -168,6 +168,9 @@ func (t *tx) createTopic(topic *kmsg.CreateTopicsRequestTopic, restored *restore
 			return answer, refuse(kerr.InvalidReplicaAssignment, *text("All brokers specified in the manual partition assignment for partition %d are fenced or in controlled shutdown.", i))
 		}
 	}
+	if why := t.mutate(len(partitions)); why != nil {
+		return answer, why
+	}
 	// Kafka's order: configs come after the topic and before its partitions.
 	t.add(&metadata.TopicRecord{Name: topic.Topic, TopicID: id})
 	for i := range configs {

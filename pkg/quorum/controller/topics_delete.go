@@ -59,6 +59,9 @@ func (c *Controller) DeleteTopics(now ident.Instant, request *kmsg.DeleteTopicsR
 			why = checkDeletable(topic)
 		}
 		mentions[target] = 0
+		if why == nil {
+			why = t.mutate(topic.NumPartitions())
+		}
 		if why != nil {
 			response.Topics = append(response.Topics, deletedTopic(name, id, why))
 			continue

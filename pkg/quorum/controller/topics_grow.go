@@ -119,6 +119,9 @@ func (t *tx) growTopic(request *kmsg.CreatePartitionsRequestTopic) *refusal {
 		}
 		records[i] = r
 	}
+	if why := t.mutate(more); why != nil {
+		return why
+	}
 	t.add(records...)
 	return nil
 }

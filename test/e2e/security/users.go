@@ -3,6 +3,7 @@ package security
 import (
 	"bytes"
 	"context"
+	"errors"
 	"net"
 	"strings"
 	"sync/atomic"
@@ -13,6 +14,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
+	"github.com/twmb/franz-go/pkg/kmsg"
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/api/resource"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -180,6 +182,27 @@ var _ = Describe("Users with authorization", Ordered, ContinueOnFailure, label, 
 			err := producer.ProduceSync(ctx, &kgo.Record{Topic: fw.Topic, Value: bytes.Repeat([]byte{'x'}, 64<<10)}).FirstErr()
 			return throttled.throttles.Load(), err
 		}).WithPolling(10 * time.Millisecond).Should(BeNumerically(">", 0))
+
+		By("limiting its requests and mutations")
+		c.edit(ctx, u, func(s *hwv1alpha1.UserSpec) {
+			s.Quotas = &hwv1alpha1.UserQuotas{
+				RequestPercentage: new(int32(1)), ControllerMutationRate: new(resource.MustParse("0.01")),
+			}
+			s.ACLs = append(s.ACLs, allow(hwv1alpha1.ResourceTopic, "metered", hwv1alpha1.OperationAll))
+		})
+		Eventually(ctx, func() error {
+			admin := kadm.NewClient(l.client(ctx)) // a throttled client would wait
+			_, created := admin.CreateTopic(ctx, 1, 1, nil, "metered")
+			if errors.Is(created, kerr.TopicAlreadyExists) {
+				_, created = admin.DeleteTopic(ctx, "metered")
+			}
+			return created
+		}).Should(MatchError(kerr.ThrottlingQuotaExceeded))
+		var busy userHooks
+		broker := l.client(ctx, kgo.WithHooks(&busy)).SeedBrokers()[0]
+		for busy.throttles.Load() == 0 {
+			Expect(broker.Request(ctx, kmsg.NewPtrMetadataRequest())).Error().NotTo(HaveOccurred())
+		}
 
 		deny := allow(hwv1alpha1.ResourceTopic, "*", hwv1alpha1.OperationWrite)
 		deny.Permission = hwv1alpha1.PermissionDeny

@@ -13,6 +13,8 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/highwater-io/highwater/pkg/node/internal/ctrlclient"
+	"github.com/highwater-io/highwater/pkg/node/internal/quota"
+	"github.com/highwater-io/highwater/pkg/wire"
 )
 
 const (
@@ -35,9 +37,37 @@ type topicCreator struct {
 	send func(kmsg.Request) (kmsg.Response, error)
 
 	mu       sync.Mutex
-	queue    []string // the first is in flight
+	queue    []*creation // the first is in flight
 	queued   map[string]bool
 	warnedAt time.Time
+}
+
+// creation is a topic that awaits automatic creation.
+type creation struct {
+	name string
+	// request is CreateTopics, or an Envelope with it.
+	request kmsg.Request
+}
+
+// autoCreate queues a topic. As in Kafka, it counts against the client's controller_mutation_rate.
+func (b *Broker) autoCreate(req *wire.Request, name string) {
+	if _, limited := b.quotaOf(req, quota.Mutation); limited {
+		b.creator.request(name, req)
+	} else {
+		b.creator.request(name, nil)
+	}
+}
+
+// newCreation asks for the controller's default partition count and replication factor.
+func newCreation(name string, client *wire.Request) *creation {
+	request := kmsg.NewPtrCreateTopicsRequest()
+	request.Topics = []kmsg.CreateTopicsRequestTopic{{Topic: name, NumPartitions: -1, ReplicationFactor: -1}}
+	if client == nil {
+		return &creation{name, request}
+	}
+	request.Version = strictCreateTopics
+	header := wire.Header{Key: request.Key(), Version: request.Version, ClientID: client.ClientID}
+	return &creation{name, wire.NewEnvelope(header, request, client.Principal, client.RemoteAddr)}
 }
 
 func newTopicCreator(o BrokerOptions) *topicCreator {
@@ -46,46 +76,48 @@ func newTopicCreator(o BrokerOptions) *topicCreator {
 	}}
 }
 
-// request queues a topic. The caller has validated the name and authorized the client.
-func (c *topicCreator) request(name string) {
+// request queues a topic on behalf of a client or, if that is nil, of the broker. The caller has validated the name and
+// authorized the client.
+func (c *topicCreator) request(name string, client *wire.Request) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if c.queued[name] || len(c.queue) >= maxQueuedTopics {
 		return
 	}
 	name = strings.Clone(name) // it may point into the request's buffer
-	c.queue, c.queued[name] = append(c.queue, name), true
+	c.queue, c.queued[name] = append(c.queue, newCreation(name, client)), true
 	if len(c.queue) == 1 {
-		go c.run(name)
+		go c.run(c.queue[0])
 	}
 }
 
-func (c *topicCreator) run(name string) {
-	for name != "" {
-		err := c.create(name)
+func (c *topicCreator) run(next *creation) {
+	for next != nil {
+		err := c.create(next)
 		time.Sleep(creationInterval)
-		name = c.finish(name, err)
+		next = c.finish(next.name, err)
 	}
 }
 
-// create asks for a topic with the controller's default partition count and replication factor.
-func (c *topicCreator) create(name string) error {
-	request := kmsg.NewPtrCreateTopicsRequest()
-	request.Topics = []kmsg.CreateTopicsRequestTopic{{Topic: name, NumPartitions: -1, ReplicationFactor: -1}}
-	response, err := c.send(request)
+func (c *topicCreator) create(wanted *creation) error {
+	response, err := c.send(wanted.request)
+	if _, forwarded := response.(*kmsg.EnvelopeResponse); forwarded && err == nil {
+		response, err = forwardedResponse(response, &kmsg.CreateTopicsRequest{}, strictCreateTopics)
+	}
 	if err != nil {
 		return err
 	}
 	topic, err := ctrlclient.CreatedTopic(response)
 	if topic != nil {
-		c.logger.Info("created a topic automatically", "topic", name, "partitions", topic.NumPartitions, "replicationFactor", topic.ReplicationFactor)
+		c.logger.Info("created a topic automatically", "topic", wanted.name,
+			"partitions", topic.NumPartitions, "replicationFactor", topic.ReplicationFactor)
 	}
 	return err
 }
 
-// finish removes the topic in flight from the queue and returns the next one, or "". If the controller did not
+// finish removes the topic in flight from the queue and returns the next one, or nil. If the controller did not
 // respond, it drops the whole queue: clients repeat their requests, and a node that shuts down must not linger.
-func (c *topicCreator) finish(name string, err error) (next string) {
+func (c *topicCreator) finish(name string, err error) (next *creation) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if err != nil && time.Since(c.warnedAt) >= creationWarningInterval {
@@ -99,7 +131,7 @@ func (c *topicCreator) finish(name string, err error) (next string) {
 		clear(c.queued)
 	}
 	if len(c.queue) == 0 {
-		return ""
+		return nil
 	}
 	return c.queue[0]
 }

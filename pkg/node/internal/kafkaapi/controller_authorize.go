@@ -43,7 +43,7 @@ func (r *Router) createTopics(req *wire.Request, send exec.Send) {
 	for _, t := range body.Topics {
 		hidden[t.Topic] = !req.Permits(wire.OpDescribeConfigs, topicResource(t.Topic))
 	}
-	decideRest(r.decide, req, send, func(resp *kmsg.CreateTopicsResponse) {
+	decideRest(r.decideMutation, req, send, func(resp *kmsg.CreateTopicsResponse) {
 		for i := range resp.Topics {
 			if t := &resp.Topics[i]; t.ErrorCode == 0 && hidden[t.Topic] { // KIP-525
 				t.ConfigErrorCode, t.NumPartitions, t.ReplicationFactor = kerr.TopicAuthorizationFailed.Code, -1, -1
@@ -70,7 +70,7 @@ func (r *Router) createPartitions(req *wire.Request, send exec.Send) {
 		})
 		return true
 	})
-	decideRest(r.decide, req, send, func(resp *kmsg.CreatePartitionsResponse) {
+	decideRest(r.decideMutation, req, send, func(resp *kmsg.CreatePartitionsResponse) {
 		resp.Topics = append(resp.Topics, mirrored...)
 		for _, d := range denied {
 			resp.Topics = append(resp.Topics, kmsg.CreatePartitionsResponseTopic{
@@ -94,7 +94,9 @@ func (r *Router) deleteTopics(req *wire.Request, send exec.Send) {
 		body.Topics = slices.DeleteFunc(body.Topics, isDenied)
 		body.TopicNames = slices.DeleteFunc(body.TopicNames, func(name string) bool { return isDenied(kmsg.DeleteTopicsRequestTopic{Topic: &name}) })
 	}
-	decideRest(r.decide, req, send, func(resp *kmsg.DeleteTopicsResponse) { resp.Topics = append(resp.Topics, denied...) })
+	decideRest(r.decideMutation, req, send, func(resp *kmsg.DeleteTopicsResponse) {
+		resp.Topics = append(resp.Topics, denied...)
+	})
 }
 
 // checkDeletion returns the error for an entry of DeleteTopics, and the name to report with it. Only a caller that may

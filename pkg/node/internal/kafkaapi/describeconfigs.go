@@ -30,7 +30,7 @@ func (b *Broker) describeConfigs(req *wire.Request) {
 		req.Fail(err)
 		return
 	}
-	encoder := newConfigsEncoder(req.Version, len(body.Resources))
+	encoder := newConfigsEncoder(req.Version, req.ThrottleMillis, len(body.Resources))
 	for _, asked := range body.Resources {
 		if encoder.sizeBytes < room {
 			encoder.add(b.describeResource(req, image, asked))
@@ -125,8 +125,9 @@ type configsEncoder struct {
 	sizeBytes int64
 }
 
-func newConfigsEncoder(version int16, resources int) *configsEncoder {
+func newConfigsEncoder(version int16, throttleMillis int32, resources int) *configsEncoder {
 	e := &configsEncoder{single: kmsg.DescribeConfigsResponse{Version: version}, segments: make([]wire.Segment, 0, resources+2)}
+	e.single.ThrottleMillis = throttleMillis
 	e.segments = append(e.segments, wire.Segment{Bytes: e.head(resources)})
 	return e
 }
@@ -134,9 +135,9 @@ func newConfigsEncoder(version int16, resources int) *configsEncoder {
 // head is what precedes the resources: the throttle time and their count.
 func (e *configsEncoder) head(resources int) []byte {
 	if e.single.IsFlexible() {
-		return kbin.AppendCompactArrayLen(kbin.AppendInt32(nil, 0), resources)
+		return kbin.AppendCompactArrayLen(kbin.AppendInt32(nil, e.single.ThrottleMillis), resources)
 	}
-	return kbin.AppendArrayLen(kbin.AppendInt32(nil, 0), resources)
+	return kbin.AppendArrayLen(kbin.AppendInt32(nil, e.single.ThrottleMillis), resources)
 }
 
 // tail is what follows the resources: the count of tagged fields.

@@ -230,7 +230,7 @@ func (op *fetchOp) finish(enough bool, in *loop.Inline) {
 	r := op.reader
 	r.mu.Lock()
 	op.answered = true
-	resp := wire.FetchResult{}
+	resp := wire.FetchResult{ThrottleMillis: op.req.ThrottleMillis}
 	switch {
 	case op.overtaken:
 		resp.ErrorCode = kerr.InvalidFetchSessionEpoch.Code
@@ -240,7 +240,7 @@ func (op *fetchOp) finish(enough bool, in *loop.Inline) {
 		resp.SessionID = r.id
 	}
 	if resp.ErrorCode == 0 && r.consumer {
-		resp.ThrottleMillis = op.throttleFetch()
+		resp.ThrottleMillis = max(resp.ThrottleMillis, op.throttleFetch())
 	}
 	// Clients accept an empty response to a full fetch only without a session, and then repeat the full fetch.
 	abandoned := op.withheld && op.full && r.session
@@ -310,7 +310,8 @@ func (op *fetchOp) refuse(code *kerr.Error) {
 	if op.begun {
 		op.stopGone()
 	}
-	op.req.ReplyRaw(wire.EncodeFetch(op.req.Version, &wire.FetchResult{ErrorCode: code.Code}))
+	resp := wire.FetchResult{ThrottleMillis: op.req.ThrottleMillis, ErrorCode: code.Code}
+	op.req.ReplyRaw(wire.EncodeFetch(op.req.Version, &resp))
 }
 
 // noAbortedTransactions is encoded as an empty list, where nil is encoded as null.

@@ -36,6 +36,7 @@ func (b *Broker) forward(req *wire.Request, reject rejecter) {
 			b.logger.Info("forwarding to the controller failed", "api", kmsg.NameForKey(req.Key), "error", err)
 			resp = forwardingFailure(req.Body, err, reject)
 		}
+		muteAsReported(req, resp)
 		req.Reply(resp)
 	}()
 }
@@ -79,6 +80,11 @@ func (b *Broker) forwardOnce(ctx context.Context, req *wire.Request, envelope *k
 	if err != nil {
 		return nil, err
 	}
+	return forwardedResponse(answer, req.Body, req.Version)
+}
+
+// forwardedResponse returns the response to body from the response to its Envelope.
+func forwardedResponse(answer kmsg.Response, body kmsg.Request, version int16) (kmsg.Response, error) {
 	opened, ok := answer.(*kmsg.EnvelopeResponse)
 	if !ok {
 		return nil, errors.New("unexpected response type for Envelope")
@@ -86,8 +92,8 @@ func (b *Broker) forwardOnce(ctx context.Context, req *wire.Request, envelope *k
 	if err := kerr.ErrorForCode(opened.ErrorCode); err != nil {
 		return nil, err
 	}
-	resp := req.Body.ResponseKind()
-	resp.SetVersion(req.Version)
+	resp := body.ResponseKind()
+	resp.SetVersion(version)
 	if _, err := wire.ParseResponse(opened.ResponseData, resp); err != nil {
 		return nil, fmt.Errorf("decode the forwarded response: %w", err)
 	}

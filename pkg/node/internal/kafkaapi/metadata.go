@@ -176,7 +176,7 @@ func (b *Broker) describeByName(req *wire.Request, image *metadata.Image, name s
 	case topicname.Check(name) != nil:
 		t.ErrorCode = kerr.InvalidTopicException.Code
 	case create && !t.IsInternal && name != ident.MetadataTopic: // a coordinator creates its topic with its own settings
-		b.creator.request(name)
+		b.autoCreate(req, name)
 	}
 	return t
 }

@@ -208,7 +208,7 @@ func TestAutomaticCreationIsBounded(t *testing.T) {
 		c := newTopicCreator(BrokerOptions{Logger: logger})
 		created := fakeCreations(c, func(string) (*kerr.Error, error) { return kerr.InvalidReplicationFactor, nil })
 		for i := range 3 * maxQueuedTopics {
-			c.request(fmt.Sprint("topic-", i/2))
+			c.request(fmt.Sprint("topic-", i/2), nil)
 		}
 		expect := func(after time.Duration, want int) {
 			t.Helper()
@@ -221,12 +221,12 @@ func TestAutomaticCreationIsBounded(t *testing.T) {
 		expect(time.Minute, maxQueuedTopics)
 
 		created = fakeCreations(c, succeed)
-		c.request("topic-0")
+		c.request("topic-0", nil)
 		expect(time.Minute, 1) // a failed creation can be repeated
 
 		created = fakeCreations(c, func(string) (*kerr.Error, error) { return nil, ctrlclient.ErrNoController })
-		c.request("a")
-		c.request("b")
+		c.request("a", nil)
+		c.request("b", nil)
 		expect(time.Minute, 1) // the queue is dropped
 		if !c.idle() {
 			t.Error("topics are still queued")

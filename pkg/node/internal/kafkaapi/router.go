@@ -1,6 +1,7 @@
 package kafkaapi
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -11,6 +12,7 @@ import (
 	"github.com/highwater-io/highwater/pkg/ident"
 	"github.com/highwater-io/highwater/pkg/metadata"
 	"github.com/highwater-io/highwater/pkg/node/exec"
+	"github.com/highwater-io/highwater/pkg/node/internal/quota"
 	"github.com/highwater-io/highwater/pkg/quorum/raft"
 	"github.com/highwater-io/highwater/pkg/wire"
 )
@@ -40,6 +42,8 @@ type Backends struct {
 	// Controller is needed only for the CONTROLLER listener, and Broker only for INTERNAL and EXTERNAL.
 	Controller Controller
 	Broker     *Broker
+	// Quotas is for a node without a Broker, which has its own.
+	Quotas *quota.Limiter
 	// Authorizer checks the principals of forwarded requests. It must be the one that the listeners use.
 	Authorizer wire.Authorizer
 	// MaxGroupConfigBytes is the controller's limit on the configs of all groups, of which each principal gets a share. Zero is no limit.
@@ -52,6 +56,7 @@ type Backends struct {
 type Router struct {
 	backends Backends
 	routes   map[routeKey]route
+	quotas   *quota.Limiter
 	// undecidedGroups has the size of the group configs in each principal's requests that await the controller's response.
 	undecidedGroups principalBytes
 }
@@ -68,7 +73,10 @@ func (k routeKey) String() string { return k.key.Name() + " on " + string(k.list
 func NewRouter(backends Backends) (*Router, error) { return newRouter(backends, (*Router).table) }
 
 func newRouter(backends Backends, table func(*Router) []route) (*Router, error) {
-	r := &Router{backends: backends, routes: map[routeKey]route{}}
+	r := &Router{backends: backends, routes: map[routeKey]route{}, quotas: cmp.Or(backends.Quotas, &quota.Limiter{})}
+	if backends.Broker != nil {
+		r.quotas = backends.Broker.quotas
+	}
 	var errs []error
 	for _, entry := range table(r) {
 		if entry.reject == nil {
@@ -122,6 +130,15 @@ func (r *Router) add(entry route) error {
 
 // Handle implements wire.Handler.
 func (r *Router) Handle(req *wire.Request) {
+	if limit, ok := r.requestQuota(req); ok {
+		req.ThrottleMillis = throttle(req, r.quotas.RequestThrottle(limit))
+		r.quotas.Measure(limit, func() { r.dispatch(req) })
+		return
+	}
+	r.dispatch(req)
+}
+
+func (r *Router) dispatch(req *wire.Request) {
 	key := routeKey{req.Listener, kmsg.Key(req.Key)}
 	if entry, ok := r.routes[key]; !ok {
 		req.Fail(fmt.Errorf("%s has no route", key))

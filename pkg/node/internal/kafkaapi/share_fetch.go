@@ -149,6 +149,7 @@ func (b *Broker) shareFetch(req *wire.Request) {
 			// The records are locked already, so unlike those of a Fetch they are never withheld.
 			resp.throttleMillis = throttle(req, b.quotas.Charge(byteRate, resp.recordBytes))
 		}
+		resp.throttleMillis = max(resp.throttleMillis, req.ThrottleMillis)
 		req.ReplyRaw(resp.encodeFetch())
 	}()
 }

@@ -3,16 +3,25 @@ package kafkaapi
 import (
 	"time"
 
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/highwater-io/highwater/internal/identity"
+	"github.com/highwater-io/highwater/internal/kafka/clientquota"
+	"github.com/highwater-io/highwater/pkg/node/exec"
 	"github.com/highwater-io/highwater/pkg/node/internal/quota"
 	"github.com/highwater-io/highwater/pkg/wire"
 )
 
 func (b *Broker) quotaOf(req *wire.Request, kind quota.Kind) (quota.Limit, bool) {
+	return lookupQuota(b.quotas, req, kind)
+}
+
+func lookupQuota(quotas *quota.Limiter, req *wire.Request, kind quota.Kind) (quota.Limit, bool) {
 	clientID := ""
 	if req.ClientID != nil {
 		clientID = *req.ClientID
 	}
-	return b.quotas.Lookup(kind, req.Principal.Name, clientID)
+	return quotas.Lookup(kind, req.Principal.Name, clientID)
 }
 
 // throttle mutes a connection and returns the throttle time for its response (KIP-219). Muting also slows the clients that do
@@ -51,4 +60,54 @@ func (op *fetchOp) throttleFetch() (millis int32) {
 	d, admitted := b.quotas.Admit(limit, bytes)
 	op.withheld = !admitted
 	return throttle(op.req, d)
+}
+
+// requestQuota returns the request_percentage that applies to a request. As in Kafka, Produce with acks=0 is exempt.
+func (r *Router) requestQuota(req *wire.Request) (quota.Limit, bool) {
+	limit, ok := lookupQuota(r.quotas, req, quota.Request)
+	if !ok || req.Listener != wire.External {
+		return quota.Limit{}, false
+	}
+	produce, isProduce := req.Body.(*kmsg.ProduceRequest)
+	return limit, !isProduce || produce.Acks != 0
+}
+
+// The first versions whose clients expect THROTTLING_QUOTA_EXCEEDED.
+const (
+	strictCreateTopics     = 6
+	strictCreatePartitions = 3
+	strictDeleteTopics     = 5
+)
+
+// decideMutation is decide under the client's controller_mutation_rate. Only brokers forward the requests of clients:
+// the operator and the nodes send their own directly.
+func (r *Router) decideMutation(req *wire.Request, send exec.Send) {
+	var strict, free bool
+	switch body := req.Body.(type) {
+	case *kmsg.CreateTopicsRequest:
+		strict, free = body.Version >= strictCreateTopics, body.ValidateOnly
+	case *kmsg.CreatePartitionsRequest:
+		strict, free = body.Version >= strictCreatePartitions, body.ValidateOnly
+	case *kmsg.DeleteTopicsRequest:
+		strict = body.Version >= strictDeleteTopics
+	}
+	limit, ok := lookupQuota(r.quotas, req, quota.Mutation)
+	if !ok || free || !req.Forwarded || req.Principal.Type != identity.UserType {
+		r.decide(req, send)
+		return
+	}
+	meter := r.quotas.Mutations(limit, strict)
+	metered := &clientquota.Metered{Request: req.Body, Meter: meter}
+	r.backends.Controller.HandleController(req.Context(), metered, func(resp kmsg.Response, inDoubt bool) {
+		req.ThrottleMillis = int32(meter.Throttle().Milliseconds())
+		send(resp, inDoubt)
+	})
+}
+
+// muteAsReported applies the throttle time of the controller's response to the client's connection.
+func muteAsReported(req *wire.Request, resp kmsg.Response) {
+	if throttled, ok := resp.(kmsg.ThrottleResponse); ok {
+		millis, _ := throttled.Throttle()
+		throttle(req, time.Duration(millis)*time.Millisecond)
+	}
 }

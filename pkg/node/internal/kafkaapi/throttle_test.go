@@ -1,6 +1,8 @@
 package kafkaapi
 
 import (
+	"fmt"
+	"log/slog"
 	"net"
 	"slices"
 	"strings"
@@ -8,19 +10,23 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/highwater-io/highwater/internal/identity"
 	"github.com/highwater-io/highwater/internal/kafka/clientquota"
 	"github.com/highwater-io/highwater/pkg/batch"
+	"github.com/highwater-io/highwater/pkg/ident"
 	"github.com/highwater-io/highwater/pkg/metadata"
 	"github.com/highwater-io/highwater/pkg/node/internal/nodetest"
+	"github.com/highwater-io/highwater/pkg/node/internal/quota"
 	"github.com/highwater-io/highwater/pkg/wire"
 )
 
 // setQuota sets the default quota of users. 0 removes it.
-func (b *testBroker) setQuota(key string, bytesPerSecond float64) {
+func (b *testBroker) setQuota(key string, value float64) {
 	b.Apply(&metadata.ClientQuotaRecord{
-		Entity: []metadata.QuotaEntity{{EntityType: clientquota.User}}, Key: key, Value: bytesPerSecond, Remove: bytesPerSecond == 0,
+		Entity: []metadata.QuotaEntity{{EntityType: clientquota.User}}, Key: key, Value: value, Remove: value == 0,
 	})
 }
 
@@ -155,5 +161,125 @@ func TestFollowersHaveNoQuota(t *testing.T) {
 		if got := partitionsWithRecords(resp); len(got) != 2 || resp.(*kmsg.FetchResponse).ThrottleMillis != 0 {
 			t.Errorf("the follower got records of the partitions %v, want 2 partitions without a throttle time", got)
 		}
+	}
+}
+
+func throttleOf(resp kmsg.Response) int32 {
+	millis, _ := resp.(kmsg.ThrottleResponse).Throttle()
+	return millis
+}
+
+func TestClientAboveItsRequestQuotaIsServedAndThenMuted(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		s := newSessionTest(t, 1, -1)
+		s.MustWrite("orders", 0, nodetest.OrdersID, "v")
+		s.setQuota(clientquota.RequestPercentage, 1e-6) // less than the overhead of a request
+		send, describe := s.connect(), &kmsg.MetadataRequest{Version: 12}
+		if millis := throttleOf(send(describe)); millis != 0 {
+			t.Errorf("the first request is throttled for %d ms", millis)
+		}
+		produce := func(acks int16) kmsg.Request { return &kmsg.ProduceRequest{Version: 12, Acks: acks} }
+		began := time.Now()
+		send(produce(0))
+		for i, req := range []kmsg.Request{
+			describe, produce(1), s.session.Request(0, nil), &kmsg.DescribeConfigsRequest{Version: 4},
+		} {
+			resp := send(req)
+			if throttleOf(resp) != 1000 || time.Since(began) != time.Duration(i)*time.Second {
+				t.Errorf("%T: a throttle time of %d ms after %v", req, throttleOf(resp), time.Since(began))
+			}
+			if req.Key() == kmsg.Fetch.Int16() && len(partitionsWithRecords(resp)) == 0 {
+				t.Error("the fetch has no records")
+			}
+		}
+		peer := roundTrip(t, Backends{Broker: s.Broker}, wire.Internal, wire.Anonymous, describe)
+		if millis := throttleOf(peer); millis != 0 {
+			t.Errorf("a peer is throttled for %d ms", millis)
+		}
+	})
+}
+
+func creating(version int16, partitions ...int32) *kmsg.CreateTopicsRequest {
+	request := &kmsg.CreateTopicsRequest{Version: version}
+	for _, n := range partitions {
+		request.Topics = append(request.Topics, kmsg.CreateTopicsRequestTopic{
+			Topic: fmt.Sprint("of-", n), NumPartitions: n, ReplicationFactor: 1,
+		})
+	}
+	return request
+}
+
+func TestMutationQuotaAppliesToTheValidChangesOfClients(t *testing.T) {
+	c := newTestController(t, &metadata.ClientQuotaRecord{
+		Entity: []metadata.QuotaEntity{{EntityType: clientquota.User}},
+		Key:    clientquota.ControllerMutationRate, Value: 1,
+	})
+	quotas := quota.NewLimiter(func() ident.Instant { return 0 }, slog.New(slog.DiscardHandler))
+	quotas.Update(c.image)
+	backends := Backends{Controller: c, Quotas: quotas}
+	forwarded := func(principal wire.Principal, body kmsg.Request) kmsg.Response {
+		envelope := wire.NewEnvelope(wire.Header{Key: body.Key(), Version: body.GetVersion()}, body, principal, nil)
+		outer := roundTrip(t, backends, wire.Controller, wire.Anonymous, envelope)
+		resp, err := forwardedResponse(outer, body, body.GetVersion())
+		if err != nil {
+			t.Fatal(err)
+		}
+		return resp
+	}
+	validating := creating(7, 500)
+	validating.ValidateOnly = true
+	growing := func(version int16, validateOnly bool) kmsg.Request {
+		topics := []kmsg.CreatePartitionsRequestTopic{{Topic: "of-12", Count: 15}}
+		return &kmsg.CreatePartitionsRequest{Version: version, Topics: topics, ValidateOnly: validateOnly}
+	}
+	deleting := func(version int16) kmsg.Request {
+		return &kmsg.DeleteTopicsRequest{Version: version, TopicNames: []string{"of-12"}}
+	}
+	for _, step := range []struct {
+		name     string
+		request  kmsg.Request
+		rejected bool
+		seconds  int32
+	}{
+		{"validation", validating, false, 0},
+		{"too large for a batch", creating(7, int32(c.Config().MaxRecords)), false, 0},
+		{"the first topic overdraws 11 tokens", creating(6, 12, 1), true, 1},
+		{"existing topic", creating(6, 12), false, 0},
+		{"validation in debt", growing(3, true), false, 0},
+		{"old CreateTopics", creating(5, 2), false, 3},
+		{"CreatePartitions", growing(3, false), true, 3},
+		{"old CreatePartitions", growing(2, false), false, 6},
+		{"DeleteTopics", deleting(5), true, 6},
+		{"old DeleteTopics", deleting(4), false, 21},
+	} {
+		resp := forwarded(alice, step.request)
+		if hasCode(resp, kerr.ThrottlingQuotaExceeded) != step.rejected || throttleOf(resp) != step.seconds*1000 {
+			t.Errorf("%s: got %+v", step.name, resp)
+		}
+	}
+	if _, created := c.image.Topic("of-1"); created {
+		t.Error("the rejected topic exists")
+	}
+	for name, resp := range map[string]kmsg.Response{
+		"direct":             roundTrip(t, backends, wire.Controller, alice, creating(7, 20, 21)),
+		"forwarded operator": forwarded(wire.Principal{Type: identity.OperatorType, Name: "alice"}, creating(7, 22, 23)),
+	} {
+		if hasCode(resp, kerr.ThrottlingQuotaExceeded) || throttleOf(resp) != 0 {
+			t.Errorf("%s: got %+v", name, resp)
+		}
+	}
+}
+
+func TestBrokerMutesAClientThatTheControllerThrottles(t *testing.T) {
+	b := newTestBroker(t)
+	b.forwardTo(0, func(envelope *wire.Request) {
+		resp := &kmsg.CreateTopicsResponse{ThrottleMillis: 100}
+		data := wire.AppendResponse(nil, wire.Header{Key: resp.Key(), Version: 5}, resp)
+		envelope.Reply(&kmsg.EnvelopeResponse{ResponseData: data})
+	})
+	send, began := b.connect(), time.Now()
+	millis := throttleOf(send(creating(5, 1)))
+	if send(&kmsg.ApiVersionsRequest{}); millis != 100 || time.Since(began) < 100*time.Millisecond {
+		t.Errorf("a throttle time of %d ms, and muted for %v", millis, time.Since(began))
 	}
 }

@@ -21,22 +21,28 @@ type bucketKey struct {
 	overflow     bool
 }
 
-// buckets holds the windows that are in use. A bucket is removed only once its samples have expired, so no client can reset one.
+// bucket is the usage of the clients that share a quota. Mutation uses the tokens, and the other kinds the window.
+type bucket struct {
+	window
+	tokens tokens
+}
+
+// buckets holds those that are in use. A bucket is removed only once its usage has expired, so no client can reset one.
 type buckets struct {
 	seed      maphash.Seed
-	windows   map[bucketKey]*window
+	all       map[bucketKey]*bucket
 	nextSweep ident.Instant
 }
 
 func newBuckets() buckets {
-	return buckets{seed: maphash.MakeSeed(), windows: map[bucketKey]*window{}}
+	return buckets{seed: maphash.MakeSeed(), all: map[bucketKey]*bucket{}}
 }
 
-// find returns the window of a limit. As in Kafka, clients share it if they agree in each part that the quota's entity has.
+// find returns the bucket of a limit. As in Kafka, clients share it if they agree in each part that the quota's entity has.
 //
 // Without room for a new bucket, overflow is set and the client shares one: first with the other client IDs of its user, and
 // then with all users. Entities without a default always have room, since the controller limits their number.
-func (b *buckets) find(now ident.Instant, l Limit) (w *window, overflow bool) {
+func (b *buckets) find(now ident.Instant, l Limit) (found *bucket, overflow bool) {
 	b.sweep(now)
 	key := bucketKey{kind: l.kind}
 	if l.level.user != absent {
@@ -45,24 +51,26 @@ func (b *buckets) find(now ident.Instant, l Limit) (w *window, overflow bool) {
 	if l.level.client != absent {
 		key.client = maphash.String(b.seed, l.clientID)
 	}
-	lacksRoom := func(limit int) bool { return len(b.windows) >= limit && b.windows[key] == nil }
+	lacksRoom := func(limit int) bool { return len(b.all) >= limit && b.all[key] == nil }
 	if l.level.client == byDefault && lacksRoom(maxBucketsForClientIDs) {
 		key = bucketKey{kind: l.kind, user: maphash.String(b.seed, l.user), overflow: true}
 	}
 	if (l.level.user == byDefault || key.overflow) && lacksRoom(maxBucketsForUsers) {
 		key = bucketKey{kind: l.kind, overflow: true}
 	}
-	if w = b.windows[key]; w == nil {
-		w = &window{}
-		b.windows[key] = w
+	if found = b.all[key]; found == nil {
+		found = &bucket{}
+		b.all[key] = found
 	}
-	return w, key.overflow
+	return found, key.overflow
 }
 
 // sweep removes expired buckets, at most once in the span of a window.
 func (b *buckets) sweep(now ident.Instant) {
 	if now >= b.nextSweep {
 		b.nextSweep = now.Add(minSpan)
-		maps.DeleteFunc(b.windows, func(_ bucketKey, w *window) bool { return w.used(now) == 0 })
+		maps.DeleteFunc(b.all, func(_ bucketKey, u *bucket) bool {
+			return u.used(now) == 0 && u.tokens.spentAt(now) == 0
+		})
 	}
 }

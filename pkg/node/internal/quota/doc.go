@@ -1,4 +1,4 @@
-// Package quota enforces the byte-rate quotas of clients on one broker (KIP-13, KIP-55).
+// Package quota enforces the quotas of clients on one node (KIP-13, KIP-55, KIP-124, KIP-599).
 //
 // The rules select a client's Limit, the buckets find the window that its bytes count against, and the window computes the
 // throttle time. All of them are given the time. A Limiter makes them safe for concurrent use.
@@ -16,4 +16,12 @@
 //
 // A fetch returns at most 10 s of the quota, or one batch. A bucket is dropped only after 11 s without traffic, when it
 // is empty, so no client can reset one.
+//
+// The request quota counts the CPU time of handlers in the same kind of window. A request is served in full, and its
+// throttle time, at most 1 s, follows from the requests before it. Work in other goroutines is not counted, such as a
+// later evaluation of a delayed fetch, a share fetch's reading, or the controller's part of a forwarded request.
+//
+// The mutation quota is a token bucket of partitions at the active controller, which holds 11 s of the quota. A topic
+// is admitted unless the bucket is overdrawn, and the throttle time lasts until it no longer is. Each voter has buckets
+// of its own, so a new active controller allows another burst.
 package quota

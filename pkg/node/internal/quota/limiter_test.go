@@ -81,7 +81,7 @@ func TestMostSpecificQuotaApplies(t *testing.T) {
 		t.Error("a producer quota limits fetches")
 	}
 	for i, entity := range levels {
-		if got := b.limit(Produce, "alice", "app").bytesPerSecond; got != float64(i+1) {
+		if got := b.limit(Produce, "alice", "app").value; got != float64(i+1) {
 			t.Errorf("the quota of %q applies, want that of %q", levels[int(got)-1], entity)
 		}
 		b.set(entity, Produce, 0)
@@ -123,8 +123,8 @@ func TestOnlyUserQuotasApplyToAnEmptyClientID(t *testing.T) {
 				want = float64(i + 1)
 			}
 		}
-		if got, ok := b.Lookup(Produce, "alice", ""); got.bytesPerSecond != want || ok != (want > 0) {
-			t.Errorf("levels %08b: level %v applies, want %v", combination, got.bytesPerSecond, want)
+		if got, ok := b.Lookup(Produce, "alice", ""); got.value != want || ok != (want > 0) {
+			t.Errorf("levels %08b: level %v applies, want %v", combination, got.value, want)
 		}
 	}
 }
@@ -244,7 +244,7 @@ func TestManyClientIDsNeitherResetNorTakeTheBucketsOfOthers(t *testing.T) {
 	for i := range 2 * maxBucketsForClientIDs {
 		last = b.produce("mallory", fmt.Sprint(i), 1)
 	}
-	if n := len(b.buckets.windows); last == 0 || n > maxBucketsForClientIDs+1 {
+	if n := len(b.buckets.all); last == 0 || n > maxBucketsForClientIDs+1 {
 		t.Errorf("the last of many client IDs is throttled for %v, with %d buckets", last, n)
 	}
 	if b.produce("alice", "new", 1) == 0 || b.produce("bob", "early", 1) == 0 {
@@ -255,8 +255,8 @@ func TestManyClientIDsNeitherResetNorTakeTheBucketsOfOthers(t *testing.T) {
 	}
 
 	b.elapsed += retention
-	if b.produce("mallory", "a", burst) > 0 || b.produce("mallory", "b", burst) > 0 || len(b.buckets.windows) != 2 {
-		t.Errorf("%d buckets remain after they expired", len(b.buckets.windows))
+	if b.produce("mallory", "a", burst) > 0 || b.produce("mallory", "b", burst) > 0 || len(b.buckets.all) != 2 {
+		t.Errorf("%d buckets remain after they expired", len(b.buckets.all))
 	}
 }
 
@@ -270,7 +270,7 @@ func TestBucketsOfManyUsersAreBounded(t *testing.T) {
 			}
 			b.produce(fmt.Sprint(i), clientID, burst)
 		}
-		if n := len(b.buckets.windows); n > maxBucketsForUsers+1 {
+		if n := len(b.buckets.all); n > maxBucketsForUsers+1 {
 			t.Errorf("%q: %d buckets", entity, n)
 		}
 		if b.produce("late", "app", 1) == 0 || b.produce("alice", "app", burst) > 0 {

@@ -9,13 +9,13 @@ import (
 // No metric has a user or client ID as a label: their number is not under the administrator's control.
 var (
 	throttledDesc = prometheus.NewDesc("highwater_quota_throttled_requests_total",
-		"Produce and Fetch requests that exceeded a client quota, by quota.", []string{"quota"}, nil)
+		"Requests that exceeded a client quota, by quota.", []string{"quota"}, nil)
 	throttleTimeDesc = prometheus.NewDesc("highwater_quota_throttle_seconds_total",
 		"Sum of the throttle times that clients were given, by quota.", []string{"quota"}, nil)
 	overflowDesc = prometheus.NewDesc("highwater_quota_overflow_requests_total",
-		"Requests that were counted in a shared bucket because the broker had no room for one more, by quota.", []string{"quota"}, nil)
+		"Requests that were counted in a shared bucket because the node had no room for one more, by quota.", []string{"quota"}, nil)
 	bucketsDesc = prometheus.NewDesc("highwater_quota_buckets",
-		"Users and client IDs whose byte rate the broker tracks, counted once per quota.", nil, nil)
+		"Users and client IDs whose usage the node tracks, counted once per quota.", nil, nil)
 )
 
 type counts struct {
@@ -43,7 +43,7 @@ func (*Limiter) Describe(out chan<- *prometheus.Desc) {
 func (q *Limiter) Collect(out chan<- prometheus.Metric) {
 	q.mu.Lock()
 	q.buckets.sweep(q.now())
-	all, inUse := q.counts, len(q.buckets.windows)
+	all, inUse := q.counts, len(q.buckets.all)
 	q.mu.Unlock()
 	for kind, c := range all {
 		out <- prometheus.MustNewConstMetric(throttledDesc, prometheus.CounterValue, c.throttled, keys[kind])

@@ -12,10 +12,15 @@ type Kind uint8
 const (
 	Produce Kind = iota
 	Fetch
+	Request
+	Mutation
 	kinds
 )
 
-var keys = [kinds]string{Produce: clientquota.ProducerByteRate, Fetch: clientquota.ConsumerByteRate}
+var keys = [kinds]string{
+	Produce: clientquota.ProducerByteRate, Fetch: clientquota.ConsumerByteRate,
+	Request: clientquota.RequestPercentage, Mutation: clientquota.ControllerMutationRate,
+}
 
 // String returns the quota's key in Kafka's API.
 func (k Kind) String() string { return keys[k] }
@@ -44,7 +49,7 @@ type entity struct {
 	userName, clientID string
 }
 
-// rules holds the bytes per second of each entity that has a quota of one kind.
+// rules holds the value of each entity that has a quota of one kind.
 type rules map[entity]float64
 
 // newRules skips quotas that are not enforced. Metadata that Kafka wrote may have them.
@@ -81,7 +86,7 @@ type Limit struct {
 	kind           Kind
 	level          level
 	user, clientID string
-	bytesPerSecond float64
+	value          float64 // in the unit of the kind
 }
 
 func (r rules) lookup(kind Kind, user, clientID string) (Limit, bool) {
@@ -96,8 +101,8 @@ func (r rules) lookup(kind Kind, user, clientID string) (Limit, bool) {
 		if l.client == named {
 			e.clientID = clientID
 		}
-		if rate, ok := r[e]; ok {
-			return Limit{kind: kind, level: l, user: user, clientID: clientID, bytesPerSecond: rate}, true
+		if value, ok := r[e]; ok {
+			return Limit{kind: kind, level: l, user: user, clientID: clientID, value: value}, true
 		}
 	}
 	return Limit{}, false
@@ -105,5 +110,5 @@ func (r rules) lookup(kind Kind, user, clientID string) (Limit, bool) {
 
 // CapBytes reduces the size of a fetch to what an unused quota admits, since a larger response would always be throttled.
 func (l Limit) CapBytes(n int) int {
-	return int(min(float64(n), l.bytesPerSecond*minSpan.Seconds()))
+	return int(min(float64(n), l.value*minSpan.Seconds()))
 }

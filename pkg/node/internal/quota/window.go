@@ -34,7 +34,7 @@ func (s sample) span(now ident.Instant) time.Duration {
 	return max(age, minSpan+age%sampleSpan)
 }
 
-// window measures a byte rate. The times that it is given must not decrease.
+// window measures a rate of bytes, or of nanoseconds of CPU time. The times that it is given must not decrease.
 type window struct {
 	samples []sample // oldest first
 }
@@ -50,7 +50,7 @@ func (w *window) used(now ident.Instant) (bytes int64) {
 
 // charge counts n bytes. It returns Kafka's throttle time: by how much the window would have to be longer for its rate to
 // equal the quota.
-func (w *window) charge(now ident.Instant, n int64, bytesPerSecond float64) time.Duration {
+func (w *window) charge(now ident.Instant, n int64, perSecond float64) time.Duration {
 	used := w.used(now)
 	if len(w.samples) == 0 || now.Sub(w.samples[len(w.samples)-1].start) >= sampleSpan {
 		w.samples = append(w.samples, sample{start: now})
@@ -58,18 +58,18 @@ func (w *window) charge(now ident.Instant, n int64, bytesPerSecond float64) time
 	current := &w.samples[len(w.samples)-1]
 	current.bytes += n
 	current.expiry = now.Add(retention)
-	return min(max(0, timeFor(used+n, bytesPerSecond)-w.samples[0].span(now)), maxThrottle)
+	return min(max(0, timeFor(used+n, perSecond)-w.samples[0].span(now)), maxThrottle)
 }
 
 // admit counts n bytes if they are within the quota. Otherwise it returns the time until they will be, up to maxWithheldThrottle.
 //
 // An empty window admits any size and returns the throttle time for it, so that a batch above the quota of a whole window is
 // delayed but not unreadable.
-func (w *window) admit(now ident.Instant, n int64, bytesPerSecond float64) (throttle time.Duration, admitted bool) {
+func (w *window) admit(now ident.Instant, n int64, perSecond float64) (throttle time.Duration, admitted bool) {
 	used, at := w.used(now), now
 	for _, oldest := range w.samples {
 		// The span grows with time: up to retention within each sampleSpan, and beyond it only with the age of the window.
-		needed := timeFor(used+n, bytesPerSecond)
+		needed := timeFor(used+n, perSecond)
 		fits := oldest.start.Add(needed)
 		if needed < retention {
 			fits = at.Add(needed - oldest.span(at))
@@ -83,10 +83,10 @@ func (w *window) admit(now ident.Instant, n int64, bytesPerSecond float64) (thro
 	if at > now {
 		return min(at.Sub(now), maxWithheldThrottle), false
 	}
-	return w.charge(now, n, bytesPerSecond), true
+	return w.charge(now, n, perSecond), true
 }
 
 // timeFor returns the time in which a quota allows n bytes. The bound prevents an overflow.
-func timeFor(n int64, bytesPerSecond float64) time.Duration {
-	return time.Duration(min(float64(n)*float64(time.Second)/bytesPerSecond, float64(2*maxThrottle)))
+func timeFor(n int64, perSecond float64) time.Duration {
+	return time.Duration(min(float64(n)*float64(time.Second)/perSecond, float64(2*maxThrottle)))
 }
