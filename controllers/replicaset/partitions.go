@@ -18,17 +18,20 @@ import (
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
 	"github.com/highwater-io/highwater/controllers/indexes"
 	"github.com/highwater-io/highwater/controllers/internal/tenants"
+	"github.com/highwater-io/highwater/controllers/partition"
 	"github.com/highwater-io/highwater/controllers/replicaset/internal/observed"
 	"github.com/highwater-io/highwater/internal/operator/tenancy"
 )
 
-// pinnedPartitions returns the Partitions with an explicit assignment. Of several for one partition, the first by name counts.
+// pinnedPartitions returns the Partitions with an explicit assignment. Of several for one partition, the one that precedes
+// the others counts.
 func pinnedPartitions(ctx context.Context, reader client.Reader, set types.NamespacedName) (map[observed.TopicIndex]*hwv1alpha1.Partition, error) {
 	all, err := indexes.PinnedPartitionsOf(ctx, reader, set)
 	pinned := make(map[observed.TopicIndex]*hwv1alpha1.Partition, len(all))
 	for i := range all {
 		p := &all[i]
-		if index := (observed.TopicIndex{Topic: p.EffectiveTopic(), Index: p.Spec.Index}); pinned[index] == nil || p.Name < pinned[index].Name {
+		index := observed.TopicIndex{Topic: p.EffectiveTopic(), Index: p.Spec.Index}
+		if pinned[index] == nil || partition.Precedes(p, pinned[index]) {
 			pinned[index] = p
 		}
 	}
