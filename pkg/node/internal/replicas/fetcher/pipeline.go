@@ -72,7 +72,7 @@ func (p *pipeline) observe(flight *fetchFlight, resp *kmsg.FetchResponse, took t
 		backlog := fetchtag.Backlog(&resp.UnknownTags)
 		p.lastBytes, p.lastTook, p.nextBy = bytes, took-held, time.Time{}
 		p.saturated = p.roundTrip.Saturated(p.lastTook, bytes, p.saturated && backlog)
-		if backlog {
+		if backlog || p.needsProbe(now) { // A path that has become longer looks saturated without any backlog.
 			p.nextBy = now.Add(p.lastTook)
 		}
 	}
