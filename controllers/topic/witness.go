@@ -39,10 +39,10 @@ func (o observed) witness() int32 {
 	return max(unpinned, 0)
 }
 
-// awaitsWitness reports whether the witness has yet to be created. No other child may be deleted until then.
+// awaitsWitness reports whether the witness has yet to be created and recorded. No other child may be deleted until then.
 func (o observed) awaitsWitness() bool {
 	index := o.witness()
-	return index != noWitness && o.child(index) == nil
+	return index != noWitness && (o.child(index) == nil || string(o.child(index).UID) != o.t.Status.WitnessUID)
 }
 
 // witnessed reports whether the Topic owns a Partition that an orphaning deletion would have taken from it.
