@@ -31,6 +31,8 @@ type QueueBlock struct {
 const (
 	// QueueRecordHeld: the window is full, because its first record stays locked.
 	QueueRecordHeld = "RecordHeld"
+	// QueueRecordUnreadable: the next record is corrupt, or only in a bucket that does not return it.
+	QueueRecordUnreadable = "RecordUnreadable"
 	// QueueDeadLetterFailing: a dead letter cannot be stored.
 	QueueDeadLetterFailing = "DeadLetterFailing"
 	// QueueStateUnavailable: the leader cannot load or store the group's state.

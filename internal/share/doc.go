@@ -12,7 +12,7 @@
 //     only after its dead letter is stored.
 //   - A record has at most one lock. Locks are not stored, so they end with the Partition.
 //   - The start offset never falls, unless an administrator resets it or the log loses its end.
-//   - Each write has the complete state and the next version, and is repeated unchanged until its outcome is known. The
+//   - Each write has the complete state and the next version, and is repeated unchanged until it has an outcome. The
 //     coordinator accepts only the successor of its version, so a delayed write cannot undo a later one or a reset.
 //   - A new Partition delivers nothing before its first write is stored. That write fences the previous leader, and
 //     stores the offset to which share.auto.offset.reset was resolved.

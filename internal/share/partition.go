@@ -32,6 +32,8 @@ type Partition struct {
 	slots []slot
 	// expiry is no later than the earliest deadline of a lock.
 	expiry ident.Instant
+	// window is that of the latest Demand.
+	window int
 	// archiving counts the slots with that status.
 	archiving int
 
@@ -45,6 +47,7 @@ type Partition struct {
 // NewPartition continues from a valid state whose start offset is known, for the leader of an epoch.
 func NewPartition(s State, epoch ident.Epoch, config Config) *Partition {
 	p := &Partition{Config: config, start: s.Start, expiry: ident.Never, epoch: epoch, version: s.Version}
+	p.window = config.Window
 	for _, r := range s.Ranges {
 		p.slots = append(p.slots, make([]slot, r.Last+1-p.End())...)
 		for offset := r.First; offset <= r.Last; offset++ {
@@ -105,6 +108,13 @@ func (p *Partition) Stored() {
 	p.version, p.stored, p.write = p.write.Version, p.writing, nil
 }
 
+// Refused reports that the coordinator has no room for the state from NextWrite, so the next attempt may have a later one.
+// If a delayed copy of the first is stored after all, that attempt is fenced.
+func (p *Partition) Refused() { p.write = nil }
+
+// Discard frees the window. Only IsStored and the methods that describe the Partition may follow.
+func (p *Partition) Discard() { p.slots, p.write, p.archiving = nil, nil, 0 }
+
 // ranges omits the current deliveries, so that a leader change does not use up the attempts of a record.
 func (p *Partition) ranges() (ranges []Range) {
 	for i, s := range p.slots {
@@ -138,7 +148,7 @@ type Summary struct {
 
 // Summary takes time in proportion to the window.
 func (p *Partition) Summary() Summary {
-	summary := Summary{Archiving: p.archiving, Stuck: len(p.slots) >= p.Config.Window && p.slots[0].status != Available}
+	summary := Summary{Archiving: p.archiving, Stuck: len(p.slots) >= max(p.window, 1) && p.slots[0].status != Available}
 	for _, s := range p.slots {
 		if s.status == acquired {
 			summary.Locked++

@@ -72,7 +72,7 @@ func (s *Shard) ReadShareStates(
 }
 
 // WriteShareStates stores a leader's states and replies once they are committed. A write that does not continue the
-// stored state gets FENCED_STATE_EPOCH. After any other error, the leader repeats it.
+// stored state gets FENCED_STATE_EPOCH, and one that needs too much memory GROUP_MAX_SIZE_REACHED.
 func (s *Shard) WriteShareStates(
 	now Time, req *kmsg.WriteShareGroupStateRequest, reply Reply[kmsg.WriteShareGroupStateResponse],
 ) {
@@ -113,7 +113,7 @@ func (g *group) writeShareState(topic ident.UUID, entry share.WriteEntry) *kerr.
 	case !store:
 		return nil
 	case !g.topicsFit(shareStateBytes(next) - shareStateBytes(stored)):
-		return kerr.CoordinatorNotAvailable
+		return kerr.GroupMaxSizeReached
 	}
 	g.protocol.(*shareGroup).storeState(g, id, next)
 	g.settle()

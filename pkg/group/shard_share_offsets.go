@@ -53,12 +53,18 @@ func (s *Shard) AlterShareOffsets(
 ) {
 	g := s.begin(now, client, req.GroupID)
 	names := make([]string, len(req.Topics))
+	var written int
 	for i, t := range req.Topics {
 		names[i] = t.Topic
+		written += len(t.Partitions) * (offsetRecordBytes + len(g.id))
 	}
 	topics := existingTopics(s.env.topics, sortedNames(names))
 	c, rejected := changeableShareGroup(g)
-	if rejected == nil && !g.offsetsFit(c.states.missingBytes(topics), true) {
+	switch {
+	case rejected != nil:
+	case written > MaxChangeBytes:
+		rejected = rejectf(kerr.InvalidRequest, "The offsets exceed %d bytes; set fewer at a time.", MaxChangeBytes)
+	case !g.offsetsFit(c.states.missingBytes(topics), true):
 		rejected = fullRejection
 	}
 	if rejected != nil {

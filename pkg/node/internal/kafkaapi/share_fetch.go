@@ -34,6 +34,21 @@ type acknowledgements struct {
 	receipt queues.Receipt
 }
 
+type acknowledgementBatch = kmsg.ShareAcknowledgeRequestTopicPartitionAcknowledgementBatch
+
+func parseAcknowledgements[B acknowledgementBatch | kmsg.ShareFetchRequestTopicPartitionAcknowledgementBatch](
+	topic ident.UUID, index int32, batches []B,
+) acknowledgements {
+	a := acknowledgements{id: ident.TopicPartition{Topic: topic, Index: index}}
+	for _, batch := range batches {
+		b := acknowledgementBatch(batch)
+		a.ranges = append(a.ranges, share.Ack{
+			First: ident.Offset(b.FirstOffset), Last: ident.Offset(b.LastOffset), Types: b.AcknowledgeTypes,
+		})
+	}
+	return a
+}
+
 // shareMember authorizes a ShareFetch or ShareAcknowledge request.
 func (b *Broker) shareMember(req *wire.Request, groupID, memberID *string) (queues.Member, error) {
 	if !share.Enabled(b.replicas.Image()) {
@@ -81,13 +96,7 @@ func (b *Broker) shareAcknowledge(req *wire.Request) {
 	var acks []acknowledgements
 	for _, t := range body.Topics {
 		for _, p := range t.Partitions {
-			a := acknowledgements{id: ident.TopicPartition{Topic: t.TopicID, Index: p.Partition}}
-			for _, batch := range p.AcknowledgementBatches {
-				a.ranges = append(a.ranges, share.Ack{
-					First: ident.Offset(batch.FirstOffset), Last: ident.Offset(batch.LastOffset), Types: batch.AcknowledgeTypes,
-				})
-			}
-			acks = append(acks, a)
+			acks = append(acks, parseAcknowledgements(t.TopicID, p.Partition, p.AcknowledgementBatches))
 		}
 	}
 	b.acknowledge(req, r, acks, body.IsRenewAck)
@@ -158,12 +167,7 @@ func (b *Broker) shareFetch(req *wire.Request) {
 func parseShareFetch(body *kmsg.ShareFetchRequest) (added, forgotten []ident.TopicPartition, acks []acknowledgements) {
 	for _, t := range body.Topics {
 		for _, p := range t.Partitions {
-			a := acknowledgements{id: ident.TopicPartition{Topic: t.TopicID, Index: p.Partition}}
-			for _, batch := range p.AcknowledgementBatches {
-				a.ranges = append(a.ranges, share.Ack{
-					First: ident.Offset(batch.FirstOffset), Last: ident.Offset(batch.LastOffset), Types: batch.AcknowledgeTypes,
-				})
-			}
+			a := parseAcknowledgements(t.TopicID, p.Partition, p.AcknowledgementBatches)
 			if added = append(added, a.id); len(a.ranges) > 0 {
 				acks = append(acks, a)
 			}

@@ -37,7 +37,7 @@ func throttle(req *wire.Request, d time.Duration) (millis int32) {
 // connection's next request is read, because the response to this one may wait for followers.
 func (b *Broker) throttleProduce(req *wire.Request) (millis int32) {
 	limit, ok := b.quotaOf(req, quota.Produce)
-	if !ok {
+	if !ok || req.Listener == wire.Internal { // dead letters
 		return 0
 	}
 	return throttle(req, b.quotas.Charge(limit, req.SizeBytes()))

@@ -189,7 +189,7 @@ func (c *copies) add(kept []byte, room int) (int, error) {
 	return room - len(plain), nil
 }
 
-// encode compresses the batch if its records were, so that a record that fitted its own topic fits an equal one.
+// encode compresses the batch if its records were, so that a dead letter is larger than its record only by its headers.
 func (p *partition) encode(letters []share.Letter, copied copies, to destination) (encoded []byte, err error) {
 	now, origin := p.o.Clock.WallMillis(), share.Origin{Group: p.queue.group, Topic: p.topic, Partition: p.id.Index}
 	builder := batch.NewBuilder(0, ident.UnknownEpoch, now)

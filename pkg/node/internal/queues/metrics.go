@@ -70,7 +70,10 @@ func (m *monitor) Collect(out chan<- prometheus.Metric) {
 		c.Collect(out)
 	}
 	var locked, archiving int
-	blocked := map[string]int{nodeapi.QueueRecordHeld: 0, nodeapi.QueueDeadLetterFailing: 0, nodeapi.QueueStateUnavailable: 0}
+	blocked := map[string]int{
+		nodeapi.QueueRecordHeld: 0, nodeapi.QueueRecordUnreadable: 0, nodeapi.QueueDeadLetterFailing: 0,
+		nodeapi.QueueStateUnavailable: 0,
+	}
 	for _, q := range m.Queues() {
 		locked, archiving = locked+q.Locked, archiving+q.Archiving
 		if q.Blocked != nil {

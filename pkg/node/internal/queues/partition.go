@@ -139,6 +139,9 @@ func (p *partition) closeLocked(cause error) {
 	if p.timer != nil {
 		p.timer.Stop()
 	}
+	if p.core != nil {
+		p.core.Discard() // an idle session may keep referring to the partition
+	}
 	p.watch.Cancel()
 	p.resize(&p.memory, 0, forced)
 	p.waiters.wakeAll()
@@ -176,7 +179,7 @@ func (p *partition) start(state share.State) error {
 		return err
 	}
 	core := share.NewPartition(state, p.epoch, config)
-	if !p.reserve(int(core.End() - core.Start()), needed) {
+	if !p.reserve(int(core.End()-core.Start()), needed) {
 		return errNoMemory
 	}
 	p.core, p.storing = core, false

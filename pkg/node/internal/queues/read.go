@@ -1,14 +1,12 @@
 package queues
 
 import (
-	"fmt"
-	"sync"
+	"errors"
 
 	"github.com/twmb/franz-go/pkg/kerr"
 
 	"github.com/highwater-io/highwater/internal/share"
 	"github.com/highwater-io/highwater/internal/tier/layout"
-	"github.com/highwater-io/highwater/pkg/batch"
 	"github.com/highwater-io/highwater/pkg/ident"
 	"github.com/highwater-io/highwater/pkg/node/exec"
 	"github.com/highwater-io/highwater/pkg/node/internal/replicas"
@@ -49,23 +47,29 @@ func (p *partition) take(f *fetch) Result {
 		return Result{}
 	}
 	read, err := p.read(f, a.Next)
-	result := Result{ID: p.id, Err: err, Release: read.release}
-	if len(read.segments) == 0 {
-		return result
-	}
-	defer p.waiters.wake()
-	var failed error
-	result.Batches, failed = offer(&a, read)
-	if result.Locked = a.Locked; a.Isolated && a.Records > 0 {
-		f.limits.MaxRecords = 0
-	}
-	if a.Records == 0 {
-		read.release()
-		if result.Release = nil; failed != nil {
-			p.o.Logger.Error("failed to read a batch for a share group", "topic", p.topic, "index", p.id.Index, "error", failed)
-			result.Err = kerr.KafkaStorageError
+	result := Result{ID: p.id}
+	if len(read.segments) > 0 {
+		defer p.waiters.wake()
+		if result.Batches, err = offer(&a, read); err != nil {
+			p.replica.SuspectOffset(a.Next)
 		}
-		return result
+		if result.Locked, result.Release = a.Locked, read.release; a.Records == 0 {
+			read.release()
+		}
+	}
+	if err == nil || a.Records > 0 {
+		p.health.records = failure{}
+	} else {
+		p.health.records.note(now, err)
+		p.health.unreadable = a.Next
+	}
+	switch {
+	case a.Records == 0 && (err == nil || errors.Is(err, errLoading)):
+		return Result{}
+	case a.Records == 0:
+		return Result{ID: p.id, Err: kerr.KafkaStorageError}
+	case a.Isolated:
+		f.limits.MaxRecords = 0
 	}
 	p.delivered.Add(float64(a.Records))
 	f.delivered, f.remoteHeld = true, f.remoteHeld+read.remoteHeld
@@ -76,10 +80,17 @@ func (p *partition) take(f *fetch) Result {
 	return result
 }
 
+var (
+	errNotInBucket = errors.New("the record is not in the bucket, or is corrupt there")
+	errLoading     = errors.New("the bucket does not return the record")
+)
+
 // logRead is a run of complete batches, in files or in the cache of remote reads.
 type logRead struct {
-	segments   []wire.Segment
-	aborts     []share.Abort
+	segments []wire.Segment
+	aborts   []share.Abort
+	// below is the offset that no batch can reach.
+	below      ident.Offset
 	remoteHeld int64
 	// release is set if there are segments.
 	release func()
@@ -93,7 +104,7 @@ func (p *partition) logFetch(from ident.Offset, maxBytes int, minOne bool) exec.
 }
 
 // read returns the batches from an offset on. If there are none, it arranges for the waiters to be woken.
-func (p *partition) read(f *fetch, from ident.Offset) (read logRead, code *kerr.Error) {
+func (p *partition) read(f *fetch, from ident.Offset) (read logRead, err error) {
 	request := p.logFetch(from, min(f.limits.MaxBytes, maxReadBytes), !f.delivered)
 	result, open := p.watch.Fetch(p.replica, request, &p.waiters, nil, func(a replication.FetchAnswer) bool {
 		return a.Code == replication.None && a.From >= a.Below
@@ -120,27 +131,30 @@ func (p *partition) read(f *fetch, from ident.Offset) (read logRead, code *kerr.
 		read.aborts = append(read.aborts, share.Abort{ProducerID: t.ProducerID, First: t.First})
 	}
 	if len(read.segments) > 0 {
-		read.release = result.Records.Release
+		read.release, read.below = result.Records.Release, result.Below
 	}
 	return read, nil
 }
 
-func (p *partition) readRemote(f *fetch, selection layout.Selection) (read logRead, code *kerr.Error) {
+func (p *partition) readRemote(f *fetch, selection layout.Selection) (read logRead, err error) {
 	if p.o.Remote == nil {
-		return read, kerr.KafkaStorageError
+		return read, errNotInBucket
 	}
 	query := tiering.Query{Selection: selection, Partition: p.id, Waiter: &p.waiters, Held: f.remoteHeld}
 	if p.o.MultiTenant {
 		query.Principal = f.memory.principal
 	}
 	records := p.o.Remote(query)
-	if records.Invalid {
-		return read, kerr.KafkaStorageError
-	}
-	if records.Bytes == 0 && f.delivered {
+	switch {
+	case records.Invalid:
+		return read, errNotInBucket
+	case records.Bytes == 0 && f.delivered:
 		p.waiters.wake() // the limits of this response may be the cause
+		return read, nil
+	case records.Bytes == 0:
+		return read, errLoading
 	}
-	read.release, read.remoteHeld = records.Release, records.Held
+	read.release, read.remoteHeld, read.below = records.Release, records.Held, selection.Below
 	for _, batches := range records.Batches {
 		read.segments = append(read.segments, wire.Segment{Bytes: batches, Lent: true})
 	}
@@ -170,68 +184,4 @@ func (p *partition) backlog(limit int) int {
 		return limit
 	}
 	return result.Records.Bytes
-}
-
-// offer passes batches to an acquisition until it is done, and returns those that it has locked records in. It reads only
-// their headers.
-func offer(a *share.Acquisition, read logRead) (included []wire.Segment, err error) {
-	classifier := share.NewClassifier(read.aborts)
-	headers := headerReaders.Get().(*headerReader)
-	defer headerReaders.Put(headers)
-	for _, segment := range read.segments {
-		headers.from, headers.to = 0, 0
-		runStart := int64(-1) // of the last included segment, while the next batch would continue it
-		for position := int64(0); position < segment.Size() && !a.Done; {
-			h, err := headers.at(segment, position)
-			if err != nil {
-				return included, err
-			}
-			next := position + int64(h.Size())
-			switch {
-			case !a.Offer(classifier.Classify(h)):
-				runStart = -1
-			case runStart < 0:
-				runStart, included = position, append(included, slice(segment, position, next))
-			default:
-				included[len(included)-1] = slice(segment, runStart, next)
-			}
-			position = next
-		}
-	}
-	return included, nil
-}
-
-func slice(s wire.Segment, from, to int64) wire.Segment {
-	if s.File == nil {
-		s.Bytes = s.Bytes[from:to]
-	} else {
-		s.Offset, s.Length = s.Offset+from, to-from
-	}
-	return s
-}
-
-// headerReader reads a page at a time, so that small batches share a system call.
-type headerReader struct {
-	page     [4 << 10]byte
-	from, to int64 // the part of the segment that is in page
-}
-
-var headerReaders = sync.Pool{New: func() any { return new(headerReader) }}
-
-func (r *headerReader) at(s wire.Segment, position int64) (h batch.Header, err error) {
-	if s.File == nil {
-		h, err = batch.ParseHeader(s.Bytes[position:])
-	} else {
-		if position+batch.HeaderSize > r.to {
-			r.from, r.to = position, min(position+int64(len(r.page)), s.Length)
-			if n, err := s.File.ReadAt(r.page[:r.to-r.from], s.Offset+position); int64(n) < r.to-r.from {
-				return h, err
-			}
-		}
-		h, err = batch.ParseHeader(r.page[position-r.from : r.to-r.from])
-	}
-	if err == nil && position+int64(h.Size()) > s.Size() {
-		err = fmt.Errorf("batch at offset %d: %w", h.BaseOffset, batch.ErrTruncated)
-	}
-	return h, err
 }

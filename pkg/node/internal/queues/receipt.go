@@ -20,8 +20,9 @@ type Receipt struct {
 var (
 	errLocksLost = fmt.Errorf("%w: the locks have ended with a leader change or a reset of the group's offsets; "+
 		"the records will be delivered again", kerr.InvalidRecordState)
-	errNotStored = fmt.Errorf("%w: the acknowledgements are not stored yet, and may be lost; "+
-		"check the in-sync replicas of __consumer_offsets", kerr.CoordinatorNotAvailable)
+	// The locks have ended, so a client that retried would only fail the acknowledgements that it sends with these.
+	errNotStored = fmt.Errorf("%w: the group's coordinator has not stored the acknowledgements yet, so the records "+
+		"may be delivered again; see the conditions of the Topic", kerr.InvalidRecordState)
 )
 
 // Rejected returns the receipt of acknowledgements that were not applied.

@@ -21,8 +21,9 @@ const (
 type health struct {
 	// used is the time of the last read.
 	used ident.Instant
-	// state and letters are the failures to load or store the state, and to write a dead letter.
-	state, letters failure
+	// The failures to load or store the state, to write a dead letter, and to read the offset unreadable.
+	state, letters, records failure
+	unreadable              ident.Offset
 	// start was the start offset at the last check, and flowing the last check at which it was not stuck there.
 	start   ident.Offset
 	flowing ident.Instant
@@ -93,6 +94,11 @@ func (p *partition) check() (view nodeapi.Queue, open bool) {
 	case h.letters.lasting(now) && view.Archiving > 0:
 		view.Blocked = &nodeapi.QueueBlock{
 			Reason: nodeapi.QueueDeadLetterFailing, Offset: p.core.Letters(1)[0].Offset, Message: h.letters.err.Error(),
+		}
+	case h.records.lasting(now) && now.Sub(h.used) < blockedAfter:
+		view.Blocked = &nodeapi.QueueBlock{
+			Reason: nodeapi.QueueRecordUnreadable, Offset: h.unreadable,
+			Message: h.records.err.Error() + "; repair the partition, or reset the group's offset beyond the record",
 		}
 	case now.Sub(h.flowing) >= blockedAfter:
 		view.Blocked = &nodeapi.QueueBlock{

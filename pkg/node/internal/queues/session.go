@@ -156,7 +156,7 @@ func (x *session) free() {
 	x.service.resize(&x.memory, 0, forced)
 }
 
-// Update adds partitions to the session and then removes others. If they do not fit, it closes the session.
+// Update adds distinct partitions to the session and then removes others. If they do not fit, it closes the session.
 func (r Request) Update(added, forgotten []ident.TopicPartition) error {
 	err := r.session.update(added, forgotten)
 	if err != nil {
@@ -178,20 +178,25 @@ func (x *session) update(added, forgotten []ident.TopicPartition) error {
 			x.entries = append(x.entries, entry{id: id})
 		}
 	}
+	// The added partitions must fit before others are forgotten, because those stay loaded for a while.
+	if !x.charge() {
+		x.service.rejectedSessions.Inc()
+		return errSessionLimit
+	}
 	if len(x.entries) > known || len(forgotten) > 0 {
 		slices.SortFunc(x.entries, func(a, b entry) int { return byID(a, b.id) })
 		slices.SortFunc(forgotten, ident.TopicPartition.Compare)
-		x.entries = slices.CompactFunc(x.entries, func(a, b entry) bool { return a.id == b.id })
 		x.entries = slices.Clone(slices.DeleteFunc(x.entries, func(e entry) bool {
 			_, found := slices.BinarySearchFunc(forgotten, e.id, ident.TopicPartition.Compare)
 			return found
 		}))
-	}
-	if !x.service.resize(&x.memory, sessionBytes+partitionBytes*int64(len(x.entries)), needed) {
-		x.service.rejectedSessions.Inc()
-		return errSessionLimit
+		x.charge()
 	}
 	return nil
+}
+
+func (x *session) charge() bool {
+	return x.service.resize(&x.memory, sessionBytes+partitionBytes*int64(len(x.entries)), needed)
 }
 
 // Acknowledge applies a member's acknowledgements in one partition, and returns without waiting for the coordinator.

@@ -137,7 +137,11 @@ func (q *queue) send(request kmsg.Request) (kmsg.Response, error) {
 	return s.o.Send(ctx, coordinator, q.connection, request)
 }
 
-var errOmitted = errors.New("the response omits the partition")
+var (
+	errOmitted         = errors.New("the response omits the partition")
+	errCoordinatorFull = errors.New("the group's coordinator has no memory for its state; " +
+		"delete unused groups or raise the memory limit")
+)
 
 func (q *queue) write(partitions []*partition, request *kmsg.WriteShareGroupStateRequest) {
 	response, failed := q.send(request)
@@ -158,6 +162,12 @@ func (q *queue) write(partitions []*partition, request *kmsg.WriteShareGroupStat
 			})
 		case errors.Is(err, kerr.FencedStateEpoch):
 			p.fenced()
+		case errors.Is(err, kerr.GroupMaxSizeReached):
+			p.change(func(core *share.Partition) {
+				core.Refused()
+				core.Pause()
+			})
+			p.retry(errCoordinatorFull)
 		default:
 			// Records that are delivered while nothing can be stored would all be delivered again after a crash.
 			p.change((*share.Partition).Pause)

@@ -68,14 +68,17 @@ func (r *Replica) Read(dst []byte, epoch ident.Epoch, from ident.Offset, maxByte
 		return dst, from, fmt.Errorf("read %s-%d at offset %d: %w", r.topic, r.id.Index, from, err)
 	}
 	if err := verifyBatches(records[len(dst):]); err != nil {
-		r.do(func(_ ident.Instant, p *exec.Partition) {
-			p.Log().SuspectOffset(request.Offset)
-			p.Log().SuspectOffset(result.Records.Next - 1)
-		})
+		r.SuspectOffset(request.Offset)
+		r.SuspectOffset(result.Records.Next - 1)
 		return dst, from, fmt.Errorf("read %s-%d at offset %d: %w: %w",
 			r.topic, r.id.Index, from, kerr.KafkaStorageError, err)
 	}
 	return records, result.Records.Next, nil
+}
+
+// SuspectOffset has the segment scanned in which a reader has found a corrupt batch.
+func (r *Replica) SuspectOffset(offset ident.Offset) {
+	r.do(func(_ ident.Instant, p *exec.Partition) { p.Log().SuspectOffset(offset) })
 }
 
 // afterUnrecoverable returns the end of the known corruption at an offset if the partition has no other replica, and
