@@ -2,6 +2,16 @@ package nodeapi
 
 import "github.com/highwater-io/highwater/pkg/ident"
 
+// QueuesPath is the route that returns a QueueList. The optional query parameter group selects one share group.
+const QueuesPath = "/queues"
+
+// QueueList has the windows that a broker has loaded. A partition without one has no locks.
+type QueueList struct {
+	Queues []Queue `json:"queues"`
+	// Truncated is set if the rest did not fit into the response.
+	Truncated bool `json:"truncated,omitempty"`
+}
+
 // Queue is a share group's window in a partition that the broker leads.
 type Queue struct {
 	Group   string     `json:"group"`

@@ -36,6 +36,7 @@ func Routes() []Route {
 		{Method: http.MethodPost, Path: "/facts/acknowledged", Roles: operator},
 		{Method: http.MethodGet, Path: StartupPath, Roles: operator},
 		{Method: http.MethodGet, Path: ReplicasPath, Roles: []identity.Role{identity.Operator, identity.Viewer}},
+		{Method: http.MethodGet, Path: QueuesPath, Roles: []identity.Role{identity.Operator, identity.Viewer}},
 		{Method: http.MethodGet, Path: MirrorsPath, Roles: []identity.Role{identity.Operator, identity.Viewer}},
 		{Method: http.MethodGet, Path: MirrorVerifyPath, Roles: []identity.Role{identity.Operator, identity.Viewer}},
 		{Method: http.MethodGet, Path: MirrorOmittedPath, Roles: []identity.Role{identity.Operator, identity.Viewer}},

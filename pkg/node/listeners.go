@@ -58,7 +58,7 @@ func (n *Node) listen(ctx context.Context, started <-chan struct{}) error {
 	}
 	server := httpapi.New(n.live, n.ready, n.facts, n.metrics.registry).WithMetadataLog(n.quorum).WithProgress(n.startup)
 	if n.broker != nil {
-		server.WithReplicas(n.broker.overdue).WithMirrors(n.broker.mirrors)
+		server.WithReplicas(n.broker.overdue).WithMirrors(n.broker.mirrors).WithQueues(n.broker.queues.Queues)
 		server.WithRestoredCommits(n.cfg.NodeID, n.broker.replicas.Image, n.broker.groups)
 	}
 	server.WithTiering(n.tieringReport).WithBackup(n.backupRoutes())

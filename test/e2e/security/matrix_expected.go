@@ -135,6 +135,7 @@ var routeRules = map[string][]standing{
 	"POST /facts/acknowledged": {asOperator},
 	"GET /startup":             {asOperator},
 	"GET /replicas":            {asOperator, asViewer},
+	"GET /queues":              {asOperator, asViewer},
 	"GET /mirrors":             {asOperator, asViewer},
 	"GET /mirrors/verify":      {asOperator, asViewer},
 	"GET /mirrors/omitted":     {asOperator, asViewer},
