@@ -49,7 +49,8 @@ func addClusterCommands(root *cobra.Command, s *session.Session) {
 	}
 	group("Inspection", status.Command(s), partition.Command(s), audit.Command(s))
 	group("Operations", plan.Command(s), operate.RestartCommand(s), operate.RebalanceCommand(s), partition.ElectCommand(s), backup.Command(s))
-	group("Topics and records", groups.Command(s), transactions.Command(s), mirror.Command(s), records.ProduceCommand(s), records.ConsumeCommand(s), importer.Command(s))
+	group("Topics and records", groups.Command(s), groups.QueuesCommand(s), transactions.Command(s), mirror.Command(s),
+		records.ProduceCommand(s), records.ConsumeCommand(s), importer.Command(s))
 
 	root.AddCommand(optionsCommand(s))
 }

@@ -13,7 +13,7 @@
 // These need the local backend:
 //
 //   - mirror, topics, compaction, tiered, tiered-s3, backup, monitoring, kcat and user-tools.
-//   - cli (cli-inspect, cli-data, cli-plan, cli-transactions); cli-healthy runs on kubelets.
+//   - cli (cli-inspect, cli-data, cli-plan, cli-queues, cli-transactions); cli-healthy runs on kubelets.
 //   - security (matrix, rotation, migration, recovery, supplied, users, plugin, strimzi); external runs on kubelets.
 //
 // So do these, each with its guarantee:

@@ -3,7 +3,6 @@ package groups
 import (
 	"context"
 	"errors"
-	"fmt"
 	"maps"
 	"slices"
 
@@ -12,7 +11,6 @@ import (
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
 	"github.com/highwater-io/highwater/internal/cli/session"
-	"github.com/highwater-io/highwater/internal/kafka/coordinatortopic"
 	"github.com/highwater-io/highwater/internal/nodeapi"
 )
 
@@ -25,52 +23,21 @@ const (
 
 // observation holds the brokers' responses. A group or partition is missing from a map if its request failed.
 type observation struct {
-	listed    kadm.ListedGroups
+	listing
 	classic   kadm.DescribedGroups
 	consumer  kadm.DescribedConsumerGroups
 	committed kadm.FetchOffsetsResponses
 	ends      kadm.ListedOffsets
 	// tails has the partitions in which a group is behind the end.
 	tails map[string]map[int32]nodeapi.Tail
-	// unlisted has the reasons why listed may lack groups.
-	unlisted []string
-	// denied has the groups and topics that the client has learned of, but may not describe.
-	denied []hwv1alpha1.ACLResource
 }
 
-// withoutDenied calls request for names. kadm fails a request as a whole if the client may not describe one of its
-// resources, so it then repeats the request for each name.
-func (o *observation) withoutDenied(resource hwv1alpha1.ACLResourceType, names []string, request func(...string) error) {
-	if len(names) == 0 {
-		return
-	}
-	switch denied := session.DeniedResource(request(names...)); {
-	case denied != "" && len(names) > 1:
-		for _, name := range names {
-			o.withoutDenied(resource, []string{name}, request)
-		}
-	case denied == resource:
-		o.denied = append(o.denied, hwv1alpha1.ACLResource{Type: resource, Name: names[0]})
-	}
-}
-
-func (o *observation) isDenied(resource hwv1alpha1.ACLResourceType, name string) bool {
-	return slices.Contains(o.denied, hwv1alpha1.ACLResource{Type: resource, Name: name})
-}
-
-// collect observes the named groups, or all groups if names is empty. It lists the groups first, because looking up
-// the coordinator of an unknown group would create the offsets topic.
+// collect observes the named consumer groups, or all of them if names is empty.
 func collect(ctx context.Context, client *kgo.Client, names []string) (*observation, error) {
 	admin := kadm.NewClient(client)
 	o := &observation{classic: kadm.DescribedGroups{}, consumer: kadm.DescribedConsumerGroups{}, committed: kadm.FetchOffsetsResponses{}, ends: kadm.ListedOffsets{}}
-	if err := o.list(ctx, admin); err != nil {
+	if err := o.list(ctx, admin, consumerGroups, names); err != nil {
 		return nil, err
-	}
-	if len(names) > 0 {
-		maps.DeleteFunc(o.listed, func(name string, _ kadm.ListedGroup) bool { return !slices.Contains(names, name) })
-		if len(o.listed) == len(names) {
-			o.unlisted = nil
-		}
 	}
 	// report names each group and partition that is missing from the responses, so partial failures need no handling.
 	for batch := range slices.Chunk(o.listed.Groups(), groupsPerRequest) {
@@ -85,12 +52,11 @@ func collect(ctx context.Context, client *kgo.Client, names []string) (*observat
 			described, err := admin.DescribeConsumerGroups(ctx, names...)
 			maps.Copy(o.consumer, described)
 			if len(names) == 1 && session.DeniedResource(err) == hwv1alpha1.ResourceTopic {
-				o.consumer[names[0]] = kadm.DescribedConsumerGroup{Err: errors.New(notAllowed + " on a topic that they consume")}
+				o.consumer[names[0]] = kadm.DescribedConsumerGroup{Err: errTopicNotAllowed}
 			}
 			return err
 		})
-		batch = slices.DeleteFunc(batch, func(name string) bool { return o.isDenied(hwv1alpha1.ResourceGroup, name) })
-		if len(batch) == 0 {
+		if batch = o.allowedGroups(batch); len(batch) == 0 {
 			continue
 		}
 		maps.Copy(o.committed, admin.FetchManyOffsets(ctx, batch...))
@@ -128,32 +94,4 @@ func (o *observation) behind() map[string]map[int32]int64 {
 		})
 	}
 	return lowest
-}
-
-func (o *observation) list(ctx context.Context, admin *kadm.Client) error {
-	metadata, err := admin.Metadata(ctx, coordinatortopic.Offsets)
-	if err != nil && session.DeniedResource(err) == "" { // Few principals may describe it, and it only adds a warning.
-		return fmt.Errorf("read the metadata of %s: %w", coordinatortopic.Offsets, err)
-	}
-	leaderless := 0
-	for _, p := range metadata.Topics[coordinatortopic.Offsets].Partitions {
-		if p.Leader < 0 {
-			leaderless++
-		}
-	}
-	if leaderless > 0 {
-		o.unlisted = append(o.unlisted, fmt.Sprintf("groups may be missing: no leader for %s of %s", session.Count(leaderless, "partition"), coordinatortopic.Offsets))
-	}
-	if o.listed, err = admin.ListGroups(ctx); err == nil {
-		return nil
-	}
-	shards, partial := errors.AsType[*kadm.ShardErrors](err)
-	if !partial || shards.AllFailed {
-		return fmt.Errorf("list groups: %w", err)
-	}
-	for _, shard := range shards.Errs {
-		o.unlisted = append(o.unlisted, fmt.Sprintf("groups may be missing: broker %d did not list its groups: %v", shard.Broker.NodeID, shard.Err))
-	}
-	slices.Sort(o.unlisted)
-	return nil
 }

@@ -31,6 +31,11 @@ func topicsOf(g Group) string {
 	for _, p := range g.Partitions {
 		topics = append(topics, p.Topic)
 	}
+	return topicsText(topics)
+}
+
+// topicsText abbreviates a sorted list, which may have duplicates.
+func topicsText(topics []string) string {
 	if topics = slices.Compact(topics); len(topics) > maxListedTopics {
 		return fmt.Sprintf("%s and %d more", strings.Join(topics[:maxListedTopics], ","), len(topics)-maxListedTopics)
 	}

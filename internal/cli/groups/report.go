@@ -64,7 +64,10 @@ type Partition struct {
 
 const notAllowed = "no ACL allows Describe"
 
-var errNoResponse = errors.New("no response from its coordinator")
+var (
+	errNoResponse      = errors.New("no response from its coordinator")
+	errTopicNotAllowed = errors.New(notAllowed + " on a topic that they consume")
+)
 
 func (o *observation) report() Report {
 	r := Report{Groups: []Group{}, Problems: slices.Clone(o.unlisted)}

@@ -17,10 +17,10 @@ func observed() *observation {
 		return kadm.OffsetResponse{Offset: kadm.Offset{Topic: "orders", Partition: partition, At: at}}
 	}
 	return &observation{
-		listed: kadm.ListedGroups{
+		listing: listing{listed: kadm.ListedGroups{
 			"audit":   {Group: "audit", GroupType: "classic", State: "Empty"},
 			"billing": {Group: "billing", GroupType: "consumer", State: "Reconciling", Coordinator: 2},
-		},
+		}},
 		classic: kadm.DescribedGroups{"audit": {State: "Empty"}},
 		consumer: kadm.DescribedConsumerGroups{"billing": {State: "Reconciling", AssignorName: "uniform", Members: []kadm.ConsumerGroupMember{
 			{MemberID: "m1", ClientID: "app\x1b[2J", ClientHost: "/10.0.0.1", Assignment: kadm.TopicsSet{"orders": {0: {}, 1: {}, 2: {}}}, TargetAssignment: kadm.TopicsSet{"orders": {0: {}}}},

@@ -1,13 +1,16 @@
 package records
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 
 	"github.com/spf13/cobra"
+	"github.com/twmb/franz-go/pkg/kgo"
 	utilruntime "k8s.io/apimachinery/pkg/util/runtime"
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
@@ -31,6 +34,7 @@ type consumeOptions struct {
 	offset, tail, count   int64
 	fromBeginning, follow bool
 	group, groupProtocol  string
+	queue, ack            string
 	isolation             string
 	printer               printer
 }
@@ -42,14 +46,19 @@ func ConsumeCommand(s *session.Session) *cobra.Command {
 		Use:   "consume TOPIC",
 		Short: "Print the records of a topic",
 		Long: `Print the records of a topic, one per line, from the beginning to the current end. Records are in order within a partition.
-Control characters and invalid UTF-8 are escaped unless you pass --raw. With -o json, each line is a JSON object.`,
+Control characters and invalid UTF-8 are escaped unless you pass --raw. With -o json, each line is a JSON object.
+
+With --queue, join a share group and print its records until none has arrived for 2 s. This takes them away from the
+group's applications.`,
 		Example: fmt.Sprintf(`  %[1]s consume orders
   %[1]s consume orders --tail 1 --show partition,offset,key
-  %[1]s consume orders --follow --group billing -o json`, s.Program),
+  %[1]s consume orders --follow --group billing -o json
+  %[1]s consume orders --queue workers --count 1`, s.Program),
 		Args:              topicArgument,
 		ValidArgsFunction: completeTopic(s),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			if err := o.validate(cmd.Flags().Changed("group-protocol")); err != nil {
+			isSet := cmd.Flags().Changed
+			if err := cmp.Or(o.validateQueue(isSet), o.validate(isSet("group-protocol"))); err != nil {
 				return err
 			}
 			return o.run(cmd.Context(), s, args[0])
@@ -64,6 +73,8 @@ Control characters and invalid UTF-8 are escaped unless you pass --raw. With -o 
 	flags.BoolVarP(&o.follow, "follow", "f", false, "keep waiting for new records")
 	flags.StringVarP(&o.group, "group", "g", "", "resume from this group's offsets and commit what is printed; with --follow, join the group")
 	flags.StringVar(&o.groupProtocol, "group-protocol", classicProtocol, "protocol for joining the group: classic or consumer (KIP-848)")
+	flags.StringVar(&o.queue, "queue", "", "take the records from this share group, and so away from its applications")
+	flags.StringVar(&o.ack, "ack", acceptAck, "with --queue, what happens to a printed record: accept, release or reject")
 	flags.StringVar(&o.isolation, "isolation-level", readCommitted, "read_committed skips aborted records and stops at an open transaction; read_uncommitted prints both")
 	flags.StringSliceVar(&o.printer.fields, "show", nil, "fields to print before the value, separated by tabs: "+strings.Join(fieldNames, ", "))
 	flags.BoolVar(&o.printer.raw, "raw", false, "print keys, headers and values without escaping")
@@ -71,7 +82,10 @@ Control characters and invalid UTF-8 are escaped unless you pass --raw. With -o 
 	cmd.MarkFlagsMutuallyExclusive("from-beginning", "offset", "tail")
 	cmd.MarkFlagsMutuallyExclusive("output", "show")
 	cmd.MarkFlagsMutuallyExclusive("output", "raw")
-	for flag, values := range map[string][]string{"show": fieldNames, "group-protocol": {classicProtocol, consumerProtocol}, "isolation-level": {readCommitted, readUncommitted}} {
+	for flag, values := range map[string][]string{
+		"show": fieldNames, "group-protocol": {classicProtocol, consumerProtocol},
+		"isolation-level": {readCommitted, readUncommitted}, "ack": slices.Sorted(maps.Keys(acks)),
+	} {
 		utilruntime.Must(cmd.RegisterFlagCompletionFunc(flag, cobra.FixedCompletions(values, cobra.ShellCompDirectiveNoFileComp)))
 	}
 	return s.BindClient(cmd)
@@ -102,6 +116,30 @@ func (o *consumeOptions) validate(protocolIsSet bool) error {
 	return nil
 }
 
+func (o *consumeOptions) validateQueue(isSet func(flag string) bool) error {
+	conflicts := []string{"group", "partition", "from-beginning", "offset", "tail", "isolation-level"}
+	conflict := slices.IndexFunc(conflicts, isSet)
+	switch _, known := acks[o.ack]; {
+	case !isSet("queue") && isSet("ack"):
+		return session.Usagef("--ack needs --queue")
+	case !isSet("queue"):
+	case strings.TrimSpace(o.queue) == "":
+		return session.Usagef("--queue needs the name of a share group")
+	case conflict >= 0:
+		return session.Usagef("the group selects the records, so --queue cannot be combined with --%s", conflicts[conflict])
+	case !known:
+		return session.Usagef("--ack must be accept, release or reject")
+	case acks[o.ack].status == kgo.AckRelease && o.count != 1:
+		return session.Usagef("--ack release needs --count 1, because the record would return until it has no attempts left")
+	case acks[o.ack].status == kgo.AckReject && o.count == unset:
+		return session.Usagef("--ack reject needs --count, so that it does not reject the whole queue by accident")
+	}
+	return nil
+}
+
+// groupID returns the value of --group or --queue.
+func (o *consumeOptions) groupID() string { return cmp.Or(o.group, o.queue) }
+
 func (o *consumeOptions) run(ctx context.Context, s *session.Session, name string) error {
 	t, err := connect(ctx, s, name)
 	if err != nil {
@@ -110,9 +148,12 @@ func (o *consumeOptions) run(ctx context.Context, s *session.Session, name strin
 	defer t.close()
 	o.printer.out = s.Out
 	c := &consumer{consumeOptions: o, topic: t}
-	if o.joins() {
+	switch {
+	case o.queue != "":
+		err = c.consumeQueue(ctx)
+	case o.joins():
 		err = c.consumeAsMember(ctx)
-	} else {
+	default:
 		err = c.consumeDirectly(ctx)
 	}
 	if o.printer.escaped {
@@ -124,5 +165,5 @@ func (o *consumeOptions) run(ctx context.Context, s *session.Session, name strin
 	if err == nil && c.printed == 0 {
 		fmt.Fprintln(s.ErrOut, "No records; --follow waits for new ones.")
 	}
-	return t.explain(err, hwv1alpha1.OperationRead, o.group)
+	return t.explain(err, hwv1alpha1.OperationRead, o.groupID())
 }

@@ -135,6 +135,13 @@ func TestInvalidFlagsFailBeforeConnecting(t *testing.T) {
 		"consume t -g g -f -p 0":                "assigns the partitions",
 		"consume t -g g -f --group-protocol=v2": "classic or consumer",
 		"consume t --group-protocol=consumer":   "needs --group and --follow",
+		"consume t --ack reject":                "needs --queue",
+		"consume t --queue=":                    "needs the name",
+		"consume t --queue q -g g":              "combined with --group",
+		"consume t --queue q --tail 1":          "combined with --tail",
+		"consume t --queue q --ack renew":       "accept, release or reject",
+		"consume t --queue q --ack release -c2": "needs --count 1",
+		"consume t --queue q --ack reject":      "needs --count,",
 	} {
 		s := session.New("highwater", genericiooptions.IOStreams{Out: io.Discard, ErrOut: io.Discard})
 		root := &cobra.Command{SilenceErrors: true, SilenceUsage: true}

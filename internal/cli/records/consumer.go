@@ -56,7 +56,10 @@ func (c *consumer) poll(ctx context.Context, client *kgo.Client) ([]*kgo.Record,
 			}
 		case kerr.IsRetriable(err) && !errors.Is(err, kerr.CorruptMessage):
 		case errors.Is(err, kerr.InconsistentGroupProtocol), errors.Is(err, kerr.InvalidGroupID), errors.Is(err, kerr.GroupIDNotFound):
-			return nil, fmt.Errorf("join group %q: %w", c.group, err)
+			_, _, otherKind := c.findGroup(ctx)
+			return nil, cmp.Or(otherKind, fmt.Errorf("join group %q: %w", c.groupID(), err))
+		case c.queue != "" && errors.As(err, new(*kgo.ErrGroupSession)) && errors.As(err, new(*kerr.Error)):
+			return nil, fmt.Errorf("join share group %q: %w", c.queue, err)
 		case errors.As(err, new(*kgo.ErrGroupSession)), errors.As(err, new(*kgo.ErrDataLoss)):
 			fmt.Fprintln(c.topic.session.ErrOut, "warning:", session.Text(err.Error())) // The client recovers from these.
 		default:
@@ -64,6 +67,25 @@ func (c *consumer) poll(ctx context.Context, client *kgo.Client) ([]*kgo.Record,
 		}
 	}
 	return fetches.Records(), ctx.Err()
+}
+
+// emptyGroup is the state of a group without members.
+const emptyGroup = "Empty"
+
+// findGroup looks up the group of --group or --queue, and fails if it is of the other kind. The list may be partial, in
+// which case the coordinator still rejects what does not suit the group.
+func (c *consumer) findGroup(ctx context.Context) (group kadm.ListedGroup, found bool, err error) {
+	ctx, cancel := c.topic.session.WithTimeout(ctx)
+	defer cancel()
+	listed, _ := c.topic.admin.ListGroups(ctx)
+	group, found = listed[c.groupID()]
+	switch shares := group.GroupType == session.ShareGroupType; {
+	case found && shares && c.queue == "":
+		err = fmt.Errorf("group %q is a share group; use --queue instead of --group", c.group)
+	case found && !shares && c.queue != "":
+		err = fmt.Errorf("group %q is a consumer group; use --group instead of --queue", c.queue)
+	}
+	return group, found, err
 }
 
 // print prints as many of records as --count allows, and returns those.

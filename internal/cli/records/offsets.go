@@ -99,9 +99,9 @@ func (c *consumer) committedOffsets(ctx context.Context) (kadm.OffsetResponses, 
 	if err = cmp.Or(err, offsets.Error()); err != nil && !errors.Is(err, kerr.GroupIDNotFound) {
 		return nil, fmt.Errorf("read the offsets of group %q: %w\n%s", c.group, err, c.topic.statusHint())
 	}
-	// If the coordinator is missing from a partial list, it still rejects the commit.
-	listed, _ := c.topic.admin.ListGroups(ctx)
-	if group, ok := listed[c.group]; ok && group.State != "Empty" {
+	if group, found, err := c.findGroup(ctx); err != nil {
+		return nil, err
+	} else if found && group.State != emptyGroup {
 		return nil, fmt.Errorf("group %q has members; add --follow to join them, or omit --group to leave its offsets unchanged", c.group)
 	}
 	return offsets, nil

@@ -1,0 +1,78 @@
+package groups
+
+import (
+	"context"
+	"errors"
+	"maps"
+	"net/url"
+	"slices"
+
+	"github.com/twmb/franz-go/pkg/kadm"
+	"github.com/twmb/franz-go/pkg/kgo"
+
+	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
+	"github.com/highwater-io/highwater/internal/cli/session"
+	"github.com/highwater-io/highwater/internal/nodeapi"
+)
+
+// queueObservation holds the brokers' responses. A group or topic is missing from a map if its request failed.
+type queueObservation struct {
+	listing
+	described kadm.DescribedShareGroups
+	offsets   kadm.DescribedShareGroupsOffsets
+	topics    kadm.TopicDetails
+	// leaders responded to the viewer, not to the client's principal. They may add only to the partitions in offsets.
+	leaders map[int32]session.NodeResult[nodeapi.QueueList]
+}
+
+// collectQueues observes the share group in names, or all share groups if names is empty.
+func collectQueues(
+	ctx context.Context, c *session.Cluster, client *kgo.Client, names []string,
+) (*queueObservation, error) {
+	if err := c.CheckQueues(ctx, client); err != nil {
+		return nil, err
+	}
+	admin := kadm.NewClient(client)
+	o := &queueObservation{described: kadm.DescribedShareGroups{}, offsets: kadm.DescribedShareGroupsOffsets{}}
+	if err := o.list(ctx, admin, shareGroups, names); err != nil {
+		return nil, err
+	}
+	for batch := range slices.Chunk(o.listed.Groups(), groupsPerRequest) {
+		o.withoutDenied(hwv1alpha1.ResourceGroup, batch, func(names ...string) error {
+			described, err := admin.DescribeShareGroups(ctx, names...)
+			maps.Copy(o.described, described)
+			if len(names) == 1 && session.DeniedResource(err) == hwv1alpha1.ResourceTopic {
+				o.described[names[0]] = kadm.DescribedShareGroup{Err: errTopicNotAllowed}
+			}
+			return err
+		})
+		o.withoutDenied(hwv1alpha1.ResourceGroup, o.allowedGroups(batch), func(names ...string) error {
+			offsets, err := admin.DescribeShareGroupOffsets(ctx, names...)
+			maps.Copy(o.offsets, offsets)
+			return err
+		})
+	}
+	o.queryLeaders(ctx, c, admin, url.Values{"group": names})
+	if errors.Is(ctx.Err(), context.Canceled) {
+		return nil, ctx.Err()
+	}
+	return o, nil
+}
+
+func (o *queueObservation) queryLeaders(ctx context.Context, c *session.Cluster, admin *kadm.Client, query url.Values) {
+	topics, leaders := map[string]bool{}, map[int32]bool{}
+	for _, group := range o.offsets {
+		for topic := range group.Offsets {
+			topics[topic] = true
+		}
+	}
+	if len(topics) == 0 {
+		return
+	}
+	metadata, _ := admin.Metadata(ctx, slices.Collect(maps.Keys(topics))...) // report names what is missing.
+	o.topics = metadata.Topics
+	o.topics.EachPartition(func(p kadm.PartitionDetail) { leaders[p.Leader] = true })
+	delete(leaders, noLeader)
+	get := session.Getter[nodeapi.QueueList](ctx, c, nodeapi.QueuesPath, query)
+	o.leaders = session.EachNode(ctx, slices.Collect(maps.Keys(leaders)), get)
+}
