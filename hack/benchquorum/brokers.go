@@ -12,6 +12,7 @@ import (
 	"github.com/highwater-io/highwater/internal/testkit/bigcluster"
 	"github.com/highwater-io/highwater/pkg/ident"
 	"github.com/highwater-io/highwater/pkg/metadata"
+	"github.com/highwater-io/highwater/pkg/quorum/controller"
 	"github.com/highwater-io/highwater/test/nodes"
 )
 
@@ -84,7 +85,7 @@ func registration(r *metadata.RegisterBrokerRecord) kmsg.Request {
 		listener.Name, listener.Host, listener.Port = e.Name, e.Host, e.Port
 		req.Listeners = append(req.Listeners, listener)
 	}
-	for _, f := range r.Features {
+	for _, f := range controller.SupportedFeatures() { // A new cluster starts with more than the shape lists.
 		feature := kmsg.NewBrokerRegistrationRequestFeature()
 		feature.Name, feature.MinSupportedVersion, feature.MaxSupportedVersion = f.Name, f.MinSupportedVersion, f.MaxSupportedVersion
 		req.Features = append(req.Features, feature)
