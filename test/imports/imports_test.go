@@ -212,7 +212,8 @@ var nodeLayers = map[string][]string{
 	"lifecycle":      {"config", "ctrlclient", "logdir", "loop"},
 	"kraft":          {"config", "ctrlclient", "facts", "logdir", "loop", "recovery"},
 	"replicas":       {"checkpoint", "config", "ctrlclient", "facts", "logdir", "loop", "metric", "replicas/cleaner", "replicas/fetcher", "replicas/host", "replicas/removal", "replicas/throttle", "replicas/workqueue"},
-	"kafkaapi":       {"tiering", "config", "ctrlclient", "fetchtag", "loop", "metric", "replicas", "quota", "sequence"},
+	"queues":         {"loop", "metric", "replicas", "tiering"},
+	"kafkaapi":       {"queues", "tiering", "config", "ctrlclient", "fetchtag", "loop", "metric", "replicas", "quota", "sequence"},
 	"mirrors":        {"coordinator", "loop", "mirrors/source", "replicas"},
 	"mirrors/source": {},
 	"tiering":        {"loop"},
@@ -375,7 +376,7 @@ func TestCoresImportNothingThatMovesByItself(t *testing.T) {
 	for _, p := range list(t) {
 		path := strings.TrimPrefix(p.ImportPath, module)
 		switch {
-		case within(path, "pkg/quorum/raft"), within(path, "pkg/quorum/controller"), within(path, "pkg/replication"), path == "internal/mirror", path == "internal/membudget/ledger", path == "pkg/epoch", path == "internal/kafka/logposition", path == "pkg/metadata":
+		case within(path, "pkg/quorum/raft"), within(path, "pkg/quorum/controller"), within(path, "pkg/replication"), path == "internal/mirror", path == "internal/share", path == "internal/membudget/ledger", path == "pkg/epoch", path == "internal/kafka/logposition", path == "pkg/metadata":
 			for _, imported := range p.Imports {
 				if forbidden[imported] {
 					t.Errorf("%s imports %s", path, imported)
