@@ -112,7 +112,7 @@ docs-site: ## Build the documentation site in out/site; needs Python and npm.
 ##@ Faults, compatibility and speed
 
 .PHONY: sim
-sim: ## Simulate quorums, clusters, groups, transactions, mirrors and tiers under faults; SEED=n MUTANTS=1.
+sim: ## Simulate quorums, clusters, groups, transactions, queues, mirrors and tiers under faults; SEED=n MUTANTS=1.
 	go build -o $(BIN)/proofs/sim ./test/sim
 	$(BIN)/proofs/sim $(if $(MUTANTS),-mutants) -seed=$(SEED) $(SIM_ARGS)
 

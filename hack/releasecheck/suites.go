@@ -51,7 +51,7 @@ func suites() []suite {
 	sim, crashLog := []string{"test/sim"}, []string{"test/crashlog"}
 	withNode := func(program string) []string { return []string{program, "cmd/node"} }
 	// From 1,000 schedules on, the simulator requires every rare event to occur.
-	const fewSchedules = "-quorum=900 -isr=500 -groups=200 -transactions=200 -mirrors=200 -tier=200"
+	const fewSchedules = "-quorum=900 -isr=500 -groups=200 -transactions=200 -queues=200 -mirrors=200 -tier=200"
 	list := []suite{
 		{Name: "lint"},
 		{Name: "lint-workflows"},

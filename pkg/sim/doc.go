@@ -29,6 +29,14 @@
 // TxnOffsetCommit, and a repeated marker that the coordinator epoch does not fence. TV2 receives them all. A batch may
 // be duplicated only if its original was deleted before the retry.
 //
+// # Queues
+//
+// The invariants are in queue_ledger.go. One share group consumes one partition, under the cluster's faults except
+// corrupt segments and unclean elections. The schedules add deposed leaders that still reach their clients, delayed
+// requests, poison records, a failing dead-letter topic and offset resets. Consumers crash, stall, renew, release and
+// reject. queue_leader.go models pkg/node/internal/queues, without waiting fetches, session epochs and memory limits.
+// The partition has no transactions, and the group's config does not change.
+//
 // # Mirrors and tiered storage
 //
 // The invariants are in mirror_check.go, tier_check.go and tier_points.go. Both kinds model the controller and the

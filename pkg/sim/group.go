@@ -111,9 +111,8 @@ func newGroupSim(o GroupOptions) *groupSim {
 	cluster := newISRSim(ISROptions{Seed: o.Seed, Skip: skip, Verbose: o.Verbose})
 	d := NewDice(o.Seed, groupStream)
 	s := &groupSim{isrSim: cluster, dice: d, clients: NewNetwork(cluster.w, Calm), loaded: make([]int, len(cluster.parts))}
-	cluster.groups = s
 	for _, p := range s.parts {
-		p.newMachine = s.newMachine
+		p.newMachine, p.committed = s.newMachine, func() { s.committed(p) }
 	}
 
 	// A rebalance takes several writes, so faults are rarer than in an ISR schedule, and the schedule is longer.

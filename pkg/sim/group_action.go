@@ -28,7 +28,7 @@ var groupActions = []choice[func(s *groupSim, d Dice, m *groupMember)]{
 	{6, "", func(s *groupSim, d Dice, _ *groupMember) { s.growTopic(d) }},
 	{4, "", func(_ *groupSim, _ Dice, m *groupMember) { m.commitAsOutsider() }},
 	{4, "", func(s *groupSim, _ Dice, m *groupMember) { s.evict(m) }},
-	{3, "", func(s *groupSim, d Dice, m *groupMember) { s.fillMemory(d, m.app) }},
+	{3, "", func(s *groupSim, d Dice, m *groupMember) { s.fillMemory(d, m.app.log, groupSession) }},
 }
 
 // act plays a planned proposal: a request to the controller, or something that happens to a member.
@@ -84,15 +84,6 @@ func (s *groupSim) evict(m *groupMember) {
 			}
 		},
 	}.send(m)
-}
-
-// fillMemory denies memory to a group's coordinator for a while.
-func (s *groupSim) fillMemory(d Dice, app *groupApp) {
-	if c := s.activeShard(app.log); c != nil {
-		s.w.Trace("node %d has no memory left for partition %d", c.n.id, c.p.index)
-		c.memory.full = true
-		s.w.After(d.Between(0, groupSession), func() { c.memory.full = false })
-	}
 }
 
 // resubscribe changes the topics of a dynamic member. A static classic member that restarts with other topics causes no

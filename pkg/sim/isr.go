@@ -50,6 +50,7 @@ type ISRReport struct {
 
 const (
 	isrHealTime     = 20 * time.Second
+	clientHealTime  = 40 * time.Second
 	isrLagTime      = time.Second
 	isrSession      = 1500 * time.Millisecond
 	isrHeartbeat    = 300 * time.Millisecond
@@ -89,6 +90,8 @@ type isrPartition struct {
 	asked ident.Instant
 	// newMachine is set if the partition's leader runs a coordinator.
 	newMachine func(*shard) shardMachine
+	// committed, unless it is nil, is called when check.truth may have grown.
+	committed func()
 }
 
 // isrSim is one cluster: nodes that hold replicas and are members of the metadata quorum, with a controller in each
@@ -116,8 +119,6 @@ type isrSim struct {
 	flush      isrFlush
 	ambush     isrAmbush
 	lastStream fetchstream.ID
-	// groups is set if the partitions are the logs of group coordinators, which replace the producers and consumers.
-	groups *groupSim
 	// txns is set if transactional producers replace the producers, and the consumers are read_committed.
 	txns        *txnSim
 	shardCounts shardCounts

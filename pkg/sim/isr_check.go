@@ -249,7 +249,7 @@ func (c *isrChecker) parse(r *isrReplica, l *isrLog, data []byte) bool {
 				c.s.fail("Disk: node %d: record at offset %d, want %d: %v", n.id, rec.Offset, len(l.entries), err)
 				return true
 			}
-			e := isrEntry{value: c.s.valueOf(h, rec), epoch: h.LeaderEpoch, before: -1}
+			e := isrEntry{value: c.s.valueOf(c.p, h, rec), epoch: h.LeaderEpoch, before: -1}
 			if i := len(l.entries); i > 0 && (!c.p.unclean || !c.s.shortened(c.p)) {
 				e.before = l.entries[i-1].epoch
 			}
@@ -331,8 +331,8 @@ func (c *isrChecker) commit(l *isrLog, hw ident.Offset) {
 			c.seen[e.value] = offset
 		}
 	}
-	if c.s.groups != nil {
-		c.s.groups.committed(c.p)
+	if c.p.committed != nil {
+		c.p.committed()
 	}
 	if c.s.txns != nil {
 		c.s.txns.committed(c.p)
@@ -451,7 +451,7 @@ func (c *isrChecker) read(n *isrNode, from ident.Offset, records []byte) {
 			return // the client sees it, and asks again
 		}
 		for rec, err := range batch.Records(one) {
-			if at := int(rec.Offset); err != nil || !c.committedAs(rec.Offset, c.s.valueOf(h, rec)) && (!c.p.unclean || rec.Offset >= from) {
+			if at := int(rec.Offset); err != nil || !c.committedAs(rec.Offset, c.s.valueOf(c.p, h, rec)) && (!c.p.unclean || rec.Offset >= from) {
 				c.s.fail("ConsistentRead: a consumer read %q at offset %d from node %d; committed are %d records (%v)", rec.Value, at, n.id, len(c.truth), err)
 				return
 			}

@@ -101,13 +101,19 @@ func (c *isrChecker) gap(n *isrNode, l *isrLog, upTo ident.Offset) {
 		}
 		if c.s.txns != nil {
 			c.s.txns.observe(c.p, n, o, false)
-		} else if key := string(c.s.keyOf(c.p, c.truth[o].value)); c.last[key] <= o && !c.s.isTombstone(c.p, c.truth[o].value) {
-			c.s.fail("Compaction: node %d: the record %v at %d is gone, the last one of %s", n.id, c.truth[o], o, key)
+		} else if !c.compactable(o) {
+			c.s.fail("Compaction: node %d: the record %v at %d is gone, the last one of its key", n.id, c.truth[o], o)
 			return
 		}
 		c.s.counts.Gone++
 		l.entries = append(l.entries, c.truth[o])
 	}
+}
+
+// compactable reports whether a committed record is a tombstone, or a later one has its key.
+func (c *isrChecker) compactable(o ident.Offset) bool {
+	value := c.truth[o].value
+	return c.last[string(c.s.keyOf(c.p, value))] > o || c.s.isTombstone(c.p, value)
 }
 
 // highestStart is the highest log start of the running replicas.
@@ -132,7 +138,7 @@ func (c *isrChecker) table(r *isrReplica, from ident.Offset) (table map[string]i
 		for rec, err := range batch.Records(one) {
 			switch {
 			case err == nil && rec.Offset < from:
-			case err != nil || !c.committedAs(rec.Offset, c.s.valueOf(h, rec)):
+			case err != nil || !c.committedAs(rec.Offset, c.s.valueOf(c.p, h, rec)):
 				return nil, false
 			case rec.Value == nil:
 				delete(table, string(rec.Key))

@@ -125,10 +125,13 @@ func (s *isrSim) cut(d Dice, n *isrNode) {
 
 // isolate cuts a node off from all others, but not from the clients.
 func (s *isrSim) isolate(d Dice, n *isrNode) {
+	s.isolateIn(d.Between(100*time.Millisecond, 3*time.Second), n, s.networks()...)
+}
+
+func (s *isrSim) isolateIn(back time.Duration, n *isrNode, networks ...*Network) {
 	s.counts.Cuts++
 	s.w.Trace("node %d cut off", n.id)
-	back := d.Between(100*time.Millisecond, 3*time.Second)
-	for _, net := range s.networks() {
+	for _, net := range networks {
 		for _, other := range s.nodes {
 			if other != n {
 				net.CutBoth(n.id, other.id)

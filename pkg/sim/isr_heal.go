@@ -3,6 +3,7 @@ package sim
 import (
 	"fmt"
 	"slices"
+	"time"
 
 	"github.com/highwater-io/highwater/pkg/ident"
 	"github.com/highwater-io/highwater/pkg/metadata"
@@ -208,4 +209,18 @@ func metadataOf(p *metadata.Partition, minISR int) replication.MetadataChanged {
 		Leader: p.Leader, LeaderEpoch: p.LeaderEpoch, PartitionEpoch: p.PartitionEpoch,
 		Replicas: p.Replicas, ISR: p.ISR, ELR: p.ELR, Recovering: p.RecoveryState == metadata.Recovering, Lost: lost, MinISR: minISR,
 	}
+}
+
+// await runs until missing returns "", and violates an invariant if that takes too long. It returns false after a violation.
+func (s *isrSim) await(invariant string, missing func() string) bool {
+	for deadline := s.w.Now().Add(clientHealTime); s.violation() == ""; s.w.Run(s.w.Now().Add(100 * time.Millisecond)) {
+		what := missing()
+		if what == "" {
+			return true
+		}
+		if s.w.Now() > deadline {
+			s.fail("%s: after %v without faults: %s%s", invariant, clientHealTime, what, s.describe())
+		}
+	}
+	return false
 }

@@ -245,3 +245,18 @@ func (n *isrNode) endAfter(d Dice, wait time.Duration) {
 		n.restartAfter(d.Between(isrHeartbeat, isrSession))
 	})
 }
+
+// moveLeader makes a partition's second replica the preferred one and elects it. Unlike a crash, that leaves the old leader's
+// requests in flight, and takes no time.
+func (s *isrSim) moveLeader(d Dice, p *isrPartition) {
+	state := s.partition(p)
+	if !s.mayFail() || state.Reassigning() {
+		return
+	}
+	var order []int32
+	for i := range state.Replicas {
+		order = append(order, int32(state.Replicas[(i+1)%len(state.Replicas)]))
+	}
+	s.alterAssignment(d, p, order)
+	s.w.After(150*time.Millisecond, func() { s.elect(d, p, 0) })
+}

@@ -47,7 +47,7 @@ func (s *isrSim) keyOf(p *isrPartition, value string) []byte {
 	if !s.compact(p) {
 		return nil
 	}
-	if s.groups != nil {
+	if p.newMachine != nil {
 		key, _ := splitRecord(value)
 		return key
 	}
@@ -58,7 +58,7 @@ func (s *isrSim) keyOf(p *isrPartition, value string) []byte {
 
 // isTombstone reports whether the record of a value deletes its key.
 func (s *isrSim) isTombstone(p *isrPartition, value string) bool {
-	if s.groups != nil {
+	if p.newMachine != nil {
 		_, content := splitRecord(value)
 		return len(content) == 0
 	}
@@ -75,11 +75,11 @@ func (s *isrSim) appendValue(b *batch.Builder, p *isrPartition, value string) {
 }
 
 // valueOf is what the checker remembers of a record.
-func (s *isrSim) valueOf(h batch.Header, r batch.Record) string {
+func (s *isrSim) valueOf(p *isrPartition, h batch.Header, r batch.Record) string {
 	switch {
 	case s.txns != nil:
 		return joinBatchRecord(h, r)
-	case s.groups != nil:
+	case p.newMachine != nil:
 		return joinRecord(r)
 	case r.Value == nil && len(r.Headers) > 0:
 		return string(r.Headers[0].Value)

@@ -294,3 +294,12 @@ func (c *shard) deposed() bool {
 	truth := c.p.check.truth
 	return len(truth) > 0 && truth[len(truth)-1].epoch > c.epoch
 }
+
+// fillMemory denies memory to a partition's coordinator for up to limit.
+func (s *isrSim) fillMemory(d Dice, p *isrPartition, limit time.Duration) {
+	if c := s.activeShard(p); c != nil {
+		s.w.Trace("node %d has no memory left for partition %d", c.n.id, c.p.index)
+		c.memory.full = true
+		s.w.After(d.Between(0, limit), func() { c.memory.full = false })
+	}
+}

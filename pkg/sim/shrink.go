@@ -108,6 +108,15 @@ func ShrinkTransactions(opts TransactionOptions, runs int) (TransactionOptions, 
 	return opts, RunTransactions(opts)
 }
 
+// ShrinkQueues is ShrinkQuorum for a schedule of a share group.
+func ShrinkQueues(opts QueueOptions, runs int) (QueueOptions, QueueReport) {
+	opts.Skip = shrink(opts.Skip, runs, &newQueueSim(opts).plan.schedule, func(skip Skip) Report {
+		return RunQueues(QueueOptions{Seed: opts.Seed, Skip: skip}).Report
+	})
+	opts.Verbose = true
+	return opts, RunQueues(opts)
+}
+
 // ReplayTransactions is ReplayQuorum for a schedule of transactions.
 func ReplayTransactions(o TransactionOptions) string {
 	return replay("-replay-transactions", o.Seed, "-skip", o.Skip.String())

@@ -42,7 +42,6 @@ type TransactionCounts struct {
 func (c *TransactionCounts) Add(o TransactionCounts) { addCounts(c, o) }
 
 const (
-	txnHealTime = 40 * time.Second
 	txnAppCount = 4
 	// txnGroup is the group of all applications, and txnInput their input topic. That exists only in metadata: the record at
 	// each offset is its number.
@@ -221,18 +220,4 @@ func (s *txnSim) finish() {
 	for _, n := range s.nodes {
 		n.closeShards()
 	}
-}
-
-// await runs until missing returns "", and violates an invariant if that takes too long. It returns false after a violation.
-func (s *txnSim) await(invariant string, missing func() string) bool {
-	for deadline := s.w.Now().Add(txnHealTime); s.violation() == ""; s.w.Run(s.w.Now().Add(100 * time.Millisecond)) {
-		what := missing()
-		if what == "" {
-			return true
-		}
-		if s.w.Now() > deadline {
-			s.fail("%s: after %v without faults: %s%s", invariant, txnHealTime, what, s.describe())
-		}
-	}
-	return false
 }

@@ -14,7 +14,7 @@ var txnActions = []choice[func(s *txnSim, d Dice, p *txnProcess)]{
 	{10, "", func(s *txnSim, _ Dice, p *txnProcess) { s.replaceProcess(p) }},
 	{4, "", func(s *txnSim, d Dice, _ *txnProcess) { s.changeLevel(d) }},
 	{10, "", func(s *txnSim, d Dice, _ *txnProcess) { s.moveLeader(d, s.parts[d.IntN(len(s.parts))]) }},
-	{2, "", func(s *txnSim, d Dice, p *txnProcess) { s.fillMemory(d, p.app) }},
+	{2, "", func(s *txnSim, d Dice, p *txnProcess) { s.fillMemory(d, p.app.log, 500*time.Millisecond) }},
 	{4, traitClocks, func(s *txnSim, d Dice, p *txnProcess) {
 		if n := s.leaderOf([]*isrPartition{p.app.log, s.offsets}[d.IntN(2)]); n != nil && s.mayFail() {
 			s.q.disturbClock(d, n.meta)
@@ -57,28 +57,4 @@ func (s *txnSim) changeLevel(d Dice) {
 			s.tally.LevelChanges++
 		}
 	})
-}
-
-// moveLeader makes a partition's second replica the preferred one and elects it. Unlike a crash, that leaves the old leader's
-// requests in flight, and takes no time.
-func (s *txnSim) moveLeader(d Dice, p *isrPartition) {
-	state := s.partition(p)
-	if !s.mayFail() || state.Reassigning() {
-		return
-	}
-	var order []int32
-	for i := range state.Replicas {
-		order = append(order, int32(state.Replicas[(i+1)%len(state.Replicas)]))
-	}
-	s.alterAssignment(d, p, order)
-	s.w.After(150*time.Millisecond, func() { s.elect(d, p, 0) })
-}
-
-// fillMemory denies memory to an application's coordinator for a while.
-func (s *txnSim) fillMemory(d Dice, app *txnApp) {
-	if c := s.activeShard(app.log); c != nil {
-		s.w.Trace("node %d has no memory left for partition %d", c.n.id, c.p.index)
-		c.memory.full = true
-		s.w.After(d.Between(0, 500*time.Millisecond), func() { c.memory.full = false })
-	}
 }

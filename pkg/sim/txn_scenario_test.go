@@ -57,7 +57,7 @@ func (s *txnScript) holds() {
 
 func (s *txnScript) wait(what string, done func() bool) {
 	s.t.Helper()
-	s.until(txnHealTime, what, done)
+	s.until(clientHealTime, what, done)
 	s.holds()
 }
 

@@ -62,7 +62,7 @@ func (p *proof) hunt(only []string) int {
 	started := time.Now()
 	list := slices.DeleteFunc(mutants(), func(m mutant) bool { return len(only) > 0 && !slices.Contains(only, m.name) })
 	if slices.ContainsFunc(list, func(m mutant) bool { return m.overlay != nil }) {
-		program, remove, err := buildOverlays()
+		program, remove, err := buildOverlays(list...)
 		if err != nil {
 			fmt.Println("sim:", err)
 			return 1

@@ -49,7 +49,7 @@ func (p *proof) catchOverlay(m *overlay, name string) (seed uint64, violation st
 
 // replay prints the trace of one schedule with the mutant, and returns the exit code.
 func (m *overlay) replay(args ...string) int {
-	program, remove, err := buildOverlays()
+	program, remove, err := buildOverlays(mutant{overlay: m})
 	if err != nil {
 		fmt.Fprintln(os.Stderr, "sim:", err)
 		return 2
@@ -67,10 +67,10 @@ func (m *overlay) replay(args ...string) int {
 	return 0
 }
 
-// buildOverlays builds one copy of this program that contains every overlay.
-func buildOverlays() (program string, remove func(), err error) {
+// buildOverlays builds one copy of this program that contains the overlays of some mutants.
+func buildOverlays(list ...mutant) (program string, remove func(), err error) {
 	variants := sourceoverlay.Variants{}
-	for _, m := range mutants() {
+	for _, m := range list {
 		if m.overlay != nil {
 			variants[m.overlay.name] = m.overlay.edits()
 		}

@@ -92,6 +92,18 @@ var simulations = []simulation{
 		},
 	},
 	{
+		name: "queues", replayFlag: "replay-queues", about: "a share group",
+		schedules: 2_000, overlays: queueMutants,
+		run: func(s schedule) result {
+			r := sim.RunQueues(sim.QueueOptions{Seed: s.seed, Skip: s.skip, Verbose: s.verbose})
+			return result{Report: r.Report, counts: countsOf(r.Counts)}
+		},
+		shrink: func(seed uint64, runs int) sim.Skip {
+			small, _ := sim.ShrinkQueues(sim.QueueOptions{Seed: seed}, runs)
+			return small.Skip
+		},
+	},
+	{
 		name: "mirrors", replayFlag: "replay-mirror", about: "a mirror between 2 clusters",
 		schedules: 2_000, overlays: mirrorMutants,
 		run: func(s schedule) result {
