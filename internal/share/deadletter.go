@@ -44,11 +44,11 @@ type Origin struct {
 	Partition    int32
 }
 
-// Headers returns Kafka's headers of a dead letter.
+// Headers returns Kafka's headers of a dead letter. Consumers can tell the causes apart only by Kafka's messages.
 func (o Origin) Headers(l Letter) []batch.RecordHeader {
-	message := "A consumer rejected the record."
+	message := "Offset rejected by client."
 	if l.Exhausted {
-		message = "The record reached the delivery limit."
+		message = "Offset delivery count exceeded the threshold."
 	}
 	header := func(name, value string) batch.RecordHeader {
 		return batch.RecordHeader{Key: "__dlq.errors." + name, Value: []byte(value)}
