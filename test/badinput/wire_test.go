@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"io"
 	"net"
+	"reflect"
 	"strings"
 	"testing"
 	"time"
@@ -150,16 +151,31 @@ func TestUnknownVersionOfApiVersionsIsAnsweredWithWhatIsServed(t *testing.T) {
 	}
 }
 
-func TestShareGroupsAreRejectedWithAnErrorThatClientsDoNotRetry(t *testing.T) {
+func TestDisabledShareGroupsAreRejectedWithAnErrorThatClientsDoNotRetry(t *testing.T) {
 	n := newNode(t)
 	n.start()
-	req := &kmsg.FindCoordinatorRequest{Version: 6, CoordinatorType: 2, CoordinatorKeys: []string{"g"}}
-	decoded, err := n.dial(t).exchange(req).into(kmsg.NewPtrFindCoordinatorResponse())
-	if err != nil {
-		t.Fatal(err)
-	}
-	c := decoded.(*kmsg.FindCoordinatorResponse).Coordinators[0]
-	if c.ErrorCode != kerr.UnsupportedVersion.Code || c.ErrorMessage == nil || !strings.Contains(*c.ErrorMessage, "does not support share groups") {
-		t.Errorf("%+v", c)
+	for remedy, requests := range map[string][]kmsg.Request{
+		"set spec.queues.enabled": {
+			&kmsg.ShareGroupHeartbeatRequest{Version: 1, GroupID: "g", MemberID: "m", SubscribedTopicNames: []string{"t"}},
+			&kmsg.ShareFetchRequest{Version: 2, GroupID: new("g"), MemberID: new("m")},
+			&kmsg.ShareAcknowledgeRequest{Version: 2, GroupID: new("g"), MemberID: new("m"), ShareSessionEpoch: 1},
+			&kmsg.AlterShareGroupOffsetsRequest{GroupID: "g"},
+			&kmsg.DeleteShareGroupOffsetsRequest{GroupID: "g"},
+		},
+		"use the group's coordinator": {
+			&kmsg.FindCoordinatorRequest{Version: 3, CoordinatorType: 2, CoordinatorKey: "g"},
+		},
+	} {
+		for _, request := range requests {
+			response, err := n.dial(t).exchange(request).into(request.ResponseKind())
+			if err != nil {
+				t.Fatal(err)
+			}
+			fields := reflect.ValueOf(response).Elem()
+			code, message := fields.FieldByName("ErrorCode").Int(), fields.FieldByName("ErrorMessage").Elem().String()
+			if code != int64(kerr.UnsupportedVersion.Code) || !strings.Contains(message, remedy) {
+				t.Errorf("%T: got code %d and %q, want UNSUPPORTED_VERSION and %q", request, code, message, remedy)
+			}
+		}
 	}
 }

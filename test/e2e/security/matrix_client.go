@@ -118,6 +118,9 @@ func (c *caller) try(ctx context.Context, p probe) verdict {
 		frame    []byte
 		err      error
 	)
+	if p.prelude != nil {
+		c.try(ctx, send(p.prelude))
+	}
 	if c.conn == nil {
 		err = c.connect(ctx)
 	}

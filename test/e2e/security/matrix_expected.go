@@ -16,8 +16,8 @@ var apiRules = []apiRule{
 	{kmsg.SASLHandshake, "", anyClient, unlisted, unlisted},
 	{kmsg.SASLAuthenticate, "", anyClient, unlisted, unlisted},
 
-	// Records.
-	{kmsg.Produce, "", needs(onTopic("Write")), unlisted, unlisted},
+	// Records. Nodes produce dead letters.
+	{kmsg.Produce, "", needs(onTopic("Write")), anyNode, unlisted},
 	{kmsg.InitProducerID, "", needs(onTopic("Write")).or(onCluster("IdempotentWrite")), unlisted, unlisted}, // KIP-679
 	{kmsg.Fetch, "as consumer", needs(onTopic("Read")), anyNode, noPeer},
 	{kmsg.Fetch, "as follower", noClient, namedNode, noPeer},
@@ -46,10 +46,22 @@ var apiRules = []apiRule{
 	{kmsg.ConsumerGroupDescribe, "", needs(onGroup("Describe")), unlisted, unlisted}, // Kafka's table has Read; its brokers check Describe.
 	{kmsg.DeleteGroups, "", needs(onGroup("Delete")), unlisted, unlisted},
 
+	// Share groups (KIP-932).
+	{kmsg.ShareGroupHeartbeat, "", needs(onGroup("Read"), onTopic("Describe")), unlisted, unlisted},
+	{kmsg.ShareGroupDescribe, "", needs(onGroup("Describe")), unlisted, unlisted},
+	{kmsg.ShareFetch, "", needs(onGroup("Read"), onTopic("Read")), unlisted, unlisted},
+	{kmsg.ShareAcknowledge, "", needs(onGroup("Read"), onTopic("Read")), unlisted, unlisted},
+	{kmsg.DescribeShareGroupOffsets, "", needs(onGroup("Describe"), onTopic("Describe")), unlisted, unlisted},
+	{kmsg.DescribeShareGroupOffsets, "all topics", needs(onGroup("Describe"), onTopic("Describe")), unlisted, unlisted},
+	{kmsg.AlterShareGroupOffsets, "", needs(onGroup("Read"), onTopic("Read")), unlisted, unlisted},
+	{kmsg.DeleteShareGroupOffsets, "", needs(onGroup("Delete"), onTopic("Read")), unlisted, unlisted},
+	{kmsg.ReadShareGroupState, "", notForClients, anyNode, unlisted},
+	{kmsg.WriteShareGroupState, "", notForClients, anyNode, unlisted},
+
 	// Transactions.
 	{kmsg.FindCoordinator, "transactional", needs(onTransaction("Describe")), unlisted, unlisted},
 	{kmsg.InitProducerID, "transactional", needs(onTransaction("Write")), unlisted, unlisted},
-	{kmsg.Produce, "transactional", needs(onTransaction("Write"), onTopic("Write")), unlisted, unlisted},
+	{kmsg.Produce, "transactional", needs(onTransaction("Write"), onTopic("Write")), anyNode, unlisted},
 	{kmsg.AddPartitionsToTxn, "", needs(onTransaction("Write"), onTopic("Write")), unlisted, unlisted},
 	{kmsg.AddPartitionsToTxn, "as broker", needs(onCluster("ClusterAction")), anyNode, unlisted}, // KIP-890
 	{kmsg.AddOffsetsToTxn, "", needs(onTransaction("Write"), onGroup("Read")), unlisted, unlisted},

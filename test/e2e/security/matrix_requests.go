@@ -53,6 +53,7 @@ type scene struct {
 	senderHost   string
 	topicIDs     map[string][16]byte
 	groups       struct{ read, committed, joined, cleared, deleted string }
+	queues       struct{ joined, reset, cleared string }
 	transactions struct{ read, created string }
 	// The batches hold one record each.
 	batch, transactionalBatch []byte
@@ -69,6 +70,8 @@ type probe struct {
 	refusals []*kerr.Error
 	// reveals is text that the response contains only if the request is authorized.
 	reveals string
+	// prelude is sent first, and its outcome is ignored.
+	prelude kmsg.Request
 }
 
 func send(request kmsg.Request, passes ...*kerr.Error) probe {
@@ -78,13 +81,17 @@ func send(request kmsg.Request, passes ...*kerr.Error) probe {
 func (p probe) from(version int16) probe              { p.since = version; return p }
 func (p probe) upTo(version int16) probe              { p.until = version; return p }
 func (p probe) revealing(text string) probe           { p.reveals = text; return p }
+func (p probe) after(request kmsg.Request) probe      { p.prelude = request; return p }
 func (p probe) refusedBy(errors ...*kerr.Error) probe { p.refusals = errors; return p }
 
 // probes returns a request for each of apiRules, by name. Requests for scratch resources really change them. Those
-// that concern the nodes are stale or name an absent node. caller distinguishes the topics that callers create.
+// that concern the nodes are stale or name an absent node. caller distinguishes the callers' topics and sessions.
 func (s scene) probes(caller string) map[string]probe {
 	all := map[string]probe{}
-	for _, area := range []map[string]probe{s.recordProbes(), s.groupProbes(), s.transactionProbes(), s.topicProbes(caller), s.settingProbes(), s.clusterProbes(), s.nodeProbes()} {
+	for _, area := range []map[string]probe{
+		s.recordProbes(), s.groupProbes(), s.queueProbes(caller), s.transactionProbes(), s.topicProbes(caller),
+		s.settingProbes(), s.clusterProbes(), s.nodeProbes(),
+	} {
 		maps.Copy(all, area)
 	}
 	return all

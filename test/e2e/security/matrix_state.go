@@ -17,6 +17,7 @@ import (
 
 	"github.com/highwater-io/highwater/pkg/batch"
 	fw "github.com/highwater-io/highwater/test/e2e/internal/framework"
+	"github.com/highwater-io/highwater/test/workload"
 )
 
 // admin returns a client of the super user.
@@ -57,7 +58,8 @@ func (m *matrix) createResources(ctx context.Context) {
 	m.createTransactions(ctx, cl)
 
 	candidate := 0
-	for _, group := range []*string{&m.groups.read, &m.groups.committed, &m.groups.joined, &m.groups.cleared, &m.groups.deleted} {
+	committing := []*string{&m.groups.read, &m.groups.committed, &m.groups.cleared, &m.groups.deleted}
+	for _, group := range append(committing, &m.groups.joined, &m.queues.joined, &m.queues.reset, &m.queues.cleared) {
 		Eventually(ctx, func() int32 {
 			candidate++
 			*group = fmt.Sprintf("%sgroup-%03d", scratchPrefix, candidate)
@@ -66,11 +68,12 @@ func (m *matrix) createResources(ctx context.Context) {
 			}
 			return -1
 		}).Should(Equal(m.broker))
-		if group != &m.groups.joined {
+		if slices.Contains(committing, group) {
 			offsets := kadm.Offsets{topicRead: {0: {Topic: topicRead, At: 1, LeaderEpoch: -1, Metadata: canary}}}
 			Eventually(ctx, func() error { return admin.CommitAllOffsets(ctx, *group, offsets) }).Should(Succeed())
 		}
 	}
+	m.createQueues(ctx, cl)
 }
 
 const barrierPrefix = "barrier-"
@@ -137,6 +140,8 @@ func (m *matrix) observe(ctx context.Context) map[string]any {
 		"groups":            fw.Must(admin.ListGroups(ctx)).Groups(),
 		"committed offsets": committedBy(m.groups.committed),
 		"deleted offsets":   committedBy(m.groups.cleared),
+		"reset queue":       fw.Must(workload.StartOffsets(ctx, cl, m.queues.reset, topicRead)),
+		"cleared queue":     fw.Must(workload.StartOffsets(ctx, cl, m.queues.cleared, topicRead)),
 		"ACLs":              acls,
 		"SCRAM users":       slices.Sorted(maps.Keys(fw.Must(admin.DescribeUserSCRAMs(ctx)))),
 		"quotas":            len(fw.Must(admin.DescribeClientQuotas(ctx, false, nil))),
