@@ -188,6 +188,31 @@ var probes = map[kmsg.Key]func(probe){
 	},
 	kmsg.DeleteGroups: func(p probe) { p.try(deleteGroups(p.groups()...)) },
 
+	kmsg.ShareGroupHeartbeat: func(p probe) {
+		req := (&shareMember{group: p.fresh("a"), id: "stranger", epoch: 1}).heartbeatRequest()
+		req.SubscribedTopicNames = subset(p.s, p.a.name, p.b.name, p.unknown.name)
+		p.try(req)
+	},
+	kmsg.ShareGroupDescribe: func(p probe) {
+		m := p.s.shareMember(p.s.name("a-share"), "member", p.a, p.b).enter(2)
+		p.try(&kmsg.ShareGroupDescribeRequest{GroupIDs: append(p.groups(), m.group), IncludeAuthorizedOperations: true})
+	},
+	kmsg.ShareFetch: func(p probe) {
+		m := p.s.shareMember(p.emptyShareGroup(), fmt.Sprint(p.round), p.a, p.b)
+		p.try(m.fetchRequest(briefWait))
+	},
+	kmsg.ShareAcknowledge: func(p probe) {
+		m := p.s.shareMember(p.emptyShareGroup(), fmt.Sprint(p.round), p.a, p.b)
+		p.s.must(m.fetchRequest(briefWait))
+		p.try(m.acknowledgeRequest(selection{{p.a, []int32{0}}, {p.b, []int32{0}}}, acks(0, 0, accept)))
+	},
+	kmsg.DescribeShareGroupOffsets: func(p probe) {
+		p.try(describeShareOffsets(p.emptyShareGroup(), p.all()))
+		p.try(describeShareOffsets(p.emptyShareGroup(), nil))
+	},
+	kmsg.AlterShareGroupOffsets:  func(p probe) { p.try(alterShareOffsets(p.emptyShareGroup(), p.all(), 1)) },
+	kmsg.DeleteShareGroupOffsets: func(p probe) { p.try(deleteShareOffsets(p.emptyShareGroup(), p.all())) },
+
 	kmsg.InitProducerID: func(p probe) {
 		p.try(initProducerID(nil, -1, -1))
 		p.try(initTransactions(p.fresh("a"), -1, -1))
@@ -311,6 +336,12 @@ func (p probe) stranger() *classicMember {
 	m := p.s.classicMember(p.a.name, "stranger", p.a.name)
 	m.id, m.generation = "stranger", 1
 	return m
+}
+
+// emptyShareGroup returns a group that has finished the records of a and b.
+func (p probe) emptyShareGroup() string {
+	p.s.must(alterShareOffsets(p.fresh("a"), selection{{p.a, []int32{0}}, {p.b, []int32{0}}}, 2))
+	return p.fresh("a")
 }
 
 func describePartitions(names ...string) *kmsg.DescribeTopicPartitionsRequest {

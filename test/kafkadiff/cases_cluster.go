@@ -80,10 +80,12 @@ func features(s *session) {
 	try("upgrade type 0", to(elr, 1, 0))
 	try("unknown upgrade type", to(elr, 1, 9))
 	try("metadata.version downgrade", to(metadataVersion, 26, safeDowngrade))
-	for _, feature := range []string{elr, "group.version", "share.version"} {
+	for _, feature := range []string{elr, "group.version"} {
 		try(fmt.Sprint(feature, " 0"), to(feature, 0, safeDowngrade))
 		try(fmt.Sprint(feature, " 1"), to(feature, 1, upgrade))
 	}
+	try("share.version 0", to("share.version", 0, safeDowngrade))
+	try("share.version 2", to("share.version", 2, upgrade))
 	for level := range int16(4) {
 		try(fmt.Sprint("upgrade to transaction.version ", level), to("transaction.version", level, upgrade))
 		try(fmt.Sprint("downgrade to transaction.version ", level), to("transaction.version", level, safeDowngrade))

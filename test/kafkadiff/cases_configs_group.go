@@ -9,7 +9,6 @@ func groupConfigValues(s *session) {
 	for _, config := range []string{
 		sessionTimeout + "=44999", sessionTimeout + "=45000", sessionTimeout + "= 60000 ", sessionTimeout + "=60001", sessionTimeout + "=x", sessionTimeout + "=",
 		heartbeatInterval + "=4999", heartbeatInterval + "=15000", heartbeatInterval + "=15001", sessionTimeout, "unknown=1", "retention.ms=1",
-		"share.auto.offset.reset=earliest",
 	} {
 		s.alter(config, validateOnly(incrementalAlter(groupResource, g, change(config))))
 	}

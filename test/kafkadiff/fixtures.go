@@ -27,6 +27,9 @@ func prepareCluster(s *session) {
 		create.Topics = append(create.Topics, newTopic(barrierTopic(slot), 1, 1))
 	}
 	s.must(create)
+	shares := []kmsg.UpdateFeaturesRequestFeatureUpdate{s.server.shareFeature}
+	shares[0].UpgradeType = 1
+	s.must(&kmsg.UpdateFeaturesRequest{TimeoutMillis: timeoutMillis, FeatureUpdates: shares})
 	s.until("a producer id", func() bool { return s.send(initProducerID(nil, -1, -1)).(*kmsg.InitProducerIDResponse).ErrorCode == 0 })
 	// These names cover all 50 partitions of a coordinator's topic.
 	var names []string
@@ -49,6 +52,7 @@ func prepareCluster(s *session) {
 		})
 	})
 	s.settle()
+	s.shareMember(s.name("first"), "a", topic{name: barrierTopic(0)}).enter(1) // Kafka creates its share coordinator
 }
 
 // settle waits until the broker has applied all metadata changes that the controller has acknowledged. It changes a config

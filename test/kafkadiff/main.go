@@ -76,6 +76,11 @@ func diff(ctx context.Context, o options, listed []listing, dir string) error {
 			continue
 		}
 		selected := slices.DeleteFunc(scenarios(), func(s scenario) bool { return s.secured != v.secured || s.tiered != v.tiered })
+		if o.only != v && !slices.ContainsFunc(selected, func(s scenario) bool {
+			return s.generic || slices.ContainsFunc(s.keys, o.apis.selects)
+		}) {
+			continue
+		}
 		var err error
 		if servers, err = startServers(ctx, o.bin, filepath.Join(dir, fmt.Sprint("pair-", i+1)), v); err != nil {
 			return err

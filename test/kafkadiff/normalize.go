@@ -19,8 +19,8 @@ import (
 // prefixFormat, with the index of a run, starts the names of its topics and groups.
 const prefixFormat = "kd%04d-"
 
-// foreign matches the quoted names that other runs have created.
-var foreign = regexp.MustCompile(`^"kd\d{4}-`)
+// foreign matches the quoted names that other runs have created, and the topic in which only Kafka stores share groups.
+var foreign = regexp.MustCompile(`^"(kd\d{4}-|__share_group_state")`)
 
 // normalizer converts the messages of one session to values that are equal on 2 servers that behave alike.
 //
@@ -68,7 +68,7 @@ func (n *normalizer) message(m any) *value { return n.convert("", "", reflect.Va
 
 // ignored reports whether a field is free text or, like the version of a request or response, not in the message's body.
 func ignored(owner, field string) bool {
-	return field == "ErrorMessage" || field == "Documentation" ||
+	return strings.HasSuffix(field, "ErrorMessage") || field == "Documentation" ||
 		field == "Version" && (strings.HasSuffix(owner, "Request") || strings.HasSuffix(owner, "Response"))
 }
 
@@ -80,7 +80,12 @@ func (n *normalizer) convert(owner, field string, v reflect.Value) *value {
 	case [16]byte:
 		return leaf(n.id(x))
 	case []byte:
+		if owner == "ShareFetchResponseTopicPartition" {
+			return n.batches(x)
+		}
 		return n.blob(field, x)
+	case []acquiredRange:
+		return leaf(formatAcquired(x))
 	case kmsg.FetchResponseTopicPartition:
 		v = reflect.ValueOf(withoutLaterAborts(x))
 	case []int32:
@@ -88,7 +93,7 @@ func (n *normalizer) convert(owner, field string, v reflect.Value) *value {
 			return n.partitionSet(x)
 		}
 	case []string:
-		if x != nil && field == "SubscribedTopics" {
+		if x != nil && strings.HasPrefix(field, "SubscribedTopic") {
 			v = reflect.ValueOf(slices.Sorted(slices.Values(x)))
 		}
 	}
@@ -192,8 +197,8 @@ func mergeTopics(entries []child) []child {
 
 // identityFields name a list element. The first one that has a value counts.
 var identityFields = []string{
-	".Topic", ".TopicID", ".Partition", ".Group", ".MemberID", ".InstanceID", ".Key", ".ResourceName", ".Name", ".Feature", ".ApiKey",
-	".NodeID", ".ReplicaID", ".TransactionalID", ".ProducerID",
+	".Topic", ".TopicID", ".Partition", ".Group", ".GroupID", ".MemberID", ".InstanceID", ".Key", ".ResourceName",
+	".Name", ".Feature", ".ApiKey", ".NodeID", ".ReplicaID", ".TransactionalID", ".ProducerID",
 }
 
 func identity(element *value) string {
@@ -286,6 +291,8 @@ func (n *normalizer) number(owner, field string, x int64) string {
 		return apiName(kmsg.Key(x))
 	case x > 0 && strings.HasPrefix(owner, "ConsumerGroup") && strings.HasSuffix(field, "Epoch"):
 		return strconv.FormatInt(x-n.epochShift, 10)
+	case x > 0 && strings.HasPrefix(owner, "ShareGroup") && strings.HasSuffix(field, "Epoch"):
+		return "<positive>" // Kafka starts further epochs while it initializes partitions
 	case field == "Port":
 		return cmp.Or(n.ports[text], text)
 	case field == "ProducerID" && x >= 0:

@@ -128,5 +128,6 @@ func (e *executor) run(ctx context.Context, r *scenarioRun, index int) {
 func scenarios() []scenario {
 	return slices.Concat(framingScenarios, saslScenarios, produceScenarios, fetchScenarios, offsetScenarios, metadataScenarios, topicScenarios,
 		configScenarios, quotaScenarios, scramScenarios, clusterScenarios, classicScenarios, commitScenarios, consumerScenarios, aclScenarios, authenticationScenarios, authorizationScenarios,
-		transactionScenarios, transactionalRecordScenarios, transactionalOffsetScenarios, tieringScenarios)
+		transactionScenarios, transactionalRecordScenarios, transactionalOffsetScenarios, tieringScenarios,
+		shareGroupScenarios, shareRecordScenarios)
 }

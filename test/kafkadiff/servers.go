@@ -12,6 +12,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/highwater-io/highwater/internal/procs"
+	"github.com/highwater-io/highwater/internal/share"
 	"github.com/highwater-io/highwater/internal/testkit/kafkacluster"
 	"github.com/highwater-io/highwater/internal/testkit/wait"
 	"github.com/highwater-io/highwater/test/nodes"
@@ -31,6 +32,8 @@ type server struct {
 	epochShift int64
 	// regexEpochs is how many more epochs a group takes to resolve its first regex.
 	regexEpochs int64
+	// shareFeature enables share groups with dead letters.
+	shareFeature kmsg.UpdateFeaturesRequestFeatureUpdate
 	// verifying is held by requests that may have the broker verify a transaction; see isolate.
 	verifying sync.RWMutex
 }
@@ -77,6 +80,7 @@ func (p pair) stop() {
 func startHighwater(cluster *nodes.Cluster, dir string, v variant) (s *server, err error) {
 	n := cluster.Voters[0]
 	s = &server{name: "Highwater", client: n.External, controller: n.Controller, log: n.Log()}
+	s.shareFeature.Feature, s.shareFeature.MaxVersionLevel = share.Feature, share.Level
 	if v.secured {
 		cluster.EnforceACLs()
 		if s.sasl, err = n.AddListener("SASL", "mechanism="+scramMechanism); err != nil {
@@ -102,6 +106,9 @@ func startHighwater(cluster *nodes.Cluster, dir string, v variant) (s *server, e
 const kafkaProperties = `transaction.abort.timed.out.transaction.cleanup.interval.ms=200
 group.consumer.assignment.interval.ms=0
 group.consumer.assignor.offload.enable=false
+group.share.assignment.interval.ms=0
+group.share.assignor.offload.enable=false
+share.coordinator.state.topic.num.partitions=1
 `
 
 const securedKafkaProperties = kafkacluster.Authorizer + `sasl.enabled.mechanisms=SCRAM-SHA-256
@@ -135,6 +142,7 @@ func startKafka(ctx context.Context, addresses *nodes.Addresses, dir string, v v
 		name: "Kafka", log: n.Log(), epochShift: 1, regexEpochs: 1,
 		client: n.Addresses["EXTERNAL"], controller: n.Addresses["CONTROLLER"], sasl: n.Addresses["SASL"],
 	}
+	s.shareFeature.Feature, s.shareFeature.MaxVersionLevel = "share.version", 2
 	err = n.Format(ctx, nodes.ClusterID.String(),
 		"--initial-controllers", fmt.Sprintf("%d@%s:%s", nodeID, s.controller, nodes.Directory(nodeID)),
 		"--release-version", "4.1-IV1")
