@@ -66,7 +66,7 @@ func (l *live) CommitRestored(ctx context.Context, broker ident.NodeID, topic id
 	}
 	if half := len(offsets) / 2; len(body) > nodeapi.MaxRestoredCommitBytes && half > 0 {
 		first, err := l.CommitRestored(ctx, broker, topic, offsets[:half])
-		if err != nil || first.Coordinator != nil || first.Active {
+		if err != nil || first.Coordinator != nil || first.Active || first.Incompatible {
 			return first, err
 		}
 		result, err = l.CommitRestored(ctx, broker, topic, offsets[half:])

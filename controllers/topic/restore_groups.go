@@ -30,6 +30,8 @@ type groupsProgress struct {
 	active, differing []string
 	// oversized has the groups with an offset that is skipped, because no request can hold it.
 	oversized []string
+	// incompatible has the groups that are skipped, because they cannot have their type in this cluster.
+	incompatible []string
 }
 
 // groupRestore commits the group offsets of one restored topic, in rounds outside the reconciliation. It is only in memory:
@@ -44,19 +46,20 @@ type groupRestore struct {
 	retryAt time.Time
 
 	// Only the running round uses the remaining fields.
-	rounds    int
-	unread    []int32
-	waiting   map[string][]nodeapi.RestoredOffset
-	active    map[string]bool
-	differing map[string]bool
-	oversized map[string]bool
+	rounds       int
+	unread       []int32
+	waiting      map[string][]nodeapi.RestoredOffset
+	active       map[string]bool
+	differing    map[string]bool
+	oversized    map[string]bool
+	incompatible map[string]bool
 }
 
 func newGroupRestore(topic ident.UUID, sourcePartitions int32) *groupRestore {
 	g := &groupRestore{
 		topic: topic, progress: groupsProgress{pending: sourcePartitions > 0},
 		waiting: map[string][]nodeapi.RestoredOffset{}, active: map[string]bool{}, differing: map[string]bool{},
-		oversized: map[string]bool{},
+		oversized: map[string]bool{}, incompatible: map[string]bool{},
 	}
 	for index := range sourcePartitions {
 		g.unread = append(g.unread, index)
@@ -156,13 +159,16 @@ func (g *groupRestore) round(ctx context.Context, restorer cluster.GroupRestorer
 			g.active[group] = true
 		default:
 			delete(g.waiting, group)
-			if delete(g.active, group); result.Differs {
+			if delete(g.active, group); result.Incompatible {
+				g.incompatible[group] = true
+			} else if result.Differs {
 				g.differing[group] = true
 			}
 		}
 	}
 	progress.active, progress.differing = slices.Sorted(maps.Keys(g.active)), slices.Sorted(maps.Keys(g.differing))
 	progress.oversized = slices.Sorted(maps.Keys(g.oversized))
+	progress.incompatible = slices.Sorted(maps.Keys(g.incompatible))
 	return progress
 }
 

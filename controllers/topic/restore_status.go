@@ -111,6 +111,11 @@ func setBegun(c *report.Conditions, o observed, origin restoremark.Origin, now m
 		message += fmt.Sprintf("; these groups lack offsets whose group ID and metadata exceed %d KiB as JSON, so reset those: %s",
 			nodeapi.MaxRestoredCommitBytes>>10, groupsText(groups))
 	}
+	if groups := o.groups.incompatible; len(groups) > 0 {
+		reason = hwv1alpha1.ReasonRestoredWithLoss
+		message += "; these groups lack their offsets, because a group of another type has the ID, " +
+			"or share groups need spec.queues.enabled in the ReplicaSet, so reset those: " + groupsText(groups)
+	}
 	if groups := o.groups.differing; len(groups) > 0 {
 		message += "; these groups keep other offsets that they already had: " + groupsText(groups)
 	}

@@ -15,6 +15,7 @@ import (
 	"github.com/highwater-io/highwater/internal/kafka/backupmark"
 	"github.com/highwater-io/highwater/internal/kafka/restoremark"
 	"github.com/highwater-io/highwater/internal/nodeapi"
+	"github.com/highwater-io/highwater/pkg/ident"
 )
 
 // restoreCase has a Topic with a restore and 3 partitions, which has claimed its topic.
@@ -297,6 +298,17 @@ func TestSkippedGroupOffsetsAreALoss(t *testing.T) {
 	c.finish()
 	c.groups = groupsProgress{oversized: []string{"billing"}}
 	c.expect(hwv1alpha1.ReasonRestoredWithLoss, `exceed 16 KiB as JSON, so reset those: "billing"`, false)
+}
+
+func TestIncompatibleGroupsAreALoss(t *testing.T) {
+	c := newRestoreCase(t)
+	c.begin()
+	c.expect(hwv1alpha1.ReasonRecovering, "", false)
+	c.finish()
+	results := map[string]nodeapi.RestoredCommit{"jobs": {Incompatible: true}}
+	nodes := &coordinators{groups: []string{"jobs"}, results: results}
+	c.groups = newGroupRestore(ident.UUID{1}, 1).round(t.Context(), nodes, []ident.NodeID{1}, everyGroup)
+	c.expect(hwv1alpha1.ReasonRestoredWithLoss, `spec.queues.enabled in the ReplicaSet, so reset those: "jobs"`, false)
 }
 
 func TestReadyWaitsForTheGroupsWhileTheMetadataIsUnknown(t *testing.T) {

@@ -15,4 +15,7 @@ type RestoredCommit struct {
 	Active bool `json:"active,omitempty"`
 	// Differs means that the group keeps another offset that it already had.
 	Differs bool `json:"differs,omitempty"`
+	// Incompatible means that nothing was committed, because a group of the other type has the id, or the offsets are a
+	// share group's and queues are not enabled.
+	Incompatible bool `json:"incompatible,omitempty"`
 }

@@ -110,4 +110,6 @@ type RestoredOffset struct {
 	Partition int32        `json:"partition"`
 	Offset    ident.Offset `json:"offset"`
 	Metadata  string       `json:"metadata,omitempty"`
+	// Share is set for the start offset of a share group.
+	Share bool `json:"share,omitempty"`
 }

@@ -93,11 +93,12 @@ func (s *Shard) WriteShareStates(
 	respond(s.env, g.offsetsWritten, reply, resp)
 }
 
-func (g *group) shareState(id ident.TopicPartition) (s share.State, exists bool) {
+func (g *group) shareState(id ident.TopicPartition) (share.State, bool) {
 	if c, ok := protocolOf[*shareGroup](g); ok {
-		s, exists = c.states.byPartition[id]
+		s, exists := c.states.byPartition[id]
+		return s.State, exists
 	}
-	return s, exists
+	return share.State{}, false
 }
 
 func (g *group) writeShareState(topic ident.UUID, entry share.WriteEntry) *kerr.Error {

@@ -14,31 +14,36 @@ import (
 
 // shareStates holds a share group's state in each partition of the topics to which it has subscribed.
 type shareStates struct {
-	byPartition map[ident.TopicPartition]share.State
+	byPartition map[ident.TopicPartition]storedState
 	counts      map[ident.UUID]int32 // by topic
 	bytes       int64
 }
 
+type storedState struct {
+	share.State
+	atMillis int64
+}
+
 func newShareStates() shareStates {
-	return shareStates{byPartition: map[ident.TopicPartition]share.State{}, counts: map[ident.UUID]int32{}}
+	return shareStates{byPartition: map[ident.TopicPartition]storedState{}, counts: map[ident.UUID]int32{}}
 }
 
 func shareStateBytes(s share.State) int64 {
 	return shareStateOverhead + shareRangeBytes*int64(len(s.Ranges))
 }
 
-func (t *shareStates) set(id ident.TopicPartition, s share.State) {
+func (t *shareStates) set(id ident.TopicPartition, s share.State, atMillis int64) {
 	if previous, exists := t.byPartition[id]; exists {
-		t.bytes -= shareStateBytes(previous)
+		t.bytes -= shareStateBytes(previous.State)
 	} else {
 		t.counts[id.Topic]++
 	}
-	t.byPartition[id] = s
+	t.byPartition[id] = storedState{s, atMillis}
 	t.bytes += shareStateBytes(s)
 }
 
 func (t *shareStates) unset(id ident.TopicPartition) {
-	t.bytes -= shareStateBytes(t.byPartition[id])
+	t.bytes -= shareStateBytes(t.byPartition[id].State)
 	delete(t.byPartition, id)
 	if t.counts[id.Topic]--; t.counts[id.Topic] == 0 {
 		delete(t.counts, id.Topic)
@@ -83,7 +88,7 @@ func (c *shareGroup) reset(g *group, id ident.TopicPartition, start ident.Offset
 }
 
 func (c *shareGroup) storeState(g *group, id ident.TopicPartition, s share.State) {
-	c.states.set(id, s)
+	c.states.set(id, s, g.env.now.WallMillis)
 	g.journalState(id, record.Encode((*record.ShareStateValue)(&s)))
 }
 
@@ -160,7 +165,7 @@ func restoreShare(g *group, values map[record.Key]storedValue) error {
 			if err = errors.Join(record.Decode(value.bytes, &v), share.State(v).Validate()); err != nil {
 				v = record.ShareStateValue{LeaderEpoch: ident.UnknownEpoch}
 			}
-			c.states.set(id, share.State(v))
+			c.states.set(id, share.State(v), value.wallMillis)
 		}
 		errs = append(errs, err)
 	}

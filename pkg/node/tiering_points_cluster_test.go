@@ -1,9 +1,11 @@
 package node
 
 import (
+	"bytes"
 	"encoding/json"
 	"fmt"
 	"net/http"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -75,8 +77,15 @@ func TestRestorePointsUndoADeletedTopicAndABadRetention(t *testing.T) {
 	c.fill(producer, "orders", 0, 300)
 	c.fill(producer, "plain", 0, 1)
 	c.commitOffset("readers", 133)
+	c.enableQueues()
+	c.resetQueue("workers", 290)
+	worker := c.queueConsumer("workers", "orders")
+	c.takeFromQueue(worker, 10, kgo.AckAccept)
+	worker.Close()
+	c.resetQueue("workers-ahead", 5000)
 	at := c.requestPoint(3, map[string]string{"shop": "pla"})
 	c.commitOffset("readers", 250)
+	c.resetQueue("workers", 7)
 	c.configure("plain", "retention.ms", "1")
 	_, err := kadm.NewClient(c.client()).DeleteTopic(c.deadline(), "orders")
 	c.must(err)
@@ -101,14 +110,24 @@ func TestRestorePointsUndoADeletedTopicAndABadRetention(t *testing.T) {
 
 	var offsets nodeapi.RestoredOffsets
 	_, body := c.probe(0, fmt.Sprintf("%s?topicId=%s&index=0", nodeapi.RestoredOffsetsPath, restored.TopicID))
-	if err := json.Unmarshal([]byte(body), &offsets); err != nil || len(offsets.Offsets) != 1 || offsets.Offsets[0].Offset != 133 {
-		t.Errorf("got the offsets %s, want 133", body)
+	want := []nodeapi.RestoredOffset{
+		{Group: "readers", Offset: 133},
+		{Group: "workers", Offset: 300, Share: true}, {Group: "workers-ahead", Offset: 300, Share: true},
+	}
+	if err := json.Unmarshal([]byte(body), &offsets); err != nil || !slices.Equal(offsets.Offsets, want) {
+		t.Errorf("got the offsets %s, want %v", body, want)
 	}
 	target := fmt.Sprintf("http://%s%s?topicId=%s", c.nodes[0].config.HTTPListener, nodeapi.RestoredOffsetsPath, restored.TopicID)
-	response, err := http.Post(target, "application/json", strings.NewReader(body))
-	c.must(err)
-	c.must(response.Body.Close())
+	for ofGroup := range slices.Chunk(offsets.Offsets, 1) {
+		encoded, err := json.Marshal(nodeapi.RestoredOffsets{Offsets: ofGroup})
+		c.must(err)
+		response, err := http.Post(target, "application/json", bytes.NewReader(encoded))
+		c.must(err)
+		c.must(response.Body.Close())
+	}
 	c.expect("orders", 133, 300, kgo.ConsumerGroup("readers"))
+	c.produce(c.client(), "orders", 300, 303)
+	c.expectQueue("workers", 300, 303)
 
 	// A new cluster gets the same time.
 	clone := prepareTiered(t, 1, func(t *nodeapi.Tiering) {
@@ -118,4 +137,7 @@ func TestRestorePointsUndoADeletedTopicAndABadRetention(t *testing.T) {
 	clone.run()
 	clone.expect("orders", 133, 300, kgo.ConsumerGroup("readers"))
 	clone.expect("plain", 0, 1)
+	clone.produce(clone.client(), "orders", 300, 303)
+	clone.expectQueue("workers", 300, 303)
+	clone.expectQueue("workers-ahead", 300, 303)
 }

@@ -1,6 +1,7 @@
 package node
 
 import (
+	"errors"
 	"fmt"
 	"maps"
 	"os"
@@ -13,8 +14,10 @@ import (
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kgo"
 
+	"github.com/highwater-io/highwater/internal/kafka/brokerconfig"
 	"github.com/highwater-io/highwater/internal/kafka/restoremark"
 	"github.com/highwater-io/highwater/internal/nodeapi"
+	"github.com/highwater-io/highwater/internal/testkit/wait"
 	"github.com/highwater-io/highwater/pkg/group"
 	"github.com/highwater-io/highwater/pkg/ident"
 )
@@ -94,6 +97,81 @@ func TestNewClusterRestoresTopicsAndGroupsFromTheBucketAlone(t *testing.T) {
 	// The restored cluster is a complete source in turn.
 	c.awaitBackup(4)
 	c.restored(1, 4).expect("orders", 0, 900)
+}
+
+// resetQueue sets a share group's start offset in orders-0, as an administrator.
+func (c *testCluster) resetQueue(id string, start int64) {
+	c.t.Helper()
+	admin, offsets := kadm.NewClient(c.client()), kadm.OffsetsList{{Topic: "orders", At: start}}.Offsets()
+	c.eventually("the reset of "+id, func() error {
+		altered, err := admin.AlterShareGroupOffsets(c.t.Context(), id, offsets)
+		return errors.Join(err, altered.Error())
+	})
+}
+
+// expectQueue accepts what a new member receives from orders, which must be the numbered records of produce.
+func (c *testCluster) expectQueue(id string, from, to int, earlier ...string) {
+	c.t.Helper()
+	want, consumer := earlier, c.queueConsumer(id, "orders")
+	defer consumer.Close()
+	for i := from; i < to; i++ {
+		want = append(want, fmt.Sprint("record-", i))
+	}
+	if got := c.takeFromQueue(consumer, len(want), kgo.AckAccept); !slices.Equal(got, want) {
+		c.t.Errorf("%s got %v, want %v", id, got, want)
+	}
+}
+
+func TestRestoredQueuesSkipNoRecordThatReusesAnOffset(t *testing.T) {
+	for _, tiered := range []bool{false, true} {
+		t.Run(fmt.Sprint("tiered=", tiered), func(t *testing.T) {
+			t.Parallel()
+			source := prepareTiered(t, 1, withBackup).run()
+			source.enableQueues()
+			source.createOn(group.OffsetsTopic, 0)
+			source.createWithConfigs("orders", []int32{0}, "remote.storage.enable", fmt.Sprint(tiered))
+			source.configureQueue("stuck", "share.delivery.count.limit", "10", "errors.deadletterqueue.topic.name", "dlq.orders")
+			source.produce(source.client(), "orders", 0, 10)
+			source.awaitBackup(2)
+			// The backup of orders will end at 10, and that of the groups after they have reached 20.
+			partition, earlier := filepath.Join(source.objects(source.topicID("orders"))[0], "../.."), t.TempDir()
+			source.whileStopped(func() { source.must(os.CopyFS(earlier, os.DirFS(partition))) })
+			source.produce(source.client(), "orders", 10, 20)
+			for id, start := range map[string]int64{"reset": 20, "unresolved": -1, "done": 0, "stuck": 0} {
+				source.resetQueue(id, start)
+			}
+			source.expectQueue("done", 0, 20)
+			ctx, stuck := source.patience(), source.queueConsumer("stuck", "orders")
+			for accepted := 0; accepted < 19; source.must(ctx.Err()) {
+				stuck.PollFetches(ctx).EachRecord(func(r *kgo.Record) {
+					if r.Offset == 8 {
+						r.Ack(kgo.AckRelease)
+					} else {
+						r.Ack(kgo.AckAccept)
+						accepted++
+					}
+				})
+			}
+			stuck.Close()
+			source.expectQueueOffset("stuck", 8, 1)
+			source.awaitBackup(2)
+			source.stopAll()
+			source.must(errors.Join(os.RemoveAll(partition), os.CopyFS(partition, os.DirFS(earlier))))
+
+			c := source.restored(1, 2)
+			c.produce(c.client(), "orders", 10, 25)
+			for id, start := range map[string]int{"reset": 10, "unresolved": 0, "done": 10} {
+				c.expectQueueOffset(id, int64(start), int64(25-start))
+				c.expectQueue(id, start, 25)
+			}
+			c.expectQueue("stuck", 10, 25, "record-8")
+			metadata := c.observe()
+			c.eventually("the group has its configs", wait.True(func() bool {
+				image := metadata.Image()
+				return image != nil && brokerconfig.ShareGroup(image, "stuck").DeadLetterTopic == "dlq.orders"
+			}))
+		})
+	}
 }
 
 func TestRestoreWaitsForLostObjectsAndRemembersWhatItSkipped(t *testing.T) {

@@ -143,13 +143,7 @@ func TestRestoreEnforcesRangesOnlyIfTheSourceDid(t *testing.T) {
 		if level > 0 { // The harness's brokers lack the feature.
 			h.wantRestoreError(backup, ErrBackupTooLarge)
 		}
-		upgraded := h.c.begin()
-		for b := range h.committed.Brokers() {
-			upgraded.add(&metadata.RegisterBrokerRecord{
-				BrokerID: b.ID, BrokerEpoch: b.Epoch, LogDirs: b.LogDirs, Features: SupportedFeatures(),
-			})
-		}
-		h.take(upgraded.commit(nil))
+		h.upgradeBrokers()
 		h.restore(backup)
 		h.wantACLs(1)
 		if got := h.committed.Feature(metadata.FeatureACL); got != level {

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"math"
 	"slices"
+	"strings"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
@@ -18,6 +19,7 @@ import (
 	"github.com/highwater-io/highwater/internal/kafka/restoremark"
 	"github.com/highwater-io/highwater/internal/kafka/scramcred"
 	"github.com/highwater-io/highwater/internal/kafka/topicname"
+	"github.com/highwater-io/highwater/internal/share"
 	"github.com/highwater-io/highwater/pkg/ident"
 	"github.com/highwater-io/highwater/pkg/metadata"
 	"github.com/highwater-io/highwater/pkg/topicconfig"
@@ -29,8 +31,8 @@ type Backup struct {
 	// items are in the order of the import. restoremark.Progress counts them, so an entry that is dropped keeps its place, and
 	// the order must be the same in every release.
 	items []restoreItem
-	// hostRanges is set if the source enforced ACLs for CIDR ranges.
-	hostRanges bool
+	// features has those that the backup needs, and that a new cluster starts without.
+	features []metadata.FeatureLevelRecord
 }
 
 // A restoreItem adds the records for one entry of a backup, unless the cluster has its own. A topic continues at the partition
@@ -53,6 +55,9 @@ func NewBackup(image *metadata.Image, clusterID string, atMs int64) (*Backup, er
 	// Access control comes first, so that no record is ever readable under fewer rules than in the source.
 	if err := b.addACLs(image); err != nil {
 		return nil, err
+	}
+	if share.Enabled(image) {
+		b.features = append(b.features, metadata.FeatureLevelRecord{Name: share.Feature, FeatureLevel: share.Level})
 	}
 	b.addUsers(image)
 	b.addConfigs(image)
@@ -84,7 +89,9 @@ func (b *Backup) add(valid bool, restore func(t *tx)) {
 }
 
 func (b *Backup) addACLs(image *metadata.Image) error {
-	b.hostRanges = image.ACLHostRanges() && hasRangeACLs(image)
+	if image.ACLHostRanges() && hasRangeACLs(image) { // Otherwise the source's denials would lose their effect.
+		b.features = append(b.features, metadata.FeatureLevelRecord{Name: metadata.FeatureACL, FeatureLevel: aclVersion})
+	}
 	denyFirst := func(x, y *acl.Entry) int { return cmp.Compare(x.PermissionType, y.PermissionType) }
 	for _, e := range slices.SortedStableFunc(image.ACLs(), denyFirst) {
 		err := acl.Validate(e)
@@ -116,7 +123,9 @@ func (b *Backup) addConfigs(image *metadata.Image) {
 			continue
 		}
 		group := keptConfigs(config, func(name, value string) bool {
-			return brokerconfig.GroupsIn(image).ValidateGroupConfig(name, value) == nil
+			// A dead-letter topic stays in use after the prefix for new ones has changed.
+			return brokerconfig.GroupsIn(image).ValidateGroupConfig(name, value) == nil ||
+				name == brokerconfig.DeadLetterTopic && topicname.Check(strings.TrimSpace(value)) == nil
 		})
 		b.add(resource.Name != "" && len(resource.Name) <= brokerconfig.MaxGroupNameBytes, func(t *tx) { t.restoreConfigs(resource, group) })
 	}

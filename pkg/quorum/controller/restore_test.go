@@ -96,6 +96,16 @@ func (h *harness) restore(b *Backup) {
 	}
 }
 
+func (h *harness) upgradeBrokers() {
+	upgraded := h.c.begin()
+	for b := range h.committed.Brokers() {
+		upgraded.add(&metadata.RegisterBrokerRecord{
+			BrokerID: b.ID, BrokerEpoch: b.Epoch, LogDirs: b.LogDirs, Features: SupportedFeatures(),
+		})
+	}
+	h.take(upgraded.commit(nil))
+}
+
 func (h *harness) wantRestoreError(b *Backup, want error) {
 	h.t.Helper()
 	before := h.c.NextOffset()

@@ -1,7 +1,6 @@
 package coordinator
 
 import (
-	"cmp"
 	"context"
 
 	"github.com/twmb/franz-go/pkg/kerr"
@@ -16,12 +15,17 @@ func (g *Groups) CommitRestored(ctx context.Context, topic string, offsets []nod
 	var result nodeapi.RestoredCommit
 	id, done := offsets[0].Group, make(chan *kerr.Error, 1)
 	code := g.Do(id, func(s *group.Shard, now group.Time) {
+		positions, sameType := s.Positions(id, offsets[0].Share)
+		if result.Incompatible = !sameType; result.Incompatible {
+			done <- nil
+			return
+		}
 		absent := kmsg.OffsetCommitRequestTopic{Topic: topic}
 		for _, o := range offsets {
-			switch own, replicated := s.LatestCommit(id, topic, o.Partition); {
+			switch own, replicated := positions.Latest(topic, o.Partition); {
 			case replicated:
 				result.Differs = result.Differs || own.Offset != int64(o.Offset)
-			case s.HasCommit(id, topic, o.Partition):
+			case positions.Has(topic, o.Partition):
 				done <- kerr.UnstableOffsetCommit
 				return
 			default: // The source's leader epochs mean nothing in the new topic.
@@ -35,16 +39,7 @@ func (g *Groups) CommitRestored(ctx context.Context, topic string, offsets []nod
 			done <- nil
 			return
 		}
-		request := kmsg.NewPtrOffsetCommitRequest()
-		request.Version, request.Group, request.Topics = request.MaxVersion(), id, []kmsg.OffsetCommitRequestTopic{absent}
-		s.OffsetCommit(now, request, func(response *kmsg.OffsetCommitResponse, code *kerr.Error) {
-			if code == nil {
-				for _, p := range response.Topics[0].Partitions {
-					code = cmp.Or(code, kerr.TypedErrorForCode(p.ErrorCode))
-				}
-			}
-			done <- code
-		})
+		positions.Store(now, []kmsg.OffsetCommitRequestTopic{absent}, func(code *kerr.Error) { done <- code })
 	})
 	if code == nil {
 		select {

@@ -9,19 +9,24 @@ import (
 )
 
 func TestARestoredOffsetNeverReplacesAnother(t *testing.T) {
-	withRig(t, func(r *rig) {
-		restore := func(offset ident.Offset, want nodeapi.RestoredCommit) {
-			r.t.Helper()
-			got, err := r.groups.CommitRestored(r.t.Context(), group.OffsetsTopic, []nodeapi.RestoredOffset{{Group: "g", Offset: offset}})
-			if err != nil || got != want {
-				r.t.Fatalf("offset %d: got %+v and %v, want %+v", offset, got, err, want)
+	for _, share := range []bool{false, true} {
+		withRig(t, func(r *rig) {
+			restore := func(offset ident.Offset, share bool, want nodeapi.RestoredCommit) {
+				r.t.Helper()
+				offsets := []nodeapi.RestoredOffset{{Group: "g", Offset: offset, Share: share}}
+				if got, err := r.groups.CommitRestored(r.t.Context(), group.OffsetsTopic, offsets); err != nil || got != want {
+					r.t.Fatalf("%+v: got %+v and %v, want %+v", offsets, got, err, want)
+				}
 			}
-		}
-		restore(7, nodeapi.RestoredCommit{})
-		restore(7, nodeapi.RestoredCommit{})
-		restore(9, nodeapi.RestoredCommit{Differs: true})
-		r.expectOffset(7)
-	})
+			restore(7, share, nodeapi.RestoredCommit{})
+			restore(9, share, nodeapi.RestoredCommit{Differs: true})
+			restore(9, !share, nodeapi.RestoredCommit{Incompatible: true})
+			restore(7, share, nodeapi.RestoredCommit{})
+			if !share {
+				r.expectOffset(7)
+			}
+		})
+	}
 }
 
 func TestAGroupWithMembersGetsNoRestoredOffset(t *testing.T) {

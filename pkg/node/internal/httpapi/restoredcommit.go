@@ -8,6 +8,7 @@ import (
 
 	"github.com/highwater-io/highwater/internal/kafka/restoremark"
 	"github.com/highwater-io/highwater/internal/nodeapi"
+	"github.com/highwater-io/highwater/internal/share"
 	"github.com/highwater-io/highwater/pkg/ident"
 	"github.com/highwater-io/highwater/pkg/metadata"
 )
@@ -35,6 +36,10 @@ func (s *Server) WithRestoredCommits(self ident.NodeID, latest func() *metadata.
 		otherGroup := func(o nodeapi.RestoredOffset) bool { return o.Group != body.Offsets[0].Group }
 		if json.NewDecoder(r.Body).Decode(&body) != nil || len(body.Offsets) == 0 || slices.ContainsFunc(body.Offsets, otherGroup) {
 			http.Error(w, "the body must have the offsets of one group", http.StatusBadRequest)
+			return
+		}
+		if body.Offsets[0].Share && !share.Enabled(image) {
+			writeJSON(w, nodeapi.RestoredCommit{Incompatible: true})
 			return
 		}
 		switch coordinator, found := groups.Find(image, body.Offsets[0].Group); {

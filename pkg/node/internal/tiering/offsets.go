@@ -13,6 +13,7 @@ import (
 	"github.com/highwater-io/highwater/internal/tier/archive"
 	"github.com/highwater-io/highwater/internal/tier/layout"
 	"github.com/highwater-io/highwater/pkg/batch"
+	"github.com/highwater-io/highwater/pkg/group"
 	"github.com/highwater-io/highwater/pkg/ident"
 )
 
@@ -23,31 +24,35 @@ const maxRewrittenBytes = 64 << 20
 // group can have read records that the backup lacks, and would skip the new records that get their offsets.
 type offsetClamp struct {
 	// end returns an offset that a partition reaches. It is 0 for one that was not restored, which may be created later.
-	end func(ctx context.Context, topic string, index int32) (ident.Offset, error)
+	// A share state identifies its topic by id, and the name is then empty.
+	end func(ctx context.Context, topic string, id ident.TopicPartition) (ident.Offset, error)
 }
 
 func (s *Service) newOffsetClamp() offsetClamp {
 	var ends sync.Map // ident.TopicPartition -> ident.Offset
-	return offsetClamp{func(ctx context.Context, name string, index int32) (ident.Offset, error) {
+	return offsetClamp{func(ctx context.Context, name string, id ident.TopicPartition) (ident.Offset, error) {
 		image := s.image.Load()
 		if _, done := restoremark.Imported(image.Image); !done {
 			return 0, errors.New("the metadata has not been restored yet")
 		}
 		topic, exists := image.Topic(name)
+		if name == "" {
+			topic, exists = image.TopicByID(id.Topic)
+		}
 		if exists {
-			_, exists = topic.Partition(index)
+			_, exists = topic.Partition(id.Index)
 		}
 		if !exists {
 			return 0, nil
 		}
-		id := ident.TopicPartition{Topic: topic.ID, Index: index}
+		id.Topic = topic.ID
 		if end, known := ends.Load(id); known {
 			return end.(ident.Offset), nil
 		}
-		_, restoring := restoremark.Of(image.Image, name)
+		_, restoring := restoremark.Of(image.Image, topic.Name)
 		end, err := archive.RestoredEnd(ctx, s.stores(id), !restoring)
 		if errors.Is(err, layout.ErrInvalid) { // That error would blame the objects of the offsets topic.
-			return 0, fmt.Errorf("its groups wait for the manifest of %s-%d", name, index)
+			return 0, fmt.Errorf("its groups wait for the manifest of %s-%d", topic.Name, id.Index)
 		} else if err == nil {
 			ends.Store(id, end)
 		}
@@ -104,16 +109,23 @@ func (c offsetClamp) clampBatch(ctx context.Context, one []byte) error {
 	return nil
 }
 
-// clamp changes the value of an offset commit. In every version, the offset follows the version. The leader epoch follows it from
-// version 3 on.
+// clamp changes the value of a share state or an offset commit. In every version of a commit, the offset follows the
+// version. The leader epoch follows it from version 3 on.
 func (c offsetClamp) clamp(ctx context.Context, rawKey, value []byte) error {
+	if _, id, isState := group.ParseShareStateKey(rawKey); isState && value != nil {
+		end, err := c.end(ctx, "", id)
+		if err == nil {
+			group.ClampShareState(value, end)
+		}
+		return err
+	}
 	const offsetAt, epochAt, epochEnd = 2, 10, 14
 	be := binary.BigEndian
 	key, isOffset := parseOffsetKey(rawKey)
 	if !isOffset || len(value) < epochEnd {
 		return nil
 	}
-	end, err := c.end(ctx, key.Topic, key.Partition)
+	end, err := c.end(ctx, key.Topic, ident.TopicPartition{Index: key.Partition})
 	if err != nil || ident.Offset(be.Uint64(value[offsetAt:])) <= end {
 		return err
 	}

@@ -30,9 +30,9 @@ func TestRestoredGroupOffsetsNeverExceedTheirPartitions(t *testing.T) {
 		got.AppendAt(1, r.key, r.value)
 		want.AppendAt(1, r.key, r.want)
 	}
-	clamp := offsetClamp{func(_ context.Context, topic string, index int32) (ident.Offset, error) {
-		if topic != "orders" || index != 2 {
-			t.Errorf("asked for the end of %s-%d", topic, index)
+	clamp := offsetClamp{func(_ context.Context, topic string, id ident.TopicPartition) (ident.Offset, error) {
+		if topic != "orders" || id.Index != 2 {
+			t.Errorf("asked for the end of %s-%d", topic, id.Index)
 		}
 		return 100, nil
 	}}

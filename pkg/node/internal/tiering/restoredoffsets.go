@@ -16,6 +16,7 @@ import (
 	"github.com/highwater-io/highwater/internal/tier/layout"
 	"github.com/highwater-io/highwater/internal/tier/points"
 	"github.com/highwater-io/highwater/pkg/batch"
+	"github.com/highwater-io/highwater/pkg/group"
 	"github.com/highwater-io/highwater/pkg/ident"
 	"github.com/highwater-io/highwater/pkg/log"
 )
@@ -82,7 +83,7 @@ type groupPartition struct {
 	partition int32
 }
 
-// offsetTable replays the committed offsets for one topic.
+// offsetTable replays the committed offsets and the share groups' start offsets for one topic.
 type offsetTable struct {
 	origin  restoremark.Origin
 	offsets map[groupPartition]nodeapi.RestoredOffset
@@ -130,29 +131,41 @@ func (t *offsetTable) replay(batches []byte, aborts []log.Abort) error {
 }
 
 func (t *offsetTable) apply(rawKey, rawValue []byte) error {
-	key, isOffset := parseOffsetKey(rawKey)
-	if !isOffset || key.Topic != t.origin.Topic || key.Partition < 0 || key.Partition >= t.origin.Partitions {
+	o, selected := t.parseKey(rawKey)
+	if !selected || o.Partition < 0 || o.Partition >= t.origin.Partitions {
 		return nil
 	}
 	const overhead = 64
-	id := groupPartition{key.Group, key.Partition}
+	id := groupPartition{o.Group, o.Partition}
 	if old, known := t.offsets[id]; known {
 		t.bytes -= overhead + len(old.Group) + len(old.Metadata)
 		delete(t.offsets, id)
 	}
-	if rawValue == nil {
+	switch {
+	case rawValue == nil:
 		return nil
+	case o.Share:
+		o.Offset = group.ShareStateStart(rawValue)
+	default:
+		var value kmsg.OffsetCommitValue
+		if err := value.ReadFrom(rawValue); err != nil {
+			return err
+		}
+		o.Offset, o.Metadata = ident.Offset(value.Offset), value.Metadata
 	}
-	var value kmsg.OffsetCommitValue
-	if err := value.ReadFrom(rawValue); err != nil {
-		return err
-	}
-	t.offsets[id] = nodeapi.RestoredOffset{
-		Group: key.Group, Partition: key.Partition, Offset: ident.Offset(value.Offset), Metadata: value.Metadata,
-	}
-	t.bytes += overhead + len(key.Group) + len(value.Metadata)
+	t.offsets[id] = o
+	t.bytes += overhead + len(o.Group) + len(o.Metadata)
 	if t.bytes > maxRestoredOffsetBytes {
 		return fmt.Errorf("they exceed %d bytes in one partition", maxRestoredOffsetBytes)
 	}
 	return nil
+}
+
+// parseKey returns false unless a record is a group's position in the topic.
+func (t *offsetTable) parseKey(raw []byte) (nodeapi.RestoredOffset, bool) {
+	if key, isOffset := parseOffsetKey(raw); isOffset {
+		return nodeapi.RestoredOffset{Group: key.Group, Partition: key.Partition}, key.Topic == t.origin.Topic
+	}
+	name, id, isState := group.ParseShareStateKey(raw)
+	return nodeapi.RestoredOffset{Group: name, Partition: id.Index, Share: true}, isState && id.Topic == t.origin.TopicID
 }

@@ -1,0 +1,48 @@
+package group
+
+import (
+	"github.com/highwater-io/highwater/internal/share"
+	"github.com/highwater-io/highwater/pkg/group/internal/record"
+	"github.com/highwater-io/highwater/pkg/ident"
+)
+
+// These functions read the share states in a backup of OffsetsTopic. They start a partition whose start offset was not
+// resolved yet at 0: the source may have resolved it since, and share.auto.offset.reset would skip what followed.
+
+// ParseShareStateKey returns false for the other records of OffsetsTopic.
+func ParseShareStateKey(raw []byte) (group string, id ident.TopicPartition, ok bool) {
+	key, err := record.DecodeKey(raw)
+	id.Index = key.Partition
+	copy(id.Topic[:], key.Name)
+	return key.Group, id, err == nil && key.Type == record.ShareState
+}
+
+// ShareStateStart returns the start offset in the value of a share state. As in a shard, that of a malformed one is 0.
+func ShareStateStart(value []byte) ident.Offset {
+	v, valid := decodeShareState(value)
+	if !valid {
+		return 0
+	}
+	return max(v.Start, 0)
+}
+
+// ClampShareState changes the value of a share state in place, so that its start offset is at most end. It does not
+// have to remove ranges beyond end: those have a leader epoch, to whose end the partition's leader truncates them.
+func ClampShareState(value []byte, end ident.Offset) {
+	v, valid := decodeShareState(value)
+	shift := min(max(v.Start, 0), end) - v.Start
+	if !valid || shift == 0 {
+		return
+	}
+	v.Start += shift
+	// Ranges are stored relative to the start offset. They keep their size, and become records without a delivery.
+	for i, r := range v.Ranges {
+		v.Ranges[i] = share.Range{First: r.First + shift, Last: r.Last + shift, Status: share.Available}
+	}
+	copy(value, record.Encode(&v))
+}
+
+func decodeShareState(value []byte) (v record.ShareStateValue, valid bool) {
+	valid = record.Decode(value, &v) == nil && share.State(v).Validate() == nil
+	return v, valid
+}
