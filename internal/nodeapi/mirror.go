@@ -132,9 +132,12 @@ type MirrorGroups struct {
 	Active int `json:"active,omitempty"`
 	// ActiveIDs has the first MaxActiveIDs of them in alphabetical order, each cut to 100 characters.
 	ActiveIDs []string `json:"activeIds,omitempty"`
+	// Disabled and DisabledIDs are the same for the share groups that were skipped because queues are not enabled.
+	Disabled    int      `json:"disabled,omitempty"`
+	DisabledIDs []string `json:"disabledIds,omitempty"`
 }
 
-// MaxActiveIDs limits MirrorGroups.ActiveIDs.
+// MaxActiveIDs limits MirrorGroups.ActiveIDs and DisabledIDs.
 const MaxActiveIDs = 20
 
 // OffsetRange has the offsets from From up to, but not including, To.

@@ -229,3 +229,50 @@ func TestMirrorKeepsTheOffsetOfAGroupThatHasReadFurtherInTheCopy(t *testing.T) {
 	commit(c.source, "moved", 18, 0)
 	await("moved", 18)
 }
+
+func TestMirrorCopiesAQueuesStartOffsetOnceQueuesAreEnabled(t *testing.T) {
+	t.Parallel()
+	c := newMirroredCluster(t)
+	awaitProblem := func(text string) {
+		c.awaitReport(text, func(r nodeapi.Mirrors) bool {
+			return r.Mirrors[0].GroupsProblem != nil && strings.Contains(r.Mirrors[0].GroupsProblem.Message, text)
+		})
+	}
+	c.source.enableQueues()
+	c.source.resetQueue("moved", 15)
+	c.awaitReport("a skipped share group", func(r nodeapi.Mirrors) bool {
+		g := r.Mirrors[0].Groups
+		return g != nil && g.Disabled == 1 && g.Copied == 0 && slices.Equal(g.DisabledIDs, []string{"moved"})
+	})
+	c.enter(mirrorlink.Finishing)
+	awaitProblem("set spec.queues.enabled")
+	c.enableQueues()
+	c.expectQueueOffset("moved", 15, 5)
+
+	member := c.queueConsumer("moved", "orders")
+	c.takeFromQueue(member, 5, kgo.AckAccept)
+	c.awaitReport("an active group", func(r nodeapi.Mirrors) bool {
+		return slices.Equal(r.Mirrors[0].Groups.ActiveIDs, []string{"moved"})
+	})
+	member.Close()
+	// Each change is copied in a later round than the one before, so that a round has covered both groups.
+	for _, step := range [][2]int64{{5000, 20}, {3, 3}, {-1, 0}} {
+		c.source.resetQueue("rewound", step[0])
+		c.expectQueueOffset("rewound", step[1], 20-step[1])
+	}
+	c.expectQueueOffset("moved", 20, 0)
+	// What the group has read before a takeover may have been discarded.
+	c.link.TakenOverAtMs = time.Now().UnixMilli()
+	c.enter(mirrorlink.Finishing)
+	c.expectQueueOffset("moved", 15, 5)
+
+	c.commitOffset("both", 1)
+	c.source.resetQueue("both", 2)
+	awaitProblem(`group "both" is a share group in only one`)
+
+	c.enter(mirrorlink.Promoted)
+	c.eventually("the promotion", func() error {
+		return c.client().ProduceSync(t.Context(), &kgo.Record{Topic: "orders", Value: []byte("record-20")}).FirstErr()
+	})
+	c.expectQueue("moved", 15, 21)
+}

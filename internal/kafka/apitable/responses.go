@@ -30,4 +30,7 @@ var Responses = map[kmsg.Key]Layout{
 	kmsg.ListGroups:      versions(1, 2).flexible(neverFlexible).of(i32, i16, entries(str, str)),
 	kmsg.OffsetFetch: versions(5, 8).flexible(6).of(i32, committedOffsets.upTo(7), i16.upTo(7),
 		entries(str, committedOffsets, i16).from(8)),
+	// Version 1 would make the source compute the lag.
+	kmsg.DescribeShareGroupOffsets: versions(0, 0).of(i32,
+		entries(str, entries(str, uuid, entries(i32, i64, i32, i16, str)), i16, str)),
 }

@@ -3,6 +3,7 @@ package mirrorplan
 import (
 	"fmt"
 	"slices"
+	"strings"
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
 	"github.com/highwater-io/highwater/internal/nodeapi"
@@ -46,14 +47,24 @@ func Notices(in Input, topics []Topic) (notices []hwv1alpha1.MirrorNotice) {
 			"size the volumes for that, or "+remedy)
 	add(hwv1alpha1.NoticeConfigReplaced, replaced, len(replaced),
 		"these replace values of the source that are not valid here: %s")
+	var omitted []string
+	if kinds := describeOmitted(in.Source.Omitted); len(kinds) > 0 {
+		omitted = append(omitted,
+			"the spec leaves out "+listOf(kinds, len(kinds))+"; kubectl highwater mirror omitted lists them")
+	}
 	if slices.ContainsFunc(topics, func(t Topic) bool { return t.Link.State.Copies() }) {
 		groups := in.GroupsWithin(in.Name, MaxLag)
 		add(hwv1alpha1.NoticeActiveGroups, groups.ActiveIDs, groups.Active,
 			"these groups have members in this cluster, so their offsets are not copied: %s")
+		if groups.Disabled > 0 {
+			omitted = append(omitted, "the offsets of these share groups are not copied until the ReplicaSet has "+
+				"spec.queues.enabled: "+listOf(groups.DisabledIDs, groups.Disabled))
+		}
 	}
-	omitted := describeOmitted(in.Source.Omitted)
-	add(hwv1alpha1.NoticeOmitted, omitted, len(omitted),
-		"the spec leaves out %s; kubectl highwater mirror omitted lists them")
+	if len(omitted) > 0 {
+		notices = append(notices,
+			hwv1alpha1.MirrorNotice{Reason: hwv1alpha1.NoticeOmitted, Message: strings.Join(omitted, "; ")})
+	}
 	add(hwv1alpha1.NoticeNotTakenOver, promoted, len(promoted),
 		"this Mirror has promoted these topics, so only one with another name can take them over: %s")
 	return notices

@@ -23,10 +23,13 @@ func TestNoticesNameWhatIsNotCopied(t *testing.T) {
 	}
 	w.source.Topics[0].Replaced = []string{"retention.ms"}
 	w.groups[1].Groups.Active, w.groups[1].Groups.ActiveIDs = 1, []string{"shop"}
+	w.groups[1].Groups.Disabled, w.groups[1].Groups.DisabledIDs = 1, []string{"jobs"}
 	for reason, want := range map[string]string{
 		hwv1alpha1.NoticeUnmatchedPattern: "matches 'billing-*' in spec.topics.include, 'til' in spec.groups.include, " +
 			"'order' in spec.promotion.topics;",
-		hwv1alpha1.NoticeOmitted:        "topics (billing-eu and 2 more), groups (till);",
+		hwv1alpha1.NoticeOmitted: "topics (billing-eu and 2 more), groups (till); " +
+			"kubectl highwater mirror omitted lists them; " +
+			"the offsets of these share groups are not copied until the ReplicaSet has spec.queues.enabled: jobs",
 		hwv1alpha1.NoticeConfigReplaced: "retention.ms=1000 in orders",
 		hwv1alpha1.NoticeActiveGroups:   "not copied: shop",
 	} {

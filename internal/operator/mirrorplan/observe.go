@@ -133,6 +133,9 @@ type Groups struct {
 	// Active counts the groups that were skipped because they have members, and ActiveIDs has some of them.
 	Active    int
 	ActiveIDs []string
+	// Disabled and DisabledIDs are the same for the share groups that were skipped because queues are not enabled.
+	Disabled    int
+	DisabledIDs []string
 	// Problem is set unless every group was copied within the age that was asked for.
 	Problem *nodeapi.MirrorProblem
 }
@@ -148,6 +151,7 @@ func (o Observed) GroupsWithin(mirror string, maxAge time.Duration) (g Groups) {
 			if g.Problem = Worse(g.Problem, m.GroupsProblem); m.Groups != nil && m.Groups.AgeMillis <= maxAge.Milliseconds() {
 				g.Active, complete = g.Active+m.Groups.Active, true
 				g.ActiveIDs = append(g.ActiveIDs, m.Groups.ActiveIDs...)
+				g.Disabled, g.DisabledIDs = g.Disabled+m.Groups.Disabled, append(g.DisabledIDs, m.Groups.DisabledIDs...)
 				for _, shard := range m.Groups.Shards {
 					covered[shard] = true
 				}
@@ -155,8 +159,10 @@ func (o Observed) GroupsWithin(mirror string, maxAge time.Duration) (g Groups) {
 		}
 	}
 	slices.Sort(g.ActiveIDs)
+	slices.Sort(g.DisabledIDs)
 	if topic, exists := o.Image.Topic(coordinatortopic.Offsets); complete && (!exists || len(covered) == topic.NumPartitions()) {
-		return Groups{Active: g.Active, ActiveIDs: g.ActiveIDs}
+		g.Problem = nil
+		return g
 	}
 	g.Problem = cmp.Or(g.Problem, nodeapi.Problemf(hwv1alpha1.ReasonPending, "the copy is in progress"))
 	g.Problem = nodeapi.Problemf(g.Problem.Reason, "group offsets: %s", g.Problem.Message)

@@ -14,6 +14,7 @@ import (
 
 	"github.com/highwater-io/highwater/internal/kafka/mirrorlink"
 	"github.com/highwater-io/highwater/internal/nodeapi"
+	"github.com/highwater-io/highwater/internal/share"
 	"github.com/highwater-io/highwater/pkg/group"
 	"github.com/highwater-io/highwater/pkg/ident"
 	"github.com/highwater-io/highwater/pkg/metadata"
@@ -36,7 +37,7 @@ type groupCopier struct {
 	selects func(id string) bool
 	// known has the groups of the source that exist here too, until their coordinator there responds that they have no offsets.
 	// ListGroups omits a group without an error while its coordinator is down or changes. Only run uses it.
-	known map[string]bool
+	known map[source.Group]bool
 
 	mu      sync.Mutex
 	last    *nodeapi.MirrorGroups
@@ -51,7 +52,7 @@ type round struct {
 	links  map[string]mirrorlink.Link
 	result nodeapi.MirrorGroups
 	// unseen has the known groups for which no coordinator has responded yet.
-	unseen map[string]bool
+	unseen map[source.Group]bool
 }
 
 func (g *groupCopier) run(ctx context.Context) {
@@ -99,7 +100,7 @@ func (g *groupCopier) report() (*nodeapi.MirrorGroups, *nodeapi.MirrorProblem) {
 
 func (g *groupCopier) newRound() *round {
 	r := &round{groupCopier: g, image: g.options.Replicas.Image(), links: map[string]mirrorlink.Link{}}
-	maps.DeleteFunc(g.known, func(id string, _ bool) bool { return !r.coordinates(id) })
+	maps.DeleteFunc(g.known, func(known source.Group, _ bool) bool { return !r.coordinates(known.ID) })
 	r.unseen = maps.Clone(g.known)
 	for topic := range r.image.Topics() {
 		// After a truncation, the source's offsets refer to other records than the copy's.
@@ -137,7 +138,7 @@ func (r *round) copyAll(ctx context.Context, cluster *source.Cluster, conns map[
 	})
 	addresses := slices.Sorted(maps.Values(m.Brokers))
 	closeExcept(conns, addresses)
-	use := func(groups map[string][]source.Offset) { first = cmp.Or(first, r.copyGroups(ctx, groups)) }
+	use := func(groups map[source.Group][]source.Offset) { first = cmp.Or(first, r.copyGroups(ctx, groups)) }
 	_, hasCoordinators := r.image.Topic(group.OffsetsTopic)
 	for _, address := range addresses {
 		if conns[address] == nil {
@@ -158,8 +159,9 @@ func (r *round) copyAll(ctx context.Context, cluster *source.Cluster, conns map[
 		}
 	}
 	if len(r.unseen) > 0 {
+		byID := func(a, b source.Group) int { return cmp.Compare(a.ID, b.ID) }
 		first = cmp.Or(first, nodeapi.Problemf(nodeapi.MirrorUnreachable, "no broker of the source returns the offsets of group %.100q; check its coordinator and its ACLs",
-			slices.Min(slices.Collect(maps.Keys(r.unseen)))))
+			slices.MinFunc(slices.Collect(maps.Keys(r.unseen)), byID).ID))
 	}
 	return first
 }
@@ -172,7 +174,9 @@ func (r *round) coordinates(id string) bool {
 
 func (r *round) covers(topic string) bool { return r.links[topic].Mirror != "" }
 
-func (r *round) copyGroups(ctx context.Context, groups map[string][]source.Offset) (first *nodeapi.MirrorProblem) {
+func (r *round) copyGroups(
+	ctx context.Context, groups map[source.Group][]source.Offset,
+) (first *nodeapi.MirrorProblem) {
 	// The copy's ends are read after the offsets, so that an offset is lowered only if its records are really missing.
 	var summary group.Summary
 	for _, offsets := range groups {
@@ -181,27 +185,27 @@ func (r *round) copyGroups(ctx context.Context, groups map[string][]source.Offse
 		}
 	}
 	ends := coordinator.HighWatermarks(ctx, r.options.Request, r.image, summary)
-	for id, offsets := range groups {
-		if delete(r.unseen, id); len(offsets) == 0 {
-			delete(r.known, id)
+	for g, offsets := range groups {
+		if delete(r.unseen, g); len(offsets) == 0 {
+			delete(r.known, g)
 		}
-		request := kmsg.NewPtrOffsetCommitRequest()
-		request.Version, request.Group = request.MaxVersion(), id
+		var topics []kmsg.OffsetCommitRequestTopic
 		for _, o := range offsets {
 			topic, _ := r.image.Topic(o.Topic)
 			end, known := ends(o.Topic, o.Partition)
 			switch _, exists := topic.Partition(o.Partition); {
 			case exists && known && !o.Unstable:
 				// The source's leader epochs mean nothing here.
-				request.Topics = append(request.Topics, kmsg.OffsetCommitRequestTopic{Topic: o.Topic, Partitions: []kmsg.OffsetCommitRequestTopicPartition{
+				partitions := []kmsg.OffsetCommitRequestTopicPartition{
 					{Partition: o.Partition, Offset: min(o.Offset, end), LeaderEpoch: -1, Metadata: &o.Metadata},
-				}})
+				}
+				topics = append(topics, kmsg.OffsetCommitRequestTopic{Topic: o.Topic, Partitions: partitions})
 			case r.links[o.Topic].State == mirrorlink.Finishing:
 				first = cmp.Or(first, nodeapi.Problemf(nodeapi.MirrorPending, "an offset in %s-%d belongs to an open transaction, or the partition is offline", o.Topic, o.Partition))
 			}
 		}
-		if len(request.Topics) > 0 {
-			first = cmp.Or(first, r.commit(ctx, request))
+		if len(topics) > 0 {
+			first = cmp.Or(first, r.commit(ctx, g, topics))
 		}
 	}
 	return first
@@ -216,34 +220,35 @@ func needsOffset(link mirrorlink.Link, own group.Commit, copied kmsg.OffsetCommi
 	return own.Offset != copied.Offset || own.Metadata != *copied.Metadata || nowMs-own.AtMillis > refreshMs
 }
 
-// commit stores the offsets that differ.
-func (r *round) commit(ctx context.Context, request *kmsg.OffsetCommitRequest) *nodeapi.MirrorProblem {
+// commit stores the offsets that differ. Each of the topics has 1 partition.
+func (r *round) commit(
+	ctx context.Context, g source.Group, topics []kmsg.OffsetCommitRequestTopic,
+) *nodeapi.MirrorProblem {
 	done := make(chan *kerr.Error, 1)
 	var behind string // a topic that is being promoted, in which the group would repeat records
-	code := r.options.Groups.Do(request.Group, func(s *group.Shard, now group.Time) {
+	code := r.options.Groups.Do(g.ID, func(s *group.Shard, now group.Time) {
+		positions, sameType := s.Positions(g.ID, g.Share)
 		image := r.options.Replicas.Image() // A promoted topic's offsets belong to this cluster's consumers.
-		request.Topics = slices.DeleteFunc(request.Topics, func(t kmsg.OffsetCommitRequestTopic) bool {
+		topics = slices.DeleteFunc(topics, func(t kmsg.OffsetCommitRequestTopic) bool {
 			link, p := mirrorlink.Of(image, t.Topic), t.Partitions[0]
-			own, found := s.LatestCommit(request.Group, t.Topic, p.Partition)
+			own, found := positions.Latest(t.Topic, p.Partition)
 			if link.State == mirrorlink.Finishing && (!found || own.Offset < p.Offset) {
 				behind = t.Topic
 			}
 			return !link.State.Copies() || found && !needsOffset(link, own, p, now.WallMillis)
 		})
-		if s.HasMembers(request.Group) { // It is skipped even if no offset has to change now.
+		switch {
+		case g.Share && !share.Enabled(image):
+			done <- kerr.UnsupportedVersion
+		case !sameType:
+			done <- kerr.GroupIDNotFound
+		case s.HasMembers(g.ID): // It is skipped even if no offset has to change now.
 			done <- kerr.UnknownMemberID
-			return
-		}
-		if len(request.Topics) == 0 {
+		case len(topics) == 0:
 			done <- nil
-			return
+		default:
+			positions.Store(now, topics, func(code *kerr.Error) { done <- code })
 		}
-		s.OffsetCommit(now, request, func(response *kmsg.OffsetCommitResponse, code *kerr.Error) {
-			for i := 0; code == nil && i < len(response.Topics); i++ {
-				code = kerr.TypedErrorForCode(response.Topics[i].Partitions[0].ErrorCode)
-			}
-			done <- code
-		})
 	})
 	if code == nil {
 		select {
@@ -252,26 +257,36 @@ func (r *round) commit(ctx context.Context, request *kmsg.OffsetCommitRequest) *
 			code = kerr.CoordinatorNotAvailable
 		}
 	}
-	switch code {
+	return r.count(g, code, behind)
+}
+
+// count adds the outcome of a commit to the result. A group that is skipped only delays the promotion of behind.
+func (r *round) count(g source.Group, code *kerr.Error, behind string) *nodeapi.MirrorProblem {
+	var delay string
+	switch result := &r.result; code {
 	case nil:
-		r.result.Copied++
-		r.known[request.Group] = true
+		result.Copied++
 	case kerr.UnknownMemberID:
-		r.known[request.Group] = true
-		r.noteActive(request.Group)
-		if behind != "" {
-			return nodeapi.Problemf(nodeapi.MirrorPending, "group %.100q has members in this cluster, so its offsets in %s cannot be copied; stop them for a moment", request.Group, behind)
-		}
+		result.Active, result.ActiveIDs = result.Active+1, withID(result.ActiveIDs, g.ID)
+		delay = "group %.100q has members in this cluster, so its offsets in %s cannot be copied; stop them for a moment"
+	case kerr.UnsupportedVersion:
+		result.Disabled, result.DisabledIDs = result.Disabled+1, withID(result.DisabledIDs, g.ID)
+		delay = "queues are not enabled, so the offsets of share group %.100q in %s cannot be copied; " +
+			"set spec.queues.enabled in the ReplicaSet, or exclude the group in spec.groups"
+	case kerr.GroupIDNotFound:
+		return nodeapi.Problemf(nodeapi.MirrorLocalError, "group %.100q is a share group in only one of the clusters; "+
+			"delete it in this one, or exclude it in spec.groups", g.ID)
 	default:
 		return nodeapi.Problemf(nodeapi.MirrorLocalError, "the group coordinator rejected the copied offsets with %s", code.Message)
 	}
-	return nil
+	if r.known[g] = true; delay == "" || behind == "" {
+		return nil
+	}
+	return nodeapi.Problemf(nodeapi.MirrorPending, delay, g.ID, behind)
 }
 
-func (r *round) noteActive(id string) {
-	g := &r.result
-	g.Active++
-	g.ActiveIDs = append(g.ActiveIDs, fmt.Sprintf("%.100s", id))
-	slices.Sort(g.ActiveIDs)
-	g.ActiveIDs = g.ActiveIDs[:min(len(g.ActiveIDs), nodeapi.MaxActiveIDs)]
+func withID(ids []string, id string) []string {
+	ids = append(ids, fmt.Sprintf("%.100s", id))
+	slices.Sort(ids)
+	return ids[:min(len(ids), nodeapi.MaxActiveIDs)]
 }

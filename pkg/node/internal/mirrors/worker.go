@@ -41,7 +41,8 @@ func newWorker(s *Service, config nodeapi.MirrorConfig) (*worker, error) {
 	w.client, errs[0] = source.NewClient(config, s.options.Memory, s.options.Resolve)
 	w.selectsTopic, errs[1] = config.Topics.Compile()
 	w.groups.selects, errs[2] = config.Groups.Compile()
-	w.groups.options, w.groups.mirror, w.groups.client, w.groups.known = &s.options, config.Name, w.client, map[string]bool{}
+	w.groups.options, w.groups.mirror, w.groups.client = &s.options, config.Name, w.client
+	w.groups.known = map[source.Group]bool{}
 	return w, errors.Join(errs[:]...)
 }
 

@@ -171,10 +171,12 @@ func TestOffsetsOfOtherGroupsSurviveADeniedOne(t *testing.T) {
 	want := []Offset{{Topic: "orders", Offset: 7, Metadata: "m"}, {Topic: "orders", Partition: 2, Unstable: true}}
 	for _, version := range []int16{7, 8} {
 		conn := mock{Highest: map[kmsg.Key]int16{kmsg.OffsetFetch: version}, Respond: respond}.conn(t, nodeapi.MirrorConfig{})
-		groups := map[string][]Offset{}
-		problem := FetchOffsets(t.Context(), conn, []string{"denied", "shop"}, true, func(topic string) bool { return topic == "orders" },
-			func(some map[string][]Offset) { maps.Copy(groups, some) })
-		if wantProblem(t, problem, nodeapi.MirrorDenied, "Describe the group"); len(groups) != 1 || !slices.Equal(groups["shop"], want) {
+		groups := map[Group][]Offset{}
+		problem := FetchOffsets(t.Context(), conn, []Group{{ID: "denied"}, {ID: "shop"}}, true,
+			func(topic string) bool { return topic == "orders" },
+			func(some map[Group][]Offset) { maps.Copy(groups, some) })
+		wantProblem(t, problem, nodeapi.MirrorDenied, "Describe the group")
+		if len(groups) != 1 || !slices.Equal(groups[Group{ID: "shop"}], want) {
 			t.Errorf("v%d: got %+v", version, groups)
 		}
 	}

@@ -16,7 +16,13 @@ const maxGroupsPerRequest = 50
 // batchedOffsetFetch is the first version of OffsetFetch for several groups (KIP-709).
 const batchedOffsetFetch = 8
 
-// Offset is a group's committed offset.
+// Group is a consumer group or a share group.
+type Group struct {
+	ID    string
+	Share bool
+}
+
+// Offset is a consumer group's committed offset, or a share group's start offset.
 type Offset struct {
 	Topic     string
 	Partition int32
@@ -27,22 +33,48 @@ type Offset struct {
 }
 
 // ListGroups returns the selected groups that a broker coordinates.
-func ListGroups(ctx context.Context, c *Conn, selected func(id string) bool) (ids []string, rejected *nodeapi.MirrorProblem) {
+func ListGroups(
+	ctx context.Context, c *Conn, selected func(id string) bool,
+) (groups []Group, rejected *nodeapi.MirrorProblem) {
 	problem := Do(ctx, c, kmsg.NewPtrListGroupsRequest(), func(r *kmsg.ListGroupsResponse) {
 		rejected = ProblemOf(r.ErrorCode, "the request for its groups")
 		for _, g := range r.Groups {
-			// Other types, such as those of Kafka Connect and share groups, have no offsets.
-			if (g.ProtocolType == "consumer" || g.ProtocolType == "" || g.ProtocolType == "streams") && selected(g.Group) {
-				ids = append(ids, g.Group)
+			// Other types, such as those of Kafka Connect, have no offsets.
+			if slices.Contains([]string{"", "consumer", "streams", "share"}, g.ProtocolType) && selected(g.Group) {
+				groups = append(groups, Group{ID: g.Group, Share: g.ProtocolType == "share"})
 			}
 		}
 	})
-	return ids, cmp.Or(problem, rejected)
+	return groups, cmp.Or(problem, rejected)
 }
 
 // FetchOffsets passes the groups' offsets in the selected topics to use, while their response holds its memory. A group without
 // offsets has an empty entry, and one that the broker rejects has none. After a problem with one, it continues with the others.
-func FetchOffsets(ctx context.Context, c *Conn, ids []string, stable bool, selected func(topic string) bool, use func(map[string][]Offset)) *nodeapi.MirrorProblem {
+func FetchOffsets(
+	ctx context.Context, c *Conn, groups []Group, stable bool, selected func(topic string) bool,
+	use func(map[Group][]Offset),
+) (first *nodeapi.MirrorProblem) {
+	var consumers, shares []string
+	for _, g := range groups {
+		if g.Share {
+			shares = append(shares, g.ID)
+		} else {
+			consumers = append(consumers, g.ID)
+		}
+	}
+	if len(consumers) > 0 {
+		first = fetchCommits(ctx, c, consumers, stable, selected, use)
+	}
+	if len(shares) > 0 {
+		first = cmp.Or(first, fetchStarts(ctx, c, shares, selected, use))
+	}
+	return first
+}
+
+func fetchCommits(
+	ctx context.Context, c *Conn, ids []string, stable bool, selected func(topic string) bool,
+	use func(map[Group][]Offset),
+) *nodeapi.MirrorProblem {
 	version, first := c.Version(ctx, kmsg.OffsetFetch)
 	if first != nil {
 		return first
@@ -67,14 +99,16 @@ func FetchOffsets(ctx context.Context, c *Conn, ids []string, stable bool, selec
 	return first
 }
 
-func parseOffsets(r *kmsg.OffsetFetchResponse, ids []string, selected func(topic string) bool) (map[string][]Offset, *nodeapi.MirrorProblem) {
+func parseOffsets(
+	r *kmsg.OffsetFetchResponse, ids []string, selected func(topic string) bool,
+) (map[Group][]Offset, *nodeapi.MirrorProblem) {
 	const subject = "the request for a group's offsets"
-	groups, first := map[string][]Offset{}, (*nodeapi.MirrorProblem)(nil)
+	groups, first := map[Group][]Offset{}, (*nodeapi.MirrorProblem)(nil)
 	begin := func(id string, code int16) {
 		if code != 0 && code != kerr.GroupIDNotFound.Code {
 			first = cmp.Or(first, ProblemOf(code, subject))
 		} else if slices.Contains(ids, id) {
-			groups[id] = nil
+			groups[Group{ID: id}] = nil
 		}
 	}
 	add := func(id, topic string, p kmsg.OffsetFetchResponseTopicPartition) {
@@ -85,7 +119,7 @@ func parseOffsets(r *kmsg.OffsetFetchResponse, ids []string, selected func(topic
 		switch {
 		case !selected(topic) || !slices.Contains(ids, id):
 		case o.Unstable || p.ErrorCode == 0 && p.Offset >= 0:
-			groups[id] = append(groups[id], o)
+			groups[Group{ID: id}] = append(groups[Group{ID: id}], o)
 		default:
 			first = cmp.Or(first, ProblemOf(p.ErrorCode, subject))
 		}
