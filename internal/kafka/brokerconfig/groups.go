@@ -20,11 +20,31 @@ const (
 // MaxGroupNameBytes is the limit on group ids.
 const MaxGroupNameBytes = 1024
 
-// maxGroupValueBytes keeps padding out of a value, so that GroupBytes need not depend on it.
+// maxGroupValueBytes keeps padding out of a value, so that GroupBaseBytes need not depend on it.
 const maxGroupValueBytes = 16
 
 // GroupBytes is the memory that the configs of a group take in a metadata image.
-func GroupBytes(group string) int64 { return 352 + int64(len(group)) }
+func GroupBytes(group string, config metadata.Config) (bytes int64) {
+	if config.Len() == 0 {
+		return 0
+	}
+	for name, value := range config.All() {
+		bytes += GroupConfigBytes(name, value)
+	}
+	return GroupBaseBytes(group) + bytes
+}
+
+// GroupBaseBytes is the part of GroupBytes that every group with configs has. It includes the 2 of consumer groups.
+func GroupBaseBytes(group string) int64 { return 352 + int64(len(group)) }
+
+// GroupConfigBytes is what one config adds to GroupBaseBytes.
+func GroupConfigBytes(name, value string) int64 {
+	if name == groupSession || name == groupHeartbeat {
+		return 0
+	}
+	const overhead = 64 // 2 string headers, and the rounding of 3 allocations
+	return overhead + int64(len(name)+len(value))
+}
 
 // GroupBudget is the limit on the GroupBytes of all groups, given that on the other configs. It is separate, so that a client
 // that may configure only its groups cannot use up the room for topics.

@@ -8,6 +8,8 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/highwater-io/highwater/internal/kafka/brokerconfig"
+	"github.com/highwater-io/highwater/internal/share"
 	"github.com/highwater-io/highwater/pkg/metadata"
 )
 
@@ -65,5 +67,44 @@ func TestGroupConfigsHaveTheirOwnLimit(t *testing.T) {
 		h.alterConfigs(configRequest("a", configOp(opSet, "retention.ms", "1")))[0], h.alterGroup("0", configOp(opDelete, groupSession)), h.alterGroup("3", session),
 	} {
 		expectResult(t, got.ErrorCode, got.ErrorMessage, nil, "")
+	}
+}
+
+func TestShareGroupConfigsCountByTheirSize(t *testing.T) {
+	cfg := testConfig()
+	cfg.MaxConfigBytes = 4400 // room for 3 consumer groups
+	h := newHarness(t, cfg)
+	h.start(1)
+	deadLetters := func(bytes int) configChange {
+		return configOp(opSet, brokerconfig.DeadLetterTopic, "dlq."+strings.Repeat("x", bytes-4))
+	}
+	for _, step := range []struct {
+		group  string
+		change configChange
+		want   *kerr.Error
+	}{
+		{"0", deadLetters(10), nil}, {"1", deadLetters(10), nil}, {"1", deadLetters(249), kerr.PolicyViolation},
+		{"2", configOp(opSet, groupSession, "60000"), kerr.PolicyViolation},
+		{"0", configOp(opDelete, brokerconfig.DeadLetterTopic), nil}, {"1", deadLetters(249), nil},
+	} {
+		got := h.alterGroup(step.group, step.change)
+		expectResult(t, got.ErrorCode, got.ErrorMessage, step.want, "")
+	}
+}
+
+func TestRestoreKeepsQueuesAndTheirDeadLetterTopics(t *testing.T) {
+	for level := range share.Level + 1 {
+		h := newRestoreHarness(t, nil)
+		backup := backupOf(t, &metadata.FeatureLevelRecord{Name: share.Feature, FeatureLevel: level},
+			sourceConfig(metadata.ResourceGroup, "g", brokerconfig.DeadLetterTopic, "earlier-prefix.g"))
+		if level > 0 { // The harness's brokers lack the feature.
+			h.wantRestoreError(backup, ErrBackupTooLarge)
+		}
+		h.upgradeBrokers()
+		h.restore(backup)
+		got, topic := h.committed.Feature(share.Feature), brokerconfig.ShareGroup(h.committed, "g").DeadLetterTopic
+		if got != level || topic != "earlier-prefix.g" {
+			t.Errorf("level %d became %d, with the dead-letter topic %q", level, got, topic)
+		}
 	}
 }

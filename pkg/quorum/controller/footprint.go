@@ -61,8 +61,8 @@ func (f *footprint) addConfig(r metadata.ConfigResource, config metadata.Config,
 	if r.Type == metadata.ResourceBroker && (r.Name == restoremark.ResourceName || r.Name == terms.ResourceName) {
 		return
 	}
-	if r.Type == metadata.ResourceGroup && config.Len() > 0 {
-		f.groupConfigBytes += sign * brokerconfig.GroupBytes(r.Name)
+	if r.Type == metadata.ResourceGroup {
+		f.groupConfigBytes += sign * brokerconfig.GroupBytes(r.Name, config)
 		return
 	}
 	for key, value := range config.All() {

@@ -2,10 +2,12 @@ package kafkaapi
 
 import (
 	"slices"
+	"strings"
 
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/highwater-io/highwater/internal/kafka/brokerconfig"
 	"github.com/highwater-io/highwater/internal/kafka/mirrorlink"
 	"github.com/highwater-io/highwater/pkg/ident"
 	"github.com/highwater-io/highwater/pkg/node/exec"
@@ -132,7 +134,9 @@ func (r *Router) alterConfigs(req *wire.Request, send exec.Send) {
 	body := req.Body.(*kmsg.AlterConfigsRequest)
 	var denied deniedConfigs
 	body.Resources = slices.DeleteFunc(body.Resources, func(asked kmsg.AlterConfigsRequestResource) bool {
-		return denied.check(req, asked.ResourceType, asked.ResourceName) || r.denyMirrored(req, &denied, asked.ResourceType, asked.ResourceName)
+		return denied.check(req, asked.ResourceType, asked.ResourceName) ||
+			denied.checkDeadLetters(req, asked.ResourceName, replacedGroupConfigs(asked)) ||
+			r.denyMirrored(req, &denied, asked.ResourceType, asked.ResourceName)
 	})
 	decideRest(r.decideConfigs, req, send, func(resp *kmsg.AlterConfigsResponse) { resp.Resources = append(resp.Resources, denied...) })
 }
@@ -142,6 +146,7 @@ func (r *Router) incrementalAlterConfigs(req *wire.Request, send exec.Send) {
 	var denied deniedConfigs
 	body.Resources = slices.DeleteFunc(body.Resources, func(asked kmsg.IncrementalAlterConfigsRequestResource) bool {
 		return denied.check(req, asked.ResourceType, asked.ResourceName) ||
+			denied.checkDeadLetters(req, asked.ResourceName, changedGroupConfigs(asked)) ||
 			slices.ContainsFunc(asked.Configs, isFollowed) && r.denyMirrored(req, &denied, asked.ResourceType, asked.ResourceName)
 	})
 	decideRest(r.decideConfigs, req, send, func(resp *kmsg.IncrementalAlterConfigsResponse) {
@@ -160,6 +165,20 @@ func (d *deniedConfigs) check(req *wire.Request, kind kmsg.ConfigResourceType, n
 		return false
 	}
 	*d = append(*d, kmsg.AlterConfigsResponseResource{ResourceType: kind, ResourceName: name, ErrorCode: code.Code, ErrorMessage: notAuthorized("AlterConfigs")})
+	return true
+}
+
+// checkDeadLetters is check for the values that a group is to get. Its members can write to its dead-letter topic by
+// rejecting records, so the caller must be allowed to write there.
+func (d *deniedConfigs) checkDeadLetters(req *wire.Request, group string, values map[string]string) bool {
+	topic := strings.TrimSpace(values[brokerconfig.DeadLetterTopic])
+	if topic == "" || mayUseTopic(req, wire.OpWrite, topic) {
+		return false
+	}
+	*d = append(*d, kmsg.AlterConfigsResponseResource{
+		ResourceType: kmsg.ConfigResourceTypeGroupConfig, ResourceName: group, ErrorCode: kerr.TopicAuthorizationFailed.Code,
+		ErrorMessage: new("not authorized; the principal needs an ACL that allows Write on the dead-letter topic"),
+	})
 	return true
 }
 

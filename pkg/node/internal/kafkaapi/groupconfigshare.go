@@ -2,7 +2,6 @@ package kafkaapi
 
 import (
 	"fmt"
-	"slices"
 	"sync"
 
 	"github.com/twmb/franz-go/pkg/kerr"
@@ -25,7 +24,7 @@ func (r *Router) decideConfigs(req *wire.Request, send exec.Send) {
 		return
 	}
 	// The reservation precedes reading the image, so the principal's concurrent requests appear in at least one of them.
-	principal, bytes := req.Principal, groupConfigBytes(groups)
+	principal, bytes := req.Principal, groupConfigGrowth(metadata.Empty(), groups)
 	undecided := r.undecidedGroups.add(principal, bytes) - bytes
 	finish := func(resp kmsg.Response, inDoubt bool) {
 		r.undecidedGroups.add(principal, -bytes)
@@ -38,17 +37,18 @@ func (r *Router) decideConfigs(req *wire.Request, send exec.Send) {
 	r.decide(req, finish)
 }
 
-// checkGroupShare fails if those of the groups that have no configs yet exceed the principal's share.
-func (r *Router) checkGroupShare(req *wire.Request, groups []string, undecided int64) error {
+// checkGroupShare fails if the configs that are new or grow exceed the principal's share.
+func (r *Router) checkGroupShare(req *wire.Request, groups []groupChange, undecided int64) error {
 	image := r.backends.Controller.DecidedImage()
-	added := groupConfigBytes(slices.DeleteFunc(groups, func(name string) bool { return image.Config(metadata.ResourceGroup, name).Len() > 0 }))
+	added := groupConfigGrowth(image, groups)
 	if added == 0 {
 		return nil
 	}
 	held, free := undecided+added, r.backends.MaxGroupConfigBytes-undecided-added
 	for name := range configuredGroups(image) {
-		if free -= brokerconfig.GroupBytes(name); req.Permits(wire.OpAlterConfigs, groupResource(name)) {
-			held += brokerconfig.GroupBytes(name)
+		bytes := brokerconfig.GroupBytes(name, image.Config(metadata.ResourceGroup, name))
+		if free -= bytes; req.Permits(wire.OpAlterConfigs, groupResource(name)) {
+			held += bytes
 		}
 	}
 	if held > free {
@@ -58,31 +58,75 @@ func (r *Router) checkGroupShare(req *wire.Request, groups []string, undecided i
 	return nil
 }
 
+// groupChange has the configs that a request sets for a group.
+type groupChange struct {
+	group  string
+	values map[string]string
+}
+
 // groupsToConfigure returns the groups for which a request sets a config.
-func groupsToConfigure(body kmsg.Request) (names []string) {
+func groupsToConfigure(body kmsg.Request) (changes []groupChange) {
+	add := func(group string, values map[string]string) {
+		if len(values) > 0 {
+			changes = append(changes, groupChange{group, values})
+		}
+	}
 	switch body := body.(type) {
 	case *kmsg.AlterConfigsRequest:
 		for _, r := range body.Resources {
-			if r.ResourceType == kmsg.ConfigResourceTypeGroupConfig && len(r.Configs) > 0 {
-				names = append(names, r.ResourceName)
-			}
+			add(r.ResourceName, replacedGroupConfigs(r))
 		}
 	case *kmsg.IncrementalAlterConfigsRequest:
-		sets := func(c kmsg.IncrementalAlterConfigsRequestResourceConfig) bool {
-			return c.Op != kmsg.IncrementalAlterConfigOpDelete
-		}
 		for _, r := range body.Resources {
-			if r.ResourceType == kmsg.ConfigResourceTypeGroupConfig && slices.ContainsFunc(r.Configs, sets) {
-				names = append(names, r.ResourceName)
-			}
+			add(r.ResourceName, changedGroupConfigs(r))
 		}
 	}
-	return names
+	return changes
 }
 
-func groupConfigBytes(groups []string) (n int64) {
-	for _, name := range groups {
-		n += brokerconfig.GroupBytes(name)
+// replacedGroupConfigs returns the values that an entry sets, or nil unless it is a group's. The controller rejects an
+// entry that repeats a name.
+func replacedGroupConfigs(r kmsg.AlterConfigsRequestResource) map[string]string {
+	if r.ResourceType != kmsg.ConfigResourceTypeGroupConfig {
+		return nil
+	}
+	values := map[string]string{}
+	for _, c := range r.Configs {
+		if c.Value != nil {
+			values[c.Name] = *c.Value
+		}
+	}
+	return values
+}
+
+// changedGroupConfigs is replacedGroupConfigs for IncrementalAlterConfigs.
+func changedGroupConfigs(r kmsg.IncrementalAlterConfigsRequestResource) map[string]string {
+	if r.ResourceType != kmsg.ConfigResourceTypeGroupConfig {
+		return nil
+	}
+	values := map[string]string{}
+	for _, c := range r.Configs {
+		if c.Value != nil && c.Op != kmsg.IncrementalAlterConfigOpDelete {
+			values[c.Name] = *c.Value
+		}
+	}
+	return values
+}
+
+// groupConfigGrowth returns the most that changes add to the brokerconfig.GroupBytes of an image.
+func groupConfigGrowth(image *metadata.Image, changes []groupChange) (n int64) {
+	for _, c := range changes {
+		current := image.Config(metadata.ResourceGroup, c.group)
+		if current.Len() == 0 {
+			n += brokerconfig.GroupBaseBytes(c.group)
+		}
+		for name, value := range c.values {
+			bytes := brokerconfig.GroupConfigBytes(name, value)
+			if old, set := current.Get(name); set {
+				bytes -= brokerconfig.GroupConfigBytes(name, old)
+			}
+			n += max(bytes, 0)
+		}
 	}
 	return n
 }

@@ -2,6 +2,8 @@ package kafkaapi
 
 import (
 	"context"
+	"errors"
+	"strings"
 	"testing"
 
 	"github.com/twmb/franz-go/pkg/kerr"
@@ -32,7 +34,8 @@ func TestOnePrincipalCannotFillTheBudgetForGroupConfigs(t *testing.T) {
 	c := &slowController{testController: newTestController(t, allow("a", "a", kmsg.ACLResourcePatternTypePrefixed),
 		allow("b", "b", kmsg.ACLResourcePatternTypePrefixed), allow("admin", "*", kmsg.ACLResourcePatternTypeLiteral))}
 	authorizer := enforcing(c.DecidedImage, c.DecidedImage)
-	router, err := NewRouter(Backends{Controller: c, Authorizer: authorizer, MaxGroupConfigBytes: 8 * brokerconfig.GroupBytes("a1")})
+	budget := 8 * brokerconfig.GroupBaseBytes("a1")
+	router, err := NewRouter(Backends{Controller: c, Authorizer: authorizer, MaxGroupConfigBytes: budget})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -65,6 +68,10 @@ func TestOnePrincipalCannotFillTheBudgetForGroupConfigs(t *testing.T) {
 		{{"b", alter(set, "b3"), kerr.PolicyViolation}, {"admin", alter(set, "c1"), nil}},
 		{{"a", alter(remove, "a1", "a2", "a3"), nil}},
 		{{"a", replace, nil}},
+		// The configs of share groups count by their size, also in a group that has others.
+		{{"b", shareConfig("b1", "share.isolation.level", "read_committed"), nil}},
+		{{"b", shareConfig("b1", "share.auto.offset.reset", "earliest"+strings.Repeat(" ", 200)), kerr.PolicyViolation}},
+		{{"b", shareConfig("b1", "share.isolation.level", "read_committed"), nil}},
 	} {
 		responses := 0
 		for i, s := range steps {
@@ -83,4 +90,52 @@ func TestOnePrincipalCannotFillTheBudgetForGroupConfigs(t *testing.T) {
 			t.Fatalf("round %d: %d responses, and the reservations %v remain", round, responses, router.undecidedGroups.bytes)
 		}
 	}
+}
+
+func shareConfig(group, name, value string) *kmsg.IncrementalAlterConfigsRequest {
+	return &kmsg.IncrementalAlterConfigsRequest{Resources: []kmsg.IncrementalAlterConfigsRequestResource{{
+		ResourceType: kmsg.ConfigResourceTypeGroupConfig, ResourceName: group,
+		Configs: []kmsg.IncrementalAlterConfigsRequestResourceConfig{{Name: name, Value: &value}},
+	}}}
+}
+
+func TestDeadLetterTopicNeedsWrite(t *testing.T) {
+	alterGroups := allowAlice(wire.OpAlterConfigs, "*", "*")
+	alterGroups.ResourceType = int8(wire.ResourceGroup)
+	c := newTestController(t, alterGroups,
+		allowAlice(wire.OpWrite, "dlq.own", "*"), allowAlice(wire.OpRead, "dlq.other", "*"))
+	authorizer := enforcing(c.DecidedImage, c.DecidedImage)
+	router, err := NewRouter(Backends{Controller: c, Authorizer: authorizer})
+	if err != nil {
+		t.Fatal(err)
+	}
+	expect := func(request kmsg.Request, want error, topic string) {
+		t.Helper()
+		got := errors.New("no response")
+		req := wire.NewRequest(t.Context(), wire.Header{Key: request.Key()}, request, alice, authorizer, nil)
+		router.routes[routeKey{wire.Controller, kmsg.Key(req.Key)}].forwarded(req, func(resp kmsg.Response, _ bool) {
+			got = kerr.ErrorForCode(*errorCodes(resp)[0])
+		})
+		stored := brokerconfig.ShareGroup(c.DecidedImage(), "g").DeadLetterTopic
+		if !errors.Is(got, want) || stored != topic {
+			t.Errorf("%T: got %v and the topic %q, want %v and %q", request, got, stored, want, topic)
+		}
+	}
+	set := func(topic string) kmsg.Request { return shareConfig("g", brokerconfig.DeadLetterTopic, topic) }
+	replace := func(topic string) kmsg.Request {
+		return &kmsg.AlterConfigsRequest{Resources: []kmsg.AlterConfigsRequestResource{{
+			ResourceType: kmsg.ConfigResourceTypeGroupConfig, ResourceName: "g",
+			Configs: []kmsg.AlterConfigsRequestResourceConfig{{Name: brokerconfig.DeadLetterTopic, Value: &topic}},
+		}}}
+	}
+	for _, request := range []func(string) kmsg.Request{set, replace} {
+		expect(request("dlq.other"), kerr.TopicAuthorizationFailed, "")
+		expect(request(" dlq.own "), nil, "dlq.own")
+		expect(request(""), nil, "")
+	}
+	// Only one value of a repeated name is authorized, so the controller must reject the entry.
+	repeated := shareConfig("g", brokerconfig.DeadLetterTopic, "dlq.other")
+	own := shareConfig("g", brokerconfig.DeadLetterTopic, "dlq.own").Resources[0].Configs
+	repeated.Resources[0].Configs = append(repeated.Resources[0].Configs, own...)
+	expect(repeated, kerr.InvalidRequest, "")
 }
