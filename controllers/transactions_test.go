@@ -13,6 +13,7 @@ import (
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
 	"github.com/highwater-io/highwater/controllers/specs"
 	"github.com/highwater-io/highwater/internal/kafka/coordinatortopic"
+	"github.com/highwater-io/highwater/internal/share"
 	"github.com/highwater-io/highwater/pkg/ident"
 	"github.com/highwater-io/highwater/pkg/metadata"
 )
@@ -207,6 +208,50 @@ var _ = Describe("Transactions", func() {
 		f.awaitNewPod(ctx, 1001)
 		f.startPod(ctx, 1001)
 		f.eventuallyProgress(ctx, hwv1alpha1.ReasonRollStalled, "pod logs-1001 runs a release that ignores ACLs for CIDR ranges")
+	})
+
+	Context("and queues", func() {
+		latest := append([]metadata.SupportedFeature{{Name: share.Feature, MaxSupportedVersion: 1}}, supported...)
+		queues := func(ctx SpecContext) hwv1alpha1.QueuesStatus { return *f.getSet(ctx).Status.Queues }
+		set := func(enabled bool) func(*spec) {
+			return func(s *spec) { s.Queues = &hwv1alpha1.QueuesSpec{Enabled: enabled} }
+		}
+
+		It("of a new cluster wait for all nodes without a warning, and outlast the operator", func(ctx SpecContext) {
+			create(ctx, func(*spec) {})
+			f.cluster.Commit(&metadata.FeatureLevelRecord{
+				Name: metadata.FeatureMetadataVersion, FeatureLevel: int16(metadata.Pinned),
+			})
+			f.cluster.Follow(1000, 1)
+			runs(ctx, latest, 1000, 1001, 1002, 0, 1)
+			f.ready(ctx)
+			f.settle(ctx)
+			Expect(queues(ctx)).To(Equal(hwv1alpha1.QueuesStatus{Pending: true}))
+			f.restartOperator(ctx)
+
+			runs(ctx, latest, 2)
+			Eventually(ctx, queues).Should(Equal(hwv1alpha1.QueuesStatus{Enabled: true}))
+			Expect(f.events(ctx, kindSet, "logs", hwv1alpha1.EventSpecNotApplied)).To(BeEmpty())
+		})
+
+		It("need an opt-in after an upgrade, and stall a rollback until they are disabled", func(ctx SpecContext) {
+			startWith(ctx, latest, nodes...)
+			f.settle(ctx)
+			Expect(queues(ctx)).To(BeZero())
+			f.edit(ctx, set(true))
+			Eventually(ctx, queues).Should(HaveField("Enabled", true))
+
+			f.edit(ctx, newImage)
+			f.awaitNewPod(ctx, 1001)
+			runs(ctx, supported, 1001)
+			f.startPod(ctx, 1001)
+			f.eventuallyProgress(ctx, hwv1alpha1.ReasonRollStalled, "set spec.queues.enabled to false")
+			f.edit(ctx, set(false))
+			f.awaitNewPod(ctx, 1002)
+			Eventually(ctx, queues).Should(BeZero())
+			Expect(f.events(ctx, kindSet, "logs", hwv1alpha1.EventQueuesChanged)).
+				To(ConsistOf(HavePrefix("queues are enabled"), HavePrefix("queues are disabled")))
+		})
 	})
 
 	It("block a rolling update until the updated voter reports its release", func(ctx SpecContext) {

@@ -59,8 +59,9 @@ const (
 	ReplicaSetCertificatesValid = "CertificatesValid"
 )
 
-// Condition types of a Topic. Every status has all of them, except Compacted, TransactionOverdue and UploadsCurrent. Each
-// summarizes the Partition condition of the same type over all partitions, and its message lists the affected indexes.
+// Condition types of a Topic. Every status has all of them, except Compacted, TransactionOverdue, QueueBlocked and
+// UploadsCurrent. Each but QueueBlocked summarizes the Partition condition of the same type over all partitions, and
+// its message lists the affected indexes.
 const (
 	// TopicAccepted indicates whether this object manages the Kafka topic, and its partition count and settings are in
 	// force.
@@ -79,6 +80,11 @@ const (
 	TopicCompacted = "Compacted"
 	// TopicTransactionOverdue indicates that a partition has an overdue transaction. It is present only if a partition has it.
 	TopicTransactionOverdue = "TransactionOverdue"
+	// TopicQueueBlocked indicates that a share group has been held up in a partition for 30 s. It is absent until it
+	// first becomes True, and does not affect readiness. Its message names the first such partition, with the group and
+	// the offset, and counts the others. Each broker reports up to 1,000 partitions.
+	// The group id is cut to 200 bytes. A leader change ends the condition, until the new leader has been held up too.
+	TopicQueueBlocked = "QueueBlocked"
 	// TopicReassigning indicates whether any partition has a reassignment in progress.
 	TopicReassigning = "Reassigning"
 )
@@ -208,6 +214,18 @@ const (
 	// unknown, and its coordinator does not respond.
 	// Remedy: restore the leaders and the min ISR of __transaction_state.
 	ReasonCoordinatorUnavailable = "CoordinatorUnavailable"
+	// ReasonNoBlockedQueue: no partition's leader reports a blocked queue.
+	ReasonNoBlockedQueue = "NoBlockedQueue"
+	// ReasonRecordHeld: no consumer finishes one record, and the group has received all that
+	// share.partition.max.record.locks allows after it.
+	// Remedy: reject the record, or restart the consumer that holds it.
+	ReasonRecordHeld = "RecordHeld"
+	// ReasonDeadLetterFailing: the dead letter of a rejected or exhausted record cannot be stored, so the record stays.
+	// Remedy: create or repair the dead-letter topic. See docs/runbooks.md#highwaterqueueblocked.
+	ReasonDeadLetterFailing = "DeadLetterFailing"
+	// ReasonStateUnavailable: the partition's leader cannot load or store the group's state.
+	// Remedy: restore the leaders and the min ISR of __consumer_offsets.
+	ReasonStateUnavailable = "StateUnavailable"
 	// ReasonMoving: new replicas are catching up; old replicas are removed once all new ones are in sync.
 	ReasonMoving = "Moving"
 	// ReasonBlocked: the reassignment cannot complete because a target broker is unavailable or the partition has no
@@ -321,7 +339,7 @@ const (
 	// ReasonPodsOutdated: some pods run an older revision of the spec; the message describes the rolling update.
 	ReasonPodsOutdated = "PodsOutdated"
 	// ReasonRollBlocked: the next restart would endanger the partition or quorum that the message names, or the
-	// release of an updated voter is unknown in a cluster with transactions.
+	// release of an updated voter is unknown in a cluster with transactions or queues.
 	// Remedy: restore that partition or voter, or the operator's connection to the voter.
 	ReasonRollBlocked = "RollBlocked"
 	// ReasonRollStalled: a pod with the current spec cannot start, cannot pass a readiness gate or does not support the
@@ -329,7 +347,7 @@ const (
 	// Remedy: check the pod's events, and correct or revert the spec. The operator replaces that pod first.
 	ReasonRollStalled = "RollStalled"
 	// ReasonPodStalled: outside a rolling update, a new pod cannot start, or a pod cannot pass a readiness gate or does
-	// not support the cluster's transactions.
+	// not support the cluster's transactions or queues.
 	// Remedy: check the pod's events, and correct the image, the scheduling constraints or the gates.
 	ReasonPodStalled = "PodStalled"
 	// ReasonRollPaused: spec.paused holds back a restart, volume replacement, scale-down, voter change or rebalance.

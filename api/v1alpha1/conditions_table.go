@@ -245,6 +245,11 @@ var ConditionTable = append([]ConditionRow{
 	{KindTopic, TopicTransactionOverdue, yes, ReasonCoordinatorDelayed},
 	{KindTopic, TopicTransactionOverdue, yes, ReasonCoordinatorUnavailable},
 
+	{KindTopic, TopicQueueBlocked, no, ReasonNoBlockedQueue},
+	{KindTopic, TopicQueueBlocked, yes, ReasonRecordHeld},
+	{KindTopic, TopicQueueBlocked, yes, ReasonDeadLetterFailing},
+	{KindTopic, TopicQueueBlocked, yes, ReasonStateUnavailable},
+
 	{KindTopic, TopicReassigning, yes, ReasonMoving},
 	{KindTopic, TopicReassigning, yes, ReasonBlocked},
 	{KindTopic, TopicReassigning, no, ReasonNotReassigning},

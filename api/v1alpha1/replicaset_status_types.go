@@ -422,6 +422,10 @@ type ReplicaSetStatus struct {
 	// +optional
 	Transactions *TransactionsStatus `json:"transactions,omitempty"`
 
+	// queues shows whether the cluster serves share groups.
+	// +optional
+	Queues *QueuesStatus `json:"queues,omitempty"`
+
 	// aclHostRanges is true if ACLs whose host is a CIDR range are in force. See spec.authorization.hostRanges.
 	// +optional
 	ACLHostRanges bool `json:"aclHostRanges,omitempty"`

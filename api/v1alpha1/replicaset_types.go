@@ -64,6 +64,10 @@ type ReplicaSetSpec struct {
 	// +optional
 	Transactions *TransactionsSpec `json:"transactions,omitempty"`
 
+	// queues enables or disables share groups. If it is unset, a new cluster gets them and any other stays as it is.
+	// +optional
+	Queues *QueuesSpec `json:"queues,omitempty"`
+
 	// resources sets the compute resources of each node's container. A change starts a rolling update.
 	// +optional
 	Resources *Resources `json:"resources,omitempty"`

@@ -97,7 +97,7 @@ type TopicStatus struct {
 
 	// conditions has the types Accepted, Ready, InSync, MinISRSatisfied, Intact, Reassigning, Reconciling and Stalled.
 	// A compacted topic also has Compacted, and one that is tiered or backed up has UploadsCurrent.
-	// One with a restore has Restored.
+	// One with a restore has Restored, and one that has had a blocked queue has QueueBlocked.
 	// +optional
 	// +listType=map
 	// +listMapKey=type

@@ -18,6 +18,12 @@ type Features interface {
 	UpgradeFeature(ctx context.Context, name string, level int16) error
 }
 
+// FeatureDisabler lowers feature levels. A Connection that implements Features may implement it too.
+type FeatureDisabler interface {
+	// DisableFeature sets the level of a feature to 0, unless that is unsafe. It fails as UpgradeFeature does.
+	DisableFeature(ctx context.Context, name string) error
+}
+
 // SupportedFeatures opens its own connection, because a node reports its features in the handshake.
 func (l *live) SupportedFeatures(ctx context.Context, address string) (features []metadata.SupportedFeature, err error) {
 	conn, err := l.dialer.Dial(ctx, address)
@@ -35,17 +41,32 @@ func (l *live) UpgradeFeature(ctx context.Context, name string, level int16) err
 	return Requester(l.request).UpgradeFeature(ctx, name, level)
 }
 
-// featureUpgrade is the upgrade type with which the controller rejects a lower level (KIP-778).
-const featureUpgrade int8 = 1
+func (l *live) DisableFeature(ctx context.Context, name string) error {
+	return Requester(l.request).DisableFeature(ctx, name)
+}
+
+// The upgrade types with which the controller rejects a lower level, and a higher one (KIP-778).
+const featureUpgrade, featureSafeDowngrade int8 = 1, 2
 
 // UpgradeFeature implements Features.
 func (r Requester) UpgradeFeature(ctx context.Context, name string, level int16) error {
+	return r.updateFeature(ctx, "upgrade", name, level, featureUpgrade)
+}
+
+// DisableFeature implements FeatureDisabler.
+func (r Requester) DisableFeature(ctx context.Context, name string) error {
+	return r.updateFeature(ctx, "disable", name, 0, featureSafeDowngrade)
+}
+
+func (r Requester) updateFeature(ctx context.Context, verb, name string, level int16, upgradeType int8) error {
 	request := kmsg.NewPtrUpdateFeaturesRequest()
 	request.TimeoutMillis = timeoutMillis()
-	request.FeatureUpdates = []kmsg.UpdateFeaturesRequestFeatureUpdate{{Feature: name, MaxVersionLevel: level, UpgradeType: featureUpgrade}}
+	request.FeatureUpdates = []kmsg.UpdateFeaturesRequestFeatureUpdate{
+		{Feature: name, MaxVersionLevel: level, UpgradeType: upgradeType},
+	}
 	response, err := ask[*kmsg.UpdateFeaturesResponse](ctx, r.admin(), request)
 	if err != nil {
 		return err
 	}
-	return wrap(explained(response.ErrorCode, response.ErrorMessage), "upgrade", name)
+	return wrap(explained(response.ErrorCode, response.ErrorMessage), verb, name)
 }

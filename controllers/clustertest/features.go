@@ -34,3 +34,11 @@ func (k *connection) UpgradeFeature(_ context.Context, name string, level int16)
 	k.cluster.Commit(&metadata.FeatureLevelRecord{Name: name, FeatureLevel: level})
 	return nil
 }
+
+func (k *connection) DisableFeature(_ context.Context, name string) error {
+	if err := (admin{k.cluster}).call("disable %s", name); err != nil {
+		return err
+	}
+	k.cluster.Commit(&metadata.FeatureLevelRecord{Name: name})
+	return nil
+}

@@ -8,6 +8,7 @@ import (
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
 	"github.com/highwater-io/highwater/controllers/replicaset/internal/disruption"
+	"github.com/highwater-io/highwater/controllers/replicaset/internal/features"
 	"github.com/highwater-io/highwater/controllers/replicaset/internal/kube"
 	"github.com/highwater-io/highwater/controllers/replicaset/internal/migration"
 	"github.com/highwater-io/highwater/controllers/replicaset/internal/minisr"
@@ -16,7 +17,6 @@ import (
 	"github.com/highwater-io/highwater/controllers/replicaset/internal/rollout"
 	"github.com/highwater-io/highwater/controllers/replicaset/internal/scaledown"
 	"github.com/highwater-io/highwater/controllers/replicaset/internal/tiering"
-	"github.com/highwater-io/highwater/controllers/replicaset/internal/transactions"
 )
 
 // history is what one reconciliation passes to the next for the same spec. Losing it costs only repeated requests and
@@ -35,7 +35,7 @@ type history struct {
 	scaleDown   scaledown.Memory
 	rebalancing rebalancing.Memory
 	balance     rebalancing.BalanceCheck
-	support     transactions.Memory
+	support     features.Memory
 	tiering     tiering.Memory
 	// sizes is shared by volume replacements, scale-downs and rebalances.
 	sizes moves.Sizes

@@ -12,6 +12,7 @@ import (
 	"github.com/highwater-io/highwater/controllers/replicaset/internal/brokerconfigs"
 	"github.com/highwater-io/highwater/controllers/replicaset/internal/budget"
 	"github.com/highwater-io/highwater/controllers/replicaset/internal/disruption"
+	"github.com/highwater-io/highwater/controllers/replicaset/internal/features"
 	"github.com/highwater-io/highwater/controllers/replicaset/internal/findings"
 	"github.com/highwater-io/highwater/controllers/replicaset/internal/hibernation"
 	"github.com/highwater-io/highwater/controllers/replicaset/internal/kube"
@@ -31,7 +32,6 @@ import (
 	"github.com/highwater-io/highwater/controllers/replicaset/internal/status"
 	"github.com/highwater-io/highwater/controllers/replicaset/internal/tiering"
 	"github.com/highwater-io/highwater/controllers/replicaset/internal/tls"
-	"github.com/highwater-io/highwater/controllers/replicaset/internal/transactions"
 	"github.com/highwater-io/highwater/controllers/replicaset/internal/volumes"
 	"github.com/highwater-io/highwater/controllers/replicaset/internal/voters"
 	"github.com/highwater-io/highwater/controllers/specs"
@@ -257,8 +257,8 @@ func advanceOperations(ctx context.Context, api *kube.API, past *history, snap o
 	disruptions := disruption.Refresh(ctx, api.Notes, &past.disruptions, snap, view)
 	// A reassignment to a deleted volume is cancelled before the rolling update can release that volume.
 	volumes.ProtectOnlyCopies(ctx, api.Notes, snap, view)
-	support := transactions.ReadSupport(ctx, api.Notes, &past.support, snap)
-	versionErr := transactions.Settle(ctx, api, snap, support, outdated)
+	support := features.ReadSupport(ctx, api.Notes, &past.support, snap)
+	versionErr := features.Settle(ctx, api, snap, support, outdated)
 	tooOld, unverified := support.Suspects(snap)
 	// A migration only chooses a node. The rolling update stops it, so that the same checks precede every restart.
 	replacing := migration.Pending(snap, plan.Removable)

@@ -22,7 +22,8 @@
 //     Deny.
 //   - AccessCut: ACLs or the NetworkPolicy turned on; a removed listener, bootstrapAlias, authentication method, OIDC
 //     issuer or audience, super user or network source; a listener's new tls, type, issuer, certificate or OIDC
-//     principal; hibernation; clientsCA.revokeAt; a removed Allow or a new Deny; a User's renamed Secret or new
+//     principal; hibernation; disabled queues; clientsCA.revokeAt; a removed Allow or a new Deny;
+//     a User's renamed Secret or new
 //     password source; a topic that a Mirror may take over.
 //
 // Topics are compared by their effective configs. Bytes are those of 1 replica and the bucket: the excess over a size

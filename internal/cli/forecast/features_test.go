@@ -7,6 +7,7 @@ import (
 	corev1 "k8s.io/api/core/v1"
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
+	"github.com/highwater-io/highwater/internal/share"
 	"github.com/highwater-io/highwater/pkg/metadata"
 )
 
@@ -35,6 +36,7 @@ func (f *fixture) commit(record metadata.Record) {
 func withoutTransactions(t *testing.T) *fixture {
 	f := newFixture(t, newReplicaSet(2))
 	f.commit(&metadata.FeatureLevelRecord{Name: metadata.FeatureTransaction})
+	f.commit(&metadata.FeatureLevelRecord{Name: share.Feature})
 	return f
 }
 
@@ -90,6 +92,7 @@ func TestHostRangesNeedNoRestartButEveryNodesSupport(t *testing.T) {
 	rs := newReplicaSet(2)
 	rs.Spec.TLS, rs.Spec.Authorization = &hwv1alpha1.TLSSpec{}, &hwv1alpha1.AuthorizationSpec{}
 	f := newFixture(t, rs)
+	f.commit(&metadata.FeatureLevelRecord{Name: share.Feature})
 	enable := func(s *spec) { s.Authorization.HostRanges = true }
 	f.expect(f.plan(f.spec(enable)), "1 UpdateFeatures highwater.acl.version: from 0 to 1")
 
@@ -100,4 +103,25 @@ func TestHostRangesNeedNoRestartButEveryNodesSupport(t *testing.T) {
 	})
 	f.expect(f.plan(f.spec(enable)), "blocked ReplicaSet/logs SpecNotApplied: spec.authorization.hostRanges is not in force yet: "+
 		"nodes 1 run a release that does not support it; upgrade spec.image, or remove the field")
+}
+
+func TestQueuesAreOnByDefaultAndSwitchWithoutARestart(t *testing.T) {
+	set := func(enabled bool) func(*spec) {
+		return func(s *spec) { s.Queues = &hwv1alpha1.QueuesSpec{Enabled: enabled} }
+	}
+	const assumption = "the new image supports queues; otherwise the rolling update stalls"
+	f := newFixture(t, newReplicaSet(2))
+	f.expect(f.plan(f.spec(set(true))))
+	f.equal(true, slices.Contains(f.plan(f.spec(newImage)).Assumptions, assumption))
+
+	rollback := f.plan(f.spec(func(s *spec) { set(false)(s); newImage(s) }))
+	f.equal(UpdateFeatures, rollback.Steps[0].Action)
+	f.equal(false, slices.Contains(rollback.Assumptions, assumption))
+
+	f.expect(f.plan(f.spec(set(false))), "1 UpdateFeatures highwater.share.version: from 1 to 0")
+	f.apply(f.spec(set(false)))
+	f.expect(f.plan(f.spec(func(s *spec) { s.Queues = nil })))
+	plan := f.plan(f.spec(set(true)))
+	f.expect(plan, "1 UpdateFeatures highwater.share.version: from 0 to 1")
+	f.equal(RollbackPrevented, plan.Warnings[0].Reason)
 }

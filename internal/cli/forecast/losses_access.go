@@ -16,6 +16,7 @@ import (
 func (l *losses) compareAccess(before, after *hwv1alpha1.ReplicaSet) {
 	was, is := before.Spec, after.Spec
 	l.add(is.Hibernate && !was.Hibernate, AccessCut, "hibernation disconnects all clients")
+	l.add(is.Queues != nil && !is.Queues.Enabled && hasQueues(before), AccessCut, "all share consumers are rejected")
 	l.add(was.TLS != nil && is.TLS == nil, AccessOpened, "the nodes' ports %d to %d lose encryption and authentication", specs.PortController, specs.PortHTTP)
 	if ca := specs.TLS(after).ClientsCA; ca != nil && ca.RevokeAt != nil {
 		previous := cmp.Or(specs.TLS(before).ClientsCA, &hwv1alpha1.CertificateAuthority{})

@@ -2747,6 +2747,19 @@ spec:
                     - topologyKey
                     x-kubernetes-list-type: map
                 type: object
+              queues:
+                description: queues enables or disables share groups. If it is unset,
+                  a new cluster gets them and any other stays as it is.
+                properties:
+                  enabled:
+                    description: |-
+                      enabled sets the feature highwater.share.version, without a restart. True applies once every node supports it;
+                      0.3.0 and earlier releases can then no longer run the cluster. False stops all share consumers, keeps their
+                      positions and allows a rollback again.
+                    type: boolean
+                required:
+                - enabled
+                type: object
               quorum:
                 description: quorum configures the KRaft metadata quorum, which elects
                   partition leaders and commits ISR changes.
@@ -5702,6 +5715,20 @@ spec:
                   get, such as "Updating 2/6". Do not parse it.
                 maxLength: 128
                 type: string
+              queues:
+                description: queues shows whether the cluster serves share groups.
+                properties:
+                  enabled:
+                    description: enabled is true if clients can use share groups.
+                    type: boolean
+                  pending:
+                    description: |-
+                      pending is true in a new cluster without spec.queues, until all its nodes run and queues are enabled. It also
+                      ends if a broker runs a release without them.
+                    type: boolean
+                required:
+                - enabled
+                type: object
               quorum:
                 description: quorum is the observed state of the metadata quorum.
                 properties:

@@ -29,7 +29,20 @@ func events(in Input, before, after *hwv1alpha1.ReplicaSetStatus) []report.Event
 	}
 	return slices.Concat(quorumEvents(before.Quorum, after.Quorum), voterEvents(before.Quorum, after.Quorum, at), nodeEvents(in, before, after, at),
 		logDirEvents(before, after, in.Offline, at), installEvents(before, after, in.Metadata), transactionEvents(before.Transactions, after.Transactions, at),
-		hostRangeEvents(before.ACLHostRanges, after.ACLHostRanges, at), exposureEvents(before, after))
+		hostRangeEvents(before.ACLHostRanges, after.ACLHostRanges, at), queueEvents(before.Queues, after.Queues, at),
+		exposureEvents(before, after))
+}
+
+// queueEvents reports a change of the feature level, except for the one that is part of creating a cluster.
+func queueEvents(before, after *hwv1alpha1.QueuesStatus, at string) []report.Event {
+	if before == nil || after == nil || before.Pending || before.Enabled == after.Enabled {
+		return nil
+	}
+	message := "queues are disabled; share groups keep their positions"
+	if after.Enabled {
+		message = "queues are enabled, and releases without them cannot run this cluster"
+	}
+	return []report.Event{{Reason: hwv1alpha1.EventQueuesChanged, Key: at, Message: message}}
 }
 
 // transactionEvents reports a change of the feature level. The first level that the operator reads is not a change.

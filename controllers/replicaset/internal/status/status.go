@@ -70,6 +70,7 @@ func Compute(in Input) hwv1alpha1.ReplicaSetStatus {
 		Quorum:             quorumStatus(in),
 		Partitions:         before.Partitions,
 		Transactions:       in.Transactions(),
+		Queues:             new(in.Queues()),
 		ACLHostRanges:      in.ACLHostRanges(),
 		Config:             brokerconfigs.Status(in.Snapshot),
 		Bucket:             in.Tiering.Bucket,

@@ -22,7 +22,7 @@ var noticeable = map[string]string{
 	"socket.request.max.bytes": "104857600", "fetch.max.bytes": "57671680",
 	"group.max.size": "", "group.consumer.max.size": "", "offset.metadata.max.bytes": "4096",
 	"group.consumer.assignors": "uniform,range", "group.consumer.migration.policy": "bidirectional",
-	"group.coordinator.rebalance.protocols": "classic,consumer", "group.share.enable": "false",
+	"group.coordinator.rebalance.protocols":     "classic,consumer",
 	"transaction.partition.verification.enable": "true", "transaction.two.phase.commit.enable": "false",
 	"unstable.api.versions.enable": "false", "auto.leader.rebalance.enable": "true", "broker.session.timeout.ms": "",
 	"remote.log.manager.copy.max.bytes.per.second": "", "remote.log.manager.fetch.max.bytes.per.second": "",

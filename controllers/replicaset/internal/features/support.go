@@ -1,4 +1,4 @@
-package transactions
+package features
 
 import (
 	"context"
@@ -62,7 +62,8 @@ func processOf(pod *corev1.Pod) (p process, running bool) {
 // ReadSupport returns what the running nodes support, if the cluster has a feature or its spec requests one. Voters do
 // not register, so it queries them. A broker accepts no connection until it has registered.
 func ReadSupport(ctx context.Context, notes *findings.Log, memory *Memory, snap observed.Snapshot) Support {
-	if snap.Features == nil || !enabled(snap) && !snap.ACLHostRanges() && len(pendingUpgrades(snap)) == 0 {
+	inUse := enabled(snap) || snap.ACLHostRanges() || snap.Queues().Enabled
+	if snap.Features == nil || !inUse && len(pendingUpgrades(snap)) == 0 {
 		return nil
 	}
 	support, queries := Support{}, map[int32]*query{}

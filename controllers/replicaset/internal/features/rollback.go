@@ -1,4 +1,4 @@
-package transactions
+package features
 
 import (
 	"maps"
@@ -7,6 +7,7 @@ import (
 	"github.com/highwater-io/highwater/controllers/replicaset/internal/observed"
 	"github.com/highwater-io/highwater/controllers/specs"
 	"github.com/highwater-io/highwater/internal/operator/apiview"
+	"github.com/highwater-io/highwater/internal/share"
 	"github.com/highwater-io/highwater/pkg/metadata"
 )
 
@@ -35,7 +36,10 @@ func requiredVersion(snap observed.Snapshot) int32 {
 // features. unverified are voters that do not respond, unless another node with their image shows what it supports.
 func (s Support) Suspects(snap observed.Snapshot) (tooOld, unverified []int32) {
 	name, required := metadata.FeatureTransaction, requiredVersion(snap)
-	if snap.ACLHostRanges() { // Every release with host ranges has transactions.
+	switch { // A release with one of these features has the earlier ones.
+	case snap.Queues().Enabled:
+		name, required = share.Feature, int32(share.Level)
+	case snap.ACLHostRanges():
 		name, required = metadata.FeatureACL, 1
 	}
 	if s == nil || required == 0 {

@@ -29,6 +29,10 @@ func (o *operation) firstUpdated(plan roll.Plan, nodes []int32) string {
 // ready, so the rolling update would otherwise reach a broker, which cannot register or exposes aborted records.
 func (o *operation) reportTooOld(plan roll.Plan) bool {
 	pod := o.firstUpdated(plan, o.TooOld)
+	if pod != "" && o.Snapshot.Queues().Enabled {
+		return o.stall(fmt.Sprintf("pod %s runs a release that does not support the cluster's queues", pod),
+			"restore spec.image, or set spec.queues.enabled to false, which stops all share consumers")
+	}
 	if pod != "" && o.Snapshot.ACLHostRanges() {
 		return o.stall(fmt.Sprintf("pod %s runs a release that ignores ACLs for CIDR ranges", pod),
 			"restore spec.image, or disable host ranges as docs/upgrading.md describes")
