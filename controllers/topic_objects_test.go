@@ -193,6 +193,22 @@ var _ = Describe("A Topic without Partition objects", Label("topic"), func() {
 				To(ConsistOf(HaveSuffix("partition 1: broker 1: no room")))
 		})
 
+	DescribeTable("shows a blocked queue, also across a restart of the operator, and stays ready",
+		func(ctx SpecContext, mode func(*hwv1alpha1.TopicSpec)) {
+			t := createTopic(ctx, f.newTopic("orders", 1, mode))
+			f.settleTopics(ctx)
+			f.cluster.ReportQueues(0, "orders",
+				nodefact.BlockedQueue{Group: "g", Offset: 7, Reason: hwv1alpha1.ReasonRecordHeld, Message: "held"})
+			eventuallyTopic(ctx, t, hwv1alpha1.TopicQueueBlocked, yes, hwv1alpha1.ReasonRecordHeld)
+			eventuallyTopic(ctx, t, hwv1alpha1.TopicReady, yes, hwv1alpha1.ReasonLeaderElected)
+			restartSilently(ctx)
+			f.cluster.ReportQueues(0, "orders")
+			eventuallyTopic(ctx, t, hwv1alpha1.TopicQueueBlocked, no, hwv1alpha1.ReasonNoBlockedQueue)
+			Expect(events(ctx, hwv1alpha1.EventQueueBlocked)).
+				To(ConsistOf(`RecordHeld: group "g" is blocked in partition 0 at offset 7: held`))
+			Expect(events(ctx, hwv1alpha1.EventQueueUnblocked)).To(HaveLen(1))
+		}, Entry("without Partitions", withoutObjects), Entry("as with Partitions", func(*hwv1alpha1.TopicSpec) {}))
+
 	It("reverts drift, and reports what it cannot apply", func(ctx SpecContext) {
 		t := createTopic(ctx, f.newTopic("orders", 2, withoutObjects, withFactor(2), withRetention("1h")))
 		f.settleTopics(ctx)

@@ -26,6 +26,8 @@ type Change struct {
 	Compaction []PartitionRef
 	// Transactions lists the partitions whose overdue transactions changed, likewise.
 	Transactions []PartitionRef
+	// Queues lists the partitions whose blocked queues changed, likewise.
+	Queues []PartitionRef
 	// Mirrored lists the mirrored partitions whose verdicts changed, likewise.
 	Mirrored []PartitionRef
 	// Uploads lists the partitions whose entries in a tiering report changed, likewise.
@@ -48,6 +50,7 @@ func (c *Change) Merge(later Change) {
 	}
 	c.Compaction, c.Transactions = mergeRefs(c.Compaction, later.Compaction), mergeRefs(c.Transactions, later.Transactions)
 	c.Mirrored, c.Uploads = mergeRefs(c.Mirrored, later.Mirrored), mergeRefs(c.Uploads, later.Uploads)
+	c.Queues = mergeRefs(c.Queues, later.Queues)
 	if c.Principals = append(c.Principals, later.Principals...); c.Everything {
 		c.Principals = nil
 	}

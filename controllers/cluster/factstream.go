@@ -43,6 +43,8 @@ type factReader struct {
 	compaction func([]nodefact.CompactionProblem)
 	// transactions, if set, receives the node's overdue transactions from each response.
 	transactions func([]nodefact.OverdueTransaction)
+	// queues, if set, receives the node's blocked queues from each response.
+	queues func([]nodefact.BlockedQueue)
 	// oidc, if set, receives the node's problems with OIDC providers from each response.
 	oidc func([]nodefact.OIDCProblem)
 	// take is given the new facts of an answer together.
@@ -122,6 +124,9 @@ func (r *factReader) read(ctx context.Context) error {
 	}
 	if r.transactions != nil {
 		r.transactions(page.Transactions)
+	}
+	if r.queues != nil {
+		r.queues(page.Queues)
 	}
 	if r.oidc != nil {
 		r.oidc(page.OIDC)

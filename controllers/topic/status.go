@@ -49,11 +49,17 @@ func status(o observed, rejected rejection, sent outcome, obstacle rejection, no
 		}
 	}
 	next.Restore = setRestored(c, o, now)
-	if standIns != nil && o.state.Image == nil {
+	c.Omit(hwv1alpha1.TopicQueueBlocked)
+	switch {
+	case standIns == nil:
+		setHealth(c, o, &next, states)
+	case o.state.Image == nil:
 		unavailable, _ := standIns.Unavailable()
 		keepHealth(c, o, &next, unavailable)
-	} else {
+		c.Keep(hwv1alpha1.TopicQueueBlocked)
+	default:
 		setHealth(c, o, &next, states)
+		setQueueBlocked(c, o)
 	}
 	c.SummarizeAccepted(o.set != nil && report.Settled(o.set))
 	next.Conditions = c.Done()

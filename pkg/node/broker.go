@@ -70,7 +70,9 @@ func (n *Node) openBroker() (*broker, error) {
 	b.queues = queues.New(queues.Options{
 		NodeID: n.cfg.NodeID, Logger: n.logger, Clock: n.clock, Memory: n.memory, TopicDefaults: cfg.TopicDefaults,
 		Replicas: manager, Remote: remote, Coordinator: b.groups.Find, Send: b.send, MultiTenant: n.multiTenant(),
+		Notify: n.facts.Add,
 	})
+	n.facts.SetQueues(b.queues.Blocked)
 	b.api = kafkaapi.NewBroker(kafkaapi.BrokerOptions{
 		Config: cfg, Logger: n.logger, Clock: n.clock, Memory: n.memory, Metrics: n.metrics.api,
 		Controller: n.controllers, Replicas: manager, Followers: manager, Unreachable: unreachable, Epoch: session.Epoch,

@@ -164,6 +164,9 @@ type Page struct {
 	// Transactions lists the replicas on this node whose last stable offset an overdue transaction holds back now.
 	Transactions []OverdueTransaction `json:"transactions,omitempty"`
 
+	// Queues lists the partitions that this node leads and in which a share group is held up now.
+	Queues []BlockedQueue `json:"queues,omitempty"`
+
 	// OIDC lists the client listeners for which the last attempt to fetch the provider's keys failed, or is pending.
 	OIDC []OIDCProblem `json:"oidc,omitempty"`
 

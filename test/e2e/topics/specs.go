@@ -90,6 +90,9 @@ var _ = Describe("A Topic", Ordered, Label("topics"), fw.NeedsLocal, func() {
 		awaitKafkaTopicGone(ctx, "keyed")
 	}, fw.Limit(10*time.Minute))
 
+	It("serves a share consumer, and is QueueBlocked until its dead-letter topic exists", Label("queues"),
+		func(ctx SpecContext) { reportsBlockedQueue(ctx, c) }, fw.Limit(5*time.Minute))
+
 	It("leaves standalone Partitions when it is orphaned, and takes them over again without moving data", func(ctx SpecContext) {
 		create(ctx, "ledger", 3)
 		before := awaitApplied(ctx, "ledger")

@@ -24,6 +24,7 @@ type Stream struct {
 	leftovers  func() ([]nodefact.Leftover, ident.Offset) // nil while there is no data directory to look into
 	compaction func() []nodefact.CompactionProblem        // likewise
 	overdue    func() []nodefact.OverdueTransaction       // likewise
+	queues     func() []nodefact.BlockedQueue             // likewise
 	oidc       func() []nodefact.OIDCProblem              // nil until the client listeners are bound
 	facts      []nodefact.Fact
 	next       int64
@@ -67,6 +68,13 @@ func (s *Stream) SetTransactions(list func() []nodefact.OverdueTransaction) {
 	s.overdue = list
 }
 
+// SetQueues sets the function that lists, for each page, the partitions that have a blocked queue.
+func (s *Stream) SetQueues(list func() []nodefact.BlockedQueue) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.queues = list
+}
+
 // SetOIDC sets the function that lists, for each page, the listeners whose OIDC provider is unavailable.
 func (s *Stream) SetOIDC(list func() []nodefact.OIDCProblem) {
 	s.mu.Lock()
@@ -78,7 +86,7 @@ func (s *Stream) SetOIDC(list func() []nodefact.OIDCProblem) {
 func (s *Stream) page(facts []nodefact.Fact) nodefact.Page {
 	s.mu.Lock()
 	p := nodefact.Page{Incarnation: s.incarnation, DirectoryID: s.directory, Facts: facts, Defaults: s.defaults}
-	leftovers, compaction, overdue, oidc := s.leftovers, s.compaction, s.overdue, s.oidc
+	leftovers, compaction, overdue, queues, oidc := s.leftovers, s.compaction, s.overdue, s.queues, s.oidc
 	s.mu.Unlock()
 	if leftovers != nil {
 		p.Leftovers, p.MetadataOffset = leftovers()
@@ -88,6 +96,9 @@ func (s *Stream) page(facts []nodefact.Fact) nodefact.Page {
 	}
 	if overdue != nil {
 		p.Transactions = overdue()
+	}
+	if queues != nil {
+		p.Queues = queues()
 	}
 	if oidc != nil {
 		p.OIDC = oidc()
@@ -141,7 +152,7 @@ func supersededBy(f *nodefact.Fact) func(old *nodefact.Fact) bool {
 		return func(old *nodefact.Fact) bool {
 			return old.Kind == nodefact.ReplicaCopying && old.TopicID == f.TopicID && old.Index == f.Index && old.Replica == f.Replica
 		}
-	case nodefact.CompactionChanged, nodefact.TransactionsChanged, nodefact.OIDCChanged:
+	case nodefact.CompactionChanged, nodefact.TransactionsChanged, nodefact.QueuesChanged, nodefact.OIDCChanged:
 		return func(old *nodefact.Fact) bool { return old.Kind == f.Kind }
 	case nodefact.LeaderSlow, nodefact.LeaderSlowOver:
 		return func(old *nodefact.Fact) bool {

@@ -63,7 +63,7 @@ func (s *Service) check() {
 	s.mu.Lock()
 	s.sessionCount.Set(float64(len(s.sessions)))
 	s.mu.Unlock()
-	s.report.Store(&report)
+	s.publish(report)
 }
 
 func (p *partition) check() (view nodeapi.Queue, open bool) {

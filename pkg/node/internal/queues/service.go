@@ -19,6 +19,7 @@ import (
 	"github.com/highwater-io/highwater/pkg/node/internal/loop"
 	"github.com/highwater-io/highwater/pkg/node/internal/replicas"
 	"github.com/highwater-io/highwater/pkg/node/internal/tiering"
+	"github.com/highwater-io/highwater/pkg/nodefact"
 	"github.com/highwater-io/highwater/pkg/topicconfig"
 )
 
@@ -43,6 +44,8 @@ type Options struct {
 	Coordinator func(image *metadata.Image, group string) (ident.NodeID, bool)
 	// Send sends a request to a broker, which may be this one, on the connection with a given name.
 	Send func(ctx context.Context, broker ident.NodeID, connection string, request kmsg.Request) (kmsg.Response, error)
+	// Notify, if set, reports that the result of Blocked has changed.
+	Notify func(nodefact.Fact) int64
 	// MultiTenant limits each principal to a share of the sessions and the memory.
 	MultiTenant bool
 }

@@ -1,0 +1,66 @@
+package topic
+
+import (
+	"testing"
+
+	"k8s.io/apimachinery/pkg/api/meta"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
+	"github.com/highwater-io/highwater/controllers/cluster"
+	"github.com/highwater-io/highwater/controllers/report"
+	"github.com/highwater-io/highwater/internal/nodeapi"
+	"github.com/highwater-io/highwater/pkg/nodefact"
+)
+
+func TestQueueBlockedFollowsTheLeadersReports(t *testing.T) {
+	o := created(&cluster.NewTopic{Name: "orders", Partitions: 2, Assignments: [][]int32{{0, 1}, {1, 0}}})
+	o.facts = cluster.NewFactBook()
+	topic := o.kafkaTopic()
+	p0, _ := topic.Partition(0)
+	p1, _ := topic.Partition(1)
+	blocked := func(index int32, reason string) []nodefact.BlockedQueue {
+		return []nodefact.BlockedQueue{{
+			TopicID: topic.ID, Index: index, Group: "a\nb", Offset: 7, Reason: reason, Message: "why",
+			Others: int(index),
+		}}
+	}
+	unloaded := blocked(0, nodeapi.QueueStateUnavailable)
+	unloaded[0].Offset = -1
+	const began, ended = hwv1alpha1.EventQueueBlocked, hwv1alpha1.EventQueueUnblocked
+	const held = `group "a\nb" is blocked in partition 1 at offset 7 (1 of 2 blocked queues): why`
+	for _, step := range []struct {
+		name, message, event string
+		polls                bool
+		change               func()
+	}{
+		{"no report", "", "", false, func() {}},
+		{"a former leader", "", "", false, func() { o.facts.SetQueues(p1.Leader, blocked(0, nodeapi.QueueRecordHeld)) }},
+		{"an unknown reason", "", "", false, func() { o.facts.SetQueues(p0.Leader, blocked(0, "Later")) }},
+		{"held", held, began, false, func() { o.facts.SetQueues(p1.Leader, blocked(1, nodeapi.QueueRecordHeld)) }},
+		{"a restart", held, "", true, func() { o.facts = cluster.NewFactBook() }},
+		{"one response", held, "", true, func() { o.facts.SetQueues(p0.Leader, unloaded) }},
+		{"all responses", `group "a\nb" is blocked in partition 0: why`, began, false, func() {
+			o.facts.SetQueues(p1.Leader, nil)
+		}},
+		{"resolved", noBlockedQueueText, ended, false, func() { o.facts.SetQueues(p0.Leader, nil) }},
+		{"still resolved", noBlockedQueueText, "", false, func() {}},
+	} {
+		step.change()
+		c := report.NewConditions(hwv1alpha1.KindTopic, 1, o.t.Status.Conditions, metav1.Unix(1, 0))
+		setQueueBlocked(c, o)
+		var next hwv1alpha1.TopicStatus
+		got, event := c.Get(hwv1alpha1.TopicQueueBlocked), ""
+		if got.Type != "" {
+			meta.SetStatusCondition(&next.Conditions, got)
+		}
+		for _, e := range queueEvents(o.t, &next) {
+			event += e.Reason
+		}
+		polls := queueRecheck(o, &next) > 0
+		if got.Message != step.message || event != step.event || polls != step.polls {
+			t.Errorf("%s: got %q, the event %q and polling %t", step.name, got.Message, event, polls)
+		}
+		o.t.Status.Conditions = next.Conditions
+	}
+}
