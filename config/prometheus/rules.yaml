@@ -171,6 +171,24 @@ groups:
           summary: "A limit on {{ $labels.pod }} is rejecting group requests"
           description: Consumers cannot join or commit. The pod's log names the group, the limit and the remedy.
           runbook_url: docs/runbooks.md#highwatergrouprequestsrejected
+  - name: highwater-queues
+    rules:
+      - alert: HighwaterQueueBlocked
+        # A new leader reports a queue only after 30 s, so the range and the missing pod keep the alert when leadership moves.
+        expr: max by (namespace, replicaset, reason) (max_over_time(highwater_queue_blocked_partitions[2m])) > 0
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "A queue of {{ $labels.replicaset }} is blocked: {{ $labels.reason }}"
+          description: The condition QueueBlocked of its Topic names the group, the partition, the offset and the remedy.
+          runbook_url: docs/runbooks.md#highwaterqueueblocked
+      - alert: HighwaterQueueRecordsExpired
+        expr: sum by (namespace, replicaset) (increase(highwater_queue_expired_records_total[15m])) > 0
+        labels: {severity: warning}
+        annotations:
+          summary: "Records of {{ $labels.replicaset }} were deleted before a share group had finished them"
+          description: The group is further behind than the topic's retention, or a client deleted the records. Raise the retention or add consumers.
+          runbook_url: docs/runbooks.md#highwaterqueuerecordsexpired
   - name: highwater-transactions
     rules:
       - alert: HighwaterTransactionOverdue

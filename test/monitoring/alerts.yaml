@@ -333,6 +333,34 @@ tests:
       - expr: count by (alertname, pod) (ALERTS{alertstate="firing", pod!=""})
         eval_time: 75m
         exp_samples: []
+  - name: a blocked queue alerts after 5 minutes, also across a leader change, and a brief one does not
+    interval: 1m
+    input_series:
+      - {series: 'highwater_queue_blocked_partitions{namespace="n", replicaset="a", pod="a-0", reason="DeadLetterFailing"}', values: 1+0x2 0+0x10}
+      - {series: 'highwater_queue_blocked_partitions{namespace="n", replicaset="a", pod="a-1", reason="DeadLetterFailing"}', values: 0+0x3 1+0x3 0+0x5}
+      - {series: 'highwater_queue_blocked_partitions{namespace="n", replicaset="a", pod="a-0", reason="RecordHeld"}', values: 1+0x1 0+0x11}
+    promql_expr_test:
+      - expr: count by (reason) (ALERTS{alertname="HighwaterQueueBlocked", alertstate="firing"})
+        eval_time: 4m
+        exp_samples: []
+      - expr: count by (reason) (ALERTS{alertname="HighwaterQueueBlocked", alertstate="firing"})
+        eval_time: 5m
+        exp_samples: [{labels: '{reason="DeadLetterFailing"}', value: 1}]
+      - expr: count by (reason) (ALERTS{alertname="HighwaterQueueBlocked", alertstate="firing"})
+        eval_time: 11m
+        exp_samples: []
+  - name: records that expire in a queue alert for 15 minutes
+    interval: 1m
+    input_series:
+      - {series: 'highwater_queue_expired_records_total{namespace="n", replicaset="a", pod="a-0"}', values: 0+0x2 40+0x20}
+      - {series: 'highwater_queue_expired_records_total{namespace="n", replicaset="b", pod="b-0"}', values: 40+0x2 0+0x20}
+    promql_expr_test:
+      - expr: count by (replicaset) (ALERTS{alertname="HighwaterQueueRecordsExpired", alertstate="firing"})
+        eval_time: 4m
+        exp_samples: [{labels: '{replicaset="a"}', value: 1}]
+      - expr: count by (replicaset) (ALERTS{alertname="HighwaterQueueRecordsExpired", alertstate="firing"})
+        eval_time: 20m
+        exp_samples: []
   - name: an overdue transaction alerts after 5 minutes, also if its leader and its reason change
     interval: 1m
     input_series:
