@@ -236,7 +236,7 @@ func TestNodePackagesAreLayered(t *testing.T) { checkLayers(t, nodeInternal, nod
 // replicaSetLayers is the same for the steps of the ReplicaSet reconciler. No step imports status, and only the
 // reconciler imports the operations migration, rollout, scaledown, rebalancing and hibernation, so it alone decides their order.
 var replicaSetLayers = map[string][]string{
-	"transactions":  {"findings", "kube", "observed"},
+	"features":      {"findings", "kube", "observed"},
 	"brokerconfigs": {"findings", "kube", "observed"},
 	"findings":      {},
 	"kube":          {"findings"},
