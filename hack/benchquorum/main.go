@@ -36,7 +36,16 @@ import (
 	"github.com/highwater-io/highwater/internal/testkit/program"
 )
 
-func main() { program.Main("bench-quorum", run) }
+func main() {
+	if len(os.Args) < 2 || os.Args[1] != loadCommand {
+		program.Main("bench-quorum", run)
+		return
+	}
+	// The output is the load's result, so success prints nothing more.
+	if err := program.Run(func(ctx context.Context) error { return load(ctx, os.Args[2:]) }); err != nil {
+		program.Exit("bench-quorum", err)
+	}
+}
 
 // bench is one run.
 type bench struct {
@@ -50,9 +59,6 @@ type bench struct {
 }
 
 func run(ctx context.Context) error {
-	if len(os.Args) > 1 && os.Args[1] == loadCommand {
-		return load(ctx, os.Args[2:])
-	}
 	b := &bench{clients: []int{1, 8, 64, 128}}
 	write := flag.Bool("write", false, "put the tables into "+benchpage.Page)
 	bin := flag.String("bin", "bin", "directory with highwater and highwater-node")
