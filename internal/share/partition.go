@@ -37,9 +37,10 @@ type Partition struct {
 	// archiving counts the slots with that status.
 	archiving int
 
-	epoch   ident.Epoch
-	version int32  // of the stored state
-	write   *State // in flight, or nil
+	epoch    ident.Epoch
+	version  int32  // of the stored state
+	write    *State // in flight, or nil
+	attempts int    // of that write
 	// The write in flight includes the changes up to writing. Nothing is delivered until pausedUntil is stored.
 	changes, writing, stored, pausedUntil Sequence
 }
@@ -98,8 +99,9 @@ func (p *Partition) HasWrites() bool { return p.stored < p.changes }
 func (p *Partition) NextWrite() State {
 	if p.write == nil {
 		p.write = &State{Version: p.version + 1, LeaderEpoch: p.epoch, Start: p.start, Ranges: p.ranges()}
-		p.writing = p.changes
+		p.writing, p.attempts = p.changes, 0
 	}
+	p.attempts++
 	return *p.write
 }
 
@@ -108,9 +110,13 @@ func (p *Partition) Stored() {
 	p.version, p.stored, p.write = p.write.Version, p.writing, nil
 }
 
-// Refused reports that the coordinator has no room for the state from NextWrite, so the next attempt may have a later one.
-// If a delayed copy of the first is stored after all, that attempt is fenced.
-func (p *Partition) Refused() { p.write = nil }
+// Refused reports that the coordinator has no room for the state from NextWrite. The next attempt may have a later one,
+// unless an earlier attempt could still arrive.
+func (p *Partition) Refused() {
+	if p.attempts == 1 {
+		p.write = nil
+	}
+}
 
 // Discard frees the window. Only IsStored and the methods that describe the Partition may follow.
 func (p *Partition) Discard() { p.slots, p.write, p.archiving = nil, nil, 0 }

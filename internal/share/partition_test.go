@@ -287,3 +287,21 @@ func TestAbortEndsWithItsProducersMarker(t *testing.T) {
 		}
 	}
 }
+
+func TestOnlyAWriteThatCannotArriveAnyMoreIsReplaced(t *testing.T) {
+	for attempts, want := range map[int]ident.Offset{1: 2, 2: 1} {
+		l := newLeader(t, DefaultConfig, 2)
+		l.expect(all(alice), "0-1x1")
+		for offset := range ident.Offset(2) {
+			if _, err := l.Acknowledge(0, alice, []Ack{{offset, offset, []int8{Accept}}}, false); err != nil {
+				t.Fatal(err)
+			}
+			for range attempts * int(1-offset) {
+				l.NextWrite()
+			}
+		}
+		if l.Refused(); l.NextWrite().Start != want {
+			t.Errorf("after %d attempts: got %+v, want the start %d", attempts, l.NextWrite(), want)
+		}
+	}
+}

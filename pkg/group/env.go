@@ -11,6 +11,7 @@ import (
 	"github.com/highwater-io/highwater/internal/share"
 	"github.com/highwater-io/highwater/pkg/group/internal/budget"
 	"github.com/highwater-io/highwater/pkg/ident"
+	"github.com/highwater-io/highwater/pkg/metadata"
 )
 
 // env holds what the groups of a shard have in common. It offers no way to look up a group. The shard's lock guards it,
@@ -21,7 +22,9 @@ type env struct {
 	sessions Sessions // may be nil
 	// shareConfig returns the config of a share group.
 	shareConfig func(group string) share.Config
-	topics      Topics
+	// image is more recent than topics, which ignores leader changes.
+	image  func() *metadata.Image
+	topics Topics
 	// topicsVersion changes with topics, so that consumer groups know when to check their subscriptions again.
 	topicsVersion int
 

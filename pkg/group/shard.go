@@ -7,6 +7,7 @@ import (
 	"github.com/highwater-io/highwater/internal/share"
 	"github.com/highwater-io/highwater/pkg/group/internal/budget"
 	"github.com/highwater-io/highwater/pkg/ident"
+	"github.com/highwater-io/highwater/pkg/metadata"
 )
 
 // Shard coordinates the groups of one partition of OffsetsTopic for one term of leadership. Call Load until the
@@ -27,7 +28,7 @@ func NewShard(cfg Config) *Shard {
 	}
 	producers := &txnProducers{byID: map[int64]*txnProducer{}}
 	e := &env{timing: cfg.Timing, tenants: cfg.Tenants, newID: cfg.NewID, observer: cfg.Observe}
-	e.shareConfig = func(string) share.Config { return share.DefaultConfig }
+	e.shareConfig, e.image = func(string) share.Config { return share.DefaultConfig }, metadata.Empty
 	e.budget = budget.New(cfg.Tenants.pool(cfg.Memory), func() int64 { return e.journal.Backlog() + producers.bytes() })
 	groups := &groupTable{env: e, byID: map[string]*group{}}
 	return &Shard{

@@ -6,12 +6,13 @@ import (
 
 	"github.com/highwater-io/highwater/internal/share"
 	"github.com/highwater-io/highwater/pkg/ident"
+	"github.com/highwater-io/highwater/pkg/metadata"
 )
 
-// ConfigureShareGroups sets the source of the share groups' configs, which otherwise have Kafka's defaults. Call it
-// before Activate.
-func (s *Shard) ConfigureShareGroups(configOf func(group string) share.Config) {
-	s.env.shareConfig = configOf
+// ConfigureShareGroups sets the sources of the share groups' configs, which otherwise have Kafka's defaults, and of the
+// current metadata. Call it before Activate.
+func (s *Shard) ConfigureShareGroups(configOf func(group string) share.Config, image func() *metadata.Image) {
+	s.env.shareConfig, s.env.image = configOf, image
 }
 
 // ShareGroupHeartbeat joins, updates or removes a member of a share group.
@@ -109,7 +110,7 @@ func (g *group) writeShareState(topic ident.UUID, entry share.WriteEntry) *kerr.
 	}
 	stored, exists := g.shareState(id)
 	switch store, err := stored.Admit(next); {
-	case !exists || err != nil:
+	case !exists || err != nil || stored.LeaderEpoch == ident.UnknownEpoch && g.env.deposed(id, next.LeaderEpoch):
 		return kerr.FencedStateEpoch
 	case !store:
 		return nil
@@ -119,4 +120,11 @@ func (g *group) writeShareState(topic ident.UUID, entry share.WriteEntry) *kerr.
 	g.protocol.(*shareGroup).storeState(g, id, next)
 	g.settle()
 	return nil
+}
+
+// deposed reports whether a leader has a successor. A reset names no leader epoch that would fence it, and it would lower
+// the start offset to the end of its own log.
+func (e *env) deposed(id ident.TopicPartition, epoch ident.Epoch) bool {
+	p, exists := e.image().Partition(id)
+	return exists && epoch < p.LeaderEpoch
 }

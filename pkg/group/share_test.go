@@ -8,7 +8,9 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/highwater-io/highwater/internal/share"
+	"github.com/highwater-io/highwater/internal/testkit/imagetest"
 	"github.com/highwater-io/highwater/pkg/ident"
+	"github.com/highwater-io/highwater/pkg/metadata"
 )
 
 func (h *harness) shareHeartbeat(member string, epoch int32, topics ...string) *call[kmsg.ShareGroupHeartbeatResponse] {
@@ -144,6 +146,16 @@ func TestShareWriteThatPrecedesAResetIsFenced(t *testing.T) {
 	h.shareHeartbeat("a", 0, orders.Name).ok()
 	expectEqual(t, "the start after a member has joined", h.readShare(0).Start, 5)
 	expectEqual(t, "the start of another partition", h.readShare(1).Start, ident.UnknownOffset)
+}
+
+func TestDeposedLeaderCannotContinueAReset(t *testing.T) {
+	h := newHarness(t)
+	image := imagetest.With(metadata.Empty(), &metadata.TopicRecord{Name: orders.Name, TopicID: orders.ID})
+	image = imagetest.With(image, &metadata.PartitionRecord{TopicID: orders.ID, Replicas: []ident.NodeID{0}, ISR: []ident.NodeID{0}, LeaderEpoch: 4})
+	h.shard.ConfigureShareGroups(func(string) share.Config { return share.DefaultConfig }, func() *metadata.Image { return image })
+	h.resetShare(600).ok()
+	h.writeShare(successor(h.readShare(0), 3, 270)).expect(kerr.FencedStateEpoch)
+	h.writeShare(successor(h.readShare(0), 4, 600)).ok()
 }
 
 // KAFKA-20742 and KAFKA-19695.

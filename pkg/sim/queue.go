@@ -10,6 +10,7 @@ import (
 	"github.com/highwater-io/highwater/internal/share"
 	"github.com/highwater-io/highwater/pkg/group"
 	"github.com/highwater-io/highwater/pkg/ident"
+	"github.com/highwater-io/highwater/pkg/metadata"
 )
 
 // QueueOptions select a schedule of a share group. Seed and Skip determine all of it.
@@ -103,7 +104,7 @@ func (s *queueSim) newMachine(c *shard) shardMachine {
 			s.fail("Coordinator: node %d: %s", c.n.id, e.Message)
 		}
 	})
-	m.ConfigureShareGroups(func(string) share.Config { return s.config })
+	m.ConfigureShareGroups(func(string) share.Config { return s.config }, func() *metadata.Image { return c.n.image })
 	return m
 }
 

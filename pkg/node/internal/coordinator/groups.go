@@ -80,7 +80,8 @@ type groupMachine struct {
 func (m *groupMachine) Start(now group.Time, v *view) {
 	m.view = v
 	m.Configure(now, v.timing, v.session)
-	m.ConfigureShareGroups(func(id string) share.Config { return brokerconfig.ShareGroup(m.view.image, id) })
+	m.ConfigureShareGroups(func(id string) share.Config { return brokerconfig.ShareGroup(m.view.image, id) },
+		func() *metadata.Image { return m.view.image })
 	m.Activate(now, group.TopicsOf(v.image))
 }
 
