@@ -220,6 +220,9 @@ const (
 	// share.partition.max.record.locks allows after it.
 	// Remedy: reject the record, or restart the consumer that holds it.
 	ReasonRecordHeld = "RecordHeld"
+	// ReasonRecordUnreadable: the group's next record is corrupt, or only in a bucket that does not return it.
+	// Remedy: repair the partition or the bucket, or reset the group's offset beyond the record.
+	ReasonRecordUnreadable = "RecordUnreadable"
 	// ReasonDeadLetterFailing: the dead letter of a rejected or exhausted record cannot be stored, so the record stays.
 	// Remedy: create or repair the dead-letter topic. See docs/runbooks.md#highwaterqueueblocked.
 	ReasonDeadLetterFailing = "DeadLetterFailing"

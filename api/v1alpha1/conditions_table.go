@@ -248,6 +248,7 @@ var ConditionTable = append([]ConditionRow{
 	{KindTopic, TopicQueueBlocked, no, ReasonNoBlockedQueue},
 	{KindTopic, TopicQueueBlocked, yes, ReasonRecordHeld},
 	{KindTopic, TopicQueueBlocked, yes, ReasonDeadLetterFailing},
+	{KindTopic, TopicQueueBlocked, yes, ReasonRecordUnreadable},
 	{KindTopic, TopicQueueBlocked, yes, ReasonStateUnavailable},
 
 	{KindTopic, TopicReassigning, yes, ReasonMoving},

@@ -16,7 +16,8 @@ import (
 
 // queueReasons are the reasons of QueueBlocked. Brokers report them under the same names.
 var queueReasons = []string{
-	hwv1alpha1.ReasonRecordHeld, hwv1alpha1.ReasonDeadLetterFailing, hwv1alpha1.ReasonStateUnavailable,
+	hwv1alpha1.ReasonRecordHeld, hwv1alpha1.ReasonRecordUnreadable, hwv1alpha1.ReasonDeadLetterFailing,
+	hwv1alpha1.ReasonStateUnavailable,
 }
 
 const noBlockedQueueText = "no partition's leader reports a blocked queue"
