@@ -75,13 +75,9 @@ func withCoordinator(run input) input {
 func commitOrdinarily(ctx context.Context, client *kgo.Client, offset int64) error {
 	ctx, cancel := context.WithTimeout(ctx, testscale.Duration(outageAfter))
 	defer cancel()
-	request := offsetCommit("ordinary", 1, 0)
-	request.Topics[0].Partitions[0].Offset = offset
-	response, err := request.RequestWith(ctx, client)
-	if err != nil {
-		return err
-	}
-	return kerr.ErrorForCode(errorCodes(response)[0])
+	offsets := kadm.Offsets{}
+	offsets.AddOffset(groupsTopic, 0, offset, -1)
+	return kadm.NewClient(client).CommitAllOffsets(ctx, "ordinary", offsets)
 }
 
 // offsetCommit commits the given number of offsets, repeating partitions if the topic has too few.
