@@ -1,10 +1,13 @@
 package main
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"strings"
 	"syscall"
+
+	"github.com/twmb/franz-go/pkg/kadm"
 )
 
 const franzModule = "github.com/twmb/franz-go"
@@ -17,15 +20,70 @@ var (
 		TestIssue648 TestIssue810 TestIssue865 TestIssueFetchLargerThanBrokerMaxReadBytes TestPooling TestGroupSimple
 		TestHookPollStart TestConsumeMaxDecompressBatchBytes TestGroupETL TestClient_Produce TestIssue769
 		TestIssueProduceSyncManualPartitionNegativeDoesNotPanic TestIssue831 TestClient_ProduceLargeMessages`)
-	franzSkips = strings.Fields(`TestShareGroup TestConsumeRegexShareSkipsInternal TestShareGroupETL TestShareGroupAckOnClose
-		TestShareGroupOffsetsAdmin TestIssueProduceBrokerTooOldFailsRecords`)
+	franzShares = strings.Fields(`TestShareGroup TestConsumeRegexShareSkipsInternal TestShareGroupETL
+		TestShareGroupAckOnClose TestShareGroupOffsetsAdmin`)
 )
+
+const franzSkip = "TestIssueProduceBrokerTooOldFailsRecords"
 
 func runFranzTests(t *trial) {
 	t.check(fmt.Sprintf("%d tests pass", len(franzPasses)), func() error {
 		return errors.Join(t.findFranzVersion(), t.franzTests(franzPasses, "PASS"))
 	})
-	t.check(fmt.Sprintf("%d tests skip themselves, as on Kafka", len(franzSkips)), func() error { return t.franzTests(franzSkips, "SKIP") })
+	t.check("1 test skips itself, as on Kafka", func() error { return t.franzTest(franzSkip, "SKIP") })
+}
+
+// runFranzShareTests adds failovers to TestShareGroupETL, which checks a chain of 2 share groups for lost records.
+func runFranzShareTests(t *trial) {
+	if !t.enableQueues() {
+		return
+	}
+	t.step(fmt.Sprintf("%d tests pass", len(franzShares)), func() error {
+		return errors.Join(t.findFranzVersion(), t.franzTests(franzShares, "PASS"))
+	})
+	const name = "TestShareGroupETL"
+	for _, role := range []string{leaderRole, coordinatorRole} {
+		t.step(name+" passes with a "+role+" killed", func() error {
+			before, err := t.admin.ListGroupsByType(t.ctx, []string{"share"})
+			if err != nil {
+				return err
+			}
+			test, err := t.start("test", t.franzCommand(name, 1)...)
+			if err != nil {
+				return err
+			}
+			test.stopping = true // It exits by itself.
+			if err := t.killForNewShareGroup(test, role, before); err != nil {
+				return err
+			}
+			if err := t.awaitOutput(test, `(?m)^(PASS|FAIL)$`); err != nil {
+				return err
+			}
+			return franzVerdict(name, "PASS", test.output(), nil)
+		})
+	}
+}
+
+// killForNewShareGroup pauses a test once it has a share group with an assignment, and restarts a broker of that group.
+func (t *trial) killForNewShareGroup(test *process, role string, before kadm.ListedGroups) error {
+	defer test.Signal(syscall.SIGCONT)
+	var group, topic string
+	if err := t.await("a share group", func(ctx context.Context) error {
+		test.Signal(syscall.SIGSTOP)
+		listed, err := t.admin.ListGroupsByType(ctx, []string{"share"})
+		for group = range listed {
+			described, _ := t.admin.DescribeShareGroups(ctx, group) // without members after an error
+			if _, old := before[group]; !old && len(described[group].Members) > 0 {
+				topic = described[group].Members[0].SubscribedTopicNames[0]
+				return nil
+			}
+		}
+		test.Signal(syscall.SIGCONT)
+		return errors.Join(err, errors.New("no new group has members"))
+	}); err != nil {
+		return err
+	}
+	return t.withoutRole(role, group, topic, func() error { return nil })
 }
 
 // runFranzETL runs TestTxnEtl, which checks chains of consume-transform-produce groups for exactly-once.

@@ -43,7 +43,14 @@ func allSuites() []suite {
 		{name: "franz-go-tests", runtimes: []string{"go"}, run: runFranzTests},
 		{name: "franz-go-etl", runtimes: []string{"go"}, run: runFranzETL},
 		{name: "keycloak", runtimes: []string{"java", "keycloak"}, run: runKeycloak, secured: true},
-		{name: "unsupported", runtimes: []string{"java"}, run: runUnsupported},
+		{name: "share-implicit", runtimes: []string{"share"}, run: queueClient{mode: "implicit"}.run},
+		{name: "share-explicit", runtimes: []string{"share"},
+			run: queueClient{mode: "explicit", rejects: true, renews: true}.run},
+		{name: "share-old-client", runtimes: []string{"java"}, run: queueClient{mode: "explicit", rejects: true}.run},
+		{name: "share-spring", runtimes: []string{"spring"}, run: queueClient{mode: "spring", rejects: true}.run},
+		{name: "share-tools", runtimes: []string{"share"}, run: runShareTools},
+		{name: "share-franz-go", runtimes: []string{"go"}, run: runFranzShareTests},
+		{name: "share-disabled", runtimes: []string{"java"}, run: runDisabledQueues},
 	}
 	for _, c := range clients {
 		all = append(all, suite{name: c.name, runtimes: []string{c.runtime}, run: c.runQuickStart})
@@ -157,7 +164,10 @@ func runSuites(ctx context.Context, o options, suites []suite, installed map[str
 	var group errgroup.Group
 	group.SetLimit(o.parallel)
 	for _, s := range suites {
-		t := &trial{ctx: ctx, name: s.name, dir: filepath.Join(dir, s.name), installed: installed}
+		t := &trial{ctx: ctx, name: s.name, dir: filepath.Join(dir, s.name), installed: installed, jvm: "java"}
+		if s.runtimes[0] == "share" || s.runtimes[0] == "spring" {
+			t.jvm = s.runtimes[0]
+		}
 		if !s.secured {
 			t.cluster = shared
 		}

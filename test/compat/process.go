@@ -157,7 +157,7 @@ func (t *trial) environment() []string {
 
 // java returns the command that runs a class of Kafka or of clients/java.
 func (t *trial) java(class string, args ...string) []string {
-	dir := t.installed["java"]
+	dir := t.installed[t.jvm]
 	return append([]string{
 		"java", "-Xmx256m", "-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1", "-Djava.io.tmpdir=" + t.dir,
 		"-XX:SharedArchiveFile=" + dir + "/classes/shared.jsa", "-Xlog:disable", "-XX:-UsePerfData",
@@ -168,7 +168,7 @@ func (t *trial) java(class string, args ...string) []string {
 
 // kafkaVersion returns the version of Kafka's jars, from the name of the directory in which hack/kafka caches them.
 func (t *trial) kafkaVersion() string {
-	lib, _ := os.Readlink(filepath.Join(t.installed["java"], "kafka")) // install.sh has created the link
+	lib, _ := os.Readlink(filepath.Join(t.installed[t.jvm], "kafka")) // install.sh has created the link
 	return filepath.Base(filepath.Dir(lib))
 }
 

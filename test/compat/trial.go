@@ -37,6 +37,7 @@ type trial struct {
 	name      string
 	dir       string
 	installed map[string]string // directory by runtime
+	jvm       string            // the runtime of java
 	version   string            // of the software under test
 	results   []result
 	processes []*process

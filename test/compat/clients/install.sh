@@ -1,6 +1,7 @@
 #!/usr/bin/env bash
 # Installs the pinned clients of one runtime into the user's cache and prints their directory.
-# Usage: install.sh java|flink|keycloak|python|node|go|kcat. Exits 3 with "NOT RUN: why" if a prerequisite is missing.
+# Usage: install.sh java|share|spring|flink|keycloak|python|node|go|kcat
+# Exits 3 with "NOT RUN: why" if a prerequisite is missing.
 set -euo pipefail
 cd "$(dirname "${BASH_SOURCE[0]}")"
 dir=${XDG_CACHE_HOME:-$HOME/.cache}/highwater/compat/$1
@@ -29,18 +30,23 @@ fetch_jars() {
 
 compile_java() {
 	local path="$dir/kafka/*:$dir/lib/*"
-	javac -J-XX:TieredStopAtLevel=1 -proc:none -cp "$path" -d "$dir/classes" java/*.java
-	jar cf "$dir/drivers.jar" -C "$dir/classes" . # An archive needs a class path without directories.
+	compile java/*.java
 	java -XX:ArchiveClassesAtExit="$dir/classes/shared.jsa" -Xlog:disable -XX:+UseSerialGC -XX:TieredStopAtLevel=1 \
 		-Dlog4j2.configurationFile=file:../../../hack/kafka/log4j2.properties -cp "$path:$dir/drivers.jar" Warmup
 }
 
-build_flink_job() {
+compile() {
+	javac -J-XX:TieredStopAtLevel=1 -proc:none -cp "$dir/kafka/*:$dir/lib/*" -d "$dir/classes" "$@"
+	jar cf "$dir/drivers.jar" -C "$dir/classes" . # An archive needs a class path without directories.
+}
+
+# build_application DIR builds the sources in DIR with the jars of its pom.xml.
+build_application() {
 	need mvn Maven
-	cp flink/pom.xml "$dir"
+	cp "$1/pom.xml" "$dir"
 	mvn -B -q -f "$dir/pom.xml" org.apache.maven.plugins:maven-dependency-plugin:3.8.1:copy-dependencies \
-		-DincludeScope=runtime -DoutputDirectory="$dir/lib" || not_run "Maven could not fetch Flink"
-	javac -J-XX:TieredStopAtLevel=1 -proc:none -cp "$dir/lib/*" -d "$dir/classes" flink/Copy.java
+		-DincludeScope=runtime -DoutputDirectory="$dir/lib" || not_run "Maven could not fetch the jars of $1/pom.xml"
+	compile "$1"/*.java
 }
 
 fetch_keycloak() {
@@ -74,9 +80,15 @@ java)
 	once lib "$version $(cksum <java/pom.xml)" fetch_jars
 	once classes "$version $(java -version 2>&1 | cat - java/*.java | cksum)" compile_java
 	;;
-flink)
+share) # Renewal and lag need a newer Kafka than that of java.
 	need javac "a JDK, version 17 or newer"
-	once lib "$(java -version 2>&1 | cat - flink/* | cksum)" build_flink_job
+	kafka=$(KAFKA_VERSION=oracle ../../../hack/kafka/fetch.sh)
+	ln -sfn "$kafka" "$dir/kafka"
+	once classes "$kafka $(java -version 2>&1 | cat - java/Share.java | cksum)" compile java/Share.java
+	;;
+flink | spring)
+	need javac "a JDK, version 17 or newer"
+	once lib "$(java -version 2>&1 | cat - "$1"/* | cksum)" build_application "$1"
 	;;
 keycloak)
 	need jar "a JDK, version 17 or newer"
@@ -105,7 +117,7 @@ kcat)
 	need kcat "it, for example with apt-get install kcat"
 	;;
 *)
-	echo "unknown runtime $1; use java, flink, keycloak, python, node, go or kcat" >&2
+	echo "unknown runtime $1; use java, share, spring, flink, keycloak, python, node, go or kcat" >&2
 	exit 2
 	;;
 esac
