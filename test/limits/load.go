@@ -24,6 +24,8 @@ const (
 	served  = "served"
 	closed  = "closed"
 	stalled = "stalled"
+	// acknowledged is served for a ShareAcknowledge request, which distinguishes it from the fetch before.
+	acknowledged = "acknowledged"
 )
 
 // stallFor is how long a stalling connection stays open: long enough to count as an outage if it blocks the node.
@@ -120,10 +122,13 @@ func (l *load) call(conn net.Conn, kind kmsg.Request, parts ...[]byte) (kmsg.Res
 		return nil, err
 	}
 	for _, code := range errorCodes(response) {
-		if code == 0 {
-			l.count(served)
-		} else {
+		switch {
+		case code != 0:
 			l.count(kerr.TypedErrorForCode(code).Message)
+		case kind.Key() == kmsg.ShareAcknowledge.Int16():
+			l.count(acknowledged)
+		default:
+			l.count(served)
 		}
 	}
 	return response, nil
@@ -164,6 +169,17 @@ func errorCodes(response kmsg.Response) (codes []int16) {
 		return []int16{r.ErrorCode}
 	case *kmsg.ConsumerGroupHeartbeatResponse:
 		return []int16{r.ErrorCode}
+	case *kmsg.ShareGroupHeartbeatResponse:
+		return []int16{r.ErrorCode}
+	case *kmsg.AlterShareGroupOffsetsResponse:
+		return []int16{r.ErrorCode}
+	case *kmsg.ShareFetchResponse:
+		return []int16{r.ErrorCode}
+	case *kmsg.ShareAcknowledgeResponse:
+		if r.ErrorCode != 0 {
+			return []int16{r.ErrorCode}
+		}
+		return []int16{r.Topics[0].Partitions[0].ErrorCode}
 	case *kmsg.InitProducerIDResponse:
 		return []int16{r.ErrorCode}
 	case *kmsg.AddPartitionsToTxnResponse:

@@ -112,12 +112,23 @@ func measure(ctx context.Context, bin, dir string, launcher []string, s scenario
 			return m, err
 		}
 	}
+	queues := layouts[s.name].queues
+	if queues {
+		if err := prepareQueues(ctx, node.External); err != nil {
+			return m, err
+		}
+	}
 	tenant, err := startTenant(ctx, cluster.tenantAddress)
 	if err != nil {
 		return m, err
 	}
 	if transactions {
 		tenant.repeat(ctx, "txn", 250*time.Millisecond, func(ctx context.Context, i int) error { return commitUnderNewID(ctx, cluster.tenantAddress, i) })
+	}
+	if queues {
+		tenant.repeat(ctx, "queue", 500*time.Millisecond, func(ctx context.Context, _ int) error {
+			return consumeAsNewMember(ctx, cluster.tenantAddress)
+		})
 	}
 	l := newLoad(node.External)
 	loadErr := s.run(ctx, l, scale)

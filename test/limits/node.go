@@ -81,6 +81,8 @@ type layout struct {
 	openFiles int
 	// transactions creates __transaction_state, and has the second tenant commit transactions too.
 	transactions bool
+	// queues enables share groups, and has the second tenant consume from one too.
+	queues bool
 }
 
 func startTarget(bin, dir string, launcher []string, l layout) (*target, error) {
@@ -167,6 +169,10 @@ func awaitReleased(ctx context.Context, node *nodes.Node) error {
 				return fmt.Errorf("pool %s still has %.0f bytes reserved", pool, used)
 			}
 		}
-		return nil
+		sessions, err := node.Metric(ctx, "highwater_queue_sessions")
+		if err == nil && sessions != 0 {
+			return fmt.Errorf("%.0f share sessions are still open", sessions)
+		}
+		return err
 	})
 }

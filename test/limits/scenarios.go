@@ -37,6 +37,14 @@ var layouts = map[string]layout{
 	fewFilesRow:         {openFiles: 1024},
 	manyIDsRow:          {transactions: true},
 	wideTransactionsRow: {transactions: true},
+	shareSessionsRow:    {queues: true},
+	growingSharesRow:    {queues: true},
+	delayedSharesRow:    {queues: true},
+	fragmentedRow:       {queues: true},
+	largeAcksRow:        {queues: true},
+	oversizedAcksRow:    {queues: true},
+	shareMembersRow:     {queues: true},
+	manyShareGroupsRow:  {queues: true},
 }
 
 // scenarios pairs each oversized input with its more expensive sibling: many requests that are just within the limits.
@@ -80,6 +88,14 @@ func scenarios() []scenario {
 		{"[16] OffsetFetches that repeat a 2 MB group 1,000 times", closed, withCoordinator(repeatedFetches(1000))},
 		{manyIDsRow, kerr.PolicyViolation.Message, manyTransactionalIDs},
 		{wideTransactionsRow, kerr.CoordinatorNotAvailable.Message, wideTransactions},
+		{shareSessionsRow, kerr.ShareSessionLimitReached.Message, manyShareSessions},
+		{growingSharesRow, kerr.ShareSessionLimitReached.Message, growingShareSessions},
+		{delayedSharesRow, stalled, withCoordinator(delayedShareFetches)},
+		{fragmentedRow, acknowledged, withCoordinator(fragmentedWindows)},
+		{largeAcksRow, kerr.InvalidRecordState.Message, largeAcknowledgements(16, 20_000)},
+		{oversizedAcksRow, closed, largeAcknowledgements(4, 1_000_000)},
+		{shareMembersRow, kerr.GroupMaxSizeReached.Message, withCoordinator(shareMembers(6000, 300))},
+		{manyShareGroupsRow, kerr.GroupMaxSizeReached.Message, withCoordinator(shareMembers(2500, 1))},
 		{"[1] of most of the above at once", served, together(stalledUploads(2, 100<<20, 99<<20), largeDescribes, oversizedProduce,
 			largeProduces, inflatingProduces, growingSessions, unreadResponses, largeElections, manyPartitions)},
 	}

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"math/rand/v2"
+	"slices"
 	"sync"
 	"time"
 
@@ -27,7 +28,7 @@ const (
 	// latencyGoal is reported but not enforced, because latency also depends on the machine.
 	latencyGoal = time.Second
 
-	// tenantName names the second tenant's user, topic and group. Its ACLs cover only these and tenantOutput.
+	// tenantName names the second tenant's user, topic and group. Its ACLs cover only these, tenantOutput and tenantQueue.
 	tenantName     = "tenant"
 	tenantPassword = "secret"
 )
@@ -196,6 +197,9 @@ func listOwnGroups(ctx context.Context, client *kgo.Client) error {
 	if err := kerr.ErrorForCode(listed.ErrorCode); err != nil {
 		return err
 	}
+	listed.Groups = slices.DeleteFunc(listed.Groups, func(g kmsg.ListGroupsResponseGroup) bool {
+		return g.Group == tenantQueue
+	})
 	if len(listed.Groups) != 1 || listed.Groups[0].Group != tenantName {
 		return fmt.Errorf("listed %d groups instead of only the tenant's own", len(listed.Groups))
 	}
