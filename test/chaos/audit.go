@@ -267,7 +267,8 @@ func (a *audit) current() (*metadata.Image, error) {
 }
 
 // createdTopics are the lasting topics that no manifest declares.
-var createdTopics = append([]string{coordinatortopic.Offsets, coordinatortopic.Transactions}, pipelineTopics...)
+var createdTopics = append([]string{coordinatortopic.Offsets, coordinatortopic.Transactions, jobsTopic, deadJobsTopic},
+	pipelineTopics...)
 
 // watchedTopics returns the topics whose data must survive the faults.
 func (a *audit) watchedTopics(image *metadata.Image) []string {

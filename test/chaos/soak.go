@@ -28,7 +28,9 @@ type soakWorkload interface {
 
 // soakWorkloads are created in this order, before any of them runs. To cover a new feature, add its workload here and
 // its manifests to test/chaos/soak.
-var soakWorkloads = []func(context.Context, *soak) (soakWorkload, error){newLogs, newGroupChurn, newTopicChurn, newSoakPipelines, newSoakMirror, newStatusChecker}
+var soakWorkloads = []func(context.Context, *soak) (soakWorkload, error){
+	newLogs, newGroupChurn, newTopicChurn, newSoakPipelines, newSoakMirror, newSoakQueue, newStatusChecker,
+}
 
 // soak is the mode of the chaos test that can run for hours.
 type soak struct {

@@ -85,7 +85,7 @@ func (g *groupChurn) run(ctx context.Context) {
 
 func (l *groupLane) run(ctx context.Context) {
 	for ctx.Err() == nil {
-		id := l.nextID()
+		id := nextGroupID(l.protocol, &l.named)
 		l.live(ctx, id)
 		l.idle = append(l.idle, id)
 		for _, id := range l.idle {
@@ -104,10 +104,11 @@ func (l *groupLane) run(ctx context.Context) {
 	}
 }
 
-func (l *groupLane) nextID() string {
+// nextGroupID advances counter to the next id that belongs to one of the used partitions of the offsets topic.
+func nextGroupID(prefix any, counter *int) string {
 	for {
-		l.named++
-		if id := fmt.Sprintf("%s-%d", l.protocol, l.named); group.PartitionFor(id, offsetsPartitions) < usedOffsetsPartitions {
+		*counter++
+		if id := fmt.Sprintf("%s-%d", prefix, *counter); group.PartitionFor(id, offsetsPartitions) < usedOffsetsPartitions {
 			return id
 		}
 	}
