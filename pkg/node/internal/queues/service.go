@@ -65,6 +65,8 @@ type Service struct {
 	queues     map[string]*queue // by group, while it has partitions
 	principals ledger.Ledger[string, usage]
 	lastHolder share.Holder
+	// overdrawn is what forced reservations hold beyond their principals' shares. It does not count against others.
+	overdrawn int64
 }
 
 // New returns a service without sessions. The caller calls Run.
@@ -132,15 +134,19 @@ func (s *Service) resize(r *reservation, bytes int64, u urgency) bool {
 	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
+	held := s.principals.Of(r.principal).bytes
 	switch {
 	case growth < 0:
 		quota.Release(-growth)
-	case u == forced || quota.Used()+growth <= capacity && s.withinShare(s.principals.Of(r.principal).bytes+growth, capacity):
+	case u == forced || quota.Used()-s.overdrawn+growth <= capacity && s.withinShare(held+growth, capacity):
 		quota.Overdraw(growth)
 	default:
 		return false
 	}
 	s.principals.Add(r.principal, usage{bytes: growth})
+	if limit := membudget.PrincipalShare(quota.Capacity()); s.o.MultiTenant {
+		s.overdrawn += max(held+growth-limit, 0) - max(held-limit, 0)
+	}
 	r.bytes = bytes
 	return true
 }
