@@ -266,6 +266,11 @@ func TestMirrorCopiesAQueuesStartOffsetOnceQueuesAreEnabled(t *testing.T) {
 	c.enter(mirrorlink.Finishing)
 	c.expectQueueOffset("moved", 15, 5)
 
+	// A member that arrives before its group's offsets must not start at the latest record.
+	early := c.queueConsumer("early", "orders")
+	c.takeFromQueue(early, 20, kgo.AckAccept)
+	early.Close()
+
 	c.commitOffset("both", 1)
 	c.source.resetQueue("both", 2)
 	awaitProblem(`group "both" is a share group in only one`)

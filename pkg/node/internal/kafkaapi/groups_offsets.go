@@ -160,7 +160,10 @@ func (b *Broker) fetchGroupOffsets(
 			result.ErrorCode = code.Code
 			return
 		}
-		result.Topics = slices.DeleteFunc(fetched.Topics, func(t kmsg.OffsetFetchResponseGroupTopic) bool { return !maySeeTopic(req, t.Topic) })
+		result.Topics = slices.DeleteFunc(fetched.Topics, func(t kmsg.OffsetFetchResponseGroupTopic) bool {
+			deleted := req.Version >= offsetsByIDVersion && t.TopicID == [16]byte{} // the response could not identify it
+			return deleted || !maySeeTopic(req, t.Topic)
+		})
 		for _, r := range rejected {
 			result.Topics = append(result.Topics, unfetched(r.topic, r.code.Code))
 		}

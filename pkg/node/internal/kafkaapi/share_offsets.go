@@ -19,7 +19,8 @@ type (
 	shareOffsetsPartition = kmsg.DescribeShareGroupOffsetsResponseGroupTopicPartition
 )
 
-// describeShareGroupOffsets blocks its connection while it waits for the leaders.
+// describeShareGroupOffsets blocks its connection while it waits for the leaders. It works while share groups are
+// disabled, because they keep their positions, which a Mirror of this cluster must copy.
 func (b *Broker) describeShareGroupOffsets(req *wire.Request) {
 	body := req.Body.(*kmsg.DescribeShareGroupOffsetsRequest)
 	ids := make([]string, len(body.Groups))
@@ -34,11 +35,12 @@ func (b *Broker) describeShareGroupOffsets(req *wire.Request) {
 	var started group.Summary
 	for i, asked := range body.Groups {
 		var stored []group.SharePosition
-		err := b.withShareGroup(req, wire.OpDescribe, asked.GroupID, func(s *group.Shard, _ group.Time) {
-			stored = s.SharePositions(asked.GroupID)
-		})
 		result := kmsg.DescribeShareGroupOffsetsResponseGroup{GroupID: asked.GroupID}
-		if result.ErrorCode, result.ErrorMessage = codeAndMessage(err); err == nil {
+		if code := b.withGroup(req, wire.OpDescribe, asked.GroupID, func(s *group.Shard, _ group.Time) {
+			stored = s.SharePositions(asked.GroupID)
+		}); code != nil {
+			result.ErrorCode, result.ErrorMessage = codeAndMessage(code)
+		} else {
 			result.Topics = b.selectShareOffsets(req, asked.Topics, stored)
 		}
 		resp.Groups, positions[i] = append(resp.Groups, result), map[namedPartition]group.SharePosition{}

@@ -9,6 +9,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kerr"
 
+	"github.com/highwater-io/highwater/internal/kafka/mirrorlink"
 	"github.com/highwater-io/highwater/internal/share"
 	"github.com/highwater-io/highwater/pkg/ident"
 	"github.com/highwater-io/highwater/pkg/node/internal/replicas"
@@ -213,7 +214,8 @@ func (p *partition) resolve(config share.Config) (ident.Offset, error) {
 	if config.ReadCommitted {
 		isolation = replicas.ReadCommitted
 	}
-	if config.Reset == share.Earliest {
+	// In a Mirror's copy, the group's own start offset may still be on its way, and a later one would prevail over it.
+	if config.Reset == share.Earliest || mirrorlink.Of(p.o.Replicas.Image(), p.topic).State.Copies() {
 		timestamps[0] = replicas.TimestampEarliest
 	} else if config.Reset >= 0 {
 		// The end is read first, so that no record fits between the two results.
