@@ -1,6 +1,8 @@
 package group
 
 import (
+	"slices"
+
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
@@ -21,10 +23,12 @@ func (s *Shard) SharePositions(id string) (positions []SharePosition) {
 	if !ok {
 		return nil
 	}
-	for _, p := range c.states.sorted() {
-		if topic, exists := s.env.topics.ByID(p.Topic); exists {
-			state := c.states.byPartition[p]
-			positions = append(positions, SharePosition{topic, p.Index, int64(state.Start), int64(state.Progress())})
+	for _, first := range slices.CompactFunc(c.states.sorted(), func(a, b ident.TopicPartition) bool { return a.Topic == b.Topic }) {
+		topic, _ := s.env.topics.ByID(first.Topic)
+		for index := range topic.Partitions {
+			// A partition that was added while the group had no members has no state yet, and will start at 0.
+			state := c.states.byPartition[ident.TopicPartition{Topic: topic.ID, Index: index}]
+			positions = append(positions, SharePosition{topic, index, int64(state.Start), int64(state.Progress())})
 		}
 	}
 	return positions
@@ -76,7 +80,7 @@ func (s *Shard) AlterShareOffsets(
 	if len(topics) > 0 {
 		g.exists, g.protocol = true, c
 		c.bumpEpoch(g)
-		c.cover(g, topics)
+		c.cover(g, topics, ident.UnknownOffset)
 	}
 	resp := kmsg.NewPtrAlterShareGroupOffsetsResponse()
 	for _, t := range req.Topics {

@@ -10,6 +10,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/highwater-io/highwater/pkg/group/internal/record"
+	"github.com/highwater-io/highwater/pkg/ident"
 )
 
 // maxShareMemberIDBytes is Kafka's limit, the length of a UUID.
@@ -114,13 +115,16 @@ func (c *shareGroup) update(
 	}
 	g.exists, g.protocol = true, c
 	m := &shareMember{id: id, metadata: metadata}
+	newlySubscribed := slices.DeleteFunc(slices.Clone(metadata.Topics), func(name string) bool {
+		return len(c.subscribers[name]) > 0
+	})
 	if previous != nil {
 		c.remove(g, previous)
 	}
 	c.add(g, m)
 	g.store(record.ShareMember, id, encoded)
 	c.bumpEpoch(g) // in the same change, because only this record makes a share group
-	c.cover(g, existingTopics(g.env.topics, metadata.Topics))
+	c.cover(g, existingTopics(g.env.topics, newlySubscribed), ident.UnknownOffset)
 	c.refresh(g, true)
 	return m, nil
 }
@@ -132,7 +136,7 @@ func (c *shareGroup) refresh(g *group, begun bool) {
 	if !g.topicsFit(c.states.missingBytes(topics)) {
 		return
 	}
-	c.cover(g, topics)
+	c.cover(g, topics, 0) // A topic without states was created after the subscription, and so were all its records.
 	c.topicsVersion = g.env.topicsVersion
 	if hash := hashTopics(topics); hash != c.topicsHash {
 		c.topicsHash = hash

@@ -62,13 +62,13 @@ func (t *shareStates) missingBytes(topics []Topic) (bytes int64) {
 	return bytes
 }
 
-// cover gives each partition of the topics a state. share.auto.offset.reset applies only to a topic that is new to the
-// group. A partition that is added later starts at 0, because the group has seen none of its records.
-func (c *shareGroup) cover(g *group, topics []Topic) {
+// cover gives each partition of the topics a state. first is the start in a topic that is new to the group. A partition
+// that is added later starts at 0, because the group has seen none of its records.
+func (c *shareGroup) cover(g *group, topics []Topic, first ident.Offset) {
 	for _, topic := range topics {
 		start := ident.Offset(0)
 		if c.states.counts[topic.ID] == 0 {
-			start = ident.UnknownOffset
+			start = first
 		}
 		for index := int32(0); c.states.counts[topic.ID] < topic.Partitions; index++ {
 			id := ident.TopicPartition{Topic: topic.ID, Index: index}

@@ -165,8 +165,15 @@ func TestShareStatesFollowTheirTopic(t *testing.T) {
 	grown := orders
 	grown.Partitions++
 	h.setTopics(grown)
+	expectEqual(t, "the position before any heartbeat", h.shard.SharePositions(testGroup)[4], SharePosition{grown, 4, 0, 0})
 	expectEqual(t, "partitions", len(h.shareHeartbeat("a", epoch).ok().Assignment.TopicPartitions[0].Partitions), 5)
 	expectEqual(t, "the start of a new partition", h.readShare(4).Start, 0)
+
+	recreated := Topic{ID: ident.UUID{9}, Name: orders.Name, Partitions: 1}
+	h.setTopics(recreated)
+	h.shareHeartbeat("b", 0, orders.Name).ok()
+	expectEqual(t, "the start in a recreated topic", h.shard.SharePositions(testGroup)[0], SharePosition{recreated, 0, 0, 0})
+	h.shareHeartbeat("b", leaveEpoch).ok()
 
 	h.setTopics()
 	expectEqual(t, "topics", len(h.shareHeartbeat("a", epoch+1).ok().Assignment.TopicPartitions), 0)
