@@ -58,7 +58,7 @@ func TestPublishedResultsPassAndASlowdownOfThemFails(t *testing.T) {
 		t.Fatal(err)
 	}
 	for _, row := range rows {
-		if row.metric.relative || row.metric.highwaterOnly {
+		if row.metric.relative || row.metric.highwaterOnly || isUnreleased(row) {
 			continue
 		}
 		_, cells, found := strings.Cut(string(page), "\n| "+row.title+" | ")

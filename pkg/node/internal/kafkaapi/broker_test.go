@@ -8,6 +8,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 
 	"github.com/highwater-io/highwater/internal/membudget"
+	"github.com/highwater-io/highwater/pkg/group"
 	"github.com/highwater-io/highwater/pkg/ident"
 	"github.com/highwater-io/highwater/pkg/metadata"
 	"github.com/highwater-io/highwater/pkg/node/internal/config"
@@ -61,6 +62,9 @@ func newTestBroker(t testing.TB) *testBroker {
 		}
 	})
 	o.Replicas, o.Followers, o.Transactions = manager, manager, newOneTxnShard(o.Memory)
+	o.LogEnds = func(*wire.Request, group.Summary) func(string, int32) (int64, bool) {
+		return func(string, int32) (int64, bool) { return 0, false }
+	}
 	b := NewBroker(o)
 	b.confirmer.highWatermark = func(context.Context) (ident.Offset, error) { return 0, nil }
 	router, err := NewRouter(Backends{Broker: b})

@@ -77,9 +77,10 @@ func TestDescribeConfigsReportsEverySourceInOrderOfPrecedence(t *testing.T) {
 			"offsets.retention.minutes=10080@5 INT read-only offsets.retention.minutes=10080@5",
 			"producer.id.expiration.ms=7@2 INT producer.id.expiration.ms=7@2 producer.id.expiration.ms=86400000@5",
 		},
-		describeRequest(kmsg.ConfigResourceTypeGroupConfig, "g"): {
+		describeRequest(kmsg.ConfigResourceTypeGroupConfig, "g", "consumer.heartbeat.interval.ms", "consumer.session.timeout.ms", "share.auto.offset.reset"): {
 			"consumer.heartbeat.interval.ms=5000@5 INT group.consumer.heartbeat.interval.ms=5000@5",
 			"consumer.session.timeout.ms=50000@8 INT consumer.session.timeout.ms=50000@8 group.consumer.session.timeout.ms=45000@5",
+			"share.auto.offset.reset=latest@5 STRING share.auto.offset.reset=latest@5",
 		},
 	} {
 		if got := configLines(b.describe(request).Configs); !slices.Equal(got, want) {

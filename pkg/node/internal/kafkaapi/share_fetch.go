@@ -51,11 +51,11 @@ func parseAcknowledgements[B acknowledgementBatch | kmsg.ShareFetchRequestTopicP
 
 // shareMember authorizes a ShareFetch or ShareAcknowledge request.
 func (b *Broker) shareMember(req *wire.Request, groupID, memberID *string) (queues.Member, error) {
-	if !share.Enabled(b.replicas.Image()) {
-		return queues.Member{}, errSharesDisabled
-	}
 	if groupID != nil && !req.Authorize(wire.OpRead, groupResource(*groupID)) {
 		return queues.Member{}, kerr.GroupAuthorizationFailed
+	}
+	if !share.Enabled(b.replicas.Image()) {
+		return queues.Member{}, errSharesDisabled
 	}
 	for _, id := range []*string{groupID, memberID} {
 		if id == nil || *id == "" || len(*id) > group.MaxIDBytes {

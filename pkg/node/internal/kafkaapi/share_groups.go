@@ -17,10 +17,13 @@ var errSharesDisabled = fmt.Errorf("%w: share groups are not enabled; set spec.q
 
 // withShareGroup is withGroup for a cluster that has share groups.
 func (b *Broker) withShareGroup(req *wire.Request, op wire.Operation, id string, f func(*group.Shard, group.Time)) error {
-	if !share.Enabled(b.replicas.Image()) {
+	switch {
+	case !req.Authorize(op, groupResource(id)):
+		return kerr.GroupAuthorizationFailed
+	case !share.Enabled(b.replicas.Image()):
 		return errSharesDisabled
 	}
-	if code := b.withGroup(req, op, id, f); code != nil {
+	if code := b.groups.Do(id, f); code != nil {
 		return code
 	}
 	return nil
