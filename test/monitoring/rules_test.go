@@ -66,7 +66,9 @@ func checkExpression(metrics map[string][]string, expression string) (problems [
 		}
 		labels = append(labels, own...)
 		isCounter := strings.HasSuffix(use[1], "_total") || name != use[1]
-		if predicted := strings.Contains(expression, "predict_linear("+use[0]+","); (isCounter || predicted) != (use[3] != "") {
+		overTime := strings.Contains(expression, "predict_linear("+use[0]+",") ||
+			strings.Contains(expression, "max_over_time("+use[0]+")")
+		if (isCounter || overTime) != (use[3] != "") {
 			problems = append(problems, use[1]+": a counter is used with a range, anything else is not")
 		}
 		for _, part := range strings.Split(use[2], ",") {
