@@ -178,7 +178,11 @@ func (p *queueLeader) take(d share.Demand) (records []queueRecord) {
 			return nil
 		}
 		if rest = next; a.Offer(classifier.Classify(h)) {
-			for record := range batch.Records(one) {
+			for record, err := range batch.Records(one) {
+				if err != nil {
+					p.s.fail("Disk: node %d: record: %v", p.n.id, err)
+					return nil
+				}
 				values[record.Offset] = p.s.valueOf(p.s.source, h, record)
 			}
 		}

@@ -69,10 +69,10 @@ func TestBadResponseIsRejectedAndTheNextRequestReconnects(t *testing.T) {
 			conn := m.conn(t, nodeapi.MirrorConfig{})
 			ids, problem := ListGroups(t.Context(), conn, everything)
 			if wantProblem(t, problem, c.reason, c.text); ids != nil || conn.client.memory.Used() != 0 {
-				t.Errorf("it returned %q and holds %d bytes", ids, conn.client.memory.Used())
+				t.Errorf("it returned %v and holds %d bytes", ids, conn.client.memory.Used())
 			}
 			if ids, problem = ListGroups(t.Context(), conn, everything); problem != nil || len(ids) != 1 {
-				t.Errorf("the next request returned %q and %v", ids, problem)
+				t.Errorf("the next request returned %v and %v", ids, problem)
 			}
 		})
 	}
