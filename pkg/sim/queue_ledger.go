@@ -120,7 +120,8 @@ func (l *queueLedger) applyState(v *kbin.Reader) {
 			s.tally.Resets++
 			l.current.ended = l.applied
 		}
-		if !l.requested[next.start] || l.current != nil && len(l.members) > 0 {
+		created := l.current == nil && next.start == 0 // The coordinator saw the topic only after a subscription.
+		if !created && !l.requested[next.start] || l.current != nil && len(l.members) > 0 {
 			s.fail("StartNeverFalls: an unrequested reset to %d, or one with members: %v", next.start, l.members)
 		}
 		l.current = era
