@@ -94,6 +94,26 @@ func (s *Shard) WriteShareStates(
 	respond(s.env, g.offsetsWritten, reply, resp)
 }
 
+// ShareReminders lists the share groups' pending dead letters, in no particular order.
+func (s *Shard) ShareReminders() (reminders []share.Reminder) {
+	for _, g := range s.groups.byID {
+		c, ok := protocolOf[*shareGroup](g)
+		if !ok {
+			continue
+		}
+		r := share.Reminder{Group: g.id, Owner: g.owner()}
+		for id, state := range c.states.byPartition {
+			if state.HasLetters() {
+				r.Partitions = append(r.Partitions, id)
+			}
+		}
+		if len(r.Partitions) > 0 {
+			reminders = append(reminders, r)
+		}
+	}
+	return reminders
+}
+
 func (g *group) shareState(id ident.TopicPartition) (share.State, bool) {
 	if c, ok := protocolOf[*shareGroup](g); ok {
 		s, exists := c.states.byPartition[id]

@@ -70,7 +70,7 @@ func (n *Node) openBroker() (*broker, error) {
 	b.queues = queues.New(queues.Options{
 		NodeID: n.cfg.NodeID, Logger: n.logger, Clock: n.clock, Memory: n.memory, TopicDefaults: cfg.TopicDefaults,
 		Replicas: manager, Remote: remote, Coordinator: b.groups.Find, Send: b.send, MultiTenant: n.multiTenant(),
-		Notify: n.facts.Add,
+		Notify: n.facts.Add, EachShard: b.groups.Each,
 	})
 	n.facts.SetQueues(b.queues.Blocked)
 	b.api = kafkaapi.NewBroker(kafkaapi.BrokerOptions{

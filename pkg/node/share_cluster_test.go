@@ -247,6 +247,7 @@ func TestDeadLettersWaitForTheirTopicAcrossALeaderChange(t *testing.T) {
 	consumer := c.queueConsumer(queueGroup, "orders")
 	c.takeFromQueue(consumer, records, kgo.AckReject)
 	c.expectQueueOffset(queueGroup, 0, records)
+	consumer.Close() // Only the coordinator can make the next leader load the state.
 
 	c.mustStop(ident.NodeID(c.inSync("orders", 3).Leader))
 	c.createTopic("dlq.orders", 1, 2, map[string]*string{

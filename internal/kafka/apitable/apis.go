@@ -99,6 +99,8 @@ var Served = map[kmsg.Key]API{
 	kmsg.AlterShareGroupOffsets:  {On: External, Request: versions(0, 0).of(str, array(str, array(i32, i64)))},
 	kmsg.DeleteShareGroupOffsets: {On: External, Request: versions(0, 0).of(str, array(str))},
 	kmsg.ReadShareGroupState:     {On: Internal, Request: versions(0, 0).of(str, array(uuid, array(i32, i32)))},
+	kmsg.InitializeShareGroupState: {On: Internal, Request: versions(0, 0).of(
+		str, array(uuid, array(i32, i32, i64)))},
 	kmsg.WriteShareGroupState: {On: Internal, Request: versions(0, 0).of(
 		str, array(uuid, array(i32, i32, i32, i64, array(i64, i64, i8, i16).costing(rangeBytes))))},
 

@@ -55,6 +55,7 @@ var apiRules = []apiRule{
 	{kmsg.DescribeShareGroupOffsets, "all topics", needs(onGroup("Describe"), onTopic("Describe")), unlisted, unlisted},
 	{kmsg.AlterShareGroupOffsets, "", needs(onGroup("Read"), onTopic("Read")), unlisted, unlisted},
 	{kmsg.DeleteShareGroupOffsets, "", needs(onGroup("Delete"), onTopic("Read")), unlisted, unlisted},
+	{kmsg.InitializeShareGroupState, "", notForClients, anyNode, unlisted},
 	{kmsg.ReadShareGroupState, "", notForClients, anyNode, unlisted},
 	{kmsg.WriteShareGroupState, "", notForClients, anyNode, unlisted},
 

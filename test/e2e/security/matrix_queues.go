@@ -51,6 +51,7 @@ func (s scene) queueProbes(caller string) map[string]probe {
 		"DeleteShareGroupOffsets": send(&kmsg.DeleteShareGroupOffsetsRequest{
 			GroupID: s.queues.cleared, Topics: []kmsg.DeleteShareGroupOffsetsRequestTopic{{Topic: topicRead}},
 		}, kerr.UnknownTopicOrPartition, kerr.GroupIDNotFound),
+		"InitializeShareGroupState": send(&kmsg.InitializeShareGroupStateRequest{GroupID: stateless}),
 		"ReadShareGroupState": send(&kmsg.ReadShareGroupStateRequest{
 			GroupID: s.queues.reset, Topics: []kmsg.ReadShareGroupStateRequestTopic{{
 				TopicID: topic, Partitions: []kmsg.ReadShareGroupStateRequestTopicPartition{{}},

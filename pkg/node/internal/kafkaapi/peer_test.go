@@ -92,6 +92,7 @@ func peerCases() []peerCase {
 		{kmsg.NewPtrEnvelopeRequest(), allNodes},
 		{kmsg.NewPtrAddPartitionsToTxnRequest(), allNodes},
 		{sampleRequest(routeKey{wire.Internal, kmsg.Produce}), allNodes},
+		{kmsg.NewPtrInitializeShareGroupStateRequest(), allNodes},
 		{sampleRequest(routeKey{wire.Internal, kmsg.ReadShareGroupState}), allNodes},
 		{sampleRequest(routeKey{wire.Internal, kmsg.WriteShareGroupState}), allNodes},
 		{markerRequest(true), allNodes},

@@ -125,6 +125,10 @@ func (r *Router) table() []route {
 		{key: kmsg.AlterShareGroupOffsets, rule: perResource(wire.OpRead), handle: b.alterShareGroupOffsets},
 		{key: kmsg.DeleteShareGroupOffsets, rule: perResource(wire.OpDelete), handle: b.deleteShareGroupOffsets},
 		{
+			key: kmsg.InitializeShareGroupState, rule: clusterAction, handle: b.initializeShareGroupState,
+			peer: anyNode, reject: rejectWith(rejectedShareReminder),
+		},
+		{
 			key: kmsg.ReadShareGroupState, rule: clusterAction, handle: b.readShareGroupState,
 			peer: anyNode, reject: rejectWith(rejectedShareRead),
 		},

@@ -91,6 +91,9 @@ func (p *partition) send(letters []share.Letter, logStart ident.Offset) ([]share
 		return nil, fmt.Errorf("partition %d of the dead-letter topic %s does not accept it: %w", to.id.Index, to.topic, err)
 	}
 	p.deadLetters.Add(float64(len(letters)))
+	if letters[0].Offset < logStart && config.CopyRecord {
+		p.expired.Add(float64(len(letters)))
+	}
 	return letters, nil
 }
 

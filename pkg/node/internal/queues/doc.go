@@ -10,10 +10,11 @@
 //	waiters (waiters.go)        Wakes delayed fetches one at a time
 //	queue (store.go)            Loads and stores one group's states, in one request at a time
 //	deadletters.go              Writes dead letters
+//	reminders.go                Keeps partitions with pending dead letters loaded, also without members
 //	report.go                   Finds blocked and idle partitions, and exports metrics
 //
-// A partition is loaded by the first fetch, and closed when it is idle, fenced or no longer led. Nothing is repaired in
-// place: the next fetch loads a new one.
+// A partition is loaded by the first fetch or reminder, and closed when it is idle, fenced or no longer led. Nothing is
+// repaired in place: the next fetch loads a new one.
 //
 // # Lock order
 //

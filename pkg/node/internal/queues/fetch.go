@@ -132,7 +132,7 @@ func (f *fetch) visit(e *entry, force bool) Result {
 	}
 	if e.partition == nil {
 		var code *kerr.Error
-		if e.partition, code = f.service.attach(f.session, e.id); code != nil {
+		if e.partition, code = f.service.attach(f.Group, f.memory.principal, e.id); code != nil {
 			return Result{ID: e.id, Err: code}
 		}
 	}

@@ -13,13 +13,14 @@ const (
 	checkInterval = time.Second
 	// blockedAfter is how long a queue must be held up to be reported. It exceeds a failover.
 	blockedAfter = 30 * time.Second
-	// idleAfter is how long a partition stays loaded without fetches, unless it has work left.
+	// idleAfter is how long a partition stays loaded without fetches or reminders, unless it has locks or changes to
+	// store. Pending dead letters do not count, because the group may have been reset or deleted.
 	idleAfter = time.Minute
 )
 
 // health is what a partition remembers for its reports.
 type health struct {
-	// used is the time of the last read.
+	// used is the time of the last read or reminder.
 	used ident.Instant
 	// The failures to load or store the state, to write a dead letter, and to read the offset unreadable.
 	state, letters, records failure
@@ -79,7 +80,7 @@ func (p *partition) check() (view nodeapi.Queue, open bool) {
 	if p.core != nil {
 		summary := p.core.Summary()
 		view.Start, view.End, view.Locked, view.Archiving = p.core.Start(), p.core.End(), summary.Locked, summary.Archiving
-		busy = summary.Locked > 0 || summary.Archiving > 0 || p.core.HasWrites()
+		busy = summary.Locked > 0 || p.core.HasWrites()
 		stuck = summary.Stuck && committed > view.End
 	}
 	if !busy && now.Sub(h.used) >= idleAfter && p.waiters.empty() {

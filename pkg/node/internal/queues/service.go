@@ -14,6 +14,7 @@ import (
 	"github.com/highwater-io/highwater/internal/membudget"
 	"github.com/highwater-io/highwater/internal/membudget/ledger"
 	"github.com/highwater-io/highwater/internal/share"
+	"github.com/highwater-io/highwater/pkg/group"
 	"github.com/highwater-io/highwater/pkg/ident"
 	"github.com/highwater-io/highwater/pkg/metadata"
 	"github.com/highwater-io/highwater/pkg/node/internal/loop"
@@ -42,6 +43,8 @@ type Options struct {
 	Remote func(tiering.Query) tiering.Records
 	// Coordinator returns the broker that coordinates a group.
 	Coordinator func(image *metadata.Image, group string) (ident.NodeID, bool)
+	// EachShard visits the groups that this broker coordinates.
+	EachShard func(func(*group.Shard)) (loading int)
 	// Send sends a request to a broker, which may be this one, on the connection with a given name.
 	Send func(ctx context.Context, broker ident.NodeID, connection string, request kmsg.Request) (kmsg.Response, error)
 	// Notify, if set, reports that the result of Blocked has changed.
@@ -81,6 +84,7 @@ func New(o Options) *Service {
 
 // Run checks the partitions periodically. When ctx ends, it closes them and ends all goroutines.
 func (s *Service) Run(ctx context.Context) {
+	s.workers.Go(func() { loop.Every(ctx, reminderInterval, s.sendReminders) })
 	loop.Every(ctx, checkInterval, s.check)
 	s.stop()
 	s.workers.Stop()
@@ -176,20 +180,20 @@ func (s *Service) led(id ident.TopicPartition) (*metadata.Topic, *replicas.Repli
 }
 
 // attach returns a group's partition for a session that has not used it yet, and starts loading it if necessary.
-func (s *Service) attach(x *session, id ident.TopicPartition) (*partition, *kerr.Error) {
+func (s *Service) attach(group, principal string, id ident.TopicPartition) (*partition, *kerr.Error) {
 	topic, replica, epoch, code := s.led(id)
 	if code != nil {
 		return nil, code
 	}
 	s.mu.Lock()
-	q := s.queues[x.Group]
+	q := s.queues[group]
 	if q == nil {
-		q = newQueue(s, x.Group)
-		s.queues[x.Group] = q
+		q = newQueue(s, group)
+		s.queues[group] = q
 	}
 	p := q.partitions[id]
 	if p == nil {
-		p = newPartition(q, id, topic.Name, replica, epoch, x.memory.principal)
+		p = newPartition(q, id, topic.Name, replica, epoch, principal)
 		q.partitions[id] = p
 	}
 	s.mu.Unlock()
