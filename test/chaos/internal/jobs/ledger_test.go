@@ -17,8 +17,10 @@ func TestOnlyAnAcknowledgedRecordWithoutAnOutcomeIsOverdue(t *testing.T) {
 	for _, n := range []uint64{early, failed, lost, dead} {
 		l.Produced(n, n != failed, now)
 	}
-	if l.DeadLettered(dead) != nil || l.DeadLettered(dead) != nil || l.Exercised() != nil || l.Overdue(now) != nil {
-		t.Errorf("a repeated dead letter or a recent record was reported: %s", &l)
+	for range 2 {
+		if l.DeadLettered(dead) != nil || l.Exercised() != nil || l.Overdue(now) != nil {
+			t.Errorf("a repeated dead letter or a recent record was reported: %s", &l)
+		}
 	}
 	err := l.Overdue(now.Add(time.Second))
 	if err == nil || !strings.HasPrefix(err.Error(), "1 ") || !strings.HasSuffix(err.Error(), "number 3") {
