@@ -130,6 +130,7 @@ func (b *Broker) shareFetch(req *wire.Request) {
 		MaxBytes: min(max(int(body.MaxBytes), 0), fetchMaxBytes), MaxRecords: int(body.MaxRecords),
 		Strict:    body.ShareAcquireMode == recordLimitMode,
 		Authorize: func(topic ident.UUID) *kerr.Error { return b.authorizeShareTopic(req, topic) },
+		Measure:   b.deferredMeter(req),
 	}
 	if err == nil {
 		b.acknowledge(req, r, acks, body.IsRenewAck)

@@ -72,6 +72,14 @@ func (r *Router) requestQuota(req *wire.Request) (quota.Limit, bool) {
 	return limit, !isProduce || produce.Acks != 0
 }
 
+// deferredMeter returns a function that does a request's work outside its handler, under its request_percentage.
+func (b *Broker) deferredMeter(req *wire.Request) func(work func()) {
+	if limit, ok := b.quotaOf(req, quota.Request); ok {
+		return func(work func()) { b.quotas.MeasureDeferred(limit, work) }
+	}
+	return func(work func()) { work() }
+}
+
 // The first versions whose clients expect THROTTLING_QUOTA_EXCEEDED.
 const (
 	strictCreateTopics     = 6

@@ -19,6 +19,8 @@ type Limits struct {
 	Strict bool
 	// Authorize returns the error for a topic that the client may not read, or that does not exist.
 	Authorize func(topic ident.UUID) *kerr.Error
+	// Measure calls read, and charges its CPU time to the client.
+	Measure func(read func())
 }
 
 // Result is what a fetch has for one partition: records or an error.
@@ -58,10 +60,16 @@ func (r Request) Fetch(limits Limits) []Result {
 	defer f.eachPartition(func(p *partition) { p.waiters.leave(wake) })
 	for last := limits.MaxWait <= 0; r.ctx.Err() == nil; {
 		var poll <-chan time.Time
-		if last || limits.MinBytes <= 1 || f.hasMinBytes() {
-			if f.round(last); last || len(f.results) > 0 {
-				break
+		var ready bool
+		limits.Measure(func() {
+			if ready = last || limits.MinBytes <= 1 || f.hasMinBytes(); ready {
+				f.round(last)
 			}
+		})
+		if last || len(f.results) > 0 {
+			break
+		}
+		if ready {
 			f.eachPartition(func(p *partition) { p.waiters.join(wake) })
 		} else {
 			// A fetch that leaves records to accumulate must not keep a place in the line from those that want them.

@@ -26,8 +26,12 @@ func (q *Limiter) RequestThrottle(l Limit) time.Duration {
 }
 
 // Measure calls a request's handler and charges its CPU time, which excludes the time that it waits.
-func (q *Limiter) Measure(l Limit, handle func()) {
-	used := requestOverhead + q.cpuTime(handle)
+func (q *Limiter) Measure(l Limit, handle func()) { q.chargeTime(l, requestOverhead+q.cpuTime(handle)) }
+
+// MeasureDeferred is Measure for the work that a request causes after its handler has returned.
+func (q *Limiter) MeasureDeferred(l Limit, work func()) { q.chargeTime(l, q.cpuTime(work)) }
+
+func (q *Limiter) chargeTime(l Limit, used time.Duration) {
 	q.use(l, func(now ident.Instant, b *bucket) { b.charge(now, int64(used), l.value*nanosPerPercent) })
 }
 

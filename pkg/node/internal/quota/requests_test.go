@@ -36,6 +36,18 @@ func TestRequestThrottleFollowsFromTheCPUTimeOfEarlierRequests(t *testing.T) {
 	}
 }
 
+func TestDeferredWorkCountsTowardsTheRequestQuota(t *testing.T) {
+	b := newBench(t)
+	b.set("user", Request, 1)
+	var used time.Duration
+	b.threadTime = func() time.Duration { return used }
+	limit := b.limit(Request, "alice", "app")
+	b.MeasureDeferred(limit, func() { used = 5 * time.Second })
+	if got := b.RequestThrottle(limit); got != maxRequestThrottle {
+		t.Errorf("throttled for %v, want %v", got, maxRequestThrottle)
+	}
+}
+
 func TestSustainedCPUTimeIsNearTheRequestQuota(t *testing.T) {
 	b := newBench(t)
 	b.set("user", Request, 2.5)
