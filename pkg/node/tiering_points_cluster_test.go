@@ -138,6 +138,7 @@ func TestRestorePointsUndoADeletedTopicAndABadRetention(t *testing.T) {
 	clone.expect("orders", 133, 300, kgo.ConsumerGroup("readers"))
 	clone.expect("plain", 0, 1)
 	clone.produce(clone.client(), "orders", 300, 303)
+	clone.enableQueues()
 	clone.expectQueue("workers", 300, 303)
 	clone.expectQueue("workers-ahead", 300, 303)
 }

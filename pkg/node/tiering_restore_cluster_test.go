@@ -159,6 +159,7 @@ func TestRestoredQueuesSkipNoRecordThatReusesAnOffset(t *testing.T) {
 			source.must(errors.Join(os.RemoveAll(partition), os.CopyFS(partition, os.DirFS(earlier))))
 
 			c := source.restored(1, 2)
+			c.enableQueues()
 			c.produce(c.client(), "orders", 10, 25)
 			for id, start := range map[string]int{"reset": 10, "unresolved": 0, "done": 10} {
 				c.expectQueueOffset(id, int64(start), int64(25-start))

@@ -72,14 +72,12 @@ func (c *Controller) Restore(now ident.Instant, backup *Backup) (Decision, error
 		return Decision{}, err
 	}
 	t := c.begin()
-	for _, feature := range backup.features {
-		if c.appended.image.Feature(feature.Name) >= feature.FeatureLevel {
-			continue
+	if backup.hostRanges && !c.appended.image.ACLHostRanges() { // Otherwise the source's denials would lose their effect.
+		if why := t.state().unsupported(metadata.FeatureACL, aclVersion); why != "" {
+			return Decision{}, fmt.Errorf("%w: its ACLs need %s, so upgrade the nodes: %s",
+				ErrBackupTooLarge, metadata.FeatureACL, why)
 		}
-		if why := t.state().unsupported(feature.Name, feature.FeatureLevel); why != "" {
-			return Decision{}, fmt.Errorf("%w: it needs %s, so upgrade the nodes: %s", ErrBackupTooLarge, feature.Name, why)
-		}
-		t.add(&feature)
+		t.add(&metadata.FeatureLevelRecord{Name: metadata.FeatureACL, FeatureLevel: aclVersion})
 	}
 	progress = t.restoreItems(backup, progress)
 	progress.Source, progress.Done = backup.source, progress.Items >= len(backup.items)

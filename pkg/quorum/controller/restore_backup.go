@@ -19,7 +19,6 @@ import (
 	"github.com/highwater-io/highwater/internal/kafka/restoremark"
 	"github.com/highwater-io/highwater/internal/kafka/scramcred"
 	"github.com/highwater-io/highwater/internal/kafka/topicname"
-	"github.com/highwater-io/highwater/internal/share"
 	"github.com/highwater-io/highwater/pkg/ident"
 	"github.com/highwater-io/highwater/pkg/metadata"
 	"github.com/highwater-io/highwater/pkg/topicconfig"
@@ -31,8 +30,8 @@ type Backup struct {
 	// items are in the order of the import. restoremark.Progress counts them, so an entry that is dropped keeps its place, and
 	// the order must be the same in every release.
 	items []restoreItem
-	// features has those that the backup needs, and that a new cluster starts without.
-	features []metadata.FeatureLevelRecord
+	// hostRanges is set if the source enforced ACLs for CIDR ranges.
+	hostRanges bool
 }
 
 // A restoreItem adds the records for one entry of a backup, unless the cluster has its own. A topic continues at the partition
@@ -55,9 +54,6 @@ func NewBackup(image *metadata.Image, clusterID string, atMs int64) (*Backup, er
 	// Access control comes first, so that no record is ever readable under fewer rules than in the source.
 	if err := b.addACLs(image); err != nil {
 		return nil, err
-	}
-	if share.Enabled(image) {
-		b.features = append(b.features, metadata.FeatureLevelRecord{Name: share.Feature, FeatureLevel: share.Level})
 	}
 	b.addUsers(image)
 	b.addConfigs(image)
@@ -89,9 +85,7 @@ func (b *Backup) add(valid bool, restore func(t *tx)) {
 }
 
 func (b *Backup) addACLs(image *metadata.Image) error {
-	if image.ACLHostRanges() && hasRangeACLs(image) { // Otherwise the source's denials would lose their effect.
-		b.features = append(b.features, metadata.FeatureLevelRecord{Name: metadata.FeatureACL, FeatureLevel: aclVersion})
-	}
+	b.hostRanges = image.ACLHostRanges() && hasRangeACLs(image)
 	denyFirst := func(x, y *acl.Entry) int { return cmp.Compare(x.PermissionType, y.PermissionType) }
 	for _, e := range slices.SortedStableFunc(image.ACLs(), denyFirst) {
 		err := acl.Validate(e)
