@@ -40,9 +40,6 @@ const (
 	maxWarmup          = 10 * time.Minute
 )
 
-// delayedOnly is the value of -only for the workloads that have their own table in the docs.
-const delayedOnly = report.DelayedPrefix + "*"
-
 var versionPattern = regexp.MustCompile(`^\d+\.\d+\.\d+$`)
 
 func parseOptions(args []string, usage io.Writer) (options, error) {
@@ -52,10 +49,11 @@ func parseOptions(args []string, usage io.Writer) (options, error) {
 	flags := flag.NewFlagSet("bench-kafka", flag.ContinueOnError)
 	flags.SetOutput(usage)
 	only := flags.String("only", names(load.Workloads(), workloadName),
-		"workloads to run; * matches any text, so "+delayedOnly+" selects those with a delay between brokers")
+		"workloads to run; * matches any text, so "+report.DelayedTable+" selects those with a delay between brokers")
 	systems := flags.String("systems", names(report.Systems(), systemName), "systems to run")
 	flags.IntVar(&o.rounds, "rounds", publishedRounds, fmt.Sprintf(
-		"measured rounds of each workload, 1 to %d; create, rejoin, idle and %s run at most 3", maxRounds, delayedOnly))
+		"measured rounds of each workload, 1 to %d; create, rejoin, idle, %s and %s run at most 3",
+		maxRounds, report.DelayedTable, report.QueueTable))
 	flags.Float64Var(&o.scale, "scale", 1, fmt.Sprintf("factor for the length of a round, %v to %v", minScale, maxScale))
 	flags.DurationVar(&o.warmup, "warmup", 3*time.Minute, fmt.Sprintf("limit of a cluster's first warm-up, 0 to %v; later workloads get half", maxWarmup))
 	flags.StringVar(&o.node, "node", "bin/highwater-node", "Highwater's executable")
@@ -84,9 +82,12 @@ func parseOptions(args []string, usage io.Writer) (options, error) {
 
 func (o options) validate() error {
 	runs := func(s report.System) bool { return slices.Contains(o.systems, s) }
-	delayed := slices.DeleteFunc(load.Workloads(), func(w load.Workload) bool { return w.Stage != load.Proxied })
-	wholeTables := len(o.workloads) == len(load.Workloads()) && runs(report.Floor) ||
-		slices.EqualFunc(o.workloads, delayed, func(a, b load.Workload) bool { return a.Name == b.Name })
+	tables := map[string]bool{}
+	for _, w := range o.workloads {
+		tables[report.TableOf(w.Name)] = true
+	}
+	needed := slices.DeleteFunc(load.Workloads(), func(w load.Workload) bool { return !tables[report.TableOf(w.Name)] })
+	wholeTables := len(o.workloads) == len(needed) && (runs(report.Floor) || !tables[report.MainTable])
 	complete := wholeTables && o.rounds >= publishedRounds && o.scale >= 1 &&
 		runs(report.Highwater) && runs(report.Kafka)
 	switch {
@@ -106,7 +107,8 @@ func (o options) validate() error {
 		return errors.New("-write does not publish results of a cold JVM; remove -warmup")
 	case o.write && !complete:
 		return fmt.Errorf("-write needs every workload and system, and at least %d full-length rounds; "+
-			"remove -systems, -rounds and -scale, and remove -only or set it to %s", publishedRounds, delayedOnly)
+			"remove -systems, -rounds and -scale, and remove -only or set it to %s or %s",
+			publishedRounds, report.DelayedTable, report.QueueTable)
 	}
 	return nil
 }

@@ -62,7 +62,7 @@ func TestTheDelayedWorkloadsArePublishedWithoutTheOthers(t *testing.T) {
 	}
 	t.Chdir(t.TempDir())
 	o, err := parseOptions([]string{"-write", "-only=rtt*"}, io.Discard)
-	_, delayed := allWorkloads().Split()
+	delayed := allWorkloads().Split()[report.DelayedTable]
 	if err := errors.Join(err, writeFile(benchpage.Page, page), publish(delayed, o)); err != nil {
 		t.Fatal(err)
 	}

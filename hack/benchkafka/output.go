@@ -73,19 +73,21 @@ func publish(results report.Results, o options) error {
 	if err := results.Complete(publishedRounds); err != nil {
 		return fmt.Errorf("-write needs a complete run, but %w", err)
 	}
-	loopback, delayed := results.Split()
-	if len(delayed.Workloads) > 0 {
-		if err := benchpage.Write("bench-kafka BENCH_ARGS=-only="+delayedOnly, delayed.Markdown()); err != nil {
-			return err
-		}
+	var errs []error
+	for table, part := range results.Split() {
+		errs = append(errs, writeTable(table, part))
 	}
-	if len(loopback.Workloads) == 0 {
-		return nil
+	return errors.Join(errs...)
+}
+
+func writeTable(table string, results report.Results) error {
+	if table != report.MainTable {
+		return benchpage.Write("bench-kafka BENCH_ARGS=-only="+table, results.Markdown())
 	}
 	image := fmt.Sprintf("![Ratios of Highwater to Apache Kafka](%s)\n\n", filepath.Base(chartFile))
 	return errors.Join(
-		benchpage.Write("bench-kafka", image+loopback.Markdown()),
-		writeFile(chartFile, []byte(loopback.Chart())),
+		benchpage.Write("bench-kafka", image+results.Markdown()),
+		writeFile(chartFile, []byte(results.Chart())),
 	)
 }
 

@@ -2,9 +2,7 @@ package report
 
 import (
 	"fmt"
-	"maps"
 	"slices"
-	"strings"
 )
 
 // DelayedPrefix starts the names of the workloads that replicate through a delay proxy. The round trip in
@@ -34,15 +32,4 @@ func rowsAt(millis int) []row {
 		at("copy 500 MB to 2 new replicas", "copy", elapsed),
 		at("that time relative to no delay", "copy", elapsedFactor),
 	}
-}
-
-func isDelayed(workload string) bool { return strings.HasPrefix(workload, DelayedPrefix) }
-
-// Split separates the workloads on plain loopback from those with a delay proxy. Each part is published on its own.
-func (r Results) Split() (loopback, delayed Results) {
-	loopback, delayed = r, r
-	loopback.Workloads, delayed.Workloads = maps.Clone(r.Workloads), maps.Clone(r.Workloads)
-	maps.DeleteFunc(loopback.Workloads, func(name string, _ Workload) bool { return isDelayed(name) })
-	maps.DeleteFunc(delayed.Workloads, func(name string, _ Workload) bool { return !isDelayed(name) })
-	return loopback, delayed
 }

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
-	"strings"
 
 	"github.com/highwater-io/highwater/internal/testkit/benchload"
 )
@@ -29,7 +28,7 @@ var maxRounds = map[string]int{"create": 3, "rejoin": 3, "idle": 3}
 
 // Rounds returns how many of the requested rounds a workload runs.
 func Rounds(workload string, requested int) int {
-	if isDelayed(workload) {
+	if TableOf(workload) != MainTable {
 		return min(requested, minJudgedRounds)
 	}
 	return min(requested, cmp.Or(maxRounds[workload], requested))
@@ -156,7 +155,7 @@ func (r Results) rounds(row row, system System) []float64 {
 var floorWorkloads = []string{"steady", "single", "bulk", "bulk-lz4", "bulk-500", "consume"}
 
 // isUnreleased reports whether the release lacks the feature that a row measures.
-func isUnreleased(r row) bool { return strings.HasPrefix(r.workloads[0], "queue-") }
+func isUnreleased(r row) bool { return TableOf(r.workloads[0]) == QueueTable }
 
 // Complete returns an error unless every row has the full-length rounds of a request for minRounds, on each system that it needs.
 // It ignores a part of Split that did not run at all.
@@ -164,15 +163,11 @@ func (r Results) Complete(minRounds int) error {
 	if r.Scale < 1 {
 		return fmt.Errorf("the rounds were shortened by -scale=%v", r.Scale)
 	}
-	loopback, delayed := r.Split()
-	var expected []row
-	if len(loopback.Workloads) > 0 {
-		expected = rows
-	}
-	if len(delayed.Workloads) > 0 {
-		expected = slices.Concat(expected, delayedRows)
-	}
-	for _, row := range expected {
+	parts := r.Split()
+	for _, row := range slices.Concat(rows, delayedRows) {
+		if _, ran := parts[TableOf(row.workloads[0])]; !ran {
+			continue
+		}
 		want := Rounds(row.workloads[0], minRounds)
 		for _, system := range Systems() {
 			needed := system == Highwater || system == Release && r.Release != "" && !isUnreleased(row) ||
