@@ -37,6 +37,7 @@ type upgrade struct {
 	producer  *workload.Producer
 	access    access
 	committed int64                              // the offset in the archive at which the groups must resume
+	accepted  int64                              // the same for the queue
 	compacted [compactedPartitions][]*kgo.Record // the records written at or above each log start
 	ledger    []string                           // the values that transactions have committed
 	rounds    int                                // calls of writeCompacted
@@ -75,6 +76,7 @@ func (u *upgrade) steps() []step {
 		only(u.secured, step{"start the groups", u.resumeGroups}, step{"write the compacted Topic", u.writeCompacted}),
 		only(u.transactional, step{"write transactions", u.enableTransactions}),
 		change{u, &u.old, &u.new, "6s"}.steps("upgrade"),
+		only(u.rollback, step{"use a queue", u.resumeQueue}, step{"disable queues", u.disableQueues}),
 		only(u.rollback, change{u, &u.new, &u.old, "5s"}.steps("rollback")...),
 		// The new version must not trust state that it left behind and that the old version did not maintain.
 		only(u.rollback, change{u, &u.old, &u.new, "6s"}.steps("second upgrade")...),
@@ -83,6 +85,7 @@ func (u *upgrade) steps() []step {
 			step{"enable transactions", u.enableTransactions},
 			step{"attempt a rollback with transactions", u.attemptRollback}),
 		[]step{
+			{"resume the queue", u.resumeQueue},
 			{"verify the produced records", u.verifyProduced},
 			{"hibernate and wake", u.hibernate},
 			{"edit a stored Partition", u.editStored},
