@@ -148,6 +148,9 @@ func (c *shareGroup) refresh(g *group, begun bool) {
 }
 
 func (c *shareGroup) removeMember(g *group, m *shareMember) {
+	if c.topicsVersion != g.env.topicsVersion {
+		c.refresh(g, true) // The member may be the last subscriber of a topic that was created since its last heartbeat.
+	}
 	c.remove(g, m)
 	g.erase(record.ShareMember, m.id)
 }

@@ -181,3 +181,14 @@ func TestShareStatesFollowTheirTopic(t *testing.T) {
 	h.advance(DefaultTiming().RetentionCheckInterval)
 	expectEqual(t, "records that compaction keeps", len(h.compacted()), 0)
 }
+
+func TestQueueKeepsATopicCreatedBeforeItsLastMemberLeft(t *testing.T) {
+	h := newHarness(t)
+	h.shareHeartbeat("a", 0, "later").ok()
+	later := Topic{ID: ident.UUID{9}, Name: "later", Partitions: 1}
+	h.setTopics(later)
+	h.shareHeartbeat("a", leaveEpoch).ok()
+	h.failover()
+	h.shareHeartbeat("b", 0, "later").ok()
+	expectEqual(t, "the position", h.shard.SharePositions(testGroup)[0], SharePosition{later, 0, 0, 0})
+}
