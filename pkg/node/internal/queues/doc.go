@@ -10,7 +10,7 @@
 //	waiters (waiters.go)        Wakes delayed fetches one at a time
 //	queue (store.go)            Loads and stores one group's states, in one request at a time
 //	deadletters.go              Writes dead letters
-//	reminders.go                Keeps partitions with pending dead letters loaded, also without members
+//	reminders.go                Loads the partitions with pending dead letters of groups without members
 //	report.go                   Finds blocked and idle partitions, and exports metrics
 //
 // A partition is loaded by the first fetch or reminder, and closed when it is idle, fenced or no longer led. Nothing is

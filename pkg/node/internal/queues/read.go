@@ -142,7 +142,7 @@ func (p *partition) readRemote(f *fetch, selection layout.Selection) (read logRe
 	}
 	query := tiering.Query{Selection: selection, Partition: p.id, Waiter: &p.waiters, Held: f.remoteHeld}
 	if p.o.MultiTenant {
-		query.Principal = f.memory.principal
+		query.Principal = f.principal
 	}
 	records := p.o.Remote(query)
 	switch {

@@ -6,12 +6,13 @@ import (
 	"sync"
 	"time"
 
+	"github.com/highwater-io/highwater/internal/nodeapi"
 	"github.com/highwater-io/highwater/internal/share"
 	"github.com/highwater-io/highwater/pkg/group"
 	"github.com/highwater-io/highwater/pkg/ident"
+	"github.com/highwater-io/highwater/pkg/nodefact"
 )
 
-// reminderInterval is far below idleAfter, so that a partition stays loaded through a failover of its coordinator.
 const reminderInterval = 5 * time.Second
 
 // sendReminders covers the groups that this broker coordinates. The next round repeats whatever fails.
@@ -55,18 +56,54 @@ func (s *Service) remindLeader(leader ident.NodeID, reminders []share.Reminder) 
 	}
 }
 
-// Remind loads a group's partitions, or keeps them loaded, as a fetch does. It skips those that this broker does not lead.
+// unloadedKey identifies a partition for which a reminder found no memory.
+type unloadedKey struct {
+	group string
+	id    ident.TopicPartition
+}
+
+// Remind loads a group's partitions, as a fetch does. It skips those that this broker does not lead.
 func (s *Service) Remind(r share.Reminder) {
-	// No session has paid for these partitions, so each is loaded only while its memory is free.
+	// No session has paid for these partitions, so each is loaded only if its memory is free.
 	deposit := reservation{principal: r.Owner}
 	for _, id := range r.Partitions {
-		if p := s.find(r.Group, id); p != nil {
-			p.mu.Lock()
-			p.health.used = s.o.Clock.Now()
-			p.mu.Unlock()
-		} else if s.resize(&deposit, partitionBytes, optional) {
+		switch {
+		case s.find(r.Group, id) != nil:
+		case s.resize(&deposit, partitionBytes, needed):
 			_, _ = s.attach(r.Group, r.Owner, id)
 			s.resize(&deposit, 0, forced)
+		default:
+			s.noteUnloaded(unloadedKey{r.Group, id})
 		}
 	}
+}
+
+func (s *Service) noteUnloaded(key unloadedKey) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if _, known := s.unloaded[key]; known || len(s.unloaded) < nodefact.MaxBlockedQueues {
+		s.unloaded[key] = s.o.Clock.Now()
+	}
+}
+
+// unloadedQueues reports those partitions as blocked, until they are loaded or their reminders end.
+func (s *Service) unloadedQueues() (report []nodeapi.Queue) {
+	image, now := s.o.Replicas.Image(), s.o.Clock.Now()
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	for key, reminded := range s.unloaded {
+		topic, exists := image.TopicByID(key.id.Topic)
+		if q := s.queues[key.group]; !exists || q != nil && q.partitions[key.id] != nil || now.Sub(reminded) > blockedAfter {
+			delete(s.unloaded, key)
+			continue
+		}
+		report = append(report, nodeapi.Queue{
+			Group: key.group, Topic: topic.Name, TopicID: topic.ID, Index: key.id.Index,
+			Start: ident.UnknownOffset, End: ident.UnknownOffset,
+			Blocked: &nodeapi.QueueBlock{
+				Reason: nodeapi.QueueStateUnavailable, Offset: ident.UnknownOffset, Message: errNoMemory.Error(),
+			},
+		})
+	}
+	return report
 }

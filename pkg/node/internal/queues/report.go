@@ -13,14 +13,13 @@ const (
 	checkInterval = time.Second
 	// blockedAfter is how long a queue must be held up to be reported. It exceeds a failover.
 	blockedAfter = 30 * time.Second
-	// idleAfter is how long a partition stays loaded without fetches or reminders, unless it has locks or changes to
-	// store. Pending dead letters do not count, because the group may have been reset or deleted.
+	// idleAfter is how long a partition stays loaded without fetches, unless it has work left.
 	idleAfter = time.Minute
 )
 
 // health is what a partition remembers for its reports.
 type health struct {
-	// used is the time of the last read or reminder.
+	// used is the time of the last read.
 	used ident.Instant
 	// The failures to load or store the state, to write a dead letter, and to read the offset unreadable.
 	state, letters, records failure
@@ -52,7 +51,7 @@ func (f *failure) lasting(now ident.Instant) bool {
 
 // check closes the partitions that are idle or no longer led, and describes the others.
 func (s *Service) check() {
-	var report []nodeapi.Queue
+	report := s.unloadedQueues()
 	for _, p := range s.all() {
 		if view, open := p.check(); open {
 			report = append(report, view)
@@ -84,7 +83,7 @@ func (p *partition) check() (view nodeapi.Queue, open bool) {
 		stuck = summary.Stuck && committed > view.End
 	}
 	if !busy && now.Sub(h.used) >= idleAfter && p.waiters.empty() {
-		p.closeLocked(errReload)
+		p.retire(now)
 	}
 	if !stuck || view.Start != h.start {
 		h.start, h.flowing = view.Start, now
@@ -109,4 +108,16 @@ func (p *partition) check() (view nodeapi.Queue, open bool) {
 		}
 	}
 	return view, p.closed == nil
+}
+
+// retire closes an idle partition. With pending dead letters it stores the state instead, which is fenced if the group has
+// been reset or deleted. The mutex is held.
+func (p *partition) retire(now ident.Instant) {
+	if p.core == nil || !p.core.HasLetters() {
+		p.closeLocked(errReload)
+		return
+	}
+	p.health.used = now
+	p.core.Pause()
+	p.follow()
 }

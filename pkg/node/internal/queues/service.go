@@ -67,6 +67,7 @@ type Service struct {
 	sessions   map[Member]*session
 	queues     map[string]*queue // by group, while it has partitions
 	principals ledger.Ledger[string, usage]
+	unloaded   map[unloadedKey]ident.Instant // with the time of the last reminder
 	lastHolder share.Holder
 	// overdrawn is what forced reservations hold beyond their principals' shares. It does not count against others.
 	overdrawn int64
@@ -76,7 +77,7 @@ type Service struct {
 func New(o Options) *Service {
 	s := &Service{
 		o: o, couriers: semaphore.NewWeighted(maxCouriers), monitor: newMonitor(),
-		sessions: map[Member]*session{}, queues: map[string]*queue{},
+		sessions: map[Member]*session{}, queues: map[string]*queue{}, unloaded: map[unloadedKey]ident.Instant{},
 	}
 	s.ctx, s.stop = context.WithCancel(context.Background())
 	return s
@@ -112,6 +113,7 @@ func (u usage) Plus(other usage) usage {
 
 // reservation is the memory of a session or a partition. Its owner's mutex guards it.
 type reservation struct {
+	// principal is a journal.OwnerName, because a coordinator knows the owner of a group only in that form.
 	principal string
 	bytes     int64
 }

@@ -10,6 +10,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 
 	"github.com/highwater-io/highwater/internal/kafka/brokerconfig"
+	"github.com/highwater-io/highwater/internal/kafka/journal"
 	"github.com/highwater-io/highwater/internal/share"
 	"github.com/highwater-io/highwater/pkg/ident"
 )
@@ -26,8 +27,9 @@ type Member struct{ Group, ID string }
 // session lasts until its member closes or replaces it, or the connection that opened it ends.
 type session struct {
 	Member
-	service *Service
-	holder  share.Holder
+	service   *Service
+	principal string
+	holder    share.Holder
 	// ctx ends with the session, before its locks are released.
 	ctx context.Context
 	end context.CancelFunc
@@ -67,10 +69,11 @@ var errSessionLimit = fmt.Errorf("%w: the broker, or the principal's share of it
 // replaces. An error wraps a *kerr.Error.
 func (s *Service) Open(connection context.Context, m Member, principal string) (Request, error) {
 	limit := int64(brokerconfig.GroupsIn(s.o.Replicas.Image()).MaxShareSessions())
-	x := &session{Member: m, service: s, memory: reservation{principal: principal}}
+	owner := journal.OwnerName(principal)
+	x := &session{Member: m, service: s, principal: principal, memory: reservation{principal: owner}}
 	s.mu.Lock()
 	previous := s.sessions[m]
-	if previous == nil && (int64(len(s.sessions)) >= limit || !s.withinShare(s.principals.Of(principal).sessions+1, limit)) {
+	if previous == nil && (int64(len(s.sessions)) >= limit || !s.withinShare(s.principals.Of(owner).sessions+1, limit)) {
 		s.mu.Unlock()
 		s.rejectedSessions.Inc()
 		return Request{}, errSessionLimit
@@ -85,7 +88,7 @@ func (s *Service) Open(connection context.Context, m Member, principal string) (
 	x.ctx, x.end = context.WithCancel(s.ctx)
 	x.unbind = context.AfterFunc(connection, x.close)
 	s.sessions[m] = x
-	s.principals.Add(principal, usage{sessions: 1})
+	s.principals.Add(owner, usage{sessions: 1})
 	request := x.accept()
 	s.mu.Unlock()
 	if previous != nil {

@@ -1,0 +1,81 @@
+package kafkaapi
+
+import (
+	"context"
+	"sync/atomic"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kerr"
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/highwater-io/highwater/internal/kafka/brokerconfig"
+	"github.com/highwater-io/highwater/internal/membudget"
+	"github.com/highwater-io/highwater/internal/nodeapi"
+	"github.com/highwater-io/highwater/internal/share"
+	"github.com/highwater-io/highwater/internal/testkit/virtualtime"
+	"github.com/highwater-io/highwater/pkg/ident"
+	"github.com/highwater-io/highwater/pkg/metadata"
+	"github.com/highwater-io/highwater/pkg/node/internal/nodetest"
+	"github.com/highwater-io/highwater/pkg/node/internal/queues"
+	"github.com/highwater-io/highwater/pkg/wire"
+)
+
+// letterCoordinator has a state with 1 pending dead letter, and responds to writes with writeErr.
+type letterCoordinator struct{ writeErr atomic.Pointer[kerr.Error] }
+
+func (c *letterCoordinator) send(_ context.Context, _ ident.NodeID, _ string, req kmsg.Request) (kmsg.Response, error) {
+	if write, ok := req.(*kmsg.WriteShareGroupStateRequest); ok {
+		return rejectedShareWrite(write, c.writeErr.Load()), nil
+	}
+	state := share.State{LeaderEpoch: ident.UnknownEpoch, Ranges: []share.Range{{Status: share.Archiving, Deliveries: 1}}}
+	return &kmsg.ReadShareGroupStateResponse{Topics: []kmsg.ReadShareGroupStateResponseTopic{{
+		Partitions: []share.ReadResult{state.ReadResult(0)},
+	}}}, nil
+}
+
+func TestQueueWithoutMembersIsBlockedForAsLongAsItHasPendingDeadLetters(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		b, coordinator, memory := newSessionTest(t, 1, -1), &letterCoordinator{}, membudget.New(0)
+		coordinator.writeErr.Store(&kerr.Error{})
+		b.MustWrite("orders", 0, nodetest.OrdersID, "v")
+		b.Apply(&metadata.ConfigRecord{
+			ResourceType: metadata.ResourceGroup, ResourceName: "g", Name: brokerconfig.DeadLetterTopic, Value: new("dlq.absent"),
+		})
+		b.queues = queues.New(queues.Options{
+			NodeID: b.cfg.NodeID, Clock: b.clock, Memory: memory, Replicas: b.replicas, Send: coordinator.send,
+			Coordinator: func(*metadata.Image, string) (ident.NodeID, bool) { return 0, true },
+		})
+		go b.queues.Run(t.Context())
+		remind := func() {
+			reminder := share.Reminder{Group: "g", Partitions: []ident.TopicPartition{{Topic: nodetest.OrdersID}}}
+			roundTrip(t, Backends{Broker: b.Broker}, wire.Internal, wire.Anonymous, reminder.Request())
+		}
+		expectAfter := func(d time.Duration, want string) {
+			t.Helper()
+			virtualtime.Sleep(d)
+			var got string
+			for _, q := range b.queues.Blocked() {
+				got += q.Reason
+			}
+			if got != want {
+				t.Fatalf("the queue is blocked by %q, want %q", got, want)
+			}
+		}
+
+		memory.Queues.Overdraw(memory.Queues.Capacity())
+		remind()
+		expectAfter(2*time.Second, nodeapi.QueueStateUnavailable)
+		memory.Queues.Release(memory.Queues.Capacity())
+		remind()
+		expectAfter(5*time.Minute, nodeapi.QueueDeadLetterFailing)
+		coordinator.writeErr.Store(kerr.CoordinatorNotAvailable)
+		expectAfter(5*time.Minute, nodeapi.QueueStateUnavailable)
+		coordinator.writeErr.Store(kerr.FencedStateEpoch) // The group has been deleted.
+		expectAfter(time.Minute, "")
+		if used := memory.Queues.Used(); used != 0 {
+			t.Errorf("%d bytes are still reserved", used)
+		}
+	})
+}
