@@ -128,7 +128,7 @@ func (b *Broker) shareFetch(req *wire.Request) {
 	limits := queues.Limits{
 		MaxWait: time.Duration(body.MaxWaitMillis) * time.Millisecond, MinBytes: int(body.MinBytes),
 		MaxBytes: min(max(int(body.MaxBytes), 0), fetchMaxBytes), MaxRecords: int(body.MaxRecords),
-		Strict:    body.ShareAcquireMode == recordLimitMode,
+		Strict: body.ShareAcquireMode == recordLimitMode, Acknowledges: len(acks) > 0,
 		Authorize: func(topic ident.UUID) *kerr.Error { return b.authorizeShareTopic(req, topic) },
 		Measure:   b.deferredMeter(req),
 	}

@@ -35,19 +35,53 @@ func (c *letterCoordinator) send(_ context.Context, _ ident.NodeID, _ string, re
 	}}}, nil
 }
 
+// newQueueTest serves group g, whose first record waits for a dead-letter topic that does not exist.
+func newQueueTest(t *testing.T) (*sessionTest, *letterCoordinator, *membudget.Budget) {
+	b, coordinator, memory := newSessionTest(t, 1, -1), &letterCoordinator{}, membudget.New(0)
+	coordinator.writeErr.Store(&kerr.Error{})
+	b.MustWrite("orders", 0, nodetest.OrdersID, "v")
+	b.Apply(&metadata.ConfigRecord{
+		ResourceType: metadata.ResourceGroup, ResourceName: "g", Name: brokerconfig.DeadLetterTopic, Value: new("dlq.absent"),
+	})
+	b.queues = queues.New(queues.Options{
+		NodeID: b.cfg.NodeID, Clock: b.clock, Memory: memory, Replicas: b.replicas, Send: coordinator.send,
+		Coordinator: func(*metadata.Image, string) (ident.NodeID, bool) { return 0, true },
+	})
+	go b.queues.Run(t.Context())
+	return b, coordinator, memory
+}
+
+func TestShareFetchWaitsBrieflyWhileItCanHoldBackAcknowledgements(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		b, _, _ := newQueueTest(t)
+		b.MustWrite("orders", 0, nodetest.OrdersID, "v")
+		r, err := b.queues.Open(t.Context(), queues.Member{Group: "g", ID: "m"}, "alice")
+		if err != nil || r.Update([]ident.TopicPartition{{Topic: nodetest.OrdersID}}, nil) != nil {
+			t.Fatal("the session was rejected: ", err)
+		}
+		const brief = 20 * time.Millisecond
+		for i, step := range []struct {
+			acknowledges bool
+			minBytes     int
+			want         time.Duration
+		}{{false, 1, 0}, {false, 1, brief}, {false, 1, time.Second}, {true, 1, brief}, {true, 2, time.Second}} {
+			began := time.Now()
+			for _, result := range r.Fetch(queues.Limits{
+				MaxWait: time.Second, MinBytes: step.minBytes, MaxBytes: 1000, MaxRecords: 1, Acknowledges: step.acknowledges,
+				Authorize: func(ident.UUID) *kerr.Error { return nil }, Measure: func(read func()) { read() },
+			}) {
+				result.Release()
+			}
+			if waited := time.Since(began); waited != step.want {
+				t.Errorf("fetch %d waited for %v, want %v", i, waited, step.want)
+			}
+		}
+	})
+}
+
 func TestQueueWithoutMembersIsBlockedForAsLongAsItHasPendingDeadLetters(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		b, coordinator, memory := newSessionTest(t, 1, -1), &letterCoordinator{}, membudget.New(0)
-		coordinator.writeErr.Store(&kerr.Error{})
-		b.MustWrite("orders", 0, nodetest.OrdersID, "v")
-		b.Apply(&metadata.ConfigRecord{
-			ResourceType: metadata.ResourceGroup, ResourceName: "g", Name: brokerconfig.DeadLetterTopic, Value: new("dlq.absent"),
-		})
-		b.queues = queues.New(queues.Options{
-			NodeID: b.cfg.NodeID, Clock: b.clock, Memory: memory, Replicas: b.replicas, Send: coordinator.send,
-			Coordinator: func(*metadata.Image, string) (ident.NodeID, bool) { return 0, true },
-		})
-		go b.queues.Run(t.Context())
+		b, coordinator, memory := newQueueTest(t)
 		remind := func() {
 			reminder := share.Reminder{Group: "g", Partitions: []ident.TopicPartition{{Topic: nodetest.OrdersID}}}
 			roundTrip(t, Backends{Broker: b.Broker}, wire.Internal, wire.Anonymous, reminder.Request())

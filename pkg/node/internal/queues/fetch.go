@@ -17,6 +17,8 @@ type Limits struct {
 	MinBytes, MaxBytes, MaxRecords int
 	// Strict keeps MaxRecords from being rounded up to the end of a batch.
 	Strict bool
+	// Acknowledges is set if the response has the outcomes of acknowledgements.
+	Acknowledges bool
 	// Authorize returns the error for a topic that the client may not read, or that does not exist.
 	Authorize func(topic ident.UUID) *kerr.Error
 	// Measure calls read, and charges its CPU time to the client.
@@ -44,6 +46,10 @@ type fetch struct {
 	remoteHeld int64
 }
 
+// ackWait bounds the wait of a fetch that has acknowledgements or follows a delivery. Clients have 1 request in flight,
+// so a longer one would delay their commits, and could hold back the acknowledgement that a full window needs.
+const ackWait = 20 * time.Millisecond
+
 // Fetch locks records in the session's partitions. It waits until it has any, a partition has an error, the time is over
 // or the session has another request.
 func (r Request) Fetch(limits Limits) []Result {
@@ -54,6 +60,9 @@ func (r Request) Fetch(limits Limits) []Result {
 		return nil
 	}
 	f.turn++
+	if limits.MinBytes <= 1 && (limits.Acknowledges || f.expectsAcks) {
+		limits.MaxWait = min(limits.MaxWait, ackWait)
+	}
 	expired := time.NewTimer(limits.MaxWait)
 	defer expired.Stop()
 	wake := make(chan struct{}, 1)
@@ -84,6 +93,7 @@ func (r Request) Fetch(limits Limits) []Result {
 		case <-r.ctx.Done():
 		}
 	}
+	f.expectsAcks = f.delivered
 	return f.results
 }
 

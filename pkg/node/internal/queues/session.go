@@ -44,8 +44,10 @@ type session struct {
 	mu      sync.Mutex
 	entries []entry // sorted
 	// turn selects the partition that the next fetch reads first.
-	turn   int
-	memory reservation
+	turn int
+	// expectsAcks is set if the last fetch has delivered records.
+	expectsAcks bool
+	memory      reservation
 }
 
 type entry struct {
