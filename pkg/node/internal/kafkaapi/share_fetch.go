@@ -151,15 +151,20 @@ func (b *Broker) shareFetch(req *wire.Request) {
 	}
 	byteRate, limited := b.quotaOf(req, quota.Fetch)
 	if limited {
+		// A throttle also delays acknowledgements, so it must not outlast the locks. The client waits for its next
+		// records instead, in short steps.
 		limits.MaxBytes = byteRate.CapBytes(limits.MaxBytes)
+		if debt := b.quotas.Debt(byteRate); debt > 0 {
+			limits.MaxRecords = 0
+			req.ThrottleMillis = max(req.ThrottleMillis, throttle(req, debt))
+		}
 	}
 	go func() {
 		resp := b.shareResponse(req, member, acks, r.Fetch(limits))
 		if limited && resp.recordBytes > 0 {
-			// The records are locked already, so unlike those of a Fetch they are never withheld.
-			resp.throttleMillis = throttle(req, b.quotas.Charge(byteRate, resp.recordBytes))
+			b.quotas.Borrow(byteRate, resp.recordBytes)
 		}
-		resp.throttleMillis = max(resp.throttleMillis, req.ThrottleMillis)
+		resp.throttleMillis = req.ThrottleMillis
 		req.ReplyRaw(resp.encodeFetch())
 	}()
 }

@@ -2,6 +2,7 @@ package kafkaapi
 
 import (
 	"context"
+	"strings"
 	"sync/atomic"
 	"testing"
 	"testing/synctest"
@@ -11,10 +12,12 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/highwater-io/highwater/internal/kafka/brokerconfig"
+	"github.com/highwater-io/highwater/internal/kafka/clientquota"
 	"github.com/highwater-io/highwater/internal/membudget"
 	"github.com/highwater-io/highwater/internal/nodeapi"
 	"github.com/highwater-io/highwater/internal/share"
 	"github.com/highwater-io/highwater/internal/testkit/virtualtime"
+	"github.com/highwater-io/highwater/pkg/group"
 	"github.com/highwater-io/highwater/pkg/ident"
 	"github.com/highwater-io/highwater/pkg/metadata"
 	"github.com/highwater-io/highwater/pkg/node/internal/nodetest"
@@ -45,6 +48,7 @@ func newQueueTest(t *testing.T) (*sessionTest, *letterCoordinator, *membudget.Bu
 	})
 	b.queues = queues.New(queues.Options{
 		NodeID: b.cfg.NodeID, Clock: b.clock, Memory: memory, Replicas: b.replicas, Send: coordinator.send,
+		EachShard:   func(func(*group.Shard)) int { return 0 },
 		Coordinator: func(*metadata.Image, string) (ident.NodeID, bool) { return 0, true },
 	})
 	go b.queues.Run(t.Context())
@@ -75,6 +79,45 @@ func TestShareFetchWaitsBrieflyWhileItCanHoldBackAcknowledgements(t *testing.T) 
 			if waited := time.Since(began); waited != step.want {
 				t.Errorf("fetch %d waited for %v, want %v", i, waited, step.want)
 			}
+		}
+	})
+}
+
+func TestByteRateQuotaDelaysAQueuesRecordsButNotItsAcknowledgements(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		b, _, _ := newQueueTest(t)
+		b.Apply(&metadata.FeatureLevelRecord{Name: share.Feature, FeatureLevel: share.Level})
+		b.setQuota(clientquota.ConsumerByteRate, 1000)
+		for range 2 {
+			b.MustWrite("orders", 0, nodetest.OrdersID, strings.Repeat("v", 60_000))
+		}
+		partitions := make([]kmsg.ShareFetchRequestTopicPartition, 1)
+		req := &kmsg.ShareFetchRequest{
+			Version: 1, GroupID: new("g"), MemberID: new("m"), MaxWaitMillis: 500, MaxRecords: 1, MaxBytes: 1,
+			Topics: []kmsg.ShareFetchRequestTopic{{TopicID: nodetest.OrdersID, Partitions: partitions}},
+		}
+		send, began := b.connect(), time.Now()
+		for next := int64(1); next <= 2; req.ShareSessionEpoch++ {
+			resp := send(req).(*kmsg.ShareFetchResponse)
+			if resp.ErrorCode != 0 || resp.ThrottleMillis > 1000 || time.Since(began) > time.Minute {
+				t.Fatalf("error %d and a throttle time of %d ms after %v", resp.ErrorCode, resp.ThrottleMillis, time.Since(began))
+			}
+			partitions[0].AcknowledgementBatches = nil
+			if len(resp.Topics) == 0 {
+				continue
+			}
+			for _, r := range resp.Topics[0].Partitions[0].AcquiredRecords {
+				if r.FirstOffset != next {
+					t.Fatalf("got %+v, want offset %d", r, next)
+				}
+				partitions[0].AcknowledgementBatches = []kmsg.ShareFetchRequestTopicPartitionAcknowledgementBatch{
+					{FirstOffset: next, LastOffset: next, AcknowledgeTypes: []int8{share.Accept}},
+				}
+				next++
+			}
+		}
+		if took := time.Since(began); took < 50*time.Second {
+			t.Errorf("the second record arrived after %v, which exceeds the quota", took)
 		}
 	})
 }

@@ -25,6 +25,8 @@ type bucketKey struct {
 type bucket struct {
 	window
 	tokens tokens
+	// repaid is when the throttle time of the last Borrow ends, which can outlast the window.
+	repaid ident.Instant
 }
 
 // buckets holds those that are in use. A bucket is removed only once its usage has expired, so no client can reset one.
@@ -70,7 +72,7 @@ func (b *buckets) sweep(now ident.Instant) {
 	if now >= b.nextSweep {
 		b.nextSweep = now.Add(minSpan)
 		maps.DeleteFunc(b.all, func(_ bucketKey, u *bucket) bool {
-			return u.used(now) == 0 && u.tokens.spentAt(now) == 0
+			return u.used(now) == 0 && u.tokens.spentAt(now) == 0 && u.repaid <= now
 		})
 	}
 }

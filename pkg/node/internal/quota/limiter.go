@@ -70,6 +70,18 @@ func (q *Limiter) Charge(l Limit, bytes int64) time.Duration {
 	return q.decide(l, func(now ident.Instant, b *bucket) time.Duration { return b.charge(now, bytes, l.value) })
 }
 
+// Borrow is Charge for a client that must not be muted for long. It gets no further bytes while Debt is above 0.
+func (q *Limiter) Borrow(l Limit, bytes int64) {
+	q.use(l, func(now ident.Instant, b *bucket) { b.repaid = max(b.repaid, now.Add(b.charge(now, bytes, l.value))) })
+}
+
+// Debt returns the next part of the throttle time for borrowed bytes, in whole milliseconds.
+func (q *Limiter) Debt(l Limit) time.Duration {
+	return q.decide(l, func(now ident.Instant, b *bucket) time.Duration {
+		return min(max(b.repaid.Sub(now), 0), maxWithheldThrottle)
+	})
+}
+
 // Admit decides whether bytes may be transferred, and counts them if so. It also returns for how long to throttle the client,
 // in whole milliseconds, which is above 0 if they may not.
 func (q *Limiter) Admit(l Limit, bytes int64) (throttle time.Duration, admitted bool) {
