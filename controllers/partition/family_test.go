@@ -204,6 +204,21 @@ func TestANewcomerOfTheSameSecondDoesNotDisplaceTheAcceptedPartition(t *testing.
 	}
 }
 
+func TestAViewMovesNoReplicaBeforeItsAcceptanceIsStored(t *testing.T) {
+	owner := &hwv1alpha1.Topic{
+		Spec: hwv1alpha1.TopicSpec{Partitions: 1}, Status: hwv1alpha1.TopicStatus{TopicID: topicID.String()},
+	}
+	for id, moves := range map[string]bool{"": false, topicID.String(): true} {
+		p, cluster := member(0, nil), image(1, nil)
+		p.Spec.ManagedBy, p.Spec.Assignment = hwv1alpha1.ManagedByTopic, []int32{2, 0}
+		p.Annotations, p.Status = nil, hwv1alpha1.PartitionStatus{TopicID: id}
+		f := newFamily("t", []hwv1alpha1.Partition{p}, cluster).withOwner(owner)
+		if got := f.planFor(&p, cluster, func(ident.NodeID) bool { return true }); (got.move != nil) != moves {
+			t.Errorf("with the topic id %q, the plan is %+v", id, got)
+		}
+	}
+}
+
 func TestFieldsBecomeTopicKeys(t *testing.T) {
 	p := member(0, func(p *hwv1alpha1.Partition) {
 		p.Spec.MinInSyncReplicas = ptr(int32(2))

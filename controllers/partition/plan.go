@@ -43,6 +43,8 @@ func (f family) planFor(p *hwv1alpha1.Partition, image *metadata.Image, mayHold 
 	switch {
 	case p.OwningMirror() != nil, f.claims[p.Spec.Index] == nil || f.claims[p.Spec.Index].UID != p.UID:
 		return plan{}
+	case p.IsView() && Pins(p) && !wasAccepted(p): // Until its status is stored, a rival of the same second can win.
+		return plan{unready: true}
 	case p.IsView(): // It can only pin.
 	case p.OwningTopic() != nil && (p.Spec.Index >= first || f.outOfStep(p)):
 		return plan{} // The Topic creates its partitions, and decides their specs.
