@@ -269,7 +269,7 @@ const (
 	// docs/pods.md#cloud-load-balancers.
 	ReasonReadinessGateUnmet = "ReadinessGateUnmet"
 	// ReasonLeadersUnreachable: a broker leads partitions, but the clients of a listener in the status cannot use it.
-	// Remedy: let the rolling update finish, or restore the load balancer or OIDC provider that the message names.
+	// Remedy: let the rolling update finish, or restore the load balancer, route or OIDC provider that the message names.
 	ReasonLeadersUnreachable = "LeadersUnreachable"
 	// ReasonUnderReplicated: some partitions have out-of-sync replicas.
 	// Remedy: see docs/runbooks.md#highwaterunderreplicated.
@@ -303,6 +303,9 @@ const (
 	// ReasonAddressPending: a Service of an external listener has no address yet. The brokers serve their other listeners.
 	// Remedy: check the events of that Service.
 	ReasonAddressPending = "AddressPending"
+	// ReasonRouteNotAccepted: a listener's TLSRoute or Route is missing, or its Gateway or router has not accepted it.
+	// Remedy: correct the CRD, Gateway, parentRefs or host that the message names, and check that the controller runs.
+	ReasonRouteNotAccepted = "RouteNotAccepted"
 	// ReasonSpecNotApplied: a field of the spec is not in force; the message names the field and the cause.
 	ReasonSpecNotApplied = "SpecNotApplied"
 	// ReasonSettled: the cluster matches the spec.

@@ -139,6 +139,7 @@ var ConditionTable = append([]ConditionRow{
 	{KindReplicaSet, ReplicaSetProgressing, yes, ReasonInvalidSpec},
 	{KindReplicaSet, ReplicaSetProgressing, yes, ReasonSpecNotApplied},
 	{KindReplicaSet, ReplicaSetProgressing, yes, ReasonAddressPending},
+	{KindReplicaSet, ReplicaSetProgressing, yes, ReasonRouteNotAccepted},
 	{KindReplicaSet, ReplicaSetProgressing, yes, ReasonScaleDownBlocked},
 	{KindReplicaSet, ReplicaSetProgressing, yes, ReasonVotersChanging},
 	{KindReplicaSet, ReplicaSetProgressing, yes, ReasonVoterCatchingUp},

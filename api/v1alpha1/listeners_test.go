@@ -52,6 +52,14 @@ func TestListenersAreValidated(t *testing.T) {
 
 		{typed("LoadBalancer", "service: {loadBalancerClass: a/b, loadBalancerSourceRanges: [192.0.2.0/24, '2001:db8::/32'], externalTrafficPolicy: Local}, "+
 			"bootstrap: {host: '2001:db8::1', alternativeNames: [a.example], loadBalancerIP: 192.0.2.1}, brokers: [{id: 0, annotations: {a: b}}]"), ""},
+		{typed("TLSRoute", "parentRefs: [{name: a, namespace: b, sectionName: c}], advertised: {host: 'k-{nodeId}.example'}"), ""},
+		{typed("TLSRoute", "parentRefs: [{name: a}], bootstrap: {host: a}, brokers: [{id: 0, host: b}]"), ""},
+		{typed("TLSRoute", "parentRefs: [{name: a}]"), "requires hosts"},
+		{typed("TLSRoute", "advertised: {host: 'k-{nodeId}.example'}"), "require each other"},
+		{typed("Route", "service: {labels: {a: b}}"), ""},
+		{typed("Route", "parentRefs: [{name: a}]"), "require each other"},
+		{typed("Route", "bootstrap: {nodePort: 31000}"), "require type NodePort or LoadBalancer"},
+		{listener("tls: false, type: Route"), "TLS server name"},
 		{typed("NodePort", "service: {firstNodePort: 31000}, advertised: {host: localhost}"), ""},
 		{typed("ClusterIP", "advertised: {host: 'kafka-{nodeId}.example.com', port: 443}"), ""},
 		{typed("ClusterIP", "advertised: {host: 192.0.2.1, firstPort: 9000}"), ""},

@@ -1,7 +1,7 @@
 package v1alpha1
 
 // ListenerType selects how clients reach a listener.
-// +kubebuilder:validation:Enum=Internal;ClusterIP;NodePort;LoadBalancer
+// +kubebuilder:validation:Enum=Internal;ClusterIP;NodePort;LoadBalancer;TLSRoute;Route
 type ListenerType string
 
 const (
@@ -14,6 +14,10 @@ const (
 	ListenerNodePort ListenerType = "NodePort"
 	// ListenerLoadBalancer has a LoadBalancer Service for each broker and one for bootstrapping.
 	ListenerLoadBalancer ListenerType = "LoadBalancer"
+	// ListenerTLSRoute has the Services of ListenerClusterIP, and a TLSRoute of the Gateway API to each.
+	ListenerTLSRoute ListenerType = "TLSRoute"
+	// ListenerRoute has the Services of ListenerClusterIP, and an OpenShift Route to each.
+	ListenerRoute ListenerType = "Route"
 )
 
 // AuthenticationMethod is a way in which a client proves its identity.
@@ -44,11 +48,14 @@ const (
 // +kubebuilder:validation:XValidation:rule="!has(self.issuer) || self.tls && !has(self.certificate)",message="issuer requires encryption and replaces certificate: set tls to true, and keep one of the two"
 // +kubebuilder:validation:XValidation:rule="has(self.oidc) == (has(self.authentication) && 'OIDC' in self.authentication)",message="the authentication method OIDC and the field oidc require each other: set both or neither"
 // +kubebuilder:validation:XValidation:rule="!has(self.clientCA) || has(self.authentication) && 'Certificate' in self.authentication",message="clientCA is only used for client certificates: set authentication to [Certificate] or remove clientCA"
-// +kubebuilder:validation:XValidation:rule="has(self.type) && self.type != 'Internal' || !has(self.service) && !has(self.advertised) && !has(self.bootstrap) && !has(self.brokers)",message="service, advertised, bootstrap and brokers do not apply to an Internal listener: set type to ClusterIP, NodePort or LoadBalancer"
+// +kubebuilder:validation:XValidation:rule="has(self.type) && self.type != 'Internal' || !has(self.service) && !has(self.advertised) && !has(self.bootstrap) && !has(self.brokers)",message="service, advertised, bootstrap and brokers do not apply to an Internal listener: set another type"
 // +kubebuilder:validation:XValidation:rule="has(self.type) && self.type == 'LoadBalancer' || !self.?service.loadBalancerClass.hasValue() && !self.?service.loadBalancerSourceRanges.hasValue() && !self.?service.allocateLoadBalancerNodePorts.hasValue() && !self.?bootstrap.loadBalancerIP.hasValue() && (!has(self.brokers) || self.brokers.all(b, !has(b.loadBalancerIP)))",message="loadBalancerClass, loadBalancerSourceRanges, allocateLoadBalancerNodePorts and loadBalancerIP require type LoadBalancer: change the type or remove them"
-// +kubebuilder:validation:XValidation:rule="!has(self.type) || self.type != 'ClusterIP' || !self.?service.externalTrafficPolicy.hasValue() && !self.?service.firstNodePort.hasValue() && !self.?bootstrap.nodePort.hasValue() && (!has(self.brokers) || self.brokers.all(b, !has(b.nodePort)))",message="externalTrafficPolicy, firstNodePort and nodePort require type NodePort or LoadBalancer: change the type or remove them"
+// +kubebuilder:validation:XValidation:rule="!has(self.type) || self.type in ['Internal', 'NodePort', 'LoadBalancer'] || !self.?service.externalTrafficPolicy.hasValue() && !self.?service.firstNodePort.hasValue() && !self.?bootstrap.nodePort.hasValue() && (!has(self.brokers) || self.brokers.all(b, !has(b.nodePort)))",message="externalTrafficPolicy, firstNodePort and nodePort require type NodePort or LoadBalancer: change the type or remove them"
 // +kubebuilder:validation:XValidation:rule="has(self.type) && self.type == 'NodePort' || !self.?advertised.nodeAddressType.hasValue()",message="advertised.nodeAddressType requires type NodePort: change the type or remove the field"
 // +kubebuilder:validation:XValidation:rule="!self.?advertised.host.hasValue() || !has(self.type) || self.advertised.host.contains('{') || has(self.advertised.firstPort) || self.type == 'NodePort' && !has(self.advertised.port) || has(self.brokers)",message="all brokers would advertise the same address: put {nodeId} into advertised.host, or set advertised.firstPort"
+// +kubebuilder:validation:XValidation:rule="self.tls || !has(self.type) || !(self.type in ['TLSRoute', 'Route'])",message="routes select a broker by its TLS server name: set tls to true"
+// +kubebuilder:validation:XValidation:rule="has(self.parentRefs) == (has(self.type) && self.type == 'TLSRoute')",message="type TLSRoute and parentRefs require each other: set both or neither"
+// +kubebuilder:validation:XValidation:rule="!has(self.parentRefs) || self.?advertised.host.hasValue() || self.?bootstrap.host.hasValue() && has(self.brokers)",message="type TLSRoute requires hosts: set advertised.host to a name with {nodeId}"
 type Listener struct {
 	// name identifies the listener in the status and in the labels of its Services.
 	// +required
@@ -105,7 +112,15 @@ type Listener struct {
 	// +kubebuilder:validation:Pattern=`^[a-z]([-a-z0-9]*[a-z0-9])?$`
 	BootstrapAlias string `json:"bootstrapAlias,omitempty"`
 
-	// service configures all Services of the listener.
+	// parentRefs names the Gateways of a listener of type TLSRoute. Each needs a listener with TLS passthrough, and must
+	// accept all routes.
+	// +optional
+	// +listType=atomic
+	// +kubebuilder:validation:MinItems=1
+	// +kubebuilder:validation:MaxItems=32
+	ParentRefs []RouteParent `json:"parentRefs,omitempty"`
+
+	// service configures all Services of the listener. A route has the labels and annotations of its Service.
 	// +optional
 	Service *ListenerService `json:"service,omitempty"`
 
@@ -152,7 +167,8 @@ type ListenerState string
 const (
 	// ListenerReady means that all brokers serve the listener and have an address.
 	ListenerReady ListenerState = "Ready"
-	// ListenerPending means that a broker does not serve the listener yet, or that an address is not assigned yet.
+	// ListenerPending means that a broker does not serve the listener yet, that an address is not assigned yet, or that
+	// a route is not accepted.
 	ListenerPending ListenerState = "Pending"
 	// ListenerChanging means that a broker still serves the listener with previous settings, which the status shows.
 	ListenerChanging ListenerState = "Changing"

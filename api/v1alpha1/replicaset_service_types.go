@@ -73,12 +73,14 @@ type ListenerService struct {
 // +kubebuilder:validation:XValidation:rule="!has(self.port) || !has(self.firstPort)",message="port and firstPort are alternatives: remove one"
 type AdvertisedAddress struct {
 	// host is a DNS name or IP address in which {nodeId} stands for the broker's ID, such as kafka-{nodeId}.example.com.
+	// With routes, it is also the default of bootstrap.host, with "bootstrap" as the ID.
 	// +optional
 	// +kubebuilder:validation:MaxLength=253
 	// +kubebuilder:validation:XValidation:rule="self.replace('{nodeId}', '0').matches('^([a-z0-9]([-a-z0-9]*[a-z0-9])?([.][a-z0-9]([-a-z0-9]*[a-z0-9])?)*|[0-9a-f]*:[0-9a-f]*:[0-9a-f:.]*)$')",message="host must be a lowercase DNS name or an IP address, without a port; the only placeholder is {nodeId}"
 	Host string `json:"host,omitempty"`
 
 	// port is the port of all brokers, such as 443 behind an ingress controller that routes by TLS server name.
+	// With routes, it defaults to 443 and is also the default of bootstrap.port.
 	// +optional
 	Port PortNumber `json:"port,omitempty"`
 

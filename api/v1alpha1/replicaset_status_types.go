@@ -311,6 +311,11 @@ type ListenerStatus struct {
 	// +optional
 	Security *ListenerSecurity `json:"security,omitempty"`
 
+	// routeProblem is set while one of the listener's TLSRoutes or Routes is missing or not accepted.
+	// +optional
+	// +kubebuilder:validation:MaxLength=1024
+	RouteProblem string `json:"routeProblem,omitempty"`
+
 	// oidcProblem is set while a broker cannot fetch the keys of the listener's OIDC provider.
 	// +optional
 	// +kubebuilder:validation:MaxLength=1024

@@ -76,6 +76,8 @@ type Reconciler struct {
 	// AssumeCertificates skips all Secrets, and the PVC of a bucket, for a simulation that may not read them. Pods still go
 	// through the TLS stages.
 	AssumeCertificates bool
+	// AssumeRoutes skips TLSRoutes and Routes, for a simulation in which no Gateway or router would accept them.
+	AssumeRoutes bool
 	// OnProgress, if set, receives each reason for the Progressing condition that a step reports. The condition shows only one.
 	OnProgress func(reason, message string)
 

@@ -107,13 +107,19 @@ func (r *Reconciler) prepare(ctx context.Context, api *kube.API, past *history) 
 	if err := errors.Join(servicesErr, listenersErr, stuckErr, err); err != nil {
 		return none, err
 	}
+	var routeProblems listeners.RouteProblems
+	if !r.AssumeRoutes {
+		if routeProblems, err = listeners.ReconcileRoutes(ctx, api, &past.routes, provided, addresses); err != nil {
+			return none, err
+		}
+	}
 	if !r.AssumeCertificates {
 		if security, err = tls.Reconcile(ctx, api, &r.rings, provided, security, addresses); err != nil {
 			return none, err
 		}
 	}
 	p := prepared{
-		Input:   status.Input{Snapshot: snap, Addresses: addresses, TLS: security, Hibernating: hibernating},
+		Input:   status.Input{Snapshot: snap, Addresses: addresses, Routes: routeProblems, TLS: security, Hibernating: hibernating},
 		missing: missing, access: plan,
 	}
 	if !hibernating {

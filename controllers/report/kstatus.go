@@ -31,6 +31,7 @@ var stallingReasons = []string{
 	hwv1alpha1.ReasonVolumeReplacementBlocked,
 	hwv1alpha1.ReasonRollStalled,
 	hwv1alpha1.ReasonPodStalled,
+	hwv1alpha1.ReasonRouteNotAccepted,
 	hwv1alpha1.ReasonScaleDownBlocked,
 	hwv1alpha1.ReasonForeignBucket,
 	hwv1alpha1.ReasonBucketAhead,

@@ -25,6 +25,9 @@ const (
 // Bootstrap is the broker ID of a listener's bootstrap Service.
 const Bootstrap int32 = -1
 
+// routedPort is where clients reach a Gateway or router by default.
+const routedPort = 443
+
 // ExternalServiceName is the name of a broker's Service for an external listener, or of its Bootstrap Service. It has the
 // port rather than the listener's name: that fits into 63 characters, and a renamed listener keeps its load balancers.
 func ExternalServiceName(rs *hwv1alpha1.ReplicaSet, port, id int32) string {
@@ -38,7 +41,12 @@ func ExternalServiceName(rs *hwv1alpha1.ReplicaSet, port, id int32) string {
 func overrideOf(l hwv1alpha1.Listener, id int32) hwv1alpha1.ServiceOverride {
 	var own hwv1alpha1.ServiceOverride
 	if id == Bootstrap {
-		return cmp.Or(l.Bootstrap, &hwv1alpha1.ListenerBootstrap{}).ServiceOverride
+		own = cmp.Or(l.Bootstrap, &hwv1alpha1.ListenerBootstrap{}).ServiceOverride
+		if a := l.Advertised; a != nil && l.Type.Routed() {
+			own.Host = cmp.Or(own.Host, hwv1alpha1.HostText(expandNodeID(a.Host, id)))
+			own.Port = cmp.Or(own.Port, a.Port)
+		}
+		return own
 	}
 	if i := slices.IndexFunc(l.Brokers, func(b hwv1alpha1.ListenerBroker) bool { return b.ID == id }); i >= 0 {
 		own = l.Brokers[i].ServiceOverride
@@ -67,11 +75,18 @@ func expandNodeID(template string, id int32) string {
 	return strings.ReplaceAll(template, "{nodeId}", value)
 }
 
+func serviceType(l hwv1alpha1.Listener) corev1.ServiceType {
+	if l.Type.Routed() {
+		return corev1.ServiceTypeClusterIP
+	}
+	return corev1.ServiceType(l.Type)
+}
+
 // ExternalService builds a broker's Service for an external listener, or its Bootstrap Service.
 func ExternalService(rs *hwv1alpha1.ReplicaSet, l hwv1alpha1.Listener, id int32) *corev1.Service {
 	shared, own := cmp.Or(l.Service, &hwv1alpha1.ListenerService{}), overrideOf(l, id)
 	service := &corev1.Service{ObjectMeta: childMeta(rs, ExternalServiceName(rs, l.Port, id)), Spec: corev1.ServiceSpec{
-		Type:                          corev1.ServiceType(l.Type),
+		Type:                          serviceType(l),
 		Selector:                      AllNodesSelector(rs),
 		Ports:                         []corev1.ServicePort{listenerServicePort("kafka", l.Port)},
 		ExternalTrafficPolicy:         shared.ExternalTrafficPolicy,
@@ -130,11 +145,13 @@ func UsesNodeAddress(l hwv1alpha1.Listener, id int32) bool {
 // assigned yet or UsesNodeAddress, and port is 0 if it is not assigned yet.
 func ExternalAddress(l hwv1alpha1.Listener, id int32, stored *corev1.Service) (host string, port int32) {
 	own := overrideOf(l, id)
-	if stored == nil || stored.Spec.Type != corev1.ServiceType(l.Type) || len(stored.Spec.Ports) == 0 {
+	if stored == nil || stored.Spec.Type != serviceType(l) || len(stored.Spec.Ports) == 0 {
 		return string(own.Host), 0
 	}
 	port = l.Port
 	switch ingress := stored.Status.LoadBalancer.Ingress; {
+	case l.Type.Routed():
+		port = routedPort
 	case l.Type == hwv1alpha1.ListenerNodePort:
 		port = stored.Spec.Ports[0].NodePort
 	case l.Type == hwv1alpha1.ListenerClusterIP:

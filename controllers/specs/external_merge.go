@@ -44,23 +44,32 @@ func recordSpecified(service *corev1.Service) {
 	service.Annotations[annotationSpecified] = string(content)
 }
 
+func specifiedIn(object metav1.Object) (s specified) {
+	_ = json.Unmarshal([]byte(object.GetAnnotations()[annotationSpecified]), &s) // Without a record, nothing is removed.
+	return s
+}
+
+// MergeExternalMetadata applies the labels and annotations of a Service that ExternalService built to an object.
+func MergeExternalMetadata(existing metav1.Object, wanted *corev1.Service) {
+	previous := specifiedIn(existing)
+	existing.SetLabels(replaceKeys(existing.GetLabels(), previous.Labels, wanted.Labels))
+	existing.SetAnnotations(replaceKeys(existing.GetAnnotations(), previous.Annotations, wanted.Annotations))
+}
+
+func replaceKeys(existing map[string]string, previous []string, wanted map[string]string) map[string]string {
+	merged := maps.Collect(maps.All(existing))
+	for _, key := range previous {
+		delete(merged, key)
+	}
+	maps.Copy(merged, wanted)
+	return merged
+}
+
 // MergeExternalService applies a Service that ExternalService built to the existing one, and reports whether that changed.
 func MergeExternalService(existing, wanted *corev1.Service) (changed bool) {
 	before := existing.DeepCopy()
-	var previous specified
-	_ = json.Unmarshal([]byte(existing.Annotations[annotationSpecified]), &previous) // Without a record, nothing is removed.
-	for _, key := range previous.Labels {
-		delete(existing.Labels, key)
-	}
-	for _, key := range previous.Annotations {
-		delete(existing.Annotations, key)
-	}
-	for key, value := range wanted.Labels {
-		metav1.SetMetaDataLabel(&existing.ObjectMeta, key, value)
-	}
-	for key, value := range wanted.Annotations {
-		metav1.SetMetaDataAnnotation(&existing.ObjectMeta, key, value)
-	}
+	previous := specifiedIn(existing)
+	MergeExternalMetadata(existing, wanted)
 
 	spec := &existing.Spec
 	fields := optionalFields(spec)

@@ -14,8 +14,13 @@ import (
 	"github.com/highwater-io/highwater/pkg/topicconfig"
 )
 
-// Kind returns the kind of a typed object, whose TypeMeta may be empty.
-func Kind(object runtime.Object) string { return reflect.TypeOf(object).Elem().Name() }
+// Kind returns the kind of an object. The TypeMeta of a typed one may be empty.
+func Kind(object runtime.Object) string {
+	if _, untyped := object.(runtime.Unstructured); untyped {
+		return object.GetObjectKind().GroupVersionKind().Kind
+	}
+	return reflect.TypeOf(object).Elem().Name()
+}
 
 // Tiered reports whether a topic keeps its older records only in the bucket. No default of the cluster can enable that.
 func Tiered(image *metadata.Image, topic string) bool {

@@ -1,4 +1,4 @@
-// Package listeners maintains the Services and the NetworkPolicy, and passes each broker its external addresses. A
+// Package listeners maintains the Services, routes and NetworkPolicy, and passes each broker its external addresses. A
 // changed listener keeps its Service until no pod serves its earlier form.
 //
 // Services keep their allocated node ports, and what other controllers set. A Node's addresses are read once a minute.

@@ -1,6 +1,7 @@
 package listeners
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -34,6 +35,8 @@ type external struct {
 	nodes []string
 	// awaitsNode means that host is missing because the broker's pod is not on a known Kubernetes node.
 	awaitsNode bool
+	// withheld keeps a bootstrap address out of the status until the routes are accepted for the first time.
+	withheld bool
 	// recentNodes are the node addresses that clients were given for the Service, newest first.
 	recentNodes []string
 }
@@ -143,6 +146,9 @@ func ensureExternal(ctx context.Context, api *kube.API, cache *NodeCache, snap o
 		stored = nil
 	}
 	e.host, e.port = specs.ExternalAddress(l, id, stored)
+	if l.Type.Routed() { // A generated host stays while its Route cannot be read.
+		e.host = cmp.Or(e.host, publishedHost(snap, endpoint{l.Port, id}))
+	}
 	if id != specs.Bootstrap && len(e.nodes) > 0 {
 		e.host, e.nodes = e.nodes[0], nil
 	}

@@ -43,8 +43,13 @@ func droppedPort(pod *corev1.Pod, earlier []specs.ServedListener) int32 {
 }
 
 // UnreachableLeaders describes each broker that leads a partition although the clients of a listener with a bootstrap
-// address cannot use it. The metadata must be known.
+// address cannot use it, and the route problems of such listeners. The metadata must be known.
 func UnreachableLeaders(snap observed.Snapshot, statuses []hwv1alpha1.ListenerStatus) (all []string) {
+	for _, s := range statuses {
+		if s.Bootstrap != "" && s.RouteProblem != "" {
+			all = append(all, s.RouteProblem)
+		}
+	}
 	earlier := earlierListeners(snap)
 	for _, id := range snap.BrokerIDs() {
 		if why := unreachable(snap, id, earlier, statuses); why != "" && leads(snap, id) {

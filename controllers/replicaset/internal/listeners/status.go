@@ -123,7 +123,7 @@ func bootstrapAddress(snap observed.Snapshot, assigned Addresses, l hwv1alpha1.L
 	}
 	var addresses []string
 	for _, host := range append([]string{e.host}, e.nodes...) {
-		if address := specs.JoinAddress(host, e.port); address != "" {
+		if address := specs.JoinAddress(host, e.port); address != "" && !e.withheld {
 			addresses = append(addresses, address)
 		}
 	}

@@ -25,6 +25,7 @@ var progressOrder = []string{
 	hwv1alpha1.ReasonRollPaused,
 	hwv1alpha1.ReasonRollStalled,
 	hwv1alpha1.ReasonPodStalled,
+	hwv1alpha1.ReasonRouteNotAccepted,
 	hwv1alpha1.ReasonRollBlocked,
 	hwv1alpha1.ReasonPodsOutdated,
 	hwv1alpha1.ReasonVoterChangeBlocked,

@@ -42,6 +42,9 @@ func tolerate(c *report.Conditions, in Input, counts *hwv1alpha1.PartitionCounts
 	if c.Get(hwv1alpha1.ReplicaSetReplicasAvailable).Reason == hwv1alpha1.ReasonReadinessGateUnmet {
 		c.Tolerate(hwv1alpha1.ReasonReplicasUnavailable) // Reconciling, until the gate is true or PodStalled is reported.
 	}
+	if c.Get(hwv1alpha1.ReplicaSetProgressing).Reason == hwv1alpha1.ReasonRouteNotAccepted {
+		c.TolerateFor(hwv1alpha1.ReplicaSetProgressing, report.RetryDelay)
+	}
 	// Another replication factor or assignment may have been applied together with the ReplicaSet.
 	if reason := c.Get(hwv1alpha1.ReplicaSetProgressing).Reason; reason == hwv1alpha1.ReasonScaleDownBlocked || reason == hwv1alpha1.ReasonVolumeReplacementBlocked {
 		c.TolerateFor(hwv1alpha1.ReplicaSetProgressing, report.ApplyDelay)

@@ -28,6 +28,7 @@ type Input struct {
 	observed.Snapshot
 	Notes     findings.Log
 	Addresses listeners.Addresses
+	Routes    listeners.RouteProblems
 	TLS       tls.State
 	Tiering   tiering.Result
 	Growth    volumes.Growth
@@ -83,6 +84,7 @@ func Compute(in Input) hwv1alpha1.ReplicaSetStatus {
 		Rebalance:          in.Operations.Rebalance,
 		Volumes:            volumes.Status(in.Snapshot),
 	}
+	in.Routes.AddTo(next.Listeners)
 	if !in.ClusterID.IsZero() {
 		next.ClusterID = in.ClusterID.String()
 	}

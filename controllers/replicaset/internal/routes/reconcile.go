@@ -1,0 +1,132 @@
+package routes
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"maps"
+	"reflect"
+	"slices"
+	"time"
+
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
+
+	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
+	"github.com/highwater-io/highwater/controllers/replicaset/internal/findings"
+	"github.com/highwater-io/highwater/controllers/replicaset/internal/kube"
+)
+
+// OpenShift requires routes/custom-host to set or change a Route's host.
+// +kubebuilder:rbac:groups=gateway.networking.k8s.io,resources=tlsroutes,verbs=get;list;create;update;delete
+// +kubebuilder:rbac:groups=route.openshift.io,resources=routes,verbs=get;list;create;update;delete
+// +kubebuilder:rbac:groups=route.openshift.io,resources=routes/custom-host,verbs=create;update
+
+// Intervals between reads while all routes are accepted, and otherwise.
+const (
+	settledPoll   = findings.BlockedPoll
+	unsettledPoll = 2 * time.Second
+)
+
+// State is what is known of a wanted route.
+type State struct {
+	Verdict
+	// Host is empty unless the route exists.
+	Host string
+}
+
+// Memory saves requests between the reconciliations of one spec. The zero value is ready for use.
+type Memory struct {
+	// unused has the kinds that need no listing, because the ReplicaSet neither has nor wants a route of theirs.
+	unused map[hwv1alpha1.ListenerType]bool
+	// states is the result for wanted until expires. It is kept only if there was nothing to report or retry.
+	wanted  []Route
+	states  []State
+	expires time.Time
+}
+
+// Active reports whether Reconcile has seen or wanted routes that may still exist.
+func (m *Memory) Active() bool { return slices.Contains(slices.Collect(maps.Values(m.unused)), false) }
+
+// Reconcile creates and repairs the wanted routes, deletes the ReplicaSet's others, and returns a State for each wanted one.
+func Reconcile(ctx context.Context, api *kube.API, m *Memory, wanted []Route) ([]State, error) {
+	if api.Now.Before(m.expires) && reflect.DeepEqual(m.wanted, wanted) {
+		api.Notes.RecheckAfter(m.expires.Sub(api.Now))
+		return m.states, nil
+	}
+	m.expires = time.Time{}
+	rejections := len(api.Notes.Rejected)
+	listings, err := m.prune(ctx, api, wanted)
+	if err != nil || len(listings) == 0 {
+		return nil, err
+	}
+	gateways := readGateways(ctx, api, wanted)
+	states := make([]State, len(wanted))
+	for i, r := range wanted {
+		if states[i].Verdict = r.checkHost(wanted[:i]); states[i].Problem != "" {
+			continue
+		}
+		if states[i], err = r.ensure(ctx, api, listings[r.kind]); err != nil {
+			return nil, err
+		}
+		for _, parent := range r.parents {
+			states[i].Verdict = cmp.Or(gateways[parent], states[i].Verdict)
+		}
+	}
+	if len(api.Notes.Rejected) > rejections || slices.ContainsFunc(states, func(s State) bool { return s.Problem != "" }) {
+		api.Notes.RecheckAfter(unsettledPoll)
+		return states, nil
+	}
+	*m = Memory{unused: m.unused, wanted: wanted, states: states, expires: api.Now.Add(settledPoll)}
+	api.Notes.RecheckAfter(settledPoll)
+	return states, nil
+}
+
+// prune deletes the routes that are not wanted, and returns the listings of the kinds that may be in use.
+func (m *Memory) prune(ctx context.Context, api *kube.API, wanted []Route) (map[hwv1alpha1.ListenerType]listing, error) {
+	if m.unused == nil {
+		m.unused = map[hwv1alpha1.ListenerType]bool{}
+	}
+	listings := map[hwv1alpha1.ListenerType]listing{}
+	for _, kind := range slices.Sorted(maps.Keys(versions)) {
+		var names []string
+		for _, r := range wanted {
+			if r.kind == kind {
+				names = append(names, r.service.Name)
+			}
+		}
+		if len(names) == 0 && m.unused[kind] {
+			continue
+		}
+		found := list(ctx, api, kind, names)
+		conclusive := found.err == nil || errors.Is(found.err, errNotServed) || apierrors.IsForbidden(found.err)
+		m.unused[kind] = conclusive && len(names) == 0 && len(found.surplus) == 0
+		if !m.unused[kind] {
+			listings[kind] = found
+		}
+		for _, object := range found.surplus {
+			if err := api.DeleteChild(ctx, object); err != nil {
+				return nil, err
+			}
+		}
+	}
+	return listings, nil
+}
+
+func (r Route) ensure(ctx context.Context, api *kube.API, found listing) (State, error) {
+	if found.err != nil {
+		return State{Verdict: failed("cannot be read: %s", findings.ErrorText(found.err))}, nil
+	}
+	stored := found.wanted[r.service.Name]
+	if stored == nil || r.applyTo(stored) {
+		created := r.build(found.kind)
+		stored = emptyObject(found.kind)
+		exists, err := kube.Ensure(ctx, api, created, stored, r.applyTo)
+		if _, rejected := api.Rejected(findings.Update, created); err != nil || !exists || rejected {
+			return State{Verdict: failed("cannot be written: see the ReplicaSet's events")}, err
+		}
+		if stored.GetName() == "" {
+			stored = created
+		}
+	}
+	return State{Verdict: r.judge(stored), Host: r.hostIn(stored)}, nil
+}
