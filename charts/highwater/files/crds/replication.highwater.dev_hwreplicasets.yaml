@@ -259,8 +259,9 @@ spec:
                               use at most 64536'
                             rule: self <= 64536
                         host:
-                          description: host is a DNS name or IP address in which {nodeId}
-                            stands for the broker's ID, such as kafka-{nodeId}.example.com.
+                          description: |-
+                            host is a DNS name or IP address in which {nodeId} stands for the broker's ID, such as kafka-{nodeId}.example.com.
+                            With routes, it is also the default of bootstrap.host, with "bootstrap" as the ID.
                           maxLength: 253
                           type: string
                           x-kubernetes-validations:
@@ -279,9 +280,9 @@ spec:
                           - Hostname
                           type: string
                         port:
-                          description: port is the port of all brokers, such as 443
-                            behind an ingress controller that routes by TLS server
-                            name.
+                          description: |-
+                            port is the port of all brokers, such as 443 behind an ingress controller that routes by TLS server name.
+                            With routes, it defaults to 443 and is also the default of bootstrap.port.
                           format: int32
                           maximum: 65535
                           minimum: 1
@@ -785,6 +786,54 @@ spec:
                       - message: 'audienceClaim restricts nothing without audiences:
                           set them in place of allowAnyAudience'
                         rule: '!has(self.audienceClaim) || has(self.audiences)'
+                    parentRefs:
+                      description: |-
+                        parentRefs names the Gateways of a listener of type TLSRoute. Each needs a listener with TLS passthrough, and must
+                        accept all routes.
+                      items:
+                        description: RouteParent names a Gateway or another parent
+                          of TLSRoutes, as the Gateway API's ParentReference does.
+                        properties:
+                          group:
+                            description: group is the parent's API group. Defaults
+                              to gateway.networking.k8s.io.
+                            maxLength: 253
+                            type: string
+                          kind:
+                            description: kind is the parent's kind, such as ListenerSet.
+                              Defaults to Gateway.
+                            maxLength: 63
+                            type: string
+                          name:
+                            description: name is the parent's name.
+                            maxLength: 253
+                            pattern: ^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$
+                            type: string
+                          namespace:
+                            description: namespace is the parent's namespace. Defaults
+                              to that of the ReplicaSet.
+                            maxLength: 63
+                            pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?$
+                            type: string
+                          port:
+                            description: port selects the parent's listeners by port.
+                              It does not change the advertised port.
+                            format: int32
+                            maximum: 65535
+                            minimum: 1
+                            type: integer
+                          sectionName:
+                            description: sectionName selects one of the parent's listeners
+                              by name.
+                            maxLength: 253
+                            type: string
+                        required:
+                        - name
+                        type: object
+                      maxItems: 32
+                      minItems: 1
+                      type: array
+                      x-kubernetes-list-type: atomic
                     port:
                       description: |-
                         port is the port on the Services, and part of their names. It is also the port on the pods, except that 9093 to 9095,
@@ -795,6 +844,7 @@ spec:
                       type: integer
                     service:
                       description: service configures all Services of the listener.
+                        A route has the labels and annotations of its Service.
                       properties:
                         allocateLoadBalancerNodePorts:
                           description: allocateLoadBalancerNodePorts can be false
@@ -880,6 +930,8 @@ spec:
                       - ClusterIP
                       - NodePort
                       - LoadBalancer
+                      - TLSRoute
+                      - Route
                       type: string
                   required:
                   - name
@@ -910,8 +962,7 @@ spec:
                     rule: '!has(self.clientCA) || has(self.authentication) && ''Certificate''
                       in self.authentication'
                   - message: 'service, advertised, bootstrap and brokers do not apply
-                      to an Internal listener: set type to ClusterIP, NodePort or
-                      LoadBalancer'
+                      to an Internal listener: set another type'
                     rule: has(self.type) && self.type != 'Internal' || !has(self.service)
                       && !has(self.advertised) && !has(self.bootstrap) && !has(self.brokers)
                   - message: 'loadBalancerClass, loadBalancerSourceRanges, allocateLoadBalancerNodePorts
@@ -923,7 +974,8 @@ spec:
                       || self.brokers.all(b, !has(b.loadBalancerIP)))
                   - message: 'externalTrafficPolicy, firstNodePort and nodePort require
                       type NodePort or LoadBalancer: change the type or remove them'
-                    rule: '!has(self.type) || self.type != ''ClusterIP'' || !self.?service.externalTrafficPolicy.hasValue()
+                    rule: '!has(self.type) || self.type in [''Internal'', ''NodePort'',
+                      ''LoadBalancer''] || !self.?service.externalTrafficPolicy.hasValue()
                       && !self.?service.firstNodePort.hasValue() && !self.?bootstrap.nodePort.hasValue()
                       && (!has(self.brokers) || self.brokers.all(b, !has(b.nodePort)))'
                   - message: 'advertised.nodeAddressType requires type NodePort: change
@@ -935,6 +987,18 @@ spec:
                       self.advertised.host.contains(''{'') || has(self.advertised.firstPort)
                       || self.type == ''NodePort'' && !has(self.advertised.port) ||
                       has(self.brokers)'
+                  - message: 'routes select a broker by its TLS server name: set tls
+                      to true'
+                    rule: self.tls || !has(self.type) || !(self.type in ['TLSRoute',
+                      'Route'])
+                  - message: 'type TLSRoute and parentRefs require each other: set
+                      both or neither'
+                    rule: has(self.parentRefs) == (has(self.type) && self.type ==
+                      'TLSRoute')
+                  - message: 'type TLSRoute requires hosts: set advertised.host to
+                      a name with {nodeId}'
+                    rule: '!has(self.parentRefs) || self.?advertised.host.hasValue()
+                      || self.?bootstrap.host.hasValue() && has(self.brokers)'
                 maxItems: 8
                 minItems: 1
                 type: array
@@ -5336,6 +5400,11 @@ spec:
                       maximum: 2147483647
                       minimum: -2147483648
                       type: integer
+                    routeProblem:
+                      description: routeProblem is set while one of the listener's
+                        TLSRoutes or Routes is missing or not accepted.
+                      maxLength: 1024
+                      type: string
                     security:
                       description: security is how clients must connect. It is omitted
                         for plaintext without authentication.
@@ -5380,6 +5449,8 @@ spec:
                       - ClusterIP
                       - NodePort
                       - LoadBalancer
+                      - TLSRoute
+                      - Route
                       type: string
                   required:
                   - bootstrap
