@@ -19,11 +19,11 @@
 //     becomes Delete.
 //   - AccessOpened: ACLs, TLS or the NetworkPolicy turned off; a new listener, authentication method, OIDC issuer,
 //     audience or principal, super user or network source; a listener that becomes external; a new Allow or a removed
-//     Deny.
+//     Deny; a route's new parent.
 //   - AccessCut: ACLs or the NetworkPolicy turned on; a removed listener, bootstrapAlias, authentication method, OIDC
 //     issuer or audience, super user or network source; a listener's new tls, type, issuer, certificate or OIDC
 //     principal; hibernation; disabled queues; clientsCA.revokeAt; a removed Allow or a new Deny;
-//     a User's renamed Secret or new
+//     a route's new address or removed parent; a User's renamed Secret or new
 //     password source; a topic that a Mirror may take over.
 //
 // Topics are compared by their effective configs. Bytes are those of 1 replica and the bucket: the excess over a size

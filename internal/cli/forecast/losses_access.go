@@ -48,6 +48,7 @@ func (l *losses) compareAccess(before, after *hwv1alpha1.ReplicaSet) {
 	for _, to := range specs.Listeners(after) {
 		if i := slices.IndexFunc(old, func(from hwv1alpha1.Listener) bool { return from.Port == to.Port }); i >= 0 {
 			l.compareListener(old[i], to)
+			l.compareRoutes(before, old[i], to)
 			old = slices.Delete(old, i, i+1)
 			continue
 		}
@@ -125,7 +126,7 @@ func tokenSource(p *hwv1alpha1.OIDCProvider) string {
 }
 
 func isPublic(l hwv1alpha1.Listener) bool {
-	return l.Type == hwv1alpha1.ListenerNodePort || l.Type == hwv1alpha1.ListenerLoadBalancer
+	return l.Type == hwv1alpha1.ListenerNodePort || l.Type == hwv1alpha1.ListenerLoadBalancer || l.Type.Routed()
 }
 
 func clientsOf(l hwv1alpha1.Listener) (clients []string) {

@@ -117,6 +117,10 @@ func TestLossesOfAReplicaSet(t *testing.T) {
 			"AccessCut: listener a no longer admits tokens from a", "AccessCut: listener a no longer admits tokens for z",
 			"AccessCut: the tokens on listener a lose the ACLs of their current principals",
 		}},
+		{listener("type: TLSRoute, advertised: {host: 'a-{nodeId}'}"), listener("type: TLSRoute, advertised: {host: 'b-{nodeId}'}, parentRefs: [{name: g}]"), []string{
+			`AccessOpened: listener a is reachable through {"name":"g"}`,
+			"AccessCut: listener a moves to addresses such as b-bootstrap:443, and its previous ones stop working",
+		}},
 		{"", listener("type: NodePort"), []string{
 			"AccessOpened: new NodePort listener a on port 9096 admits anonymous clients", "AccessCut: listener internal on port 9092 is removed",
 		}},

@@ -76,6 +76,7 @@ func Change(ctx context.Context, in Input) (*Plan, error) {
 	s.reportBlockers(in.Applied)
 	s.warnOfMissingClasses(ctx)
 	s.reportBucket()
+	s.reportRoutes()
 	s.reportRestore()
 	s.reportRestorePoints()
 	s.reportTopicRestores()
@@ -144,6 +145,7 @@ func newReconcilers(api client.Client, clusters *cluster.Registry, defaults spec
 		hwv1alpha1.KindReplicaSet: &replicaset.Reconciler{
 			Client: api, Live: api, Clusters: clusters, DefaultImage: defaults.Image, PlatformAssignsIDs: defaults.PlatformAssignsIDs,
 			Events: events, Statuses: report.NewStatuses(hwv1alpha1.KindReplicaSet, api), AssumeCertificates: true, OnProgress: onProgress,
+			AssumeRoutes: true,
 		},
 	}
 }

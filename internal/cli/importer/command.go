@@ -61,7 +61,7 @@ Exit codes: 0 everything was imported, 4 there are warnings, 1 the input could n
 	flags.BoolVar(&clusters, "clusters", true, "convert Kafka resources to ReplicaSets; --clusters=false only reads their topic defaults")
 	flags.BoolVar(&o.target.keepCA, "keep-ca", false, "reference the Secrets of Strimzi's CAs, so that clients keep their trust stores and certificates")
 	flags.BoolVar(&o.target.keepAddresses, "keep-addresses", false,
-		"keep the node ports, IP addresses and DNS annotations of Strimzi's Services, which must be free")
+		"keep the node ports, IP addresses and DNS annotations of Strimzi's Services and the hosts of its routes, which must be free")
 	flags.BoolVar(&users, "users", true, "import users with their ACLs and quotas; --users=false imports only topics")
 	flags.BoolVar(&o.target.generatePasswords, "generate-passwords", false, "let the operator generate new passwords, instead of referencing the existing ones")
 	o.format.AddFlag(cmd)

@@ -150,6 +150,11 @@ func degradations(o *observed, r *Report) []string {
 	if c := condition(o.rs, hwv1alpha1.ReplicaSetQuorumAvailable); r.Live && c.Reason == hwv1alpha1.ReasonObserverDisconnected {
 		problems = append(problems, "The quorum has a leader, but the operator cannot reach it. Check NetworkPolicies and cluster DNS.")
 	}
+	for _, l := range r.Listeners {
+		if l.RouteProblem != "" {
+			problems = append(problems, fmt.Sprintf("Listener %s lacks a working route: %s", l.Name, l.RouteProblem))
+		}
+	}
 	if c := r.Security.CertificatesValid; c.Status == metav1.ConditionFalse {
 		problems = append(problems, fmt.Sprintf("A certificate needs attention (%s): %s", c.Reason, c.Message))
 	}

@@ -27,11 +27,14 @@ type addressing struct {
 	keep bool
 	// bootstrapTemplate and brokerTemplate apply to the Services of all external listeners.
 	bootstrapTemplate, brokerTemplate field
+	// kafka and brokers have the templates of routes.
+	kafka   field
+	brokers nodeGroup
 }
 
 func newAddressing(c *converter, brokers nodeGroup, listeners field) addressing {
 	a := addressing{
-		keep: c.KeepAddresses, pooled: len(c.pools) > 0,
+		keep: c.KeepAddresses, pooled: len(c.pools) > 0, kafka: c.kafka, brokers: brokers,
 		podName:           c.cluster + "-" + brokers.name + "-{nodeId}",
 		bootstrapTemplate: c.kafka.at("template", "externalBootstrapService"), brokerTemplate: brokers.setting("template", "perPodService"),
 	}
@@ -60,7 +63,10 @@ func (a addressing) convert(listener field, kind string, l *hwv1alpha1.Listener)
 		l.Type = hwv1alpha1.ListenerClusterIP
 		listener.warn("advertises its own addresses, so its type is ClusterIP; make them lead to the brokers' Services")
 	}
-	routed := kind == "route" || kind == "ingress" || kind == "tlsroute"
+	routed := l.Type.Routed() || kind == "ingress"
+	if l.Type.Routed() {
+		a = a.withRouteTemplates(l.Type)
+	}
 	service, err := a.service(f, l.Type)
 	if err != nil {
 		return err
@@ -72,9 +78,9 @@ func (a addressing) convert(listener field, kind string, l *hwv1alpha1.Listener)
 	}
 	switch {
 	case routed:
-		advertised.Host, advertised.Port = cmp.Or(advertised.Host, a.hostTemplate(f.at("hostTemplate"))), routedPort
-		bootstrap.Port = routedPort
-		listener.warn("has the type %s, which became ClusterIP: create a route with TLS passthrough for each Service, and set any host that is missing", kind)
+		advertised.Host = cmp.Or(advertised.Host, a.hostTemplate(f.at("hostTemplate")))
+		advertised.Port = routedPortOf(f.at("advertisedPortTemplate"))
+		bootstrap.Port = advertised.Port
 	case l.Type == hwv1alpha1.ListenerNodePort:
 		advertised.NodeAddressType = take[corev1.NodeAddressType](f.at("preferredNodePortAddressType"))
 	}
@@ -84,17 +90,20 @@ func (a addressing) convert(listener field, kind string, l *hwv1alpha1.Listener)
 	if !a.keep {
 		releaseAddresses(listener, &bootstrap.ServiceOverride, l.Brokers)
 	}
-	if l.Type != hwv1alpha1.ListenerClusterIP {
+	if l.Type != hwv1alpha1.ListenerClusterIP && !routed {
 		listener.warn("gets new Services; when you switch, move its clients or their DNS names to those")
 	}
 	l.Service, l.Advertised, l.Bootstrap = unlessZero(service), unlessZero(advertised), unlessZero(bootstrap)
+	if routed {
+		a.finishRoutes(listener, kind, l)
+	}
 	return nil
 }
 
 func (a addressing) service(f field, kind hwv1alpha1.ListenerType) (s hwv1alpha1.ListenerService, err error) {
 	s.Labels, s.Annotations = takeMetadata(a.brokerTemplate.at("metadata"))
 	s.IPFamilyPolicy = take[corev1.IPFamilyPolicy](f.at("ipFamilyPolicy"))
-	if kind != hwv1alpha1.ListenerClusterIP {
+	if kind != hwv1alpha1.ListenerClusterIP && !kind.Routed() {
 		s.ExternalTrafficPolicy = take[corev1.ServiceExternalTrafficPolicy](f.at("externalTrafficPolicy").or(a.brokerTemplate.at("externalTrafficPolicy")))
 	}
 	if kind != hwv1alpha1.ListenerLoadBalancer {
@@ -139,9 +148,11 @@ func (a addressing) addBroker(f field, l *hwv1alpha1.Listener, routed bool) {
 // override converts the settings of one Service. Those of a routed listener describe its Route or Ingress instead.
 func override(f, template field, kind hwv1alpha1.ListenerType, routed bool) (o hwv1alpha1.ServiceOverride) {
 	if routed {
+		o.Host = hwv1alpha1.HostText(strings.ToLower(take[string](f.at("host"))))
+	}
+	if routed && !kind.Routed() {
 		f.at("labels").drop(false, "they are for the route")
 		f.at("annotations").drop(false, "they are for the route")
-		o.Host = hwv1alpha1.HostText(strings.ToLower(take[string](f.at("host"))))
 		return o
 	}
 	labels, annotations := takeMetadata(f)

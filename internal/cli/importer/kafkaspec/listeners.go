@@ -17,10 +17,10 @@ const maxListeners = 8
 
 var listenerName = regexp.MustCompile(`^[a-z][a-z0-9]{0,10}$`)
 
-// listenerTypes has Strimzi's types. The operator creates no Routes or Ingresses, so those get their backends.
+// listenerTypes has Strimzi's types. The operator creates no Ingresses, so those get their backends.
 var listenerTypes = map[string]hwv1alpha1.ListenerType{
 	"internal": "", "cluster-ip": hwv1alpha1.ListenerClusterIP, "nodeport": hwv1alpha1.ListenerNodePort, "loadbalancer": hwv1alpha1.ListenerLoadBalancer,
-	"route": hwv1alpha1.ListenerClusterIP, "ingress": hwv1alpha1.ListenerClusterIP, "tlsroute": hwv1alpha1.ListenerClusterIP,
+	"route": hwv1alpha1.ListenerRoute, "ingress": hwv1alpha1.ListenerClusterIP, "tlsroute": hwv1alpha1.ListenerTLSRoute,
 }
 
 // namedListeners are the defaults of the listeners in v1beta1, where they were the keys of a mapping.
