@@ -74,6 +74,8 @@ rbac:
   create: true
   # Extend the built-in view, edit and admin roles to the Highwater kinds. Ignored with watchNamespaces.
   aggregate: true
+  # Let the operator manage TLSRoutes and OpenShift Routes, for listeners of those types.
+  routes: true
 
 metrics:
   # Port for /metrics; 0 disables it.

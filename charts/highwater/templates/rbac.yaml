@@ -1,7 +1,12 @@
 {{- /* The rules are those of config/rbac, which are made from the operator's code; files/rbac is a copy. */ -}}
 {{- if .Values.rbac.create }}
 {{- $name := include "highwater.operator" . }}
-{{- $rules := (.Files.Get "files/rbac/role.yaml" | fromYaml).rules }}
+{{- $rules := list }}
+{{- range $rule := (.Files.Get "files/rbac/role.yaml" | fromYaml).rules }}
+{{- if or (dig "routes" true $.Values.rbac) (without $rule.apiGroups "gateway.networking.k8s.io" "route.openshift.io") }}
+{{- $rules = append $rules $rule }}
+{{- end }}
+{{- end }}
 {{- $leaseRules := (.Files.Get "files/rbac/leader_election_role.yaml" | fromYaml).rules }}
 {{- if .Values.watchNamespaces }}
 {{- /* A Role cannot grant access to Nodes, but its installer would still need the permission. */ -}}

@@ -90,6 +90,13 @@ var _ = Describe("The Helm chart", Label("helm", "chart"), func() {
 		}
 	})
 
+	It("grants access to routes, unless rbac.routes is false", limit, func(ctx SpecContext) {
+		key := "ClusterRole//" + fw.OperatorName
+		routes := ContainElement(HaveKeyWithValue("resources", ContainElement(ContainSubstring("routes"))))
+		Expect(render(ctx)[key]["rules"]).To(routes)
+		Expect(render(ctx, "--set", "rbac.routes=false")[key]["rules"]).NotTo(routes)
+	})
+
 	It("aggregates its roles like config/, unless rbac.aggregate is false", limit, func(ctx SpecContext) {
 		got, want, without := render(ctx), kustomizeObjects(), render(ctx, "--set", "rbac.aggregate=false")
 		for name, builtIn := range map[string][]string{"view": {"view"}, "edit": {"edit", "admin"}} {
