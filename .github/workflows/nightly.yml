@@ -41,6 +41,10 @@ jobs:
           distribution: temurin
           java-version: 17
       - run: sudo apt-get update && sudo apt-get install -y kcat prometheus
+      - if: ${{ matrix.suite.name == 'e2e-gateway' }}
+        run: |
+          "$CONDA/bin/conda" create -y -p "$RUNNER_TEMP/traefik" --override-channels -c conda-forge traefik=3.7
+          echo "$RUNNER_TEMP/traefik/bin" >>"$GITHUB_PATH"
       - if: ${{ !matrix.suite.root }}
         run: make release-check SUITES="$SUITE"
       - if: ${{ matrix.suite.root }}

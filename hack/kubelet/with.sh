@@ -18,6 +18,8 @@ else
   "$HERE/up.sh"
 fi
 go -C "$ROOT/hack/dist" mod download # the Helm specs build it, and the cluster has no external network
+# Without these, the Gateway specs report NOT RUN.
+awk '$1 == "gateway" {print $2}' "$ROOT/test/e2e/security/testdata/crd-modules.txt" | xargs go -C / mod download || true
 "$HERE/images.sh" highwater client baseline
 "$HERE/load.sh"
 "$HERE/in.sh" "$@"

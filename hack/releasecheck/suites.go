@@ -112,8 +112,9 @@ func suites() []suite {
 		suite{Name: "e2e-other", args: []string{"e2e", "LABEL=" + otherLabels(list)}, lane: e2eLane},
 		suite{Name: "e2e-kubelet-short", args: []string{"e2e", "BACKEND=kubelet", "LABEL=smoke"}, Root: true, length: short},
 		suite{Name: "e2e-kubelet", Root: true, length: long},
+		suite{Name: "e2e-gateway", args: []string{"e2e", "BACKEND=kubelet", "LABEL=gateway"}, Root: true},
 		suite{
-			Name: "e2e-kubelet-other", args: []string{"e2e", "BACKEND=kubelet", "LABEL=!(lifecycle || smoke || helm)"},
+			Name: "e2e-kubelet-other", args: []string{"e2e", "BACKEND=kubelet", "LABEL=!(lifecycle || smoke || helm || gateway)"},
 			Root: true, docs: guides, length: long,
 		},
 

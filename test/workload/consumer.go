@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"sync/atomic"
 
 	"github.com/twmb/franz-go/pkg/kgo"
@@ -25,8 +26,13 @@ type Consumer struct {
 
 // StartConsumer begins to read at the start of the partition, which must be offset 0.
 func StartConsumer(seeds []string, topic string) (*Consumer, error) {
-	client, err := kgo.NewClient(kgo.SeedBrokers(seeds...), kgo.ConsumeResetOffset(kgo.NoResetOffset()),
-		kgo.ConsumePartitions(map[string]map[int32]kgo.Offset{topic: {0: kgo.NewOffset().At(0)}}))
+	return StartConsumerWith(topic, kgo.SeedBrokers(seeds...))
+}
+
+// StartConsumerWith is StartConsumer with the options of a client, including its seeds.
+func StartConsumerWith(topic string, options ...kgo.Opt) (*Consumer, error) {
+	client, err := kgo.NewClient(append(slices.Clip(options), kgo.ConsumeResetOffset(kgo.NoResetOffset()),
+		kgo.ConsumePartitions(map[string]map[int32]kgo.Offset{topic: {0: kgo.NewOffset().At(0)}}))...)
 	if err != nil {
 		return nil, err
 	}
