@@ -75,13 +75,11 @@ type TenantUsers struct {
 	// +kubebuilder:validation:Maximum=100000
 	RequestPercentage *int32 `json:"requestPercentage,omitempty"`
 
-	// controllerMutationRate is the same for quotas.controllerMutationRate.
+	// controllerMutationRate is the same for quotas.controllerMutationRate, as a whole number.
 	// +optional
-	// +kubebuilder:validation:Schemaless
-	// +kubebuilder:validation:XIntOrString
-	// +kubebuilder:validation:MaxLength=16
-	// +kubebuilder:validation:XValidation:rule="(type(self) == int || self.matches('^[0-9]{1,9}([.][0-9]{1,3}|m|k)?$')) && quantity(string(self)).isGreaterThan(quantity('0')) && !quantity(string(self)).isGreaterThan(quantity('100k'))",message="controllerMutationRate must be between 0.001 and 100000: write a whole number, or a fraction in quotes with at most 3 decimal places"
-	ControllerMutationRate *resource.Quantity `json:"controllerMutationRate,omitempty"`
+	// +kubebuilder:validation:Minimum=1
+	// +kubebuilder:validation:Maximum=100000
+	ControllerMutationRate *int32 `json:"controllerMutationRate,omitempty"`
 
 	// topicAdmin lets ACLs allow Create, Alter, AlterConfigs and All on the tenant's topics, as Kafka Streams requires.
 	// The limits in topics do not apply to the requests of such a client.

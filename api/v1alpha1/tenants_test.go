@@ -11,7 +11,7 @@ func init() {
 	}
 	tenant := func(fields string) string { return replicaSet + ", tenants: [{namespace: shop, " + fields + "}]" }
 	users := tenant("prefix: shop., users: {maxUsers: 1, producerByteRate: 10Mi, consumerByteRate: 1G, topicAdmin: true, " +
-		"requestPercentage: 50, controllerMutationRate: '0.5'}")
+		"requestPercentage: 50, controllerMutationRate: 5}")
 	add(hwv1alpha1.KindReplicaSet,
 		row{rule: "topics need no authorization", spec: tenant("prefix: Shop_, topics: {maxPartitions: 0, maxReplicationFactor: 3, maxRetentionSize: 1Ti}")},
 		row{rule: "users with authorization", spec: users + ", tls: {}, authorization: {}"},

@@ -3223,8 +3223,8 @@ func (in *TenantUsers) DeepCopyInto(out *TenantUsers) {
 	}
 	if in.ControllerMutationRate != nil {
 		in, out := &in.ControllerMutationRate, &out.ControllerMutationRate
-		x := (*in).DeepCopy()
-		*out = &x
+		*out = new(int32)
+		**out = **in
 	}
 }
 

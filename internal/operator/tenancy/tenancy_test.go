@@ -200,12 +200,12 @@ func TestQuotasDefaultToTheLimitAndNeverExceedIt(t *testing.T) {
 }
 
 func TestRequestAndMutationQuotasAreConfinedLikeByteRates(t *testing.T) {
-	grant := shop(t, "users: {maxUsers: 9, requestPercentage: 2000, controllerMutationRate: '0.5'}")
+	grant := shop(t, "users: {maxUsers: 9, requestPercentage: 2000, controllerMutationRate: 2}")
 	for quotas, want := range map[string]struct{ confined, text string }{
-		"": {"2000 500m", ""},
+		"": {"2000 2", ""},
 		"requestPercentage: 5, controllerMutationRate: '0.1'": {"5 100m", ""},
-		"requestPercentage: 2001":                             {"2000 500m", "at most 2000"},
-		"controllerMutationRate: 1":                           {"2000 500m", "at most 500m"},
+		"requestPercentage: 2001":                             {"2000 2", "at most 2000"},
+		"controllerMutationRate: '2.5'":                       {"2000 2", "at most 2"},
 	} {
 		confined, err := grant.Confine(user(t, "quotas: {"+quotas+"}"))
 		expect(t, quotas, err, want.text)

@@ -100,11 +100,15 @@ func (g Grant) Confine(u *hwv1alpha1.User) (_ *hwv1alpha1.User, violation error)
 	confined.Spec.Quotas = cmp.Or(confined.Spec.Quotas, &hwv1alpha1.UserQuotas{})
 	quotas, limits := confined.Spec.Quotas, g.tenant.Users
 	compare := func(a, b resource.Quantity) int { return a.Cmp(b) }
+	var mutationRate *resource.Quantity
+	if limits.ControllerMutationRate != nil {
+		mutationRate = resource.NewQuantity(int64(*limits.ControllerMutationRate), resource.DecimalSI)
+	}
 	return confined, cmp.Or(violation,
 		confineQuota("producerByteRate", &quotas.ProducerByteRate, byteRate(limits.ProducerByteRate), compare),
 		confineQuota("consumerByteRate", &quotas.ConsumerByteRate, byteRate(limits.ConsumerByteRate), compare),
 		confineQuota("requestPercentage", &quotas.RequestPercentage, limits.RequestPercentage, cmp.Compare),
-		confineQuota("controllerMutationRate", &quotas.ControllerMutationRate, limits.ControllerMutationRate, compare))
+		confineQuota("controllerMutationRate", &quotas.ControllerMutationRate, mutationRate, compare))
 }
 
 // Allows reports whether the namespace's Users may have an ACL that allows an operation.

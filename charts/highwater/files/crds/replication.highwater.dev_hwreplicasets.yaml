@@ -4405,16 +4405,12 @@ spec:
                           pattern: ^[1-9][0-9]{0,5}(Ki|Mi|Gi|Ti|M|G|T)$
                           type: string
                         controllerMutationRate:
-                          description: controllerMutationRate is the same for quotas.controllerMutationRate.
-                          maxLength: 16
-                          x-kubernetes-int-or-string: true
-                          x-kubernetes-validations:
-                          - message: 'controllerMutationRate must be between 0.001
-                              and 100000: write a whole number, or a fraction in quotes
-                              with at most 3 decimal places'
-                            rule: (type(self) == int || self.matches('^[0-9]{1,9}([.][0-9]{1,3}|m|k)?$'))
-                              && quantity(string(self)).isGreaterThan(quantity('0'))
-                              && !quantity(string(self)).isGreaterThan(quantity('100k'))
+                          description: controllerMutationRate is the same for quotas.controllerMutationRate,
+                            as a whole number.
+                          format: int32
+                          maximum: 100000
+                          minimum: 1
+                          type: integer
                         maxUsers:
                           description: maxUsers limits the number of Users that have
                             access. Lowering it ends no User's access.
