@@ -37,6 +37,7 @@ func Routes() []Route {
 		{Method: http.MethodGet, Path: StartupPath, Roles: operator},
 		{Method: http.MethodGet, Path: ReplicasPath, Roles: []identity.Role{identity.Operator, identity.Viewer}},
 		{Method: http.MethodGet, Path: QueuesPath, Roles: []identity.Role{identity.Operator, identity.Viewer}},
+		{Method: http.MethodGet, Path: TrafficPath, Roles: []identity.Role{identity.Operator, identity.Viewer}},
 		{Method: http.MethodGet, Path: MirrorsPath, Roles: []identity.Role{identity.Operator, identity.Viewer}},
 		{Method: http.MethodGet, Path: MirrorVerifyPath, Roles: []identity.Role{identity.Operator, identity.Viewer}},
 		{Method: http.MethodGet, Path: MirrorOmittedPath, Roles: []identity.Role{identity.Operator, identity.Viewer}},

@@ -60,6 +60,7 @@ func (n *Node) listen(ctx context.Context, started <-chan struct{}) error {
 	if n.broker != nil {
 		server.WithReplicas(n.broker.overdue).WithMirrors(n.broker.mirrors).WithQueues(n.broker.queues.Queues)
 		server.WithRestoredCommits(n.cfg.NodeID, n.broker.replicas.Image, n.broker.groups)
+		server.WithTraffic(n.broker.replicas.Traffic)
 	}
 	server.WithTiering(n.tieringReport).WithBackup(n.backupRoutes())
 	n.tls.secureHTTP(server)

@@ -15,6 +15,7 @@ import (
 var replicaPartHolders = map[string][]string{
 	"Manager":               {},
 	"applier":               {},
+	"trafficMeter":          {},
 	"services":              {"Replica"},
 	"openings":              {"applier"},
 	"copying":               {"applier"},

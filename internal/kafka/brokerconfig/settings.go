@@ -18,6 +18,7 @@ const (
 	CleanerBackoff       = "log.cleaner.backoff.ms"
 	CleanerRate          = "log.cleaner.io.max.bytes.per.second"
 	ProducerIDExpiration = "producer.id.expiration.ms"
+	trafficWindow        = "highwater.traffic.window.ms"
 )
 
 // The configs of the group coordinator.
@@ -79,6 +80,10 @@ var settings = withShareSettings(map[string]setting{
 		longFrom(0), hiddenScope, Unlimited,
 		"Bytes per second that a broker sends to lagging followers of the replicas in " +
 			"leader.replication.throttled.replicas.",
+	},
+	trafficWindow: {
+		valueType{kmsg.ConfigTypeLong, 10_000, 86_400_000}, hiddenScope, 1_800_000,
+		"The window over which brokers measure traffic for rebalancing. Only the cluster's value applies.",
 	},
 	OffsetsRetention: {
 		intFrom(1), groupScope, 10_080,
@@ -174,6 +179,11 @@ func Duration(image *metadata.Image, id ident.NodeID, name string, fallback time
 	}
 	ms, _ := parseNumber(value)
 	return time.Duration(min(ms, math.MaxInt32)) * time.Millisecond
+}
+
+// TrafficWindowOf returns the window over which all brokers measure traffic.
+func TrafficWindowOf(image *metadata.Image) time.Duration {
+	return time.Duration(Number(image, ident.NoNode, trafficWindow)) * time.Millisecond
 }
 
 // minCleanerRate keeps a wait for one batch short, so that a corrected rate soon applies.

@@ -149,6 +149,7 @@ var routeRules = map[string][]standing{
 	"GET /startup":             {asOperator},
 	"GET /replicas":            {asOperator, asViewer},
 	"GET /queues":              {asOperator, asViewer},
+	"GET /traffic":             {asOperator, asViewer},
 	"GET /mirrors":             {asOperator, asViewer},
 	"GET /mirrors/verify":      {asOperator, asViewer},
 	"GET /mirrors/omitted":     {asOperator, asViewer},

@@ -57,6 +57,7 @@ func TestEachRouteAdmitsOnlyItsRoles(t *testing.T) {
 		"GET /mirrors": {"operator", "viewer"}, "GET /mirrors/verify": {"operator", "viewer"}, "GET /mirrors/source": {"operator"},
 		"GET /mirrors/omitted": {"operator", "viewer"},
 		"GET /queues":          {"operator", "viewer"},
+		"GET /traffic":         {"operator", "viewer"},
 		"GET /tiering":         {"operator", "viewer"},
 		"GET /backup/points":   {"operator", "viewer"}, "GET /backup/point": {"operator", "viewer"},
 		"GET /backup/verify": {"operator", "viewer"}, "GET /backup/offsets": {"operator"}, "POST /backup/offsets": {"operator"},

@@ -256,6 +256,9 @@ func (op *fetchOp) finish(enough bool, in *loop.Inline) {
 				l.placeIn(&p.Of.stream)
 				op.answers = append(op.answers, l)
 				bytes += l.bytes
+				if r.consumer && l.bytes > 0 {
+					p.Of.watch.CountTraffic(r.broker.zones.flowTo(l.ask.Rack), int64(l.bytes))
+				}
 			}
 		}
 	}

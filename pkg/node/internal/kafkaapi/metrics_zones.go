@@ -7,6 +7,7 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus"
 
+	"github.com/highwater-io/highwater/internal/nodeapi"
 	"github.com/highwater-io/highwater/pkg/ident"
 	"github.com/highwater-io/highwater/pkg/metadata"
 )
@@ -72,6 +73,14 @@ func (z *zoneTraffic) update(image *metadata.Image) {
 			z.DeleteLabelValues("consume", z.zone, zone)
 		}
 	}
+}
+
+// flowTo classifies the reads of a consumer in a rack.
+func (z *zoneTraffic) flowTo(rack string) nodeapi.Flow {
+	if rack == z.zone {
+		return nodeapi.FlowRackRead
+	}
+	return nodeapi.FlowRead
 }
 
 // sent counts the records of one Fetch response.

@@ -5,6 +5,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kerr"
 
+	"github.com/highwater-io/highwater/internal/nodeapi"
 	"github.com/highwater-io/highwater/internal/share"
 	"github.com/highwater-io/highwater/internal/tier/layout"
 	"github.com/highwater-io/highwater/pkg/ident"
@@ -74,9 +75,12 @@ func (p *partition) take(f *fetch) Result {
 	p.delivered.Add(float64(a.Records))
 	f.delivered, f.remoteHeld = true, f.remoteHeld+read.remoteHeld
 	f.limits.MaxRecords -= a.Records
+	var bytes int64
 	for _, s := range result.Batches {
-		f.limits.MaxBytes -= int(s.Size())
+		bytes += s.Size()
 	}
+	f.limits.MaxBytes -= int(bytes)
+	p.replica.CountTraffic(nodeapi.FlowRead, bytes)
 	return result
 }
 

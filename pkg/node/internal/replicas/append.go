@@ -4,6 +4,7 @@ import (
 	"context"
 	"time"
 
+	"github.com/highwater-io/highwater/internal/nodeapi"
 	"github.com/highwater-io/highwater/pkg/batch"
 	"github.com/highwater-io/highwater/pkg/ident"
 	"github.com/highwater-io/highwater/pkg/node/exec"
@@ -75,8 +76,12 @@ func (r *Replica) ProduceRules() batch.Rules {
 func (r *Replica) Append(
 	ctx context.Context, opts *AppendOptions, records batch.Validated, w AppendWaiter, slot int,
 ) (appended bool) {
-	return r.append(ctx, opts, produceWaiter{w, slot}, records.Header(),
+	appended = r.append(ctx, opts, produceWaiter{w, slot}, records.Header(),
 		func(now ident.Instant, ev replication.Produce) { r.partition.ProduceValidated(now, ev, records) })
+	if appended {
+		r.CountTraffic(nodeapi.FlowWrite, int64(len(records.Bytes())))
+	}
+	return appended
 }
 
 // BeginVerification reports whether a transactional batch needs its coordinator's confirmation before Append.

@@ -23,6 +23,7 @@
 //	scrubber               checksum scans                 hosted
 //	producerExpirer        expiry of producer state       hosted
 //	copying                reassignment progress          hosted
+//	trafficMeter           the window of traffic          hosted
 //	topicSettings          parsed topic configs           the size of hosted
 //	alterPartitionManager  ISR proposals                  Controller, Session
 //	assigner               directory assignments          Controller, Session

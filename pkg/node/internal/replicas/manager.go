@@ -41,6 +41,7 @@ type Manager struct {
 	cleaner   *cleaner.Cleaner
 	copying   *copying
 	producers *producerExpirer
+	traffic   *trafficMeter
 }
 
 // Open reads the data directory's checkpoints and resumes interrupted deletions. Logs are opened as metadata assigns
@@ -67,6 +68,7 @@ func Open(o Options) (*Manager, error) {
 		removals:  removal.New(env, checkpoints),
 		copying:   newCopying(env, hosted),
 		producers: newProducerExpirer(env, hosted, o.Metrics.producersEvicted),
+		traffic:   &trafficMeter{hosted: hosted},
 	}
 	if err := m.removals.Resume(); err != nil && dir.Offline() == nil {
 		logger.Error("failed to resume the deletion of removed replicas", "dir", cfg.DataDir, "error", err)
@@ -128,6 +130,7 @@ func (m *Manager) Start(ctx context.Context, running *sync.WaitGroup) {
 		func(ctx context.Context) { m.checkpointer.run(ctx, m.applier.checkFlushed) },
 		m.flusher.sealedFlushLoop, m.maintenance.retentionLoop, m.openings.recoveryLoop, m.producers.run,
 		m.cleaner.Run, m.copying.run, m.slowLeader.run, m.tiers.pressureLoop, m.flusher.journalLoop,
+		func(ctx context.Context) { m.traffic.run(ctx, m.env) },
 	} {
 		running.Go(func() { loop(ctx) })
 	}

@@ -2,6 +2,7 @@ package replicas
 
 import (
 	"github.com/highwater-io/highwater/internal/mirror"
+	"github.com/highwater-io/highwater/internal/nodeapi"
 	"github.com/highwater-io/highwater/pkg/ident"
 	"github.com/highwater-io/highwater/pkg/node/exec"
 )
@@ -13,7 +14,9 @@ func (m *Manager) Mirror(id ident.TopicPartition, epoch ident.Epoch, f func(exec
 	if r, hosted := m.hosted.get(id); hosted {
 		r.do(func(now ident.Instant, p *exec.Partition) {
 			if l, leads := p.AsMirror(now, epoch); leads {
+				size := p.Log().Size()
 				err = f(l)
+				r.CountTraffic(nodeapi.FlowWrite, p.Log().Size()-size)
 			}
 		})
 	}

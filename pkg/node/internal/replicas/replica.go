@@ -25,6 +25,7 @@ type Replica struct {
 	services *services
 	// hasOldSegments lets sealedFlushLoop skip most idle replicas without their mutexes.
 	hasOldSegments atomic.Bool
+	traffic        trafficCounters
 
 	mu        sync.Mutex
 	partition *exec.Partition

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"time"
 
+	"github.com/highwater-io/highwater/internal/nodeapi"
 	"github.com/highwater-io/highwater/pkg/batch"
 	"github.com/highwater-io/highwater/pkg/ident"
 	"github.com/highwater-io/highwater/pkg/node/exec"
@@ -34,6 +35,7 @@ func (r *Replica) Write(
 		return ident.UnknownOffset, ctx.Err()
 	case result := <-done:
 		if result.Code == replication.None {
+			r.CountTraffic(nodeapi.FlowWrite, int64(len(batches)))
 			return result.Base, nil
 		}
 		err := fmt.Errorf("append to %s-%d: %w", r.topic, r.id.Index, kafkaError(int16(result.Code)))
