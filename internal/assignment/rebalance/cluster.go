@@ -24,6 +24,8 @@ type Partition struct {
 	// SkippedBytes is the part of Bytes that a new replica does not copy, because the bucket has it. The replica still grows
 	// to Bytes.
 	SkippedBytes int64
+	// Traffic is nil for an idle partition. Plan, Imbalance and Cluster.Equal ignore it.
+	Traffic *Traffic
 	// Fixed marks a partition that counts as load but must not be changed: it has an explicit assignment, is being
 	// reassigned, or is unhealthy.
 	Fixed bool

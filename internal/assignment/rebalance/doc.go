@@ -1,7 +1,7 @@
 // Package rebalance plans partition reassignments. It is deterministic, and does not modify its input.
 //
-// The caller stores no plan. It calls Plan or Evacuation.Next again whenever a reassignment completes, and passes those in
-// flight as Fixed partitions with their target replicas. Grow and Shrink change the replication factor instead.
+// The caller stores no result of Plan. It calls Plan or Evacuation.Next again whenever a reassignment completes, and passes
+// those in flight as Fixed partitions with their target replicas. Grow and Shrink change the replication factor instead.
 //
 // # Goals
 //
@@ -38,6 +38,13 @@
 // In a small cluster with even leader counts, goal 2 ranks leaders and the cluster's failover above the bytes. Plan previews
 // each exchange and forced swap together with the second move that goal 2 will choose, and starts it only if it lowers the
 // costs in that order. An enabling swap raises no cost, and leaves the next call a move that lowers one.
+//
+// # Traffic and full volumes
+//
+// Relieve is a separate search, whose moves the caller completes in batches. It first lowers the fullest volumes, then the
+// highest loads by handing over leaderships, and only then copies replicas, those first that shed most per byte. A move is
+// paired with one in return where the counts or failover need it. It never worsens goal 1, or the cluster's part of goal 5
+// beyond its tolerance. Each step leaves both brokers below the giver's former level, so the search terminates.
 //
 // # Reporting
 //

@@ -15,8 +15,9 @@ type model struct {
 	// ids has the eligible brokers in order, followed by the other brokers that hold replicas.
 	ids      []ident.NodeID
 	eligible int
-	rack     []int   // by broker
-	members  [][]int // the eligible brokers of each rack
+	rack     []int    // by broker
+	rackName []string // by broker
+	members  [][]int  // the eligible brokers of each rack
 
 	partitions []partition
 	// held lists the partitions that each broker had at the start, in the order of partitions.
@@ -38,7 +39,8 @@ type partition struct {
 	replicas []int
 	input    []ident.NodeID // the assignment at the start
 	bytes    int64
-	copied   int64    // the part of bytes that a move copies
+	copied   int64 // the part of bytes that a move copies
+	traffic  *Traffic
 	scopes   []member // the cluster's, and the topic's if it has one
 	// locked is set if the partition is Fixed or already has a move.
 	locked bool
@@ -61,6 +63,7 @@ func newModel(c Cluster) *model {
 		b := number(brokers, id)
 		if b == len(m.ids) {
 			m.ids, m.rack = append(m.ids, id), append(m.rack, number(racks, rack))
+			m.rackName = append(m.rackName, rack)
 		}
 		return b
 	}
@@ -76,7 +79,7 @@ func newModel(c Cluster) *model {
 		m.partitions[i] = partition{
 			number: i, name: p.Topic, index: p.Index, topic: number(topics, p.Topic),
 			replicas: replicas, input: p.Replicas, locked: p.Fixed || len(replicas) == 0,
-			bytes: max(p.Bytes, 0), copied: max(p.Bytes-max(p.SkippedBytes, 0), 0),
+			bytes: max(p.Bytes, 0), copied: max(p.Bytes-max(p.SkippedBytes, 0), 0), traffic: cmp.Or(p.Traffic, noTraffic),
 		}
 	}
 	m.members = make([][]int, len(racks))
