@@ -48,8 +48,9 @@ const (
 	ReplicaSetSnapshotInstalling = "SnapshotInstalling"
 	// ReplicaSetBalanced indicates whether replicas and preferred leaders are spread evenly over the brokers and racks.
 	// It does not affect readiness.
-	// It ignores bytes, and tolerates the differences that random placement explains. After a scale-down, it reports
+	// It tolerates the differences that random placement explains. After a scale-down, it reports
 	// any uneven failover that a rebalance would repair.
+	// It is also False while the measured traffic or the volume of a broker is well above the others.
 	ReplicaSetBalanced = "Balanced"
 	// ReplicaSetSecured indicates whether all connections are encrypted and authenticated, and ACLs are enforced. Its
 	// message lists every gap. It does not affect readiness.

@@ -167,6 +167,10 @@ var ConditionTable = append([]ConditionRow{
 
 	{KindReplicaSet, ReplicaSetBalanced, yes, ReasonBalanced},
 	{KindReplicaSet, ReplicaSetBalanced, no, ReasonImbalanced},
+	{KindReplicaSet, ReplicaSetBalanced, no, ReasonBrokerOverloaded},
+	{KindReplicaSet, ReplicaSetBalanced, no, ReasonNoMoveHelps},
+	{KindReplicaSet, ReplicaSetBalanced, no, ReasonRebalanceBudgetSpent},
+	{KindReplicaSet, ReplicaSetBalanced, unknown, ReasonTrafficUnknown},
 	{KindReplicaSet, ReplicaSetBalanced, unknown, ReasonStarting},
 
 	{KindReplicaSet, ReplicaSetSecured, yes, ReasonFullySecured},

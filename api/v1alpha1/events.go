@@ -114,6 +114,8 @@ const (
 	EventRebalanceStarted = "RebalanceStarted"
 	// EventRebalanceCompleted (ReplicaSet, Normal): a rebalance has nothing left to move; the message gives the duration.
 	EventRebalanceCompleted = "RebalanceCompleted"
+	// EventBrokerOverloaded (ReplicaSet, Warning): the traffic or the volume of a broker is well above the others.
+	EventBrokerOverloaded = "BrokerOverloaded"
 	// EventVolumeRetired (ReplicaSet, Normal): the operator deleted a stopped node's PVC to change its storage class or size.
 	EventVolumeRetired = "VolumeRetired"
 	// EventVolumeTerminating (ReplicaSet, Warning): a node's PVC is being deleted, and its data is destroyed when its pod

@@ -100,6 +100,11 @@ type RebalanceSpec struct {
 	// one rebalance.
 	// +optional
 	RequestedAt *metav1.Time `json:"requestedAt,omitempty"`
+
+	// automatic moves leaderships and replicas whenever a broker's load stays 10% above the mean, or its volume is 70%
+	// full and 10% above the mean.
+	// +optional
+	Automatic *AutomaticRebalance `json:"automatic,omitempty"`
 }
 
 // DisruptionReason is why a node's pod is stopped.
@@ -166,4 +171,21 @@ type RebalanceStatus struct {
 	// lastRequest is the value of spec.rebalance.requestedAt that was last carried out.
 	// +optional
 	LastRequest *metav1.Time `json:"lastRequest,omitempty"`
+
+	// overload is the broker that was furthest above the others in the last complete measurement, if any.
+	// +optional
+	Overload *OverloadStatus `json:"overload,omitempty"`
+
+	// trafficUnknown is why there is no current measurement. It is set only with overload or spec.rebalance.automatic.
+	// +optional
+	// +kubebuilder:validation:MaxLength=256
+	TrafficUnknown string `json:"trafficUnknown,omitempty"`
+
+	// relief is set while the rebalance moves partitions off busy brokers or full volumes.
+	// +optional
+	Relief *ReliefStatus `json:"relief,omitempty"`
+
+	// budget is what automatic rebalances have copied.
+	// +optional
+	Budget *RebalanceBudgetStatus `json:"budget,omitempty"`
 }

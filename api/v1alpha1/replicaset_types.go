@@ -122,7 +122,7 @@ type ReplicaSetSpec struct {
 	// +optional
 	RestartedAt *metav1.Time `json:"restartedAt,omitempty"`
 
-	// rebalance configures when the operator evens out replicas, leaders and bytes across the brokers. Without it, the
+	// rebalance configures when the operator evens out replicas, leaders, bytes and traffic across the brokers. Without it, the
 	// operator only reports an imbalance, in the Balanced condition.
 	// +optional
 	Rebalance *RebalanceSpec `json:"rebalance,omitempty"`

@@ -287,7 +287,7 @@ func advanceOperations(ctx context.Context, api *kube.API, past *history, snap o
 	// A rebalance only optimizes, so it waits for all of the above.
 	rebalanced := rebalancing.Advance(ctx, api.Notes, &past.rebalancing, &past.sizes, rebalancing.Input{
 		Snapshot: snap, View: view, Disruptions: disruptions, Outdated: due, ReplacingVolumes: migrated.Active, Replicating: raising,
-		Restoring: specs.RestoreSource(template.RS) != nil,
+		Restoring: specs.RestoreSource(template.RS) != nil, WindowClosed: window.Closed,
 	})
 
 	volumes.ReportTerminating(api.Notes, snap, view, rolled.Awaits)

@@ -14,7 +14,7 @@ import (
 )
 
 func writeConditions(out *markdown) error {
-	constants, err := readConstants("api/v1alpha1/conditions.go", "api/v1alpha1/conditions_mirror.go", "api/v1alpha1/conditions_tiered.go")
+	constants, err := readConstants("api/v1alpha1/conditions.go", "api/v1alpha1/conditions_mirror.go", "api/v1alpha1/conditions_tiered.go", "api/v1alpha1/conditions_load.go")
 	if err != nil {
 		return err
 	}

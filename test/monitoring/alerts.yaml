@@ -277,6 +277,17 @@ tests:
       - expr: count by (replicaset) (ALERTS{alertname="HighwaterBackupBehind", alertstate="firing"})
         eval_time: 6m
         exp_samples: [{labels: '{replicaset="a"}', value: 1}]
+  - name: an overloaded broker alerts whatever the reason, unless it is relieved
+    interval: 1m
+    input_series:
+      - {series: 'highwater_operator_broker_overload_ratio{namespace="n", replicaset="a", reason="BrokerOverloaded"}', values: 2+0x29 stale}
+      - {series: 'highwater_operator_broker_overload_ratio{namespace="n", replicaset="a", reason="NoMoveHelps"}', values: _x30 1.5+0x40}
+      - {series: 'highwater_operator_broker_overload_ratio{namespace="n", replicaset="b", reason="BrokerOverloaded"}', values: 2+0x29 stale}
+    promql_expr_test:
+      - expr: count by (replicaset) (ALERTS{alertname="HighwaterBrokerOverloaded", alertstate="firing"})
+        eval_time: 62m
+        exp_samples:
+          - {labels: '{replicaset="a"}', value: 1}
   - name: damaged restore points alert immediately, and overdue ones unless they catch up
     interval: 1m
     input_series:

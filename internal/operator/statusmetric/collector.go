@@ -20,6 +20,10 @@ var (
 		"1 while a ReplicaSet has Stalled=True, and absent otherwise. The reason, such as InvalidSpec, is the one that starts the condition's message. "+
 			"Every operator pod exports the same value.",
 		[]string{"namespace", "replicaset", "reason"}, nil)
+	overloadDesc = prometheus.NewDesc("highwater_operator_broker_overload_ratio",
+		"The load or the stored bytes of a ReplicaSet's overloaded broker, relative to the mean, with the reason of Balanced. "+
+			"It is absent without a measured overload. Every operator pod exports the same value.",
+		[]string{"namespace", "replicaset", "reason"}, nil)
 	recoveryPointDesc = prometheus.NewDesc("highwater_operator_backup_recovery_point_timestamp_seconds",
 		"A ReplicaSet's status.backup.recoveryPoint, as Unix time. It is absent until the first backup is complete. Every operator pod exports the same value.",
 		[]string{"namespace", "replicaset"}, nil)
@@ -42,7 +46,7 @@ const pointsHelp = " It is absent without restore points. Every operator pod exp
 
 // Metrics describes those of a Collector.
 func Metrics() []*prometheus.Desc {
-	return []*prometheus.Desc{stalledDesc, recoveryPointDesc, behindDesc, oldestPointDesc, newestPointDesc, damagedPointsDesc, pointsBehindDesc}
+	return []*prometheus.Desc{stalledDesc, overloadDesc, recoveryPointDesc, behindDesc, oldestPointDesc, newestPointDesc, damagedPointsDesc, pointsBehindDesc}
 }
 
 // Collector reads the ReplicaSets' statuses.
@@ -72,6 +76,9 @@ func (c Collector) Collect(out chan<- prometheus.Metric) {
 		if stalled := meta.FindStatusCondition(rs.Status.Conditions, hwv1alpha1.ConditionStalled); stalled != nil && stalled.Status == metav1.ConditionTrue {
 			reason, _, _ := strings.Cut(stalled.Message, ":")
 			out <- prometheus.MustNewConstMetric(stalledDesc, prometheus.GaugeValue, 1, rs.Namespace, rs.Name, reason)
+		}
+		if r := rs.Status.Rebalance; r != nil && r.Overload != nil && r.TrafficUnknown == "" && !rs.Spec.Hibernate {
+			out <- prometheus.MustNewConstMetric(overloadDesc, prometheus.GaugeValue, float64(r.Overload.PercentOfMean)/100, rs.Namespace, rs.Name, r.Overload.Reason)
 		}
 		if backup := rs.Status.Backup; backup != nil {
 			out <- prometheus.MustNewConstMetric(recoveryPointDesc, prometheus.GaugeValue, float64(backup.RecoveryPoint.Unix()), rs.Namespace, rs.Name)

@@ -32,9 +32,10 @@ func (b *BalanceCheck) Imbalance(snap observed.Snapshot) string {
 	input := moves.PlacementInput(snap, nil, wanted, func(r gate.Replica) bool {
 		return slices.ContainsFunc(moves.TargetOf(r.Partition), func(id ident.NodeID) bool { return !wanted(int32(id)) })
 	})
+	overloaded := snap.RS.Status.Rebalance != nil && snap.RS.Status.Rebalance.Overload != nil
 	// After a restart of the operator, only the stored condition shows that a miss may have been reported.
 	strict := b.strict && b.result != "" || evacuated(snap) ||
-		!b.started && meta.IsStatusConditionFalse(snap.RS.Status.Conditions, hwv1alpha1.ReplicaSetBalanced)
+		!b.started && !overloaded && meta.IsStatusConditionFalse(snap.RS.Status.Conditions, hwv1alpha1.ReplicaSetBalanced)
 	if strict && !b.strict || !input.Equal(b.input) {
 		b.input, b.result, b.strict = input, rebalance.Imbalance(input), strict
 		if strict && b.result == "" {

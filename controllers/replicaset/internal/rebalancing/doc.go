@@ -1,3 +1,3 @@
-// Package rebalancing spreads replicas and preferred leaders evenly when the spec requests it, and detects an uneven
-// placement.
+// Package rebalancing spreads replicas, preferred leaders and traffic evenly when the spec requests it, and detects an
+// uneven placement and overloaded brokers.
 package rebalancing

@@ -1,10 +1,13 @@
 package rebalancing
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"maps"
 	"slices"
+
+	"k8s.io/utils/ptr"
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
 	"github.com/highwater-io/highwater/controllers/cluster"
@@ -31,19 +34,31 @@ type Input struct {
 	Replicating string
 	// Restoring means that partitions have yet to arrive or to get their records.
 	Restoring bool
+	// WindowClosed means that there are maintenance windows, and none is open.
+	WindowClosed bool
 }
 
 // Memory is what Advance keeps between reconciliations. The zero value is ready for use.
 type Memory struct {
 	// unelected is how many preferred leaderships the brokers lacked before the last step of elections.
-	unelected int
+	unelected   int
+	measurement measurement
 }
 
 // Advance performs the next step of a rebalance that the spec requests, and returns the value for status.rebalance. It
 // plans only the next moves, from the current metadata.
 func Advance(ctx context.Context, notes *findings.Log, memory *Memory, sizes *moves.Sizes, in Input) *hwv1alpha1.RebalanceStatus {
-	o := operation{Input: in, notes: notes, memory: memory, sizes: sizes, status: in.Snapshot.RS.Status.Rebalance.DeepCopy()}
+	rs := in.Snapshot.RS
+	o := operation{
+		Input: in, notes: notes, memory: memory, sizes: sizes, spec: ptr.Deref(rs.Spec.Rebalance, hwv1alpha1.RebalanceSpec{}),
+		status: cmp.Or(rs.Status.Rebalance.DeepCopy(), &hwv1alpha1.RebalanceStatus{}),
+	}
+	o.measure(ctx)
 	o.advance(ctx)
+	o.reportOverload()
+	if rs.Spec.Rebalance == nil && rs.Status.Rebalance == nil && o.status.Overload == nil {
+		return nil
+	}
 	return o.status
 }
 
@@ -52,47 +67,56 @@ type operation struct {
 	notes  *findings.Log
 	memory *Memory
 	sizes  *moves.Sizes
+	spec   hwv1alpha1.RebalanceSpec
+	// automatic has the limits of the rebalance in progress. It is nil for one that the spec requests.
+	automatic *hwv1alpha1.AutomaticRebalance
 	// status starts as a copy of the stored one.
 	status *hwv1alpha1.RebalanceStatus
 }
 
 func (o *operation) advance(ctx context.Context) {
-	snap, spec := o.Snapshot, o.Snapshot.RS.Spec.Rebalance
+	snap, spec, status := o.Snapshot, o.spec, o.status
 	unelected := o.memory.unelected
 	o.memory.unelected = 0 // Elections that are interrupted start over.
-	if spec == nil {
-		if o.status != nil {
-			o.status.StartedAt = nil
-		}
-		return
+	if status.Relief != nil && status.Relief.Generation != snap.RS.Generation {
+		status.Relief = nil
 	}
-	if o.status == nil {
-		o.status = &hwv1alpha1.RebalanceStatus{}
-	}
-	status := o.status
-	status.Brokers = min(status.Brokers, snap.RS.Spec.Replicas) // Cancelling a scale-down counts as a scale-up.
-	requested := spec.RequestedAt != nil && !spec.RequestedAt.Equal(status.LastRequest)
-	switch {
-	case !requested && (!spec.AfterScaleUp || status.Brokers == snap.RS.Spec.Replicas):
+	if snap.RS.Spec.Rebalance == nil {
 		status.StartedAt = nil
 		return
-	case snap.RS.Spec.Paused:
+	}
+	status.Brokers = min(status.Brokers, snap.RS.Spec.Replicas) // Cancelling a scale-down counts as a scale-up.
+	requested := spec.RequestedAt != nil && !spec.RequestedAt.Equal(status.LastRequest)
+	due := requested || spec.AfterScaleUp && status.Brokers != snap.RS.Spec.Replicas
+	if !due {
+		o.automatic = spec.Automatic
+	}
+	var activity string
+	switch {
+	case due && snap.RS.Spec.Paused:
 		o.notes.ReportPaused("a rebalance")
 		return
+	case due || status.Relief != nil:
+		activity = o.rebalanceStep(ctx, unelected)
+	case o.automaticDue():
+		activity = o.planRelief(ctx)
 	}
-	if activity := o.rebalanceStep(ctx, unelected); activity != "" {
+	if activity != "" {
 		o.notes.Report(hwv1alpha1.ReasonRebalancing, "Rebalancing", "rebalancing: %s", activity)
 		o.notes.RecheckAfter(findings.BlockedPoll)
 		return
 	}
-	status.StartedAt, status.Brokers = nil, snap.RS.Spec.Replicas
+	status.StartedAt, status.Relief = nil, nil
+	if due {
+		status.Brokers = snap.RS.Spec.Replicas
+	}
 	if requested {
 		status.LastRequest = spec.RequestedAt
 	}
 }
 
-// rebalanceStep describes what the rebalance is doing, and returns "" once it is complete.
-func (o *operation) rebalanceStep(ctx context.Context, unelected int) string {
+// obstacle describes what a rebalance has to wait for, or returns "".
+func (o *operation) obstacle() string {
 	snap := o.Snapshot
 	switch {
 	case !snap.Confirmed():
@@ -115,14 +139,30 @@ func (o *operation) rebalanceStep(ctx context.Context, unelected int) string {
 			return "waiting for " + o.Disruptions.Awaited(o.View, int32(id))
 		}
 	}
-	started, err := o.startMoves(ctx)
+	return ""
+}
+
+// rebalanceStep describes what the rebalance is doing, and returns "" once it is complete. The moves for traffic come
+// last, so that those for the counts cannot undo them.
+func (o *operation) rebalanceStep(ctx context.Context, unelected int) string {
+	if obstacle := o.obstacle(); obstacle != "" {
+		return obstacle
+	}
+	snap, start := o.Snapshot, o.startMoves
+	if o.status.Relief != nil {
+		start = o.startRelief
+	}
+	started, err := start(ctx)
 	if err != nil {
 		return "a request failed: " + findings.ErrorText(err)
 	}
 	if started || moves.Reassigning(snap.State.Image, moves.AnyReplica) > 0 {
 		return "waiting for the reassignments in progress"
 	}
-	return o.restoreLeaders(ctx, unelected)
+	if activity := o.restoreLeaders(ctx, unelected); activity != "" {
+		return activity
+	}
+	return o.planRelief(ctx)
 }
 
 // restoreLeaders elects the next preferred leaders of all brokers, and returns "" after the last step.
@@ -142,7 +182,7 @@ func (o *operation) restoreLeaders(ctx context.Context, unelected int) string {
 }
 
 func (o *operation) startMoves(ctx context.Context) (started bool, err error) {
-	snap, own := o.Snapshot, o.Snapshot.Brokers()
+	snap := o.Snapshot
 	slots := moves.FreeSlots(snap, moves.AnyReplica)
 	if slots <= 0 || snap.State.Image.NumTopics() == 0 {
 		return false, nil
@@ -151,11 +191,19 @@ func (o *operation) startMoves(ctx context.Context) (started bool, err error) {
 	if err != nil {
 		return false, err
 	}
-	planned := rebalance.Plan(moves.PlacementInput(snap, sizes, func(int32) bool { return true }, func(r gate.Replica) bool {
-		return r.Reassigning() || r.UnderReplicated() || slices.ContainsFunc(r.Replicas, func(id ident.NodeID) bool { return !own[id] })
-	}), slots)
+	c := moves.PlacementInput(snap, sizes, func(int32) bool { return true }, o.unsettled())
+	o.memory.measurement.traffic.Fill(snap.State.Image, c.Partitions)
+	planned := rebalance.Plan(rebalance.HoldBusy(c), slots)
 	if len(planned) > 0 && o.status.StartedAt == nil {
 		o.status.StartedAt = new(snap.Timestamp())
 	}
 	return len(planned) > 0, moves.Start(ctx, snap.Admin, planned)
+}
+
+// unsettled matches the partitions that a rebalance skips.
+func (o *operation) unsettled() func(gate.Replica) bool {
+	own := o.Snapshot.Brokers()
+	return func(r gate.Replica) bool {
+		return r.Reassigning() || r.UnderReplicated() || slices.ContainsFunc(r.Replicas, func(id ident.NodeID) bool { return !own[id] })
+	}
 }

@@ -166,7 +166,15 @@ func operationEvents(in Input, after *hwv1alpha1.ReplicaSetStatus) (all []report
 		}
 	}
 	was, is := ptr.Deref(before.Rebalance, hwv1alpha1.RebalanceStatus{}), ptr.Deref(after.Rebalance, hwv1alpha1.RebalanceStatus{})
+	// Overloads and automatic rebalances recur within a generation.
+	if o := is.Overload; o != nil && (was.Overload == nil || was.Overload.Broker != o.Broker || was.Overload.Reason != o.Reason) {
+		all = append(all, report.Event{Reason: hwv1alpha1.EventBrokerOverloaded, Warning: true, Key: in.RS.ResourceVersion, Message: overloadText(in.RS, o)})
+	}
 	switch {
+	case was.StartedAt == nil && is.Relief != nil:
+		add(hwv1alpha1.EventRebalanceStarted, in.RS.ResourceVersion, "started to relieve the busiest or fullest brokers")
+	case was.StartedAt != nil && is.StartedAt == nil && was.Relief != nil && was.Relief.Generation == in.RS.Generation:
+		add(hwv1alpha1.EventRebalanceCompleted, fmt.Sprint(was.StartedAt.Unix()), "completed the rebalance after %s", in.Timestamp().Sub(was.StartedAt.Time))
 	case was.StartedAt == nil && is.StartedAt != nil:
 		add(hwv1alpha1.EventRebalanceStarted, "", "started rebalancing across %d brokers", in.RS.Spec.Replicas)
 	case was.Brokers == is.Brokers && was.LastRequest.Equal(is.LastRequest):

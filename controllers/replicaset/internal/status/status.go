@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/utils/ptr"
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
 	"github.com/highwater-io/highwater/controllers/cluster"
@@ -308,11 +309,20 @@ func setReady(c *report.Conditions, in Input) {
 
 func setBalanced(c *report.Conditions, in Input) {
 	const condition = hwv1alpha1.ReplicaSetBalanced
+	load := ptr.Deref(in.Operations.Rebalance, hwv1alpha1.RebalanceStatus{})
 	switch {
 	case in.State.Image == nil:
 		if !c.Keep(condition) {
 			c.Set(condition, metav1.ConditionUnknown, hwv1alpha1.ReasonStarting, "the metadata has not been read yet")
 		}
+	case load.Overload != nil && load.TrafficUnknown == "":
+		message := overloadText(in.RS, load.Overload)
+		if in.Imbalance != "" {
+			message += "; also, " + in.Imbalance
+		}
+		c.Set(condition, metav1.ConditionFalse, overloadReason(load.Overload), message)
+	case in.Imbalance == "" && load.TrafficUnknown != "":
+		c.Set(condition, metav1.ConditionUnknown, hwv1alpha1.ReasonTrafficUnknown, load.TrafficUnknown)
 	case in.Imbalance == "":
 		c.Set(condition, metav1.ConditionTrue, hwv1alpha1.ReasonBalanced, "replicas and preferred leaders are spread evenly")
 	default:
