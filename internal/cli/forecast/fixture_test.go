@@ -22,6 +22,7 @@ import (
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
 	"github.com/highwater-io/highwater/controllers/cluster"
+	"github.com/highwater-io/highwater/internal/assignment/traffic"
 	"github.com/highwater-io/highwater/internal/operator/apiview"
 	"github.com/highwater-io/highwater/pkg/ident"
 )
@@ -31,7 +32,8 @@ const partitionBytes = 1000
 // fixture is a cluster that earlier simulations have built.
 type fixture struct {
 	testing.TB
-	last *simulation
+	traffic traffic.Reports
+	last    *simulation
 	// reject is the real API server's response to a dry run.
 	reject func(client.Object) error
 }
@@ -132,6 +134,7 @@ func (f *fixture) observed() Observed {
 		return Observed{}
 	}
 	o := Observed{Image: f.last.kafka.controller.image, Quorum: f.last.kafka.quorum, Sizes: map[cluster.PartitionRef]int64{}}
+	o.Traffic = f.traffic
 	for topic := range o.Image.Topics() {
 		for index := range topic.Partitions() {
 			o.Sizes[cluster.PartitionRef{Topic: topic.Name, Index: index}] = partitionBytes

@@ -24,6 +24,8 @@ type Observed struct {
 	// omit the partitions for which that is unknown.
 	Tails   map[cluster.PartitionRef]int64
 	Uploads map[cluster.PartitionRef]nodeapi.TieredPartition
+	// Traffic has the reports of the brokers that sent one.
+	Traffic map[ident.NodeID]nodeapi.Traffic
 }
 
 // kafka is the simulated cluster, as the reconcilers' connection to it.
@@ -34,6 +36,7 @@ type kafka struct {
 	quorum     cluster.QuorumState
 	sizes      map[cluster.PartitionRef]int64
 	tails      map[cluster.PartitionRef]int64
+	traffic    map[ident.NodeID]nodeapi.Traffic
 	book       *cluster.FactBook
 	started    map[ident.NodeID]bool
 	rec        *recorder
@@ -50,6 +53,7 @@ var (
 
 func newKafka(observed Observed, defaultMinISR int32, rec *recorder) (k *kafka, err error) {
 	k = &kafka{quorum: observed.Quorum, sizes: observed.Sizes, tails: observed.Tails, book: cluster.NewFactBook(), started: map[ident.NodeID]bool{}, rec: rec}
+	k.traffic = observed.Traffic
 	k.quorum.Voters, k.quorum.Observers = slices.Clone(k.quorum.Voters), slices.Clone(k.quorum.Observers)
 	if observed.Image != nil {
 		k.controller, err = newController(observed.Image, defaultMinISR)

@@ -35,6 +35,8 @@ type Plan struct {
 	ReplicaSet string `json:"replicaSet"`
 	Steps      []Step `json:"steps"`
 	Moves      []Move `json:"moves"`
+	// Loads is empty if the traffic is unknown, or the change has nothing to do with it.
+	Loads []Load `json:"loads,omitempty"`
 	// Rereplications are the copies that fill replaced volumes.
 	Rereplications []Rereplication `json:"rereplications,omitempty"`
 	// Losses are the records, durability and access that the change gives up. A report lists those of all plans together.

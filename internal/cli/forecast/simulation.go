@@ -84,6 +84,7 @@ func Change(ctx context.Context, in Input) (*Plan, error) {
 	plan := s.rec.finish(s.kafka.copiedBytes)
 	plan.Losses = s.losses(in)
 	s.reportAssumptions(plan)
+	s.reportLoads(plan, in.Observed)
 	return plan, nil
 }
 

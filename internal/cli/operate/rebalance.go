@@ -29,9 +29,9 @@ func rebalanceRequest(rs *hwv1alpha1.ReplicaSet) *metav1.Time {
 // RebalanceCommand returns the rebalance command.
 func RebalanceCommand(s *session.Session) *cobra.Command {
 	return rebalance.command(s, &cobra.Command{
-		Short: "Even out replicas, bytes and leaders over the brokers",
+		Short: "Even out replicas, bytes, leaders and traffic over the brokers",
 		Long: `Rebalance a ReplicaSet by setting spec.rebalance.requestedAt. The operator spreads partitions over racks, and evens out
-the brokers' replicas, bytes and preferred leaders within the limits of spec.reassignment.`,
+the brokers' replicas, bytes, preferred leaders and traffic within the limits of spec.reassignment.`,
 		Example: fmt.Sprintf(`  %[1]s rebalance --dry-run
   %[1]s rebalance logs --wait --wait-timeout=6h`, s.Program),
 	})

@@ -132,6 +132,9 @@ func writePlan(w io.Writer, plan *forecast.Plan) {
 	writeRows(w, plan.Moves, []any{"PARTITION", "FROM", "TO", "COPIES"}, func(m forecast.Move) []any {
 		return []any{fmt.Sprintf("%s-%d", m.Topic, m.Partition), session.IDs(m.From), session.IDs(m.To), copies(m)}
 	})
+	writeRows(w, plan.Loads, []any{"BROKER", "LOAD BEFORE", "LOAD AFTER"}, func(l forecast.Load) []any {
+		return []any{l.Broker, session.Bytes(l.Before) + "/s", session.Bytes(l.After) + "/s"}
+	})
 	session.Section(w, "Blocked by", noticeTexts(plan.Blockers))
 	session.Section(w, "The plan assumes that", plan.Assumptions)
 }

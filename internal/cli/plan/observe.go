@@ -16,6 +16,8 @@ import (
 	"github.com/highwater-io/highwater/internal/cli/forecast"
 	"github.com/highwater-io/highwater/internal/cli/session"
 	"github.com/highwater-io/highwater/internal/nodeapi"
+	"github.com/highwater-io/highwater/pkg/ident"
+	"github.com/highwater-io/highwater/pkg/metadata"
 )
 
 // listExisting returns the objects of forecast.Input.Existing.
@@ -71,7 +73,7 @@ func observeIfRunning(ctx context.Context, s *session.Session, rs *hwv1alpha1.Re
 		return forecast.Observed{}, fmt.Errorf("read the metadata of ReplicaSet %s: %w", rs.Name, err)
 	}
 	sizes, _ := cluster.PartitionBytes(ctx, c.Dialer, m.Image) // The plan states that sizes are unknown.
-	observed := forecast.Observed{Image: m.Image, Quorum: m.Quorum, Sizes: sizes}
+	observed := forecast.Observed{Image: m.Image, Quorum: m.Quorum, Sizes: sizes, Traffic: observeTraffic(ctx, c, m.Image)}
 	if leaders := cluster.TieredLeaders(m.Image); len(leaders) > 0 {
 		var views []nodeapi.Broker
 		for _, view := range c.Views(ctx, leaders, nil) {
@@ -80,4 +82,21 @@ func observeIfRunning(ctx context.Context, s *session.Session, rs *hwv1alpha1.Re
 		observed.Tails, observed.Uploads = cluster.TailsOf(m.Image, views), c.Uploads(ctx, m.Image, leaders)
 	}
 	return observed, nil
+}
+
+// observeTraffic returns the reports of the active brokers that respond.
+func observeTraffic(ctx context.Context, c *session.Cluster, image *metadata.Image) map[ident.NodeID]nodeapi.Traffic {
+	var brokers []int32
+	for broker := range image.Brokers() {
+		if broker.Active() {
+			brokers = append(brokers, int32(broker.ID))
+		}
+	}
+	reports := map[ident.NodeID]nodeapi.Traffic{}
+	for id, report := range session.EachNode(ctx, brokers, session.Getter[nodeapi.Traffic](ctx, c, nodeapi.TrafficPath, nil)) {
+		if report.Err == nil {
+			reports[ident.NodeID(id)] = report.Value
+		}
+	}
+	return reports
 }

@@ -1,0 +1,51 @@
+package forecast
+
+import (
+	"context"
+	"maps"
+	"slices"
+
+	"k8s.io/apimachinery/pkg/api/equality"
+
+	"github.com/highwater-io/highwater/internal/assignment/traffic"
+	"github.com/highwater-io/highwater/internal/nodeapi"
+)
+
+// Load is what a broker receives and sends before and after the moves, in bytes per second.
+type Load struct {
+	Broker int32 `json:"broker"`
+	Before int64 `json:"before"`
+	After  int64 `json:"after"`
+}
+
+// TrafficReports returns the observed traffic. A broker that the plan starts has measured nothing yet.
+func (k *kafka) TrafficReports(context.Context, []int32) traffic.Reports {
+	reports := traffic.Reports{}
+	maps.Copy(reports, k.traffic)
+	for id := range k.started {
+		reports[id] = nodeapi.Traffic{}
+	}
+	return reports
+}
+
+// reportLoads adds the loads to a plan that moves partitions or changes spec.rebalance.
+func (s *simulation) reportLoads(plan *Plan, observed Observed) {
+	spec := s.replicaSet().Spec.Rebalance
+	if observed.Traffic == nil || len(plan.Moves) == 0 && equality.Semantic.DeepEqual(spec, s.current.Spec.Rebalance) {
+		return
+	}
+	table, err := traffic.Combine(observed.Image, observed.Traffic)
+	if err != nil {
+		s.rec.assume("traffic does not affect the moves: %v", err)
+		return
+	}
+	if spec != nil && spec.Automatic != nil {
+		s.rec.assume("automatic moves that wait for a maintenance window or for another day's budget follow later")
+	}
+	before, after := table.Loads(observed.Image), table.Loads(s.kafka.controller.image)
+	brokers := maps.Clone(before)
+	maps.Copy(brokers, after)
+	for _, id := range slices.Sorted(maps.Keys(brokers)) {
+		plan.Loads = append(plan.Loads, Load{int32(id), before[id], after[id]})
+	}
+}
