@@ -43,6 +43,7 @@ var steps = []step{
 	{"size-retention", 1, (*journey).sizeRetention},
 	{"short-retention", 1, (*journey).shortRetention},
 	{"tier-compacted", 1, (*journey).tierCompacted},
+	{"heat", 1, (*journey).heat},
 
 	{"upgrade", 0, (*journey).upgrade},
 }
