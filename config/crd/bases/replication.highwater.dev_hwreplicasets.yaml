@@ -4172,13 +4172,32 @@ spec:
                 type: object
               rebalance:
                 description: |-
-                  rebalance configures when the operator evens out replicas, leaders and bytes across the brokers. Without it, the
+                  rebalance configures when the operator evens out replicas, leaders, bytes and traffic across the brokers. Without it, the
                   operator only reports an imbalance, in the Balanced condition.
                 properties:
                   afterScaleUp:
                     description: afterScaleUp starts a rebalance whenever brokers
                       have been added, and once when it is first enabled.
                     type: boolean
+                  automatic:
+                    description: |-
+                      automatic moves leaderships and replicas whenever a broker's load stays 10% above the mean, or its volume is 70%
+                      full and 10% above the mean.
+                    properties:
+                      inMaintenanceWindows:
+                        description: inMaintenanceWindows starts moves only during
+                          the windows of updateStrategy.maintenance, if that is set.
+                        type: boolean
+                      maxBytesPerDay:
+                        description: |-
+                          maxBytesPerDay limits the size of the replicas that are copied per day in UTC, such as 500Gi. With 0, only
+                          leaderships move. Requested rebalances and scale-downs do not count.
+                        maxLength: 32
+                        pattern: ^[0-9]+(([.][0-9]+)?([kMGTPE]|[KMGTPE]i)|[0-9]{9}m)?$
+                        x-kubernetes-int-or-string: true
+                    required:
+                    - maxBytesPerDay
+                    type: object
                   requestedAt:
                     description: |-
                       requestedAt requests a rebalance: set it to the current time, such as 2026-01-31T12:00:00Z. Each new value starts
@@ -5850,17 +5869,133 @@ spec:
                     maximum: 2147483647
                     minimum: -2147483648
                     type: integer
+                  budget:
+                    description: budget is what automatic rebalances have copied.
+                    properties:
+                      day:
+                        description: day is the last date in UTC with an automatic
+                          copy, such as 2026-01-31.
+                        maxLength: 10
+                        type: string
+                      usedBytes:
+                        description: usedBytes is the size of the copies that were
+                          planned on that day.
+                        format: int64
+                        type: integer
+                    required:
+                    - day
+                    - usedBytes
+                    type: object
                   lastRequest:
                     description: lastRequest is the value of spec.rebalance.requestedAt
                       that was last carried out.
                     format: date-time
                     pattern: ^[0-9]{4}-[0-9]{2}-[0-9]{2}T[0-9]{2}:[0-9]{2}:[0-9]{2}([.,][0-9]+)?(Z|[+-]([01][0-9]|2[0-3]):[0-5][0-9])$
                     type: string
+                  overload:
+                    description: overload is the broker that was furthest above the
+                      others in the last complete measurement, if any.
+                    properties:
+                      broker:
+                        description: broker is the broker's ID.
+                        format: int32
+                        maximum: 2147483647
+                        minimum: -2147483648
+                        type: integer
+                      partitions:
+                        description: partitions names those that contribute most.
+                        items:
+                          maxLength: 260
+                          type: string
+                        maxItems: 3
+                        type: array
+                        x-kubernetes-list-type: atomic
+                      percentOfMean:
+                        description: percentOfMean compares the broker with the mean
+                          of all brokers.
+                        format: int32
+                        maximum: 2147483647
+                        minimum: -2147483648
+                        type: integer
+                      reason:
+                        description: reason is that of the Balanced condition.
+                        maxLength: 64
+                        type: string
+                      volume:
+                        description: volume is true if the excess is in the stored
+                          bytes, and false if it is in the traffic.
+                        type: boolean
+                    required:
+                    - broker
+                    - percentOfMean
+                    - reason
+                    type: object
+                  relief:
+                    description: relief is set while the rebalance moves partitions
+                      off busy brokers or full volumes.
+                    properties:
+                      generation:
+                        description: generation is that of the spec for which the
+                          moves were planned.
+                        format: int64
+                        type: integer
+                      moves:
+                        description: moves are the current batch. The operator records
+                          them before it starts them.
+                        items:
+                          description: PlannedMove is a reassignment that starts only
+                            if the partition has not changed since it was planned.
+                          properties:
+                            index:
+                              description: index is the partition's index.
+                              format: int32
+                              maximum: 2147483647
+                              minimum: -2147483648
+                              type: integer
+                            partitionEpoch:
+                              description: partitionEpoch is the partition's epoch
+                                before the move.
+                              format: int32
+                              maximum: 2147483647
+                              minimum: -2147483648
+                              type: integer
+                            replicas:
+                              description: replicas is the new assignment, with the
+                                preferred leader first.
+                              items:
+                                format: int32
+                                maximum: 2147483647
+                                minimum: -2147483648
+                                type: integer
+                              maxItems: 1000
+                              type: array
+                              x-kubernetes-list-type: atomic
+                            topic:
+                              description: topic is the name of the Kafka topic.
+                              maxLength: 249
+                              type: string
+                          required:
+                          - index
+                          - partitionEpoch
+                          - replicas
+                          - topic
+                          type: object
+                        maxItems: 100
+                        type: array
+                        x-kubernetes-list-type: atomic
+                    required:
+                    - generation
+                    type: object
                   startedAt:
                     description: startedAt is when the rebalance in progress started.
                       It is unset if there is none.
                     format: date-time
                     pattern: ^[0-9]{4}-[0-9]{2}-[0-9]{2}T[0-9]{2}:[0-9]{2}:[0-9]{2}([.,][0-9]+)?(Z|[+-]([01][0-9]|2[0-3]):[0-5][0-9])$
+                    type: string
+                  trafficUnknown:
+                    description: trafficUnknown is why there is no current measurement.
+                      It is set only with overload or spec.rebalance.automatic.
+                    maxLength: 256
                     type: string
                 type: object
                 x-kubernetes-map-type: atomic

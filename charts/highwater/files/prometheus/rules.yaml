@@ -101,6 +101,14 @@ groups:
           summary: "{{ $value }} partitions are not led by their preferred replica"
           description: Preferred leader election runs every 5 minutes. Check that the preferred replicas are in sync.
           runbook_url: docs/runbooks.md#highwaterleadersimbalanced
+      - alert: HighwaterBrokerOverloaded
+        expr: max by (namespace, replicaset) (highwater_operator_broker_overload_ratio) > 1
+        for: 1h
+        labels: {severity: info}
+        annotations:
+          summary: "A broker of {{ $labels.replicaset }} has {{ $value }} times the mean traffic or bytes"
+          description: It will reach its limits before the others. The ReplicaSet's Balanced condition names the broker and the partitions.
+          runbook_url: docs/runbooks.md#highwaterbrokeroverloaded
   # A group's series move to another pod with its coordinator, so these rules aggregate the pod away.
   - name: highwater-groups
     rules:
