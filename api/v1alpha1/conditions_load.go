@@ -2,7 +2,7 @@ package v1alpha1
 
 // Reasons of Balanced that concern traffic and volumes.
 const (
-	// ReasonBrokerOverloaded: a broker's load stays 25% above the mean, or its volume is 70% full and 10% above the mean.
+	// ReasonBrokerOverloaded: a broker's load stays 25% above the mean, or its volume is 70% full and 9% above the mean.
 	// Remedy: run kubectl highwater rebalance, or set spec.rebalance.automatic. See docs/balancing.md.
 	ReasonBrokerOverloaded = "BrokerOverloaded"
 	// ReasonNoMoveHelps: a broker is overloaded, and the operator has found no moves that would lower that by 5%.

@@ -101,8 +101,8 @@ type RebalanceSpec struct {
 	// +optional
 	RequestedAt *metav1.Time `json:"requestedAt,omitempty"`
 
-	// automatic moves leaderships and replicas whenever a broker's load stays 10% above the mean, or its volume is 70%
-	// full and 10% above the mean.
+	// automatic moves leaderships and replicas whenever a broker's load stays 9% above the mean, or its volume is 70%
+	// full and 9% above the mean.
 	// +optional
 	Automatic *AutomaticRebalance `json:"automatic,omitempty"`
 }

@@ -7,7 +7,8 @@ import (
 
 const (
 	// Relief starts at startPercent above the mean and continues down to targetPercent, so noise cannot restart it.
-	startPercent, targetPercent = 10, 5
+	// The goal is 10%, and noise would hide a broker that is just above a trigger there.
+	startPercent, targetPercent = 9, 5
 	// minLoad is the least to which those percentages apply, in bytes per second. It keeps a quiet cluster still.
 	minLoad = 10 << 20
 )
@@ -50,7 +51,7 @@ func (g *gauge) weight(p *partition, broker int) int64 {
 // targetPercent, and to 70% for startPercent.
 func (g *gauge) limit(percent int64) int64 {
 	if g.volume {
-		return max(g.mean+g.mean/100*percent, g.usableBytes/usablePercent*(50+2*percent))
+		return max(g.mean+g.mean/100*percent, g.usableBytes/usablePercent*(60+10*(percent-targetPercent)/(startPercent-targetPercent)))
 	}
 	return g.mean + max(g.mean, minLoad)/100*percent
 }

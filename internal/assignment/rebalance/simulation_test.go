@@ -149,7 +149,7 @@ func (w *world) expectRelief(name string) {
 }
 
 func TestSimulatedTraffic(t *testing.T) {
-	for _, size := range []struct{ brokers, seeds int }{{6, 5}, {12, 3}, {30, 2}, {100, 1}} {
+	for _, size := range []struct{ brokers, seeds int }{{6, 15}, {12, 3}, {30, 2}, {100, 1}} {
 		for seed := range uint64(size.seeds) {
 			t.Run(fmt.Sprintf("%d brokers, seed %d", size.brokers, seed), func(t *testing.T) {
 				w := newWorld(t, size.brokers, seed)
