@@ -67,6 +67,9 @@ func (t *trafficMeter) tick(now time.Time, image *metadata.Image) {
 	if removed || interval != t.interval {
 		t.interval, t.samples = interval, 0
 	}
+	if t.began.Sub(now) > interval { // The clock was set back, and the rates would freeze until it catches up.
+		t.began, t.samples = now, 0
+	}
 	if now.Truncate(interval).After(t.began) {
 		t.sample(float32(now.Sub(t.began).Seconds()))
 		t.began = now

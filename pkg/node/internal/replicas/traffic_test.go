@@ -36,6 +36,9 @@ func TestTrafficIsReportedOnlyForAWholeWindow(t *testing.T) {
 	image = metadata.Empty() // The broker's part of the history is gone.
 	after(30, false, 0)
 	after(6, true, 0)
+	now = now.Add(-24 * time.Hour)
+	after(30, false, 0)
+	after(6, true, 0)
 }
 
 func BenchmarkCountTraffic(b *testing.B) {
