@@ -13,7 +13,7 @@ import (
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
 )
 
-func TestOnlyReplicaSetsWithABackupAreExported(t *testing.T) {
+func TestOnlyReplicaSetsWithABackupOrAnOverloadAreExported(t *testing.T) {
 	scheme := runtime.NewScheme()
 	if err := hwv1alpha1.AddToScheme(scheme); err != nil {
 		t.Fatal(err)
@@ -24,9 +24,12 @@ func TestOnlyReplicaSetsWithABackupAreExported(t *testing.T) {
 	invalid := func(reason string) []metav1.Condition {
 		return []metav1.Condition{{Type: hwv1alpha1.ReplicaSetRestorePointsValid, Status: metav1.ConditionFalse, Reason: reason}}
 	}
+	overload := &hwv1alpha1.OverloadStatus{PercentOfMean: 150, Reason: hwv1alpha1.ReasonNoMoveHelps}
 	cache := fake.NewClientBuilder().WithScheme(scheme)
 	for name, status := range map[string]hwv1alpha1.ReplicaSetStatus{
 		"plain":   {},
+		"hot":     {Rebalance: &hwv1alpha1.RebalanceStatus{Overload: overload}},
+		"unknown": {Rebalance: &hwv1alpha1.RebalanceStatus{Overload: overload, TrafficUnknown: "restarted"}},
 		"overdue": {Conditions: invalid(hwv1alpha1.ReasonRestorePointsOverdue)},
 		"damaged": {
 			RestorePoints: &hwv1alpha1.RestorePointsStatus{Oldest: metav1.Unix(1, 0), Newest: metav1.Unix(9, 0), Damaged: 2},
@@ -56,6 +59,7 @@ func TestOnlyReplicaSetsWithABackupAreExported(t *testing.T) {
 	want := []string{
 		"highwater_operator_backup_behind n AccessDenied never 1",
 		"highwater_operator_backup_recovery_point_timestamp_seconds n current 500",
+		"highwater_operator_broker_overload_ratio n NoMoveHelps hot 1.5",
 		"highwater_operator_restore_point_newest_timestamp_seconds n damaged 9",
 		"highwater_operator_restore_point_oldest_timestamp_seconds n damaged 1",
 		"highwater_operator_restore_points_behind n RestorePointsOverdue overdue 1",
