@@ -50,7 +50,7 @@ const (
 	// It does not affect readiness.
 	// It tolerates the differences that random placement explains. After a scale-down, it reports
 	// any uneven failover that a rebalance would repair.
-	// It is also False while the measured traffic or the volume of a broker is well above the others.
+	// It is also False while the measured traffic or the volume of a broker is well above the others, and a rebalance would help.
 	ReplicaSetBalanced = "Balanced"
 	// ReplicaSetSecured indicates whether all connections are encrypted and authenticated, and ACLs are enforced. Its
 	// message lists every gap. It does not affect readiness.

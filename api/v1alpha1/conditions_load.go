@@ -13,6 +13,6 @@ const (
 	// Remedy: run kubectl highwater rebalance, or raise spec.rebalance.automatic.maxBytesPerDay.
 	ReasonRebalanceBudgetSpent = "RebalanceBudgetSpent"
 	// ReasonTrafficUnknown: a broker has not reported a whole window of traffic, as after a restart or with an older image.
-	// It is reported only with spec.rebalance.automatic, or if a broker was overloaded before.
+	// It is reported only with spec.rebalance.automatic.
 	ReasonTrafficUnknown = "TrafficUnknown"
 )

@@ -166,9 +166,9 @@ var ConditionTable = append([]ConditionRow{
 	{KindReplicaSet, ReplicaSetSnapshotInstalling, yes, ReasonInstallStalled},
 
 	{KindReplicaSet, ReplicaSetBalanced, yes, ReasonBalanced},
+	{KindReplicaSet, ReplicaSetBalanced, yes, ReasonNoMoveHelps},
 	{KindReplicaSet, ReplicaSetBalanced, no, ReasonImbalanced},
 	{KindReplicaSet, ReplicaSetBalanced, no, ReasonBrokerOverloaded},
-	{KindReplicaSet, ReplicaSetBalanced, no, ReasonNoMoveHelps},
 	{KindReplicaSet, ReplicaSetBalanced, no, ReasonRebalanceBudgetSpent},
 	{KindReplicaSet, ReplicaSetBalanced, unknown, ReasonTrafficUnknown},
 	{KindReplicaSet, ReplicaSetBalanced, unknown, ReasonStarting},

@@ -176,7 +176,7 @@ type RebalanceStatus struct {
 	// +optional
 	Overload *OverloadStatus `json:"overload,omitempty"`
 
-	// trafficUnknown is why there is no current measurement. It is set only with overload or spec.rebalance.automatic.
+	// trafficUnknown is why there is no current measurement. It is set only with spec.rebalance.automatic.
 	// +optional
 	// +kubebuilder:validation:MaxLength=256
 	TrafficUnknown string `json:"trafficUnknown,omitempty"`

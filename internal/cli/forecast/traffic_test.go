@@ -8,8 +8,10 @@ import (
 	"k8s.io/apimachinery/pkg/api/meta"
 	"k8s.io/apimachinery/pkg/api/resource"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
+	"github.com/highwater-io/highwater/controllers/cluster"
 	"github.com/highwater-io/highwater/internal/assignment/traffic"
 	"github.com/highwater-io/highwater/internal/nodeapi"
 )
@@ -73,4 +75,35 @@ func TestAutomaticRebalancesObserveWindowsAndTheBudget(t *testing.T) {
 	expect(nextDay, hwv1alpha1.ReasonTrafficUnknown, 0)
 	f.traffic[2] = nodeapi.Traffic{Complete: true}
 	expect(f.spec(unchanged), hwv1alpha1.ReasonBalanced, 2)
+}
+
+func TestBalancedDoesNotWaitForWhatNoRebalanceChanges(t *testing.T) {
+	for reason, change := range map[string]func(traffic.Reports){
+		hwv1alpha1.ReasonBalanced:    func(r traffic.Reports) { delete(r, 2) },
+		hwv1alpha1.ReasonNoMoveHelps: func(r traffic.Reports) { clear(r[0].Partitions[1:]) },
+	} {
+		f := hotFixture(t)
+		f.apply(f.spec(func(*spec) {}))
+		change(f.traffic)
+		f.apply(f.spec(func(*spec) {}))
+		balanced := meta.FindStatusCondition(f.last.replicaSet().Status.Conditions, hwv1alpha1.ReplicaSetBalanced)
+		f.equal("True "+reason, string(balanced.Status)+" "+balanced.Reason)
+	}
+}
+
+func TestARebalanceFinishesAPartlyRelievedVolume(t *testing.T) {
+	f := hotFixture(t)
+	rs := f.spec(func(s *spec) {
+		s.Rebalance = &hwv1alpha1.RebalanceSpec{Automatic: &hwv1alpha1.AutomaticRebalance{MaxBytesPerDay: resource.MustParse("1Gi")}}
+	})
+	rs.Status.Rebalance = &hwv1alpha1.RebalanceStatus{Overload: &hwv1alpha1.OverloadStatus{Volume: true, Reason: hwv1alpha1.ReasonRebalanceBudgetSpent}}
+	in := f.input([]client.Object{rs})
+	for _, p := range f.traffic[0].Partitions {
+		in.Observed.Sizes[cluster.PartitionRef{Topic: "orders", Index: p.Index}] = 230 << 20 // 67% in total
+	}
+	f.traffic[0] = nodeapi.Traffic{Complete: true}
+	plan, err := Change(t.Context(), in)
+	if err != nil || len(plan.Moves) == 0 {
+		t.Errorf("got %+v, %v; want moves", plan, err)
+	}
 }

@@ -198,7 +198,7 @@ func notes(o *observed) []string {
 	if note := unresponsiveBrokers(o); note != "" {
 		all = append(all, note)
 	}
-	if c := condition(o.rs, hwv1alpha1.ReplicaSetBalanced); c.Status == metav1.ConditionFalse {
+	if c := condition(o.rs, hwv1alpha1.ReplicaSetBalanced); c.Status == metav1.ConditionFalse || c.Reason == hwv1alpha1.ReasonNoMoveHelps {
 		all = append(all, "The brokers are not balanced: "+c.Message)
 	}
 	if note := partitionsWith(o, hwv1alpha1.PartitionCompacted, metav1.ConditionFalse); note != "" {

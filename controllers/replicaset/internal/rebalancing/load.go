@@ -43,7 +43,7 @@ func (o *operation) measure(ctx context.Context) {
 		return
 	}
 	if slices.ContainsFunc(snap.BrokerIDs(), func(id int32) bool { return o.View.Health[id] != gate.Up }) {
-		*m = measurement{}
+		*m = measurement{err: errors.New("traffic is not measured while a broker is down")}
 		return
 	}
 	interval := brokerconfig.TrafficWindowOf(snap.State.Image) / nodeapi.TrafficSamples
@@ -90,10 +90,10 @@ func (o *operation) reportOverload() {
 			m.overload, m.assessed = o.findOverload(), true
 		}
 		status.Overload, status.TrafficUnknown = m.overload, ""
-	case m.err != nil && (o.spec.Automatic != nil || status.Overload != nil):
+	case m.err != nil && o.spec.Automatic != nil:
 		status.TrafficUnknown = m.err.Error()
-	case m.err != nil:
-		status.TrafficUnknown = ""
+	case m.err != nil: // Balanced follows the counts, so a script that waits for it does not wait for a window.
+		status.Overload, status.TrafficUnknown = nil, ""
 	}
 }
 

@@ -34,8 +34,10 @@ func (o *operation) planRelief(ctx context.Context) (activity string) {
 	if !o.mayRelieve() {
 		return ""
 	}
-	snap := o.Snapshot
-	planned, bytes := rebalance.Relieve(o.loadInput(o.unsettled()), o.limits(o.automatic), o.status.Relief != nil)
+	snap, overload := o.Snapshot, o.status.Overload
+	// A budget or a window can interrupt a volume's relief below the trigger, where it is still reported.
+	started := o.status.Relief != nil || overload != nil && overload.Volume && overload.Reason != hwv1alpha1.ReasonNoMoveHelps
+	planned, bytes := rebalance.Relieve(o.loadInput(o.unsettled()), o.limits(o.automatic), started)
 	if len(planned) == 0 {
 		o.memory.measurement.planned = true
 		return ""

@@ -9,7 +9,7 @@ import (
 
 // overloadReason replaces a reason that a later release has stored.
 func overloadReason(o *hwv1alpha1.OverloadStatus) string {
-	if o.Reason == hwv1alpha1.ReasonNoMoveHelps || o.Reason == hwv1alpha1.ReasonRebalanceBudgetSpent {
+	if o.Reason == hwv1alpha1.ReasonRebalanceBudgetSpent {
 		return o.Reason
 	}
 	return hwv1alpha1.ReasonBrokerOverloaded

@@ -310,12 +310,16 @@ func setReady(c *report.Conditions, in Input) {
 func setBalanced(c *report.Conditions, in Input) {
 	const condition = hwv1alpha1.ReplicaSetBalanced
 	load := ptr.Deref(in.Operations.Rebalance, hwv1alpha1.RebalanceStatus{})
+	overloaded := load.Overload != nil && load.TrafficUnknown == ""
+	unmovable := overloaded && load.Overload.Reason == hwv1alpha1.ReasonNoMoveHelps
 	switch {
 	case in.State.Image == nil:
 		if !c.Keep(condition) {
 			c.Set(condition, metav1.ConditionUnknown, hwv1alpha1.ReasonStarting, "the metadata has not been read yet")
 		}
-	case load.Overload != nil && load.TrafficUnknown == "":
+	case unmovable && in.Imbalance == "": // False promises that a rebalance is worthwhile.
+		c.Set(condition, metav1.ConditionTrue, hwv1alpha1.ReasonNoMoveHelps, overloadText(in.RS, load.Overload))
+	case overloaded && !unmovable:
 		message := overloadText(in.RS, load.Overload)
 		if in.Imbalance != "" {
 			message += "; also, " + in.Imbalance
