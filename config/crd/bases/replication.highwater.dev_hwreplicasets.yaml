@@ -4181,8 +4181,8 @@ spec:
                     type: boolean
                   automatic:
                     description: |-
-                      automatic moves leaderships and replicas whenever a broker's load stays 10% above the mean, or its volume is 70%
-                      full and 10% above the mean.
+                      automatic moves leaderships and replicas whenever a broker's load stays 9% above the mean, or its volume is 70%
+                      full and 9% above the mean.
                     properties:
                       inMaintenanceWindows:
                         description: inMaintenanceWindows starts moves only during
@@ -5994,7 +5994,7 @@ spec:
                     type: string
                   trafficUnknown:
                     description: trafficUnknown is why there is no current measurement.
-                      It is set only with overload or spec.rebalance.automatic.
+                      It is set only with spec.rebalance.automatic.
                     maxLength: 256
                     type: string
                 type: object
