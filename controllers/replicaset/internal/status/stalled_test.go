@@ -35,6 +35,10 @@ func TestAnObstacleThatMayPassStallsOnlyAfterItsDelay(t *testing.T) {
 			lost(in)
 			in.State.Reach, in.State.Since, in.Quorum = cluster.NoLeader, in.Now, nil
 		}, report.RetryDelay},
+		"unaccepted route during a pause": {func(in *Input) {
+			in.Notes.ReportPaused("a restart")
+			in.Notes.Report(hwv1alpha1.ReasonRouteNotAccepted, "", "waits")
+		}, report.RetryDelay},
 		"unaccepted route":   {func(in *Input) { in.Notes.Report(hwv1alpha1.ReasonRouteNotAccepted, "", "waits") }, report.RetryDelay},
 		"blocked scale-down": {func(in *Input) { in.Notes.Report(hwv1alpha1.ReasonScaleDownBlocked, "", "factor") }, report.ApplyDelay},
 		"blocked scale-down while volumes grow": {func(in *Input) {
