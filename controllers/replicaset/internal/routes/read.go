@@ -51,23 +51,28 @@ func list(ctx context.Context, api *kube.API, kind hwv1alpha1.ListenerType, name
 }
 
 func (l *listing) read(ctx context.Context, api *kube.API, names []string) error {
+	return forEach(ctx, api.Live, l.kind, func(object *unstructured.Unstructured) {
+		switch {
+		case !specs.IsOwner(api.Owner, object):
+		case slices.Contains(names, object.GetName()):
+			l.wanted[object.GetName()] = object
+		case object.GetDeletionTimestamp() == nil:
+			reference := emptyObject(l.kind)
+			reference.SetNamespace(object.GetNamespace())
+			reference.SetName(object.GetName())
+			reference.SetUID(object.GetUID())
+			l.surplus = append(l.surplus, reference)
+		}
+	}, client.InNamespace(api.Owner.Namespace), client.MatchingLabels{specs.LabelReplicaSet: api.Owner.Name})
+}
+
+func forEach(ctx context.Context, live client.Reader, kind schema.GroupVersionKind, visit func(*unstructured.Unstructured), options ...client.ListOption) error {
 	for next := ""; ; {
 		var page unstructured.UnstructuredList
-		page.SetGroupVersionKind(l.kind)
-		err := api.Live.List(ctx, &page, client.InNamespace(api.Owner.Namespace),
-			client.MatchingLabels{specs.LabelReplicaSet: api.Owner.Name}, client.Limit(pageSize), client.Continue(next))
+		page.SetGroupVersionKind(kind)
+		err := live.List(ctx, &page, append(options, client.Limit(pageSize), client.Continue(next))...)
 		for _, object := range page.Items {
-			switch {
-			case !specs.IsOwner(api.Owner, &object):
-			case slices.Contains(names, object.GetName()):
-				l.wanted[object.GetName()] = &object
-			case object.GetDeletionTimestamp() == nil:
-				reference := emptyObject(l.kind)
-				reference.SetNamespace(object.GetNamespace())
-				reference.SetName(object.GetName())
-				reference.SetUID(object.GetUID())
-				l.surplus = append(l.surplus, reference)
-			}
+			visit(&object)
 		}
 		if next = page.GetContinue(); err != nil || next == "" {
 			return err

@@ -38,6 +38,7 @@ type State struct {
 type Memory struct {
 	// unused has the kinds that need no listing, because the ReplicaSet neither has nor wants a route of theirs.
 	unused map[hwv1alpha1.ListenerType]bool
+	rivals rivals
 	// states is the result for wanted until expires. It is kept only if there was nothing to report or retry.
 	wanted  []Route
 	states  []State
@@ -60,9 +61,11 @@ func Reconcile(ctx context.Context, api *kube.API, m *Memory, wanted []Route) ([
 		return nil, err
 	}
 	gateways := readGateways(ctx, api, wanted)
+	m.rivals.refresh(ctx, api, listings[hwv1alpha1.ListenerTLSRoute].kind, wanted)
 	states := make([]State, len(wanted))
 	for i, r := range wanted {
-		if states[i].Verdict = r.checkHost(wanted[:i]); states[i].Problem != "" {
+		// Writing a route with a contested host could take the clients of the other one.
+		if states[i].Verdict = cmp.Or(r.checkHost(wanted[:i]), m.rivals.byName[r.String()]); states[i].Problem != "" {
 			continue
 		}
 		if states[i], err = r.ensure(ctx, api, listings[r.kind]); err != nil {
@@ -76,7 +79,7 @@ func Reconcile(ctx context.Context, api *kube.API, m *Memory, wanted []Route) ([
 		api.Notes.RecheckAfter(unsettledPoll)
 		return states, nil
 	}
-	*m = Memory{unused: m.unused, wanted: wanted, states: states, expires: api.Now.Add(settledPoll)}
+	m.wanted, m.states, m.expires = wanted, states, api.Now.Add(settledPoll)
 	api.Notes.RecheckAfter(settledPoll)
 	return states, nil
 }

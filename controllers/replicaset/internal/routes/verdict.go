@@ -47,9 +47,8 @@ func (r Route) checkHost(earlier []Route) Verdict {
 	if r.host == "" {
 		return failed("has no host: set advertised.host")
 	}
-	shared := func(p hwv1alpha1.RouteParent) bool { return slices.Contains(r.parents, p) }
 	for _, other := range earlier {
-		if other.host == r.host && slices.ContainsFunc(other.parents, shared) {
+		if other.host == r.host && slices.ContainsFunc(other.parents, r.attachesTo) {
 			return failed("has the same host as %s: give each its own", other)
 		}
 	}
