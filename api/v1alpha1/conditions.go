@@ -304,8 +304,8 @@ const (
 	// ReasonAddressPending: a Service of an external listener has no address yet. The brokers serve their other listeners.
 	// Remedy: check the events of that Service.
 	ReasonAddressPending = "AddressPending"
-	// ReasonRouteNotAccepted: a listener's TLSRoute or Route is missing, or its Gateway or router has not accepted it.
-	// Remedy: correct the CRD, Gateway, parentRefs or host that the message names, and check that the controller runs.
+	// ReasonRouteNotAccepted: a listener's TLSRoute or Route is missing or not accepted, or its host is taken or not in the certificate.
+	// Remedy: correct the CRD, Gateway, parentRefs, host or certificate that the message names, and check that the controller runs.
 	ReasonRouteNotAccepted = "RouteNotAccepted"
 	// ReasonSpecNotApplied: a field of the spec is not in force; the message names the field and the cause.
 	ReasonSpecNotApplied = "SpecNotApplied"

@@ -70,6 +70,9 @@ func (p *planner) listenerFiles(clientsCAs pki.Bundle) listenerFiles {
 			files.required = append(files.required, names.certificate)
 			p.issueListenerCertificates(l, names, files)
 		}
+		if l.Type.Routed() {
+			p.checkRouteHosts(l, names)
+		}
 		if l.OIDC != nil {
 			files.required, files.data[names.oidc] = append(files.required, names.oidc), p.providerFile(l, names)
 		}
@@ -171,4 +174,26 @@ func (f listenerFiles) addTo(data map[string][]byte, h Holder, existing map[stri
 	}
 	maps.Copy(data, f.data)
 	maps.Copy(data, f.own[h.Secret])
+}
+
+// RouteHost is a host at which clients reach a broker on the listener with a port.
+type RouteHost struct {
+	Port, Broker int32
+	Host         string
+}
+
+// checkRouteHosts is only for routed listeners: the clients of others often dial IP addresses and verify no name.
+func (p *planner) checkRouteHosts(l hwv1alpha1.Listener, names listenerFileNames) {
+	for _, h := range p.Holders {
+		pair, _ := names.parse(p.files(h))
+		if pair == nil { // The broker presents its own certificate.
+			pair, _ = pki.ParseKeyPair(p.files(h))
+		}
+		if pair == nil {
+			continue
+		}
+		if missing := pki.MissingHosts(pair.Certificate(), h.listenerHosts[l.Port]); len(missing) > 0 {
+			p.Report.MissingRouteHosts = append(p.Report.MissingRouteHosts, RouteHost{l.Port, h.nodeID(), missing[0]})
+		}
+	}
 }

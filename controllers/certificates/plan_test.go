@@ -207,3 +207,15 @@ func TestThePreviousClientsCAIsTrustedUntilItIsRevoked(t *testing.T) {
 	c.settle(hwv1alpha1.ReasonCertificatesCurrent, "")
 	c.Expect(c.file("logs-0-tls", "client_9096-clients.crt")).To(Equal(c.file("logs-clients-ca", "tls.crt")))
 }
+
+func TestARoutedHostThatASuppliedCertificateLacksIsReported(t *testing.T) {
+	c, listeners := newFixture(t), []hwv1alpha1.Listener{{Name: "own", Port: 9096, TLS: true, Certificate: &hwv1alpha1.SecretReference{Name: "server"}}}
+	c.ReplicaSet.Spec.Listeners = &listeners
+	c.settle(hwv1alpha1.ReasonCertificateUnavailable, "does not exist")
+	c.supply("server", c.newCA(), c.Holders[2].request)
+	c.settle(hwv1alpha1.ReasonCertificatesCurrent, "")
+	c.Holders[2].listenerHosts[9096] = []string{c.Holders[2].request.Hosts[0], "zero.example"}
+	c.Expect(Next(c.Input).Report.MissingRouteHosts).To(BeEmpty())
+	listeners[0].Type = hwv1alpha1.ListenerRoute
+	c.Expect(Next(c.Input).Report.MissingRouteHosts).To(ConsistOf(RouteHost{9096, 0, "zero.example"}))
+}

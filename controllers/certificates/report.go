@@ -39,6 +39,8 @@ type Report struct {
 	Lagging []int32
 	// Problems need an administrator.
 	Problems []string
+	// MissingRouteHosts has a host for each broker and routed listener whose stored certificate lacks one.
+	MissingRouteHosts []RouteHost
 
 	now         time.Time
 	clientTrust pki.Bundle

@@ -118,6 +118,8 @@ func (r *Reconciler) prepare(ctx context.Context, api *kube.API, past *history) 
 			return none, err
 		}
 	}
+	routeProblems.Report(api.Notes, snap, addresses, security.Certificates)
+	snap.Unrouted = routeProblems.Unrouted(snap, addresses)
 	p := prepared{
 		Input:   status.Input{Snapshot: snap, Addresses: addresses, Routes: routeProblems, TLS: security, Hibernating: hibernating},
 		missing: missing, access: plan,

@@ -27,7 +27,7 @@ const (
 type Node struct {
 	Pod    types.UID
 	Health Health
-	// Gated means that the node is Down only for clients: it replicates, but awaits a readiness gate or its OIDC keys.
+	// Gated means that the node is Down only for clients: it replicates, but awaits a readiness gate, its route or its OIDC keys.
 	Gated bool
 	// VolumeDeleted means that the node's data does not outlive its pod.
 	VolumeDeleted bool

@@ -56,3 +56,13 @@ func TestAGateThatIsFalseOnAllBrokersCanBeReverted(t *testing.T) {
 	fixture.Commit(&snap, &metadata.BrokerRegistrationChangeRecord{BrokerID: 1, BrokerEpoch: 1, Fenced: metadata.Fence})
 	g.Expect(NewView(snap, voters.Step{}).Stop(0).Allowed()).To(BeFalse(), "a fenced broker is not only gated")
 }
+
+func TestABrokerWithoutARouteIsDownForClients(t *testing.T) {
+	g, snap := NewWithT(t), fixture.Healthy()
+	snap.Unrouted = map[int32]bool{1: true}
+	view := NewView(snap, voters.Step{})
+	g.Expect(view.Available(1)).To(BeFalse())
+	g.Expect(Records{}.Awaited(view, 1)).To(Equal("a working route to broker 1"))
+	g.Expect(view.Stop(0).Allowed()).To(BeFalse())
+	g.Expect(view.Stop(1).Allowed()).To(BeTrue())
+}

@@ -124,6 +124,8 @@ func (r Records) Awaited(view View, id int32) string {
 		return "pod " + name + " to terminate"
 	case view.Health[id] != gate.Up && observed.UnmetGate(pod) != "":
 		return "readiness gate " + observed.UnmetGate(pod) + " of pod " + name
+	case view.Gated(ident.NodeID(id)) && snap.Unrouted[id]:
+		return fmt.Sprintf("a working route to broker %d", id)
 	case view.Gated(ident.NodeID(id)):
 		return fmt.Sprintf("broker %d to report that it accepts OIDC tokens on port %d", id, view.awaitingKeys[id])
 	case view.Health[id] != gate.Up:

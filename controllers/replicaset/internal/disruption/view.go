@@ -42,7 +42,7 @@ func NewView(snap observed.Snapshot, step voters.Step) View {
 			node.PodReady = true
 			gated[node.ID] = healthOf(snap.Pods[node.ID], node, snap.Now) == gate.Up
 		}
-		if health[node.ID] == gate.Up && awaitingKeys[node.ID] != 0 {
+		if health[node.ID] == gate.Up && (awaitingKeys[node.ID] != 0 || snap.Unrouted[node.ID]) {
 			health[node.ID], gated[node.ID] = gate.Down, true
 		}
 	}

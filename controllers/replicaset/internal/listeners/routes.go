@@ -9,6 +9,8 @@ import (
 	"slices"
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
+	"github.com/highwater-io/highwater/controllers/certificates"
+	"github.com/highwater-io/highwater/controllers/replicaset/internal/findings"
 	"github.com/highwater-io/highwater/controllers/replicaset/internal/kube"
 	"github.com/highwater-io/highwater/controllers/replicaset/internal/observed"
 	"github.com/highwater-io/highwater/controllers/replicaset/internal/routes"
@@ -16,8 +18,8 @@ import (
 	"github.com/highwater-io/highwater/controllers/specs"
 )
 
-// RouteProblems describes, by listener port, the first route that carries no traffic.
-type RouteProblems map[int32]string
+// RouteProblems describes the routes that clients cannot use.
+type RouteProblems map[endpoint]routes.Verdict
 
 // ReconcileRoutes maintains the routes to the Services in assigned, and adds the hosts that OpenShift generates to it.
 // A broker advertises its host whatever the route's status, so that a wrong status disconnects no client.
@@ -34,22 +36,64 @@ func ReconcileRoutes(ctx context.Context, api *kube.API, memory *routes.Memory, 
 	problems := RouteProblems{}
 	for i, route := range wanted {
 		state := states[i]
-		if state.Problem != "" && problems[route.Port] == "" {
-			problems[route.Port] = fmt.Sprintf("%s %.900s", route, state.Problem)
-			if !state.Undecided {
-				api.Notes.Emit(routeWarning(provided.RS, problems[route.Port]))
-			}
+		if state.Problem != "" {
+			state.Problem = fmt.Sprintf("%s %.900s", route, state.Problem)
+			problems[endpoint{route.Port, route.ID}] = state.Verdict
 		}
 		if e, managed := assigned[endpoint{route.Port, route.ID}]; managed {
 			e.host = cmp.Or(state.Host, e.host)
-			e.withheld = problems[route.Port] != "" && previousListener(provided.RS, route.Port).Bootstrap == ""
 			assigned[endpoint{route.Port, route.ID}] = e
 		}
 	}
-	for _, port := range slices.Sorted(maps.Keys(problems)) {
-		api.Notes.Report(hwv1alpha1.ReasonRouteNotAccepted, "", "%s", problems[port])
-	}
 	return problems, nil
+}
+
+// Report adds the hosts that the brokers' certificates lack, reports each listener's first problem, and withholds a new
+// bootstrap address of such a listener.
+func (p RouteProblems) Report(notes *findings.Log, snap observed.Snapshot, assigned Addresses, issued *certificates.Report) {
+	if p == nil {
+		return
+	}
+	if issued != nil {
+		for _, m := range issued.MissingRouteHosts {
+			p[endpoint{m.Port, m.Broker}] = cmp.Or(p[endpoint{m.Port, m.Broker}], routes.Verdict{Problem: fmt.Sprintf(
+				"the certificate of broker %d on port %d lacks the host %s: supply one that has it", m.Broker, m.Port, m.Host)})
+		}
+	}
+	first := p.byPort()
+	for _, port := range slices.Sorted(maps.Keys(first)) {
+		notes.Report(hwv1alpha1.ReasonRouteNotAccepted, "", "%s", first[port].Problem)
+		if !first[port].Undecided {
+			notes.Emit(routeWarning(snap.RS, first[port].Problem))
+		}
+		if e, managed := assigned[endpoint{port, specs.Bootstrap}]; managed {
+			e.withheld = previousListener(snap.RS, port).Bootstrap == ""
+			assigned[endpoint{port, specs.Bootstrap}] = e
+		}
+	}
+}
+
+// byPort returns each listener's first problem.
+func (p RouteProblems) byPort() map[int32]routes.Verdict {
+	first := map[int32]routes.Verdict{}
+	for _, e := range slices.SortedFunc(maps.Keys(p), func(a, b endpoint) int { return cmp.Compare(a.id, b.id) }) {
+		first[e.port] = cmp.Or(first[e.port], p[e])
+	}
+	return first
+}
+
+// Unrouted returns the value for Snapshot.Unrouted. It ignores a listener whose clients have nothing to lose, because it is
+// not published or reaches no broker, and a route that awaits a restart, which may be the remedy.
+func (p RouteProblems) Unrouted(snap observed.Snapshot, assigned Addresses) map[int32]bool {
+	unrouted, brokers := map[int32]bool{}, snap.BrokerIDs()
+	for e := range p {
+		works := func(id int32) bool { return p[endpoint{e.port, id}].Problem == "" }
+		if _, managed := assigned[e]; managed && e.id != specs.Bootstrap &&
+			previousListener(snap.RS, e.port).Bootstrap != "" && slices.ContainsFunc(brokers, works) {
+			unrouted[e.id] = true
+		}
+	}
+	return unrouted
 }
 
 // wantedRoutes returns a route for each Service of a routed listener, with the bootstrap route after those of the brokers.
@@ -91,9 +135,10 @@ func publishedHost(snap observed.Snapshot, e endpoint) string {
 
 // AddTo records the problems in the listeners' statuses.
 func (p RouteProblems) AddTo(statuses []hwv1alpha1.ListenerStatus) {
+	first := p.byPort()
 	for i := range statuses {
 		s := &statuses[i]
-		s.RouteProblem = p[s.Port]
+		s.RouteProblem = first[s.Port].Problem
 		if s.RouteProblem != "" && s.State == hwv1alpha1.ListenerReady {
 			s.State = hwv1alpha1.ListenerPending
 		}

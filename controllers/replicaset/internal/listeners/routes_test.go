@@ -11,6 +11,7 @@ import (
 	"k8s.io/apimachinery/pkg/runtime/schema"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
+	"github.com/highwater-io/highwater/controllers/certificates"
 	"github.com/highwater-io/highwater/controllers/replicaset/internal/findings"
 	"github.com/highwater-io/highwater/controllers/replicaset/internal/kube"
 	"github.com/highwater-io/highwater/controllers/replicaset/internal/routes"
@@ -43,6 +44,7 @@ func TestARouteProblemAffectsReadinessOnceTheListenerIsPublished(t *testing.T) {
 		api := &kube.API{Live: forbiddenReader{}, Owner: snap.RS, Notes: &findings.Log{}}
 		problems, err := ReconcileRoutes(t.Context(), api, &routes.Memory{}, snap, assigned)
 		g.Expect(err).NotTo(HaveOccurred())
+		problems.Report(api.Notes, snap, assigned, nil)
 		statuses := Statuses(snap, assigned)
 		problems.AddTo(statuses)
 		g.Expect(statuses[0].State).To(BeEquivalentTo("Pending"))
@@ -50,4 +52,22 @@ func TestARouteProblemAffectsReadinessOnceTheListenerIsPublished(t *testing.T) {
 	}
 	g.Expect(unreachable(false)).To(BeEmpty())
 	g.Expect(unreachable(true)).To(ConsistOf(ContainSubstring("forbidden")))
+}
+
+func TestABrokerWhoseCertificateLacksItsHostIsUnroutedWhileAnotherWorks(t *testing.T) {
+	g, snap, problems := NewWithT(t), snapshotWith(t, routed, routed, routed), RouteProblems{}
+	assigned := Addresses{{9097, 0}: {port: 443}, {9097, 1}: {port: 443}, {9097, specs.Bootstrap}: {host: "all", port: 443}}
+	published := Statuses(snap, assigned)
+	problems.Report(&findings.Log{}, snap, assigned, &certificates.Report{MissingRouteHosts: []certificates.RouteHost{{Port: 9097, Broker: 1, Host: "one"}}})
+	g.Expect(Statuses(snap, assigned)[0].Bootstrap).To(BeEmpty())
+	g.Expect(problems.Unrouted(snap, assigned)).To(BeEmpty())
+
+	snap.RS.Status.Listeners = published
+	problems.AddTo(published)
+	g.Expect(UnreachableLeaders(snap, published)).To(ConsistOf(ContainSubstring("lacks the host one")))
+	g.Expect(problems.Unrouted(snap, assigned)).To(Equal(map[int32]bool{1: true}))
+	for _, id := range snap.BrokerIDs() {
+		problems[endpoint{9097, id}] = routes.Verdict{Problem: "rejected"}
+	}
+	g.Expect(problems.Unrouted(snap, assigned)).To(BeEmpty())
 }

@@ -42,6 +42,8 @@ type Snapshot struct {
 	Pinned map[TopicIndex]*hwv1alpha1.Partition
 	// Retired has the nodes whose PVCs the operator is known to have deleted for a planned replacement.
 	Retired map[int32]bool
+	// Unrouted has the brokers that the clients of a routed listener cannot use, although they can use others.
+	Unrouted map[int32]bool
 
 	Volumes
 	Cluster
