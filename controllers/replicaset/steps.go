@@ -121,7 +121,7 @@ func (r *Reconciler) prepare(ctx context.Context, api *kube.API, past *history) 
 	routeProblems.Report(api.Notes, snap, addresses, security.Certificates)
 	snap.Unrouted = routeProblems.Unrouted(snap, addresses)
 	p := prepared{
-		Input:   status.Input{Snapshot: snap, Addresses: addresses, Routes: routeProblems, TLS: security, Hibernating: hibernating},
+		Input:   status.Input{Snapshot: snap, Addresses: addresses, Routes: routeProblems, HeldRoutes: plan.HeldRoutes, TLS: security, Hibernating: hibernating},
 		missing: missing, access: plan,
 	}
 	if !hibernating {

@@ -19,6 +19,8 @@ import (
 type Plan struct {
 	// Window is the maintenance window that restarts must observe.
 	Window maintenance.Window
+	// HeldRoutes has the ports of the listeners that keep their earlier addresses.
+	HeldRoutes []int32
 	// listeners and authorization replace those of the spec unless they are nil. stage is that of a pod that has them.
 	listeners     []hwv1alpha1.Listener
 	authorization *authorization
@@ -72,6 +74,9 @@ func Decide(notes *findings.Log, snap observed.Snapshot) Plan {
 			p.listeners, p.stage = served, specs.StageOf(pod)
 			p.report(notes, snap, "the restart of nodes "+findings.ListIDs(snap.BrokerIDs())+" for spec.listeners")
 		}
+	}
+	if len(brokers) > 0 {
+		p.holdRoutes(notes, snap)
 	}
 	if pod := model(notes, snap, brokers, sameAuthorization); pod != nil && agree(nodes, sameAuthorization) {
 		running, wanted := authorizationOf(pod), specs.Authorization(snap.RS)

@@ -149,3 +149,33 @@ func TestEditedPodMetadataDoesNotChangeWhatIsHeld(t *testing.T) {
 		}
 	}
 }
+
+func TestAWorkingListenerKeepsItsRoutesWhileRestartsWait(t *testing.T) {
+	g := NewWithT(t)
+	const routed = "tls: {}, listeners: [{name: a, port: 9097, tls: true, type: TLSRoute, parentRefs: [{name: edge}], advertised: {host: 'old-{nodeId}'}}]"
+	for _, c := range []struct {
+		from, to, wait string
+		state          hwv1alpha1.ListenerState
+		held           bool
+	}{
+		{"old", "new", closed, hwv1alpha1.ListenerReady, true},
+		{"edge", "other", "paused: true", hwv1alpha1.ListenerReady, true},
+		{"old", "new", "", hwv1alpha1.ListenerChanging, false},
+		{"old", "repaired", closed, hwv1alpha1.ListenerPending, false},
+		{"edge", "edge}, {name: further", closed, hwv1alpha1.ListenerReady, false},
+	} {
+		snap, before := changing(g, strings.Replace(routed, c.from, c.to, 1)+", "+c.wait, routed, routed), changing(g, routed, routed, routed)
+		snap.RS.Status.Listeners = before.RS.Status.Listeners
+		snap.RS.Status.Listeners[0].State = c.state
+		want := snap.RS.Spec.Listeners
+		if c.held {
+			want = before.RS.Spec.Listeners
+		}
+		for range 2 { // The second reconciliation has only the status of the first.
+			plan, statuses := Decide(&findings.Log{}, snap), listeners.Statuses(snap, nil)
+			g.Expect(plan.Provided(snap).RS.Spec.Listeners).To(Equal(want), "%+v", c)
+			listeners.MarkHeld(snap.RS, statuses, plan.HeldRoutes)
+			snap.RS.Status.Listeners = statuses
+		}
+	}
+}

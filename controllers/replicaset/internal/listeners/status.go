@@ -94,6 +94,16 @@ func outdatedStatus(rs *hwv1alpha1.ReplicaSet, served specs.ServedListener, stat
 	return s
 }
 
+// MarkHeld makes the statuses of ports keep the earlier settings, which have no other record.
+func MarkHeld(rs *hwv1alpha1.ReplicaSet, statuses []hwv1alpha1.ListenerStatus, ports []int32) {
+	for i := range statuses {
+		if s := &statuses[i]; slices.Contains(ports, s.Port) {
+			previous := previousListener(rs, s.Port)
+			s.State, s.Type, s.Applied = hwv1alpha1.ListenerChanging, previous.Type, previous.Applied
+		}
+	}
+}
+
 // previousListener returns the stored status of a port, which is zero for a new listener.
 func previousListener(rs *hwv1alpha1.ReplicaSet, port int32) hwv1alpha1.ListenerStatus {
 	for _, s := range rs.Status.Listeners {

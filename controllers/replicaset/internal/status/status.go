@@ -30,10 +30,12 @@ type Input struct {
 	Notes     findings.Log
 	Addresses listeners.Addresses
 	Routes    listeners.RouteProblems
-	TLS       tls.State
-	Tiering   tiering.Result
-	Growth    volumes.Growth
-	Voters    voters.Step
+	// HeldRoutes is that of access.Plan.
+	HeldRoutes []int32
+	TLS        tls.State
+	Tiering    tiering.Result
+	Growth     volumes.Growth
+	Voters     voters.Step
 	// Hibernating is true while spec.hibernate is in force.
 	Hibernating bool
 	// Outdated lists the nodes whose pods do not match the spec.
@@ -85,6 +87,7 @@ func Compute(in Input) hwv1alpha1.ReplicaSetStatus {
 		Rebalance:          in.Operations.Rebalance,
 		Volumes:            volumes.Status(in.Snapshot),
 	}
+	listeners.MarkHeld(in.RS, next.Listeners, in.HeldRoutes)
 	in.Routes.AddTo(next.Listeners)
 	if !in.ClusterID.IsZero() {
 		next.ClusterID = in.ClusterID.String()
