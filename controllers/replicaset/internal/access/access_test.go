@@ -3,9 +3,11 @@ package access
 import (
 	"strings"
 	"testing"
+	"time"
 
 	. "github.com/onsi/gomega"
 	corev1 "k8s.io/api/core/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"sigs.k8s.io/yaml"
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
@@ -176,6 +178,22 @@ func TestAWorkingListenerKeepsItsRoutesWhileRestartsWait(t *testing.T) {
 			g.Expect(plan.Provided(snap).RS.Spec.Listeners).To(Equal(want), "%+v", c)
 			listeners.MarkHeld(snap.RS, statuses, plan.HeldRoutes)
 			snap.RS.Status.Listeners = statuses
+		}
+	}
+}
+
+func TestOnlyALastingProblemReleasesAChangeOfRoutes(t *testing.T) {
+	g := NewWithT(t)
+	snap := changing(g, plain, plain, plain)
+	for age, want := range map[time.Duration]bool{time.Minute: false, 2 * time.Minute: true} {
+		snap.RS.Status.Conditions = []metav1.Condition{{
+			Type: hwv1alpha1.ReplicaSetReady, Status: metav1.ConditionFalse, LastTransitionTime: metav1.NewTime(snap.Now.Add(-age)),
+		}}
+		for _, state := range []hwv1alpha1.ListenerState{hwv1alpha1.ListenerPending, hwv1alpha1.ListenerChanging} {
+			s := hwv1alpha1.ListenerStatus{State: state, Bootstrap: "old:443"}
+			g.Expect(needsRepair(snap, s)).To(BeFalse())
+			s.RouteProblem = "its Gateway does not exist"
+			g.Expect(needsRepair(snap, s)).To(Equal(want), "%s for %v", state, age)
 		}
 	}
 }

@@ -3,23 +3,24 @@ package access
 import (
 	"slices"
 
+	"k8s.io/apimachinery/pkg/api/meta"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
 	"github.com/highwater-io/highwater/controllers/replicaset/internal/findings"
 	"github.com/highwater-io/highwater/controllers/replicaset/internal/observed"
+	"github.com/highwater-io/highwater/controllers/report"
 	"github.com/highwater-io/highwater/controllers/specs"
 )
 
 // holdRoutes keeps each working listener whose routes the spec moves. That needs no restart, but cuts off its clients.
-// A listener that is held stays so during a route's problem, since every new broker has a brief one.
 func (p *Plan) holdRoutes(notes *findings.Log, snap observed.Snapshot) {
 	all := p.listeners
 	if all == nil {
 		all = slices.Clone(specs.Listeners(snap.RS))
 	}
 	for _, applied := range snap.RS.Status.AppliedListeners() {
-		works := func(s hwv1alpha1.ListenerStatus) bool {
-			return s.Port == applied.Port && s.State != hwv1alpha1.ListenerPending
-		}
+		works := func(s hwv1alpha1.ListenerStatus) bool { return s.Port == applied.Port && !needsRepair(snap, s) }
 		i := slices.IndexFunc(all, func(l hwv1alpha1.Listener) bool { return specs.Served(l).Equal(specs.Served(applied)) })
 		if i >= 0 && slices.ContainsFunc(snap.RS.Status.Listeners, works) && movesRoutes(snap, applied, all[i]) {
 			p.report(notes, snap, "the change of the addresses of listener "+all[i].Name)
@@ -27,6 +28,16 @@ func (p *Plan) holdRoutes(notes *findings.Log, snap observed.Snapshot) {
 			p.listeners, p.HeldRoutes = all, append(p.HeldRoutes, applied.Port)
 		}
 	}
+}
+
+// needsRepair reports whether a listener has never worked, or has a lasting problem. Every new broker causes a brief one.
+func needsRepair(snap observed.Snapshot, s hwv1alpha1.ListenerStatus) bool {
+	if s.State == hwv1alpha1.ListenerPending && s.Bootstrap == "" {
+		return true
+	}
+	ready := meta.FindStatusCondition(snap.RS.Status.Conditions, hwv1alpha1.ReplicaSetReady)
+	return s.RouteProblem != "" && ready != nil && ready.Status == metav1.ConditionFalse &&
+		snap.Now.Sub(ready.LastTransitionTime.Time) >= report.RetryDelay
 }
 
 // movesRoutes is false for a further Gateway, and for the host of a new broker.

@@ -179,8 +179,9 @@ func (o *operation) retire(ctx context.Context, id int32) (activity string, err 
 	}
 	verdict := o.View.Stop(broker)
 	if observed.IsLive(pod) {
+		running := o.View.Health[id] == gate.Up || snap.Unrouted[id] && o.View.Gated(broker)
 		switch {
-		case o.View.Health[id] == gate.Up && !snap.Book.Emptied(broker, o.memory.firstEmpty(id, snap.State.Image)):
+		case running && !snap.Book.Emptied(broker, o.memory.firstEmpty(id, snap.State.Image)):
 			return "waiting for it to delete its replica data", nil
 		case !verdict.Allowed():
 			return verdict.Obstacle(), nil
