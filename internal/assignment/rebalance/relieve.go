@@ -28,18 +28,21 @@ type Limits struct {
 	BytesPerSecond int64
 }
 
+// Started has the kinds of relief that continue down to their target, although they no longer exceed their trigger.
+type Started struct{ Volumes, Loads bool }
+
 // Relieve returns the next moves that take bytes off the fullest volumes or load off the busiest brokers, and the bytes
-// that they copy. The caller completes all of them and calls it again with started, until it returns none.
-func Relieve(c Cluster, limits Limits, started bool) (moves []Move, bytes int64) {
+// that they copy. The caller completes all of them and calls it again with both kinds started, until it returns none.
+func Relieve(c Cluster, limits Limits, started Started) (moves []Move, bytes int64) {
 	m := newSortedModel(c)
 	volumes, loads := m.newGauge(true), m.newGauge(false)
 	sharedGuard := sync.OnceValue(func() *guard { return newGuard(m, limits.BytesPerSecond) })
 	for _, stage := range []struct {
-		gauge  *gauge
-		copies bool
-	}{{volumes, true}, {loads, false}, {loads, true}} {
+		gauge           *gauge
+		copies, started bool
+	}{{volumes, true, started.Volumes}, {loads, false, started.Loads}, {loads, true, started.Loads}} {
 		givers := stage.gauge.above(targetPercent)
-		if !started {
+		if !stage.started {
 			givers = stage.gauge.staysAbove(startPercent)
 		}
 		if len(givers) == 0 {

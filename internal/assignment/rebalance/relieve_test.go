@@ -46,7 +46,7 @@ func TestReliefObservesItsLimits(t *testing.T) {
 		if c.edit != nil {
 			c.edit(&c.Cluster)
 		}
-		moves, bytes := Relieve(c.Cluster, c.limits, false)
+		moves, bytes := Relieve(c.Cluster, c.limits, Started{})
 		if len(moves) != c.moves || bytes != c.bytes {
 			t.Errorf("%s: %v copy %d bytes, want %d moves and %d bytes", name, moves, bytes, c.moves, c.bytes)
 		}
@@ -62,7 +62,7 @@ func TestReliefEndsAndKeepsRacks(t *testing.T) {
 		}
 		FindOverload(c, 0, nil)
 		for range 200 {
-			moves, _ := Relieve(c, noLimits, true)
+			moves, _ := Relieve(c, noLimits, Started{true, true})
 			if len(moves) == 0 {
 				return
 			}

@@ -77,7 +77,7 @@ func (w *world) run(intervals int) int {
 	for range intervals {
 		w.measure()
 		for started := false; ; started = true {
-			moves, bytes := Relieve(w.Cluster, Limits{Copies: max(8, len(w.Brokers)/2), Bytes: math.MaxInt64}, started)
+			moves, bytes := Relieve(w.Cluster, Limits{Copies: max(8, len(w.Brokers)/2), Bytes: math.MaxInt64}, Started{started, started})
 			if len(moves) == 0 {
 				break
 			}
@@ -192,7 +192,7 @@ func BenchmarkRelieve(b *testing.B) {
 	}
 	w.settle()
 	for b.Loop() {
-		if moves, _ := Relieve(w.Cluster, noLimits, false); len(moves) == 0 || FindOverload(w.Cluster, 0, nil) == nil {
+		if moves, _ := Relieve(w.Cluster, noLimits, Started{}); len(moves) == 0 || FindOverload(w.Cluster, 0, nil) == nil {
 			b.Fatal("no overload")
 		}
 	}

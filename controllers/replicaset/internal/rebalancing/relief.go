@@ -35,8 +35,9 @@ func (o *operation) planRelief(ctx context.Context) (activity string) {
 		return ""
 	}
 	snap, overload := o.Snapshot, o.status.Overload
+	started := rebalance.Started{Loads: o.status.Relief != nil}
 	// A budget or a window can interrupt a volume's relief below the trigger, where it is still reported.
-	started := o.status.Relief != nil || overload != nil && overload.Volume && overload.Reason != hwv1alpha1.ReasonNoMoveHelps
+	started.Volumes = started.Loads || overload != nil && overload.Volume && overload.Reason != hwv1alpha1.ReasonNoMoveHelps
 	planned, bytes := rebalance.Relieve(o.loadInput(o.unsettled()), o.limits(o.automatic), started)
 	if len(planned) == 0 {
 		o.memory.measurement.planned = true
