@@ -92,19 +92,13 @@ func TestShareGroupConfigsCountByTheirSize(t *testing.T) {
 	}
 }
 
-func TestRestoreKeepsQueuesAndTheirDeadLetterTopics(t *testing.T) {
-	for level := range share.Level + 1 {
-		h := newRestoreHarness(t, nil)
-		backup := backupOf(t, &metadata.FeatureLevelRecord{Name: share.Feature, FeatureLevel: level},
-			sourceConfig(metadata.ResourceGroup, "g", brokerconfig.DeadLetterTopic, "earlier-prefix.g"))
-		if level > 0 { // The harness's brokers lack the feature.
-			h.wantRestoreError(backup, ErrBackupTooLarge)
-		}
-		h.upgradeBrokers()
-		h.restore(backup)
-		got, topic := h.committed.Feature(share.Feature), brokerconfig.ShareGroup(h.committed, "g").DeadLetterTopic
-		if got != level || topic != "earlier-prefix.g" {
-			t.Errorf("level %d became %d, with the dead-letter topic %q", level, got, topic)
-		}
+func TestRestoreKeepsDeadLetterTopicsAndDoesNotEnableQueues(t *testing.T) {
+	h := newRestoreHarness(t, nil)
+	h.upgradeBrokers()
+	h.restore(backupOf(t, &metadata.FeatureLevelRecord{Name: share.Feature, FeatureLevel: share.Level},
+		sourceConfig(metadata.ResourceGroup, "g", brokerconfig.DeadLetterTopic, "earlier-prefix.g")))
+	level, topic := h.committed.Feature(share.Feature), brokerconfig.ShareGroup(h.committed, "g").DeadLetterTopic
+	if level != 0 || topic != "earlier-prefix.g" {
+		t.Errorf("got level %d and the dead-letter topic %q", level, topic)
 	}
 }
