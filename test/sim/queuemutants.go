@@ -34,8 +34,8 @@ var queueMutants = []overlay{
 	{
 		name: "state-acked-early", mistake: "a state write succeeds before its record is committed", within: 100,
 		file: "pkg/group/shard_share.go",
-		from: "g.offsetsWritten, reply, resp)\n}\n\nfunc (g *group) shareState",
-		to:   "0, reply, resp)\n}\n\nfunc (g *group) shareState",
+		from: "g.offsetsWritten, reply, resp)\n}\n\n// ShareReminders",
+		to:   "0, reply, resp)\n}\n\n// ShareReminders",
 	},
 	{
 		name: "reset-unnoticed", mistake: "a leader does not check for a reset when a member attaches", within: 200,
