@@ -7,6 +7,7 @@ import (
 	"io"
 	"net/http"
 	"net/url"
+	"sync"
 	"time"
 
 	"github.com/highwater-io/highwater/pkg/ident"
@@ -44,6 +45,38 @@ func (l *live) requestJSON(ctx context.Context, method string, target url.URL, b
 		return fmt.Errorf("decode the response of %s: %w", target.String(), err)
 	}
 	return nil
+}
+
+// maxViewBytes limits a response with all replicas of a broker. A replica takes at most about 1.5 KiB.
+const maxViewBytes = 128 << 20
+
+// getFromBrokers reads a route concurrently. It omits the brokers that fail or do not respond within AdminTimeout.
+func getFromBrokers[T any](ctx context.Context, l *live, brokers []int32, path string) map[ident.NodeID]T {
+	ctx, cancel := context.WithTimeout(ctx, AdminTimeout)
+	defer cancel()
+	responses := map[ident.NodeID]T{}
+	var mu sync.Mutex
+	var requests sync.WaitGroup
+	for _, id := range brokers {
+		l.mu.Lock()
+		node := l.tellers[ident.NodeID(id)]
+		l.mu.Unlock()
+		if node == nil {
+			continue
+		}
+		requests.Go(func() {
+			var response T
+			if err := l.getJSON(ctx, url.URL{Host: node.address, Path: path}, maxViewBytes, &response); err != nil {
+				l.log.V(1).Info("failed to query a broker", "address", node.address, "path", path, "error", err.Error())
+				return
+			}
+			mu.Lock()
+			defer mu.Unlock()
+			responses[ident.NodeID(id)] = response
+		})
+	}
+	requests.Wait()
+	return responses
 }
 
 // every calls f once per interval, until ctx ends.

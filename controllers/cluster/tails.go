@@ -2,17 +2,14 @@ package cluster
 
 import (
 	"context"
-	"net/url"
-	"sync"
+	"maps"
+	"slices"
 
 	"github.com/highwater-io/highwater/internal/nodeapi"
 	"github.com/highwater-io/highwater/internal/operator/apiview"
 	"github.com/highwater-io/highwater/pkg/ident"
 	"github.com/highwater-io/highwater/pkg/metadata"
 )
-
-// maxViewBytes limits a response with all replicas of a broker. A replica takes at most about 1.5 KiB.
-const maxViewBytes = 128 << 20
 
 // Tails measures tiered partitions. A Connection may implement it.
 type Tails interface {
@@ -26,26 +23,8 @@ func (l *live) TailBytes(ctx context.Context) map[PartitionRef]int64 {
 	if image == nil {
 		return nil
 	}
-	ctx, cancel := context.WithTimeout(ctx, AdminTimeout)
-	defer cancel()
-	leaders := TieredLeaders(image)
-	views := make([]nodeapi.Broker, len(leaders))
-	var requests sync.WaitGroup
-	for i, id := range leaders {
-		l.mu.Lock()
-		node := l.tellers[ident.NodeID(id)]
-		l.mu.Unlock()
-		if node == nil {
-			continue
-		}
-		requests.Go(func() {
-			if err := l.getJSON(ctx, url.URL{Host: node.address, Path: nodeapi.ReplicasPath}, maxViewBytes, &views[i]); err != nil {
-				l.log.V(1).Info("failed to read the tails of tiered partitions", "address", node.address, "error", err.Error())
-			}
-		})
-	}
-	requests.Wait()
-	return TailsOf(image, views)
+	views := getFromBrokers[nodeapi.Broker](ctx, l, TieredLeaders(image), nodeapi.ReplicasPath)
+	return TailsOf(image, slices.Collect(maps.Values(views)))
 }
 
 // TieredLeaders returns the brokers that lead a partition of a tiered topic.
