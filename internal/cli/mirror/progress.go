@@ -57,6 +57,9 @@ func (m *subject) report() Report {
 		if t.Problem != nil {
 			report.Problems = append(report.Problems, fmt.Sprintf("%s: %s: %s", t.Name, t.Problem.Reason, t.Problem.Message))
 		}
+		for _, problem := range t.OtherStopped() {
+			report.Problems = append(report.Problems, fmt.Sprintf("%s: %s: %s", t.Name, problem.Reason, problem.Message))
+		}
 		if !t.Linked() {
 			continue
 		}

@@ -1,6 +1,7 @@
 package mirrorplan
 
 import (
+	"fmt"
 	"slices"
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
@@ -28,6 +29,9 @@ func (in Input) advance(t *Topic) {
 	}
 	if t.holes == unlistedHoles {
 		t.Problem = Worse(t.Problem, nodeapi.Problemf(hwv1alpha1.ReasonRecordsMissing, unlistedProblem))
+	}
+	if others := len(t.OtherStopped()); others > 0 {
+		t.Problem.Message += fmt.Sprintf("; a resync also discards records in %d more of the topic's partitions, which kubectl highwater mirror lists", others)
 	}
 	if t.Problem != nil && t.needsResync() && in.requestsResync(*t) && !in.Consents(*t, in.Now) {
 		t.Problem.Message += "; spec.resync.requestedAt is more than an hour from the current time in UTC, so it does not apply"
@@ -107,6 +111,21 @@ func (in Input) canResync(t *Topic) bool {
 // needsResync reports whether a partition has a problem that spec.resync resolves.
 func (t *Topic) needsResync() bool {
 	return t.reports(discardable...) || slices.ContainsFunc(t.Progress, lacksHead) || t.holes == unlistedHoles
+}
+
+// OtherStopped returns the problems of the partitions in which a resync discards records, except for t.Problem. The
+// consent covers the whole topic, so the user must see all of them first.
+func (t *Topic) OtherStopped() (problems []*nodeapi.MirrorProblem) {
+	if t.Problem == nil {
+		return nil
+	}
+	for index, p := range t.Progress {
+		shown := t.Problem.Partition != nil && int(*t.Problem.Partition) == index
+		if !shown && p != nil && p.Problem != nil && slices.Contains(discardable, p.Problem.Reason) {
+			problems = append(problems, nodeapi.Problemf(p.Problem.Reason, "partition %d: %s", index, p.Problem.Message))
+		}
+	}
+	return problems
 }
 
 // reports is true if a partition has a problem with one of the reasons.

@@ -191,6 +191,19 @@ func TestProblemHasAPartitionOnlyIfItsLeaderReportedIt(t *testing.T) {
 	}
 }
 
+func TestEveryPartitionThatAResyncTruncatesIsReported(t *testing.T) {
+	w := newWorld(mirrorlink.Copying, stopped(nodeapi.MirrorTruncated))
+	if plan := w.plan(t); len(plan.OtherStopped()) > 0 {
+		t.Errorf("1 stopped partition is reported twice: %v", plan.OtherStopped())
+	}
+	w.partitions[0].Problem = nodeapi.Problemf(nodeapi.MirrorTruncated, "offsets 5 to 9")
+	plan := w.plan(t)
+	others := plan.OtherStopped()
+	if len(others) != 1 || !strings.HasPrefix(others[0].Message, "partition 1: ") || !strings.Contains(plan.Problem.Message, "in 1 more") {
+		t.Errorf("got %q and %v, want both partitions", plan.Problem.Message, others)
+	}
+}
+
 func TestParseNamesTheInvalidField(t *testing.T) {
 	invalid := []hwv1alpha1.NamePattern{"*"}
 	quiet := func(d hwv1alpha1.Duration) *hwv1alpha1.MirrorPromotion {
