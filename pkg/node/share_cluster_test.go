@@ -291,3 +291,15 @@ func TestQueueReadsOnlyCommittedRecordsFromTheBucket(t *testing.T) {
 	}
 	c.expectQueueOffset(queueGroup, 306, 0)
 }
+
+func TestQueueReadsCountAsBytesSentToConsumers(t *testing.T) {
+	t.Parallel()
+	c := queueCluster(t, 1)
+	c.createTopic("orders", 1, 1, nil)
+	c.configureQueue(queueGroup, "share.auto.offset.reset", "earliest")
+	c.produce(c.client(), "orders", 0, 5)
+	c.takeFromQueue(c.queueConsumer(queueGroup, "orders"), 5, kgo.AckAccept)
+	appended, err := c.metric(0, "highwater_produce_appended_bytes_total")
+	c.must(err)
+	c.wantMetric(0, "highwater_consumer_sent_bytes_total", appended)
+}

@@ -21,10 +21,11 @@
 //   - DescribeConfigs (topic or group; cluster for a broker): DescribeConfigs.
 //   - AlterConfigs, IncrementalAlterConfigs (topic or group; cluster for a broker): AlterConfigs.
 //   - JoinGroup, SyncGroup, Heartbeat, LeaveGroup (group): Read.
-//   - ConsumerGroupHeartbeat (group): Read, and Describe on the subscribed topics.
-//   - OffsetCommit (group): Read, and Read on the topics.
-//   - OffsetFetch, ConsumerGroupDescribe (group): Describe, and Describe on the topics.
-//   - OffsetDelete (group): Delete, and Read on the topics.
+//   - ConsumerGroupHeartbeat, ShareGroupHeartbeat (group): Read, and Describe on the subscribed topics.
+//   - OffsetCommit, ShareFetch, ShareAcknowledge, AlterShareGroupOffsets (group): Read, and Read on the topics.
+//   - OffsetFetch, ConsumerGroupDescribe, ShareGroupDescribe, DescribeShareGroupOffsets (group): Describe, and
+//     Describe on the topics.
+//   - OffsetDelete, DeleteShareGroupOffsets (group): Delete, and Read on the topics.
 //   - FindCoordinator, DescribeGroups (group, or transactional id): Describe.
 //   - ListGroups (group): Describe on it or on the cluster.
 //   - DeleteGroups (group): Delete.

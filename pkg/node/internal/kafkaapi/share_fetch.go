@@ -164,6 +164,8 @@ func (b *Broker) shareFetch(req *wire.Request) {
 		if limited && resp.recordBytes > 0 {
 			b.quotas.Borrow(byteRate, resp.recordBytes)
 		}
+		b.metrics.consumerSent.Add(float64(resp.recordBytes))
+		b.zones.unknownConsumer.Add(float64(resp.recordBytes)) // a ShareFetch has no rack
 		resp.throttleMillis = req.ThrottleMillis
 		req.ReplyRaw(resp.encodeFetch())
 	}()
