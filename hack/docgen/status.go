@@ -6,6 +6,7 @@ import (
 	"go/ast"
 	"go/parser"
 	"go/token"
+	"path/filepath"
 	"regexp"
 	"strconv"
 	"strings"
@@ -14,7 +15,7 @@ import (
 )
 
 func writeConditions(out *markdown) error {
-	constants, err := readConstants("api/v1alpha1/conditions.go", "api/v1alpha1/conditions_mirror.go", "api/v1alpha1/conditions_tiered.go", "api/v1alpha1/conditions_load.go")
+	constants, err := readConstants("api/v1alpha1/conditions*.go")
 	if err != nil {
 		return err
 	}
@@ -30,6 +31,9 @@ func writeConditions(out *markdown) error {
 			for _, row := range hwv1alpha1.ConditionTable {
 				if row.Kind == kind && row.Type == condition {
 					meaning, remedy := splitRemedy(docOf(constants, "Reason", row.Reason))
+					if meaning == "" {
+						return fmt.Errorf("reason %s has no description; add a comment to its constant", row.Reason)
+					}
 					out.row(string(row.Status), code(row.Reason), meaning, remedy)
 				}
 			}
@@ -49,7 +53,7 @@ func splitRemedy(doc string) (meaning, remedy string) {
 var eventComment = regexp.MustCompile(`^\(([^,]+), ([^)]+)\):? (.+)$`)
 
 func writeEvents(out *markdown) error {
-	constants, err := readConstants("api/v1alpha1/events.go", "api/v1alpha1/events_config.go", "api/v1alpha1/events_groups.go", "api/v1alpha1/events_mirror.go", "api/v1alpha1/events_tiered.go", "api/v1alpha1/events_tls.go", "api/v1alpha1/events_users.go")
+	constants, err := readConstants("api/v1alpha1/events*.go")
 	if err != nil {
 		return err
 	}
@@ -72,7 +76,11 @@ func writeEvents(out *markdown) error {
 // constant is a string constant. Its doc omits the leading name.
 type constant struct{ name, value, doc string }
 
-func readConstants(files ...string) ([]constant, error) {
+func readConstants(pattern string) ([]constant, error) {
+	files, err := filepath.Glob(pattern)
+	if err != nil {
+		return nil, err
+	}
 	var all []constant
 	for _, file := range files {
 		parsed, err := parser.ParseFile(token.NewFileSet(), file, nil, parser.ParseComments)
