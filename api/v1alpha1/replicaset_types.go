@@ -157,7 +157,7 @@ type AdoptSpec struct {
 // +kubebuilder:validation:MinProperties=1
 type ReassignmentSpec struct {
 	// maxBytesPerSecond limits the total rate at which each broker fetches for replicas that reassignments add to it.
-	// In-sync replicas are never throttled. Defaults to no limit. A change applies within about 2 minutes, without a
+	// In-sync replicas are never throttled. Defaults to no limit. A change applies within about 15 s, without a
 	// restart.
 	// +optional
 	// +kubebuilder:validation:Schemaless

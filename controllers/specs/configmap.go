@@ -13,8 +13,7 @@ import (
 	"github.com/highwater-io/highwater/pkg/ident"
 )
 
-// configFile is the key of the ConfigMap and the name of the file.
-const configFile = "node.yaml"
+const configFile = nodefile.Name
 
 // nodeConfig lists the sections of node.yaml that the operator writes. It omits those that the spec does not have,
 // because nodes of an earlier release may reject them.

@@ -9,6 +9,9 @@ package nodefile
 
 import "github.com/highwater-io/highwater/pkg/ident"
 
+// Name is the file's name, and its key in the ConfigMap.
+const Name = "node.yaml"
+
 // Voter is an entry of voters.
 type Voter struct {
 	ID          ident.NodeID `json:"id"`

@@ -9,12 +9,14 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"sigs.k8s.io/controller-runtime/pkg/client"
+	"sigs.k8s.io/yaml"
 
 	"github.com/highwater-io/highwater/controllers/replicaset/internal/findings"
 	"github.com/highwater-io/highwater/controllers/replicaset/internal/kube"
 	"github.com/highwater-io/highwater/controllers/replicaset/internal/observed"
 	"github.com/highwater-io/highwater/controllers/specs"
 	"github.com/highwater-io/highwater/internal/nodeapi"
+	"github.com/highwater-io/highwater/internal/nodeapi/nodefile"
 )
 
 // annotationConfigDigest identifies the files of the ConfigMap that a pod needs promptly. A change makes the kubelet
@@ -48,7 +50,8 @@ func RefreshPods(ctx context.Context, api *kube.API, snap observed.Snapshot) err
 	return nil
 }
 
-// urgentDigest is empty if the pod reads no urgent file.
+// urgentDigest is empty if the pod reads nothing urgent. The throttle is urgent because the same edit of the spec can start
+// a rebalance or a scale-down.
 func urgentDigest(files map[string]string, node specs.Node, pod *corev1.Pod) string {
 	var content string
 	if slices.ContainsFunc(specs.ServedListeners(pod), specs.ServedListener.AcceptsServiceAccounts) {
@@ -56,6 +59,12 @@ func urgentDigest(files map[string]string, node specs.Node, pod *corev1.Pod) str
 	}
 	if node.Role.Votes() {
 		content += files[nodeapi.GatedBrokersFile]
+	}
+	var settings struct {
+		Reassignment nodefile.Reassignment `json:"reassignment"`
+	}
+	if node.Role.HoldsData() && yaml.Unmarshal([]byte(files[nodefile.Name]), &settings) == nil && settings.Reassignment.MaxBytesPerSecond > 0 {
+		content += fmt.Sprint(settings.Reassignment.MaxBytesPerSecond)
 	}
 	if content == "" {
 		return ""

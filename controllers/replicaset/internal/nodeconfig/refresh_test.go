@@ -12,7 +12,7 @@ import (
 	"github.com/highwater-io/highwater/controllers/specs"
 )
 
-func TestOnlyBrokersThatVerifyTokensAreRefreshedForNewKeys(t *testing.T) {
+func TestOnlyPodsThatNeedAChangePromptlyAreRefreshed(t *testing.T) {
 	g, snap, server := NewWithT(t), fixture.Healthy(), fake.NewClientBuilder().Build()
 	snap.Pods[1].Spec.Containers = []corev1.Container{{Name: specs.ContainerName, Command: []string{"--client-listener=name=EXTERNAL,mechanism=OAUTHBEARER"}}}
 	for id, pod := range snap.Pods {
@@ -39,4 +39,7 @@ func TestOnlyBrokersThatVerifyTokensAreRefreshedForNewKeys(t *testing.T) {
 	g.Expect(refreshedBy(specs.ServiceAccountKeysFile, "old")).To(Equal([]int32{1}))
 	g.Expect(refreshedBy("node.yaml", "{}")).To(BeEmpty())
 	g.Expect(refreshedBy(specs.ServiceAccountKeysFile, "new")).To(Equal([]int32{1}))
+	for _, settings := range []string{"reassignment: {maxBytesPerSecond: 1024}", "reassignment: {maxBytesPerSecond: 2048}", "{}"} {
+		g.Expect(refreshedBy("node.yaml", settings)).To(ConsistOf(snap.BrokerIDs()), settings)
+	}
 }
