@@ -316,6 +316,11 @@ type ListenerStatus struct {
 	// +kubebuilder:validation:MaxLength=1024
 	RouteProblem string `json:"routeProblem,omitempty"`
 
+	// routeRejectedSince is set while the bootstrap route is known to carry no clients. After 2 minutes, a change of the
+	// listener's addresses no longer waits for a maintenance window.
+	// +optional
+	RouteRejectedSince *metav1.Time `json:"routeRejectedSince,omitempty"`
+
 	// oidcProblem is set while a broker cannot fetch the keys of the listener's OIDC provider.
 	// +optional
 	// +kubebuilder:validation:MaxLength=1024

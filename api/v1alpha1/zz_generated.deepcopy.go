@@ -823,6 +823,10 @@ func (in *ListenerStatus) DeepCopyInto(out *ListenerStatus) {
 		*out = new(ListenerSecurity)
 		(*in).DeepCopyInto(*out)
 	}
+	if in.RouteRejectedSince != nil {
+		in, out := &in.RouteRejectedSince, &out.RouteRejectedSince
+		*out = (*in).DeepCopy()
+	}
 	if in.OIDCBrokers != nil {
 		in, out := &in.OIDCBrokers, &out.OIDCBrokers
 		*out = new(OIDCBrokers)

@@ -182,17 +182,14 @@ func TestAWorkingListenerKeepsItsRoutesWhileRestartsWait(t *testing.T) {
 	}
 }
 
-func TestOnlyALastingProblemReleasesAChangeOfRoutes(t *testing.T) {
+func TestOnlyALastingRejectionReleasesAChangeOfRoutes(t *testing.T) {
 	g := NewWithT(t)
 	snap := changing(g, plain, plain, plain)
 	for age, want := range map[time.Duration]bool{time.Minute: false, 2 * time.Minute: true} {
-		snap.RS.Status.Conditions = []metav1.Condition{{
-			Type: hwv1alpha1.ReplicaSetReady, Status: metav1.ConditionFalse, LastTransitionTime: metav1.NewTime(snap.Now.Add(-age)),
-		}}
 		for _, state := range []hwv1alpha1.ListenerState{hwv1alpha1.ListenerPending, hwv1alpha1.ListenerChanging} {
-			s := hwv1alpha1.ListenerStatus{State: state, Bootstrap: "old:443"}
+			s := hwv1alpha1.ListenerStatus{State: state, Bootstrap: "old:443", RouteProblem: "any"}
 			g.Expect(needsRepair(snap, s)).To(BeFalse())
-			s.RouteProblem = "its Gateway does not exist"
+			s.RouteRejectedSince = new(metav1.NewTime(snap.Now.Add(-age)))
 			g.Expect(needsRepair(snap, s)).To(Equal(want), "%s for %v", state, age)
 		}
 	}

@@ -3,9 +3,6 @@ package access
 import (
 	"slices"
 
-	"k8s.io/apimachinery/pkg/api/meta"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
-
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
 	"github.com/highwater-io/highwater/controllers/replicaset/internal/findings"
 	"github.com/highwater-io/highwater/controllers/replicaset/internal/observed"
@@ -30,14 +27,11 @@ func (p *Plan) holdRoutes(notes *findings.Log, snap observed.Snapshot) {
 	}
 }
 
-// needsRepair reports whether a listener has never worked, or has a lasting problem. Every new broker causes a brief one.
+// needsRepair reports whether a listener's clients have nothing to lose: it has never worked, or none has been able to
+// bootstrap for a while.
 func needsRepair(snap observed.Snapshot, s hwv1alpha1.ListenerStatus) bool {
-	if s.State == hwv1alpha1.ListenerPending && s.Bootstrap == "" {
-		return true
-	}
-	ready := meta.FindStatusCondition(snap.RS.Status.Conditions, hwv1alpha1.ReplicaSetReady)
-	return s.RouteProblem != "" && ready != nil && ready.Status == metav1.ConditionFalse &&
-		snap.Now.Sub(ready.LastTransitionTime.Time) >= report.RetryDelay
+	return s.State == hwv1alpha1.ListenerPending && s.Bootstrap == "" ||
+		s.RouteRejectedSince != nil && snap.Now.Sub(s.RouteRejectedSince.Time) >= report.RetryDelay
 }
 
 // movesRoutes is false for a further Gateway, and for the host of a new broker.

@@ -134,11 +134,14 @@ func publishedHost(snap observed.Snapshot, e endpoint) string {
 }
 
 // AddTo records the problems in the listeners' statuses.
-func (p RouteProblems) AddTo(statuses []hwv1alpha1.ListenerStatus) {
+func (p RouteProblems) AddTo(snap observed.Snapshot, statuses []hwv1alpha1.ListenerStatus) {
 	first := p.byPort()
 	for i := range statuses {
 		s := &statuses[i]
-		s.RouteProblem = first[s.Port].Problem
+		s.RouteProblem, s.RouteRejectedSince = first[s.Port].Problem, nil
+		if p[endpoint{s.Port, specs.Bootstrap}].Rejected() {
+			s.RouteRejectedSince = cmp.Or(previousListener(snap.RS, s.Port).RouteRejectedSince, new(snap.Timestamp()))
+		}
 		if s.RouteProblem != "" && s.State == hwv1alpha1.ListenerReady {
 			s.State = hwv1alpha1.ListenerPending
 		}

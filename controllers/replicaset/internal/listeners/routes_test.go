@@ -5,9 +5,11 @@ import (
 	"errors"
 	"fmt"
 	"testing"
+	"time"
 
 	. "github.com/onsi/gomega"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/runtime/schema"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
@@ -46,8 +48,9 @@ func TestARouteProblemAffectsReadinessOnceTheListenerIsPublished(t *testing.T) {
 		g.Expect(err).NotTo(HaveOccurred())
 		problems.Report(api.Notes, snap, assigned, nil)
 		statuses := Statuses(snap, assigned)
-		problems.AddTo(statuses)
+		problems.AddTo(snap, statuses)
 		g.Expect(statuses[0].State).To(BeEquivalentTo("Pending"))
+		g.Expect(statuses[0].RouteRejectedSince).To(BeNil(), "a route that cannot be read may work")
 		return UnreachableLeaders(snap, statuses)
 	}
 	g.Expect(unreachable(false)).To(BeEmpty())
@@ -63,11 +66,28 @@ func TestABrokerWhoseCertificateLacksItsHostIsUnroutedWhileAnotherWorks(t *testi
 	g.Expect(problems.Unrouted(snap, assigned)).To(BeEmpty())
 
 	snap.RS.Status.Listeners = published
-	problems.AddTo(published)
+	problems.AddTo(snap, published)
 	g.Expect(UnreachableLeaders(snap, published)).To(ConsistOf(ContainSubstring("lacks the host one")))
 	g.Expect(problems.Unrouted(snap, assigned)).To(Equal(map[int32]bool{1: true}))
 	for _, id := range snap.BrokerIDs() {
 		problems[endpoint{9097, id}] = routes.Verdict{Problem: "rejected"}
 	}
 	g.Expect(problems.Unrouted(snap, assigned)).To(BeEmpty())
+}
+
+func TestOnlyTheRejectionOfTheBootstrapRouteIsTimed(t *testing.T) {
+	g, snap := NewWithT(t), snapshotWith(t, routed, routed)
+	since := func(id int32, verdict routes.Verdict) *metav1.Time {
+		snap.Now = snap.Now.Add(time.Minute)
+		statuses := Statuses(snap, nil)
+		RouteProblems{{9097, id}: verdict}.AddTo(snap, statuses)
+		snap.RS.Status.Listeners = statuses
+		return statuses[0].RouteRejectedSince
+	}
+	rejected := routes.Verdict{Problem: "is rejected"}
+	first := since(specs.Bootstrap, rejected)
+	g.Expect(first).To(HaveValue(Equal(snap.Timestamp())))
+	g.Expect(since(specs.Bootstrap, rejected)).To(Equal(first))
+	g.Expect(since(0, rejected)).To(BeNil())
+	g.Expect(since(specs.Bootstrap, routes.Verdict{Problem: "waits", Undecided: true})).To(BeNil())
 }

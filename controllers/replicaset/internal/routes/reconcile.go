@@ -117,7 +117,7 @@ func (m *Memory) prune(ctx context.Context, api *kube.API, wanted []Route) (map[
 
 func (r Route) ensure(ctx context.Context, api *kube.API, found listing) (State, error) {
 	if found.err != nil {
-		return State{Verdict: failed("cannot be read: %s", findings.ErrorText(found.err))}, nil
+		return State{Verdict: Verdict{Problem: "cannot be read: " + findings.ErrorText(found.err), Unverified: !errors.Is(found.err, errNotServed)}}, nil
 	}
 	stored := found.wanted[r.service.Name]
 	if stored == nil || r.applyTo(stored) {
@@ -125,7 +125,7 @@ func (r Route) ensure(ctx context.Context, api *kube.API, found listing) (State,
 		stored = emptyObject(found.kind)
 		exists, err := kube.Ensure(ctx, api, created, stored, r.applyTo)
 		if _, rejected := api.Rejected(findings.Update, created); err != nil || !exists || rejected {
-			return State{Verdict: failed("cannot be written: see the ReplicaSet's events")}, err
+			return State{Verdict: Verdict{Problem: "cannot be written: see the ReplicaSet's events", Unverified: true}}, err
 		}
 		if stored.GetName() == "" {
 			stored = created

@@ -20,7 +20,12 @@ type Verdict struct {
 	Problem string
 	// Undecided means that the route's controller has not responded yet, as is normal for a new route.
 	Undecided bool
+	// Unverified means that a request of the operator failed, so the route may still work.
+	Unverified bool
 }
+
+// Rejected reports whether the route is known to carry no traffic.
+func (v Verdict) Rejected() bool { return v.Problem != "" && !v.Undecided && !v.Unverified }
 
 func failed(format string, args ...any) Verdict {
 	return Verdict{Problem: fmt.Sprintf(format, args...)}

@@ -88,7 +88,7 @@ func Compute(in Input) hwv1alpha1.ReplicaSetStatus {
 		Volumes:            volumes.Status(in.Snapshot),
 	}
 	listeners.MarkHeld(in.RS, next.Listeners, in.HeldRoutes)
-	in.Routes.AddTo(next.Listeners)
+	in.Routes.AddTo(in.Snapshot, next.Listeners)
 	if !in.ClusterID.IsZero() {
 		next.ClusterID = in.ClusterID.String()
 	}
