@@ -172,7 +172,8 @@ type RebalanceStatus struct {
 	// +optional
 	LastRequest *metav1.Time `json:"lastRequest,omitempty"`
 
-	// overload is the broker that was furthest above the others in the last complete measurement, if any.
+	// overload is a broker that was well above the others in the last complete measurement, preferably one that moves
+	// can relieve.
 	// +optional
 	Overload *OverloadStatus `json:"overload,omitempty"`
 

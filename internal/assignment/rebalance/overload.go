@@ -8,8 +8,12 @@ import (
 	"github.com/highwater-io/highwater/pkg/ident"
 )
 
-// maxHeaviest limits Overload.Partitions.
-const maxHeaviest = 3
+const (
+	// maxHeaviest limits Overload.Partitions.
+	maxHeaviest = 3
+	// maxProbed limits the searches for relief. One hot partition can overload the brokers of all its replicas.
+	maxProbed = 8
+)
 
 // Overload describes a broker that stays well above the others.
 type Overload struct {
@@ -24,44 +28,69 @@ type Overload struct {
 	Unmovable bool
 }
 
-// FindOverload returns the worst overload, or nil. It repeats its previous result for as long as that is roughly true,
-// so noise does not change it. bytesPerSecond is that of Limits.
+// FindOverload returns the worst overload that moves can relieve, or else the worst one, or nil. It repeats its previous
+// result for as long as that is roughly true, so noise does not change it. bytesPerSecond is that of Limits.
 func FindOverload(c Cluster, bytesPerSecond int64, previous *Overload) *Overload {
+	gainPercent := int64(5)
+	if previous != nil && previous.Unmovable {
+		gainPercent = 10
+	}
+	var unmovable *Overload
 	m := newSortedModel(c)
-	for _, kind := range []struct {
-		volume       bool
-		begins, ends int64 // for gauge.limit
-	}{{true, startPercent, 7}, {false, 25, 15}} {
-		g := m.newGauge(kind.volume)
-		worst := g.staysAbove(kind.begins)
-		if previous != nil && previous.Volume == kind.volume {
-			b := slices.Index(m.ids, previous.Broker)
-			if slices.Contains(g.above(kind.ends), b) && (len(worst) == 0 || roughly(g.level[b], g.level[worst[0]])) {
-				return g.overload(b, bytesPerSecond, *previous)
-			}
+	for _, volume := range []bool{true, false} {
+		if unmovable != nil { // canRelieve has changed the model.
+			m = newSortedModel(c)
 		}
-		if len(worst) > 0 {
-			return g.overload(worst[0], bytesPerSecond, Overload{})
+		g := m.newGauge(volume)
+		for _, o := range g.overloads(previous) {
+			o.Unmovable = !g.canRelieve(slices.Index(m.ids, o.Broker), gainPercent, bytesPerSecond)
+			if !o.Unmovable {
+				return &o
+			}
+			unmovable = cmp.Or(unmovable, &o)
 		}
 	}
-	return nil
+	return unmovable
+}
+
+// overloads describes the worst brokers. The previous one counts down to a lower limit, and wins a near tie.
+func (g *gauge) overloads(previous *Overload) (all []Overload) {
+	begins, ends := int64(25), int64(15) // for gauge.limit
+	if g.volume {
+		begins, ends = startPercent, 7
+	}
+	brokers, kept := g.staysAbove(begins), -1
+	brokers = brokers[:min(len(brokers), maxProbed)]
+	if previous != nil && previous.Volume == g.volume {
+		if b := slices.Index(g.ids, previous.Broker); slices.Contains(g.above(ends), b) {
+			kept, brokers = b, slices.DeleteFunc(brokers, func(other int) bool { return other == b })
+			muchWorse := 0
+			for muchWorse < len(brokers) && g.level[brokers[muchWorse]] > g.level[b] && !roughly(g.level[b], g.level[brokers[muchWorse]]) {
+				muchWorse++
+			}
+			brokers = slices.Insert(brokers, muchWorse, b)
+		}
+	}
+	for _, b := range brokers {
+		var known Overload
+		if b == kept {
+			known = *previous
+		}
+		all = append(all, g.overload(b, known))
+	}
+	return all
 }
 
 func roughly(a, b int64) bool { return 5*min(a, b) >= 4*max(a, b) }
 
-// overload updates the fields of o that are no longer true.
-func (g *gauge) overload(broker int, bytesPerSecond int64, o Overload) *Overload {
+// overload updates the figures of o that are no longer true.
+func (g *gauge) overload(broker int, o Overload) Overload {
 	o.Broker, o.Volume = g.ids[broker], g.volume
 	if percent := 100 * g.level[broker] / max(g.mean, 1); !roughly(percent, int64(o.Percent)) {
 		o.Percent = int32(percent)
 	}
 	o.Partitions = g.heaviest(broker, o.Partitions)
-	gainPercent := int64(5)
-	if o.Unmovable {
-		gainPercent = 10
-	}
-	o.Unmovable = !g.canRelieve(broker, gainPercent, bytesPerSecond)
-	return &o
+	return o
 }
 
 // heaviest names a broker's heaviest partitions. It returns previous if those weigh roughly as much.

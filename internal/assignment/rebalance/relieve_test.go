@@ -100,6 +100,20 @@ func TestAnOverloadDoesNotChangeWithNoise(t *testing.T) {
 	}
 }
 
+func TestAnUnmovableOverloadHidesNoOther(t *testing.T) {
+	for name, edit := range map[string]func(*Cluster){
+		"hot partition": func(c *Cluster) { c.Partitions[2].Traffic = steady(Rates{Write: 30 * mib}) },
+		"full volume":   func(c *Cluster) { c.VolumeBytes, c.Partitions[2].Bytes = 100*gib, 75*gib },
+	} {
+		c := heated("....", "0 0 1! 1! 2 2 3 3", Rates{Write: 10 * mib})
+		edit(&c)
+		first := FindOverload(c, 0, nil)
+		if first == nil || first.Broker != 0 || first.Unmovable || !reflect.DeepEqual(first, FindOverload(c, 0, first)) {
+			t.Errorf("%s on broker 1: got %+v, want a lasting report of broker 0", name, first)
+		}
+	}
+}
+
 func TestARebalanceByCountsLeavesNoOverloadAfterRelief(t *testing.T) {
 	w := newWorld(t, 6, 1)
 	w.skew()
@@ -109,5 +123,17 @@ func TestARebalanceByCountsLeavesNoOverloadAfterRelief(t *testing.T) {
 	o.plan = func(c Cluster, limit int) []Move { return Plan(HoldBusy(c), limit) }
 	if overload := FindOverload(o.run(t, w.Cluster).Cluster, 0, nil); overload != nil {
 		t.Errorf("got %+v", overload)
+	}
+}
+
+func TestTheReliefOfVolumesKeepsTheTriggerForLoads(t *testing.T) {
+	c := Cluster{Brokers: brokersIn(".."), Partitions: parse("0 0 0 0 1 1 1 1")}
+	for i, write := range []int64{30, 30, 30, 17, 28, 28, 28, 9} { // 7% above the mean
+		c.Partitions[i].Traffic = steady(Rates{Write: write * mib})
+	}
+	for _, started := range []Started{{Volumes: true}, {Loads: true}} {
+		if moves, _ := Relieve(c, noLimits, started); len(moves) > 0 != started.Loads {
+			t.Errorf("with %+v, the moves are %v", started, moves)
+		}
 	}
 }

@@ -114,7 +114,7 @@ func (o *operation) findOverload() *hwv1alpha1.OverloadStatus {
 	if found.Unmovable {
 		reason = hwv1alpha1.ReasonNoMoveHelps
 	} else if o.spec.Automatic != nil {
-		if affordable, _ := rebalance.Relieve(c, limits, rebalance.Started{Volumes: true, Loads: true}); len(affordable) == 0 {
+		if affordable, _ := rebalance.Relieve(c, limits, rebalance.Started{Volumes: found.Volume, Loads: !found.Volume}); len(affordable) == 0 {
 			reason = hwv1alpha1.ReasonRebalanceBudgetSpent
 		}
 	}

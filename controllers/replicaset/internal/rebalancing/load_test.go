@@ -3,6 +3,8 @@ package rebalancing
 import (
 	"testing"
 
+	"k8s.io/apimachinery/pkg/api/resource"
+
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
 	"github.com/highwater-io/highwater/controllers/cluster"
 	"github.com/highwater-io/highwater/controllers/replicaset/internal/disruption"
@@ -10,7 +12,11 @@ import (
 	"github.com/highwater-io/highwater/controllers/replicaset/internal/fixture"
 	"github.com/highwater-io/highwater/controllers/replicaset/internal/moves"
 	"github.com/highwater-io/highwater/controllers/replicaset/internal/voters"
+	"github.com/highwater-io/highwater/internal/assignment/rebalance"
+	"github.com/highwater-io/highwater/internal/assignment/traffic"
 	"github.com/highwater-io/highwater/internal/operator/gate"
+	"github.com/highwater-io/highwater/pkg/ident"
+	"github.com/highwater-io/highwater/pkg/metadata"
 )
 
 func TestADeadBrokerIsNotOverloaded(t *testing.T) {
@@ -24,5 +30,35 @@ func TestADeadBrokerIsNotOverloaded(t *testing.T) {
 	view.Health[0] = gate.Down
 	if got := Advance(t.Context(), &findings.Log{}, &Memory{}, &moves.Sizes{}, Input{Snapshot: snap, View: view}); got.Overload != nil {
 		t.Errorf("got %+v", got.Overload)
+	}
+}
+
+// Broker 0 has a full volume, and a load that free handovers could lower but that is below the trigger.
+func TestAFullVolumeReportsTheSpentBudget(t *testing.T) {
+	snap, topic := fixture.Healthy(), ident.UUID{6}
+	snap.Book = cluster.NewFactBook()
+	snap.RS.Spec.Storage.Size = resource.MustParse("100Gi")
+	m := measurement{traffic: traffic.Table{}, sizes: map[cluster.PartitionRef]moves.Size{}}
+	fixture.Commit(&snap, &metadata.TopicRecord{Name: "even", TopicID: topic})
+	for i := range int32(30) {
+		replicas := [][]ident.NodeID{{0, 1}, {0, 2}, {1, 0}, {2, 0}, {1, 2}, {2, 1}}[i%6]
+		fixture.Commit(&snap, &metadata.PartitionRecord{
+			TopicID: topic, PartitionID: i, Leader: replicas[0], Replicas: replicas, ISR: replicas, Directories: make([]ident.UUID, 2),
+		})
+		if i%6 < 4 && i < 24 {
+			m.sizes[cluster.PartitionRef{Topic: "even", Index: i}] = moves.Size{Bytes: 5 << 30, CopiedBytes: 5 << 30}
+		}
+		r := rebalance.Rates{Read: 10 << 20}
+		if i < 2 {
+			r.Read = 16 << 20
+		}
+		m.traffic[ident.TopicPartition{Topic: topic, Index: i}] = rebalance.NewTraffic([rebalance.Samples]rebalance.Rates{r, r, r, r, r})
+	}
+	o := operation{
+		Input: Input{Snapshot: snap}, memory: &Memory{measurement: m}, status: &hwv1alpha1.RebalanceStatus{},
+		spec: hwv1alpha1.RebalanceSpec{Automatic: &hwv1alpha1.AutomaticRebalance{}},
+	}
+	if got := o.findOverload(); got == nil || !got.Volume || got.Reason != hwv1alpha1.ReasonRebalanceBudgetSpent {
+		t.Errorf("got %+v", got)
 	}
 }
