@@ -82,7 +82,7 @@ func (g *gauge) staysAbove(percent int64) []int {
 	times := make([]int, g.eligible)
 	for i := range Samples {
 		interval := gauge{model: g.model}
-		interval.measure(func(p *partition, b int) int64 { return g.loadOf(p, p.traffic.samples[i], b) })
+		interval.measure(func(p *partition, b int) int64 { return g.loadOf(p, p.traffic.Sample(i), b) })
 		for _, b := range interval.above(percent) {
 			times[b]++
 		}

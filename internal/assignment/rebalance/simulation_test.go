@@ -66,7 +66,9 @@ func (w *world) measure() {
 	for i, rate := range w.writes {
 		write := int64(rate * (0.9 + 0.2*w.random.Float64()))
 		samples := [Samples]Rates{{Write: write, Read: 2 * write}}
-		copy(samples[1:], cmp.Or(w.Partitions[i].Traffic, noTraffic).samples[:])
+		for age := range Samples - 1 {
+			samples[age+1] = cmp.Or(w.Partitions[i].Traffic, noTraffic).Sample(age)
+		}
 		w.Partitions[i].Traffic = NewTraffic(samples)
 	}
 }

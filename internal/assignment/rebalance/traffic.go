@@ -16,10 +16,20 @@ type Rates struct {
 	RackRead map[string]int64
 }
 
-// Traffic is a partition's rates over a window.
+// Traffic is a partition's rates over a window. It is compact, because the operator keeps one for every active partition.
 type Traffic struct {
-	samples [Samples]Rates
-	median  Rates
+	write, read [Samples]float32
+	rackRead    *[Samples]map[string]int64 // nil without such reads
+	median      Rates
+}
+
+// Sample returns the rates of one interval.
+func (t *Traffic) Sample(i int) Rates {
+	r := Rates{Write: int64(t.write[i]), Read: int64(t.read[i])}
+	if t.rackRead != nil {
+		r.RackRead = t.rackRead[i]
+	}
+	return r
 }
 
 // NewTraffic takes the rates of each interval. The planner uses their median, which a burst does not affect.
@@ -32,10 +42,18 @@ func NewTraffic(samples [Samples]Rates) *Traffic {
 		slices.Sort(values[:])
 		return values[Samples/2]
 	}
-	t := &Traffic{samples: samples}
+	t := new(Traffic)
 	t.median.Write = median(func(r Rates) int64 { return r.Write })
 	t.median.Read = median(func(r Rates) int64 { return r.Read })
-	for _, sample := range samples {
+	for i, sample := range samples {
+		t.write[i], t.read[i] = float32(sample.Write), float32(sample.Read)
+		if sample.RackRead == nil {
+			continue
+		}
+		if t.rackRead == nil {
+			t.rackRead = new([Samples]map[string]int64)
+		}
+		t.rackRead[i] = sample.RackRead
 		for rack := range sample.RackRead {
 			t.median.AddRackRead(rack, 0)
 			t.median.RackRead[rack] = median(func(r Rates) int64 { return r.RackRead[rack] })

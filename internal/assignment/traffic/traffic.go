@@ -22,7 +22,7 @@ type Table map[ident.TopicPartition]*rebalance.Traffic
 // Combine adds up the reports. It fails unless every broker has sent a complete one, because any of them may have led
 // any partition during the window.
 func Combine(image *metadata.Image, reports Reports) (Table, error) {
-	sums := map[ident.TopicPartition][nodeapi.TrafficSamples]rebalance.Rates{}
+	table := Table{}
 	for broker := range image.Brokers() {
 		report, responded := reports[broker.ID]
 		if !responded {
@@ -33,8 +33,12 @@ func Combine(image *metadata.Image, reports Reports) (Table, error) {
 		}
 		for _, p := range report.Partitions {
 			id := ident.TopicPartition{Topic: p.TopicID, Index: p.Index}
-			samples := sums[id]
+			var samples [nodeapi.TrafficSamples]rebalance.Rates
+			others := table[id]
 			for i := range samples {
+				if others != nil {
+					samples[i] = others.Sample(i)
+				}
 				rate := func(flow nodeapi.Flow) int64 { return int64(p.Bytes[flow][i] + requestBytes*p.Requests[flow][i]) }
 				samples[i].Write += rate(nodeapi.FlowWrite)
 				samples[i].Read += rate(nodeapi.FlowRead)
@@ -42,12 +46,8 @@ func Combine(image *metadata.Image, reports Reports) (Table, error) {
 					samples[i].AddRackRead(rackOf(broker), local)
 				}
 			}
-			sums[id] = samples
+			table[id] = rebalance.NewTraffic(samples)
 		}
-	}
-	table := make(Table, len(sums))
-	for id, samples := range sums {
-		table[id] = rebalance.NewTraffic(samples)
 	}
 	return table, nil
 }
