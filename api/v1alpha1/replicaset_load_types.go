@@ -9,6 +9,7 @@ type AutomaticRebalance struct {
 	// +required
 	// +kubebuilder:validation:Schemaless
 	// +kubebuilder:validation:XIntOrString
+	// +kubebuilder:validation:XValidation:rule="type(self) != int || self >= 0",message="maxBytesPerDay cannot be negative: write a size like 500Gi, or 0 to move only leaderships"
 	// +kubebuilder:validation:MaxLength=32
 	// +kubebuilder:validation:Pattern=`^[0-9]+(([.][0-9]+)?([kMGTPE]|[KMGTPE]i)|[0-9]{9}m)?$`
 	MaxBytesPerDay resource.Quantity `json:"maxBytesPerDay"`

@@ -63,6 +63,10 @@ func TestMistypedSizesAreRejectedWithTheRemedy(t *testing.T) {
 	}
 }
 
+func TestANegativeRebalanceBudgetIsRejected(t *testing.T) {
+	valueField{"ReplicaSet", replicaSet + ", rebalance: {automatic: {maxBytesPerDay: %s}}"}.check(t, "0 1000 500Gi", "-1", "write a size like")
+}
+
 func TestResourcesAllowZeroAndMillicores(t *testing.T) {
 	for _, list := range []string{"requests", "limits"} {
 		valueField{"ReplicaSet", replicaSet + ", resources: {" + list + ": {cpu: %s, memory: 0, ephemeral-storage: '0'}}"}.
