@@ -4148,7 +4148,7 @@ spec:
                   maxBytesPerSecond:
                     description: |-
                       maxBytesPerSecond limits the total rate at which each broker fetches for replicas that reassignments add to it.
-                      In-sync replicas are never throttled. Defaults to no limit. A change applies within about 2 minutes, without a
+                      In-sync replicas are never throttled. Defaults to no limit. A change applies within about 15 s, without a
                       restart.
                     maxLength: 32
                     x-kubernetes-int-or-string: true
@@ -4195,6 +4195,10 @@ spec:
                         maxLength: 32
                         pattern: ^[0-9]+(([.][0-9]+)?([kMGTPE]|[KMGTPE]i)|[0-9]{9}m)?$
                         x-kubernetes-int-or-string: true
+                        x-kubernetes-validations:
+                        - message: 'maxBytesPerDay cannot be negative: write a size
+                            like 500Gi, or 0 to move only leaderships'
+                          rule: type(self) != int || self >= 0
                     required:
                     - maxBytesPerDay
                     type: object
@@ -5420,6 +5424,13 @@ spec:
                         TLSRoutes or Routes is missing or not accepted.
                       maxLength: 1024
                       type: string
+                    routeRejectedSince:
+                      description: |-
+                        routeRejectedSince is set while the bootstrap route is known to carry no clients. After 2 minutes, a change of the
+                        listener's addresses no longer waits for a maintenance window.
+                      format: date-time
+                      pattern: ^[0-9]{4}-[0-9]{2}-[0-9]{2}T[0-9]{2}:[0-9]{2}:[0-9]{2}([.,][0-9]+)?(Z|[+-]([01][0-9]|2[0-3]):[0-5][0-9])$
+                      type: string
                     security:
                       description: security is how clients must connect. It is omitted
                         for plaintext without authentication.
@@ -5893,8 +5904,9 @@ spec:
                     pattern: ^[0-9]{4}-[0-9]{2}-[0-9]{2}T[0-9]{2}:[0-9]{2}:[0-9]{2}([.,][0-9]+)?(Z|[+-]([01][0-9]|2[0-3]):[0-5][0-9])$
                     type: string
                   overload:
-                    description: overload is the broker that was furthest above the
-                      others in the last complete measurement, if any.
+                    description: |-
+                      overload is a broker that was well above the others in the last complete measurement, preferably one that moves
+                      can relieve.
                     properties:
                       broker:
                         description: broker is the broker's ID.
