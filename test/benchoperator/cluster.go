@@ -32,6 +32,7 @@ type bench struct {
 	began  time.Time
 
 	operatorSpec   localkube.ChildSpec
+	operatorEnv    []string
 	operator       *localkube.Child
 	metricsAddress string
 
@@ -62,6 +63,7 @@ func measure(ctx context.Context, bin string, simulated bool, phases func(contex
 	b := &bench{audit: auditLog{path: filepath.Join(dir, "audit.log")}, began: time.Now()}
 	image := bin
 	if simulated {
+		b.operatorEnv = []string{"GOMEMLIMIT=192MiB"} // what the operator derives from the chart's limit of 256Mi
 		b.watched = []client.Object{&hwv1alpha1.Topic{}}
 		if image, err = writeSimulatedImage(dir, bin); err != nil {
 			return err
@@ -107,6 +109,7 @@ func (b *bench) install(ctx context.Context, bin string) error {
 	if err != nil {
 		return err
 	}
+	b.operatorSpec.Env = append(b.operatorSpec.Env, b.operatorEnv...)
 	if b.bare, err = b.newBareClient(ctx); err != nil {
 		return err
 	}

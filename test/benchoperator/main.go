@@ -35,9 +35,9 @@
 //
 // The last cluster has 5,000 Topics of 20 partitions with partitionObjects None; BENCH_ARGS=-partitions= runs only
 // that. The API server, the operator and 1 voter are real. The 6 brokers are simulated (simulated.go), because 300,000
-// replicas do not fit on a small machine. After the creation, the operator is restarted and a broker is killed, which
-// changes half of the partitions of every Topic. Its delays count from the kill. A simulated broker rejoins no ISR, so
-// there is no recovery.
+// replicas do not fit on a small machine. After the creation, the brokers report traffic on every partition, and one of
+// them is overloaded. The operator is then restarted and a broker is killed, which changes half of the partitions of
+// every Topic. Its delays count from the kill. A simulated broker rejoins no ISR, so there is no recovery.
 package main
 
 import (

@@ -39,8 +39,8 @@ func (b *bench) runTopicPhases(ctx context.Context, topics int) (r topicResults,
 	if err := b.startSimulatedSet(ctx); err != nil {
 		return r, err
 	}
-	for _, phase := range []func(context.Context, int, *topicResults) error{b.createTopics, b.restartWithTopics,
-		b.killWithTopics} {
+	for _, phase := range []func(context.Context, int, *topicResults) error{b.createTopics, b.addTraffic,
+		b.restartWithTopics, b.killWithTopics} {
 		if err := phase(ctx, topics, &r); err != nil {
 			return r, err
 		}

@@ -20,6 +20,7 @@ import (
 	"sigs.k8s.io/yaml"
 
 	"github.com/highwater-io/highwater/internal/localkube/kubelet"
+	"github.com/highwater-io/highwater/internal/nodeapi"
 	"github.com/highwater-io/highwater/internal/nodeapi/nodefile"
 	"github.com/highwater-io/highwater/pkg/ident"
 	"github.com/highwater-io/highwater/pkg/nodefact"
@@ -40,13 +41,14 @@ func writeSimulatedImage(dir, bin string) (string, error) {
 		return "", err
 	}
 	image := filepath.Join(dir, "simulated")
-	script := fmt.Sprintf("#!/bin/sh\ncase \"$*\" in *--roles=data*) exec %q %s \"$@\";; esac\nexec %q \"$@\"\n",
-		self, simulateCommand, filepath.Join(bin, "highwater-node"))
+	script := fmt.Sprintf("#!/bin/sh\ncase \"$*\" in *--roles=data*) exec %q %s --reports=%q \"$@\";; esac\nexec %q \"$@\"\n",
+		self, simulateCommand, dir, filepath.Join(bin, "highwater-node"))
 	return image, errors.Join(os.Mkdir(image, 0o755),
 		os.WriteFile(filepath.Join(image, "highwater-node"), []byte(script), 0o755))
 }
 
-// simulatedBroker registers, sends heartbeats and passes its probes. It has no logs, so it never changes an ISR.
+// simulatedBroker registers, sends heartbeats, passes its probes and serves the files of writeReports. It has no logs, so
+// it never changes an ISR.
 type simulatedBroker struct {
 	flags  map[string]string
 	config struct {
@@ -75,7 +77,12 @@ func simulateBroker(ctx context.Context, args []string) error {
 	}
 	_, _ = rand.Read(s.page.Incarnation[:]) // never fails
 	// The controller fences a broker as soon as its INTERNAL listener refuses connections.
-	for _, name := range []wire.Listener{wire.HTTP, wire.Internal} {
+	internal, err := wire.NewServer(wire.ServerConfig{Listener: wire.Internal, Handler: wire.HandlerFunc(s.serveKafka)})
+	if err != nil {
+		return err
+	}
+	web := &http.Server{Handler: s, ReadHeaderTimeout: time.Second}
+	for name, serve := range map[wire.Listener]func(net.Listener) error{wire.HTTP: web.Serve, wire.Internal: internal.Serve} {
 		address, found := hosts.Listen(name)
 		if !found {
 			return fmt.Errorf("the hosts file has no address for listener %s", name)
@@ -85,7 +92,7 @@ func simulateBroker(ctx context.Context, args []string) error {
 			return err
 		}
 		defer listener.Close()
-		go (&http.Server{Handler: s, ReadHeaderTimeout: time.Second}).Serve(listener) //nolint:errcheck // The probes fail then.
+		go serve(listener) //nolint:errcheck // The probes fail then.
 	}
 	for attempt := 0; pause(ctx, heartbeatInterval) == nil; attempt++ {
 		voter := s.config.Voters[attempt%len(s.config.Voters)]
@@ -108,9 +115,23 @@ func (s *simulatedBroker) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 			_ = pause(r.Context(), wait) // A client that has left reads no response.
 		}
 		_ = json.NewEncoder(w).Encode(s.page)
+	case r.URL.Path == nodeapi.TrafficPath:
+		http.ServeFile(w, r, filepath.Join(s.flags["reports"], trafficFile+s.flags["node-id"]))
 	case r.URL.Path != "/livez" && (r.URL.Path != "/readyz" || !s.unfenced.Load()):
 		http.NotFound(w, r)
 	}
+}
+
+// serveKafka sends an empty response to every request but DescribeLogDirs.
+func (s *simulatedBroker) serveKafka(r *wire.Request) {
+	response := r.Body.ResponseKind()
+	if sizes, requested := response.(*kmsg.DescribeLogDirsResponse); requested {
+		text, err := os.ReadFile(filepath.Join(s.flags["reports"], sizesFile+s.flags["node-id"]))
+		if err != nil || json.Unmarshal(text, &sizes.Dirs) != nil {
+			sizes.ErrorCode = kerr.KafkaStorageError.Code
+		}
+	}
+	r.Reply(response)
 }
 
 // session registers and sends heartbeats until a request fails.
