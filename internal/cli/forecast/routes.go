@@ -16,7 +16,8 @@ func (s *simulation) reportRoutes() {
 			if status.Port == l.Port && status.RouteProblem != "" {
 				s.rec.plan.Warnings = append(s.rec.plan.Warnings, Notice{
 					Object: hwv1alpha1.KindReplicaSet + "/" + s.current.Name, Reason: hwv1alpha1.ReasonRouteNotAccepted,
-					Message: "listener " + l.Name + " stays unreachable unless this change removes the cause: " + status.RouteProblem,
+					Message: "listener " + l.Name + " stays unreachable unless this change removes the cause, and " +
+						"restarts and moves wait for a broker without a route: " + status.RouteProblem,
 				})
 			}
 		}

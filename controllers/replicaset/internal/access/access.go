@@ -75,7 +75,7 @@ func Decide(notes *findings.Log, snap observed.Snapshot) Plan {
 			p.report(notes, snap, "the restart of nodes "+findings.ListIDs(snap.BrokerIDs())+" for spec.listeners")
 		}
 	}
-	if len(brokers) > 0 {
+	if len(brokers) > 0 || snap.RS.Spec.Hibernate { // After hibernation, the change applies with the warning above.
 		p.holdRoutes(notes, snap)
 	}
 	if pod := model(notes, snap, brokers, sameAuthorization); pod != nil && agree(nodes, sameAuthorization) {

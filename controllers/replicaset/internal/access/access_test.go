@@ -182,6 +182,16 @@ func TestAWorkingListenerKeepsItsRoutesWhileRestartsWait(t *testing.T) {
 	}
 }
 
+func TestHibernationLeavesAChangeOfRoutesToTheWarningAtTheNextStart(t *testing.T) {
+	const routed = "tls: {}, listeners: [{name: a, port: 9097, type: Route, tls: true, advertised: {host: 'old-{nodeId}.example'}}]"
+	g := NewWithT(t)
+	snap := changing(g, strings.Replace(routed, "old", "new", 1)+", hibernate: true, "+closed, routed, routed)
+	snap.RS.Status.Listeners = changing(g, routed, routed, routed).RS.Status.Listeners
+	snap.RS.Status.Listeners[0].State = hwv1alpha1.ListenerReady
+	clear(snap.Pods)
+	g.Expect(Decide(&findings.Log{}, snap).HeldRoutes).To(ConsistOf(int32(9097)))
+}
+
 func TestOnlyALastingRejectionReleasesAChangeOfRoutes(t *testing.T) {
 	g := NewWithT(t)
 	snap := changing(g, plain, plain, plain)

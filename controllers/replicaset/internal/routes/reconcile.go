@@ -68,11 +68,8 @@ func Reconcile(ctx context.Context, api *kube.API, m *Memory, wanted []Route) ([
 		if states[i].Verdict = cmp.Or(r.checkHost(wanted[:i]), m.rivals.byName[r.String()]); states[i].Problem != "" {
 			continue
 		}
-		if states[i], err = r.ensure(ctx, api, listings[r.kind]); err != nil {
+		if states[i], err = r.ensure(ctx, api, listings[r.kind], gateways); err != nil {
 			return nil, err
-		}
-		for _, parent := range r.parents {
-			states[i].Verdict = cmp.Or(gateways[parent], states[i].Verdict)
 		}
 	}
 	if len(api.Notes.Rejected) > rejections || slices.ContainsFunc(states, func(s State) bool { return s.Problem != "" }) {
@@ -115,9 +112,9 @@ func (m *Memory) prune(ctx context.Context, api *kube.API, wanted []Route) (map[
 	return listings, nil
 }
 
-func (r Route) ensure(ctx context.Context, api *kube.API, found listing) (State, error) {
+func (r Route) ensure(ctx context.Context, api *kube.API, found listing, gateways map[hwv1alpha1.RouteParent]Verdict) (State, error) {
 	if found.err != nil {
-		return State{Verdict: Verdict{Problem: "cannot be read: " + findings.ErrorText(found.err), Unverified: !errors.Is(found.err, errNotServed)}}, nil
+		return State{Verdict: Verdict{Problem: "cannot be read: " + findings.ErrorText(found.err), MayWork: !errors.Is(found.err, errNotServed)}}, nil
 	}
 	stored := found.wanted[r.service.Name]
 	if stored == nil || r.applyTo(stored) {
@@ -125,11 +122,11 @@ func (r Route) ensure(ctx context.Context, api *kube.API, found listing) (State,
 		stored = emptyObject(found.kind)
 		exists, err := kube.Ensure(ctx, api, created, stored, r.applyTo)
 		if _, rejected := api.Rejected(findings.Update, created); err != nil || !exists || rejected {
-			return State{Verdict: Verdict{Problem: "cannot be written: see the ReplicaSet's events", Unverified: true}}, err
+			return State{Verdict: Verdict{Problem: "cannot be written: see the ReplicaSet's events", MayWork: true}}, err
 		}
 		if stored.GetName() == "" {
 			stored = created
 		}
 	}
-	return State{Verdict: r.judge(stored), Host: r.hostIn(stored)}, nil
+	return State{Verdict: r.judge(stored, gateways), Host: r.hostIn(stored)}, nil
 }

@@ -20,12 +20,12 @@ type Verdict struct {
 	Problem string
 	// Undecided means that the route's controller has not responded yet, as is normal for a new route.
 	Undecided bool
-	// Unverified means that a request of the operator failed, so the route may still work.
-	Unverified bool
+	// MayWork means that only a request of the operator failed, or that not all of the route's parents reject it.
+	MayWork bool
 }
 
 // Rejected reports whether the route is known to carry no traffic.
-func (v Verdict) Rejected() bool { return v.Problem != "" && !v.Undecided && !v.Unverified }
+func (v Verdict) Rejected() bool { return v.Problem != "" && !v.Undecided && !v.MayWork }
 
 func failed(format string, args ...any) Verdict {
 	return Verdict{Problem: fmt.Sprintf(format, args...)}
@@ -62,7 +62,7 @@ func (r Route) checkHost(earlier []Route) Verdict {
 
 // judge reads the status of a stored route. It ignores ResolvedRefs: the operator maintains the Service itself, and some
 // Gateways set that condition to false while a broker restarts.
-func (r Route) judge(stored *unstructured.Unstructured) (verdict Verdict) {
+func (r Route) judge(stored *unstructured.Unstructured, gateways map[hwv1alpha1.RouteParent]Verdict) (verdict Verdict) {
 	var status routeStatus
 	if err := decode(stored, "status", &status); err != nil {
 		return failed("has an unreadable status: %v", err)
@@ -73,9 +73,15 @@ func (r Route) judge(stored *unstructured.Unstructured) (verdict Verdict) {
 	case r.kind == hwv1alpha1.ListenerRoute:
 		return status.ofRouters(r.hostIn(stored))
 	}
+	mayWork := false
 	for _, parent := range r.parents {
-		verdict = cmp.Or(verdict, status.ofParent(parent, stored))
+		v := cmp.Or(gateways[parent], status.ofParent(parent, stored))
+		if verdict.Problem == "" || verdict.Undecided && v.Rejected() {
+			verdict = v
+		}
+		mayWork = mayWork || !v.Rejected()
 	}
+	verdict.MayWork = mayWork && verdict.Rejected()
 	return verdict
 }
 

@@ -64,7 +64,19 @@ func TestOnlyACurrentStatusAcceptsARoute(t *testing.T) {
 		{"type: Route" + template, routers("True"), "waits for a router"},
 	} {
 		stored := parse[map[string]any](t, "metadata: {namespace: team, generation: 2}, spec: {host: generated.example}, status: {"+c[1]+"}")
-		expectProblem(t, routeOf(t, c[0], 0).judge(&unstructured.Unstructured{Object: stored}), c[2])
+		expectProblem(t, routeOf(t, c[0], 0).judge(&unstructured.Unstructured{Object: stored}, nil), c[2])
+	}
+}
+
+func TestARouteIsRejectedOnlyIfAllItsParentsRejectIt(t *testing.T) {
+	route, gateways := routeOf(t, viaGateways, 0), map[hwv1alpha1.RouteParent]Verdict{}
+	for i, parent := range route.parents {
+		gateways[parent] = judgeGateway(parent, nil)
+		got := route.judge(&unstructured.Unstructured{}, gateways)
+		expectProblem(t, got, "does not exist")
+		if got.Rejected() != (i == 1) {
+			t.Errorf("without %d of 2 Gateways, got %+v", i+1, got)
+		}
 	}
 }
 
