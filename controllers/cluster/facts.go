@@ -53,6 +53,8 @@ type FactBook struct {
 	opened map[ident.NodeID]ident.UUID
 	// defaults are the settings that nodes started with.
 	defaults map[ident.NodeID]nodefact.Defaults
+	// throttles has the reassignment throttle of each node that reports one.
+	throttles map[ident.NodeID]int64
 	// oidc has each broker's problems with OIDC providers.
 	oidc map[ident.NodeID][]nodefact.OIDCProblem
 	// leaderless has the replicas of leaderless partitions, by broker.
@@ -68,7 +70,7 @@ func NewFactBook() *FactBook {
 		metadata: map[ident.NodeID]*NodeMetadata{}, opened: map[ident.NodeID]ident.UUID{}, defaults: map[ident.NodeID]nodefact.Defaults{},
 		leaderless: map[ident.NodeID]map[ident.TopicPartition]leaderlessReplica{}, startups: map[ident.NodeID]*Startup{},
 		oidc: map[ident.NodeID][]nodefact.OIDCProblem{}, tiering: map[ident.NodeID]NodeTiering{},
-		queues: nodeReports[nodefact.BlockedQueue]{},
+		queues: nodeReports[nodefact.BlockedQueue]{}, throttles: map[ident.NodeID]int64{},
 	}
 }
 

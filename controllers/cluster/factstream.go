@@ -47,6 +47,8 @@ type factReader struct {
 	queues func([]nodefact.BlockedQueue)
 	// oidc, if set, receives the node's problems with OIDC providers from each response.
 	oidc func([]nodefact.OIDCProblem)
+	// throttle, if set, receives the node's reassignment throttle from each response.
+	throttle func(bytesPerSecond *int64)
 	// take is given the new facts of an answer together.
 	take func(incarnation ident.UUID, facts []nodefact.Fact)
 	// settled is told of what the node has still to delete, after the facts of each answer.
@@ -130,6 +132,9 @@ func (r *factReader) read(ctx context.Context) error {
 	}
 	if r.oidc != nil {
 		r.oidc(page.OIDC)
+	}
+	if r.throttle != nil {
+		r.throttle(page.Throttle)
 	}
 	if page.Incarnation != r.incarnation {
 		// Another process counts from one again. What it sent in answer to the old number may begin later.

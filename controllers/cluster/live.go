@@ -134,6 +134,11 @@ func (l *live) listenTo(node ident.NodeID, address string) *teller {
 				l.notify(Change{ReplicaSet: l.replicaSet})
 			}
 		},
+		throttle: func(bytesPerSecond *int64) {
+			if l.facts.SetThrottle(node, bytesPerSecond) {
+				l.notify(Change{ReplicaSet: l.replicaSet})
+			}
+		},
 		compaction:   func(list []nodefact.CompactionProblem) { l.takeCompaction(node, list) },
 		transactions: func(list []nodefact.OverdueTransaction) { l.takeTransactions(node, list) },
 		queues:       func(list []nodefact.BlockedQueue) { l.takeQueues(node, list) },

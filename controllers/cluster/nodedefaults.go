@@ -23,3 +23,24 @@ func (b *FactBook) Defaults() map[ident.NodeID]nodefact.Defaults {
 	defer b.mu.Unlock()
 	return maps.Clone(b.defaults)
 }
+
+// SetThrottle records a node's nodefact.Page.Throttle and returns whether it changed.
+func (b *FactBook) SetThrottle(node ident.NodeID, bytesPerSecond *int64) bool {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	previous, known := b.throttles[node]
+	if bytesPerSecond == nil {
+		delete(b.throttles, node)
+		return known
+	}
+	b.throttles[node] = *bytesPerSecond
+	return !known || previous != *bytesPerSecond
+}
+
+// Throttle returns the reassignment throttle that a node last reported, where 0 is no limit.
+func (b *FactBook) Throttle(node ident.NodeID) (bytesPerSecond int64, known bool) {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	bytesPerSecond, known = b.throttles[node]
+	return bytesPerSecond, known
+}

@@ -183,7 +183,7 @@ func (n *Node) serve(ctx context.Context) (err error) {
 	}
 	n.running.Go(func() { n.watchdog.Run(loops, n.watchdogTicks) })
 	reload := &reloader{file: n.cfg.SharedFile, logger: n.logger, live: n.settings}
-	n.running.Go(func() { reload.run(loops) })
+	n.running.Go(func() { reload.run(loops, n.publishThrottle) })
 	if n.broker != nil {
 		n.broker.replicas.Start(loops, &n.running)
 		n.running.Go(func() { n.broker.session.Run(loops) })

@@ -17,6 +17,7 @@ import (
 	"github.com/highwater-io/highwater/internal/nodeapi"
 	"github.com/highwater-io/highwater/pkg/ident"
 	"github.com/highwater-io/highwater/pkg/node/internal/config"
+	"github.com/highwater-io/highwater/pkg/nodefact"
 )
 
 // reloader applies changes of the shared configuration file, which Kubernetes updates in place with its ConfigMap.
@@ -30,19 +31,27 @@ type reloader struct {
 // liveConfigInterval is how often the file is looked at.
 const liveConfigInterval = 15 * time.Second
 
-// run reloads the file periodically until ctx ends.
-func (l *reloader) run(ctx context.Context) {
+// run reloads the file periodically until ctx ends, and calls reloaded each time.
+func (l *reloader) run(ctx context.Context, reloaded func()) {
 	if l.file == "" {
 		return
 	}
 	for {
 		l.reload()
 		l.reloadGatedBrokers()
+		reloaded()
 		select {
 		case <-ctx.Done():
 			return
 		case <-time.After(liveConfigInterval):
 		}
+	}
+}
+
+// publishThrottle lets the operator wait for a new throttle before it starts reassignments.
+func (n *Node) publishThrottle() {
+	if n.facts.SetThrottle(n.settings.Current().ReassignmentBytesPerSecond) {
+		n.facts.Add(nodefact.Fact{Kind: nodefact.ThrottleChanged, Time: n.clock.Wall().UTC(), Replica: n.cfg.NodeID})
 	}
 }
 

@@ -172,7 +172,13 @@ type Page struct {
 
 	// Defaults is zero if the node's version does not report it.
 	Defaults Defaults `json:"defaults,omitzero"`
+
+	// Throttle is the reassignment.maxBytesPerSecond in force, or 0 for no limit. It is nil if the node does not report it.
+	Throttle *int64 `json:"throttle,omitempty"`
 }
+
+// ThrottleChanged reports that Page.Throttle has changed. Only the newest is kept.
+const ThrottleChanged = "ThrottleChanged"
 
 // OIDCChanged reports that Page.OIDC has changed. Only the newest is kept.
 const OIDCChanged = "OIDCChanged"

@@ -26,7 +26,9 @@ func (f *fixture) scaleUp(ctx context.Context) {
 }
 
 func (f *fixture) scaleDown(ctx context.Context) {
-	h, report := f.perform(ctx, operation{name: "5 to 3 brokers", changes: 12}, func() { f.patch(ctx, `{"replicas":3}`) })
+	h, report := f.perform(ctx, operation{name: "5 to 3 brokers", changes: 12}, func() {
+		f.patch(ctx, `{"replicas":3,"reassignment":{"maxBytesPerSecond":"1Gi"}}`) // The moves wait for the new throttle.
+	})
 	Expect(h.stopped()).To(Equal([]int32{4, 3}))
 	expectSpreadOver(report, 3)
 	for _, id := range h.stopped() {

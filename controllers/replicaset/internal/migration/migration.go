@@ -181,6 +181,10 @@ func (o *operation) prepare(ctx context.Context, node specs.Node, planned []reba
 	}
 	o.result.Active = true
 	snap, id := o.Snapshot, ident.NodeID(node.ID)
+	if awaited := o.Pool.AwaitedThrottle(); awaited != "" {
+		o.report(awaited)
+		return nil
+	}
 	slots := max(0, moves.FreeSlots(snap, moves.AnyReplica))
 	if err := moves.Start(ctx, snap.Admin, planned[:min(slots, len(planned))]); err != nil {
 		o.report("a reassignment failed: " + findings.ErrorText(err))

@@ -1,10 +1,12 @@
 package moves
 
 import (
+	"fmt"
 	"slices"
 
 	"github.com/highwater-io/highwater/controllers/replicaset/internal/disruption"
 	"github.com/highwater-io/highwater/controllers/replicaset/internal/observed"
+	"github.com/highwater-io/highwater/pkg/ident"
 )
 
 // Pool classifies the brokers as destinations of reassignments.
@@ -25,6 +27,23 @@ func (p Pool) Dependable(id int32) bool {
 // CanReceive reports whether replicas may be moved to a broker.
 func (p Pool) CanReceive(id int32) bool {
 	return p.Dependable(id) && !slices.Contains(p.Removable, id)
+}
+
+// AwaitedThrottle describes a broker that could receive a replica faster than the spec allows, or returns "". One edit can
+// both lower the throttle and start moves, and the ConfigMap arrives later than they would. Brokers that do not report
+// their throttle, such as those of release 0.3.0, hold up nothing.
+func (p Pool) AwaitedThrottle() string {
+	snap := p.Snapshot
+	r := snap.RS.Spec.Reassignment
+	if r == nil || r.MaxBytesPerSecond == nil || r.MaxBytesPerSecond.IsZero() || snap.Book == nil {
+		return ""
+	}
+	for _, id := range snap.BrokerIDs() {
+		if rate, known := snap.Book.Throttle(ident.NodeID(id)); known && (rate == 0 || rate > r.MaxBytesPerSecond.Value()) && p.CanReceive(id) {
+			return fmt.Sprintf("waiting for broker %d to read spec.reassignment.maxBytesPerSecond from its ConfigMap", id)
+		}
+	}
+	return ""
 }
 
 // Remaining returns the number of brokers that the scale-down leaves, including those that block it.

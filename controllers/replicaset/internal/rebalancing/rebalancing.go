@@ -139,7 +139,7 @@ func (o *operation) obstacle() string {
 			return "waiting for " + o.Disruptions.Awaited(o.View, int32(id))
 		}
 	}
-	return ""
+	return moves.Pool{Snapshot: snap, View: o.View, Disruptions: o.Disruptions}.AwaitedThrottle()
 }
 
 // rebalanceStep describes what the rebalance is doing, and returns "" once it is complete. The moves for traffic come

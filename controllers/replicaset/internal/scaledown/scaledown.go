@@ -128,6 +128,9 @@ func (o *operation) reportRemoval(id int32, activity string) {
 func (o *operation) evacuate(ctx context.Context, id int32) string {
 	snap, broker := o.Snapshot, ident.NodeID(id)
 	hosted, pool := o.View.Hosted(broker), o.pool()
+	if awaited := pool.AwaitedThrottle(); awaited != "" {
+		return awaited
+	}
 	dropped, err := offsets.LowerFactor(ctx, o.api.Notes, pool, broker)
 	if err != nil {
 		return "a reassignment failed: " + findings.ErrorText(err)

@@ -1,8 +1,12 @@
 package scaledown
 
 import (
+	"strings"
 	"testing"
 
+	"k8s.io/apimachinery/pkg/api/resource"
+
+	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
 	"github.com/highwater-io/highwater/controllers/cluster"
 	"github.com/highwater-io/highwater/controllers/replicaset/internal/disruption"
 	"github.com/highwater-io/highwater/controllers/replicaset/internal/fixture"
@@ -17,5 +21,25 @@ func TestABrokerWithoutARouteDeletesItsDataBeforeItStops(t *testing.T) {
 	const want = "waiting for it to delete its replica data"
 	if activity, err := o.retire(t.Context(), 2); activity != want || err != nil {
 		t.Errorf("got %q and %v, want %q", activity, err, want)
+	}
+}
+
+func TestAnEvacuationWaitsForALowerThrottle(t *testing.T) {
+	snap := fixture.Healthy()
+	snap.Book = cluster.NewFactBook()
+	snap.RS.Spec.Reassignment = &hwv1alpha1.ReassignmentSpec{MaxBytesPerSecond: new(resource.MustParse("1Ki"))}
+	snap.Book.SetThrottle(2, new(int64(0))) // The departing broker receives nothing.
+	o := operation{Input: Input{Snapshot: snap, View: disruption.NewView(snap, voters.Step{}), Plan: Plan{Removable: []int32{2}}}}
+	for _, rate := range []int64{0, 1025} {
+		snap.Book.SetThrottle(1, &rate)
+		if activity := o.evacuate(t.Context(), 2); !strings.HasPrefix(activity, "waiting for broker 1 to read") {
+			t.Errorf("with a throttle of %d, got %q", rate, activity)
+		}
+	}
+	for _, rate := range []*int64{new(int64(1024)), new(int64(1)), nil} {
+		snap.Book.SetThrottle(1, rate)
+		if awaited := o.pool().AwaitedThrottle(); awaited != "" {
+			t.Errorf("got %q", awaited)
+		}
 	}
 }

@@ -26,6 +26,7 @@ type Stream struct {
 	overdue    func() []nodefact.OverdueTransaction       // likewise
 	queues     func() []nodefact.BlockedQueue             // likewise
 	oidc       func() []nodefact.OIDCProblem              // nil until the client listeners are bound
+	throttle   *int64
 	facts      []nodefact.Fact
 	next       int64
 	grown      chan struct{}
@@ -82,10 +83,18 @@ func (s *Stream) SetOIDC(list func() []nodefact.OIDCProblem) {
 	s.oidc = list
 }
 
+// SetThrottle publishes the reassignment throttle in force, and reports whether it replaces another.
+func (s *Stream) SetThrottle(bytesPerSecond int64) (changed bool) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	changed, s.throttle = s.throttle != nil && *s.throttle != bytesPerSecond, &bytesPerSecond
+	return changed
+}
+
 // page is what is told with the facts.
 func (s *Stream) page(facts []nodefact.Fact) nodefact.Page {
 	s.mu.Lock()
-	p := nodefact.Page{Incarnation: s.incarnation, DirectoryID: s.directory, Facts: facts, Defaults: s.defaults}
+	p := nodefact.Page{Incarnation: s.incarnation, DirectoryID: s.directory, Facts: facts, Defaults: s.defaults, Throttle: s.throttle}
 	leftovers, compaction, overdue, queues, oidc := s.leftovers, s.compaction, s.overdue, s.queues, s.oidc
 	s.mu.Unlock()
 	if leftovers != nil {
@@ -152,7 +161,7 @@ func supersededBy(f *nodefact.Fact) func(old *nodefact.Fact) bool {
 		return func(old *nodefact.Fact) bool {
 			return old.Kind == nodefact.ReplicaCopying && old.TopicID == f.TopicID && old.Index == f.Index && old.Replica == f.Replica
 		}
-	case nodefact.CompactionChanged, nodefact.TransactionsChanged, nodefact.QueuesChanged, nodefact.OIDCChanged:
+	case nodefact.CompactionChanged, nodefact.TransactionsChanged, nodefact.QueuesChanged, nodefact.OIDCChanged, nodefact.ThrottleChanged:
 		return func(old *nodefact.Fact) bool { return old.Kind == f.Kind }
 	case nodefact.LeaderSlow, nodefact.LeaderSlowOver:
 		return func(old *nodefact.Fact) bool {
