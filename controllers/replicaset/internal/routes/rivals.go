@@ -42,7 +42,10 @@ func (v *rivals) refresh(ctx context.Context, api *kube.API, kind schema.GroupVe
 		hosts, _, _ := unstructured.NestedStringSlice(other.Object, "spec", "hostnames")
 		for _, r := range wanted {
 			if slices.Contains(hosts, r.host) && !specs.IsOwner(api.Owner, other) && r.sharesGatewayWith(other) {
-				found[r.String()] = failed("has the same host as TLSRoute %s: delete that or change a host", client.ObjectKeyFromObject(other))
+				found[r.String()] = Verdict{
+					Problem: "has the same host as TLSRoute " + client.ObjectKeyFromObject(other).String() + ": delete that or change a host",
+					MayWork: true,
+				}
 			}
 		}
 	}

@@ -46,6 +46,9 @@ func TestARouteIsNotWrittenWhileItsGatewayAcceptsAnotherForTheHost(t *testing.T)
 			t.Fatal(err)
 		}
 		expectProblem(t, states[0].Verdict, "same host as TLSRoute team/other")
+		if states[0].Rejected() {
+			t.Error("a contested route counts as rejected, although the Gateway may still use it")
+		}
 		api.Live, api.Now = harmless, api.Now.Add(settledPoll)
 		m.rivals.refresh(t.Context(), api, gatewayKind.GroupVersion().WithKind("TLSRoute"), wanted)
 		expectProblem(t, m.rivals.byName[wanted[0].String()], "")

@@ -20,7 +20,8 @@ type Verdict struct {
 	Problem string
 	// Undecided means that the route's controller has not responded yet, as is normal for a new route.
 	Undecided bool
-	// MayWork means that only a request of the operator failed, or that not all of the route's parents reject it.
+	// MayWork means that clients may still get through: a request of the operator failed, a Gateway may prefer the route
+	// to its rival, or not all of its parents reject it.
 	MayWork bool
 }
 
