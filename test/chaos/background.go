@@ -2,12 +2,14 @@ package main
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"math/rand/v2"
 	"sync"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kadm"
+	"k8s.io/utils/ptr"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
@@ -25,9 +27,7 @@ type background struct {
 	mu                    sync.Mutex
 	elections, configs    int
 	reassigned, cancelled int
-	moving                error  // why replicas are not moved
-	maxBytes              string // what max.message.bytes was set to last
-	defaultMaxBytes       string // the same for message.max.bytes in the ReplicaSet
+	moving                error // why replicas are not moved
 }
 
 func (b *background) pause()  { b.turn.Lock() }
@@ -60,8 +60,8 @@ func (b *background) run(ctx context.Context) {
 			}
 		case 1:
 			value := fmt.Sprint(1<<20 + b.random.IntN(1<<20))
-			b.setConfig(ctx, &hwv1alpha1.Partition{}, devcluster.SamplePartition, configKey, value, &b.maxBytes)
-			b.setConfig(ctx, &hwv1alpha1.ReplicaSet{}, devcluster.SampleReplicaSet, defaultKey, value, &b.defaultMaxBytes)
+			b.setConfig(ctx, &hwv1alpha1.Partition{}, devcluster.SamplePartition, configKey, value)
+			b.setConfig(ctx, &hwv1alpha1.ReplicaSet{}, devcluster.SampleReplicaSet, defaultKey, value)
 		default:
 			b.move(ctx)
 		}
@@ -75,19 +75,16 @@ func (b *background) count(what *int) {
 	*what++
 }
 
-// setConfig changes a key in an object's spec.config, and records the value in last.
-func (b *background) setConfig(ctx context.Context, object client.Object, name, key, value string, last *string) {
+// setConfig changes a key in an object's spec.config.
+func (b *background) setConfig(ctx context.Context, object client.Object, name, key, value string) {
 	ctx, cancel := context.WithTimeout(ctx, 10*time.Second)
 	defer cancel()
 	object.SetNamespace(devcluster.Namespace)
 	object.SetName(name)
 	patch := fmt.Appendf(nil, `{"spec":{"config":{%q:%q}}}`, key, value)
-	if b.Client.Patch(ctx, object, client.RawPatch("application/merge-patch+json", patch)) != nil {
-		return
+	if b.Client.Patch(ctx, object, client.RawPatch("application/merge-patch+json", patch)) == nil {
+		b.count(&b.configs)
 	}
-	b.mu.Lock()
-	defer b.mu.Unlock()
-	b.configs, *last = b.configs+1, value
 }
 
 // move gives a partition three drawn nodes (KIP-455), or takes back a move that is under way.
@@ -136,15 +133,18 @@ func (b *background) moved() error {
 	return nil
 }
 
-// settled is nil when the last configuration that was asked for is committed.
-func (b *background) settled() error {
-	b.mu.Lock()
-	want, wantDefault := b.maxBytes, b.defaultMaxBytes
-	b.mu.Unlock()
+// settled is nil when the specs' configs are committed. It reads the specs, because a failed patch may have applied.
+func (b *background) settled(ctx context.Context) error {
+	var partition hwv1alpha1.Partition
+	var set hwv1alpha1.ReplicaSet
 	image, err := b.audit.current()
-	if err != nil || want == "" {
+	if err = errors.Join(err,
+		b.Client.Get(ctx, client.ObjectKey{Namespace: devcluster.Namespace, Name: devcluster.SamplePartition}, &partition),
+		b.Client.Get(ctx, client.ObjectKey{Namespace: devcluster.Namespace, Name: devcluster.SampleReplicaSet}, &set),
+	); err != nil {
 		return err
 	}
+	want, wantDefault := string(partition.Spec.Config[configKey]), string(ptr.Deref(set.Spec.Config, nil)[defaultKey])
 	if have, _ := image.Config(metadata.ResourceBroker, metadata.ClusterDefault).Get(defaultKey); have != wantDefault {
 		return fmt.Errorf("the cluster's %s is %q, want %q", defaultKey, have, wantDefault)
 	}

@@ -278,7 +278,7 @@ func (c *chaos) recovers(ctx context.Context) error {
 		err = c.WaitHealthy(ctx, 180*time.Second)
 	}
 	if err == nil {
-		err = c.Eventually(ctx, 60*time.Second, func(context.Context) error { return c.background.settled() })
+		err = c.Eventually(ctx, 60*time.Second, c.background.settled)
 	}
 	return err
 }
