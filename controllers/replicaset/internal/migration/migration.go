@@ -181,7 +181,7 @@ func (o *operation) prepare(ctx context.Context, node specs.Node, planned []reba
 	}
 	o.result.Active = true
 	snap, id := o.Snapshot, ident.NodeID(node.ID)
-	if awaited := o.Pool.AwaitedThrottle(); awaited != "" {
+	if awaited := o.AwaitedThrottle(); awaited != "" {
 		o.report(awaited)
 		return nil
 	}
