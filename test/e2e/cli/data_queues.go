@@ -10,14 +10,12 @@ import (
 	. "github.com/onsi/ginkgo/v2"
 	. "github.com/onsi/gomega"
 	"github.com/onsi/gomega/gbytes"
-	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/highwater-io/highwater/internal/cli/groups"
 	"github.com/highwater-io/highwater/internal/cli/session"
 	"github.com/highwater-io/highwater/internal/kafka/brokerconfig"
-	"github.com/highwater-io/highwater/internal/share"
 	fw "github.com/highwater-io/highwater/test/e2e/internal/framework"
 )
 
@@ -34,6 +32,13 @@ var _ = Describe("queues and consume --queue", Ordered, Label("cli", "cli-queues
 	}
 	exits := func(code int, stderr string) OmegaMatcher {
 		return And(HaveField("Code", code), HaveField("Stderr", ContainSubstring(stderr)))
+	}
+	// setQueues waits until the operator has applied spec.queues.enabled.
+	setQueues := func(ctx context.Context, enabled bool) {
+		GinkgoHelper()
+		patch := fmt.Sprintf(`{"spec":{"queues":{"enabled":%t}}}`, enabled)
+		fw.Must(c.Kubectl(ctx, "-n", c.Namespace, "patch", "hwrs", fw.ReplicaSetName, "--type=merge", "-p", patch))
+		Eventually(ctx, c.ReplicaSet).Should(HaveField("Status.Queues.Enabled", enabled))
 	}
 	// produce writes records to a partition.
 	produce := func(ctx context.Context, partition int, values ...string) {
@@ -60,11 +65,12 @@ var _ = Describe("queues and consume --queue", Ordered, Label("cli", "cli-queues
 	BeforeAll(func(ctx SpecContext) { applyTopics(ctx, c, topicManifest(topic, 3, 3, "")) })
 
 	It("gives the remedy until queues are enabled", limit, func(ctx SpecContext) {
-		Expect(p.run(ctx, "queues")).To(exits(session.ExitError, "spec.queues.enabled"))
+		Eventually(ctx, c.ReplicaSet).Should(HaveField("Status.Queues.Enabled", true)) // the default of a new cluster
+		setQueues(ctx, false)
+		Eventually(ctx, p.run).WithArguments("queues").WithTimeout(fw.Seconds(60)).WithPolling(time.Second).
+			Should(exits(session.ExitError, "spec.queues.enabled"))
 		Expect(p.run(ctx, "consume", topic, "--queue", group)).To(exits(session.ExitError, "spec.queues.enabled"))
-		admin := kadm.NewClient(client())
-		upgrade := kadm.FeatureUpdate{Feature: share.Feature, MaxVersionLevel: share.Level, UpgradeType: 1}
-		fw.Must(admin.UpdateFeatures(ctx, false, upgrade))
+		setQueues(ctx, true)
 		Eventually(ctx, p.run).WithArguments("queues").WithTimeout(fw.Seconds(60)).WithPolling(time.Second).
 			Should(Equal(result{Stdout: "No share groups.\n"}))
 
