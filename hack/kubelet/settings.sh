@@ -28,6 +28,7 @@ PREFIX=hwk
 say() { printf '%s [%4d s] %s\n' "$(date +%T)" "$SECONDS" "$*" >&2; }
 die() { say "FAILED: $*"; exit 1; }
 not_run() { printf 'NOT RUN: %s\n' "$*" >&2; exit 3; }
+require_no_cluster() { [ ! -e "$STATE" ] || die "a cluster is up or was left behind in $STATE: hack/kubelet/down.sh removes it"; }
 
 number() { local digits=${1##*[!0-9]}; echo "${digits:?node name $1 does not end in a number}"; }
 address() { echo "$LAN.$((10 + $(number "$1")))"; }

@@ -3,7 +3,7 @@
 # containerd for each of three nodes, each in its own network namespace. About half a minute when its binaries are built.
 set -euo pipefail
 . "$(dirname "$0")/settings.sh"
-[ ! -e "$STATE" ] || die "a cluster is up or was left behind in $STATE: hack/kubelet/down.sh removes it"
+require_no_cluster
 "$HERE/require.sh"
 if [ ! -x "$KUBE/kubelet" ]; then
   say "building Kubernetes $KUBERNETES_VERSION: up to 20 minutes on two cores, once"

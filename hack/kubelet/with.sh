@@ -4,6 +4,8 @@ set -euo pipefail
 . "$(dirname "$0")/settings.sh"
 
 "$HERE/require.sh"
+# Fail before the trap is set, or it would remove a cluster that another run is using.
+[ -n "${HIGHWATER_KUBELET_STAY:-}" ] || require_no_cluster
 ended() {
   local code=$?
   trap - EXIT
