@@ -55,7 +55,7 @@ func (m *mirrorTrial) startSource() error {
 	if err != nil {
 		return err
 	}
-	m.source = &trial{cluster: kafka, ctx: m.ctx, dir: m.dir, installed: m.installed}
+	m.source = &trial{cluster: kafka, ctx: m.ctx, dir: m.dir, installed: m.installed, jvm: m.jvm}
 	m.first, m.end = batchSize, batchSize
 	var deleted kadm.Offsets
 	for p := range int32(partitions) {
