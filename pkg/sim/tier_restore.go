@@ -93,8 +93,8 @@ func (s *tierSim) checkRestored(r *tierRestore, a *tierArchiver) {
 		s.counts.Downloads++
 	}
 	read, err := s.consume(a, start, s.w.Dice)
-	// The restore has added the last markers. They have a later time than any of the source's at their offsets.
-	for end > start && read.records[end-1].marker && !s.wrote(end-1, read.records[end-1]) {
+	// The restore has added the last markers. Only their epoch identifies them, because the source can write an identical one.
+	for end > start && read.records[end-1].marker && r.added(a, end-1) {
 		end--
 	}
 	if r.acknowledged.epoch < s.source.uncleanEpoch && err != nil {
@@ -137,12 +137,8 @@ func (s *tierSim) compareRestored(invariant string, a *tierArchiver, read tierRe
 	s.compare(invariant, read, end, branch)
 }
 
-// wrote reports whether a leader of the source has written a marker at an offset.
-func (s *tierSim) wrote(offset ident.Offset, marker tierRecord) bool {
-	for _, branch := range s.model.branches {
-		if int(offset) < len(branch) && branch[offset] != nil && branch[offset].timestamp == marker.timestamp && branch[offset].marker {
-			return true
-		}
-	}
-	return false
+// added reports whether one of the restoring cluster's leaders has written the record at an offset.
+func (r *tierRestore) added(a *tierArchiver, offset ident.Offset) bool {
+	epoch, known := a.replica.EpochAt(offset)
+	return known && epoch >= r.config.restore.FirstEpoch
 }

@@ -27,3 +27,11 @@ func TestATierScheduleFollowsFromItsSeed(t *testing.T) {
 		t.Errorf("got the traces %x and %x", a.Hash, b.Hash)
 	}
 }
+
+func TestARestoreMayWriteTheSameMarkerAsItsSource(t *testing.T) {
+	// In this schedule, both end a transaction at the same offset and time.
+	o := TierOptions{Seed: 63227347729146}
+	if r := RunTier(o); r.Violation != "" {
+		t.Fatalf("%s\nreplay: %s", r.Violation, ReplayTier(o))
+	}
+}
