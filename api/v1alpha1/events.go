@@ -116,6 +116,8 @@ const (
 	EventRebalanceCompleted = "RebalanceCompleted"
 	// EventBrokerOverloaded (ReplicaSet, Warning): the traffic or the volume of a broker is well above the others.
 	EventBrokerOverloaded = "BrokerOverloaded"
+	// EventRouteUnreachable (ReplicaSet, Warning): the operator reaches no broker at an address of a TLSRoute or Route.
+	EventRouteUnreachable = "RouteUnreachable"
 	// EventVolumeRetired (ReplicaSet, Normal): the operator deleted a stopped node's PVC to change its storage class or size.
 	EventVolumeRetired = "VolumeRetired"
 	// EventVolumeTerminating (ReplicaSet, Warning): a node's PVC is being deleted, and its data is destroyed when its pod

@@ -321,6 +321,12 @@ type ListenerStatus struct {
 	// +optional
 	RouteRejectedSince *metav1.Time `json:"routeRejectedSince,omitempty"`
 
+	// connectionProblem is set while the operator reaches no broker at an address of the listener's TLSRoutes or Routes.
+	// It does not affect readiness, because clients may use another network.
+	// +optional
+	// +kubebuilder:validation:MaxLength=1024
+	ConnectionProblem string `json:"connectionProblem,omitempty"`
+
 	// oidcProblem is set while a broker cannot fetch the keys of the listener's OIDC provider.
 	// +optional
 	// +kubebuilder:validation:MaxLength=1024

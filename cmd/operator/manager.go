@@ -97,8 +97,9 @@ func newManager(ctx context.Context, config *rest.Config, scheme *runtime.Scheme
 	open := cluster.OpenLive(hosts, ctrl.Log.WithName("cluster"))
 	controllers := setup.Options{
 		NodeImage: o.nodeImage, PlatformAssignsIDs: platformIDs, MinReady: o.minReady(), Operator: own,
-		Namespaces: &namespaces,
-		Metrics:    metrics.Registry,
+		ProbeRoutes: o.probeRoutes && o.hostsFile == "",
+		Namespaces:  &namespaces,
+		Metrics:     metrics.Registry,
 	}
 	if err := setup.Controllers(ctx, mgr, open, controllers); err != nil {
 		return nil, err

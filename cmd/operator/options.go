@@ -33,6 +33,7 @@ type options struct {
 	podIDs                  string
 	ownLabels               string
 	logLevel                string
+	probeRoutes             bool
 }
 
 // bind declares the flags. --kubeconfig is declared by controller-runtime.
@@ -52,6 +53,8 @@ func (o *options) bind(flags *flag.FlagSet) {
 		"default user and group IDs of node pods: fixed (65532), platform (assigned by admission), or auto (platform on OpenShift, otherwise fixed)")
 	flags.StringVar(&o.ownLabels, "operator-labels", cmp.Or(os.Getenv("HIGHWATER_OPERATOR_LABELS"), defaultOwnLabels),
 		"comma-separated key=value labels of the operator's pods, which NetworkPolicies admit (env HIGHWATER_OPERATOR_LABELS)")
+	flags.BoolVar(&o.probeRoutes, "probe-routes", true,
+		"connect to the addresses of TLSRoute and Route listeners, and report those that lead to no broker; off with --hosts-file")
 	flags.StringVar(&o.logLevel, "log-level", "info", "log level: debug, info, warn or error")
 }
 

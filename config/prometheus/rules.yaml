@@ -347,6 +347,14 @@ groups:
           summary: "The operator cannot apply the spec of {{ $labels.replicaset }}: {{ $labels.reason }}"
           description: It needs an action from you. The ReplicaSet's Stalled condition has the cause and the remedy.
           runbook_url: docs/runbooks.md#highwaterreplicasetstalled
+      - alert: HighwaterRouteUnreachable
+        expr: max by (namespace, replicaset, listener) (highwater_operator_route_unreachable) == 1
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "The operator cannot connect to listener {{ $labels.listener }} of {{ $labels.replicaset }}"
+          description: Its clients may be cut off. The listener's connectionProblem in the ReplicaSet's status has the cause.
+          runbook_url: docs/runbooks.md#highwaterrouteunreachable
       - alert: HighwaterLogDirOffline
         expr: max by (namespace, replicaset, pod) (highwater_log_dir_offline) > 0
         labels: {severity: critical}

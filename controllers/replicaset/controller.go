@@ -78,6 +78,8 @@ type Reconciler struct {
 	AssumeCertificates bool
 	// AssumeRoutes skips TLSRoutes and Routes, for a simulation in which no Gateway or router would accept them.
 	AssumeRoutes bool
+	// ProbeRoutes connects to the addresses of TLSRoutes and Routes, and reports those that lead to no broker.
+	ProbeRoutes bool
 	// OnProgress, if set, receives each reason for the Progressing condition that a step reports. The condition shows only one.
 	OnProgress func(reason, message string)
 

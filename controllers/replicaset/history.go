@@ -15,6 +15,7 @@ import (
 	"github.com/highwater-io/highwater/controllers/replicaset/internal/moves"
 	"github.com/highwater-io/highwater/controllers/replicaset/internal/rebalancing"
 	"github.com/highwater-io/highwater/controllers/replicaset/internal/rollout"
+	"github.com/highwater-io/highwater/controllers/replicaset/internal/routeprobe"
 	"github.com/highwater-io/highwater/controllers/replicaset/internal/routes"
 	"github.com/highwater-io/highwater/controllers/replicaset/internal/scaledown"
 	"github.com/highwater-io/highwater/controllers/replicaset/internal/tiering"
@@ -31,6 +32,7 @@ type history struct {
 
 	minISR      minisr.Memory
 	routes      routes.Memory
+	probes      routeprobe.Memory
 	disruptions disruption.Memory
 	rollout     rollout.Memory
 	migration   migration.Memory

@@ -28,6 +28,7 @@ import (
 	"github.com/highwater-io/highwater/controllers/replicaset/internal/rebalancing"
 	"github.com/highwater-io/highwater/controllers/replicaset/internal/retention"
 	"github.com/highwater-io/highwater/controllers/replicaset/internal/rollout"
+	"github.com/highwater-io/highwater/controllers/replicaset/internal/routeprobe"
 	"github.com/highwater-io/highwater/controllers/replicaset/internal/scaledown"
 	"github.com/highwater-io/highwater/controllers/replicaset/internal/status"
 	"github.com/highwater-io/highwater/controllers/replicaset/internal/tiering"
@@ -196,6 +197,9 @@ func (r *Reconciler) operate(ctx context.Context, api *kube.API, past *history, 
 	advertiseErr := listeners.Advertise(ctx, api, p.access.Provided(snap), p.Addresses)
 	removeErr := scaledown.RemoveRetired(ctx, api, snap, view)
 	refreshErr := nodeconfig.RefreshPods(ctx, api, snap)
+	if r.ProbeRoutes {
+		p.Probes = routeprobe.Advance(ctx, api.Notes, &past.probes, snap)
+	}
 	p.Outdated, p.Operations = outdated, ops.status
 	return p.Input, errors.Join(racksErr, advertiseErr, removeErr, refreshErr)
 }

@@ -43,6 +43,8 @@ type Options struct {
 	PlatformAssignsIDs bool
 	// MinReady is the default of spec.updateStrategy.minReadySeconds.
 	MinReady time.Duration
+	// ProbeRoutes connects to the addresses of TLSRoutes and Routes, and reports those that lead to no broker.
+	ProbeRoutes bool
 	// Operator identifies the operator in NetworkPolicies. It is nil outside the Kubernetes cluster.
 	Operator *specs.OperatorPods
 	// Namespaces are those that were given to CacheOptions. It is a pointer so that Options is comparable; nil means all.
@@ -92,6 +94,7 @@ func Controllers(ctx context.Context, mgr ctrl.Manager, open cluster.Opener, o O
 		Client: mgr.GetClient(), Live: mgr.GetAPIReader(), Clusters: clusters, DefaultImage: o.NodeImage, Pace: o.Pace,
 		PlatformAssignsIDs: o.PlatformAssignsIDs, MinReady: o.MinReady, Operator: o.Operator, WatchedNamespaces: watched,
 		Events: events, Statuses: report.NewStatuses(hwv1alpha1.KindReplicaSet, statuses), TokenKeys: tokenKeys, Precedence: first,
+		ProbeRoutes: o.ProbeRoutes,
 	}
 	if err := sets.SetUp(mgr, clusters.Subscribe(ctx)); err != nil {
 		return err

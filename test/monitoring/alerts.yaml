@@ -238,6 +238,16 @@ tests:
       - expr: count by (replicaset, reason) (ALERTS{alertname="HighwaterReplicaSetStalled", alertstate="firing"})
         eval_time: 16m
         exp_samples: [{labels: '{replicaset="a", reason="InvalidSpec"}', value: 1}]
+  - name: an unreachable route alerts once for all operator pods, unless it soon works again
+    interval: 1m
+    input_series:
+      - {series: 'highwater_operator_route_unreachable{namespace="n", replicaset="a", pod="operator-0", listener="outside"}', values: 1+0x10}
+      - {series: 'highwater_operator_route_unreachable{namespace="n", replicaset="a", pod="operator-1", listener="outside"}', values: 1+0x10}
+      - {series: 'highwater_operator_route_unreachable{namespace="n", replicaset="b", pod="operator-0", listener="outside"}', values: 1+0x3 stale}
+    promql_expr_test:
+      - expr: count by (replicaset, listener) (ALERTS{alertname="HighwaterRouteUnreachable", alertstate="firing"})
+        eval_time: 6m
+        exp_samples: [{labels: '{replicaset="a", listener="outside"}', value: 1}]
   - name: an unusable bucket alerts once, and silences the uploads that it holds back
     interval: 1m
     input_series:

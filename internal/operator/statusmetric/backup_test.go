@@ -13,7 +13,7 @@ import (
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
 )
 
-func TestOnlyReplicaSetsWithABackupOrAnOverloadAreExported(t *testing.T) {
+func TestOnlyReplicaSetsWithABackupOrAProblemAreExported(t *testing.T) {
 	scheme := runtime.NewScheme()
 	if err := hwv1alpha1.AddToScheme(scheme); err != nil {
 		t.Fatal(err)
@@ -28,6 +28,7 @@ func TestOnlyReplicaSetsWithABackupOrAnOverloadAreExported(t *testing.T) {
 	cache := fake.NewClientBuilder().WithScheme(scheme)
 	for name, status := range map[string]hwv1alpha1.ReplicaSetStatus{
 		"plain":   {},
+		"routed":  {Listeners: []hwv1alpha1.ListenerStatus{{Name: "inside"}, {Name: "outside", ConnectionProblem: "refused"}}},
 		"hot":     {Rebalance: &hwv1alpha1.RebalanceStatus{Overload: overload}},
 		"unknown": {Rebalance: &hwv1alpha1.RebalanceStatus{Overload: overload, TrafficUnknown: "restarted"}},
 		"overdue": {Conditions: invalid(hwv1alpha1.ReasonRestorePointsOverdue)},
@@ -64,6 +65,7 @@ func TestOnlyReplicaSetsWithABackupOrAnOverloadAreExported(t *testing.T) {
 		"highwater_operator_restore_point_oldest_timestamp_seconds n damaged 1",
 		"highwater_operator_restore_points_behind n RestorePointsOverdue overdue 1",
 		"highwater_operator_restore_points_damaged n damaged 2",
+		"highwater_operator_route_unreachable outside n routed 1",
 	}
 	if !slices.Equal(got, want) {
 		t.Errorf("got %q, want %q", got, want)

@@ -24,6 +24,9 @@ var (
 		"The load or the stored bytes of a ReplicaSet's overloaded broker, relative to the mean, with the reason of Balanced. "+
 			"It is absent without a measured overload. Every operator pod exports the same value.",
 		[]string{"namespace", "replicaset", "reason"}, nil)
+	unreachableDesc = prometheus.NewDesc("highwater_operator_route_unreachable",
+		"1 while a ReplicaSet's listener has a connectionProblem, and absent otherwise. Every operator pod exports the same value.",
+		[]string{"namespace", "replicaset", "listener"}, nil)
 	recoveryPointDesc = prometheus.NewDesc("highwater_operator_backup_recovery_point_timestamp_seconds",
 		"A ReplicaSet's status.backup.recoveryPoint, as Unix time. It is absent until the first backup is complete. Every operator pod exports the same value.",
 		[]string{"namespace", "replicaset"}, nil)
@@ -46,7 +49,9 @@ const pointsHelp = " It is absent without restore points. Every operator pod exp
 
 // Metrics describes those of a Collector.
 func Metrics() []*prometheus.Desc {
-	return []*prometheus.Desc{stalledDesc, overloadDesc, recoveryPointDesc, behindDesc, oldestPointDesc, newestPointDesc, damagedPointsDesc, pointsBehindDesc}
+	return []*prometheus.Desc{
+		stalledDesc, overloadDesc, unreachableDesc, recoveryPointDesc, behindDesc, oldestPointDesc, newestPointDesc, damagedPointsDesc, pointsBehindDesc,
+	}
 }
 
 // Collector reads the ReplicaSets' statuses.
@@ -79,6 +84,11 @@ func (c Collector) Collect(out chan<- prometheus.Metric) {
 		}
 		if r := rs.Status.Rebalance; r != nil && r.Overload != nil && r.TrafficUnknown == "" && !rs.Spec.Hibernate {
 			out <- prometheus.MustNewConstMetric(overloadDesc, prometheus.GaugeValue, float64(r.Overload.PercentOfMean)/100, rs.Namespace, rs.Name, r.Overload.Reason)
+		}
+		for _, l := range rs.Status.Listeners {
+			if l.ConnectionProblem != "" {
+				out <- prometheus.MustNewConstMetric(unreachableDesc, prometheus.GaugeValue, 1, rs.Namespace, rs.Name, l.Name)
+			}
 		}
 		if backup := rs.Status.Backup; backup != nil {
 			out <- prometheus.MustNewConstMetric(recoveryPointDesc, prometheus.GaugeValue, float64(backup.RecoveryPoint.Unix()), rs.Namespace, rs.Name)

@@ -3,17 +3,20 @@ package security
 import (
 	"context"
 	"crypto/tls"
+	"encoding/json"
 	"errors"
 	"fmt"
 	"net"
 	"net/netip"
 	"os"
 	"os/exec"
+	"sync"
 	"time"
 
 	. "github.com/onsi/ginkgo/v2"
 	. "github.com/onsi/gomega"
 	"github.com/twmb/franz-go/pkg/kgo"
+	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
@@ -48,6 +51,19 @@ var _ = Describe("A client behind a Gateway", Ordered, label, Label("gateway"), 
 		f.awaitSettled(ctx)
 	})
 
+	It("is reported as unreachable without DNS records, and when the proxy is down", func(ctx SpecContext) {
+		awaitProblem := func(matcher OmegaMatcher) {
+			Eventually(ctx, f.ReplicaSet).WithTimeout(fw.Seconds(180)).Should(HaveField("Status.Listeners", ConsistOf(HaveField("ConnectionProblem", matcher))))
+		}
+		awaitProblem(ContainSubstring("does not resolve"))
+		f.resolveInOperator(ctx, "new-bootstrap.example.test", "new-0.example.test", "new-1.example.test", "new-2.example.test")
+		awaitProblem(BeEmpty())
+		f.stopTraefik()
+		awaitProblem(MatchRegexp("4 of 4 addresses.*refused"))
+		Expect(f.Events(ctx, hwv1alpha1.EventRouteUnreachable)).To(ContainElement(HaveField("Note", fw.Mention("refused"))))
+		Expect(f.ReplicaSet(ctx)).To(fw.HaveTrue(hwv1alpha1.ReplicaSetReady))
+	})
+
 	It("is reported as cut off when the Gateway is deleted", func(ctx SpecContext) {
 		f.kubectl(ctx, "delete", "gateway", "edge")
 		Expect(f.awaitProblem(ctx, "does not exist")).To(fw.HaveFalse(hwv1alpha1.ReplicaSetReady))
@@ -71,7 +87,8 @@ spec:
 
 type gatewayFixture struct {
 	routeFixture
-	address netip.AddrPort
+	address     netip.AddrPort
+	stopTraefik func()
 }
 
 func (f *gatewayFixture) startTraefik(ctx context.Context) {
@@ -82,7 +99,9 @@ func (f *gatewayFixture) startTraefik(ctx context.Context) {
 	crds := upstreamCRDs(ctx, "gateway", "config/crd/standard")
 	f.DeferDelete("-f", crds)
 	f.install(ctx, crds)
-	f.address = netip.MustParseAddrPort(testaddr.Free(GinkgoTB()))
+	// Pods reach this network namespace at the address of the API server.
+	own := fw.Must(f.Kubectl(ctx, "-n", "default", "get", "endpointslice", "kubernetes", "-o", "jsonpath={.endpoints[0].addresses[0]}"))
+	f.address = netip.AddrPortFrom(netip.MustParseAddr(own), netip.MustParseAddrPort(testaddr.Free(GinkgoTB())).Port())
 	fw.Must(f.KubectlWithInput(ctx, fmt.Sprintf(gatewayManifests, f.address.Port()), "-n", f.Namespace, "apply", "-f", "-"))
 	process := fw.Must(procs.Start(procs.Spec{
 		Path: path, Dir: GinkgoT().TempDir(), Env: []string{"KUBECONFIG=" + f.Kubeconfig()}, Stdout: os.Stdout, Stderr: os.Stderr,
@@ -91,7 +110,19 @@ func (f *gatewayFixture) startTraefik(ctx context.Context) {
 			"--providers.kubernetesGateway", "--entryPoints.kafka.address=" + f.address.String(),
 		},
 	}))
-	DeferCleanup(process.Stop, 10*time.Second)
+	f.stopTraefik = sync.OnceFunc(func() { process.Stop(10 * time.Second) })
+	DeferCleanup(f.stopTraefik)
+}
+
+// resolveInOperator restarts the operator with hosts that resolve to the Gateway.
+func (f *gatewayFixture) resolveInOperator(ctx context.Context, hosts ...string) {
+	setAliases := func(ctx context.Context, aliases ...corev1.HostAlias) {
+		patch := fmt.Sprintf(`{"spec": {"template": {"spec": {"hostAliases": %s}}}}`, fw.Must(json.Marshal(aliases)))
+		fw.Must(f.Kubectl(ctx, "-n", fw.SystemNamespace, "patch", "deployment", fw.OperatorName, "--type=merge", "-p", patch))
+		fw.Must(f.Kubectl(ctx, "-n", fw.SystemNamespace, "rollout", "status", "deployment", fw.OperatorName))
+	}
+	setAliases(ctx, corev1.HostAlias{IP: f.address.Addr().String(), Hostnames: hosts})
+	DeferCleanup(func(ctx context.Context) { setAliases(ctx) })
 }
 
 // dialer resolves every host to the Gateway, as a wildcard DNS record would, and verifies the broker's certificate for it.

@@ -5375,6 +5375,12 @@ spec:
                         the listener and it has an address.
                       maxLength: 1024
                       type: string
+                    connectionProblem:
+                      description: |-
+                        connectionProblem is set while the operator reaches no broker at an address of the listener's TLSRoutes or Routes.
+                        It does not affect readiness, because clients may use another network.
+                      maxLength: 1024
+                      type: string
                     name:
                       description: name of the listener.
                       maxLength: 63

@@ -17,7 +17,8 @@ import (
 // Events returns the events for the change from the stored status to next. Write them before the status: if the status
 // is then not written, the next reconciliation derives the same events, whose keys prevent duplicates.
 func Events(in Input, next *hwv1alpha1.ReplicaSetStatus) []report.Event {
-	return slices.Concat(events(in, &in.RS.Status, next), operationEvents(in, next), stageEvents(in, next), tiering.Events(&in.RS.Status, next))
+	return slices.Concat(events(in, &in.RS.Status, next), operationEvents(in, next), stageEvents(in, next), probeEvents(in, next),
+		tiering.Events(&in.RS.Status, next))
 }
 
 // events describes the differences between two statuses. in supplies the details.
@@ -196,4 +197,18 @@ func stageEvents(in Input, next *hwv1alpha1.ReplicaSetStatus) []report.Event {
 		Reason: hwv1alpha1.EventTLSStageChanged, Key: fmt.Sprint(in.RS.Generation, to),
 		Message: fmt.Sprintf("new pods start in the TLS stage %s instead of %s", to, from),
 	}}
+}
+
+// probeEvents reports each listener that has got a connectionProblem.
+func probeEvents(in Input, next *hwv1alpha1.ReplicaSetStatus) (all []report.Event) {
+	for _, s := range next.Listeners {
+		known := func(was hwv1alpha1.ListenerStatus) bool { return was.Port == s.Port && was.ConnectionProblem != "" }
+		if s.ConnectionProblem != "" && !slices.ContainsFunc(in.RS.Status.Listeners, known) {
+			all = append(all, report.Event{
+				Reason: hwv1alpha1.EventRouteUnreachable, Warning: true, Key: s.Name + "/" + in.RS.ResourceVersion,
+				Message: fmt.Sprintf("listener %s: %s", s.Name, s.ConnectionProblem),
+			})
+		}
+	}
+	return all
 }

@@ -14,6 +14,7 @@ import (
 	"github.com/highwater-io/highwater/controllers/replicaset/internal/findings"
 	"github.com/highwater-io/highwater/controllers/replicaset/internal/listeners"
 	"github.com/highwater-io/highwater/controllers/replicaset/internal/observed"
+	"github.com/highwater-io/highwater/controllers/replicaset/internal/routeprobe"
 	"github.com/highwater-io/highwater/controllers/replicaset/internal/tiering"
 	"github.com/highwater-io/highwater/controllers/replicaset/internal/tls"
 	"github.com/highwater-io/highwater/controllers/replicaset/internal/volumes"
@@ -30,6 +31,7 @@ type Input struct {
 	Notes     findings.Log
 	Addresses listeners.Addresses
 	Routes    listeners.RouteProblems
+	Probes    routeprobe.Problems
 	// HeldRoutes is that of access.Plan.
 	HeldRoutes []int32
 	TLS        tls.State
@@ -89,6 +91,7 @@ func Compute(in Input) hwv1alpha1.ReplicaSetStatus {
 	}
 	listeners.MarkHeld(in.RS, next.Listeners, in.HeldRoutes)
 	in.Routes.AddTo(in.Snapshot, next.Listeners)
+	in.Probes.AddTo(next.Listeners)
 	if !in.ClusterID.IsZero() {
 		next.ClusterID = in.ClusterID.String()
 	}
