@@ -153,8 +153,9 @@ func degradations(o *observed, r *Report) []string {
 	for _, l := range r.Listeners {
 		if l.RouteProblem != "" {
 			problems = append(problems, fmt.Sprintf("Listener %s lacks a working route: %s", l.Name, l.RouteProblem))
-		} else if l.ConnectionProblem != "" {
-			problems = append(problems, fmt.Sprintf("Clients may be cut off from listener %s: %s", l.Name, l.ConnectionProblem))
+		}
+		if l.ConnectionProblem != "" {
+			problems = append(problems, fmt.Sprintf("Listener %s may be unreachable: %s", l.Name, l.ConnectionProblem))
 		}
 	}
 	if c := r.Security.CertificatesValid; c.Status == metav1.ConditionFalse {

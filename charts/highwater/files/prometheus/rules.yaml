@@ -353,7 +353,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "The operator cannot connect to listener {{ $labels.listener }} of {{ $labels.replicaset }}"
-          description: Its clients may be cut off. The listener's connectionProblem in the ReplicaSet's status has the cause.
+          description: Its clients may be unable to connect too. The listener's connectionProblem in the ReplicaSet's status has the cause.
           runbook_url: docs/runbooks.md#highwaterrouteunreachable
       - alert: HighwaterLogDirOffline
         expr: max by (namespace, replicaset, pod) (highwater_log_dir_offline) > 0

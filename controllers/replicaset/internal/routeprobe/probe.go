@@ -15,7 +15,6 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
-	"github.com/highwater-io/highwater/controllers/replicaset/internal/findings"
 	"github.com/highwater-io/highwater/controllers/replicaset/internal/observed"
 	"github.com/highwater-io/highwater/controllers/specs"
 )
@@ -28,103 +27,110 @@ const (
 // Problems has the connectionProblem of each listener that has one, by port.
 type Problems map[int32]string
 
-// causes has the result for each address of a round, which is empty if a broker responded.
-type causes map[string]string
+// endpoint has a listener's port, and a broker's ID or specs.Bootstrap.
+type endpoint struct{ port, id int32 }
 
-// Memory has the last 2 rounds. The zero value is ready for use.
+// probe is one attempt to connect. cause is empty if a broker responded.
+type probe struct {
+	endpoint
+	address, cause string
+}
+
+// Memory has the results so far. The zero value is ready for use.
 type Memory struct {
-	previous, latest causes
+	// latest has each endpoint's last probe, and confirmed the last one with the same outcome as its predecessor. Only those
+	// count, because a proxy takes a moment to follow a restarted broker. Both stay while a broker is not ready.
+	latest, confirmed map[endpoint]probe
 	// running delivers the round in progress, if there is one.
-	running <-chan causes
+	running <-chan []probe
 	next    time.Time
 }
 
 // Advance collects a finished round, starts one that is due, and returns the problems. It never waits for the network,
-// because a proxy that drops packets would delay every reconciliation.
-func Advance(ctx context.Context, notes *findings.Log, m *Memory, snap observed.Snapshot) Problems {
+// because a proxy that drops packets would delay every reconciliation. It relies on the polling of the routes to run again.
+func Advance(ctx context.Context, m *Memory, snap observed.Snapshot) Problems {
 	select {
 	case round := <-m.running:
-		m.previous, m.latest, m.running = m.latest, round, nil
+		m.record(round)
+		m.running = nil
 	default:
 	}
 	problems := Problems{}
-	var all []string
+	var all []probe
 	for _, s := range snap.RS.Status.Listeners {
-		if addresses := targets(snap, s); len(addresses) > 0 {
-			problems[s.Port] = m.judge(addresses, s.ConnectionProblem)
-			all = append(all, addresses...)
+		if s.Type.Routed() && s.Bootstrap != "" {
+			due := targets(snap, s)
+			problems[s.Port] = m.judge(s, snap.BrokerIDs(), due)
+			all = append(all, due...)
 		}
 	}
-	if len(all) == 0 {
-		*m = Memory{}
-		return nil
-	}
-	if m.running == nil && !snap.Now.Before(m.next) {
+	if len(all) > 0 && m.running == nil && !snap.Now.Before(m.next) {
 		m.running, m.next = start(context.WithoutCancel(ctx), all), snap.Now.Add(interval)
 	}
-	notes.RecheckAfter(findings.BlockedPoll)
 	return problems
 }
 
-// targets returns the addresses of a listener at which a broker should respond now, starting with the bootstrap address.
-func targets(snap observed.Snapshot, s hwv1alpha1.ListenerStatus) (all []string) {
-	if !s.Type.Routed() || s.Bootstrap == "" {
-		return nil
-	}
+// targets returns a probe for each address of a listener at which a broker should respond now.
+func targets(snap observed.Snapshot, s hwv1alpha1.ListenerStatus) (all []probe) {
 	for _, id := range snap.BrokerIDs() {
 		if pod := snap.Pods[id]; observed.IsLive(pod) && observed.IsReady(pod) {
 			address := pod.Annotations[specs.AdvertisedAnnotation(s.Port)]
 			if _, _, err := net.SplitHostPort(address); err == nil {
-				all = append(all, address)
+				all = append(all, probe{endpoint: endpoint{s.Port, id}, address: address})
 			}
 		}
 	}
 	if len(all) == 0 {
 		return nil
 	}
-	return slices.Insert(all, 0, s.Bootstrap)
+	return append(all, probe{endpoint: endpoint{s.Port, specs.Bootstrap}, address: s.Bootstrap})
 }
 
-// judge reports the addresses that failed in both rounds, because a proxy takes a moment to follow a restarted broker.
-// The stored problem stays until all addresses work, so that neither an edit nor a restart of the operator ends it.
-func (m *Memory) judge(addresses []string, stored string) string {
-	var failed []string
-	allWork := true
-	for _, address := range addresses {
-		cause, tried := m.latest[address]
-		allWork = allWork && tried && cause == ""
-		if cause != "" && m.previous[address] != "" {
-			failed = append(failed, address)
+func (m *Memory) record(round []probe) {
+	if m.latest == nil {
+		m.latest, m.confirmed = map[endpoint]probe{}, map[endpoint]probe{}
+	}
+	for _, p := range round {
+		if last, tried := m.latest[p.endpoint]; tried && (last.cause == "") == (p.cause == "") {
+			m.confirmed[p.endpoint] = p
+		}
+		m.latest[p.endpoint] = p
+	}
+}
+
+// judge returns a listener's problem. It keeps the stored one until all targets are confirmed, because an edit of the spec
+// and a restart of the operator both reset the Memory.
+func (m *Memory) judge(s hwv1alpha1.ListenerStatus, brokers []int32, due []probe) string {
+	var failed []probe
+	for _, id := range append([]int32{specs.Bootstrap}, brokers...) {
+		if p := m.confirmed[endpoint{s.Port, id}]; p.cause != "" {
+			failed = append(failed, p)
 		}
 	}
-	if allWork {
-		return ""
+	if len(failed) > 0 {
+		return fmt.Sprintf("the operator reaches no broker at %d of %d addresses, such as %.300s: %s",
+			len(failed), len(brokers)+1, failed[0].address, failed[0].cause)
 	}
-	if len(failed) == 0 {
-		return stored
+	unconfirmed := func(p probe) bool { return m.confirmed[p.endpoint].address != p.address }
+	if len(due) == 0 || slices.ContainsFunc(due, unconfirmed) {
+		return s.ConnectionProblem
 	}
-	return fmt.Sprintf("the operator reaches no broker at %d of %d addresses, such as %.300s: %s",
-		len(failed), len(addresses), failed[0], m.latest[failed[0]])
+	return ""
 }
 
 // start runs a round, which ends by its timeouts even if its result is never read.
-func start(ctx context.Context, addresses []string) <-chan causes {
-	done := make(chan causes, 1)
+func start(ctx context.Context, round []probe) <-chan []probe {
+	done := make(chan []probe, 1)
 	go func() {
-		results := make([]string, len(addresses))
 		var probes errgroup.Group
 		probes.SetLimit(concurrency)
-		for i, address := range addresses {
+		for i := range round {
 			probes.Go(func() error {
-				results[i] = connect(ctx, address)
+				round[i].cause = connect(ctx, round[i].address)
 				return nil
 			})
 		}
 		_ = probes.Wait() // The probes return no errors.
-		round := causes{}
-		for i, address := range addresses {
-			round[address] = results[i]
-		}
 		done <- round
 	}()
 	return done

@@ -15,7 +15,6 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
-	"github.com/highwater-io/highwater/controllers/replicaset/internal/findings"
 	"github.com/highwater-io/highwater/controllers/replicaset/internal/observed"
 	"github.com/highwater-io/highwater/controllers/specs"
 	"github.com/highwater-io/highwater/internal/nodeapi"
@@ -36,7 +35,8 @@ func broker(t *testing.T, auth tls.ClientAuthType) string {
 	g := NewWithT(t)
 	server, err := wire.NewServer(wire.ServerConfig{
 		Listener: wire.External, Handler: wire.HandlerFunc(func(*wire.Request) { t.Error("a probe may only send ApiVersions") }),
-		TLS: &tls.Config{Certificates: webServer(t).TLS.Certificates, ClientAuth: auth},
+		TLS:              &tls.Config{Certificates: webServer(t).TLS.Certificates, ClientAuth: auth},
+		OnAuthentication: func(_ string, err error) { t.Errorf("a probe counted as an authentication: %v", err) },
 	})
 	g.Expect(err).NotTo(HaveOccurred())
 	listener, err := net.Listen("tcp", "127.0.0.1:0")
@@ -47,29 +47,42 @@ func broker(t *testing.T, auth tls.ClientAuthType) string {
 }
 
 func TestOnlyABrokerWithTheHostInItsCertificateCountsAsReached(t *testing.T) {
-	g, open := NewWithT(t), broker(t, tls.NoClientCert)
-	g.Expect(connect(t.Context(), open)).To(BeEmpty())
+	g, web := NewWithT(t), webServer(t).Listener.Addr().String()
+	g.Expect(connect(t.Context(), broker(t, tls.NoClientCert))).To(BeEmpty())
 	g.Expect(connect(t.Context(), broker(t, tls.RequireAnyClientCert))).To(BeEmpty())
-	g.Expect(connect(t.Context(), strings.Replace(open, "127.0.0.1", "localhost", 1))).To(ContainSubstring("for other hosts"))
-	g.Expect(connect(t.Context(), webServer(t).Listener.Addr().String())).To(HavePrefix("no broker responds"))
+	g.Expect(connect(t.Context(), strings.Replace(web, "127.0.0.1", "localhost", 1))).To(ContainSubstring("for other hosts"))
+	g.Expect(connect(t.Context(), web)).To(HavePrefix("no broker responds"))
 	g.Expect(connect(t.Context(), testaddr.Free(t))).To(ContainSubstring("refused"))
 	g.Expect(causeOf(fmt.Errorf("connect: %w", &net.DNSError{IsTimeout: true}))).To(ContainSubstring("does not resolve"))
 }
 
-func TestAProblemNeeds2FailuresAndEndsWhenAllAddressesWork(t *testing.T) {
-	works, fails := causes{"a": "", "b": ""}, causes{"a": "", "b": "down"}
-	for name, c := range map[string]struct {
-		memory       Memory
-		stored, want string
-	}{
-		"1 failure":           {Memory{previous: works, latest: fails}, "", ""},
-		"2 failures":          {Memory{previous: fails, latest: fails}, "", "the operator reaches no broker at 1 of 2 addresses, such as b: down"},
-		"repaired":            {Memory{previous: fails, latest: works}, "stored", ""},
-		"restarted":           {Memory{}, "stored", "stored"},
-		"restarted, failing":  {Memory{latest: fails}, "stored", "stored"},
-		"address not yet met": {Memory{latest: causes{"a": ""}}, "stored", "stored"},
+func TestAProblemStartsAndEndsWith2EqualResults(t *testing.T) {
+	// Each letter is a round in which broker 0 works (w), fails (f) or is not ready (-).
+	for _, c := range []struct{ rounds, stored, want string }{
+		{"wwf", "", ""},
+		{"fwfw", "", ""},
+		{"ff", "", "at 1 of 2 addresses, such as zero: down"},
+		{"ffwfw", "", "such as zero"},
+		{"ff--", "", "such as zero"},
+		{"ffww", "stored", ""},
+		{"", "stored", "stored"},
+		{"f", "stored", "stored"},
+		{"w", "stored", "stored"},
+		{"--", "stored", ""},
 	} {
-		NewWithT(t).Expect(c.memory.judge([]string{"a", "b"}, c.stored)).To(Equal(c.want), name)
+		var memory Memory
+		var round []probe
+		for _, letter := range c.rounds {
+			round = []probe{{endpoint{9097, specs.Bootstrap}, "all", ""}}
+			if cause, ready := map[rune]string{'w': "", 'f': "down"}[letter]; ready {
+				round = append(round, probe{endpoint{9097, 0}, "zero", cause})
+			}
+			memory.record(round)
+		}
+		got := memory.judge(hwv1alpha1.ListenerStatus{Port: 9097, ConnectionProblem: c.stored}, []int32{0}, round)
+		if !strings.Contains(got, c.want) || c.want == "" && got != "" {
+			t.Errorf("after %q: got %q, want %q", c.rounds, got, c.want)
+		}
 	}
 }
 
@@ -84,15 +97,16 @@ func TestRoundsCoverTheReadyBrokersOfPublishedRoutes(t *testing.T) {
 		}
 	}
 	snap.Pods[3].Status.Conditions = nil
-	g.Expect(targets(snap, hwv1alpha1.ListenerStatus{Port: 9097, Type: hwv1alpha1.ListenerRoute})).To(BeEmpty())
-	g.Expect(targets(snap, hwv1alpha1.ListenerStatus{Port: 9097, Type: hwv1alpha1.ListenerClusterIP, Bootstrap: up})).To(BeEmpty())
-
-	snap.RS.Status.Listeners = []hwv1alpha1.ListenerStatus{{Port: 9097, Type: hwv1alpha1.ListenerRoute, Bootstrap: up}}
+	snap.RS.Status.Listeners = []hwv1alpha1.ListenerStatus{
+		{Port: 9097, Type: hwv1alpha1.ListenerRoute, Bootstrap: up},
+		{Port: 9098, Type: hwv1alpha1.ListenerRoute},
+		{Port: 9099, Type: hwv1alpha1.ListenerClusterIP, Bootstrap: down},
+	}
 	var memory Memory
-	advance := func() Problems { return Advance(t.Context(), &findings.Log{}, &memory, snap) }
-	g.Eventually(func() causes { advance(); return memory.latest }, time.Minute).Should(HaveLen(2))
-	g.Expect(advance()).To(HaveKeyWithValue(int32(9097), ""))
+	advance := func() Problems { return Advance(t.Context(), &memory, snap) }
+	g.Eventually(func() int { advance(); return len(memory.latest) }, time.Minute).Should(Equal(3))
+	g.Expect(advance()).To(Equal(Problems{9097: ""}))
 	g.Expect(memory.running).To(BeNil(), "the next round is not due")
 	snap.Now = snap.Now.Add(interval)
-	g.Eventually(advance, time.Minute).Should(HaveKeyWithValue(int32(9097), ContainSubstring("1 of 3 addresses, such as "+down)))
+	g.Eventually(advance, time.Minute).Should(HaveKeyWithValue(int32(9097), ContainSubstring("1 of 5 addresses, such as "+down)))
 }

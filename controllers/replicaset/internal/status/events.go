@@ -199,7 +199,7 @@ func stageEvents(in Input, next *hwv1alpha1.ReplicaSetStatus) []report.Event {
 	}}
 }
 
-// probeEvents reports each listener that has got a connectionProblem.
+// probeEvents reports each listener that has a new connectionProblem.
 func probeEvents(in Input, next *hwv1alpha1.ReplicaSetStatus) (all []report.Event) {
 	for _, s := range next.Listeners {
 		known := func(was hwv1alpha1.ListenerStatus) bool { return was.Port == s.Port && was.ConnectionProblem != "" }
