@@ -17,14 +17,16 @@ var errCertificateRequested = errors.New("the server requests a client certifica
 
 // connect returns why no broker responds at an address, or "". It sends only ApiVersions, which needs no credentials.
 // The causes are fixed texts, so that the status is stable and quotes nothing from a foreign server.
-func connect(ctx context.Context, address string) string {
+func connect(ctx context.Context, address string, mutualTLS bool) string {
 	host, _, _ := net.SplitHostPort(address)
 	dialer := wire.Dialer{ClientID: "highwater-operator", MaxResponseBytes: 64 << 10, TLS: &tls.Config{
 		// Clients may trust CAs that the operator does not know, and the connection carries no secret.
-		InsecureSkipVerify:   true, //nolint:gosec // See above.
-		VerifyConnection:     func(s tls.ConnectionState) error { return s.PeerCertificates[0].VerifyHostname(host) },
-		GetClientCertificate: func(*tls.CertificateRequestInfo) (*tls.Certificate, error) { return nil, errCertificateRequested },
+		InsecureSkipVerify: true, //nolint:gosec // See above.
+		VerifyConnection:   func(s tls.ConnectionState) error { return s.PeerCertificates[0].VerifyHostname(host) },
 	}}
+	if mutualTLS {
+		dialer.TLS.GetClientCertificate = func(*tls.CertificateRequestInfo) (*tls.Certificate, error) { return nil, errCertificateRequested }
+	}
 	conn, err := dialer.Dial(ctx, address)
 	if err == nil {
 		conn.Close()

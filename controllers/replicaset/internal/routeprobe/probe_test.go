@@ -22,10 +22,12 @@ import (
 	"github.com/highwater-io/highwater/pkg/wire"
 )
 
-// webServer has a certificate for 127.0.0.1, but not for localhost.
+// webServer has a certificate for 127.0.0.1, but not for localhost, and accepts optional client certificates.
 func webServer(t *testing.T) *httptest.Server {
 	t.Helper()
-	web := httptest.NewTLSServer(http.NotFoundHandler())
+	web := httptest.NewUnstartedServer(http.NotFoundHandler())
+	web.TLS = &tls.Config{ClientAuth: tls.RequestClientCert}
+	web.StartTLS()
 	t.Cleanup(web.Close)
 	return web
 }
@@ -48,11 +50,11 @@ func broker(t *testing.T, auth tls.ClientAuthType) string {
 
 func TestOnlyABrokerWithTheHostInItsCertificateCountsAsReached(t *testing.T) {
 	g, web := NewWithT(t), webServer(t).Listener.Addr().String()
-	g.Expect(connect(t.Context(), broker(t, tls.NoClientCert))).To(BeEmpty())
-	g.Expect(connect(t.Context(), broker(t, tls.RequireAnyClientCert))).To(BeEmpty())
-	g.Expect(connect(t.Context(), strings.Replace(web, "127.0.0.1", "localhost", 1))).To(ContainSubstring("for other hosts"))
-	g.Expect(connect(t.Context(), web)).To(HavePrefix("no broker responds"))
-	g.Expect(connect(t.Context(), testaddr.Free(t))).To(ContainSubstring("refused"))
+	g.Expect(connect(t.Context(), broker(t, tls.NoClientCert), false)).To(BeEmpty())
+	g.Expect(connect(t.Context(), broker(t, tls.RequireAnyClientCert), true)).To(BeEmpty())
+	g.Expect(connect(t.Context(), strings.Replace(web, "127.0.0.1", "localhost", 1), false)).To(ContainSubstring("for other hosts"))
+	g.Expect(connect(t.Context(), web, false)).To(HavePrefix("no broker responds"))
+	g.Expect(connect(t.Context(), testaddr.Free(t), false)).To(ContainSubstring("refused"))
 	g.Expect(causeOf(fmt.Errorf("connect: %w", &net.DNSError{IsTimeout: true}))).To(ContainSubstring("does not resolve"))
 }
 
@@ -73,9 +75,9 @@ func TestAProblemStartsAndEndsWith2EqualResults(t *testing.T) {
 		var memory Memory
 		var round []probe
 		for _, letter := range c.rounds {
-			round = []probe{{endpoint{9097, specs.Bootstrap}, "all", ""}}
+			round = []probe{{endpoint{9097, specs.Bootstrap}, "all", "", false}}
 			if cause, ready := map[rune]string{'w': "", 'f': "down"}[letter]; ready {
-				round = append(round, probe{endpoint{9097, 0}, "zero", cause})
+				round = append(round, probe{endpoint{9097, 0}, "zero", cause, false})
 			}
 			memory.record(round)
 		}
