@@ -246,6 +246,7 @@ var replicaSetLayers = map[string][]string{
 	"minisr":        {"findings", "observed"},
 	"voters":        {"findings", "observed"},
 	"routes":        {"findings", "kube"},
+	"routeprobe":    {"observed"},
 	"listeners":     {"findings", "kube", "observed", "routes"},
 	"tls":           {"findings", "kube", "listeners", "observed"},
 	"disruption":    {"findings", "kube", "leaders", "observed", "voters"},
@@ -264,7 +265,7 @@ var replicaSetLayers = map[string][]string{
 	"scaledown":     {"disruption", "findings", "kube", "moves", "observed", "offsets", "retention"},
 	"rebalancing":   {"disruption", "findings", "leaders", "moves", "observed"},
 	"tiering":       {"findings", "kube", "observed"},
-	"status":        {"brokerconfigs", "findings", "listeners", "observed", "tiering", "tls", "volumes", "voters"},
+	"status":        {"brokerconfigs", "findings", "listeners", "observed", "routeprobe", "tiering", "tls", "volumes", "voters"},
 	"fixture":       {"findings", "kube", "leaders", "observed"},
 }
 
