@@ -198,7 +198,7 @@ func (r *Reconciler) operate(ctx context.Context, api *kube.API, past *history, 
 	removeErr := scaledown.RemoveRetired(ctx, api, snap, view)
 	refreshErr := nodeconfig.RefreshPods(ctx, api, snap)
 	if r.ProbeRoutes {
-		p.Probes = routeprobe.Advance(ctx, &past.probes, snap)
+		p.Probes = routeprobe.Advance(ctx, &past.probes, snap, p.TLS.Certificates)
 	}
 	p.Outdated, p.Operations = outdated, ops.status
 	return p.Input, errors.Join(racksErr, advertiseErr, removeErr, refreshErr)

@@ -15,8 +15,10 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
+	"github.com/highwater-io/highwater/controllers/certificates"
 	"github.com/highwater-io/highwater/controllers/replicaset/internal/observed"
 	"github.com/highwater-io/highwater/controllers/specs"
+	"github.com/highwater-io/highwater/internal/pki"
 )
 
 const (
@@ -34,7 +36,6 @@ type endpoint struct{ port, id int32 }
 type probe struct {
 	endpoint
 	address, cause string
-	mutualTLS      bool
 }
 
 // Memory has the results so far. The zero value is ready for use.
@@ -49,7 +50,7 @@ type Memory struct {
 
 // Advance collects a finished round, starts one that is due, and returns the problems. It never waits for the network,
 // because a proxy that drops packets would delay every reconciliation. It relies on the polling of the routes to run again.
-func Advance(ctx context.Context, m *Memory, snap observed.Snapshot) Problems {
+func Advance(ctx context.Context, m *Memory, snap observed.Snapshot, issued *certificates.Report) Problems {
 	select {
 	case round := <-m.running:
 		m.record(round)
@@ -66,26 +67,35 @@ func Advance(ctx context.Context, m *Memory, snap observed.Snapshot) Problems {
 		}
 	}
 	if len(all) > 0 && m.running == nil && !snap.Now.Before(m.next) {
-		m.running, m.next = start(context.WithoutCancel(ctx), all), snap.Now.Add(interval)
+		m.running, m.next = start(context.WithoutCancel(ctx), all, clientsCA(snap.RS, issued)), snap.Now.Add(interval)
 	}
 	return problems
 }
 
+// clientsCA returns the certificates of which a broker names at least one when it requests a client certificate.
+func clientsCA(rs *hwv1alpha1.ReplicaSet, issued *certificates.Report) pki.Bundle {
+	if issued != nil {
+		if ca := issued.Authorities[specs.ClientsCASecretName(rs)]; ca != nil {
+			return ca.Trusted()
+		}
+	}
+	return nil
+}
+
 // targets returns a probe for each address of a listener at which a broker should respond now.
 func targets(snap observed.Snapshot, s hwv1alpha1.ListenerStatus) (all []probe) {
-	mutualTLS := s.Security != nil && slices.Contains(s.Security.Authentication, hwv1alpha1.AuthenticationCertificate)
 	for _, id := range snap.BrokerIDs() {
 		if pod := snap.Pods[id]; observed.IsLive(pod) && observed.IsReady(pod) {
 			address := pod.Annotations[specs.AdvertisedAnnotation(s.Port)]
 			if _, _, err := net.SplitHostPort(address); err == nil {
-				all = append(all, probe{endpoint: endpoint{s.Port, id}, address: address, mutualTLS: mutualTLS})
+				all = append(all, probe{endpoint: endpoint{s.Port, id}, address: address})
 			}
 		}
 	}
 	if len(all) == 0 {
 		return nil
 	}
-	return append(all, probe{endpoint: endpoint{s.Port, specs.Bootstrap}, address: s.Bootstrap, mutualTLS: mutualTLS})
+	return append(all, probe{endpoint: endpoint{s.Port, specs.Bootstrap}, address: s.Bootstrap})
 }
 
 func (m *Memory) record(round []probe) {
@@ -121,14 +131,14 @@ func (m *Memory) judge(s hwv1alpha1.ListenerStatus, brokers []int32, due []probe
 }
 
 // start runs a round, which ends by its timeouts even if its result is never read.
-func start(ctx context.Context, round []probe) <-chan []probe {
+func start(ctx context.Context, round []probe, clientsCA pki.Bundle) <-chan []probe {
 	done := make(chan []probe, 1)
 	go func() {
 		var probes errgroup.Group
 		probes.SetLimit(concurrency)
 		for i := range round {
 			probes.Go(func() error {
-				round[i].cause = connect(ctx, round[i].address, round[i].mutualTLS)
+				round[i].cause = connect(ctx, round[i].address, clientsCA)
 				return nil
 			})
 		}

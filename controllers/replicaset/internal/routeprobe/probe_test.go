@@ -2,7 +2,7 @@ package routeprobe
 
 import (
 	"crypto/tls"
-	"fmt"
+	"crypto/x509"
 	"net"
 	"net/http"
 	"net/http/httptest"
@@ -18,6 +18,7 @@ import (
 	"github.com/highwater-io/highwater/controllers/replicaset/internal/observed"
 	"github.com/highwater-io/highwater/controllers/specs"
 	"github.com/highwater-io/highwater/internal/nodeapi"
+	"github.com/highwater-io/highwater/internal/pki"
 	"github.com/highwater-io/highwater/internal/testkit/testaddr"
 	"github.com/highwater-io/highwater/pkg/wire"
 )
@@ -32,12 +33,18 @@ func webServer(t *testing.T) *httptest.Server {
 	return web
 }
 
-func broker(t *testing.T, auth tls.ClientAuthType) string {
+// broker requires a client certificate if it has CAs.
+func broker(t *testing.T, cas pki.Bundle) string {
 	t.Helper()
 	g := NewWithT(t)
+	config := &tls.Config{Certificates: webServer(t).TLS.Certificates, ClientCAs: x509.NewCertPool()}
+	for _, ca := range cas {
+		config.ClientAuth = tls.RequireAndVerifyClientCert
+		config.ClientCAs.AddCert(ca)
+	}
 	server, err := wire.NewServer(wire.ServerConfig{
 		Listener: wire.External, Handler: wire.HandlerFunc(func(*wire.Request) { t.Error("a probe may only send ApiVersions") }),
-		TLS:              &tls.Config{Certificates: webServer(t).TLS.Certificates, ClientAuth: auth},
+		TLS:              config,
 		OnAuthentication: func(_ string, err error) { t.Errorf("a probe counted as an authentication: %v", err) },
 	})
 	g.Expect(err).NotTo(HaveOccurred())
@@ -50,12 +57,32 @@ func broker(t *testing.T, auth tls.ClientAuthType) string {
 
 func TestOnlyABrokerWithTheHostInItsCertificateCountsAsReached(t *testing.T) {
 	g, web := NewWithT(t), webServer(t).Listener.Addr().String()
-	g.Expect(connect(t.Context(), broker(t, tls.NoClientCert), false)).To(BeEmpty())
-	g.Expect(connect(t.Context(), broker(t, tls.RequireAnyClientCert), true)).To(BeEmpty())
-	g.Expect(connect(t.Context(), strings.Replace(web, "127.0.0.1", "localhost", 1), false)).To(ContainSubstring("for other hosts"))
-	g.Expect(connect(t.Context(), web, false)).To(HavePrefix("no broker responds"))
-	g.Expect(connect(t.Context(), testaddr.Free(t), false)).To(ContainSubstring("refused"))
-	g.Expect(causeOf(fmt.Errorf("connect: %w", &net.DNSError{IsTimeout: true}))).To(ContainSubstring("does not resolve"))
+	ca, err := pki.NewAuthority(time.Now(), "clients", time.Hour)
+	g.Expect(err).NotTo(HaveOccurred())
+	cas := ca.Trusted()
+	g.Expect(connect(t.Context(), broker(t, nil), cas)).To(BeEmpty())
+	g.Expect(connect(t.Context(), broker(t, cas), cas)).To(BeEmpty())
+	g.Expect(connect(t.Context(), strings.Replace(web, "127.0.0.1", "localhost", 1), cas)).To(ContainSubstring("for other hosts"))
+	g.Expect(connect(t.Context(), web, cas)).To(HavePrefix("no broker responds"))
+	g.Expect(connect(t.Context(), testaddr.Free(t), cas)).To(ContainSubstring("refused"))
+	g.Expect(connect(t.Context(), ":443", cas)).To(ContainSubstring("does not resolve"))
+}
+
+func TestAFurtherIPAddressMayBeDownButMustNotHaveAnotherServer(t *testing.T) {
+	g := NewWithT(t)
+	_, port, _ := net.SplitHostPort(broker(t, nil))
+	both := func() error {
+		return connectAll(t.Context(), []string{"127.0.0.1", "::1"}, port, tlsConfig("example.com", nil))
+	}
+	g.Expect(both()).To(Succeed())
+	listener, err := net.Listen("tcp", net.JoinHostPort("::1", port))
+	if err != nil {
+		t.Skipf("NOT RUN: no IPv6 loopback: %v", err)
+	}
+	web := &httptest.Server{Listener: listener, Config: &http.Server{Handler: http.NotFoundHandler(), ReadHeaderTimeout: time.Minute}}
+	web.StartTLS()
+	defer web.Close()
+	g.Expect(both()).NotTo(Succeed())
 }
 
 func TestAProblemStartsAndEndsWith2EqualResults(t *testing.T) {
@@ -75,9 +102,9 @@ func TestAProblemStartsAndEndsWith2EqualResults(t *testing.T) {
 		var memory Memory
 		var round []probe
 		for _, letter := range c.rounds {
-			round = []probe{{endpoint{9097, specs.Bootstrap}, "all", "", false}}
+			round = []probe{{endpoint{9097, specs.Bootstrap}, "all", ""}}
 			if cause, ready := map[rune]string{'w': "", 'f': "down"}[letter]; ready {
-				round = append(round, probe{endpoint{9097, 0}, "zero", cause, false})
+				round = append(round, probe{endpoint{9097, 0}, "zero", cause})
 			}
 			memory.record(round)
 		}
@@ -89,7 +116,7 @@ func TestAProblemStartsAndEndsWith2EqualResults(t *testing.T) {
 }
 
 func TestRoundsCoverTheReadyBrokersOfPublishedRoutes(t *testing.T) {
-	g, up, down := NewWithT(t), broker(t, tls.NoClientCert), testaddr.Free(t)
+	g, up, down := NewWithT(t), broker(t, nil), testaddr.Free(t)
 	snap := observed.Snapshot{RS: &hwv1alpha1.ReplicaSet{}, Pods: map[int32]*corev1.Pod{}, Now: time.Unix(1, 0)}
 	for id, address := range []string{up, down, nodeapi.AddressPending, testaddr.Free(t)} {
 		snap.Nodes = append(snap.Nodes, specs.Node{ID: int32(id), Role: hwv1alpha1.RoleData})
@@ -105,7 +132,7 @@ func TestRoundsCoverTheReadyBrokersOfPublishedRoutes(t *testing.T) {
 		{Port: 9099, Type: hwv1alpha1.ListenerClusterIP, Bootstrap: down},
 	}
 	var memory Memory
-	advance := func() Problems { return Advance(t.Context(), &memory, snap) }
+	advance := func() Problems { return Advance(t.Context(), &memory, snap, nil) }
 	g.Eventually(func() int { advance(); return len(memory.latest) }, time.Minute).Should(Equal(3))
 	g.Expect(advance()).To(Equal(Problems{9097: ""}))
 	g.Expect(memory.running).To(BeNil(), "the next round is not due")
