@@ -66,7 +66,9 @@ var _ = Describe("A client behind a Gateway", Ordered, label, Label("gateway"), 
 
 	It("is reported as cut off when the Gateway is deleted", func(ctx SpecContext) {
 		f.kubectl(ctx, "delete", "gateway", "edge")
-		Expect(f.awaitProblem(ctx, "does not exist")).To(fw.HaveFalse(hwv1alpha1.ReplicaSetReady))
+		f.awaitProblem(ctx, "does not exist")
+		// The previous spec restarts the operator, which keeps the conditions until it has read the metadata.
+		Eventually(ctx, f.ReplicaSet).Should(fw.HaveFalse(hwv1alpha1.ReplicaSetReady))
 	})
 })
 

@@ -24,7 +24,7 @@ var errCertificateRequested = errors.New("the broker requests a client certifica
 
 // connect returns why clients get no broker at an address, or "". The causes are fixed texts, so that the status is stable
 // and quotes nothing from a foreign server.
-func connect(ctx context.Context, address string, clientsCA pki.Bundle) string {
+func connect(ctx context.Context, address string, mutualTLS bool, clientsCA pki.Bundle) string {
 	ctx, cancel := context.WithTimeout(ctx, wire.DefaultDialTimeout)
 	defer cancel()
 	host, port, _ := net.SplitHostPort(address)
@@ -33,7 +33,7 @@ func connect(ctx context.Context, address string, clientsCA pki.Bundle) string {
 		return "the host does not resolve; check its DNS record"
 	}
 	slices.Sort(ips)
-	return causeOf(connectAll(ctx, ips[:min(len(ips), maxIPs)], port, tlsConfig(host, clientsCA)))
+	return causeOf(connectAll(ctx, ips[:min(len(ips), maxIPs)], port, tlsConfig(host, mutualTLS, clientsCA)))
 }
 
 // connectAll sends ApiVersions, which needs no credentials, to each IP address. A client skips one that accepts no
@@ -61,18 +61,20 @@ func connectAll(ctx context.Context, ips []string, port string, config *tls.Conf
 	return errors.Join(errs...)
 }
 
-func tlsConfig(host string, clientsCA pki.Bundle) *tls.Config {
+func tlsConfig(host string, mutualTLS bool, clientsCA pki.Bundle) *tls.Config {
 	return &tls.Config{
 		ServerName: host,
 		// Clients may trust CAs that the operator does not know, and the connection carries no secret.
 		InsecureSkipVerify: true, //nolint:gosec // See above.
 		VerifyConnection:   func(s tls.ConnectionState) error { return s.PeerCertificates[0].VerifyHostname(host) },
-		// The operator has no client certificate. It recognizes a broker that requires one by the CA that it names.
+		// The operator has no client certificate. It recognizes a broker that requires one by the CA that it names, or by
+		// any request while that CA is unreadable, which CertificatesValid reports.
 		GetClientCertificate: func(request *tls.CertificateRequestInfo) (*tls.Certificate, error) {
-			for _, subject := range request.AcceptableCAs {
-				if slices.ContainsFunc(clientsCA, func(ca *x509.Certificate) bool { return bytes.Equal(ca.RawSubject, subject) }) {
-					return nil, errCertificateRequested
-				}
+			named := func(ca *x509.Certificate) bool {
+				return slices.ContainsFunc(request.AcceptableCAs, func(subject []byte) bool { return bytes.Equal(subject, ca.RawSubject) })
+			}
+			if mutualTLS && (len(clientsCA) == 0 || slices.ContainsFunc(clientsCA, named)) {
+				return nil, errCertificateRequested
 			}
 			return &tls.Certificate{}, nil
 		},

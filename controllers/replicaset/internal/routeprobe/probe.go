@@ -36,6 +36,7 @@ type endpoint struct{ port, id int32 }
 type probe struct {
 	endpoint
 	address, cause string
+	mutualTLS      bool
 }
 
 // Memory has the results so far. The zero value is ready for use.
@@ -84,18 +85,19 @@ func clientsCA(rs *hwv1alpha1.ReplicaSet, issued *certificates.Report) pki.Bundl
 
 // targets returns a probe for each address of a listener at which a broker should respond now.
 func targets(snap observed.Snapshot, s hwv1alpha1.ListenerStatus) (all []probe) {
+	mutualTLS := s.Security != nil && slices.Contains(s.Security.Authentication, hwv1alpha1.AuthenticationCertificate)
 	for _, id := range snap.BrokerIDs() {
 		if pod := snap.Pods[id]; observed.IsLive(pod) && observed.IsReady(pod) {
 			address := pod.Annotations[specs.AdvertisedAnnotation(s.Port)]
 			if _, _, err := net.SplitHostPort(address); err == nil {
-				all = append(all, probe{endpoint: endpoint{s.Port, id}, address: address})
+				all = append(all, probe{endpoint: endpoint{s.Port, id}, address: address, mutualTLS: mutualTLS})
 			}
 		}
 	}
 	if len(all) == 0 {
 		return nil
 	}
-	return append(all, probe{endpoint: endpoint{s.Port, specs.Bootstrap}, address: s.Bootstrap})
+	return append(all, probe{endpoint: endpoint{s.Port, specs.Bootstrap}, address: s.Bootstrap, mutualTLS: mutualTLS})
 }
 
 func (m *Memory) record(round []probe) {
@@ -138,7 +140,7 @@ func start(ctx context.Context, round []probe, clientsCA pki.Bundle) <-chan []pr
 		probes.SetLimit(concurrency)
 		for i := range round {
 			probes.Go(func() error {
-				round[i].cause = connect(ctx, round[i].address, clientsCA)
+				round[i].cause = connect(ctx, round[i].address, round[i].mutualTLS, clientsCA)
 				return nil
 			})
 		}

@@ -60,19 +60,22 @@ func TestOnlyABrokerWithTheHostInItsCertificateCountsAsReached(t *testing.T) {
 	ca, err := pki.NewAuthority(time.Now(), "clients", time.Hour)
 	g.Expect(err).NotTo(HaveOccurred())
 	cas := ca.Trusted()
-	g.Expect(connect(t.Context(), broker(t, nil), cas)).To(BeEmpty())
-	g.Expect(connect(t.Context(), broker(t, cas), cas)).To(BeEmpty())
-	g.Expect(connect(t.Context(), strings.Replace(web, "127.0.0.1", "localhost", 1), cas)).To(ContainSubstring("for other hosts"))
-	g.Expect(connect(t.Context(), web, cas)).To(HavePrefix("no broker responds"))
-	g.Expect(connect(t.Context(), testaddr.Free(t), cas)).To(ContainSubstring("refused"))
-	g.Expect(connect(t.Context(), ":443", cas)).To(ContainSubstring("does not resolve"))
+	g.Expect(connect(t.Context(), broker(t, nil), false, cas)).To(BeEmpty())
+	g.Expect(connect(t.Context(), broker(t, cas), true, cas)).To(BeEmpty())
+	g.Expect(connect(t.Context(), broker(t, cas), true, nil)).To(BeEmpty(), "the clients CA is unreadable")
+	_, err = tlsConfig("a", false, cas).GetClientCertificate(&tls.CertificateRequestInfo{AcceptableCAs: [][]byte{cas[0].RawSubject}})
+	g.Expect(err).NotTo(HaveOccurred(), "the clients of other listeners have no certificate, so the check must continue without one")
+	g.Expect(connect(t.Context(), strings.Replace(web, "127.0.0.1", "localhost", 1), true, cas)).To(ContainSubstring("for other hosts"))
+	g.Expect(connect(t.Context(), web, true, cas)).To(HavePrefix("no broker responds"))
+	g.Expect(connect(t.Context(), testaddr.Free(t), true, cas)).To(ContainSubstring("refused"))
+	g.Expect(connect(t.Context(), ":443", true, cas)).To(ContainSubstring("does not resolve"))
 }
 
 func TestAFurtherIPAddressMayBeDownButMustNotHaveAnotherServer(t *testing.T) {
 	g := NewWithT(t)
 	_, port, _ := net.SplitHostPort(broker(t, nil))
 	both := func() error {
-		return connectAll(t.Context(), []string{"127.0.0.1", "::1"}, port, tlsConfig("example.com", nil))
+		return connectAll(t.Context(), []string{"127.0.0.1", "::1"}, port, tlsConfig("example.com", false, nil))
 	}
 	g.Expect(both()).To(Succeed())
 	listener, err := net.Listen("tcp", net.JoinHostPort("::1", port))
@@ -102,9 +105,9 @@ func TestAProblemStartsAndEndsWith2EqualResults(t *testing.T) {
 		var memory Memory
 		var round []probe
 		for _, letter := range c.rounds {
-			round = []probe{{endpoint{9097, specs.Bootstrap}, "all", ""}}
+			round = []probe{{endpoint{9097, specs.Bootstrap}, "all", "", false}}
 			if cause, ready := map[rune]string{'w': "", 'f': "down"}[letter]; ready {
-				round = append(round, probe{endpoint{9097, 0}, "zero", cause})
+				round = append(round, probe{endpoint{9097, 0}, "zero", cause, false})
 			}
 			memory.record(round)
 		}
