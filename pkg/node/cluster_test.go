@@ -354,6 +354,18 @@ func (c *testCluster) partition(topic string) (kadm.PartitionDetail, error) {
 	}
 }
 
+// topicID returns the ID of a topic. Like partition, it waits until a broker knows the topic.
+func (c *testCluster) topicID(topic string) (id ident.UUID) {
+	c.t.Helper()
+	admin := kadm.NewClient(c.client())
+	c.eventually("a broker knows "+topic, func() error {
+		topics, err := admin.ListTopics(c.t.Context(), topic)
+		id = ident.UUID(topics[topic].ID)
+		return errors.Join(err, topics[topic].Err)
+	})
+	return id
+}
+
 func (c *testCluster) describe(ctx context.Context, topic string) (kadm.PartitionDetail, error) {
 	client := c.client()
 	defer client.Close()

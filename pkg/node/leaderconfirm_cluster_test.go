@@ -4,10 +4,8 @@ import (
 	"fmt"
 	"testing"
 
-	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kerr"
 
-	"github.com/highwater-io/highwater/pkg/ident"
 	"github.com/highwater-io/highwater/pkg/node/internal/nodetest"
 )
 
@@ -19,12 +17,9 @@ func TestAnOffsetIsOutOfRangeOnlyWhileTheBrokerReachesTheController(t *testing.T
 	c.createTopic("orders", 1, 1, nil)
 	client := c.client()
 	c.produce(client, "orders", 0, 1)
-	topics, err := kadm.NewClient(client).ListTopics(t.Context(), "orders")
-	if err != nil {
-		t.Fatal(err)
-	}
+	orders := c.topicID("orders")
 	fetchFails := func(want *kerr.Error) error {
-		response, err := nodetest.FetchRequest(ident.UUID(topics["orders"].ID), 0, 1, 2).RequestWith(t.Context(), client.Broker(0))
+		response, err := nodetest.FetchRequest(orders, 0, 1, 2).RequestWith(t.Context(), client.Broker(0))
 		if err == nil && response.Topics[0].Partitions[0].ErrorCode != want.Code {
 			err = fmt.Errorf("got code %d, want %s", response.Topics[0].Partitions[0].ErrorCode, want.Message)
 		}

@@ -9,7 +9,6 @@ import (
 	"testing"
 	"time"
 
-	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
@@ -167,16 +166,4 @@ func TestLeaderThatShutsDownStopsLeadingWhenMetadataSaysSo(t *testing.T) { // KA
 	if err := c.stop(ident.NodeID(before.Leader)); err != nil {
 		t.Fatal(err)
 	}
-}
-
-// topicID asks the cluster for a topic's id.
-func (c *testCluster) topicID(name string) ident.UUID {
-	c.t.Helper()
-	ctx, cancel := context.WithTimeout(c.t.Context(), testscale.Duration(10*time.Second))
-	defer cancel()
-	topics, err := kadm.NewClient(c.client()).ListTopics(ctx, name)
-	if err != nil {
-		c.t.Fatal(err)
-	}
-	return ident.UUID(topics[name].ID)
 }

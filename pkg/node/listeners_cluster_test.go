@@ -13,7 +13,6 @@ import (
 	"testing"
 	"time"
 
-	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
@@ -48,12 +47,7 @@ func newOutsideCluster(t *testing.T) outsideCluster {
 	c.startAll()
 	c.waitReady(1000, 0, 1)
 	c.createTopic("orders", 1, 2, nil)
-	admin := kadm.NewClient(c.client())
-	c.eventually("the topic is described", func() error {
-		topics, err := admin.ListTopics(t.Context(), "orders")
-		c.topicID = ident.UUID(topics["orders"].ID)
-		return errors.Join(err, topics.Error())
-	})
+	c.topicID = c.testCluster.topicID("orders")
 	return c
 }
 

@@ -51,7 +51,8 @@ func (c *testCluster) configureQueue(id string, configs ...string) {
 	describe := &kmsg.DescribeConfigsRequest{Resources: []kmsg.DescribeConfigsRequestResource{{
 		ResourceType: resource.ResourceType, ResourceName: id, ConfigNames: configs[:1],
 	}}}
-	for _, broker := range client.DiscoveredBrokers() {
+	// The seeds are all brokers. A client that has only sent this request has discovered none.
+	for _, broker := range client.SeedBrokers() {
 		c.eventually("a broker has the group's configs", func() error {
 			resp, err := describe.RequestWith(c.t.Context(), broker)
 			if err == nil && *resp.Resources[0].Configs[0].Value != configs[1] {
@@ -189,11 +190,9 @@ func TestDelayedShareFetchEndsWhenLeadershipMoves(t *testing.T) {
 		altered, err := kadm.NewClient(client).AlterShareGroupOffsets(t.Context(), queueGroup, offsets)
 		return errors.Join(err, altered.Error())
 	})
-	topics, err := kadm.NewClient(client).ListTopics(t.Context(), "orders")
-	c.must(err)
 	req := kmsg.NewPtrShareFetchRequest()
 	req.GroupID, req.MemberID, req.MaxWaitMillis, req.MaxRecords = new(queueGroup), new("a"), 3_600_000, 1
-	req.Topics = []kmsg.ShareFetchRequestTopic{{TopicID: topics["orders"].ID, Partitions: make([]kmsg.ShareFetchRequestTopicPartition, 1)}}
+	req.Topics = []kmsg.ShareFetchRequestTopic{{TopicID: c.topicID("orders"), Partitions: make([]kmsg.ShareFetchRequestTopicPartition, 1)}}
 	var fetch errgroup.Group
 	ctx := c.patience()
 	fetch.Go(func() error {

@@ -19,14 +19,13 @@ func (c *testCluster) wantFlow(id ident.NodeID, flow nodeapi.Flow, act func()) {
 	admin := kadm.NewClient(c.client())
 	_, err := admin.AlterBrokerConfigs(c.t.Context(), []kadm.AlterConfig{{Name: "highwater.traffic.window.ms", Value: new("10000")}})
 	c.must(err)
-	topics, err := admin.ListTopics(c.t.Context(), "orders")
-	c.must(err)
+	orders := c.topicID("orders")
 	c.eventually("the broker reports the flow", func() error {
 		act()
 		var report nodeapi.Traffic
 		_, body := c.probe(id, nodeapi.TrafficPath)
 		if json.Unmarshal([]byte(body), &report) != nil || !slices.ContainsFunc(report.Partitions, func(p nodeapi.PartitionTraffic) bool {
-			return p.TopicID == ident.UUID(topics["orders"].ID) && p.Bytes[flow][0] > 0
+			return p.TopicID == orders && p.Bytes[flow][0] > 0
 		}) {
 			return errors.New(body)
 		}
