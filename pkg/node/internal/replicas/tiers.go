@@ -194,7 +194,7 @@ func (t *tiers) relieve(bytes int64) {
 	slices.SortFunc(all, func(a, b candidate) int { return cmp.Compare(b.size, a.size) })
 	for i := 0; i < len(all) && bytes > 0 && all[i].size > 0; i++ {
 		all[i].do(func(now ident.Instant, p *exec.Partition) {
-			keep := max(p.Log().Size()-bytes-p.Log().Settings().SegmentBytes, 0)
+			keep := p.Log().SizeAfterFreeing(bytes)
 			// This waits for no confirmation, because it must also work while the store is down.
 			freed := p.Evict(now, t.env.Clock.WallMillis(), log.Limits{Ms: -1, Bytes: keep})
 			t.evicted.WithLabelValues("pressure").Add(float64(freed))
