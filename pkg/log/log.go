@@ -80,6 +80,9 @@ func (l *Log) Segments() []ident.Offset {
 // ActiveBase is the base offset of the segment that is appended to.
 func (l *Log) ActiveBase() ident.Offset { return l.view.Load().active.base }
 
+// ActiveSize is the length of that segment in bytes.
+func (l *Log) ActiveSize() int64 { return l.view.Load().active.size }
+
 // Err is the error that poisoned the log, nil while it is healthy.
 func (l *Log) Err() error { return l.err }
 

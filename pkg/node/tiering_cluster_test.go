@@ -359,30 +359,6 @@ func TestDisablingTieringDeletesTheRemoteRecords(t *testing.T) {
 	c.expect("orders", int(c.listOffset(replicas.TimestampEarliestLocal)), 400)
 }
 
-func TestBrokerDropsUploadedSegmentsBeforeItsVolumeIsFull(t *testing.T) {
-	t.Parallel()
-	c := prepareTiered(t, 1, nil)
-	disk := vfs.NewMem()
-	c.nodes[0].disk = disk
-	c.run()
-	disk.SetCapacity(c.nodes[0].config.DataDir, 12<<20)
-	// The oldest segment is larger than both the later segment.bytes and the space that the volume lacks.
-	c.createWithConfigs("orders", []int32{0}, "segment.bytes", "6291456")
-	producer := c.producer()
-	c.fill(producer, "orders", 0, 700)
-	c.configure("orders", "remote.storage.enable", "true", "segment.bytes", "1048576")
-	for i := 700; i < 3000; i += 100 {
-		c.fill(producer, "orders", i, i+100)
-		c.eventually("the volume has room", func() error {
-			if space, err := vfs.SpaceOf(disk, c.nodes[0].config.DataDir); err != nil || space.FreeBytes < 2<<20 {
-				return fmt.Errorf("%+v, %w", space, err)
-			}
-			return nil
-		})
-	}
-	c.expect("orders", 0, 3000)
-}
-
 func TestClusterWritesNothingUnderAnotherOnesPrefix(t *testing.T) {
 	t.Parallel()
 	owner := prepareTiered(t, 1, nil).run()

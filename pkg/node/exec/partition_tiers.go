@@ -124,6 +124,17 @@ func (p *Partition) Evict(now ident.Instant, nowMs int64, limits log.Limits) int
 	return p.evictBelow(now, p.evictionEnd(now, nowMs, limits, p.core.Uploaded()))
 }
 
+// RollForEviction seals the active segment of a tiered partition if it is larger than some bytes. A leader then uploads
+// it without waiting for the upload interval.
+func (p *Partition) RollForEviction(now ident.Instant, bytes int64) {
+	if !p.tiering.Enabled || p.closed || p.failure != nil || p.log.ActiveSize() <= bytes {
+		return
+	}
+	if err := p.log.Roll(); err != nil {
+		p.step(now, p.fail("roll", err))
+	}
+}
+
 // EvictConfirmed is Evict, except that a leader first has its archiver check that the objects still exist. Output.Evict
 // then requests another call.
 func (p *Partition) EvictConfirmed(now ident.Instant, nowMs int64, limits log.Limits) int64 {

@@ -23,9 +23,14 @@ const (
 	segmentsPerRetention = 4
 )
 
+// volumeSegmentBytes returns the segment size at which all active segments together fill a small part of the volume.
+func volumeSegmentBytes(volumeBytes, replicas int64) int64 {
+	return max(volumeBytes/max(replicas, minReplicaShares)/segmentsPerReplica, config.MinSegmentBytes)
+}
+
 // fitSegmentBytes returns the segment size for a topic with neither segment.bytes nor a dynamic log.segment.bytes.
 func fitSegmentBytes(values topicconfig.Values, volumeBytes, replicas int64) int64 {
-	size := min(int64(values.SegmentBytes), volumeBytes/max(replicas, minReplicaShares)/segmentsPerReplica)
+	size := min(int64(values.SegmentBytes), volumeSegmentBytes(volumeBytes, replicas))
 	if values.Delete && values.RetentionBytes >= 0 {
 		size = min(size, values.RetentionBytes/segmentsPerRetention)
 	}
