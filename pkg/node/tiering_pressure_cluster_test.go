@@ -12,16 +12,12 @@ import (
 func smallVolumes(t *testing.T, brokers int) *tieredCluster {
 	t.Helper()
 	c := prepareTiered(t, brokers, nil)
-	disks := map[ident.NodeID]*vfs.Mem{}
 	for id := range ident.NodeID(brokers) {
-		disks[id] = vfs.NewMem()
-		c.nodes[id].disk = disks[id]
+		n, disk := c.nodes[id], vfs.NewMem()
+		disk.SetCapacity(n.config.DataDir, 12<<20)
+		n.disk = disk
 	}
-	c.run()
-	for id, disk := range disks {
-		disk.SetCapacity(c.nodes[id].config.DataDir, 12<<20)
-	}
-	return c
+	return c.run()
 }
 
 func (c *tieredCluster) awaitFree(id ident.NodeID, bytes int64) {
@@ -39,11 +35,28 @@ func TestIdleActiveSegmentIsUploadedAndDroppedUnderDiskPressure(t *testing.T) {
 	c := smallVolumes(t, 2)
 	c.createWithConfigs("orders", []int32{0, 1}, "segment.bytes", "1073741824")
 	c.inSync("orders", 2)
-	c.fill(c.producer(), "orders", 0, 1100)
+	c.fill(c.producer(), "orders", 0, 1000)
 	c.configure("orders", "remote.storage.enable", "true")
 	c.awaitFree(0, 10<<20)
 	c.awaitFree(1, 10<<20)
-	c.expect("orders", 0, 1100)
+	c.expect("orders", 0, 1000)
+}
+
+// Each broker comes under pressure at another time, because only one of them also has an untiered topic.
+func TestLargeSegmentBytesFillsNoReplicaOfATieredTopic(t *testing.T) {
+	t.Parallel()
+	c := smallVolumes(t, 2)
+	c.createOn("plain", 0)
+	c.createWithConfigs("orders", []int32{0, 1}, "remote.storage.enable", "true", "segment.bytes", "1073741824")
+	c.inSync("orders", 2)
+	producer := c.producer()
+	c.fill(producer, "plain", 0, 300)
+	for i := 0; i < 2500; i += 50 {
+		c.fill(producer, "orders", i, i+50)
+		c.awaitFree(0, 2<<20)
+		c.awaitFree(1, 2<<20)
+	}
+	c.expect("orders", 0, 2500)
 }
 
 func TestBrokerDropsUploadedSegmentsBeforeItsVolumeIsFull(t *testing.T) {

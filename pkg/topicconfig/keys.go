@@ -223,7 +223,7 @@ var table = []Key{
 	{
 		// KIP-1030 raised the minimum to 1 MiB.
 		Name: SegmentBytes, Type: kmsg.ConfigTypeInt, Default: "1073741824", Synonym: "log.segment.bytes", min: 1 << 20, max: math.MaxInt32,
-		Doc: "Size in bytes at which the active segment is rolled. Retention deletes whole segments. If the topic does not set it, brokers use smaller segments to fit a small volume or retention.bytes.",
+		Doc: "Size in bytes at which the active segment is rolled. Retention deletes whole segments. If the topic does not set it, brokers use smaller segments to fit a small volume or retention.bytes. For a tiered topic, the volume also limits a size that is set.",
 	},
 	{
 		Name: SegmentIndexBytes, Type: kmsg.ConfigTypeInt, Default: "10485760", Synonym: "log.index.size.max.bytes", min: 4, max: math.MaxInt32,

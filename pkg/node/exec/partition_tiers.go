@@ -124,10 +124,15 @@ func (p *Partition) Evict(now ident.Instant, nowMs int64, limits log.Limits) int
 	return p.evictBelow(now, p.evictionEnd(now, nowMs, limits, p.core.Uploaded()))
 }
 
-// RollForEviction seals the active segment of a tiered partition if it is larger than some bytes. A leader then uploads
-// it without waiting for the upload interval.
-func (p *Partition) RollForEviction(now ident.Instant, bytes int64) {
-	if !p.tiering.Enabled || p.closed || p.failure != nil || p.log.ActiveSize() <= bytes {
+// Oversized reports whether the partition is tiered and its active segment exceeds the segment size.
+func (p *Partition) Oversized() bool {
+	return p.tiering.Enabled && p.log.ActiveSize() > p.log.Settings().SegmentBytes
+}
+
+// RollOversized seals such a segment, as the next append would. On a leader, that makes its upload due, so an idle
+// partition does not hold the space for a whole upload interval.
+func (p *Partition) RollOversized(now ident.Instant) {
+	if p.closed || p.failure != nil || !p.Oversized() {
 		return
 	}
 	if err := p.log.Roll(); err != nil {

@@ -51,6 +51,7 @@ func (m *maintenance) applyRetention(r *Replica, byTime bool) {
 		// applyPartition logs invalid settings.
 		_ = p.Log().SetSettings(m.topics.fittedLogSettings(m.topics.sources(image, r.topic), values))
 		if p.Tiered() {
+			p.RollOversized(now)
 			// Total retention comes first, or it would have to delete the same records from the bucket later.
 			defer m.tiers.evict(now, p, log.Limits{Ms: values.LocalRetentionMs, Bytes: values.LocalRetentionBytes})
 		}

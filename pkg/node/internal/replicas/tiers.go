@@ -178,15 +178,13 @@ func (t *tiers) pressureLoop(ctx context.Context) {
 		space, err := t.env.Dir.Space(t.env.Dir.Path())
 		free := space.FreeBytes - t.env.Dir.MinFreeBytes()
 		if err == nil && space.TotalBytes > 0 && free < space.TotalBytes/100*lowFreePercent {
-			t.relieve(space.TotalBytes/100*highFreePercent-free, space.TotalBytes)
+			t.relieve(space.TotalBytes/100*highFreePercent - free)
 		}
 	}
 }
 
-// relieve frees some bytes if it can, from the largest replicas first. If the uploaded segments do not suffice, it
-// seals large active ones, which a later call can then drop. It spares small ones, so that lasting pressure does not
-// yield many small objects.
-func (t *tiers) relieve(bytes, volumeBytes int64) {
+// relieve frees some bytes if it can, from the largest replicas first.
+func (t *tiers) relieve(bytes int64) {
 	type candidate struct {
 		*Replica
 		size int64
@@ -202,9 +200,5 @@ func (t *tiers) relieve(bytes, volumeBytes int64) {
 			t.evicted.WithLabelValues("pressure").Add(float64(freed))
 			bytes -= freed
 		})
-	}
-	large := volumeSegmentBytes(volumeBytes, int64(len(all)))
-	for i := 0; i < len(all) && bytes > 0 && all[i].size > large; i++ {
-		all[i].do(func(now ident.Instant, p *exec.Partition) { p.RollForEviction(now, large) })
 	}
 }

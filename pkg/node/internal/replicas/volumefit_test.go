@@ -29,6 +29,19 @@ func TestDefaultSegmentSizeFitsVolumeAndRetention(t *testing.T) {
 	}
 }
 
+func TestTieredSegmentsAreLimitedByTheVolume(t *testing.T) {
+	for _, c := range []struct{ volume, replicas, want int64 }{
+		{12 << 20, 1, 1 << 20},
+		{1 << 30, 1000, 16 << 20},
+		{100 << 30, 10_000, 128 << 20},
+		{1 << 40, 64, 1 << 30},
+	} {
+		if got := maxTieredSegmentBytes(c.volume, c.replicas); got != c.want {
+			t.Errorf("%+v: got %d", c, got)
+		}
+	}
+}
+
 func ordersConfig(name string, number int) metadata.Record {
 	value := strconv.Itoa(number)
 	return &metadata.ConfigRecord{ResourceType: metadata.ResourceTopic, ResourceName: "orders", Name: name, Value: &value}
