@@ -43,13 +43,6 @@ func fitSegmentBytes(values topicconfig.Values, volumeBytes, replicas int64) int
 	return max(size, config.MinSegmentBytes)
 }
 
-// maxTieredSegmentBytes limits the segment.bytes that a tiered topic sets. A follower cannot drop a segment before its
-// leader has sealed and uploaded those records, so disk pressure cannot correct a segment size that is too large. The
-// limit allows a whole object unless the volume is small, so that many replicas do not force small objects.
-func maxTieredSegmentBytes(volumeBytes, replicas int64) int64 {
-	return max(volumeSegmentBytes(volumeBytes, replicas), min(volumeSegmentBytes(volumeBytes, 1), archive.DefaultObjectBytes))
-}
-
 // fittedLogSettings is logSettings with the segment size scaled to the volume. Apply it only to an open log:
 // recovery judges the recovery point by the segment size, and existing segments may be larger.
 func (t *topicSettings) fittedLogSettings(set topicconfig.Set, values topicconfig.Values) log.Settings {
@@ -59,7 +52,9 @@ func (t *topicSettings) fittedLogSettings(set topicconfig.Set, values topicconfi
 	if source == kmsg.ConfigSourceDefaultConfig || source == kmsg.ConfigSourceStaticBrokerConfig {
 		settings.SegmentBytes = fitSegmentBytes(values, t.volumeBytes.Load(), t.hosted.count.Load())
 	} else if values.RemoteStorage {
-		settings.SegmentBytes = min(settings.SegmentBytes, maxTieredSegmentBytes(t.volumeBytes.Load(), t.hosted.count.Load()))
+		// No replica can drop records before the leader has sealed and uploaded them. A follower cannot ask for that,
+		// so the active segments must fit the volume whatever the topic sets.
+		settings.SegmentBytes = min(settings.SegmentBytes, volumeSegmentBytes(t.volumeBytes.Load(), t.hosted.count.Load()))
 	}
 	return settings
 }

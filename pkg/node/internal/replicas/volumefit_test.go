@@ -29,19 +29,6 @@ func TestDefaultSegmentSizeFitsVolumeAndRetention(t *testing.T) {
 	}
 }
 
-func TestTieredSegmentsAreLimitedByTheVolume(t *testing.T) {
-	for _, c := range []struct{ volume, replicas, want int64 }{
-		{12 << 20, 1, 1 << 20},
-		{1 << 30, 1000, 16 << 20},
-		{100 << 30, 10_000, 128 << 20},
-		{1 << 40, 64, 1 << 30},
-	} {
-		if got := maxTieredSegmentBytes(c.volume, c.replicas); got != c.want {
-			t.Errorf("%+v: got %d", c, got)
-		}
-	}
-}
-
 func ordersConfig(name string, number int) metadata.Record {
 	value := strconv.Itoa(number)
 	return &metadata.ConfigRecord{ResourceType: metadata.ResourceTopic, ResourceName: "orders", Name: name, Value: &value}
@@ -70,7 +57,7 @@ func TestSizeRetentionKeepsASmallVolumeFromFilling(t *testing.T) {
 	}
 }
 
-func TestSegmentSizeFollowsReplicaCountUnlessTheTopicSetsIt(t *testing.T) {
+func TestSegmentSizeFollowsReplicaCountUnlessAnUntieredTopicSetsIt(t *testing.T) {
 	disk := vfs.NewMem()
 	disk.SetCapacity(nodetest.DataDir, 1<<30)
 	b := newTestBroker(t, disk)
@@ -89,4 +76,9 @@ func TestSegmentSizeFollowsReplicaCountUnlessTheTopicSetsIt(t *testing.T) {
 	expect(4<<20, nodetest.TopicRecords("other", other, 15, nil)...)
 	expect(16<<20, &metadata.RemoveTopicRecord{TopicID: other})
 	expect(1<<30, ordersConfig(topicconfig.SegmentBytes, 1<<30))
+	expect(16<<20, &metadata.ConfigRecord{
+		ResourceType: metadata.ResourceTopic, ResourceName: "orders", Name: topicconfig.RemoteStorageEnable, Value: new("true"),
+	})
+	expect(4<<20, nodetest.TopicRecords("third", nodetest.UUID(3, 78), 15, nil)...)
+	expect(2<<20, ordersConfig(topicconfig.SegmentBytes, 2<<20))
 }
