@@ -172,9 +172,7 @@ func (a *applier) applyPartition(image *metadata.Image, id ident.TopicPartition)
 		if err := p.Log().SetSettings(a.topics.fittedLogSettings(set, values)); err != nil {
 			a.env.Logger.Warn("failed to apply a topic's log settings", "topic", topic.Name, "error", err)
 		}
-		if p.Oversized() {
-			r.services.maintenance.queue.Add(r)
-		}
+		r.scheduleRoll()
 		before := p.Core().Role()
 		p.ApplyMetadata(now, replication.MetadataChanged{
 			Leader: state.Leader, LeaderEpoch: state.LeaderEpoch, PartitionEpoch: state.PartitionEpoch,

@@ -83,6 +83,13 @@ func (m *Manager) ReadRemote(
 	return m.tiers.read(ctx, id, from, maxBytes)
 }
 
+// scheduleRoll has maintenance seal an active segment that new configs have made oversized. The mutex is held.
+func (r *Replica) scheduleRoll() {
+	if r.partition.Oversized() {
+		r.services.maintenance.queue.Add(r)
+	}
+}
+
 // History returns the local log and the leader epochs of both tiers, in any role. They are nil once it is closed.
 func (r *Replica) History() (l *log.Log, epochs []epoch.Entry) {
 	r.do(func(_ ident.Instant, p *exec.Partition) { l, epochs = p.Log(), p.Epochs() })
