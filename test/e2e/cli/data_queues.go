@@ -11,12 +11,12 @@ import (
 	. "github.com/onsi/gomega"
 	"github.com/onsi/gomega/gbytes"
 	"github.com/twmb/franz-go/pkg/kgo"
-	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/highwater-io/highwater/internal/cli/groups"
 	"github.com/highwater-io/highwater/internal/cli/session"
 	"github.com/highwater-io/highwater/internal/kafka/brokerconfig"
 	fw "github.com/highwater-io/highwater/test/e2e/internal/framework"
+	"github.com/highwater-io/highwater/test/workload"
 )
 
 var _ = Describe("queues and consume --queue", Ordered, Label("cli", "cli-queues"), fw.NeedsLocal, func() {
@@ -74,15 +74,8 @@ var _ = Describe("queues and consume --queue", Ordered, Label("cli", "cli-queues
 		Eventually(ctx, p.run).WithArguments("queues").WithTimeout(fw.Seconds(60)).WithPolling(time.Second).
 			Should(Equal(result{Stdout: "No share groups.\n"}))
 
-		request := kmsg.NewPtrIncrementalAlterConfigsRequest()
-		request.Resources = []kmsg.IncrementalAlterConfigsRequestResource{{
-			ResourceType: kmsg.ConfigResourceTypeGroupConfig, ResourceName: group,
-			Configs: []kmsg.IncrementalAlterConfigsRequestResourceConfig{
-				{Name: "share.auto.offset.reset", Value: new("earliest")},
-				{Name: brokerconfig.DeadLetterTopic, Value: new("dlq.missing")},
-			},
-		}}
-		Expect(fw.Must(request.RequestWith(ctx, client())).Resources).To(HaveExactElements(HaveField("ErrorCode", BeZero())))
+		Expect(workload.ConfigureGroup(ctx, client(), group,
+			"share.auto.offset.reset=earliest", brokerconfig.DeadLetterTopic+"=dlq.missing")).To(Succeed())
 	})
 
 	It("uses no delivery attempt of a record that it does not print", limit, func(ctx SpecContext) {

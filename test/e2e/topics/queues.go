@@ -7,12 +7,12 @@ import (
 	. "github.com/onsi/ginkgo/v2"
 	. "github.com/onsi/gomega"
 	"github.com/twmb/franz-go/pkg/kgo"
-	"github.com/twmb/franz-go/pkg/kmsg"
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
 	"github.com/highwater-io/highwater/pkg/highwatertest"
 	"github.com/highwater-io/highwater/pkg/topicconfig"
 	fw "github.com/highwater-io/highwater/test/e2e/internal/framework"
+	"github.com/highwater-io/highwater/test/workload"
 )
 
 // reportsBlockedQueue is a spec for a cluster without spec.queues.
@@ -24,16 +24,8 @@ func reportsBlockedQueue(ctx context.Context, c *fw.Cluster) {
 	Eventually(ctx, c.Local.Object(jobs)).Should(fw.HaveTrue(hwv1alpha1.TopicReady))
 
 	client := newClient(c, kgo.DefaultProduceTopic(source))
-	configure := kmsg.NewPtrIncrementalAlterConfigsRequest()
-	configure.Resources = []kmsg.IncrementalAlterConfigsRequestResource{{
-		ResourceType: kmsg.ConfigResourceTypeGroupConfig, ResourceName: group,
-		Configs: []kmsg.IncrementalAlterConfigsRequestResourceConfig{
-			{Name: "share.auto.offset.reset", Value: new("earliest")},
-			{Name: "errors.deadletterqueue.topic.name", Value: new(letters)},
-			{Name: "errors.deadletterqueue.copy.record.enable", Value: new("true")},
-		},
-	}}
-	Expect(fw.Must(configure.RequestWith(ctx, client)).Resources).To(ConsistOf(HaveField("ErrorCode", BeZero())))
+	Expect(workload.ConfigureGroup(ctx, client, group, "share.auto.offset.reset=earliest",
+		"errors.deadletterqueue.topic.name="+letters, "errors.deadletterqueue.copy.record.enable=true")).To(Succeed())
 	Expect(client.ProduceSync(ctx, kgo.StringRecord("good"), kgo.StringRecord("poison")).FirstErr()).To(Succeed())
 
 	By("rejecting a record while its dead-letter topic is missing")
