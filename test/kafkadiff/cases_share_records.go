@@ -64,7 +64,11 @@ func shareSessions(s *session) {
 
 	m = m.peer("c")
 	m.fetch("released by closing")
-	s.conn.close()
+	// When a group's last session ends, Kafka reloads its state, possibly before it has stored the release.
+	lost := s.conn
+	s.conn = conn{address: lost.address}
+	s.must(m.peer("idle").fetchFrom(nil, 0))
+	lost.close()
 	m.peer("d").fetch("released by a lost connection")
 	m.acknowledge("session of a lost connection", acks(3, 3, accept))
 	s.check("unknown topic", m.peer("e").fetchFrom(one(unknown, 0), briefWait))
