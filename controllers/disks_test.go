@@ -52,7 +52,7 @@ var _ = Describe("A disk that fails", func() {
 			f.cluster.ISR("orders", 0, metadata.NoLeaderChange, 0, 2)
 			condition := f.eventuallySet(ctx, hwv1alpha1.ReplicaSetReplicasAvailable, metav1.ConditionFalse, hwv1alpha1.ReasonLogDirOffline)
 			Expect(condition.Message).To(Equal("data directory offline on logs-1: DiskFull (to free space, raise spec.storage.size, " +
-				"or delete topics, which permanently destroys their records; the node recovers automatically)"))
+				"reassign partitions to other brokers, or delete topics, which permanently destroys their records; the node recovers automatically)"))
 			f.eventuallySet(ctx, hwv1alpha1.ReplicaSetReady, metav1.ConditionFalse, hwv1alpha1.ReasonReplicasUnavailable)
 			Expect(logDir(ctx, 1)()).To(Equal("Offline DiskFull"))
 			Expect(logDir(ctx, 0)()).To(Equal("Online "))

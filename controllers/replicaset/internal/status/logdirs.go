@@ -24,7 +24,7 @@ func remedy(reason string, role hwv1alpha1.NodeRole) string {
 	case reason != nodefact.DiskFull:
 		return remedies[reason]
 	case role.HoldsData():
-		return fmt.Sprintf(remedies[reason], "", ", or delete topics, which permanently destroys their records")
+		return fmt.Sprintf(remedies[reason], "", ", reassign partitions to other brokers, or delete topics, which permanently destroys their records")
 	}
 	return fmt.Sprintf(remedies[reason], "quorum.", "")
 }
