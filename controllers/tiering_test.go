@@ -7,6 +7,7 @@ import (
 	. "github.com/onsi/ginkgo/v2"
 	. "github.com/onsi/gomega"
 	corev1 "k8s.io/api/core/v1"
+	"k8s.io/apimachinery/pkg/api/meta"
 	"k8s.io/apimachinery/pkg/api/resource"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"sigs.k8s.io/controller-runtime/pkg/client"
@@ -161,14 +162,22 @@ var _ = Describe("Tiered storage", func() {
 
 		at := time.Now().Truncate(time.Second)
 		report := func(behind *nodeapi.TieringProblem) {
+			p, _ := f.cluster.Partition("events", 0)
 			f.reportTiering(ctx, nodeapi.TieringReport{Checked: true, MetadataBackupAtMs: at.UnixMilli(), Partitions: []nodeapi.TieredPartition{
-				{TopicID: f.cluster.TopicID("events"), Tiered: true, CompleteAtMs: at.UnixMilli(), Behind: behind},
+				{TopicID: f.cluster.TopicID("events"), LeaderEpoch: p.LeaderEpoch, Tiered: true, CompleteAtMs: at.UnixMilli(), Behind: behind},
 			}})
+		}
+		uploadsWithoutLeader := func() *metav1.Condition {
+			f.cluster.ISR("events", 0, ident.NoNode, 0, 1, 2)
+			defer f.cluster.ISR("events", 0, 0, 0, 1, 2)
+			eventuallyTopic(ctx, t, hwv1alpha1.TopicReady, metav1.ConditionFalse, hwv1alpha1.ReasonNoLeader)
+			return meta.FindStatusCondition(t.Status.Conditions, hwv1alpha1.TopicUploadsCurrent)
 		}
 		report(nil)
 		eventuallyTopic(ctx, t, hwv1alpha1.TopicUploadsCurrent, metav1.ConditionTrue, hwv1alpha1.ReasonUpToDate)
 		f.eventuallySet(ctx, hwv1alpha1.ReplicaSetBackupCurrent, metav1.ConditionTrue, hwv1alpha1.ReasonUpToDate)
 		Expect(f.getSet(ctx).Status.Backup.RecoveryPoint.Time).To(BeTemporally("==", at))
+		Expect(uploadsWithoutLeader()).To(BeNil())
 		report(&nodeapi.TieringProblem{Reason: nodeapi.Backlog, Message: "1 MiB"})
 		eventuallyTopic(ctx, t, hwv1alpha1.TopicUploadsCurrent, metav1.ConditionFalse, hwv1alpha1.ReasonBacklog)
 		f.silent(ctx, func() { report(&nodeapi.TieringProblem{Reason: nodeapi.Backlog, Message: "2 MiB"}) })
@@ -177,6 +186,7 @@ var _ = Describe("Tiered storage", func() {
 		Expect(f.events(ctx, kindPartition, first.Name, hwv1alpha1.EventUploadsBehind)).To(ConsistOf("Backlog: broker 0: 1 MiB"))
 		report(&nodeapi.TieringProblem{Reason: nodeapi.BackupInvalid, Message: "an object is missing"})
 		eventuallyTopic(ctx, t, hwv1alpha1.TopicUploadsCurrent, metav1.ConditionFalse, hwv1alpha1.ReasonBackupInvalid)
+		Expect(uploadsWithoutLeader()).To(HaveField("Reason", hwv1alpha1.ReasonBackupInvalid))
 
 		change(ctx, t, func(t *hwv1alpha1.Topic) {
 			t.Spec.Retention = &hwv1alpha1.Retention{Time: ptr(hwv1alpha1.Duration("1d"))}

@@ -71,8 +71,9 @@ func (f facts) keepRemoteData(planned plan) plan {
 	return planned
 }
 
-// setUploadsCurrent shows the leader's report, and keeps the previous one until a new leader has reported. partition is nil
-// if none is committed, or the metadata has not been read yet.
+// setUploadsCurrent shows the leader's report, and keeps the previous one until a new leader has reported. Nothing is
+// uploaded without a leader, so only a problem is kept then. partition is nil if none is committed, or the metadata has not
+// been read yet.
 func setUploadsCurrent(c *report.Conditions, f facts, partition *metadata.Partition) {
 	const condition = hwv1alpha1.PartitionUploadsCurrent
 	c.Omit(condition)
@@ -86,7 +87,9 @@ func setUploadsCurrent(c *report.Conditions, f facts, partition *metadata.Partit
 	uploaded := f.backedUp || apiview.Tiered(f.state.Image, f.family.topic)
 	switch {
 	case !reported && uploaded:
-		c.Keep(condition)
+		if partition.Leader >= 0 || meta.IsStatusConditionFalse(f.p.Status.Conditions, condition) {
+			c.Keep(condition)
+		}
 	case entry.Behind != nil:
 		reason, prefix, text := entry.Behind.Reason, fmt.Sprintf("broker %d: ", partition.Leader), entry.Behind.Message
 		if tenancy.IsTenant(f.p) {
