@@ -186,6 +186,7 @@ var _ = Describe("Tiered storage", func() {
 		Expect(f.events(ctx, kindPartition, first.Name, hwv1alpha1.EventUploadsBehind)).To(ConsistOf("Backlog: broker 0: 1 MiB"))
 		report(&nodeapi.TieringProblem{Reason: nodeapi.BackupInvalid, Message: "an object is missing"})
 		eventuallyTopic(ctx, t, hwv1alpha1.TopicUploadsCurrent, metav1.ConditionFalse, hwv1alpha1.ReasonBackupInvalid)
+		f.eventuallyPartition(ctx, first.Name, uploads, metav1.ConditionFalse, hwv1alpha1.ReasonBackupInvalid)
 		Expect(uploadsWithoutLeader()).To(HaveField("Reason", hwv1alpha1.ReasonBackupInvalid))
 
 		change(ctx, t, func(t *hwv1alpha1.Topic) {

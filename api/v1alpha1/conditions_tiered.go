@@ -18,10 +18,12 @@ const (
 )
 
 // PartitionUploadsCurrent indicates whether the leader's uploads to the bucket keep up. It is present only if the
-// partition is tiered or backed up, and does not affect readiness. Without a leader it is absent, unless it was False.
+// partition is tiered or backed up, and does not affect readiness. Without a leader it is absent until the next one
+// reports, unless it was False.
 const PartitionUploadsCurrent = "UploadsCurrent"
 
-// TopicUploadsCurrent indicates whether the uploads of all partitions keep up. It is present only if a partition has it.
+// TopicUploadsCurrent indicates whether the uploads of all partitions keep up. It is present only if a partition has it,
+// and Unknown while another one has no leader or no report.
 const TopicUploadsCurrent = "UploadsCurrent"
 
 // Reasons that concern tiered storage.

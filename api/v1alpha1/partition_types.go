@@ -309,7 +309,7 @@ type PartitionStatus struct {
 
 	// conditions has the types Accepted, Ready, InSync, MinISRSatisfied, Intact, Reassigning, Reconciling and Stalled.
 	// A partition of a compacted topic also has Compacted, and one of a mirrored topic has CaughtUp. TransactionOverdue is
-	// absent until it first becomes True. A partition that is tiered or backed up has UploadsCurrent.
+	// absent until it first becomes True. A partition that is tiered or backed up has UploadsCurrent once its leader reports.
 	// +optional
 	// +listType=map
 	// +listMapKey=type

@@ -97,7 +97,8 @@ func brokerCause(o *observed, id int32) (cause, remedy string) {
 	restarting := slices.ContainsFunc(o.rs.Status.Disruptions, func(d hwv1alpha1.Disruption) bool { return d.NodeID == id })
 	switch {
 	case node.LogDirReason == nodefact.DiskFull && node.LogDir == hwv1alpha1.LogDirOffline:
-		return "has a full disk", fmt.Sprintf("Raise spec.storage.size of ReplicaSet %s. The broker then recovers automatically.", o.rs.Name)
+		return "has a full disk", fmt.Sprintf(
+			"Raise spec.storage.size of ReplicaSet %s, or reassign partitions to other brokers. The broker then recovers automatically.", o.rs.Name)
 	case node.LogDir == hwv1alpha1.LogDirOffline || o.views[id].Value.DirOffline:
 		return strings.TrimSuffix("cannot use its data directory: "+node.LogDirReason, ": "),
 			fmt.Sprintf("Repair the volume of PVC %s, then delete pod %s.", specs.ClaimName(o.rs, id), pod)
