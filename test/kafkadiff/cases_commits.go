@@ -97,6 +97,7 @@ func commitCases(s *session) {
 
 	s.must(commitOffsets(group, selection{{a, []int32{0}}, {b, []int32{0}}}, 3))
 	s.must(deleteTopics(a.name))
+	s.settle()
 	s.until("the offsets of a deleted topic to go", func() bool {
 		return len(first(s.send(fetchOffsets(group, nil)).(*kmsg.OffsetFetchResponse).Groups).Topics) == 1
 	})
