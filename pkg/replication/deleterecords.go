@@ -48,11 +48,16 @@ func (r *Replica) logStartRaised(now ident.Instant, out *Effects) {
 	r.completeDeletions(now, out)
 }
 
-// logStartCheckpointed makes a follower report its durable log start, for which a deletion may wait.
-func (r *Replica) logStartCheckpointed(ev LogStartCheckpointed, out *Effects) {
+// logStartCheckpointed makes a follower report its durable log start, for which a deletion may wait. The last stable
+// offset may have risen too, if the log has forgotten the transactions below that start.
+func (r *Replica) logStartCheckpointed(now ident.Instant, ev LogStartCheckpointed, out *Effects) {
 	r.checkpointedStart = min(ev.Start, r.log.StartOffset())
 	out.Fetcher = out.Fetcher || r.role == Follower
+	r.wakeConsumers(now, out)
 }
+
+// CheckpointedStart is the log start that a restart would find; see Config.CheckpointsLogStart.
+func (r *Replica) CheckpointedStart() ident.Offset { return r.checkpointedStart }
 
 // logStartPending is the number of offsets that a restart would bring back.
 func (r *Replica) logStartPending() ident.Offset {

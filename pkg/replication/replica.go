@@ -178,7 +178,7 @@ func (r *Replica) handle(now ident.Instant, ev Event, out *Effects) {
 	case LogStartRaised:
 		r.logStartRaised(now, out)
 	case LogStartCheckpointed:
-		r.logStartCheckpointed(ev, out)
+		r.logStartCheckpointed(now, ev, out)
 	case UploadsLost:
 		r.uploadsLostBelow = ev.Below
 	case Uploaded:

@@ -34,6 +34,12 @@ func TestMirrorIsComparedAfterItsFollowersResume(t *testing.T) {
 	}
 }
 
+func TestPromotionLeavesNoDeletedTransactionOpenOnAFollower(t *testing.T) {
+	if r := RunMirror(MirrorOptions{Seed: 130361339271498}); r.Violation != "" {
+		t.Error(r.Violation)
+	}
+}
+
 func TestMirrorCopiesAgainWhatOnlyAFollowerLacks(t *testing.T) {
 	if r := RunMirror(MirrorOptions{Seed: 606}); r.Violation != "" {
 		t.Error(r.Violation)

@@ -210,6 +210,7 @@ func (p *Partition) Drain(now ident.Instant, out *Output) {
 		}
 	}
 	p.noteLogStart(now)
+	p.forgetDeletedTransactions(now)
 	if p.outputs.HighWatermark {
 		p.log.ForgetStable(p.core.HighWatermark())
 	}

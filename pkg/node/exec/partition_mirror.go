@@ -30,6 +30,19 @@ func (p *Partition) dropsMarker(producerID int64) bool {
 	return p.Mirrored() && (p.mirrorState != mirrorlink.Checking || !p.log.Producers().HasOpenTransaction(producerID))
 }
 
+// forgetDeletedTransactions ends the open transactions that have no record left, in a topic that is or was mirrored.
+//
+// A replica that began to fetch after the deletion has never seen them. If it leads the promotion, it writes no marker,
+// and no coordinator here ever will. On the other replicas, they would block read_committed consumers and compaction.
+func (p *Partition) forgetDeletedTransactions(now ident.Instant) {
+	if p.mirrorState == "" || p.closed || p.failure != nil {
+		return
+	}
+	if start := p.core.CheckpointedStart(); p.log.ForgetTransactionsBelow(start) {
+		p.step(now, replication.LogStartCheckpointed{Start: start}) // This wakes the consumers.
+	}
+}
+
 // MirrorLog is the partition as its mirror changes it in one leader epoch. It is valid while the caller holds its mutex.
 type MirrorLog struct {
 	p   *Partition

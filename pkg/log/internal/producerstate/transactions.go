@@ -88,6 +88,28 @@ func (p *State) ForgetStable(highWatermark ident.Offset) {
 	}
 }
 
+// ForgetOpenBelow ends the open transactions that have no record at or above an offset, without an outcome, and reports
+// whether there was one. The log's own batches span from localStart to end.
+func (p *State) ForgetOpenBelow(offset, localStart, end ident.Offset) bool {
+	t := &p.transactions
+	kept, older := 0, 0
+	for ; older < len(t.open) && t.open[older].txnFirst < offset; older++ {
+		// A transaction from EncodeOpen has no known batch, and may extend to the first local one.
+		if s := t.open[older]; s.last().Last >= offset || s.n == 0 && localStart > offset {
+			t.open[kept] = s
+			kept++
+		} else {
+			s.txnFirst = -1
+		}
+	}
+	if kept == older {
+		return false
+	}
+	t.open = slices.Delete(t.open, kept, older)
+	t.untracked = end // ended lacks the transactions that ended while those were older.
+	return true
+}
+
 // LastStableOffset returns the first offset of the oldest transaction that has no marker below the high watermark,
 // within the range from the log start to the high watermark.
 func (p *State) LastStableOffset(start, highWatermark ident.Offset) ident.Offset {

@@ -1,0 +1,159 @@
+package exec
+
+import (
+	"maps"
+	"slices"
+	"testing"
+
+	"github.com/highwater-io/highwater/internal/kafka/mirrorlink"
+	"github.com/highwater-io/highwater/internal/tier/layout"
+	"github.com/highwater-io/highwater/pkg/batch"
+	"github.com/highwater-io/highwater/pkg/epoch"
+	"github.com/highwater-io/highwater/pkg/ident"
+	"github.com/highwater-io/highwater/pkg/log"
+	"github.com/highwater-io/highwater/pkg/replication"
+)
+
+func transactionalBatch(sequence int32) []byte {
+	b := batch.NewBuilder(0, 0, 1).Append([]byte("t"), []byte("1"))
+	b.Producer(9, 0, sequence)
+	b.Transactional()
+	return b.Build()
+}
+
+// leadInTransaction leaves a transaction open at the offsets 0 and 1, and writes another record at 2.
+func (r *rig) leadInTransaction(state mirrorlink.State) *rig {
+	r.SetMirrorState(state)
+	r.role(1, 1, 1)
+	for _, data := range [][]byte{transactionalBatch(0), transactionalBatch(1), batch.NewBuilder(0, 0, 1).Append([]byte("a"), []byte("1")).Build()} {
+		r.ProduceAsCoordinator(r.now, replication.Produce{Acks: 1}, data)
+	}
+	r.drain()
+	return r
+}
+
+func (r *rig) deleteBelow(start ident.Offset) {
+	r.DeleteRecords(r.now, replication.DeleteRecords{Before: start})
+	r.drain()
+}
+
+// restartPromoted reopens the log. Without a clean shutdown, it replays all batches, including the deleted ones.
+func (r *rig) restartPromoted(leaderEpoch ident.Epoch, clean bool) {
+	r.t.Helper()
+	if clean {
+		if err := r.Close(r.now); err != nil {
+			r.t.Fatal(err)
+		}
+	}
+	r.cfg.Log.StartOffset, r.cfg.Log.CleanOffset = r.Log().StartOffset(), r.Log().CleanOffset()
+	r.open()
+	r.SetMirrorState(mirrorlink.Promoted)
+	r.role(1, leaderEpoch, 1)
+}
+
+func (r *rig) expectStable(want ident.Offset) {
+	r.t.Helper()
+	if got := r.LastStableOffset(); got != want {
+		r.t.Fatalf("got the last stable offset %d, want %d", got, want)
+	}
+}
+
+func TestOnlyAMirroredTopicForgetsADeletedTransaction(t *testing.T) {
+	for name, test := range map[string]struct {
+		state             mirrorlink.State
+		start, wantStable ident.Offset
+	}{
+		"while it is copied":           {mirrorlink.Copying, 2, 3},
+		"after its promotion":          {mirrorlink.Promoted, 2, 3},
+		"one of its records is left":   {mirrorlink.Promoted, 1, 1},
+		"the topic was never mirrored": {"", 2, 2},
+	} {
+		t.Run(name, func(t *testing.T) {
+			r := newRig(t, 1, false).leadInTransaction(test.state)
+			r.deleteBelow(test.start)
+			r.expectStable(test.wantStable)
+		})
+	}
+}
+
+func TestFollowerForgetsADeletedTransaction(t *testing.T) {
+	leader, follower := newRig(t, 1, false).leadInTransaction(mirrorlink.Copying), newRig(t, 2, false)
+	follower.SetMirrorState(mirrorlink.Copying)
+	follower.role(1, 1, 1)
+	pull(follower, leader)
+	follower.expectStable(0)
+	leader.deleteBelow(2)
+	pull(follower, leader)
+	follower.expectStable(3)
+}
+
+func TestTransactionIsForgottenOnlyOnceACrashCannotRestoreItsRecords(t *testing.T) {
+	r := newRig(t, 1, false)
+	r.cfg.CheckpointApart = true
+	r.open()
+	r.leadInTransaction(mirrorlink.Copying).deleteBelow(2)
+	r.expectStable(2)
+	r.step(r.now, replication.ParkFetch{Seen: 2, Fetch: replication.Fetch{Token: 5, Replica: ident.NoNode, LeaderEpoch: 1, Offset: 2, ReadCommitted: true}})
+	if woken := r.drain().Wake; len(woken) > 0 {
+		t.Fatalf("before the checkpoint, the fetches %v were woken", woken)
+	}
+	r.LogStartCheckpointed(r.now, 2)
+	if woken := r.drain().Wake; !slices.Equal(woken, []replication.Token{5}) {
+		t.Errorf("got the woken fetches %v, want the consumer's", woken)
+	}
+	r.expectStable(3)
+}
+
+func TestForgottenTransactionContinuesAcrossRestarts(t *testing.T) {
+	for _, clean := range []bool{false, true} {
+		r := newRig(t, 1, true).leadInTransaction(mirrorlink.Promoted)
+		r.deleteBelow(2)
+		r.restartPromoted(2, clean)
+		r.expectStable(3)
+		r.produce(1, transactionalBatch(2))
+		r.expectStable(3)
+		r.restartPromoted(3, clean)
+		if stable := r.LastStableOffset(); stable > 3 {
+			t.Fatalf("got the last stable offset %d, although the record at 3 is undecided", stable)
+		}
+		r.ProduceMarker(r.now, 1, replication.Produce{Acks: 1}, batch.Marker{ProducerID: 9})
+		r.drain()
+		r.expectStable(5)
+		aborts, _, err := r.Log().Aborts(3, 5, 10)
+		if err != nil || !slices.ContainsFunc(aborts, func(a log.Abort) bool { return a.First <= 3 && a.Marker == 4 }) {
+			t.Errorf("got the aborts %v and %v, want the record at 3 to be aborted", aborts, err)
+		}
+	}
+}
+
+func TestCompactionPassesAForgottenTransaction(t *testing.T) {
+	r := newCompactedRig(t, 1).leadInTransaction(mirrorlink.Promoted)
+	r.deleteBelow(2)
+	r.writeAndCompact("a=2", "b=1")
+	r.restartPromoted(2, false)
+	r.expectStable(r.Log().EndOffset())
+	want := map[string]string{"a": "2", "b": "1", "filler": "1"}
+	if got := r.table(); !maps.Equal(got, want) || r.Log().CleanOffset() != r.Log().EndOffset() {
+		t.Errorf("got %v, compacted below %d, want %v, compacted to the end", got, r.Log().CleanOffset(), want)
+	}
+}
+
+func TestRestoredTransactionStaysOpenWhileTheBucketMayHaveItsRecords(t *testing.T) {
+	for start, wantOpen := range map[ident.Offset]int{7: 1, 8: 0} {
+		r := newRig(t, 1, false)
+		r.SetMirrorState(mirrorlink.Copying)
+		r.SetTiering(r.now, Tiering{Enabled: true, HoldRecovering: true})
+		r.ApplyMetadata(r.now, replication.MetadataChanged{
+			Leader: 1, LeaderEpoch: 2, Replicas: []ident.NodeID{1}, ISR: []ident.NodeID{1}, MinISR: 1, Recovering: true,
+		})
+		archive, _ := r.AsArchive(r.now, 2)
+		m := &layout.Manifest{End: 8, Epochs: []epoch.Entry{{Epoch: 1}}, Open: []layout.Transaction{{ProducerID: 9, First: 3}}}
+		if err := archive.Continue(start, m); err != nil {
+			t.Fatal(err)
+		}
+		r.drain()
+		if open := r.Log().Producers().OpenTransactions(); open != wantOpen {
+			t.Errorf("with the log start %d, got %d open transactions, want %d", start, open, wantOpen)
+		}
+	}
+}
