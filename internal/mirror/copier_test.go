@@ -237,6 +237,14 @@ func TestDiscardingAndClosingAreDoneOnlyOnceReplicated(t *testing.T) {
 	}
 }
 
+func TestClosingWaitsForTheLogStartsOfTheFollowers(t *testing.T) {
+	h := newHarness(t, mirrorlink.Closing, logOf(), logOf(batches(10, 20, "a")))
+	h.local.startPending = true
+	h.wantDone(false)
+	h.local.startPending = false
+	h.wantDone(true)
+}
+
 func TestClosingAbortsOpenTransactionsWithoutTheSource(t *testing.T) {
 	h := newHarness(t, mirrorlink.Closing, logOf(), logOf(transactional(0, 1)))
 	if request := h.copier.Next(h.now); request.Kind != Idle {

@@ -62,7 +62,9 @@ type fakeLog struct {
 	state LogState
 	// stalledAt limits the high watermark, unless it is nil.
 	stalledAt *ident.Offset
-	appendErr error
+	// startPending stands for a follower that has not checkpointed the log start.
+	startPending bool
+	appendErr    error
 }
 
 func logOf(parts ...[]byte) *fakeLog {
@@ -115,7 +117,7 @@ func (l *fakeLog) State() (LogState, error) {
 	for _, first := range l.open() {
 		s.OpenTransactions, s.FirstOpen = s.OpenTransactions+1, min(s.FirstOpen, first)
 	}
-	s.Replicated = s.HighWatermark == s.End
+	s.Replicated, s.StartReplicated = s.HighWatermark == s.End, !l.startPending
 	return s, nil
 }
 

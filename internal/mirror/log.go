@@ -32,8 +32,9 @@ type LogState struct {
 	// LatestStart is the highest Start of the replicas that can be elected, or the end of the evicted records that the
 	// bucket has lost, if that is higher.
 	LatestStart ident.Offset
-	// Replicated means that every replica that can be elected has the same end.
-	Replicated bool
+	// Replicated means that every replica that can be elected has the same end, and StartReplicated that none of them
+	// can start before Start after a crash.
+	Replicated, StartReplicated bool
 	// FirstOpen is the first offset of the oldest of the OpenTransactions.
 	OpenTransactions int
 	FirstOpen        ident.Offset

@@ -122,8 +122,8 @@ func (c *Copier) Progress(now Time) (nodeapi.MirrorPartition, error) {
 		report.Done = c.aligned == local.End && local.Replicated && report.MissingHead == nil
 	case mirrorlink.Checking:
 		report.Done = c.aligned == local.End && local.Replicated
-	case mirrorlink.Closing:
-		report.Done = local.OpenTransactions == 0 && local.Replicated
+	case mirrorlink.Closing: // A follower with an earlier start can have open transactions that this log lacks.
+		report.Done = local.OpenTransactions == 0 && local.Replicated && local.StartReplicated
 	default:
 		report.Done = p.caughtUp && c.problem == nil
 	}

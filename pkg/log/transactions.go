@@ -12,9 +12,9 @@ func (l *Log) ForgetStable(highWatermark ident.Offset) { l.producers.ForgetStabl
 // ForgetTransactionsBelow ends the open transactions that have no record at or above an offset, without a marker, and
 // reports whether there was one. A producer that continues opens its transaction again. The records below the offset
 // must be deleted durably, because they would look committed. A restart or a truncation can bring such a transaction
-// back, so the owner repeats the call.
+// back, so the owner repeats the call. If it has continued meanwhile, it is open from its old first offset until its marker.
 func (l *Log) ForgetTransactionsBelow(offset ident.Offset) bool {
-	return l.producers.ForgetOpenBelow(offset, l.start, l.EndOffset())
+	return l.producers.ForgetOpenBelow(offset, l.EndOffset())
 }
 
 // LastStableOffset returns the offset below which a read_committed consumer may read: the first offset of the oldest

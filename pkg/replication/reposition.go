@@ -41,6 +41,16 @@ func (r *Replica) Replicated() bool {
 	return r.role == Leader && r.hw == end
 }
 
+// StartReplicated reports whether every follower that can be elected has durably reached a leader's log start.
+func (r *Replica) StartReplicated() bool {
+	for i := range r.leader.followers {
+		if f := &r.leader.followers[i]; f.logStart < r.log.StartOffset() && r.electable(f.id) {
+			return false
+		}
+	}
+	return r.role == Leader
+}
+
 // LatestLogStart returns the highest log start that a leader knows among the replicas that can be elected. Each replica
 // applies retention to its own segments, so a follower can start after its leader.
 func (r *Replica) LatestLogStart() ident.Offset {

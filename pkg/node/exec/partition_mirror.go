@@ -60,7 +60,7 @@ func (m MirrorLog) State() mirror.LogState {
 	state := mirror.LogState{
 		Start: m.p.StartOffset(), End: l.EndOffset(), HighWatermark: core.HighWatermark(), Replicated: core.Replicated(),
 		OpenTransactions: l.Producers().OpenTransactions(), Compacted: l.Compacted(), DeleteRetentionMs: l.Settings().Compaction.DeleteRetentionMs,
-		CompactedBelow: max(l.CleanOffset(), l.CompactionBasis().End), LatestStart: core.LatestLogStart(),
+		CompactedBelow: max(l.CleanOffset(), l.CompactionBasis().End), LatestStart: core.LatestLogStart(), StartReplicated: core.StartReplicated(),
 	}
 	if lost := core.UploadsLostBelow(); lost <= l.StartOffset() { // Local records are uploaded again.
 		state.LatestStart = max(state.LatestStart, lost)

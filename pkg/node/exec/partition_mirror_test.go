@@ -104,6 +104,49 @@ func TestTransactionIsForgottenOnlyOnceACrashCannotRestoreItsRecords(t *testing.
 	r.expectStable(3)
 }
 
+func TestStartIsReplicatedOnceTheFollowerHasCheckpointedIt(t *testing.T) {
+	r := newRig(t, 1, false).leadInTransaction(mirrorlink.Closing)
+	r.deleteBelow(2)
+	r.role(1, 2, 1, 2)
+	m, _ := r.AsMirror(r.now, 2)
+	for _, pending := range []ident.Offset{2, 0} {
+		r.Fetch(r.now, Fetch{Fetch: replication.Fetch{
+			Replica: 2, BrokerEpoch: 102, LeaderEpoch: 2, Offset: 3, LastFetchedEpoch: 1, LogStart: 2, LogStartPending: pending,
+		}})
+		if s := m.State(); !s.Replicated || s.StartReplicated != (pending == 0) {
+			t.Errorf("with %d offsets that a restart would restore, got %+v", pending, s)
+		}
+	}
+}
+
+func TestForgettingExposesNoTransactionBeforeItsMarkerIsReplicated(t *testing.T) {
+	leader, follower := newRig(t, 1, false).leadInTransaction(mirrorlink.Copying), newRig(t, 2, false)
+	younger := records("y")
+	younger.Producer(10, 0, 0)
+	younger.Transactional()
+	leader.ProduceAsCoordinator(leader.now, replication.Produce{Acks: 1}, younger.Build())
+	leader.role(1, 2, 1, 2)
+	follower.role(1, 2, 1, 2)
+	pull(follower, leader)
+	leader.ProduceAsCoordinator(leader.now, replication.Produce{Acks: 1}, batch.Marker{ProducerID: 10, Commit: true}.Batch(1))
+	leader.deleteBelow(2)
+	leader.expectStable(2)
+	pull(follower, leader)
+	pull(follower, leader)
+	leader.expectStable(5)
+}
+
+func TestPlainBatchOfItsProducerDoesNotKeepADeletedTransactionOpen(t *testing.T) {
+	r := newRig(t, 1, false).leadInTransaction(mirrorlink.Copying)
+	settled := records("s") // The source's compaction clears the transactional attribute.
+	settled.Producer(9, 0, 2)
+	r.ProduceAsCoordinator(r.now, replication.Produce{Acks: 1}, settled.Build())
+	r.deleteBelow(2)
+	r.expectStable(4)
+	r.restartPromoted(2, false)
+	r.expectStable(4)
+}
+
 func TestForgottenTransactionContinuesAcrossRestarts(t *testing.T) {
 	for _, clean := range []bool{false, true} {
 		r := newRig(t, 1, true).leadInTransaction(mirrorlink.Promoted)

@@ -19,8 +19,8 @@ const (
 type Transaction struct {
 	ProducerID    int64
 	First, Marker ident.Offset
-	// StableAfter is the last stable offset right after the marker. Every later marker ends a transaction that begins
-	// at or above it.
+	// StableAfter is the last stable offset right after the marker. Every later marker ends a transaction that has no
+	// record left below it.
 	StableAfter ident.Offset
 }
 

@@ -86,6 +86,11 @@ func (p *State) readSnapshot(o ident.Offset) error {
 	if err := p.decode(data); err != nil {
 		return fmt.Errorf("%w: %s: %w", logfile.ErrCorrupt, p.SnapshotPath(o), err)
 	}
+	for _, s := range p.transactions.open {
+		if s.txnLast = s.last().Last; s.n == 0 { // EncodeOpen stores no batch.
+			s.txnLast = o - 1
+		}
+	}
 	return nil
 }
 

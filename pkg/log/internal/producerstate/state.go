@@ -47,6 +47,7 @@ type producer struct {
 	epoch            int16
 	coordinatorEpoch int32
 	txnFirst         ident.Offset // first offset of the open transaction, -1 when there is none
+	txnLast          ident.Offset // its last offset, or an upper bound if that batch is in a snapshot
 	lastMarker       ident.Offset // -1 if none was appended since the state was loaded
 	lastTimestamp    int64
 	seenMs           int64 // wall clock when its last batch was appended or its state was loaded
@@ -235,8 +236,10 @@ func (s *producer) add(h batch.Header) {
 	s.remember(BatchOf(h))
 	s.lastTimestamp = h.MaxTimestamp
 	s.gapAfterLast = false
-	if h.IsTransactional() && s.txnFirst < 0 {
-		s.txnFirst = h.BaseOffset
+	if h.IsTransactional() {
+		if s.txnLast = h.LastOffset(); s.txnFirst < 0 {
+			s.txnFirst = h.BaseOffset
+		}
 	}
 }
 
@@ -264,8 +267,8 @@ func (p *State) Append(headers []batch.Header, batches []byte) (aborts []abortin
 		if err != nil {
 			return nil, err
 		}
-		if o != Undecided && c.First < c.StableAfter {
-			p.transactions.ended = append(p.transactions.ended, c)
+		if o != Undecided {
+			p.transactions.awaitHighWatermark(c)
 		}
 		if o == Aborted {
 			aborts = append(aborts, c)

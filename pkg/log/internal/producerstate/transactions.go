@@ -55,6 +55,13 @@ func (t *transactions) end(s *producer, marker ident.Offset) abortindex.Transact
 	return c
 }
 
+// awaitHighWatermark adds a transaction to ended if it was the oldest open one.
+func (t *transactions) awaitHighWatermark(c abortindex.Transaction) {
+	if c.First < c.StableAfter {
+		t.ended = append(t.ended, c)
+	}
+}
+
 // stableAtEnd returns the last stable offset of a log that is replicated to its end.
 func (t *transactions) stableAtEnd(end ident.Offset) ident.Offset {
 	if len(t.open) > 0 {
@@ -89,25 +96,19 @@ func (p *State) ForgetStable(highWatermark ident.Offset) {
 }
 
 // ForgetOpenBelow ends the open transactions that have no record at or above an offset, without an outcome, and reports
-// whether there was one. The log's own batches span from localStart to end.
-func (p *State) ForgetOpenBelow(offset, localStart, end ident.Offset) bool {
+// whether there was one. They limit the last stable offset until the high watermark reaches the log's end, because
+// ended lacks the younger transactions, whose markers may not be replicated yet.
+func (p *State) ForgetOpenBelow(offset, end ident.Offset) (forgot bool) {
 	t := &p.transactions
-	kept, older := 0, 0
-	for ; older < len(t.open) && t.open[older].txnFirst < offset; older++ {
-		// A transaction from EncodeOpen has no known batch, and may extend to the first local one.
-		if s := t.open[older]; s.last().Last >= offset || s.n == 0 && localStart > offset {
-			t.open[kept] = s
-			kept++
+	for i := 0; i < len(t.open) && t.open[i].txnFirst < offset; {
+		if s := t.open[i]; s.txnLast < offset {
+			t.awaitHighWatermark(t.end(s, end-1))
+			forgot = true
 		} else {
-			s.txnFirst = -1
+			i++
 		}
 	}
-	if kept == older {
-		return false
-	}
-	t.open = slices.Delete(t.open, kept, older)
-	t.untracked = end // ended lacks the transactions that ended while those were older.
-	return true
+	return forgot
 }
 
 // LastStableOffset returns the first offset of the oldest transaction that has no marker below the high watermark,
