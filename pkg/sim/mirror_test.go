@@ -40,6 +40,12 @@ func TestPromotionLeavesNoDeletedTransactionOpenOnAFollower(t *testing.T) {
 	}
 }
 
+func TestResyncKeepsNoPartialCopyOfACompactedLog(t *testing.T) {
+	if r := RunMirror(MirrorOptions{Seed: 57382471325456}); r.Violation != "" {
+		t.Error(r.Violation)
+	}
+}
+
 func TestMirrorCopiesAgainWhatOnlyAFollowerLacks(t *testing.T) {
 	if r := RunMirror(MirrorOptions{Seed: 606}); r.Violation != "" {
 		t.Error(r.Violation)

@@ -43,6 +43,24 @@ func (p *Partition) forgetDeletedTransactions(now ident.Instant) {
 	}
 }
 
+// discardIncompleteLog empties a log that ends below its compaction basis, when a leader epoch begins during a resync.
+//
+// A resync empties electable replicas, so one can be partway through copying an old, compacted log. It then lacks values
+// in favour of later records that are about to be discarded. No comparison with the source would reveal that.
+func (p *Partition) discardIncompleteLog(now ident.Instant) {
+	if p.mirrorState != mirrorlink.Discarding || p.closed || p.failure != nil || p.log.CompactionBasis().End <= p.log.EndOffset() {
+		return
+	}
+	var err error
+	if start := p.StartOffset(); p.tiers.Attached() {
+		err = p.restart(replication.Truncation{To: start, Full: true})
+	} else {
+		err = p.log.TruncateFully(start)
+	}
+	p.do("empty the log", err)
+	p.step(now, replication.TruncateDone{})
+}
+
 // MirrorLog is the partition as its mirror changes it in one leader epoch. It is valid while the caller holds its mutex.
 type MirrorLog struct {
 	p   *Partition

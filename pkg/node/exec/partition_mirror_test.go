@@ -200,3 +200,32 @@ func TestRestoredTransactionStaysOpenWhileTheBucketMayHaveItsRecords(t *testing.
 		}
 	}
 }
+
+func TestOnlyAResyncEmptiesAPartialCopyOfACompactedLog(t *testing.T) {
+	for name, test := range map[string]struct {
+		state     mirrorlink.State
+		leader    ident.NodeID
+		fetches   int
+		wantEmpty bool
+	}{
+		"it is elected":       {mirrorlink.Discarding, 2, 1, true},
+		"it follows":          {mirrorlink.Discarding, 1, 1, true},
+		"it is complete":      {mirrorlink.Discarding, 2, 10, false},
+		"the topic is copied": {mirrorlink.Copying, 2, 1, false},
+	} {
+		t.Run(name, func(t *testing.T) {
+			leader, follower := newCompactedRig(t, 1), newCompactedRig(t, 2)
+			leader.role(1, 1, 1)
+			leader.writeAndCompact("a=1", "b=1", "c=1", "a=2")
+			follower.role(1, 1, 1)
+			for range test.fetches {
+				pullAtMost(1, follower, leader)
+			}
+			follower.SetMirrorState(test.state)
+			follower.role(test.leader, 2, 1, 2)
+			if end := follower.Log().EndOffset(); (end == 0) != test.wantEmpty {
+				t.Errorf("the log ends at %d, want it to be empty: %t", end, test.wantEmpty)
+			}
+		})
+	}
+}

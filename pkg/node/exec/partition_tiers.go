@@ -54,6 +54,9 @@ func (p *Partition) ApplyMetadata(now ident.Instant, m replication.MetadataChang
 	if !serving {
 		p.bucket = bucketState{}
 	}
+	if m.LeaderEpoch != p.core.LeaderEpoch() {
+		p.discardIncompleteLog(now)
+	}
 	m.Held = p.tiering.HoldRecovering && m.Recovering && m.Leader == p.cfg.Replication.Self && !serving
 	p.step(now, m)
 	if !p.tiering.Enabled && p.tiers.HasRemote() && p.core.Role() == replication.Leader {
