@@ -54,6 +54,8 @@ type mirrorSim struct {
 	copy           mirrorCopy
 	// consent stands for spec.resync.
 	consent bool
+	// resyncCut is set while a forced promotion ends a resync, whose emptied replicas can still be elected.
+	resyncCut bool
 	// healed ends the faults and the writes.
 	healed bool
 	// quiet pauses the writes, as for a planned failover.
@@ -159,12 +161,13 @@ func (s *mirrorSim) failOver() {
 		s.runFor(5*time.Second, func() bool { return s.target.leader().Log().EndOffset() == s.source.leader().Log().EndOffset() })
 	}
 	s.counts.Aborts += s.target.leader().Log().Producers().OpenTransactions()
+	s.resyncCut = s.target.link.State == mirrorlink.Discarding
 	s.target.relink(mirrorlink.Closing)
 	if !s.runFor(mirrorHealTime, func() bool { return s.target.link.State == mirrorlink.Promoted }) {
 		s.fail("Promotes: the forced promotion has not finished")
 	}
 	s.checkPromoted()
-	s.quiet = false
+	s.quiet, s.resyncCut = false, false
 	s.diverge(s.w.IntN(1 << s.w.IntN(6)))
 	s.source, s.target, s.copy, s.committed = s.target, s.source, mirrorCopy{}, 0
 	// Later records of a key would hide a wrong value, and a marker survives compaction.

@@ -107,7 +107,7 @@ func (s *mirrorSim) checkPrefix(source, copied mirrorHistory) {
 
 func (s *mirrorSim) checkKept() {
 	p := s.target.leader()
-	if state := s.target.link.State; state == mirrorlink.Discarding || state == mirrorlink.Checking && p.Log().StartOffset() == p.Log().EndOffset() {
+	if state := s.target.link.State; state == mirrorlink.Discarding || s.resyncCut || state == mirrorlink.Checking && p.Log().StartOffset() == p.Log().EndOffset() {
 		s.committed = 0
 	} else if end := p.Log().EndOffset(); end < s.committed {
 		s.fail("NothingDiscarded: the copy ends at %d, although it had committed records below %d", end, s.committed)

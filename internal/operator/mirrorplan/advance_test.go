@@ -318,6 +318,16 @@ func TestForcedPromotionRemembersAMissingHead(t *testing.T) {
 	}
 }
 
+func TestForcedPromotionDuringAResyncStatesNoTime(t *testing.T) {
+	for state, wantTime := range map[mirrorlink.State]bool{copying: true, discarding: false} {
+		w := newWorld(state, forced)
+		w.step(t, closing)
+		if got := DescribeLoss([]*mirrorlink.Forced{w.link.Forced}); strings.Contains(got, "written to the source after") != wantTime {
+			t.Errorf("in %s, the message is %q", state, got)
+		}
+	}
+}
+
 func TestLargestLinkIsValid(t *testing.T) {
 	const most = math.MaxInt64
 	p := &nodeapi.MirrorPartition{Index: math.MaxInt32, SourceEnd: most / 1000, MissingHead: &nodeapi.OffsetRange{From: most, To: most}}

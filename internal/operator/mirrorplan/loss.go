@@ -24,6 +24,9 @@ func (t Topic) Loss(now time.Time) *mirrorlink.Forced {
 			forced.MissingOffsets += p.LagOffsets()
 		}
 	}
+	if t.Link.State == mirrorlink.Discarding { // A replica that the resync has emptied can still be elected.
+		forced.CompleteAtMs = 0
+	}
 	forced.Heads = t.heads[:min(len(t.heads), mirrorlink.MaxHeads)]
 	forced.MoreHeads = len(t.heads) - len(forced.Heads)
 	return forced
