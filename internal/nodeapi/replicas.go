@@ -2,8 +2,8 @@ package nodeapi
 
 import "github.com/highwater-io/highwater/pkg/ident"
 
-// ReplicasPath is the route that returns a Broker. The optional query parameters topic, index and leaderless=true narrow the
-// response.
+// ReplicasPath is the route that returns a Broker. The optional query parameters topic, index, leaderless=true and
+// overdue=true narrow the response. Release 0.3.0 ignores overdue.
 const ReplicasPath = "/replicas"
 
 // MaxEpochs limits Replica.Epochs.

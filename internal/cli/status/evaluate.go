@@ -168,6 +168,9 @@ func degradations(o *observed, r *Report) []string {
 	if n := r.Counts.UnderReplicated; n > 0 {
 		problems = append(problems, session.Count(n, "partition")+" with a replica out of sync.")
 	}
+	if problem := overdueTransactions(o); problem != "" {
+		problems = append(problems, problem)
+	}
 	if n, first := flapping(o); n > 0 {
 		problems = append(problems, fmt.Sprintf("%s with a replica that keeps leaving the ISR, including %s.", session.Count(n, "partition"), first))
 	}
@@ -207,13 +210,13 @@ func notes(o *observed) []string {
 	if note := partitionsWith(o, hwv1alpha1.PartitionCompacted, metav1.ConditionFalse); note != "" {
 		all = append(all, "Compaction is behind on "+note)
 	}
-	if note := partitionsWith(o, hwv1alpha1.PartitionTransactionOverdue, metav1.ConditionTrue); note != "" {
-		all = append(all, "A transaction is overdue on "+note)
+	if note := uncheckedTransactions(o); note != "" {
+		all = append(all, note)
 	}
 	return all
 }
 
-// partitionsWith counts the Partitions with a condition that readiness and health ignore, and quotes the first.
+// partitionsWith counts the Partitions with a condition that readiness ignores, and quotes the first.
 func partitionsWith(o *observed, conditionType string, status metav1.ConditionStatus) string {
 	count, first := 0, ""
 	for i := range o.partitions {

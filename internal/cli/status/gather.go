@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"net/url"
 	"slices"
 	"time"
 
@@ -17,7 +18,7 @@ import (
 )
 
 // slowInterval is how long --watch reuses what is expensive to read: the Partitions and Topics, of which there can be
-// thousands, and the disk usage and uploads, which take a tunnel per broker.
+// thousands, and the disk usage, uploads and overdue transactions, which take a tunnel per broker.
 const slowInterval = 15 * time.Second
 
 // observed is the input of evaluate.
@@ -44,6 +45,7 @@ type slow struct {
 	mirrorsErr error
 	disks      map[int32]session.NodeResult[*Disk]
 	uploads    session.Uploads
+	overdue    session.Views
 }
 
 // gatherer reads the state of a cluster, once or repeatedly.
@@ -89,9 +91,10 @@ func readSlow(ctx context.Context, c *session.Cluster, o *observed) slow {
 		}
 	}
 	s.disks = session.EachNode(ctx, active, func(ctx context.Context, id int32) (*Disk, error) { return readDisk(ctx, c, id) })
+	// A broker that hangs delays the command only once.
+	responsive := slices.DeleteFunc(active, func(id int32) bool { return s.disks[id].Err != nil })
+	s.overdue = c.Views(ctx, responsive, url.Values{"overdue": {"true"}})
 	if specs.Bucket(o.rs) != nil {
-		// A broker that hangs delays the command only once.
-		responsive := slices.DeleteFunc(active, func(id int32) bool { return s.disks[id].Err != nil })
 		s.uploads = c.Uploads(ctx, o.metadata.Image, responsive)
 	}
 	return s

@@ -13,6 +13,7 @@ import (
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
 	"github.com/highwater-io/highwater/internal/cli/clitest"
 	"github.com/highwater-io/highwater/internal/cli/session"
+	"github.com/highwater-io/highwater/internal/nodeapi"
 	"github.com/highwater-io/highwater/internal/operator/gate/gatetest"
 	"github.com/highwater-io/highwater/pkg/ident"
 	"github.com/highwater-io/highwater/pkg/metadata"
@@ -115,6 +116,20 @@ func TestVerdicts(t *testing.T) {
 				Type: hwv1alpha1.PartitionCompacted, Status: metav1.ConditionFalse, Reason: hwv1alpha1.ReasonCompactionNoRoom, Message: "why",
 			}}
 		}, Healthy, "Compaction is behind on the Partition t0 (CompactionNoRoom): why"},
+		{"overdue transaction without an object", ids{0, 1, 2}, func(o *observed) {
+			hanging := &nodeapi.Transaction{Overdue: &nodeapi.Overdue{Reason: hwv1alpha1.ReasonTransactionHanging}}
+			o.overdue = session.Views{1: {Value: nodeapi.Broker{Replicas: []nodeapi.Replica{
+				{Topic: "open", Transaction: &nodeapi.Transaction{}}, {Topic: "promoted", Index: 2, Transaction: hanging},
+			}}}}
+		}, Degraded, "1 partition with an overdue transaction that blocks read_committed consumers, including promoted/2 (TransactionHanging)."},
+		{"overdue transaction that only the operator reports", ids{0, 1, 2}, func(o *observed) {
+			o.partitions[0].Status.Conditions = []metav1.Condition{{
+				Type: hwv1alpha1.PartitionTransactionOverdue, Status: metav1.ConditionTrue, Reason: hwv1alpha1.ReasonCoordinatorDelayed, Message: "why",
+			}}
+		}, Degraded, "A transaction is overdue on the Partition t0 (CoordinatorDelayed): why"},
+		{"transactions not checked", ids{0, 1, 2}, func(o *observed) {
+			o.overdue = session.Views{1: {Err: session.ErrBusy}}
+		}, Healthy, "Cannot check 1 broker (1) for overdue transactions"},
 		{"hibernated", nil, func(o *observed) {
 			o.rs.Spec.Hibernate = true
 			o.set(hwv1alpha1.ReplicaSetReady, metav1.ConditionFalse, hwv1alpha1.ReasonHibernated, "")

@@ -101,6 +101,7 @@ var _ = Describe("transactions", Ordered, Label("cli", "cli-transactions"), fw.N
 		fw.Logf("%s", found)
 		Expect(found).To(And(HaveField("Code", session.ExitProblem), HaveField("Stdout", MatchRegexp(`payments/0 .* 4 +6 +TransactionHanging +pay\\x1b`))))
 		Expect(p.run(ctx, "partition", "payments/0").Stdout).To(ContainSubstring("transactions abort payments/0"))
+		Expect(p.run(ctx, "status")).To(And(HaveField("Code", session.ExitProblem), HaveField("Stdout", MatchRegexp(`payments/0\s+\(TransactionHanging\)`))))
 
 		Expect(p.run(ctx, "transactions", "abort", "payments:0", "--dry-run").Stdout).To(ContainSubstring("can be aborted"))
 		Expect(p.runWithInput(ctx, "no\n", "transactions", "abort", "payments/0")).To(fails("not confirmed"))

@@ -39,5 +39,8 @@ func serveReplicas(w http.ResponseWriter, r *http.Request, replicas Replicas) {
 	if r.FormValue("leaderless") == "true" {
 		view.Replicas = slices.DeleteFunc(view.Replicas, func(r nodeapi.Replica) bool { return r.Leader != ident.NoNode })
 	}
+	if r.FormValue("overdue") == "true" {
+		view.Replicas = slices.DeleteFunc(view.Replicas, func(r nodeapi.Replica) bool { return r.Transaction == nil || r.Transaction.Overdue == nil })
+	}
 	writeJSON(w, view)
 }

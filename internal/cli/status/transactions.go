@@ -1,0 +1,43 @@
+package status
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
+	"github.com/highwater-io/highwater/internal/cli/session"
+)
+
+// overdueTransactions prefers the leaders' own reports, because those include the partitions without an object.
+func overdueTransactions(o *observed) string {
+	count, first := 0, ""
+	for _, broker := range slices.Sorted(maps.Keys(o.overdue)) {
+		for _, r := range o.overdue[broker].Value.Replicas {
+			if t := r.Transaction; t != nil && t.Overdue != nil {
+				if count++; count == 1 {
+					first = fmt.Sprintf("%s/%d (%s)", r.Topic, r.Index, t.Overdue.Reason)
+				}
+			}
+		}
+	}
+	if count > 0 {
+		return fmt.Sprintf("%s with an overdue transaction that blocks read_committed consumers, including %s. "+
+			"To list them, run: kubectl highwater transactions hanging -r %s -n %s", session.Count(count, "partition"), first, o.rs.Name, o.rs.Namespace)
+	}
+	if reported := partitionsWith(o, hwv1alpha1.PartitionTransactionOverdue, metav1.ConditionTrue); reported != "" {
+		return "A transaction is overdue on " + reported
+	}
+	return ""
+}
+
+// uncheckedTransactions names the brokers that responded on their Kafka port, but not on their HTTP port.
+func uncheckedTransactions(o *observed) string {
+	ids := slices.DeleteFunc(slices.Sorted(maps.Keys(o.overdue)), func(id int32) bool { return o.overdue[id].Err == nil })
+	if len(ids) == 0 {
+		return ""
+	}
+	return fmt.Sprintf("Cannot check %s (%s) for overdue transactions: %v.", session.Count(len(ids), "broker"), session.IDs(ids), o.overdue[ids[0]].Err)
+}
