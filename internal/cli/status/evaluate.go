@@ -210,13 +210,16 @@ func notes(o *observed) []string {
 	if note := partitionsWith(o, hwv1alpha1.PartitionCompacted, metav1.ConditionFalse); note != "" {
 		all = append(all, "Compaction is behind on "+note)
 	}
+	if note := partitionsWith(o, hwv1alpha1.PartitionTransactionOverdue, metav1.ConditionTrue); note != "" {
+		all = append(all, "A transaction is overdue on "+note)
+	}
 	if note := uncheckedTransactions(o); note != "" {
 		all = append(all, note)
 	}
 	return all
 }
 
-// partitionsWith counts the Partitions with a condition that readiness ignores, and quotes the first.
+// partitionsWith counts the Partitions with a condition that readiness and health ignore, and quotes the first.
 func partitionsWith(o *observed, conditionType string, status metav1.ConditionStatus) string {
 	count, first := 0, ""
 	for i := range o.partitions {

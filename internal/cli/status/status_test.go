@@ -126,7 +126,7 @@ func TestVerdicts(t *testing.T) {
 			o.partitions[0].Status.Conditions = []metav1.Condition{{
 				Type: hwv1alpha1.PartitionTransactionOverdue, Status: metav1.ConditionTrue, Reason: hwv1alpha1.ReasonCoordinatorDelayed, Message: "why",
 			}}
-		}, Degraded, "A transaction is overdue on the Partition t0 (CoordinatorDelayed): why"},
+		}, Healthy, "A transaction is overdue on the Partition t0 (CoordinatorDelayed): why"},
 		{"transactions not checked", ids{0, 1, 2}, func(o *observed) {
 			o.overdue = session.Views{1: {Err: session.ErrBusy}}
 		}, Healthy, "Cannot check 1 broker (1) for overdue transactions"},

@@ -5,13 +5,10 @@ import (
 	"maps"
 	"slices"
 
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
-
-	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
 	"github.com/highwater-io/highwater/internal/cli/session"
 )
 
-// overdueTransactions prefers the leaders' own reports, because those include the partitions without an object.
+// overdueTransactions uses the leaders' own reports, which are current and include the partitions without an object.
 func overdueTransactions(o *observed) string {
 	count, first := 0, ""
 	for _, broker := range slices.Sorted(maps.Keys(o.overdue)) {
@@ -23,14 +20,11 @@ func overdueTransactions(o *observed) string {
 			}
 		}
 	}
-	if count > 0 {
-		return fmt.Sprintf("%s with an overdue transaction that blocks read_committed consumers, including %s. "+
-			"To list them, run: kubectl highwater transactions hanging -r %s -n %s", session.Count(count, "partition"), first, o.rs.Name, o.rs.Namespace)
+	if count == 0 {
+		return ""
 	}
-	if reported := partitionsWith(o, hwv1alpha1.PartitionTransactionOverdue, metav1.ConditionTrue); reported != "" {
-		return "A transaction is overdue on " + reported
-	}
-	return ""
+	return fmt.Sprintf("%s with an overdue transaction that blocks read_committed consumers, including %s. "+
+		"To list them, run: kubectl highwater transactions hanging -r %s -n %s", session.Count(count, "partition"), first, o.rs.Name, o.rs.Namespace)
 }
 
 // uncheckedTransactions names the brokers that responded on their Kafka port, but not on their HTTP port.

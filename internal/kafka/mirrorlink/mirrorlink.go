@@ -103,6 +103,8 @@ type Forced struct {
 	MissingOffsets int64 `json:"missingOffsets"`
 	// CompleteAtMs is a time up to which the copy has all records, in ms since 1970, or 0 if none is known.
 	CompleteAtMs int64 `json:"completeAtMs,omitempty"`
+	// MidResync is set if the promotion interrupted Discarding. A replica that was emptied or partly refilled may then lead.
+	MidResync bool `json:"midResync,omitempty"`
 	// Heads has the first MaxHeads partitions that started later than their source, and MoreHeads counts the others.
 	Heads     []Head `json:"heads,omitempty"`
 	MoreHeads int    `json:"moreHeads,omitempty"`

@@ -40,11 +40,11 @@ func (in Input) advance(t *Topic) {
 	t.Awaits = "the copy to catch up"
 	switch {
 	case state == mirrorlink.Closing:
-		if t.Awaits = "its replicas to confirm the end of each log"; done {
+		if t.Awaits = "its replicas to confirm the start and end of each log"; done {
 			t.enter(mirrorlink.Promoted).PromotedAtMs = in.Now.UnixMilli()
 		}
 	case mode == hwv1alpha1.PromotionForced:
-		t.Awaits = "its replicas to confirm the end of each log"
+		t.Awaits = "its replicas to confirm the start and end of each log"
 		next := t.enter(mirrorlink.Closing)
 		next.Forced = t.Loss(in.ReportsAt)
 		next.Recopy = t.holes != noHoles || next.Recopy && state == mirrorlink.Discarding // That may not have emptied them.
@@ -71,7 +71,7 @@ func (in Input) advance(t *Topic) {
 	default:
 		if following := in.follow(t); state == mirrorlink.Finishing {
 			if t.Awaits = in.finishingAwaits(t, following); t.Awaits == "" {
-				t.Awaits = "its replicas to confirm the end of each log"
+				t.Awaits = "its replicas to confirm the start and end of each log"
 				t.enter(mirrorlink.Closing)
 			}
 		}

@@ -318,11 +318,11 @@ func TestForcedPromotionRemembersAMissingHead(t *testing.T) {
 	}
 }
 
-func TestForcedPromotionDuringAResyncStatesNoTime(t *testing.T) {
-	for state, wantTime := range map[mirrorlink.State]bool{copying: true, discarding: false} {
+func TestForcedPromotionDuringAResyncMayLoseAnyRecord(t *testing.T) {
+	for state, want := range map[mirrorlink.State]string{copying: "written to the source after", discarding: "any record may be missing"} {
 		w := newWorld(state, forced)
 		w.step(t, closing)
-		if got := DescribeLoss([]*mirrorlink.Forced{w.link.Forced}); strings.Contains(got, "written to the source after") != wantTime {
+		if got := DescribeLoss([]*mirrorlink.Forced{w.link.Forced}); !strings.Contains(got, want) {
 			t.Errorf("in %s, the message is %q", state, got)
 		}
 	}
@@ -340,6 +340,7 @@ func TestLargestLinkIsValid(t *testing.T) {
 		Compaction: mirrorlink.Compaction{Known: true, Enabled: true, DeleteRetentionMs: most, MinLagMs: most},
 		Forced:     topic.Loss(now),
 	}
+	link.Forced.MidResync = true
 	if _, err := mirrorlink.Parse(link.String()); err != nil || link.Forced.MoreHeads != 1000-mirrorlink.MaxHeads {
 		t.Errorf("%v: %v", link, err)
 	}

@@ -3,6 +3,7 @@ package mirrorplan
 import (
 	"fmt"
 	"math"
+	"slices"
 	"strings"
 	"time"
 
@@ -24,7 +25,7 @@ func (t Topic) Loss(now time.Time) *mirrorlink.Forced {
 			forced.MissingOffsets += p.LagOffsets()
 		}
 	}
-	if t.Link.State == mirrorlink.Discarding { // A replica that the resync has emptied can still be elected.
+	if forced.MidResync = t.Link.State == mirrorlink.Discarding; forced.MidResync {
 		forced.CompleteAtMs = 0
 	}
 	forced.Heads = t.heads[:min(len(t.heads), mirrorlink.MaxHeads)]
@@ -39,7 +40,9 @@ func DescribeLoss(promotions []*mirrorlink.Forced) string {
 		missing, completeAt = missing+f.MissingOffsets, min(completeAt, f.CompleteAtMs)
 	}
 	loss := "the source's latest records may be missing"
-	if completeAt > 0 {
+	if slices.ContainsFunc(promotions, func(f *mirrorlink.Forced) bool { return f.MidResync }) {
+		loss = "the promotion interrupts a resync, so any record may be missing"
+	} else if completeAt > 0 {
 		loss = fmt.Sprintf("records written to the source after %s may be missing", time.UnixMilli(completeAt).UTC().Format(time.RFC3339))
 	}
 	if missing > 0 {

@@ -43,7 +43,7 @@ func (p *Partition) forgetDeletedTransactions(now ident.Instant) {
 	}
 }
 
-// discardIncompleteLog empties a log that ends below its compaction basis, when a leader epoch begins during a resync.
+// discardIncompleteLog empties a log that ends below its compaction basis, when it learns of a leader during a resync.
 //
 // A resync empties electable replicas, so one can be partway through copying an old, compacted log. It then lacks values
 // in favour of later records that are about to be discarded. No comparison with the source would reveal that.

@@ -206,12 +206,15 @@ func TestOnlyAResyncEmptiesAPartialCopyOfACompactedLog(t *testing.T) {
 		state     mirrorlink.State
 		leader    ident.NodeID
 		fetches   int
+		tiered    bool
 		wantEmpty bool
 	}{
-		"it is elected":       {mirrorlink.Discarding, 2, 1, true},
-		"it follows":          {mirrorlink.Discarding, 1, 1, true},
-		"it is complete":      {mirrorlink.Discarding, 2, 10, false},
-		"the topic is copied": {mirrorlink.Copying, 2, 1, false},
+		"it is elected":       {mirrorlink.Discarding, 2, 1, false, true},
+		"it is tiered":        {mirrorlink.Discarding, 2, 1, true, true},
+		"no replica leads":    {mirrorlink.Discarding, ident.NoNode, 1, false, false},
+		"it follows":          {mirrorlink.Discarding, 1, 1, false, true},
+		"it is complete":      {mirrorlink.Discarding, 2, 10, false, false},
+		"the topic is copied": {mirrorlink.Copying, 2, 1, false, false},
 	} {
 		t.Run(name, func(t *testing.T) {
 			leader, follower := newCompactedRig(t, 1), newCompactedRig(t, 2)
@@ -220,6 +223,12 @@ func TestOnlyAResyncEmptiesAPartialCopyOfACompactedLog(t *testing.T) {
 			follower.role(1, 1, 1)
 			for range test.fetches {
 				pullAtMost(1, follower, leader)
+			}
+			if test.tiered {
+				follower.SetTiering(follower.now, Tiering{Enabled: true})
+				if err := follower.tiers.SetStart(0); err != nil || !follower.tiers.Attached() {
+					t.Fatalf("the log has no tier checkpoint: %v", err)
+				}
 			}
 			follower.SetMirrorState(test.state)
 			follower.role(test.leader, 2, 1, 2)

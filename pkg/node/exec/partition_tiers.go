@@ -54,7 +54,7 @@ func (p *Partition) ApplyMetadata(now ident.Instant, m replication.MetadataChang
 	if !serving {
 		p.bucket = bucketState{}
 	}
-	if m.LeaderEpoch != p.core.LeaderEpoch() {
+	if m.LeaderEpoch != p.core.LeaderEpoch() && m.Leader != ident.NoNode {
 		p.discardIncompleteLog(now)
 	}
 	m.Held = p.tiering.HoldRecovering && m.Recovering && m.Leader == p.cfg.Replication.Self && !serving
