@@ -46,7 +46,9 @@ func (r *rig) restartPromoted(leaderEpoch ident.Epoch, clean bool) {
 		}
 	}
 	r.cfg.Log.StartOffset, r.cfg.Log.CleanOffset = r.Log().StartOffset(), r.Log().CleanOffset()
+	tiering := r.tiering
 	r.open()
+	r.SetTiering(r.now, tiering)
 	r.SetMirrorState(mirrorlink.Promoted)
 	r.role(1, leaderEpoch, 1)
 }
@@ -137,14 +139,17 @@ func TestForgettingExposesNoTransactionBeforeItsMarkerIsReplicated(t *testing.T)
 }
 
 func TestPlainBatchOfItsProducerDoesNotKeepADeletedTransactionOpen(t *testing.T) {
-	r := newRig(t, 1, false).leadInTransaction(mirrorlink.Copying)
-	settled := records("s") // The source's compaction clears the transactional attribute.
-	settled.Producer(9, 0, 2)
-	r.ProduceAsCoordinator(r.now, replication.Produce{Acks: 1}, settled.Build())
-	r.deleteBelow(2)
-	r.expectStable(4)
-	r.restartPromoted(2, false)
-	r.expectStable(4)
+	for _, clean := range []bool{false, true} {
+		r := newRig(t, 1, true).leadInTransaction(mirrorlink.Copying)
+		settled := records("s") // The source's compaction clears the transactional attribute.
+		settled.Producer(9, 0, 2)
+		r.ProduceAsCoordinator(r.now, replication.Produce{Acks: 1}, settled.Build())
+		r.restartPromoted(2, clean)
+		r.deleteBelow(1)
+		r.expectStable(1)
+		r.deleteBelow(2)
+		r.expectStable(4)
+	}
 }
 
 func TestForgottenTransactionContinuesAcrossRestarts(t *testing.T) {
@@ -191,10 +196,13 @@ func TestRestoredTransactionStaysOpenWhileTheBucketMayHaveItsRecords(t *testing.
 		})
 		archive, _ := r.AsArchive(r.now, 2)
 		m := &layout.Manifest{End: 8, Epochs: []epoch.Entry{{Epoch: 1}}, Open: []layout.Transaction{{ProducerID: 9, First: 3}}}
-		if err := archive.Continue(start, m); err != nil {
+		if err := archive.Continue(0, m); err != nil {
 			t.Fatal(err)
 		}
-		r.drain()
+		archive.Release()
+		r.ProduceAsCoordinator(r.now, replication.Produce{Acks: 1}, records("a").Build())
+		r.restartPromoted(3, true)
+		r.deleteBelow(start)
 		if open := r.Log().Producers().OpenTransactions(); open != wantOpen {
 			t.Errorf("with the log start %d, got %d open transactions, want %d", start, open, wantOpen)
 		}

@@ -20,6 +20,9 @@ import (
 // after tiering or retention has removed them from the log. A producer with several batches therefore has a run of
 // entries: the last batch, the earlier ones in order, and the last batch again. Readers that expect one entry for each
 // producer keep either the first or the last of a run, so Kafka and earlier releases load the right state.
+//
+// If an open transaction does not end with its producer's last batch, the run also has an entry with the transaction's last
+// offset. Its sequence number is -1, so earlier releases take it for no batch.
 const (
 	snapshotVersion = 1
 	headerBytes     = 2 + 4 + 4
@@ -73,15 +76,20 @@ func (p *State) Encode() []byte {
 		s := p.byID[id]
 		last := s.last()
 		out = s.appendEntry(out, last)
-		if s.n < 2 || last.Last < historyFrom {
-			continue
+		single := len(out)
+		if s.n > 1 && last.Last >= historyFrom {
+			for _, b := range s.batches[:s.n-1] {
+				// Kafka skips each entry that has expired by its timestamp. An earlier batch must not outlive the last one.
+				b.Timestamp = min(b.Timestamp, last.Timestamp)
+				out = s.appendEntry(out, b)
+			}
 		}
-		for _, b := range s.batches[:s.n-1] {
-			// Kafka skips each entry that has expired by its timestamp. An earlier batch must not outlive the last one.
-			b.Timestamp = min(b.Timestamp, last.Timestamp)
-			out = s.appendEntry(out, b)
+		if s.txnFirst >= 0 && s.txnLast != last.Last {
+			out = s.appendEntry(out, Batch{LastSequence: -1, First: s.txnLast, Last: s.txnLast, Timestamp: last.Timestamp})
 		}
-		out = s.appendEntry(out, last)
+		if len(out) > single {
+			out = s.appendEntry(out, last)
+		}
 	}
 	return finishSnapshot(out)
 }
@@ -168,16 +176,20 @@ func decodeProducer(run producerEntry) *producer {
 		id: run.id(), epoch: run.epoch(), lastTimestamp: run.timestamp(),
 		coordinatorEpoch: run.coordinatorEpoch(), txnFirst: run.txnFirst(), lastMarker: -1,
 	}
-	last, ok := run.batch()
-	if !ok {
-		return s
+	last, known := run.batch()
+	if s.txnLast = -1; known {
+		s.txnLast = last.Last
 	}
 	for entry := range slices.Chunk(run, entryBytes) {
-		if earlier, ok := entry.batch(); ok && earlier.Last < last.First {
+		if earlier, ok := entry.batch(); ok && known && earlier.Last < last.First {
 			s.remember(earlier)
+		} else if !ok && entry.lastOffset() >= 0 {
+			s.txnLast = entry.lastOffset()
 		}
 	}
-	s.remember(last)
+	if known {
+		s.remember(last)
+	}
 	return s
 }
 

@@ -53,6 +53,21 @@ func TestReadersOfOneEntryForEachProducerGetTheLastBatch(t *testing.T) {
 	}
 }
 
+func TestSnapshotKeepsATransactionsLastOffsetWithinTheRun(t *testing.T) {
+	p, loaded := busyProducers(1), New(nil, "", nil, nil)
+	p.byID[0].txnFirst, p.byID[0].txnLast = 1, 2
+	snapshot := p.Encode()
+	if first, last := snapshot[headerBytes:][:entryBytes], snapshot[len(snapshot)-entryBytes:]; !bytes.Equal(first, last) {
+		t.Errorf("the run begins with %x and ends with %x", first, last)
+	}
+	if err := loaded.decode(snapshot); err != nil {
+		t.Fatal(err)
+	}
+	if s := loaded.byID[0]; s.txnLast != 2 || s.n != KeptBatches {
+		t.Errorf("got the last offset %d and %d batches, want 2 and %d", s.txnLast, s.n, KeptBatches)
+	}
+}
+
 func TestSnapshotHasTheEarlierBatchesOfTheLatestProducers(t *testing.T) {
 	want := append([]int{1, 1}, slices.Repeat([]int{KeptBatches}, maxProducerHistories)...)
 	if got := batchCounts(t, busyProducers(int64(len(want))).Encode(), len(want)); !slices.Equal(got, want) {
@@ -62,7 +77,7 @@ func TestSnapshotHasTheEarlierBatchesOfTheLatestProducers(t *testing.T) {
 
 func TestEarlierBatchesNeverDisplaceAnOpenTransaction(t *testing.T) {
 	p := busyProducers(4)
-	p.byID[0].txnFirst = 0
+	p.byID[0].txnFirst, p.byID[0].txnLast = 0, KeptBatches-1
 	for entries, want := range map[int][]int{1: {1, 0, 0, 0}, 6: {1, 1, 1, 1}, 7: {1, 0, 0, 5}, 14: {1, 1, 5, 5}, 24: {5, 5, 5, 5}} {
 		limit := headerBytes + entries*entryBytes
 		snapshot := TrimSnapshot(p.Encode(), limit)

@@ -87,7 +87,7 @@ func (p *State) readSnapshot(o ident.Offset) error {
 		return fmt.Errorf("%w: %s: %w", logfile.ErrCorrupt, p.SnapshotPath(o), err)
 	}
 	for _, s := range p.transactions.open {
-		if s.txnLast = s.last().Last; s.n == 0 { // EncodeOpen stores no batch.
+		if s.txnLast < 0 { // It is from EncodeOpen, and can extend to the snapshot.
 			s.txnLast = o - 1
 		}
 	}

@@ -47,7 +47,7 @@ type producer struct {
 	epoch            int16
 	coordinatorEpoch int32
 	txnFirst         ident.Offset // first offset of the open transaction, -1 when there is none
-	txnLast          ident.Offset // its last offset, or an upper bound if that batch is in a snapshot
+	txnLast          ident.Offset // its last offset, or an upper bound for one from EncodeOpen
 	lastMarker       ident.Offset // -1 if none was appended since the state was loaded
 	lastTimestamp    int64
 	seenMs           int64 // wall clock when its last batch was appended or its state was loaded
