@@ -9,6 +9,9 @@ import (
 	"github.com/highwater-io/highwater/internal/nodeapi"
 )
 
+const awaitsReplicas = "its replicas to confirm each log; if kubectl highwater status lists a partition below min ISR, " +
+	"restore its brokers or lower min.insync.replicas"
+
 // discardable are the reasons that spec.resync resolves.
 var discardable = []string{hwv1alpha1.ReasonSourceTruncated, hwv1alpha1.ReasonSourceRecreated, hwv1alpha1.ReasonDiverged, hwv1alpha1.ReasonOvertakenByRetention}
 
@@ -40,11 +43,11 @@ func (in Input) advance(t *Topic) {
 	t.Awaits = "the copy to catch up"
 	switch {
 	case state == mirrorlink.Closing:
-		if t.Awaits = "its replicas to confirm the start and end of each log"; done {
+		if t.Awaits = awaitsReplicas; done {
 			t.enter(mirrorlink.Promoted).PromotedAtMs = in.Now.UnixMilli()
 		}
 	case mode == hwv1alpha1.PromotionForced:
-		t.Awaits = "its replicas to confirm the start and end of each log"
+		t.Awaits = awaitsReplicas
 		next := t.enter(mirrorlink.Closing)
 		next.Forced = t.Loss(in.ReportsAt)
 		next.Recopy = t.holes != noHoles || next.Recopy && state == mirrorlink.Discarding // That may not have emptied them.
@@ -71,7 +74,7 @@ func (in Input) advance(t *Topic) {
 	default:
 		if following := in.follow(t); state == mirrorlink.Finishing {
 			if t.Awaits = in.finishingAwaits(t, following); t.Awaits == "" {
-				t.Awaits = "its replicas to confirm the start and end of each log"
+				t.Awaits = awaitsReplicas
 				t.enter(mirrorlink.Closing)
 			}
 		}
