@@ -77,11 +77,12 @@ func (s *queueSim) serveShareAcknowledge(n *isrNode, h share.Holder, acks []shar
 		reply(nil, kerr.NotLeaderForPartition)
 		return
 	}
+	start := p.core.Start()
 	if sequence, err := p.core.Acknowledge(n.now(), h, acks, true); err != nil {
 		s.tally.LocksLost++
 		reply(nil, kerr.InvalidRecordState)
 	} else {
-		p.era.acknowledged(p.epoch, n.now(), h, acks)
+		p.era.acknowledged(p.epoch, n.now(), h, acks, start)
 		p.receipts = append(p.receipts, queueReceipt{sequence, acks, reply})
 	}
 	p.follow()

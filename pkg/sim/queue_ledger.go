@@ -216,13 +216,14 @@ func outcomes(acks []share.Ack) iter.Seq2[ident.Offset, int8] {
 	}
 }
 
-// acknowledged is called when a leader has applied acknowledgements. Those without a lock justify nothing.
-func (e *queueEra) acknowledged(epoch ident.Epoch, now ident.Instant, by share.Holder, acks []share.Ack) {
+// acknowledged is called when a leader has applied acknowledgements. Those without a lock justify nothing. A leader
+// ignores those below its start offset, which a reload of the state can have moved past its own locks.
+func (e *queueEra) acknowledged(epoch ident.Epoch, now ident.Instant, by share.Holder, acks []share.Ack, start ident.Offset) {
 	for o, outcome := range outcomes(acks) {
 		e.s.w.Trace("epoch %d applies type %d to offset %d for %d", epoch, int(outcome), o, int(by))
 		lock := e.locks[isrPosition{o, epoch}]
 		switch {
-		case now >= lock.until:
+		case o < start, now >= lock.until:
 			continue
 		case lock.holder != by:
 			e.s.fail("SingleLock: epoch %d let %d acknowledge offset %d, locked by %d", epoch, by, o, lock.holder)

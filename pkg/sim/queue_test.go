@@ -26,3 +26,9 @@ func TestAQueueScheduleFollowsFromItsSeed(t *testing.T) {
 		t.Errorf("got the traces %x and %x", a.Hash, b.Hash)
 	}
 }
+
+func TestLateAcknowledgementBelowAReloadedStartIsIgnored(t *testing.T) {
+	if r := RunQueues(QueueOptions{Seed: 224934241096974}); r.Violation != "" {
+		t.Error(r.Violation)
+	}
+}
