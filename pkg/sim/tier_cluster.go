@@ -211,7 +211,7 @@ func (c *tierCluster) crashing() bool {
 	return slices.ContainsFunc(c.disks[:], func(d trioDisk) bool { return d.remains != nil })
 }
 
-// lists reports whether the latest manifest has an offset.
-func (c *tierCluster) lists(offset ident.Offset) bool {
-	return c.manifest != nil && c.manifest.Start <= offset && offset < c.manifest.End
+// lists reports whether the latest manifest has an offset of a leader's log. A successor's manifest can have other records.
+func (c *tierCluster) lists(leaderEpoch ident.Epoch, offset ident.Offset) bool {
+	return c.manifest != nil && c.manifest.LeaderEpoch <= leaderEpoch && c.manifest.Start <= offset && offset < c.manifest.End
 }

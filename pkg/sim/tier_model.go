@@ -101,7 +101,7 @@ func (s *tierSim) noteLeader(c *tierCluster, p *exec.Partition) {
 	if p.Core().Metadata().Recovering {
 		for offset, r := range branch {
 			if _, ended := branch.visible(offset); !ended {
-				if at := ident.Offset(offset); !m.everUntiered && at >= p.StartOffset() && c.lists(at) {
+				if at := ident.Offset(offset); !m.everUntiered && at >= p.StartOffset() && c.lists(epoch, at) {
 					s.fail("OneOutcome: the uploaded transaction at offset %d has no marker in epoch %d", offset, epoch)
 				}
 				m.doubtful[r.producer] = true

@@ -35,3 +35,10 @@ func TestARestoreMayWriteTheSameMarkerAsItsSource(t *testing.T) {
 		t.Fatalf("%s\nreplay: %s", r.Violation, ReplayTier(o))
 	}
 }
+
+func TestADeposedLeaderNeedsNoMarkersForItsSuccessorsUploads(t *testing.T) {
+	o := TierOptions{Seed: 224934241095309}
+	if r := RunTier(o); r.Violation != "" {
+		t.Fatalf("%s\nreplay: %s", r.Violation, ReplayTier(o))
+	}
+}
