@@ -55,7 +55,7 @@ var tierMutants = []overlay{
 	},
 	{
 		name: "snapshot-lacks-retries", mistake: "a producer snapshot has only the last batch, although the earlier ones may leave the local log", within: 200,
-		file: "pkg/log/internal/producerstate/format.go", from: "s.n < 2 ||", to: "s.n <= KeptBatches ||",
+		file: "pkg/log/internal/producerstate/format.go", from: "s.n > 1 && last.Last", to: "s.n > KeptBatches && last.Last",
 	},
 	{
 		name: "snapshot-stays-lost", mistake: "recovery does not rewrite a lost producer snapshot", within: 6000,
