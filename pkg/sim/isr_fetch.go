@@ -97,7 +97,7 @@ func (n *isrNode) serveFetch(index int, f exec.Fetch, reply func(exec.FetchResul
 	}
 	r.token++
 	f.Token = r.token
-	if res := r.read(f); res.empty() && !res.TellsLogStart(f.Fetch) {
+	if res := r.read(f); res.empty() && !res.TellsLogStart(f.Fetch) && !res.Superseded {
 		r.park(f, res.Below, reply)
 	} else {
 		reply(res.FetchResult, res.records)

@@ -67,6 +67,12 @@ func TestISRSchedulesThatOnceFailed(t *testing.T) {
 	}
 }
 
+func TestPipelinedFollowerRejoinsAfterALateFetchWithALowerOffset(t *testing.T) {
+	if r := RunISR(ISROptions{Seed: 76959030944139}); r.Violation != "" {
+		t.Error(r.Violation)
+	}
+}
+
 // A failure is shrunk to a schedule that is smaller, fails by the same invariant, and is played again by what the
 // command says.
 func TestISRFailureIsShrunkAndReplayed(t *testing.T) {
