@@ -29,7 +29,7 @@ func overdueTransactions(o *observed) string {
 
 // uncheckedTransactions names the brokers that responded on their Kafka port, but not on their HTTP port.
 func uncheckedTransactions(o *observed) string {
-	ids := slices.DeleteFunc(slices.Sorted(maps.Keys(o.overdue)), func(id int32) bool { return o.overdue[id].Err == nil })
+	ids := failedNodes(o.overdue)
 	if len(ids) == 0 {
 		return ""
 	}
