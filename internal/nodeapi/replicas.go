@@ -3,7 +3,8 @@ package nodeapi
 import "github.com/highwater-io/highwater/pkg/ident"
 
 // ReplicasPath is the route that returns a Broker. The optional query parameters topic, index, leaderless=true and
-// overdue=true narrow the response. Release 0.3.0 ignores overdue.
+// overdue=true narrow the response. The last selects the replicas with an overdue transaction, and those for which
+// FollowsDeletedTransaction is true. Release 0.3.0 ignores it.
 const ReplicasPath = "/replicas"
 
 // MaxEpochs limits Replica.Epochs.
@@ -63,6 +64,13 @@ type Replica struct {
 	Followers []Follower `json:"followers,omitempty"`
 	// PendingISRMillis is for how long the leader has waited for the controller to commit an ISR change, or 0.
 	PendingISRMillis int64 `json:"pendingISRMillis,omitempty"`
+}
+
+// FollowsDeletedTransaction reports whether a follower has an open transaction whose first record is deleted. Its leader
+// may not know that transaction.
+func (r *Replica) FollowsDeletedTransaction() bool {
+	t := r.Transaction
+	return r.Role == RoleFollower && t != nil && !t.Marked && t.FirstOffset < r.LogStartOffset
 }
 
 // ReplicaTier describes where the records of a tiered replica are.

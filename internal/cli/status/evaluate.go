@@ -242,15 +242,11 @@ func partitionsWith(o *observed, conditionType string, status metav1.ConditionSt
 // unresponsiveBrokers names the active brokers whose disk usage cannot be read. That is not a problem of the cluster
 // if only the tunnel has failed, and a broker that hangs is fenced soon.
 func unresponsiveBrokers(o *observed) string {
-	ids := failedNodes(o.disks)
+	ids := slices.DeleteFunc(slices.Sorted(maps.Keys(o.disks)), func(id int32) bool { return o.disks[id].Err == nil })
 	if len(ids) == 0 {
 		return ""
 	}
 	return fmt.Sprintf("Cannot query %s (%s): %v.", session.Count(len(ids), "active broker"), session.IDs(ids), o.disks[ids[0]].Err)
-}
-
-func failedNodes[T any](results map[int32]session.NodeResult[T]) []int32 {
-	return slices.DeleteFunc(slices.Sorted(maps.Keys(results)), func(id int32) bool { return results[id].Err == nil })
 }
 
 func statusIsBehind(o *observed) bool {

@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"net/url"
 	"slices"
 	"time"
 
@@ -15,6 +14,7 @@ import (
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
 	"github.com/highwater-io/highwater/controllers/specs"
 	"github.com/highwater-io/highwater/internal/cli/session"
+	"github.com/highwater-io/highwater/internal/cli/transactions"
 )
 
 // slowInterval is how long --watch reuses what is expensive to read: the Partitions and Topics, of which there can be
@@ -45,7 +45,7 @@ type slow struct {
 	mirrorsErr error
 	disks      map[int32]session.NodeResult[*Disk]
 	uploads    session.Uploads
-	overdue    session.Views
+	overdue    transactions.Findings
 }
 
 // gatherer reads the state of a cluster, once or repeatedly.
@@ -93,7 +93,7 @@ func readSlow(ctx context.Context, c *session.Cluster, o *observed) slow {
 	s.disks = session.EachNode(ctx, active, func(ctx context.Context, id int32) (*Disk, error) { return readDisk(ctx, c, id) })
 	// A broker that hangs delays the command only once.
 	responsive := slices.DeleteFunc(active, func(id int32) bool { return s.disks[id].Err != nil })
-	s.overdue = c.Views(ctx, responsive, url.Values{"overdue": {"true"}})
+	s.overdue = transactions.Find(ctx, c, o.metadata.Image, responsive)
 	if specs.Bucket(o.rs) != nil {
 		s.uploads = c.Uploads(ctx, o.metadata.Image, responsive)
 	}

@@ -12,7 +12,9 @@ import (
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
 	"github.com/highwater-io/highwater/internal/cli/clitest"
+	"github.com/highwater-io/highwater/internal/cli/partitionstate"
 	"github.com/highwater-io/highwater/internal/cli/session"
+	"github.com/highwater-io/highwater/internal/cli/transactions"
 	"github.com/highwater-io/highwater/internal/nodeapi"
 	"github.com/highwater-io/highwater/internal/operator/gate/gatetest"
 	"github.com/highwater-io/highwater/pkg/ident"
@@ -50,6 +52,10 @@ func flappedAgo(d time.Duration) func(*observed) {
 }
 
 func TestVerdicts(t *testing.T) {
+	hanging := transactions.Blocked{
+		Key:         partitionstate.Key{Topic: "promoted", Index: 2},
+		Transaction: nodeapi.Transaction{Overdue: &nodeapi.Overdue{Reason: hwv1alpha1.ReasonTransactionHanging}},
+	}
 	for _, c := range []struct {
 		name    string
 		isr     ids
@@ -117,18 +123,19 @@ func TestVerdicts(t *testing.T) {
 			}}
 		}, Healthy, "Compaction is behind on the Partition t0 (CompactionNoRoom): why"},
 		{"overdue transaction without an object", ids{0, 1, 2}, func(o *observed) {
-			hanging := &nodeapi.Transaction{Overdue: &nodeapi.Overdue{Reason: hwv1alpha1.ReasonTransactionHanging}}
-			o.overdue = session.Views{1: {Value: nodeapi.Broker{Replicas: []nodeapi.Replica{
-				{Topic: "open", Transaction: &nodeapi.Transaction{}}, {Topic: "promoted", Index: 2, Transaction: hanging},
-			}}}}
+			o.overdue.Partitions = []transactions.Blocked{hanging}
 		}, Degraded, "1 partition with an overdue transaction that blocks read_committed consumers, including promoted/2 (TransactionHanging)."},
+		{"transaction that hangs on followers", ids{0, 1, 2}, func(o *observed) {
+			o.overdue.Partitions = []transactions.Blocked{hanging}
+			o.overdue.Partitions[0].Followers = []int32{1}
+		}, Degraded, "including promoted/2 (TransactionHanging, only on followers: 1)."},
 		{"overdue transaction that only the operator reports", ids{0, 1, 2}, func(o *observed) {
 			o.partitions[0].Status.Conditions = []metav1.Condition{{
 				Type: hwv1alpha1.PartitionTransactionOverdue, Status: metav1.ConditionTrue, Reason: hwv1alpha1.ReasonCoordinatorDelayed, Message: "why",
 			}}
 		}, Healthy, "A transaction is overdue on the Partition t0 (CoordinatorDelayed): why"},
 		{"transactions not checked", ids{0, 1, 2}, func(o *observed) {
-			o.overdue = session.Views{1: {Err: session.ErrBusy}}
+			o.overdue.Errors = map[int32]error{1: session.ErrBusy}
 		}, Healthy, "Cannot check 1 broker (1) for overdue transactions"},
 		{"hibernated", nil, func(o *observed) {
 			o.rs.Spec.Hibernate = true

@@ -1,6 +1,7 @@
 package transactions
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -39,11 +40,12 @@ func abortCommand(s *session.Session) *cobra.Command {
 		Use:   "abort TOPIC/INDEX",
 		Short: "Abort the hanging transaction of a partition",
 		Long: `After confirmation, write an abort marker for the oldest open transaction of a partition. Consumers with read_committed then
-skip its records in that partition and continue. The command changes nothing unless the partition's leader reports that the
+skip its records in that partition and continue. The command changes nothing unless "transactions hanging" reports that the
 transaction hangs and no coordinator has it. Stop the producer first. If the transaction committed and this partition lost
 its marker, the abort hides committed records.
 
-With ACLs, the principal needs Alter on the cluster, and Describe on the topic and the transactional id.`,
+With ACLs, the principal needs Alter on the cluster, and Describe on the topic and the transactional id. If only followers
+have the transaction, it needs Read on the topic.`,
 		Example:           fmt.Sprintf("  %[1]s transactions abort orders/3 --dry-run\n  %[1]s transactions abort __consumer_offsets/17 --user admin", s.Program),
 		Args:              cobra.ExactArgs(1),
 		ValidArgsFunction: cobra.NoFileCompletions,
@@ -152,16 +154,53 @@ func oldestTransaction(ctx context.Context, c *session.Cluster, admin *kadm.Clie
 		return Blocked{}, fmt.Errorf("partition %s has no leader; restore one of its brokers first", key)
 	}
 	view := c.Views(ctx, []int32{p.Leader}, url.Values{"topic": {key.Topic}, "index": {fmt.Sprint(key.Index)}})[p.Leader]
-	switch replicas := view.Value.Replicas; {
+	replicas := view.Value.Replicas
+	switch {
 	case view.Err != nil:
 		return Blocked{}, fmt.Errorf("read %s on broker %d: %w", key, p.Leader, view.Err)
 	case len(replicas) != 1 || int32(replicas[0].Leader) != p.Leader:
 		return Blocked{}, fmt.Errorf("the leader of %s is changing; try again", key)
-	case replicas[0].Transaction == nil:
-		return Blocked{}, fmt.Errorf("partition %s has no open transaction", key)
-	default:
-		return blockedBy(&replicas[0]), nil
 	}
+	own := replicas[0].Transaction
+	if own == nil || own.Overdue == nil {
+		if b, found, err := followersTransaction(ctx, c, admin, key, p.ISR); found || err != nil {
+			return b, err
+		}
+	}
+	if own == nil {
+		return Blocked{}, fmt.Errorf("partition %s has no open transaction", key)
+	}
+	return blockedBy(&replicas[0]), nil
+}
+
+// followersTransaction returns the transaction that hangs only on followers. They get its marker from the leader's log.
+func followersTransaction(ctx context.Context, c *session.Cluster, admin *kadm.Client, key partitionstate.Key, isr []int32) (_ Blocked, found bool, _ error) {
+	m, err := c.Metadata(ctx)
+	if err != nil {
+		return Blocked{}, false, err
+	}
+	findings := Find(ctx, c, m.Image, isr)
+	i := slices.IndexFunc(findings.Partitions, func(b Blocked) bool { return b.Key == key && len(b.Followers) > 0 })
+	if i < 0 {
+		return Blocked{}, false, nil
+	}
+	b := findings.Partitions[i]
+
+	// The leader's view has only its oldest transaction, but the marker would end any that this producer has there.
+	described, err := admin.DescribeProducers(ctx, kadm.TopicsSet{key.Topic: {key.Index: {}}})
+	partition, responded := described[key.Topic].Partitions[key.Index]
+	switch err = cmp.Or(err, partition.Err); {
+	case session.DeniedResource(err) != "":
+		return b, true, c.MissingACL(hwv1alpha1.OperationRead, hwv1alpha1.ResourceTopic, key.Topic)
+	case err != nil:
+		return b, true, fmt.Errorf("describe the producers of %s: %w", key, err)
+	case !responded:
+		return b, true, fmt.Errorf("the leader of %s did not describe its producers; try again", key)
+	}
+	if producer, known := partition.ActiveProducers[b.ProducerID]; known && producer.CurrentTxnStartOffset >= 0 {
+		return b, true, fmt.Errorf("producer %d has an open transaction on the leader of %s, whose marker will also reach the followers; wait for it", b.ProducerID, key)
+	}
+	return b, true, nil
 }
 
 // obstacle returns why a transaction must not be aborted, or "". known and problems are the coordinators' current responses.

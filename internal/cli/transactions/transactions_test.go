@@ -1,7 +1,6 @@
 package transactions
 
 import (
-	"errors"
 	"strings"
 	"testing"
 	"time"
@@ -11,10 +10,7 @@ import (
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
 	"github.com/highwater-io/highwater/internal/cli/partitionstate"
-	"github.com/highwater-io/highwater/internal/cli/session"
 	"github.com/highwater-io/highwater/internal/nodeapi"
-	"github.com/highwater-io/highwater/pkg/ident"
-	"github.com/highwater-io/highwater/pkg/metadata"
 )
 
 func TestTransactionsShowTheirStateAndPartitions(t *testing.T) {
@@ -79,39 +75,5 @@ func TestOnlyAHangingTransactionThatNoCoordinatorHasIsAborted(t *testing.T) {
 		if got := obstacle(b, c.known, c.problems, c.force); !strings.Contains(got, c.want) || (got == "") != (c.want == "") {
 			t.Errorf("%+v: got %q", c, got)
 		}
-	}
-}
-
-func TestHangingListsOnlyTheFindingsOfCurrentLeaders(t *testing.T) {
-	id, delta := ident.UUID{1}, metadata.NewDelta(metadata.Empty())
-	err := delta.Replay(&metadata.TopicRecord{Name: "orders", TopicID: id})
-	for index := range int32(3) {
-		err = errors.Join(err, delta.Replay(&metadata.PartitionRecord{
-			TopicID: id, PartitionID: index, Replicas: []ident.NodeID{0, 1}, ISR: []ident.NodeID{0, 1}, Leader: ident.NodeID(index / 2),
-		}))
-	}
-	if err != nil {
-		t.Fatal(err)
-	}
-	overdue := &nodeapi.Overdue{Reason: hwv1alpha1.ReasonTransactionHanging, TransactionalID: "pay\n"}
-	replica := func(index int32, overdue *nodeapi.Overdue) nodeapi.Replica {
-		return nodeapi.Replica{
-			Topic: "orders", TopicID: id, Index: index, Role: nodeapi.RoleLeader, HighWatermark: 90,
-			Transaction: &nodeapi.Transaction{ProducerID: 7, ProducerEpoch: 2, FirstOffset: 40, Overdue: overdue},
-		}
-	}
-	report := findOverdue(delta.Image(1, 1), session.Views{
-		0: {Value: nodeapi.Broker{Replicas: []nodeapi.Replica{replica(0, nil), replica(1, overdue), replica(2, overdue)}}},
-		1: {Err: errors.New("timeout")},
-	}, 1)
-	var out strings.Builder
-	report.render(&out, "abort")
-	want := `PARTITION   LEADER   PRODUCER   EPOCH   FIRST-OFFSET   HIGH-WATERMARK   REASON               TRANSACTIONAL-ID
-orders/1    0        7          2       40             90               TransactionHanging   pay\n
-
-To abort a hanging transaction, run: abort
-`
-	if diff := cmp.Diff(want, out.String()); diff != "" || len(report.Problems) != 2 {
-		t.Errorf("%s\nproblems: %q", diff, report.Problems)
 	}
 }

@@ -2,6 +2,7 @@ package cli
 
 import (
 	"context"
+	"slices"
 	"time"
 
 	. "github.com/onsi/ginkgo/v2"
@@ -109,5 +110,38 @@ var _ = Describe("transactions", Ordered, Label("cli", "cli-transactions"), fw.N
 		eventuallyPrints(ctx, "committed\nlater\n", "consume", topic)
 		Eventually(ctx, overdue).WithTimeout(fw.Seconds(30)).Should(HaveField("Status", metav1.ConditionFalse))
 		Eventually(ctx, c.Events).WithArguments(hwv1alpha1.EventTransactionOverdue, hwv1alpha1.EventTransactionResolved).Should(HaveLen(2))
+	})
+
+	It("reports a deleted transaction that only followers have, and aborts it", limit, func(ctx SpecContext) {
+		admin := kadm.NewClient(client())
+		const trimmed = "trimmed"
+		partition := func(ctx context.Context) kadm.PartitionDetail {
+			return fw.Must(admin.ListTopics(ctx, trimmed))[trimmed].Partitions[0]
+		}
+		Expect(admin.CreateTopic(ctx, 1, 2, nil, trimmed)).To(HaveField("Err", Succeed()))
+		lost := client(kgo.TransactionalID("lost"), kgo.TransactionTimeout(10*time.Minute))
+		Expect(lost.BeginTransaction()).To(Succeed())
+		Expect(lost.ProduceSync(ctx, &kgo.Record{Topic: trimmed}).FirstErr()).To(Succeed())
+		Expect(p.run(ctx, "produce", trimmed, "--value", "kept").Code).To(BeZero())
+		Expect(admin.DeleteRecords(ctx, kadm.Offsets{trimmed: {0: {At: 1}}})).To(WithTransform(kadm.DeleteRecordsResponses.Error, Succeed()))
+
+		By("electing a replica that starts after the deletion")
+		followers := slices.Sorted(slices.Values(partition(ctx).Replicas))
+		late := 0 + 1 + 2 - followers[0] - followers[1]
+		Expect(admin.AlterPartitionAssignments(ctx, kadm.AlterPartitionAssignmentsReq{trimmed: {0: append([]int32{late}, followers...)}})).
+			To(WithTransform(kadm.AlterPartitionAssignmentsResponses.Error, Succeed()))
+		Eventually(ctx, func() int32 {
+			fw.Must(admin.ElectLeaders(ctx, kadm.ElectPreferredReplica, kadm.TopicsSet{trimmed: {0: {}}}))
+			return partition(ctx).Leader
+		}).WithTimeout(fw.Seconds(30)).Should(Equal(late))
+		Eventually(ctx, func() result { return p.run(ctx, "status") }).WithTimeout(fw.Seconds(30)).Should(And(HaveField("Code", session.ExitProblem),
+			HaveField("Stdout", MatchRegexp(`trimmed/0\s+\(TransactionHanging,\s+only\s+on\s+followers:\s+%d,\s*%d\)`, followers[0], followers[1]))))
+		Expect(p.run(ctx, "transactions", "abort", "trimmed/0", "--yes")).To(fails("still has it open"))
+
+		By("losing its coordinator")
+		Expect(admin.DeleteTopic(ctx, coordinatortopic.Transactions)).To(HaveField("Err", Succeed()))
+		Eventually(ctx, func() result { return p.run(ctx, "transactions", "abort", "trimmed/0", "--yes") }).WithTimeout(fw.Seconds(30)).
+			Should(HaveField("Stdout", ContainSubstring("Aborted the transaction")))
+		Expect(p.run(ctx, "transactions", "hanging")).To(Equal(result{Stdout: "No hanging or overdue transactions.\n"}))
 	})
 })

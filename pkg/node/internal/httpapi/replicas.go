@@ -40,7 +40,9 @@ func serveReplicas(w http.ResponseWriter, r *http.Request, replicas Replicas) {
 		view.Replicas = slices.DeleteFunc(view.Replicas, func(r nodeapi.Replica) bool { return r.Leader != ident.NoNode })
 	}
 	if r.FormValue("overdue") == "true" {
-		view.Replicas = slices.DeleteFunc(view.Replicas, func(r nodeapi.Replica) bool { return r.Transaction == nil || r.Transaction.Overdue == nil })
+		view.Replicas = slices.DeleteFunc(view.Replicas, func(r nodeapi.Replica) bool {
+			return (r.Transaction == nil || r.Transaction.Overdue == nil) && !r.FollowsDeletedTransaction()
+		})
 	}
 	writeJSON(w, view)
 }

@@ -29,14 +29,17 @@ func replicasRoute(view viewFunc) func(query string) *httptest.ResponseRecorder 
 func TestReplicasAreSelectedByTopicAndIndex(t *testing.T) {
 	open, overdue := &nodeapi.Transaction{}, &nodeapi.Transaction{Overdue: &nodeapi.Overdue{}}
 	get := replicasRoute(func(selected func(string, int32) bool) (view nodeapi.Broker) {
-		for _, r := range []nodeapi.Replica{{Topic: "a"}, {Topic: "a", Index: 1, Transaction: overdue}, {Topic: "b", Leader: -1, Transaction: open}} {
+		for _, r := range []nodeapi.Replica{
+			{Topic: "a"}, {Topic: "a", Index: 1, Transaction: overdue}, {Topic: "b", Leader: -1, Transaction: open},
+			{Topic: "d", Role: nodeapi.RoleFollower, Transaction: open, LogStartOffset: 1},
+		} {
 			if selected(r.Topic, r.Index) {
 				view.Replicas = append(view.Replicas, r)
 			}
 		}
 		return view
 	})
-	for query, want := range map[string]string{"": "a0a1b0", "?topic=a": "a0a1", "?topic=a&index=0": "a0", "?topic=c": "", "?leaderless=true": "b0", "?overdue=true": "a1"} {
+	for query, want := range map[string]string{"": "a0a1b0d0", "?topic=a": "a0a1", "?topic=a&index=0": "a0", "?topic=c": "", "?leaderless=true": "b0", "?overdue=true": "a1d0"} {
 		var view nodeapi.Broker
 		if err := json.Unmarshal(get(query).Body.Bytes(), &view); err != nil {
 			t.Fatal(err)
