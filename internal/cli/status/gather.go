@@ -93,7 +93,7 @@ func readSlow(ctx context.Context, c *session.Cluster, o *observed) slow {
 	s.disks = session.EachNode(ctx, active, func(ctx context.Context, id int32) (*Disk, error) { return readDisk(ctx, c, id) })
 	// A broker that hangs delays the command only once.
 	responsive := slices.DeleteFunc(active, func(id int32) bool { return s.disks[id].Err != nil })
-	s.overdue = transactions.Find(ctx, c, o.metadata.Image, responsive)
+	s.overdue = transactions.Find(ctx, c, o.metadata.Image, responsive, nil)
 	if specs.Bucket(o.rs) != nil {
 		s.uploads = c.Uploads(ctx, o.metadata.Image, responsive)
 	}

@@ -1,7 +1,6 @@
 package transactions
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -44,8 +43,7 @@ skip its records in that partition and continue. The command changes nothing unl
 transaction hangs and no coordinator has it. Stop the producer first. If the transaction committed and this partition lost
 its marker, the abort hides committed records.
 
-With ACLs, the principal needs Alter on the cluster, and Describe on the topic and the transactional id. If only followers
-have the transaction, it needs Read on the topic.`,
+With ACLs, the principal needs Alter on the cluster, and Describe on the topic and the transactional id.`,
 		Example:           fmt.Sprintf("  %[1]s transactions abort orders/3 --dry-run\n  %[1]s transactions abort __consumer_offsets/17 --user admin", s.Program),
 		Args:              cobra.ExactArgs(1),
 		ValidArgsFunction: cobra.NoFileCompletions,
@@ -153,7 +151,8 @@ func oldestTransaction(ctx context.Context, c *session.Cluster, admin *kadm.Clie
 	case p.Leader < 0:
 		return Blocked{}, fmt.Errorf("partition %s has no leader; restore one of its brokers first", key)
 	}
-	view := c.Views(ctx, []int32{p.Leader}, url.Values{"topic": {key.Topic}, "index": {fmt.Sprint(key.Index)}})[p.Leader]
+	filter := url.Values{"topic": {key.Topic}, "index": {fmt.Sprint(key.Index)}}
+	view := c.Views(ctx, []int32{p.Leader}, filter)[p.Leader]
 	replicas := view.Value.Replicas
 	switch {
 	case view.Err != nil:
@@ -162,45 +161,27 @@ func oldestTransaction(ctx context.Context, c *session.Cluster, admin *kadm.Clie
 		return Blocked{}, fmt.Errorf("the leader of %s is changing; try again", key)
 	}
 	own := replicas[0].Transaction
-	if own == nil || own.Overdue == nil {
-		if b, found, err := followersTransaction(ctx, c, admin, key, p.ISR); found || err != nil {
-			return b, err
-		}
+	if own != nil && own.Overdue != nil {
+		return blockedBy(&replicas[0]), nil
 	}
-	if own == nil {
-		return Blocked{}, fmt.Errorf("partition %s has no open transaction", key)
-	}
-	return blockedBy(&replicas[0]), nil
-}
 
-// followersTransaction returns the transaction that hangs only on followers. They get its marker from the leader's log.
-func followersTransaction(ctx context.Context, c *session.Cluster, admin *kadm.Client, key partitionstate.Key, isr []int32) (_ Blocked, found bool, _ error) {
 	m, err := c.Metadata(ctx)
 	if err != nil {
-		return Blocked{}, false, err
+		return Blocked{}, err
 	}
-	findings := Find(ctx, c, m.Image, isr)
-	i := slices.IndexFunc(findings.Partitions, func(b Blocked) bool { return b.Key == key && len(b.Followers) > 0 })
-	if i < 0 {
-		return Blocked{}, false, nil
+	brokers, _ := inSyncBrokers(m.Image)
+	findings := Find(ctx, c, m.Image, brokers, filter)
+	if len(findings.Partitions) > 0 { // Followers get the marker from the leader's log.
+		return findings.Partitions[0], nil
+	} else if own != nil {
+		return blockedBy(&replicas[0]), nil
 	}
-	b := findings.Partitions[i]
-
-	// The leader's view has only its oldest transaction, but the marker would end any that this producer has there.
-	described, err := admin.DescribeProducers(ctx, kadm.TopicsSet{key.Topic: {key.Index: {}}})
-	partition, responded := described[key.Topic].Partitions[key.Index]
-	switch err = cmp.Or(err, partition.Err); {
-	case session.DeniedResource(err) != "":
-		return b, true, c.MissingACL(hwv1alpha1.OperationRead, hwv1alpha1.ResourceTopic, key.Topic)
-	case err != nil:
-		return b, true, fmt.Errorf("describe the producers of %s: %w", key, err)
-	case !responded:
-		return b, true, fmt.Errorf("the leader of %s did not describe its producers; try again", key)
+	for _, broker := range p.ISR {
+		if err := findings.Errors[broker]; err != nil {
+			return Blocked{}, fmt.Errorf("the leader of %s has no open transaction, but broker %d cannot be checked: %w", key, broker, err)
+		}
 	}
-	if producer, known := partition.ActiveProducers[b.ProducerID]; known && producer.CurrentTxnStartOffset >= 0 {
-		return b, true, fmt.Errorf("producer %d has an open transaction on the leader of %s, whose marker will also reach the followers; wait for it", b.ProducerID, key)
-	}
-	return b, true, nil
+	return Blocked{}, fmt.Errorf("partition %s has no open transaction that the command could abort", key)
 }
 
 // obstacle returns why a transaction must not be aborted, or "". known and problems are the coordinators' current responses.
@@ -229,7 +210,7 @@ func obstacle(b Blocked, known []Transaction, problems []string, force bool) str
 	case b.Overdue == nil:
 		return "its leader does not report that it hangs. That takes up to 2 minutes, also after the leader has changed or restarted"
 	case !b.hangs():
-		return fmt.Sprintf("its leader reports %s, so a coordinator may still commit it", b.Overdue.Reason)
+		return fmt.Sprintf("its reason is %s, so a coordinator may still commit it", b.Overdue.Reason)
 	}
 	for _, t := range known {
 		switch {

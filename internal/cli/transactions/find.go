@@ -6,11 +6,11 @@ import (
 	"maps"
 	"net/url"
 	"slices"
+	"strconv"
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
 	"github.com/highwater-io/highwater/internal/cli/partitionstate"
 	"github.com/highwater-io/highwater/internal/cli/session"
-	"github.com/highwater-io/highwater/internal/kafka/mirrorlink"
 	"github.com/highwater-io/highwater/internal/nodeapi"
 	"github.com/highwater-io/highwater/pkg/ident"
 	"github.com/highwater-io/highwater/pkg/metadata"
@@ -46,82 +46,77 @@ type Findings struct {
 	Errors map[int32]error
 }
 
-// viewer is session.Cluster.Views with its context.
-type viewer func(brokers []int32, query url.Values) session.Views
-
-// Find returns the overdue transactions that leaders report, and those that hang only on followers.
-func Find(ctx context.Context, c *session.Cluster, image *metadata.Image, brokers []int32) Findings {
-	return find(image, brokers, func(brokers []int32, query url.Values) session.Views { return c.Views(ctx, brokers, query) })
+// Find returns the overdue transactions that leaders report, and those that hang only on followers. It queries only the
+// given brokers. The optional filter has the parameters topic and index of nodeapi.ReplicasPath.
+func Find(ctx context.Context, c *session.Cluster, image *metadata.Image, brokers []int32, filter url.Values) Findings {
+	return find(image, brokers, source{
+		views: func(brokers []int32, overdueOnly bool) session.Views {
+			query := url.Values{"overdue": {strconv.FormatBool(overdueOnly)}}
+			maps.Copy(query, filter)
+			return c.Views(ctx, brokers, query)
+		},
+		transactions: func(coordinators []int32, producers []int64) map[int32]session.NodeResult[[]Transaction] {
+			return session.EachNode(ctx, coordinators, func(ctx context.Context, broker int32) ([]Transaction, error) {
+				return describeAsViewer(ctx, c, broker, producers)
+			})
+		},
+	})
 }
 
-func find(image *metadata.Image, brokers []int32, view viewer) Findings {
-	findings := Findings{Partitions: []Blocked{}, Errors: map[int32]error{}}
-	read := func(brokers []int32, query url.Values) (all []replica) {
-		views := view(brokers, query)
-		for _, broker := range slices.Sorted(maps.Keys(views)) {
-			if err := views[broker].Err; err != nil {
-				findings.Errors[broker] = err
-			}
-			for i := range views[broker].Value.Replicas {
-				all = append(all, replica{broker, &views[broker].Value.Replicas[i]})
-			}
-		}
-		return all
-	}
+// source has the requests of a search.
+type source struct {
+	views        func(brokers []int32, overdueOnly bool) session.Views
+	transactions func(coordinators []int32, producers []int64) map[int32]session.NodeResult[[]Transaction]
+}
 
-	overdue := url.Values{"overdue": {"true"}}
-	blocked := map[partitionstate.Key]Blocked{}
-	leaders, followers := map[int32]bool{}, map[int32]bool{}
-	for _, r := range read(brokers, overdue) {
+// search is one call of Find.
+type search struct {
+	image  *metadata.Image
+	source source
+	// responsive loses a broker when a request fails, so that one that hangs delays the search only once.
+	responsive map[int32]bool
+	errors     map[int32]error
+}
+
+func find(image *metadata.Image, brokers []int32, from source) Findings {
+	s := search{image: image, source: from, responsive: map[int32]bool{}, errors: map[int32]error{}}
+	for _, broker := range brokers {
+		s.responsive[broker] = true
+	}
+	blocked, suspects := []Blocked{}, []replica(nil)
+	for _, r := range s.read(s.responsive, true) {
 		if r.Transaction != nil && r.Transaction.Overdue != nil && r.leads(image) {
-			blocked[keyOf(r.Replica)] = blockedBy(r.Replica)
-		} else if r.mayHangAlone(image) {
-			leaders[int32(r.Leader)], followers[r.broker] = true, true
+			blocked = append(blocked, blockedBy(r.Replica))
+		} else if s.mayHangAlone(r) {
+			suspects = append(suspects, r)
 		}
 	}
-	if len(followers) > 0 {
-		// The followers are read again after their leaders, so that they have each marker that the leaders had committed.
-		led := read(slices.Collect(maps.Keys(leaders)), nil)
-		for key, b := range hangingOnFollowers(image, led, read(slices.Collect(maps.Keys(followers)), overdue)) {
-			if _, found := blocked[key]; !found {
-				blocked[key] = b
-			}
-		}
+	if len(suspects) > 0 {
+		blocked = append(blocked, s.hangingOnFollowers(suspects)...)
 	}
-	findings.Partitions = slices.AppendSeq(findings.Partitions, maps.Values(blocked))
-	slices.SortFunc(findings.Partitions, func(a, b Blocked) int { return cmp.Or(cmp.Compare(a.Topic, b.Topic), cmp.Compare(a.Index, b.Index)) })
-	return findings
+	// A leader's finding precedes that of its followers, and replaces it.
+	slices.SortStableFunc(blocked, func(a, b Blocked) int { return cmp.Or(cmp.Compare(a.Topic, b.Topic), cmp.Compare(a.Index, b.Index)) })
+	return Findings{slices.CompactFunc(blocked, func(a, b Blocked) bool { return a.Key == b.Key }), s.errors}
 }
 
-// hangingOnFollowers returns the oldest transaction of each partition that followers have open and the leader does not.
-//
-// That happens once all records of an open transaction are deleted: a replica that starts later never sees it, and in a
-// promoted topic, only release 0.3.0 remembers it. No broker reports it, because only leaders look for overdue transactions.
-func hangingOnFollowers(image *metadata.Image, leaders, followers []replica) map[partitionstate.Key]Blocked {
-	led, blocked := map[partitionstate.Key]replica{}, map[partitionstate.Key]Blocked{}
-	for _, r := range leaders {
-		if r.leads(image) {
-			led[keyOf(r.Replica)] = r
+func (s *search) reachable(brokers map[int32]bool) []int32 {
+	return slices.DeleteFunc(slices.Sorted(maps.Keys(brokers)), func(broker int32) bool { return !s.responsive[broker] })
+}
+
+// read returns the replicas of the reachable brokers, ordered by broker.
+func (s *search) read(brokers map[int32]bool, overdueOnly bool) (all []replica) {
+	reachable := s.reachable(brokers)
+	views := s.source.views(reachable, overdueOnly)
+	for _, broker := range reachable {
+		view := views[broker]
+		if view.Err != nil {
+			s.responsive[broker], s.errors[broker] = false, view.Err
+		}
+		for i := range view.Value.Replicas {
+			all = append(all, replica{broker, &view.Value.Replicas[i]})
 		}
 	}
-	for _, r := range followers {
-		key := keyOf(r.Replica)
-		if leader, found := led[key]; !found || !r.mayHangAlone(image) || !r.hangsWithout(leader) {
-			continue
-		}
-		b, found := blocked[key]
-		if !found || r.Transaction.FirstOffset < b.FirstOffset {
-			b = blockedBy(r.Replica)
-			b.Overdue = &nodeapi.Overdue{
-				Reason: hwv1alpha1.ReasonTransactionHanging, Message: "its records are deleted, and only followers have it open",
-			}
-		}
-		if r.Transaction.ProducerID == b.ProducerID {
-			b.Followers = append(b.Followers, r.broker)
-		}
-		blocked[key] = b
-	}
-	return blocked
+	return all
 }
 
 // replica is a broker's view of one of its replicas.
@@ -138,18 +133,4 @@ func (r replica) leads(image *metadata.Image) bool {
 	}
 	p, found := topic.Partition(r.Index)
 	return found && int32(p.Leader) == r.broker
-}
-
-// mayHangAlone is false for a mirrored topic, whose transactions belong to the source's coordinators.
-func (r replica) mayHangAlone(image *metadata.Image) bool {
-	return r.FollowsDeletedTransaction() && !mirrorlink.Of(image, r.Topic).ReadOnly()
-}
-
-// hangsWithout reports whether a follower has all that its leader had committed, and yet an older open transaction.
-func (r replica) hangsWithout(leader replica) bool {
-	inSync := r.TopicID == leader.TopicID && r.LeaderEpoch == leader.LeaderEpoch &&
-		slices.Contains(leader.ISR, ident.NodeID(r.broker)) && r.LogEndOffset >= leader.HighWatermark
-	own, leaders := r.Transaction, leader.Transaction
-	return inSync && own.FirstOffset < leader.LogStartOffset &&
-		(leaders == nil || leaders.ProducerID != own.ProducerID && leaders.FirstOffset > own.FirstOffset)
 }

@@ -2,7 +2,7 @@ package transactions
 
 import (
 	"errors"
-	"net/url"
+	"fmt"
 	"slices"
 	"strings"
 	"testing"
@@ -11,6 +11,7 @@ import (
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
 	"github.com/highwater-io/highwater/internal/cli/session"
+	"github.com/highwater-io/highwater/internal/kafka/coordinatortopic"
 	"github.com/highwater-io/highwater/internal/kafka/mirrorlink"
 	"github.com/highwater-io/highwater/internal/nodeapi"
 	"github.com/highwater-io/highwater/internal/testkit/imagetest"
@@ -41,11 +42,13 @@ func replicaOf(index int32, role string, t *nodeapi.Transaction) nodeapi.Replica
 type fakeBrokers struct {
 	replicas map[int32][]nodeapi.Replica
 	reads    int
+	// coordinated is the response of every coordinator.
+	coordinated session.NodeResult[[]Transaction]
 	// afterRead is optional.
 	afterRead func()
 }
 
-func (f *fakeBrokers) view(brokers []int32, _ url.Values) session.Views {
+func (f *fakeBrokers) view(brokers []int32, _ bool) session.Views {
 	views := session.Views{}
 	for _, broker := range brokers {
 		if replicas, up := f.replicas[broker]; up {
@@ -60,6 +63,16 @@ func (f *fakeBrokers) view(brokers []int32, _ url.Values) session.Views {
 	return views
 }
 
+func (f *fakeBrokers) source() source {
+	return source{f.view, func(coordinators []int32, _ []int64) map[int32]session.NodeResult[[]Transaction] {
+		results := map[int32]session.NodeResult[[]Transaction]{}
+		for _, broker := range coordinators {
+			results[broker] = f.coordinated
+		}
+		return results
+	}}
+}
+
 func TestHangingListsTheFindingsOfCurrentLeadersAndOfFollowers(t *testing.T) {
 	overdue := &nodeapi.Transaction{
 		ProducerID: 7, ProducerEpoch: 2, FirstOffset: 40,
@@ -72,7 +85,7 @@ func TestHangingListsTheFindingsOfCurrentLeadersAndOfFollowers(t *testing.T) {
 		},
 		2: {replicaOf(0, nodeapi.RoleFollower, &nodeapi.Transaction{ProducerID: 8, FirstOffset: 10})},
 	}}
-	report := hangingReport(find(orders(), []int32{0, 1, 2}, brokers.view), 1)
+	report := hangingReport(find(orders(), []int32{0, 1, 2}, brokers.source()), 1)
 	var out strings.Builder
 	report.render(&out, "abort")
 	want := `PARTITION   LEADER   PRODUCER   EPOCH   FIRST-OFFSET   HIGH-WATERMARK   REASON               TRANSACTIONAL-ID
@@ -101,28 +114,42 @@ func TestATransactionHangsOnFollowersOnlyIfTheirLeaderHasPassedIt(t *testing.T) 
 			s.image = imagetest.WithConfig(s.image, "orders", mirrorlink.ConfigName, mirrorlink.Link{Mirror: "m", State: to}.String())
 		}
 	}
+	coordinator := func(broker ident.NodeID, err error, partitions ...int32) func(*state) {
+		return func(s *state) {
+			s.image = imagetest.With(s.image, &metadata.TopicRecord{Name: coordinatortopic.Transactions, TopicID: ident.UUID{2}})
+			s.image = imagetest.With(s.image, &metadata.PartitionRecord{TopicID: ident.UUID{2}, Replicas: []ident.NodeID{2}, Leader: broker})
+			if s.coordinated.Err = err; err == nil {
+				s.coordinated.Value = []Transaction{{ID: "pay", ProducerID: 7, Partitions: map[string][]int32{"orders": partitions}}}
+			}
+		}
+	}
+	const hanging = "TransactionHanging[1]"
 	for _, c := range []struct {
 		name   string
 		change func(*state)
-		want   []int32
+		want   string
 		reads  int
 	}{
-		{"the leader has none", func(*state) {}, []int32{1}, 3},
-		{"the leader has a later one", func(s *state) { s.leader.Transaction = open(8, 50) }, []int32{1}, 3},
-		{"2 followers have it", func(s *state) { s.replicas[2][0].Transaction = open(7, 10) }, []int32{1, 2}, 3},
-		{"another follower has an older one", func(s *state) { s.replicas[2][0].Transaction = open(8, 5) }, []int32{2}, 3},
-		{"the topic is promoted", link(mirrorlink.Promoted), []int32{1}, 3},
-		{"the topic is mirrored", link(mirrorlink.Copying), nil, 1},
-		{"its first record exists", func(s *state) { s.follower.Transaction = open(7, 30) }, nil, 1},
-		{"it has a marker", func(s *state) { s.follower.Transaction.Marked = true }, nil, 1},
-		{"the leader has it", func(s *state) { s.leader.Transaction = open(7, 10) }, nil, 3},
-		{"the leader has its later records", func(s *state) { s.leader.Transaction = open(7, 50) }, nil, 3},
-		{"the leader has an older one", func(s *state) { s.leader.Transaction = open(8, 5) }, nil, 3},
-		{"the follower may lack the marker", func(s *state) { s.follower.LogEndOffset = 89 }, nil, 3},
-		{"the follower is out of sync", func(s *state) { s.leader.ISR = []ident.NodeID{0, 2} }, nil, 3},
-		{"the leader has changed", func(s *state) { s.follower.LeaderEpoch++ }, nil, 3},
-		{"the leader is down", func(s *state) { delete(s.replicas, 0) }, nil, 3},
-		{"it ends between the reads", func(s *state) { s.afterRead = func() { s.follower.Transaction = nil } }, nil, 3},
+		{"the leader has none", func(*state) {}, hanging, 3},
+		{"the leader has a later one", func(s *state) { s.leader.Transaction = open(8, 50) }, hanging, 3},
+		{"2 followers have it", func(s *state) { s.replicas[2][0].Transaction = open(7, 5) }, "TransactionHanging[1 2]", 3},
+		{"another follower has an older one", func(s *state) { s.replicas[2][0].Transaction = open(8, 5) }, "TransactionHanging[2]", 3},
+		{"its coordinator has it", coordinator(2, nil, 0), "", 3},
+		{"its coordinator has other partitions", coordinator(2, nil, 1), hanging + "pay", 3},
+		{"a coordinator fails", coordinator(2, errors.New("loading")), "CoordinatorUnavailable[1]", 3},
+		{"a coordinator is offline", coordinator(ident.NoNode, nil, 0), "CoordinatorUnavailable[1]", 3},
+		{"the topic is promoted", link(mirrorlink.Promoted), hanging, 3},
+		{"the topic is mirrored", link(mirrorlink.Copying), "", 1},
+		{"its first record exists", func(s *state) { s.follower.Transaction = open(7, 30) }, "", 1},
+		{"it has a marker", func(s *state) { s.follower.Transaction.Marked = true }, "", 1},
+		{"the leader has it", func(s *state) { s.leader.Transaction = open(7, 10) }, "", 3},
+		{"the leader has its later records", func(s *state) { s.leader.Transaction = open(7, 50) }, "", 3},
+		{"the leader has an older one", func(s *state) { s.leader.Transaction = open(8, 5) }, "", 3},
+		{"the follower may lack the marker", func(s *state) { s.follower.LogEndOffset = 89 }, "", 3},
+		{"the follower is out of sync", func(s *state) { s.leader.ISR = []ident.NodeID{0, 2} }, "", 3},
+		{"the leader has changed", func(s *state) { s.follower.LeaderEpoch++ }, "", 3},
+		{"the leader is down", func(s *state) { delete(s.replicas, 0) }, "", 3},
+		{"it ends between the reads", func(s *state) { s.afterRead = func() { s.follower.Transaction = nil } }, "", 3},
 	} {
 		brokers := &fakeBrokers{replicas: map[int32][]nodeapi.Replica{
 			0: {replicaOf(0, nodeapi.RoleLeader, nil)},
@@ -131,12 +158,12 @@ func TestATransactionHangsOnFollowersOnlyIfTheirLeaderHasPassedIt(t *testing.T) 
 		}}
 		s := state{brokers, orders(), &brokers.replicas[0][0], &brokers.replicas[1][0]}
 		c.change(&s)
-		var got []int32
-		for _, b := range find(s.image, []int32{0, 1, 2}, brokers.view).Partitions {
-			got = append(got, b.Followers...)
+		got := ""
+		for _, b := range find(s.image, []int32{0, 1, 2}, brokers.source()).Partitions {
+			got += fmt.Sprintf("%s%v%s", b.Overdue.Reason, b.Followers, b.Overdue.TransactionalID)
 		}
-		if !slices.Equal(got, c.want) || brokers.reads != c.reads {
-			t.Errorf("%s: got followers %v in %d reads, want %v in %d", c.name, got, brokers.reads, c.want, c.reads)
+		if got != c.want || brokers.reads != c.reads {
+			t.Errorf("%s: got %q in %d reads, want %q in %d", c.name, got, brokers.reads, c.want, c.reads)
 		}
 	}
 }

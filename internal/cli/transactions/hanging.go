@@ -11,6 +11,7 @@ import (
 
 	"github.com/highwater-io/highwater/internal/cli/session"
 	"github.com/highwater-io/highwater/pkg/ident"
+	"github.com/highwater-io/highwater/pkg/metadata"
 )
 
 // HangingReport is the output of hanging.
@@ -49,8 +50,19 @@ func hanging(ctx context.Context, s *session.Session, format session.Format) err
 	if err != nil {
 		return err
 	}
-	inSync, leaderless := map[int32]bool{}, 0
-	for topic := range m.Image.Topics() {
+	brokers, leaderless := inSyncBrokers(m.Image)
+	report := hangingReport(Find(ctx, c, m.Image, brokers, nil), leaderless)
+	render := func(w io.Writer) { report.render(w, s.Suggest("transactions", "abort", "PARTITION")) }
+	if err := finish(s, format, report, render, report.Problems); err != nil || len(report.Partitions) == 0 {
+		return err
+	}
+	return session.ErrProblem
+}
+
+// inSyncBrokers returns the brokers that are in any ISR, and counts the partitions without a leader.
+func inSyncBrokers(image *metadata.Image) (brokers []int32, leaderless int) {
+	inSync := map[int32]bool{}
+	for topic := range image.Topics() {
 		for _, p := range topic.Partitions() {
 			if p.Leader == ident.NoNode {
 				leaderless++
@@ -60,12 +72,7 @@ func hanging(ctx context.Context, s *session.Session, format session.Format) err
 			}
 		}
 	}
-	report := hangingReport(Find(ctx, c, m.Image, slices.Collect(maps.Keys(inSync))), leaderless)
-	render := func(w io.Writer) { report.render(w, s.Suggest("transactions", "abort", "PARTITION")) }
-	if err := finish(s, format, report, render, report.Problems); err != nil || len(report.Partitions) == 0 {
-		return err
-	}
-	return session.ErrProblem
+	return slices.Collect(maps.Keys(inSync)), leaderless
 }
 
 func hangingReport(findings Findings, leaderless int) HangingReport {

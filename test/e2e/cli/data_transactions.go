@@ -134,14 +134,14 @@ var _ = Describe("transactions", Ordered, Label("cli", "cli-transactions"), fw.N
 			fw.Must(admin.ElectLeaders(ctx, kadm.ElectPreferredReplica, kadm.TopicsSet{trimmed: {0: {}}}))
 			return partition(ctx).Leader
 		}).WithTimeout(fw.Seconds(30)).Should(Equal(late))
-		Eventually(ctx, func() result { return p.run(ctx, "status") }).WithTimeout(fw.Seconds(30)).Should(And(HaveField("Code", session.ExitProblem),
-			HaveField("Stdout", MatchRegexp(`trimmed/0\s+\(TransactionHanging,\s+only\s+on\s+followers:\s+%d,\s*%d\)`, followers[0], followers[1]))))
-		Expect(p.run(ctx, "transactions", "abort", "trimmed/0", "--yes")).To(fails("still has it open"))
+		Expect(p.run(ctx, "transactions", "hanging")).To(Equal(result{Stdout: "No hanging or overdue transactions.\n"}))
+		Expect(p.run(ctx, "transactions", "abort", "trimmed/0", "--yes")).To(fails("has no open transaction"))
 
 		By("losing its coordinator")
 		Expect(admin.DeleteTopic(ctx, coordinatortopic.Transactions)).To(HaveField("Err", Succeed()))
-		Eventually(ctx, func() result { return p.run(ctx, "transactions", "abort", "trimmed/0", "--yes") }).WithTimeout(fw.Seconds(30)).
-			Should(HaveField("Stdout", ContainSubstring("Aborted the transaction")))
+		Eventually(ctx, func() result { return p.run(ctx, "status") }).WithTimeout(fw.Seconds(30)).Should(And(HaveField("Code", session.ExitProblem),
+			HaveField("Stdout", MatchRegexp(`trimmed/0\s+\(TransactionHanging,\s+only\s+on\s+followers:\s+%d,%d\)`, followers[0], followers[1]))))
+		Expect(p.run(ctx, "transactions", "abort", "trimmed/0", "--yes")).To(HaveField("Stdout", ContainSubstring("Aborted the transaction")))
 		Expect(p.run(ctx, "transactions", "hanging")).To(Equal(result{Stdout: "No hanging or overdue transactions.\n"}))
 	})
 })
