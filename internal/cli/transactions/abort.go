@@ -105,7 +105,7 @@ func (o abortOptions) confirmAndAbort(ctx context.Context, s *session.Session, c
 	if err := writeAbortMarker(writing, client, current); errors.Is(err, kerr.ClusterAuthorizationFailed) {
 		return c.MissingACL(hwv1alpha1.OperationAlter, hwv1alpha1.ResourceCluster, "")
 	} else if err != nil {
-		return fmt.Errorf("write the abort marker: %w\nThe marker may still take effect. To check, run: %s", err, s.Suggest("partition", key.String()))
+		return fmt.Errorf("write the abort marker: %w\nThe marker may still take effect. To check, run: %s", err, s.Suggest("transactions", "hanging"))
 	}
 	return o.format.Print(s.Out, AbortReport{current, true}, func(w io.Writer) {
 		fmt.Fprintf(w, "Aborted the transaction of producer %d in %s.\n", current.ProducerID, session.Text(key.String()))
@@ -169,19 +169,17 @@ func oldestTransaction(ctx context.Context, c *session.Cluster, admin *kadm.Clie
 	if err != nil {
 		return Blocked{}, err
 	}
-	brokers, _ := inSyncBrokers(m.Image)
-	findings := Find(ctx, c, m.Image, brokers, filter)
-	if len(findings.Partitions) > 0 { // Followers get the marker from the leader's log.
-		return findings.Partitions[0], nil
-	} else if own != nil {
+	brokers, leaderless := inSyncBrokers(m.Image)
+	switch report := hangingReport(Find(ctx, c, m.Image, brokers, filter), leaderless); {
+	case len(report.Partitions) > 0: // Followers get the marker from the leader's log.
+		return report.Partitions[0], nil
+	case own != nil:
 		return blockedBy(&replicas[0]), nil
+	case len(report.Problems) > 0:
+		return Blocked{}, fmt.Errorf("partition %s has no open transaction on its leader, but %s", key, report.Problems[0])
+	default:
+		return Blocked{}, fmt.Errorf("partition %s has no open transaction on its leader, and none hangs on a follower", key)
 	}
-	for _, broker := range p.ISR {
-		if err := findings.Errors[broker]; err != nil {
-			return Blocked{}, fmt.Errorf("the leader of %s has no open transaction, but broker %d cannot be checked: %w", key, broker, err)
-		}
-	}
-	return Blocked{}, fmt.Errorf("partition %s has no open transaction that the command could abort", key)
 }
 
 // obstacle returns why a transaction must not be aborted, or "". known and problems are the coordinators' current responses.
@@ -210,7 +208,7 @@ func obstacle(b Blocked, known []Transaction, problems []string, force bool) str
 	case b.Overdue == nil:
 		return "its leader does not report that it hangs. That takes up to 2 minutes, also after the leader has changed or restarted"
 	case !b.hangs():
-		return fmt.Sprintf("its reason is %s, so a coordinator may still commit it", b.Overdue.Reason)
+		return fmt.Sprintf("its leader reports %s, so a coordinator may still commit it", b.Overdue.Reason)
 	}
 	for _, t := range known {
 		switch {
@@ -240,5 +238,5 @@ func writeAbortMarker(ctx context.Context, client *kgo.Client, b Blocked) error 
 	if m := response.Markers; len(m) == 1 && len(m[0].Topics) == 1 && len(m[0].Topics[0].Partitions) == 1 {
 		return kerr.ErrorForCode(m[0].Topics[0].Partitions[0].ErrorCode)
 	}
-	return errors.New("the response does not name the partition")
+	return errNoPartition
 }

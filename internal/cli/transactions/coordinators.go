@@ -21,7 +21,10 @@ const idsPerRequest = 100
 // unfinished are the states of an id that has a transaction.
 var unfinished = []string{"Ongoing", "PrepareCommit", "PrepareAbort"}
 
-var errNoResponse = errors.New("no response from its coordinator")
+var (
+	errNoResponse  = errors.New("no response from its coordinator")
+	errNoPartition = errors.New("the response does not name the partition")
+)
 
 // Transaction is the state of a transactional id at its coordinator.
 type Transaction struct {

@@ -6,7 +6,6 @@ import (
 	"maps"
 	"net/url"
 	"slices"
-	"strconv"
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
 	"github.com/highwater-io/highwater/internal/cli/partitionstate"
@@ -49,24 +48,7 @@ type Findings struct {
 // Find returns the overdue transactions that leaders report, and those that hang only on followers. It queries only the
 // given brokers. The optional filter has the parameters topic and index of nodeapi.ReplicasPath.
 func Find(ctx context.Context, c *session.Cluster, image *metadata.Image, brokers []int32, filter url.Values) Findings {
-	return find(image, brokers, source{
-		views: func(brokers []int32, overdueOnly bool) session.Views {
-			query := url.Values{"overdue": {strconv.FormatBool(overdueOnly)}}
-			maps.Copy(query, filter)
-			return c.Views(ctx, brokers, query)
-		},
-		transactions: func(coordinators []int32, producers []int64) map[int32]session.NodeResult[[]Transaction] {
-			return session.EachNode(ctx, coordinators, func(ctx context.Context, broker int32) ([]Transaction, error) {
-				return describeAsViewer(ctx, c, broker, producers)
-			})
-		},
-	})
-}
-
-// source has the requests of a search.
-type source struct {
-	views        func(brokers []int32, overdueOnly bool) session.Views
-	transactions func(coordinators []int32, producers []int64) map[int32]session.NodeResult[[]Transaction]
+	return find(ctx, image, brokers, viewer{c, filter})
 }
 
 // search is one call of Find.
@@ -78,13 +60,13 @@ type search struct {
 	errors     map[int32]error
 }
 
-func find(image *metadata.Image, brokers []int32, from source) Findings {
+func find(ctx context.Context, image *metadata.Image, brokers []int32, from source) Findings {
 	s := search{image: image, source: from, responsive: map[int32]bool{}, errors: map[int32]error{}}
 	for _, broker := range brokers {
 		s.responsive[broker] = true
 	}
 	blocked, suspects := []Blocked{}, []replica(nil)
-	for _, r := range s.read(s.responsive, true) {
+	for _, r := range s.read(ctx, s.responsive, true) {
 		if r.Transaction != nil && r.Transaction.Overdue != nil && r.leads(image) {
 			blocked = append(blocked, blockedBy(r.Replica))
 		} else if s.mayHangAlone(r) {
@@ -92,7 +74,7 @@ func find(image *metadata.Image, brokers []int32, from source) Findings {
 		}
 	}
 	if len(suspects) > 0 {
-		blocked = append(blocked, s.hangingOnFollowers(suspects)...)
+		blocked = append(blocked, s.hangingOnFollowers(ctx, suspects)...)
 	}
 	// A leader's finding precedes that of its followers, and replaces it.
 	slices.SortStableFunc(blocked, func(a, b Blocked) int { return cmp.Or(cmp.Compare(a.Topic, b.Topic), cmp.Compare(a.Index, b.Index)) })
@@ -103,14 +85,22 @@ func (s *search) reachable(brokers map[int32]bool) []int32 {
 	return slices.DeleteFunc(slices.Sorted(maps.Keys(brokers)), func(broker int32) bool { return !s.responsive[broker] })
 }
 
+// failed records the error of a request, if there is one.
+func (s *search) failed(broker int32, err error) bool {
+	if err != nil {
+		s.responsive[broker], s.errors[broker] = false, err
+	}
+	return err != nil
+}
+
 // read returns the replicas of the reachable brokers, ordered by broker.
-func (s *search) read(brokers map[int32]bool, overdueOnly bool) (all []replica) {
+func (s *search) read(ctx context.Context, brokers map[int32]bool, overdueOnly bool) (all []replica) {
 	reachable := s.reachable(brokers)
-	views := s.source.views(reachable, overdueOnly)
+	views := s.source.views(ctx, reachable, overdueOnly)
 	for _, broker := range reachable {
 		view := views[broker]
-		if view.Err != nil {
-			s.responsive[broker], s.errors[broker] = false, view.Err
+		if s.failed(broker, view.Err) {
+			continue
 		}
 		for i := range view.Value.Replicas {
 			all = append(all, replica{broker, &view.Value.Replicas[i]})

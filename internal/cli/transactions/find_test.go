@@ -1,6 +1,7 @@
 package transactions
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"slices"
@@ -10,6 +11,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
+	"github.com/highwater-io/highwater/internal/cli/partitionstate"
 	"github.com/highwater-io/highwater/internal/cli/session"
 	"github.com/highwater-io/highwater/internal/kafka/coordinatortopic"
 	"github.com/highwater-io/highwater/internal/kafka/mirrorlink"
@@ -44,11 +46,13 @@ type fakeBrokers struct {
 	reads    int
 	// coordinated is the response of every coordinator.
 	coordinated session.NodeResult[[]Transaction]
+	// open has the producers with an open transaction on the leader.
+	open session.NodeResult[[]int64]
 	// afterRead is optional.
 	afterRead func()
 }
 
-func (f *fakeBrokers) view(brokers []int32, _ bool) session.Views {
+func (f *fakeBrokers) views(_ context.Context, brokers []int32, _ bool) session.Views {
 	views := session.Views{}
 	for _, broker := range brokers {
 		if replicas, up := f.replicas[broker]; up {
@@ -63,14 +67,12 @@ func (f *fakeBrokers) view(brokers []int32, _ bool) session.Views {
 	return views
 }
 
-func (f *fakeBrokers) source() source {
-	return source{f.view, func(coordinators []int32, _ []int64) map[int32]session.NodeResult[[]Transaction] {
-		results := map[int32]session.NodeResult[[]Transaction]{}
-		for _, broker := range coordinators {
-			results[broker] = f.coordinated
-		}
-		return results
-	}}
+func (f *fakeBrokers) transactions(context.Context, int32, []int64) ([]Transaction, error) {
+	return f.coordinated.Value, f.coordinated.Err
+}
+
+func (f *fakeBrokers) openProducers(_ context.Context, _ int32, partitions []partitionstate.Key) (map[partitionstate.Key][]int64, error) {
+	return map[partitionstate.Key][]int64{partitions[0]: f.open.Value}, f.open.Err
 }
 
 func TestHangingListsTheFindingsOfCurrentLeadersAndOfFollowers(t *testing.T) {
@@ -85,7 +87,7 @@ func TestHangingListsTheFindingsOfCurrentLeadersAndOfFollowers(t *testing.T) {
 		},
 		2: {replicaOf(0, nodeapi.RoleFollower, &nodeapi.Transaction{ProducerID: 8, FirstOffset: 10})},
 	}}
-	report := hangingReport(find(orders(), []int32{0, 1, 2}, brokers.source()), 1)
+	report := hangingReport(find(t.Context(), orders(), []int32{0, 1, 2}, &brokers), 1)
 	var out strings.Builder
 	report.render(&out, "abort")
 	want := `PARTITION   LEADER   PRODUCER   EPOCH   FIRST-OFFSET   HIGH-WATERMARK   REASON               TRANSACTIONAL-ID
@@ -136,19 +138,20 @@ func TestATransactionHangsOnFollowersOnlyIfTheirLeaderHasPassedIt(t *testing.T) 
 		{"another follower has an older one", func(s *state) { s.replicas[2][0].Transaction = open(8, 5) }, "TransactionHanging[2]", 3},
 		{"its coordinator has it", coordinator(2, nil, 0), "", 3},
 		{"its coordinator has other partitions", coordinator(2, nil, 1), hanging + "pay", 3},
-		{"a coordinator fails", coordinator(2, errors.New("loading")), "CoordinatorUnavailable[1]", 3},
-		{"a coordinator is offline", coordinator(ident.NoNode, nil, 0), "CoordinatorUnavailable[1]", 3},
+		{"a coordinator fails", coordinator(2, errors.New("loading")), "unchecked 2", 1},
+		{"a coordinator is offline", coordinator(ident.NoNode, nil, 0), "", 1},
 		{"the topic is promoted", link(mirrorlink.Promoted), hanging, 3},
 		{"the topic is mirrored", link(mirrorlink.Copying), "", 1},
 		{"its first record exists", func(s *state) { s.follower.Transaction = open(7, 30) }, "", 1},
 		{"it has a marker", func(s *state) { s.follower.Transaction.Marked = true }, "", 1},
 		{"the leader has it", func(s *state) { s.leader.Transaction = open(7, 10) }, "", 3},
-		{"the leader has its later records", func(s *state) { s.leader.Transaction = open(7, 50) }, "", 3},
+		{"the leader has its later records", func(s *state) { s.leader.Transaction, s.open.Value = open(8, 40), []int64{8, 7} }, "", 3},
+		{"the leader does not list its producers", func(s *state) { s.open.Err = errNoPartition }, "unchecked 0", 3},
 		{"the leader has an older one", func(s *state) { s.leader.Transaction = open(8, 5) }, "", 3},
 		{"the follower may lack the marker", func(s *state) { s.follower.LogEndOffset = 89 }, "", 3},
 		{"the follower is out of sync", func(s *state) { s.leader.ISR = []ident.NodeID{0, 2} }, "", 3},
 		{"the leader has changed", func(s *state) { s.follower.LeaderEpoch++ }, "", 3},
-		{"the leader is down", func(s *state) { delete(s.replicas, 0) }, "", 3},
+		{"the leader is down", func(s *state) { delete(s.replicas, 0) }, "unchecked 0", 3},
 		{"it ends between the reads", func(s *state) { s.afterRead = func() { s.follower.Transaction = nil } }, "", 3},
 	} {
 		brokers := &fakeBrokers{replicas: map[int32][]nodeapi.Replica{
@@ -159,7 +162,11 @@ func TestATransactionHangsOnFollowersOnlyIfTheirLeaderHasPassedIt(t *testing.T) 
 		s := state{brokers, orders(), &brokers.replicas[0][0], &brokers.replicas[1][0]}
 		c.change(&s)
 		got := ""
-		for _, b := range find(s.image, []int32{0, 1, 2}, brokers.source()).Partitions {
+		findings := find(t.Context(), s.image, []int32{0, 1, 2}, brokers)
+		for broker := range findings.Errors {
+			got += fmt.Sprint("unchecked ", broker)
+		}
+		for _, b := range findings.Partitions {
 			got += fmt.Sprintf("%s%v%s", b.Overdue.Reason, b.Followers, b.Overdue.TransactionalID)
 		}
 		if got != c.want || brokers.reads != c.reads {

@@ -82,7 +82,7 @@ func hangingReport(findings Findings, leaderless int) HangingReport {
 	}
 	for _, broker := range slices.Sorted(maps.Keys(findings.Errors)) {
 		report.Problems = append(report.Problems,
-			fmt.Sprintf("transactions may be missing: broker %d did not report its partitions: %v", broker, findings.Errors[broker]))
+			fmt.Sprintf("transactions may be missing: broker %d cannot be checked: %v", broker, findings.Errors[broker]))
 	}
 	return report
 }
