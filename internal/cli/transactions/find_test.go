@@ -9,6 +9,8 @@ import (
 	"testing"
 
 	"github.com/google/go-cmp/cmp"
+	"github.com/twmb/franz-go/pkg/kerr"
+	"github.com/twmb/franz-go/pkg/kmsg"
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
 	"github.com/highwater-io/highwater/internal/cli/partitionstate"
@@ -17,6 +19,7 @@ import (
 	"github.com/highwater-io/highwater/internal/kafka/mirrorlink"
 	"github.com/highwater-io/highwater/internal/nodeapi"
 	"github.com/highwater-io/highwater/internal/testkit/imagetest"
+	"github.com/highwater-io/highwater/pkg/group"
 	"github.com/highwater-io/highwater/pkg/ident"
 	"github.com/highwater-io/highwater/pkg/metadata"
 )
@@ -67,7 +70,7 @@ func (f *fakeBrokers) views(_ context.Context, brokers []int32, _ bool) session.
 	return views
 }
 
-func (f *fakeBrokers) transactions(context.Context, int32, []int64) ([]Transaction, error) {
+func (f *fakeBrokers) transactions(context.Context, int32, []string, []int64) ([]Transaction, error) {
 	return f.coordinated.Value, f.coordinated.Err
 }
 
@@ -171,6 +174,44 @@ func TestATransactionHangsOnFollowersOnlyIfTheirLeaderHasPassedIt(t *testing.T) 
 		}
 		if got != c.want || brokers.reads != c.reads {
 			t.Errorf("%s: got %q in %d reads, want %q in %d", c.name, got, brokers.reads, c.want, c.reads)
+		}
+	}
+}
+
+func TestEveryPartitionOfTheStateTopicHasAProbe(t *testing.T) {
+	const partitions = 1000
+	image := imagetest.With(metadata.Empty(), &metadata.TopicRecord{Name: coordinatortopic.Transactions, TopicID: ident.UUID{2}})
+	for index := range int32(partitions) {
+		image = imagetest.With(image, &metadata.PartitionRecord{TopicID: ident.UUID{2}, PartitionID: index, Leader: ident.NodeID(index)})
+	}
+	probes := coordinatorProbes(image)
+	for broker := range int32(partitions) {
+		if ids := probes[broker]; len(ids) != 1 || group.PartitionFor(ids[0], partitions) != broker {
+			t.Fatalf("broker %d has the probes %q", broker, ids)
+		}
+	}
+}
+
+// movingCoordinator has no ids. Each element is its error for the ids of one DescribeTransactions request.
+type movingCoordinator []*kerr.Error
+
+func (m *movingCoordinator) Request(_ context.Context, request kmsg.Request) (kmsg.Response, error) {
+	response := request.ResponseKind()
+	if described, ok := response.(*kmsg.DescribeTransactionsResponse); ok {
+		described.TransactionStates = []kmsg.DescribeTransactionsResponseTransactionState{{ErrorCode: (*m)[0].Code}}
+		*m = (*m)[1:]
+	}
+	return response, nil
+}
+
+func TestAnEmptyListCountsOnlyIfTheBrokerCoordinatesThroughout(t *testing.T) {
+	absent, moved := kerr.TransactionalIDNotFound, kerr.NotCoordinator
+	for _, c := range []struct {
+		broker movingCoordinator
+		want   error
+	}{{movingCoordinator{absent, absent}, nil}, {movingCoordinator{moved, absent}, moved}, {movingCoordinator{absent, moved}, moved}} {
+		if found, err := listCoordinated(t.Context(), &c.broker, []string{"probe"}, []int64{7}); len(found) > 0 || !errors.Is(err, c.want) {
+			t.Errorf("got %v and %v, want the error %v", found, err, c.want)
 		}
 	}
 }

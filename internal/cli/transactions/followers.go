@@ -5,6 +5,7 @@ import (
 	"context"
 	"maps"
 	"slices"
+	"strconv"
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
 	"github.com/highwater-io/highwater/internal/cli/partitionstate"
@@ -12,7 +13,9 @@ import (
 	"github.com/highwater-io/highwater/internal/kafka/coordinatortopic"
 	"github.com/highwater-io/highwater/internal/kafka/mirrorlink"
 	"github.com/highwater-io/highwater/internal/nodeapi"
+	"github.com/highwater-io/highwater/pkg/group"
 	"github.com/highwater-io/highwater/pkg/ident"
+	"github.com/highwater-io/highwater/pkg/metadata"
 )
 
 // mayHangAlone is false for a mirrored topic, whose transactions belong to the source's coordinators.
@@ -71,15 +74,13 @@ func (r replica) isBehind(leader replica) bool {
 
 // askCoordinators returns the state of the producers that a coordinator knows, and whether all coordinators responded.
 func (s *search) askCoordinators(ctx context.Context, producers []int64) (known map[int64]Transaction, complete bool) {
-	coordinators := map[int32]bool{}
-	if topic, exists := s.image.Topic(coordinatortopic.Transactions); exists {
-		for _, p := range topic.Partitions() {
-			coordinators[int32(p.Leader)] = true
-		}
+	probes, coordinators := coordinatorProbes(s.image), map[int32]bool{}
+	for broker := range probes {
+		coordinators[broker] = true
 	}
 	known = map[int64]Transaction{}
 	for broker, result := range session.EachNode(ctx, s.reachable(coordinators), func(ctx context.Context, broker int32) ([]Transaction, error) {
-		return s.source.transactions(ctx, broker, producers)
+		return s.source.transactions(ctx, broker, probes[broker], producers)
 	}) {
 		if !s.failed(broker, result.Err) {
 			for _, t := range result.Value {
@@ -88,6 +89,24 @@ func (s *search) askCoordinators(ctx context.Context, producers []int64) (known 
 		}
 	}
 	return known, len(s.reachable(coordinators)) == len(coordinators)
+}
+
+// coordinatorProbes returns a transactional id for each partition of the coordinators' topic, by its leader.
+func coordinatorProbes(image *metadata.Image) map[int32][]string {
+	topic, exists := image.Topic(coordinatortopic.Transactions)
+	if !exists {
+		return nil
+	}
+	probes, probed := map[int32][]string{}, map[int32]bool{}
+	for n := 0; len(probed) < topic.NumPartitions(); n++ {
+		id := "highwater-probe-" + strconv.Itoa(n)
+		index := group.PartitionFor(id, int32(topic.NumPartitions()))
+		if p, found := topic.Partition(index); found && !probed[index] {
+			probes[int32(p.Leader)] = append(probes[int32(p.Leader)], id)
+		}
+		probed[index] = true
+	}
+	return probes
 }
 
 // unknownToLeaders returns, for each partition, the followers whose producer has no open transaction on the leader. A view

@@ -88,7 +88,11 @@ func hangingReport(findings Findings, leaderless int) HangingReport {
 }
 
 func (r HangingReport) render(w io.Writer, abort string) {
-	if len(r.Partitions) == 0 {
+	switch {
+	case len(r.Partitions) == 0 && len(r.Problems) > 0:
+		fmt.Fprintln(w, "No hanging or overdue transactions were found, but the search is incomplete.")
+		return
+	case len(r.Partitions) == 0:
 		fmt.Fprintln(w, "No hanging or overdue transactions.")
 		return
 	}

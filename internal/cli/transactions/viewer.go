@@ -18,8 +18,9 @@ import (
 // source has the requests of a search.
 type source interface {
 	views(ctx context.Context, brokers []int32, overdueOnly bool) session.Views
-	// transactions returns the state of the producers that a coordinator knows.
-	transactions(ctx context.Context, coordinator int32, producers []int64) ([]Transaction, error)
+	// transactions returns the state of the producers that a broker knows. It fails unless the broker coordinates all the
+	// probes, which are transactional ids.
+	transactions(ctx context.Context, coordinator int32, probes []string, producers []int64) ([]Transaction, error)
 	// openProducers returns the producers that have an open transaction in each of a leader's partitions.
 	openProducers(ctx context.Context, leader int32, partitions []partitionstate.Key) (map[partitionstate.Key][]int64, error)
 }
@@ -36,27 +37,44 @@ func (v viewer) views(ctx context.Context, brokers []int32, overdueOnly bool) se
 	return v.cluster.Views(ctx, brokers, query)
 }
 
-func (v viewer) transactions(ctx context.Context, coordinator int32, producers []int64) (all []Transaction, _ error) {
+func (v viewer) transactions(ctx context.Context, coordinator int32, probes []string, producers []int64) ([]Transaction, error) {
 	conn, err := v.cluster.Dialer.Dial(ctx, v.cluster.Address(coordinator, specs.PortInternal))
 	if err != nil {
 		return nil, err
 	}
 	defer conn.Close()
-	listed, err := (&kmsg.ListTransactionsRequest{ProducerIDFilters: producers, DurationFilterMillis: -1}).RequestWith(ctx, conn)
-	if err != nil {
+	return listCoordinated(ctx, conn, probes, producers)
+}
+
+// listCoordinated describes the probes before and after the list, because a broker that has lost a partition of the state
+// topic, or does not know yet that it leads one, omits its ids without an error.
+func listCoordinated(ctx context.Context, broker kmsg.Requestor, probes []string, producers []int64) ([]Transaction, error) {
+	if _, err := describeExisting(ctx, broker, probes); err != nil {
 		return nil, err
 	}
-	var ids []string
+	listed, err := (&kmsg.ListTransactionsRequest{ProducerIDFilters: producers, DurationFilterMillis: -1}).RequestWith(ctx, broker)
+	if err != nil {
+		return nil, err
+	} else if err := kerr.ErrorForCode(listed.ErrorCode); err != nil {
+		return nil, err
+	}
+	ids := slices.Clone(probes)
 	for _, t := range listed.TransactionStates {
 		ids = append(ids, t.TransactionalID)
 	}
+	return describeExisting(ctx, broker, ids)
+}
+
+func describeExisting(ctx context.Context, broker kmsg.Requestor, ids []string) (all []Transaction, _ error) {
 	for ids := range slices.Chunk(ids, idsPerRequest) {
-		described, err := (&kmsg.DescribeTransactionsRequest{TransactionalIDs: ids}).RequestWith(ctx, conn)
+		described, err := (&kmsg.DescribeTransactionsRequest{TransactionalIDs: ids}).RequestWith(ctx, broker)
 		if err != nil {
 			return nil, err
 		}
 		for _, d := range described.TransactionStates {
-			if err := kerr.ErrorForCode(d.ErrorCode); err != nil {
+			if d.ErrorCode == kerr.TransactionalIDNotFound.Code {
+				continue
+			} else if err := kerr.ErrorForCode(d.ErrorCode); err != nil {
 				return nil, err
 			}
 			t := Transaction{ID: d.TransactionalID, ProducerID: d.ProducerID, Partitions: map[string][]int32{}}
@@ -66,7 +84,7 @@ func (v viewer) transactions(ctx context.Context, coordinator int32, producers [
 			all = append(all, t)
 		}
 	}
-	return all, kerr.ErrorForCode(listed.ErrorCode)
+	return all, nil
 }
 
 func (v viewer) openProducers(ctx context.Context, leader int32, partitions []partitionstate.Key) (map[partitionstate.Key][]int64, error) {
