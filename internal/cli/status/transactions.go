@@ -22,7 +22,7 @@ func overdueTransactions(o *observed) string {
 		"To list them, run: kubectl highwater transactions hanging -r %s -n %s", session.Count(len(blocked), "partition"), first.Key, reason, o.rs.Name, o.rs.Namespace)
 }
 
-// uncheckedTransactions names the brokers that responded on their Kafka port, but not on their HTTP port.
+// uncheckedTransactions names the brokers that reported their disk usage, but failed a request about transactions.
 func uncheckedTransactions(o *observed) string {
 	ids := slices.Sorted(maps.Keys(o.overdue.Errors))
 	if len(ids) == 0 {

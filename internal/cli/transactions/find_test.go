@@ -141,6 +141,11 @@ func TestATransactionHangsOnFollowersOnlyIfTheirLeaderHasPassedIt(t *testing.T) 
 		{"another follower has an older one", func(s *state) { s.replicas[2][0].Transaction = open(8, 5) }, "TransactionHanging[2]", 3},
 		{"its coordinator has it", coordinator(2, nil, 0), "", 3},
 		{"its coordinator has other partitions", coordinator(2, nil, 1), hanging + "pay", 3},
+		{"a deposed coordinator has an older state", func(s *state) {
+			coordinator(2, nil, 0)(s)
+			stale := Transaction{ID: "pay", ProducerID: 7}
+			s.coordinated.Value = []Transaction{stale, s.coordinated.Value[0], stale}
+		}, "", 3},
 		{"a coordinator fails", coordinator(2, errors.New("loading")), "unchecked 2", 1},
 		{"a coordinator is offline", coordinator(ident.NoNode, nil, 0), "", 1},
 		{"the topic is promoted", link(mirrorlink.Promoted), hanging, 3},

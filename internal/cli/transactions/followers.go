@@ -48,16 +48,17 @@ func (s *search) hangingOnFollowers(ctx context.Context, suspects []replica) (bl
 	for _, r := range s.read(ctx, followers, true) {
 		key := keyOf(r.Replica)
 		if leader, found := led[key]; found && s.mayHangAlone(r) && r.isBehind(leader) {
-			id := r.Transaction.ProducerID
-			if producers[id] && !slices.Contains(coordinated[id].Partitions[key.Topic], key.Index) {
+			hasPartition := func(t Transaction) bool { return slices.Contains(t.Partitions[key.Topic], key.Index) }
+			if id := r.Transaction.ProducerID; producers[id] && !slices.ContainsFunc(coordinated[id], hasPartition) {
 				stuck[key] = append(stuck[key], r)
 			}
 		}
 	}
 	for _, replicas := range s.unknownToLeaders(ctx, stuck) {
 		b := oldestOf(replicas)
-		b.Overdue = &nodeapi.Overdue{
-			Reason: hwv1alpha1.ReasonTransactionHanging, Message: "only followers have it open", TransactionalID: coordinated[b.ProducerID].ID,
+		b.Overdue = &nodeapi.Overdue{Reason: hwv1alpha1.ReasonTransactionHanging, Message: "only followers have it open"}
+		if states := coordinated[b.ProducerID]; len(states) > 0 {
+			b.Overdue.TransactionalID = states[0].ID
 		}
 		blocked = append(blocked, b)
 	}
@@ -72,19 +73,20 @@ func (r replica) isBehind(leader replica) bool {
 	return inSync && first < leader.LogStartOffset && (leader.Transaction == nil || first < leader.Transaction.FirstOffset)
 }
 
-// askCoordinators returns the state of the producers that a coordinator knows, and whether all coordinators responded.
-func (s *search) askCoordinators(ctx context.Context, producers []int64) (known map[int64]Transaction, complete bool) {
+// askCoordinators returns the states of the producers that a coordinator knows, and whether all coordinators responded.
+// A producer can have several, because a deposed coordinator reports its old state until it learns of its successor.
+func (s *search) askCoordinators(ctx context.Context, producers []int64) (known map[int64][]Transaction, complete bool) {
 	probes, coordinators := coordinatorProbes(s.image), map[int32]bool{}
 	for broker := range probes {
 		coordinators[broker] = true
 	}
-	known = map[int64]Transaction{}
+	known = map[int64][]Transaction{}
 	for broker, result := range session.EachNode(ctx, s.reachable(coordinators), func(ctx context.Context, broker int32) ([]Transaction, error) {
 		return s.source.transactions(ctx, broker, probes[broker], producers)
 	}) {
 		if !s.failed(broker, result.Err) {
 			for _, t := range result.Value {
-				known[t.ProducerID] = t
+				known[t.ProducerID] = append(known[t.ProducerID], t)
 			}
 		}
 	}
