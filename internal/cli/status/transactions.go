@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"strings"
 
 	"github.com/highwater-io/highwater/internal/cli/session"
 )
@@ -11,7 +12,10 @@ import (
 // overdueTransactions uses the brokers' own views, which are current and include the partitions without an object.
 func overdueTransactions(o *observed) string {
 	blocked := o.overdue.Partitions
-	if len(blocked) == 0 {
+	if len(blocked) == 0 && o.overdue.Undecided {
+		return "A follower has a deleted transaction open, which may block read_committed consumers. " +
+			"It cannot be checked until its leader and all transaction coordinators respond."
+	} else if len(blocked) == 0 {
 		return ""
 	}
 	first, reason := blocked[0], blocked[0].Overdue.Reason
@@ -28,5 +32,6 @@ func uncheckedTransactions(o *observed) string {
 	if len(ids) == 0 {
 		return ""
 	}
-	return fmt.Sprintf("Cannot check %s (%s) for overdue transactions: %v.", session.Count(len(ids), "broker"), session.IDs(ids), o.overdue.Errors[ids[0]])
+	cause := strings.TrimSuffix(o.overdue.Errors[ids[0]].Error(), ".") // Kafka's errors are sentences.
+	return fmt.Sprintf("Cannot check %s (%s) for overdue transactions: %s.", session.Count(len(ids), "broker"), session.IDs(ids), cause)
 }

@@ -176,7 +176,7 @@ func oldestTransaction(ctx context.Context, c *session.Cluster, admin *kadm.Clie
 	case own != nil:
 		return blockedBy(&replicas[0]), nil
 	case len(report.Problems) > 0:
-		return Blocked{}, fmt.Errorf("partition %s has no open transaction on its leader, but %s", key, report.Problems[0])
+		return Blocked{}, fmt.Errorf("partition %s has no open transaction on its leader, and the search of the cluster is incomplete: %s", key, report.Problems[0])
 	default:
 		return Blocked{}, fmt.Errorf("partition %s has no open transaction on its leader, and none hangs on a follower", key)
 	}

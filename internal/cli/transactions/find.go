@@ -43,6 +43,8 @@ type Findings struct {
 	Partitions []Blocked
 	// Errors has the brokers that could not be checked.
 	Errors map[int32]error
+	// Undecided is set if a transaction may hang on a follower, but a coordinator or a replica could not be checked.
+	Undecided bool
 }
 
 // Find returns the overdue transactions that leaders report, and those that hang only on followers. It queries only the
@@ -73,16 +75,22 @@ func find(ctx context.Context, image *metadata.Image, brokers []int32, from sour
 			suspects = append(suspects, r)
 		}
 	}
+	undecided := false
 	if len(suspects) > 0 {
-		blocked = append(blocked, s.hangingOnFollowers(ctx, suspects)...)
+		onFollowers, decided := s.hangingOnFollowers(ctx, suspects)
+		blocked, undecided = append(blocked, onFollowers...), !decided
 	}
 	// A leader's finding precedes that of its followers, and replaces it.
 	slices.SortStableFunc(blocked, func(a, b Blocked) int { return cmp.Or(cmp.Compare(a.Topic, b.Topic), cmp.Compare(a.Index, b.Index)) })
-	return Findings{slices.CompactFunc(blocked, func(a, b Blocked) bool { return a.Key == b.Key }), s.errors}
+	return Findings{slices.CompactFunc(blocked, func(a, b Blocked) bool { return a.Key == b.Key }), s.errors, undecided}
 }
 
 func (s *search) reachable(brokers map[int32]bool) []int32 {
 	return slices.DeleteFunc(slices.Sorted(maps.Keys(brokers)), func(broker int32) bool { return !s.responsive[broker] })
+}
+
+func (s *search) allReachable(brokers map[int32]bool) bool {
+	return len(s.reachable(brokers)) == len(brokers)
 }
 
 // failed records the error of a request, if there is one.

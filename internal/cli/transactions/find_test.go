@@ -146,20 +146,20 @@ func TestATransactionHangsOnFollowersOnlyIfTheirLeaderHasPassedIt(t *testing.T) 
 			stale := Transaction{ID: "pay", ProducerID: 7}
 			s.coordinated.Value = []Transaction{stale, s.coordinated.Value[0], stale}
 		}, "", 3},
-		{"a coordinator fails", coordinator(2, errors.New("loading")), "unchecked 2", 1},
-		{"a coordinator is offline", coordinator(ident.NoNode, nil, 0), "", 1},
+		{"a coordinator fails", coordinator(2, errors.New("loading")), "unchecked 2?", 1},
+		{"a coordinator is offline", coordinator(ident.NoNode, nil, 0), "?", 1},
 		{"the topic is promoted", link(mirrorlink.Promoted), hanging, 3},
 		{"the topic is mirrored", link(mirrorlink.Copying), "", 1},
 		{"its first record exists", func(s *state) { s.follower.Transaction = open(7, 30) }, "", 1},
 		{"it has a marker", func(s *state) { s.follower.Transaction.Marked = true }, "", 1},
 		{"the leader has it", func(s *state) { s.leader.Transaction = open(7, 10) }, "", 3},
 		{"the leader has its later records", func(s *state) { s.leader.Transaction, s.open.Value = open(8, 40), []int64{8, 7} }, "", 3},
-		{"the leader does not list its producers", func(s *state) { s.open.Err = errNoPartition }, "unchecked 0", 3},
+		{"the leader does not list its producers", func(s *state) { s.open.Err = errNoPartition }, "unchecked 0?", 3},
 		{"the leader has an older one", func(s *state) { s.leader.Transaction = open(8, 5) }, "", 3},
 		{"the follower may lack the marker", func(s *state) { s.follower.LogEndOffset = 89 }, "", 3},
 		{"the follower is out of sync", func(s *state) { s.leader.ISR = []ident.NodeID{0, 2} }, "", 3},
 		{"the leader has changed", func(s *state) { s.follower.LeaderEpoch++ }, "", 3},
-		{"the leader is down", func(s *state) { delete(s.replicas, 0) }, "unchecked 0", 3},
+		{"the leader is down", func(s *state) { delete(s.replicas, 0) }, "unchecked 0?", 3},
 		{"it ends between the reads", func(s *state) { s.afterRead = func() { s.follower.Transaction = nil } }, "", 3},
 	} {
 		brokers := &fakeBrokers{replicas: map[int32][]nodeapi.Replica{
@@ -173,6 +173,9 @@ func TestATransactionHangsOnFollowersOnlyIfTheirLeaderHasPassedIt(t *testing.T) 
 		findings := find(t.Context(), s.image, []int32{0, 1, 2}, brokers)
 		for broker := range findings.Errors {
 			got += fmt.Sprint("unchecked ", broker)
+		}
+		if findings.Undecided {
+			got += "?"
 		}
 		for _, b := range findings.Partitions {
 			got += fmt.Sprintf("%s%v%s", b.Overdue.Reason, b.Followers, b.Overdue.TransactionalID)

@@ -27,7 +27,7 @@ func (s *search) mayHangAlone(r replica) bool {
 //
 // That happens once all records of an open transaction are deleted: a replica that starts later never sees it, and in a
 // promoted topic, only release 0.3.0 remembers it. No broker reports it, because only leaders look for overdue transactions.
-func (s *search) hangingOnFollowers(ctx context.Context, suspects []replica) (blocked []Blocked) {
+func (s *search) hangingOnFollowers(ctx context.Context, suspects []replica) (blocked []Blocked, decided bool) {
 	leaders, followers, producers := map[int32]bool{}, map[int32]bool{}, map[int64]bool{}
 	for _, r := range suspects {
 		leaders[int32(r.Leader)], followers[r.broker], producers[r.Transaction.ProducerID] = true, true, true
@@ -36,7 +36,7 @@ func (s *search) hangingOnFollowers(ctx context.Context, suspects []replica) (bl
 	// committed its marker, and in-sync followers have all that the leader had committed.
 	coordinated, complete := s.askCoordinators(ctx, slices.Collect(maps.Keys(producers)))
 	if !complete {
-		return nil
+		return nil, false
 	}
 	led := map[partitionstate.Key]replica{}
 	for _, r := range s.read(ctx, leaders, false) {
@@ -62,7 +62,7 @@ func (s *search) hangingOnFollowers(ctx context.Context, suspects []replica) (bl
 		}
 		blocked = append(blocked, b)
 	}
-	return blocked
+	return blocked, s.allReachable(leaders) && s.allReachable(followers)
 }
 
 // isBehind reports whether a follower has all that its leader had committed, and yet an older open transaction.
@@ -90,7 +90,7 @@ func (s *search) askCoordinators(ctx context.Context, producers []int64) (known 
 			}
 		}
 	}
-	return known, len(s.reachable(coordinators)) == len(coordinators)
+	return known, s.allReachable(coordinators)
 }
 
 // coordinatorProbes returns a transactional id for each partition of the coordinators' topic, by its leader.
