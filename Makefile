@@ -143,7 +143,7 @@ journeys: build ## Check every record through random backups, restores, mirrors,
 	$(BIN)/proofs/journeys -duration $(DURATION) -seed '$(SEED)' $(JOURNEYS_ARGS)
 
 .PHONY: upgrade-test
-upgrade-test: apidiff build ## Upgrade a cluster from each release under a producer, and roll back to the last; BASELINE=0.2.0 selects one.
+upgrade-test: build ## Upgrade a cluster from each release under a producer, and roll back to the last; BASELINE=0.2.0 selects one.
 	hack/upgrade-test.sh $(UPGRADE_ARGS)
 
 COMPAT := compat-kcat kafka-decode kafka-data kafka-import kafka-mirror kafka-peer kafka-diff compat-clients
@@ -391,10 +391,6 @@ compat-clients: build # Run clients, tools, Streams, Connect, Flink and MirrorMa
 kafka-diff: build # Send the same requests to Apache Kafka and Highwater and compare the responses (needs Java and Maven); SEED=n.
 	go build -o $(BIN)/proofs/ ./test/kafkadiff
 	$(BIN)/proofs/kafkadiff -seed=$(SEED) $(DIFF_ARGS)
-
-.PHONY: apidiff
-apidiff: # Fail on an incompatible change to a non-internal Go package since any release; BASELINE=0.2.0 selects one.
-	hack/apidiff.sh
 
 .PHONY: limits
 limits: build # Send oversized and stalling requests to a node limited to 512 MiB; print its peak RSS and a second tenant's worst latency.

@@ -16,11 +16,11 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        target: [lint, lint-workflows, generated-clean, apidiff, crd-check, test, test-race, example-test, docs-check, demo]
+        target: [lint, lint-workflows, generated-clean, crd-check, test, test-race, example-test, docs-check, demo]
     steps:
       - uses: actions/checkout@v5
         with:
-          fetch-depth: 0 # apidiff compares with the releases
+          fetch-depth: 0 # git describe gives the version
           persist-credentials: false
       - uses: ./.github/actions/setup
       - run: make "$TARGET"

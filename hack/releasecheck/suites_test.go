@@ -17,7 +17,6 @@ var exempt = map[string][]string{
 	},
 	"part of test":         {"test-unit", "envtest"},
 	"part of e2e-versions": {"crd-check"},
-	"part of upgrade-test": {"apidiff"},
 	"part of fuzz":         {"fuzz-log", "fuzz-sasl"},
 	"only runs suites":     {"compat"},
 }

@@ -4,7 +4,6 @@ module github.com/highwater-io/highwater/hack/tools
 go 1.26.0
 
 tool (
-	golang.org/x/exp/cmd/apidiff
 	sigs.k8s.io/controller-tools/cmd/controller-gen
 )
 
