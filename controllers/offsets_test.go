@@ -63,30 +63,19 @@ var _ = DescribeTableSubtree("A coordinator's topic", func(topic, summary string
 		Expect(assignments(6)).To(HaveEach(ConsistOf(nodes(0, 2, 3))))
 		Expect(f.calls("reassign")).To(HaveLen(6))
 		Expect(events(ctx)).To(ConsistOf("raising the replication factor of " + topic + " to 3"))
-		Expect(minISR(ctx)).To(ConsistOf("set the min ISR of " + topic + " to 2"))
+		Expect(f.calls("alter "+topic)).To(BeEmpty(), "it follows the cluster's min ISR")
 	})
 
-	It("has min ISR 2 only with 3 replicas, and until the spec sets another value", func(ctx SpecContext) {
-		set, reset := "alter "+topic+": set map[min.insync.replicas:2], remove []", "alter "+topic+": set map[], remove [min.insync.replicas]"
-		f.start(ctx, nil)
-		create([]int32{0, 1})
-		f.eventuallyProgress(ctx, hwv1alpha1.ReasonRebalancing, "raising the replication factor of "+topic)
-		f.reassignUntil(ctx, topic, hwv1alpha1.ReasonSettled)
-		Expect(f.calls("alter " + topic)).To(Equal([]string{set}))
-
-		f.edit(ctx, func(s *spec) { s.Defaults = &hwv1alpha1.Defaults{MinInSyncReplicas: ptr(int32(1))} })
-		Eventually(func() []string { return f.calls("alter " + topic) }).Should(Equal([]string{set, reset}))
-	})
-
-	It("loses its min ISR of 2 with its third replica", func(ctx SpecContext) {
+	It("keeps the min ISR of 2 from an earlier release until the spec sets another value", func(ctx SpecContext) {
 		f.start(ctx, nil)
 		create([]int32{2, 1, 0})
-		f.settle(ctx)
-		Expect(minISR(ctx)).To(BeEmpty(), "an existing topic is left alone")
 		f.cluster.Commit(&metadata.ConfigRecord{ResourceType: metadata.ResourceTopic, ResourceName: topic, Name: "min.insync.replicas", Value: ptr("2")})
-		f.edit(ctx, func(s *spec) { s.Replicas = 2 })
-		f.reassignUntil(ctx, topic, hwv1alpha1.ReasonSettled)
-		Expect(minISR(ctx)).To(ConsistOf("reset the min ISR of " + topic + " to the cluster's default"))
+		f.settle(ctx)
+		Expect(f.calls("alter " + topic)).To(BeEmpty())
+
+		f.edit(ctx, func(s *spec) { s.Defaults = &hwv1alpha1.Defaults{MinInSyncReplicas: ptr(int32(1))} })
+		Eventually(ctx, minISR).Should(ConsistOf("reset the min ISR of " + topic + " to the cluster's default"))
+		Expect(f.calls("alter " + topic)).To(ConsistOf("alter " + topic + ": set map[], remove [min.insync.replicas]"))
 	})
 
 	It("gains replicas when it was created before all brokers had registered, unless paused, and before a rebalance", func(ctx SpecContext) {
@@ -185,6 +174,5 @@ var _ = Describe("Both coordinators' topics", func() {
 			f.completeMoves(topics[0])
 			return f.calls("reassign")
 		}).Should(HaveLen(4))
-		Expect(f.calls("alter __")).To(HaveLen(2))
 	})
 })

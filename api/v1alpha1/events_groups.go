@@ -5,8 +5,8 @@ const (
 	// EventOffsetsFactorChanging (ReplicaSet, Normal): the operator started to raise or lower the replication factor of
 	// __consumer_offsets or __transaction_state to match the number of brokers.
 	EventOffsetsFactorChanging = "OffsetsFactorChanging"
-	// EventOffsetsMinISRChanged (ReplicaSet, Normal): the operator set the min ISR of __consumer_offsets or
-	// __transaction_state to 2, or reset it to the cluster's default.
+	// EventOffsetsMinISRChanged (ReplicaSet, Normal): the operator reset the min ISR of __consumer_offsets or
+	// __transaction_state from 2 to the cluster's default.
 	EventOffsetsMinISRChanged = "OffsetsMinISRChanged"
 	// EventTransactionVersionChanged (ReplicaSet, Normal or Warning): the level of the feature transaction.version changed.
 	// It is a warning if a Kafka client lowered the level.

@@ -9,7 +9,8 @@ type Defaults struct {
 	ReplicaLagTimeMax *Duration `json:"replicaLagTimeMax,omitempty"`
 
 	// minInSyncReplicas is the minimum ISR size for writes with acks=all to topics that do not set their own. Defaults
-	// to 1, and to 2 for a new __consumer_offsets or __transaction_state with 3 replicas.
+	// to 2. It is capped at a partition's replication factor, so a partition with 2 replicas rejects such writes while one of
+	// them is down.
 	// +optional
 	// +kubebuilder:validation:Minimum=1
 	// +kubebuilder:validation:Maximum=32
@@ -41,8 +42,8 @@ type Defaults struct {
 	Partitions *int32 `json:"partitions,omitempty"`
 
 	// replicationFactor is that of topics that Kafka clients create without specifying one
-	// (default.replication.factor). It does not apply to Partition objects. With autoCreateTopics it defaults to 3, or
-	// to replicas if that is less; otherwise to 1. A change applies within about 2 minutes, without a restart.
+	// (default.replication.factor). It does not apply to Partition objects. Defaults to 3, or to replicas if that is
+	// less. A change applies within about 2 minutes, without a restart.
 	// +optional
 	// +kubebuilder:validation:Minimum=1
 	// +kubebuilder:validation:Maximum=32

@@ -45,12 +45,12 @@ func TestUnknownConfigIsNamed(t *testing.T) {
 }
 
 func TestRemovedSettingReturnsToItsDefault(t *testing.T) {
-	h, g := withPartition(t, "minInSyncReplicas: 2")
+	h, g := withPartition(t, "minInSyncReplicas: 1")
 	h.changeSpec("config: {max.message.bytes: 2000000, flush.messages: 1}")
 	g.Expect(h.cluster.Calls()).To(ContainElement(
 		"alter t: set map[flush.messages:1 max.message.bytes:2000000], remove [min.insync.replicas]"))
 	g.Expect(h.status().Flush).To(Equal(hwv1alpha1.FlushAlways))
-	g.Expect(h.status().MinInSyncReplicas).To(HaveValue(BeEquivalentTo(1)))
+	g.Expect(h.status().MinInSyncReplicas).To(HaveValue(BeEquivalentTo(2)))
 }
 
 func TestRemovedSettingsReturnToTheirDefaultsAfterReadoption(t *testing.T) {

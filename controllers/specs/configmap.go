@@ -55,10 +55,12 @@ func KeepSettings(wanted, existing *corev1.ConfigMap) {
 func ConfigMap(rs *hwv1alpha1.ReplicaSet, clusterID ident.UUID, voters []Identity) (*corev1.ConfigMap, error) {
 	content := nodeConfig{
 		ClusterID: clusterID,
-		Defaults:  nodeDefaults{ReplicaLagTimeMax: ReplicaLagTimeMax(rs)},
+		// The min ISR and the replication factor are always written, because a node's own defaults can be lower.
+		Defaults: nodeDefaults{
+			ReplicaLagTimeMax: ReplicaLagTimeMax(rs), MinInSyncReplicas: MinInSyncReplicas(rs),
+			ReplicationFactor: int16(replicationFactor(rs)),
+		},
 	}
-	// Omitted unless the spec sets it, because the coordinators' topics have their own default.
-	content.Defaults.MinInSyncReplicas = ptr.Deref(clusterconfig.Defaults(&rs.Spec).MinInSyncReplicas, 0)
 	if flush := Flush(rs); flush != hwv1alpha1.FlushPageCache {
 		content.Defaults.Flush = flush
 	}
@@ -88,19 +90,16 @@ func ConfigMap(rs *hwv1alpha1.ReplicaSet, clusterID ident.UUID, voters []Identit
 	}, nil
 }
 
-// autoCreatedReplicas is the replication factor of automatically created topics, given enough brokers.
-const autoCreatedReplicas = 3
+// replicationFactor is that of topics that clients create without specifying one.
+func replicationFactor(rs *hwv1alpha1.ReplicaSet) int32 {
+	return ptr.Deref(clusterconfig.Defaults(&rs.Spec).ReplicationFactor, min(3, rs.Spec.Replicas))
+}
 
 func (n *nodeDefaults) setTopicCreation(rs *hwv1alpha1.ReplicaSet) {
 	d := clusterconfig.Defaults(&rs.Spec)
 	n.AutoCreateTopics = d.AutoCreateTopics
 	if d.Partitions != nil {
 		n.Partitions = *d.Partitions
-	}
-	if d.ReplicationFactor != nil {
-		n.ReplicationFactor = int16(*d.ReplicationFactor)
-	} else if d.AutoCreateTopics {
-		n.ReplicationFactor = int16(min(autoCreatedReplicas, rs.Spec.Replicas))
 	}
 }
 
@@ -133,7 +132,7 @@ func ReplicaLagTimeMax(rs *hwv1alpha1.ReplicaSet) string {
 
 // MinInSyncReplicas is the effective default of the set.
 func MinInSyncReplicas(rs *hwv1alpha1.ReplicaSet) int32 {
-	return ptr.Deref(clusterconfig.Defaults(&rs.Spec).MinInSyncReplicas, 1)
+	return ptr.Deref(clusterconfig.Defaults(&rs.Spec).MinInSyncReplicas, nodefile.DefaultMinInSyncReplicas)
 }
 
 // Flush is the effective default of the set.

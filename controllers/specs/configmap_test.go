@@ -11,8 +11,11 @@ import (
 
 func TestTopicCreationDefaultsFitTheReplicaSet(t *testing.T) {
 	for spec, want := range map[string]nodeDefaults{
-		"{replicas: 3}": {},
-		"{replicas: 3, defaults: {autoCreateTopics: false}}":                      {},
+		"{replicas: 1}": {ReplicationFactor: 1},
+		"{replicas: 2}": {ReplicationFactor: 2},
+		"{replicas: 3}": {ReplicationFactor: 3},
+		"{replicas: 5}": {ReplicationFactor: 3},
+		"{replicas: 3, defaults: {replicationFactor: 1}}":                         {ReplicationFactor: 1},
 		"{replicas: 1, defaults: {autoCreateTopics: true}}":                       {AutoCreateTopics: true, ReplicationFactor: 1},
 		"{replicas: 5, defaults: {autoCreateTopics: true}}":                       {AutoCreateTopics: true, ReplicationFactor: 3},
 		"{replicas: 5, defaults: {autoCreateTopics: true, replicationFactor: 2}}": {AutoCreateTopics: true, ReplicationFactor: 2},
@@ -30,7 +33,7 @@ func TestTopicCreationDefaultsFitTheReplicaSet(t *testing.T) {
 		if err := yaml.UnmarshalStrict([]byte(configMap.Data[configFile]), &got); err != nil {
 			t.Fatal(err)
 		}
-		if want.ReplicaLagTimeMax = "30s"; got.Defaults != want {
+		if want.ReplicaLagTimeMax, want.MinInSyncReplicas = "30s", 2; got.Defaults != want {
 			t.Errorf("%s: got %+v, want %+v", spec, got.Defaults, want)
 		}
 	}

@@ -102,7 +102,6 @@ func (n *Node) openBroker() (*broker, error) {
 func (n *Node) openCoordinators(b *broker) {
 	options := coordinator.Options{
 		NodeID: n.cfg.NodeID, Incarnation: n.incarnation, Logger: n.logger, Clock: n.clock, Controller: n.controllers,
-		MinISRConfigured: func() bool { return n.settings.Current().MinISRConfigured },
 		Log: func(topic *metadata.Topic, index int32) (coordinator.Log, error) {
 			replica, code := b.replicas.Hosted(topic, index)
 			if code != nil {

@@ -100,9 +100,6 @@ type SharedConfig struct {
 	LeaderBalance LeaderBalance `json:"leaderBalance"`
 	// Transactions limits transactions. Earlier releases reject the field, so it is omitted when empty.
 	Transactions Transactions `json:"transactions,omitzero"`
-
-	// minISROmitted is set if LoadSharedConfig filled in Defaults.MinInSyncReplicas.
-	minISROmitted bool
 }
 
 // Transactions holds the settings of the transaction coordinator. Each must fit a 32-bit number of milliseconds, as in Kafka.
@@ -207,7 +204,7 @@ func LoadSharedConfig(path string) (SharedConfig, error) {
 		shared.Defaults.ReplicaLagTimeMax = Duration(30 * time.Second)
 	}
 	if shared.Defaults.MinInSyncReplicas == 0 {
-		shared.Defaults.MinInSyncReplicas, shared.minISROmitted = 1, true
+		shared.Defaults.MinInSyncReplicas = nodefile.DefaultMinInSyncReplicas
 	}
 	if shared.Defaults.Flush == "" {
 		shared.Defaults.Flush = FlushPageCache

@@ -51,7 +51,6 @@ func (c SharedConfig) settings() config.Settings {
 		},
 		ReassignmentBytesPerSecond:  c.Reassignment.MaxBytesPerSecond,
 		SlowLeaderDetectionDisabled: c.Defaults.SlowLeaderDetection == SlowLeaderDetectionDisabled,
-		MinISRConfigured:            c.Defaults.MinInSyncReplicas > 1 || c.Defaults.MinInSyncReplicas == 1 && !c.minISROmitted,
 		AutoCreateTopics:            c.Defaults.AutoCreateTopics,
 		DefaultPartitions:           c.Defaults.Partitions,
 		DefaultReplicationFactor:    c.Defaults.ReplicationFactor,

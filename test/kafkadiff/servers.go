@@ -51,7 +51,7 @@ func startServers(ctx context.Context, bin, dir string, v variant) (p pair, err 
 		}
 	}()
 	cluster, err := nodes.Prepare(nodes.Options{
-		Bin: bin, Dir: dir, Voters: []int32{nodeID}, Config: "defaults: {autoCreateTopics: true}\n",
+		Bin: bin, Dir: dir, Voters: []int32{nodeID}, Config: "defaults: {autoCreateTopics: true, minInSyncReplicas: 1, flush: PageCache}\n",
 	})
 	if err != nil {
 		return p, err

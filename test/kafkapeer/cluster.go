@@ -34,7 +34,7 @@ func (p *proof) start(ctx context.Context) error {
 	var err error
 	p.ours, err = nodes.Start(nodes.Options{
 		Bin: p.bin, Dir: p.dir, Voters: ourVoters, Brokers: ourData,
-		Config: "snapshots: {maxNewBytes: 4000, retentionBytes: 1}\n",
+		Config: "defaults: {minInSyncReplicas: 1, flush: PageCache}\nsnapshots: {maxNewBytes: 4000, retentionBytes: 1}\n",
 	})
 	if err != nil {
 		return err

@@ -5,6 +5,7 @@ data:
       flush: Always
       minInSyncReplicas: 2
       replicaLagTimeMax: 4s
+      replicationFactor: 3
       slowLeaderDetection: Disabled
     snapshots:
       maxInterval: 10m

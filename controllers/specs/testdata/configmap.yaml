@@ -2,7 +2,9 @@ data:
   node.yaml: |
     clusterId: wQAAAAAAAAAAAAAAAAAAAA
     defaults:
+      minInSyncReplicas: 2
       replicaLagTimeMax: 30s
+      replicationFactor: 3
     voters:
     - directoryId: 0QAAAAAAAAAAAAAAAAAD6A
       host: logs-1000.logs-nodes.team.svc

@@ -89,7 +89,7 @@ func TestARollByRackRestartsARacksBrokersInOneStage(t *testing.T) {
 
 func TestLiveSettingsRestartNothing(t *testing.T) {
 	f := newFixture(t, newReplicaSet(1))
-	f.expect(f.plan(f.spec(func(s *spec) { s.Defaults.MinInSyncReplicas, s.Storage.Size = nil, resource.MustParse("2Gi") })),
+	f.expect(f.plan(f.spec(func(s *spec) { s.Defaults.MinInSyncReplicas, s.Storage.Size = new(int32(1)), resource.MustParse("2Gi") })),
 		"1 ExpandPVC data-logs-0: from 1Gi to 2Gi",
 		"1 UpdateConfigMap logs-nodes: the nodes' configuration",
 		"1 AlterConfigs all brokers: min.insync.replicas: 2 -> 1")

@@ -67,7 +67,8 @@ func TestRemovingAFieldOrAReplicaIsALoss(t *testing.T) {
 
 func TestALowerDefaultIsOneLoss(t *testing.T) {
 	f := newFixture(t, newReplicaSet(3), pinned("a", 0, 1, 2), pinned("b", 0, 1, 2))
-	f.equal([]string{"DurabilityLowered: the default min ISR falls from 2 to 1"}, lossTexts(f.plan(f.spec(func(s *spec) { s.Defaults = nil })).Losses))
+	f.equal([]string{"DurabilityLowered: the default min ISR falls from 2 to 1"},
+		lossTexts(f.plan(f.spec(func(s *spec) { s.Defaults.MinInSyncReplicas = new(int32(1)) })).Losses))
 }
 
 func TestAnExceptionFromAHigherDefaultIsNoLoss(t *testing.T) {

@@ -132,7 +132,7 @@ func TestANodeThatCannotBeSparedKeepsItsVolume(t *testing.T) {
 
 	f = newFixture(t, newReplicaSet(2), partitions("orders", 1, 2)...)
 	f.expectBlocked(f.plan(f.spec(smallerBrokers)), nil, "nodes 0, 1 keep their volumes: partition orders-0 would be below min ISR without broker 0, "+
-		"and there is no other broker to move it to: raise replicas by 1 until the volumes are replaced")
+		"and there is no other broker to move it to: raise replicas by 1 until the volumes are replaced, or set minInSyncReplicas: 1")
 }
 
 func TestASingleNodeIsReplacedWithTheHelpOfTemporaryOnes(t *testing.T) {

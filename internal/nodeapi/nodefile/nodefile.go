@@ -1,7 +1,7 @@
 // Package nodefile declares the settings in node.yaml, which the operator writes and all nodes of a cluster read.
 //
 // Add a new setting to brokerconfig instead. A node rejects a field that it does not know, so a new field breaks
-// rolling updates and rollback. For the same reason, the operator omits every field that has the node's default.
+// rolling updates and rollback. For the same reason, the operator omits a field that has every release's default.
 //
 // The type parameter D is a duration. Nodes parse it, whereas the operator keeps the spec's spelling so that existing
 // ConfigMaps do not change.
@@ -11,6 +11,10 @@ import "github.com/highwater-io/highwater/pkg/ident"
 
 // Name is the file's name, and its key in the ConfigMap.
 const Name = "node.yaml"
+
+// DefaultMinInSyncReplicas applies where nothing sets a min ISR. With 1, a lone leader would acknowledge records that are
+// lost with its volume. A partition caps it at its replication factor.
+const DefaultMinInSyncReplicas = 2
 
 // Voter is an entry of voters.
 type Voter struct {

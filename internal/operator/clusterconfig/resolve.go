@@ -11,6 +11,7 @@ import (
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
 	"github.com/highwater-io/highwater/internal/kafka/brokerconfig"
 	"github.com/highwater-io/highwater/internal/kafka/coordinatortopic"
+	"github.com/highwater-io/highwater/internal/nodeapi/nodefile"
 	"github.com/highwater-io/highwater/pkg/topicconfig"
 )
 
@@ -73,12 +74,8 @@ func misfits(spec *hwv1alpha1.ReplicaSetSpec) (problems []string) {
 		problems = append(problems, fmt.Sprintf("%s is %d, which exceeds spec.replicas; lower it, or add brokers", brokerconfig.DefaultReplicationFactor, *factor))
 	}
 	if value, set := spec.DeclaredConfig()[transactionMinISR]; set {
-		replicas, minISR := min(int(spec.Replicas), coordinatortopic.ReplicationFactor), 1
-		if d := Defaults(spec); d.MinInSyncReplicas != nil {
-			minISR = int(*d.MinInSyncReplicas)
-		} else if replicas == coordinatortopic.ReplicationFactor {
-			minISR, _ = strconv.Atoi(coordinatortopic.MinISR)
-		}
+		replicas := min(int(spec.Replicas), coordinatortopic.ReplicationFactor)
+		minISR := int(ptr.Deref(Defaults(spec).MinInSyncReplicas, nodefile.DefaultMinInSyncReplicas))
 		if wanted, err := strconv.Atoi(strings.TrimSpace(string(value))); err != nil || min(wanted, replicas) > minISR {
 			problems = append(problems, fmt.Sprintf("%s is %.64q, but %s gets a min ISR of %d; raise %s, or remove it",
 				transactionMinISR, value, coordinatortopic.Transactions, minISR, topicconfig.MinInsyncReplicas))

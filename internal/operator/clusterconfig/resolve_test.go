@@ -52,7 +52,7 @@ func TestResolveRejectsWhatWouldWeakenDurability(t *testing.T) {
 		"defaults: {flush: Always}, config: {log.flush.interval.messages: 10000}":                  "spec.defaults.flush",
 		"config: {transaction.state.log.min.isr: 2}":                                               "",
 		"replicas: 1, config: {transaction.state.log.min.isr: 2}":                                  "",
-		"replicas: 2, config: {transaction.state.log.min.isr: 2}":                                  "a min ISR of 1",
+		"config: {transaction.state.log.min.isr: 3}":                                               "a min ISR of 2",
 		"config: {transaction.state.log.min.isr: 2, min.insync.replicas: 1}":                       "a min ISR of 1",
 		"config: {default.replication.factor: 4}":                                                  "exceeds spec.replicas",
 	} {

@@ -156,9 +156,19 @@ func (g *Gate) Outages(id ident.NodeID) []string {
 		outages = append(outages, "the metadata quorum has no other voter, so no leader can be elected; use 3 voters")
 	}
 	if intolerant := g.Indispensable(id); len(intolerant) > 0 {
-		outages = append(outages, fmt.Sprintf("writes with acks=all to %s stop; raise the replication factor above min ISR", Names(intolerant)))
+		outages = append(outages, fmt.Sprintf("writes with acks=all to %s stop; %s", Names(intolerant), outageRemedy(intolerant)))
 	}
 	return outages
+}
+
+// outageRemedy names the settings that keep the partitions of indispensable replicas writable during a restart.
+func outageRemedy(replicas []Replica) string {
+	const raise = "raise the replication factor above min ISR"
+	fewest := slices.MinFunc(replicas, func(a, b Replica) int { return a.established() - b.established() }).established()
+	if fewest == 1 {
+		return raise
+	}
+	return fmt.Sprintf("%s, or set minInSyncReplicas: %d to accept fewer copies", raise, fewest-1)
 }
 
 // Names lists the first few partitions for a message. It points out a restore, because no replica can copy a partition

@@ -68,7 +68,11 @@ func needs(r gate.Replica, broker ident.NodeID) string {
 func unmovable(pool moves.Pool, u usage, r gate.Replica, from ident.NodeID) string {
 	others := slices.DeleteFunc(pool.Snapshot.BrokerIDs(), func(id int32) bool { return slices.Contains(r.Replicas, ident.NodeID(id)) })
 	if len(others) == 0 {
-		return needs(r, from) + ", and there is no other broker to move it to: raise replicas by 1 until the volumes are replaced"
+		remedy := "raise replicas by 1 until the volumes are replaced"
+		if len(r.Replicas) > 1 {
+			remedy += fmt.Sprintf(", or set minInSyncReplicas: %d", len(r.Replicas)-1)
+		}
+		return needs(r, from) + ", and there is no other broker to move it to: " + remedy
 	}
 	var most int64
 	remedy, snap := "add a broker or lower", pool.Snapshot

@@ -50,9 +50,7 @@ func RaiseFactor(ctx context.Context, notes *findings.Log, pool moves.Pool) (nam
 		return names
 	}
 	planned, activity := planGrowth(pool, factor)
-	if err := raiseMinISR(ctx, notes, snap, planned); err != nil {
-		activity = "failed to " + findings.ErrorText(err)
-	} else if err := moves.Start(ctx, pool.Snapshot.Admin, planned); err != nil {
+	if err := moves.Start(ctx, pool.Snapshot.Admin, planned); err != nil {
 		activity = "a reassignment failed: " + findings.ErrorText(err)
 	} else {
 		announceFactor(notes, pool.Snapshot.RS, planned, "raising", factor)
@@ -118,12 +116,6 @@ func planShrink(pool moves.Pool, broker ident.NodeID) []rebalance.Move {
 // LowerFactor drops the broker's replicas that no remaining broker could take, and reports whether there were any.
 func LowerFactor(ctx context.Context, notes *findings.Log, pool moves.Pool, broker ident.NodeID) (dropped bool, err error) {
 	planned := planShrink(pool, broker)
-	// With 2 replicas, min ISR 2 would stop commits whenever a broker restarts.
-	for _, topic := range topicsOf(planned, func(replicas int) bool { return replicas < coordinatortopic.ReplicationFactor }) {
-		if err := resetMinISR(ctx, notes, pool.Snapshot, topic); err != nil {
-			return false, err
-		}
-	}
 	if err := moves.Start(ctx, pool.Snapshot.Admin, planned); err != nil || len(planned) == 0 {
 		return false, err
 	}
@@ -131,15 +123,15 @@ func LowerFactor(ctx context.Context, notes *findings.Log, pool moves.Pool, brok
 	return true, nil
 }
 
-// topicsOf returns the topics that have a move to a matching number of replicas.
-func topicsOf(planned []rebalance.Move, match func(replicas int) bool) []string {
+// topicsOf returns the topics that have a move.
+func topicsOf(planned []rebalance.Move) []string {
 	return slices.DeleteFunc(slices.Clone(topics), func(topic string) bool {
-		return !slices.ContainsFunc(planned, func(m rebalance.Move) bool { return m.Topic == topic && match(len(m.Replicas)) })
+		return !slices.ContainsFunc(planned, func(m rebalance.Move) bool { return m.Topic == topic })
 	})
 }
 
 func announceFactor(notes *findings.Log, rs *hwv1alpha1.ReplicaSet, planned []rebalance.Move, action string, factor int) {
-	for _, topic := range topicsOf(planned, func(int) bool { return true }) {
+	for _, topic := range topicsOf(planned) {
 		notes.Emit(report.Event{
 			Reason: hwv1alpha1.EventOffsetsFactorChanging, Key: fmt.Sprintf("%d/%s/%s/%d", rs.Generation, topic, action, factor),
 			Message: fmt.Sprintf("%s the replication factor of %s to %d", action, topic, factor),

@@ -21,9 +21,7 @@ type Settings struct {
 	// DefaultPartitions and DefaultReplicationFactor replace those of Config, which are the values at startup.
 	DefaultPartitions        int32
 	DefaultReplicationFactor int16
-	// MinISRConfigured is set if defaults.minInSyncReplicas is given, even as 1.
-	MinISRConfigured bool
-	Transactions     Transactions
+	Transactions             Transactions
 }
 
 // Transactions is node.Transactions.

@@ -53,8 +53,6 @@ type Options struct {
 	Clock       loop.Clock
 	Log         LogFunc
 	Controller  Controller
-	// MinISRConfigured reports whether the node's configuration sets a default min ISR, which the coordinator's topic then follows.
-	MinISRConfigured func() bool
 }
 
 // runtime keeps a machine for each partition of a topic that this broker leads.

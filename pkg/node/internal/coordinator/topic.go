@@ -15,7 +15,6 @@ import (
 	"github.com/highwater-io/highwater/pkg/metadata"
 	"github.com/highwater-io/highwater/pkg/node/internal/ctrlclient"
 	"github.com/highwater-io/highwater/pkg/node/internal/loop"
-	"github.com/highwater-io/highwater/pkg/topicconfig"
 )
 
 // Controller sends requests to the active controller.
@@ -26,18 +25,17 @@ type Controller interface {
 // stateTopic finds the coordinators in a topic, and creates it when the first client looks for one. A cluster without consumer
 // groups or transactions therefore has no replicas for them.
 type stateTopic struct {
-	name             string
-	logger           *slog.Logger
-	controller       Controller
-	minISRConfigured func() bool
-	workers          *loop.Group
-	creating         atomic.Bool
-	warnings         rate.Sometimes
+	name       string
+	logger     *slog.Logger
+	controller Controller
+	workers    *loop.Group
+	creating   atomic.Bool
+	warnings   rate.Sometimes
 }
 
 func newStateTopic(o Options, name string, workers *loop.Group) *stateTopic {
 	return &stateTopic{
-		name: name, logger: o.Logger, controller: o.Controller, minISRConfigured: o.MinISRConfigured, workers: workers,
+		name: name, logger: o.Logger, controller: o.Controller, workers: workers,
 		warnings: rate.Sometimes{Interval: 10 * time.Second},
 	}
 }
@@ -83,10 +81,6 @@ func (t *stateTopic) create(image *metadata.Image) error {
 	}
 	for name, value := range coordinatortopic.Of(t.name).Configs {
 		topic.Configs = append(topic.Configs, topicConfig(name, value))
-	}
-	clusterDefault := topicconfig.Defaults{}.MinISR(topicconfig.In(image, t.name))
-	if replicationFactor == coordinatortopic.ReplicationFactor && clusterDefault == 1 && !t.minISRConfigured() {
-		topic.Configs = append(topic.Configs, topicConfig(topicconfig.MinInsyncReplicas, coordinatortopic.MinISR))
 	}
 	request := kmsg.NewPtrCreateTopicsRequest()
 	request.Topics = append(request.Topics, topic)

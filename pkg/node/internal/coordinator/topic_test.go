@@ -27,38 +27,20 @@ func (c createdConfigs) Request(_ context.Context, _ string, request kmsg.Reques
 	return &kmsg.CreateTopicsResponse{Topics: make([]kmsg.CreateTopicsResponseTopic, 1)}, nil
 }
 
-func TestNewOffsetsTopicWithThreeReplicasGetsMinISR2UnlessOneIsConfigured(t *testing.T) {
-	for name, c := range map[string]struct {
-		brokers        ident.NodeID
-		configured     bool
-		clusterDefault string
-		want           string
-	}{
-		"3 brokers":              {3, false, "1", "2"},
-		"5 brokers":              {5, false, "1", "2"},
-		"2 brokers":              {2, false, "1", ""},
-		"1 broker":               {1, false, "1", ""},
-		"configured as 1":        {3, true, "1", ""},
-		"higher cluster default": {3, false, "3", ""},
-	} {
-		records := []metadata.Record{&metadata.ConfigRecord{ResourceType: metadata.ResourceBroker, Name: topicconfig.MinInsyncReplicas, Value: &c.clusterDefault}}
-		for id := range c.brokers {
-			records = append(records, &metadata.RegisterBrokerRecord{BrokerID: id})
+func TestNewOffsetsTopicFollowsTheClustersMinISR(t *testing.T) {
+	delta := metadata.NewDelta(metadata.Empty())
+	for id := range ident.NodeID(3) {
+		if err := delta.Replay(&metadata.RegisterBrokerRecord{BrokerID: id}); err != nil {
+			t.Fatal(err)
 		}
-		delta := metadata.NewDelta(metadata.Empty())
-		for _, r := range records {
-			if err := delta.Replay(r); err != nil {
-				t.Fatal(err)
-			}
-		}
-		var workers loop.Group
-		configs := createdConfigs{}
-		o := Options{Logger: slog.New(slog.DiscardHandler), Controller: configs, MinISRConfigured: func() bool { return c.configured }}
-		newStateTopic(o, coordinatortopic.Offsets, &workers).request(delta.Image(0, 0))
-		workers.Stop()
-		if got := configs[topicconfig.MinInsyncReplicas]; got != c.want || len(configs) == 0 {
-			t.Errorf("%s: configs %v, want min ISR %q", name, configs, c.want)
-		}
+	}
+	var workers loop.Group
+	configs := createdConfigs{}
+	o := Options{Logger: slog.New(slog.DiscardHandler), Controller: configs}
+	newStateTopic(o, coordinatortopic.Offsets, &workers).request(delta.Image(0, 0))
+	workers.Stop()
+	if _, own := configs[topicconfig.MinInsyncReplicas]; own || len(configs) == 0 {
+		t.Errorf("the topic has the configs %v, want some without a min ISR", configs)
 	}
 }
 
