@@ -12,7 +12,6 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
-	"github.com/highwater-io/highwater/controllers/specs"
 	"github.com/highwater-io/highwater/controllers/trust"
 	"github.com/highwater-io/highwater/internal/pki"
 )
@@ -57,7 +56,7 @@ var _ = Describe("The certificates of a ReplicaSet", func() {
 	})
 
 	It("must be valid before a running cluster restarts a pod for them", func(ctx SpecContext) {
-		f.start(ctx, small(nil))
+		f.startEarlierRelease(ctx)
 		f.eventuallySet(ctx, hwv1alpha1.ReplicaSetSecured, metav1.ConditionFalse, hwv1alpha1.ReasonTLSDisabled)
 		replaced := f.replacedSince(ctx)
 		f.edit(ctx, func(s *spec) {
@@ -75,13 +74,7 @@ var _ = Describe("The certificates of a ReplicaSet", func() {
 		change(ctx, f.getSet(ctx), func(rs *hwv1alpha1.ReplicaSet) {
 			metav1.SetMetaDataAnnotation(&rs.ObjectMeta, "example.com/reread", "1")
 		})
-		Eventually(func() []hwv1alpha1.TLSStage {
-			var stages []hwv1alpha1.TLSStage
-			for _, pod := range f.pods(ctx) {
-				stages = append(stages, specs.StageOf(&pod))
-			}
-			return stages
-		}).Should(ConsistOf(hwv1alpha1.TLSOff, hwv1alpha1.TLSAccept))
+		Eventually(ctx, f.stages).Should(ConsistOf(hwv1alpha1.TLSOff, hwv1alpha1.TLSAccept))
 	})
 
 	It("lose their CAs together with the volumes", func(ctx SpecContext) {
@@ -109,7 +102,6 @@ var _ = Describe("The certificates of a ReplicaSet", func() {
 			}
 		}
 		own := hwv1alpha1.SecretReference{Name: "own"}
-		Expect(create(func(s *spec) { s.Authorization = &hwv1alpha1.AuthorizationSpec{} })).To(MatchError(ContainSubstring("authorization requires tls")))
 		Expect(create(func(s *spec) {
 			s.TLS = &hwv1alpha1.TLSSpec{ClientsCA: &hwv1alpha1.CertificateAuthority{Secret: &own, Lifetime: ptr[hwv1alpha1.Duration]("9d")}}
 		})).To(MatchError(ContainSubstring("set secret or lifetime")))

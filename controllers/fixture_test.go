@@ -57,9 +57,10 @@ func (f *fixture) set(change func(*hwv1alpha1.ReplicaSet)) *hwv1alpha1.ReplicaSe
 	rs := &hwv1alpha1.ReplicaSet{
 		ObjectMeta: metav1.ObjectMeta{Name: "logs", Namespace: f.namespace},
 		Spec: hwv1alpha1.ReplicaSetSpec{
-			Replicas: 3,
-			Quorum:   hwv1alpha1.QuorumSpec{Voters: 3},
-			Storage:  hwv1alpha1.StorageSpec{Size: resource.MustParse("1Gi")},
+			ClientAccess: hwv1alpha1.ClientAccessOpen,
+			Replicas:     3,
+			Quorum:       hwv1alpha1.QuorumSpec{Voters: 3},
+			Storage:      hwv1alpha1.StorageSpec{Size: resource.MustParse("1Gi")},
 		},
 	}
 	if change != nil {

@@ -11,7 +11,7 @@ import (
 
 func TestListenersAreValidated(t *testing.T) {
 	listener := func(fields string) string {
-		return "tls: {}, networkPolicy: {}, listeners: [{name: a, port: 9096, " + fields + "}]"
+		return "clientAccess: Open, networkPolicy: {}, listeners: [{name: a, port: 9096, " + fields + "}]"
 	}
 	typed := func(kind, fields string) string { return listener("tls: true, type: " + kind + ", " + fields) }
 	oidc := func(fields string) string {
@@ -19,14 +19,20 @@ func TestListenersAreValidated(t *testing.T) {
 	}
 	// The expected error by spec fields; empty if they are valid.
 	cases := [][2]string{
-		{"listeners: [{name: a, port: 9092, tls: false}, {name: b, port: 9096, tls: false, authentication: [ScramSHA512]}]", ""},
+		{"clientAccess: Open, listeners: [{name: a, port: 9092, tls: false}, {name: b, port: 9096, tls: false, authentication: [ScramSHA512]}]", ""},
 		{"listeners: []", "listeners"},
-		{"listeners: [{name: a, port: 9096, tls: false}, {name: b, port: 9096, tls: false}]", "the same port"},
-		{"listeners: [{name: a, port: 9093, tls: false}, {name: b, port: 9095, tls: false}, {name: c, port: 9294, tls: false}]", ""},
-		{"listeners: [{name: a, port: 9094, tls: false}, {name: b, port: 9294, tls: false}]", "use 9293 to 9295 on the pods"},
-		{"listeners: [{name: a, port: 9092, tls: false, bootstrapAlias: a.b}]", "bootstrapAlias"},
-		{"listeners: [{name: a, port: 9096, tls: true}]", "requires spec.tls"},
-		{"listeners: [{name: a, port: 9096, tls: false, networkPolicyPeers: [{podSelector: {}}]}]", "require spec.networkPolicy"},
+		{"clientAccess: Open, listeners: [{name: a, port: 9096, tls: false}, {name: b, port: 9096, tls: false}]", "the same port"},
+		{"clientAccess: Open, listeners: [{name: a, port: 9093, tls: false}, {name: b, port: 9095, tls: false}, {name: c, port: 9294, tls: false}]", ""},
+		{"clientAccess: Open, listeners: [{name: a, port: 9094, tls: false}, {name: b, port: 9294, tls: false}]", "use 9293 to 9295 on the pods"},
+		{"clientAccess: Open, listeners: [{name: a, port: 9092, tls: false, bootstrapAlias: a.b}]", "bootstrapAlias"},
+		{"listeners: [{name: a, port: 9096, tls: true}], authorization: {mode: Enforce}", ""},
+		{"listeners: [{name: a, port: 9096, tls: false, authentication: [ScramSHA512]}]", "set clientAccess to Open"},
+		{"clientAccess: Authenticated, listeners: [{name: a, port: 9096, tls: true, authentication: [None]}]", "set clientAccess to Open"},
+		{"authorization: {mode: Audit}", "set clientAccess to Open"},
+		{"authorization: {mode: Disabled}", "set clientAccess to Open"},
+		{"clientAccess: Open, authorization: {mode: Disabled}, listeners: [{name: a, port: 9096, tls: false, authentication: [None]}]", ""},
+		{listener("tls: true, authentication: [None, ScramSHA512]"), "cannot be combined"},
+		{"clientAccess: Open, listeners: [{name: a, port: 9096, tls: false, networkPolicyPeers: [{podSelector: {}}]}]", "require spec.networkPolicy"},
 		{"pods: {env: [{name: HIGHWATER_CLIENT_LISTENER, value: a}]}", "reserved"},
 
 		{listener("tls: true, authentication: [ScramSHA512, ScramSHA256, Plain, ServiceAccount], certificate: {name: a}"), ""},
@@ -41,7 +47,10 @@ func TestListenersAreValidated(t *testing.T) {
 		{listener("tls: true, issuer: {secret: {name: a}}, certificate: {name: a}"), "keep one of the two"},
 		{listener("tls: false, issuer: {secret: {name: a}}"), "issuer requires encryption"},
 		{oidc("issuer: 'https://sso.example', audiences: [kafka], ca: {name: a, key: b.crt}, principal: {claim: azp, prefix: sso/}"), ""},
-		{oidc("issuer: 'http://sso.example', keysURL: 'https://sso.example/keys', allowAnyAudience: true"), ""},
+		{oidc("issuer: 'http://sso.example', keysURL: 'https://sso.example/keys', allowAnyAudience: true, principal: {claim: sub, prefix: ''}"), ""},
+		{oidc("issuer: 'https://sso.example', audiences: [kafka]"), "need a prefix"},
+		{oidc("issuer: 'https://sso.example', audiences: [kafka], principal: {claim: sub}"), "need a prefix"},
+		{oidc("issuer: 'https://sso.example', audiences: [kafka], principal: {claim: sub, prefix: a}, fallbackPrincipal: {claim: azp}"), "need a prefix"},
 		{oidc("issuer: 'http://sso.example', allowAnyAudience: true"), "set keysURL"},
 		{oidc("issuer: a, keysURL: 'http://sso.example/keys', allowAnyAudience: true"), "oidc.keysURL"},
 		{oidc("issuer: 'https://sso.example'"), "set audiences"},

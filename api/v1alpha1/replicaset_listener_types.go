@@ -21,7 +21,7 @@ const (
 )
 
 // AuthenticationMethod is a way in which a client proves its identity.
-// +kubebuilder:validation:Enum=ScramSHA512;ScramSHA256;Plain;ServiceAccount;OIDC;Certificate
+// +kubebuilder:validation:Enum=ScramSHA512;ScramSHA256;Plain;ServiceAccount;OIDC;Certificate;None
 type AuthenticationMethod string
 
 const (
@@ -37,13 +37,15 @@ const (
 	AuthenticationOIDC AuthenticationMethod = "OIDC"
 	// AuthenticationCertificate is a TLS client certificate.
 	AuthenticationCertificate AuthenticationMethod = "Certificate"
+	// AuthenticationNone admits every client as User:ANONYMOUS. It requires ClientAccessOpen.
+	AuthenticationNone AuthenticationMethod = "None"
 )
 
 // Listener is a port on which the brokers serve Kafka clients. A change of port, tls or authentication, or between
 // Internal and another type, starts a rolling update. Other changes apply without a restart.
 //
-// +kubebuilder:validation:XValidation:rule="self.tls || !has(self.authentication) || self.authentication.all(m, m.startsWith('Scram'))",message="authentication methods Plain, ServiceAccount, OIDC and Certificate require encryption: set tls to true"
-// +kubebuilder:validation:XValidation:rule="!has(self.authentication) || size(self.authentication) == 1 || !('Certificate' in self.authentication)",message="authentication method Certificate cannot be combined with others: add a second listener for them"
+// +kubebuilder:validation:XValidation:rule="self.tls || !has(self.authentication) || self.authentication.all(m, m.startsWith('Scram') || m == 'None')",message="authentication methods Plain, ServiceAccount, OIDC and Certificate require encryption: set tls to true"
+// +kubebuilder:validation:XValidation:rule="!has(self.authentication) || size(self.authentication) == 1 || !('Certificate' in self.authentication || 'None' in self.authentication)",message="the authentication methods Certificate and None cannot be combined with others: add a second listener for them"
 // +kubebuilder:validation:XValidation:rule="self.tls || !has(self.certificate)",message="certificate is only used with encryption: set tls to true or remove certificate"
 // +kubebuilder:validation:XValidation:rule="!has(self.issuer) || self.tls && !has(self.certificate)",message="issuer requires encryption and replaces certificate: set tls to true, and keep one of the two"
 // +kubebuilder:validation:XValidation:rule="has(self.oidc) == (has(self.authentication) && 'OIDC' in self.authentication)",message="the authentication method OIDC and the field oidc require each other: set both or neither"
@@ -74,12 +76,13 @@ type Listener struct {
 	// +optional
 	Type ListenerType `json:"type,omitempty"`
 
-	// tls encrypts the listener's connections. It requires spec.tls.
+	// tls encrypts the listener's connections. false requires clientAccess Open.
 	// +required
 	TLS bool `json:"tls"`
 
-	// authentication lists the methods that clients may use. Without any, every client is User:ANONYMOUS. Certificate
-	// cannot be combined with other methods. All but ScramSHA512 and ScramSHA256 require tls.
+	// authentication lists the methods that clients may use. Defaults to ScramSHA512. With clientAccess Open it
+	// defaults to None, which makes every client User:ANONYMOUS. Certificate and None cannot be combined with other
+	// methods. Plain, ServiceAccount, OIDC and Certificate require tls.
 	// +optional
 	// +listType=set
 	// +kubebuilder:validation:MaxItems=5

@@ -6,6 +6,7 @@ package v1alpha1
 // +kubebuilder:validation:XValidation:rule="has(self.keysURL) || self.issuer.startsWith('https://')",message="the keys cannot be discovered from an issuer that is not an https:// URL: set keysURL"
 // +kubebuilder:validation:XValidation:rule="has(self.audiences) != (has(self.allowAnyAudience) && self.allowAnyAudience)",message="set audiences to the aud claim of tokens for this cluster, or allowAnyAudience to accept those for any application, but not both"
 // +kubebuilder:validation:XValidation:rule="!has(self.audienceClaim) || has(self.audiences)",message="audienceClaim restricts nothing without audiences: set them in place of allowAnyAudience"
+// +kubebuilder:validation:XValidation:rule="self.?principal.?prefix.hasValue() && (!has(self.fallbackPrincipal) || has(self.fallbackPrincipal.prefix))",message="principal and any fallbackPrincipal need a prefix, or a token could name another User or a super user: write principal: {claim: sub, prefix: oidc/}, or an empty prefix if the names are meant to be shared"
 type OIDCProvider struct {
 	// issuer must equal the iss claim of a token, such as https://sso.example.com/realms/main.
 	// +required
@@ -45,7 +46,7 @@ type OIDCProvider struct {
 	// +optional
 	AllowAnyAudience bool `json:"allowAnyAudience,omitempty"`
 
-	// principal selects the claim with the name of the principal. Defaults to sub, without a prefix.
+	// principal selects the claim with the name of the principal, and its prefix. It must be set.
 	// +optional
 	Principal *OIDCPrincipal `json:"principal,omitempty"`
 
@@ -62,14 +63,15 @@ type OIDCPrincipal struct {
 	// +kubebuilder:validation:MaxLength=256
 	Claim string `json:"claim"`
 
-	// prefix keeps the provider's names apart from those of other authentication methods, such as oidc/.
+	// prefix keeps the provider's names apart from those of other authentication methods, such as oidc/. It must be
+	// set. With an empty one, a token can name any User or super user.
 	// +optional
 	// +kubebuilder:validation:MaxLength=64
 	// +kubebuilder:validation:Pattern=`^[!-~]*$`
-	Prefix string `json:"prefix,omitempty"`
+	Prefix string `json:"prefix"`
 }
 
-// DefaultOIDCClaim names the principal if a provider has no principal field.
+// DefaultOIDCClaim names the principal if a provider that release 0.4.0 or earlier stored has no principal field.
 const DefaultOIDCClaim = "sub"
 
 // OIDCProviderCA selects PEM certificates in a Secret.

@@ -399,6 +399,10 @@ type ReplicaSetStatus struct {
 	// +kubebuilder:validation:MaxLength=22
 	ClusterID string `json:"clusterId,omitempty"`
 
+	// clientAccess is the value of spec.clientAccess that the operator applies.
+	// +optional
+	ClientAccess ClientAccess `json:"clientAccess,omitempty"`
+
 	// replicas is the number of broker pods.
 	// +optional
 	Replicas int32 `json:"replicas"`

@@ -124,7 +124,7 @@ type CertificateStatus struct {
 }
 
 // AuthorizationMode selects what happens to a request that no ACL allows.
-// +kubebuilder:validation:Enum=Enforce;Audit
+// +kubebuilder:validation:Enum=Enforce;Audit;Disabled
 type AuthorizationMode string
 
 const (
@@ -132,12 +132,14 @@ const (
 	AuthorizationEnforce AuthorizationMode = "Enforce"
 	// AuthorizationAudit logs and counts the request, and serves it.
 	AuthorizationAudit AuthorizationMode = "Audit"
+	// AuthorizationDisabled serves the request without consulting the ACLs.
+	AuthorizationDisabled AuthorizationMode = "Disabled"
 )
 
 // AuthorizationSpec configures ACLs.
 type AuthorizationSpec struct {
-	// mode is Enforce to reject the requests that no ACL allows, or Audit to log, count and serve them. Defaults to
-	// Enforce.
+	// mode is Enforce to reject the requests that no ACL allows, Audit to log, count and serve them, or Disabled to
+	// ignore the ACLs. Audit and Disabled require clientAccess Open. Defaults to Enforce.
 	// +optional
 	Mode AuthorizationMode `json:"mode,omitempty"`
 

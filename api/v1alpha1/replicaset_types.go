@@ -9,10 +9,10 @@ import (
 //
 // +kubebuilder:validation:XValidation:rule="self.quorum.mode != 'Combined' || self.quorum.voters <= self.replicas",message="replicas must be at least quorum.voters when quorum.mode is Combined"
 // +kubebuilder:validation:XValidation:rule="self.?defaults.?replicationFactor.orValue(self.replicas) <= self.replicas",message="defaults.replicationFactor must not exceed replicas"
-// +kubebuilder:validation:XValidation:rule="!has(self.authorization) || has(self.tls)",message="authorization requires tls, because any pod could otherwise pose as a node: add tls: {}"
-// +kubebuilder:validation:XValidation:rule="has(self.tls) || !has(self.listeners) || self.listeners.all(l, !l.tls)",message="a listener with tls requires spec.tls: add tls: {} to the spec"
+// +kubebuilder:validation:XValidation:rule="self.?clientAccess.orValue('Authenticated') == 'Open' || !has(self.listeners) || self.listeners.all(l, l.tls && !(has(l.authentication) && 'None' in l.authentication))",message="a listener without tls or with the authentication None exposes records: secure it, or set clientAccess to Open"
+// +kubebuilder:validation:XValidation:rule="self.?clientAccess.orValue('Authenticated') == 'Open' || self.?authorization.?mode.orValue('Enforce') == 'Enforce'",message="the authorization modes Audit and Disabled let every client do everything: remove mode, or set clientAccess to Open"
 // +kubebuilder:validation:XValidation:rule="has(self.networkPolicy) || !has(self.listeners) || self.listeners.all(l, !has(l.networkPolicyPeers))",message="networkPolicyPeers of a listener require spec.networkPolicy: add networkPolicy: {} to the spec"
-// +kubebuilder:validation:XValidation:rule="!has(self.tenants) || (has(self.authorization) && self.authorization.?mode.orValue('Enforce') == 'Enforce') || self.tenants.all(t, !has(t.users))",message="tenants with users require authorization in the mode Enforce, because only ACLs confine a User to its prefix: add authorization: {}, or remove users from the tenants"
+// +kubebuilder:validation:XValidation:rule="!has(self.tenants) || (has(self.authorization) ? self.authorization.?mode.orValue('Enforce') == 'Enforce' : self.?clientAccess.orValue('Authenticated') != 'Open') || self.tenants.all(t, !has(t.users))",message="tenants with users require authorization in the mode Enforce, because only ACLs confine a User to its prefix: add authorization: {}, or remove users from the tenants"
 type ReplicaSetSpec struct {
 	// replicas is the number of brokers. After a decrease, the operator reassigns the replicas of the brokers with the
 	// highest IDs and removes those brokers one at a time.
@@ -80,8 +80,15 @@ type ReplicaSetSpec struct {
 	// +optional
 	Rack *RackSpec `json:"rack,omitempty"`
 
-	// listeners lists the ports on which the brokers serve clients. Defaults to one plaintext listener without
-	// authentication, named internal, on port 9092. Adding or removing one starts a rolling update.
+	// clientAccess is Authenticated to require TLS and a login on every listener and to enforce ACLs, or Open to apply
+	// those only where listeners and authorization request them. A new cluster defaults to Authenticated, and gets the
+	// User NAME-admin. A change can start a rolling update.
+	// +optional
+	ClientAccess ClientAccess `json:"clientAccess,omitempty"`
+
+	// listeners lists the ports on which the brokers serve clients. Defaults to one named tls, on port 9096, with TLS and
+	// ScramSHA512; with clientAccess Open, to one named internal, on port 9092, with neither. Adding or removing one
+	// starts a rolling update.
 	// +optional
 	// +listType=map
 	// +listMapKey=name
@@ -91,12 +98,12 @@ type ReplicaSetSpec struct {
 	// +kubebuilder:validation:XValidation:rule="self.all(a, a.port < 9093 || a.port > 9095 || self.all(b, b.port != a.port + 200))",message="listeners on ports 9093 to 9095 use 9293 to 9295 on the pods: give the listener with that port another one"
 	Listeners *[]Listener `json:"listeners,omitempty"`
 
-	// tls enables mutual TLS among the nodes and with the operator. Adding it to or removing it from a running cluster
-	// takes 3 rolling updates.
+	// tls configures the certificates for the mutual TLS that the nodes and the operator always use. By default the
+	// operator generates the CAs.
 	// +optional
 	TLS *TLSSpec `json:"tls,omitempty"`
 
-	// authorization enables ACLs: a client may do only what an ACL allows. It requires tls. A change starts a rolling
+	// authorization configures ACLs. With clientAccess Open, they apply only if it is set. A change starts a rolling
 	// update, except for one of hostRanges.
 	// +optional
 	Authorization *AuthorizationSpec `json:"authorization,omitempty"`

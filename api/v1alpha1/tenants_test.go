@@ -14,9 +14,10 @@ func init() {
 		"requestPercentage: 50, controllerMutationRate: 5}")
 	add(hwv1alpha1.KindReplicaSet,
 		row{rule: "topics need no authorization", spec: tenant("prefix: Shop_, topics: {maxPartitions: 0, maxReplicationFactor: 3, maxRetentionSize: 1Ti}")},
-		row{rule: "users with authorization", spec: users + ", tls: {}, authorization: {}"},
-		row{rule: "users without authorization", spec: users, wantError: "mode Enforce"},
-		row{rule: "users with an audit", spec: users + ", tls: {}, authorization: {mode: Audit}", wantError: "mode Enforce"},
+		row{rule: "users with authorization", spec: users + ", clientAccess: Open, authorization: {}"},
+		row{rule: "users by default", spec: users},
+		row{rule: "users without authorization", spec: users + ", clientAccess: Open", wantError: "mode Enforce"},
+		row{rule: "users with an audit", spec: users + ", clientAccess: Open, authorization: {mode: Audit}", wantError: "mode Enforce"},
 		row{rule: "a prefix is not empty", spec: tenant("prefix: ''"), wantError: "prefix"},
 		row{rule: "a prefix ends with a separator", spec: tenant("prefix: shop"), wantError: "end with one of"},
 		row{rule: "a prefix is not internal", spec: tenant("prefix: __"), wantError: "prefix"},

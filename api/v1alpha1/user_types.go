@@ -50,8 +50,8 @@ type UserSpec struct {
 	// +required
 	Authentication UserAuthentication `json:"authentication"`
 
-	// acls is the complete list of the principal's ACLs; the operator removes any others. They apply if the ReplicaSet
-	// has spec.authorization.
+	// acls is the complete list of the principal's ACLs; the operator removes any others. A principal without any may
+	// do nothing.
 	// +optional
 	// +listType=atomic
 	// +kubebuilder:validation:MaxItems=256

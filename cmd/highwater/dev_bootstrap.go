@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -27,49 +28,83 @@ const (
 	productName   = "highwater"
 )
 
+type bootstrapOptions struct{ namespace, listener, user, configDir string }
+
 func bootstrapCommand(dir *string) *cobra.Command {
-	var namespace, listener string
+	var o bootstrapOptions
 	cmd := &cobra.Command{
 		Use:   "bootstrap REPLICASET",
-		Short: "Print the bootstrap servers for local Kafka clients",
-		Args:  cobra.ExactArgs(1),
-		RunE: func(cmd *cobra.Command, args []string) error {
-			remote := localkube.Connect(*dir)
-			config, namespace, err := loadContext(remote.Kubeconfig(), namespace)
-			if err != nil {
-				return fmt.Errorf("no local cluster in %s: %w", *dir, err)
-			}
-			scheme := runtime.NewScheme()
-			if err := errors.Join(corev1.AddToScheme(scheme), hwv1alpha1.AddToScheme(scheme)); err != nil {
-				return err
-			}
-			k, err := client.New(config, client.Options{Scheme: scheme})
-			if err != nil {
-				return err
-			}
-			rs := &hwv1alpha1.ReplicaSet{}
-			if err := k.Get(cmd.Context(), client.ObjectKey{Namespace: namespace, Name: args[0]}, rs); err != nil {
-				return err
-			}
-			l, err := listenerNamed(rs, listener)
-			if err != nil {
-				return err
-			}
-			addresses, err := bootstrapOf(cmd.Context(), k, remote, rs, l.Port)
-			if err != nil {
-				return err
-			}
-			fmt.Fprintln(cmd.OutOrStdout(), strings.Join(addresses, ","))
-			if l.TLS {
-				fmt.Fprintf(cmd.ErrOrStderr(), "Listener %s%s. The certificates lack these addresses: verify only the CA, with ssl.endpoint.identification.algorithm empty (Java) or none (librdkafka).\n",
-					l.Name, describeSecurity(specs.Served(l)))
-			}
-			return nil
-		},
+		Short: "Print the bootstrap servers for local Kafka clients, or write their configuration",
+		Example: `  highwater dev bootstrap logs --config client
+  kcat -F client/kcat.conf -C -t payments -e`,
+		Args: cobra.ExactArgs(1),
+		RunE: func(cmd *cobra.Command, args []string) error { return o.run(cmd, *dir, args[0]) },
 	}
-	cmd.Flags().StringVarP(&namespace, "namespace", "n", "", "namespace of the ReplicaSet (default: the context's)")
-	cmd.Flags().StringVar(&listener, "listener", "", "name of the listener (default: the first)")
+	cmd.Flags().StringVarP(&o.namespace, "namespace", "n", "", "namespace of the ReplicaSet (default: the context's)")
+	cmd.Flags().StringVar(&o.listener, "listener", "", "name of the listener (default: the first, or the User's)")
+	cmd.Flags().StringVar(&o.configDir, "config", "", "directory to which to write kcat.conf, client.properties and the other files of the User's Secret")
+	cmd.Flags().StringVar(&o.user, "user", "", "User whose credentials --config writes (default: REPLICASET-admin, unless the listener is anonymous)")
 	return cmd
+}
+
+func (o bootstrapOptions) run(cmd *cobra.Command, dir, name string) error {
+	if o.user != "" && o.configDir == "" {
+		return session.Usagef("--user needs --config DIR")
+	}
+	ctx, remote := cmd.Context(), localkube.Connect(dir)
+	config, namespace, err := loadContext(remote.Kubeconfig(), o.namespace)
+	if err != nil {
+		return fmt.Errorf("no local cluster in %s: %w", dir, err)
+	}
+	scheme := runtime.NewScheme()
+	if err := errors.Join(corev1.AddToScheme(scheme), hwv1alpha1.AddToScheme(scheme)); err != nil {
+		return err
+	}
+	k, err := client.New(config, client.Options{Scheme: scheme})
+	if err != nil {
+		return err
+	}
+	rs := &hwv1alpha1.ReplicaSet{}
+	if err := k.Get(ctx, client.ObjectKey{Namespace: namespace, Name: name}, rs); err != nil {
+		return err
+	}
+	l, userFiles, err := o.selectListener(ctx, k, rs)
+	if err != nil {
+		return err
+	}
+	addresses, err := bootstrapOf(ctx, k, remote, rs, l.Port)
+	if err != nil {
+		return err
+	}
+	bootstrap := strings.Join(addresses, ",")
+	if o.configDir != "" {
+		if err := writeClientFiles(o.configDir, bootstrap, userFiles); err != nil {
+			return fmt.Errorf("--config: %w", err)
+		}
+		fmt.Fprintf(cmd.ErrOrStderr(), "Wrote the client configuration to %s. Write it again after the brokers' pods have been recreated.\n", o.configDir)
+	} else if security := describeSecurity(specs.Served(l)); security != "" {
+		fmt.Fprintf(cmd.ErrOrStderr(), "Listener %s%s. --config DIR writes a complete client configuration.\n", l.Name, security)
+	}
+	fmt.Fprintln(cmd.OutOrStdout(), bootstrap)
+	return nil
+}
+
+// selectListener also returns the files of the User, if --config needs one for the listener.
+func (o bootstrapOptions) selectListener(ctx context.Context, k client.Client, rs *hwv1alpha1.ReplicaSet) (hwv1alpha1.Listener, clientFiles, error) {
+	l, err := listenerNamed(rs, o.listener)
+	if err != nil || o.configDir == "" || o.user == "" && !l.TLS && len(l.Authentication) == 0 {
+		return l, nil, err
+	}
+	user := cmp.Or(o.user, rs.AdminUserName())
+	files, described, err := readUserFiles(ctx, k, rs, user)
+	if err != nil {
+		return l, nil, err
+	}
+	if o.listener != "" && o.listener != described {
+		return l, nil, session.Usagef("the Secret of User %s describes listener %s; omit --listener, or set its spec.secret.listener", user, described)
+	}
+	l, err = listenerNamed(rs, described)
+	return l, files, err
 }
 
 // loadContext returns the current context of a kubeconfig, and its namespace unless one is given.
@@ -91,7 +126,7 @@ func loadContext(path, namespace string) (*rest.Config, string, error) {
 
 func listenerNamed(rs *hwv1alpha1.ReplicaSet, name string) (hwv1alpha1.Listener, error) {
 	var names []string
-	for _, l := range specs.Listeners(rs) {
+	for _, l := range rs.EffectiveListeners() {
 		if name == "" || l.Name == name {
 			return l, nil
 		}

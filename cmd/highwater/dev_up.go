@@ -127,7 +127,7 @@ func up(ctx context.Context, o upOptions, out io.Writer) (err error) {
 		fmt.Fprint(out, said)
 	}
 	fmt.Fprintf(out, "\nThe local cluster is up; Ctrl-C stops it and keeps its state in %s.\n"+
-		"  export KUBECONFIG=%s\n  kubectl apply -f config/samples/ -f config/samples/topics/\n  %s dev bootstrap logs   # once its pods run\n"+
+		"  export KUBECONFIG=%s\n  kubectl apply -f config/samples/ -f config/samples/topics/\n  %s dev bootstrap logs --config client   # once it is Ready\n"+
 		"To try tiered storage with a directory as the bucket, apply config/samples/tiered/ instead.\n"+
 		"Without kubectl, '%[3]s dev env' prints the settings that put one on your PATH.\n\n",
 		cluster.Dir(), cluster.Kubeconfig(), os.Args[0])

@@ -93,11 +93,16 @@ func newManager(ctx context.Context, config *rest.Config, scheme *runtime.Scheme
 	if err != nil {
 		return nil, err
 	}
+	localHosts, err := o.localHosts()
+	if err != nil {
+		return nil, err
+	}
 	ctrl.Log.Info("pod defaults", "image", o.nodeImage, "platformAssignsIDs", platformIDs, "minReady", o.minReady())
 	open := cluster.OpenLive(hosts, ctrl.Log.WithName("cluster"))
 	controllers := setup.Options{
 		NodeImage: o.nodeImage, PlatformAssignsIDs: platformIDs, MinReady: o.minReady(), Operator: own,
 		ProbeRoutes: o.probeRoutes && o.hostsFile == "",
+		LocalHosts:  localHosts,
 		Namespaces:  &namespaces,
 		Metrics:     metrics.Registry,
 	}

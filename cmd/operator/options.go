@@ -5,6 +5,7 @@ import (
 	"flag"
 	"fmt"
 	"log/slog"
+	"net/netip"
 	"os"
 	"slices"
 	"strings"
@@ -29,6 +30,7 @@ type options struct {
 	healthAddress           string
 	watchNamespaces         string
 	hostsFile               string
+	localNetwork            string
 	nodeImage               string
 	podIDs                  string
 	ownLabels               string
@@ -47,6 +49,8 @@ func (o *options) bind(flags *flag.FlagSet) {
 	flags.StringVar(&o.watchNamespaces, "watch-namespaces", "", "comma-separated namespaces to watch; defaults to all")
 	flags.StringVar(&o.hostsFile, "hosts-file", os.Getenv("HIGHWATER_HOSTS_FILE"),
 		"file that maps node host names to addresses, reloaded on change; by default only DNS is used (env HIGHWATER_HOSTS_FILE)")
+	flags.StringVar(&o.localNetwork, "local-network", os.Getenv("HIGHWATER_LOCAL_NETWORK"),
+		"loopback range of a local cluster's pods, whose addresses the brokers' certificates include (env HIGHWATER_LOCAL_NETWORK)")
 	flags.StringVar(&o.nodeImage, "node-image", os.Getenv("HIGHWATER_NODE_IMAGE"),
 		"node image for ReplicaSets without spec.image; required (env HIGHWATER_NODE_IMAGE)")
 	flags.StringVar(&o.podIDs, "pod-ids", podIDsAuto,
@@ -85,6 +89,22 @@ func (o *options) check() error {
 		return fmt.Errorf("--pod-ids=%s: want auto, fixed or platform", o.podIDs)
 	}
 	return nil
+}
+
+// localHosts lists --local-network. A pod gets another of these addresses each time that it is created, so a certificate
+// that has them all is valid from its start.
+func (o *options) localHosts() (hosts []string, _ error) {
+	if o.localNetwork == "" {
+		return nil, nil
+	}
+	network, err := netip.ParsePrefix(o.localNetwork)
+	if err != nil || !network.Addr().Is4() || !network.Addr().IsLoopback() || network.Bits() < 24 {
+		return nil, fmt.Errorf("--local-network=%s: want a loopback range of at most 256 addresses, such as 127.1.2.0/24", o.localNetwork)
+	}
+	for address := network.Masked().Addr(); network.Contains(address); address = address.Next() {
+		hosts = append(hosts, address.String())
+	}
+	return hosts, nil
 }
 
 // minReady is 0 with a hosts file, which replaces DNS and its caches.

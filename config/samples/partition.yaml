@@ -7,4 +7,3 @@ spec:
   replicaSetRef:
     name: logs
   replicationFactor: 3
-  minInSyncReplicas: 2

@@ -57,8 +57,7 @@ func (p *planner) authority(in authorityInput) *pki.Authority {
 	spec := cmp.Or(in.spec, &hwv1alpha1.CertificateAuthority{})
 	policy := pki.AuthorityPolicy{
 		Name: p.ReplicaSet.Name + " " + in.name, Lifetime: specs.CALifetime(spec), Schedule: scheduleOf(spec), KeepPrevious: in.keepPrevious,
-		// While TLS is being turned off, the spec no longer tells where the CA came from.
-		External: spec.Secret != nil || p.ReplicaSet.Spec.TLS == nil && state.Stored != nil && pki.CheckValidity(p.Now, state.Stored.Certificate()) == nil,
+		External: spec.Secret != nil,
 	}
 	if spec.Secret != nil {
 		p.validate(in.field+".secret", spec.Secret, func(data map[string][]byte) (err error) {

@@ -87,7 +87,7 @@ func Holders(rs *hwv1alpha1.ReplicaSet, nodes []Node) []Holder {
 func (h *Holder) addListeners(rs *hwv1alpha1.ReplicaSet, node Node) {
 	h.listenerHosts, h.issuedHosts = map[int32][]string{}, map[int32][]string{}
 	h.request.Hosts = append(h.request.Hosts, node.ClientHosts...)
-	for _, l := range specs.Listeners(rs) {
+	for _, l := range rs.EffectiveListeners() {
 		if !l.TLS {
 			continue
 		}

@@ -39,7 +39,7 @@ func (in Input) SuppliedNames() (names []string) {
 			add(ca.Secret)
 		}
 	}
-	for _, l := range specs.Listeners(in.ReplicaSet) {
+	for _, l := range in.ReplicaSet.EffectiveListeners() {
 		add(l.Certificate, l.ClientCA)
 		if l.Issuer != nil {
 			add(&l.Issuer.Secret, l.Issuer.KeySecret)
@@ -59,7 +59,7 @@ func (in Input) SuppliedNames() (names []string) {
 func (in Input) Fingerprint(suppliedAt time.Time) (sum [sha256.Size]byte) {
 	hash := sha256.New()
 	fmt.Fprintln(hash, in.ReplicaSet.Generation, suppliedAt.UnixNano())
-	for _, l := range specs.Listeners(in.ReplicaSet) { // They also change when a maintenance window opens.
+	for _, l := range in.ReplicaSet.EffectiveListeners() { // They also change when a maintenance window opens.
 		fmt.Fprintln(hash, specs.Served(l))
 	}
 	for _, name := range slices.Sorted(maps.Keys(in.Secrets)) {

@@ -56,7 +56,7 @@ type listenerFiles struct {
 }
 
 func (p *planner) listenerFiles(clientsCAs pki.Bundle) listenerFiles {
-	files := listenerFiles{listeners: specs.Listeners(p.ReplicaSet), clientsCAs: clientsCAs, data: map[string][]byte{}, own: map[string]map[string][]byte{}}
+	files := listenerFiles{listeners: p.ReplicaSet.EffectiveListeners(), clientsCAs: clientsCAs, data: map[string][]byte{}, own: map[string]map[string][]byte{}}
 	for _, h := range p.Holders {
 		files.own[h.Secret] = map[string][]byte{}
 	}

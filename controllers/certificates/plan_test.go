@@ -30,7 +30,7 @@ func newFixture(t *testing.T) *fixture {
 		Now: time.Date(2030, 1, 1, 0, 0, 0, 0, time.UTC), Secrets: map[string]*corev1.Secret{}, Supplied: map[string]*corev1.Secret{},
 		ReplicaSet: &hwv1alpha1.ReplicaSet{
 			ObjectMeta: metav1.ObjectMeta{Namespace: "shop", Name: "logs", UID: "uid"},
-			Spec:       hwv1alpha1.ReplicaSetSpec{Replicas: 1, Quorum: hwv1alpha1.QuorumSpec{Voters: 1}, TLS: &hwv1alpha1.TLSSpec{}},
+			Spec:       hwv1alpha1.ReplicaSetSpec{ClientAccess: hwv1alpha1.ClientAccessOpen, Replicas: 1, Quorum: hwv1alpha1.QuorumSpec{Voters: 1}, TLS: &hwv1alpha1.TLSSpec{}},
 		},
 	}}
 }
@@ -147,16 +147,6 @@ func TestReadyMadeCertificatesReplaceIssuedOnesOnlyIfValid(t *testing.T) {
 	c.settle(hwv1alpha1.ReasonCertificateExpiring, "the node certificate expires at 2030-04-01T00:00:00Z")
 	c.Now = c.Now.Add(18 * day)
 	c.settle(hwv1alpha1.ReasonCertificateExpired, "the node certificate expired")
-}
-
-func TestCertificatesAreKeptAndRenewedWhileTLSIsTurnedOff(t *testing.T) {
-	c := newFixture(t)
-	ca := c.newCA()
-	c.Supplied["ca"] = &corev1.Secret{Data: ca.Data()}
-	c.ReplicaSet.Spec.TLS.ClusterCA = &hwv1alpha1.CertificateAuthority{Secret: &hwv1alpha1.SecretReference{Name: "ca"}}
-	c.settle(hwv1alpha1.ReasonCertificatesCurrent, "")
-	c.ReplicaSet.Spec.TLS, c.Now = nil, c.Now.Add(89*day)
-	c.Expect(c.settle(hwv1alpha1.ReasonCertificatesCurrent, "").Bundle).To(Equal(ca.Trusted().PEM()))
 }
 
 func TestListenerFilesOutlastTheirSecretsAndTheirListener(t *testing.T) {

@@ -351,6 +351,12 @@ func (c *Cluster) RegisterInRack(id ident.NodeID, directory ident.UUID, rack str
 	c.register(id, directory, &rack)
 }
 
+// Upgrade registers a broker again, with the features that a later release supports.
+func (c *Cluster) Upgrade(id ident.NodeID, features ...metadata.SupportedFeature) {
+	b, _ := c.broker(id)
+	c.Commit(&metadata.RegisterBrokerRecord{BrokerID: id, BrokerEpoch: b.Epoch, IncarnationID: b.Incarnation, Rack: b.Rack, LogDirs: b.LogDirs, Features: features})
+}
+
 // firstBrokerEpoch is the epoch of a registration at offset 0.
 const firstBrokerEpoch = 100
 

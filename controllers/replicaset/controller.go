@@ -15,6 +15,7 @@ import (
 	"k8s.io/client-go/util/workqueue"
 	ctrl "sigs.k8s.io/controller-runtime"
 	"sigs.k8s.io/controller-runtime/pkg/builder"
+	"sigs.k8s.io/controller-runtime/pkg/cache"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 	"sigs.k8s.io/controller-runtime/pkg/controller"
 	"sigs.k8s.io/controller-runtime/pkg/event"
@@ -73,7 +74,9 @@ type Reconciler struct {
 	Operator *specs.OperatorPods
 	// WatchedNamespaces are those that the operator watches. It is empty for all.
 	WatchedNamespaces []string
-	// AssumeCertificates skips all Secrets, and the PVC of a bucket, for a simulation that may not read them. Pods still go
+	// LocalHosts are the addresses at which clients reach the brokers of a local cluster, for their certificates.
+	LocalHosts []string
+	// AssumeCertificates skips all Secrets, the admin User and the PVC of a bucket, for a simulation that may not read them. Pods still go
 	// through the TLS stages.
 	AssumeCertificates bool
 	// AssumeRoutes skips TLSRoutes and Routes, for a simulation in which no Gateway or router would accept them.
@@ -147,6 +150,15 @@ func (r *Reconciler) SetUp(mgr ctrl.Manager, changes <-chan event.TypedGenericEv
 		return fmt.Errorf("set up the ReplicaSet controller: %w", err)
 	}
 	return nil
+}
+
+// WatchUsers recreates a deleted admin User. Call it after SetUp, once the API server serves Users.
+func (r *Reconciler) WatchUsers(informers cache.Cache) error {
+	return r.controller.Watch(source.Kind(informers, &hwv1alpha1.User{}, handler.TypedFuncs[*hwv1alpha1.User, reconcile.Request]{
+		DeleteFunc: func(_ context.Context, e event.TypedDeleteEvent[*hwv1alpha1.User], q queue) {
+			q.Add(reconcile.Request{NamespacedName: e.Object.ReplicaSetKey()})
+		},
+	}))
 }
 
 // batchingDelay returns how long a change can wait for more. Only a few partitions at a time are worth batching.

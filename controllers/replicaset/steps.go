@@ -9,6 +9,7 @@ import (
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
 	"github.com/highwater-io/highwater/controllers/cluster"
 	"github.com/highwater-io/highwater/controllers/replicaset/internal/access"
+	"github.com/highwater-io/highwater/controllers/replicaset/internal/adminuser"
 	"github.com/highwater-io/highwater/controllers/replicaset/internal/brokerconfigs"
 	"github.com/highwater-io/highwater/controllers/replicaset/internal/budget"
 	"github.com/highwater-io/highwater/controllers/replicaset/internal/disruption"
@@ -33,6 +34,7 @@ import (
 	"github.com/highwater-io/highwater/controllers/replicaset/internal/status"
 	"github.com/highwater-io/highwater/controllers/replicaset/internal/tiering"
 	"github.com/highwater-io/highwater/controllers/replicaset/internal/tls"
+	"github.com/highwater-io/highwater/controllers/replicaset/internal/upgrade"
 	"github.com/highwater-io/highwater/controllers/replicaset/internal/volumes"
 	"github.com/highwater-io/highwater/controllers/replicaset/internal/voters"
 	"github.com/highwater-io/highwater/controllers/specs"
@@ -70,6 +72,9 @@ type prepared struct {
 // prepare provides what pods depend on: Services, certificates, PVCs and the configuration. It is the only function
 // that changes the snapshot. It ends early without a cluster ID, and during hibernation.
 func (r *Reconciler) prepare(ctx context.Context, api *kube.API, past *history) (none prepared, err error) {
+	if err := upgrade.RecordDefaults(ctx, api); err != nil {
+		return none, err
+	}
 	// The finalizer must exist before the first PVC that it is to delete.
 	if err := retention.SetFinalizer(ctx, api, retention.DeletesVolumes(api.Owner)); err != nil {
 		return none, err
@@ -90,6 +95,9 @@ func (r *Reconciler) prepare(ctx context.Context, api *kube.API, past *history) 
 	}
 	for _, problem := range tenancy.Problems(snap.RS, r.WatchedNamespaces) {
 		api.Notes.Skip("%s", problem)
+	}
+	if err := upgrade.SecurePeers(ctx, api, snap); err != nil {
+		return none, err
 	}
 	security, err := tls.ChooseStage(ctx, r.Live, snap)
 	if err != nil {
@@ -115,7 +123,10 @@ func (r *Reconciler) prepare(ctx context.Context, api *kube.API, past *history) 
 		}
 	}
 	if !r.AssumeCertificates {
-		if security, err = tls.Reconcile(ctx, api, &r.rings, provided, security, addresses); err != nil {
+		if security, err = tls.Reconcile(ctx, api, &r.rings, provided, security, addresses, r.LocalHosts); err != nil {
+			return none, err
+		}
+		if err := adminuser.Ensure(ctx, api); err != nil {
 			return none, err
 		}
 	}

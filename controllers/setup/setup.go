@@ -47,8 +47,10 @@ type Options struct {
 	ProbeRoutes bool
 	// Operator identifies the operator in NetworkPolicies. It is nil outside the Kubernetes cluster.
 	Operator *specs.OperatorPods
-	// Namespaces are those that were given to CacheOptions. It is a pointer so that Options is comparable; nil means all.
+	// Namespaces are those that were given to CacheOptions. nil means all.
 	Namespaces *[]string
+	// LocalHosts is that of replicaset.Reconciler.
+	LocalHosts []string
 	// Metrics, if set, receives the metrics that need the connections to the clusters.
 	Metrics prometheus.Registerer
 }
@@ -94,7 +96,7 @@ func Controllers(ctx context.Context, mgr ctrl.Manager, open cluster.Opener, o O
 		Client: mgr.GetClient(), Live: mgr.GetAPIReader(), Clusters: clusters, DefaultImage: o.NodeImage, Pace: o.Pace,
 		PlatformAssignsIDs: o.PlatformAssignsIDs, MinReady: o.MinReady, Operator: o.Operator, WatchedNamespaces: watched,
 		Events: events, Statuses: report.NewStatuses(hwv1alpha1.KindReplicaSet, statuses), TokenKeys: tokenKeys, Precedence: first,
-		ProbeRoutes: o.ProbeRoutes,
+		ProbeRoutes: o.ProbeRoutes, LocalHosts: o.LocalHosts,
 	}
 	if err := sets.SetUp(mgr, clusters.Subscribe(ctx)); err != nil {
 		return err
@@ -106,7 +108,9 @@ func Controllers(ctx context.Context, mgr ctrl.Manager, open cluster.Opener, o O
 	if err := partitions.SetUp(mgr, clusters.Subscribe(ctx)); err != nil {
 		return err
 	}
-	startUsers := func() error { return user.New(mgr, clusters, events).SetUp(ctx, mgr, clusters.Subscribe(ctx)) }
+	startUsers := func() error {
+		return errors.Join(sets.WatchUsers(mgr.GetCache()), user.New(mgr, clusters, events).SetUp(ctx, mgr, clusters.Subscribe(ctx)))
+	}
 	if err := whenServed(mgr, hwv1alpha1.KindUser, startUsers); err != nil {
 		return err
 	}

@@ -25,7 +25,7 @@ func (l ServedListener) Covers(other ServedListener) bool {
 // ListenersOf returns listeners that a new pod would serve in the same way as pod. They come from the spec of rs if it
 // still has them, or else from its status. complete is false if one is unknown, because the status has no record of it.
 func ListenersOf(rs *hwv1alpha1.ReplicaSet, pod *corev1.Pod) (all []hwv1alpha1.Listener, complete bool) {
-	known, served := append(Listeners(rs), rs.Status.AppliedListeners()...), ServedListeners(pod)
+	known, served := append(rs.EffectiveListeners(), rs.Status.AppliedListeners()...), ServedListeners(pod)
 	for _, s := range served {
 		if i := slices.IndexFunc(known, func(l hwv1alpha1.Listener) bool { return Served(l).Equal(s) }); i >= 0 {
 			all = append(all, known[i])

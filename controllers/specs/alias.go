@@ -27,7 +27,7 @@ func IsReservedServiceName(rs *hwv1alpha1.ReplicaSet, name string) bool {
 // AliasServices builds a Service for each bootstrapAlias that is not reserved, ordered by name.
 func AliasServices(rs *hwv1alpha1.ReplicaSet) (services []*corev1.Service) {
 	ports := map[string][]int32{}
-	for _, l := range Listeners(rs) {
+	for _, l := range rs.EffectiveListeners() {
 		if l.BootstrapAlias != "" && !IsReservedServiceName(rs, l.BootstrapAlias) {
 			ports[l.BootstrapAlias] = append(ports[l.BootstrapAlias], l.Port)
 		}

@@ -25,7 +25,7 @@ func Budget(rs *hwv1alpha1.ReplicaSet, nodes int, canSpareOne bool) *policyv1.Po
 	selector[LabelReplicaSetUID] = string(rs.UID)
 	selector[labelManagedBy] = ManagedBy
 	return &policyv1.PodDisruptionBudget{
-		ObjectMeta: childMeta(rs, BudgetName(rs)),
+		ObjectMeta: ChildMeta(rs, BudgetName(rs)),
 		Spec: policyv1.PodDisruptionBudgetSpec{
 			MinAvailable:               &minAvailable,
 			Selector:                   &metav1.LabelSelector{MatchLabels: selector},

@@ -53,7 +53,7 @@ func NodeHosts(rs *hwv1alpha1.ReplicaSet, node Node) []string {
 	hosts := []string{Host(rs, node.ID), Host(rs, node.ID) + ".cluster.local"}
 	if node.Role.HoldsData() {
 		hosts = slices.Concat(hosts, serviceHosts(rs, BootstrapServiceName(rs)), serviceHosts(rs, NodesServiceName(rs)))
-		for _, l := range Listeners(rs) {
+		for _, l := range rs.EffectiveListeners() {
 			hosts = append(hosts, AliasHosts(rs, l)...)
 		}
 	}
@@ -95,7 +95,7 @@ func lifetime(specified *hwv1alpha1.Duration, defaultDays int) time.Duration {
 
 // CertificateSecret builds the Secret of a node, the operator or the viewer.
 func CertificateSecret(rs *hwv1alpha1.ReplicaSet, name string, data map[string][]byte) *corev1.Secret {
-	return &corev1.Secret{ObjectMeta: childMeta(rs, name), Type: corev1.SecretTypeTLS, Data: data}
+	return &corev1.Secret{ObjectMeta: ChildMeta(rs, name), Type: corev1.SecretTypeTLS, Data: data}
 }
 
 // CASecret builds the Secret of a CA. Like a PVC, it has no owner reference and can outlive the ReplicaSet.
@@ -113,7 +113,7 @@ func OwnsCASecret(rs *hwv1alpha1.ReplicaSet, secret *corev1.Secret) bool {
 
 // CAConfigMap builds the ConfigMap with the CAs that clients trust.
 func CAConfigMap(rs *hwv1alpha1.ReplicaSet, bundle []byte) *corev1.ConfigMap {
-	return &corev1.ConfigMap{ObjectMeta: childMeta(rs, CAConfigMapName(rs)), Data: map[string]string{mtls.CAFile: string(bundle)}}
+	return &corev1.ConfigMap{ObjectMeta: ChildMeta(rs, CAConfigMapName(rs)), Data: map[string]string{mtls.CAFile: string(bundle)}}
 }
 
 // BootstrapHost is the DNS name in the bootstrap address of an internal listener.

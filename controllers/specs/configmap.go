@@ -85,7 +85,7 @@ func ConfigMap(rs *hwv1alpha1.ReplicaSet, clusterID ident.UUID, voters []Identit
 		return nil, fmt.Errorf("write %s of ReplicaSet %s/%s: %w", configFile, rs.Namespace, rs.Name, err)
 	}
 	return &corev1.ConfigMap{
-		ObjectMeta: childMeta(rs, ConfigMapName(rs)),
+		ObjectMeta: ChildMeta(rs, ConfigMapName(rs)),
 		Data:       map[string]string{configFile: string(text)},
 	}, nil
 }

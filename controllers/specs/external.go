@@ -85,7 +85,7 @@ func serviceType(l hwv1alpha1.Listener) corev1.ServiceType {
 // ExternalService builds a broker's Service for an external listener, or its Bootstrap Service.
 func ExternalService(rs *hwv1alpha1.ReplicaSet, l hwv1alpha1.Listener, id int32) *corev1.Service {
 	shared, own := cmp.Or(l.Service, &hwv1alpha1.ListenerService{}), overrideOf(l, id)
-	service := &corev1.Service{ObjectMeta: childMeta(rs, ExternalServiceName(rs, l.Port, id)), Spec: corev1.ServiceSpec{
+	service := &corev1.Service{ObjectMeta: ChildMeta(rs, ExternalServiceName(rs, l.Port, id)), Spec: corev1.ServiceSpec{
 		Type:                          serviceType(l),
 		Selector:                      AllNodesSelector(rs),
 		Ports:                         []corev1.ServicePort{listenerServicePort("kafka", l.Port)},

@@ -31,18 +31,6 @@ func advertisedFile(port int32) string { return fmt.Sprintf("advertised-%d", por
 // it, so that they never expose an internal listener that an older pod has on the same port.
 func externalLabel(port int32) string { return fmt.Sprintf("%sexternal-%d", labelPrefix, port) }
 
-// Listeners returns the client listeners of the spec, with defaults applied.
-func Listeners(rs *hwv1alpha1.ReplicaSet) []hwv1alpha1.Listener {
-	if len(rs.Spec.DeclaredListeners()) == 0 {
-		return []hwv1alpha1.Listener{{Name: "internal", Port: PortExternal, Type: hwv1alpha1.ListenerInternal}}
-	}
-	listeners := slices.Clone(rs.Spec.DeclaredListeners())
-	for i := range listeners {
-		listeners[i].Type = cmp.Or(listeners[i].Type, hwv1alpha1.ListenerInternal)
-	}
-	return listeners
-}
-
 // PodPort is the port on which the pods serve a client listener. It differs for those that the nodes use themselves,
 // so that a listener can have them on its Services in any cluster.
 func PodPort(port int32) int32 {
@@ -133,7 +121,7 @@ func parseListenerFlag(flag string) ServedListener {
 // listener, whatever its name, so that spelling out the default restarts nothing.
 func customListeners(rs *hwv1alpha1.ReplicaSet, node Node) []ServedListener {
 	var served []ServedListener
-	for _, l := range Listeners(rs) {
+	for _, l := range rs.EffectiveListeners() {
 		served = append(served, Served(l))
 	}
 	if !node.Role.HoldsData() || len(served) == 1 && served[0].Equal(ServedListener{Port: PortExternal}) {
@@ -209,7 +197,7 @@ func listenerFlags(rs *hwv1alpha1.ReplicaSet, node Node) []string {
 // listenerPorts returns the ports of the spec's listeners and the further ones, in ascending order.
 func listenerPorts(rs *hwv1alpha1.ReplicaSet, further ...int32) []int32 {
 	ports := slices.Clone(further)
-	for _, l := range Listeners(rs) {
+	for _, l := range rs.EffectiveListeners() {
 		ports = append(ports, l.Port)
 	}
 	slices.Sort(ports)

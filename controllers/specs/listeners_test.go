@@ -50,7 +50,7 @@ func TestAListenerOnANodesPortNeverLeadsToThatPort(t *testing.T) {
 		for _, port := range pod(t, rs, 0, true).Spec.Containers[0].Ports {
 			targets[port.Name], targets[fmt.Sprint(port.ContainerPort)] = port.ContainerPort, port.ContainerPort
 		}
-		services := append(specs.AliasServices(rs), specs.BootstrapService(rs), specs.ExternalService(rs, specs.Listeners(rs)[0], 0))
+		services := append(specs.AliasServices(rs), specs.BootstrapService(rs), specs.ExternalService(rs, rs.EffectiveListeners()[0], 0))
 		for _, service := range services {
 			for _, port := range service.Spec.Ports {
 				if got := targets[port.TargetPort.String()]; got != port.Port+200 {
@@ -99,7 +99,7 @@ func TestAPodsCommandShowsTheListenersThatItServes(t *testing.T) {
 	broker := pod(t, rs, 0, true)
 	clear(broker.Annotations)
 	got := specs.ServedListeners(broker)
-	if !slices.EqualFunc(got, specs.Listeners(rs), func(s specs.ServedListener, l hwv1alpha1.Listener) bool { return s.Equal(specs.Served(l)) }) {
+	if !slices.EqualFunc(got, rs.EffectiveListeners(), func(s specs.ServedListener, l hwv1alpha1.Listener) bool { return s.Equal(specs.Served(l)) }) {
 		t.Errorf("got %+v", got)
 	}
 }

@@ -14,7 +14,7 @@ const (
 
 // MirrorsSecret builds the Secret with the sources of a ReplicaSet's Mirrors.
 func MirrorsSecret(rs *hwv1alpha1.ReplicaSet, file []byte) *corev1.Secret {
-	return &corev1.Secret{ObjectMeta: childMeta(rs, mirrorsSecretName(rs)), Data: map[string][]byte{MirrorsKey: file}}
+	return &corev1.Secret{ObjectMeta: ChildMeta(rs, mirrorsSecretName(rs)), Data: map[string][]byte{MirrorsKey: file}}
 }
 
 func mirrorsSecretName(rs *hwv1alpha1.ReplicaSet) string { return rs.Name + "-mirrors" }

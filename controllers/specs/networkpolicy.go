@@ -38,7 +38,7 @@ func NetworkPolicy(rs *hwv1alpha1.ReplicaSet, operator *OperatorPods) (*networki
 		})
 	}
 	policy := &networkingv1.NetworkPolicy{
-		ObjectMeta: childMeta(rs, NetworkPolicyName(rs)),
+		ObjectMeta: ChildMeta(rs, NetworkPolicyName(rs)),
 		Spec:       networkingv1.NetworkPolicySpec{PodSelector: nodes, PolicyTypes: []networkingv1.PolicyType{networkingv1.PolicyTypeIngress}},
 	}
 	var failure error
@@ -54,7 +54,7 @@ func NetworkPolicy(rs *hwv1alpha1.ReplicaSet, operator *OperatorPods) (*networki
 	}
 	adminPorts := []int32{PortController, PortInternal, PortHTTP}
 	// Outside a mesh, a listener may have the tunnel's port. Only its own peers are admitted then.
-	if !slices.ContainsFunc(Listeners(rs), func(l hwv1alpha1.Listener) bool { return l.Port == portMeshTunnel }) {
+	if !slices.ContainsFunc(rs.EffectiveListeners(), func(l hwv1alpha1.Listener) bool { return l.Port == portMeshTunnel }) {
 		adminPorts = append(adminPorts, portMeshTunnel)
 		if peers := rs.Spec.NetworkPolicy.MeshPeers; len(peers) > 0 {
 			admit(nil, peers, portMeshTunnel)
@@ -64,7 +64,7 @@ func NetworkPolicy(rs *hwv1alpha1.ReplicaSet, operator *OperatorPods) (*networki
 	if peers := rs.Spec.NetworkPolicy.MetricsPeers; len(peers) > 0 {
 		admit(nil, peers, PortHTTP)
 	}
-	for _, l := range Listeners(rs) {
+	for _, l := range rs.EffectiveListeners() {
 		admit(nil, l.NetworkPolicyPeers, PodPort(l.Port))
 	}
 	if failure != nil {

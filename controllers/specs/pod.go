@@ -49,7 +49,7 @@ func Pod(rs *hwv1alpha1.ReplicaSet, node Node, identity Identity, defaultImage s
 // not seen it yet, and only with its own directory id.
 func (d Defaults) Pod(rs *hwv1alpha1.ReplicaSet, node Node, identity Identity) (*corev1.Pod, error) {
 	p := podSettings(rs, node)
-	pod := &corev1.Pod{ObjectMeta: childMeta(rs, PodName(rs, node.ID))}
+	pod := &corev1.Pod{ObjectMeta: ChildMeta(rs, PodName(rs, node.ID))}
 	pod.Labels, pod.Annotations = stringMap(p.Labels), stringMap(p.Annotations)
 	maps.Copy(pod.Labels, operatorLabels(rs, node))
 	var err error

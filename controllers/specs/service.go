@@ -39,7 +39,7 @@ func nodesService(rs *hwv1alpha1.ReplicaSet, clientPorts []int32) *corev1.Servic
 	http := servicePort("http", PortHTTP)
 	http.AppProtocol = new("tcp")
 	return &corev1.Service{
-		ObjectMeta: childMeta(rs, NodesServiceName(rs)),
+		ObjectMeta: ChildMeta(rs, NodesServiceName(rs)),
 		Spec: corev1.ServiceSpec{
 			ClusterIP:                corev1.ClusterIPNone,
 			PublishNotReadyAddresses: true,
@@ -53,7 +53,7 @@ func bootstrapService(rs *hwv1alpha1.ReplicaSet, clientPorts []int32) *corev1.Se
 	selector := AllNodesSelector(rs)
 	// A Service selects by equality only, so the nodes that hold data carry a label of their own.
 	selector[LabelServes] = "clients"
-	service := &corev1.Service{ObjectMeta: childMeta(rs, BootstrapServiceName(rs)), Spec: corev1.ServiceSpec{Selector: selector}}
+	service := &corev1.Service{ObjectMeta: ChildMeta(rs, BootstrapServiceName(rs)), Spec: corev1.ServiceSpec{Selector: selector}}
 	for _, number := range clientPorts {
 		port := listenerServicePort(ListenerPortName(number), number)
 		if number == PortExternal {
@@ -81,7 +81,8 @@ func listenerServicePort(name string, port int32) corev1.ServicePort {
 	return p
 }
 
-func childMeta(rs *hwv1alpha1.ReplicaSet, name string) metav1.ObjectMeta {
+// ChildMeta returns the metadata of an object that belongs to rs and is deleted with it.
+func ChildMeta(rs *hwv1alpha1.ReplicaSet, name string) metav1.ObjectMeta {
 	return metav1.ObjectMeta{
 		Name:            name,
 		Namespace:       rs.Namespace,

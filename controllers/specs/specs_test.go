@@ -24,14 +24,17 @@ var update = flag.Bool("update", false, "write the golden files anew")
 
 const image = "example.com/highwater:v1"
 
+// set returns an open cluster that an earlier release created, whose pods must not change.
 func set(change func(*hwv1alpha1.ReplicaSet)) *hwv1alpha1.ReplicaSet {
 	rs := &hwv1alpha1.ReplicaSet{
 		ObjectMeta: metav1.ObjectMeta{Name: "logs", Namespace: "team", UID: "0b7b7d2c-5a8e-4d3c-9a55-1f0de4f3c001"},
 		Spec: hwv1alpha1.ReplicaSetSpec{
-			Replicas: 3,
-			Quorum:   hwv1alpha1.QuorumSpec{Voters: 3, Mode: hwv1alpha1.QuorumDedicated},
-			Storage:  hwv1alpha1.StorageSpec{Size: resource.MustParse("10Gi")},
+			ClientAccess: hwv1alpha1.ClientAccessOpen,
+			Replicas:     3,
+			Quorum:       hwv1alpha1.QuorumSpec{Voters: 3, Mode: hwv1alpha1.QuorumDedicated},
+			Storage:      hwv1alpha1.StorageSpec{Size: resource.MustParse("10Gi")},
 		},
+		Status: hwv1alpha1.ReplicaSetStatus{TLS: &hwv1alpha1.TLSStatus{Stage: hwv1alpha1.TLSOff}},
 	}
 	if change != nil {
 		change(rs)
@@ -69,6 +72,8 @@ func full(rs *hwv1alpha1.ReplicaSet) {
 	}
 }
 
+func shortest(rs *hwv1alpha1.ReplicaSet) { rs.Spec.ClientAccess, rs.Status.TLS = "", nil }
+
 func combined(rs *hwv1alpha1.ReplicaSet) { rs.Spec.Quorum.Mode = hwv1alpha1.QuorumCombined }
 
 func pod(t *testing.T, rs *hwv1alpha1.ReplicaSet, id int32, formatted bool) *corev1.Pod {
@@ -99,6 +104,7 @@ func TestGolden(t *testing.T) {
 	}
 	for name, object := range map[string]any{
 		"pod-data":          pod(t, set(nil), 0, false),
+		"pod-shortest":      pod(t, set(shortest), 0, false),
 		"pod-data-full":     pod(t, set(full), 2, true),
 		"pod-voter":         pod(t, set(nil), 1000, false),
 		"pod-all-settings":  pod(t, with(t, set(full), allSettings), 2, true),

@@ -20,31 +20,30 @@ const (
 // stages is in the order in which a cluster turns mutual TLS on.
 var stages = []hwv1alpha1.TLSStage{hwv1alpha1.TLSOff, hwv1alpha1.TLSAccept, hwv1alpha1.TLSPrefer, hwv1alpha1.TLSRequire}
 
-// FinalStage is the stage that the spec requests.
-func FinalStage(rs *hwv1alpha1.ReplicaSet) hwv1alpha1.TLSStage {
-	if rs.Spec.TLS == nil {
+// AwaitsTLS reports whether a cluster of an earlier release runs without TLS among its nodes and needs none for its spec.
+// It stays that way until its nodes are upgraded, so that upgrading the operator restarts nothing.
+func AwaitsTLS(rs *hwv1alpha1.ReplicaSet) bool {
+	usesTLS := func(l hwv1alpha1.Listener) bool { return l.TLS }
+	return rs.Status.ClusterID != "" && rs.Status.TLS == nil && rs.Spec.TLS == nil &&
+		Authorization(rs).Mode == "" && !slices.ContainsFunc(rs.EffectiveListeners(), usesTLS)
+}
+
+// Stage is the stage of new pods.
+func Stage(rs *hwv1alpha1.ReplicaSet) hwv1alpha1.TLSStage {
+	switch {
+	case rs.Status.TLS != nil:
+		return rs.Status.TLS.Stage
+	case AwaitsTLS(rs):
 		return hwv1alpha1.TLSOff
 	}
 	return hwv1alpha1.TLSRequire
 }
 
-// Stage is the stage of new pods: that in the status, or the final one if the status has none.
-func Stage(rs *hwv1alpha1.ReplicaSet) hwv1alpha1.TLSStage {
-	if rs.Status.TLS == nil {
-		return FinalStage(rs)
-	}
-	return rs.Status.TLS.Stage
-}
-
-// NextStage returns the stage closest to the final one in which a node can communicate with all existing pods.
-func NextStage(rs *hwv1alpha1.ReplicaSet, existing []hwv1alpha1.TLSStage) hwv1alpha1.TLSStage {
-	next := slices.Index(stages, FinalStage(rs))
+// NextStage returns the stage closest to Require in which a node can communicate with all existing pods.
+func NextStage(existing []hwv1alpha1.TLSStage) hwv1alpha1.TLSStage {
+	next := len(stages) - 1
 	for _, stage := range existing {
-		if i := slices.Index(stages, stage); rs.Spec.TLS != nil {
-			next = min(next, i+1)
-		} else {
-			next = max(next, i-1)
-		}
+		next = min(next, slices.Index(stages, stage)+1)
 	}
 	return stages[next]
 }
@@ -70,13 +69,13 @@ func enumFlag[T ~string](pod *corev1.Pod, flag string, values ...T) T {
 	return ""
 }
 
-// Authorization returns spec.authorization with defaults applied. It is zero if the spec has none.
+// Authorization returns the authorization of new pods, in the form of AuthorizationOf and SuperUsersOf.
 func Authorization(rs *hwv1alpha1.ReplicaSet) hwv1alpha1.AuthorizationSpec {
-	a := rs.Spec.Authorization
-	if a == nil {
+	a := rs.EffectiveAuthorization()
+	if a.Mode == hwv1alpha1.AuthorizationDisabled {
 		return hwv1alpha1.AuthorizationSpec{}
 	}
-	return hwv1alpha1.AuthorizationSpec{Mode: cmp.Or(a.Mode, hwv1alpha1.AuthorizationEnforce), SuperUsers: slices.Sorted(slices.Values(a.SuperUsers))}
+	return hwv1alpha1.AuthorizationSpec{Mode: a.Mode, SuperUsers: slices.Sorted(slices.Values(a.SuperUsers))}
 }
 
 // tlsSettings is the part of nodeSettings for mutual TLS and authorization.

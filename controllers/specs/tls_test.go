@@ -14,22 +14,21 @@ import (
 func TestTheNextStageIsAdjacentToEveryPod(t *testing.T) {
 	const off, accept, prefer, require = hwv1alpha1.TLSOff, hwv1alpha1.TLSAccept, hwv1alpha1.TLSPrefer, hwv1alpha1.TLSRequire
 	type pods = []hwv1alpha1.TLSStage
-	on := &hwv1alpha1.ReplicaSet{Spec: hwv1alpha1.ReplicaSetSpec{TLS: &hwv1alpha1.TLSSpec{}}}
 	for _, c := range []struct {
-		existing       pods
-		withTLS, noTLS hwv1alpha1.TLSStage
+		existing pods
+		want     hwv1alpha1.TLSStage
 	}{
-		{nil, require, off},
-		{pods{off}, accept, off},
-		{pods{off, accept}, accept, off},
-		{pods{accept}, prefer, off},
-		{pods{prefer, accept}, prefer, accept},
-		{pods{prefer}, require, accept},
-		{pods{prefer, require}, require, prefer},
-		{pods{require}, require, prefer},
+		{nil, require},
+		{pods{off}, accept},
+		{pods{off, accept}, accept},
+		{pods{accept}, prefer},
+		{pods{prefer, accept}, prefer},
+		{pods{prefer}, require},
+		{pods{prefer, require}, require},
+		{pods{require}, require},
 	} {
-		if up, down := NextStage(on, c.existing), NextStage(&hwv1alpha1.ReplicaSet{}, c.existing); up != c.withTLS || down != c.noTLS {
-			t.Errorf("%v: got %s with spec.tls and %s without; want %s and %s", c.existing, up, down, c.withTLS, c.noTLS)
+		if got := NextStage(c.existing); got != c.want {
+			t.Errorf("%v: got %s, want %s", c.existing, got, c.want)
 		}
 	}
 }
@@ -44,6 +43,7 @@ func TestPodsGetTheFlagsOfTheirStage(t *testing.T) {
 		}
 		return pod
 	}
+	rs.Status.TLS = &hwv1alpha1.TLSStatus{Stage: hwv1alpha1.TLSOff}
 	plain := build(Defaults{})
 	rs.Spec.TLS, rs.Spec.Authorization = &hwv1alpha1.TLSSpec{}, &hwv1alpha1.AuthorizationSpec{SuperUsers: []string{"User:CN=b,O=$(X)", "User:a"}}
 	const common = "--replicaset=shop/logs --tls-dir=/etc/highwater-tls --peer-tls="

@@ -25,7 +25,7 @@ func VolumeProbeName(rs *hwv1alpha1.ReplicaSet) string { return rs.Name + "-volu
 func (d Defaults) VolumeProbe(rs *hwv1alpha1.ReplicaSet, node Node) (*corev1.PersistentVolumeClaim, *corev1.Pod, error) {
 	p, name := podSettings(rs, node), VolumeProbeName(rs)
 	meta := func(annotations map[string]string) metav1.ObjectMeta {
-		meta := childMeta(rs, name)
+		meta := ChildMeta(rs, name)
 		meta.Labels, meta.Annotations = map[string]string{labelManagedBy: ManagedBy}, annotations
 		meta.Annotations[AnnotationProbeFor] = fmt.Sprintf("generation %d: %s", rs.Generation, DescribeVolume(rs, node))
 		return meta

@@ -80,8 +80,6 @@ func choosePassword(u *hwv1alpha1.User, have stored, current string, source map[
 func (r *Reconciler) resolveCertificate(ctx context.Context, o *observed, u *hwv1alpha1.User, current map[string][]byte) (c resolved, err error) {
 	pair, _ := pki.ParseKeyPair(current) // An unusable pair is replaced.
 	switch ca, err := trust.ClientsCA(ctx, r.client, o.set); {
-	case o.set.Spec.TLS == nil:
-		c.rejected = reject(hwv1alpha1.ReasonCertificateUnavailable, "ReplicaSet %s has no clients CA; set its spec.tls", o.set.Name)
 	case errors.Is(err, trust.ErrUnavailable):
 		c.rejected = reject(hwv1alpha1.ReasonCertificateUnavailable, "%v; see the conditions of ReplicaSet %s", err, o.set.Name)
 	case err != nil:

@@ -56,11 +56,12 @@ func suits(l hwv1alpha1.Listener, u *hwv1alpha1.User) bool {
 // selectListener returns the listener that the User's Secret describes, or nil if the ReplicaSet has none for it. The
 // endpoint has no CA, and is zero while the brokers do not serve the listener.
 func selectListener(set *hwv1alpha1.ReplicaSet, u *hwv1alpha1.User) (*hwv1alpha1.Listener, endpoint) {
-	i := slices.IndexFunc(set.Spec.DeclaredListeners(), func(l hwv1alpha1.Listener) bool { return suits(l, u) })
+	listeners := set.EffectiveListeners()
+	i := slices.IndexFunc(listeners, func(l hwv1alpha1.Listener) bool { return suits(l, u) })
 	if i < 0 {
 		return nil, endpoint{}
 	}
-	listener := &set.Spec.DeclaredListeners()[i]
+	listener := &listeners[i]
 	for _, s := range set.Status.Listeners {
 		if s.Name == listener.Name && s.Bootstrap != "" && s.Security != nil && s.State != hwv1alpha1.ListenerRemoving {
 			if mechanism, accepted := mechanismFor(u, s.Security.Authentication); accepted {

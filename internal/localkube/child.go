@@ -44,7 +44,7 @@ func (c *Cluster) StartChild(ctx context.Context, s ChildSpec) (*Child, error) {
 	if err := c.kubelet.AddParticipant(s.Name, hosts); err != nil {
 		return nil, err
 	}
-	env := []string{kubelet.HostsVariable + "=" + hosts}
+	env := []string{kubelet.HostsVariable + "=" + hosts, "HIGHWATER_LOCAL_NETWORK=" + c.network.Range()}
 	for _, name := range []string{"PATH", "HOME", "TMPDIR", "GOMAXPROCS", "GOTRACEBACK", "GODEBUG", "GOCOVERDIR"} {
 		if value, ok := os.LookupEnv(name); ok {
 			env = append(env, name+"="+value)

@@ -14,8 +14,8 @@ import (
 	"github.com/highwater-io/highwater/internal/localkube/fault"
 )
 
-// Bootstrap returns the sorted host:port addresses of the brokers of rs. Use them instead of status.listeners, because
-// envtest has no cluster DNS. An address survives Kill but changes when the pod is deleted.
+// Bootstrap returns the sorted host:port addresses of the brokers of rs, for port 9092 or else the lowest client port. Use
+// them instead of status.listeners, because envtest has no cluster DNS. An address survives Kill but changes when the pod is deleted.
 func (c *Cluster) Bootstrap(ctx context.Context, rs *hwv1alpha1.ReplicaSet) ([]string, error) {
 	var pods corev1.PodList
 	if err := c.client.List(ctx, &pods, client.InNamespace(rs.Namespace), client.MatchingLabels{specs.LabelReplicaSet: rs.Name}); err != nil {
@@ -23,7 +23,15 @@ func (c *Cluster) Bootstrap(ctx context.Context, rs *hwv1alpha1.ReplicaSet) ([]s
 	}
 	var addresses []string
 	for i := range pods.Items {
-		if address, ok := c.local.PodAddress(rs.Namespace, pods.Items[i].Name, "external"); ok {
+		served := specs.ServedListeners(&pods.Items[i])
+		if len(served) == 0 {
+			continue
+		}
+		port := served[0].Port
+		if slices.ContainsFunc(served, func(l specs.ServedListener) bool { return l.Port == hwv1alpha1.DefaultOpenPort }) {
+			port = hwv1alpha1.DefaultOpenPort
+		}
+		if address, ok := c.local.PodAddress(rs.Namespace, pods.Items[i].Name, specs.ListenerPortName(port)); ok {
 			addresses = append(addresses, address)
 		}
 	}

@@ -1,6 +1,7 @@
 package highwatertest
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -20,15 +21,16 @@ const (
 )
 
 // NewReplicaSet returns a small ReplicaSet: brokers with IDs from 0, 1 dedicated voter with ID 1000, 1 GiB volumes and
-// a replicaLagTimeMax of 4 s. Edit it as needed before creating it.
+// a replicaLagTimeMax of 4 s. It admits anonymous clients, which only this machine can be. Edit it as needed before creating it.
 func NewReplicaSet(namespace, name string, brokers int32) *hwv1alpha1.ReplicaSet {
 	return &hwv1alpha1.ReplicaSet{
 		ObjectMeta: metav1.ObjectMeta{Namespace: namespace, Name: name},
 		Spec: hwv1alpha1.ReplicaSetSpec{
-			Replicas: brokers,
-			Quorum:   hwv1alpha1.QuorumSpec{Voters: 1, Mode: hwv1alpha1.QuorumDedicated},
-			Storage:  hwv1alpha1.StorageSpec{Size: resource.MustParse("1Gi")},
-			Defaults: &hwv1alpha1.Defaults{ReplicaLagTimeMax: new(hwv1alpha1.Duration("4s"))},
+			ClientAccess: hwv1alpha1.ClientAccessOpen,
+			Replicas:     brokers,
+			Quorum:       hwv1alpha1.QuorumSpec{Voters: 1, Mode: hwv1alpha1.QuorumDedicated},
+			Storage:      hwv1alpha1.StorageSpec{Size: resource.MustParse("1Gi")},
+			Defaults:     &hwv1alpha1.Defaults{ReplicaLagTimeMax: new(hwv1alpha1.Duration("4s"))},
 		},
 	}
 }
@@ -64,8 +66,9 @@ func NewUser(rs *hwv1alpha1.ReplicaSet, name string) *hwv1alpha1.User {
 	}
 }
 
-// CreateReplicaSet creates rs and waits, as WaitFor does, until it is Ready.
+// CreateReplicaSet creates rs and waits, as WaitFor does, until it is Ready. Here spec.clientAccess defaults to Open.
 func (c *Cluster) CreateReplicaSet(ctx context.Context, rs *hwv1alpha1.ReplicaSet) error {
+	rs.Spec.ClientAccess = cmp.Or(rs.Spec.ClientAccess, hwv1alpha1.ClientAccessOpen)
 	if err := c.client.Create(ctx, rs); err != nil {
 		return err
 	}

@@ -51,7 +51,7 @@ func (p *player) slowUpdate() error {
 		if err := errors.Join(p.outrunStoppedNodes(), p.Wait(p.ctx, 15*time.Second)); err != nil {
 			return err
 		}
-		tap, err := snapshottap.New(p.ctx, p.remote, pod, p.voterPods)
+		tap, err := snapshottap.New(p.ctx, p.Cluster, pod, p.voterPods)
 		if err != nil {
 			return err
 		}

@@ -31,7 +31,7 @@ func (d *demo) consumeInGroup(ctx context.Context, protocol workload.Protocol, t
 	ctx, cancel := context.WithTimeout(ctx, testscale.Duration(groupTimeout))
 	defer cancel()
 	began, from := time.Now(), len(d.consumed)
-	records, err := member(protocol).Consume(ctx, d.seeds, int64(from), int64(to))
+	records, err := member(protocol).ConsumeWith(ctx, int64(from), int64(to), d.client()...)
 	if err != nil {
 		return err
 	}

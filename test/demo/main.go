@@ -10,6 +10,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"slices"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kgo"
@@ -39,7 +40,9 @@ type options struct {
 type demo struct {
 	options
 	*devcluster.Cluster
-	seeds    []string
+	seeds []string
+	// login has the TLS settings and the credentials of the admin User.
+	login    []kgo.Opt
 	producer *workload.Producer
 	// consumed is what the group has read, and stored what the partition holds in the end.
 	consumed, stored []*kgo.Record
@@ -83,6 +86,11 @@ func run(ctx context.Context, o options, dir string) error {
 	}
 	program.Logf("demo complete; the events are in %s", d.events)
 	return nil
+}
+
+// client returns the options of a Kafka client that logs in, followed by more.
+func (d *demo) client(more ...kgo.Opt) []kgo.Opt {
+	return slices.Concat([]kgo.Opt{kgo.SeedBrokers(d.seeds...)}, d.login, more)
 }
 
 // wait says what it waits for, waits, and says how long that took and what was seen.

@@ -10,7 +10,6 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
-	"github.com/highwater-io/highwater/internal/localkube"
 	"github.com/highwater-io/highwater/internal/testkit/program"
 	"github.com/highwater-io/highwater/test/internal/snapshottap"
 )
@@ -64,7 +63,7 @@ func (d *demo) installSnapshot(ctx context.Context) (err error) {
 		return err
 	}
 	program.Logf("add broker %d, and hold its download of the snapshot", newBroker)
-	tap, err := snapshottap.New(ctx, localkube.Connect(d.Dir), pod(newBroker), voters)
+	tap, err := snapshottap.New(ctx, d.Cluster, pod(newBroker), voters)
 	if err != nil {
 		return err
 	}

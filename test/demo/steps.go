@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kerr"
+	"github.com/twmb/franz-go/pkg/kgo"
 	"k8s.io/apimachinery/pkg/api/meta"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
@@ -21,7 +22,7 @@ import (
 
 // apply brings the samples up and starts to write.
 func (d *demo) apply(ctx context.Context) error {
-	program.Logf("kubectl apply -f %s: 3 voters, 3 brokers, 1 Partition with minInSyncReplicas 2", d.samples)
+	program.Logf("kubectl apply -f %s: 3 voters, 3 brokers, 1 Partition with 3 replicas", d.samples)
 	if _, err := d.Kubectl(ctx, "apply", "-f", d.samples); err != nil {
 		return err
 	}
@@ -33,16 +34,45 @@ func (d *demo) apply(ctx context.Context) error {
 			return err
 		}
 	}
-	var err error
-	if d.seeds, err = d.Bootstrap(ctx, replicaSet); err != nil {
+	if err := d.logIn(ctx); err != nil {
 		return err
 	}
+	var err error
 	program.Logf("a franz-go producer (acks=all, idempotent) writes numbered records to %s", strings.Join(d.seeds, ","))
-	d.producer, err = workload.Start(d.seeds, partition, 20*time.Millisecond)
+	d.producer, err = workload.Start(d.seeds, partition, 20*time.Millisecond, d.login...)
 	if err != nil {
 		return err
 	}
 	return d.waitAcks(ctx, 50)
+}
+
+// logIn shows that the defaults admit no anonymous client, and reads the credentials that the operator has generated.
+func (d *demo) logIn(ctx context.Context) error {
+	rs, err := d.ReplicaSet(ctx, replicaSet)
+	if err != nil {
+		return err
+	}
+	if err := d.waitReplicaSet(ctx, hwv1alpha1.ReplicaSetSecured, metav1.ConditionTrue, time.Minute); err != nil {
+		return err
+	}
+	if d.seeds, err = d.Bootstrap(ctx, replicaSet); err != nil {
+		return err
+	}
+	if d.login, err = d.Login(ctx, rs, rs.AdminUserName()); err != nil {
+		return err
+	}
+	err = d.wait(ctx, 30*time.Second, "User "+rs.AdminUserName()+" logs in", func(ctx context.Context) (string, error) {
+		_, err := workload.Addresses(ctx, d.seeds, d.login...)
+		return "TLS and SCRAM-SHA-512, with the generated Secret", err
+	})
+	if err != nil {
+		return err
+	}
+	if _, err := workload.Addresses(ctx, d.seeds, kgo.RequestRetries(0)); err == nil {
+		return errors.New("a client without credentials was served")
+	}
+	program.Logf("  a client without credentials is rejected")
+	return nil
 }
 
 // cutFollower cuts one follower from the leader while its heartbeats go on.
@@ -105,7 +135,7 @@ func (d *demo) pauseDataNodes(ctx context.Context) error {
 	}
 	followers := otherThan(p.Status.Assignment, *p.Status.Leader)
 	// Asked now: a client that is given the address of a stopped node waits for it.
-	addresses, err := workload.Addresses(ctx, d.seeds)
+	addresses, err := workload.Addresses(ctx, d.seeds, d.login...)
 	if err != nil {
 		return err
 	}
@@ -127,7 +157,7 @@ func (d *demo) pauseDataNodes(ctx context.Context) error {
 	err = d.wait(ctx, 30*time.Second, "a write is rejected", func(ctx context.Context) (string, error) {
 		ctx, cancel := context.WithTimeout(ctx, testscale.Duration(5*time.Second))
 		defer cancel()
-		err := workload.Probe(ctx, []string{addresses[*p.Status.Leader]}, partition)
+		err := workload.Probe(ctx, []string{addresses[*p.Status.Leader]}, partition, d.login...)
 		switch {
 		case err == nil:
 			return "", errors.New("the write was accepted, want NOT_ENOUGH_REPLICAS")
@@ -234,7 +264,7 @@ func (d *demo) readBack(ctx context.Context) error {
 	if err := d.producer.Stop(ctx); err != nil {
 		return err
 	}
-	report, err := d.producer.Verify(ctx, d.seeds)
+	report, err := d.producer.VerifyWith(ctx, d.client()...)
 	if err != nil {
 		return err
 	}

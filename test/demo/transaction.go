@@ -19,7 +19,7 @@ func (d *demo) abortTransaction(ctx context.Context) error {
 	ctx, cancel := context.WithTimeout(ctx, testscale.Duration(time.Minute))
 	defer cancel()
 	program.Logf("a transactional producer writes %q and aborts, then writes %q and commits", aborted, committed)
-	producer, err := workload.NewClient(d.seeds, kgo.TransactionalID("checkout"), kgo.DefaultProduceTopic(partition))
+	producer, err := workload.NewClient(d.seeds, d.client(kgo.TransactionalID("checkout"), kgo.DefaultProduceTopic(partition))...)
 	if err != nil {
 		return err
 	}
@@ -53,8 +53,8 @@ func (d *demo) abortTransaction(ctx context.Context) error {
 
 // readValues returns what a consumer receives from the offset first up to and including last.
 func (d *demo) readValues(ctx context.Context, level kgo.IsolationLevel, first, last int64) (values []string, _ error) {
-	consumer, err := kgo.NewClient(kgo.SeedBrokers(d.seeds...), kgo.FetchIsolationLevel(level),
-		kgo.ConsumePartitions(map[string]map[int32]kgo.Offset{partition: {0: kgo.NewOffset().At(first)}}))
+	consumer, err := kgo.NewClient(d.client(kgo.FetchIsolationLevel(level),
+		kgo.ConsumePartitions(map[string]map[int32]kgo.Offset{partition: {0: kgo.NewOffset().At(first)}}))...)
 	if err != nil {
 		return nil, err
 	}

@@ -16,11 +16,13 @@ import (
 	"strings"
 	"time"
 
+	"github.com/go-logr/logr"
 	eventsv1 "k8s.io/api/events/v1"
 	"k8s.io/apimachinery/pkg/runtime"
 	clientgoscheme "k8s.io/client-go/kubernetes/scheme"
 	"k8s.io/client-go/tools/clientcmd"
 	"sigs.k8s.io/controller-runtime/pkg/client"
+	ctrllog "sigs.k8s.io/controller-runtime/pkg/log"
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
 	"github.com/highwater-io/highwater/internal/localkube/assets"
@@ -61,6 +63,7 @@ type Cluster struct {
 // Start brings a cluster up and returns once it says that it is. Building the API server may take minutes when the
 // caches are cold; Out shows how far it is.
 func Start(ctx context.Context, o Options) (*Cluster, error) {
+	ctrllog.SetLogger(logr.Discard()) // Without a logger, controller-runtime prints a stack trace after 30 s.
 	kubernetes, err := assets.Dir(ctx, o.Out)
 	if err != nil {
 		return nil, err

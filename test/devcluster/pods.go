@@ -9,6 +9,8 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
+	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
+	"github.com/highwater-io/highwater/controllers/specs"
 	"github.com/highwater-io/highwater/internal/localkube"
 	"github.com/highwater-io/highwater/internal/testkit/scrape"
 	"github.com/highwater-io/highwater/pkg/ident"
@@ -89,24 +91,31 @@ func (c *Cluster) MetadataDir(ctx context.Context, pod string) (string, error) {
 	return found, err
 }
 
-// Metrics asks a node for its metrics (scrape.Text).
-func (c *Cluster) Metrics(ctx context.Context, pod string) (string, error) {
-	address, err := c.httpAddress(ctx, pod)
+// Metrics returns all of a node's metrics (scrape.Text). It presents the viewer's certificate if the node has TLS.
+func (c *Cluster) Metrics(ctx context.Context, name string) (string, error) {
+	pod, err := c.Pod(ctx, name)
 	if err != nil {
 		return "", err
 	}
-	return scrape.Text(ctx, address)
+	if specs.StageOf(pod) == hwv1alpha1.TLSOff {
+		address, err := localkube.Connect(c.Dir).PodAddress(ctx, Namespace, name, "http")
+		if err != nil {
+			return "", err
+		}
+		return scrape.Text(ctx, address)
+	}
+	viewer, err := c.Viewer(ctx, pod.Labels[specs.LabelReplicaSet])
+	if err != nil {
+		return "", err
+	}
+	return scrape.TextFrom(ctx, viewer.HTTP(), "https://"+viewer.Address(name, specs.PortHTTP))
 }
 
-// Metric asks a node for one metric (scrape.Value).
+// Metric returns one of a node's metrics (scrape.Value).
 func (c *Cluster) Metric(ctx context.Context, pod, name string) (float64, error) {
-	address, err := c.httpAddress(ctx, pod)
+	text, err := c.Metrics(ctx, pod)
 	if err != nil {
 		return 0, err
 	}
-	return scrape.Value(ctx, address, name)
-}
-
-func (c *Cluster) httpAddress(ctx context.Context, pod string) (string, error) {
-	return localkube.Connect(c.Dir).PodAddress(ctx, Namespace, pod, "http")
+	return scrape.Find(text, name)
 }

@@ -9,9 +9,6 @@ import (
 	"path/filepath"
 	"time"
 
-	"github.com/go-logr/logr"
-	ctrllog "sigs.k8s.io/controller-runtime/pkg/log"
-
 	"github.com/highwater-io/highwater/internal/testkit/program"
 )
 
@@ -24,7 +21,7 @@ type Proof struct {
 	Name string
 	// Options are the cluster's; Main sets Bin before it calls Ready, and Dir and Out afterwards.
 	Options Options
-	// Samples is the directory of the manifests that are applied, config/samples unless set. It has the names of those.
+	// Samples is the directory of the manifests that are applied, OpenSamples unless set. It has the names of those.
 	Samples string
 	// NoSamples leaves the cluster empty.
 	NoSamples bool
@@ -43,14 +40,13 @@ func (p *Proof) Main() {
 	flag.StringVar(&samples, "samples", "", "directory of the manifests to apply (default: the proof's own)")
 	flag.StringVar(&p.Options.AddressMode, "address-mode", p.Options.AddressMode, "own or shared; see highwater dev up --help")
 	flag.Parse()
-	ctrllog.SetLogger(logr.Discard()) // without a logger, controller-runtime prints a stack trace after 30 s
 	err := program.Run(func(ctx context.Context) error {
 		if p.Ready != nil {
 			if err := p.Ready(ctx); err != nil {
 				return err
 			}
 		}
-		samples = cmp.Or(samples, p.Samples, "config/samples")
+		samples = cmp.Or(samples, p.Samples, OpenSamples)
 		return program.InTempDir(p.Name, func(dir string) error { return p.run(ctx, dir, samples) })
 	})
 	program.Exit(p.Name, err) // Ready may have changed the name.

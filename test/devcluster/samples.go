@@ -12,6 +12,9 @@ import (
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
 )
 
+// OpenSamples is a directory with the objects of config/samples, in a cluster that admits anonymous clients.
+const OpenSamples = "test/devcluster/open"
+
 // Names of what config/samples makes; the topic is called as the Partition.
 const (
 	SampleReplicaSet = "logs"

@@ -14,11 +14,11 @@ import (
 const probeValue = "probe"
 
 // Probe tries one write with acks=all and returns what the cluster said, without trying again.
-func Probe(ctx context.Context, seeds []string, topic string) error {
-	client, err := kgo.NewClient(
+func Probe(ctx context.Context, seeds []string, topic string, options ...kgo.Opt) error {
+	client, err := kgo.NewClient(append([]kgo.Opt{
 		kgo.SeedBrokers(seeds...), kgo.RequiredAcks(kgo.AllISRAcks()), kgo.DisableIdempotentWrite(),
 		kgo.RecordPartitioner(kgo.ManualPartitioner()), kgo.RecordRetries(0), kgo.ProducerLinger(0),
-	)
+	}, options...)...)
 	if err != nil {
 		return err
 	}
@@ -44,8 +44,8 @@ func endOffset(ctx context.Context, topic string, partition int32, options []kgo
 }
 
 // Addresses asks the cluster where its live nodes listen, by id.
-func Addresses(ctx context.Context, seeds []string) (map[int32]string, error) {
-	client, err := kgo.NewClient(kgo.SeedBrokers(seeds...))
+func Addresses(ctx context.Context, seeds []string, options ...kgo.Opt) (map[int32]string, error) {
+	client, err := kgo.NewClient(append([]kgo.Opt{kgo.SeedBrokers(seeds...)}, options...)...)
 	if err != nil {
 		return nil, err
 	}

@@ -73,8 +73,8 @@ type Producer struct {
 }
 
 // Start produces one record per interval to partition 0, using the defaults of NewClient.
-func Start(seeds []string, topic string, interval time.Duration) (*Producer, error) {
-	client, err := NewClient(seeds)
+func Start(seeds []string, topic string, interval time.Duration, options ...kgo.Opt) (*Producer, error) {
+	client, err := NewClient(seeds, options...)
 	if err != nil {
 		return nil, err
 	}

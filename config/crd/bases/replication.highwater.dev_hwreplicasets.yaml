@@ -104,7 +104,7 @@ spec:
                 type: object
               authorization:
                 description: |-
-                  authorization enables ACLs: a client may do only what an ACL allows. It requires tls. A change starts a rolling
+                  authorization configures ACLs. With clientAccess Open, they apply only if it is set. A change starts a rolling
                   update, except for one of hostRanges.
                 properties:
                   hostRanges:
@@ -115,11 +115,12 @@ spec:
                     type: boolean
                   mode:
                     description: |-
-                      mode is Enforce to reject the requests that no ACL allows, or Audit to log, count and serve them. Defaults to
-                      Enforce.
+                      mode is Enforce to reject the requests that no ACL allows, Audit to log, count and serve them, or Disabled to
+                      ignore the ACLs. Audit and Disabled require clientAccess Open. Defaults to Enforce.
                     enum:
                     - Enforce
                     - Audit
+                    - Disabled
                     type: string
                   superUsers:
                     description: superUsers lists the principals that ACLs do not
@@ -132,6 +133,15 @@ spec:
                     type: array
                     x-kubernetes-list-type: set
                 type: object
+              clientAccess:
+                description: |-
+                  clientAccess is Authenticated to require TLS and a login on every listener and to enforce ACLs, or Open to apply
+                  those only where listeners and authorization request them. A new cluster defaults to Authenticated, and gets the
+                  User NAME-admin. A change can start a rolling update.
+                enum:
+                - Authenticated
+                - Open
+                type: string
               config:
                 additionalProperties:
                   description: |-
@@ -169,7 +179,8 @@ spec:
                   minInSyncReplicas:
                     description: |-
                       minInSyncReplicas is the minimum ISR size for writes with acks=all to topics that do not set their own. Defaults
-                      to 1, and to 2 for a new __consumer_offsets or __transaction_state with 3 replicas.
+                      to 2. It is capped at a partition's replication factor, so a partition with 2 replicas rejects such writes while one of
+                      them is down.
                     format: int32
                     maximum: 32
                     minimum: 1
@@ -206,8 +217,8 @@ spec:
                   replicationFactor:
                     description: |-
                       replicationFactor is that of topics that Kafka clients create without specifying one
-                      (default.replication.factor). It does not apply to Partition objects. With autoCreateTopics it defaults to 3, or
-                      to replicas if that is less; otherwise to 1. A change applies within about 2 minutes, without a restart.
+                      (default.replication.factor). It does not apply to Partition objects. Defaults to 3, or to replicas if that is
+                      less. A change applies within about 2 minutes, without a restart.
                     format: int32
                     maximum: 32
                     minimum: 1
@@ -236,8 +247,9 @@ spec:
                 type: string
               listeners:
                 description: |-
-                  listeners lists the ports on which the brokers serve clients. Defaults to one plaintext listener without
-                  authentication, named internal, on port 9092. Adding or removing one starts a rolling update.
+                  listeners lists the ports on which the brokers serve clients. Defaults to one named tls, on port 9096, with TLS and
+                  ScramSHA512; with clientAccess Open, to one named internal, on port 9092, with neither. Adding or removing one
+                  starts a rolling update.
                 items:
                   description: |-
                     Listener is a port on which the brokers serve Kafka clients. A change of port, tls or authentication, or between
@@ -293,8 +305,9 @@ spec:
                         rule: '!has(self.port) || !has(self.firstPort)'
                     authentication:
                       description: |-
-                        authentication lists the methods that clients may use. Without any, every client is User:ANONYMOUS. Certificate
-                        cannot be combined with other methods. All but ScramSHA512 and ScramSHA256 require tls.
+                        authentication lists the methods that clients may use. Defaults to ScramSHA512. With clientAccess Open it
+                        defaults to None, which makes every client User:ANONYMOUS. Certificate and None cannot be combined with other
+                        methods. Plain, ServiceAccount, OIDC and Certificate require tls.
                       items:
                         description: AuthenticationMethod is a way in which a client
                           proves its identity.
@@ -305,6 +318,7 @@ spec:
                         - ServiceAccount
                         - OIDC
                         - Certificate
+                        - None
                         type: string
                       maxItems: 5
                       type: array
@@ -728,9 +742,9 @@ spec:
                               minLength: 1
                               type: string
                             prefix:
-                              description: prefix keeps the provider's names apart
-                                from those of other authentication methods, such as
-                                oidc/.
+                              description: |-
+                                prefix keeps the provider's names apart from those of other authentication methods, such as oidc/. It must be
+                                set. With an empty one, a token can name any User or super user.
                               maxLength: 64
                               pattern: ^[!-~]*$
                               type: string
@@ -752,7 +766,7 @@ spec:
                           type: string
                         principal:
                           description: principal selects the claim with the name of
-                            the principal. Defaults to sub, without a prefix.
+                            the principal, and its prefix. It must be set.
                           properties:
                             claim:
                               description: claim is the name of a top-level claim
@@ -762,9 +776,9 @@ spec:
                               minLength: 1
                               type: string
                             prefix:
-                              description: prefix keeps the provider's names apart
-                                from those of other authentication methods, such as
-                                oidc/.
+                              description: |-
+                                prefix keeps the provider's names apart from those of other authentication methods, such as oidc/. It must be
+                                set. With an empty one, a token can name any User or super user.
                               maxLength: 64
                               pattern: ^[!-~]*$
                               type: string
@@ -786,6 +800,12 @@ spec:
                       - message: 'audienceClaim restricts nothing without audiences:
                           set them in place of allowAnyAudience'
                         rule: '!has(self.audienceClaim) || has(self.audiences)'
+                      - message: 'principal and any fallbackPrincipal need a prefix,
+                          or a token could name another User or a super user: write
+                          principal: {claim: sub, prefix: oidc/}, or an empty prefix
+                          if the names are meant to be shared'
+                        rule: self.?principal.?prefix.hasValue() && (!has(self.fallbackPrincipal)
+                          || has(self.fallbackPrincipal.prefix))
                     parentRefs:
                       description: |-
                         parentRefs names the Gateways of a listener of type TLSRoute. Each needs a listener with TLS passthrough, and must
@@ -919,8 +939,8 @@ spec:
                           x-kubernetes-list-type: atomic
                       type: object
                     tls:
-                      description: tls encrypts the listener's connections. It requires
-                        spec.tls.
+                      description: tls encrypts the listener's connections. false
+                        requires clientAccess Open.
                       type: boolean
                     type:
                       description: type selects how clients reach the listener. Defaults
@@ -942,11 +962,12 @@ spec:
                   - message: 'authentication methods Plain, ServiceAccount, OIDC and
                       Certificate require encryption: set tls to true'
                     rule: self.tls || !has(self.authentication) || self.authentication.all(m,
-                      m.startsWith('Scram'))
-                  - message: 'authentication method Certificate cannot be combined
-                      with others: add a second listener for them'
+                      m.startsWith('Scram') || m == 'None')
+                  - message: 'the authentication methods Certificate and None cannot
+                      be combined with others: add a second listener for them'
                     rule: '!has(self.authentication) || size(self.authentication)
-                      == 1 || !(''Certificate'' in self.authentication)'
+                      == 1 || !(''Certificate'' in self.authentication || ''None''
+                      in self.authentication)'
                   - message: 'certificate is only used with encryption: set tls to
                       true or remove certificate'
                     rule: self.tls || !has(self.certificate)
@@ -4751,8 +4772,8 @@ spec:
                     ''/''))'
               tls:
                 description: |-
-                  tls enables mutual TLS among the nodes and with the operator. Adding it to or removing it from a running cluster
-                  takes 3 rolling updates.
+                  tls configures the certificates for the mutual TLS that the nodes and the operator always use. By default the
+                  operator generates the CAs.
                 properties:
                   certificateLifetime:
                     description: |-
@@ -5083,13 +5104,15 @@ spec:
               rule: self.quorum.mode != 'Combined' || self.quorum.voters <= self.replicas
             - message: defaults.replicationFactor must not exceed replicas
               rule: self.?defaults.?replicationFactor.orValue(self.replicas) <= self.replicas
-            - message: 'authorization requires tls, because any pod could otherwise
-                pose as a node: add tls: {}'
-              rule: '!has(self.authorization) || has(self.tls)'
-            - message: 'a listener with tls requires spec.tls: add tls: {} to the
-                spec'
-              rule: has(self.tls) || !has(self.listeners) || self.listeners.all(l,
-                !l.tls)
+            - message: 'a listener without tls or with the authentication None exposes
+                records: secure it, or set clientAccess to Open'
+              rule: self.?clientAccess.orValue('Authenticated') == 'Open' || !has(self.listeners)
+                || self.listeners.all(l, l.tls && !(has(l.authentication) && 'None'
+                in l.authentication))
+            - message: 'the authorization modes Audit and Disabled let every client
+                do everything: remove mode, or set clientAccess to Open'
+              rule: self.?clientAccess.orValue('Authenticated') == 'Open' || self.?authorization.?mode.orValue('Enforce')
+                == 'Enforce'
             - message: 'networkPolicyPeers of a listener require spec.networkPolicy:
                 add networkPolicy: {} to the spec'
               rule: has(self.networkPolicy) || !has(self.listeners) || self.listeners.all(l,
@@ -5097,8 +5120,9 @@ spec:
             - message: 'tenants with users require authorization in the mode Enforce,
                 because only ACLs confine a User to its prefix: add authorization:
                 {}, or remove users from the tenants'
-              rule: '!has(self.tenants) || (has(self.authorization) && self.authorization.?mode.orValue(''Enforce'')
-                == ''Enforce'') || self.tenants.all(t, !has(t.users))'
+              rule: '!has(self.tenants) || (has(self.authorization) ? self.authorization.?mode.orValue(''Enforce'')
+                == ''Enforce'' : self.?clientAccess.orValue(''Authenticated'') !=
+                ''Open'') || self.tenants.all(t, !has(t.users))'
           status:
             default:
               observedGeneration: 0
@@ -5213,6 +5237,13 @@ spec:
                 - prefix
                 - provider
                 type: object
+              clientAccess:
+                description: clientAccess is the value of spec.clientAccess that the
+                  operator applies.
+                enum:
+                - Authenticated
+                - Open
+                type: string
               clusterId:
                 description: clusterId is the Kafka cluster ID. A ReplicaSet that
                   adopts retained PVCs keeps their cluster ID.
@@ -5454,6 +5485,7 @@ spec:
                             - ServiceAccount
                             - OIDC
                             - Certificate
+                            - None
                             type: string
                           maxItems: 5
                           type: array

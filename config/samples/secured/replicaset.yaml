@@ -1,4 +1,4 @@
-# A production cluster: 3 brokers and 3 dedicated voters, mutual TLS among them, and clients that must authenticate.
+# A production cluster: 3 brokers and 3 dedicated voters, with resources and a NetworkPolicy.
 apiVersion: replication.highwater.dev/v1alpha1
 kind: ReplicaSet
 metadata:
@@ -15,7 +15,6 @@ spec:
     size: 100Gi
   quorum:
     voters: 3
-    mode: Dedicated
     resources:
       requests:
         cpu: 250m
@@ -26,17 +25,5 @@ spec:
       size: 5Gi
   rebalance:
     afterScaleUp: true
-  defaults:
-    # With 1, a single disk failure can lose acknowledged writes.
-    minInSyncReplicas: 2
-  # The operator issues and renews the certificates.
-  tls: {}
-  # A client may do only what the ACLs of its User allow.
-  authorization: {}
-  listeners:
-    - name: tls
-      port: 9096
-      tls: true
-      authentication: [ScramSHA512]
   # Only the nodes and the operator reach the ports for replication and the quorum.
   networkPolicy: {}

@@ -8,6 +8,5 @@ spec:
     name: logs
   partitions: 6
   replicationFactor: 3
-  minInSyncReplicas: 2
   retention:
     time: 7d

@@ -3,11 +3,13 @@ package forecast
 import (
 	"context"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"reflect"
 	"slices"
 	"strings"
 
+	jsonpatch "github.com/evanphx/json-patch/v5"
 	corev1 "k8s.io/api/core/v1"
 	eventsv1 "k8s.io/api/events/v1"
 	"k8s.io/apimachinery/pkg/api/equality"
@@ -127,8 +129,27 @@ func LacksPermission(err error) bool {
 }
 
 // Patch stores object, from which the reconcilers derive their patches.
-func (a *apiServer) Patch(ctx context.Context, object client.Object, _ client.Patch, _ ...client.PatchOption) error {
+func (a *apiServer) Patch(ctx context.Context, object client.Object, patch client.Patch, _ ...client.PatchOption) error {
+	if patch.Type() == types.JSONPatchType { // Any other patch is derived from the changes that object already has.
+		if err := applyJSONPatch(object, patch); err != nil {
+			return err
+		}
+	}
 	return a.Update(ctx, object)
+}
+
+func applyJSONPatch(object client.Object, patch client.Patch) error {
+	data, dataErr := patch.Data(object)
+	operations, decodeErr := jsonpatch.DecodePatch(data)
+	original, encodeErr := json.Marshal(object)
+	if err := errors.Join(dataErr, decodeErr, encodeErr); err != nil {
+		return err
+	}
+	patched, err := operations.Apply(original)
+	if err != nil {
+		return err
+	}
+	return json.Unmarshal(patched, object)
 }
 
 func (a *apiServer) Update(ctx context.Context, object client.Object, _ ...client.UpdateOption) error {

@@ -44,7 +44,7 @@ func objectMeta(name string) metav1.ObjectMeta {
 
 func newReplicaSet(brokers int32) *hwv1alpha1.ReplicaSet {
 	return &hwv1alpha1.ReplicaSet{ObjectMeta: objectMeta("logs"), Spec: hwv1alpha1.ReplicaSetSpec{
-		Replicas: brokers, Quorum: hwv1alpha1.QuorumSpec{Voters: 3, Mode: hwv1alpha1.QuorumDedicated},
+		ClientAccess: hwv1alpha1.ClientAccessOpen, Replicas: brokers, Quorum: hwv1alpha1.QuorumSpec{Voters: 3, Mode: hwv1alpha1.QuorumDedicated},
 		Storage: hwv1alpha1.StorageSpec{Size: resource.MustParse("1Gi")}, Defaults: &hwv1alpha1.Defaults{MinInSyncReplicas: new(int32(2))},
 	}}
 }

@@ -17,15 +17,14 @@ func (l *losses) compareAccess(before, after *hwv1alpha1.ReplicaSet) {
 	was, is := before.Spec, after.Spec
 	l.add(is.Hibernate && !was.Hibernate, AccessCut, "hibernation disconnects all clients")
 	l.add(is.Queues != nil && !is.Queues.Enabled && hasQueues(before), AccessCut, "all share consumers are rejected")
-	l.add(was.TLS != nil && is.TLS == nil, AccessOpened, "the nodes' ports %d to %d lose encryption and authentication", specs.PortController, specs.PortHTTP)
 	if ca := specs.TLS(after).ClientsCA; ca != nil && ca.RevokeAt != nil {
 		previous := cmp.Or(specs.TLS(before).ClientsCA, &hwv1alpha1.CertificateAuthority{})
-		l.add(was.TLS != nil && !ca.RevokeAt.Equal(previous.RevokeAt), AccessCut, "client certificates from a revoked clients CA are rejected")
+		l.add(!ca.RevokeAt.Equal(previous.RevokeAt), AccessCut, "client certificates from a revoked clients CA are rejected")
 	}
 
-	switch enforced, enforces := enforcesACLs(was), enforcesACLs(is); {
+	switch enforced, enforces := before.EnforcesACLs(), after.EnforcesACLs(); {
 	case enforced && enforces:
-		l.compareGrants(was.Authorization.SuperUsers, is.Authorization.SuperUsers, "ACLs no longer restrict %s", "ACLs now restrict %s")
+		l.compareGrants(before.EffectiveAuthorization().SuperUsers, after.EffectiveAuthorization().SuperUsers, "ACLs no longer restrict %s", "ACLs now restrict %s")
 	case enforced != enforces:
 		l.add(enforced, AccessOpened, "ACLs are no longer enforced, so every client may read, write and delete everything")
 		l.add(enforces, AccessCut, "ACLs are enforced, so requests that no ACL allows are rejected")
@@ -44,8 +43,8 @@ func (l *losses) compareAccess(before, after *hwv1alpha1.ReplicaSet) {
 	}
 
 	// Clients know a listener by its port, whatever its name.
-	old := specs.Listeners(before)
-	for _, to := range specs.Listeners(after) {
+	old := before.EffectiveListeners()
+	for _, to := range after.EffectiveListeners() {
 		if i := slices.IndexFunc(old, func(from hwv1alpha1.Listener) bool { return from.Port == to.Port }); i >= 0 {
 			l.compareListener(old[i], to)
 			l.compareRoutes(before, old[i], to)
@@ -57,10 +56,6 @@ func (l *losses) compareAccess(before, after *hwv1alpha1.ReplicaSet) {
 	for _, from := range old {
 		l.add(true, AccessCut, "listener %s on port %d is removed", from.Name, from.Port)
 	}
-}
-
-func enforcesACLs(spec hwv1alpha1.ReplicaSetSpec) bool {
-	return spec.Authorization != nil && spec.Authorization.Mode != hwv1alpha1.AuthorizationAudit
 }
 
 func (l *losses) compareListener(from, to hwv1alpha1.Listener) {

@@ -7,7 +7,6 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
-	"github.com/highwater-io/highwater/controllers/specs"
 )
 
 // reportRestorePoints adds the steps that the brokers carry out for backup.requestedAt and backup.erase, and what
@@ -59,16 +58,16 @@ func (l *losses) compareRestorePoints(before, after *hwv1alpha1.ReplicaSet) {
 func (s *simulation) warnOfUnprotectedRestore(rs *hwv1alpha1.ReplicaSet) {
 	var gap string
 	switch {
-	case !enforcesACLs(rs.Spec):
+	case !rs.EnforcesACLs():
 		gap = "enforces no ACLs, so every client can read the restored records"
-	case slices.ContainsFunc(specs.Listeners(rs), func(l hwv1alpha1.Listener) bool { return len(l.Authentication) == 0 }):
+	case slices.ContainsFunc(rs.EffectiveListeners(), func(l hwv1alpha1.Listener) bool { return len(l.Authentication) == 0 }):
 		gap = "admits anonymous clients"
 	default:
 		return
 	}
 	s.rec.plan.Warnings = append(s.rec.plan.Warnings, Notice{
 		Object: idOf(rs, rs.Name), Reason: hwv1alpha1.ReasonRestoredUnprotected,
-		Message: "this cluster " + gap + ": if the source was protected, copy its spec.authorization and spec.listeners",
+		Message: "this cluster " + gap + ": if the source was protected, set spec.clientAccess to Authenticated",
 	})
 }
 

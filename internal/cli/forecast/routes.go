@@ -7,7 +7,7 @@ import (
 
 // reportRoutes states what the plan assumes of routes, which the simulation neither reads nor writes.
 func (s *simulation) reportRoutes() {
-	for _, l := range specs.Listeners(s.replicaSet()) {
+	for _, l := range s.replicaSet().EffectiveListeners() {
 		if !l.Type.Routed() {
 			continue
 		}

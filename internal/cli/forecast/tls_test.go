@@ -10,7 +10,11 @@ import (
 )
 
 func TestTLSIsPlannedInStagesWithoutSecrets(t *testing.T) {
-	f := newFixture(t, newReplicaSet(3), partitions("orders", 3, 3)...)
+	earlier := newReplicaSet(3)
+	earlier.Status.ClusterID = "q1Sh-9_ISia_zwGINzRvyQ"
+	earlier.Spec.Paused = true
+	f := newFixture(t, earlier, partitions("orders", 3, 3)...)
+	f.equal(&hwv1alpha1.TLSSpec{}, f.last.replicaSet().Spec.TLS)
 	// stages returns the number of restarts into each stage.
 	stages := func(plan *Plan) map[string]int {
 		counts := map[string]int{}
@@ -22,6 +26,7 @@ func TestTLSIsPlannedInStagesWithoutSecrets(t *testing.T) {
 		return counts
 	}
 	secured := f.spec(func(s *spec) {
+		s.Paused = false
 		s.TLS = &hwv1alpha1.TLSSpec{ClusterCA: &hwv1alpha1.CertificateAuthority{Secret: &hwv1alpha1.SecretReference{Name: "unreadable"}}}
 	})
 	// The last pod of a rolling update can skip a stage.
@@ -29,5 +34,5 @@ func TestTLSIsPlannedInStagesWithoutSecrets(t *testing.T) {
 	f.apply(secured)
 	f.equal(0, len(all[*corev1.Secret](f.last.api.store)))
 	f.expect(f.plan(f.last.replicaSet()))
-	f.equal(map[string]int{"Prefer": 5, "Accept": 5, "Off": 6}, stages(f.plan(f.spec(func(s *spec) { s.TLS = nil }))))
+	f.expect(f.plan(f.spec(func(s *spec) { s.TLS = nil })))
 }

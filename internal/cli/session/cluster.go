@@ -3,6 +3,7 @@ package session
 import (
 	"context"
 	"fmt"
+	"io"
 	"slices"
 	"sync/atomic"
 	"time"
@@ -40,6 +41,7 @@ type Cluster struct {
 	viewer  viewer
 
 	flags     clientFlags
+	notices   io.Writer
 	connector *connector // set by Kafka
 	logins    loginFailures
 }
@@ -63,7 +65,7 @@ func (s *Session) ConnectTo(ctx context.Context, rs *hwv1alpha1.ReplicaSet) (*Cl
 	if err != nil {
 		return nil, err
 	}
-	c := &Cluster{ReplicaSet: rs, Kube: kube, names: rs.DeepCopy(), config: config, flags: s.clientFlags}
+	c := &Cluster{ReplicaSet: rs, Kube: kube, names: rs.DeepCopy(), config: config, flags: s.clientFlags, notices: s.ErrOut}
 	c.peerTLS.Store(peersUseTLS(rs))
 	if s.FindLocal != nil {
 		c.local = s.FindLocal(ctx, s.kubeconfigOf(config.Host), config.Host)

@@ -32,6 +32,9 @@ func (c *Cluster) newConnector(ctx context.Context) (*connector, error) {
 	if err != nil {
 		return nil, err
 	}
+	if credentials.user != nil && c.flags.user == "" {
+		fmt.Fprintf(c.notices, "Using %s; pass --user to act as another.\n", credentials.source)
+	}
 	k := &connector{cluster: c, credentials: credentials}
 	if k.listener, err = chooseListener(c.names, c.flags.listener, credentials); err != nil || !k.listener.TLS {
 		return k, err

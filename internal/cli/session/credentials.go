@@ -34,7 +34,7 @@ type clientFlags struct{ user, listener, commandConfig string }
 // BindClient is Bind for a command that calls Cluster.Kafka. Its --user replaces kubectl's.
 func (s *Session) BindClient(cmd *cobra.Command) *cobra.Command {
 	flags := cmd.Flags()
-	flags.StringVar(&s.clientFlags.user, "user", "", "act as this User object (NAME, or NAMESPACE/NAME for a tenant's), with the credentials in its Secret or a token of its ServiceAccount")
+	flags.StringVar(&s.clientFlags.user, "user", "", "act as this User object (NAME, or NAMESPACE/NAME for a tenant's), with the credentials in its Secret or a token of its ServiceAccount (default: REPLICASET-admin, unless the cluster is open)")
 	flags.StringVar(&s.clientFlags.commandConfig, "command-config", "", "Kafka client properties file with the TLS and SASL settings, instead of --user")
 	flags.StringVar(&s.clientFlags.listener, "listener", "", "listener to connect to (default: the first that accepts the credentials)")
 	cmd.MarkFlagsMutuallyExclusive("user", "command-config")
@@ -73,6 +73,8 @@ func (f clientFlags) load(ctx context.Context, kube client.Client, rs *hwv1alpha
 		return userCredentials(ctx, kube, rs, f.user)
 	case f.commandConfig != "":
 		return fileCredentials(f.commandConfig)
+	case needsLogin(rs, f.listener):
+		return adminCredentials(ctx, kube, rs)
 	}
 	return &credentials{}, nil
 }

@@ -40,6 +40,5 @@ func (c *Cluster) MissingACL(operation hwv1alpha1.ACLOperation, resource hwv1alp
 
 // EnforcesACLs reports whether the brokers can hide topics and groups from a client.
 func (c *Cluster) EnforcesACLs() bool {
-	authorization := c.names.Spec.Authorization
-	return authorization != nil && authorization.Mode != hwv1alpha1.AuthorizationAudit
+	return c.names.EnforcesACLs()
 }

@@ -24,7 +24,7 @@ import (
 )
 
 func replicaSet(name string) *hwv1alpha1.ReplicaSet {
-	return &hwv1alpha1.ReplicaSet{ObjectMeta: metav1.ObjectMeta{Namespace: "kafka", Name: name}}
+	return &hwv1alpha1.ReplicaSet{ObjectMeta: metav1.ObjectMeta{Namespace: "kafka", Name: name}, Spec: hwv1alpha1.ReplicaSetSpec{ClientAccess: hwv1alpha1.ClientAccessOpen}}
 }
 
 func TestOnlyNodeAddressesMapToPods(t *testing.T) {

@@ -24,7 +24,7 @@ type listener struct {
 
 // listenersOf returns the listeners in the status, or those in the spec until the operator has reported any.
 func listenersOf(rs *hwv1alpha1.ReplicaSet) []listener {
-	specified, reported := specs.Listeners(rs), rs.Status.Listeners
+	specified, reported := rs.EffectiveListeners(), rs.Status.Listeners
 	if len(reported) == 0 {
 		for _, l := range specified {
 			security := &hwv1alpha1.ListenerSecurity{TLS: l.TLS, Authentication: l.Authentication}

@@ -342,8 +342,8 @@ func TestPeersAreReachedInAWayThatEveryPodAccepts(t *testing.T) {
 		}
 	}
 	rs := replicaSet("logs")
-	if rs.Spec.TLS = (&hwv1alpha1.TLSSpec{}); !peersUseTLS(rs) {
-		t.Error("a new cluster with spec.tls is reached in plaintext")
+	if !peersUseTLS(rs) {
+		t.Error("a new cluster is reached in plaintext")
 	}
 	if rs.Status.Conditions = []metav1.Condition{{}}; peersUseTLS(rs) {
 		t.Error("a running cluster is reached with TLS before its migration has begun")

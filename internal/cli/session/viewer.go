@@ -26,7 +26,7 @@ func peersUseTLS(rs *hwv1alpha1.ReplicaSet) bool {
 	if status := rs.Status.TLS; status != nil {
 		return status.Stage == hwv1alpha1.TLSPrefer || status.Stage == hwv1alpha1.TLSRequire
 	}
-	return rs.Spec.TLS != nil && len(rs.Status.Conditions) == 0 // A new cluster starts in Require.
+	return len(rs.Status.Conditions) == 0 // A new cluster starts in Require.
 }
 
 // viewer holds the viewer certificate. It is safe for concurrent use.

@@ -2,8 +2,10 @@ package assets
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"io"
+	"net"
 	"os"
 	"path/filepath"
 	"strings"
@@ -80,7 +82,7 @@ func (f finder) dir(ctx context.Context) (string, error) {
 	if dir, ok := f.cached(); ok { // another process was faster
 		return dir, nil
 	}
-	fmt.Fprintf(f.progress, "no etcd and kube-apiserver in %s: asking for the prebuilt archive\n", f.root)
+	fmt.Fprintf(f.progress, "no etcd and kube-apiserver in %s: requesting the prebuilt archive\n", f.root)
 	dir, err := f.downloadNewest(ctx)
 	if err == nil {
 		return dir, nil
@@ -88,8 +90,12 @@ func (f finder) dir(ctx context.Context) (string, error) {
 	if ctx.Err() != nil {
 		return "", ctx.Err()
 	}
-	fmt.Fprintf(f.progress, "not downloaded (%v): building Kubernetes %s from its Go modules, which takes minutes the first time\n",
-		err, KubernetesVersion)
+	cause := err.Error()
+	if errors.As(err, new(*net.OpError)) { // Being offline is no fault, and the build works with a module proxy alone.
+		cause = "its server is unreachable"
+	}
+	fmt.Fprintf(f.progress, "the archive was not downloaded (%s): building Kubernetes %s from its Go modules, which takes minutes the first time\n",
+		cause, KubernetesVersion)
 	out := filepath.Join(f.root, KubernetesVersion)
 	if err := f.build(ctx, out, f.progress); err != nil {
 		return "", fmt.Errorf("build etcd, kube-apiserver and kubectl: %w", err)

@@ -85,6 +85,14 @@ func (n *Network) Host() string {
 	return n.prefix + "1"
 }
 
+// Range has the addresses of all pods, in CIDR notation.
+func (n *Network) Range() string {
+	if n.mode == AddressShared {
+		return "127.0.0.1/32"
+	}
+	return n.prefix + "0/24"
+}
+
 // Close frees the network.
 func (n *Network) Close() { n.listener.Close() }
 

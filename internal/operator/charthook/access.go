@@ -22,7 +22,7 @@ import (
 // testListener returns the listener for the round trip. It prefers internal ones, because a pod may not reach the
 // addresses of the others, and then those with authentication, because they exercise more.
 func testListener(set *hwv1alpha1.ReplicaSet) (hwv1alpha1.ListenerStatus, error) {
-	enforced := set.Spec.Authorization != nil && set.Spec.Authorization.Mode != hwv1alpha1.AuthorizationAudit
+	enforced := set.EnforcesACLs()
 	usable := slices.DeleteFunc(slices.Clone(set.Status.Listeners), func(l hwv1alpha1.ListenerStatus) bool {
 		return cmp.Or(l.State, hwv1alpha1.ListenerReady) != hwv1alpha1.ListenerReady || (enforced || authenticates(l)) && userType(l) == ""
 	})

@@ -17,7 +17,7 @@ func TestTheRoundTripUsesAListenerThatThePodCanUse(t *testing.T) {
 	g := NewWithT(t)
 	plain, outside, pending := hwv1alpha1.ListenerStatus{Name: "plain"}, secured("outside", "Certificate"), secured("pending", "Plain")
 	outside.Type, pending.State = hwv1alpha1.ListenerNodePort, hwv1alpha1.ListenerPending
-	set := &hwv1alpha1.ReplicaSet{}
+	set := &hwv1alpha1.ReplicaSet{Spec: hwv1alpha1.ReplicaSetSpec{ClientAccess: hwv1alpha1.ClientAccessOpen}}
 	set.Status.Listeners = []hwv1alpha1.ListenerStatus{pending, outside, plain, secured("tls", "Plain")}
 	g.Expect(testListener(set)).To(HaveField("Name", "tls"))
 	set.Status.Listeners = set.Status.Listeners[:3]

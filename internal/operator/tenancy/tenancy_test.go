@@ -139,7 +139,7 @@ func TestAPrincipalNeedsThePrefixOrTheNamespace(t *testing.T) {
 		expect(t, fields, grant.CheckPrincipal(user(t, fields)), want)
 	}
 	for _, authorization := range []*hwv1alpha1.AuthorizationSpec{nil, {Mode: hwv1alpha1.AuthorizationAudit}} {
-		grant.set.Spec.Authorization = authorization
+		grant.set.Spec.ClientAccess, grant.set.Spec.Authorization = hwv1alpha1.ClientAccessOpen, authorization
 		expect(t, "not enforced", grant.CheckPrincipal(user(t, "authentication: {type: Password}")), "Enforce")
 	}
 }

@@ -28,12 +28,12 @@ func (g Grant) CheckPrincipal(u *hwv1alpha1.User) error {
 	case g.tenant.Users == nil:
 		return errors.New("the ReplicaSet grants no Users to this namespace; its administrator can add users to the entry in spec.tenants")
 	}
-	authorization, name := g.set.Spec.Authorization, u.EffectiveUsername()
+	authorization, name := g.set.EffectiveAuthorization(), u.EffectiveUsername()
 	if u.Spec.Authentication.Type == hwv1alpha1.UserExternal {
 		name = g.externalName(u)
 	}
 	switch account := u.Spec.Authentication.ServiceAccountRef; {
-	case authorization == nil || authorization.Mode == hwv1alpha1.AuthorizationAudit:
+	case authorization.Mode != hwv1alpha1.AuthorizationEnforce:
 		return errors.New("the ReplicaSet does not enforce ACLs; its administrator must set spec.authorization.mode to Enforce")
 	case u.Spec.Authentication.Type == hwv1alpha1.UserServiceAccount && account != nil:
 		if cmp.Or(account.Namespace, u.Namespace) != u.Namespace {

@@ -20,20 +20,25 @@ const timeout = 5 * time.Second
 
 // Text asks the HTTP listener at host:port for all metrics, in Prometheus' text format.
 func Text(ctx context.Context, address string) (string, error) {
+	return TextFrom(ctx, http.DefaultClient, "http://"+address)
+}
+
+// TextFrom is Text with a client that can present a certificate. origin is the URL without a path.
+func TextFrom(ctx context.Context, client *http.Client, origin string) (string, error) {
 	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
-	req, err := http.NewRequestWithContext(ctx, http.MethodGet, "http://"+address+"/metrics", http.NoBody)
+	req, err := http.NewRequestWithContext(ctx, http.MethodGet, origin+"/metrics", http.NoBody)
 	if err != nil {
 		return "", err
 	}
-	resp, err := http.DefaultClient.Do(req)
+	resp, err := client.Do(req)
 	if err != nil {
 		return "", err
 	}
 	defer resp.Body.Close()
 	body, err := io.ReadAll(resp.Body)
 	if err != nil {
-		return "", fmt.Errorf("read the metrics of %s: %w", address, err)
+		return "", fmt.Errorf("read the metrics of %s: %w", origin, err)
 	}
 	return string(body), nil
 }
@@ -45,10 +50,15 @@ func Value(ctx context.Context, address, name string) (float64, error) {
 	if err != nil {
 		return 0, err
 	}
+	return Find(text, name)
+}
+
+// Find returns the value of one metric in the result of Text.
+func Find(text, name string) (float64, error) {
 	for line := range strings.Lines(text) {
 		if value, ok := strings.CutPrefix(strings.TrimSuffix(line, "\n"), name+" "); ok {
 			return strconv.ParseFloat(value, 64)
 		}
 	}
-	return 0, fmt.Errorf("%s of %s: %w", name, address, ErrAbsent)
+	return 0, fmt.Errorf("%s: %w", name, ErrAbsent)
 }

@@ -21,8 +21,9 @@ func SupportedFeatures() []metadata.SupportedFeature {
 		{Name: metadata.FeatureELR, MinSupportedVersion: 0, MaxSupportedVersion: metadata.LatestELRVersion},
 		// Brokers serve both group protocols at either level. Apache Kafka's brokers and tools go by it.
 		{Name: metadata.FeatureGroup, MinSupportedVersion: 0, MaxSupportedVersion: groupVersion},
-		// Even a new cluster starts at 0, because neither 0.3.0 nor Apache Kafka can join at level 1 of these two.
+		// Even a new cluster starts at 0, because neither 0.3.0 nor Apache Kafka can join at a higher level of these.
 		{Name: metadata.FeatureACL, MinSupportedVersion: 0, MaxSupportedVersion: aclVersion},
+		{Name: metadata.FeatureFormat, MinSupportedVersion: 0, MaxSupportedVersion: metadata.LatestFormat},
 		{Name: share.Feature, MinSupportedVersion: 0, MaxSupportedVersion: share.Level},
 		{Name: metadata.FeatureMetadataVersion, MinSupportedVersion: int16(minimumLevel), MaxSupportedVersion: int16(metadata.Pinned)},
 		{Name: metadata.FeatureTransaction, MinSupportedVersion: 0, MaxSupportedVersion: transactionVersion},

@@ -15,6 +15,7 @@ kind: ReplicaSet
 metadata:
   name: logs
 spec:
+  clientAccess: Open
   replicas: 5
   quorum:
     voters: 3

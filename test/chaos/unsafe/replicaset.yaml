@@ -4,6 +4,7 @@ kind: ReplicaSet
 metadata:
   name: logs
 spec:
+  clientAccess: Open
   replicas: 5
   quorum:
     voters: 3

@@ -114,7 +114,7 @@ func (f *fixture) startMonitorPod(ctx context.Context, rs *hwv1alpha1.ReplicaSet
 		voters = append(voters, fmt.Sprintf("%s:%d", specs.Host(rs, id), specs.PortController))
 	}
 	bootstrap := specs.BootstrapAddress(rs)
-	for _, l := range specs.Listeners(rs) {
+	for _, l := range rs.EffectiveListeners() {
 		if l.BootstrapAlias != "" {
 			bootstrap = fmt.Sprintf("%s:%d", l.BootstrapAlias, l.Port)
 		}

@@ -66,7 +66,7 @@ func (f *fixture) fallBehind(ctx context.Context, r role) *install {
 	for _, id := range f.voters {
 		voterPods = append(voterPods, fw.PodName(id))
 	}
-	in.tap = fw.Must(snapshottap.New(fw.Background(), f.Local.Network, in.pod, voterPods))
+	in.tap = fw.Must(snapshottap.New(fw.Background(), f.Local.Pods, in.pod, voterPods))
 	DeferCleanup(in.tap.Close)
 	return in
 }

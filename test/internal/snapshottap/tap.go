@@ -5,30 +5,38 @@ import (
 	"bufio"
 	"bytes"
 	"context"
+	"crypto/tls"
 	"encoding/binary"
 	"errors"
 	"fmt"
 	"io"
 	"math"
 	"net"
+	"strconv"
+	"strings"
 	"sync"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/highwater-io/highwater/controllers/specs"
+	"github.com/highwater-io/highwater/internal/identity"
 	"github.com/highwater-io/highwater/internal/localkube"
+	"github.com/highwater-io/highwater/pkg/ident"
 	"github.com/highwater-io/highwater/test/devcluster"
 )
 
 const controllerListener = "CONTROLLER"
 
-// Tap decodes the Kafka protocol on the links from one node to the voters. It is safe for concurrent use.
+// Tap decodes the Kafka protocol on the links from one node to the voters. It ends TLS on both sides, with their own
+// certificates. It is safe for concurrent use.
 type Tap struct {
-	remote *localkube.Remote
-	pod    string // whose links these are
-	ctx    context.Context
-	cancel context.CancelFunc
-	wg     sync.WaitGroup
+	cluster *devcluster.Cluster
+	remote  *localkube.Remote
+	pod     string // whose links these are
+	ctx     context.Context
+	cancel  context.CancelFunc
+	wg      sync.WaitGroup
 
 	mu        sync.Mutex
 	listeners []net.Listener
@@ -73,8 +81,9 @@ type Download struct {
 func (d *Download) Whole() bool { return d.Size > 0 && int64(len(d.Content)) == d.Size }
 
 // New routes a pod's connections to the voters through a Tap.
-func New(ctx context.Context, remote *localkube.Remote, pod string, voters []string) (*Tap, error) {
-	t := &Tap{remote: remote, pod: pod, conns: map[net.Conn]bool{}}
+func New(ctx context.Context, cluster *devcluster.Cluster, pod string, voters []string) (*Tap, error) {
+	remote := localkube.Connect(cluster.Dir)
+	t := &Tap{cluster: cluster, remote: remote, pod: pod, conns: map[net.Conn]bool{}}
 	t.ctx, t.cancel = context.WithCancel(ctx)
 	for _, voter := range voters {
 		if voter == pod {
@@ -187,15 +196,26 @@ type asked struct {
 // maxFrame bounds what is taken for a request or an answer.
 const maxFrame = 64 << 20
 
-func (t *Tap) serve(client net.Conn, voter string) {
-	defer t.drop(client)
+// actAs returns a Peer with a pod's certificate. That of a new node exists only once the node connects.
+func (t *Tap) actAs(ctx context.Context, pod string) (*devcluster.Peer, error) {
+	id, err := strconv.ParseInt(strings.TrimPrefix(pod, devcluster.SampleReplicaSet+"-"), 10, 32)
+	if err != nil {
+		return nil, err
+	}
+	return t.cluster.Peer(ctx, devcluster.SampleReplicaSet, identity.Identity{Role: identity.Node, NodeID: ident.NodeID(id)})
+}
+
+func (t *Tap) serve(accepted net.Conn, voter string) {
+	defer t.drop(accepted)
 	ctx, cancel := context.WithTimeout(t.ctx, 5*time.Second)
 	defer cancel()
-	address, err := t.remote.PodAddress(ctx, devcluster.Namespace, voter, "controller")
-	if err != nil {
+	asVoter, voterErr := t.actAs(ctx, voter)
+	asNode, nodeErr := t.actAs(ctx, t.pod)
+	if voterErr != nil || nodeErr != nil {
 		return
 	}
-	server, err := new(net.Dialer).DialContext(ctx, "tcp", address)
+	client := tls.Server(accepted, asVoter.Store.PeerConfig())
+	server, err := asNode.Dial(ctx, "tcp", asNode.Address(voter, specs.PortController))
 	if err != nil || !t.keep(server) {
 		return
 	}
@@ -208,7 +228,7 @@ func (t *Tap) serve(client net.Conn, voter string) {
 		t.requests(server, client, waiting)
 	})
 	both.Go(func() {
-		defer client.Close()
+		defer accepted.Close()
 		t.answers(client, server, waiting, voter)
 	})
 	both.Wait()

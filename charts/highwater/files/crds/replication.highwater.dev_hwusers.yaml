@@ -76,8 +76,8 @@ spec:
             properties:
               acls:
                 description: |-
-                  acls is the complete list of the principal's ACLs; the operator removes any others. They apply if the ReplicaSet
-                  has spec.authorization.
+                  acls is the complete list of the principal's ACLs; the operator removes any others. A principal without any may
+                  do nothing.
                 items:
                   description: ACLRule allows or denies operations on resources. It
                     becomes one Kafka ACL for each operation.

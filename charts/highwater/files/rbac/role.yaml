@@ -101,7 +101,6 @@ rules:
   - replication.highwater.dev
   resources:
   - hwreplicasets
-  - hwusers
   - topics
   verbs:
   - get
@@ -127,6 +126,16 @@ rules:
   - topics/status
   verbs:
   - patch
+- apiGroups:
+  - replication.highwater.dev
+  resources:
+  - hwusers
+  verbs:
+  - create
+  - get
+  - list
+  - patch
+  - watch
 - apiGroups:
   - replication.highwater.dev
   resources:

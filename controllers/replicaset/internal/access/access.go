@@ -1,6 +1,7 @@
 package access
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 
@@ -21,10 +22,9 @@ type Plan struct {
 	Window maintenance.Window
 	// HeldRoutes has the ports of the listeners that keep their earlier addresses.
 	HeldRoutes []int32
-	// listeners and authorization replace those of the spec unless they are nil. stage is that of a pod that has them.
+	// listeners and authorization replace those of the spec unless they are nil.
 	listeners     []hwv1alpha1.Listener
 	authorization *authorization
-	stage         hwv1alpha1.TLSStage
 }
 
 type authorization struct {
@@ -71,7 +71,7 @@ func Decide(notes *findings.Log, snap observed.Snapshot) Plan {
 	// Only a broker is a model, so that new listeners never come without the authorization that was changed with them.
 	if pod := model(notes, snap, brokers, sameListeners); pod != nil && !servesSpec(snap.RS, pod) {
 		if served, complete := specs.ListenersOf(snap.RS, pod); complete {
-			p.listeners, p.stage = served, specs.StageOf(pod)
+			p.listeners = served
 			p.report(notes, snap, "the restart of nodes "+findings.ListIDs(snap.BrokerIDs())+" for spec.listeners")
 		}
 	}
@@ -81,7 +81,7 @@ func Decide(notes *findings.Log, snap observed.Snapshot) Plan {
 	if pod := model(notes, snap, brokers, sameAuthorization); pod != nil && agree(nodes, sameAuthorization) {
 		running, wanted := authorizationOf(pod), specs.Authorization(snap.RS)
 		if !running.equal(authorization{wanted.Mode, wanted.SuperUsers}) {
-			p.authorization, p.stage = &running, specs.StageOf(pod)
+			p.authorization = &running
 			p.report(notes, snap, "the restart of all nodes for spec.authorization")
 		}
 	}
@@ -138,27 +138,34 @@ func sameListeners(a, b *corev1.Pod) bool {
 }
 
 func servesSpec(rs *hwv1alpha1.ReplicaSet, pod *corev1.Pod) bool {
-	served, wanted := specs.ServedListeners(pod), specs.Listeners(rs)
+	served, wanted := specs.ServedListeners(pod), rs.EffectiveListeners()
 	lacks := func(l hwv1alpha1.Listener) bool { return !slices.ContainsFunc(served, specs.Served(l).Equal) }
 	return len(served) == len(wanted) && !slices.ContainsFunc(wanted, lacks)
 }
 
 // ForPods returns a copy of a pod template's ReplicaSet with the settings that are held.
 func (p Plan) ForPods(template *hwv1alpha1.ReplicaSet) *hwv1alpha1.ReplicaSet {
-	rs := *template
+	if p.listeners == nil && p.authorization == nil {
+		return template
+	}
+	listeners, authorization := template.EffectiveListeners(), template.EffectiveAuthorization()
 	if p.listeners != nil {
-		rs.Spec.Listeners = &p.listeners
+		listeners = p.listeners
 	}
 	if a := p.authorization; a != nil {
-		rs.Spec.Authorization = nil
-		if a.mode != "" {
-			rs.Spec.Authorization = &hwv1alpha1.AuthorizationSpec{Mode: a.mode, SuperUsers: a.superUsers}
-		}
+		authorization = hwv1alpha1.AuthorizationSpec{Mode: cmp.Or(a.mode, hwv1alpha1.AuthorizationDisabled), SuperUsers: a.superUsers}
 	}
-	if p.stage != "" && rs.Spec.TLS == nil { // The held settings may need the TLS that the spec turns off.
-		rs.Status.TLS = &hwv1alpha1.TLSStatus{Stage: p.stage}
-	}
-	return &rs
+	return withExactly(template, listeners, authorization)
+}
+
+// withExactly returns a copy of rs to whose listeners and authorization no defaults apply. Held settings can be more open
+// than spec.clientAccess allows.
+func withExactly(rs *hwv1alpha1.ReplicaSet, listeners []hwv1alpha1.Listener, authorization hwv1alpha1.AuthorizationSpec) *hwv1alpha1.ReplicaSet {
+	exact := *rs
+	exact.Spec.ClientAccess = hwv1alpha1.ClientAccessOpen
+	exact.Spec.Listeners = &listeners
+	exact.Spec.Authorization = &authorization
+	return &exact
 }
 
 // Provided returns snap with the listeners that need Services and certificates: those that are held, and those that the
@@ -167,13 +174,12 @@ func (p Plan) Provided(snap observed.Snapshot) observed.Snapshot {
 	if p.listeners == nil {
 		return snap
 	}
-	rs, all := *snap.RS, slices.Clone(p.listeners)
-	for _, l := range specs.Listeners(snap.RS) {
+	all := slices.Clone(p.listeners)
+	for _, l := range snap.RS.EffectiveListeners() {
 		if !slices.ContainsFunc(all, func(held hwv1alpha1.Listener) bool { return held.Port == l.Port }) {
 			all = append(all, l)
 		}
 	}
-	rs.Spec.Listeners = &all
-	snap.RS = &rs
+	snap.RS = withExactly(snap.RS, all, snap.RS.EffectiveAuthorization())
 	return snap
 }

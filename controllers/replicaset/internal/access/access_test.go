@@ -126,7 +126,7 @@ func TestAHeldListenerKeepsItsNetworkPolicyPeers(t *testing.T) {
 	g := NewWithT(t)
 	const before = "listeners: [{name: a, port: 9097, networkPolicyPeers: [{podSelector: {matchLabels: {a: b}}}]}]"
 	snap := changing(g, moved+", networkPolicy: {}, "+closed, before, before)
-	g.Expect(specs.Listeners(Decide(&findings.Log{}, snap).Provided(snap).RS)).To(ContainElement(And(
+	g.Expect(Decide(&findings.Log{}, snap).Provided(snap).RS.EffectiveListeners()).To(ContainElement(And(
 		HaveField("Port", int32(9097)), HaveField("NetworkPolicyPeers", HaveLen(1)))))
 }
 
@@ -147,7 +147,7 @@ func TestEditedPodMetadataDoesNotChangeWhatIsHeld(t *testing.T) {
 			snap.RS.Status.Listeners = listeners.Statuses(snap, nil)
 			plan := Decide(&findings.Log{}, snap)
 			g.Expect(plan.Window.Closed).To(BeTrue(), name)
-			g.Expect(specs.Listeners(plan.ForPods(snap.RS))).To(Equal(specs.Listeners(changing(g, before, before, before).RS)), name)
+			g.Expect(plan.ForPods(snap.RS).EffectiveListeners()).To(Equal(changing(g, before, before, before).RS.EffectiveListeners()), name)
 		}
 	}
 }

@@ -14,7 +14,7 @@ import (
 func (p *Plan) holdRoutes(notes *findings.Log, snap observed.Snapshot) {
 	all := p.listeners
 	if all == nil {
-		all = slices.Clone(specs.Listeners(snap.RS))
+		all = slices.Clone(snap.RS.EffectiveListeners())
 	}
 	for _, applied := range snap.RS.Status.AppliedListeners() {
 		works := func(s hwv1alpha1.ListenerStatus) bool { return s.Port == applied.Port && !needsRepair(snap, s) }

@@ -117,7 +117,7 @@ func Advertise(ctx context.Context, api *kube.API, snap observed.Snapshot, assig
 // ClientHosts returns, by port, the DNS names and IP addresses at which clients reach a broker on its external TLS listeners.
 func ClientHosts(snap observed.Snapshot, assigned Addresses, id int32) map[int32][]string {
 	hosts := map[int32][]string{}
-	for _, l := range specs.Listeners(snap.RS) {
+	for _, l := range snap.RS.EffectiveListeners() {
 		if !l.TLS {
 			continue
 		}
@@ -153,7 +153,7 @@ func ClientHosts(snap observed.Snapshot, assigned Addresses, id int32) map[int32
 // not assigned is empty.
 func ExternalHosts(snap observed.Snapshot, assigned Addresses, id int32) map[int32][]string {
 	hosts := map[int32][]string{}
-	for _, l := range specs.Listeners(snap.RS) {
+	for _, l := range snap.RS.EffectiveListeners() {
 		bootstrap := assigned[endpoint{l.Port, specs.Bootstrap}]
 		hosts[l.Port] = append([]string{assigned[endpoint{l.Port, id}].host, bootstrap.host}, bootstrap.nodes...)
 	}

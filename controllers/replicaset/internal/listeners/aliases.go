@@ -21,7 +21,7 @@ const aliasPoll = 2 * time.Second
 
 // reconcileAliases maintains the Services of bootstrapAlias. existing has the cached Services with the ReplicaSet's label.
 func reconcileAliases(ctx context.Context, api *kube.API, snap observed.Snapshot, existing []corev1.Service) error {
-	for _, l := range specs.Listeners(snap.RS) {
+	for _, l := range snap.RS.EffectiveListeners() {
 		// The bootstrap Service has the ports of all listeners anyway.
 		if specs.IsReservedServiceName(snap.RS, l.BootstrapAlias) && l.BootstrapAlias != specs.BootstrapServiceName(snap.RS) {
 			api.Notes.Skip("listener %s: the operator needs the name %s for another Service: change bootstrapAlias", l.Name, l.BootstrapAlias)
@@ -54,7 +54,7 @@ func reconcileAliases(ctx context.Context, api *kube.API, snap observed.Snapshot
 func keepServedPorts(snap observed.Snapshot, wanted, existing *corev1.Service) {
 	served := servedPorts(snap)
 	for _, port := range existing.Spec.Ports {
-		specified := slices.ContainsFunc(specs.Listeners(snap.RS), func(l hwv1alpha1.Listener) bool { return l.Port == port.Port })
+		specified := slices.ContainsFunc(snap.RS.EffectiveListeners(), func(l hwv1alpha1.Listener) bool { return l.Port == port.Port })
 		if !specified && slices.Contains(served, port.Port) {
 			wanted.Spec.Ports = append(wanted.Spec.Ports, port)
 		}

@@ -59,7 +59,7 @@ func Reconcile(ctx context.Context, api *kube.API, cache *NodeCache, snap, provi
 		return nil, err
 	}
 	assigned := Addresses{}
-	for _, l := range specs.Listeners(provided.RS) {
+	for _, l := range provided.RS.EffectiveListeners() {
 		if !specs.Served(l).External {
 			continue
 		}
@@ -81,7 +81,7 @@ func Reconcile(ctx context.Context, api *kube.API, cache *NodeCache, snap, provi
 
 // outdatedListeners returns the listeners that a pod serves although the spec has changed or removed them.
 func outdatedListeners(snap observed.Snapshot, pod *corev1.Pod) []specs.ServedListener {
-	wanted := specs.Listeners(snap.RS)
+	wanted := snap.RS.EffectiveListeners()
 	return slices.DeleteFunc(specs.ServedListeners(pod), func(served specs.ServedListener) bool {
 		return slices.ContainsFunc(wanted, func(l hwv1alpha1.Listener) bool { return specs.Served(l).Equal(served) })
 	})

@@ -27,6 +27,7 @@ func snapshotWith(t *testing.T, spec string, pods ...string) observed.Snapshot {
 	t.Helper()
 	build := func(listeners string) *hwv1alpha1.ReplicaSet {
 		rs := &hwv1alpha1.ReplicaSet{ObjectMeta: metav1.ObjectMeta{Name: "logs", Namespace: "team", UID: "uid"}}
+		rs.Spec.ClientAccess = hwv1alpha1.ClientAccessOpen
 		if err := yaml.UnmarshalStrict([]byte("["+listeners+"]"), &rs.Spec.Listeners); err != nil {
 			t.Fatal(err)
 		}

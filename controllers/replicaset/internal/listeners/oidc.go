@@ -50,7 +50,7 @@ func failingBrokers(snap observed.Snapshot, port int32) (stale, without []int32)
 
 // Warnings returns an event for each listener whose OIDC provider has become unavailable.
 func Warnings(snap observed.Snapshot) (events []report.Event) {
-	for _, l := range specs.Listeners(snap.RS) {
+	for _, l := range snap.RS.EffectiveListeners() {
 		if message, _ := oidcProblem(snap, l); message != "" && previousListener(snap.RS, l.Port).OIDCProblem == "" {
 			events = append(events, report.Event{
 				Reason: hwv1alpha1.EventOIDCProviderUnavailable, Warning: true, Key: l.Name + "/" + snap.RS.ResourceVersion, Message: message,

@@ -110,7 +110,7 @@ func wantedRoutes(snap observed.Snapshot, assigned Addresses) (all []routes.Rout
 	}
 	add(snap.RS.Status.AppliedListeners(), func(e endpoint) bool { return awaitsRestart(snap, e) })
 	// Without a port, the Service is missing or foreign, and must not be exposed.
-	add(specs.Listeners(snap.RS), func(e endpoint) bool { return assigned[e].port != 0 })
+	add(snap.RS.EffectiveListeners(), func(e endpoint) bool { return assigned[e].port != 0 })
 	return all
 }
 

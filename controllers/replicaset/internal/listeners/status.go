@@ -19,7 +19,7 @@ const maxListenerStatuses = 16
 // Statuses describes the listeners that the pods serve, which trail the spec during a rolling update.
 func Statuses(snap observed.Snapshot, assigned Addresses) []hwv1alpha1.ListenerStatus {
 	var all []hwv1alpha1.ListenerStatus
-	for _, l := range specs.Listeners(snap.RS) {
+	for _, l := range snap.RS.EffectiveListeners() {
 		s := listenerStatus(snap, assigned, l)
 		s.OIDCProblem, _ = oidcProblem(snap, l)
 		all = append(all, s)
@@ -35,7 +35,7 @@ func Statuses(snap observed.Snapshot, assigned Addresses) []hwv1alpha1.ListenerS
 		}
 		all = append(all, s)
 	}
-	if len(snap.RS.Spec.DeclaredListeners()) == 0 && len(all) == 1 && all[0].State == hwv1alpha1.ListenerReady {
+	if len(snap.RS.Spec.DeclaredListeners()) == 0 && len(all) == 1 && all[0].Security == nil && all[0].State == hwv1alpha1.ListenerReady {
 		return []hwv1alpha1.ListenerStatus{{Name: all[0].Name, Bootstrap: all[0].Bootstrap}}
 	}
 	for i := range all {
@@ -152,7 +152,7 @@ func pendingServices(snap observed.Snapshot, assigned Addresses, port int32) (na
 
 // Progress reports the addresses that are not assigned yet, and the OIDC providers whose keys a broker lacks.
 func Progress(snap observed.Snapshot, assigned Addresses) (all []findings.Progress) {
-	for _, l := range specs.Listeners(snap.RS) {
+	for _, l := range snap.RS.EffectiveListeners() {
 		if message, withoutKeys := oidcProblem(snap, l); withoutKeys {
 			all = append(all, findings.Progress{Reason: hwv1alpha1.ReasonSpecNotApplied, Message: message})
 		}

@@ -39,7 +39,7 @@ func serviceAccountKeys(ctx context.Context, notes *findings.Log, source *tokenk
 // acceptsServiceAccounts includes the listeners that a rolling update has not removed yet.
 func acceptsServiceAccounts(snap observed.Snapshot) bool {
 	var listeners []specs.ServedListener
-	for _, l := range specs.Listeners(snap.RS) {
+	for _, l := range snap.RS.EffectiveListeners() {
 		listeners = append(listeners, specs.Served(l))
 	}
 	for _, pod := range snap.Pods {

@@ -1,6 +1,7 @@
 package status
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -26,13 +27,15 @@ func setSecured(c *report.Conditions, in Input) {
 			reasons, messages = append(reasons, reason), append(messages, fmt.Sprintf(format, args...))
 		}
 	}
-	final := specs.FinalStage(in.RS)
-	migrating := slices.ContainsFunc(tls.StagesOf(in.Pods), func(s hwv1alpha1.TLSStage) bool { return s != final })
-	gap(migrating, hwv1alpha1.ReasonTLSMigrating, "the nodes are moving to the TLS stage %s, and accept plaintext peers meanwhile", final)
-	gap(!migrating && final == hwv1alpha1.TLSOff, hwv1alpha1.ReasonTLSDisabled, "any pod that reaches the nodes can act as a node or the operator: set spec.tls")
+	stage := cmp.Or(in.TLS.Stage, specs.Stage(in.RS))
+	migrating := stage != hwv1alpha1.TLSOff &&
+		slices.ContainsFunc(append(tls.StagesOf(in.Pods), stage), func(s hwv1alpha1.TLSStage) bool { return s != hwv1alpha1.TLSRequire })
+	gap(migrating, hwv1alpha1.ReasonTLSMigrating, "the nodes are moving to the TLS stage Require, and accept plaintext peers meanwhile")
+	gap(stage == hwv1alpha1.TLSOff, hwv1alpha1.ReasonTLSDisabled,
+		"any pod that reaches the nodes can act as a node or the operator: upgrade the nodes to the operator's release")
 
 	var listeners []specs.ServedListener
-	for _, l := range specs.Listeners(in.RS) {
+	for _, l := range in.RS.EffectiveListeners() {
 		listeners = append(listeners, specs.Served(l))
 	}
 	modes := []hwv1alpha1.AuthorizationMode{specs.Authorization(in.RS).Mode}
@@ -44,7 +47,7 @@ func setSecured(c *report.Conditions, in Input) {
 	anonymous := portsWhere(listeners, func(l specs.ServedListener) bool { return len(l.Authentication) == 0 })
 	gap(anonymous != "", hwv1alpha1.ReasonAnonymousListener, "client ports without authentication: %s", anonymous)
 
-	gap(modes[0] == "", hwv1alpha1.ReasonAuthorizationDisabled, "every client may do everything: set spec.authorization")
+	gap(modes[0] == "", hwv1alpha1.ReasonAuthorizationDisabled, "every client may do everything: set spec.authorization.mode to Enforce")
 	gap(modes[0] != "" && slices.Contains(modes, ""), hwv1alpha1.ReasonAuthorizationDisabled, "ACLs apply only when the rolling update has finished")
 	gap(slices.Contains(modes, hwv1alpha1.AuthorizationAudit), hwv1alpha1.ReasonAuthorizationAuditing, "ACLs are audited but not enforced")
 	unenforced := unenforcedACLs(in)
@@ -79,9 +82,9 @@ func restoreExposure(in Input, modes []hwv1alpha1.AuthorizationMode, anonymousPo
 	switch {
 	case acls > 0 && (slices.Contains(modes, "") || slices.Contains(modes, hwv1alpha1.AuthorizationAudit)):
 		return "the source of the restore had ACLs, which this cluster does not enforce, so every client can read the restored records: " +
-			"copy spec.authorization and spec.listeners from the source"
+			"set spec.clientAccess to Authenticated"
 	case acls+image.NumScramCredentials() > 0 && anonymousPorts != "":
-		return "the source of the restore had ACLs or passwords, but this cluster admits anonymous clients: copy spec.listeners from the source"
+		return "the source of the restore had ACLs or passwords, but this cluster admits anonymous clients: set spec.clientAccess to Authenticated"
 	}
 	return ""
 }
@@ -141,7 +144,7 @@ func setCertificatesValid(c *report.Conditions, in Input) {
 	case in.TLS.Certificates != nil:
 		status, reason, message := in.TLS.Certificates.Condition()
 		c.Set(condition, status, reason, message)
-	case specs.FinalStage(in.RS) == hwv1alpha1.TLSOff && in.TLS.Status(in.RS.Status.TLS) == nil:
+	case cmp.Or(in.TLS.Stage, specs.Stage(in.RS)) == hwv1alpha1.TLSOff:
 		c.Set(condition, metav1.ConditionTrue, hwv1alpha1.ReasonTLSDisabled, "the cluster uses no certificates")
 	default:
 		c.Set(condition, metav1.ConditionUnknown, hwv1alpha1.ReasonStarting, "the certificates have not been checked yet")

@@ -25,7 +25,8 @@ func TestSecuredIsTrueOnlyWhenEveryProtectionIsInForce(t *testing.T) {
 	var state cluster.State
 	var stored []metav1.Condition
 	check := func(pods, wanted func(*spec), reason string) {
-		rs := &hwv1alpha1.ReplicaSet{}
+		rs := &hwv1alpha1.ReplicaSet{Spec: spec{ClientAccess: hwv1alpha1.ClientAccessOpen}}
+		rs.Status.ClusterID = "earlier" // Only such a cluster can be without TLS.
 		rs.Status.Conditions = stored
 		secure(&rs.Spec)
 		pods(&rs.Spec)
@@ -43,8 +44,8 @@ func TestSecuredIsTrueOnlyWhenEveryProtectionIsInForce(t *testing.T) {
 	}
 	check(secure, secure, hwv1alpha1.ReasonFullySecured)
 	check(none, none, hwv1alpha1.ReasonTLSDisabled)
+	check(none, secure, hwv1alpha1.ReasonTLSMigrating)
 	for reason, weaken := range map[string]func(*spec){
-		hwv1alpha1.ReasonTLSMigrating: none,
 		hwv1alpha1.ReasonPlaintextListener: func(s *spec) {
 			s.Listeners = new(append(s.DeclaredListeners(), hwv1alpha1.Listener{Name: "old", Port: 9092}))
 		},
@@ -87,7 +88,7 @@ func TestARestoreWithoutItsSourcesProtectionIsReported(t *testing.T) {
 	} {
 		source := clustertest.New()
 		source.Commit(c.imported)
-		in := Input{Snapshot: observed.Snapshot{RS: &hwv1alpha1.ReplicaSet{}, Cluster: observed.Cluster{State: cluster.State{Image: source.Image()}}}}
+		in := Input{Snapshot: observed.Snapshot{RS: &hwv1alpha1.ReplicaSet{Spec: hwv1alpha1.ReplicaSetSpec{ClientAccess: hwv1alpha1.ClientAccessOpen}}, Cluster: observed.Cluster{State: cluster.State{Image: source.Image()}}}}
 		if got := restoreExposure(in, c.modes, c.anonymous); got != "" {
 			t.Errorf("%s: without a restore, got %q", name, got)
 		}

@@ -62,8 +62,9 @@ func (k *Keyrings) of(rs *hwv1alpha1.ReplicaSet) *keyring {
 func (k *Keyrings) Forget(key types.NamespacedName) { k.all.Delete(key) }
 
 // Reconcile maintains the CAs, the Secrets of the nodes, the operator and the viewer, and the clients'
-// trust bundle. It takes the State from ChooseStage and returns it with the certificates.
-func Reconcile(ctx context.Context, api *kube.API, rings *Keyrings, snap observed.Snapshot, t State, assigned listeners.Addresses) (State, error) {
+// trust bundle. It takes the State from ChooseStage and returns it with the certificates. Every broker's certificate also
+// gets the hosts in local.
+func Reconcile(ctx context.Context, api *kube.API, rings *Keyrings, snap observed.Snapshot, t State, assigned listeners.Addresses, local []string) (State, error) {
 	secrets, err := listSecrets(ctx, api.Client, snap.RS)
 	if err != nil {
 		return t, err
@@ -71,11 +72,11 @@ func Reconcile(ctx context.Context, api *kube.API, rings *Keyrings, snap observe
 	if err := protectCASecrets(ctx, api, secrets); err != nil {
 		return t, err
 	}
-	if err := deleteUnusedSecrets(ctx, api, snap, t.inUse, secrets); err != nil || !t.inUse {
+	if err := deleteUnusedSecrets(ctx, api, snap, secrets); err != nil || t.Stage == hwv1alpha1.TLSOff {
 		return t, err
 	}
 	ring, now := rings.of(snap.RS), snap.Now
-	in := certificates.Input{ReplicaSet: snap.RS, Now: now, Holders: certificates.Holders(snap.RS, certificateNodes(snap, assigned)), Secrets: secrets, Remembered: ring.remembered}
+	in := certificates.Input{ReplicaSet: snap.RS, Now: now, Holders: certificates.Holders(snap.RS, certificateNodes(snap, assigned, local)), Secrets: secrets, Remembered: ring.remembered}
 	if err := ring.supplied.refresh(ctx, api.Live, in, ring.report); err != nil {
 		return t, err
 	}
@@ -98,12 +99,12 @@ func Reconcile(ctx context.Context, api *kube.API, rings *Keyrings, snap observe
 	return t, publishBundle(ctx, api, snap, t)
 }
 
-func certificateNodes(snap observed.Snapshot, assigned listeners.Addresses) (nodes []certificates.Node) {
+func certificateNodes(snap observed.Snapshot, assigned listeners.Addresses, local []string) (nodes []certificates.Node) {
 	for _, node := range snap.Nodes {
 		n := certificates.Node{Node: node, Pod: snap.Pods[node.ID], ExternalHosts: map[int32][]string{}}
 		if node.Role.HoldsData() {
 			n.ClientHostsByPort, n.ExternalHosts = listeners.ClientHosts(snap, assigned, node.ID), listeners.ExternalHosts(snap, assigned, node.ID)
-			n.ClientHosts = slices.Concat(slices.Collect(maps.Values(n.ClientHostsByPort))...)
+			n.ClientHosts = slices.Concat(append(slices.Collect(maps.Values(n.ClientHostsByPort)), local)...)
 			slices.Sort(n.ClientHosts)
 			n.ClientHosts = slices.Compact(n.ClientHosts)
 		}

@@ -42,7 +42,7 @@ func TestAnExternalListenersIssuerNamesOnlyThatListenersHosts(t *testing.T) {
 	ca, err := pki.NewAuthority(snap.Now, "corp", 1000*24*time.Hour)
 	g.Expect(err).NotTo(HaveOccurred())
 	in := certificates.Input{
-		ReplicaSet: snap.RS, Now: snap.Now, Holders: certificates.Holders(snap.RS, certificateNodes(snap, nil)),
+		ReplicaSet: snap.RS, Now: snap.Now, Holders: certificates.Holders(snap.RS, certificateNodes(snap, nil, nil)),
 		Secrets: map[string]*corev1.Secret{}, Supplied: map[string]*corev1.Secret{"ca": {Data: ca.Data()}},
 	}
 	for range 3 { // The CAs are written first.

@@ -130,19 +130,15 @@ func writeSecret(ctx context.Context, api *kube.API, snap observed.Snapshot, wan
 	return secret, nil
 }
 
-// deleteUnusedSecrets deletes the Secrets of removed nodes, and those of all holders once no pod uses TLS. The CAs and
-// the trust bundle stay, so that clients can keep them if TLS is turned on again.
-func deleteUnusedSecrets(ctx context.Context, api *kube.API, snap observed.Snapshot, inUse bool, secrets map[string]*corev1.Secret) error {
+// deleteUnusedSecrets deletes the Secrets of removed nodes.
+func deleteUnusedSecrets(ctx context.Context, api *kube.API, snap observed.Snapshot, secrets map[string]*corev1.Secret) error {
 	for _, name := range slices.Sorted(maps.Keys(secrets)) {
 		id, err := strconv.ParseInt(strings.TrimSuffix(strings.TrimPrefix(name, snap.RS.Name+"-"), "-tls"), 10, 32)
-		var unused bool
-		if err == nil && name == specs.NodeSecretName(snap.RS, int32(id)) {
-			_, wanted := snap.Node(int32(id))
-			unused = !inUse || !wanted && snap.Pods[int32(id)] == nil
-		} else {
-			unused = !inUse && (name == specs.OperatorSecretName(snap.RS) || name == specs.ViewerSecretName(snap.RS))
+		if err != nil || name != specs.NodeSecretName(snap.RS, int32(id)) {
+			continue
 		}
-		if unused && specs.IsOwner(snap.RS, secrets[name]) {
+		_, wanted := snap.Node(int32(id))
+		if !wanted && snap.Pods[int32(id)] == nil && specs.IsOwner(snap.RS, secrets[name]) {
 			if err := deleteSecret(ctx, api, secrets[name]); err != nil {
 				return err
 			}

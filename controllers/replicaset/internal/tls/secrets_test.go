@@ -17,7 +17,7 @@ func TestCASecretsAreProtectedFromPruningWhileTLSIsOff(t *testing.T) {
 	current, old := specs.CASecret(snap.RS, "logs-cluster-ca", nil), specs.CASecret(snap.RS, "logs-clients-ca", nil)
 	old.Annotations = map[string]string{options: "Delete=confirm"}
 	server := fake.NewClientBuilder().WithObjects(current, old).Build()
-	_, err := Reconcile(t.Context(), fixture.API(snap.RS, server, server), &Keyrings{}, snap, State{}, listeners.Addresses{})
+	_, err := Reconcile(t.Context(), fixture.API(snap.RS, server, server), &Keyrings{}, snap, State{}, listeners.Addresses{}, nil)
 	g.Expect(err).NotTo(HaveOccurred())
 	g.Expect(listSecrets(t.Context(), server, snap.RS)).To(And(
 		HaveKeyWithValue(current.Name, And(

@@ -20,8 +20,6 @@ type State struct {
 	Stage hwv1alpha1.TLSStage
 	// Certificates is nil if they are not in use or were not examined.
 	Certificates *certificates.Report
-	// inUse means that new or existing pods need certificates.
-	inUse bool
 	// store has the operator's certificate.
 	store *mtls.Store
 }
@@ -29,17 +27,19 @@ type State struct {
 // ChooseStage returns the State with the stage of new pods, and without certificates.
 func ChooseStage(ctx context.Context, live client.Reader, snap observed.Snapshot) (State, error) {
 	existing := StagesOf(snap.Pods)
-	stage := specs.NextStage(snap.RS, existing)
+	plaintext := !slices.ContainsFunc(existing, func(s hwv1alpha1.TLSStage) bool { return s != hwv1alpha1.TLSOff })
+	if plaintext && specs.AwaitsTLS(snap.RS) {
+		return State{Stage: hwv1alpha1.TLSOff}, nil
+	}
+	stage := specs.NextStage(existing)
 	if stage != StoredStage(snap.RS.Status.TLS) { // The cache may lack a pod that was just created.
 		pods, err := observed.ListPods(ctx, live, snap.RS)
 		if err != nil {
 			return State{}, err
 		}
-		existing = StagesOf(pods)
-		stage = specs.NextStage(snap.RS, existing)
+		stage = specs.NextStage(StagesOf(pods))
 	}
-	inUse := slices.ContainsFunc(append(existing, stage), func(s hwv1alpha1.TLSStage) bool { return s != hwv1alpha1.TLSOff })
-	return State{Stage: stage, inUse: inUse}, nil
+	return State{Stage: stage}, nil
 }
 
 // StoredStage returns the stage in status.tls, which is absent without TLS.
@@ -72,7 +72,7 @@ func (t State) Status(stored *hwv1alpha1.TLSStatus) *hwv1alpha1.TLSStatus {
 	switch {
 	case t.Stage == "":
 		return stored
-	case !t.inUse:
+	case t.Stage == hwv1alpha1.TLSOff:
 		return nil
 	case t.Certificates == nil:
 		return &hwv1alpha1.TLSStatus{Stage: t.Stage}

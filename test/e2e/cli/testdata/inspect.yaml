@@ -4,6 +4,7 @@ kind: ReplicaSet
 metadata:
   name: logs
 spec:
+  clientAccess: Open
   replicas: 3
   quorum:
     voters: 3

@@ -19,7 +19,7 @@ import (
 
 // Names in config/. Every container's manifests use the same ReplicaSet and Partition names as the samples.
 const (
-	Samples         = "config/samples"
+	Samples         = devcluster.OpenSamples
 	ReplicaSetName  = devcluster.SampleReplicaSet
 	Topic           = devcluster.SamplePartition
 	SystemNamespace = "highwater-system"

@@ -3,6 +3,7 @@ apiVersion: replication.highwater.dev/v1alpha1
 kind: ReplicaSet
 metadata: {name: logs}
 spec:
+  clientAccess: Open
   replicas: 1
   quorum: {voters: 1, mode: Dedicated, storage: {size: 1Gi}}
   storage: {size: 1Gi}

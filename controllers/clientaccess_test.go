@@ -1,0 +1,106 @@
+package controllers_test
+
+import (
+	"context"
+
+	. "github.com/onsi/ginkgo/v2"
+	. "github.com/onsi/gomega"
+	corev1 "k8s.io/api/core/v1"
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/types"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
+	"github.com/highwater-io/highwater/controllers/specs"
+	"github.com/highwater-io/highwater/pkg/metadata"
+)
+
+// startEarlierRelease starts a cluster with 1 broker and 1 voter, as 0.4.0 does for the shortest manifest.
+func (f *fixture) startEarlierRelease(ctx context.Context) *hwv1alpha1.ReplicaSet {
+	GinkgoHelper()
+	rs := f.set(func(rs *hwv1alpha1.ReplicaSet) {
+		rs.Spec.Replicas, rs.Spec.Quorum.Voters, rs.Spec.Hibernate = 1, 1, true
+	})
+	Expect(api.Create(ctx, rs)).To(Succeed())
+	f.eventuallySet(ctx, hwv1alpha1.ReplicaSetReady, metav1.ConditionFalse, hwv1alpha1.ReasonHibernated)
+	Expect(api.Status().Patch(ctx, rs, client.RawPatch(types.MergePatchType, []byte(`{"status": {"tls": null}}`)))).To(Succeed())
+	f.edit(ctx, func(s *spec) { s.Hibernate = false })
+	f.eventuallyPods(ctx, specs.Nodes(rs))
+	f.ready(ctx)
+	f.register(ctx, rs)
+	f.eventuallySet(ctx, hwv1alpha1.ReplicaSetProgressing, metav1.ConditionFalse, hwv1alpha1.ReasonSettled)
+	return f.getSet(ctx)
+}
+
+func (f *fixture) stages(ctx context.Context) (stages []hwv1alpha1.TLSStage) {
+	GinkgoHelper()
+	for _, pod := range f.pods(ctx) {
+		stages = append(stages, specs.StageOf(&pod))
+	}
+	return stages
+}
+
+var _ = Describe("The client access of a ReplicaSet", func() {
+	var f *fixture
+	BeforeEach(func(ctx SpecContext) { f = newFixture(ctx) })
+	admin := func(ctx context.Context) (*hwv1alpha1.User, error) {
+		u := &hwv1alpha1.User{}
+		return u, api.Get(ctx, client.ObjectKey{Namespace: f.namespace, Name: "logs-admin"}, u)
+	}
+	shortest := func(rs *hwv1alpha1.ReplicaSet) {
+		rs.Spec.ClientAccess, rs.Spec.Replicas, rs.Spec.Quorum.Voters = "", 1, 1
+	}
+	scram := []hwv1alpha1.AuthenticationMethod{hwv1alpha1.AuthenticationScramSHA512}
+
+	It("is closed by default, with an admin User", core, func(ctx SpecContext) {
+		rs := f.start(ctx, shortest)
+		Expect(rs.Status.ClientAccess).To(Equal(hwv1alpha1.ClientAccessAuthenticated))
+		f.eventuallySet(ctx, hwv1alpha1.ReplicaSetSecured, metav1.ConditionTrue, hwv1alpha1.ReasonFullySecured)
+		broker := f.pods(ctx)["logs-0"]
+		Expect(specs.ServedListeners(&broker)).To(ConsistOf(specs.ServedListener{Port: 9096, TLS: true, Authentication: scram}))
+		Expect(specs.AuthorizationOf(&broker)).To(Equal(hwv1alpha1.AuthorizationEnforce))
+		Expect(f.stages(ctx)).To(HaveEach(hwv1alpha1.TLSRequire))
+		Eventually(ctx, admin).Should(HaveField("Status.Listener", "tls"))
+		var secret corev1.Secret
+		Expect(api.Get(ctx, client.ObjectKey{Namespace: f.namespace, Name: "logs-admin"}, &secret)).To(Succeed())
+		Expect(string(secret.Data[hwv1alpha1.UserKeyKcatConfig])).To(ContainSubstring("security.protocol=SASL_SSL"))
+
+		By("keeping an admin User that its owner has narrowed")
+		u, err := admin(ctx)
+		Expect(err).NotTo(HaveOccurred())
+		change(ctx, u, func(u *hwv1alpha1.User) { u.Spec.ACLs = u.Spec.ACLs[:1] })
+		f.settle(ctx)
+		Expect(admin(ctx)).To(HaveField("Spec.ACLs", HaveLen(1)))
+
+		By("recreating a deleted one")
+		Expect(api.Delete(ctx, u)).To(Succeed())
+		Eventually(ctx, admin).Should(And(HaveField("UID", Not(Equal(u.UID))), HaveField("Spec.ACLs", HaveLen(4))))
+	})
+
+	It("requires a login on a listener that names no authentication", func(ctx SpecContext) {
+		rs := f.set(shortest)
+		rs.Spec.Listeners = &[]hwv1alpha1.Listener{{Name: "outside", Port: 9097, Type: hwv1alpha1.ListenerLoadBalancer, TLS: true}}
+		Expect(api.Create(ctx, rs)).To(Succeed())
+		f.eventuallyPods(ctx, specs.Nodes(rs))
+		broker := f.pods(ctx)["logs-0"]
+		Expect(specs.ServedListeners(&broker)).To(ConsistOf(specs.ServedListener{Port: 9097, External: true, TLS: true, Authentication: scram}))
+	})
+
+	It("stays open after an upgrade, and secures the nodes once they run this release", core, func(ctx SpecContext) {
+		rs := f.startEarlierRelease(ctx)
+		replaced := f.replacedSince(ctx)
+		f.edit(ctx, func(s *spec) { s.ClientAccess = "" })
+		Expect(api.Status().Patch(ctx, rs, client.RawPatch(types.MergePatchType, []byte(`{"status": {"clientAccess": null}}`)))).To(Succeed())
+		Eventually(ctx, f.getSet).Should(And(
+			HaveField("Spec.ClientAccess", hwv1alpha1.ClientAccessOpen), HaveField("Status.ClientAccess", hwv1alpha1.ClientAccessOpen)))
+		f.eventuallySet(ctx, hwv1alpha1.ReplicaSetSecured, metav1.ConditionFalse, hwv1alpha1.ReasonTLSDisabled)
+		f.settle(ctx)
+		Expect(replaced()).To(BeEmpty())
+		Expect(admin(ctx)).Error().To(MatchError(apierrors.IsNotFound, "IsNotFound"))
+
+		f.cluster.Upgrade(0, metadata.SupportedFeature{Name: metadata.FeatureFormat, MaxSupportedVersion: metadata.LatestFormat})
+		Eventually(ctx, f.stages).Should(ConsistOf(hwv1alpha1.TLSOff, hwv1alpha1.TLSAccept))
+		Expect(f.getSet(ctx).Spec.TLS).NotTo(BeNil(), "a rollback of the operator must keep TLS")
+	})
+})

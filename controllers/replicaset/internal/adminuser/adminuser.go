@@ -1,0 +1,66 @@
+// Package adminuser creates the User with which people and the kubectl plugin first reach a cluster that requires a login.
+package adminuser
+
+import (
+	"context"
+	"slices"
+
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
+	"github.com/highwater-io/highwater/controllers/replicaset/internal/kube"
+	"github.com/highwater-io/highwater/controllers/specs"
+)
+
+// +kubebuilder:rbac:groups=replication.highwater.dev,resources=hwusers,verbs=create
+
+// Ensure creates the admin User if it is missing. It never changes an existing one, whose owner may have narrowed it.
+func Ensure(ctx context.Context, api *kube.API) error {
+	wanted := Build(api.Owner)
+	if wanted == nil || api.Notes.NamespaceTerminating {
+		return nil
+	}
+	if err := api.Client.Get(ctx, client.ObjectKeyFromObject(wanted), &hwv1alpha1.User{}); !apierrors.IsNotFound(err) {
+		return kube.Describe(err, "read", wanted)
+	}
+	_, err := api.Create(ctx, wanted)
+	return client.IgnoreAlreadyExists(err)
+}
+
+// Build returns the admin User, or nil if the cluster is open or accepts no credentials that the operator can issue.
+// ACLs give it its permissions, because a change of the super users would restart the nodes.
+func Build(rs *hwv1alpha1.ReplicaSet) *hwv1alpha1.User {
+	kind := credentialsFor(rs.EffectiveListeners())
+	if kind == "" || rs.EffectiveClientAccess() == hwv1alpha1.ClientAccessOpen {
+		return nil
+	}
+	u := &hwv1alpha1.User{ObjectMeta: specs.ChildMeta(rs, rs.AdminUserName()), Spec: hwv1alpha1.UserSpec{
+		ReplicaSetRef:  hwv1alpha1.ReplicaSetReference{Name: rs.Name},
+		Authentication: hwv1alpha1.UserAuthentication{Type: kind},
+	}}
+	for _, resource := range []hwv1alpha1.ACLResource{
+		{Type: hwv1alpha1.ResourceCluster},
+		{Type: hwv1alpha1.ResourceTopic, Name: "*"},
+		{Type: hwv1alpha1.ResourceGroup, Name: "*"},
+		{Type: hwv1alpha1.ResourceTransactionalID, Name: "*"},
+	} {
+		u.Spec.ACLs = append(u.Spec.ACLs, hwv1alpha1.ACLRule{Resource: resource, Operations: []hwv1alpha1.ACLOperation{hwv1alpha1.OperationAll}})
+	}
+	return u
+}
+
+func credentialsFor(listeners []hwv1alpha1.Listener) hwv1alpha1.UserAuthenticationType {
+	offers := func(methods ...hwv1alpha1.AuthenticationMethod) bool {
+		return slices.ContainsFunc(listeners, func(l hwv1alpha1.Listener) bool {
+			return slices.ContainsFunc(methods, func(m hwv1alpha1.AuthenticationMethod) bool { return slices.Contains(l.Authentication, m) })
+		})
+	}
+	switch {
+	case offers(hwv1alpha1.AuthenticationScramSHA512, hwv1alpha1.AuthenticationScramSHA256, hwv1alpha1.AuthenticationPlain):
+		return hwv1alpha1.UserPassword
+	case offers(hwv1alpha1.AuthenticationCertificate):
+		return hwv1alpha1.UserCertificate
+	}
+	return ""
+}
