@@ -239,7 +239,7 @@ var _ = Describe("While the OIDC provider is down", func() {
 		f := newFixture(ctx)
 		f.start(ctx, func(rs *hwv1alpha1.ReplicaSet) {
 			withFields("tls: {}, listeners: [{name: sso, port: 9096, tls: true, authentication: [OIDC], " +
-				"oidc: {issuer: 'https://sso.example', audiences: [kafka]}}]")(rs)
+				"oidc: {issuer: 'https://sso.example', audiences: [kafka], principal: {claim: sub, prefix: sso/}}}]")(rs)
 			originalClass(&rs.Spec)
 			rs.Spec.Quorum.Storage = &hwv1alpha1.QuorumStorageSpec{Size: rs.Spec.Storage.Size, StorageClassName: ptr("old")}
 		})

@@ -32,8 +32,12 @@ for baseline in "${baselines[@]}"; do
   [[ ! -d $work/src/config/samples/secured ]] || flags+=(-secured -samples test/upgrade/secured)
   # Transactions came with 0.3.0.
   [[ ! -d $work/src/internal/txn ]] || flags+=(-transactional)
-  [[ $baseline != "${releases[${#releases[@]} - 1]}" ]] || flags+=(-rollback)
-  check "$baseline" upgrade -old-bin "$baseline_bin" -old-config "$work/src/config" ${flags[@]+"${flags[@]}"} "$@"
+  old=(-old-bin "$baseline_bin" -old-config "$work/src/config")
+  if [[ $baseline == "${releases[${#releases[@]} - 1]}" ]]; then
+    check "$baseline, anonymous clients" upgrade "${old[@]}" -samples test/upgrade/open -transactional -rollback "$@"
+    flags+=(-rollback)
+  fi
+  check "$baseline" upgrade "${old[@]}" ${flags[@]+"${flags[@]}"} "$@"
   if [[ -d $work/src/internal/tier ]]; then
     check "$baseline, buckets and Mirrors" journeys -new-bin bin -seed 1 -steps mirror,evict,upgrade,restore,promote,restore-topic
   fi

@@ -53,6 +53,7 @@ func (b *bench) runTopicPhases(ctx context.Context, topics int) (r topicResults,
 
 func (b *bench) startSimulatedSet(ctx context.Context) (err error) {
 	set := &hwv1alpha1.ReplicaSet{ObjectMeta: metav1.ObjectMeta{Namespace: large, Name: large}}
+	set.Spec.ClientAccess = hwv1alpha1.ClientAccessOpen
 	if err := yaml.UnmarshalStrict([]byte(manyTopicsSpec), &set.Spec); err != nil {
 		return err
 	}

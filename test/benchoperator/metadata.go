@@ -9,7 +9,12 @@ import (
 	"sync"
 	"time"
 
+	corev1 "k8s.io/api/core/v1"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+
 	"github.com/highwater-io/highwater/controllers/specs"
+	"github.com/highwater-io/highwater/internal/identity"
+	"github.com/highwater-io/highwater/internal/mtls"
 	"github.com/highwater-io/highwater/pkg/metadata"
 	"github.com/highwater-io/highwater/pkg/quorum/observer"
 	"github.com/highwater-io/highwater/pkg/wire"
@@ -30,18 +35,26 @@ type metadataLog struct {
 	commits []commit
 }
 
-// voters returns a dialer that resolves pod names as the operator does, and the addresses of a ReplicaSet's voters.
-func (b *bench) voters(name string) (dialer *wire.Dialer, addresses []string, _ error) {
+// voters returns a dialer that resolves pod names and authenticates as the operator does, and the addresses of a ReplicaSet's voters.
+func (b *bench) voters(ctx context.Context, name string) (dialer *wire.Dialer, addresses []string, _ error) {
 	set := b.statuses.latest(name)
 	for _, id := range set.Status.Quorum.Voters {
 		addresses = append(addresses, net.JoinHostPort(specs.Host(set, id), strconv.Itoa(int(specs.PortController))))
 	}
+	var secret corev1.Secret
+	if err := b.client.Get(ctx, client.ObjectKey{Namespace: set.Namespace, Name: specs.OperatorSecretName(set)}, &secret); err != nil {
+		return nil, nil, err
+	}
+	store := mtls.NewStore(identity.Identity{Scope: specs.Scope(set), Role: identity.Operator}, time.Now)
+	if _, err := store.Set(secret.Data); err != nil {
+		return nil, nil, err
+	}
 	hosts, err := wire.OpenHostTable(filepath.Join(b.Dir(), "hosts", b.operatorSpec.Name))
-	return &wire.Dialer{Hosts: hosts, ClientID: "benchoperator"}, addresses, err
+	return &wire.Dialer{Hosts: hosts, Secure: store.Secure, ClientID: "benchoperator"}, addresses, err
 }
 
 func (b *bench) observe(ctx context.Context, set string) (*metadataLog, error) {
-	dialer, addresses, err := b.voters(set)
+	dialer, addresses, err := b.voters(ctx, set)
 	if err != nil {
 		return nil, err
 	}

@@ -42,6 +42,7 @@ func podName(set string, broker int) string { return fmt.Sprintf("%s-%d", set, b
 
 func newReplicaSet(name string) (*hwv1alpha1.ReplicaSet, error) {
 	set := &hwv1alpha1.ReplicaSet{ObjectMeta: metav1.ObjectMeta{Namespace: name, Name: name}}
+	set.Spec.ClientAccess = hwv1alpha1.ClientAccessOpen
 	return set, yaml.UnmarshalStrict([]byte(replicaSetSpecs[name]), &set.Spec)
 }
 

@@ -58,7 +58,7 @@ func (b *bench) logSlowProbe(p probed) {
 }
 
 func (b *bench) withNeighborAdmin(ctx context.Context, use func(cluster.Admin) error) error {
-	dialer, voters, err := b.voters(neighbor)
+	dialer, voters, err := b.voters(ctx, neighbor)
 	if err != nil {
 		return err
 	}

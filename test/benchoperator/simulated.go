@@ -75,14 +75,19 @@ func simulateBroker(ctx context.Context, args []string) error {
 	if err := errors.Join(err, hostsErr, yaml.Unmarshal(text, &s.config)); err != nil {
 		return err
 	}
+	store, err := s.loadCertificate()
+	if err != nil {
+		return err
+	}
 	_, _ = rand.Read(s.page.Incarnation[:]) // never fails
 	// The controller fences a broker as soon as its INTERNAL listener refuses connections.
-	internal, err := wire.NewServer(wire.ServerConfig{Listener: wire.Internal, Handler: wire.HandlerFunc(s.serveKafka)})
+	internal, err := wire.NewServer(wire.ServerConfig{Listener: wire.Internal, TLS: store.PeerConfig(), Handler: wire.HandlerFunc(s.serveKafka)})
 	if err != nil {
 		return err
 	}
 	web := &http.Server{Handler: s, ReadHeaderTimeout: time.Second}
-	for name, serve := range map[wire.Listener]func(net.Listener) error{wire.HTTP: web.Serve, wire.Internal: internal.Serve} {
+	serveWeb := func(l net.Listener) error { return web.Serve(mixedListener{l, store.HTTPConfig()}) }
+	for name, serve := range map[wire.Listener]func(net.Listener) error{wire.HTTP: serveWeb, wire.Internal: internal.Serve} {
 		address, found := hosts.Listen(name)
 		if !found {
 			return fmt.Errorf("the hosts file has no address for listener %s", name)
@@ -96,7 +101,7 @@ func simulateBroker(ctx context.Context, args []string) error {
 	}
 	for attempt := 0; pause(ctx, heartbeatInterval) == nil; attempt++ {
 		voter := s.config.Voters[attempt%len(s.config.Voters)]
-		conn, err := (&wire.Dialer{Hosts: hosts, ClientID: simulateCommand}).Dial(ctx,
+		conn, err := (&wire.Dialer{Hosts: hosts, Secure: store.Secure, ClientID: simulateCommand}).Dial(ctx,
 			net.JoinHostPort(voter.Host, strconv.Itoa(voter.Port)))
 		if err == nil {
 			err = s.session(ctx, conn)

@@ -103,16 +103,14 @@ func (c *chaos) startAudit(ctx context.Context, recording bool, topics ...string
 	if a.client, err = c.NewClient(); err != nil {
 		return nil, err
 	}
-	ctx, a.cancel = context.WithCancel(ctx)
-	voters := func() (addresses []string) { // a recreated pod has a new address
-		for _, pod := range c.voterPods {
-			if address, err := c.remote.PodAddress(ctx, devcluster.Namespace, pod, "controller"); err == nil {
-				addresses = append(addresses, address)
-			}
-		}
-		return addresses
+	viewer, err := c.Viewer(ctx, devcluster.SampleReplicaSet)
+	if err != nil {
+		return nil, err
 	}
-	a.observer, err = follower.Start(ctx, observer.Config{Bootstrap: voters, OnStep: a.step})
+	ctx, a.cancel = context.WithCancel(ctx)
+	config := viewer.Observer()
+	config.OnStep = a.step
+	a.observer, err = follower.Start(ctx, config)
 	if err != nil {
 		return nil, err
 	}

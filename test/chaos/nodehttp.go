@@ -7,6 +7,8 @@ import (
 	"net/http"
 	"time"
 
+	"github.com/highwater-io/highwater/controllers/specs"
+	"github.com/highwater-io/highwater/internal/identity"
 	"github.com/highwater-io/highwater/internal/nodeapi"
 	"github.com/highwater-io/highwater/internal/testkit/testscale"
 	"github.com/highwater-io/highwater/test/devcluster"
@@ -16,15 +18,15 @@ import (
 func (c *chaos) getJSON(ctx context.Context, pod, path string, into any) error {
 	ctx, cancel := context.WithTimeout(ctx, testscale.Duration(10*time.Second))
 	defer cancel()
-	address, err := c.remote.PodAddress(ctx, devcluster.Namespace, pod, "http")
+	operator, err := c.Peer(ctx, devcluster.SampleReplicaSet, identity.Identity{Role: identity.Operator})
 	if err != nil {
 		return err
 	}
-	request, err := http.NewRequestWithContext(ctx, http.MethodGet, "http://"+address+path, http.NoBody)
+	request, err := http.NewRequestWithContext(ctx, http.MethodGet, "https://"+operator.Address(pod, specs.PortHTTP)+path, http.NoBody)
 	if err != nil {
 		return err
 	}
-	response, err := http.DefaultClient.Do(request)
+	response, err := operator.HTTP().Do(request)
 	if err != nil {
 		return err
 	}

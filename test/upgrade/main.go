@@ -1,5 +1,5 @@
-// Command upgrade follows docs/upgrading.md on a local cluster that an older build created, under an acks=all producer.
-// It can also roll the cluster back. Run it with make upgrade-test.
+// Command upgrade follows docs/upgrading.md on a local cluster that an older build created, under an acks=all producer
+// and a consumer. It can also roll the cluster back. Run it with make upgrade-test.
 package main
 
 import (
@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kgo"
+	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/highwater-io/highwater/internal/testkit/testscale"
 	"github.com/highwater-io/highwater/test/devcluster"
@@ -19,7 +20,7 @@ import (
 
 const (
 	waitTimeout = 2 * time.Minute
-	runTimeout  = 20 * time.Minute
+	runTimeout  = 30 * time.Minute
 )
 
 // The ReplicaSet in test/upgrade/cluster has these nodes.
@@ -34,7 +35,11 @@ type upgrade struct {
 	secured, rollback bool
 	transactional     bool // the old build creates clusters with transactions enabled
 
+	// fractional is set if the baseline has stored a Partition that later releases reject.
+	fractional bool
+
 	producer  *workload.Producer
+	consumer  *workload.Consumer
 	access    access
 	committed int64                              // the offset in the archive at which the groups must resume
 	accepted  int64                              // the same for the queue
@@ -49,7 +54,7 @@ func main() {
 	flag.StringVar(&u.old.config, "old-config", "", "config directory of the version to roll back to")
 	flag.StringVar(&u.new.bin, "new-bin", "bin", "directory with the binaries to upgrade to")
 	flag.BoolVar(&u.secured, "secured", false, "use Users, a Topic and groups from the start; requires -samples test/upgrade/secured")
-	flag.BoolVar(&u.rollback, "rollback", false, "roll back after the upgrade, and upgrade again; requires -secured")
+	flag.BoolVar(&u.rollback, "rollback", false, "roll back after the upgrade, and upgrade again")
 	flag.BoolVar(&u.transactional, "transactional", false, "use transactions from the start")
 	u.Proof = &devcluster.Proof{Name: "upgrade", Samples: "test/upgrade/cluster", Ready: u.readVersions, Run: u.run}
 	u.Main()
@@ -72,11 +77,11 @@ func (u *upgrade) steps() []step {
 	return slices.Concat(
 		[]step{{"check the baseline cluster", u.checkBaseline}},
 		only(u.secured, step{"record the Users' access", u.recordAccess}),
-		[]step{{"write the archive", u.writeArchive}, {"start the producer", u.startProducer}},
+		[]step{{"write the archive", u.writeArchive}, {"start the producer and the consumer", u.startClients}},
 		only(u.secured, step{"start the groups", u.resumeGroups}, step{"write the compacted Topic", u.writeCompacted}),
 		only(u.transactional, step{"write transactions", u.enableTransactions}),
 		change{u, &u.old, &u.new, "6s"}.steps("upgrade"),
-		only(u.rollback, step{"use a queue", u.resumeQueue}, step{"disable queues", u.disableQueues}),
+		only(u.rollback, step{"use a queue", u.resumeQueue}),
 		only(u.rollback, change{u, &u.new, &u.old, "5s"}.steps("rollback")...),
 		// The new version must not trust state that it left behind and that the old version did not maintain.
 		only(u.rollback, change{u, &u.old, &u.new, "6s"}.steps("second upgrade")...),
@@ -106,6 +111,7 @@ func (c change) steps(name string) []step {
 		only(gainsTransactions, step{"request transactions too early", c.requestTransactionsEarly}),
 		[]step{
 			{"replace the nodes", c.replaceNodes},
+			{"verify mutual TLS among the nodes", c.verifyPeerTLS},
 			{"verify the archive on every broker", c.verifyArchive},
 			{"consume through the groups", c.resumeGroups},
 		},
@@ -134,6 +140,11 @@ func (u *upgrade) run(ctx context.Context, _ *devcluster.Proof) error {
 // checkBaseline verifies that every process runs the old build and that every node has a metadata snapshot.
 func (u *upgrade) checkBaseline(ctx context.Context) error {
 	u.Say("  %s -> %s", u.old.version, u.new.version)
+	_, err := u.Partition(ctx, "fractional")
+	if client.IgnoreNotFound(err) != nil {
+		return err
+	}
+	u.fractional = err == nil
 	return u.Eventually(ctx, waitTimeout, func(ctx context.Context) error {
 		for _, id := range slices.Concat(voters, brokers) {
 			if n, err := u.Metric(ctx, devcluster.SamplePod(id), "highwater_metadata_snapshots"); err != nil || n == 0 {

@@ -54,7 +54,8 @@ func (u *upgrade) deleteStored(ctx context.Context) error {
 	objects, kept := []string{"hwp/" + devcluster.SamplePartition, "hwp/" + archiveTopic}, []string{devcluster.SamplePartition}
 	if u.secured {
 		objects = append(objects, "hwt/"+compactedTopic)
-	} else {
+	}
+	if u.fractional {
 		kept = slices.Insert(kept, 0, "fractional")
 	}
 	if err := u.delete(ctx, objects...); err != nil {

@@ -14,23 +14,18 @@ import (
 
 const queueGroup = "workers"
 
-func (u *upgrade) setQueues(ctx context.Context, enabled bool) error {
-	if err := u.patchSpec(ctx, replicaSet, fmt.Sprintf(`{"queues":{"enabled":%t}}`, enabled)); err != nil {
+func (u *upgrade) enableQueues(ctx context.Context) error {
+	if err := u.patchSpec(ctx, replicaSet, `{"queues":{"enabled":true}}`); err != nil {
 		return err
 	}
 	return u.awaitSettled(ctx)
-}
-
-// disableQueues prepares a rollback.
-func (u *upgrade) disableQueues(ctx context.Context) error {
-	return errors.Join(u.setQueues(ctx, false), u.patchSpec(ctx, replicaSet, `{"queues":null}`))
 }
 
 // resumeQueue enables queues, and lets a share group continue in the archive after the records that it has accepted.
 func (u *upgrade) resumeQueue(ctx context.Context) error {
 	ctx, cancel := context.WithTimeout(ctx, testscale.Duration(2*waitTimeout))
 	defer cancel()
-	if err := u.setQueues(ctx, true); err != nil {
+	if err := u.enableQueues(ctx); err != nil {
 		return err
 	}
 	admin, err := u.kafkaClient(ctx, adminUser)

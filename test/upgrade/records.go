@@ -25,7 +25,7 @@ const (
 	recordsPerStage = 200
 )
 
-func (u *upgrade) startProducer(ctx context.Context) error {
+func (u *upgrade) startClients(ctx context.Context) error {
 	options, err := u.connect(ctx, producerUser)
 	if err != nil {
 		return err
@@ -35,15 +35,24 @@ func (u *upgrade) startProducer(ctx context.Context) error {
 		return err
 	}
 	u.producer = workload.Run(client, workload.Config{Topic: devcluster.SamplePartition, Interval: 5 * time.Millisecond})
+	if options, err = u.connect(ctx, adminUser); err != nil {
+		return err
+	}
+	if u.consumer, err = workload.StartConsumerWith(devcluster.SamplePartition, options...); err != nil {
+		return err
+	}
 	return u.awaitServing(ctx)
 }
 
-// awaitServing waits until the cluster has acknowledged further records and every replica is in sync.
+// awaitServing waits until the cluster has acknowledged and served further records, and every replica is in sync.
 func (u *upgrade) awaitServing(ctx context.Context) error {
 	before, _ := u.producer.Acked()
 	return u.Eventually(ctx, waitTimeout, func(ctx context.Context) error {
 		if acked, _ := u.producer.Acked(); acked-before < recordsPerStage {
 			return fmt.Errorf("%d of %d records were acknowledged", acked-before, recordsPerStage)
+		}
+		if read := u.consumer.Next(); read < int64(before) {
+			return fmt.Errorf("the consumer has read %d of %d records", read, before)
 		}
 		return u.Healthy(ctx)
 	})
@@ -61,8 +70,9 @@ func (u *upgrade) verifyProduced(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	u.Say("  %s", report)
-	return errors.Join(report.Err(), report.Failed)
+	read, err := u.consumer.Stop(report.Records)
+	u.Say("  %s; the running consumer read %d", report, read)
+	return errors.Join(report.Err(), report.Failed, err)
 }
 
 // archive returns the same records on every call.

@@ -16,6 +16,7 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
+	"github.com/highwater-io/highwater/controllers/specs"
 	"github.com/highwater-io/highwater/internal/localkube"
 	"github.com/highwater-io/highwater/test/devcluster"
 )
@@ -52,7 +53,7 @@ func (c change) replaceOperator(ctx context.Context) error {
 	if err := c.Eventually(ctx, waitTimeout, func(context.Context) error { return c.operatorRuns(c.to.version) }); err != nil {
 		return err
 	}
-	if !c.secured {
+	if c.fractional {
 		// This operator reports the Partition as invalid, so the cluster is healthy only without it.
 		if err := c.delete(ctx, "hwp/fractional"); err != nil {
 			return err
@@ -127,6 +128,20 @@ func (c change) replaceNodes(ctx context.Context) error {
 	return c.awaitServing(ctx)
 }
 
+// verifyPeerTLS checks that the upgrade has secured the nodes' own ports, and that a rollback keeps them secured.
+func (u *upgrade) verifyPeerTLS(ctx context.Context) error {
+	for _, id := range slices.Concat(voters, brokers) {
+		pod, err := u.Pod(ctx, devcluster.SamplePod(id))
+		if err != nil {
+			return err
+		}
+		if stage := specs.StageOf(pod); stage != hwv1alpha1.TLSRequire {
+			return fmt.Errorf("pod %s is in the TLS stage %s", pod.Name, stage)
+		}
+	}
+	return nil
+}
+
 // replacePod evicts a node's pod and waits for the replacement.
 func (u *upgrade) replacePod(ctx context.Context, id int32, version string) error {
 	old, err := u.Pod(ctx, devcluster.SamplePod(id))
@@ -172,7 +187,8 @@ func (u *upgrade) awaitSettled(ctx context.Context) error {
 
 // awaitProgressing waits for a reason of the Progressing condition whose message contains text.
 func (u *upgrade) awaitProgressing(ctx context.Context, reason, text string) error {
-	return u.Eventually(ctx, waitTimeout, func(ctx context.Context) error {
+	const rollingUpdates = 4 // One for the image, and one for each TLS stage.
+	return u.Eventually(ctx, rollingUpdates*waitTimeout, func(ctx context.Context) error {
 		rs, err := u.ReplicaSet(ctx, devcluster.SampleReplicaSet)
 		if err != nil {
 			return err

@@ -13,6 +13,10 @@ import (
 	"strings"
 	"time"
 
+	"github.com/highwater-io/highwater/internal/identity"
+	"github.com/highwater-io/highwater/internal/mtls"
+	"github.com/highwater-io/highwater/pkg/quorum/observer"
+	"github.com/highwater-io/highwater/pkg/wire"
 	"github.com/highwater-io/highwater/test/e2e/internal/monitor"
 )
 
@@ -24,13 +28,20 @@ func serveMonitor(ctx context.Context, args []string) error {
 	flags := flag.NewFlagSet("monitor", flag.ContinueOnError)
 	brokers := flags.String("brokers", "", "bootstrap address")
 	voters := flags.String("voters", "", "comma-separated addresses of the CONTROLLER listeners")
+	viewer := identity.Identity{Role: identity.Viewer}
+	flags.StringVar(&viewer.Scope.Namespace, "namespace", "", "namespace of the ReplicaSet")
+	flags.StringVar(&viewer.Scope.Name, "replicaset", "", "name of the ReplicaSet, whose viewer certificate is in /secret")
 	if err := flags.Parse(args); err != nil {
+		return err
+	}
+	store := mtls.NewStore(viewer, time.Now)
+	if _, err := store.Load("/secret"); err != nil {
 		return err
 	}
 	m, err := monitor.Start(ctx, monitor.Config{
 		Bootstrap: *brokers,
 		Seeds:     func(context.Context) ([]string, error) { return []string{*brokers}, nil },
-		Voters:    func() []string { return strings.Split(*voters, ",") },
+		Voters:    observer.Config{Bootstrap: func() []string { return strings.Split(*voters, ",") }, Dialer: &wire.Dialer{Secure: store.Secure}},
 	})
 	if err != nil {
 		return err

@@ -61,10 +61,10 @@ func packageChart(ctx context.Context, flags ...string) string {
 	return strings.TrimSpace(fw.Must(cluster.Run(ctx, "", "go", append(args, flags...)...)))
 }
 
-// baselineChart extracts the chart of the oldest release, or of $BASELINE.
+// baselineChart extracts the chart of the last release, or of $BASELINE.
 func baselineChart(ctx context.Context) string {
 	GinkgoHelper()
-	commit := fw.Must(cluster.Run(ctx, "", "bash", "-ec", `cd "$0"; source hack/baseline.sh; commit_of "${baselines[0]}"`, fw.Path(".")))
+	commit := fw.Must(cluster.Run(ctx, "", "bash", "-ec", `cd "$0"; source hack/baseline.sh; commit_of "${baselines[${#baselines[@]} - 1]}"`, fw.Path(".")))
 	commit = strings.TrimSpace(commit)
 	archive, err := cluster.Run(ctx, "", "git", "-C", fw.Path("."), "archive", commit+":charts/highwater")
 	if err != nil {

@@ -36,11 +36,7 @@ func (m *measurement) detectionLimit() time.Duration { return m.lagMax*3/2 + tim
 func (m *measurement) run(ctx context.Context) {
 	rs := m.ReplicaSet(ctx)
 	m.lagMax = fw.Must(rs.Spec.Defaults.ReplicaLagTimeMax.Parse())
-	var voters []string
-	for _, id := range rs.Status.Quorum.Voters {
-		voters = append(voters, fw.Must(m.Local.Address(ctx, id, "controller")))
-	}
-	m.log = fw.Must(openMetadataLog(voters, m.history.add))
+	m.log = fw.Must(openMetadataLog(m.Local.Viewer(ctx), m.history.add))
 	m.history.follow(fw.Topic)
 	go m.log.run(fw.Background())
 	// Brokers register as fenced. Read past those records, which precede the sample topic.

@@ -11,6 +11,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/highwater-io/highwater/test/devcluster"
 	"github.com/highwater-io/highwater/test/internal/rawlog"
 )
 
@@ -42,10 +43,10 @@ type metadataLog struct {
 	errs []error // by client, what went wrong last
 }
 
-func openMetadataLog(addresses []string, found func(commit)) (*metadataLog, error) {
+func openMetadataLog(viewer *devcluster.Peer, found func(commit)) (*metadataLog, error) {
 	l := &metadataLog{found: found, highWatermark: -1}
-	for _, address := range addresses {
-		client, err := kgo.NewClient(kgo.SeedBrokers(address), kgo.DialTimeout(time.Second), kgo.RequestRetries(0))
+	for _, address := range viewer.Observer().Bootstrap() {
+		client, err := kgo.NewClient(kgo.SeedBrokers(address), kgo.Dialer(viewer.Dial), kgo.RequestRetries(0))
 		if err != nil {
 			return nil, err
 		}

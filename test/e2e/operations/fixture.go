@@ -56,10 +56,11 @@ func (f *fixture) startWith(ctx context.Context, customize func(*hwv1alpha1.Repl
 	rs := &hwv1alpha1.ReplicaSet{
 		ObjectMeta: metav1.ObjectMeta{Namespace: f.Namespace, Name: fw.ReplicaSetName},
 		Spec: hwv1alpha1.ReplicaSetSpec{
-			Replicas:  3,
-			Quorum:    hwv1alpha1.QuorumSpec{Voters: 3, Mode: f.mode},
-			Storage:   hwv1alpha1.StorageSpec{Size: resource.MustParse("1Gi")},
-			Rebalance: &hwv1alpha1.RebalanceSpec{AfterScaleUp: true},
+			ClientAccess: hwv1alpha1.ClientAccessOpen,
+			Replicas:     3,
+			Quorum:       hwv1alpha1.QuorumSpec{Voters: 3, Mode: f.mode},
+			Storage:      hwv1alpha1.StorageSpec{Size: resource.MustParse("1Gi")},
+			Rebalance:    &hwv1alpha1.RebalanceSpec{AfterScaleUp: true},
 		},
 	}
 	customize(&rs.Spec)
@@ -75,7 +76,7 @@ func (f *fixture) startWith(ctx context.Context, customize func(*hwv1alpha1.Repl
 	}
 	f.awaitSettled(ctx)
 	if f.Local != nil {
-		f.startLocalMonitor(ctx, rs)
+		f.startLocalMonitor(ctx)
 	} else {
 		f.startMonitorPod(ctx, rs)
 	}
@@ -91,18 +92,10 @@ func voterIDs(rs *hwv1alpha1.ReplicaSet) (ids []int32) {
 	return ids
 }
 
-func (f *fixture) startLocalMonitor(ctx context.Context, rs *hwv1alpha1.ReplicaSet) {
-	background := fw.Background()
+func (f *fixture) startLocalMonitor(ctx context.Context) {
 	m := fw.Must(monitor.Start(ctx, monitor.Config{
 		Bootstrap: fw.BootstrapService, Dial: f.Local.Dial, Seeds: f.Local.Seeds,
-		Voters: func() (addresses []string) {
-			for _, id := range voterIDs(rs) {
-				if address, err := f.Local.Address(background, id, "controller"); err == nil {
-					addresses = append(addresses, address)
-				}
-			}
-			return addresses
-		},
+		Voters: f.Local.Viewer(ctx).Observer(),
 	}))
 	DeferCleanup(m.Stop)
 	f.monitor = m.Do
@@ -120,7 +113,8 @@ func (f *fixture) startMonitorPod(ctx context.Context, rs *hwv1alpha1.ReplicaSet
 		}
 	}
 	f.StartClientPod(ctx, fw.ClientPod{
-		Name: monitorPod, Args: []string{"monitor", "--brokers", bootstrap, "--voters", strings.Join(voters, ",")},
+		Name: monitorPod, Secret: specs.ViewerSecretName(rs),
+		Args: []string{"monitor", "--brokers", bootstrap, "--voters", strings.Join(voters, ","), "--namespace", rs.Namespace, "--replicaset", rs.Name},
 	})
 	f.monitor = func(ctx context.Context, command monitor.Command) (report monitor.Report, err error) {
 		out, err := f.Exec(ctx, monitorPod, "query", string(command))

@@ -53,7 +53,7 @@ var _ = Describe("Reassignment", Ordered, Label("reassign", "slow"), fw.NeedsLoc
 	var consumer *workload.Consumer
 
 	BeforeAll(fw.Limit(2*time.Minute), func(ctx SpecContext) {
-		f.watch = fw.Must(startWatch(fw.Background(), f.voterAddresses))
+		f.watch = fw.Must(startWatch(fw.Background(), f.Local.Viewer(ctx).Observer()))
 		DeferCleanup(f.watch.Stop)
 		f.createTopics(ctx)
 		producer = f.Local.StartProducer(busy, 5*time.Millisecond)
@@ -113,15 +113,6 @@ var _ = Describe("Reassignment", Ordered, Label("reassign", "slow"), fw.NeedsLoc
 		}
 	})
 })
-
-func (f *fixture) voterAddresses(ctx context.Context) (addresses []string) {
-	for _, id := range voters {
-		if address, err := f.Local.Address(ctx, id, "controller"); err == nil {
-			addresses = append(addresses, address)
-		}
-	}
-	return addresses
-}
 
 func (f *fixture) createTopics(ctx context.Context) {
 	for _, name := range []string{idle, busy} {

@@ -29,11 +29,10 @@ type committed struct {
 	removed int // replicas that left an assignment
 }
 
-func startWatch(ctx context.Context, voters func(context.Context) []string) (_ *watch, err error) {
+func startWatch(ctx context.Context, config observer.Config) (_ *watch, err error) {
 	w := &watch{}
-	w.Follower, err = follower.Start(ctx, observer.Config{
-		Bootstrap: func() []string { return voters(ctx) }, OnStep: w.step,
-	})
+	config.OnStep = w.step
+	w.Follower, err = follower.Start(ctx, config)
 	return w, err
 }
 

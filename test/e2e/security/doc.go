@@ -6,5 +6,5 @@
 // come from the product and the results from matrix_expected.go, so a unit test fails if one is missing. Only the mode
 // Enforce and the stage Require are covered.
 //
-// No write may fail during a CA rotation, the migration to TLS and back, or the renewal of supplied Secrets.
+// No write may fail during a CA rotation, the migration to TLS, or the renewal of supplied Secrets.
 package security

@@ -8,7 +8,6 @@ import (
 
 	. "github.com/onsi/ginkgo/v2"
 	. "github.com/onsi/gomega"
-	corev1 "k8s.io/api/core/v1"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
@@ -22,7 +21,7 @@ var _ = Describe("Mutual TLS in a running cluster, under a producer", Ordered, l
 	var traffic fw.Traffic
 
 	// migrate waits until all pods have the final stage. It kills the operator once on the way.
-	migrate := func(ctx context.Context, final hwv1alpha1.TLSStage) {
+	migrate := func(ctx context.Context) {
 		GinkgoHelper()
 		killed := false
 		Eventually(ctx, func() []hwv1alpha1.TLSStage {
@@ -37,7 +36,7 @@ var _ = Describe("Mutual TLS in a running cluster, under a producer", Ordered, l
 				killed = c.KillOperator(ctx) == nil
 			}
 			return found
-		}).Within(fw.Seconds(600)).Should(And(HaveLen(len(specs.Nodes(c.ReplicaSet(ctx)))), HaveEach(final)))
+		}).Within(fw.Seconds(600)).Should(And(HaveLen(len(specs.Nodes(c.ReplicaSet(ctx)))), HaveEach(hwv1alpha1.TLSRequire)))
 		Expect(killed).To(BeTrue())
 		Eventually(ctx, c.ReplicaSet).Within(fw.Seconds(120)).Should(fw.HaveFalse(hwv1alpha1.ReplicaSetProgressing))
 		expectOperatorConnected(ctx, c)
@@ -54,33 +53,26 @@ var _ = Describe("Mutual TLS in a running cluster, under a producer", Ordered, l
 	}
 
 	BeforeAll(func(ctx SpecContext) {
-		rs := newReplicaSet(c)
-		rs.Spec.TLS = nil
-		start(ctx, c, rs)
+		startWithoutTLS(ctx, c)
 		traffic = c.StartTraffic(ctx, "")
 	})
 
 	It("is reported as missing", func(ctx SpecContext) {
-		Expect(c.ReplicaSet(ctx)).To(And(fw.HaveFalse(hwv1alpha1.ReplicaSetSecured).WithReason(hwv1alpha1.ReasonTLSDisabled), HaveField("Status.TLS", BeNil())))
+		Eventually(ctx, c.ReplicaSet).Should(fw.HaveFalse(hwv1alpha1.ReplicaSetSecured).WithReason(hwv1alpha1.ReasonTLSMigrating))
 		Expect(plaintextFacts(ctx)).To(Equal(http.StatusOK))
 	})
 
 	It("is turned on without a failed write", func(ctx SpecContext) {
-		editReplicaSet(ctx, c, func(spec *hwv1alpha1.ReplicaSetSpec) { spec.TLS = &hwv1alpha1.TLSSpec{} })
-		migrate(ctx, hwv1alpha1.TLSRequire)
+		editReplicaSet(ctx, c, func(spec *hwv1alpha1.ReplicaSetSpec) { spec.Paused = false })
+		migrate(ctx)
 		Expect(c.ReplicaSet(ctx)).To(fw.HaveFalse(hwv1alpha1.ReplicaSetSecured).WithReason(hwv1alpha1.ReasonPlaintextListener))
 		Expect(plaintextFacts(ctx)).To(BeElementOf(http.StatusUnauthorized, http.StatusForbidden))
-		Expect(c.Events(ctx, hwv1alpha1.EventTLSStageChanged)).To(HaveLen(3))
+		Expect(len(c.Events(ctx, hwv1alpha1.EventTLSStageChanged))).To(BeNumerically(">=", 3))
 	}, fw.Limit(15*time.Minute))
 
-	It("is turned off without a failed write", func(ctx SpecContext) {
+	It("stays on without spec.tls", func(ctx SpecContext) {
 		editReplicaSet(ctx, c, func(spec *hwv1alpha1.ReplicaSetSpec) { spec.TLS = nil })
-		migrate(ctx, hwv1alpha1.TLSOff)
-		Expect(plaintextFacts(ctx)).To(Equal(http.StatusOK))
-		rs := c.ReplicaSet(ctx)
-		Expect(rs.Status.TLS).To(BeNil())
-		for _, name := range holderSecrets(rs) {
-			Eventually(ctx, func() error { return c.Client.Get(ctx, c.Key(name), &corev1.Secret{}) }).Should(fw.BeNotFound())
-		}
-	}, fw.Limit(15*time.Minute))
+		Eventually(ctx, c.ReplicaSet).Should(And(fw.HaveFalse(hwv1alpha1.ReplicaSetProgressing), HaveField("Status.TLS.Stage", hwv1alpha1.TLSRequire)))
+		Expect(plaintextFacts(ctx)).To(BeElementOf(http.StatusUnauthorized, http.StatusForbidden))
+	})
 })

@@ -195,12 +195,10 @@ var _ = Describe("the plugin during a migration to mutual TLS", Ordered, label, 
 	t := newTerminal(c)
 
 	It("reads the nodes in every stage", fw.Limit(20*time.Minute), func(ctx SpecContext) {
-		rs := newReplicaSet(c)
-		rs.Spec.TLS = nil
-		start(ctx, c, rs)
+		startWithoutTLS(ctx, c)
 		t.bindRoles(ctx)
 		Expect(t.Script(ctx, strings.ReplaceAll(t.documented("docs/cli.md", "The viewer certificate"), "--group=", "--user="))).To(fw.ExitWith(0))
-		editReplicaSet(ctx, c, func(spec *hwv1alpha1.ReplicaSetSpec) { spec.TLS = &hwv1alpha1.TLSSpec{} })
+		editReplicaSet(ctx, c, func(spec *hwv1alpha1.ReplicaSetSpec) { spec.Paused = false })
 
 		liveIn := map[hwv1alpha1.TLSStage]bool{}
 		Eventually(ctx, func(g Gomega) {

@@ -10,6 +10,7 @@ import (
 	. "github.com/onsi/ginkgo/v2"
 	. "github.com/onsi/gomega"
 	corev1 "k8s.io/api/core/v1"
+	"k8s.io/apimachinery/pkg/types"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 	"sigs.k8s.io/yaml"
 
@@ -23,7 +24,7 @@ import (
 // label selects the specs of this package.
 var label = Label("security")
 
-// newReplicaSet returns the sample ReplicaSet with 3 combined nodes and spec.tls.
+// newReplicaSet returns the sample ReplicaSet with 3 combined nodes, open to anonymous clients.
 func newReplicaSet(c *fw.Cluster) *hwv1alpha1.ReplicaSet {
 	GinkgoHelper()
 	rs := &hwv1alpha1.ReplicaSet{}
@@ -39,6 +40,19 @@ func newReplicaSet(c *fw.Cluster) *hwv1alpha1.ReplicaSet {
 func start(ctx context.Context, c *fw.Cluster, rs *hwv1alpha1.ReplicaSet) {
 	GinkgoHelper()
 	Expect(c.Client.Create(ctx, rs)).To(Succeed())
+	Expect(c.Client.Create(ctx, highwatertest.NewPartition(rs, fw.Topic, 3))).To(Succeed())
+	Eventually(ctx, c.Healthy).Within(fw.Seconds(180)).Should(Succeed())
+}
+
+// startWithoutTLS is start for a cluster as release 0.4.0 ran it. It is paused, which holds back the migration to mutual TLS.
+func startWithoutTLS(ctx context.Context, c *fw.Cluster) {
+	GinkgoHelper()
+	rs := newReplicaSet(c)
+	rs.Spec.TLS, rs.Spec.Hibernate, rs.Spec.Paused = nil, true, true
+	Expect(c.Client.Create(ctx, rs)).To(Succeed())
+	Eventually(ctx, c.ReplicaSet).Should(fw.HaveFalse(hwv1alpha1.ReplicaSetReady).WithReason(hwv1alpha1.ReasonHibernated))
+	Expect(c.Client.Status().Patch(ctx, rs, client.RawPatch(types.MergePatchType, []byte(`{"status": {"tls": null}}`)))).To(Succeed())
+	editReplicaSet(ctx, c, func(spec *hwv1alpha1.ReplicaSetSpec) { spec.Hibernate = false })
 	Expect(c.Client.Create(ctx, highwatertest.NewPartition(rs, fw.Topic, 3))).To(Succeed())
 	Eventually(ctx, c.Healthy).Within(fw.Seconds(180)).Should(Succeed())
 }

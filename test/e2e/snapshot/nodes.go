@@ -11,6 +11,7 @@ import (
 	. "github.com/onsi/gomega"
 	"github.com/twmb/franz-go/pkg/kgo"
 
+	"github.com/highwater-io/highwater/controllers/specs"
 	fw "github.com/highwater-io/highwater/test/e2e/internal/framework"
 	"github.com/highwater-io/highwater/test/nodes"
 )
@@ -50,11 +51,11 @@ func (f *fixture) quorum(ctx context.Context) (q quorumState) {
 func (f *fixture) describeQuorum(ctx context.Context, id int32) (quorumState, error) {
 	ctx, cancel := context.WithTimeout(ctx, 2*time.Second)
 	defer cancel()
-	address, err := f.Local.Address(ctx, id, "controller")
+	viewer, err := f.Local.Pods.Viewer(ctx, fw.ReplicaSetName)
 	if err != nil {
 		return quorumState{}, err
 	}
-	kafka := fw.Must(kgo.NewClient(kgo.SeedBrokers(address), kgo.DialTimeout(time.Second), kgo.RequestRetries(0)))
+	kafka := fw.Must(kgo.NewClient(kgo.SeedBrokers(viewer.Address(fw.PodName(id), specs.PortController)), kgo.Dialer(viewer.Dial), kgo.RequestRetries(0)))
 	defer kafka.Close()
 	_, response, err := nodes.DescribeQuorum(ctx, kafka.SeedBrokers()[0])
 	if err != nil {

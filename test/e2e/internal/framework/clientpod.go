@@ -24,6 +24,8 @@ type ClientPod struct {
 	Args []string
 	// Claim is mounted at /volume.
 	Claim string
+	// Secret is mounted at /secret.
+	Secret string
 	// FSGroup sets the pod's fsGroup. Without it, mounting leaves the volume's ownership unchanged.
 	FSGroup bool
 	// Host and AvoidHost constrain the Kubernetes Node. Set at most one.
@@ -55,6 +57,10 @@ func (p ClientPod) manifest(namespace string) *corev1.Pod {
 			PersistentVolumeClaim: &corev1.PersistentVolumeClaimVolumeSource{ClaimName: p.Claim},
 		}}}
 		spec.Containers[0].VolumeMounts = []corev1.VolumeMount{{Name: "volume", MountPath: "/volume"}}
+	}
+	if p.Secret != "" {
+		spec.Volumes = append(spec.Volumes, corev1.Volume{Name: "secret", VolumeSource: corev1.VolumeSource{Secret: &corev1.SecretVolumeSource{SecretName: p.Secret}}})
+		spec.Containers[0].VolumeMounts = append(spec.Containers[0].VolumeMounts, corev1.VolumeMount{Name: "secret", MountPath: "/secret"})
 	}
 	operator, host := corev1.NodeSelectorOpIn, p.Host
 	if p.AvoidHost != "" {

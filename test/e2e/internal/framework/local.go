@@ -136,6 +136,12 @@ func (l *Local) Address(ctx context.Context, id int32, port string) (string, err
 	return l.Network.PodAddress(ctx, devcluster.Namespace, PodName(id), port)
 }
 
+// Viewer connects to the nodes' own ports with the plugin's certificate.
+func (l *Local) Viewer(ctx context.Context) *devcluster.Peer {
+	GinkgoHelper()
+	return Must(l.Pods.Viewer(ctx, ReplicaSetName))
+}
+
 // Seeds returns the current client addresses of the brokers.
 func (l *Local) Seeds(ctx context.Context) ([]string, error) {
 	return l.Bootstrap(ctx, &hwv1alpha1.ReplicaSet{ObjectMeta: metav1.ObjectMeta{Namespace: devcluster.Namespace, Name: ReplicaSetName}})

@@ -34,12 +34,11 @@ type metadataLog struct {
 }
 
 // followMetadata returns once it has read everything that is committed.
-func followMetadata(ctx context.Context, voters func() []string) (_ *metadataLog, err error) {
+func followMetadata(ctx context.Context, config observer.Config) (_ *metadataLog, err error) {
 	l := &metadataLog{}
-	l.Follower, err = follower.Start(ctx, observer.Config{
-		Bootstrap: voters, OnStep: l.check,
-		MaxBytes: 1, // One batch per fetch. Otherwise an observer that fell behind would skip intermediate states.
-	})
+	config.OnStep = l.check
+	config.MaxBytes = 1 // One batch per fetch. Otherwise an observer that fell behind would skip intermediate states.
+	l.Follower, err = follower.Start(ctx, config)
 	return l, err
 }
 

@@ -14,6 +14,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"github.com/highwater-io/highwater/pkg/ident"
+	"github.com/highwater-io/highwater/pkg/quorum/observer"
 )
 
 // Every monitored partition has these settings.
@@ -35,8 +36,8 @@ type Config struct {
 	Dial      func(ctx context.Context, network, address string) (net.Conn, error)
 	// Seeds returns broker addresses that work without Dial.
 	Seeds func(context.Context) ([]string, error)
-	// Voters returns the addresses of the CONTROLLER listeners.
-	Voters func() []string
+	// Voters has the addresses of the CONTROLLER listeners, and a dialer for them.
+	Voters observer.Config
 }
 
 // Command is a request to a Monitor.

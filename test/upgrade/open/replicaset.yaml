@@ -1,0 +1,19 @@
+# The shortest manifest of 0.4.0, which admits anonymous clients.
+apiVersion: replication.highwater.dev/v1alpha1
+kind: ReplicaSet
+metadata:
+  name: logs
+spec:
+  replicas: 3
+  quorum:
+    voters: 3
+    mode: Dedicated
+    storage:
+      size: 1Gi
+    # Frequent snapshots, so that upgraded nodes start from one that the baseline wrote.
+    snapshots:
+      maxInterval: 5s
+  storage:
+    size: 1Gi
+  defaults:
+    replicaLagTimeMax: 10s
