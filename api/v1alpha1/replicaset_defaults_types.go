@@ -16,9 +16,10 @@ type Defaults struct {
 	// +kubebuilder:validation:Maximum=32
 	MinInSyncReplicas *int32 `json:"minInSyncReplicas,omitempty"`
 
-	// flush controls when a replica acknowledges a record: after writing it to the page cache (PageCache) or after
-	// fsync (Always). Defaults to PageCache. A change starts a rolling update of the brokers. The topic config
-	// flush.messages overrides it: 1 means Always, and any other value PageCache.
+	// flush controls when a replica acknowledges a record: after writing it to the page cache (PageCache), after fsync
+	// (Always), or after fsync only if one host could have every copy (Auto). Defaults to Auto. A change from or to Always
+	// starts a rolling update of the brokers. The topic config flush.messages overrides it: 1 means Always, and any other
+	// value PageCache.
 	// +optional
 	Flush *FlushPolicy `json:"flush,omitempty"`
 
@@ -68,12 +69,16 @@ const (
 )
 
 // FlushPolicy controls when a replica acknowledges a record, and so the durability of writes with acks=all.
-// +kubebuilder:validation:Enum=PageCache;Always
+// +kubebuilder:validation:Enum=Auto;PageCache;Always
 type FlushPolicy string
 
 const (
+	// FlushAuto acts as FlushAlways for a single replica, for a leader that acknowledges alone, and for replicas of which at
+	// least 2 and at least minInSyncReplicas share a host. Otherwise it acts as FlushPageCache. Acknowledged records survive
+	// the crash of any one host.
+	FlushAuto FlushPolicy = "Auto"
 	// FlushPageCache acknowledges a record once it is in the page cache, as Kafka does. Acknowledged records survive
-	// any process crash, and simultaneous crashes of fewer hosts than minInSyncReplicas.
+	// any process crash, and host crashes that affect fewer replicas than minInSyncReplicas.
 	FlushPageCache FlushPolicy = "PageCache"
 	// FlushAlways acknowledges a record after fsync. Acknowledged records survive a power loss on all hosts if one
 	// in-sync replica keeps its disk.

@@ -223,7 +223,8 @@ type NodeStatus struct {
 	// +optional
 	LogRecovery *LogRecoveryStatus `json:"logRecovery,omitempty"`
 
-	// flush is the value of spec.defaults.flush that this broker runs with. Unset until the broker reports it.
+	// flush is Always if this broker started with that value of spec.defaults.flush, and otherwise PageCache. Unset until
+	// the broker reports it.
 	// +optional
 	Flush FlushPolicy `json:"flush,omitempty"`
 

@@ -142,7 +142,7 @@ func runCommand() *cobra.Command {
 	s.Int64Var(&f.CleanerIOBytes, "cleaner-io-bytes-per-second", node.DefaultCleanerIOBytes, "I/O rate limit of log compaction; 0 means unlimited")
 	s.Int64Var(&f.CleanerMapBytes, "cleaner-dedupe-buffer-bytes", 0, "size of log compaction's key map, 32 bytes per key; 0 uses 1/32 of the memory limit, at most 128 MiB")
 	s.Int64Var(&f.MemoryLimitBytes, "memory-limit-bytes", 0, "memory from which the node derives its limits on requests, connections and caches; 0 uses the container's limit, or a quarter of the host's memory without one")
-	s.StringVar(&f.BootIDFile, "boot-id-file", node.DefaultBootIDFile, "file with the host's boot id, used to distinguish a process crash from a host crash, which can lose unflushed records")
+	s.StringVar(&f.BootIDFile, "boot-id-file", node.DefaultBootIDFile, "file with the host's boot id, used to find the brokers that share a host, and to distinguish a process crash from a host crash, which can lose unflushed records")
 	s.StringVar(&f.HostsFile, "hosts-file", "", "static host table that takes precedence over DNS")
 	s.StringVar(&f.ClockOffsetFile, "clock-offset-file", "", "for tests: file that is polled for an offset to the wall clock, such as -90s")
 	_ = s.MarkHidden("clock-offset-file")

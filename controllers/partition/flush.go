@@ -7,11 +7,14 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
+	"github.com/highwater-io/highwater/internal/autoflush"
+	"github.com/highwater-io/highwater/pkg/ident"
 	"github.com/highwater-io/highwater/pkg/metadata"
+	"github.com/highwater-io/highwater/pkg/topicconfig"
 )
 
-// runningFlush returns the flush policy that holds on all replicas of a partition. Brokers read the default only at
-// startup, so it comes from what they report and not from the ReplicaSet's spec. While that leaves the result open, the
+// runningFlush returns the flush policy that holds on all replicas of a partition. Brokers read Always only at
+// startup, so that comes from what they report and not from the ReplicaSet's spec. While that leaves the result open, the
 // status keeps its value.
 func runningFlush(f facts, partition *metadata.Partition) hwv1alpha1.FlushPolicy {
 	byDefault, certain := hwv1alpha1.FlushAlways, true
@@ -25,11 +28,28 @@ func runningFlush(f facts, partition *metadata.Partition) hwv1alpha1.FlushPolicy
 		}
 		certain = certain && reported != ""
 	}
+	if autoFlushes(f, partition) {
+		return hwv1alpha1.FlushAlways
+	}
 	flush := effectiveFlush(f.state.Image, f.family.topic, byDefault)
 	if !certain && flush != effectiveFlush(f.state.Image, f.family.topic, hwv1alpha1.FlushPageCache) {
 		return f.p.Status.Flush
 	}
 	return flush
+}
+
+// autoFlushes reports whether flush: Auto makes all replicas of a partition flush.
+func autoFlushes(f facts, partition *metadata.Partition) bool {
+	image := f.state.Image
+	values, _ := topicconfig.Defaults{}.Values(topicconfig.In(image, f.family.topic)) // The nodes report an invalid value.
+	if f.defaultFlush != hwv1alpha1.FlushAuto || values.FlushMessagesSet {
+		return false
+	}
+	minISR := int(effectiveMinISR(image, f.family.topic, f.defaultMinISR, partition))
+	return !slices.ContainsFunc(partition.Replicas, func(id ident.NodeID) bool {
+		_, supported := autoflush.HostOf(image, id)
+		return !supported || !autoflush.Needed(image, partition, minISR, id)
+	})
 }
 
 // runningFlushChanged reports whether two versions of a ReplicaSet differ in a broker's flush policy.

@@ -5,6 +5,8 @@ import (
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
 	"github.com/highwater-io/highwater/controllers/cluster"
+	"github.com/highwater-io/highwater/internal/autoflush"
+	"github.com/highwater-io/highwater/internal/testkit/imagetest"
 	"github.com/highwater-io/highwater/pkg/ident"
 	"github.com/highwater-io/highwater/pkg/metadata"
 )
@@ -29,6 +31,35 @@ func TestFlushIsAlwaysOnlyIfEveryReplicaRunsIt(t *testing.T) {
 			nodes: []hwv1alpha1.NodeStatus{{ID: 0, Flush: always}, {ID: 1, Flush: c.second}, {ID: 2, Flush: pageCache}},
 		}
 		if got := runningFlush(f, &metadata.Partition{Replicas: []ident.NodeID{0, 1}}); got != c.want {
+			t.Errorf("%s: got %q, want %q", name, got, c.want)
+		}
+	}
+}
+
+func TestFlushIsAlwaysWhereAutoMakesEveryReplicaFlush(t *testing.T) {
+	const auto, pageCache, always = hwv1alpha1.FlushAuto, hwv1alpha1.FlushPageCache, hwv1alpha1.FlushAlways
+	on := func(host string) ident.UUID { return autoflush.Incarnation(ident.UUID{}, host) }
+	for name, c := range map[string]struct {
+		spec         hwv1alpha1.FlushPolicy
+		incarnations []ident.UUID
+		configs      map[string]string
+		want         hwv1alpha1.FlushPolicy
+	}{
+		"a single replica":   {auto, []ident.UUID{on("a")}, nil, always},
+		"a shared host":      {auto, []ident.UUID{on("a"), on("a")}, nil, always},
+		"separate hosts":     {auto, []ident.UUID{on("a"), on("b")}, nil, pageCache},
+		"an earlier release": {auto, []ident.UUID{{1}}, nil, pageCache},
+		"the spec opts out":  {pageCache, []ident.UUID{on("a")}, nil, pageCache},
+		"the topic opts out": {auto, []ident.UUID{on("a")}, map[string]string{"flush.messages": "1000"}, pageCache},
+	} {
+		f := facts{p: &hwv1alpha1.Partition{}, family: family{topic: "t"}, defaultFlush: c.spec, defaultMinISR: 2}
+		f.state.Image = image(1, c.configs)
+		var p metadata.Partition
+		for id, incarnation := range c.incarnations {
+			p.Replicas = append(p.Replicas, ident.NodeID(id))
+			f.state.Image = imagetest.With(f.state.Image, &metadata.RegisterBrokerRecord{BrokerID: ident.NodeID(id), BrokerEpoch: 1000, IncarnationID: incarnation})
+		}
+		if got := runningFlush(f, &p); got != c.want {
 			t.Errorf("%s: got %q, want %q", name, got, c.want)
 		}
 	}

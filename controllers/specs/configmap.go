@@ -61,7 +61,7 @@ func ConfigMap(rs *hwv1alpha1.ReplicaSet, clusterID ident.UUID, voters []Identit
 			ReplicationFactor: int16(replicationFactor(rs)),
 		},
 	}
-	if flush := Flush(rs); flush != hwv1alpha1.FlushPageCache {
+	if flush := Flush(rs); flush != hwv1alpha1.FlushAuto { // Earlier releases reject Auto.
 		content.Defaults.Flush = flush
 	}
 	if d := rs.Spec.Defaults; d != nil && d.SlowLeaderDetection != nil && *d.SlowLeaderDetection != hwv1alpha1.SlowLeaderDetectionEnabled {
@@ -140,5 +140,5 @@ func Flush(rs *hwv1alpha1.ReplicaSet) hwv1alpha1.FlushPolicy {
 	if d := rs.Spec.Defaults; d != nil && d.Flush != nil {
 		return *d.Flush
 	}
-	return hwv1alpha1.FlushPageCache
+	return hwv1alpha1.FlushAuto
 }

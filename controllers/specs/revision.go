@@ -113,9 +113,10 @@ func settingsOf(rs *hwv1alpha1.ReplicaSet, node Node) nodeSettings {
 	}
 	if node.Role.HoldsData() {
 		s.Listeners = customListeners(rs, node)
-		s.Flush = Flush(rs)
+		if Flush(rs) == hwv1alpha1.FlushAlways { // Brokers switch between the other policies while they run.
+			s.Flush = hwv1alpha1.FlushAlways
+		}
 		s.ReplicaLagTimeMax, _ = hwv1alpha1.Duration(ReplicaLagTimeMax(rs)).Parse() // The schema admits only valid durations.
-		dropDefault(&s.Flush, hwv1alpha1.FlushPageCache)
 		dropDefault(&s.ReplicaLagTimeMax, 30*time.Second)
 	} else {
 		s.Pods.ReadinessGates = nil

@@ -84,6 +84,7 @@ func TestOnlyChangedSettingsOutdateAPod(t *testing.T) {
 	}{
 		{"", "replicas: 5, quorum: {voters: 5, snapshots: {maxInterval: 1m}}, storage: {size: 1Ti}, paused: true", none},
 		{"", "defaults: {minInSyncReplicas: 2, slowLeaderDetection: Disabled}, updateStrategy: {type: Rack}", none},
+		{"defaults: {flush: Auto}", "defaults: {flush: PageCache}", none},
 		{"", "defaults: {autoCreateTopics: true, partitions: 6, replicationFactor: 2}", none},
 		{"", "defaults: {flush: PageCache, replicaLagTimeMax: 30000ms}, resources: {requests: {}}, quorum: {resources: {}}", none},
 		{"", "pods: {labels: {}, env: [], securityContext: {}, affinity: {nodeAffinity: {}, podAffinity: {preferredDuringSchedulingIgnoredDuringExecution: []}}}", none},

@@ -50,7 +50,7 @@ func startCluster(ctx context.Context, bin, dir string, tiering nodeapi.Tiering,
 	c = &cluster{}
 	encoded, _ := json.Marshal(tiering)
 	c.Cluster, err = nodes.Prepare(nodes.Options{
-		Bin: bin, Dir: dir, Voters: []int32{100}, Brokers: brokers,
+		Bin: bin, Dir: dir, Voters: []int32{100}, Brokers: brokers, Config: nodes.PageCache,
 		Flags: []string{"--tiered-storage=" + string(encoded), fmt.Sprint("--memory-limit-bytes=", memoryLimit)},
 	})
 	if err != nil {

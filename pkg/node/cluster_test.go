@@ -145,7 +145,7 @@ func (c *testCluster) baseConfig(id ident.NodeID) Config {
 	permit := filepath.Join(c.dir, fmt.Sprintf("permit-%d", id))
 	directory := nodetest.UUID(9, id)
 	boot := filepath.Join(c.dir, fmt.Sprintf("boot-%d", id))
-	if err := errors.Join(os.WriteFile(permit, []byte(directory.String()), 0o644), os.WriteFile(boot, []byte("first\n"), 0o644)); err != nil {
+	if err := errors.Join(os.WriteFile(permit, []byte(directory.String()), 0o644), os.WriteFile(boot, fmt.Appendln(nil, "host", id), 0o644)); err != nil {
 		c.t.Fatal(err)
 	}
 	timing := DefaultTiming()

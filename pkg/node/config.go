@@ -134,8 +134,10 @@ const (
 type FlushPolicy string
 
 const (
+	// FlushAuto acknowledges after fsync if one host could have every copy of a record. It is the default.
+	FlushAuto FlushPolicy = "Auto"
 	// FlushPageCache acknowledges after the write to the page cache, and relies on other replicas to survive a power
-	// loss. It is the default, as in Kafka.
+	// loss, as Kafka does.
 	FlushPageCache FlushPolicy = "PageCache"
 	// FlushAlways acknowledges after fsync.
 	FlushAlways FlushPolicy = "Always"
@@ -207,7 +209,7 @@ func LoadSharedConfig(path string) (SharedConfig, error) {
 		shared.Defaults.MinInSyncReplicas = nodefile.DefaultMinInSyncReplicas
 	}
 	if shared.Defaults.Flush == "" {
-		shared.Defaults.Flush = FlushPageCache
+		shared.Defaults.Flush = FlushAuto
 	}
 	if shared.Defaults.ReplicationFactor == 0 {
 		shared.Defaults.ReplicationFactor = 1
@@ -254,9 +256,6 @@ func (c *Config) Validate() error {
 	}
 	if c.DataDir == "" {
 		bad("--data-dir is missing")
-	}
-	if f := c.Shared.Defaults.Flush; f != "" && f != FlushPageCache && f != FlushAlways {
-		bad("--config: defaults.flush must be %s or %s, got %q", FlushPageCache, FlushAlways, f)
 	}
 	if err := errors.Join(c.Shared.validateLive(), c.Shared.LeaderBalance.validate()); err != nil {
 		bad("--config: %w", err)

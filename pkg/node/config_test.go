@@ -92,7 +92,7 @@ func TestSharedConfigFile(t *testing.T) {
 				}
 				return
 			}
-			want := Defaults{ReplicaLagTimeMax: Duration(30 * time.Second), MinInSyncReplicas: 2, Flush: FlushPageCache, ReplicationFactor: 1, Partitions: 1}
+			want := Defaults{ReplicaLagTimeMax: Duration(30 * time.Second), MinInSyncReplicas: 2, Flush: FlushAuto, ReplicationFactor: 1, Partitions: 1}
 			if err != nil || shared.Defaults != want || shared.ClusterID != nodetest.UUID(1, 1) {
 				t.Fatalf("%+v, %v", shared, err)
 			}
@@ -106,7 +106,7 @@ func TestSharedConfigFile(t *testing.T) {
 // The operator writes the file that all nodes share; its golden files are what it writes.
 func TestTheOperatorsConfigMapIsRead(t *testing.T) {
 	for file, want := range map[string]Defaults{
-		"configmap.yaml":      {ReplicaLagTimeMax: Duration(30 * time.Second), MinInSyncReplicas: 2, Flush: FlushPageCache, ReplicationFactor: 3, Partitions: 1},
+		"configmap.yaml":      {ReplicaLagTimeMax: Duration(30 * time.Second), MinInSyncReplicas: 2, Flush: FlushAuto, ReplicationFactor: 3, Partitions: 1},
 		"configmap-full.yaml": {ReplicaLagTimeMax: Duration(4 * time.Second), MinInSyncReplicas: 2, Flush: FlushAlways, ReplicationFactor: 3, Partitions: 1, SlowLeaderDetection: SlowLeaderDetectionDisabled},
 	} {
 		golden, err := os.ReadFile(filepath.Join("..", "..", "controllers", "specs", "testdata", file))

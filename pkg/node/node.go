@@ -1,7 +1,6 @@
 package node
 
 import (
-	"cmp"
 	"context"
 	"crypto/rand"
 	"errors"
@@ -12,6 +11,7 @@ import (
 	"time"
 
 	"github.com/highwater-io/highwater/internal/admission"
+	"github.com/highwater-io/highwater/internal/autoflush"
 	"github.com/highwater-io/highwater/internal/buildinfo"
 	"github.com/highwater-io/highwater/internal/kafka/brokerconfig"
 	"github.com/highwater-io/highwater/internal/membudget"
@@ -26,6 +26,7 @@ import (
 	"github.com/highwater-io/highwater/pkg/node/internal/logdir"
 	"github.com/highwater-io/highwater/pkg/node/internal/loop"
 	"github.com/highwater-io/highwater/pkg/node/internal/quota"
+	"github.com/highwater-io/highwater/pkg/node/internal/replicas"
 	"github.com/highwater-io/highwater/pkg/node/internal/restore"
 	"github.com/highwater-io/highwater/pkg/nodefact"
 	"github.com/highwater-io/highwater/pkg/vfs"
@@ -83,6 +84,8 @@ func newNode(cfg Config, logger *slog.Logger, fsys vfs.FS, backoff *logdir.Probe
 	if _, err := rand.Read(n.incarnation[:]); err != nil {
 		return nil, fmt.Errorf("generate an incarnation id: %w", err)
 	}
+	bootID, _ := replicas.ReadBootID(cfg.BootIDFile) // A broker logs the error when it opens its replicas.
+	n.incarnation = autoflush.Incarnation(n.incarnation, bootID)
 	var err error
 	if n.tls, err = newNodeTLS(cfg.NodeID, cfg.Security, n.clock.Wall, n.logger, n.metrics.tls); err != nil {
 		return nil, err
@@ -248,8 +251,12 @@ func (n *Node) close() error {
 
 // reportedDefaults returns the defaults that a node reads only at startup.
 func reportedDefaults(d Defaults) nodefact.Defaults {
+	flush := FlushPageCache
+	if d.Flush == FlushAlways {
+		flush = FlushAlways
+	}
 	return nodefact.Defaults{
-		Flush:                   string(cmp.Or(d.Flush, FlushPageCache)),
+		Flush:                   string(flush),
 		ReplicaLagTimeMaxMillis: time.Duration(d.ReplicaLagTimeMax).Milliseconds(),
 	}
 }

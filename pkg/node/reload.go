@@ -79,6 +79,9 @@ func (l *reloader) reload() {
 	if settings.SlowLeaderDetectionDisabled != before.SlowLeaderDetectionDisabled {
 		l.logger.Info("slow leader detection setting changed", "slowLeaderDetection", shared.Defaults.SlowLeaderDetection)
 	}
+	if settings.FlushPageCache != before.FlushPageCache {
+		l.logger.Info("flush policy changed; a change from or to Always needs a restart", "flush", shared.Defaults.Flush)
+	}
 	if settings.AutoCreateTopics != before.AutoCreateTopics || settings.DefaultPartitions != before.DefaultPartitions ||
 		settings.DefaultReplicationFactor != before.DefaultReplicationFactor {
 		l.logger.Info("topic creation defaults changed", "autoCreateTopics", settings.AutoCreateTopics,
@@ -116,7 +119,7 @@ func (l *reloader) reloadGatedBrokers() {
 // validateLive says what is wrong with what may change while a node runs.
 func (c SharedConfig) validateLive() error {
 	return errors.Join(c.Snapshots.validate(), c.Reassignment.validate(), c.Defaults.SlowLeaderDetection.validate(), c.Defaults.validateCreation(),
-		c.Transactions.validate())
+		c.Defaults.Flush.validate(), c.Transactions.validate())
 }
 
 func (t Transactions) validate() error {
@@ -140,6 +143,14 @@ func (s Snapshots) validate() error {
 		return errors.New("snapshots: maxNewBytes, maxInterval, retentionBytes and retentionAge must not be negative")
 	}
 	return nil
+}
+
+func (f FlushPolicy) validate() error {
+	switch f {
+	case "", FlushAuto, FlushPageCache, FlushAlways:
+		return nil
+	}
+	return fmt.Errorf("defaults.flush must be %s, %s or %s, got %q", FlushAuto, FlushPageCache, FlushAlways, string(f))
 }
 
 func (d SlowLeaderDetection) validate() error {

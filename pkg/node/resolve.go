@@ -51,6 +51,7 @@ func (c SharedConfig) settings() config.Settings {
 		},
 		ReassignmentBytesPerSecond:  c.Reassignment.MaxBytesPerSecond,
 		SlowLeaderDetectionDisabled: c.Defaults.SlowLeaderDetection == SlowLeaderDetectionDisabled,
+		FlushPageCache:              c.Defaults.Flush == FlushPageCache,
 		AutoCreateTopics:            c.Defaults.AutoCreateTopics,
 		DefaultPartitions:           c.Defaults.Partitions,
 		DefaultReplicationFactor:    c.Defaults.ReplicationFactor,

@@ -196,7 +196,7 @@ type OIDCProblem struct {
 
 // Defaults are the settings that a node reads only at startup, so they can differ from its configuration file.
 type Defaults struct {
-	// Flush is PageCache or Always.
+	// Flush is Always, or PageCache for both policies that change without a restart.
 	Flush string `json:"flush"`
 	// ReplicaLagTimeMaxMillis is replica.lag.time.max.ms.
 	ReplicaLagTimeMaxMillis int64 `json:"replicaLagTimeMaxMillis"`

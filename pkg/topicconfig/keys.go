@@ -119,7 +119,7 @@ var table = []Key{
 	},
 	{
 		Name: FlushMessages, Type: kmsg.ConfigTypeLong, Default: "9223372036854775807", Synonym: "log.flush.interval.messages", min: 1, max: math.MaxInt64,
-		Doc: "With 1, each replica fsyncs a record before acknowledging it (flush: Always). A larger value triggers a background fsync after that many records, without delaying acknowledgements. By default, the operating system decides when to flush.",
+		Doc: "With 1, each replica fsyncs a record before acknowledging it (flush: Always). A larger value triggers a background fsync after that many records, without delaying acknowledgements (flush: PageCache). If it is unset, the ReplicaSet's defaults.flush applies.",
 	},
 	{
 		Name: FlushMs, Type: kmsg.ConfigTypeLong, Default: "9223372036854775807", Synonym: "log.flush.interval.ms", synonymUnset: true, min: 0, max: math.MaxInt64,

@@ -71,7 +71,7 @@ func proxied(ctx context.Context, b *bench, dir string) (*cluster, error) {
 }
 
 func start(ctx context.Context, c *cluster) (*cluster, error) {
-	if err := errors.Join(c.Configure(""), c.Start()); err != nil {
+	if err := errors.Join(c.Configure(nodes.PageCache), c.Start()); err != nil {
 		c.close()
 		return nil, err
 	}

@@ -86,7 +86,7 @@ type layout struct {
 }
 
 func startTarget(bin, dir string, launcher []string, l layout) (*target, error) {
-	options := nodes.Options{Bin: bin, Dir: dir, Voters: []int32{0}}
+	options := nodes.Options{Bin: bin, Dir: dir, Voters: []int32{0}, Config: nodes.PageCache}
 	if l.smallVoter {
 		options.Brokers = []int32{1}
 	}

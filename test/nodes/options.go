@@ -67,3 +67,7 @@ func (c *Cluster) Seeds() (seeds []string) {
 	}
 	return seeds
 }
+
+// PageCache is the configuration with which brokers on one machine acknowledge records as they do on separate hosts, and
+// as Kafka does: without fsync.
+const PageCache = "defaults: {flush: PageCache}\n"

@@ -44,7 +44,7 @@ func (c *Cluster) configureHighwater() error {
 		}
 		c.Nodes = append(c.Nodes, node)
 	}
-	return combined.Configure("")
+	return combined.Configure(nodes.PageCache)
 }
 
 // ReplicaFetches returns how many fetches of followers the nodes have served. It is 0 for other systems than Highwater.

@@ -25,7 +25,7 @@ spec:
   storage:
     size: 1Gi
   defaults:
-    minInSyncReplicas: 2 # for __consumer_offsets: with 1, a single disk fault may lose commits
+    flush: PageCache # as on separate hosts
     replicaLagTimeMax: 4s
   tieredStorage:
     provider: Directory

@@ -32,6 +32,7 @@ spec:
   storage:
     size: 1Gi
   defaults:
+    flush: PageCache # as on separate hosts
     minInSyncReplicas: 2
     replicaLagTimeMax: 4s
   tieredStorage:

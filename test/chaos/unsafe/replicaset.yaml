@@ -14,4 +14,5 @@ spec:
   storage:
     size: 1Gi
   defaults:
+    flush: PageCache # as on separate hosts
     replicaLagTimeMax: 4s

@@ -19,7 +19,7 @@ func staleDefaultsText(in Input, nodes []hwv1alpha1.NodeStatus) string {
 		if !node.PodReady {
 			continue // The reported values may be those of its previous pod.
 		}
-		if node.Flush != "" && node.Flush != specs.Flush(in.RS) {
+		if node.Flush != "" && (node.Flush == hwv1alpha1.FlushAlways) != (specs.Flush(in.RS) == hwv1alpha1.FlushAlways) {
 			flush = append(flush, node.ID)
 		}
 		if node.ReplicaLagTimeMax != "" && node.ReplicaLagTimeMax != wantedLag.Truncate(time.Millisecond).String() {

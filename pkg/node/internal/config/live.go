@@ -17,7 +17,9 @@ type Settings struct {
 	// ReassignmentBytesPerSecond is 0 for no limit.
 	ReassignmentBytesPerSecond  int64
 	SlowLeaderDetectionDisabled bool
-	AutoCreateTopics            bool
+	// FlushPageCache turns flush: Auto off.
+	FlushPageCache   bool
+	AutoCreateTopics bool
 	// DefaultPartitions and DefaultReplicationFactor replace those of Config, which are the values at startup.
 	DefaultPartitions        int32
 	DefaultReplicationFactor int16

@@ -13,6 +13,7 @@ import (
 	"github.com/highwater-io/highwater/pkg/metadata"
 	"github.com/highwater-io/highwater/pkg/node/exec"
 	"github.com/highwater-io/highwater/pkg/node/internal/checkpoint"
+	"github.com/highwater-io/highwater/pkg/node/internal/config"
 	"github.com/highwater-io/highwater/pkg/node/internal/loop"
 	"github.com/highwater-io/highwater/pkg/node/internal/replicas/cleaner"
 	"github.com/highwater-io/highwater/pkg/node/internal/replicas/host"
@@ -27,6 +28,7 @@ import (
 type applier struct {
 	env         *host.Env
 	incarnation ident.UUID
+	settings    *config.Live
 	hosted      *hostedReplicas
 	topics      *topicSettings
 	tiers       *tiers
@@ -49,6 +51,8 @@ type applier struct {
 	following bool       // an image has contained this incarnation's registration
 	cleared   bool       // the data directory has been searched for strays
 	throttled throttle.Lists
+	// flushPageCache is the value of the live setting that the replicas have.
+	flushPageCache bool
 }
 
 // apply creates, updates and removes replicas to match a committed image. Images that predate this
@@ -60,11 +64,15 @@ func (a *applier) apply(delta *metadata.Delta, image *metadata.Image) {
 	defer a.mu.Unlock()
 	a.progress.settled.Store(false)
 	defer a.noteProgress()
+	before := a.env.Image()
 	a.env.SetImage(image)
 	a.slowLeader.metadataChanged(delta, image)
 	switch registered, ok := image.Broker(a.env.Config.NodeID); {
 	case a.following:
 		a.applyDelta(delta, image)
+		if hostChanged(before, image, delta.ChangedBrokers()) {
+			a.applyHosted(image)
+		}
 	case ok && registered.Incarnation == a.incarnation:
 		a.following = true
 		a.applyAll(image)
@@ -105,7 +113,7 @@ func (a *applier) applyDelta(delta *metadata.Delta, image *metadata.Image) {
 		topic, ok := image.Topic(resource.Name)
 		switch {
 		case resource.Type == metadata.ResourceBroker && a.configuredBy(resource.Name):
-			a.hosted.each(func(r *Replica) { a.applyPartition(image, r.id) })
+			a.applyHosted(image)
 			a.cleaner.Reconfigure()
 		case resource.Type == metadata.ResourceTopic && ok:
 			for index := range topic.Partitions() {
@@ -119,6 +127,10 @@ func (a *applier) applyDelta(delta *metadata.Delta, image *metadata.Image) {
 			r.do(func(now ident.Instant, p *exec.Partition) { p.BrokersChanged(now) })
 		})
 	}
+}
+
+func (a *applier) applyHosted(image *metadata.Image) {
+	a.hosted.each(func(r *Replica) { a.applyPartition(image, r.id) })
 }
 
 // configuredBy reports whether the configs of a broker resource apply to this broker.
@@ -154,7 +166,7 @@ func (a *applier) applyPartition(image *metadata.Image, id ident.TopicPartition)
 	if err != nil {
 		a.env.Logger.Warn("a topic config has an invalid value", "topic", topic.Name, "error", err)
 	}
-	flush := flushPolicy(values)
+	flush := a.flushPolicyOf(image, state, values)
 	if !flush.Always {
 		a.keptEpoch.unflushed()
 	}
@@ -252,24 +264,3 @@ func (a *applier) lostReplicas(p *metadata.Partition) (lost []ident.NodeID) {
 
 // noteProgress is called with applier.mu held.
 func (a *applier) noteProgress() { a.progress.advance(a.following && len(a.openings.inProgress) == 0) }
-
-// checkFlushed lets the broker epoch file record that all acknowledged records are flushed, if they are.
-func (a *applier) checkFlushed() {
-	a.mu.Lock()
-	defer a.mu.Unlock()
-	steady := func(epoch int64) bool {
-		return epoch == a.session.Epoch() && a.following && a.openings.firstDone() && len(a.openings.inProgress) == 0
-	}
-	a.keptEpoch.checkFlushed(a.hosted, steady, a.allFlushAlways)
-}
-
-// allFlushAlways reads the metadata instead of the replicas, because a slow write would block it with applier.mu held.
-func (a *applier) allFlushAlways() bool {
-	always, image := true, a.env.Image()
-	a.hosted.each(func(r *Replica) {
-		if always {
-			always = flushPolicy(a.topics.values(image, r.topic)).Always
-		}
-	})
-	return always
-}

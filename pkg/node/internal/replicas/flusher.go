@@ -2,7 +2,6 @@ package replicas
 
 import (
 	"context"
-	"math"
 	"time"
 
 	"github.com/highwater-io/highwater/internal/flushjournal"
@@ -13,7 +12,6 @@ import (
 	"github.com/highwater-io/highwater/pkg/node/internal/replicas/host"
 	"github.com/highwater-io/highwater/pkg/node/internal/replicas/workqueue"
 	"github.com/highwater-io/highwater/pkg/replication"
-	"github.com/highwater-io/highwater/pkg/topicconfig"
 )
 
 // flushWorkers limits the concurrent flushes. Each occupies a thread while the disk works, and a disk gains little from
@@ -138,18 +136,6 @@ func (f *flusher) finish(flush replicaFlush) {
 
 // flushSealed flushes a log if it has sealed a segment since its last flush.
 func (f *flusher) flushSealed(r *Replica) { f.flush(r, (*exec.Partition).BeginSealedFlush) }
-
-// flushPolicy converts a topic's flush.messages and flush.ms.
-func flushPolicy(v topicconfig.Values) exec.FlushPolicy {
-	policy := exec.FlushPolicy{Always: v.FlushMessages == 1}
-	if v.FlushMessages > 1 && v.FlushMessages != math.MaxInt64 {
-		policy.Records = v.FlushMessages
-	}
-	if v.FlushMs <= math.MaxInt64/int64(time.Millisecond) { // 292 years
-		policy.After = max(1, time.Duration(v.FlushMs)*time.Millisecond) // 0 ms: as soon as the disk is free
-	}
-	return policy
-}
 
 // sealedFlushLoop flushes the logs that have unflushed sealed segments, so that the recovery points advance. This also
 // retries maintenance that waited for a reader of a dropped segment. It is a separate loop so that no checkpoint waits

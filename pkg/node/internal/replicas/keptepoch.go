@@ -46,7 +46,7 @@ type keptEpochFile struct {
 	Version     int    `json:"version"`
 	BrokerEpoch int64  `json:"brokerEpoch"`
 	BootID      string `json:"bootId"`
-	// Flushed is set if every replica has flush: Always, and has flushed its log since that took effect. Its key
+	// Flushed is set if every replica flushes before it acknowledges, and has flushed its log since that took effect. Its key
 	// differs from that of releases without the flush journal, which would not replay it after a rollback.
 	Flushed bool `json:"journaled,omitempty"`
 	// LegacyFlushed is Flushed as those releases write it.
@@ -56,9 +56,10 @@ type keptEpochFile struct {
 // openKeptEpoch reads the host's boot id. Without it, every crash counts as a host crash.
 func openKeptEpoch(dir *logdir.Dir, bootIDFile string, logger *slog.Logger) *keptEpoch {
 	k := &keptEpoch{dir: dir, logger: logger, epoch: -1}
-	id, err := readBootID(bootIDFile)
+	id, err := ReadBootID(bootIDFile)
 	if err != nil {
-		logger.Warn("failed to read the host's boot id; every crash will count as a host crash, "+
+		logger.Warn("failed to read the host's boot id; flush: Auto will assume that all brokers share this host, "+
+			"and every crash will count as a host crash, "+
 			"leaving this node's replicas ineligible for leadership until they catch up; check --boot-id-file",
 			"file", bootIDFile, "error", err)
 	}
@@ -71,7 +72,8 @@ func (k *keptEpoch) file() string { return filepath.Join(k.dir.Path(), KeptEpoch
 // maxBootIDBytes exceeds the size of any boot id.
 const maxBootIDBytes = 256
 
-func readBootID(file string) (string, error) {
+// ReadBootID returns the content of the file with the host's boot id.
+func ReadBootID(file string) (string, error) {
 	if file == "" {
 		return "", errors.New("no file is configured")
 	}
@@ -156,7 +158,7 @@ func (k *keptEpoch) unflushed() {
 }
 
 // checkFlushed records in the file that a power loss cannot lose acknowledged records. That holds once every replica
-// has flush: Always and has flushed what its log held at the previous call. steady reports whether the epoch is current
+// flushes before it acknowledges and has flushed what its log held at the previous call. steady reports whether the epoch is current
 // and all logs are open. applier.mu is held, so no replica is added, removed or reconfigured meanwhile.
 func (k *keptEpoch) checkFlushed(hosted *hostedReplicas, steady func(epoch int64) bool, flushAlways func() bool) {
 	k.mu.Lock()

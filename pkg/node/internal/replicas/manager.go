@@ -86,13 +86,14 @@ func Open(o Options) (*Manager, error) {
 		min(segmentIndexBytes, o.Memory.IndexCacheBytes))
 	m.opener = &logOpener{
 		env: env, topics: m.topics, checkpoints: checkpoints, removals: m.removals, keptEpoch: m.keptEpoch,
-		producers: m.producers, stop: o.Stop, files: files, cleanStart: clean, previousEpoch: previous,
+		producers: m.producers, stop: o.Stop, files: files, cleanStart: clean, previousEpoch: previous, wasFlushed: m.keptEpoch.flushed,
 		newReplica: func(topic, dir string, p *exec.Partition) *Replica { return newReplica(env, s, topic, dir, p) },
 	}
 	m.applier = &applier{
 		env: env, incarnation: o.Incarnation, hosted: hosted, topics: m.topics, tiers: m.tiers,
 		checkpoints: checkpoints, removals: m.removals, session: o.Session, leaders: o.Leaders,
 		slowLeader: m.slowLeader, copying: m.copying, cleaner: m.cleaner, keptEpoch: m.keptEpoch,
+		settings: o.Settings, flushPageCache: o.Settings.Current().FlushPageCache,
 	}
 	m.openings = newOpenings(env, m.opener, m.applier.opened)
 	m.applier.openings = m.openings

@@ -36,6 +36,8 @@ type logOpener struct {
 	cleanStart bool
 	// previousEpoch is the broker epoch of the previous process, or -1 if records may have been lost since.
 	previousEpoch int64
+	// wasFlushed is set if the previous process had flushed all that it acknowledged.
+	wasFlushed bool
 }
 
 // openReplica opens the partition's log, or creates it. A directory of the same name that belongs to another topic
@@ -100,9 +102,8 @@ func (l *logOpener) openReplica(o *opening, progress func(bytes int64) error) (*
 			Replica: l.env.Config.NodeID, Message: fmt.Sprint(recovery.Repairs),
 		})
 	}
-	// Under flush: Always a follower may know of a high watermark beyond what it has flushed, but did not acknowledge
-	// it.
-	if end := partition.Log().EndOffset(); end < committed && l.previousEpoch >= 0 && !flushPolicy(values).Always {
+	// A follower that flushes may know of a high watermark beyond what it has flushed, but did not acknowledge it.
+	if end := partition.Log().EndOffset(); end < committed && l.previousEpoch >= 0 && !l.wasFlushed && !flushPolicy(values).Always {
 		// The volume has lost its page cache although the host did not reboot, so other logs may lack their ends too.
 		l.restartUnclean("a log ends below its high watermark", "topic", o.topic, "index", o.id.Index, "end", end,
 			"highWatermark", committed)
