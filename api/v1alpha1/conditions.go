@@ -203,7 +203,7 @@ const (
 	// ReasonTombstonesHeld: expired tombstones are kept because a replica outside the ISR has not fetched them.
 	// Remedy: restore that replica's broker, or reassign the replica.
 	ReasonTombstonesHeld = "TombstonesHeld"
-	// ReasonNoOverdueTransaction: the leader no longer has the overdue transaction.
+	// ReasonNoOverdueTransaction: the leader no longer has the overdue transaction, and no in-sync follower reports one.
 	ReasonNoOverdueTransaction = "NoOverdueTransaction"
 	// ReasonTransactionHanging: no coordinator has the transaction open for the partition, so it lasts until it is aborted.
 	// Remedy: stop the producer and abort the transaction. See docs/transactions.md#abort.

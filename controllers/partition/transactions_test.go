@@ -45,7 +45,7 @@ func TestTransactionOverdueFollowsTheLeadersReport(t *testing.T) {
 		want, event string
 	}{
 		{"no report", func() { leads(0) }, "", ""},
-		{"a follower's report", func() { reports(1, nodefact.TransactionHanging, "a\x1b%s") }, "", ""},
+		{"the report of a broker outside the ISR", func() { reports(9, nodefact.TransactionHanging, "a\x1b%s") }, "", ""},
 		{"unknown reason", func() { reports(0, "New", "a") }, "", ""},
 		{"delayed", func() { reports(0, nodefact.CoordinatorDelayed, "b") }, "CoordinatorDelayed: b", overdue},
 		{"hanging", func() { reports(0, nodefact.TransactionHanging, "a\x1b%s") }, hanging, overdue},
@@ -61,6 +61,10 @@ func TestTransactionOverdueFollowsTheLeadersReport(t *testing.T) {
 		{"that leader restarts", func() { book.SetTransactions(1, nil) }, next, ""},
 		{"it has no transaction", func() { views(nodeapi.RoleLeader, nil) }, ended, resolved},
 		{"another restart", func() { book = cluster.NewFactBook() }, ended, ""},
+		{"only a follower has it", func() { reports(0, nodefact.TransactionHanging, message) }, next, overdue},
+		{"the leader's view does not end it", func() { views(nodeapi.RoleLeader, nil) }, next, ""},
+		{"the follower gets a marker", func() { book.SetTransactions(0, nil) }, next, ""},
+		{"the leader confirms", func() { views(nodeapi.RoleLeader, nil) }, ended, resolved},
 	} {
 		step.do()
 		f.told = book

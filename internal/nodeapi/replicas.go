@@ -3,8 +3,7 @@ package nodeapi
 import "github.com/highwater-io/highwater/pkg/ident"
 
 // ReplicasPath is the route that returns a Broker. The optional query parameters topic, index, leaderless=true and
-// overdue=true narrow the response. The last selects the replicas with an overdue transaction, and those for which
-// FollowsDeletedTransaction is true. Release 0.3.0 ignores it.
+// overdue=true narrow the response. The last selects the replicas with an overdue transaction.
 const ReplicasPath = "/replicas"
 
 // MaxEpochs limits Replica.Epochs.
@@ -66,13 +65,6 @@ type Replica struct {
 	PendingISRMillis int64 `json:"pendingISRMillis,omitempty"`
 }
 
-// FollowsDeletedTransaction reports whether a follower has an open transaction whose first record is deleted. Its leader
-// may not know that transaction.
-func (r *Replica) FollowsDeletedTransaction() bool {
-	t := r.Transaction
-	return r.Role == RoleFollower && t != nil && !t.Marked && t.FirstOffset < r.LogStartOffset
-}
-
 // ReplicaTier describes where the records of a tiered replica are.
 type ReplicaTier struct {
 	// LocalStartOffset is the first offset on the broker's volume.
@@ -92,11 +84,11 @@ type Transaction struct {
 	CoordinatorEpoch int32 `json:"coordinatorEpoch"`
 	// Marked is set if its marker is appended, and only waits to be replicated.
 	Marked bool `json:"marked,omitempty"`
-	// Overdue is set on a leader that has found that the transaction should have ended.
+	// Overdue is set if the transaction should have ended. A follower sets it only if its leader lacks the transaction.
 	Overdue *Overdue `json:"overdue,omitempty"`
 }
 
-// Overdue is the finding of a leader that has asked the coordinators about a transaction.
+// Overdue is the finding of a broker that has asked the coordinators about a transaction.
 type Overdue struct {
 	// Reason and Message are those of the Partition's condition TransactionOverdue.
 	Reason  string `json:"reason"`

@@ -18,8 +18,8 @@ const (
 	CoordinatorUnavailable = "CoordinatorUnavailable"
 )
 
-// OverdueTransaction describes a transaction that holds back the last stable offset of a partition that this node leads, and
-// should have ended. A new or restarted leader needs time to find that out, so the absence of an entry proves nothing.
+// OverdueTransaction describes a transaction that holds back the last stable offset of a replica on this node, and
+// should have ended. A follower reports only one that its leader lacks. A new or restarted leader needs time to find that out, so the absence of an entry proves nothing.
 type OverdueTransaction struct {
 	TopicID ident.UUID `json:"topicId"`
 	Index   int32      `json:"index"`

@@ -129,7 +129,6 @@ func TestVerdicts(t *testing.T) {
 			o.overdue.Partitions = []transactions.Blocked{hanging}
 			o.overdue.Partitions[0].Followers = []int32{1}
 		}, Degraded, "including promoted/2 (TransactionHanging, only on followers: 1)."},
-		{"transaction that may hang on followers", ids{0, 1, 2}, func(o *observed) { o.overdue.Undecided = true }, Degraded, "It cannot be checked"},
 		{"overdue transaction that only the operator reports", ids{0, 1, 2}, func(o *observed) {
 			o.partitions[0].Status.Conditions = []metav1.Condition{{
 				Type: hwv1alpha1.PartitionTransactionOverdue, Status: metav1.ConditionTrue, Reason: hwv1alpha1.ReasonCoordinatorDelayed, Message: "why",

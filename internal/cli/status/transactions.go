@@ -12,10 +12,7 @@ import (
 // overdueTransactions uses the brokers' own views, which are current and include the partitions without an object.
 func overdueTransactions(o *observed) string {
 	blocked := o.overdue.Partitions
-	if len(blocked) == 0 && o.overdue.Undecided {
-		return "A follower has a deleted transaction open, which may block read_committed consumers. " +
-			"It cannot be checked until its leader and all transaction coordinators respond."
-	} else if len(blocked) == 0 {
+	if len(blocked) == 0 {
 		return ""
 	}
 	first, reason := blocked[0], blocked[0].Overdue.Reason

@@ -112,7 +112,7 @@ var _ = Describe("transactions", Ordered, Label("cli", "cli-transactions"), fw.N
 		Eventually(ctx, c.Events).WithArguments(hwv1alpha1.EventTransactionOverdue, hwv1alpha1.EventTransactionResolved).Should(HaveLen(2))
 	})
 
-	It("reports a deleted transaction that only followers have, and aborts it", limit, func(ctx SpecContext) {
+	It("reports a deleted transaction that only followers have, and aborts it", fw.Limit(5*time.Minute), func(ctx SpecContext) {
 		admin := kadm.NewClient(client())
 		const trimmed = "trimmed"
 		partition := func(ctx context.Context) kadm.PartitionDetail {
@@ -139,7 +139,7 @@ var _ = Describe("transactions", Ordered, Label("cli", "cli-transactions"), fw.N
 
 		By("losing its coordinator")
 		Expect(admin.DeleteTopic(ctx, coordinatortopic.Transactions)).To(HaveField("Err", Succeed()))
-		Eventually(ctx, func() result { return p.run(ctx, "status") }).WithTimeout(fw.Seconds(30)).Should(And(HaveField("Code", session.ExitProblem),
+		Eventually(ctx, func() result { return p.run(ctx, "status") }).WithTimeout(fw.Seconds(150)).WithPolling(time.Second).Should(And(HaveField("Code", session.ExitProblem),
 			HaveField("Stdout", MatchRegexp(`trimmed/0\s+\(TransactionHanging,\s+only\s+on\s+followers:\s+%d,%d\)`, followers[0], followers[1]))))
 		Expect(p.run(ctx, "transactions", "abort", "trimmed/0", "--yes")).To(HaveField("Stdout", ContainSubstring("Aborted the transaction")))
 		Expect(p.run(ctx, "transactions", "hanging")).To(Equal(result{Stdout: "No hanging or overdue transactions.\n"}))

@@ -48,6 +48,8 @@ type knowledge struct {
 	denials int
 	// failed is set if the latest query got no response.
 	failed bool
+	// leaderLacks is set on a follower if the leader last reported no open transaction of the producer.
+	leaderLacks bool
 }
 
 // observe records a view that has a transaction.
@@ -69,6 +71,16 @@ func (w *watchedReplica) observe(now ident.Instant, view nodeapi.Replica) {
 	}
 }
 
+// mayHangAlone reports whether the replica is an in-sync follower whose leader may not know the transaction. That happens once
+// its first record is deleted, because a replica that starts later never sees it.
+//
+// A coordinator has a transaction until all in-sync replicas have its marker. So if it lacks one that such a follower still has
+// open afterwards, the follower is not merely behind.
+func (w *watchedReplica) mayHangAlone(self ident.NodeID) bool {
+	v := &w.view
+	return v.Role == nodeapi.RoleFollower && slices.Contains(v.ISR, self) && !v.Transaction.Marked && v.Transaction.FirstOffset < v.LogStartOffset
+}
+
 // age is a lower bound.
 func (w *watchedReplica) age(now ident.Instant) time.Duration { return now.Sub(w.sightings[0].at) }
 
@@ -80,7 +92,7 @@ func (w *watchedReplica) described(d *kmsg.DescribeTransactionsResponseTransacti
 		w.denied()
 		return
 	}
-	w.knowledge = knowledge{id: w.id, timeout: time.Duration(d.TimeoutMillis) * time.Millisecond, state: d.State}
+	w.knowledge = knowledge{id: w.id, leaderLacks: w.leaderLacks, timeout: time.Duration(d.TimeoutMillis) * time.Millisecond, state: d.State}
 }
 
 // denied records that no coordinator has the transaction.
@@ -91,6 +103,10 @@ func (w *watchedReplica) unanswered() { w.state, w.failed = "", true }
 
 // verdict returns nil unless the transaction is overdue.
 func (w *watchedReplica) verdict(now ident.Instant, maxTimeout time.Duration) *nodeapi.Overdue {
+	follows := w.view.Role != nodeapi.RoleLeader
+	if follows && !w.leaderLacks {
+		return nil // The leader reports it.
+	}
 	late := w.age(now) > cmp.Or(w.timeout, maxTimeout)+overdueGrace
 	var reason, cause string
 	switch marked := w.view.Transaction.Marked; {
@@ -108,6 +124,9 @@ func (w *watchedReplica) verdict(now ident.Instant, maxTimeout time.Duration) *n
 		reason, cause = nodefact.CoordinatorUnavailable, "its transaction is past its timeout, and its coordinator is unavailable"
 	default:
 		return nil
+	}
+	if follows {
+		cause += "; only followers have it open"
 	}
 	return &nodeapi.Overdue{Reason: reason, TransactionalID: w.id, Message: nodeapi.OverdueMessage(w.view.Transaction, w.id, cause)}
 }

@@ -107,3 +107,26 @@ func describeIDs(ctx context.Context, image *metadata.Image, request RequestFunc
 		}
 	})
 }
+
+// describeProducers asks the leaders of followers whether they have a transaction of the same producer. A leader that does not
+// respond changes nothing.
+func describeProducers(ctx context.Context, image *metadata.Image, request RequestFunc, followers []*watchedReplica) {
+	byLeader := map[ident.NodeID][]*watchedReplica{}
+	for _, w := range followers {
+		byLeader[w.view.Leader] = append(byLeader[w.view.Leader], w)
+	}
+	eachBroker(ctx, image, request, byLeader, func(send func(kmsg.Request) kmsg.Response, followers []*watchedReplica) {
+		for _, w := range followers {
+			topics := []kmsg.DescribeProducersRequestTopic{{Topic: w.view.Topic, Partitions: []int32{w.view.Index}}}
+			response, ok := send(&kmsg.DescribeProducersRequest{Topics: topics}).(*kmsg.DescribeProducersResponse)
+			if !ok || len(response.Topics) != 1 || len(response.Topics[0].Partitions) != 1 {
+				return
+			}
+			if partition := response.Topics[0].Partitions[0]; partition.ErrorCode == 0 {
+				w.leaderLacks = !slices.ContainsFunc(partition.ActiveProducers, func(p kmsg.DescribeProducersResponseTopicPartitionActiveProducer) bool {
+					return p.ProducerID == w.view.Transaction.ProducerID && p.CurrentTxnStartOffset >= 0
+				})
+			}
+		}
+	})
+}

@@ -32,7 +32,8 @@ var (
 	openDesc    = gaugeDesc("transactions_open", "Open transactions that this broker coordinates.")
 	endingDesc  = gaugeDesc("transactions_ending", "Transactions that this broker coordinates and that are committed or aborted, but wait for their markers.")
 	overdueDesc = gaugeDesc("transaction_overdue_partitions",
-		"Partitions that this broker leads and whose last stable offset is held back by a transaction that hangs or is past its timeout, by reason.", "reason")
+		"Partitions whose last stable offset on this broker is held back by a transaction that hangs or is past its timeout, by reason. "+
+			"A follower counts only a transaction that its leader lacks.", "reason")
 	stableLagDesc = gaugeDesc("last_stable_offset_max_lag_records", "Largest distance between the high watermark and the last stable offset among the partitions that this broker leads.")
 )
 
@@ -58,8 +59,9 @@ type OverdueOptions struct {
 	Notify func(nodefact.Fact) int64
 }
 
-// OverdueMonitor finds the transactions that should have ended in the partitions that this broker leads. It reports them as facts and in
-// views, and is a prometheus.Collector of the gauges about transactions. A replica without an open transaction costs one
+// OverdueMonitor finds the transactions that should have ended in the partitions that this broker leads, and those that it has
+// as a follower although the leader does not. It reports them as facts and in views,
+// and is a prometheus.Collector of the gauges about transactions. A replica without an open transaction costs one
 // acquisition of its mutex per check.
 type OverdueMonitor struct {
 	options  OverdueOptions
@@ -71,9 +73,8 @@ type OverdueMonitor struct {
 
 // overdueReport is the result of one check. It is immutable.
 type overdueReport struct {
-	facts []nodefact.OverdueTransaction
-	// led has the overdue transactions of the partitions that this broker leads.
-	led       map[ident.TopicPartition]nodeapi.Transaction
+	facts     []nodefact.OverdueTransaction
+	overdue   map[ident.TopicPartition]nodeapi.Transaction
 	stableLag ident.Offset
 	counts    txn.Counts
 }
@@ -101,8 +102,8 @@ func (m *OverdueMonitor) check(ctx context.Context) {
 		key := ident.TopicPartition{Topic: view.TopicID, Index: view.Index}
 		w := cmp.Or(m.watched[key], &watchedReplica{})
 		w.observe(now, view)
-		// A follower only measures the age, which it needs if it becomes leader.
-		if watched[key] = w; view.Role != nodeapi.RoleLeader {
+		// Any other follower only measures the age, which it needs if it becomes leader.
+		if watched[key] = w; view.Role != nodeapi.RoleLeader && !w.mayHangAlone(m.options.NodeID) {
 			w.knowledge = knowledge{}
 		} else if w.age(now) >= overdueGrace {
 			old = append(old, w)
@@ -114,8 +115,8 @@ func (m *OverdueMonitor) check(ctx context.Context) {
 }
 
 func (m *OverdueMonitor) query(ctx context.Context, now ident.Instant, replicas []*watchedReplica) {
-	ask := func(f func(context.Context, *metadata.Image, RequestFunc, []*watchedReplica), identified bool) bool {
-		selected := slices.DeleteFunc(slices.Clone(replicas), func(w *watchedReplica) bool { return (w.id != "") != identified })
+	ask := func(f func(context.Context, *metadata.Image, RequestFunc, []*watchedReplica), about func(*watchedReplica) bool) bool {
+		selected := slices.DeleteFunc(slices.Clone(replicas), func(w *watchedReplica) bool { return !about(w) })
 		if len(selected) > 0 {
 			ctx, cancel := context.WithTimeout(ctx, overdueTimeout)
 			defer cancel()
@@ -123,14 +124,15 @@ func (m *OverdueMonitor) query(ctx context.Context, now ident.Instant, replicas 
 		}
 		return len(selected) > 0
 	}
-	if now >= m.nextFind && ask(findIDs, false) {
+	if now >= m.nextFind && ask(findIDs, func(w *watchedReplica) bool { return w.id == "" }) {
 		m.nextFind = now.Add(findInterval)
 	}
-	ask(describeIDs, true)
+	ask(describeIDs, func(w *watchedReplica) bool { return w.id != "" })
+	ask(describeProducers, func(w *watchedReplica) bool { return w.view.Role != nodeapi.RoleLeader })
 }
 
 func (m *OverdueMonitor) publish(now ident.Instant, candidates []*watchedReplica) {
-	o, before, report := &m.options, m.report.Load(), &overdueReport{led: map[ident.TopicPartition]nodeapi.Transaction{}}
+	o, before, report := &m.options, m.report.Load(), &overdueReport{overdue: map[ident.TopicPartition]nodeapi.Transaction{}}
 	o.Each(func(s *txn.Shard, _ txn.Time) {
 		c, sum := s.Count(), &report.counts
 		sum.IDs, sum.Open, sum.Ending = sum.IDs+c.IDs, sum.Open+c.Open, sum.Ending+c.Ending
@@ -149,8 +151,8 @@ func (m *OverdueMonitor) publish(now ident.Instant, candidates []*watchedReplica
 			continue
 		}
 		fact := nodefact.OverdueTransaction{TopicID: key.Topic, Index: key.Index, Reason: open.Overdue.Reason, Message: open.Overdue.Message}
-		report.led[key], report.facts = open, append(report.facts, fact)
-		if was := before.led[key].Overdue; (was == nil || *was != *open.Overdue) && m.warnings.Allow() {
+		report.overdue[key], report.facts = open, append(report.facts, fact)
+		if was := before.overdue[key].Overdue; (was == nil || *was != *open.Overdue) && m.warnings.Allow() {
 			o.Logger.Warn("a transaction is overdue, and read_committed consumers wait for it", "topic", w.view.Topic, "index", key.Index, "reason", fact.Reason, "detail", fact.Message)
 		}
 	}
@@ -161,12 +163,12 @@ func (m *OverdueMonitor) publish(now ident.Instant, candidates []*watchedReplica
 	}
 }
 
-// View is that of the replicas, with the overdue transactions of leaders marked.
+// View is that of the replicas, with the overdue transactions marked.
 func (m *OverdueMonitor) View(selected func(topic string, index int32) bool) nodeapi.Broker {
-	view, led := m.options.Replicas.View(selected), m.report.Load().led
+	view, overdue := m.options.Replicas.View(selected), m.report.Load().overdue
 	for _, r := range view.Replicas {
-		checked := led[ident.TopicPartition{Topic: r.TopicID, Index: r.Index}]
-		if open := r.Transaction; open != nil && r.Role == nodeapi.RoleLeader && open.ProducerID == checked.ProducerID && open.FirstOffset == checked.FirstOffset {
+		checked := overdue[ident.TopicPartition{Topic: r.TopicID, Index: r.Index}]
+		if open := r.Transaction; open != nil && open.ProducerID == checked.ProducerID && open.FirstOffset == checked.FirstOffset {
 			open.Overdue = checked.Overdue
 		}
 	}
@@ -191,7 +193,7 @@ func (m *OverdueMonitor) Collect(out chan<- prometheus.Metric) {
 	gauge(endingDesc, report.counts.Ending)
 	gauge(stableLagDesc, int(report.stableLag))
 	byReason := map[string]int{nodefact.TransactionHanging: 0, nodefact.CoordinatorDelayed: 0, nodefact.CoordinatorUnavailable: 0}
-	for _, t := range report.led {
+	for _, t := range report.overdue {
 		byReason[t.Overdue.Reason]++
 	}
 	for reason, count := range byReason {

@@ -35,8 +35,10 @@ type overdueFixture struct {
 	image   *metadata.Image
 	replica nodeapi.Replica
 	// id is the only one that the coordinator has, or nil.
-	id       *kmsg.DescribeTransactionsResponseTransactionState
-	down     bool
+	id   *kmsg.DescribeTransactionsResponseTransactionState
+	down bool
+	// onLeader is the first offset of the producer's transaction on the leader of a follower, or -1.
+	onLeader int64
 	requests map[kmsg.Key]int
 }
 
@@ -88,6 +90,11 @@ func (f *overdueFixture) respond(_ context.Context, _ string, request kmsg.Reque
 	f.requests[kmsg.Key(request.Key())]++
 	list, isList := request.(*kmsg.ListTransactionsRequest)
 	switch {
+	case request.Key() == kmsg.DescribeProducers.Int16():
+		producers := []kmsg.DescribeProducersResponseTopicPartitionActiveProducer{{ProducerID: 7, CurrentTxnStartOffset: f.onLeader}, {ProducerID: 8}}
+		return &kmsg.DescribeProducersResponse{Topics: []kmsg.DescribeProducersResponseTopic{{
+			Partitions: []kmsg.DescribeProducersResponseTopicPartition{{ActiveProducers: producers}},
+		}}}, nil
 	case f.down:
 		return nil, errors.New("connection refused")
 	case isList && (f.id == nil || !slices.Contains(list.ProducerIDFilters, f.id.ProducerID)):
@@ -235,4 +242,40 @@ func TestLeaderShowsAnOverdueTransactionInItsViewAndMetrics(t *testing.T) {
 			t.Errorf("the next transaction has the finding %+v", got)
 		}
 	})
+}
+
+func TestFollowerReportsADeletedTransactionThatItsLeaderLacks(t *testing.T) {
+	for name, c := range map[string]struct {
+		change func(*overdueFixture)
+		want   string
+	}{
+		"no coordinator knows it":          {func(f *overdueFixture) { f.id = nil }, nodefact.TransactionHanging},
+		"its id has other partitions":      {func(*overdueFixture) {}, nodefact.TransactionHanging},
+		"its coordinator does not end it":  {func(f *overdueFixture) { f.id.Topics[0].Partitions = []int32{0} }, nodefact.CoordinatorDelayed},
+		"its coordinator is down":          {func(f *overdueFixture) { f.down = true }, nodefact.CoordinatorUnavailable},
+		"the leader has its later records": {func(f *overdueFixture) { f.onLeader = 60 }, ""},
+		"the leader is unreachable":        {func(f *overdueFixture) { f.replica.Leader = 1 }, ""},
+		"its first record exists":          {func(f *overdueFixture) { f.replica.LogStartOffset = 40 }, ""},
+		"it has a marker":                  {func(f *overdueFixture) { f.replica.Transaction.Marked = true }, ""},
+		"the follower is out of sync":      {func(f *overdueFixture) { f.replica.ISR = []ident.NodeID{1} }, ""},
+	} {
+		t.Run(name, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				f := newOverdueFixture(t)
+				f.replica.Role, f.replica.LogStartOffset = nodeapi.RoleFollower, 50
+				f.onLeader, f.id.Topics[0].Partitions = -1, []int32{1}
+				c.change(f)
+				message := f.after(10*time.Minute, c.want)
+				if c.want == "" {
+					return
+				}
+				shown := f.monitor.View(nil).Replicas[0].Transaction.Overdue
+				if !strings.HasSuffix(message, "only followers have it open") || shown == nil || scrape(t, f.monitor)["transaction_overdue_partitions "+c.want] != 1 {
+					t.Errorf("message %q, view %+v and metrics %v", message, shown, scrape(t, f.monitor))
+				}
+				f.replica.Transaction = nil
+				f.after(overdueInterval, "")
+			})
+		})
+	}
 }

@@ -41,7 +41,7 @@ func serveReplicas(w http.ResponseWriter, r *http.Request, replicas Replicas) {
 	}
 	if r.FormValue("overdue") == "true" {
 		view.Replicas = slices.DeleteFunc(view.Replicas, func(r nodeapi.Replica) bool {
-			return (r.Transaction == nil || r.Transaction.Overdue == nil) && !r.FollowsDeletedTransaction()
+			return r.Transaction == nil || r.Transaction.Overdue == nil
 		})
 	}
 	writeJSON(w, view)

@@ -39,7 +39,7 @@ func TestReplicasAreSelectedByTopicAndIndex(t *testing.T) {
 		}
 		return view
 	})
-	for query, want := range map[string]string{"": "a0a1b0d0", "?topic=a": "a0a1", "?topic=a&index=0": "a0", "?topic=c": "", "?leaderless=true": "b0", "?overdue=true": "a1d0"} {
+	for query, want := range map[string]string{"": "a0a1b0d0", "?topic=a": "a0a1", "?topic=a&index=0": "a0", "?topic=c": "", "?leaderless=true": "b0", "?overdue=true": "a1"} {
 		var view nodeapi.Broker
 		if err := json.Unmarshal(get(query).Body.Bytes(), &view); err != nil {
 			t.Fatal(err)
