@@ -80,6 +80,7 @@ func Change(ctx context.Context, in Input) (*Plan, error) {
 	s.reportRestore()
 	s.reportRestorePoints()
 	s.reportTopicRestores()
+	s.reportLostTolerance(in.Observed.Image)
 	s.reportPartitionObjects(in.Existing)
 	plan := s.rec.finish(s.kafka.copiedBytes)
 	plan.Losses = s.losses(in)
