@@ -49,7 +49,7 @@ func newTestBroker(t testing.TB) *testBroker {
 	}
 	manager, err := replicas.Open(replicas.Options{
 		Config: cfg, Logger: logger, Clock: o.Clock, Dir: dir, Incarnation: nodetest.Incarnation, Dialer: dialer,
-		Memory: o.Memory, Settings: config.NewLive(config.Settings{}), Facts: facts.NewStream(nodetest.Incarnation, nodefact.Defaults{}),
+		Memory: o.Memory, Settings: config.NewLive(config.Settings{FlushPageCache: true}), Facts: facts.NewStream(nodetest.Incarnation, nodefact.Defaults{}),
 		Metrics: replicas.NewMetrics(registry), Controller: o.Controller, Session: unregistered{}, Leaders: o.Unreachable,
 		Stop: func(err error) { t.Errorf("the broker stops: %v", err) },
 	})
