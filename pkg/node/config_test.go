@@ -39,7 +39,7 @@ func TestConfigValidation(t *testing.T) {
 		"reserved directory":                       {func(c *Config) { c.DirectoryID = ident.UUID{15: 1} }, []string{"--directory-id"}},
 		"no data directory":                        {func(c *Config) { c.DataDir = "" }, []string{"--data-dir"}},
 		"always flushed":                           {func(c *Config) { c.Shared.Defaults.Flush = FlushAlways }, nil},
-		"flushed in a way that is not known":       {func(c *Config) { c.Shared.Defaults.Flush = "always" }, []string{`defaults.flush must be PageCache or Always, got "always"`}},
+		"flushed in a way that is not known":       {func(c *Config) { c.Shared.Defaults.Flush = "always" }, []string{`defaults.flush must be Auto, PageCache or Always, got "always"`}},
 		"no voters":                                {func(c *Config) { c.Shared.Voters = nil }, []string{"voters is empty"}},
 		"voter without host":                       {func(c *Config) { c.Shared.Voters[0].Host = "" }, []string{"voters[0] must have an id, a host"}},
 		"voter with port 0":                        {func(c *Config) { c.Shared.Voters[0].Port = 0 }, []string{"voters[0] must have an id, a host"}},

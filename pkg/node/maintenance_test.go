@@ -40,7 +40,7 @@ func TestSegmentsAreSealedUnlinkedAndClosedInTheBackground(t *testing.T) {
 			t.Fatal(err)
 		}
 		for _, e := range entries {
-			if strings.HasSuffix(e.Name(), suffix) {
+			if strings.HasSuffix(e.Name(), suffix) && !strings.HasPrefix(e.Name(), "journal-") { // the flush journal's guard
 				n++
 			}
 		}

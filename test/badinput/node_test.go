@@ -74,7 +74,7 @@ func newNode(t *testing.T) *node {
 	if err != nil {
 		t.Fatal(err)
 	}
-	n.write("node.yaml", config)
+	n.write("node.yaml", config+"defaults: {flush: PageCache}\n") // The flush journal would repair what the tests corrupt.
 	n.permit(true)
 	t.Cleanup(func() {
 		if n.process != nil {

@@ -105,7 +105,7 @@ func newProof(bin, dir string) (*proof, error) {
 	p := &proof{highwater: ours.Voters[0], kafka: kafka[0]}
 	p.kafka.Dir = filepath.Dir(p.highwater.DataDir())
 	p.highwater.External, p.highwater.Controller = p.kafka.Addresses["PLAINTEXT"], p.kafka.Addresses["CONTROLLER"]
-	return p, errors.Join(ours.Configure(""), p.kafka.Configure())
+	return p, errors.Join(ours.Configure(nodes.PageCache), p.kafka.Configure())
 }
 
 // start returns the server "kafka" or "highwater" once it is ready.

@@ -28,7 +28,7 @@ func TestKafkaReadsOurTransactions(t *testing.T) {
 		}
 	}
 	ctx := t.Context()
-	cluster, err := nodes.Start(nodes.Options{Bin: "../../bin", Dir: t.TempDir(), Voters: []int32{1}})
+	cluster, err := nodes.Start(nodes.Options{Bin: "../../bin", Dir: t.TempDir(), Voters: []int32{1}, Config: nodes.PageCache})
 	must(err)
 	defer cluster.Crash()
 	node := cluster.Voters[0]

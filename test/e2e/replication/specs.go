@@ -1,4 +1,5 @@
-// Package replication contains the smoke specs: ISR changes, failover and reassignment under an acks=all producer.
+// Package replication contains the smoke specs: ISR changes, failover and reassignment under an acks=all producer. It
+// also checks the default durability.
 package replication
 
 import (
