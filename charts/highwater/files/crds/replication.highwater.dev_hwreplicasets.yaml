@@ -169,10 +169,12 @@ spec:
                     type: boolean
                   flush:
                     description: |-
-                      flush controls when a replica acknowledges a record: after writing it to the page cache (PageCache) or after
-                      fsync (Always). Defaults to PageCache. A change starts a rolling update of the brokers. The topic config
-                      flush.messages overrides it: 1 means Always, and any other value PageCache.
+                      flush controls when a replica acknowledges a record: after writing it to the page cache (PageCache), after fsync
+                      (Always), or after fsync only if one host could have every copy (Auto). Defaults to Auto. A change from or to Always
+                      starts a rolling update of the brokers. The topic config flush.messages overrides it: 1 means Always, and any other
+                      value PageCache.
                     enum:
+                    - Auto
                     - PageCache
                     - Always
                     type: string
@@ -5537,9 +5539,11 @@ spec:
                       maxLength: 22
                       type: string
                     flush:
-                      description: flush is the value of spec.defaults.flush that
-                        this broker runs with. Unset until the broker reports it.
+                      description: |-
+                        flush is Always if this broker started with that value of spec.defaults.flush, and otherwise PageCache. Unset until
+                        the broker reports it.
                       enum:
+                      - Auto
                       - PageCache
                       - Always
                       type: string

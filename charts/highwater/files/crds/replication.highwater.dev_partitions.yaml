@@ -520,9 +520,10 @@ spec:
                 x-kubernetes-list-type: atomic
               flush:
                 description: |-
-                  flush is the policy in force on all replicas. If the topic sets flush.messages, 1 means Always and any other value
-                  PageCache. Otherwise it is Always once every replica's broker runs with defaults.flush Always.
+                  flush is Always if all replicas fsync a record before they acknowledge it, and otherwise PageCache. It follows from
+                  the topic's flush.messages or the ReplicaSet's defaults.flush, and for Auto from the brokers' hosts.
                 enum:
+                - Auto
                 - PageCache
                 - Always
                 type: string
