@@ -97,7 +97,7 @@ var mayKnow = map[string][]string{
 	"pkg/replication":                    {"pkg/ident", "pkg/epoch"},
 	"pkg/node/exec":                      {"internal/tier/layout", "internal/tier/tierlog", "internal/kafka/mirrorlink", "internal/mirror", "internal/kafka/logposition", "internal/compression", "pkg/ident", "pkg/vfs", "pkg/batch", "pkg/epoch", "pkg/log", "pkg/metadata", "pkg/quorum/raft", "pkg/quorum/controller", "pkg/replication"},
 	"pkg/sim":                            {"internal/share", "internal/kafka/fetchstream", "internal/kafka/backupmark", "internal/tier", "internal/kafka/mirrorlink", "internal/mirror", "internal/nodeapi", "internal/txn", "internal/kafka/coordinatortopic", "internal/kafka/journal", "internal/kafka/logposition", "pkg/ident", "pkg/vfs", "pkg/batch", "pkg/epoch", "pkg/log", "pkg/metadata", "pkg/quorum/raft", "pkg/quorum/controller", "pkg/replication", "pkg/node/exec", "pkg/topicconfig", "pkg/group", "pkg/sim"},
-	"pkg/node":                           {"internal/share", "internal/kafka/fetchstream", "internal/kafka/backupmark", "internal/kafka/terms", "internal/flushjournal", "internal/kafka/restoremark", "internal/tier", "internal/kafka/mirrorlink", "internal/mirror", "internal/txn", "internal/kafka/topicregex", "internal/kafka/coordinatortopic", "internal/kafka/producerid", "internal/kafka/logposition", "internal/kafka/acl", "pkg/", "internal/nodeapi", "internal/compression", "internal/admission", "internal/kafka/brokerconfig", "internal/buildinfo", "internal/kafka/journal", "internal/kafka/topicname", "internal/membudget", "internal/kafka/requestcost", "internal/identity", "internal/kafka/login", "internal/mtls", "internal/kafka/clientquota", "internal/kafka/scramcred", "internal/mtls/tlsaccept"},
+	"pkg/node":                           {"internal/autoflush", "internal/share", "internal/kafka/fetchstream", "internal/kafka/backupmark", "internal/kafka/terms", "internal/flushjournal", "internal/kafka/restoremark", "internal/tier", "internal/kafka/mirrorlink", "internal/mirror", "internal/txn", "internal/kafka/topicregex", "internal/kafka/coordinatortopic", "internal/kafka/producerid", "internal/kafka/logposition", "internal/kafka/acl", "pkg/", "internal/nodeapi", "internal/compression", "internal/admission", "internal/kafka/brokerconfig", "internal/buildinfo", "internal/kafka/journal", "internal/kafka/topicname", "internal/membudget", "internal/kafka/requestcost", "internal/identity", "internal/kafka/login", "internal/mtls", "internal/kafka/clientquota", "internal/kafka/scramcred", "internal/mtls/tlsaccept"},
 	"pkg/node/internal/nodetest":         {"pkg/", "internal/testkit/wait", "internal/testkit/testscale", "internal/identity", "internal/mtls"},
 	"internal/kafka/fetchstream":         {"pkg/batch", "pkg/ident", "pkg/replication"},
 	"internal/kafka/restoremark":         {"pkg/ident", "pkg/metadata"},
@@ -121,6 +121,7 @@ var mayKnow = map[string][]string{
 	"internal/kafka/requestcost":         {"internal/kafka/apitable"},
 	"internal/kafka/apitable":            {},
 	"internal/nodeapi/nodefile":          {"pkg/ident"},
+	"internal/autoflush":                 {"pkg/ident", "pkg/metadata"},
 	"internal/nodeapi":                   {"internal/kafka/mirrorlink", "internal/kafka/logposition", "internal/identity", "internal/mtls", "pkg/epoch", "pkg/ident"},
 	"api":                                {},
 	"internal/operator/gate":             {"internal/kafka/restoremark", "pkg/ident", "pkg/metadata", "pkg/topicconfig"},
@@ -135,7 +136,7 @@ var mayKnow = map[string][]string{
 	"internal/kafka/scramcred":           {"pkg/metadata"},
 	"internal/assignment/rebalance":      {"internal/assignment/failover", "pkg/ident"},
 	"internal/pki":                       {"internal/identity", "internal/mtls", "internal/secretdata"},
-	"controllers":                        {"internal/assignment/traffic", "internal/share", "internal/kafka/backupmark", "internal/kafka/terms", "internal/kafka/restoremark", "internal/kafka/mirrorlink", "internal/operator/mirrorplan", "internal/operator/tenancy", "internal/operator/salvage", "internal/operator/childcache", "internal/operator/clusterconfig", "internal/printable", "internal/kafka/coordinatortopic", "internal/operator/apiview", "internal/assignment/placer", "internal/kafka/logposition", "internal/nodeapi", "internal/pki", "internal/kafka/acl", "api", "controllers", "internal/kafka/brokerconfig", "internal/kafka/topicname", "internal/operator/gate", "internal/assignment/rebalance", "internal/operator/roll", "internal/identity", "internal/kafka/login", "internal/mtls", "pkg/ident", "pkg/metadata", "pkg/nodefact", "pkg/placement", "pkg/quorum/observer", "pkg/topicconfig", "pkg/wire", "internal/kafka/clientquota", "internal/kafka/scramcred", "internal/secretdata"},
+	"controllers":                        {"internal/autoflush", "internal/assignment/traffic", "internal/share", "internal/kafka/backupmark", "internal/kafka/terms", "internal/kafka/restoremark", "internal/kafka/mirrorlink", "internal/operator/mirrorplan", "internal/operator/tenancy", "internal/operator/salvage", "internal/operator/childcache", "internal/operator/clusterconfig", "internal/printable", "internal/kafka/coordinatortopic", "internal/operator/apiview", "internal/assignment/placer", "internal/kafka/logposition", "internal/nodeapi", "internal/pki", "internal/kafka/acl", "api", "controllers", "internal/kafka/brokerconfig", "internal/kafka/topicname", "internal/operator/gate", "internal/assignment/rebalance", "internal/operator/roll", "internal/identity", "internal/kafka/login", "internal/mtls", "pkg/ident", "pkg/metadata", "pkg/nodefact", "pkg/placement", "pkg/quorum/observer", "pkg/topicconfig", "pkg/wire", "internal/kafka/clientquota", "internal/kafka/scramcred", "internal/secretdata"},
 	"internal/localkube":                 {"internal/localkube", "internal/procs", "internal/buildinfo", "hack/kube", "config"},
 	"config":                             {},
 	"internal/kafka/brokerconfig":        {"internal/share", "internal/kafka/topicname", "internal/kafka/coordinatortopic", "pkg/ident", "pkg/metadata", "pkg/topicconfig"},
@@ -146,7 +147,7 @@ var mayKnow = map[string][]string{
 	"internal/kafka/topicname":           {"internal/kafka/coordinatortopic"},
 	"internal/kafka/coordinatortopic":    {"pkg/metadata", "pkg/topicconfig"},
 	"internal/kafka/topicregex":          {},
-	"internal/operator/clusterconfig":    {"api", "internal/kafka/brokerconfig", "internal/kafka/coordinatortopic", "pkg/topicconfig"},
+	"internal/operator/clusterconfig":    {"api", "internal/nodeapi/nodefile", "internal/kafka/brokerconfig", "internal/kafka/coordinatortopic", "pkg/topicconfig"},
 	"internal/operator/apiview":          {"api", "internal/kafka/restoremark", "pkg/ident", "pkg/metadata", "pkg/topicconfig"},
 	"internal/operator/charthook":        {"api", "controllers/specs", "internal/cli/clientconfig", "internal/mtls"},
 	"internal/operator/childcache":       {"api", "controllers/specs"},
@@ -379,7 +380,7 @@ func TestCoresImportNothingThatMovesByItself(t *testing.T) {
 	for _, p := range list(t) {
 		path := strings.TrimPrefix(p.ImportPath, module)
 		switch {
-		case within(path, "pkg/quorum/raft"), within(path, "pkg/quorum/controller"), within(path, "pkg/replication"), path == "internal/mirror", path == "internal/share", path == "internal/membudget/ledger", path == "pkg/epoch", path == "internal/kafka/logposition", path == "pkg/metadata":
+		case within(path, "pkg/quorum/raft"), within(path, "pkg/quorum/controller"), within(path, "pkg/replication"), path == "internal/autoflush", path == "internal/mirror", path == "internal/share", path == "internal/membudget/ledger", path == "pkg/epoch", path == "internal/kafka/logposition", path == "pkg/metadata":
 			for _, imported := range p.Imports {
 				if forbidden[imported] {
 					t.Errorf("%s imports %s", path, imported)
