@@ -236,8 +236,8 @@ var _ = Describe("A User", func() {
 		Eventually(f.aclsOf).WithArguments("User:gone").Should(BeEmpty())
 		Expect(f.credentialOf("gone")).To(BeNil())
 		Expect(f.aclsOf(kept.Principal())).To(Equal([]string{"grant", "kept"}))
-		Eventually(f.events).WithArguments(ctx, hwv1alpha1.KindReplicaSet, "logs", hwv1alpha1.EventAccessWithoutUser).
-			Should(ContainElement(ContainSubstring("had access until now")))
+		Eventually(f.events).WithArguments(ctx, hwv1alpha1.KindReplicaSet, "logs", hwv1alpha1.EventAccessRevoked).
+			Should(ContainElement(ContainSubstring("deleted User gone")))
 	})
 })
 

@@ -12,9 +12,6 @@ const (
 	// EventAccessRevoked (User or ReplicaSet, Normal): the operator removed the credentials, ACLs and quotas of a deleted
 	// User, or those beyond a tenant's grant. It is on the ReplicaSet in the latter case, or if the User was already gone.
 	EventAccessRevoked = "AccessRevoked"
-	// EventAccessWithoutUser (ReplicaSet, Warning): a principal has had access although its User does not exist, as after a
-	// start on older volumes or a restore. The message states when that ends.
-	EventAccessWithoutUser = "AccessWithoutUser"
 	// EventRevocationDeferred (User, Warning): the User was deleted while the cluster was unavailable. The operator ends
 	// its access when the cluster is back.
 	EventRevocationDeferred = "RevocationDeferred"

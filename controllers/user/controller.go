@@ -57,7 +57,6 @@ type Reconciler struct {
 
 	sources     *passwordSources
 	derivations derivations
-	restores    restores
 	handovers   handovers
 	tenantLocks tenants.Locks
 	// listenerCAs holds the ca.crt of the listeners' own certificates, by Secret.

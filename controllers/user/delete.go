@@ -46,7 +46,7 @@ func (r *Reconciler) finalize(ctx context.Context, o *observed, u *hwv1alpha1.Us
 	revoked := o.reachable()
 	var events []report.Event
 	if revoked && o.stored.heldBy(u) {
-		events, revoked = o.revoke(ctx, "deleted User "+u.Name)
+		events, revoked = o.revoke(ctx, "deleted User "+u.Name, planRevoke)
 	}
 	if !revoked && o.set != nil {
 		if !o.set.Spec.Hibernate && r.mayWait(u) {
@@ -71,18 +71,13 @@ func (r *Reconciler) removeOrphan(ctx context.Context, o *observed) error {
 	if !o.reachable() || o.outdated || len(missing) == 0 {
 		return nil
 	}
-	subject, gone := "deleted User "+missing[0].String(), len(o.deleted) == 0
+	subject := "deleted User " + missing[0].String()
 	for _, h := range missing {
 		namespace := cmp.Or(h.namespace, o.set.Namespace)
 		_, granted := tenancy.For(o.set, namespace)
 		rejected := !granted || slices.ContainsFunc(o.denied, func(d denial) bool { return d.user.UID == h.uid })
-		// The bucket does not have spec.tenants either, which may still be added.
-		if delay := r.restores.delay(time.Now(), o.set, h); delay > 0 && (!rejected || !granted && restoresBucket(o.set)) {
-			o.recheckAfter(delay)
-			return r.events.Write(ctx, hwv1alpha1.KindReplicaSet, o.set, o.awaitedUserEvent(h))
-		}
 		if rejected {
-			subject, gone = "rejected User "+h.String(), false
+			subject = "rejected User " + h.String()
 			continue
 		}
 		u := &hwv1alpha1.User{}
@@ -95,21 +90,14 @@ func (r *Reconciler) removeOrphan(ctx context.Context, o *observed) error {
 			return nil // The watch delivers it.
 		}
 	}
-	events, revoked := o.revoke(ctx, subject)
-	if revoked && gone {
-		events = append(events, report.Event{
-			Reason: hwv1alpha1.EventAccessWithoutUser, Warning: true, Key: events[0].Key + o.principal,
-			Message: fmt.Sprintf("%s had access until now although User %s does not exist; "+
-				"check whether it has used that", o.principal, missing[0]),
-		})
-	}
+	events, _ := o.revoke(ctx, subject, planRevokeMissing)
 	return r.events.Write(ctx, hwv1alpha1.KindReplicaSet, o.set, events...)
 }
 
-// revoke removes everything that the metadata holds for the principal of the described User. It schedules a retry if it fails.
-func (o *observed) revoke(ctx context.Context, subject string) (events []report.Event, ok bool) {
+// revoke ends the access of the described User. It schedules a retry if it fails.
+func (o *observed) revoke(ctx context.Context, subject string, planner func(stored) plan) (events []report.Event, ok bool) {
 	key := o.stored.position
-	sent, err := o.converge(ctx, "", planRevoke)
+	sent, err := o.converge(ctx, "", planner)
 	if err != nil {
 		log.FromContext(ctx).Info("failed to end the access of a User; retrying", "user", subject, "error", err.Error())
 		o.recheckAfter(afterFailure)

@@ -2,7 +2,6 @@ package user
 
 import (
 	"fmt"
-	"time"
 
 	"k8s.io/apimachinery/pkg/api/meta"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -38,17 +37,4 @@ func statusEvents(u *hwv1alpha1.User, next *hwv1alpha1.UserStatus) []report.Even
 		Reason: hwv1alpha1.EventSpecNotApplied, Warning: true,
 		Key: fmt.Sprint(u.Generation, accepted.Reason, accepted.LastTransitionTime.Unix()), Message: accepted.Reason + ": " + accepted.Message,
 	}}
-}
-
-// awaitedUserEvent reports that a principal keeps its access, because its User may still be restored.
-func (o *observed) awaitedUserEvent(h holder) report.Event {
-	until := o.set.CreationTimestamp.Add(restoreGracePeriod).UTC().Format(time.RFC3339)
-	if restoresBucket(o.set) {
-		until = "spec.tieredStorage.restore is removed"
-	}
-	return report.Event{
-		Reason: hwv1alpha1.EventAccessWithoutUser, Warning: true, Key: string(h.uid),
-		Message: fmt.Sprintf("%s keeps its access without User %s until %s; apply that User, "+
-			"and delete it again if the access should end now", o.principal, h, until),
-	}
 }

@@ -22,9 +22,6 @@ type holder struct {
 	namespace string
 }
 
-// credentialPrefix tells the operator's grants from similar ACLs. No part of a credential ID contains an underscore.
-const credentialPrefix = "hwuser_"
-
 func holderOf(u *hwv1alpha1.User) holder {
 	h := holder{kind: u.Spec.Authentication.Type, name: u.Name, uid: u.UID}
 	if tenancy.IsTenant(u) {
@@ -34,7 +31,7 @@ func holderOf(u *hwv1alpha1.User) holder {
 }
 
 func (h holder) credential() string {
-	return credentialPrefix + string(h.kind) + "_" + h.name + "_" + string(h.uid) + ifSet(h.namespace, "_"+h.namespace)
+	return login.UserPrefix + string(h.kind) + "_" + h.name + "_" + string(h.uid) + ifSet(h.namespace, "_"+h.namespace)
 }
 
 // String names the User in the ReplicaSet's events.
@@ -43,7 +40,7 @@ func (h holder) String() string {
 }
 
 func parseHolder(grant login.Grant) (holder, bool) {
-	rest, ours := strings.CutPrefix(grant.Credential, credentialPrefix)
+	rest, ours := strings.CutPrefix(grant.Credential, login.UserPrefix)
 	parts := strings.Split(rest, "_")
 	if !ours || len(parts) < 3 || len(validation.IsDNS1123Subdomain(parts[1])) > 0 {
 		return holder{}, false

@@ -83,9 +83,6 @@ func (r *Reconciler) observe(ctx context.Context, request Request) (*observed, e
 			o.set, o.connection, o.state, o.stored = nil, nil, cluster.State{}, stored{}
 		}
 	}
-	if o.state.Image != nil {
-		r.restores.observe(o.now, set, o.state.Image, users)
-	}
 	return o, nil
 }
 

@@ -100,6 +100,16 @@ func planRevoke(have stored) (p plan) {
 	return p
 }
 
+// planRevokeMissing is planRevoke for a User that may yet be applied, as after a restore. An External principal can
+// still log in, so it keeps its denials and quotas: it must not gain what they withheld.
+func planRevokeMissing(have stored) plan {
+	if !have.managesCredentials() {
+		have.denies = nil
+		have.quotas = nil
+	}
+	return planRevoke(have)
+}
+
 // String summarizes the plan for an event.
 func (p plan) String() string {
 	var total step

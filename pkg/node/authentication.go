@@ -5,10 +5,12 @@ import (
 	"crypto/tls"
 	"errors"
 	"net"
+	"path/filepath"
 	"slices"
 	"time"
 
 	"github.com/highwater-io/highwater/internal/identity"
+	"github.com/highwater-io/highwater/internal/kafka/login"
 	"github.com/highwater-io/highwater/pkg/node/internal/authn"
 	"github.com/highwater-io/highwater/pkg/node/internal/loop"
 	"github.com/highwater-io/highwater/pkg/nodefact"
@@ -17,6 +19,9 @@ import (
 
 // serviceAccountKeysInterval is how often a broker reads Security.ServiceAccountKeysFile.
 const serviceAccountKeysInterval = time.Second
+
+// rosterInterval is how often a broker reads login.RosterFile. It delays the clients of a User that is new in the file.
+const rosterInterval = 250 * time.Millisecond
 
 // openAuthenticator returns nil if no client listener authenticates.
 func (n *Node) openAuthenticator() (*authn.Authenticator, error) {
@@ -31,8 +36,32 @@ func (n *Node) openAuthenticator() (*authn.Authenticator, error) {
 		}
 	}
 	authenticator := authn.New(options)
+	if n.cfg.SharedFile != "" {
+		if err := authenticator.LoadRoster(n.rosterFile()); err != nil {
+			return nil, err
+		}
+	}
 	n.quorum.SubscribeAccessControl(authenticator.MetadataChanged)
 	return authenticator, nil
+}
+
+func (n *Node) rosterFile() string {
+	return filepath.Join(filepath.Dir(n.cfg.SharedFile), login.RosterFile)
+}
+
+// followRoster reloads the list of Users until ctx ends.
+func (n *Node) followRoster(ctx context.Context) {
+	if n.broker.authenticator == nil || n.cfg.SharedFile == "" {
+		return
+	}
+	failing := false
+	loop.Every(ctx, rosterInterval, func() {
+		err := n.broker.authenticator.LoadRoster(n.rosterFile())
+		if err != nil && !failing {
+			n.logger.Warn("the previous list of Users remains in effect", "error", err)
+		}
+		failing = err != nil
+	})
 }
 
 // closeRevokedSessions runs until ctx ends. It has a goroutine of its own because clients choose how many connections
@@ -64,14 +93,21 @@ func (n *Node) requireAuthentication(cfg *wire.ServerConfig, l ClientListener) (
 			if err != nil {
 				return wire.Session{}, err
 			}
-			return authenticator.Certificate(credential)
+			session, err := authenticator.Certificate(credential)
+			return authenticator.RequireRoster(session), err
 		}
 	}
-	if cfg.SASL, err = authenticator.Mechanisms(l.Mechanisms); err != nil || l.OIDCFile == "" {
+	if cfg.SASL, err = authenticator.Mechanisms(l.Mechanisms); err != nil {
 		return err
 	}
-	provider := authenticator.Provider(authn.ProviderOptions{Listener: l.Name, ConfigFile: l.OIDCFile, KeysFile: l.OIDCKeysFile, Logger: n.logger})
-	n.providers, cfg.SASL = append(n.providers, provider), provider.AddTo(cfg.SASL)
+	if l.OIDCFile != "" {
+		provider := authenticator.Provider(authn.ProviderOptions{Listener: l.Name, ConfigFile: l.OIDCFile, KeysFile: l.OIDCKeysFile, Logger: n.logger})
+		n.providers = append(n.providers, provider)
+		cfg.SASL = provider.AddTo(cfg.SASL)
+	}
+	for i, mechanism := range cfg.SASL {
+		cfg.SASL[i] = authenticator.RequireRosterOf(mechanism)
+	}
 	return nil
 }
 

@@ -36,6 +36,7 @@ func (n *Node) listenForClients(ctx context.Context, open <-chan struct{}) error
 	}
 	n.followServiceAccountKeys(ctx)
 	n.followProviders(ctx)
+	n.running.Go(func() { n.followRoster(ctx) })
 	return nil
 }
 

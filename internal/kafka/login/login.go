@@ -59,12 +59,20 @@ func (g Grant) In(image *metadata.Image) bool { return image.HasACL(g.ACL()) }
 // HasAny reports whether a principal, in Kafka's notation, has a grant for any credential. A wildcard ACL is not a
 // grant for other principals.
 func HasAny(image *metadata.Image, principal string) bool {
-	subject := metadata.ACLSubject{ResourceType: int8(kmsg.ACLResourceTypeUser)}
-	subject.PrincipalType, subject.PrincipalName, _ = strings.Cut(principal, ":")
-	for acl := range image.ACLSet(subject).All() {
-		if _, ok := GrantOf(acl); ok {
-			return true
-		}
+	for range grantsOf(image, principal) {
+		return true
 	}
 	return false
+}
+
+func grantsOf(image *metadata.Image, principal string) iter.Seq[Grant] {
+	subject := metadata.ACLSubject{ResourceType: int8(kmsg.ACLResourceTypeUser)}
+	subject.PrincipalType, subject.PrincipalName, _ = strings.Cut(principal, ":")
+	return func(yield func(Grant) bool) {
+		for acl := range image.ACLSet(subject).All() {
+			if grant, ok := GrantOf(acl); ok && !yield(grant) {
+				return
+			}
+		}
+	}
 }

@@ -152,7 +152,7 @@ var _ = Describe("Users without authorization", Ordered, ContinueOnFailure, labe
 		editReplicaSet(ctx, c.Cluster, func(s *hwv1alpha1.ReplicaSetSpec) { s.Hibernate = false })
 		Eventually(ctx, c.Healthy).Within(fw.Seconds(180)).Should(Succeed())
 		Eventually(ctx, kept.connects).Should(Succeed())
-		Eventually(ctx, goneLogin.connects).ShouldNot(Succeed())
+		Expect(goneLogin.connects(ctx)).NotTo(Succeed())
 	})
 })
 

@@ -173,11 +173,11 @@ var _ = Describe("A cluster with a bucket", Ordered, Label("tiered", "slow"), fw
 		Expect(west.eventReasons(ctx)).NotTo(ContainElement(hwv1alpha1.EventUncleanLeaderElected))
 	})
 
-	It("has the credentials and ACLs of the source, which a User takes over", func(ctx SpecContext) {
+	It("revokes the access of the source's Users, until they are applied", func(ctx SpecContext) {
 		admin := west.admin(ctx)
-		Expect(fw.Must(admin.DescribeUserSCRAMs(ctx, "reader"))["reader"].CredInfos).NotTo(BeEmpty())
-		acls := fw.Must(admin.DescribeACLs(ctx, kadm.NewACLs().Topics(events).ResourcePatternType(kadm.ACLPatternLiteral).Allow("User:reader").AllowHosts().Operations(kadm.OpRead)))
-		Expect(acls).To(ConsistOf(HaveField("Described", HaveLen(1))))
+		filter := kadm.NewACLs().Topics(events).ResourcePatternType(kadm.ACLPatternLiteral).Allow("User:reader").AllowHosts().Operations(kadm.OpRead)
+		Eventually(ctx, admin.DescribeACLs).WithArguments(filter).Should(ConsistOf(HaveField("Described", BeEmpty())))
+		Expect(fw.Must(admin.DescribeUserSCRAMs(ctx, "reader"))["reader"].CredInfos).To(BeEmpty())
 		Expect(c.Local.CreateUser(ctx, west.reader())).To(Succeed())
 	})
 

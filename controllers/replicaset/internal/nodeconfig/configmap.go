@@ -43,8 +43,11 @@ func Ensure(ctx context.Context, api *kube.API, keys *tokenkeys.Source, snap obs
 	addGatedBrokers(wanted, snap)
 	addKeys := serviceAccountKeys(ctx, api.Notes, keys, snap)
 	addKeys(wanted, &corev1.ConfigMap{})
+	addRoster := userRoster(ctx, api, snap)
+	addRoster(wanted, &corev1.ConfigMap{})
 	exists, err := kube.Ensure(ctx, api, wanted, &corev1.ConfigMap{}, func(existing *corev1.ConfigMap) bool {
 		addKeys(wanted, existing)
+		addRoster(wanted, existing)
 		if !valid {
 			specs.KeepSettings(wanted, existing)
 		}

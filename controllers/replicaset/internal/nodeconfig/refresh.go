@@ -15,6 +15,7 @@ import (
 	"github.com/highwater-io/highwater/controllers/replicaset/internal/kube"
 	"github.com/highwater-io/highwater/controllers/replicaset/internal/observed"
 	"github.com/highwater-io/highwater/controllers/specs"
+	"github.com/highwater-io/highwater/internal/kafka/login"
 	"github.com/highwater-io/highwater/internal/nodeapi"
 	"github.com/highwater-io/highwater/internal/nodeapi/nodefile"
 )
@@ -56,6 +57,9 @@ func urgentDigest(files map[string]string, node specs.Node, pod *corev1.Pod) str
 	var content string
 	if slices.ContainsFunc(specs.ServedListeners(pod), specs.ServedListener.AcceptsServiceAccounts) {
 		content = files[specs.ServiceAccountKeysFile]
+	}
+	if roster, present := files[login.RosterFile]; present && node.Role.HoldsData() {
+		content += login.RosterFile + roster // An empty roster differs from none.
 	}
 	if node.Role.Votes() {
 		content += files[nodeapi.GatedBrokersFile]

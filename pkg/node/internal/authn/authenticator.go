@@ -8,6 +8,7 @@ import (
 	"golang.org/x/time/rate"
 
 	"github.com/highwater-io/highwater/internal/identity"
+	"github.com/highwater-io/highwater/internal/kafka/login"
 	"github.com/highwater-io/highwater/pkg/metadata"
 	"github.com/highwater-io/highwater/pkg/wire"
 )
@@ -27,7 +28,8 @@ type Authenticator struct {
 	options     Options
 	image       atomic.Pointer[metadata.Image]
 	passwords   atomic.Pointer[passwords]
-	keys        atomic.Pointer[keySet] // nil rejects all tokens
+	keys        atomic.Pointer[keySet]       // nil rejects all tokens
+	roster      atomic.Pointer[login.Roster] // nil admits all principals
 	derivations *rate.Limiter
 }
 

@@ -1,0 +1,51 @@
+package controllers_test
+
+import (
+	"time"
+
+	. "github.com/onsi/ginkgo/v2"
+	. "github.com/onsi/gomega"
+	corev1 "k8s.io/api/core/v1"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
+	"github.com/highwater-io/highwater/controllers/cluster"
+	"github.com/highwater-io/highwater/internal/kafka/login"
+)
+
+var _ = Describe("A cluster that starts on existing volumes", func() {
+	It("tells its brokers which Users exist, until it has revoked the others", func(ctx SpecContext) {
+		f := newUserFixture(ctx)
+		files := func() map[string]string {
+			var config corev1.ConfigMap
+			Expect(api.Get(ctx, client.ObjectKey{Namespace: f.namespace, Name: "logs-nodes"}, &config)).To(Succeed())
+			return config.Data
+		}
+		kept := eventuallyGranted(ctx, f.createUser(ctx, "kept"))
+		gone := eventuallyGranted(ctx, f.createUser(ctx, "gone"))
+		external := eventuallyGranted(ctx, f.createUser(ctx, "external", func(s *hwv1alpha1.UserSpec) {
+			s.Authentication.Type = hwv1alpha1.UserExternal
+			s.ACLs = append(s.ACLs, hwv1alpha1.ACLRule{
+				Resource:   hwv1alpha1.ACLResource{Type: hwv1alpha1.ResourceTopic, Name: "denied"},
+				Operations: []hwv1alpha1.ACLOperation{hwv1alpha1.OperationAll}, Permission: hwv1alpha1.PermissionDeny,
+			})
+		}))
+		Expect(files()).NotTo(HaveKey(login.RosterFile))
+
+		change(ctx, f.getSet(ctx), func(rs *hwv1alpha1.ReplicaSet) { rs.Spec.Hibernate = true })
+		Eventually(f.cluster.Connections).Should(BeZero())
+		f.cluster.Lose(cluster.Disconnected, time.Now())
+		deleteUser(ctx, gone)
+		deleteUser(ctx, external)
+
+		change(ctx, f.getSet(ctx), func(rs *hwv1alpha1.ReplicaSet) { rs.Spec.Hibernate = false })
+		Eventually(f.pods).WithArguments(ctx).ShouldNot(BeEmpty())
+		Expect(files()).To(HaveKeyWithValue(login.RosterFile, string(kept.UID)))
+
+		f.cluster.Follow(0, 2)
+		Eventually(files).ShouldNot(HaveKey(login.RosterFile))
+		Expect(f.credentialOf("gone")).To(BeNil())
+		Expect(f.credentialOf("kept")).NotTo(BeNil())
+		Expect(f.aclsOf("User:external")).To(Equal([]string{"denied"}), "it can still log in")
+	})
+})
