@@ -120,7 +120,7 @@ var _ = BeforeSuite(func() {
 func applyRBAC() {
 	files, err := filepath.Glob(filepath.Join(checkout.Root(), "config", "rbac", "*.yaml"))
 	Expect(err).NotTo(HaveOccurred())
-	files = append(files, filepath.Join(checkout.Root(), "config", "manager", "namespace.yaml"))
+	files = append(files, filepath.Join(checkout.Root(), "config", "prerequisites", "namespace.yaml"))
 	var later []*unstructured.Unstructured
 	for _, file := range files {
 		text, err := os.ReadFile(file)

@@ -41,7 +41,7 @@ type StorageSpec struct {
 
 	// retention controls whether the PVCs of brokers and voters are kept (Retain) or deleted with all their records
 	// (Delete) when the ReplicaSet is deleted. It also applies to the PVC of a node that is removed by scaling
-	// down. Defaults to Retain.
+	// down. With Retain, the API server rejects the deletion of the namespace. Defaults to Retain.
 	// +optional
 	Retention *VolumeRetention `json:"retention,omitempty"`
 

@@ -45,7 +45,8 @@ replicaSet:
     #   - {name: tls, port: 9096, tls: true, authentication: [ScramSHA512]}
 
 crds:
-  # Install and upgrade the CRDs with this release.
+  # Install and upgrade the CRDs with this release, and the admission policy that keeps the deletion of a namespace from
+  # deleting retained volumes.
   enabled: true
   # Keep the CRDs, and with them every ReplicaSet, Topic and Partition, when the release is uninstalled.
   keep: true

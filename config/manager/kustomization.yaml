@@ -1,7 +1,6 @@
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 resources:
-- namespace.yaml
 - manager.yaml
 # `kustomize edit set image highwater=registry/name:tag` sets both the operator's image and the nodes'.
 images:

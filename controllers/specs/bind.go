@@ -7,19 +7,40 @@ import (
 
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/utils/ptr"
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
 )
 
+// The admission policy in config/prerequisites reads these annotations.
+const (
+	// annotationRetention is Delete on a PVC that may be deleted with its namespace, and otherwise absent.
+	annotationRetention = labelPrefix + "retention"
+	// AnnotationDeleteVolumes is "true" on a namespace that may be deleted with its retained PVCs.
+	AnnotationDeleteVolumes = labelPrefix + "delete-volumes"
+)
+
 // BindClaim labels a PVC as belonging to rs and protects it from automatic deletion: it removes the owner reference to
-// rs and calls PreventPruning.
+// rs, records the storage retention and calls PreventPruning.
 func BindClaim(rs *hwv1alpha1.ReplicaSet, claim *corev1.PersistentVolumeClaim) {
 	meta := &claim.ObjectMeta
 	metav1.SetMetaDataLabel(meta, LabelReplicaSetUID, string(rs.UID))
 	metav1.SetMetaDataLabel(meta, labelManagedBy, ManagedBy)
 	metav1.SetMetaDataAnnotation(meta, AnnotationNamespace, rs.Namespace)
 	meta.OwnerReferences = slices.DeleteFunc(meta.OwnerReferences, func(ref metav1.OwnerReference) bool { return ref.UID == rs.UID })
+	delete(meta.Annotations, annotationRetention)
+	if mayGoWithNamespace(rs) {
+		meta.Annotations[annotationRetention] = string(hwv1alpha1.VolumesDelete)
+	}
 	PreventPruning(meta)
+}
+
+// mayGoWithNamespace is false for a PVC that outlives its ReplicaSet, as with --cascade=orphan, and while the namespace
+// also has the PVC of a bucket.
+func mayGoWithNamespace(rs *hwv1alpha1.ReplicaSet) bool {
+	bucket := Bucket(rs)
+	return ptr.Deref(rs.Spec.Storage.Retention, "") == hwv1alpha1.VolumesDelete && rs.DeletionTimestamp.IsZero() &&
+		(bucket == nil || bucket.Provider != hwv1alpha1.ProviderDirectory)
 }
 
 // PreventPruning opts an object out of pruning by Argo CD, Flux and Helm, and preserves the options that an administrator

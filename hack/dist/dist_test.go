@@ -101,7 +101,7 @@ func TestArchivesDoNotDependOnTheOrderOfFiles(t *testing.T) {
 func TestABuildRemovesOnlyThePreviousArtifacts(t *testing.T) {
 	parent := t.TempDir()
 	out := newOutput(filepath.Join(parent, "dist"))
-	for _, name := range []string{"highwater-0.1.0.tgz", installName, "notes.txt", "../highwater-outside"} {
+	for _, name := range []string{"highwater-0.1.0.tgz", installName, prerequisitesName, "notes.txt", "../highwater-outside"} {
 		must(0, out.writeBytes(name, nil))
 	}
 	must(0, out.writeChecksums())
@@ -110,6 +110,19 @@ func TestABuildRemovesOnlyThePreviousArtifacts(t *testing.T) {
 	left := slices.Concat(must(filepath.Glob(out.path("*"))), must(filepath.Glob(filepath.Join(parent, "highwater*"))))
 	if want := []string{out.path("highwater-unlisted"), out.path("notes.txt"), out.path("../highwater-outside")}; !slices.Equal(left, want) {
 		t.Errorf("got %v, want %v", left, want)
+	}
+}
+
+func TestDeletingTheOperatorsManifestsDeletesNoCluster(t *testing.T) {
+	out := newOutput(t.TempDir())
+	must(0, must(newRelease(options{root: "../..", version: "v1.0.0"})).writeManifests(out))
+	install, prerequisites := string(must(os.ReadFile(out.path(installName)))), string(must(os.ReadFile(out.path(prerequisitesName))))
+	for kind, lasting := range map[string]bool{
+		"CustomResourceDefinition": true, "Namespace": true, "ValidatingAdmissionPolicy": true, "Deployment": false, "ClusterRole": false,
+	} {
+		if line := "\nkind: " + kind + "\n"; strings.Contains(prerequisites, line) != lasting || strings.Contains(install, line) == lasting {
+			t.Errorf("the kind %s is in the wrong file", kind)
+		}
 	}
 }
 

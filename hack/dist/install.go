@@ -8,10 +8,14 @@ import (
 	"sigs.k8s.io/kustomize/kyaml/filesys"
 )
 
-const installName = "install.yaml"
+// The CRDs and the namespace have a file of their own, so that removing the operator deletes no cluster.
+const (
+	prerequisitesName = "prerequisites.yaml"
+	installName       = "install.yaml"
+)
 
-// writeInstallYAML renders config/default with this release's image.
-func (r *release) writeInstallYAML(out *output) error {
+// writeManifests renders config/prerequisites, and config/operator with this release's image.
+func (r *release) writeManifests(out *output) error {
 	files, err := readTree(filepath.Join(r.root, "config"))
 	if err != nil {
 		return err
@@ -27,19 +31,25 @@ func (r *release) writeInstallYAML(out *output) error {
 			return err
 		}
 	}
-	options := krusty.MakeDefaultOptions()
-	options.Reorder = krusty.ReorderOptionLegacy // puts the Namespace before the objects in it
-	resources, err := krusty.MakeKustomizer(options).Run(tree, "/config/default")
+	header := fmt.Sprintf("# Highwater %s. Install or upgrade with: kubectl apply --server-side -f %s -f %s\n", r.version, prerequisitesName, installName)
+	warning := "# Deleting the objects in this file deletes every ReplicaSet.\n"
+	if err := writeKustomization(out, prerequisitesName, header+warning, tree, "config/prerequisites"); err != nil {
+		return err
+	}
+	if r.registry == "" {
+		header += fmt.Sprintf("# The image %s is in no registry: load %s into the nodes first.\n", r.image(), r.imageName())
+	}
+	return writeKustomization(out, installName, header, tree, "config/operator")
+}
+
+func writeKustomization(out *output, name, header string, tree filesys.FileSystem, dir string) error {
+	resources, err := krusty.MakeKustomizer(krusty.MakeDefaultOptions()).Run(tree, "/"+dir)
 	if err != nil {
-		return fmt.Errorf("render config/default: %w", err)
+		return fmt.Errorf("render %s: %w", dir, err)
 	}
 	manifests, err := resources.AsYaml()
 	if err != nil {
 		return err
 	}
-	header := fmt.Sprintf("# Highwater %s. Install with: kubectl apply --server-side -f %s\n", r.version, installName)
-	if r.registry == "" {
-		header += fmt.Sprintf("# The image %s is in no registry: load %s into the nodes first.\n", r.image(), r.imageName())
-	}
-	return out.writeBytes(installName, append([]byte(header), manifests...))
+	return out.writeBytes(name, append([]byte(header), manifests...))
 }

@@ -73,7 +73,7 @@ func buildAll(ctx context.Context, r *release) error {
 			return err
 		}
 	}
-	for _, write := range []func(*output) error{r.writeChart, r.writeInstallYAML, r.writeKrewManifest, (*output).writeChecksums} {
+	for _, write := range []func(*output) error{r.writeChart, r.writeManifests, r.writeKrewManifest, (*output).writeChecksums} {
 		if err := write(out); err != nil {
 			return err
 		}

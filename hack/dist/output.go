@@ -70,7 +70,7 @@ func (o *output) removePrevious() error {
 	}
 	for line := range strings.Lines(string(list)) {
 		_, name, _ := strings.Cut(strings.TrimSpace(line), "  ")
-		if name != installName && !strings.Contains(name, product) || name != filepath.Base(name) {
+		if name != installName && name != prerequisitesName && !strings.Contains(name, product) || name != filepath.Base(name) {
 			continue
 		}
 		if err := os.Remove(o.path(name)); err != nil && !errors.Is(err, fs.ErrNotExist) {

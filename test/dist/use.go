@@ -27,8 +27,9 @@ kubectl highwater consume payments
 
 func (r *release) useArchive(ctx context.Context) error {
 	dir := r.unpacked(host)
-	// The dry run validates install.yaml against the API server, and prints the images that it would run.
-	script := firstSession + `kubectl apply --server-side --force-conflicts --dry-run=server --validate=strict -f "$ARTIFACTS/install.yaml" \
+	// The dry run validates the manifests against the API server, and prints the images that it would run.
+	script := firstSession + `kubectl apply --server-side --force-conflicts --dry-run=server --validate=strict \
+  -f "$ARTIFACTS/prerequisites.yaml" -f "$ARTIFACTS/install.yaml" \
   -o 'jsonpath={range .items[*].spec.template.spec.containers[*]}{.image} {.env[0].value}{end}'`
 	image := registry + "/highwater:" + version
 	return r.use(ctx, dir, dir, script, version, "first", "second", image+" "+image)

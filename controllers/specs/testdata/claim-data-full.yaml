@@ -8,6 +8,7 @@ metadata:
     replication.highwater.dev/directory-id: 0QAAAAAAAAAAAAAAAAAAAA
     replication.highwater.dev/explicit-storage-class: "true"
     replication.highwater.dev/namespace: team
+    replication.highwater.dev/retention: Delete
   labels:
     app.kubernetes.io/component: data
     app.kubernetes.io/instance: logs

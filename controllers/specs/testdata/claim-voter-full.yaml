@@ -9,6 +9,7 @@ metadata:
     replication.highwater.dev/explicit-storage-class: "true"
     replication.highwater.dev/first-voters: "3"
     replication.highwater.dev/namespace: team
+    replication.highwater.dev/retention: Delete
   labels:
     app.kubernetes.io/component: voter
     app.kubernetes.io/instance: logs

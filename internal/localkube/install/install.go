@@ -31,7 +31,7 @@ const operatorName = "operator"
 type Options struct {
 	// BinDir contains highwater-operator.
 	BinDir string
-	// Kustomization is the directory to apply. Defaults to the embedded config/default.
+	// Kustomization is the directory to apply. Defaults to the embedded config/dev.
 	Kustomization string
 	// OperatorArgs are appended to the Deployment's arguments.
 	OperatorArgs []string
@@ -50,7 +50,7 @@ func Apply(ctx context.Context, cluster *localkube.Cluster, o Options) (localkub
 		if err := os.CopyFS(temp, config.Manifests); err != nil {
 			return localkube.ChildSpec{}, err
 		}
-		dir = filepath.Join(temp, "default")
+		dir = filepath.Join(temp, "dev")
 	} else if _, err := os.Stat(dir); errors.Is(err, fs.ErrNotExist) {
 		return localkube.ChildSpec{}, fmt.Errorf("--config: %w", err)
 	}

@@ -72,7 +72,7 @@ var _ = Describe("The Helm chart", Label("helm", "chart"), func() {
 		got, want := render(ctx), kustomizeObjects()
 		Expect(slices.Sorted(maps.Keys(got))).To(Equal(slices.Sorted(maps.Keys(want))))
 		for key := range want {
-			if got[key]["kind"] == "CustomResourceDefinition" {
+			if strings.HasPrefix(key, "CustomResourceDefinition/") || strings.HasPrefix(key, "ValidatingAdmissionPolicy") {
 				Expect(annotations(got[key])).To(HaveKeyWithValue(resourcePolicy, "keep"), key)
 			}
 			Expect(withoutMetadata(got[key])).To(BeComparableTo(withoutMetadata(want[key])), key)

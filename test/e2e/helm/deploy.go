@@ -27,7 +27,7 @@ var _ = Describe("make deploy", Ordered, Label("helm", "release", "deploy", "slo
 	limit := fw.Limit(10 * time.Minute) // the first run compiles
 	BeforeAll(requireHelm)
 	f := &fixture{Cluster: fw.NewCluster(fw.Setup{NoInstall: true})}
-	BeforeAll(func() { f.DeferDelete(fw.CRDs...) })
+	BeforeAll(func() { f.DeferDelete(fw.Prerequisites...) })
 	makeDeploy := func(ctx context.Context, helmArgs string) error {
 		return f.runMake(ctx, "deploy", "REGISTRY="+testRegistry, "HELM_ARGS="+helmArgs)
 	}
@@ -62,7 +62,7 @@ var _ = Describe("make deploy-kind, with a substitute for kind", Ordered, Label(
 	BeforeAll(requireHelm)
 	f := &fixture{Cluster: fw.NewCluster(fw.Setup{NoInstall: true})}
 	BeforeAll(func() {
-		f.DeferDelete(fw.CRDs...)
+		f.DeferDelete(fw.Prerequisites...)
 		f.DeferDelete("clusterrole,clusterrolebinding", "--selector=app.kubernetes.io/instance="+release)
 	})
 

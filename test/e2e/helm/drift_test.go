@@ -17,6 +17,7 @@ func TestChartFilesAreThoseOfConfig(t *testing.T) {
 	want := map[string]string{
 		files + "/rbac/role.yaml":                 config + "/rbac/role.yaml",
 		files + "/rbac/leader_election_role.yaml": config + "/rbac/leader_election_role.yaml",
+		files + "/policy/retained_volumes.yaml":   config + "/prerequisites/retained_volumes.yaml",
 	}
 	for _, crd := range crds {
 		want[filepath.Join(files, "crds", filepath.Base(crd))] = crd
@@ -36,7 +37,7 @@ func TestChartFilesAreThoseOfConfig(t *testing.T) {
 		}
 	}
 	var have []string
-	for _, dir := range []string{"crds", "rbac"} {
+	for _, dir := range []string{"crds", "policy", "rbac"} {
 		paths, err := filepath.Glob(filepath.Join(files, dir, "*"))
 		if err != nil {
 			t.Fatal(err)

@@ -91,7 +91,7 @@ var _ = Describe("A Helm release", Ordered, Label("helm", "release", "slow"), fw
 	It("installs under another name only after the CRDs are handed over", limit, func(ctx SpecContext) {
 		const other, namespace = "another", "team-a"
 		handOver := func(name, namespace string) {
-			fw.Must(f.Kubectl(ctx, slices.Concat([]string{"annotate", "--overwrite"}, fw.CRDs,
+			fw.Must(f.Kubectl(ctx, slices.Concat([]string{"annotate", "--overwrite"}, fw.Prerequisites,
 				[]string{"meta.helm.sh/release-name=" + name, "meta.helm.sh/release-namespace=" + namespace})...))
 		}
 		args := []string{"install", other, f.packaged, "--namespace", namespace, "--set", "replicaCount=0", "--wait", "--timeout", "1m"}
@@ -155,7 +155,7 @@ func (f *fixture) prepare(ctx context.Context) {
 	fw.DeferUnlessKept(func(ctx SpecContext) {
 		fw.Must(helm(ctx, "uninstall", release, "--namespace", fw.SystemNamespace, "--ignore-not-found"))
 	})
-	f.DeferDelete(fw.CRDs...) // runs first, while the operator can still remove its finalizers
+	f.DeferDelete(fw.Prerequisites...) // runs first, while the operator can still remove its finalizers
 }
 
 func (f *fixture) install(ctx SpecContext) {

@@ -14,6 +14,7 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
+	"github.com/highwater-io/highwater/controllers/specs"
 	"github.com/highwater-io/highwater/test/e2e/cluster"
 )
 
@@ -22,6 +23,11 @@ var CRDs = []string{
 	"crd/hwreplicasets.replication.highwater.dev", "crd/hwusers.replication.highwater.dev", "crd/mirrors.replication.highwater.dev",
 	"crd/partitions.replication.highwater.dev", "crd/topics.replication.highwater.dev",
 }
+
+// Prerequisites are the CRDs and the other objects that an uninstalled Helm release leaves behind.
+var Prerequisites = append([]string{
+	"validatingadmissionpolicy/highwater-retained-volumes", "validatingadmissionpolicybinding/highwater-retained-volumes",
+}, CRDs...)
 
 // keptInstallation is set once this run has installed Highwater with -keep.
 var keptInstallation bool
@@ -62,7 +68,7 @@ func (c *Cluster) RequireOwnInstallation() {
 }
 
 func (c *Cluster) install(ctx context.Context) {
-	By("installing config/default")
+	By("installing config/dev")
 	config := Path("config")
 	if Flags.Image != "" {
 		name, tag := Flags.ImageNameAndTag()
@@ -70,7 +76,7 @@ func (c *Cluster) install(ctx context.Context) {
 			"manager/kustomization.yaml": {"newName: highwater\n  newTag: latest", fmt.Sprintf("newName: %s\n  newTag: %q", name, tag)},
 		})
 	}
-	kustomization := filepath.Join(config, "default")
+	kustomization := filepath.Join(config, "dev")
 	c.DeferDelete("-k", kustomization)
 	Must(c.Kubectl(ctx, "apply", "--server-side", "-k", kustomization))
 	Must(c.Kubectl(ctx, append([]string{"wait", "--for=condition=Established", "--timeout=30s"}, CRDs...)...))
@@ -96,10 +102,11 @@ func (c *Cluster) AwaitOperator(ctx context.Context) {
 	}).Within(Seconds(180)).Should(Succeed())
 }
 
-// RestrictedNamespace returns a namespace that enforces the restricted Pod Security profile.
+// RestrictedNamespace returns a namespace that enforces the restricted Pod Security profile, and may be deleted with its volumes.
 func RestrictedNamespace(name string) *corev1.Namespace {
 	return &corev1.Namespace{ObjectMeta: metav1.ObjectMeta{
 		Name: name, Labels: map[string]string{"pod-security.kubernetes.io/enforce": "restricted"},
+		Annotations: map[string]string{specs.AnnotationDeleteVolumes: "true"},
 	}}
 }
 
