@@ -82,6 +82,8 @@ type LocalReplicaSetReference struct {
 }
 
 // MirrorSource specifies how to connect to a Kafka-compatible cluster.
+//
+// +kubebuilder:validation:XValidation:rule="has(self.tls) || !has(self.sasl) || self.sasl.mechanism != 'Plain'",message="the mechanism Plain requires encryption: set tls, or use ScramSHA512"
 type MirrorSource struct {
 	// bootstrapServers lists addresses as host:port.
 	// +required
@@ -126,7 +128,7 @@ type MirrorCA struct {
 
 // MirrorSASL is a login to a source.
 type MirrorSASL struct {
-	// mechanism is ScramSHA512, ScramSHA256 or Plain.
+	// mechanism is ScramSHA512, ScramSHA256 or Plain. Plain requires tls.
 	// +required
 	// +kubebuilder:validation:Enum=ScramSHA512;ScramSHA256;Plain
 	Mechanism string `json:"mechanism"`

@@ -75,9 +75,13 @@ func (r *Reconciler) distributeSources(ctx context.Context, set *hwv1alpha1.Repl
 	return err
 }
 
-// resolve returns a *nodeapi.MirrorProblem if a Secret is unusable.
+// resolve returns a *nodeapi.MirrorProblem if a Secret is unusable, or its password must not be sent.
 func (r *Reconciler) resolve(ctx context.Context, m *hwv1alpha1.Mirror) (nodeapi.MirrorConfig, error) {
 	source := m.Spec.Source
+	if source.SASL != nil && source.SASL.Mechanism == "Plain" && source.TLS == nil { // Earlier releases stored such Mirrors.
+		return nodeapi.MirrorConfig{}, nodeapi.Problemf(hwv1alpha1.ReasonInvalidSpec,
+			"spec.source.sasl: the mechanism Plain would send the password unencrypted; set spec.source.tls, or use ScramSHA512")
+	}
 	c := nodeapi.MirrorConfig{Name: m.Name, Bootstrap: source.BootstrapServers, MaxBytesPerSecond: m.Spec.MaxBytesPerSecond.Bytes()}
 	c.Topics, c.Groups = mirrorplan.Selectors(m)
 	// The revision is public, so it covers the Secrets' versions rather than their content.

@@ -12,6 +12,7 @@ import (
 	"github.com/highwater-io/highwater/pkg/metadata"
 	"github.com/highwater-io/highwater/pkg/node/internal/authn"
 	"github.com/highwater-io/highwater/pkg/node/internal/coordinator"
+	"github.com/highwater-io/highwater/pkg/node/internal/ctrlclient"
 	"github.com/highwater-io/highwater/pkg/node/internal/kafkaapi"
 	"github.com/highwater-io/highwater/pkg/node/internal/lifecycle"
 	"github.com/highwater-io/highwater/pkg/node/internal/logdir"
@@ -85,6 +86,9 @@ func (n *Node) openBroker() (*broker, error) {
 		NodeID: n.cfg.NodeID, ClusterID: n.cfg.Shared.ClusterID, File: n.cfg.MirrorsFile, Logger: n.logger, Clock: n.clock, Memory: n.memory.Mirrors,
 		ProducerState: n.memory.ProducerState, Resolve: n.hosts.Dial, Replicas: manager, Groups: b.groups, Request: b.leaders.Request,
 		CheckProducerID: b.api.CheckProducerID,
+		Controller: func(ctx context.Context, request kmsg.Request) (kmsg.Response, error) {
+			return n.controllers.Request(ctx, ctrlclient.LaneAdmin, request)
+		},
 	})
 	n.quorum.SubscribeAccessControl(b.api.ACLsChanged)
 	n.quorum.Subscribe(b.api, b.groups, b.transactions, manager, b.mirrors)

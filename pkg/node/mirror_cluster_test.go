@@ -16,6 +16,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/highwater-io/highwater/internal/kafka/brokerconfig"
 	"github.com/highwater-io/highwater/internal/kafka/mirrorlink"
 	"github.com/highwater-io/highwater/internal/membudget"
 	"github.com/highwater-io/highwater/internal/nodeapi"
@@ -228,6 +229,35 @@ func TestMirrorKeepsTheOffsetOfAGroupThatHasReadFurtherInTheCopy(t *testing.T) {
 	await("moved", 15)
 	commit(c.source, "moved", 18, 0)
 	await("moved", 18)
+}
+
+func TestMirrorCopiesTheConfigsOfAQueue(t *testing.T) {
+	t.Parallel()
+	c := newMirroredCluster(t)
+	c.source.enableQueues()
+	c.enableQueues()
+	c.source.configureQueue("jobs", "share.isolation.level", "read_committed", brokerconfig.DeadLetterTopic, "dlq.jobs")
+	c.source.resetQueue("jobs", 15)
+	c.enter(mirrorlink.Finishing)
+	c.awaitReport("a complete round", func(r nodeapi.Mirrors) bool { return r.Mirrors[0].Groups != nil && r.Mirrors[0].Groups.Copied == 1 })
+	c.eventually("the configs", func() error {
+		response, err := (&kmsg.DescribeConfigsRequest{Resources: []kmsg.DescribeConfigsRequestResource{
+			{ResourceType: kmsg.ConfigResourceTypeGroupConfig, ResourceName: "jobs"},
+		}}).RequestWith(t.Context(), c.client())
+		if err != nil {
+			return err
+		}
+		var own []string
+		for _, config := range response.Resources[0].Configs {
+			if config.Source == kmsg.ConfigSourceGroupConfig {
+				own = append(own, *config.Value)
+			}
+		}
+		if !slices.Equal(own, []string{"dlq.jobs", "read_committed"}) {
+			return fmt.Errorf("the group has %q", own)
+		}
+		return nil
+	})
 }
 
 func TestMirrorCopiesAQueuesStartOffsetOnceQueuesAreEnabled(t *testing.T) {

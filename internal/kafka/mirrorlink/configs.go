@@ -59,6 +59,9 @@ func Translate(source map[string]string) (configs map[string]string, replaced []
 		configs[topicconfig.MaxCompactionLagMs] = configs[topicconfig.MinCompactionLagMs]
 		replaced = append(replaced, topicconfig.MaxCompactionLagMs)
 	}
+	if topicconfig.IsTrue(source[topicconfig.DeadLetterQueueEnable]) { // The copied share groups name the topic.
+		configs[topicconfig.DeadLetterQueueEnable] = "true"
+	}
 	return configs, replaced
 }
 

@@ -35,6 +35,8 @@ func TestTranslateKeepsAtLeastWhatTheSourceKeeps(t *testing.T) {
 			configs{"min.compaction.lag.ms": "9", "max.compaction.lag.ms": "5"},
 			configs{"min.compaction.lag.ms": "9", "max.compaction.lag.ms": "9"}, "max.compaction.lag.ms",
 		},
+		{configs{topicconfig.DeadLetterQueueEnable: "TRUE"}, configs{topicconfig.DeadLetterQueueEnable: "true"}, ""},
+		{configs{topicconfig.DeadLetterQueueEnable: "false"}, configs{}, ""},
 	} {
 		if got, replaced := mirrorlink.Translate(c.source); !maps.Equal(got, c.want) || strings.Join(replaced, ",") != c.replaced {
 			t.Errorf("%v: got %v and %q, want %v and %q", c.source, got, replaced, c.want, c.replaced)

@@ -11,6 +11,7 @@ import (
 	"github.com/highwater-io/highwater/internal/kafka/mirrorlink"
 	"github.com/highwater-io/highwater/internal/nodeapi"
 	"github.com/highwater-io/highwater/pkg/node/internal/mirrors/source"
+	"github.com/highwater-io/highwater/pkg/topicconfig"
 )
 
 const (
@@ -56,7 +57,7 @@ func (s *Service) Source(ctx context.Context, name string) (nodeapi.MirrorSource
 func describeRequest(topics []string) kmsg.Request {
 	request := kmsg.NewPtrDescribeConfigsRequest()
 	configs := slices.Concat(mirrorlink.FollowedConfigs(), mirrorlink.TieringConfigs(),
-		[]string{mirrorlink.UpstreamConfigName, mirrorlink.TimestampDifferenceConfig})
+		[]string{mirrorlink.UpstreamConfigName, mirrorlink.TimestampDifferenceConfig, topicconfig.DeadLetterQueueEnable})
 	for _, name := range topics {
 		request.Resources = append(request.Resources, kmsg.DescribeConfigsRequestResource{
 			ResourceType: kmsg.ConfigResourceTypeTopic, ResourceName: name, ConfigNames: configs,

@@ -29,7 +29,7 @@ const groupsInterval, groupsRetry = 5 * time.Second, time.Second
 // otherwise expire although the source keeps them.
 const refreshMs = 3_600_000
 
-// groupCopier copies the offsets of the groups that this broker coordinates.
+// groupCopier copies the offsets of the groups that this broker coordinates, and the configs of the share groups among them.
 type groupCopier struct {
 	options *Options
 	mirror  string
@@ -53,6 +53,8 @@ type round struct {
 	result nodeapi.MirrorGroups
 	// unseen has the known groups for which no coordinator has responded yet.
 	unseen map[source.Group]bool
+	// queues has the share groups with offsets in the topics of links.
+	queues map[string]bool
 }
 
 func (g *groupCopier) run(ctx context.Context) {
@@ -99,7 +101,7 @@ func (g *groupCopier) report() (*nodeapi.MirrorGroups, *nodeapi.MirrorProblem) {
 }
 
 func (g *groupCopier) newRound() *round {
-	r := &round{groupCopier: g, image: g.options.Replicas.Image(), links: map[string]mirrorlink.Link{}}
+	r := &round{groupCopier: g, image: g.options.Replicas.Image(), links: map[string]mirrorlink.Link{}, queues: map[string]bool{}}
 	maps.DeleteFunc(g.known, func(known source.Group, _ bool) bool { return !r.coordinates(known.ID) })
 	r.unseen = maps.Clone(g.known)
 	for topic := range r.image.Topics() {
@@ -163,7 +165,7 @@ func (r *round) copyAll(ctx context.Context, cluster *source.Cluster, conns map[
 		first = cmp.Or(first, nodeapi.Problemf(nodeapi.MirrorUnreachable, "no broker of the source returns the offsets of group %.100q; check its coordinator and its ACLs",
 			slices.MinFunc(slices.Collect(maps.Keys(r.unseen)), byID).ID))
 	}
-	return first
+	return cmp.Or(first, r.copyConfigs(ctx, cluster))
 }
 
 // coordinates also has the offsets topic created.
@@ -188,6 +190,8 @@ func (r *round) copyGroups(
 	for g, offsets := range groups {
 		if delete(r.unseen, g); len(offsets) == 0 {
 			delete(r.known, g)
+		} else if g.Share && share.Enabled(r.image) {
+			r.queues[g.ID] = true
 		}
 		var topics []kmsg.OffsetCommitRequestTopic
 		for _, o := range offsets {

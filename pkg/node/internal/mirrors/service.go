@@ -12,6 +12,8 @@ import (
 	"sync"
 	"time"
 
+	"github.com/twmb/franz-go/pkg/kmsg"
+
 	"github.com/highwater-io/highwater/internal/kafka/mirrorlink"
 	"github.com/highwater-io/highwater/internal/membudget"
 	"github.com/highwater-io/highwater/internal/mirror"
@@ -45,6 +47,8 @@ type Options struct {
 	Resolve  func(address string) string
 	Replicas *replicas.Manager
 	Groups   *coordinator.Groups
+	// Controller sends a request to the active controller.
+	Controller func(context.Context, kmsg.Request) (kmsg.Response, error)
 	// Request reaches the other brokers of this cluster.
 	Request coordinator.RequestFunc
 	// CheckProducerID returns an error for an id that this cluster may yet allocate.

@@ -69,3 +69,39 @@ func parseStarts(
 	}
 	return groups, first
 }
+
+// DescribeGroupConfigs passes the named configs of each group to use, while their response holds its memory. After a
+// problem with one group, it continues with the others.
+func DescribeGroupConfigs(
+	ctx context.Context, c *Cluster, ids, names []string, use func(id string, configs []kmsg.DescribeConfigsResponseResourceConfig),
+) (first *nodeapi.MirrorProblem) {
+	for chunk := range slices.Chunk(ids, maxGroupsPerRequest) {
+		build := func() kmsg.Request {
+			request := kmsg.NewPtrDescribeConfigsRequest()
+			for _, id := range chunk {
+				request.Resources = append(request.Resources, kmsg.DescribeConfigsRequestResource{
+					ResourceType: kmsg.ConfigResourceTypeGroupConfig, ResourceName: id, ConfigNames: names,
+				})
+			}
+			return request
+		}
+		if problem := Any(ctx, c, build, func(r *kmsg.DescribeConfigsResponse) {
+			for _, id := range chunk {
+				switch i := slices.IndexFunc(r.Resources, func(r kmsg.DescribeConfigsResponseResource) bool { return r.ResourceName == id }); {
+				case i < 0:
+					first = cmp.Or(first, nodeapi.Problemf(nodeapi.MirrorInvalid, "the source did not describe the configs of share group %.100q", id))
+				case r.Resources[i].ErrorCode == kerr.GroupAuthorizationFailed.Code:
+					first = cmp.Or(first, nodeapi.Problemf(nodeapi.MirrorDenied, "the source rejected the request for the configs of "+
+						"share group %.100q; allow the Mirror's principal to DescribeConfigs the group", id))
+				case r.Resources[i].ErrorCode != 0:
+					first = cmp.Or(first, ProblemOf(r.Resources[i].ErrorCode, "the request for a share group's configs"))
+				default:
+					use(id, r.Resources[i].Configs)
+				}
+			}
+		}); problem != nil {
+			return problem
+		}
+	}
+	return first
+}

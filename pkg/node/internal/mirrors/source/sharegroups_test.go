@@ -42,3 +42,22 @@ func TestShareGroupOfASourceWithoutItsAPIIsAProblem(t *testing.T) {
 	problem := FetchOffsets(t.Context(), conn, []Group{{"shop", true}}, false, everything, nil)
 	wantProblem(t, problem, nodeapi.MirrorInvalid, `exclude group "shop"`)
 }
+
+func TestAShareGroupWhoseConfigsAreUnreadableIsAProblem(t *testing.T) {
+	cluster := always(&kmsg.DescribeConfigsResponse{Resources: []kmsg.DescribeConfigsResponseResource{
+		{ResourceName: "denied", ErrorCode: kerr.GroupAuthorizationFailed.Code, ErrorMessage: new(serverText)},
+		{ResourceName: "shop"}, {ResourceName: "unrequested"},
+	}}).conn(t, nodeapi.MirrorConfig{}).client.Cluster()
+	defer cluster.Close()
+	var got []string
+	describe := func(ids ...string) *nodeapi.MirrorProblem {
+		return DescribeGroupConfigs(t.Context(), cluster, ids, nil, func(id string, _ []kmsg.DescribeConfigsResponseResourceConfig) {
+			got = append(got, id)
+		})
+	}
+	wantProblem(t, describe("denied", "shop"), nodeapi.MirrorDenied, "DescribeConfigs the group")
+	wantProblem(t, describe("omitted"), nodeapi.MirrorInvalid, `"omitted"`)
+	if !slices.Equal(got, []string{"shop"}) {
+		t.Errorf("got the configs of %q", got)
+	}
+}
