@@ -90,6 +90,9 @@ monitoring:
   podMonitor:
     # Create PodMonitors for the nodes in the watched namespaces and for the operator. Requires the PodMonitor CRD.
     enabled: false
+    # ReplicaSets whose brokers are scraped with the viewer's certificate, as [{namespace: ..., name: ...}]. Brokers that
+    # enforce ACLs export the metrics of groups and topics only then. The chart's own ReplicaSet is always included.
+    replicaSets: []
     # Additional labels, to match the podMonitorSelector of your Prometheus.
     labels: {}
     # Scrape interval, such as 30s. If empty, the default of your Prometheus applies.

@@ -21,6 +21,9 @@ const (
 	LabelNodeID = labelPrefix + "node-id"
 	// LabelRole has data, voter or combined.
 	LabelRole = labelPrefix + "role"
+	// LabelRestrictedMetrics is "true" on the pod of a broker that enforces ACLs, and therefore exports the metrics of
+	// topics and groups only to the viewer.
+	LabelRestrictedMetrics = labelPrefix + "restricted-metrics"
 )
 
 // Annotations of claims and pods.

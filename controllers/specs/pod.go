@@ -52,6 +52,9 @@ func (d Defaults) Pod(rs *hwv1alpha1.ReplicaSet, node Node, identity Identity) (
 	pod := &corev1.Pod{ObjectMeta: ChildMeta(rs, PodName(rs, node.ID))}
 	pod.Labels, pod.Annotations = stringMap(p.Labels), stringMap(p.Annotations)
 	maps.Copy(pod.Labels, operatorLabels(rs, node))
+	if node.Role.HoldsData() && tlsSettingsOf(rs).Authorization == hwv1alpha1.AuthorizationEnforce {
+		pod.Labels[LabelRestrictedMetrics] = "true" // It describes the process, so Repair does not add it.
+	}
 	var err error
 	if pod.Spec, err = d.podSpec(rs, node, identity); err != nil {
 		return nil, fmt.Errorf("build pod %s: %w", pod.Name, err)

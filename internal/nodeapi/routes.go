@@ -11,7 +11,8 @@ import (
 // Route is a method and a path. A route that is neither public nor has roles admits nobody.
 type Route struct {
 	Method, Path string
-	// Public routes are served to anyone, also in plaintext.
+	// Public routes are served to anyone, also in plaintext. A node that enforces ACLs names topics, groups and
+	// principals in them only to the viewer and the operator.
 	Public bool
 	// Roles lists the identities that may call any other route. Clients without a certificate may call it only as long
 	// as the node accepts plaintext peers.

@@ -14,6 +14,7 @@ import (
 	"github.com/highwater-io/highwater/pkg/node/internal/authz"
 	"github.com/highwater-io/highwater/pkg/node/internal/coordinator"
 	"github.com/highwater-io/highwater/pkg/node/internal/fdcache"
+	"github.com/highwater-io/highwater/pkg/node/internal/httpapi"
 	"github.com/highwater-io/highwater/pkg/node/internal/kafkaapi"
 	"github.com/highwater-io/highwater/pkg/node/internal/kraft"
 	"github.com/highwater-io/highwater/pkg/node/internal/lifecycle"
@@ -108,7 +109,7 @@ func MetricDescriptions() []*prometheus.Desc {
 		m.registry.Describe(out)
 		close(out)
 	}()
-	var all []*prometheus.Desc
+	all := []*prometheus.Desc{httpapi.WithheldMetric}
 	for d := range out {
 		all = append(all, d)
 	}

@@ -37,6 +37,8 @@ type nodeTLS struct {
 	stage   PeerTLS
 	logger  *slog.Logger
 	metrics *tlsMetrics
+	// enforcesACLs restricts the names that the public HTTP routes reveal.
+	enforcesACLs bool
 
 	// These limit the logging of failures that other hosts can cause.
 	rejections, dialFailures rate.Sometimes
@@ -52,7 +54,7 @@ func newNodeTLS(id ident.NodeID, security Security, now func() time.Time, logger
 		return nil, err
 	}
 	t := &nodeTLS{
-		dir: security.TLSDir, stage: security.PeerTLS, logger: logger, metrics: metrics,
+		dir: security.TLSDir, stage: security.PeerTLS, logger: logger, metrics: metrics, enforcesACLs: security.Authorization == AuthorizationEnforce,
 		rejections: rate.Sometimes{First: tlsLogBurst, Interval: tlsLogInterval}, dialFailures: rate.Sometimes{First: tlsLogBurst, Interval: tlsLogInterval},
 	}
 	if t.dir == "" {
@@ -189,7 +191,7 @@ func (t *nodeTLS) secureHTTP(server *httpapi.Server) {
 		return
 	}
 	options := httpapi.TLS{
-		Store: t.store, Required: t.stage == PeerTLSRequire,
+		Store: t.store, Required: t.stage == PeerTLSRequire, HidesNames: t.enforcesACLs,
 		OnHandshakeFailed: func(remote string, err error) { t.rejected(wire.HTTP, rejectedHandshake, remote, err) },
 		OnForbidden:       func(remote string, err error) { t.rejected(wire.HTTP, rejectedRequest, remote, err) },
 	}

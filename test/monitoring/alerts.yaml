@@ -101,6 +101,15 @@ tests:
       - expr: count by (group) (ALERTS{alertname="HighwaterConsumerMissedRecords", alertstate="firing"})
         eval_time: 18m
         exp_samples: [{labels: '{group="stuck"}', value: 1}]
+  - name: a scrape without the viewer's certificate alerts once for its ReplicaSet
+    interval: 1m
+    input_series:
+      - {series: 'highwater_metrics_withheld{namespace="n", replicaset="a", pod="a-0"}', values: 1+0x20}
+      - {series: 'highwater_metrics_withheld{namespace="n", replicaset="a", pod="a-1"}', values: 1+0x20}
+    promql_expr_test:
+      - expr: count by (replicaset) (ALERTS{alertname="HighwaterMetricsWithheld", alertstate="firing"})
+        eval_time: 18m
+        exp_samples: [{labels: '{replicaset="a"}', value: 1}]
   - name: a group that loses its members alerts for an hour, unless it ran only briefly or has no lag
     interval: 1m
     input_series:

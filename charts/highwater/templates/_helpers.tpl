@@ -84,3 +84,15 @@ annotations:
 {{- .Values.replicaSet.name -}}
 {{- end -}}
 {{- end -}}
+
+{{/* The settings of a PodMonitor's endpoint. Takes a list of monitoring.podMonitor and the endpoint's own relabelings. */}}
+{{- define "highwater.scrapeSettings" -}}
+{{- $values := first . }}
+{{- $settings := dict "relabelings" (concat (last .) (default (list) $values.relabelings)) }}
+{{- range $key := list "interval" "metricRelabelings" }}
+{{- with get $values $key }}
+{{- $_ := set $settings $key . }}
+{{- end }}
+{{- end }}
+{{- toYaml $settings }}
+{{- end -}}

@@ -11,6 +11,7 @@ metadata:
     replication.highwater.dev/node-id: "0"
     replication.highwater.dev/replicaset: logs
     replication.highwater.dev/replicaset-uid: 0b7b7d2c-5a8e-4d3c-9a55-1f0de4f3c001
+    replication.highwater.dev/restricted-metrics: "true"
     replication.highwater.dev/role: data
     replication.highwater.dev/serves: clients
   name: logs-0

@@ -83,7 +83,11 @@ type podMonitor struct {
 		}
 		Selector            metav1.LabelSelector
 		PodMetricsEndpoints []struct {
-			Port, Interval                 string
+			Port, Interval, Scheme string
+			TLSConfig              struct {
+				ServerName string
+				KeySecret  struct{ Name string }
+			}
 			HonorLabels                    bool
 			Relabelings, MetricRelabelings []relabeling
 		}

@@ -9,8 +9,11 @@ import (
 	. "github.com/onsi/ginkgo/v2"
 	. "github.com/onsi/gomega"
 	corev1 "k8s.io/api/core/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"sigs.k8s.io/yaml"
 
+	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
+	"github.com/highwater-io/highwater/controllers/specs"
 	fw "github.com/highwater-io/highwater/test/e2e/internal/framework"
 )
 
@@ -45,6 +48,21 @@ var _ = Describe("The chart's monitoring objects", Ordered, ContinueOnFailure, L
 				HaveField("Relabelings", ContainElements(HaveField("TargetLabel", "job"), HaveField("TargetLabel", "team"))),
 				HaveField("MetricRelabelings", HaveExactElements(HaveField("Regex", "version"))))))
 		}
+	})
+
+	It("present the viewer's certificate to the restricted brokers of listed ReplicaSets, and scrape those once", limit, func(ctx SpecContext) {
+		monitors := chart.podMonitors(ctx, "replicaSet.enabled=true,monitoring.podMonitor.replicaSets[0].namespace=default,"+
+			"monitoring.podMonitor.replicaSets[0].name=shop")
+		Expect(monitors).To(HaveLen(4))
+		Expect(monitors[0].Spec.PodMetricsEndpoints[0].Relabelings[0]).
+			To(And(HaveField("Action", "drop"), HaveField("Regex", "default;shop;true|"+fw.SystemNamespace+";logs;true")))
+		shop := &hwv1alpha1.ReplicaSet{ObjectMeta: metav1.ObjectMeta{Namespace: "default", Name: "shop"}}
+		Expect(monitors[2].Namespace).To(Equal(shop.Namespace))
+		Expect(monitors[2].Spec.Selector.MatchLabels).
+			To(Equal(map[string]string{specs.LabelReplicaSet: shop.Name, specs.LabelRestrictedMetrics: "true"}))
+		Expect(monitors[2].Spec.PodMetricsEndpoints).To(HaveExactElements(And(
+			HaveField("Scheme", "https"), HaveField("TLSConfig.ServerName", specs.BootstrapHost(shop)),
+			HaveField("TLSConfig.KeySecret.Name", specs.ViewerSecretName(shop)))))
 	})
 
 	It("contain the alerts of config/, with the operator's restricted to the release", limit, func(ctx SpecContext) {

@@ -123,6 +123,14 @@ groups:
           summary: "Group {{ $labels.group }} is {{ $value }} records behind on {{ $labels.topic }}, and its lag keeps growing"
           description: The consumers are slower than the producers. Add consumers, up to the number of partitions. If highwater_group_max_partition_lag_records is most of the lag, check that partition's consumer and keys instead.
           runbook_url: docs/runbooks.md#highwaterconsumerlaggrowing
+      - alert: HighwaterMetricsWithheld
+        expr: max by (namespace, replicaset) (highwater_metrics_withheld) == 1
+        for: 15m
+        labels: {severity: warning}
+        annotations:
+          summary: Prometheus receives no metrics of groups and mirrored topics, so their alerts cannot fire
+          description: The brokers enforce ACLs, and name topics and groups only to a scraper with the viewer's certificate. Add the ReplicaSet to the chart's monitoring.podMonitor.replicaSets.
+          runbook_url: docs/runbooks.md#highwatermetricswithheld
       - alert: HighwaterConsumerStalled
         expr: |
           max by (namespace, replicaset, group, topic) (highwater_group_stalled_seconds) > 600

@@ -25,15 +25,19 @@ import (
 
 // serveTLS returns the server's address, and a channel of its failed handshakes.
 func serveTLS(t *testing.T, s *Server, store *mtls.Store, required bool) (string, <-chan error) {
+	return serveWith(t, s, TLS{Store: store, Required: required})
+}
+
+func serveWith(t *testing.T, s *Server, options TLS) (string, <-chan error) {
 	listener, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
 		t.Fatal(err)
 	}
 	failed := make(chan error, 16)
-	s.WithTLS(TLS{
-		Store: store, Config: store.HTTPConfig(), Required: required,
-		OnHandshakeFailed: func(_ string, err error) { failed <- err }, OnForbidden: func(string, error) {},
-	})
+	options.Config = options.Store.HTTPConfig()
+	options.OnHandshakeFailed = func(_ string, err error) { failed <- err }
+	options.OnForbidden = func(string, error) {}
+	s.WithTLS(options)
 	var serving sync.WaitGroup
 	t.Cleanup(serving.Wait)
 	serving.Go(func() {

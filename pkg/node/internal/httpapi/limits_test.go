@@ -15,7 +15,7 @@ import (
 
 func TestProbeSucceedsWhileOtherClientsHoldAllHTTPConnections(t *testing.T) {
 	server := httptest.NewUnstartedServer(nil)
-	server.Config = newLimitedHTTPServer(probe(func() error { return nil })).server
+	server.Config = newLimitedHTTPServer(newServer().probe(func() error { return nil })).server
 	server.Config.ReadHeaderTimeout = 0 // only eviction closes a connection
 	server.Start()
 	defer server.Close()

@@ -10,7 +10,6 @@ import (
 	"time"
 
 	"github.com/prometheus/client_golang/prometheus"
-	"github.com/prometheus/client_golang/prometheus/promhttp"
 
 	"github.com/highwater-io/highwater/pkg/ident"
 	"github.com/highwater-io/highwater/pkg/node/internal/facts"
@@ -33,9 +32,9 @@ type Probe func() error
 // New returns a server with the probes, metrics and facts.
 func New(livez, readyz Probe, facts *facts.Stream, registry *prometheus.Registry) *Server {
 	s := newServer()
-	s.handle("GET /livez", probe(livez))
-	s.handle("GET /readyz", probe(readyz))
-	s.handle("GET /metrics", promhttp.HandlerFor(registry, promhttp.HandlerOpts{MaxRequestsInFlight: maxScrapes}).ServeHTTP)
+	s.handle("GET /livez", s.probe(livez))
+	s.handle("GET /readyz", s.probe(readyz))
+	s.handle("GET /metrics", s.metrics(registry))
 	s.handle("GET /facts", func(w http.ResponseWriter, r *http.Request) { serveFacts(w, r, facts) })
 	s.handle("POST /facts/acknowledged", func(w http.ResponseWriter, r *http.Request) { acknowledgeFacts(w, r, facts) })
 	return s
@@ -44,8 +43,8 @@ func New(livez, readyz Probe, facts *facts.Stream, registry *prometheus.Registry
 // NewStartup serves /livez and responds to every other request with 503 and the reason.
 func NewStartup(livez Probe, reason error) *Server {
 	s := newServer()
-	s.handle("GET /livez", probe(livez))
-	s.mux.HandleFunc("/", probe(func() error { return reason }))
+	s.handle("GET /livez", s.probe(livez))
+	s.mux.HandleFunc("/", s.probe(func() error { return reason }))
 	return s
 }
 
@@ -74,10 +73,10 @@ func (s *Server) Serve(ctx context.Context, listener net.Listener) error {
 	return nil
 }
 
-func probe(check Probe) http.HandlerFunc {
-	return func(w http.ResponseWriter, _ *http.Request) {
+func (s *Server) probe(check Probe) http.HandlerFunc {
+	return func(w http.ResponseWriter, r *http.Request) {
 		if err := check(); err != nil {
-			http.Error(w, err.Error(), http.StatusServiceUnavailable)
+			http.Error(w, s.causeFor(r, err), http.StatusServiceUnavailable)
 			return
 		}
 		fmt.Fprintln(w, "ok")

@@ -24,6 +24,9 @@ type TLS struct {
 	Config *tls.Config
 	// Required rejects clients without a certificate on all routes that are not public.
 	Required bool
+	// HidesNames keeps the names of topics, groups and principals out of the public routes, except for the viewer and
+	// the operator.
+	HidesNames bool
 	// OnHandshakeFailed and OnForbidden report rejected clients.
 	OnHandshakeFailed, OnForbidden func(remote string, err error)
 }

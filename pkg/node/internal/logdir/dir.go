@@ -129,6 +129,11 @@ func (f *Failure) Error() string {
 	return fmt.Sprintf("%s is offline (%s): %v; %s", f.Dir, f.Reason, f.Err, f.remedy())
 }
 
+// Redacted is Error without the cause, whose path can name a topic.
+func (f *Failure) Redacted() string {
+	return fmt.Sprintf("%s is offline (%s); %s", f.Dir, f.Reason, f.remedy())
+}
+
 func (f *Failure) Unwrap() error { return f.Err }
 
 func (f *Failure) remedy() string {
