@@ -20,6 +20,8 @@ spec:
   replicaSetRef:
     name: logs
   replicationFactor: 1
+  retention:
+    time: 30d
   topic: Audit_Log
 `
 	orders = `---
@@ -84,10 +86,9 @@ note: User:admin: it has no ACLs; with spec.authorization, the ReplicaSet allows
 warning: cluster: the source brokers have auto.create.topics.enable=true, and Highwater defaults to false; set it in the ReplicaSet's spec.config
 warning: cluster: the source brokers have transaction.max.timeout.ms=3600000; set the ReplicaSet's spec.transactions.maxTimeout to 1h
 warning: client-id=batch: the quota is not imported, because it is not that of one user; set it with kafka-configs
-warning: topic Audit_Log: the source brokers default to retention.ms=2592000000, Highwater to 604800000: records would be deleted sooner; --keep-broker-defaults sets it on the Topic
 warning: User:admin: Kafka does not disclose passwords; create the Secret admin-password with this user's password under the key "password" and the label replication.highwater.dev/password-source=true, or pass --generate-passwords
 warning: User:viewer: the User has the type External, so it needs credentials: a certificate from a listener's clientCA, a password from kafka-configs, or another type before you apply it
-Converted 2 topics and 2 users with 6 warnings.
+Converted 2 topics and 2 users with 5 warnings.
 `
 )
 

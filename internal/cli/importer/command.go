@@ -19,6 +19,7 @@ type options struct {
 	files                          []string
 	bootstrapServer, commandConfig string
 	include, exclude               string
+	brokerConfig                   []string
 	target                         target
 	format                         session.Format
 }
@@ -35,7 +36,7 @@ the topics, ACLs, SCRAM users and quotas of a running Kafka cluster. The command
 It names whatever it cannot carry over on stderr.
 
 Exit codes: 0 everything was imported, 4 there are warnings, 1 the input could not be read or has nothing to import.`,
-		Example: fmt.Sprintf(`  %[1]s import -r logs topics/ > topics.yaml
+		Example: fmt.Sprintf(`  %[1]s import -r logs kafka.yaml topics/ > highwater.yaml
   kubectl get kafkas,kafkanodepools,kafkatopics,kafkausers -o yaml | %[1]s import -r logs --keep-ca -
   %[1]s import -r logs --bootstrap-server kafka:9093 --command-config client.properties`, s.Program),
 		RunE: func(cmd *cobra.Command, args []string) error {
@@ -53,7 +54,10 @@ Exit codes: 0 everything was imported, 4 there are warnings, 1 the input could n
 	flags.StringVar(&o.exclude, "exclude", "", "skip the topics whose whole name matches this regular expression")
 	flags.Int64Var(&o.target.defaultPartitions, "default-partitions", 0, "partitions of a KafkaTopic without spec.partitions, if the input has no Kafka resource")
 	flags.Int64Var(&o.target.defaultReplicationFactor, "default-replication-factor", 0, "replication factor of a KafkaTopic without spec.replicas, if the input has no Kafka resource")
-	flags.BoolVar(&o.target.keepBrokerDefaults, "keep-broker-defaults", false, "set the source brokers' defaults on each Topic where Highwater's differ")
+	flags.StringArrayVar(&o.brokerConfig, "broker-config", nil,
+		"NAME=VALUE of a config of the source's brokers, if the input has no Kafka resource; topics inherit Kafka's defaults for the rest")
+	flags.BoolVar(&o.target.keepBrokerDefaults, "keep-broker-defaults", false,
+		"set all of the source brokers' defaults on each Topic where Highwater's differ, not only those that protect records")
 	flags.StringVar((*string)(&o.target.deletionPolicy), "deletion-policy", "", "deletionPolicy of the Topics: Retain, or Delete as in Strimzi (default: unset, which means Retain)")
 	flags.StringVar((*string)(&o.target.partitionObjects), "partition-objects", "",
 		fmt.Sprintf("partitionObjects of the new objects: All or None (default: None above %d partitions in a "+
@@ -77,6 +81,8 @@ func (o *options) validate() error {
 		return session.Usagef("pass either manifests or --bootstrap-server and --command-config, not both")
 	case !o.live() && len(o.files) == 0:
 		return session.Usagef("nothing to import; pass a file, a directory, - for stdin, or --bootstrap-server")
+	case o.live() && len(o.brokerConfig) > 0:
+		return session.Usagef("--broker-config is only for manifests, because a running cluster reports its configs; remove it")
 	case o.live() && to.replicaSet == "":
 		return session.Usagef("pass --replicaset to name the ReplicaSet that hosts the Topics")
 	case to.replicaSet != "" && !validReplicaSetName(to.replicaSet):
@@ -99,7 +105,9 @@ func (o *options) validate() error {
 func (o *options) run(ctx context.Context, s *session.Session) error {
 	include, includeErr := wholeName("include", o.include)
 	exclude, excludeErr := wholeName("exclude", o.exclude)
-	if err := errors.Join(o.validate(), includeErr, excludeErr); err != nil {
+	var configErr error
+	o.target.brokerConfig, configErr = parseBrokerConfig(o.brokerConfig)
+	if err := errors.Join(o.validate(), includeErr, excludeErr, configErr); err != nil {
 		return err
 	}
 	var r report
@@ -159,6 +167,23 @@ func (o *options) read(ctx context.Context, s *session.Session, selected selecti
 		return d, ctx.Err()
 	}
 	return d, err
+}
+
+// parseBrokerConfig returns nil without any entry. It rejects a name that sets no default of topics, which is likely a
+// misspelled retention.
+func parseBrokerConfig(entries []string) (config map[string]string, err error) {
+	for _, entry := range entries {
+		name, value, _ := strings.Cut(entry, "=")
+		isCount := name == "num.partitions" || name == "default.replication.factor"
+		if value == "" || !isCount && len(topicDefaults(map[string]string{name: value})) == 0 {
+			return nil, session.Usagef("--broker-config %.100q sets no default of topics; write it like log.retention.hours=168", entry)
+		}
+		if config == nil {
+			config = map[string]string{}
+		}
+		config[name] = value
+	}
+	return config, nil
 }
 
 // wholeName compiles a flag's regular expression so that it matches whole names, as in Kafka's tools. It returns nil

@@ -45,6 +45,8 @@ func TestStories(t *testing.T) {
 }
 
 const (
+	kafkasDefaults = "--broker-config=log.retention.hours=168"
+
 	plainTopic = `apiVersion: kafka.strimzi.io/v1beta2
 kind: KafkaTopic
 metadata:
@@ -107,7 +109,7 @@ func TestEverySpellingOfAManifestGivesTheSameTopic(t *testing.T) {
 		"typed list":            "apiVersion: kafka.strimzi.io/v1\nkind: KafkaTopicList\nitems:\n- " + strings.ReplaceAll(plainTopic[strings.Index(plainTopic, "metadata"):], "\n", "\n  "),
 		"identical definitions": plainTopic + "---\n" + plainTopic,
 	} {
-		if stdout, stderr, code := execute(t, input, "-"); stdout != plainOutput || code != session.ExitOK {
+		if stdout, stderr, code := execute(t, input, "-", kafkasDefaults); stdout != plainOutput || code != session.ExitOK {
 			t.Errorf("%s: exit code %d\n%s%s", name, code, stdout, stderr)
 		}
 	}
@@ -125,7 +127,7 @@ func TestDirectoriesAreReadRecursively(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	stdout, stderr, code := execute(t, "", "topics", "-f", "./topics/a/orders.YML")
+	stdout, stderr, code := execute(t, "", "topics", "-f", "./topics/a/orders.YML", kafkasDefaults)
 	if stdout != plainOutput || code != session.ExitOK || !strings.Contains(stderr, "topics/README.md: not read") || strings.Contains(stderr, "same spec") {
 		t.Errorf("exit code %d\n%s%s", code, stdout, stderr)
 	}
@@ -137,17 +139,20 @@ func TestDirectoriesAreReadRecursively(t *testing.T) {
 
 func TestInvalidFlagsAreUsageErrors(t *testing.T) {
 	for args, want := range map[string]string{
-		"":                                     "nothing to import",
-		"- --bootstrap-server=localhost:1":     "not both",
-		"--bootstrap-server=localhost:1":       "pass --replicaset",
-		"-r logs --bootstrap-server=,":         "no broker address",
-		"-r logs --bootstrap-server=u:pw@host": "cannot contain credentials",
-		"- -r Logs":                            "not a valid name",
-		"- -n a.b":                             "not a valid name",
-		"- --include=(":                        "--include: error parsing regexp",
-		"- --default-partitions=-1":            "from 1 to 2048",
-		"- --default-replication-factor=33":    "from 1 to 32",
-		"- --deletion-policy=delete":           "Retain or Delete",
+		"":                                                 "nothing to import",
+		"- --bootstrap-server=localhost:1":                 "not both",
+		"--bootstrap-server=localhost:1":                   "pass --replicaset",
+		"-r logs --bootstrap-server=,":                     "no broker address",
+		"-r logs --bootstrap-server=u:pw@host":             "cannot contain credentials",
+		"- -r Logs":                                        "not a valid name",
+		"- -n a.b":                                         "not a valid name",
+		"- --include=(":                                    "--include: error parsing regexp",
+		"- --default-partitions=-1":                        "from 1 to 2048",
+		"- --default-replication-factor=33":                "from 1 to 32",
+		"- --broker-config=log.retention.hour=1":           "sets no default",
+		"- --broker-config=log.retention.hours=many":       "sets no default",
+		"--bootstrap-server=localhost:1 " + kafkasDefaults: "only for manifests",
+		"- --deletion-policy=delete":                       "Retain or Delete",
 	} {
 		if _, stderr, code := execute(t, plainTopic, strings.Fields(args)...); code != session.ExitUsage || !strings.Contains(stderr, want) {
 			t.Errorf("%q: exit code %d, want a usage error with %q: %s", args, code, want, stderr)
@@ -165,7 +170,7 @@ func TestMessagesEscapeControlCharacters(t *testing.T) {
 func TestManifestsEscapeControlCharacters(t *testing.T) {
 	input := strings.Replace(jsonTopic, `"labels"`, `"annotations": {"a": "\u009b\u001b"}, "labels"`, 1)
 	for format, want := range map[string]string{"yaml": `"\x9B\e"`, "json": `"\u009b\u001b"`} {
-		if stdout, stderr, _ := execute(t, input, "-", "-o", format); !strings.Contains(stdout, want) {
+		if stdout, stderr, _ := execute(t, input, "-", "-o", format, kafkasDefaults); !strings.Contains(stdout, want) {
 			t.Errorf("want %s in the %s output:\n%q\n%s", want, format, stdout, stderr)
 		}
 	}

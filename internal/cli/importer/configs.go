@@ -5,6 +5,7 @@ import (
 	"maps"
 	"slices"
 	"strconv"
+	"strings"
 
 	"github.com/highwater-io/highwater/internal/cli/importer/kafkaspec"
 	"github.com/highwater-io/highwater/pkg/topicconfig"
@@ -58,11 +59,36 @@ func convertConfigs(s source, keepBrokerDefaults bool, r *report) (map[string]st
 			}
 		}
 	}
-	compareDefaults(s, configs, keepBrokerDefaults, r)
+	if s.unknownDefaults {
+		if err := checkOwnRetention(configs); err != nil {
+			return nil, err
+		}
+	}
+	if err := compareDefaults(s, configs, keepBrokerDefaults, r); err != nil {
+		return nil, err
+	}
 	if topicconfig.IsTrue(configs[topicconfig.RemoteStorageEnable]) {
 		r.add(warning, s.subject, "kept %s=true, so the topic is not created until the ReplicaSet has spec.tieredStorage", topicconfig.RemoteStorageEnable)
 	}
 	return configs, topicconfig.Defaults(configs).ValidateTogether(topicconfig.Set{})
+}
+
+// checkOwnRetention fails if the topic leaves it to its brokers when records are deleted. An inherited retention.bytes
+// does not matter, because Highwater's default has no limit.
+func checkOwnRetention(configs map[string]string) error {
+	var unset []string
+	policy, own := configs[topicconfig.CleanupPolicy]
+	if !own {
+		unset = append(unset, topicconfig.CleanupPolicy)
+	}
+	if _, set := configs[topicconfig.RetentionMs]; !set && (!own || slices.Contains(topicconfig.SplitList(policy), "delete")) {
+		unset = append(unset, topicconfig.RetentionMs)
+	}
+	if len(unset) == 0 {
+		return nil
+	}
+	return fmt.Errorf("it inherits %s from brokers whose configs are unknown, and a guess could delete records; "+
+		"add the Kafka resource to the input, or pass their configs as in --broker-config log.retention.hours=168", strings.Join(unset, " and "))
 }
 
 func splitTimestampDifference(s source, configs map[string]string, r *report) {
@@ -95,9 +121,9 @@ func nearestSupported(subject, name, value string, r *report) string {
 	return value
 }
 
-// compareDefaults reports the configs that s inherits from its brokers and that have another default in Highwater.
-// With keep, it adds them to configs instead.
-func compareDefaults(s source, configs map[string]string, keep bool, r *report) {
+// compareDefaults handles the configs that s inherits from its brokers and that have another default in Highwater. It
+// adds those that protect records to configs, and with keepAll also the others, which it otherwise reports.
+func compareDefaults(s source, configs map[string]string, keepAll bool, r *report) error {
 	for _, key := range topicconfig.Keys() {
 		value, inherited := s.inherited[key.Name]
 		if difference, kafka3 := s.inherited[timestampDifference]; kafka3 && slices.Contains(timestampLimits, key.Name) {
@@ -108,26 +134,40 @@ func compareDefaults(s source, configs map[string]string, keep bool, r *report) 
 		if !inherited || own || converted || topicconfig.IsThrottle(key.Name) {
 			continue
 		}
-		if value = canonical(key, value); value == key.Default {
+		// A min ISR of 1 is Kafka's default, and only lowers durability.
+		if value = canonical(key, value); value == key.Default || key.Name == topicconfig.MinInsyncReplicas && value == "1" {
 			continue
 		}
-		if keep {
-			value = nearestSupported(s.subject, key.Name, value, r)
+		// Retention goes by the timestamps, so their type decides when records expire.
+		protects := slices.Contains(protective, key.Name) || key.Name == topicconfig.MessageTimestampType
+		if key.Name == topicconfig.FlushMessages {
+			protects = value == "1" // Any other value also turns off the flushes that a single replica gets by default.
 		}
-		level, difference := warning, fmt.Sprintf("the source brokers default to %s=%.64s, Highwater to %s", key.Name, value, key.Default)
-		if effect := effectOfDefault(key, value); effect != "" {
-			difference += ": " + effect
-		} else if key.NoEffect != "" || slices.Contains(layout, key.Name) {
-			level = note
+		if !keepAll && !protects {
+			reportDefault(s.subject, key, value, r)
+			continue
 		}
-		if !keep {
-			r.add(level, s.subject, "%s; --keep-broker-defaults sets it on the Topic", difference)
-		} else if err := topicconfig.Validate(key.Name, value); err != nil {
-			r.add(warning, s.subject, "dropped a broker default: %v", err)
-		} else {
+		value = nearestSupported(s.subject, key.Name, value, r)
+		switch err := topicconfig.Validate(key.Name, value); {
+		case err == nil:
 			configs[key.Name] = value
+		case protects:
+			return fmt.Errorf("it inherits an invalid broker default: %w", err)
+		default:
+			r.add(warning, s.subject, "dropped a broker default: %v", err)
 		}
 	}
+	return nil
+}
+
+func reportDefault(subject string, key topicconfig.Key, inherited string, r *report) {
+	level, difference := warning, fmt.Sprintf("the source brokers default to %s=%.64s, Highwater to %s", key.Name, inherited, key.Default)
+	if effect := effectOfDefault(key, inherited); effect != "" {
+		difference += ": " + effect
+	} else if key.NoEffect != "" || slices.Contains(layout, key.Name) {
+		level = note
+	}
+	r.add(level, subject, "%s; --keep-broker-defaults sets it on the Topic", difference)
 }
 
 // effectOfDefault describes the harm in replacing an inherited value with the key's default, or returns "".
@@ -135,28 +175,12 @@ func effectOfDefault(key topicconfig.Key, inherited string) string {
 	theirs, _ := number(inherited)
 	ours, _ := number(key.Default)
 	switch name := key.Name; {
-	case name == topicconfig.RetentionMs && (theirs < 0 || theirs > ours):
-		return "records would be deleted sooner"
-	case name == topicconfig.RetentionMs, name == topicconfig.RetentionBytes && theirs >= 0:
-		return "the topic would use more disk space"
-	case name == topicconfig.CleanupPolicy:
-		return "records would expire instead of being compacted"
-	case name == topicconfig.DeleteRetentionMs && theirs > ours:
-		return "tombstones would be deleted sooner"
-	case name == topicconfig.MinCompactionLagMs:
-		return "records would be compacted sooner"
-	case name == topicconfig.MinInsyncReplicas:
-		return "fewer replicas would have to acknowledge a write, unless the ReplicaSet sets defaults.minInSyncReplicas"
-	case name == topicconfig.FlushMessages, name == topicconfig.FlushMs:
-		return "records would be flushed to disk later"
 	case name == topicconfig.MaxMessageBytes && theirs > ours:
 		return "large batches would be rejected"
 	case name == topicconfig.LocalRetentionMs, name == topicconfig.LocalRetentionBytes:
 		return "brokers would keep the whole retention of a tiered topic"
 	case name == topicconfig.MessageTimestampAfterMaxMs && theirs > ours:
 		return "records with timestamps further ahead would be rejected"
-	case name == topicconfig.MessageTimestampType:
-		return "producers would set the timestamps that retention uses"
 	}
 	return ""
 }

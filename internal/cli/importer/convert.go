@@ -31,11 +31,13 @@ type target struct {
 	replicaSet, namespace string
 	// defaultPartitions and defaultReplicationFactor apply where the source has no value.
 	defaultPartitions, defaultReplicationFactor int64
-	keepBrokerDefaults                          bool
-	deletionPolicy                              hwv1alpha1.DeletionPolicy
-	partitionObjects                            hwv1alpha1.PartitionObjects
-	skipUsers, generatePasswords                bool
-	skipClusters, keepCA, keepAddresses         bool
+	// brokerConfig has the configs of source brokers whose Kafka resource is not in the input.
+	brokerConfig                        map[string]string
+	keepBrokerDefaults                  bool
+	deletionPolicy                      hwv1alpha1.DeletionPolicy
+	partitionObjects                    hwv1alpha1.PartitionObjects
+	skipUsers, generatePasswords        bool
+	skipClusters, keepCA, keepAddresses bool
 }
 
 // locate returns where the copy of an object belongs.

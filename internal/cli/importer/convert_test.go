@@ -65,7 +65,7 @@ func FuzzImport(f *testing.F) {
 	f.Add([]byte("? [a]\n: {<<: 1}"))
 	f.Fuzz(func(t *testing.T, data []byte) {
 		var r report
-		d := fromStrimzi(decode("fuzz", data, &r), selection{}, target{}, &r)
+		d := fromStrimzi(decode("fuzz", data, &r), selection{}, target{brokerConfig: map[string]string{}}, &r)
 		for _, set := range d.replicaSets {
 			if set.Spec.Replicas < 1 || set.Spec.Quorum.Voters%2 != 1 || len(set.Spec.DeclaredListeners()) == 0 {
 				t.Errorf("ReplicaSet %q: %+v", set.Name, set.Spec)

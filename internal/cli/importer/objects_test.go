@@ -26,7 +26,7 @@ func TestALargeClusterGoesWithoutPartitionObjects(t *testing.T) {
 		for i := range c.topics {
 			fmt.Fprintf(&input, topic, i)
 		}
-		stdout, stderr, code := execute(t, input.String(), strings.Fields("-r logs - "+c.flag)...)
+		stdout, stderr, code := execute(t, input.String(), strings.Fields(kafkasDefaults+" -r logs - "+c.flag)...)
 		set := strings.Count(stdout, "partitionObjects: "+c.want)
 		if code != 0 || (set == c.topics) != (c.want != "") ||
 			strings.Contains(stderr, "have 6000 partitions") != c.noted {

@@ -23,8 +23,10 @@ type source struct {
 	// partitions and replicationFactor are 0 if the source leaves them to the brokers and their defaults are unknown.
 	partitions, replicationFactor int64
 
-	// config is set on the topic. inherited comes from the brokers, and is nil if their configuration is unknown.
+	// config is set on the topic. inherited comes from the brokers, and is nil if the imported ReplicaSet has their
+	// configs, or with unknownDefaults.
 	config, inherited map[string]string
+	unknownDefaults   bool
 
 	// The remaining fields are set only for a Kubernetes object.
 	name, namespace, cluster string

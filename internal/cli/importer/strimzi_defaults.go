@@ -13,7 +13,7 @@ import (
 // strimziClusters are the Kafka resources in the input.
 type strimziClusters []strimziCluster
 
-// applyDefaults completes s with the broker configuration of its cluster, if the input has it.
+// applyDefaults completes s with the broker configuration of its cluster, from the input or else from the flags.
 func (clusters strimziClusters) applyDefaults(s *source, to target, r *report) {
 	var config map[string]string
 	found, converted := false, false
@@ -24,15 +24,21 @@ func (clusters strimziClusters) applyDefaults(s *source, to target, r *report) {
 		next, _ := o.brokerConfig()
 		if found && !maps.Equal(config, next) {
 			r.add(warning, s.subject, "several Kafka resources named %q have different configs, so none is used for defaults; pass only one", s.cluster)
-			return
+			found, converted = false, false
+			break
 		}
 		config, found, converted = next, true, o.replicaSet != nil
 	}
-	if !found {
-		r.add(note, s.subject, "broker defaults such as retention were not compared; to compare them, add the Kafka resource to the input")
+	if !found && to.brokerConfig == nil {
+		s.unknownDefaults = true
+		r.add(note, s.subject, "broker defaults were not compared; to compare them, add the Kafka resource to the input")
 		return
 	}
-	brokers := map[string]string{"num.partitions": "1"}
+	if !found { // The flags need not be complete, so the counts have no default.
+		config = map[string]string{"num.partitions": "", "default.replication.factor": ""}
+		maps.Copy(config, to.brokerConfig)
+	}
+	brokers := map[string]string{"num.partitions": "1", "default.replication.factor": "1"}
 	maps.Copy(brokers, config)
 	// An unreadable default is 0, which convert reports as unknown.
 	partitions, _ := count(brokers["num.partitions"])
@@ -69,7 +75,7 @@ var coarseSynonyms = []struct {
 func topicDefaults(brokers map[string]string) map[string]string {
 	defaults := map[string]string{}
 	for _, key := range topicconfig.Keys() {
-		if value, ok := brokers[key.Synonym]; ok {
+		if value, ok := brokers[key.Synonym]; ok && key.Synonym != "" {
 			defaults[key.Name] = value
 		}
 	}

@@ -21,10 +21,11 @@ import (
 var _ = Describe("import", Ordered, Label("cli", "cli-data"), func() {
 	c := fw.NewCluster(fw.Setup{Manifests: fw.Samples})
 	p := newPlugin(c)
+	const kafkasDefaults = "--broker-config=log.retention.hours=168"
 	fixture := fw.Path("test/e2e/cli/testdata/data-kafkatopics.yaml")
 
 	It("prints Topics that the API server and the operator accept", fw.Limit(5*time.Minute), func(ctx SpecContext) {
-		r := p.runWithInput(ctx, publicKafkaTopics(), "import", fixture, "-", "-r", fw.ReplicaSetName)
+		r := p.runWithInput(ctx, publicKafkaTopics(), "import", fixture, "-", "-r", fw.ReplicaSetName, kafkasDefaults)
 		Expect(r.Code).To(Equal(session.ExitProblem), r.String())
 		Expect(r.Stderr).To(And(ContainSubstring("raised segment.bytes"), HaveSuffix("Converted 30 topics with 1 warning.\n")))
 		applyTopics(ctx, c, r.Stdout)
@@ -49,7 +50,7 @@ var _ = Describe("import", Ordered, Label("cli", "cli-data"), func() {
 		}
 		seeds := strings.Join(fw.Must(c.Local.Seeds(ctx)), ",")
 		Eventually(ctx, specs).WithArguments("import", "--bootstrap-server", seeds, "--exclude", "orders|public-.*").
-			Should(BeComparableTo(specs("import", fixture)))
+			Should(BeComparableTo(specs("import", fixture, kafkasDefaults)))
 	})
 })
 

@@ -30,7 +30,7 @@ func ImpliedConfig(version string, config map[string]string) (implied map[string
 			"rejects timestamps more than 1 hour ahead by default", major, minor)
 	}
 	before := func(release ...int) bool { return slices.Compare([]int{major, minor}, release) < 0 }
-	implied = map[string]string{brokerconfig.AutoCreateTopics: "true", brokerconfig.DefaultReplicationFactor: "1"}
+	implied = map[string]string{brokerconfig.AutoCreateTopics: "true"}
 	if before(2, 4) {
 		caveat = "assumed the defaults of Kafka 2.4, the oldest that are known; compare them with your version's"
 	}
