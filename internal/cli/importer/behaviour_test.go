@@ -3,13 +3,14 @@ package importer
 import (
 	"fmt"
 	"regexp"
+	"slices"
 	"strings"
 	"testing"
 
 	"github.com/highwater-io/highwater/internal/cli/importer/kafkaspec"
 )
 
-// variant has additions to a cluster that is otherwise imported without a warning.
+// variant has additions to a cluster that is otherwise imported without a warning, except for that about its open access.
 type variant struct{ version, metadata, spec, kafka, listener, brokers, flag string }
 
 func (v variant) run(t *testing.T) (stdout, warnings string) {
@@ -26,7 +27,22 @@ func (v variant) run(t *testing.T) (stdout, warnings string) {
 	if v.flag == "" && !strings.Contains(stdout, "kind: ReplicaSet") {
 		t.Fatalf("%+v gives no ReplicaSet: %s", v, stderr)
 	}
-	return stdout, strings.Join(regexp.MustCompile(`(?m)^warning.*`).FindAllString(stderr, -1), "\n")
+	all := regexp.MustCompile(`(?m)^warning.*`).FindAllString(stderr, -1)
+	return stdout, strings.Join(slices.DeleteFunc(all, func(line string) bool { return strings.Contains(line, "clientAccess") }), "\n")
+}
+
+func TestOnlyAClusterThatDoesNotSecureEveryClientIsOpen(t *testing.T) {
+	const scram, acls = "authentication: {type: scram-sha-512}", "authorization: {type: simple}"
+	for v, open := range map[variant]bool{
+		{listener: "tls: true, " + scram, kafka: acls}: false,
+		{listener: "tls: true, " + scram}:              true,
+		{listener: "tls: true", kafka: acls}:           true,
+		{listener: scram, kafka: acls}:                 true,
+	} {
+		if stdout, _ := v.run(t); strings.Contains(stdout, "clientAccess: Open") != open {
+			t.Errorf("%+v gives\n%s", v, stdout)
+		}
+	}
 }
 
 func TestAReplicaSetKeepsTheDefaultsOfTheSourcesVersion(t *testing.T) {

@@ -80,14 +80,15 @@ func convertOAuth(f field) (*hwv1alpha1.OIDCProvider, error) {
 	case !strings.HasPrefix(s.keysURL, secure) && !strings.HasPrefix(s.issuer, secure):
 		return nil, errors.New("brokers fetch a provider's keys only over HTTPS; give jwksEndpointUri an https:// URL")
 	}
-	p := &hwv1alpha1.OIDCProvider{Issuer: s.issuer, KeysURL: s.keysURL, Principal: unlessZero(s.principal), AllowAnyAudience: s.audience == ""}
+	p := &hwv1alpha1.OIDCProvider{Issuer: s.issuer, KeysURL: s.keysURL, Principal: &s.principal, AllowAnyAudience: s.audience == ""}
 	if !strings.HasPrefix(s.keysURL, secure) {
 		p.KeysURL = ""
 		f.warn("has no jwksEndpointUri with HTTPS, so brokers discover the keys from the issuer; the tokens must be signed JWTs")
 	}
 	f.warn("ends a session exactly when its token expires; clients must reauthenticate (KIP-368) or reconnect")
-	if p.Principal != nil {
-		p.Principal.Claim = cmp.Or(p.Principal.Claim, hwv1alpha1.DefaultOIDCClaim)
+	p.Principal.Claim = cmp.Or(p.Principal.Claim, hwv1alpha1.DefaultOIDCClaim)
+	if s.principal.Prefix == "" || s.fallback.Claim != "" && s.fallback.Prefix == "" {
+		f.warn("has no prefix for user names, so the listener has an empty one, and a token can name any User or super user")
 	}
 	if s.fallback.Claim != "" {
 		p.FallbackPrincipal = &s.fallback

@@ -2,6 +2,7 @@ package kafkaspec
 
 import (
 	"fmt"
+	"strings"
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
 )
@@ -51,11 +52,7 @@ type converter struct {
 func Convert(kafka Resource, pools []Resource, o Options) (hwv1alpha1.ReplicaSetSpec, []Finding, error) {
 	var findings []Finding
 	root := newDocument(kafka, &findings)
-	// Strimzi's nodes always use mutual TLS among themselves.
-	c := &converter{
-		Options: o, cluster: kafka.Name, version: kafka.Version, labels: kafka.Labels, kafka: root.at("kafka"),
-		spec: hwv1alpha1.ReplicaSetSpec{TLS: &hwv1alpha1.TLSSpec{}},
-	}
+	c := &converter{Options: o, cluster: kafka.Name, version: kafka.Version, labels: kafka.Labels, kafka: root.at("kafka")}
 	documents := []field{root}
 	var groups []nodeGroup
 	for _, pool := range pools {
@@ -72,6 +69,7 @@ func Convert(kafka Resource, pools []Resource, o Options) (hwv1alpha1.ReplicaSet
 	if err != nil {
 		return hwv1alpha1.ReplicaSetSpec{}, findings, err
 	}
+	c.chooseClientAccess()
 	c.convertConfig(c.kafka.at("config"))
 	c.convertOperations(root)
 	for _, document := range documents {
@@ -99,6 +97,26 @@ func (c *converter) convertAuthorization(f field) error {
 	return nil
 }
 
+// chooseClientAccess opens a cluster whose source does not secure every client, because those clients would be locked out.
+func (c *converter) chooseClientAccess() {
+	var causes []string
+	for _, l := range c.spec.DeclaredListeners() {
+		if !l.TLS {
+			causes = append(causes, "listener "+l.Name+" has no TLS")
+		}
+		if len(l.Authentication) == 0 {
+			causes = append(causes, "listener "+l.Name+" admits anonymous clients")
+		}
+	}
+	if c.spec.Authorization == nil {
+		causes = append(causes, "no ACLs apply")
+	}
+	if len(causes) > 0 {
+		c.spec.ClientAccess = hwv1alpha1.ClientAccessOpen
+		c.kafka.report(true, "the ReplicaSet has clientAccess: Open, because in the source %s; docs/security.md describes how to close it", strings.Join(causes, ", "))
+	}
+}
+
 // maxValidityDays is the limit of spec.tls.userCertificateLifetime.
 const maxValidityDays = 3650
 
@@ -114,7 +132,7 @@ func (c *converter) convertOperations(root field) {
 		}
 	}
 	if days := take[int](root.at("clientsCa", "validityDays")); days > 0 {
-		c.spec.TLS.UserCertificateLifetime = new(hwv1alpha1.Duration(fmt.Sprint(min(days, maxValidityDays), "d")))
+		c.spec.TLS = &hwv1alpha1.TLSSpec{UserCertificateLifetime: new(hwv1alpha1.Duration(fmt.Sprint(min(days, maxValidityDays), "d")))}
 		if days > maxValidityDays {
 			root.at("clientsCa", "validityDays").warn("became %d, the maximum", maxValidityDays)
 		}

@@ -26,7 +26,7 @@ var listenerTypes = map[string]hwv1alpha1.ListenerType{
 // namedListeners are the defaults of the listeners in v1beta1, where they were the keys of a mapping.
 var namedListeners = []hwv1alpha1.Listener{{Name: "plain", Port: 9092}, {Name: "tls", Port: 9093, TLS: true}, {Name: "external", Port: 9094, TLS: true}}
 
-// convertListeners fails if none can be converted, because a ReplicaSet without listeners has an open one.
+// convertListeners fails if none can be converted, because a ReplicaSet without listeners has a default one.
 func (c *converter) convertListeners(brokers nodeGroup) error {
 	all := c.kafka.at("listeners")
 	addresses := newAddressing(c, brokers, all)
