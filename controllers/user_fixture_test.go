@@ -60,6 +60,7 @@ func newUserFixture(ctx context.Context) *fixture {
 		}).Should(BeEmpty(), "finalizers always end")
 	})
 	f.start(ctx, func(rs *hwv1alpha1.ReplicaSet) {
+		rs.Spec.Authorization = &hwv1alpha1.AuthorizationSpec{Mode: hwv1alpha1.AuthorizationAudit}
 		rs.Spec.Listeners = &[]hwv1alpha1.Listener{
 			{Name: "scram", Port: 9096, Authentication: []hwv1alpha1.AuthenticationMethod{hwv1alpha1.AuthenticationScramSHA512}},
 		}

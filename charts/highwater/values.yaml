@@ -35,14 +35,6 @@ replicaSet:
       voters: 3
     storage:
       size: 10Gi
-    defaults:
-      minInSyncReplicas: 2
-    # For production, add mutual TLS, authentication and ACLs. Each client then needs a User.
-    # tls: {}
-    # authorization: {}
-    # networkPolicy: {}
-    # listeners:
-    #   - {name: tls, port: 9096, tls: true, authentication: [ScramSHA512]}
 
 crds:
   # Install and upgrade the CRDs with this release, and the admission policy that keeps the deletion of a namespace from

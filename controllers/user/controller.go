@@ -176,6 +176,10 @@ func (r *Reconciler) manage(ctx context.Context, o *observed, u *hwv1alpha1.User
 			return unchanged(u, rejected), err
 		}
 	}
+	ignored := o.checkACLsApply(u)
+	if ignored.reason != "" && !o.stored.heldBy(u) {
+		return unchanged(u, ignored), nil
+	}
 	// Only the metadata can confirm a new User's claim, but an existing Secret is kept current without it.
 	if u.SecretName() != "" && (o.reachable() || u.Status.SecretName != "") {
 		if result, err = r.reconcileSecret(ctx, o, u); err != nil {
@@ -201,6 +205,10 @@ func (r *Reconciler) manage(ctx context.Context, o *observed, u *hwv1alpha1.User
 		if _, omitted := addedDenials(o.stored, u); omitted != nil {
 			result.rejected = reject(hwv1alpha1.ReasonOutsideGrant, "%v; %v", violation, omitted)
 		}
+	} else if ignored.reason != "" { // Its credentials and quotas still follow the spec.
+		confined = confined.DeepCopy()
+		confined.Spec.ACLs = nil
+		result.rejected = ignored
 	} else if _, problem := unenforceable(o.stored, confined); problem != nil {
 		planner, result.rejected = planHold, reject(hwv1alpha1.ReasonRefused, "%v", problem)
 	} else if problem := checkQuotas(o.stored, confined); problem != nil {

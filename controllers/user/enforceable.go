@@ -26,6 +26,18 @@ func unenforceable(have stored, u *hwv1alpha1.User) (found []rule, first error) 
 	return found, first
 }
 
+// checkACLsApply rejects the first ACLs of a User whose cluster ignores ACLs. One that has had ACLs since they were
+// enforced, or since an earlier release, stays accepted, also if it is renamed.
+func (o *observed) checkACLsApply(u *hwv1alpha1.User) rejection {
+	held := o.stored.heldBy(u) || slices.ContainsFunc(o.deleted, o.stored.heldBy)
+	if !o.reachable() || len(u.Spec.ACLs) == 0 || held && len(o.stored.allows)+len(o.stored.denies) > 0 ||
+		o.set.EffectiveAuthorization().Mode != hwv1alpha1.AuthorizationDisabled {
+		return rejection{}
+	}
+	return reject(hwv1alpha1.ReasonRefused, "ReplicaSet %s ignores ACLs, so this User could do everything; "+
+		"set its spec.authorization.mode to Enforce or Audit, or remove spec.acls", o.set.Name)
+}
+
 // planHold is planApply for a User with unenforceable ACLs. The principal gains no permission and loses no denial. It
 // gains the enforceable denials, and loses the permissions that the spec withdraws, except for one whose host is to
 // become an unenforceable one.

@@ -94,6 +94,9 @@ func (t SmokeTest) checkTraffic(ctx context.Context, set *hwv1alpha1.ReplicaSet,
 	configure := func(ctx context.Context) (clientconfig.Config, error) { return t.anonymousConfig(ctx, set, listener) }
 	if userType(listener) != "" {
 		u := t.testUser(listener, topic)
+		if set.EffectiveAuthorization().Mode == hwv1alpha1.AuthorizationDisabled {
+			u.Spec.ACLs = nil // The operator would refuse them.
+		}
 		if err := t.check(ctx, "the API server accepts a User", func(ctx context.Context) error {
 			err := t.Client.Create(ctx, u)
 			if apierrors.IsAlreadyExists(err) { // A test that was killed has left it.

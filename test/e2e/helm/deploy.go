@@ -18,7 +18,7 @@ const (
 	// testRegistry is served by hack/kubelet/registry.sh.
 	testRegistry = "127.0.0.1:5000/team"
 	smallCluster = "--set=replicaSet.enabled=true,replicaSet.spec.replicas=1,replicaSet.spec.quorum.voters=1," +
-		"replicaSet.spec.storage.size=1Gi,replicaSet.spec.defaults.minInSyncReplicas=1"
+		"replicaSet.spec.storage.size=1Gi"
 )
 
 // In both containers, the operator runs in the same namespace as its ReplicaSet.

@@ -18,7 +18,7 @@ var _ = Describe("a secured first cluster", Ordered, Label("helm", "release", "h
 	for _, method := range []string{"ScramSHA512", "Certificate", "ServiceAccount"} {
 		It("passes helm test on a listener with "+method, fw.Limit(10*time.Minute), func(ctx SpecContext) {
 			deploy(ctx, "upgrade", "--install", release, f.packaged, smallCluster+",replicaSet.namespace="+f.Namespace,
-				`--set-json=replicaSet.spec.tls={},replicaSet.spec.authorization={},replicaSet.spec.networkPolicy={}`,
+				`--set-json=replicaSet.spec.networkPolicy={}`,
 				`--set-json=replicaSet.spec.listeners=[{"name":"tls","port":9096,"tls":true,"authentication":["`+method+`"]}]`)
 			Eventually(ctx, f.ReplicaSet).Within(fw.Seconds(240)).Should(And(fw.HaveTrue(hwv1alpha1.ReplicaSetSecured),
 				HaveField("Status.Listeners", ConsistOf(HaveField("Security.Authentication", ConsistOf(BeEquivalentTo(method)))))))
