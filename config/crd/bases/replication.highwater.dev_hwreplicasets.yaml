@@ -4345,7 +4345,7 @@ spec:
                     description: |-
                       retention controls whether the PVCs of brokers and voters are kept (Retain) or deleted with all their records
                       (Delete) when the ReplicaSet is deleted. It also applies to the PVC of a node that is removed by scaling
-                      down. Defaults to Retain.
+                      down. With Retain, the API server rejects the deletion of the namespace. Defaults to Retain.
                     enum:
                     - Retain
                     - Delete

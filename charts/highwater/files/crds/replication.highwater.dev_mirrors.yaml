@@ -230,6 +230,7 @@ spec:
                     properties:
                       mechanism:
                         description: mechanism is ScramSHA512, ScramSHA256 or Plain.
+                          Plain requires tls.
                         enum:
                         - ScramSHA512
                         - ScramSHA256
@@ -307,6 +308,11 @@ spec:
                 required:
                 - bootstrapServers
                 type: object
+                x-kubernetes-validations:
+                - message: 'the mechanism Plain requires encryption: set tls, or use
+                    ScramSHA512'
+                  rule: has(self.tls) || !has(self.sasl) || self.sasl.mechanism !=
+                    'Plain'
               topics:
                 description: |-
                   topics selects the topics to copy, including those that are created later. Names that start with __ are never
