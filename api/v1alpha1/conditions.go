@@ -147,7 +147,7 @@ const (
 	// Remedy: change or remove the value that the message names.
 	ReasonConflictingConfig = "ConflictingConfig"
 	// ReasonTopicDeletedElsewhere: the topic was deleted outside the operator, which does not recreate it.
-	// Remedy: delete the object and apply it again, which creates an empty topic.
+	// Remedy: delete the object and apply it again: as a Topic with spec.restore to undo the deletion, or else for an empty topic.
 	ReasonTopicDeletedElsewhere = "TopicDeletedElsewhere"
 	// ReasonRefused: the active controller rejected the change, or a User has an ACL or a quota that would not be
 	// enforced.

@@ -46,12 +46,21 @@ func (s *TieredStorageSpec) Source() *Bucket {
 	}
 }
 
+// DefaultBackupKeep is how long restore points are kept unless backup.keep is set.
+const DefaultBackupKeep = 7 * 24 * time.Hour
+
+// KeepNone is the value of backup.keep that creates no restore points.
+const KeepNone Duration = "None"
+
 // BackupKeep returns 0 if the backup creates no restore points. s may be nil.
 func (s *TieredStorageSpec) BackupKeep() time.Duration {
-	if s == nil || s.Backup == nil || s.Backup.Keep == nil {
+	if s == nil || s.Backup == nil {
 		return 0
 	}
-	keep, _ := s.Backup.Keep.Parse() // The schema admits only valid durations.
+	if s.Backup.Keep == nil {
+		return DefaultBackupKeep
+	}
+	keep, _ := s.Backup.Keep.Parse() // The schema admits only valid durations, and KeepNone, which yields 0.
 	return keep
 }
 

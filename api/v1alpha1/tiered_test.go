@@ -39,6 +39,7 @@ func init() {
 		row{rule: "the interval is at least 1s", spec: tiered(s3 + ", backup: {interval: 500ms}"), wantError: "between 1s and 1d"},
 		row{rule: "the interval is at most 1d", spec: tiered(s3 + ", backup: {interval: 1d1s}"), wantError: "between 1s and 1d"},
 		row{rule: "restore points", spec: tiered(s3 + ", backup: {keep: 365d, requestedAt: '2026-01-31T12:00:00Z'}")},
+		row{rule: "no restore points", spec: tiered(s3 + ", backup: {keep: None}")},
 		row{rule: "keep is at least 1m", spec: tiered(s3 + ", backup: {keep: 59s}"), wantError: "between 1m and 365d"},
 		row{rule: "keep is at most 365d", spec: tiered(s3 + ", backup: {keep: 365d1s}"), wantError: "between 1m and 365d"},
 		row{rule: "a request is a time", spec: tiered(s3 + ", backup: {keep: 1m, requestedAt: now}"), wantError: "backup.requestedAt"},

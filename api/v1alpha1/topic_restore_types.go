@@ -2,17 +2,18 @@ package v1alpha1
 
 import metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
-// TopicRestore selects the records that a new topic starts with.
+// TopicRestore selects the records that a new topic starts with: those of a deleted topic whose replicas the brokers
+// still keep, or else those in a backup.
 type TopicRestore struct {
-	// topic is the name of the Kafka topic in the backup. Defaults to that of the new topic. A tenant can name only a
-	// topic that had its prefix at the time of the restore point.
+	// topic is the name or id of a deleted Kafka topic, or the name of one in the backup. Defaults to the name of the new
+	// topic. A tenant can name only a topic that had its prefix at the time of the deletion or the restore point.
 	// +optional
 	// +kubebuilder:validation:MaxLength=249
 	// +kubebuilder:validation:Pattern=`^[a-zA-Z0-9._-]+$`
 	Topic string `json:"topic,omitempty"`
 
-	// at selects the last restore point at or before a time, such as 2026-01-31T12:00:00Z. Defaults to the last restore
-	// point that has the topic, or to the current backup if there is none or the backup no longer has keep.
+	// at selects the last restore point at or before a time, such as 2026-01-31T12:00:00Z. Defaults to the last deleted
+	// topic that the brokers keep, else to the last restore point that has the topic, else to the current backup.
 	// +optional
 	At *metav1.Time `json:"at,omitempty"`
 
@@ -22,7 +23,8 @@ type TopicRestore struct {
 	From *TopicRestoreSource `json:"from,omitempty"`
 
 	// groups also restores the consumer groups' offsets for the topic; for a tenant, those of the groups with its prefix.
-	// A group gets them while it has no members, and keeps any that it has committed for the new topic.
+	// A group gets them while it has no members, and keeps any that it has committed for the new topic. The offsets
+	// for a deleted topic that the brokers keep return in any case.
 	// +optional
 	Groups bool `json:"groups,omitempty"`
 }
@@ -40,7 +42,8 @@ type TopicRestoreSource struct {
 
 // TopicRestoreStatus describes the restore that a topic started with.
 type TopicRestoreStatus struct {
-	// restorePoint is the time of the restore point, or of the metadata in a backup without restore points.
+	// restorePoint is the time of the restore point, of the metadata in a backup without restore points, or of the
+	// deletion that was undone.
 	// +required
 	RestorePoint metav1.Time `json:"restorePoint"`
 

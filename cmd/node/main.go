@@ -17,6 +17,7 @@ import (
 	"github.com/spf13/pflag"
 
 	"github.com/highwater-io/highwater/internal/buildinfo"
+	"github.com/highwater-io/highwater/internal/nodeapi"
 	"github.com/highwater-io/highwater/pkg/ident"
 	"github.com/highwater-io/highwater/pkg/node"
 )
@@ -73,6 +74,7 @@ type flags struct {
 	config, roles, directoryID, logLevel, rackFile string
 	pprofAddress                                   string
 	nodeID                                         int32
+	defaultBackupKeep                              time.Duration
 }
 
 func runCommand() *cobra.Command {
@@ -132,6 +134,7 @@ func runCommand() *cobra.Command {
 	s.StringVar(&f.Rack, "rack", "", "rack or zone of this node (broker.rack)")
 	s.StringVar(&f.rackFile, "rack-file", "", "file with the rack if --rack is not set; the node waits up to 5 minutes while it is empty")
 	s.StringVar(&f.MirrorsFile, "mirrors-file", "", "file with the sources and credentials of the Mirrors; it is reloaded, and need not exist")
+	s.DurationVar(&f.defaultBackupKeep, "default-backup-keep", 0, "how long restore points are kept if --tiered-storage has a backup without backupKeepMillis")
 	s.StringVar(&f.TieredStorage, "tiered-storage", "", "JSON object with the bucket for tiered storage, the backup interval and the source of a restore")
 	s.StringVar(&f.FormatPermitFile, "format-permit-file", "", "file that permits formatting an empty volume while it contains the directory id")
 	s.BoolVar(&f.AwaitWithdrawal, "await-permit-withdrawal", false, "keep a voter out of the quorum until its format permit is withdrawn, so that it cannot reformat a lost volume and vote twice")
@@ -174,6 +177,7 @@ func (f *flags) resolve() (node.Config, slog.Level, error) {
 	config := f.Config
 	config.NodeID = ident.NodeID(f.nodeID)
 	config.Timing = node.DefaultTiming()
+	config.TieredStorage = nodeapi.WithDefaultKeep(f.TieredStorage, f.defaultBackupKeep)
 	for role := range strings.SplitSeq(f.roles, ",") {
 		switch strings.TrimSpace(role) {
 		case "voter":

@@ -8,6 +8,8 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 
 	"github.com/highwater-io/highwater/internal/kafka/backupmark"
+	"github.com/highwater-io/highwater/internal/kafka/deletedtopic"
+	"github.com/highwater-io/highwater/internal/kafka/retainmark"
 	"github.com/highwater-io/highwater/internal/kafka/terms"
 	"github.com/highwater-io/highwater/pkg/ident"
 	"github.com/highwater-io/highwater/pkg/metadata"
@@ -89,7 +91,25 @@ func changeOf(replicaSet types.NamespacedName, s observer.Step) (Change, bool) {
 			change.Everything = change.Everything || concernsPartitions(s, resource.Name)
 		}
 	}
+	change.Topics = append(change.Topics, restorableChanged(s)...)
 	return change, s.Delta.Changed() || s.VotersChanged
+}
+
+// restorableChanged returns the names of the deleted topics whose replicas were reported or have expired.
+func restorableChanged(s observer.Step) (names []string) {
+	if s.Old == nil || deletedtopic.Records(s.Old) == deletedtopic.Records(s.New) && deletedtopic.Notes(s.Old) == deletedtopic.Notes(s.New) {
+		return nil
+	}
+	for _, t := range deletedtopic.All(s.Old) {
+		if !deletedtopic.Has(s.New, t.ID) || slices.ContainsFunc(t.Brokers, func(id ident.NodeID) bool {
+			before, _ := t.Holding(s.Old, id)
+			after, _ := t.Holding(s.New, id)
+			return before.Replicas != after.Replicas
+		}) {
+			names = append(names, t.Name)
+		}
+	}
+	return names
 }
 
 // concernsPartitions is false for the broker resources that change regularly, such as with each recovery point.
@@ -97,7 +117,9 @@ func concernsPartitions(s observer.Step, resource string) bool {
 	if resource == backupmark.ResourceName {
 		return !reflect.DeepEqual(backupmark.TopicRestores(s.Old), backupmark.TopicRestores(s.New))
 	}
-	return resource != terms.ResourceName
+	return !slices.Contains([]string{
+		terms.ResourceName, retainmark.ResourceName, deletedtopic.ResourceName, deletedtopic.NotesResourceName,
+	}, resource)
 }
 
 // rejoining counts the partitions with a replica on a broker that the step unfences.

@@ -130,7 +130,7 @@ func (d deletion) retry() deletionPlan {
 func (d deletion) keep(reason string) deletionPlan {
 	requested := d.members.deletionRequested()
 	if requested {
-		reason += ". To delete the topic and all its records permanently, use kafka-topics --delete"
+		reason += ". To delete the topic and all its records, use kafka-topics --delete"
 	}
 	return d.report(hwv1alpha1.EventTopicKept, requested, "is kept: "+reason)
 }

@@ -110,3 +110,8 @@ func (f facts) retainReason(next *hwv1alpha1.PartitionStatus) string {
 	p.Status = *next
 	return f.family.members.with(&p).retainReason()
 }
+
+// Retains reports whether p is a standalone Partition whose policy keeps clients from deleting its topic.
+func Retains(p *hwv1alpha1.Partition) bool {
+	return standalone(p) && bindingPolicy(p) == hwv1alpha1.DeletionRetain
+}

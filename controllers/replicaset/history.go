@@ -14,6 +14,7 @@ import (
 	"github.com/highwater-io/highwater/controllers/replicaset/internal/minisr"
 	"github.com/highwater-io/highwater/controllers/replicaset/internal/moves"
 	"github.com/highwater-io/highwater/controllers/replicaset/internal/rebalancing"
+	"github.com/highwater-io/highwater/controllers/replicaset/internal/retained"
 	"github.com/highwater-io/highwater/controllers/replicaset/internal/rollout"
 	"github.com/highwater-io/highwater/controllers/replicaset/internal/routeprobe"
 	"github.com/highwater-io/highwater/controllers/replicaset/internal/routes"
@@ -41,6 +42,7 @@ type history struct {
 	balance     rebalancing.BalanceCheck
 	support     features.Memory
 	tiering     tiering.Memory
+	retained    retained.Memory
 	// sizes is shared by volume replacements, scale-downs and rebalances.
 	sizes moves.Sizes
 }

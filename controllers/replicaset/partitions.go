@@ -21,6 +21,7 @@ import (
 	"github.com/highwater-io/highwater/controllers/partition"
 	"github.com/highwater-io/highwater/controllers/replicaset/internal/observed"
 	"github.com/highwater-io/highwater/internal/operator/tenancy"
+	"github.com/highwater-io/highwater/pkg/ident"
 )
 
 // pinnedPartitions returns the Partitions with an explicit assignment. Of several for one partition, the one that precedes
@@ -40,7 +41,7 @@ func pinnedPartitions(ctx context.Context, reader client.Reader, set types.Names
 
 // managedCache keeps each ReplicaSet's set of partitions with a Topic or Partition, until a watch reports a change of a
 // spec. An outage changes only statuses, so its reconciliations need not read every Partition. The set can be slightly
-// older than the client's cache, so it is only for counting. Without a watch, nothing is kept.
+// older than the client's cache, so it decides nothing that cannot be undone. Without a watch, nothing is kept.
 type managedCache struct {
 	mu  sync.Mutex
 	all map[types.NamespacedName]*managedEntry // nil without a watch
@@ -75,10 +76,21 @@ func (c *managedCache) get(ctx context.Context, reader client.Reader, set types.
 
 func (c *managedCache) read(ctx context.Context, reader client.Reader, rs *hwv1alpha1.ReplicaSet) (*observed.Managed,
 	error) {
-	m := &observed.Managed{Partitions: map[observed.TopicIndex]bool{}, Topics: map[string]int32{}}
+	m := &observed.Managed{Partitions: map[observed.TopicIndex]bool{}, Topics: map[string]int32{}, Retained: map[ident.UUID]string{}}
+	retain := func(topicID, kind string, object client.Object) {
+		id, err := ident.ParseUUID(topicID)
+		name := kind + " " + client.ObjectKeyFromObject(object).String()
+		// The choice among several objects must be stable.
+		if other, found := m.Retained[id]; err == nil && object.GetDeletionTimestamp().IsZero() && (!found || name < other) {
+			m.Retained[id] = name
+		}
+	}
 	err := tenants.EachGrantedPartition(ctx, reader, rs, func(p *hwv1alpha1.Partition) {
 		if !p.IsView() {
 			m.Partitions[observed.TopicIndex{Topic: p.EffectiveTopic(), Index: p.Spec.Index}] = true
+		}
+		if partition.Retains(p) {
+			retain(p.Status.TopicID, hwv1alpha1.KindPartition, p)
 		}
 	})
 	if err != nil || !c.topicsServed.Load() {
@@ -89,6 +101,7 @@ func (c *managedCache) read(ctx context.Context, reader client.Reader, rs *hwv1a
 	for _, t := range topics {
 		if n := managedBy(t); n > 0 && tenancy.Includes(rs, t) {
 			m.Topics[t.EffectiveTopic()] = n
+			retain(retainedBy(t), hwv1alpha1.KindTopic, t)
 		}
 	}
 	return m, err
@@ -100,6 +113,14 @@ func managedBy(t *hwv1alpha1.Topic) int32 {
 		return 0
 	}
 	return t.Spec.Partitions
+}
+
+// retainedBy returns the id of the topic that a Topic retains, or "".
+func retainedBy(t *hwv1alpha1.Topic) string {
+	if policy := t.Spec.DeletionPolicy; policy != nil && *policy == hwv1alpha1.DeletionDelete || !t.DeletionTimestamp.IsZero() {
+		return ""
+	}
+	return t.Status.TopicID
 }
 
 // WatchTopics makes the reconciler count the partitions of Topics as managed. Call it after SetUp and
@@ -123,7 +144,8 @@ func (r *Reconciler) WatchTopics(informers cache.Cache) error {
 				changed(e.Object, q)
 			},
 			UpdateFunc: func(_ context.Context, e event.TypedUpdateEvent[*hwv1alpha1.Topic], q queue) {
-				if managedBy(e.ObjectOld) != managedBy(e.ObjectNew) || e.ObjectOld.UID != e.ObjectNew.UID {
+				if managedBy(e.ObjectOld) != managedBy(e.ObjectNew) || retainedBy(e.ObjectOld) != retainedBy(e.ObjectNew) ||
+					e.ObjectOld.UID != e.ObjectNew.UID {
 					changed(e.ObjectOld, q)
 					changed(e.ObjectNew, q)
 				}
@@ -166,10 +188,16 @@ func (c *managedCache) watch() handler.EventHandler {
 		DeleteFunc: func(_ context.Context, e event.DeleteEvent, q queue) { changed(e.Object, q) },
 		UpdateFunc: func(_ context.Context, e event.UpdateEvent, q queue) {
 			// After a relist, a recreated object arrives as an update, and may name another ReplicaSet.
-			if e.ObjectOld.GetGeneration() != e.ObjectNew.GetGeneration() || e.ObjectOld.GetUID() != e.ObjectNew.GetUID() {
+			if e.ObjectOld.GetGeneration() != e.ObjectNew.GetGeneration() || e.ObjectOld.GetUID() != e.ObjectNew.GetUID() ||
+				retentionChanged(e.ObjectOld.(*hwv1alpha1.Partition), e.ObjectNew.(*hwv1alpha1.Partition)) {
 				changed(e.ObjectOld, q)
 				changed(e.ObjectNew, q)
 			}
 		},
 	}
+}
+
+// retentionChanged reports whether an update changes the topic that a Partition retains.
+func retentionChanged(before, after *hwv1alpha1.Partition) bool {
+	return partition.Retains(before) != partition.Retains(after) || partition.Retains(after) && before.Status.TopicID != after.Status.TopicID
 }

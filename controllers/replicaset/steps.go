@@ -27,6 +27,7 @@ import (
 	"github.com/highwater-io/highwater/controllers/replicaset/internal/offsets"
 	"github.com/highwater-io/highwater/controllers/replicaset/internal/pods"
 	"github.com/highwater-io/highwater/controllers/replicaset/internal/rebalancing"
+	"github.com/highwater-io/highwater/controllers/replicaset/internal/retained"
 	"github.com/highwater-io/highwater/controllers/replicaset/internal/retention"
 	"github.com/highwater-io/highwater/controllers/replicaset/internal/rollout"
 	"github.com/highwater-io/highwater/controllers/replicaset/internal/routeprobe"
@@ -166,6 +167,7 @@ func (r *Reconciler) prepareCluster(ctx context.Context, api *kube.API, past *hi
 			return err
 		}
 	}
+	retained.Record(ctx, api.Notes, &past.retained, p.Snapshot)
 	return brokerconfigs.Settle(ctx, api, afterImport(p.Snapshot))
 }
 

@@ -24,7 +24,7 @@ type PodTiering struct {
 	Brokers int32              `json:"brokers,omitempty"`
 	// AtMs selects a restore point of Source.
 	AtMs int64 `json:"atMs,omitempty"`
-	// KeepMillis is 0 for a pod that creates no restore points.
+	// KeepMillis is 0 unless backup.keep was a duration in the spec.
 	KeepMillis int64 `json:"keepMillis,omitempty"`
 }
 
@@ -81,7 +81,9 @@ type tieringSettings struct {
 	Bucket               hwv1alpha1.Bucket `json:"bucket"`
 	BackupIntervalMillis int64             `json:"backupIntervalMillis,omitempty"`
 	BackupKeepMillis     int64             `json:"backupKeepMillis,omitempty"`
-	DeletionDelayMillis  int64             `json:"deletionDelayMillis,omitempty"`
+	// NoRestorePoints is keep: None. BackupKeepMillis is 0 for that and for the default, which thus restarts no pod.
+	NoRestorePoints     bool  `json:"noRestorePoints,omitempty"`
+	DeletionDelayMillis int64 `json:"deletionDelayMillis,omitempty"`
 }
 
 func tieringSettingsOf(rs *hwv1alpha1.ReplicaSet) *tieringSettings {
@@ -91,7 +93,11 @@ func tieringSettingsOf(rs *hwv1alpha1.ReplicaSet) *tieringSettings {
 	}
 	s := &tieringSettings{
 		Bucket:               *bucket,
-		BackupIntervalMillis: spec.BackupInterval().Milliseconds(), BackupKeepMillis: spec.BackupKeep().Milliseconds(),
+		BackupIntervalMillis: spec.BackupInterval().Milliseconds(),
+	}
+	if s.BackupIntervalMillis > 0 && spec.Backup.Keep != nil {
+		s.BackupKeepMillis = spec.BackupKeep().Milliseconds()
+		s.NoRestorePoints = s.BackupKeepMillis == 0
 	}
 	if spec != nil && spec.DeletionDelay != nil {
 		if delay, _ := spec.DeletionDelay.Parse(); delay != hwv1alpha1.DefaultDeletionDelay { // The schema admits only valid durations.
@@ -156,6 +162,10 @@ func addTiering(rs *hwv1alpha1.ReplicaSet, pod *corev1.Pod) error {
 	}
 	c := &pod.Spec.Containers[0]
 	c.Command = append(c.Command, "--tiered-storage="+string(value))
+	if s.BackupIntervalMillis > 0 && s.BackupKeepMillis == 0 && !s.NoRestorePoints {
+		// Earlier releases ignore the variable, whereas 0.3.0 rejects the flag's field.
+		c.Env = append(c.Env, corev1.EnvVar{Name: "HIGHWATER_DEFAULT_BACKUP_KEEP", Value: hwv1alpha1.DefaultBackupKeep.String()})
+	}
 	pod.Annotations[annotationTiering] = string(annotation)
 	return nil
 }

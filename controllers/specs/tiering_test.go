@@ -2,6 +2,7 @@ package specs
 
 import (
 	"reflect"
+	"slices"
 	"strings"
 	"testing"
 
@@ -125,5 +126,24 @@ func TestAPodGetsKeepAndTheTimeOfItsRestore(t *testing.T) {
 	rs.Status.Restore = &hwv1alpha1.RestoreStatus{From: own, BackupTime: imported, RestorePoint: imported}
 	if _, flag := tieredPod(t, rs); flag.Restore.AtMs != 5000 {
 		t.Errorf("after the import, got %+v", flag.Restore)
+	}
+}
+
+func TestDefaultKeepRestartsNoPodAndLeavesTheFlagToOldReleases(t *testing.T) {
+	rs := restoringSet(hwv1alpha1.Bucket{Provider: hwv1alpha1.ProviderGCS, Bucket: "acme"}, hwv1alpha1.RestoreSource{Prefix: "old"})
+	variable := corev1.EnvVar{Name: "HIGHWATER_DEFAULT_BACKUP_KEEP", Value: "168h0m0s"}
+	pod, flag := tieredPod(t, rs)
+	if flag.BackupKeepMillis != 0 || !slices.Contains(pod.Spec.Containers[0].Env, variable) {
+		t.Errorf("got the flag %+v and the environment %v", flag, pod.Spec.Containers[0].Env)
+	}
+	if got, as040 := *tieringSettingsOf(rs), (tieringSettings{Bucket: rs.Spec.TieredStorage.Bucket, BackupIntervalMillis: 300_000}); got != as040 {
+		t.Errorf("the revision covers %+v, want %+v", got, as040)
+	}
+	rs.Spec.TieredStorage.Backup.Keep = new(hwv1alpha1.KeepNone)
+	if UpToDate(rs, tieredVoter, Identity{}, pod) {
+		t.Error("None restarts no pod")
+	}
+	if pod, flag = tieredPod(t, rs); flag.BackupKeepMillis != 0 || slices.Contains(pod.Spec.Containers[0].Env, variable) {
+		t.Errorf("with None, got the flag %+v and the environment %v", flag, pod.Spec.Containers[0].Env)
 	}
 }

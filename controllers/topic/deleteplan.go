@@ -117,7 +117,7 @@ func (d deletion) retry() deletionPlan {
 // keep reports that the Kafka topic outlives the object, as a Warning if its deletion was requested.
 func (d deletion) keep(cause string) deletionPlan {
 	if deletionRequested(d.t) {
-		cause += ". To delete the topic and all its records permanently, use kafka-topics --delete"
+		cause += ". To delete the topic and all its records, use kafka-topics --delete"
 	}
 	return d.report(hwv1alpha1.EventTopicKept, deletionRequested(d.t), "is kept: "+cause)
 }

@@ -45,9 +45,7 @@ func (o observed) judge() rejection {
 		return reject(hwv1alpha1.ReasonInvalidSpec, "%v", err)
 	}
 	if o.vanished() || o.state.Image == nil && acceptedReason(t) == hwv1alpha1.ReasonTopicDeletedElsewhere {
-		return reject(hwv1alpha1.ReasonTopicDeletedElsewhere,
-			"topic %s with id %s no longer exists and is not recreated automatically: delete and re-apply this Topic to start with a new topic",
-			t.EffectiveTopic(), t.Status.TopicID)
+		return o.deletedElsewhere()
 	}
 	if rejected := o.judgeRestore(); rejected.reason != "" {
 		return rejected

@@ -23,6 +23,9 @@ func (o observed) restoreOrigin() (restoremark.Origin, bool) {
 		return restoremark.Origin{}, false
 	}
 	origin, restored := restoremark.OriginOf(o.state.Image, topic.ID)
+	if undo, undone := o.undo(); undone {
+		origin, restored = originOfUndo(undo), true
+	}
 	// A Topic that was itself restored with its status has another UID.
 	return origin, restored && (origin.Requester == string(o.t.UID) || o.t.Status.TopicID != "" && o.t.Status.Restore != nil)
 }
@@ -70,10 +73,12 @@ func (o observed) judgeRestore() rejection {
 		return reject(hwv1alpha1.ReasonTopicExists,
 			"topic %s exists, and a restore never overwrites a topic: set another spec.topic and name the source in "+
 				"spec.restore.topic, or remove spec.restore to adopt the existing topic. If a client has just "+
-				"created it, stop the clients and delete that topic with its records; the restore then begins",
+				"created it, select the earlier one by its id in spec.restore.topic (see kubectl highwater backup deleted) or by spec.restore.at, "+
+				"stop the clients and delete that topic; the restore then begins",
 			t.EffectiveTopic())
-	case bucket == nil:
-		return reject(hwv1alpha1.ReasonRefused, "ReplicaSet %s has no bucket to restore from: its spec.tieredStorage must be set, or remove spec.restore for an empty topic", o.set.Name)
+	case bucket == nil && (t.Spec.Restore.From != nil || !o.hasDeletedSource()):
+		return reject(hwv1alpha1.ReasonRefused, "ReplicaSet %s has no bucket to restore from, and keeps no such deleted topic %s: "+
+			"correct spec.restore, or remove it for an empty topic", o.set.Name, source.Topic)
 	case source.Bucket != "" && bucket.Provider == hwv1alpha1.ProviderDirectory:
 		return reject(hwv1alpha1.ReasonInvalidSpec, "the nodes mount only their own PVC for the provider Directory: remove spec.restore.from.bucket, and copy the backup to another prefix there")
 	}

@@ -70,7 +70,7 @@ func (o observed) requestProblem() restoring.Finding {
 	switch {
 	case !found || problem.Reason == "" || !stored.SameRequest(o.restoreRequest()):
 		return restoring.Findingf(hwv1alpha1.ReasonPending, "waiting for the active controller to find topic %s in the backup", o.restoreSource().Topic)
-	case !tenancy.IsTenant(o.t) || problem.Reason == nodeapi.TopicMismatch:
+	case !tenancy.IsTenant(o.t) || problem.Reason == nodeapi.TopicMismatch || problem.Reason == nodeapi.Pending:
 		return restoring.Finding(problem)
 	case problem.Reason == nodeapi.NotInBackup: // A tenant must not learn which other topics existed.
 		return restoring.Findingf(problem.Reason, "the backup has no topic %s of this namespace for that time: correct spec.restore.topic or spec.restore.at", stored.Topic)
@@ -101,9 +101,13 @@ func setBegun(c *report.Conditions, o observed, origin restoremark.Origin, now m
 	}
 	status.CompletedAt = &now
 	reason, message := hwv1alpha1.ReasonRestoreComplete, "restored "+sourceText(origin.Topic, status)
+	undo, undone := o.undo()
+	if undone {
+		message = o.undoText(undo)
+	}
 	if lost := o.losses(); len(lost) > 0 {
 		reason, message = hwv1alpha1.ReasonRestoredWithLoss, withLosses(message, lost)
-	} else if len(restoremark.Losses(o.state.Image)) >= restoremark.MaxLosses {
+	} else if !undone && len(restoremark.Losses(o.state.Image)) >= restoremark.MaxLosses {
 		message += "; the cluster's list of skipped records is full, so a loss would not be named"
 	}
 	if groups := o.groups.oversized; len(groups) > 0 {
@@ -125,6 +129,9 @@ func setBegun(c *report.Conditions, o observed, origin restoremark.Origin, now m
 
 // remainingWork returns the zero value once the restore is complete. What needs an action comes first.
 func (o observed) remainingWork() restoring.Finding {
+	if _, undone := o.undo(); undone {
+		return undoWork(o.kafkaTopic())
+	}
 	topics := restoring.Topics{Kind: hwv1alpha1.KindTopic, Image: o.state.Image, Sorted: []*metadata.Topic{o.kafkaTopic()}, Report: o.report}
 	topics.Tenant = tenancy.IsTenant(o.t)
 	stored := o.storedRestored()
@@ -180,11 +187,18 @@ func (o observed) storedRestored() restoring.Finding {
 }
 
 func (o observed) losses() (texts []string) {
-	if topic := o.kafkaTopic(); topic != nil {
-		for _, loss := range restoremark.Losses(o.state.Image) {
-			if loss.Topic == topic.ID {
-				texts = append(texts, loss.Text)
-			}
+	topic := o.kafkaTopic()
+	if topic == nil {
+		return nil
+	}
+	if undo, undone := o.undo(); undone {
+		texts = undo.Losses
+	} else if origin, _ := restoremark.OriginOf(o.state.Image, topic.ID); origin.Deleted {
+		texts = []string{"any records that were acknowledged between the recovery point and the deletion (the deleted replicas are gone)"}
+	}
+	for _, loss := range restoremark.Losses(o.state.Image) {
+		if loss.Topic == topic.ID {
+			texts = append(texts, loss.Text)
 		}
 	}
 	return texts

@@ -83,6 +83,18 @@ func ParseTiering(value string) (t Tiering, err error) {
 	return t, errors.Join(t.Bucket.validate(), t.Restore.From.validate())
 }
 
+// WithDefaultKeep returns the value of the flag with keep for a backup that specifies none. It leaves an invalid value
+// as it is.
+func WithDefaultKeep(value string, keep time.Duration) string {
+	t, err := ParseTiering(value)
+	if err != nil || keep == 0 || t.BackupIntervalMillis == 0 || t.BackupKeepMillis != 0 {
+		return value
+	}
+	t.BackupKeepMillis = keep.Milliseconds()
+	encoded, _ := json.Marshal(t) // Its fields always encode.
+	return string(encoded)
+}
+
 func (b Bucket) validate() error {
 	if providers := []string{ProviderS3, ProviderGCS, ProviderAzure, ProviderDirectory}; !slices.Contains(providers, b.Provider) || b.Bucket == "" {
 		return fmt.Errorf("a bucket needs a name and one of the providers %s", strings.Join(providers, ", "))
@@ -122,6 +134,8 @@ const (
 	ClusterNotEmpty = "ClusterNotEmpty"
 	// WaitingForBrokers means that a restore has too few brokers to place the replicas.
 	WaitingForBrokers = "WaitingForBrokers"
+	// Pending means that the undo of a deletion waits for brokers or transactions.
+	Pending = "Pending"
 	// NotInBackup means that the source of a restore has no restore point for the time, or that this lacks the topic.
 	NotInBackup = "NotInBackup"
 	// TopicMismatch means that a new topic cannot be created as requested, or could not keep the restored records.
@@ -146,6 +160,8 @@ type TieringReport struct {
 	// MetadataBackupAtMs is the time of the last metadata that this node has uploaded, and MetadataBackup why it has failed since.
 	MetadataBackupAtMs int64           `json:"metadataBackupAtMs,omitempty"`
 	MetadataBackup     *TieringProblem `json:"metadataBackup,omitempty"`
+	// CreatesPoints is set if the broker has a backup.keep, which may be the default.
+	CreatesPoints bool `json:"createsPoints,omitempty"`
 	// RestorePoints is nil unless this broker maintains them.
 	RestorePoints *RestorePointReport `json:"restorePoints,omitempty"`
 	// Restore is why the active controller has not restored the metadata yet.

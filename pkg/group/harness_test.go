@@ -41,6 +41,8 @@ func (l topicList) ByName(name string) (Topic, bool) {
 	return l.find(func(t Topic) bool { return t.Name == name })
 }
 
+func (topicList) Restorable(ident.UUID) bool { return false }
+
 func (l topicList) ByID(id ident.UUID) (Topic, bool) {
 	return l.find(func(t Topic) bool { return t.ID == id })
 }

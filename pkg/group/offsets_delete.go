@@ -62,7 +62,11 @@ func (g *group) deleteRequested(topics []kmsg.OffsetDeleteRequestTopic) *kmsg.Of
 // deleteOrphanedOffsets deletes the offsets of deleted topics, so that a new topic with the same name is read from its
 // start.
 func (g *group) deleteOrphanedOffsets() {
+	g.moveOffsets()
 	orphaned := func(name string, o committedOffset) bool {
+		if isDeletedName(name) {
+			return name != storedName(g.env.topics, o.topicID)
+		}
 		topic, exists := g.env.topics.ByName(name)
 		return !exists || o.ofOtherTopic(topic.ID)
 	}
@@ -96,7 +100,7 @@ func (g *group) expireOffsets() (unused bool) {
 		if expires < 0 {
 			expires = max(o.commitMillis, changed) + g.env.timing.OffsetRetention.Milliseconds()
 		}
-		return !subscribed[topic] && !pending[topic] && g.env.now.WallMillis >= expires
+		return !subscribed[topic] && !isDeletedName(topic) && !pending[topic] && g.env.now.WallMillis >= expires
 	})
 	if deleted > 0 {
 		g.observe(OffsetsExpired, "deleted %d offsets that were unused for their retention time", deleted)

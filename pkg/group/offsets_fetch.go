@@ -10,7 +10,7 @@ func (t *offsetTable) fetch(
 ) *kmsg.OffsetFetchResponseGroup {
 	resp := &kmsg.OffsetFetchResponseGroup{Group: req.Group}
 	if req.Topics == nil {
-		for _, p := range t.positions(everyOffset) {
+		for _, p := range t.positions(visibleOffset) {
 			if len(resp.Topics) == 0 || resp.Topics[len(resp.Topics)-1].Topic != p.Topic {
 				current, _ := topics.ByName(p.Topic)
 				topic := kmsg.OffsetFetchResponseGroupTopic{Topic: p.Topic, TopicID: current.ID}
@@ -38,7 +38,7 @@ func (t *offsetTable) fetched(
 		o, code = nil, kerr.UnstableOffsetCommit.Code
 	}
 	// The broker can know a recreated topic before the shard has dropped the offsets of the old one.
-	if o == nil || o.ofOtherTopic(topic.TopicID) {
+	if o == nil || isDeletedName(topic.Topic) || o.ofOtherTopic(topic.TopicID) {
 		o = &committedOffset{offset: -1, leaderEpoch: -1}
 	}
 	return kmsg.OffsetFetchResponseGroupTopicPartition{

@@ -127,7 +127,7 @@ type Summary struct {
 func (s *Shard) Summaries() []Summary {
 	all := make([]Summary, 0, len(s.groups.byID))
 	for _, g := range s.groups.byID {
-		positions := g.offsets.positions(everyOffset)
+		positions := g.offsets.positions(visibleOffset)
 		for _, p := range s.SharePositions(g.id) {
 			positions = append(positions, Position{p.Topic.Name, p.Partition, p.Progress})
 		}

@@ -113,7 +113,7 @@ func (g *group) journalState(id ident.TopicPartition, value []byte) {
 	g.resized()
 }
 
-// deleteOrphanedStates deletes a share group's states in topics that no longer exist.
+// deleteOrphanedStates deletes a share group's states in topics whose deletion is final.
 func (g *group) deleteOrphanedStates() (deleted int) {
 	c, ok := g.protocol.(*shareGroup)
 	if !ok {
@@ -121,7 +121,7 @@ func (g *group) deleteOrphanedStates() (deleted int) {
 	}
 	return c.deleteStates(g, func(topic ident.UUID) bool {
 		_, exists := g.env.topics.ByID(topic)
-		return !exists
+		return !exists && !g.env.topics.Restorable(topic)
 	})
 }
 

@@ -3,6 +3,7 @@ package group
 import (
 	"iter"
 
+	"github.com/highwater-io/highwater/internal/kafka/deletedtopic"
 	"github.com/highwater-io/highwater/pkg/ident"
 	"github.com/highwater-io/highwater/pkg/metadata"
 )
@@ -19,15 +20,17 @@ type Topics interface {
 	ByName(name string) (Topic, bool)
 	ByID(id ident.UUID) (Topic, bool)
 	All() iter.Seq[Topic]
+	// Restorable reports whether an id is that of a deleted topic whose deletion can be undone.
+	Restorable(id ident.UUID) bool
 }
 
 // TopicsOf returns the topics of a metadata image.
 func TopicsOf(image *metadata.Image) Topics { return imageTopics{image} }
 
 // ChangesTopics reports whether a metadata change creates, grows or deletes a topic, and so calls for
-// Shard.TopicsChanged.
+// Shard.TopicsChanged. deleted is also set when a deletion is undone or becomes final.
 func ChangesTopics(before, after *metadata.Image, delta *metadata.Delta) (changed, deleted bool) {
-	if len(delta.DeletedTopics()) > 0 {
+	if len(delta.DeletedTopics()) > 0 || deletedtopic.Records(before) != deletedtopic.Records(after) {
 		return true, true
 	}
 	for _, id := range delta.ChangedTopics() {
@@ -43,6 +46,8 @@ type imageTopics struct{ image *metadata.Image }
 
 func (t imageTopics) ByName(name string) (Topic, bool) { return topicOf(t.image.Topic(name)) }
 func (t imageTopics) ByID(id ident.UUID) (Topic, bool) { return topicOf(t.image.TopicByID(id)) }
+
+func (t imageTopics) Restorable(id ident.UUID) bool { return deletedtopic.Has(t.image, id) }
 
 func (t imageTopics) All() iter.Seq[Topic] {
 	return func(yield func(Topic) bool) {

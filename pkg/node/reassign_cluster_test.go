@@ -222,7 +222,6 @@ func TestCancelledMoveLeavesNothingBehind(t *testing.T) {
 	if _, err := kadm.NewClient(client).DeleteTopics(t.Context(), "orders"); err != nil {
 		t.Fatal(err)
 	}
-	c.gone(0, "orders")
 	c.createOn("orders", 1, 2)
 	c.moved("orders", 1, 2)
 	c.produce(c.client(kgo.RequiredAcks(kgo.AllISRAcks())), "orders", 0, 5)
@@ -292,6 +291,7 @@ func TestNodeThatMissedADeletionCopiesTheNamesake(t *testing.T) {
 	if _, err := kadm.NewClient(c.client()).DeleteTopic(t.Context(), "orders"); err != nil {
 		t.Fatal(err)
 	}
+	c.endGracePeriod()
 	c.gone(0, "orders")
 	c.createOn("orders", 0)
 	c.produce(c.client(), "orders", 0, 10)

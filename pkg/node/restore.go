@@ -3,6 +3,7 @@ package node
 import (
 	"context"
 	"fmt"
+	"time"
 
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
@@ -13,17 +14,22 @@ import (
 	"github.com/highwater-io/highwater/pkg/node/internal/restore"
 )
 
-// startRestore runs the restores of single topics on a voter with a bucket, and the import of the source's metadata if
+// startRestore runs the restores of single topics on a voter, and the import of the source's metadata if
 // its configuration names one.
 func (n *Node) startRestore(ctx context.Context) {
-	if !n.cfg.Voter || n.bucket == nil {
+	if !n.cfg.Voter {
 		return
 	}
-	topics := restore.NewTopics(restore.TopicOptions{
-		Logger: n.logger, Voter: n.quorum, Open: n.bucket.at, NowMs: n.clock.WallMillis,
-	})
+	options := restore.TopicOptions{
+		Logger: n.logger, Voter: n.quorum, NowMs: n.clock.WallMillis,
+		MaxTransactionTimeout: func() time.Duration { return n.settings.Transactions().MaxTimeout },
+	}
+	if n.bucket != nil {
+		options.Open = n.bucket.at
+	}
+	topics := restore.NewTopics(options)
 	n.running.Go(func() { topics.Run(ctx) })
-	if n.bucket.source == nil {
+	if n.bucket == nil || n.bucket.source == nil {
 		return
 	}
 	importer := restore.New(restore.Options{

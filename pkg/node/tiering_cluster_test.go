@@ -240,6 +240,7 @@ func TestClientsSeeOneLogAcrossTiersElectionsAndReassignments(t *testing.T) {
 	id := c.topicID("orders")
 	_, err = kadm.NewClient(producer).DeleteTopic(c.deadline(), "orders")
 	c.must(err)
+	c.endGracePeriod()
 	c.eventually("the topic's objects are removed", func() error {
 		if objects := c.objects(id); len(objects) > 0 {
 			return fmt.Errorf("%v remain", objects)

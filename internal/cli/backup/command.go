@@ -1,5 +1,5 @@
 // Package backup has the commands that list, verify, create and erase restore points. The first 2 work without the
-// operator, and also without a cluster.
+// operator, and also without a cluster. Another lists the deleted topics that can be restored without a backup.
 package backup
 
 import (
@@ -15,13 +15,13 @@ import (
 func Command(s *session.Session) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "backup",
-		Short: "List, verify, create and erase restore points",
-		Long: `Work with the restore points that spec.tieredStorage.backup.keep adds to a backup. To restore one, set
+		Short: "List, verify, create and erase restore points, and list deleted topics",
+		Long: `Work with the restore points of a backup, and with the deleted topics that the brokers keep. To restore one, set
 spec.restore in a new Topic, or spec.tieredStorage.restore in a new ReplicaSet.`,
 		Args: cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error { return cmd.Help() },
 	}
-	cmd.AddCommand(listCommand(s), verifyCommand(s), createCommand(s), eraseCommand(s))
+	cmd.AddCommand(listCommand(s), deletedCommand(s), verifyCommand(s), createCommand(s), eraseCommand(s))
 	return cmd
 }
 

@@ -38,7 +38,7 @@ The exit code is 4 if the point omits records.`,
 func (r *request) create(ctx context.Context, now time.Time) error {
 	var requestedAt metav1.Time
 	if err := r.change(ctx, func(spec *hwv1alpha1.BackupSpec) error {
-		if spec.Keep == nil {
+		if keepsNone(spec) {
 			return fmt.Errorf("ReplicaSet %s keeps no restore points; set spec.tieredStorage.backup.keep, such as 7d", r.rs.Name)
 		}
 		if spec.RequestedAt != nil && spec.RequestedAt.After(now.Add(apiview.MaxRequestLead)) {
@@ -71,6 +71,10 @@ func (r *request) create(ctx context.Context, now time.Time) error {
 	return nil
 }
 
+func keepsNone(spec *hwv1alpha1.BackupSpec) bool {
+	return spec.Keep != nil && *spec.Keep == hwv1alpha1.KeepNone
+}
+
 // createdFor returns the time of the point that satisfies a request, or nil. A later request replaces this one, and
 // its point has all the records too.
 func createdFor(rs *hwv1alpha1.ReplicaSet, requestedAt metav1.Time) (*metav1.Time, error) {
@@ -78,7 +82,7 @@ func createdFor(rs *hwv1alpha1.ReplicaSet, requestedAt metav1.Time) (*metav1.Tim
 	switch {
 	case status != nil && status.RequestedAt.Equal(&requestedAt):
 		return status.Requested, nil
-	case spec.Keep == nil || spec.RequestedAt == nil || spec.RequestedAt.Before(&requestedAt):
+	case keepsNone(spec) || spec.RequestedAt == nil || spec.RequestedAt.Before(&requestedAt):
 		return nil, errors.New("the request was removed from the spec, perhaps by a GitOps tool")
 	case status != nil && status.RequestedAt.Equal(spec.RequestedAt):
 		return status.Requested, nil

@@ -15,8 +15,10 @@ import (
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
 	"github.com/highwater-io/highwater/internal/cli/session"
+	"github.com/highwater-io/highwater/internal/kafka/deletedtopic"
 	"github.com/highwater-io/highwater/internal/nodeapi"
 	"github.com/highwater-io/highwater/internal/operator/apiview"
+	"github.com/highwater-io/highwater/pkg/metadata"
 )
 
 // maxErasures is the schema's limit on backup.erase.
@@ -28,6 +30,8 @@ type Erasure struct {
 	Before time.Time `json:"before"`
 	// Points has the times of the restore points that had the topic, or whose topics cannot be read.
 	Points []time.Time `json:"points"`
+	// Deleted counts the deleted topics of that name whose replicas the brokers kept.
+	Deleted int `json:"deleted,omitempty"`
 	// TopicExists is set if the cluster still has a topic of that name.
 	TopicExists bool `json:"topicExists"`
 	// Erased is false for a dry run.
@@ -38,8 +42,8 @@ type eraseOptions struct {
 	topic       string
 	before      moment
 	yes, dryRun bool
-	// exists reports whether the cluster has the topic.
-	exists func(context.Context) (bool, error)
+	// image reads the cluster's metadata.
+	image func(context.Context) (*metadata.Image, error)
 }
 
 func eraseCommand(s *session.Session) *cobra.Command {
@@ -49,6 +53,7 @@ func eraseCommand(s *session.Session) *cobra.Command {
 		Use:   "erase REPLICASET TOPIC",
 		Short: "Remove a topic from the restore points, permanently",
 		Long: `Remove a Kafka topic from the restore points, by adding it to spec.tieredStorage.backup.erase, and wait until none offers it.
+The brokers also delete the replicas that they keep of a deleted topic with that name.
 This cannot be undone. The objects leave the bucket later, with the periodic sweeps.
 
 It changes neither the topic nor its current backup, so delete the topic or its records first.`,
@@ -57,7 +62,7 @@ It changes neither the topic nor its current backup, so delete the topic or its 
 		Args: cobra.ExactArgs(2), ValidArgsFunction: s.CompleteReplicaSet(),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			o.topic = args[1]
-			o.exists = func(ctx context.Context) (bool, error) { return topicExists(ctx, s, r.rs, o.topic) }
+			o.image = func(ctx context.Context) (*metadata.Image, error) { return readImage(ctx, s, r.rs) }
 			return r.run(cmd.Context(), s, args[0], func() error { return r.erase(cmd.Context(), o, time.Now()) })
 		},
 	}
@@ -67,22 +72,6 @@ It changes neither the topic nor its current backup, so delete the topic or its 
 	utilruntime.Must(cmd.RegisterFlagCompletionFunc("before", cobra.NoFileCompletions))
 	r.addFlags(cmd)
 	return s.Bind(cmd)
-}
-
-func topicExists(ctx context.Context, s *session.Session, rs *hwv1alpha1.ReplicaSet, topic string) (bool, error) {
-	ctx, cancel := s.WithTimeout(ctx)
-	defer cancel()
-	c, err := s.ConnectTo(ctx, rs)
-	if err != nil {
-		return false, err
-	}
-	defer c.Close()
-	m, err := c.Metadata(ctx)
-	if err != nil {
-		return false, fmt.Errorf("check whether topic %s exists: %w", topic, err)
-	}
-	_, exists := m.Image.Topic(topic)
-	return exists, nil
 }
 
 func (r *request) erase(ctx context.Context, o eraseOptions, now time.Time) error {
@@ -96,8 +85,7 @@ func (r *request) erase(ctx context.Context, o eraseOptions, now time.Time) erro
 	if err != nil {
 		return err
 	}
-	if len(affected) == 0 || o.dryRun {
-		e.Erased = len(affected) == 0
+	if e.Erased = len(affected)+e.Deleted == 0; e.Erased || o.dryRun {
 		return r.format.Print(r.Out, e, e.writePlan)
 	}
 	e.writePlan(r.ErrOut)
@@ -108,7 +96,13 @@ func (r *request) erase(ctx context.Context, o eraseOptions, now time.Time) erro
 		return err
 	}
 	if err := r.await(ctx, "the erasure", func(ctx context.Context, rs *hwv1alpha1.ReplicaSet) (bool, error) {
-		return r.erased(ctx, rs, e, affected[len(affected)-1])
+		if len(affected) > 0 {
+			if done, err := r.erased(ctx, rs, e, affected[len(affected)-1]); !done || e.Deleted == 0 {
+				return done, err
+			}
+		}
+		image, err := o.image(ctx)
+		return err == nil && e.deletedIn(image) == 0, err
 	}); err != nil {
 		return err
 	}
@@ -147,7 +141,12 @@ func planErasure(ctx context.Context, r reader, o eraseOptions, now time.Time) (
 	if err != nil {
 		return e, nil, err
 	}
-	if !slices.ContainsFunc(contents, func(c nodeapi.RestorePointContent) bool { return len(c.Content) > 0 }) {
+	image, err := o.image(ctx)
+	if err != nil {
+		return e, nil, err
+	}
+	_, e.TopicExists = image.Topic(o.topic)
+	if e.Deleted = e.deletedIn(image); e.Deleted == 0 && !slices.ContainsFunc(contents, func(c nodeapi.RestorePointContent) bool { return len(c.Content) > 0 }) {
 		return e, nil, unknownTopic(selected, o.topic)
 	}
 	for _, c := range contents {
@@ -155,13 +154,23 @@ func planErasure(ctx context.Context, r reader, o eraseOptions, now time.Time) (
 			affected, e.Points = append(affected, c.RestorePoint), append(e.Points, timeOf(c.AtMs))
 		}
 	}
-	e.TopicExists, err = o.exists(ctx)
-	return e, affected, err
+	return e, affected, nil
+}
+
+// deletedIn counts the deleted topics that the erasure covers.
+func (e Erasure) deletedIn(image *metadata.Image) int {
+	later := func(t deletedtopic.Topic) bool { return t.DeletedAtMs > e.Before.UnixMilli() }
+	return len(slices.DeleteFunc(deletedtopic.Named(image, e.Topic), later))
 }
 
 func (e Erasure) writePlan(w io.Writer) {
 	session.Field(w, "Topic", e.Topic)
-	if n := len(e.Points); n == 0 {
+	if e.Deleted > 0 {
+		session.Field(w, "Replicas", "of "+session.Count(e.Deleted, "deleted topic")+" of that name")
+	}
+	if n := len(e.Points); n == 0 && e.Deleted > 0 {
+		session.Field(w, "Kept in", "no restore point")
+	} else if n == 0 {
 		session.Field(w, "Kept in", "no restore point up to "+stamp(e.Before)+"; it is already erased")
 	} else {
 		session.Field(w, "Kept in", fmt.Sprintf("%s, from %s to %s", session.Count(n, "restore point"), stamp(e.Points[0]), stamp(e.Points[n-1])))

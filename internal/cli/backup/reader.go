@@ -81,7 +81,7 @@ func connect(ctx context.Context, s *session.Session, name string) (*brokerReade
 	}
 	switch rs := c.ReplicaSet; {
 	case rs.Spec.TieredStorage == nil:
-		return nil, fmt.Errorf("ReplicaSet %s has no bucket; set spec.tieredStorage with backup.keep", rs.Name)
+		return nil, fmt.Errorf("ReplicaSet %s has no bucket; set spec.tieredStorage with backup", rs.Name)
 	case session.Hibernated(rs):
 		return nil, fmt.Errorf("ReplicaSet %s is hibernated; set spec.hibernate to false, or list and verify its bucket with -f", rs.Name)
 	}

@@ -62,7 +62,7 @@ func (r *request) obstacle(rs *hwv1alpha1.ReplicaSet) error {
 	case rs.Spec.Hibernate:
 		return fmt.Errorf("ReplicaSet %s is hibernated; set spec.hibernate to false", rs.Name)
 	case rs.Spec.TieredStorage == nil || rs.Spec.TieredStorage.Backup == nil:
-		return fmt.Errorf("ReplicaSet %s has no backup; set spec.tieredStorage.backup, with keep for restore points", rs.Name)
+		return fmt.Errorf("ReplicaSet %s has no backup; set spec.tieredStorage.backup", rs.Name)
 	}
 	return nil
 }

@@ -19,6 +19,7 @@ import (
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
 	"github.com/highwater-io/highwater/internal/cli/clitest"
 	"github.com/highwater-io/highwater/internal/cli/session"
+	"github.com/highwater-io/highwater/internal/testkit/imagetest"
 	"github.com/highwater-io/highwater/pkg/metadata"
 )
 
@@ -106,7 +107,7 @@ func TestCreate(t *testing.T) {
 }
 
 func TestCreateNeedsKeep(t *testing.T) {
-	f := newFixture(t, hwv1alpha1.BackupSpec{}, "")
+	f := newFixture(t, hwv1alpha1.BackupSpec{Keep: new(hwv1alpha1.KeepNone)}, "")
 	if f.expect(t, f.create(t.Context(), minute(0)), session.ExitError, "set spec.tieredStorage.backup.keep"); f.patched != nil {
 		t.Error("the spec was changed")
 	}
@@ -160,7 +161,13 @@ func TestErase(t *testing.T) {
 				f.eraseOrders(1)
 			}
 			o := c.options
-			o.topic, o.exists = cmp.Or(o.topic, "orders"), func(context.Context) (bool, error) { return c.exists, nil }
+			o.topic = cmp.Or(o.topic, "orders")
+			o.image = func(context.Context) (*metadata.Image, error) {
+				if c.exists {
+					return imagetest.With(metadata.Empty(), &metadata.TopicRecord{Name: o.topic}), nil
+				}
+				return metadata.Empty(), nil
+			}
 			f.expect(t, f.erase(t.Context(), o, now), c.code, c.want)
 			var written []hwv1alpha1.Erasure
 			if f.patched != nil {
@@ -174,7 +181,7 @@ func TestErase(t *testing.T) {
 }
 
 func TestEraseCoversAllPointsDespiteASlowClock(t *testing.T) {
-	o := eraseOptions{topic: "events", exists: func(context.Context) (bool, error) { return false, nil }}
+	o := eraseOptions{topic: "events", image: func(context.Context) (*metadata.Image, error) { return metadata.Empty(), nil }}
 	if e, _, err := planErasure(t.Context(), newBackup(), o, minute(-10)); err != nil || len(e.Points) != 3 || !e.Before.Equal(minute(2)) {
 		t.Errorf("got %+v and %v, want all 3 points", e, err)
 	}

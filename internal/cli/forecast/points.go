@@ -24,7 +24,10 @@ func (s *simulation) reportRestorePoints() {
 	if at := is.Backup.RequestedAt; at != nil && (was.BackupKeep() == 0 || !at.Equal(was.Backup.RequestedAt)) {
 		s.rec.step(CreateRestorePoint, is.Location(), "as requested at "+timeText(*at)+", once the bucket has all records")
 	}
-	if was.BackupKeep() == 0 {
+	if is.Backup.Keep == nil { // Earlier releases ignore the default.
+		return
+	}
+	if was.BackupKeep() == 0 || was.Backup.Keep == nil {
 		s.rec.plan.Warnings = append(s.rec.plan.Warnings, Notice{
 			Object: idOf(rs, rs.Name), Reason: RollbackPrevented,
 			Message: "release 0.3.0 does not start with backup.keep, and without it deletes objects that the restore points need",

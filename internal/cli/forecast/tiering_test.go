@@ -202,6 +202,6 @@ func TestChangesOfRestorePoints(t *testing.T) {
 	f.expectText(lossTexts(plan.Losses), "RecordsDeleted: topic plain is erased")
 	f.expect(f.plan(edit(erase(4))))
 	f.expectText(lossTexts(f.plan(edit(keep("1h"))).Losses), "DurabilityLowered: new restore points are kept for 1h instead of 7d")
-	f.expectText(lossTexts(f.plan(edit(func(b *backup) { b.Keep = nil })).Losses), "DurabilityLowered: no new restore point")
+	f.expectText(lossTexts(f.plan(edit(keep(hwv1alpha1.KeepNone))).Losses), "DurabilityLowered: no new restore point")
 	f.expectText(f.plan(f.spec(func(s *spec) { s.Image = "other" })).Assumptions, "unless backup.keep is removed")
 }

@@ -21,6 +21,9 @@ const (
 	trafficWindow        = "highwater.traffic.window.ms"
 )
 
+// DeletionGrace is how long the deletion of a topic can be undone.
+const DeletionGrace = "highwater.topic.deletion.grace.ms"
+
 // The configs of the group coordinator.
 const (
 	OffsetsRetention      = "offsets.retention.minutes"
@@ -84,6 +87,11 @@ var settings = withShareSettings(map[string]setting{
 	trafficWindow: {
 		valueType{kmsg.ConfigTypeLong, 10_000, 86_400_000}, hiddenScope, 1_800_000,
 		"The window over which brokers measure traffic for rebalancing. Only the cluster's value applies.",
+	},
+	DeletionGrace: {
+		valueType{kmsg.ConfigTypeLong, 0, 365 * 86_400_000}, hiddenScope, 86_400_000,
+		"How long brokers keep the replicas of a deleted topic, including those deleted earlier. 0 keeps none. " +
+			"Only the cluster's value applies.",
 	},
 	OffsetsRetention: {
 		intFrom(1), groupScope, 10_080,
@@ -184,6 +192,11 @@ func Duration(image *metadata.Image, id ident.NodeID, name string, fallback time
 // TrafficWindowOf returns the window over which all brokers measure traffic.
 func TrafficWindowOf(image *metadata.Image) time.Duration {
 	return time.Duration(Number(image, ident.NoNode, trafficWindow)) * time.Millisecond
+}
+
+// DeletionGraceOf returns the cluster's DeletionGrace.
+func DeletionGraceOf(image *metadata.Image) time.Duration {
+	return time.Duration(Number(image, ident.NoNode, DeletionGrace)) * time.Millisecond
 }
 
 // minCleanerRate keeps a wait for one batch short, so that a corrected rate soon applies.

@@ -21,6 +21,8 @@ type Origin struct {
 	Topic      string     `json:"topic"`
 	TopicID    ident.UUID `json:"topicId"`
 	Partitions int32      `json:"partitions"`
+	// Deleted is set if the restore was to undo a deletion, but the deleted replicas were gone.
+	Deleted bool `json:"deleted,omitempty"`
 	// OffsetsID and OffsetsPartitions describe the source's __consumer_offsets, and are zero if it has none.
 	OffsetsID         ident.UUID `json:"offsetsId,omitzero"`
 	OffsetsPartitions int32      `json:"offsetsPartitions,omitempty"`

@@ -1,6 +1,7 @@
 package exec
 
 import (
+	"github.com/highwater-io/highwater/internal/kafka/backupmark"
 	"github.com/highwater-io/highwater/pkg/ident"
 	"github.com/highwater-io/highwater/pkg/quorum/controller"
 )
@@ -18,6 +19,15 @@ func (c *Controller) Restore(now ident.Instant, backup *controller.Backup) error
 // RestoreTopic is Restore for a single topic.
 func (c *Controller) RestoreTopic(now ident.Instant, topic controller.TopicBackup) error {
 	decision, err := c.core.RestoreTopic(now, topic)
+	if err == nil {
+		c.appendAll([]controller.Decision{decision})
+	}
+	return err
+}
+
+// UndoDeletion is Restore for a topic whose deleted replicas still exist.
+func (c *Controller) UndoDeletion(now ident.Instant, request backupmark.TopicRestore, id ident.UUID, losses []string) error {
+	decision, err := c.core.UndoDeletion(now, request, id, losses)
 	if err == nil {
 		c.appendAll([]controller.Decision{decision})
 	}

@@ -44,6 +44,8 @@ type Config struct {
 	// StartedAtMs is when this process started, in ms since 1970. If it is set in a cluster with a bucket, the
 	// controller records each of its terms under it.
 	StartedAtMs int64
+	// WallMillis reads the wall clock, in ms since 1970. Without it, no deletion of a topic can be undone.
+	WallMillis func() int64
 	// RestoreBrokers, if positive, reserves a cluster without topics for Restore, which waits for that many unfenced brokers.
 	RestoreBrokers int
 

@@ -10,8 +10,10 @@ import (
 
 	"github.com/highwater-io/highwater/internal/kafka/backupmark"
 	"github.com/highwater-io/highwater/internal/kafka/brokerconfig"
+	"github.com/highwater-io/highwater/internal/kafka/deletedtopic"
 	"github.com/highwater-io/highwater/internal/kafka/mirrorlink"
 	"github.com/highwater-io/highwater/internal/kafka/restoremark"
+	"github.com/highwater-io/highwater/internal/kafka/retainmark"
 	"github.com/highwater-io/highwater/internal/kafka/topicname"
 	"github.com/highwater-io/highwater/pkg/metadata"
 	"github.com/highwater-io/highwater/pkg/topicconfig"
@@ -36,6 +38,12 @@ func (c *Controller) alterConfigs(resource *kmsg.IncrementalAlterConfigsRequestR
 	}
 	if backupmark.Names(*resource) && !replace {
 		return backupmark.Records(image, resource), nil
+	}
+	if deletedtopic.Names(*resource) && !replace {
+		return deletedtopic.NoteRecords(image, resource), nil
+	}
+	if retainmark.Names(*resource) && !replace {
+		return retainmark.Records(image, resource), nil
 	}
 	target := configTarget{
 		ConfigResource: metadata.ConfigResource{Type: int8(resource.ResourceType), Name: resource.ResourceName},

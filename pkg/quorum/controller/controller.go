@@ -35,6 +35,7 @@ type Controller struct {
 	lastRecord  ident.Instant // when a record was last decided
 	nextBalance ident.Instant
 	nextUnmark  ident.Instant // see unmark
+	nextForget  ident.Instant // see forgetDeleted
 	unsettled   bool          // settle has something to look at
 
 	gated []ident.NodeID // see SetGatedBrokers
@@ -258,6 +259,7 @@ func (c *Controller) Tick(now ident.Instant) []Decision {
 	decisions = append(decisions, c.endSurveys()...)
 	decisions = append(decisions, c.settle()...)
 	decisions = append(decisions, c.balance()...)
+	decisions = append(decisions, c.forgetDeleted()...)
 	decisions = append(decisions, c.unmark()...)
 	if c.now >= c.lastRecord.Add(c.cfg.MaxIdleInterval) {
 		t := c.begin()

@@ -7,7 +7,9 @@ import (
 
 	"github.com/highwater-io/highwater/internal/assignment/placer"
 	"github.com/highwater-io/highwater/internal/kafka/brokerconfig"
+	"github.com/highwater-io/highwater/internal/kafka/deletedtopic"
 	"github.com/highwater-io/highwater/internal/kafka/restoremark"
+	"github.com/highwater-io/highwater/internal/kafka/retainmark"
 	"github.com/highwater-io/highwater/internal/kafka/terms"
 	"github.com/highwater-io/highwater/pkg/metadata"
 )
@@ -56,9 +58,14 @@ func (f footprint) after(image *metadata.Image, delta *metadata.Delta) footprint
 	return f
 }
 
+// uncounted are the broker resources with limits of their own. A backup at the limit must remain restorable, and a
+// deletion must make room.
+var uncounted = []string{
+	restoremark.ResourceName, terms.ResourceName, retainmark.ResourceName, deletedtopic.ResourceName, deletedtopic.NotesResourceName,
+}
+
 func (f *footprint) addConfig(r metadata.ConfigResource, config metadata.Config, sign int64) {
-	// A backup at the limit must remain restorable.
-	if r.Type == metadata.ResourceBroker && (r.Name == restoremark.ResourceName || r.Name == terms.ResourceName) {
+	if r.Type == metadata.ResourceBroker && slices.Contains(uncounted, r.Name) {
 		return
 	}
 	if r.Type == metadata.ResourceGroup {

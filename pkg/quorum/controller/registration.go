@@ -7,6 +7,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/highwater-io/highwater/internal/kafka/deletedtopic"
 	"github.com/highwater-io/highwater/pkg/ident"
 	"github.com/highwater-io/highwater/pkg/metadata"
 )
@@ -66,6 +67,9 @@ func (c *Controller) BrokerRegistration(now ident.Instant, request *kmsg.BrokerR
 		// which it is still said to lead it, or to be in sync; nor, when it may have lost its page cache, to be eligible.
 		if !t.leaveAll(id, c.restart(existing, request)) {
 			return c.leaveFirst(t, existing, response)
+		}
+		if c.restart(existing, request) == uncleanDeparture && deletedtopic.Records(c.appended.image).Len() > 0 {
+			t.add(deletedtopic.UncleanRecord(id, int64(t.nextOffset())+1))
 		}
 		record.BrokerEpoch = int64(t.nextOffset())
 	}

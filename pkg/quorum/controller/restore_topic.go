@@ -3,13 +3,12 @@ package controller
 import (
 	"errors"
 	"fmt"
-	"maps"
-	"slices"
 	"strings"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/highwater-io/highwater/internal/kafka/backupmark"
+	"github.com/highwater-io/highwater/internal/kafka/deletedtopic"
 	"github.com/highwater-io/highwater/internal/kafka/restoremark"
 	"github.com/highwater-io/highwater/internal/kafka/topicname"
 	"github.com/highwater-io/highwater/pkg/ident"
@@ -39,9 +38,7 @@ func (c *Controller) RestoreTopic(now ident.Instant, b TopicBackup) (Decision, e
 	c.enter(now)
 	defer c.plan()
 	request := b.Request
-	stored, requested := backupmark.TopicRestoreOf(c.appended.image, request.Name)
-	_, exists := c.appended.image.Topic(request.Name)
-	if !requested || !stored.SameRequest(request) || stored.Begun() || exists || c.importing() {
+	if !c.awaitsRestore(request) {
 		return Decision{}, ErrRestoreOutdated
 	}
 	t := c.begin()
@@ -66,6 +63,13 @@ func (c *Controller) RestoreTopic(now ident.Instant, b TopicBackup) (Decision, e
 	return d, nil
 }
 
+// awaitsRestore reports whether a request is the stored one, and its topic has yet to be created.
+func (c *Controller) awaitsRestore(request backupmark.TopicRestore) bool {
+	stored, requested := backupmark.TopicRestoreOf(c.appended.image, request.Name)
+	_, exists := c.appended.image.Topic(request.Name)
+	return requested && stored.SameRequest(request) && !stored.Begun() && !exists && !c.importing()
+}
+
 func (t *tx) restoreTopic(b TopicBackup) (id ident.UUID, err error) {
 	request, image := b.Request, t.state().image
 	source, found := b.Image.TopicByID(b.Origin.TopicID)
@@ -84,9 +88,7 @@ func (t *tx) restoreTopic(b TopicBackup) (id ident.UUID, err error) {
 	}
 	create := kmsg.CreateTopicsRequestTopic{
 		Topic: request.Name, NumPartitions: mark.Partitions, ReplicationFactor: request.ReplicationFactor,
-	}
-	for _, name := range slices.Sorted(maps.Keys(request.Configs)) {
-		create.Configs = append(create.Configs, kmsg.CreateTopicsRequestTopicConfig{Name: name, Value: new(request.Configs[name])})
+		Configs: requestedConfigs(request),
 	}
 	created, why := t.createTopic(&create, &mark)
 	if why != nil {
@@ -96,8 +98,7 @@ func (t *tx) restoreTopic(b TopicBackup) (id ident.UUID, err error) {
 	had, _ := defaults.Values(topicconfig.In(b.Image, source.Name)) // An invalid value counts as unset.
 	gets, _ := defaults.Values(topicconfig.In(t.state().image, request.Name))
 	if changes := changesThatLoseRecords(had, gets); len(changes) > 0 {
-		return id, fmt.Errorf("it had %s, and other values would change its records; specify those, and change them after the restore",
-			strings.Join(changes, " and "))
+		return id, lossyConfigs(changes)
 	}
 	id = created.TopicID
 	t.add(mark.Record(id), b.Origin.Record(id))
@@ -107,6 +108,11 @@ func (t *tx) restoreTopic(b TopicBackup) (id ident.UUID, err error) {
 		}
 	}
 	return id, nil
+}
+
+func lossyConfigs(had []string) error {
+	return fmt.Errorf("it had %s, and other values would change its records; specify those, and change them after the restore",
+		strings.Join(had, " and "))
 }
 
 // changesThatLoseRecords names the source's configs that a restored topic must not depart from. Less retention would
@@ -133,10 +139,11 @@ func changesThatLoseRecords(had, gets topicconfig.Values) (configs []string) {
 }
 
 // forgetDeletedOrigins removes what the metadata has about the restores of deleted topics, as far as the batch has room.
+// The origin stays while the deletion can be undone, because a tiered topic may still read its source.
 func (t *tx) forgetDeletedOrigins() {
 	image := t.c.appended.image
 	for id := range restoremark.WithOrigin(image) {
-		if _, exists := image.TopicByID(id); !exists {
+		if _, exists := image.TopicByID(id); !exists && !deletedtopic.Has(image, id) {
 			for _, r := range restoremark.OriginRemoval(image, id) {
 				if t.room() {
 					t.add(r)

@@ -132,24 +132,11 @@ func (c *Controller) checkNewTopic(name string, names collisions) *refusal {
 // createTopic adds the records of one topic, or returns why it cannot. restored is nil for a topic that starts empty.
 func (t *tx) createTopic(topic *kmsg.CreateTopicsRequestTopic, restored *restoremark.Mark) (kmsg.CreateTopicsResponseTopic, *refusal) {
 	answer := kmsg.NewCreateTopicsResponseTopic()
-	configs, why := creationConfigs(t.state().image, topic)
+	configs, set, why := t.newTopicConfigs(topic)
 	if why != nil {
 		return answer, why
 	}
 	s := t.state()
-	config := func(key string) (string, bool) {
-		for _, c := range configs {
-			if c.Name == key {
-				return *c.Value, true
-			}
-		}
-		return "", false
-	}
-	set := topicconfig.In(s.image, topic.Topic)
-	set.Topic = config // there is none of that name yet
-	if err := cmp.Or(t.c.cfg.checkTieringSwitch(topic.Topic, topicconfig.Set{}, set), s.defaults.ValidateTogether(set)); err != nil {
-		return answer, refuse(kerr.InvalidConfig, err.Error())
-	}
 	assignments, why := t.c.assignments(s, topic)
 	if why != nil {
 		return answer, why
@@ -181,6 +168,28 @@ func (t *tx) createTopic(topic *kmsg.CreateTopicsRequestTopic, restored *restore
 	answer.NumPartitions, answer.ReplicationFactor = int32(len(assignments)), int16(len(assignments[0]))
 	answer.Configs = s.defaults.Created(set)
 	return answer, nil
+}
+
+// newTopicConfigs validates the configs of a new topic, and returns their records and all that will apply to it.
+func (t *tx) newTopicConfigs(topic *kmsg.CreateTopicsRequestTopic) ([]metadata.ConfigRecord, topicconfig.Set, *refusal) {
+	s := t.state()
+	set := topicconfig.In(s.image, topic.Topic)
+	configs, why := creationConfigs(s.image, topic)
+	if why != nil {
+		return nil, set, why
+	}
+	set.Topic = func(key string) (string, bool) { // The image has no topic of that name yet.
+		for _, c := range configs {
+			if c.Name == key {
+				return *c.Value, true
+			}
+		}
+		return "", false
+	}
+	if err := cmp.Or(t.c.cfg.checkTieringSwitch(topic.Topic, topicconfig.Set{}, set), s.defaults.ValidateTogether(set)); err != nil {
+		return nil, set, refuse(kerr.InvalidConfig, err.Error())
+	}
+	return configs, set, nil
 }
 
 // creationConfigs are the config records of a new topic, sorted by key. As in Kafka, the last value of a key counts.

@@ -5,6 +5,8 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/highwater-io/highwater/internal/kafka/coordinatortopic"
+	"github.com/highwater-io/highwater/internal/kafka/deletedtopic"
+	"github.com/highwater-io/highwater/internal/kafka/retainmark"
 	"github.com/highwater-io/highwater/pkg/ident"
 	"github.com/highwater-io/highwater/pkg/metadata"
 )
@@ -43,7 +45,7 @@ func (c *Controller) DeleteTopics(now ident.Instant, request *kmsg.DeleteTopicsR
 		byName[targets[i]] = byName[targets[i]] || wanted[i].Topic != nil
 		byID[targets[i]] = byID[targets[i]] || wanted[i].Topic == nil
 	}
-	t := c.begin()
+	t, deletions := c.begin(), 0
 	for i, target := range targets {
 		topic, why := c.topicToDelete(&wanted[i])
 		name, id := wanted[i].Topic, wanted[i].TopicID
@@ -65,6 +67,12 @@ func (c *Controller) DeleteTopics(now ident.Instant, request *kmsg.DeleteTopicsR
 		if why != nil {
 			response.Topics = append(response.Topics, deletedTopic(name, id, why))
 			continue
+		}
+		if deletions++; deletions <= deletedtopic.MaxTopics { // More would only displace these.
+			t.keepDeleted(topic)
+		}
+		if _, retained := retainmark.Of(c.appended.image, topic.ID); retained {
+			t.add(retainmark.Removal(topic.ID))
 		}
 		t.add(&metadata.RemoveTopicRecord{TopicID: topic.ID})
 		response.Topics = append(response.Topics, deletedTopic(&topic.Name, topic.ID, nil))

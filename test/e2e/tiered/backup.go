@@ -172,7 +172,7 @@ var _ = Describe("A cluster with restore points", Ordered, Label("backup", "slow
 		s.expectOrders(ctx, ordersRestored, 0, 20)
 
 		g.run(ctx, "kubectl delete hwt "+ordersRestored)
-		fw.Must(admin.DeleteTopic(ctx, ordersRestored))
+		s.deleteAsClient(ctx, ordersRestored)
 	})
 
 	It("undoes a deleted topic, with its groups' offsets", limit, func(ctx SpecContext) {
@@ -182,7 +182,8 @@ var _ = Describe("A cluster with restore points", Ordered, Label("backup", "slow
 		committed.AddOffset(orders, 1, 27, -1)
 		Eventually(ctx, admin.CommitAllOffsets).WithArguments("shipping", committed).Should(Succeed())
 		g.createPoint(ctx)
-		fw.Must(admin.DeleteTopic(ctx, orders))
+		g.run(ctx, `kubectl patch hwt orders --type=merge -p '{"spec":{"deletionPolicy":"Delete"}}'`)
+		s.deleteAsClient(ctx, orders)
 		s.await(ctx, topic, fw.HaveFalse(hwv1alpha1.TopicAccepted).WithReason(hwv1alpha1.ReasonTopicDeletedElsewhere))
 		g.createPoint(ctx)
 		Expect(admin.FetchOffsets(ctx, "shipping")).To(BeEmpty())

@@ -4513,8 +4513,8 @@ spec:
                     properties:
                       erase:
                         description: |-
-                          erase removes topics from restore points, for good. It changes neither the topics nor their current backup, and
-                          restarts no node.
+                          erase removes topics from restore points, and ends the grace period of deleted ones, for good. It changes neither
+                          existing topics nor their current backup, and restarts no node.
                         items:
                           description: Erasure removes a topic from restore points.
                           properties:
@@ -4557,16 +4557,16 @@ spec:
                             * 23 * 3600 <= 86400'
                       keep:
                         description: |-
-                          keep adds a restore point after every interval, and keeps it for this long, such as 7d. Restore points are thinned
-                          to 1 per hour after an hour, 2 per day after a day, and 1 per day after 14 days. Lowering or removing keep does
-                          not shorten the life of those that exist. Release 0.3.0 does not support it.
+                          keep is how long the restore point that follows every interval is kept. Defaults to 7d; None creates no restore
+                          points, so that every deletion reaches the backup. They are thinned to 1 per hour after an hour, 2 per day after a
+                          day, and 1 per day after 14 days. Lowering keep does not shorten the life of those that exist.
                         maxLength: 32
                         minLength: 2
                         type: string
                         x-kubernetes-validations:
                         - message: 'tieredStorage.backup.keep must be between 1m and
-                            365d: write a duration like 12h or 7d'
-                          rule: 'self != '''' && self.matches(''^([0-9]{1,5}d)?([0-9]+([.][0-9]+)?(ms|s|m|h))*$'')
+                            365d: write a duration like 12h or 7d, or None'
+                          rule: 'self == ''None'' || self != '''' && self.matches(''^([0-9]{1,5}d)?([0-9]+([.][0-9]+)?(ms|s|m|h))*$'')
                             && duration(self.replace(''d'', ''h'')) >= duration(''1m'')
                             && duration(self.replace(''d'', ''h'')).getSeconds() +
                             (self.contains(''d'') ? int(self.split(''d'')[0]) : 0)
@@ -4574,7 +4574,7 @@ spec:
                       requestedAt:
                         description: |-
                           requestedAt requests a restore point that has every record acknowledged so far, and that is not thinned: set it to
-                          the current time. Each new value creates one. It needs keep, and restarts no node.
+                          the current time. Each new value creates one. It restarts no node, and has no effect with keep: None.
                         format: date-time
                         pattern: ^[0-9]{4}-[0-9]{2}-[0-9]{2}T[0-9]{2}:[0-9]{2}:[0-9]{2}([.,][0-9]+)?(Z|[+-]([01][0-9]|2[0-3]):[0-5][0-9])$
                         type: string

@@ -164,8 +164,8 @@ spec:
                 properties:
                   at:
                     description: |-
-                      at selects the last restore point at or before a time, such as 2026-01-31T12:00:00Z. Defaults to the last restore
-                      point that has the topic, or to the current backup if there is none or the backup no longer has keep.
+                      at selects the last restore point at or before a time, such as 2026-01-31T12:00:00Z. Defaults to the last deleted
+                      topic that the brokers keep, else to the last restore point that has the topic, else to the current backup.
                     format: date-time
                     pattern: ^[0-9]{4}-[0-9]{2}-[0-9]{2}T[0-9]{2}:[0-9]{2}:[0-9]{2}([.,][0-9]+)?(Z|[+-]([01][0-9]|2[0-3]):[0-5][0-9])$
                     type: string
@@ -191,12 +191,13 @@ spec:
                   groups:
                     description: |-
                       groups also restores the consumer groups' offsets for the topic; for a tenant, those of the groups with its prefix.
-                      A group gets them while it has no members, and keeps any that it has committed for the new topic.
+                      A group gets them while it has no members, and keeps any that it has committed for the new topic. The offsets
+                      for a deleted topic that the brokers keep return in any case.
                     type: boolean
                   topic:
                     description: |-
-                      topic is the name of the Kafka topic in the backup. Defaults to that of the new topic. A tenant can name only a
-                      topic that had its prefix at the time of the restore point.
+                      topic is the name or id of a deleted Kafka topic, or the name of one in the backup. Defaults to the name of the new
+                      topic. A tenant can name only a topic that had its prefix at the time of the deletion or the restore point.
                     maxLength: 249
                     pattern: ^[a-zA-Z0-9._-]+$
                     type: string
@@ -507,8 +508,9 @@ spec:
                     pattern: ^[0-9]{4}-[0-9]{2}-[0-9]{2}T[0-9]{2}:[0-9]{2}:[0-9]{2}([.,][0-9]+)?(Z|[+-]([01][0-9]|2[0-3]):[0-5][0-9])$
                     type: string
                   restorePoint:
-                    description: restorePoint is the time of the restore point, or
-                      of the metadata in a backup without restore points.
+                    description: |-
+                      restorePoint is the time of the restore point, of the metadata in a backup without restore points, or of the
+                      deletion that was undone.
                     format: date-time
                     pattern: ^[0-9]{4}-[0-9]{2}-[0-9]{2}T[0-9]{2}:[0-9]{2}:[0-9]{2}([.,][0-9]+)?(Z|[+-]([01][0-9]|2[0-3]):[0-5][0-9])$
                     type: string

@@ -60,6 +60,8 @@ type Managed struct {
 	// Partitions has those with a Partition object, and Topics the partition count of each Topic by Kafka topic.
 	Partitions map[TopicIndex]bool
 	Topics     map[string]int32
+	// Retained names an object with the deletion policy Retain for each topic that has one.
+	Retained map[ident.UUID]string
 }
 
 // Has reports whether a partition is in the set.

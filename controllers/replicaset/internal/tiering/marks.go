@@ -49,10 +49,10 @@ func (p points) marks(available finding) (m Marks) {
 	}
 	m.recorded, m.idle = p.recorded, p.idleRestores()
 	spec := p.RS.Spec.TieredStorage
+	m.wanted = backupmark.State{Tenants: tenancy.Prefixes(p.RS)} // A deleted topic keeps its tenant, also without a backup.
 	if spec.BackupInterval() == 0 {
 		return m
 	}
-	m.wanted = backupmark.State{Tenants: tenancy.Prefixes(p.RS)}
 	latest := p.Now.Add(apiview.MaxRequestLead)
 	for _, e := range erasures(p.RS) {
 		if e.BeforeMs > latest.UnixMilli() { // It would erase the topic from every new point.

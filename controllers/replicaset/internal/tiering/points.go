@@ -16,6 +16,7 @@ import (
 	"github.com/highwater-io/highwater/controllers/specs"
 	"github.com/highwater-io/highwater/internal/kafka/backupmark"
 	"github.com/highwater-io/highwater/internal/nodeapi"
+	"github.com/highwater-io/highwater/pkg/ident"
 )
 
 // andDamage separates, in a message, the damage from a problem with new restore points.
@@ -108,7 +109,7 @@ func (p points) requestAge(status *hwv1alpha1.RestorePointsStatus) (age time.Dur
 // validity is the condition RestorePointsValid. A problem with new restore points determines the reason, because damage
 // can last until a restore point expires.
 func (p points) validity(status *hwv1alpha1.RestorePointsStatus, available finding) finding {
-	keeps := p.RS.Spec.TieredStorage.BackupKeep() > 0
+	keeps := p.keeps()
 	if !keeps && status == nil {
 		return finding{}
 	}
@@ -136,7 +137,7 @@ func (p points) validity(status *hwv1alpha1.RestorePointsStatus, available findi
 		return pending
 	case !keeps:
 		return finding{metav1.ConditionTrue, hwv1alpha1.ReasonRestorePointsIntact,
-			"no restore point is known to lack an object; without backup.keep, no new one is created"}
+			"no restore point is known to lack an object; no new one is created, because backup.keep is None or the brokers are too old for its default"}
 	}
 	return finding{metav1.ConditionTrue, hwv1alpha1.ReasonRestorePointsIntact,
 		fmt.Sprintf("no restore point is known to lack an object, and the newest is at most %s old", p.ageLimit())}
@@ -167,13 +168,24 @@ func (p points) creationProblem(status *hwv1alpha1.RestorePointsStatus, availabl
 	return finding{}
 }
 
+// keeps reports whether new restore points are expected. Brokers up to 0.4.0 create none unless keep is written.
+func (p points) keeps() bool {
+	spec := p.RS.Spec.TieredStorage
+	return spec.BackupKeep() > 0 && (spec.Backup.Keep != nil || slices.ContainsFunc(p.BrokerIDs(), p.createsPoints))
+}
+
+func (p points) createsPoints(broker int32) bool {
+	given, _ := specs.TieringOf(p.Pods[broker])
+	report := p.Reports[ident.NodeID(broker)].Report
+	return given.KeepMillis > 0 || report != nil && report.CreatesPoints
+}
+
 // keepers reports whether the spec and every broker have backup.keep, and when the last of their pods was created.
 func (p points) keepers() (newestPod time.Time, allKeep bool) {
-	allKeep = p.RS.Spec.TieredStorage.BackupKeep() > 0
+	allKeep = p.keeps()
 	for _, id := range p.BrokerIDs() {
 		if pod := p.Pods[id]; pod != nil {
-			given, _ := specs.TieringOf(pod)
-			if allKeep = allKeep && given.KeepMillis > 0; pod.CreationTimestamp.After(newestPod) {
+			if allKeep = allKeep && p.createsPoints(id); pod.CreationTimestamp.After(newestPod) {
 				newestPod = pod.CreationTimestamp.Time
 			}
 		}
@@ -196,7 +208,7 @@ func (p points) keeperObstacle(available finding) string {
 func (p points) requestObstacle(available finding, allKeep bool) string {
 	switch {
 	case !allKeep:
-		return "the rolling update has yet to give backup.keep to all brokers"
+		return "not all brokers create restore points yet; those of releases up to 0.4.0 need an explicit backup.keep"
 	case p.recorded.RecoveryPointMs >= p.recorded.Request.CompleteByMs:
 		return p.keeperObstacle(available)
 	}
@@ -218,7 +230,7 @@ func (p points) damage(status *hwv1alpha1.RestorePointsStatus) finding {
 func (p points) recheck(status *hwv1alpha1.RestorePointsStatus) time.Duration {
 	spec := p.RS.Spec.TieredStorage
 	switch age, requested := p.requestAge(status); {
-	case spec.BackupKeep() == 0:
+	case !p.keeps():
 		return 0
 	case requested && age > reportSlack:
 		return activeRecheck

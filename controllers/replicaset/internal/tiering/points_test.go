@@ -168,8 +168,8 @@ func TestTenantsAndErasuresAreRecordedFromTheLiveSpec(t *testing.T) {
 		}
 	}
 	rs.Spec.TieredStorage.Backup = nil
-	if got := k.record(); !reflect.DeepEqual(got, backupmark.State{}) {
-		t.Errorf("%+v remains without a backup", got)
+	if got := k.record(); !reflect.DeepEqual(got, backupmark.State{Tenants: map[string]string{"shop": "shop."}}) {
+		t.Errorf("without a backup, got %+v, want only the tenants", got)
 	}
 }
 
@@ -226,14 +226,14 @@ func TestTheConditionNamesWhatIsWrongWithRestorePoints(t *testing.T) {
 		k.expect(valid, hwv1alpha1.ReasonRestorePointsFailing, "(AccessDenied): first; in addition, objects are missing")
 	}
 
-	k.backup.Keep, k.Now = nil, time.Unix(20_000, 0)
+	k.backup.Keep, k.Now = new(hwv1alpha1.KeepNone), time.Unix(20_000, 0)
 	k.list(10_130, nil)
 	k.report(0, nodeapi.TieringReport{RestorePoints: &report{Sequence: 1}}) // A deposed keeper.
 	k.expect(valid, hwv1alpha1.ReasonRestorePointsIntact, "no new one")
 	k.roll()
 	k.backup.Keep = new(hwv1alpha1.Duration("1d"))
 	k.expect(valid, hwv1alpha1.ReasonPending, "")
-	k.backup.Keep = nil
+	k.backup.Keep = new(hwv1alpha1.KeepNone)
 	k.report(1, nodeapi.TieringReport{RestorePoints: &report{Sequence: 20_000}})
 	k.expect(valid, "", "")
 }
@@ -259,7 +259,7 @@ func TestARequestNamesItsObstacleUntilItsRestorePointExists(t *testing.T) {
 		t.Errorf("got %+v and the events %v", got, k.events)
 	}
 
-	k.backup.Keep, k.backup.RequestedAt = nil, new(k.Timestamp())
+	k.backup.Keep, k.backup.RequestedAt = new(hwv1alpha1.KeepNone), new(k.Timestamp())
 	if got := Evaluate(k.Input).Skipped; len(got) != 1 || k.record().Request != (backupmark.Request{}) {
 		t.Errorf("without keep, the user reads %q", got)
 	}

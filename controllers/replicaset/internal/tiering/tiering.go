@@ -172,7 +172,7 @@ func (in Input) skipped() (texts []string) {
 		}
 	}
 	if at := backupSpec(in.RS).RequestedAt; at != nil && spec.BackupKeep() == 0 && !fulfilled(at, status.RestorePoints) {
-		texts = append(texts, "spec.tieredStorage.backup.requestedAt creates no restore point without keep: set keep, or remove requestedAt")
+		texts = append(texts, "spec.tieredStorage.backup.requestedAt creates no restore point with keep: None; remove one of them")
 	}
 	if n := in.unrestoredTopics(); n > 0 && status.Restore == nil {
 		texts = append(texts, fmt.Sprintf("%d topics need the source of their restore: recreate the ReplicaSet on its volumes with spec.tieredStorage.restore", n))

@@ -16,6 +16,7 @@ import (
 	"github.com/highwater-io/highwater/internal/kafka/journal"
 	"github.com/highwater-io/highwater/internal/txn"
 	"github.com/highwater-io/highwater/pkg/ident"
+	"github.com/highwater-io/highwater/pkg/metadata"
 )
 
 // fencedPause is ample for a replaced coordinator to learn of it. One that was fenced by an administrator's marker tries again then.
@@ -29,16 +30,17 @@ type markerBatcher = batcher[int64, kmsg.WriteTxnMarkersRequestMarker]
 type markerSender struct {
 	// A response waits for its slowest partition. So the partitions in stalled have their own connections, those of slow.
 	fast, slow *markerBatcher
+	controller Controller
 	stalled    stalledPartitions
 	logger     *slog.Logger
 	metrics    *TransactionMetrics
 	warnings   rate.Sometimes
 }
 
-func newMarkerSender(p peers, logger *slog.Logger, metrics *TransactionMetrics) *markerSender {
+func newMarkerSender(p peers, controller Controller, logger *slog.Logger, metrics *TransactionMetrics) *markerSender {
 	return &markerSender{
 		fast: newBatcher(p, "markers", encodeMarkers, decodeMarkers), slow: newBatcher(p, "slow-markers", encodeMarkers, decodeMarkers),
-		logger: logger, metrics: metrics, warnings: rate.Sometimes{Interval: 10 * time.Second},
+		controller: controller, logger: logger, metrics: metrics, warnings: rate.Sometimes{Interval: 10 * time.Second},
 	}
 }
 
@@ -83,7 +85,17 @@ func (d *delivery) send(a attempt) {
 	if d.ctx.Err() != nil {
 		return
 	}
-	image, routes, deleted := d.fast.image(), map[route][]txn.Partition{}, 0
+	image := d.fast.image()
+	if notes := d.unrecordedOutcomes(image, a.partitions); len(notes) > 0 {
+		d.fast.workers.Go(func() { d.recordOutcomes(image, a, notes) })
+		return
+	}
+	d.route(image, a)
+}
+
+// route sends the marker to the leaders in an image.
+func (d *delivery) route(image *metadata.Image, a attempt) {
+	routes, deleted := map[route][]txn.Partition{}, 0
 	for _, p := range a.partitions {
 		topic, exists := image.Topic(p.Topic)
 		if !exists || int(p.Index) >= topic.NumPartitions() {

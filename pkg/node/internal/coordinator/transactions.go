@@ -38,7 +38,7 @@ func NewTransactions(o TransactionOptions) *Transactions {
 	r := newRuntime[*transactionMachine](o.Options, txn.Topic, o.Metrics.loaded)
 	ctx, stop := context.WithCancel(context.Background())
 	peers := peers{ctx: ctx, workers: &r.workers, send: o.Send, image: func() *metadata.Image { return r.view.Load().image }}
-	markers := newMarkerSender(peers, o.Logger, o.Metrics)
+	markers := newMarkerSender(peers, o.Controller, o.Logger, o.Metrics)
 	cfg := txn.Config{
 		Memory: newTransactionShares(o.Memory), NewProducerID: o.NewProducerID, Observe: newTransactionLog(o.Logger, o.Metrics).observe,
 		MarkerWait: txn.DefaultMarkerWait,

@@ -26,6 +26,7 @@ const (
 	LaneHeartbeat   = "heartbeat"
 	LaneAlter       = "alter"
 	LaneAdmin       = "admin"
+	LaneDeleted     = "deleted-topics"
 	LaneVoters      = "voters"
 	LaneProducerIDs = "producer-ids"
 	LaneDirectories = "directories"

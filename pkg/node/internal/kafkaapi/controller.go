@@ -7,8 +7,10 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/highwater-io/highwater/internal/kafka/backupmark"
+	"github.com/highwater-io/highwater/internal/kafka/deletedtopic"
 	"github.com/highwater-io/highwater/internal/kafka/mirrorlink"
 	"github.com/highwater-io/highwater/internal/kafka/restoremark"
+	"github.com/highwater-io/highwater/internal/kafka/retainmark"
 	"github.com/highwater-io/highwater/pkg/node/exec"
 	"github.com/highwater-io/highwater/pkg/wire"
 )
@@ -72,7 +74,7 @@ func (r *Router) envelope(req *wire.Request) {
 	case errors.Is(err, wire.ErrUnsupportedVersion):
 		req.Reply(&kmsg.EnvelopeResponse{ErrorCode: kerr.UnsupportedVersion.Code})
 		return
-	case err != nil, addressErr != nil, inner.forwarded == nil, restoremark.ReportsLoss(body), backupmark.Alters(body):
+	case err != nil, addressErr != nil, inner.forwarded == nil, altersInternalRecords(body):
 		req.Reply(&kmsg.EnvelopeResponse{ErrorCode: kerr.InvalidRequest.Code})
 		return
 	case req.AuthorizationEnabled() && !r.backends.Controller.ControllerActive():
@@ -104,4 +106,9 @@ func (r *Router) envelope(req *wire.Request) {
 		}
 		embedded.Reply(resp)
 	})
+}
+
+// altersInternalRecords reports whether a request is one that only the operator and the nodes may send.
+func altersInternalRecords(body kmsg.Request) bool {
+	return restoremark.ReportsLoss(body) || backupmark.Alters(body) || deletedtopic.Alters(body) || retainmark.Alters(body)
 }

@@ -96,6 +96,9 @@ func (r *Router) deleteTopics(req *wire.Request, send exec.Send) {
 		body.Topics = slices.DeleteFunc(body.Topics, isDenied)
 		body.TopicNames = slices.DeleteFunc(body.TopicNames, func(name string) bool { return isDenied(kmsg.DeleteTopicsRequestTopic{Topic: &name}) })
 	}
+	if req.Forwarded { // The operator sends its own requests directly, after it has read the live policy.
+		denied = append(denied, withoutRetained(r.backends.Controller.DecidedImage(), body)...)
+	}
 	decideRest(r.decideMutation, req, send, func(resp *kmsg.DeleteTopicsResponse) {
 		resp.Topics = append(resp.Topics, denied...)
 	})

@@ -81,6 +81,7 @@ func newControllerLoop(cfg config.Config, logger *slog.Logger, c loop.Clock, log
 		MaxACLBytes:              budget.MaxACLBytes,
 		TopicDefaults:            cfg.TopicDefaults,
 		TieredStorage:            cfg.TieredStorage,
+		WallMillis:               c.WallMillis,
 		StartedAtMs:              c.WallMillis(),
 		RestoreBrokers:           cfg.RestoreBrokers,
 	}})

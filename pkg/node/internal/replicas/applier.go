@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/highwater-io/highwater/internal/kafka/brokerconfig"
+	"github.com/highwater-io/highwater/internal/kafka/deletedtopic"
 	"github.com/highwater-io/highwater/internal/kafka/mirrorlink"
 	"github.com/highwater-io/highwater/pkg/ident"
 	"github.com/highwater-io/highwater/pkg/metadata"
@@ -23,8 +24,8 @@ import (
 )
 
 // applier makes the hosted replicas match the committed metadata. It alone publishes images and adds or removes
-// replicas. Its entry points are apply, opened, leftovers and checkFlushed, which take the mutex; the other methods
-// require it.
+// replicas. Its entry points are apply, opened, applied, leftovers and checkFlushed, which take the mutex; the other
+// methods require it.
 type applier struct {
 	env         *host.Env
 	incarnation ident.UUID
@@ -43,6 +44,9 @@ type applier struct {
 	copying    *copying
 	cleaner    *cleaner.Cleaner
 	keptEpoch  *keptEpoch
+
+	// keeping limits the logs of deleted topics that are flushed concurrently.
+	keeping chan struct{}
 
 	activity loop.Activity
 	progress imageProgress
@@ -83,6 +87,7 @@ func (a *applier) apply(delta *metadata.Delta, image *metadata.Image) {
 
 func (a *applier) applyAll(image *metadata.Image) {
 	a.cleaner.Reconfigure()
+	a.openDeleted(image)
 	for topic := range image.Topics() {
 		for index := range topic.Partitions() {
 			a.applyPartition(image, ident.TopicPartition{Topic: topic.ID, Index: index})
@@ -152,10 +157,12 @@ func (a *applier) applyPartition(image *metadata.Image, id ident.TopicPartition)
 		state = nil
 	}
 	a.copying.note(id, state)
-	switch {
-	case !mine && hosted:
-		a.removeReplica(r, exists)
-	case mine && !hosted && a.env.Dir.Offline() == nil: // otherwise its requests get KAFKA_STORAGE_ERROR
+	// A replica has another name than its topic if one image has both the deletion and its undo.
+	if hosted && (!mine || r.topic != topic.Name) {
+		a.removeReplica(image, r, exists)
+		hosted = false
+	}
+	if mine && !hosted && a.env.Dir.Offline() == nil { // otherwise its requests get KAFKA_STORAGE_ERROR
 		a.openings.open(topic.Name, id)
 	}
 	if !mine || !hosted {
@@ -172,6 +179,7 @@ func (a *applier) applyPartition(image *metadata.Image, id ident.TopicPartition)
 	}
 	throttled := a.throttled.Lookup(set.Topic, a.env.Config.NodeID, id.Index)
 	link, tiering := mirrorlink.Of(image, topic.Name), a.tiers.policy(image, topic.Name, values)
+	undo, undone := deletedtopic.UndoOf(image, id.Topic)
 	r.do(func(now ident.Instant, p *exec.Partition) {
 		p.SetMirrorState(link.State)
 		p.SetTiering(now, tiering)
@@ -192,6 +200,10 @@ func (a *applier) applyPartition(image *metadata.Image, id ident.TopicPartition)
 			Recovering: state.RecoveryState == metadata.Recovering, Lost: a.lostReplicas(state),
 			MinISR: state.EffectiveMinISR(int(values.MinInsyncReplicas)),
 		})
+		if undone {
+			committed := func(producerID int64) bool { return undo.Committed(image, id.Topic, producerID) }
+			p.EndTransactionsBefore(now, a.env.Clock.WallMillis(), undo.FirstEpoch, committed)
+		}
 		r.leadershipWait.changed(now, before, p.Core().Role())
 		r.setThrottled(throttled)
 	})

@@ -31,7 +31,8 @@
 //	slowLeader             disk latencies                 live settings
 //	package fetcher        fetch loops and sessions       followerReplica, throttle, LeaderObserver
 //	package cleaner        the compaction schedule        compactedReplica
-//	package removal        directories to be deleted      checkpoint store
+//	package removal        directories to be deleted,     checkpoint store; its Custodian: applier.applied, hosted,
+//	                       or kept for an undo            Controller
 //	package throttle       replication rate limits        live settings
 //
 // A Replica calls the parts that its services list. test/imports enforces which part may hold which.

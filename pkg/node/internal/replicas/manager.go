@@ -9,6 +9,7 @@ import (
 	"sync"
 
 	"github.com/twmb/franz-go/pkg/kerr"
+	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/highwater-io/highwater/internal/compression"
 	"github.com/highwater-io/highwater/internal/membudget"
@@ -17,6 +18,7 @@ import (
 	"github.com/highwater-io/highwater/pkg/metadata"
 	"github.com/highwater-io/highwater/pkg/node/exec"
 	"github.com/highwater-io/highwater/pkg/node/internal/checkpoint"
+	"github.com/highwater-io/highwater/pkg/node/internal/ctrlclient"
 	"github.com/highwater-io/highwater/pkg/node/internal/logdir"
 	"github.com/highwater-io/highwater/pkg/node/internal/replicas/cleaner"
 	"github.com/highwater-io/highwater/pkg/node/internal/replicas/fetcher"
@@ -37,6 +39,7 @@ type Manager struct {
 	openings  *openings
 	opener    *logOpener
 	removals  *removal.Remover
+	custodian *removal.Custodian
 	keptEpoch *keptEpoch
 	cleaner   *cleaner.Cleaner
 	copying   *copying
@@ -94,9 +97,17 @@ func Open(o Options) (*Manager, error) {
 		checkpoints: checkpoints, removals: m.removals, session: o.Session, leaders: o.Leaders,
 		slowLeader: m.slowLeader, copying: m.copying, cleaner: m.cleaner, keptEpoch: m.keptEpoch,
 		settings: o.Settings, flushPageCache: o.Settings.Current().FlushPageCache,
+		keeping: make(chan struct{}, smallLogWorkers),
 	}
 	m.openings = newOpenings(env, m.opener, m.applier.opened)
 	m.applier.openings = m.openings
+	m.custodian = &removal.Custodian{
+		Remover: m.removals, Applied: m.applier.applied, Dropped: o.Metrics.deletedDropped,
+		Hosted: func(id ident.TopicPartition) bool { _, open := hosted.get(id); return open },
+		Request: func(ctx context.Context, request kmsg.Request) (kmsg.Response, error) {
+			return o.Controller.Request(ctx, ctrlclient.LaneDeleted, request)
+		},
+	}
 	o.Facts.SetLeftovers(m.applier.leftovers)
 	return m, nil
 }
@@ -130,7 +141,7 @@ func (m *Manager) Start(ctx context.Context, running *sync.WaitGroup) {
 		m.offlineLoop, m.timers.run, m.alterPartition.run, m.assigner.run, m.scrubber.run, m.scrubber.suspectLoop,
 		func(ctx context.Context) { m.checkpointer.run(ctx, m.applier.checkFlushed) },
 		m.flusher.sealedFlushLoop, m.maintenance.retentionLoop, m.openings.recoveryLoop, m.producers.run,
-		m.cleaner.Run, m.copying.run, m.slowLeader.run, m.tiers.pressureLoop, m.flusher.journalLoop,
+		m.cleaner.Run, m.copying.run, m.slowLeader.run, m.tiers.pressureLoop, m.flusher.journalLoop, m.custodian.Run,
 		func(ctx context.Context) { m.traffic.run(ctx, m.env) },
 	} {
 		running.Go(func() { loop(ctx) })

@@ -121,7 +121,7 @@ func (l *logOpener) restartUnclean(finding string, attributes ...any) {
 // claimDirectory ensures that a partition's directory belongs to this topic, and reports whether it had to write
 // partition.metadata. It drops the checkpoints of an earlier topic with the same name, which may have been deleted
 // while the broker was down. If the directory is missing although the checkpoints show records, the log counts as
-// corrupt up to there, because an empty one would count as intact.
+// corrupt up to there, because an empty one would count as intact. After an undone deletion, it attaches the kept directory.
 func (l *logOpener) claimDirectory(o *opening) (claimed bool, err error) {
 	dir := o.dir
 	found, err := log.ReadPartitionMetadata(l.env.Dir, dir)
@@ -138,7 +138,15 @@ func (l *logOpener) claimDirectory(o *opening) (claimed bool, err error) {
 			return true, err
 		}
 		l.removals.DeleteLater([]removal.Dir{stray})
+		if attached, err := l.removals.Attach(o.topic, o.id); attached || err != nil {
+			return true, err
+		}
 	case errors.Is(err, fs.ErrNotExist), errors.Is(err, log.ErrCorrupt):
+		if _, err := l.env.Dir.Stat(dir); errors.Is(err, fs.ErrNotExist) {
+			if attached, err := l.removals.Attach(o.topic, o.id); attached || err != nil {
+				return true, err
+			}
+		}
 		if err := l.noteMissingDirectory(o); err != nil {
 			return true, fmt.Errorf("write the checkpoints: %w", err)
 		}

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"path/filepath"
 
+	"github.com/highwater-io/highwater/internal/kafka/deletedtopic"
 	"github.com/highwater-io/highwater/pkg/ident"
 	"github.com/highwater-io/highwater/pkg/log"
 	"github.com/highwater-io/highwater/pkg/metadata"
@@ -12,8 +13,12 @@ import (
 )
 
 // removeReplica closes a replica that the committed metadata no longer assigns to this broker, and deletes its
-// directory.
-func (a *applier) removeReplica(r *Replica, topicExists bool) {
+// directory unless the topic's deletion can be undone.
+func (a *applier) removeReplica(image *metadata.Image, r *Replica, topicExists bool) {
+	if deleted, kept := deletedtopic.Find(image, r.topic, r.id.Topic); kept && a.env.Dir.Offline() == nil {
+		a.keepReplica(r, deleted.CrashedSince(image, a.env.Config.NodeID))
+		return
+	}
 	a.hosted.remove(r)
 	rest := r.discard()
 	a.checkpoints.Remove(r.topic, r.id.Index)
@@ -33,10 +38,15 @@ func (a *applier) removeReplica(r *Replica, topicExists bool) {
 		a.mu.Lock()
 		defer a.mu.Unlock()
 		a.deleteReplica(r, reason)
-		delete(a.openings.inProgress, r.dir)
-		a.applyDirectory(a.env.Image(), r.topic, r.id)
-		a.noteProgress()
+		a.release(r)
 	})
+}
+
+// release lets the next replica have the directory of a removed one. applier.mu is held.
+func (a *applier) release(r *Replica) {
+	delete(a.openings.inProgress, r.dir)
+	a.applyDirectory(a.env.Image(), r.topic, r.id)
+	a.noteProgress()
 }
 
 // deleteReplica queues the deletion of a discarded replica's directory. applier.mu is held.

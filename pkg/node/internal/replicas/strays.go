@@ -31,7 +31,9 @@ func (a *applier) clearStrays(image *metadata.Image) {
 	var strays []removal.Dir
 	for _, entry := range entries {
 		if stray, ok := removal.ParseStray(entry.Name()); ok && entry.IsDir() {
-			strays = append(strays, stray)
+			if !a.removals.IsKept(stray) {
+				strays = append(strays, stray)
+			}
 			continue
 		}
 		topic, index, err := log.ParseDirName(entry.Name())
@@ -71,7 +73,8 @@ func (a *applier) forgetAbsent(entries []fs.DirEntry) {
 func (a *applier) clearStray(image *metadata.Image, dir, topic string, index int32) (stray removal.Dir, ok bool) {
 	found, err := log.ReadPartitionMetadata(a.env.Dir, dir)
 	id := ident.TopicPartition{Topic: found, Index: index}
-	if err != nil || a.env.Assigned(image, id) {
+	current, exists := image.TopicByID(found) // An undone deletion can have given it another name.
+	if err != nil || a.env.Assigned(image, id) && current.Name == topic {
 		if a.env.Dir.Offline() == nil { // else no replica is open
 			a.env.Logger.Warn("keeping a partition directory that matches no replica on this node",
 				"dir", dir, "error", err)
@@ -79,7 +82,7 @@ func (a *applier) clearStray(image *metadata.Image, dir, topic string, index int
 		return stray, false
 	}
 	a.checkpoints.Remove(topic, index)
-	if _, exists := image.TopicByID(found); !exists {
+	if !exists {
 		stray, err = a.removals.MarkStray(topic, id)
 		ok = err == nil
 	} else {

@@ -6,6 +6,7 @@ import (
 	"sync/atomic"
 
 	"github.com/highwater-io/highwater/internal/kafka/brokerconfig"
+	"github.com/highwater-io/highwater/internal/kafka/deletedtopic"
 	"github.com/highwater-io/highwater/internal/kafka/mirrorlink"
 	"github.com/highwater-io/highwater/internal/kafka/restoremark"
 	"github.com/highwater-io/highwater/pkg/metadata"
@@ -63,6 +64,12 @@ func (t *topicSettings) parse(image *metadata.Image, topic string) (topicconfig.
 		entry.values.RetentionMs = source.Retention(entry.values.RetentionMs, nowMs)
 		// Like a Mirror's copy, a restored log has other segments than its source.
 		entry.retentionStartsAtMs = max(entry.retentionStartsAtMs, source.StartedAtMs+mirrorlink.RetentionDelay.Milliseconds())
+	}
+	if t, exists := image.Topic(topic); exists {
+		if undo, undone := deletedtopic.UndoOf(image, t.ID); undone { // The records do not age while they are deleted.
+			pause := restoremark.Source{AtMs: undo.DeletedAtMs, StartedAtMs: undo.AtMs}
+			entry.values.RetentionMs = pause.Retention(entry.values.RetentionMs, nowMs)
+		}
 	}
 	// The delay must not let producers fill the volume. For a tiered topic, eviction prevents that.
 	if nowMs < entry.retentionStartsAtMs &&

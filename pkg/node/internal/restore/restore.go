@@ -1,4 +1,5 @@
 // Package restore feeds the metadata in a backup to the active controller: all of it for a new cluster, or one topic.
+// It also undoes the deletion of a topic whose replicas are kept.
 package restore
 
 import (
@@ -203,6 +204,8 @@ func (i *Importer) cleanUp(ctx context.Context) bool {
 func problemOf(err error) *nodeapi.TieringProblem {
 	reason := nodeapi.StoreUnreachable
 	switch {
+	case errors.Is(err, errWaiting):
+		reason = nodeapi.Pending
 	case errors.Is(err, controller.ErrClusterNotEmpty):
 		reason = nodeapi.ClusterNotEmpty
 	case errors.Is(err, controller.ErrTooFewBrokers):

@@ -1,6 +1,7 @@
 package restore
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -10,6 +11,7 @@ import (
 
 	"github.com/highwater-io/highwater/internal/kafka/backupmark"
 	"github.com/highwater-io/highwater/internal/kafka/coordinatortopic"
+	"github.com/highwater-io/highwater/internal/kafka/deletedtopic"
 	"github.com/highwater-io/highwater/internal/kafka/restoremark"
 	"github.com/highwater-io/highwater/internal/nodeapi"
 	"github.com/highwater-io/highwater/internal/tier/archive"
@@ -17,6 +19,7 @@ import (
 	"github.com/highwater-io/highwater/internal/tier/metabackup"
 	"github.com/highwater-io/highwater/internal/tier/objstore"
 	"github.com/highwater-io/highwater/internal/tier/points"
+	"github.com/highwater-io/highwater/pkg/ident"
 	"github.com/highwater-io/highwater/pkg/metadata"
 	"github.com/highwater-io/highwater/pkg/quorum/controller"
 )
@@ -33,16 +36,19 @@ type TopicVoter interface {
 	ControllerActive() bool
 	DecidedImage() *metadata.Image
 	RestoreTopic(controller.TopicBackup) error
+	UndoDeletion(request backupmark.TopicRestore, id ident.UUID, losses []string) error
 }
 
 // TopicOptions are the dependencies of Topics.
 type TopicOptions struct {
 	Logger *slog.Logger
 	Voter  TopicVoter
-	// Open returns a location, which is only read. Empty arguments select the cluster's own.
+	// Open returns a location, which is only read. Empty arguments select the cluster's own. It is nil without a bucket.
 	Open func(bucket, prefix string) (objstore.Store, error)
 	// NowMs reads the wall clock.
 	NowMs func() int64
+	// MaxTransactionTimeout returns transaction.max.timeout.ms.
+	MaxTransactionTimeout func() time.Duration
 }
 
 // Topics begins the restores of single topics that the metadata requests. It runs on every voter, and acts while that
@@ -55,6 +61,7 @@ type Topics struct {
 
 type attempt struct {
 	request backupmark.TopicRestore
+	since   time.Time // of the first attempt
 	backoff time.Duration
 	retryAt time.Time
 }
@@ -101,13 +108,15 @@ func (t *Topics) next() (next backupmark.TopicRestore, found bool) {
 func (t *Topics) try(ctx context.Context, request backupmark.TopicRestore) {
 	step, cancel := context.WithTimeout(ctx, stepTimeout)
 	defer cancel()
-	backup, err := t.find(step, request)
-	if err == nil {
-		err = t.options.Voter.RestoreTopic(backup)
-	}
+	last := t.failed[request.Name]
+	since := cmp.Or(last.since, time.Now())
+	err := t.begin(step, request, time.Since(since))
 	// Even a success pauses, because its batch can be lost.
-	backoff := min(max(2*t.failed[request.Name].backoff, time.Second), maxTopicBackoff)
-	t.failed[request.Name] = attempt{request, backoff, time.Now().Add(backoff)}
+	backoff := min(max(2*last.backoff, time.Second), maxTopicBackoff)
+	if errors.Is(err, errWaiting) {
+		backoff = topicPollInterval
+	}
+	t.failed[request.Name] = attempt{request, since, backoff, time.Now().Add(backoff)}
 	if err == nil || errors.Is(err, controller.ErrRestoreOutdated) || ctx.Err() != nil {
 		return
 	}
@@ -123,8 +132,24 @@ func (t *Topics) try(ctx context.Context, request backupmark.TopicRestore) {
 	}
 }
 
+// begin creates the topic of a request from the most complete source.
+func (t *Topics) begin(ctx context.Context, request backupmark.TopicRestore, waited time.Duration) error {
+	image := t.options.Voter.DecidedImage()
+	if deleted, found := deletedtopic.Select(image, request.TopicSource); found {
+		return t.undo(ctx, image, request, deleted, waited)
+	}
+	if t.options.Open == nil {
+		return fmt.Errorf("%w: the brokers keep no such deleted topic %s, and the cluster has no bucket", points.ErrNotInBackup, request.Topic)
+	}
+	backup, err := t.find(ctx, image, request)
+	if err != nil {
+		return err
+	}
+	return t.options.Voter.RestoreTopic(backup)
+}
+
 // find locates the topic of a request in the backup.
-func (t *Topics) find(ctx context.Context, request backupmark.TopicRestore) (controller.TopicBackup, error) {
+func (t *Topics) find(ctx context.Context, image *metadata.Image, request backupmark.TopicRestore) (controller.TopicBackup, error) {
 	store, err := t.options.Open(request.Bucket, request.Prefix)
 	if err != nil {
 		return controller.TopicBackup{}, fmt.Errorf("%w: %w", points.ErrNotInBackup, err)
@@ -157,6 +182,8 @@ func (t *Topics) find(ctx context.Context, request backupmark.TopicRestore) (con
 		Topic: topic.Name, TopicID: topic.ID, Partitions: int32(topic.NumPartitions()),
 	}
 	origin.Source.StartedAtMs = t.options.NowMs()
+	_, live := image.TopicByID(topic.ID)
+	origin.Deleted = !live && request.AtMs == 0 && request.Bucket == "" && request.Prefix == ""
 	if offsets, found := s.Image.Topic(coordinatortopic.Offsets); found {
 		origin.OffsetsID, origin.OffsetsPartitions = offsets.ID, int32(offsets.NumPartitions())
 	}

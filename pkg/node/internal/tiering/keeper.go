@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/highwater-io/highwater/internal/kafka/backupmark"
+	"github.com/highwater-io/highwater/internal/kafka/deletedtopic"
 	"github.com/highwater-io/highwater/internal/kafka/restoremark"
 	"github.com/highwater-io/highwater/internal/nodeapi"
 	"github.com/highwater-io/highwater/internal/tier/archive"
@@ -100,7 +101,8 @@ func (k *keeper) backUpMetadata(ctx context.Context, image *observedImage) {
 	k.backupProblem.Store(nil)
 }
 
-// removeDeletedTopics waits for the deletion delay, and for a metadata backup without the topic.
+// removeDeletedTopics waits until a deletion can no longer be undone, then for the deletion delay, and for a metadata
+// backup without the topic.
 func (k *keeper) removeDeletedTopics(ctx context.Context, image *observedImage) {
 	delay, now := cmp.Or(time.Duration(k.o.Config.DeletionDelayMillis)*time.Millisecond, defaultDeletionDelay), k.o.Clock.Now()
 	if now < k.scanAt {
@@ -114,7 +116,7 @@ func (k *keeper) removeDeletedTopics(ctx context.Context, image *observedImage) 
 	absent := map[ident.UUID]absence{}
 	for _, dir := range dirs {
 		if id, err := ident.ParseUUID(dir); err == nil {
-			if _, exists := image.TopicByID(id); !exists {
+			if _, exists := image.TopicByID(id); !exists && !deletedtopic.Has(image.Image, id) {
 				absent[id] = cmp.Or(k.absent[id], absence{since: now, offset: image.offset})
 			}
 		}

@@ -18,6 +18,7 @@ func (s *Service) Report() nodeapi.TieringReport {
 		report.MetadataBackup = s.keeper.backupProblem.Load()
 		report.RestorePoints = s.points.report(s.image.Load().Image)
 	}
+	report.CreatesPoints = s.o.Config.BackupKeepMillis > 0
 	report.DeletionsRejected = s.deletions.rejectedRecently()
 	s.mu.RLock()
 	report.Checked, report.Bucket = s.checked, s.problem

@@ -17,7 +17,12 @@ const deleteSuffix, straySuffix = "-delete", "-stray"
 // mark renames a replica's directory to <topic>-<index>.<topic id><suffix>. A number follows the id while an earlier
 // copy is still being deleted.
 func (q *Remover) mark(topic string, id ident.TopicPartition, suffix string) (string, error) {
-	dir := filepath.Join(q.env.Config.DataDir, log.DirName(topic, id.Index))
+	return q.rename(log.DirName(topic, id.Index), topic, id, suffix)
+}
+
+// rename is mark for a directory with any name.
+func (q *Remover) rename(from, topic string, id ident.TopicPartition, suffix string) (string, error) {
+	dir := filepath.Join(q.env.Config.DataDir, from)
 	for n := 0; ; n++ {
 		name := markedName(markedStem(topic, id.Index), id.Topic, n, suffix)
 		if _, err := q.env.Dir.Stat(filepath.Join(q.env.Config.DataDir, name)); err == nil {

@@ -1,5 +1,6 @@
 // Package removal deletes the directories of replicas that have left the broker. A directory is renamed immediately, so
 // that the partition can return, and deleted in the background. The new name lets a restart resume the deletion.
+// The replicas of a deleted topic are kept first, for as long as package deletedtopic allows the deletion to be undone.
 package removal
 
 import (
@@ -12,6 +13,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/highwater-io/highwater/internal/kafka/deletedtopic"
 	"github.com/highwater-io/highwater/pkg/ident"
 	"github.com/highwater-io/highwater/pkg/log"
 	"github.com/highwater-io/highwater/pkg/node/internal/checkpoint"
@@ -49,6 +51,9 @@ type Remover struct {
 	running bool
 	// left are the directories that are not deleted yet, whether or not they are in the queue.
 	left map[string]ident.TopicPartition
+	// kept are the replicas of deleted topics. keptChanges counts the changes of the map.
+	kept        map[ident.TopicPartition]*keptDir
+	keptChanges int
 }
 
 // New returns a Remover for the broker's data directory.
@@ -56,6 +61,7 @@ func New(env *host.Env, checkpoints *checkpoint.Store) *Remover {
 	ctx, cancel := context.WithCancel(context.Background())
 	return &Remover{
 		env: env, checkpoints: checkpoints, ctx: ctx, cancel: cancel, left: map[string]ident.TopicPartition{},
+		kept: map[ident.TopicPartition]*keptDir{},
 	}
 }
 
@@ -64,6 +70,13 @@ func (q *Remover) Pending() []ident.TopicPartition {
 	q.mu.Lock()
 	defer q.mu.Unlock()
 	return slices.Collect(maps.Values(q.left))
+}
+
+// deleting reports whether a deletion is in progress.
+func (q *Remover) deleting() bool {
+	q.mu.Lock()
+	defer q.mu.Unlock()
+	return q.running
 }
 
 // Go runs the preparation of a deletion in a goroutine that Stop waits for.
@@ -119,7 +132,8 @@ func (q *Remover) DeleteLater(list []Dir) {
 		case <-time.After(delay):
 		}
 		for _, r := range list {
-			if q.env.Assigned(q.env.Image(), r.id) {
+			// A broker that has missed a deletion and its undo has copied the replica again.
+			if _, undone := deletedtopic.UndoOf(q.env.Image(), r.id.Topic); !undone && q.env.Assigned(q.env.Image(), r.id) {
 				q.env.Logger.Error("keeping a stray directory because its partition is now assigned to this node",
 					"dir", r.name)
 				continue
@@ -258,6 +272,9 @@ func (q *Remover) Resume() error {
 		for _, fullName := range absent[markedStem(topic, id.Index)] {
 			q.checkpoints.Remove(fullName, id.Index)
 			topic = fullName
+		}
+		if isStray && entry.IsDir() {
+			q.loadKept(Dir{name: entry.Name(), topic: topic, id: id, reason: TopicDeleted, epoch: -1})
 		}
 		if !ok || !entry.IsDir() {
 			continue

@@ -1,0 +1,89 @@
+package topic
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"k8s.io/apimachinery/pkg/api/meta"
+
+	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
+	"github.com/highwater-io/highwater/controllers/internal/restoring"
+	"github.com/highwater-io/highwater/internal/kafka/brokerconfig"
+	"github.com/highwater-io/highwater/internal/kafka/deletedtopic"
+	"github.com/highwater-io/highwater/internal/kafka/restoremark"
+	"github.com/highwater-io/highwater/internal/operator/tenancy"
+	"github.com/highwater-io/highwater/pkg/ident"
+	"github.com/highwater-io/highwater/pkg/metadata"
+)
+
+// undo returns the undone deletion that the Kafka topic results from.
+func (o observed) undo() (deletedtopic.Undo, bool) {
+	if topic := o.kafkaTopic(); topic != nil {
+		return deletedtopic.UndoOf(o.state.Image, topic.ID)
+	}
+	return deletedtopic.Undo{}, false
+}
+
+// originOfUndo describes an undo as a restore from the moment of the deletion. The groups' offsets return by themselves.
+func originOfUndo(undo deletedtopic.Undo) restoremark.Origin {
+	origin := restoremark.Origin{Requester: undo.Requester, Topic: undo.Name, Source: restoremark.Source{AtMs: undo.DeletedAtMs}}
+	if len(undo.Losses) == 0 {
+		origin.Source.RecoveryPointMs = undo.DeletedAtMs
+	}
+	return origin
+}
+
+// undoWork returns the zero value once every partition of an undone deletion serves clients.
+func undoWork(topic *metadata.Topic) restoring.Finding {
+	for index, p := range topic.Partitions() {
+		if p.Leader == ident.NoNode || p.RecoveryState == metadata.Recovering {
+			return restoring.Findingf(hwv1alpha1.ReasonRecovering, "waiting for the leader of partition %s-%d", topic.Name, index)
+		}
+	}
+	return restoring.Finding{}
+}
+
+// undoText describes a completed undo. It names the other deleted topics of that name, in case one of them was meant.
+func (o observed) undoText(undo deletedtopic.Undo) string {
+	text := fmt.Sprintf("undid the deletion of topic %s at %s", undo.Name, timeOf(undo.DeletedAtMs).UTC().Format(time.RFC3339))
+	var others []string
+	for _, deleted := range slices.Backward(deletedtopic.Named(o.state.Image, undo.Name)) {
+		if !tenancy.IsTenant(o.t) || deleted.VisibleTo(o.t.Namespace) {
+			others = append(others, fmt.Sprintf("%s (%s)", deleted.ID, deleted.DeletedAt().Format(time.RFC3339)))
+		}
+	}
+	if len(others) > 0 {
+		text += "; other deleted topics had that name too, and spec.restore.topic selects one by its id: " + abbreviate(others)
+	}
+	return text
+}
+
+// hasDeletedSource reports whether the brokers may keep the deleted topic that spec.restore asks for. While the metadata
+// is unknown, the stored verdict holds.
+func (o observed) hasDeletedSource() bool {
+	if o.state.Image == nil {
+		return acceptedReason(o.t) != hwv1alpha1.ReasonRefused
+	}
+	_, found := deletedtopic.Select(o.state.Image, o.restoreSource())
+	return found
+}
+
+// deletedElsewhere rejects a Topic whose Kafka topic was deleted, with the remedy that keeps the most records.
+func (o observed) deletedElsewhere() rejection {
+	const reason = hwv1alpha1.ReasonTopicDeletedElsewhere
+	t := o.t
+	if o.state.Image == nil { // The status has this reason.
+		return reject(reason, "%s", meta.FindStatusCondition(t.Status.Conditions, hwv1alpha1.TopicAccepted).Message)
+	}
+	remedies := []string{"delete and re-apply this Topic to start with a new topic"}
+	id, _ := ident.ParseUUID(t.Status.TopicID)
+	if deleted, kept := deletedtopic.Find(o.state.Image, t.EffectiveTopic(), id); kept && !deleted.Held(o.state.Image).Empty() {
+		remedies = slices.Insert(remedies, 0, fmt.Sprintf(
+			"to undo the deletion until %s, delete this Topic and re-apply it with spec.restore: {topic: %q}",
+			deleted.DeletedAt().Add(brokerconfig.DeletionGraceOf(o.state.Image)).Format(time.RFC3339), deleted.ID))
+	}
+	return reject(reason, "topic %s with id %s no longer exists and is not recreated automatically: %s",
+		t.EffectiveTopic(), t.Status.TopicID, strings.Join(remedies, "; or "))
+}

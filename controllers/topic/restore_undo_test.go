@@ -1,0 +1,46 @@
+package topic
+
+import (
+	"strings"
+	"testing"
+
+	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
+	"github.com/highwater-io/highwater/controllers/cluster"
+	"github.com/highwater-io/highwater/internal/kafka/backupmark"
+	"github.com/highwater-io/highwater/internal/kafka/deletedtopic"
+	"github.com/highwater-io/highwater/internal/kafka/restoremark"
+	"github.com/highwater-io/highwater/pkg/ident"
+)
+
+func TestRestoreWithoutABucketNeedsADeletedTopicOfItsOwn(t *testing.T) {
+	c := newRestoreCase(t)
+	c.set.Spec.TieredStorage = nil
+	c.expect(hwv1alpha1.ReasonNotAccepted, "keeps no such deleted topic shop.orders", false)
+	c.cluster.Commit(deletedtopic.Topic{Name: "shop.orders", ID: ident.UUID{9}, Tenant: "former"}.Store(nil)...)
+	c.expect(hwv1alpha1.ReasonPending, "waiting", false)
+	c.asTenant()
+	c.expect(hwv1alpha1.ReasonNotAccepted, "keeps no such deleted topic shop.orders", false)
+}
+
+func TestUndoIsCompleteOnlyWithoutALoss(t *testing.T) {
+	for reason, losses := range map[string][]string{
+		hwv1alpha1.ReasonRestoreComplete: nil, hwv1alpha1.ReasonRestoredWithLoss: {"the records of partition 1"},
+	} {
+		c := newRestoreCase(t)
+		c.cluster.MakeTopic(cluster.NewTopic{Name: "shop.orders", Partitions: 3, ReplicationFactor: 2})
+		id := c.observe().kafkaTopic().ID
+		c.cluster.Commit(deletedtopic.Undo{Requester: "own", Name: "shop.orders", DeletedAtMs: 60_000, Losses: losses}.Record(id))
+		c.topic.Status.TopicID = id.String()
+		c.expect(reason, "undid the deletion of topic shop.orders at 1970-01-01T00:01:00Z", false)
+		c.expect(reason, strings.Join(losses, ""), false)
+	}
+}
+
+func TestDeletedTopicFromTheBackupIsRestoredWithLoss(t *testing.T) {
+	c := newRestoreCase(t)
+	c.store(backupmark.Problem{})
+	c.cluster.BeginTopicRestore("shop.orders", restoremark.Origin{Partitions: 2, Deleted: true})
+	c.finish()
+	c.topic.Status.TopicID = c.observe().kafkaTopic().ID.String()
+	c.expect(hwv1alpha1.ReasonRestoredWithLoss, "between the recovery point and the deletion", false)
+}

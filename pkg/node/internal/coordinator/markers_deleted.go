@@ -1,0 +1,53 @@
+package coordinator
+
+import (
+	"context"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kerr"
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/highwater-io/highwater/internal/kafka/deletedtopic"
+	"github.com/highwater-io/highwater/internal/txn"
+	"github.com/highwater-io/highwater/pkg/metadata"
+	"github.com/highwater-io/highwater/pkg/node/internal/ctrlclient"
+)
+
+const outcomeTimeout = 5 * time.Second
+
+// unrecordedOutcomes returns the notes that take the place of the marker in deleted topics, in case their deletion is
+// undone. A topic that was recreated gets the marker as well.
+func (d *delivery) unrecordedOutcomes(image *metadata.Image, partitions []txn.Partition) (notes []deletedtopic.Note) {
+	if deletedtopic.Records(image).Len() == 0 {
+		return nil
+	}
+	for name := range txn.ByTopic(partitions) {
+		for _, t := range deletedtopic.Named(image, name) {
+			if t.AwaitsOutcome(image, d.marker.Producer.ID) {
+				notes = append(notes, t.OutcomeNote(d.marker.Producer.ID, d.marker.Commit))
+			}
+		}
+	}
+	return notes
+}
+
+// recordOutcomes continues an attempt once the controller has committed the notes. A controller of release 0.4.0
+// rejects them, which must not block the transaction: an undo then reports the outcome as unknown.
+func (d *delivery) recordOutcomes(image *metadata.Image, a attempt, notes []deletedtopic.Note) {
+	ctx, cancel := context.WithTimeout(d.ctx, outcomeTimeout)
+	defer cancel()
+	response, err := d.controller.Request(ctx, ctrlclient.LaneDeleted, deletedtopic.Request(notes...))
+	if err == nil {
+		for _, r := range response.(*kmsg.IncrementalAlterConfigsResponse).Resources {
+			if r.ErrorCode != kerr.InvalidRequest.Code {
+				err = kerr.ErrorForCode(r.ErrorCode)
+			}
+		}
+	}
+	if err != nil {
+		a.cause = err
+		d.retry(a)
+		return
+	}
+	d.route(image, a)
+}

@@ -1,0 +1,223 @@
+package removal
+
+import (
+	"context"
+	"math"
+	"slices"
+	"time"
+
+	"github.com/prometheus/client_golang/prometheus"
+	"github.com/twmb/franz-go/pkg/kerr"
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/highwater-io/highwater/internal/kafka/backupmark"
+	"github.com/highwater-io/highwater/internal/kafka/deletedtopic"
+	"github.com/highwater-io/highwater/pkg/ident"
+	"github.com/highwater-io/highwater/pkg/metadata"
+	"github.com/highwater-io/highwater/pkg/nodefact"
+)
+
+const (
+	custodyInterval = 250 * time.Millisecond
+	// reportTimeout also limits how long an unreachable controller delays the dropping of replicas.
+	reportTimeout = time.Second
+	// rejectionPause is for a controller of release 0.4.0, which rejects every report.
+	rejectionPause = 5 * time.Second
+	// maxNotes keeps a request within one batch of the metadata log.
+	maxNotes = 100
+
+	// Kept replicas are dropped while less than this is free beyond the reserve: a share of a small volume.
+	minFreePercent, minFreeBytes = 10, 8 << 30
+)
+
+// Applied is the metadata that the replicas follow.
+type Applied struct {
+	// Image is nil until the logs that existed at startup are open.
+	Image *metadata.Image
+	// Busy has the topics with a log that is being opened or closed.
+	Busy map[ident.UUID]bool
+}
+
+// Custodian looks after the kept replicas of deleted topics: it reports them to the controller, and deletes them when
+// the metadata no longer keeps their topic or the volume fills. Run is its only goroutine, so it never offers a replica
+// and drops it concurrently.
+type Custodian struct {
+	Remover *Remover
+	Applied func() Applied
+	// Hosted reports whether a partition's log is open.
+	Hosted  func(ident.TopicPartition) bool
+	Request func(context.Context, kmsg.Request) (kmsg.Response, error)
+	// Dropped counts the bytes that were dropped for space.
+	Dropped prometheus.Counter
+
+	// reported is the input of the last pass that found nothing to report.
+	reported reportInput
+	reportAt time.Time
+}
+
+// reportInput has what the reports depend on.
+type reportInput struct {
+	topics, notes, requests metadata.Config
+	keptChanges             int
+}
+
+// Run returns when ctx ends.
+func (c *Custodian) Run(ctx context.Context) {
+	ticker := time.NewTicker(custodyInterval)
+	defer ticker.Stop()
+	for {
+		select {
+		case <-ctx.Done():
+			return
+		case <-ticker.C:
+			c.pass(ctx)
+		}
+	}
+}
+
+func (c *Custodian) pass(ctx context.Context) {
+	// The directories are read first, so that the image is at least as new as their deletions.
+	kept, _ := c.Remover.allKept()
+	if len(kept) == 0 && deletedtopic.Records(c.Remover.env.Image()).Len() == 0 {
+		return
+	}
+	applied := c.Applied()
+	if applied.Image == nil {
+		return
+	}
+	for id, k := range kept {
+		awaitsAttach := c.Remover.env.Assigned(applied.Image, id) && !c.Hosted(id)
+		if !deletedtopic.Has(applied.Image, id.Topic) && !awaitsAttach {
+			c.Remover.dropKept(k)
+		}
+	}
+	c.relieve(applied.Image, kept)
+	c.report(ctx, applied)
+}
+
+// relieve drops replicas, the oldest first, if the volume is filling up. It spares those that a restore counts on.
+func (c *Custodian) relieve(image *metadata.Image, kept map[ident.TopicPartition]*keptDir) {
+	q := c.Remover
+	missing := c.missingBytes()
+	if missing <= 0 || q.deleting() { // A deletion in progress may free enough.
+		return
+	}
+	requested := deletedtopic.Requested(image)
+	for _, t := range deletedtopic.All(image) {
+		if h, _ := t.Holding(image, q.env.Config.NodeID); requested[t.ID] || h.OfferedIn != 0 {
+			continue
+		}
+		replicas, bytes := 0, int64(0)
+		for index := range t.Partitions {
+			if k := kept[ident.TopicPartition{Topic: t.ID, Index: index}]; k != nil {
+				q.dropKept(k)
+				replicas++
+				bytes += k.Bytes
+			}
+		}
+		if replicas > 0 {
+			c.Dropped.Add(float64(bytes))
+			q.env.Logger.Warn("dropped the replicas of a deleted topic before the end of its grace period, because the volume is filling up",
+				"topic", t.Name, "topicId", t.ID, "replicas", replicas, "bytes", bytes)
+		}
+		if missing -= bytes; missing <= 0 {
+			return
+		}
+	}
+}
+
+// missingBytes returns how much more should be free. A full volume, which can also mean a quota, needs all it can get.
+func (c *Custodian) missingBytes() int64 {
+	dir := c.Remover.env.Dir
+	if failure := dir.Offline(); failure != nil {
+		if failure.Reason == nodefact.DiskFull {
+			return math.MaxInt64
+		}
+		return 0
+	}
+	space, err := dir.Space(dir.Path())
+	if err != nil || space.TotalBytes <= 0 {
+		return 0
+	}
+	return min(space.TotalBytes/100*minFreePercent, minFreeBytes) - (space.FreeBytes - dir.MinFreeBytes())
+}
+
+// report sends the holdings that differ from those in the metadata.
+func (c *Custodian) report(ctx context.Context, applied Applied) {
+	env, image := c.Remover.env, applied.Image
+	kept, changes := c.Remover.allKept() // after Applied, so that it has all replicas of the topics that are not busy
+	input := reportInput{
+		deletedtopic.Records(image), deletedtopic.Notes(image), image.Config(metadata.ResourceBroker, backupmark.ResourceName), changes,
+	}
+	self, registered := image.Broker(env.Config.NodeID)
+	if input == c.reported || !registered || time.Now().Before(c.reportAt) {
+		return
+	}
+	var notes []deletedtopic.Note
+	settled, requested := true, deletedtopic.Requested(image)
+	for _, t := range deletedtopic.All(image) {
+		if !slices.Contains(t.Brokers, self.ID) {
+			continue
+		}
+		if applied.Busy[t.ID] {
+			settled = false
+			continue
+		}
+		h := holdingOf(t, t.Assignment(image), self.ID, kept)
+		if requested[t.ID] && env.Dir.Offline() == nil {
+			h.OfferedIn = self.Epoch
+		}
+		if stored, found := t.Holding(image, self.ID); !found || !stored.Equal(h) {
+			notes = append(notes, t.HoldingNote(self.ID, h))
+		}
+	}
+	if len(notes) > 0 {
+		c.send(ctx, notes[:min(len(notes), maxNotes)])
+	} else if settled {
+		c.reported = input
+	}
+}
+
+func (c *Custodian) send(ctx context.Context, notes []deletedtopic.Note) {
+	ctx, cancel := context.WithTimeout(ctx, reportTimeout)
+	defer cancel()
+	response, err := c.Request(ctx, deletedtopic.Request(notes...))
+	if err == nil {
+		for _, r := range response.(*kmsg.IncrementalAlterConfigsResponse).Resources {
+			if err = kerr.ErrorForCode(r.ErrorCode); r.ErrorCode == kerr.InvalidRequest.Code {
+				c.reportAt = time.Now().Add(rejectionPause)
+			}
+		}
+	}
+	if err != nil {
+		c.Remover.env.Logger.Debug("failed to report the replicas of deleted topics; retrying", "error", err)
+	}
+}
+
+func holdingOf(t deletedtopic.Topic, partitions []deletedtopic.Partition, self ident.NodeID, kept map[ident.TopicPartition]*keptDir) deletedtopic.Holding {
+	var h deletedtopic.Holding
+	var states []byte
+	for index, p := range partitions {
+		if !slices.Contains(p.Replicas, self) {
+			continue
+		}
+		k := kept[ident.TopicPartition{Topic: t.ID, Index: int32(index)}]
+		switch {
+		case k == nil:
+			states = append(states, deletedtopic.Absent)
+			continue
+		case k.Suspect:
+			states = append(states, deletedtopic.Suspect)
+		default:
+			states = append(states, deletedtopic.Intact)
+		}
+		h.Bytes += k.Bytes
+		h.Open = append(h.Open, k.Open...)
+	}
+	slices.Sort(h.Open)
+	if h.Open = slices.Compact(h.Open); len(h.Open) > deletedtopic.MaxOpen {
+		h.Open = append(h.Open[:deletedtopic.MaxOpen], deletedtopic.UnlistedProducer)
+	}
+	h.Replicas = string(states)
+	return h
+}
