@@ -109,7 +109,7 @@ func (j *journey) loseObjects() {
 		j.evict()
 		j.check(j.primary)
 	})
-	if j.primary.keepsPoints() {
+	if j.primary.keepsPoints {
 		j.tryCopy(j.newestPoint(), pick(j.random, j.partitions).name)
 	}
 }

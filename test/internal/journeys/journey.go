@@ -8,6 +8,7 @@ import (
 	"math/rand/v2"
 	"strings"
 
+	"github.com/twmb/franz-go/pkg/sasl"
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
@@ -29,6 +30,8 @@ type journey struct {
 	points     []*point     // earlier models, the oldest first
 	primary    *site        // has the clients
 	standby    *site        // nil, a copy of the primary, or a former primary without a Mirror
+	// dismissed is the login of a deleted User, which earlier points and volumes still have.
+	dismissed sasl.Mechanism
 	// mayDiverge is set while a step justifies a resync. At any other time, a Mirror that needs one fails the journey.
 	mayDiverge bool
 	// oldRelease is set until the step upgrade. Sites then have no restore points, which 0.3.0 lacks.
@@ -76,6 +79,9 @@ func (j *journey) begin() {
 	}
 	j.write()
 	j.checkAll()
+	if !j.primary.open {
+		j.dismissUser()
+	}
 	j.remember()
 }
 
@@ -115,6 +121,7 @@ func (j *journey) check(s *site) {
 		}
 		return errors.Join(j.compare(ctx, s), j.sameEnds(ctx))
 	})
+	j.checkClosed(s)
 	if s.mirror != nil {
 		j.mayDiverge = false
 	}

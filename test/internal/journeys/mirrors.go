@@ -3,7 +3,6 @@ package main
 import (
 	"cmp"
 	"context"
-	"fmt"
 	"slices"
 	"time"
 
@@ -48,15 +47,11 @@ func (j *journey) ensureStandby() {
 	}
 }
 
-func (s *site) address() string {
-	return fmt.Sprintf("%s.%s-nodes.%s.svc:9092", s.pod(0), s.set.Name, s.namespace)
-}
-
 func (j *journey) follow(name string, existing hwv1alpha1.ExistingTopicsPolicy) {
 	j.say("  %s copies %s to %s (%s)", name, j.primary.set.Name, j.standby.set.Name, existing)
 	j.standby.mirror = &hwv1alpha1.Mirror{ObjectMeta: j.named(name), Spec: hwv1alpha1.MirrorSpec{
 		ReplicaSetRef: hwv1alpha1.LocalReplicaSetReference{Name: j.standby.set.Name},
-		Source:        hwv1alpha1.MirrorSource{BootstrapServers: []string{j.primary.address()}},
+		Source:        j.primary.asSource(j.unique("login")),
 		Topics: hwv1alpha1.NameSelector{
 			Include: []hwv1alpha1.NamePattern{".*"}, Exclude: []hwv1alpha1.NamePattern{scratchPrefix + ".*"},
 		},

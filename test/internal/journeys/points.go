@@ -51,12 +51,11 @@ func cloneModel(partitions []*partition) (clones []*partition) {
 
 func (s *site) prefix() hwv1alpha1.BucketPrefix { return s.set.Spec.TieredStorage.Prefix }
 
-func (s *site) keepsPoints() bool { return s.set.Spec.TieredStorage.Backup.Keep != nil }
-
 // ensurePoints gives a primary that has run without restore points its first one.
 func (j *journey) ensurePoints() {
-	if !j.primary.keepsPoints() {
+	if !j.primary.keepsPoints {
 		j.primary.patch(j.primary.set, `{"spec":{"tieredStorage":{"backup":{"keep":%q}}}}`, keep)
+		j.primary.keepsPoints = true
 		j.primary.restart()
 		j.remember()
 	}
@@ -65,7 +64,7 @@ func (j *journey) ensurePoints() {
 // remember requests a restore point, if the primary keeps any. No transaction may be open.
 func (j *journey) remember() {
 	s := j.primary
-	if !s.keepsPoints() {
+	if !s.keepsPoints {
 		return
 	}
 	now := metav1.Now().Rfc3339Copy()

@@ -2,6 +2,7 @@ package main
 
 import (
 	"context"
+	"encoding/json"
 	"os"
 	"path/filepath"
 
@@ -44,7 +45,7 @@ func (j *journey) resumeOnRestored() {
 	j.finishRestore(j.primary)
 	j.mayDiverge = true
 	if len(j.copies()) > 1 {
-		j.patch(j.standby.mirror, `{"spec":{"source":{"bootstrapServers":[%q]}}}`, j.primary.address())
+		j.patch(j.standby.mirror, `{"spec":{"source":%s}}`, value(json.Marshal(j.primary.asSource(j.unique("login")))))
 	}
 }
 

@@ -12,7 +12,6 @@ import (
 	"k8s.io/apimachinery/pkg/api/resource"
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
-	"github.com/highwater-io/highwater/internal/localkube"
 	"github.com/highwater-io/highwater/test/internal/journeys/oracle"
 	"github.com/highwater-io/highwater/test/workload"
 )
@@ -23,21 +22,23 @@ const brokers = 2
 // site is a ReplicaSet that backs itself up under the prefix of its name.
 type site struct {
 	*env
-	set    *hwv1alpha1.ReplicaSet
-	mirror *hwv1alpha1.Mirror // into this site, or nil
-	kafka  *kgo.Client
-	admin  *kadm.Client
-	views  map[*partition]oracle.View // from the last check
+	set *hwv1alpha1.ReplicaSet
+	// open is set for a site of an earlier release, which stays open to anonymous clients after the upgrade.
+	open        bool
+	keepsPoints bool
+	mirror      *hwv1alpha1.Mirror // into this site, or nil
+	kafka       *kgo.Client
+	admin       *kadm.Client
+	views       map[*partition]oracle.View // from the last check
 }
 
-// newSite gives 3 of 4 sites restore points.
+// newSite gives 3 of 4 sites restore points, 1 of them by default. Access and durability have their defaults.
 func (j *journey) newSite(restore *hwv1alpha1.RestoreSpec) *site {
 	name := j.unique("site")
 	set := &hwv1alpha1.ReplicaSet{ObjectMeta: j.named(name), Spec: hwv1alpha1.ReplicaSetSpec{
 		Replicas: brokers,
 		Quorum:   hwv1alpha1.QuorumSpec{Voters: 1, Mode: hwv1alpha1.QuorumCombined},
 		Storage:  hwv1alpha1.StorageSpec{Size: resource.MustParse("1Gi")},
-		Defaults: &hwv1alpha1.Defaults{MinInSyncReplicas: new(int32(1))},
 		Config:   &map[string]hwv1alpha1.ConfigValue{"log.cleaner.backoff.ms": "2000"},
 		TieredStorage: &hwv1alpha1.TieredStorageSpec{
 			Bucket: hwv1alpha1.Bucket{
@@ -50,11 +51,13 @@ func (j *journey) newSite(restore *hwv1alpha1.RestoreSpec) *site {
 			Restore:       restore,
 		},
 	}}
-	if j.random.IntN(4) > 0 && !j.oldRelease {
-		set.Spec.TieredStorage.Backup.Keep = new(keep)
+	s := &site{env: j.env, set: set, open: j.oldRelease, views: map[*partition]oracle.View{}}
+	if chosen := pick(j.random, []*hwv1alpha1.Duration{new(hwv1alpha1.KeepNone), nil, new(keep), new(keep)}); !j.oldRelease {
+		set.Spec.TieredStorage.Backup.Keep = chosen
+		s.keepsPoints = set.Spec.TieredStorage.BackupKeep() > 0
 	}
 	j.create(set)
-	return &site{env: j.env, set: set, views: map[*partition]oracle.View{}}
+	return s
 }
 
 func (s *site) pod(id int) string { return fmt.Sprintf("%s-%d", s.set.Name, id) }
@@ -86,12 +89,14 @@ func (s *site) connect() {
 func (s *site) newClient(options ...kgo.Opt) (client *kgo.Client) {
 	options = append(options, kgo.ProducerBatchCompression(kgo.NoCompression()), kgo.RequestRetries(1000),
 		kgo.RetryTimeout(time.Minute))
-	s.await("a client of "+s.set.Name, func(ctx context.Context) (err error) {
-		seeds := make([]string, brokers)
-		for id := range seeds {
-			if seeds[id], err = localkube.Connect(s.Dir).PodAddress(ctx, s.namespace, s.pod(id), "external"); err != nil {
-				return err
-			}
+	if !s.open {
+		_, admin := s.login(s.set.AdminUserName())
+		options = append(options, admin.Options()...)
+	}
+	s.await("a client of "+s.set.Name, func(ctx context.Context) error {
+		seeds, err := s.seeds(ctx)
+		if err != nil {
+			return err
 		}
 		client, err = workload.NewClient(seeds, options...)
 		return err

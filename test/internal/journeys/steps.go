@@ -28,7 +28,7 @@ var steps = []step{
 
 	{"rewind", 2, (*journey).rewind},
 	{"restore-topic", 3, (*journey).restoreTopic},
-	{"undo-deletion", 1, (*journey).undoDeletion},
+	{"undo-deletion", 3, (*journey).undoDeletion},
 	{"undo-retention", 1, (*journey).undoRetention},
 
 	{"lose-volume", 1, (*journey).loseVolume},

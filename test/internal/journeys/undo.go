@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"github.com/twmb/franz-go/pkg/kerr"
+	"k8s.io/apimachinery/pkg/api/meta"
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
 	"github.com/highwater-io/highwater/test/internal/journeys/oracle"
@@ -23,22 +24,27 @@ func (p *point) partitionsOf(name string) []*partition {
 // restoringTopic returns a Topic that restores a topic of a point into the primary.
 func (j *journey) restoringTopic(from *point, source, name string) *hwv1alpha1.Topic {
 	j.say("  %s is restored from %s in %s", name, source, from)
-	partitions := from.partitionsOf(source)
+	restore := &hwv1alpha1.TopicRestore{Topic: source, At: new(from.at), Groups: true}
+	if from.prefix != j.primary.prefix() {
+		restore.From = &hwv1alpha1.TopicRestoreSource{Prefix: from.prefix}
+	}
+	return j.topicLike(from.partitionsOf(source), name, restore)
+}
+
+// topicLike returns a Topic in the primary with the settings of a topic's model.
+func (j *journey) topicLike(partitions []*partition, name string, restore *hwv1alpha1.TopicRestore) *hwv1alpha1.Topic {
 	spec := hwv1alpha1.TopicSpec{
 		ReplicaSetRef:     hwv1alpha1.ReplicaSetReference{Name: j.primary.set.Name},
 		Partitions:        int32(len(partitions)),
 		ReplicationFactor: new(int32(brokers)),
 		Config:            map[string]hwv1alpha1.ConfigValue{},
-		Restore:           &hwv1alpha1.TopicRestore{Topic: source, At: new(from.at), Groups: true},
+		Restore:           restore,
 	}
 	for key, v := range partitions[0].logConfigs() {
 		spec.Config[key] = hwv1alpha1.ConfigValue(v)
 	}
 	if partitions[0].tiered {
 		spec.Tiering = &hwv1alpha1.Tiering{}
-	}
-	if from.prefix != j.primary.prefix() {
-		spec.Restore.From = &hwv1alpha1.TopicRestoreSource{Prefix: from.prefix}
 	}
 	return &hwv1alpha1.Topic{ObjectMeta: j.named(name), Spec: spec}
 }
@@ -98,13 +104,33 @@ func (j *journey) tryCopy(from *point, source string) {
 	j.awaitTopics()
 }
 
-// undoDeletion deletes a random topic, and restores it without naming a time.
+// undoDeletion deletes a random topic with records that no backup has yet, and undoes that. Half of the time, a broker
+// is killed in between.
 func (j *journey) undoDeletion() {
-	j.ensurePoints()
+	j.write()
 	name := pick(j.random, j.partitions).name
-	t := j.restoringTopic(j.newestPoint(), name, name)
-	t.Spec.Restore.Topic, t.Spec.Restore.At = "", nil
-	j.replace(t)
+	j.say("  the deletion of %s is undone", name)
+	t := j.topicLike(j.where(func(p *partition) bool { return p.name == name }), name, &hwv1alpha1.TopicRestore{})
+	j.deleteTopic(name)
+	if j.random.IntN(2) == 0 {
+		j.killBroker(j.primary)
+	}
+	j.create(t)
+	j.awaitRestored(t)
+	restored := meta.FindStatusCondition(t.Status.Conditions, hwv1alpha1.TopicRestored)
+	must(expect(restored.Reason == hwv1alpha1.ReasonRestoreComplete, "%s has %s", name, describe(*restored)))
+	j.remove(t)
+	j.awaitTopics()
+}
+
+func (j *journey) deleteTopic(name string) {
+	j.await("the deletion of "+name, func(ctx context.Context) error {
+		_, err := j.primary.admin.DeleteTopic(ctx, name)
+		if errors.Is(err, kerr.UnknownTopicOrPartition) { // An earlier attempt timed out.
+			return nil
+		}
+		return err
+	})
 }
 
 // undoRetention lets a wrong retention empty a topic and its backup. The topic is new, because retention pauses for
@@ -125,13 +151,7 @@ func (j *journey) undoRetention() {
 
 // replace deletes a topic, waits until the backup has lost it too, and restores it. The topic outlives its Topic.
 func (j *journey) replace(t *hwv1alpha1.Topic) {
-	j.await("the deletion of "+t.Name, func(ctx context.Context) error {
-		_, err := j.primary.admin.DeleteTopic(ctx, t.Name)
-		if errors.Is(err, kerr.UnknownTopicOrPartition) { // An earlier attempt timed out.
-			return nil
-		}
-		return err
-	})
+	j.deleteTopic(t.Name)
 	j.primary.awaitBackup()
 	j.create(t)
 	j.awaitRestored(t)

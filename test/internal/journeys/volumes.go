@@ -17,11 +17,14 @@ import (
 
 // kill ends a broker while its newest records are being copied and uploaded.
 func (j *journey) kill() {
-	s := pick(j.random, j.copies())
+	j.write()
+	j.killBroker(pick(j.random, j.copies()))
+}
+
+func (j *journey) killBroker(s *site) {
 	pod := &corev1.Pod{ObjectMeta: j.named(s.pod(j.random.IntN(brokers)))}
 	j.refresh(pod)
 	restarts := pod.Status.ContainerStatuses[0].RestartCount
-	j.write()
 	value(localkube.Signal(j.Dir, j.namespace+"/"+pod.Name, syscall.SIGKILL))
 	j.await("the restart of "+pod.Name, func(context.Context) error {
 		j.refresh(pod)
