@@ -168,7 +168,11 @@ func (m *OverdueMonitor) View(selected func(topic string, index int32) bool) nod
 	view, overdue := m.options.Replicas.View(selected), m.report.Load().overdue
 	for _, r := range view.Replicas {
 		checked := overdue[ident.TopicPartition{Topic: r.TopicID, Index: r.Index}]
-		if open := r.Transaction; open != nil && open.ProducerID == checked.ProducerID && open.FirstOffset == checked.FirstOffset {
+		open := r.Transaction
+		if open == nil || open.Marked && r.Role != nodeapi.RoleLeader { // A follower learns of a marker's commit with its next fetch.
+			continue
+		}
+		if open.ProducerID == checked.ProducerID && open.FirstOffset == checked.FirstOffset {
 			open.Overdue = checked.Overdue
 		}
 	}

@@ -273,7 +273,10 @@ func TestFollowerReportsADeletedTransactionThatItsLeaderLacks(t *testing.T) {
 				if !strings.HasSuffix(message, "only followers have it open") || shown == nil || scrape(t, f.monitor)["transaction_overdue_partitions "+c.want] != 1 {
 					t.Errorf("message %q, view %+v and metrics %v", message, shown, scrape(t, f.monitor))
 				}
-				f.replica.Transaction = nil
+				f.replica.Transaction.Marked = true
+				if shown = f.monitor.View(nil).Replicas[0].Transaction.Overdue; shown != nil {
+					t.Errorf("the view has %+v after the abort", shown)
+				}
 				f.after(overdueInterval, "")
 			})
 		})
