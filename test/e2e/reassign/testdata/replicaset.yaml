@@ -14,4 +14,5 @@ spec:
   storage:
     size: 1Gi
   defaults:
+    minInSyncReplicas: 1 # The specs stop one of 2 replicas.
     replicaLagTimeMax: 4s
