@@ -27,6 +27,7 @@ var CRDs = []string{
 // Prerequisites are the CRDs and the other objects that an uninstalled Helm release leaves behind.
 var Prerequisites = append([]string{
 	"validatingadmissionpolicy/highwater-retained-volumes", "validatingadmissionpolicybinding/highwater-retained-volumes",
+	"validatingadmissionpolicy/highwater-retained-replicasets", "validatingadmissionpolicybinding/highwater-retained-replicasets",
 }, CRDs...)
 
 // keptInstallation is set once this run has installed Highwater with -keep.
