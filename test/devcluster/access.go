@@ -31,14 +31,7 @@ func (c *Cluster) Login(ctx context.Context, rs *hwv1alpha1.ReplicaSet, user str
 	if err != nil {
 		return nil, fmt.Errorf("the client configuration of User %s: %w", user, err)
 	}
-	var options []kgo.Opt
-	if config.TLS != nil {
-		options = append(options, kgo.DialTLSConfig(config.TLS))
-	}
-	if config.SASL != nil {
-		options = append(options, kgo.SASL(config.SASL))
-	}
-	return options, nil
+	return config.Options(), nil
 }
 
 func (c *Cluster) certificate(ctx context.Context, rs *hwv1alpha1.ReplicaSet, holder identity.Identity) (*mtls.Store, error) {

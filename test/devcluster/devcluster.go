@@ -141,6 +141,7 @@ func (c *Cluster) NewClient() (client.WithWatch, error) {
 	if err != nil {
 		return nil, err
 	}
+	config.QPS = -1 // Tests poll faster than the default limit.
 	scheme := runtime.NewScheme()
 	for _, add := range []func(*runtime.Scheme) error{clientgoscheme.AddToScheme, hwv1alpha1.AddToScheme} {
 		if err := add(scheme); err != nil {

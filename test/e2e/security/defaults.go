@@ -41,7 +41,7 @@ var _ = Describe("The shortest manifest", Ordered, label, Label("defaults", "smo
 		Expect(t.Script(ctx, t.Plugin()+" dev --dir "+c.Local.Dir()+" bootstrap logs --config "+dir)).To(fw.ExitWith(0))
 		config := fw.Must(clientconfig.Load(filepath.Join(dir, hwv1alpha1.UserKeyJavaConfig)))
 		Expect(config.TLS.InsecureSkipVerify).To(BeFalse())
-		records := fw.Must(workload.ReadPartition(ctx, fw.Topic, 0, config.Options()...))
+		records := fw.Must(workload.ReadPartition(ctx, fw.Topic, 0, append(config.Options(), kgo.SeedBrokers(config.BootstrapServers))...))
 		Expect(records).To(ConsistOf(HaveField("Value", BeEquivalentTo("hello"))))
 	})
 

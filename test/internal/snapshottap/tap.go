@@ -38,6 +38,9 @@ type Tap struct {
 	cancel  context.CancelFunc
 	wg      sync.WaitGroup
 
+	peersMu sync.Mutex
+	peers   map[string]*devcluster.Peer // by pod
+
 	mu        sync.Mutex
 	listeners []net.Listener
 	conns     map[net.Conn]bool
@@ -83,7 +86,7 @@ func (d *Download) Whole() bool { return d.Size > 0 && int64(len(d.Content)) == 
 // New routes a pod's connections to the voters through a Tap.
 func New(ctx context.Context, cluster *devcluster.Cluster, pod string, voters []string) (*Tap, error) {
 	remote := localkube.Connect(cluster.Dir)
-	t := &Tap{cluster: cluster, remote: remote, pod: pod, conns: map[net.Conn]bool{}}
+	t := &Tap{cluster: cluster, remote: remote, pod: pod, peers: map[string]*devcluster.Peer{}, conns: map[net.Conn]bool{}}
 	t.ctx, t.cancel = context.WithCancel(ctx)
 	for _, voter := range voters {
 		if voter == pod {
@@ -196,21 +199,31 @@ type asked struct {
 // maxFrame bounds what is taken for a request or an answer.
 const maxFrame = 64 << 20
 
-// actAs returns a Peer with a pod's certificate. That of a new node exists only once the node connects.
-func (t *Tap) actAs(ctx context.Context, pod string) (*devcluster.Peer, error) {
+// actAs returns a Peer with a pod's certificate. That of a new node exists only once the node connects. It is
+// read once, because a node aborts a fetch that waits for the API server.
+func (t *Tap) actAs(pod string) (*devcluster.Peer, error) {
+	t.peersMu.Lock()
+	defer t.peersMu.Unlock()
+	if peer := t.peers[pod]; peer != nil {
+		return peer, nil
+	}
 	id, err := strconv.ParseInt(strings.TrimPrefix(pod, devcluster.SampleReplicaSet+"-"), 10, 32)
 	if err != nil {
 		return nil, err
 	}
-	return t.cluster.Peer(ctx, devcluster.SampleReplicaSet, identity.Identity{Role: identity.Node, NodeID: ident.NodeID(id)})
+	peer, err := t.cluster.Peer(t.ctx, devcluster.SampleReplicaSet, identity.Identity{Role: identity.Node, NodeID: ident.NodeID(id)})
+	if err == nil {
+		t.peers[pod] = peer
+	}
+	return peer, err
 }
 
 func (t *Tap) serve(accepted net.Conn, voter string) {
 	defer t.drop(accepted)
 	ctx, cancel := context.WithTimeout(t.ctx, 5*time.Second)
 	defer cancel()
-	asVoter, voterErr := t.actAs(ctx, voter)
-	asNode, nodeErr := t.actAs(ctx, t.pod)
+	asVoter, voterErr := t.actAs(voter)
+	asNode, nodeErr := t.actAs(t.pod)
 	if voterErr != nil || nodeErr != nil {
 		return
 	}
