@@ -27,7 +27,14 @@ func (f *fixture) children(ctx context.Context) []client.Object {
 	for _, pod := range f.pods(ctx) {
 		all = append(all, &pod)
 	}
-	return all
+	var secrets corev1.SecretList
+	Expect(api.List(ctx, &secrets, client.InNamespace(f.namespace), client.MatchingLabels{specs.LabelReplicaSet: "logs"})).To(Succeed())
+	for _, secret := range secrets.Items {
+		if owner := metav1.GetControllerOf(&secret); owner != nil && specs.IsReplicaSetReference(owner) {
+			all = append(all, &secret)
+		}
+	}
+	return append(all, &corev1.ConfigMap{ObjectMeta: metav1.ObjectMeta{Namespace: f.namespace, Name: "logs-ca"}})
 }
 
 // deleteSet deletes the ReplicaSet and waits until the operator has seen that. Its children stay.

@@ -25,6 +25,8 @@ func (f *fixture) startEarlierRelease(ctx context.Context) *hwv1alpha1.ReplicaSe
 	Expect(api.Create(ctx, rs)).To(Succeed())
 	f.eventuallySet(ctx, hwv1alpha1.ReplicaSetReady, metav1.ConditionFalse, hwv1alpha1.ReasonHibernated)
 	Expect(api.Status().Patch(ctx, rs, client.RawPatch(types.MergePatchType, []byte(`{"status": {"tls": null}}`)))).To(Succeed())
+	f.settle(ctx)
+	Expect(api.DeleteAllOf(ctx, &corev1.Secret{}, client.InNamespace(f.namespace))).To(Succeed())
 	f.edit(ctx, func(s *spec) { s.Hibernate = false })
 	f.eventuallyPods(ctx, specs.Nodes(rs))
 	f.ready(ctx)
@@ -97,7 +99,8 @@ var _ = Describe("The client access of a ReplicaSet", func() {
 		f.eventuallySet(ctx, hwv1alpha1.ReplicaSetSecured, metav1.ConditionFalse, hwv1alpha1.ReasonTLSDisabled)
 		f.settle(ctx)
 		Expect(replaced()).To(BeEmpty())
-		Expect(admin(ctx)).Error().To(MatchError(apierrors.IsNotFound, "IsNotFound"))
+		_, err := admin(ctx)
+		Expect(err).To(MatchError(apierrors.IsNotFound, "IsNotFound"))
 
 		f.cluster.Upgrade(0, metadata.SupportedFeature{Name: metadata.FeatureFormat, MaxSupportedVersion: metadata.LatestFormat})
 		Eventually(ctx, f.stages).Should(ConsistOf(hwv1alpha1.TLSOff, hwv1alpha1.TLSAccept))

@@ -3,6 +3,7 @@ package controllers_test
 import (
 	"context"
 	"reflect"
+	"time"
 
 	. "github.com/onsi/ginkgo/v2"
 	. "github.com/onsi/gomega"
@@ -72,13 +73,13 @@ var _ = Describe("The reconcile loop", func() {
 		Expect(f.allEvents(ctx)).NotTo(ContainElement(HaveField("Type", corev1.EventTypeWarning)))
 	})
 
-	It("does not poll a settled ReplicaSet", func(ctx SpecContext) {
+	It("returns to a settled ReplicaSet only to check its certificates", func(ctx SpecContext) {
 		f.start(ctx, nil)
 		f.topic("a", []int32{0, 1, 2}, []int32{1, 2, 0}, []int32{2, 0, 1})
 		reconcileOnce := f.reconciler(ctx, testCache{Client: api})
 		f.silent(ctx, func() {
 			for range 3 {
-				Expect(reconcileOnce()).To(BeZero())
+				Expect(reconcileOnce()).To(Equal(reconcile.Result{RequeueAfter: 30 * time.Second}))
 			}
 		})
 	})

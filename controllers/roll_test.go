@@ -236,7 +236,7 @@ var _ = Describe("The disruption budget", func() {
 	})
 
 	It("follows the gate rather than readiness", core, func(ctx SpecContext) {
-		f.cluster.MakeTopic(cluster.NewTopic{Name: "lax", Assignments: [][]int32{{0, 1, 2}}})
+		f.cluster.MakeTopic(cluster.NewTopic{Name: "lax", Assignments: [][]int32{{0, 1, 2}}, Configs: map[string]string{"min.insync.replicas": "1"}})
 		f.cluster.ISR("lax", 0, metadata.NoLeaderChange, 0, 1)
 		f.eventuallySet(ctx, hwv1alpha1.ReplicaSetPartitionsInSync, metav1.ConditionFalse, hwv1alpha1.ReasonUnderReplicated)
 		Expect(minAvailable(ctx, f)()).To(Equal(5))
