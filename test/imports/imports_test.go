@@ -249,6 +249,8 @@ var replicaSetLayers = map[string][]string{
 	"minisr":        {"findings", "observed"},
 	"voters":        {"findings", "observed"},
 	"routes":        {"findings", "kube"},
+	"adminuser":     {"kube"},
+	"upgrade":       {"findings", "kube", "observed"},
 	"routeprobe":    {"observed"},
 	"listeners":     {"findings", "kube", "observed", "routes"},
 	"tls":           {"findings", "kube", "listeners", "observed"},

@@ -11,6 +11,8 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/highwater-io/highwater/controllers/specs"
+	"github.com/highwater-io/highwater/internal/identity"
 	"github.com/highwater-io/highwater/internal/localkube"
 	"github.com/highwater-io/highwater/pkg/ident"
 	"github.com/highwater-io/highwater/pkg/metadata"
@@ -108,7 +110,7 @@ func (r removal) fetch(ctx context.Context, leader ident.NodeID, epoch ident.Epo
 	topic.TopicID, topic.Partitions = r.topicID, append(topic.Partitions, partition)
 	request.ReplicaState.ID, request.ReplicaState.Epoch = int32(r.replica), r.brokerEpoch
 	request.Topics = append(request.Topics, topic)
-	response := fw.Must(r.send(ctx, leader, "internal", request, 16)).(*kmsg.FetchResponse)
+	response := fw.Must(r.send(ctx, r.replica, leader, specs.PortInternal, request, 16)).(*kmsg.FetchResponse)
 	return response.ErrorCode == 0 && len(response.Topics) > 0 && len(response.Topics[0].Partitions) > 0 &&
 		response.Topics[0].Partitions[0].ErrorCode == 0
 }
@@ -147,7 +149,7 @@ func (r removal) propose(ctx context.Context, state metadata.Partition) (int16, 
 	}
 	topic.TopicID, topic.Partitions = r.topicID, append(topic.Partitions, partition)
 	request.BrokerID, request.BrokerEpoch, request.Topics = int32(leader.ID), leader.Epoch, append(request.Topics, topic)
-	raw, err := r.send(ctx, controller, "controller", request, 3)
+	raw, err := r.send(ctx, leader.ID, controller, specs.PortController, request, 3)
 	if err != nil {
 		return 0, err
 	}
@@ -158,14 +160,15 @@ func (r removal) propose(ctx context.Context, state metadata.Partition) (int16, 
 	return response.Topics[0].Partitions[0].ErrorCode, nil
 }
 
-func (f *fixture) send(ctx context.Context, node ident.NodeID, port string, request kmsg.Request, maxVersion int16) (kmsg.Response, error) {
+// send sends a request with the certificate of the node from.
+func (f *fixture) send(ctx context.Context, from, to ident.NodeID, port int32, request kmsg.Request, maxVersion int16) (kmsg.Response, error) {
 	ctx, cancel := context.WithTimeout(ctx, 5*time.Second)
 	defer cancel()
-	address, err := f.Local.Address(ctx, int32(node), port)
+	peer, err := f.Local.Pods.Peer(ctx, fw.ReplicaSetName, identity.Identity{Role: identity.Node, NodeID: from})
 	if err != nil {
 		return nil, err
 	}
-	conn, err := (&wire.Dialer{ClientID: "e2e-reassign"}).Dial(ctx, address)
+	conn, err := (&wire.Dialer{ClientID: "e2e-reassign", DialContext: peer.Dial}).Dial(ctx, peer.Address(fw.PodName(int32(to)), port))
 	if err != nil {
 		return nil, err
 	}
