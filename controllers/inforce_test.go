@@ -138,7 +138,9 @@ var _ = Describe("The status of a ReplicaSet", func() {
 		Eventually(flush).Should(Equal(hwv1alpha1.FlushAlways))
 		f.eventuallySet(ctx, hwv1alpha1.ReplicaSetProgressing, metav1.ConditionFalse, hwv1alpha1.ReasonSettled)
 
-		change(ctx, rs, func(rs *hwv1alpha1.ReplicaSet) { rs.Spec.Defaults, rs.Spec.Paused = nil, true })
+		change(ctx, rs, func(rs *hwv1alpha1.ReplicaSet) {
+			rs.Spec.Defaults, rs.Spec.Paused = &hwv1alpha1.Defaults{Flush: new(hwv1alpha1.FlushPageCache)}, true
+		})
 		f.eventuallyProgress(ctx, hwv1alpha1.ReasonRollPaused, "nodes 0, 1, 2;")
 		f.restartOperatorSilently(ctx)
 		Expect(flush()).To(Equal(hwv1alpha1.FlushAlways))

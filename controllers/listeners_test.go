@@ -116,7 +116,7 @@ var _ = Describe("An external listener", func() {
 		Eventually(listeners).WithArguments(ctx).Should(HaveLen(1))
 		Eventually(rules).Should(HaveLen(2))
 
-		f.edit(ctx, func(spec *hwv1alpha1.ReplicaSetSpec) { spec.NetworkPolicy = nil })
+		f.edit(ctx, func(spec *hwv1alpha1.ReplicaSetSpec) { spec.NetworkPolicy.Enabled = new(false) })
 		Eventually(readPolicy).Should(MatchError(apierrors.IsNotFound, "IsNotFound"))
 	})
 

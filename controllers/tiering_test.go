@@ -194,7 +194,8 @@ var _ = Describe("Tiered storage", func() {
 		})
 		Expect(eventuallyRejected(ctx, t, hwv1alpha1.ReasonInvalidSpec)).To(ContainSubstring("must not exceed"))
 		change(ctx, t, func(t *hwv1alpha1.Topic) { t.Spec.Tiering, t.Spec.Retention = nil, nil })
-		Expect(eventuallyRejected(ctx, t, hwv1alpha1.ReasonRefused)).To(ContainSubstring("DeleteRemoteData"))
+		Expect(eventuallyTopic(ctx, t, hwv1alpha1.TopicAccepted, metav1.ConditionTrue, hwv1alpha1.ReasonOmissionHeld)).
+			To(ContainSubstring("DeleteRemoteData"))
 		Expect(f.topicConfig("events", topicconfig.RemoteStorageEnable)).To(Equal("true"))
 		change(ctx, t, func(t *hwv1alpha1.Topic) {
 			t.Spec.Tiering = &hwv1alpha1.Tiering{Mode: hwv1alpha1.TieringDeleteRemoteData}

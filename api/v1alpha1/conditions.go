@@ -153,6 +153,10 @@ const (
 	// enforced.
 	// Remedy: remove the cause in the message, such as too few brokers. The operator retries.
 	ReasonRefused = "Refused"
+	// ReasonOmissionHeld: the spec omits a setting whose removal would delete records, lower durability or widen access. That
+	// setting stays in force, and the rest of the spec is applied.
+	// Remedy: restore the setting, or write the value that the message names. See docs/omissions.md.
+	ReasonOmissionHeld = "OmissionHeld"
 	// ReasonMetadataUnavailable: the operator cannot read the metadata because the quorum has no leader or is
 	// unreachable.
 	// Remedy: check the ReplicaSet's QuorumAvailable condition.

@@ -27,6 +27,7 @@ const (
 // ConditionTable has every combination of kind, condition, status and reason that the operator writes.
 var ConditionTable = append([]ConditionRow{
 	{KindPartition, PartitionAccepted, yes, ReasonAccepted},
+	{KindPartition, PartitionAccepted, yes, ReasonOmissionHeld},
 	{KindPartition, PartitionAccepted, no, ReasonInvalidSpec},
 	{KindPartition, PartitionAccepted, no, ReasonReplicaSetNotFound},
 	{KindPartition, PartitionAccepted, no, ReasonOutsideGrant},
@@ -137,6 +138,7 @@ var ConditionTable = append([]ConditionRow{
 	{KindReplicaSet, ReplicaSetProgressing, yes, ReasonCreating},
 	{KindReplicaSet, ReplicaSetProgressing, yes, ReasonResourceRejected},
 	{KindReplicaSet, ReplicaSetProgressing, yes, ReasonInvalidSpec},
+	{KindReplicaSet, ReplicaSetProgressing, yes, ReasonOmissionHeld},
 	{KindReplicaSet, ReplicaSetProgressing, yes, ReasonSpecNotApplied},
 	{KindReplicaSet, ReplicaSetProgressing, yes, ReasonAddressPending},
 	{KindReplicaSet, ReplicaSetProgressing, yes, ReasonRouteNotAccepted},
@@ -199,6 +201,7 @@ var ConditionTable = append([]ConditionRow{
 	{KindReplicaSet, ConditionStalled, yes, ReasonActionRequired},
 
 	{KindTopic, TopicAccepted, yes, ReasonAccepted},
+	{KindTopic, TopicAccepted, yes, ReasonOmissionHeld},
 	{KindTopic, TopicAccepted, no, ReasonInvalidSpec},
 	{KindTopic, TopicAccepted, no, ReasonReplicaSetNotFound},
 	{KindTopic, TopicAccepted, no, ReasonOutsideGrant},
@@ -270,6 +273,7 @@ var ConditionTable = append([]ConditionRow{
 	{KindTopic, ConditionStalled, yes, ReasonActionRequired},
 
 	{KindUser, UserAccepted, yes, ReasonAccepted},
+	{KindUser, UserAccepted, yes, ReasonOmissionHeld},
 	{KindUser, UserAccepted, no, ReasonInvalidSpec},
 	{KindUser, UserAccepted, no, ReasonReplicaSetNotFound},
 	{KindUser, UserAccepted, no, ReasonOutsideGrant},

@@ -88,13 +88,14 @@ type PartitionSpec struct {
 	Retention *Retention `json:"retention,omitempty"`
 
 	// tiering keeps older records in the bucket of the ReplicaSet's tieredStorage, while retention applies to the whole
-	// log. Set it to {} for the defaults. Removing it is rejected until its mode has been DeleteRemoteData.
+	// log. Set it to {} for the defaults. If it is removed, the topic stays tiered: only the mode DeleteRemoteData ends that.
 	// +optional
 	Tiering *Tiering `json:"tiering,omitempty"`
 
 	// config holds Kafka topic configs. A value is a string, number, boolean or list of strings. A config that also has
 	// a field here may be set in both places if the values agree. The operator validates config and reports errors in
-	// the Accepted condition. A config that is removed returns to its default.
+	// the Accepted condition. A config that is removed returns to its default, unless that would delete records or lower
+	// durability.
 	// +optional
 	// +kubebuilder:validation:MaxProperties=64
 	Config map[string]ConfigValue `json:"config,omitempty"`

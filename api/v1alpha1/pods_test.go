@@ -58,6 +58,8 @@ func TestPodSettingsAreValidated(t *testing.T) {
 		window("start: '22:00', end: '24:00'"):                 "midnight is 00:00",
 
 		"rack: {topologyKey: topology.kubernetes.io/zone}":        "",
+		"rack: {enabled: false}":                                  "",
+		"rack: {}":                                                "topologyKey is required",
 		"rack: {topologyKey: Rack_1}":                             "",
 		"rack: {topologyKey: 'my zone'}":                          "must be a label key",
 		"rack: {topologyKey: a/b/c}":                              "must be a label key",

@@ -3,6 +3,10 @@ package v1alpha1
 // NetworkPolicySpec configures the NetworkPolicy of the nodes. The policy restricts only incoming connections. It admits
 // the ReplicaSet's pods and the operator to ports 9093 to 9095, and each listener's networkPolicyPeers to its port.
 type NetworkPolicySpec struct {
+	// enabled is false to delete the policy. Defaults to true. Removing networkPolicy leaves the policy in force.
+	// +optional
+	Enabled *bool `json:"enabled,omitempty"`
+
 	// metricsPeers lists further sources that may connect to the HTTP port 9095, such as Prometheus.
 	// +optional
 	// +listType=atomic
@@ -10,15 +14,15 @@ type NetworkPolicySpec struct {
 	MetricsPeers []NetworkPolicyPeer `json:"metricsPeers,omitempty"`
 
 	// adminPeers lists further sources that may connect to ports 9093 to 9095, such as an operator that runs outside the
-	// Kubernetes cluster. Without spec.tls they have full control of the cluster. Like the pods and the operator, they may
-	// also connect to port 15008, through which Istio's ambient mode reaches every port.
+	// Kubernetes cluster. Like the pods and the operator, they may also connect to port 15008, through which Istio's
+	// ambient mode reaches every port.
 	// +optional
 	// +listType=atomic
 	// +kubebuilder:validation:MaxItems=32
 	AdminPeers []NetworkPolicyPeer `json:"adminPeers,omitempty"`
 
 	// meshPeers lists further sources that may connect to port 15008, the tunnel of Istio's ambient mode, such as clients
-	// in the mesh. The tunnel leads to every port, so restrict them with spec.tls or an Istio AuthorizationPolicy. The
+	// in the mesh. The tunnel leads to every port, so restrict them with an Istio AuthorizationPolicy. The
 	// field has no effect if a listener uses port 15008.
 	// +optional
 	// +listType=atomic

@@ -263,11 +263,18 @@ type TopologySpread struct {
 }
 
 // RackSpec derives each broker's rack (broker.rack) from the Kubernetes node that runs it.
+//
+// +kubebuilder:validation:XValidation:rule="has(self.topologyKey) || has(self.enabled) && !self.enabled",fieldPath=".topologyKey",message="topologyKey is required: set it to a node label, such as topology.kubernetes.io/zone"
 type RackSpec struct {
-	// topologyKey is the Kubernetes node label whose value is the rack, such as topology.kubernetes.io/zone.
-	// +required
+	// enabled is false to stop using racks. Defaults to true. Removing rack leaves them in use.
+	// +optional
+	Enabled *bool `json:"enabled,omitempty"`
+
+	// topologyKey is the Kubernetes node label whose value is the rack, such as topology.kubernetes.io/zone. It is required
+	// unless enabled is false.
+	// +optional
 	// +kubebuilder:validation:MinLength=1
 	// +kubebuilder:validation:MaxLength=317
 	// +kubebuilder:validation:XValidation:rule="self.matches('^([a-z0-9]([-a-z0-9]*[a-z0-9])?([.][a-z0-9]([-a-z0-9]*[a-z0-9])?)*/)?[A-Za-z0-9]([-A-Za-z0-9_.]{0,61}[A-Za-z0-9])?$') && self.indexOf('/') <= 253",message="rack.topologyKey must be a label key, such as topology.kubernetes.io/zone"
-	TopologyKey string `json:"topologyKey"`
+	TopologyKey string `json:"topologyKey,omitempty"`
 }

@@ -485,6 +485,10 @@ type ReplicaSetStatus struct {
 	// +kubebuilder:validation:MaxItems=1024
 	Disruptions []Disruption `json:"disruptions,omitempty"`
 
+	// guarded records the settings that stay in force if the spec omits them.
+	// +optional
+	Guarded *GuardedStatus `json:"guarded,omitempty"`
+
 	// volumes describes the bound volumes, which limit how the storage settings can change.
 	// +optional
 	Volumes *VolumesStatus `json:"volumes,omitempty"`

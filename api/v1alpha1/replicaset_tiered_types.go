@@ -96,7 +96,7 @@ type TieredStorageSpec struct {
 	Bucket `json:",inline"`
 
 	// backup also uploads the metadata, the group offsets and the topics that are not tiered, so that a new ReplicaSet can
-	// restore the cluster from the bucket alone. Set it to {} for the defaults. After it is removed, the last metadata
+	// restore the cluster from the bucket alone. Set it to {} for the defaults. After it is disabled, the last metadata
 	// and untiered records stay in the bucket, even if the cluster deletes them, unless their topic is deleted or has
 	// remote.log.delete.on.disable. That backup does not stay restorable.
 	// +optional
@@ -118,6 +118,10 @@ type TieredStorageSpec struct {
 
 // BackupSpec configures the backup of a cluster.
 type BackupSpec struct {
+	// enabled is false to stop the backup. Defaults to true. Removing backup leaves it running.
+	// +optional
+	Enabled *bool `json:"enabled,omitempty"`
+
 	// interval is how often new records and the metadata are uploaded. Each partition with new records costs a few
 	// requests per interval. Defaults to 5m.
 	// +optional

@@ -49,9 +49,9 @@ type ReplicaSetSpec struct {
 
 	// config holds Kafka broker configs, such as log.retention.hours. A value is a string, number, boolean or list of
 	// strings. A config that also has a field in defaults or transactions may be set in both places if the values agree.
-	// Only replica.lag.time.max.ms needs a rolling update. A config that is removed returns to its default, which can
-	// shorten retention. The operator validates config, reports errors in the Progressing condition, and then applies none
-	// of it.
+	// Only replica.lag.time.max.ms needs a rolling update. A config that is removed returns to its default, unless that
+	// would delete records or lower durability. The operator validates config, reports errors in the Progressing condition,
+	// and then applies none of it.
 	// +optional
 	// +kubebuilder:validation:MaxProperties=128
 	Config *map[string]ConfigValue `json:"config,omitempty"`

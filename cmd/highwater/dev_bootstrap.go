@@ -19,6 +19,7 @@ import (
 	"github.com/highwater-io/highwater/controllers/specs"
 	"github.com/highwater-io/highwater/internal/cli/session"
 	"github.com/highwater-io/highwater/internal/localkube"
+	"github.com/highwater-io/highwater/internal/operator/omission"
 )
 
 // Labels by which the pods of nodes are known.
@@ -68,6 +69,7 @@ func (o bootstrapOptions) run(cmd *cobra.Command, dir, name string) error {
 	if err := k.Get(ctx, client.ObjectKey{Namespace: namespace, Name: name}, rs); err != nil {
 		return err
 	}
+	rs = omission.InForce(rs)
 	l, userFiles, err := o.selectListener(ctx, k, rs)
 	if err != nil {
 		return err

@@ -1,6 +1,7 @@
 package partition
 
 import (
+	"cmp"
 	"maps"
 	"slices"
 	"strconv"
@@ -8,7 +9,7 @@ import (
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
 	"github.com/highwater-io/highwater/internal/kafka/mirrorlink"
-	"github.com/highwater-io/highwater/internal/operator/clusterconfig"
+	"github.com/highwater-io/highwater/internal/operator/omission"
 	"github.com/highwater-io/highwater/pkg/metadata"
 	"github.com/highwater-io/highwater/pkg/topicconfig"
 )
@@ -21,14 +22,14 @@ func committedConfig(image *metadata.Image, topic string) map[string]string {
 }
 
 // manages reports whether a config follows the spec. On an adopted topic that holds only for configs that the spec has
-// set, because resetting retention.ms or cleanup.policy could delete records. The same holds for replication throttles on
+// set, because the others were never the manifest's to omit. The same holds for replication throttles on
 // every topic, because kafka-reassign-partitions sets and removes them.
 func manages(status *hwv1alpha1.PartitionStatus, key string) bool {
 	return status.Origin == hwv1alpha1.OriginCreated && !topicconfig.IsThrottle(key) || slices.Contains(status.ManagedConfigKeys, key)
 }
 
-// resets reports whether the operator removes a committed config that the spec omits. It removes an unmanaged
-// durability setting only if that cannot lower durability.
+// resets reports whether a committed config that the spec omits is due to return to its default. An unmanaged one is only
+// if that cannot lower durability.
 func resets(status *hwv1alpha1.PartitionStatus, image *metadata.Image, key, value string) bool {
 	if manages(status, key) {
 		return true
@@ -47,6 +48,24 @@ func resets(status *hwv1alpha1.PartitionStatus, image *metadata.Image, key, valu
 	return err == nil && (minISR == 1 || minISR < clusterDefault)
 }
 
+// omittedConfigs divides the committed configs that have left the spec into those to reset and those that stay in force.
+func (f family) omittedConfigs(status *hwv1alpha1.PartitionStatus, image *metadata.Image) (reset []string, held []omission.Held) {
+	var omitted []string
+	committed := committedConfig(image, f.topic)
+	for _, key := range slices.Sorted(maps.Keys(committed)) {
+		if _, wanted := f.settings.configs[key]; !wanted && resets(status, image, key, committed[key]) {
+			omitted = append(omitted, key)
+		}
+	}
+	return omission.TopicConfigs(cmp.Or(f.set, &hwv1alpha1.ReplicaSet{}), topicconfig.In(image, f.topic), f.settings.configs, omitted)
+}
+
+// heldText describes the omitted configs that stay in force, or is empty.
+func (f family) heldText(status *hwv1alpha1.PartitionStatus, image *metadata.Image) string {
+	_, held := f.omittedConfigs(status, image)
+	return omission.Message(held)
+}
+
 // configChange returns the request that brings the topic's configs in line with index 0, or nil if they are.
 func (f family) configChange(status *hwv1alpha1.PartitionStatus, image *metadata.Image) *alteration {
 	change := alteration{set: map[string]string{}}
@@ -56,11 +75,7 @@ func (f family) configChange(status *hwv1alpha1.PartitionStatus, image *metadata
 			change.set[key] = value
 		}
 	}
-	for _, key := range slices.Sorted(maps.Keys(committed)) {
-		if _, wanted := f.settings.configs[key]; !wanted && resets(status, image, key, committed[key]) {
-			change.remove = append(change.remove, key)
-		}
-	}
+	change.remove, _ = f.omittedConfigs(status, image)
 	if len(change.set) == 0 && len(change.remove) == 0 {
 		return nil
 	}
@@ -82,7 +97,7 @@ func ownershipRecorded(status *hwv1alpha1.PartitionStatus, change *alteration) b
 // awaitDefaults delays a config change that would leave the topic to defaults which the ReplicaSet has yet to replace.
 func (f facts) awaitDefaults(set *hwv1alpha1.ReplicaSet, planned plan) plan {
 	if planned.alter != nil {
-		if err := clusterconfig.CheckInherited(set, topicconfig.In(f.state.Image, f.family.topic), planned.alter.set, planned.alter.remove); err != nil {
+		if err := omission.CheckInherited(set, topicconfig.In(f.state.Image, f.family.topic), planned.alter.set, planned.alter.remove); err != nil {
 			return plan{impossible: err}
 		}
 	}

@@ -76,6 +76,7 @@ func TestAdoptionNeverLowersMinISR(t *testing.T) {
 		for _, upgraded := range []bool{false, true} {
 			h := newHarness(t)
 			h.cluster.Commit(&metadata.ConfigRecord{ResourceType: metadata.ResourceBroker, ResourceName: metadata.ClusterDefault, Name: key, Value: &c.clusterDefault})
+			h.api.set.Spec.Config = &map[string]hwv1alpha1.ConfigValue{key: hwv1alpha1.ConfigValue(c.clusterDefault)}
 			h.cluster.MakeTopic(existingTopic(map[string]string{key: c.topic}))
 			h.api.add(member(0, nil))
 			if upgraded { // An earlier operator version adopted the topic and recorded no managed keys.

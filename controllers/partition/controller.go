@@ -158,7 +158,7 @@ func (r *Reconciler) siblings(ctx context.Context, p *hwv1alpha1.Partition) (all
 
 // keep judges, asks, and tells.
 func (r *Reconciler) keep(ctx context.Context, p *hwv1alpha1.Partition, set *hwv1alpha1.ReplicaSet, denied verdict, siblings []hwv1alpha1.Partition) (ctrl.Result, error) {
-	f := facts{p: p, denied: denied, leftAfter: -1, defaultMinISR: 1, now: metav1.NewTime(time.Now().Truncate(time.Second)), told: cluster.NewFactBook(), flapping: r.Flapping}
+	f := facts{p: p, set: set, denied: denied, leftAfter: -1, defaultMinISR: 1, now: metav1.NewTime(time.Now().Truncate(time.Second)), told: cluster.NewFactBook(), flapping: r.Flapping}
 	var err error
 	if f.owner, err = r.claimingTopic(ctx, p); err != nil {
 		return ctrl.Result{}, err
@@ -253,7 +253,7 @@ func mayHold(set *hwv1alpha1.ReplicaSet) func(ident.NodeID) bool {
 
 func (f *facts) judge(siblings []hwv1alpha1.Partition, hasSet bool) {
 	f.family = newFamily(f.p.EffectiveTopic(), siblings, f.state.Image).withOwner(f.owner)
-	f.family.ownerExceedsGrant = f.ownerExceedsGrant
+	f.family.set, f.family.ownerExceedsGrant = f.set, f.ownerExceedsGrant
 	switch {
 	case !f.denied.accepted():
 		f.verdict = f.denied

@@ -59,9 +59,9 @@ func TestRevertedConfigsAreReportedAndSpecChangesAreNot(t *testing.T) {
 	h.changeSpec("retention: {time: 2h}, config: {compression.type: zstd}")
 	h.expectDrift()
 
-	const want = `: cleanup.policy from "compact" to the default, compression.type from the default to "zstd", retention.ms from "5" to "7200000";`
+	const want = `: cleanup.policy from "compact,delete" to the default, compression.type from the default to "zstd", retention.ms from "5" to "7200000";`
 	for range 2 {
-		h.alterAsOtherClient(map[string]string{"retention.ms": "5", "cleanup.policy": "compact"}, "compression.type")
+		h.alterAsOtherClient(map[string]string{"retention.ms": "5", "cleanup.policy": "compact,delete"}, "compression.type")
 		h.expectConfig("retention.ms", "7200000")
 		h.expectConfig("compression.type", "zstd")
 		h.expectConfig("cleanup.policy", "")

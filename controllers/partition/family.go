@@ -24,6 +24,8 @@ type family struct {
 	made *metadata.Topic
 	// settings of the topic.
 	settings settings
+	// set is the ReplicaSet, whose defaults apply to the configs that the topic does not set. It may be nil.
+	set *hwv1alpha1.ReplicaSet
 	// owner is the Topic that has claimed the Kafka topic, or nil.
 	owner *hwv1alpha1.Topic
 	// ownerExceedsGrant means that the owner's spec is outside its tenant's limits.

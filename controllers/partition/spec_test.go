@@ -7,10 +7,12 @@ import (
 
 	. "github.com/onsi/gomega"
 	"github.com/twmb/franz-go/pkg/kerr"
+	"k8s.io/apimachinery/pkg/api/meta"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
 	"github.com/highwater-io/highwater/controllers/cluster"
+	"github.com/highwater-io/highwater/controllers/report"
 	"github.com/highwater-io/highwater/pkg/ident"
 	"github.com/highwater-io/highwater/pkg/metadata"
 )
@@ -45,16 +47,39 @@ func TestUnknownConfigIsNamed(t *testing.T) {
 }
 
 func TestRemovedSettingReturnsToItsDefault(t *testing.T) {
-	h, g := withPartition(t, "minInSyncReplicas: 1")
+	h, g := withPartition(t, "retention: {time: 1h}")
 	h.changeSpec("config: {max.message.bytes: 2000000, flush.messages: 1}")
 	g.Expect(h.cluster.Calls()).To(ContainElement(
-		"alter t: set map[flush.messages:1 max.message.bytes:2000000], remove [min.insync.replicas]"))
+		"alter t: set map[flush.messages:1 max.message.bytes:2000000], remove [retention.ms]"))
 	g.Expect(h.status().Flush).To(Equal(hwv1alpha1.FlushAlways))
-	g.Expect(h.status().MinInSyncReplicas).To(HaveValue(BeEquivalentTo(2)))
+}
+
+func TestAnOmissionThatWouldDeleteRecordsIsHeldUntilAValueConfirmsIt(t *testing.T) {
+	h, g := withPartition(t, "retention: {time: 30d}, config: {segment.ms: 1000}")
+	h.changeSpec("config: {max.message.bytes: 2000000}")
+	h.restart()
+	h.settle()
+	held := h.expectCondition(hwv1alpha1.PartitionAccepted, metav1.ConditionTrue, hwv1alpha1.ReasonOmissionHeld)
+	g.Expect(held.Message).To(HavePrefix("spec.retention.time was 30d and stays in force; restore it, or write 7d"))
+	g.Expect(h.status().Config).To(Equal(map[string]string{"retention.ms": "2592000000", "max.message.bytes": "2000000"}))
+	h.expectCondition(hwv1alpha1.PartitionReady, metav1.ConditionTrue, hwv1alpha1.ReasonLeaderElected)
+	h.expectCondition(hwv1alpha1.ConditionReconciling, metav1.ConditionTrue, hwv1alpha1.ReasonInProgress)
+
+	h.api.edit("t-0", func(p *hwv1alpha1.Partition) {
+		meta.FindStatusCondition(p.Status.Conditions, hwv1alpha1.PartitionAccepted).LastTransitionTime.Time = time.Now().Add(-2 * report.ApplyDelay)
+	})
+	h.settle()
+	h.expectCondition(hwv1alpha1.ConditionStalled, metav1.ConditionTrue, hwv1alpha1.ReasonActionRequired)
+	g.Expect(h.notes(hwv1alpha1.EventSpecNotApplied)).To(ConsistOf(HavePrefix("OmissionHeld: spec.retention.time")))
+
+	h.changeSpec("retention: {time: 7d}")
+	g.Expect(h.expectReady().Config).To(Equal(map[string]string{"retention.ms": "604800000"}))
+	h.changeSpec("")
+	g.Expect(h.expectReady().Config).To(BeEmpty())
 }
 
 func TestRemovedSettingsReturnToTheirDefaultsAfterReadoption(t *testing.T) {
-	const fields = "minInSyncReplicas: 2, uncleanLeaderElection: true, retention: {time: 1h, size: 1Gi}, config: {segment.ms: 1000}"
+	const fields = "minInSyncReplicas: 1, uncleanLeaderElection: true, retention: {time: 1h, size: 1Gi}, config: {segment.ms: 1000}"
 	h, g := withPartition(t, fields)
 	g.Expect(h.expectReady().Config).To(HaveLen(5))
 	h.remove("t-0")

@@ -53,6 +53,7 @@ func NewStandIns(
 		unavailable: apiview.Hibernated(set),
 		family:      newFamily(t.EffectiveTopic(), first, state.Image).withOwner(t),
 	}}
+	s.first.family.set = set
 	s.recheck = s.first.checkAvailable(now)
 	return s
 }
@@ -115,6 +116,8 @@ type ConfigStatus struct {
 	ManagedKeys []string
 	// Pending means that the committed configs differ from the spec.
 	Pending bool
+	// Held describes the omitted configs that stay in force, or is empty.
+	Held string
 	// Warnings are due if the status is written.
 	Warnings []report.Event
 }
@@ -131,6 +134,7 @@ func (s *StandIns) Config(applies bool) ConfigStatus {
 	changed := before.ObservedGeneration != f.p.Generation
 	return ConfigStatus{
 		Committed: next.Config, ManagedKeys: next.ManagedConfigKeys,
+		Held:    f.family.heldText(&next, f.state.Image),
 		Pending: f.family.configChange(&next, f.state.Image) != nil, Warnings: unmanagedWarning(&f, &next, changed),
 	}
 }

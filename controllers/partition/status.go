@@ -39,6 +39,8 @@ type facts struct {
 	// foreign says that this pass asked for the topic and it was there already.
 	foreign bool
 	state   cluster.State
+	// set is the ReplicaSet, or nil.
+	set *hwv1alpha1.ReplicaSet
 	// clusterID is that of the ReplicaSet, empty when there is none.
 	clusterID string
 	// nodes is the node status of the ReplicaSet.
@@ -351,9 +353,13 @@ func setAll(c *report.Conditions, f facts) {
 
 func setAccepted(c *report.Conditions, f facts, partition *metadata.Partition, next *hwv1alpha1.PartitionStatus) {
 	const condition = hwv1alpha1.PartitionAccepted
-	var text string
+	var text, held string
 	if f.refused != nil {
 		text = f.refused.Error()
+	}
+	configures := partition != nil && f.p.Spec.Index == 0 && !f.p.IsView()
+	if configures {
+		held = f.family.heldText(next, f.state.Image)
 	}
 	switch {
 	case !f.verdict.accepted():
@@ -364,13 +370,15 @@ func setAccepted(c *report.Conditions, f facts, partition *metadata.Partition, n
 			c.Set(condition, metav1.ConditionUnknown, hwv1alpha1.ReasonMetadataUnavailable, f.state.UnreadText())
 		}
 	case f.refused != nil:
-		c.Set(condition, metav1.ConditionFalse, hwv1alpha1.ReasonRefused, text)
+		c.Set(condition, metav1.ConditionFalse, hwv1alpha1.ReasonRefused, strings.TrimSuffix(text+". "+held, ". "))
 	case partition == nil:
 		c.Set(condition, metav1.ConditionUnknown, hwv1alpha1.ReasonPending, "the partition is being created")
 	case f.unasked && refusedThis(f.p) && c.Keep(condition):
 		// It is not known to be otherwise.
-	case f.p.Spec.Index == 0 && !f.p.IsView() && f.family.configChange(next, f.state.Image) != nil:
+	case configures && f.family.configChange(next, f.state.Image) != nil:
 		c.Set(condition, metav1.ConditionUnknown, hwv1alpha1.ReasonPending, "the topic config change is not committed yet")
+	case held != "":
+		c.Set(condition, metav1.ConditionTrue, hwv1alpha1.ReasonOmissionHeld, held)
 	default:
 		c.Set(condition, metav1.ConditionTrue, hwv1alpha1.ReasonAccepted, "")
 	}

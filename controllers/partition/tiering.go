@@ -58,14 +58,13 @@ func withoutInheritedLimits(configs map[string]string) map[string]string {
 var errUntiering = errors.New("the topic is tiered, and this spec would delete the records that are only in the bucket: " +
 	"set spec.tiering to {} to keep it tiered, or its mode to ReadOnly to stop uploads, or to DeleteRemoteData to delete them")
 
-// keepRemoteData rejects a change that ends tiering, unless the spec itself consents to the deletion. The controller would
+// keepRemoteData rejects remote.storage.enable=false, unless the spec itself consents to the deletion. The controller would
 // also accept a consent that another client has left on the topic.
 func (f facts) keepRemoteData(planned plan) plan {
 	if planned.alter == nil || !apiview.Tiered(f.state.Image, f.family.topic) || topicconfig.IsTrue(f.family.settings.configs[topicconfig.RemoteLogDeleteOnDisable]) {
 		return planned
 	}
-	value, sets := planned.alter.set[topicconfig.RemoteStorageEnable]
-	if sets && !topicconfig.IsTrue(value) || slices.Contains(planned.alter.remove, topicconfig.RemoteStorageEnable) {
+	if value, sets := planned.alter.set[topicconfig.RemoteStorageEnable]; sets && !topicconfig.IsTrue(value) {
 		return plan{impossible: errUntiering}
 	}
 	return planned

@@ -35,6 +35,10 @@ func specWarnings(f *facts, next *hwv1alpha1.PartitionStatus) []report.Event {
 	if f.committed() == nil || !f.verdict.accepted() || f.p.IsView() {
 		return warnings
 	}
+	if stallsOnOmission(next) && (changed || !stallsOnOmission(before)) {
+		stalled := meta.FindStatusCondition(next.Conditions, hwv1alpha1.ConditionStalled)
+		warn(hwv1alpha1.EventSpecNotApplied, hwv1alpha1.ReasonOmissionHeld, "%s", stalled.Message)
+	}
 	if specifiedPolicy(f.p) == hwv1alpha1.DeletionDelete && next.DeletionPolicy != hwv1alpha1.DeletionDelete &&
 		(changed || before.DeletionPolicy != next.DeletionPolicy) {
 		warn(hwv1alpha1.EventSpecNotApplied, "deletionPolicy", "deletionPolicy Delete has no effect on topic %s: %s", next.Topic, f.retainReason(next))
@@ -72,6 +76,11 @@ func rejection(status *hwv1alpha1.PartitionStatus) metav1.Condition {
 		return metav1.Condition{}
 	}
 	return *c
+}
+
+func stallsOnOmission(status *hwv1alpha1.PartitionStatus) bool {
+	accepted := meta.FindStatusCondition(status.Conditions, hwv1alpha1.PartitionAccepted)
+	return accepted != nil && accepted.Reason == hwv1alpha1.ReasonOmissionHeld && meta.IsStatusConditionTrue(status.Conditions, hwv1alpha1.ConditionStalled)
 }
 
 func differingKeys(wanted, committed map[string]string) []string {

@@ -25,6 +25,7 @@ import (
 	"github.com/highwater-io/highwater/controllers/replicaset/internal/nodeconfig"
 	"github.com/highwater-io/highwater/controllers/replicaset/internal/observed"
 	"github.com/highwater-io/highwater/controllers/replicaset/internal/offsets"
+	"github.com/highwater-io/highwater/controllers/replicaset/internal/omissions"
 	"github.com/highwater-io/highwater/controllers/replicaset/internal/pods"
 	"github.com/highwater-io/highwater/controllers/replicaset/internal/rebalancing"
 	"github.com/highwater-io/highwater/controllers/replicaset/internal/retained"
@@ -94,6 +95,7 @@ func (r *Reconciler) prepare(ctx context.Context, api *kube.API, past *history) 
 	if snap.ClusterID.IsZero() {
 		return prepared{Input: status.Input{Snapshot: snap, Tiering: evaluateTiering(api.Notes, snap, missing)}}, nil
 	}
+	guarded := omissions.Hold(api.Notes, snap)
 	for _, problem := range tenancy.Problems(snap.RS, r.WatchedNamespaces) {
 		api.Notes.Skip("%s", problem)
 	}
@@ -137,10 +139,14 @@ func (r *Reconciler) prepare(ctx context.Context, api *kube.API, past *history) 
 		Input:   status.Input{Snapshot: snap, Addresses: addresses, Routes: routeProblems, HeldRoutes: plan.HeldRoutes, TLS: security, Hibernating: hibernating},
 		missing: missing, access: plan,
 	}
+	p.Guarded = guarded
 	if !hibernating {
 		if err := r.prepareCluster(ctx, api, past, &p); err != nil {
 			return none, err
 		}
+	}
+	if p.Claims, err = volumes.RecordGuarded(ctx, api, p.Snapshot, guarded); err != nil {
+		return none, err
 	}
 	// The location of the bucket is pinned before a pod can get another one.
 	p.Tiering = evaluateTiering(api.Notes, p.Snapshot, missing)

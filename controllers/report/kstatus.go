@@ -18,6 +18,7 @@ var stallingReasons = []string{
 	hwv1alpha1.ReasonAlreadyClaimed,
 	hwv1alpha1.ReasonOutsideGrant,
 	hwv1alpha1.ReasonConflictingConfig,
+	hwv1alpha1.ReasonOmissionHeld,
 	hwv1alpha1.ReasonTooManyPartitions,
 	hwv1alpha1.ReasonTopicDeletedElsewhere,
 	hwv1alpha1.ReasonTopicExists,
@@ -109,7 +110,7 @@ func (c *Conditions) SummarizeAccepted(clusterSettled bool) {
 		c.summarize(&restored, nil)
 	case restored.Status == metav1.ConditionFalse && accepted.Status != metav1.ConditionFalse:
 		c.summarize(nil, &restored)
-	case accepted.Status != metav1.ConditionTrue:
+	case accepted.Status != metav1.ConditionTrue, accepted.Reason == hwv1alpha1.ReasonOmissionHeld:
 		c.summarize(nil, &accepted)
 	case reassigning.Status != metav1.ConditionFalse:
 		reassigning.Reason = reassigning.Type // Its own reason alternates while a replica flaps.

@@ -58,7 +58,7 @@ func ConfigMap(rs *hwv1alpha1.ReplicaSet, clusterID ident.UUID, voters []Identit
 		// The min ISR and the replication factor are always written, because a node's own defaults can be lower.
 		Defaults: nodeDefaults{
 			ReplicaLagTimeMax: ReplicaLagTimeMax(rs), MinInSyncReplicas: MinInSyncReplicas(rs),
-			ReplicationFactor: int16(replicationFactor(rs)),
+			ReplicationFactor: int16(ReplicationFactor(rs)),
 		},
 	}
 	if flush := Flush(rs); flush != hwv1alpha1.FlushAuto { // Earlier releases reject Auto.
@@ -90,8 +90,8 @@ func ConfigMap(rs *hwv1alpha1.ReplicaSet, clusterID ident.UUID, voters []Identit
 	}, nil
 }
 
-// replicationFactor is that of topics that clients create without specifying one.
-func replicationFactor(rs *hwv1alpha1.ReplicaSet) int32 {
+// ReplicationFactor is that of topics that clients create without specifying one.
+func ReplicationFactor(rs *hwv1alpha1.ReplicaSet) int32 {
 	return ptr.Deref(clusterconfig.Defaults(&rs.Spec).ReplicationFactor, min(3, rs.Spec.Replicas))
 }
 

@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 
+	"k8s.io/apimachinery/pkg/api/meta"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
@@ -70,6 +71,9 @@ func (o observed) configStatus(standIns *partition.StandIns, topicID string) par
 	case standIns == nil:
 	case o.state.Image == nil:
 		config.Committed = stored.Config
+		if c := meta.FindStatusCondition(stored.Conditions, hwv1alpha1.TopicAccepted); c != nil && c.Reason == hwv1alpha1.ReasonOmissionHeld {
+			config.Held = c.Message
+		}
 	default:
 		config = standIns.Config(o.configures() && o.applicable())
 	}

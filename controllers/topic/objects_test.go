@@ -59,7 +59,7 @@ func TestASwitchDeletesNoPartitionWithSomethingThatOnlyItHas(t *testing.T) {
 }
 
 func TestAnOutdatedSpecIsNotApplied(t *testing.T) {
-	o := created(orders(3, 2, map[string]string{"retention.ms": "-1"}))
+	o := created(orders(3, 2, map[string]string{"retention.ms": "1000"}))
 	o.t.Spec.PartitionObjects, o.t.Spec.DeletionPolicy = hwv1alpha1.PartitionObjectsNone, nil
 	for generation, requests := range map[int64]int{o.t.Generation: 1, o.t.Generation + 1: 0} {
 		latest, c := o.t.DeepCopy(), clustertest.New()

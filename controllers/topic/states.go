@@ -41,7 +41,7 @@ func (s *state) forget(conditionType string) {
 
 // states derives each partition's health from the metadata and the brokers' reports, whether or not it has an object.
 // Objects contribute only how far they have applied the spec. standIns may be nil.
-func (o observed) states(standIns *partition.StandIns, topicID string, configPending bool) []state {
+func (o observed) states(standIns *partition.StandIns, topicID string, config partition.ConfigStatus) []state {
 	all := make([]state, o.t.Spec.Partitions)
 	for index := range o.t.Spec.Partitions {
 		s := &all[index]
@@ -64,8 +64,13 @@ func (o observed) states(standIns *partition.StandIns, topicID string, configPen
 		}
 		o.addProgress(s, index)
 	}
-	if configPending && all[0].get(hwv1alpha1.PartitionAccepted).Status == metav1.ConditionTrue {
+	switch first := all[0].get(hwv1alpha1.PartitionAccepted); {
+	case first.Status != metav1.ConditionTrue:
+	case config.Pending:
 		all[0].forget(hwv1alpha1.PartitionAccepted)
+	case config.Held != "":
+		first.Reason, first.Message = hwv1alpha1.ReasonOmissionHeld, config.Held
+		all[0].set(first)
 	}
 	return all
 }

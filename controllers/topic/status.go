@@ -34,7 +34,7 @@ func status(o observed, rejected rejection, sent outcome, obstacle rejection, no
 	standIns := o.standIns(&next)
 	config := o.configStatus(standIns, next.TopicID)
 	next.Config, next.ManagedConfigKeys = config.Committed, config.ManagedKeys
-	states := o.states(standIns, next.TopicID, config.Pending)
+	states := o.states(standIns, next.TopicID, config)
 
 	c := report.NewConditions(hwv1alpha1.KindTopic, t.Generation, before.Conditions, now)
 	children := tallyOf(states, hwv1alpha1.PartitionAccepted)
@@ -46,6 +46,9 @@ func status(o observed, rejected rejection, sent outcome, obstacle rejection, no
 		setAccepted(c, o, children, inherited)
 		if !stalled {
 			c.Tolerate(inherited.reason)
+		}
+		if inherited.reason == "" {
+			stall.Delay(c, nil)
 		}
 	}
 	next.Restore = setRestored(c, o, now)
@@ -151,6 +154,8 @@ func setAccepted(c *report.Conditions, o observed, children tally, rejected reje
 	switch {
 	case rejected.reason != "":
 		c.Set(condition, metav1.ConditionFalse, rejected.reason, rejected.message)
+	case children.count(metav1.ConditionTrue) == t.Spec.Partitions && children.conditions[0].Reason == hwv1alpha1.ReasonOmissionHeld:
+		c.Set(condition, metav1.ConditionTrue, hwv1alpha1.ReasonOmissionHeld, children.conditions[0].Message)
 	case children.count(metav1.ConditionTrue) == t.Spec.Partitions:
 		c.Set(condition, metav1.ConditionTrue, hwv1alpha1.ReasonAccepted, "")
 	case o.state.Image == nil:

@@ -139,25 +139,29 @@ var (
 func wantedRules(u *hwv1alpha1.User) (wanted rules) {
 	wanted.add(new(login.Grant{Credential: holderOf(u).credential()}.ACL()))
 	for _, r := range u.Spec.ACLs {
-		e := acl.Entry{
-			ResourceType: int8(resourceTypes[r.Resource.Type]), ResourceName: r.Resource.Name, Host: cmp.Or(r.Host, metadata.ACLWildcard),
-			PatternType: int8(kmsg.ACLResourcePatternTypeLiteral), PermissionType: int8(kmsg.ACLPermissionTypeAllow),
-		}
-		if r.Resource.Type == hwv1alpha1.ResourceCluster {
-			e.ResourceName = acl.ClusterName
-		}
-		if r.Resource.PatternType == hwv1alpha1.PatternPrefixed {
-			e.PatternType = int8(kmsg.ACLResourcePatternTypePrefixed)
-		}
-		if r.Permission == hwv1alpha1.PermissionDeny {
-			e.PermissionType = int8(kmsg.ACLPermissionTypeDeny)
-		}
 		for _, operation := range r.Operations {
-			e.Operation = int8(operations[operation])
-			wanted.add(&e)
+			wanted.add(entryOf(r, operation))
 		}
 	}
 	return wanted
+}
+
+// entryOf returns one ACL of a rule, without its principal.
+func entryOf(r hwv1alpha1.ACLRule, operation hwv1alpha1.ACLOperation) *acl.Entry {
+	e := acl.Entry{
+		ResourceType: int8(resourceTypes[r.Resource.Type]), ResourceName: r.Resource.Name, Host: cmp.Or(r.Host, metadata.ACLWildcard),
+		PatternType: int8(kmsg.ACLResourcePatternTypeLiteral), PermissionType: int8(kmsg.ACLPermissionTypeAllow), Operation: int8(operations[operation]),
+	}
+	if r.Resource.Type == hwv1alpha1.ResourceCluster {
+		e.ResourceName = acl.ClusterName
+	}
+	if r.Resource.PatternType == hwv1alpha1.PatternPrefixed {
+		e.PatternType = int8(kmsg.ACLResourcePatternTypePrefixed)
+	}
+	if r.Permission == hwv1alpha1.PermissionDeny {
+		e.PermissionType = int8(kmsg.ACLPermissionTypeDeny)
+	}
+	return &e
 }
 
 func wantedQuotas(u *hwv1alpha1.User) map[string]float64 {

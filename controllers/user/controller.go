@@ -201,6 +201,7 @@ func (r *Reconciler) manage(ctx context.Context, o *observed, u *hwv1alpha1.User
 		result.unreachable = true
 		return result, nil
 	}
+	confined, result.held = withHeldACLs(o.stored, confined)
 	if violation != nil {
 		if _, omitted := addedDenials(o.stored, u); omitted != nil {
 			result.rejected = reject(hwv1alpha1.ReasonOutsideGrant, "%v; %v", violation, omitted)

@@ -15,6 +15,7 @@ import (
 	"github.com/highwater-io/highwater/controllers/cluster"
 	"github.com/highwater-io/highwater/controllers/indexes"
 	"github.com/highwater-io/highwater/controllers/internal/departure"
+	"github.com/highwater-io/highwater/internal/operator/omission"
 	"github.com/highwater-io/highwater/internal/operator/tenancy"
 )
 
@@ -50,7 +51,7 @@ func (r *Reconciler) observe(ctx context.Context, request Request) (*observed, e
 	case client.IgnoreNotFound(err) != nil:
 		return nil, fmt.Errorf("read ReplicaSet %s: %w", request.ReplicaSet, err)
 	case err == nil && set.DeletionTimestamp.IsZero():
-		o.set = set
+		o.set = omission.InForce(set)
 		if connection, _, found := r.clusters.Lookup(request.ReplicaSet, set.UID); found {
 			o.connection = connection
 			o.readMetadata()

@@ -27,6 +27,8 @@ type outcome struct {
 	rejected rejection
 	// pending describes what the operator waits for.
 	pending string
+	// held describes the omitted fields that stay in force.
+	held string
 	// unreachable means that the cluster could not be compared with the spec.
 	unreachable bool
 
@@ -44,6 +46,16 @@ type outcome struct {
 // unchanged is the outcome for a User whose Secret was left as it is.
 func unchanged(u *hwv1alpha1.User, rejected rejection) outcome {
 	return outcome{rejected: rejected, secretName: u.Status.SecretName, listener: u.Status.Listener, notAfter: u.Status.CertificateNotAfter}
+}
+
+func accept(c *report.Conditions, result outcome) {
+	switch {
+	case result.unreachable && c.Keep(hwv1alpha1.UserAccepted):
+	case result.held != "":
+		c.Set(hwv1alpha1.UserAccepted, metav1.ConditionTrue, hwv1alpha1.ReasonOmissionHeld, result.held)
+	default:
+		c.Set(hwv1alpha1.UserAccepted, metav1.ConditionTrue, hwv1alpha1.ReasonAccepted, "")
+	}
 }
 
 // status is a pure function of the outcome. A User that was accepted stays so while the metadata is unavailable, so that
@@ -66,13 +78,15 @@ func status(u *hwv1alpha1.User, result outcome, now metav1.Time) hwv1alpha1.User
 	case result.pending != "":
 		undecided(hwv1alpha1.ReasonPending, result.pending)
 	case result.noEndpoint != "":
-		c.Set(hwv1alpha1.UserAccepted, metav1.ConditionTrue, hwv1alpha1.ReasonAccepted, "")
+		accept(c, result)
 		c.Set(hwv1alpha1.UserReady, metav1.ConditionFalse, hwv1alpha1.ReasonListenerUnavailable, result.noEndpoint)
 	default:
-		c.Set(hwv1alpha1.UserAccepted, metav1.ConditionTrue, hwv1alpha1.ReasonAccepted, "")
+		accept(c, result)
 		c.Set(hwv1alpha1.UserReady, metav1.ConditionTrue, hwv1alpha1.ReasonAccessGranted, "")
 	}
-	stall.Delay(c, result.rejected.response)
+	if result.rejected.reason != "" {
+		stall.Delay(c, result.rejected.response)
+	}
 	c.SummarizeUser()
 	return hwv1alpha1.UserStatus{
 		ObservedGeneration: u.Generation, Conditions: c.Done(), Principal: u.Principal(),

@@ -47,6 +47,14 @@ func (d Defaults) Validate() error {
 // Get reads what is set for a key; a method value or closure over a metadata image. Nil sets nothing.
 type Get func(name string) (value string, ok bool)
 
+// From returns a Get that reads a map.
+func From(configs map[string]string) Get {
+	return func(name string) (string, bool) {
+		value, set := configs[name]
+		return value, set
+	}
+}
+
 // Set is what metadata sets for one topic. The zero value sets nothing.
 type Set struct {
 	Topic   Get // by the topic itself

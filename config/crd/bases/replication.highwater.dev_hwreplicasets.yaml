@@ -151,9 +151,9 @@ spec:
                 description: |-
                   config holds Kafka broker configs, such as log.retention.hours. A value is a string, number, boolean or list of
                   strings. A config that also has a field in defaults or transactions may be set in both places if the values agree.
-                  Only replica.lag.time.max.ms needs a rolling update. A config that is removed returns to its default, which can
-                  shorten retention. The operator validates config, reports errors in the Progressing condition, and then applies none
-                  of it.
+                  Only replica.lag.time.max.ms needs a rolling update. A config that is removed returns to its default, unless that
+                  would delete records or lower durability. The operator validates config, reports errors in the Progressing condition,
+                  and then applies none of it.
                 maxProperties: 128
                 type: object
               defaults:
@@ -1042,8 +1042,8 @@ spec:
                   adminPeers:
                     description: |-
                       adminPeers lists further sources that may connect to ports 9093 to 9095, such as an operator that runs outside the
-                      Kubernetes cluster. Without spec.tls they have full control of the cluster. Like the pods and the operator, they may
-                      also connect to port 15008, through which Istio's ambient mode reaches every port.
+                      Kubernetes cluster. Like the pods and the operator, they may also connect to port 15008, through which Istio's
+                      ambient mode reaches every port.
                     items:
                       description: NetworkPolicyPeer is a source of connections, as
                         in a NetworkPolicy.
@@ -1197,10 +1197,14 @@ spec:
                     maxItems: 32
                     type: array
                     x-kubernetes-list-type: atomic
+                  enabled:
+                    description: enabled is false to delete the policy. Defaults to
+                      true. Removing networkPolicy leaves the policy in force.
+                    type: boolean
                   meshPeers:
                     description: |-
                       meshPeers lists further sources that may connect to port 15008, the tunnel of Istio's ambient mode, such as clients
-                      in the mesh. The tunnel leads to every port, so restrict them with spec.tls or an Istio AuthorizationPolicy. The
+                      in the mesh. The tunnel leads to every port, so restrict them with an Istio AuthorizationPolicy. The
                       field has no effect if a listener uses port 15008.
                     items:
                       description: NetworkPolicyPeer is a source of connections, as
@@ -4150,9 +4154,14 @@ spec:
                 description: rack enables rack-aware replica placement and fetching
                   from followers. A change starts a rolling update.
                 properties:
+                  enabled:
+                    description: enabled is false to stop using racks. Defaults to
+                      true. Removing rack leaves them in use.
+                    type: boolean
                   topologyKey:
-                    description: topologyKey is the Kubernetes node label whose value
-                      is the rack, such as topology.kubernetes.io/zone.
+                    description: |-
+                      topologyKey is the Kubernetes node label whose value is the rack, such as topology.kubernetes.io/zone. It is required
+                      unless enabled is false.
                     maxLength: 317
                     minLength: 1
                     type: string
@@ -4160,9 +4169,12 @@ spec:
                     - message: rack.topologyKey must be a label key, such as topology.kubernetes.io/zone
                       rule: self.matches('^([a-z0-9]([-a-z0-9]*[a-z0-9])?([.][a-z0-9]([-a-z0-9]*[a-z0-9])?)*/)?[A-Za-z0-9]([-A-Za-z0-9_.]{0,61}[A-Za-z0-9])?$')
                         && self.indexOf('/') <= 253
-                required:
-                - topologyKey
                 type: object
+                x-kubernetes-validations:
+                - fieldPath: .topologyKey
+                  message: 'topologyKey is required: set it to a node label, such
+                    as topology.kubernetes.io/zone'
+                  rule: has(self.topologyKey) || has(self.enabled) && !self.enabled
               reassignment:
                 description: reassignment limits the rate and concurrency of partition
                   reassignments.
@@ -4507,10 +4519,14 @@ spec:
                   backup:
                     description: |-
                       backup also uploads the metadata, the group offsets and the topics that are not tiered, so that a new ReplicaSet can
-                      restore the cluster from the bucket alone. Set it to {} for the defaults. After it is removed, the last metadata
+                      restore the cluster from the bucket alone. Set it to {} for the defaults. After it is disabled, the last metadata
                       and untiered records stay in the bucket, even if the cluster deletes them, unless their topic is deleted or has
                       remote.log.delete.on.disable. That backup does not stay restorable.
                     properties:
+                      enabled:
+                        description: enabled is false to stop the backup. Defaults
+                          to true. Removing backup leaves it running.
+                        type: boolean
                       erase:
                         description: |-
                           erase removes topics from restore points, and ends the grace period of deleted ones, for good. It changes neither
@@ -5391,6 +5407,28 @@ spec:
                 x-kubernetes-list-map-keys:
                 - nodeId
                 x-kubernetes-list-type: map
+              guarded:
+                description: guarded records the settings that stay in force if the
+                  spec omits them.
+                properties:
+                  held:
+                    description: held lists the fields that the spec omits and that
+                      stay in force.
+                    items:
+                      maxLength: 256
+                      type: string
+                    maxItems: 256
+                    type: array
+                    x-kubernetes-list-type: atomic
+                  settings:
+                    description: settings has their values in force, as JSON. The
+                      PVCs have a copy for a ReplicaSet that adopts them.
+                    maxLength: 1572864
+                    type: string
+                required:
+                - settings
+                type: object
+                x-kubernetes-map-type: atomic
               listeners:
                 description: listeners lists the addresses that clients connect to.
                 items:

@@ -45,9 +45,10 @@ func Patience(rejection error) time.Duration {
 	return report.RetryDelay
 }
 
+// isConflict includes a held omission, because the next manifest may move the setting to the ReplicaSet.
 func isConflict(reason string) bool {
 	return reason == hwv1alpha1.ReasonAlreadyClaimed || reason == hwv1alpha1.ReasonNameTaken || reason == hwv1alpha1.ReasonConflictingConfig ||
-		reason == hwv1alpha1.ReasonOutsideGrant || reason == hwv1alpha1.ReasonTopicExists
+		reason == hwv1alpha1.ReasonOutsideGrant || reason == hwv1alpha1.ReasonTopicExists || reason == hwv1alpha1.ReasonOmissionHeld
 }
 
 // Delay tolerates the reason of Accepted while it may still pass by itself. rejection is the error behind a

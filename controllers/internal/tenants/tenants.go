@@ -16,11 +16,12 @@ import (
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
 	"github.com/highwater-io/highwater/controllers/indexes"
+	"github.com/highwater-io/highwater/internal/operator/omission"
 	"github.com/highwater-io/highwater/internal/operator/tenancy"
 )
 
-// ReplicaSet returns the ReplicaSet of an object, or nil if it does not exist, is being deleted or grants nothing to the
-// object's namespace. Do not modify the result.
+// ReplicaSet returns the ReplicaSet of an object with the spec in force, or nil if it does not exist, is being deleted or
+// grants nothing to the object's namespace. Do not modify the result.
 func ReplicaSet(ctx context.Context, reader client.Reader, object tenancy.Object) (*hwv1alpha1.ReplicaSet, error) {
 	set := &hwv1alpha1.ReplicaSet{}
 	if err := reader.Get(ctx, object.ReplicaSetKey(), set, client.UnsafeDisableDeepCopy); apierrors.IsNotFound(err) {
@@ -31,7 +32,7 @@ func ReplicaSet(ctx context.Context, reader client.Reader, object tenancy.Object
 	if _, granted := tenancy.For(set, object.GetNamespace()); !granted || !set.DeletionTimestamp.IsZero() {
 		return nil, nil
 	}
-	return set, nil
+	return omission.InForce(set), nil
 }
 
 // GrantIsCurrent reports whether the API server still has the cached ReplicaSet that allows a tenant's request. Call it

@@ -8,6 +8,7 @@ import (
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
 	"github.com/highwater-io/highwater/internal/cli/session"
+	"github.com/highwater-io/highwater/internal/operator/omission"
 )
 
 // sample is one reading of the three sources.
@@ -30,6 +31,7 @@ func gather(ctx context.Context, c *session.Cluster) (*sample, error) {
 	if err := c.Kube.Get(ctx, client.ObjectKeyFromObject(c.ReplicaSet), s.rs); err != nil {
 		return nil, fmt.Errorf("read ReplicaSet %s: %w", c.ReplicaSet.Name, err)
 	}
+	s.rs = omission.InForce(s.rs)
 	if s.topics, err = session.Topics(ctx, c.Kube, s.rs); err != nil {
 		return nil, err
 	}

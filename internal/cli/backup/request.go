@@ -17,6 +17,7 @@ import (
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
 	"github.com/highwater-io/highwater/internal/cli/session"
+	"github.com/highwater-io/highwater/internal/operator/omission"
 )
 
 const (
@@ -61,7 +62,7 @@ func (r *request) obstacle(rs *hwv1alpha1.ReplicaSet) error {
 		return fmt.Errorf("ReplicaSet %s was deleted", r.rs.Name)
 	case rs.Spec.Hibernate:
 		return fmt.Errorf("ReplicaSet %s is hibernated; set spec.hibernate to false", rs.Name)
-	case rs.Spec.TieredStorage == nil || rs.Spec.TieredStorage.Backup == nil:
+	case omission.InForce(rs).Spec.TieredStorage.BackupInterval() == 0:
 		return fmt.Errorf("ReplicaSet %s has no backup; set spec.tieredStorage.backup", rs.Name)
 	}
 	return nil
@@ -78,6 +79,9 @@ func (r *request) change(ctx context.Context, edit func(*hwv1alpha1.BackupSpec) 
 			return err
 		}
 		patch := client.MergeFromWithOptions(rs.DeepCopy(), client.MergeFromWithOptimisticLock{})
+		if rs.Spec.TieredStorage.Backup == nil { // Its omission is held.
+			rs.Spec.TieredStorage.Backup = &hwv1alpha1.BackupSpec{}
+		}
 		if err := edit(rs.Spec.TieredStorage.Backup); err != nil {
 			return err
 		}

@@ -73,7 +73,8 @@ func replicaSetBlocker(rs *hwv1alpha1.ReplicaSet) (Notice, bool) {
 
 func topicBlocker(object client.Object) (Notice, bool) {
 	_, _, conditions := topicOf(object)
-	if c := meta.FindStatusCondition(conditions, hwv1alpha1.PartitionAccepted); c != nil && c.Status == metav1.ConditionFalse {
+	if c := meta.FindStatusCondition(conditions, hwv1alpha1.PartitionAccepted); c != nil &&
+		(c.Status == metav1.ConditionFalse || c.Reason == hwv1alpha1.ReasonOmissionHeld) {
 		return noticeOf(object, c), true
 	}
 	if c := meta.FindStatusCondition(conditions, hwv1alpha1.PartitionReassigning); c != nil && c.Status == metav1.ConditionTrue {

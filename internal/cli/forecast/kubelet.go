@@ -77,7 +77,7 @@ func (s *simulation) runKubelets() error {
 }
 
 func (s *simulation) start(pod *corev1.Pod) error {
-	rs, id := s.replicaSet(), nodeID(pod)
+	rs, id := s.inForce(), nodeID(pod)
 	claim := get[*corev1.PersistentVolumeClaim](s.api.store, specs.ClaimName(rs, id))
 	if claim == nil {
 		return nil
@@ -119,7 +119,7 @@ func (s *simulation) rackOf(pod *corev1.Pod) string {
 
 // provisionVolumes completes expansions, and removes the deleted PVCs that no pod uses.
 func (s *simulation) provisionVolumes() {
-	rs := s.replicaSet()
+	rs := s.inForce()
 	for _, claim := range all[*corev1.PersistentVolumeClaim](s.api.store) {
 		volume, known := specs.ClaimIdentity(rs, claim)
 		requested, capacity := claim.Spec.Resources.Requests.Storage(), claim.Status.Capacity.Storage()

@@ -8,18 +8,18 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
-	"github.com/highwater-io/highwater/controllers/specs"
+	"github.com/highwater-io/highwater/internal/operator/loss"
 	"github.com/highwater-io/highwater/internal/operator/tenancy"
 	"github.com/highwater-io/highwater/pkg/topicconfig"
 )
 
 // The reasons of what a change loses.
 const (
-	RecordsDeleted    = "RecordsDeleted"
-	RecordsLeftBehind = "RecordsLeftBehind"
-	DurabilityLowered = "DurabilityLowered"
-	AccessOpened      = "AccessOpened"
-	AccessCut         = "AccessCut"
+	RecordsDeleted    = loss.RecordsDeleted
+	RecordsLeftBehind = loss.RecordsLeftBehind
+	DurabilityLowered = loss.DurabilityLowered
+	AccessOpened      = loss.AccessOpened
+	AccessCut         = loss.AccessCut
 )
 
 // lossReasons starts with the reason that is hardest to undo.
@@ -46,6 +46,12 @@ func (l *losses) add(applies bool, reason, format string, args ...any) {
 	}
 }
 
+func (l *losses) addAll(all loss.List) {
+	for _, found := range all {
+		l.add(true, found.Reason, "%s", found.Message)
+	}
+}
+
 // ObjectLosses returns the losses that a Plan does not have, because only the object's spec shows them. before is nil for
 // a new object.
 func ObjectLosses(before, after client.Object) []Notice {
@@ -56,7 +62,7 @@ func ObjectLosses(before, after client.Object) []Notice {
 	if user, isUser := after.(*hwv1alpha1.User); isUser {
 		stored, _ := before.(*hwv1alpha1.User)
 		l.object = idOf(user, tenancy.Name(user))
-		l.compareUser(stored, user)
+		l.addAll(loss.User(stored, user))
 	}
 	l.add(before != nil && !deletesRecords(before) && deletesRecords(after), DurabilityLowered, "deleting the object will delete the topic's records")
 	return l.all
@@ -78,7 +84,7 @@ func Predecessor(created *hwv1alpha1.User, stored []hwv1alpha1.User) *hwv1alpha1
 // RenameLosses returns what changes for the clients when a new User takes over its predecessor's principal.
 func RenameLosses(predecessor, created *hwv1alpha1.User) []Notice {
 	l := losses{object: idOf(created, tenancy.Name(created))}
-	l.compareUser(predecessor, created)
+	l.addAll(loss.User(predecessor, created))
 	l.add(predecessor.Spec.Authentication.Type == hwv1alpha1.UserCertificate, AccessCut, "clients must load a new certificate")
 	for i := range l.all {
 		l.all[i].Message = fmt.Sprintf("once it replaces User %s, %s", predecessor.Name, l.all[i].Message)
@@ -99,11 +105,10 @@ func deletesRecords(object client.Object) bool {
 
 // losses compares the state in which the simulation has ended with the one before the change.
 func (s *simulation) losses(in Input) []Notice {
-	rs := s.replicaSet()
+	rs := s.inForce()
 	l := losses{object: idOf(rs, rs.Name)}
-	l.compareDurability(s.current, rs)
-	l.compareRestorePoints(s.current, rs)
-	l.compareAccess(s.current, rs)
+	l.addAll(loss.ReplicaSet(s.current, rs))
+	l.compareErasures(s.current, rs)
 	l.compareTenants(s.current, rs, in.Observed.Image)
 	l.compareBrokerConfigs(s, in.Observed.Image)
 	if in.Observed.Image == nil {
@@ -116,43 +121,18 @@ func (s *simulation) losses(in Input) []Notice {
 			continue
 		}
 		oldSet, newSet := topicconfig.In(old, before.Name), topicconfig.In(image, before.Name)
-		was := effectiveConfig(s.current, oldSet)
+		was := loss.Effective(s.current, oldSet)
 		// A lower default is reported once, so the topic's own loss starts from it.
-		lowered := effectiveConfig(rs, topicconfig.Set{Topic: oldSet.Topic, Cluster: newSet.Cluster})
+		lowered := loss.Effective(rs, topicconfig.Set{Topic: oldSet.Topic, Cluster: newSet.Cluster})
 		was.MinInsyncReplicas, was.FlushMessages = min(was.MinInsyncReplicas, lowered.MinInsyncReplicas), max(was.FlushMessages, lowered.FlushMessages)
 		owner := append(objects[before.Name], rs)[0]
 		l.object = idOf(owner, owner.GetName())
-		is := effectiveConfig(rs, newSet)
+		is := loss.Effective(rs, newSet)
 		l.compareTopic(topicState{before, was}, topicState{after, is}, in.Observed)
 		l.add(is.RemoteCopyDisabled && !was.RemoteCopyDisabled && rs.Spec.TieredStorage.BackupInterval() > 0, DurabilityLowered,
 			"the backup omits the new records of topic %s", before.Name)
 	}
 	return l.all
-}
-
-// effectiveConfig completes a topic's configs with the defaults of rs.
-func effectiveConfig(rs *hwv1alpha1.ReplicaSet, set topicconfig.Set) topicconfig.Values {
-	defaults := minISRDefaults(specs.MinInSyncReplicas(rs))
-	if specs.Flush(rs) == hwv1alpha1.FlushAlways {
-		defaults[topicconfig.FlushMessages] = "1"
-	}
-	config, _ := defaults.Values(set) // Brokers also ignore an invalid value.
-	return config
-}
-
-func (l *losses) compareDurability(before, after *hwv1alpha1.ReplicaSet) {
-	was, is := specs.MinInSyncReplicas(before), specs.MinInSyncReplicas(after)
-	l.add(is < was, DurabilityLowered, "the default min ISR falls from %d to %d", was, is)
-	l.add(specs.Flush(before) == hwv1alpha1.FlushAlways && specs.Flush(after) != hwv1alpha1.FlushAlways, DurabilityLowered,
-		"by default, replicas acknowledge records before fsync")
-	was, is = before.Spec.Quorum.Voters, after.Spec.Quorum.Voters
-	l.add(is < was, DurabilityLowered, "the metadata quorum shrinks from %d to %s", was, Count(int(is), "voter"))
-	l.add(before.Spec.Rack != nil && after.Spec.Rack == nil, DurabilityLowered, "new replicas are no longer spread over racks")
-	l.add(!isSet(before.Spec.Storage.Retention, hwv1alpha1.VolumesDelete) && isSet(after.Spec.Storage.Retention, hwv1alpha1.VolumesDelete),
-		DurabilityLowered, "deleting the ReplicaSet will delete its volumes")
-	from, to := before.Spec.TieredStorage.BackupInterval(), after.Spec.TieredStorage.BackupInterval()
-	l.add(from > 0 && to == 0, DurabilityLowered, "the cluster is no longer backed up")
-	l.add(from > 0 && to > from, DurabilityLowered, "the backup interval rises from %s to %s", period(from.Milliseconds()), period(to.Milliseconds()))
 }
 
 func isSet[T comparable](field *T, value T) bool { return field != nil && *field == value }

@@ -25,11 +25,14 @@ func TestPlanShowsWhatAChangeOfBrokerConfigsLoses(t *testing.T) {
 	}
 
 	f.apply(f.config(kept))
+	plan = f.plan(f.config(""))
+	f.equal([]any{0, 0, 1}, []any{len(plan.Steps), len(plan.Losses), len(plan.Blockers)})
+	f.expectText(lossTexts(plan.Blockers), "spec.config[log.retention.ms] was -1 and stays in force; restore it, or write 604800000")
 	f.equal([]string{
 		"RecordsDeleted: topic orders loses the records that are older than 7d [2000]",
 		"RecordsDeleted: groups lose the committed offsets that are unused for 7d",
 		"DurabilityLowered: by default, replicas acknowledge records before fsync",
-	}, lossTexts(f.plan(f.config("")).Losses))
+	}, lossTexts(f.plan(f.config("log.retention.hours: 168, offsets.retention.minutes: 10080, log.flush.interval.messages: 1000")).Losses))
 
 	plan = f.plan(f.config("log.retention.hour: -1"))
 	if len(plan.Steps)+len(plan.Losses) > 0 || len(plan.Blockers) != 1 || !strings.Contains(plan.Blockers[0].Message, `unknown broker config "log.retention.hour"`) {
@@ -43,7 +46,7 @@ func TestPlanShowsWhatAChangeOfBrokerConfigsLoses(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	f.equal([]string{"RecordsDeleted: topics that use the cluster's defaults lose the records that are older than 1h"}, lossTexts(plan.Losses))
+	f.equal([]string{"RecordsDeleted: a topic that uses the cluster's defaults loses the records that are older than 1h"}, lossTexts(plan.Losses))
 }
 
 func TestRetentionMovesFromATopicToTheReplicaSetWithoutALoss(t *testing.T) {

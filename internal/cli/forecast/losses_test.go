@@ -7,6 +7,7 @@ import (
 	"sigs.k8s.io/yaml"
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
+	"github.com/highwater-io/highwater/internal/operator/loss"
 )
 
 // withFields sets fields, which are in YAML's flow style.
@@ -45,7 +46,7 @@ func TestATopicsLossesFollowItsEffectiveConfigs(t *testing.T) {
 	}
 }
 
-func TestRemovingAFieldOrAReplicaIsALoss(t *testing.T) {
+func TestARemovedReplicaIsALossAndARemovedFieldABlocker(t *testing.T) {
 	f, p := &fixture{TB: t}, pinned("orders", 0, 1, 2)
 	withFields(f, &p.Spec, "config: {cleanup.policy: compact, flush.messages: '1'}")
 	f.apply(p, newReplicaSet(3))
@@ -57,11 +58,11 @@ func TestRemovingAFieldOrAReplicaIsALoss(t *testing.T) {
 		t.Fatal(err)
 	}
 	f.equal([]string{
-		"RecordsDeleted: topic orders loses the records that are older than 7d",
 		"DurabilityLowered: the replication factor of topic orders falls from 3 to 1 in 1 partition",
 		"DurabilityLowered: the min ISR of topic orders falls from 2 to 1 in 1 partition",
-		"DurabilityLowered: the replicas of topic orders acknowledge records before fsync",
 	}, lossTexts(plan.Losses))
+	f.expectText(lossTexts(plan.Blockers), "OmissionHeld: spec.config[flush.messages] was 1 and stays in force")
+	f.expectText(lossTexts(plan.Blockers), "write delete to confirm that the topic loses the records that are older than 7d")
 	f.equal("Partition/orders", plan.Losses[0].Object)
 }
 
@@ -96,11 +97,15 @@ func TestLossesOfAReplicaSet(t *testing.T) {
 			"DurabilityLowered: deleting the ReplicaSet will delete its volumes",
 		}},
 		{"authorization: {}, tls: {}, networkPolicy: {}", "authorization: {mode: Audit}", []string{
-			"AccessOpened: the nodes' ports 9093 to 9095 lose encryption and authentication",
 			"AccessOpened: ACLs are no longer enforced, so every client may read, write and delete everything",
 			"AccessOpened: the NetworkPolicy is deleted, so every source may connect to every port",
 		}},
 		{"networkPolicy: {}", "networkPolicy: {meshPeers: [{podSelector: {}}]}", []string{`AccessOpened: the mesh tunnel to all ports admits {"podSelector":{}}`}},
+		{"clientAccess: Authenticated", "", []string{
+			"AccessOpened: ACLs are no longer enforced, so every client may read, write and delete everything",
+			"AccessOpened: new Internal listener internal on port 9092 admits anonymous clients",
+			"AccessCut: listener tls on port 9096 is removed",
+		}},
 		{"", "authorization: {}", []string{"AccessCut: ACLs are enforced, so requests that no ACL allows are rejected"}},
 		{"authorization: {superUsers: ['User:a']}", "authorization: {superUsers: ['User:b']}", []string{
 			"AccessOpened: ACLs no longer restrict User:b", "AccessCut: ACLs now restrict User:a",
@@ -140,11 +145,11 @@ func TestLossesOfAReplicaSet(t *testing.T) {
 		}},
 	} {
 		var before, after hwv1alpha1.ReplicaSet
+		before.Spec.ClientAccess, after.Spec.ClientAccess = hwv1alpha1.ClientAccessOpen, hwv1alpha1.ClientAccessOpen
 		withFields(f, &before.Spec, c.before)
 		withFields(f, &after.Spec, c.after)
 		var l losses
-		l.compareDurability(&before, &after)
-		l.compareAccess(&before, &after)
+		l.addAll(loss.ReplicaSet(&before, &after))
 		f.equal(c.want, lossTexts(l.all))
 	}
 }

@@ -2,9 +2,10 @@ package forecast
 
 import (
 	"fmt"
-	"math"
+	"slices"
 
 	"github.com/highwater-io/highwater/controllers/cluster"
+	"github.com/highwater-io/highwater/internal/operator/loss"
 	"github.com/highwater-io/highwater/pkg/metadata"
 	"github.com/highwater-io/highwater/pkg/topicconfig"
 )
@@ -15,40 +16,13 @@ type topicState struct {
 	config topicconfig.Values
 }
 
-// limit returns a retention limit that is in force, or math.MaxInt64.
-func (t topicState) limit(value int64) int64 {
-	if !t.config.Delete || value < 0 {
-		return math.MaxInt64
-	}
-	return value
-}
-
 func (l *losses) compareTopic(before, after topicState, observed Observed) {
 	name, was, is := after.Name, before.config, after.config
-	untiered, sizeOf := was.RemoteStorage && !is.RemoteStorage, observed.localBytes
-	if was.RemoteStorage {
-		sizeOf = observed.bytesInBothTiers
+	all := loss.Topic("topic "+name, was, is)
+	// One loss per topic counts each byte once.
+	if i := slices.IndexFunc(all, func(found loss.Loss) bool { return found.Reason == RecordsDeleted }); i >= 0 {
+		l.addDeletion(all[i], before, is, observed)
 	}
-	// One loss per topic counts each byte once. Without the records' timestamps and keys, only a size limit spares any.
-	deletes := func(spared int64, format string, args ...any) {
-		if untiered {
-			spared, format = 0, format+", and those that only the bucket has"
-		}
-		l.add(true, RecordsDeleted, format, args...)
-		l.all[len(l.all)-1].Bytes = bytesAbove(before.Topic, sizeOf, spared)
-	}
-	switch age, size := after.limit(is.RetentionMs), after.limit(is.RetentionBytes); {
-	case age < before.limit(was.RetentionMs):
-		deletes(0, "topic %s loses the records that are older than %s", name, period(age))
-	case is.Compact && !was.Compact:
-		deletes(0, "topic %s loses all records but the latest of each key", name)
-	case size < before.limit(was.RetentionBytes):
-		deletes(size, "topic %s loses the oldest records of each partition that exceeds %d bytes", name, size)
-	case untiered:
-		l.add(true, RecordsDeleted, "topic %s loses the records that only the bucket has", name)
-		l.all[len(l.all)-1].Bytes = bytesAbove(before.Topic, observed.remoteBytes, 0)
-	}
-
 	var replicas, minISR decrease
 	for index, from := range before.Partitions() {
 		if to, exists := after.Partition(index); exists {
@@ -58,8 +32,26 @@ func (l *losses) compareTopic(before, after topicState, observed Observed) {
 	}
 	l.add(replicas.partitions > 0, DurabilityLowered, "the replication factor of topic %s falls %s", name, replicas)
 	l.add(minISR.partitions > 0, DurabilityLowered, "the min ISR of topic %s falls %s", name, minISR)
-	l.add(was.FlushMessages == 1 && is.FlushMessages != 1, DurabilityLowered, "the replicas of topic %s acknowledge records before fsync", name)
-	l.add(is.UncleanLeaderElection && !was.UncleanLeaderElection, DurabilityLowered, "topic %s allows unclean elections, which lose acknowledged records", name)
+	l.addAll(slices.DeleteFunc(all, func(found loss.Loss) bool {
+		return found.Reason == RecordsDeleted || found.Config == topicconfig.MinInsyncReplicas
+	}))
+}
+
+// addDeletion adds the size to a loss of records. Without their timestamps and keys, only a size limit spares any.
+func (l *losses) addDeletion(found loss.Loss, before topicState, is topicconfig.Values, observed Observed) {
+	sizeOf, spared := observed.localBytes, int64(0)
+	if before.config.RemoteStorage {
+		sizeOf = observed.bytesInBothTiers
+	}
+	switch {
+	case found.Config == topicconfig.RemoteStorageEnable:
+		sizeOf = observed.remoteBytes
+	case before.config.RemoteStorage && !is.RemoteStorage:
+		found.Message += ", and those that only the bucket has"
+	case found.Config == topicconfig.RetentionBytes:
+		spared = is.RetentionBytes
+	}
+	l.all = append(l.all, Notice{Object: l.object, Reason: found.Reason, Message: found.Message, Bytes: bytesAbove(before.Topic, sizeOf, spared)})
 }
 
 // bytesAbove sums what each partition holds beyond a size. It returns nil if a size is unknown.
@@ -105,17 +97,4 @@ func (d *decrease) note(from, to int) {
 
 func (d decrease) String() string {
 	return fmt.Sprintf("from %d to %d in %s", d.from, d.to, Count(d.partitions, "partition"))
-}
-
-// period writes milliseconds in the largest unit that divides them.
-func period(ms int64) string {
-	for _, unit := range []struct {
-		name string
-		ms   int64
-	}{{"d", 86_400_000}, {"h", 3_600_000}, {"m", 60_000}, {"s", 1000}} {
-		if ms > 0 && ms%unit.ms == 0 {
-			return fmt.Sprint(ms/unit.ms, unit.name)
-		}
-	}
-	return fmt.Sprint(ms, "ms")
 }

@@ -13,7 +13,7 @@ import (
 
 // failingProviders returns the listeners whose OIDC provider some broker cannot reach, and whose oidc the change keeps.
 func (s *simulation) failingProviders() (failing []hwv1alpha1.ListenerStatus) {
-	wanted, applied := s.replicaSet().EffectiveListeners(), s.current.Status.AppliedListeners()
+	wanted, applied := s.inForce().EffectiveListeners(), s.current.Status.AppliedListeners()
 	for _, l := range s.current.Status.Listeners {
 		i := slices.IndexFunc(wanted, func(w hwv1alpha1.Listener) bool { return w.Port == l.Port && w.OIDC != nil })
 		edited := func(a hwv1alpha1.Listener) bool {

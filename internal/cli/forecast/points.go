@@ -12,7 +12,7 @@ import (
 // reportRestorePoints adds the steps that the brokers carry out for backup.requestedAt and backup.erase, and what
 // backup.keep means for a rollback.
 func (s *simulation) reportRestorePoints() {
-	rs := s.replicaSet()
+	rs := s.inForce()
 	was, is := s.current.Spec.TieredStorage, rs.Spec.TieredStorage
 	s.rec.stageOpen = false
 	for _, e := range newErasures(s.current, rs) {
@@ -47,11 +47,7 @@ func newErasures(before, after *hwv1alpha1.ReplicaSet) []hwv1alpha1.Erasure {
 	})
 }
 
-func (l *losses) compareRestorePoints(before, after *hwv1alpha1.ReplicaSet) {
-	from, to := before.Spec.TieredStorage.BackupKeep(), after.Spec.TieredStorage.BackupKeep()
-	l.add(from > 0 && to == 0, DurabilityLowered, "no new restore point is created; the existing ones stay until they expire")
-	l.add(to > 0 && to < from, DurabilityLowered, "new restore points are kept for %s instead of %s",
-		period(to.Milliseconds()), period(from.Milliseconds()))
+func (l *losses) compareErasures(before, after *hwv1alpha1.ReplicaSet) {
 	for _, e := range newErasures(before, after) {
 		l.add(true, RecordsDeleted, "topic %s is erased from the restore points up to %s, which cannot be undone", e.Topic, timeText(e.Before))
 	}

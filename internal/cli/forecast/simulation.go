@@ -23,6 +23,7 @@ import (
 	"github.com/highwater-io/highwater/controllers/specs"
 	"github.com/highwater-io/highwater/controllers/topic"
 	"github.com/highwater-io/highwater/internal/operator/apiview"
+	"github.com/highwater-io/highwater/internal/operator/omission"
 	"github.com/highwater-io/highwater/pkg/ident"
 	"github.com/highwater-io/highwater/pkg/metadata"
 )
@@ -44,7 +45,7 @@ type Input struct {
 }
 
 type simulation struct {
-	// current is the ReplicaSet before the change.
+	// current is the ReplicaSet before the change, with the spec in force.
 	current *hwv1alpha1.ReplicaSet
 	api     *apiServer
 	kafka   *kafka
@@ -106,7 +107,7 @@ func run(ctx context.Context, in Input) (*simulation, error) {
 
 func newSimulation(ctx context.Context, in Input) (s *simulation, err error) {
 	s = &simulation{
-		current: in.ReplicaSet, rec: newRecorder(in.ReplicaSet.Namespace, in.ReplicaSet.Name),
+		current: omission.InForce(in.ReplicaSet), rec: newRecorder(in.ReplicaSet.Namespace, in.ReplicaSet.Name),
 		changed: map[string]bool{}, active: map[string]bool{}, starting: map[string]bool{}, stopped: map[string]stoppedPod{},
 	}
 	s.api = newAPIServer(in.API, s.rec, s.onWrite)
@@ -120,7 +121,7 @@ func newSimulation(ctx context.Context, in Input) (s *simulation, err error) {
 	if in.Observed.Image == nil && !s.hasData() {
 		in.Observed.Image = metadata.Empty()
 	}
-	if s.kafka, err = newKafka(in.Observed, specs.MinInSyncReplicas(in.ReplicaSet), s.rec); err != nil {
+	if s.kafka, err = newKafka(in.Observed, specs.MinInSyncReplicas(s.current), s.rec); err != nil {
 		return nil, err
 	}
 	s.kafka.defaultQueues = s.replicaSet().Spec.Queues == nil
@@ -187,6 +188,9 @@ func (s *simulation) podDefaults() specs.Defaults {
 	}
 	return specs.Defaults{Image: "highwater", PlatformAssignsIDs: true}
 }
+
+// inForce returns the ReplicaSet with its held omissions. It must not be written back.
+func (s *simulation) inForce() *hwv1alpha1.ReplicaSet { return omission.InForce(s.replicaSet()) }
 
 func (s *simulation) replicaSet() *hwv1alpha1.ReplicaSet {
 	return get[*hwv1alpha1.ReplicaSet](s.api.store, s.current.Name)

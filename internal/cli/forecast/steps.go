@@ -12,6 +12,7 @@ import (
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
 	"github.com/highwater-io/highwater/controllers/specs"
+	"github.com/highwater-io/highwater/internal/kafka/login"
 	"github.com/highwater-io/highwater/internal/nodeapi"
 	"github.com/highwater-io/highwater/pkg/ident"
 )
@@ -59,10 +60,11 @@ func (s *simulation) onWrite(before, after client.Object) {
 	}
 }
 
-// settingsIn omits the gated brokers, which change with each restart.
+// settingsIn omits the gated brokers and the list of Users, which change with restarts.
 func settingsIn(config *corev1.ConfigMap) map[string]string {
 	files := maps.Clone(config.Data)
 	delete(files, nodeapi.GatedBrokersFile)
+	delete(files, login.RosterFile)
 	return files
 }
 
@@ -83,7 +85,7 @@ func (s *simulation) stop(pod *corev1.Pod, step int) {
 // onPodCreated adds a step, or turns the one that deleted the node's previous pod into a restart.
 func (s *simulation) onPodCreated(pod *corev1.Pod) {
 	s.starting[pod.Name] = true
-	rs, id := s.replicaSet(), nodeID(pod)
+	rs, id := s.inForce(), nodeID(pod)
 	node, stage := specs.NodeOf(rs, id, pod), specs.StageOf(pod)
 	if stage != hwv1alpha1.TLSOff {
 		s.rec.assume("the certificates and any Secrets that the spec names are valid: a plan reads no Secrets")

@@ -9,6 +9,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
+	"github.com/highwater-io/highwater/internal/operator/omission"
 	"github.com/highwater-io/highwater/internal/operator/tenancy"
 	"github.com/highwater-io/highwater/pkg/metadata"
 )
@@ -36,6 +37,9 @@ func WithoutReplicaSet(key client.ObjectKey, objects []client.Object) *Plan {
 // OfTenantUsers is the plan for tenants' Users, which has only blockers. set is nil if the ReplicaSet does not exist.
 func OfTenantUsers(key client.ObjectKey, set *hwv1alpha1.ReplicaSet, users []*hwv1alpha1.User) *Plan {
 	plan := newRecorder(key.Namespace, key.Name).finish(nil)
+	if set != nil {
+		set = omission.InForce(set)
+	}
 	for _, u := range users {
 		notice := Notice{Object: idOf(u, tenancy.Name(u)), Reason: hwv1alpha1.ReasonReplicaSetNotFound, Message: tenancy.NotFound(u)}
 		if grant, found := tenancy.For(set, u.Namespace); found {

@@ -15,13 +15,8 @@ import (
 	"github.com/highwater-io/highwater/pkg/ident"
 )
 
-// Reasons of the warnings about the bucket.
-const (
-	// EndpointChanged is for another endpoint of a verified bucket.
-	EndpointChanged = "EndpointChanged"
-	// RestoredAccessEnds is for the removal of a restore that has imported the metadata.
-	RestoredAccessEnds = "RestoredAccessEnds"
-)
+// EndpointChanged is the warning for another endpoint of a verified bucket.
+const EndpointChanged = "EndpointChanged"
 
 var _ cluster.Tails = (*kafka)(nil)
 
@@ -56,7 +51,7 @@ func (s *simulation) followLeadersBucket() error {
 // askReplacedLocations lets the operator leave a location that is not pinned. It first waits for the pods that have it, which
 // a plan assumes not to have verified it.
 func (s *simulation) askReplacedLocations() {
-	wanted := specs.Bucket(s.replicaSet())
+	wanted := specs.Bucket(s.inForce())
 	for _, node := range s.current.Status.Nodes {
 		pod := get[*corev1.Pod](s.api.store, specs.PodName(s.current, node.ID))
 		if given, has := specs.TieringOf(pod); has && (wanted == nil || wanted.Location() != given.Bucket.Location()) {
@@ -67,7 +62,7 @@ func (s *simulation) askReplacedLocations() {
 
 // reportBucket adds what follows from giving the nodes a bucket, or another way to reach it.
 func (s *simulation) reportBucket() {
-	rs := s.replicaSet()
+	rs := s.inForce()
 	before, after := specs.Bucket(s.current), specs.Bucket(rs)
 	if after == nil || s.current.Status.Bucket != nil && equality.Semantic.DeepEqual(before, after) {
 		return
@@ -91,15 +86,7 @@ func (s *simulation) reportBucket() {
 
 // reportRestore adds a step for a restore that is not complete. The nodes carry it out, from a backup that a plan cannot read.
 func (s *simulation) reportRestore() {
-	rs := s.replicaSet()
-	if restore := s.current.Status.Restore; restore != nil && restore.BackupTime != nil &&
-		s.current.Spec.TieredStorage.Source() != nil && rs.Spec.TieredStorage.Source() == nil {
-		s.rec.plan.Warnings = append(s.rec.plan.Warnings, Notice{
-			Object: idOf(rs, rs.Name), Reason: RestoredAccessEnds,
-			Message: "once the restore is complete, principals that had a User in the source and have none here lose their ACLs, credentials and quotas: " +
-				"apply all Users and spec.tenants first",
-		})
-	}
+	rs := s.inForce()
 	source := specs.RestoreSource(rs)
 	if source == nil {
 		return

@@ -83,7 +83,9 @@ func TestChangesOfAVerifiedBucket(t *testing.T) {
 	f.expect(plan)
 	f.equal([]string{}, plan.Assumptions)
 
-	plan = f.plan(f.spec(func(s *spec) { s.TieredStorage.Backup = nil }))
+	f.expect(f.plan(f.spec(func(s *spec) { s.TieredStorage.Backup = nil })), "blocked ReplicaSet/logs OmissionHeld: spec.tieredStorage.backup "+
+		"was omitted and stays in force; restore it, or write {enabled: false} to confirm that the cluster is no longer backed up")
+	plan = f.plan(f.spec(func(s *spec) { s.TieredStorage.Backup.Enabled = new(false) }))
 	f.equal([]any{7, 0}, []any{len(plan.Targets(RestartPod)), len(plan.Blockers) + len(plan.Warnings)})
 	f.equal([]string{"DurabilityLowered: the cluster is no longer backed up"}, lossTexts(plan.Losses))
 	plan = f.plan(f.spec(func(s *spec) { s.TieredStorage.Backup.Interval = new(hwv1alpha1.Duration("1h")) }))
@@ -105,15 +107,6 @@ func TestAnUnverifiedLocationCanBeCorrected(t *testing.T) {
 func TestAnotherEndpointOfAVerifiedBucketIsAWarning(t *testing.T) {
 	f := newTieredFixture(t)
 	f.expectText(lossTexts(f.plan(f.spec(func(s *spec) { s.TieredStorage.Endpoint = "https://other.example" })).Warnings), EndpointChanged)
-}
-
-func TestRemovingAnImportedRestoreIsAWarning(t *testing.T) {
-	f := newTieredFixture(t)
-	rs, at := f.last.replicaSet(), new(metav1.Unix(5, 0))
-	rs.Spec.TieredStorage.Restore = &hwv1alpha1.RestoreSpec{From: hwv1alpha1.RestoreSource{Prefix: "old"}}
-	rs.Status.Restore = &hwv1alpha1.RestoreStatus{From: *rs.Spec.TieredStorage.Source(), BackupTime: at, CompletedAt: at}
-	f.equal([]Notice{}, f.plan(f.spec(func(*spec) {})).Warnings)
-	f.expectText(lossTexts(f.plan(f.spec(func(s *spec) { s.TieredStorage.Restore = nil })).Warnings), RestoredAccessEnds)
 }
 
 func TestATieredReplicaCopiesItsTail(t *testing.T) {
@@ -152,7 +145,7 @@ func TestLossesOfATieredTopicCountTheBucket(t *testing.T) {
 	// Without the leader's report, the local size would understate the loss.
 	f.equal([]string{"RecordsDeleted: topic orders loses the records that are older than 1m"}, lossTexts(f.plan(edit("retention: {time: 1m}")).Losses))
 	plan := f.plan(edited(f, "orders", func(p *hwv1alpha1.Partition) { p.Spec.Tiering = nil }))
-	f.expectText(lossTexts(plan.Blockers), "would delete the records that are only in the bucket")
+	f.expectText(lossTexts(plan.Blockers), "OmissionHeld: spec.tiering was omitted and stays in force")
 }
 
 func TestARestoreIsAStepAndItsTopicsAreNotCreated(t *testing.T) {
@@ -189,7 +182,8 @@ func TestChangesOfRestorePoints(t *testing.T) {
 		return func(b *backup) { b.Erase = &[]hwv1alpha1.Erasure{{Topic: "plain", Before: metav1.Unix(before, 0)}} }
 	}
 	keep := func(d hwv1alpha1.Duration) func(*backup) { return func(b *backup) { b.Keep = &d } }
-	f.expectText(lossTexts(f.plan(edit(request)).Blockers), "creates no restore point without keep")
+	f.apply(edit(keep(hwv1alpha1.KeepNone)))
+	f.expectText(lossTexts(f.plan(edit(request)).Blockers), "creates no restore point with keep: None")
 	plan := f.plan(edit(keep("7d")))
 	f.equal([]int{7, 0}, []int{len(plan.Targets(RestartPod)), len(plan.Losses)})
 	f.expectText(lossTexts(plan.Warnings), RollbackPrevented)

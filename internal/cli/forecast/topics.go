@@ -66,7 +66,7 @@ func pending(object client.Object) bool {
 	_, _, conditions := topicOf(object)
 	accepted := meta.FindStatusCondition(conditions, hwv1alpha1.PartitionAccepted)
 	reassigning := meta.FindStatusCondition(conditions, hwv1alpha1.PartitionReassigning)
-	return accepted == nil || accepted.ObservedGeneration != object.GetGeneration() || accepted.Status != metav1.ConditionTrue ||
+	return accepted == nil || accepted.ObservedGeneration != object.GetGeneration() || accepted.Reason != hwv1alpha1.ReasonAccepted ||
 		reassigning != nil && reassigning.Status != metav1.ConditionFalse
 }
 

@@ -15,6 +15,7 @@ import (
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
 	"github.com/highwater-io/highwater/controllers/cluster"
 	"github.com/highwater-io/highwater/controllers/specs"
+	"github.com/highwater-io/highwater/internal/operator/loss"
 	"github.com/highwater-io/highwater/pkg/ident"
 	"github.com/highwater-io/highwater/pkg/topicconfig"
 )
@@ -67,7 +68,7 @@ func (s *simulation) onClaimDeleted(claim *corev1.PersistentVolumeClaim) {
 		s.rec.step(DeletePVC, claim.Name, "its data is destroyed")
 		return
 	}
-	rs := s.replicaSet()
+	rs := s.inForce()
 	identity, _ := specs.ClaimIdentity(rs, claim)
 	node := specs.Node{ID: identity.NodeID, Role: specs.RoleOf(rs, identity.NodeID)}
 	s.rec.step(DeletePVC, claim.Name, "replaced with "+specs.DescribeVolume(rs, node))
@@ -96,12 +97,12 @@ func (s *simulation) onClaimDeleted(claim *corev1.PersistentVolumeClaim) {
 
 // vacates reports whether a move takes a replica that its partition needs off a volume that is to be replaced.
 func (s *simulation) vacates(topic string, from []int32, broker int32) bool {
-	rs := s.replicaSet()
+	rs := s.inForce()
 	node, claim := specs.Node{ID: broker, Role: specs.RoleOf(rs, broker)}, get[*corev1.PersistentVolumeClaim](s.api.store, specs.ClaimName(rs, broker))
 	if claim == nil || rs.Spec.Storage.UpdatePolicy != hwv1alpha1.VolumesReplace {
 		return false
 	}
-	return specs.ClaimMismatches(rs, node, claim) && len(from) <= int(effectiveConfig(rs, topicconfig.In(s.kafka.controller.image, topic)).MinInsyncReplicas)
+	return specs.ClaimMismatches(rs, node, claim) && len(from) <= int(loss.Effective(rs, topicconfig.In(s.kafka.controller.image, topic)).MinInsyncReplicas)
 }
 
 // warnOfMissingClasses cannot report a blocker, because PersistentVolumes can name a class that has no object.

@@ -15,6 +15,7 @@ import (
 	"github.com/highwater-io/highwater/controllers/specs"
 	"github.com/highwater-io/highwater/internal/buildinfo"
 	"github.com/highwater-io/highwater/internal/operator/apiview"
+	"github.com/highwater-io/highwater/internal/operator/omission"
 	"github.com/highwater-io/highwater/pkg/wire"
 )
 
@@ -65,6 +66,7 @@ func (s *Session) ConnectTo(ctx context.Context, rs *hwv1alpha1.ReplicaSet) (*Cl
 	if err != nil {
 		return nil, err
 	}
+	rs = omission.InForce(rs)
 	c := &Cluster{ReplicaSet: rs, Kube: kube, names: rs.DeepCopy(), config: config, flags: s.clientFlags, notices: s.ErrOut}
 	c.peerTLS.Store(peersUseTLS(rs))
 	if s.FindLocal != nil {
@@ -102,7 +104,7 @@ func (s *Session) kubeconfigOf(server string) string {
 // Update replaces ReplicaSet with a later state of the object, for a command that runs for a long time.
 func (c *Cluster) Update(rs *hwv1alpha1.ReplicaSet) {
 	old := c.ReplicaSet
-	c.ReplicaSet = rs
+	c.ReplicaSet = omission.InForce(rs)
 	useTLS := peersUseTLS(rs)
 	if c.peerTLS.Swap(useTLS) != useTLS || rs.Status.ClusterID != old.Status.ClusterID || rs.Spec.Quorum.Voters != old.Spec.Quorum.Voters {
 		c.Close() // The next call of Metadata starts over.

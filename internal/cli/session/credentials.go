@@ -23,6 +23,7 @@ import (
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
 	"github.com/highwater-io/highwater/controllers/specs"
 	"github.com/highwater-io/highwater/internal/cli/clientconfig"
+	"github.com/highwater-io/highwater/internal/operator/omission"
 )
 
 // tokenSeconds is the shortest lifetime that the API server grants. Each connection requests its own token.
@@ -44,7 +45,7 @@ func (s *Session) BindClient(cmd *cobra.Command) *cobra.Command {
 		if err != nil {
 			return nil, err
 		}
-		for _, l := range listenersOf(rs) {
+		for _, l := range listenersOf(omission.InForce(rs)) {
 			names = append(names, l.name)
 		}
 		return names, nil

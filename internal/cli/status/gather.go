@@ -66,6 +66,7 @@ func (g *gatherer) gather(ctx context.Context) (*observed, error) {
 		return nil, fmt.Errorf("read ReplicaSet %s: %w", c.ReplicaSet.Name, err)
 	}
 	c.Update(o.rs)
+	o.rs = c.ReplicaSet
 	o.pods, o.podsErr = session.Pods(ctx, c.Kube, o.rs)
 	if time.Since(g.slow.readAt) >= slowInterval {
 		g.slow = readSlow(ctx, c, o)

@@ -170,6 +170,9 @@ func Number(image *metadata.Image, id ident.NodeID, name string) int64 {
 	return number(name, broker.Get, cluster.Get)
 }
 
+// ClusterNumber is Number for a broker without a value of its own.
+func ClusterNumber(cluster topicconfig.Get, name string) int64 { return number(name, cluster) }
+
 func number(name string, sources ...topicconfig.Get) int64 {
 	if value, set := stored(name, sources...); set {
 		n, _ := parseNumber(value)

@@ -15,6 +15,7 @@ import (
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
 	"github.com/highwater-io/highwater/internal/cli/clientconfig"
+	"github.com/highwater-io/highwater/internal/operator/omission"
 )
 
 const (
@@ -85,6 +86,7 @@ func (t SmokeTest) checkTraffic(ctx context.Context, set *hwv1alpha1.ReplicaSet,
 	var listener hwv1alpha1.ListenerStatus
 	if err := t.check(ctx, "a listener is usable", func(ctx context.Context) (err error) {
 		if err = t.Client.Get(ctx, client.ObjectKeyFromObject(set), set); err == nil {
+			set = omission.InForce(set)
 			listener, err = testListener(set)
 		}
 		return err

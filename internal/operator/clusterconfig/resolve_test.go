@@ -9,7 +9,6 @@ import (
 	"sigs.k8s.io/yaml"
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
-	"github.com/highwater-io/highwater/pkg/topicconfig"
 )
 
 func specOf(t *testing.T, fields string) *hwv1alpha1.ReplicaSetSpec {
@@ -58,63 +57,6 @@ func TestResolveRejectsWhatWouldWeakenDurability(t *testing.T) {
 	} {
 		if _, err := Resolve(specOf(t, fields)); (err == nil) != (want == "") || err != nil && !strings.Contains(err.Error(), want) {
 			t.Errorf("%s: got %v, want %q", fields, err, want)
-		}
-	}
-}
-
-func TestResetOfATopicConfigWaitsOnlyIfItDeletesRecordsUnderOutdatedDefaults(t *testing.T) {
-	only := func(config string) topicconfig.Get {
-		key, value, _ := strings.Cut(config, "=")
-		return func(name string) (string, bool) { return value, name == key }
-	}
-	const forever, misspelled = "config: {log.retention.hours: -1}", "config: {log.retention.hour: -1}"
-	for _, c := range []struct {
-		fields, topic, cluster string
-		waits                  bool
-	}{
-		{forever, "retention.ms=-1", "", true},
-		{misspelled, "retention.ms=2592000000", "", true},
-		{misspelled, "cleanup.policy=compact", "", true},
-		{misspelled, "retention.bytes=-1", "log.retention.bytes=5", true},
-		{misspelled, "cleanup.policy=delete", "log.cleanup.policy=compact", true},
-		{misspelled, "retention.ms=1000", "", false},
-		{misspelled, "unclean.leader.election.enable=true", "", false},
-		{"config: {log.retention.hours: 1}", "retention.ms=-1", "log.retention.ms=3600000", false},
-		{"", "retention.ms=-1", "", false},
-		{"", "retention.ms=604800000", "log.retention.ms=3600000", true},
-		{"", "retention.bytes=-1", "log.retention.bytes=5", false},
-	} {
-		key, _, _ := strings.Cut(c.topic, "=")
-		// The operator has set log.retention.ms, and a tool any other config.
-		rs := &hwv1alpha1.ReplicaSet{Spec: *specOf(t, c.fields)}
-		rs.Status.Config = &hwv1alpha1.ConfigStatus{ManagedKeys: []string{"log.retention.ms"}}
-		if err := CheckInherited(rs, topicconfig.Set{Topic: only(c.topic), Cluster: only(c.cluster)}, nil, []string{key}); (err != nil) != c.waits {
-			t.Errorf("%+v: got %v", c, err)
-		}
-	}
-}
-
-func TestATopicStartsToDeleteOnlyUnderTheRetentionOfTheSpec(t *testing.T) {
-	type configs = map[string]string
-	get := func(c configs) topicconfig.Get {
-		return func(name string) (string, bool) { value, set := c[name]; return value, set }
-	}
-	rs := &hwv1alpha1.ReplicaSet{Spec: *specOf(t, "config: {log.retention.ms: -1}")}
-	for _, c := range []struct {
-		topic, set, cluster configs
-		remove              []string
-		waits               bool
-	}{
-		{configs{"cleanup.policy": "compact", "retention.ms": "-1"}, configs{"cleanup.policy": "compact,delete"}, nil, []string{"retention.ms"}, true},
-		{configs{"cleanup.policy": "compact"}, configs{"cleanup.policy": "delete"}, nil, nil, true},
-		{configs{"cleanup.policy": "compact", "retention.ms": "1000"}, nil, nil, []string{"cleanup.policy"}, true},
-		{configs{"cleanup.policy": "compact"}, configs{"cleanup.policy": "delete"}, configs{"log.retention.ms": "-1"}, nil, false},
-		{configs{"cleanup.policy": "compact"}, configs{"cleanup.policy": "delete", "retention.ms": "1000"}, nil, nil, false},
-		{nil, configs{"cleanup.policy": "compact"}, nil, nil, false},
-		{nil, configs{"retention.ms": "1000"}, nil, nil, false},
-	} {
-		if err := CheckInherited(rs, topicconfig.Set{Topic: get(c.topic), Cluster: get(c.cluster)}, c.set, c.remove); (err != nil) != c.waits {
-			t.Errorf("%+v: got %v", c, err)
 		}
 	}
 }

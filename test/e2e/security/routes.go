@@ -80,7 +80,9 @@ var _ = Describe("A listener's routes", Ordered, label, Label("routes"), fw.Need
 		editReplicaSet(ctx, f.Cluster, func(s *hwv1alpha1.ReplicaSetSpec) { s.Hibernate = true })
 		Eventually(ctx, f.ReplicaSet).Should(HaveField("Status.Progress", hwv1alpha1.ReasonHibernated))
 		Expect(f.fields("routes", ".metadata.resourceVersion")(ctx)).To(Equal(before))
-		editReplicaSet(ctx, f.Cluster, func(s *hwv1alpha1.ReplicaSetSpec) { s.Listeners = nil })
+		editReplicaSet(ctx, f.Cluster, func(s *hwv1alpha1.ReplicaSetSpec) {
+			s.Listeners = &[]hwv1alpha1.Listener{{Name: "tls", Port: hwv1alpha1.DefaultPort, TLS: true}}
+		})
 		Eventually(ctx, f.fields("routes", ".metadata.name")).Should(BeEmpty())
 	})
 })

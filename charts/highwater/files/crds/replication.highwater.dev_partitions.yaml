@@ -103,7 +103,8 @@ spec:
                 description: |-
                   config holds Kafka topic configs. A value is a string, number, boolean or list of strings. A config that also has
                   a field here may be set in both places if the values agree. The operator validates config and reports errors in
-                  the Accepted condition. A config that is removed returns to its default.
+                  the Accepted condition. A config that is removed returns to its default, unless that would delete records or lower
+                  durability.
                 maxProperties: 64
                 type: object
               deletionPolicy:
@@ -210,7 +211,7 @@ spec:
               tiering:
                 description: |-
                   tiering keeps older records in the bucket of the ReplicaSet's tieredStorage, while retention applies to the whole
-                  log. Set it to {} for the defaults. Removing it is rejected until its mode has been DeleteRemoteData.
+                  log. Set it to {} for the defaults. If it is removed, the topic stays tiered: only the mode DeleteRemoteData ends that.
                 properties:
                   localRetention:
                     description: |-

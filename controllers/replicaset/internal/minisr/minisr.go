@@ -14,6 +14,7 @@ import (
 	"github.com/highwater-io/highwater/controllers/report"
 	"github.com/highwater-io/highwater/controllers/specs"
 	"github.com/highwater-io/highwater/internal/operator/clusterconfig"
+	"github.com/highwater-io/highwater/internal/operator/omission"
 	"github.com/highwater-io/highwater/pkg/ident"
 	"github.com/highwater-io/highwater/pkg/metadata"
 	"github.com/highwater-io/highwater/pkg/topicconfig"
@@ -41,6 +42,12 @@ func Settle(ctx context.Context, notes *findings.Log, memory *Memory, snap obser
 	if committed == want {
 		memory.settledAt, _ = snap.State.Image.Position()
 		return false
+	}
+	if n, err := strconv.ParseInt(committed, 10, 32); err == nil {
+		if held, holds := omission.DefaultMinISR(snap.RS, int32(n)); holds {
+			notes.Report(hwv1alpha1.ReasonOmissionHeld, "", "%s", held)
+			return false
+		}
 	}
 	field := "spec.defaults.minInSyncReplicas"
 	if _, inConfig := snap.RS.Spec.DeclaredConfig()[topicconfig.MinInsyncReplicas]; inConfig {

@@ -1,6 +1,7 @@
 package status
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -38,6 +39,8 @@ type Input struct {
 	Tiering    tiering.Result
 	Growth     volumes.Growth
 	Voters     voters.Step
+	// Guarded is nil if the settings were not compared.
+	Guarded *hwv1alpha1.GuardedStatus
 	// Hibernating is true while spec.hibernate is in force.
 	Hibernating bool
 	// Outdated lists the nodes whose pods do not match the spec.
@@ -80,6 +83,7 @@ func Compute(in Input) hwv1alpha1.ReplicaSetStatus {
 		Queues:             new(in.Queues()),
 		ACLHostRanges:      in.ACLHostRanges(),
 		Config:             brokerconfigs.Status(in.Snapshot),
+		Guarded:            cmp.Or(in.Guarded, before.Guarded),
 		Bucket:             in.Tiering.Bucket,
 		Backup:             in.Tiering.Backup,
 		Restore:            in.Tiering.Restore,

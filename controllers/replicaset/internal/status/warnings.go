@@ -34,6 +34,8 @@ func Warnings(in Input) []report.Event {
 		case hwv1alpha1.ReasonScaleDownBlocked, hwv1alpha1.ReasonRollStalled, hwv1alpha1.ReasonPodStalled, hwv1alpha1.ReasonNodeUnreachable,
 			hwv1alpha1.ReasonVolumeReplacementBlocked, hwv1alpha1.ReasonInvalidSpec:
 			notApplied(p.Reason, "", p.Message)
+		case hwv1alpha1.ReasonOmissionHeld:
+			notApplied(p.Reason, p.Message, p.Message)
 		case hwv1alpha1.ReasonVolumeTerminating:
 			warn(hwv1alpha1.EventVolumeTerminating, p.Subject, p.Message)
 		case hwv1alpha1.ReasonRollPaused:

@@ -1,9 +1,8 @@
-package forecast
+package loss
 
 import (
 	"cmp"
 	"encoding/json"
-	"fmt"
 	"slices"
 	"strings"
 
@@ -13,10 +12,10 @@ import (
 	"github.com/highwater-io/highwater/controllers/specs"
 )
 
-func (l *losses) compareAccess(before, after *hwv1alpha1.ReplicaSet) {
+func (l *List) compareAccess(before, after *hwv1alpha1.ReplicaSet) {
 	was, is := before.Spec, after.Spec
 	l.add(is.Hibernate && !was.Hibernate, AccessCut, "hibernation disconnects all clients")
-	l.add(is.Queues != nil && !is.Queues.Enabled && hasQueues(before), AccessCut, "all share consumers are rejected")
+	l.add(is.Queues != nil && !is.Queues.Enabled && before.Status.Queues != nil && before.Status.Queues.Enabled, AccessCut, "all share consumers are rejected")
 	if ca := specs.TLS(after).ClientsCA; ca != nil && ca.RevokeAt != nil {
 		previous := cmp.Or(specs.TLS(before).ClientsCA, &hwv1alpha1.CertificateAuthority{})
 		l.add(!ca.RevokeAt.Equal(previous.RevokeAt), AccessCut, "client certificates from a revoked clients CA are rejected")
@@ -29,9 +28,9 @@ func (l *losses) compareAccess(before, after *hwv1alpha1.ReplicaSet) {
 		l.add(enforced, AccessOpened, "ACLs are no longer enforced, so every client may read, write and delete everything")
 		l.add(enforces, AccessCut, "ACLs are enforced, so requests that no ACL allows are rejected")
 	}
-	ranges := wantsHostRanges(after) && !wantsHostRanges(before) && !before.Status.ACLHostRanges
-	l.add(ranges, AccessOpened, "any stored Allow ACL for a CIDR range takes effect")
-	l.add(ranges, AccessCut, "any stored Deny ACL for a CIDR range takes effect")
+	hostRanges := after.EffectiveAuthorization().HostRanges && !before.EffectiveAuthorization().HostRanges && !before.Status.ACLHostRanges
+	l.add(hostRanges, AccessOpened, "any stored Allow ACL for a CIDR range takes effect")
+	l.add(hostRanges, AccessCut, "any stored Deny ACL for a CIDR range takes effect")
 
 	if from, to := was.NetworkPolicy, is.NetworkPolicy; from != nil && to != nil {
 		l.compareGrants(texts(from.AdminPeers), texts(to.AdminPeers), "the admin ports admit %s", "the admin ports no longer admit %s")
@@ -58,7 +57,7 @@ func (l *losses) compareAccess(before, after *hwv1alpha1.ReplicaSet) {
 	}
 }
 
-func (l *losses) compareListener(from, to hwv1alpha1.Listener) {
+func (l *List) compareListener(from, to hwv1alpha1.Listener) {
 	name := "listener " + to.Name
 	l.add(from.TLS && !to.TLS, AccessOpened, "%s is no longer encrypted", name)
 	l.add(from.TLS != to.TLS, AccessCut, "the clients of %s must change their security protocol", name)
@@ -70,11 +69,24 @@ func (l *losses) compareListener(from, to hwv1alpha1.Listener) {
 	if from.OIDC != nil && to.OIDC != nil {
 		l.compareProvider(name, from.OIDC, to.OIDC)
 	}
-	admits, rejects := name+" admits %s", name+" no longer admits %s"
-	l.compareGrants(clientsOf(from), clientsOf(to), admits, rejects)
-	l.compareSources(texts(from.NetworkPolicyPeers), texts(to.NetworkPolicyPeers), admits, rejects)
-	if isPublic(from) && isPublic(to) {
-		l.compareSources(sourceRanges(from), sourceRanges(to), name+" admits %s from outside", name+" no longer admits %s from outside")
+	l.compareGrants(clientsOf(from), clientsOf(to), name+" admits %s", name+" no longer admits %s")
+	l.compareSources(name, from, to)
+}
+
+// compareRoutes reports changed parents, and the first address that a listener's routes lose.
+func (l *List) compareRoutes(rs *hwv1alpha1.ReplicaSet, from, to hwv1alpha1.Listener) {
+	if from.Type != to.Type || !to.Type.Routed() {
+		return
+	}
+	name := "listener " + to.Name
+	l.compareGrants(texts(from.ParentRefs), texts(to.ParentRefs), name+" is reachable through %s", name+" is no longer reachable through %s")
+	for id := specs.Bootstrap; id < rs.Spec.Replicas; id++ {
+		service := specs.ExternalService(rs, to, id)
+		was := specs.JoinAddress(specs.ExternalAddress(from, id, service))
+		if is := specs.JoinAddress(specs.ExternalAddress(to, id, service)); is != "" && is != was {
+			l.add(true, AccessCut, "%s moves to addresses such as %s, and its previous ones stop working", name, is)
+			return
+		}
 	}
 }
 
@@ -88,7 +100,7 @@ func certificateSource(l hwv1alpha1.Listener) string {
 	return "the cluster CA"
 }
 
-func (l *losses) compareProvider(name string, from, to *hwv1alpha1.OIDCProvider) {
+func (l *List) compareProvider(name string, from, to *hwv1alpha1.OIDCProvider) {
 	admits, rejects := name+" admits tokens %s", name+" no longer admits tokens %s"
 	l.compareGrants([]string{tokenSource(from)}, []string{tokenSource(to)}, admits, rejects)
 	if from.AllowAnyAudience || to.AllowAnyAudience {
@@ -137,22 +149,8 @@ func clientsOf(l hwv1alpha1.Listener) (clients []string) {
 	return clients
 }
 
-func sourceRanges(l hwv1alpha1.Listener) []string {
-	return texts(cmp.Or(l.Service, &hwv1alpha1.ListenerService{}).LoadBalancerSourceRanges)
-}
-
-// compareSources is compareGrants for lists that admit every source when they are empty.
-func (l *losses) compareSources(before, after []string, opened, cut string) {
-	if len(before) > 0 && len(after) > 0 {
-		l.compareGrants(before, after, opened, cut)
-		return
-	}
-	l.add(len(before) > 0, AccessOpened, opened, "every source")
-	l.add(len(after) > 0, AccessCut, cut, "sources other than "+strings.Join(after, ", "))
-}
-
 // compareGrants reports the added entries with the format opened, and the removed ones with cut.
-func (l *losses) compareGrants(before, after []string, opened, cut string) {
+func (l *List) compareGrants(before, after []string, opened, cut string) {
 	added, removed := without(after, before), without(before, after)
 	l.add(len(added) > 0, AccessOpened, opened, strings.Join(added, ", "))
 	l.add(len(removed) > 0, AccessCut, cut, strings.Join(removed, ", "))
@@ -166,47 +164,6 @@ func texts[T any](items []T) (all []string) {
 	for _, item := range items {
 		content, _ := json.Marshal(item) // API types always encode.
 		all = append(all, string(content))
-	}
-	return all
-}
-
-// compareUser takes a nil before for a new User.
-func (l *losses) compareUser(before, after *hwv1alpha1.User) {
-	var old []hwv1alpha1.ACLRule
-	if before != nil {
-		old = before.Spec.ACLs
-		l.add(before.SecretName() != after.SecretName(), AccessCut, "Secret %s is deleted; its clients must mount %s", before.SecretName(), after.SecretName())
-		was, is := passwordSource(before), passwordSource(after)
-		l.add(is != "" && is != was, AccessCut, "the password comes from another source; if it differs, clients with the old one are rejected")
-	}
-	l.compareGrants(aclTexts(old, false), aclTexts(after.Spec.ACLs, false), "its ACLs allow %s", "its ACLs no longer list %s")
-	l.compareGrants(aclTexts(after.Spec.ACLs, true), aclTexts(old, true), "its ACLs no longer deny %s", "its ACLs deny %s")
-}
-
-// passwordSource is empty without a reference. The operator then keeps the current password.
-func passwordSource(u *hwv1alpha1.User) string {
-	if ref := u.Spec.Authentication.PasswordSecretRef; ref != nil {
-		return string(ref.Name) + "/" + cmp.Or(ref.Key, hwv1alpha1.UserKeyPassword)
-	}
-	return ""
-}
-
-// aclTexts describes each operation of the rules that deny, or of those that allow.
-func aclTexts(rules []hwv1alpha1.ACLRule, deny bool) (all []string) {
-	for _, r := range rules {
-		if (r.Permission == hwv1alpha1.PermissionDeny) != deny {
-			continue
-		}
-		resource := strings.TrimSpace(fmt.Sprint(r.Resource.Type, " ", r.Resource.Name))
-		if r.Resource.PatternType == hwv1alpha1.PatternPrefixed {
-			resource += "*"
-		}
-		if r.Host != "" && r.Host != "*" {
-			resource += " from " + r.Host
-		}
-		for _, operation := range r.Operations {
-			all = appendNew(all, fmt.Sprintf("%s on %s", operation, resource))
-		}
 	}
 	return all
 }

@@ -1,0 +1,40 @@
+// Package omissions puts back the removed fields of a ReplicaSet that stay in force. The rules are in package omission.
+package omissions
+
+import (
+	"maps"
+	"slices"
+
+	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
+	"github.com/highwater-io/highwater/controllers/replicaset/internal/findings"
+	"github.com/highwater-io/highwater/controllers/replicaset/internal/observed"
+	"github.com/highwater-io/highwater/controllers/replicaset/internal/volumes"
+	"github.com/highwater-io/highwater/internal/operator/omission"
+)
+
+// Hold replaces the spec of snap.RS, in memory, with the one in force, and returns the next status.guarded. It must precede
+// every step that reads a guarded field, and follow every write of the ReplicaSet.
+func Hold(notes *findings.Log, snap observed.Snapshot) *hwv1alpha1.GuardedStatus {
+	result := omission.Hold(snap.RS, recorded(snap))
+	snap.RS.Spec = result.Spec
+	for _, held := range result.Held {
+		notes.Report(hwv1alpha1.ReasonOmissionHeld, "", "%s", held)
+	}
+	return result.Status
+}
+
+// recorded trusts the PVCs only until the ReplicaSet has adopted them, because more people may edit those than its status.
+func recorded(snap observed.Snapshot) string {
+	if stored := snap.RS.Status.Guarded; stored != nil {
+		return stored.Settings
+	}
+	if snap.RS.Status.ClusterID != "" {
+		return ""
+	}
+	for _, id := range slices.Sorted(maps.Keys(snap.Claims)) { // The lowest id is annotated first.
+		if settings := snap.Claims[id].Annotations[volumes.AnnotationGuarded]; settings != "" {
+			return settings
+		}
+	}
+	return ""
+}

@@ -1,0 +1,70 @@
+package user
+
+import (
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
+)
+
+// mayRead evaluates ACLs as Kafka does.
+func mayRead(rs rules, topic, host string) bool {
+	matches := func(r rule) bool {
+		prefixed := r.patternType == int8(kmsg.ACLResourcePatternTypePrefixed) && strings.HasPrefix(topic, r.name)
+		return (prefixed || r.name == topic || r.name == "*") && (r.host == "*" || r.host == host)
+	}
+	return slices.ContainsFunc(rs.allows, matches) && !slices.ContainsFunc(rs.denies, matches)
+}
+
+func TestNoOmissionInARuleGrantsAccess(t *testing.T) {
+	read := func(name string) hwv1alpha1.ACLRule {
+		return hwv1alpha1.ACLRule{
+			Resource: hwv1alpha1.ACLResource{Type: hwv1alpha1.ResourceTopic, Name: name}, Operations: []hwv1alpha1.ACLOperation{hwv1alpha1.OperationRead},
+		}
+	}
+	// Each bit of fields sets an optional field of the rule.
+	userWith := func(fields int, others []hwv1alpha1.ACLRule) *hwv1alpha1.User {
+		r := read("pay")
+		if fields&1 != 0 {
+			r.Permission = hwv1alpha1.PermissionDeny
+		}
+		if fields&2 != 0 {
+			r.Resource.PatternType = hwv1alpha1.PatternPrefixed
+		}
+		if fields&4 != 0 {
+			r.Host = "192.0.2.1"
+		}
+		u := &hwv1alpha1.User{Spec: hwv1alpha1.UserSpec{ACLs: append([]hwv1alpha1.ACLRule{r}, others...)}}
+		u.Namespace, u.Name, u.UID = "n", "app", "uid"
+		return u
+	}
+	holders := []holder{holderOf(userWith(0, nil))}
+	for _, others := range [][]hwv1alpha1.ACLRule{nil, {read("*")}} {
+		for full := range 8 {
+			for removed := range 8 {
+				before := wantedRules(userWith(full, others))
+				inForce, _ := withHeldACLs(stored{rules: before, holders: holders}, userWith(full&^removed, others))
+				after := wantedRules(inForce)
+				for _, topic := range []string{"pay", "payroll"} {
+					for _, host := range []string{"192.0.2.1", "192.0.2.2"} {
+						if mayRead(after, topic, host) && !mayRead(before, topic, host) {
+							t.Errorf("removing %03b from %03b lets %s read %s", removed, full, host, topic)
+						}
+					}
+				}
+			}
+		}
+	}
+
+	have, reduced := stored{rules: wantedRules(userWith(1, nil)), holders: holders}, userWith(0, nil)
+	if _, held := withHeldACLs(have, reduced); !strings.HasPrefix(held, "spec.acls[0].permission was Deny and stays in force; restore it, or write Allow") {
+		t.Errorf("the message is %q", held)
+	}
+	reduced.Spec.ACLs[0].Permission = hwv1alpha1.PermissionAllow
+	if inForce, held := withHeldACLs(have, reduced); held != "" || !mayRead(wantedRules(inForce), "pay", "192.0.2.1") {
+		t.Errorf("an explicit Allow is held: %q", held)
+	}
+}

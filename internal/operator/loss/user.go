@@ -1,0 +1,54 @@
+package loss
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+
+	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
+)
+
+// User compares two specs. before is nil for a new User.
+func User(before, after *hwv1alpha1.User) (l List) {
+	var old []hwv1alpha1.ACLRule
+	if before != nil {
+		old = before.Spec.ACLs
+		l.add(before.SecretName() != after.SecretName(), AccessCut, "Secret %s is deleted; its clients must mount %s", before.SecretName(), after.SecretName())
+		was, is := passwordSource(before), passwordSource(after)
+		l.add(is != "" && is != was, AccessCut, "the password comes from another source; if it differs, clients with the old one are rejected")
+	}
+	l.compareGrants(aclTexts(old, false), aclTexts(after.Spec.ACLs, false), "its ACLs allow %s", "its ACLs no longer list %s")
+	l.compareGrants(aclTexts(after.Spec.ACLs, true), aclTexts(old, true), "its ACLs no longer deny %s", "its ACLs deny %s")
+	return l
+}
+
+// passwordSource is empty without a reference. The operator then keeps the current password.
+func passwordSource(u *hwv1alpha1.User) string {
+	if ref := u.Spec.Authentication.PasswordSecretRef; ref != nil {
+		return string(ref.Name) + "/" + cmp.Or(ref.Key, hwv1alpha1.UserKeyPassword)
+	}
+	return ""
+}
+
+// aclTexts describes each operation of the rules that deny, or of those that allow.
+func aclTexts(rules []hwv1alpha1.ACLRule, deny bool) (all []string) {
+	for _, r := range rules {
+		if (r.Permission == hwv1alpha1.PermissionDeny) != deny {
+			continue
+		}
+		resource := strings.TrimSpace(fmt.Sprint(r.Resource.Type, " ", r.Resource.Name))
+		if r.Resource.PatternType == hwv1alpha1.PatternPrefixed {
+			resource += "*"
+		}
+		if r.Host != "" && r.Host != "*" {
+			resource += " from " + r.Host
+		}
+		for _, operation := range r.Operations {
+			if text := fmt.Sprintf("%s on %s", operation, resource); !slices.Contains(all, text) {
+				all = append(all, text)
+			}
+		}
+	}
+	return all
+}

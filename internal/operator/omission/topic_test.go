@@ -1,0 +1,141 @@
+package omission
+
+import (
+	"maps"
+	"slices"
+	"strings"
+	"testing"
+
+	"sigs.k8s.io/yaml"
+
+	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
+	"github.com/highwater-io/highwater/pkg/topicconfig"
+)
+
+func specOf(t *testing.T, fields string) *hwv1alpha1.ReplicaSetSpec {
+	t.Helper()
+	spec := &hwv1alpha1.ReplicaSetSpec{Replicas: 3}
+	if err := yaml.UnmarshalStrict([]byte("{"+fields+"}"), spec); err != nil {
+		t.Fatal(err)
+	}
+	return spec
+}
+
+// configsOf parses name=value pairs that are separated by spaces.
+func configsOf(pairs string) map[string]string {
+	configs := map[string]string{}
+	for pair := range strings.FieldsSeq(pairs) {
+		name, value, _ := strings.Cut(pair, "=")
+		configs[name] = value
+	}
+	return configs
+}
+
+func TestATopicKeepsOnlyTheOmittedConfigsWhoseResetWouldHarmIt(t *testing.T) {
+	for _, c := range []struct{ replicaSet, committed, specified, reset, message string }{
+		{
+			committed: "retention.ms=2592000000 max.message.bytes=5000000", reset: "max.message.bytes",
+			message: "spec.retention.time was 30d and stays in force; restore it, or write 7d to confirm that the topic loses the records that are older than 7d",
+		},
+		{committed: "retention.ms=-1", message: "was unlimited"},
+		{committed: "retention.ms=3600000 retention.bytes=5000", reset: "retention.bytes retention.ms"},
+		{committed: "retention.ms=2592000000", specified: "retention.ms=1000"},
+		{committed: "retention.ms=2592000000", replicaSet: "config: {log.retention.hours: 720}", reset: "retention.ms"},
+		{committed: "retention.ms=86400000", replicaSet: "config: {log.retention.hours: 1}", message: "write 1h"},
+		{committed: "retention.bytes=-1", replicaSet: "config: {log.retention.bytes: 5000}", message: "spec.retention.size was -1"},
+		{committed: "cleanup.policy=compact", message: "spec.config[cleanup.policy] was compact and stays in force; restore it, or write delete"},
+		{committed: "cleanup.policy=compact retention.ms=-1", reset: "retention.ms", message: "cleanup.policy"},
+		{committed: "cleanup.policy=compact retention.ms=-1", specified: "cleanup.policy=delete", message: "spec.retention.time"},
+		{committed: "cleanup.policy=compact,delete", reset: "cleanup.policy"},
+		{committed: "cleanup.policy=delete", replicaSet: "config: {log.cleanup.policy: compact}", message: "all records but the latest"},
+		{committed: "min.compaction.lag.ms=60000", specified: "cleanup.policy=compact", message: "superseded records"},
+		{committed: "delete.retention.ms=604800000", specified: "cleanup.policy=compact", message: "tombstones that are older than 1d"},
+		{committed: "delete.retention.ms=604800000", reset: "delete.retention.ms"},
+		{committed: "message.timestamp.type=LogAppendTime", message: "write CreateTime"},
+		{committed: "min.insync.replicas=3", message: "spec.minInSyncReplicas was 3"},
+		{committed: "min.insync.replicas=3", replicaSet: "defaults: {minInSyncReplicas: 3}", reset: "min.insync.replicas"},
+		{committed: "flush.messages=1", message: "acknowledge records before fsync"},
+		{committed: "flush.messages=1 flush.ms=10", replicaSet: "defaults: {flush: Always}", reset: "flush.messages flush.ms"},
+		{committed: "flush.ms=1000", message: "no longer fsync within 1s"},
+		{committed: "unclean.leader.election.enable=true", reset: "unclean.leader.election.enable"},
+		{committed: "unclean.leader.election.enable=false", replicaSet: "config: {unclean.leader.election.enable: true}", message: "write true"},
+		{committed: "remote.storage.enable=true local.retention.ms=1000", message: "spec.tiering was omitted and stays in force; restore it, or write {mode: DeleteRemoteData}"},
+		{committed: "remote.storage.enable=true", specified: "remote.log.delete.on.disable=true", message: "spec.tiering"},
+		{committed: "local.retention.ms=1000", specified: "remote.storage.enable=true", reset: "local.retention.ms"},
+	} {
+		committed, specified := configsOf(c.committed), configsOf(c.specified)
+		omitted := slices.DeleteFunc(slices.Sorted(maps.Keys(committed)), func(name string) bool { return specified[name] != "" })
+		set := topicconfig.Set{Topic: topicconfig.From(committed), Cluster: topicconfig.From(nil)}
+		reset, held := TopicConfigs(&hwv1alpha1.ReplicaSet{Spec: *specOf(t, c.replicaSet)}, set, specified, omitted)
+		if message := Message(held); strings.Join(reset, " ") != c.reset || !strings.Contains(message, c.message) || (message == "") != (c.message == "") {
+			t.Errorf("%+v: resets %v, with the message %q", c, reset, message)
+		}
+	}
+}
+
+func TestATopicKeepsItsMinISRUntilTheHigherDefaultIsCommitted(t *testing.T) {
+	rs := &hwv1alpha1.ReplicaSet{Spec: *specOf(t, "defaults: {minInSyncReplicas: 3}")}
+	for committed, waits := range map[string]bool{"2": true, "3": false} {
+		set := topicconfig.Set{Topic: topicconfig.From(configsOf("min.insync.replicas=3")), Cluster: topicconfig.From(configsOf("min.insync.replicas=" + committed))}
+		if err := CheckInherited(rs, set, nil, []string{topicconfig.MinInsyncReplicas}); (err != nil) != waits {
+			t.Errorf("with the default %s: got %v", committed, err)
+		}
+	}
+}
+
+func TestResetOfATopicConfigWaitsOnlyIfItDeletesRecordsUnderOutdatedDefaults(t *testing.T) {
+	only := func(config string) topicconfig.Get {
+		key, value, _ := strings.Cut(config, "=")
+		return func(name string) (string, bool) { return value, name == key }
+	}
+	const forever, misspelled = "config: {log.retention.hours: -1}", "config: {log.retention.hour: -1}"
+	for _, c := range []struct {
+		fields, topic, cluster string
+		waits                  bool
+	}{
+		{forever, "retention.ms=-1", "", true},
+		{misspelled, "retention.ms=2592000000", "", true},
+		{misspelled, "cleanup.policy=compact", "", true},
+		{misspelled, "retention.bytes=-1", "log.retention.bytes=5", true},
+		{misspelled, "cleanup.policy=delete", "log.cleanup.policy=compact", true},
+		{misspelled, "retention.ms=1000", "", false},
+		{misspelled, "unclean.leader.election.enable=true", "", false},
+		{"config: {log.retention.hours: 1}", "retention.ms=-1", "log.retention.ms=3600000", false},
+		{"", "retention.ms=-1", "", false},
+		{"", "retention.ms=604800000", "log.retention.ms=3600000", true},
+		{"", "retention.bytes=-1", "log.retention.bytes=5", false},
+	} {
+		key, _, _ := strings.Cut(c.topic, "=")
+		// The operator has set log.retention.ms, and a tool any other config.
+		rs := &hwv1alpha1.ReplicaSet{Spec: *specOf(t, c.fields)}
+		rs.Status.Config = &hwv1alpha1.ConfigStatus{ManagedKeys: []string{"log.retention.ms"}}
+		if err := CheckInherited(rs, topicconfig.Set{Topic: only(c.topic), Cluster: only(c.cluster)}, nil, []string{key}); (err != nil) != c.waits {
+			t.Errorf("%+v: got %v", c, err)
+		}
+	}
+}
+
+func TestATopicStartsToDeleteOnlyUnderTheRetentionOfTheSpec(t *testing.T) {
+	type configs = map[string]string
+	get := func(c configs) topicconfig.Get {
+		return func(name string) (string, bool) { value, set := c[name]; return value, set }
+	}
+	rs := &hwv1alpha1.ReplicaSet{Spec: *specOf(t, "config: {log.retention.ms: -1}")}
+	for _, c := range []struct {
+		topic, set, cluster configs
+		remove              []string
+		waits               bool
+	}{
+		{configs{"cleanup.policy": "compact", "retention.ms": "-1"}, configs{"cleanup.policy": "compact,delete"}, nil, []string{"retention.ms"}, true},
+		{configs{"cleanup.policy": "compact"}, configs{"cleanup.policy": "delete"}, nil, nil, true},
+		{configs{"cleanup.policy": "compact", "retention.ms": "1000"}, nil, nil, []string{"cleanup.policy"}, true},
+		{configs{"cleanup.policy": "compact"}, configs{"cleanup.policy": "delete"}, configs{"log.retention.ms": "-1"}, nil, false},
+		{configs{"cleanup.policy": "compact"}, configs{"cleanup.policy": "delete", "retention.ms": "1000"}, nil, nil, false},
+		{nil, configs{"cleanup.policy": "compact"}, nil, nil, false},
+		{nil, configs{"retention.ms": "1000"}, nil, nil, false},
+	} {
+		if err := CheckInherited(rs, topicconfig.Set{Topic: get(c.topic), Cluster: get(c.cluster)}, c.set, c.remove); (err != nil) != c.waits {
+			t.Errorf("%+v: got %v", c, err)
+		}
+	}
+}

@@ -1,0 +1,95 @@
+package omission
+
+import (
+	"fmt"
+	"slices"
+
+	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
+)
+
+// ACLs returns the rules of a User with the omitted fields that stay in force: a Deny stays one and keeps its prefix, and an
+// Allow keeps its hosts. The list is one value, so a rule that leaves it is not an omission.
+//
+// committed returns the hosts for which the principal has an ACL with the resource and the permission of a rule, and one
+// operation.
+func ACLs(rules []hwv1alpha1.ACLRule, committed func(hwv1alpha1.ACLRule, hwv1alpha1.ACLOperation) []string) (inForce []hwv1alpha1.ACLRule, held []Held) {
+	// earlier returns the committed ACLs that a rule had for an operation before a field was removed from it.
+	earlier := func(rule hwv1alpha1.ACLRule, operation hwv1alpha1.ACLOperation) (found []hwv1alpha1.ACLRule) {
+		if slices.Contains(committed(rule, operation), hostOf(rule)) {
+			return nil
+		}
+		for _, candidate := range narrowerForms(rule) {
+			candidate.Operations = []hwv1alpha1.ACLOperation{operation}
+			for _, host := range committed(candidate, operation) {
+				candidate.Host = host
+				narrower := candidate.Permission == hwv1alpha1.PermissionDeny || host != "*"
+				if narrower && !slices.ContainsFunc(rules, func(other hwv1alpha1.ACLRule) bool { return includes(other, candidate) }) {
+					found = append(found, candidate)
+				}
+			}
+			if len(found) > 0 {
+				break
+			}
+		}
+		return found
+	}
+	for i, rule := range rules {
+		var kept []hwv1alpha1.ACLRule
+		rule.Operations = slices.DeleteFunc(slices.Clone(rule.Operations), func(operation hwv1alpha1.ACLOperation) bool {
+			found := earlier(rule, operation)
+			kept = append(kept, found...)
+			return len(found) > 0
+		})
+		if len(kept) > 0 {
+			held = append(held, heldACL(i, rule, kept[0]))
+		}
+		if len(rule.Operations) > 0 {
+			inForce = append(inForce, rule)
+		}
+		inForce = append(inForce, kept...)
+	}
+	return inForce, held
+}
+
+// narrowerForms returns the rules that can allow less and that become rule by omissions, apart from their hosts.
+func narrowerForms(rule hwv1alpha1.ACLRule) (forms []hwv1alpha1.ACLRule) {
+	add := func(possible bool, permission hwv1alpha1.ACLPermission, pattern hwv1alpha1.ACLPatternType) {
+		if form := rule; possible {
+			form.Permission, form.Resource.PatternType = permission, pattern
+			forms = append(forms, form)
+		}
+	}
+	own, anyPattern := rule.Resource.PatternType, rule.Resource.PatternType == ""
+	anyHost := rule.Host == "" && rule.Permission != hwv1alpha1.PermissionDeny
+	add(rule.Permission == "", hwv1alpha1.PermissionDeny, own)
+	add(rule.Permission != hwv1alpha1.PermissionAllow && anyPattern, hwv1alpha1.PermissionDeny, hwv1alpha1.PatternPrefixed)
+	add(anyHost, hwv1alpha1.PermissionAllow, own)
+	add(anyHost && anyPattern, hwv1alpha1.PermissionAllow, hwv1alpha1.PatternPrefixed)
+	return forms
+}
+
+func heldACL(index int, specified, kept hwv1alpha1.ACLRule) Held {
+	path := fmt.Sprintf("spec.acls[%d].", index)
+	switch {
+	case kept.Permission != hwv1alpha1.PermissionDeny:
+		return Held{Field: path + "host", Was: kept.Host, Confirm: `"*"`, Effect: "the rule applies to every address"}
+	case specified.Permission == "":
+		return Held{Field: path + "permission", Was: "Deny", Confirm: "Allow", Effect: "the rule allows what it denied"}
+	}
+	return Held{Field: path + "resource.patternType", Was: "Prefixed", Confirm: "Literal", Effect: "the rule no longer denies the other names with that prefix"}
+}
+
+// includes reports whether a rule has the ACL that like describes with its first operation.
+func includes(rule, like hwv1alpha1.ACLRule) bool {
+	prefixed := func(r hwv1alpha1.ACLRule) bool { return r.Resource.PatternType == hwv1alpha1.PatternPrefixed }
+	denies := func(r hwv1alpha1.ACLRule) bool { return r.Permission == hwv1alpha1.PermissionDeny }
+	return rule.Resource.Type == like.Resource.Type && rule.Resource.Name == like.Resource.Name && prefixed(rule) == prefixed(like) &&
+		denies(rule) == denies(like) && slices.Contains(rule.Operations, like.Operations[0]) && hostOf(rule) == like.Host
+}
+
+func hostOf(rule hwv1alpha1.ACLRule) string {
+	if rule.Host == "" {
+		return "*"
+	}
+	return rule.Host
+}
