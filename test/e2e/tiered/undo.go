@@ -58,7 +58,8 @@ var _ = Describe("A cluster with default settings", Ordered, Label("undo", "slow
 		Expect(c.Local.CreateTopic(ctx, topic)).To(Succeed())
 		s.writeOrders(ctx, 0, 20)
 		s.awaitRetained(ctx, orders)
-		Expect(s.admin(ctx).DeleteTopic(ctx, orders)).Error().To(MatchError(kerr.PolicyViolation))
+		_, err := s.admin(ctx).DeleteTopic(ctx, orders)
+		Expect(err).To(MatchError(kerr.PolicyViolation))
 
 		g.run(ctx, `kubectl patch hwt orders --type=merge -p '{"spec":{"deletionPolicy":"Delete"}}'`)
 		s.deleteAsClient(ctx, orders)
