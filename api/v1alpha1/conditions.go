@@ -382,15 +382,15 @@ const (
 	ReasonImbalanced = "Imbalanced"
 	// ReasonFullySecured: the nodes require mutual TLS, every listener has TLS and authentication, and ACLs are enforced.
 	ReasonFullySecured = "FullySecured"
-	// ReasonTLSDisabled: spec.tls is not set.
+	// ReasonTLSDisabled: the nodes run release 0.4.0 or earlier without mutual TLS. Upgrading them turns it on.
 	ReasonTLSDisabled = "TLSDisabled"
-	// ReasonTLSMigrating: rolling updates are turning mutual TLS on or off.
+	// ReasonTLSMigrating: rolling updates are turning mutual TLS on.
 	ReasonTLSMigrating = "TLSMigrating"
 	// ReasonPlaintextListener: a client listener does not use TLS.
 	ReasonPlaintextListener = "PlaintextListener"
 	// ReasonAnonymousListener: a client listener has no authentication.
 	ReasonAnonymousListener = "AnonymousListener"
-	// ReasonAuthorizationDisabled: spec.authorization is not set, or not in force on all nodes yet.
+	// ReasonAuthorizationDisabled: an open cluster ignores ACLs, or they are not in force on all nodes yet.
 	ReasonAuthorizationDisabled = "AuthorizationDisabled"
 	// ReasonAuthorizationAuditing: the nodes log the requests that no ACL allows, but serve them.
 	ReasonAuthorizationAuditing = "AuthorizationAuditing"

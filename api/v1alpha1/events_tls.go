@@ -4,7 +4,7 @@ package v1alpha1
 const (
 	// EventOIDCProviderUnavailable (ReplicaSet, Warning): a broker cannot fetch the keys of a listener's OIDC provider.
 	EventOIDCProviderUnavailable = "OIDCProviderUnavailable"
-	// EventTLSStageChanged (ReplicaSet, Normal): the migration to or from mutual TLS began its next rolling update.
+	// EventTLSStageChanged (ReplicaSet, Normal): the migration to mutual TLS began its next rolling update.
 	EventTLSStageChanged = "TLSStageChanged"
 	// EventCertificatesRenewed (ReplicaSet, Normal): the operator replaced certificates of the nodes, the operator or the
 	// viewer.
