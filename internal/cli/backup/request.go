@@ -109,7 +109,7 @@ func (r *request) await(ctx context.Context, what string, done func(context.Cont
 			if err := r.obstacle(&rs); err != nil {
 				return false, err
 			}
-			if finished, err := done(ctx, &rs); finished || err != nil {
+			if finished, err := done(ctx, omission.InForce(&rs)); finished || err != nil {
 				return finished, err
 			}
 			delay = delayOf(&rs)

@@ -93,6 +93,10 @@ func TestCreate(t *testing.T) {
 		}, session.ExitOK, "2026-01-02T03:05:05Z"},
 		"reverted":   {func(_ *fixture, rs *hwv1alpha1.ReplicaSet) { rs.Spec.TieredStorage.Backup.RequestedAt = nil }, session.ExitError, "removed from the spec"},
 		"hibernated": {func(_ *fixture, rs *hwv1alpha1.ReplicaSet) { rs.Spec.Hibernate = true }, session.ExitError, "is hibernated"},
+		"reverted to a held omission": {func(_ *fixture, rs *hwv1alpha1.ReplicaSet) {
+			rs.Spec.TieredStorage.Backup = nil
+			rs.Status.Guarded = &hwv1alpha1.GuardedStatus{Settings: `{"backup":{}}`, Held: []string{"spec.tieredStorage.backup"}}
+		}, session.ExitError, "removed from the spec"},
 		"only an earlier request is served": {func(f *fixture, rs *hwv1alpha1.ReplicaSet) {
 			serve(rs)
 			f.timeout, rs.Status.RestorePoints.RequestedAt = 50*time.Millisecond, &metav1.Time{Time: minute(-1)}
