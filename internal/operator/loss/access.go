@@ -45,7 +45,7 @@ func (l *List) compareAccess(before, after *hwv1alpha1.ReplicaSet) {
 	old := before.EffectiveListeners()
 	for _, to := range after.EffectiveListeners() {
 		if i := slices.IndexFunc(old, func(from hwv1alpha1.Listener) bool { return from.Port == to.Port }); i >= 0 {
-			l.compareListener(old[i], to)
+			l.compareListener(after, old[i], to)
 			l.compareRoutes(before, old[i], to)
 			old = slices.Delete(old, i, i+1)
 			continue
@@ -57,7 +57,7 @@ func (l *List) compareAccess(before, after *hwv1alpha1.ReplicaSet) {
 	}
 }
 
-func (l *List) compareListener(from, to hwv1alpha1.Listener) {
+func (l *List) compareListener(rs *hwv1alpha1.ReplicaSet, from, to hwv1alpha1.Listener) {
 	name := "listener " + to.Name
 	l.add(from.TLS && !to.TLS, AccessOpened, "%s is no longer encrypted", name)
 	l.add(from.TLS != to.TLS, AccessCut, "the clients of %s must change their security protocol", name)
@@ -70,7 +70,7 @@ func (l *List) compareListener(from, to hwv1alpha1.Listener) {
 		l.compareProvider(name, from.OIDC, to.OIDC)
 	}
 	l.compareGrants(clientsOf(from), clientsOf(to), name+" admits %s", name+" no longer admits %s")
-	l.compareSources(name, from, to)
+	l.compareSources(rs, name, from, to)
 }
 
 // compareRoutes reports changed parents, and the first address that a listener's routes lose.

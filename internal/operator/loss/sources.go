@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
+	"github.com/highwater-io/highwater/controllers/specs"
 )
 
 // publicValues has the annotations with which cloud providers restrict a load balancer, and the value that does not.
@@ -21,27 +22,68 @@ var publicValues = map[string]string{
 	"service.beta.kubernetes.io/openstack-internal-load-balancer": "false",
 }
 
-// PublicValue returns the value with which an annotation leaves a load balancer public, if it is one that can restrict it.
-func PublicValue(annotation string) (value string, restricts bool) {
-	value, restricts = publicValues[annotation]
-	return value, restricts
-}
+// RestrictingAnnotations are the sorted keys of the annotations that can restrict a load balancer. Do not modify it.
+var RestrictingAnnotations = slices.Sorted(maps.Keys(publicValues))
+
+// PublicValue returns the value with which one of RestrictingAnnotations leaves a load balancer public.
+func PublicValue(annotation string) string { return publicValues[annotation] }
+
+type annotations = map[string]hwv1alpha1.AnnotationText
 
 // compareSources compares the network sources that a listener admits. name is its name in the messages.
-func (l *List) compareSources(name string, from, to hwv1alpha1.Listener) {
+func (l *List) compareSources(rs *hwv1alpha1.ReplicaSet, name string, from, to hwv1alpha1.Listener) {
 	l.compareAllowLists(peers(from), peers(to), name+" admits %s", name+" no longer admits %s")
 	if !isPublic(from) || !isPublic(to) {
 		return
 	}
 	was, is := cmp.Or(from.Service, &hwv1alpha1.ListenerService{}), cmp.Or(to.Service, &hwv1alpha1.ListenerService{})
 	l.compareAllowLists(ranges(was), ranges(is), name+" admits %s from outside", name+" no longer admits %s from outside")
-	for _, key := range slices.Sorted(maps.Keys(publicValues)) {
-		restricted := func(s *hwv1alpha1.ListenerService) bool {
-			value, set := s.Annotations[key]
-			return set && !strings.EqualFold(string(value), publicValues[key])
-		}
-		l.add(restricted(was) && !restricted(is), AccessOpened, "the load balancers of %s can become public", name)
+	opens := func(before, after annotations) bool {
+		return slices.ContainsFunc(RestrictingAnnotations, func(key string) bool {
+			return restricts(key, before, was.Annotations) && !restricts(key, after, is.Annotations)
+		})
 	}
+	// A Service without annotations of its own counts too, because a scale-up can add one.
+	opened := opens(nil, nil)
+	for _, id := range serviceIDs(rs) {
+		opened = opened || opens(OwnAnnotations(from, id), OwnAnnotations(to, id))
+	}
+	l.add(opened, AccessOpened, "the load balancers of %s can become public", name)
+}
+
+// serviceIDs returns specs.Bootstrap and the brokers of rs, including those that a scale-down has yet to remove.
+func serviceIDs(rs *hwv1alpha1.ReplicaSet) (ids []int32) {
+	for id := specs.Bootstrap; id < rs.Spec.Replicas; id++ {
+		ids = append(ids, id)
+	}
+	for _, node := range rs.Status.Nodes {
+		if node.ID >= rs.Spec.Replicas {
+			ids = append(ids, node.ID)
+		}
+	}
+	return ids
+}
+
+// OwnAnnotations returns those that a listener specifies only for the Service of one broker, or of specs.Bootstrap.
+func OwnAnnotations(l hwv1alpha1.Listener, id int32) map[string]hwv1alpha1.AnnotationText {
+	if id == specs.Bootstrap && l.Bootstrap != nil {
+		return l.Bootstrap.Annotations
+	}
+	for i := range l.Brokers {
+		if l.Brokers[i].ID == id {
+			return l.Brokers[i].Annotations
+		}
+	}
+	return nil
+}
+
+// restricts reports whether an annotation restricts a load balancer. The Service's own value overrides the shared one.
+func restricts(key string, own, shared annotations) bool {
+	value, set := own[key]
+	if !set {
+		value, set = shared[key]
+	}
+	return set && !strings.EqualFold(string(value), publicValues[key])
 }
 
 // peers is empty if the listener admits every source.

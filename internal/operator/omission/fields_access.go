@@ -3,12 +3,12 @@ package omission
 import (
 	"cmp"
 	"fmt"
-	"maps"
 	"slices"
 
 	"k8s.io/utils/ptr"
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
+	"github.com/highwater-io/highwater/controllers/specs"
 	"github.com/highwater-io/highwater/internal/operator/loss"
 )
 
@@ -98,13 +98,46 @@ func (r listenerRows) addSources(from, to listener, hasPolicy bool) {
 	was, is := ptr.Deref(from.Service, hwv1alpha1.ListenerService{}), ptr.Deref(to.Service, hwv1alpha1.ListenerService{})
 	r.add(len(was.LoadBalancerSourceRanges) > 0 && len(is.LoadBalancerSourceRanges) == 0, "service.loadBalancerSourceRanges", "", "[0.0.0.0/0]",
 		func(l *listener) { allocate(&l.Service).LoadBalancerSourceRanges = was.LoadBalancerSourceRanges })
-	for _, key := range slices.Sorted(maps.Keys(was.Annotations)) {
-		public, restricts := loss.PublicValue(key)
-		_, kept := is.Annotations[key]
-		r.add(restricts && !kept, "service.annotations["+key+"]", was.Annotations[key], fmt.Sprintf("%q", public), func(l *listener) {
-			annotations := map[string]hwv1alpha1.AnnotationText{key: was.Annotations[key]}
-			maps.Copy(annotations, allocate(&l.Service).Annotations)
-			l.Service.Annotations = annotations
-		})
+	for _, key := range loss.RestrictingAnnotations {
+		r.addAnnotation(from, to, key)
 	}
+}
+
+// addAnnotation adds the places in which a listener had an annotation. The brokers share one row, because there can be hundreds.
+func (r listenerRows) addAnnotation(from, to listener, key string) {
+	name, public := "annotations["+key+"]", fmt.Sprintf("%q", loss.PublicValue(key))
+	omitted := func(id int32) (hwv1alpha1.AnnotationText, bool) {
+		value, had := loss.OwnAnnotations(from, id)[key]
+		_, has := loss.OwnAnnotations(to, id)[key]
+		return value, had && !has
+	}
+
+	shared, had := ptr.Deref(from.Service, hwv1alpha1.ListenerService{}).Annotations[key]
+	_, has := ptr.Deref(to.Service, hwv1alpha1.ListenerService{}).Annotations[key]
+	r.add(had && !has, "service."+name, shared, public, func(l *listener) { annotate(&allocate(&l.Service).ServiceMetadata, key, shared) })
+
+	bootstrap, had := omitted(specs.Bootstrap)
+	r.add(had, "bootstrap."+name, bootstrap, public, func(l *listener) { annotate(&allocate(&l.Bootstrap).ServiceMetadata, key, bootstrap) })
+
+	brokers := slices.DeleteFunc(slices.Clone(from.Brokers), func(b hwv1alpha1.ListenerBroker) bool {
+		_, had := omitted(b.ID)
+		return !had
+	})
+	r.add(len(brokers) > 0, "brokers[*]."+name, "", public, func(l *listener) {
+		for _, was := range brokers {
+			i := slices.IndexFunc(l.Brokers, func(b hwv1alpha1.ListenerBroker) bool { return b.ID == was.ID })
+			if i < 0 {
+				i = len(l.Brokers)
+				l.Brokers = append(l.Brokers, hwv1alpha1.ListenerBroker{ID: was.ID})
+			}
+			annotate(&l.Brokers[i].ServiceMetadata, key, was.Annotations[key])
+		}
+	})
+}
+
+func annotate(service *hwv1alpha1.ServiceMetadata, key string, value hwv1alpha1.AnnotationText) {
+	if service.Annotations == nil {
+		service.Annotations = map[string]hwv1alpha1.AnnotationText{}
+	}
+	service.Annotations[key] = value
 }

@@ -2,10 +2,10 @@ package omission
 
 import (
 	"encoding/json"
-	"slices"
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
 	"github.com/highwater-io/highwater/internal/operator/clusterconfig"
+	"github.com/highwater-io/highwater/internal/operator/loss"
 )
 
 // record has the guarded fields of a spec in force, without defaults: a default that was never written cannot be omitted.
@@ -74,16 +74,30 @@ func decode(text string) (r record, ok bool) {
 // maxAnnotationBytes leaves most of the 256 KiB that an object's annotations may have to others.
 const maxAnnotationBytes = 32 << 10
 
-// ForAnnotation returns the form of a record that a PVC stores. A large one loses the overrides of single brokers, which
-// hold addresses and guard nothing.
+// ForAnnotation returns the form of a record that a PVC stores. In a large one, the overrides of single brokers keep
+// only the annotations that can restrict a load balancer.
 func ForAnnotation(settings string) string {
 	if len(settings) <= maxAnnotationBytes {
 		return settings
 	}
 	r, _ := decode(settings)
-	r.Listeners = slices.Clone(r.Listeners)
 	for i := range r.Listeners {
-		r.Listeners[i].Brokers = nil
+		r.Listeners[i].Brokers = restrictionsOf(r.Listeners[i].Brokers)
 	}
 	return r.encode()
+}
+
+func restrictionsOf(brokers []hwv1alpha1.ListenerBroker) (restricted []hwv1alpha1.ListenerBroker) {
+	for _, b := range brokers {
+		kept := hwv1alpha1.ListenerBroker{ID: b.ID}
+		for _, key := range loss.RestrictingAnnotations {
+			if value, set := b.Annotations[key]; set {
+				annotate(&kept.ServiceMetadata, key, value)
+			}
+		}
+		if kept.Annotations != nil {
+			restricted = append(restricted, kept)
+		}
+	}
+	return restricted
 }

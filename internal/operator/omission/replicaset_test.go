@@ -29,9 +29,14 @@ func TestAReplicaSetKeepsOnlyTheOmittedFieldsWhoseRemovalWouldHarmIt(t *testing.
 		bare         = "listeners: [{name: a, port: 9096, tls: true}], "
 		peers        = "networkPolicyPeers: [{podSelector: {}}]"
 		internal     = "annotations: {networking.gke.io/load-balancer-type: Internal}"
+		public       = "annotations: {networking.gke.io/load-balancer-type: External}"
+		internalKey  = "annotations[networking.gke.io/load-balancer-type]"
 	)
 	listener := func(fields string) string { return "listeners: [{name: a, port: 9096, tls: true, " + fields + "}], " }
 	balanced := func(service string) string { return listener("type: LoadBalancer, service: {" + service + "}") }
+	single := func(override string) string {
+		return listener("type: LoadBalancer, bootstrap: {" + override + "}, brokers: [{id: 1, " + override + "}]")
+	}
 	oidc := func(fields string) string {
 		return listener("authentication: [OIDC], oidc: {issuer: i, audiences: [x], " + fields + "}")
 	}
@@ -64,6 +69,16 @@ func TestAReplicaSetKeepsOnlyTheOmittedFieldsWhoseRemovalWouldHarmIt(t *testing.
 		{balanced("loadBalancerSourceRanges: [0.0.0.0/0]"), balanced(""), "", ""},
 		{balanced("loadBalancerSourceRanges: [10.0.0.0/8]"), bare, "", ""},
 		{balanced(internal), listener("type: LoadBalancer"), "listeners[a].service.annotations[networking.gke.io/load-balancer-type]", balanced(internal)},
+		{single(internal), single(""), "listeners[a].bootstrap." + internalKey + " listeners[a].brokers[*]." + internalKey, single(internal)},
+		{single(internal), listener("type: LoadBalancer"), "listeners[a].bootstrap." + internalKey + " listeners[a].brokers[*]." + internalKey, single(internal)},
+		{single(internal), balanced(internal), "", ""},
+		{
+			listener("type: LoadBalancer, service: {" + public + "}, bootstrap: {" + internal + "}"), balanced(public),
+			"listeners[a].bootstrap." + internalKey, listener("type: LoadBalancer, service: {" + public + "}, bootstrap: {" + internal + "}"),
+		},
+		{single(internal), single(public), "", ""},
+		{single(public), single(""), "", ""},
+		{listener("type: LoadBalancer, brokers: [{id: 3, " + internal + "}]"), listener("type: LoadBalancer"), "", ""},
 
 		{"rack: {topologyKey: zone}", "", "rack", "rack: {topologyKey: zone}"},
 		{"rack: {topologyKey: zone}", "rack: {enabled: false}", "", " "},
@@ -144,5 +159,15 @@ func TestTheRecordOfManyBrokersFitsAnAnnotation(t *testing.T) {
 	annotation := ForAnnotation(Hold(rs, "").Status.Settings)
 	if held := Hold(applied(t, ""), annotation).Status.Held; len(annotation) > maxAnnotationBytes || len(held) != 1 {
 		t.Errorf("%d bytes hold %v", len(annotation), held)
+	}
+}
+
+func TestALargeRecordKeepsTheBrokersLoadBalancersInternal(t *testing.T) {
+	const key, balanced = "networking.gke.io/load-balancer-type", "listeners: [{name: a, port: 9096, tls: true, type: LoadBalancer"
+	rs := applied(t, balanced+", brokers: [{id: 2, annotations: {"+key+": Internal, note: "+strings.Repeat("n", maxAnnotationBytes)+"}}]}]")
+	annotation := ForAnnotation(Hold(rs, "").Status.Settings)
+	adopted := (*Hold(applied(t, balanced+"}]"), annotation).Spec.Listeners)[0]
+	if len(annotation) > maxAnnotationBytes || len(adopted.Brokers) != 1 || adopted.Brokers[0].Annotations[key] != "Internal" {
+		t.Errorf("%d bytes restore %+v", len(annotation), adopted.Brokers)
 	}
 }
