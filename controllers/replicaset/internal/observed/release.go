@@ -3,6 +3,8 @@ package observed
 import (
 	"slices"
 
+	"github.com/highwater-io/highwater/controllers/specs"
+	"github.com/highwater-io/highwater/internal/operator/apiview"
 	"github.com/highwater-io/highwater/pkg/ident"
 	"github.com/highwater-io/highwater/pkg/metadata"
 )
@@ -22,7 +24,7 @@ func (snap Snapshot) Upgraded() bool {
 		if !IsReady(pod) {
 			return false
 		}
-		images[pod.Spec.Containers[0].Image] = true
+		images[apiview.ContainerImage(pod, specs.ContainerName)] = true
 		if !node.Role.HoldsData() {
 			continue
 		}
