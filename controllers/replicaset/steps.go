@@ -129,7 +129,7 @@ func (r *Reconciler) prepare(ctx context.Context, api *kube.API, past *history) 
 		if security, err = tls.Reconcile(ctx, api, &r.rings, provided, security, addresses, r.LocalHosts); err != nil {
 			return none, err
 		}
-		if err := adminuser.Ensure(ctx, api); err != nil {
+		if err := adminuser.Ensure(ctx, api, snap); err != nil {
 			return none, err
 		}
 	}

@@ -251,7 +251,7 @@ var replicaSetLayers = map[string][]string{
 	"minisr":        {"findings", "observed"},
 	"voters":        {"findings", "observed"},
 	"routes":        {"findings", "kube"},
-	"adminuser":     {"kube"},
+	"adminuser":     {"findings", "kube", "observed"},
 	"upgrade":       {"findings", "kube", "observed"},
 	"routeprobe":    {"observed"},
 	"listeners":     {"findings", "kube", "observed", "routes"},

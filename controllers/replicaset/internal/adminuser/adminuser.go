@@ -9,23 +9,45 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
+	"github.com/highwater-io/highwater/controllers/replicaset/internal/findings"
 	"github.com/highwater-io/highwater/controllers/replicaset/internal/kube"
+	"github.com/highwater-io/highwater/controllers/replicaset/internal/observed"
 	"github.com/highwater-io/highwater/controllers/specs"
+	"github.com/highwater-io/highwater/internal/kafka/login"
 )
 
 // +kubebuilder:rbac:groups=replication.highwater.dev,resources=hwusers,verbs=create
 
 // Ensure creates the admin User if it is missing. It never changes an existing one, whose owner may have narrowed it.
-func Ensure(ctx context.Context, api *kube.API) error {
-	wanted := Build(api.Owner)
+func Ensure(ctx context.Context, api *kube.API, snap observed.Snapshot) error {
+	wanted := Build(snap.RS)
 	if wanted == nil || api.Notes.NamespaceTerminating {
 		return nil
 	}
 	if err := api.Client.Get(ctx, client.ObjectKeyFromObject(wanted), &hwv1alpha1.User{}); !apierrors.IsNotFound(err) {
 		return kube.Describe(err, "read", wanted)
 	}
+	if !mayClaim(snap, wanted.Principal()) {
+		api.Notes.RecheckAfter(findings.BlockedPoll) // A change of ACLs triggers no reconciliation.
+		return nil
+	}
 	_, err := api.Create(ctx, wanted)
 	return client.IgnoreAlreadyExists(err)
+}
+
+// mayClaim reports whether the admin User would replace no ACLs that were set with Kafka's tools. In a cluster that was
+// upgraded or closed later, such ACLs restrict a client that already has the name, and that would gain all permissions.
+func mayClaim(snap observed.Snapshot, principal string) bool {
+	if snap.RS.Status.ClusterID == "" {
+		return true
+	}
+	if !snap.Confirmed() {
+		return false
+	}
+	for range snap.State.Image.ACLsOfPrincipal(principal) {
+		return login.HasAny(snap.State.Image, principal)
+	}
+	return true
 }
 
 // Build returns the admin User, or nil if the cluster is open or accepts no credentials that the operator can issue.

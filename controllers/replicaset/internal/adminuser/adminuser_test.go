@@ -1,0 +1,48 @@
+package adminuser
+
+import (
+	"testing"
+
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/highwater-io/highwater/controllers/replicaset/internal/fixture"
+	"github.com/highwater-io/highwater/internal/kafka/login"
+	"github.com/highwater-io/highwater/pkg/ident"
+	"github.com/highwater-io/highwater/pkg/metadata"
+)
+
+func TestTheAdminUserTakesOverNoUnmanagedACLs(t *testing.T) {
+	const principal = "User:logs-admin"
+	type acls = []metadata.AccessControlEntryRecord
+	read := func(principal string) metadata.AccessControlEntryRecord {
+		return metadata.AccessControlEntryRecord{
+			ResourceType: int8(kmsg.ACLResourceTypeTopic), ResourceName: "t", PatternType: int8(kmsg.ACLResourcePatternTypeLiteral),
+			Principal: principal, Host: "*", Operation: int8(kmsg.ACLOperationRead), PermissionType: int8(kmsg.ACLPermissionTypeAllow),
+		}
+	}
+	grant := login.Grant{Principal: principal, Credential: login.UserPrefix + "Password_logs-admin_uid"}.ACL()
+	for name, c := range map[string]struct {
+		clusterID         string
+		acls              acls
+		unconfirmed, want bool
+	}{
+		"a new cluster":             {unconfirmed: true, want: true},
+		"unknown ACLs":              {clusterID: "a", unconfirmed: true},
+		"ACLs of other principals":  {clusterID: "a", acls: acls{read("User:*"), read("User:app")}, want: true},
+		"ACLs that no User manages": {clusterID: "a", acls: acls{read(principal)}},
+		"ACLs of a deleted User":    {clusterID: "a", acls: acls{read(principal), grant}, want: true},
+	} {
+		snap := fixture.Healthy()
+		snap.RS.Status.ClusterID = c.clusterID
+		if c.unconfirmed {
+			snap.Quorum = nil
+		}
+		for i, acl := range c.acls {
+			acl.ID = ident.UUID{0: 9, 1: byte(i)}
+			fixture.Commit(&snap, &acl)
+		}
+		if got := mayClaim(snap, principal); got != c.want {
+			t.Errorf("%s: got %v, want %v", name, got, c.want)
+		}
+	}
+}
