@@ -263,6 +263,7 @@ var replicaSetLayers = map[string][]string{
 	"retained":      {"findings", "observed"},
 	"offsets":       {"findings", "moves", "observed"},
 	"volumes":       {"disruption", "findings", "kube", "moves", "observed", "voters"},
+	"omissions":     {"findings", "observed", "volumes"},
 	"nodeconfig":    {"findings", "kube", "observed", "volumes"},
 	"pods":          {"findings", "kube", "observed", "tls", "volumes"},
 	"retention":     {"findings", "kube", "observed", "tls", "volumes"},
