@@ -109,7 +109,7 @@ func Evaluate(in Input) (r Result) {
 	r.Bucket = in.ownedBucket()
 	staged.Status.Bucket = r.Bucket
 	if specs.Bucket(in.RS) == nil && len(Pods(in.Snapshot)) == 0 {
-		return Result{}
+		return Result{Marks: in.points().marks(finding{})} // The undo of a deletion needs them without a bucket too.
 	}
 	r.Held, r.available = in.heldBucket(), in.availability()
 	r.Restore, r.restored = in.restore()

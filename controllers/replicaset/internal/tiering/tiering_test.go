@@ -15,6 +15,7 @@ import (
 	"github.com/highwater-io/highwater/controllers/replicaset/internal/observed"
 	"github.com/highwater-io/highwater/controllers/report"
 	"github.com/highwater-io/highwater/controllers/specs"
+	"github.com/highwater-io/highwater/internal/kafka/backupmark"
 	"github.com/highwater-io/highwater/internal/kafka/restoremark"
 	"github.com/highwater-io/highwater/internal/nodeapi"
 	"github.com/highwater-io/highwater/pkg/ident"
@@ -115,9 +116,16 @@ func problem(reason string) *nodeapi.TieringProblem {
 	return &nodeapi.TieringProblem{Reason: reason, Message: "details"}
 }
 
-func TestAReplicaSetWithoutABucketHasNothing(t *testing.T) {
+func TestAReplicaSetWithoutABucketHasOnlyTheMarksForAnUndo(t *testing.T) {
 	snap := fixture.Healthy()
-	if got := Evaluate(Input{Snapshot: snap}); !reflect.DeepEqual(got, Result{}) || Pods(snap) != nil {
+	snap.RS.Spec.Tenants = &[]hwv1alpha1.Tenant{{Namespace: "shop", Prefix: "shop."}}
+	fixture.Commit(&snap, backupmark.TopicRestore{Name: "orphan"}.Record())
+	got := Evaluate(Input{Snapshot: snap})
+	if m := got.Marks; m.wanted.Tenants["shop"] != "shop." || len(m.idle) != 1 {
+		t.Errorf("got the marks %+v", m)
+	}
+	got.Marks = Marks{}
+	if !reflect.DeepEqual(got, Result{}) || Pods(snap) != nil {
 		t.Errorf("got %+v and the pods %v", got, Pods(snap))
 	}
 }
