@@ -23,6 +23,11 @@ func (p *Partition) EndTransactionsBefore(now ident.Instant, nowMs int64, first 
 	}
 	below, epochs := p.log.EndOffset(), p.Epochs()
 	if i := slices.IndexFunc(epochs, func(e epoch.Entry) bool { return e.Epoch >= first }); i >= 0 {
+		// The oldest entry moves with the log start, which can pass the first offset of a later transaction. Once it
+		// has batches, the markers have been written.
+		if i == 0 && epochs[i].Start < below {
+			return
+		}
 		below = epochs[i].Start
 	}
 	if oldest, _ := producers.FirstOpenOffset(); oldest >= below {
