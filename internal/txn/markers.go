@@ -14,6 +14,8 @@ type Marker struct {
 	Version Version
 	// Partitions must not be modified.
 	Partitions []Partition
+	// StartMillis is when the transaction began, in ms since 1970.
+	StartMillis int64
 
 	// entry identifies the transaction, which the producer does not in the old protocol.
 	entry *entry
@@ -32,7 +34,7 @@ func (s *Shard) startMarkers(id string, prepared *entry) {
 func (s *Shard) queueMarker(id string, e *entry) {
 	s.markers = append(s.markers, Marker{
 		ID: strings.Clone(id), Producer: e.producer, Commit: e.state == prepareCommit, Version: e.version, Partitions: e.partitions(),
-		entry: e,
+		StartMillis: e.startMillis, entry: e,
 	})
 }
 

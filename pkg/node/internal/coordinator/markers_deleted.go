@@ -13,17 +13,23 @@ import (
 	"github.com/highwater-io/highwater/pkg/node/internal/ctrlclient"
 )
 
-const outcomeTimeout = 5 * time.Second
+const (
+	outcomeTimeout = 5 * time.Second
+	// maxClockSkew is how far a coordinator's clock may be ahead of the controller's.
+	maxClockSkew = 5 * time.Minute
+)
 
 // unrecordedOutcomes returns the notes that take the place of the marker in deleted topics, in case their deletion is
-// undone. A topic that was recreated gets the marker as well.
+// undone. A topic that was recreated gets the marker as well. Transactions that began after the deletion get no note,
+// or every new producer of the recreated topic would add one while a broker has not reported its replicas.
 func (d *delivery) unrecordedOutcomes(image *metadata.Image, partitions []txn.Partition) (notes []deletedtopic.Note) {
 	if deletedtopic.Records(image).Len() == 0 {
 		return nil
 	}
 	for name := range txn.ByTopic(partitions) {
 		for _, t := range deletedtopic.Named(image, name) {
-			if t.AwaitsOutcome(image, d.marker.Producer.ID) {
+			beganLater := d.marker.StartMillis > t.DeletedAtMs+maxClockSkew.Milliseconds()
+			if !beganLater && t.AwaitsOutcome(image, d.marker.Producer.ID) {
 				notes = append(notes, t.OutcomeNote(d.marker.Producer.ID, d.marker.Commit))
 			}
 		}
