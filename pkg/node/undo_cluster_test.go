@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"maps"
+	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
@@ -163,6 +164,18 @@ func TestUndoReturnsEveryRecordAndOffsetWithoutABucket(t *testing.T) {
 	c.undo(c.delete("earlier", 0, 1, 2), "earlier", nil)
 	c.consume("earlier", 110)
 	c.expectOffsets("readers", map[string]int64{"earlier": 42, "orders": 3})
+}
+
+func TestUndoReplacesADirectoryThatBelongsToNoTopic(t *testing.T) {
+	t.Parallel()
+	c, disks := newUndoCluster(t, 1)
+	c.createOn("orders", 0)
+	c.produce(c.client(), "orders", 0, 10)
+	deleted := c.delete("orders", 0)
+	// A crash during the creation of a replica leaves this.
+	c.must(disks.mem[0].MkdirAll(filepath.Join(c.nodes[0].config.DataDir, "orders-0"), 0o755))
+	c.undo(deleted, "orders", nil)
+	c.consume("orders", 10)
 }
 
 func TestUndoWaitsForAReplicaThatWasInSync(t *testing.T) {

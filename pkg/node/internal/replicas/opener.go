@@ -142,10 +142,8 @@ func (l *logOpener) claimDirectory(o *opening) (claimed bool, err error) {
 			return true, err
 		}
 	case errors.Is(err, fs.ErrNotExist), errors.Is(err, log.ErrCorrupt):
-		if _, err := l.env.Dir.Stat(dir); errors.Is(err, fs.ErrNotExist) {
-			if attached, err := l.removals.Attach(o.topic, o.id); attached || err != nil {
-				return true, err
-			}
+		if attached, err := l.removals.Attach(o.topic, o.id); attached || err != nil {
+			return true, err
 		}
 		if err := l.noteMissingDirectory(o); err != nil {
 			return true, fmt.Errorf("write the checkpoints: %w", err)

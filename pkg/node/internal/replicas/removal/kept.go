@@ -60,7 +60,8 @@ func (q *Remover) Keep(topic string, id ident.TopicPartition, kept Kept) error {
 	return nil
 }
 
-// Attach moves the kept directory of a partition, if there is one, to where its log is opened. That must be free.
+// Attach moves the kept directory of a partition, if there is one, to where its log is opened. A directory that is
+// there must have no valid partition.metadata, and becomes a stray.
 func (q *Remover) Attach(topic string, id ident.TopicPartition) (attached bool, err error) {
 	q.mu.Lock()
 	k := q.kept[id]
@@ -68,12 +69,19 @@ func (q *Remover) Attach(topic string, id ident.TopicPartition) (attached bool, 
 	if k == nil || !q.takeKept(k) {
 		return false, nil
 	}
+	name := log.DirName(topic, id.Index)
+	if _, err := q.env.Dir.Stat(q.path(name)); err == nil {
+		stray, err := q.MarkStray(topic, ident.TopicPartition{Index: id.Index})
+		if err != nil {
+			return false, err
+		}
+		q.DeleteLater([]Dir{stray})
+	}
 	q.checkpoints.Set(topic, id.Index, k.HighWatermark, k.RecoveryPoint, k.LogStart)
 	q.checkpoints.SetCleanOffset(topic, id.Index, k.CleanOffset)
 	if err := q.checkpoints.Write(); err != nil {
 		return false, fmt.Errorf("write the checkpoints: %w", err)
 	}
-	name := log.DirName(topic, id.Index)
 	if err := q.env.Dir.Rename(q.path(k.name), q.path(name)); err != nil {
 		return false, err
 	}
