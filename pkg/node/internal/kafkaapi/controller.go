@@ -77,8 +77,8 @@ func (r *Router) envelope(req *wire.Request) {
 	case err != nil, addressErr != nil, inner.forwarded == nil, altersInternalRecords(body):
 		req.Reply(&kmsg.EnvelopeResponse{ErrorCode: kerr.InvalidRequest.Code})
 		return
-	case req.AuthorizationEnabled() && !r.backends.Controller.ControllerActive():
-		// Any other voter may be missing ACL changes, even if it becomes active before it would decide this request.
+	case (req.AuthorizationEnabled() || kmsg.Key(header.Key) == kmsg.DeleteTopics) && !r.backends.Controller.ControllerActive():
+		// Any other voter may be missing ACLs or retain marks, even if it becomes active before it would decide this request.
 		req.Reply(&kmsg.EnvelopeResponse{ErrorCode: kerr.NotController.Code})
 		return
 	}
