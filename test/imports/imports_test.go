@@ -248,7 +248,6 @@ var replicaSetLayers = map[string][]string{
 	"kube":          {"findings"},
 	"observed":      {"findings"},
 	"leaders":       {"findings", "observed"},
-	"omissions":     {"findings", "observed", "volumes"},
 	"minisr":        {"findings", "observed"},
 	"voters":        {"findings", "observed"},
 	"routes":        {"findings", "kube"},
