@@ -15,6 +15,7 @@ import (
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
 	"github.com/highwater-io/highwater/internal/cli/session"
+	"github.com/highwater-io/highwater/internal/kafka/brokerconfig"
 	"github.com/highwater-io/highwater/internal/kafka/deletedtopic"
 	"github.com/highwater-io/highwater/internal/nodeapi"
 	"github.com/highwater-io/highwater/internal/operator/apiview"
@@ -63,7 +64,7 @@ It changes neither the topic nor its current backup, so delete the topic or its 
 		RunE: func(cmd *cobra.Command, args []string) error {
 			o.topic = args[1]
 			o.image = func(ctx context.Context) (*metadata.Image, error) { return readImage(ctx, s, r.rs) }
-			return r.run(cmd.Context(), s, args[0], func() error { return r.erase(cmd.Context(), o, time.Now()) })
+			return withGraceRemedy(r.run(cmd.Context(), s, args[0], func() error { return r.erase(cmd.Context(), o, time.Now()) }))
 		},
 	}
 	cmd.Flags().Var(&o.before, "before", "erase the topic only from the restore points up to this time (default: from all)")
@@ -72,6 +73,15 @@ It changes neither the topic nor its current backup, so delete the topic or its 
 	utilruntime.Must(cmd.RegisterFlagCompletionFunc("before", cobra.NoFileCompletions))
 	r.addFlags(cmd)
 	return s.Bind(cmd)
+}
+
+// withGraceRemedy explains how a cluster without a backup, whose spec cannot have an erasure, removes deleted replicas.
+func withGraceRemedy(err error) error {
+	if !errors.Is(err, errBucketUnset) && !errors.Is(err, errBackupUnset) {
+		return err
+	}
+	return fmt.Errorf(`%w, or set %s to "0" in spec.config, which permanently deletes the replicas of all deleted topics`,
+		err, brokerconfig.DeletionGrace)
 }
 
 func (r *request) erase(ctx context.Context, o eraseOptions, now time.Time) error {
@@ -102,51 +112,55 @@ func (r *request) erase(ctx context.Context, o eraseOptions, now time.Time) erro
 			}
 		}
 		image, err := o.image(ctx)
-		return err == nil && e.deletedIn(image) == 0, err
+		return err == nil && len(e.covered(deletedtopic.Named(image, e.Topic))) == 0, err
 	}); err != nil {
 		return err
 	}
 	e.Erased = true
 	return r.format.Print(r.Out, e, func(w io.Writer) {
-		fmt.Fprintf(w, "Erased %s from %s.\n", session.Text(e.Topic), session.Count(len(e.Points), "restore point"))
+		from := session.Count(len(e.Points), "restore point")
+		if e.Deleted > 0 {
+			from += " and from the brokers"
+		}
+		fmt.Fprintf(w, "Erased %s from %s.\n", session.Text(e.Topic), from)
 	})
 }
 
 // planErasure also returns the points that still have the topic, or may have it.
 func planErasure(ctx context.Context, r reader, o eraseOptions, now time.Time) (e Erasure, affected []nodeapi.RestorePoint, _ error) {
 	all, err := listPoints(ctx, r)
-	if err != nil {
-		return e, nil, err
-	}
-	newest, err := choose(all.Points, time.Time{})
-	if err != nil {
-		return e, nil, err
-	}
-	// The default covers a point that is being created, and all listed ones even if this machine's clock is behind.
-	e = Erasure{Topic: o.topic, Before: timeOf(max(now.Add(time.Second).UnixMilli(), newest.AtMs)), Points: []time.Time{}}
-	if o.before.After(e.Before) {
-		return e, nil, session.Usagef("--before=%s is in the future; omit it to erase the topic from all restore points", stamp(o.before.Time))
-	} else if !o.before.IsZero() {
-		e.Before = timeOf(o.before.UnixMilli())
-	}
-	last, err := choose(all.Points, e.Before)
-	if err != nil {
-		return e, nil, err
-	}
-	if !o.before.IsZero() { // The next point may have been begun by then, and is not in the preview.
-		e.Before = timeOf(last.AtMs)
-	}
-	selected := upTo(all.Points, e.Before)
-	contents, err := history(ctx, r, selected, o.topic)
-	if err != nil {
+	if err != nil && !errors.Is(err, errNoBackup) {
 		return e, nil, err
 	}
 	image, err := o.image(ctx)
 	if err != nil {
 		return e, nil, err
 	}
+	deleted := deletedtopic.Named(image, o.topic)
+	// The default covers a point that is being created, and all that is listed even if this machine's clock is behind.
+	e = Erasure{Topic: o.topic, Before: timeOf(max(now.Add(time.Second).UnixMilli(), covering(all.Points, deleted))), Points: []time.Time{}}
+	if o.before.After(e.Before) {
+		return e, nil, session.Usagef("--before=%s is in the future; omit it to erase the topic from all restore points", stamp(o.before.Time))
+	} else if !o.before.IsZero() {
+		e.Before = timeOf(o.before.UnixMilli())
+	}
+	selected, deleted := upTo(all.Points, e.Before), e.covered(deleted)
+	if len(deleted) == 0 && len(all.Points) == 0 {
+		return e, nil, fmt.Errorf("the backup has no restore points, and the brokers keep no topic %q that was deleted up to %s; "+
+			"backup list shows the deleted topics", o.topic, stamp(e.Before))
+	}
+	if _, err := choose(all.Points, e.Before); err != nil && len(deleted) == 0 {
+		return e, nil, err
+	}
+	if !o.before.IsZero() { // The next point may have been begun by then, and is not in the preview.
+		e.Before = timeOf(covering(selected, deleted))
+	}
+	contents, err := history(ctx, r, selected, o.topic)
+	if err != nil {
+		return e, nil, err
+	}
 	_, e.TopicExists = image.Topic(o.topic)
-	if e.Deleted = e.deletedIn(image); e.Deleted == 0 && !slices.ContainsFunc(contents, func(c nodeapi.RestorePointContent) bool { return len(c.Content) > 0 }) {
+	if e.Deleted = len(deleted); e.Deleted == 0 && !slices.ContainsFunc(contents, func(c nodeapi.RestorePointContent) bool { return len(c.Content) > 0 }) {
 		return e, nil, unknownTopic(selected, o.topic)
 	}
 	for _, c := range contents {
@@ -157,10 +171,21 @@ func planErasure(ctx context.Context, r reader, o eraseOptions, now time.Time) (
 	return e, affected, nil
 }
 
-// deletedIn counts the deleted topics that the erasure covers.
-func (e Erasure) deletedIn(image *metadata.Image) int {
-	later := func(t deletedtopic.Topic) bool { return t.DeletedAtMs > e.Before.UnixMilli() }
-	return len(slices.DeleteFunc(deletedtopic.Named(image, e.Topic), later))
+// covering returns the earliest time of an erasure that covers the points and the deletions. The spec has whole seconds.
+func covering(points []nodeapi.RestorePoint, deleted []deletedtopic.Topic) (atMs int64) {
+	const second = 1000
+	for _, p := range points {
+		atMs = max(atMs, p.AtMs)
+	}
+	for _, t := range deleted {
+		atMs = max(atMs, (t.DeletedAtMs+second-1)/second*second)
+	}
+	return atMs
+}
+
+// covered returns the topics that were deleted up to the erasure's time.
+func (e Erasure) covered(deleted []deletedtopic.Topic) []deletedtopic.Topic {
+	return slices.DeleteFunc(slices.Clone(deleted), func(t deletedtopic.Topic) bool { return t.DeletedAtMs > e.Before.UnixMilli() })
 }
 
 func (e Erasure) writePlan(w io.Writer) {

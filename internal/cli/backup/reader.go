@@ -71,6 +71,11 @@ type brokerReader struct {
 	current atomic.Int32
 }
 
+var (
+	errBucketUnset = errors.New("has no bucket; set spec.tieredStorage with backup")
+	errBackupUnset = errors.New("has no backup; set spec.tieredStorage.backup")
+)
+
 // connect returns a reader for a running cluster. The caller closes its cluster.
 func connect(ctx context.Context, s *session.Session, name string) (*brokerReader, error) {
 	ctx, cancel := s.WithTimeout(ctx)
@@ -81,7 +86,7 @@ func connect(ctx context.Context, s *session.Session, name string) (*brokerReade
 	}
 	switch rs := c.ReplicaSet; {
 	case rs.Spec.TieredStorage == nil:
-		return nil, fmt.Errorf("ReplicaSet %s has no bucket; set spec.tieredStorage with backup", rs.Name)
+		return nil, fmt.Errorf("ReplicaSet %s %w", rs.Name, errBucketUnset)
 	case session.Hibernated(rs):
 		return nil, fmt.Errorf("ReplicaSet %s is hibernated; set spec.hibernate to false, or list and verify its bucket with -f", rs.Name)
 	}

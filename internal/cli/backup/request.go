@@ -63,7 +63,7 @@ func (r *request) obstacle(rs *hwv1alpha1.ReplicaSet) error {
 	case rs.Spec.Hibernate:
 		return fmt.Errorf("ReplicaSet %s is hibernated; set spec.hibernate to false", rs.Name)
 	case omission.InForce(rs).Spec.TieredStorage.BackupInterval() == 0:
-		return fmt.Errorf("ReplicaSet %s has no backup; set spec.tieredStorage.backup", rs.Name)
+		return fmt.Errorf("ReplicaSet %s %w", rs.Name, errBackupUnset)
 	}
 	return nil
 }
