@@ -4,6 +4,7 @@ import (
 	"context"
 	"math"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/prometheus/client_golang/prometheus"
@@ -53,6 +54,8 @@ type Custodian struct {
 	// reported is the input of the last pass that found nothing to report.
 	reported reportInput
 	reportAt time.Time
+	// withdrawn has the deletions, by their offset, whose replicas are reported as absent so that they can be dropped.
+	withdrawn map[ident.Offset]bool
 }
 
 // reportInput has what the reports depend on.
@@ -95,35 +98,81 @@ func (c *Custodian) pass(ctx context.Context) {
 	c.report(ctx, applied)
 }
 
-// relieve drops replicas, the oldest first, if the volume is filling up. It spares those that a restore counts on.
+// relieve drops replicas, the oldest first, if the volume is filling up. Those that a restore counts on come last, and
+// are only withdrawn: an undo that used their offer would elect an empty leader.
 func (c *Custodian) relieve(image *metadata.Image, kept map[ident.TopicPartition]*keptDir) {
-	q := c.Remover
-	missing := c.missingBytes()
-	if missing <= 0 || q.deleting() { // A deletion in progress may free enough.
+	if c.dropWithdrawn(image, kept) { // kept is outdated.
 		return
 	}
+	missing := c.missingBytes()
+	if missing <= 0 || c.Remover.deleting() { // A deletion in progress may free enough.
+		return
+	}
+	var offered []deletedtopic.Topic
 	requested := deletedtopic.Requested(image)
 	for _, t := range deletedtopic.All(image) {
-		if h, _ := t.Holding(image, q.env.Config.NodeID); requested[t.ID] || h.OfferedIn != 0 {
-			continue
-		}
-		replicas, bytes := 0, int64(0)
-		for index := range t.Partitions {
-			if k := kept[ident.TopicPartition{Topic: t.ID, Index: index}]; k != nil {
-				q.dropKept(k)
-				replicas++
-				bytes += k.Bytes
-			}
-		}
-		if replicas > 0 {
-			c.Dropped.Add(float64(bytes))
-			q.env.Logger.Warn("dropped the replicas of a deleted topic before the end of its grace period, because the volume is filling up",
-				"topic", t.Name, "topicId", t.ID, "replicas", replicas, "bytes", bytes)
-		}
-		if missing -= bytes; missing <= 0 {
+		if h, _ := t.Holding(image, c.Remover.env.Config.NodeID); requested[t.ID] || h.OfferedIn != 0 {
+			offered = append(offered, t)
+		} else if missing -= c.drop(t, kept); missing <= 0 {
 			return
 		}
 	}
+	if c.withdrawn == nil {
+		c.withdrawn = map[ident.Offset]bool{}
+	}
+	for _, t := range offered {
+		if dirs, bytes := keptOf(t, kept); len(dirs) > 0 && missing > 0 {
+			c.withdrawn[t.Offset] = true
+			c.reported = reportInput{}
+			missing -= bytes
+		}
+	}
+}
+
+// dropWithdrawn drops the replicas whose withdrawal is in the metadata. It spares those of a topic that was restored first.
+func (c *Custodian) dropWithdrawn(image *metadata.Image, kept map[ident.TopicPartition]*keptDir) (dropped bool) {
+	if len(c.withdrawn) == 0 {
+		return false
+	}
+	unconfirmed := map[ident.Offset]bool{}
+	for _, t := range deletedtopic.All(image) {
+		if !c.withdrawn[t.Offset] {
+			continue
+		}
+		if h, reported := t.Holding(image, c.Remover.env.Config.NodeID); reported && strings.Trim(h.Replicas, string(deletedtopic.Absent)) == "" {
+			c.drop(t, kept)
+			dropped = true
+		} else {
+			unconfirmed[t.Offset] = true
+		}
+	}
+	c.withdrawn = unconfirmed
+	return dropped
+}
+
+// drop deletes a topic's replicas for space, and returns their size.
+func (c *Custodian) drop(t deletedtopic.Topic, kept map[ident.TopicPartition]*keptDir) int64 {
+	dirs, bytes := keptOf(t, kept)
+	if len(dirs) == 0 {
+		return 0
+	}
+	for _, k := range dirs {
+		c.Remover.dropKept(k)
+	}
+	c.Dropped.Add(float64(bytes))
+	c.Remover.env.Logger.Warn("dropped the replicas of a deleted topic before the end of its grace period, because the volume is filling up",
+		"topic", t.Name, "topicId", t.ID, "replicas", len(dirs), "bytes", bytes)
+	return bytes
+}
+
+func keptOf(t deletedtopic.Topic, kept map[ident.TopicPartition]*keptDir) (dirs []*keptDir, bytes int64) {
+	for index := range t.Partitions {
+		if k := kept[ident.TopicPartition{Topic: t.ID, Index: index}]; k != nil {
+			dirs = append(dirs, k)
+			bytes += k.Bytes
+		}
+	}
+	return dirs, bytes
 }
 
 // missingBytes returns how much more should be free. A full volume, which can also mean a quota, needs all it can get.
@@ -163,7 +212,11 @@ func (c *Custodian) report(ctx context.Context, applied Applied) {
 			settled = false
 			continue
 		}
-		h := holdingOf(t, t.Assignment(image), self.ID, kept)
+		available := kept
+		if c.withdrawn[t.Offset] {
+			available = nil
+		}
+		h := holdingOf(t, t.Assignment(image), self.ID, available)
 		if requested[t.ID] && env.Dir.Offline() == nil {
 			h.OfferedIn = self.Epoch
 		}
