@@ -1,7 +1,6 @@
 package restore
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -61,7 +60,7 @@ type Topics struct {
 
 type attempt struct {
 	request backupmark.TopicRestore
-	since   time.Time // of the first attempt
+	waits   waits
 	backoff time.Duration
 	retryAt time.Time
 }
@@ -109,14 +108,13 @@ func (t *Topics) try(ctx context.Context, request backupmark.TopicRestore) {
 	step, cancel := context.WithTimeout(ctx, stepTimeout)
 	defer cancel()
 	last := t.failed[request.Name]
-	since := cmp.Or(last.since, time.Now())
-	err := t.begin(step, request, time.Since(since))
+	err := t.begin(step, request, &last.waits)
 	// Even a success pauses, because its batch can be lost.
 	backoff := min(max(2*last.backoff, time.Second), maxTopicBackoff)
 	if errors.Is(err, errWaiting) {
 		backoff = topicPollInterval
 	}
-	t.failed[request.Name] = attempt{request, since, backoff, time.Now().Add(backoff)}
+	t.failed[request.Name] = attempt{request, last.waits, backoff, time.Now().Add(backoff)}
 	if err == nil || errors.Is(err, controller.ErrRestoreOutdated) || ctx.Err() != nil {
 		return
 	}
@@ -133,10 +131,10 @@ func (t *Topics) try(ctx context.Context, request backupmark.TopicRestore) {
 }
 
 // begin creates the topic of a request from the most complete source.
-func (t *Topics) begin(ctx context.Context, request backupmark.TopicRestore, waited time.Duration) error {
+func (t *Topics) begin(ctx context.Context, request backupmark.TopicRestore, w *waits) error {
 	image := t.options.Voter.DecidedImage()
 	if deleted, found := deletedtopic.Select(image, request.TopicSource); found {
-		return t.undo(ctx, image, request, deleted, waited)
+		return t.undo(ctx, image, request, deleted, w)
 	}
 	if t.options.Open == nil {
 		return fmt.Errorf("%w: the brokers keep no such deleted topic %s, and the cluster has no bucket", points.ErrNotInBackup, request.Topic)

@@ -1,15 +1,19 @@
 package restore
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"time"
 
 	"github.com/highwater-io/highwater/internal/kafka/backupmark"
+	"github.com/highwater-io/highwater/internal/kafka/coordinatortopic"
 	"github.com/highwater-io/highwater/internal/kafka/deletedtopic"
 	"github.com/highwater-io/highwater/internal/tier/metabackup"
 	"github.com/highwater-io/highwater/internal/tier/points"
+	"github.com/highwater-io/highwater/pkg/ident"
 	"github.com/highwater-io/highwater/pkg/metadata"
 	"github.com/highwater-io/highwater/pkg/topicconfig"
 )
@@ -24,14 +28,45 @@ const (
 
 var errWaiting = errors.New("waiting")
 
-// undo restores a deleted topic from its replicas. If they are incomplete, it prefers a backup of the same topic.
-func (t *Topics) undo(ctx context.Context, image *metadata.Image, request backupmark.TopicRestore, deleted deletedtopic.Topic, waited time.Duration) error {
+// waits has the times at which an undo began to wait.
+type waits struct {
+	offersSince time.Time
+	// outcomesSince is zero unless the undo waits only for the outcomes of transactions, and their coordinators are up.
+	// The time since the deletion proves nothing, because a coordinator may have been down for all of it.
+	outcomesSince time.Time
+}
+
+// advance returns for how long the undo has waited for the offers, and for the outcomes.
+func (w *waits) advance(now time.Time, image *metadata.Image, plan deletedtopic.Plan) (offers, outcomes time.Duration) {
+	w.offersSince = cmp.Or(w.offersSince, now)
+	if len(plan.Undecided) == 0 || len(plan.Needed) > 0 || lacksCoordinator(image) {
+		w.outcomesSince = time.Time{}
+		return now.Sub(w.offersSince), 0
+	}
+	w.outcomesSince = cmp.Or(w.outcomesSince, now)
+	return now.Sub(w.offersSince), now.Sub(w.outcomesSince)
+}
+
+// lacksCoordinator reports whether a partition of the transaction state has no leader.
+func lacksCoordinator(image *metadata.Image) bool {
+	if topic, exists := image.Topic(coordinatortopic.Transactions); exists {
+		for _, p := range topic.Partitions() {
+			if p.Leader == ident.NoNode {
+				return true
+			}
+		}
+	}
+	return false
+}
+
+// undo restores a deleted topic from its replicas, or from a backup of the same topic if that is likely to have more.
+func (t *Topics) undo(ctx context.Context, image *metadata.Image, request backupmark.TopicRestore, deleted deletedtopic.Topic, w *waits) error {
 	plan := deleted.Offered(image)
-	sinceDeletion := time.Duration(t.options.NowMs()-deleted.DeletedAtMs) * time.Millisecond
-	if err := obstacle(plan, request, waited, sinceDeletion < t.options.MaxTransactionTimeout()+outcomeSlack); err != nil {
+	forOffers, forOutcomes := w.advance(time.Now(), image, plan)
+	if err := obstacle(plan, request, forOffers, forOutcomes < t.options.MaxTransactionTimeout()+outcomeSlack); err != nil {
 		return err
 	}
-	if len(plan.Incomplete) > 0 && t.options.Open != nil {
+	if t.options.Open != nil && prefersBackup(plan, deleted.Assignment(image), deleted.Cleanup.Tiered) {
 		byName := request // It may name the topic by its id.
 		byName.Topic = deleted.Name
 		switch backup, err := t.find(ctx, image, byName); {
@@ -46,6 +81,18 @@ func (t *Topics) undo(ctx context.Context, image *metadata.Image, request backup
 		return fmt.Errorf("%w: no broker has a replica of the deleted topic %s any more, and no backup has it", points.ErrNotInBackup, deleted.Name)
 	}
 	return t.options.Voter.UndoDeletion(request, deleted.ID, plan.Losses())
+}
+
+// prefersBackup reports whether the replicas may lack an unlimited part of a partition. That outweighs the newest
+// records of all partitions, which a backup lacks.
+func prefersBackup(plan deletedtopic.Plan, assignment []deletedtopic.Partition, tiered bool) bool {
+	if tiered { // Each incomplete partition continues at the end of its objects, which no backup exceeds.
+		return plan.Empty()
+	}
+	return slices.ContainsFunc(plan.Incomplete, func(index int32) bool {
+		isr := plan.Partitions[index].ISR
+		return len(isr) == 0 || !slices.Contains(assignment[index].InSync, isr[0])
+	})
 }
 
 // obstacle returns errWaiting while an undo could restore more later. outcomesDue is set while a transaction that was
