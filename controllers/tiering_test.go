@@ -29,7 +29,7 @@ func newBucket() *hwv1alpha1.TieredStorageSpec {
 }
 
 func withBucketAndUsers(rs *hwv1alpha1.ReplicaSet) {
-	rs.Spec.TieredStorage = newBucket()
+	rs.Spec.TieredStorage, rs.Spec.Authorization = newBucket(), &hwv1alpha1.AuthorizationSpec{}
 	rs.Spec.Listeners = &[]hwv1alpha1.Listener{{Name: "scram", Port: 9096, Authentication: []hwv1alpha1.AuthenticationMethod{hwv1alpha1.AuthenticationScramSHA512}}}
 }
 

@@ -18,8 +18,8 @@ type Defaults struct {
 
 	// flush controls when a replica acknowledges a record: after writing it to the page cache (PageCache), after fsync
 	// (Always), or after fsync only if one host could have every copy (Auto). Defaults to Auto. A change from or to Always
-	// starts a rolling update of the brokers. The topic config flush.messages overrides it: 1 means Always, and any other
-	// value PageCache.
+	// starts a rolling update of the brokers. The topic config flush.messages 1 means Always for that topic, and any other
+	// value turns Always into Auto.
 	// +optional
 	Flush *FlushPolicy `json:"flush,omitempty"`
 

@@ -10,7 +10,6 @@ import (
 	"github.com/highwater-io/highwater/internal/autoflush"
 	"github.com/highwater-io/highwater/pkg/ident"
 	"github.com/highwater-io/highwater/pkg/metadata"
-	"github.com/highwater-io/highwater/pkg/topicconfig"
 )
 
 // runningFlush returns the flush policy that holds on all replicas of a partition. Brokers read Always only at
@@ -41,8 +40,7 @@ func runningFlush(f facts, partition *metadata.Partition) hwv1alpha1.FlushPolicy
 // autoFlushes reports whether flush: Auto makes all replicas of a partition flush.
 func autoFlushes(f facts, partition *metadata.Partition) bool {
 	image := f.state.Image
-	values, _ := topicconfig.Defaults{}.Values(topicconfig.In(image, f.family.topic)) // The nodes report an invalid value.
-	if f.defaultFlush != hwv1alpha1.FlushAuto || values.FlushMessagesSet {
+	if f.defaultFlush != hwv1alpha1.FlushAuto {
 		return false
 	}
 	minISR := int(effectiveMinISR(image, f.family.topic, f.defaultMinISR, partition))

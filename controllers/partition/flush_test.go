@@ -50,7 +50,7 @@ func TestFlushIsAlwaysWhereAutoMakesEveryReplicaFlush(t *testing.T) {
 		"separate hosts":     {auto, []ident.UUID{on("a"), on("b")}, nil, pageCache},
 		"an earlier release": {auto, []ident.UUID{{1}}, nil, pageCache},
 		"the spec opts out":  {pageCache, []ident.UUID{on("a")}, nil, pageCache},
-		"the topic opts out": {auto, []ident.UUID{on("a")}, map[string]string{"flush.messages": "1000"}, pageCache},
+		"a flush interval":   {auto, []ident.UUID{on("a")}, map[string]string{"flush.messages": "1000"}, always},
 	} {
 		f := facts{p: &hwv1alpha1.Partition{}, family: family{topic: "t"}, defaultFlush: c.spec, defaultMinISR: 2}
 		f.state.Image = image(1, c.configs)

@@ -87,7 +87,7 @@ func TestTheCrashOfASharedHostLosesNothingAcknowledgedByDefault(t *testing.T) {
 	}{
 		"3 replicas":           {"", 3, map[string]*string{"min.insync.replicas": new("2")}, 100, 42},
 		"1 replica":            {"", 1, nil, 100, 42},
-		"the topic opts out":   {"", 1, map[string]*string{"flush.messages": new("1000")}, 0, 42},
+		"a flush interval":     {"", 1, map[string]*string{"flush.messages": new("1000")}, 100, 42},
 		"the cluster opts out": {FlushPageCache, 3, nil, 0, 0},
 	} {
 		t.Run(name, func(t *testing.T) {

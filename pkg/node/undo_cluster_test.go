@@ -207,8 +207,11 @@ func TestUndoWaitsForAReplicaThatWasInSync(t *testing.T) {
 
 func TestUndoNamesWhatAHostCrashMayHaveLost(t *testing.T) {
 	t.Parallel()
-	c, disks := newUndoCluster(t, 2)
-	c.createWithConfigs("orders", []int32{0, 1}, "min.insync.replicas", "1", "flush.messages", "1000000")
+	unflushed := emptyCluster(t)
+	unflushed.shared.Defaults.Flush = FlushPageCache
+	disks := unflushed.onMemory(false, 2)
+	c := undoCluster{unflushed, unflushed.observe()}
+	c.createWithConfigs("orders", []int32{0, 1}, "min.insync.replicas", "1")
 	producer := c.client()
 	c.produce(producer, "orders", 0, 10)
 	c.mustStop(0)

@@ -137,17 +137,6 @@ func (d Defaults) valid(key Key, set Set) (value string, first error) {
 	return key.Default, first
 }
 
-// isSet reports whether a key has a valid value other than by Kafka's default.
-func (d Defaults) isSet(name string, set Set) bool {
-	key, _ := Lookup(name)
-	for s := range d.settings(key, set) {
-		if key.check(s.value) == nil {
-			return s.source != kmsg.ConfigSourceDefaultConfig
-		}
-	}
-	return false
-}
-
 // asNumber reads a value that has passed its check.
 func asNumber(name, value string) int64 {
 	n, err := parseNumber(value)
@@ -165,7 +154,6 @@ type Values struct {
 	MinCleanableRatio     float64
 	MinCompactionLagMs    int64
 	FlushMessages         int64 // 1: before each acknowledgement; math.MaxInt64: never
-	FlushMessagesSet      bool  // by any source, which overrides flush: Auto
 	FlushMs               int64 // math.MaxInt64: never
 	IndexIntervalBytes    int32
 	LogAppendTime         bool
@@ -247,7 +235,6 @@ func (d Defaults) Values(set Set) (Values, error) {
 		MinCleanableRatio:     ratio,
 		MinCompactionLagMs:    number(MinCompactionLagMs),
 		FlushMessages:         number(FlushMessages),
-		FlushMessagesSet:      d.isSet(FlushMessages, set),
 		FlushMs:               number(FlushMs),
 		LogAppendTime:         strings.TrimSpace(text(MessageTimestampType)) == logAppendTime,
 		TimestampAfterMaxMs:   number(MessageTimestampAfterMaxMs),

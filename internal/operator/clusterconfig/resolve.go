@@ -65,7 +65,7 @@ func conflicts(spec *hwv1alpha1.ReplicaSetSpec, resolved brokerconfig.Resolved) 
 	duration(brokerconfig.TransactionalIDExpiration, "transactions.idExpiration", t.IDExpiration)
 	check(brokerconfig.AutoCreateTopics, "defaults.autoCreateTopics", d.AutoCreateTopics == topicconfig.IsTrue(resolved.Fields[brokerconfig.AutoCreateTopics]))
 	check(flushMessages, "defaults.flush", d.Flush == nil ||
-		*d.Flush != hwv1alpha1.FlushAuto && (*d.Flush == hwv1alpha1.FlushAlways) == (ptr.Deref(c.count(flushMessages), 0) == 1))
+		(*d.Flush == hwv1alpha1.FlushAlways) == (ptr.Deref(c.count(flushMessages), 0) == 1))
 	return problems
 }
 

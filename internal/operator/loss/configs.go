@@ -96,12 +96,15 @@ func TopicDefaults(rs *hwv1alpha1.ReplicaSet, was, is topicconfig.Get) (l List) 
 	return l
 }
 
-// Expirations compares the cluster-wide broker configs that expire the state of clients.
+// Expirations compares the cluster-wide broker configs that expire deleted topics and the state of clients.
 func Expirations(was, is topicconfig.Get) (l List) {
 	from, to := brokerconfig.Groups{Cluster: was}.Timing().OffsetRetention, brokerconfig.Groups{Cluster: is}.Timing().OffsetRetention
 	l.add(to < from, RecordsDeleted, "groups lose the committed offsets that are unused for %s", Period(to.Milliseconds()))
 	idle := brokerconfig.ClusterNumber(is, brokerconfig.ProducerIDExpiration)
 	l.add(idle < brokerconfig.ClusterNumber(was, brokerconfig.ProducerIDExpiration), RecordsDeleted,
 		"partitions forget the producers that are idle for %s", Period(idle))
+	grace := brokerconfig.ClusterNumber(is, brokerconfig.DeletionGrace)
+	l.add(grace < brokerconfig.ClusterNumber(was, brokerconfig.DeletionGrace), RecordsDeleted,
+		"topics that were deleted more than %s ago can no longer be restored from the brokers", Period(grace))
 	return l
 }

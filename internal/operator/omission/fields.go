@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"strings"
 	"time"
 
 	"k8s.io/utils/ptr"
@@ -31,12 +32,19 @@ const (
 	flushMessages     = "log.flush.interval.messages"
 )
 
-// harms returns the reasons for which the field is held. Open is the one setting that protects clients by admitting them.
-func (f field) harms() []string {
-	if f.Field == clientAccessField {
-		return []string{loss.AccessCut}
+// effect describes why the field is held, or returns "". Open is the one setting that protects clients by admitting them,
+// and closing a cluster cuts them off in several ways.
+func (f field) effect(losses loss.List) string {
+	if f.Field != clientAccessField {
+		return firstOf(losses, harms)
 	}
-	return harms
+	var cuts []string
+	for _, l := range losses {
+		if l.Reason == loss.AccessCut {
+			cuts = append(cuts, l.Message)
+		}
+	}
+	return strings.Join(cuts, ", and that ")
 }
 
 // fields collects the rows of the table whose setting is omitted.

@@ -2,10 +2,12 @@ package omission
 
 import (
 	"encoding/json"
+	"maps"
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
 	"github.com/highwater-io/highwater/internal/operator/clusterconfig"
 	"github.com/highwater-io/highwater/internal/operator/loss"
+	"github.com/highwater-io/highwater/pkg/topicconfig"
 )
 
 // record has the guarded fields of a spec in force, without defaults: a default that was never written cannot be omitted.
@@ -39,6 +41,18 @@ func settingsOf(spec *hwv1alpha1.ReplicaSetSpec) (_ settings, valid bool) {
 		MinInSyncReplicas: d.MinInSyncReplicas, ReplicationFactor: d.ReplicationFactor, Flush: d.Flush,
 		IDExpiration: clusterconfig.Transactions(spec).IDExpiration, Config: resolved.Cluster,
 	}, err == nil
+}
+
+// addConfigs adds the committed values of the named configs, where the record has none.
+func (s *settings) addConfigs(names []string, committed topicconfig.Get) {
+	configs := map[string]string{}
+	for _, name := range names {
+		if value, set := committed(name); set {
+			configs[name] = value
+		}
+	}
+	maps.Copy(configs, s.Config)
+	s.Config = configs
 }
 
 // next returns the record after spec has been applied.

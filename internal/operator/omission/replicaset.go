@@ -8,6 +8,7 @@ import (
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
 	"github.com/highwater-io/highwater/internal/operator/loss"
+	"github.com/highwater-io/highwater/pkg/topicconfig"
 )
 
 // Result is what is in force for a ReplicaSet.
@@ -27,16 +28,23 @@ func InForce(rs *hwv1alpha1.ReplicaSet) *hwv1alpha1.ReplicaSet {
 		dropDisabled(&inForce.Spec)
 		return &inForce
 	}
-	result := Hold(rs, rs.Status.Guarded.Settings)
+	result := Hold(rs, rs.Status.Guarded.Settings, nil)
 	inForce.Spec, inForce.Status.Guarded = result.Spec, result.Status
 	return &inForce
 }
 
-// Hold compares the spec of rs with the recorded settings, which are empty if the operator has recorded none.
-func Hold(rs *hwv1alpha1.ReplicaSet, recorded string) Result {
+// Hold compares the spec of rs with the recorded settings, which are empty if the operator has recorded none. committed has
+// the cluster-wide configs in the metadata, or is nil. They cover a spec that was edited while the operator was upgraded.
+func Hold(rs *hwv1alpha1.ReplicaSet, recorded string, committed topicconfig.Get) Result {
 	was, known := decode(recorded)
-	if !known { // Only the access of an earlier release can be in force without being written.
+	if !known { // An earlier release has recorded only its listeners.
 		was = record{ClientAccess: rs.EffectiveClientAccess(), Listeners: rs.Spec.DeclaredListeners()}
+		if len(was.Listeners) == 0 {
+			was.Listeners = rs.Status.AppliedListeners()
+		}
+	}
+	if committed != nil {
+		was.addConfigs(managedDefaults(rs), committed)
 	}
 	kept := omittedFields(was, &rs.Spec)
 	current := restored(rs, kept)
@@ -44,7 +52,7 @@ func Hold(rs *hwv1alpha1.ReplicaSet, recorded string) Result {
 	for _, f := range slices.Clone(kept) {
 		rest := slices.DeleteFunc(slices.Clone(kept), func(other field) bool { return other.Field == f.Field })
 		without := restored(rs, rest)
-		if f.Effect = firstOf(compare(current, without), f.harms()); f.Effect != "" {
+		if f.Effect = f.effect(compare(current, without)); f.Effect != "" {
 			held = append(held, f.Held)
 		} else {
 			kept, current = rest, without

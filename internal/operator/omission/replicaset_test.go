@@ -2,12 +2,14 @@ package omission
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 	"testing"
 
 	"github.com/google/go-cmp/cmp"
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
+	"github.com/highwater-io/highwater/pkg/topicconfig"
 )
 
 // applied returns the ReplicaSet after the operator has reconciled all manifests but the last.
@@ -15,7 +17,7 @@ func applied(t *testing.T, manifests ...string) *hwv1alpha1.ReplicaSet {
 	rs := &hwv1alpha1.ReplicaSet{Status: hwv1alpha1.ReplicaSetStatus{Guarded: &hwv1alpha1.GuardedStatus{}}}
 	for i, fields := range manifests {
 		if i > 0 {
-			rs.Status.Guarded, rs.Status.ObservedGeneration = Hold(rs, rs.Status.Guarded.Settings).Status, rs.Generation
+			rs.Status.Guarded, rs.Status.ObservedGeneration = Hold(rs, rs.Status.Guarded.Settings, nil).Status, rs.Generation
 		}
 		rs.Spec, rs.Generation = *specOf(t, fields), rs.Generation+1
 	}
@@ -99,6 +101,8 @@ func TestAReplicaSetKeepsOnlyTheOmittedFieldsWhoseRemovalWouldHarmIt(t *testing.
 		{"config: {log.retention.hours: 720}", "config: {log.retention.minutes: 1}", "", ""},
 		{"config: {log.retention.ms: -1, log.cleanup.policy: compact}", "config: {log.cleanup.policy: compact}", "config[log.retention.ms]", "config: {log.retention.ms: -1, log.cleanup.policy: compact}"},
 		{"config: {log.retention.ms: -1, log.cleanup.policy: compact}", "config: {log.retention.ms: -1}", "config[log.cleanup.policy]", "config: {log.retention.ms: -1, log.cleanup.policy: compact}"},
+		{"config: {highwater.topic.deletion.grace.ms: 259200000}", "", "config[highwater.topic.deletion.grace.ms]", "config: {highwater.topic.deletion.grace.ms: 259200000}"},
+		{"config: {highwater.topic.deletion.grace.ms: 0}", "", "", ""},
 		{"config: {offsets.retention.minutes: 43200}", "", "config[offsets.retention.minutes]", "config: {offsets.retention.minutes: 43200}"},
 	} {
 		t.Run(fmt.Sprintf("%s to %s", c.before, c.after), func(t *testing.T) {
@@ -134,7 +138,7 @@ func TestAnInvalidConfigDoesNotEraseTheRecord(t *testing.T) {
 func TestAnEarlierReleasesClusterStaysOpenWithoutARecord(t *testing.T) {
 	rs := &hwv1alpha1.ReplicaSet{Spec: *specOf(t, "listeners: [{name: a, port: 9097, tls: false}]")}
 	rs.Status.ClusterID = "q1Sh-9_ISia_zwGINzRvyQ"
-	rs.Spec = Hold(rs, "").Spec
+	rs.Spec = Hold(rs, "", nil).Spec
 	if l := rs.EffectiveListeners()[0]; l.TLS || len(l.Authentication) > 0 || rs.EnforcesACLs() {
 		t.Errorf("got %+v", rs.Spec)
 	}
@@ -157,7 +161,7 @@ func TestTheRecordOfManyBrokersFitsAnAnnotation(t *testing.T) {
 		rs.Spec.DeclaredListeners()[0].Brokers = append(rs.Spec.DeclaredListeners()[0].Brokers, hwv1alpha1.ListenerBroker{ID: id, ServiceOverride: override})
 	}
 	annotation := ForAnnotation(Hold(rs, "").Status.Settings)
-	if held := Hold(applied(t, ""), annotation).Status.Held; len(annotation) > maxAnnotationBytes || len(held) != 1 {
+	if held := Hold(applied(t, ""), annotation, nil).Status.Held; len(annotation) > maxAnnotationBytes || len(held) != 1 {
 		t.Errorf("%d bytes hold %v", len(annotation), held)
 	}
 }
@@ -169,5 +173,19 @@ func TestALargeRecordKeepsTheBrokersLoadBalancersInternal(t *testing.T) {
 	adopted := (*Hold(applied(t, balanced+"}]"), annotation).Spec.Listeners)[0]
 	if len(annotation) > maxAnnotationBytes || len(adopted.Brokers) != 1 || adopted.Brokers[0].Annotations[key] != "Internal" {
 		t.Errorf("%d bytes restore %+v", len(annotation), adopted.Brokers)
+	}
+}
+
+func TestFieldsRemovedDuringTheOperatorsUpgradeAreHeld(t *testing.T) {
+	rs := &hwv1alpha1.ReplicaSet{Spec: *specOf(t, "clientAccess: Open"), Status: hwv1alpha1.ReplicaSetStatus{
+		ClusterID: "earlier",
+		Config:    &hwv1alpha1.ConfigStatus{ManagedKeys: []string{"log.retention.ms", "message.max.bytes"}},
+		Listeners: []hwv1alpha1.ListenerStatus{{Applied: `{"name":"a","port":9096,"tls":true,"authentication":["ScramSHA512"]}`}},
+	}}
+	committed := topicconfig.From(configsOf("log.retention.ms=-1 message.max.bytes=5000000"))
+	first := Hold(rs, "", nil) // The operator reads the metadata only later.
+	got := Hold(rs, first.Status.Settings, committed).Status.Held
+	if want := []string{"spec.listeners", "spec.config[log.retention.ms]"}; !slices.Equal(got, want) {
+		t.Errorf("held %q, want %q", got, want)
 	}
 }

@@ -2,8 +2,10 @@
 package adminuser
 
 import (
+	"cmp"
 	"context"
 	"slices"
+	"strings"
 
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"sigs.k8s.io/controller-runtime/pkg/client"
@@ -50,11 +52,12 @@ func mayClaim(snap observed.Snapshot, principal string) bool {
 	return true
 }
 
-// Build returns the admin User, or nil if the cluster is open or accepts no credentials that the operator can issue.
+// Build returns the admin User, or nil if the cluster is open, accepts no credentials that the operator can issue, or
+// would let an OIDC token name that User.
 // ACLs give it its permissions, because a change of the super users would restart the nodes.
 func Build(rs *hwv1alpha1.ReplicaSet) *hwv1alpha1.User {
 	kind := credentialsFor(rs.EffectiveListeners())
-	if kind == "" || rs.EffectiveClientAccess() == hwv1alpha1.ClientAccessOpen {
+	if kind == "" || rs.EffectiveClientAccess() == hwv1alpha1.ClientAccessOpen || tokenCanName(rs.EffectiveListeners(), rs.AdminUserName()) {
 		return nil
 	}
 	u := &hwv1alpha1.User{ObjectMeta: specs.ChildMeta(rs, rs.AdminUserName()), Spec: hwv1alpha1.UserSpec{
@@ -70,6 +73,16 @@ func Build(rs *hwv1alpha1.ReplicaSet) *hwv1alpha1.User {
 		u.Spec.ACLs = append(u.Spec.ACLs, hwv1alpha1.ACLRule{Resource: resource, Operations: []hwv1alpha1.ACLOperation{hwv1alpha1.OperationAll}})
 	}
 	return u
+}
+
+func tokenCanName(listeners []hwv1alpha1.Listener, username string) bool {
+	return slices.ContainsFunc(listeners, func(l hwv1alpha1.Listener) bool {
+		if l.OIDC == nil {
+			return false
+		}
+		principal, fallback := cmp.Or(l.OIDC.Principal, &hwv1alpha1.OIDCPrincipal{}), l.OIDC.FallbackPrincipal
+		return strings.HasPrefix(username, principal.Prefix) || fallback != nil && strings.HasPrefix(username, fallback.Prefix)
+	})
 }
 
 func credentialsFor(listeners []hwv1alpha1.Listener) hwv1alpha1.UserAuthenticationType {

@@ -5,6 +5,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
 	"github.com/highwater-io/highwater/controllers/replicaset/internal/fixture"
 	"github.com/highwater-io/highwater/internal/kafka/login"
 	"github.com/highwater-io/highwater/pkg/ident"
@@ -43,6 +44,20 @@ func TestTheAdminUserTakesOverNoUnmanagedACLs(t *testing.T) {
 		}
 		if got := mayClaim(snap, principal); got != c.want {
 			t.Errorf("%s: got %v, want %v", name, got, c.want)
+		}
+	}
+}
+
+func TestNoAdminUserIsCreatedThatATokenCouldName(t *testing.T) {
+	for prefix, want := range map[string]bool{"": false, "logs-": false, "sso/": true} {
+		rs := &hwv1alpha1.ReplicaSet{}
+		rs.Name = "logs"
+		rs.Spec.Listeners = &[]hwv1alpha1.Listener{{
+			Authentication: []hwv1alpha1.AuthenticationMethod{hwv1alpha1.AuthenticationScramSHA512, hwv1alpha1.AuthenticationOIDC},
+			OIDC:           &hwv1alpha1.OIDCProvider{Principal: &hwv1alpha1.OIDCPrincipal{Claim: "sub", Prefix: prefix}},
+		}}
+		if got := Build(rs) != nil; got != want {
+			t.Errorf("with the prefix %q, an admin User is created: %t", prefix, got)
 		}
 	}
 }

@@ -10,12 +10,18 @@ import (
 	"github.com/highwater-io/highwater/controllers/replicaset/internal/observed"
 	"github.com/highwater-io/highwater/controllers/replicaset/internal/volumes"
 	"github.com/highwater-io/highwater/internal/operator/omission"
+	"github.com/highwater-io/highwater/pkg/metadata"
+	"github.com/highwater-io/highwater/pkg/topicconfig"
 )
 
 // Hold replaces the spec of snap.RS, in memory, with the one in force, and returns the next status.guarded. It must precede
 // every step that reads a guarded field, and follow every write of the ReplicaSet.
 func Hold(notes *findings.Log, snap observed.Snapshot) *hwv1alpha1.GuardedStatus {
-	result := omission.Hold(snap.RS, recorded(snap))
+	var committed topicconfig.Get
+	if image := snap.State.Image; image != nil {
+		committed = image.Config(metadata.ResourceBroker, metadata.ClusterDefault).Get
+	}
+	result := omission.Hold(snap.RS, recorded(snap), committed)
 	snap.RS.Spec = result.Spec
 	for _, held := range result.Held {
 		notes.Report(hwv1alpha1.ReasonOmissionHeld, "", "%s", held)

@@ -53,9 +53,6 @@ func (in Input) restore() (*hwv1alpha1.RestoreStatus, finding) {
 	if status.RecoveryPoint != nil {
 		message = "the recovery point is " + timeText(status.RecoveryPoint) + "; " + message
 	}
-	if in.RS.Spec.TieredStorage.Source() != nil {
-		message += "; restored principals keep their access without a User until spec.tieredStorage.restore is removed"
-	}
 	return status, finding{metav1.ConditionTrue, reason, message}
 }
 

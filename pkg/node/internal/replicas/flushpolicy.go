@@ -15,7 +15,7 @@ import (
 // flushPolicyOf returns the policy of this broker's replica of a partition. applier.mu is held.
 func (a *applier) flushPolicyOf(image *metadata.Image, p *metadata.Partition, v topicconfig.Values) exec.FlushPolicy {
 	policy := flushPolicy(v)
-	if !v.FlushMessagesSet && !a.flushPageCache {
+	if !policy.Always && !a.flushPageCache {
 		policy.Always = autoflush.Needed(image, p, int(v.MinInsyncReplicas), a.env.Config.NodeID)
 	}
 	return policy
