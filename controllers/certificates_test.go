@@ -60,20 +60,16 @@ var _ = Describe("The certificates of a ReplicaSet", func() {
 		f.eventuallySet(ctx, hwv1alpha1.ReplicaSetSecured, metav1.ConditionFalse, hwv1alpha1.ReasonTLSDisabled)
 		replaced := f.replacedSince(ctx)
 		f.edit(ctx, func(s *spec) {
-			s.TLS = &hwv1alpha1.TLSSpec{ClusterCA: &hwv1alpha1.CertificateAuthority{Secret: &hwv1alpha1.SecretReference{Name: "own"}}}
+			own := hwv1alpha1.SecretReference{Name: "own"}
+			s.TLS = &hwv1alpha1.TLSSpec{Secrets: &hwv1alpha1.CertificateSecrets{NodePrefix: "node-", Operator: own, Viewer: own}}
 		})
 		f.eventuallyProgress(ctx, hwv1alpha1.ReasonSpecNotApplied, "no pod is restarted")
 		Expect(f.eventuallySet(ctx, hwv1alpha1.ReplicaSetCertificatesValid, metav1.ConditionFalse, hwv1alpha1.ReasonCertificateUnavailable).Message).
-			To(ContainSubstring("Secret own (spec.tls.clusterCA.secret) does not exist"))
+			To(MatchRegexp(`Secret own \(spec.tls.secrets.*\) does not exist`))
 		f.eventuallySet(ctx, hwv1alpha1.ReplicaSetReady, metav1.ConditionTrue, hwv1alpha1.ReasonAllServing)
 		Expect(replaced()).To(BeEmpty())
 
-		ca, err := pki.NewAuthority(time.Now(), "own", 1000*time.Hour)
-		Expect(err).NotTo(HaveOccurred())
-		Expect(api.Create(ctx, &corev1.Secret{ObjectMeta: metav1.ObjectMeta{Namespace: f.namespace, Name: "own"}, Data: ca.Data()})).To(Succeed())
-		change(ctx, f.getSet(ctx), func(rs *hwv1alpha1.ReplicaSet) {
-			metav1.SetMetaDataAnnotation(&rs.ObjectMeta, "example.com/reread", "1")
-		})
+		f.edit(ctx, func(s *spec) { s.TLS.Secrets = nil })
 		Eventually(ctx, f.stages).Should(ConsistOf(hwv1alpha1.TLSOff, hwv1alpha1.TLSAccept))
 	})
 

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	corev1 "k8s.io/api/core/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/labels"
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
@@ -221,6 +222,9 @@ func (p *planner) write(w Write) {
 
 func (p *planner) nameTaken(secret string) {
 	p.Blocked = true
+	if owner := metav1.GetControllerOf(p.Secrets[secret]); owner != nil && specs.IsReplicaSetReference(owner) && owner.Name == p.ReplicaSet.Name {
+		return // The garbage collector is about to delete it, with the other children of the previous ReplicaSet.
+	}
 	p.Report.problem("Secret %s does not belong to this ReplicaSet, and the operator needs that name: "+
 		"if another cluster uses it, such as Strimzi's, give the ReplicaSet another name or namespace; otherwise rename the Secret", secret)
 }
