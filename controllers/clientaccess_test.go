@@ -72,7 +72,7 @@ var _ = Describe("The client access of a ReplicaSet", func() {
 		u, err := admin(ctx)
 		Expect(err).NotTo(HaveOccurred())
 		change(ctx, u, func(u *hwv1alpha1.User) { u.Spec.ACLs = u.Spec.ACLs[:1] })
-		f.settle(ctx)
+		Eventually(ctx, admin).Should(HaveField("OwnerReferences", BeEmpty()), "it must outlive the ReplicaSet")
 		Expect(admin(ctx)).To(HaveField("Spec.ACLs", HaveLen(1)))
 
 		By("recreating a deleted one")

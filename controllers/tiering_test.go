@@ -263,9 +263,9 @@ var _ = Describe("Tiered storage", func() {
 		f.eventuallySet(ctx, restored, metav1.ConditionTrue, hwv1alpha1.ReasonRestoreComplete)
 		Expect(f.events(ctx, kindPartition, first, hwv1alpha1.EventUncleanLeaderElected)).To(BeEmpty())
 		Expect(f.topicConfig("orders", topicconfig.RetentionMs)).To(Equal("-1"))
-		Expect(f.aclsOf("User:legacy")).To(ConsistOf("grant"))
+		Eventually(f.aclsOf).WithArguments("User:legacy").Should(BeEmpty(), "it has no User")
 		f.reconcilePrincipal("User:shop.app")
-		Expect(f.aclsOf("User:shop.app")).To(ConsistOf("grant"), "the namespace is not in spec.tenants yet")
+		Eventually(f.aclsOf).WithArguments("User:shop.app").Should(BeEmpty(), "its namespace is not in spec.tenants")
 		Expect(f.claim(ctx, 0).Annotations).NotTo(ContainElement("S3:acme/old"))
 
 		f.edit(ctx, func(spec *hwv1alpha1.ReplicaSetSpec) { spec.TieredStorage.Restore = nil })

@@ -130,8 +130,10 @@ rules:
   - replication.highwater.dev
   resources:
   - hwusers
+  - partitions
   verbs:
   - create
+  - delete
   - get
   - list
   - patch
@@ -143,17 +145,6 @@ rules:
   verbs:
   - get
   - list
-  - watch
-- apiGroups:
-  - replication.highwater.dev
-  resources:
-  - partitions
-  verbs:
-  - create
-  - delete
-  - get
-  - list
-  - patch
   - watch
 - apiGroups:
   - route.openshift.io

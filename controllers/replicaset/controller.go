@@ -152,9 +152,14 @@ func (r *Reconciler) SetUp(mgr ctrl.Manager, changes <-chan event.TypedGenericEv
 	return nil
 }
 
-// WatchUsers recreates a deleted admin User. Call it after SetUp, once the API server serves Users.
+// WatchUsers reacts to a deleted or edited admin User. Call it after SetUp, once the API server serves Users.
 func (r *Reconciler) WatchUsers(informers cache.Cache) error {
 	return r.controller.Watch(source.Kind(informers, &hwv1alpha1.User{}, handler.TypedFuncs[*hwv1alpha1.User, reconcile.Request]{
+		UpdateFunc: func(_ context.Context, e event.TypedUpdateEvent[*hwv1alpha1.User], q queue) {
+			if u := e.ObjectNew; u.Generation != e.ObjectOld.Generation && len(u.OwnerReferences) > 0 {
+				q.Add(reconcile.Request{NamespacedName: u.ReplicaSetKey()})
+			}
+		},
 		DeleteFunc: func(_ context.Context, e event.TypedDeleteEvent[*hwv1alpha1.User], q queue) {
 			q.Add(reconcile.Request{NamespacedName: e.Object.ReplicaSetKey()})
 		},

@@ -48,8 +48,12 @@ func AwaitUser(ctx context.Context, kube client.Client, rs *hwv1alpha1.ReplicaSe
 	u := &hwv1alpha1.User{}
 	var readErr error
 	serving := meta.IsStatusConditionTrue(rs.Status.Conditions, hwv1alpha1.ReplicaSetReady)
+	limit := userWait
+	if deadline, bounded := ctx.Deadline(); bounded { // The command needs time of its own afterwards.
+		limit = min(limit, time.Until(deadline)/2)
+	}
 	// The only error is the end of the wait. The requests use the caller's context, so that none fails because of that.
-	_ = wait.PollUntilContextTimeout(ctx, 200*time.Millisecond, userWait, true, func(context.Context) (bool, error) {
+	_ = wait.PollUntilContextTimeout(ctx, 200*time.Millisecond, limit, true, func(context.Context) (bool, error) {
 		readErr = kube.Get(ctx, client.ObjectKey{Namespace: rs.Namespace, Name: name}, u)
 		settled := meta.IsStatusConditionTrue(u.Status.Conditions, hwv1alpha1.UserReady) || meta.IsStatusConditionTrue(u.Status.Conditions, hwv1alpha1.ConditionStalled)
 		return settled || !serving || client.IgnoreNotFound(readErr) != nil, nil

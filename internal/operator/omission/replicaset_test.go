@@ -160,7 +160,7 @@ func TestTheRecordOfManyBrokersFitsAnAnnotation(t *testing.T) {
 		override := hwv1alpha1.ServiceOverride{Host: hwv1alpha1.HostText(strings.Repeat("h", 200))}
 		rs.Spec.DeclaredListeners()[0].Brokers = append(rs.Spec.DeclaredListeners()[0].Brokers, hwv1alpha1.ListenerBroker{ID: id, ServiceOverride: override})
 	}
-	annotation := ForAnnotation(Hold(rs, "").Status.Settings)
+	annotation := ForAnnotation(Hold(rs, "", nil).Status.Settings)
 	if held := Hold(applied(t, ""), annotation, nil).Status.Held; len(annotation) > maxAnnotationBytes || len(held) != 1 {
 		t.Errorf("%d bytes hold %v", len(annotation), held)
 	}
@@ -169,8 +169,8 @@ func TestTheRecordOfManyBrokersFitsAnAnnotation(t *testing.T) {
 func TestALargeRecordKeepsTheBrokersLoadBalancersInternal(t *testing.T) {
 	const key, balanced = "networking.gke.io/load-balancer-type", "listeners: [{name: a, port: 9096, tls: true, type: LoadBalancer"
 	rs := applied(t, balanced+", brokers: [{id: 2, annotations: {"+key+": Internal, note: "+strings.Repeat("n", maxAnnotationBytes)+"}}]}]")
-	annotation := ForAnnotation(Hold(rs, "").Status.Settings)
-	adopted := (*Hold(applied(t, balanced+"}]"), annotation).Spec.Listeners)[0]
+	annotation := ForAnnotation(Hold(rs, "", nil).Status.Settings)
+	adopted := (*Hold(applied(t, balanced+"}]"), annotation, nil).Spec.Listeners)[0]
 	if len(annotation) > maxAnnotationBytes || len(adopted.Brokers) != 1 || adopted.Brokers[0].Annotations[key] != "Internal" {
 		t.Errorf("%d bytes restore %+v", len(annotation), adopted.Brokers)
 	}

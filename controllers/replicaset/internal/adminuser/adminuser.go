@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
@@ -18,15 +19,20 @@ import (
 	"github.com/highwater-io/highwater/internal/kafka/login"
 )
 
-// +kubebuilder:rbac:groups=replication.highwater.dev,resources=hwusers,verbs=create
+// With the admission plugin OwnerReferencesPermissionEnforcement, removing an owner reference requires delete.
+// +kubebuilder:rbac:groups=replication.highwater.dev,resources=hwusers,verbs=create;delete
 
-// Ensure creates the admin User if it is missing. It never changes an existing one, whose owner may have narrowed it.
+// Ensure creates the admin User if it is missing. It never changes the spec of an existing one, which may have been narrowed.
 func Ensure(ctx context.Context, api *kube.API, snap observed.Snapshot) error {
 	wanted := Build(snap.RS)
 	if wanted == nil || api.Notes.NamespaceTerminating {
 		return nil
 	}
-	if err := api.Client.Get(ctx, client.ObjectKeyFromObject(wanted), &hwv1alpha1.User{}); !apierrors.IsNotFound(err) {
+	existing := &hwv1alpha1.User{}
+	switch err := api.Client.Get(ctx, client.ObjectKeyFromObject(wanted), existing); {
+	case err == nil:
+		return releaseIfEdited(ctx, api, existing)
+	case !apierrors.IsNotFound(err):
 		return kube.Describe(err, "read", wanted)
 	}
 	if !mayClaim(snap, wanted.Principal()) {
@@ -35,6 +41,20 @@ func Ensure(ctx context.Context, api *kube.API, snap observed.Snapshot) error {
 	}
 	_, err := api.Create(ctx, wanted)
 	return client.IgnoreAlreadyExists(err)
+}
+
+// releaseIfEdited lets an edited admin User outlive the ReplicaSet. A ReplicaSet that is recreated on the same volumes
+// would otherwise get one with all permissions again.
+func releaseIfEdited(ctx context.Context, api *kube.API, u *hwv1alpha1.User) error {
+	if u.Generation == 1 || !u.DeletionTimestamp.IsZero() || !specs.IsOwner(api.Owner, u) {
+		return nil
+	}
+	released := u.DeepCopy()
+	released.OwnerReferences = slices.DeleteFunc(released.OwnerReferences, func(o metav1.OwnerReference) bool { return o.UID == api.Owner.UID })
+	_, err := api.Attempt(findings.Update, u, func() error {
+		return api.Client.Patch(ctx, released, client.MergeFromWithOptions(u, client.MergeFromWithOptimisticLock{}))
+	})
+	return err
 }
 
 // mayClaim reports whether the admin User would replace no ACLs that were set with Kafka's tools. In a cluster that was
@@ -64,6 +84,15 @@ func Build(rs *hwv1alpha1.ReplicaSet) *hwv1alpha1.User {
 		ReplicaSetRef:  hwv1alpha1.ReplicaSetReference{Name: rs.Name},
 		Authentication: hwv1alpha1.UserAuthentication{Type: kind},
 	}}
+	// The Secret describes the first listener by default, but an external one can wait for its address indefinitely.
+	if listeners := rs.EffectiveListeners(); specs.Served(listeners[0]).External {
+		usable := func(l hwv1alpha1.Listener) bool {
+			return !specs.Served(l).External && credentialsFor([]hwv1alpha1.Listener{l}) == kind
+		}
+		if i := slices.IndexFunc(listeners, usable); i >= 0 {
+			u.Spec.Secret = &hwv1alpha1.UserSecret{Listener: listeners[i].Name}
+		}
+	}
 	for _, resource := range []hwv1alpha1.ACLResource{
 		{Type: hwv1alpha1.ResourceCluster},
 		{Type: hwv1alpha1.ResourceTopic, Name: "*"},

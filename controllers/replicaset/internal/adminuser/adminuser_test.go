@@ -61,3 +61,11 @@ func TestNoAdminUserIsCreatedThatATokenCouldName(t *testing.T) {
 		}
 	}
 }
+
+func TestTheAdminUserPrefersAnInternalListener(t *testing.T) {
+	rs := &hwv1alpha1.ReplicaSet{}
+	rs.Spec.Listeners = &[]hwv1alpha1.Listener{{Name: "outside", Type: hwv1alpha1.ListenerLoadBalancer}, {Name: "inside"}}
+	if secret := Build(rs).Spec.Secret; secret == nil || secret.Listener != "inside" {
+		t.Errorf("spec.secret is %+v, want the listener inside", secret)
+	}
+}
