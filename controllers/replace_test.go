@@ -31,7 +31,8 @@ func (f *fixture) loseVolume(ctx context.Context, id int32) {
 	release := f.deleteClaim(ctx, id)
 	Eventually(func() []string { return f.events(ctx, kindSet, "logs", hwv1alpha1.EventVolumeTerminating) }).
 		Should(ContainElement(ContainSubstring("PVC data-" + podName(id) + " is being deleted")))
-	f.removePod(ctx, podName(id))
+	pod := &corev1.Pod{ObjectMeta: metav1.ObjectMeta{Name: podName(id), Namespace: f.namespace}}
+	Expect(client.IgnoreNotFound(api.Delete(ctx, pod, client.GracePeriodSeconds(0)))).To(Succeed()) // The operator can be faster.
 	release()
 }
 

@@ -107,7 +107,9 @@ func childrenOf(ctx context.Context, t *hwv1alpha1.Topic) []hwv1alpha1.Partition
 // topicRequests returns the admin requests that concern topics. A repeated request is listed once: the operator may
 // repeat one that it has not seen committed yet.
 func (f *fixture) topicRequests() []string {
-	return slices.Compact(slices.DeleteFunc(f.cluster.Calls(), func(call string) bool { return strings.HasPrefix(call, "alter all") }))
+	return slices.Compact(slices.DeleteFunc(f.cluster.Calls(), func(call string) bool {
+		return strings.HasPrefix(call, "alter all") || strings.HasPrefix(call, "alter backup: [tenant.")
+	}))
 }
 
 func (f *fixture) hasKafkaTopic(name string) bool {

@@ -9,7 +9,10 @@ import (
 )
 
 // MaxTopics and MaxReplicas limit what the metadata keeps of deleted topics, to about 2 MiB.
-const MaxTopics, MaxReplicas = 1000, 100_000
+const (
+	MaxTopics   = 1000
+	MaxReplicas = 100_000
+)
 
 // Expiry is a deleted topic that is no longer to be kept.
 type Expiry struct {

@@ -146,12 +146,14 @@ func (q *Remover) dropKept(k *keptDir) {
 	if !q.takeKept(k) {
 		return
 	}
-	dir, err := k.Dir, error(nil)
-	if dir.name, err = q.rename(k.name, k.topic, k.id, deleteSuffix); err != nil {
+	name, err := q.rename(k.name, k.topic, k.id, deleteSuffix)
+	if err != nil {
 		q.env.Logger.Error("failed to delete the replica of a deleted topic; it is deleted after the next start",
 			"dir", k.name, "error", err)
 		return
 	}
+	dir := k.Dir
+	dir.name = name
 	q.add(dir)
 }
 
