@@ -21,7 +21,7 @@ import (
 )
 
 var _ = Describe("Manifests that lose fields", Ordered, label, Label("omissions"), fw.NeedsLocal, func() {
-	const records, port = 100, "client-9092"
+	const records, port = 100, "external"
 	type config = map[string]hwv1alpha1.ConfigValue
 	c := fw.NewCluster(fw.Setup{})
 	// Only these settings and the ReplicaSet's 30 days keep records that are as many days old as ages has.
@@ -39,7 +39,7 @@ var _ = Describe("Manifests that lose fields", Ordered, label, Label("omissions"
 		return rs
 	}
 	anonymous := func(ctx context.Context) []kgo.Opt {
-		return []kgo.Opt{kgo.SeedBrokers(fw.Must(c.Local.Address(ctx, 0, port))), kgo.Dialer(c.Local.Dial)}
+		return []kgo.Opt{kgo.SeedBrokers(fw.Must(c.Local.Address(ctx, 0, port)))}
 	}
 	login := func(ctx context.Context) []kgo.Opt {
 		return append(anonymous(ctx), fw.Must(c.Local.Pods.Login(ctx, c.ReplicaSet(ctx), "app"))...)
