@@ -12,10 +12,10 @@ import (
 	fw "github.com/highwater-io/highwater/test/e2e/internal/framework"
 )
 
-// Users that the inspection specs impersonate. They have only the roles in config/cli.
+// Users that the inspection specs impersonate.
 const (
 	viewer = "viewer" // highwater-cli-view
-	oncall = "oncall" // highwater-cli-view and highwater-cli-connect
+	oncall = "oncall" // highwater-cli-view, highwater-cli-connect and the viewer certificate
 )
 
 // Output that depends on elections, scheduling and the machine.
@@ -24,6 +24,7 @@ var (
 		{`\n {13}(\S)`, " $1"}, // Line breaks depend on the length of durations.
 		{`leader 100\d in epoch \d+`, "leader <voter> in epoch <n>"},
 		{`(?m)^(100\d +- +)(Leader|Current)`, "${1}<current>"},
+		{`first expiry \S+ \(\S+\)`, "first expiry <time and holder>"},
 		{`\d+% of`, "<n>% of"},
 		{`(?m)^(\d+ .* )\S+$`, "${1}<host>"},
 	}
@@ -46,6 +47,8 @@ func newInspection() *inspection {
 		fw.Must(c.Kubectl(ctx, "apply", "-k", fw.Path("config/cli")))
 		fw.Must(c.Kubectl(ctx, "-n", c.Namespace, "create", "rolebinding", "view", "--clusterrole=highwater-cli-view", "--user="+viewer, "--user="+oncall))
 		fw.Must(c.Kubectl(ctx, "-n", c.Namespace, "create", "rolebinding", "connect", "--clusterrole=highwater-cli-connect", "--user="+oncall))
+		fw.Must(c.Kubectl(ctx, "-n", c.Namespace, "create", "role", "viewer", "--verb=get", "--resource=secrets", "--resource-name=logs-viewer-tls"))
+		fw.Must(c.Kubectl(ctx, "-n", c.Namespace, "create", "rolebinding", "viewer", "--role=viewer", "--user="+oncall))
 		Eventually(ctx, f.run).WithArguments("status").Should(HaveField("Code", session.ExitOK))
 	})
 	return f
