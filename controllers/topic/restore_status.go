@@ -130,7 +130,7 @@ func setBegun(c *report.Conditions, o observed, origin restoremark.Origin, now m
 // remainingWork returns the zero value once the restore is complete. What needs an action comes first.
 func (o observed) remainingWork() restoring.Finding {
 	if _, undone := o.undo(); undone {
-		return undoWork(o.kafkaTopic())
+		return o.undoWork()
 	}
 	topics := restoring.Topics{Kind: hwv1alpha1.KindTopic, Image: o.state.Image, Sorted: []*metadata.Topic{o.kafkaTopic()}, Report: o.report}
 	topics.Tenant = tenancy.IsTenant(o.t)

@@ -36,9 +36,16 @@ func originOfUndo(undo deletedtopic.Undo) restoremark.Origin {
 }
 
 // undoWork returns the zero value once every partition of an undone deletion serves clients.
-func undoWork(topic *metadata.Topic) restoring.Finding {
+func (o observed) undoWork() restoring.Finding {
+	topic := o.kafkaTopic()
+	topics := restoring.Topics{
+		Kind: hwv1alpha1.KindTopic, Tenant: tenancy.IsTenant(o.t), Image: o.state.Image, Sorted: []*metadata.Topic{topic}, Report: o.report,
+	}
 	for index, p := range topic.Partitions() {
 		if p.Leader == ident.NoNode || p.RecoveryState == metadata.Recovering {
+			if found := topics.Remaining(restoring.Finding{}); found.Reason == hwv1alpha1.ReasonBackupInvalid {
+				return found
+			}
 			return restoring.Findingf(hwv1alpha1.ReasonRecovering, "waiting for the leader of partition %s-%d", topic.Name, index)
 		}
 	}

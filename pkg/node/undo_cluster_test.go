@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"maps"
+	"os"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -21,6 +22,7 @@ import (
 	"github.com/highwater-io/highwater/internal/kafka/deletedtopic"
 	"github.com/highwater-io/highwater/internal/kafka/restoremark"
 	"github.com/highwater-io/highwater/internal/kafka/retainmark"
+	"github.com/highwater-io/highwater/internal/nodeapi"
 	"github.com/highwater-io/highwater/internal/testkit/wait"
 	"github.com/highwater-io/highwater/pkg/group"
 	"github.com/highwater-io/highwater/pkg/ident"
@@ -328,6 +330,53 @@ func TestRestoreFromTheBucketNamesTheRecordsThatOnlyTheReplicasHad(t *testing.T)
 		t.Errorf("got the request %+v and the origin %+v", r, origin)
 	}
 	c.expect("orders", 0, 20)
+}
+
+func TestUndoTakesOnlyTheLostPartitionFromTheBackup(t *testing.T) {
+	t.Parallel()
+	tiered := prepareTiered(t, 1, func(t *nodeapi.Tiering) { t.BackupIntervalMillis = time.Hour.Milliseconds() }).run()
+	c := undoCluster{tiered.testCluster, tiered.observe()}
+	c.createTopic("orders", 2, 1, nil)
+	producer := c.client(kgo.RecordPartitioner(kgo.ManualPartitioner()))
+	write := func(partition int32, from, to int) {
+		for i := from; i < to; i++ {
+			r := &kgo.Record{Topic: "orders", Partition: partition, Value: bulkyValue(i)}
+			if c.must(producer.ProduceSync(tiered.deadline(), r).FirstErr()); r.Offset != int64(i) {
+				t.Fatalf("record %d of partition %d has offset %d", i, partition, r.Offset)
+			}
+		}
+	}
+	write(0, 0, 5)
+	write(1, 0, 5)
+	c.mustStop(0) // A new leader uploads immediately, and then not for an hour.
+	c.start(0)
+	c.waitReady(0)
+	tiered.awaitReport(0, "both partitions are uploaded", func(r nodeapi.TieringReport) bool {
+		return len(r.Partitions) == 2 && r.Partitions[0].UploadedEnd == 5 && r.Partitions[1].UploadedEnd == 5
+	})
+	write(0, 5, 10)
+	deleted := c.delete("orders", 0)
+	c.mustStop(0)
+	lost, err := filepath.Glob(filepath.Join(c.nodes[0].config.DataDir, "orders-1*"))
+	c.must(errors.Join(err, os.RemoveAll(lost[0])))
+	c.start(0)
+
+	source := backupmark.TopicSource{Topic: "orders"}
+	c.alterRecords(backupmark.TopicRestore{TopicSource: source, Name: "orders", MaxPartitions: 2, ReplicationFactor: 1}.Set().Request())
+	if undo := c.awaitUndo(deleted); len(undo.Losses) != 1 || !strings.Contains(undo.Losses[0], "partition 1 ") {
+		t.Errorf("the undo lacks %v", undo.Losses)
+	}
+	producer = c.client(kgo.RecordPartitioner(kgo.ManualPartitioner()))
+	for partition, end := range []int{10, 5} {
+		write(int32(partition), end, end+1)
+		consumer := c.client(kgo.ConsumePartitions(map[string]map[int32]kgo.Offset{"orders": {int32(partition): kgo.NewOffset().AtStart()}}))
+		for next, ctx := 0, tiered.deadline(); next <= end; next++ {
+			if records := consumer.PollRecords(ctx, 1).Records(); len(records) != 1 || !slices.Equal(records[0].Value, bulkyValue(next)) {
+				t.Fatalf("partition %d lacks record %d", partition, next)
+			}
+		}
+	}
+	c.eventually("the topic is no longer incomplete", wait.True(func() bool { return !deletedtopic.Incomplete(c.metadata.Image(), "orders") }))
 }
 
 func TestClientCannotDeleteARetainedTopicOrItsMark(t *testing.T) {

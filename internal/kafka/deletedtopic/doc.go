@@ -17,7 +17,8 @@
 // The invariant is that a partition is restored as complete only from a replica that was in sync at the deletion, and
 // that its broker has offered as intact in its current broker epoch. For example, if brokers 1 and 2 were in sync and
 // broker 3 was not, the undo waits for broker 1 or 2. If both report that they have dropped their replicas, broker 3
-// leads, and the Undo names the partition as incomplete.
+// leads, takes what it lacks from the backup if there is one, and the Undo names the partition as incomplete. The other
+// partitions are not affected.
 //
 // The records are configs of 2 broker resources whose names are no broker ids. Clients can neither describe nor alter
 // them, a restore does not import them, and releases up to 0.4.0 ignore them.

@@ -18,10 +18,11 @@ const NotesResourceName = "highwater.deleted.notes"
 // The kinds of notes. The key of the first 2 continues with the topic id, the offset of its deletion, and a broker or
 // producer id.
 const (
-	holdingKind = "holding"
-	outcomeKind = "outcome"
-	undoKind    = "undo"
-	uncleanKind = "unclean"
+	holdingKind    = "holding"
+	outcomeKind    = "outcome"
+	undoKind       = "undo"
+	uncleanKind    = "unclean"
+	incompleteKind = "incomplete"
 )
 
 // The states of a replica in a Holding.
@@ -173,6 +174,31 @@ func (u Undo) Committed(image *metadata.Image, id ident.UUID, producerID int64) 
 	return commit
 }
 
+// IncompleteRecord notes that an undo has recreated partitions without an in-sync replica. They are Recovering, and
+// their leaders take what they lack from the backup before they serve.
+func IncompleteRecord(id ident.UUID) *metadata.ConfigRecord {
+	return record(NotesResourceName, incompleteKind+"."+id.String(), new("true"))
+}
+
+// Incomplete reports whether a topic has an IncompleteRecord. It is removed once no partition is Recovering.
+func Incomplete(image *metadata.Image, topic string) bool {
+	t, exists := image.Topic(topic)
+	if !exists || Notes(image).Len() == 0 {
+		return false
+	}
+	_, noted := Notes(image).Get(incompleteKind + "." + t.ID.String())
+	return noted
+}
+
+func isRecovering(topic *metadata.Topic) bool {
+	for _, p := range topic.Partitions() {
+		if p.RecoveryState == metadata.Recovering {
+			return true
+		}
+	}
+	return false
+}
+
 // ObsoleteNotes returns the records that remove the notes that nothing reads any more. The outcomes of an undone
 // deletion stay, because a later leader may have to write their markers again.
 func ObsoleteNotes(image *metadata.Image) (records []metadata.Record) {
@@ -182,7 +208,7 @@ func ObsoleteNotes(image *metadata.Image) (records []metadata.Record) {
 	}
 	for key := range Notes(image).All() {
 		kind, id, offset := parseNoteKey(key)
-		_, exists := image.TopicByID(id)
+		topic, exists := image.TopicByID(id)
 		current, kept := deletions[id]
 		needed := kept && current == offset
 		switch {
@@ -190,6 +216,8 @@ func ObsoleteNotes(image *metadata.Image) (records []metadata.Record) {
 			needed = len(deletions) > 0
 		case kind == undoKind:
 			needed = exists
+		case kind == incompleteKind:
+			needed = exists && isRecovering(topic)
 		case kind == outcomeKind && exists:
 			undo, undone := UndoOf(image, id)
 			needed = undone && undo.Offset == offset

@@ -61,6 +61,8 @@ type Policy struct {
 	Retention log.Limits
 	// Restore is set while the topic is being restored.
 	Restore *Restore
+	// Undo is set while a partition of an untiered topic may lack records after an undone deletion.
+	Undo *Undo
 	// SkipInvalid lets a restore continue without the records in missing or corrupt objects.
 	SkipInvalid bool
 }

@@ -29,6 +29,12 @@ func (a *Archiver) claim(ctx context.Context, now Time, p Policy) error {
 	a.manifest = nil
 	found, sequence, err := Latest(ctx, a.o.Stores.Own)
 	if errors.Is(err, layout.ErrInvalid) {
+		if s := a.schedule.state; s.Held && !s.Tiered && p.Undo != nil {
+			if !p.SkipInvalid {
+				return a.refusal(err, allOffsets)
+			}
+			return a.completeFromBackup(ctx, now, p, nil)
+		}
 		return fmt.Errorf("%w: %w; restore it from the bucket's own versioning or backup", errLost, err)
 	} else if err != nil {
 		return err
@@ -48,6 +54,8 @@ func (a *Archiver) claim(ctx context.Context, now Time, p Policy) error {
 		return err
 	case s.Held && found != nil && found.Foreign:
 		return a.recoverBesideForeign(ctx, now, p)
+	case s.Held && !s.Tiered && p.Undo != nil:
+		return a.completeFromBackup(ctx, now, p, found)
 	case s.Held:
 		return a.recoverLog(ctx, now, p, found)
 	}

@@ -64,21 +64,29 @@ func (a *Archiver) download(ctx context.Context, now Time, p Policy) (err error)
 	if err := a.o.Replica(func(replica exec.Archive) error { return replica.Restart(start, start, nil) }); err != nil {
 		return err
 	}
-	for _, e := range d.source.Extents {
-		objects, err := d.source.objects(ctx, e)
-		if err = d.skip(ctx, e, e.Range(), err); err != nil {
-			return err
-		}
-		for _, object := range objects[layout.Find(objects, start):] {
-			if err := d.object(ctx, object); err != nil {
-				return err
-			}
-		}
+	if err := d.extents(ctx); err != nil {
+		return err
 	}
 	if err := a.recordSkipped(ctx, d.skipped...); err != nil {
 		return err
 	}
 	return d.finish()
+}
+
+// extents appends the source's records from its start.
+func (d *downloader) extents(ctx context.Context) error {
+	for _, e := range d.source.Extents {
+		objects, err := d.source.objects(ctx, e)
+		if err = d.skip(ctx, e, e.Range(), err); err != nil {
+			return err
+		}
+		for _, object := range objects[layout.Find(objects, d.source.Start):] {
+			if err := d.object(ctx, object); err != nil {
+				return err
+			}
+		}
+	}
+	return nil
 }
 
 // holdLastObject reads a small last object first. A live source replaces it with every upload, so a download that takes longer than

@@ -168,7 +168,8 @@ type Status struct {
 func (a *Archiver) Status() Status {
 	c := &a.schedule
 	s := Status{
-		Active: c.state.Tiered || c.policy.Backup || c.state.Held, Tiered: c.state.Tiered, Restoring: c.state.Held && c.policy.Restore != nil,
+		Active: c.state.Tiered || c.policy.Backup || c.state.Held, Tiered: c.state.Tiered,
+		Restoring:   c.state.Held && (c.policy.Restore != nil || c.policy.Undo != nil),
 		UploadedEnd: ident.UnknownOffset, CompleteAtMs: c.completeAtMs, Missing: c.lost(),
 	}
 	m := a.readable.Load()

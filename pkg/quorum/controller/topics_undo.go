@@ -99,6 +99,9 @@ func (c *Controller) UndoDeletion(now ident.Instant, request backupmark.TopicRes
 	}
 	t.add(deleted.Removal(image)...)
 	t.add(undo.Record(id), request.Record())
+	if len(plan.Incomplete) > 0 {
+		t.add(deletedtopic.IncompleteRecord(id))
+	}
 	if code, why := t.admit(); code != nil {
 		return Decision{}, fmt.Errorf("%w: %s", ErrTopicMismatch, why)
 	}

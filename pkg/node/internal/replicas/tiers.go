@@ -10,6 +10,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 
 	"github.com/highwater-io/highwater/internal/compression"
+	"github.com/highwater-io/highwater/internal/kafka/deletedtopic"
 	"github.com/highwater-io/highwater/internal/kafka/restoremark"
 	"github.com/highwater-io/highwater/internal/tier/archive"
 	"github.com/highwater-io/highwater/internal/tier/layout"
@@ -27,6 +28,8 @@ import (
 type Bucket interface {
 	// Rolled reports that a partition may have sealed a segment.
 	Rolled(id ident.TopicPartition)
+	// BacksUp reports whether untiered partitions are uploaded too. It never changes, and takes no lock.
+	BacksUp() bool
 	// WithHistory calls f with a partition's uploaded records, and a limit on its time.
 	WithHistory(ctx context.Context, id ident.TopicPartition, f func(context.Context, archive.History) error) error
 }
@@ -98,9 +101,8 @@ func (r *Replica) History() (l *log.Log, epochs []epoch.Entry) {
 
 func (t *tiers) policy(image *metadata.Image, topic string, values topicconfig.Values) exec.Tiering {
 	_, restoring := restoremark.Of(image, topic)
-	return exec.Tiering{
-		Enabled: values.RemoteStorage, HoldRecovering: restoring || values.RemoteStorage && t.bucket != nil,
-	}
+	inBucket := t.bucket != nil && (values.RemoteStorage || t.bucket.BacksUp() && deletedtopic.Incomplete(image, topic))
+	return exec.Tiering{Enabled: values.RemoteStorage, HoldRecovering: restoring || inBucket}
 }
 
 func (t *tiers) withHistory(

@@ -5,7 +5,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"slices"
 	"time"
 
 	"github.com/highwater-io/highwater/internal/kafka/backupmark"
@@ -59,14 +58,15 @@ func lacksCoordinator(image *metadata.Image) bool {
 	return false
 }
 
-// undo restores a deleted topic from its replicas, or from a backup of the same topic if that is likely to have more.
+// undo restores a deleted topic from its replicas, or from a backup of the same topic if none is left. The leader of an
+// incomplete partition takes what it lacks from the bucket.
 func (t *Topics) undo(ctx context.Context, image *metadata.Image, request backupmark.TopicRestore, deleted deletedtopic.Topic, w *waits) error {
 	plan := deleted.Offered(image)
 	forOffers, forOutcomes := w.advance(time.Now(), image, plan)
 	if err := obstacle(plan, request, forOffers, forOutcomes < t.options.MaxTransactionTimeout()+outcomeSlack); err != nil {
 		return err
 	}
-	if t.options.Open != nil && prefersBackup(plan, deleted.Assignment(image), deleted.Cleanup.Tiered) {
+	if t.options.Open != nil && plan.Empty() {
 		byName := request // It may name the topic by its id.
 		byName.Topic = deleted.Name
 		switch backup, err := t.find(ctx, image, byName); {
@@ -81,18 +81,6 @@ func (t *Topics) undo(ctx context.Context, image *metadata.Image, request backup
 		return fmt.Errorf("%w: no broker has a replica of the deleted topic %s any more, and no backup has it", points.ErrNotInBackup, deleted.Name)
 	}
 	return t.options.Voter.UndoDeletion(request, deleted.ID, plan.Losses())
-}
-
-// prefersBackup reports whether the replicas may lack an unlimited part of a partition. That outweighs the newest
-// records of all partitions, which a backup lacks.
-func prefersBackup(plan deletedtopic.Plan, assignment []deletedtopic.Partition, tiered bool) bool {
-	if tiered { // Each incomplete partition continues at the end of its objects, which no backup exceeds.
-		return plan.Empty()
-	}
-	return slices.ContainsFunc(plan.Incomplete, func(index int32) bool {
-		isr := plan.Partitions[index].ISR
-		return len(isr) == 0 || !slices.Contains(assignment[index].InSync, isr[0])
-	})
 }
 
 // obstacle returns errWaiting while an undo could restore more later. outcomesDue is set while a transaction that was

@@ -39,22 +39,3 @@ func TestOutageDoesNotCountAsWaitingForOutcomes(t *testing.T) {
 		}
 	}
 }
-
-func TestBackupReplacesIntactPartitionsOnlyIfAnotherMayLackMore(t *testing.T) {
-	partition := deletedtopic.Partition{Replicas: nodes{1, 2}, InSync: nodes{1}}
-	for name, c := range map[string]struct {
-		first, incomplete nodes
-		tiered, want      bool
-	}{
-		"in sync before a host crash": {first: nodes{1}, incomplete: nodes{1}},
-		"out of sync":                 {first: nodes{1}, incomplete: nodes{2}, want: true},
-		"dropped":                     {first: nodes{1}, want: true},
-		"tiered, dropped":             {first: nodes{1}, tiered: true},
-		"tiered, all dropped":         {tiered: true, want: true},
-	} {
-		plan := deletedtopic.Plan{Partitions: []deletedtopic.Source{{ISR: c.first}, {ISR: c.incomplete}}, Incomplete: []int32{1}}
-		if got := prefersBackup(plan, []deletedtopic.Partition{partition, partition}, c.tiered); got != c.want {
-			t.Errorf("%s: got %t", name, got)
-		}
-	}
-}

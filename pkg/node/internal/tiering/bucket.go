@@ -91,7 +91,7 @@ func problemOf(err error) *nodeapi.TieringProblem {
 // logWins is lineage.Options.LogWins. A leader that is held takes over the bucket's records instead.
 func (s *Service) logWins(image *metadata.Image, topic *metadata.Topic, state *metadata.Partition) bool {
 	policy, tiered := s.policy(image, topic), s.o.Replicas.TopicValues(image, topic.Name).RemoteStorage
-	if policy == nil || state.RecoveryState == metadata.Recovering && (tiered || policy.Restore != nil) {
+	if policy == nil || state.RecoveryState == metadata.Recovering && (tiered || policy.Restore != nil || policy.Undo != nil) {
 		return false
 	}
 	return tiered || policy.Backup

@@ -10,6 +10,7 @@ import (
 
 	"github.com/highwater-io/highwater/internal/kafka/backupmark"
 	"github.com/highwater-io/highwater/internal/kafka/coordinatortopic"
+	"github.com/highwater-io/highwater/internal/kafka/deletedtopic"
 	"github.com/highwater-io/highwater/internal/kafka/restoremark"
 	"github.com/highwater-io/highwater/internal/tier/archive"
 	"github.com/highwater-io/highwater/internal/tier/layout"
@@ -107,6 +108,11 @@ func (s *Service) policy(image *metadata.Image, topic *metadata.Topic) *archive.
 			p.Restore.Rewrite = withoutSequences
 		}
 	}
+	if p.Backup && !values.RemoteStorage && deletedtopic.Incomplete(image, topic.Name) {
+		undo, _ := deletedtopic.UndoOf(image, topic.ID)
+		committed := func(producerID int64) bool { return undo.Committed(image, topic.ID, producerID) }
+		p.Undo = &archive.Undo{FirstEpoch: undo.FirstEpoch, Committed: committed}
+	}
 	deleteOnDisable, _ := image.Config(metadata.ResourceTopic, topic.Name).Get(topicconfig.RemoteLogDeleteOnDisable)
 	if !values.RemoteStorage && !p.Backup && p.Restore == nil && !topicconfig.IsTrue(deleteOnDisable) {
 		return nil
@@ -136,6 +142,9 @@ func (s *Service) newPartition(image *observedImage, topic string, id ident.Topi
 	})
 	return p
 }
+
+// BacksUp reports whether untiered partitions are uploaded too.
+func (s *Service) BacksUp() bool { return s.o.Config.BackupIntervalMillis > 0 }
 
 // Rolled reports that a partition may have sealed a segment. No replica may be locked.
 func (s *Service) Rolled(id ident.TopicPartition) {
