@@ -78,7 +78,7 @@ func (r *Reconciler) prepare(ctx context.Context, api *kube.API, past *history) 
 		return none, err
 	}
 	// The finalizer must exist before the first PVC that it is to delete.
-	if err := retention.SetFinalizer(ctx, api, retention.DeletesVolumes(api.Owner)); err != nil {
+	if err := retention.Prepare(ctx, api); err != nil {
 		return none, err
 	}
 	snap, err := r.observe(ctx, api)

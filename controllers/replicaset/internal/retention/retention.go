@@ -27,8 +27,18 @@ func DeletesVolumes(rs *hwv1alpha1.ReplicaSet) bool {
 	return retention != nil && *retention == hwv1alpha1.VolumesDelete
 }
 
-// SetFinalizer adds or removes volumesFinalizer and updates api.Owner. Call it before the state is observed.
-func SetFinalizer(ctx context.Context, api *kube.API, present bool) error {
+// Prepare adds or removes volumesFinalizer and updates api.Owner. Call it before the state is observed.
+//
+// After a change to Retain, the finalizer stays until the PVCs record that. Otherwise a ReplicaSet that is deleted
+// immediately would leave PVCs that may be deleted with their namespace.
+func Prepare(ctx context.Context, api *kube.API) error {
+	if DeletesVolumes(api.Owner) {
+		return setFinalizer(ctx, api, true)
+	}
+	return Finalize(ctx, api)
+}
+
+func setFinalizer(ctx context.Context, api *kube.API, present bool) error {
 	rs := api.Owner
 	edit := controllerutil.RemoveFinalizer
 	if present {
@@ -82,7 +92,7 @@ func Finalize(ctx context.Context, api *kube.API) error {
 			return err
 		}
 	}
-	return SetFinalizer(ctx, api, !release)
+	return setFinalizer(ctx, api, !release)
 }
 
 // orphansChildren reports whether rs was deleted with --cascade=orphan. The garbage collector may already have removed
