@@ -24,14 +24,16 @@ import (
 
 // Ensure creates the admin User if it is missing. It never changes the spec of an existing one, which may have been narrowed.
 func Ensure(ctx context.Context, api *kube.API, snap observed.Snapshot) error {
-	wanted := Build(snap.RS)
-	if wanted == nil || api.Notes.NamespaceTerminating {
+	if api.Notes.NamespaceTerminating {
 		return nil
 	}
-	existing := &hwv1alpha1.User{}
-	switch err := api.Client.Get(ctx, client.ObjectKeyFromObject(wanted), existing); {
+	existing := &hwv1alpha1.User{ObjectMeta: metav1.ObjectMeta{Namespace: snap.RS.Namespace, Name: snap.RS.AdminUserName()}}
+	wanted := Build(snap.RS)
+	switch err := api.Client.Get(ctx, client.ObjectKeyFromObject(existing), existing); {
 	case err == nil:
 		return releaseIfEdited(ctx, api, existing)
+	case wanted == nil: // An open cluster works without the CRD of Users.
+		return nil
 	case !apierrors.IsNotFound(err):
 		return kube.Describe(err, "read", wanted)
 	}
@@ -76,8 +78,9 @@ func mayClaim(snap observed.Snapshot, principal string) bool {
 // would let an OIDC token name that User.
 // ACLs give it its permissions, because a change of the super users would restart the nodes.
 func Build(rs *hwv1alpha1.ReplicaSet) *hwv1alpha1.User {
-	kind := credentialsFor(rs.EffectiveListeners())
-	if kind == "" || rs.EffectiveClientAccess() == hwv1alpha1.ClientAccessOpen || tokenCanName(rs.EffectiveListeners(), rs.AdminUserName()) {
+	listeners := rs.EffectiveListeners()
+	kind := credentialsFor(listeners)
+	if kind == "" || rs.EffectiveClientAccess() == hwv1alpha1.ClientAccessOpen || tokenCanName(listeners, rs.AdminUserName()) {
 		return nil
 	}
 	u := &hwv1alpha1.User{ObjectMeta: specs.ChildMeta(rs, rs.AdminUserName()), Spec: hwv1alpha1.UserSpec{
@@ -85,7 +88,7 @@ func Build(rs *hwv1alpha1.ReplicaSet) *hwv1alpha1.User {
 		Authentication: hwv1alpha1.UserAuthentication{Type: kind},
 	}}
 	// The Secret describes the first listener by default, but an external one can wait for its address indefinitely.
-	if listeners := rs.EffectiveListeners(); specs.Served(listeners[0]).External {
+	if specs.Served(listeners[0]).External {
 		usable := func(l hwv1alpha1.Listener) bool {
 			return !specs.Served(l).External && credentialsFor([]hwv1alpha1.Listener{l}) == kind
 		}
