@@ -60,11 +60,14 @@ const ManagedBy = "highwater-operator"
 
 // Ports of a node.
 const (
-	PortExternal   int32 = 9092
+	PortExternal         = hwv1alpha1.DefaultOpenPort
 	PortController int32 = 9093
 	PortInternal   int32 = 9094
 	PortHTTP       int32 = 9095
 )
+
+// PeerPorts maps the ports that every node can have to their names in the pod spec. Do not modify it.
+var PeerPorts = map[int32]string{PortController: "controller", PortInternal: "internal", PortHTTP: "http"}
 
 // FirstVoterID is the node id of the first dedicated voter; data nodes count from 0.
 const FirstVoterID int32 = 1000

@@ -17,8 +17,6 @@ import (
 	"github.com/highwater-io/highwater/pkg/wire"
 )
 
-var peerPorts = map[int32]string{specs.PortController: "controller", specs.PortInternal: "internal", specs.PortHTTP: "http"}
-
 // Peer connects to the CONTROLLER, INTERNAL and HTTP ports of a ReplicaSet's nodes, past the fault proxies. It keeps the
 // certificate that it was created with.
 type Peer struct {
@@ -57,7 +55,7 @@ func (p *Peer) Dial(ctx context.Context, network, address string) (net.Conn, err
 
 func (p *Peer) dialLocal(ctx context.Context, network, address string) (net.Conn, error) {
 	pod, _, _ := strings.Cut(address, ".")
-	for port, name := range peerPorts {
+	for port, name := range specs.PeerPorts {
 		if address != p.Address(pod, port) {
 			continue
 		}

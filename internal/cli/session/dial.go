@@ -22,9 +22,6 @@ type LocalCluster interface {
 	PodAddress(ctx context.Context, namespace, pod, port string) (string, error)
 }
 
-// peerPorts maps the ports that every node can have to their names in the pod spec.
-var peerPorts = map[int32]string{specs.PortController: "controller", specs.PortInternal: "internal", specs.PortHTTP: "http"}
-
 // portName returns the name of a port in the pod spec, or "" if the port must not be dialed.
 func portName(rs *hwv1alpha1.ReplicaSet, port int32) string {
 	for _, l := range listenersOf(rs) {
@@ -32,7 +29,7 @@ func portName(rs *hwv1alpha1.ReplicaSet, port int32) string {
 			return specs.ListenerPortName(l.port)
 		}
 	}
-	return peerPorts[port]
+	return specs.PeerPorts[port]
 }
 
 // Address returns the address that a node advertises for one of its ports.
