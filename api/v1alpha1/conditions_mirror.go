@@ -136,6 +136,7 @@ func caughtUpRows(kind string, further ...string) []ConditionRow {
 func mirrorRows() []ConditionRow {
 	rows := append(caughtUpRows(KindPartition, ReasonMirrorNotFound), []ConditionRow{
 		{KindMirror, MirrorAccepted, yes, ReasonAccepted},
+		{KindMirror, MirrorAccepted, yes, ReasonOmissionHeld},
 		{KindMirror, MirrorAccepted, no, ReasonInvalidSpec},
 		{KindMirror, MirrorAccepted, no, ReasonReplicaSetNotFound},
 		{KindMirror, MirrorAccepted, no, ReasonCredentialsUnavailable},

@@ -162,7 +162,7 @@ type NameSelector struct {
 	// +optional
 	// +listType=atomic
 	// +kubebuilder:validation:MaxItems=64
-	Exclude []NamePattern `json:"exclude,omitempty"`
+	Exclude []NamePattern `json:"exclude,omitzero"`
 }
 
 // ExistingTopicsPolicy controls whether a Mirror takes over topics that it has not created.
@@ -221,7 +221,7 @@ type MirrorPromotion struct {
 	// +optional
 	// +listType=atomic
 	// +kubebuilder:validation:MaxItems=64
-	Exclude []NamePattern `json:"exclude,omitempty"`
+	Exclude []NamePattern `json:"exclude,omitzero"`
 
 	// quietPeriod is for how long a topic's source must receive no record before a planned promotion, from 5s to 1h.
 	// Defaults to 10s.
@@ -291,6 +291,10 @@ type MirrorStatus struct {
 	// +listType=atomic
 	// +kubebuilder:validation:MaxItems=20
 	Notices []MirrorNotice `json:"notices,omitempty"`
+
+	// guarded records the selectors that stay in force if the spec omits them.
+	// +optional
+	Guarded *GuardedStatus `json:"guarded,omitempty"`
 }
 
 // MirrorNotice is a difference from the source that may be intended.

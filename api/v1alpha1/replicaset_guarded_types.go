@@ -3,7 +3,7 @@ package v1alpha1
 // GuardedStatus records the settings whose removal from the spec could delete records, lower durability or widen access.
 // +structType=atomic
 type GuardedStatus struct {
-	// settings has their values in force, as JSON. The PVCs have a copy for a ReplicaSet that adopts them.
+	// settings has their values in force, as JSON. A ReplicaSet's PVCs have a copy, for one that adopts them.
 	// ---
 	// An object would repeat the rules of the spec, for which the CRD's CEL cost budget has no room.
 	// +required

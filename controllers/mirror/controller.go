@@ -26,6 +26,7 @@ import (
 	"github.com/highwater-io/highwater/internal/kafka/mirrorlink"
 	"github.com/highwater-io/highwater/internal/nodeapi"
 	"github.com/highwater-io/highwater/internal/operator/mirrorplan"
+	"github.com/highwater-io/highwater/internal/operator/omission"
 )
 
 // The brokers are polled every idlePoll, or every activePoll while a topic changes its state.
@@ -72,6 +73,9 @@ type subject struct {
 	listed bool
 	// notices is known only if listed is set.
 	notices []hwv1alpha1.MirrorNotice
+	// held has the omitted selectors that Mirror has got back, and guarded is the next status.guarded.
+	held    []omission.Held
+	guarded *hwv1alpha1.GuardedStatus
 	// remark is the message of Accepted=True.
 	remark string
 	// observed is nil if the metadata is unavailable.
@@ -149,7 +153,9 @@ func (r *Reconciler) subjects(ctx context.Context, set types.NamespacedName) (su
 	for i := range list.Items {
 		if m := &list.Items[i]; m.ReplicaSetKey() == set && m.DeletionTimestamp.IsZero() {
 			memories[m.UID] = cmp.Or(previous[m.UID], &memory{refusals: map[string]refusal{}})
-			subjects = append(subjects, &subject{Mirror: m, memory: memories[m.UID]})
+			inForce, held := omission.Mirror(m)
+			m.Spec = inForce.Spec
+			subjects = append(subjects, &subject{Mirror: m, memory: memories[m.UID], held: held, guarded: inForce.Status.Guarded})
 		}
 	}
 	for uid := range previous {

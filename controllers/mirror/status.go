@@ -17,6 +17,7 @@ import (
 	"github.com/highwater-io/highwater/internal/kafka/mirrorlink"
 	"github.com/highwater-io/highwater/internal/nodeapi"
 	"github.com/highwater-io/highwater/internal/operator/mirrorplan"
+	"github.com/highwater-io/highwater/internal/operator/omission"
 )
 
 // lagInterval paces the writes of a status in which only the lag has changed.
@@ -54,8 +55,14 @@ func status(s *subject, now time.Time) hwv1alpha1.MirrorStatus {
 		}
 	}
 	c := report.NewConditions(hwv1alpha1.KindMirror, s.Generation, s.Status.Conditions, metav1.NewTime(now.Truncate(time.Second)))
-	if c.Set(hwv1alpha1.MirrorAccepted, metav1.ConditionTrue, hwv1alpha1.ReasonAccepted, s.remark); s.rejected != nil {
+	next.Guarded = s.guarded
+	switch {
+	case s.rejected != nil:
 		c.Set(hwv1alpha1.MirrorAccepted, metav1.ConditionFalse, s.rejected.Reason, s.rejected.Message)
+	case len(s.held) > 0:
+		c.Set(hwv1alpha1.MirrorAccepted, metav1.ConditionTrue, hwv1alpha1.ReasonOmissionHeld, omission.Message(s.held))
+	default:
+		c.Set(hwv1alpha1.MirrorAccepted, metav1.ConditionTrue, hwv1alpha1.ReasonAccepted, s.remark)
 	}
 	stall.Delay(c, nil)
 	unknown := func(reason, message string) {

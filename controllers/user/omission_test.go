@@ -42,7 +42,7 @@ func TestNoOmissionInARuleGrantsAccess(t *testing.T) {
 		return u
 	}
 	holders := []holder{holderOf(userWith(0, nil))}
-	for _, others := range [][]hwv1alpha1.ACLRule{nil, {read("*")}} {
+	for _, others := range [][]hwv1alpha1.ACLRule{nil, {read("*")}, {read("pay")}} {
 		for full := range 8 {
 			for removed := range 8 {
 				before := wantedRules(userWith(full, others))

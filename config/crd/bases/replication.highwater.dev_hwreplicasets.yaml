@@ -5421,8 +5421,8 @@ spec:
                     type: array
                     x-kubernetes-list-type: atomic
                   settings:
-                    description: settings has their values in force, as JSON. The
-                      PVCs have a copy for a ReplicaSet that adopts them.
+                    description: settings has their values in force, as JSON. A ReplicaSet's
+                      PVCs have a copy, for one that adopts them.
                     maxLength: 1572864
                     type: string
                 required:

@@ -8,6 +8,7 @@ import (
 	"github.com/highwater-io/highwater/internal/kafka/mirrorlink"
 	"github.com/highwater-io/highwater/internal/nodeapi"
 	"github.com/highwater-io/highwater/internal/operator/mirrorplan"
+	"github.com/highwater-io/highwater/internal/operator/omission"
 )
 
 // OfMirror is the plan for a Mirror as a dry run returned it. isNew means that it does not exist yet. observed has no image if
@@ -16,6 +17,10 @@ func OfMirror(m *hwv1alpha1.Mirror, isNew bool, observed mirrorplan.Observed, no
 	rec, l := newRecorder(m.Namespace, m.Spec.ReplicaSetRef.Name), losses{object: idOf(m, m.Name)}
 	block := func(reason, message string) {
 		rec.plan.Blockers = append(rec.plan.Blockers, Notice{Object: l.object, Reason: reason, Message: message})
+	}
+	m, held := omission.Mirror(m)
+	if len(held) > 0 {
+		block(hwv1alpha1.ReasonOmissionHeld, omission.Message(held))
 	}
 	spec, err := mirrorplan.Parse(m)
 	if err != nil {

@@ -93,7 +93,7 @@ var unrelated = strings.Fields(`
 	tieredStorage.restore tieredStorage.backup.requestedAt tieredStorage.backup.erase
 	listeners.issuer listeners.certificate listeners.bootstrapAlias listeners.parentRefs listeners.advertised listeners.bootstrap listeners.brokers
 	listeners.oidc.ca listeners.oidc.allowAnyAudience listeners.service.labels listeners.service.externalTrafficPolicy listeners.service.firstNodePort
-	listeners.service.loadBalancerClass listeners.service.allocateLoadBalancerNodePorts listeners.service.ipFamilyPolicy
+	listeners.service.allocateLoadBalancerNodePorts listeners.service.ipFamilyPolicy
 	topic.topic topic.restore topic.replicaSetRef.namespace`)
 
 func TestThePropertyTestKnowsEveryOptionalField(t *testing.T) {

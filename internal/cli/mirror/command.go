@@ -13,6 +13,7 @@ import (
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
 	"github.com/highwater-io/highwater/internal/cli/session"
 	"github.com/highwater-io/highwater/internal/operator/mirrorplan"
+	"github.com/highwater-io/highwater/internal/operator/omission"
 )
 
 // Command returns the mirror command.
@@ -57,6 +58,7 @@ func open(ctx context.Context, s *session.Session, args []string) (*subject, err
 	if err != nil {
 		return nil, err
 	}
+	m, _ = omission.Mirror(m)
 	spec, err := mirrorplan.Parse(m)
 	if err != nil {
 		return nil, fmt.Errorf("the spec of Mirror %s is invalid: %w", m.Name, err)

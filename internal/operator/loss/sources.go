@@ -44,7 +44,7 @@ func (l *List) compareSources(rs *hwv1alpha1.ReplicaSet, name string, from, to h
 		})
 	}
 	// A Service without annotations of its own counts too, because a scale-up can add one.
-	opened := opens(nil, nil)
+	opened := opens(nil, nil) || to.Type == hwv1alpha1.ListenerLoadBalancer && was.LoadBalancerClass != "" && is.LoadBalancerClass == ""
 	for _, id := range serviceIDs(rs) {
 		opened = opened || opens(OwnAnnotations(from, id), OwnAnnotations(to, id))
 	}

@@ -11,5 +11,5 @@
 //
 // What is in force comes from the cluster, never from an earlier version of the object: a topic's configs and a User's ACLs
 // from the committed metadata (topic.go, user.go), and a ReplicaSet's settings from a record in its status and on its PVCs
-// (record.go, fields.go).
+// (record.go, fields.go). A Mirror has such a record for its selectors (mirror.go).
 package omission

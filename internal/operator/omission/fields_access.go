@@ -98,6 +98,9 @@ func (r listenerRows) addSources(from, to listener, hasPolicy bool) {
 	was, is := ptr.Deref(from.Service, hwv1alpha1.ListenerService{}), ptr.Deref(to.Service, hwv1alpha1.ListenerService{})
 	r.add(len(was.LoadBalancerSourceRanges) > 0 && len(is.LoadBalancerSourceRanges) == 0, "service.loadBalancerSourceRanges", "", "[0.0.0.0/0]",
 		func(l *listener) { allocate(&l.Service).LoadBalancerSourceRanges = was.LoadBalancerSourceRanges })
+	// The class of a Service is immutable, and no value selects the default one.
+	r.add(was.LoadBalancerClass != "" && is.LoadBalancerClass == "", "service.loadBalancerClass", was.LoadBalancerClass,
+		"type: Internal, and then LoadBalancer again,", func(l *listener) { allocate(&l.Service).LoadBalancerClass = was.LoadBalancerClass })
 	for _, key := range loss.RestrictingAnnotations {
 		r.addAnnotation(from, to, key)
 	}

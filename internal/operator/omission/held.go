@@ -37,6 +37,13 @@ func Message(all []Held) string {
 	return strings.Join(texts, ". ")
 }
 
+func pathsOf(all []Held) (paths []string) {
+	for _, h := range all {
+		paths = append(paths, h.Field)
+	}
+	return paths
+}
+
 // harms are the reasons for which a setting is held. A removal may take access away.
 var harms = []string{loss.RecordsDeleted, loss.DurabilityLowered, loss.AccessOpened}
 

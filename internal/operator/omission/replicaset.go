@@ -58,10 +58,7 @@ func Hold(rs *hwv1alpha1.ReplicaSet, recorded string, committed topicconfig.Get)
 			kept, current = rest, without
 		}
 	}
-	status := &hwv1alpha1.GuardedStatus{Settings: was.next(&current.Spec).encode()}
-	for _, h := range held {
-		status.Held = append(status.Held, h.Field)
-	}
+	status := &hwv1alpha1.GuardedStatus{Settings: was.next(&current.Spec).encode(), Held: pathsOf(held)}
 	return Result{Spec: current.Spec, Held: held, Status: status}
 }
 

@@ -14,11 +14,17 @@ import (
 // operation.
 func ACLs(rules []hwv1alpha1.ACLRule, committed func(hwv1alpha1.ACLRule, hwv1alpha1.ACLOperation) []string) (inForce []hwv1alpha1.ACLRule, held []Held) {
 	// earlier returns the committed ACLs that a rule had for an operation before a field was removed from it.
-	earlier := func(rule hwv1alpha1.ACLRule, operation hwv1alpha1.ACLOperation) (found []hwv1alpha1.ACLRule) {
+	earlier := func(index int, operation hwv1alpha1.ACLOperation) (found []hwv1alpha1.ACLRule) {
+		rule := rules[index]
+		forms := narrowerForms(rule)
 		if slices.Contains(committed(rule, operation), hostOf(rule)) {
-			return nil
+			if !repeats(rules, index, operation) {
+				return nil
+			}
+			// Another rule accounts for the committed ACL, so this one may have been the Deny that overrode it.
+			forms = slices.DeleteFunc(forms, func(form hwv1alpha1.ACLRule) bool { return form.Permission != hwv1alpha1.PermissionDeny })
 		}
-		for _, candidate := range narrowerForms(rule) {
+		for _, candidate := range forms {
 			candidate.Operations = []hwv1alpha1.ACLOperation{operation}
 			for _, host := range committed(candidate, operation) {
 				candidate.Host = host
@@ -36,7 +42,7 @@ func ACLs(rules []hwv1alpha1.ACLRule, committed func(hwv1alpha1.ACLRule, hwv1alp
 	for i, rule := range rules {
 		var kept []hwv1alpha1.ACLRule
 		rule.Operations = slices.DeleteFunc(slices.Clone(rule.Operations), func(operation hwv1alpha1.ACLOperation) bool {
-			found := earlier(rule, operation)
+			found := earlier(i, operation)
 			kept = append(kept, found...)
 			return len(found) > 0
 		})
@@ -49,6 +55,18 @@ func ACLs(rules []hwv1alpha1.ACLRule, committed func(hwv1alpha1.ACLRule, hwv1alp
 		inForce = append(inForce, kept...)
 	}
 	return inForce, held
+}
+
+// repeats reports whether an ACL of a rule also results from one with an explicit permission, or from an earlier one.
+func repeats(rules []hwv1alpha1.ACLRule, index int, operation hwv1alpha1.ACLOperation) bool {
+	acl := rules[index]
+	acl.Host, acl.Operations = hostOf(acl), []hwv1alpha1.ACLOperation{operation}
+	for i, other := range rules {
+		if (i < index || i > index && other.Permission != "") && includes(other, acl) {
+			return true
+		}
+	}
+	return false
 }
 
 // narrowerForms returns the rules that can allow less and that become rule by omissions, apart from their hosts.

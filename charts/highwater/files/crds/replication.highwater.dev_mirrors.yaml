@@ -477,6 +477,28 @@ spec:
                 maxItems: 20
                 type: array
                 x-kubernetes-list-type: atomic
+              guarded:
+                description: guarded records the selectors that stay in force if the
+                  spec omits them.
+                properties:
+                  held:
+                    description: held lists the fields that the spec omits and that
+                      stay in force.
+                    items:
+                      maxLength: 256
+                      type: string
+                    maxItems: 256
+                    type: array
+                    x-kubernetes-list-type: atomic
+                  settings:
+                    description: settings has their values in force, as JSON. A ReplicaSet's
+                      PVCs have a copy, for one that adopts them.
+                    maxLength: 1572864
+                    type: string
+                required:
+                - settings
+                type: object
+                x-kubernetes-map-type: atomic
               lagRecords:
                 description: lagRecords is the number of offsets that the other partitions
                   were last known to lack. It is updated every 30 s.

@@ -39,6 +39,7 @@ replicaSet:
     authentication: [Certificate]
     clientCA: {name: partners}
     service:
+      loadBalancerClass: example.com/private
       loadBalancerSourceRanges: [192.0.2.0/24]
       annotations: {service.beta.kubernetes.io/aws-load-balancer-scheme: internal, team: data}
   - name: sso
