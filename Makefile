@@ -91,7 +91,7 @@ manifests: ## CRDs and RBAC from the markers in the code.
 chart-files: ## Copy CRDs, RBAC, alerts and dashboards from config/ into the chart.
 	cp config/crd/bases/*.yaml charts/highwater/files/crds/
 	cp config/rbac/role.yaml config/rbac/leader_election_role.yaml charts/highwater/files/rbac/
-	cp config/prerequisites/retained_volumes.yaml charts/highwater/files/policy/
+	cp config/prerequisites/{retained_volumes,secure_defaults}.yaml charts/highwater/files/policy/
 	cp config/prometheus/rules.yaml charts/highwater/files/prometheus/
 	rm -f charts/highwater/files/grafana/*.json
 	cp config/grafana/*.json charts/highwater/files/grafana/

@@ -37,8 +37,8 @@ replicaSet:
       size: 10Gi
 
 crds:
-  # Install and upgrade the CRDs with this release, and the admission policy that keeps the deletion of a namespace from
-  # deleting retained volumes.
+  # Install and upgrade the CRDs with this release, and the admission policies that keep the deletion of a namespace from
+  # deleting retained volumes, and a rollback from opening a cluster.
   enabled: true
   # Keep the CRDs, and with them every ReplicaSet, Topic and Partition, when the release is uninstalled.
   keep: true

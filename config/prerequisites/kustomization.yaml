@@ -1,4 +1,4 @@
-# What must outlive the operator: the CRDs, its namespace, and the policy that protects retained volumes.
+# What must outlive the operator: the CRDs, its namespace, and the admission policies.
 # Apply this before config/operator, also in an upgrade. Deleting it deletes every ReplicaSet.
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
@@ -6,3 +6,4 @@ resources:
 - ../crd
 - namespace.yaml
 - retained_volumes.yaml
+- secure_defaults.yaml

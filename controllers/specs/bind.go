@@ -21,7 +21,7 @@ const (
 )
 
 // BindClaim labels a PVC as belonging to rs and protects it from automatic deletion: it removes the owner reference to
-// rs, records the storage retention and calls PreventPruning.
+// rs, records what the admission policies read, and calls PreventPruning.
 func BindClaim(rs *hwv1alpha1.ReplicaSet, claim *corev1.PersistentVolumeClaim) {
 	meta := &claim.ObjectMeta
 	metav1.SetMetaDataLabel(meta, LabelReplicaSetUID, string(rs.UID))
@@ -31,6 +31,10 @@ func BindClaim(rs *hwv1alpha1.ReplicaSet, claim *corev1.PersistentVolumeClaim) {
 	delete(meta.Annotations, annotationRetention)
 	if mayGoWithNamespace(rs) {
 		meta.Annotations[annotationRetention] = string(hwv1alpha1.VolumesDelete)
+	}
+	delete(meta.Labels, LabelSecureDefaults)
+	if reliesOnSecureDefaults(rs) {
+		meta.Labels[LabelSecureDefaults] = "true"
 	}
 	PreventPruning(meta)
 }

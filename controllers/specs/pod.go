@@ -62,6 +62,7 @@ func (d Defaults) Pod(rs *hwv1alpha1.ReplicaSet, node Node, identity Identity) (
 	if pod.Annotations[AnnotationRevision], err = revision(rs, node); err != nil {
 		return nil, err
 	}
+	pod.Annotations[AnnotationSecureDefaults] = "true"
 	if at := restartedAt(rs); at != "" {
 		pod.Annotations[AnnotationRestartedAt] = at
 	}

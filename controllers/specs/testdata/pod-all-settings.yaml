@@ -4,6 +4,7 @@ metadata:
     replication.highwater.dev/rack-key: example.com/rack
     replication.highwater.dev/restarted-at: "2026-01-31T12:00:00Z"
     replication.highwater.dev/revision: v2-23e1c84bbb9b8d56
+    replication.highwater.dev/secure-defaults: "true"
   labels:
     app.kubernetes.io/component: data
     app.kubernetes.io/instance: logs

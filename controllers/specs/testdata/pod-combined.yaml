@@ -2,6 +2,7 @@ metadata:
   annotations:
     replication.highwater.dev/format-permit: 0QAAAAAAAAAAAAAAAAAAAQ
     replication.highwater.dev/revision: v2-82677bfda37094a7
+    replication.highwater.dev/secure-defaults: "true"
   labels:
     app.kubernetes.io/component: combined
     app.kubernetes.io/instance: logs

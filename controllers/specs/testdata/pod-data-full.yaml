@@ -2,6 +2,7 @@ metadata:
   annotations:
     note: b
     replication.highwater.dev/revision: v2-6faea155fa3ebe55
+    replication.highwater.dev/secure-defaults: "true"
   labels:
     app.kubernetes.io/component: data
     app.kubernetes.io/instance: logs

@@ -2,6 +2,7 @@ metadata:
   annotations:
     replication.highwater.dev/format-permit: 0QAAAAAAAAAAAAAAAAAAAA
     replication.highwater.dev/revision: v2-f09e22888253da43
+    replication.highwater.dev/secure-defaults: "true"
   labels:
     app.kubernetes.io/component: data
     app.kubernetes.io/instance: logs

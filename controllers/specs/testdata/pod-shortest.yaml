@@ -3,6 +3,7 @@ metadata:
     replication.highwater.dev/format-permit: 0QAAAAAAAAAAAAAAAAAAAA
     replication.highwater.dev/listeners: '[{"port":9096,"tls":true,"authentication":["ScramSHA512"]}]'
     replication.highwater.dev/revision: v2-ec7df7e476d4ecf5
+    replication.highwater.dev/secure-defaults: "true"
   labels:
     app.kubernetes.io/component: data
     app.kubernetes.io/instance: logs

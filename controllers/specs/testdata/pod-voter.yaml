@@ -2,6 +2,7 @@ metadata:
   annotations:
     replication.highwater.dev/format-permit: 0QAAAAAAAAAAAAAAAAAD6A
     replication.highwater.dev/revision: v2-dc667de6ba678b16
+    replication.highwater.dev/secure-defaults: "true"
   labels:
     app.kubernetes.io/component: voter
     app.kubernetes.io/instance: logs

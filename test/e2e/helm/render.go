@@ -87,7 +87,7 @@ func render(ctx context.Context, args ...string) map[string]object {
 // kustomizeObjects returns the objects in config/ by kind/namespace/name.
 func kustomizeObjects() map[string]object {
 	objects := map[string]object{}
-	for _, pattern := range []string{"config/crd/bases/*.yaml", "config/prerequisites/retained_volumes.yaml", "config/rbac/*.yaml", "config/manager/manager.yaml"} {
+	for _, pattern := range []string{"config/crd/bases/*.yaml", "config/prerequisites/*_*.yaml", "config/rbac/*.yaml", "config/manager/manager.yaml"} {
 		paths := fw.Must(filepath.Glob(fw.Path(pattern)))
 		Expect(paths).NotTo(BeEmpty(), pattern)
 		for _, path := range paths {

@@ -28,6 +28,7 @@ var CRDs = []string{
 var Prerequisites = append([]string{
 	"validatingadmissionpolicy/highwater-retained-volumes", "validatingadmissionpolicybinding/highwater-retained-volumes",
 	"validatingadmissionpolicy/highwater-retained-replicasets", "validatingadmissionpolicybinding/highwater-retained-replicasets",
+	"validatingadmissionpolicy/highwater-secure-defaults", "validatingadmissionpolicybinding/highwater-secure-defaults",
 }, CRDs...)
 
 // keptInstallation is set once this run has installed Highwater with -keep.
