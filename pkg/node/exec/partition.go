@@ -278,7 +278,7 @@ func (p *Partition) perform() {
 		p.todo = append(p.todo, p.appendFetched(e.AppendFetched))
 	}
 	if t := e.Truncate; t != nil {
-		switch done, err := p.truncate(*t); {
+		switch done, err := p.truncate(*t, e.Seed); {
 		case err != nil:
 			p.do("truncate", err)
 		case done:
@@ -324,9 +324,10 @@ func (p *Partition) collect(e *replication.Effects) {
 	p.outputs.Directory = p.outputs.Directory || e.Directory
 }
 
-// truncate returns false if the truncation must wait until the replica is withdrawn; see Replica.Withdrawn.
-func (p *Partition) truncate(t replication.Truncation) (bool, error) {
-	if p.eff.Seed {
+// truncate returns false if the truncation must wait until the replica is withdrawn; see Replica.Withdrawn. With seed, the
+// log restarts from the seed in the current fetch response.
+func (p *Partition) truncate(t replication.Truncation, seed bool) (bool, error) {
+	if seed {
 		return true, p.reseed(*p.seed)
 	}
 	if p.tiers.Attached() && (t.Full || t.To < p.log.StartOffset()) {
@@ -334,8 +335,9 @@ func (p *Partition) truncate(t replication.Truncation) (bool, error) {
 	}
 	// A log that is durably empty at that offset has only leader epochs to drop, which needs no disk. Deleted records that
 	// remain in a segment must be removed, because the next records may have a lower epoch. So must an open transaction,
-	// whose marker may never arrive.
-	if t.Full && (p.log.Size() > 0 || p.log.DurableStartOffset() != t.To || p.log.EndOffset() != t.To || p.log.Producers().OpenTransactions() > 0) {
+	// whose marker may never arrive, and a compaction basis.
+	if t.Full && (p.log.Size() > 0 || p.log.DurableStartOffset() != t.To || p.log.EndOffset() != t.To ||
+		p.log.Producers().OpenTransactions() > 0 || p.log.CompactionBasis().End > t.To) {
 		return true, p.log.TruncateFully(t.To)
 	}
 	if t.Full || p.core.Withdrawn() {

@@ -94,7 +94,7 @@ func TestFullTruncationRemovesDeletedRecordsFromTheSegment(t *testing.T) {
 		}
 		r.role(1, 6, 1)
 	}
-	if _, err := follower.truncate(replication.Truncation{To: 2, Full: true}); err != nil {
+	if _, err := follower.truncate(replication.Truncation{To: 2, Full: true}, false); err != nil {
 		t.Fatal(err)
 	}
 	for range 3 {

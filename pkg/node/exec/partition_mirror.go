@@ -51,12 +51,7 @@ func (p *Partition) discardIncompleteLog(now ident.Instant) {
 	if p.mirrorState != mirrorlink.Discarding || p.closed || p.failure != nil || p.log.CompactionBasis().End <= p.log.EndOffset() {
 		return
 	}
-	var err error
-	if start := p.StartOffset(); p.tiers.Attached() {
-		err = p.restart(replication.Truncation{To: start, Full: true})
-	} else {
-		err = p.log.TruncateFully(start)
-	}
+	_, err := p.truncate(replication.Truncation{To: p.StartOffset(), Full: true}, false)
 	p.do("empty the log", err)
 	p.step(now, replication.TruncateDone{})
 }
