@@ -35,6 +35,14 @@ type corruption struct {
 	scrub        scrubState
 }
 
+// saveTrimmed is save after the log start has risen, which can only shrink the corrupt ranges.
+func (cr *corruption) saveTrimmed() error {
+	if cr.checkpointed == "" && len(cr.corruptRanges()) == 0 {
+		return nil
+	}
+	return cr.save()
+}
+
 // save publishes the corrupt ranges and updates their file if they have changed. It must precede any report of them,
 // because after a crash only the file shows that the log is not intact.
 func (cr *corruption) save() error {

@@ -4,6 +4,7 @@ import (
 	"errors"
 	"io/fs"
 	"os"
+	"slices"
 	"strconv"
 	"sync/atomic"
 
@@ -28,7 +29,7 @@ func (q *deletions) add(s *segment) error {
 			continue
 		}
 		from := s.path(suffix)
-		to := q.unusedName(from)
+		to := q.unusedName(s, from)
 		if err := renameIfThere(s.fsys, from, to); err != nil {
 			return err
 		}
@@ -39,23 +40,16 @@ func (q *deletions) add(s *segment) error {
 }
 
 // unusedName returns Kafka's name for a deleted file, with a number if that name is still queued.
-func (q *deletions) unusedName(name string) string {
+func (q *deletions) unusedName(s *segment, name string) string {
 	out := name + deletedSuffix
-	for n := 1; q.has(out); n++ {
+	for n := 1; q.has(s, out); n++ {
 		out = name + "." + strconv.Itoa(n) + deletedSuffix
 	}
 	return out
 }
 
-func (q *deletions) has(name string) bool {
-	for _, d := range *q {
-		for _, f := range d.files {
-			if f == name {
-				return true
-			}
-		}
-	}
-	return false
+func (q *deletions) has(s *segment, name string) bool {
+	return slices.ContainsFunc(*q, func(d *deletion) bool { return d.segment.base == s.base && slices.Contains(d.files, name) })
 }
 
 // firstUnused returns a dropped segment that has no reader, or nil.

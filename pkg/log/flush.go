@@ -63,7 +63,7 @@ func (l *Log) BeginFlush() (*PendingFlush, error) {
 	var indexes []string
 	for _, other := range l.pending {
 		for _, s := range other.segments {
-			s.dirty = true
+			s.dirty, l.synced = true, 0
 		}
 		indexes = append(indexes, other.indexes...)
 		l.epochsDirty = l.epochsDirty || other.epochs != nil
@@ -75,7 +75,7 @@ func (l *Log) BeginFlush() (*PendingFlush, error) {
 	f.stable = l.producers.StableAtEnd(f.upTo)
 	f.records = int64(f.upTo - l.FlushedOffset())
 	l.unflushedBytes = 0
-	for _, s := range l.segments {
+	for _, s := range l.segments[l.synced:] {
 		if s.dirty {
 			h := s.pinned.Load()
 			h.refs.Add(1)
@@ -91,6 +91,7 @@ func (l *Log) BeginFlush() (*PendingFlush, error) {
 			s.aborts.MarkSyncing()
 		}
 	}
+	l.synced = len(l.segments) - 1
 	f.indexes = l.producers.TakeUnsynced(f.indexes)
 	if l.epochsDirty {
 		f.epochs = encodeEpochs(l.epochs.Entries())

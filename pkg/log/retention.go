@@ -2,6 +2,7 @@ package log
 
 import (
 	"fmt"
+	"slices"
 
 	"github.com/highwater-io/highwater/pkg/ident"
 )
@@ -32,7 +33,7 @@ func (l *Log) SetStartOffset(o ident.Offset) error {
 	if err := l.dropFirst(gone, o); err != nil {
 		return err
 	}
-	return l.corruption.save()
+	return l.corruption.saveTrimmed()
 }
 
 // DeleteOldSegments removes the oldest segments that exceed a limit, and advances the log start. It keeps those with
@@ -52,7 +53,7 @@ func (l *Log) DeleteOldSegments(nowMs int64, limits Limits, upTo ident.Offset) (
 	if err := l.dropFirst(segments, max(l.start, l.segments[segments].base)); err != nil {
 		return 0, 0, err
 	}
-	return segments, bytes, l.corruption.save()
+	return segments, bytes, l.corruption.saveTrimmed()
 }
 
 // RetentionEnd returns where the log would start after DeleteOldSegments. It belongs to the owner.
@@ -136,10 +137,11 @@ func (l *Log) dropFirst(n int, start ident.Offset) error {
 	if l.epochs.TruncateFromStart(start) {
 		l.epochsDirty = true
 	}
-	gone := l.segments[:n:n]
+	gone := slices.Clone(l.segments[:n])
 	l.dirDirty = l.dirDirty || n > 0
-	l.segments = append([]*segment(nil), l.segments[n:]...)
-	l.publish(true)
+	clear(l.segments[:n])
+	l.segments = l.segments[n:]
+	l.publishDrop(n)
 	for _, s := range gone {
 		if err := l.deletions.add(s); err != nil {
 			return l.poison("remove segment", err)

@@ -40,11 +40,11 @@ func (l *Log) roll() error {
 		return l.poison("create segment", err)
 	}
 	l.dirDirty = true
-	l.segments = append(l.segments[:len(l.segments):len(l.segments)], next)
+	l.segments = append(l.segments, next)
 	if !sealed.dirty && !l.syncing(sealed) {
 		sealed.unpin()
 	}
-	l.publish(true)
+	l.publishRoll()
 	return nil
 }
 

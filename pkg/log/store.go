@@ -30,6 +30,9 @@ type store struct {
 	epochs    *epoch.Table
 	// truncations counts them, so that a concurrent flush or scrub can discard its result.
 	truncations int
+	// synced is the number of leading segments that the next flush may skip. Once the log is open, only the active
+	// segment gets unsynced writes, and publish resets this when an older one can become active again.
+	synced int
 
 	epochsDirty    bool // the table differs from its file
 	dirDirty       bool // files were created since the directory was synced

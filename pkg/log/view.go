@@ -8,7 +8,11 @@ import (
 
 // view is the state that readers use without a lock. It never changes once it is published.
 type view struct {
-	sealed  []segmentView // shared by all views until a segment is added or removed
+	// sealed shares its array with earlier views. A roll appends beyond their lengths, and retention reslices it.
+	sealed      []segmentView
+	sealedBytes int64
+	dropped     int // entries of that array before sealed
+
 	active  segmentView
 	start   ident.Offset
 	end     ident.Offset
@@ -48,26 +52,65 @@ func (v *view) corruptionAt(o, below ident.Offset) (*Damage, ident.Offset) {
 	return nil, below
 }
 
-// publish shows the log's state to readers. sealedChanged is set for any change but an append.
+// publish shows the log's state to readers. sealedChanged is set for any change but an append, and costs time in
+// proportion to the number of segments. Rolls and retention avoid that with publishRoll and publishDrop.
 func (st *store) publish(sealedChanged bool) {
-	a := st.active()
-	if sealedChanged {
-		st.tail = nil
+	old := st.view.Load()
+	if old != nil && !sealedChanged {
+		st.publishFrom(*old)
+		return
 	}
-	v := &view{active: segmentView{a, a.size, a.next}, start: st.start, end: a.next, tail: st.tail}
+	st.tail, st.synced = nil, 0
+	v := view{corrupt: st.collectCorruptRanges()}
+	for _, s := range st.segments[:len(st.segments)-1] {
+		v.seal(s)
+	}
+	st.publishFrom(v)
+}
+
+// publishRoll is publish for a log that has only gained a new active segment.
+func (st *store) publishRoll() {
+	v, sealed := *st.view.Load(), st.segments[len(st.segments)-2]
+	if len(sealed.damage()) > 0 {
+		st.publish(true)
+		return
+	}
+	st.tail = nil
+	v.seal(sealed)
+	st.publishFrom(v)
+}
+
+// publishDrop is publish for a log that has only raised its start and lost its first n segments. It copies the list
+// once most of it is dropped, to release their memory.
+func (st *store) publishDrop(n int) {
+	v := *st.view.Load()
+	if v.dropped += n; len(v.corrupt) > 0 || v.dropped >= len(st.segments) {
+		st.publish(true)
+		return
+	}
+	st.tail, st.synced = nil, max(st.synced-n, 0)
+	for _, s := range v.sealed[:n] {
+		v.sealedBytes -= s.size
+	}
+	v.sealed = v.sealed[n:]
+	st.publishFrom(v)
+}
+
+// publishFrom publishes a view's sealed segments and corrupt ranges with the current active segment and offsets.
+func (st *store) publishFrom(v view) {
+	a := st.active()
+	v.active, v.start, v.end = segmentView{a, a.size, a.next}, st.start, a.next
+	v.tail, v.appendedMs = st.tail, 0
 	if st.tail != nil && st.cfg.WallMillis != nil {
 		v.appendedMs = st.cfg.WallMillis()
 	}
-	if old := st.view.Load(); old != nil && !sealedChanged {
-		v.sealed = old.sealed
-		v.corrupt = old.corrupt
-	} else {
-		v.corrupt = st.collectCorruptRanges()
-		for _, s := range st.segments[:len(st.segments)-1] {
-			v.sealed = append(v.sealed, segmentView{s, s.size, s.next})
-		}
-	}
-	st.view.Store(v)
+	st.view.Store(&v)
+}
+
+// seal adds a segment to a view that is not published yet.
+func (v *view) seal(s *segment) {
+	v.sealed = append(v.sealed, segmentView{s, s.size, s.next})
+	v.sealedBytes += s.size
 }
 
 // collectCorruptRanges collects the corrupt ranges of all segments, clipped to the log.
@@ -90,13 +133,7 @@ func (st *store) collectCorruptRanges() []Damage {
 	return out
 }
 
-func (v *view) size() int64 {
-	n := v.active.size
-	for i := range v.sealed {
-		n += v.sealed[i].size
-	}
-	return n
-}
+func (v *view) size() int64 { return v.sealedBytes + v.active.size }
 
 // corruptRanges returns the corrupt ranges that were last published.
 func (st *store) corruptRanges() []Damage { return st.view.Load().corrupt }

@@ -13,8 +13,7 @@ func (p *Partition) BeginSealedFlush(now ident.Instant) (*log.PendingFlush, bool
 	if p.flushing || p.closed || p.failure != nil || p.cfg.Flush.Always {
 		return nil, false
 	}
-	segments := p.log.Segments()
-	if p.log.FlushedOffset() >= segments[len(segments)-1] && !p.log.CompactionAwaitsFlush() {
+	if p.log.FlushedOffset() >= p.log.ActiveBase() && !p.log.CompactionAwaitsFlush() {
 		return nil, false
 	}
 	return p.startFlush(now, p.log.BeginFlush)

@@ -199,16 +199,16 @@ func (p *Partition) retainTiered(now ident.Instant, nowMs int64, limits log.Limi
 	if p.tiers.HasRemote() {
 		limits.Ms = -1
 	}
-	segments, bytes = len(p.log.Segments()), p.log.Size()
 	end, err := p.log.RetentionEnd(nowMs, limits, p.core.HighWatermark())
 	if err == nil && end > p.log.StartOffset() {
+		before, size := len(p.log.Segments()), p.log.Size()
 		p.step(now, p.raiseStart(end))
+		if bytes = size - p.log.Size(); bytes > 0 {
+			segments = max(before-len(p.log.Segments()), 1)
+		}
 	}
 	if err == nil && !p.tiering.Enabled {
 		err = p.tiers.Detach()
 	}
-	if bytes -= p.log.Size(); bytes == 0 {
-		return 0, 0, err
-	}
-	return max(segments-len(p.log.Segments()), 1), bytes, err
+	return segments, bytes, err
 }
