@@ -73,17 +73,6 @@ func (l *Log) EvictionEnd(nowMs int64, limits Limits, upTo ident.Offset) (ident.
 	})
 }
 
-// SizeAfterFreeing returns the size of the log without the fewest of its oldest segments that have at least that many
-// bytes. It uses their actual sizes, because segment.bytes may have changed since they were written.
-func (l *Log) SizeAfterFreeing(bytes int64) int64 {
-	v := l.view.Load()
-	var freed int64
-	for i := 0; i < v.count() && freed < bytes; i++ {
-		freed += v.at(i).size
-	}
-	return v.size() - freed
-}
-
 // expiry reports whether segment i is older than ms.
 type expiry func(i int, nowMs, ms int64) (bool, error)
 

@@ -30,7 +30,7 @@ func TestSizeAfterFreeingEvictsTheFewestWholeSegments(t *testing.T) {
 	l := aged(t, 6)
 	segment := l.Size() / 3
 	for bytes, want := range map[int64]ident.Offset{0: 0, 1: 2, segment: 2, segment + 1: 4, 3 * segment: 6, 9 * segment: 6} {
-		if end, err := l.EvictionEnd(0, Limits{Ms: -1, Bytes: l.SizeAfterFreeing(bytes)}, 6); err != nil || end != want {
+		if end, err := l.EvictionEnd(0, Limits{Ms: -1, Bytes: l.Footprint().SizeAfterFreeing(bytes)}, 6); err != nil || end != want {
 			t.Errorf("freeing %d bytes in segments of %d evicts up to %d, want %d: %v", bytes, segment, end, want, err)
 		}
 	}

@@ -1,11 +1,8 @@
 package replicas
 
 import (
-	"cmp"
 	"context"
 	"errors"
-	"slices"
-	"time"
 
 	"github.com/prometheus/client_golang/prometheus"
 
@@ -160,54 +157,4 @@ func (r *Replica) searchRemote(
 func (t *tiers) evict(now ident.Instant, p *exec.Partition, limits log.Limits) {
 	bytes := p.EvictConfirmed(now, t.env.Clock.WallMillis(), limits)
 	t.evicted.WithLabelValues("retention").Add(float64(bytes))
-}
-
-// A volume is under pressure below lowFreePercent of free space beyond the reserve, and is then relieved up to
-// highFreePercent.
-const (
-	lowFreePercent, highFreePercent = 20, 30
-	pressureInterval                = time.Second
-)
-
-// pressureLoop drops uploaded segments regardless of local retention before the volume is full. Every segment roll
-// wakes it.
-func (t *tiers) pressureLoop(ctx context.Context) {
-	if t.bucket == nil {
-		return
-	}
-	ticker := time.NewTicker(pressureInterval)
-	defer ticker.Stop()
-	for {
-		select {
-		case <-ctx.Done():
-			return
-		case <-ticker.C:
-		case <-t.checkPressure:
-		}
-		space, err := t.env.Dir.Space(t.env.Dir.Path())
-		free := space.FreeBytes - t.env.Dir.MinFreeBytes()
-		if err == nil && space.TotalBytes > 0 && free < space.TotalBytes/100*lowFreePercent {
-			t.relieve(space.TotalBytes/100*highFreePercent - free)
-		}
-	}
-}
-
-// relieve frees some bytes if it can, from the largest replicas first.
-func (t *tiers) relieve(bytes int64) {
-	type candidate struct {
-		*Replica
-		size int64
-	}
-	var all []candidate
-	t.hosted.each(func(r *Replica) { all = append(all, candidate{r, r.partition.Log().Size()}) })
-	slices.SortFunc(all, func(a, b candidate) int { return cmp.Compare(b.size, a.size) })
-	for i := 0; i < len(all) && bytes > 0 && all[i].size > 0; i++ {
-		all[i].do(func(now ident.Instant, p *exec.Partition) {
-			keep := p.Log().SizeAfterFreeing(bytes)
-			// This waits for no confirmation, because it must also work while the store is down.
-			freed := p.Evict(now, t.env.Clock.WallMillis(), log.Limits{Ms: -1, Bytes: keep})
-			t.evicted.WithLabelValues("pressure").Add(float64(freed))
-			bytes -= freed
-		})
-	}
 }

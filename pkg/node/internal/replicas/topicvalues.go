@@ -10,7 +10,6 @@ import (
 	"github.com/highwater-io/highwater/internal/kafka/mirrorlink"
 	"github.com/highwater-io/highwater/internal/kafka/restoremark"
 	"github.com/highwater-io/highwater/pkg/metadata"
-	"github.com/highwater-io/highwater/pkg/node/internal/logdir"
 	"github.com/highwater-io/highwater/pkg/node/internal/replicas/host"
 	"github.com/highwater-io/highwater/pkg/topicconfig"
 )
@@ -77,14 +76,6 @@ func (t *topicSettings) parse(image *metadata.Image, topic string) (topicconfig.
 		entry.values.RetentionMs, entry.values.RetentionBytes = -1, -1
 	}
 	return entry.values, entry.invalid
-}
-
-func underPressure(dir *logdir.Dir) bool {
-	space, err := dir.Space(dir.Path())
-	if err != nil || space.TotalBytes <= 0 {
-		return false
-	}
-	return space.FreeBytes-dir.MinFreeBytes() < space.TotalBytes/100*lowFreePercent
 }
 
 func (c *valuesCache) get(key brokerconfig.TopicSources, parse func() parsedValues) parsedValues {
