@@ -52,12 +52,12 @@ var _ = Describe("A disk that fails", func() {
 			f.cluster.ISR("orders", 0, metadata.NoLeaderChange, 0, 2)
 			condition := f.eventuallySet(ctx, hwv1alpha1.ReplicaSetReplicasAvailable, metav1.ConditionFalse, hwv1alpha1.ReasonLogDirOffline)
 			Expect(condition.Message).To(Equal("data directory offline on logs-1: DiskFull (to free space, raise spec.storage.size, " +
-				"reassign partitions to other brokers, or delete topics, which permanently destroys their records; the node recovers automatically)"))
+				"reassign partitions to other brokers, or lower retention or delete topics, which permanently destroys records; the node recovers automatically)"))
 			f.eventuallySet(ctx, hwv1alpha1.ReplicaSetReady, metav1.ConditionFalse, hwv1alpha1.ReasonReplicasUnavailable)
 			Expect(logDir(ctx, 1)()).To(Equal("Offline DiskFull"))
 			Expect(logDir(ctx, 0)()).To(Equal("Online "))
 			Expect(ofSet(ctx, hwv1alpha1.EventLogDirOffline)()).To(ConsistOf(
-				"node 1 (pod logs-1) serves none of its replicas: " + said))
+				"node 1 (pod logs-1) accepts no records: " + said))
 			Eventually(minAvailable(ctx, f)).Should(Equal(6), "a node without its directory is missing")
 
 			f.eventuallyPartition(ctx, "orders", hwv1alpha1.PartitionInSync, metav1.ConditionFalse, hwv1alpha1.ReasonLogDirOffline)

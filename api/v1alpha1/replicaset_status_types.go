@@ -47,7 +47,7 @@ type LogDirState string
 const (
 	// LogDirOnline means that the directory is usable.
 	LogDirOnline LogDirState = "Online"
-	// LogDirOffline means that the node cannot read or write the directory. A broker is fenced and serves no replicas
+	// LogDirOffline means that the node cannot use the directory, or that it is full. A broker accepts no records
 	// until the directory recovers.
 	LogDirOffline LogDirState = "Offline"
 )

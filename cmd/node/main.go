@@ -120,7 +120,7 @@ func runCommand() *cobra.Command {
 	s.StringVar(&f.directoryID, "directory-id", "", "UUID assigned to this node's volume")
 	s.StringVar(&f.DataDir, "data-dir", "/var/lib/highwater/data", "directory for partition logs")
 	s.StringVar(&f.MetadataDir, "metadata-dir", "", "directory for the metadata log (default: --data-dir)")
-	s.Int64Var(&f.MinFreeBytes, "min-free-bytes", -1, "free space below which the data directory goes offline; it recovers at twice this value; -1 uses 5% of the volume, up to 256 MiB")
+	s.Int64Var(&f.MinFreeBytes, "min-free-bytes", -1, "free space below which the data directory accepts no records; it recovers at twice this value; -1 uses 5% of the volume, up to 256 MiB")
 	s.StringVar(&f.ControllerListener, "listener-controller", "0.0.0.0:9093", "address of the CONTROLLER listener (voters)")
 	s.StringVar(&f.InternalListener, "listener-internal", "0.0.0.0:9094", "address of the INTERNAL listener (replication)")
 	s.StringVar(&f.ExternalListener, "listener-external", "0.0.0.0:9092", "address of the EXTERNAL listener (clients)")

@@ -376,7 +376,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "The volume of {{ $labels.pod }} is almost full, with {{ $value | humanize1024 }}B free"
-          description: The data directory goes offline at highwater_log_dir_min_free_bytes. Raise spec.storage.size, or lower retention, which permanently deletes the oldest records.
+          description: The broker stops accepting records at highwater_log_dir_min_free_bytes. Raise spec.storage.size, or lower retention, which permanently deletes the oldest records.
           runbook_url: docs/runbooks.md#highwaterdiskfills
       - alert: HighwaterDiskWillFill
         # On a large volume, HighwaterDiskFills leaves only minutes.
@@ -387,7 +387,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "The volume of {{ $labels.pod }} has {{ $value | humanizePercentage }} free and will be full within 4 hours"
-          description: The data directory goes offline when the volume is full. Raise spec.storage.size, or lower retention, which permanently deletes the oldest records.
+          description: The broker stops accepting records when the volume is full. Raise spec.storage.size, or lower retention, which permanently deletes the oldest records.
           runbook_url: docs/runbooks.md#highwaterdiskwillfill
       - alert: HighwaterFileDescriptorsShort
         expr: sum by (namespace, replicaset, pod) (rate(highwater_file_descriptor_evictions_total[5m])) > 1

@@ -424,6 +424,10 @@ func setReady(c *report.Conditions, f facts, partition *metadata.Partition) {
 	case cluster.AwaitsRestore(f.state.Image, f.key()):
 		c.Set(condition, metav1.ConditionUnknown, hwv1alpha1.ReasonPending, fmt.Sprintf("broker %d is restoring the partition, and serves no clients yet", partition.Leader))
 	default:
-		c.Set(condition, metav1.ConditionTrue, hwv1alpha1.ReasonLeaderElected, fmt.Sprintf("broker %d is the leader", partition.Leader))
+		message := fmt.Sprintf("broker %d is the leader", partition.Leader)
+		if fact, offline := f.told.LogDirOffline(f.state.Image, partition.Leader); offline && fact.Reason == nodefact.DiskFull {
+			message += ", but rejects writes because its disk is full"
+		}
+		c.Set(condition, metav1.ConditionTrue, hwv1alpha1.ReasonLeaderElected, message)
 	}
 }

@@ -26,7 +26,7 @@ type Config struct {
 	// DataDir holds the partitions, MetadataDir the metadata log; they may be one directory, as in Kafka.
 	DataDir     string
 	MetadataDir string
-	// MinFreeBytes is the free space below which DataDir goes offline. 0 reserves nothing; a negative value reserves 5%
+	// MinFreeBytes is the free space that records may not use. 0 reserves nothing; a negative value reserves 5%
 	// of the volume, up to 256 MiB.
 	MinFreeBytes int64
 

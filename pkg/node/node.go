@@ -98,6 +98,7 @@ func newNode(cfg Config, logger *slog.Logger, fsys vfs.FS, backoff *logdir.Probe
 	n.metrics.registry.MustRegister(descriptors)
 	n.metadataDir = logdir.NewCached(descriptors, fsys, cfg.MetadataDir, 0)
 	n.dataDir = logdir.NewCached(descriptors, fsys, cfg.DataDir, cfg.MinFreeBytes)
+	backoff.Resume(n.dataDir)
 	return n, nil
 }
 

@@ -116,6 +116,7 @@ func (n *Node) watchDataDir(ctx context.Context) {
 	case <-ctx.Done():
 		return
 	case <-n.dataDir.Down():
+	case <-n.dataDir.Filled():
 	}
 	told := n.dataDir.Offline() // by the broker
 	usable := n.backoff.Await(ctx, n.stillOffline, n.dataDir)
@@ -136,7 +137,7 @@ func (n *Node) tellWorse(ctx context.Context, d *logdir.Dir, told *logdir.Failur
 }
 
 func (n *Node) stillOffline(err error) {
-	n.logger.Info("a directory is still offline", "error", err)
+	n.logger.Info("a directory is still offline or full", "error", err)
 }
 
 // wait is what a node does that is not running, for want of a directory: it answers its probes, shows its

@@ -28,7 +28,7 @@ const (
 	// StraysCleared tells that this node, with the metadata that it has caught up with, has looked through its data
 	// directory for what is not its own. From then on a Page lists Leftovers.
 	StraysCleared = "StraysCleared"
-	// LogDirOffline tells that this node can't use its data directory and serves none of its replicas. Reason is one
+	// LogDirOffline tells that this node cannot use its data directory, or cannot add records to it. Reason is one
 	// of the constants below, Message the error that was met. A node that comes back to the directory does so
 	// in another incarnation.
 	LogDirOffline = "LogDirOffline"

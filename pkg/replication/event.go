@@ -201,7 +201,11 @@ var NoEpochEnd = EpochEnd{Epoch: ident.UnknownEpoch, End: ident.UnknownOffset}
 type FetchedAppended struct{}
 
 // FetchedRefused says that the log refused fetched batches (corrupt, not contiguous); the log is as it was.
-type FetchedRefused struct{}
+type FetchedRefused struct {
+	// DiskFull is set if there was no room for them. The rest of the response still applies, so that the replica can
+	// delete and evict what its leader has.
+	DiskFull bool
+}
 
 // TruncateDone says that Effects.Truncate has been done.
 type TruncateDone struct{}

@@ -180,10 +180,14 @@ func (r *Replica) followLeader(now ident.Instant, out *Effects) {
 	}
 }
 
-func (r *Replica) fetchedRefused(now ident.Instant, out *Effects) {
-	if r.role == Follower && r.fetcher.state == appending {
-		r.backOff(now, out)
+func (r *Replica) fetchedRefused(now ident.Instant, ev FetchedRefused, out *Effects) {
+	if r.role != Follower || r.fetcher.state != appending {
+		return
 	}
+	if ev.DiskFull {
+		r.followLeader(now, out)
+	}
+	r.backOff(now, out)
 }
 
 // firstEarlyRetry is the pause after the first answer of a leader that has not heard yet that it leads.

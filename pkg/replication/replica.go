@@ -202,7 +202,7 @@ func (r *Replica) handle(now ident.Instant, ev Event, out *Effects) {
 	case FetchedAppended:
 		r.fetchedAppended(now, out)
 	case FetchedRefused:
-		r.fetchedRefused(now, out)
+		r.fetchedRefused(now, ev, out)
 	case TruncateDone:
 		r.truncateDone(now, out)
 	case TruncateRefused:

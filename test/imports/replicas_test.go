@@ -15,6 +15,7 @@ import (
 var replicaPartHolders = map[string][]string{
 	"Manager":               {},
 	"applier":               {},
+	"fullDisk":              {},
 	"trafficMeter":          {},
 	"services":              {"Replica"},
 	"openings":              {"applier"},

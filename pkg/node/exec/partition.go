@@ -24,6 +24,8 @@ type PartitionConfig struct {
 	// Replication holds the core's configuration with the checkpointed high watermark.
 	Replication replication.Config
 	Cluster     replication.Cluster
+	// Admit, unless nil, reports whether the disk has room for that many bytes of records. Transaction markers need none.
+	Admit func(bytes int) bool
 	// Flush is when records are made durable; it sets Replication.FlushAlways.
 	Flush FlushPolicy
 	// FlushApart leaves flushes to the caller (Output.Flush), who can let go of the mutex while the disk works; else

@@ -15,12 +15,19 @@ type offer struct {
 	write   func(leaderEpoch ident.Epoch) (log.AppendInfo, error)
 }
 
+// errDiskFull rejects an append without failing the partition.
+var errDiskFull = errors.New("the broker's disk is full; expand its volume, or delete records")
+
+func (c *PartitionConfig) admits(records []byte) bool { return c.Admit == nil || c.Admit(len(records)) }
+
 func (p *Partition) appendOffer() (log.AppendInfo, error) {
 	switch o, epoch := &p.offer, p.core.LeaderEpoch(); {
 	case o.write != nil:
 		return o.write(epoch)
 	case p.Mirrored():
 		return log.AppendInfo{}, errReadOnly
+	case !p.cfg.admits(o.records.Bytes()):
+		return log.AppendInfo{}, errDiskFull
 	default:
 		return p.log.AppendValidated(o.records, epoch)
 	}
@@ -39,7 +46,7 @@ func (p *Partition) append(token replication.Token) replication.Event {
 		return replication.AppendDone{Token: token, Base: info.First, End: info.End()}
 	}
 	code := appendCode(err)
-	if code == replication.KafkaStorageError {
+	if code == replication.KafkaStorageError && !errors.Is(err, errDiskFull) {
 		p.do("append", err)
 	}
 	p.appendErr = err.Error()
@@ -72,10 +79,14 @@ func (p *Partition) appendFetched(n int) replication.Event {
 	if p.failure != nil {
 		return replication.FetchedRefused{}
 	}
+	batches := p.leading(n)
+	if !p.cfg.admits(batches) {
+		return replication.FetchedRefused{DiskFull: true}
+	}
 	leader := p.core.LeaderLog()
 	err := p.log.FollowCompaction(leader.TombstonesRemovedBelow, log.CompactionBasis(leader.CompactionBasis))
 	if err == nil {
-		_, err = p.log.AppendAsFollower(p.leading(n))
+		_, err = p.log.AppendAsFollower(batches)
 	}
 	switch {
 	case err == nil:

@@ -97,6 +97,9 @@ func (m MirrorLog) Read(from ident.Offset, maxBytes int) (log.Chunk, error) {
 
 // Append writes the source's batches at their offsets. Their result arrives in Output.Completed with the token 0.
 func (m MirrorLog) Append(batches []byte) error {
+	if !m.p.cfg.admits(batches) {
+		return errDiskFull
+	}
 	err := m.write(func(e ident.Epoch) (log.AppendInfo, error) { return m.p.log.AppendAsMirror(batches, e) })
 	if errors.Is(err, log.ErrNotContiguous) || errors.Is(err, log.ErrTooLarge) {
 		return fmt.Errorf("%w: their offsets overlap, or one spans more than a segment can", mirror.ErrInvalid)

@@ -69,7 +69,12 @@ func (p *Partition) ProduceMarker(now ident.Instant, nowMs int64, ev replication
 // ProduceAsCoordinator is ProduceValidated for the batches of the coordinator that owns the partition. They are appended all
 // or not at all, and the coordinator has checked their producers.
 func (p *Partition) ProduceAsCoordinator(now ident.Instant, ev replication.Produce, batches []byte) {
-	p.produce(now, ev, offer{write: func(e ident.Epoch) (log.AppendInfo, error) { return p.log.AppendAsCoordinator(batches, e) }})
+	p.produce(now, ev, offer{write: func(e ident.Epoch) (log.AppendInfo, error) {
+		if !p.cfg.admits(batches) {
+			return log.AppendInfo{}, errDiskFull
+		}
+		return p.log.AppendAsCoordinator(batches, e)
+	}})
 }
 
 // LastStableOffset is the offset below which read_committed consumers may read.

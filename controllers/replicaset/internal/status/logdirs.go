@@ -24,7 +24,7 @@ func remedy(reason string, role hwv1alpha1.NodeRole) string {
 	case reason != nodefact.DiskFull:
 		return remedies[reason]
 	case role.HoldsData():
-		return fmt.Sprintf(remedies[reason], "", ", reassign partitions to other brokers, or delete topics, which permanently destroys their records")
+		return fmt.Sprintf(remedies[reason], "", ", reassign partitions to other brokers, or lower retention or delete topics, which permanently destroys records")
 	}
 	return fmt.Sprintf(remedies[reason], "quorum.", "")
 }
@@ -60,7 +60,7 @@ func logDirEvents(before, after *hwv1alpha1.ReplicaSetStatus, offline map[int32]
 		switch {
 		case node.LogDir == was:
 		case node.LogDir == hwv1alpha1.LogDirOffline:
-			lost := "serves none of its replicas"
+			lost := "accepts no records"
 			if !node.Role.HoldsData() {
 				lost = "does not vote"
 			}

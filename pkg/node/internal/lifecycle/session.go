@@ -164,6 +164,8 @@ func (l *Session) Ready() error {
 	switch {
 	case l.dir.Offline() != nil:
 		return l.dir.Offline()
+	case l.dir.Full() != nil && l.fenced: // Unfenced, it leads partitions, and clients must reach it to delete records.
+		return l.dir.Full()
 	case l.stopping:
 		return errors.New("the node is shutting down")
 	case l.brokerEpoch < 0:

@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"io/fs"
 	"log/slog"
-	"math"
 	"sync"
 	"sync/atomic"
 	"syscall"
@@ -25,15 +24,16 @@ import (
 type Dir struct {
 	under vfs.FS
 	path  string
-	// minFreeBytes are left free for others on the volume, the metadata log above all: what would use them up counts
-	// as a full disk. 0: nothing is.
-	minFreeBytes int64
 
 	failure atomic.Pointer[Failure]
 	down    chan struct{} // closed when the directory is offline
 
-	room     atomic.Int64 // bytes that may be written before somebody asks for the free space again
-	roomLock sync.Mutex
+	minFreeBytes int64   // the reserve, or 0
+	ballast      ballast // of the node's data directory
+	full         atomic.Pointer[Failure]
+	filled       chan struct{} // closed when the directory is full
+	room         atomic.Int64  // bytes that may be written before the free space is queried again
+	roomLock     sync.Mutex
 
 	read atomic.Int64
 }
@@ -47,13 +47,10 @@ func (d *Dir) Unguarded() vfs.FS { return d.under }
 // Path returns the directory's path.
 func (d *Dir) Path() string { return d.path }
 
-// MinFreeBytes returns the free space below which the disk counts as full.
-func (d *Dir) MinFreeBytes() int64 { return d.minFreeBytes }
-
 // Down returns a channel that is closed when the directory goes offline.
 func (d *Dir) Down() <-chan struct{} { return d.down }
 
-// Failure is the error that took a directory offline.
+// Failure is the error that took a directory offline or made it full.
 type Failure struct {
 	Dir    string
 	Reason string // nodefact.DiskFull, ReadOnly, IOError or Unreadable
@@ -61,9 +58,9 @@ type Failure struct {
 	Since  time.Time
 }
 
-// New returns an online directory that keeps minFreeBytes of its volume free.
+// New returns an online directory that admits records while its volume has minFreeBytes free.
 func New(under vfs.FS, path string, minFreeBytes int64) *Dir {
-	return &Dir{under: under, path: path, minFreeBytes: minFreeBytes, down: make(chan struct{})}
+	return &Dir{under: under, path: path, minFreeBytes: minFreeBytes, down: make(chan struct{}), filled: make(chan struct{})}
 }
 
 // NewCached is New for a directory whose files take their descriptors from a cache. A sync that fails when the cache
@@ -142,7 +139,7 @@ func (f *Failure) remedy() string {
 	}
 	switch f.Reason {
 	case nodefact.DiskFull:
-		return "expand the volume, reassign partitions, or delete topics, which permanently destroys their records; the node recovers automatically once there is free space"
+		return "expand the volume or reassign partitions; lowering retention and deleting records or topics also free space, but permanently destroy records; the node recovers automatically once there is free space"
 	case nodefact.ReadOnly:
 		return "make the volume writable again; the node then recovers automatically"
 	case nodefact.IOError:
@@ -150,58 +147,6 @@ func (f *Failure) remedy() string {
 	}
 	return "check the volume and restart the node once it is readable; " + volumeReplacementLoss
 }
-
-// space is what the volume has room for.
-func (d *Dir) space() (vfs.Space, error) { return vfs.SpaceOf(d.under, d.path) }
-
-// roomRefreshBytes bounds how much is written before the free space is looked at again: others write too.
-const roomRefreshBytes = 64 << 20
-
-// RefreshSpace makes the next write query the free space. It is called periodically to notice other writers on the
-// volume.
-func (d *Dir) RefreshSpace() { d.room.Store(0) }
-
-// Reserve returns ENOSPC if writing n bytes would leave less than MinFreeBytes. It queries the free space only when the
-// previous reading is used up.
-func (d *Dir) Reserve(name string, n int64) error {
-	if d.minFreeBytes <= 0 || d.room.Add(-n) >= 0 {
-		return nil
-	}
-	d.roomLock.Lock()
-	defer d.roomLock.Unlock()
-	space, err := d.space()
-	if err != nil {
-		return nil // the write itself will tell
-	}
-	left := space.FreeBytes - d.minFreeBytes - n
-	if left < 0 {
-		return &fs.PathError{Op: vfs.OpWrite, Path: name, Err: fmt.Errorf("the volume has %d bytes free and %d are reserved (--min-free-bytes): %w",
-			space.FreeBytes, d.minFreeBytes, syscall.ENOSPC)}
-	}
-	d.room.Store(min(left, roomRefreshBytes))
-	return nil
-}
-
-// Bounds of what is kept free where nobody says how much.
-const (
-	keptFreePart     = 20 // one part in so many of the volume
-	keptFreeMaxBytes = 256 << 20
-)
-
-// keptFree is how much of the volume of a directory is kept free.
-func keptFree(fsys vfs.FS, dir string, configured int64) int64 {
-	if configured >= 0 {
-		return configured
-	}
-	space, err := vfs.SpaceOf(fsys, dir)
-	if err != nil {
-		return 0
-	}
-	return min(space.TotalBytes/keptFreePart, keptFreeMaxBytes)
-}
-
-// UnknownVolumeBytes is the size reported for a volume of unknown size. It is too large to lower any default.
-const UnknownVolumeBytes = math.MaxInt64
 
 // ReportOffline logs a failure and publishes it to the operator.
 func ReportOffline(logger *slog.Logger, facts *facts.Stream, self ident.NodeID, failure *Failure) {
@@ -215,11 +160,3 @@ func ReportOffline(logger *slog.Logger, facts *facts.Stream, self ident.NodeID, 
 // ErrReopen stops an incarnation so that the node restarts in the same process: its data directory is usable again, or
 // holds fewer records than its registration claimed.
 var ErrReopen = errors.New("the node is restarting to reopen its data directory")
-
-// VolumeBytes returns the size of the directory's file system.
-func (d *Dir) VolumeBytes() int64 {
-	if space, err := d.space(); err == nil && space.TotalBytes > 0 {
-		return space.TotalBytes
-	}
-	return UnknownVolumeBytes
-}

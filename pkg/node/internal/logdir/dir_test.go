@@ -2,7 +2,6 @@ package logdir
 
 import (
 	"errors"
-	"os"
 	"strings"
 	"syscall"
 	"testing"
@@ -12,44 +11,6 @@ import (
 	"github.com/highwater-io/highwater/pkg/nodefact"
 	"github.com/highwater-io/highwater/pkg/vfs"
 )
-
-func TestNodeKeepsRoomForOthersOnItsVolume(t *testing.T) {
-	mem := vfs.NewMem()
-	if err := mem.MkdirAll("/data", 0o755); err != nil {
-		t.Fatal(err)
-	}
-	mem.SetCapacity("/data", 100<<20)
-	d := New(mem, "/data", keptFree(mem, "/data", -1))
-	if d.minFreeBytes != 5<<20 || keptFree(mem, "/data", 7) != 7 || keptFree(vfs.NewMem(), "/", -1) != 0 {
-		t.Fatalf("kept free: %d", d.minFreeBytes)
-	}
-	f, err := d.OpenFile("/data/a", os.O_RDWR|os.O_CREATE, 0o644)
-	if err != nil {
-		t.Fatal(err)
-	}
-	piece, size := make([]byte, 1<<20), int64(0)
-	for err == nil {
-		if _, err = f.WriteAt(piece, size); err == nil {
-			size += int64(len(piece))
-		}
-	}
-	failure := d.Offline()
-	if !errors.Is(err, syscall.ENOSPC) || size != 95<<20 || failure == nil || failure.Reason != nodefact.DiskFull || !failure.comesBack() {
-		t.Fatalf("%v after %d bytes, offline %v", err, size, failure)
-	}
-	// It takes twice as much to come back, so that it does not go to and fro.
-	mem.SetCapacity("/data", 104<<20)
-	if err := d.probe(); err == nil {
-		t.Fatal("9 MiB of room are called enough")
-	}
-	mem.SetCapacity("/data", 110<<20)
-	if err := d.probe(); err != nil {
-		t.Fatal(err)
-	}
-	if entries, err := mem.ReadDir("/data"); err != nil || len(entries) != 1 {
-		t.Fatalf("the probe leaves %v, %v", entries, err)
-	}
-}
 
 // A sync may have begun before another write found the disk full. Its pages are lost all the same.
 func TestSyncThatFailsOnAFullDiskIsRemembered(t *testing.T) {

@@ -133,9 +133,7 @@ func (f logDirFile) WriteAt(p []byte, off int64) (int, error) {
 	if failure := f.dir.Offline(); failure != nil {
 		return 0, failure
 	}
-	if err := f.dir.Reserve(f.Name(), int64(len(p))); err != nil {
-		return 0, f.dir.Fail(vfs.OpWrite, err)
-	}
+	f.dir.room.Add(-int64(len(p)))
 	n, err := f.File.WriteAt(p, off)
 	return n, f.dir.check(vfs.OpWrite, err)
 }

@@ -10,11 +10,11 @@ import (
 type logDirCollector struct{ dir *Dir }
 
 var (
-	dirOfflineDesc = prometheus.NewDesc("highwater_log_dir_offline", "1 while the data directory is offline. Its replicas are not served and leave their ISRs.", nil, nil)
+	dirOfflineDesc = prometheus.NewDesc("highwater_log_dir_offline", "1 while the data directory is offline or full. Its replicas accept no records and leave their ISRs.", nil, nil)
 	dirReasonDesc  = prometheus.NewDesc("highwater_log_dir_offline_reason", "1 for the reason that the data directory is offline. DiskFull and ReadOnly recover automatically; IOError and Unreadable need an administrator.", []string{"reason"}, nil)
 	dirFreeDesc    = prometheus.NewDesc("highwater_log_dir_free_bytes", "Free space on the data volume.", nil, nil)
 	dirTotalDesc   = prometheus.NewDesc("highwater_log_dir_total_bytes", "Size of the data volume.", nil, nil)
-	dirKeptDesc    = prometheus.NewDesc("highwater_log_dir_min_free_bytes", "Free space below which the data directory goes offline with reason DiskFull.", nil, nil)
+	dirKeptDesc    = prometheus.NewDesc("highwater_log_dir_min_free_bytes", "Free space below which the data directory accepts no records and reports DiskFull.", nil, nil)
 )
 
 // Describe is prometheus.Collector's.
@@ -29,7 +29,7 @@ func (c logDirCollector) Collect(out chan<- prometheus.Metric) {
 	gauge := func(desc *prometheus.Desc, n float64, labels ...string) {
 		out <- prometheus.MustNewConstMetric(desc, prometheus.GaugeValue, n, labels...)
 	}
-	failure := c.dir.Offline()
+	failure := c.dir.Problem()
 	offline := 0.0
 	if failure != nil {
 		offline = 1

@@ -7,11 +7,10 @@ import (
 
 	"github.com/highwater-io/highwater/pkg/log"
 	"github.com/highwater-io/highwater/pkg/node/internal/config"
-	"github.com/highwater-io/highwater/pkg/vfs"
 )
 
-// Open locks both directories, verifies their identity and formats them if permitted. A full or read-only directory
-// goes offline. That is an error for the metadata directory, but a node can start without its data directory.
+// Open locks both directories, verifies their identity and formats them if permitted. A directory that cannot be
+// written goes offline. That is an error for the metadata directory, but a node can start without its data directory.
 func Open(cfg *config.Config, metadataDir, dataDir *Dir) (unlock func(), err error) {
 	locks := &dirLocks{fs: dataDir.under}
 	if err := metadataDir.open(locks, cfg); err != nil {
@@ -29,13 +28,24 @@ func Open(cfg *config.Config, metadataDir, dataDir *Dir) (unlock func(), err err
 			return nil, err
 		}
 	}
-	dataDir.minFreeBytes = keptFree(dataDir.under, dataDir.path, cfg.MinFreeBytes)
-	if cfg.Data && dataDir.Offline() == nil {
-		if err := dataDir.Reserve(dataDir.path, 0); err != nil {
-			_ = dataDir.Fail(vfs.OpWrite, err)
-		}
+	dataDir.minFreeBytes = reserveBytes(dataDir.under, dataDir.path, cfg.MinFreeBytes)
+	if cfg.Data {
+		dataDir.ballast = ballastOf(dataDir)
+		metadataDir.ballast = dataDir.ballast // In a pod, they share a volume.
+		dataDir.checkSpace()
 	}
 	return locks.release, nil
+}
+
+// checkSpace finds out whether the directory is full, and creates the ballast if the reserve stays free.
+func (d *Dir) checkSpace() {
+	d.RefreshSpace()
+	if missing := d.ballast.missingBytes(); missing > 0 && d.Problem() == nil {
+		if space, err := d.space(); err == nil && space.FreeBytes-missing >= d.minFreeBytes {
+			d.ballast.create()
+			d.RefreshSpace()
+		}
+	}
 }
 
 func (d *Dir) open(locks *dirLocks, cfg *config.Config) error {

@@ -7,7 +7,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
-	"slices"
+	"syscall"
 	"time"
 
 	"github.com/highwater-io/highwater/pkg/nodefact"
@@ -23,27 +23,39 @@ const (
 	probePieceBytes = 256 << 10
 )
 
-// probe says whether the directory can be opened again, nil when it can. Twice what is kept free has to be there:
-// else the node would come back only to fail again. A probe whose sync fails proves the disk broken, and there is no
-// other.
+// probe returns nil if the directory is usable without restrictions. That takes twice the reserve, so that it does not
+// fill again immediately, and a write that includes the ballast, because the free space does not show quotas.
 func (d *Dir) probe() error {
-	size := int64(probeBytes)
-	// A volume may have been full or read-only before the directory was made.
+	// A volume may have been full or read-only before the directory was created.
 	if err := d.under.MkdirAll(d.path, 0o755); err != nil {
 		return err
 	}
-	space, err := d.space()
-	switch {
+	size := int64(probeBytes)
+	switch space, err := d.space(); {
 	case err == nil:
 		size = min(size, space.TotalBytes/8)
 		if want := 2 * max(d.minFreeBytes, size); space.FreeBytes < want {
-			return fmt.Errorf("%s has %d bytes free and needs %d to come back online", d.path, space.FreeBytes, want)
+			return fmt.Errorf("%s has %d bytes free and needs %d to accept records: %w", d.path, space.FreeBytes, want, syscall.ENOSPC)
 		}
 	case !errors.Is(err, errors.ErrUnsupported):
 		return err
 	}
+	return d.tryWrite(size + d.ballast.missingBytes())
+}
+
+// makeRoom releases the ballast of a directory that is offline and short of space. It reports whether the node can then
+// run with a full data directory.
+func (d *Dir) makeRoom(probeErr error) bool {
+	if d.Offline() == nil || d.Lost() || d.ballast.bytes == 0 || offlineReason("", probeErr) != nodefact.DiskFull {
+		return false
+	}
+	return d.ballast.release() == nil && d.tryWrite(d.ballast.bytes/2) == nil
+}
+
+// tryWrite writes, syncs and removes a file. If the sync fails, the directory is lost.
+func (d *Dir) tryWrite(size int64) error {
 	name := filepath.Join(d.path, probeFile)
-	err = d.writeProbe(name, size)
+	err := d.writeProbe(name, size)
 	if removeErr := d.under.Remove(name); removeErr != nil && !errors.Is(removeErr, os.ErrNotExist) {
 		err = errors.Join(err, removeErr)
 	}
@@ -57,7 +69,7 @@ func (d *Dir) writeProbe(name string, size int64) error {
 	}
 	piece := bytes.Repeat([]byte("probe \n"), probePieceBytes/7) // zeros would take no room on some volumes
 	for off := int64(0); off < size && err == nil; off += int64(len(piece)) {
-		_, err = f.WriteAt(piece, off)
+		_, err = f.WriteAt(piece[:min(int64(len(piece)), size-off)], off)
 	}
 	if err == nil {
 		if err = f.Sync(); err != nil {
@@ -75,15 +87,19 @@ func (d *Dir) Lost() bool {
 
 // broken notes that a directory that was only full or read-only can't come back.
 func (d *Dir) broken(err error) {
-	d.failure.Store(&Failure{Dir: d.path, Reason: nodefact.IOError, Err: err, Since: time.Now()})
+	failure := &Failure{Dir: d.path, Reason: nodefact.IOError, Err: err, Since: time.Now()}
+	d.Inherit(failure)
+	d.failure.Store(failure)
 }
 
-// Prober probes offline directories with exponential backoff. It outlives incarnations, so that a directory that fails
+// Prober probes offline and full directories with exponential backoff. It outlives incarnations, so that a directory that fails
 // again soon after recovering is probed less often.
 type Prober struct {
 	first, max, healthy time.Duration
 	next                time.Duration
 	cameBack            time.Time
+	// stillFull is the error of the last probe if the node restarts only to free space.
+	stillFull error
 }
 
 // NewProber returns a prober with the given initial delay.
@@ -105,9 +121,9 @@ func (p *Prober) pause() time.Duration {
 	return pause
 }
 
-// Await probes offline directories until all are usable, and reports each failed probe. It returns false if ctx ends or
-// a directory is lost.
-func (p *Prober) Await(ctx context.Context, told func(error), dirs ...*Dir) bool {
+// Await probes a directory that is offline or full until the node should restart, and reports each failed probe. It
+// returns false if ctx ends or the directory is lost.
+func (p *Prober) Await(ctx context.Context, report func(error), d *Dir) bool {
 	p.failed(time.Now())
 	for {
 		select {
@@ -115,23 +131,25 @@ func (p *Prober) Await(ctx context.Context, told func(error), dirs ...*Dir) bool
 			return false
 		case <-time.After(p.pause()):
 		}
-		var err error
-		for _, d := range dirs {
-			switch {
-			case d.Offline() == nil:
-				continue
-			case d.Lost():
-				return false
-			}
-			err = errors.Join(err, d.probe())
+		if d.Lost() {
+			return false
 		}
-		if slices.ContainsFunc(dirs, (*Dir).Lost) {
-			return false // a sync was still under way
+		err := d.probe()
+		usable := err == nil || d.makeRoom(err)
+		if d.Lost() { // The probe's sync has failed, or one that was still in progress.
+			return false
 		}
-		if err == nil {
-			p.cameBack = time.Now()
+		if usable {
+			p.cameBack, p.stillFull = time.Now(), err
 			return true
 		}
-		told(err)
+		report(err)
+	}
+}
+
+// Resume marks the data directory of the next incarnation as full if the last probe found too little space for records.
+func (p *Prober) Resume(dataDir *Dir) {
+	if p.stillFull != nil {
+		dataDir.markFull(p.stillFull)
 	}
 }

@@ -2,17 +2,15 @@ package replicas
 
 import (
 	"context"
-	"errors"
 	"path/filepath"
 	"slices"
 	"strings"
 	"sync"
-	"syscall"
 	"testing"
 	"testing/synctest"
 	"time"
 
-	"github.com/highwater-io/highwater/internal/testkit/testscale"
+	"github.com/highwater-io/highwater/internal/testkit/virtualtime"
 	"github.com/highwater-io/highwater/pkg/log"
 	"github.com/highwater-io/highwater/pkg/node/internal/checkpoint"
 	"github.com/highwater-io/highwater/pkg/node/internal/config"
@@ -81,21 +79,18 @@ func TestNodeNoticesThatOthersFillItsVolume(t *testing.T) {
 		}
 		mem.SetCapacity("/data", 100<<20)
 		b := newTestBrokerWith(t, mem, func(c *config.Config) { c.MinFreeBytes, c.Timing.CheckpointInterval = 5<<20, 10*time.Millisecond })
-		if err := b.env.Dir.Reserve("/data/a", 1); err != nil {
-			t.Fatal(err)
+		if !b.env.Dir.Admit(1) {
+			t.Fatal(b.env.Dir.Full())
 		}
 		mem.SetCapacity("/data", 4<<20)
 		ctx, cancel := context.WithCancel(t.Context())
 		done := make(chan struct{})
 		go func() { defer close(done); b.checkpointer.run(ctx, b.applier.checkFlushed) }()
-		deadline := time.Now().Add(testscale.Duration(30 * time.Second))
-		for b.env.Dir.Reserve("/data/a", 1) == nil && time.Now().Before(deadline) {
-			<-time.After(20 * time.Millisecond)
-		}
+		virtualtime.Sleep(time.Second)
 		cancel()
 		<-done
-		if err := b.env.Dir.Reserve("/data/a", 1); !errors.Is(err, syscall.ENOSPC) {
-			t.Fatalf("a nearly full volume takes writes: %v", err)
+		if b.env.Dir.Full() == nil || b.env.Dir.Offline() != nil {
+			t.Fatalf("full: %v, offline: %v", b.env.Dir.Full(), b.env.Dir.Offline())
 		}
 	})
 }

@@ -20,6 +20,7 @@
 //	checkpointer           log starts to be written       hosted, checkpoint store, applier.checkFlushed
 //	maintenance            its queue, retention           hosted, topicSettings, tiers
 //	tiers                  the Bucket, eviction           hosted
+//	fullDisk               fencing while the disk is full hosted, Session
 //	scrubber               checksum scans                 hosted
 //	producerExpirer        expiry of producer state       hosted
 //	copying                reassignment progress          hosted

@@ -13,9 +13,10 @@ func (m *Manager) SaveEpoch(epoch int64) { m.keptEpoch.keep(epoch) }
 func (m *Manager) MarkRecordsLost() { m.keptEpoch.forget() }
 
 // NeedsFence reports whether the controller could elect a replica on this broker without knowing that it lost records.
-// Corruption that is still to be reported keeps a fenced broker fenced, but does not fence an active one.
+// Corruption that is still to be reported keeps a fenced broker fenced, but does not fence an active one. A full
+// disk is another reason; see fullDisk.
 func (m *Manager) NeedsFence(fenced bool) bool {
-	return m.keptEpoch.lost.Load() || fenced && m.assigner.count() > 0
+	return m.keptEpoch.lost.Load() || fenced && m.assigner.count() > 0 || m.fullDisk.needsFence()
 }
 
 // SlowDisk reports whether the disk is so much slower than the followers' that the broker should hand over its

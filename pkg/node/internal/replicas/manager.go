@@ -45,6 +45,7 @@ type Manager struct {
 	copying   *copying
 	producers *producerExpirer
 	traffic   *trafficMeter
+	fullDisk  fullDisk
 }
 
 // Open reads the data directory's checkpoints and resumes interrupted deletions. Logs are opened as metadata assigns
@@ -65,9 +66,10 @@ func Open(o Options) (*Manager, error) {
 	}
 	env.SetImage(metadata.Empty())
 	hosted := new(hostedReplicas)
-	s := openServices(o, env, hosted, checkpoints)
+	full := newFullDisk(env, hosted, o.Session)
+	s := openServices(o, env, hosted, checkpoints, full.fetchEpoch)
 	m := &Manager{
-		services: s, env: env, session: o.Session, hosted: hosted,
+		services: s, env: env, session: o.Session, hosted: hosted, fullDisk: full,
 		removals:  removal.New(env, checkpoints),
 		copying:   newCopying(env, hosted),
 		producers: newProducerExpirer(env, hosted, o.Metrics.producersEvicted),
@@ -113,7 +115,7 @@ func Open(o Options) (*Manager, error) {
 }
 
 // openServices creates the parts that replicas call, and replays the flush journal.
-func openServices(o Options, env *host.Env, hosted *hostedReplicas, checkpoints *checkpoint.Store) *services {
+func openServices(o Options, env *host.Env, hosted *hostedReplicas, checkpoints *checkpoint.Store, fetchEpoch func() int64) *services {
 	s := &services{
 		timers:         newTimers(o.Clock),
 		alterPartition: newAlterPartitionManager(env, o.Controller, o.Session, &o.Metrics.isr),
@@ -129,7 +131,7 @@ func openServices(o Options, env *host.Env, hosted *hostedReplicas, checkpoints 
 	s.flusher = openFlusher(env, hosted, s.slowLeader, &o.Metrics.logFlush)
 	s.maintenance = newMaintenance(env, hosted, s.topics, s.tiers)
 	s.fetchers = fetcher.New(fetcher.Options{
-		Env: env, Pool: &wire.Pool{Dialer: o.Dialer}, Lookup: hosted.follower, BrokerEpoch: o.Session.Epoch,
+		Env: env, Pool: &wire.Pool{Dialer: o.Dialer}, Lookup: hosted.follower, BrokerEpoch: fetchEpoch,
 		Leaders: o.Leaders, Throttles: s.throttles, Metrics: o.Metrics.fetcher,
 	})
 	return s
@@ -138,7 +140,7 @@ func openServices(o Options, env *host.Env, hosted *hostedReplicas, checkpoints 
 // Start runs the manager's loops until ctx ends.
 func (m *Manager) Start(ctx context.Context, running *sync.WaitGroup) {
 	for _, loop := range []func(context.Context){
-		m.offlineLoop, m.timers.run, m.alterPartition.run, m.assigner.run, m.scrubber.run, m.scrubber.suspectLoop,
+		m.offlineLoop, m.fullDisk.run, m.timers.run, m.alterPartition.run, m.assigner.run, m.scrubber.run, m.scrubber.suspectLoop,
 		func(ctx context.Context) { m.checkpointer.run(ctx, m.applier.checkFlushed) },
 		m.flusher.sealedFlushLoop, m.maintenance.retentionLoop, m.openings.recoveryLoop, m.producers.run,
 		m.cleaner.Run, m.copying.run, m.slowLeader.run, m.tiers.pressureLoop, m.flusher.journalLoop, m.custodian.Run,

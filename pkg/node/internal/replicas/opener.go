@@ -85,7 +85,7 @@ func (l *logOpener) openReplica(o *opening, progress func(bytes int64) error) (*
 			Self: l.env.Config.NodeID, LagTimeMax: l.env.Config.ReplicaLagTimeMax,
 			HighWatermark: committed,
 		},
-		Cluster: l.env, MaxMessageBytes: int(values.MaxMessageBytes), Flush: flushPolicy(values),
+		Cluster: l.env, Admit: l.env.Dir.Admit, MaxMessageBytes: int(values.MaxMessageBytes), Flush: flushPolicy(values),
 		FlushApart: true, ScrubApart: true, ChoresApart: true, CheckpointApart: true,
 		TimestampAfterMaxMs: values.TimestampAfterMaxMs,
 	})

@@ -9,22 +9,34 @@ import (
 	"github.com/highwater-io/highwater/pkg/ident"
 	"github.com/highwater-io/highwater/pkg/log"
 	"github.com/highwater-io/highwater/pkg/node/exec"
-	"github.com/highwater-io/highwater/pkg/node/internal/loop"
 )
 
 // RetentionInterval is log.retention.check.interval.ms.
 const RetentionInterval = 30 * time.Second
 
+// fullRetentionInterval replaces RetentionInterval while the data directory is full.
+const fullRetentionInterval = time.Second
+
 // retentionLoop applies retention periodically and detects an expanded volume. It works in rounds, so that a log with
 // many timestamps to verify does not hold up the others.
 func (m *maintenance) retentionLoop(ctx context.Context) {
-	loop.Every(ctx, RetentionInterval, func() {
+	ticker, filled := time.NewTicker(RetentionInterval), m.env.Dir.Filled()
+	defer ticker.Stop()
+	for {
+		select {
+		case <-ctx.Done():
+			return
+		case <-filled:
+			filled = nil
+			ticker.Reset(fullRetentionInterval)
+		case <-ticker.C:
+		}
 		for again := true; again && ctx.Err() == nil; {
 			again = false
 			m.topics.measureVolume()
 			m.hosted.each(func(r *Replica) { again = m.retain(ctx, r) || again })
 		}
-	})
+	}
 }
 
 // retain applies time and size retention. It reports whether timestamps remain to be verified.
@@ -61,6 +73,9 @@ func (m *maintenance) applyRetention(r *Replica, byTime bool) {
 		limits := log.Limits{Ms: -1, Bytes: values.RetentionBytes}
 		if byTime {
 			limits.Ms = values.RetentionMs
+		}
+		if m.env.Dir.Full() != nil && p.StartOffset() == p.Log().EndOffset() {
+			limits.Bytes = 0 // DeleteRecords leaves the active segment for the next append to roll, and there is none.
 		}
 		segments, bytes, err := p.DeleteOldSegments(now, m.env.Clock.WallMillis(), limits)
 		if err == nil && segments > 0 {
