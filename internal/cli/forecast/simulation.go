@@ -83,6 +83,7 @@ func Change(ctx context.Context, in Input) (*Plan, error) {
 	s.reportTopicRestores()
 	s.reportLostTolerance(in.Observed.Image)
 	s.reportPartitionObjects(in.Existing)
+	s.reportDisplacedTopics(in.Existing)
 	plan := s.rec.finish(s.kafka.copiedBytes)
 	plan.Losses = s.losses(in)
 	s.reportAssumptions(plan)

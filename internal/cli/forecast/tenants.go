@@ -21,6 +21,13 @@ func Unreadable(key client.ObjectKey) *Plan {
 	return rec.finish(nil)
 }
 
+// UnreadUsers is the plan for a change that can displace a tenant's User, if the caller may not read what shows that.
+func UnreadUsers(key client.ObjectKey, what string) *Plan {
+	rec := newRecorder(key.Namespace, key.Name)
+	rec.assume("no tenant's User loses its principal: you may not read %s", what)
+	return rec.finish(nil)
+}
+
 // WithoutReplicaSet is the plan for objects whose ReplicaSet does not exist or is being deleted.
 func WithoutReplicaSet(key client.ObjectKey, objects []client.Object) *Plan {
 	plan := newRecorder(key.Namespace, key.Name).finish(nil)
@@ -106,7 +113,7 @@ func (l *losses) compareTenants(before, after *hwv1alpha1.ReplicaSet, image *met
 		}
 		l.add(moved, AccessCut, "the Users in namespace %s lose their access outside the prefix %q", namespace, is.Prefix)
 		from, to := was.Users.TopicAdmin, is.Users.TopicAdmin
-		l.add(to && !from, AccessOpened, "the clients of namespace %s may create and alter its topics without limits", namespace)
+		l.add(to && !from, AccessOpened, "the clients of namespace %s may create and alter its topics within its limits", namespace)
 		l.add(from && !to, AccessCut, "the clients of namespace %s may no longer create or alter topics", namespace)
 	}
 }

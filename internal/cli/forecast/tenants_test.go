@@ -39,6 +39,11 @@ func TestTenantsWithTheSameObjectNamesArePlannedWithinTheirGrants(t *testing.T) 
 		f.equal(test.reasons, reasonsOf(plan))
 	}
 
+	own := topic(rs.Namespace, "shop.orders", 2)
+	if w := f.plan(own).Warnings; len(w) != 1 || w[0].Object != "Topic/shop/orders" || w[0].Reason != hwv1alpha1.ReasonAlreadyClaimed {
+		t.Errorf("a Topic that takes over a tenant's has the warnings %v", w)
+	}
+
 	narrower := grant("shop", "shop.")
 	narrower.Topics.MaxRetentionSize = "10Mi"
 	plan := f.plan(f.spec(func(s *hwv1alpha1.ReplicaSetSpec) { s.Tenants = &[]hwv1alpha1.Tenant{narrower} }))

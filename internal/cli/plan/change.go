@@ -127,6 +127,13 @@ func printChange(ctx context.Context, s *session.Session, format session.Format,
 	if err := checkTenantUsers(ctx, s, outcomes, &report); err != nil {
 		return err
 	}
+	kube, err := s.Client()
+	if err != nil {
+		return err
+	}
+	if err := checkDisplacedUsers(ctx, kube, outcomes, &report); err != nil {
+		return err
+	}
 	forecast.SortLosses(report.Losses)
 	if err := format.Print(s.Out, report, func(w io.Writer) { writeChange(w, report) }); err != nil || !report.Blocked {
 		return err
@@ -136,6 +143,16 @@ func printChange(ctx context.Context, s *session.Session, format session.Format,
 
 func (r *ChangeReport) add(plan *forecast.Plan) {
 	r.Plans, r.Losses, r.Blocked = append(r.Plans, plan), append(r.Losses, plan.Losses...), r.Blocked || len(plan.Blockers) > 0
+}
+
+// merge adds a plan that has only blockers and assumptions to the one for the same ReplicaSet.
+func (r *ChangeReport) merge(plan *forecast.Plan) {
+	if i := slices.IndexFunc(r.Plans, func(p *forecast.Plan) bool { return p.Namespace == plan.Namespace && p.ReplicaSet == plan.ReplicaSet }); i >= 0 {
+		r.Plans[i].Blockers = append(r.Plans[i].Blockers, plan.Blockers...)
+		r.Plans[i].Assumptions = append(r.Plans[i].Assumptions, plan.Assumptions...)
+	} else if len(plan.Blockers)+len(plan.Assumptions) > 0 {
+		r.Plans = append(r.Plans, plan)
+	}
 }
 
 // planFor plans the changes to one ReplicaSet and its topics.

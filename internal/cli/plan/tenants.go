@@ -41,11 +41,7 @@ func checkTenantUsers(ctx context.Context, s *session.Session, outcomes []outcom
 				return loss.Object == blocker.Object && loss.Reason == forecast.AccessOpened
 			})
 		}
-		if i := slices.IndexFunc(report.Plans, func(p *forecast.Plan) bool { return p.Namespace == key.Namespace && p.ReplicaSet == key.Name }); i >= 0 {
-			report.Plans[i].Blockers = append(report.Plans[i].Blockers, plan.Blockers...)
-		} else if len(plan.Blockers)+len(plan.Assumptions) > 0 {
-			report.Plans = append(report.Plans, plan)
-		}
+		report.merge(plan)
 	}
 	return nil
 }
