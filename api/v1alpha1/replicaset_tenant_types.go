@@ -32,7 +32,7 @@ type Tenant struct {
 	Users *TenantUsers `json:"users,omitempty"`
 }
 
-// TenantTopics limits a tenant's Topics. Lowering a limit changes no topic.
+// TenantTopics limits a tenant's topics. Lowering a limit changes no topic.
 type TenantTopics struct {
 	// maxPartitions limits the total number of partitions of all Kafka topics that have the prefix, including those
 	// without a Topic object.
@@ -46,9 +46,9 @@ type TenantTopics struct {
 	// +kubebuilder:validation:Maximum=32
 	MaxReplicationFactor *int32 `json:"maxReplicationFactor,omitempty"`
 
-	// maxRetentionSize requires each Topic to have a retention.size of at most this, a segment.bytes that is no larger
-	// than that, and a cleanup.policy that includes delete. The size of a tiered topic includes its records in the
-	// bucket. Defaults to no limit.
+	// maxRetentionSize limits each partition, including its records in the bucket. Each Topic needs a retention.size of
+	// at most this, and a segment.bytes that is no larger. A compacted topic, or one that a client creates without a
+	// size, keeps its records and rejects writes at this limit. Defaults to no limit.
 	// +optional
 	MaxRetentionSize ByteSize `json:"maxRetentionSize,omitempty"`
 }
@@ -82,7 +82,7 @@ type TenantUsers struct {
 	ControllerMutationRate *int32 `json:"controllerMutationRate,omitempty"`
 
 	// topicAdmin lets ACLs allow Create, Alter, AlterConfigs and All on the tenant's topics, as Kafka Streams requires.
-	// The limits in topics do not apply to the requests of such a client.
+	// The nodes enforce the limits in topics on such a client.
 	// +optional
 	TopicAdmin bool `json:"topicAdmin,omitempty"`
 }

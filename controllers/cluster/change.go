@@ -10,6 +10,7 @@ import (
 	"github.com/highwater-io/highwater/internal/kafka/backupmark"
 	"github.com/highwater-io/highwater/internal/kafka/deletedtopic"
 	"github.com/highwater-io/highwater/internal/kafka/retainmark"
+	"github.com/highwater-io/highwater/internal/kafka/tenantlimit"
 	"github.com/highwater-io/highwater/internal/kafka/terms"
 	"github.com/highwater-io/highwater/pkg/ident"
 	"github.com/highwater-io/highwater/pkg/metadata"
@@ -119,6 +120,7 @@ func concernsPartitions(s observer.Step, resource string) bool {
 	}
 	return !slices.Contains([]string{
 		terms.ResourceName, retainmark.ResourceName, deletedtopic.ResourceName, deletedtopic.NotesResourceName,
+		tenantlimit.ResourceName, tenantlimit.MarksResourceName,
 	}, resource)
 }
 

@@ -10,11 +10,11 @@ import (
 	"github.com/highwater-io/highwater/controllers/replicaset/internal/disruption"
 	"github.com/highwater-io/highwater/controllers/replicaset/internal/features"
 	"github.com/highwater-io/highwater/controllers/replicaset/internal/kube"
+	"github.com/highwater-io/highwater/controllers/replicaset/internal/marks"
 	"github.com/highwater-io/highwater/controllers/replicaset/internal/migration"
 	"github.com/highwater-io/highwater/controllers/replicaset/internal/minisr"
 	"github.com/highwater-io/highwater/controllers/replicaset/internal/moves"
 	"github.com/highwater-io/highwater/controllers/replicaset/internal/rebalancing"
-	"github.com/highwater-io/highwater/controllers/replicaset/internal/retained"
 	"github.com/highwater-io/highwater/controllers/replicaset/internal/rollout"
 	"github.com/highwater-io/highwater/controllers/replicaset/internal/routeprobe"
 	"github.com/highwater-io/highwater/controllers/replicaset/internal/routes"
@@ -42,7 +42,7 @@ type history struct {
 	balance     rebalancing.BalanceCheck
 	support     features.Memory
 	tiering     tiering.Memory
-	retained    retained.Memory
+	marks       marks.Memory
 	// sizes is shared by volume replacements, scale-downs and rebalances.
 	sizes moves.Sizes
 }

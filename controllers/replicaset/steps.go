@@ -19,6 +19,7 @@ import (
 	"github.com/highwater-io/highwater/controllers/replicaset/internal/kube"
 	"github.com/highwater-io/highwater/controllers/replicaset/internal/listeners"
 	"github.com/highwater-io/highwater/controllers/replicaset/internal/maintenance"
+	"github.com/highwater-io/highwater/controllers/replicaset/internal/marks"
 	"github.com/highwater-io/highwater/controllers/replicaset/internal/migration"
 	"github.com/highwater-io/highwater/controllers/replicaset/internal/minisr"
 	"github.com/highwater-io/highwater/controllers/replicaset/internal/moves"
@@ -28,7 +29,6 @@ import (
 	"github.com/highwater-io/highwater/controllers/replicaset/internal/omissions"
 	"github.com/highwater-io/highwater/controllers/replicaset/internal/pods"
 	"github.com/highwater-io/highwater/controllers/replicaset/internal/rebalancing"
-	"github.com/highwater-io/highwater/controllers/replicaset/internal/retained"
 	"github.com/highwater-io/highwater/controllers/replicaset/internal/retention"
 	"github.com/highwater-io/highwater/controllers/replicaset/internal/rollout"
 	"github.com/highwater-io/highwater/controllers/replicaset/internal/routeprobe"
@@ -173,7 +173,7 @@ func (r *Reconciler) prepareCluster(ctx context.Context, api *kube.API, past *hi
 			return err
 		}
 	}
-	retained.Record(ctx, api.Notes, &past.retained, p.Snapshot)
+	marks.Record(ctx, api.Notes, &past.marks, p.Snapshot)
 	return brokerconfigs.Settle(ctx, api, afterImport(p.Snapshot))
 }
 

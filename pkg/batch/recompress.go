@@ -40,7 +40,7 @@ func (v Validated) Recompress(rules Rules, job *compression.Job) (Validated, err
 	}
 	bytes := setLengthAndCRC(out.Bytes())
 	h.Length, h.CRC = int32(len(bytes)-LogOverhead), binary.BigEndian.Uint32(bytes[posCRC:])
-	return Validated{bytes: bytes, header: h, plainBytes: v.plainBytes, owned: out}, nil
+	return Validated{bytes: bytes, header: h, plainBytes: v.plainBytes, hasValue: v.hasValue, owned: out}, nil
 }
 
 // Release frees the memory of a batch that Recompress has encoded, which must not be used afterward. For any other batch

@@ -42,6 +42,7 @@ type Validated struct {
 	bytes      []byte
 	header     Header
 	plainBytes int64               // of the decompressed records
+	hasValue   bool                // of any record
 	owned      *compression.Output // holds bytes after recompression
 }
 
@@ -50,6 +51,9 @@ func (v Validated) Bytes() []byte { return v.bytes }
 
 // Header returns the corrected header.
 func (v Validated) Header() Header { return v.header }
+
+// OnlyTombstones reports whether every record has a null value.
+func (v Validated) OnlyTombstones() bool { return !v.hasValue }
 
 // Validate checks the records of one partition of a Produce request, as a Kafka leader does. They must be exactly one
 // batch. It corrects the maximum timestamp in place and clears the attributes that only a broker may set; a rejected
@@ -62,17 +66,17 @@ func Validate(records []byte, rules Rules, job *compression.Job) (Validated, err
 	if err != nil {
 		return Validated{}, err
 	}
-	maxTimestamp, plainBytes, err := validateRecords(records, h, rules, job)
+	found, err := validateRecords(records, h, rules, job)
 	if err != nil {
 		return Validated{}, err
 	}
 	const brokerOnly = attrLogAppendTime | attrDeleteHorizon
-	if h.MaxTimestamp != maxTimestamp || h.Attributes&brokerOnly != 0 {
-		h.MaxTimestamp = maxTimestamp
+	if h.MaxTimestamp != found.maxTimestamp || h.Attributes&brokerOnly != 0 {
+		h.MaxTimestamp = found.maxTimestamp
 		h.Attributes &^= brokerOnly
 		setTimestampType(records, &h)
 	}
-	return Validated{bytes: records, header: h, plainBytes: plainBytes}, nil
+	return Validated{bytes: records, header: h, plainBytes: found.plainBytes, hasValue: found.hasValue}, nil
 }
 
 func validateHeader(records []byte, rules Rules) (Header, error) {
@@ -94,18 +98,25 @@ func validateHeader(records []byte, rules Rules) (Header, error) {
 	return h, CheckFromClient(h)
 }
 
-// validateRecords returns the largest timestamp, or -1, and the decompressed size. As in Kafka, malformed records take
-// precedence over invalid timestamps, and those over missing keys.
-func validateRecords(batch []byte, h Header, rules Rules, job *compression.Job) (maxTimestamp, plainBytes int64, err error) {
+// summary describes the records of a valid batch.
+type summary struct {
+	maxTimestamp int64 // -1 if no record has one
+	plainBytes   int64
+	hasValue     bool
+}
+
+// validateRecords scans a batch. As in Kafka, malformed records take precedence over invalid timestamps, and those over
+// missing keys.
+func validateRecords(batch []byte, h Header, rules Rules, job *compression.Job) (summary, error) {
 	s := openScanner(batch, h, compression.Options{Job: job, Strict: true})
 	defer s.close()
-	maxTimestamp = -1
+	maxTimestamp, hasValue := int64(-1), false
 	var invalid InvalidRecordsError
 	claimsLogAppendTime := rules.LogAppendTime && h.IsLogAppendTime()
 	maxRecordBytes := rules.maxEncodedRecord(h)
 	for start := int64(0); s.next(); start = s.end {
 		if s.end-start > maxRecordBytes {
-			return 0, 0, fmt.Errorf("%w: record %d exceeds max.decompressed.message.bytes, which is %d",
+			return summary{}, fmt.Errorf("%w: record %d exceeds max.decompressed.message.bytes, which is %d",
 				ErrInvalid, s.index+1, rules.MaxRecordBytes)
 		}
 		switch {
@@ -120,17 +131,17 @@ func validateRecords(batch []byte, h Header, rules Rules, job *compression.Job) 
 		case rules.LimitAge && rules.tooOld(s.timestamp):
 			invalid.addTimestamp(s.index, timestampError{timestamp: s.timestamp, nowMs: rules.NowMs, limitMs: rules.TimestampBeforeMaxMs})
 		}
-		maxTimestamp = max(maxTimestamp, s.timestamp)
+		maxTimestamp, hasValue = max(maxTimestamp, s.timestamp), hasValue || s.view.HasValue
 	}
 	switch {
 	case compression.IsLimit(s.err):
-		return 0, 0, s.err
+		return summary{}, s.err
 	case s.err != nil:
-		return 0, 0, fmt.Errorf("%w: %w", ErrInvalid, s.err)
+		return summary{}, fmt.Errorf("%w: %w", ErrInvalid, s.err)
 	case invalid.Count > 0:
-		return 0, 0, new(invalid) // a copy, so that a valid batch allocates nothing
+		return summary{}, new(invalid) // a copy, so that a valid batch allocates nothing
 	}
-	return maxTimestamp, s.end, nil
+	return summary{maxTimestamp, s.end, hasValue}, nil
 }
 
 // maxEncodedRecord adds the field with a record's length to MaxRecordBytes, because Kafka does not count it.

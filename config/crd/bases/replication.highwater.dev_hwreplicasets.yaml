@@ -4443,9 +4443,9 @@ spec:
                           type: integer
                         maxRetentionSize:
                           description: |-
-                            maxRetentionSize requires each Topic to have a retention.size of at most this, a segment.bytes that is no larger
-                            than that, and a cleanup.policy that includes delete. The size of a tiered topic includes its records in the
-                            bucket. Defaults to no limit.
+                            maxRetentionSize limits each partition, including its records in the bucket. Each Topic needs a retention.size of
+                            at most this, and a segment.bytes that is no larger. A compacted topic, or one that a client creates without a
+                            size, keeps its records and rejects writes at this limit. Defaults to no limit.
                           maxLength: 8
                           pattern: ^[1-9][0-9]{0,5}(Ki|Mi|Gi|Ti|M|G|T)$
                           type: string
@@ -4492,7 +4492,7 @@ spec:
                         topicAdmin:
                           description: |-
                             topicAdmin lets ACLs allow Create, Alter, AlterConfigs and All on the tenant's topics, as Kafka Streams requires.
-                            The limits in topics do not apply to the requests of such a client.
+                            The nodes enforce the limits in topics on such a client.
                           type: boolean
                       required:
                       - maxUsers

@@ -2,6 +2,7 @@ package tenancy
 
 import (
 	"fmt"
+	"reflect"
 	"slices"
 	"strings"
 	"testing"
@@ -9,6 +10,7 @@ import (
 	"sigs.k8s.io/yaml"
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
+	"github.com/highwater-io/highwater/internal/kafka/tenantlimit"
 )
 
 func decode[T any](t *testing.T, format string, args ...any) *T {
@@ -72,8 +74,8 @@ func TestATopicNeedsThePrefixAndStaysWithinTheLimits(t *testing.T) {
 		{3, ``, "spec.retention.size"},
 		{3, `retention.bytes: "-1"`, "spec.retention.size"},
 		{3, `retention.bytes: "1025"`, "spec.retention.size"},
-		{3, `retention.bytes: "1024", cleanup.policy: compact`, "cleanup.policy"},
-		{3, `retention.bytes: "1024", cleanup.policy: ""`, "cleanup.policy"},
+		{3, `retention.bytes: "1024", cleanup.policy: compact`, ""},
+		{3, `cleanup.policy: compact`, "spec.retention.size"},
 		{3, `retention.bytes: "1024", segment.bytes: " 1048576"`, "segment.bytes"},
 	} {
 		topic := decode[hwv1alpha1.Topic](t, `spec: {topic: shop.a, replicationFactor: %d}`, test.factor)
@@ -81,13 +83,17 @@ func TestATopicNeedsThePrefixAndStaysWithinTheLimits(t *testing.T) {
 	}
 }
 
-func TestASizeLimitNeedsDeletionEvenIfTheClusterCompactsByDefault(t *testing.T) {
-	grant, topic := shop(t, "topics: {maxPartitions: 9, maxRetentionSize: 1Mi}"), decode[hwv1alpha1.Topic](t, "spec: {topic: shop.a}")
-	grant.set.Spec.Config = &map[string]hwv1alpha1.ConfigValue{"log.cleanup.policy": "compact"}
-	configs := map[string]string{"retention.bytes": "1024", "segment.bytes": "1048576"}
-	expect(t, "inherited", grant.CheckTopic(topic, configs), "cleanup.policy")
-	configs["cleanup.policy"] = "delete"
-	expect(t, "overridden", grant.CheckTopic(topic, configs), "")
+func TestNodesGetTheLimitsOfEveryTenantIncludingSuspendedOnes(t *testing.T) {
+	set := replicaSet(t, `{namespace: shop, prefix: shop., topics: {maxPartitions: 0, maxReplicationFactor: 2, maxRetentionSize: 1Mi}},
+		{namespace: eu, prefix: shop.eu.}, {namespace: kafka, prefix: own., topics: {maxPartitions: 1}}`)
+	set.Spec.TieredStorage = &hwv1alpha1.TieredStorageSpec{Backup: &hwv1alpha1.BackupSpec{}}
+	want := map[string]tenantlimit.Limits{
+		"shop.":    {Partitions: new(int32(0)), ReplicationFactor: 2, PartitionBytes: 1 << 20, Backup: true},
+		"shop.eu.": {Backup: true},
+	}
+	if got := Limits(set); !reflect.DeepEqual(got, want) {
+		t.Errorf("got %+v", got)
+	}
 }
 
 func TestASizeLimitIncludesTheRecordsInTheBucket(t *testing.T) {

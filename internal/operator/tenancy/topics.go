@@ -3,14 +3,13 @@ package tenancy
 import (
 	"errors"
 	"fmt"
-	"slices"
 	"strconv"
 	"strings"
 
 	"k8s.io/apimachinery/pkg/types"
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
-	"github.com/highwater-io/highwater/internal/kafka/backupmark"
+	"github.com/highwater-io/highwater/internal/kafka/tenantlimit"
 	"github.com/highwater-io/highwater/pkg/metadata"
 	"github.com/highwater-io/highwater/pkg/topicconfig"
 )
@@ -44,6 +43,7 @@ func (g Grant) CheckTopic(t *hwv1alpha1.Topic, configs map[string]string) error 
 	if limits.MaxRetentionSize == "" {
 		return nil
 	}
+	// Without the delete policy, the size deletes nothing: it gives the topic a tenantlimit.Quota.
 	size, err := strconv.ParseInt(strings.TrimSpace(configs[topicconfig.RetentionBytes]), 10, 64)
 	if err != nil || size < 0 || size > limits.MaxRetentionSize.Bytes() {
 		return fmt.Errorf("this namespace's partitions are limited in size: set spec.retention.size to at most %s", limits.MaxRetentionSize)
@@ -53,9 +53,6 @@ func (g Grant) CheckTopic(t *hwv1alpha1.Topic, configs map[string]string) error 
 	if segment, _ := strconv.ParseInt(strings.TrimSpace(text), 10, 64); segment > limits.MaxRetentionSize.Bytes() {
 		return fmt.Errorf("this namespace's partitions are limited to %s, but their segments would have %d bytes: set spec.config[segment.bytes] within the limit",
 			limits.MaxRetentionSize, segment)
-	}
-	if policy, set := g.effective(configs, topicconfig.CleanupPolicy); set && !slices.Contains(topicconfig.SplitList(policy), "delete") {
-		return errors.New("this namespace's partitions are limited in size, which requires deletion: add delete to spec.config[cleanup.policy]")
 	}
 	return nil
 }
@@ -76,19 +73,9 @@ func (g Grant) CheckGrowth(image *metadata.Image, name string, added int32) erro
 	if g.own || added <= 0 {
 		return nil
 	}
-	var used, limit int
+	used, limit := tenantlimit.UsedPartitions(image, g.tenant.Prefix, name), 0
 	if g.tenant.Topics != nil {
 		limit = int(g.tenant.Topics.MaxPartitions)
-	}
-	for topic := range image.Topics() {
-		if g.covers(topic.Name) {
-			used += topic.NumPartitions()
-		}
-	}
-	for _, restore := range backupmark.TopicRestores(image) {
-		if _, exists := image.Topic(restore.Name); !exists && restore.Name != name && g.covers(restore.Name) {
-			used += int(restore.MaxPartitions)
-		}
 	}
 	if used+int(added) > limit {
 		return fmt.Errorf("spec.partitions adds %d, but the topics with the prefix %q have %d of this namespace's %d partitions: lower it, or delete a topic",

@@ -15,7 +15,7 @@ import (
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
 )
 
-// adminOperations let a client create, grow or configure topics, and so exceed the limits of Topics.
+// adminOperations let a client create, grow or configure topics without a Topic.
 var adminOperations = []hwv1alpha1.ACLOperation{
 	hwv1alpha1.OperationAll, hwv1alpha1.OperationCreate, hwv1alpha1.OperationAlter, hwv1alpha1.OperationAlterConfigs,
 }

@@ -11,8 +11,9 @@ import (
 
 // IncrementalAlterConfigs (44, KIP-339) sets, deletes, appends to and subtracts from the configs of topics, groups, single
 // brokers and the cluster default. A resource gets all of its changes or none. Errors per resource: INVALID_REQUEST,
-// UNKNOWN_TOPIC_OR_PARTITION, INVALID_TOPIC_EXCEPTION and INVALID_CONFIG. Enabling unclean elections immediately elects
-// leaders for offline partitions. Changing the min ISR clears ELRs: see clearELRs.
+// UNKNOWN_TOPIC_OR_PARTITION, INVALID_TOPIC_EXCEPTION, INVALID_CONFIG and POLICY_VIOLATION for a tenant's limit.
+// Enabling unclean elections immediately elects leaders for offline partitions.
+// Changing the min ISR clears ELRs: see clearELRs.
 func (c *Controller) IncrementalAlterConfigs(now ident.Instant, request *kmsg.IncrementalAlterConfigsRequest) Decision {
 	return c.decideConfigs(now, request, false)
 }

@@ -14,6 +14,7 @@ import (
 	"github.com/highwater-io/highwater/internal/kafka/mirrorlink"
 	"github.com/highwater-io/highwater/internal/kafka/restoremark"
 	"github.com/highwater-io/highwater/internal/kafka/retainmark"
+	"github.com/highwater-io/highwater/internal/kafka/tenantlimit"
 	"github.com/highwater-io/highwater/internal/kafka/topicname"
 	"github.com/highwater-io/highwater/pkg/metadata"
 	"github.com/highwater-io/highwater/pkg/topicconfig"
@@ -44,6 +45,9 @@ func (c *Controller) alterConfigs(resource *kmsg.IncrementalAlterConfigsRequestR
 	}
 	if retainmark.Names(*resource) && !replace {
 		return retainmark.Records(image, resource), nil
+	}
+	if tenantlimit.Names(*resource) && !replace {
+		return tenantlimit.Records(resource), nil
 	}
 	target := configTarget{
 		ConfigResource: metadata.ConfigResource{Type: int8(resource.ResourceType), Name: resource.ResourceName},
@@ -81,15 +85,24 @@ func (c *Controller) alterConfigs(resource *kmsg.IncrementalAlterConfigsRequestR
 	if err := target.validateTogether(changed); err != nil {
 		return nil, refuse(kerr.InvalidConfig, err.Error())
 	}
-	if target.Type == metadata.ResourceTopic {
-		if err := c.cfg.checkTieringSwitch(target.Name, target.with(nil), target.with(changed)); err != nil {
-			return nil, refuse(kerr.InvalidConfig, err.Error())
-		}
+	if target.Type != metadata.ResourceTopic {
+		return records, nil
 	}
-	if _, exists := image.Topic(target.Name); target.Type == metadata.ResourceTopic && !exists { // Kafka checks this last
+	if err := c.cfg.checkTieringSwitch(target.Name, target.with(nil), target.with(changed)); err != nil {
+		return nil, refuse(kerr.InvalidConfig, err.Error())
+	}
+	topic, exists := image.Topic(target.Name)
+	if !exists { // Kafka checks this last
 		return nil, refuse(kerr.UnknownTopicOrPartition, *text("The topic '%s' does not exist.", target.Name))
 	}
-	return records, nil
+	isChanged := func(name string) bool {
+		_, is := changed[name]
+		return is
+	}
+	if why := violation(c.tenant.CheckConfigs(topic.Name, target.after(changed), isChanged)); why != nil {
+		return nil, why
+	}
+	return append(records, c.tenant.Mark(topic.Name, topic.ID, isChanged)...), nil
 }
 
 // validateTogether checks the configs that depend on a changed one. A later cluster default can also cause a conflict, which

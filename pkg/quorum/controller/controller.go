@@ -6,6 +6,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/highwater-io/highwater/internal/kafka/clientquota"
+	"github.com/highwater-io/highwater/internal/kafka/tenantlimit"
 	"github.com/highwater-io/highwater/internal/kafka/terms"
 	"github.com/highwater-io/highwater/pkg/ident"
 	"github.com/highwater-io/highwater/pkg/metadata"
@@ -29,7 +30,8 @@ type Controller struct {
 	deadline ident.Instant // what NextDeadline promised after the last call
 	resumed  ident.Instant // when the last stall ended
 
-	meter clientquota.Meter // of the request that is being handled; nil if it has no quota
+	meter  clientquota.Meter   // of the request that is being handled; nil if it has no quota
+	tenant tenantlimit.Checker // of the request that is being handled; zero if it is not limited
 
 	sessions    map[ident.NodeID]*session
 	lastRecord  ident.Instant // when a record was last decided
@@ -168,6 +170,10 @@ func (c *Controller) Handle(now ident.Instant, request kmsg.Request) (Decision, 
 	case *clientquota.Metered:
 		c.meter = r.Meter
 		defer func() { c.meter = nil }()
+		return c.Handle(now, r.Request)
+	case *tenantlimit.Request:
+		c.tenant = tenantlimit.NewChecker(c.appended.image)
+		defer func() { c.tenant = tenantlimit.Checker{} }()
 		return c.Handle(now, r.Request)
 	case *kmsg.BrokerRegistrationRequest:
 		return c.BrokerRegistration(now, r), true

@@ -10,6 +10,7 @@ import (
 	"github.com/highwater-io/highwater/internal/kafka/deletedtopic"
 	"github.com/highwater-io/highwater/internal/kafka/restoremark"
 	"github.com/highwater-io/highwater/internal/kafka/retainmark"
+	"github.com/highwater-io/highwater/internal/kafka/tenantlimit"
 	"github.com/highwater-io/highwater/internal/kafka/terms"
 	"github.com/highwater-io/highwater/pkg/metadata"
 )
@@ -62,6 +63,7 @@ func (f footprint) after(image *metadata.Image, delta *metadata.Delta) footprint
 // deletion must make room.
 var uncounted = []string{
 	restoremark.ResourceName, terms.ResourceName, retainmark.ResourceName, deletedtopic.ResourceName, deletedtopic.NotesResourceName,
+	tenantlimit.ResourceName, tenantlimit.MarksResourceName,
 }
 
 func (f *footprint) addConfig(r metadata.ConfigResource, config metadata.Config, sign int64) {

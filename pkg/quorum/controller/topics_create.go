@@ -35,7 +35,7 @@ func (r *refusal) put(code *int16, message **string) {
 }
 
 // CreateTopics (19) creates topics. Per topic, in this order: INVALID_REQUEST for a duplicate name
-// or the metadata topic, INVALID_TOPIC_EXCEPTION, TOPIC_ALREADY_EXISTS, INVALID_CONFIG,
+// or the metadata topic, INVALID_TOPIC_EXCEPTION, TOPIC_ALREADY_EXISTS, INVALID_CONFIG, POLICY_VIOLATION for a tenant's limit,
 // and then INVALID_REQUEST, INVALID_REPLICA_ASSIGNMENT, INVALID_REPLICATION_FACTOR or INVALID_PARTITIONS. What is
 // too large for one batch is POLICY_VIOLATION for all. The topics that are not refused are created together. Until
 // a restore has imported its metadata, all get LEADER_NOT_AVAILABLE.
@@ -136,8 +136,12 @@ func (t *tx) createTopic(topic *kmsg.CreateTopicsRequestTopic, restored *restore
 	if why != nil {
 		return answer, why
 	}
+	growth := t.c.requestedGrowth(topic)
+	if why := violation(cmp.Or(t.c.tenant.CheckGrowth(growth), t.c.tenant.CheckConfigs(topic.Topic, set.Topic, allConfigs))); why != nil {
+		return answer, why
+	}
 	s := t.state()
-	assignments, why := t.c.assignments(s, topic)
+	assignments, why := t.c.assignments(s, topic, growth.Partitions, growth.ReplicationFactor)
 	if why != nil {
 		return answer, why
 	}
@@ -164,6 +168,8 @@ func (t *tx) createTopic(topic *kmsg.CreateTopicsRequestTopic, restored *restore
 		t.add(&configs[i])
 	}
 	t.add(partitions...)
+	t.add(t.c.tenant.Mark(topic.Topic, id, allConfigs)...)
+	t.c.tenant.Add(growth)
 	answer.Topic, answer.TopicID = topic.Topic, id
 	answer.NumPartitions, answer.ReplicationFactor = int32(len(assignments)), int16(len(assignments[0]))
 	answer.Configs = s.defaults.Created(set)
@@ -219,27 +225,20 @@ func creationConfigs(image *metadata.Image, topic *kmsg.CreateTopicsRequestTopic
 	return out, nil
 }
 
-// assignments returns the replicas of each partition of a new topic.
-func (c *Controller) assignments(s *state, topic *kmsg.CreateTopicsRequestTopic) ([][]ident.NodeID, *refusal) {
+// assignments returns the replicas of each partition of a new topic. n and factor apply unless the request assigns them.
+func (c *Controller) assignments(s *state, topic *kmsg.CreateTopicsRequestTopic, n, factor int) ([][]ident.NodeID, *refusal) {
 	if len(topic.ReplicaAssignment) > 0 {
 		return s.manualAssignments(topic)
-	}
-	factor, n := topic.ReplicationFactor, topic.NumPartitions
-	if factor == -1 { // KIP-464
-		factor = c.cfg.DefaultReplicationFactor
-	}
-	if n == -1 {
-		n = c.cfg.DefaultNumPartitions
 	}
 	switch {
 	case factor < 1:
 		return nil, refuse(kerr.InvalidReplicationFactor, "Replication factor must be larger than 0, or -1 to use the default value.")
 	case n < 1:
 		return nil, refuse(kerr.InvalidPartitions, "Number of partitions was set to an invalid non-positive value.")
-	case int64(n) > int64(c.cfg.MaxRecords):
+	case n > c.cfg.MaxRecords:
 		return nil, refuse(kerr.PolicyViolation, *text("Excessively large number of partitions per request: %d, the limit is %d.", n, c.cfg.MaxRecords))
 	}
-	return c.place(s, nil, int(n), int(factor))
+	return c.place(s, nil, n, factor)
 }
 
 func (s *state) manualAssignments(topic *kmsg.CreateTopicsRequestTopic) ([][]ident.NodeID, *refusal) {

@@ -7,6 +7,7 @@ import (
 	"github.com/highwater-io/highwater/internal/kafka/coordinatortopic"
 	"github.com/highwater-io/highwater/internal/kafka/deletedtopic"
 	"github.com/highwater-io/highwater/internal/kafka/retainmark"
+	"github.com/highwater-io/highwater/internal/kafka/tenantlimit"
 	"github.com/highwater-io/highwater/pkg/ident"
 	"github.com/highwater-io/highwater/pkg/metadata"
 )
@@ -74,6 +75,7 @@ func (c *Controller) DeleteTopics(now ident.Instant, request *kmsg.DeleteTopicsR
 		if _, retained := retainmark.Of(c.appended.image, topic.ID); retained {
 			t.add(retainmark.Removal(topic.ID))
 		}
+		t.add(tenantlimit.Unmark(c.appended.image, topic.ID)...)
 		t.add(&metadata.RemoveTopicRecord{TopicID: topic.ID})
 		response.Topics = append(response.Topics, deletedTopic(&topic.Name, topic.ID, nil))
 	}

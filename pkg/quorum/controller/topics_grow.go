@@ -6,6 +6,7 @@ import (
 
 	"github.com/highwater-io/highwater/internal/assignment/placer"
 	"github.com/highwater-io/highwater/internal/kafka/restoremark"
+	"github.com/highwater-io/highwater/internal/kafka/tenantlimit"
 	"github.com/highwater-io/highwater/internal/kafka/topicname"
 	"github.com/highwater-io/highwater/pkg/ident"
 	"github.com/highwater-io/highwater/pkg/metadata"
@@ -13,8 +14,8 @@ import (
 
 // CreatePartitions (37) gives topics more partitions, with as many replicas as partition 0 has. Per topic:
 // INVALID_REQUEST for a duplicate or an internal topic, UNKNOWN_TOPIC_OR_PARTITION, INVALID_PARTITIONS when it is no
-// increase, INVALID_REPLICA_ASSIGNMENT, INVALID_REPLICATION_FACTOR, LEADER_NOT_AVAILABLE while it is being restored;
-// POLICY_VIOLATION for all when one batch can't hold it.
+// increase, INVALID_REPLICA_ASSIGNMENT, INVALID_REPLICATION_FACTOR, LEADER_NOT_AVAILABLE while it is being restored,
+// POLICY_VIOLATION for a tenant's limit; POLICY_VIOLATION for all when one batch can't hold it.
 func (c *Controller) CreatePartitions(now ident.Instant, request *kmsg.CreatePartitionsRequest) Decision {
 	response := request.ResponseKind().(*kmsg.CreatePartitionsResponse)
 	answer := func(name string, why *refusal) {
@@ -91,6 +92,10 @@ func (t *tx) growTopic(request *kmsg.CreatePartitionsRequestTopic) *refusal {
 	if request.Assignment != nil && len(request.Assignment) != more {
 		return refuse(kerr.InvalidReplicaAssignment, *text("Attempted to add %d additional partition(s), but only %d assignment(s) were specified.", more, len(request.Assignment)))
 	}
+	growth := tenantlimit.Growth{Topic: topic.Name, Partitions: more, ReplicationFactor: factor, Assigned: request.Assignment != nil}
+	if why := violation(t.c.tenant.CheckGrowth(growth)); why != nil {
+		return why
+	}
 	var assignments [][]ident.NodeID
 	var why *refusal
 	switch {
@@ -123,5 +128,6 @@ func (t *tx) growTopic(request *kmsg.CreatePartitionsRequestTopic) *refusal {
 		return why
 	}
 	t.add(records...)
+	t.c.tenant.Add(growth)
 	return nil
 }

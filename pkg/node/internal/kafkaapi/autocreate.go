@@ -12,6 +12,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/highwater-io/highwater/internal/kafka/tenantlimit"
 	"github.com/highwater-io/highwater/pkg/node/internal/ctrlclient"
 	"github.com/highwater-io/highwater/pkg/node/internal/quota"
 	"github.com/highwater-io/highwater/pkg/wire"
@@ -49,9 +50,10 @@ type creation struct {
 	request kmsg.Request
 }
 
-// autoCreate queues a topic. As in Kafka, it counts against the client's controller_mutation_rate.
+// autoCreate queues a topic. As in Kafka, it counts against the client's controller_mutation_rate. The controller
+// needs the client's principal for that, and to apply a tenant's limits.
 func (b *Broker) autoCreate(req *wire.Request, name string) {
-	if _, limited := b.quotaOf(req, quota.Mutation); limited {
+	if _, limited := b.quotaOf(req, quota.Mutation); limited || tenantlimit.Covers(b.replicas.Image(), name) {
 		b.creator.request(name, req)
 	} else {
 		b.creator.request(name, nil)

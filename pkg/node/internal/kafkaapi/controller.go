@@ -11,6 +11,7 @@ import (
 	"github.com/highwater-io/highwater/internal/kafka/mirrorlink"
 	"github.com/highwater-io/highwater/internal/kafka/restoremark"
 	"github.com/highwater-io/highwater/internal/kafka/retainmark"
+	"github.com/highwater-io/highwater/internal/kafka/tenantlimit"
 	"github.com/highwater-io/highwater/pkg/node/exec"
 	"github.com/highwater-io/highwater/pkg/wire"
 )
@@ -30,7 +31,7 @@ func (r *Router) raft(req *wire.Request, send exec.Send) {
 }
 
 func (r *Router) decide(req *wire.Request, send exec.Send) {
-	r.backends.Controller.HandleController(req.Context(), req.Body, send)
+	r.backends.Controller.HandleController(req.Context(), withTenantLimits(req), send)
 }
 
 func (r *Router) describeQuorum(req *wire.Request, send exec.Send) {
@@ -110,5 +111,6 @@ func (r *Router) envelope(req *wire.Request) {
 
 // altersInternalRecords reports whether a request is one that only the operator and the nodes may send.
 func altersInternalRecords(body kmsg.Request) bool {
-	return restoremark.ReportsLoss(body) || backupmark.Alters(body) || deletedtopic.Alters(body) || retainmark.Alters(body)
+	return restoremark.ReportsLoss(body) || backupmark.Alters(body) || deletedtopic.Alters(body) || retainmark.Alters(body) ||
+		tenantlimit.Alters(body)
 }

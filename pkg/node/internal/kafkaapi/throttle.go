@@ -105,7 +105,7 @@ func (r *Router) decideMutation(req *wire.Request, send exec.Send) {
 		return
 	}
 	meter := r.quotas.Mutations(limit, strict)
-	metered := &clientquota.Metered{Request: req.Body, Meter: meter}
+	metered := &clientquota.Metered{Request: withTenantLimits(req), Meter: meter}
 	r.backends.Controller.HandleController(req.Context(), metered, func(resp kmsg.Response, inDoubt bool) {
 		req.ThrottleMillis = int32(meter.Throttle().Milliseconds())
 		send(resp, inDoubt)

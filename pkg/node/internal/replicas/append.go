@@ -76,7 +76,7 @@ func (r *Replica) ProduceRules() batch.Rules {
 func (r *Replica) Append(
 	ctx context.Context, opts *AppendOptions, records batch.Validated, w AppendWaiter, slot int,
 ) (appended bool) {
-	appended = r.append(ctx, opts, produceWaiter{w, slot}, records.Header(),
+	appended = r.append(ctx, opts, produceWaiter{w, slot}, records.Header(), records,
 		func(now ident.Instant, ev replication.Produce) { r.partition.ProduceValidated(now, ev, records) })
 	if appended {
 		r.CountTraffic(nodeapi.FlowWrite, int64(len(records.Bytes())))
@@ -93,15 +93,16 @@ func (r *Replica) BeginVerification(h batch.Header) (v exec.Verification, needed
 
 // AppendMarker is Append for a transaction marker.
 func (r *Replica) AppendMarker(ctx context.Context, opts *AppendOptions, m batch.Marker, w AppendWaiter, slot int) {
-	r.append(ctx, opts, produceWaiter{w, slot}, batch.Header{ProducerID: -1},
+	r.append(ctx, opts, produceWaiter{w, slot}, batch.Header{ProducerID: -1}, batch.Validated{},
 		func(now ident.Instant, ev replication.Produce) {
 			r.partition.ProduceMarker(now, r.env.Clock.WallMillis(), ev, m)
 		})
 }
 
 // append checks the producer of a client's batch, whose header is h, and calls produce with the replica locked.
+// records is zero for the writes of coordinators, which need no room in a quota.
 func (r *Replica) append(
-	ctx context.Context, opts *AppendOptions, w produceWaiter, h batch.Header,
+	ctx context.Context, opts *AppendOptions, w produceWaiter, h batch.Header, records batch.Validated,
 	produce func(ident.Instant, replication.Produce),
 ) (appended bool) {
 	r.mu.Lock()
@@ -118,6 +119,9 @@ func (r *Replica) append(
 		code = replication.RequestTimedOut
 	} else if code == replication.None {
 		code, message = r.checkSequence(now, opts.Sequences, h, w.slot)
+	}
+	if code == replication.None && r.partition.Core().Role() == replication.Leader {
+		code, message = r.quota.check(r.partition.Log(), records)
 	}
 	if code != replication.None {
 		start := r.partition.StartOffset()

@@ -10,6 +10,7 @@ import (
 	"github.com/highwater-io/highwater/internal/kafka/brokerconfig"
 	"github.com/highwater-io/highwater/internal/kafka/deletedtopic"
 	"github.com/highwater-io/highwater/internal/kafka/mirrorlink"
+	"github.com/highwater-io/highwater/internal/kafka/tenantlimit"
 	"github.com/highwater-io/highwater/pkg/ident"
 	"github.com/highwater-io/highwater/pkg/metadata"
 	"github.com/highwater-io/highwater/pkg/node/exec"
@@ -120,6 +121,8 @@ func (a *applier) applyDelta(delta *metadata.Delta, image *metadata.Image) {
 		case resource.Type == metadata.ResourceBroker && a.configuredBy(resource.Name):
 			a.applyHosted(image)
 			a.cleaner.Reconfigure()
+		case resource.Type == metadata.ResourceBroker && resource.Name == tenantlimit.ResourceName:
+			a.applyHosted(image)
 		case resource.Type == metadata.ResourceTopic && ok:
 			for index := range topic.Partitions() {
 				a.applyPartition(image, ident.TopicPartition{Topic: topic.ID, Index: index})
@@ -180,6 +183,7 @@ func (a *applier) applyPartition(image *metadata.Image, id ident.TopicPartition)
 	throttled := a.throttled.Lookup(set.Topic, a.env.Config.NodeID, id.Index)
 	link, tiering := mirrorlink.Of(image, topic.Name), a.tiers.policy(image, topic.Name, values)
 	undo, undone := deletedtopic.UndoOf(image, id.Topic)
+	quota := sizeQuota(tenantlimit.QuotaOf(image, topic, values))
 	r.do(func(now ident.Instant, p *exec.Partition) {
 		p.SetMirrorState(link.State)
 		p.SetTiering(now, tiering)
@@ -189,7 +193,8 @@ func (a *applier) applyPartition(image *metadata.Image, id ident.TopicPartition)
 		p.SetTimestampAfterMax(values.TimestampAfterMaxMs)
 		p.SetTimestampBeforeMax(values.TimestampBeforeMaxMs)
 		p.SetCompression(values.Compression)
-		if err := p.Log().SetSettings(a.topics.fittedLogSettings(set, values)); err != nil {
+		r.quota = quota
+		if err := p.Log().SetSettings(quota.fit(a.topics.fittedLogSettings(set, values), p.Log().Size())); err != nil {
 			a.env.Logger.Warn("failed to apply a topic's log settings", "topic", topic.Name, "error", err)
 		}
 		r.scheduleRoll()

@@ -34,6 +34,7 @@ type Replica struct {
 	nextToken replication.Token
 	seen      isrSeen
 	throttled throttle.Listed
+	quota     sizeQuota
 	produces  map[replication.Token]produceWaiter
 	deletes   map[replication.Token]func(replication.Deletion)
 	fetches   map[replication.Token]Watcher

@@ -61,7 +61,7 @@ func (m *maintenance) applyRetention(r *Replica, byTime bool) {
 		image := m.env.Image()
 		values := m.topics.values(image, r.topic)
 		// applyPartition logs invalid settings.
-		_ = p.Log().SetSettings(m.topics.fittedLogSettings(m.topics.sources(image, r.topic), values))
+		_ = p.Log().SetSettings(r.quota.fit(m.topics.fittedLogSettings(m.topics.sources(image, r.topic), values), p.Log().Size()))
 		if p.Tiered() {
 			p.RollOversized(now)
 			// Total retention comes first, or it would have to delete the same records from the bucket later.

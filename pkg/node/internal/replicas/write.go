@@ -27,7 +27,7 @@ func (r *Replica) Write(
 		done <- exec.Rejected(err)
 	} else {
 		opts := &AppendOptions{Acks: -1, Timeout: timeout, leaderEpoch: &epoch}
-		r.append(ctx, opts, produceWaiter{done, 0}, batch.Header{ProducerID: -1},
+		r.append(ctx, opts, produceWaiter{done, 0}, batch.Header{ProducerID: -1}, batch.Validated{},
 			func(now ident.Instant, ev replication.Produce) { r.partition.ProduceAsCoordinator(now, ev, prepared) })
 	}
 	select {

@@ -1,0 +1,60 @@
+// Package marks records in the metadata the rules that the cluster enforces on clients while the operator is down too:
+// which topics have an object with the deletion policy Retain, and the limits of tenants' topics. It compares all
+// records with all objects, so a record also goes if its object went while the cluster or the operator was down.
+package marks
+
+import (
+	"context"
+	"errors"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kmsg"
+	"sigs.k8s.io/controller-runtime/pkg/log"
+
+	"github.com/highwater-io/highwater/controllers/cluster"
+	"github.com/highwater-io/highwater/controllers/replicaset/internal/findings"
+	"github.com/highwater-io/highwater/controllers/replicaset/internal/observed"
+	"github.com/highwater-io/highwater/internal/kafka/retainmark"
+	"github.com/highwater-io/highwater/internal/kafka/tenantlimit"
+	"github.com/highwater-io/highwater/internal/operator/apiview"
+	"github.com/highwater-io/highwater/internal/operator/tenancy"
+	"github.com/highwater-io/highwater/pkg/ident"
+)
+
+// rejectionDelay is how long a controller that has rejected the marks is left alone, unless another is elected.
+const rejectionDelay = time.Minute
+
+// Memory has the last rejection, which is expected of releases up to 0.4.0. The zero value is ready for use.
+type Memory struct {
+	rejectedAt time.Time
+	epoch      ident.Epoch
+}
+
+// Record sends the next changes of the marks. The metadata that results triggers another reconciliation.
+func Record(ctx context.Context, notes *findings.Log, memory *Memory, snap observed.Snapshot) {
+	admin, supported := snap.Admin.(cluster.Marks)
+	if !supported || !snap.Confirmed() || memory.epoch == snap.State.Epoch && snap.Now.Sub(memory.rejectedAt) < rejectionDelay {
+		return
+	}
+	send := func(request *kmsg.IncrementalAlterConfigsRequest) {
+		if request == nil {
+			return
+		}
+		err := admin.AlterMarks(ctx, request)
+		if err == nil {
+			return
+		}
+		log.FromContext(ctx).V(1).Info("failed to record marks", "resource", request.Resources[0].ResourceName, "error", err.Error())
+		if _, rejected := errors.AsType[*cluster.RefusedError](err); rejected {
+			*memory = Memory{snap.Now, snap.State.Epoch}
+		} else {
+			notes.RecheckAfter(findings.ActivePoll)
+		}
+	}
+	if !apiview.AwaitsImport(snap.RS, snap.State.Image) {
+		send(tenantlimit.Update(snap.State.Image, tenancy.Limits(snap.RS)))
+	}
+	if snap.Managed != nil {
+		send(retainmark.Request(snap.State.Image, snap.Managed.Retained))
+	}
+}

@@ -1,0 +1,72 @@
+package tenantlimit
+
+import (
+	"strconv"
+	"strings"
+
+	"github.com/highwater-io/highwater/pkg/ident"
+	"github.com/highwater-io/highwater/pkg/metadata"
+	"github.com/highwater-io/highwater/pkg/topicconfig"
+)
+
+// MarksResourceName is the name of the resource of type metadata.ResourceBroker that has, by topic id, the size limit
+// under which a client created or reconfigured a topic. Only the controller writes it.
+const MarksResourceName = "highwater.tenants.topics"
+
+// Quota is the size limit of each partition of a topic. The zero value is no limit.
+type Quota struct {
+	Bytes int64
+	// RejectsWrites is set unless retention by size keeps the partitions within Bytes.
+	RejectsWrites bool
+}
+
+// QuotaOf returns the quota of a topic that a client has created or reconfigured under a size limit, or that has a
+// retention.bytes without the delete policy, as a tenant's compacted Topic does.
+func QuotaOf(image *metadata.Image, topic *metadata.Topic, values topicconfig.Values) Quota {
+	limit := sizeLimit(image, topic.Name)
+	if limit == 0 {
+		return Quota{}
+	}
+	size, sized := retentionBytes(topicconfig.In(image, topic.Name).Topic)
+	text, marked := marks(image).Get(topic.ID.String())
+	if !marked && (values.Delete || !sized) {
+		return Quota{}
+	}
+	granted, _ := strconv.ParseInt(text, 10, 64)
+	bytes := max(limit, granted, size)
+	trimmed := values.Delete && (sized || 0 <= values.RetentionBytes && values.RetentionBytes <= bytes)
+	return Quota{Bytes: bytes, RejectsWrites: !trimmed}
+}
+
+// Unmark returns the records that remove the mark of a deleted topic.
+func Unmark(image *metadata.Image, topic ident.UUID) []metadata.Record {
+	if _, marked := marks(image).Get(topic.String()); !marked {
+		return nil
+	}
+	return []metadata.Record{markRecord(topic, nil)}
+}
+
+// sizeLimit returns the lowest PartitionBytes for a topic, or 0.
+func sizeLimit(image *metadata.Image, topic string) (bytes int64) {
+	for _, limits := range of(image, topic) {
+		if limits.PartitionBytes > 0 && (bytes == 0 || limits.PartitionBytes < bytes) {
+			bytes = limits.PartitionBytes
+		}
+	}
+	return bytes
+}
+
+// retentionBytes returns a topic's own retention.bytes, and false if that is unset or unlimited.
+func retentionBytes(configs topicconfig.Get) (int64, bool) {
+	text, _ := configs(topicconfig.RetentionBytes)
+	size, err := strconv.ParseInt(strings.TrimSpace(text), 10, 64)
+	return size, err == nil && size >= 0
+}
+
+func marks(image *metadata.Image) metadata.Config {
+	return image.Config(metadata.ResourceBroker, MarksResourceName)
+}
+
+func markRecord(topic ident.UUID, value *string) metadata.Record {
+	return &metadata.ConfigRecord{ResourceType: metadata.ResourceBroker, ResourceName: MarksResourceName, Name: topic.String(), Value: value}
+}

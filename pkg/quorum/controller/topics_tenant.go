@@ -1,0 +1,31 @@
+package controller
+
+import (
+	"github.com/twmb/franz-go/pkg/kerr"
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/highwater-io/highwater/internal/kafka/tenantlimit"
+)
+
+// violation converts an error of a tenantlimit.Checker, which may be nil.
+func violation(err error) *refusal {
+	if err == nil {
+		return nil
+	}
+	return refuse(kerr.PolicyViolation, err.Error())
+}
+
+// allConfigs reports every config as changed, as they are in a new topic.
+func allConfigs(string) bool { return true }
+
+// requestedGrowth returns the size of a new topic. -1 selects a default (KIP-464).
+func (c *Controller) requestedGrowth(topic *kmsg.CreateTopicsRequestTopic) tenantlimit.Growth {
+	factor, n := topic.ReplicationFactor, topic.NumPartitions
+	if factor == -1 {
+		factor = c.tenant.DefaultReplicationFactor(topic.Topic, c.cfg.DefaultReplicationFactor)
+	}
+	if n == -1 {
+		n = c.cfg.DefaultNumPartitions
+	}
+	return tenantlimit.Growth{Topic: topic.Topic, Partitions: int(n), ReplicationFactor: int(factor), Assigned: len(topic.ReplicaAssignment) > 0}
+}
