@@ -175,8 +175,14 @@ func (c *Cluster) Dev(ctx context.Context, args ...string) ([]byte, error) {
 	return c.run(ctx, filepath.Join(c.bin, "highwater"), append([]string{"dev", "--dir", c.Dir}, args...)...)
 }
 
+// Highwater runs a command of the kubectl plugin on this cluster.
+func (c *Cluster) Highwater(ctx context.Context, args ...string) ([]byte, error) {
+	return c.run(ctx, filepath.Join(c.bin, "highwater"), append([]string{"--kubeconfig", c.Kubeconfig}, args...)...)
+}
+
 func (c *Cluster) run(ctx context.Context, path string, args ...string) ([]byte, error) {
 	command := exec.CommandContext(ctx, path, args...)
+	command.Env = append(os.Environ(), "HIGHWATER_DEV_DIR="+c.Dir)
 	var stderr bytes.Buffer
 	command.Stderr = &stderr
 	out, err := command.Output()

@@ -58,6 +58,15 @@ func (s *site) login(user string) (files map[string][]byte, config clientconfig.
 	return files, config
 }
 
+// credentials logs a client in as the site's administrator.
+func (s *site) credentials() []kgo.Opt {
+	if s.open {
+		return nil
+	}
+	_, admin := s.login(s.set.AdminUserName())
+	return admin.Options()
+}
+
 // asSource returns how a Mirror logs in to the site.
 func (s *site) asSource(secretName string) hwv1alpha1.MirrorSource {
 	address := fmt.Sprintf("%s.%s-nodes.%s.svc:%d", s.pod(0), s.set.Name, s.namespace, s.port())

@@ -11,12 +11,14 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"strconv"
+	"strings"
 	"time"
 
+	"github.com/twmb/franz-go/pkg/kadm"
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/api/resource"
 
-	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
 	"github.com/highwater-io/highwater/internal/localkube/controllermanager"
 )
 
@@ -36,9 +38,11 @@ type manifest struct {
 	Extents []struct{ Name string }
 }
 
-func (s *site) manifest(ctx context.Context, bucket string, p *partition) (m manifest, _ error) {
+func (s *site) backupDir() string { return filepath.Join(s.volumeDir(s.namespace), string(s.prefix())) }
+
+func (s *site) manifest(ctx context.Context, p *partition) (m manifest, _ error) {
 	id, _, err := s.locate(ctx, p)
-	dir := filepath.Join(bucket, s.set.Name, "topics", base64.RawURLEncoding.EncodeToString(id[:]), fmt.Sprint(p.index))
+	dir := filepath.Join(s.backupDir(), "topics", base64.RawURLEncoding.EncodeToString(id[:]), fmt.Sprint(p.index))
 	paths := value(filepath.Glob(filepath.Join(dir, "manifests", "0*")))
 	if err := cmp.Or(err, expect(len(paths) > 0, "%s has no manifest", p)); err != nil {
 		return m, err
@@ -62,27 +66,55 @@ func (m manifest) objects() (paths []string) {
 }
 
 // awaitUploads returns the manifests once they have every committed record.
-func (s *site) awaitUploads(partitions ...*partition) []manifest {
-	bucket, manifests := s.volumeDir(s.namespace), make([]manifest, len(partitions))
-	for i, p := range partitions {
-		s.await("the upload of "+p.String(), func(ctx context.Context) (err error) {
-			manifests[i], err = s.manifest(ctx, bucket, p)
-			return cmp.Or(err, expect(manifests[i].End >= p.End(), "it ends at %d of %d", manifests[i].End, p.End()))
-		})
+func (s *site) awaitUploads(partitions ...*partition) (manifests []manifest) {
+	for _, p := range partitions {
+		manifests = append(manifests, s.awaitUpload(p, p.End()))
 	}
 	return manifests
 }
 
-// backedUp is nil if the status claims that the bucket has everything up to a time.
-func (s *site) backedUp(upTo time.Time) error {
-	err := s.has(hwv1alpha1.ReplicaSetBackupCurrent)
-	backup := s.set.Status.Backup
-	return cmp.Or(err, expect(backup != nil && backup.RecoveryPoint.After(upTo), "the recovery point is %v", backup))
+func (s *site) awaitUpload(p *partition, end int64) (m manifest) {
+	s.await("the upload of "+p.String(), func(ctx context.Context) (err error) {
+		m, err = s.manifest(ctx, p)
+		return cmp.Or(err, expect(m.End >= end, "it ends at %d of %d", m.End, end))
+	})
+	return m
 }
 
-func (s *site) awaitBackup() {
+// awaitBackup waits until the bucket has the metadata, the group offsets and the records of some partitions.
+// status.backup.recoveryPoint is of no use for that, because it advances only every 30 s. A requested point depends on
+// the same recovery point.
+func (s *site) awaitBackup(partitions []*partition) {
+	if s.keep > 0 {
+		s.awaitPoint(s.requestPoint())
+		return
+	}
 	now := time.Now()
-	s.await("the backup of "+s.set.Name, func(context.Context) error { return s.backedUp(now) })
+	s.awaitUploads(partitions...)
+	s.awaitOffsetUploads()
+	s.await("the backup of the metadata", func(context.Context) error {
+		paths := value(filepath.Glob(filepath.Join(s.backupDir(), "metadata", "snapshots", "0*-*")))
+		if len(paths) == 0 {
+			return errors.New("there is none")
+		}
+		_, millis, _ := strings.Cut(filepath.Base(slices.Max(paths)), "-")
+		at := time.UnixMilli(value(strconv.ParseInt(millis, 10, 64)))
+		return expect(at.After(now), "the newest is of %v", at)
+	})
+}
+
+func (s *site) awaitOffsetUploads() {
+	offsets := &topic{name: offsetsTopic}
+	var ends kadm.ListedOffsets
+	s.await("the ends of "+offsets.name, func(ctx context.Context) (err error) {
+		ends, err = s.admin.ListEndOffsets(ctx, offsets.name)
+		return cmp.Or(err, ends.Error(), expect(len(ends[offsets.name]) > 0, "it has no partitions"))
+	})
+	for index, end := range ends[offsets.name] {
+		if end.Offset > 0 {
+			s.awaitUpload(&partition{topic: offsets, index: index}, end.Offset)
+		}
+	}
 }
 
 // loseObjects deletes the manifest or the newest object of idle partitions, whose records the volumes still have. Once
@@ -92,10 +124,10 @@ func (j *journey) loseObjects() {
 	for _, p := range j.where(isTiered) {
 		j.primary.configure(p, "local.retention.ms", "-2") // A promoted copy may have kept the value of evict.
 	}
+	j.shortenKeep() // Without restore points, a leader lists its objects only daily.
 	j.write()
-	j.primary.awaitBackup()
 	j.remember()
-	j.primary.restart() // A leader lists its objects a minute after its election, and then daily.
+	j.primary.lostObjects = true
 	for _, p := range j.partitions {
 		m := j.primary.awaitUploads(p)[0]
 		switch newest := m.objects()[len(m.Extents)-1]; {
@@ -109,16 +141,13 @@ func (j *journey) loseObjects() {
 		j.evict()
 		j.check(j.primary)
 	})
-	if j.primary.keepsPoints {
-		j.tryCopy(j.newestPoint(), pick(j.random, j.partitions).name)
-	}
+	j.tryCopy(j.newestPoint(), pick(j.random, j.partitions).name)
 }
 
 func (j *journey) awaitRepair() {
-	bucket := j.volumeDir(j.namespace)
 	j.await("the repair of the bucket", func(ctx context.Context) (all error) {
 		for _, p := range j.partitions {
-			m, err := j.primary.manifest(ctx, bucket, p)
+			m, err := j.primary.manifest(ctx, p)
 			all = errors.Join(all, err)
 			for _, path := range m.objects() {
 				_, err := os.Stat(path)

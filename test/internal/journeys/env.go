@@ -69,10 +69,13 @@ type env struct {
 
 func (e *env) say(format string, args ...any) { e.Say(e.namespace+": "+format, args...) }
 
+// slowWait is the shortest wait that the output lists.
+const slowWait = 2 * time.Second
+
 // await retries check until it returns nil, and reports a long wait every 45 s.
 func (e *env) await(what string, check func(context.Context) error) {
-	reported := time.Now()
-	poll := wait.Poll{Within: e.patience, Every: time.Second, Exited: e.Done()}
+	began, reported := time.Now(), time.Now()
+	poll := wait.Poll{Within: e.patience, Every: 200 * time.Millisecond, Exited: e.Done()}
 	err := poll.Until(e.ctx, func(ctx context.Context) error {
 		ctx, cancel := context.WithTimeout(ctx, testscale.Duration(40*time.Second))
 		defer cancel()
@@ -84,6 +87,9 @@ func (e *env) await(what string, check func(context.Context) error) {
 		return err
 	})
 	must(expect(err == nil, "waiting for %s: %w", what, err))
+	if waited := time.Since(began); waited > slowWait {
+		e.say("  waited %.1f s for %s", waited.Seconds(), what)
+	}
 }
 
 func (e *env) named(name string) metav1.ObjectMeta {

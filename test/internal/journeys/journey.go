@@ -34,22 +34,32 @@ type journey struct {
 	dismissed sasl.Mechanism
 	// mayDiverge is set while a step justifies a resync. At any other time, a Mirror that needs one fails the journey.
 	mayDiverge bool
-	// oldRelease is set until the step upgrade. Sites then have no restore points, which 0.3.0 lacks.
+	// oldRelease is set while an earlier release runs. Its sites start without restore points, which 0.3.0 lacks.
 	oldRelease bool
 }
 
-func (j *journey) run(route iter.Seq[step]) error {
+// run returns program.ErrNotRun if the host lacks what a step needs and the steps were requested by name.
+func (j *journey) run(route iter.Seq[step], requested bool) error {
+	var notRun error
 	err := attempt(func() {
 		j.begin()
 		for s := range route {
+			if err := s.usable(j.ctx); err != nil {
+				notRun = fmt.Errorf("%w (step %s)", err, s.name)
+				j.say("%v", notRun)
+				continue
+			}
 			j.taken = append(j.taken, s)
 			j.random = rand.New(rand.NewPCG(j.seed, uint64(len(j.taken))))
 			j.say("step %d: %s", len(j.taken), s.name)
 			s.take(j)
 			j.check(j.primary) // before new commits replace the group offsets
 			j.write()
-			j.checkAll()
-			j.remember()
+			if len(j.taken)%stepsPerPoint == 0 {
+				j.rememberDuring(j.checkAll)
+			} else {
+				j.checkAll()
+			}
 		}
 	})
 	if err != nil {
@@ -57,6 +67,9 @@ func (j *journey) run(route iter.Seq[step]) error {
 		return fmt.Errorf("%s failed; replay it with\n  %s", j.namespace, j.replay())
 	}
 	j.say("seed %d passed %d steps with %d records: %s", j.seed, len(j.taken), j.writes, names(j.taken))
+	if requested {
+		return notRun
+	}
 	return nil
 }
 
@@ -82,7 +95,6 @@ func (j *journey) begin() {
 	if !j.primary.open {
 		j.dismissUser()
 	}
-	j.remember()
 }
 
 func (j *journey) unique(prefix string) string {
@@ -168,6 +180,9 @@ func (j *journey) replay() string {
 	args := "-bin " + j.Options.Bin
 	if j.newBin != "" {
 		args = "-bin COPY_OF_OLD_BINARIES -new-bin " + j.newBin
+	}
+	if j.oldRelease && j.newBin == "" {
+		args += " -earlier-release"
 	}
 	if len(j.taken) > 0 {
 		args += " -steps " + names(j.taken)

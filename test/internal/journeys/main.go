@@ -26,6 +26,7 @@ type options struct {
 	duration time.Duration
 	patience time.Duration
 	newBin   string
+	earlier  bool
 }
 
 func main() {
@@ -36,6 +37,7 @@ func main() {
 	flag.DurationVar(&o.duration, "duration", 5*time.Minute, "time after which a random journey starts no step")
 	flag.DurationVar(&o.patience, "patience", 4*time.Minute, "limit of each wait")
 	flag.StringVar(&o.newBin, "new-bin", "", "binaries with which the step upgrade OVERWRITES those in -bin")
+	flag.BoolVar(&o.earlier, "earlier-release", false, "-bin has a release up to 0.4.0; -new-bin implies it")
 	proof := devcluster.Proof{
 		Name: "journeys", NoSamples: true, Ready: o.validate, Run: o.run,
 		Options: devcluster.Options{DirectPeers: true, MaxBackoff: 5 * time.Second},
@@ -76,12 +78,23 @@ func (o *options) validate(context.Context) error {
 	case upgrades && (o.newBin == "" || len(o.seeds)*len(o.scripts) > 1):
 		return errors.New("the step upgrade needs -new-bin, 1 seed and 1 list of steps")
 	}
-	// Brokers then evict uploaded records immediately, so they cannot replace the objects that a journey deletes.
-	if space, err := vfs.SpaceOf(vfs.OS(), os.TempDir()); err == nil && space.FreeBytes < space.TotalBytes/5 {
-		return fmt.Errorf("%w: less than 20%% of %s is free; free space, or set TMPDIR", program.ErrNotRun, os.TempDir())
-	}
-	return nil
+	return chooseTempDir()
 }
+
+// chooseTempDir puts the cluster on a file system without disk pressure. Under pressure, brokers evict uploaded records
+// immediately, so they cannot replace the objects that a journey deletes.
+func chooseTempDir() error {
+	for _, dir := range []string{os.TempDir(), "/dev/shm"} {
+		const needed = 2 << 30
+		if space, err := vfs.SpaceOf(vfs.OS(), dir); err == nil && space.FreeBytes > space.TotalBytes/5+needed {
+			return os.Setenv("TMPDIR", dir)
+		}
+	}
+	return fmt.Errorf("%w: neither %s nor /dev/shm has 20%% plus 2 GiB free; free space, or set TMPDIR",
+		program.ErrNotRun, os.TempDir())
+}
+
+func isNotRun(err error) bool { return errors.Is(err, program.ErrNotRun) }
 
 func (o *options) run(ctx context.Context, p *devcluster.Proof) error {
 	scripts := o.scripts
@@ -101,9 +114,13 @@ func (o *options) run(ctx context.Context, p *devcluster.Proof) error {
 			route = randomSteps(seed, func() bool { return time.Now().Before(end) })
 		}
 		e := &env{Proof: p, ctx: ctx, namespace: fmt.Sprintf("journey%d", i+1), patience: o.patience}
-		j := &journey{env: e, seed: seed, newBin: o.newBin, oldRelease: o.newBin != ""}
-		running.Go(func() { failures[i] = j.run(route) })
+		j := &journey{env: e, seed: seed, newBin: o.newBin, oldRelease: o.earlier || o.newBin != ""}
+		running.Go(func() { failures[i] = j.run(route, script != nil) })
 	}
 	running.Wait()
+	// A failure must not get the exit code of a step that was not run.
+	if failed := slices.DeleteFunc(slices.Clone(failures), isNotRun); errors.Join(failed...) != nil {
+		return errors.Join(failed...)
+	}
 	return errors.Join(failures...)
 }

@@ -53,7 +53,7 @@ func (j *journey) follow(name string, existing hwv1alpha1.ExistingTopicsPolicy) 
 		ReplicaSetRef: hwv1alpha1.LocalReplicaSetReference{Name: j.standby.set.Name},
 		Source:        j.primary.asSource(j.unique("login")),
 		Topics: hwv1alpha1.NameSelector{
-			Include: []hwv1alpha1.NamePattern{".*"}, Exclude: []hwv1alpha1.NamePattern{scratchPrefix + ".*"},
+			Include: []hwv1alpha1.NamePattern{".*"}, Exclude: []hwv1alpha1.NamePattern{".*" + scratchPrefix + ".*"},
 		},
 		ExistingTopics: existing,
 	}}
@@ -136,10 +136,6 @@ func (j *journey) switchOver(mode hwv1alpha1.PromotionMode) {
 	j.check(j.primary)
 }
 
-// retentionPass is longer than the interval at which brokers apply retention. No condition shows a pass that correctly
-// deletes nothing.
-const retentionPass = 35 * time.Second
-
 // shortRetention applies a Topic with too short a retention to the standby, and deletes it again.
 func (j *journey) shortRetention() {
 	j.ensureStandby()
@@ -155,7 +151,7 @@ func (j *journey) shortRetention() {
 		j.refresh(mistake)
 		return allTrue(mistake, mistake.Status.Conditions, hwv1alpha1.TopicReady)
 	})
-	must(j.Wait(j.ctx, retentionPass))
+	j.awaitRetentionCheck(j.standby)
 	j.remove(mistake)
 	j.awaitConfig(p, "retention.ms", "604800000")
 }

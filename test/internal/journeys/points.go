@@ -10,17 +10,22 @@ import (
 	"slices"
 	"time"
 
+	"k8s.io/apimachinery/pkg/api/meta"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
+	"github.com/highwater-io/highwater/internal/tier/objstore"
+	"github.com/highwater-io/highwater/internal/tier/points"
 )
 
 const (
-	// keep is short, so that the brokers thin and sweep several times a minute.
-	keep hwv1alpha1.Duration = "30m"
-	// A journey forgets a point well before it expires, and before it is one of more than 100 requested ones.
-	maxPointAge = 20 * time.Minute
-	maxPoints   = 80
+	// shortKeep makes the brokers thin, sweep and check the points every 10 s.
+	shortKeep       hwv1alpha1.Duration = "8m"
+	shortKeepPeriod                     = 8 * time.Minute
+	// A journey forgets a point well before it expires.
+	maxPointAge = 5 * time.Minute
+	// stepsPerPoint saves time: a point takes about 5 s, because the operator polls the brokers.
+	stepsPerPoint = 3
 )
 
 // point is a requested restore point with the model of its time. It outlives its site.
@@ -51,40 +56,110 @@ func cloneModel(partitions []*partition) (clones []*partition) {
 
 func (s *site) prefix() hwv1alpha1.BucketPrefix { return s.set.Spec.TieredStorage.Prefix }
 
-// ensurePoints gives a primary that has run without restore points its first one.
-func (j *journey) ensurePoints() {
-	if !j.primary.keepsPoints {
-		j.primary.patch(j.primary.set, `{"spec":{"tieredStorage":{"backup":{"keep":%q}}}}`, keep)
-		j.primary.keepsPoints = true
-		j.primary.restart()
-		j.remember()
+// shortenKeep gives the primary shortKeep.
+func (j *journey) shortenKeep() {
+	if s := j.primary; s.keep != shortKeepPeriod {
+		s.hibernate()
+		s.patch(s.set, `{"spec":{"tieredStorage":{"backup":{"keep":%q}}}}`, shortKeep)
+		s.keep = shortKeepPeriod
+		s.wake()
+		s.awaitReady()
 	}
 }
 
+// ensurePoints makes the primary keep restore points.
+func (j *journey) ensurePoints() {
+	if j.primary.keep == 0 {
+		j.shortenKeep()
+	}
+}
+
+// recentPoints returns the remembered points, of which at least 1 is intact.
+func (j *journey) recentPoints() []*point {
+	j.ensurePoints()
+	j.points = slices.DeleteFunc(j.points, func(p *point) bool { return time.Since(p.at.Time) > maxPointAge })
+	if !slices.ContainsFunc(j.points, (*point).intact) {
+		j.remember()
+	}
+	return j.points
+}
+
+func (p *point) intact() bool { return len(p.lacking) == 0 }
+
+func (j *journey) pickIntactPoint() *point {
+	return pick(j.random, slices.DeleteFunc(slices.Clone(j.recentPoints()), func(p *point) bool { return !p.intact() }))
+}
+
 // remember requests a restore point, if the primary keeps any. No transaction may be open.
-func (j *journey) remember() {
-	s := j.primary
-	if !s.keepsPoints {
+func (j *journey) remember() { j.rememberDuring(func() {}) }
+
+// rememberDuring is remember, and calls meanwhile while the point is being created. meanwhile must not change the model.
+func (j *journey) rememberDuring(meanwhile func()) {
+	if j.primary.keep == 0 {
+		meanwhile()
 		return
 	}
-	now := metav1.Now().Rfc3339Copy()
+	request := j.primary.requestPoint()
+	meanwhile()
+	j.points = append(j.points, j.pointOf(request))
+}
+
+// createPoint returns a new point of the primary without remembering it.
+func (j *journey) createPoint() *point { return j.pointOf(j.primary.requestPoint()) }
+
+func (j *journey) pointOf(request time.Time) *point {
+	return &point{
+		at: j.primary.awaitPoint(request), prefix: j.primary.prefix(), step: len(j.taken),
+		partitions: cloneModel(j.partitions), lacking: map[string]bool{},
+	}
+}
+
+// requestPoint returns the time that identifies the request.
+func (s *site) requestPoint() time.Time {
+	now := time.Now().Truncate(time.Second)
 	s.patch(s.set, `{"spec":{"tieredStorage":{"backup":{"requestedAt":%q}}}}`, now.UTC().Format(time.RFC3339))
-	j.await("a restore point of "+s.set.Name, func(context.Context) error {
-		j.refresh(s.set)
-		status := s.set.Status.RestorePoints
-		if status == nil || status.Requested == nil || !status.RequestedAt.Equal(&now) {
-			return errors.Join(fmt.Errorf("the status has %+v", status), s.has(hwv1alpha1.ReplicaSetRestorePointsValid))
+	return now
+}
+
+// awaitPoint returns the time of a requested point. It reads the bucket, which has the point up to 5 s before the status.
+func (s *site) awaitPoint(request time.Time) (at metav1.Time) {
+	s.await("a restore point of "+s.set.Name, func(ctx context.Context) error {
+		p, err := s.findPoint(ctx, func(p points.Point) bool { return p.RequestedAtMs == request.UnixMilli() })
+		if err != nil {
+			return errors.Join(err, s.has(hwv1alpha1.ReplicaSetRestorePointsValid))
 		}
 		// Times are rounded up, so until then another point could get the same time and the next step's changes.
-		return expect(time.Now().After(status.Requested.Time), "its time has not passed")
+		at = metav1.NewTime(time.UnixMilli(p.AtMs))
+		return expect(time.Now().Add(s.ahead).After(at.Time), "its time has not passed")
 	})
-	j.points = append(j.points, &point{
-		at: *s.set.Status.RestorePoints.Requested, prefix: s.prefix(), step: len(j.taken),
-		partitions: cloneModel(j.partitions), lacking: map[string]bool{},
-	})
-	for len(j.points) > maxPoints || time.Since(j.points[0].at.Time) > maxPointAge {
-		j.points = j.points[1:]
+	return at
+}
+
+func (s *site) findPoint(ctx context.Context, matches func(points.Point) bool) (points.Point, error) {
+	catalog, err := points.Load(ctx, value(objstore.NewDir(s.backupDir())))
+	if i := slices.IndexFunc(catalog.Points, matches); i >= 0 {
+		return catalog.Points[i], nil
 	}
+	return points.Point{}, cmp.Or(err, errors.New("the catalog does not list the point"))
+}
+
+// checkValidity compares what the primary reports about one of its points with the outcome of a restore from it.
+func (j *journey) checkValidity(from *point, restored bool) {
+	s := j.primary
+	if from.prefix != s.prefix() || restored && s.lostObjects { // Another topic or point may then be damaged.
+		return
+	}
+	j.await("RestorePointsValid to agree with the restore", func(ctx context.Context) error {
+		invalid := s.has(hwv1alpha1.ReplicaSetRestorePointsValid)
+		if restored {
+			return invalid
+		}
+		p, err := s.findPoint(ctx, func(p points.Point) bool { return p.AtMs == from.at.UnixMilli() })
+		return cmp.Or(err,
+			expect(meta.IsStatusConditionFalse(s.set.Status.Conditions, hwv1alpha1.ReplicaSetRestorePointsValid),
+				"%s cannot be restored, but the condition is not false", from),
+			expect(p.Damage != "", "%s cannot be restored, but is not listed as damaged", from))
+	})
 }
 
 func (j *journey) newestPoint() *point { return j.points[len(j.points)-1] }
@@ -105,9 +180,7 @@ func (j *journey) loseObject(p *partition, path string) {
 
 // rewind replaces both sites with a restore of a random point of any site, and continues from the model of that time.
 func (j *journey) rewind() {
-	j.ensurePoints()
-	intact := slices.DeleteFunc(slices.Clone(j.points), func(p *point) bool { return len(p.lacking) > 0 })
-	from := pick(j.random, intact) // The point after the previous step is one.
+	from := j.pickIntactPoint()
 	j.dropStandby()
 	j.primary.destroy()
 	s := j.newSite(&hwv1alpha1.RestoreSpec{From: hwv1alpha1.RestoreSource{Prefix: from.prefix}, At: &from.at})

@@ -12,7 +12,7 @@ import (
 
 // backUpMidTransaction leaves a backup that has all of the model, but not the last markers.
 func (j *journey) backUpMidTransaction(s *site) {
-	s.awaitBackup()
+	s.awaitBackup(j.partitions)
 	j.straddle()
 	s.awaitUploads(j.where(func(p *partition) bool { return p.transactional })...)
 }
@@ -67,7 +67,7 @@ func (j *journey) restoreStandby() {
 
 // restoreIncomplete restores from a bucket in which an object arrives late, as while the bucket is being copied.
 func (j *journey) restoreIncomplete() {
-	j.primary.awaitBackup()
+	j.primary.awaitBackup(j.partitions)
 	p := pick(j.random, j.where(isTiered))
 	late := pick(j.random, j.primary.awaitUploads(p)[0].objects())
 	aside := filepath.Join(j.volumeDir(j.namespace), "late")

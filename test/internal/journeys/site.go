@@ -24,37 +24,51 @@ type site struct {
 	*env
 	set *hwv1alpha1.ReplicaSet
 	// open is set for a site of an earlier release, which stays open to anonymous clients after the upgrade.
-	open        bool
-	keepsPoints bool
-	mirror      *hwv1alpha1.Mirror // into this site, or nil
-	kafka       *kgo.Client
-	admin       *kadm.Client
-	views       map[*partition]oracle.View // from the last check
+	open bool
+	// keep is backup.keep as it applies, or 0 without restore points.
+	keep time.Duration
+	// lostObjects is set once a step has deleted or corrupted an object of the site's backup.
+	lostObjects bool
+	// ahead is the offset of the brokers' wall clocks.
+	ahead  time.Duration
+	mirror *hwv1alpha1.Mirror // into this site, or nil
+	kafka  *kgo.Client
+	admin  *kadm.Client
+	views  map[*partition]oracle.View // from the last check
 }
 
 // newSite gives 3 of 4 sites restore points, 1 of them by default. Access and durability have their defaults.
 func (j *journey) newSite(restore *hwv1alpha1.RestoreSpec) *site {
+	chosen := pick(j.random, []*hwv1alpha1.Duration{new(hwv1alpha1.KeepNone), nil, new(shortKeep), new(shortKeep)})
+	if j.oldRelease {
+		chosen = nil
+	}
+	return j.newSiteKeeping(chosen, restore)
+}
+
+func (j *journey) newSiteKeeping(keep *hwv1alpha1.Duration, restore *hwv1alpha1.RestoreSpec) *site {
 	name := j.unique("site")
 	set := &hwv1alpha1.ReplicaSet{ObjectMeta: j.named(name), Spec: hwv1alpha1.ReplicaSetSpec{
 		Replicas: brokers,
 		Quorum:   hwv1alpha1.QuorumSpec{Voters: 1, Mode: hwv1alpha1.QuorumCombined},
 		Storage:  hwv1alpha1.StorageSpec{Size: resource.MustParse("1Gi")},
-		Config:   &map[string]hwv1alpha1.ConfigValue{"log.cleaner.backoff.ms": "2000"},
+		Config: &map[string]hwv1alpha1.ConfigValue{
+			"log.cleaner.backoff.ms": "1000", "offsets.retention.check.interval.ms": "1000",
+		},
 		TieredStorage: &hwv1alpha1.TieredStorageSpec{
 			Bucket: hwv1alpha1.Bucket{
 				Provider: hwv1alpha1.ProviderDirectory,
 				Bucket:   hwv1alpha1.BucketName(j.namespace),
 				Prefix:   hwv1alpha1.BucketPrefix(name),
 			},
-			Backup:        &hwv1alpha1.BackupSpec{Interval: new(hwv1alpha1.Duration("3s"))},
+			Backup:        &hwv1alpha1.BackupSpec{Interval: new(hwv1alpha1.Duration("2s")), Keep: keep},
 			DeletionDelay: new(hwv1alpha1.Duration("2s")),
 			Restore:       restore,
 		},
 	}}
 	s := &site{env: j.env, set: set, open: j.oldRelease, views: map[*partition]oracle.View{}}
-	if chosen := pick(j.random, []*hwv1alpha1.Duration{new(hwv1alpha1.KeepNone), nil, new(keep), new(keep)}); !j.oldRelease {
-		set.Spec.TieredStorage.Backup.Keep = chosen
-		s.keepsPoints = set.Spec.TieredStorage.BackupKeep() > 0
+	if keep != nil || !j.oldRelease {
+		s.keep = set.Spec.TieredStorage.BackupKeep()
 	}
 	j.create(set)
 	return s
@@ -89,10 +103,7 @@ func (s *site) connect() {
 func (s *site) newClient(options ...kgo.Opt) (client *kgo.Client) {
 	options = append(options, kgo.ProducerBatchCompression(kgo.NoCompression()), kgo.RequestRetries(1000),
 		kgo.RetryTimeout(time.Minute))
-	if !s.open {
-		_, admin := s.login(s.set.AdminUserName())
-		options = append(options, admin.Options()...)
-	}
+	options = append(options, s.credentials()...)
 	s.await("a client of "+s.set.Name, func(ctx context.Context) error {
 		seeds, err := s.seeds(ctx)
 		if err != nil {

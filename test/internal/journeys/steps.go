@@ -1,10 +1,13 @@
 package main
 
 import (
+	"context"
 	"iter"
 	"math/rand/v2"
 	"slices"
 	"strings"
+
+	"github.com/highwater-io/highwater/test/loopvolume"
 )
 
 // step is an operation or an accident. It sets up whatever it needs, so every order of steps is valid.
@@ -12,40 +15,56 @@ type step struct {
 	name   string
 	weight int // occurrences in each round of a random journey
 	take   func(*journey)
+	// needs, if set, returns program.ErrNotRun on a host that cannot run the step.
+	needs func(context.Context) error
+}
+
+func (s step) usable(ctx context.Context) error {
+	if s.needs == nil {
+		return nil
+	}
+	return s.needs(ctx)
 }
 
 var steps = []step{
-	{"mirror", 1, (*journey).newStandby},
-	{"take-over", 1, (*journey).takeOver},
-	{"promote", 2, (*journey).promote},
-	{"fail-over", 2, (*journey).failOver},
-	{"fail-back", 1, (*journey).failBack},
+	{name: "mirror", weight: 1, take: (*journey).newStandby},
+	{name: "take-over", weight: 1, take: (*journey).takeOver},
+	{name: "promote", weight: 2, take: (*journey).promote},
+	{name: "fail-over", weight: 2, take: (*journey).failOver},
+	{name: "fail-back", weight: 1, take: (*journey).failBack},
 
-	{"restore", 2, (*journey).restorePrimary},
-	{"restore-standby", 1, (*journey).restoreStandby},
-	{"restore-incomplete", 1, (*journey).restoreIncomplete},
-	{"lose-objects", 1, (*journey).loseObjects},
+	{name: "restore", weight: 2, take: (*journey).restorePrimary},
+	{name: "restore-standby", weight: 1, take: (*journey).restoreStandby},
+	{name: "restore-incomplete", weight: 1, take: (*journey).restoreIncomplete},
+	{name: "lose-objects", weight: 1, take: (*journey).loseObjects},
 
-	{"rewind", 2, (*journey).rewind},
-	{"restore-topic", 3, (*journey).restoreTopic},
-	{"undo-deletion", 3, (*journey).undoDeletion},
-	{"undo-retention", 1, (*journey).undoRetention},
+	{name: "rewind", weight: 2, take: (*journey).rewind},
+	{name: "restore-topic", weight: 3, take: (*journey).restoreTopic},
+	{name: "undo-deletion", weight: 3, take: (*journey).undoDeletion},
+	{name: "undo-retention", weight: 1, take: (*journey).undoRetention},
+	{name: "restore-chain", weight: 2, take: (*journey).restoreChain},
+	{name: "corrupt-object", weight: 1, take: (*journey).corruptObject},
 
-	{"lose-volume", 1, (*journey).loseVolume},
-	{"lose-only-volume", 1, (*journey).loseOnlyVolume},
-	{"old-volume", 1, (*journey).oldVolume},
-	{"old-volumes", 1, (*journey).oldVolumes},
-	{"kill", 1, (*journey).kill},
+	{name: "dead-letters", weight: 2, take: (*journey).deadLetters},
+	{name: "queue-restarts", weight: 2, take: (*journey).queueRestarts},
+	{name: "corrupt-batch", weight: 2, take: (*journey).corruptBatch},
 
-	{"add-partition", 1, (*journey).addPartition},
-	{"delete-records", 2, (*journey).deleteRecords},
-	{"evict", 1, (*journey).evict},
-	{"size-retention", 1, (*journey).sizeRetention},
-	{"short-retention", 1, (*journey).shortRetention},
-	{"tier-compacted", 1, (*journey).tierCompacted},
-	{"heat", 1, (*journey).heat},
+	{name: "lose-volume", weight: 1, take: (*journey).loseVolume},
+	{name: "lose-only-volume", weight: 1, take: (*journey).loseOnlyVolume},
+	{name: "old-volume", weight: 1, take: (*journey).oldVolume},
+	{name: "old-volumes", weight: 1, take: (*journey).oldVolumes},
+	{name: "kill", weight: 1, take: (*journey).kill},
+	{name: "full-disk", weight: 2, take: (*journey).fullDisk, needs: loopvolume.Usable},
 
-	{"upgrade", 0, (*journey).upgrade},
+	{name: "add-partition", weight: 1, take: (*journey).addPartition},
+	{name: "delete-records", weight: 2, take: (*journey).deleteRecords},
+	{name: "evict", weight: 1, take: (*journey).evict},
+	{name: "size-retention", weight: 1, take: (*journey).sizeRetention},
+	{name: "short-retention", weight: 1, take: (*journey).shortRetention},
+	{name: "tier-compacted", weight: 1, take: (*journey).tierCompacted},
+	{name: "heat", weight: 1, take: (*journey).heat},
+
+	{name: "upgrade", weight: 0, take: (*journey).upgrade},
 }
 
 // randomSteps yields shuffled rounds of all steps, so that a long journey omits none.

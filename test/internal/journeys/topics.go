@@ -44,6 +44,7 @@ func (t *topic) logConfigs() configs {
 	all := configs{"segment.ms": "1000", "min.cleanable.dirty.ratio": "0.01"}
 	if t.compacted {
 		all["cleanup.policy"] = "compact"
+		all["delete.retention.ms"] = "31536000000" // longer than any step moves a clock
 	}
 	return all
 }
@@ -123,6 +124,9 @@ func (j *journey) evict() {
 	j.write()
 	for p, end := range ends {
 		j.await("the eviction of "+p.String(), func(ctx context.Context) error {
+			for q := range ends {
+				j.produce(j.nudge(q))
+			}
 			start, err := p.offset(ctx, j.primary.admin.ListLocalLogStartOffsets)
 			return cmp.Or(err, expect(start >= end, "the local log starts at %d, below %d", start, end))
 		})
@@ -130,6 +134,13 @@ func (j *journey) evict() {
 	for p := range ends {
 		j.primary.configure(p, "local.retention.ms", "-2")
 	}
+}
+
+// nudge returns 1 record. It rolls a segment that is due, after which a broker applies size retention and evicts without
+// waiting for its periodic check.
+func (j *journey) nudge(p *partition) batch {
+	j.writes++
+	return batch{p: {kgo.KeyStringRecord(fmt.Sprint("r", j.writes), "nudge")}}
 }
 
 // ballast returns a record of 512 KiB.

@@ -14,7 +14,7 @@ func (j *journey) heat() {
 		j.produce(j.ballast(p))
 	}
 	s.assign(j.partitions, 0, 1)
-	j.patch(s.set, `{"spec":{"config":{"highwater.traffic.window.ms":"20000"},"rebalance":{"automatic":{"maxBytesPerDay":"1Gi"}}}}`)
+	j.patch(s.set, `{"spec":{"config":{"highwater.traffic.window.ms":"10000"},"rebalance":{"automatic":{"maxBytesPerDay":"1Gi"}}}}`)
 	j.await("an automatic rebalance", func(ctx context.Context) error {
 		leaders := map[int32]bool{}
 		for _, p := range slices.Repeat(hot, 20) {

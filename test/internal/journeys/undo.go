@@ -13,7 +13,7 @@ import (
 	"github.com/highwater-io/highwater/test/internal/journeys/oracle"
 )
 
-// scratchPrefix starts the names of the topics that last for only 1 step. Mirrors exclude them.
+// scratchPrefix is in the names of the topics that last for only 1 step. Mirrors exclude them.
 const scratchPrefix = "scratch"
 
 // partitionsOf returns a copy of a topic's model.
@@ -77,8 +77,7 @@ func (j *journey) awaitRestored(t *hwv1alpha1.Topic, mayLack ...*partition) (res
 
 // restoreTopic restores a random topic of a random point of any site.
 func (j *journey) restoreTopic() {
-	j.ensurePoints()
-	from := pick(j.random, j.points)
+	from := pick(j.random, j.recentPoints())
 	j.tryCopy(from, pick(j.random, from.partitions).name)
 }
 
@@ -90,7 +89,9 @@ func (j *journey) tryCopy(from *point, source string) {
 	copies := from.partitionsOf(source)
 	mayLack := slices.DeleteFunc(slices.Clone(copies), func(p *partition) bool { return !from.lacking[p.String()] })
 	copies[0].name = t.Name // All of them share the topic.
-	if j.awaitRestored(t, mayLack...) {
+	restored := j.awaitRestored(t, mayLack...)
+	j.checkValidity(from, restored)
+	if restored {
 		others := j.partitions
 		j.partitions = slices.Concat(others, copies)
 		j.awaitTopics()
@@ -111,7 +112,7 @@ func (j *journey) undoDeletion() {
 	name := pick(j.random, j.partitions).name
 	j.say("  the deletion of %s is undone", name)
 	t := j.topicLike(j.where(func(p *partition) bool { return p.name == name }), name, &hwv1alpha1.TopicRestore{})
-	j.deleteTopic(name)
+	j.primary.deleteTopic(name)
 	if j.random.IntN(2) == 0 {
 		j.killBroker(j.primary)
 	}
@@ -123,9 +124,15 @@ func (j *journey) undoDeletion() {
 	j.awaitTopics()
 }
 
-func (j *journey) deleteTopic(name string) {
-	j.await("the deletion of "+name, func(ctx context.Context) error {
-		_, err := j.primary.admin.DeleteTopic(ctx, name)
+// dropTopic deletes a topic, and removes it from the model.
+func (j *journey) dropTopic(name string) {
+	j.primary.deleteTopic(name)
+	j.partitions = j.where(func(p *partition) bool { return p.name != name })
+}
+
+func (s *site) deleteTopic(name string) {
+	s.await("the deletion of "+name, func(ctx context.Context) error {
+		_, err := s.admin.DeleteTopic(ctx, name)
 		if errors.Is(err, kerr.UnknownTopicOrPartition) { // An earlier attempt timed out.
 			return nil
 		}
@@ -133,7 +140,7 @@ func (j *journey) deleteTopic(name string) {
 	})
 }
 
-// undoRetention lets a wrong retention empty a topic and its backup. The topic is new, because retention pauses for
+// undoRetention lets a wrong retention delete the records of a topic. The topic is new, because retention pauses for
 // those that were restored or promoted.
 func (j *journey) undoRetention() {
 	j.ensurePoints()
@@ -141,18 +148,19 @@ func (j *journey) undoRetention() {
 	j.write()
 	j.remember()
 	j.primary.configure(p, "retention.ms", "1000")
+	j.primary.configure(p, "retention.bytes", "1")
 	j.await("the retention of "+p.String(), func(ctx context.Context) error {
+		j.send(j.primary.kafka, j.nudge(p))
 		start, err := p.offset(ctx, j.primary.admin.ListStartOffsets)
 		return cmp.Or(err, expect(start >= p.End(), "it starts at %d, below %d", start, p.End()))
 	})
-	j.primary.awaitBackup()
 	j.replace(j.restoringTopic(j.newestPoint(), p.name, p.name))
 }
 
 // replace deletes a topic, waits until the backup has lost it too, and restores it. The topic outlives its Topic.
 func (j *journey) replace(t *hwv1alpha1.Topic) {
-	j.deleteTopic(t.Name)
-	j.primary.awaitBackup()
+	j.primary.deleteTopic(t.Name)
+	j.primary.awaitBackup(nil)
 	j.create(t)
 	j.awaitRestored(t)
 	j.remove(t)

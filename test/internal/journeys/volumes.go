@@ -21,13 +21,16 @@ func (j *journey) kill() {
 	j.killBroker(pick(j.random, j.copies()))
 }
 
-func (j *journey) killBroker(s *site) {
-	pod := &corev1.Pod{ObjectMeta: j.named(s.pod(j.random.IntN(brokers)))}
-	j.refresh(pod)
+func (j *journey) killBroker(s *site) { s.signal(j.random.IntN(brokers), syscall.SIGKILL) }
+
+// signal ends a broker's process, and waits until the site has recovered.
+func (s *site) signal(id int, signal syscall.Signal) {
+	pod := &corev1.Pod{ObjectMeta: s.named(s.pod(id))}
+	s.refresh(pod)
 	restarts := pod.Status.ContainerStatuses[0].RestartCount
-	value(localkube.Signal(j.Dir, j.namespace+"/"+pod.Name, syscall.SIGKILL))
-	j.await("the restart of "+pod.Name, func(context.Context) error {
-		j.refresh(pod)
+	value(localkube.Signal(s.Dir, s.namespace+"/"+pod.Name, signal))
+	s.await("the restart of "+pod.Name, func(context.Context) error {
+		s.refresh(pod)
 		status := pod.Status.ContainerStatuses[0]
 		return expect(status.RestartCount > restarts && status.Ready, "it is not ready")
 	})
@@ -130,7 +133,7 @@ func (j *journey) oldVolumes() {
 	j.addTopic(topic{name: j.unique("late"), tiered: j.random.IntN(2) == 0}, nil)
 	j.write()
 	j.checkAll()
-	s.awaitBackup()
+	s.awaitBackup(j.partitions)
 	s.revert(0, 1)
 	regardless(func() {
 		j.await(s.set.Name+" to stall", func(context.Context) error { return s.has(hwv1alpha1.ConditionStalled) })

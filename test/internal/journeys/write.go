@@ -14,6 +14,8 @@ import (
 const (
 	idleGroup   = "idle"   // commits once in each partition
 	activeGroup = "active" // commits after every step
+
+	offsetsTopic = "__consumer_offsets"
 )
 
 // batch is records by their partition.
