@@ -43,6 +43,8 @@ func (l topicList) ByName(name string) (Topic, bool) {
 
 func (topicList) Restorable(ident.UUID) bool { return false }
 
+func (topicList) PausedMillis(string, int64, int64) int64 { return 0 }
+
 func (l topicList) ByID(id ident.UUID) (Topic, bool) {
 	return l.find(func(t Topic) bool { return t.ID == id })
 }

@@ -79,7 +79,7 @@ func (g *group) deleteOrphanedOffsets() {
 
 // expireOffsets deletes the offsets that have been unused for the retention time (KIP-211), and reports whether nothing
 // is left of the group. An offset is in use while a member subscribes to its topic, or an open transaction has offsets
-// for that.
+// for that. The time that its topic has spent in a backup or deleted does not count.
 func (g *group) expireOffsets() (unused bool) {
 	subscribed, known := g.protocol.subscribed(g.env.topics)
 	members := g.protocol.retention()
@@ -96,11 +96,15 @@ func (g *group) expireOffsets() (unused bool) {
 		pending[name.topic] = true
 	}
 	deleted := g.deleteOffsets(func(topic string, o committedOffset) bool {
-		expires := o.expireMillis
+		now, since, expires := g.env.now.WallMillis, o.commitMillis, o.expireMillis
 		if expires < 0 {
-			expires = max(o.commitMillis, changed) + g.env.timing.OffsetRetention.Milliseconds()
+			since = max(since, changed)
+			expires = since + g.env.timing.OffsetRetention.Milliseconds()
 		}
-		return !subscribed[topic] && !isDeletedName(topic) && !pending[topic] && g.env.now.WallMillis >= expires
+		if subscribed[topic] || isDeletedName(topic) || pending[topic] || now < expires {
+			return false
+		}
+		return now-g.env.topics.PausedMillis(topic, since, now) >= expires
 	})
 	if deleted > 0 {
 		g.observe(OffsetsExpired, "deleted %d offsets that were unused for their retention time", deleted)

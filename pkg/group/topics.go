@@ -4,6 +4,7 @@ import (
 	"iter"
 
 	"github.com/highwater-io/highwater/internal/kafka/deletedtopic"
+	"github.com/highwater-io/highwater/internal/kafka/restoremark"
 	"github.com/highwater-io/highwater/pkg/ident"
 	"github.com/highwater-io/highwater/pkg/metadata"
 )
@@ -22,6 +23,8 @@ type Topics interface {
 	All() iter.Seq[Topic]
 	// Restorable reports whether an id is that of a deleted topic whose deletion can be undone.
 	Restorable(id ident.UUID) bool
+	// PausedMillis returns how much of the time between 2 wall-clock times a topic has spent in a backup, or deleted.
+	PausedMillis(name string, since, now int64) int64
 }
 
 // TopicsOf returns the topics of a metadata image.
@@ -48,6 +51,10 @@ func (t imageTopics) ByName(name string) (Topic, bool) { return topicOf(t.image.
 func (t imageTopics) ByID(id ident.UUID) (Topic, bool) { return topicOf(t.image.TopicByID(id)) }
 
 func (t imageTopics) Restorable(id ident.UUID) bool { return deletedtopic.Has(t.image, id) }
+
+func (t imageTopics) PausedMillis(name string, since, now int64) int64 {
+	return restoremark.PausesOf(t.image, name, now).After(since)
+}
 
 func (t imageTopics) All() iter.Seq[Topic] {
 	return func(yield func(Topic) bool) {

@@ -160,3 +160,21 @@ func TestPartlyDecodableBatchReplacesNoRecord(t *testing.T) {
 		t.Fatalf("%+v", stats)
 	}
 }
+
+func TestTombstoneStaysWhileItsHorizonIsDelayed(t *testing.T) {
+	settings := cleanSettings(500)
+	settings.Compaction.HorizonDelayMs = 7000
+	l, _ := newLog(t, Config{Settings: settings})
+	put(t, l, batch.NewBuilder(0, -1, 1000).Append([]byte("a"), nil).Append([]byte("b"), []byte("1")))
+	for _, run := range []struct {
+		nowMs int64
+		want  string
+	}{{10_000, "a="}, {17_499, "a="}, {17_500, ""}} {
+		put(t, l, batch.NewBuilder(0, -1, 1000).Append([]byte("c"), []byte("2")))
+		mustRoll(t, l)
+		compact(t, l, run.nowMs)
+		if got := keysAt(t, l); got[0] != run.want {
+			t.Fatalf("at %d: %v", run.nowMs, got)
+		}
+	}
+}

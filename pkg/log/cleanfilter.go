@@ -25,12 +25,14 @@ import (
 // As in Kafka, records without a key are removed. A batch whose checksum is valid but whose records cannot be decoded
 // stays.
 type cleanFilter struct {
-	nowMs, horizonMs int64
-	stats            *CleanStats // From and To bound the dirty section
-	keys             *OffsetMap
-	rewriter         batch.Rewriter
-	scratch          []keyOffset
-	mappedBatches    int
+	// A horizon up to expiredMs has passed. A batch without one gets horizonMs.
+	expiredMs, horizonMs int64
+
+	stats         *CleanStats // From and To bound the dirty section
+	keys          *OffsetMap
+	rewriter      batch.Rewriter
+	scratch       []keyOffset
+	mappedBatches int
 
 	// holdFrom is the offset from which expired tombstones stay. removedBelow is the offset after the last one removed.
 	holdFrom, removedBelow ident.Offset
@@ -54,7 +56,7 @@ func newCleanFilter(
 ) cleanFilter {
 	options.Map.reset()
 	f := cleanFilter{
-		nowMs: nowMs, horizonMs: nowMs + min(settings.DeleteRetentionMs, math.MaxInt64-nowMs),
+		expiredMs: nowMs - settings.HorizonDelayMs, horizonMs: nowMs + min(settings.DeleteRetentionMs, math.MaxInt64-nowMs),
 		stats: stats, keys: options.Map, rewriter: batch.Rewriter{Job: options.Job}, holdFrom: maxOffset,
 		epochStarts: map[ident.Offset]bool{}, producers: producers.Retention(stats.From),
 	}
@@ -118,7 +120,7 @@ func (f *cleanFilter) apply(raw []byte, h batch.Header, lastOfSegment bool) ([]b
 
 func (f *cleanFilter) applyRecords(raw []byte, h batch.Header, keepOffsets bool) ([]byte, error) {
 	horizon, hasHorizon := h.DeleteHorizon()
-	expired := hasHorizon && f.nowMs >= horizon
+	expired := hasHorizon && horizon <= f.expiredMs
 	keyless := int64(0)
 	res, err := f.rewriter.Rewrite(raw, h, batch.Filter{
 		DeleteHorizonMs: f.horizonMs,

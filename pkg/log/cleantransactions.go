@@ -70,7 +70,7 @@ func (f *cleanFilter) applyMarker(raw []byte, h batch.Header, keepOffset bool) (
 			return raw, f.undecodable(err)
 		}
 		return res.Batch, nil
-	case f.nowMs < horizon || h.BaseOffset >= f.stats.From || f.keepsExpired(h.BaseOffset):
+	case horizon > f.expiredMs || h.BaseOffset >= f.stats.From || f.keepsExpired(h.BaseOffset):
 		return raw, nil
 	}
 	f.stats.Removed++

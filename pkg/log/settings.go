@@ -59,6 +59,8 @@ type Compaction struct {
 	// DeleteRetentionMs is how long a tombstone stays after the run that removed its key's values
 	// (delete.retention.ms).
 	DeleteRetentionMs int64
+	// HorizonDelayMs postpones the delete horizons that batches already have, by the time that they spent in a backup.
+	HorizonDelayMs int64
 	// MinDirtyRatio is the dirty share of the log, from 0 to 1, at which a run is due (min.cleanable.dirty.ratio).
 	MinDirtyRatio float64
 	// MinLagMs is how long every record stays (min.compaction.lag.ms, KIP-58).

@@ -176,6 +176,8 @@ type Values struct {
 	// LocalRetentionMs and LocalRetentionBytes never exceed the total retention, and equal it unless the topic is tiered and
 	// uploads. -1 is no limit.
 	LocalRetentionMs, LocalRetentionBytes int64
+	// HorizonDelayMs postpones the delete horizons in the topic's batches. It is no config: a broker sets it after a restore.
+	HorizonDelayMs int64
 	// MaxDecompressedMessageBytes limits each record of a compressed batch.
 	MaxDecompressedMessageBytes int32
 	// DeadLetterQueue is set if share groups may write dead letters to the topic.

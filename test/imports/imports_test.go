@@ -89,7 +89,7 @@ var mayKnow = map[string][]string{
 	"pkg/quorum/controller":              {"internal/kafka/tenantlimit", "internal/kafka/deletedtopic", "internal/kafka/retainmark", "internal/share", "internal/kafka/backupmark", "internal/kafka/terms", "internal/kafka/restoremark", "internal/kafka/mirrorlink", "internal/kafka/coordinatortopic", "internal/assignment/failover", "internal/assignment/placer", "internal/kafka/producerid", "internal/kafka/logposition", "internal/kafka/acl", "pkg/ident", "pkg/metadata", "pkg/placement", "pkg/topicconfig", "pkg/quorum/controller", "internal/kafka/brokerconfig", "internal/kafka/topicname", "internal/kafka/clientquota", "internal/kafka/scramcred"},
 	"pkg/quorum/observer":                {"pkg/ident", "pkg/batch", "pkg/metadata", "pkg/wire"},
 	"internal/share":                     {"pkg/batch", "pkg/ident", "pkg/metadata"},
-	"pkg/group":                          {"internal/kafka/deletedtopic", "internal/share", "internal/kafka/topicregex", "internal/kafka/coordinatortopic", "internal/kafka/journal", "internal/membudget/ledger", "pkg/batch", "pkg/ident", "pkg/metadata"},
+	"pkg/group":                          {"internal/kafka/deletedtopic", "internal/kafka/restoremark", "internal/share", "internal/kafka/topicregex", "internal/kafka/coordinatortopic", "internal/kafka/journal", "internal/membudget/ledger", "pkg/batch", "pkg/ident", "pkg/metadata"},
 	"pkg/group/internal/budget":          {"internal/membudget/ledger"},
 	"internal/membudget/ledger":          {},
 	"internal/kafka/journal":             {"pkg/batch", "pkg/ident"},

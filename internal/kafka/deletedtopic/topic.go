@@ -52,6 +52,9 @@ type Cleanup struct {
 	RetentionMs    int64 `json:"retentionMs"`
 	RetentionBytes int64 `json:"retentionBytes"`
 	Tiered         bool  `json:"tiered,omitempty"`
+
+	DeleteRetentionMs  int64 `json:"deleteRetentionMs,omitempty"`
+	MinCompactionLagMs int64 `json:"minCompactionLagMs,omitempty"`
 }
 
 // Partition is the state of a partition at its deletion.

@@ -7,7 +7,6 @@ package restoremark
 import (
 	"encoding/json"
 	"iter"
-	"math"
 	"strings"
 
 	"github.com/highwater-io/highwater/pkg/ident"
@@ -35,18 +34,8 @@ type Source struct {
 	PointAtMs int64  `json:"pointAtMs,omitempty"`
 	// RecoveryPointMs is a time up to which the source's bucket has all records, or 0 if that is unknown.
 	RecoveryPointMs int64 `json:"recoveryPointMs,omitempty"`
-	// StartedAtMs is when the restore began. It is 0 for a cluster that restores a current backup.
+	// StartedAtMs is when the restore began. It is 0 if release 0.4.0 or earlier restored a cluster from its current backup.
 	StartedAtMs int64 `json:"startedAtMs,omitempty"`
-}
-
-// Retention returns the retention.ms on which brokers act. The restored records age as if no time had passed between
-// the backup and the restore, or retention would delete at once what was just restored. The extension ends when all of
-// them have expired, so it applies to no later record.
-func (s Source) Retention(retentionMs, nowMs int64) int64 {
-	if s.StartedAtMs == 0 || retentionMs < 0 || nowMs-s.StartedAtMs >= retentionMs {
-		return retentionMs
-	}
-	return retentionMs + min(max(s.StartedAtMs-s.AtMs, 0), math.MaxInt64-retentionMs)
 }
 
 // Progress is the state of the import of the source's metadata. It changes in the same batch as the records that it counts.
@@ -154,12 +143,12 @@ func record(key string, value *string) *metadata.ConfigRecord {
 	return &metadata.ConfigRecord{ResourceType: metadata.ResourceBroker, ResourceName: ResourceName, Name: key, Value: value}
 }
 
-func encode[T Progress | Mark | Origin](value T) *string {
+func encode[T Progress | Mark | Origin | Pauses](value T) *string {
 	text, _ := json.Marshal(value) // Their fields always encode.
 	return new(string(text))
 }
 
-func read[T Progress | Mark | Origin](image *metadata.Image, key string) (T, bool) {
+func read[T Progress | Mark | Origin | Pauses](image *metadata.Image, key string) (T, bool) {
 	var value, none T
 	if text, set := configs(image).Get(key); !set || json.Unmarshal([]byte(text), &value) != nil {
 		return none, false

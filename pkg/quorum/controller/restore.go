@@ -135,6 +135,9 @@ func (c *Controller) unmark() []Decision {
 	t, image := c.begin(), c.appended.image
 	for id := range restoremark.Marked(image) {
 		if topic, exists := image.TopicByID(id); t.room() && (!exists || isRestored(image, topic)) {
+			if exists && c.cfg.WallMillis != nil { // The topic's data starts to age again.
+				t.add(restoremark.PausesOf(image, topic.Name, c.cfg.WallMillis()).Records(id)...)
+			}
 			t.add(restoremark.Removal(id))
 		} else {
 			c.nextUnmark = c.now.Add(c.cfg.MaxIdleInterval)

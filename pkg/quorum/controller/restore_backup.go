@@ -148,6 +148,7 @@ func (b *Backup) addTopic(image *metadata.Image, topic *metadata.Topic) error {
 		}
 		return name == mirrorlink.ConfigName || topicconfig.Validate(name, value) == nil
 	})}
+	restored.pauses = restoremark.PausesOf(image, topic.Name, b.source.AtMs)
 	var err error
 	if restored.mark, err = markFor(topic); err != nil {
 		return err

@@ -76,6 +76,7 @@ type restoredTopic struct {
 	id      ident.UUID
 	configs []configValue
 	mark    restoremark.Mark
+	pauses  restoremark.Pauses
 	factors []int // the replication factor of each partition
 }
 
@@ -96,6 +97,7 @@ func (r *restoredTopic) restore(t *tx, from int32) (next int32) {
 		existing.AddTopic(topic, 1)
 	default:
 		t.add(r.mark.Record(r.id), &metadata.TopicRecord{Name: r.name, TopicID: r.id})
+		t.add(r.pauses.Records(r.id)...)
 		t.restoreConfigs(metadata.ConfigResource{Type: metadata.ResourceTopic, Name: r.name}, r.configs)
 	}
 	brokers := placer.Brokers(s.image)

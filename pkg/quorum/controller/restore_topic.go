@@ -102,6 +102,7 @@ func (t *tx) restoreTopic(b TopicBackup) (id ident.UUID, err error) {
 	}
 	id = created.TopicID
 	t.add(mark.Record(id), b.Origin.Record(id))
+	t.add(restoremark.PausesOf(b.Image, source.Name, b.Origin.Source.AtMs).Records(id)...)
 	for _, text := range b.Losses {
 		if loss := (restoremark.Loss{Topic: id, Text: text}); !loss.CoveredBy(t.state().image) {
 			t.add(loss.Record())
@@ -135,6 +136,12 @@ func changesThatLoseRecords(had, gets topicconfig.Values) (configs []string) {
 	if had.Delete && gets.Delete && shorter(had.RetentionBytes, gets.RetentionBytes) {
 		configs = append(configs, fmt.Sprintf("%s=%d", topicconfig.RetentionBytes, had.RetentionBytes))
 	}
+	if had.Compact && gets.Compact && gets.MinCompactionLagMs < had.MinCompactionLagMs {
+		configs = append(configs, fmt.Sprintf("%s=%d", topicconfig.MinCompactionLagMs, had.MinCompactionLagMs))
+	}
+	if had.Compact && gets.Compact && gets.DeleteRetentionMs < had.DeleteRetentionMs {
+		configs = append(configs, fmt.Sprintf("%s=%d", topicconfig.DeleteRetentionMs, had.DeleteRetentionMs))
+	}
 	return configs
 }
 
@@ -142,8 +149,17 @@ func changesThatLoseRecords(had, gets topicconfig.Values) (configs []string) {
 // The origin stays while the deletion can be undone, because a tiered topic may still read its source.
 func (t *tx) forgetDeletedOrigins() {
 	image := t.c.appended.image
+	isGone := func(id ident.UUID) bool {
+		_, exists := image.TopicByID(id)
+		return !exists && !deletedtopic.Has(image, id)
+	}
+	for id := range restoremark.WithPauses(image) {
+		if isGone(id) && t.room() {
+			t.add(restoremark.PausesRemoval(id))
+		}
+	}
 	for id := range restoremark.WithOrigin(image) {
-		if _, exists := image.TopicByID(id); !exists && !deletedtopic.Has(image, id) {
+		if isGone(id) {
 			for _, r := range restoremark.OriginRemoval(image, id) {
 				if t.room() {
 					t.add(r)

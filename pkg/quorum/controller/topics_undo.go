@@ -38,6 +38,7 @@ func (t *tx) keepDeleted(topic *metadata.Topic) {
 	deleted.Cleanup = deletedtopic.Cleanup{
 		Compact: values.Compact, Delete: values.Delete, Tiered: values.RemoteStorage,
 		RetentionMs: values.RetentionMs, RetentionBytes: values.RetentionBytes,
+		DeleteRetentionMs: values.DeleteRetentionMs, MinCompactionLagMs: values.MinCompactionLagMs,
 	}
 	t.add(deleted.Store(partitions)...)
 }
@@ -97,6 +98,7 @@ func (c *Controller) UndoDeletion(now ident.Instant, request backupmark.TopicRes
 		Requester: request.Requester, Name: deleted.Name, Offset: deleted.Offset, DeletedAtMs: deleted.DeletedAtMs,
 		AtMs: c.cfg.WallMillis(), FirstEpoch: deleted.LeaderEpoch + 1, Losses: losses,
 	}
+	t.add(restoremark.StoredPauses(image, id).With(undo.DeletedAtMs, undo.AtMs).Records(id)...)
 	t.add(deleted.Removal(image)...)
 	t.add(undo.Record(id), request.Record())
 	if len(plan.Incomplete) > 0 {
@@ -128,8 +130,10 @@ func (t *tx) recreate(request backupmark.TopicRestore, deleted deletedtopic.Topi
 	}
 	had := deleted.Cleanup
 	gets, _ := c.cfg.TopicDefaults.Values(set)
-	changes := changesThatLoseRecords(
-		topicconfig.Values{Compact: had.Compact, Delete: had.Delete, RetentionMs: had.RetentionMs, RetentionBytes: had.RetentionBytes}, gets)
+	changes := changesThatLoseRecords(topicconfig.Values{
+		Compact: had.Compact, Delete: had.Delete, RetentionMs: had.RetentionMs, RetentionBytes: had.RetentionBytes,
+		DeleteRetentionMs: had.DeleteRetentionMs, MinCompactionLagMs: had.MinCompactionLagMs,
+	}, gets)
 	if had.Tiered && !gets.RemoteStorage { // The replicas lack the older records.
 		changes = append(changes, topicconfig.RemoteStorageEnable+"=true")
 	}

@@ -8,6 +8,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/highwater-io/highwater/internal/kafka/brokerconfig"
+	"github.com/highwater-io/highwater/internal/kafka/restoremark"
 	"github.com/highwater-io/highwater/pkg/group"
 	"github.com/highwater-io/highwater/pkg/metadata"
 )
@@ -76,6 +77,26 @@ func TestIdleCoordinatorAppliesALongerOffsetRetention(t *testing.T) {
 		r.groups.Each(func(s *group.Shard) {
 			if left := s.Summaries(); len(left) > 0 {
 				t.Errorf("after 11 days, %+v is left", left)
+			}
+		})
+	})
+}
+
+func TestOffsetsDoNotAgeWhileTheirTopicIsPaused(t *testing.T) {
+	const day = 24 * time.Hour
+	withRig(t, func(r *rig) {
+		r.expect(r.commit(60), nil)
+		pausedAt := time.Now().Add(2 * day)
+		r.apply(restoremark.Pauses{{FromMs: pausedAt.UnixMilli(), ToMs: pausedAt.Add(10 * day).UnixMilli()}}.Records(offsetsID)...)
+		r.lead(1, 1)
+		wait(12 * day)
+		r.lead(0, 2)
+		wait(5*day - time.Hour)
+		r.expectOffset(60)
+		wait(2 * time.Hour)
+		r.groups.Each(func(s *group.Shard) {
+			if left := s.Summaries(); len(left) > 0 {
+				t.Errorf("after 7 days outside the pause, %+v is left", left)
 			}
 		})
 	})

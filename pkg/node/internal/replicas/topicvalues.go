@@ -6,7 +6,6 @@ import (
 	"sync/atomic"
 
 	"github.com/highwater-io/highwater/internal/kafka/brokerconfig"
-	"github.com/highwater-io/highwater/internal/kafka/deletedtopic"
 	"github.com/highwater-io/highwater/internal/kafka/mirrorlink"
 	"github.com/highwater-io/highwater/internal/kafka/restoremark"
 	"github.com/highwater-io/highwater/pkg/metadata"
@@ -44,7 +43,7 @@ type topicSettings struct {
 func (t *topicSettings) measureVolume() { t.volumeBytes.Store(t.env.Dir.VolumeBytes()) }
 
 // values returns the configs on which this broker acts for a topic. They differ from those that are set while a
-// Mirror copies the topic, and for mirrorlink.RetentionDelay afterwards, and after a restore to an earlier time.
+// Mirror copies the topic, and for mirrorlink.RetentionDelay afterwards, and after a restore.
 // applyPartition logs invalid ones.
 func (t *topicSettings) values(image *metadata.Image, topic string) topicconfig.Values {
 	values, _ := t.parse(image, topic)
@@ -59,23 +58,32 @@ func (t *topicSettings) parse(image *metadata.Image, topic string) (topicconfig.
 		return parsedValues{link.Effective(values), invalid, link.RetentionStartsAtMs()}
 	})
 	nowMs := t.env.Clock.WallMillis()
+	// Neither a restore in progress nor the delay must let producers fill the volume. For a tiered topic, eviction
+	// prevents that.
+	mayWait := func() bool { return entry.values.RemoteStorage || !underPressure(t.env.Dir) }
+	var restoringAtMs int64
+	if _, restoring := restoremark.Of(image, topic); restoring && mayWait() {
+		restoringAtMs = nowMs
+	}
+	entry.values = extendAges(entry.values, restoremark.PausesOf(image, topic, restoringAtMs), nowMs)
 	if source := restoremark.SourceOf(image, topic); source.StartedAtMs > 0 && restoremark.WasRestored(image, topic) {
-		entry.values.RetentionMs = source.Retention(entry.values.RetentionMs, nowMs)
 		// Like a Mirror's copy, a restored log has other segments than its source.
 		entry.retentionStartsAtMs = max(entry.retentionStartsAtMs, source.StartedAtMs+mirrorlink.RetentionDelay.Milliseconds())
 	}
-	if t, exists := image.Topic(topic); exists {
-		if undo, undone := deletedtopic.UndoOf(image, t.ID); undone { // The records do not age while they are deleted.
-			pause := restoremark.Source{AtMs: undo.DeletedAtMs, StartedAtMs: undo.AtMs}
-			entry.values.RetentionMs = pause.Retention(entry.values.RetentionMs, nowMs)
-		}
-	}
-	// The delay must not let producers fill the volume. For a tiered topic, eviction prevents that.
-	if nowMs < entry.retentionStartsAtMs &&
-		(entry.values.RemoteStorage || !underPressure(t.env.Dir)) {
+	if nowMs < entry.retentionStartsAtMs && mayWait() {
 		entry.values.RetentionMs, entry.values.RetentionBytes = -1, -1
 	}
 	return entry.values, entry.invalid
+}
+
+// extendAges excludes a topic's pauses from each limit on the age of its records. A tiered topic's local retention
+// stays, because it deletes nothing that the bucket lacks.
+func extendAges(v topicconfig.Values, pauses restoremark.Pauses, nowMs int64) topicconfig.Values {
+	v.RetentionMs = pauses.Extend(v.RetentionMs, nowMs)
+	v.MinCompactionLagMs = pauses.Extend(v.MinCompactionLagMs, nowMs)
+	v.MaxCompactionLagMs = pauses.Extend(v.MaxCompactionLagMs, nowMs)
+	v.HorizonDelayMs = pauses.Extend(v.DeleteRetentionMs, nowMs) - v.DeleteRetentionMs
+	return v
 }
 
 func (c *valuesCache) get(key brokerconfig.TopicSources, parse func() parsedValues) parsedValues {

@@ -124,3 +124,28 @@ func TestRestoredRecordsAgeAsIfNoTimeHadPassedSinceTheirPoint(t *testing.T) {
 		}
 	}
 }
+
+func TestEveryAgeLimitExcludesThePauses(t *testing.T) {
+	const day = 24 * 60 * 60 * 1000
+	b := newTestBroker(t, vfs.NewMem())
+	b.Register()
+	b.Apply(nodetest.TopicRecords("orders", nodetest.OrdersID, 1, func(p *metadata.PartitionRecord) { p.LeaderEpoch = 10_000 })...)
+	b.Apply(ordersConfig("min.compaction.lag.ms", 2*day), ordersConfig("max.compaction.lag.ms", 3*day))
+	now := b.env.Clock.WallMillis()
+	b.Apply(restoremark.Origin{Source: restoremark.Source{AtMs: now - 3*day, StartedAtMs: now - day/2}}.Record(nodetest.OrdersID))
+	b.Apply(restoremark.Pauses{{FromMs: now - 14*day, ToMs: now - 4*day}}.Records(nodetest.OrdersID)...)
+
+	values := b.TopicValues(b.Image(), "orders")
+	compaction := logSettings(values).Compaction
+	got := [...]int64{values.RetentionMs, compaction.MinLagMs, compaction.MaxLagMs, compaction.HorizonDelayMs}
+	// The last 1.5 days of their age lie after the earlier pause, which the tombstones' 1 day therefore does not reach.
+	const both, last = 12*day + day/2, 2*day + day/2
+	if want := [...]int64{7*day + both, 2*day + both, 3*day + both, last}; got != want {
+		t.Errorf("got %v, want %v", got, want)
+	}
+
+	b.Apply(restoremark.Mark{Partitions: 1}.Record(nodetest.OrdersID))
+	if got := b.TopicValues(b.Image(), "orders").RetentionMs; got < 7*day+13*day {
+		t.Errorf("while the restore is in progress, retention.ms is %d", got)
+	}
+}

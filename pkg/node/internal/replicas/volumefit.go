@@ -74,6 +74,7 @@ func logSettings(values topicconfig.Values) log.Settings {
 		Compaction: log.Compaction{
 			Enabled:           values.Compact,
 			DeleteRetentionMs: values.DeleteRetentionMs,
+			HorizonDelayMs:    values.HorizonDelayMs,
 			MinDirtyRatio:     values.MinCleanableRatio,
 			MinLagMs:          values.MinCompactionLagMs,
 			MaxLagMs:          maxLag,

@@ -139,6 +139,7 @@ func (i *Importer) begin(ctx context.Context) (*controller.Backup, *nodeapi.Tier
 	if err != nil {
 		return nil, problemOf(fmt.Errorf("the source of the restore: %w", err))
 	}
+	chosen.source.StartedAtMs = i.options.NowMs()
 	backup, problem := validate(chosen.Backup, chosen.source)
 	if problem != nil {
 		return nil, problem
@@ -160,9 +161,7 @@ func (i *Importer) choose(ctx context.Context) (state, error) {
 		}
 		return chosen, err
 	}
-	chosen, err := stateAt(ctx, i.options.Source, i.options.AtMs)
-	chosen.source.StartedAtMs = i.options.NowMs()
-	return chosen, err
+	return stateAt(ctx, i.options.Source, i.options.AtMs)
 }
 
 // resume loads the backup with which an earlier controller began.

@@ -82,6 +82,7 @@ func (f *fixture) upload(offset ident.Offset, topics int) {
 
 func (f *fixture) importer() *Importer {
 	return New(Options{
+		NowMs:  func() int64 { return 9000 },
 		Logger: slog.New(slog.DiscardHandler), Voter: f, Brokers: 1, Own: f.own, Source: f.source,
 		Claim: func(context.Context) *nodeapi.TieringProblem { return f.unclaimed },
 	})
