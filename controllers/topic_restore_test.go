@@ -71,8 +71,11 @@ var _ = Describe("A Topic with a restore", Label("topic"), func() {
 		eventuallyRejected(ctx, t, hwv1alpha1.ReasonTopicExists)
 		Expect(requested("orders")()).To(BeFalse())
 
-		By("requesting the restore again once that topic is deleted")
+		By("requesting the restore again once that topic is deleted, and the spec selects another")
 		f.cluster.RemoveTopic(f.cluster.TopicID("orders"))
+		f.settleTopics(ctx)
+		Expect(requested("orders")()).To(BeFalse())
+		Expect(patchRestore(ctx, t, `{"at":"2026-01-31T12:00:00Z"}`)).To(Succeed())
 		Eventually(requested("orders")).Should(BeTrue())
 		f.cluster.MakeTopic(cluster.NewTopic{Name: "orders", Partitions: 1, ReplicationFactor: 3})
 		Eventually(requested("orders")).Should(BeFalse())

@@ -138,7 +138,8 @@ func (f family) judge(p *hwv1alpha1.Partition, image *metadata.Image) verdict {
 	}
 	if f.vanished(p, image) {
 		return deny(hwv1alpha1.ReasonTopicDeletedElsewhere,
-			"topic %s with id %s no longer exists and is not recreated automatically: delete and re-apply this Partition to start with a new topic",
+			"topic %s with id %s no longer exists and is not recreated automatically: "+
+				"to get its records back, replace its Partitions by a Topic with spec.restore; for an empty topic, delete and re-apply this Partition",
 			f.topic, p.Status.TopicID)
 	}
 	if f.partition(p.Spec.Index) == nil && standalone(p) {

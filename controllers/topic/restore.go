@@ -65,17 +65,23 @@ func (o observed) judgeRestore() rejection {
 		return reject(hwv1alpha1.ReasonOutsideGrant, "%v", err)
 	}
 	stored := meta.FindStatusCondition(t.Status.Conditions, hwv1alpha1.TopicAccepted)
-	existed := stored != nil && stored.Reason == hwv1alpha1.ReasonTopicExists && stored.ObservedGeneration == t.Generation
+	existed := stored != nil && stored.Reason == hwv1alpha1.ReasonTopicExists && t.Status.Topic == t.EffectiveTopic()
 	switch source := o.restoreSource(); {
 	case topicname.IsInternal(source.Topic) || source.Topic == ident.MetadataTopic:
 		return reject(hwv1alpha1.ReasonInvalidSpec, "spec.restore.topic names the internal topic %s: name another, and set spec.restore.groups for its group offsets", source.Topic)
-	case o.kafkaTopic() != nil, o.state.Image == nil && existed:
+	case tenancy.IsTenant(t) && !isTopicID(source.Topic) && o.grant().CheckTopicName(source.Topic) != nil:
+		return reject(hwv1alpha1.ReasonOutsideGrant, "spec.restore.topic names %s, which lacks this namespace's prefix: name a topic that has it", source.Topic)
+	case o.kafkaTopic() != nil:
 		return reject(hwv1alpha1.ReasonTopicExists,
-			"topic %s exists, and a restore never overwrites a topic: set another spec.topic and name the source in "+
-				"spec.restore.topic, or remove spec.restore to adopt the existing topic. If a client has just "+
-				"created it, select the earlier one by its id in spec.restore.topic (see kubectl highwater backup deleted) or by spec.restore.at, "+
-				"stop the clients and delete that topic; the restore then begins",
-			t.EffectiveTopic())
+			"topic %s exists, and a restore never overwrites a topic: remove spec.restore to adopt it, or set another spec.topic and name the "+
+				"source in spec.restore.topic. If a client has recreated it, %s, then stop the clients and delete the new topic",
+			t.EffectiveTopic(), o.selectionAdvice())
+	case o.state.Image == nil && existed && stored.ObservedGeneration == t.Generation:
+		return rejection{reason: stored.Reason, message: stored.Message}
+	case existed && source.Topic == t.EffectiveTopic() && source.AtMs == 0 && source.Prefix == "":
+		// The name alone would select the topic that was in the way, which is now the last one that had it.
+		return reject(hwv1alpha1.ReasonTopicExists,
+			"the topic %s that blocked this restore has been deleted, and may not be the one to restore: %s", t.EffectiveTopic(), o.selectionAdvice())
 	case bucket == nil && (t.Spec.Restore.From != nil || !o.hasDeletedSource()):
 		return reject(hwv1alpha1.ReasonRefused, "ReplicaSet %s has no bucket to restore from, and keeps no such deleted topic %s: "+
 			"correct spec.restore, or remove it for an empty topic", o.set.Name, source.Topic)
@@ -83,6 +89,12 @@ func (o observed) judgeRestore() rejection {
 		return reject(hwv1alpha1.ReasonInvalidSpec, "the nodes mount only their own PVC for the provider Directory: remove spec.restore.from.bucket, and copy the backup to another prefix there")
 	}
 	return rejection{}
+}
+
+// isTopicID reports whether spec.restore.topic may be an id. The active controller then checks the tenant's prefix.
+func isTopicID(source string) bool {
+	_, err := ident.ParseUUID(source)
+	return err == nil
 }
 
 // restoreSource requires spec.restore. It omits a location that is the cluster's own, whose restore points a request holds.

@@ -106,17 +106,19 @@ func TestWhichRestoresAreRejected(t *testing.T) {
 		edit func(*restoreCase)
 		want string
 	}{
-		"a missing topic":           {func(*restoreCase) {}, ""},
-		"an identical topic":        {existing, hwv1alpha1.ReasonTopicExists},
-		"its own topic":             {(*restoreCase).begin, ""},
-		"another object's topic":    {func(c *restoreCase) { c.begin(); c.topic.UID = "reapplied" }, hwv1alpha1.ReasonTopicExists},
-		"no bucket":                 {func(c *restoreCase) { c.set.Spec.TieredStorage = nil }, hwv1alpha1.ReasonRefused},
-		"an internal source":        {func(c *restoreCase) { c.topic.Spec.Restore.Topic = "__consumer_offsets" }, hwv1alpha1.ReasonInvalidSpec},
-		"another directory":         {directory("other"), hwv1alpha1.ReasonInvalidSpec},
-		"its own directory":         {directory("acme"), ""},
-		"a tenant with from":        {func(c *restoreCase) { c.asTenant(); c.from("", "prod") }, hwv1alpha1.ReasonOutsideGrant},
-		"requests within the limit": {pending(2), ""},
-		"requests beyond the limit": {pending(3), hwv1alpha1.ReasonOutsideGrant},
+		"a missing topic":             {func(*restoreCase) {}, ""},
+		"an identical topic":          {existing, hwv1alpha1.ReasonTopicExists},
+		"its own topic":               {(*restoreCase).begin, ""},
+		"another object's topic":      {func(c *restoreCase) { c.begin(); c.topic.UID = "reapplied" }, hwv1alpha1.ReasonTopicExists},
+		"no bucket":                   {func(c *restoreCase) { c.set.Spec.TieredStorage = nil }, hwv1alpha1.ReasonRefused},
+		"an internal source":          {func(c *restoreCase) { c.topic.Spec.Restore.Topic = "__consumer_offsets" }, hwv1alpha1.ReasonInvalidSpec},
+		"another directory":           {directory("other"), hwv1alpha1.ReasonInvalidSpec},
+		"its own directory":           {directory("acme"), ""},
+		"a tenant with from":          {func(c *restoreCase) { c.asTenant(); c.from("", "prod") }, hwv1alpha1.ReasonOutsideGrant},
+		"a source outside the prefix": {func(c *restoreCase) { c.asTenant(); c.topic.Spec.Restore.Topic = "pay.cards" }, hwv1alpha1.ReasonOutsideGrant},
+		"a tenant's source by its id": {func(c *restoreCase) { c.asTenant(); c.topic.Spec.Restore.Topic = ident.UUID{9}.String() }, ""},
+		"requests within the limit":   {pending(2), ""},
+		"requests beyond the limit":   {pending(3), hwv1alpha1.ReasonOutsideGrant},
 		"after the cluster's restore": {func(c *restoreCase) {
 			existing(c)
 			c.topic.Status = hwv1alpha1.TopicStatus{Restore: &hwv1alpha1.TopicRestoreStatus{CompletedAt: new(metav1.Now())}}

@@ -3,14 +3,10 @@ package topic
 import (
 	"fmt"
 	"slices"
-	"strings"
 	"time"
-
-	"k8s.io/apimachinery/pkg/api/meta"
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
 	"github.com/highwater-io/highwater/controllers/internal/restoring"
-	"github.com/highwater-io/highwater/internal/kafka/brokerconfig"
 	"github.com/highwater-io/highwater/internal/kafka/deletedtopic"
 	"github.com/highwater-io/highwater/internal/kafka/restoremark"
 	"github.com/highwater-io/highwater/internal/operator/tenancy"
@@ -75,22 +71,4 @@ func (o observed) hasDeletedSource() bool {
 	}
 	_, found := deletedtopic.Select(o.state.Image, o.restoreSource())
 	return found
-}
-
-// deletedElsewhere rejects a Topic whose Kafka topic was deleted, with the remedy that keeps the most records.
-func (o observed) deletedElsewhere() rejection {
-	const reason = hwv1alpha1.ReasonTopicDeletedElsewhere
-	t := o.t
-	if o.state.Image == nil { // The status has this reason.
-		return reject(reason, "%s", meta.FindStatusCondition(t.Status.Conditions, hwv1alpha1.TopicAccepted).Message)
-	}
-	remedies := []string{"delete and re-apply this Topic to start with a new topic"}
-	id, _ := ident.ParseUUID(t.Status.TopicID)
-	if deleted, kept := deletedtopic.Find(o.state.Image, t.EffectiveTopic(), id); kept && !deleted.Held(o.state.Image).Empty() {
-		remedies = slices.Insert(remedies, 0, fmt.Sprintf(
-			"to undo the deletion until %s, delete this Topic and re-apply it with spec.restore: {topic: %q}",
-			deleted.DeletedAt().Add(brokerconfig.DeletionGraceOf(o.state.Image)).Format(time.RFC3339), deleted.ID))
-	}
-	return reject(reason, "topic %s with id %s no longer exists and is not recreated automatically: %s",
-		t.EffectiveTopic(), t.Status.TopicID, strings.Join(remedies, "; or "))
 }

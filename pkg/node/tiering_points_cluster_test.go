@@ -95,6 +95,7 @@ func TestRestorePointsUndoADeletedTopicAndABadRetention(t *testing.T) {
 	for reason, r := range map[string]backupmark.TopicRestore{
 		"NotInBackup its oldest restore point":   c.restoreTopic("a", backupmark.TopicSource{Topic: "orders", AtMs: 1}, nil),
 		"NotInBackup this namespace had no":      c.restoreTopic("b", backupmark.TopicSource{Topic: "orders", AtMs: at, Tenant: "shop"}, nil),
+		"NotInBackup lacks this namespace's":     c.restoreTopic("plain-2", backupmark.TopicSource{Topic: "plain", AtMs: at, Tenant: "shop"}, nil),
 		"TopicMismatch it had retention.ms=6048": c.restoreTopic("c", backupmark.TopicSource{Topic: "plain", AtMs: at}, map[string]string{"retention.ms": "1"}),
 	} {
 		if reason, text, _ := strings.Cut(reason, " "); r.Begun() || r.Problem.Reason != reason || !strings.Contains(r.Problem.Message, text) {
@@ -102,7 +103,11 @@ func TestRestorePointsUndoADeletedTopicAndABadRetention(t *testing.T) {
 		}
 	}
 	restored := c.restoreTopic("orders", backupmark.TopicSource{Topic: "orders", AtMs: at}, tiered)
-	c.restoreTopic("plain-2", backupmark.TopicSource{Topic: "plain", AtMs: at, Tenant: "shop"}, nil)
+	c.record(backupmark.State{Tenants: map[string]string{"shop": "pla"}}.ChangesFrom(backupmark.State{}))
+	c.eventually("the tenant's restore begins once it has the prefix again", wait.True(func() bool {
+		r, _ := backupmark.TopicRestoreOf(c.metadata.Image(), "plain-2")
+		return r.Begun()
+	}))
 	c.expect("orders", 0, 300)
 	// The restored batch has this producer's id, and the sequence number with which it begins in a new topic.
 	c.fill(producer, "plain-2", 1, 2)

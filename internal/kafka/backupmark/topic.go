@@ -65,6 +65,12 @@ func (r TopicRestore) SameAttempt(o TopicRestore) bool {
 	return r.Requester == o.Requester && r.TopicID == o.TopicID
 }
 
+// MayRestore reports whether an image grants a topic's name to a TopicSource.Tenant. A restore requires that of both its
+// source's metadata and the current one.
+func MayRestore(image *metadata.Image, tenant, topic string) bool {
+	return tenant == "" || Of(image).Owns(tenant, topic)
+}
+
 // TopicRestoreOf returns the request for a new topic.
 func TopicRestoreOf(image *metadata.Image, name string) (TopicRestore, bool) {
 	r := read[TopicRestore](image, restorePrefix+name)

@@ -116,10 +116,13 @@ func TestSelectChoosesByNameOrIDAndTenant(t *testing.T) {
 	for _, topic := range []Topic{numbered(1, "a", "shop"), numbered(2, "a", "bank"), numbered(3, "a.b", "shop")} {
 		image = with(t, image, topic.Store(onePartition)...)
 	}
-	first := numbered(1, "a", "").ID.String()
+	grants := backupmark.State{Tenants: map[string]string{"shop": "a"}}
+	image = with(t, image, backupmark.Records(image, &grants.ChangesFrom(backupmark.State{}).Request().Resources[0])...)
+	first, second := numbered(1, "a", "").ID.String(), numbered(2, "a", "").ID.String()
 	for source, want := range map[backupmark.TopicSource]ident.Offset{
 		{Topic: "a"}: 2, {Topic: first}: 1, {Topic: "a", AtMs: 2000}: 0, {Topic: "a", Prefix: "other"}: 0,
 		{Topic: "a", Tenant: "shop"}: 1, {Topic: first, Tenant: "bank"}: 0,
+		{Topic: "a", Tenant: "bank"}: 0, {Topic: second, Tenant: "bank"}: 0, // It has lost the prefix since.
 	} {
 		if got, _ := Select(image, source); got.Offset != want {
 			t.Errorf("%+v selects the deletion %d, want %d", source, got.Offset, want)

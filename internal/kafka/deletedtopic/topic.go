@@ -137,7 +137,7 @@ func Find(image *metadata.Image, name string, id ident.UUID) (Topic, bool) {
 }
 
 // Select returns the deleted topic that a restore asks for: the last one with the name, or the one with that id. A time
-// or a location always selects a backup.
+// or a location always selects a backup. A tenant must have had the topic's prefix at the deletion, and still have it.
 func Select(image *metadata.Image, source backupmark.TopicSource) (Topic, bool) {
 	if source.AtMs != 0 || source.Bucket != "" || source.Prefix != "" {
 		return Topic{}, false
@@ -147,7 +147,7 @@ func Select(image *metadata.Image, source backupmark.TopicSource) (Topic, bool) 
 		candidates = slices.DeleteFunc(All(image), func(t Topic) bool { return t.ID != id })
 	}
 	for _, t := range slices.Backward(candidates) {
-		if t.VisibleTo(source.Tenant) {
+		if t.VisibleTo(source.Tenant) && backupmark.MayRestore(image, source.Tenant, t.Name) {
 			return t, true
 		}
 	}

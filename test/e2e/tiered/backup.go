@@ -236,7 +236,7 @@ var _ = Describe("A cluster with restore points", Ordered, Label("backup", "slow
 		}
 		s.createWithRecord(ctx, "shop.carts", "cart")
 		formerOwners, own := grant("former"), grant("shop")
-		s.await(ctx, s.restoreTopic(ctx, "shop", "shop.foreign", "clicks", own), notInBackup)
+		s.await(ctx, s.restoreTopic(ctx, "shop", "shop.foreign", "clicks", own), fw.HaveFalse(hwv1alpha1.TopicAccepted).WithReason(hwv1alpha1.ReasonOutsideGrant))
 		s.await(ctx, s.restoreTopic(ctx, "shop", "shop.earlier", "shop.carts", formerOwners), notInBackup)
 		s.await(ctx, s.restoreTopic(ctx, "shop", "shop.own", "shop.carts", own), restored)
 		s.expectOnlyRecord(ctx, "shop.own", "cart")

@@ -148,6 +148,9 @@ func (t *Topics) begin(ctx context.Context, request backupmark.TopicRestore, w *
 
 // find locates the topic of a request in the backup.
 func (t *Topics) find(ctx context.Context, image *metadata.Image, request backupmark.TopicRestore) (controller.TopicBackup, error) {
+	if !backupmark.MayRestore(image, request.Tenant, request.Topic) {
+		return controller.TopicBackup{}, fmt.Errorf("%w: topic %s lacks this namespace's prefix", points.ErrNotInBackup, request.Topic)
+	}
 	store, err := t.options.Open(request.Bucket, request.Prefix)
 	if err != nil {
 		return controller.TopicBackup{}, fmt.Errorf("%w: %w", points.ErrNotInBackup, err)
@@ -165,7 +168,7 @@ func (t *Topics) find(ctx context.Context, image *metadata.Image, request backup
 		when = "the restore point of " + points.FormatTime(s.source.PointAtMs)
 	}
 	switch {
-	case request.Tenant != "" && (!exists || !backupmark.Of(s.Image).Owns(request.Tenant, request.Topic)):
+	case request.Tenant != "" && (!exists || !backupmark.MayRestore(s.Image, request.Tenant, request.Topic)):
 		// The message must not depend on whether or when another namespace had that topic.
 		return controller.TopicBackup{}, fmt.Errorf("%w: this namespace had no topic %s at that time; check restore.topic and restore.at",
 			points.ErrNotInBackup, request.Topic)
