@@ -163,6 +163,9 @@ const (
 	ReasonMetadataUnavailable = "MetadataUnavailable"
 	// ReasonLeaderElected: a leader is elected.
 	ReasonLeaderElected = "LeaderElected"
+	// ReasonReadOnlyCopy: the topic serves consumers but rejects producers, because it is a Mirror's copy that has not been promoted.
+	// Remedy: to write to it, promote it with the Mirror in the message. Recreate that Mirror if it is gone, as after a restore.
+	ReasonReadOnlyCopy = "ReadOnlyCopy"
 	// ReasonNoLeader: no leader is elected. The message names the brokers to restore, and status.candidates shows what an
 	// unclean election would lose.
 	// Remedy: restore the nodes. For a partition, see docs/runbooks.md#highwaterofflinepartitions, and for the quorum,

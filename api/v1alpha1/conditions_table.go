@@ -217,6 +217,7 @@ var ConditionTable = append([]ConditionRow{
 	{KindTopic, TopicAccepted, unknown, ReasonMetadataUnavailable},
 
 	{KindTopic, TopicReady, yes, ReasonLeaderElected},
+	{KindTopic, TopicReady, yes, ReasonReadOnlyCopy},
 	{KindTopic, TopicReady, no, ReasonNotAccepted},
 	{KindTopic, TopicReady, no, ReasonNoLeader},
 	{KindTopic, TopicReady, unknown, ReasonPending},

@@ -204,7 +204,7 @@ type RestoreSpec struct {
 	From RestoreSource `json:"from"`
 
 	// at selects the source's last restore point at or before a time, such as 2026-01-31T12:00:00Z. Defaults to its
-	// current backup. It can be corrected until the metadata is imported.
+	// current backup. It is immutable once the metadata is imported.
 	// +optional
 	At *metav1.Time `json:"at,omitempty"`
 }

@@ -19,6 +19,8 @@ func init() {
 	from := func(fields string) string { return tiered(s3 + ", restore: {from: {" + fields + "}}") }
 	erase := func(entry string) string { return tiered(s3 + ", backup: {erase: [" + entry + "]}") }
 	at := func(time string) string { return tiered(s3 + ", restore: {from: {prefix: old}, at: '" + time + "'}") }
+	const imported, tooLate = "restore: {from: {" + s3 + "}, backupTime: '2026-01-31T11:00:00Z'", "restore.at is immutable"
+	const importedPoint, noon = imported + ", restorePoint: '2026-01-31T11:00:00Z'}", "2026-01-31T12:00:00Z"
 	const before = "before: '2026-01-31T12:00:00Z'"
 	const owned, moved, sameSource = "bucket: {" + s3 + "}", "cannot be removed", "never writes to its source"
 	add(hwv1alpha1.KindReplicaSet,
@@ -73,6 +75,13 @@ func init() {
 		row{rule: "a restore is not added with the bucket", spec: replicaSet, updated: from("prefix: old"), wantError: "only when the ReplicaSet is created"},
 		row{rule: "a source is corrected", spec: from("prefix: old"), updated: from("prefix: older")},
 		row{rule: "a time is corrected", spec: at("2026-01-31T12:00:00Z"), updated: at("2026-01-31T12:00:00+01:00")},
+		row{rule: "an imported time is not changed", spec: at(noon), status: importedPoint, updated: at("2026-01-31T13:00:00Z"), wantError: tooLate},
+		row{rule: "an imported time is not removed", spec: at(noon), status: importedPoint, updated: from("prefix: old"), wantError: tooLate},
+		row{rule: "a time is not added after the import", spec: from("prefix: old"), status: imported + "}", updated: at(noon), wantError: tooLate},
+		row{rule: "an imported time stays", spec: at(noon), status: importedPoint, updated: at("2026-01-31T13:00:00+01:00")},
+		row{rule: "a time becomes that of the imported point", spec: at(noon), status: importedPoint, updated: at("2026-01-31T11:00:00Z")},
+		row{rule: "a time that came too late is removed", spec: at(noon), status: imported + "}", updated: from("prefix: old")},
+		row{rule: "an imported restore is removed", spec: at(noon), status: importedPoint, updated: tiered(s3)},
 		row{rule: "a date is no time", spec: at("2026-01-31"), wantError: "restore.at"},
 		row{rule: "a restore is removed", spec: from("prefix: old"), status: owned, updated: tiered(s3)},
 		row{rule: "a removed restore returns", spec: tiered(s3), status: "restore: {from: {" + azure + "}}", updated: from("prefix: old")},

@@ -11,6 +11,7 @@ import (
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
 	"github.com/highwater-io/highwater/controllers/internal/stall"
 	"github.com/highwater-io/highwater/controllers/report"
+	"github.com/highwater-io/highwater/internal/kafka/mirrorlink"
 )
 
 // status is a pure function of the observed state, the result of judge, the outcome of the request and the obstacle
@@ -185,6 +186,10 @@ func setReady(c *report.Conditions, o observed, states []state) tally {
 		c.Set(condition, metav1.ConditionFalse, hwv1alpha1.ReasonNoLeader, children.describe(offline, "without a leader"))
 	case o.groups.pending && !wasReady:
 		c.Set(condition, metav1.ConditionUnknown, hwv1alpha1.ReasonPending, "the group offsets are being restored; see the Restored condition")
+	case children.count(metav1.ConditionTrue) == o.t.Spec.Partitions && o.mirrorLink().ReadOnly():
+		c.Set(condition, metav1.ConditionTrue, hwv1alpha1.ReasonReadOnlyCopy, fmt.Sprintf(
+			"every partition has a leader, but the topic is read-only until Mirror %s promotes it; if that Mirror is gone, "+
+				"recreate it under that name with a forced promotion", o.mirrorLink().Mirror))
 	case children.count(metav1.ConditionTrue) == o.t.Spec.Partitions:
 		c.Set(condition, metav1.ConditionTrue, hwv1alpha1.ReasonLeaderElected, "every partition has a leader")
 	case accepted.Reason == hwv1alpha1.ReasonMetadataUnavailable || len(children.withReason(hwv1alpha1.ReasonMetadataUnavailable)) > 0:
@@ -193,4 +198,12 @@ func setReady(c *report.Conditions, o observed, states []state) tally {
 		c.Set(condition, metav1.ConditionUnknown, hwv1alpha1.ReasonPending, pendingText)
 	}
 	return children
+}
+
+// mirrorLink returns the zero value while the metadata is unknown.
+func (o observed) mirrorLink() mirrorlink.Link {
+	if o.state.Image == nil {
+		return mirrorlink.Link{}
+	}
+	return mirrorlink.Of(o.state.Image, o.t.EffectiveTopic())
 }

@@ -4675,7 +4675,7 @@ spec:
                       at:
                         description: |-
                           at selects the source's last restore point at or before a time, such as 2026-01-31T12:00:00Z. Defaults to its
-                          current backup. It can be corrected until the metadata is imported.
+                          current backup. It is immutable once the metadata is imported.
                         format: date-time
                         pattern: ^[0-9]{4}-[0-9]{2}-[0-9]{2}T[0-9]{2}:[0-9]{2}:[0-9]{2}([.,][0-9]+)?(Z|[+-]([01][0-9]|2[0-3]):[0-5][0-9])$
                         type: string
@@ -6451,6 +6451,15 @@ spec:
             restore into a new ReplicaSet'
           rule: '!self.spec.?tieredStorage.restore.hasValue() || oldSelf.spec.?tieredStorage.restore.hasValue()
             || oldSelf.?status.restore.hasValue()'
+        - fieldPath: .spec.tieredStorage.restore.at
+          message: 'restore.at is immutable once the metadata is imported: restore
+            another time into a new ReplicaSet'
+          rule: '!oldSelf.?status.restore.backupTime.hasValue() || !self.spec.?tieredStorage.restore.hasValue()
+            || !oldSelf.spec.?tieredStorage.restore.hasValue() || (has(self.spec.tieredStorage.restore.at)
+            ? (has(oldSelf.spec.tieredStorage.restore.at) && self.spec.tieredStorage.restore.at
+            == oldSelf.spec.tieredStorage.restore.at) || (has(oldSelf.status.restore.restorePoint)
+            && self.spec.tieredStorage.restore.at == oldSelf.status.restore.restorePoint)
+            : !has(oldSelf.spec.tieredStorage.restore.at) || !has(oldSelf.status.restore.restorePoint))'
     served: true
     storage: true
     subresources:

@@ -12,6 +12,7 @@ import (
 	"github.com/highwater-io/highwater/controllers/cluster"
 	"github.com/highwater-io/highwater/controllers/internal/restoring"
 	"github.com/highwater-io/highwater/controllers/specs"
+	"github.com/highwater-io/highwater/internal/kafka/mirrorlink"
 	"github.com/highwater-io/highwater/internal/kafka/restoremark"
 	"github.com/highwater-io/highwater/internal/nodeapi"
 	"github.com/highwater-io/highwater/pkg/ident"
@@ -53,7 +54,45 @@ func (in Input) restore() (*hwv1alpha1.RestoreStatus, finding) {
 	if status.RecoveryPoint != nil {
 		message = "the recovery point is " + timeText(status.RecoveryPoint) + "; " + message
 	}
-	return status, finding{metav1.ConditionTrue, reason, message}
+	if stored := in.stored(condition, finding{}); in.State.Image == nil && stored.reason == reason {
+		return status, stored // Only the metadata has the read-only topics.
+	}
+	return status, finding{metav1.ConditionTrue, reason, message + in.readOnlyCopies()}
+}
+
+// readOnlyCopies returns a clause about the restored topics that Mirrors have yet to promote, or "".
+func (in Input) readOnlyCopies() string {
+	if in.State.Image == nil {
+		return ""
+	}
+	var mirrors []string
+	for topic := range in.State.Image.Topics() {
+		if link := mirrorlink.Of(in.State.Image, topic.Name); link.ReadOnly() && restoremark.WasRestored(in.State.Image, topic.Name) {
+			mirrors = append(mirrors, link.Mirror)
+		}
+	}
+	if len(mirrors) == 0 {
+		return ""
+	}
+	slices.Sort(mirrors)
+	return fmt.Sprintf("; the topics that were copies stay read-only until a Mirror with its former name (%s) promotes them", nodeapi.JoinRanges(slices.Compact(mirrors)))
+}
+
+// ignoredRestoreEdits describes how spec.tieredStorage.restore differs from what has been imported. The schema rejects
+// most changes of the time, but not one that races with the import.
+func (in Input) ignoredRestoreEdits() (texts []string) {
+	spec, restore := in.RS.Spec.TieredStorage, in.RS.Status.Restore
+	if spec.Source() == nil || restore == nil || restore.BackupTime == nil {
+		return nil
+	}
+	const remedy = "has no effect: revert it, and restore another source into a new ReplicaSet"
+	if used := restore.From.Location(); spec.Source().Location() != used {
+		texts = append(texts, fmt.Sprintf("the restore has imported the metadata of %s, so spec.tieredStorage.restore.from %s", used, remedy))
+	}
+	if at, used := spec.Restore.At, restore.RestorePoint; (at == nil) != (used == nil) || at.Before(used) {
+		texts = append(texts, fmt.Sprintf("the restore has imported %s, so spec.tieredStorage.restore.at %s", restoredState(restore), remedy))
+	}
+	return texts
 }
 
 // restoredState names what a restore has imported.

@@ -162,15 +162,7 @@ func (in Input) skipped() (texts []string) {
 	if owned := status.Bucket; owned != nil && (spec == nil || spec.Location() != owned.Location()) {
 		texts = append(texts, fmt.Sprintf("the cluster already owns %s and keeps it: set spec.tieredStorage to the values in status.bucket", owned.Location()))
 	}
-	if wanted, used := spec.Source(), specs.RestoreSource(in.RS); wanted != nil && used != nil && wanted.Location() != used.Location() {
-		texts = append(texts, fmt.Sprintf("the restore has imported the metadata of %s and continues from there: revert spec.tieredStorage.restore.from", used.Location()))
-	}
-	if restore := status.Restore; spec.Source() != nil && restore != nil && restore.BackupTime != nil && restore.CompletedAt == nil {
-		if at, used := spec.Restore.At, restore.RestorePoint; (at == nil) != (used == nil) || at.Before(used) {
-			texts = append(texts, fmt.Sprintf("the restore has imported %s and continues from there: revert spec.tieredStorage.restore.at",
-				restoredState(restore)))
-		}
-	}
+	texts = append(texts, in.ignoredRestoreEdits()...)
 	if at := backupSpec(in.RS).RequestedAt; at != nil && spec.BackupKeep() == 0 && !fulfilled(at, status.RestorePoints) {
 		texts = append(texts, "spec.tieredStorage.backup.requestedAt creates no restore point with keep: None; remove one of them")
 	}
