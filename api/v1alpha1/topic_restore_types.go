@@ -6,7 +6,7 @@ import metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 // still keep, or else those in a backup.
 type TopicRestore struct {
 	// topic is the name or id of a deleted Kafka topic, or the name of one in the backup. Defaults to the name of the new
-	// topic. A tenant can name only a topic that had its prefix at the time of the deletion or the restore point.
+	// topic. A tenant can name only a topic that has its prefix, and had it at the deletion or the restore point.
 	// +optional
 	// +kubebuilder:validation:MaxLength=249
 	// +kubebuilder:validation:Pattern=`^[a-zA-Z0-9._-]+$`
@@ -54,4 +54,19 @@ type TopicRestoreStatus struct {
 	// completedAt is when the operator observed that the topic no longer needs the backup.
 	// +optional
 	CompletedAt *metav1.Time `json:"completedAt,omitempty"`
+
+	// missing names the records that the completed restore lacks, such as "orders-0 offsets 100-199".
+	// +optional
+	// +listType=atomic
+	// +kubebuilder:validation:MaxItems=128
+	// +kubebuilder:validation:items:MaxLength=512
+	Missing *[]string `json:"missing,omitempty"`
+}
+
+// GetMissing returns the entries of Missing, which is a pointer so that TopicRestoreStatus stays comparable. s may be nil.
+func (s *TopicRestoreStatus) GetMissing() []string {
+	if s == nil || s.Missing == nil {
+		return nil
+	}
+	return *s.Missing
 }

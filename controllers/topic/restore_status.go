@@ -33,10 +33,10 @@ func setRestored(c *report.Conditions, o observed, now metav1.Time) *hwv1alpha1.
 	stored := meta.FindStatusCondition(t.Status.Conditions, condition)
 	switch {
 	case restoreCompleted(t) && (t.Status.TopicID != "" || o.state.Image == nil || o.kafkaTopic() != nil):
-		// A leader's report can show the end before the operator's metadata has the loss.
-		if lost := o.losses(); stored != nil && stored.Status == metav1.ConditionTrue && own && len(lost) > 0 {
-			c.Set(condition, metav1.ConditionTrue, hwv1alpha1.ReasonRestoredWithLoss, withLosses(stored.Message, lost))
-		} else if !c.Keep(condition) {
+		if stored != nil && stored.Status == metav1.ConditionTrue && own {
+			return addLateLosses(c, o, stored.Message)
+		}
+		if !c.Keep(condition) {
 			c.Set(condition, metav1.ConditionTrue, hwv1alpha1.ReasonRestoreComplete, "")
 		}
 		return t.Status.Restore
@@ -61,6 +61,21 @@ func setRestored(c *report.Conditions, o observed, now metav1.Time) *hwv1alpha1.
 		return nil
 	}
 	return t.Status.Restore
+}
+
+// addLateLosses is setRestored for a completed restore. A leader's report can show the end before the operator's
+// metadata has a loss.
+func addLateLosses(c *report.Conditions, o observed, message string) *hwv1alpha1.TopicRestoreStatus {
+	known := o.t.Status.Restore.GetMissing()
+	late := slices.DeleteFunc(o.losses(), func(loss string) bool { return slices.Contains(known, loss) })
+	if len(late) == 0 {
+		c.Keep(hwv1alpha1.TopicRestored)
+		return o.t.Status.Restore
+	}
+	c.Set(hwv1alpha1.TopicRestored, metav1.ConditionTrue, hwv1alpha1.ReasonRestoredWithLoss, message+lossClause(late))
+	status := *o.t.Status.Restore
+	status.Missing = new(o.losses())
+	return &status
 }
 
 // requestProblem explains why the topic does not exist yet. A problem of an earlier spec does not count.
@@ -106,7 +121,8 @@ func setBegun(c *report.Conditions, o observed, origin restoremark.Origin, now m
 		message = o.undoText(undo)
 	}
 	if lost := o.losses(); len(lost) > 0 {
-		reason, message = hwv1alpha1.ReasonRestoredWithLoss, withLosses(message, lost)
+		reason, message = hwv1alpha1.ReasonRestoredWithLoss, message+lossClause(lost)
+		status.Missing = &lost
 	} else if !undone && len(restoremark.Losses(o.state.Image)) >= restoremark.MaxLosses {
 		message += "; the cluster's list of skipped records is full, so a loss would not be named"
 	}
@@ -198,21 +214,13 @@ func (o observed) losses() (texts []string) {
 	}
 	for _, loss := range restoremark.Losses(o.state.Image) {
 		if loss.Topic == topic.ID {
-			texts = append(texts, loss.Text)
+			texts = append(texts, loss.String())
 		}
 	}
 	return texts
 }
 
-// withLosses sets the second clause of a completed restore's message.
-func withLosses(message string, lost []string) string {
-	const lacks = "it lacks "
-	clauses := strings.Split(message, "; ")
-	if len(clauses) > 1 && strings.HasPrefix(clauses[1], lacks) {
-		clauses = slices.Delete(clauses, 1, 2)
-	}
-	return strings.Join(slices.Insert(clauses, 1, lacks+nodeapi.JoinRanges(lost)), "; ")
-}
+func lossClause(lost []string) string { return "; it lacks " + nodeapi.JoinRanges(lost) }
 
 func timeOf(ms int64) metav1.Time { return metav1.NewTime(time.UnixMilli(ms).Truncate(time.Second)) }
 

@@ -216,13 +216,17 @@ func TestARestoreIsCompleteOnlyWithItsRecordsAndGroups(t *testing.T) {
 		t.Error("the request outlasts the restore")
 	}
 
-	c.cluster.Commit(restoremark.Loss{Topic: id, Text: "shop.orders-0 offsets 1-2"}.Record())
+	c.cluster.Commit(restoremark.Loss{Kind: restoremark.LostOffsets, Topic: id, Name: "shop.orders", From: 1, Below: 3}.Record())
 	c.expect(hwv1alpha1.ReasonRestoredWithLoss, "it lacks shop.orders-0 offsets 1-2", false)
 	c.topic.Spec.Restore = nil
-	c.cluster.Commit(restoremark.Loss{Topic: id, Text: "shop.orders-1 offsets 3-4"}.Record())
+	c.cluster.Commit(restoremark.Loss{Kind: restoremark.LostOffsets, Topic: id, Name: "shop.orders", Partition: 1, From: 3, Below: 5}.Record())
 	for range 2 {
 		c.expect(hwv1alpha1.ReasonRestoredWithLoss,
-			"00:55:00Z; it lacks shop.orders-0 offsets 1-2, shop.orders-1 offsets 3-4; these groups keep", false)
+			`"billing"; it lacks shop.orders-0 offsets 1-2; it lacks shop.orders-1 offsets 3-4`, false)
+	}
+	message, missing := meta.FindStatusCondition(c.topic.Status.Conditions, hwv1alpha1.TopicRestored).Message, c.topic.Status.Restore.GetMissing()
+	if strings.Count(message, "it lacks") != 2 || len(missing) != 2 {
+		t.Errorf("got %q and %q", message, missing)
 	}
 }
 

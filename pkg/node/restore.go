@@ -49,7 +49,7 @@ func (n *Node) recordRestoreLoss(ctx context.Context, loss restoremark.Loss) err
 		}
 	}
 	if err != nil {
-		return fmt.Errorf("report the loss of %s to the controller: %w", loss.Text, err)
+		return fmt.Errorf("report the loss of %s to the controller: %w", loss, err)
 	}
 	return nil
 }

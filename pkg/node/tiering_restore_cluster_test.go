@@ -224,7 +224,7 @@ func TestRestoreWaitsForLostObjectsAndRemembersWhatItSkipped(t *testing.T) {
 	c.expect("plain", 0, 150)
 	c.expect("orders", 33, 150, kgo.ConsumerGroup("readers"))
 
-	forged := restoremark.Loss{Topic: c.topicID("plain"), Text: "plain-0 offsets 1-2"}.Request()
+	forged := restoremark.Loss{Kind: restoremark.LostOffsets, Topic: c.topicID("plain"), Name: "plain", From: 1, Below: 3}.Request()
 	if r, err := forged.RequestWith(c.deadline(), c.client().Broker(0)); err == nil && r.Resources[0].ErrorCode == 0 {
 		t.Error("a client has recorded a loss")
 	}

@@ -99,7 +99,7 @@ func (c *tierCluster) newArchiver(id ident.NodeID, p *exec.Partition) *tierArchi
 	a := &tierArchiver{cluster: c, id: id, replica: p, epoch: c.meta.LeaderEpoch}
 	a.Archiver = archive.New(archive.Options{
 		Topic: "t", LeaderEpoch: a.epoch, Stores: c.stores, ObjectBytes: c.s.objectBytes, Replica: a.withReplica,
-		Skipped: func(context.Context, string) error { return nil }, // ListedExists checks what may be skipped.
+		Skipped: func(context.Context, layout.Range) error { return nil }, // ListedExists checks what may be skipped.
 		Warn: func(message string) {
 			if c.w.Trace("%s, epoch %d: %s", c.name, a.epoch, message); strings.HasPrefix(message, "dropping") {
 				c.s.counts.Cuts++

@@ -198,7 +198,7 @@ spec:
                   topic:
                     description: |-
                       topic is the name or id of a deleted Kafka topic, or the name of one in the backup. Defaults to the name of the new
-                      topic. A tenant can name only a topic that had its prefix at the time of the deletion or the restore point.
+                      topic. A tenant can name only a topic that has its prefix, and had it at the deletion or the restore point.
                     maxLength: 249
                     pattern: ^[a-zA-Z0-9._-]+$
                     type: string
@@ -502,6 +502,15 @@ spec:
                     format: date-time
                     pattern: ^[0-9]{4}-[0-9]{2}-[0-9]{2}T[0-9]{2}:[0-9]{2}:[0-9]{2}([.,][0-9]+)?(Z|[+-]([01][0-9]|2[0-3]):[0-5][0-9])$
                     type: string
+                  missing:
+                    description: missing names the records that the completed restore
+                      lacks, such as "orders-0 offsets 100-199".
+                    items:
+                      maxLength: 512
+                      type: string
+                    maxItems: 128
+                    type: array
+                    x-kubernetes-list-type: atomic
                   recoveryPoint:
                     description: recoveryPoint is a time up to which the backup has
                       all acknowledged records. It is unset if that is unknown.

@@ -1,10 +1,11 @@
 package restoremark
 
 import (
-	"crypto/sha256"
+	"encoding/json"
 	"fmt"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
@@ -15,41 +16,88 @@ import (
 const (
 	// MaxLosses is how many losses the metadata lists. A full list means that any topic may have further ones.
 	MaxLosses = 100
-	// MaxLossBytes limits Loss.Text.
-	MaxLossBytes = 512
+	// maxLossBytes limits the key and the value of a loss.
+	maxLossBytes = 512
 
 	lossPrefix = "loss."
 )
 
+// LossKind specifies what a restore lacks, and so which fields of a Loss are set.
+type LossKind string
+
+// The kinds of losses. The names are stored.
+const (
+	// LostOffsets is a hole in a partition: the offsets from From up to, but excluding, Below.
+	LostOffsets LossKind = "offsets"
+	// LostPartition is a partition without a valid manifest, which starts empty.
+	LostPartition LossKind = "partition"
+	// ErasedTopic is a topic that was erased from the restore point. It has only a Name.
+	ErasedTopic LossKind = "erased"
+	// LostMetadata is the changes of the metadata after a time, whose backup is corrupt.
+	LostMetadata LossKind = "metadata"
+)
+
 // Loss is something that the restore has skipped. The metadata keeps it for the life of the cluster, because the hole
 // that it leaves in a log cannot be distinguished from compaction.
+//
+// The key of its config is "loss.", the topic id, a dot, and the other fields as JSON. A loss that is reported twice thus
+// has 1 entry. The value is its String, for people and for release 0.4.0.
 type Loss struct {
-	// Topic is zero for a loss of metadata.
-	Topic ident.UUID
-	// Text is as in "orders-0 offsets 100-199".
-	Text string
+	Kind LossKind `json:"kind"`
+	// Topic is zero for an ErasedTopic and for LostMetadata. Name is the topic's name at the restore.
+	Topic     ident.UUID   `json:"-"`
+	Name      string       `json:"name,omitempty"`
+	Partition int32        `json:"partition,omitempty"`
+	From      ident.Offset `json:"from,omitempty"`
+	Below     ident.Offset `json:"below,omitempty"`
+	// AfterSeconds is the time of LostMetadata, since 1970.
+	AfterSeconds int64 `json:"afterSeconds,omitempty"`
 }
 
-// key is the same each time that a loss is reported.
-func (l Loss) key() string {
-	return fmt.Sprintf("%s%s.%.8x", lossPrefix, l.Topic, sha256.Sum256([]byte(l.Text)))
+// String describes the loss for a status, as in "orders-0 offsets 100-199".
+func (l Loss) String() string {
+	switch l.Kind {
+	case LostOffsets:
+		return fmt.Sprintf("%s-%d offsets %d-%d", l.Name, l.Partition, l.From, l.Below-1)
+	case LostPartition:
+		return fmt.Sprintf("%s-%d all offsets", l.Name, l.Partition)
+	case ErasedTopic:
+		return "the erased topic " + l.Name
+	case LostMetadata:
+		return "the changes of the metadata after " + time.Unix(l.AfterSeconds, 0).UTC().Format(time.RFC3339)
+	}
+	return "data that this release cannot identify"
 }
 
-func parseLoss(key, value string) (Loss, bool) {
+func lossKeyPrefix(topic ident.UUID) string { return lossPrefix + topic.String() + "." }
+
+func (l Loss) key() string { return lossKeyPrefix(l.Topic) + *encode(l) }
+
+func parseLoss(key, value string) (l Loss, ok bool) {
 	rest, isLoss := strings.CutPrefix(key, lossPrefix)
-	id, _, _ := strings.Cut(rest, ".")
+	if !isLoss || max(len(key), len(value)) > maxLossBytes {
+		return Loss{}, false
+	}
+	id, fields, _ := strings.Cut(rest, ".")
 	topic, err := ident.ParseUUID(id)
-	return Loss{topic, value}, isLoss && err == nil && len(value) <= MaxLossBytes
+	if err != nil {
+		return Loss{}, false
+	}
+	if json.Unmarshal([]byte(fields), &l) != nil {
+		l = lossFromText(value)
+	}
+	l.Topic = topic
+	return l, true
 }
 
-// Losses returns the recorded losses, sorted by their text.
+// Losses returns the recorded losses, sorted by their descriptions.
 func Losses(image *metadata.Image) (losses []Loss) {
 	for key, value := range configs(image).All() {
 		if loss, ok := parseLoss(key, value); ok {
 			losses = append(losses, loss)
 		}
 	}
-	slices.SortFunc(losses, func(a, b Loss) int { return strings.Compare(a.Text, b.Text) })
+	slices.SortFunc(losses, func(a, b Loss) int { return strings.Compare(a.String(), b.String()) })
 	return losses
 }
 
@@ -60,13 +108,13 @@ func (l Loss) CoveredBy(image *metadata.Image) bool {
 }
 
 // Record returns the record that stores the loss.
-func (l Loss) Record() *metadata.ConfigRecord { return record(l.key(), &l.Text) }
+func (l Loss) Record() *metadata.ConfigRecord { return record(l.key(), new(l.String())) }
 
 // Request returns the request with which a node reports the loss to the controller.
 func (l Loss) Request() *kmsg.IncrementalAlterConfigsRequest {
 	return &kmsg.IncrementalAlterConfigsRequest{Resources: []kmsg.IncrementalAlterConfigsRequestResource{{
 		ResourceType: kmsg.ConfigResourceTypeBroker, ResourceName: ResourceName,
-		Configs: []kmsg.IncrementalAlterConfigsRequestResourceConfig{{Name: l.key(), Value: &l.Text}},
+		Configs: []kmsg.IncrementalAlterConfigsRequestResourceConfig{{Name: l.key(), Value: new(l.String())}},
 	}}}
 }
 

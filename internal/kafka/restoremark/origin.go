@@ -2,6 +2,7 @@ package restoremark
 
 import (
 	"iter"
+	"strings"
 
 	"github.com/highwater-io/highwater/pkg/ident"
 	"github.com/highwater-io/highwater/pkg/metadata"
@@ -47,9 +48,9 @@ func (o Origin) Record(topic ident.UUID) *metadata.ConfigRecord {
 // OriginRemoval returns the records that remove the losses of a deleted topic, and then its origin.
 func OriginRemoval(image *metadata.Image, topic ident.UUID) []metadata.Record {
 	var records []metadata.Record
-	for _, loss := range Losses(image) {
-		if loss.Topic == topic {
-			records = append(records, record(loss.key(), nil))
+	for key := range configs(image).All() {
+		if strings.HasPrefix(key, lossKeyPrefix(topic)) {
+			records = append(records, record(key, nil))
 		}
 	}
 	return append(records, record(originPrefix+topic.String(), nil))

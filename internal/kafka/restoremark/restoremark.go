@@ -143,7 +143,7 @@ func record(key string, value *string) *metadata.ConfigRecord {
 	return &metadata.ConfigRecord{ResourceType: metadata.ResourceBroker, ResourceName: ResourceName, Name: key, Value: value}
 }
 
-func encode[T Progress | Mark | Origin | Pauses](value T) *string {
+func encode[T Progress | Mark | Origin | Pauses | Loss](value T) *string {
 	text, _ := json.Marshal(value) // Their fields always encode.
 	return new(string(text))
 }

@@ -9,6 +9,7 @@ import (
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
 	"github.com/highwater-io/highwater/internal/kafka/mirrorlink"
+	"github.com/highwater-io/highwater/internal/kafka/restoremark"
 	"github.com/highwater-io/highwater/internal/nodeapi"
 	"github.com/highwater-io/highwater/pkg/ident"
 )
@@ -389,7 +390,12 @@ func TestLostMarkerIsReportedUnlessTheStoppedCopyIsReplaced(t *testing.T) {
 
 func TestOffsetsThatARestoreSkippedAreMissingUntilTheyAreCopiedOrDeleted(t *testing.T) {
 	skipped := func(w *world) {
-		w.skipped = []string{"orders-1 offsets 5-9", "orders-1 offsets 15-19", "orders-0 all offsets", "gone-0 offsets 1-2"}
+		w.skipped = []restoremark.Loss{
+			ordersHole,
+			{Kind: restoremark.LostOffsets, Topic: localID, Name: "orders", Partition: 1, From: 15, Below: 20},
+			{Kind: restoremark.LostPartition, Topic: localID, Name: "orders"},
+			{Kind: restoremark.LostOffsets, Name: "gone", From: 1, Below: 3},
+		}
 	}
 	newWorld(finishing, planned, skipped, func(w *world) { w.partitions[1].LogStart = 20 }).step(t, closing)
 	w := newWorld(finishing, planned, skipped)

@@ -42,9 +42,8 @@ func (o Observed) addRestoreLosses() {
 		}
 	}
 	for _, loss := range losses {
-		index, hole, isHole := nodeapi.ParseRestoreLoss(loss.Text)
-		if topic, exists := o.Image.TopicByID(loss.Topic); isHole && exists && !copiedSince(topic) {
-			o.addHole(ident.TopicPartition{Topic: topic.ID, Index: index}, hole)
+		if topic, exists := o.Image.TopicByID(loss.Topic); loss.Kind == restoremark.LostOffsets && exists && !copiedSince(topic) {
+			o.addHole(ident.TopicPartition{Topic: topic.ID, Index: loss.Partition}, nodeapi.OffsetRange{From: loss.From, To: loss.Below})
 		}
 	}
 }

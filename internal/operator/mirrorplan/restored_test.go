@@ -1,7 +1,6 @@
 package mirrorplan
 
 import (
-	"fmt"
 	"strings"
 	"testing"
 
@@ -10,16 +9,18 @@ import (
 	"github.com/highwater-io/highwater/internal/kafka/restoremark"
 )
 
+var ordersHole = restoremark.Loss{Kind: restoremark.LostOffsets, Topic: localID, Name: "orders", Partition: 1, From: 5, Below: 10}
+
 func TestHolesAreReportedUntilAResync(t *testing.T) {
-	var full []string
-	for index := range restoremark.MaxLosses {
-		full = append(full, fmt.Sprintf("other-%d offsets 1-2", index))
+	var full []restoremark.Loss
+	for index := range int32(restoremark.MaxLosses) {
+		full = append(full, restoremark.Loss{Kind: restoremark.LostOffsets, Name: "other", Partition: index, From: 1, Below: 3})
 	}
 	others := newWorld(finishing, planned, func(w *world) { w.skipped, w.restoredAlone = full, true })
 	if gaps := others.plan(t).Gaps(); len(gaps) > 0 {
 		t.Errorf("a topic that was never restored has the gaps %+v", gaps)
 	}
-	for name, skipped := range map[string][]string{"listed": {"orders-1 offsets 5-9"}, "the list is full": full} {
+	for name, skipped := range map[string][]restoremark.Loss{"listed": {ordersHole}, "the list is full": full} {
 		t.Run(name, func(t *testing.T) {
 			w := newWorld(finishing, planned, func(w *world) { w.skipped = skipped })
 			plan := w.plan(t)
@@ -50,7 +51,7 @@ func TestHolesAreReportedUntilAResync(t *testing.T) {
 }
 
 func TestTakeOverKeepsTheHolesOfAnEarlierLink(t *testing.T) {
-	w := newWorld(promoted, takeOver, func(w *world) { w.link.Mirror, w.skipped = "earlier", []string{"orders-1 offsets 5-9"} })
+	w := newWorld(promoted, takeOver, func(w *world) { w.link.Mirror, w.skipped = "earlier", []restoremark.Loss{ordersHole} })
 	w.step(t, mirrorlink.Checking)
 	w.step(t, mirrorlink.Copying)
 	if plan := w.plan(t); reasonOf(plan) != hwv1alpha1.ReasonRecordsMissing {

@@ -2,7 +2,6 @@ package mirrorplan
 
 import (
 	"maps"
-	"strings"
 	"testing"
 	"time"
 
@@ -39,8 +38,8 @@ type world struct {
 	sourceAge        time.Duration
 	reported, gaps   []hwv1alpha1.MirrorFinding
 	specAt           time.Time
-	skipped          []string // by a restore
-	restoredAlone    bool     // another topic, and not the cluster
+	skipped          []restoremark.Loss // by a restore
+	restoredAlone    bool               // another topic, and not the cluster
 	bucket           bool
 	configs          map[string]string
 }
@@ -100,11 +99,7 @@ func (w *world) image(t *testing.T) *metadata.Image {
 	if len(w.skipped) > 0 && !w.restoredAlone {
 		add(restoremark.Progress{Source: restoremark.Source{ClusterID: "old"}, Done: true}.Record())
 	}
-	for _, text := range w.skipped {
-		loss := restoremark.Loss{Text: text}
-		if strings.HasPrefix(text, "orders-") {
-			loss.Topic = localID
-		}
+	for _, loss := range w.skipped {
 		add(loss.Record())
 	}
 	return delta.Image(1, 1)

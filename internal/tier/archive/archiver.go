@@ -39,8 +39,8 @@ type Options struct {
 	Job func(context.Context) *compression.Job
 	// Warn reports that records were discarded or skipped.
 	Warn func(message string)
-	// Skipped durably records that a restore continues without the records that text names.
-	Skipped func(ctx context.Context, text string) error
+	// Skipped durably records that a restore continues without a range of records. See also IsWholePartition.
+	Skipped func(context.Context, layout.Range) error
 	// ObjectBytes is the size beyond which records go into the next object.
 	ObjectBytes int64
 }

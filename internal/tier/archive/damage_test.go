@@ -67,7 +67,10 @@ func (l *leader) elect(epoch ident.Epoch, recovering bool) {
 		Replicas: []ident.NodeID{0}, ISR: []ident.NodeID{0}, MinISR: 1, LeaderEpoch: epoch, PartitionEpoch: int32(epoch), Recovering: recovering,
 	})
 	l.Archiver = New(Options{LeaderEpoch: epoch, Stores: l.stores, ObjectBytes: 1, Warn: func(message string) { l.t.Log(message) },
-		Topic: "t", Skipped: func(_ context.Context, text string) error { l.skipped = append(l.skipped, text); return nil },
+		Topic: "t", Skipped: func(_ context.Context, r layout.Range) error {
+			l.skipped = append(l.skipped, Describe("t", 0, r))
+			return nil
+		},
 		Replica: func(f func(exec.Archive) error) error { a, _ := l.replica.AsArchive(0, epoch); return f(a) }})
 }
 

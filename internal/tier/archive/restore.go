@@ -33,6 +33,9 @@ type Restore struct {
 // allOffsets stands for the records of a lost manifest.
 var allOffsets = layout.Range{Below: math.MaxInt64}
 
+// IsWholePartition reports whether a skipped range stands for a partition without a valid manifest.
+func IsWholePartition(r layout.Range) bool { return r == allOffsets }
+
 // Describe names ranges of a partition for a message, as in "orders-0 offsets 100-199".
 func Describe(topic string, index int32, ranges ...layout.Range) string {
 	var names []string
@@ -124,9 +127,8 @@ func (a *Archiver) refusal(cause error, ranges ...layout.Range) error {
 // recordSkipped must succeed before the restore continues without some records.
 func (a *Archiver) recordSkipped(ctx context.Context, ranges ...layout.Range) error {
 	for _, r := range ranges {
-		text := Describe(a.o.Topic, a.o.Index, r)
-		a.o.Warn("the restore continues without " + text)
-		if err := a.o.Skipped(ctx, text); err != nil {
+		a.o.Warn("the restore continues without " + Describe(a.o.Topic, a.o.Index, r))
+		if err := a.o.Skipped(ctx, r); err != nil {
 			return err
 		}
 	}

@@ -367,7 +367,7 @@ func TestMarkStaysUntilAllPartitionsRecoverOrTheTopicIsDeleted(t *testing.T) {
 func TestLossesAreRecordedOnceAndUpToTheLimit(t *testing.T) {
 	h := newRestoreHarness(t, nil)
 	for i := range restoremark.MaxLosses + 1 {
-		loss := restoremark.Loss{Topic: ident.UUID{byte(i)}, Text: "a-0 offsets 1-2"}
+		loss := restoremark.Loss{Kind: restoremark.LostOffsets, Topic: ident.UUID{byte(i)}, Name: "a", From: 1, Below: 3}
 		for range 2 {
 			if result := h.alterConfigs(loss.Request())[0]; result.ErrorCode != 0 || !loss.CoveredBy(h.committed) {
 				t.Fatalf("loss %d is not covered: %+v", i, result)

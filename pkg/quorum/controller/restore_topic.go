@@ -25,8 +25,8 @@ type TopicBackup struct {
 	// Image is the backup's metadata. If it is nil, RestoreTopic only records Request.Problem.
 	Image  *metadata.Image
 	Origin restoremark.Origin
-	// Losses name the holes that the topic has from an earlier restore, by its new name.
-	Losses []string
+	// Losses are the holes that the source has from an earlier restore.
+	Losses []restoremark.Loss
 }
 
 // RestoreTopic creates the topic of a request in one batch, with partitions that wait for their records. It returns
@@ -103,8 +103,9 @@ func (t *tx) restoreTopic(b TopicBackup) (id ident.UUID, err error) {
 	id = created.TopicID
 	t.add(mark.Record(id), b.Origin.Record(id))
 	t.add(restoremark.PausesOf(b.Image, source.Name, b.Origin.Source.AtMs).Records(id)...)
-	for _, text := range b.Losses {
-		if loss := (restoremark.Loss{Topic: id, Text: text}); !loss.CoveredBy(t.state().image) {
+	for _, loss := range b.Losses {
+		loss.Topic, loss.Name = id, request.Name
+		if !loss.CoveredBy(t.state().image) {
 			t.add(loss.Record())
 		}
 	}

@@ -274,7 +274,7 @@ func (w *world) restoreAlone() ident.UUID {
 			TopicID: id, Replicas: []ident.NodeID{2}, ISR: []ident.NodeID{2}, Leader: 2, Directories: make([]ident.UUID, 1),
 			LeaderRecoveryState: metadata.Recovering,
 		},
-		restoremark.Mark{Partitions: 1}.Record(id), restoremark.Origin{}.Record(id), restoremark.Loss{Topic: id, Text: "copy-0 offsets 0-1"}.Record(),
+		restoremark.Mark{Partitions: 1}.Record(id), restoremark.Origin{}.Record(id), restoremark.Loss{Kind: restoremark.LostOffsets, Topic: id, Name: "copy", Below: 2}.Record(),
 	} {
 		fixture.Commit(&w.Snapshot, record)
 	}

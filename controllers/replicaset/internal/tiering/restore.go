@@ -107,7 +107,7 @@ func restoredState(status *hwv1alpha1.RestoreStatus) string {
 func (in Input) restoreLosses(known []string) []string {
 	if in.State.Image != nil {
 		for _, loss := range restoremark.ClusterLosses(in.State.Image) {
-			known = append(known, loss.Text)
+			known = append(known, loss.String())
 		}
 	}
 	for _, t := range in.Reports {

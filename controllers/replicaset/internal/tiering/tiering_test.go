@@ -400,7 +400,7 @@ func TestARestoreNamesWhatItWaitsForAndWhatItHasSkipped(t *testing.T) {
 	w.expect(restored, hwv1alpha1.ReasonRestoredWithLoss, "without t-0 offsets 1-4")
 	w.roll()
 	w.expect(restored, hwv1alpha1.ReasonRestoredWithLoss, "without t-0 offsets 1-4")
-	fixture.Commit(&w.Snapshot, restoremark.Loss{Topic: topicID, Text: "t-0 offsets 7-8"}.Record())
+	fixture.Commit(&w.Snapshot, restoremark.Loss{Kind: restoremark.LostOffsets, Topic: topicID, Name: "t", From: 7, Below: 9}.Record())
 	w.expect(restored, hwv1alpha1.ReasonRestoredWithLoss, "t-0 offsets 7-8")
 	w.expectEvents(hwv1alpha1.EventMetadataRestored, hwv1alpha1.EventRestoreBlocked, hwv1alpha1.EventRestoredWithLoss)
 }

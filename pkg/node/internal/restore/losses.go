@@ -6,10 +6,8 @@ import (
 
 	"github.com/highwater-io/highwater/internal/kafka/mirrorlink"
 	"github.com/highwater-io/highwater/internal/kafka/restoremark"
-	"github.com/highwater-io/highwater/internal/nodeapi"
 	"github.com/highwater-io/highwater/internal/tier/archive"
 	"github.com/highwater-io/highwater/internal/tier/layout"
-	"github.com/highwater-io/highwater/internal/tier/points"
 	"github.com/highwater-io/highwater/pkg/ident"
 )
 
@@ -17,13 +15,13 @@ import (
 // topics, and the holes that the source has from its own restore.
 func (i *Importer) recordLosses(ctx context.Context, backup state) error {
 	if backup.Outdated {
-		at := points.FormatTime(backup.AtMs)
-		if err := i.options.RecordLoss(ctx, restoremark.Loss{Text: "the changes of the metadata after " + at}); err != nil {
+		loss := restoremark.Loss{Kind: restoremark.LostMetadata, AfterSeconds: backup.AtMs / 1000}
+		if err := i.options.RecordLoss(ctx, loss); err != nil {
 			return err
 		}
 	}
 	for _, topic := range backup.erased {
-		if err := i.options.RecordLoss(ctx, restoremark.Loss{Text: "the erased topic " + topic}); err != nil {
+		if err := i.options.RecordLoss(ctx, restoremark.Loss{Kind: restoremark.ErasedTopic, Name: topic}); err != nil {
 			return err
 		}
 	}
@@ -44,15 +42,14 @@ func (i *Importer) recordLosses(ctx context.Context, backup state) error {
 // holeRemains reports whether the source has neither deleted a hole nor copied it again.
 func (s state) holeRemains(ctx context.Context, loss restoremark.Loss) (bool, error) {
 	image := s.Image
-	earlier, _ := restoremark.Imported(image)
-	index, hole, isHole := nodeapi.ParseRestoreLoss(loss.Text)
 	topic, exists := image.TopicByID(loss.Topic)
-	if !isHole || !exists || mirrorlink.Of(image, topic.Name).SeededAtMs > earlier.AtMs {
+	if loss.Kind != restoremark.LostOffsets || !exists ||
+		mirrorlink.Of(image, topic.Name).SeededAtMs > restoremark.SourceOf(image, topic.Name).AtMs {
 		return false, nil
 	}
-	manifest, _, err := archive.Latest(ctx, s.partitions.Partition(ident.TopicPartition{Topic: topic.ID, Index: index}))
+	manifest, _, err := archive.Latest(ctx, s.partitions.Partition(ident.TopicPartition{Topic: topic.ID, Index: loss.Partition}))
 	if err != nil && !errors.Is(err, layout.ErrInvalid) {
 		return false, err
 	}
-	return manifest == nil || manifest.Start < hole.To, nil
+	return manifest == nil || manifest.Start < loss.Below, nil
 }

@@ -17,13 +17,13 @@ import (
 
 func TestOnlyTheHolesThatTheSourceStillHasAreInherited(t *testing.T) {
 	id, deleted := ident.UUID{1}, ident.UUID{2}
-	remaining := restoremark.Loss{Topic: id, Text: "t-0 offsets 10-10"}
+	remaining := restoremark.Loss{Kind: restoremark.LostOffsets, Topic: id, Name: "t", From: 10, Below: 11}
 	delta := metadata.NewDelta(metadata.Empty())
 	for _, record := range []metadata.Record{
 		&metadata.TopicRecord{Name: "t", TopicID: id},
 		remaining.Record(),
-		restoremark.Loss{Topic: id, Text: "t-0 offsets 5-9"}.Record(),
-		restoremark.Loss{Topic: deleted, Text: "t-0 offsets 20-29"}.Record(),
+		restoremark.Loss{Kind: restoremark.LostOffsets, Topic: id, Name: "t", From: 5, Below: 10}.Record(),
+		restoremark.Loss{Kind: restoremark.LostOffsets, Topic: deleted, Name: "t", From: 20, Below: 30}.Record(),
 	} {
 		if err := delta.Replay(record); err != nil {
 			t.Fatal(err)

@@ -13,8 +13,6 @@ import (
 	"github.com/highwater-io/highwater/internal/kafka/deletedtopic"
 	"github.com/highwater-io/highwater/internal/kafka/restoremark"
 	"github.com/highwater-io/highwater/internal/nodeapi"
-	"github.com/highwater-io/highwater/internal/tier/archive"
-	"github.com/highwater-io/highwater/internal/tier/layout"
 	"github.com/highwater-io/highwater/internal/tier/metabackup"
 	"github.com/highwater-io/highwater/internal/tier/objstore"
 	"github.com/highwater-io/highwater/internal/tier/points"
@@ -188,7 +186,7 @@ func (t *Topics) find(ctx context.Context, image *metadata.Image, request backup
 	if offsets, found := s.Image.Topic(coordinatortopic.Offsets); found {
 		origin.OffsetsID, origin.OffsetsPartitions = offsets.ID, int32(offsets.NumPartitions())
 	}
-	losses, err := s.holesOf(ctx, topic, request.Name)
+	losses, err := s.holesOf(ctx, topic)
 	return controller.TopicBackup{Request: request, Image: s.Image, Origin: origin, Losses: losses}, err
 }
 
@@ -223,8 +221,8 @@ func stateWith(ctx context.Context, store objstore.Store, source backupmark.Topi
 	return stateOf(ctx, store, catalog, point)
 }
 
-// holesOf describes what a topic lacks from an earlier restore, under another name.
-func (s state) holesOf(ctx context.Context, topic *metadata.Topic, name string) (holes []string, err error) {
+// holesOf returns what a topic lacks from an earlier restore.
+func (s state) holesOf(ctx context.Context, topic *metadata.Topic) (holes []restoremark.Loss, err error) {
 	for _, loss := range restoremark.Losses(s.Image) {
 		if loss.Topic != topic.ID {
 			continue
@@ -232,8 +230,7 @@ func (s state) holesOf(ctx context.Context, topic *metadata.Topic, name string) 
 		if remains, err := s.holeRemains(ctx, loss); err != nil {
 			return nil, err
 		} else if remains {
-			index, hole, _ := nodeapi.ParseRestoreLoss(loss.Text)
-			holes = append(holes, archive.Describe(name, index, layout.Range{From: hole.From, Below: hole.To}))
+			holes = append(holes, loss)
 		}
 	}
 	return holes, nil

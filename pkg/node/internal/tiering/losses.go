@@ -4,7 +4,10 @@ import (
 	"context"
 
 	"github.com/highwater-io/highwater/internal/kafka/restoremark"
+	"github.com/highwater-io/highwater/internal/tier/archive"
+	"github.com/highwater-io/highwater/internal/tier/layout"
 	"github.com/highwater-io/highwater/internal/tier/metabackup"
+	"github.com/highwater-io/highwater/pkg/ident"
 )
 
 // recordLoss must succeed before a restore continues without some records. Neither a crash or election, nor a report
@@ -23,4 +26,13 @@ func (s *Service) recordLoss(ctx context.Context, loss restoremark.Loss) error {
 		return nil // The first backup of the metadata is yet to come.
 	}
 	return metabackup.Upload(ctx, s.o.Own, image.Image, s.o.ClusterID, image.atMs)
+}
+
+// lossOf describes a range that the restore of a partition has skipped.
+func lossOf(topic string, id ident.TopicPartition, skipped layout.Range) restoremark.Loss {
+	loss := restoremark.Loss{Kind: restoremark.LostPartition, Topic: id.Topic, Name: topic, Partition: id.Index}
+	if !archive.IsWholePartition(skipped) {
+		loss.Kind, loss.From, loss.Below = restoremark.LostOffsets, skipped.From, skipped.Below
+	}
+	return loss
 }

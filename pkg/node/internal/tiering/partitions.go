@@ -134,8 +134,8 @@ func (s *Service) newPartition(image *observedImage, topic string, id ident.Topi
 		Topic: topic, LeaderEpoch: epoch, MetadataOffset: image.offset, Stores: s.stores(id), ObjectBytes: archive.DefaultObjectBytes,
 		Replica: func(f func(exec.Archive) error) error { return s.o.Replicas.Archive(id, epoch, f) },
 		Index:   id.Index,
-		Skipped: func(ctx context.Context, text string) error {
-			return s.recordLoss(ctx, restoremark.Loss{Topic: id.Topic, Text: text})
+		Skipped: func(ctx context.Context, r layout.Range) error {
+			return s.recordLoss(ctx, lossOf(topic, id, r))
 		},
 		Job:  s.o.Replicas.BackgroundJob,
 		Warn: func(message string) { s.o.Logger.Warn(message, "topic", topic, "index", id.Index) },

@@ -59,7 +59,7 @@ func (s *Service) Report() nodeapi.TieringReport {
 	})
 	// The losses are read last, so that they cover the progress that is reported.
 	for _, loss := range restoremark.ClusterLosses(s.image.Load().Image) {
-		report.RestoreLosses = append(report.RestoreLosses, loss.Text)
+		report.RestoreLosses = append(report.RestoreLosses, loss.String())
 	}
 	return report
 }
