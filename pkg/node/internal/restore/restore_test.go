@@ -150,3 +150,13 @@ func TestImportThatCannotBeginReportsWhyAndWritesNothing(t *testing.T) {
 		})
 	}
 }
+
+func TestRestoreOfTheCurrentBackupRecordsWhenItBegan(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		f := newFixture(t)
+		problem := f.run(f.importer())
+		if source, _ := restoremark.Imported(f.committed); problem != nil || source.StartedAtMs != 9000 {
+			t.Errorf("got %+v and %v; its data would age in the backup", source, problem)
+		}
+	})
+}
