@@ -84,6 +84,7 @@ func TestReadyReportsAReadOnlyCopy(t *testing.T) {
 			ResourceType: metadata.ResourceTopic, ResourceName: "shop.orders", Name: mirrorlink.ConfigName,
 			Value: new(mirrorlink.Link{Mirror: "from-east", State: state}.String()),
 		})
+		c.topic.Status.Partitions = 3
 		c.topic.Status.Conditions = []metav1.Condition{{Type: hwv1alpha1.TopicReady, Status: metav1.ConditionTrue}}
 		next := status(c.observe(), rejection{}, outcome{}, rejection{}, metav1.NewTime(time.Unix(9000, 0)))
 		got := meta.FindStatusCondition(next.Conditions, hwv1alpha1.TopicReady)

@@ -96,7 +96,7 @@ func (h *harness) undoWithoutReplicas(name string) {
 	deleted := deletedtopic.Named(h.committed, name)[0]
 	d, err := h.c.UndoDeletion(h.now, h.requestRestore(name, name, nil), deleted.ID, deleted.Offered(h.committed).Losses())
 	if err != nil {
-		h.t.Fatal(err)
+		h.t.Fatalf("undo: %v", err)
 	}
 	h.take(d)
 	stored, _ := backupmark.TopicRestoreOf(h.committed, name)
