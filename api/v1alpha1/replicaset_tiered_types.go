@@ -88,6 +88,7 @@ type Bucket struct {
 //
 // +kubebuilder:validation:XValidation:rule="has(self.account) == (self.provider == 'Azure')",message="account is required for the provider Azure, and applies to no other"
 // +kubebuilder:validation:XValidation:rule="self.provider == 'S3' || !(has(self.region) || has(self.pathStyle))",message="region and pathStyle apply only to the provider S3"
+// +kubebuilder:validation:XValidation:rule="self.provider != 'S3' || !(self.bucket.endsWith('--x-s3') || self.bucket.endsWith('--xa-s3')) || (oldSelf.hasValue() && oldSelf.value().bucket == self.bucket)",optionalOldSelf=true,fieldPath=".bucket",message="S3 Express directory buckets do not list keys in order: use a general purpose bucket"
 // +kubebuilder:validation:XValidation:rule="self.provider != 'Directory' || !(has(self.endpoint) || has(self.credentialsSecretRef))",message="the provider Directory has no endpoint and no credentialsSecretRef: set bucket to the name of a PVC"
 // +kubebuilder:validation:XValidation:rule="!has(self.restore) || self.restore.from.?provider.orValue(self.provider) == self.provider || (has(self.restore.from.bucket) && (self.restore.from.provider != 'Azure' || has(self.restore.from.account)))",fieldPath=".restore.from",message="a source with another provider needs its own bucket, and on Azure its account"
 // +kubebuilder:validation:XValidation:rule="!has(self.restore) || [self.restore.from.?provider.orValue(self.provider)].all(p, (p == 'Azure' || !has(self.restore.from.account)) && (p == 'S3' || !(has(self.restore.from.region) || has(self.restore.from.pathStyle))) && (p != 'Directory' || !(has(self.restore.from.endpoint) || has(self.restore.from.credentialsSecretRef))))",fieldPath=".restore.from",message="account applies only to Azure, region and pathStyle only to S3, and endpoint and credentialsSecretRef not to Directory"
@@ -217,6 +218,7 @@ type RestoreSource struct {
 
 	// bucket of the source. Defaults to that of tieredStorage.
 	// +optional
+	// +kubebuilder:validation:XValidation:rule="!(self.endsWith('--x-s3') || self.endsWith('--xa-s3')) || (oldSelf.hasValue() && oldSelf.value() == self)",optionalOldSelf=true,message="S3 Express directory buckets do not list keys in order: use a general purpose bucket"
 	Bucket BucketName `json:"bucket,omitempty"`
 
 	// prefix of the source. Defaults to that of tieredStorage.

@@ -33,6 +33,9 @@ func init() {
 		row{rule: "a prefix is required", spec: tiered("provider: S3, bucket: acme"), wantError: "prefix: Required"},
 		row{rule: "a prefix stays inside", spec: tiered("provider: S3, bucket: acme, prefix: a/../b"), wantError: "tieredStorage.prefix"},
 		row{rule: "a prefix has one spelling", spec: tiered("provider: S3, bucket: acme, prefix: a/"), wantError: "tieredStorage.prefix"},
+		row{rule: "S3 Express is not supported", spec: tiered("provider: S3, bucket: a--use1-az4--x-s3, prefix: a"), wantError: "general purpose bucket"},
+		row{rule: "nor its access points", spec: tiered("provider: S3, bucket: a--use1-az4--xa-s3, prefix: a"), wantError: "general purpose bucket"},
+		row{rule: "nor as a source", spec: from("bucket: a--use1-az4--x-s3"), wantError: "general purpose bucket"},
 		row{rule: "Azure needs an account", spec: tiered("provider: Azure, bucket: logs, prefix: a"), wantError: "account is required"},
 		row{rule: "S3 has no account", spec: tiered(s3 + ", account: acme"), wantError: "applies to no other"},
 		row{rule: "Azure has no region", spec: tiered(azure + ", region: eu"), wantError: "only to the provider S3"},
@@ -89,6 +92,7 @@ func init() {
 	tiering := func(fields string) string { return topic + "partitions: 1, tiering: {" + fields + "}" }
 	add(hwv1alpha1.KindTopic,
 		row{rule: "the defaults", spec: tiering("")},
+		row{rule: "a source is no directory bucket", spec: topic + "partitions: 1, restore: {from: {bucket: a--x-s3, prefix: a}}", wantError: "general purpose bucket"},
 		row{rule: "a local retention", spec: tiering("localRetention: {time: 6h, size: 1Gi}")},
 		row{rule: "a local size has a unit", spec: tiering("localRetention: {size: 500m}"), wantError: "between 1Ki and 1Ei"},
 		row{rule: "a read-only topic has no local retention", spec: tiering("mode: ReadOnly, localRetention: {time: 6h}"), wantError: "only in the mode Enabled"},

@@ -33,6 +33,7 @@ type TopicRestore struct {
 type TopicRestoreSource struct {
 	// bucket defaults to that of the ReplicaSet. The provider Directory allows no other.
 	// +optional
+	// +kubebuilder:validation:XValidation:rule="!(self.endsWith('--x-s3') || self.endsWith('--xa-s3')) || (oldSelf.hasValue() && oldSelf.value() == self)",optionalOldSelf=true,message="S3 Express directory buckets do not list keys in order: use a general purpose bucket"
 	Bucket BucketName `json:"bucket,omitempty"`
 
 	// prefix is that of the other cluster.

@@ -167,6 +167,11 @@ func TestStoredInvalidSizesDoNotBlockUpdatesOrDeletion(t *testing.T) {
 			"replicas: 1, quorum: {voters: 1, storage: {size: 10}}, storage: {size: 500m}, resources: {requests: {memory: 512m}, limits: {cpu: 5M}}",
 			`{"replicas":2}`, &hwv1alpha1.ReplicaSet{},
 		},
+		{
+			"hwreplicasets", "ReplicaSet",
+			replicaSet + ", tieredStorage: {provider: S3, bucket: a--x-s3, prefix: a, restore: {from: {bucket: b--x-s3}}}",
+			`{"tieredStorage":{"deletionDelay":"2h"}}`, &hwv1alpha1.ReplicaSet{},
+		},
 	} {
 		t.Run(c.kind, func(t *testing.T) {
 			must := func(err error) {

@@ -4696,6 +4696,12 @@ spec:
                             maxLength: 253
                             pattern: ^[a-zA-Z0-9][a-zA-Z0-9._-]*$
                             type: string
+                            x-kubernetes-validations:
+                            - message: 'S3 Express directory buckets do not list keys
+                                in order: use a general purpose bucket'
+                              optionalOldSelf: true
+                              rule: '!(self.endsWith(''--x-s3'') || self.endsWith(''--xa-s3''))
+                                || (oldSelf.hasValue() && oldSelf.value() == self)'
                           credentialsSecretRef:
                             description: credentialsSecretRef references credentials
                               that can read the source. Defaults to that of tieredStorage.
@@ -4758,6 +4764,13 @@ spec:
                   rule: has(self.account) == (self.provider == 'Azure')
                 - message: region and pathStyle apply only to the provider S3
                   rule: self.provider == 'S3' || !(has(self.region) || has(self.pathStyle))
+                - fieldPath: .bucket
+                  message: 'S3 Express directory buckets do not list keys in order:
+                    use a general purpose bucket'
+                  optionalOldSelf: true
+                  rule: self.provider != 'S3' || !(self.bucket.endsWith('--x-s3')
+                    || self.bucket.endsWith('--xa-s3')) || (oldSelf.hasValue() &&
+                    oldSelf.value().bucket == self.bucket)
                 - message: 'the provider Directory has no endpoint and no credentialsSecretRef:
                     set bucket to the name of a PVC'
                   rule: self.provider != 'Directory' || !(has(self.endpoint) || has(self.credentialsSecretRef))

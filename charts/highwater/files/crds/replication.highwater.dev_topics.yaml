@@ -181,6 +181,12 @@ spec:
                         maxLength: 253
                         pattern: ^[a-zA-Z0-9][a-zA-Z0-9._-]*$
                         type: string
+                        x-kubernetes-validations:
+                        - message: 'S3 Express directory buckets do not list keys
+                            in order: use a general purpose bucket'
+                          optionalOldSelf: true
+                          rule: '!(self.endsWith(''--x-s3'') || self.endsWith(''--xa-s3''))
+                            || (oldSelf.hasValue() && oldSelf.value() == self)'
                       prefix:
                         description: prefix is that of the other cluster.
                         maxLength: 256

@@ -86,7 +86,7 @@ func (c Config) Validate() error {
 		return fmt.Errorf("unknown provider %.40q; use S3, GCS, Azure or Directory", c.Provider)
 	case !bucketPattern.MatchString(c.Bucket):
 		return fmt.Errorf("invalid bucket name %.80q", c.Bucket)
-	case c.Provider == S3 && strings.HasSuffix(c.Bucket, "--x-s3"):
+	case c.Provider == S3 && (strings.HasSuffix(c.Bucket, "--x-s3") || strings.HasSuffix(c.Bucket, "--xa-s3")):
 		return errors.New("S3 directory buckets do not list keys in order; use a general purpose bucket")
 	case c.Provider == S3 && !regionPattern.MatchString(c.Region):
 		return fmt.Errorf("invalid region %.80q", c.Region)
