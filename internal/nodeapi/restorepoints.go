@@ -11,6 +11,8 @@ const (
 	RestorePointPath = "/backup/point"
 	// RestorePointVerifyPath returns a PinVerification for the parameters topicId, index, pin and from.
 	RestorePointVerifyPath = "/backup/verify"
+	// BucketDeletionPath returns BucketDeletion.
+	BucketDeletionPath = "/backup/deletion"
 	// RestoredOffsetsPath returns the RestoredOffsets for the parameters topicId, which is that of a restored topic, and
 	// index, which is a partition of its source's __consumer_offsets.
 	RestoredOffsetsPath = "/backup/offsets"
@@ -21,6 +23,9 @@ type RestorePoint struct {
 	ID string `json:"id"`
 	// AtMs is a whole second. The point has no change from after it.
 	AtMs int64 `json:"atMs"`
+	// BeganAtMs precedes every read of the cluster's state for it. An erasure selects points by this time. It is lowered if
+	// it turns out to be in the future.
+	BeganAtMs int64 `json:"beganAtMs"`
 	// RecoveryPointMs is 0 if it is unknown. The point has all changes from before it.
 	RecoveryPointMs int64 `json:"recoveryPointMs,omitempty"`
 	// RequestedAtMs is the time in the spec that requested the point, or 0.
@@ -49,6 +54,8 @@ type RestorePointContent struct {
 	Content []RestorePointTopic `json:"content,omitempty"`
 	// Invalid is set if the point's own objects are missing or corrupt. Content may then be empty.
 	Invalid string `json:"invalid,omitempty"`
+	// InvalidKey is the key of that object, relative to the cluster's prefix.
+	InvalidKey string `json:"invalidKey,omitempty"`
 }
 
 // RestorePointTopic is a topic in a restore point.
@@ -77,6 +84,14 @@ type PinVerification struct {
 	Bytes int64        `json:"bytes"`
 	// Invalid describes each object that is missing or corrupt, with its offsets.
 	Invalid []string `json:"invalid,omitempty"`
+	// InvalidKeys has their keys, relative to the cluster's prefix.
+	InvalidKeys []string `json:"invalidKeys,omitempty"`
+}
+
+// BucketDeletion describes what the store does with a deleted object.
+type BucketDeletion struct {
+	// KeptBy names the features of the store that keep it. It is empty if a deletion is permanent.
+	KeptBy []string `json:"keptBy,omitempty"`
 }
 
 // RestorePointReport is the part of a TieringReport from the broker that maintains the restore points.

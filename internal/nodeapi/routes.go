@@ -46,6 +46,7 @@ func Routes() []Route {
 		{Method: http.MethodGet, Path: TieringPath, Roles: []identity.Role{identity.Operator, identity.Viewer}},
 		{Method: http.MethodGet, Path: RestorePointsPath, Roles: []identity.Role{identity.Operator, identity.Viewer}},
 		{Method: http.MethodGet, Path: RestorePointPath, Roles: []identity.Role{identity.Operator, identity.Viewer}},
+		{Method: http.MethodGet, Path: BucketDeletionPath, Roles: []identity.Role{identity.Operator, identity.Viewer}},
 		{Method: http.MethodGet, Path: RestorePointVerifyPath, Roles: []identity.Role{identity.Operator, identity.Viewer}},
 		{Method: http.MethodGet, Path: RestoredOffsetsPath, Roles: operator},
 		{Method: http.MethodPost, Path: RestoredOffsetsPath, Roles: operator},

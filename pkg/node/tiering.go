@@ -91,6 +91,9 @@ func (n *Node) openTiering(b *broker) {
 		Logger: n.logger, Clock: n.clock, Memory: n.memory, Metrics: n.bucket.metrics, Replicas: b.replicas,
 		Directory: n.cfg.DirectoryID, Volume: lineage.OpenVolume(n.dataDir.Unguarded(), n.dataDir.Path()),
 		RecordLoss: n.recordRestoreLoss, Open: n.bucket.at,
+		ProbeDeletion: func(ctx context.Context) ([]string, error) {
+			return cloud.ProbeDeletion(ctx, cloud.Config(n.bucket.config.Bucket))
+		},
 		History: func(topic *metadata.Topic, index int32) (*log.Log, []epoch.Entry) {
 			if replica, code := b.replicas.Hosted(topic, index); code == nil {
 				return replica.History()
@@ -119,7 +122,8 @@ func (n *Node) backupRoutes() (routes httpapi.Backup) {
 	if n.bucket != nil {
 		routes.Store = n.bucket.own
 		if n.broker != nil {
-			routes.RestoredOffsets = n.broker.tiering.RestoredOffsets
+			service := n.broker.tiering
+			routes.Suspect, routes.Deletion, routes.RestoredOffsets = service.Suspect, service.Deletion, service.RestoredOffsets
 		}
 	}
 	return routes

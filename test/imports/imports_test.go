@@ -103,6 +103,7 @@ var mayKnow = map[string][]string{
 	"internal/kafka/restoremark":         {"pkg/ident", "pkg/metadata"},
 	"internal/kafka/terms":               {"pkg/ident", "pkg/metadata"},
 	"internal/tier/lineage":              {"internal/kafka/terms", "internal/nodeapi", "internal/tier", "pkg/epoch", "pkg/ident", "pkg/log", "pkg/metadata", "pkg/vfs"},
+	"internal/tier/suspect":              {"internal/tier/layout", "internal/tier/objstore", "pkg/ident"},
 	"internal/tier/numbered":             {"internal/tier/layout", "internal/tier/objstore"},
 	"internal/tier/points":               {"internal/kafka/backupmark", "internal/kafka/coordinatortopic", "internal/kafka/restoremark", "internal/nodeapi", "internal/tier", "pkg/ident", "pkg/metadata", "pkg/topicconfig"},
 	"internal/kafka/deletedtopic":        {"internal/kafka/backupmark", "pkg/ident", "pkg/metadata"},

@@ -35,8 +35,13 @@ type Erasure struct {
 	Deleted int `json:"deleted,omitempty"`
 	// TopicExists is set if the cluster still has a topic of that name.
 	TopicExists bool `json:"topicExists"`
-	// Erased is false for a dry run.
+	// Erased is set once no selected restore point offers the topic. It is false for a dry run.
 	Erased bool `json:"erased"`
+	// Retained is why the records may stay in the bucket after the brokers have deleted their objects.
+	Retained string `json:"retained,omitempty"`
+
+	// premature is set if Before is so far ahead that the operator does not apply it yet.
+	premature bool
 }
 
 type eraseOptions struct {
@@ -55,7 +60,9 @@ func eraseCommand(s *session.Session) *cobra.Command {
 		Short: "Remove a topic from the restore points, permanently",
 		Long: `Remove a Kafka topic from the restore points, by adding it to spec.tieredStorage.backup.erase, and wait until none offers it.
 The brokers also delete the replicas that they keep of a deleted topic with that name.
-This cannot be undone. The objects leave the bucket later, with the periodic sweeps.
+This cannot be undone. The brokers delete the objects later, with the periodic sweeps.
+
+The exit code is 4 if the store keeps deleted objects, as with versioning, Object Lock or soft delete, or if that is unknown.
 
 It changes neither the topic nor its current backup, so delete the topic or its records first.`,
 		Example: fmt.Sprintf(`  %[1]s backup erase logs customers --dry-run
@@ -95,8 +102,11 @@ func (r *request) erase(ctx context.Context, o eraseOptions, now time.Time) erro
 	if err != nil {
 		return err
 	}
-	if e.Erased = len(affected)+e.Deleted == 0; e.Erased || o.dryRun {
+	e.Retained = r.retention(ctx)
+	if o.dryRun {
 		return r.format.Print(r.Out, e, e.writePlan)
+	} else if e.Erased = len(affected)+e.Deleted == 0; e.Erased {
+		return r.finishErasure(e, e.writePlan)
 	}
 	e.writePlan(r.ErrOut)
 	if !o.yes && !session.Confirm(ctx, r.In, r.ErrOut, fmt.Sprintf("Erase %s permanently? Type yes to continue: ", session.Text(e.Topic))) {
@@ -116,14 +126,63 @@ func (r *request) erase(ctx context.Context, o eraseOptions, now time.Time) erro
 	}); err != nil {
 		return err
 	}
+	if err := r.checkErased(ctx, e, o.before.IsZero() && !e.TopicExists); err != nil {
+		return err
+	}
 	e.Erased = true
-	return r.format.Print(r.Out, e, func(w io.Writer) {
+	return r.finishErasure(e, func(w io.Writer) {
 		from := session.Count(len(e.Points), "restore point")
 		if e.Deleted > 0 {
 			from += " and from the brokers"
 		}
-		fmt.Fprintf(w, "Erased %s from %s.\n", session.Text(e.Topic), from)
+		if e.Retained == "" {
+			fmt.Fprintf(w, "Erased %s from %s. The next sweeps delete its objects.\n", session.Text(e.Topic), from)
+			return
+		}
+		fmt.Fprintf(w, "Removed %s from %s, but its records are not gone.\n", session.Text(e.Topic), from)
+		session.Section(w, "Problems", []string{e.Retained})
 	})
+}
+
+// finishErasure prints the result, and returns session.ErrProblem unless the records will leave the bucket.
+func (r *request) finishErasure(e Erasure, write func(io.Writer)) error {
+	if err := r.format.Print(r.Out, e, write); err != nil || e.Retained == "" {
+		return err
+	}
+	return session.ErrProblem
+}
+
+// retention returns Erasure.Retained.
+func (r *request) retention(ctx context.Context) string {
+	switch d, err := r.deletion(ctx); {
+	case err != nil:
+		return fmt.Sprintf("It is unknown whether the store keeps deleted objects (%v). Check the bucket's versioning, lock and soft delete.", err)
+	case len(d.KeptBy) > 0:
+		return fmt.Sprintf("The store keeps deleted objects, because of %s. Anyone with access to the bucket can recover the records "+
+			"until they expire there, or you purge the deleted objects under the cluster's prefix.", strings.Join(d.KeptBy, " and "))
+	}
+	return ""
+}
+
+// checkErased reads the selected points again, or all of them, including those that were added meanwhile.
+func (r *request) checkErased(ctx context.Context, e Erasure, everywhere bool) error {
+	all, err := listPoints(ctx, r.backup)
+	if err != nil && !errors.Is(err, errNoBackup) {
+		return err
+	}
+	if !everywhere {
+		all.Points = erasable(all.Points, e.Before)
+	}
+	contents, err := history(ctx, r.backup, all.Points, e.Topic)
+	if err != nil {
+		return err
+	}
+	contents = slices.DeleteFunc(contents, func(c nodeapi.RestorePointContent) bool { return !offers(c, e.Topic) })
+	if len(contents) > 0 {
+		return fmt.Errorf("topic %s is still in %s, such as that of %s; check the brokers' clocks, and run the command again",
+			e.Topic, session.Count(len(contents), "restore point"), stamp(timeOf(contents[0].AtMs)))
+	}
+	return nil
 }
 
 // planErasure also returns the points that still have the topic, or may have it.
@@ -144,17 +203,18 @@ func planErasure(ctx context.Context, r reader, o eraseOptions, now time.Time) (
 	} else if !o.before.IsZero() {
 		e.Before = timeOf(o.before.UnixMilli())
 	}
-	selected, deleted := upTo(all.Points, e.Before), e.covered(deleted)
+	selected, deleted := erasable(all.Points, e.Before), e.covered(deleted)
 	if len(deleted) == 0 && len(all.Points) == 0 {
 		return e, nil, fmt.Errorf("the backup has no restore points, and the brokers keep no topic %q that was deleted up to %s; "+
 			"backup list shows the deleted topics", o.topic, stamp(e.Before))
 	}
-	if _, err := choose(all.Points, e.Before); err != nil && len(deleted) == 0 {
+	if _, err := choose(all.Points, e.Before); err != nil && len(selected)+len(deleted) == 0 {
 		return e, nil, err
 	}
 	if !o.before.IsZero() { // The next point may have been begun by then, and is not in the preview.
 		e.Before = timeOf(covering(selected, deleted))
 	}
+	e.premature = e.Before.Sub(now) > apiview.MaxRequestLead
 	contents, err := history(ctx, r, selected, o.topic)
 	if err != nil {
 		return e, nil, err
@@ -171,14 +231,30 @@ func planErasure(ctx context.Context, r reader, o eraseOptions, now time.Time) (
 	return e, affected, nil
 }
 
-// covering returns the earliest time of an erasure that covers the points and the deletions. The spec has whole seconds.
+// wholeSeconds rounds a time up to one that the spec can have.
+func wholeSeconds(ms int64) int64 { return (ms + 999) / 1000 * 1000 }
+
+// erasureTime returns a time with which an erasure selects a point. That is the listed one, unless a clock had dated the
+// point ahead and a broker has corrected its beginning. Brokers up to 0.4.0 report no beginning.
+func erasureTime(p nodeapi.RestorePoint) int64 {
+	if p.BeganAtMs > 0 && p.AtMs-p.BeganAtMs > apiview.MaxRequestLead.Milliseconds() {
+		return wholeSeconds(p.BeganAtMs)
+	}
+	return p.AtMs
+}
+
+// erasable returns the points that an erasure with a time selects.
+func erasable(all []nodeapi.RestorePoint, before time.Time) []nodeapi.RestorePoint {
+	return slices.DeleteFunc(slices.Clone(all), func(p nodeapi.RestorePoint) bool { return erasureTime(p) > before.UnixMilli() })
+}
+
+// covering returns the earliest time of an erasure that covers the points and the deletions.
 func covering(points []nodeapi.RestorePoint, deleted []deletedtopic.Topic) (atMs int64) {
-	const second = 1000
 	for _, p := range points {
-		atMs = max(atMs, p.AtMs)
+		atMs = max(atMs, erasureTime(p))
 	}
 	for _, t := range deleted {
-		atMs = max(atMs, (t.DeletedAtMs+second-1)/second*second)
+		atMs = max(atMs, wholeSeconds(t.DeletedAtMs))
 	}
 	return atMs
 }
@@ -196,15 +272,24 @@ func (e Erasure) writePlan(w io.Writer) {
 	if n := len(e.Points); n == 0 && e.Deleted > 0 {
 		session.Field(w, "Kept in", "no restore point")
 	} else if n == 0 {
-		session.Field(w, "Kept in", "no restore point up to "+stamp(e.Before)+"; it is already erased")
+		session.Field(w, "Kept in", "no restore point up to "+stamp(e.Before)+"; it is already removed from them")
 	} else {
 		session.Field(w, "Kept in", fmt.Sprintf("%s, from %s to %s", session.Count(n, "restore point"), stamp(e.Points[0]), stamp(e.Points[n-1])))
 	}
+	var warnings []string
 	if e.TopicExists {
-		session.Section(w, "Warnings", []string{"The topic still exists, so the current backup and later restore points will have its records. " +
-			"Delete the topic or all of its records first, and wait until the recovery point is later than that. " +
-			"Deleted records stay in the bucket while they share an object with later ones."})
+		warnings = append(warnings, "The topic still exists, so the current backup and later restore points will have its records. "+
+			"Delete the topic or all of its records first, and wait until the recovery point is later than that. "+
+			"Deleted records stay in the bucket while they share an object with later ones.")
 	}
+	if e.premature {
+		warnings = append(warnings, "A restore point or the deletion is dated "+stamp(e.Before)+", which is in the future. "+
+			"Unless this machine's clock is behind, the erasure waits for that time; correct the brokers' clocks, and run the command again.")
+	}
+	if e.Retained != "" {
+		warnings = append(warnings, e.Retained)
+	}
+	session.Section(w, "Warnings", warnings)
 }
 
 // addErasure never narrows an entry, which may not have been applied yet, unless the operator ignores its time.

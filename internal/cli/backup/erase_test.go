@@ -2,12 +2,15 @@ package backup
 
 import (
 	"context"
+	"errors"
+	"strings"
 	"testing"
 	"time"
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
 	"github.com/highwater-io/highwater/internal/cli/session"
 	"github.com/highwater-io/highwater/internal/kafka/deletedtopic"
+	"github.com/highwater-io/highwater/internal/nodeapi"
 	"github.com/highwater-io/highwater/internal/testkit/imagetest"
 	"github.com/highwater-io/highwater/pkg/ident"
 	"github.com/highwater-io/highwater/pkg/metadata"
@@ -65,4 +68,46 @@ func TestEraseWithoutABackupNamesTheGracePeriod(t *testing.T) {
 	f.rs.Spec.TieredStorage = nil
 	err := withGraceRemedy(f.erase(t.Context(), eraseOptions{topic: "orders"}, minute(5)))
 	f.expect(t, err, session.ExitError, `highwater.topic.deletion.grace.ms to "0"`)
+}
+
+// erasing returns a fixture whose brokers erase orders from some points, and then confirm the erasure.
+func erasing(t *testing.T, points ...int) (*fixture, eraseOptions) {
+	f := newFixture(t, keeping, "")
+	f.operate = func(rs *hwv1alpha1.ReplicaSet) {
+		for _, i := range points {
+			f.eraseOrders(i)
+		}
+		rs.Status.RestorePoints = &hwv1alpha1.RestorePointsStatus{Erased: []string{"orders"}}
+	}
+	return f, eraseOptions{topic: "orders", yes: true, image: func(context.Context) (*metadata.Image, error) { return metadata.Empty(), nil }}
+}
+
+func TestEraseFailsWhileAnyPointOffersTheTopic(t *testing.T) {
+	f, o := erasing(t, 1)
+	f.expect(t, f.erase(t.Context(), o, minute(5)), session.ExitError, "is still in 1 restore point")
+}
+
+func TestEraseCoversAPointThatWasDatedAhead(t *testing.T) {
+	f, o := erasing(t, 0, 1)
+	f.points[0].AtMs, f.points[0].BeganAtMs = minute(60).UnixMilli(), minute(1).UnixMilli()
+	f.expect(t, f.erase(t.Context(), o, minute(5)), session.ExitOK, "Erased orders from 2 restore points.")
+	if got := (*f.patched.Erase)[0].Before.Time; !got.Equal(minute(5).Add(time.Second)) {
+		t.Errorf("wrote the time %v, want the present", got)
+	}
+}
+
+func TestEraseDoesNotClaimThatKeptObjectsAreGone(t *testing.T) {
+	for want, failure := range map[string]error{"because of soft delete": nil, "It is unknown": errors.New("no route")} {
+		f, o := erasing(t, 0, 1)
+		f.deletion = func(context.Context) (nodeapi.BucketDeletion, error) {
+			return nodeapi.BucketDeletion{KeptBy: []string{"soft delete"}}, failure
+		}
+		for range 2 { // The second run finds no point to change.
+			f.out.Reset()
+			err := f.erase(t.Context(), o, minute(5))
+			if expect(t, f.out.String(), err, session.ExitProblem, want); strings.Contains(strings.ToLower(f.out.String()), "erased") {
+				t.Errorf("it claims an erasure:\n%s", f.out.String())
+			}
+		}
+	}
 }

@@ -152,3 +152,7 @@ func (b *brokerReader) verify(ctx context.Context, id ident.TopicPartition, pin 
 	query := url.Values{"topicId": {id.Topic.String()}, "index": {fmt.Sprint(id.Index)}, "pin": {pin}, "from": {fmt.Sprint(int64(from))}}
 	return get[nodeapi.PinVerification](ctx, b, withVerifyTimeout, nodeapi.RestorePointVerifyPath, query)
 }
+
+func (b *brokerReader) deletion(ctx context.Context) (nodeapi.BucketDeletion, error) {
+	return get[nodeapi.BucketDeletion](ctx, b, b.s.WithTimeout, nodeapi.BucketDeletionPath, nil)
+}

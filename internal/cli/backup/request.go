@@ -17,6 +17,7 @@ import (
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
 	"github.com/highwater-io/highwater/internal/cli/session"
+	"github.com/highwater-io/highwater/internal/nodeapi"
 	"github.com/highwater-io/highwater/internal/operator/omission"
 )
 
@@ -34,6 +35,8 @@ type request struct {
 	kube   client.Client
 	rs     *hwv1alpha1.ReplicaSet
 	backup reader
+	// deletion has a broker find out what the store does with a deleted object.
+	deletion func(context.Context) (nodeapi.BucketDeletion, error)
 }
 
 func (r *request) addFlags(cmd *cobra.Command) {
@@ -52,6 +55,7 @@ func (r *request) run(ctx context.Context, s *session.Session, name string, do f
 	}
 	defer b.cluster.Close()
 	r.IOStreams, r.kube, r.rs, r.backup = s.IOStreams, b.cluster.Kube, b.cluster.ReplicaSet, b
+	r.deletion = b.deletion
 	return do()
 }
 

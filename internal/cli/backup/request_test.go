@@ -19,6 +19,7 @@ import (
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
 	"github.com/highwater-io/highwater/internal/cli/clitest"
 	"github.com/highwater-io/highwater/internal/cli/session"
+	"github.com/highwater-io/highwater/internal/nodeapi"
 	"github.com/highwater-io/highwater/internal/testkit/imagetest"
 	"github.com/highwater-io/highwater/pkg/metadata"
 )
@@ -54,6 +55,7 @@ func newFixture(t *testing.T, spec hwv1alpha1.BackupSpec, typed string) *fixture
 	f.request = request{
 		IOStreams: genericiooptions.IOStreams{In: strings.NewReader(typed), Out: &f.out, ErrOut: &f.errOut},
 		timeout:   time.Minute, kube: kube, rs: rs, backup: f.fakeBackup,
+		deletion: func(context.Context) (nodeapi.BucketDeletion, error) { return nodeapi.BucketDeletion{}, nil },
 	}
 	return f
 }

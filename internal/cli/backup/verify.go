@@ -65,7 +65,8 @@ func verifyCommand(s *session.Session) *cobra.Command {
 
 ` + locationHelp + `
 
-The exit code is 4 if an object is missing or corrupt, or if the point omits records. It is 1 if the point was thinned meanwhile.`,
+The exit code is 4 if an object is missing or corrupt, or if the point omits records. It is 1 if the point was thinned meanwhile.
+If a broker finds such an object, all points that use it become damaged, and the partition's leader uploads the records again if it has them.`,
 		Example: fmt.Sprintf(`  %[1]s backup verify logs
   %[1]s backup verify -f logs.yaml --at 2026-01-31T12:00:00Z --topic orders`, s.Program),
 		Args: cobra.MaximumNArgs(1), ValidArgsFunction: s.CompleteReplicaSet(),
@@ -96,6 +97,9 @@ func runVerify(ctx context.Context, r reader, sel selection, format session.Form
 		return err
 	case slices.ContainsFunc(v.Findings, func(f Finding) bool { return !f.Omitted }):
 		v.Result = Damaged
+		if _, direct := r.(bucketReader); direct {
+			fmt.Fprintln(progress, "This check writes nothing to the bucket. Repeat it with the ReplicaSet's name, so that its brokers mark and repair the damage.")
+		}
 	case len(v.Findings) > 0:
 		v.Result = Incomplete
 	default:

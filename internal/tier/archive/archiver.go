@@ -41,6 +41,8 @@ type Options struct {
 	Warn func(message string)
 	// Skipped durably records that a restore continues without a range of records. See also IsWholePartition.
 	Skipped func(context.Context, layout.Range) error
+	// Invalid and InvalidInSource get the key of an object that is missing or corrupt. They must not block, and may be nil.
+	Invalid, InvalidInSource func(key string)
 	// ObjectBytes is the size beyond which records go into the next object.
 	ObjectBytes int64
 }

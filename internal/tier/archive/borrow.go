@@ -60,6 +60,7 @@ func (a *Archiver) copyBorrowed(ctx context.Context, now Time, p Policy) error {
 		err = a.copyVerified(ctx, e)
 	}
 	if errors.Is(err, layout.ErrInvalid) {
+		notifyInvalid(a.o.InvalidInSource, err)
 		err = a.skipBorrowed(ctx, p, e, err)
 	}
 	if errors.Is(err, errSourceInvalid) {

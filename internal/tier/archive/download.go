@@ -30,6 +30,8 @@ type downloader struct {
 	policy Policy
 	source History
 	nowMs  int64
+	// invalid is the callback of Options for the store of source.
+	invalid func(key string)
 	// aborts are those of the last object.
 	aborts  []log.Abort
 	skipped layout.Ranges
@@ -37,7 +39,7 @@ type downloader struct {
 
 // download always starts over, because a compacted partition's objects may have been replaced since an earlier attempt.
 func (a *Archiver) download(ctx context.Context, now Time, p Policy) (err error) {
-	d := downloader{Archiver: a, policy: p, nowMs: now.WallMillis}
+	d := downloader{Archiver: a, policy: p, nowMs: now.WallMillis, invalid: a.o.InvalidInSource}
 	if d.source, err = a.source(ctx, p); err != nil {
 		return err
 	}
@@ -155,6 +157,7 @@ func (d *downloader) append(batches []byte) error {
 // skipped records may hold their abort markers, and their producers' next markers would commit them.
 func (d *downloader) skip(ctx context.Context, e layout.Extent, offsets layout.Range, err error) error {
 	return unlessReplaced(ctx, d.source, e, err, func(err error) error {
+		notifyInvalid(d.invalid, err)
 		s, _, stateErr := d.snapshot()
 		if stateErr != nil {
 			return stateErr

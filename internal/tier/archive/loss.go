@@ -52,6 +52,7 @@ func (a *Archiver) readSuspects(ctx context.Context) (corrupt layout.Ranges, err
 		if failed, ok := errors.AsType[*objectError](err); ok && errors.Is(err, layout.ErrInvalid) {
 			corrupt = append(corrupt, failed.extent.Range())
 			remaining = append(remaining, offset)
+			notifyInvalid(a.o.Invalid, err)
 		} else if err != nil && !errors.Is(err, ErrNotListed) {
 			return nil, err
 		}

@@ -67,7 +67,7 @@ func (a *Archiver) downloadOwn(ctx context.Context, now Time, p Policy, m layout
 	}
 	m.Extents = m.Extents[layout.Find(m.Extents, m.Start):]
 	p.Restore = &Restore{FirstEpoch: a.o.LeaderEpoch}
-	d := downloader{Archiver: a, policy: p, source: a.history(&m), nowMs: now.WallMillis}
+	d := downloader{Archiver: a, policy: p, source: a.history(&m), nowMs: now.WallMillis, invalid: a.o.Invalid}
 	if err := d.extents(ctx); err != nil {
 		return err
 	}

@@ -31,9 +31,7 @@ var ErrNotInBackup = errors.New("not in the backup")
 // Point is an entry of the catalog. The JSON of its embedded summary is thus a stored format too.
 type Point struct {
 	nodeapi.RestorePoint
-	// BeganAtMs precedes every read of the cluster's state for it.
-	BeganAtMs int64 `json:"beganAtMs"`
-	KeepMs    int64 `json:"keepMs"`
+	KeepMs int64 `json:"keepMs"`
 	// RetiredAtMs is when it was thinned or expired. It is no longer offered, but stays whole for running restores.
 	RetiredAtMs int64 `json:"retiredAtMs,omitempty"`
 }

@@ -16,6 +16,7 @@ import (
 	"github.com/highwater-io/highwater/internal/tier/archive"
 	"github.com/highwater-io/highwater/internal/tier/layout"
 	"github.com/highwater-io/highwater/internal/tier/objstore"
+	"github.com/highwater-io/highwater/internal/tier/suspect"
 	"github.com/highwater-io/highwater/pkg/ident"
 )
 
@@ -48,7 +49,8 @@ type collection struct {
 	// doubtfulUpTo is the number of the newest point whose index is lost. It may have used any pin up to that number.
 	doubtfulUpTo int64
 	// erased has the topics that some point has lost to an erasure, which no doubt may delay.
-	erased map[ident.UUID]bool
+	erased   map[ident.UUID]bool
+	suspects suspects
 
 	mu sync.Mutex
 	// faults has what each point lacks, by its position.
@@ -78,6 +80,11 @@ func (k Keeper) Collect(ctx context.Context, catalog Catalog) (Catalog, error) {
 		Keeper: k, catalog: catalog, used: map[string]bool{}, pins: map[ident.TopicPartition]*usedPins{},
 		faults: map[int][]string{}, erased: map[ident.UUID]bool{},
 	}
+	reports, err := suspect.List(ctx, k.Store)
+	if err != nil {
+		return catalog, err
+	}
+	c.suspects = suspects{store: k.Store, reports: reports, invalid: map[string]bool{}}
 	if err := c.readIndexes(ctx); err != nil {
 		return catalog, err
 	}
@@ -88,7 +95,16 @@ func (k Keeper) Collect(ctx context.Context, catalog Catalog) (Catalog, error) {
 	if err != nil {
 		return catalog, err
 	}
-	return c.record(ctx)
+	if catalog, err = c.record(ctx); err != nil {
+		return catalog, err
+	}
+	obsolete, err := c.suspects.obsolete(ctx)
+	for i := 0; i < len(obsolete) && err == nil; i++ {
+		if err = suspect.Remove(ctx, k.Store, obsolete[i]); errors.Is(err, objstore.ErrDenied) { // See delete.
+			err = nil
+		}
+	}
+	return catalog, err
 }
 
 // readIndexes notes what the points use, and deletes the other indexes and backups of the metadata.
@@ -104,7 +120,14 @@ func (c *collection) readIndexes(ctx context.Context) error {
 		} else if err != nil {
 			return err
 		}
-		metadataKeys[i] = x.metadataKey()
+		corrupt, err := c.suspects.confirm(x.metadataKey(), func() error { _, err := x.metadata(ctx, c.Store); return err })
+		if err != nil {
+			return err
+		} else if corrupt {
+			c.fault(i, i, "its metadata")
+		} else {
+			metadataKeys[i] = x.metadataKey()
+		}
 		c.used[x.metadataKey()] = true
 		for _, t := range x.Topics {
 			if c.catalog.Erases(p, t.Name) {
@@ -209,17 +232,17 @@ func (c *collection) partition(ctx context.Context, id ident.TopicPartition) err
 	if err != nil || len(used.runs) == 0 {
 		return err
 	}
-	return c.check(ctx, store, id.Index, used)
+	return c.check(ctx, store, id, used)
 }
 
-// check compares the offered points' pins with a listing. Only VerifyPin finds a corrupt object of the right size.
-func (c *collection) check(ctx context.Context, store objstore.Store, index int32, used *usedPins) error {
+// check compares the offered points' pins with a listing. It reads only the objects that are reported as suspects.
+func (c *collection) check(ctx context.Context, store objstore.Store, id ident.TopicPartition, used *usedPins) error {
 	sizes := map[string]int64{}
 	err := store.List(ctx, layout.DataDir, func(o objstore.Object) bool { sizes[o.Key] = o.Size; return true })
 	if err != nil {
 		return err
 	}
-	pages := archive.Pages{Store: store}
+	pages, index := archive.Pages{Store: store}, id.Index
 	for _, r := range used.runs {
 		if !slices.ContainsFunc(c.catalog.Points[r.first:r.last+1], func(p Point) bool { return p.RetiredAtMs == 0 }) {
 			continue
@@ -234,7 +257,7 @@ func (c *collection) check(ctx context.Context, store objstore.Store, index int3
 		} else if err != nil {
 			return err
 		}
-		missing, err := missingFrom(ctx, m, &pages, sizes)
+		missing, err := c.missingFrom(ctx, id, m, &pages, sizes)
 		if err != nil {
 			return err
 		}
@@ -245,7 +268,9 @@ func (c *collection) check(ctx context.Context, store objstore.Store, index int3
 	return nil
 }
 
-func missingFrom(ctx context.Context, m *layout.Manifest, pages *archive.Pages, sizes map[string]int64) (layout.Ranges, error) {
+func (c *collection) missingFrom(
+	ctx context.Context, id ident.TopicPartition, m *layout.Manifest, pages *archive.Pages, sizes map[string]int64,
+) (layout.Ranges, error) {
 	var missing layout.Ranges
 	for _, e := range m.Extents {
 		objects, err := pages.Objects(ctx, e)
@@ -254,8 +279,17 @@ func missingFrom(ctx context.Context, m *layout.Manifest, pages *archive.Pages, 
 		} else if err != nil {
 			return nil, err
 		}
+		if e.IsPage() { // Its result decides whether its report stays.
+			if _, err := c.suspects.confirmExtent(ctx, id, e); err != nil {
+				return nil, err
+			}
+		}
 		for _, object := range objects {
-			corrupt := slices.ContainsFunc(m.Unreadable, layout.Ranges{object.Range()}.Contains)
+			corrupt, err := c.suspects.confirmExtent(ctx, id, object)
+			if err != nil {
+				return nil, err
+			}
+			corrupt = corrupt || slices.ContainsFunc(m.Unreadable, layout.Ranges{object.Range()}.Contains)
 			if corrupt || sizes[object.Key()] < object.Bytes+object.IndexBytes {
 				missing = append(missing, object.Range())
 			}

@@ -15,6 +15,7 @@ import (
 	"github.com/highwater-io/highwater/internal/tier/layout"
 	"github.com/highwater-io/highwater/internal/tier/metabackup"
 	"github.com/highwater-io/highwater/internal/tier/objstore"
+	"github.com/highwater-io/highwater/internal/tier/suspect"
 	"github.com/highwater-io/highwater/pkg/ident"
 	"github.com/highwater-io/highwater/pkg/metadata"
 	"github.com/highwater-io/highwater/pkg/topicconfig"
@@ -31,11 +32,13 @@ type Draft struct {
 	// previous is the index of the catalog's newest point, or an empty one.
 	previous *index
 	pending  []*slot
-	// faults names the offsets that the pinned manifests report as lost.
-	faults []string
+	// settled has the pinned partitions that lack records for good.
+	settled []*slot
+	// suspects has the names of each partition's reported objects.
+	suspects map[ident.TopicPartition][]string
 }
 
-// slot is a partition that has no pin yet.
+// slot is a partition that has no pin yet, or one with missing records.
 type slot struct {
 	topic *topic
 	index int32
@@ -43,8 +46,12 @@ type slot struct {
 	shared string
 	// restoring is set if the partition still needs the source of a restore, which takes too long to wait for.
 	restoring bool
-	missing   layout.Ranges
+	// missing has the offsets whose objects are lost, and repairable is set while the leader may still replace those.
+	missing    layout.Ranges
+	repairable bool
 }
+
+func (s *slot) pinned() bool { return s.topic.Partitions[s.index].Pin != "" }
 
 // Begin starts a point for a backup of the metadata, which must not be older than the catalog's points.
 func (k Keeper) Begin(ctx context.Context, backup metabackup.Backup) (*Draft, error) {
@@ -96,8 +103,14 @@ func (d *Draft) addSlots(t *topic) {
 }
 
 // Pin tries each partition that has no pin yet, and reports whether another attempt may pin more. A new partition, for
-// example, gets its manifest within seconds. It fails only if the requests of many partitions do.
+// example, gets its manifest within seconds, and a leader replaces a corrupt object. It fails only if the requests of
+// many partitions do.
 func (d *Draft) Pin(ctx context.Context) (pending bool, err error) {
+	reports, err := suspect.List(ctx, d.keeper.Store)
+	if err != nil {
+		return false, err
+	}
+	d.suspects = reports.Extents()
 	err = d.keeper.each(ctx, len(d.pending), func(i int) error {
 		err := d.pin(ctx, d.pending[i])
 		if errors.Is(err, layout.ErrInvalid) || errors.Is(err, archive.ErrOvertaken) {
@@ -109,11 +122,11 @@ func (d *Draft) Pin(ctx context.Context) (pending bool, err error) {
 		return false, err
 	}
 	d.pending = slices.DeleteFunc(d.pending, func(s *slot) bool {
-		pinned := s.topic.Partitions[s.index].Pin != ""
-		if pinned && len(s.missing) > 0 {
-			d.faults = append(d.faults, archive.Describe(s.topic.Name, s.index, s.missing...))
+		done := s.pinned() && !s.repairable
+		if done && len(s.missing) > 0 {
+			d.settled = append(d.settled, s)
 		}
-		return pinned
+		return done
 	})
 	return slices.ContainsFunc(d.pending, func(s *slot) bool { return !s.restoring }), nil
 }
@@ -124,7 +137,8 @@ func (d *Draft) pin(ctx context.Context, s *slot) error {
 	if s.restoring {
 		return nil
 	}
-	store := partitionStore(d.keeper.Store, ident.TopicPartition{Topic: s.topic.ID, Index: s.index})
+	id := ident.TopicPartition{Topic: s.topic.ID, Index: s.index}
+	store := partitionStore(d.keeper.Store, id)
 	m, _, err := archive.Latest(ctx, store)
 	if m == nil || m.Sweep == 0 || m.Foreign {
 		return err
@@ -132,6 +146,10 @@ func (d *Draft) pin(ctx context.Context, s *slot) error {
 	if m.BorrowedBelow > m.Start {
 		s.restoring = true
 		return nil
+	}
+	suspected, err := suspectedIn(ctx, verifier(d.keeper.Store, id, m), d.suspects[id])
+	if err != nil {
+		return err
 	}
 	content, name := m.Pinned(), s.shared
 	if !layout.HasContent(name, content) {
@@ -145,7 +163,9 @@ func (d *Draft) pin(ctx context.Context, s *slot) error {
 		}
 	}
 	s.topic.Partitions[s.index] = partition{Pin: name, Start: m.Start, End: m.End, Bytes: m.Bytes(), Cut: cutOf(m)}
-	s.missing = m.Missing.Within(m.Start, m.End)
+	s.missing = slices.Concat(m.Missing, suspected).Within(m.Start, m.End)
+	// The leader of a tiered partition may have dropped its copy. That is not worth waiting for once it knows of the loss.
+	s.repairable = len(s.missing) > 0 && (!m.Tiered || !slices.Equal(s.missing, m.Missing.Within(m.Start, m.End)))
 	return nil
 }
 
@@ -170,7 +190,7 @@ func (c Catalog) CanFulfil(state backupmark.State) bool {
 	return r != backupmark.Request{} && r != c.Fulfilled && state.RecoveryPointMs >= r.CompleteByMs
 }
 
-// Commit adds the point, without the partitions that are pending, and returns the new catalog. nowMs must follow the
+// Commit adds the point, without the partitions that have no pin, and returns the new catalog. nowMs must follow the
 // last call of Pin.
 func (d *Draft) Commit(ctx context.Context, nowMs int64) (Catalog, error) {
 	c, store := d.catalog, d.keeper.Store
@@ -199,7 +219,8 @@ func (d *Draft) Commit(ctx context.Context, nowMs int64) (Catalog, error) {
 
 func (d *Draft) summary(nowMs int64) Point {
 	const second = 1000
-	p := Point{BeganAtMs: d.backup.AtMs, KeepMs: d.keeper.Keep.Milliseconds()}
+	p := Point{KeepMs: d.keeper.Keep.Milliseconds()}
+	p.BeganAtMs = d.backup.AtMs
 	// The specs have whole seconds, and each point must be selectable.
 	p.AtMs = (nowMs + second - 1) / second * second
 	if p.AtMs == d.previous.Point.AtMs {
@@ -215,10 +236,14 @@ func (d *Draft) summary(nowMs int64) Point {
 			p.Bytes += part.Bytes
 		}
 	}
-	var omitted []string
-	for _, s := range d.pending {
-		omitted = append(omitted, fmt.Sprintf("%s-%d", s.topic.Name, s.index))
+	var omitted, faults []string
+	for _, s := range slices.Concat(d.settled, d.pending) {
+		if s.pinned() {
+			faults = append(faults, archive.Describe(s.topic.Name, s.index, s.missing...))
+		} else {
+			omitted = append(omitted, fmt.Sprintf("%s-%d", s.topic.Name, s.index))
+		}
 	}
-	p.Omitted, p.Damage = nodeapi.JoinRanges(omitted), nodeapi.JoinRanges(d.faults)
+	p.Omitted, p.Damage = nodeapi.JoinRanges(omitted), nodeapi.JoinRanges(faults)
 	return p
 }

@@ -45,15 +45,17 @@ func Describe(ctx context.Context, store objstore.Store, id string) (content nod
 		return content, fmt.Errorf("%w: the restore point has expired or was thinned", ErrNotInBackup)
 	}
 	content.RestorePoint = c.Points[i].RestorePoint
+	key := indexDir + id
 	x, err := readIndex(ctx, store, id)
 	if err == nil {
+		key = x.metadataKey()
 		for _, t := range x.Topics {
 			content.Content = append(content.Content, t.describe(c.Erases(c.Points[i], t.Name)))
 		}
 		_, err = x.metadata(ctx, store)
 	}
 	if errors.Is(err, layout.ErrInvalid) || errors.Is(err, metabackup.ErrNoBackup) {
-		content.Invalid = err.Error()
+		content.Invalid, content.InvalidKey = err.Error(), key
 		return content, nil
 	}
 	return content, err
@@ -68,6 +70,11 @@ func (t topic) describe(erased bool) nodeapi.RestorePointTopic {
 	return d
 }
 
+// verifier reads the objects of a manifest, whatever the size of their batches.
+func verifier(store objstore.Store, id ident.TopicPartition, m *layout.Manifest) archive.History {
+	return archive.History{Manifest: m, Stores: archive.Stores{Own: partitionStore(store, id), MaxBlockBytes: maxVerifiedBlockBytes}}
+}
+
 // VerifyPin reads the next objects of a partition in a point, and checks their checksums.
 func VerifyPin(
 	ctx context.Context, store objstore.Store, id ident.TopicPartition, pin string, from ident.Offset,
@@ -76,17 +83,17 @@ func VerifyPin(
 		return v, fmt.Errorf("%w: %.64q is no name of a pin", ErrNotInBackup, pin)
 	}
 	// invalid returns the errors that are not about the object's content.
-	invalid := func(err error) error {
+	invalid := func(key string, err error) error {
 		if errors.Is(err, layout.ErrInvalid) {
-			v.Invalid = append(v.Invalid, err.Error())
+			v.Invalid, v.InvalidKeys = append(v.Invalid, err.Error()), append(v.InvalidKeys, layout.PartitionDir(id)+key)
 			return nil
 		}
 		return err
 	}
-	h := archive.History{Stores: archive.Stores{Own: partitionStore(store, id), MaxBlockBytes: maxVerifiedBlockBytes}}
+	h := verifier(store, id, nil)
 	if h.Manifest, err = archive.ReadPin(ctx, h.Own, pin); err != nil {
 		v.Done = true
-		err = invalid(err)
+		err = invalid(layout.PinsDir+pin, err)
 		return v, err
 	}
 	pages := archive.Pages{Store: h.Own}
@@ -98,7 +105,7 @@ func VerifyPin(
 			e = objects[layout.Find(objects, v.Next)]
 			err = h.Verify(ctx, e)
 		}
-		if err := invalid(err); err != nil {
+		if err := invalid(e.Key(), err); err != nil {
 			return v, err
 		}
 		v.Next = e.End

@@ -94,15 +94,28 @@ func spacing(age time.Duration) time.Duration {
 // update applies the erasures, and retires the points that have expired or are thinned.
 func (k Keeper) update(c *Catalog, nowMs int64, erasures []backupmark.Erasure) {
 	c.Stopped = k.Keep == 0
+	c.Points = slices.Clone(c.Points)
+	c.correctFutureTimes(nowMs)
 	c.erase(erasures)
 	wanted := k.wanted(c.Points, k.trustedNow(*c, nowMs))
-	c.Points = slices.Clone(c.Points)
 	for i := range c.Points {
 		if p := &c.Points[i]; wanted[i] {
 			p.RetiredAtMs = 0
 		} else if p.RetiredAtMs == 0 {
 			p.RetiredAtMs = nowMs
 		}
+	}
+}
+
+// correctFutureTimes lets an erasure select the points that a clock has dated ahead. Both this broker's clock and the
+// store's must contradict a time, because a single slow clock would expose later points to an earlier erasure.
+func (c *Catalog) correctFutureTimes(nowMs int64) {
+	if c.head.Modified.IsZero() {
+		return
+	}
+	latest := max(nowMs, c.head.Modified.UnixMilli())
+	for i := range c.Points {
+		c.Points[i].BeganAtMs = min(c.Points[i].BeganAtMs, latest)
 	}
 }
 

@@ -157,6 +157,7 @@ var routeRules = map[string][]standing{
 	"GET /tiering":             {asOperator, asViewer},
 	"GET /backup/points":       {asOperator, asViewer},
 	"GET /backup/point":        {asOperator, asViewer},
+	"GET /backup/deletion":     {asOperator, asViewer},
 	"GET /backup/verify":       {asOperator, asViewer},
 	"GET /backup/offsets":      {asOperator},
 	"POST /backup/offsets":     {asOperator},

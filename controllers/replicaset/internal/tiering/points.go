@@ -16,6 +16,7 @@ import (
 	"github.com/highwater-io/highwater/controllers/specs"
 	"github.com/highwater-io/highwater/internal/kafka/backupmark"
 	"github.com/highwater-io/highwater/internal/nodeapi"
+	"github.com/highwater-io/highwater/internal/operator/apiview"
 	"github.com/highwater-io/highwater/pkg/ident"
 )
 
@@ -84,8 +85,12 @@ func fulfilled(requestedAt *metav1.Time, status *hwv1alpha1.RestorePointsStatus)
 	return status != nil && requestedAt.Equal(status.RequestedAt)
 }
 
-// erased omits a topic for which the keeper has confirmed only an earlier time than the spec's.
+// erased omits a topic for which the keeper has confirmed only an earlier time than the spec's. It omits all while the
+// keeper's clock is ahead, because its latest restore points then escape an erasure that should select them.
 func (p points) erased() (topics []string) {
+	if p.keeper.Newest.BeganAtMs > p.Now.Add(apiview.MaxRequestLead).UnixMilli() {
+		return nil
+	}
 	for _, e := range erasures(p.RS) {
 		if beforeMs, confirmed := p.keeper.Erased[e.Topic]; confirmed && beforeMs >= e.BeforeMs {
 			topics = append(topics, e.Topic)

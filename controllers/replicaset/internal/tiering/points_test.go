@@ -150,6 +150,11 @@ func TestTenantsAndErasuresAreRecordedFromTheLiveSpec(t *testing.T) {
 	k.list(10_000, func(r *nodeapi.RestorePointReport) { r.Erased = map[string]int64{"t": 9000} })
 	k.expect(valid, hwv1alpha1.ReasonRestorePointsIntact, "")
 	k.expectEvents(hwv1alpha1.EventRestorePointsValid, hwv1alpha1.EventTopicErased)
+	ahead := k.points()
+	ahead.keeper.Newest = &nodeapi.RestorePoint{BeganAtMs: k.Now.Add(time.Hour).UnixMilli()}
+	if got := ahead.erased(); got != nil {
+		t.Errorf("%v is erased while the keeper's clock is ahead", got)
+	}
 	(*k.backup.Erase)[0].Before = metav1.Unix(10, 0)
 	if got := Evaluate(k.Input).Points.Erased; got != nil {
 		t.Errorf("%v is erased before the new time is recorded", got)

@@ -26,6 +26,8 @@ type bucket interface {
 	// list returns the page at a token, or the first page if that is empty.
 	list(ctx context.Context, prefix, delimiter, token string) (page, error)
 	remove(ctx context.Context, key string) error
+	// removeAndFind deletes an object, and returns the features of the store that keep it nevertheless.
+	removeAndFind(ctx context.Context, key string) (keptBy []string, err error)
 }
 
 // store implements objstore.Store on a bucket.

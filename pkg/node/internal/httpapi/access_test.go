@@ -64,7 +64,8 @@ func TestEachRouteAdmitsOnlyItsRoles(t *testing.T) {
 		"GET /traffic":         {"operator", "viewer"},
 		"GET /tiering":         {"operator", "viewer"},
 		"GET /backup/points":   {"operator", "viewer"}, "GET /backup/point": {"operator", "viewer"},
-		"GET /backup/verify": {"operator", "viewer"}, "GET /backup/offsets": {"operator"}, "POST /backup/offsets": {"operator"},
+		"GET /backup/deletion": {"operator", "viewer"},
+		"GET /backup/verify":   {"operator", "viewer"}, "GET /backup/offsets": {"operator"}, "POST /backup/offsets": {"operator"},
 	}
 	ca := mtlstest.NewCA("cluster")
 	clients := map[string]*http.Client{

@@ -25,7 +25,10 @@ var errBadParameter = errors.New("topicId must be a topic id, index a partition 
 type Backup struct {
 	// Store is nil without a bucket.
 	Store objstore.Store
-	// RestoredOffsets is nil on a node that is no broker.
+	// Suspect gets the key of each object that a request has found missing or corrupt. It must not block. Like the
+	// remaining fields, it is nil on a node that is no broker.
+	Suspect         func(key string)
+	Deletion        func(ctx context.Context) (nodeapi.BucketDeletion, error)
 	RestoredOffsets func(ctx context.Context, topic ident.UUID, index int32) (nodeapi.RestoredOffsets, error)
 }
 
@@ -35,7 +38,9 @@ func (s *Server) WithBackup(b Backup) *Server {
 		return points.List(r.Context(), b.Store)
 	})
 	serveBackup(s, nodeapi.RestorePointPath, b.Store != nil, func(r *http.Request) (nodeapi.RestorePointContent, error) {
-		return points.Describe(r.Context(), b.Store, r.FormValue("id"))
+		content, err := points.Describe(r.Context(), b.Store, r.FormValue("id"))
+		b.suspect(content.InvalidKey)
+		return content, err
 	})
 	serveBackup(s, nodeapi.RestorePointVerifyPath, b.Store != nil, func(r *http.Request) (nodeapi.PinVerification, error) {
 		id, err := partitionParameter(r)
@@ -43,7 +48,12 @@ func (s *Server) WithBackup(b Backup) *Server {
 		if err != nil || fromErr != nil {
 			return nodeapi.PinVerification{}, errBadParameter
 		}
-		return points.VerifyPin(r.Context(), b.Store, id, r.FormValue("pin"), ident.Offset(from))
+		v, err := points.VerifyPin(r.Context(), b.Store, id, r.FormValue("pin"), ident.Offset(from))
+		b.suspect(v.InvalidKeys...)
+		return v, err
+	})
+	serveBackup(s, nodeapi.BucketDeletionPath, b.Deletion != nil, func(r *http.Request) (nodeapi.BucketDeletion, error) {
+		return b.Deletion(r.Context())
 	})
 	serveBackup(s, nodeapi.RestoredOffsetsPath, b.RestoredOffsets != nil, func(r *http.Request) (nodeapi.RestoredOffsets, error) {
 		id, err := partitionParameter(r)
@@ -53,6 +63,14 @@ func (s *Server) WithBackup(b Backup) *Server {
 		return b.RestoredOffsets(r.Context(), id.Topic, id.Index)
 	})
 	return s
+}
+
+func (b Backup) suspect(keys ...string) {
+	for _, key := range keys {
+		if key != "" && b.Suspect != nil {
+			b.Suspect(key)
+		}
+	}
 }
 
 func partitionParameter(r *http.Request) (ident.TopicPartition, error) {

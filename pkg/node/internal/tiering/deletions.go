@@ -3,8 +3,11 @@ package tiering
 import (
 	"context"
 	"errors"
+	"sync"
 	"sync/atomic"
+	"time"
 
+	"github.com/highwater-io/highwater/internal/nodeapi"
 	"github.com/highwater-io/highwater/internal/tier/archive"
 	"github.com/highwater-io/highwater/internal/tier/objstore"
 	"github.com/highwater-io/highwater/pkg/ident"
@@ -31,4 +34,32 @@ func (w *watchedDeletions) Delete(ctx context.Context, key string) error {
 func (w *watchedDeletions) rejectedRecently() bool {
 	at := w.rejectedAt.Load()
 	return at != nil && w.clock.Now().Sub(*at) < 2*archive.DeniedSweepInterval
+}
+
+// probeLifetime limits the objects that probes leave in a store that keeps them.
+const probeLifetime = time.Minute
+
+// deletionProbe is the last result of Options.ProbeDeletion. Its mutex is held during a probe.
+type deletionProbe struct {
+	mu        sync.Mutex
+	keptBy    []string
+	expiresAt ident.Instant
+}
+
+// Deletion returns what the store does with a deleted object.
+func (s *Service) Deletion(ctx context.Context) (nodeapi.BucketDeletion, error) {
+	if !s.owned.Load() {
+		return nodeapi.BucketDeletion{}, errors.New("the bucket is not usable")
+	}
+	p := &s.probe
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	if now := s.o.Clock.Now(); now >= p.expiresAt {
+		keptBy, err := s.o.ProbeDeletion(ctx)
+		if err != nil {
+			return nodeapi.BucketDeletion{}, err
+		}
+		p.keptBy, p.expiresAt = keptBy, now.Add(probeLifetime)
+	}
+	return nodeapi.BucketDeletion{KeptBy: p.keptBy}, nil
 }

@@ -137,6 +137,12 @@ func (s *Service) newPartition(image *observedImage, topic string, id ident.Topi
 		Skipped: func(ctx context.Context, r layout.Range) error {
 			return s.recordLoss(ctx, lossOf(topic, id, r))
 		},
+		Invalid: func(key string) { s.Suspect(layout.PartitionDir(id) + key) },
+		InvalidInSource: func(key string) {
+			if origin, single := restoremark.OriginOf(s.image.Load().Image, id.Topic); single {
+				s.suspectInSource(origin, ident.TopicPartition{Topic: origin.TopicID, Index: id.Index}, key)
+			}
+		},
 		Job:  s.o.Replicas.BackgroundJob,
 		Warn: func(message string) { s.o.Logger.Warn(message, "topic", topic, "index", id.Index) },
 	})

@@ -164,9 +164,12 @@ func (r *restorePoints) retire(ctx context.Context, image *metadata.Image, state
 	r.running.Go(func() {
 		defer r.collecting.Store(false)
 		checked, err := keeper.Collect(ctx, catalog)
-		if err == nil {
+		switch {
+		case err == nil:
 			r.remember(checked)
-		} else {
+		case errors.Is(err, archive.ErrOvertaken): // by a new point; the findings must not wait for long
+			r.collectAt.Store(int64(r.o.Clock.Now().Add(keeperRetry)))
+		default:
 			r.collectAt.Store(int64(r.o.Clock.Now().Add(max(keeper.Period()/8, keeperRetry))))
 		}
 		r.note(ctx, &r.collectProblem, err)

@@ -61,6 +61,9 @@ func (s *Service) restoredOffsets(
 		if now, _, _ := archive.Latest(ctx, store); now != nil && now.End != m.End {
 			return nil, archive.ErrOvertaken
 		}
+		if key, invalid := archive.InvalidKey(err); invalid {
+			s.suspectInSource(origin, ident.TopicPartition{Topic: origin.OffsetsID, Index: index}, key)
+		}
 		return nil, err
 	}
 	offsets := slices.SortedFunc(maps.Values(table.offsets), func(a, b nodeapi.RestoredOffset) int {

@@ -51,12 +51,14 @@ type Options struct {
 	// Own has the cluster's prefix as its root. Source has that of a restore, or is nil.
 	Own, Source objstore.Store
 	// Open returns the location from which a single topic is restored.
-	Open     func(bucket, prefix string) (objstore.Store, error)
-	Logger   *slog.Logger
-	Clock    loop.Clock
-	Memory   *membudget.Budget
-	Metrics  *Metrics
-	Replicas Replicas
+	Open func(bucket, prefix string) (objstore.Store, error)
+	// ProbeDeletion returns the features of the store that keep a deleted object of Own. It writes to it.
+	ProbeDeletion func(context.Context) ([]string, error)
+	Logger        *slog.Logger
+	Clock         loop.Clock
+	Memory        *membudget.Budget
+	Metrics       *Metrics
+	Replicas      Replicas
 	// RecordLoss returns once the controller has committed a loss.
 	RecordLoss func(context.Context, restoremark.Loss) error
 	// Directory is the id of Volume. History is lineage.Options.Replica.
@@ -86,6 +88,9 @@ type Service struct {
 
 	image   atomic.Pointer[observedImage]
 	changed chan struct{}
+	// suspected passes the keys of Suspect to watchSuspects.
+	suspected chan string
+	probe     deletionProbe
 	// owned is set while the prefix is known to be this cluster's, and not to be ahead of it. An outage does not clear it.
 	owned atomic.Bool
 	// generation rises when the prefix may have been emptied, which ends the archivers of the earlier one.
@@ -109,7 +114,7 @@ func New(o Options) *Service {
 	s := &Service{
 		o: o, changed: make(chan struct{}, 1), partitions: map[ident.TopicPartition]*partition{}, cache: newCache(o.Memory.RemoteReads, o.Clock),
 		claims: semaphore.NewWeighted(maxClaims), restores: semaphore.NewWeighted(maxRestores), transfers: semaphore.NewWeighted(maxTransfers),
-		lookups: semaphore.NewWeighted(maxLookups), loads: semaphore.NewWeighted(maxLoads),
+		lookups: semaphore.NewWeighted(maxLookups), loads: semaphore.NewWeighted(maxLoads), suspected: make(chan string, maxQueuedSuspects),
 	}
 	s.ctx, s.cancel = context.WithCancel(context.Background())
 	s.guard = lineage.New(lineage.Options{
@@ -145,6 +150,9 @@ func (s *Service) Run(ctx context.Context) {
 		s.cache.dropUnused(0)
 	}()
 	s.running.Go(s.watchBucket)
+	if s.BacksUp() { // Otherwise only leaders read the objects.
+		s.running.Go(s.watchSuspects)
+	}
 	tasks := []func(context.Context, *observedImage){s.keeper.backUpMetadata, s.keeper.removeDeletedTopics, s.points.maintain}
 	for _, task := range tasks {
 		s.running.Go(func() {
