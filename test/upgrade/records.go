@@ -52,7 +52,7 @@ func (u *upgrade) awaitServing(ctx context.Context) error {
 			return fmt.Errorf("%d of %d records were acknowledged", acked-before, recordsPerStage)
 		}
 		if read := u.consumer.Next(); read < int64(before) {
-			return fmt.Errorf("the consumer has read %d of %d records", read, before)
+			return errors.Join(fmt.Errorf("the consumer has read %d of %d records", read, before), u.consumer.LastError())
 		}
 		return u.Healthy(ctx)
 	})

@@ -2,6 +2,7 @@ package workload
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -18,6 +19,7 @@ type Consumer struct {
 	cancel context.CancelFunc
 	done   chan struct{}
 	next   atomic.Int64
+	failed atomic.Pointer[error]
 
 	// These belong to run until done is closed.
 	values [][]byte // by offset
@@ -50,6 +52,7 @@ func (c *Consumer) run(ctx context.Context) {
 		fetches.EachRecord(func(r *kgo.Record) { c.note(r) })
 		c.next.Store(int64(len(c.values)))
 		fetches.EachError(func(_ string, _ int32, err error) {
+			c.failed.Store(&err)
 			// The client itself tries again after what passes; data loss it reports.
 			var lost *kgo.ErrDataLoss
 			if errors.As(err, &lost) {
@@ -76,6 +79,9 @@ func (c *Consumer) note(r *kgo.Record) {
 
 // Next is the offset up to which it has read.
 func (c *Consumer) Next() int64 { return c.next.Load() }
+
+// LastError returns the error of the latest fetch that failed, or nil.
+func (c *Consumer) LastError() error { return *cmp.Or(c.failed.Load(), new(error)) }
 
 // Close stops reading without checking the records. It may follow Stop.
 func (c *Consumer) Close() {
