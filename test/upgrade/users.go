@@ -134,7 +134,9 @@ func describeAccess(ctx context.Context, admin *kadm.Client) (acls, quotas []str
 			return nil, nil, result.Err
 		}
 		for _, acl := range result.Described {
-			acls = append(acls, fmt.Sprint(acl))
+			if acl.Principal != "User:"+devcluster.SampleReplicaSet+"-admin" { // The upgrade adds the admin User.
+				acls = append(acls, fmt.Sprint(acl))
+			}
 		}
 	}
 	described, err := admin.DescribeClientQuotas(ctx, false, nil)
