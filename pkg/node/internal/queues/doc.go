@@ -6,7 +6,7 @@
 //	session (session.go)        One member's partitions, and the order of its requests
 //	Request.Fetch (fetch.go)    Takes records from a session's partitions, and waits for them
 //	partition (partition.go)    Guards one share.Partition, and starts the work that a change calls for
-//	partition.take (read.go)    Offers the log's batches to an acquisition, without copying them (headers.go)
+//	partition.take (read.go)    Verifies the log's batches and offers them to an acquisition (batches.go)
 //	waiters (waiters.go)        Wakes delayed fetches one at a time
 //	queue (store.go)            Loads and stores one group's states, in one request at a time
 //	deadletters.go              Writes dead letters

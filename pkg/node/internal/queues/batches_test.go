@@ -2,6 +2,7 @@ package queues
 
 import (
 	"bytes"
+	"errors"
 	"slices"
 	"testing"
 
@@ -53,6 +54,20 @@ func TestNoFlippedBitOfAHeaderFinishesARecord(t *testing.T) {
 			corrupt[start+bit/8] ^= 1 << (bit % 8)
 			if p, _, _ := offered(t, corrupt[:2*size], corrupt[2*size:]); p.HasWrites() {
 				t.Fatalf("bit %d of batch %d: %+v", bit, start/size, p.NextWrite())
+			}
+		}
+	}
+}
+
+func TestCorruptBatchIsNotDelivered(t *testing.T) {
+	for _, valueBytes := range []int{1, pageBytes, 200_000} {
+		intact, second := batchAt(0, valueBytes), batchAt(1, valueBytes)
+		for _, position := range []int{batch.CRCStart, len(second) / 2, len(second) - 1} {
+			corrupt := slices.Clone(second)
+			corrupt[position] ^= 0x80
+			p, sent, err := offered(t, slices.Concat(intact, corrupt), batchAt(2, 1))
+			if !errors.Is(err, batch.ErrCRC) || !bytes.Equal(sent, intact) || p.End() != 1 {
+				t.Errorf("byte %d of %d: sent %d bytes up to offset %d: %v", position, len(second), len(sent), p.End(), err)
 			}
 		}
 	}
