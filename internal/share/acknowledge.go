@@ -107,9 +107,20 @@ func (p *Partition) abandon(s *slot) {
 	p.changes++
 }
 
-// ReleaseAll ends the locks of a member whose session has ended. Each counts as a failed delivery.
+// ReleaseAll ends the locks of a member that has closed its session or its connection. Each counts as a failed delivery.
 func (p *Partition) ReleaseAll(holder Holder) {
 	p.unlockIf(func(s *slot) bool { return s.holder == holder })
+}
+
+// ReturnAll ends the locks of a member whose session the broker has ended. The deliveries do not count, so the stored
+// state does not change.
+func (p *Partition) ReturnAll(holder Holder) {
+	for i := range p.slots {
+		if s := &p.slots[i]; s.heldBy(holder) {
+			*s = slot{status: Available, deliveries: s.deliveries - 1}
+		}
+	}
+	p.unlockIf(func(*slot) bool { return false }) // updates the next deadline
 }
 
 // NextDeadline returns when Tick must be called next. It is ident.Never only if there are no locks.

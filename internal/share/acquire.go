@@ -128,16 +128,15 @@ func (a *Acquisition) lock(offset ident.Offset) {
 	a.Done = a.Isolated || a.demand.Strict && a.Records >= a.demand.Records
 }
 
-// narrow delivers fewer records at a time once they have used half of their attempts. One record that crashes its
-// consumer then does not take its neighbours to the delivery limit.
+// narrow delivers fewer records at a time once they have used half of their attempts, and only one on its last attempt.
+// A record that crashes its consumer then does not take its neighbours to the delivery limit.
 func (a *Acquisition) narrow(offset ident.Offset) {
 	limit, first := a.p.Config.DeliveryLimit, *a.p.slot(offset)
 	failures, tolerated := int(first.deliveries), max(2, (limit+1)/2)
 	switch {
-	case failures < tolerated:
-	case failures >= limit-1:
+	case failures > 0 && failures >= limit-1:
 		a.Isolated = true
-	case !a.halved:
+	case failures >= tolerated && !a.halved:
 		rest := a.p.slots[offset-a.p.start:]
 		run := slices.IndexFunc(rest, func(s slot) bool { return s != first })
 		if run < 0 {

@@ -10,6 +10,8 @@
 //   - A record is finished only if a member has accepted or rejected it, it has reached the delivery limit, the log no
 //     longer has it, or consumers must not see it. With a dead-letter topic, a rejected or exhausted record is finished
 //     only after its dead letter is stored.
+//   - A delivery counts towards the limit only if the member released the record, let its lock expire, or ended its
+//     session. One that a broker ends, by a leader change or by closing the connection, does not.
 //   - A record has at most one lock. Locks are not stored, so they end with the Partition.
 //   - The start offset never falls, unless an administrator resets it or the log loses its end.
 //   - Each write has the complete state and the next version, and is repeated unchanged until it has an outcome. The

@@ -46,7 +46,7 @@ func (l *leader) store() {
 	l.t.Helper()
 	for l.HasWrites() {
 		next, err := Written(l.NextWrite().WriteEntry(0))
-		if store, fenced := l.state.Admit(next); !store || err != nil || next.Start < l.state.Start {
+		if store, fenced := l.state.Admit(next, ident.UnknownEpoch); !store || err != nil || next.Start < l.state.Start {
 			l.t.Fatalf("%+v does not continue %+v: %v, %v", next, l.state, err, fenced)
 		}
 		l.state = next
@@ -131,6 +131,40 @@ func TestRecordThatCrashesEveryConsumerTakesNoOtherWithIt(t *testing.T) {
 	}
 	if got := l.Letters(16); !slices.Equal(got, []Letter{{poison, 5, true}}) {
 		t.Errorf("dead letters: %v", got)
+	}
+}
+
+func TestLastAttemptHasOneRecordAtEveryDeliveryLimit(t *testing.T) {
+	for limit := 2; limit <= MaxDeliveries; limit++ {
+		const poison = 5
+		config := DefaultConfig
+		config.DeliveryLimit = limit
+		l := newLeader(t, config, 16)
+		for locked := l.acquire(all(alice)); len(locked) > 0; locked = l.acquire(all(alice)) {
+			if first, last := locked[0].First, locked[len(locked)-1].Last; first <= poison && poison <= last {
+				l.ReleaseAll(alice)
+			} else {
+				l.ack(alice, first, last, Accept)
+			}
+		}
+		if l.expectStart(16); l.Abandoned != 1 {
+			t.Errorf("with a limit of %d, %d records were abandoned", limit, l.Abandoned)
+		}
+	}
+}
+
+func TestDeliveryThatTheBrokerEndsDoesNotCount(t *testing.T) {
+	l := newLeader(t, DefaultConfig, 2, 2)
+	l.expect(Demand{Holder: bob, Records: 2}, "0-1x1")
+	l.expect(all(alice), "2-3x1")
+	l.ack(alice, 2, 2, Release)
+	for range MaxDeliveries {
+		l.ReturnAll(alice)
+		l.expect(all(alice), "2-2x2 3-3x1")
+	}
+	l.ReturnAll(alice)
+	if l.ReturnAll(bob); l.HasWrites() || l.NextDeadline() != ident.Never {
+		t.Errorf("writes: %t, next deadline: %v", l.HasWrites(), l.NextDeadline())
 	}
 }
 

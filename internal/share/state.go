@@ -64,9 +64,13 @@ func (s State) Validate() error {
 var ErrFenced = errors.New("the state was reset, or written by another leader")
 
 // Admit decides a write. It returns false without an error for the repetition of the write that stored s.
-func (s State) Admit(next State) (store bool, err error) {
+//
+// current is the partition's leader epoch, as far as the coordinator knows. A deposed leader is fenced even before its
+// successor has written: it would count the locks that its members abandon as failed deliveries, and after a reset it
+// would lower the start offset to the end of its own log.
+func (s State) Admit(next State, current ident.Epoch) (store bool, err error) {
 	switch {
-	case next.Version == s.Version+1 && next.LeaderEpoch >= s.LeaderEpoch:
+	case next.Version == s.Version+1 && next.LeaderEpoch >= max(s.LeaderEpoch, current):
 		return true, nil
 	case next.Version == s.Version && next.LeaderEpoch == s.LeaderEpoch && next.Start == s.Start &&
 		slices.Equal(next.Ranges, s.Ranges):

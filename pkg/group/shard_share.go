@@ -129,8 +129,8 @@ func (g *group) writeShareState(topic ident.UUID, entry share.WriteEntry) *kerr.
 		return kerr.InvalidRequest
 	}
 	stored, exists := g.shareState(id)
-	switch store, err := stored.Admit(next); {
-	case !exists || err != nil || stored.LeaderEpoch == ident.UnknownEpoch && g.env.deposed(id, next.LeaderEpoch):
+	switch store, err := stored.Admit(next, g.env.leaderEpoch(id)); {
+	case !exists || err != nil:
 		return kerr.FencedStateEpoch
 	case !store:
 		return nil
@@ -142,9 +142,9 @@ func (g *group) writeShareState(topic ident.UUID, entry share.WriteEntry) *kerr.
 	return nil
 }
 
-// deposed reports whether a leader has a successor. A reset names no leader epoch that would fence it, and it would lower
-// the start offset to the end of its own log.
-func (e *env) deposed(id ident.TopicPartition, epoch ident.Epoch) bool {
-	p, exists := e.image().Partition(id)
-	return exists && epoch < p.LeaderEpoch
+func (e *env) leaderEpoch(id ident.TopicPartition) ident.Epoch {
+	if p, exists := e.image().Partition(id); exists {
+		return p.LeaderEpoch
+	}
+	return ident.UnknownEpoch
 }

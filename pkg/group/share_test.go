@@ -148,7 +148,7 @@ func TestShareWriteThatPrecedesAResetIsFenced(t *testing.T) {
 	expectEqual(t, "the start of another partition", h.readShare(1).Start, ident.UnknownOffset)
 }
 
-func TestDeposedLeaderCannotContinueAReset(t *testing.T) {
+func TestDeposedLeaderCannotWrite(t *testing.T) {
 	h := newHarness(t)
 	image := imagetest.With(metadata.Empty(), &metadata.TopicRecord{Name: orders.Name, TopicID: orders.ID})
 	image = imagetest.With(image, &metadata.PartitionRecord{TopicID: orders.ID, Replicas: []ident.NodeID{0}, ISR: []ident.NodeID{0}, LeaderEpoch: 4})
@@ -156,6 +156,9 @@ func TestDeposedLeaderCannotContinueAReset(t *testing.T) {
 	h.resetShare(600).ok()
 	h.writeShare(successor(h.readShare(0), 3, 270)).expect(kerr.FencedStateEpoch)
 	h.writeShare(successor(h.readShare(0), 4, 600)).ok()
+	image = imagetest.With(image, &metadata.PartitionRecord{TopicID: orders.ID, Replicas: []ident.NodeID{0}, ISR: []ident.NodeID{0}, LeaderEpoch: 5})
+	h.writeShare(h.readShare(0)).ok()
+	h.writeShare(successor(h.readShare(0), 4, 610)).expect(kerr.FencedStateEpoch)
 }
 
 // KAFKA-20742 and KAFKA-19695.

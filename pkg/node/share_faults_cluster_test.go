@@ -2,12 +2,18 @@ package node
 
 import (
 	"bytes"
+	"errors"
+	"fmt"
 	"os"
 	"slices"
 	"testing"
 
+	"github.com/twmb/franz-go/pkg/kadm"
+	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
+	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/highwater-io/highwater/pkg/group"
 	"github.com/highwater-io/highwater/pkg/ident"
 )
 
@@ -31,4 +37,87 @@ func TestQueueDeliversABatchThatIsCorruptOnTheLeaderFromAnotherReplica(t *testin
 	if got := c.takeFromQueue(c.queueConsumer(queueGroup, "orders"), 4, kgo.AckAccept); !slices.Contains(got, "target") {
 		t.Errorf("got %v", got)
 	}
+}
+
+// shareMember sends the requests of one share session to one broker.
+type shareMember struct {
+	c      *testCluster
+	client *kgo.Client
+	broker *kgo.Broker
+	fetch  *kmsg.ShareFetchRequest
+}
+
+// startQueue creates a group without members, at the beginning of orders.
+func (c *testCluster) startQueue(id string, partitions int32) {
+	var offsets kadm.Offsets
+	for index := range partitions {
+		offsets.AddOffset("orders", index, 0, -1)
+	}
+	admin := kadm.NewClient(c.client())
+	c.eventually("the group exists", func() error {
+		altered, err := admin.AlterShareGroupOffsets(c.t.Context(), id, offsets)
+		return errors.Join(err, altered.Error())
+	})
+}
+
+func (c *testCluster) shareMember(id string, broker ident.NodeID, partitions int32) *shareMember {
+	fetch := kmsg.NewPtrShareFetchRequest()
+	fetch.GroupID, fetch.MemberID, fetch.MaxWaitMillis, fetch.MaxRecords, fetch.MaxBytes = &id, new("a"), 100, 100, 1<<20
+	fetch.Topics = []kmsg.ShareFetchRequestTopic{{TopicID: c.topicID("orders")}}
+	for index := range partitions {
+		fetch.Topics[0].Partitions = append(fetch.Topics[0].Partitions, kmsg.ShareFetchRequestTopicPartition{Partition: index})
+	}
+	client := c.client()
+	return &shareMember{c, client, client.Broker(int(broker)), fetch}
+}
+
+// take locks records of one partition, and returns their delivery count.
+func (m *shareMember) take() (deliveries int16) {
+	m.c.t.Helper()
+	m.c.eventually("the member receives records", func() error {
+		resp, err := m.fetch.RequestWith(m.c.t.Context(), m.broker)
+		if err == nil {
+			err = kerr.ErrorForCode(resp.ErrorCode)
+		}
+		if err != nil {
+			m.fetch.ShareSessionEpoch = 0
+			return err
+		}
+		m.fetch.ShareSessionEpoch++
+		if len(resp.Topics) == 0 || len(resp.Topics[0].Partitions[0].AcquiredRecords) == 0 {
+			return fmt.Errorf("got %+v", resp.Topics)
+		}
+		deliveries = resp.Topics[0].Partitions[0].AcquiredRecords[0].DeliveryCount
+		return nil
+	})
+	return deliveries
+}
+
+func TestOnlyAConsumerUsesUpDeliveryAttempts(t *testing.T) {
+	t.Parallel()
+	c := newCluster(t, 1, 3)
+	c.waitReady(0, 1, 2)
+	c.enableQueues()
+	c.createOn(group.OffsetsTopic, 0)
+	c.createOn("orders", 1, 2)
+	c.startQueue(queueGroup, 1)
+	c.produce(c.client(), "orders", 0, 1)
+	c.inSync("orders", 2)
+	expect := func(when string, leader ident.NodeID, want int16) *shareMember {
+		t.Helper()
+		m := c.shareMember(queueGroup, leader, 1)
+		m.fetch.MemberID = &when
+		if got := m.take(); got != want {
+			t.Fatalf("%s: the delivery count is %d, want %d", when, got, want)
+		}
+		return m
+	}
+	expect("at first", 1, 1)
+	c.mustStop(1)
+	expect("after a leader change", 2, 1)
+	c.mustStop(2)
+	c.start(2)
+	c.waitReady(2)
+	expect("after a restart", 2, 1).client.Close()
+	expect("after a consumer's exit", 2, 2)
 }

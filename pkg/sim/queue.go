@@ -30,6 +30,7 @@ type QueueReport struct {
 // QueueCounts shows what the schedules exercised.
 type QueueCounts struct {
 	Deliveries, LastAttempts, DeposedDeliveries, Renewals int // of records
+	Returned                                              int // deliveries that a broker ended
 	Accepted, DeadLettered, Dropped, Deleted              int // why records were finished
 	Poisonings, LocksLost, FailedLetters                  int // consumers; acknowledgements; batches
 	Loads, RepeatedWrites, FencedWrites, Resets           int // of the stored state
@@ -136,6 +137,11 @@ var queueActions = []choice[func(s *queueSim, d Dice)]{
 		}
 	}},
 	{12, "", func(s *queueSim, d Dice) { s.moveLeader(d, s.parts[d.IntN(2)]) }},
+	{10, "", func(s *queueSim, _ Dice) {
+		if n := s.leaderOf(s.source); n != nil {
+			s.dropSessions(n)
+		}
+	}},
 	{5, "", func(s *queueSim, d Dice) { s.depose(d, s.parts[d.IntN(2)]) }},
 	{5, "", func(s *queueSim, d Dice) { s.rejectsUntil = s.w.Now().Add(d.Between(0, 3*time.Second)) }},
 	{3, "", func(s *queueSim, d Dice) { s.fillMemory(d, s.offsets, time.Second) }},

@@ -78,6 +78,7 @@ func (s *queueSim) serveShareAcknowledge(n *isrNode, h share.Holder, acks []shar
 		return
 	}
 	start := p.core.Start()
+	p.era.expire(p.epoch, n.now())
 	if sequence, err := p.core.Acknowledge(n.now(), h, acks, true); err != nil {
 		s.tally.LocksLost++
 		reply(nil, kerr.InvalidRecordState)
@@ -92,9 +93,24 @@ func (s *queueSim) endSession(n *isrNode, consumer ident.NodeID) {
 	if p, h := s.find(n), share.Holder(consumer); p != nil && p.core != nil {
 		delete(p.attached, h)
 		p.core.ReleaseAll(h)
-		p.era.sessionEnded(p.epoch, h)
+		p.era.sessionEnded(p.epoch, h, true)
 		p.follow()
 	}
+}
+
+// dropSessions has a broker close the connections of the running consumers.
+func (s *queueSim) dropSessions(n *isrNode) {
+	p := s.find(n)
+	if p == nil || p.core == nil {
+		return
+	}
+	for _, c := range s.members {
+		h := share.Holder(c.id)
+		delete(p.attached, h)
+		p.core.ReturnAll(h)
+		p.era.sessionEnded(p.epoch, h, false)
+	}
+	p.follow()
 }
 
 // bounds returns the replica. If the leader epoch has ended, it closes the partition and returns nil.
@@ -142,6 +158,7 @@ func (p *queueLeader) follow() {
 		p.deadline = next
 		p.after(max(next.Sub(p.n.now()), time.Millisecond), func() {
 			p.deadline = ident.Never
+			p.era.expire(p.epoch, p.n.now())
 			p.core.Tick(p.n.now())
 			p.follow()
 		})

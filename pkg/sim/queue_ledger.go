@@ -16,6 +16,8 @@ import (
 //
 //	NoLoss           a record is finished only if its holder accepted it, the log deleted it, or it was rejected or
 //	                 reached the delivery limit and its dead letter is committed
+//	OwnFault         only the deliveries that a consumer failed count towards that limit, never one that a leader
+//	                 change or a dropped connection ended
 //	AckStays         a confirmed acknowledgement is committed; no later state undoes it, and only a deposed leader
 //	                 delivers the record again
 //	SingleLock       under one leader, no other member receives or acknowledges a record while it is locked
@@ -44,8 +46,10 @@ type queueEra struct {
 	number, ended int
 	stored        queueState
 	// locks has the latest delivery of each offset under each leader.
-	locks              map[isrPosition]queueLock
-	attempts           map[ident.Offset]int
+	locks map[isrPosition]queueLock
+	// held has the locks that have not ended, and failures counts those that a consumer ended without an outcome.
+	held               map[isrPosition]bool
+	attempts, failures map[ident.Offset]int
 	accepted, rejected map[ident.Offset]bool
 }
 
@@ -114,6 +118,7 @@ func (l *queueLedger) applyState(v *kbin.Reader) {
 	if next.writer == ident.UnknownEpoch {
 		era := &queueEra{
 			s: s, number: l.applied, stored: next, locks: map[isrPosition]queueLock{},
+			held: map[isrPosition]bool{}, failures: map[ident.Offset]int{},
 			attempts: map[ident.Offset]int{}, accepted: map[ident.Offset]bool{}, rejected: map[ident.Offset]bool{},
 		}
 		if l.current != nil {
@@ -157,16 +162,19 @@ func (e *queueEra) store(next queueState) {
 func (e *queueEra) finish(o ident.Offset) {
 	s, log, letter := e.s, e.s.source.check, e.letter(o)
 	abandoned := e.rejected[o] || e.attempts[o] >= s.config.DeliveryLimit
+	deleted := int(o) < len(log.truth) && (o < log.logStart || s.compact(s.source) && log.compactable(o))
 	switch {
 	case int(o) >= len(log.truth):
 		s.fail("NoLoss: offset %d is finished, but only %d records are committed", o, len(log.truth))
 	case e.accepted[o]:
 		s.tally.Accepted++
+	case abandoned && !e.rejected[o] && e.failures[o] < s.config.DeliveryLimit && !deleted:
+		s.fail("OwnFault: offset %d is abandoned after %d deliveries, of which %d failed", o, e.attempts[o], e.failures[o])
 	case abandoned && s.config.DeadLetterTopic == "":
 		s.tally.Dropped++
 	case abandoned && slices.ContainsFunc(s.dlq.check.truth, func(r isrEntry) bool { return r.value == letter }):
 		s.tally.DeadLettered++
-	case o < log.logStart || s.compact(s.source) && log.compactable(o):
+	case deleted:
 		s.tally.Deleted++
 	default:
 		s.fail("NoLoss: offset %d is finished without acceptance or dead letter after %d deliveries; rejected: %t",
@@ -193,6 +201,7 @@ func (e *queueEra) delivered(epoch ident.Epoch, now ident.Instant, to share.Hold
 		s.fail("DeliveryLimit: delivery %d of offset %d follows delivery %d in epoch %d", count, o, last.count, epoch)
 	}
 	e.locks[at] = queueLock{to, now.Add(s.config.LockDuration), count}
+	e.held[at] = true
 	e.attempts[o]++
 	s.tally.Deliveries++
 	if count == s.config.DeliveryLimit {
@@ -230,10 +239,10 @@ func (e *queueEra) acknowledged(epoch ident.Epoch, now ident.Instant, by share.H
 		case outcome == share.Renew:
 			e.s.tally.Renewals++
 			lock.until = now.Add(e.s.config.LockDuration)
+			e.locks[isrPosition{o, epoch}] = lock
 		default:
-			lock.until = 0
+			e.unlock(isrPosition{o, epoch}, outcome == share.Release)
 		}
-		e.locks[isrPosition{o, epoch}] = lock
 		e.accepted[o] = e.accepted[o] || outcome == share.Accept
 		e.rejected[o] = e.rejected[o] || outcome == share.Reject
 	}
@@ -248,12 +257,36 @@ func (e *queueEra) confirmed(acks []share.Ack) {
 	}
 }
 
-func (e *queueEra) sessionEnded(epoch ident.Epoch, holder share.Holder) {
-	for at, lock := range e.locks {
-		if at.epoch == epoch && lock.holder == holder {
-			lock.until = 0
-			e.locks[at] = lock
+func (e *queueEra) unlock(at isrPosition, failed bool) {
+	lock := e.locks[at]
+	lock.until = 0
+	e.locks[at] = lock
+	if delete(e.held, at); failed {
+		e.failures[at.offset]++
+	}
+}
+
+// expire is called before a leader checks the deadlines of its locks.
+func (e *queueEra) expire(epoch ident.Epoch, now ident.Instant) {
+	for at := range e.held {
+		if at.epoch == epoch && now >= e.locks[at].until {
+			e.unlock(at, true)
 		}
+	}
+}
+
+func (e *queueEra) sessionEnded(epoch ident.Epoch, holder share.Holder, byConsumer bool) {
+	for at := range e.held {
+		lock := e.locks[at]
+		if at.epoch != epoch || lock.holder != holder {
+			continue
+		}
+		if !byConsumer {
+			lock.count--
+			e.locks[at] = lock
+			e.s.tally.Returned++
+		}
+		e.unlock(at, byConsumer)
 	}
 }
 

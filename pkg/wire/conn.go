@@ -37,7 +37,7 @@ type conn struct {
 
 	// ctx ends when the connection is gone; readCtx also when the server drains.
 	ctx      context.Context
-	cancel   context.CancelFunc
+	cancel   context.CancelCauseFunc
 	readCtx  context.Context
 	stopRead context.CancelFunc
 	slots    chan struct{} // one element for each request in flight
@@ -76,14 +76,14 @@ func newConn(s *Server, nc net.Conn) *conn {
 		server: s, net: nc, socket: nc, in: nc, log: s.cfg.Log.With("remote", nc.RemoteAddr().String()), principal: Anonymous,
 		slots: make(chan struct{}, s.cfg.MaxInFlight), wake: make(chan struct{}, 1),
 	}
-	c.ctx, c.cancel = context.WithCancel(context.WithValue(context.Background(), socketKey{}, nc))
+	c.ctx, c.cancel = context.WithCancelCause(context.WithValue(context.Background(), socketKey{}, nc))
 	c.readCtx, c.stopRead = context.WithCancel(c.ctx)
 	return c
 }
 
 // run serves the connection until it ends.
 func (c *conn) run() {
-	defer c.cancel()
+	defer c.cancel(nil)
 	defer c.stopExpiry()
 	if err := c.admit(); err != nil {
 		c.ended()
@@ -182,7 +182,7 @@ func (c *conn) close(reason CloseReason, err error) {
 		c.notifyClose(secured)
 	}
 	c.socket.Close()
-	c.cancel()
+	c.cancel(reason.cause())
 	for i := range ready {
 		ready[i].release()
 	}

@@ -50,6 +50,18 @@ const (
 	ClosedExpired        CloseReason = "expired"
 )
 
+// ErrDropped is the context.Cause of a Request.Context whose connection the server closed although the client was working.
+var ErrDropped = errors.New("the server closed the connection")
+
+func (r CloseReason) cause() error {
+	switch r {
+	case ClosedShutdown, ClosedOverloaded, ClosedRevoked, ClosedExpired:
+		return ErrDropped
+	default:
+		return nil
+	}
+}
+
 // Metrics is told what happens on a listener, from many goroutines.
 type Metrics interface {
 	ConnectionOpened()
@@ -268,7 +280,7 @@ func (s *Server) start(nc net.Conn) {
 	if s.stopped {
 		s.mu.Unlock()
 		nc.Close()
-		c.cancel()
+		c.cancel(nil)
 		return
 	}
 	s.conns[c] = struct{}{}

@@ -137,12 +137,13 @@ func redelivery(s *session) {
 		}
 		m.acknowledge("release", ranges...)
 	}
-	m = s.queue("expiring", []int{2}, "share.record.lock.duration.ms=15000", "share.delivery.count.limit=2")
+	// With several records, only Highwater would deliver them separately on their last attempt at this limit.
+	m = s.queue("expiring", []int{1}, "share.record.lock.duration.ms=15000", "share.delivery.count.limit=2")
 	other := m.peer("b")
 	m.fetch("before the lock expires")
 	other.fetch("after the lock expires")
-	m.acknowledge("expired lock", acks(0, 1, accept))
-	other.acknowledge("release at the delivery limit", acks(0, 1, release))
+	m.acknowledge("expired lock", acks(0, 0, accept))
+	other.acknowledge("release at the delivery limit", acks(0, 0, release))
 	other.fetch("beyond the delivery limit", briefly)
 }
 

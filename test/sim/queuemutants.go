@@ -15,7 +15,7 @@ var queueMutants = []overlay{
 	},
 	{
 		name: "any-state-epoch", mistake: "a deposed leader can continue its successor's state", within: 200,
-		file: "internal/share/state.go", from: " && next.LeaderEpoch >= s.LeaderEpoch", to: "",
+		file: "internal/share/state.go", from: " && next.LeaderEpoch >= max(s.LeaderEpoch, current)", to: "",
 	},
 	{
 		name: "delivered-unfenced", mistake: "a leader delivers before its first write is stored", within: 100,
@@ -30,6 +30,14 @@ var queueMutants = []overlay{
 		file: "internal/share/acknowledge.go",
 		from: "{ return s.holder == holder }",
 		to:   "{ if s.holder == holder { s.deliveries-- }; return s.holder == holder }",
+	},
+	{
+		name: "leader-change-counts", mistake: "a delivery that a leader change ends counts as an attempt", within: 100,
+		file: "internal/share/partition.go", from: "= Available, s.deliveries-1", to: "= Available, s.deliveries",
+	},
+	{
+		name: "dropped-session-counts", mistake: "a delivery on a connection that the broker drops counts", within: 100,
+		file: "internal/share/acknowledge.go", from: "deliveries: s.deliveries - 1}", to: "deliveries: s.deliveries}",
 	},
 	{
 		name: "state-acked-early", mistake: "a state write succeeds before its record is committed", within: 100,

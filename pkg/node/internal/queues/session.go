@@ -2,6 +2,7 @@ package queues
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"math"
 	"slices"
@@ -13,6 +14,7 @@ import (
 	"github.com/highwater-io/highwater/internal/kafka/journal"
 	"github.com/highwater-io/highwater/internal/share"
 	"github.com/highwater-io/highwater/pkg/ident"
+	"github.com/highwater-io/highwater/pkg/wire"
 )
 
 // The session epochs with a special meaning.
@@ -88,7 +90,7 @@ func (s *Service) Open(connection context.Context, m Member, principal string) (
 		x.holder = s.lastHolder
 	}
 	x.ctx, x.end = context.WithCancel(s.ctx)
-	x.unbind = context.AfterFunc(connection, x.close)
+	x.unbind = context.AfterFunc(connection, func() { x.close(errors.Is(context.Cause(connection), wire.ErrDropped)) })
 	s.sessions[m] = x
 	s.principals.Add(owner, usage{sessions: 1})
 	request := x.accept()
@@ -133,9 +135,10 @@ func (s *Service) unlist(x *session) {
 }
 
 // Close ends the request's session and releases the member's locks.
-func (r Request) Close() { r.session.close() }
+func (r Request) Close() { r.session.close(false) }
 
-func (x *session) close() {
+// close counts the member's deliveries as failed, unless the broker is the cause.
+func (x *session) close(byBroker bool) {
 	s := x.service
 	s.mu.Lock()
 	current := s.sessions[x.Member] == x
@@ -147,9 +150,13 @@ func (x *session) close() {
 		return
 	}
 	x.free()
+	unlock := (*share.Partition).ReleaseAll
+	if byBroker {
+		unlock = (*share.Partition).ReturnAll
+	}
 	// The member can have locks in partitions that the session has forgotten.
 	for _, p := range s.partitionsOf(x.Group) {
-		p.change(func(core *share.Partition) { core.ReleaseAll(x.holder) })
+		p.change(func(core *share.Partition) { unlock(core, x.holder) })
 	}
 }
 
@@ -165,7 +172,7 @@ func (x *session) free() {
 func (r Request) Update(added, forgotten []ident.TopicPartition) error {
 	err := r.session.update(added, forgotten)
 	if err != nil {
-		r.Close()
+		r.session.close(true)
 	}
 	return err
 }
