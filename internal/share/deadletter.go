@@ -1,6 +1,7 @@
 package share
 
 import (
+	"fmt"
 	"strconv"
 
 	"github.com/highwater-io/highwater/pkg/batch"
@@ -43,6 +44,14 @@ type Origin struct {
 	Group, Topic string
 	Partition    int32
 }
+
+// Key identifies a record in a compacted dead-letter topic, which rejects a dead letter without a key.
+func (o Origin) Key(l Letter) []byte {
+	return fmt.Appendf(nil, "%s/%s/%d/%d", o.Group, o.Topic, o.Partition, l.Offset)
+}
+
+// CopyOmittedHeader has the reason why a dead letter lacks the copy of its record. Kafka does not have it.
+const CopyOmittedHeader = "__dlq.errors.copy.omitted"
 
 // Headers returns Kafka's headers of a dead letter. Consumers can tell the causes apart only by Kafka's messages.
 func (o Origin) Headers(l Letter) []batch.RecordHeader {

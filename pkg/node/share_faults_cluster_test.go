@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"errors"
 	"fmt"
+	"math/rand/v2"
 	"os"
 	"slices"
 	"testing"
@@ -13,8 +14,10 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/highwater-io/highwater/internal/share"
 	"github.com/highwater-io/highwater/pkg/group"
 	"github.com/highwater-io/highwater/pkg/ident"
+	"github.com/highwater-io/highwater/pkg/topicconfig"
 )
 
 func TestQueueDeliversABatchThatIsCorruptOnTheLeaderFromAnotherReplica(t *testing.T) {
@@ -120,4 +123,50 @@ func TestOnlyAConsumerUsesUpDeliveryAttempts(t *testing.T) {
 	c.waitReady(2)
 	expect("after a restart", 2, 1).client.Close()
 	expect("after a consumer's exit", 2, 2)
+}
+
+func TestNoRecordBlocksTheDeadLettersAfterIt(t *testing.T) {
+	t.Parallel()
+	c := queueCluster(t, 1)
+	noise := make([]byte, 1_048_400) // fits the default max.message.bytes only without a dead letter's headers
+	_, _ = rand.NewChaCha8([32]byte{}).Read(noise)
+	for name, test := range map[string]struct {
+		value   []byte
+		codec   kgo.CompressionCodec
+		configs map[string]*string
+		omitted string // part of the header
+	}{
+		"large":      {noise, kgo.NoCompression(), map[string]*string{}, "raise its max.message.bytes"},
+		"memory":     {make([]byte, 30<<20), kgo.ZstdCompression(), map[string]*string{}, "memory limit"},
+		"recompress": {make([]byte, 20_000), kgo.ZstdCompression(), map[string]*string{"compression.type": new("uncompressed"), "max.message.bytes": new("10000")}, "MESSAGE_TOO_LARGE"},
+		"invalid":    {make([]byte, 20_000), kgo.ZstdCompression(), map[string]*string{"max.decompressed.message.bytes": new("10000")}, "INVALID_RECORD"},
+		"keyless":    {[]byte("value"), kgo.NoCompression(), map[string]*string{"cleanup.policy": new("compact")}, ""},
+	} {
+		test.configs[topicconfig.DeadLetterQueueEnable] = new("true")
+		c.createTopic(name, 1, 1, nil)
+		c.createTopic("dlq."+name, 1, 1, test.configs)
+		c.configureQueue(name, "share.auto.offset.reset", "earliest",
+			"errors.deadletterqueue.topic.name", "dlq."+name, "errors.deadletterqueue.copy.record.enable", "true")
+		producer := c.client(kgo.ProducerBatchCompression(test.codec), kgo.ProducerBatchMaxBytes(40<<20))
+		c.produceValue(producer, name, string(test.value))
+		c.produceValue(producer, name, "small")
+		c.takeFromQueue(c.queueConsumer(name, name), 2, kgo.AckReject)
+
+		var letters []*kgo.Record
+		for ctx, reader := c.patience(), c.client(kgo.ConsumeTopics("dlq."+name)); len(letters) < 2; c.must(ctx.Err()) {
+			letters = append(letters, reader.PollFetches(ctx).Records()...)
+		}
+		first, last := letters[0], letters[0].Headers[len(letters[0].Headers)-1]
+		if test.omitted == "" {
+			if string(first.Key) != "keyless/keyless/0/0" || !bytes.Equal(first.Value, test.value) {
+				t.Errorf("%s: the dead letter has the key %q and the value %q", name, first.Key, first.Value)
+			}
+		} else if first.Value != nil || last.Key != share.CopyOmittedHeader || !bytes.Contains(last.Value, []byte(test.omitted)) {
+			t.Errorf("%s: the dead letter has %d bytes, and ends with the header %s=%s", name, len(first.Value), last.Key, last.Value)
+		}
+		if string(letters[1].Value) != "small" {
+			t.Errorf("%s: the next dead letter has %.20q", name, letters[1].Value)
+		}
+	}
+	c.wantMetric(0, "highwater_queue_dead_letter_copies_omitted_total", 4)
 }

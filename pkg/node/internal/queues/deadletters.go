@@ -11,23 +11,28 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/highwater-io/highwater/internal/compression"
 	"github.com/highwater-io/highwater/internal/kafka/journal"
 	"github.com/highwater-io/highwater/internal/share"
 	"github.com/highwater-io/highwater/pkg/batch"
 	"github.com/highwater-io/highwater/pkg/ident"
+	"github.com/highwater-io/highwater/pkg/nodefact"
 	"github.com/highwater-io/highwater/pkg/topicconfig"
+	"github.com/highwater-io/highwater/pkg/wire"
 )
 
 const (
 	// maxCouriers is how many batches of dead letters a broker has in memory.
 	maxCouriers = 4
-	// lettersPerBatch is halved while a batch is too large.
+	// lettersPerBatch is halved while a batch is unfit.
 	lettersPerBatch = 256
-	// sourceBytes is how much of the log is read for one batch of dead letters, unless its first batch is larger.
-	sourceBytes = 256 << 10
-	// A batch of dead letters may take 1/memoryDivisor of the memory limit before compression.
-	memoryDivisor = 256
+	// produceOverheadBytes exceeds what a Produce request adds to its batch.
+	produceOverheadBytes = 1 << 10
 )
+
+// unfit is a failure that the size or content of a batch of dead letters causes, and that a retry would repeat. The
+// batch is split until it has 1 letter, which is then stored without its copy. Every other failure is waited out.
+type unfit struct{ error }
 
 // sendLetters runs while the partition has records that wait for their dead letters. It never gives up on one.
 func (p *partition) sendLetters() {
@@ -41,7 +46,11 @@ func (p *partition) sendLetters() {
 		letters := p.core.Letters(limit)
 		p.mu.Unlock()
 
-		sent, err := p.send(letters, logStart)
+		sent, err := p.send(letters, logStart, nil)
+		_, isUnfit := errors.AsType[unfit](err)
+		if isUnfit && len(letters) == 1 {
+			sent, err = p.send(letters, logStart, err)
+		}
 		switch {
 		case err == nil:
 			p.change(func(core *share.Partition) {
@@ -49,7 +58,7 @@ func (p *partition) sendLetters() {
 				p.health.letters = failure{}
 			})
 			limit = min(2*limit, lettersPerBatch)
-		case errors.Is(err, batch.ErrTooLarge) && len(letters) > 1:
+		case (isUnfit || errors.Is(err, compression.ErrBusy)) && len(letters) > 1:
 			limit = len(letters) / 2
 		default:
 			p.mu.Lock()
@@ -64,7 +73,8 @@ func (p *partition) sendLetters() {
 }
 
 // send stores the dead letters of some leading letters, and returns those. Without a dead-letter topic, it drops all.
-func (p *partition) send(letters []share.Letter, logStart ident.Offset) ([]share.Letter, error) {
+// omitted, if set, is the reason to copy no record.
+func (p *partition) send(letters []share.Letter, logStart ident.Offset, omitted error) ([]share.Letter, error) {
 	config := p.queue.config()
 	if config.DeadLetterTopic == "" {
 		return letters, nil
@@ -78,7 +88,9 @@ func (p *partition) send(letters []share.Letter, logStart ident.Offset) ([]share
 	}
 	defer p.couriers.Release(1)
 	var copied copies
-	if config.CopyRecord {
+	if config.CopyRecord && omitted != nil {
+		copied.omitted = omitted
+	} else if config.CopyRecord {
 		if letters, copied, err = p.copyRecords(letters, logStart); err != nil {
 			return nil, fmt.Errorf("the record cannot be copied: %w", err)
 		}
@@ -91,6 +103,9 @@ func (p *partition) send(letters []share.Letter, logStart ident.Offset) ([]share
 		return nil, fmt.Errorf("partition %d of the dead-letter topic %s does not accept it: %w", to.id.Index, to.topic, err)
 	}
 	p.deadLetters.Add(float64(len(letters)))
+	if copied.omitted != nil {
+		p.omittedCopies.Inc()
+	}
 	if letters[0].Offset < logStart && config.CopyRecord {
 		p.expired.Add(float64(len(letters)))
 	}
@@ -99,10 +114,11 @@ func (p *partition) send(letters []share.Letter, logStart ident.Offset) ([]share
 
 // destination is a partition of a dead-letter topic.
 type destination struct {
-	topic    string
-	id       ident.TopicPartition
-	leader   ident.NodeID
-	maxBytes int
+	topic     string
+	id        ident.TopicPartition
+	leader    ident.NodeID
+	maxBytes  int
+	compacted bool
 }
 
 func (p *partition) destination(name string) (destination, error) {
@@ -124,72 +140,10 @@ func (p *partition) destination(name string) (destination, error) {
 	case !exists || state.Leader == ident.NoNode:
 		return destination{}, fmt.Errorf("partition %d of the dead-letter topic %s has no leader", index, name)
 	}
-	return destination{name, ident.TopicPartition{Topic: topic.ID, Index: index}, state.Leader, int(values.MaxMessageBytes)}, nil
-}
-
-// copies has the records of some letters, apart from those that retention or compaction has deleted.
-type copies struct {
-	records map[ident.Offset]batch.Record
-	codec   batch.Compression
-}
-
-// copyRecords reads the log once, and returns the leading letters that the read covers.
-func (p *partition) copyRecords(letters []share.Letter, logStart ident.Offset) ([]share.Letter, copies, error) {
-	below := func(end ident.Offset) []share.Letter {
-		n, _ := slices.BinarySearchFunc(letters, end, func(l share.Letter, o ident.Offset) int { return int(l.Offset - o) })
-		return letters[:n]
-	}
-	if deleted := below(logStart); len(deleted) > 0 {
-		return deleted, copies{}, nil
-	}
-	source, next, err := p.replica.Read(nil, p.epoch, letters[0].Offset, sourceBytes)
-	if err != nil {
-		return nil, copies{}, err
-	}
-	if letters = below(next); len(letters) == 0 {
-		return nil, copies{}, kerr.OffsetNotAvailable
-	}
-	copied, room := copies{records: map[ident.Offset]batch.Record{}}, int(p.o.Memory.Limit/memoryDivisor)
-	rewriter := batch.Rewriter{Job: p.o.Replicas.DecompressionJob(p.ctx)}
-	wanted := batch.Filter{Keep: func(r *batch.RecordView) bool { return len(below(r.Offset+1)) > len(below(r.Offset)) }}
-	for len(source) > 0 {
-		one, rest, h, err := batch.Next(source)
-		if err != nil {
-			return nil, copies{}, err
-		}
-		if source = rest; len(below(h.NextOffset())) == len(below(h.BaseOffset)) {
-			continue
-		}
-		// The other records are streamed, so only the wanted ones are ever decompressed into memory.
-		kept, err := rewriter.Rewrite(one, h, wanted)
-		if err == nil && kept.Batch != nil {
-			room, err = copied.add(kept.Batch, room)
-		}
-		if err != nil {
-			return nil, copies{}, err
-		}
-	}
-	return letters, copied, nil
-}
-
-// add decodes a batch, and returns the room that is left.
-func (c *copies) add(kept []byte, room int) (int, error) {
-	h, err := batch.ParseHeader(kept)
-	if err != nil {
-		return 0, err
-	}
-	plain, err := batch.Uncompressed(kept, h, max(room, 1))
-	if err != nil {
-		return 0, fmt.Errorf("%w; raise the memory limit, or turn off errors.deadletterqueue.copy.record.enable", err)
-	}
-	for record, err := range batch.Records(plain) {
-		if err != nil {
-			return 0, err
-		}
-		c.records[record.Offset] = record
-	}
-	c.codec = max(c.codec, h.Compression())
-	return room - len(plain), nil
+	return destination{
+		topic: name, id: ident.TopicPartition{Topic: topic.ID, Index: index}, leader: state.Leader,
+		maxBytes: int(values.MaxMessageBytes), compacted: values.Compact,
+	}, nil
 }
 
 // encode compresses the batch if its records were, so that a dead letter is larger than its record only by its headers.
@@ -198,15 +152,32 @@ func (p *partition) encode(letters []share.Letter, copied copies, to destination
 	builder := batch.NewBuilder(0, ident.UnknownEpoch, now)
 	for _, l := range letters {
 		record := copied.records[l.Offset]
-		builder.AppendAt(now, record.Key, record.Value, append(record.Headers, origin.Headers(l)...)...)
+		if to.compacted && record.Key == nil {
+			if record.Key = origin.Key(l); record.Value == nil {
+				record.Value = []byte{} // Compaction would delete a tombstone.
+			}
+		}
+		headers := append(record.Headers, origin.Headers(l)...)
+		if copied.omitted != nil {
+			reason := shorten(copied.omitted.Error(), nodefact.MaxQueueMessageBytes)
+			headers = append(headers, batch.RecordHeader{Key: share.CopyOmittedHeader, Value: []byte(reason)})
+		}
+		builder.AppendAt(now, record.Key, record.Value, headers...)
 	}
 	if encoded = builder.Build(); copied.codec != batch.None {
 		encoded, err = (&batch.Rewriter{Job: p.o.Replicas.DecompressionJob(p.ctx)}).Compress(encoded, copied.codec)
 	}
-	if err == nil && len(encoded) > to.maxBytes {
-		err = fmt.Errorf("%w; raise its max.message.bytes to %d", batch.ErrTooLarge, len(encoded))
+	// A broker closes the connection after a larger request, which would look like an outage.
+	requestBytes := int(min(wire.DefaultMaxRequestBytes, p.o.Memory.Peers.Bodies.Largest())) - produceOverheadBytes
+	switch {
+	case err != nil:
+		return nil, unfit{err}
+	case len(encoded) > to.maxBytes:
+		return nil, unfit{fmt.Errorf("%w; raise its max.message.bytes to %d", batch.ErrTooLarge, len(encoded))}
+	case len(encoded) > requestBytes:
+		return nil, unfit{fmt.Errorf("%w for a request between brokers; raise their memory limit", batch.ErrTooLarge)}
 	}
-	return encoded, err
+	return encoded, nil
 }
 
 func (p *partition) produce(to destination, records []byte) error {
@@ -227,12 +198,16 @@ func (p *partition) produce(to destination, records []byte) error {
 		return errOmitted
 	}
 	result := topics[0].Partitions[0]
-	switch err := kerr.ErrorForCode(result.ErrorCode); {
-	case errors.Is(err, kerr.MessageTooLarge): // after the topic's own compression
-		return fmt.Errorf("%w; raise its max.message.bytes", batch.ErrTooLarge)
-	case err != nil && result.ErrorMessage != nil:
-		return fmt.Errorf("%w (%s)", err, *result.ErrorMessage)
-	default:
-		return err
+	code := kerr.ErrorForCode(result.ErrorCode)
+	if err = code; code != nil && result.ErrorMessage != nil {
+		err = fmt.Errorf("%w (%s)", code, *result.ErrorMessage)
 	}
+	if slices.Contains(contentErrors, code) {
+		return unfit{err}
+	}
+	return err
 }
+
+// contentErrors reject a batch for what it contains: its size after the topic's own compression, its size compared with a
+// segment, or a record above max.decompressed.message.bytes.
+var contentErrors = []error{kerr.MessageTooLarge, kerr.RecordListTooLarge, kerr.InvalidRecord}

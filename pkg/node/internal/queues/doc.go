@@ -9,7 +9,7 @@
 //	partition.take (read.go)    Verifies the log's batches and offers them to an acquisition (batches.go)
 //	waiters (waiters.go)        Wakes delayed fetches one at a time
 //	queue (store.go)            Loads and stores one group's states, in one request at a time
-//	deadletters.go              Writes dead letters
+//	deadletters.go              Writes dead letters, with copies of their records (copies.go)
 //	reminders.go                Loads the partitions with pending dead letters of groups without members
 //	report.go                   Finds blocked and idle partitions, and exports metrics
 //

@@ -12,7 +12,7 @@ import (
 // monitor holds the counters and the latest report, and is a prometheus.Collector of both. The group's coordinator exports
 // its lag.
 type monitor struct {
-	delivered, abandoned, deadLetters, expired, rejectedSessions prometheus.Counter
+	delivered, abandoned, deadLetters, omittedCopies, expired, rejectedSessions prometheus.Counter
 
 	sessionCount prometheus.Gauge
 	report       atomic.Pointer[[]nodeapi.Queue]
@@ -25,6 +25,8 @@ func newMonitor() *monitor {
 		abandoned: metric.NewCounter("queue_abandoned_records_total",
 			"Records that a share group rejected, or that reached its delivery limit."),
 		deadLetters: metric.NewCounter("queue_dead_letters_total", "Dead letters that were stored."),
+		omittedCopies: metric.NewCounter("queue_dead_letter_copies_omitted_total",
+			"Dead letters that were stored without their record, because it could not be copied or their topic rejected it."),
 		expired: metric.NewCounter("queue_expired_records_total",
 			"Offsets that retention or DeleteRecords deleted before a share group had finished them."),
 		rejectedSessions: metric.NewCounter("queue_session_rejections_total",
@@ -51,7 +53,9 @@ var (
 )
 
 func (m *monitor) own() []prometheus.Collector {
-	return []prometheus.Collector{m.delivered, m.abandoned, m.deadLetters, m.expired, m.rejectedSessions, m.sessionCount}
+	return []prometheus.Collector{
+		m.delivered, m.abandoned, m.deadLetters, m.omittedCopies, m.expired, m.rejectedSessions, m.sessionCount,
+	}
 }
 
 // Describe implements prometheus.Collector.
