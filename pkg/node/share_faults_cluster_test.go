@@ -8,6 +8,7 @@ import (
 	"os"
 	"slices"
 	"testing"
+	"time"
 
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kerr"
@@ -169,4 +170,31 @@ func TestNoRecordBlocksTheDeadLettersAfterIt(t *testing.T) {
 		}
 	}
 	c.wantMetric(0, "highwater_queue_dead_letter_copies_omitted_total", 4)
+}
+
+func TestClosedShareSessionFreesItsPartitions(t *testing.T) {
+	t.Parallel()
+	const partitions = 8
+	c := queueCluster(t, 1)
+	c.createTopic("orders", partitions, 1, nil)
+	c.startQueue(queueGroup, partitions)
+	c.produce(c.client(), "orders", 0, 1)
+	memory := c.nodes[0].node.memory.Queues
+	for attempt := range int16(2) {
+		m := c.shareMember(queueGroup, 0, partitions)
+		if got := m.take(); got != attempt+1 || memory.Used() == 0 {
+			t.Fatalf("delivery %d has the count %d, and queues use %d bytes", attempt+1, got, memory.Used())
+		}
+		m.client.Close()
+		closed := time.Now()
+		c.eventually("the memory is free", func() error {
+			if used := memory.Used(); used > 0 {
+				return fmt.Errorf("queues use %d bytes", used)
+			}
+			return nil
+		})
+		if took := time.Since(closed); took > 50*time.Second {
+			t.Fatalf("the memory was only freed as idle, after %s", took)
+		}
+	}
 }

@@ -13,8 +13,8 @@
 //	reminders.go                Loads the partitions with pending dead letters of groups without members
 //	report.go                   Finds blocked and idle partitions, and exports metrics
 //
-// A partition is loaded by the first fetch or reminder, and closed when it is idle, fenced or no longer led. Nothing is
-// repaired in place: the next fetch loads a new one.
+// A partition is loaded by the first fetch or reminder. It is closed when it has neither sessions nor work, is idle, is
+// fenced or is no longer led. Nothing is repaired in place: the next fetch loads a new one.
 //
 // # Lock order
 //

@@ -41,7 +41,9 @@ type partition struct {
 	// storing is set while the queue has the partition to load or store, and sending while a goroutine writes its dead
 	// letters.
 	storing, sending bool
-	health           health
+	// users counts the sessions that have the partition.
+	users  int
+	health health
 }
 
 func newPartition(
@@ -58,13 +60,25 @@ func newPartition(
 func (p *partition) attached() {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	if p.closed != nil {
+	if p.users++; p.closed != nil {
 		return
 	}
 	if p.core != nil {
 		p.core.Pause()
 	}
 	p.follow()
+}
+
+// detach reverses Service.attach. It accepts a nil partition.
+func (p *partition) detach() {
+	if p == nil {
+		return
+	}
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	if p.users--; p.closed == nil {
+		p.follow()
+	}
 }
 
 // change calls f with the core, unless the partition is loading or closed, and then lets a fetch look for records.
@@ -80,7 +94,8 @@ func (p *partition) change(f func(*share.Partition)) {
 	p.waiters.wake()
 }
 
-// follow starts the work that the core needs. The mutex is held, and the partition is open.
+// follow starts the work that the core needs. It closes a partition without work and without users, whose memory no
+// session pays for. The mutex is held, and the partition is open.
 func (p *partition) follow() {
 	if !p.storing && (p.core == nil || p.core.HasWrites()) {
 		p.storing = true
@@ -106,6 +121,9 @@ func (p *partition) follow() {
 			p.timer.Stop()
 		}
 		p.timer = time.AfterFunc(p.o.Clock.Until(next), p.tick)
+	}
+	if p.users == 0 && !p.core.HasWrites() && !p.core.HasLetters() && p.core.NextDeadline() == ident.Never {
+		p.closeLocked(errReload)
 	}
 }
 

@@ -70,7 +70,8 @@ func (s *Service) Remind(r share.Reminder) {
 		switch {
 		case s.find(r.Group, id) != nil:
 		case s.resize(&deposit, partitionBytes, needed):
-			_, _ = s.attach(r.Group, r.Owner, id)
+			p, _ := s.attach(r.Group, r.Owner, id)
+			p.detach() // It stays loaded until its dead letters are stored.
 			s.resize(&deposit, 0, forced)
 		default:
 			s.noteUnloaded(unloadedKey{r.Group, id})

@@ -181,7 +181,8 @@ func (s *Service) led(id ident.TopicPartition) (*metadata.Topic, *replicas.Repli
 	return topic, replica, state.LeaderEpoch, nil
 }
 
-// attach returns a group's partition for a session that has not used it yet, and starts loading it if necessary.
+// attach returns a group's partition for a session that has not used it yet, and starts loading it if necessary. The
+// caller must detach it.
 func (s *Service) attach(group, principal string, id ident.TopicPartition) (*partition, *kerr.Error) {
 	topic, replica, epoch, code := s.led(id)
 	if code != nil {

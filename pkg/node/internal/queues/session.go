@@ -164,6 +164,9 @@ func (x *session) close(byBroker bool) {
 func (x *session) free() {
 	x.mu.Lock()
 	defer x.mu.Unlock()
+	for _, e := range x.entries {
+		e.partition.detach()
+	}
 	x.entries = nil
 	x.service.resize(&x.memory, 0, forced)
 }
@@ -190,7 +193,7 @@ func (x *session) update(added, forgotten []ident.TopicPartition) error {
 			x.entries = append(x.entries, entry{id: id})
 		}
 	}
-	// The added partitions must fit before others are forgotten, because those stay loaded for a while.
+	// The added partitions must fit before others are forgotten, because those stay loaded while they have work.
 	if !x.charge() {
 		x.service.rejectedSessions.Inc()
 		return errSessionLimit
@@ -200,6 +203,9 @@ func (x *session) update(added, forgotten []ident.TopicPartition) error {
 		slices.SortFunc(forgotten, ident.TopicPartition.Compare)
 		x.entries = slices.Clone(slices.DeleteFunc(x.entries, func(e entry) bool {
 			_, found := slices.BinarySearchFunc(forgotten, e.id, ident.TopicPartition.Compare)
+			if found {
+				e.partition.detach()
+			}
 			return found
 		}))
 		x.charge()
