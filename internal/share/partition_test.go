@@ -191,7 +191,7 @@ func TestNewLeaderDeliversOnlyTheUnfinishedPartOfABatch(t *testing.T) {
 	l.expect(all(alice), "0-19x1")
 	l.ack(alice, 0, 9, Accept)
 	l.ack(alice, 15, 18, Accept, Reject, Gap, Accept)
-	if got := l.state.Progress(); got != 14 {
+	if got := l.state.Progress(0); got != 14 {
 		t.Errorf("progress is %d, want 14", got)
 	}
 	l.load(DefaultConfig)
@@ -298,8 +298,17 @@ func TestNothingIsDeliveredBeforeTheFirstWriteOrDuringAPause(t *testing.T) {
 func TestTruncationForgetsOnlyTheLostOffsets(t *testing.T) {
 	s := State{Start: 10, Ranges: []Range{{12, 15, Finished, 0}, {18, 19, Finished, 0}}}
 	for end, want := range map[ident.Offset]ident.Offset{5: 5, 12: 10, 14: 12, 30: 16} {
-		if got := s.TruncatedTo(end); got.Progress() != want || got.Validate() != nil {
+		if got := s.TruncatedTo(end); got.Progress(0) != want || got.Validate() != nil {
 			t.Errorf("truncated to %d: %+v, want progress %d", end, got, want)
+		}
+	}
+}
+
+func TestDeletedRecordsCountAsProgressOnce(t *testing.T) {
+	s := State{Start: 10, Ranges: []Range{{11, 11, Available, 1}, {12, 15, Finished, 0}, {18, 19, Finished, 0}}}
+	for logStart, want := range map[ident.Offset]ident.Offset{0: 16, 11: 17, 14: 18, 17: 19, 20: 20, 1010: 1010} {
+		if got := s.Progress(logStart); got != want {
+			t.Errorf("from the log start %d: got %d, want %d", logStart, got, want)
 		}
 	}
 }

@@ -79,12 +79,14 @@ func (s State) Admit(next State, current ident.Epoch) (store bool, err error) {
 	return false, ErrFenced
 }
 
-// Progress returns the start offset plus the number of finished offsets above it. The lag is the log's end minus that.
-func (s State) Progress() ident.Offset {
-	progress := s.Start
+// Progress returns the start offset plus the number of offsets above it that are finished or below the log start. The lag
+// is the log's end minus that.
+func (s State) Progress(logStart ident.Offset) ident.Offset {
+	from := max(s.Start, logStart)
+	progress := from
 	for _, r := range s.Ranges {
-		if r.Status == Finished {
-			progress += r.Last - r.First + 1
+		if r.Status == Finished && r.Last >= from {
+			progress += r.Last - max(r.First, from) + 1
 		}
 	}
 	return progress

@@ -93,7 +93,7 @@ func (t *offsetTable) positions(match func(topic string, o committedOffset) bool
 	for topic, offsets := range t.committed {
 		for partition, o := range offsets {
 			if match(topic, *o) {
-				list = append(list, Position{topic, partition, o.offset})
+				list = append(list, Position{Topic: topic, Partition: partition, Offset: o.offset})
 			}
 		}
 	}

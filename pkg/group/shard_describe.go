@@ -8,6 +8,9 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/highwater-io/highwater/internal/share"
+	"github.com/highwater-io/highwater/pkg/ident"
 )
 
 // Listing and describing do not wait for writes, so they keep working while a partition is below min ISR.
@@ -113,13 +116,23 @@ type Position struct {
 	Topic     string
 	Partition int32
 	Offset    int64
+	// Share is set for a share group, whose Offset is its progress if no record has been deleted.
+	Share *share.State
+}
+
+// From returns the offset from which the lag counts in a log that begins at logStart.
+func (p Position) From(logStart int64) int64 {
+	if p.Share != nil {
+		return int64(p.Share.Progress(ident.Offset(logStart)))
+	}
+	return max(p.Offset, logStart)
 }
 
 // Summary describes a group for monitoring.
 type Summary struct {
 	Group, State string
 	Members      int
-	// Positions are sorted by topic and partition. Those of a share group are SharePosition.Progress, in its order.
+	// Positions are sorted by topic and partition. Those of a share group are in the order of SharePositions.
 	Positions []Position
 }
 
@@ -129,7 +142,7 @@ func (s *Shard) Summaries() []Summary {
 	for _, g := range s.groups.byID {
 		positions := g.offsets.positions(visibleOffset)
 		for _, p := range s.SharePositions(g.id) {
-			positions = append(positions, Position{p.Topic.Name, p.Partition, p.Progress})
+			positions = append(positions, Position{p.Topic.Name, p.Partition, int64(p.Progress(ident.UnknownOffset)), &p.State})
 		}
 		all = append(all, Summary{
 			Group: g.id, State: g.protocol.listing().GroupState, Members: g.protocol.size(), Positions: positions,

@@ -6,15 +6,16 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/highwater-io/highwater/internal/share"
 	"github.com/highwater-io/highwater/pkg/ident"
 )
 
-// SharePosition is a share group's position in one partition. Both offsets are -1 until its first fetch.
+// SharePosition is a share group's position in one partition. Its start offset is -1 until its first fetch.
 type SharePosition struct {
 	Topic     Topic
 	Partition int32
-	// Start is the first offset that is not finished. Progress adds the number of finished offsets above it.
-	Start, Progress int64
+	// State must not be modified.
+	share.State
 }
 
 // SharePositions returns the positions of a share group, sorted by topic id and partition. They may not be committed yet.
@@ -28,7 +29,7 @@ func (s *Shard) SharePositions(id string) (positions []SharePosition) {
 		for index := range topic.Partitions {
 			// A partition that was added while the group had no members has no state yet, and will start at 0.
 			state := c.states.byPartition[ident.TopicPartition{Topic: topic.ID, Index: index}]
-			positions = append(positions, SharePosition{topic, index, int64(state.Start), int64(state.Progress())})
+			positions = append(positions, SharePosition{topic, index, state.State})
 		}
 	}
 	return positions

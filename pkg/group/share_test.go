@@ -54,6 +54,12 @@ func (h *harness) resetShare(start int64) *call[kmsg.AlterShareGroupOffsetsRespo
 		})
 }
 
+// sharePosition returns the topic, partition and start offset of a position.
+func (h *harness) sharePosition(i int) string {
+	p := h.shard.SharePositions(testGroup)[i]
+	return fmt.Sprint(p.Topic, p.Partition, p.Start)
+}
+
 func successor(s share.State, epoch ident.Epoch, start ident.Offset, ranges ...share.Range) share.State {
 	return share.State{Version: s.Version + 1, LeaderEpoch: epoch, Start: start, Ranges: ranges}
 }
@@ -132,6 +138,7 @@ func TestDelayedShareWritesChangeNothing(t *testing.T) {
 	h.writeShare(successor(second, 3, 30, share.Range{First: 30, Last: 30 + share.MaxWindow})).expect(kerr.InvalidRequest)
 	expectEqual(t, "the state", fmt.Sprint(h.readShare(0)), fmt.Sprint(second))
 	expectEqual(t, "the position for the lag", h.shard.Summaries()[0].Positions[0].Offset, 25)
+	expectEqual(t, "that position after a deletion", h.shard.Summaries()[0].Positions[0].From(22), 27)
 }
 
 // KAFKA-20910 and Kafka's pull request 23190.
@@ -168,14 +175,14 @@ func TestShareStatesFollowTheirTopic(t *testing.T) {
 	grown := orders
 	grown.Partitions++
 	h.setTopics(grown)
-	expectEqual(t, "the position before any heartbeat", h.shard.SharePositions(testGroup)[4], SharePosition{grown, 4, 0, 0})
+	expectEqual(t, "the position before any heartbeat", h.sharePosition(4), fmt.Sprint(grown, 4, 0))
 	expectEqual(t, "partitions", len(h.shareHeartbeat("a", epoch).ok().Assignment.TopicPartitions[0].Partitions), 5)
 	expectEqual(t, "the start of a new partition", h.readShare(4).Start, 0)
 
 	recreated := Topic{ID: ident.UUID{9}, Name: orders.Name, Partitions: 1}
 	h.setTopics(recreated)
 	h.shareHeartbeat("b", 0, orders.Name).ok()
-	expectEqual(t, "the start in a recreated topic", h.shard.SharePositions(testGroup)[0], SharePosition{recreated, 0, 0, 0})
+	expectEqual(t, "the start in a recreated topic", h.sharePosition(0), fmt.Sprint(recreated, 0, 0))
 	h.shareHeartbeat("b", leaveEpoch).ok()
 
 	h.setTopics()
@@ -193,5 +200,5 @@ func TestQueueKeepsATopicCreatedBeforeItsLastMemberLeft(t *testing.T) {
 	h.shareHeartbeat("a", leaveEpoch).ok()
 	h.failover()
 	h.shareHeartbeat("b", 0, "later").ok()
-	expectEqual(t, "the position", h.shard.SharePositions(testGroup)[0], SharePosition{later, 0, 0, 0})
+	expectEqual(t, "the position", h.sharePosition(0), fmt.Sprint(later, 0, 0))
 }

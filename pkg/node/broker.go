@@ -78,8 +78,8 @@ func (n *Node) openBroker() (*broker, error) {
 		Config: cfg, Logger: n.logger, Clock: n.clock, Memory: n.memory, Metrics: n.metrics.api,
 		Controller: n.controllers, Replicas: manager, Followers: manager, Unreachable: unreachable, Epoch: session.Epoch,
 		Groups: b.groups, Transactions: b.transactions, Settings: n.settings, MultiTenant: n.multiTenant(), Remote: remote,
-		Queues: b.queues, LogEnds: func(req *wire.Request, g group.Summary) func(string, int32) (int64, bool) {
-			return coordinator.HighWatermarks(req.Context(), b.leaders.Request, manager.Image(), g)
+		Queues: b.queues, LogBounds: func(req *wire.Request, g group.Summary) coordinator.BoundsFunc {
+			return coordinator.LogBounds(req.Context(), b.leaders.Request, manager.Image(), g)
 		},
 	})
 	b.mirrors = mirrors.New(mirrors.Options{

@@ -198,3 +198,17 @@ func TestClosedShareSessionFreesItsPartitions(t *testing.T) {
 		}
 	}
 }
+
+func TestQueueLagOmitsDeletedRecords(t *testing.T) {
+	t.Parallel()
+	c := queueCluster(t, 1)
+	c.createTopic("orders", 1, 1, nil)
+	c.startQueue(queueGroup, 1)
+	c.produce(c.client(), "orders", 0, 10)
+	c.expectQueueOffset(queueGroup, 0, 10)
+	var below kadm.Offsets
+	below.AddOffset("orders", 0, 7, -1)
+	deleted, err := kadm.NewClient(c.client()).DeleteRecords(t.Context(), below)
+	c.must(errors.Join(err, deleted.Error()))
+	c.expectQueueOffset(queueGroup, 0, 3)
+}

@@ -115,10 +115,11 @@ func measureTopic(now ident.Instant, positions []group.Position, ranges rangeFun
 		unmoved = unmoved && before[i].offset == p.Offset
 		behind := unmoved // unread records do not go away while their leader is unreachable
 		if r, known := ranges(p.Topic, p.Partition); known {
-			unread := r.tail.Lag(max(p.Offset, r.start))
+			from := p.From(r.start)
+			unread := r.tail.Lag(from)
 			lag.records += unread
 			lag.worst = max(lag.worst, unread)
-			lag.deleted += max(r.start-p.Offset, 0)
+			lag.deleted += from - p.Offset
 			behind = unread > 0
 		} else {
 			lag.unknown++

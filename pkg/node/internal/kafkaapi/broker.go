@@ -64,7 +64,7 @@ type BrokerOptions struct {
 	Groups       Groups
 	Transactions Transactions
 	Queues       *queues.Service
-	LogEnds      LogEnds
+	LogBounds    LogBounds
 	Settings     *config.Live
 	// Remote is nil without a bucket.
 	Remote RemoteReader
@@ -90,7 +90,7 @@ type Broker struct {
 	groups       Groups
 	transactions Transactions
 	queues       *queues.Service
-	logEnds      LogEnds
+	logBounds    LogBounds
 	settings     *config.Live
 	multiTenant  bool
 	remote       RemoteReader
@@ -114,7 +114,7 @@ func NewBroker(o BrokerOptions) *Broker {
 		groups: o.Groups, transactions: o.Transactions, settings: cmp.Or(o.Settings, config.NewLive(config.Settings{})),
 		sessions: newFetchSessions(o.Clock), creator: newTopicCreator(o), quotas: quota.NewLimiter(o.Clock.Now, o.Logger),
 		sequences: sequence.NewGuard(), multiTenant: o.MultiTenant, remote: o.Remote, zones: newZoneTraffic(o.Config.Rack),
-		confirmer: newLeaderConfirmer(o), queues: o.Queues, logEnds: o.LogEnds,
+		confirmer: newLeaderConfirmer(o), queues: o.Queues, logBounds: o.LogBounds,
 	}
 	b.producerIDs = newProducerIDs(b)
 	return b

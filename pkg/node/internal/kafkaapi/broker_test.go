@@ -62,8 +62,8 @@ func newTestBroker(t testing.TB) *testBroker {
 		}
 	})
 	o.Replicas, o.Followers, o.Transactions = manager, manager, newOneTxnShard(o.Memory)
-	o.LogEnds = func(*wire.Request, group.Summary) func(string, int32) (int64, bool) {
-		return func(string, int32) (int64, bool) { return 0, false }
+	o.LogBounds = func(*wire.Request, group.Summary) func(string, int32) (int64, int64, bool) {
+		return func(string, int32) (int64, int64, bool) { return 0, 0, false }
 	}
 	b := NewBroker(o)
 	b.confirmer.highWatermark = func(context.Context) (ident.Offset, error) { return 0, nil }

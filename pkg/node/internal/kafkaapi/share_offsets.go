@@ -11,8 +11,8 @@ import (
 	"github.com/highwater-io/highwater/pkg/wire"
 )
 
-// LogEnds queries the leaders of a group's partitions for their high watermarks, as coordinator.HighWatermarks does.
-type LogEnds func(req *wire.Request, g group.Summary) func(topic string, index int32) (int64, bool)
+// LogBounds queries the leaders of a group's partitions, as coordinator.LogBounds does.
+type LogBounds func(req *wire.Request, g group.Summary) func(topic string, index int32) (start, end int64, known bool)
 
 type (
 	shareOffsetsTopic     = kmsg.DescribeShareGroupOffsetsResponseGroupTopic
@@ -50,7 +50,7 @@ func (b *Broker) describeShareGroupOffsets(req *wire.Request) {
 			}
 		}
 	}
-	endOf, image := b.logEnds(req, started), b.replicas.Image()
+	boundsOf, image := b.logBounds(req, started), b.replicas.Image()
 	for i, g := range resp.Groups {
 		for _, t := range g.Topics {
 			for j := range t.Partitions {
@@ -60,9 +60,9 @@ func (b *Broker) describeShareGroupOffsets(req *wire.Request) {
 					continue
 				}
 				_, epoch, _ := leaderOf(image, ident.TopicPartition{Topic: p.Topic.ID, Index: p.Partition})
-				result.StartOffset, result.LeaderEpoch = p.Start, int32(epoch)
-				if end, known := endOf(t.Topic, p.Partition); known {
-					result.Lag = max(end-p.Progress, 0)
+				result.StartOffset, result.LeaderEpoch = int64(p.Start), int32(epoch)
+				if start, end, known := boundsOf(t.Topic, p.Partition); known {
+					result.Lag = max(end-int64(p.Progress(ident.Offset(start))), 0)
 				}
 			}
 		}

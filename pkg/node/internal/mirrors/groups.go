@@ -186,7 +186,7 @@ func (r *round) copyGroups(
 			summary.Positions = append(summary.Positions, group.Position{Topic: o.Topic, Partition: o.Partition})
 		}
 	}
-	ends := coordinator.HighWatermarks(ctx, r.options.Request, r.image, summary)
+	bounds := coordinator.LogBounds(ctx, r.options.Request, r.image, summary)
 	for g, offsets := range groups {
 		if delete(r.unseen, g); len(offsets) == 0 {
 			delete(r.known, g)
@@ -196,7 +196,7 @@ func (r *round) copyGroups(
 		var topics []kmsg.OffsetCommitRequestTopic
 		for _, o := range offsets {
 			topic, _ := r.image.Topic(o.Topic)
-			end, known := ends(o.Topic, o.Partition)
+			_, end, known := bounds(o.Topic, o.Partition)
 			switch _, exists := topic.Partition(o.Partition); {
 			case exists && known && !o.Unstable:
 				// The source's leader epochs mean nothing here.
