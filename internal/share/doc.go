@@ -2,8 +2,8 @@
 // goroutines, clock, randomness or I/O.
 //
 // The partition's leader keeps a Partition: a window with one slot for each offset from the first unfinished one to the
-// last that was delivered. The window is independent of record batches. The group's coordinator stores its State as one
-// compacted record, and pkg/node/internal/queues connects the two.
+// last that was delivered. The window is independent of record batches. The group's coordinator stores its State as a
+// snapshot and an update, and pkg/node/internal/queues connects the two.
 //
 // # Invariants
 //

@@ -64,6 +64,16 @@ func (l *loader) loadRecord(h batch.Header, r batch.Record) {
 func (l *loader) keep(key record.Key, r batch.Record) {
 	values := l.stored[key.Group]
 	l.subscriptions.remove(values[key].subscription)
+	switch key.Type {
+	case record.ShareState:
+		delete(values, updateKey(key))
+	case record.ShareUpdate:
+		snapshot := key
+		snapshot.Type = record.ShareState
+		if _, exists := values[snapshot]; !exists { // Compaction has removed it in favour of a later one.
+			return
+		}
+	}
 	if r.Value == nil {
 		delete(values, key)
 		if len(values) == 0 {

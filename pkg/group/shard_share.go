@@ -134,10 +134,14 @@ func (g *group) writeShareState(topic ident.UUID, entry share.WriteEntry) *kerr.
 		return kerr.FencedStateEpoch
 	case !store:
 		return nil
-	case !g.topicsFit(shareStateBytes(next) - shareStateBytes(stored)):
+	}
+	c := g.protocol.(*shareGroup)
+	previous := c.states.byPartition[id]
+	successor := previous.followedBy(next, g.env)
+	if !g.topicsFit(successor.bytes() - previous.bytes()) {
 		return kerr.GroupMaxSizeReached
 	}
-	g.protocol.(*shareGroup).storeState(g, id, next)
+	c.storeState(g, id, successor)
 	g.settle()
 	return nil
 }

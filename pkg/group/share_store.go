@@ -19,31 +19,22 @@ type shareStates struct {
 	bytes       int64
 }
 
-type storedState struct {
-	share.State
-	atMillis int64
-}
-
 func newShareStates() shareStates {
 	return shareStates{byPartition: map[ident.TopicPartition]storedState{}, counts: map[ident.UUID]int32{}}
 }
 
-func shareStateBytes(s share.State) int64 {
-	return shareStateOverhead + shareRangeBytes*int64(len(s.Ranges))
-}
-
-func (t *shareStates) set(id ident.TopicPartition, s share.State, atMillis int64) {
+func (t *shareStates) set(id ident.TopicPartition, s storedState) {
 	if previous, exists := t.byPartition[id]; exists {
-		t.bytes -= shareStateBytes(previous.State)
+		t.bytes -= previous.bytes()
 	} else {
 		t.counts[id.Topic]++
 	}
-	t.byPartition[id] = storedState{s, atMillis}
-	t.bytes += shareStateBytes(s)
+	t.byPartition[id] = s
+	t.bytes += s.bytes()
 }
 
 func (t *shareStates) unset(id ident.TopicPartition) {
-	t.bytes -= shareStateBytes(t.byPartition[id].State)
+	t.bytes -= t.byPartition[id].bytes()
 	delete(t.byPartition, id)
 	if t.counts[id.Topic]--; t.counts[id.Topic] == 0 {
 		delete(t.counts, id.Topic)
@@ -83,13 +74,18 @@ func (c *shareGroup) cover(g *group, topics []Topic, first ident.Offset) {
 func (c *shareGroup) reset(g *group, id ident.TopicPartition, start ident.Offset) {
 	random := g.env.newID()
 	version := int32(binary.BigEndian.Uint32(random[:4]) ^ binary.BigEndian.Uint32(random[12:]))
-	c.storeState(g, id, share.State{Version: version, LeaderEpoch: ident.UnknownEpoch, Start: start})
+	c.storeState(g, id, storedState{State: share.State{Version: version, LeaderEpoch: ident.UnknownEpoch, Start: start}})
 	g.written = g.offsetsWritten
 }
 
-func (c *shareGroup) storeState(g *group, id ident.TopicPartition, s share.State) {
-	c.states.set(id, s, g.env.now.WallMillis)
-	g.journalState(id, record.Encode((*record.ShareStateValue)(&s)))
+func (c *shareGroup) storeState(g *group, id ident.TopicPartition, s storedState) {
+	s.atMillis = g.env.now.WallMillis
+	c.states.set(id, s)
+	kind, value := record.ShareState, &s.State
+	if s.update != nil {
+		kind, value, g.env.hasShareUpdates = record.ShareUpdate, s.update, true
+	}
+	g.journalState(kind, id, record.Encode((*record.ShareStateValue)(value)))
 }
 
 // deleteStates deletes the states that match, and returns their number.
@@ -97,7 +93,8 @@ func (c *shareGroup) deleteStates(g *group, match func(topic ident.UUID) bool) (
 	for _, id := range c.states.sorted() {
 		if match(id.Topic) {
 			c.states.unset(id)
-			g.journalState(id, nil)
+			g.journalState(record.ShareState, id, nil)
+			g.journalState(record.ShareUpdate, id, nil)
 			deleted++
 		}
 	}
@@ -106,8 +103,8 @@ func (c *shareGroup) deleteStates(g *group, match func(topic ident.UUID) bool) (
 
 // journalState ends the current change, because a group can have more states than fit into a batch. It leaves written
 // alone, so that heartbeats do not wait for acknowledgements.
-func (g *group) journalState(id ident.TopicPartition, value []byte) {
-	key := record.Key{Type: record.ShareState, Group: g.id, Name: string(id.Topic[:]), Partition: id.Index}
+func (g *group) journalState(kind record.Type, id ident.TopicPartition, value []byte) {
+	key := record.Key{Type: kind, Group: g.id, Name: string(id.Topic[:]), Partition: id.Index}
 	g.offsetsWritten = g.env.journal.Add(journal.Record{Key: key.Encode(), Value: value})
 	g.env.journal.Seal(g.env.now.Monotonic)
 	g.resized()
@@ -139,7 +136,7 @@ func (c *shareGroup) erase(g *group) {
 	g.erase(record.ShareGroup, "")
 }
 
-// restoreShare skips only the records that are malformed. A partition whose state is lost starts again from offset 0.
+// restoreShare skips only the records that are malformed.
 func restoreShare(g *group, values map[record.Key]storedValue) error {
 	c := newShareGroup()
 	g.protocol = c
@@ -159,13 +156,12 @@ func restoreShare(g *group, values map[record.Key]storedValue) error {
 				m.extendSession(g)
 			}
 		case record.ShareState:
-			var v record.ShareStateValue
 			id := ident.TopicPartition{Index: key.Partition}
 			copy(id.Topic[:], key.Name)
-			if err = errors.Join(record.Decode(value.bytes, &v), share.State(v).Validate()); err != nil {
-				v = record.ShareStateValue{LeaderEpoch: ident.UnknownEpoch}
-			}
-			c.states.set(id, share.State(v), value.wallMillis)
+			var stored storedState
+			stored, err = restoreShareState(key, values)
+			c.states.set(id, stored)
+			g.env.hasShareUpdates = g.env.hasShareUpdates || stored.update != nil
 		}
 		errs = append(errs, err)
 	}

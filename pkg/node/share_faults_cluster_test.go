@@ -16,6 +16,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/highwater-io/highwater/internal/share"
+	"github.com/highwater-io/highwater/internal/testkit/wait"
 	"github.com/highwater-io/highwater/pkg/group"
 	"github.com/highwater-io/highwater/pkg/ident"
 	"github.com/highwater-io/highwater/pkg/topicconfig"
@@ -179,23 +180,22 @@ func TestClosedShareSessionFreesItsPartitions(t *testing.T) {
 	c.createTopic("orders", partitions, 1, nil)
 	c.startQueue(queueGroup, partitions)
 	c.produce(c.client(), "orders", 0, 1)
-	memory := c.nodes[0].node.memory.Queues
+	const used = `highwater_memory_pool_used_bytes{pool="queues"}`
 	for attempt := range int16(2) {
 		m := c.shareMember(queueGroup, 0, partitions)
-		if got := m.take(); got != attempt+1 || memory.Used() == 0 {
-			t.Fatalf("delivery %d has the count %d, and queues use %d bytes", attempt+1, got, memory.Used())
+		if got := m.take(); got != attempt+1 {
+			t.Fatalf("delivery %d has the count %d", attempt+1, got)
 		}
+		c.waitMetric(0, used, atLeast(1))
 		m.client.Close()
-		closed := time.Now()
-		c.eventually("the memory is free", func() error {
-			if used := memory.Used(); used > 0 {
-				return fmt.Errorf("queues use %d bytes", used)
+		// An idle partition is unloaded only after 1 minute.
+		wait.Poll{Within: 10 * time.Second, Every: 10 * time.Millisecond}.Must(t, "the memory is free", func() error {
+			bytes, err := c.metric(0, used)
+			if bytes > 0 {
+				return fmt.Errorf("queues use %v bytes", bytes)
 			}
-			return nil
+			return err
 		})
-		if took := time.Since(closed); took > 50*time.Second {
-			t.Fatalf("the memory was only freed as idle, after %s", took)
-		}
 	}
 }
 

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"iter"
+	"maps"
 	"slices"
 
 	"github.com/twmb/franz-go/pkg/kbin"
@@ -29,12 +30,13 @@ import (
 //
 // A reset begins a new era, in which all of this starts over.
 type queueLedger struct {
-	s       *queueSim
-	applied int                 // records of the offsets partition
-	eras    map[int32]*queueEra // by each committed version
-	current *queueEra
-	members map[string]bool
-	joined  map[string]int // the offset of each member's first record
+	s        *queueSim
+	applied  int                 // records of the offsets partition
+	eras     map[int32]*queueEra // by each committed version
+	current  *queueEra
+	snapshot queueState // the latest one, to which an update refers
+	members  map[string]bool
+	joined   map[string]int // the offset of each member's first record
 	// requested has the offsets of the resets. A new group starts at the unknown one.
 	requested map[ident.Offset]bool
 }
@@ -68,8 +70,8 @@ type queueState struct {
 
 // The key types and statuses of share groups in __consumer_offsets.
 const (
-	shareMemberKey, shareStateKey   = 10, 10_000
-	storedFinished, storedArchiving = 2, 3
+	shareMemberKey, shareStateKey, shareUpdateKey = 10, 10_000, 10_001
+	storedFinished, storedArchiving               = 2, 3
 )
 
 func (q queueState) finished(o ident.Offset) bool {
@@ -98,16 +100,22 @@ func (l *queueLedger) committed() {
 			delete(l.members, name)
 		case kind == shareMemberKey:
 			l.members[name], l.joined[name] = true, cmp.Or(l.joined[name], l.applied)
-		case kind == shareStateKey:
-			l.applyState(&kbin.Reader{Src: value})
+		case kind == shareStateKey || kind == shareUpdateKey:
+			l.applyState(&kbin.Reader{Src: value}, kind == shareUpdateKey)
 		}
 	}
 }
 
-func (l *queueLedger) applyState(v *kbin.Reader) {
+func (l *queueLedger) applyState(v *kbin.Reader, isUpdate bool) {
 	s := l.s
 	_, version := v.Int16(), v.Int32()
 	next := queueState{ident.Epoch(v.Int32()), ident.Offset(v.Int64()), map[ident.Offset]int8{}}
+	if isUpdate {
+		s.tally.Updates++
+		maps.Copy(next.status, l.snapshot.status)
+	} else {
+		l.snapshot = next
+	}
 	for range v.CompactArrayLen() {
 		first, more, status, _ := v.Uvarint(), v.Uvarint(), v.Int8(), v.Int8()
 		for i := range more + 1 {

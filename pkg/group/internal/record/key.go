@@ -26,8 +26,9 @@ const (
 	ShareMember       Type = 10
 	ShareGroup        Type = 11
 	Regex             Type = 16
-	// ShareState is Highwater's own. Kafka and earlier releases skip it.
-	ShareState Type = 10_000
+	// ShareState and ShareUpdate are Highwater's own. Kafka skips both, and 0.4.0 the second.
+	ShareState  Type = 10_000
+	ShareUpdate Type = 10_001
 )
 
 // ErrOtherType reports a key of another type, such as those of Kafka's streams groups.
@@ -48,11 +49,13 @@ func (t Type) hasName() bool {
 		t == ShareMember
 }
 
-func (t Type) hasPartition() bool { return t == LegacyOffset || t == Offset || t == ShareState }
+func (t Type) hasPartition() bool {
+	return t == LegacyOffset || t == Offset || t == ShareState || t == ShareUpdate
+}
 
 func (t Type) known() bool {
 	return t >= LegacyOffset && t <= CurrentAssignment || t == Regex || t == ShareMember || t == ShareGroup ||
-		t == ShareState
+		t == ShareState || t == ShareUpdate
 }
 
 // Encode returns the key's bytes.

@@ -49,8 +49,8 @@ func (v *ShareMemberValue) readFrom(r *kbin.Reader) {
 	readTags(r, nil)
 }
 
-// ShareStateValue is a group's state in one partition. Each range is stored as its distance from the start offset, its
-// length minus 1, its status and its delivery count.
+// ShareStateValue is a group's state in one partition, or an update of it. Each range is stored as its distance from the
+// start offset, its length minus 1, its status and its delivery count.
 type ShareStateValue share.State
 
 func (v *ShareStateValue) appendTo(b []byte) []byte {

@@ -1,0 +1,120 @@
+package group
+
+import (
+	"slices"
+
+	"github.com/highwater-io/highwater/internal/share"
+	"github.com/highwater-io/highwater/pkg/group/internal/record"
+	"github.com/highwater-io/highwater/pkg/ident"
+	"github.com/highwater-io/highwater/pkg/metadata"
+)
+
+// The log has a share group's state in one partition as a snapshot (record.ShareState) and at most one later update
+// (record.ShareUpdate). An update has all changes since the snapshot, so compaction needs to keep only the last one. An
+// update that precedes its key's snapshot in the log is obsolete.
+//
+// Updates grow with each write. Once they have together cost as much as a snapshot, the next write is one. For a state of n
+// ranges, a write that changes 1 range so stores √(2n) ranges on average.
+
+const (
+	// minUpdatedRanges is the size below which a snapshot costs little more than the key and batch header of an update.
+	minUpdatedRanges = 16
+	// updateFormat is the level of metadata.FeatureFormat from which a broker loads updates.
+	updateFormat = 5
+)
+
+type storedState struct {
+	share.State
+	atMillis int64
+	// update has the changes since the snapshot, and is nil if there are none.
+	update *share.State
+	// spent counts the ranges of all updates since the snapshot, and 1 for each.
+	spent int
+}
+
+func (s storedState) bytes() int64 {
+	ranges := len(s.Ranges)
+	if s.update != nil {
+		ranges += 3 + len(s.update.Ranges) // its other fields take as much as 3 ranges
+	}
+	return shareStateOverhead + shareRangeBytes*int64(ranges)
+}
+
+// followedBy decides how the successor of s is stored.
+func (s storedState) followedBy(next share.State, e *env) storedState {
+	snapshot := storedState{State: next}
+	if len(next.Ranges) < minUpdatedRanges || !loadsShareUpdates(e.image()) {
+		return snapshot
+	}
+	update, ok := s.UpdateTo(next)
+	if !ok {
+		return snapshot
+	}
+	if s.update != nil {
+		update = s.update.Apply(update)
+	}
+	spent := s.spent + 1 + len(update.Ranges)
+	if spent > len(next.Ranges) {
+		return snapshot
+	}
+	return storedState{State: next, update: &update, spent: spent}
+}
+
+// loadsShareUpdates reports whether every broker that could become the coordinator would find the updates.
+func loadsShareUpdates(image *metadata.Image) bool {
+	for b := range image.Brokers() {
+		if !slices.ContainsFunc(b.Features, func(f metadata.SupportedFeature) bool {
+			return f.Name == metadata.FeatureFormat && f.MaxSupportedVersion >= updateFormat
+		}) {
+			return false
+		}
+	}
+	return true
+}
+
+// BrokersChanged replaces all updates with snapshots if a broker of an earlier release has registered, as in a rollback.
+func (s *Shard) BrokersChanged(now Time) {
+	if !s.env.hasShareUpdates || loadsShareUpdates(s.env.image()) {
+		return
+	}
+	s.env.now, s.env.hasShareUpdates = now, false
+	s.groups.each(func(g *group) {
+		c, ok := protocolOf[*shareGroup](g)
+		if !ok {
+			return
+		}
+		for _, id := range c.states.sorted() {
+			if stored := c.states.byPartition[id]; stored.update != nil {
+				c.storeState(g, id, storedState{State: stored.State})
+			}
+		}
+		g.settle()
+	})
+}
+
+// updateKey returns the key of a snapshot's update.
+func updateKey(snapshot record.Key) record.Key {
+	snapshot.Type = record.ShareUpdate
+	return snapshot
+}
+
+// restoreShareState combines a snapshot with its update, if it has one. After an error, it returns a state that skips no
+// record: the snapshot, or else one that starts at offset 0.
+func restoreShareState(key record.Key, values map[record.Key]storedValue) (storedState, error) {
+	snapshot, err := decodeShareState(values[key].bytes)
+	stored := storedState{State: snapshot, atMillis: values[key].wallMillis}
+	if err != nil {
+		stored.State = share.State{LeaderEpoch: ident.UnknownEpoch}
+		return stored, err
+	}
+	value, updated := values[updateKey(key)]
+	if !updated {
+		return stored, nil
+	}
+	update, err := decodeShareState(value.bytes)
+	if err != nil || update.LeaderEpoch != snapshot.LeaderEpoch || update.Start < snapshot.Start {
+		return stored, err
+	}
+	// What the updates have cost is unknown, so the next write is a snapshot.
+	return storedState{State: snapshot.Apply(update), atMillis: value.wallMillis, update: &update, spent: share.MaxWindow}, nil
+}
