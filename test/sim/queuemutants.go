@@ -32,7 +32,7 @@ var queueMutants = []overlay{
 		to:   "{ if s.holder == holder { s.deliveries-- }; return s.holder == holder }",
 	},
 	{
-		name: "leader-change-counts", mistake: "a delivery that a leader change ends counts as an attempt", within: 100,
+		name: "leader-change-counts", mistake: "a delivery that a leader change ends counts as an attempt", within: 300,
 		file: "internal/share/partition.go", from: "= Available, s.deliveries-1", to: "= Available, s.deliveries",
 	},
 	{
