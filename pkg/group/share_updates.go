@@ -72,26 +72,6 @@ func loadsShareUpdates(image *metadata.Image) bool {
 	return true
 }
 
-// BrokersChanged replaces all updates with snapshots if a broker of an earlier release has registered, as in a rollback.
-func (s *Shard) BrokersChanged(now Time) {
-	if !s.env.hasShareUpdates || loadsShareUpdates(s.env.image()) {
-		return
-	}
-	s.env.now, s.env.hasShareUpdates = now, false
-	s.groups.each(func(g *group) {
-		c, ok := protocolOf[*shareGroup](g)
-		if !ok {
-			return
-		}
-		for _, id := range c.states.sorted() {
-			if stored := c.states.byPartition[id]; stored.update != nil {
-				c.storeState(g, id, storedState{State: stored.State})
-			}
-		}
-		g.settle()
-	})
-}
-
 // updateKey returns the key of a snapshot's update.
 func updateKey(snapshot record.Key) record.Key {
 	snapshot.Type = record.ShareUpdate

@@ -34,7 +34,6 @@ type QueueCounts struct {
 	Accepted, DeadLettered, Dropped, Deleted              int // why records were finished
 	Poisonings, LocksLost, FailedLetters                  int // consumers; acknowledgements; batches
 	Loads, RepeatedWrites, FencedWrites, Resets           int // of the stored state
-	Updates                                               int // records with only the changes to a state
 	CoordinatorLoads, Elections                           int
 }
 

@@ -111,7 +111,6 @@ func (l *queueLedger) applyState(v *kbin.Reader, isUpdate bool) {
 	_, version := v.Int16(), v.Int32()
 	next := queueState{ident.Epoch(v.Int32()), ident.Offset(v.Int64()), map[ident.Offset]int8{}}
 	if isUpdate {
-		s.tally.Updates++
 		maps.Copy(next.status, l.snapshot.status)
 	} else {
 		l.snapshot = next
