@@ -89,6 +89,17 @@ var _ = Describe("Deleting", Label("topic"), func() {
 		keptForLackOfEvidence(ctx)
 	})
 
+	It("an orphaning Topic keeps the records although the garbage collector misses its Partitions", func(ctx SpecContext) {
+		release := f.holdTopic("orders")
+		Expect(api.Delete(ctx, t, client.PropagationPolicy(metav1.DeletePropagationOrphan))).To(Succeed())
+		collect(ctx, metav1.FinalizerOrphanDependents)
+		release()
+		eventuallyDeleted(ctx, t)
+		Expect(f.hasKafkaTopic("orders")).To(BeTrue())
+		Expect(f.events(ctx, hwv1alpha1.KindTopic, "orders", hwv1alpha1.EventTopicKept)).To(ConsistOf(
+			ContainSubstring("the Topic was deleted with --cascade=orphan")))
+	})
+
 	It("an orphaning Topic and its views right after a change to Delete keeps the records", func(ctx SpecContext) {
 		edit(ctx, retains)
 		for index, name := range []string{"first", "second", "third"} {

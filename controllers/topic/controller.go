@@ -49,6 +49,8 @@ type Reconciler struct {
 
 	// deletionStarts maps the UID of a terminating Topic to the time of the first attempt to finalize it.
 	deletionStarts sync.Map
+	// orphaned has the UIDs of the Topics that the watch has delivered during a deletion with --cascade=orphan.
+	orphaned sync.Map
 	// groupRestores maps the UID of a Topic to its *groupRestore.
 	groupRestores sync.Map
 	// lossyElections maps the UID of a Topic to its reportedElections.

@@ -49,6 +49,7 @@ func (r *Reconciler) finalize(ctx context.Context, cached *hwv1alpha1.Topic) (ag
 	}
 	started, _ := r.deletionStarts.LoadOrStore(t.UID, time.Now())
 	d := deletion{observed: o, waited: time.Since(started.(time.Time))}
+	_, d.orphanedEarlier = r.orphaned.Load(t.UID)
 	r.forgetGroups(t)
 	// After deletePatience, the request is left to the ReplicaSet's reconciler.
 	if connection != nil && d.mayHaveRequest() && d.waited <= deletePatience && (!d.reachable() || !withdrawObsolete(ctx, connection, &d.observed)) {

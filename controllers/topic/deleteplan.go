@@ -21,7 +21,8 @@ const (
 	// createGracePeriod is how long a deleted Topic waits for a CreateTopics request that may be in flight.
 	createGracePeriod = cluster.AdminTimeout + 2*time.Second
 
-	adoptedText = "it was adopted, and adopted topics are never deleted"
+	adoptedText  = "it was adopted, and adopted topics are never deleted"
+	orphanedText = "the Topic was deleted with --cascade=orphan"
 )
 
 // deletion decides what happens to the Kafka topic of a deleted Topic.
@@ -29,6 +30,9 @@ type deletion struct {
 	observed
 	// waited is the time since this process first tried to finalize the Topic.
 	waited time.Duration
+	// orphanedEarlier means that the watch has delivered the Topic with the orphan finalizer. The witness can miss that:
+	// the garbage collector leaves the owner reference of a Partition that its own cache lacks.
+	orphanedEarlier bool
 }
 
 // deletionPlan has at most one field set. Without topic and retry, the finalizer can be removed.
@@ -68,8 +72,10 @@ func (d deletion) plan() deletionPlan {
 		return d.keep("the Topic was deleted before the operator could confirm that it created it")
 	case d.count() > t.Spec.Partitions:
 		return d.keep(fmt.Sprintf("another client has grown it to %d partitions", d.count()))
-	case !d.witnessed():
-		return d.keep("the Topic has no Partition from before its deletion, so --cascade=orphan cannot be ruled out")
+	case d.recordedWitness() == nil:
+		return d.keep("the Topic owns no Partition that status.witnessUid names, so --cascade=orphan cannot be ruled out")
+	case d.orphanedEarlier:
+		return d.keep(orphanedText)
 	default:
 		return deletionPlan{topic: topic}
 	}
@@ -84,7 +90,7 @@ func (d deletion) retainCause() string {
 	case d.t.Status.Origin != hwv1alpha1.OriginCreated:
 		return adoptedText
 	case orphaning(d.t) && !d.hasChild() && len(d.foreign) == 0:
-		return "the Topic was deleted with --cascade=orphan"
+		return orphanedText
 	case orphaning(d.t):
 		return "its Partitions are orphaned and continue to manage it"
 	case len(d.foreign) > 0:

@@ -130,6 +130,7 @@ func TestDeletionPlan(t *testing.T) {
 		d := deletion{observed: created(c.existing), waited: c.waited}
 		d.t.DeletionTimestamp = new(metav1.Unix(200, 0))
 		d.children = map[int32]*hwv1alpha1.Partition{0: childAt(d.t, 0, 100)}
+		d.t.Status.WitnessUID = string(d.children[0].UID)
 		if c.edit != nil {
 			c.edit(&d.observed)
 		}

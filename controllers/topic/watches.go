@@ -54,7 +54,7 @@ func (r *Reconciler) SetUp(mgr ctrl.Manager, changes <-chan event.TypedGenericEv
 		Watches(&hwv1alpha1.Topic{}, handler.EnqueueRequestsFromMapFunc(func(ctx context.Context, object client.Object) []reconcile.Request {
 			t := object.(*hwv1alpha1.Topic)
 			return r.requestsFor(ctx, t) // t and its rivals
-		}), builder.WithPredicates(predicate.Funcs{UpdateFunc: topicChanged, DeleteFunc: r.forget})).
+		}), builder.WithPredicates(predicate.NewPredicateFuncs(r.noteOrphaning), predicate.Funcs{UpdateFunc: topicChanged, DeleteFunc: r.forget})).
 		Watches(&hwv1alpha1.Partition{}, handler.Funcs{
 			CreateFunc: func(ctx context.Context, e event.CreateEvent, q queue) { r.partitionChanged(ctx, e.Object, q) },
 			UpdateFunc: func(ctx context.Context, e event.UpdateEvent, q queue) { r.partitionChanged(ctx, e.ObjectNew, q) },
@@ -111,7 +111,7 @@ func topicChanged(e event.UpdateEvent) bool {
 	before, after := e.ObjectOld.(*hwv1alpha1.Topic), e.ObjectNew.(*hwv1alpha1.Topic)
 	return before.UID != after.UID || before.Generation != after.Generation || !slices.Equal(before.Finalizers, after.Finalizers) ||
 		before.Status.Origin != after.Status.Origin || before.Status.TopicID != after.Status.TopicID ||
-		before.Status.Partitions != after.Status.Partitions ||
+		before.Status.Partitions != after.Status.Partitions || before.Status.WitnessUID != after.Status.WitnessUID ||
 		before.Status.DeletionPolicy != after.Status.DeletionPolicy ||
 		!slices.Equal(before.Status.ManagedConfigKeys, after.Status.ManagedConfigKeys)
 }
@@ -122,10 +122,19 @@ func replicaSetChanged(e event.UpdateEvent) bool {
 		before.Generation != after.Generation || apiview.Hibernated(before) != apiview.Hibernated(after)
 }
 
+// noteOrphaning remembers an orphan finalizer, which can be gone before the Topic is reconciled. It lets the event pass.
+func (r *Reconciler) noteOrphaning(object client.Object) bool {
+	if t := object.(*hwv1alpha1.Topic); !t.DeletionTimestamp.IsZero() && orphaning(t) {
+		r.orphaned.Store(t.UID, struct{}{})
+	}
+	return true
+}
+
 // forget drops what the reconciler remembers about a deleted Topic, and lets the event pass.
 func (r *Reconciler) forget(e event.DeleteEvent) bool {
 	r.Statuses.Forget(e.Object.GetUID())
 	r.deletionStarts.Delete(e.Object.GetUID())
+	r.orphaned.Delete(e.Object.GetUID())
 	r.lossyElections.Delete(e.Object.GetUID())
 	r.forgetGroups(e.Object)
 	return true

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"fmt"
-	"time"
 
 	"sigs.k8s.io/controller-runtime/pkg/controller/controllerutil"
 
@@ -45,21 +44,17 @@ func (o observed) awaitsWitness() bool {
 	return index != noWitness && (o.child(index) == nil || string(o.child(index).UID) != o.t.Status.WitnessUID)
 }
 
-// witnessed reports whether the Topic owns a Partition that an orphaning deletion would have taken from it.
-func (o observed) witnessed() bool {
+// recordedWitness returns the Partition that the status names if the Topic still owns it, or nil. Only that one is
+// certain to precede a deletion, because a status write has the Topic's resourceVersion as a precondition. The garbage
+// collector misses a Partition that is stored later, and its creationTimestamp proves nothing: the API server sets it
+// before it waits for admission webhooks and etcd.
+func (o observed) recordedWitness() *hwv1alpha1.Partition {
 	for _, p := range o.children {
-		if o.precedesDeletion(p) {
-			return true
+		if o.t.Status.WitnessUID != "" && string(p.UID) == o.t.Status.WitnessUID {
+			return p
 		}
 	}
-	return false
-}
-
-// precedesDeletion reports whether p certainly existed when the Topic was deleted. The garbage collector misses a
-// Partition whose creation races with the deletion. A status write has the Topic's resourceVersion as a precondition,
-// so a recorded Partition came first. For any other, the truncated timestamps must prove a full second.
-func (o observed) precedesDeletion(p *hwv1alpha1.Partition) bool {
-	return string(p.UID) == o.t.Status.WitnessUID || o.t.DeletionTimestamp.Sub(p.CreationTimestamp.Time) > time.Second
+	return nil
 }
 
 // witnessUID returns the Partition to record in the status. Without a witness, another one allows a last-moment change
@@ -72,11 +67,11 @@ func (o observed) witnessUID() string {
 	if witness := o.child(o.witness()); witness != nil {
 		return string(witness.UID)
 	}
+	if o.recordedWitness() != nil {
+		return recorded
+	}
 	var first *hwv1alpha1.Partition
 	for index, p := range o.children {
-		if string(p.UID) == recorded {
-			return recorded
-		}
 		if o.child(index) != nil && (first == nil || index < first.Spec.Index) {
 			first = p
 		}
@@ -87,8 +82,8 @@ func (o observed) witnessUID() string {
 	return string(first.UID)
 }
 
-// syncWitness keeps the finalizer on the witness alone, so that it outlasts a deletion that starts with the Partitions.
-// It updates o.children.
+// syncWitness keeps the finalizer on the witness, so that it outlasts a deletion that starts with the Partitions. The
+// previous witness keeps it until the new one is recorded. It updates o.children.
 func (r *Reconciler) syncWitness(ctx context.Context, o observed) (_ rejection, err error) {
 	witness := int32(noWitness)
 	if controllerutil.ContainsFinalizer(o.t, finalizer) {
@@ -101,6 +96,9 @@ func (r *Reconciler) syncWitness(ctx context.Context, o observed) (_ rejection, 
 		if o.children[witness], err = finalizers.Add(ctx, r.Client, o.children[witness], finalizer); err != nil {
 			return classify(err, "update", o.children[witness].Name)
 		}
+		if o.awaitsWitness() {
+			return rejection{}, nil
+		}
 	}
 	for index, p := range o.children {
 		if index != witness && o.child(index) != nil && controllerutil.ContainsFinalizer(p, finalizer) {
@@ -111,25 +109,16 @@ func (r *Reconciler) syncWitness(ctx context.Context, o observed) (_ rejection, 
 	return rejection{}, nil
 }
 
-// holdWitness adds the finalizer to a Partition that precedes the Topic's deletion if none has it, as after a
-// last-moment change to Delete. If the API server rejects that, the evidence lasts only for this reconciliation.
-func (r *Reconciler) holdWitness(ctx context.Context, o observed) (err error) {
-	witness := int32(noWitness)
-	for index, p := range o.children {
-		switch {
-		case !o.precedesDeletion(p):
-		case controllerutil.ContainsFinalizer(p, finalizer):
-			return nil
-		case o.child(index) != nil:
-			witness = max(witness, index)
-		}
-	}
-	if witness == noWitness || o.witness() == noWitness {
+// holdWitness adds the finalizer to the recorded Partition, which lacks it after a last-moment change to Delete. If
+// the API server rejects that, the evidence lasts only for this reconciliation.
+func (r *Reconciler) holdWitness(ctx context.Context, o observed) error {
+	p := o.recordedWitness()
+	if p == nil || !p.DeletionTimestamp.IsZero() || o.witness() == noWitness {
 		return nil
 	}
-	o.children[witness], err = finalizers.Add(ctx, r.Client, o.children[witness], finalizer)
+	_, err := finalizers.Add(ctx, r.Client, p, finalizer)
 	if err != nil && (!stall.IsRejection(err) || stall.IsServerError(err)) {
-		return fmt.Errorf("update Partition %s: %w", o.children[witness].Name, err)
+		return fmt.Errorf("update Partition %s: %w", p.Name, err)
 	}
 	return nil
 }

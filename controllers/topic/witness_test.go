@@ -7,6 +7,7 @@ import (
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/types"
+	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
 )
@@ -58,6 +59,23 @@ func TestTheOldWitnessStaysUntilTheNewOneExists(t *testing.T) {
 	}
 }
 
+func TestTheOldWitnessKeepsItsFinalizerUntilTheNewOneIsRecorded(t *testing.T) {
+	o := created(orders(3, 2, nil))
+	old, next := childAt(o.t, 0, 100), childAt(o.t, 1, 100)
+	o.t.Finalizers, old.Finalizers = []string{finalizer}, []string{finalizer}
+	o.children, o.views = map[int32]*hwv1alpha1.Partition{0: old, 1: next}, map[int32]*hwv1alpha1.Partition{0: view()}
+	r := &Reconciler{Client: fakeAPI(t, old, next)}
+	for _, recorded := range []*hwv1alpha1.Partition{old, next} {
+		o.t.Status.WitnessUID = string(recorded.UID)
+		if _, err := r.syncWitness(t.Context(), o); err != nil {
+			t.Fatal(err)
+		}
+		if got := o.children[0].Finalizers; (len(got) > 0) != (recorded == old) || len(o.children[1].Finalizers) == 0 {
+			t.Errorf("with %s recorded, the old witness has %v and the new one %v", recorded.Name, got, o.children[1].Finalizers)
+		}
+	}
+}
+
 // childAt returns a Partition of t that was created in a second.
 func childAt(t *hwv1alpha1.Topic, index int32, second int64) *hwv1alpha1.Partition {
 	p := newChild(t, index, fmt.Sprint("orders-", index))
@@ -71,7 +89,8 @@ func (o observed) storeStatus() {
 
 func TestAPartitionThatRacesWithAnOrphaningDeletionKeepsTheRecords(t *testing.T) {
 	for _, mode := range []hwv1alpha1.PartitionObjects{hwv1alpha1.PartitionObjectsAll, hwv1alpha1.PartitionObjectsNone} {
-		for createdAt, deletes := range map[int64]bool{198: true, 199: false, 200: false, 201: false} {
+		// An admission webhook can delay the creation by 30 s after the timestamp is set.
+		for _, createdAt := range []int64{170, 198, 199, 200, 201} {
 			o := created(orders(3, 2, nil))
 			o.t.Spec.PartitionObjects = mode
 			o.children = map[int32]*hwv1alpha1.Partition{0: childAt(o.t, 0, 100)}
@@ -80,7 +99,7 @@ func TestAPartitionThatRacesWithAnOrphaningDeletionKeepsTheRecords(t *testing.T)
 			o.t.DeletionTimestamp = new(metav1.Unix(200, 0))
 			o.children = map[int32]*hwv1alpha1.Partition{0: childAt(o.t, 0, createdAt)}
 			o.t.Status = blockedStatus(o, rejection{}, metav1.Unix(201, 0))
-			if planned := (deletion{observed: o}).plan(); (planned.topic != nil) != deletes {
+			if planned := (deletion{observed: o}).plan(); planned.topic != nil {
 				t.Errorf("%s, created at %d: got %+v", mode, createdAt, planned)
 			}
 		}
@@ -99,6 +118,9 @@ func TestARecordedPartitionOfTheSameSecondIsHeldAndDeletesTheRecords(t *testing.
 			t.Fatal(err)
 		}
 		for index, p := range o.children {
+			if err := r.Client.Get(t.Context(), client.ObjectKeyFromObject(p), p); err != nil {
+				t.Fatal(err)
+			}
 			if p.DeletionTimestamp = o.t.DeletionTimestamp; len(p.Finalizers) == 0 {
 				delete(o.children, index)
 			}
