@@ -2,6 +2,7 @@ package controllers_test
 
 import (
 	"context"
+	"time"
 
 	. "github.com/onsi/ginkgo/v2"
 	. "github.com/onsi/gomega"
@@ -129,6 +130,26 @@ var _ = Describe("The volumes of a ReplicaSet", func() {
 		f.removePod(ctx, "logs-1")
 		Eventually(func() map[string]corev1.Pod { return f.pods(ctx) }).Should(HaveKey("logs-1"), "a refusal holds nothing else up")
 	})
+
+	DescribeTable("that await a maintenance window for their replacement", func(ctx SpecContext, expandable bool, size, reason, message string) {
+		rs := start(ctx, expandable)
+		at := func(d time.Duration) hwv1alpha1.TimeOfDay {
+			return hwv1alpha1.TimeOfDay(time.Now().UTC().Add(d).Format("15:04"))
+		}
+		change(ctx, rs, func(rs *hwv1alpha1.ReplicaSet) {
+			rs.Spec.UpdateStrategy = &hwv1alpha1.UpdateStrategy{Maintenance: &hwv1alpha1.MaintenanceSpec{
+				Windows: []hwv1alpha1.MaintenanceWindow{{Start: at(12 * time.Hour), End: at(13 * time.Hour)}},
+			}}
+			brokerClass("new")(&rs.Spec)
+			sized("5Gi")(rs)
+		})
+		f.podStatus(ctx, f.awaitProbe(ctx, "new"), ended(corev1.PodSucceeded, 0))
+		f.eventuallyProgress(ctx, reason, message)
+		Expect(f.request(ctx, 0)()).To(Equal(size))
+	},
+		Entry("grow meanwhile", true, "5Gi", hwv1alpha1.ReasonVolumesGrowing, "expanding PVCs: data-logs-0 to 5Gi"),
+		Entry("do not stall the ReplicaSet if they cannot grow", false, "1Gi", hwv1alpha1.ReasonAwaitingMaintenanceWindow,
+			"PVCs data-logs-0, data-logs-1, data-logs-2 cannot be expanded"))
 
 	It("let a size that none of them got be reverted, but no further", func(ctx SpecContext) {
 		rs := start(ctx, false)

@@ -74,8 +74,16 @@ func TestANewClassAndImageRestartEachNodeOnceAndTheQuorumLeaderLast(t *testing.T
 	plan := f.plan(f.spec(func(s *spec) { fastClass(s); newImage(s); s.Storage.Size = resource.MustParse("2Gi") }))
 	f.equal([]string{"logs-1000", "logs-1002", "logs-0", "logs-1", "logs-2", "logs-1001"}, plan.Targets(RestartPod))
 	f.equal([]string{"1000", "1002", "1001"}, plan.Targets(AddVoter))
-	f.equal([]int{6, 0, 0}, []int{len(plan.Targets(DeletePVC)), len(plan.Targets(ExpandPVC)), len(plan.Blockers)})
+	f.equal([]int{6, 3, 0}, []int{len(plan.Targets(DeletePVC)), len(plan.Targets(ExpandPVC)), len(plan.Blockers)})
 	f.equal(true, len(plan.Warnings) == 1 && plan.Warnings[0].Reason == StorageClassMissing)
+}
+
+func TestVolumesGrowBeforeTheWindowInWhichTheyAreReplaced(t *testing.T) {
+	f := newFixture(t, newReplicaSet(3))
+	plan := f.plan(f.spec(func(s *spec) { fastClass(s); closedWindow(s); s.Storage.Size = resource.MustParse("5Gi") }))
+	f.equal([]int{1, 6}, []int{len(plan.Targets(AwaitWindow)), len(plan.Targets(DeletePVC))})
+	plan.Steps = plan.Steps[:slices.IndexFunc(plan.Steps, func(s Step) bool { return s.Action == AwaitWindow })]
+	f.equal([]string{"data-logs-0", "data-logs-1", "data-logs-2"}, plan.Targets(ExpandPVC))
 }
 
 func TestNoVolumeIsReplacedWithoutTheUpdatePolicyOrWhilePaused(t *testing.T) {

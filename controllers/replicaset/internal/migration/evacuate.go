@@ -9,8 +9,6 @@ import (
 	"github.com/highwater-io/highwater/controllers/cluster"
 	"github.com/highwater-io/highwater/controllers/replicaset/internal/moves"
 	"github.com/highwater-io/highwater/controllers/replicaset/internal/observed"
-	"github.com/highwater-io/highwater/controllers/replicaset/internal/volumes"
-	"github.com/highwater-io/highwater/controllers/specs"
 	"github.com/highwater-io/highwater/internal/assignment/rebalance"
 	"github.com/highwater-io/highwater/internal/operator/gate"
 	"github.com/highwater-io/highwater/pkg/ident"
@@ -75,15 +73,9 @@ func unmovable(pool moves.Pool, u usage, r gate.Replica, from ident.NodeID) stri
 		return needs(r, from) + ", and there is no other broker to move it to: " + remedy
 	}
 	var most int64
-	remedy, snap := "add a broker or lower", pool.Snapshot
 	for _, id := range others {
 		most = max(most, u.free(id))
-		// A volume that awaits its replacement is not expanded.
-		node, _ := snap.Node(id)
-		if capacity := specs.ClaimCapacity(snap.Claims[id].PersistentVolumeClaim); !volumes.ToReplace(snap, node) || capacity.Cmp(snap.RS.Spec.Storage.Size) > 0 {
-			remedy = "raise storage.size, add a broker, or lower"
-		}
 	}
-	return fmt.Sprintf("%s, and its %s do not fit on the other brokers, which have at most %s left below %d%% of their volumes: %s the topics' retention",
-		needs(r, from), formatSize(u.partitions[observed.RefOf(r)].CopiedBytes), formatSize(most), usablePercent, remedy)
+	return fmt.Sprintf("%s, and its %s do not fit on the other brokers, which have at most %s left below %d%% of their volumes: raise storage.size, add a broker, or lower the topics' retention",
+		needs(r, from), formatSize(u.partitions[observed.RefOf(r)].CopiedBytes), formatSize(most), usablePercent)
 }

@@ -27,14 +27,25 @@ type Growth struct {
 
 // growClaims expands the PVCs that request less than the spec. A larger PVC stays as it is, because a volume cannot
 // shrink, unless its expansion has failed: Kubernetes then accepts a lower request that is above the capacity.
+//
+// A PVC that awaits its replacement grows too, because that can wait for days. It is no failure if it cannot.
 func growClaims(ctx context.Context, api *kube.API, snap observed.Snapshot) (Growth, error) {
 	var g Growth
+	var awaiting []string
 	for _, node := range snap.Nodes {
 		c, has := snap.Claims[node.ID]
-		// The previous storage class may not allow expansion. A full disk needs it anyway, before it can be replaced.
+		// A full disk must grow before it can be replaced.
 		_, offline := snap.Offline[node.ID]
-		if !has || !c.DeletionTimestamp.IsZero() || ToReplace(snap, node) && !offline {
+		optional := ToReplace(snap, node) && !offline
+		if !has || !c.DeletionTimestamp.IsZero() || optional && c.Status.Phase != corev1.ClaimBound {
 			continue
+		}
+		reject := func(cause string) {
+			if optional {
+				awaiting = append(awaiting, c.Name)
+			} else {
+				g.Rejected, g.Cause = append(g.Rejected, c.Name), cmp.Or(g.Cause, cause)
+			}
 		}
 		wanted, requested := specs.ClaimSize(snap.RS, node), c.Spec.Resources.Requests[corev1.ResourceStorage]
 		capacity, known := c.Status.Capacity[corev1.ResourceStorage]
@@ -42,8 +53,7 @@ func growClaims(ctx context.Context, api *kube.API, snap observed.Snapshot) (Gro
 		corrected := short && wanted.Cmp(requested) < 0 && expansionFailed(c.PersistentVolumeClaim)
 		if wanted.Cmp(requested) <= 0 && !corrected {
 			if short && expansionInfeasible(c.PersistentVolumeClaim) {
-				cause := fmt.Sprintf("the storage reports %s as infeasible (see the PVC's conditions)", requested.String())
-				g.Rejected, g.Cause = append(g.Rejected, c.Name), cmp.Or(g.Cause, cause)
+				reject(fmt.Sprintf("the storage reports %s as infeasible (see the PVC's conditions)", requested.String()))
 			} else if short {
 				g.InProgress = append(g.InProgress, growing(c, requested, resizeState(c.PersistentVolumeClaim)))
 			}
@@ -60,11 +70,14 @@ func growClaims(ctx context.Context, api *kube.API, snap observed.Snapshot) (Gro
 			return Growth{}, err
 		}
 		if cause, rejected := api.Rejected(findings.Expand, changed); rejected {
-			g.Rejected, g.Cause = append(g.Rejected, c.Name), cmp.Or(g.Cause, cause)
+			reject(cause)
 			continue
 		}
 		snap.Claims[node.ID] = c
 		g.InProgress = append(g.InProgress, growing(c, wanted, resizeState(c.PersistentVolumeClaim)))
+	}
+	if len(awaiting) > 0 {
+		api.Notes.Explain("PVCs " + strings.Join(awaiting, ", ") + " cannot be expanded, and keep their size until they are replaced")
 	}
 	return g, nil
 }
