@@ -80,30 +80,31 @@ func forEach(ctx context.Context, live client.Reader, kind schema.GroupVersionKi
 	}
 }
 
-// readGateways judges the routes' Gateways, apart from those that the operator cannot read.
-func readGateways(ctx context.Context, api *kube.API, wanted []Route) map[hwv1alpha1.RouteParent]Verdict {
-	verdicts := map[hwv1alpha1.RouteParent]Verdict{}
+// readGateways reads each of the routes' Gateways once.
+func readGateways(ctx context.Context, api *kube.API, wanted []Route) gateways {
+	all := gateways{}
 	for _, r := range wanted {
 		for _, p := range r.parents {
-			if _, read := verdicts[p]; !read && p.Group == gatewayKind.Group && p.Kind == gatewayKind.Kind {
-				verdicts[p] = readGateway(ctx, api.Live, p)
+			if _, read := all[p]; !read && p.Group == gatewayKind.Group && p.Kind == gatewayKind.Kind {
+				all[p] = readGateway(ctx, api.Live, p)
 			}
 		}
 	}
-	return verdicts
+	return all
 }
 
-func readGateway(ctx context.Context, live client.Reader, parent hwv1alpha1.RouteParent) Verdict {
-	gateway := emptyObject(gatewayKind)
-	err := live.Get(ctx, client.ObjectKey{Namespace: parent.Namespace, Name: parent.Name}, gateway)
+// readGateway returns nil if the operator cannot read the Gateway.
+func readGateway(ctx context.Context, live client.Reader, parent hwv1alpha1.RouteParent) *gateway {
+	object := emptyObject(gatewayKind)
+	err := live.Get(ctx, client.ObjectKey{Namespace: parent.Namespace, Name: parent.Name}, object)
 	if err == nil {
-		return judgeGateway(parent, gateway)
+		return decodeGateway(object)
 	}
 	// For a namespace that the operator does not watch, its own reader returns NotFound without a group.
 	if status, ok := errors.AsType[*apierrors.StatusError](err); ok && apierrors.IsNotFound(err) {
 		if details := status.Status().Details; details != nil && details.Group == parent.Group {
-			return judgeGateway(parent, nil)
+			return &gateway{err: errNoGateway}
 		}
 	}
-	return Verdict{}
+	return nil
 }

@@ -112,7 +112,7 @@ func (m *Memory) prune(ctx context.Context, api *kube.API, wanted []Route) (map[
 	return listings, nil
 }
 
-func (r Route) ensure(ctx context.Context, api *kube.API, found listing, gateways map[hwv1alpha1.RouteParent]Verdict) (State, error) {
+func (r Route) ensure(ctx context.Context, api *kube.API, found listing, gateways gateways) (State, error) {
 	if found.err != nil {
 		return State{Verdict: Verdict{Problem: "cannot be read: " + findings.ErrorText(found.err), MayWork: !errors.Is(found.err, errNotServed)}}, nil
 	}

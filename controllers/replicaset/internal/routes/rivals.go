@@ -1,7 +1,6 @@
 package routes
 
 import (
-	"cmp"
 	"context"
 	"reflect"
 	"slices"
@@ -64,12 +63,21 @@ func (v *rivals) refresh(ctx context.Context, api *kube.API, kind schema.GroupVe
 }
 
 // sharesGatewayWith goes by the other route's status, so that a namespace which the Gateway does not admit has no effect.
+// Its spec supplies the port that some controllers omit there.
 func (r Route) sharesGatewayWith(other *unstructured.Unstructured) bool {
 	var status routeStatus
-	_ = decode(other, "status", &status) // An unreadable status accepts nothing.
+	var spec struct {
+		ParentRefs []hwv1alpha1.RouteParent `json:"parentRefs"`
+	}
+	if decode(other, "status", &status) != nil || decode(other, "spec", &spec) != nil {
+		return false
+	}
 	for _, p := range status.Parents {
-		if meta.IsStatusConditionTrue(p.Conditions, "Accepted") && r.attachesTo(withDefaults(p.ParentRef, other.GetNamespace())) {
-			return true
+		for _, specified := range spec.ParentRefs {
+			parent, overlap := intersect(withDefaults(specified, other.GetNamespace()), withDefaults(p.ParentRef, other.GetNamespace()))
+			if overlap && meta.IsStatusConditionTrue(p.Conditions, "Accepted") && r.attachesTo(parent) {
+				return true
+			}
 		}
 	}
 	return false
@@ -77,9 +85,8 @@ func (r Route) sharesGatewayWith(other *unstructured.Unstructured) bool {
 
 // attachesTo reports whether a reference may select the same listener of a Gateway as one of the route's.
 func (r Route) attachesTo(p hwv1alpha1.RouteParent) bool {
-	narrow := func(a, b hwv1alpha1.RouteParent) hwv1alpha1.RouteParent {
-		a.SectionName, a.Port = cmp.Or(a.SectionName, b.SectionName), cmp.Or(a.Port, b.Port)
-		return a
-	}
-	return slices.ContainsFunc(r.parents, func(own hwv1alpha1.RouteParent) bool { return narrow(own, p) == narrow(p, own) })
+	return slices.ContainsFunc(r.parents, func(own hwv1alpha1.RouteParent) bool {
+		_, overlap := intersect(own, p)
+		return overlap
+	})
 }

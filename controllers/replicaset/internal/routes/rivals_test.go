@@ -34,8 +34,8 @@ func (o oneRoute) List(_ context.Context, list client.ObjectList, options ...cli
 
 func TestARouteIsNotWrittenWhileItsGatewayAcceptsAnotherForTheHost(t *testing.T) {
 	foreign := func(id int, parent, accepted string) oneRoute {
-		return oneRoute{object: parse[map[string]any](t, fmt.Sprintf("metadata: {namespace: team, name: other}, spec: {hostnames: [k-%d.example]}, "+
-			"status: {parents: [{parentRef: {name: %s}, conditions: [{type: Accepted, status: %q}]}]}", id, parent, accepted))}
+		return oneRoute{object: parse[map[string]any](t, fmt.Sprintf("metadata: {namespace: team, name: other}, spec: {hostnames: [k-%d.example], parentRefs: [{name: %s}]}, "+
+			"status: {parents: [{parentRef: {name: %s}, conditions: [{type: Accepted, status: %q}]}]}", id, parent, parent, accepted))}
 	}
 	api, wanted := fixture.API(fixture.Healthy().RS, nil, nil), []Route{routeOf(t, viaGateway, 0)} // A write would panic.
 	var m Memory
@@ -52,5 +52,16 @@ func TestARouteIsNotWrittenWhileItsGatewayAcceptsAnotherForTheHost(t *testing.T)
 		api.Live, api.Now = harmless, api.Now.Add(settledPoll)
 		m.rivals.refresh(t.Context(), api, gatewayKind.GroupVersion().WithKind("TLSRoute"), wanted)
 		expectProblem(t, m.rivals.byName[wanted[0].String()], "")
+	}
+}
+
+func TestARouteOnAnotherPortIsNoRivalAlthoughItsStatusOmitsThePort(t *testing.T) {
+	route := routeOf(t, "type: TLSRoute, parentRefs: [{name: a, port: 443}]"+template, 0)
+	for port, want := range map[int]bool{443: true, 8443: false} {
+		other := parse[map[string]any](t, fmt.Sprintf("metadata: {namespace: team}, spec: {parentRefs: [{name: a, port: %d}]}, "+
+			"status: {parents: [{parentRef: {name: a}, conditions: [{type: Accepted, status: 'True'}]}]}", port))
+		if got := route.sharesGatewayWith(&unstructured.Unstructured{Object: other}); got != want {
+			t.Errorf("port %d: got %t", port, got)
+		}
 	}
 }

@@ -52,6 +52,13 @@ func withDefaults(p hwv1alpha1.RouteParent, namespace string) hwv1alpha1.RoutePa
 	return p
 }
 
+// intersect returns a reference to the listeners that both references may select, if there can be any.
+func intersect(a, b hwv1alpha1.RouteParent) (_ hwv1alpha1.RouteParent, overlap bool) {
+	a.SectionName, a.Port = cmp.Or(a.SectionName, b.SectionName), cmp.Or(a.Port, b.Port)
+	b.SectionName, b.Port = cmp.Or(b.SectionName, a.SectionName), cmp.Or(b.Port, a.Port)
+	return a, a == b
+}
+
 func emptyObject(kind schema.GroupVersionKind) *unstructured.Unstructured {
 	object := &unstructured.Unstructured{}
 	object.SetGroupVersionKind(kind)

@@ -1,7 +1,6 @@
 package routes
 
 import (
-	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -30,6 +29,14 @@ func (v Verdict) Rejected() bool { return v.Problem != "" && !v.Undecided && !v.
 
 func failed(format string, args ...any) Verdict {
 	return Verdict{Problem: fmt.Sprintf(format, args...)}
+}
+
+// worse returns the first problem, unless only the second is a rejection.
+func worse(first, second Verdict) Verdict {
+	if first.Problem == "" || first.Undecided && second.Rejected() {
+		return second
+	}
+	return first
 }
 
 // routeStatus has the status fields of both kinds.
@@ -63,7 +70,7 @@ func (r Route) checkHost(earlier []Route) Verdict {
 
 // judge reads the status of a stored route. It ignores ResolvedRefs: the operator maintains the Service itself, and some
 // Gateways set that condition to false while a broker restarts.
-func (r Route) judge(stored *unstructured.Unstructured, gateways map[hwv1alpha1.RouteParent]Verdict) (verdict Verdict) {
+func (r Route) judge(stored *unstructured.Unstructured, gateways gateways) (verdict Verdict) {
 	var status routeStatus
 	if err := decode(stored, "status", &status); err != nil {
 		return failed("has an unreadable status: %v", err)
@@ -76,26 +83,31 @@ func (r Route) judge(stored *unstructured.Unstructured, gateways map[hwv1alpha1.
 	}
 	mayWork := false
 	for _, parent := range r.parents {
-		v := cmp.Or(gateways[parent], status.ofParent(parent, stored))
-		if verdict.Problem == "" || verdict.Undecided && v.Rejected() {
-			verdict = v
-		}
-		mayWork = mayWork || !v.Rejected()
+		v := worse(gateways.judge(parent, r.host), verdictOf(r.acceptance(status, parent, stored), describe(parent)))
+		verdict, mayWork = worse(verdict, v), mayWork || !v.Rejected()
 	}
 	verdict.MayWork = mayWork && verdict.Rejected()
 	return verdict
 }
 
-func (s routeStatus) ofParent(parent hwv1alpha1.RouteParent, route metav1.Object) Verdict {
-	var current *metav1.Condition
-	for _, p := range s.Parents {
+// acceptance returns the current Accepted condition for a parent, or nil. Controllers need not repeat the reference:
+// Kong and NGINX Gateway Fabric omit its port, and can name the listeners that it selects, of which one must accept.
+func (r Route) acceptance(status routeStatus, parent hwv1alpha1.RouteParent, route metav1.Object) (found *metav1.Condition) {
+	for _, p := range status.Parents {
 		c := meta.FindStatusCondition(p.Conditions, "Accepted")
 		// observedGeneration is optional.
-		if c != nil && withDefaults(p.ParentRef, route.GetNamespace()) == parent && (c.ObservedGeneration == 0 || c.ObservedGeneration == route.GetGeneration()) {
-			current = c
+		if c == nil || c.ObservedGeneration != 0 && c.ObservedGeneration != route.GetGeneration() {
+			continue
+		}
+		reported := withDefaults(p.ParentRef, route.GetNamespace())
+		if reported == parent {
+			return c
+		}
+		if _, overlap := intersect(parent, reported); overlap && !slices.Contains(r.parents, reported) && (found == nil || c.Status == metav1.ConditionTrue) {
+			found = c
 		}
 	}
-	return verdictOf(current, describe(parent))
+	return found
 }
 
 // ofRouters needs only one router to admit the host, because a Route does not name the one that clients use.
@@ -114,34 +126,12 @@ func verdictOf(c *metav1.Condition, controller string) Verdict {
 	case c == nil || c.Status == metav1.ConditionUnknown:
 		return Verdict{Problem: "waits for " + controller + " to accept it", Undecided: true}
 	case c.Status == metav1.ConditionFalse:
-		return failed("is rejected by %s (%s)", controller, strings.TrimSuffix(c.Reason+": "+c.Message, ": "))
+		return failed("is rejected by %s (%s)", controller, cause(c))
 	}
 	return Verdict{}
 }
 
-// judgeGateway finds what a route's status does not show: it can stay accepted after its Gateway is deleted, and a
-// listener that terminates TLS accepts it too. gateway is nil if it does not exist.
-func judgeGateway(parent hwv1alpha1.RouteParent, gateway *unstructured.Unstructured) Verdict {
-	if gateway == nil {
-		return failed("names %s, which does not exist: create it or correct parentRefs", describe(parent))
-	}
-	var spec struct {
-		Listeners []struct {
-			Name string                `json:"name"`
-			Port hwv1alpha1.PortNumber `json:"port"`
-			TLS  map[string]any        `json:"tls"`
-		} `json:"listeners"`
-	}
-	if err := decode(gateway, "spec", &spec); err != nil {
-		return failed("names %s, which is unreadable: %v", describe(parent), err)
-	}
-	for _, l := range spec.Listeners {
-		if l.TLS["mode"] == "Passthrough" && cmp.Or(parent.SectionName, l.Name) == l.Name && cmp.Or(parent.Port, l.Port) == l.Port {
-			return Verdict{}
-		}
-	}
-	return failed("selects no listener of %s with tls.mode Passthrough: add one or correct parentRefs", describe(parent))
-}
+func cause(c *metav1.Condition) string { return strings.TrimSuffix(c.Reason+": "+c.Message, ": ") }
 
 func describe(p hwv1alpha1.RouteParent) string { return p.Kind + " " + p.Namespace + "/" + p.Name }
 

@@ -69,9 +69,9 @@ func TestOnlyACurrentStatusAcceptsARoute(t *testing.T) {
 }
 
 func TestARouteIsRejectedOnlyIfAllItsParentsRejectIt(t *testing.T) {
-	route, gateways := routeOf(t, viaGateways, 0), map[hwv1alpha1.RouteParent]Verdict{}
+	route, gateways := routeOf(t, viaGateways, 0), gateways{}
 	for i, parent := range route.parents {
-		gateways[parent] = judgeGateway(parent, nil)
+		gateways[parent] = &gateway{err: errNoGateway}
 		got := route.judge(&unstructured.Unstructured{}, gateways)
 		expectProblem(t, got, "does not exist")
 		if got.Rejected() != (i == 1) {
@@ -80,15 +80,25 @@ func TestARouteIsRejectedOnlyIfAllItsParentsRejectIt(t *testing.T) {
 	}
 }
 
-func TestAGatewayMustExistAndPassTLSThrough(t *testing.T) {
-	parent := routeOf(t, viaGateway, 0).parents[0]
-	expectProblem(t, judgeGateway(parent, nil), "does not exist")
-	for listeners, want := range map[string]string{
-		"{name: http}, {name: s, port: 443, tls: {mode: Passthrough}}":           "",
-		"{name: s, tls: {mode: Terminate}}, {name: t, tls: {mode: Passthrough}}": "selects no listener",
+func TestAStatusNeedNotRepeatTheParentReference(t *testing.T) {
+	entry := func(reference, status string) string {
+		return fmt.Sprintf("{parentRef: {name: %s}, conditions: [{type: Accepted, status: %q, reason: Why}]},", reference, status)
+	}
+	for _, c := range [][3]string{
+		{"{name: a}", entry("a, sectionName: s", "True"), ""},
+		{"{name: a, port: 443}", entry("a", "True"), ""},
+		{"{name: a, port: 443}", entry("a", "False"), "rejected"},
+		{"{name: a, port: 443, sectionName: s}", entry("a, sectionName: s", "True"), ""},
+		{"{name: a}", entry("a, sectionName: r", "False") + entry("a, sectionName: s", "True") + entry("a, sectionName: t", "False"), ""},
+		{"{name: a}", entry("a, sectionName: s", "True") + entry("a", "False"), "rejected"},
+		{"{name: a, sectionName: s}", entry("a, sectionName: t", "True"), "waits"},
+		{"{name: a, port: 443}", entry("a, port: 80", "True"), "waits"},
+		{"{name: a}", entry("a, namespace: other", "True"), "waits"},
+		{"{name: a, sectionName: s}, {name: a, port: 80}", entry("a, sectionName: s", "True"), "waits"},
 	} {
-		gateway := parse[map[string]any](t, "spec: {listeners: ["+listeners+"]}")
-		expectProblem(t, judgeGateway(parent, &unstructured.Unstructured{Object: gateway}), want)
+		route := routeOf(t, "type: TLSRoute, parentRefs: ["+c[0]+"]"+template, 0)
+		stored := parse[map[string]any](t, "metadata: {namespace: team}, status: {parents: ["+c[1]+"]}")
+		expectProblem(t, route.judge(&unstructured.Unstructured{Object: stored}, nil), c[2])
 	}
 }
 
