@@ -10,6 +10,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
+	"github.com/highwater-io/highwater/internal/cli/partitionstate"
 	"github.com/highwater-io/highwater/internal/cli/session"
 	"github.com/highwater-io/highwater/internal/operator/apiview"
 	"github.com/highwater-io/highwater/internal/operator/tenancy"
@@ -42,7 +43,7 @@ func evaluate(o *observed) *Report {
 	}
 	states := partitionStates(o)
 	r.Counts, r.Partitions = counts(o, states), needAttention(o, states)
-	r.Nodes, r.Mirrors, r.Notes = nodes(o, states), mirrors(o), notes(o)
+	r.Nodes, r.Mirrors, r.Notes = nodes(o, states), mirrors(o), notes(o, states)
 	if r.Problems = outages(o, r); len(r.Problems) > 0 {
 		r.Health = Unavailable
 	}
@@ -188,10 +189,13 @@ func degradations(o *observed, r *Report) []string {
 	return problems
 }
 
-func notes(o *observed) []string {
+func notes(o *observed, states []partitionstate.State) []string {
 	var all []string
 	if o.metadataErr != nil {
 		all = append(all, fmt.Sprintf("Showing what the operator last reported, because the metadata cannot be read: %v.", o.metadataErr))
+	}
+	if !coversAll(o, states) {
+		all = append(all, "The tables omit the nodes' counts and the partitions without a readable Partition object. See status.worstPartitions of the Topics.")
 	}
 	if len(o.rs.Status.Conditions) > 0 && o.rs.Status.ObservedGeneration < o.rs.Generation || statusIsBehind(o) {
 		all = append(all, "The status of the ReplicaSet is behind. If that lasts, check that the operator runs.")
@@ -210,33 +214,13 @@ func notes(o *observed) []string {
 	if note := partitionsWith(o, hwv1alpha1.PartitionCompacted, metav1.ConditionFalse); note != "" {
 		all = append(all, "Compaction is behind on "+note)
 	}
-	if note := partitionsWith(o, hwv1alpha1.PartitionTransactionOverdue, metav1.ConditionTrue); note != "" {
-		all = append(all, "A transaction is overdue on "+note)
+	if note := reportedTransactions(o); note != "" && o.metadata != nil {
+		all = append(all, note)
 	}
 	if note := uncheckedTransactions(o); note != "" {
 		all = append(all, note)
 	}
 	return all
-}
-
-// partitionsWith counts the Partitions with a condition that readiness and health ignore, and quotes the first.
-func partitionsWith(o *observed, conditionType string, status metav1.ConditionStatus) string {
-	count, first := 0, ""
-	for i := range o.partitions {
-		p := &o.partitions[i]
-		if c := meta.FindStatusCondition(p.Status.Conditions, conditionType); c != nil && c.Status == status {
-			if count++; count == 1 {
-				first = fmt.Sprintf("%s (%s): %s", tenancy.Name(p), c.Reason, c.Message)
-			}
-		}
-	}
-	switch count {
-	case 0:
-		return ""
-	case 1:
-		return "the Partition " + first
-	}
-	return fmt.Sprintf("%d Partitions, including %s", count, first)
 }
 
 // unresponsiveBrokers names the active brokers whose disk usage cannot be read. That is not a problem of the cluster

@@ -40,29 +40,36 @@ func nodes(o *observed, states []partitionstate.State) []Node {
 		reported[node.ID] = node
 	}
 	list := make([]Node, len(reported))
-	byID := map[int32]*Node{}
+	hosted := countByNode(states)
 	for i, id := range slices.Sorted(maps.Keys(reported)) {
 		list[i] = describeNode(o, reported[id])
-		byID[id] = &list[i]
+		if c := hosted[id]; coversAll(o, states) {
+			list[i].Leaders, list[i].Replicas, list[i].OutOfSync = &c.leaders, &c.replicas, &c.outOfSync
+		}
 	}
+	return list
+}
+
+type replicaCounts struct{ leaders, replicas, outOfSync int }
+
+func countByNode(states []partitionstate.State) map[int32]replicaCounts {
+	byID := map[int32]replicaCounts{}
 	for i := range states {
 		s := &states[i]
 		outOfSync := s.OutOfSync()
 		for _, id := range s.Assignment {
-			node := byID[id]
-			if node == nil {
-				continue
-			}
-			node.Replicas++
+			c := byID[id]
+			c.replicas++
 			if id == s.Leader {
-				node.Leaders++
+				c.leaders++
 			}
 			if slices.Contains(outOfSync, id) {
-				node.OutOfSync++
+				c.outOfSync++
 			}
+			byID[id] = c
 		}
 	}
-	return list
+	return byID
 }
 
 func describeNode(o *observed, reported hwv1alpha1.NodeStatus) Node {
@@ -78,11 +85,12 @@ func describeNode(o *observed, reported hwv1alpha1.NodeStatus) Node {
 	pod := session.FindPod(o.pods, n.Pod)
 	if o.podsErr == nil {
 		n.PodState, podDetail = session.PodState(pod)
+		n.Restarts = new(int32)
 	}
-	if pod != nil {
+	if o.podsErr == nil && pod != nil {
 		n.Host = pod.Spec.NodeName
 		for _, container := range pod.Status.ContainerStatuses {
-			n.Restarts += container.RestartCount
+			*n.Restarts += container.RestartCount
 		}
 	}
 	if symptoms := symptoms(o.rs, &n, reported, podDetail); len(symptoms) > 0 && (pod != nil || !reported.Removing) {
@@ -94,7 +102,10 @@ func describeNode(o *observed, reported hwv1alpha1.NodeStatus) Node {
 func metadataState(o *observed, reported hwv1alpha1.NodeStatus) string {
 	m := o.metadata
 	if m == nil {
-		if reported.SnapshotInstall != nil {
+		switch {
+		case quorum(o).Leader == reported.ID:
+			return metadataLeader
+		case reported.SnapshotInstall != nil:
 			return metadataInstalling
 		}
 		return string(reported.Metadata)

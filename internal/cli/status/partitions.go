@@ -28,6 +28,12 @@ func partitionStates(o *observed) []partitionstate.State {
 	return states
 }
 
+// coversAll reports whether the result of partitionStates has every partition of the cluster.
+func coversAll(o *observed, states []partitionstate.State) bool {
+	reported := o.rs.Status.Partitions
+	return o.metadata != nil || reported != nil && int(reported.Total) == len(states)
+}
+
 func objectNames(o *observed) map[partitionstate.Key]string {
 	names := make(map[partitionstate.Key]string, len(o.partitions))
 	for i := range o.partitions {
@@ -77,6 +83,8 @@ func counts(o *observed, states []partitionstate.State) Counts {
 		c.Offline, c.UnderMinISR = max(c.Offline, reported.Offline), max(c.UnderMinISR, reported.UnderMinISR)
 		c.UnderReplicated, c.Damaged = max(c.UnderReplicated, reported.UnderReplicated), max(c.Damaged, reported.Damaged)
 		c.Reassigning = max(c.Reassigning, reported.Reassigning)
+	} else {
+		c.Partial = true
 	}
 	return c
 }

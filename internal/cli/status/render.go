@@ -7,6 +7,8 @@ import (
 	"slices"
 	"strings"
 
+	"k8s.io/utils/ptr"
+
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
 	"github.com/highwater-io/highwater/internal/cli/partitionstate"
 	"github.com/highwater-io/highwater/internal/cli/session"
@@ -95,6 +97,9 @@ func brokerSummary(nodes []Node) string {
 
 func partitionSummary(c Counts) string {
 	text := fmt.Sprint(c.Total)
+	if c.Partial {
+		text = "at least " + text
+	}
 	if c.Topics > 0 {
 		text += " in " + session.Count(c.Topics, "topic")
 	}
@@ -108,7 +113,7 @@ func partitionSummary(c Counts) string {
 	add(c.UnderMinISR, "below min ISR")
 	add(c.Damaged, "corrupt")
 	add(c.UnderReplicated, "under-replicated")
-	if len(parts) == 0 && c.Total > 0 {
+	if len(parts) == 0 && c.Total > 0 && !c.Partial {
 		parts = append(parts, "all in sync")
 	}
 	add(c.Reassigning, "reassigning")
@@ -131,7 +136,7 @@ func (l layout) nodes(w io.Writer, nodes []Node) {
 	// The nodes that need attention get the rows first, then the quorum leader.
 	nodes = slices.Clone(nodes)
 	slices.SortStableFunc(nodes, func(a, b Node) int {
-		return cmp.Or(falseFirst(a.Problem == "", b.Problem == ""), cmp.Compare(b.OutOfSync, a.OutOfSync),
+		return cmp.Or(falseFirst(a.Problem == "", b.Problem == ""), cmp.Compare(ptr.Deref(b.OutOfSync, 0), ptr.Deref(a.OutOfSync, 0)),
 			falseFirst(a.Metadata != metadataLeader, b.Metadata != metadataLeader))
 	})
 	shown, omitted := limit(l, nodes, maxNodes)
@@ -139,14 +144,17 @@ func (l layout) nodes(w io.Writer, nodes []Node) {
 	fmt.Fprintln(w)
 	table := session.NewTable(w, "NODE", "BROKER", "METADATA", "POD", "RESTARTS", "LEADERS", "IN-SYNC", "DISK", "RACK", "HOST")
 	for _, n := range shown {
-		var leaders, inSync, disk string
-		if n.Role.HoldsData() {
-			leaders, inSync = fmt.Sprint(n.Leaders), fmt.Sprintf("%d/%d", n.Replicas-n.OutOfSync, n.Replicas)
+		var restarts, leaders, inSync, disk string
+		if n.Restarts != nil {
+			restarts = fmt.Sprint(*n.Restarts)
+		}
+		if n.Role.HoldsData() && n.Replicas != nil {
+			leaders, inSync = fmt.Sprint(*n.Leaders), fmt.Sprintf("%d/%d", *n.Replicas-*n.OutOfSync, *n.Replicas)
 		}
 		if n.Disk != nil {
 			disk = fmt.Sprintf("%d%% of %s", n.Disk.percent(), session.Bytes(n.Disk.TotalBytes))
 		}
-		table.Row(n.ID, n.Broker, n.Metadata, n.PodState, n.Restarts, leaders, inSync, disk, n.Rack, n.Host)
+		table.Row(n.ID, n.Broker, n.Metadata, n.PodState, restarts, leaders, inSync, disk, n.Rack, n.Host)
 	}
 	table.Flush()
 	if len(omitted) > 0 {

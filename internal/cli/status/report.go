@@ -84,13 +84,14 @@ type Node struct {
 	Pod      string `json:"pod"`
 	// PodState is empty if the pods could not be listed.
 	PodState string `json:"podState,omitempty"`
-	Restarts int32  `json:"restarts"`
+	// Restarts is nil if the pods could not be listed.
+	Restarts *int32 `json:"restarts"`
 	Host     string `json:"host,omitempty"`
 	Rack     string `json:"rack,omitempty"`
-	// Leaders, Replicas and OutOfSync count the broker's partitions. Unless Live, they omit those without an object.
-	Leaders   int   `json:"leaders"`
-	Replicas  int   `json:"replicas"`
-	OutOfSync int   `json:"outOfSync"`
+	// Leaders, Replicas and OutOfSync count the node's partitions. They are nil unless the state of all partitions is known.
+	Leaders   *int  `json:"leaders"`
+	Replicas  *int  `json:"replicas"`
+	OutOfSync *int  `json:"outOfSync"`
 	Disk      *Disk `json:"disk,omitempty"`
 	// SnapshotInstall, MetadataLoad and LogRecovery have the progress that the operator last reported.
 	SnapshotInstall *hwv1alpha1.SnapshotInstallStatus `json:"snapshotInstall,omitempty"`
@@ -111,6 +112,8 @@ type Counts struct {
 	hwv1alpha1.PartitionCounts
 	// Topics counts Kafka topics. It is 0 unless Live.
 	Topics int `json:"topics,omitempty"`
+	// Partial means that neither the metadata nor the ReplicaSet's status has counts, so these cover only the objects.
+	Partial bool `json:"partial,omitempty"`
 }
 
 // Partition is a partition that needs attention.

@@ -8,7 +8,6 @@ import (
 	"strings"
 	"time"
 
-	"k8s.io/apimachinery/pkg/api/meta"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
@@ -40,12 +39,9 @@ func uploadsBehind(o *observed) (all []UploadProblem) {
 			all = append(all, UploadProblem{partitionstate.Key{Topic: ref.Topic, Index: ref.Index}, entry.Behind.Reason, entry.Behind.Message})
 		}
 	}
-	for i := range o.partitions {
-		p := &o.partitions[i]
-		key, c := partitionstate.KeyOf(p), meta.FindStatusCondition(p.Status.Conditions, hwv1alpha1.PartitionUploadsCurrent)
-		_, reported := o.uploads[cluster.PartitionRef{Topic: key.Topic, Index: key.Index}]
-		if !reported && c != nil && c.Status == metav1.ConditionFalse && !partitionstate.Outbid(p) {
-			all = append(all, UploadProblem{key, c.Reason, c.Message})
+	for _, p := range reportedProblems(o, hwv1alpha1.PartitionUploadsCurrent, metav1.ConditionFalse) {
+		if _, current := o.uploads[cluster.PartitionRef{Topic: p.Topic, Index: p.Index}]; !current {
+			all = append(all, UploadProblem{p.Key, p.reason, p.message})
 		}
 	}
 	slices.SortFunc(all, func(a, b UploadProblem) int {
@@ -63,7 +59,11 @@ func (t *TieredStorage) outages(o *observed) (problems []string) {
 		problems = append(problems, "The restore has not imported the metadata, so the cluster has no topics yet.")
 	}
 	if n := t.recovering(o); n > 0 {
-		problems = append(problems, session.Count(n, "partition")+" waiting for the records in the bucket: reads and writes fail.")
+		count := session.Count(n, "partition")
+		if o.metadata == nil {
+			count = "At least " + count
+		}
+		problems = append(problems, count+" waiting for the records in the bucket: reads and writes fail.")
 	}
 	return problems
 }

@@ -6,11 +6,25 @@ import (
 	"slices"
 	"strings"
 
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
 	"github.com/highwater-io/highwater/internal/cli/session"
 )
 
-// overdueTransactions uses the brokers' own views, which are current and include the partitions without an object.
+// reportedTransactions describes the overdue transactions that the operator last reported, or returns "".
+func reportedTransactions(o *observed) string {
+	if partitions := partitionsWith(o, hwv1alpha1.PartitionTransactionOverdue, metav1.ConditionTrue); partitions != "" {
+		return "A transaction is overdue on " + partitions
+	}
+	return ""
+}
+
+// overdueTransactions prefers the brokers' own views, which are current and include all partitions.
 func overdueTransactions(o *observed) string {
+	if o.metadata == nil {
+		return reportedTransactions(o)
+	}
 	blocked := o.overdue.Partitions
 	if len(blocked) == 0 {
 		return ""
