@@ -34,7 +34,11 @@ type leader struct {
 	now     Time
 	// skipped has the losses that a restore has recorded.
 	skipped []string
+	// fullAt, unless 0, is the log end at which the disk is full.
+	fullAt ident.Offset
 }
+
+func (l *leader) admit(int) bool { return l.fullAt == 0 || l.replica.Log().EndOffset() < l.fullAt }
 
 func (*leader) Broker(ident.NodeID) (replication.Broker, bool) { return replication.Broker{}, true }
 
@@ -50,7 +54,7 @@ func newLeader(t *testing.T, tiered bool, source *leader) *leader {
 	l := &leader{t: t, disk: vfs.NewMem(), store: storetest.NewMemory(time.Now), policy: Policy{Backup: true, Retention: log.Limits{Ms: -1, Bytes: -1}}}
 	l.stores.Own = l.store
 	var err error
-	l.replica, _, err = exec.OpenPartition(exec.PartitionConfig{FS: l.disk, Dir: "/p", Cluster: l})
+	l.replica, _, err = exec.OpenPartition(exec.PartitionConfig{FS: l.disk, Dir: "/p", Cluster: l, Admit: l.admit})
 	l.must(err)
 	l.replica.SetTiering(0, exec.Tiering{Enabled: tiered, HoldRecovering: true})
 	if source == nil {
@@ -274,6 +278,25 @@ func TestPartialDownloadIsDiscardedWhenTheSourceHasLostItsRecords(t *testing.T) 
 	l.expectProblem("")
 	if end := l.replica.Log().EndOffset(); end != 0 {
 		t.Errorf("the log ends at %d", end)
+	}
+}
+
+func TestDownloadWaitsOnAFullDiskAndSkipsNothing(t *testing.T) {
+	l := newLeader(t, false, newLeader(t, false, nil).write("abcd"))
+	l.policy.SkipInvalid, l.fullAt = true, 2
+	l.settle(time.Second)
+	if end, problem := l.replica.Log().EndOffset(), l.Status().Problem; end != 2 || !strings.Contains(problem.Message, "disk is full") {
+		t.Fatalf("the log ends at %d, want 2: %+v", end, problem)
+	}
+	l.fullAt = 1 // A retry that started over would now end at 1.
+	l.settle(time.Minute)
+	if end := l.replica.Log().EndOffset(); end != 2 {
+		t.Fatalf("after a retry, the log ends at %d, want 2", end)
+	}
+	l.fullAt = 0
+	l.settle(time.Minute)
+	if got := l.committed(); got != "abcd" || len(l.skipped) > 0 {
+		t.Errorf("the log has %q, and the restore has skipped %v", got, l.skipped)
 	}
 }
 

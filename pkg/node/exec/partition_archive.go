@@ -98,7 +98,13 @@ var errReleased = errors.New("the leader has begun to serve")
 
 // Restart replaces the log of a held leader with an empty one that continues at end. The bucket has the records from start up to
 // there, in these epochs.
+//
+// It precedes a download, and fails on a full disk: discarding a partial download would let the broker recover, only to
+// fill its disk again.
 func (a Archive) Restart(start, end ident.Offset, epochs []epoch.Entry) error {
+	if !a.p.cfg.admits(nil) {
+		return errDiskFull
+	}
 	return a.Continue(start, &layout.Manifest{End: end, Epochs: epochs})
 }
 
@@ -138,6 +144,9 @@ func (a Archive) Append(batches []byte, belowEpoch ident.Epoch) error {
 		if rest = after; err != nil || h.LeaderEpoch >= belowEpoch {
 			return fmt.Errorf("%w: the one at offset %d is malformed or has leader epoch %d", ErrRejected, h.BaseOffset, h.LeaderEpoch)
 		}
+	}
+	if !a.p.cfg.admits(batches) {
+		return errDiskFull
 	}
 	_, err := a.p.log.AppendAsFollower(batches)
 	if err != nil && a.p.log.Err() == nil {
