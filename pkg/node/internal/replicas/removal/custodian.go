@@ -178,7 +178,7 @@ func keptOf(t deletedtopic.Topic, kept map[ident.TopicPartition]*keptDir) (dirs 
 // missingBytes returns how much more should be free. A full volume, which can also mean a quota, needs all it can get.
 func (c *Custodian) missingBytes() int64 {
 	dir := c.Remover.env.Dir
-	if failure := dir.Offline(); failure != nil {
+	if failure := dir.Problem(); failure != nil {
 		if failure.Reason == nodefact.DiskFull {
 			return math.MaxInt64
 		}
