@@ -16,7 +16,7 @@ import (
 // segments. DeleteRecords and uploads also need a leader, so the broker is a leader of last resort:
 //
 //   - It requests fencing while it shares an ISR. That moves its leaderships, and keeps acks=all from waiting for it.
-//   - It stays fenced unless it leads a partition or hosts one without a leader.
+//   - It stays fenced unless it leads a partition or is needed by one without a leader.
 //   - It fetches without a broker epoch, so that no leader adds it to an ISR while it is unfenced (KIP-903).
 //
 // A follower with free space that catches up with such a leader joins its ISR, and by the first rule takes over.
@@ -83,7 +83,14 @@ func isLastResort(self ident.NodeID, partitions []*metadata.Partition) (needed b
 		if len(p.ISR) > 1 && slices.Contains(p.ISR, self) {
 			return false
 		}
-		needed = needed || p.Leader == self || p.Leader == ident.NoNode
+		needed = needed || p.Leader == self || p.Leader == ident.NoNode && isCandidate(self, p)
 	}
 	return needed
+}
+
+// isCandidate reports whether a replica has all committed records, or no replica is known to. Any other replica of a
+// full broker could only win an unclean election, which would lose records without making the partition writable.
+func isCandidate(self ident.NodeID, p *metadata.Partition) bool {
+	complete := slices.Concat(p.ISR, p.ELR)
+	return len(complete) == 0 || slices.Contains(complete, self)
 }

@@ -14,6 +14,10 @@ func TestFullBrokerIsUnfencedOnlyAsALastResort(t *testing.T) {
 		inSync      = &metadata.Partition{Leader: 2, ISR: []ident.NodeID{2, 1}}
 		outOfSync   = &metadata.Partition{Leader: 2, ISR: []ident.NodeID{2, 3}}
 		leaderless  = &metadata.Partition{Leader: ident.NoNode}
+		eligible    = &metadata.Partition{Leader: ident.NoNode, ELR: []ident.NodeID{2, 1}}
+		lastInSync  = &metadata.Partition{Leader: ident.NoNode, ISR: []ident.NodeID{1}}
+		awaitsELR   = &metadata.Partition{Leader: ident.NoNode, ELR: []ident.NodeID{2}}
+		awaitsISR   = &metadata.Partition{Leader: ident.NoNode, ISR: []ident.NodeID{2}}
 	)
 	for name, c := range map[string]struct {
 		hosted []*metadata.Partition
@@ -22,6 +26,9 @@ func TestFullBrokerIsUnfencedOnlyAsALastResort(t *testing.T) {
 		"no replicas":                  {nil, false},
 		"other brokers lead":           {[]*metadata.Partition{outOfSync}, false},
 		"a partition has no leader":    {[]*metadata.Partition{outOfSync, leaderless}, true},
+		"an eligible leader replica":   {[]*metadata.Partition{eligible}, true},
+		"the last in-sync replica":     {[]*metadata.Partition{lastInSync}, true},
+		"it would lose records":        {[]*metadata.Partition{awaitsELR, awaitsISR}, false},
 		"the only in-sync replica":     {[]*metadata.Partition{leadsAlone, outOfSync}, true},
 		"another replica could lead":   {[]*metadata.Partition{leadsAlone, leadsOthers}, false},
 		"acks=all would wait for this": {[]*metadata.Partition{leaderless, inSync}, false},
