@@ -3,7 +3,6 @@ package main
 import (
 	"bytes"
 	"context"
-	"fmt"
 	"io/fs"
 	"os"
 	"path/filepath"
@@ -36,9 +35,6 @@ func (j *journey) fullDisk() {
 			return allTrue(t, t.Status.Conditions, hwv1alpha1.TopicReady)
 		})
 		j.fill(p, s.volumeDir(s.claim(1)))
-		j.await("a broker to go offline", func(context.Context) error {
-			return expect(s.has(hwv1alpha1.ReplicaSetPartitionsInSync) != nil, "all partitions are in sync")
-		})
 		j.patch(t, `{"spec":{"retention":{"size":"2Mi"}}}`)
 		s.awaitReady()
 		j.send(s.kafka, j.ballast(p))
@@ -48,7 +44,7 @@ func (j *journey) fullDisk() {
 	})
 }
 
-// fill writes to a partition until the volume in dir has less than 5% free, at which its broker goes offline.
+// fill writes to a partition until a broker is offline, which happens when the volume in dir has less than 5% free.
 func (j *journey) fill(p *partition, dir string) {
 	// Unlike an idempotent producer, this one gives up when the partition has lost its leader.
 	producer := j.primary.clientWith(append(j.primary.credentials(), kgo.DisableIdempotentWrite(),
@@ -56,20 +52,15 @@ func (j *journey) fill(p *partition, dir string) {
 	defer producer.Close()
 	payload := bytes.Repeat([]byte{'.'}, 512<<10)
 	j.await("a full volume", func(ctx context.Context) error {
-		for {
+		var err error
+		for err == nil {
 			space := value(vfs.SpaceOf(vfs.OS(), dir))
-			if space.FreeBytes < space.TotalBytes/20 {
-				return nil
-			}
-			err := producer.ProduceSync(ctx, &kgo.Record{Topic: p.name, Value: payload}).FirstErr()
-			switch {
-			case err == nil:
-			case j.primary.has(hwv1alpha1.ReplicaSetReplicasAvailable) != nil: // It has freed some space since.
-				return nil
-			default:
-				return fmt.Errorf("%d bytes are free: %w", space.FreeBytes, err)
+			err = expect(space.FreeBytes >= space.TotalBytes/20, "only %d bytes are free", space.FreeBytes)
+			if err == nil {
+				err = producer.ProduceSync(ctx, &kgo.Record{Topic: p.name, Value: payload}).FirstErr()
 			}
 		}
+		return expect(j.primary.has(hwv1alpha1.ReplicaSetPartitionsInSync) != nil, "all partitions are in sync, although %w", err)
 	})
 }
 
