@@ -33,7 +33,7 @@ func (a *Archiver) borrow(ctx context.Context, p Policy) (*layout.Manifest, erro
 		if !e.IsPage() && i < len(m.Extents)-1 {
 			continue
 		}
-		copyErr := a.copyVerified(ctx, e)
+		copyErr := a.copyVerified(ctx, e, source.Start)
 		// An invalid object is left to copyBorrowed.
 		if err := unlessReplaced(ctx, source, e, copyErr, func(error) error { return nil }); err != nil {
 			return nil, err
@@ -57,7 +57,7 @@ func (a *Archiver) copyBorrowed(ctx context.Context, now Time, p Policy) error {
 	}
 	e, err := a.nextBorrowed(ctx)
 	if err == nil {
-		err = a.copyVerified(ctx, e)
+		err = a.copyVerified(ctx, e, a.manifest.Start)
 	}
 	if errors.Is(err, layout.ErrInvalid) {
 		notifyInvalid(a.o.InvalidInSource, err)
@@ -84,7 +84,7 @@ func (a *Archiver) nextBorrowed(ctx context.Context) (layout.Extent, error) {
 	e := h.Extents[layout.Find(h.Extents, h.BorrowedBelow-1)]
 	objects, err := h.objects(ctx, e)
 	if errors.Is(err, layout.ErrInvalid) { // The page may be back in the source.
-		if err = a.copyVerified(ctx, e); err == nil {
+		if err = a.copyVerified(ctx, e, a.manifest.Start); err == nil {
 			objects, err = h.objects(ctx, e)
 		}
 	}
@@ -153,28 +153,32 @@ func (h History) absent(ctx context.Context, store objstore.Store) (ranges layou
 	return ranges
 }
 
-func (a *Archiver) copyVerified(ctx context.Context, e layout.Extent) error {
+func (a *Archiver) copyVerified(ctx context.Context, e layout.Extent, start ident.Offset) error {
 	if a.o.Stores.Source == nil {
 		return errNoSource
 	}
-	source := History{&layout.Manifest{}, a.sourceStores()}
+	source := History{&layout.Manifest{Start: start}, a.sourceStores()}
 	if err := source.Verify(ctx, e); err != nil {
 		return err
 	}
 	return a.copyObject(ctx, e)
 }
 
-// Verify checks the checksums of a page, or of an object's index and listed blocks.
+// Verify checks the checksums of a page, or of an object's index and listed blocks. It skips the blocks below the
+// manifest's start, which nothing reads and no leader can upload again.
 func (h History) Verify(ctx context.Context, e layout.Extent) error {
 	if e.IsPage() {
 		_, err := h.Page(ctx, e)
 		return err
 	}
+	if e.End <= h.Start { // A page still lists it.
+		return nil
+	}
 	index, err := h.Index(ctx, e)
 	if err != nil {
 		return err
 	}
-	blocks := index.Blocks[:index.Find(e.End-1)+1]
+	blocks := index.Blocks[index.Find(h.Start) : index.Find(e.End-1)+1]
 	r, err := h.OpenBlocks(ctx, e, blocks)
 	if err != nil {
 		return err

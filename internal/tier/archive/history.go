@@ -151,10 +151,13 @@ func (r Blocks) Next(block layout.Block, data []byte) error {
 	return aboutBlock(r.object, block.End, block.Verify(data))
 }
 
+// errTooLarge is layout.ErrInvalid for an object that this broker cannot read, although it may be intact.
+var errTooLarge = fmt.Errorf("%w", layout.ErrInvalid)
+
 // CheckSize rejects a block that a broker cannot hold in memory.
 func (h History) CheckSize(object layout.Extent, block layout.Block) error {
 	if block.Bytes > max(h.MaxBlockBytes, layout.BlockBytes) {
-		return aboutBlock(object, block.End, fmt.Errorf("%w: it has a batch of %d bytes; raise the brokers' memory limit to 4 times that", layout.ErrInvalid, block.Bytes))
+		return aboutBlock(object, block.End, fmt.Errorf("%w: it has a batch of %d bytes; raise the brokers' memory limit to 4 times that", errTooLarge, block.Bytes))
 	}
 	return nil
 }

@@ -13,7 +13,7 @@ import (
 
 // InvalidKey returns the key of the object or page that a read has found missing or corrupt, relative to its partition.
 func InvalidKey(err error) (key string, ok bool) {
-	if failed, ok := errors.AsType[*objectError](err); ok && errors.Is(err, layout.ErrInvalid) {
+	if failed, ok := errors.AsType[*objectError](err); ok && errors.Is(err, layout.ErrInvalid) && !errors.Is(err, errTooLarge) {
 		return failed.extent.Key(), true
 	}
 	return "", false

@@ -50,7 +50,7 @@ type collection struct {
 	doubtfulUpTo int64
 	// erased has the topics that some point has lost to an erasure, which no doubt may delay.
 	erased   map[ident.UUID]bool
-	suspects suspects
+	suspects *suspects
 
 	mu sync.Mutex
 	// faults has what each point lacks, by its position.
@@ -78,13 +78,11 @@ func (k Keeper) Collect(ctx context.Context, catalog Catalog) (Catalog, error) {
 	}
 	c := &collection{
 		Keeper: k, catalog: catalog, used: map[string]bool{}, pins: map[ident.TopicPartition]*usedPins{},
-		faults: map[int][]string{}, erased: map[ident.UUID]bool{},
+		faults: map[int][]string{}, erased: map[ident.UUID]bool{}, suspects: newSuspects(k.Store),
 	}
-	reports, err := suspect.List(ctx, k.Store)
-	if err != nil {
+	if err := c.suspects.list(ctx); err != nil {
 		return catalog, err
 	}
-	c.suspects = suspects{store: k.Store, reports: reports, invalid: map[string]bool{}}
 	if err := c.readIndexes(ctx); err != nil {
 		return catalog, err
 	}
@@ -120,7 +118,7 @@ func (c *collection) readIndexes(ctx context.Context) error {
 		} else if err != nil {
 			return err
 		}
-		corrupt, err := c.suspects.confirm(x.metadataKey(), func() error { _, err := x.metadata(ctx, c.Store); return err })
+		corrupt, err := c.suspects.confirm(x.metadataKey(), layout.Range{}, func() error { _, err := x.metadata(ctx, c.Store); return err })
 		if err != nil {
 			return err
 		} else if corrupt {
@@ -280,12 +278,12 @@ func (c *collection) missingFrom(
 			return nil, err
 		}
 		if e.IsPage() { // Its result decides whether its report stays.
-			if _, err := c.suspects.confirmExtent(ctx, id, e); err != nil {
+			if _, err := c.suspects.confirmExtent(ctx, id, m, e); err != nil {
 				return nil, err
 			}
 		}
 		for _, object := range objects {
-			corrupt, err := c.suspects.confirmExtent(ctx, id, object)
+			corrupt, err := c.suspects.confirmExtent(ctx, id, m, object)
 			if err != nil {
 				return nil, err
 			}

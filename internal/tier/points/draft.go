@@ -15,7 +15,6 @@ import (
 	"github.com/highwater-io/highwater/internal/tier/layout"
 	"github.com/highwater-io/highwater/internal/tier/metabackup"
 	"github.com/highwater-io/highwater/internal/tier/objstore"
-	"github.com/highwater-io/highwater/internal/tier/suspect"
 	"github.com/highwater-io/highwater/pkg/ident"
 	"github.com/highwater-io/highwater/pkg/metadata"
 	"github.com/highwater-io/highwater/pkg/topicconfig"
@@ -34,8 +33,9 @@ type Draft struct {
 	pending  []*slot
 	// settled has the pinned partitions that lack records for good.
 	settled []*slot
-	// suspects has the names of each partition's reported objects.
-	suspects map[ident.TopicPartition][]string
+	// reported has the names of each partition's suspects.
+	reported map[ident.TopicPartition][]string
+	suspects *suspects
 }
 
 // slot is a partition that has no pin yet, or one with missing records.
@@ -59,7 +59,9 @@ func (k Keeper) Begin(ctx context.Context, backup metabackup.Backup) (*Draft, er
 	if err != nil {
 		return nil, err
 	}
-	d := &Draft{keeper: k, catalog: catalog, backup: backup, state: backupmark.Of(backup.Image), previous: &index{}}
+	d := &Draft{
+		keeper: k, catalog: catalog, backup: backup, state: backupmark.Of(backup.Image), previous: &index{}, suspects: newSuspects(k.Store),
+	}
 	if n := len(catalog.Points); n > 0 {
 		if x, err := readIndex(ctx, k.Store, catalog.Points[n-1].ID); err == nil {
 			d.previous = x
@@ -106,11 +108,10 @@ func (d *Draft) addSlots(t *topic) {
 // example, gets its manifest within seconds, and a leader replaces a corrupt object. It fails only if the requests of
 // many partitions do.
 func (d *Draft) Pin(ctx context.Context) (pending bool, err error) {
-	reports, err := suspect.List(ctx, d.keeper.Store)
-	if err != nil {
+	if err := d.suspects.list(ctx); err != nil {
 		return false, err
 	}
-	d.suspects = reports.Extents()
+	d.reported = d.suspects.reports.Extents()
 	err = d.keeper.each(ctx, len(d.pending), func(i int) error {
 		err := d.pin(ctx, d.pending[i])
 		if errors.Is(err, layout.ErrInvalid) || errors.Is(err, archive.ErrOvertaken) {
@@ -147,7 +148,7 @@ func (d *Draft) pin(ctx context.Context, s *slot) error {
 		s.restoring = true
 		return nil
 	}
-	suspected, err := suspectedIn(ctx, verifier(d.keeper.Store, id, m), d.suspects[id])
+	invalid, err := d.suspects.confirmNamed(ctx, id, m, d.reported[id])
 	if err != nil {
 		return err
 	}
@@ -163,7 +164,7 @@ func (d *Draft) pin(ctx context.Context, s *slot) error {
 		}
 	}
 	s.topic.Partitions[s.index] = partition{Pin: name, Start: m.Start, End: m.End, Bytes: m.Bytes(), Cut: cutOf(m)}
-	s.missing = slices.Concat(m.Missing, suspected).Within(m.Start, m.End)
+	s.missing = slices.Concat(m.Missing, invalid).Within(m.Start, m.End)
 	// The leader of a tiered partition may have dropped its copy. That is not worth waiting for once it knows of the loss.
 	s.repairable = len(s.missing) > 0 && (!m.Tiered || !slices.Equal(s.missing, m.Missing.Within(m.Start, m.End)))
 	return nil

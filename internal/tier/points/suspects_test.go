@@ -6,9 +6,12 @@ import (
 	"time"
 
 	"github.com/highwater-io/highwater/internal/kafka/backupmark"
+	"github.com/highwater-io/highwater/internal/tier/layout"
 	"github.com/highwater-io/highwater/internal/tier/metabackup"
 	"github.com/highwater-io/highwater/internal/tier/objstore"
 	"github.com/highwater-io/highwater/internal/tier/suspect"
+	"github.com/highwater-io/highwater/pkg/batch"
+	"github.com/highwater-io/highwater/pkg/replication"
 )
 
 // corruptAndReport changes a byte of an object, reports it, and returns a function that changes it back.
@@ -77,6 +80,43 @@ func TestNewPointWaitsForTheRepairOfAReportedObjectOrNamesIt(t *testing.T) {
 		if expectDamage(t, catalog, want); pending == repaired || (len(c.verify(catalog.Points[0])) == 0) != repaired {
 			t.Errorf("repaired is %t, pending is %t, and a verification finds %v", repaired, pending, c.verify(catalog.Points[0]))
 		}
+	}
+}
+
+func TestOutdatedReportNeitherDelaysNorDamagesANewPoint(t *testing.T) {
+	c := newCluster(t, 7*day)
+	c.write(large)
+	repair := c.corruptAndReport(c.keys(".records")[0])
+	repair()
+	draft, err := c.keeper.Begin(t.Context(), metabackup.Backup{Image: c.image, AtMs: c.now.UnixMilli()})
+	c.must(err)
+	if pending, err := draft.Pin(t.Context()); pending || err != nil {
+		t.Errorf("pending is %t: %v", pending, err)
+	}
+	catalog, err := draft.Commit(t.Context(), c.now.UnixMilli())
+	c.must(err)
+	expectDamage(t, catalog, "")
+}
+
+func TestCorruptionOfDeletedRecordsDamagesOnlyThePointsThatHaveThem(t *testing.T) {
+	c := newCluster(t, 7*day)
+	const bytes = layout.BlockBytes * 3 / 4 // One object gets 2 blocks.
+	c.replica.ProduceAsCoordinator(0, replication.Produce{Acks: 1}, batch.NewBuilder(0, 0, c.now.UnixMilli()).Append(nil, make([]byte, bytes)).Build())
+	c.write(bytes)
+	c.point()
+	leader, _ := c.replica.AsArchive(0, 0)
+	leader.DeleteBelow(1)
+	c.settle()
+	c.point()
+	key := c.keys(".records")[0]
+	c.store.Corrupt(key, 70)
+	c.must(suspect.Add(t.Context(), c.store, key))
+
+	if p := c.point(); p.Damage != "" || len(c.verify(p)) > 0 {
+		t.Errorf("the new point has the damage %q, and a verification finds %v", p.Damage, c.verify(p))
+	}
+	for range 2 {
+		expectDamage(t, c.collect(time.Second), "orders-0 offsets 0-1", "", "")
 	}
 }
 
