@@ -66,7 +66,9 @@ func (o observed) judgeRestore() rejection {
 	}
 	stored := meta.FindStatusCondition(t.Status.Conditions, hwv1alpha1.TopicAccepted)
 	existed := stored != nil && stored.Reason == hwv1alpha1.ReasonTopicExists && t.Status.Topic == t.EffectiveTopic()
-	switch source := o.restoreSource(); {
+	source := o.restoreSource()
+	byNameOnly := source.Topic == t.EffectiveTopic() && source.AtMs == 0 && source.Prefix == ""
+	switch {
 	case topicname.IsInternal(source.Topic) || source.Topic == ident.MetadataTopic:
 		return reject(hwv1alpha1.ReasonInvalidSpec, "spec.restore.topic names the internal topic %s: name another, and set spec.restore.groups for its group offsets", source.Topic)
 	case tenancy.IsTenant(t) && !isTopicID(source.Topic) && o.grant().CheckTopicName(source.Topic) != nil:
@@ -76,9 +78,9 @@ func (o observed) judgeRestore() rejection {
 			"topic %s exists, and a restore never overwrites a topic: remove spec.restore to adopt it, or set another spec.topic and name the "+
 				"source in spec.restore.topic. If a client has recreated it, %s, then stop the clients and delete the new topic",
 			t.EffectiveTopic(), o.selectionAdvice())
-	case o.state.Image == nil && existed && stored.ObservedGeneration == t.Generation:
+	case o.state.Image == nil && existed && (byNameOnly || stored.ObservedGeneration == t.Generation):
 		return rejection{reason: stored.Reason, message: stored.Message}
-	case existed && source.Topic == t.EffectiveTopic() && source.AtMs == 0 && source.Prefix == "":
+	case existed && byNameOnly:
 		// The name alone would select the topic that was in the way, which is now the last one that had it.
 		return reject(hwv1alpha1.ReasonTopicExists,
 			"the topic %s that blocked this restore has been deleted, and may not be the one to restore: %s", t.EffectiveTopic(), o.selectionAdvice())

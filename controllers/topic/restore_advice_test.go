@@ -43,6 +43,13 @@ func TestRestoreDoesNotSelectTheTopicThatBlockedIt(t *testing.T) {
 			c.createKafkaTopic()
 			c.expect(hwv1alpha1.ReasonNotAccepted, original.String()+" (deleted at 1970-01-01T00:01:00Z), or set spec.restore.at", false)
 
+			unread := c.observe()
+			unread.state.Image = nil
+			c.topic.Generation++
+			if got := unread.judgeRestore(); !strings.Contains(got.message, "shop.orders exists") {
+				t.Errorf("without the metadata: got %+v", got)
+			}
+
 			c.deleteKafkaTopic(120_000)
 			for range 2 {
 				c.expect(hwv1alpha1.ReasonNotAccepted, "may not be the one to restore", false)
@@ -90,6 +97,10 @@ func TestReadyReportsAReadOnlyCopy(t *testing.T) {
 		got := meta.FindStatusCondition(next.Conditions, hwv1alpha1.TopicReady)
 		if got.Status != metav1.ConditionTrue || got.Reason != want || strings.Contains(got.Message, "from-east") != state.ReadOnly() {
 			t.Errorf("in %s: got %+v", state, got)
+		}
+		c.topic.Status = next
+		if reason, message := (observed{t: c.topic}).readyReason(); reason != want || message != got.Message {
+			t.Errorf("in %s, without the metadata: got %s: %s", state, reason, message)
 		}
 	}
 }

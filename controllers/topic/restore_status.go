@@ -72,7 +72,10 @@ func addLateLosses(c *report.Conditions, o observed, message string) *hwv1alpha1
 		c.Keep(hwv1alpha1.TopicRestored)
 		return o.t.Status.Restore
 	}
-	c.Set(hwv1alpha1.TopicRestored, metav1.ConditionTrue, hwv1alpha1.ReasonRestoredWithLoss, message+lossClause(late))
+	if clause := lossClause(late); !strings.Contains(message, clause) { // A status of release 0.4.0 has only the clause.
+		message += clause
+	}
+	c.Set(hwv1alpha1.TopicRestored, metav1.ConditionTrue, hwv1alpha1.ReasonRestoredWithLoss, message)
 	status := *o.t.Status.Restore
 	status.Missing = new(o.losses())
 	return &status

@@ -218,6 +218,8 @@ func TestARestoreIsCompleteOnlyWithItsRecordsAndGroups(t *testing.T) {
 
 	c.cluster.Commit(restoremark.Loss{Kind: restoremark.LostOffsets, Topic: id, Name: "shop.orders", From: 1, Below: 3}.Record())
 	c.expect(hwv1alpha1.ReasonRestoredWithLoss, "it lacks shop.orders-0 offsets 1-2", false)
+	c.topic.Status.Restore.Missing = nil // as release 0.4.0 has left it
+	c.expect(hwv1alpha1.ReasonRestoredWithLoss, "it lacks shop.orders-0 offsets 1-2", false)
 	c.topic.Spec.Restore = nil
 	c.cluster.Commit(restoremark.Loss{Kind: restoremark.LostOffsets, Topic: id, Name: "shop.orders", Partition: 1, From: 3, Below: 5}.Record())
 	for range 2 {

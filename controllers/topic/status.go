@@ -186,12 +186,9 @@ func setReady(c *report.Conditions, o observed, states []state) tally {
 		c.Set(condition, metav1.ConditionFalse, hwv1alpha1.ReasonNoLeader, children.describe(offline, "without a leader"))
 	case o.groups.pending && !wasReady:
 		c.Set(condition, metav1.ConditionUnknown, hwv1alpha1.ReasonPending, "the group offsets are being restored; see the Restored condition")
-	case children.count(metav1.ConditionTrue) == o.t.Spec.Partitions && o.mirrorLink().ReadOnly():
-		c.Set(condition, metav1.ConditionTrue, hwv1alpha1.ReasonReadOnlyCopy, fmt.Sprintf(
-			"every partition has a leader, but the topic is read-only until Mirror %s promotes it; if that Mirror is gone, "+
-				"recreate it under that name with a forced promotion", o.mirrorLink().Mirror))
 	case children.count(metav1.ConditionTrue) == o.t.Spec.Partitions:
-		c.Set(condition, metav1.ConditionTrue, hwv1alpha1.ReasonLeaderElected, "every partition has a leader")
+		reason, message := o.readyReason()
+		c.Set(condition, metav1.ConditionTrue, reason, message)
 	case accepted.Reason == hwv1alpha1.ReasonMetadataUnavailable || len(children.withReason(hwv1alpha1.ReasonMetadataUnavailable)) > 0:
 		c.Set(condition, metav1.ConditionUnknown, hwv1alpha1.ReasonMetadataUnavailable, unavailableText)
 	default:
@@ -200,10 +197,17 @@ func setReady(c *report.Conditions, o observed, states []state) tally {
 	return children
 }
 
-// mirrorLink returns the zero value while the metadata is unknown.
-func (o observed) mirrorLink() mirrorlink.Link {
+// readyReason describes a topic whose partitions all have a leader. While the metadata is unknown, a copy stays one.
+func (o observed) readyReason() (reason, message string) {
+	const led = "every partition has a leader"
 	if o.state.Image == nil {
-		return mirrorlink.Link{}
+		stored := meta.FindStatusCondition(o.t.Status.Conditions, hwv1alpha1.TopicReady)
+		if stored != nil && stored.Reason == hwv1alpha1.ReasonReadOnlyCopy {
+			return stored.Reason, stored.Message
+		}
+	} else if link := mirrorlink.Of(o.state.Image, o.t.EffectiveTopic()); link.ReadOnly() {
+		return hwv1alpha1.ReasonReadOnlyCopy, fmt.Sprintf("%s, but the topic is read-only until Mirror %s promotes it; "+
+			"if that Mirror is gone, recreate it under that name with a forced promotion", led, link.Mirror)
 	}
-	return mirrorlink.Of(o.state.Image, o.t.EffectiveTopic())
+	return hwv1alpha1.ReasonLeaderElected, led
 }
