@@ -74,7 +74,7 @@ func (s *site) onSmallVolumes(ids []int, f func()) {
 		defer v.Remove(s.ctx) //nolint:errcheck // It has work only after a failure, and keeps the image for inspection.
 		must(os.Rename(dir, dir+".large"))
 		must(os.Mkdir(dir, 0o755))
-		must(v.Create(s.ctx, usedBytes(dir+".large")+spareBytes))
+		must(v.Create(s.ctx, (usedBytes(dir+".large")+spareBytes)>>20<<20)) // A loop device needs whole sectors.
 		moveFiles(dir+".large", dir)
 		volumes = append(volumes, v)
 	}
