@@ -175,6 +175,9 @@ func (p *piece) findStart(from ident.Offset) error {
 		p.start, p.first = pos, from
 	} else {
 		p.start, p.first, err = p.locate(p.size, from)
+		if err == nil && p.start > 0 && (p.first > from || p.start == p.size) {
+			err = p.verifyGap(p.size, p.start)
+		}
 	}
 	p.end, p.next = p.start, from
 	return err
