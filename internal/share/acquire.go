@@ -128,6 +128,11 @@ func (a *Acquisition) lock(offset ident.Offset) {
 	a.Done = a.Isolated || a.demand.Strict && a.Records >= a.demand.Records
 }
 
+// HoldsLastAttempt reports whether a member has the lock of a record that will not be delivered again.
+func (p *Partition) HoldsLastAttempt(holder Holder) bool {
+	return slices.ContainsFunc(p.slots, func(s slot) bool { return s.heldBy(holder) && int(s.deliveries) >= p.Config.DeliveryLimit })
+}
+
 // narrow delivers fewer records at a time once they have used half of their attempts, and only one on its last attempt.
 // A record that crashes its consumer then does not take its neighbours to the delivery limit.
 func (a *Acquisition) narrow(offset ident.Offset) {

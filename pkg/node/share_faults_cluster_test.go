@@ -127,6 +127,35 @@ func TestOnlyAConsumerUsesUpDeliveryAttempts(t *testing.T) {
 	expect("after a consumer's exit", 2, 2)
 }
 
+func TestMemberReceivesNothingWhileItHasALastAttempt(t *testing.T) {
+	t.Parallel()
+	c := queueCluster(t, 1)
+	c.createTopic("orders", 1, 1, nil)
+	c.configureQueue(queueGroup, "share.delivery.count.limit", "2")
+	c.startQueue(queueGroup, 1)
+	c.produce(c.client(), "orders", 0, 3)
+	crashing := c.shareMember(queueGroup, 0, 1)
+	crashing.fetch.MemberID = new("crashing")
+	crashing.take()
+	crashing.client.Close()
+
+	m := c.shareMember(queueGroup, 0, 1)
+	if got := m.take(); got != 2 {
+		t.Fatalf("the delivery count is %d, want 2", got)
+	}
+	resp, err := m.fetch.RequestWith(t.Context(), m.broker)
+	if c.must(err); resp.ErrorCode != 0 || len(resp.Topics) > 0 {
+		t.Fatalf("a fetch before the acknowledgement got %+v", resp)
+	}
+	m.fetch.ShareSessionEpoch++
+	m.fetch.Topics[0].Partitions[0].AcknowledgementBatches = []kmsg.ShareFetchRequestTopicPartitionAcknowledgementBatch{
+		{AcknowledgeTypes: []int8{share.Accept}},
+	}
+	if got := m.take(); got != 2 {
+		t.Errorf("the next record has the delivery count %d, want 2", got)
+	}
+}
+
 func TestNoRecordBlocksTheDeadLettersAfterIt(t *testing.T) {
 	t.Parallel()
 	c := queueCluster(t, 1)

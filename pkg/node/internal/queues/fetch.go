@@ -59,6 +59,14 @@ func (r Request) Fetch(limits Limits) []Result {
 	if limits.MaxRecords <= 0 || len(f.entries) == 0 {
 		return nil
 	}
+	if f.holdsLastAttempt() {
+		// The acknowledgement can only come with another request.
+		select {
+		case <-time.After(min(limits.MaxWait, ackWait)):
+		case <-r.ctx.Done():
+		}
+		return nil
+	}
 	f.turn++
 	if limits.MinBytes <= 1 && (limits.Acknowledges || f.expectsAcks) {
 		limits.MaxWait = min(limits.MaxWait, ackWait)
@@ -95,6 +103,21 @@ func (r Request) Fetch(limits Limits) []Result {
 	}
 	f.expectsAcks = f.delivered
 	return f.results
+}
+
+// holdsLastAttempt reports whether the member has a record on its last attempt, and so must receive no other. A client that
+// fetches ahead would otherwise fail both if one crashes it.
+func (x *session) holdsLastAttempt() bool {
+	p := x.isolated
+	if p == nil {
+		return false
+	}
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	if p.closed != nil || !p.core.HoldsLastAttempt(x.holder) {
+		x.isolated = nil
+	}
+	return x.isolated != nil
 }
 
 func (f *fetch) eachPartition(do func(*partition)) {

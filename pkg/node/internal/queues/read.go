@@ -54,7 +54,7 @@ func (p *partition) take(f *fetch) Result {
 		if result.Batches, err = offer(&a, read); err != nil {
 			// The scan moves the leadership to an intact replica. The corrupt batch can be the first of the next segment.
 			p.replica.SuspectOffset(a.Next)
-			p.replica.SuspectOffset(read.next - 1)
+			p.replica.SuspectOffset(read.below - 1)
 		}
 		if result.Locked, result.Release = a.Locked, read.release; a.Records == 0 {
 			read.release()
@@ -72,7 +72,7 @@ func (p *partition) take(f *fetch) Result {
 	case a.Records == 0:
 		return Result{ID: p.id, Err: kerr.KafkaStorageError}
 	case a.Isolated:
-		f.limits.MaxRecords = 0
+		f.limits.MaxRecords, f.isolated = 0, p
 	}
 	p.delivered.Add(float64(a.Records))
 	f.delivered, f.remoteHeld = true, f.remoteHeld+read.remoteHeld
@@ -95,9 +95,9 @@ var (
 type logRead struct {
 	segments []wire.Segment
 	aborts   []share.Abort
-	// below is the offset that no batch can reach, and next the one after the last batch of a local read.
-	below, next ident.Offset
-	remoteHeld  int64
+	// below is the offset that no batch can reach.
+	below      ident.Offset
+	remoteHeld int64
 	// release is set if there are segments.
 	release func()
 }
@@ -137,7 +137,7 @@ func (p *partition) read(f *fetch, from ident.Offset) (read logRead, err error) 
 		read.aborts = append(read.aborts, share.Abort{ProducerID: t.ProducerID, First: t.First})
 	}
 	if len(read.segments) > 0 {
-		read.release, read.below, read.next = result.Records.Release, result.Below, result.Records.Next
+		read.release, read.below = result.Records.Release, result.Records.Next
 	}
 	return read, nil
 }

@@ -49,7 +49,9 @@ type session struct {
 	turn int
 	// expectsAcks is set if the last fetch has delivered records.
 	expectsAcks bool
-	memory      reservation
+	// isolated is the partition in which the member may have a record on its last attempt.
+	isolated *partition
+	memory   reservation
 }
 
 type entry struct {
