@@ -5,6 +5,8 @@ import (
 	"slices"
 	"testing"
 
+	"github.com/twmb/franz-go/pkg/kerr"
+
 	"github.com/highwater-io/highwater/internal/share"
 	"github.com/highwater-io/highwater/internal/testkit/imagetest"
 	"github.com/highwater-io/highwater/pkg/batch"
@@ -86,6 +88,23 @@ func TestShareUpdatesSurviveFailoversAndEndWithTheirState(t *testing.T) {
 	h.setTopics()
 	h.advance(DefaultTiming().RetentionCheckInterval)
 	expectEqual(t, "records that compaction keeps", len(h.shareRecords()), 0)
+}
+
+func TestFullCoordinatorStoresAShareStateThatShrinks(t *testing.T) {
+	h, s := fragmentedQueue(t)
+	h.leaveFree(0)
+	for { // Each write has another leader epoch, and so is a snapshot.
+		offset := ident.Offset(2*len(s.Ranges) + 1)
+		next := successor(s, s.LeaderEpoch+1, 0, append(s.Ranges, share.Range{First: offset, Last: offset, Status: share.Finished})...)
+		if write := h.writeShare(next); write.code != 0 {
+			write.expect(kerr.GroupMaxSizeReached)
+			break
+		}
+		s = next
+	}
+	s = successor(s, s.LeaderEpoch, 2, s.Ranges[1:]...)
+	h.writeShare(s).ok()
+	expectEqual(t, "the version of the snapshot", h.snapshot().Version, s.Version)
 }
 
 func TestBrokerOfAnEarlierReleaseFindsCompleteSnapshots(t *testing.T) {
