@@ -99,6 +99,8 @@ func (r *runtime[M]) metadataChanged(delta *metadata.Delta, image *metadata.Imag
 	previous := r.view.Load()
 	next := previous.after(delta, image)
 	r.view.Store(next)
+	// An idle machine must also see a broker of an earlier release before that can take over.
+	wake := next.changes != previous.changes || len(delta.ChangedBrokers()) > 0
 	topic, exists := image.Topic(r.topic)
 	leads := map[int32]ident.Epoch{}
 	r.mu.Lock()
@@ -115,7 +117,7 @@ func (r *runtime[M]) metadataChanged(delta *metadata.Delta, image *metadata.Imag
 		// If the epoch rose by 1, no other broker can have led in between, so the state is still complete.
 		if epoch, ok := leads[index]; ok && topic.ID == p.topic.ID && epoch <= p.leaderEpoch()+1 {
 			p.epoch.Store(int32(epoch))
-			if next.changes != previous.changes {
+			if wake {
 				loop.Wake(p.wake)
 			}
 		} else {
