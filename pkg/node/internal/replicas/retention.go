@@ -74,7 +74,8 @@ func (m *maintenance) applyRetention(r *Replica, byTime bool) {
 		if byTime {
 			limits.Ms = values.RetentionMs
 		}
-		if m.env.Dir.Full() != nil && p.StartOffset() == p.Log().EndOffset() {
+		full := m.env.Dir.Full() != nil || r.quota.rejects(p.Log().Size(), false)
+		if full && p.StartOffset() == p.Log().EndOffset() {
 			limits.Bytes = 0 // DeleteRecords leaves the active segment for the next append to roll, and there is none.
 		}
 		segments, bytes, err := p.DeleteOldSegments(now, m.env.Clock.WallMillis(), limits)
