@@ -203,6 +203,9 @@ const (
 	// ReasonCompactionNoRoom: a broker's volume has too little free space for compaction; it retries after 1 minute.
 	// Remedy: expand the volume. See docs/storage.md#expanding-volumes.
 	ReasonCompactionNoRoom = "CompactionNoRoom"
+	// ReasonSizeLimitReached: the leader rejects writes, because the partition has reached its tenant's size limit.
+	// Remedy: delete keys, or raise the tenant's maxRetentionSize. See docs/tenants.md#size-limits-and-compacted-topics.
+	ReasonSizeLimitReached = "SizeLimitReached"
 	// ReasonCompactionOverdue: records have been due for compaction for 5 minutes by max.compaction.lag.ms, or for 1 hour
 	// by min.cleanable.dirty.ratio.
 	// Remedy: raise the cleaner's rate limit. See docs/runbooks.md#highwatercompactionoverdue.

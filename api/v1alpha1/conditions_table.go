@@ -81,6 +81,7 @@ var ConditionTable = append([]ConditionRow{
 	{KindPartition, PartitionCompacted, yes, ReasonNoCompactionProblem},
 	{KindPartition, PartitionCompacted, no, ReasonCompactionFailed},
 	{KindPartition, PartitionCompacted, no, ReasonCompactionNoRoom},
+	{KindPartition, PartitionCompacted, no, ReasonSizeLimitReached},
 	{KindPartition, PartitionCompacted, no, ReasonCompactionOverdue},
 	{KindPartition, PartitionCompacted, no, ReasonTombstonesHeld},
 
@@ -244,6 +245,7 @@ var ConditionTable = append([]ConditionRow{
 	{KindTopic, TopicCompacted, yes, ReasonNoCompactionProblem},
 	{KindTopic, TopicCompacted, no, ReasonCompactionFailed},
 	{KindTopic, TopicCompacted, no, ReasonCompactionNoRoom},
+	{KindTopic, TopicCompacted, no, ReasonSizeLimitReached},
 	{KindTopic, TopicCompacted, no, ReasonCompactionOverdue},
 	{KindTopic, TopicCompacted, no, ReasonTombstonesHeld},
 	{KindTopic, TopicCompacted, unknown, ReasonNotAccepted},

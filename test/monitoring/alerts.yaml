@@ -363,6 +363,21 @@ tests:
       - expr: count by (alertname, pod) (ALERTS{alertstate="firing", pod!=""})
         eval_time: 75m
         exp_samples: []
+  - name: a tenant's full partition alerts after 5 minutes, also across a leader change
+    interval: 1m
+    input_series:
+      - {series: 'highwater_at_size_limit_partitions{namespace="n", replicaset="a", pod="a-0"}', values: 1+0x2 0+0x12}
+      - {series: 'highwater_at_size_limit_partitions{namespace="n", replicaset="a", pod="a-1"}', values: 0+0x2 1+0x6 0+0x5}
+    promql_expr_test:
+      - expr: count by (alertname) (ALERTS{alertstate="firing", alertname="HighwaterTenantPartitionsFull"})
+        eval_time: 4m
+        exp_samples: []
+      - expr: count by (alertname) (ALERTS{alertstate="firing", alertname="HighwaterTenantPartitionsFull"})
+        eval_time: 7m
+        exp_samples: [{labels: '{alertname="HighwaterTenantPartitionsFull"}', value: 1}]
+      - expr: count by (alertname) (ALERTS{alertstate="firing", alertname="HighwaterTenantPartitionsFull"})
+        eval_time: 13m
+        exp_samples: []
   - name: a blocked queue alerts after 5 minutes, also across a leader change, and a brief one does not
     interval: 1m
     input_series:

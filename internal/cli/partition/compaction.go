@@ -15,11 +15,12 @@ var compactionRemedies = map[string]string{
 	hwv1alpha1.ReasonCompactionNoRoom: "Raise spec.storage.size of the ReplicaSet. Compaction needs free space of about 2 segments, and is retried every minute.",
 	hwv1alpha1.ReasonCompactionOverdue: "If the cleaner does not keep up, raise --cleaner-io-bytes-per-second. " +
 		"Otherwise check for a stalled high watermark or corrupt records.",
-	hwv1alpha1.ReasonTombstonesHeld: "Restore the broker that has not fetched the tombstones, or reassign its replica.",
+	hwv1alpha1.ReasonSizeLimitReached: "Delete keys with tombstones, or raise the tenant's maxRetentionSize in the ReplicaSet.",
+	hwv1alpha1.ReasonTombstonesHeld:   "Restore the broker that has not fetched the tombstones, or reassign its replica.",
 }
 
 func diagnoseCompaction(conditions []metav1.Condition, r *Report) {
 	if c := meta.FindStatusCondition(conditions, hwv1alpha1.PartitionCompacted); c != nil && c.Status == metav1.ConditionFalse {
-		r.add(fmt.Sprintf("Compaction is delayed (%s) on %s.", c.Reason, c.Message), compactionRemedies[c.Reason])
+		r.add(fmt.Sprintf("Compaction has a problem (%s) on %s.", c.Reason, c.Message), compactionRemedies[c.Reason])
 	}
 }

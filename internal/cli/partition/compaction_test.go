@@ -19,7 +19,7 @@ func TestEveryCompactionProblemHasARemedy(t *testing.T) {
 		diagnoseObject(&observed{object: object}, r)
 		var want []string
 		if row.Status == metav1.ConditionFalse {
-			want = []string{"Compaction is delayed (" + row.Reason + ") on broker 1: cause."}
+			want = []string{"Compaction has a problem (" + row.Reason + ") on broker 1: cause."}
 		}
 		if !slices.Equal(r.Problems, want) || len(r.Remedies) != len(want) {
 			t.Errorf("%s: problems %q, remedies %q", row.Reason, r.Problems, r.Remedies)

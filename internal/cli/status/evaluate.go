@@ -212,7 +212,7 @@ func notes(o *observed, states []partitionstate.State) []string {
 		all = append(all, "The brokers are not balanced: "+c.Message)
 	}
 	if note := partitionsWith(o, hwv1alpha1.PartitionCompacted, metav1.ConditionFalse); note != "" {
-		all = append(all, "Compaction is behind on "+note)
+		all = append(all, "Compaction has a problem on "+note)
 	}
 	if note := reportedTransactions(o); note != "" && o.metadata != nil {
 		all = append(all, note)

@@ -52,7 +52,7 @@ func TestWithoutTheMetadataTopicsReportTheProblemsOfPartitionsWithoutAnObject(t 
 		{hwv1alpha1.PartitionUploadsCurrent, hwv1alpha1.ReasonRecovering, Unavailable, "At least 1 partition waiting for the records in the bucket"},
 		{hwv1alpha1.PartitionUploadsCurrent, hwv1alpha1.ReasonBacklog, Healthy, "Uploads behind: - t0/5 (Backlog): why"},
 		{hwv1alpha1.PartitionTransactionOverdue, hwv1alpha1.ReasonTransactionHanging, Degraded, "overdue on partition t0/5 (TransactionHanging): why"},
-		{hwv1alpha1.PartitionCompacted, hwv1alpha1.ReasonCompactionNoRoom, Healthy, "Compaction is behind on partition t0/5 (CompactionNoRoom): why"},
+		{hwv1alpha1.PartitionCompacted, hwv1alpha1.ReasonCompactionNoRoom, Healthy, "Compaction has a problem on partition t0/5 (CompactionNoRoom): why"},
 	} {
 		o := withoutMetadata(&hwv1alpha1.PartitionCounts{Total: 8})
 		o.rs.Status.Bucket = &hwv1alpha1.Bucket{Provider: hwv1alpha1.ProviderS3, Bucket: "acme"}

@@ -121,7 +121,7 @@ func TestVerdicts(t *testing.T) {
 			o.partitions[0].Status.Conditions = []metav1.Condition{{
 				Type: hwv1alpha1.PartitionCompacted, Status: metav1.ConditionFalse, Reason: hwv1alpha1.ReasonCompactionNoRoom, Message: "why",
 			}}
-		}, Healthy, "Compaction is behind on the Partition t0 (CompactionNoRoom): why"},
+		}, Healthy, "Compaction has a problem on the Partition t0 (CompactionNoRoom): why"},
 		{"overdue transaction without an object", ids{0, 1, 2}, func(o *observed) {
 			o.overdue.Partitions = []transactions.Blocked{hanging}
 		}, Degraded, "1 partition with an overdue transaction that blocks read_committed consumers, including promoted/2 (TransactionHanging)."},

@@ -432,6 +432,14 @@ groups:
           summary: "{{ $value }} partitions led by {{ $labels.pod }} keep expired tombstones"
           description: A replica outside the ISR has not fetched them. The Partition's condition Compacted names its broker. Restore that broker or reassign the replica.
           runbook_url: docs/runbooks.md#highwatertombstonesheld
+      - alert: HighwaterTenantPartitionsFull
+        expr: sum by (namespace, replicaset) (highwater_at_size_limit_partitions) > 0
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $value }} partitions of {{ $labels.replicaset }} reject writes at their tenant's size limit"
+          description: Their producers fail until records or keys are deleted, or the tenant's maxRetentionSize is raised.
+          runbook_url: docs/runbooks.md#highwatertenantpartitionsfull
   - name: highwater-quorum
     rules:
       - alert: HighwaterNoActiveController

@@ -35,6 +35,8 @@ var (
 	atMinISRDesc = partitionDesc("at_min_isr_partitions",
 		"Partitions that this node leads with exactly min.insync.replicas in sync. "+
 			"Losing another replica blocks acks=all writes.")
+	atSizeLimitDesc = partitionDesc("at_size_limit_partitions",
+		"Partitions that this node leads and that reject writes because they have reached their tenant's size limit.")
 	reassigningDesc = partitionDesc("reassigning_partitions",
 		"Partitions that this node leads and that are being reassigned.")
 	isrChangesDesc = partitionDesc("isr_changes_in_flight", "Pending ISR changes proposed by this node.")
@@ -68,7 +70,7 @@ func (c partitionCollector) Describe(out chan<- *prometheus.Desc) {
 	for _, d := range []*prometheus.Desc{
 		hostedDesc, offlineReplicasDesc, underReplicatedDesc, underMinISRDesc, atMinISRDesc, reassigningDesc,
 		isrChangesDesc, isrChangeDesc, outOfSyncDesc, lagRecordsDesc, lagSecondsDesc, followerMaxLagDesc, stallDesc,
-		producerIDsDesc, logBytesDesc, logSegmentsDesc, assignmentsDesc,
+		producerIDsDesc, logBytesDesc, logSegmentsDesc, assignmentsDesc, atSizeLimitDesc,
 	} {
 		out <- d
 	}
@@ -87,6 +89,7 @@ type partitionsSeen struct {
 	roles                                             map[replication.Role]int
 	underReplicated, underMinISR, atMinISR, moving    int
 	changes, producerIDs, offline, assignmentsWaiting int
+	atSizeLimit                                       int
 	bytes, segments, followerMaxLag                   int64
 	oldestChange, stall                               time.Duration
 	followers                                         map[ident.NodeID]*followerSeen
@@ -121,6 +124,9 @@ func (c partitionCollector) see() partitionsSeen {
 		}
 		if core.UnderReplicated(adding) {
 			s.underReplicated++
+		}
+		if r.quota.stopsWrites(r.partition) {
+			s.atSizeLimit++
 		}
 		state := core.Metadata()
 		switch required := min(state.MinISR, len(state.Replicas)); {
@@ -184,6 +190,7 @@ func (c partitionCollector) Collect(out chan<- prometheus.Metric) {
 	gauge(underReplicatedDesc, float64(s.underReplicated))
 	gauge(underMinISRDesc, float64(s.underMinISR))
 	gauge(atMinISRDesc, float64(s.atMinISR))
+	gauge(atSizeLimitDesc, float64(s.atSizeLimit))
 	gauge(reassigningDesc, float64(s.moving))
 	gauge(isrChangesDesc, float64(s.changes))
 	gauge(isrChangeDesc, s.oldestChange.Seconds())

@@ -6,6 +6,7 @@ import (
 	"github.com/highwater-io/highwater/internal/kafka/tenantlimit"
 	"github.com/highwater-io/highwater/pkg/batch"
 	"github.com/highwater-io/highwater/pkg/log"
+	"github.com/highwater-io/highwater/pkg/node/exec"
 	"github.com/highwater-io/highwater/pkg/node/internal/config"
 	"github.com/highwater-io/highwater/pkg/replication"
 )
@@ -26,6 +27,11 @@ func (q sizeQuota) rejects(size int64, tombstones bool) bool {
 		size /= 2
 	}
 	return q.RejectsWrites && size >= q.capacity()
+}
+
+// stopsWrites reports whether a replica leads a partition that is full. The caller holds the replica's lock.
+func (q sizeQuota) stopsWrites(p *exec.Partition) bool {
+	return p.Core().Role() == replication.Leader && q.rejects(p.Log().Size(), false)
 }
 
 // fit adjusts the settings of a log of a size, so that superseded records do not keep it full.
@@ -55,6 +61,12 @@ func (q sizeQuota) check(l *log.Log, records batch.Validated) (replication.Code,
 	}
 	if !q.rejects(size, l.Compacted() && records.OnlyTombstones()) {
 		return replication.None, ""
+	}
+	if h := records.Header(); h.HasProducer() {
+		// The retry of a stored batch needs no room. If it failed, the application would send the records again.
+		if _, duplicate, _ := l.Producers().Check(h); duplicate {
+			return replication.None, ""
+		}
 	}
 	return replication.KafkaStorageError, fmt.Sprintf("the partition has reached its tenant's size limit of %d bytes; "+
 		"delete records or keys, or have the tenant's maxRetentionSize raised", q.Bytes)

@@ -10,7 +10,9 @@ import (
 
 	"github.com/highwater-io/highwater/internal/kafka/tenantlimit"
 	"github.com/highwater-io/highwater/pkg/batch"
+	"github.com/highwater-io/highwater/pkg/metadata"
 	"github.com/highwater-io/highwater/pkg/node/internal/nodetest"
+	"github.com/highwater-io/highwater/pkg/nodefact"
 	"github.com/highwater-io/highwater/pkg/vfs"
 )
 
@@ -90,5 +92,54 @@ func TestTombstonesExceedAQuotaOnlyUpToTwiceItsSize(t *testing.T) {
 		if accepted := b.put(fmt.Sprint(i, string(quarterMiB)), nil); accepted != (i < 16) {
 			t.Fatalf("tombstone %d: accepted is %t", i, accepted)
 		}
+	}
+}
+
+func TestAFullTableIsReportedUntilItHasRoom(t *testing.T) {
+	b := newTenantTable(t)
+	b.fill(func(i int) string { return fmt.Sprint("sku", i) })
+	metrics := partitionCollector{b.env, b.hosted, b.assigner}
+	b.compactDue()
+	if p, full := b.cleaner.Problems(), metrics.see().atSizeLimit; len(p) != 1 || p[0].Reason != nodefact.SizeLimitReached || full != 1 {
+		t.Fatalf("a full table has the problems %+v, and the metric is %d", p, full)
+	}
+	b.limit(4 << 20)
+	b.compactDue()
+	if p, full := b.cleaner.Problems(), metrics.see().atSizeLimit; len(p) != 0 || full != 0 {
+		t.Fatalf("under a higher limit, the problems are %+v, and the metric is %d", p, full)
+	}
+}
+
+func TestAFullPartitionAcknowledgesTheRetryOfAStoredBatch(t *testing.T) {
+	b := newTenantTable(t)
+	b.Apply(&metadata.ProducerIDsRecord{NextProducerID: 1000})
+	write := func(sequence int32) int16 {
+		records := batch.NewBuilder(0, -1, 1000).Producer(7, 0, sequence).Append(fmt.Append(nil, sequence), quarterMiB).Build()
+		return b.WriteBatch("shop.prices", 0, nodetest.OrdersID, records).ErrorCode
+	}
+	for sequence := range int32(8) {
+		write(sequence)
+	}
+	if retry, next := write(7), write(8); retry != 0 || next != kerr.KafkaStorageError.Code {
+		t.Fatalf("the retry got code %d, and the next batch %d", retry, next)
+	}
+}
+
+func TestDeleteRecordsMakesRoomInAnActiveSegmentAboveTheLimit(t *testing.T) {
+	b := tenantTable{newTestBroker(t, vfs.NewMem())}
+	b.Register()
+	b.Apply(append(nodetest.TopicRecords("shop.prices", nodetest.OrdersID, 1, nil), topicConfigs("shop.prices", "retention.ms", "-1")...)...)
+	for range 9 {
+		b.put("sku", quarterMiB)
+	}
+	b.Apply(&metadata.ConfigRecord{
+		ResourceType: metadata.ResourceBroker, ResourceName: tenantlimit.MarksResourceName, Name: nodetest.OrdersID.String(), Value: new("2097152"),
+	})
+	if b.limit(2 << 20); b.put("sku", quarterMiB) {
+		t.Fatal("the limit does not apply")
+	}
+	wantDeleted(t, <-b.DeleteRecords("shop.prices", 0, 9, time.Minute), nil, 9)
+	if b.maintenance.retain(t.Context(), b.hostedReplica(nodetest.OrdersID, 0)); !b.put("sku", quarterMiB) {
+		t.Fatal("an empty partition is still full")
 	}
 }
