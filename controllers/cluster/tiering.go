@@ -123,12 +123,25 @@ func (l *live) retargetTiering(target Target) {
 	}
 }
 
+// removeClockLead converts the times that determine the recovery point to the operator's clock, if the node's is ahead.
+// They would otherwise cover records that are not uploaded yet. A clock that is behind only delays the recovery point.
+func removeClockLead(report *nodeapi.TieringReport, received time.Time) {
+	lead := max(report.NowMs-received.UnixMilli(), 0)
+	report.MetadataBackupAtMs = max(report.MetadataBackupAtMs-lead, 0)
+	for i := range report.Partitions {
+		p := &report.Partitions[i]
+		p.CompleteAtMs = max(p.CompleteAtMs-lead, 0)
+	}
+}
+
 func (l *live) readTiering(ctx context.Context, node ident.NodeID, pod types.UID, address string) {
 	request, cancel := context.WithTimeout(ctx, tieringInterval)
 	defer cancel()
 	report := &nodeapi.TieringReport{}
 	if l.getJSON(request, url.URL{Host: address, Path: nodeapi.TieringPath}, tieringResponseBytes, report) != nil {
 		report = nil
+	} else {
+		removeClockLead(report, time.Now())
 	}
 	if ctx.Err() != nil { // The pod has been replaced.
 		return

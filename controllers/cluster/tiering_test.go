@@ -7,6 +7,7 @@ import (
 	"net/http/httptest"
 	"slices"
 	"testing"
+	"time"
 
 	"k8s.io/apimachinery/pkg/types"
 
@@ -38,6 +39,32 @@ func TestOnlyNewReasonsInATieringReportCountAsChanges(t *testing.T) {
 	} {
 		if node, changed := book.SetTiering(1, NewNodeTiering("pod", step.report)); node != step.node || (changed != nil) != step.partition {
 			t.Errorf("%s: the node changed: %t; the partitions: %v", step.name, node, changed)
+		}
+	}
+}
+
+func TestNodeClockDoesNotAdvanceTheRecoveryPoint(t *testing.T) {
+	const ageMs = 60_000
+	for _, lead := range []time.Duration{time.Hour, 0, -time.Hour} {
+		node := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
+			now := time.Now().Add(lead).UnixMilli()
+			_ = json.NewEncoder(w).Encode(nodeapi.TieringReport{
+				NowMs: now, MetadataBackupAtMs: now - ageMs, Partitions: []nodeapi.TieredPartition{{CompleteAtMs: now - ageMs}, {Index: 1}},
+			})
+		}))
+		l := &live{facts: NewFactBook(), factClient: node.Client(), notify: func(Change) {}}
+		shifted := func() int64 { return time.Now().Add(min(lead, 0)).UnixMilli() - ageMs }
+		earliest := shifted()
+		l.readTiering(t.Context(), 1, "pod", node.Listener.Addr().String())
+		latest, got := shifted(), l.facts.Tiering(1)
+		node.Close()
+		for _, at := range []int64{got.Report.MetadataBackupAtMs, got.Partitions[ident.TopicPartition{}].CompleteAtMs} {
+			if at < earliest || at > latest {
+				t.Errorf("with a lead of %s, got %d, want %d to %d", lead, at, earliest, latest)
+			}
+		}
+		if at := got.Partitions[ident.TopicPartition{Index: 1}].CompleteAtMs; at != 0 {
+			t.Errorf("with a lead of %s, an unknown time became %d", lead, at)
 		}
 	}
 }

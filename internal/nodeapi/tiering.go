@@ -152,6 +152,8 @@ type TieringProblem struct {
 
 // TieringReport is a node's view of the bucket. Times are by its wall clock, in ms since 1970, and 0 if unknown.
 type TieringReport struct {
+	// NowMs is when the report was complete.
+	NowMs int64 `json:"nowMs,omitempty"`
 	// Checked is set once a broker has checked the bucket, which it repeats every 30 s. Bucket is the result.
 	Checked bool            `json:"checked,omitempty"`
 	Bucket  *TieringProblem `json:"bucket,omitempty"`

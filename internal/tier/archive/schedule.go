@@ -33,8 +33,9 @@ type schedule struct {
 	pendingSince ident.Instant
 	lastUpload   ident.Instant
 	pausedUntil  ident.Instant
-	completeAtMs int64
-	// hurriedForMs is the last Policy.CompleteByMs for which a goal was set.
+	completeAt   Time
+	// hurriedForMs is the last Policy.CompleteByMs that got a goal, or needed none. Comparing it with completeAt instead
+	// would skip the request if the wall clock is ahead.
 	hurriedForMs int64
 	// state and policy are those of the last observation.
 	state  exec.ArchiveState
@@ -80,10 +81,14 @@ func (c *schedule) observe(now Time, p Policy, s exec.ArchiveState, m *layout.Ma
 	complete := func(at Time) {
 		// A loss that the log cannot repair must not hide the age of the records that can still be saved.
 		if m.BorrowedBelow <= m.Start && c.replacingSince == ident.Never && !c.unswept {
-			c.completeAtMs = at.WallMillis
+			c.completeAt = at
 		}
 	}
+	hurry := c.hurriedForMs != p.CompleteByMs && p.CompleteByMs > 0 && now.WallMillis >= p.CompleteByMs
 	if m.End >= s.End || !s.Tiered && !p.Backup {
+		if hurry {
+			c.hurriedForMs = p.CompleteByMs
+		}
 		c.goal, c.pendingSince = nil, ident.Never
 		complete(now)
 		return
@@ -99,10 +104,10 @@ func (c *schedule) observe(now Time, p Policy, s exec.ArchiveState, m *layout.Ma
 	c.pendingSince = min(c.pendingSince, now.Monotonic)
 	switch {
 	case c.goal != nil:
-	case now.Monotonic.Sub(c.pendingSince) >= p.Interval, p.Backup && c.lastUpload == 0 && c.completeAtMs == 0:
-		c.goal = &goal{end: s.End, at: now, complete: true, since: since}
-	case max(c.completeAtMs, c.hurriedForMs) < p.CompleteByMs && now.WallMillis >= p.CompleteByMs:
+	case hurry:
 		c.goal, c.hurriedForMs = &goal{end: s.End, at: now, complete: true, since: since}, p.CompleteByMs
+	case now.Monotonic.Sub(c.pendingSince) >= p.Interval, p.Backup && c.lastUpload == 0 && c.completeAt.WallMillis == 0:
+		c.goal = &goal{end: s.End, at: now, complete: true, since: since}
 	case s.Sealed > m.End && !s.Compacted:
 		c.goal = &goal{end: s.Sealed, at: now, since: since}
 	}
@@ -154,9 +159,12 @@ type Status struct {
 	// Active is false for a partition that only has to be removed from the bucket.
 	Active, Tiered, Restoring bool
 	// UploadedEnd is -1 until the manifest is known.
-	UploadedEnd  ident.Offset
-	RemoteBytes  int64
+	UploadedEnd ident.Offset
+	RemoteBytes int64
+	// CompleteAtMs is a time up to which the bucket has all acknowledged records, or 0. CompleteAt is the same time by the
+	// monotonic clock.
 	CompleteAtMs int64
+	CompleteAt   ident.Instant
 	// Missing has the offsets that were uploaded, and that the bucket has lost.
 	Missing layout.Ranges
 	// Problem applies from OverdueAt on, which is ident.Never if nothing is pending.
@@ -170,7 +178,7 @@ func (a *Archiver) Status() Status {
 	s := Status{
 		Active: c.state.Tiered || c.policy.Backup || c.state.Held, Tiered: c.state.Tiered,
 		Restoring:   c.state.Held && (c.policy.Restore != nil || c.policy.Undo != nil),
-		UploadedEnd: ident.UnknownOffset, CompleteAtMs: c.completeAtMs, Missing: c.lost(),
+		UploadedEnd: ident.UnknownOffset, CompleteAtMs: c.completeAt.WallMillis, CompleteAt: c.completeAt.Monotonic, Missing: c.lost(),
 	}
 	m := a.readable.Load()
 	if m != nil {

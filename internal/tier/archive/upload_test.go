@@ -67,6 +67,25 @@ func TestCompactedLogIsNotUploadedBeforeItsBasisIsCommitted(t *testing.T) {
 	}
 }
 
+func TestRequestedPointGetsOneUploadAlthoughTheClockIsAhead(t *testing.T) {
+	now := Time{Monotonic: 1, WallMillis: time.Hour.Milliseconds()}
+	c, p, m := newSchedule(), Policy{Backup: true, Interval: time.Minute}, &layout.Manifest{}
+	due := func(end ident.Offset) bool {
+		s := exec.ArchiveState{Stable: end, HighWatermark: end, End: end}
+		c.observe(now, p, s, m)
+		return c.due(now, p, s, m)
+	}
+	if due(0) || due(1) {
+		t.Fatal("an upload is due before the interval has passed")
+	}
+	if p.CompleteByMs = 1000; !due(1) {
+		t.Fatal("the request causes no upload")
+	}
+	if m.End = 1; due(2) {
+		t.Error("the request causes a second upload")
+	}
+}
+
 func TestStrayBytesBetweenBatchesDoNotStopUploads(t *testing.T) {
 	const segment = "/p/00000000000000000000.log"
 	l := newLeader(t, false, nil)

@@ -60,6 +60,9 @@ type keeper struct {
 type backupMark struct {
 	offset ident.Offset
 	atMs   int64
+	at     ident.Instant
+	// completeByMs is that of the last request for a restore point that has had its upload.
+	completeByMs int64
 }
 
 // absence is when a topic was first missed.
@@ -84,7 +87,10 @@ func (k *keeper) forgetBackup() { k.backedUp.Store(&backupMark{offset: ident.Unk
 func (k *keeper) backUpMetadata(ctx context.Context, image *observedImage) {
 	interval, now := time.Duration(k.o.Config.BackupIntervalMillis)*time.Millisecond, k.o.Clock.Now()
 	last, completeBy := k.backedUp.Load(), backupmark.RequestOf(image.Image).CompleteByMs
-	urgent := last.offset == ident.UnknownOffset || last.atMs < completeBy && completeBy <= image.atMs
+	if completeBy > image.atMs {
+		completeBy = last.completeByMs
+	}
+	urgent := last.offset == ident.UnknownOffset || completeBy != last.completeByMs
 	due := now >= k.backUpAt || urgent && k.backupProblem.Load() == nil
 	if interval == 0 || !due || image.offset == last.offset || restoremark.AwaitsImport(image.Image, k.o.Config.Restore != nil) {
 		return
@@ -97,7 +103,7 @@ func (k *keeper) backUpMetadata(ctx context.Context, image *observedImage) {
 		return
 	}
 	k.backUpAt = now.Add(interval)
-	k.backedUp.Store(&backupMark{image.offset, image.atMs})
+	k.backedUp.Store(&backupMark{offset: image.offset, atMs: image.atMs, at: now, completeByMs: completeBy})
 	k.backupProblem.Store(nil)
 }
 

@@ -9,6 +9,18 @@ import (
 	"github.com/highwater-io/highwater/pkg/metadata"
 )
 
+func TestReportDatesABackupByTheCorrectedClock(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		h := newHarness(t)
+		at := h.now()
+		h.keeper.backedUp.Store(&backupMark{atMs: at.WallMillis + time.Hour.Milliseconds(), at: at.Monotonic})
+		virtualtime.Sleep(time.Minute)
+		if got := h.Report(); got.MetadataBackupAtMs != at.WallMillis || got.NowMs != at.WallMillis+time.Minute.Milliseconds() {
+			t.Errorf("got %+v, want a backup at %d that is 1 minute old", got, at.WallMillis)
+		}
+	})
+}
+
 func TestKeeperWithoutTheQuorumCreatesNoPoint(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		h := newHarness(t)

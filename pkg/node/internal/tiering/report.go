@@ -7,13 +7,15 @@ import (
 	"github.com/highwater-io/highwater/internal/kafka/restoremark"
 	"github.com/highwater-io/highwater/internal/nodeapi"
 	"github.com/highwater-io/highwater/internal/tier/archive"
+	"github.com/highwater-io/highwater/pkg/ident"
 	"github.com/highwater-io/highwater/pkg/log"
 	"github.com/highwater-io/highwater/pkg/node/exec"
 )
 
 // Report describes the bucket and the partitions that the broker uploads. It makes no request to the store.
 func (s *Service) Report() nodeapi.TieringReport {
-	report := nodeapi.TieringReport{MetadataBackupAtMs: s.keeper.backedUp.Load().atMs}
+	backedUp := s.keeper.backedUp.Load()
+	report := nodeapi.TieringReport{MetadataBackupAtMs: s.o.byCurrentClock(backedUp.atMs, backedUp.at)}
 	if s.o.isKeeper(s.image.Load().Image) {
 		report.MetadataBackup = s.keeper.backupProblem.Load()
 		report.RestorePoints = s.points.report(s.image.Load().Image)
@@ -30,8 +32,9 @@ func (s *Service) Report() nodeapi.TieringReport {
 		}
 		entry := nodeapi.TieredPartition{
 			TopicID: p.id.Topic, Index: p.id.Index, LeaderEpoch: p.epoch, Tiered: status.Tiered, UploadedEnd: status.UploadedEnd,
-			RemoteBytes: status.RemoteBytes, CompleteAtMs: status.CompleteAtMs, Restoring: status.Restoring,
-			Missing: archive.Describe(p.topic, p.id.Index, status.Missing...),
+			RemoteBytes: status.RemoteBytes, Restoring: status.Restoring,
+			CompleteAtMs: s.o.byCurrentClock(status.CompleteAtMs, status.CompleteAt),
+			Missing:      archive.Describe(p.topic, p.id.Index, status.Missing...),
 		}
 		if history, known := p.archiver.History(); known {
 			deleted := history.RecentlyDeletedByForeign(s.o.Clock.WallMillis())
@@ -61,5 +64,13 @@ func (s *Service) Report() nodeapi.TieringReport {
 	for _, loss := range restoremark.ClusterLosses(s.image.Load().Image) {
 		report.RestoreLosses = append(report.RestoreLosses, loss.String())
 	}
+	report.NowMs = s.o.Clock.WallMillis()
 	return report
+}
+
+// byCurrentClock returns a past time, which both clocks have measured, as the wall clock would now. If that has been set
+// back since, atMs would claim records that were written later.
+func (o *Options) byCurrentClock(atMs int64, at ident.Instant) int64 {
+	age := o.Clock.Now().Sub(at)
+	return max(min(atMs, o.Clock.WallMillis()-age.Milliseconds()), 0)
 }
