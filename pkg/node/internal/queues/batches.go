@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"sync"
 
+	"github.com/highwater-io/highwater/internal/compression"
 	"github.com/highwater-io/highwater/internal/share"
 	"github.com/highwater-io/highwater/pkg/batch"
 	"github.com/highwater-io/highwater/pkg/wire"
@@ -15,8 +16,8 @@ import (
 // Unlike a Fetch, it verifies every checksum: a consumer rejects a corrupt batch, and a corrupt header can hide records.
 // Either would finish records that other replicas have intact. No checksum covers the base offset, so each batch must
 // also end before the next begins.
-func offer(a *share.Acquisition, read logRead) (included []wire.Segment, err error) {
-	classifier := share.NewClassifier(read.aborts)
+func offer(a *share.Acquisition, read logRead, newJob func() *compression.Job) (included []wire.Segment, err error) {
+	classifier, sparse := share.NewClassifier(read.aborts), sparseBatches{newJob: newJob}
 	batches := batchReaders.Get().(*batchReader)
 	defer batches.recycle()
 	batches.segments = read.segments
@@ -36,7 +37,7 @@ func offer(a *share.Acquisition, read logRead) (included []wire.Segment, err err
 		if !more && !first && current.BaseOffset > a.Next {
 			break // The next read has its successor.
 		}
-		include := a.Offer(classifier.Classify(current.Header))
+		include := sparse.offer(a, current, classifier.Classify(current.Header))
 		if include && continues && current.position > 0 {
 			last := &included[len(included)-1]
 			*last = slice(current.segment, current.position-last.Size(), current.position+int64(current.Size()))

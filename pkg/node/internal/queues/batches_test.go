@@ -6,6 +6,7 @@ import (
 	"slices"
 	"testing"
 
+	"github.com/highwater-io/highwater/internal/compression"
 	"github.com/highwater-io/highwater/internal/share"
 	"github.com/highwater-io/highwater/pkg/batch"
 	"github.com/highwater-io/highwater/pkg/ident"
@@ -20,13 +21,15 @@ func offered(t *testing.T, first, second []byte) (*share.Partition, []byte, erro
 	a := p.Acquire(0, share.Demand{Records: 1000, Window: 1000}, 0)
 	included, err := offer(&a, logRead{below: 10, segments: []wire.Segment{
 		{File: bytes.NewReader(first), Length: int64(len(first))}, {File: bytes.NewReader(second), Length: int64(len(second))},
-	}})
+	}}, noJob)
 	sent, readErr := (&wire.Response{Segments: included}).AppendTo(nil)
 	if readErr != nil {
 		t.Fatal(readErr)
 	}
 	return p, sent, err
 }
+
+func noJob() *compression.Job { return nil }
 
 func batchAt(offset ident.Offset, valueBytes int) []byte {
 	return batch.NewBuilder(offset, 0, 0).Append(nil, make([]byte, valueBytes)).Build()

@@ -5,6 +5,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kerr"
 
+	"github.com/highwater-io/highwater/internal/compression"
 	"github.com/highwater-io/highwater/internal/nodeapi"
 	"github.com/highwater-io/highwater/internal/share"
 	"github.com/highwater-io/highwater/internal/tier/layout"
@@ -51,7 +52,8 @@ func (p *partition) take(f *fetch) Result {
 	result := Result{ID: p.id}
 	if len(read.segments) > 0 {
 		defer p.waiters.wake()
-		if result.Batches, err = offer(&a, read); err != nil {
+		newJob := func() *compression.Job { return p.o.Replicas.DecompressionJob(p.ctx) }
+		if result.Batches, err = offer(&a, read, newJob); err != nil {
 			// The scan moves the leadership to an intact replica. The corrupt batch can be the first of the next segment.
 			p.replica.SuspectOffset(a.Next)
 			p.replica.SuspectOffset(read.below - 1)
