@@ -89,6 +89,26 @@ var _ = Describe("The client access of a ReplicaSet", func() {
 		Expect(specs.ServedListeners(&broker)).To(ConsistOf(specs.ServedListener{Port: 9097, External: true, TLS: true, Authentication: scram}))
 	})
 
+	It("stays closed, with its held omissions, when it is upgraded again after a rollback", func(ctx SpecContext) {
+		rs := f.start(ctx, func(rs *hwv1alpha1.ReplicaSet) {
+			shortest(rs)
+			rs.Spec.NetworkPolicy = &hwv1alpha1.NetworkPolicySpec{}
+		})
+		f.edit(ctx, func(s *spec) { s.NetworkPolicy = nil })
+		held := HaveField("Status.Guarded.Held", ConsistOf("spec.networkPolicy"))
+		Eventually(ctx, f.getSet).Should(held)
+		replaced := f.replacedSince(ctx)
+
+		By("writing the status as 0.4.0 does")
+		erase := `{"status": {"clientAccess": null, "guarded": null, "conditions": null}}`
+		Expect(api.Status().Patch(ctx, rs, client.RawPatch(types.MergePatchType, []byte(erase)))).To(Succeed())
+		f.eventuallySet(ctx, hwv1alpha1.ReplicaSetSecured, metav1.ConditionTrue, hwv1alpha1.ReasonFullySecured)
+		f.settle(ctx)
+		Expect(f.getSet(ctx)).To(And(held,
+			HaveField("Spec.ClientAccess", BeEmpty()), HaveField("Status.ClientAccess", hwv1alpha1.ClientAccessAuthenticated)))
+		Expect(replaced()).To(BeEmpty())
+	})
+
 	It("stays open after an upgrade, and secures the nodes once they run this release", core, func(ctx SpecContext) {
 		rs := f.startEarlierRelease(ctx)
 		replaced := f.replacedSince(ctx)

@@ -198,6 +198,10 @@ type statusWriter struct {
 	api *apiServer
 }
 
+func (w statusWriter) Patch(ctx context.Context, object client.Object, patch client.Patch, _ ...client.SubResourcePatchOption) error {
+	return w.api.Patch(ctx, object, patch)
+}
+
 // Apply replaces the whole status, which has one field manager.
 func (w statusWriter) Apply(_ context.Context, configuration runtime.ApplyConfiguration, _ ...client.SubResourceApplyOption) error {
 	content, err := json.Marshal(configuration)

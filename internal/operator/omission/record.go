@@ -85,6 +85,12 @@ func decode(text string) (r record, ok bool) {
 	return r, true
 }
 
+// RecordedClientAccess returns the client access in recorded settings, or "" if they are invalid.
+func RecordedClientAccess(settings string) hwv1alpha1.ClientAccess {
+	r, _ := decode(settings)
+	return r.ClientAccess
+}
+
 // maxAnnotationBytes leaves most of the 256 KiB that an object's annotations may have to others.
 const maxAnnotationBytes = 32 << 10
 

@@ -19,13 +19,26 @@ import (
 	"github.com/highwater-io/highwater/controllers/specs"
 )
 
+// fieldOwner differs from that of the other writes, so that the values survive kubectl apply, also server-side.
+const fieldOwner = client.FieldOwner(report.FieldOwner + "-upgrade")
+
 // RecordDefaults spells out the earlier defaults whose replacements would lock clients out. It must precede the first
 // write of status.clientAccess, which marks the ReplicaSet as upgraded and survives kubectl replace. If the API server
-// rejects the patch, the status still keeps the cluster open.
+// rejects the patch, the status still keeps the cluster open. A cluster that was closed before a rollback stays closed.
 //
-// It returns kube.ErrStale if it has changed the spec.
+// It returns kube.ErrStale if it has changed the ReplicaSet.
 func RecordDefaults(ctx context.Context, api *kube.API) error {
-	return apply(ctx, api, earlierDefaults(api.Owner))
+	if !api.Owner.PredatesClientAccess() {
+		return nil
+	}
+	erased, err := findErased(ctx, api)
+	if err != nil {
+		return err
+	}
+	if err := apply(ctx, api, earlierDefaults(api.Owner, erased.clientAccess)); err != nil || erased.clientAccess == "" {
+		return err
+	}
+	return erased.restore(ctx, api)
 }
 
 // SecurePeers starts the rolling updates to mutual TLS once the nodes run this release.
@@ -50,11 +63,11 @@ func add[T ~string | hwv1alpha1.OIDCPrincipal | hwv1alpha1.TLSSpec](path string,
 	return operation{Op: "add", Path: path, Value: encoded}
 }
 
-func earlierDefaults(rs *hwv1alpha1.ReplicaSet) (patch []operation) {
+func earlierDefaults(rs *hwv1alpha1.ReplicaSet, beforeRollback hwv1alpha1.ClientAccess) (patch []operation) {
 	if !rs.PredatesClientAccess() {
 		return nil
 	}
-	if rs.Spec.ClientAccess == "" && rs.EffectiveClientAccess() == hwv1alpha1.ClientAccessOpen {
+	if rs.Spec.ClientAccess == "" && cmp.Or(beforeRollback, rs.EffectiveClientAccess()) == hwv1alpha1.ClientAccessOpen {
 		patch = append(patch, add("/spec/clientAccess", hwv1alpha1.ClientAccessOpen))
 	}
 	for i, l := range rs.Spec.DeclaredListeners() {
@@ -72,7 +85,6 @@ func earlierDefaults(rs *hwv1alpha1.ReplicaSet) (patch []operation) {
 	return patch
 }
 
-// apply uses a field manager of its own, so that the values survive kubectl apply, also server-side.
 func apply(ctx context.Context, api *kube.API, operations []operation) error {
 	if len(operations) == 0 {
 		return nil
@@ -84,7 +96,7 @@ func apply(ctx context.Context, api *kube.API, operations []operation) error {
 	}
 	patched := rs.DeepCopy()
 	_, err = api.Attempt(findings.Update, rs, func() error {
-		return api.Client.Patch(ctx, patched, client.RawPatch(types.JSONPatchType, patch), client.FieldOwner(report.FieldOwner+"-upgrade"))
+		return api.Client.Patch(ctx, patched, client.RawPatch(types.JSONPatchType, patch), fieldOwner)
 	})
 	if err == nil && patched.Generation != rs.Generation {
 		return kube.ErrStale

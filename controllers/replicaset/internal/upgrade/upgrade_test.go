@@ -41,7 +41,7 @@ func TestOnlyDefaultsThatWouldLockClientsOutAreRecorded(t *testing.T) {
 			t.Fatal(err)
 		}
 		var got []string
-		for _, op := range earlierDefaults(&rs) {
+		for _, op := range earlierDefaults(&rs, "") {
 			got = append(got, op.Path+"="+string(op.Value))
 		}
 		if !slices.Equal(got, c.want) {
