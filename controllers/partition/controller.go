@@ -163,7 +163,6 @@ func (r *Reconciler) keep(ctx context.Context, p *hwv1alpha1.Partition, set *hwv
 	if f.owner, err = r.claimingTopic(ctx, p); err != nil {
 		return ctrl.Result{}, err
 	}
-	f.ownerExceedsGrant = exceedsGrant(set, f.owner)
 	var planned plan
 	var asked outcome
 	connection, connected := cluster.Connection(nil), false
@@ -177,6 +176,7 @@ func (r *Reconciler) keep(ctx context.Context, p *hwv1alpha1.Partition, set *hwv
 	if connected {
 		f.state, f.told = connection.State().AfterImport(set), connection.Facts()
 	}
+	f.ownerExceedsGrant = exceedsGrant(set, f.state.Image, f.owner)
 	if f.owner != nil && f.replaced(f.owner.Status.ClusterID) {
 		// The Topic starts over first, and deletes its Partitions.
 		return ctrl.Result{RequeueAfter: afterRequest}, r.reportReplaced(ctx, f, siblings)

@@ -6,6 +6,7 @@ import (
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
 	"github.com/highwater-io/highwater/controllers/internal/tenants"
 	"github.com/highwater-io/highwater/internal/operator/tenancy"
+	"github.com/highwater-io/highwater/pkg/metadata"
 )
 
 // admit returns p's ReplicaSet, which must not be modified. It is nil if there is none, or if the verdict denies a tenant's
@@ -30,10 +31,10 @@ func (r *Reconciler) admit(ctx context.Context, p *hwv1alpha1.Partition) (*hwv1a
 }
 
 // exceedsGrant reports whether a Topic's spec must not be applied, because it is outside its tenant's limits.
-func exceedsGrant(set *hwv1alpha1.ReplicaSet, t *hwv1alpha1.Topic) bool {
+func exceedsGrant(set *hwv1alpha1.ReplicaSet, image *metadata.Image, t *hwv1alpha1.Topic) bool {
 	if t == nil || !tenancy.IsTenant(t) {
 		return false
 	}
 	grant, _ := tenancy.For(set, t.Namespace)
-	return grant.CheckTopic(t, configsOf(&hwv1alpha1.Partition{Spec: t.PartitionSpec(0)})) != nil
+	return grant.CheckTopic(image, t, configsOf(&hwv1alpha1.Partition{Spec: t.PartitionSpec(0)})) != nil
 }

@@ -21,7 +21,7 @@ func (o observed) outsideGrant() error {
 		return nil
 	}
 	configs, _ := partition.TopicConfigs(o.t)
-	return o.grant().CheckTopic(o.t, configs)
+	return o.grant().CheckTopic(o.state.Image, o.t, configs)
 }
 
 // judgeLimits rejects a valid spec that exceeds its tenant's limits.

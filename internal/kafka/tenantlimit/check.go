@@ -107,7 +107,7 @@ func (c Checker) Mark(topic string, id ident.UUID, changed func(name string) boo
 	if limit == 0 || !slices.ContainsFunc(sizeConfigs, changed) {
 		return nil
 	}
-	if _, marked := marks(c.image).Get(id.String()); marked {
+	if Marked(c.image, id) {
 		return nil
 	}
 	return []metadata.Record{markRecord(id, new(strconv.FormatInt(limit, 10)))}

@@ -10,7 +10,7 @@ import (
 )
 
 // MarksResourceName is the name of the resource of type metadata.ResourceBroker that has, by topic id, the size limit
-// under which a client created or reconfigured a topic. Only the controller writes it.
+// under which a client created or reconfigured a topic, or a tenant restored it. Only the controller writes it.
 const MarksResourceName = "highwater.tenants.topics"
 
 // Quota is the size limit of each partition of a topic. The zero value is no limit.
@@ -38,9 +38,15 @@ func QuotaOf(image *metadata.Image, topic *metadata.Topic, values topicconfig.Va
 	return Quota{Bytes: bytes, RejectsWrites: !trimmed}
 }
 
+// Marked reports whether a topic has a Quota whatever its configs are.
+func Marked(image *metadata.Image, topic ident.UUID) bool {
+	_, marked := marks(image).Get(topic.String())
+	return marked
+}
+
 // Unmark returns the records that remove the mark of a deleted topic.
 func Unmark(image *metadata.Image, topic ident.UUID) []metadata.Record {
-	if _, marked := marks(image).Get(topic.String()); !marked {
+	if !Marked(image, topic) {
 		return nil
 	}
 	return []metadata.Record{markRecord(topic, nil)}

@@ -11,6 +11,8 @@ import (
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
 	"github.com/highwater-io/highwater/internal/kafka/tenantlimit"
+	"github.com/highwater-io/highwater/pkg/ident"
+	"github.com/highwater-io/highwater/pkg/metadata"
 )
 
 func decode[T any](t *testing.T, format string, args ...any) *T {
@@ -79,7 +81,35 @@ func TestATopicNeedsThePrefixAndStaysWithinTheLimits(t *testing.T) {
 		{3, `retention.bytes: "1024", segment.bytes: " 1048576"`, "segment.bytes"},
 	} {
 		topic := decode[hwv1alpha1.Topic](t, `spec: {topic: shop.a, replicationFactor: %d}`, test.factor)
-		expect(t, test.configs, grant.CheckTopic(topic, *decode[map[string]string](t, "{%s}", test.configs)), test.want)
+		expect(t, test.configs, grant.CheckTopic(nil, topic, *decode[map[string]string](t, "{%s}", test.configs)), test.want)
+	}
+}
+
+func TestARestoredTopicNeedsNoSizeWhileItHasAQuota(t *testing.T) {
+	grant := shop(t, "topics: {maxPartitions: 9, maxRetentionSize: 1Mi}")
+	delta, marked := metadata.NewDelta(metadata.Empty()), ident.UUID{1}
+	for _, record := range []metadata.Record{
+		&metadata.TopicRecord{Name: "shop.marked", TopicID: marked},
+		&metadata.TopicRecord{Name: "shop.unmarked", TopicID: ident.UUID{2}},
+		&metadata.ConfigRecord{ResourceType: metadata.ResourceBroker, ResourceName: tenantlimit.MarksResourceName, Name: marked.String(), Value: new("1048576")},
+	} {
+		if err := delta.Replay(record); err != nil {
+			t.Fatal(err)
+		}
+	}
+	image := delta.Image(3, 1)
+	const needsSize = "spec.retention.size"
+	for _, test := range []struct{ topic, configs, want string }{
+		{"spec: {topic: shop.deleted, restore: {}}", "", ""},
+		{"spec: {topic: shop.deleted, restore: {}}", `retention.bytes: "-1"`, ""},
+		{"spec: {topic: shop.deleted, restore: {}}", `retention.bytes: "1048577"`, needsSize},
+		{"spec: {topic: shop.deleted, restore: {}}", `remote.storage.enable: "true"`, needsSize},
+		{"spec: {topic: shop.marked}, status: {restore: {}}", "", ""},
+		{"spec: {topic: shop.deleted}, status: {restore: {}}", "", needsSize},
+		{"spec: {topic: shop.unmarked, restore: {}}, status: {restore: {}}", "", needsSize},
+	} {
+		topic, configs := decode[hwv1alpha1.Topic](t, "{%s}", test.topic), decode[map[string]string](t, "{%s}", test.configs)
+		expect(t, test.topic+" "+test.configs, grant.CheckTopic(image, topic, *configs), test.want)
 	}
 }
 
@@ -99,31 +129,31 @@ func TestNodesGetTheLimitsOfEveryTenantIncludingSuspendedOnes(t *testing.T) {
 func TestASizeLimitIncludesTheRecordsInTheBucket(t *testing.T) {
 	grant, topic := shop(t, "topics: {maxPartitions: 9, maxRetentionSize: 1Mi}"), decode[hwv1alpha1.Topic](t, "spec: {topic: shop.a}")
 	configs := map[string]string{"remote.storage.enable": "true", "local.retention.bytes": "1024"}
-	expect(t, "only a local limit", grant.CheckTopic(topic, configs), "spec.retention.size")
+	expect(t, "only a local limit", grant.CheckTopic(nil, topic, configs), "spec.retention.size")
 	configs["retention.bytes"] = "1048576"
-	expect(t, "a total limit", grant.CheckTopic(topic, configs), "")
+	expect(t, "a total limit", grant.CheckTopic(nil, topic, configs), "")
 }
 
 func TestATenantCannotStopTheBackup(t *testing.T) {
 	grant, topic := shop(t, "topics: {maxPartitions: 9}"), decode[hwv1alpha1.Topic](t, "spec: {topic: shop.a}")
 	configs := map[string]string{"remote.storage.enable": "true", "remote.log.copy.disable": "TRUE"}
 	grant.set.Spec.TieredStorage = &hwv1alpha1.TieredStorageSpec{}
-	expect(t, "without a backup", grant.CheckTopic(topic, configs), "")
+	expect(t, "without a backup", grant.CheckTopic(nil, topic, configs), "")
 	grant.set.Spec.TieredStorage.Backup = &hwv1alpha1.BackupSpec{}
-	expect(t, "with a backup", grant.CheckTopic(topic, configs), "ReadOnly")
+	expect(t, "with a backup", grant.CheckTopic(nil, topic, configs), "ReadOnly")
 	own, _ := For(grant.set, grant.set.Namespace)
-	expect(t, "the ReplicaSet's namespace", own.CheckTopic(topic, configs), "")
+	expect(t, "the ReplicaSet's namespace", own.CheckTopic(nil, topic, configs), "")
 	configs["remote.log.copy.disable"] = "false"
-	expect(t, "uploading", grant.CheckTopic(topic, configs), "")
+	expect(t, "uploading", grant.CheckTopic(nil, topic, configs), "")
 }
 
 func TestASizeLimitAppliesToTheClustersSegmentSize(t *testing.T) {
 	grant, topic := shop(t, "topics: {maxPartitions: 9, maxRetentionSize: 1Mi}"), decode[hwv1alpha1.Topic](t, "spec: {topic: shop.a}")
 	grant.set.Spec.Config = &map[string]hwv1alpha1.ConfigValue{"log.segment.bytes": "1073741824"}
 	configs := map[string]string{"retention.bytes": "1024"}
-	expect(t, "inherited", grant.CheckTopic(topic, configs), "segment.bytes")
+	expect(t, "inherited", grant.CheckTopic(nil, topic, configs), "segment.bytes")
 	configs["segment.bytes"] = "1048576"
-	expect(t, "overridden", grant.CheckTopic(topic, configs), "")
+	expect(t, "overridden", grant.CheckTopic(nil, topic, configs), "")
 }
 
 func TestAPrincipalNeedsThePrefixOrTheNamespace(t *testing.T) {

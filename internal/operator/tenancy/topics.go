@@ -27,8 +27,9 @@ func (g Grant) CheckTopicName(topic string) error {
 	return g.checkOverlap()
 }
 
-// CheckTopic returns an error unless t's name and settings are within the grant. configs are its Kafka topic configs.
-func (g Grant) CheckTopic(t *hwv1alpha1.Topic, configs map[string]string) error {
+// CheckTopic returns an error unless t's name and settings are within the grant. configs are its Kafka topic configs,
+// and image is nil while the metadata is unknown.
+func (g Grant) CheckTopic(image *metadata.Image, t *hwv1alpha1.Topic, configs map[string]string) error {
 	if err := g.CheckTopicName(t.EffectiveTopic()); err != nil || g.own {
 		return err
 	}
@@ -45,7 +46,11 @@ func (g Grant) CheckTopic(t *hwv1alpha1.Topic, configs map[string]string) error 
 	}
 	// Without the delete policy, the size deletes nothing: it gives the topic a tenantlimit.Quota.
 	size, err := strconv.ParseInt(strings.TrimSpace(configs[topicconfig.RetentionBytes]), 10, 64)
-	if err != nil || size < 0 || size > limits.MaxRetentionSize.Bytes() {
+	sized := err == nil && size >= 0
+	if !sized && !topicconfig.IsTrue(configs[topicconfig.RemoteStorageEnable]) && restoredWithQuota(image, t) {
+		return nil
+	}
+	if !sized || size > limits.MaxRetentionSize.Bytes() {
 		return fmt.Errorf("this namespace's partitions are limited in size: set spec.retention.size to at most %s", limits.MaxRetentionSize)
 	}
 	// Retention deletes whole segments. If neither the topic nor the cluster sets their size, brokers fit it to retention.bytes.
@@ -55,6 +60,19 @@ func (g Grant) CheckTopic(t *hwv1alpha1.Topic, configs map[string]string) error 
 			limits.MaxRetentionSize, segment)
 	}
 	return nil
+}
+
+// restoredWithQuota reports whether t's Kafka topic has, or is about to get, a tenantlimit.Quota from its restore. Such a
+// Topic needs no size: a client may have created its source without one, and a size would delete restored records.
+func restoredWithQuota(image *metadata.Image, t *hwv1alpha1.Topic) bool {
+	restored := t.Spec.Restore != nil || t.Status.Restore != nil
+	if !restored || image == nil { // Nothing is applied without the metadata.
+		return restored
+	}
+	if topic, exists := image.Topic(t.EffectiveTopic()); exists {
+		return tenantlimit.Marked(image, topic.ID)
+	}
+	return t.Spec.Restore != nil
 }
 
 // effective returns a topic's config, or else the default for it in the ReplicaSet's spec.config.

@@ -48,6 +48,7 @@ func (c *Controller) RestoreTopic(now ident.Instant, b TopicBackup) (Decision, e
 			return Decision{}, fmt.Errorf("%w: %w", ErrTopicMismatch, err)
 		}
 		request.Problem = backupmark.Problem{}
+		t.add(restoredQuota(c.appended.image, request)...)
 	}
 	t.add(request.Record())
 	check := t.admit

@@ -4,7 +4,9 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/highwater-io/highwater/internal/kafka/backupmark"
 	"github.com/highwater-io/highwater/internal/kafka/tenantlimit"
+	"github.com/highwater-io/highwater/pkg/metadata"
 )
 
 // violation converts an error of a tenantlimit.Checker, which may be nil.
@@ -17,6 +19,14 @@ func violation(err error) *refusal {
 
 // allConfigs reports every config as changed, as they are in a new topic.
 func allConfigs(string) bool { return true }
+
+// restoredQuota returns the records that limit the size of a tenant's restored topic, which may lack retention.bytes.
+func restoredQuota(image *metadata.Image, request backupmark.TopicRestore) []metadata.Record {
+	if request.Tenant == "" {
+		return nil
+	}
+	return tenantlimit.NewChecker(image).Mark(request.Name, request.TopicID, allConfigs)
+}
 
 // requestedGrowth returns the size of a new topic. -1 selects a default (KIP-464).
 func (c *Controller) requestedGrowth(topic *kmsg.CreateTopicsRequestTopic) tenantlimit.Growth {

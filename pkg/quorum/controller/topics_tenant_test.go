@@ -6,6 +6,9 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/highwater-io/highwater/internal/kafka/backupmark"
+	"github.com/highwater-io/highwater/internal/kafka/deletedtopic"
+	"github.com/highwater-io/highwater/internal/kafka/restoremark"
 	"github.com/highwater-io/highwater/internal/kafka/tenantlimit"
 	"github.com/highwater-io/highwater/pkg/metadata"
 	"github.com/highwater-io/highwater/pkg/topicconfig"
@@ -145,4 +148,37 @@ func TestOnlyATableOrAClientsChangeGivesAnExistingTopicAQuota(t *testing.T) {
 	expect("shop.log", tenantlimit.Quota{Bytes: tenantBytes})
 	h.asTenant(configRequest("shop.log", configOp(kmsg.IncrementalAlterConfigOpDelete, "retention.bytes")))
 	expect("shop.log", tenantlimit.Quota{Bytes: tenantBytes, RejectsWrites: true})
+}
+
+func TestATenantsRestoredTopicGetsAQuota(t *testing.T) {
+	h := newRestoreHarness(t, func(cfg *Config) { cfg.RestoreBrokers, cfg.WallMillis = 0, func() int64 { return 1 } })
+	h.limitShop(tenantBytes)
+	h.alterConfigs(backupmark.State{Tenants: map[string]string{"shop": "shop."}}.ChangesFrom(backupmark.State{}).Request())
+	request := func(name, tenant string) backupmark.TopicRestore {
+		r := backupmark.TopicRestore{Name: name, MaxPartitions: 1, ReplicationFactor: 1}
+		r.Topic, r.Tenant = "shop.a", tenant
+		h.alterConfigs(r.Set().Request())
+		return r
+	}
+	h.asTenant(createRequest(automatic("shop.a", 1, 1)))
+	backup := h.committed
+	h.take(h.c.DeleteTopics(h.now, &kmsg.DeleteTopicsRequest{TopicNames: []string{"shop.a"}}))
+
+	deleted := deletedtopic.Named(h.committed, "shop.a")[0]
+	d, err := h.c.UndoDeletion(h.now, request("shop.a", "shop"), deleted.ID, deleted.Offered(h.committed).Losses())
+	if err != nil {
+		t.Fatal(err)
+	}
+	h.take(d)
+	for _, r := range []backupmark.TopicRestore{request("shop.copy", "shop"), request("shop.of-the-administrator", "")} {
+		if err := h.restoreTopic(r, backup, restoremark.Source{}); err != nil {
+			t.Fatal(err)
+		}
+	}
+	limited := tenantlimit.Quota{Bytes: tenantBytes, RejectsWrites: true}
+	for topic, want := range map[string]tenantlimit.Quota{"shop.a": limited, "shop.copy": limited, "shop.of-the-administrator": {}} {
+		if got := h.quota(topic); got != want {
+			t.Errorf("%s: got %+v, want %+v", topic, got, want)
+		}
+	}
 }

@@ -101,6 +101,7 @@ func (c *Controller) UndoDeletion(now ident.Instant, request backupmark.TopicRes
 	t.add(restoremark.StoredPauses(image, id).With(undo.DeletedAtMs, undo.AtMs).Records(id)...)
 	t.add(deleted.Removal(image)...)
 	t.add(undo.Record(id), request.Record())
+	t.add(restoredQuota(image, request)...)
 	if len(plan.Incomplete) > 0 {
 		t.add(deletedtopic.IncompleteRecord(id))
 	}
