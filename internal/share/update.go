@@ -13,9 +13,10 @@ func (s State) UpdateTo(next State) (update State, ok bool) {
 	size := max(s.extent(next.Start), next.extent(next.Start))
 	before, after := s.marks(next.Start, size), next.marks(next.Start, size)
 	for i, m := range after {
-		if m == before[i] {
+		switch m {
+		case before[i]:
 			after[i] = mark{}
-		} else if m == (mark{}) {
+		case mark{}:
 			return State{}, false
 		}
 	}
