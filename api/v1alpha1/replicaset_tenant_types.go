@@ -47,7 +47,7 @@ type TenantTopics struct {
 	MaxReplicationFactor *int32 `json:"maxReplicationFactor,omitempty"`
 
 	// maxRetentionSize limits each partition, including its records in the bucket. Each Topic needs a retention.size of
-	// at most this, and a segment.bytes that is no larger. A compacted topic, or one that a client creates without a
+	// at most this, and a segment.bytes that is no larger. A compacted topic, or one that a client creates or a Topic restores without a
 	// size, keeps its records and rejects writes at this limit. Defaults to no limit.
 	// +optional
 	MaxRetentionSize ByteSize `json:"maxRetentionSize,omitempty"`

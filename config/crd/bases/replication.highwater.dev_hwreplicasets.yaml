@@ -4444,7 +4444,7 @@ spec:
                         maxRetentionSize:
                           description: |-
                             maxRetentionSize limits each partition, including its records in the bucket. Each Topic needs a retention.size of
-                            at most this, and a segment.bytes that is no larger. A compacted topic, or one that a client creates without a
+                            at most this, and a segment.bytes that is no larger. A compacted topic, or one that a client creates or a Topic restores without a
                             size, keeps its records and rejects writes at this limit. Defaults to no limit.
                           maxLength: 8
                           pattern: ^[1-9][0-9]{0,5}(Ki|Mi|Gi|Ti|M|G|T)$
