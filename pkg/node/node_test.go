@@ -14,6 +14,7 @@ import (
 	"github.com/highwater-io/highwater/internal/testkit/testscale"
 	"github.com/highwater-io/highwater/pkg/ident"
 	"github.com/highwater-io/highwater/pkg/node/internal/config"
+	"github.com/highwater-io/highwater/pkg/node/internal/logdir"
 	"github.com/highwater-io/highwater/pkg/node/internal/nodetest"
 	"github.com/highwater-io/highwater/pkg/nodefact"
 	"github.com/highwater-io/highwater/pkg/vfs"
@@ -95,7 +96,7 @@ func TestNodeReportsItsStartupDefaults(t *testing.T) {
 	t.Parallel()
 	cfg := Config{Shared: emptyCluster(t).shared}
 	cfg.Shared.Defaults.Flush = FlushAlways
-	n, err := newNode(cfg, slog.New(slog.DiscardHandler), vfs.NewMem(), nil)
+	n, err := newNode(cfg, slog.New(slog.DiscardHandler), vfs.NewMem(), &logdir.Prober{})
 	if err != nil {
 		t.Fatal(err)
 	}
