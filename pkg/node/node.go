@@ -115,7 +115,7 @@ func (n *Node) open() error {
 	n.tls.secureDialer(n.dialer)
 	n.controllers = ctrlclient.New(ctrlclient.NewPool(n.dialer), n.cfg.Timing.RequestTimeout)
 	n.quorum, err = kraft.Open(kraft.Options{
-		Config: n.cfg.resolve(), Logger: n.logger, Clock: n.clock, Dir: n.metadataDir, Incarnation: n.incarnation, Dialer: n.dialer,
+		Config: n.cfg.resolve(), Logger: n.logger, Clock: n.clock, Dir: n.metadataDir, Dialer: n.dialer,
 		Settings: n.settings, Facts: n.facts, Metrics: n.metrics.kraft, Controller: n.controllers, Stop: n.stop,
 	})
 	if err != nil {

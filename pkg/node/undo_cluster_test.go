@@ -168,6 +168,25 @@ func TestUndoReturnsEveryRecordAndOffsetWithoutABucket(t *testing.T) {
 	c.expectOffsets("readers", map[string]int64{"earlier": 42, "orders": 3})
 }
 
+func TestATopicCreatedAfterARestartGetsNoDeletedRecords(t *testing.T) {
+	t.Parallel()
+	c, _ := newUndoCluster(t, 1)
+	c.createOn("orders", 0)
+	c.produce(c.client(), "orders", 0, 10)
+	deleted := c.topicID("orders")
+	c.delete("orders", 0)
+	c.mustStop(1000)
+	c.start(1000)
+	c.waitReady(1000, 0)
+
+	c.createOn("invoices", 0)
+	if c.topicID("invoices") == deleted {
+		t.Fatalf("the new topic has the id %s of the deleted one", deleted)
+	}
+	c.produce(c.client(), "invoices", 0, 5)
+	c.consume("invoices", 5)
+}
+
 func TestUndoReplacesADirectoryThatBelongsToNoTopic(t *testing.T) {
 	t.Parallel()
 	c, disks := newUndoCluster(t, 1)

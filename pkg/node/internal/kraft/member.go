@@ -2,12 +2,11 @@ package kraft
 
 import (
 	"context"
-	"encoding/binary"
 	"errors"
 	"log/slog"
+	"math/rand/v2"
 	"sync"
 
-	"github.com/highwater-io/highwater/pkg/ident"
 	"github.com/highwater-io/highwater/pkg/metadata"
 	"github.com/highwater-io/highwater/pkg/node/internal/config"
 	"github.com/highwater-io/highwater/pkg/node/internal/ctrlclient"
@@ -20,15 +19,14 @@ import (
 
 // Options are the dependencies of a Member.
 type Options struct {
-	Config      config.Config
-	Logger      *slog.Logger
-	Clock       loop.Clock
-	Dir         *logdir.Dir // the metadata directory
-	Incarnation ident.UUID
-	Dialer      *wire.Dialer
-	Settings    *config.Live
-	Facts       *facts.Stream
-	Metrics     *Metrics
+	Config   config.Config
+	Logger   *slog.Logger
+	Clock    loop.Clock
+	Dir      *logdir.Dir // the metadata directory
+	Dialer   *wire.Dialer
+	Settings *config.Live
+	Facts    *facts.Stream
+	Metrics  *Metrics
 	// Controller is notified of every change of the quorum leader.
 	Controller *ctrlclient.Client
 	// Stop shuts the node down after a fatal error.
@@ -47,7 +45,6 @@ type Member struct {
 	logger      *slog.Logger
 	clock       loop.Clock
 	metadataDir *logdir.Dir
-	incarnation ident.UUID
 	dialer      *wire.Dialer
 	settings    *config.Live
 	facts       *facts.Stream
@@ -69,7 +66,7 @@ type Member struct {
 // Open recovers the metadata log and loads the latest snapshot. Nothing runs before Start.
 func Open(o Options) (*Member, error) {
 	m := &Member{
-		cfg: o.Config, logger: o.Logger, clock: o.Clock, metadataDir: o.Dir, incarnation: o.Incarnation, dialer: o.Dialer,
+		cfg: o.Config, logger: o.Logger, clock: o.Clock, metadataDir: o.Dir, dialer: o.Dialer,
 		settings: o.Settings, facts: o.Facts, metrics: o.Metrics, controllers: o.Controller, stop: o.Stop,
 	}
 	var err error
@@ -90,7 +87,8 @@ func Open(o Options) (*Member, error) {
 }
 
 func (m *Member) openController() error {
-	c, err := newControllerLoop(m.cfg, m.logger, m.clock, m.quorum, binary.BigEndian.Uint64(m.incarnation[:8]), m.metrics.controller)
+	// The seed determines the topic ids, which must not repeat after a restart or in another cluster.
+	c, err := newControllerLoop(m.cfg, m.logger, m.clock, m.quorum, rand.Uint64(), m.metrics.controller)
 	if err != nil {
 		return err
 	}

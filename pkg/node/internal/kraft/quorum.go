@@ -2,6 +2,7 @@ package kraft
 
 import (
 	"context"
+	"math/rand/v2"
 	"path/filepath"
 	"slices"
 	"sync"
@@ -66,7 +67,7 @@ func openQuorum(m *Member) (*quorum, error) {
 	if err != nil {
 		return nil, err
 	}
-	config := raft.Config{Self: self, ClusterID: m.cfg.ClusterID.String(), Bootstrap: voters, Seed: uint64(m.incarnation[0])<<32 | uint64(uint32(m.cfg.NodeID))}
+	config := raft.Config{Self: self, ClusterID: m.cfg.ClusterID.String(), Bootstrap: voters, Seed: rand.Uint64()}
 	config.FetchTimeout, config.CheckQuorumTimeout = m.cfg.Timing.QuorumFetchTimeout, 2*m.cfg.Timing.QuorumFetchTimeout
 	config.DistantRoundTrip = distantRoundTrip
 	if m.cfg.Voter {
