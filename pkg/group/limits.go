@@ -17,6 +17,11 @@ func (g *group) topicsFit(growth int64) bool {
 	return g.admitted(g.account.AdmitTopics(g.footprint(), growth))
 }
 
+// topicsWouldFit is topicsFit for a caller that has a smaller alternative. It records no rejection.
+func (g *group) topicsWouldFit(growth int64) bool {
+	return g.account.AdmitTopics(g.footprint(), growth) == nil
+}
+
 func (g *group) matchesFit(growth int64) bool {
 	return g.withinChangeLimit(growth) && g.topicsFit(growth)
 }

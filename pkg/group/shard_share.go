@@ -159,7 +159,7 @@ func (g *group) writeShareState(topic ident.UUID, entry share.WriteEntry) *kerr.
 	c := g.protocol.(*shareGroup)
 	previous := c.states.byPartition[id]
 	successor := previous.followedBy(next, g.env)
-	if successor.update != nil && g.account.AdmitTopics(g.footprint(), successor.bytes()-previous.bytes()) != nil {
+	if successor.update != nil && !g.topicsWouldFit(successor.bytes()-previous.bytes()) {
 		successor = storedState{State: next} // A snapshot needs less memory.
 	}
 	if !g.topicsFit(successor.bytes() - previous.bytes()) {

@@ -265,7 +265,7 @@ var replicaSetLayers = map[string][]string{
 	"marks":         {"findings", "observed"},
 	"offsets":       {"findings", "moves", "observed"},
 	"volumes":       {"disruption", "findings", "kube", "moves", "observed", "voters"},
-	"omissions":     {"findings", "observed", "volumes"},
+	"omissions":     {"findings", "observed"},
 	"nodeconfig":    {"findings", "kube", "observed", "volumes"},
 	"pods":          {"findings", "kube", "observed", "tls", "volumes"},
 	"retention":     {"findings", "kube", "observed", "tls", "volumes"},

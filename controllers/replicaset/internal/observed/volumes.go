@@ -14,6 +14,9 @@ import (
 	"github.com/highwater-io/highwater/pkg/ident"
 )
 
+// AnnotationGuarded is the copy of status.guarded.settings on a PVC.
+const AnnotationGuarded = "replication.highwater.dev/guarded-settings"
+
 // Volumes describes the PVCs that carry the ReplicaSet's name. Its maps are keyed by node ID.
 type Volumes struct {
 	// ClusterID is zero while the PVCs do not identify one cluster. Nothing may be created or deleted then.

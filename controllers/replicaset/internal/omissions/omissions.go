@@ -8,7 +8,6 @@ import (
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
 	"github.com/highwater-io/highwater/controllers/replicaset/internal/findings"
 	"github.com/highwater-io/highwater/controllers/replicaset/internal/observed"
-	"github.com/highwater-io/highwater/controllers/replicaset/internal/volumes"
 	"github.com/highwater-io/highwater/internal/operator/omission"
 	"github.com/highwater-io/highwater/pkg/metadata"
 	"github.com/highwater-io/highwater/pkg/topicconfig"
@@ -38,7 +37,7 @@ func recorded(snap observed.Snapshot) string {
 		return ""
 	}
 	for _, id := range slices.Sorted(maps.Keys(snap.Claims)) { // The lowest id is annotated first.
-		if settings := snap.Claims[id].Annotations[volumes.AnnotationGuarded]; settings != "" {
+		if settings := snap.Claims[id].Annotations[observed.AnnotationGuarded]; settings != "" {
 			return settings
 		}
 	}

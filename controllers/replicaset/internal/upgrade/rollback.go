@@ -11,7 +11,7 @@ import (
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
 	"github.com/highwater-io/highwater/controllers/replicaset/internal/kube"
-	"github.com/highwater-io/highwater/controllers/replicaset/internal/volumes"
+	"github.com/highwater-io/highwater/controllers/replicaset/internal/observed"
 	"github.com/highwater-io/highwater/controllers/specs"
 	"github.com/highwater-io/highwater/internal/operator/omission"
 )
@@ -34,7 +34,7 @@ func findErased(ctx context.Context, api *kube.API) (erasedStatus, error) {
 	}
 	slices.SortFunc(claims.Items, func(a, b corev1.PersistentVolumeClaim) int { return strings.Compare(a.Name, b.Name) })
 	for i := range claims.Items {
-		settings := claims.Items[i].Annotations[volumes.AnnotationGuarded]
+		settings := claims.Items[i].Annotations[observed.AnnotationGuarded]
 		if access := omission.RecordedClientAccess(settings); access != "" {
 			return erasedStatus{clientAccess: access, guarded: settings}, nil
 		}

@@ -11,19 +11,16 @@ import (
 	"github.com/highwater-io/highwater/internal/operator/omission"
 )
 
-// AnnotationGuarded is the copy of status.guarded.settings on a PVC.
-const AnnotationGuarded = "replication.highwater.dev/guarded-settings"
-
 // RecordGuarded copies the guarded settings to the PVCs, because the status is deleted with the ReplicaSet. It returns the
 // PVCs as they are afterwards.
 func RecordGuarded(ctx context.Context, api *kube.API, snap observed.Snapshot, guarded *hwv1alpha1.GuardedStatus) (map[int32]observed.Claim, error) {
 	settings := omission.ForAnnotation(guarded.Settings)
 	snap.Claims = maps.Clone(snap.Claims)
 	for _, id := range slices.Sorted(maps.Keys(snap.Claims)) {
-		if c := snap.Claims[id]; c.Annotations[AnnotationGuarded] == settings || !c.DeletionTimestamp.IsZero() {
+		if c := snap.Claims[id]; c.Annotations[observed.AnnotationGuarded] == settings || !c.DeletionTimestamp.IsZero() {
 			continue
 		}
-		if err := annotateClaim(ctx, api, snap, id, func(annotations map[string]string) { annotations[AnnotationGuarded] = settings }); err != nil {
+		if err := annotateClaim(ctx, api, snap, id, func(annotations map[string]string) { annotations[observed.AnnotationGuarded] = settings }); err != nil {
 			return nil, err
 		}
 	}
