@@ -43,7 +43,9 @@ type access struct {
 
 // connect returns the options of a client. It uses the Secret that the baseline wrote, like an application that was never restarted.
 func (u *upgrade) connect(ctx context.Context, as user) ([]kgo.Opt, error) {
-	options := []kgo.Opt{kgo.MetadataMinAge(100 * time.Millisecond)}
+	// A recreated pod has another address, and the local cluster has no DNS. A client that refreshed its metadata only after
+	// errors could be left without the current address of any broker.
+	options := []kgo.Opt{kgo.MetadataMinAge(100 * time.Millisecond), kgo.MetadataMaxAge(500 * time.Millisecond)}
 	if !u.secured {
 		seeds, err := u.Bootstrap(ctx, devcluster.SampleReplicaSet)
 		return append(options, kgo.SeedBrokers(seeds...)), err
