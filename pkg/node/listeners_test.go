@@ -9,6 +9,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/highwater-io/highwater/pkg/node/internal/logdir"
 	"github.com/highwater-io/highwater/pkg/vfs"
 	"github.com/highwater-io/highwater/pkg/wire"
 )
@@ -22,7 +23,7 @@ func TestEveryListenerConsultsTheAuthorizer(t *testing.T) {
 	t.Parallel()
 	c := emptyCluster(t)
 	cfg := combinedConfig(c)
-	n, err := newNode(cfg, slog.New(slog.DiscardHandler), vfs.NewMem(), nil)
+	n, err := newNode(cfg, slog.New(slog.DiscardHandler), vfs.NewMem(), &logdir.Prober{})
 	if err != nil {
 		t.Fatal(err)
 	}

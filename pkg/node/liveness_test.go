@@ -91,7 +91,7 @@ func TestLivezNamesTheLoopsThatADeadlockBlocks(t *testing.T) {
 // The kraft and replicas packages test the same for snapshot installs and log recovery.
 func TestLivezPassesWhileARestartWouldDoHarm(t *testing.T) {
 	t.Parallel()
-	n, err := newNode(combinedConfig(emptyCluster(t)), slog.New(slog.DiscardHandler), vfs.NewMem(), nil)
+	n, err := newNode(combinedConfig(emptyCluster(t)), slog.New(slog.DiscardHandler), vfs.NewMem(), &logdir.Prober{})
 	if err != nil {
 		t.Fatal(err)
 	}
