@@ -65,6 +65,7 @@ type env struct {
 	ctx       context.Context
 	namespace string
 	patience  time.Duration
+	newBin    string // the binaries of the step upgrade
 }
 
 func (e *env) say(format string, args ...any) { e.Say(e.namespace+": "+format, args...) }

@@ -20,7 +20,6 @@ import (
 type journey struct {
 	*env
 	seed   uint64
-	newBin string // the binaries of the step upgrade
 	random *rand.Rand
 	taken  []step
 	serial int // makes names unique

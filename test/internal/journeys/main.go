@@ -113,8 +113,8 @@ func (o *options) run(ctx context.Context, p *devcluster.Proof) error {
 			end := time.Now().Add(o.duration)
 			route = randomSteps(seed, func() bool { return time.Now().Before(end) })
 		}
-		e := &env{Proof: p, ctx: ctx, namespace: fmt.Sprintf("journey%d", i+1), patience: o.patience}
-		j := &journey{env: e, seed: seed, newBin: o.newBin, oldRelease: o.earlier || o.newBin != ""}
+		e := &env{Proof: p, ctx: ctx, namespace: fmt.Sprintf("journey%d", i+1), patience: o.patience, newBin: o.newBin}
+		j := &journey{env: e, seed: seed, oldRelease: o.earlier || o.newBin != ""}
 		running.Go(func() { failures[i] = j.run(route, script != nil) })
 	}
 	running.Wait()
