@@ -99,7 +99,7 @@ func (r *runtime[M]) metadataChanged(delta *metadata.Delta, image *metadata.Imag
 	previous := r.view.Load()
 	next := previous.after(delta, image)
 	r.view.Store(next)
-	// An idle machine must also see a broker of an earlier release before that can take over.
+	// An idle machine must also see a broker of an earlier release before that broker becomes coordinator.
 	wake := next.changes != previous.changes || len(delta.ChangedBrokers()) > 0
 	topic, exists := image.Topic(r.topic)
 	leads := map[int32]ident.Epoch{}

@@ -10,7 +10,7 @@ import (
 )
 
 // sparseBatches offers the batches from which compaction has removed records, so that the removed offsets get no locks.
-// librdkafka does not acknowledge a range without any record, which then holds up the queue until it has become dead letters.
+// librdkafka does not acknowledge a range without any record, which blocks the queue until it reaches the delivery limit.
 type sparseBatches struct {
 	// newJob is called for the first such batch.
 	newJob   func() *compression.Job

@@ -68,7 +68,7 @@ func (s *Service) Report() nodeapi.TieringReport {
 	return report
 }
 
-// byCurrentClock returns a past time, which both clocks have measured, as the wall clock would now. If that has been set
+// byCurrentClock converts a past time, which both clocks have measured, to the current wall clock. If that has been set
 // back since, atMs would claim records that were written later.
 func (o *Options) byCurrentClock(atMs int64, at ident.Instant) int64 {
 	age := o.Clock.Now().Sub(at)
