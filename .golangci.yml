@@ -58,7 +58,7 @@ linters:
     depguard:
       rules:
         cores:
-          files: ["**/pkg/quorum/raft/**", "**/pkg/quorum/controller/**", "**/pkg/replication/**", "**/pkg/epoch/**", "**/pkg/metadata/**", "**/pkg/group/**", "**/internal/kafka/journal/**", "**/internal/kafka/fetchstream/**", "**/internal/kafka/topicregex/**", "**/internal/txn/**", "**/internal/share/**"]
+          files: ["**/pkg/quorum/raft/**", "**/pkg/quorum/controller/**", "**/pkg/replication/**", "**/pkg/epoch/**", "**/pkg/metadata/**", "**/pkg/group/**", "**/pkg/kafka/journal/**", "**/pkg/kafka/fetchstream/**", "**/pkg/kafka/topicregex/**", "**/pkg/txn/**", "**/pkg/share/**"]
           list-mode: lax
           deny:
             - {pkg: os, desc: a core has no disk}
@@ -74,7 +74,7 @@ linters:
         text: should be of the form
       # Each forbidigo message has its own scope, so no message may match both of these texts.
       - linters: [forbidigo]
-        path-except: ^(pkg/(quorum/raft|quorum/controller|replication|epoch|metadata|group)|internal/kafka/journal|internal/kafka/fetchstream|internal/kafka/topicregex|internal/txn|internal/share)/
+        path-except: ^(pkg/(quorum/raft|quorum/controller|replication|epoch|metadata|group)|pkg/kafka/journal|pkg/kafka/fetchstream|pkg/kafka/topicregex|pkg/txn|pkg/share)/
         text: a core
       - linters: [forbidigo]
         path-except: (_test\.go$|^test/)

@@ -205,7 +205,7 @@ sim-mutants:
 
 .PHONY: isr-load
 isr-load: # Check ISR recovery after a broker restart with 2,000 partitions and a slow controller.
-	go test -count=1 -timeout 10m ./pkg/node -run TestISRsAreFullAFewRoundsAfterARestart -v -isr-partitions=2000 | \
+	go test -count=1 -timeout 10m ./internal/node -run TestISRsAreFullAFewRoundsAfterARestart -v -isr-partitions=2000 | \
 		awk '{print} /^--- PASS: / {passed = 1} END {if (!passed) {print "isr-load: the test did not pass; if it was renamed, update the Makefile"; exit 1}}'
 
 .PHONY: alerts-test
@@ -214,7 +214,7 @@ alerts-test: # Validate and test the Prometheus alerts (needs promtool).
 
 .PHONY: objstore-test
 objstore-test: # Test the object store clients against SeaweedFS, Azurite and fake-gcs-server (needs micromamba and npm).
-	go test -count=1 -tags objstore ./internal/tier/objstore/storeserver
+	go test -count=1 -tags objstore ./internal/storage/tier/objstore/storeserver
 
 .PHONY: monitoring-test
 monitoring-test: # Check the chart's dashboards and alerts against a cluster under faults (needs prometheus).
@@ -223,7 +223,7 @@ monitoring-test: # Check the chart's dashboards and alerts against a cluster und
 .PHONY: bench-kafka
 bench-kafka: # Compare CPU, latency, memory and failover with Apache Kafka and the last release (needs Java and Maven; over 1 hour).
 	go build -ldflags '$(LDFLAGS)' -o $(BIN)/highwater-node ./cmd/node
-	go build -o $(BIN)/proofs/bench-kafka ./hack/benchkafka
+	go build -o $(BIN)/proofs/bench-kafka ./test/bench/kafka
 	$(BIN)/proofs/bench-kafka $(BENCH_ARGS)
 
 .PHONY: bench-mirror
@@ -234,37 +234,37 @@ bench-mirror: build # Compare the throughput and CPU of a Mirror with those of M
 .PHONY: bench-tiered
 bench-tiered: # Measure remote reads, new replicas, memory and requests of tiered storage on SeaweedFS (needs micromamba and 15 GB).
 	go build -ldflags '$(LDFLAGS)' -o $(BIN)/highwater-node ./cmd/node
-	go build -o $(BIN)/proofs/ ./hack/benchtiered
+	go build -o $(BIN)/proofs/ ./test/bench/tiered
 	baseline=$$(BASELINE=0.2.0 hack/baseline-node.sh); $(BIN)/proofs/benchtiered -bin=$(BIN) -baseline="$$baseline" $(BENCH_ARGS)
 
 .PHONY: bench-restore
 bench-restore: # Measure how soon a restored tiered topic serves, for 1 and 10 GB (needs 15 GB).
 	go build -ldflags '$(LDFLAGS)' -o $(BIN)/highwater-node ./cmd/node
-	go build -o $(BIN)/proofs/ ./hack/benchtiered
+	go build -o $(BIN)/proofs/ ./test/bench/tiered
 	$(BIN)/proofs/benchtiered -bin=$(BIN) -part=restore $(BENCH_ARGS)
 
 .PHONY: bench-log
 bench-log: # Benchmark the log and check its allocation bounds.
-	go test -count=1 -run Allocations ./pkg/log ./pkg/wire ./pkg/node/exec
-	go run ./hack/benchlog $(BENCH_ARGS)
+	go test -count=1 -run Allocations ./internal/storage/log ./internal/wire ./internal/storage/exec
+	go run ./test/bench/log $(BENCH_ARGS)
 
 .PHONY: bench-quorum
 bench-quorum: build # Benchmark the quorum with 100,000 partitions and compare commits with etcd.
 	go test -count=1 -run Allocations ./pkg/metadata ./pkg/quorum/controller
 	@mkdir -p $(BIN)/proofs
-	go build -o $(BIN)/proofs/bench-quorum ./hack/benchquorum
+	go build -o $(BIN)/proofs/bench-quorum ./test/bench/quorum
 	$(BIN)/proofs/bench-quorum $(BENCH_ARGS)
 
 .PHONY: bench-failover
 bench-failover: build # Measure client pauses after leader kills, shutdowns and connection resets; KILLS=20 SEED=n.
 	@mkdir -p $(BIN)/proofs
-	go build -o $(BIN)/proofs/bench-failover ./test/failover
+	go build -o $(BIN)/proofs/bench-failover ./test/bench/failover
 	$(BIN)/proofs/bench-failover -kills=$(KILLS) -seed=$(SEED) $(BENCH_ARGS)
 
 .PHONY: bench-operator
 bench-operator: build # Measure status delays, API writes and operator memory with 1,000 and 10,000 Partitions, and 5,000 Topics without them.
 	@mkdir -p $(BIN)/proofs
-	go build -o $(BIN)/proofs/bench-operator ./test/benchoperator
+	go build -o $(BIN)/proofs/bench-operator ./test/bench/operator
 	$(BIN)/proofs/bench-operator -bin=$(BIN) $(BENCH_ARGS)
 
 .PHONY: kafka-decode
@@ -279,11 +279,11 @@ crash-log-mutants:
 
 .PHONY: fuzz-log
 fuzz-log: # Fuzz the file decoders and log recovery; FUZZTIME=30s each.
-	hack/fuzz.sh $@ ./pkg/batch ./pkg/log ./pkg/log/internal/producerstate ./pkg/metadata ./pkg/node/exec
+	hack/fuzz.sh $@ ./pkg/batch ./internal/storage/log ./internal/storage/log/internal/producerstate ./pkg/metadata ./internal/storage/exec
 
 .PHONY: fuzz-sasl
 fuzz-sasl: # Fuzz the request decoders, the SASL exchange and its mechanisms; FUZZTIME=30s each.
-	hack/fuzz.sh $@ ./pkg/wire ./pkg/node/internal/authn
+	hack/fuzz.sh $@ ./internal/wire ./internal/node/authn
 
 .PHONY: kafka-data
 kafka-data: build # Start Apache Kafka and Highwater on each other's data directories (needs Java and Maven).

@@ -12,8 +12,8 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
+	"github.com/highwater-io/highwater/controllers/pki"
 	"github.com/highwater-io/highwater/controllers/trust"
-	"github.com/highwater-io/highwater/internal/pki"
 )
 
 var _ = Describe("The certificates of a ReplicaSet", func() {

@@ -14,7 +14,7 @@ import (
 	"github.com/highwater-io/highwater/controllers/cluster"
 	"github.com/highwater-io/highwater/pkg/ident"
 	"github.com/highwater-io/highwater/pkg/metadata"
-	"github.com/highwater-io/highwater/pkg/nodefact"
+	"github.com/highwater-io/highwater/pkg/nodeapi/nodefact"
 )
 
 func withoutObjects(s *hwv1alpha1.TopicSpec) { s.PartitionObjects = hwv1alpha1.PartitionObjectsNone }

@@ -9,7 +9,7 @@ import (
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
 	"github.com/highwater-io/highwater/controllers/cluster"
-	"github.com/highwater-io/highwater/internal/kafka/restoremark"
+	"github.com/highwater-io/highwater/pkg/kafka/restoremark"
 )
 
 var _ = Describe("A Topic with a restore", Label("topic"), func() {

@@ -10,7 +10,7 @@ import (
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
 	"github.com/highwater-io/highwater/controllers/cluster"
-	"github.com/highwater-io/highwater/internal/kafka/login"
+	"github.com/highwater-io/highwater/pkg/kafka/login"
 )
 
 var _ = Describe("A cluster that starts on existing volumes", func() {

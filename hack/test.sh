@@ -31,8 +31,8 @@ make --no-print-directory build
 export HIGHWATER_BIN=$PWD/bin
 
 # go test starts packages in this order: the long ones first, so that the many short ones fill the gaps at the end.
-packages=(./pkg/node ./test/e2e ./internal/localkube ./test/badinput ./test/idempotence ./pkg/node/internal/replicas
-  ./controllers ./pkg/log ./...)
+packages=(./internal/node ./test/e2e ./internal/localkube ./test/badinput ./test/idempotence ./internal/node/replicas
+  ./controllers ./internal/storage/log ./...)
 # A package can need 2 GB and several cores, for the linker or for its servers.
 cores=$(getconf _NPROCESSORS_ONLN)
 # make lint runs vet.
@@ -43,14 +43,14 @@ test_with_own_flags() {
   local failed=0
   # The group and transaction tests keep their fixed seeds, because they require rare events that a few random
   # schedules can miss. make sim runs their random schedules.
-  GOGC=400 go test "${flags[@]}" ./pkg/sim -quorum.first="$seed" -isr.first="$seed" || failed=1
+  GOGC=400 go test "${flags[@]}" ./test/sim/simulator -quorum.first="$seed" -isr.first="$seed" || failed=1
   go test "${flags[@]}" ./controllers "${specs[@]}" || failed=1
   return $failed
 }
 
 test_all() {
   local others failed=0
-  others=$(go list "${packages[@]}" | grep -vE '/(pkg/sim|controllers)$') || return
+  others=$(go list "${packages[@]}" | grep -vE '/(test/sim/simulator|controllers)$') || return
   # The simulator computes while the first of the others wait. Unlike a background job, a pipeline stops as a whole
   # on Ctrl-C.
   # shellcheck disable=SC2086 # one package per word

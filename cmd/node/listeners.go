@@ -7,7 +7,7 @@ import (
 
 	"github.com/spf13/pflag"
 
-	"github.com/highwater-io/highwater/pkg/node"
+	"github.com/highwater-io/highwater/internal/node"
 )
 
 func addClientListenerFlag(s *pflag.FlagSet, listeners *[]node.ClientListener) {

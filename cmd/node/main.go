@@ -17,9 +17,9 @@ import (
 	"github.com/spf13/pflag"
 
 	"github.com/highwater-io/highwater/internal/buildinfo"
-	"github.com/highwater-io/highwater/internal/nodeapi"
+	"github.com/highwater-io/highwater/internal/node"
 	"github.com/highwater-io/highwater/pkg/ident"
-	"github.com/highwater-io/highwater/pkg/node"
+	"github.com/highwater-io/highwater/pkg/nodeapi"
 )
 
 // Exit codes. 78 is EX_CONFIG of sysexits.h: starting again changes nothing until somebody acts.

@@ -9,7 +9,7 @@ import (
 
 	"github.com/KimMachineGun/automemlimit/memlimit"
 
-	"github.com/highwater-io/highwater/internal/membudget"
+	"github.com/highwater-io/highwater/pkg/membudget"
 )
 
 // heapPercent of the memory limit is the Go runtime's soft limit. The rest is left to the executable, socket buffers

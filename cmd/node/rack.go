@@ -7,7 +7,7 @@ import (
 	"os"
 	"time"
 
-	"github.com/highwater-io/highwater/internal/nodeapi"
+	"github.com/highwater-io/highwater/pkg/nodeapi"
 )
 
 const (

@@ -3,7 +3,7 @@ package main
 import (
 	"github.com/spf13/pflag"
 
-	"github.com/highwater-io/highwater/pkg/node"
+	"github.com/highwater-io/highwater/internal/node"
 )
 
 func addSecurityFlags(s *pflag.FlagSet, security *node.Security) {

@@ -6,7 +6,7 @@ import (
 
 	"github.com/spf13/pflag"
 
-	"github.com/highwater-io/highwater/pkg/node"
+	"github.com/highwater-io/highwater/internal/node"
 )
 
 func TestSecurityFlags(t *testing.T) {

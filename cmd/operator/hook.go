@@ -13,8 +13,8 @@ import (
 	ctrl "sigs.k8s.io/controller-runtime"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
+	"github.com/highwater-io/highwater/controllers/charthook"
 	"github.com/highwater-io/highwater/controllers/setup"
-	"github.com/highwater-io/highwater/internal/operator/charthook"
 )
 
 // hookTimeout leaves time to clean up and report before Helm's default timeout of 5 minutes.

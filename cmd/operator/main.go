@@ -12,10 +12,10 @@ import (
 	"k8s.io/klog/v2"
 	ctrl "sigs.k8s.io/controller-runtime"
 
+	"github.com/highwater-io/highwater/controllers/salvage"
 	"github.com/highwater-io/highwater/controllers/setup"
+	"github.com/highwater-io/highwater/controllers/teardown"
 	"github.com/highwater-io/highwater/internal/buildinfo"
-	"github.com/highwater-io/highwater/internal/operator/salvage"
-	"github.com/highwater-io/highwater/internal/operator/teardown"
 )
 
 func main() {

@@ -18,9 +18,9 @@ import (
 	"github.com/highwater-io/highwater/controllers/certificates"
 	"github.com/highwater-io/highwater/controllers/cluster"
 	"github.com/highwater-io/highwater/controllers/setup"
-	"github.com/highwater-io/highwater/internal/operator/statusmetric"
-	"github.com/highwater-io/highwater/internal/operator/teardown"
-	"github.com/highwater-io/highwater/pkg/wire"
+	"github.com/highwater-io/highwater/controllers/statusmetric"
+	"github.com/highwater-io/highwater/controllers/teardown"
+	"github.com/highwater-io/highwater/internal/wire"
 )
 
 // The lease. An admin call of a node takes cluster.AdminTimeout at most, which is less than the time between the last

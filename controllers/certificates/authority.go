@@ -7,10 +7,10 @@ import (
 	"strings"
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
+	"github.com/highwater-io/highwater/controllers/pki"
 	"github.com/highwater-io/highwater/controllers/report"
 	"github.com/highwater-io/highwater/controllers/specs"
-	"github.com/highwater-io/highwater/internal/mtls"
-	"github.com/highwater-io/highwater/internal/pki"
+	"github.com/highwater-io/highwater/internal/wire/mtls"
 )
 
 // authorityInput describes one of the two CAs.

@@ -3,7 +3,7 @@ package certificates
 import (
 	"crypto/x509"
 
-	"github.com/highwater-io/highwater/internal/pki"
+	"github.com/highwater-io/highwater/controllers/pki"
 )
 
 // listIssuer lists the CA whose expiry invalidates a chain. Issuers such as cert-manager sign certificates that outlive it.

@@ -11,7 +11,7 @@ import (
 	corev1 "k8s.io/api/core/v1"
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
-	"github.com/highwater-io/highwater/internal/pki"
+	"github.com/highwater-io/highwater/controllers/pki"
 )
 
 // reissue signs the subject and key of a certificate with ca. Like cert-manager, it ignores when ca expires.

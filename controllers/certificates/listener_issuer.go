@@ -6,9 +6,9 @@ import (
 	"strings"
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
-	"github.com/highwater-io/highwater/internal/mtls"
-	"github.com/highwater-io/highwater/internal/pki"
+	"github.com/highwater-io/highwater/controllers/pki"
 	"github.com/highwater-io/highwater/internal/secretdata"
+	"github.com/highwater-io/highwater/internal/wire/mtls"
 )
 
 // splitKeyFile holds the key in a listener's issuer.keySecret.

@@ -6,9 +6,9 @@ import (
 	"fmt"
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
-	"github.com/highwater-io/highwater/internal/mtls"
-	"github.com/highwater-io/highwater/internal/nodeapi"
-	"github.com/highwater-io/highwater/internal/pki"
+	"github.com/highwater-io/highwater/controllers/pki"
+	"github.com/highwater-io/highwater/internal/wire/mtls"
+	"github.com/highwater-io/highwater/pkg/nodeapi"
 )
 
 // providerFile describes a listener's OIDC provider to the brokers. It is in their Secrets rather than the ConfigMap,

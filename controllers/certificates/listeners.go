@@ -8,10 +8,10 @@ import (
 	"strings"
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
+	"github.com/highwater-io/highwater/controllers/pki"
 	"github.com/highwater-io/highwater/controllers/specs"
-	"github.com/highwater-io/highwater/internal/mtls"
-	"github.com/highwater-io/highwater/internal/nodeapi"
-	"github.com/highwater-io/highwater/internal/pki"
+	"github.com/highwater-io/highwater/internal/wire/mtls"
+	"github.com/highwater-io/highwater/pkg/nodeapi"
 )
 
 // listenerFileNames are the files of one client listener in a broker's Secret. The last 3 also keep the CAs of

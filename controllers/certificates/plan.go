@@ -11,12 +11,12 @@ import (
 	"k8s.io/apimachinery/pkg/labels"
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
+	"github.com/highwater-io/highwater/controllers/pki"
 	"github.com/highwater-io/highwater/controllers/report"
 	"github.com/highwater-io/highwater/controllers/specs"
 	"github.com/highwater-io/highwater/controllers/trust"
-	"github.com/highwater-io/highwater/internal/identity"
-	"github.com/highwater-io/highwater/internal/mtls"
-	"github.com/highwater-io/highwater/internal/pki"
+	"github.com/highwater-io/highwater/internal/wire/mtls"
+	"github.com/highwater-io/highwater/pkg/identity"
 )
 
 // AnnotationUpdatedAt is when the operator last changed a Secret.

@@ -6,7 +6,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"github.com/highwater-io/highwater/internal/kafka/backupmark"
+	"github.com/highwater-io/highwater/pkg/kafka/backupmark"
 )
 
 // BackupMarks is implemented by an Admin that can write the records of package backupmark.

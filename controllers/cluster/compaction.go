@@ -2,7 +2,7 @@ package cluster
 
 import (
 	"github.com/highwater-io/highwater/pkg/ident"
-	"github.com/highwater-io/highwater/pkg/nodefact"
+	"github.com/highwater-io/highwater/pkg/nodeapi/nodefact"
 )
 
 // SetCompaction replaces a node's compaction problems, and returns the partitions whose entries changed.

@@ -4,7 +4,7 @@ import (
 	"slices"
 
 	"github.com/highwater-io/highwater/pkg/ident"
-	"github.com/highwater-io/highwater/pkg/nodefact"
+	"github.com/highwater-io/highwater/pkg/nodeapi/nodefact"
 )
 
 // copies is what nodes told of copies that come and of copies that go. It is the part of a FactBook that its lock guards.

@@ -4,7 +4,7 @@ import (
 	"testing"
 
 	"github.com/highwater-io/highwater/pkg/ident"
-	"github.com/highwater-io/highwater/pkg/nodefact"
+	"github.com/highwater-io/highwater/pkg/nodeapi/nodefact"
 )
 
 func TestWhatIsKnownOfCopiesIsBoundedAndTheNewestIsKept(t *testing.T) {

@@ -5,7 +5,7 @@ import (
 
 	"github.com/highwater-io/highwater/pkg/ident"
 	"github.com/highwater-io/highwater/pkg/metadata"
-	"github.com/highwater-io/highwater/pkg/nodefact"
+	"github.com/highwater-io/highwater/pkg/nodeapi/nodefact"
 )
 
 // disks is what nodes told of their disks. It is the part of a FactBook that its lock guards.

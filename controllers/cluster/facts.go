@@ -5,9 +5,9 @@ import (
 	"sync"
 	"time"
 
-	"github.com/highwater-io/highwater/internal/nodeapi"
 	"github.com/highwater-io/highwater/pkg/ident"
-	"github.com/highwater-io/highwater/pkg/nodefact"
+	"github.com/highwater-io/highwater/pkg/nodeapi"
+	"github.com/highwater-io/highwater/pkg/nodeapi/nodefact"
 )
 
 // ReasonLagTimeExceeded is the reason of a fact about a replica that its leader took out of the ISR.

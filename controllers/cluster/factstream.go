@@ -14,9 +14,9 @@ import (
 
 	"github.com/go-logr/logr"
 
+	"github.com/highwater-io/highwater/internal/wire"
 	"github.com/highwater-io/highwater/pkg/ident"
-	"github.com/highwater-io/highwater/pkg/nodefact"
-	"github.com/highwater-io/highwater/pkg/wire"
+	"github.com/highwater-io/highwater/pkg/nodeapi/nodefact"
 )
 
 const (

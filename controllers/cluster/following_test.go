@@ -5,9 +5,9 @@ import (
 	"testing"
 
 	"github.com/highwater-io/highwater/controllers/internal/isrexits"
+	"github.com/highwater-io/highwater/internal/wire/observer"
 	"github.com/highwater-io/highwater/pkg/ident"
 	"github.com/highwater-io/highwater/pkg/metadata"
-	"github.com/highwater-io/highwater/pkg/quorum/observer"
 )
 
 func TestStateHasTheLatestISRExitOfEachReplica(t *testing.T) {

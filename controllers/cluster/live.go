@@ -18,11 +18,11 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 
 	"github.com/highwater-io/highwater/controllers/internal/isrexits"
-	"github.com/highwater-io/highwater/internal/mtls"
+	"github.com/highwater-io/highwater/internal/wire"
+	"github.com/highwater-io/highwater/internal/wire/mtls"
+	"github.com/highwater-io/highwater/internal/wire/observer"
 	"github.com/highwater-io/highwater/pkg/ident"
-	"github.com/highwater-io/highwater/pkg/nodefact"
-	"github.com/highwater-io/highwater/pkg/quorum/observer"
-	"github.com/highwater-io/highwater/pkg/wire"
+	"github.com/highwater-io/highwater/pkg/nodeapi/nodefact"
 )
 
 // clientID is how the operator calls itself towards nodes.

@@ -4,7 +4,7 @@ import (
 	"maps"
 
 	"github.com/highwater-io/highwater/pkg/ident"
-	"github.com/highwater-io/highwater/pkg/nodefact"
+	"github.com/highwater-io/highwater/pkg/nodeapi/nodefact"
 )
 
 // SetDefaults records the startup settings that a node reported and returns whether they changed.

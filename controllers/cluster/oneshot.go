@@ -4,8 +4,8 @@ import (
 	"context"
 	"slices"
 
+	"github.com/highwater-io/highwater/internal/wire"
 	"github.com/highwater-io/highwater/pkg/metadata"
-	"github.com/highwater-io/highwater/pkg/wire"
 )
 
 // DescribeQuorum is Admin.Quorum for a caller without a Connection. leader is the address of the quorum leader.

@@ -4,7 +4,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/highwater-io/highwater/pkg/quorum/observer"
+	"github.com/highwater-io/highwater/internal/wire/observer"
 )
 
 func TestAnOutageKeepsItsStartWhileVotersComeAndGo(t *testing.T) {

@@ -2,7 +2,7 @@ package cluster
 
 import (
 	"github.com/highwater-io/highwater/pkg/ident"
-	"github.com/highwater-io/highwater/pkg/nodefact"
+	"github.com/highwater-io/highwater/pkg/nodeapi/nodefact"
 )
 
 // SetQueues replaces a node's blocked queues, and returns the partitions whose entries changed.

@@ -10,8 +10,8 @@ import (
 	"strconv"
 	"time"
 
-	"github.com/highwater-io/highwater/internal/nodeapi"
 	"github.com/highwater-io/highwater/pkg/ident"
+	"github.com/highwater-io/highwater/pkg/nodeapi"
 )
 
 const (

@@ -13,7 +13,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/highwater-io/highwater/internal/testkit/virtualtime"
-	"github.com/highwater-io/highwater/pkg/wire"
+	"github.com/highwater-io/highwater/internal/wire"
 )
 
 // serveVersions responds to ApiVersions requests after a delay.

@@ -3,8 +3,8 @@ package cluster
 import (
 	"context"
 
-	"github.com/highwater-io/highwater/internal/nodeapi"
 	"github.com/highwater-io/highwater/pkg/ident"
+	"github.com/highwater-io/highwater/pkg/nodeapi"
 )
 
 // TrafficReports returns the traffic of the brokers that respond within AdminTimeout.

@@ -7,9 +7,9 @@ import (
 	"slices"
 	"testing"
 
-	"github.com/highwater-io/highwater/internal/nodeapi"
 	"github.com/highwater-io/highwater/pkg/ident"
 	"github.com/highwater-io/highwater/pkg/metadata"
+	"github.com/highwater-io/highwater/pkg/nodeapi"
 )
 
 func TestOnlyTheLeaderIsAskedAboutAnUnreportedTransaction(t *testing.T) {

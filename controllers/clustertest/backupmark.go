@@ -5,8 +5,8 @@ import (
 	"maps"
 	"slices"
 
-	"github.com/highwater-io/highwater/internal/kafka/backupmark"
-	"github.com/highwater-io/highwater/internal/kafka/restoremark"
+	"github.com/highwater-io/highwater/pkg/kafka/backupmark"
+	"github.com/highwater-io/highwater/pkg/kafka/restoremark"
 	"github.com/highwater-io/highwater/pkg/metadata"
 )
 

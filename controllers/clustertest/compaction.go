@@ -3,7 +3,7 @@ package clustertest
 import (
 	"github.com/highwater-io/highwater/controllers/cluster"
 	"github.com/highwater-io/highwater/pkg/ident"
-	"github.com/highwater-io/highwater/pkg/nodefact"
+	"github.com/highwater-io/highwater/pkg/nodeapi/nodefact"
 )
 
 // ReportCompaction replaces a node's compaction problems, which must all be of one topic.

@@ -3,7 +3,7 @@ package clustertest
 import (
 	"github.com/highwater-io/highwater/controllers/cluster"
 	"github.com/highwater-io/highwater/pkg/ident"
-	"github.com/highwater-io/highwater/pkg/nodefact"
+	"github.com/highwater-io/highwater/pkg/nodeapi/nodefact"
 )
 
 // ReportQueues replaces a node's blocked queues, which must all be of one topic.

@@ -10,7 +10,7 @@ import (
 	"github.com/highwater-io/highwater/controllers/cluster"
 	"github.com/highwater-io/highwater/pkg/ident"
 	"github.com/highwater-io/highwater/pkg/metadata"
-	"github.com/highwater-io/highwater/pkg/nodefact"
+	"github.com/highwater-io/highwater/pkg/nodeapi/nodefact"
 )
 
 func (a admin) Reassign(_ context.Context, topic string, index int32, replicas []int32) error {

@@ -2,8 +2,8 @@ package clustertest
 
 import (
 	"github.com/highwater-io/highwater/controllers/cluster"
-	"github.com/highwater-io/highwater/internal/nodeapi"
 	"github.com/highwater-io/highwater/pkg/ident"
+	"github.com/highwater-io/highwater/pkg/nodeapi"
 )
 
 // ReportTiering replaces a node's tiering report, as that of the pod which the operator last named for the node. It returns

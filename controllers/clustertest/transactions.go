@@ -2,9 +2,9 @@ package clustertest
 
 import (
 	"github.com/highwater-io/highwater/controllers/cluster"
-	"github.com/highwater-io/highwater/internal/nodeapi"
 	"github.com/highwater-io/highwater/pkg/ident"
-	"github.com/highwater-io/highwater/pkg/nodefact"
+	"github.com/highwater-io/highwater/pkg/nodeapi"
+	"github.com/highwater-io/highwater/pkg/nodeapi/nodefact"
 )
 
 // ReportTransactions replaces a node's overdue transactions, which must all be of one topic.

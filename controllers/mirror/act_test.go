@@ -5,8 +5,8 @@ import (
 	"testing"
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
-	"github.com/highwater-io/highwater/internal/kafka/mirrorlink"
-	"github.com/highwater-io/highwater/internal/operator/mirrorplan"
+	"github.com/highwater-io/highwater/controllers/mirrorplan"
+	"github.com/highwater-io/highwater/pkg/kafka/mirrorlink"
 )
 
 func TestPromotionClosesAllItsTopicsInOneReconciliation(t *testing.T) {

@@ -21,12 +21,12 @@ import (
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
 	"github.com/highwater-io/highwater/controllers/cluster"
+	"github.com/highwater-io/highwater/controllers/mirrorplan"
+	"github.com/highwater-io/highwater/controllers/omission"
 	"github.com/highwater-io/highwater/controllers/partition"
 	"github.com/highwater-io/highwater/controllers/report"
-	"github.com/highwater-io/highwater/internal/kafka/mirrorlink"
-	"github.com/highwater-io/highwater/internal/nodeapi"
-	"github.com/highwater-io/highwater/internal/operator/mirrorplan"
-	"github.com/highwater-io/highwater/internal/operator/omission"
+	"github.com/highwater-io/highwater/pkg/kafka/mirrorlink"
+	"github.com/highwater-io/highwater/pkg/nodeapi"
 )
 
 // The brokers are polled every idlePoll, or every activePoll while a topic changes its state.

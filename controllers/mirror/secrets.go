@@ -8,7 +8,7 @@ import (
 
 	corev1 "k8s.io/api/core/v1"
 
-	"github.com/highwater-io/highwater/internal/pki"
+	"github.com/highwater-io/highwater/controllers/pki"
 	"github.com/highwater-io/highwater/internal/secretdata"
 )
 

@@ -6,7 +6,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/highwater-io/highwater/internal/mtls/mtlstest"
+	"github.com/highwater-io/highwater/internal/wire/mtls/mtlstest"
 )
 
 func TestAPasswordFromAFileKeepsOnlyItsSpaces(t *testing.T) {

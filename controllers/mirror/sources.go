@@ -17,10 +17,10 @@ import (
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
 	"github.com/highwater-io/highwater/controllers/internal/stall"
+	"github.com/highwater-io/highwater/controllers/mirrorplan"
+	"github.com/highwater-io/highwater/controllers/salvage"
 	"github.com/highwater-io/highwater/controllers/specs"
-	"github.com/highwater-io/highwater/internal/nodeapi"
-	"github.com/highwater-io/highwater/internal/operator/mirrorplan"
-	"github.com/highwater-io/highwater/internal/operator/salvage"
+	"github.com/highwater-io/highwater/pkg/nodeapi"
 )
 
 const (

@@ -5,7 +5,7 @@ import (
 	"testing"
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
-	"github.com/highwater-io/highwater/internal/nodeapi"
+	"github.com/highwater-io/highwater/pkg/nodeapi"
 )
 
 func TestAStoredMirrorWithPlainAndNoTLSGetsNoPassword(t *testing.T) {

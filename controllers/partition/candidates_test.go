@@ -5,9 +5,9 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/highwater-io/highwater/internal/nodeapi"
 	"github.com/highwater-io/highwater/pkg/ident"
 	"github.com/highwater-io/highwater/pkg/metadata"
+	"github.com/highwater-io/highwater/pkg/nodeapi"
 )
 
 func TestLeaderlessPartitionListsItsCandidates(t *testing.T) {

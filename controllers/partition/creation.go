@@ -11,7 +11,7 @@ import (
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
 	"github.com/highwater-io/highwater/controllers/cluster"
-	"github.com/highwater-io/highwater/internal/operator/tenancy"
+	"github.com/highwater-io/highwater/controllers/tenancy"
 )
 
 // intentAnnotation records, in the same write as the finalizer, that the partition did not exist and is to be created for

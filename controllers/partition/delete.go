@@ -18,7 +18,7 @@ import (
 	"github.com/highwater-io/highwater/controllers/internal/departure"
 	"github.com/highwater-io/highwater/controllers/internal/finalizers"
 	"github.com/highwater-io/highwater/controllers/internal/tenants"
-	"github.com/highwater-io/highwater/internal/operator/tenancy"
+	"github.com/highwater-io/highwater/controllers/tenancy"
 )
 
 // finalizer lets the operator delete the topic with its last Partition. A Topic adds it to its witness.

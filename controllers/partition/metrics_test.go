@@ -16,7 +16,7 @@ import (
 	"github.com/highwater-io/highwater/controllers/cluster"
 	"github.com/highwater-io/highwater/controllers/clustertest"
 	"github.com/highwater-io/highwater/controllers/indexes"
-	"github.com/highwater-io/highwater/pkg/nodefact"
+	"github.com/highwater-io/highwater/pkg/nodeapi/nodefact"
 )
 
 type builderIndexer struct{ *fake.ClientBuilder }

@@ -20,8 +20,8 @@ import (
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
 	"github.com/highwater-io/highwater/controllers/indexes"
 	"github.com/highwater-io/highwater/controllers/internal/tenants"
-	"github.com/highwater-io/highwater/internal/operator/salvage"
-	"github.com/highwater-io/highwater/internal/operator/tenancy"
+	"github.com/highwater-io/highwater/controllers/salvage"
+	"github.com/highwater-io/highwater/controllers/tenancy"
 )
 
 // +kubebuilder:rbac:groups=replication.highwater.dev,resources=topics,verbs=get;list;watch

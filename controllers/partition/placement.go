@@ -3,9 +3,9 @@ package partition
 import (
 	"hash/fnv"
 
-	"github.com/highwater-io/highwater/internal/assignment/placer"
 	"github.com/highwater-io/highwater/pkg/ident"
 	"github.com/highwater-io/highwater/pkg/metadata"
+	"github.com/highwater-io/highwater/pkg/placement/placer"
 )
 
 // placerFor returns the Placer that changes the replication factor of one partition.

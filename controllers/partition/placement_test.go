@@ -4,10 +4,10 @@ import (
 	"testing"
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
-	"github.com/highwater-io/highwater/internal/assignment/placer"
-	"github.com/highwater-io/highwater/internal/assignment/placer/placertest"
 	"github.com/highwater-io/highwater/pkg/ident"
 	"github.com/highwater-io/highwater/pkg/metadata"
+	"github.com/highwater-io/highwater/pkg/placement/placer"
+	"github.com/highwater-io/highwater/pkg/placement/placer/placertest"
 )
 
 // All Partitions plan from the same metadata, as they do when the cache lags behind their requests.

@@ -11,7 +11,7 @@ import (
 	"k8s.io/apimachinery/pkg/api/resource"
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
-	"github.com/highwater-io/highwater/internal/operator/salvage"
+	"github.com/highwater-io/highwater/controllers/salvage"
 	"github.com/highwater-io/highwater/pkg/topicconfig"
 )
 

@@ -2,7 +2,7 @@ package partition
 
 import (
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
-	"github.com/highwater-io/highwater/internal/operator/tenancy"
+	"github.com/highwater-io/highwater/controllers/tenancy"
 )
 
 // Pins reports whether p's assignment, and not its Topic's replication factor, decides the replicas. A tenant cannot

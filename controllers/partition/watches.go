@@ -17,11 +17,11 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/source"
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
+	"github.com/highwater-io/highwater/controllers/apiview"
 	"github.com/highwater-io/highwater/controllers/cluster"
 	"github.com/highwater-io/highwater/controllers/indexes"
 	"github.com/highwater-io/highwater/controllers/internal/tenants"
-	"github.com/highwater-io/highwater/internal/operator/apiview"
-	"github.com/highwater-io/highwater/internal/operator/tenancy"
+	"github.com/highwater-io/highwater/controllers/tenancy"
 )
 
 type queue = workqueue.TypedRateLimitingInterface[reconcile.Request]

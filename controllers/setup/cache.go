@@ -18,7 +18,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
-	"github.com/highwater-io/highwater/internal/operator/childcache"
+	"github.com/highwater-io/highwater/controllers/internal/childcache"
 )
 
 // Scheme has the types that the operator reads and writes.

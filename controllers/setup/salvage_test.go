@@ -15,7 +15,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
-	"github.com/highwater-io/highwater/internal/operator/salvage"
+	"github.com/highwater-io/highwater/controllers/salvage"
 )
 
 // responder responds to every request with its content.

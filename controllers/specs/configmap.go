@@ -8,9 +8,9 @@ import (
 	"sigs.k8s.io/yaml"
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
-	"github.com/highwater-io/highwater/internal/nodeapi/nodefile"
-	"github.com/highwater-io/highwater/internal/operator/clusterconfig"
+	"github.com/highwater-io/highwater/controllers/clusterconfig"
 	"github.com/highwater-io/highwater/pkg/ident"
+	"github.com/highwater-io/highwater/pkg/nodeapi/nodefile"
 )
 
 const configFile = nodefile.Name

@@ -17,7 +17,7 @@ import (
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
 	"github.com/highwater-io/highwater/controllers/internal/stall"
 	"github.com/highwater-io/highwater/controllers/partition"
-	"github.com/highwater-io/highwater/internal/operator/salvage"
+	"github.com/highwater-io/highwater/controllers/salvage"
 )
 
 // writesPerReconcile bounds the writes to Partitions in one reconciliation, so that a large Topic neither times out nor

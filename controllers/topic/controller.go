@@ -21,7 +21,7 @@ import (
 	"github.com/highwater-io/highwater/controllers/internal/summaries"
 	"github.com/highwater-io/highwater/controllers/internal/tenants"
 	"github.com/highwater-io/highwater/controllers/report"
-	"github.com/highwater-io/highwater/internal/operator/tenancy"
+	"github.com/highwater-io/highwater/controllers/tenancy"
 )
 
 // finalizer lets the operator apply the deletion policy. The Topic's witness has it too.

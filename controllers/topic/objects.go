@@ -5,7 +5,7 @@ import (
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
 	"github.com/highwater-io/highwater/controllers/partition"
-	"github.com/highwater-io/highwater/internal/operator/salvage"
+	"github.com/highwater-io/highwater/controllers/salvage"
 )
 
 // partitionObjects returns the effective value. While the ReplicaSet's default is unknown, the stored one stays, which

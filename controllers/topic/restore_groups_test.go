@@ -7,8 +7,8 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/highwater-io/highwater/internal/nodeapi"
 	"github.com/highwater-io/highwater/pkg/ident"
+	"github.com/highwater-io/highwater/pkg/nodeapi"
 )
 
 // coordinators has a group in each source partition. Broker 1 coordinates all, and broker 2 is down.

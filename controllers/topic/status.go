@@ -11,7 +11,7 @@ import (
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
 	"github.com/highwater-io/highwater/controllers/internal/stall"
 	"github.com/highwater-io/highwater/controllers/report"
-	"github.com/highwater-io/highwater/internal/kafka/mirrorlink"
+	"github.com/highwater-io/highwater/pkg/kafka/mirrorlink"
 )
 
 // status is a pure function of the observed state, the result of judge, the outcome of the request and the obstacle

@@ -9,9 +9,9 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
-	"github.com/highwater-io/highwater/internal/kafka/acl"
-	"github.com/highwater-io/highwater/internal/kafka/clientquota"
-	"github.com/highwater-io/highwater/internal/kafka/login"
+	"github.com/highwater-io/highwater/pkg/kafka/acl"
+	"github.com/highwater-io/highwater/pkg/kafka/clientquota"
+	"github.com/highwater-io/highwater/pkg/kafka/login"
 	"github.com/highwater-io/highwater/pkg/metadata"
 )
 

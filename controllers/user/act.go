@@ -8,7 +8,7 @@ import (
 	"k8s.io/apimachinery/pkg/util/wait"
 
 	"github.com/highwater-io/highwater/controllers/cluster"
-	"github.com/highwater-io/highwater/internal/kafka/acl"
+	"github.com/highwater-io/highwater/pkg/kafka/acl"
 )
 
 // awaitTimeout bounds the wait for metadata that the controller has already committed.

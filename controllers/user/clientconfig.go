@@ -9,7 +9,7 @@ import (
 	"strings"
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
-	"github.com/highwater-io/highwater/internal/identity"
+	"github.com/highwater-io/highwater/pkg/identity"
 )
 
 // credentials are the secret parts of a User's Secret. A User has a password, a certificate with its key, or neither.

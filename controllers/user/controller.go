@@ -22,8 +22,8 @@ import (
 	"github.com/highwater-io/highwater/controllers/internal/stall"
 	"github.com/highwater-io/highwater/controllers/internal/tenants"
 	"github.com/highwater-io/highwater/controllers/report"
-	"github.com/highwater-io/highwater/internal/operator/salvage"
-	"github.com/highwater-io/highwater/internal/operator/tenancy"
+	"github.com/highwater-io/highwater/controllers/salvage"
+	"github.com/highwater-io/highwater/controllers/tenancy"
 )
 
 // finalizer keeps a deleted User until its access has ended.

@@ -9,8 +9,8 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
+	"github.com/highwater-io/highwater/controllers/pki"
 	"github.com/highwater-io/highwater/controllers/trust"
-	"github.com/highwater-io/highwater/internal/pki"
 	"github.com/highwater-io/highwater/internal/secretdata"
 )
 

@@ -14,7 +14,7 @@ import (
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
 	"github.com/highwater-io/highwater/controllers/report"
-	"github.com/highwater-io/highwater/internal/operator/tenancy"
+	"github.com/highwater-io/highwater/controllers/tenancy"
 )
 
 // deletePatience bounds how long an unavailable cluster delays the removal of the finalizer, and how long a handover

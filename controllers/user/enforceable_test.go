@@ -8,7 +8,7 @@ import (
 	"k8s.io/apimachinery/pkg/api/resource"
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
-	"github.com/highwater-io/highwater/internal/kafka/acl"
+	"github.com/highwater-io/highwater/pkg/kafka/acl"
 	"github.com/highwater-io/highwater/pkg/metadata"
 )
 

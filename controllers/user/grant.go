@@ -7,8 +7,8 @@ import (
 	"k8s.io/apimachinery/pkg/util/validation"
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
-	"github.com/highwater-io/highwater/internal/kafka/login"
-	"github.com/highwater-io/highwater/internal/operator/tenancy"
+	"github.com/highwater-io/highwater/controllers/tenancy"
+	"github.com/highwater-io/highwater/pkg/kafka/login"
 )
 
 // holder identifies a User in the credential ID of its login grant. The UID keeps a recreated User from admitting the

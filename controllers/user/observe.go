@@ -15,8 +15,8 @@ import (
 	"github.com/highwater-io/highwater/controllers/cluster"
 	"github.com/highwater-io/highwater/controllers/indexes"
 	"github.com/highwater-io/highwater/controllers/internal/departure"
-	"github.com/highwater-io/highwater/internal/operator/omission"
-	"github.com/highwater-io/highwater/internal/operator/tenancy"
+	"github.com/highwater-io/highwater/controllers/omission"
+	"github.com/highwater-io/highwater/controllers/tenancy"
 )
 
 // observed is what one reconciliation knows about a principal.

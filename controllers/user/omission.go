@@ -4,7 +4,7 @@ import (
 	"slices"
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
-	"github.com/highwater-io/highwater/internal/operator/omission"
+	"github.com/highwater-io/highwater/controllers/omission"
 )
 
 // withHeldACLs returns u with the omitted fields of its ACLs that stay in force, and the message that names them. A User

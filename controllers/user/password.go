@@ -13,7 +13,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 	"k8s.io/utils/lru"
 
-	"github.com/highwater-io/highwater/internal/kafka/scramcred"
+	"github.com/highwater-io/highwater/pkg/kafka/scramcred"
 	"github.com/highwater-io/highwater/pkg/metadata"
 )
 

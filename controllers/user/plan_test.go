@@ -14,8 +14,8 @@ import (
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
 	"github.com/highwater-io/highwater/controllers/clustertest"
-	"github.com/highwater-io/highwater/internal/kafka/acl"
-	"github.com/highwater-io/highwater/internal/kafka/scramcred"
+	"github.com/highwater-io/highwater/pkg/kafka/acl"
+	"github.com/highwater-io/highwater/pkg/kafka/scramcred"
 )
 
 func newUser(kind hwv1alpha1.UserAuthenticationType, uid types.UID, acls ...hwv1alpha1.ACLRule) *hwv1alpha1.User {

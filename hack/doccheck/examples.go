@@ -11,7 +11,7 @@ import (
 
 	"sigs.k8s.io/yaml"
 
-	"github.com/highwater-io/highwater/pkg/node"
+	"github.com/highwater-io/highwater/internal/node"
 )
 
 // The API server only warns about an unknown field in a patch.

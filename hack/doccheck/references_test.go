@@ -8,8 +8,8 @@ import (
 
 func TestBrokenReferencesAreReported(t *testing.T) {
 	for _, test := range []struct{ name, markdown, want string }{
-		{"valid links", "# Top\n[a](#top) [b](../README.md#1-edit-nodeyaml) [c](../README.md#ready-1) [d](../pkg/log)", ""},
-		{"valid code", "`pkg/log/` `make test SEED=1`", ""},
+		{"valid links", "# Top\n[a](#top) [b](../README.md#1-edit-nodeyaml) [c](../README.md#ready-1) [d](../internal/storage/log)", ""},
+		{"valid code", "`internal/storage/log/` `make test SEED=1`", ""},
 		{"external link", "[a](https://example.com/missing)", ""},
 		{"link in code", "`[a](missing.md)`", ""},
 		{"missing file", "| a |\n|---|\n| [a](missing.md) |", "no such file"},
@@ -18,15 +18,15 @@ func TestBrokenReferencesAreReported(t *testing.T) {
 		{"outside the repository", "[a](../../README.md)", "no such file"},
 		{"missing anchor", "[a](../README.md#ready-2)", "no such heading"},
 		{"comment as anchor", "```sh\n# comment\n```\n[a](#comment)", "no such heading"},
-		{"missing path", "`pkg/log/missing.go`", "no such file"},
+		{"missing path", "`internal/storage/log/missing.go`", "no such file"},
 		{"missing target", "```sh\nmake test missing\n```", "make missing: no such target"},
 	} {
 		t.Run(test.name, func(t *testing.T) {
 			docs, err := loadManual(fstest.MapFS{
-				"Makefile":       {Data: []byte("test: build\n")},
-				"README.md":      {Data: []byte("# 1. Edit `node.yaml`\n## Ready\n## Ready\n")},
-				"docs/page.md":   {Data: []byte(test.markdown)},
-				"pkg/log/log.go": {},
+				"Makefile":                    {Data: []byte("test: build\n")},
+				"README.md":                   {Data: []byte("# 1. Edit `node.yaml`\n## Ready\n## Ready\n")},
+				"docs/page.md":                {Data: []byte(test.markdown)},
+				"internal/storage/log/log.go": {},
 			}, []string{"README.md", "docs/page.md"})
 			if err != nil {
 				t.Fatal(err)

@@ -7,8 +7,8 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/highwater-io/highwater/internal/wire"
 	"github.com/highwater-io/highwater/pkg/topicconfig"
-	"github.com/highwater-io/highwater/pkg/wire"
 )
 
 func writeTopicConfigs(out *markdown) error {

@@ -12,8 +12,8 @@ import (
 
 	"github.com/highwater-io/highwater/controllers/certificates"
 	"github.com/highwater-io/highwater/controllers/partition"
-	"github.com/highwater-io/highwater/internal/operator/statusmetric"
-	"github.com/highwater-io/highwater/pkg/node"
+	"github.com/highwater-io/highwater/controllers/statusmetric"
+	"github.com/highwater-io/highwater/internal/node"
 )
 
 func writeMetrics(out *markdown) error {

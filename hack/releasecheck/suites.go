@@ -65,10 +65,10 @@ func suites() []suite {
 		{Name: "test-long", args: []string{"test-long", "TEST_ARGS=-count=1"}, docs: runbooks, length: long},
 		{Name: "test-race", args: []string{"test-race", "TEST_ARGS=-count=1"}, docs: runbooks},
 		{Name: "test-jitter", length: long},
-		{Name: "isr-load", packages: []string{"pkg/node"}},
+		{Name: "isr-load", packages: []string{"internal/node"}},
 		{Name: "limits", packages: withNode("test/limits")},
 		{Name: "dist-test"},
-		{Name: "objstore-test", packages: []string{"internal/tier/objstore/storeserver"}},
+		{Name: "objstore-test", packages: []string{"internal/storage/tier/objstore/storeserver"}},
 
 		{Name: "sim-short", args: []string{"sim", "SIM_ARGS=" + fewSchedules}, packages: sim, length: short},
 		{Name: "sim", packages: sim, length: long},

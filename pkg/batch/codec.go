@@ -4,7 +4,7 @@ import (
 	"errors"
 	"fmt"
 
-	"github.com/highwater-io/highwater/internal/compression"
+	"github.com/highwater-io/highwater/pkg/compression"
 )
 
 // MaxDecompressedBytes is the limit on the decompressed records of one batch.

@@ -4,7 +4,7 @@ import (
 	"encoding/binary"
 	"fmt"
 
-	"github.com/highwater-io/highwater/internal/compression"
+	"github.com/highwater-io/highwater/pkg/compression"
 )
 
 // Target is the compression in which a topic stores its batches. The zero value keeps the producer's codec.

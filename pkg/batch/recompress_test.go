@@ -10,8 +10,8 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/highwater-io/highwater/internal/compression"
-	"github.com/highwater-io/highwater/internal/membudget"
+	"github.com/highwater-io/highwater/pkg/compression"
+	"github.com/highwater-io/highwater/pkg/membudget"
 )
 
 // events returns an idempotent producer's batch of compressible records.

@@ -4,7 +4,7 @@ import (
 	"encoding/binary"
 	"hash/crc32"
 
-	"github.com/highwater-io/highwater/internal/compression"
+	"github.com/highwater-io/highwater/pkg/compression"
 )
 
 // reencoding describes a copy of a batch whose records have already been parsed without error.

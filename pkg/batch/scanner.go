@@ -9,7 +9,7 @@ import (
 	"math"
 	"sync"
 
-	"github.com/highwater-io/highwater/internal/compression"
+	"github.com/highwater-io/highwater/pkg/compression"
 	"github.com/highwater-io/highwater/pkg/ident"
 )
 

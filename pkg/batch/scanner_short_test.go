@@ -4,7 +4,7 @@ import (
 	"bytes"
 	"testing"
 
-	"github.com/highwater-io/highwater/internal/compression"
+	"github.com/highwater-io/highwater/pkg/compression"
 )
 
 // parsesAlike fails unless nextShort declines the record or agrees with the general parser. It reports which.

@@ -6,7 +6,7 @@ import (
 	"fmt"
 	"math"
 
-	"github.com/highwater-io/highwater/internal/compression"
+	"github.com/highwater-io/highwater/pkg/compression"
 )
 
 var (

@@ -9,9 +9,9 @@ import (
 	"slices"
 	"testing"
 
-	"github.com/highwater-io/highwater/internal/compression"
-	"github.com/highwater-io/highwater/internal/membudget"
+	"github.com/highwater-io/highwater/pkg/compression"
 	"github.com/highwater-io/highwater/pkg/ident"
+	"github.com/highwater-io/highwater/pkg/membudget"
 )
 
 var testRules = Rules{NowMs: 5000, TimestampAfterMaxMs: 1000}

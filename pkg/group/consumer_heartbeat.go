@@ -8,10 +8,10 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"github.com/highwater-io/highwater/internal/kafka/topicregex"
 	"github.com/highwater-io/highwater/pkg/group/internal/assignor"
 	"github.com/highwater-io/highwater/pkg/group/internal/record"
 	"github.com/highwater-io/highwater/pkg/ident"
+	"github.com/highwater-io/highwater/pkg/kafka/topicregex"
 )
 
 func validateHeartbeat(req *kmsg.ConsumerGroupHeartbeatRequest) *rejection {

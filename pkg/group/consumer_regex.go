@@ -4,8 +4,8 @@ import (
 	"cmp"
 	"slices"
 
-	"github.com/highwater-io/highwater/internal/kafka/topicregex"
 	"github.com/highwater-io/highwater/pkg/group/internal/record"
+	"github.com/highwater-io/highwater/pkg/kafka/topicregex"
 )
 
 // Matching runs under the shard's lock, so it is metered in the steps of package topicregex. A heartbeat spends at most

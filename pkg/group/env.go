@@ -7,11 +7,11 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kerr"
 
-	"github.com/highwater-io/highwater/internal/kafka/journal"
-	"github.com/highwater-io/highwater/internal/share"
 	"github.com/highwater-io/highwater/pkg/group/internal/budget"
 	"github.com/highwater-io/highwater/pkg/ident"
+	"github.com/highwater-io/highwater/pkg/kafka/journal"
 	"github.com/highwater-io/highwater/pkg/metadata"
+	"github.com/highwater-io/highwater/pkg/share"
 )
 
 // env holds what the groups of a shard have in common. It offers no way to look up a group. The shard's lock guards it,

@@ -1,6 +1,6 @@
 package group
 
-import "github.com/highwater-io/highwater/internal/kafka/journal"
+import "github.com/highwater-io/highwater/pkg/kafka/journal"
 
 // These checks precede a group's growth. Each emits LimitReached if it fails.
 

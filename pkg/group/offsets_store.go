@@ -3,8 +3,8 @@ package group
 import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"github.com/highwater-io/highwater/internal/kafka/journal"
 	"github.com/highwater-io/highwater/pkg/group/internal/record"
+	"github.com/highwater-io/highwater/pkg/kafka/journal"
 )
 
 func offsetKey(group, topic string, partition int32) []byte {

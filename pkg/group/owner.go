@@ -3,8 +3,8 @@ package group
 import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"github.com/highwater-io/highwater/internal/kafka/journal"
 	"github.com/highwater-io/highwater/pkg/group/internal/budget"
+	"github.com/highwater-io/highwater/pkg/kafka/journal"
 )
 
 // A group counts towards its owner, the principal that created it. Each offset's record repeats the owner, so that

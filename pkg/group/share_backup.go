@@ -1,9 +1,9 @@
 package group
 
 import (
-	"github.com/highwater-io/highwater/internal/share"
 	"github.com/highwater-io/highwater/pkg/group/internal/record"
 	"github.com/highwater-io/highwater/pkg/ident"
+	"github.com/highwater-io/highwater/pkg/share"
 )
 
 // These functions read the share states in a backup of OffsetsTopic. They start a partition whose start offset was not

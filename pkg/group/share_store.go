@@ -6,10 +6,10 @@ import (
 	"maps"
 	"slices"
 
-	"github.com/highwater-io/highwater/internal/kafka/journal"
-	"github.com/highwater-io/highwater/internal/share"
 	"github.com/highwater-io/highwater/pkg/group/internal/record"
 	"github.com/highwater-io/highwater/pkg/ident"
+	"github.com/highwater-io/highwater/pkg/kafka/journal"
+	"github.com/highwater-io/highwater/pkg/share"
 )
 
 // shareStates holds a share group's state in each partition of the topics to which it has subscribed.

@@ -3,10 +3,10 @@ package group
 import (
 	"slices"
 
-	"github.com/highwater-io/highwater/internal/share"
 	"github.com/highwater-io/highwater/pkg/group/internal/record"
 	"github.com/highwater-io/highwater/pkg/ident"
 	"github.com/highwater-io/highwater/pkg/metadata"
+	"github.com/highwater-io/highwater/pkg/share"
 )
 
 // The log has a share group's state in one partition as a snapshot (record.ShareState) and at most one later update

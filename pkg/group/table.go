@@ -5,9 +5,9 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/highwater-io/highwater/internal/kafka/journal"
 	"github.com/highwater-io/highwater/pkg/group/internal/budget"
 	"github.com/highwater-io/highwater/pkg/ident"
+	"github.com/highwater-io/highwater/pkg/kafka/journal"
 )
 
 // groupTable owns the set of a shard's groups. The shard's lock guards it.

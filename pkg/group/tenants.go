@@ -4,9 +4,9 @@ import (
 	"maps"
 	"time"
 
-	"github.com/highwater-io/highwater/internal/membudget/ledger"
 	"github.com/highwater-io/highwater/pkg/group/internal/budget"
 	"github.com/highwater-io/highwater/pkg/ident"
+	"github.com/highwater-io/highwater/pkg/membudget/ledger"
 )
 
 // A principal earns one step of matching regular expressions per stepTime, and can save them up for stepBurst.

@@ -3,7 +3,7 @@
 //
 // A [Replica] is a deterministic state machine without goroutines, clock or I/O. [Replica.Step] takes the time and an
 // event and writes to a caller-owned [Effects], and [Replica.NextDeadline] returns when the next [Tick] is due. An
-// executor (pkg/node/exec) appends, truncates and flushes, and reports each completion as an event. The replica reads
+// executor (internal/storage/exec) appends, truncates and flushes, and reports each completion as an event. The replica reads
 // log positions through [LogView].
 //
 // The rules follow Kafka as of KIP-841 and KIP-966, with these conservative differences:

@@ -4,11 +4,11 @@ import (
 	"fmt"
 	"time"
 
+	"github.com/highwater-io/highwater/internal/storage/log"
+	"github.com/highwater-io/highwater/internal/storage/vfs"
 	"github.com/highwater-io/highwater/pkg/batch"
 	"github.com/highwater-io/highwater/pkg/ident"
-	"github.com/highwater-io/highwater/pkg/log"
 	"github.com/highwater-io/highwater/pkg/replication"
-	"github.com/highwater-io/highwater/pkg/vfs"
 )
 
 // The leader acknowledges a write with acks=all once every in-sync replica has it. The caller owns the clock, the log and
@@ -21,7 +21,7 @@ func Example() {
 
 	var now ident.Instant
 	var proposal *replication.Proposal
-	// step applies the effects that occur in this example. pkg/node/exec applies all of them.
+	// step applies the effects that occur in this example. internal/storage/exec applies all of them.
 	step := func(event replication.Event) {
 		for queue := []replication.Event{event}; len(queue) > 0; queue = queue[1:] {
 			var effects replication.Effects

@@ -7,7 +7,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kadm"
 
-	"github.com/highwater-io/highwater/internal/kafka/coordinatortopic"
+	"github.com/highwater-io/highwater/pkg/kafka/coordinatortopic"
 )
 
 // soakPipelines adds to the pipelines that their table must be compacted.

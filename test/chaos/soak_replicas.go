@@ -8,7 +8,7 @@ import (
 	"strconv"
 	"time"
 
-	"github.com/highwater-io/highwater/internal/nodeapi"
+	"github.com/highwater-io/highwater/pkg/nodeapi"
 	"github.com/highwater-io/highwater/test/history"
 )
 

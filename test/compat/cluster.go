@@ -9,8 +9,8 @@ import (
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kgo"
 
-	"github.com/highwater-io/highwater/internal/mtls/mtlstest"
 	"github.com/highwater-io/highwater/internal/testkit/kafkacluster"
+	"github.com/highwater-io/highwater/internal/wire/mtls/mtlstest"
 	"github.com/highwater-io/highwater/test/nodes"
 )
 

@@ -10,8 +10,8 @@ import (
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"github.com/highwater-io/highwater/internal/kafka/clientquota"
 	"github.com/highwater-io/highwater/internal/testkit/testscale"
+	"github.com/highwater-io/highwater/pkg/kafka/clientquota"
 )
 
 // securedSuffix follows a client's name in the name of its secured suite.
@@ -53,7 +53,7 @@ func (q *quickStart) prepareUsers() error {
 		err = errors.Join(err, q.allow(user, kmsg.ACLResourceTypeTopic, q.topic, kmsg.ACLOperationRead, kmsg.ACLOperationWrite),
 			q.allow(user, kmsg.ACLResourceTypeGroup, q.group, kmsg.ACLOperationRead))
 	}
-	// This is the login grant that the operator writes for a User; see internal/kafka/login.
+	// This is the login grant that the operator writes for a User; see pkg/kafka/login.
 	err = errors.Join(err, q.allow(tokenUser, kmsg.ACLResourceTypeUser, "token", kmsg.ACLOperationDescribe))
 	return errors.Join(err, q.addUser(passwordUser), q.createTopic(q.topic))
 }

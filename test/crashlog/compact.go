@@ -6,9 +6,9 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/highwater-io/highwater/internal/storage/log"
 	"github.com/highwater-io/highwater/pkg/batch"
 	"github.com/highwater-io/highwater/pkg/ident"
-	"github.com/highwater-io/highwater/pkg/log"
 )
 
 // compact goes on with a compaction, of which other steps may come between the parts.

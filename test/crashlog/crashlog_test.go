@@ -4,11 +4,11 @@ import (
 	"slices"
 	"testing"
 
+	"github.com/highwater-io/highwater/internal/storage/log"
+	"github.com/highwater-io/highwater/internal/storage/vfs"
 	"github.com/highwater-io/highwater/internal/testkit/overlay"
 	"github.com/highwater-io/highwater/pkg/batch"
 	"github.com/highwater-io/highwater/pkg/ident"
-	"github.com/highwater-io/highwater/pkg/log"
-	"github.com/highwater-io/highwater/pkg/vfs"
 )
 
 // A bounded part of what `make crash-log` plays for minutes.

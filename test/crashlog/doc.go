@@ -1,4 +1,4 @@
-// Command crashlog proves that a log outlives any loss of power: it runs random histories on pkg/log over a disk in
+// Command crashlog proves that a log outlives any loss of power: it runs random histories on internal/storage/log over a disk in
 // memory, and before every single change of that disk, and once each step is done, it takes the disk as a crash may
 // leave it, starts again from there, and compares what is found with what must be. Some of those disks get flipped
 // bits on top. `make crash-log` runs it for minutes, go test for seconds.

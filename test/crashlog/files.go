@@ -9,9 +9,9 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/highwater-io/highwater/internal/storage/vfs"
 	"github.com/highwater-io/highwater/pkg/batch"
 	"github.com/highwater-io/highwater/pkg/ident"
-	"github.com/highwater-io/highwater/pkg/vfs"
 )
 
 // checkFiles reads the files of a log that was closed, with decoders of its own, and compares indexes and the newest

@@ -8,9 +8,9 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/highwater-io/highwater/internal/storage/log"
+	"github.com/highwater-io/highwater/internal/storage/vfs"
 	"github.com/highwater-io/highwater/pkg/ident"
-	"github.com/highwater-io/highwater/pkg/log"
-	"github.com/highwater-io/highwater/pkg/vfs"
 )
 
 // run is one history: what its seed says, until a failure.

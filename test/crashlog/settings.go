@@ -3,7 +3,7 @@ package main
 import (
 	"math/rand/v2"
 
-	"github.com/highwater-io/highwater/pkg/log"
+	"github.com/highwater-io/highwater/internal/storage/log"
 )
 
 // settings are drawn once for a history. All of them are small, so that a few dozen steps meet every limit.

@@ -3,9 +3,9 @@ package main
 import (
 	"fmt"
 
+	"github.com/highwater-io/highwater/internal/storage/log"
 	"github.com/highwater-io/highwater/pkg/batch"
 	"github.com/highwater-io/highwater/pkg/ident"
-	"github.com/highwater-io/highwater/pkg/log"
 )
 
 // draw does one step.

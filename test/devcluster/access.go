@@ -11,10 +11,10 @@ import (
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
 	"github.com/highwater-io/highwater/controllers/specs"
-	"github.com/highwater-io/highwater/internal/cli/clientconfig"
 	"github.com/highwater-io/highwater/internal/cli/session"
-	"github.com/highwater-io/highwater/internal/identity"
-	"github.com/highwater-io/highwater/internal/mtls"
+	"github.com/highwater-io/highwater/internal/wire/clientconfig"
+	"github.com/highwater-io/highwater/internal/wire/mtls"
+	"github.com/highwater-io/highwater/pkg/identity"
 )
 
 // Login returns the options, apart from the addresses, with which a Kafka client logs in as a User.

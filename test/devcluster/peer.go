@@ -10,11 +10,11 @@ import (
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
 	"github.com/highwater-io/highwater/controllers/specs"
-	"github.com/highwater-io/highwater/internal/identity"
 	"github.com/highwater-io/highwater/internal/localkube"
-	"github.com/highwater-io/highwater/internal/mtls"
-	"github.com/highwater-io/highwater/pkg/quorum/observer"
-	"github.com/highwater-io/highwater/pkg/wire"
+	"github.com/highwater-io/highwater/internal/wire"
+	"github.com/highwater-io/highwater/internal/wire/mtls"
+	"github.com/highwater-io/highwater/internal/wire/observer"
+	"github.com/highwater-io/highwater/pkg/identity"
 )
 
 // Peer connects to the CONTROLLER, INTERNAL and HTTP ports of a ReplicaSet's nodes, past the fault proxies. It keeps the

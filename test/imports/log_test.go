@@ -16,7 +16,7 @@ import (
 	"testing"
 )
 
-// logLayers lists the siblings that each package under pkg/log/internal may import. pkg/log imports all of them, so none
+// logLayers lists the siblings that each package under internal/storage/log/internal may import. internal/storage/log imports all of them, so none
 // can import it.
 var logLayers = map[string][]string{
 	"logfile":       {},
@@ -24,9 +24,11 @@ var logLayers = map[string][]string{
 	"producerstate": {"abortindex", "logfile"},
 }
 
-func TestLogPackagesAreLayered(t *testing.T) { checkLayers(t, "pkg/log/internal", logLayers, "") }
+func TestLogPackagesAreLayered(t *testing.T) {
+	checkLayers(t, "internal/storage/log/internal", logLayers, "")
+}
 
-// logPart is a group of files in pkg/log. The parts share a package because they declare its exported types.
+// logPart is a group of files in internal/storage/log. The parts share a package because they declare its exported types.
 type logPart struct {
 	name  string
 	files string // patterns, without ".go"
@@ -34,7 +36,7 @@ type logPart struct {
 	shared bool
 }
 
-// logParts are in order: a part may use only itself and those before it. See pkg/log/doc.go.
+// logParts are in order: a part may use only itself and those before it. See internal/storage/log/doc.go.
 var logParts = []logPart{
 	{name: "formats", files: "checkpoint datadir epochfile errors names"},
 	{name: "segment", shared: true, files: "badrange batchtimes check files headers index indexcheck lookup " +
@@ -48,7 +50,7 @@ var logParts = []logPart{
 	{name: "Log", files: "*"},
 }
 
-// logSource is pkg/log without its tests.
+// logSource is internal/storage/log without its tests.
 type logSource struct {
 	fset  *token.FileSet
 	files []*ast.File
@@ -58,7 +60,7 @@ type logSource struct {
 
 func loadLog(t *testing.T) *logSource {
 	t.Helper()
-	dir, err := build.ImportDir(filepath.Join(root, "pkg/log"), 0)
+	dir, err := build.ImportDir(filepath.Join(root, "internal/storage/log"), 0)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -82,7 +84,7 @@ func loadLog(t *testing.T) *logSource {
 	}
 	open := func(path string) (io.ReadCloser, error) { return os.Open(exports[path]) }
 	config := types.Config{Importer: importer.ForCompiler(s.fset, "gc", open)}
-	if s.pkg, err = config.Check(module+"pkg/log", s.fset, s.files, &s.info); err != nil {
+	if s.pkg, err = config.Check(module+"internal/storage/log", s.fset, s.files, &s.info); err != nil {
 		t.Fatal(err)
 	}
 	return s

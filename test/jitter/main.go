@@ -11,11 +11,11 @@ import (
 
 // sites are the statements that get a delay in front of them.
 var sites = []struct{ pkg, file, statement string }{
-	{"wire", "pkg/wire/client.go", "_ = c.net.SetWriteDeadline(deadline)"},
-	{"wire", "pkg/wire/writer.go", "if more != s.corked {"},
-	{"wire", "pkg/wire/writer_direct.go", "written := c.writeWithoutWaiting(tcp, batch, size)"},
-	{"vfs", "pkg/vfs/os.go", "if err := datasync(f.File); err != nil {"},
-	{"loop", "pkg/node/internal/loop/wake.go", "return true"},
+	{"wire", "internal/wire/client.go", "_ = c.net.SetWriteDeadline(deadline)"},
+	{"wire", "internal/wire/writer.go", "if more != s.corked {"},
+	{"wire", "internal/wire/writer_direct.go", "written := c.writeWithoutWaiting(tcp, batch, size)"},
+	{"vfs", "internal/storage/vfs/os.go", "if err := datasync(f.File); err != nil {"},
+	{"loop", "internal/node/loop/wake.go", "return true"},
 }
 
 func edits() []overlay.Edit {

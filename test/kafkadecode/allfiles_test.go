@@ -11,10 +11,10 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/highwater-io/highwater/internal/storage/log"
+	"github.com/highwater-io/highwater/internal/storage/vfs"
 	"github.com/highwater-io/highwater/pkg/batch"
 	"github.com/highwater-io/highwater/pkg/ident"
-	"github.com/highwater-io/highwater/pkg/log"
-	"github.com/highwater-io/highwater/pkg/vfs"
 )
 
 // writer fills one log.

@@ -10,9 +10,9 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/highwater-io/highwater/internal/storage/log"
+	"github.com/highwater-io/highwater/internal/storage/vfs"
 	"github.com/highwater-io/highwater/pkg/batch"
-	"github.com/highwater-io/highwater/pkg/log"
-	"github.com/highwater-io/highwater/pkg/vfs"
 )
 
 var keyedLine = regexp.MustCompile(`^\| offset: (\d+) CreateTime: (\d+) .*key: (\S+)(?: payload: (.*))?$`)

@@ -8,7 +8,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"github.com/highwater-io/highwater/internal/kafka/scramcred"
+	"github.com/highwater-io/highwater/pkg/kafka/scramcred"
 )
 
 var authorizationScenarios = []scenario{

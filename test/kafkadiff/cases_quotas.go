@@ -7,7 +7,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"github.com/highwater-io/highwater/internal/kafka/clientquota"
+	"github.com/highwater-io/highwater/pkg/kafka/clientquota"
 )
 
 // Quotas are cluster-wide, and defaults apply to the other runs' clients.

@@ -5,7 +5,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"github.com/highwater-io/highwater/internal/kafka/scramcred"
+	"github.com/highwater-io/highwater/pkg/kafka/scramcred"
 )
 
 // Credentials are cluster-wide, and a request without users describes all of them.

@@ -14,7 +14,7 @@ import (
 	"github.com/highwater-io/highwater/test/nodes"
 )
 
-// sessionTimeout is our controller's (pkg/node, DefaultTiming); Kafka's own of 9 s plays no part.
+// sessionTimeout is our controller's (internal/node, DefaultTiming); Kafka's own of 9 s plays no part.
 const sessionTimeout = 3 * time.Second
 
 // stockBroker formats and starts a broker, and looks at it from both sides.

@@ -16,7 +16,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 	"golang.org/x/sync/errgroup"
 
-	"github.com/highwater-io/highwater/pkg/wire"
+	"github.com/highwater-io/highwater/internal/wire"
 )
 
 // Outcomes of a request, besides the names of Kafka's errors.

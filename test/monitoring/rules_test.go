@@ -10,8 +10,8 @@ import (
 
 	"github.com/highwater-io/highwater/controllers/certificates"
 	"github.com/highwater-io/highwater/controllers/partition"
-	"github.com/highwater-io/highwater/internal/operator/statusmetric"
-	"github.com/highwater-io/highwater/pkg/node"
+	"github.com/highwater-io/highwater/controllers/statusmetric"
+	"github.com/highwater-io/highwater/internal/node"
 )
 
 // served has the labels of every metric that nodes and the operator describe, and of Prometheus' own up and ALERTS.

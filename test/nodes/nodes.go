@@ -15,12 +15,12 @@ import (
 	"syscall"
 	"time"
 
-	"github.com/highwater-io/highwater/internal/mtls/mtlstest"
 	"github.com/highwater-io/highwater/internal/procs"
 	"github.com/highwater-io/highwater/internal/testkit/nodeproc"
 	"github.com/highwater-io/highwater/internal/testkit/scrape"
 	"github.com/highwater-io/highwater/internal/testkit/testscale"
 	"github.com/highwater-io/highwater/internal/testkit/wait"
+	"github.com/highwater-io/highwater/internal/wire/mtls/mtlstest"
 	"github.com/highwater-io/highwater/pkg/ident"
 )
 

@@ -1,7 +1,7 @@
 package main
 
 // groupMutants break the group coordinator. load-to-hw breaks the simulator's model of the loop around the core, and shows
-// that pkg/node/internal/coordinator must load to the log end offset.
+// that internal/node/coordinator must load to the log end offset.
 var groupMutants = []overlay{
 	{
 		name: "commit-acked-early", mistake: "an offset commit is acknowledged before its record is committed", within: 200,
@@ -39,6 +39,6 @@ var groupMutants = []overlay{
 	},
 	{
 		name: "load-to-hw", mistake: "a new coordinator loads only up to the high watermark", within: 300,
-		file: "pkg/sim/shard.go", from: "done = done && res.HighWatermark == r.end()", to: "",
+		file: "test/sim/simulator/shard.go", from: "done = done && res.HighWatermark == r.end()", to: "",
 	},
 }

@@ -14,8 +14,8 @@ var isrMutants = []overlay{
 	},
 	{
 		name: "deleted-batches-stay", mistake: "a follower appends a lower epoch after the batches that it has deleted", within: 10000,
-		file: "pkg/log/logstart.go", from: "return l.dropDeleted()", to: "return nil",
-		also: []sourceoverlay.Edit{{File: "pkg/log/check.go", From: " && expected > c.start", To: ""}},
+		file: "internal/storage/log/logstart.go", from: "return l.dropDeleted()", to: "return nil",
+		also: []sourceoverlay.Edit{{File: "internal/storage/log/check.go", From: " && expected > c.start", To: ""}},
 	},
 	{
 		name: "missed-tombstone", mistake: "a follower continues past tombstones that its leader has removed", within: 3000,
@@ -39,14 +39,14 @@ var isrMutants = []overlay{
 	},
 	{
 		name: "stream-gap", mistake: "a follower appends a response that does not start at its log end", within: 300,
-		file: "internal/kafka/fetchstream/stream.go", from: "case span.From != r.next:", to: "case false:",
+		file: "pkg/kafka/fetchstream/stream.go", from: "case span.From != r.next:", to: "case false:",
 	},
 	{
 		name: "stream-reused", mistake: "a follower uses the responses of an earlier stream", within: 1000,
-		file: "internal/kafka/fetchstream/stream.go", from: "case span.Stream != r.id:", to: "case false:",
+		file: "pkg/kafka/fetchstream/stream.go", from: "case span.Stream != r.id:", to: "case false:",
 	},
 	{
 		name: "stream-never-restarts", mistake: "a leader continues after records that the follower discarded", within: 1000,
-		file: "internal/kafka/fetchstream/stream.go", from: "*s = Sender{id: id}", to: "s.id = id",
+		file: "pkg/kafka/fetchstream/stream.go", from: "*s = Sender{id: id}", to: "s.id = id",
 	},
 }

@@ -10,7 +10,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/highwater-io/highwater/pkg/sim"
+	"github.com/highwater-io/highwater/test/sim/simulator"
 )
 
 func main() {
@@ -33,14 +33,14 @@ func main() {
 	// Schedules leave much garbage and keep little.
 	debug.SetGCPercent(400)
 	debug.SetMemoryLimit(2 << 30)
-	left, err := sim.ParseSkip(*skip)
+	left, err := simulator.ParseSkip(*skip)
 	if err != nil {
 		fmt.Fprintln(os.Stderr, "sim: -skip:", err)
 		os.Exit(2)
 	}
 	for i, seed := range replays {
 		if seed != 0 {
-			os.Exit(replay(simulations[i], schedule{seed: seed, skip: left, disk: sim.DiskMode(*disk), mutant: *mutant}))
+			os.Exit(replay(simulations[i], schedule{seed: seed, skip: left, disk: simulator.DiskMode(*disk), mutant: *mutant}))
 		}
 	}
 	if p.seed == 0 {

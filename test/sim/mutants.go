@@ -7,27 +7,27 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/highwater-io/highwater/pkg/sim"
+	"github.com/highwater-io/highwater/test/sim/simulator"
 )
 
 // mutant is a broken rule of any simulation.
 type mutant struct {
 	name, mistake string
 	within        int
-	disk          sim.DiskMode // the only mode in which it shows, if any
-	overlay       *overlay     // nil if it is built in
+	disk          simulator.DiskMode // the only mode in which it shows, if any
+	overlay       *overlay           // nil if it is built in
 	of            simulation
 }
 
 func builtInQuorumMutants() (list []mutant) {
-	for _, m := range sim.QuorumMutants {
+	for _, m := range simulator.QuorumMutants {
 		list = append(list, mutant{name: string(m.Name), mistake: m.Mistake, within: m.Within})
 	}
 	return list
 }
 
 func builtInISRMutants() (list []mutant) {
-	for _, m := range sim.ISRMutants {
+	for _, m := range simulator.ISRMutants {
 		list = append(list, mutant{name: m.Name, mistake: m.Mistake, within: m.Within, disk: m.Disk})
 	}
 	return list
@@ -84,7 +84,7 @@ func (p *proof) hunt(only []string) int {
 			continue
 		}
 		fmt.Printf("  caught   %-20s by %-27s schedule %5d of at most %5d: %s\n           %s\n",
-			m.name, sim.InvariantOf(violation), n, m.within, m.mistake, m.of.replayCommand(m.schedule(seed)))
+			m.name, simulator.InvariantOf(violation), n, m.within, m.mistake, m.of.replayCommand(m.schedule(seed)))
 	}
 	fmt.Printf("sim: %d of %d mutants caught in %s\n", tried-survivors, tried, time.Since(started).Round(time.Second))
 	if survivors > 0 || tried == 0 {

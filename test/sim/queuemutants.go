@@ -1,43 +1,43 @@
 package main
 
 // queueMutants break the share-partition and its stored state. reset-unnoticed breaks the simulator's model, and shows
-// that pkg/node/internal/queues must pause a partition when a session attaches.
+// that internal/node/queues must pause a partition when a session attaches.
 var queueMutants = []overlay{
 	{
 		name: "archived-early", mistake: "a record is archived before its dead letter is stored", within: 100,
-		file: "internal/share/partition.go",
+		file: "pkg/share/partition.go",
 		from: "if s.status != Available || s.deliveries > 0 {",
 		to:   "if s.status == Archiving { s.status = Finished }; if s.status != Available || s.deliveries > 0 {",
 	},
 	{
 		name: "any-state-version", mistake: "the coordinator stores a state of any version", within: 100,
-		file: "internal/share/state.go", from: "next.Version == s.Version+1 &&", to: "next.Version != s.Version &&",
+		file: "pkg/share/state.go", from: "next.Version == s.Version+1 &&", to: "next.Version != s.Version &&",
 	},
 	{
 		name: "any-state-epoch", mistake: "a deposed leader can continue its successor's state", within: 200,
-		file: "internal/share/state.go", from: " && next.LeaderEpoch >= max(s.LeaderEpoch, current)", to: "",
+		file: "pkg/share/state.go", from: " && next.LeaderEpoch >= max(s.LeaderEpoch, current)", to: "",
 	},
 	{
 		name: "delivered-unfenced", mistake: "a leader delivers before its first write is stored", within: 100,
-		file: "internal/share/partition.go", from: "p.advance()\n\tp.Pause()", to: "p.advance()\n\tp.changes++",
+		file: "pkg/share/partition.go", from: "p.advance()\n\tp.Pause()", to: "p.advance()\n\tp.changes++",
 	},
 	{
 		name: "any-holder", mistake: "a member can acknowledge the record of another", within: 200,
-		file: "internal/share/acknowledge.go", from: "acquired && s.holder == holder", to: "acquired",
+		file: "pkg/share/acknowledge.go", from: "acquired && s.holder == holder", to: "acquired",
 	},
 	{
 		name: "lost-session-is-free", mistake: "the delivery to a lost session does not count", within: 100,
-		file: "internal/share/acknowledge.go",
+		file: "pkg/share/acknowledge.go",
 		from: "{ return s.holder == holder }",
 		to:   "{ if s.holder == holder { s.deliveries-- }; return s.holder == holder }",
 	},
 	{
 		name: "leader-change-counts", mistake: "a delivery that a leader change ends counts as an attempt", within: 300,
-		file: "internal/share/partition.go", from: "= Available, s.deliveries-1", to: "= Available, s.deliveries",
+		file: "pkg/share/partition.go", from: "= Available, s.deliveries-1", to: "= Available, s.deliveries",
 	},
 	{
 		name: "dropped-session-counts", mistake: "a delivery on a connection that the broker drops counts", within: 100,
-		file: "internal/share/acknowledge.go", from: "deliveries: s.deliveries - 1}", to: "deliveries: s.deliveries}",
+		file: "pkg/share/acknowledge.go", from: "deliveries: s.deliveries - 1}", to: "deliveries: s.deliveries}",
 	},
 	{
 		name: "state-acked-early", mistake: "a state write succeeds before its record is committed", within: 100,
@@ -47,6 +47,6 @@ var queueMutants = []overlay{
 	},
 	{
 		name: "reset-unnoticed", mistake: "a leader does not check for a reset when a member attaches", within: 200,
-		file: "pkg/sim/queue_leader.go", from: "!= joins && p.core != nil {", to: "!= joins && false {",
+		file: "test/sim/simulator/queue_leader.go", from: "!= joins && p.core != nil {", to: "!= joins && false {",
 	},
 }

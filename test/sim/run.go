@@ -6,7 +6,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/highwater-io/highwater/pkg/sim"
+	"github.com/highwater-io/highwater/test/sim/simulator"
 )
 
 // proof plays schedules until there are as many as were asked for, or one fails.
@@ -91,7 +91,7 @@ func (p *proof) play(s simulation, seed uint64, t *tally) {
 	sch := schedule{seed: seed}
 	r := s.run(schedule{seed: seed, visit: t.states.add})
 	if r.Violation != "" {
-		fmt.Printf("sim: schedule %d breaks %s; making it smaller\n", seed, sim.InvariantOf(r.Violation))
+		fmt.Printf("sim: schedule %d breaks %s; making it smaller\n", seed, simulator.InvariantOf(r.Violation))
 		small := schedule{seed: seed, skip: s.shrink(seed, p.shrinkRuns), verbose: true}
 		shrunk := s.run(small)
 		p.fail(fmt.Sprintf("%s\nFAILED: seed %d: %s\nreplay:  %s\nshrunk to %d of %d events: %s\nreplay:  %s\n",

@@ -5,7 +5,7 @@ import (
 	"strings"
 
 	"github.com/highwater-io/highwater/pkg/quorum/raft"
-	"github.com/highwater-io/highwater/pkg/sim"
+	"github.com/highwater-io/highwater/test/sim/simulator"
 )
 
 // simulation is one kind of schedule. Its row in simulations gives it flags, runs, replays and mutants.
@@ -19,21 +19,21 @@ type simulation struct {
 
 	run func(schedule) result
 	// shrink returns the events that a failing schedule does not need.
-	shrink func(seed uint64, runs int) sim.Skip
+	shrink func(seed uint64, runs int) simulator.Skip
 }
 
 // schedule selects one run. A simulation ignores the fields that it does not support.
 type schedule struct {
 	seed    uint64
-	skip    sim.Skip
-	disk    sim.DiskMode
+	skip    simulator.Skip
+	disk    simulator.DiskMode
 	mutant  string
 	verbose bool
 	visit   func(state uint64)
 }
 
 type result struct {
-	sim.Report
+	simulator.Report
 	counts counts
 }
 
@@ -42,13 +42,13 @@ var simulations = []simulation{
 		name: "quorum", replayFlag: "replay", about: "the metadata quorum",
 		schedules: 20_000, builtIn: builtInQuorumMutants(), overlays: quorumMutants,
 		run: func(s schedule) result {
-			r := sim.RunQuorum(sim.QuorumOptions{
+			r := simulator.RunQuorum(simulator.QuorumOptions{
 				Seed: s.seed, Skip: s.skip, Mutant: raft.Mutant(s.mutant), Verbose: s.verbose, Visit: s.visit,
 			})
 			return result{Report: r.Report, counts: countsOf(r.Counts)}
 		},
-		shrink: func(seed uint64, runs int) sim.Skip {
-			small, _ := sim.ShrinkQuorum(sim.QuorumOptions{Seed: seed}, runs)
+		shrink: func(seed uint64, runs int) simulator.Skip {
+			small, _ := simulator.ShrinkQuorum(simulator.QuorumOptions{Seed: seed}, runs)
 			return small.Skip
 		},
 	},
@@ -56,14 +56,14 @@ var simulations = []simulation{
 		name: "isr", replayFlag: "replay-isr", about: "partitions, nodes, controllers and quorum together",
 		schedules: 10_000, builtIn: builtInISRMutants(), overlays: isrMutants,
 		run: func(s schedule) result {
-			r := sim.RunISR(sim.ISROptions{
+			r := simulator.RunISR(simulator.ISROptions{
 				Seed: s.seed, Skip: s.skip, Disk: s.disk, Mutant: s.mutant, Verbose: s.verbose, Visit: s.visit,
 			})
 			r.Traits = append(r.Traits, "disk="+string(r.Disk))
 			return result{Report: r.Report, counts: countsOf(r.Counts)}
 		},
-		shrink: func(seed uint64, runs int) sim.Skip {
-			small, _ := sim.ShrinkISR(sim.ISROptions{Seed: seed}, runs)
+		shrink: func(seed uint64, runs int) simulator.Skip {
+			small, _ := simulator.ShrinkISR(simulator.ISROptions{Seed: seed}, runs)
 			return small.Skip
 		},
 	},
@@ -71,11 +71,11 @@ var simulations = []simulation{
 		name: "groups", replayFlag: "replay-groups", about: "consumer groups",
 		schedules: 2_000, overlays: groupMutants,
 		run: func(s schedule) result {
-			r := sim.RunGroups(sim.GroupOptions{Seed: s.seed, Skip: s.skip, Verbose: s.verbose})
+			r := simulator.RunGroups(simulator.GroupOptions{Seed: s.seed, Skip: s.skip, Verbose: s.verbose})
 			return result{Report: r.Report, counts: countsOf(r.Counts)}
 		},
-		shrink: func(seed uint64, runs int) sim.Skip {
-			small, _ := sim.ShrinkGroups(sim.GroupOptions{Seed: seed}, runs)
+		shrink: func(seed uint64, runs int) simulator.Skip {
+			small, _ := simulator.ShrinkGroups(simulator.GroupOptions{Seed: seed}, runs)
 			return small.Skip
 		},
 	},
@@ -83,11 +83,11 @@ var simulations = []simulation{
 		name: "transactions", replayFlag: "replay-transactions", about: "transactions",
 		schedules: 2_000, overlays: transactionMutants,
 		run: func(s schedule) result {
-			r := sim.RunTransactions(sim.TransactionOptions{Seed: s.seed, Skip: s.skip, Verbose: s.verbose})
+			r := simulator.RunTransactions(simulator.TransactionOptions{Seed: s.seed, Skip: s.skip, Verbose: s.verbose})
 			return result{Report: r.Report, counts: countsOf(r.Counts)}
 		},
-		shrink: func(seed uint64, runs int) sim.Skip {
-			small, _ := sim.ShrinkTransactions(sim.TransactionOptions{Seed: seed}, runs)
+		shrink: func(seed uint64, runs int) simulator.Skip {
+			small, _ := simulator.ShrinkTransactions(simulator.TransactionOptions{Seed: seed}, runs)
 			return small.Skip
 		},
 	},
@@ -95,11 +95,11 @@ var simulations = []simulation{
 		name: "queues", replayFlag: "replay-queues", about: "a share group",
 		schedules: 2_000, overlays: queueMutants,
 		run: func(s schedule) result {
-			r := sim.RunQueues(sim.QueueOptions{Seed: s.seed, Skip: s.skip, Verbose: s.verbose})
+			r := simulator.RunQueues(simulator.QueueOptions{Seed: s.seed, Skip: s.skip, Verbose: s.verbose})
 			return result{Report: r.Report, counts: countsOf(r.Counts)}
 		},
-		shrink: func(seed uint64, runs int) sim.Skip {
-			small, _ := sim.ShrinkQueues(sim.QueueOptions{Seed: seed}, runs)
+		shrink: func(seed uint64, runs int) simulator.Skip {
+			small, _ := simulator.ShrinkQueues(simulator.QueueOptions{Seed: seed}, runs)
 			return small.Skip
 		},
 	},
@@ -107,11 +107,11 @@ var simulations = []simulation{
 		name: "mirrors", replayFlag: "replay-mirror", about: "a mirror between 2 clusters",
 		schedules: 2_000, overlays: mirrorMutants,
 		run: func(s schedule) result {
-			r := sim.RunMirror(sim.MirrorOptions{Seed: s.seed, Skip: s.skip, Verbose: s.verbose})
+			r := simulator.RunMirror(simulator.MirrorOptions{Seed: s.seed, Skip: s.skip, Verbose: s.verbose})
 			return result{Report: r.Report, counts: countsOf(r.Counts)}
 		},
-		shrink: func(seed uint64, runs int) sim.Skip {
-			small, _ := sim.ShrinkMirror(sim.MirrorOptions{Seed: seed}, runs)
+		shrink: func(seed uint64, runs int) simulator.Skip {
+			small, _ := simulator.ShrinkMirror(simulator.MirrorOptions{Seed: seed}, runs)
 			return small.Skip
 		},
 	},
@@ -119,11 +119,11 @@ var simulations = []simulation{
 		name: "tier", replayFlag: "replay-tier", about: "a partition with tiered storage or a backup",
 		schedules: 2_000, overlays: tierMutants,
 		run: func(s schedule) result {
-			r := sim.RunTier(sim.TierOptions{Seed: s.seed, Skip: s.skip, Verbose: s.verbose})
+			r := simulator.RunTier(simulator.TierOptions{Seed: s.seed, Skip: s.skip, Verbose: s.verbose})
 			return result{Report: r.Report, counts: countsOf(r.Counts)}
 		},
-		shrink: func(seed uint64, runs int) sim.Skip {
-			small, _ := sim.ShrinkTier(sim.TierOptions{Seed: seed}, runs)
+		shrink: func(seed uint64, runs int) simulator.Skip {
+			small, _ := simulator.ShrinkTier(simulator.TierOptions{Seed: seed}, runs)
 			return small.Skip
 		},
 	},

@@ -6,27 +6,27 @@ import sourceoverlay "github.com/highwater-io/highwater/internal/testkit/overlay
 var transactionMutants = []overlay{
 	{
 		name: "end-acked-early", mistake: "the transaction coordinator responds before its record is committed", within: 1000,
-		file: "internal/txn/shard.go", from: "respondAfter(s, barrier, reply", to: "respondAfter(s, barrier*0, reply",
+		file: "pkg/txn/shard.go", from: "respondAfter(s, barrier, reply", to: "respondAfter(s, barrier*0, reply",
 	},
 	{
 		name: "marker-before-prepare", mistake: "markers are sent before the Prepare record is committed", within: 1000,
-		file: "internal/txn/markers.go", from: " && s.journal.IsCommitted(s.markers[n].entry.sequence)", to: "",
+		file: "pkg/txn/markers.go", from: " && s.journal.IsCommitted(s.markers[n].entry.sequence)", to: "",
 	},
 	{
 		name: "markers-not-resent", mistake: "a new coordinator does not send the markers of prepared transactions", within: 200,
-		file: "internal/txn/load.go", from: "s.queueMarker(id, e)", to: "_ = id",
+		file: "pkg/txn/load.go", from: "s.queueMarker(id, e)", to: "_ = id",
 	},
 	{
 		name: "any-producer-epoch", mistake: "the transaction coordinator accepts an old producer epoch", within: 200,
-		file: "internal/txn/shard.go", from: "p.Epoch != e.producer.Epoch", to: "p.Epoch > e.producer.Epoch",
+		file: "pkg/txn/shard.go", from: "p.Epoch != e.producer.Epoch", to: "p.Epoch > e.producer.Epoch",
 	},
 	{
 		name: "zombie-recovers", mistake: "a fenced producer can request a new epoch", within: 200,
-		file: "internal/txn/init.go", from: "case r.Current != NoProducer && r.Current != e.previous && e.admit(r.Current) != nil:", to: "case false:",
+		file: "pkg/txn/init.go", from: "case r.Current != NoProducer && r.Current != e.previous && e.admit(r.Current) != nil:", to: "case false:",
 	},
 	{
 		name: "retry-ignores-outcome", mistake: "a repeated commit succeeds after an abort", within: 500,
-		file: "internal/txn/end.go", from: "case same && (r.Version == TV2 || commit):", to: "case r.Version == TV2 || commit:",
+		file: "pkg/txn/end.go", from: "case same && (r.Version == TV2 || commit):", to: "case r.Version == TV2 || commit:",
 	},
 	{
 		name: "offsets-unverified", mistake: "an offset commit is accepted after a marker has overtaken its verification", within: 1000,
@@ -50,11 +50,11 @@ var transactionMutants = []overlay{
 	},
 	{
 		name: "batch-unverified", mistake: "a batch is appended after a marker has overtaken its verification", within: 500,
-		file: "pkg/node/exec/partition_transactions.go", from: " || producers.MarkedSince(h, v.end)", to: "",
+		file: "internal/storage/exec/partition_transactions.go", from: " || producers.MarkedSince(h, v.end)", to: "",
 	},
 	{
 		name: "aborts-not-listed", mistake: "Fetch does not list aborted transactions", within: 200,
-		file: "pkg/node/exec/partition_fetch.go", from: "res.Records, res.Aborted, err =", to: "res.Records, _, err =",
+		file: "internal/storage/exec/partition_fetch.go", from: "res.Records, res.Aborted, err =", to: "res.Records, _, err =",
 	},
 	{
 		name: "repeated-marker-ends", mistake: "a repeated TV2 marker ends the next transaction", within: 500,
@@ -66,23 +66,23 @@ var transactionMutants = []overlay{
 	},
 	{
 		name: "stable-past-open", mistake: "the last stable offset ignores open transactions", within: 200,
-		file: "pkg/log/internal/producerstate/transactions.go", from: "first := t.stableAtEnd(highWatermark)", to: "first := highWatermark",
+		file: "internal/storage/log/internal/producerstate/transactions.go", from: "first := t.stableAtEnd(highWatermark)", to: "first := highWatermark",
 	},
 	{
 		name: "abort-search-short", mistake: "a read stops listing aborts at the first marker beyond its range", within: 200,
-		file: "pkg/log/internal/abortindex/search.go", from: "q.Complete = b.stableAfter >= q.Below", to: "q.Complete = b.lastMarker >= q.Below",
+		file: "internal/storage/log/internal/abortindex/search.go", from: "q.Complete = b.stableAfter >= q.Below", to: "q.Complete = b.lastMarker >= q.Below",
 	},
 	{
 		name: "aborts-not-rebuilt", mistake: "recovery leaves a stale abort index empty", within: 200,
-		file: "pkg/log/producerreplay.go", from: "err = index.Add(c)", to: "_ = c",
+		file: "internal/storage/log/producerreplay.go", from: "err = index.Add(c)", to: "_ = c",
 	},
 	{
 		name: "aborted-supersedes", mistake: "compaction treats aborted records as committed", within: 500,
-		file: "pkg/log/internal/abortindex/search.go", from: "if !h.IsTransactional() {\n\t\treturn false", to: "if true {\n\t\treturn false",
+		file: "internal/storage/log/internal/abortindex/search.go", from: "if !h.IsTransactional() {\n\t\treturn false", to: "if true {\n\t\treturn false",
 	},
 	{
 		name: "commits-unsettled", mistake: "compaction leaves committed batches transactional, and removes their markers", within: 500,
-		file: "pkg/log/cleantransactions.go", from: "if kept == nil || err != nil {\n\t\treturn nil, err", to: "if true {\n\t\treturn kept, err",
-		also: []sourceoverlay.Edit{{File: "pkg/log/cleantransactions.go", From: "case h.LastOffset() < f.stats.From && h.NumRecords > 0:", To: "case false:"}},
+		file: "internal/storage/log/cleantransactions.go", from: "if kept == nil || err != nil {\n\t\treturn nil, err", to: "if true {\n\t\treturn kept, err",
+		also: []sourceoverlay.Edit{{File: "internal/storage/log/cleantransactions.go", From: "case h.LastOffset() < f.stats.From && h.NumRecords > 0:", To: "case false:"}},
 	},
 }

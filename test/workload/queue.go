@@ -10,7 +10,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"github.com/highwater-io/highwater/internal/share"
+	"github.com/highwater-io/highwater/pkg/share"
 )
 
 // EnableQueues raises the feature of share groups. It fails until every broker reports that, so call it repeatedly.

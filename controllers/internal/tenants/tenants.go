@@ -16,8 +16,8 @@ import (
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
 	"github.com/highwater-io/highwater/controllers/indexes"
-	"github.com/highwater-io/highwater/internal/operator/omission"
-	"github.com/highwater-io/highwater/internal/operator/tenancy"
+	"github.com/highwater-io/highwater/controllers/omission"
+	"github.com/highwater-io/highwater/controllers/tenancy"
 )
 
 // ReplicaSet returns the ReplicaSet of an object with the spec in force, or nil if it does not exist, is being deleted or

@@ -1,6 +1,6 @@
 package tenants
 
-import "github.com/highwater-io/highwater/internal/nodeapi"
+import "github.com/highwater-io/highwater/pkg/nodeapi"
 
 // TieringText returns a leader's problem for a tenant's object. It omits the store's error, which can name the bucket,
 // its prefix and its address.

@@ -13,8 +13,8 @@ import (
 
 	"github.com/highwater-io/highwater/internal/cli/clitest"
 	"github.com/highwater-io/highwater/internal/cli/session"
-	"github.com/highwater-io/highwater/internal/nodeapi"
 	"github.com/highwater-io/highwater/pkg/ident"
+	"github.com/highwater-io/highwater/pkg/nodeapi"
 )
 
 // fakeBackup verifies 10 offsets in each step.

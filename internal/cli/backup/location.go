@@ -19,7 +19,7 @@ import (
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
 	"github.com/highwater-io/highwater/internal/cli/manifestfile"
 	"github.com/highwater-io/highwater/internal/cli/session"
-	"github.com/highwater-io/highwater/internal/tier/objstore/cloud"
+	"github.com/highwater-io/highwater/internal/storage/tier/objstore/cloud"
 )
 
 const locationHelp = `A broker of the ReplicaSet reads the bucket. With -f or --provider, the command reads it directly and needs no kubeconfig.

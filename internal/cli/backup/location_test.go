@@ -13,7 +13,7 @@ import (
 	"k8s.io/cli-runtime/pkg/genericiooptions"
 
 	"github.com/highwater-io/highwater/internal/cli/session"
-	"github.com/highwater-io/highwater/internal/tier/objstore/cloud"
+	"github.com/highwater-io/highwater/internal/storage/tier/objstore/cloud"
 )
 
 const manifests = `

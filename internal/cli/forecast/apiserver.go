@@ -20,7 +20,7 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
-	"github.com/highwater-io/highwater/internal/operator/apiview"
+	"github.com/highwater-io/highwater/controllers/apiview"
 )
 
 // apiServer is the reconcilers' client. It keeps their writes in memory, and reads an object that it does not have from

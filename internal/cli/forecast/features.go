@@ -8,9 +8,9 @@ import (
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
 	"github.com/highwater-io/highwater/controllers/cluster"
-	"github.com/highwater-io/highwater/internal/share"
 	"github.com/highwater-io/highwater/pkg/metadata"
 	"github.com/highwater-io/highwater/pkg/quorum/controller"
+	"github.com/highwater-io/highwater/pkg/share"
 )
 
 // RollbackPrevented is the reason of the warning for a change after which earlier releases cannot run the cluster.

@@ -9,7 +9,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
-	"github.com/highwater-io/highwater/internal/operator/apiview"
+	"github.com/highwater-io/highwater/controllers/apiview"
 )
 
 // reportBlockers copies the conditions with which the reconcilers have come to rest. Those of the ReplicaSet are only

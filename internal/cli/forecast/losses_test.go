@@ -7,7 +7,7 @@ import (
 	"sigs.k8s.io/yaml"
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
-	"github.com/highwater-io/highwater/internal/operator/loss"
+	"github.com/highwater-io/highwater/controllers/loss"
 )
 
 // withFields sets fields, which are in YAML's flow style.

@@ -5,7 +5,7 @@ import (
 	"slices"
 
 	"github.com/highwater-io/highwater/controllers/cluster"
-	"github.com/highwater-io/highwater/internal/operator/loss"
+	"github.com/highwater-io/highwater/controllers/loss"
 	"github.com/highwater-io/highwater/pkg/metadata"
 	"github.com/highwater-io/highwater/pkg/topicconfig"
 )

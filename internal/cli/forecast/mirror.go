@@ -5,10 +5,10 @@ import (
 	"time"
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
-	"github.com/highwater-io/highwater/internal/kafka/mirrorlink"
-	"github.com/highwater-io/highwater/internal/nodeapi"
-	"github.com/highwater-io/highwater/internal/operator/mirrorplan"
-	"github.com/highwater-io/highwater/internal/operator/omission"
+	"github.com/highwater-io/highwater/controllers/mirrorplan"
+	"github.com/highwater-io/highwater/controllers/omission"
+	"github.com/highwater-io/highwater/pkg/kafka/mirrorlink"
+	"github.com/highwater-io/highwater/pkg/nodeapi"
 )
 
 // OfMirror is the plan for a Mirror as a dry run returned it. isNew means that it does not exist yet. observed has no image if

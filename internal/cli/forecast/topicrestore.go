@@ -11,7 +11,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
-	"github.com/highwater-io/highwater/internal/operator/apiview"
+	"github.com/highwater-io/highwater/controllers/apiview"
 )
 
 // reportTopicRestores adds a step for each accepted Topic of the change whose restore has yet to begin. The nodes carry it

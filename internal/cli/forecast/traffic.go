@@ -7,8 +7,8 @@ import (
 
 	"k8s.io/apimachinery/pkg/api/equality"
 
-	"github.com/highwater-io/highwater/internal/assignment/traffic"
-	"github.com/highwater-io/highwater/internal/nodeapi"
+	"github.com/highwater-io/highwater/pkg/nodeapi"
+	"github.com/highwater-io/highwater/pkg/placement/traffic"
 )
 
 // Load is what a broker receives and sends before and after the moves, in bytes per second.

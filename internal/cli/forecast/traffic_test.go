@@ -12,8 +12,8 @@ import (
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
 	"github.com/highwater-io/highwater/controllers/cluster"
-	"github.com/highwater-io/highwater/internal/assignment/traffic"
-	"github.com/highwater-io/highwater/internal/nodeapi"
+	"github.com/highwater-io/highwater/pkg/nodeapi"
+	"github.com/highwater-io/highwater/pkg/placement/traffic"
 )
 
 // hotFixture has 9 partitions with 1 replica. The 3 on broker 0 receive 10 MB/s each.

@@ -12,7 +12,7 @@ import (
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
 	"github.com/highwater-io/highwater/internal/cli/session"
-	"github.com/highwater-io/highwater/internal/nodeapi"
+	"github.com/highwater-io/highwater/pkg/nodeapi"
 )
 
 // queueObservation holds the brokers' responses. A group or topic is missing from a map if its request failed.

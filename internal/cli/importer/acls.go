@@ -9,7 +9,7 @@ import (
 	"strings"
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
-	"github.com/highwater-io/highwater/internal/kafka/acl"
+	"github.com/highwater-io/highwater/pkg/kafka/acl"
 )
 
 // Limits of the User CRD.

@@ -10,7 +10,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kadm"
 
-	"github.com/highwater-io/highwater/internal/kafka/brokerconfig"
+	"github.com/highwater-io/highwater/pkg/kafka/brokerconfig"
 )
 
 // Limits of the durations in the ReplicaSet's spec.transactions.

@@ -4,7 +4,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/highwater-io/highwater/internal/nodeapi"
+	"github.com/highwater-io/highwater/pkg/nodeapi"
 )
 
 func TestOnlyACopyWithBothEndsOfItsSourceIsIdentical(t *testing.T) {

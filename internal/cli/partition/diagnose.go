@@ -14,8 +14,8 @@ import (
 	"github.com/highwater-io/highwater/controllers/specs"
 	"github.com/highwater-io/highwater/internal/cli/partitionstate"
 	"github.com/highwater-io/highwater/internal/cli/session"
-	"github.com/highwater-io/highwater/internal/kafka/topicname"
-	"github.com/highwater-io/highwater/pkg/nodefact"
+	"github.com/highwater-io/highwater/pkg/kafka/topicname"
+	"github.com/highwater-io/highwater/pkg/nodeapi/nodefact"
 )
 
 // diagnose adds the problems, remedies and notes to a report. Remedies that risk data come last.

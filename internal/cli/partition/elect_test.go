@@ -5,9 +5,9 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/highwater-io/highwater/controllers/gate/gatetest"
 	"github.com/highwater-io/highwater/internal/cli/session"
-	"github.com/highwater-io/highwater/internal/nodeapi"
-	"github.com/highwater-io/highwater/internal/operator/gate/gatetest"
+	"github.com/highwater-io/highwater/pkg/nodeapi"
 )
 
 func TestChoiceOfACandidate(t *testing.T) {

@@ -9,9 +9,9 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
+	"github.com/highwater-io/highwater/controllers/omission"
+	"github.com/highwater-io/highwater/controllers/tenancy"
 	"github.com/highwater-io/highwater/internal/cli/forecast"
-	"github.com/highwater-io/highwater/internal/operator/omission"
-	"github.com/highwater-io/highwater/internal/operator/tenancy"
 )
 
 // checkDisplacedUsers adds the tenants' Users that lose their access to a change of their ReplicaSet, or of a User in its

@@ -16,8 +16,8 @@ import (
 	"k8s.io/apimachinery/pkg/util/jsonmergepatch"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
+	"github.com/highwater-io/highwater/controllers/salvage"
 	"github.com/highwater-io/highwater/internal/cli/forecast"
-	"github.com/highwater-io/highwater/internal/operator/salvage"
 )
 
 // applyOptions are the flags of kubectl apply that affect its result.

@@ -9,7 +9,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/highwater-io/highwater/internal/cli/session"
-	"github.com/highwater-io/highwater/internal/kafka/topicname"
+	"github.com/highwater-io/highwater/pkg/kafka/topicname"
 )
 
 // topicArgument requires one argument that is a valid topic name.

@@ -14,7 +14,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/highwater-io/highwater/controllers/specs"
-	"github.com/highwater-io/highwater/internal/mtls"
+	"github.com/highwater-io/highwater/internal/wire/mtls"
 )
 
 // connector opens connections to one client listener with one set of credentials. It is immutable.

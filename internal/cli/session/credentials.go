@@ -21,9 +21,9 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
+	"github.com/highwater-io/highwater/controllers/omission"
 	"github.com/highwater-io/highwater/controllers/specs"
-	"github.com/highwater-io/highwater/internal/cli/clientconfig"
-	"github.com/highwater-io/highwater/internal/operator/omission"
+	"github.com/highwater-io/highwater/internal/wire/clientconfig"
 )
 
 // tokenSeconds is the shortest lifetime that the API server grants. Each connection requests its own token.

@@ -4,9 +4,9 @@ import (
 	"context"
 	"net/url"
 
-	"github.com/highwater-io/highwater/internal/nodeapi"
-	"github.com/highwater-io/highwater/internal/operator/mirrorplan"
+	"github.com/highwater-io/highwater/controllers/mirrorplan"
 	"github.com/highwater-io/highwater/pkg/ident"
+	"github.com/highwater-io/highwater/pkg/nodeapi"
 )
 
 // Mirrors reads the metadata, and the reports of the brokers that respond.

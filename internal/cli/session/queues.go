@@ -8,7 +8,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"github.com/highwater-io/highwater/internal/share"
+	"github.com/highwater-io/highwater/pkg/share"
 )
 
 // ShareGroupType is the type of a share group in a ListGroups response.

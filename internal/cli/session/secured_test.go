@@ -33,8 +33,8 @@ import (
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
 	"github.com/highwater-io/highwater/controllers/specs"
-	"github.com/highwater-io/highwater/internal/mtls/mtlstest"
-	"github.com/highwater-io/highwater/pkg/wire"
+	"github.com/highwater-io/highwater/internal/wire"
+	"github.com/highwater-io/highwater/internal/wire/mtls/mtlstest"
 )
 
 const (

@@ -21,8 +21,8 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
+	"github.com/highwater-io/highwater/controllers/salvage"
 	"github.com/highwater-io/highwater/internal/buildinfo"
-	"github.com/highwater-io/highwater/internal/operator/salvage"
 )
 
 // DefaultTimeout is the default of --timeout.

@@ -4,8 +4,8 @@ import (
 	"context"
 
 	"github.com/highwater-io/highwater/controllers/cluster"
-	"github.com/highwater-io/highwater/internal/nodeapi"
 	"github.com/highwater-io/highwater/pkg/metadata"
+	"github.com/highwater-io/highwater/pkg/nodeapi"
 )
 
 // Uploads has the leaders' views of the partitions that are tiered, backed up or being restored.

@@ -4,9 +4,9 @@ import (
 	"maps"
 	"testing"
 
-	"github.com/highwater-io/highwater/internal/nodeapi"
-	"github.com/highwater-io/highwater/internal/operator/gate/gatetest"
+	"github.com/highwater-io/highwater/controllers/gate/gatetest"
 	"github.com/highwater-io/highwater/pkg/ident"
+	"github.com/highwater-io/highwater/pkg/nodeapi"
 )
 
 func TestOnlyTheCurrentLeaderReportsUploads(t *testing.T) {

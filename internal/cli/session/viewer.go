@@ -12,8 +12,8 @@ import (
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
 	"github.com/highwater-io/highwater/controllers/specs"
-	"github.com/highwater-io/highwater/internal/identity"
-	"github.com/highwater-io/highwater/internal/mtls"
+	"github.com/highwater-io/highwater/internal/wire/mtls"
+	"github.com/highwater-io/highwater/pkg/identity"
 )
 
 // viewerMaxAge is how long new connections use the viewer's Secret before it is read again, so that a command that runs

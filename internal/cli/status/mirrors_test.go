@@ -9,8 +9,8 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
-	"github.com/highwater-io/highwater/internal/kafka/mirrorlink"
 	"github.com/highwater-io/highwater/internal/testkit/imagetest"
+	"github.com/highwater-io/highwater/pkg/kafka/mirrorlink"
 )
 
 func mirrorWith(name string, caughtUp metav1.ConditionStatus, reason, message string) hwv1alpha1.Mirror {

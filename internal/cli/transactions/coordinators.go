@@ -12,7 +12,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 
 	"github.com/highwater-io/highwater/internal/cli/session"
-	"github.com/highwater-io/highwater/internal/kafka/coordinatortopic"
+	"github.com/highwater-io/highwater/pkg/kafka/coordinatortopic"
 )
 
 // idsPerRequest limits a DescribeTransactions request, whose response lists all partitions of its ids.

@@ -3,9 +3,9 @@ package controller
 import (
 	"cmp"
 
-	"github.com/highwater-io/highwater/internal/kafka/coordinatortopic"
-	"github.com/highwater-io/highwater/internal/kafka/mirrorlink"
 	"github.com/highwater-io/highwater/pkg/ident"
+	"github.com/highwater-io/highwater/pkg/kafka/coordinatortopic"
+	"github.com/highwater-io/highwater/pkg/kafka/mirrorlink"
 	"github.com/highwater-io/highwater/pkg/metadata"
 	"github.com/highwater-io/highwater/pkg/topicconfig"
 )

@@ -3,7 +3,7 @@ package controller
 import (
 	"fmt"
 
-	"github.com/highwater-io/highwater/internal/kafka/topicname"
+	"github.com/highwater-io/highwater/pkg/kafka/topicname"
 	"github.com/highwater-io/highwater/pkg/topicconfig"
 )
 

@@ -3,9 +3,9 @@ package controller
 import (
 	"slices"
 
-	"github.com/highwater-io/highwater/internal/assignment/failover"
 	"github.com/highwater-io/highwater/pkg/ident"
 	"github.com/highwater-io/highwater/pkg/metadata"
+	"github.com/highwater-io/highwater/pkg/placement/failover"
 )
 
 // heirs chooses new leaders for those of the partitions that a broker leads, so that the other brokers' leader counts

@@ -3,8 +3,8 @@ package controller
 import (
 	"slices"
 
-	"github.com/highwater-io/highwater/internal/kafka/logposition"
 	"github.com/highwater-io/highwater/pkg/ident"
+	"github.com/highwater-io/highwater/pkg/kafka/logposition"
 )
 
 // electLongestLog decides the elections that can lose records: those that the topic or a request allows, and the one

@@ -5,14 +5,14 @@ import (
 	"maps"
 	"slices"
 
-	"github.com/highwater-io/highwater/internal/assignment/placer"
-	"github.com/highwater-io/highwater/internal/kafka/brokerconfig"
-	"github.com/highwater-io/highwater/internal/kafka/deletedtopic"
-	"github.com/highwater-io/highwater/internal/kafka/restoremark"
-	"github.com/highwater-io/highwater/internal/kafka/retainmark"
-	"github.com/highwater-io/highwater/internal/kafka/tenantlimit"
-	"github.com/highwater-io/highwater/internal/kafka/terms"
+	"github.com/highwater-io/highwater/pkg/kafka/brokerconfig"
+	"github.com/highwater-io/highwater/pkg/kafka/deletedtopic"
+	"github.com/highwater-io/highwater/pkg/kafka/restoremark"
+	"github.com/highwater-io/highwater/pkg/kafka/retainmark"
+	"github.com/highwater-io/highwater/pkg/kafka/tenantlimit"
+	"github.com/highwater-io/highwater/pkg/kafka/terms"
 	"github.com/highwater-io/highwater/pkg/metadata"
+	"github.com/highwater-io/highwater/pkg/placement/placer"
 )
 
 // A footprint counts the metadata that clients can create and that nodes keep in memory. It is immutable.

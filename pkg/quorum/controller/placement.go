@@ -5,9 +5,9 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kerr"
 
-	"github.com/highwater-io/highwater/internal/assignment/placer"
 	"github.com/highwater-io/highwater/pkg/ident"
 	"github.com/highwater-io/highwater/pkg/metadata"
+	"github.com/highwater-io/highwater/pkg/placement/placer"
 )
 
 // place assigns replicas to n new partitions of a topic. existing is the load of the topic's partitions so far, so a topic

@@ -3,13 +3,13 @@ package controller
 import (
 	"slices"
 
-	"github.com/highwater-io/highwater/internal/assignment/placer"
-	"github.com/highwater-io/highwater/internal/kafka/acl"
-	"github.com/highwater-io/highwater/internal/kafka/brokerconfig"
-	"github.com/highwater-io/highwater/internal/kafka/producerid"
-	"github.com/highwater-io/highwater/internal/kafka/restoremark"
 	"github.com/highwater-io/highwater/pkg/ident"
+	"github.com/highwater-io/highwater/pkg/kafka/acl"
+	"github.com/highwater-io/highwater/pkg/kafka/brokerconfig"
+	"github.com/highwater-io/highwater/pkg/kafka/producerid"
+	"github.com/highwater-io/highwater/pkg/kafka/restoremark"
 	"github.com/highwater-io/highwater/pkg/metadata"
+	"github.com/highwater-io/highwater/pkg/placement/placer"
 )
 
 // restoreIDRanges is among how many ranges of producer ids a restored cluster chooses by its id, so that 2 restores of one

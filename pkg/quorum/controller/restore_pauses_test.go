@@ -9,10 +9,10 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"github.com/highwater-io/highwater/internal/kafka/backupmark"
-	"github.com/highwater-io/highwater/internal/kafka/brokerconfig"
-	"github.com/highwater-io/highwater/internal/kafka/deletedtopic"
-	"github.com/highwater-io/highwater/internal/kafka/restoremark"
+	"github.com/highwater-io/highwater/pkg/kafka/backupmark"
+	"github.com/highwater-io/highwater/pkg/kafka/brokerconfig"
+	"github.com/highwater-io/highwater/pkg/kafka/deletedtopic"
+	"github.com/highwater-io/highwater/pkg/kafka/restoremark"
 	"github.com/highwater-io/highwater/pkg/metadata"
 )
 

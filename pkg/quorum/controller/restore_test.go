@@ -12,11 +12,11 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"github.com/highwater-io/highwater/internal/kafka/coordinatortopic"
-	"github.com/highwater-io/highwater/internal/kafka/mirrorlink"
-	"github.com/highwater-io/highwater/internal/kafka/producerid"
-	"github.com/highwater-io/highwater/internal/kafka/restoremark"
 	"github.com/highwater-io/highwater/pkg/ident"
+	"github.com/highwater-io/highwater/pkg/kafka/coordinatortopic"
+	"github.com/highwater-io/highwater/pkg/kafka/mirrorlink"
+	"github.com/highwater-io/highwater/pkg/kafka/producerid"
+	"github.com/highwater-io/highwater/pkg/kafka/restoremark"
 	"github.com/highwater-io/highwater/pkg/metadata"
 )
 

@@ -4,8 +4,8 @@ import (
 	"slices"
 	"time"
 
-	"github.com/highwater-io/highwater/internal/kafka/logposition"
 	"github.com/highwater-io/highwater/pkg/ident"
+	"github.com/highwater-io/highwater/pkg/kafka/logposition"
 	"github.com/highwater-io/highwater/pkg/metadata"
 )
 

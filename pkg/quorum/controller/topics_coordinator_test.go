@@ -7,7 +7,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"github.com/highwater-io/highwater/internal/kafka/coordinatortopic"
+	"github.com/highwater-io/highwater/pkg/kafka/coordinatortopic"
 )
 
 func TestConfigsThatBreakACoordinatorAreRejected(t *testing.T) {

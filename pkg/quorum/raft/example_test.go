@@ -18,7 +18,7 @@ func Example() {
 
 	var now ident.Instant
 	// step applies the effects that occur in this example. With more voters, it would send effects.Replies and
-	// effects.Sends after the writes. pkg/node/exec applies all effects.
+	// effects.Sends after the writes. internal/storage/exec applies all effects.
 	step := func(event raft.Event) {
 		for queue := []raft.Event{event}; len(queue) > 0; queue = queue[1:] {
 			var effects raft.Effects

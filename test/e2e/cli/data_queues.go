@@ -14,7 +14,7 @@ import (
 
 	"github.com/highwater-io/highwater/internal/cli/groups"
 	"github.com/highwater-io/highwater/internal/cli/session"
-	"github.com/highwater-io/highwater/internal/kafka/brokerconfig"
+	"github.com/highwater-io/highwater/pkg/kafka/brokerconfig"
 	fw "github.com/highwater-io/highwater/test/e2e/internal/framework"
 	"github.com/highwater-io/highwater/test/workload"
 )

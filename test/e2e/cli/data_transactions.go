@@ -16,7 +16,7 @@ import (
 	"github.com/highwater-io/highwater/internal/cli/groups"
 	"github.com/highwater-io/highwater/internal/cli/session"
 	"github.com/highwater-io/highwater/internal/cli/transactions"
-	"github.com/highwater-io/highwater/internal/kafka/coordinatortopic"
+	"github.com/highwater-io/highwater/pkg/kafka/coordinatortopic"
 	fw "github.com/highwater-io/highwater/test/e2e/internal/framework"
 )
 

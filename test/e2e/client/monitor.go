@@ -13,10 +13,10 @@ import (
 	"strings"
 	"time"
 
-	"github.com/highwater-io/highwater/internal/identity"
-	"github.com/highwater-io/highwater/internal/mtls"
-	"github.com/highwater-io/highwater/pkg/quorum/observer"
-	"github.com/highwater-io/highwater/pkg/wire"
+	"github.com/highwater-io/highwater/internal/wire"
+	"github.com/highwater-io/highwater/internal/wire/mtls"
+	"github.com/highwater-io/highwater/internal/wire/observer"
+	"github.com/highwater-io/highwater/pkg/identity"
 	"github.com/highwater-io/highwater/test/e2e/internal/monitor"
 )
 

@@ -9,7 +9,7 @@ import (
 	. "github.com/onsi/ginkgo/v2"
 	. "github.com/onsi/gomega"
 
-	"github.com/highwater-io/highwater/pkg/nodefact"
+	"github.com/highwater-io/highwater/pkg/nodeapi/nodefact"
 	"github.com/highwater-io/highwater/test/devcluster"
 	fw "github.com/highwater-io/highwater/test/e2e/internal/framework"
 	"github.com/highwater-io/highwater/test/loopvolume"

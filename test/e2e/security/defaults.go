@@ -12,7 +12,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
-	"github.com/highwater-io/highwater/internal/cli/clientconfig"
+	"github.com/highwater-io/highwater/internal/wire/clientconfig"
 	"github.com/highwater-io/highwater/pkg/highwatertest"
 	fw "github.com/highwater-io/highwater/test/e2e/internal/framework"
 	"github.com/highwater-io/highwater/test/workload"

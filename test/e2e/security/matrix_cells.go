@@ -8,7 +8,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/highwater-io/highwater/controllers/specs"
-	"github.com/highwater-io/highwater/pkg/wire"
+	"github.com/highwater-io/highwater/internal/wire"
 )
 
 // A verdict is the outcome of one request. An outcome other than the constants describes an unexpected response.

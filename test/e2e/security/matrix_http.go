@@ -8,8 +8,8 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/highwater-io/highwater/internal/nodeapi"
 	"github.com/highwater-io/highwater/pkg/ident"
+	"github.com/highwater-io/highwater/pkg/nodeapi"
 	fw "github.com/highwater-io/highwater/test/e2e/internal/framework"
 )
 

@@ -17,7 +17,7 @@ import (
 	"sigs.k8s.io/yaml"
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
-	"github.com/highwater-io/highwater/internal/operator/charthook"
+	"github.com/highwater-io/highwater/controllers/charthook"
 	fw "github.com/highwater-io/highwater/test/e2e/internal/framework"
 )
 

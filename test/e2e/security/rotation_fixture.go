@@ -14,9 +14,9 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
+	"github.com/highwater-io/highwater/controllers/pki"
 	"github.com/highwater-io/highwater/controllers/specs"
 	"github.com/highwater-io/highwater/internal/localkube"
-	"github.com/highwater-io/highwater/internal/pki"
 	"github.com/highwater-io/highwater/pkg/highwatertest"
 	fw "github.com/highwater-io/highwater/test/e2e/internal/framework"
 	"github.com/highwater-io/highwater/test/workload"

@@ -19,7 +19,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/controller/controllerutil"
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
-	"github.com/highwater-io/highwater/internal/pki"
+	"github.com/highwater-io/highwater/controllers/pki"
 	"github.com/highwater-io/highwater/pkg/highwatertest"
 	fw "github.com/highwater-io/highwater/test/e2e/internal/framework"
 )

@@ -8,8 +8,8 @@ import (
 	. "github.com/onsi/gomega"
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
+	"github.com/highwater-io/highwater/controllers/pki"
 	"github.com/highwater-io/highwater/controllers/specs"
-	"github.com/highwater-io/highwater/internal/pki"
 	fw "github.com/highwater-io/highwater/test/e2e/internal/framework"
 )
 

@@ -19,9 +19,9 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 	corev1 "k8s.io/api/core/v1"
 
-	"github.com/highwater-io/highwater/internal/cli/clientconfig"
 	"github.com/highwater-io/highwater/internal/cli/session"
 	"github.com/highwater-io/highwater/internal/testkit/strimzitest"
+	"github.com/highwater-io/highwater/internal/wire/clientconfig"
 	fw "github.com/highwater-io/highwater/test/e2e/internal/framework"
 )
 

@@ -13,7 +13,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
-	"github.com/highwater-io/highwater/internal/tier/objstore/storeserver"
+	"github.com/highwater-io/highwater/internal/storage/tier/objstore/storeserver"
 	fw "github.com/highwater-io/highwater/test/e2e/internal/framework"
 )
 

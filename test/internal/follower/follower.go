@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"github.com/highwater-io/highwater/internal/testkit/testscale"
-	"github.com/highwater-io/highwater/pkg/quorum/observer"
+	"github.com/highwater-io/highwater/internal/wire/observer"
 )
 
 // Follower is a running observer. An error that ends it is in State().Err.

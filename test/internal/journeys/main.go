@@ -15,8 +15,8 @@ import (
 	"sync"
 	"time"
 
+	"github.com/highwater-io/highwater/internal/storage/vfs"
 	"github.com/highwater-io/highwater/internal/testkit/program"
-	"github.com/highwater-io/highwater/pkg/vfs"
 	"github.com/highwater-io/highwater/test/devcluster"
 )
 

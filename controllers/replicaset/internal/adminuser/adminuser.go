@@ -16,7 +16,7 @@ import (
 	"github.com/highwater-io/highwater/controllers/replicaset/internal/kube"
 	"github.com/highwater-io/highwater/controllers/replicaset/internal/observed"
 	"github.com/highwater-io/highwater/controllers/specs"
-	"github.com/highwater-io/highwater/internal/kafka/login"
+	"github.com/highwater-io/highwater/pkg/kafka/login"
 )
 
 // With the admission plugin OwnerReferencesPermissionEnforcement, removing an owner reference requires delete.

@@ -8,9 +8,9 @@ import (
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
+	"github.com/highwater-io/highwater/controllers/apiview"
 	"github.com/highwater-io/highwater/controllers/internal/stall"
 	"github.com/highwater-io/highwater/controllers/replicaset/internal/findings"
-	"github.com/highwater-io/highwater/internal/operator/apiview"
 )
 
 // Backoff has the rejected writes of the previous reconciliation.

@@ -6,7 +6,7 @@ import (
 	. "github.com/onsi/gomega"
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
-	"github.com/highwater-io/highwater/pkg/nodefact"
+	"github.com/highwater-io/highwater/pkg/nodeapi/nodefact"
 )
 
 func TestAnUnavailableProviderDelaysTheSpecOnlyForABrokerWithoutKeys(t *testing.T) {

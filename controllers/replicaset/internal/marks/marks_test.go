@@ -12,7 +12,7 @@ import (
 	"github.com/highwater-io/highwater/controllers/replicaset/internal/findings"
 	"github.com/highwater-io/highwater/controllers/replicaset/internal/fixture"
 	"github.com/highwater-io/highwater/controllers/replicaset/internal/observed"
-	"github.com/highwater-io/highwater/internal/kafka/tenantlimit"
+	"github.com/highwater-io/highwater/pkg/kafka/tenantlimit"
 )
 
 // controller commits tenants' limits to a snapshot, unless it is of a release that rejects them.

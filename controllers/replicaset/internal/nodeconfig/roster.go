@@ -15,8 +15,8 @@ import (
 	"github.com/highwater-io/highwater/controllers/replicaset/internal/kube"
 	"github.com/highwater-io/highwater/controllers/replicaset/internal/observed"
 	"github.com/highwater-io/highwater/controllers/specs"
-	"github.com/highwater-io/highwater/internal/kafka/login"
-	"github.com/highwater-io/highwater/internal/operator/tenancy"
+	"github.com/highwater-io/highwater/controllers/tenancy"
+	"github.com/highwater-io/highwater/pkg/kafka/login"
 )
 
 // userRoster returns a function that adds the login.Roster to the nodes' ConfigMap. The roster is there from before the

@@ -16,7 +16,7 @@ import (
 	"github.com/highwater-io/highwater/controllers/replicaset/internal/fixture"
 	"github.com/highwater-io/highwater/controllers/replicaset/internal/observed"
 	"github.com/highwater-io/highwater/controllers/specs"
-	"github.com/highwater-io/highwater/internal/nodeapi"
+	"github.com/highwater-io/highwater/pkg/nodeapi"
 )
 
 func rackedBroker(t *testing.T, key string) (*hwv1alpha1.ReplicaSet, *corev1.Pod) {

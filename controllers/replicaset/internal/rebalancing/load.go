@@ -8,14 +8,14 @@ import (
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
 	"github.com/highwater-io/highwater/controllers/cluster"
+	"github.com/highwater-io/highwater/controllers/gate"
 	"github.com/highwater-io/highwater/controllers/replicaset/internal/moves"
-	"github.com/highwater-io/highwater/internal/assignment/rebalance"
-	"github.com/highwater-io/highwater/internal/assignment/traffic"
-	"github.com/highwater-io/highwater/internal/kafka/brokerconfig"
-	"github.com/highwater-io/highwater/internal/kafka/topicname"
-	"github.com/highwater-io/highwater/internal/nodeapi"
-	"github.com/highwater-io/highwater/internal/operator/gate"
 	"github.com/highwater-io/highwater/pkg/ident"
+	"github.com/highwater-io/highwater/pkg/kafka/brokerconfig"
+	"github.com/highwater-io/highwater/pkg/kafka/topicname"
+	"github.com/highwater-io/highwater/pkg/nodeapi"
+	"github.com/highwater-io/highwater/pkg/placement/rebalance"
+	"github.com/highwater-io/highwater/pkg/placement/traffic"
 )
 
 // trafficSource is implemented by the connections that can measure traffic.

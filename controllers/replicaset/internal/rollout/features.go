@@ -7,9 +7,9 @@ import (
 	corev1 "k8s.io/api/core/v1"
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
+	"github.com/highwater-io/highwater/controllers/clusterconfig"
+	"github.com/highwater-io/highwater/controllers/internal/roll"
 	"github.com/highwater-io/highwater/controllers/replicaset/internal/observed"
-	"github.com/highwater-io/highwater/internal/operator/clusterconfig"
-	"github.com/highwater-io/highwater/internal/operator/roll"
 )
 
 // exitBadConfig is the code with which a node rejects its flags or node.yaml.

@@ -11,8 +11,8 @@ import (
 	"sync"
 	"syscall"
 
-	"github.com/highwater-io/highwater/internal/pki"
-	"github.com/highwater-io/highwater/pkg/wire"
+	"github.com/highwater-io/highwater/controllers/pki"
+	"github.com/highwater-io/highwater/internal/wire"
 )
 
 // maxIPs limits the connections for one host.

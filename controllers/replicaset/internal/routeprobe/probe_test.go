@@ -15,12 +15,12 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
+	"github.com/highwater-io/highwater/controllers/pki"
 	"github.com/highwater-io/highwater/controllers/replicaset/internal/observed"
 	"github.com/highwater-io/highwater/controllers/specs"
-	"github.com/highwater-io/highwater/internal/nodeapi"
-	"github.com/highwater-io/highwater/internal/pki"
 	"github.com/highwater-io/highwater/internal/testkit/testaddr"
-	"github.com/highwater-io/highwater/pkg/wire"
+	"github.com/highwater-io/highwater/internal/wire"
+	"github.com/highwater-io/highwater/pkg/nodeapi"
 )
 
 // webServer has a certificate for 127.0.0.1, but not for localhost, and accepts optional client certificates.

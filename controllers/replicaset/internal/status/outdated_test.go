@@ -5,7 +5,7 @@ import (
 	"testing"
 
 	"github.com/highwater-io/highwater/pkg/ident"
-	"github.com/highwater-io/highwater/pkg/nodefact"
+	"github.com/highwater-io/highwater/pkg/nodeapi/nodefact"
 )
 
 func TestDefaultsOfAPreviousPodDoNotMakeANodeOutdated(t *testing.T) {

@@ -14,7 +14,7 @@ import (
 	"github.com/highwater-io/highwater/controllers/replicaset/internal/tls"
 	"github.com/highwater-io/highwater/controllers/report"
 	"github.com/highwater-io/highwater/controllers/specs"
-	"github.com/highwater-io/highwater/internal/kafka/acl"
+	"github.com/highwater-io/highwater/pkg/kafka/acl"
 )
 
 // setSecured considers both the spec and the existing pods, so it is True only once a protection is in force. Its

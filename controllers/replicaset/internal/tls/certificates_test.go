@@ -11,10 +11,10 @@ import (
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
 	"github.com/highwater-io/highwater/controllers/certificates"
+	"github.com/highwater-io/highwater/controllers/pki"
 	"github.com/highwater-io/highwater/controllers/replicaset/internal/findings"
 	"github.com/highwater-io/highwater/controllers/replicaset/internal/observed"
 	"github.com/highwater-io/highwater/controllers/specs"
-	"github.com/highwater-io/highwater/internal/pki"
 )
 
 func TestPodsWithoutSecretsReportTheCauseOnce(t *testing.T) {

@@ -11,7 +11,7 @@ import (
 	"github.com/highwater-io/highwater/controllers/certificates"
 	"github.com/highwater-io/highwater/controllers/replicaset/internal/observed"
 	"github.com/highwater-io/highwater/controllers/specs"
-	"github.com/highwater-io/highwater/internal/mtls"
+	"github.com/highwater-io/highwater/internal/wire/mtls"
 )
 
 // State is the result of ChooseStage and Reconcile. It is zero if the reconciliation ended before ChooseStage.

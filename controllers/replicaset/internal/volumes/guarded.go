@@ -6,9 +6,9 @@ import (
 	"slices"
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
+	"github.com/highwater-io/highwater/controllers/omission"
 	"github.com/highwater-io/highwater/controllers/replicaset/internal/kube"
 	"github.com/highwater-io/highwater/controllers/replicaset/internal/observed"
-	"github.com/highwater-io/highwater/internal/operator/omission"
 )
 
 // RecordGuarded copies the guarded settings to the PVCs, because the status is deleted with the ReplicaSet. It returns the

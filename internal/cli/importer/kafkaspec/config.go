@@ -7,8 +7,8 @@ import (
 	"strings"
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
-	"github.com/highwater-io/highwater/internal/kafka/brokerconfig"
-	"github.com/highwater-io/highwater/internal/operator/clusterconfig"
+	"github.com/highwater-io/highwater/controllers/clusterconfig"
+	"github.com/highwater-io/highwater/pkg/kafka/brokerconfig"
 	"github.com/highwater-io/highwater/pkg/topicconfig"
 )
 

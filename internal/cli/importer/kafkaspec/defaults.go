@@ -5,7 +5,7 @@ import (
 	"fmt"
 	"slices"
 
-	"github.com/highwater-io/highwater/internal/kafka/brokerconfig"
+	"github.com/highwater-io/highwater/pkg/kafka/brokerconfig"
 )
 
 const (

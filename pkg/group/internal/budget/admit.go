@@ -3,7 +3,7 @@ package budget
 import (
 	"fmt"
 
-	"github.com/highwater-io/highwater/internal/membudget/ledger"
+	"github.com/highwater-io/highwater/pkg/membudget/ledger"
 )
 
 // Growth is admitted if it fits either of 2 limits:

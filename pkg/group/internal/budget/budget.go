@@ -2,7 +2,7 @@
 // It sees only sizes and counts, and never evicts anything. Package group documents the resulting limits.
 package budget
 
-import "github.com/highwater-io/highwater/internal/membudget/ledger"
+import "github.com/highwater-io/highwater/pkg/membudget/ledger"
 
 // Memory counts bytes against a capacity.
 type Memory interface {

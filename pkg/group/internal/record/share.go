@@ -5,9 +5,9 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kbin"
 
-	"github.com/highwater-io/highwater/internal/kafka/journal"
-	"github.com/highwater-io/highwater/internal/share"
 	"github.com/highwater-io/highwater/pkg/ident"
+	"github.com/highwater-io/highwater/pkg/kafka/journal"
+	"github.com/highwater-io/highwater/pkg/share"
 )
 
 // ShareGroupValue is Kafka's ShareGroupMetadataValue.

@@ -1,0 +1,67 @@
+package clusterconfig
+
+import (
+	"cmp"
+	"maps"
+	"strconv"
+	"strings"
+	"time"
+
+	"k8s.io/utils/ptr"
+
+	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
+	"github.com/highwater-io/highwater/pkg/kafka/brokerconfig"
+	"github.com/highwater-io/highwater/pkg/topicconfig"
+)
+
+// Defaults returns spec.defaults with the unset fields taken from the valid entries of spec.config.
+func Defaults(spec *hwv1alpha1.ReplicaSetSpec) hwv1alpha1.Defaults {
+	d, c := ptr.Deref(spec.Defaults, hwv1alpha1.Defaults{}), config(spec.DeclaredConfig())
+	d.MinInSyncReplicas = cmp.Or(d.MinInSyncReplicas, c.count(topicconfig.MinInsyncReplicas))
+	d.Partitions = cmp.Or(d.Partitions, c.count(brokerconfig.NumPartitions))
+	d.ReplicationFactor = cmp.Or(d.ReplicationFactor, c.count(brokerconfig.DefaultReplicationFactor))
+	d.ReplicaLagTimeMax = cmp.Or(d.ReplicaLagTimeMax, c.duration(brokerconfig.ReplicaLagTimeMax))
+	d.AutoCreateTopics = d.AutoCreateTopics || topicconfig.IsTrue(string(c[brokerconfig.AutoCreateTopics]))
+	return d
+}
+
+// Transactions does the same for spec.transactions.
+func Transactions(spec *hwv1alpha1.ReplicaSetSpec) hwv1alpha1.TransactionsSpec {
+	t, c := ptr.Deref(spec.Transactions, hwv1alpha1.TransactionsSpec{}), config(spec.DeclaredConfig())
+	t.MaxTimeout = cmp.Or(t.MaxTimeout, c.duration(brokerconfig.TransactionMaxTimeout))
+	t.IDExpiration = cmp.Or(t.IDExpiration, c.duration(brokerconfig.TransactionalIDExpiration))
+	return t
+}
+
+// WithoutTransactions returns a spec without the limits of transactions, in either spelling.
+func WithoutTransactions(spec hwv1alpha1.ReplicaSetSpec) hwv1alpha1.ReplicaSetSpec {
+	declared := maps.Clone(spec.DeclaredConfig())
+	delete(declared, brokerconfig.TransactionMaxTimeout)
+	delete(declared, brokerconfig.TransactionalIDExpiration)
+	spec.Transactions = nil
+	spec.Config = &declared
+	return spec
+}
+
+type config map[string]hwv1alpha1.ConfigValue
+
+// count returns nil for a config that is unset or invalid.
+func (c config) count(name string) *int32 {
+	value, set := c[name]
+	if !set {
+		return nil
+	}
+	n, err := strconv.ParseInt(strings.TrimSpace(string(value)), 10, 32)
+	if class, _ := brokerconfig.Classify(name, string(value)); err != nil || class != brokerconfig.Honoured {
+		return nil
+	}
+	return new(int32(n))
+}
+
+func (c config) duration(name string) *hwv1alpha1.Duration {
+	ms := c.count(name)
+	if ms == nil {
+		return nil
+	}
+	return new(hwv1alpha1.Duration((time.Duration(*ms) * time.Millisecond).String()))
+}

@@ -1,0 +1,151 @@
+package mirrorplan
+
+import (
+	"cmp"
+	"maps"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
+	"github.com/highwater-io/highwater/pkg/ident"
+	"github.com/highwater-io/highwater/pkg/kafka/mirrorlink"
+	"github.com/highwater-io/highwater/pkg/nodeapi"
+	"github.com/highwater-io/highwater/pkg/topicconfig"
+)
+
+// follow applies the source's partition count and configs, and reports whether the topic has them.
+func (in Input) follow(t *Topic) bool {
+	if !in.describes(t) {
+		return false
+	}
+	if int(t.source.Partitions) > t.Local.NumPartitions() {
+		t.Partitions = t.source.Partitions
+		t.Problem = Worse(t.Problem, nodeapi.Problemf(hwv1alpha1.ReasonPending, "partitions are being added"))
+		return false
+	}
+	link := t.Link
+	t.recordSource(&link)
+	if link != t.Link {
+		t.recordSource(t.enter(link.State))
+	}
+	t.Configs = in.configChanges(t)
+	conflict := in.conflict(t)
+	t.Problem = Worse(t.Problem, conflict)
+	return conflict == nil && !t.Changes()
+}
+
+// describes reports whether the source's description is usable, and about the topic that the link pins. It records a
+// problem with the description.
+func (in Input) describes(t *Topic) bool {
+	if t.source == nil || !in.pinned(t) {
+		return false
+	}
+	problem := usable(t)
+	t.Problem = Worse(t.Problem, problem)
+	return problem == nil
+}
+
+// recordSource sets the fields of a link that follow the source's description.
+func (t *Topic) recordSource(link *mirrorlink.Link) {
+	link.Compaction = mirrorlink.CompactionOf(t.source.Configs)
+	switch upstream := t.source.Upstream; {
+	case len(upstream) == 0:
+		link.Origin = ident.UUID{}
+	case !t.inCycle(): // A cycle has no origin, so its links would change forever.
+		link.Origin = upstream[len(upstream)-1]
+	}
+}
+
+// configChanges returns the configs to set, so that the topic has those of its source. The controller accepts them together.
+func (in Input) configChanges(t *Topic) map[string]string {
+	if t.Local != nil && in.Managed(t.Local.ID) {
+		return nil
+	}
+	current, wanted := topicconfig.In(in.Image, t.Name), map[string]string{}
+	maps.Copy(wanted, t.source.Configs)
+	if in.HasBucket && !compacts(t.source) {
+		for name, value := range t.source.Tiering {
+			if _, own := current.Topic(name); !own {
+				wanted[name] = value
+			}
+		}
+	}
+	if in.tiered(t) && compacts(t.source) { // conflict reports it.
+		delete(wanted, topicconfig.CleanupPolicy)
+	}
+	fitLocalRetention(current, wanted)
+	maps.DeleteFunc(wanted, func(name, value string) bool {
+		own, set := current.Topic(name)
+		return set && own == value
+	})
+	return wanted
+}
+
+// fitLocalRetention makes a local retention follow the total one if the wanted configs would contradict it.
+func fitLocalRetention(current topicconfig.Set, wanted map[string]string) {
+	after := topicconfig.Set{Cluster: current.Cluster, Topic: func(name string) (string, bool) {
+		if value, changed := wanted[name]; changed {
+			return value, true
+		}
+		return current.Topic(name)
+	}}
+	for _, local := range []string{topicconfig.LocalRetentionBytes, topicconfig.LocalRetentionMs} {
+		if (topicconfig.Defaults{}).ValidateChanged(after, func(name string) bool { return name == local }) != nil {
+			key, _ := topicconfig.Lookup(local)
+			wanted[local] = key.Default
+		}
+	}
+}
+
+func (in Input) tiered(t *Topic) bool {
+	return topicconfig.Defaults{}.Tiered(topicconfig.In(in.Image, t.Name))
+}
+
+func compacts(source *nodeapi.SourceTopic) bool {
+	return mirrorlink.CompactionOf(source.Configs).Enabled
+}
+
+// conflict returns a problem if configs that the Mirror cannot change would delete records after a promotion.
+func (in Input) conflict(t *Topic) *nodeapi.MirrorProblem {
+	switch {
+	case in.Managed(t.Local.ID):
+		return in.checkRetention(t)
+	case in.tiered(t) && compacts(t.source):
+		return nodeapi.Problemf(hwv1alpha1.ReasonConflictingConfig,
+			"the source compacts the topic, but a tiered topic cannot be compacted; delete it here to copy it again")
+	}
+	return nil
+}
+
+// checkRetention returns a problem if a managed topic would delete records that the source keeps, or leaves its retention to a
+// default that is not the source's value.
+func (in Input) checkRetention(t *Topic) *nodeapi.MirrorProblem {
+	for _, name := range []string{topicconfig.CleanupPolicy, topicconfig.RetentionMs, topicconfig.RetentionBytes} {
+		key, _ := topicconfig.Lookup(name)
+		own, from := topicconfig.Defaults{}.Value(key, topicconfig.In(in.Image, t.Name))
+		theirs, known := t.source.Configs[name]
+		if known && own != theirs && (from != kmsg.ConfigSourceDynamicTopicConfig || keepsLess(name, own, theirs)) {
+			return nodeapi.Problemf(hwv1alpha1.ReasonConflictingConfig,
+				"%s is %s here, but %s in the source; set it in the Topic or Partition that manages the topic", name, own, theirs)
+		}
+	}
+	return nil
+}
+
+// keepsLess compares 2 values of a config. A negative retention has no limit.
+func keepsLess(name, own, theirs string) bool {
+	if name == topicconfig.CleanupPolicy {
+		return slices.ContainsFunc([]string{"compact", "delete"}, func(policy string) bool { return strings.Contains(own, policy) && !strings.Contains(theirs, policy) })
+	}
+	a, _ := strconv.ParseInt(own, 10, 64)
+	b, _ := strconv.ParseInt(theirs, 10, 64)
+	return a >= 0 && (b < 0 || a < b)
+}
+
+func (in Input) pinned(t *Topic) bool {
+	return cmp.Or(t.Link.SourceCluster, in.Source.ClusterID) == in.Source.ClusterID &&
+		(t.source.Problem != nil || cmp.Or(t.Link.SourceTopic, t.source.ID) == t.source.ID)
+}

@@ -1,0 +1,46 @@
+// Package authz is a node's authorizer. It applies the ACLs of the metadata image to clients and fixed permissions to
+// peers, and reports denials. pkg/kafka/acl has the rules by which ACLs decide.
+//
+// Allowing Read, Write, Delete or Alter also allows Describe, and AlterConfigs allows DescribeConfigs. Listings omit
+// what the client may not describe, without reporting a denial, and a denial does not reveal whether a name exists. No
+// ACL lets a client write to an internal topic, read the metadata log or fetch as a replica. A broker without a quorum
+// keeps its ACLs, and a restarted one serves no client until it has caught up.
+//
+// Each API needs these operations on its resource:
+//
+//   - Produce (topic): Write; in a transaction, also on its transactional id.
+//   - InitProducerId without a transactional id (topic): Write on at least 1, or IdempotentWrite on the cluster.
+//   - Fetch, DescribeProducers (topic): Read.
+//   - ListOffsets, DescribeTopicPartitions (topic): Describe.
+//   - OffsetForLeaderEpoch (topic): Describe, or ClusterAction on the cluster.
+//   - Metadata (topic): Describe; to create a topic automatically, also Create on it or on the cluster.
+//   - DeleteRecords (topic): Delete.
+//   - CreateTopics (topic): Create on it or on the cluster; DescribeConfigs to see its configs in the response.
+//   - DeleteTopics (topic): Delete on it or on the cluster.
+//   - CreatePartitions (topic): Alter.
+//   - DescribeConfigs (topic or group; cluster for a broker): DescribeConfigs.
+//   - AlterConfigs, IncrementalAlterConfigs (topic or group; cluster for a broker): AlterConfigs.
+//   - JoinGroup, SyncGroup, Heartbeat, LeaveGroup (group): Read.
+//   - ConsumerGroupHeartbeat, ShareGroupHeartbeat (group): Read, and Describe on the subscribed topics.
+//   - OffsetCommit, ShareFetch, ShareAcknowledge, AlterShareGroupOffsets (group): Read, and Read on the topics.
+//   - OffsetFetch, ConsumerGroupDescribe, ShareGroupDescribe, DescribeShareGroupOffsets (group): Describe, and
+//     Describe on the topics.
+//   - OffsetDelete, DeleteShareGroupOffsets (group): Delete, and Read on the topics.
+//   - FindCoordinator, DescribeGroups (group, or transactional id): Describe.
+//   - ListGroups (group): Describe on it or on the cluster.
+//   - DeleteGroups (group): Delete.
+//   - InitProducerId, EndTxn (transactional id): Write.
+//   - AddPartitionsToTxn (transactional id): Write, and Write on the topics; from version 4, only ClusterAction on the
+//     cluster.
+//   - AddOffsetsToTxn, TxnOffsetCommit (transactional id): Write, and Read on the group; to commit, also Read on the
+//     topics.
+//   - DescribeTransactions, ListTransactions (transactional id): Describe.
+//   - WriteTxnMarkers (cluster): Alter or ClusterAction.
+//   - DescribeAcls, DescribeUserScramCredentials, DescribeLogDirs, DescribeQuorum, ListPartitionReassignments
+//     (cluster): Describe.
+//   - CreateAcls, DeleteAcls, AlterUserScramCredentials, AlterPartitionReassignments, AlterReplicaLogDirs,
+//     ElectLeaders, UpdateFeatures, UnregisterBroker, AddRaftVoter, RemoveRaftVoter (cluster): Alter.
+//   - DescribeClientQuotas, ListConfigResources (cluster): DescribeConfigs.
+//   - AlterClientQuotas (cluster): AlterConfigs.
+//   - ApiVersions, DescribeCluster, SaslHandshake, SaslAuthenticate: None.
+package authz

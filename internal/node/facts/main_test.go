@@ -1,0 +1,9 @@
+package facts
+
+import (
+	"testing"
+
+	"github.com/highwater-io/highwater/internal/node/nodetest"
+)
+
+func TestMain(m *testing.M) { nodetest.Main(m) }

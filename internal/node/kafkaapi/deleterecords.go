@@ -1,0 +1,128 @@
+package kafkaapi
+
+import (
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kerr"
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/highwater-io/highwater/internal/node/replicas"
+	"github.com/highwater-io/highwater/internal/storage/log"
+	"github.com/highwater-io/highwater/internal/wire"
+	"github.com/highwater-io/highwater/pkg/ident"
+	"github.com/highwater-io/highwater/pkg/kafka/topicname"
+	"github.com/highwater-io/highwater/pkg/replication"
+)
+
+// deleteOp is one DeleteRecords request on its way: its partitions complete one by one.
+type deleteOp struct {
+	broker *Broker
+	req    *wire.Request
+	resp   *kmsg.DeleteRecordsResponse
+
+	mu        sync.Mutex
+	remaining int
+	parts     []deletePart
+}
+
+type deletePart struct {
+	topic int // index into the response's topics
+	part  kmsg.DeleteRecordsResponseTopicPartition
+}
+
+// DeleteRecords moves the starts of logs that this node leads. Each is answered when the live and the electable
+// replicas have durably followed, or when the time is over. Before success is told, log-start-offset-checkpoint has the new start: Kafka
+// writes it by and by, so that a crash may bring deleted records back.
+func (b *Broker) deleteRecords(req *wire.Request) {
+	body := req.Body.(*kmsg.DeleteRecordsRequest)
+	op := &deleteOp{broker: b, req: req, resp: kmsg.NewPtrDeleteRecordsResponse(), remaining: 1}
+	timeout := time.Duration(body.TimeoutMillis) * time.Millisecond
+	image, wait := b.replicas.Image(), b.newLeaderWait(time.Duration(body.TimeoutMillis)*time.Millisecond)
+	type work struct {
+		replica *replicas.Replica
+		index   int
+		before  ident.Offset
+	}
+	var todo []work
+	// As in Kafka, the last offset for a partition counts.
+	offsets := map[log.TopicIndex]ident.Offset{}
+	for _, t := range body.Topics {
+		for _, p := range t.Partitions {
+			offsets[log.TopicIndex{Topic: t.Topic, Index: p.Partition}] = ident.Offset(p.Offset)
+		}
+	}
+	for t := range body.Topics {
+		asked := &body.Topics[t]
+		answer := kmsg.NewDeleteRecordsResponseTopic()
+		answer.Topic = asked.Topic
+		op.resp.Topics = append(op.resp.Topics, answer)
+		topic, code := authorizedTopic(req, wire.OpDelete, image, false, asked.Topic, [16]byte{})
+		if code == nil && topicname.IsInternal(asked.Topic) {
+			code = kerr.InvalidTopicException
+		}
+		for _, p := range asked.Partitions {
+			key := log.TopicIndex{Topic: asked.Topic, Index: p.Partition}
+			before, pending := offsets[key]
+			if !pending {
+				continue
+			}
+			delete(offsets, key)
+			part := kmsg.NewDeleteRecordsResponseTopicPartition()
+			part.Partition, part.LowWatermark = p.Partition, -1
+			r, failure := (*replicas.Replica)(nil), code
+			if failure == nil {
+				r, failure = wait.hosted(req.Context(), topic, p.Partition)
+			}
+			if failure != nil {
+				part.ErrorCode = failure.Code
+			} else {
+				todo = append(todo, work{r, len(op.parts), before})
+			}
+			op.parts = append(op.parts, deletePart{topic: t, part: part})
+		}
+	}
+	b.metrics.deletes.Inc()
+	op.remaining += len(todo)
+	for _, w := range todo {
+		w.replica.DeleteRecords(w.before, timeout, func(result replication.Deletion) { op.done(w.index, result) })
+	}
+	op.finishOne()
+}
+
+// done takes one partition's result; it may be called from any goroutine, without locks of a replica.
+func (op *deleteOp) done(index int, result replication.Deletion) {
+	op.mu.Lock()
+	part := &op.parts[index].part
+	part.ErrorCode, part.LowWatermark = int16(result.Code), int64(result.LowWatermark)
+	op.mu.Unlock()
+	op.finishOne()
+}
+
+func (op *deleteOp) finishOne() {
+	op.mu.Lock()
+	op.remaining--
+	last := op.remaining == 0
+	op.mu.Unlock()
+	switch {
+	case !last:
+	case slices.ContainsFunc(op.parts, func(p deletePart) bool { return p.part.ErrorCode == 0 }):
+		op.broker.replicas.PersistLogStarts(op.reply)
+	default:
+		op.reply(nil)
+	}
+}
+
+// reply sends the response. If the checkpoint could not be written, no partition reports success.
+func (op *deleteOp) reply(checkpointErr error) {
+	defer op.broker.metrics.deletes.Dec()
+	for i := range op.parts {
+		if part := &op.parts[i].part; checkpointErr != nil && part.ErrorCode == 0 {
+			part.ErrorCode, part.LowWatermark = kerr.KafkaStorageError.Code, -1
+		}
+		topic := &op.resp.Topics[op.parts[i].topic]
+		topic.Partitions = append(topic.Partitions, op.parts[i].part)
+	}
+	op.req.Reply(op.resp)
+}

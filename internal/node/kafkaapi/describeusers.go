@@ -1,0 +1,31 @@
+package kafkaapi
+
+import (
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/highwater-io/highwater/internal/wire"
+	"github.com/highwater-io/highwater/pkg/kafka/clientquota"
+	"github.com/highwater-io/highwater/pkg/kafka/scramcred"
+)
+
+// describeScramCredentials handles DescribeUserScramCredentials from the broker's metadata.
+func (b *Broker) describeScramCredentials(req *wire.Request) {
+	body, image := req.Body.(*kmsg.DescribeUserSCRAMCredentialsRequest), b.replicas.Image()
+	if len(body.Users) == 0 { // otherwise the cost of the request covers the response
+		if _, err := req.ReserveResponse(int64(image.NumScramCredentials()) * (describedEntryBytes + scramcred.MaxNameBytes)); err != nil {
+			req.Fail(err)
+			return
+		}
+	}
+	req.Reply(scramcred.Describe(image, body))
+}
+
+// describeClientQuotas handles DescribeClientQuotas from the broker's metadata.
+func (b *Broker) describeClientQuotas(req *wire.Request) {
+	image := b.replicas.Image()
+	if _, err := req.ReserveResponse(int64(image.NumQuotaEntities()) * (describedEntryBytes + 2*clientquota.MaxNameBytes)); err != nil {
+		req.Fail(err)
+		return
+	}
+	req.Reply(clientquota.Describe(image, req.Body.(*kmsg.DescribeClientQuotasRequest)))
+}

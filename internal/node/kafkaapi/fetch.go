@@ -1,0 +1,375 @@
+package kafkaapi
+
+import (
+	"context"
+	"slices"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kerr"
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/highwater-io/highwater/internal/node/fetchtag"
+	"github.com/highwater-io/highwater/internal/node/loop"
+	"github.com/highwater-io/highwater/internal/node/quota"
+	"github.com/highwater-io/highwater/internal/wire"
+	"github.com/highwater-io/highwater/pkg/ident"
+	"github.com/highwater-io/highwater/pkg/replication"
+)
+
+// fetchMaxBytes bounds the records of an answer, whatever is asked for: Kafka's fetch.max.bytes.
+const fetchMaxBytes = 55 << 20
+
+// Isolation levels (KIP-98).
+const (
+	readUncommitted = 0
+	readCommitted   = 1
+)
+
+func validIsolation(level int8) bool { return level == readUncommitted || level == readCommitted }
+
+// fetchOp is one Fetch request of a follower or a consumer. The partitions of its reader that have news are looked at,
+// the others are parked at their replicas, and it is evaluated again when one of them wakes it or its time is over. At
+// most one evaluation of a reader runs at a time, that of its oldest request.
+type fetchOp struct {
+	reader   *fetchReader
+	req      *wire.Request
+	full     bool // the answer names every partition
+	minBytes int
+	maxBytes int
+	deadline ident.Instant
+	window   int // see fetchtag.SetWindow
+	begun    bool
+	stopGone func() bool
+	timer    *time.Timer
+	// fetchScratch is set only during Run, so a delayed fetch holds none.
+	*fetchScratch
+
+	readCommitted bool
+	remoteHeld    int64      // of the cache of remote reads, by this evaluation
+	leads         leadership // nil until an evaluation has needed it
+
+	// Guarded by the reader's mutex.
+	evaluating bool
+	again      bool // woken while evaluating
+	answered   bool
+	expired    bool // before its deadline, to free memory
+	overtaken  bool // by the reader's next request
+	withheld   bool // the response is empty, because its records exceed the consumer's quota
+	// stopConfirming ends the wait for leads, if there is one.
+	stopConfirming context.CancelFunc
+}
+
+// fetch starts a Fetch request: in the session that it names, in a new one, or outside of any (KIP-227).
+func (b *Broker) fetch(req *wire.Request) {
+	body := req.Body.(*kmsg.FetchRequest)
+	if !validIsolation(body.IsolationLevel) {
+		req.Reply(rejectedFetch(body, kerr.InvalidRequest))
+		return
+	}
+	follower, _ := wire.FetchReplica(body)
+	if follower >= 0 && body.Version >= 13 {
+		b.followers.FollowerRequested(ident.NodeID(follower), body)
+	}
+	op := &fetchOp{
+		evaluating: true, // from the start, see begin
+		req:        req, minBytes: int(body.MinBytes), maxBytes: min(max(int(body.MaxBytes), 0), fetchMaxBytes),
+		readCommitted: body.IsolationLevel == readCommitted,
+		deadline:      b.clock.Now().Add(time.Duration(body.MaxWaitMillis) * time.Millisecond),
+	}
+	if follower < 0 {
+		b.awaitFetchLeaders(req, body)
+	} else {
+		op.window = fetchtag.Window(&body.UnknownTags)
+	}
+	if limit, ok := b.quotaOf(req, quota.Fetch); ok && follower < 0 {
+		op.maxBytes = limit.CapBytes(op.maxBytes)
+	}
+	// Kafka's bound, too: more than may be sent is never there.
+	op.minBytes = min(op.minBytes, op.maxBytes)
+	if body.SessionEpoch != replication.InitialSessionEpoch && body.SessionEpoch != replication.FinalSessionEpoch {
+		b.sessions.resume(op, body)
+		return
+	}
+	if body.SessionID != replication.NoSession {
+		b.sessions.end(req, body)
+	}
+	reader := newFetchReader(b, req, body)
+	op.reader, op.full = reader, true
+	reader.op = op
+	if partitions := countPartitions(body); partitions > 0 && body.SessionEpoch == replication.InitialSessionEpoch {
+		b.sessions.add(reader, body, partitions)
+	}
+	op.begin()
+	loop.Run(op)
+}
+
+func countPartitions(body *kmsg.FetchRequest) (n int) {
+	for i := range body.Topics {
+		n += len(body.Topics[i].Partitions)
+	}
+	return n
+}
+
+// begin takes over what the request asks, unless it has done so. No partition of the reader is being evaluated.
+func (op *fetchOp) begin() {
+	if op.begun {
+		return
+	}
+	op.begun = true
+	r, body := op.reader, op.req.Body.(*kmsg.FetchRequest)
+	r.lastAsked.Store(int64(r.broker.clock.Now()))
+	r.broker.metrics.fetch.Inc()
+	r.mu.Lock()
+	forgotten := r.update(body)
+	r.parts.Begin()
+	op.stopGone = context.AfterFunc(op.req.Context(), op.wake)
+	size := r.parts.Len()
+	if !op.full && size == 0 { // then the session is over
+		op.full, r.closed = true, true
+	}
+	r.mu.Unlock()
+	for _, p := range forgotten {
+		p.Of.watch.Cancel()
+	}
+	if r.session {
+		r.broker.sessions.used(r, body, size)
+	}
+	op.req.OnMemoryPressure(op.expire)
+}
+
+// expire ends the wait for records.
+func (op *fetchOp) expire() {
+	op.reader.mu.Lock()
+	defer op.reader.mu.Unlock()
+	op.expired = true
+	op.wakeLocked(nil)
+}
+
+// wake has the fetch evaluated again in a new goroutine.
+func (op *fetchOp) wake() {
+	op.reader.mu.Lock()
+	defer op.reader.mu.Unlock()
+	op.wakeLocked(nil)
+}
+
+// wakeLocked schedules another evaluation on in, which may be nil. The reader's mutex is held.
+func (op *fetchOp) wakeLocked(in *loop.Inline) {
+	switch {
+	case op.answered:
+	case op.evaluating:
+		op.again = true
+		if op.stopConfirming != nil && op.interrupted() {
+			op.stopConfirming()
+		}
+	default:
+		op.evaluating = true
+		in.Go(op)
+	}
+}
+
+// Run evaluates the fetch once. It implements loop.Task.
+func (op *fetchOp) Run(in *loop.Inline) {
+	op.fetchScratch = fetchScratches.Get().(*fetchScratch)
+	defer op.recycle() // bound to this scratch now: after wait, another goroutine may run the fetch
+	op.beginQueued()
+	enough := op.look(in)
+	if op.needsConfirmation() {
+		op.confirmAndRepeat()
+		return
+	}
+	if enough || op.over() {
+		op.finish(enough, in)
+		return
+	}
+	op.release()
+	op.park()
+	if !op.wait() {
+		in.Go(op)
+	}
+}
+
+// over says whether the request is answered with what there is.
+func (op *fetchOp) over() bool {
+	if op.reader.broker.clock.Now() >= op.deadline || op.req.Context().Err() != nil {
+		return true
+	}
+	op.reader.mu.Lock()
+	defer op.reader.mu.Unlock()
+	return op.interrupted()
+}
+
+// interrupted reports whether the request must stop waiting before its deadline. The reader's mutex is held.
+func (op *fetchOp) interrupted() bool {
+	return op.expired || op.overtaken || op.reader.closed || op.reader.windowExceeded()
+}
+
+// wait ends an evaluation that found too little, unless something has come meanwhile.
+func (op *fetchOp) wait() bool {
+	r := op.reader
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	r.parts.Return(op.round, op.verdict)
+	op.fetchScratch = nil
+	if op.again {
+		op.again = false
+		return false
+	}
+	op.evaluating = false
+	if op.timer == nil {
+		op.timer = time.AfterFunc(r.broker.clock.Until(op.deadline), op.wake)
+	}
+	return true
+}
+
+// finish answers, and lets the reader's next request begin if that has come already.
+func (op *fetchOp) finish(enough bool, in *loop.Inline) {
+	op.stopGone()
+	if op.timer != nil {
+		op.timer.Stop()
+	}
+	r := op.reader
+	r.mu.Lock()
+	op.answered = true
+	resp := wire.FetchResult{ThrottleMillis: op.req.ThrottleMillis}
+	switch {
+	case op.overtaken:
+		resp.ErrorCode = kerr.InvalidFetchSessionEpoch.Code
+	case r.closed && !op.full:
+		resp.ErrorCode = kerr.FetchSessionIDNotFound.Code
+	case !r.closed:
+		resp.SessionID = r.id
+	}
+	if resp.ErrorCode == 0 && r.consumer {
+		resp.ThrottleMillis = max(resp.ThrottleMillis, op.throttleFetch())
+	}
+	// Clients accept an empty response to a full fetch only without a session, and then repeat the full fetch.
+	abandoned := op.withheld && op.full && r.session
+	if abandoned {
+		r.closed, resp.SessionID = true, replication.NoSession
+	}
+	bytes := 0
+	if resp.ErrorCode == 0 && !op.withheld {
+		for i, p := range op.round {
+			l := &op.looked[i]
+			if op.full || p.Tells(l.result, l.bytes > 0) {
+				p.Told(l.result)
+				l.placeIn(&p.Of.stream)
+				op.answers = append(op.answers, l)
+				bytes += l.bytes
+				if r.consumer && l.bytes > 0 {
+					p.Of.watch.CountTraffic(r.broker.zones.flowTo(l.ask.Rack), int64(l.bytes))
+				}
+			}
+		}
+	}
+	r.parts.Return(op.round, op.verdict)
+	ended := r.closed || !r.session
+	next, unserved := r.advanceQueue(ended)
+	r.mu.Unlock()
+	if abandoned {
+		r.broker.sessions.abandon(r)
+	}
+	if ended {
+		r.unparkAll()
+	}
+	r.broker.metrics.fetched(r.consumer, bytes, !enough && resp.ErrorCode == 0 && op.req.Context().Err() == nil)
+	r.broker.zones.sent(r, bytes)
+	if !r.consumer {
+		r.broker.metrics.copied(r.broker.replicas.Image(), r.replica, op.answers)
+	}
+
+	op.req.HoldResponse()
+	if resp.ErrorCode != 0 || op.withheld {
+		op.release()
+		op.req.ReplyRaw(wire.EncodeFetch(op.req.Version, &resp))
+	} else {
+		if !r.consumer && r.byID && op.req.Context().Err() == nil {
+			for _, l := range op.answers {
+				if l.bytes > 0 {
+					r.broker.followers.FollowerServed(r.replica, l.id, l.result.From, l.result.From > l.ask.Offset)
+				}
+			}
+		}
+		if op.window > 0 && !ended {
+			fetchtag.SetHeld(&resp.UnknownTags, time.Since(op.req.Received))
+		}
+		if op.pipelined() && op.leavesRecords() {
+			fetchtag.SetBacklog(&resp.UnknownTags)
+		}
+		op.reply(&resp)
+	}
+	op.req.Flush()
+	for _, later := range unserved {
+		later.refuse(kerr.FetchSessionIDNotFound)
+	}
+	if next != nil {
+		next.begin()
+		in.Go(next)
+	}
+}
+
+// refuse answers a request that was never evaluated.
+func (op *fetchOp) refuse(code *kerr.Error) {
+	if op.begun {
+		op.stopGone()
+	}
+	resp := wire.FetchResult{ThrottleMillis: op.req.ThrottleMillis, ErrorCode: code.Code}
+	op.req.ReplyRaw(wire.EncodeFetch(op.req.Version, &resp))
+}
+
+// noAbortedTransactions is encoded as an empty list, where nil is encoded as null.
+var noAbortedTransactions = []kmsg.FetchResponseTopicPartitionAbortedTransaction{}
+
+// reply sends the answers, those of one topic that follow each other together.
+func (op *fetchOp) reply(resp *wire.FetchResult) {
+	b := op.reader.broker
+	image := b.replicas.Image()
+	hinted := map[ident.NodeID]bool{}
+	var last replication.FetchKey
+	op.partitions = slices.Grow(op.partitions, len(op.answers))[:len(op.answers)]
+	partitions := op.partitions[:0]
+	for _, l := range op.answers {
+		a := &l.answer
+		switch a.ErrorCode {
+		case kerr.NotLeaderForPartition.Code, kerr.FencedLeaderEpoch.Code:
+			if leader, epoch, ok := leaderOf(image, l.id); ok && op.req.Version >= 12 && !l.unconfirmed {
+				a.CurrentLeader.LeaderID, a.CurrentLeader.LeaderEpoch = int32(leader), int32(epoch)
+				hinted[leader] = op.reader.consumer
+			}
+		case kerr.OffsetOutOfRange.Code:
+			if op.reader.consumer { // only followers use the log's bounds
+				a.DivergingEpoch.Default()
+				a.LogStartOffset = -1
+			}
+		case kerr.UnknownTopicOrPartition.Code, kerr.UnknownTopicID.Code, kerr.TopicAuthorizationFailed.Code:
+			a.AbortedTransactions = noAbortedTransactions
+		case 0:
+			if op.readCommitted && a.AbortedTransactions == nil {
+				a.AbortedTransactions = noAbortedTransactions
+			}
+		}
+		if n := len(resp.Topics); n == 0 || l.key.Topic != last.Topic || l.key.Name != last.Name {
+			resp.Topics = append(resp.Topics, wire.FetchTopic{Topic: l.key.Name, TopicID: l.key.Topic})
+			partitions = partitions[len(partitions):]
+		}
+		last = l.key
+		partitions = append(partitions, *a)
+		resp.Topics[len(resp.Topics)-1].Partitions = partitions
+	}
+	if op.req.Version >= 16 {
+		for _, e := range leaderEndpoints(image, op.req, hinted) {
+			broker := kmsg.NewFetchResponseBroker()
+			broker.NodeID, broker.Host, broker.Port, broker.Rack = int32(e.id), e.host, e.port, e.rack
+			resp.Brokers = append(resp.Brokers, broker)
+		}
+	}
+	op.req.ReplyRaw(wire.EncodeFetch(op.req.Version, resp))
+}
+
+// fetchKey is the name under which a partition of a request stands in a session.
+func fetchKey(byID bool, name string, id [16]byte, index int32) replication.FetchKey {
+	if byID {
+		return replication.FetchKey{Topic: id, Index: index}
+	}
+	return replication.FetchKey{Name: name, Index: index}
+}

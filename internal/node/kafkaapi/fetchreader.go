@@ -1,0 +1,189 @@
+package kafkaapi
+
+import (
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/highwater-io/highwater/internal/node/fetchtag"
+	"github.com/highwater-io/highwater/internal/node/loop"
+	"github.com/highwater-io/highwater/internal/node/replicas"
+	"github.com/highwater-io/highwater/internal/wire"
+	"github.com/highwater-io/highwater/pkg/ident"
+	"github.com/highwater-io/highwater/pkg/kafka/fetchstream"
+	"github.com/highwater-io/highwater/pkg/replication"
+)
+
+// fetchReader is who asks in Fetch requests, and for what: over all requests of a session, or in a single one.
+//
+// Its partitions are parked at their replicas while they have nothing new, over many requests in a session, and the
+// replicas tell of news (news): so a request costs what has happened, not what is asked for.
+type fetchReader struct {
+	broker    *Broker
+	consumer  bool
+	replica   ident.NodeID
+	rack      string // of a consumer that has one
+	principal wire.Principal
+	byID      bool  // topics by id, not by name
+	session   bool  // lasts longer than a request
+	id        int32 // of the session
+	cached    *replication.CachedSession[*fetchReader]
+	memory    sessionMemory // guarded by the mutex of fetchSessions
+	lastAsked atomic.Int64
+
+	mu          sync.Mutex // taken after a replica's, never before
+	parts       *replication.FetchSession[readerSlot]
+	brokerEpoch int64
+	aclChanges  uint64   // the broker's count when the last request began
+	op          *fetchOp // under way
+	// queue has the later requests, oldest first: one that overtook op, or those of a pipelined follower.
+	queue  []*fetchOp
+	window int  // that the latest request specified
+	closed bool // the session is over
+	// early, if set, is closed when the session epoch advances. See awaitPredecessor.
+	early chan struct{}
+}
+
+type readerPart = replication.SessionPartition[readerSlot]
+
+// readerSlot connects one partition of a reader to its replica.
+type readerSlot struct {
+	// watch and stream are used by the goroutine that evaluates the reader's request.
+	watch  replicas.Watch
+	stream fetchstream.Sender
+	// reader and part are set before the first fetch and never change.
+	reader *fetchReader
+	part   *replication.SessionPartition[readerSlot]
+}
+
+// Changed implements replicas.Watcher.
+func (s *readerSlot) Changed(wake bool, in *loop.Inline) { s.reader.news(s.part, wake, in) }
+
+// Session implements replicas.Watcher.
+func (s *readerSlot) Session() replication.Reader {
+	if !s.reader.session {
+		return nil
+	}
+	return s.reader
+}
+
+func newFetchReader(b *Broker, req *wire.Request, body *kmsg.FetchRequest) *fetchReader {
+	id, epoch := wire.FetchReplica(body)
+	return &fetchReader{
+		broker: b, consumer: id < 0, replica: ident.NodeID(id), principal: req.Principal, byID: body.Version >= 13,
+		rack: body.Rack, memory: b.newSessionMemory(req),
+		brokerEpoch: epoch, parts: replication.NewFetchSession[readerSlot](countPartitions(body)),
+	}
+}
+
+// LastAsked is replication.Reader's.
+func (r *fetchReader) LastAsked() ident.Instant { return ident.Instant(r.lastAsked.Load()) }
+
+// update takes over what a request changes and returns the partitions that are not asked for any more. The mutex is
+// held.
+func (r *fetchReader) update(body *kmsg.FetchRequest) (forgotten []*readerPart) {
+	for i := range body.ForgottenTopics {
+		t := &body.ForgottenTopics[i]
+		for _, index := range t.Partitions {
+			if p := r.parts.Forget(fetchKey(r.byID, t.Topic, t.TopicID, index)); p != nil {
+				forgotten = append(forgotten, p)
+			}
+		}
+	}
+	if _, epoch := wire.FetchReplica(body); epoch != r.brokerEpoch {
+		// The follower has registered anew. What it holds is to be counted for its new self.
+		r.brokerEpoch = epoch
+		r.parts.All(func(p *readerPart) {
+			p.Ask.BrokerEpoch = epoch
+			r.parts.News(p)
+		})
+	}
+	if changes := r.broker.aclChanges.Load(); r.consumer && changes != r.aclChanges {
+		// Idle partitions are not evaluated, so the consumer would not learn that it has lost access to them.
+		r.aclChanges = changes
+		r.parts.All(r.parts.News)
+	}
+	for i := range body.Topics {
+		t := &body.Topics[i]
+		for j := range t.Partitions {
+			asked := &t.Partitions[j]
+			p, _ := r.parts.Put(fetchKey(r.byID, t.Topic, t.TopicID, asked.Partition), replication.Fetch{
+				Replica: r.replica, BrokerEpoch: r.brokerEpoch,
+				LeaderEpoch: optionalEpoch(asked.CurrentLeaderEpoch), Offset: ident.Offset(asked.FetchOffset),
+				LastFetchedEpoch: optionalEpoch(asked.LastFetchedEpoch), LogStart: ident.Offset(asked.LogStartOffset),
+				Rack: r.rack, LogStartPending: fetchtag.LogStartPending(&asked.UnknownTags),
+				CompactionBasis: fetchtag.CompactionBasis(&asked.UnknownTags),
+			}, int(asked.PartitionMaxBytes))
+			if !r.consumer {
+				p.Of.stream.Requested(fetchtag.Stream(&asked.UnknownTags))
+			}
+		}
+	}
+	return forgotten
+}
+
+// reorderWait is how long a replica fetch waits for the one that was sent before it.
+const reorderWait = 100 * time.Millisecond
+
+// awaitPredecessor delays a follower's request that is one session epoch ahead. A follower sends on 2 connections, which a busy
+// leader often reads in the wrong order, and a new session would make it read every partition. The mutex is held, except while waiting.
+func (r *fetchReader) awaitPredecessor(epoch int32) {
+	if r.consumer || r.early != nil || epoch != replication.NextSessionEpoch(r.parts.Epoch) {
+		return
+	}
+	arrived := make(chan struct{})
+	r.early = arrived
+	r.mu.Unlock()
+	defer r.mu.Lock()
+	select {
+	case <-arrived:
+	case <-time.After(reorderWait):
+	}
+}
+
+// advanceEpoch accepts a request of the session. The mutex is held.
+func (r *fetchReader) advanceEpoch() {
+	r.parts.Epoch = replication.NextSessionEpoch(r.parts.Epoch)
+	if r.early != nil {
+		close(r.early)
+		r.early = nil
+	}
+}
+
+// optionalEpoch treats every negative epoch of a Fetch request as absent, as Kafka does.
+func optionalEpoch(epoch int32) ident.Epoch { return max(ident.Epoch(epoch), ident.UnknownEpoch) }
+
+// news is told by a replica at which a partition is parked. With wake the request that waits is evaluated; else, for a
+// high watermark or a log start that moved, the next answer tells it.
+func (r *fetchReader) news(p *readerPart, wake bool, in *loop.Inline) {
+	if r.consumer {
+		in = nil // a consumer chooses how much its evaluation costs, so it must not delay replication
+	}
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	r.parts.News(p)
+	if wake && r.op != nil {
+		r.op.wakeLocked(in)
+	}
+}
+
+// close ends a session: nobody waits at a replica for it any more.
+func (r *fetchReader) close() {
+	r.mu.Lock()
+	r.closed = true
+	busy := r.op != nil
+	if busy {
+		r.op.wakeLocked(nil) // finish does the rest
+	}
+	r.mu.Unlock()
+	if !busy {
+		go r.unparkAll() // it waits for each replica's write, which must not delay the session that replaces this one
+	}
+}
+
+// unparkAll is for a reader whose last request has ended.
+func (r *fetchReader) unparkAll() {
+	r.parts.All(func(p *readerPart) { p.Of.watch.Cancel() })
+}

@@ -1,0 +1,126 @@
+package kafkaapi
+
+import (
+	"context"
+	"errors"
+	"sync"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/highwater-io/highwater/internal/node/config"
+	"github.com/highwater-io/highwater/internal/wire"
+	"github.com/highwater-io/highwater/pkg/ident"
+	"github.com/highwater-io/highwater/pkg/metadata"
+)
+
+// UnreachableLeaders tracks the leaders that this broker's replica fetchers cannot reach. A Metadata response that
+// names such a leader would keep most clients from refreshing for seconds, although a new leader is elected much
+// sooner. It is therefore delayed until the leader changes, responds again, or its session must have expired.
+type UnreachableLeaders struct {
+	limit time.Duration // how long after a node was missed first an answer may wait
+
+	mu      sync.Mutex
+	since   map[ident.NodeID]time.Time
+	changed chan struct{} // closed at the next change of anything that a held answer looks at
+}
+
+// NewUnreachableLeaders returns a tracker in which all leaders are reachable.
+func NewUnreachableLeaders(timing config.Timing) *UnreachableLeaders {
+	return &UnreachableLeaders{limit: timing.SessionTimeout + timing.HeartbeatInterval, since: map[ident.NodeID]time.Time{}, changed: make(chan struct{})}
+}
+
+// FetchFailed marks a leader as unreachable.
+func (m *UnreachableLeaders) FetchFailed(leader ident.NodeID, err error) {
+	if errors.Is(err, context.Canceled) {
+		return // by this node itself
+	}
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	if _, known := m.since[leader]; !known {
+		m.since[leader] = time.Now()
+	}
+}
+
+// FetchSucceeded marks a leader as reachable.
+func (m *UnreachableLeaders) FetchSucceeded(leader ident.NodeID) {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	if _, known := m.since[leader]; known {
+		delete(m.since, leader)
+		m.news()
+	}
+}
+
+// MetadataChanged forgets fenced brokers and re-evaluates the delayed responses.
+func (m *UnreachableLeaders) MetadataChanged(image *metadata.Image) {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	if len(m.since) == 0 {
+		return
+	}
+	for id := range m.since {
+		if b, ok := image.Broker(id); !ok || b.Fenced {
+			delete(m.since, id)
+		}
+	}
+	m.news()
+}
+
+func (m *UnreachableLeaders) news() {
+	close(m.changed)
+	m.changed = make(chan struct{})
+}
+
+// wait is for how long, and until which change, an answer by this image should wait; 0 when not at all.
+func (m *UnreachableLeaders) wait(image *metadata.Image, body *kmsg.MetadataRequest) (atMost time.Duration, changed <-chan struct{}) {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	if len(m.since) == 0 {
+		return 0, nil
+	}
+	for i := range body.Topics {
+		topic, ok := requestedTopic(image, &body.Topics[i])
+		if !ok {
+			continue
+		}
+		for _, p := range topic.Partitions() {
+			if since, missed := m.since[p.Leader]; missed {
+				atMost = max(atMost, m.limit-time.Since(since))
+			}
+		}
+	}
+	return atMost, m.changed
+}
+
+// metadata handles Metadata. It delays the response while a requested partition's leader is unreachable.
+func (b *Broker) metadata(req *wire.Request) {
+	body := req.Body.(*kmsg.MetadataRequest)
+	body.Topics = distinctTopics(body.Topics)
+	// Answers leave in order: records of healthy partitions must not wait behind this one.
+	if atMost, _ := b.unreachable.wait(b.replicas.Image(), body); atMost <= 0 || req.BesideRecords {
+		b.describeTopics(req)
+		return
+	}
+	restore := req.ResetOnClose()
+	go func() {
+		b.awaitLeaders(req.Context(), body)
+		restore()
+		b.describeTopics(req)
+	}()
+}
+
+// awaitLeaders blocks until a Metadata response need no longer be delayed, or ctx ends.
+func (b *Broker) awaitLeaders(ctx context.Context, body *kmsg.MetadataRequest) {
+	for ctx.Err() == nil {
+		atMost, changed := b.unreachable.wait(b.replicas.Image(), body)
+		if atMost <= 0 {
+			return
+		}
+		select {
+		case <-changed:
+		case <-time.After(atMost):
+		case <-ctx.Done():
+		}
+	}
+}

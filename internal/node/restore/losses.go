@@ -1,0 +1,55 @@
+package restore
+
+import (
+	"context"
+	"errors"
+
+	"github.com/highwater-io/highwater/internal/storage/tier/archive"
+	"github.com/highwater-io/highwater/internal/storage/tier/layout"
+	"github.com/highwater-io/highwater/pkg/ident"
+	"github.com/highwater-io/highwater/pkg/kafka/mirrorlink"
+	"github.com/highwater-io/highwater/pkg/kafka/restoremark"
+)
+
+// recordLosses records what a backup is known to lack before its import begins: newer metadata that is corrupt, erased
+// topics, and the holes that the source has from its own restore.
+func (i *Importer) recordLosses(ctx context.Context, backup state) error {
+	if backup.Outdated {
+		loss := restoremark.Loss{Kind: restoremark.LostMetadata, AfterSeconds: backup.AtMs / 1000}
+		if err := i.options.RecordLoss(ctx, loss); err != nil {
+			return err
+		}
+	}
+	for _, topic := range backup.erased {
+		if err := i.options.RecordLoss(ctx, restoremark.Loss{Kind: restoremark.ErasedTopic, Name: topic}); err != nil {
+			return err
+		}
+	}
+	inherited := restoremark.Losses(backup.Image)
+	full := len(inherited) >= restoremark.MaxLosses // It must stay full, because it stands for unlisted holes.
+	for _, loss := range inherited {
+		remains, err := backup.holeRemains(ctx, loss)
+		if err == nil && (remains || full) {
+			err = i.options.RecordLoss(ctx, loss)
+		}
+		if err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// holeRemains reports whether the source has neither deleted a hole nor copied it again.
+func (s state) holeRemains(ctx context.Context, loss restoremark.Loss) (bool, error) {
+	image := s.Image
+	topic, exists := image.TopicByID(loss.Topic)
+	if loss.Kind != restoremark.LostOffsets || !exists ||
+		mirrorlink.Of(image, topic.Name).SeededAtMs > restoremark.SourceOf(image, topic.Name).AtMs {
+		return false, nil
+	}
+	manifest, _, err := archive.Latest(ctx, s.partitions.Partition(ident.TopicPartition{Topic: topic.ID, Index: loss.Partition}))
+	if err != nil && !errors.Is(err, layout.ErrInvalid) {
+		return false, err
+	}
+	return manifest == nil || manifest.Start < loss.Below, nil
+}

@@ -1,0 +1,63 @@
+package restore
+
+import (
+	"context"
+	"fmt"
+
+	"github.com/highwater-io/highwater/internal/storage/tier/metabackup"
+	"github.com/highwater-io/highwater/internal/storage/tier/objstore"
+	"github.com/highwater-io/highwater/internal/storage/tier/points"
+	"github.com/highwater-io/highwater/pkg/kafka/backupmark"
+	"github.com/highwater-io/highwater/pkg/kafka/restoremark"
+)
+
+// state is the current backup of a cluster, or one of its restore points.
+type state struct {
+	metabackup.Backup
+	source     restoremark.Source
+	partitions *points.Source
+	// erased names the topics that were removed from the image.
+	erased []string
+}
+
+func newState(store objstore.Store, backup metabackup.Backup, point points.Point) state {
+	offset, _ := backup.Image.Position()
+	return state{
+		Backup: backup, partitions: points.NewSource(store, point.ID),
+		source: restoremark.Source{
+			ClusterID: backup.ClusterID.String(), AtMs: backup.AtMs, Offset: offset, Point: point.ID, PointAtMs: point.AtMs,
+			RecoveryPointMs: backupmark.Of(backup.Image).RecoveryPointMs,
+		},
+	}
+}
+
+func currentState(ctx context.Context, store objstore.Store) (state, error) {
+	backup, err := metabackup.Latest(ctx, store)
+	if err != nil {
+		return state{}, err
+	}
+	return newState(store, backup, points.Point{}), nil
+}
+
+// stateAt returns the last restore point at or before a time.
+func stateAt(ctx context.Context, store objstore.Store, atMs int64) (state, error) {
+	catalog, err := points.Load(ctx, store)
+	if err != nil {
+		return state{}, err
+	}
+	point, err := catalog.At(atMs)
+	if err != nil {
+		return state{}, err
+	}
+	return stateOf(ctx, store, catalog, point)
+}
+
+func stateOf(ctx context.Context, store objstore.Store, catalog points.Catalog, point points.Point) (state, error) {
+	backup, erased, err := catalog.Metadata(ctx, store, point)
+	if err != nil {
+		return state{}, fmt.Errorf("the restore point of %s: %w", points.FormatTime(point.AtMs), err)
+	}
+	s := newState(store, backup, point)
+	s.erased = erased
+	return s, nil
+}

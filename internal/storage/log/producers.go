@@ -1,0 +1,136 @@
+package log
+
+import (
+	"errors"
+
+	"github.com/highwater-io/highwater/internal/storage/log/internal/producerstate"
+	"github.com/highwater-io/highwater/pkg/batch"
+	"github.com/highwater-io/highwater/pkg/ident"
+)
+
+var (
+	// ErrOutOfOrderSequence reports that a producer's batch does not follow its last one. Kafka:
+	// OUT_OF_ORDER_SEQUENCE_NUMBER (45).
+	ErrOutOfOrderSequence = producerstate.ErrOutOfOrderSequence
+	// ErrProducerFenced reports that a producer has been replaced by one with a higher epoch. Kafka:
+	// INVALID_PRODUCER_EPOCH (47).
+	ErrProducerFenced = producerstate.ErrProducerFenced
+)
+
+// ErrTransactionOpen reports a batch that is not transactional although its producer has an open transaction. Kafka:
+// INVALID_TXN_STATE (48).
+var ErrTransactionOpen = producerstate.ErrTransactionOpen
+
+// ProducerBytes is the memory charged for one producer of one log: its state, map entry and pending snapshot entry.
+const ProducerBytes = producerstate.ProducerBytes
+
+// ProducerState is the latest state of one idempotent producer in a log.
+type ProducerState struct {
+	ID    int64
+	Epoch int16
+	// LastSequence is -1 if no batch of the current epoch is known.
+	LastSequence int32
+	// LastTimestamp is the highest record timestamp of the last batch, in ms since 1970.
+	LastTimestamp int64
+	// CoordinatorEpoch and TransactionStart are -1 unless the log has transactional records.
+	CoordinatorEpoch int32
+	TransactionStart ident.Offset
+}
+
+// Producers is a log's state of idempotent producers: Kafka's ProducerStateManager. It belongs to the log's owner.
+type Producers producerstate.State
+
+func (p *Producers) state() *producerstate.State { return (*producerstate.State)(p) }
+
+// Len is the number of producers that are remembered.
+func (p *Producers) Len() int { return p.state().Len() }
+
+// Check reports whether a leader may append a batch with this header. For a duplicate, info has the original offsets.
+// An unknown producer may begin with any sequence number, because its state may have expired (KIP-360), so
+// UNKNOWN_PRODUCER_ID is never needed.
+func (p *Producers) Check(h batch.Header) (info AppendInfo, duplicate bool, err error) {
+	b, duplicate, err := p.state().Check(h)
+	if duplicate {
+		info = duplicateOf(b)
+	}
+	return info, duplicate, err
+}
+
+// States returns all producers, ordered by id.
+func (p *Producers) States() []ProducerState {
+	states := make([]ProducerState, 0, p.Len())
+	for _, s := range p.state().States() {
+		states = append(states, ProducerState(s))
+	}
+	return states
+}
+
+// Evict drops all but the keep producers that appended last, and returns how many it dropped. Like an expired
+// producer, an evicted one may continue with any sequence number. A producer with an open transaction always stays.
+func (p *Producers) Evict(keep int) int { return p.state().Evict(keep) }
+
+// ExpireBefore drops the producers that last appended before the given time, ahead of their regular expiry.
+func (p *Producers) ExpireBefore(ms int64) { p.state().ExpireBefore(ms) }
+
+// OpenTransactions returns the number of open transactions.
+func (p *Producers) OpenTransactions() int { return p.state().OpenTransactions() }
+
+// InTransaction reports whether a batch continues an open transaction. It returns ErrProducerFenced for an old epoch.
+func (p *Producers) InTransaction(h batch.Header) (bool, error) { return p.state().InTransaction(h) }
+
+// MarkedSince reports whether a marker at or above an offset may have ended a batch's transaction. The offset was the
+// log's end at some time since the last truncation.
+func (p *Producers) MarkedSince(h batch.Header, offset ident.Offset) bool {
+	return p.state().MarkedSince(h, offset)
+}
+
+// AbortMarkers returns a marker for each open transaction. They keep the producers' and coordinators' epochs, because a
+// coordinator may use those again when its cluster has copied the markers back.
+func (p *Producers) AbortMarkers() (markers []batch.Marker) { return p.state().AbortMarkers() }
+
+// FirstOpenOffset returns the first offset of the oldest transaction that has no marker.
+func (p *Producers) FirstOpenOffset() (ident.Offset, bool) { return p.state().FirstOpenOffset() }
+
+// HasOpenTransaction reports whether a producer has records without a marker.
+func (p *Producers) HasOpenTransaction(producerID int64) bool {
+	return p.state().HasOpenTransaction(producerID)
+}
+
+func duplicateOf(b producerstate.Batch) AppendInfo {
+	return AppendInfo{First: b.First, Last: b.Last, MaxTimestamp: b.Timestamp, Duplicate: true}
+}
+
+// Producers is the state of the idempotent producers. It belongs to the log's owner.
+func (l *Log) Producers() *Producers { return (*Producers)(l.producers) }
+
+// ChecksSequence reports whether the log knows the sequence number that must precede a batch of an idempotent producer.
+// If not, it appends the batch whatever its sequence number. It belongs to the log's owner.
+func (l *Log) ChecksSequence(h batch.Header) bool { return l.producers.ChecksSequence(h, &l.replayer) }
+
+// ExpireProducers forgets the producers that wrote nothing for the log's ProducerExpirationMs and have no open
+// transaction, and returns how many. nowMs is in ms since 1970.
+//
+// Idle time is measured by Config.WallMillis, so that a producer of old records keeps its state. Kafka's snapshot
+// format has no field for that time, so it restarts when the state is reloaded. Only a log without a wall clock uses
+// record timestamps.
+func (l *Log) ExpireProducers(nowMs int64) int {
+	return l.producers.Expire(nowMs, l.cfg.ProducerExpirationMs)
+}
+
+// secureSnapshot makes the snapshot at a segment's base durable, if there is one, before the earlier segments or
+// snapshots are removed. A flush has usually done that already.
+func (l *Log) secureSnapshot(at ident.Offset) error {
+	if err := l.completeSeals(at); err != nil || l.producers.Len() == 0 || l.FlushedOffset() > at {
+		return err
+	}
+	// A crash can undo some of the removals. The segments that return must be complete, or recovery would truncate the
+	// log below this snapshot.
+	if l.FlushedOffset() < at {
+		_, err := l.Flush()
+		return err
+	}
+	if err := errors.Join(syncFile(l.fsys, l.producers.SnapshotPath(at)), l.fsys.SyncDir(l.dir)); err != nil {
+		return l.poison("sync the producer snapshot", err)
+	}
+	return nil
+}

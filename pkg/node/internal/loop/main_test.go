@@ -1,9 +1,0 @@
-package loop
-
-import (
-	"testing"
-
-	"github.com/highwater-io/highwater/pkg/node/internal/nodetest"
-)
-
-func TestMain(m *testing.M) { nodetest.Main(m) }

@@ -1,0 +1,39 @@
+// Command benchlog runs the log benchmarks and prints a table. With -write, it also updates docs/benchmarks.md. It
+// asserts nothing; tests enforce the allocation bounds.
+//
+// The operations are:
+//
+//   - AppendAsLeader, AppendAsFollower: Verify a batch's checksum and write it; the leader also assigns offsets.
+//     Excludes record validation.
+//   - Read, LookUp: Locate up to 64 KiB, or one batch, in a 32 MB log without copying records.
+//   - Recovery: Verify an entire log after a crash.
+//   - Roll: Seal a segment and start the next.
+//   - Send: Send a file range over loopback, with sendfile or copied through memory.
+//   - FlushGroupCommit: Concurrent producers each wait for the fsync of a 1 KiB record, as with flush: Always.
+package main
+
+import (
+	"context"
+	"flag"
+
+	"github.com/highwater-io/highwater/internal/testkit/benchpage"
+	"github.com/highwater-io/highwater/internal/testkit/program"
+)
+
+func main() { program.Main("bench-log", run) }
+
+func run(ctx context.Context) error {
+	write := flag.Bool("write", false, "put the table into "+benchpage.Page)
+	benchtime := flag.String("benchtime", "300ms", "how long each benchmark runs")
+	flag.Parse()
+	table, err := benchpage.GoBench{
+		Pattern:   "^Benchmark(AppendAs|Read|LookUp|Roll|Recovery|Send|FlushGroupCommit)",
+		Packages:  []string{"./internal/storage/log", "./internal/wire", "./internal/storage/exec"},
+		Benchtime: *benchtime,
+		Units:     []string{"ns/op", "MB/s", "records/flush", "B/op", "allocs/op"},
+	}.Run(ctx)
+	if err != nil {
+		return err
+	}
+	return benchpage.Report("bench-log", *write, table.String(), nil)
+}
