@@ -7,6 +7,7 @@ import (
 	"math/rand/v2"
 	"os"
 	"slices"
+	"strings"
 	"testing"
 	"time"
 
@@ -172,6 +173,8 @@ func TestNoRecordBlocksTheDeadLettersAfterIt(t *testing.T) {
 		"recompress": {make([]byte, 20_000), kgo.ZstdCompression(), map[string]*string{"compression.type": new("uncompressed"), "max.message.bytes": new("10000")}, "MESSAGE_TOO_LARGE"},
 		"invalid":    {make([]byte, 20_000), kgo.ZstdCompression(), map[string]*string{"max.decompressed.message.bytes": new("10000")}, "INVALID_RECORD"},
 		"keyless":    {[]byte("value"), kgo.NoCompression(), map[string]*string{"cleanup.policy": new("compact")}, ""},
+		"tiny":       {noise[:5000], kgo.NoCompression(), map[string]*string{"max.message.bytes": new("300")}, "raise its max.message.bytes"},
+		"segment":    {noise, kgo.NoCompression(), map[string]*string{"max.message.bytes": new("2000000"), "segment.bytes": new("1048576")}, ""},
 	} {
 		test.configs[topicconfig.DeadLetterQueueEnable] = new("true")
 		c.createTopic(name, 1, 1, nil)
@@ -189,8 +192,8 @@ func TestNoRecordBlocksTheDeadLettersAfterIt(t *testing.T) {
 		}
 		first, last := letters[0], letters[0].Headers[len(letters[0].Headers)-1]
 		if test.omitted == "" {
-			if string(first.Key) != "keyless/keyless/0/0" || !bytes.Equal(first.Value, test.value) {
-				t.Errorf("%s: the dead letter has the key %q and the value %q", name, first.Key, first.Value)
+			if name == "keyless" && string(first.Key) != "keyless/keyless/0/0" || !bytes.Equal(first.Value, test.value) {
+				t.Errorf("%s: the dead letter has the key %q and the value %.20q", name, first.Key, first.Value)
 			}
 		} else if first.Value != nil || last.Key != share.CopyOmittedHeader || !bytes.Contains(last.Value, []byte(test.omitted)) {
 			t.Errorf("%s: the dead letter has %d bytes, and ends with the header %s=%s", name, len(first.Value), last.Key, last.Value)
@@ -199,7 +202,37 @@ func TestNoRecordBlocksTheDeadLettersAfterIt(t *testing.T) {
 			t.Errorf("%s: the next dead letter has %.20q", name, letters[1].Value)
 		}
 	}
-	c.wantMetric(0, "highwater_queue_dead_letter_copies_omitted_total", 4)
+	c.wantMetric(0, "highwater_queue_dead_letter_copies_omitted_total", 5)
+}
+
+func TestStrictestTopicAcceptsTheLongestDeadLetter(t *testing.T) {
+	t.Parallel()
+	c := queueCluster(t, 1)
+	id, topic := strings.Repeat("g", group.MaxIDBytes), strings.Repeat("t", 249)
+	c.createTopic(topic, 1, 1, nil)
+	c.createWithConfigs("dlq.strict", []int32{0}, topicconfig.DeadLetterQueueEnable, "true",
+		"cleanup.policy", "compact", "compression.type", "snappy", "max.message.bytes", "1", "max.decompressed.message.bytes", "1",
+		"message.timestamp.before.max.ms", "0", "message.timestamp.after.max.ms", "0")
+	c.configureQueue(id, "share.auto.offset.reset", "earliest",
+		"errors.deadletterqueue.topic.name", "dlq.strict", "errors.deadletterqueue.copy.record.enable", "true")
+	producer := c.client(kgo.ProducerBatchCompression(kgo.NoCompression()))
+	c.produceValue(producer, topic, string(make([]byte, share.MinLetterBytes)))
+	c.must(producer.ProduceSync(t.Context(), &kgo.Record{Topic: topic, Key: []byte("tombstone")}).FirstErr())
+	c.takeFromQueue(c.queueConsumer(id, topic), 2, kgo.AckReject)
+
+	var letters []*kgo.Record
+	for ctx, reader := c.patience(), c.client(kgo.ConsumeTopics("dlq.strict")); len(letters) < 2; c.must(ctx.Err()) {
+		letters = append(letters, reader.PollFetches(ctx).Records()...)
+	}
+	for i, want := range []string{id + "/" + topic + "/0/0", "tombstone"} {
+		if string(letters[i].Key) != want || letters[i].Value == nil {
+			t.Errorf("dead letter %d has the key %.20q, and is a tombstone: %t", i, letters[i].Key, letters[i].Value == nil)
+		}
+	}
+	err := producer.ProduceSync(t.Context(), &kgo.Record{Topic: "dlq.strict", Key: []byte("k")}).FirstErr()
+	if !errors.Is(err, kerr.MessageTooLarge) {
+		t.Errorf("a client's record got %v, want MESSAGE_TOO_LARGE", err)
+	}
 }
 
 func TestClosedShareSessionFreesItsPartitions(t *testing.T) {

@@ -39,6 +39,20 @@ func (p *Partition) Archive(letters []Letter) {
 	p.advance()
 }
 
+// MinLetterBytes is the size of a batch of dead letters that every topic accepts. It has room for 1 letter without a copy,
+// with the longest group id and topic name in both its key and its headers.
+const MinLetterBytes = 4 << 10
+
+// LetterRules adapts a topic's rules to dead letters, so that none of its limits can block a queue. The timestamp of a dead
+// letter is a broker's own time, and is not checked.
+func LetterRules(rules batch.Rules) batch.Rules {
+	if rules.MaxBytes > 0 {
+		rules.MaxBytes = max(rules.MaxBytes, MinLetterBytes)
+	}
+	rules.TimestampAfterMaxMs, rules.LimitAge = -1, false
+	return rules
+}
+
 // Origin is where dead letters come from.
 type Origin struct {
 	Group, Topic string

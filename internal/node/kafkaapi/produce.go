@@ -143,7 +143,7 @@ func (op *produceOp) Run(in *loop.Inline) {
 		}
 		if i >= op.validated {
 			var err error
-			if valid, err = op.validate(records, r.ProduceRules()); err != nil {
+			if valid, err = op.validate(records, op.rules(r)); err != nil {
 				op.reject(i, records, err)
 				continue
 			}

@@ -7,9 +7,12 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/highwater-io/highwater/internal/node/replicas"
 	"github.com/highwater-io/highwater/internal/storage/exec"
+	"github.com/highwater-io/highwater/internal/wire"
 	"github.com/highwater-io/highwater/pkg/batch"
 	"github.com/highwater-io/highwater/pkg/replication"
+	"github.com/highwater-io/highwater/pkg/share"
 )
 
 // zstdProduceVersion is the first version of Produce that may carry zstd (KIP-110).
@@ -35,7 +38,7 @@ func (op *produceOp) validateAhead() {
 		if p.replica == nil {
 			continue
 		}
-		rules := p.replica.ProduceRules()
+		rules := op.rules(p.replica)
 		if needsRecompression(p.records, rules.Compression) {
 			return
 		}
@@ -45,6 +48,14 @@ func (op *produceOp) validateAhead() {
 			p.forgetBatch()
 		}
 	}
+}
+
+// rules returns the topic configs that a batch must satisfy. Brokers produce nothing but dead letters.
+func (op *produceOp) rules(r *replicas.Replica) batch.Rules {
+	if op.req.Listener == wire.Internal {
+		return share.LetterRules(r.ProduceRules())
+	}
+	return r.ProduceRules()
 }
 
 func needsRecompression(records []byte, target batch.Target) bool {

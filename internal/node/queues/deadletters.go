@@ -31,7 +31,8 @@ const (
 )
 
 // unfit is a failure that the size or content of a batch of dead letters causes, and that a retry would repeat. The
-// batch is split until it has 1 letter, which is then stored without its copy. Every other failure is waited out.
+// batch is split until it has 1 letter, which is then stored without its copy, and so fits share.MinLetterBytes. Every other
+// failure is waited out.
 type unfit struct{ error }
 
 // sendLetters runs while the partition has records that wait for their dead letters. It never gives up on one.
@@ -142,7 +143,7 @@ func (p *partition) destination(name string) (destination, error) {
 	}
 	return destination{
 		topic: name, id: ident.TopicPartition{Topic: topic.ID, Index: index}, leader: state.Leader,
-		maxBytes: int(values.MaxMessageBytes), compacted: values.Compact,
+		maxBytes: max(int(values.MaxMessageBytes), share.MinLetterBytes), compacted: values.Compact,
 	}, nil
 }
 
@@ -153,9 +154,10 @@ func (p *partition) encode(letters []share.Letter, copied copies, to destination
 	for _, l := range letters {
 		record := copied.records[l.Offset]
 		if to.compacted && record.Key == nil {
-			if record.Key = origin.Key(l); record.Value == nil {
-				record.Value = []byte{} // Compaction would delete a tombstone.
-			}
+			record.Key = origin.Key(l)
+		}
+		if to.compacted && record.Value == nil {
+			record.Value = []byte{} // Compaction would delete a tombstone.
 		}
 		headers := append(record.Headers, origin.Headers(l)...)
 		if copied.omitted != nil {
@@ -170,6 +172,8 @@ func (p *partition) encode(letters []share.Letter, copied copies, to destination
 	// A broker closes the connection after a larger request, which would look like an outage.
 	requestBytes := int(min(wire.DefaultMaxRequestBytes, p.o.Memory.Peers.Bodies.Largest())) - produceOverheadBytes
 	switch {
+	case errors.Is(err, compression.ErrBusy):
+		return nil, err
 	case err != nil:
 		return nil, unfit{err}
 	case len(encoded) > to.maxBytes:
