@@ -144,11 +144,7 @@ func TestMemberReceivesNothingWhileItHasALastAttempt(t *testing.T) {
 	if got := m.take(); got != 2 {
 		t.Fatalf("the delivery count is %d, want 2", got)
 	}
-	resp, err := m.fetch.RequestWith(t.Context(), m.broker)
-	if c.must(err); resp.ErrorCode != 0 || len(resp.Topics) > 0 {
-		t.Fatalf("a fetch before the acknowledgement got %+v", resp)
-	}
-	m.fetch.ShareSessionEpoch++
+	m.fetchNothing("before the acknowledgement")
 	m.fetch.Topics[0].Partitions[0].AcknowledgementBatches = []kmsg.ShareFetchRequestTopicPartitionAcknowledgementBatch{
 		{AcknowledgeTypes: []int8{share.Accept}},
 	}
@@ -273,4 +269,160 @@ func TestQueueLagOmitsDeletedRecords(t *testing.T) {
 	deleted, err := kadm.NewClient(c.client()).DeleteRecords(t.Context(), below)
 	c.must(errors.Join(err, deleted.Error()))
 	c.expectQueueOffset(queueGroup, 0, 3)
+}
+
+// fetchNothing fails the test if a fetch returns anything.
+func (m *shareMember) fetchNothing(when string) {
+	m.c.t.Helper()
+	resp, err := m.fetch.RequestWith(m.c.t.Context(), m.broker)
+	m.c.must(err)
+	if resp.ErrorCode != 0 || len(resp.Topics) > 0 {
+		m.c.t.Fatalf("a fetch %s got %+v", when, resp)
+	}
+	m.fetch.ShareSessionEpoch++
+}
+
+// accept acknowledges an offset of the first partition in the member's fetch.
+func (m *shareMember) accept(offset int64) {
+	m.c.t.Helper()
+	topic := m.fetch.Topics[0]
+	req := kmsg.NewPtrShareAcknowledgeRequest()
+	req.GroupID, req.MemberID, req.ShareSessionEpoch = m.fetch.GroupID, m.fetch.MemberID, m.fetch.ShareSessionEpoch
+	req.Topics = []kmsg.ShareAcknowledgeRequestTopic{{TopicID: topic.TopicID, Partitions: []kmsg.ShareAcknowledgeRequestTopicPartition{{
+		Partition: topic.Partitions[0].Partition,
+		AcknowledgementBatches: []kmsg.ShareAcknowledgeRequestTopicPartitionAcknowledgementBatch{
+			{FirstOffset: offset, LastOffset: offset, AcknowledgeTypes: []int8{share.Accept}},
+		},
+	}}}}
+	resp, err := req.RequestWith(m.c.t.Context(), m.broker)
+	m.c.must(err)
+	m.c.must(kerr.ErrorForCode(resp.ErrorCode))
+	m.c.must(kerr.ErrorForCode(resp.Topics[0].Partitions[0].ErrorCode))
+	m.fetch.ShareSessionEpoch++
+}
+
+// A consumer that crashes fails all of its records, whichever brokers they came from.
+func TestLastAttemptIsTheMembersOnlyRecordInTheCluster(t *testing.T) {
+	t.Parallel()
+	c := queueCluster(t, 2)
+	c.createTopic("orders", 2, 1, nil)
+	c.configureQueue(queueGroup, "share.delivery.count.limit", "2")
+	c.startQueue(queueGroup, 2)
+	topics, err := kadm.NewClient(c.client()).ListTopics(t.Context(), "orders")
+	c.must(err)
+	partitions := topics["orders"].Partitions
+	if partitions[0].Leader == partitions[1].Leader {
+		t.Fatal("both partitions have the same leader")
+	}
+	// connect returns a member's sessions with the leaders of partitions 0 and 1.
+	connect := func(member string) (first, second *shareMember) {
+		var sessions [2]*shareMember
+		for index := range int32(2) {
+			m := c.shareMember(queueGroup, ident.NodeID(partitions[index].Leader), 1)
+			m.fetch.MemberID, m.fetch.Topics[0].Partitions[0].Partition = &member, index
+			sessions[index] = m
+		}
+		return sessions[0], sessions[1]
+	}
+	producer := c.client(kgo.RecordPartitioner(kgo.ManualPartitioner()))
+	produce := func(index int32) {
+		c.must(producer.ProduceSync(t.Context(), &kgo.Record{Topic: "orders", Partition: index}).FirstErr())
+	}
+	expect := func(m *shareMember, want int16) {
+		t.Helper()
+		if got := m.take(); got != want {
+			t.Fatalf("the delivery count is %d, want %d", got, want)
+		}
+	}
+
+	produce(0)
+	produce(1)
+	first, second := connect("crashing")
+	for _, m := range []*shareMember{first, second} {
+		expect(m, 1)
+		m.client.Close()
+	}
+	first, second = connect("successor")
+	expect(first, 2)
+	second.fetchNothing("during another broker's last attempt")
+	first.accept(0)
+	expect(second, 2)
+	produce(0)
+	first.fetchNothing("of a new record during another broker's last attempt")
+	second.accept(0)
+	expect(first, 1)
+
+	produce(1)
+	_, crashing := connect("crashing again")
+	expect(crashing, 1)
+	crashing.client.Close()
+	for range 3 {
+		second.fetchNothing("of a last attempt while the member has another broker's record")
+	}
+	first.accept(1)
+	expect(second, 2)
+}
+
+func TestLastAttemptWaitsForTheMembersEarlierRecords(t *testing.T) {
+	t.Parallel()
+	c := queueCluster(t, 1)
+	c.createTopic("orders", 1, 1, nil)
+	c.configureQueue(queueGroup, "share.delivery.count.limit", "2")
+	c.startQueue(queueGroup, 1)
+	member := func(id string) *shareMember {
+		m := c.shareMember(queueGroup, 0, 1)
+		m.fetch.MemberID = &id
+		return m
+	}
+	producer, busy, crashing := c.client(), member("busy"), member("crashing")
+	for _, m := range []*shareMember{busy, crashing} {
+		c.produceValue(producer, "orders", "job")
+		m.take()
+	}
+	crashing.client.Close()
+	for range 3 {
+		busy.fetchNothing("while the member has a record")
+	}
+	// The busy member holds up neither the record nor, afterwards, itself.
+	if got := member("idle").take(); got != 2 {
+		t.Errorf("the delivery count is %d, want 2", got)
+	}
+	c.produceValue(producer, "orders", "job")
+	if got := busy.take(); got != 1 {
+		t.Errorf("a new record has the delivery count %d", got)
+	}
+}
+
+func TestRecordThatCrashesItsConsumersIsTheOnlyOneAbandoned(t *testing.T) {
+	t.Parallel()
+	const partitions, records = 3, 30
+	c := queueCluster(t, partitions)
+	c.createTopic("orders", partitions, 1, nil)
+	c.configureQueue(queueGroup, "share.delivery.count.limit", "2")
+	c.startQueue(queueGroup, partitions)
+	producer := c.client(kgo.RecordPartitioner(kgo.ManualPartitioner()))
+	for i := range int32(records) {
+		c.must(producer.ProduceSync(t.Context(), &kgo.Record{Topic: "orders", Partition: i % partitions}).FirstErr())
+	}
+	// The application fails every first delivery, so that all brokers have last attempts at the same time.
+	accepted, crashed, consumer := map[[2]int64]bool{}, false, c.queueConsumer(queueGroup, "orders")
+	for ctx := c.patience(); len(accepted) < records-1 || !crashed; c.must(ctx.Err()) {
+		polled := consumer.PollFetches(ctx).Records()
+		if slices.ContainsFunc(polled, func(r *kgo.Record) bool { return r.Partition == 1 && r.Offset == 3 && r.DeliveryCount() == 2 }) {
+			consumer.Close()
+			crashed, consumer = true, c.queueConsumer(queueGroup, "orders")
+			continue
+		}
+		for _, r := range polled {
+			if r.DeliveryCount() == 1 {
+				r.Ack(kgo.AckRelease)
+				continue
+			}
+			if len(polled) > 1 {
+				t.Fatalf("a last attempt arrived with %d other records", len(polled)-1)
+			}
+			r.Ack(kgo.AckAccept)
+			accepted[[2]int64{int64(r.Partition), r.Offset}] = true
+		}
+	}
 }

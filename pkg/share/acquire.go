@@ -14,7 +14,7 @@ type Demand struct {
 	Strict  bool
 	// Window is Config.Window, or less if memory is short.
 	Window int
-	// Accompanied is set if the response has records of other partitions.
+	// Accompanied is set if the member may have other records, from any broker. It then receives no last attempt.
 	Accompanied bool
 }
 
@@ -33,8 +33,9 @@ type Acquisition struct {
 	// Locked has the records to deliver, and Records their number.
 	Locked  []Range
 	Records int
-	// Isolated is set if the next record is on its last attempt, and is to be delivered without any other.
-	Isolated bool
+	// Isolated is set if the only record in Locked is on its last attempt. Deferred is set if the acquisition has stopped
+	// before such a record, because the member would have others too.
+	Isolated, Deferred bool
 	// Expired counts the offsets that the log deleted before the group had finished them.
 	Expired int64
 
@@ -117,9 +118,15 @@ func (a *Acquisition) lock(offset ident.Offset) {
 	if s.status != Available {
 		return
 	}
-	a.narrow(offset)
-	if a.Done = a.Isolated && (a.Records > 0 || a.demand.Accompanied); a.Done {
+	switch {
+	case !p.awaitsLastAttempt(*s):
+		a.narrow(offset)
+	case a.Records > 0 || a.demand.Accompanied:
+		a.Deferred = true
+		a.Done = true
 		return
+	default:
+		a.Isolated = true
 	}
 	*s = slot{status: acquired, deliveries: min(s.deliveries+1, MaxDeliveries), holder: a.demand.Holder, deadline: a.deadline}
 	p.expiry = min(p.expiry, a.deadline)
@@ -128,20 +135,24 @@ func (a *Acquisition) lock(offset ident.Offset) {
 	a.Done = a.Isolated || a.demand.Strict && a.Records >= a.demand.Records
 }
 
-// HoldsLastAttempt reports whether a member has the lock of a record that will not be delivered again.
-func (p *Partition) HoldsLastAttempt(holder Holder) bool {
-	return slices.ContainsFunc(p.slots, func(s slot) bool { return s.heldBy(holder) && int(s.deliveries) >= p.Config.DeliveryLimit })
+func (p *Partition) awaitsLastAttempt(s slot) bool {
+	return s.status == Available && s.deliveries > 0 && int(s.deliveries) >= p.Config.DeliveryLimit-1
 }
 
-// narrow delivers fewer records at a time once they have used half of their attempts, and only one on its last attempt.
-// A record that crashes its consumer then does not take its neighbours to the delivery limit.
+// HasLastAttempt reports whether any record is available for its last attempt.
+func (p *Partition) HasLastAttempt() bool { return slices.ContainsFunc(p.slots, p.awaitsLastAttempt) }
+
+// HasLocks reports whether a member has locked any record.
+func (p *Partition) HasLocks(holder Holder) bool {
+	return slices.ContainsFunc(p.slots, func(s slot) bool { return s.heldBy(holder) })
+}
+
+// narrow delivers fewer records at a time once they have used half of their attempts, so that a record that
+// crashes its consumer fails fewer of its neighbours.
 func (a *Acquisition) narrow(offset ident.Offset) {
 	limit, first := a.p.Config.DeliveryLimit, *a.p.slot(offset)
 	failures, tolerated := int(first.deliveries), max(2, (limit+1)/2)
-	switch {
-	case failures > 0 && failures >= limit-1:
-		a.Isolated = true
-	case failures >= tolerated && !a.halved:
+	if failures >= tolerated && !a.halved {
 		rest := a.p.slots[offset-a.p.start:]
 		run := slices.IndexFunc(rest, func(s slot) bool { return s != first })
 		if run < 0 {

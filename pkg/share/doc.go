@@ -12,6 +12,8 @@
 //     only after its dead letter is stored.
 //   - A delivery counts towards the limit only if the member released the record, let its lock expire, or ended its
 //     session. One that a broker ends, by a leader change or by closing the connection, does not.
+//   - A record on its last attempt is delivered alone, to a member that has no other record. The caller establishes that
+//     with a Suspension on every broker.
 //   - A record has at most one lock. Locks are not stored, so they end with the Partition.
 //   - The start offset never falls, unless an administrator resets it or the log loses its end.
 //   - Each write has the complete state and the next version, and is repeated unchanged until it has an outcome. The

@@ -32,9 +32,15 @@ func (b *Broker) writeShareGroupState(req *wire.Request) {
 	}
 }
 
-// initializeShareGroupState receives a share.Reminder. The coordinator repeats it, and needs no results.
+// initializeShareGroupState receives a share.Suspension from a leader, or a share.Reminder from a coordinator, which
+// repeats it and needs no results.
 func (b *Broker) initializeShareGroupState(req *wire.Request) {
-	b.queues.Remind(share.ParseReminder(req.Body.(*kmsg.InitializeShareGroupStateRequest)))
+	body := req.Body.(*kmsg.InitializeShareGroupStateRequest)
+	if suspension, ok := share.ParseSuspension(body); ok {
+		req.Reply(b.queues.Suspend(suspension).Response())
+		return
+	}
+	b.queues.Remind(share.ParseReminder(body))
 	req.Reply(kmsg.NewPtrInitializeShareGroupStateResponse())
 }
 

@@ -9,6 +9,8 @@
 //	partition.take (read.go)    Verifies the log's batches and offers them to an acquisition (batches.go)
 //	waiters (waiters.go)        Wakes delayed fetches one at a time
 //	queue (store.go)            Loads and stores one group's states, in one request at a time
+//	isolation (isolation.go)    Keeps other records from a member that is to get a last attempt, on every broker
+//	suspensions.go              The members to which this broker delivers nothing for that reason
 //	deadletters.go              Writes dead letters, with copies of their records (copies.go)
 //	reminders.go                Loads the partitions with pending dead letters of groups without members
 //	report.go                   Finds blocked and idle partitions, and exports metrics
@@ -18,6 +20,6 @@
 //
 // # Lock order
 //
-// session.mu, partition.mu, then a replica's mutex, Service.mu or waiters.mu. A replica calls only waiters, so a read from
-// a slow disk never delays replication.
+// session.mu, partition.mu, then a replica's mutex, Service.mu, suspensions.mu or waiters.mu. A replica calls only waiters,
+// so a read from a slow disk never delays replication.
 package queues

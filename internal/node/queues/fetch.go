@@ -59,14 +59,6 @@ func (r Request) Fetch(limits Limits) []Result {
 	if limits.MaxRecords <= 0 || len(f.entries) == 0 {
 		return nil
 	}
-	if f.holdsLastAttempt() {
-		// The acknowledgement can only come with another request.
-		select {
-		case <-time.After(min(limits.MaxWait, ackWait)):
-		case <-r.ctx.Done():
-		}
-		return nil
-	}
 	f.turn++
 	if limits.MinBytes <= 1 && (limits.Acknowledges || f.expectsAcks) {
 		limits.MaxWait = min(limits.MaxWait, ackWait)
@@ -75,26 +67,42 @@ func (r Request) Fetch(limits Limits) []Result {
 	defer expired.Stop()
 	wake := make(chan struct{}, 1)
 	defer f.eachPartition(func(p *partition) { p.waiters.leave(wake) })
-	for last := limits.MaxWait <= 0; r.ctx.Err() == nil; {
+	last := limits.MaxWait <= 0
+	var suspended, extended bool
+	for r.ctx.Err() == nil {
 		var poll <-chan time.Time
 		var ready bool
 		limits.Measure(func() {
-			if ready = last || limits.MinBytes <= 1 || f.hasMinBytes(); ready {
-				f.round(last)
+			if ready = last || suspended || limits.MinBytes <= 1 || f.hasMinBytes(); ready {
+				f.round(last || suspended)
 			}
 		})
-		if last || len(f.results) > 0 {
+		// An isolation usually takes 1 round trip, so even a fetch whose time is over waits for it once.
+		if len(f.results) > 0 || last && (extended || !f.isolation.active()) {
 			break
 		}
-		if ready {
+		suspended = f.suspended(f.service.o.Clock.Now())
+		switch {
+		case suspended:
+			f.eachPartition(func(p *partition) { p.waiters.leave(wake) })
+			poll = time.After(ackWait)
+			// The acknowledgements that end the suspension can only come with another request.
+			last = last || f.service.hasLocks(f.Member)
+		case ready:
 			f.eachPartition(func(p *partition) { p.waiters.join(wake) })
-		} else {
+		default:
 			// A fetch that leaves records to accumulate must not keep a place in the line from those that want them.
 			f.eachPartition(func(p *partition) { p.waiters.leave(wake) })
 			poll = time.After(max(limits.MaxWait/10, 5*time.Millisecond))
 		}
+		if last {
+			extended = true
+			expired.Stop()
+			poll = time.After(ackWait)
+		}
 		select {
 		case <-wake:
+		case <-f.drained:
 		case <-poll:
 		case <-expired.C:
 			last = true
@@ -105,19 +113,9 @@ func (r Request) Fetch(limits Limits) []Result {
 	return f.results
 }
 
-// holdsLastAttempt reports whether the member has a record on its last attempt, and so must receive no other. A client that
-// fetches ahead would otherwise fail both if one crashes it.
-func (x *session) holdsLastAttempt() bool {
-	p := x.isolated
-	if p == nil {
-		return false
-	}
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	if p.closed != nil || !p.core.HoldsLastAttempt(x.holder) {
-		x.isolated = nil
-	}
-	return x.isolated != nil
+// suspended reports whether the member must receive nothing but the last attempt of its isolation.
+func (x *session) suspended(now ident.Instant) bool {
+	return x.isolation.active() || x.service.suspensions.has(now, x.Member)
 }
 
 func (f *fetch) eachPartition(do func(*partition)) {
@@ -146,6 +144,10 @@ func (f *fetch) hasMinBytes() bool {
 // round visits each partition once. With force, it also reads those that have reported no change, which applies changes of
 // the group's config and of the log start.
 func (f *fetch) round(force bool) {
+	select {
+	case <-f.drained: // This round sees what the notification reports.
+	default:
+	}
 	var topic ident.UUID
 	var denied *kerr.Error
 	for i := range f.entries {

@@ -42,8 +42,9 @@ type partition struct {
 	// letters.
 	storing, sending bool
 	// users counts the sessions that have the partition.
-	users  int
-	health health
+	users      int
+	isolations isolations
+	health     health
 }
 
 func newPartition(
@@ -53,6 +54,7 @@ func newPartition(
 	return &partition{
 		Service: q.service, queue: q, id: id, topic: topic, replica: replica, epoch: epoch, progress: make(chan struct{}),
 		memory: reservation{principal: principal}, deadline: ident.Never, health: health{used: now, flowing: now},
+		isolations: isolations{},
 	}
 }
 
@@ -109,6 +111,7 @@ func (p *partition) follow() {
 	if p.core.End() == p.core.Start() {
 		p.resize(&p.memory, partitionBytes, forced)
 	}
+	p.isolations.settle(p.o.Clock.Now(), p.core)
 	if p.core.Abandoned > 0 {
 		p.abandoned.Add(float64(p.core.Abandoned))
 		p.core.Abandoned = 0
@@ -160,6 +163,9 @@ func (p *partition) closeLocked(cause error) {
 	}
 	if p.core != nil {
 		p.core.Discard() // an idle session may keep referring to the partition
+	}
+	for holder := range p.isolations {
+		p.isolations.end(holder)
 	}
 	p.watch.Cancel()
 	p.resize(&p.memory, 0, forced)

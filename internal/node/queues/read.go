@@ -34,11 +34,20 @@ func (p *partition) take(f *fetch) Result {
 	if !leads || p.closed != nil || p.core == nil {
 		return Result{}
 	}
+	isolation := p.isolations[f.holder]
+	if isolation != nil {
+		f.isolation = isolation // It may have begun in a session that this one has replaced.
+	}
+	alone := isolation != nil && isolation.stage == drained
+	if !alone && f.suspended(now) {
+		p.waiters.wake()
+		return Result{}
+	}
 	defer p.follow()
 	p.core.Config = p.queue.config()
 	demand := share.Demand{
 		Holder: f.holder, Records: f.limits.MaxRecords, Strict: f.limits.Strict, Window: p.core.Config.Window,
-		Accompanied: f.delivered,
+		Accompanied: !alone,
 	}
 	if !p.reserve(demand.Window, optional) {
 		demand.Window = minWindow
@@ -68,13 +77,20 @@ func (p *partition) take(f *fetch) Result {
 		p.health.records.note(now, err)
 		p.health.unreadable = a.Next
 	}
+	failed := err != nil && !errors.Is(err, errLoading)
 	switch {
-	case a.Records == 0 && (err == nil || errors.Is(err, errLoading)):
-		return Result{}
-	case a.Records == 0:
-		return Result{ID: p.id, Err: kerr.KafkaStorageError}
 	case a.Isolated:
-		f.limits.MaxRecords, f.isolated = 0, p
+		isolation.stage = delivered
+	case a.Deferred && a.Records == 0:
+		f.isolation = p.isolations.begin(p, f.session)
+	case a.Records > 0 || failed:
+		p.isolations.end(f.holder)
+	}
+	switch {
+	case a.Records == 0 && failed:
+		return Result{ID: p.id, Err: kerr.KafkaStorageError}
+	case a.Records == 0:
+		return Result{}
 	}
 	p.delivered.Add(float64(a.Records))
 	f.delivered, f.remoteHeld = true, f.remoteHeld+read.remoteHeld

@@ -51,6 +51,7 @@ func (f *failure) lasting(now ident.Instant) bool {
 
 // check closes the partitions that are idle or no longer led, and describes the others.
 func (s *Service) check() {
+	s.suspensions.dropExpired(s.o.Clock.Now())
 	report := s.unloadedQueues()
 	for _, p := range s.all() {
 		if view, open := p.check(); open {

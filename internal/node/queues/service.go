@@ -60,7 +60,8 @@ type Service struct {
 	stop    context.CancelFunc
 	workers loop.Group
 	// couriers limits the dead letters in memory.
-	couriers *semaphore.Weighted
+	couriers    *semaphore.Weighted
+	suspensions suspensions
 	*monitor
 
 	mu         sync.Mutex

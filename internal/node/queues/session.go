@@ -49,9 +49,10 @@ type session struct {
 	turn int
 	// expectsAcks is set if the last fetch has delivered records.
 	expectsAcks bool
-	// isolated is the partition in which the member may have a record on its last attempt.
-	isolated *partition
-	memory   reservation
+	// isolation is the latest one of the member. A session has at most 1 that is active, which notifies drained.
+	isolation *isolation
+	drained   chan struct{}
+	memory    reservation
 }
 
 type entry struct {
@@ -76,7 +77,7 @@ var errSessionLimit = fmt.Errorf("%w: the broker, or the principal's share of it
 func (s *Service) Open(connection context.Context, m Member, principal string) (Request, error) {
 	limit := int64(brokerconfig.GroupsIn(s.o.Replicas.Image()).MaxShareSessions())
 	owner := journal.OwnerName(principal)
-	x := &session{Member: m, service: s, principal: principal, memory: reservation{principal: owner}}
+	x := &session{Member: m, service: s, principal: principal, memory: reservation{principal: owner}, drained: make(chan struct{}, 1)}
 	s.mu.Lock()
 	previous := s.sessions[m]
 	if previous == nil && (int64(len(s.sessions)) >= limit || !s.withinShare(s.principals.Of(owner).sessions+1, limit)) {
@@ -158,7 +159,10 @@ func (x *session) close(byBroker bool) {
 	}
 	// The member can have locks in partitions that the session has forgotten.
 	for _, p := range s.partitionsOf(x.Group) {
-		p.change(func(core *share.Partition) { unlock(core, x.holder) })
+		p.change(func(core *share.Partition) {
+			unlock(core, x.holder)
+			p.isolations.end(x.holder)
+		})
 	}
 }
 
@@ -206,13 +210,25 @@ func (x *session) update(added, forgotten []ident.TopicPartition) error {
 		x.entries = slices.Clone(slices.DeleteFunc(x.entries, func(e entry) bool {
 			_, found := slices.BinarySearchFunc(forgotten, e.id, ident.TopicPartition.Compare)
 			if found {
-				e.partition.detach()
+				x.forget(e.partition)
 			}
 			return found
 		}))
 		x.charge()
 	}
 	return nil
+}
+
+// forget removes a partition, which may be nil. The member will not fetch a last attempt that waits for it there.
+func (x *session) forget(p *partition) {
+	if i := x.isolation; i.active() && i.partition == p {
+		p.change(func(*share.Partition) {
+			if i.stage != delivered {
+				p.isolations.end(x.holder)
+			}
+		})
+	}
+	p.detach()
 }
 
 func (x *session) charge() bool {
