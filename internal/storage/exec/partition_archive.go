@@ -128,6 +128,19 @@ func (a Archive) Continue(start ident.Offset, m *layout.Manifest) error {
 	return a.check("restart the log", err)
 }
 
+// Trim removes the records of a held leader that are below start, or at or above end. A local record must remain.
+func (a Archive) Trim(start, end ident.Offset) error {
+	if !a.p.core.Metadata().Held {
+		return errReleased
+	}
+	if err := a.check("truncate", a.p.log.Truncate(end)); err != nil {
+		return err
+	}
+	a.p.step(a.now, a.p.raiseStart(min(start, a.p.log.EndOffset())))
+	a.p.step(a.now, replication.TruncateDone{})
+	return a.p.failure
+}
+
 // ErrRejected reports restored batches that are malformed or do not continue the log, which is unchanged.
 var ErrRejected = errors.New("the log has rejected the batches")
 

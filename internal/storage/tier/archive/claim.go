@@ -266,16 +266,24 @@ func (a *Archiver) recoverLog(ctx context.Context, now Time, p Policy, found *la
 	if err := writeManifest(ctx, a.o.Stores.Own, a.sequence+1, fenced); err != nil {
 		return err
 	}
+	stale := compareStale(*found, s, epochs)
+	// The log continues a history that was cut from the manifest, and has dropped a part of it.
+	orphaned := lacksEvicted(found, s) && found.Start < found.End && found.Superseded != "" && s.LocalStart <= found.DroppedBelow
+	replace := stale.common < found.End || orphaned
+	if replace {
+		if stale.common < s.End {
+			a.o.Warn(fmt.Sprintf("discarding the offsets from %d to %d, because the bucket has another committed history", stale.common, s.End-1))
+		}
+		if replace, err = a.isReplaceable(ctx, p, stale); err == nil && !replace {
+			err = a.extendStale(ctx, now, p, stale)
+		}
+		if err != nil {
+			return err
+		}
+	}
 	return a.o.Replica(func(r exec.Archive) error {
-		common := commonEnd(found, epochs, s.End)
-		// The log continues a history that was cut from the manifest, and has dropped a part of it.
-		orphaned := lacksEvicted(found, s) && found.Start < found.End && found.Superseded != "" && s.LocalStart <= found.DroppedBelow
-		if common < found.End || orphaned {
-			if common < s.End {
-				a.o.Warn(fmt.Sprintf("discarding the offsets from %d to %d, because the bucket has another committed history", common, s.End-1))
-			}
-			// The deletions that the replica knows of stay, as far as they concern the bucket's history.
-			if err := r.Continue(max(found.Start, min(s.Start, common)), fenced); err != nil {
+		if replace {
+			if err := r.Continue(stale.start, fenced); err != nil {
 				return err
 			}
 		}

@@ -53,26 +53,23 @@ func (a *Archiver) completeFromBackup(ctx context.Context, now Time, p Policy, b
 	})
 }
 
-// downloadOwn appends the rest of the backup to a log that is a prefix of it, and replaces any other log. It also
-// replaces a compacted one, which may have values whose tombstones the backup no longer has.
+// downloadOwn appends the rest of the backup to a log that is a prefix of it. It replaces any other log, unless the backup
+// lacks some of its records. It also replaces a compacted one, which may have values whose tombstones the backup no
+// longer has.
 func (a *Archiver) downloadOwn(ctx context.Context, now Time, p Policy, m layout.Manifest, s exec.ArchiveState, epochs []epoch.Entry) error {
-	common := commonEnd(&m, epochs, s.End)
-	if common == s.End && s.Start >= m.Start && !s.Compacted {
-		m.Start = s.End
-	} else {
-		m.Start = max(m.Start, min(s.Start, common)) // The deletions that the replica knows of stay.
-		if err := a.o.Replica(func(r exec.Archive) error { return r.Restart(m.Start, m.Start, nil) }); err != nil {
-			return err
-		}
+	stale := compareStale(m, s, epochs)
+	if stale.common == s.End && s.Start >= m.Start && !s.Compacted {
+		return a.appendBackup(ctx, now, p, m, s.End)
 	}
-	m.Extents = m.Extents[layout.Find(m.Extents, m.Start):]
-	p.Restore = &Restore{FirstEpoch: a.o.LeaderEpoch}
-	d := downloader{Archiver: a, policy: p, source: a.history(&m), nowMs: now.WallMillis, invalid: a.o.Invalid}
-	if err := d.extents(ctx); err != nil {
+	replaceable, err := a.isReplaceable(ctx, p, stale)
+	if err != nil {
 		return err
 	}
-	if len(d.skipped) > 0 { // The undo has already named the partition as incomplete.
-		a.o.Warn("the undo continues without " + d.skipped.String())
+	if !replaceable {
+		return a.extendStale(ctx, now, p, stale)
 	}
-	return d.finish()
+	if err := a.o.Replica(func(r exec.Archive) error { return r.Restart(stale.start, stale.start, nil) }); err != nil {
+		return err
+	}
+	return a.appendBackup(ctx, now, p, m, stale.start)
 }

@@ -1,9 +1,11 @@
 package archive
 
 import (
+	"fmt"
 	"testing"
 	"time"
 
+	"github.com/highwater-io/highwater/internal/storage/exec"
 	"github.com/highwater-io/highwater/internal/storage/tier/layout"
 	"github.com/highwater-io/highwater/pkg/nodeapi"
 )
@@ -60,6 +62,62 @@ func TestUndoWaitsForACorruptBackupOrForConsent(t *testing.T) {
 		l.settle(maxBackoff)
 		if got := l.committed(); got != c.want || l.Status().Restoring {
 			t.Errorf("with a corrupt %s: got %q and %+v, want %q", c.part, got, l.Status(), c.want)
+		}
+	}
+}
+
+// staleAndBackup returns a replica with "ab" and 2 uncommitted records, and a leader that has uploaded "abcd".
+func staleAndBackup(t *testing.T, tiered bool) (stale, backup *leader) {
+	backup = newLeader(t, tiered, nil).write("ab")
+	backup.elect(1, false)
+	return newLeader(t, tiered, nil).write("abxy"), backup.write("cd")
+}
+
+func TestStaleLeaderKeepsTheRecordsThatTheBucketHasLost(t *testing.T) {
+	for variant := range 8 {
+		tiered, remove, consent := variant&1 > 0, variant&2 > 0, variant&4 > 0
+		t.Run(fmt.Sprintf("tiered=%t,removed=%t,consent=%t", tiered, remove, consent), func(t *testing.T) {
+			l, backup := staleAndBackup(t, tiered)
+			backup.spoil(layout.Records, 1, remove)
+			l.policy.SkipInvalid = consent
+			if got := l.undo(backup).write("z").committed(); got != "abcdz" {
+				t.Errorf("got %q and %+v", got, l.Status())
+			}
+		})
+	}
+}
+
+func TestStaleLeaderThatIsKeptDropsTheRecordsThatWereDeleted(t *testing.T) {
+	l, backup := staleAndBackup(t, false)
+	backup.spoil(layout.Records, 1, false)
+	backup.must(backup.o.Replica(func(r exec.Archive) error { r.DeleteBelow(1); return nil }))
+	backup.settle(time.Minute)
+	l.undo(backup)
+	if local := l.replica.Log(); local.StartOffset() != 1 || local.EndOffset() != 4 || l.Status().Restoring {
+		t.Errorf("the log has the offsets from %d up to %d: %+v", local.StartOffset(), local.EndOffset(), l.Status())
+	}
+}
+
+func TestUndoKeepsACompactedReplicaUntilTheWholeBackupIsIntact(t *testing.T) {
+	for _, c := range []struct {
+		corrupt int
+		consent bool
+		want    string
+	}{{0, false, "abcd"}, {0, true, "abcd"}, {2, false, "abcd"}, {2, true, "abd"}} {
+		l, backup := newLeader(t, false, nil).write("ab"), newLeader(t, false, nil).write("abcd")
+		settings := l.replica.Log().Settings()
+		settings.Compaction.Enabled = true
+		l.must(l.replica.Log().SetSettings(settings))
+		repair := backup.spoil(layout.Records, c.corrupt, false)
+		l.undo(backup).expectProblem(nodeapi.BackupInvalid)
+		if end := l.replica.Log().EndOffset(); end != 2 {
+			t.Fatalf("%+v: the waiting replica ends at offset %d", c, end)
+		}
+		if l.policy.SkipInvalid = c.consent; !c.consent {
+			repair()
+		}
+		if l.settle(maxBackoff); l.committed() != c.want {
+			t.Errorf("%+v: got %q", c, l.committed())
 		}
 	}
 }
