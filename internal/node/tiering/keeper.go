@@ -103,7 +103,7 @@ func (k *keeper) backUpMetadata(ctx context.Context, image *observedImage) {
 		return
 	}
 	k.backUpAt = now.Add(interval)
-	k.backedUp.Store(&backupMark{offset: image.offset, atMs: image.atMs, at: now, completeByMs: completeBy})
+	k.backedUp.Store(&backupMark{offset: image.offset, atMs: image.atMs, at: image.at, completeByMs: completeBy})
 	k.backupProblem.Store(nil)
 }
 

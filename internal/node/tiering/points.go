@@ -61,7 +61,7 @@ func newRestorePoints(o *Options, running *loop.Group) *restorePoints {
 }
 
 func (r *restorePoints) maintain(ctx context.Context, image *observedImage) {
-	outdated := r.o.Clock.WallMillis()-image.atMs > maxImageAge.Milliseconds()
+	outdated := r.o.Clock.Now().Sub(image.at) > maxImageAge
 	if outdated || r.o.Clock.Now() < r.retryAt || restoremark.AwaitsImport(image.Image, r.o.Config.Restore != nil) {
 		return
 	}

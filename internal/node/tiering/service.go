@@ -102,11 +102,12 @@ type Service struct {
 	problem    *nodeapi.TieringProblem
 }
 
-// observedImage is committed metadata, and when it arrived by the wall clock.
+// observedImage is committed metadata, and when it arrived by the wall clock and by the monotonic one.
 type observedImage struct {
 	*metadata.Image
 	offset ident.Offset
 	atMs   int64
+	at     ident.Instant
 }
 
 // New returns a service that has made no request yet.
@@ -133,7 +134,7 @@ func New(o Options) *Service {
 // MetadataChanged must follow that of the replicas.
 func (s *Service) MetadataChanged(delta *metadata.Delta, image *metadata.Image) {
 	offset, _ := image.Position()
-	s.image.Store(&observedImage{image, offset, s.o.Clock.WallMillis()})
+	s.image.Store(&observedImage{Image: image, offset: offset, atMs: s.o.Clock.WallMillis(), at: s.o.Clock.Now()})
 	for _, topic := range delta.DeletedTopics() {
 		s.sources.forget(topic.ID)
 	}
