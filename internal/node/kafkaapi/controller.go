@@ -8,12 +8,8 @@ import (
 
 	"github.com/highwater-io/highwater/internal/storage/exec"
 	"github.com/highwater-io/highwater/internal/wire"
-	"github.com/highwater-io/highwater/pkg/kafka/backupmark"
-	"github.com/highwater-io/highwater/pkg/kafka/deletedtopic"
 	"github.com/highwater-io/highwater/pkg/kafka/mirrorlink"
-	"github.com/highwater-io/highwater/pkg/kafka/restoremark"
-	"github.com/highwater-io/highwater/pkg/kafka/retainmark"
-	"github.com/highwater-io/highwater/pkg/kafka/tenantlimit"
+	"github.com/highwater-io/highwater/pkg/quorum/controller"
 )
 
 // controllerHandler responds through send rather than the request, so that it can also serve a request in an Envelope.
@@ -75,7 +71,7 @@ func (r *Router) envelope(req *wire.Request) {
 	case errors.Is(err, wire.ErrUnsupportedVersion):
 		req.Reply(&kmsg.EnvelopeResponse{ErrorCode: kerr.UnsupportedVersion.Code})
 		return
-	case err != nil, addressErr != nil, inner.forwarded == nil, altersInternalRecords(body):
+	case err != nil, addressErr != nil, inner.forwarded == nil, controller.AltersInternalRecords(body):
 		req.Reply(&kmsg.EnvelopeResponse{ErrorCode: kerr.InvalidRequest.Code})
 		return
 	case (req.AuthorizationEnabled() || kmsg.Key(header.Key) == kmsg.DeleteTopics) && !r.backends.Controller.ControllerActive():
@@ -107,10 +103,4 @@ func (r *Router) envelope(req *wire.Request) {
 		}
 		embedded.Reply(resp)
 	})
-}
-
-// altersInternalRecords reports whether a request is one that only the operator and the nodes may send.
-func altersInternalRecords(body kmsg.Request) bool {
-	return restoremark.ReportsLoss(body) || backupmark.Alters(body) || deletedtopic.Alters(body) || retainmark.Alters(body) ||
-		tenantlimit.Alters(body)
 }

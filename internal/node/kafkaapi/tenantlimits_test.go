@@ -19,7 +19,7 @@ func TestTenantLimitsApplyToClientsThatCannotAlterTheCluster(t *testing.T) {
 	administrator := allowAlice(wire.OpAlter, wire.ClusterResource.Name, "*")
 	administrator.ResourceType = int8(wire.ClusterResource.Type)
 	for _, isAdministrator := range []bool{false, true} {
-		records := append(tenantlimit.Records(&update.Resources[0]), allowAlice(wire.OpCreate, "shop.a", "*"))
+		records := append(tenantlimit.Records(nil, &update.Resources[0]), allowAlice(wire.OpCreate, "shop.a", "*"))
 		if isAdministrator {
 			records = append(records, administrator)
 		}
@@ -41,7 +41,7 @@ func TestTenantLimitsApplyToClientsThatCannotAlterTheCluster(t *testing.T) {
 func TestATenantsTopicIsCreatedAutomaticallyOnBehalfOfItsClient(t *testing.T) {
 	b := newMetadataTest(t)
 	b.settings.Set(config.Settings{AutoCreateTopics: true})
-	b.Apply(tenantlimit.Records(&tenantlimit.Update(metadata.Empty(), map[string]tenantlimit.Limits{"shop.": {}}).Resources[0])...)
+	b.Apply(tenantlimit.Records(nil, &tenantlimit.Update(metadata.Empty(), map[string]tenantlimit.Limits{"shop.": {}}).Resources[0])...)
 	sent := make(chan kmsg.Key, 1)
 	b.creator.send = func(request kmsg.Request) (kmsg.Response, error) {
 		sent <- kmsg.Key(request.Key())

@@ -132,17 +132,6 @@ func (c Changes) Request() *kmsg.IncrementalAlterConfigsRequest {
 	return &kmsg.IncrementalAlterConfigsRequest{Resources: []kmsg.IncrementalAlterConfigsRequestResource{resource}}
 }
 
-// Names reports whether a part of a request is for the resource.
-func Names(r kmsg.IncrementalAlterConfigsRequestResource) bool {
-	return r.ResourceType == kmsg.ConfigResourceTypeBroker && r.ResourceName == ResourceName
-}
-
-// Alters reports whether a request would change the resource, which no client may do.
-func Alters(request kmsg.Request) bool {
-	alter, ok := request.(*kmsg.IncrementalAlterConfigsRequest)
-	return ok && slices.ContainsFunc(alter.Resources, Names)
-}
-
 // Records returns those that apply a request for the resource. It skips the change of a TopicRestore that outdated
 // metadata has caused.
 func Records(image *metadata.Image, r *kmsg.IncrementalAlterConfigsRequestResource) (records []metadata.Record) {

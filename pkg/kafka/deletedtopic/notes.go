@@ -100,17 +100,6 @@ func Request(notes ...Note) *kmsg.IncrementalAlterConfigsRequest {
 	}}}
 }
 
-// Names reports whether a part of a request has notes.
-func Names(r kmsg.IncrementalAlterConfigsRequestResource) bool {
-	return r.ResourceType == kmsg.ConfigResourceTypeBroker && r.ResourceName == NotesResourceName
-}
-
-// Alters reports whether a request would store notes, which no client may do.
-func Alters(request kmsg.Request) bool {
-	alter, ok := request.(*kmsg.IncrementalAlterConfigsRequest)
-	return ok && slices.ContainsFunc(alter.Resources, Names)
-}
-
 // NoteRecords returns the records that apply a request. It skips the notes of topics that are no longer kept, and any
 // outcome but a producer's first, because only that transaction can be open in the replicas.
 func NoteRecords(image *metadata.Image, r *kmsg.IncrementalAlterConfigsRequestResource) (records []metadata.Record) {

@@ -126,12 +126,3 @@ func RequestedLoss(r *kmsg.IncrementalAlterConfigsRequestResource) (Loss, bool) 
 	}
 	return parseLoss(r.Configs[0].Name, *r.Configs[0].Value)
 }
-
-// ReportsLoss reports whether a request would record a loss, which no client may do.
-func ReportsLoss(request kmsg.Request) bool {
-	alter, ok := request.(*kmsg.IncrementalAlterConfigsRequest)
-	return ok && slices.ContainsFunc(alter.Resources, func(r kmsg.IncrementalAlterConfigsRequestResource) bool {
-		_, isLoss := RequestedLoss(&r)
-		return isLoss
-	})
-}

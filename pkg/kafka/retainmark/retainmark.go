@@ -6,8 +6,6 @@
 package retainmark
 
 import (
-	"slices"
-
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/highwater-io/highwater/pkg/ident"
@@ -46,17 +44,6 @@ func Request(image *metadata.Image, wanted map[ident.UUID]string) *kmsg.Incremen
 	return &kmsg.IncrementalAlterConfigsRequest{Resources: []kmsg.IncrementalAlterConfigsRequestResource{{
 		ResourceType: kmsg.ConfigResourceTypeBroker, ResourceName: ResourceName, Configs: changes[:min(len(changes), maxChanges)],
 	}}}
-}
-
-// Names reports whether a part of a request is for the resource.
-func Names(r kmsg.IncrementalAlterConfigsRequestResource) bool {
-	return r.ResourceType == kmsg.ConfigResourceTypeBroker && r.ResourceName == ResourceName
-}
-
-// Alters reports whether a request would change the resource, which no client may do.
-func Alters(request kmsg.Request) bool {
-	alter, ok := request.(*kmsg.IncrementalAlterConfigsRequest)
-	return ok && slices.ContainsFunc(alter.Resources, Names)
 }
 
 // Records returns those that apply a request for the resource.

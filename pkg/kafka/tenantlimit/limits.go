@@ -98,19 +98,8 @@ func Update(image *metadata.Image, wanted map[string]Limits) *kmsg.IncrementalAl
 	}}}
 }
 
-// Names reports whether a part of a request is for the limits.
-func Names(r kmsg.IncrementalAlterConfigsRequestResource) bool {
-	return r.ResourceType == kmsg.ConfigResourceTypeBroker && r.ResourceName == ResourceName
-}
-
-// Alters reports whether a request would change the limits, which no client may do.
-func Alters(request kmsg.Request) bool {
-	alter, ok := request.(*kmsg.IncrementalAlterConfigsRequest)
-	return ok && slices.ContainsFunc(alter.Resources, Names)
-}
-
 // Records returns those that apply an Update.
-func Records(r *kmsg.IncrementalAlterConfigsRequestResource) (records []metadata.Record) {
+func Records(_ *metadata.Image, r *kmsg.IncrementalAlterConfigsRequestResource) (records []metadata.Record) {
 	for _, c := range r.Configs {
 		record := &metadata.ConfigRecord{ResourceType: metadata.ResourceBroker, ResourceName: ResourceName, Name: c.Name}
 		if c.Op != kmsg.IncrementalAlterConfigOpDelete {

@@ -10,7 +10,7 @@ import (
 )
 
 // MarksResourceName is the name of the resource of type metadata.ResourceBroker that has, by topic id, the size limit
-// under which a client created or reconfigured a topic, or a tenant restored it. Only the controller writes it.
+// under which a client created or reconfigured a topic, or it was restored. Only the controller writes it.
 const MarksResourceName = "highwater.tenants.topics"
 
 // Quota is the size limit of each partition of a topic. The zero value is no limit.
@@ -42,6 +42,15 @@ func QuotaOf(image *metadata.Image, topic *metadata.Topic, values topicconfig.Va
 func Marked(image *metadata.Image, topic ident.UUID) bool {
 	_, marked := marks(image).Get(topic.String())
 	return marked
+}
+
+// CopyMark returns the records that give a topic of a restored cluster the mark that it has in the backup.
+func CopyMark(backup *metadata.Image, topic ident.UUID) []metadata.Record {
+	text, _ := marks(backup).Get(topic.String())
+	if bytes, err := strconv.ParseInt(text, 10, 64); err == nil && bytes > 0 {
+		return []metadata.Record{markRecord(topic, new(strconv.FormatInt(bytes, 10)))}
+	}
+	return nil
 }
 
 // Unmark returns the records that remove the mark of a deleted topic.

@@ -8,13 +8,8 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"github.com/highwater-io/highwater/pkg/kafka/backupmark"
 	"github.com/highwater-io/highwater/pkg/kafka/brokerconfig"
-	"github.com/highwater-io/highwater/pkg/kafka/deletedtopic"
 	"github.com/highwater-io/highwater/pkg/kafka/mirrorlink"
-	"github.com/highwater-io/highwater/pkg/kafka/restoremark"
-	"github.com/highwater-io/highwater/pkg/kafka/retainmark"
-	"github.com/highwater-io/highwater/pkg/kafka/tenantlimit"
 	"github.com/highwater-io/highwater/pkg/kafka/topicname"
 	"github.com/highwater-io/highwater/pkg/metadata"
 	"github.com/highwater-io/highwater/pkg/topicconfig"
@@ -31,23 +26,8 @@ type configTarget struct {
 // alterConfigs returns the records for a resource's changes, sorted by key.
 func (c *Controller) alterConfigs(resource *kmsg.IncrementalAlterConfigsRequestResource, replace bool) ([]metadata.Record, *refusal) {
 	image := c.appended.image
-	if loss, ok := restoremark.RequestedLoss(resource); ok && !replace {
-		if loss.CoveredBy(image) {
-			return nil, nil
-		}
-		return []metadata.Record{loss.Record()}, nil
-	}
-	if backupmark.Names(*resource) && !replace {
-		return backupmark.Records(image, resource), nil
-	}
-	if deletedtopic.Names(*resource) && !replace {
-		return deletedtopic.NoteRecords(image, resource), nil
-	}
-	if retainmark.Names(*resource) && !replace {
-		return retainmark.Records(image, resource), nil
-	}
-	if tenantlimit.Names(*resource) && !replace {
-		return tenantlimit.Records(resource), nil
+	if records := internalChange(resource); records != nil && !replace {
+		return records(image, resource), nil
 	}
 	target := configTarget{
 		ConfigResource: metadata.ConfigResource{Type: int8(resource.ResourceType), Name: resource.ResourceName},

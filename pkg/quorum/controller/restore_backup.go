@@ -19,6 +19,7 @@ import (
 	"github.com/highwater-io/highwater/pkg/kafka/producerid"
 	"github.com/highwater-io/highwater/pkg/kafka/restoremark"
 	"github.com/highwater-io/highwater/pkg/kafka/scramcred"
+	"github.com/highwater-io/highwater/pkg/kafka/tenantlimit"
 	"github.com/highwater-io/highwater/pkg/kafka/topicname"
 	"github.com/highwater-io/highwater/pkg/metadata"
 	"github.com/highwater-io/highwater/pkg/topicconfig"
@@ -149,6 +150,7 @@ func (b *Backup) addTopic(image *metadata.Image, topic *metadata.Topic) error {
 		return name == mirrorlink.ConfigName || topicconfig.Validate(name, value) == nil
 	})}
 	restored.pauses = restoremark.PausesOf(image, topic.Name, b.source.AtMs)
+	restored.quota = tenantlimit.CopyMark(image, topic.ID)
 	var err error
 	if restored.mark, err = markFor(topic); err != nil {
 		return err

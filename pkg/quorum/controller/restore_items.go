@@ -77,6 +77,7 @@ type restoredTopic struct {
 	configs []configValue
 	mark    restoremark.Mark
 	pauses  restoremark.Pauses
+	quota   []metadata.Record
 	factors []int // the replication factor of each partition
 }
 
@@ -98,6 +99,7 @@ func (r *restoredTopic) restore(t *tx, from int32) (next int32) {
 	default:
 		t.add(r.mark.Record(r.id), &metadata.TopicRecord{Name: r.name, TopicID: r.id})
 		t.add(r.pauses.Records(r.id)...)
+		t.add(r.quota...)
 		t.restoreConfigs(metadata.ConfigResource{Type: metadata.ResourceTopic, Name: r.name}, r.configs)
 	}
 	brokers := placer.Brokers(s.image)

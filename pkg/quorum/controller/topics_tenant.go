@@ -20,11 +20,9 @@ func violation(err error) *refusal {
 // allConfigs reports every config as changed, as they are in a new topic.
 func allConfigs(string) bool { return true }
 
-// restoredQuota returns the records that limit the size of a tenant's restored topic, which may lack retention.bytes.
+// restoredQuota returns the records that limit the size of a topic that is restored under a tenant's prefix, whichever
+// namespace has requested that. The topic may lack retention.bytes.
 func restoredQuota(image *metadata.Image, request backupmark.TopicRestore) []metadata.Record {
-	if request.Tenant == "" {
-		return nil
-	}
 	return tenantlimit.NewChecker(image).Mark(request.Name, request.TopicID, allConfigs)
 }
 

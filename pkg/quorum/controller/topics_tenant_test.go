@@ -176,9 +176,26 @@ func TestATenantsRestoredTopicGetsAQuota(t *testing.T) {
 		}
 	}
 	limited := tenantlimit.Quota{Bytes: tenantBytes, RejectsWrites: true}
-	for topic, want := range map[string]tenantlimit.Quota{"shop.a": limited, "shop.copy": limited, "shop.of-the-administrator": {}} {
+	for topic, want := range map[string]tenantlimit.Quota{"shop.a": limited, "shop.copy": limited, "shop.of-the-administrator": limited} {
 		if got := h.quota(topic); got != want {
 			t.Errorf("%s: got %+v, want %+v", topic, got, want)
 		}
+	}
+}
+
+func TestARestoredClusterKeepsTheQuotasOfClientsTopics(t *testing.T) {
+	source := newTenantHarness(t)
+	source.asTenant(createRequest(automatic("shop.changelog", 1, 1, "cleanup.policy", "compact")))
+	source.create("shop.of-the-operator", []int32{1})
+	backup, err := NewBackup(source.committed, sourceClusterID, 1)
+	if err != nil {
+		t.Fatal(err)
+	}
+	h := newRestoreHarness(t, nil)
+	h.restore(backup)
+	h.limitShop(1 << 20) // Like any lower limit, it stops no producer.
+	want := tenantlimit.Quota{Bytes: tenantBytes, RejectsWrites: true}
+	if got, other := h.quota("shop.changelog"), h.quota("shop.of-the-operator"); got != want || other != (tenantlimit.Quota{}) {
+		t.Errorf("the client's topic has the quota %+v, and the operator's %+v", got, other)
 	}
 }
