@@ -60,8 +60,8 @@ const (
 	ReplicaSetCertificatesValid = "CertificatesValid"
 )
 
-// Condition types of a Topic. Every status has all of them, except Compacted, TransactionOverdue, QueueBlocked and
-// UploadsCurrent. Each but QueueBlocked summarizes the Partition condition of the same type over all partitions, and
+// Condition types of a Topic. Every status has all of them, except Compacted, TransactionOverdue, QueueBlocked, Full and
+// UploadsCurrent. Each but QueueBlocked and Full summarizes the Partition condition of the same type over all partitions, and
 // its message lists the affected indexes.
 const (
 	// TopicAccepted indicates whether this object manages the Kafka topic, and its partition count and settings are in
@@ -86,6 +86,9 @@ const (
 	// the offset, and counts the others. Each broker reports up to 1,000 partitions.
 	// The group id is cut to 200 bytes. A leader change ends the condition, until the new leader has been held up too.
 	TopicQueueBlocked = "QueueBlocked"
+	// TopicFull indicates that a partition of a tenant's topic rejects writes at its size limit. It is absent until it
+	// first becomes True, follows the brokers within 10 s, and does not affect readiness. Each broker reports up to 1,000 partitions.
+	TopicFull = "Full"
 	// TopicReassigning indicates whether any partition has a reassignment in progress.
 	TopicReassigning = "Reassigning"
 )
@@ -203,9 +206,6 @@ const (
 	// ReasonCompactionNoRoom: a broker's volume has too little free space for compaction; it retries after 1 minute.
 	// Remedy: expand the volume. See docs/storage.md#expanding-volumes.
 	ReasonCompactionNoRoom = "CompactionNoRoom"
-	// ReasonSizeLimitReached: the leader rejects writes, because the partition has reached its tenant's size limit.
-	// Remedy: delete keys, or raise the tenant's maxRetentionSize. See docs/tenants.md#size-limits-and-compacted-topics.
-	ReasonSizeLimitReached = "SizeLimitReached"
 	// ReasonCompactionOverdue: records have been due for compaction for 5 minutes by max.compaction.lag.ms, or for 1 hour
 	// by min.cleanable.dirty.ratio.
 	// Remedy: raise the cleaner's rate limit. See docs/runbooks.md#highwatercompactionoverdue.
@@ -225,6 +225,11 @@ const (
 	// unknown, and its coordinator does not respond.
 	// Remedy: restore the leaders and the min ISR of __transaction_state.
 	ReasonCoordinatorUnavailable = "CoordinatorUnavailable"
+	// ReasonSizeLimitReached: a partition has reached its tenant's size limit.
+	// Remedy: delete records or keys, or raise the tenant's maxRetentionSize. See docs/tenants.md#size-limits-and-compacted-topics.
+	ReasonSizeLimitReached = "SizeLimitReached"
+	// ReasonWithinSizeLimit: no partition's leader rejects writes at the tenant's size limit.
+	ReasonWithinSizeLimit = "WithinSizeLimit"
 	// ReasonNoBlockedQueue: no partition's leader reports a blocked queue.
 	ReasonNoBlockedQueue = "NoBlockedQueue"
 	// ReasonRecordHeld: no consumer finishes one record, and the group has received all that

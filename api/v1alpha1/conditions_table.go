@@ -81,7 +81,6 @@ var ConditionTable = append([]ConditionRow{
 	{KindPartition, PartitionCompacted, yes, ReasonNoCompactionProblem},
 	{KindPartition, PartitionCompacted, no, ReasonCompactionFailed},
 	{KindPartition, PartitionCompacted, no, ReasonCompactionNoRoom},
-	{KindPartition, PartitionCompacted, no, ReasonSizeLimitReached},
 	{KindPartition, PartitionCompacted, no, ReasonCompactionOverdue},
 	{KindPartition, PartitionCompacted, no, ReasonTombstonesHeld},
 
@@ -245,7 +244,6 @@ var ConditionTable = append([]ConditionRow{
 	{KindTopic, TopicCompacted, yes, ReasonNoCompactionProblem},
 	{KindTopic, TopicCompacted, no, ReasonCompactionFailed},
 	{KindTopic, TopicCompacted, no, ReasonCompactionNoRoom},
-	{KindTopic, TopicCompacted, no, ReasonSizeLimitReached},
 	{KindTopic, TopicCompacted, no, ReasonCompactionOverdue},
 	{KindTopic, TopicCompacted, no, ReasonTombstonesHeld},
 	{KindTopic, TopicCompacted, unknown, ReasonNotAccepted},
@@ -255,6 +253,9 @@ var ConditionTable = append([]ConditionRow{
 	{KindTopic, TopicTransactionOverdue, yes, ReasonTransactionHanging},
 	{KindTopic, TopicTransactionOverdue, yes, ReasonCoordinatorDelayed},
 	{KindTopic, TopicTransactionOverdue, yes, ReasonCoordinatorUnavailable},
+
+	{KindTopic, TopicFull, no, ReasonWithinSizeLimit},
+	{KindTopic, TopicFull, yes, ReasonSizeLimitReached},
 
 	{KindTopic, TopicQueueBlocked, no, ReasonNoBlockedQueue},
 	{KindTopic, TopicQueueBlocked, yes, ReasonRecordHeld},

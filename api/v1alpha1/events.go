@@ -51,6 +51,8 @@ const (
 	// EventCompactionProblem (Partition and Topic, Warning): the condition Compacted became False or changed its reason; the
 	// message gives the reason, the broker and the cause.
 	EventCompactionProblem = "CompactionProblem"
+	// EventSizeLimitReached (Topic, Warning): the condition Full became True.
+	EventSizeLimitReached = "SizeLimitReached"
 	// EventTransactionOverdue (Partition and Topic, Warning): the condition TransactionOverdue became True, or its transaction or cause
 	// changed.
 	EventTransactionOverdue = "TransactionOverdue"

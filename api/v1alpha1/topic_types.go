@@ -98,7 +98,7 @@ type TopicStatus struct {
 
 	// conditions has the types Accepted, Ready, InSync, MinISRSatisfied, Intact, Reassigning, Reconciling and Stalled.
 	// A compacted topic also has Compacted, and one that is tiered or backed up has UploadsCurrent once a leader reports.
-	// One with a restore has Restored, and one that has had a blocked queue has QueueBlocked.
+	// One with a restore has Restored. QueueBlocked and Full are absent until they first become True.
 	// +optional
 	// +listType=map
 	// +listMapKey=type

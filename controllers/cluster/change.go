@@ -31,6 +31,8 @@ type Change struct {
 	Transactions []PartitionRef
 	// Queues lists the partitions whose blocked queues changed, likewise.
 	Queues []PartitionRef
+	// Full lists the partitions that have reached or left their tenant's size limit, likewise.
+	Full []PartitionRef
 	// Mirrored lists the mirrored partitions whose verdicts changed, likewise.
 	Mirrored []PartitionRef
 	// Uploads lists the partitions whose entries in a tiering report changed, likewise.
@@ -54,6 +56,7 @@ func (c *Change) Merge(later Change) {
 	c.Compaction, c.Transactions = mergeRefs(c.Compaction, later.Compaction), mergeRefs(c.Transactions, later.Transactions)
 	c.Mirrored, c.Uploads = mergeRefs(c.Mirrored, later.Mirrored), mergeRefs(c.Uploads, later.Uploads)
 	c.Queues = mergeRefs(c.Queues, later.Queues)
+	c.Full = mergeRefs(c.Full, later.Full)
 	if c.Principals = append(c.Principals, later.Principals...); c.Everything {
 		c.Principals = nil
 	}

@@ -36,6 +36,8 @@ type FactBook struct {
 	unreported   map[ident.TopicPartition]unreportedTransaction
 	// queues has the blocked queues of each node that has responded.
 	queues nodeReports[nodefact.BlockedQueue]
+	// full has the size limits of the full partitions of each node that has responded.
+	full nodeReports[int64]
 	// compactionReported has the nodes that have responded. The others' compaction problems were restored from statuses.
 	compactionReported map[ident.NodeID]bool
 	// mirrored has the verdicts of the Mirror reconciler.
@@ -70,7 +72,7 @@ func NewFactBook() *FactBook {
 		metadata: map[ident.NodeID]*NodeMetadata{}, opened: map[ident.NodeID]ident.UUID{}, defaults: map[ident.NodeID]nodefact.Defaults{},
 		leaderless: map[ident.NodeID]map[ident.TopicPartition]leaderlessReplica{}, startups: map[ident.NodeID]*Startup{},
 		oidc: map[ident.NodeID][]nodefact.OIDCProblem{}, tiering: map[ident.NodeID]NodeTiering{},
-		queues: nodeReports[nodefact.BlockedQueue]{}, throttles: map[ident.NodeID]int64{},
+		queues: nodeReports[nodefact.BlockedQueue]{}, full: nodeReports[int64]{}, throttles: map[ident.NodeID]int64{},
 	}
 }
 

@@ -45,6 +45,8 @@ type factReader struct {
 	transactions func([]nodefact.OverdueTransaction)
 	// queues, if set, receives the node's blocked queues from each response.
 	queues func([]nodefact.BlockedQueue)
+	// full, if set, receives the node's full partitions from each response.
+	full func([]nodefact.FullPartition)
 	// oidc, if set, receives the node's problems with OIDC providers from each response.
 	oidc func([]nodefact.OIDCProblem)
 	// throttle, if set, receives the node's reassignment throttle from each response.
@@ -129,6 +131,9 @@ func (r *factReader) read(ctx context.Context) error {
 	}
 	if r.queues != nil {
 		r.queues(page.Queues)
+	}
+	if r.full != nil {
+		r.full(page.Full)
 	}
 	if r.oidc != nil {
 		r.oidc(page.OIDC)

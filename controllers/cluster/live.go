@@ -142,6 +142,7 @@ func (l *live) listenTo(node ident.NodeID, address string) *teller {
 		compaction:   func(list []nodefact.CompactionProblem) { l.takeCompaction(node, list) },
 		transactions: func(list []nodefact.OverdueTransaction) { l.takeTransactions(node, list) },
 		queues:       func(list []nodefact.BlockedQueue) { l.takeQueues(node, list) },
+		full:         func(list []nodefact.FullPartition) { l.takeFull(node, list) },
 		oidc:         func(list []nodefact.OIDCProblem) { l.takeOIDC(node, list) },
 		take:         func(incarnation ident.UUID, facts []nodefact.Fact) { l.takeFacts(node, incarnation, facts) },
 		settled: func(asOf ident.Offset, left []nodefact.Leftover) {

@@ -18,7 +18,7 @@ import (
 
 // compactionReasons are the reasons of Compacted=False, most severe first. Brokers report them under the same names.
 var compactionReasons = []string{
-	hwv1alpha1.ReasonCompactionFailed, hwv1alpha1.ReasonCompactionNoRoom, hwv1alpha1.ReasonSizeLimitReached,
+	hwv1alpha1.ReasonCompactionFailed, hwv1alpha1.ReasonCompactionNoRoom,
 	hwv1alpha1.ReasonCompactionOverdue, hwv1alpha1.ReasonTombstonesHeld,
 }
 
@@ -41,8 +41,7 @@ func setCompacted(c *report.Conditions, f facts, partition *metadata.Partition) 
 		}
 		problem, found := f.told.Compaction(f.key(), id)
 		severity := slices.Index(compactionReasons, problem.Reason) // -1 for a reason of a newer broker
-		ofLeader := problem.Reason == hwv1alpha1.ReasonTombstonesHeld || problem.Reason == hwv1alpha1.ReasonSizeLimitReached
-		if ofLeader && id != partition.Leader {
+		if problem.Reason == hwv1alpha1.ReasonTombstonesHeld && id != partition.Leader {
 			continue // a former leader that is down cannot withdraw its report
 		}
 		if found && severity >= 0 && severity < worst && slices.Contains(partition.Replicas, problem.Replica) {

@@ -39,8 +39,6 @@ func TestCompactedFollowsTheBrokersReports(t *testing.T) {
 		{"held", func() { reports(0, 2, nodefact.TombstonesHeld, "a") }, "TombstonesHeld: broker 0: a", true},
 		{"overdue", func() { reports(2, 2, nodefact.CompactionOverdue, "b") }, "CompactionOverdue: broker 2: b", true},
 		{"same reason", func() { reports(1, 1, nodefact.CompactionOverdue, "c") }, "CompactionOverdue: broker 1: c", false},
-		{"full on a former leader", func() { reports(2, 2, nodefact.SizeLimitReached, "e") }, "CompactionOverdue: broker 1: c", false},
-		{"full", func() { reports(0, 0, nodefact.SizeLimitReached, "e") }, "SizeLimitReached: broker 0: e", true},
 		{"no room", func() { reports(1, 1, nodefact.CompactionNoRoom, "d") }, "CompactionNoRoom: broker 1: d", true},
 		{"failed", func() { reports(2, 2, nodefact.CompactionFailed, long) }, truncated, true},
 		{"operator restarts", func() { book, f.state.Image = cluster.NewFactBook(), nil }, truncated, false},

@@ -161,7 +161,7 @@ func (r *Reconciler) reconcile(ctx context.Context, t *hwv1alpha1.Topic) (again 
 			return 0, err
 		}
 	}
-	rechecks := []time.Duration{stall.Recheck(next.Conditions, now), restoreRecheck(o, &next), queueRecheck(o, &next)}
+	rechecks := []time.Duration{stall.Recheck(next.Conditions, now), restoreRecheck(o, &next), queueRecheck(o, &next), fullRecheck(o, &next)}
 	for _, after := range append(rechecks, applied.Again, untilUnavailable) {
 		if after > 0 {
 			again = min(cmp.Or(again, after), after)

@@ -42,5 +42,5 @@ func events(t *hwv1alpha1.Topic, next *hwv1alpha1.TopicStatus) (all []report.Eve
 	if deletionRequested(t) && next.TopicID != "" && next.Origin == hwv1alpha1.OriginAdopted && (edited || before.TopicID == "") {
 		add(hwv1alpha1.EventSpecNotApplied, true, fmt.Sprint(t.Generation, "deletionPolicy"), "deletionPolicy Delete has no effect on topic %s: %s", next.Topic, adoptedText)
 	}
-	return slices.Concat(all, restoreEvents(t, next), queueEvents(t, next))
+	return slices.Concat(all, restoreEvents(t, next), queueEvents(t, next), fullEvents(t, next))
 }

@@ -21,7 +21,7 @@ var summarized = []string{
 	hwv1alpha1.EventLeaderLost, hwv1alpha1.EventLeaderElected, hwv1alpha1.EventISRShrunk, hwv1alpha1.EventISRExpanded,
 	hwv1alpha1.EventUnderMinISR, hwv1alpha1.EventMinISRRestored,
 	hwv1alpha1.EventTransactionOverdue, hwv1alpha1.EventTransactionResolved,
-	hwv1alpha1.EventQueueBlocked, hwv1alpha1.EventQueueUnblocked,
+	hwv1alpha1.EventQueueBlocked, hwv1alpha1.EventQueueUnblocked, hwv1alpha1.EventSizeLimitReached,
 	hwv1alpha1.EventUploadsBehind, hwv1alpha1.EventCompactionProblem, hwv1alpha1.EventReassignmentStarted,
 	hwv1alpha1.EventTopicCreated, hwv1alpha1.EventTopicAdopted,
 }

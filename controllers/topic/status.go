@@ -54,6 +54,7 @@ func status(o observed, rejected rejection, sent outcome, obstacle rejection, no
 	}
 	next.Restore = setRestored(c, o, now)
 	c.Omit(hwv1alpha1.TopicQueueBlocked)
+	c.Omit(hwv1alpha1.TopicFull)
 	switch {
 	case standIns == nil:
 		setHealth(c, o, &next, states)
@@ -61,9 +62,11 @@ func status(o observed, rejected rejection, sent outcome, obstacle rejection, no
 		unavailable, _ := standIns.Unavailable()
 		keepHealth(c, o, &next, unavailable)
 		c.Keep(hwv1alpha1.TopicQueueBlocked)
+		c.Keep(hwv1alpha1.TopicFull)
 	default:
 		setHealth(c, o, &next, states)
 		setQueueBlocked(c, o)
+		setFull(c, o)
 	}
 	c.SummarizeAccepted(o.set != nil && report.Settled(o.set))
 	next.Conditions = c.Done()

@@ -114,7 +114,7 @@ var (
 		conditionType: hwv1alpha1.TopicCompacted, optional: true, normal: metav1.ConditionTrue, normalReason: hwv1alpha1.ReasonNoCompactionProblem,
 		abnormal: metav1.ConditionFalse, abnormalText: "with a compaction problem",
 		abnormalReasons: []string{
-			hwv1alpha1.ReasonTombstonesHeld, hwv1alpha1.ReasonCompactionOverdue, hwv1alpha1.ReasonSizeLimitReached,
+			hwv1alpha1.ReasonTombstonesHeld, hwv1alpha1.ReasonCompactionOverdue,
 			hwv1alpha1.ReasonCompactionNoRoom, hwv1alpha1.ReasonCompactionFailed,
 		},
 	}

@@ -19,8 +19,8 @@ func writeConditions(out *markdown) error {
 	if err != nil {
 		return err
 	}
-	out.block("Every object has all the conditions of its kind, except `Compacted`, `TransactionOverdue`, a Partition's `CaughtUp` and those of tiered storage. `True` is healthy, except that `Reassigning`, " +
-		"`Progressing`, `SnapshotInstalling` and `Reconciling` report work in progress, and `Stalled` and `TransactionOverdue` report an obstacle.")
+	out.block("Every object has all the conditions of its kind, except `Compacted`, `TransactionOverdue`, `Full`, a Partition's `CaughtUp` and those of tiered storage. `True` is healthy, except that `Reassigning`, " +
+		"`Progressing`, `SnapshotInstalling` and `Reconciling` report work in progress, and `Stalled`, `Full` and `TransactionOverdue` report an obstacle.")
 	for _, kind := range []string{hwv1alpha1.KindPartition, hwv1alpha1.KindReplicaSet, hwv1alpha1.KindTopic, hwv1alpha1.KindUser, hwv1alpha1.KindMirror} {
 		out.block("## " + kind)
 		for _, condition := range hwv1alpha1.ConditionTypes(kind) {

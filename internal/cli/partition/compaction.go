@@ -15,8 +15,7 @@ var compactionRemedies = map[string]string{
 	hwv1alpha1.ReasonCompactionNoRoom: "Raise spec.storage.size of the ReplicaSet. Compaction needs free space of about 2 segments, and is retried every minute.",
 	hwv1alpha1.ReasonCompactionOverdue: "If the cleaner does not keep up, raise --cleaner-io-bytes-per-second. " +
 		"Otherwise check for a stalled high watermark or corrupt records.",
-	hwv1alpha1.ReasonSizeLimitReached: "Delete keys with tombstones, or raise the tenant's maxRetentionSize in the ReplicaSet.",
-	hwv1alpha1.ReasonTombstonesHeld:   "Restore the broker that has not fetched the tombstones, or reassign its replica.",
+	hwv1alpha1.ReasonTombstonesHeld: "Restore the broker that has not fetched the tombstones, or reassign its replica.",
 }
 
 func diagnoseCompaction(conditions []metav1.Condition, r *Report) {

@@ -144,6 +144,10 @@ func diagnoseFollower(o *observed, r *Report, replica Replica) {
 }
 
 func diagnoseObject(o *observed, r *Report) {
+	if o.topic != nil && meta.IsStatusConditionTrue(o.topic.Status.Conditions, hwv1alpha1.TopicFull) {
+		full := meta.FindStatusCondition(o.topic.Status.Conditions, hwv1alpha1.TopicFull)
+		r.Notes = append(r.Notes, fmt.Sprintf("Topic %s has %s.", o.topic.Name, full.Message))
+	}
 	if o.object == nil {
 		diagnoseTopic(o.topic, r)
 		return

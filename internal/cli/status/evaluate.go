@@ -214,6 +214,9 @@ func notes(o *observed, states []partitionstate.State) []string {
 	if note := partitionsWith(o, hwv1alpha1.PartitionCompacted, metav1.ConditionFalse); note != "" {
 		all = append(all, "Compaction has a problem on "+note)
 	}
+	if note := fullTopics(o); note != "" {
+		all = append(all, note)
+	}
 	if note := reportedTransactions(o); note != "" && o.metadata != nil {
 		all = append(all, note)
 	}

@@ -55,3 +55,19 @@ func partitionsWith(o *observed, conditionType string, abnormal metav1.Condition
 	}
 	return fmt.Sprintf("at least %d partitions, including %s", len(all), first)
 }
+
+// fullTopics describes the first Topic that rejects writes at its tenant's size limit, and counts the others.
+func fullTopics(o *observed) (note string) {
+	count := 0
+	for _, t := range o.topics {
+		if c := meta.FindStatusCondition(t.Status.Conditions, hwv1alpha1.TopicFull); c != nil && c.Status == metav1.ConditionTrue {
+			if count++; count == 1 {
+				note = fmt.Sprintf("Topic %s has %s", t.Name, c.Message)
+			}
+		}
+	}
+	if count > 1 {
+		note += fmt.Sprintf(" (1 of %d full Topics)", count)
+	}
+	return note
+}

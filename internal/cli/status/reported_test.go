@@ -67,3 +67,11 @@ func TestWithoutTheMetadataTopicsReportTheProblemsOfPartitionsWithoutAnObject(t 
 		}
 	}
 }
+
+func TestStatusNamesAFullTopic(t *testing.T) {
+	o := withoutMetadata(&hwv1alpha1.PartitionCounts{Total: 8})
+	full := hwv1alpha1.Topic{ObjectMeta: metav1.ObjectMeta{Name: "t0"}}
+	full.Status.Conditions = []metav1.Condition{{Type: hwv1alpha1.TopicFull, Status: metav1.ConditionTrue, Message: "no room"}}
+	o.topics = []hwv1alpha1.Topic{full, full}
+	expectText(t, evaluate(o), "Topic t0 has no room (1 of 2 full Topics)")
+}

@@ -25,6 +25,7 @@ type Stream struct {
 	compaction func() []nodefact.CompactionProblem        // likewise
 	overdue    func() []nodefact.OverdueTransaction       // likewise
 	queues     func() []nodefact.BlockedQueue             // likewise
+	full       func() []nodefact.FullPartition            // likewise
 	oidc       func() []nodefact.OIDCProblem              // nil until the client listeners are bound
 	throttle   *int64
 	facts      []nodefact.Fact
@@ -76,6 +77,13 @@ func (s *Stream) SetQueues(list func() []nodefact.BlockedQueue) {
 	s.queues = list
 }
 
+// SetFull sets the function that lists, for each page, the partitions that are at their tenant's size limit.
+func (s *Stream) SetFull(list func() []nodefact.FullPartition) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.full = list
+}
+
 // SetOIDC sets the function that lists, for each page, the listeners whose OIDC provider is unavailable.
 func (s *Stream) SetOIDC(list func() []nodefact.OIDCProblem) {
 	s.mu.Lock()
@@ -95,7 +103,7 @@ func (s *Stream) SetThrottle(bytesPerSecond int64) (changed bool) {
 func (s *Stream) page(facts []nodefact.Fact) nodefact.Page {
 	s.mu.Lock()
 	p := nodefact.Page{Incarnation: s.incarnation, DirectoryID: s.directory, Facts: facts, Defaults: s.defaults, Throttle: s.throttle}
-	leftovers, compaction, overdue, queues, oidc := s.leftovers, s.compaction, s.overdue, s.queues, s.oidc
+	leftovers, compaction, overdue, queues, full, oidc := s.leftovers, s.compaction, s.overdue, s.queues, s.full, s.oidc
 	s.mu.Unlock()
 	if leftovers != nil {
 		p.Leftovers, p.MetadataOffset = leftovers()
@@ -108,6 +116,9 @@ func (s *Stream) page(facts []nodefact.Fact) nodefact.Page {
 	}
 	if queues != nil {
 		p.Queues = queues()
+	}
+	if full != nil {
+		p.Full = full()
 	}
 	if oidc != nil {
 		p.OIDC = oidc()
@@ -161,7 +172,8 @@ func supersededBy(f *nodefact.Fact) func(old *nodefact.Fact) bool {
 		return func(old *nodefact.Fact) bool {
 			return old.Kind == nodefact.ReplicaCopying && old.TopicID == f.TopicID && old.Index == f.Index && old.Replica == f.Replica
 		}
-	case nodefact.CompactionChanged, nodefact.TransactionsChanged, nodefact.QueuesChanged, nodefact.OIDCChanged, nodefact.ThrottleChanged:
+	case nodefact.CompactionChanged, nodefact.TransactionsChanged, nodefact.QueuesChanged, nodefact.FullChanged,
+		nodefact.OIDCChanged, nodefact.ThrottleChanged:
 		return func(old *nodefact.Fact) bool { return old.Kind == f.Kind }
 	case nodefact.LeaderSlow, nodefact.LeaderSlowOver:
 		return func(old *nodefact.Fact) bool {

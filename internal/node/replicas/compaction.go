@@ -54,7 +54,6 @@ func (r compactedReplica) Observe() (cleaner.Observation, error) {
 		minLagMs := min(l.Settings().Compaction.MinLagMs, int64(math.MaxInt64/time.Millisecond))
 		o.MinLag = time.Duration(minLagMs) * time.Millisecond
 		o.Hold, o.Holder = p.TombstoneHold(now)
-		o.Full = r.quota.stopsWrites(p)
 	})
 	return o, err
 }

@@ -42,6 +42,7 @@ type Manager struct {
 	custodian *removal.Custodian
 	keptEpoch *keptEpoch
 	cleaner   *cleaner.Cleaner
+	full      *fullPartitions
 	copying   *copying
 	producers *producerExpirer
 	traffic   *trafficMeter
@@ -87,6 +88,7 @@ func Open(o Options) (*Manager, error) {
 		previous = m.keptEpoch.read()
 	}
 	m.cleaner = cleaner.New(env, hosted.eachForCleaner)
+	m.full = newFullPartitions(env, hosted)
 	files := log.NewFiles(min(openSegmentFiles, o.Memory.MaxFileDescriptors/4),
 		min(segmentIndexBytes, o.Memory.IndexCacheBytes))
 	m.opener = &logOpener{
@@ -144,7 +146,7 @@ func (m *Manager) Start(ctx context.Context, running *sync.WaitGroup) {
 		func(ctx context.Context) { m.checkpointer.run(ctx, m.applier.checkFlushed) },
 		m.flusher.sealedFlushLoop, m.maintenance.retentionLoop, m.openings.recoveryLoop, m.producers.run,
 		m.cleaner.Run, m.copying.run, m.slowLeader.run, m.tiers.pressureLoop, m.flusher.journalLoop, m.custodian.Run,
-		func(ctx context.Context) { m.traffic.run(ctx, m.env) },
+		m.full.run, func(ctx context.Context) { m.traffic.run(ctx, m.env) },
 	} {
 		running.Go(func() { loop(ctx) })
 	}

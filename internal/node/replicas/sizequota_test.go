@@ -2,6 +2,7 @@ package replicas
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -30,7 +31,14 @@ func newTenantTable(t *testing.T) tenantTable {
 
 func (b tenantTable) limit(bytes int64) {
 	update := tenantlimit.Update(b.env.Image(), map[string]tenantlimit.Limits{"shop.": {PartitionBytes: bytes}})
-	b.Apply(tenantlimit.Records(&update.Resources[0])...)
+	b.Apply(tenantlimit.Records(nil, &update.Resources[0])...)
+}
+
+// mark gives the topic the quota of one that a client has created.
+func (b tenantTable) mark() {
+	b.Apply(&metadata.ConfigRecord{
+		ResourceType: metadata.ResourceBroker, ResourceName: tenantlimit.MarksResourceName, Name: nodetest.OrdersID.String(), Value: new("2097152"),
+	})
 }
 
 // put reports whether a record was accepted, and fails the test for any other error than a full partition.
@@ -95,18 +103,24 @@ func TestTombstonesExceedAQuotaOnlyUpToTwiceItsSize(t *testing.T) {
 	}
 }
 
-func TestAFullTableIsReportedUntilItHasRoom(t *testing.T) {
-	b := newTenantTable(t)
-	b.fill(func(i int) string { return fmt.Sprint("sku", i) })
-	metrics := partitionCollector{b.env, b.hosted, b.assigner}
-	b.compactDue()
-	if p, full := b.cleaner.Problems(), metrics.see().atSizeLimit; len(p) != 1 || p[0].Reason != nodefact.SizeLimitReached || full != 1 {
-		t.Fatalf("a full table has the problems %+v, and the metric is %d", p, full)
-	}
-	b.limit(4 << 20)
-	b.compactDue()
-	if p, full := b.cleaner.Problems(), metrics.see().atSizeLimit; len(p) != 0 || full != 0 {
-		t.Fatalf("under a higher limit, the problems are %+v, and the metric is %d", p, full)
+func TestAFullPartitionIsReportedUntilItHasRoom(t *testing.T) {
+	for _, policy := range []string{"compact", "delete"} {
+		b := tenantTable{newTestBroker(t, vfs.NewMem())}
+		b.Register()
+		b.limit(2 << 20)
+		b.mark()
+		b.Apply(append(nodetest.TopicRecords("shop.prices", nodetest.OrdersID, 1, nil), topicConfigs("shop.prices", "cleanup.policy", policy)...)...)
+		b.fill(func(i int) string { return fmt.Sprint("sku", i) })
+		expect := func(want ...nodefact.FullPartition) {
+			t.Helper()
+			b.full.survey()
+			if metric := (partitionCollector{b.env, b.hosted, b.assigner}).see().atSizeLimit; !slices.Equal(b.full.list(), want) || int(metric) != len(want) {
+				t.Fatalf("%s: the report is %+v and the metric %d, want %+v", policy, b.full.list(), metric, want)
+			}
+		}
+		expect(nodefact.FullPartition{TopicID: nodetest.OrdersID, LimitBytes: 2 << 20})
+		b.limit(4 << 20)
+		expect()
 	}
 }
 
@@ -132,9 +146,7 @@ func TestDeleteRecordsMakesRoomInAnActiveSegmentAboveTheLimit(t *testing.T) {
 	for range 9 {
 		b.put("sku", quarterMiB)
 	}
-	b.Apply(&metadata.ConfigRecord{
-		ResourceType: metadata.ResourceBroker, ResourceName: tenantlimit.MarksResourceName, Name: nodetest.OrdersID.String(), Value: new("2097152"),
-	})
+	b.mark()
 	if b.limit(2 << 20); b.put("sku", quarterMiB) {
 		t.Fatal("the limit does not apply")
 	}

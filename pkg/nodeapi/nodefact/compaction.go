@@ -14,8 +14,6 @@ const (
 	CompactionFailed = "CompactionFailed"
 	// CompactionNoRoom: the volume has no room for a copy of a segment.
 	CompactionNoRoom = "CompactionNoRoom"
-	// SizeLimitReached: the log is at its tenant's size limit, so writes are rejected. Only leaders report it.
-	SizeLimitReached = "SizeLimitReached"
 	// CompactionOverdue: records that are due have been waiting for too long.
 	CompactionOverdue = "CompactionOverdue"
 	// TombstonesHeld: expired tombstones are kept until the follower Replica has fetched them. Only leaders report it.

@@ -167,6 +167,9 @@ type Page struct {
 	// Queues lists the partitions that this node leads and in which a share group is held up now.
 	Queues []BlockedQueue `json:"queues,omitempty"`
 
+	// Full lists the partitions that this node leads and that reject writes at their tenant's size limit now.
+	Full []FullPartition `json:"full,omitempty"`
+
 	// OIDC lists the client listeners for which the last attempt to fetch the provider's keys failed, or is pending.
 	OIDC []OIDCProblem `json:"oidc,omitempty"`
 

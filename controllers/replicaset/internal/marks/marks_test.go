@@ -27,7 +27,7 @@ func (c *controller) AlterMarks(_ context.Context, request *kmsg.IncrementalAlte
 	if c.requests++; c.old {
 		return &cluster.RefusedError{Code: kerr.InvalidRequest}
 	}
-	for _, record := range tenantlimit.Records(&request.Resources[0]) {
+	for _, record := range tenantlimit.Records(nil, &request.Resources[0]) {
 		fixture.Commit(c.snap, record)
 	}
 	return nil

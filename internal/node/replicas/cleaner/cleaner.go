@@ -187,8 +187,7 @@ func (c *Cleaner) ran(r Replica, w *cleanWorker, stats log.CleanStats, done bool
 }
 
 var severity = []string{
-	nodefact.CompactionFailed, nodefact.CompactionNoRoom, nodefact.SizeLimitReached,
-	nodefact.CompactionOverdue, nodefact.TombstonesHeld,
+	nodefact.CompactionFailed, nodefact.CompactionNoRoom, nodefact.CompactionOverdue, nodefact.TombstonesHeld,
 }
 
 // publish updates the problems, and notifies the operator if they have changed.

@@ -32,8 +32,6 @@ type Observation struct {
 	MinLag           time.Duration
 	Hold             replication.TombstoneHold
 	Holder           ident.NodeID // the follower that causes Hold, if this replica leads
-	// Full is set if this replica leads, and rejects writes at its tenant's size limit.
-	Full bool
 }
 
 // cleanStatus follows the compaction of one replica, and decides when it runs and what is reported. It is pure.
@@ -103,8 +101,6 @@ func (s *cleanStatus) problem(now ident.Instant) (reason, message string) {
 		return nodefact.CompactionFailed, "compaction does not pass corrupt records"
 	case s.failure != nil:
 		return nodefact.CompactionFailed, s.failure.Error()
-	case o.Full:
-		return nodefact.SizeLimitReached, "writes are rejected, because the partition has reached its tenant's size limit"
 	case s.target > 0 && s.late && waited-o.MinLag > maxLagGrace:
 		return nodefact.CompactionOverdue, "records are older than max.compaction.lag.ms, because " + o.delay()
 	case s.target > 0 && !s.late && waited > ratioGrace:
