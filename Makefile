@@ -153,7 +153,7 @@ compat: ## Test against Apache Kafka and its clients; ONLY="kcat decode data imp
 compat: $(if $(ONLY),$(foreach part,$(ONLY),$(or $(filter %-$(part),$(COMPAT)),compat-$(part))),$(COMPAT))
 
 .PHONY: bench
-bench: ## Run the benchmarks in ONLY="kafka log quorum failover"; there are also mirror, tiered and operator.
+bench: ## Run the benchmarks in ONLY="kafka log quorum failover"; there are also mirror, tiered, restore and operator.
 	$(MAKE) -k -j1 $(addprefix bench-,$(or $(ONLY),kafka log quorum failover))
 
 ##@ Release
@@ -199,15 +199,6 @@ envtest: # Run the API and controller tests on envtest; FOCUS=text selects specs
 crd-check: # Install the CRDs on the oldest supported Kubernetes, which checks the cost of their rules, and run the API tests.
 	hack/kube-versions.sh api oldest
 
-.PHONY: sim-mutants
-sim-mutants:
-	go run ./test/sim -mutants -seed=$(SEED) $(SIM_ARGS)
-
-.PHONY: isr-load
-isr-load: # Check ISR recovery after a broker restart with 2,000 partitions and a slow controller.
-	go test -count=1 -timeout 10m ./internal/node -run TestISRsAreFullAFewRoundsAfterARestart -v -isr-partitions=2000 | \
-		awk '{print} /^--- PASS: / {passed = 1} END {if (!passed) {print "isr-load: the test did not pass; if it was renamed, update the Makefile"; exit 1}}'
-
 .PHONY: alerts-test
 alerts-test: # Validate and test the Prometheus alerts (needs promtool).
 	hack/alerts-test.sh
@@ -220,70 +211,20 @@ objstore-test: # Test the object store clients against SeaweedFS, Azurite and fa
 monitoring-test: # Check the chart's dashboards and alerts against a cluster under faults (needs prometheus).
 	hack/monitoring-test.sh $(MONITORING_ARGS)
 
-.PHONY: bench-kafka
-bench-kafka: # Compare CPU, latency, memory and failover with Apache Kafka and the last release (needs Java and Maven; over 1 hour).
-	go build -ldflags '$(LDFLAGS)' -o $(BIN)/highwater-node ./cmd/node
-	go build -o $(BIN)/proofs/bench-kafka ./test/bench/kafka
-	$(BIN)/proofs/bench-kafka $(BENCH_ARGS)
+bench-%: build # Run one benchmark of test/bench; BENCH_ARGS=-help lists its flags.
+	go build -o $(BIN)/proofs/ ./test/bench
+	$(BIN)/proofs/bench $* $(BENCH_ARGS)
 
 .PHONY: bench-mirror
 bench-mirror: build # Compare the throughput and CPU of a Mirror with those of MirrorMaker 2 (needs Java and Maven).
 	go build -o $(BIN)/proofs/ ./test/kafkamirror
 	$(BIN)/proofs/kafkamirror -bench $(BENCH_ARGS)
 
-.PHONY: bench-tiered
-bench-tiered: # Measure remote reads, new replicas, memory and requests of tiered storage on SeaweedFS (needs micromamba and 15 GB).
-	go build -ldflags '$(LDFLAGS)' -o $(BIN)/highwater-node ./cmd/node
-	go build -o $(BIN)/proofs/ ./test/bench/tiered
-	baseline=$$(BASELINE=0.2.0 hack/baseline-node.sh); $(BIN)/proofs/benchtiered -bin=$(BIN) -baseline="$$baseline" $(BENCH_ARGS)
-
-.PHONY: bench-restore
-bench-restore: # Measure how soon a restored tiered topic serves, for 1 and 10 GB (needs 15 GB).
-	go build -ldflags '$(LDFLAGS)' -o $(BIN)/highwater-node ./cmd/node
-	go build -o $(BIN)/proofs/ ./test/bench/tiered
-	$(BIN)/proofs/benchtiered -bin=$(BIN) -part=restore $(BENCH_ARGS)
-
-.PHONY: bench-log
-bench-log: # Benchmark the log and check its allocation bounds.
-	go test -count=1 -run Allocations ./internal/storage/log ./internal/wire ./internal/storage/exec
-	go run ./test/bench/log $(BENCH_ARGS)
-
-.PHONY: bench-quorum
-bench-quorum: build # Benchmark the quorum with 100,000 partitions and compare commits with etcd.
-	go test -count=1 -run Allocations ./pkg/metadata ./pkg/quorum/controller
-	@mkdir -p $(BIN)/proofs
-	go build -o $(BIN)/proofs/bench-quorum ./test/bench/quorum
-	$(BIN)/proofs/bench-quorum $(BENCH_ARGS)
-
-.PHONY: bench-failover
-bench-failover: build # Measure client pauses after leader kills, shutdowns and connection resets; KILLS=20 SEED=n.
-	@mkdir -p $(BIN)/proofs
-	go build -o $(BIN)/proofs/bench-failover ./test/bench/failover
-	$(BIN)/proofs/bench-failover -kills=$(KILLS) -seed=$(SEED) $(BENCH_ARGS)
-
-.PHONY: bench-operator
-bench-operator: build # Measure status delays, API writes and operator memory with 1,000 and 10,000 Partitions, and 5,000 Topics without them.
-	@mkdir -p $(BIN)/proofs
-	go build -o $(BIN)/proofs/bench-operator ./test/bench/operator
-	$(BIN)/proofs/bench-operator -bin=$(BIN) $(BENCH_ARGS)
-
 .PHONY: kafka-decode
 kafka-decode: build # Apache Kafka's own decoder reads our metadata log, snapshots and segments (needs Java and Maven).
 	hack/kafka/verify.sh
 	go build -o $(BIN)/proofs/kafka-decode ./test/kafkadecode/live
 	$(BIN)/proofs/kafka-decode
-
-.PHONY: crash-log-mutants
-crash-log-mutants:
-	go run ./test/crashlog -mutants $(CRASH_LOG_MUTANTS)
-
-.PHONY: fuzz-log
-fuzz-log: # Fuzz the file decoders and log recovery; FUZZTIME=30s each.
-	hack/fuzz.sh $@ ./pkg/batch ./internal/storage/log ./internal/storage/log/internal/producerstate ./pkg/metadata ./internal/storage/exec
-
-.PHONY: fuzz-sasl
-fuzz-sasl: # Fuzz the request decoders, the SASL exchange and its mechanisms; FUZZTIME=30s each.
-	hack/fuzz.sh $@ ./internal/wire ./internal/node/authn
 
 .PHONY: kafka-data
 kafka-data: build # Start Apache Kafka and Highwater on each other's data directories (needs Java and Maven).
@@ -330,14 +271,6 @@ generated-clean: generate manifests docs chart-files # Fail when generated files
 	go -C examples/envtest mod tidy -diff
 	go -C test/compat/clients/go mod tidy -diff
 
-.PHONY: fmt
-fmt: # Format the Go code.
-	gofmt -w $$(git ls-files '*.go')
-
-.PHONY: e2e-kubelet
-e2e-kubelet: # Lifecycle and smoke specs on real kubelets (needs root or KUBECONFIG).
-	$(E2E) $(if $(KUBECONFIG),kubeconfig,kubelet) -label 'lifecycle || smoke' $(E2E_ARGS)
-
 .PHONY: e2e-versions
 e2e-versions: # API validation and smoke specs on the supported Kubernetes versions; KUBERNETES="1.31 1.33 newest".
 	hack/kube-versions.sh smoke $(KUBERNETES)
@@ -346,33 +279,9 @@ e2e-versions: # API validation and smoke specs on the supported Kubernetes versi
 helm-test: # Render the chart, then install, test, upgrade and uninstall its package (needs root or KUBECONFIG).
 	hack/helm-test.sh $(HELM_TEST_ARGS)
 
-.PHONY: e2e-disk
-e2e-disk: # Full, read-only and failing disks (needs root and loop devices).
-	$(E2E) local -label disk $(DISK_ARGS)
-
-.PHONY: e2e-snapshot
-e2e-snapshot: # Metadata snapshot installs under faults; KILLS=20 SEED=n.
-	$(E2E) local -label snapshot -kills $(KILLS) -seed $(SEED) $(SNAPSHOT_ARGS)
-
-.PHONY: e2e-reassign
-e2e-reassign: # Reassignments under faults, including KAFKA-1097; KILLS=20 SEED=n.
-	$(E2E) local -label reassign -kills $(KILLS) -seed $(SEED) $(REASSIGN_ARGS)
-
-.PHONY: e2e-voters
-e2e-voters: # Resize the metadata quorum and replace a voter.
-	$(E2E) local -label voters $(VOTERS_ARGS)
-
 .PHONY: e2e-operations
 e2e-operations: # Roll, scale, drain, replace volumes and hibernate while the operator is killed; SEED=n.
 	$(E2E) $(BACKEND) -label operations -seed $(SEED) $(OPERATIONS_ARGS)
-
-.PHONY: e2e-idle
-e2e-idle: # Check that an idle operator writes nothing; MINUTES=2.
-	$(E2E) local -label idle -minutes $(MINUTES) $(IDLE_ARGS)
-
-.PHONY: verify-latency
-verify-latency: # Measure the delay from an ISR change to the Partition status.
-	$(E2E) local -label latency -seed $(SEED) $(LATENCY_ARGS)
 
 .PHONY: compat-kcat
 compat-kcat: # Produce and consume with kcat; as root, installs it with apt if it is missing.
@@ -397,13 +306,3 @@ kafka-diff: build # Send the same requests to Apache Kafka and Highwater and com
 limits: build # Send oversized and stalling requests to a node limited to 512 MiB; print its peak RSS and a second tenant's worst latency.
 	go build -o $(BIN)/proofs/ ./test/limits
 	$(BIN)/proofs/limits $(LIMITS_ARGS)
-
-.PHONY: soak-mutants
-soak-mutants: build
-	go build -o $(BIN)/proofs/ ./test/chaos
-	$(BIN)/proofs/chaos -soak -mutants -seed $(SEED) $(CHAOS_ARGS)
-
-.PHONY: chaos-unsafe
-chaos-unsafe: build # Check that chaos detects data loss when unreplicated partitions are rolled back; SEED=n.
-	go build -o $(BIN)/proofs/ ./test/chaos
-	$(BIN)/proofs/chaos -unsafe -duration 30s -seed $(SEED) $(CHAOS_ARGS)

@@ -97,7 +97,8 @@ func (m *manual) checkCode(from *page, code string) error {
 	}
 	if match := makeCommand.FindStringSubmatch(code); match != nil {
 		for target := range strings.FieldsSeq(match[1]) {
-			if !strings.Contains(m.makefile, "\n"+target+":") {
+			family, _, _ := strings.Cut(target, "-")
+			if !strings.Contains(m.makefile, "\n"+target+":") && !strings.Contains(m.makefile, "\n"+family+"-%:") {
 				return fmt.Errorf("%s: make %s: no such target", from.path, target)
 			}
 		}

@@ -43,14 +43,6 @@ func (f fake) expectExit(script string, code int, output string) {
 	}
 }
 
-func TestISRLoadFailsUnlessItsTestPasses(t *testing.T) {
-	f := newScripts(t)
-	f.stub("out/path/go", "echo 'ok  internal/node 0.1s [no tests to run]'")
-	f.expectExit("make isr-load", 2, "did not pass")
-	f.stub("out/path/go", "echo '--- PASS: TestISRsAreFullAFewRoundsAfterARestart (9s)'")
-	f.expectExit("make isr-load", 0, "--- PASS")
-}
-
 func TestGeneratedCleanSeesUntrackedAndStagedFiles(t *testing.T) {
 	const check = "make -o generate -o manifests -o docs -o chart-files generated-clean"
 	f := newScripts(t)

@@ -11,7 +11,7 @@ type suite struct {
 	Name string `json:"name"`
 	Root bool   `json:"root"` // some of it is NOT RUN without root
 
-	// args are make's. They default to the name.
+	// args are make's. They default to the name, or for e2e-LABEL to e2e LABEL=LABEL.
 	args []string
 	// label is the label filter of the local end-to-end specs that the suite runs.
 	label string
@@ -65,17 +65,16 @@ func suites() []suite {
 		{Name: "test-long", args: []string{"test-long", "TEST_ARGS=-count=1"}, docs: runbooks, length: long},
 		{Name: "test-race", args: []string{"test-race", "TEST_ARGS=-count=1"}, docs: runbooks},
 		{Name: "test-jitter", length: long},
-		{Name: "isr-load", packages: []string{"internal/node"}},
 		{Name: "limits", packages: withNode("test/limits")},
 		{Name: "dist-test"},
 		{Name: "objstore-test", packages: []string{"internal/storage/tier/objstore/storeserver"}},
 
 		{Name: "sim-short", args: []string{"sim", "SIM_ARGS=" + fewSchedules}, packages: sim, length: short},
 		{Name: "sim", packages: sim, length: long},
-		{Name: "sim-mutants", packages: sim, length: long},
+		{Name: "sim-mutants", args: []string{"sim", "MUTANTS=1"}, packages: sim, length: long},
 		{Name: "crash-log-short", args: []string{"crash-log", "CRASH_LOG=-for=1m -cases=10000"}, packages: crashLog, length: short},
 		{Name: "crash-log", packages: crashLog, length: long},
-		{Name: "crash-log-mutants", packages: crashLog, length: long},
+		{Name: "crash-log-mutants", args: []string{"crash-log", "MUTANTS=1"}, packages: crashLog, length: long},
 		{Name: "fuzz", length: long}, // test replays the inputs in testdata
 
 		{Name: "upgrade-test", lane: peerLane},
@@ -94,24 +93,24 @@ func suites() []suite {
 		{Name: "e2e-versions", args: []string{"e2e-versions", "KUBERNETES=oldest 1.33"}, lane: e2eLane},
 		{Name: "compat-kcat", label: "kcat", lane: e2eLane},
 		{Name: "monitoring-test", label: "monitoring", lane: e2eLane},
-		{Name: "verify-latency", label: "latency"},
+		{Name: "e2e-latency", label: "latency"},
 		{Name: "e2e-idle", label: "idle", lane: e2eLane},
 		{Name: "e2e-disk", label: "disk", Root: true},
-		{Name: "e2e-snapshot-short", args: []string{"e2e-snapshot", "KILLS=3"}, lane: e2eLane, length: short},
+		{Name: "e2e-snapshot-short", args: []string{"e2e", "LABEL=snapshot", "KILLS=3"}, lane: e2eLane, length: short},
 		{Name: "e2e-snapshot", label: "snapshot", lane: e2eLane, length: long},
-		{Name: "e2e-reassign-short", args: []string{"e2e-reassign", "KILLS=3"}, lane: e2eLane, length: short},
+		{Name: "e2e-reassign-short", args: []string{"e2e", "LABEL=reassign", "KILLS=3"}, lane: e2eLane, length: short},
 		{Name: "e2e-reassign", label: "reassign", lane: e2eLane, length: long},
 		{Name: "e2e-voters", label: "voters", lane: e2eLane},
-		{Name: "e2e-operations", label: "operations", lane: e2eLane},
-		{Name: "e2e-security", label: "security", args: []string{"e2e", "LABEL=security"}, lane: e2eLane, docs: guides},
-		{Name: "e2e-backup", label: "backup", args: []string{"e2e", "LABEL=backup"}, lane: e2eLane, docs: []string{"docs/backup.md"}},
+		{Name: "e2e-operations", label: "operations", args: []string{"e2e-operations"}, lane: e2eLane},
+		{Name: "e2e-security", label: "security", lane: e2eLane, docs: guides},
+		{Name: "e2e-backup", label: "backup", lane: e2eLane, docs: []string{"docs/backup.md"}},
 		{Name: "helm-test", label: "chart", Root: true, docs: []string{"charts/"}},
 	}
 	return append(list,
 		// The complements select every remaining spec, so a spec with a new label needs no entry.
 		suite{Name: "e2e-other", args: []string{"e2e", "LABEL=" + otherLabels(list)}, lane: e2eLane},
 		suite{Name: "e2e-kubelet-short", args: []string{"e2e", "BACKEND=kubelet", "LABEL=smoke"}, Root: true, length: short},
-		suite{Name: "e2e-kubelet", Root: true, length: long},
+		suite{Name: "e2e-kubelet", args: []string{"e2e", "BACKEND=kubelet", "LABEL=lifecycle || smoke"}, Root: true, length: long},
 		suite{Name: "e2e-gateway", args: []string{"e2e", "BACKEND=kubelet", "LABEL=gateway"}, Root: true},
 		suite{
 			Name: "e2e-kubelet-other", args: []string{"e2e", "BACKEND=kubelet", "LABEL=!(lifecycle || smoke || helm || gateway)"},
@@ -120,9 +119,9 @@ func suites() []suite {
 
 		suite{Name: "journeys-short", args: []string{"journeys", "DURATION=4m"}, lane: peerLane, length: short},
 		suite{Name: "journeys", args: []string{"journeys", "DURATION=20m", "SEED=0,0,0"}, length: long},
-		suite{Name: "chaos-unsafe"},
+		suite{Name: "chaos-unsafe", args: []string{"chaos", "DURATION=30s", "CHAOS_ARGS=-unsafe"}},
 		suite{Name: "chaos", Root: true},
-		suite{Name: "soak-mutants", length: long},
+		suite{Name: "soak-mutants", args: []string{"soak", "MUTANTS=1"}, length: long},
 		suite{Name: "soak", Root: true, length: long},
 	)
 }
@@ -148,10 +147,13 @@ func otherLabels(list []suite) string {
 }
 
 func (s suite) makeArgs() []string {
-	if s.args == nil {
-		return []string{s.Name}
+	switch {
+	case s.args != nil:
+		return s.args
+	case s.Name == "e2e-"+s.label:
+		return []string{"e2e", "LABEL=" + s.label}
 	}
-	return s.args
+	return []string{s.Name}
 }
 
 // choose returns the named suites in the order of the list, or all of them if there is no name.

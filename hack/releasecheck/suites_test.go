@@ -13,11 +13,10 @@ import (
 var exempt = map[string][]string{
 	"checks nothing": {
 		"help", "help-all", "build", "dist", "image-push", "deploy", "deploy-kind", "apiserver",
-		"generate", "manifests", "docs", "docs-picture", "chart-files", "fmt", "release-check", "release-status",
+		"generate", "manifests", "docs", "docs-picture", "chart-files", "release-check", "release-status",
 	},
 	"part of test":         {"test-unit", "envtest"},
 	"part of e2e-versions": {"crd-check"},
-	"part of fuzz":         {"fuzz-log", "fuzz-sasl"},
 	"only runs suites":     {"compat"},
 }
 
@@ -117,14 +116,12 @@ func TestFullCheckReplacesTheShortSuites(t *testing.T) {
 func TestSuitesRunTheLabelsThatTheOthersExclude(t *testing.T) {
 	targets := recipes(t)
 	for _, s := range suites() {
-		if s.label != "" && !slices.Contains(s.args, "LABEL="+s.label) && !strings.Contains(targets[s.Name], "-label "+s.label+" ") {
+		if s.label != "" && !slices.Contains(s.makeArgs(), "LABEL="+s.label) && !strings.Contains(targets[s.Name], "-label "+s.label+" ") {
 			t.Errorf("%s does not select the label %s", s.Name, s.label)
 		}
 	}
-	for target, label := range map[string]string{"e2e-kubelet": "'lifecycle || smoke'", "helm-test": "release"} {
-		if !strings.Contains(targets[target], "-label "+label+" ") {
-			t.Errorf("%s does not select %s: update e2e-kubelet-other", target, label)
-		}
+	if !strings.Contains(targets["helm-test"], "-label release ") {
+		t.Error("helm-test does not select the label release: update e2e-kubelet-other")
 	}
 	if got := otherLabels([]suite{{label: "a"}, {}, {label: "b"}}); got != "!(smoke || a || b)" {
 		t.Errorf("the filter for the remaining specs is %s", got)

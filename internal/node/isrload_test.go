@@ -20,8 +20,7 @@ import (
 	"github.com/highwater-io/highwater/pkg/ident"
 )
 
-// isrPartitions is how large the cluster is whose node restarts: a few hundred partitions beside the other tests, 2,000
-// with `make isr-load`.
+// isrPartitions is the size of the cluster whose node restarts. make test-long also runs it alone with 2,000.
 var isrPartitions = flag.Int("isr-partitions", 150, "partitions of TestISRsAreFullAFewRoundsAfterARestart")
 
 // slowController is a way to a voter on which AlterPartition takes its time, and nothing else does. It counts what it

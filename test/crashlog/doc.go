@@ -5,7 +5,7 @@
 //
 // A history is one seed: settings, steps and crashes are drawn from it, and so are the crashes of each case from
 // the seed and the case's number. A failure prints the one command that plays its case again. With mutants
-// (`make crash-log-mutants`) it shows that it is not blind: a sync that is left out, a checksum that is not
+// (`make crash-log MUTANTS=1`) it shows that it is not blind: a sync that is left out, a checksum that is not
 // looked at, an order that is turned round.
 //
 // After a crash, flushed records survive, also through the flush journal, and the rest is a prefix. Truncated records

@@ -1,5 +1,5 @@
 // Command cluster is the whole of Kubernetes in one binary: what envtest has, and the controller manager, the
-// scheduler, the kubelet and kube-proxy. `make e2e-kubelet` runs a real cluster from it. The name it is called
+// scheduler, the kubelet and kube-proxy. `make e2e BACKEND=kubelet` runs a real cluster from it. The name it is called
 // by (a symlink) picks the component.
 package main
 

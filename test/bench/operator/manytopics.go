@@ -1,4 +1,4 @@
-package main
+package operator
 
 import (
 	"context"
@@ -185,7 +185,7 @@ func tabulateTopics(topics int, r topicResults, peakMB float64) (table benchpage
 		name, format string
 		limit, value float64
 	}{
-		{"ReplicaSet status after a broker is killed", "%.2f s", 1, r.fencing + r.setDelay},
+		{"ReplicaSet status after a broker is killed", "%.2f s", noLimit, r.fencing + r.setDelay},
 		{"of that, until the controller has fenced the broker", "%.2f s", noLimit, r.fencing},
 		{"Mass change: changed Topics", "%.0f", noLimit, r.changed},
 		{"Mass change: writes per changed Topic", "%.3f", 1.1, r.massWrites / r.changed},

@@ -1,4 +1,4 @@
-package main
+package operator
 
 import (
 	"context"
@@ -28,8 +28,8 @@ import (
 )
 
 const (
-	// simulateCommand is the first argument with which this program acts as a broker.
-	simulateCommand   = "simulate-broker"
+	// SimulateCommand is the first argument with which this program acts as a broker.
+	SimulateCommand   = "simulate-broker"
 	heartbeatInterval = 500 * time.Millisecond
 )
 
@@ -42,7 +42,7 @@ func writeSimulatedImage(dir, bin string) (string, error) {
 	}
 	image := filepath.Join(dir, "simulated")
 	script := fmt.Sprintf("#!/bin/sh\ncase \"$*\" in *--roles=data*) exec %q %s --reports=%q \"$@\";; esac\nexec %q \"$@\"\n",
-		self, simulateCommand, dir, filepath.Join(bin, "highwater-node"))
+		self, SimulateCommand, dir, filepath.Join(bin, "highwater-node"))
 	return image, errors.Join(os.Mkdir(image, 0o755),
 		os.WriteFile(filepath.Join(image, "highwater-node"), []byte(script), 0o755))
 }
@@ -59,8 +59,8 @@ type simulatedBroker struct {
 	unfenced atomic.Bool
 }
 
-// simulateBroker takes the arguments of highwater-node, and runs until ctx ends.
-func simulateBroker(ctx context.Context, args []string) error {
+// SimulateBroker takes the arguments of highwater-node, and runs until ctx ends.
+func SimulateBroker(ctx context.Context, args []string) error {
 	s := &simulatedBroker{flags: map[string]string{}}
 	for _, arg := range args {
 		name, value, _ := strings.Cut(strings.TrimPrefix(arg, "--"), "=")
@@ -101,7 +101,7 @@ func simulateBroker(ctx context.Context, args []string) error {
 	}
 	for attempt := 0; pause(ctx, heartbeatInterval) == nil; attempt++ {
 		voter := s.config.Voters[attempt%len(s.config.Voters)]
-		conn, err := (&wire.Dialer{Hosts: hosts, Secure: store.Secure, ClientID: simulateCommand}).Dial(ctx,
+		conn, err := (&wire.Dialer{Hosts: hosts, Secure: store.Secure, ClientID: SimulateCommand}).Dial(ctx,
 			net.JoinHostPort(voter.Host, strconv.Itoa(voter.Port)))
 		if err == nil {
 			err = s.session(ctx, conn)
@@ -165,7 +165,7 @@ func (s *simulatedBroker) session(ctx context.Context, conn *wire.Conn) error {
 // registration claims the features that the voter supports.
 func (s *simulatedBroker) registration(ctx context.Context, conn *wire.Conn) (*kmsg.BrokerRegistrationRequest, error) {
 	query := kmsg.NewPtrApiVersionsRequest()
-	query.ClientSoftwareName, query.ClientSoftwareVersion = simulateCommand, "1"
+	query.ClientSoftwareName, query.ClientSoftwareVersion = SimulateCommand, "1"
 	versions, err := query.RequestWith(ctx, conn)
 	if err != nil {
 		return nil, err

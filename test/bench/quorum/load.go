@@ -1,4 +1,4 @@
-package main
+package quorum
 
 import (
 	"context"
@@ -17,14 +17,14 @@ import (
 	"github.com/highwater-io/highwater/test/nodes"
 )
 
-// loadCommand is the first argument of the process that this program runs as its own load, as hack/etcdload is etcd's.
-const loadCommand = "load"
+// LoadCommand is the first argument of the process that this program runs as its own load, as hack/etcdload is etcd's.
+const LoadCommand = "quorum-load"
 
-// load is that process: each client, on a connection of its own, changes four configs of a topic of its own, again and
+// Load is that process: each client, on a connection of its own, changes four configs of a topic of its own, again and
 // again. That is one batch of about 300 bytes in the metadata log, answered when it is committed.
-func load(ctx context.Context, args []string) error {
+func Load(ctx context.Context, args []string) error {
 	var s benchload.Settings
-	flags := flag.NewFlagSet(loadCommand, flag.ExitOnError)
+	flags := flag.NewFlagSet(LoadCommand, flag.ExitOnError)
 	controller := flags.String("controller", "", "host:port of the active controller")
 	settingsFlags(flags, &s)
 	if err := flags.Parse(args); err != nil {
@@ -110,5 +110,5 @@ func loadController(ctx context.Context, s benchload.Settings, leader *nodes.Nod
 	if err != nil {
 		return benchload.Result{}, err
 	}
-	return runLoad(ctx, s, self, loadCommand, "-controller="+leader.Controller)
+	return runLoad(ctx, s, self, LoadCommand, "-controller="+leader.Controller)
 }

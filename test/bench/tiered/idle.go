@@ -1,12 +1,16 @@
-package main
+package tiered
 
 import (
 	"context"
 	"errors"
 	"fmt"
+	"os"
+	"os/exec"
 	"path/filepath"
+	"strings"
 	"time"
 
+	"github.com/highwater-io/highwater/internal/testkit/program"
 	"github.com/highwater-io/highwater/test/bench/kafka/usage"
 	"github.com/highwater-io/highwater/test/nodes"
 )
@@ -16,8 +20,14 @@ const idleTime = 10 * time.Second
 
 // idleMemory compares a node without a bucket with one of a release that lacks the feature.
 func (b *bench) idleMemory(ctx context.Context) error {
+	build := exec.CommandContext(ctx, "hack/baseline-node.sh")
+	build.Env, build.Stderr = append(os.Environ(), "BASELINE=0.2.0"), os.Stderr
+	baseline, err := build.Output()
+	if err != nil {
+		return fmt.Errorf("%w: building 0.2.0: %w", program.ErrNotRun, err)
+	}
 	var pids []int
-	for i, bin := range []string{b.baseline, b.bin} {
+	for i, bin := range []string{strings.TrimSpace(string(baseline)), b.bin} {
 		c, err := nodes.Start(nodes.Options{Bin: bin, Dir: filepath.Join(b.dir, fmt.Sprint("idle-", i)), Voters: []int32{0}})
 		if err != nil {
 			return err

@@ -84,7 +84,7 @@ var _ = Describe("Reassignment", Ordered, Label("reassign", "slow"), fw.NeedsLoc
 
 	for round := range fw.Flags.Kills {
 		It(fmt.Sprintf("completes despite random kills, round %d", round+1), func(ctx SpecContext) {
-			fw.Logf("replay: make e2e-reassign SEED=%d KILLS=%d REASSIGN_ARGS=-only-kills", fw.Flags.Seed, round+1)
+			fw.Logf("replay: make e2e LABEL=reassign SEED=%d KILLS=%d E2E_ARGS=-only-kills", fw.Flags.Seed, round+1)
 			f.killRound(ctx, rand.New(rand.NewPCG(fw.Flags.Seed+uint64(round), 1)))
 		})
 	}

@@ -83,7 +83,7 @@ var _ = Describe("A metadata snapshot", Ordered, Label("snapshot", "slow"), fw.N
 	for round := range fw.Flags.Kills {
 		It(fmt.Sprintf("is installed by a node that is killed at a random byte, round %d", round+1), func(ctx SpecContext) {
 			seed := fw.Flags.Seed + uint64(round)
-			fw.Logf("replay: make e2e-snapshot SEED=%d KILLS=1 SNAPSHOT_ARGS=-only-kills", seed)
+			fw.Logf("replay: make e2e LABEL=snapshot SEED=%d KILLS=1 E2E_ARGS=-only-kills", seed)
 			source.Seed(seed, 0)
 			f.killDuringInstall(ctx, roles[seed%2])
 		})

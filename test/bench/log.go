@@ -1,5 +1,13 @@
-// Command benchlog runs the log benchmarks and prints a table. With -write, it also updates docs/benchmarks.md. It
-// asserts nothing; tests enforce the allocation bounds.
+package main
+
+import (
+	"context"
+	"flag"
+
+	"github.com/highwater-io/highwater/internal/testkit/benchpage"
+)
+
+// runLog runs the Go benchmarks of the log and prints a table. It asserts nothing; tests enforce the allocation bounds.
 //
 // The operations are:
 //
@@ -10,22 +18,13 @@
 //   - Roll: Seal a segment and start the next.
 //   - Send: Send a file range over loopback, with sendfile or copied through memory.
 //   - FlushGroupCommit: Concurrent producers each wait for the fsync of a 1 KiB record, as with flush: Always.
-package main
-
-import (
-	"context"
-	"flag"
-
-	"github.com/highwater-io/highwater/internal/testkit/benchpage"
-	"github.com/highwater-io/highwater/internal/testkit/program"
-)
-
-func main() { program.Main("bench-log", run) }
-
-func run(ctx context.Context) error {
-	write := flag.Bool("write", false, "put the table into "+benchpage.Page)
-	benchtime := flag.String("benchtime", "300ms", "how long each benchmark runs")
-	flag.Parse()
+func runLog(ctx context.Context, args []string) error {
+	flags := flag.NewFlagSet("bench log", flag.ContinueOnError)
+	write := flags.Bool("write", false, "put the table into "+benchpage.Page)
+	benchtime := flags.String("benchtime", "300ms", "how long each benchmark runs")
+	if err := flags.Parse(args); err != nil {
+		return err
+	}
 	table, err := benchpage.GoBench{
 		Pattern:   "^Benchmark(AppendAs|Read|LookUp|Roll|Recovery|Send|FlushGroupCommit)",
 		Packages:  []string{"./internal/storage/log", "./internal/wire", "./internal/storage/exec"},

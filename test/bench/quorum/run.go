@@ -1,4 +1,4 @@
-// Command benchquorum measures the metadata quorum with 100,000 partitions, in memory and between processes, and
+// Package quorum measures the metadata quorum with 100,000 partitions, in memory and between processes, and
 // compares its commit latency and throughput with etcd's. It exits with 1 if a bound is missed. With -write, it also
 // updates docs/benchmarks.md.
 //
@@ -18,7 +18,7 @@
 // its own connection and one request in flight: an IncrementalAlterConfigs of 4 configs (about 300 bytes), or a put of
 // 256 bytes with etcd's Go client. Both systems fsync on a majority before responding. CPU time per commit is the
 // figure least sensitive to other load.
-package main
+package quorum
 
 import (
 	"context"
@@ -36,17 +36,6 @@ import (
 	"github.com/highwater-io/highwater/internal/testkit/program"
 )
 
-func main() {
-	if len(os.Args) < 2 || os.Args[1] != loadCommand {
-		program.Main("bench-quorum", run)
-		return
-	}
-	// The output is the load's result, so success prints nothing more.
-	if err := program.Run(func(ctx context.Context) error { return load(ctx, os.Args[2:]) }); err != nil {
-		program.Exit("bench-quorum", err)
-	}
-}
-
 // bench is one run.
 type bench struct {
 	bin, etcd, etcdload, dir string
@@ -58,14 +47,18 @@ type bench struct {
 	failures benchpage.Failures
 }
 
-func run(ctx context.Context) error {
+// Run runs the benchmark with the flags in args.
+func Run(ctx context.Context, args []string) error {
+	flags := flag.NewFlagSet("bench quorum", flag.ContinueOnError)
 	b := &bench{clients: []int{1, 8, 64, 128}}
-	write := flag.Bool("write", false, "put the tables into "+benchpage.Page)
-	bin := flag.String("bin", "bin", "directory with highwater and highwater-node")
-	flag.IntVar(&b.rounds, "rounds", 3, "how often the two systems take turns")
-	flag.DurationVar(&b.round, "round", 3*time.Second, "how long each load runs")
-	only := flag.String("only", "", "one part: memory, processes or peers")
-	flag.Parse()
+	write := flags.Bool("write", false, "put the tables into "+benchpage.Page)
+	bin := flags.String("bin", "bin", "directory with highwater and highwater-node")
+	flags.IntVar(&b.rounds, "rounds", 3, "how often the two systems take turns")
+	flags.DurationVar(&b.round, "round", 3*time.Second, "how long each load runs")
+	only := flags.String("only", "", "one part: memory, processes or peers")
+	if err := flags.Parse(args); err != nil {
+		return err
+	}
 	var err error
 	if b.bin, err = filepath.Abs(*bin); err != nil {
 		return err

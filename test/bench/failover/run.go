@@ -1,7 +1,6 @@
-// Command failover measures how long clients wait when a node dies or leaves: real processes with default settings, a
-// producer and an administrator with default settings, and the times as these see them. It fails when a time exceeds
-// its bound. KILLS and SEED are flags here.
-package main
+// Package failover measures how long clients wait when a node dies or leaves. Nodes, the producer and the admin client
+// all have default settings. It fails when a time exceeds its bound.
+package failover
 
 import (
 	"context"
@@ -15,10 +14,7 @@ import (
 
 	"github.com/highwater-io/highwater/internal/testkit/benchload"
 	"github.com/highwater-io/highwater/internal/testkit/benchpage"
-	"github.com/highwater-io/highwater/internal/testkit/program"
 )
-
-func main() { program.Main("bench-failover", run) }
 
 type bench struct {
 	bin, dir string
@@ -28,14 +24,18 @@ type bench struct {
 	failures benchpage.Failures
 }
 
-func run(ctx context.Context) error {
+// Run runs the benchmark with the flags in args.
+func Run(ctx context.Context, args []string) error {
+	flags := flag.NewFlagSet("bench failover", flag.ContinueOnError)
 	b := &bench{table: &benchpage.Table{Columns: []string{"Fault", "Samples", "Min", "p50", "p90", "p99", "Max"}}}
-	bin := flag.String("bin", "bin", "directory with highwater-node")
-	write := flag.Bool("write", false, "put the table into "+benchpage.Page)
-	only := flag.String("only", "", "one part: leader, both, quorum, stop or reset")
-	flag.IntVar(&b.kills, "kills", 20, "how often each is done")
-	seed := flag.Uint64("seed", 0, "of the moments; 0 draws one")
-	flag.Parse()
+	bin := flags.String("bin", "bin", "directory with highwater-node")
+	write := flags.Bool("write", false, "put the table into "+benchpage.Page)
+	only := flags.String("only", "", "one part: leader, both, quorum, stop or reset")
+	flags.IntVar(&b.kills, "kills", 20, "how often each is done")
+	seed := flags.Uint64("seed", 0, "of the moments; 0 draws one")
+	if err := flags.Parse(args); err != nil {
+		return err
+	}
 	switch {
 	case b.kills < 1:
 		return errors.New("-kills must be 1 or more")

@@ -1,7 +1,7 @@
-// Command benchkafka compares Highwater with its last release, Apache Kafka and a minimal replicator, the floor. It
+// Package kafka compares Highwater with its last release, Apache Kafka and a minimal replicator, the floor. It
 // exits 1 if Kafka wins a row or the release is faster, and 3 if it cannot run here. Run it from the root of the
 // repository; README.md here has the method.
-package main
+package kafka
 
 import (
 	"context"
@@ -18,7 +18,6 @@ import (
 
 	"github.com/highwater-io/highwater/internal/testkit/benchpage"
 	"github.com/highwater-io/highwater/internal/testkit/program"
-	"github.com/highwater-io/highwater/test/bench/kafka/cluster"
 	"github.com/highwater-io/highwater/test/bench/kafka/floor"
 	"github.com/highwater-io/highwater/test/bench/kafka/report"
 	"github.com/highwater-io/highwater/test/kafkajars"
@@ -27,22 +26,19 @@ import (
 // kafkaVersion is the newest release of Kafka 4. The compatibility tests use the version in hack/kafka/pom.xml.
 const kafkaVersion = "4.4.0"
 
-func main() { program.Main("bench-kafka", run) }
-
-func runFloorNode(argument string) error {
+// RunFloorNode runs one node of the floor until it is killed. Its only argument is the config in JSON.
+func RunFloorNode(_ context.Context, args []string) error {
+	signal.Reset() // The floor takes no context.
 	var config floor.Config
-	if err := json.Unmarshal([]byte(argument), &config); err != nil {
+	if err := json.Unmarshal([]byte(strings.Join(args, " ")), &config); err != nil {
 		return err
 	}
 	return floor.Main(config)
 }
 
-func run(ctx context.Context) error {
-	if len(os.Args) == 3 && os.Args[1] == cluster.FloorCommand {
-		signal.Reset() // The floor takes no context.
-		return runFloorNode(os.Args[2])
-	}
-	o, err := parseOptions(os.Args[1:], os.Stderr)
+// Run runs the benchmark with the flags in args.
+func Run(ctx context.Context, args []string) error {
+	o, err := parseOptions(args, os.Stderr)
 	if err != nil {
 		return err
 	}

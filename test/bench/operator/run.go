@@ -1,4 +1,4 @@
-// Command benchoperator measures how the operator keeps status current with thousands of Partitions, on a local cluster
+// Package operator measures how the operator keeps status current with thousands of Partitions, on a local cluster
 // with a real API server and real nodes. It exits with 1 if a bound is exceeded. With -write, it also updates
 // docs/benchmarks.md.
 //
@@ -38,14 +38,13 @@
 // replicas do not fit on a small machine. After the creation, the brokers report traffic on every partition, and one of
 // them is overloaded. The operator is then restarted and a broker is killed, which changes half of the partitions of
 // every Topic. Its delays count from the kill. A simulated broker rejoins no ISR, so there is no recovery.
-package main
+package operator
 
 import (
 	"context"
 	"errors"
 	"flag"
 	"fmt"
-	"os"
 	"runtime"
 	"strconv"
 	"strings"
@@ -65,23 +64,19 @@ const (
 	maxTopics     = 20000
 )
 
-func main() {
-	if len(os.Args) > 1 && os.Args[1] == simulateCommand {
-		program.Main(simulateCommand, func(ctx context.Context) error { return simulateBroker(ctx, os.Args[2:]) })
-		return
-	}
-	program.Main("bench-operator", run)
-}
-
-func run(ctx context.Context) error {
+// Run runs the benchmark with the flags in args.
+func Run(ctx context.Context, args []string) error {
+	flags := flag.NewFlagSet("bench operator", flag.ContinueOnError)
 	if runtime.GOOS != "linux" {
 		return fmt.Errorf("%w: the benchmark reads memory and CPU usage from Linux's /proc", program.ErrNotRun)
 	}
-	partitions := flag.String("partitions", "1000,10000", "comma-separated numbers of Partitions; each gets a new cluster")
-	topics := flag.Int("topics", 5000, "number of Topics in the cluster without Partition objects; 0 omits it")
-	bin := flag.String("bin", "bin", "directory with highwater-node and highwater-operator")
-	write := flag.Bool("write", false, "put the table into "+benchpage.Page)
-	flag.Parse()
+	partitions := flags.String("partitions", "1000,10000", "comma-separated numbers of Partitions; each gets a new cluster")
+	topics := flags.Int("topics", 5000, "number of Topics in the cluster without Partition objects; 0 omits it")
+	bin := flags.String("bin", "bin", "directory with highwater-node and highwater-operator")
+	write := flags.Bool("write", false, "put the table into "+benchpage.Page)
+	if err := flags.Parse(args); err != nil {
+		return err
+	}
 	sizes, err := parseSizes(*partitions)
 	if err != nil {
 		return err
