@@ -55,15 +55,71 @@ linters:
           msg: a core's randomness is seeded by its owner
         - pattern: ^time\.Sleep$
           msg: a test waits on a condition; in a synctest bubble, use virtualtime.Sleep
+    # The direction of imports, as drawn in docs/architecture.md. Tests are exempt.
     depguard:
       rules:
+        pkg:
+          files: ["${base-path}/pkg/**", "!${base-path}/pkg/highwatertest/**"]
+          list-mode: lax
+          allow:
+            - github.com/highwater-io/highwater/pkg/
+          deny:
+            - {pkg: github.com/highwater-io/highwater, desc: pkg imports only pkg}
+            - {pkg: os, desc: pkg opens no files}
+            - {pkg: net$, desc: pkg opens no sockets}
         cores:
-          files: ["**/pkg/quorum/raft/**", "**/pkg/quorum/controller/**", "**/pkg/replication/**", "**/pkg/epoch/**", "**/pkg/metadata/**", "**/pkg/group/**", "**/pkg/kafka/journal/**", "**/pkg/kafka/fetchstream/**", "**/pkg/kafka/topicregex/**", "**/pkg/txn/**", "**/pkg/share/**"]
+          files: ["${base-path}/pkg/epoch/**", "${base-path}/pkg/group/**", "${base-path}/pkg/kafka/**", "${base-path}/pkg/metadata/**", "${base-path}/pkg/mirror/**", "${base-path}/pkg/quorum/**", "${base-path}/pkg/replication/**", "${base-path}/pkg/share/**", "${base-path}/pkg/txn/**"]
           list-mode: lax
           deny:
-            - {pkg: os, desc: a core has no disk}
-            - {pkg: net, desc: a core has no network}
+            - {pkg: context, desc: a core does not wait}
             - {pkg: sync, desc: a core is single-threaded}
+        engine:
+          files: ["${base-path}/pkg/**", "${base-path}/internal/storage/**", "${base-path}/internal/wire/**", "${base-path}/internal/node/**", "${base-path}/cmd/node/**", "!${base-path}/pkg/highwatertest/**"]
+          list-mode: lax
+          deny:
+            - {pkg: k8s.io/client-go, desc: nodes have no Kubernetes client}
+            - {pkg: sigs.k8s.io/controller-runtime, desc: nodes have no Kubernetes client}
+            - {pkg: github.com/highwater-io/highwater/api, desc: the engine does not know the operator or the plugin}
+            - {pkg: github.com/highwater-io/highwater/controllers, desc: the engine does not know the operator or the plugin}
+            - {pkg: github.com/highwater-io/highwater/internal/cli, desc: the engine does not know the operator or the plugin}
+        storage:
+          files: ["${base-path}/internal/storage/**"]
+          list-mode: lax
+          deny:
+            - {pkg: github.com/highwater-io/highwater/internal/wire, desc: storage imports only pkg}
+            - {pkg: github.com/highwater-io/highwater/internal/node, desc: storage imports only pkg}
+        wire:
+          files: ["${base-path}/internal/wire/**"]
+          list-mode: lax
+          deny:
+            - {pkg: github.com/highwater-io/highwater/internal/storage, desc: wire imports only pkg}
+            - {pkg: github.com/highwater-io/highwater/internal/node, desc: wire imports only pkg}
+        operator:
+          files: ["${base-path}/controllers/**"]
+          list-mode: lax
+          deny:
+            - {pkg: github.com/highwater-io/highwater/internal/storage, desc: "the operator imports only api, pkg and wire"}
+            - {pkg: github.com/highwater-io/highwater/internal/node, desc: "the operator imports only api, pkg and wire"}
+            - {pkg: github.com/highwater-io/highwater/internal/cli, desc: "the operator imports only api, pkg and wire"}
+        plugin:
+          files: ["${base-path}/internal/cli/**"]
+          list-mode: lax
+          deny:
+            - {pkg: github.com/highwater-io/highwater/internal/node, desc: the plugin does not link the node}
+        api:
+          files: ["${base-path}/api/**"]
+          list-mode: lax
+          allow:
+            - github.com/highwater-io/highwater/api/
+          deny:
+            - {pkg: github.com/highwater-io/highwater, desc: users import the API types alone}
+        product:
+          files: ["${base-path}/cmd/**", "${base-path}/controllers/**", "${base-path}/internal/cli/**", "${base-path}/internal/node/**", "${base-path}/internal/storage/**", "${base-path}/internal/wire/**", "!**/*test/**", "!**/storeserver/**", "!**/fixture/**", "!${base-path}/cmd/highwater/**"]
+          list-mode: lax
+          deny:
+            - {pkg: github.com/highwater-io/highwater/internal/localkube, desc: only tests and highwater dev use this}
+            - {pkg: github.com/highwater-io/highwater/internal/testkit, desc: only tests and highwater dev use this}
+            - {pkg: github.com/highwater-io/highwater/test/, desc: only tests and highwater dev use this}
   exclusions:
     generated: lax
     # Closing what was only read, and printing, can't be answered to any better.
@@ -74,7 +130,7 @@ linters:
         text: should be of the form
       # Each forbidigo message has its own scope, so no message may match both of these texts.
       - linters: [forbidigo]
-        path-except: ^(pkg/(quorum/raft|quorum/controller|replication|epoch|metadata|group)|pkg/kafka/journal|pkg/kafka/fetchstream|pkg/kafka/topicregex|pkg/txn|pkg/share)/
+        path-except: ^pkg/(epoch|group|kafka|metadata|mirror|quorum|replication|share|txn)/
         text: a core
       - linters: [forbidigo]
         path-except: (_test\.go$|^test/)

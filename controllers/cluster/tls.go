@@ -10,6 +10,7 @@ import (
 
 	"github.com/highwater-io/highwater/internal/wire/mtls"
 	"github.com/highwater-io/highwater/pkg/ident"
+	"github.com/highwater-io/highwater/pkg/nodeapi"
 )
 
 // maxCertificateStatus bounds a node's response. It has about 120 bytes per certificate.
@@ -67,7 +68,7 @@ func (l *live) readCertificates(ctx context.Context, address string) *certificat
 			case <-r.requested:
 			}
 			status := &mtls.Status{}
-			if err := l.getJSON(ctx, url.URL{Host: address, Path: mtls.StatusPath}, maxCertificateStatus, status); err != nil {
+			if err := l.getJSON(ctx, url.URL{Host: address, Path: nodeapi.CertificatesPath}, maxCertificateStatus, status); err != nil {
 				l.log.V(1).Info("failed to read a node's certificates", "address", address, "error", err.Error())
 			} else if !reflect.DeepEqual(r.last.Swap(status), status) {
 				l.notify(Change{ReplicaSet: l.replicaSet})

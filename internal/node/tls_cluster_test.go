@@ -25,6 +25,7 @@ import (
 	"github.com/highwater-io/highwater/internal/wire/mtls"
 	"github.com/highwater-io/highwater/internal/wire/mtls/mtlstest"
 	"github.com/highwater-io/highwater/pkg/ident"
+	"github.com/highwater-io/highwater/pkg/nodeapi"
 )
 
 // secure gives a certificate and a stage to each node that has been added. Call it before startAll.
@@ -62,7 +63,7 @@ func (c *testCluster) waitCertificates(id ident.NodeID, what string, done func(m
 	c.t.Helper()
 	c.eventually(fmt.Sprintf("node %d: %s", id, what), func() error {
 		var status mtls.Status
-		if code, body := c.probe(id, mtls.StatusPath); json.Unmarshal([]byte(body), &status) != nil || !done(status) {
+		if code, body := c.probe(id, nodeapi.CertificatesPath); json.Unmarshal([]byte(body), &status) != nil || !done(status) {
 			return fmt.Errorf("%d %s", code, body)
 		}
 		return nil

@@ -8,7 +8,7 @@
 //
 // # Parts
 //
-// No part refers back to Shard, and test/imports checks what each may touch.
+// No part refers back to Shard, and parts_test.go checks what each may touch.
 //
 //   - Shard (shard*.go) validates a request, finds its group and delegates. It may touch every part.
 //   - groupTable (table.go) owns the set of groups. Only Shard and the loader (load.go) use it.

@@ -4,9 +4,12 @@ import (
 	"net/http"
 	"slices"
 
-	"github.com/highwater-io/highwater/internal/wire/mtls"
 	"github.com/highwater-io/highwater/pkg/identity"
 )
+
+// CertificatesPath is the public route at which a node describes its certificates as JSON. It responds with 404 if the
+// node has no --tls-dir.
+const CertificatesPath = "/certificates"
 
 // Route is a method and a path. A route that is neither public nor has roles admits nobody.
 type Route struct {
@@ -32,7 +35,7 @@ func Routes() []Route {
 		{Method: http.MethodGet, Path: "/livez", Public: true},
 		{Method: http.MethodGet, Path: "/readyz", Public: true},
 		{Method: http.MethodGet, Path: "/metrics", Public: true},
-		{Method: http.MethodGet, Path: mtls.StatusPath, Public: true},
+		{Method: http.MethodGet, Path: CertificatesPath, Public: true},
 		{Method: http.MethodGet, Path: "/facts", Roles: operator},
 		{Method: http.MethodPost, Path: "/facts/acknowledged", Roles: operator},
 		{Method: http.MethodGet, Path: StartupPath, Roles: operator},

@@ -16,17 +16,10 @@ import (
 	"testing"
 )
 
-// logLayers lists the siblings that each package under internal/storage/log/internal may import. internal/storage/log imports all of them, so none
-// can import it.
-var logLayers = map[string][]string{
-	"logfile":       {},
-	"abortindex":    {"logfile"},
-	"producerstate": {"abortindex", "logfile"},
-}
-
-func TestLogPackagesAreLayered(t *testing.T) {
-	checkLayers(t, "internal/storage/log/internal", logLayers, "")
-}
+const (
+	root   = "../.."
+	module = "github.com/highwater-io/highwater/"
+)
 
 // logPart is a group of files in internal/storage/log. The parts share a package because they declare its exported types.
 type logPart struct {

@@ -77,7 +77,7 @@ func TestEachRouteAdmitsOnlyItsRoles(t *testing.T) {
 	for _, required := range []bool{true, false} {
 		s := newServer()
 		for _, route := range nodeapi.Routes() {
-			if route.Path != mtls.StatusPath {
+			if route.Path != nodeapi.CertificatesPath {
 				s.handle(route.Pattern(), func(http.ResponseWriter, *http.Request) {})
 			}
 		}

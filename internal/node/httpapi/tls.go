@@ -15,6 +15,7 @@ import (
 
 	"github.com/highwater-io/highwater/internal/wire/mtls"
 	"github.com/highwater-io/highwater/internal/wire/mtls/tlsaccept"
+	"github.com/highwater-io/highwater/pkg/nodeapi"
 )
 
 // TLS configures the certificates of a Server. The port always serves plaintext too, for the kubelet and Prometheus.
@@ -37,7 +38,7 @@ func (s *Server) WithTLS(t TLS) *Server {
 	s.server.ConnContext = func(ctx context.Context, conn net.Conn) context.Context {
 		return context.WithValue(ctx, connKey{}, conn)
 	}
-	s.handle("GET "+mtls.StatusPath, func(w http.ResponseWriter, _ *http.Request) {
+	s.handle("GET "+nodeapi.CertificatesPath, func(w http.ResponseWriter, _ *http.Request) {
 		w.Header().Set("Content-Type", "application/json")
 		_ = json.NewEncoder(w).Encode(t.Store.Status())
 	})

@@ -36,7 +36,7 @@
 //	                       or kept for an undo            Controller
 //	package throttle       replication rate limits        live settings
 //
-// A Replica calls the parts that its services list. test/imports enforces which part may hold which.
+// A Replica calls the parts that its services list. parts_test.go enforces which part may hold which.
 //
 // # Lock order
 //

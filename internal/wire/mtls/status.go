@@ -8,11 +8,7 @@ import (
 	"time"
 )
 
-// StatusPath is the public HTTP route at which a node reports its Status as JSON. It responds with 404 if the node has
-// no --tls-dir.
-const StatusPath = "/certificates"
-
-// Status describes the content of a Store. It holds nothing secret.
+// Status describes the content of a Store, for nodeapi.CertificatesPath. It holds nothing secret.
 type Status struct {
 	// Certificate is the holder's certificate. It is absent until valid files have been loaded.
 	Certificate *CertificateStatus `json:"certificate,omitempty"`

@@ -1,7 +1,7 @@
 // Package coordinatortopic has the names and settings of the topics in which coordinators store their state. A broker creates
 // each when a client first needs it, and the operator adapts it to the size of the cluster.
 //
-// Other packages read a topic's Descriptor instead of comparing its name; test/imports checks that.
+// Other packages read a topic's Descriptor instead of comparing its name; users_test.go checks that.
 package coordinatortopic
 
 import "github.com/highwater-io/highwater/pkg/metadata"

@@ -1,4 +1,4 @@
-package imports
+package replicas_test
 
 import (
 	"go/ast"
@@ -39,7 +39,7 @@ var replicaPartHolders = map[string][]string{
 }
 
 func TestPartsOfReplicasHoldOnlyWhatTheyNeed(t *testing.T) {
-	paths, err := filepath.Glob(filepath.Join(root, nodeInternal, "replicas", "*.go"))
+	paths, err := filepath.Glob("*.go")
 	if err != nil {
 		t.Fatal(err)
 	}

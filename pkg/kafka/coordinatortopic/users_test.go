@@ -1,4 +1,4 @@
-package imports
+package coordinatortopic_test
 
 import (
 	"io/fs"
@@ -15,7 +15,7 @@ const coordinatorTopic = `(\b(coordinatortopic\.(Offsets|Transactions)|(group\.)
 var topicComparison = regexp.MustCompile(`([=!]= |case )` + coordinatorTopic + `|` + coordinatorTopic + `( [=!]=|:)`)
 
 func TestOnlyTheDescriptorsTellCoordinatorTopicsApart(t *testing.T) {
-	source := os.DirFS(root)
+	source := os.DirFS("../../..")
 	check := func(path string, _ fs.DirEntry, err error) error {
 		if err != nil || !strings.HasSuffix(path, ".go") || strings.HasSuffix(path, "_test.go") {
 			return err

@@ -1,4 +1,4 @@
-package imports
+package group_test
 
 import (
 	"go/ast"
@@ -43,7 +43,7 @@ func TestGroupCoordinatorPartsKeepTheirBoundaries(t *testing.T) {
 
 func groupFilesByIdentifier(t *testing.T) map[string]map[string]bool {
 	t.Helper()
-	paths, err := filepath.Glob(filepath.Join(root, "pkg/group/*.go"))
+	paths, err := filepath.Glob("*.go")
 	if err != nil {
 		t.Fatal(err)
 	}
