@@ -31,8 +31,8 @@ func securityDisabled(body kmsg.Request) kmsg.Response {
 }
 
 // describeACLs handles DescribeAcls from the broker's metadata, as Kafka does.
-func (b *Broker) describeACLs(req *wire.Request) {
-	image := b.replicas.Image()
+func (h *accessHandler) describeACLs(req *wire.Request) {
+	image := h.image()
 	count, textBytes := image.ACLSize()
 	if _, err := req.ReserveResponse(int64(1+count)*describedACLBytes + textBytes); err != nil {
 		req.Fail(err)

@@ -13,9 +13,9 @@ import (
 
 // alterReplicaLogDirs handles AlterReplicaLogDirs (KIP-113), which kafka-reassign-partitions sends for a plan that names
 // directories. A broker has one directory, so a request either names the place where the replica already is, or fails.
-func (b *Broker) alterReplicaLogDirs(req *wire.Request) {
-	image := b.replicas.Image()
-	usage := b.replicas.Usage(func(string, int32) bool { return false })
+func (h *logHandler) alterReplicaLogDirs(req *wire.Request) {
+	image := h.replicas.Image()
+	usage := h.replicas.Usage(func(string, int32) bool { return false })
 	path := describedDir(usage).Dir
 	req.Reply(replicaLogDirsResponse(req.Body.(*kmsg.AlterReplicaLogDirsRequest), func(dir, name string, index int32) *kerr.Error {
 		topic, exists := image.Topic(name)
@@ -27,7 +27,7 @@ func (b *Broker) alterReplicaLogDirs(req *wire.Request) {
 		case !exists:
 			return kerr.UnknownTopicOrPartition
 		}
-		_, code := b.replicas.Hosted(topic, index)
+		_, code := h.replicas.Hosted(topic, index)
 		if errors.Is(code, kerr.NotLeaderForPartition) {
 			return kerr.ReplicaNotAvailable // the tool retries until a reassignment has created the replica
 		}

@@ -52,11 +52,11 @@ type creation struct {
 
 // autoCreate queues a topic. As in Kafka, it counts against the client's controller_mutation_rate. The controller
 // needs the client's principal for that, and to apply a tenant's limits.
-func (b *Broker) autoCreate(req *wire.Request, name string) {
-	if _, limited := b.quotaOf(req, quota.Mutation); limited || tenantlimit.Covers(b.replicas.Image(), name) {
-		b.creator.request(name, req)
+func (h *metadataHandler) autoCreate(req *wire.Request, name string) {
+	if _, limited := lookupQuota(h.quotas, req, quota.Mutation); limited || tenantlimit.Covers(h.image(), name) {
+		h.creator.request(name, req)
 	} else {
-		b.creator.request(name, nil)
+		h.creator.request(name, nil)
 	}
 }
 

@@ -4,8 +4,8 @@ import (
 	"cmp"
 	"context"
 	"log/slog"
-	"sync/atomic"
 
+	"github.com/prometheus/client_golang/prometheus"
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
@@ -16,12 +16,10 @@ import (
 	"github.com/highwater-io/highwater/internal/node/quota"
 	"github.com/highwater-io/highwater/internal/node/replicas"
 	"github.com/highwater-io/highwater/internal/node/sequence"
-	"github.com/highwater-io/highwater/internal/wire"
 	"github.com/highwater-io/highwater/pkg/compression"
 	"github.com/highwater-io/highwater/pkg/ident"
 	"github.com/highwater-io/highwater/pkg/membudget"
 	"github.com/highwater-io/highwater/pkg/metadata"
-	"github.com/highwater-io/highwater/pkg/topicconfig"
 )
 
 // Replicas gives the handlers access to the partitions on this broker.
@@ -74,57 +72,80 @@ type BrokerOptions struct {
 	Epoch func() int64
 }
 
-// Broker holds the handlers of the INTERNAL and EXTERNAL listeners and the state that they share.
+// Broker connects the handlers of the INTERNAL and EXTERNAL listeners to the node. It serves no request itself, and no
+// handler refers to it.
 type Broker struct {
-	cfg          config.Config
-	logger       *slog.Logger
-	clock        loop.Clock
-	defaults     topicconfig.Defaults
-	memory       *membudget.Budget
-	metrics      *Metrics
-	controllers  *ctrlclient.Client
-	replicas     Replicas
-	followers    FollowerObserver
-	unreachable  *UnreachableLeaders
-	epoch        func() int64
-	groups       Groups
-	transactions Transactions
-	queues       *queues.Service
-	logBounds    LogBounds
-	settings     *config.Live
-	multiTenant  bool
-	remote       RemoteReader
+	produce      *produceHandler
+	fetch        *fetchHandler
+	offsets      *offsetHandler
+	logs         *logHandler
+	metadata     *metadataHandler
+	configs      *configHandler
+	access       *accessHandler
+	finder       *coordinatorFinder
+	groups       *groupHandler
+	shareGroups  *shareGroupHandler
+	shareFetch   *shareFetchHandler
+	transactions *transactionHandler
+	markers      *markerHandler
+	forwarder    *forwarder
 
-	sessions       *fetchSessions
-	quotas         *quota.Limiter
-	producerIDs    *producerIDs
-	sequences      *sequence.Guard
-	creator        *topicCreator
-	zones          *zoneTraffic
-	confirmer      *leaderConfirmer
-	readAsFollower atomic.Bool
-	aclChanges     atomic.Uint64
+	// Several handlers use these, and MetadataChanged updates them.
+	quotas      *quota.Limiter
+	producerIDs *producerIDs
+	zones       *zoneTraffic
 }
 
 // NewBroker returns the handlers of a broker. They are served through a Router.
 func NewBroker(o BrokerOptions) *Broker {
-	b := &Broker{
-		cfg: o.Config, logger: o.Logger, clock: o.Clock, defaults: o.Config.TopicDefaults, memory: o.Memory, metrics: o.Metrics,
-		controllers: o.Controller, replicas: o.Replicas, followers: o.Followers, unreachable: o.Unreachable, epoch: o.Epoch,
-		groups: o.Groups, transactions: o.Transactions, settings: cmp.Or(o.Settings, config.NewLive(config.Settings{})),
-		sessions: newFetchSessions(o.Clock), creator: newTopicCreator(o), quotas: quota.NewLimiter(o.Clock.Now, o.Logger),
-		sequences: sequence.NewGuard(), multiTenant: o.MultiTenant, remote: o.Remote, zones: newZoneTraffic(o.Config.Rack),
-		confirmer: newLeaderConfirmer(o), queues: o.Queues, logBounds: o.LogBounds,
+	var (
+		cfg         = o.Config
+		image       = o.Replicas.Image
+		tenancy     = tenancy{multiTenant: o.MultiTenant}
+		settings    = cmp.Or(o.Settings, config.NewLive(config.Settings{}))
+		quotas      = quota.NewLimiter(o.Clock.Now, o.Logger)
+		producerIDs = newProducerIDs(cfg.ClusterID, cfg.NodeID, o.Epoch, o.Controller)
+		zones       = newZoneTraffic(cfg.Rack)
+		confirmer   = newLeaderConfirmer(o)
+	)
+	return &Broker{
+		produce: &produceHandler{
+			replicas: o.Replicas, clock: o.Clock, tenancy: tenancy, quotas: quotas, metrics: o.Metrics, zones: zones,
+			transactions: o.Transactions, producerIDs: &producerIDs.allocated, sequences: sequence.NewGuard(),
+		},
+		fetch: &fetchHandler{
+			replicas: o.Replicas, followers: o.Followers, remote: o.Remote, confirmer: confirmer, clock: o.Clock,
+			tenancy: tenancy, memory: o.Memory, quotas: quotas, metrics: o.Metrics, zones: zones,
+			sessions: newFetchSessions(o.Clock),
+		},
+		offsets: &offsetHandler{replicas: o.Replicas, confirmer: confirmer, clock: o.Clock, tenancy: tenancy},
+		logs:    &logHandler{replicas: o.Replicas, clock: o.Clock, metrics: o.Metrics},
+		metadata: &metadataHandler{
+			clusterID: cfg.ClusterID, nodeID: cfg.NodeID, image: image, unreachable: o.Unreachable,
+			settings: settings, quotas: quotas, creator: newTopicCreator(o),
+		},
+		configs:     &configHandler{image: image, cfg: cfg, settings: settings, memory: o.Memory},
+		access:      &accessHandler{image: image},
+		finder:      &coordinatorFinder{image: image, groups: o.Groups, transactions: o.Transactions},
+		groups:      &groupHandler{image: image, groups: o.Groups},
+		shareGroups: &shareGroupHandler{image: image, groups: o.Groups, logBounds: o.LogBounds},
+		shareFetch:  &shareFetchHandler{image: image, queues: o.Queues, quotas: quotas, metrics: o.Metrics, zones: zones},
+		transactions: &transactionHandler{
+			image: image, transactions: o.Transactions, groups: o.Groups, producerIDs: producerIDs,
+			clock: o.Clock, logger: o.Logger,
+		},
+		markers:   &markerHandler{replicas: o.Replicas, groups: o.Groups, clock: o.Clock},
+		forwarder: &forwarder{controllers: o.Controller, retryBackoff: cfg.Timing.RetryBackoff, logger: o.Logger},
+
+		quotas: quotas, producerIDs: producerIDs, zones: zones,
 	}
-	b.producerIDs = newProducerIDs(b)
-	return b
 }
 
 // ACLsChanged makes fetch sessions authorize their idle partitions again if the change affects ACLs. Call it once the
 // authorizer sees the image. It takes constant time.
 func (b *Broker) ACLsChanged(delta *metadata.Delta, image *metadata.Image) {
 	if !image.SameACLs(delta.Base()) {
-		b.aclChanges.Add(1)
+		b.fetch.aclChanges.Add(1)
 	}
 }
 
@@ -132,7 +153,7 @@ func (b *Broker) ACLsChanged(delta *metadata.Delta, image *metadata.Image) {
 func (b *Broker) MetadataChanged(delta *metadata.Delta, image *metadata.Image) {
 	b.producerIDs.allocated.advance(image.NextProducerID())
 	for _, topic := range delta.DeletedTopics() {
-		b.sequences.TopicDeleted(topic.Name)
+		b.produce.sequences.TopicDeleted(topic.Name)
 	}
 	b.quotas.Update(image)
 	if len(delta.ChangedBrokers()) > 0 {
@@ -140,19 +161,22 @@ func (b *Broker) MetadataChanged(delta *metadata.Delta, image *metadata.Image) {
 	}
 }
 
-// limitedToShare reports whether a request may use only its principal's share of a pool.
-func (b *Broker) limitedToShare(req *wire.Request) bool {
-	return b.multiTenant && req.Listener == wire.External
+// NewProducerID returns an id that no producer has had, or false if this broker must first get a block from the controller.
+func (b *Broker) NewProducerID() (int64, bool) {
+	id, asking := b.producerIDs.take(1)
+	return id, asking == nil
 }
 
-func (b *Broker) decompressionJob(req *wire.Request) *compression.Job {
-	job := b.replicas.DecompressionJob(req.Context())
-	if b.limitedToShare(req) {
-		job.LimitToShareOf(req.Principal.Name)
-	}
-	return job
+// CheckProducerID returns an error for an id that this cluster may yet allocate. It can wait for the metadata.
+func (b *Broker) CheckProducerID(ctx context.Context, id int64) error {
+	return b.producerIDs.allocated.check(ctx, id, true)
+}
+
+// Collectors returns the metrics of the broker's fetch sessions, client quotas and traffic by zone.
+func (b *Broker) Collectors() []prometheus.Collector {
+	return []prometheus.Collector{b.fetch.sessions, b.quotas, b.zones}
 }
 
 // ServedFollowerRead reports whether a consumer has ever read from a follower on this broker (KIP-392). It never resets:
 // fetch sessions skip idle partitions, so inactivity does not prove that the consumer has left.
-func (b *Broker) ServedFollowerRead() bool { return b.readAsFollower.Load() }
+func (b *Broker) ServedFollowerRead() bool { return b.fetch.readAsFollower.Load() }

@@ -28,6 +28,12 @@ type testBroker struct {
 	*Broker
 	*nodetest.Driver
 	dir *logdir.Dir
+	// The dependencies that tests inspect or change.
+	options          BrokerOptions
+	replicas         Replicas
+	memory           *membudget.Budget
+	logger           *slog.Logger
+	groupCoordinator *oneShard
 }
 
 type unregistered struct{}
@@ -36,7 +42,7 @@ func (unregistered) Epoch() int64                          { return -1 }
 func (unregistered) Wake()                                 {}
 func (unregistered) MetadataApplied(*metadata.Image, bool) {}
 
-func newTestBroker(t testing.TB) *testBroker {
+func newTestBroker(t testing.TB, changes ...func(*BrokerOptions)) *testBroker {
 	t.Helper()
 	cfg, logger, fsys := nodetest.BrokerConfig(), slog.New(slog.DiscardHandler), vfs.NewMem()
 	if err := fsys.MkdirAll(cfg.DataDir, 0o755); err != nil {
@@ -65,15 +71,20 @@ func newTestBroker(t testing.TB) *testBroker {
 	o.LogBounds = func(*wire.Request, group.Summary) func(string, int32) (int64, int64, bool) {
 		return func(string, int32) (int64, int64, bool) { return 0, 0, false }
 	}
+	groups := &oneShard{}
+	o.Groups, o.Settings = groups, config.NewLive(config.Settings{})
+	for _, change := range changes {
+		change(&o)
+	}
 	b := NewBroker(o)
-	b.confirmer.highWatermark = func(context.Context) (ident.Offset, error) { return 0, nil }
+	b.fetch.confirmer.highWatermark = func(context.Context) (ident.Offset, error) { return 0, nil }
 	router, err := NewRouter(Backends{Broker: b})
 	if err != nil {
 		t.Fatal(err)
 	}
 	d := &nodetest.Driver{T: t, API: router, Settle: manager.AwaitOpen, Committed: metadata.Empty()}
 	d.Subscribers = append(d.Subscribers, b.ACLsChanged, b.MetadataChanged, manager.MetadataChanged)
-	return &testBroker{b, d, dir}
+	return &testBroker{Broker: b, Driver: d, dir: dir, options: o, replicas: manager, memory: o.Memory, logger: logger, groupCoordinator: groups}
 }
 
 func (b *testBroker) hostedReplica(id ident.UUID, index int32) *replicas.Replica {

@@ -238,7 +238,7 @@ func FuzzHandlersRetainOnlyWhatIsCharged(f *testing.F) {
 func initFuzzedProducer(t *testing.T, b *testBroker) {
 	b.Apply(&metadata.FeatureLevelRecord{Name: metadata.FeatureTransaction, FeatureLevel: 2}, &metadata.ProducerIDsRecord{NextProducerID: 1000})
 	var producer *txn.Producer
-	b.transactions.Each(func(s *txn.Shard, now txn.Time) {
+	b.options.Transactions.Each(func(s *txn.Shard, now txn.Time) {
 		request := txn.InitRequest{ID: fuzzTransactionalID, TimeoutMillis: 10_000, Current: txn.NoProducer}
 		s.Init(now, request, func(p *txn.Producer, _ *kerr.Error) { producer = p })
 	})
@@ -254,7 +254,7 @@ func expectHeapCharged(t *testing.T, name string, listener wire.Listener, frame 
 	initFuzzedProducer(t, b)
 	shard := group.NewShard(group.Config{Timing: group.DefaultTiming(), Memory: b.memory.Groups, NewID: func() ident.UUID { return ident.UUID{1} }})
 	shard.Activate(group.Time{}, group.TopicsOf(b.Committed))
-	b.groups = &oneShard{shard: shard}
+	b.groupCoordinator.shard = shard
 	router, err := NewRouter(Backends{Broker: b.Broker, Quorum: voter, Controller: voter, Authorizer: wire.AllowAll{}})
 	if err != nil {
 		t.Fatal(err)
@@ -274,7 +274,7 @@ func expectHeapCharged(t *testing.T, name string, listener wire.Listener, frame 
 	before := liveHeapBytes()
 	compare := func(when string) {
 		synctest.Wait()
-		b.sequences = sequence.NewGuard() // sequence.Remembered bounds it instead of a pool
+		b.produce.sequences = sequence.NewGuard() // sequence.Remembered bounds it instead of a pool
 		var retained, charged int64
 		for range 100 { // large free buffers are dropped in the background, after several collections
 			if retained, charged = liveHeapBytes()-before-stored(), chargedBytes(b.memory); retained <= charged+unchargedBytes {

@@ -15,29 +15,35 @@ type finder interface {
 	Find(image *metadata.Image, id string) (ident.NodeID, bool)
 }
 
+// coordinatorFinder serves FindCoordinator.
+type coordinatorFinder struct {
+	image                func() *metadata.Image
+	groups, transactions finder
+}
+
 // findCoordinator returns the leader of the partition that stores each group or transactional id.
-func (b *Broker) findCoordinator(req *wire.Request) {
+func (f *coordinatorFinder) findCoordinator(req *wire.Request) {
 	body := req.Body.(*kmsg.FindCoordinatorRequest)
 	resp := kmsg.NewPtrFindCoordinatorResponse()
 	if body.Version < 4 { // KIP-699
-		c := b.coordinatorOf(req, body.CoordinatorType, body.CoordinatorKey)
+		c := f.coordinatorOf(req, body.CoordinatorType, body.CoordinatorKey)
 		resp.ErrorCode, resp.ErrorMessage, resp.NodeID, resp.Host, resp.Port = c.ErrorCode, c.ErrorMessage, c.NodeID, c.Host, c.Port
 	}
 	for _, key := range body.CoordinatorKeys {
-		resp.Coordinators = append(resp.Coordinators, b.coordinatorOf(req, body.CoordinatorType, key))
+		resp.Coordinators = append(resp.Coordinators, f.coordinatorOf(req, body.CoordinatorType, key))
 	}
 	req.Reply(resp)
 }
 
-func (b *Broker) coordinatorOf(req *wire.Request, keyType int8, key string) kmsg.FindCoordinatorResponseCoordinator {
+func (f *coordinatorFinder) coordinatorOf(req *wire.Request, keyType int8, key string) kmsg.FindCoordinatorResponseCoordinator {
 	failed := func(code *kerr.Error, message string) kmsg.FindCoordinatorResponseCoordinator {
 		return kmsg.FindCoordinatorResponseCoordinator{Key: key, NodeID: -1, Port: -1, ErrorCode: code.Code, ErrorMessage: &message}
 	}
 	// The errors for unsupported features are those that clients report instead of retrying. For librdkafka, which uses
 	// versions before 4, only an authorization error is fatal.
-	image := b.replicas.Image()
+	image := f.image()
 	descriptor, known := coordinatortopic.ForKeyType(keyType)
-	coordinators := finder(b.groups)
+	coordinators := f.groups
 	switch {
 	case !known:
 		return failed(kerr.InvalidRequest, "unknown coordinator key type")
@@ -51,7 +57,7 @@ func (b *Broker) coordinatorOf(req *wire.Request, keyType int8, key string) kmsg
 		if code := authorizeTransaction(req, wire.OpDescribe, key); code != nil {
 			return failed(code, code.Description)
 		}
-		coordinators = b.transactions
+		coordinators = f.transactions
 	case !req.Authorize(wire.OpDescribe, groupResource(key)):
 		return failed(kerr.GroupAuthorizationFailed, kerr.GroupAuthorizationFailed.Description)
 	}

@@ -8,6 +8,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/highwater-io/highwater/internal/node/loop"
 	"github.com/highwater-io/highwater/internal/node/replicas"
 	"github.com/highwater-io/highwater/internal/storage/log"
 	"github.com/highwater-io/highwater/internal/wire"
@@ -16,11 +17,19 @@ import (
 	"github.com/highwater-io/highwater/pkg/replication"
 )
 
+// logHandler serves the admin APIs that act on this broker's logs: DeleteRecords, DescribeProducers, DescribeLogDirs and
+// AlterReplicaLogDirs.
+type logHandler struct {
+	replicas Replicas
+	clock    loop.Clock
+	metrics  *Metrics
+}
+
 // deleteOp is one DeleteRecords request on its way: its partitions complete one by one.
 type deleteOp struct {
-	broker *Broker
-	req    *wire.Request
-	resp   *kmsg.DeleteRecordsResponse
+	handler *logHandler
+	req     *wire.Request
+	resp    *kmsg.DeleteRecordsResponse
 
 	mu        sync.Mutex
 	remaining int
@@ -35,11 +44,11 @@ type deletePart struct {
 // DeleteRecords moves the starts of logs that this node leads. Each is answered when the live and the electable
 // replicas have durably followed, or when the time is over. Before success is told, log-start-offset-checkpoint has the new start: Kafka
 // writes it by and by, so that a crash may bring deleted records back.
-func (b *Broker) deleteRecords(req *wire.Request) {
+func (h *logHandler) deleteRecords(req *wire.Request) {
 	body := req.Body.(*kmsg.DeleteRecordsRequest)
-	op := &deleteOp{broker: b, req: req, resp: kmsg.NewPtrDeleteRecordsResponse(), remaining: 1}
+	op := &deleteOp{handler: h, req: req, resp: kmsg.NewPtrDeleteRecordsResponse(), remaining: 1}
 	timeout := time.Duration(body.TimeoutMillis) * time.Millisecond
-	image, wait := b.replicas.Image(), b.newLeaderWait(time.Duration(body.TimeoutMillis)*time.Millisecond)
+	image, wait := h.replicas.Image(), newLeaderWait(h.replicas, h.clock, time.Duration(body.TimeoutMillis)*time.Millisecond)
 	type work struct {
 		replica *replicas.Replica
 		index   int
@@ -83,7 +92,7 @@ func (b *Broker) deleteRecords(req *wire.Request) {
 			op.parts = append(op.parts, deletePart{topic: t, part: part})
 		}
 	}
-	b.metrics.deletes.Inc()
+	h.metrics.deletes.Inc()
 	op.remaining += len(todo)
 	for _, w := range todo {
 		w.replica.DeleteRecords(w.before, timeout, func(result replication.Deletion) { op.done(w.index, result) })
@@ -108,7 +117,7 @@ func (op *deleteOp) finishOne() {
 	switch {
 	case !last:
 	case slices.ContainsFunc(op.parts, func(p deletePart) bool { return p.part.ErrorCode == 0 }):
-		op.broker.replicas.PersistLogStarts(op.reply)
+		op.handler.replicas.PersistLogStarts(op.reply)
 	default:
 		op.reply(nil)
 	}
@@ -116,7 +125,7 @@ func (op *deleteOp) finishOne() {
 
 // reply sends the response. If the checkpoint could not be written, no partition reports success.
 func (op *deleteOp) reply(checkpointErr error) {
-	defer op.broker.metrics.deletes.Dec()
+	defer op.handler.metrics.deletes.Dec()
 	for i := range op.parts {
 		if part := &op.parts[i].part; checkpointErr != nil && part.ErrorCode == 0 {
 			part.ErrorCode, part.LowWatermark = kerr.KafkaStorageError.Code, -1

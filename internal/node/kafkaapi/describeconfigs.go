@@ -8,11 +8,22 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/highwater-io/highwater/internal/node/config"
 	"github.com/highwater-io/highwater/internal/wire"
 	"github.com/highwater-io/highwater/pkg/kafka/brokerconfig"
 	"github.com/highwater-io/highwater/pkg/kafka/topicname"
+	"github.com/highwater-io/highwater/pkg/membudget"
 	"github.com/highwater-io/highwater/pkg/metadata"
 )
+
+// configHandler serves DescribeConfigs and ListConfigResources. The controller serves the APIs that change configs.
+type configHandler struct {
+	image func() *metadata.Image
+	// The sources of the broker configs that are not in the metadata.
+	cfg      config.Config
+	settings *config.Live
+	memory   *membudget.Budget
+}
 
 const (
 	// describedDefaultsBytes bounds the encoded default configs of one resource, with synonyms and documentation.
@@ -22,10 +33,10 @@ const (
 )
 
 // describeConfigs handles DescribeConfigs. Resources that do not fit the response budget get POLICY_VIOLATION.
-func (b *Broker) describeConfigs(req *wire.Request) {
+func (h *configHandler) describeConfigs(req *wire.Request) {
 	body := req.Body.(*kmsg.DescribeConfigsRequest)
-	image := b.replicas.Image()
-	room, err := req.ReserveResponse(b.describedConfigsBytes(image, body))
+	image := h.image()
+	room, err := req.ReserveResponse(h.describedConfigsBytes(image, body))
 	if err != nil {
 		req.Fail(err)
 		return
@@ -33,7 +44,7 @@ func (b *Broker) describeConfigs(req *wire.Request) {
 	encoder := newConfigsEncoder(req.Version, req.ThrottleMillis, len(body.Resources))
 	for _, asked := range body.Resources {
 		if encoder.sizeBytes < room {
-			encoder.add(b.describeResource(req, image, asked))
+			encoder.add(h.describeResource(req, image, asked))
 		} else {
 			encoder.add(rejectedResource(asked, kerr.PolicyViolation, "response too large; describe fewer resources per request"))
 		}
@@ -42,14 +53,14 @@ func (b *Broker) describeConfigs(req *wire.Request) {
 }
 
 // describedConfigsBytes bounds the size of a DescribeConfigs response. A value that is set appears again as a synonym.
-func (b *Broker) describedConfigsBytes(image *metadata.Image, body *kmsg.DescribeConfigsRequest) (n int64) {
+func (h *configHandler) describedConfigsBytes(image *metadata.Image, body *kmsg.DescribeConfigsRequest) (n int64) {
 	size := func(kind int8, name string) (n int64) {
 		for key, value := range image.Config(kind, name).All() {
 			n += 2 * int64(len(key)+len(value))
 		}
 		return n
 	}
-	inherited := size(metadata.ResourceBroker, metadata.ClusterDefault) + size(metadata.ResourceBroker, brokerconfig.ResourceName(b.cfg.NodeID))
+	inherited := size(metadata.ResourceBroker, metadata.ClusterDefault) + size(metadata.ResourceBroker, brokerconfig.ResourceName(h.cfg.NodeID))
 	for _, asked := range body.Resources {
 		n += describedDefaultsBytes + inherited + int64(len(asked.ResourceName))
 		if asked.ResourceType == kmsg.ConfigResourceTypeTopic {
@@ -61,7 +72,7 @@ func (b *Broker) describedConfigsBytes(image *metadata.Image, body *kmsg.Describ
 	return n
 }
 
-func (b *Broker) describeResource(req *wire.Request, image *metadata.Image, asked kmsg.DescribeConfigsRequestResource) kmsg.DescribeConfigsResponseResource {
+func (h *configHandler) describeResource(req *wire.Request, image *metadata.Image, asked kmsg.DescribeConfigsRequestResource) kmsg.DescribeConfigsResponseResource {
 	body := req.Body.(*kmsg.DescribeConfigsRequest)
 	query := brokerconfig.Query{Synonyms: body.IncludeSynonyms, Documentation: body.IncludeDocumentation}
 	if len(asked.ConfigNames) > 0 { // as in Kafka, an empty list selects all configs, like null
@@ -71,7 +82,7 @@ func (b *Broker) describeResource(req *wire.Request, image *metadata.Image, aske
 		return rejectedResource(asked, denied, "not authorized to describe the resource's configs")
 	}
 	described := kmsg.DescribeConfigsResponseResource{ResourceType: asked.ResourceType, ResourceName: asked.ResourceName}
-	self := brokerconfig.ResourceName(b.cfg.NodeID)
+	self := brokerconfig.ResourceName(h.cfg.NodeID)
 	switch kind, name := asked.ResourceType, asked.ResourceName; {
 	case kind == kmsg.ConfigResourceTypeTopic:
 		if err := topicname.Check(name); err != nil {
@@ -80,12 +91,12 @@ func (b *Broker) describeResource(req *wire.Request, image *metadata.Image, aske
 		if _, ok := image.Topic(name); !ok {
 			return rejectedResource(asked, kerr.UnknownTopicOrPartition, "the topic does not exist")
 		}
-		described.Configs = b.defaults.Describe(brokerconfig.TopicSet(image, b.cfg.NodeID, name), query.Names, query.Synonyms, query.Documentation)
+		described.Configs = h.cfg.TopicDefaults.Describe(brokerconfig.TopicSet(image, h.cfg.NodeID, name), query.Names, query.Synonyms, query.Documentation)
 		described.Configs = append(described.Configs, describeUpstream(image, name, query.Names)...)
 	case kind == kmsg.ConfigResourceTypeBroker && name == metadata.ClusterDefault:
-		described.Configs = query.Cluster(image, b.defaults)
+		described.Configs = query.Cluster(image, h.cfg.TopicDefaults)
 	case kind == kmsg.ConfigResourceTypeBroker && name == self:
-		described.Configs = query.Broker(image, b.cfg.NodeID, b.defaults, b.staticConfigs(image))
+		described.Configs = query.Broker(image, h.cfg.NodeID, h.cfg.TopicDefaults, h.staticConfigs(image))
 	case kind == kmsg.ConfigResourceTypeBroker:
 		return rejectedResource(asked, kerr.InvalidRequest, fmt.Sprintf("broker %s cannot describe broker %.32q; send the request to that broker", self, name))
 	case kind == kmsg.ConfigResourceTypeGroupConfig && name == "":

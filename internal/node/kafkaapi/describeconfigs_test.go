@@ -53,7 +53,7 @@ func brokerConfigRecord(broker, name, value string) metadata.Record {
 func TestDescribeConfigsReportsEverySourceInOrderOfPrecedence(t *testing.T) {
 	const rate = "leader.replication.throttled.rate"
 	b := newBrokerWithOrders(t)
-	b.settings.Set(config.Settings{DefaultPartitions: 6})
+	b.options.Settings.Set(config.Settings{DefaultPartitions: 6})
 	b.Apply(brokerConfigRecord("", "log.retention.ms", "30"), brokerConfigRecord("0", "log.retention.ms", "20"), brokerConfigRecord("1", "log.retention.ms", "10"),
 		brokerConfigRecord("0", rate, "5"), brokerConfigRecord("0", "num.io.threads", "4"), brokerConfigRecord("0", "producer.id.expiration.ms", "7"),
 		&metadata.ConfigRecord{ResourceType: metadata.ResourceGroup, ResourceName: "g", Name: "consumer.session.timeout.ms", Value: new("50000")})
@@ -103,7 +103,7 @@ func TestDescribeConfigsOfABrokerListsEachConfigOnceWithinItsReservation(t *test
 				t.Errorf("%s is repeated, out of order or undocumented", c.Name)
 			}
 		}
-		if size, reserved := int64(len(resp.AppendTo(nil))), b.describedConfigsBytes(b.Committed, req); len(configs) < 33 || size > reserved {
+		if size, reserved := int64(len(resp.AppendTo(nil))), b.configs.describedConfigsBytes(b.Committed, req); len(configs) < 33 || size > reserved {
 			t.Errorf("%s: %d configs in %d bytes, %d reserved", kind, len(configs), size, reserved)
 		}
 	}

@@ -12,9 +12,9 @@ import (
 
 // describeLogDirs handles DescribeLogDirs (KIP-113, KIP-827). Null topics select every replica on this broker. As in
 // Kafka, partitions that are not here are left out, and an offline directory has KAFKA_STORAGE_ERROR and no topics.
-func (b *Broker) describeLogDirs(req *wire.Request) {
+func (h *logHandler) describeLogDirs(req *wire.Request) {
 	body := req.Body.(*kmsg.DescribeLogDirsRequest)
-	if _, err := req.ReserveResponse((1 + b.replicas.Count()) * describedEntryBytes); err != nil {
+	if _, err := req.ReserveResponse((1 + h.replicas.Count()) * describedEntryBytes); err != nil {
 		req.Fail(err)
 		return
 	}
@@ -28,7 +28,7 @@ func (b *Broker) describeLogDirs(req *wire.Request) {
 			requested[partition{t.Topic, index}] = true
 		}
 	}
-	usage := b.replicas.Usage(func(topic string, index int32) bool { return body.Topics == nil || requested[partition{topic, index}] })
+	usage := h.replicas.Usage(func(topic string, index int32) bool { return body.Topics == nil || requested[partition{topic, index}] })
 	resp := kmsg.NewPtrDescribeLogDirsResponse()
 	resp.Dirs = append(resp.Dirs, describedDir(usage))
 	req.Reply(resp)

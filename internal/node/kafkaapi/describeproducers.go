@@ -19,9 +19,9 @@ const (
 
 // describeProducers handles DescribeProducers (KIP-664) on leaders and followers. Partitions that do not fit the response
 // budget get POLICY_VIOLATION.
-func (b *Broker) describeProducers(req *wire.Request) {
+func (h *logHandler) describeProducers(req *wire.Request) {
 	body := req.Body.(*kmsg.DescribeProducersRequest)
-	image, wait := b.replicas.Image(), b.newLeaderWait(maxLeaderWait)
+	image, wait := h.replicas.Image(), newLeaderWait(h.replicas, h.clock, maxLeaderWait)
 	producers := int64(spareProducers)
 	for _, t := range body.Topics {
 		for _, index := range t.Partitions {

@@ -6,11 +6,17 @@ import (
 	"github.com/highwater-io/highwater/internal/wire"
 	"github.com/highwater-io/highwater/pkg/kafka/clientquota"
 	"github.com/highwater-io/highwater/pkg/kafka/scramcred"
+	"github.com/highwater-io/highwater/pkg/metadata"
 )
 
+// accessHandler describes ACLs, SCRAM credentials and client quotas. The controller serves the APIs that change them.
+type accessHandler struct {
+	image func() *metadata.Image
+}
+
 // describeScramCredentials handles DescribeUserScramCredentials from the broker's metadata.
-func (b *Broker) describeScramCredentials(req *wire.Request) {
-	body, image := req.Body.(*kmsg.DescribeUserSCRAMCredentialsRequest), b.replicas.Image()
+func (h *accessHandler) describeScramCredentials(req *wire.Request) {
+	body, image := req.Body.(*kmsg.DescribeUserSCRAMCredentialsRequest), h.image()
 	if len(body.Users) == 0 { // otherwise the cost of the request covers the response
 		if _, err := req.ReserveResponse(int64(image.NumScramCredentials()) * (describedEntryBytes + scramcred.MaxNameBytes)); err != nil {
 			req.Fail(err)
@@ -21,8 +27,8 @@ func (b *Broker) describeScramCredentials(req *wire.Request) {
 }
 
 // describeClientQuotas handles DescribeClientQuotas from the broker's metadata.
-func (b *Broker) describeClientQuotas(req *wire.Request) {
-	image := b.replicas.Image()
+func (h *accessHandler) describeClientQuotas(req *wire.Request) {
+	image := h.image()
 	if _, err := req.ReserveResponse(int64(image.NumQuotaEntities()) * (describedEntryBytes + 2*clientquota.MaxNameBytes)); err != nil {
 		req.Fail(err)
 		return

@@ -1,8 +1,42 @@
 // Package kafkaapi implements the Kafka APIs of a node's listeners.
 //
-// The table in routes.go gives each API its authorization rule, peer rule, error response and handler. The Router
-// applies the rules and calls the handler, which translates between protocol messages and the replicas, the quorum or
-// the controller.
+// # The path of a request
+//
+//  1. wire.Server reads the request, reserves its memory, decodes it and calls Router.Handle. It handles one request of a
+//     connection at a time, so a handler that blocks delays the later ones and keeps them in order.
+//  2. The Router applies the request quota and finds the route (routes.go) for the API and the listener.
+//  3. On INTERNAL and CONTROLLER, the route's peer rule checks the sender's certificate (peer_rules.go). Then its
+//     authorization rule checks the cluster's ACLs, or leaves the topics and groups to the handler (authorize.go).
+//  4. The handler translates the request for the replicas, a coordinator or the controller. It ends the request exactly
+//     once, with Reply, ReplyRaw, NoReply or Fail. It may do so after it has returned, from any goroutine.
+//  5. wire.Server writes the responses in the order of the requests.
+//
+// For example, a Produce request with acks=all reaches produceHandler.handle, which authorizes each topic, validates each
+// batch, appends it and returns. The next request of the connection is now handled. Later, a follower's Fetch request
+// reaches fetchHandler.handle, and its offset raises the high watermark. The replica calls produceOp.Appended, which
+// responds to the producer once the last partition is complete.
+//
+// # Handlers
+//
+// Each family of APIs has a type with only the dependencies that it uses. NewBroker connects them to the node.
+//
+//	Handler             File                     APIs
+//	produceHandler      produce.go               Produce
+//	fetchHandler        fetch.go                 Fetch, with its sessions
+//	offsetHandler       listoffsets.go           ListOffsets, OffsetForLeaderEpoch
+//	logHandler          deleterecords.go         DeleteRecords, DescribeProducers, the log directory APIs
+//	metadataHandler     metadata.go              Metadata, DescribeCluster, DescribeTopicPartitions
+//	configHandler       describeconfigs.go       DescribeConfigs, ListConfigResources
+//	accessHandler       describeusers.go         The APIs that describe ACLs, SCRAM credentials and quotas
+//	coordinatorFinder   coordinator.go           FindCoordinator
+//	groupHandler        groups.go                Membership, offsets and administration of groups
+//	shareGroupHandler   share_groups.go          Membership, offsets and state of share groups
+//	shareFetchHandler   share_fetch.go           ShareFetch, ShareAcknowledge
+//	transactionHandler  transactions.go          InitProducerId, the transaction coordinator's APIs, TxnOffsetCommit
+//	markerHandler       transactions_markers.go  WriteTxnMarkers
+//	forwarder           forward.go               The controller's APIs, in an Envelope (KIP-590)
+//
+// On a voter, the Router passes an Envelope's request, or a peer's own, to the controller or the quorum (controller.go).
 //
 // CONTRIBUTING.md has the steps for adding an API. The node does not start if the routes disagree with apitable.Served,
 // or if a route lacks a rule.

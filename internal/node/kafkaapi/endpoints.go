@@ -98,10 +98,10 @@ func readableRack(image *metadata.Image, rack string, listener wire.Listener) st
 }
 
 // advertisedListeners returns the value of advertised.listeners.
-func (b *Broker) advertisedListeners() string {
-	listeners := []string{string(wire.Internal) + "://" + b.cfg.AdvertisedInternal}
-	registered, isRegistered := b.replicas.Image().Broker(b.cfg.NodeID)
-	for _, l := range b.cfg.ClientListeners {
+func (h *configHandler) advertisedListeners() string {
+	listeners := []string{string(wire.Internal) + "://" + h.cfg.AdvertisedInternal}
+	registered, isRegistered := h.image().Broker(h.cfg.NodeID)
+	for _, l := range h.cfg.ClientListeners {
 		if l.Advertised != "" {
 			listeners = append(listeners, l.Name+"://"+l.Advertised)
 		} else if isRegistered {

@@ -3,6 +3,7 @@ package kafkaapi
 import (
 	"context"
 	"slices"
+	"sync/atomic"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kerr"
@@ -13,6 +14,7 @@ import (
 	"github.com/highwater-io/highwater/internal/node/quota"
 	"github.com/highwater-io/highwater/internal/wire"
 	"github.com/highwater-io/highwater/pkg/ident"
+	"github.com/highwater-io/highwater/pkg/membudget"
 	"github.com/highwater-io/highwater/pkg/replication"
 )
 
@@ -26,6 +28,26 @@ const (
 )
 
 func validIsolation(level int8) bool { return level == readUncommitted || level == readCommitted }
+
+// fetchHandler serves Fetch for consumers and followers, and owns their fetch sessions (KIP-227).
+type fetchHandler struct {
+	replicas  Replicas
+	followers FollowerObserver
+	remote    RemoteReader // nil without a bucket
+	confirmer *leaderConfirmer
+	clock     loop.Clock
+	tenancy   tenancy
+	memory    *membudget.Budget
+	quotas    *quota.Limiter
+	metrics   *Metrics
+	zones     *zoneTraffic
+
+	sessions *fetchSessions
+	// aclChanges counts the changes of ACLs. After one, a session authorizes its idle partitions again.
+	aclChanges atomic.Uint64
+	// readAsFollower is set once a consumer has read from a follower replica (KIP-392).
+	readAsFollower atomic.Bool
+}
 
 // fetchOp is one Fetch request of a follower or a consumer. The partitions of its reader that have news are looked at,
 // the others are parked at their replicas, and it is evaluated again when one of them wakes it or its time is over. At
@@ -59,8 +81,8 @@ type fetchOp struct {
 	stopConfirming context.CancelFunc
 }
 
-// fetch starts a Fetch request: in the session that it names, in a new one, or outside of any (KIP-227).
-func (b *Broker) fetch(req *wire.Request) {
+// handle starts a Fetch request: in the session that it names, in a new one, or outside of any (KIP-227).
+func (h *fetchHandler) handle(req *wire.Request) {
 	body := req.Body.(*kmsg.FetchRequest)
 	if !validIsolation(body.IsolationLevel) {
 		req.Reply(rejectedFetch(body, kerr.InvalidRequest))
@@ -68,36 +90,36 @@ func (b *Broker) fetch(req *wire.Request) {
 	}
 	follower, _ := wire.FetchReplica(body)
 	if follower >= 0 && body.Version >= 13 {
-		b.followers.FollowerRequested(ident.NodeID(follower), body)
+		h.followers.FollowerRequested(ident.NodeID(follower), body)
 	}
 	op := &fetchOp{
 		evaluating: true, // from the start, see begin
 		req:        req, minBytes: int(body.MinBytes), maxBytes: min(max(int(body.MaxBytes), 0), fetchMaxBytes),
 		readCommitted: body.IsolationLevel == readCommitted,
-		deadline:      b.clock.Now().Add(time.Duration(body.MaxWaitMillis) * time.Millisecond),
+		deadline:      h.clock.Now().Add(time.Duration(body.MaxWaitMillis) * time.Millisecond),
 	}
 	if follower < 0 {
-		b.awaitFetchLeaders(req, body)
+		h.awaitFetchLeaders(req, body)
 	} else {
 		op.window = fetchtag.Window(&body.UnknownTags)
 	}
-	if limit, ok := b.quotaOf(req, quota.Fetch); ok && follower < 0 {
+	if limit, ok := lookupQuota(h.quotas, req, quota.Fetch); ok && follower < 0 {
 		op.maxBytes = limit.CapBytes(op.maxBytes)
 	}
 	// Kafka's bound, too: more than may be sent is never there.
 	op.minBytes = min(op.minBytes, op.maxBytes)
 	if body.SessionEpoch != replication.InitialSessionEpoch && body.SessionEpoch != replication.FinalSessionEpoch {
-		b.sessions.resume(op, body)
+		h.sessions.resume(op, body)
 		return
 	}
 	if body.SessionID != replication.NoSession {
-		b.sessions.end(req, body)
+		h.sessions.end(req, body)
 	}
-	reader := newFetchReader(b, req, body)
+	reader := newFetchReader(h, req, body)
 	op.reader, op.full = reader, true
 	reader.op = op
 	if partitions := countPartitions(body); partitions > 0 && body.SessionEpoch == replication.InitialSessionEpoch {
-		b.sessions.add(reader, body, partitions)
+		h.sessions.add(reader, body, partitions)
 	}
 	op.begin()
 	loop.Run(op)
@@ -117,8 +139,8 @@ func (op *fetchOp) begin() {
 	}
 	op.begun = true
 	r, body := op.reader, op.req.Body.(*kmsg.FetchRequest)
-	r.lastAsked.Store(int64(r.broker.clock.Now()))
-	r.broker.metrics.fetch.Inc()
+	r.lastAsked.Store(int64(r.handler.clock.Now()))
+	r.handler.metrics.fetch.Inc()
 	r.mu.Lock()
 	forgotten := r.update(body)
 	r.parts.Begin()
@@ -132,7 +154,7 @@ func (op *fetchOp) begin() {
 		p.Of.watch.Cancel()
 	}
 	if r.session {
-		r.broker.sessions.used(r, body, size)
+		r.handler.sessions.used(r, body, size)
 	}
 	op.req.OnMemoryPressure(op.expire)
 }
@@ -190,7 +212,7 @@ func (op *fetchOp) Run(in *loop.Inline) {
 
 // over says whether the request is answered with what there is.
 func (op *fetchOp) over() bool {
-	if op.reader.broker.clock.Now() >= op.deadline || op.req.Context().Err() != nil {
+	if op.reader.handler.clock.Now() >= op.deadline || op.req.Context().Err() != nil {
 		return true
 	}
 	op.reader.mu.Lock()
@@ -216,7 +238,7 @@ func (op *fetchOp) wait() bool {
 	}
 	op.evaluating = false
 	if op.timer == nil {
-		op.timer = time.AfterFunc(r.broker.clock.Until(op.deadline), op.wake)
+		op.timer = time.AfterFunc(r.handler.clock.Until(op.deadline), op.wake)
 	}
 	return true
 }
@@ -257,7 +279,7 @@ func (op *fetchOp) finish(enough bool, in *loop.Inline) {
 				op.answers = append(op.answers, l)
 				bytes += l.bytes
 				if r.consumer && l.bytes > 0 {
-					p.Of.watch.CountTraffic(r.broker.zones.flowTo(l.ask.Rack), int64(l.bytes))
+					p.Of.watch.CountTraffic(r.handler.zones.flowTo(l.ask.Rack), int64(l.bytes))
 				}
 			}
 		}
@@ -267,15 +289,15 @@ func (op *fetchOp) finish(enough bool, in *loop.Inline) {
 	next, unserved := r.advanceQueue(ended)
 	r.mu.Unlock()
 	if abandoned {
-		r.broker.sessions.abandon(r)
+		r.handler.sessions.abandon(r)
 	}
 	if ended {
 		r.unparkAll()
 	}
-	r.broker.metrics.fetched(r.consumer, bytes, !enough && resp.ErrorCode == 0 && op.req.Context().Err() == nil)
-	r.broker.zones.sent(r, bytes)
+	r.handler.metrics.fetched(r.consumer, bytes, !enough && resp.ErrorCode == 0 && op.req.Context().Err() == nil)
+	r.handler.zones.sent(r, bytes)
 	if !r.consumer {
-		r.broker.metrics.copied(r.broker.replicas.Image(), r.replica, op.answers)
+		r.handler.metrics.copied(r.handler.replicas.Image(), r.replica, op.answers)
 	}
 
 	op.req.HoldResponse()
@@ -286,7 +308,7 @@ func (op *fetchOp) finish(enough bool, in *loop.Inline) {
 		if !r.consumer && r.byID && op.req.Context().Err() == nil {
 			for _, l := range op.answers {
 				if l.bytes > 0 {
-					r.broker.followers.FollowerServed(r.replica, l.id, l.result.From, l.result.From > l.ask.Offset)
+					r.handler.followers.FollowerServed(r.replica, l.id, l.result.From, l.result.From > l.ask.Offset)
 				}
 			}
 		}
@@ -322,8 +344,8 @@ var noAbortedTransactions = []kmsg.FetchResponseTopicPartitionAbortedTransaction
 
 // reply sends the answers, those of one topic that follow each other together.
 func (op *fetchOp) reply(resp *wire.FetchResult) {
-	b := op.reader.broker
-	image := b.replicas.Image()
+	h := op.reader.handler
+	image := h.replicas.Image()
 	hinted := map[ident.NodeID]bool{}
 	var last replication.FetchKey
 	op.partitions = slices.Grow(op.partitions, len(op.answers))[:len(op.answers)]

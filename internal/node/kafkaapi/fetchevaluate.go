@@ -93,15 +93,15 @@ func (op *fetchOp) look(in *loop.Inline) bool {
 	op.looked, op.remoteHeld = slices.Grow(op.looked, len(op.round))[:len(op.round)], 0
 	// A fetch of nothing waits for nothing: no partition could ever wake it.
 	total, enough := 0, empty || op.minBytes <= 0
-	image := r.broker.replicas.Image()
-	limit := r.broker.clock.Now().Add(lookLimit)
+	image := r.handler.replicas.Image()
+	limit := r.handler.clock.Now().Add(lookLimit)
 	rack := readableRack(image, r.rack, op.req.ListenerName())
 	for i, p := range op.round {
 		l := &op.looked[i]
 		op.lookAt(image, rack, p, l, total, in)
 		total += l.bytes
 		enough = enough || l.tells() || total >= op.minBytes
-		if enough && op.mayOmit() && r.broker.clock.Now() >= limit {
+		if enough && op.mayOmit() && r.handler.clock.Now() >= limit {
 			op.endRound(i + 1)
 			break
 		}
@@ -150,7 +150,7 @@ func (op *fetchOp) lookAt(image *metadata.Image, rack string, p *readerPart, l *
 		return
 	}
 	if l.result.AtFollower {
-		r.broker.readAsFollower.Store(true)
+		r.handler.readAsFollower.Store(true)
 	}
 	if l.fill(result); result.Remote {
 		op.readRemote(l, slot)
@@ -172,7 +172,7 @@ func (op *fetchOp) find(image *metadata.Image, p *readerPart, l *partitionFetchR
 		return nil, code
 	}
 	l.id = ident.TopicPartition{Topic: topic.ID, Index: p.Key.Index}
-	return r.broker.replicas.Hosted(topic, p.Key.Index)
+	return r.handler.replicas.Hosted(topic, p.Key.Index)
 }
 
 // refuse is for a partition that isn't read at all.

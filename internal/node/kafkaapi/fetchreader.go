@@ -21,7 +21,7 @@ import (
 // Its partitions are parked at their replicas while they have nothing new, over many requests in a session, and the
 // replicas tell of news (news): so a request costs what has happened, not what is asked for.
 type fetchReader struct {
-	broker    *Broker
+	handler   *fetchHandler
 	consumer  bool
 	replica   ident.NodeID
 	rack      string // of a consumer that has one
@@ -69,11 +69,11 @@ func (s *readerSlot) Session() replication.Reader {
 	return s.reader
 }
 
-func newFetchReader(b *Broker, req *wire.Request, body *kmsg.FetchRequest) *fetchReader {
+func newFetchReader(h *fetchHandler, req *wire.Request, body *kmsg.FetchRequest) *fetchReader {
 	id, epoch := wire.FetchReplica(body)
 	return &fetchReader{
-		broker: b, consumer: id < 0, replica: ident.NodeID(id), principal: req.Principal, byID: body.Version >= 13,
-		rack: body.Rack, memory: b.newSessionMemory(req),
+		handler: h, consumer: id < 0, replica: ident.NodeID(id), principal: req.Principal, byID: body.Version >= 13,
+		rack: body.Rack, memory: h.newSessionMemory(req),
 		brokerEpoch: epoch, parts: replication.NewFetchSession[readerSlot](countPartitions(body)),
 	}
 }
@@ -100,7 +100,7 @@ func (r *fetchReader) update(body *kmsg.FetchRequest) (forgotten []*readerPart) 
 			r.parts.News(p)
 		})
 	}
-	if changes := r.broker.aclChanges.Load(); r.consumer && changes != r.aclChanges {
+	if changes := r.handler.aclChanges.Load(); r.consumer && changes != r.aclChanges {
 		// Idle partitions are not evaluated, so the consumer would not learn that it has lost access to them.
 		r.aclChanges = changes
 		r.parts.All(r.parts.News)

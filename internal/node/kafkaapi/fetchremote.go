@@ -15,16 +15,16 @@ type RemoteReader func(tiering.Query) tiering.Records
 // readRemote adds a partition's records from the bucket. Until they are loaded, the partition counts as one without new records,
 // so it does not delay the others of the fetch.
 func (op *fetchOp) readRemote(l *partitionFetchResult, slot *readerSlot) {
-	b := op.reader.broker
+	h := op.reader.handler
 	records := tiering.Records{Invalid: true}
-	if b.remote != nil {
+	if h.remote != nil {
 		q := tiering.Query{Partition: l.id, Waiter: slot, Held: op.remoteHeld, Selection: layout.Selection{
 			From: l.result.From, Below: l.result.Below, MaxBytes: l.ask.MaxBytes, MinOne: l.ask.MinOne,
 		}}
-		if b.limitedToShare(op.req) {
+		if h.tenancy.limitsToShare(op.req) {
 			q.Principal = op.req.Principal.String()
 		}
-		records = b.remote(q)
+		records = h.remote(q)
 	}
 	if records.Invalid {
 		l.answer = wire.NewFetchPartition(l.key.Index)

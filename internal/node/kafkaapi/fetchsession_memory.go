@@ -31,14 +31,14 @@ type sessionMemory struct {
 	shares      *sessionShares // nil if the principal may use the whole quota
 }
 
-func (b *Broker) newSessionMemory(req *wire.Request) sessionMemory {
+func (h *fetchHandler) newSessionMemory(req *wire.Request) sessionMemory {
 	switch {
-	case b.limitedToShare(req):
-		return sessionMemory{quota: b.memory.Clients.Sessions, principal: req.Principal, shares: &b.sessions.shares}
+	case h.tenancy.limitsToShare(req):
+		return sessionMemory{quota: h.memory.Clients.Sessions, principal: req.Principal, shares: &h.sessions.shares}
 	case req.Listener == wire.External:
-		return sessionMemory{quota: b.memory.Clients.Sessions}
+		return sessionMemory{quota: h.memory.Clients.Sessions}
 	}
-	return sessionMemory{quota: b.memory.Peers.Sessions}
+	return sessionMemory{quota: h.memory.Peers.Sessions}
 }
 
 // grow extends the reservation for a session that has the given number of partitions after a request.

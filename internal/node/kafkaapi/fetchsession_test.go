@@ -33,9 +33,9 @@ func newSessionTest(t testing.TB, partitions int, replica int32) *sessionTest {
 // looked is how many partitions the session has looked at.
 func (s *sessionTest) looked(t testing.TB) uint64 {
 	t.Helper()
-	s.sessions.mu.Lock()
-	cached := s.sessions.cache.Get(s.session.ID)
-	s.sessions.mu.Unlock()
+	s.fetch.sessions.mu.Lock()
+	cached := s.fetch.sessions.cache.Get(s.session.ID)
+	s.fetch.sessions.mu.Unlock()
 	if cached == nil {
 		t.Fatal("no such session")
 	}
@@ -214,8 +214,8 @@ func TestEndedSessionLeavesNothingParked(t *testing.T) {
 		},
 		"another one in its place": func(s *sessionTest) {
 			waiting := s.Send(t.Context(), s.session.Request(time.Hour, nil))
-			s.sessions.cache.Slots = 1
-			s.sessions.cache.Eviction = -time.Second
+			s.fetch.sessions.cache.Slots = 1
+			s.fetch.sessions.cache.Eviction = -time.Second
 			other := nodetest.FetchRequest(nodetest.OrdersID, 0, 1, 0)
 			other.SessionEpoch = 0
 			answer := (<-s.Send(t.Context(), other)).(*kmsg.FetchResponse)

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"log/slog"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kerr"
@@ -16,10 +17,17 @@ import (
 // forwardTimeout bounds a forwarded request whose body names no time-out of its own.
 const forwardTimeout = 15 * time.Second
 
+// forwarder serves the APIs that change the metadata, by forwarding them to the active controller.
+type forwarder struct {
+	controllers  *ctrlclient.Client
+	retryBackoff time.Duration
+	logger       *slog.Logger
+}
+
 // forward passes an admin request to the active controller in an Envelope, with the caller's principal (KIP-590).
 // It retries while there is no active controller or it is unreachable. A request whose response was lost may have
 // taken effect, so the client gets NOT_CONTROLLER and decides whether to retry.
-func (b *Broker) forward(req *wire.Request, reject rejecter) {
+func (f *forwarder) forward(req *wire.Request, reject rejecter) {
 	timeout := forwardTimeout
 	if t, ok := req.Body.(kmsg.TimeoutRequest); ok && t.Timeout() > 0 {
 		timeout = time.Duration(t.Timeout()) * time.Millisecond
@@ -31,9 +39,9 @@ func (b *Broker) forward(req *wire.Request, reject rejecter) {
 		ctx, cancel := context.WithCancel(req.Context())
 		defer cancel()
 		defer time.AfterFunc(timeout, cancel).Stop()
-		resp, err := b.forwardUntilDecided(ctx, req, envelope)
+		resp, err := f.forwardUntilDecided(ctx, req, envelope)
 		if err != nil {
-			b.logger.Info("forwarding to the controller failed", "api", kmsg.NameForKey(req.Key), "error", err)
+			f.logger.Info("forwarding to the controller failed", "api", kmsg.NameForKey(req.Key), "error", err)
 			resp = forwardingFailure(req.Body, err, reject)
 		}
 		muteAsReported(req, resp)
@@ -54,10 +62,10 @@ func forwardingFailure(body kmsg.Request, err error, reject rejecter) kmsg.Respo
 	return reject(body, kerr.NotController)
 }
 
-func (b *Broker) forwardUntilDecided(ctx context.Context, req *wire.Request, envelope *kmsg.EnvelopeRequest) (kmsg.Response, error) {
+func (f *forwarder) forwardUntilDecided(ctx context.Context, req *wire.Request, envelope *kmsg.EnvelopeRequest) (kmsg.Response, error) {
 	for {
-		_, changed := b.controllers.Leader()
-		resp, err := b.forwardOnce(ctx, req, envelope)
+		_, changed := f.controllers.Leader()
+		resp, err := f.forwardOnce(ctx, req, envelope)
 		if !errors.Is(err, ctrlclient.ErrNoController) && !errors.Is(err, kerr.NotController) && !ctrlclient.ConnectionRefused(err) {
 			return resp, err
 		}
@@ -65,18 +73,18 @@ func (b *Broker) forwardUntilDecided(ctx context.Context, req *wire.Request, env
 		case <-ctx.Done():
 			return nil, fmt.Errorf("%w; last error: %w", ctx.Err(), err)
 		case <-changed:
-		case <-time.After(b.cfg.Timing.RetryBackoff):
+		case <-time.After(f.retryBackoff):
 		}
 	}
 }
 
-func (b *Broker) forwardOnce(ctx context.Context, req *wire.Request, envelope *kmsg.EnvelopeRequest) (kmsg.Response, error) {
+func (f *forwarder) forwardOnce(ctx context.Context, req *wire.Request, envelope *kmsg.EnvelopeRequest) (kmsg.Response, error) {
 	lane := ctrlclient.LaneAdmin
 	switch req.Body.(type) {
 	case *kmsg.AddRaftVoterRequest, *kmsg.RemoveRaftVoterRequest:
 		lane = ctrlclient.LaneVoters // it waits for a majority of other voters
 	}
-	answer, err := b.controllers.RequestWithin(ctx, lane, forwardTimeout, envelope)
+	answer, err := f.controllers.RequestWithin(ctx, lane, forwardTimeout, envelope)
 	if err != nil {
 		return nil, err
 	}

@@ -168,9 +168,9 @@ func (b *testBroker) forwardTo(memoryLimit int64, handler wire.HandlerFunc) *ato
 		b.T.Fatal(err)
 	}
 	go func() { _ = server.Serve(listener) }()
-	b.controllers = ctrlclient.New(ctrlclient.NewPool(&wire.Dialer{}), time.Minute)
-	b.controllers.SetLeader(raft.Leadership{Leader: 1000, Endpoints: []raft.Endpoint{{Host: "127.0.0.1", Port: uint16(listener.Addr().(*net.TCPAddr).Port)}}})
-	b.T.Cleanup(func() { b.controllers.Close(); server.Close() })
+	b.forwarder.controllers = ctrlclient.New(ctrlclient.NewPool(&wire.Dialer{}), time.Minute)
+	b.forwarder.controllers.SetLeader(raft.Leadership{Leader: 1000, Endpoints: []raft.Endpoint{{Host: "127.0.0.1", Port: uint16(listener.Addr().(*net.TCPAddr).Port)}}})
+	b.T.Cleanup(func() { b.forwarder.controllers.Close(); server.Close() })
 	return connections
 }
 

@@ -10,6 +10,7 @@ import (
 
 	"github.com/highwater-io/highwater/internal/wire"
 	"github.com/highwater-io/highwater/pkg/group"
+	"github.com/highwater-io/highwater/pkg/metadata"
 )
 
 // Groups is the group coordinator. coordinator.Groups documents the methods.
@@ -20,20 +21,26 @@ type Groups interface {
 	Each(f func(*group.Shard)) (loading int)
 }
 
+// groupHandler serves the membership and offsets of consumer groups, and the admin APIs that cover every type of group.
+type groupHandler struct {
+	image  func() *metadata.Image
+	groups Groups
+}
+
 func groupResource(id string) wire.Resource { return wire.Resource{Type: wire.ResourceGroup, Name: id} }
 
 // withGroup authorizes an operation on a group and calls f with its shard. It returns an error if it did not call f.
-func (b *Broker) withGroup(req *wire.Request, op wire.Operation, id string, f func(*group.Shard, group.Time)) *kerr.Error {
+func withGroup(groups Groups, req *wire.Request, op wire.Operation, id string, f func(*group.Shard, group.Time)) *kerr.Error {
 	if !req.Authorize(op, groupResource(id)) {
 		return kerr.GroupAuthorizationFailed
 	}
-	return b.groups.Do(id, f)
+	return groups.Do(id, f)
 }
 
 // groupBytes returns the size of what a response will disclose about a group.
-func (b *Broker) groupBytes(req *wire.Request, id string, size func(*group.Shard) int64) (bytes int64) {
+func groupBytes(groups Groups, req *wire.Request, id string, size func(*group.Shard) int64) (bytes int64) {
 	if req.Permits(wire.OpDescribe, groupResource(id)) {
-		_ = b.groups.Do(id, func(s *group.Shard, _ group.Time) { bytes = size(s) }) // the response reports the error
+		_ = groups.Do(id, func(s *group.Shard, _ group.Time) { bytes = size(s) }) // the response reports the error
 	}
 	return bytes
 }

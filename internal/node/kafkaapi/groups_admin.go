@@ -12,11 +12,11 @@ import (
 )
 
 // listGroups lists the groups that this broker coordinates and the client may describe. It takes memory only for those.
-func (b *Broker) listGroups(req *wire.Request) {
+func (h *groupHandler) listGroups(req *wire.Request) {
 	body := req.Body.(*kmsg.ListGroupsRequest)
 	all, states, types := req.Permits(wire.OpDescribe, wire.ClusterResource), newNameFilter(body.StatesFilter), newNameFilter(body.TypesFilter)
 	eachSelected := func(f func(kmsg.ListGroupsResponseGroup)) (loading int) {
-		return b.groups.Each(func(s *group.Shard) {
+		return h.groups.Each(func(s *group.Shard) {
 			for g := range s.Listed() {
 				if states.matches(g.GroupState) && types.matches(g.GroupType) && (all || req.Permits(wire.OpDescribe, groupResource(g.Group))) {
 					f(g)
@@ -54,23 +54,23 @@ func newNameFilter(names []string) nameFilter {
 
 func (f nameFilter) matches(name string) bool { return len(f) == 0 || f[strings.ToLower(name)] }
 
-func (b *Broker) reserveDescriptions(req *wire.Request, ids []string) bool {
+func reserveDescriptions(groups Groups, req *wire.Request, ids []string) bool {
 	var bytes int64
 	for _, id := range ids {
-		bytes += b.groupBytes(req, id, func(s *group.Shard) int64 { return s.DescribeBytes(id) })
+		bytes += groupBytes(groups, req, id, func(s *group.Shard) int64 { return s.DescribeBytes(id) })
 	}
 	return reserveForState(req, bytes)
 }
 
-func (b *Broker) describeGroups(req *wire.Request) {
+func (h *groupHandler) describeGroups(req *wire.Request) {
 	body := req.Body.(*kmsg.DescribeGroupsRequest)
-	if !b.reserveDescriptions(req, body.Groups) {
+	if !reserveDescriptions(h.groups, req, body.Groups) {
 		return
 	}
 	resp := kmsg.NewPtrDescribeGroupsResponse()
 	for _, id := range body.Groups {
 		d := kmsg.NewDescribeGroupsResponseGroup()
-		if code := b.withGroup(req, wire.OpDescribe, id, func(s *group.Shard, _ group.Time) { d = s.DescribeGroup(id, body.Version) }); code != nil {
+		if code := withGroup(h.groups, req, wire.OpDescribe, id, func(s *group.Shard, _ group.Time) { d = s.DescribeGroup(id, body.Version) }); code != nil {
 			d.Group, d.ErrorCode = id, code.Code
 		}
 		if body.IncludeAuthorizedOperations && d.ErrorCode == 0 {
@@ -81,15 +81,15 @@ func (b *Broker) describeGroups(req *wire.Request) {
 	req.Reply(resp)
 }
 
-func (b *Broker) consumerGroupDescribe(req *wire.Request) {
+func (h *groupHandler) consumerGroupDescribe(req *wire.Request) {
 	body := req.Body.(*kmsg.ConsumerGroupDescribeRequest)
-	if !b.reserveDescriptions(req, body.Groups) {
+	if !reserveDescriptions(h.groups, req, body.Groups) {
 		return
 	}
 	resp := kmsg.NewPtrConsumerGroupDescribeResponse()
 	for _, id := range body.Groups {
 		var d kmsg.ConsumerGroupDescribeResponseGroup
-		code := b.withGroup(req, wire.OpDescribe, id, func(s *group.Shard, _ group.Time) { d = s.DescribeConsumerGroup(id) })
+		code := withGroup(h.groups, req, wire.OpDescribe, id, func(s *group.Shard, _ group.Time) { d = s.DescribeConsumerGroup(id) })
 		if code == nil && !mayDescribeAssignments(req, d.Members) {
 			code = kerr.TopicAuthorizationFailed
 		}
@@ -116,7 +116,7 @@ func mayDescribeAssignments(req *wire.Request, members []kmsg.ConsumerGroupDescr
 	return true
 }
 
-func (b *Broker) deleteGroups(req *wire.Request) {
+func (h *groupHandler) deleteGroups(req *wire.Request) {
 	ids := slices.Compact(slices.Sorted(slices.Values(req.Body.(*kmsg.DeleteGroupsRequest).Groups)))
 	resp := &kmsg.DeleteGroupsResponse{Groups: make([]kmsg.DeleteGroupsResponseGroup, len(ids))}
 	done := countdown(len(ids)+1, func() { req.Reply(resp) })
@@ -127,7 +127,7 @@ func (b *Broker) deleteGroups(req *wire.Request) {
 			}
 			done()
 		}
-		if code := b.withGroup(req, wire.OpDelete, id, func(s *group.Shard, now group.Time) { s.DeleteGroup(now, id, reply) }); code != nil {
+		if code := withGroup(h.groups, req, wire.OpDelete, id, func(s *group.Shard, now group.Time) { s.DeleteGroup(now, id, reply) }); code != nil {
 			reply(nil, code)
 		}
 	}

@@ -13,7 +13,7 @@ import (
 // JoinGroup and SyncGroup wait for other members for as long as the client chooses. The shard accounts for what it keeps
 // of them, so their handlers release the request's memory.
 
-func (b *Broker) joinGroup(req *wire.Request) {
+func (h *groupHandler) joinGroup(req *wire.Request) {
 	body := req.Body.(*kmsg.JoinGroupRequest)
 	memberID := body.MemberID
 	reply := replyOr(req, func(code int16) *kmsg.JoinGroupResponse {
@@ -22,16 +22,16 @@ func (b *Broker) joinGroup(req *wire.Request) {
 		}
 		return &kmsg.JoinGroupResponse{ErrorCode: code, Generation: -1, MemberID: memberID}
 	})
-	if code := b.withGroup(req, wire.OpRead, body.Group, func(s *group.Shard, now group.Time) { s.JoinGroup(now, groupClient(req), body, reply) }); code != nil {
+	if code := withGroup(h.groups, req, wire.OpRead, body.Group, func(s *group.Shard, now group.Time) { s.JoinGroup(now, groupClient(req), body, reply) }); code != nil {
 		reply(nil, code)
 	}
 	req.ReleaseMemory()
 }
 
-func (b *Broker) syncGroup(req *wire.Request) {
+func (h *groupHandler) syncGroup(req *wire.Request) {
 	body := req.Body.(*kmsg.SyncGroupRequest)
 	reply := replyOr(req, func(code int16) *kmsg.SyncGroupResponse { return &kmsg.SyncGroupResponse{ErrorCode: code} })
-	code := b.withGroup(req, wire.OpRead, body.Group, func(s *group.Shard, now group.Time) { s.SyncGroup(now, body, reply) })
+	code := withGroup(h.groups, req, wire.OpRead, body.Group, func(s *group.Shard, now group.Time) { s.SyncGroup(now, body, reply) })
 	if code == kerr.CoordinatorLoadInProgress {
 		code = kerr.RebalanceInProgress // clients do not expect the former here
 	}
@@ -41,10 +41,10 @@ func (b *Broker) syncGroup(req *wire.Request) {
 	req.ReleaseMemory()
 }
 
-func (b *Broker) heartbeat(req *wire.Request) {
+func (h *groupHandler) heartbeat(req *wire.Request) {
 	body := req.Body.(*kmsg.HeartbeatRequest)
 	var result *kerr.Error
-	code := b.withGroup(req, wire.OpRead, body.Group, func(s *group.Shard, now group.Time) { result = s.Heartbeat(now, groupClient(req), body) })
+	code := withGroup(h.groups, req, wire.OpRead, body.Group, func(s *group.Shard, now group.Time) { result = s.Heartbeat(now, groupClient(req), body) })
 	if code != nil && code != kerr.CoordinatorLoadInProgress { // members get a new session once loading ends
 		result = code
 	}
@@ -55,15 +55,15 @@ func (b *Broker) heartbeat(req *wire.Request) {
 	req.Reply(resp)
 }
 
-func (b *Broker) leaveGroup(req *wire.Request) {
+func (h *groupHandler) leaveGroup(req *wire.Request) {
 	body := req.Body.(*kmsg.LeaveGroupRequest)
 	reply := replyOr(req, func(code int16) *kmsg.LeaveGroupResponse { return &kmsg.LeaveGroupResponse{ErrorCode: code} })
-	if code := b.withGroup(req, wire.OpRead, body.Group, func(s *group.Shard, now group.Time) { s.LeaveGroup(now, body, reply) }); code != nil {
+	if code := withGroup(h.groups, req, wire.OpRead, body.Group, func(s *group.Shard, now group.Time) { s.LeaveGroup(now, body, reply) }); code != nil {
 		reply(nil, code)
 	}
 }
 
-func (b *Broker) consumerGroupHeartbeat(req *wire.Request) {
+func (h *groupHandler) consumerGroupHeartbeat(req *wire.Request) {
 	body := req.Body.(*kmsg.ConsumerGroupHeartbeatRequest)
 	reply := replyOr(req, func(code int16) *kmsg.ConsumerGroupHeartbeatResponse {
 		return &kmsg.ConsumerGroupHeartbeatResponse{ErrorCode: code}
@@ -75,7 +75,7 @@ func (b *Broker) consumerGroupHeartbeat(req *wire.Request) {
 	case slices.ContainsFunc(body.SubscribedTopicNames, func(topic string) bool { return !mayUseTopic(req, wire.OpDescribe, topic) }):
 		code = kerr.TopicAuthorizationFailed
 	default:
-		code = b.groups.Do(body.Group, func(s *group.Shard, now group.Time) { s.ConsumerGroupHeartbeat(now, groupClient(req), body, reply) })
+		code = h.groups.Do(body.Group, func(s *group.Shard, now group.Time) { s.ConsumerGroupHeartbeat(now, groupClient(req), body, reply) })
 	}
 	if code != nil {
 		reply(nil, code)

@@ -9,6 +9,7 @@ import (
 	"github.com/highwater-io/highwater/internal/wire"
 	"github.com/highwater-io/highwater/pkg/group"
 	"github.com/highwater-io/highwater/pkg/ident"
+	"github.com/highwater-io/highwater/pkg/metadata"
 )
 
 // The first versions that address topics by id instead of by name (KIP-848, KIP-1319).
@@ -44,9 +45,9 @@ func authorizeTopic(req *wire.Request, op wire.Operation, name string) *kerr.Err
 }
 
 // admitTopic is authorizeTopic for a topic that may be addressed by its id. It then sets the name.
-func (b *Broker) admitTopic(req *wire.Request, op wire.Operation, byID bool, name *string, id ident.UUID) *kerr.Error {
+func admitTopic(req *wire.Request, op wire.Operation, image *metadata.Image, byID bool, name *string, id ident.UUID) *kerr.Error {
 	if byID {
-		topic, exists := b.replicas.Image().TopicByID(id)
+		topic, exists := image.TopicByID(id)
 		if !exists {
 			return kerr.UnknownTopicID
 		}
@@ -55,11 +56,11 @@ func (b *Broker) admitTopic(req *wire.Request, op wire.Operation, byID bool, nam
 	return authorizeTopic(req, op, *name)
 }
 
-func (b *Broker) offsetCommit(req *wire.Request) {
+func (h *groupHandler) offsetCommit(req *wire.Request) {
 	body := req.Body.(*kmsg.OffsetCommitRequest)
 	var rejected []rejectedTopic[kmsg.OffsetCommitRequestTopic]
 	body.Topics, rejected = splitTopics(body.Topics, func(t *kmsg.OffsetCommitRequestTopic) *kerr.Error {
-		return b.admitTopic(req, wire.OpRead, body.Version >= offsetsByIDVersion, &t.Topic, t.TopicID)
+		return admitTopic(req, wire.OpRead, h.image(), body.Version >= offsetsByIDVersion, &t.Topic, t.TopicID)
 	})
 	reply := func(resp *kmsg.OffsetCommitResponse, code *kerr.Error) {
 		if code != nil {
@@ -76,7 +77,7 @@ func (b *Broker) offsetCommit(req *wire.Request) {
 		}
 		req.Reply(resp)
 	}
-	if code := b.withGroup(req, wire.OpRead, body.Group, func(s *group.Shard, now group.Time) { s.OffsetCommitFrom(now, groupClient(req), body, reply) }); code != nil {
+	if code := withGroup(h.groups, req, wire.OpRead, body.Group, func(s *group.Shard, now group.Time) { s.OffsetCommitFrom(now, groupClient(req), body, reply) }); code != nil {
 		reply(nil, code)
 	}
 }
@@ -91,7 +92,7 @@ func failedCommit(t kmsg.OffsetCommitRequestTopic, code *kerr.Error) kmsg.Offset
 	return topic
 }
 
-func (b *Broker) offsetDelete(req *wire.Request) {
+func (h *groupHandler) offsetDelete(req *wire.Request) {
 	body := req.Body.(*kmsg.OffsetDeleteRequest)
 	var rejected []rejectedTopic[kmsg.OffsetDeleteRequestTopic]
 	body.Topics, rejected = splitTopics(body.Topics, func(t *kmsg.OffsetDeleteRequestTopic) *kerr.Error {
@@ -113,13 +114,13 @@ func (b *Broker) offsetDelete(req *wire.Request) {
 		}
 		req.Reply(resp)
 	}
-	if code := b.withGroup(req, wire.OpDelete, body.Group, func(s *group.Shard, now group.Time) { s.OffsetDelete(now, body, reply) }); code != nil {
+	if code := withGroup(h.groups, req, wire.OpDelete, body.Group, func(s *group.Shard, now group.Time) { s.OffsetDelete(now, body, reply) }); code != nil {
 		reply(nil, code)
 	}
 }
 
 // offsetFetch serves every version in the form of version 8, which names any number of groups (KIP-709).
-func (b *Broker) offsetFetch(req *wire.Request) {
+func (h *groupHandler) offsetFetch(req *wire.Request) {
 	body := req.Body.(*kmsg.OffsetFetchRequest)
 	groups := body.Groups
 	if body.Version < 8 {
@@ -128,11 +129,11 @@ func (b *Broker) offsetFetch(req *wire.Request) {
 	var bytes int64
 	rejected := make([][]rejectedTopic[kmsg.OffsetFetchRequestGroupTopic], len(groups))
 	admit := func(t *kmsg.OffsetFetchRequestGroupTopic) *kerr.Error {
-		return b.admitTopic(req, wire.OpDescribe, body.Version >= offsetsByIDVersion, &t.Topic, t.TopicID)
+		return admitTopic(req, wire.OpDescribe, h.image(), body.Version >= offsetsByIDVersion, &t.Topic, t.TopicID)
 	}
 	for i := range groups {
 		groups[i].Topics, rejected[i] = splitTopics(groups[i].Topics, admit)
-		bytes += b.groupBytes(req, groups[i].Group, func(s *group.Shard) int64 { return s.OffsetFetchBytes(&groups[i]) })
+		bytes += groupBytes(h.groups, req, groups[i].Group, func(s *group.Shard) int64 { return s.OffsetFetchBytes(&groups[i]) })
 	}
 	if !reserveForState(req, bytes) {
 		return
@@ -145,12 +146,12 @@ func (b *Broker) offsetFetch(req *wire.Request) {
 		req.Reply(resp)
 	})
 	for i := range groups {
-		b.fetchGroupOffsets(req, &groups[i], rejected[i], &resp.Groups[i], done)
+		h.fetchGroupOffsets(req, &groups[i], rejected[i], &resp.Groups[i], done)
 	}
 	done()
 }
 
-func (b *Broker) fetchGroupOffsets(
+func (h *groupHandler) fetchGroupOffsets(
 	req *wire.Request, asked *kmsg.OffsetFetchRequestGroup, rejected []rejectedTopic[kmsg.OffsetFetchRequestGroupTopic],
 	result *kmsg.OffsetFetchResponseGroup, done func(),
 ) {
@@ -172,7 +173,7 @@ func (b *Broker) fetchGroupOffsets(
 	if req.Body.(*kmsg.OffsetFetchRequest).RequireStable {
 		fetch = (*group.Shard).StableOffsetFetch
 	}
-	if code := b.withGroup(req, wire.OpDescribe, asked.Group, func(s *group.Shard, now group.Time) { fetch(s, now, asked, reply) }); code != nil {
+	if code := withGroup(h.groups, req, wire.OpDescribe, asked.Group, func(s *group.Shard, now group.Time) { fetch(s, now, asked, reply) }); code != nil {
 		reply(nil, code)
 	}
 }

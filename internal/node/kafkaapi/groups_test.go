@@ -61,17 +61,17 @@ func (hidden) Authorize(_ wire.Principal, _ wire.Operation, r wire.Resource) boo
 type groupsTest struct {
 	*testBroker
 	t *testing.T
-	oneShard
+	*oneShard
 }
 
 func newGroupsTest(t *testing.T) *groupsTest {
 	b := &groupsTest{testBroker: newTestBroker(t), t: t}
+	b.oneShard = b.groupCoordinator
 	b.Register(1)
 	b.Apply(nodetest.TopicRecords("orders", nodetest.OrdersID, 1, nodetest.WithNode1)...)
 	b.Apply(nodetest.TopicRecords("secret", ident.UUID{9, 9}, 1, nodetest.WithNode1)...)
 	b.shard = group.NewShard(group.Config{Timing: group.DefaultTiming(), Memory: membudget.NewQuota(1 << 20)})
 	b.shard.Activate(group.Time{}, group.TopicsOf(b.Committed))
-	b.groups = &b.oneShard
 	for _, id := range []string{"g", "secret"} {
 		b.send(wire.AllowAll{}, commitToBoth(id, 7))
 	}

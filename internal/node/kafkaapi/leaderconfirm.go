@@ -122,7 +122,7 @@ func (op *fetchOp) confirmAndRepeat() {
 	op.reader.mu.Unlock()
 	go func() {
 		defer cancel()
-		op.leads = op.reader.broker.confirmer.confirm(ctx)
+		op.leads = op.reader.handler.confirmer.confirm(ctx)
 		loop.Run(op)
 	}()
 }

@@ -21,15 +21,15 @@ func noController(context.Context) (ident.Offset, error) { return 0, ctrlclient.
 func TestOnlyAConfirmedLeaderRejectsAConsumersPosition(t *testing.T) {
 	for name, change := range map[string]func(*testBroker){
 		"confirmed": nil,
-		"isolated":  func(b *testBroker) { b.confirmer.highWatermark = noController },
+		"isolated":  func(b *testBroker) { b.fetch.confirmer.highWatermark = noController },
 		"behind": func(b *testBroker) {
-			b.confirmer.timeout = time.Millisecond
-			b.confirmer.highWatermark = func(context.Context) (ident.Offset, error) { return b.Offset + 2, nil }
+			b.fetch.confirmer.timeout = time.Millisecond
+			b.fetch.confirmer.highWatermark = func(context.Context) (ident.Offset, error) { return b.Offset + 2, nil }
 		},
 		"deposed before the replica knows": func(b *testBroker) {
 			b.Subscribers = nil
 			b.Commit(&metadata.PartitionChangeRecord{TopicID: nodetest.OrdersID, Leader: 1})
-			b.confirmer.image = func() *metadata.Image { return b.Committed }
+			b.fetch.confirmer.image = func() *metadata.Image { return b.Committed }
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -73,7 +73,7 @@ func TestAnUnconfirmedLeaderServesTheOtherPartitionsOfASession(t *testing.T) {
 	b := newTestBroker(t)
 	b.Register()
 	b.Apply(nodetest.TopicRecords("orders", nodetest.OrdersID, 2, nil)...)
-	b.confirmer.highWatermark = noController
+	b.fetch.confirmer.highWatermark = noController
 	req := nodetest.FetchRequest(nodetest.OrdersID, time.Minute, 1, 5, 0)
 	for req.SessionEpoch = 0; req.SessionEpoch < 3; req.SessionEpoch++ {
 		if req.SessionEpoch == 2 {
@@ -94,7 +94,7 @@ func TestAnUnconfirmedLeaderServesTheOtherPartitionsOfASession(t *testing.T) {
 func TestTheNextFetchOfASessionEndsTheWaitForConfirmation(t *testing.T) {
 	b := epochTest(t, 0)
 	asked := make(chan struct{})
-	b.confirmer.highWatermark = func(ctx context.Context) (ident.Offset, error) {
+	b.fetch.confirmer.highWatermark = func(ctx context.Context) (ident.Offset, error) {
 		close(asked)
 		<-t.Context().Done()
 		return noController(ctx)

@@ -7,6 +7,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/highwater-io/highwater/internal/node/loop"
 	"github.com/highwater-io/highwater/internal/node/replicas"
 	"github.com/highwater-io/highwater/internal/wire"
 	"github.com/highwater-io/highwater/pkg/ident"
@@ -24,8 +25,8 @@ type leaderWait struct {
 }
 
 // newLeaderWait starts the wait of a request that has the given timeout.
-func (b *Broker) newLeaderWait(timeout time.Duration) leaderWait {
-	return leaderWait{b.replicas, b.clock.Now().Add(min(timeout, maxLeaderWait))}
+func newLeaderWait(replicas Replicas, clock loop.Clock, timeout time.Duration) leaderWait {
+	return leaderWait{replicas, clock.Now().Add(min(timeout, maxLeaderWait))}
 }
 
 // hosted is Replicas.Hosted after the wait.
@@ -36,19 +37,19 @@ func (w leaderWait) hosted(ctx context.Context, topic *metadata.Topic, index int
 
 // awaitFetchLeaders delays a consumer's fetch until the partitions that it names are ready. A follower's fetch is never delayed,
 // because it acknowledges the writes to its other partitions.
-func (b *Broker) awaitFetchLeaders(req *wire.Request, body *kmsg.FetchRequest) {
-	image := b.replicas.Image()
-	if b.replicas.Settled() {
+func (h *fetchHandler) awaitFetchLeaders(req *wire.Request, body *kmsg.FetchRequest) {
+	image := h.replicas.Image()
+	if h.replicas.Settled() {
 		return
 	}
-	wait := b.newLeaderWait(time.Duration(body.MaxWaitMillis) * time.Millisecond)
+	wait := newLeaderWait(h.replicas, h.clock, time.Duration(body.MaxWaitMillis)*time.Millisecond)
 	for _, t := range body.Topics {
 		topic, code := resolveTopic(image, body.Version >= 13, t.Topic, t.TopicID)
 		if code != nil || !req.Permits(wire.OpRead, topicResource(topic.Name)) {
 			continue
 		}
 		for _, p := range t.Partitions {
-			b.replicas.AwaitLeader(req.Context(), ident.TopicPartition{Topic: topic.ID, Index: p.Partition}, wait.until)
+			h.replicas.AwaitLeader(req.Context(), ident.TopicPartition{Topic: topic.ID, Index: p.Partition}, wait.until)
 		}
 	}
 }

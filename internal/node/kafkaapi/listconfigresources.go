@@ -14,7 +14,7 @@ import (
 
 // listConfigResources handles ListConfigResources (KIP-1142). It lists live brokers, topics and the groups that have
 // configs. Version 0 asks only for client metrics subscriptions.
-func (b *Broker) listConfigResources(req *wire.Request) {
+func (h *configHandler) listConfigResources(req *wire.Request) {
 	body := req.Body.(*kmsg.ListConfigResourcesRequest)
 	resp := kmsg.NewPtrListConfigResourcesResponse()
 	if slices.ContainsFunc(body.ResourceTypes, unknownResourceType) {
@@ -22,7 +22,7 @@ func (b *Broker) listConfigResources(req *wire.Request) {
 		req.Reply(resp)
 		return
 	}
-	image := b.replicas.Image()
+	image := h.image()
 	bytes := int64(image.NumBrokers()+image.NumTopics()) * describedEntryBytes
 	for name := range configuredGroups(image) {
 		bytes += describedEntryBytes + int64(len(name))

@@ -2,11 +2,13 @@ package kafkaapi
 
 import (
 	"context"
+	"sync"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/highwater-io/highwater/internal/node/loop"
 	"github.com/highwater-io/highwater/internal/node/replicas"
 	"github.com/highwater-io/highwater/internal/storage/log"
 	"github.com/highwater-io/highwater/internal/wire"
@@ -14,6 +16,14 @@ import (
 	"github.com/highwater-io/highwater/pkg/ident"
 	"github.com/highwater-io/highwater/pkg/nodeapi"
 )
+
+// offsetHandler looks up offsets in the logs that this broker leads: ListOffsets and OffsetForLeaderEpoch.
+type offsetHandler struct {
+	replicas  Replicas
+	confirmer *leaderConfirmer
+	clock     loop.Clock
+	tenancy   tenancy
+}
 
 // timestampSince is the version of ListOffsets from which on each of them is known.
 var timestampSince = map[int64]int16{
@@ -26,11 +36,11 @@ var timestampSince = map[int64]int16{
 const maxRemoteLookup = 15 * time.Second
 
 // listOffsets answers where a partition begins, ends, or first has a record of some time.
-func (b *Broker) listOffsets(req *wire.Request) {
+func (h *offsetHandler) listOffsets(req *wire.Request) {
 	body := req.Body.(*kmsg.ListOffsetsRequest)
-	image, wait := b.replicas.Image(), b.newLeaderWait(maxLeaderWait)
+	image, wait := h.replicas.Image(), newLeaderWait(h.replicas, h.clock, maxLeaderWait)
 	resp := kmsg.NewPtrListOffsetsResponse()
-	job := b.decompressionJob(req)
+	job := h.tenancy.decompressionJob(h.replicas, req)
 	timeout := maxRemoteLookup
 	if body.Version >= 10 && body.TimeoutMillis > 0 {
 		timeout = min(timeout, time.Duration(body.TimeoutMillis)*time.Millisecond)
@@ -103,4 +113,50 @@ func listOffset(ctx context.Context, r *replicas.Replica, asked kmsg.ListOffsets
 		nodeapi.SetTail(part, tail)
 	}
 	return 0
+}
+
+// offsetForLeaderEpoch answers where an epoch ends in this leader's log (KIP-320).
+func (h *offsetHandler) offsetForLeaderEpoch(req *wire.Request) {
+	body := req.Body.(*kmsg.OffsetForLeaderEpochRequest)
+	image, wait := h.replicas.Image(), newLeaderWait(h.replicas, h.clock, maxLeaderWait)
+	resp := kmsg.NewPtrOffsetForLeaderEpochResponse()
+	replica := req.Holds(wire.OpClusterAction, wire.ClusterResource)
+	confirmed := sync.OnceValue(func() leadership { return h.confirmer.confirm(req.Context()) })
+	for _, askedTopic := range body.Topics {
+		topic := kmsg.NewOffsetForLeaderEpochResponseTopic()
+		topic.Topic = askedTopic.Topic
+		found, code := resolveTopic(image, false, askedTopic.Topic, [16]byte{})
+		if !replica && !mayUseTopic(req, wire.OpDescribe, askedTopic.Topic) {
+			code = kerr.TopicAuthorizationFailed
+		}
+		for _, asked := range askedTopic.Partitions {
+			part := kmsg.NewOffsetForLeaderEpochResponseTopicPartition()
+			part.Partition, part.EndOffset, part.LeaderEpoch = asked.Partition, -1, -1
+			if code != nil {
+				part.ErrorCode = code.Code
+			} else if r, code := wait.hosted(req.Context(), found, asked.Partition); code != nil {
+				part.ErrorCode = code.Code
+			} else {
+				epochEnd(r, asked, &part)
+				// Consumers reset their position if its epoch is unknown, but it may be that of this leader's successor.
+				if body.ReplicaID < 0 && part.ErrorCode == 0 && part.EndOffset < 0 {
+					leads := confirmed()
+					if epochEnd(r, asked, &part); !leads(ident.TopicPartition{Topic: found.ID, Index: asked.Partition}) {
+						part.ErrorCode = kerr.NotLeaderForPartition.Code
+					}
+				}
+			}
+			topic.Partitions = append(topic.Partitions, part)
+		}
+		resp.Topics = append(resp.Topics, topic)
+	}
+	req.Reply(resp)
+}
+
+func epochEnd(r *replicas.Replica, asked kmsg.OffsetForLeaderEpochRequestTopicPartition, part *kmsg.OffsetForLeaderEpochResponseTopicPartition) {
+	end, failure := r.EpochEnd(ident.Epoch(asked.CurrentLeaderEpoch), ident.Epoch(asked.LeaderEpoch))
+	part.ErrorCode = int16(failure)
+	if failure == 0 {
+		part.LeaderEpoch, part.EndOffset = int32(end.Epoch), int64(end.End)
+	}
 }

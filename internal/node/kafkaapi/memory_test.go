@@ -62,7 +62,7 @@ func TestSessionThatOutgrowsTheBudgetEnds(t *testing.T) {
 func TestIdleSessionYieldsItsMemory(t *testing.T) {
 	b := newBrokerWithSessionRoom(t)
 	idle := b.fetchInSession(0, 0, 60).SessionID
-	b.sessions.clock = b.sessions.clock.Advanced(replication.DefaultSessionEviction + time.Second)
+	b.fetch.sessions.clock = b.fetch.sessions.clock.Advanced(replication.DefaultSessionEviction + time.Second)
 	if b.fetchInSession(0, 0, 60).SessionID == 0 {
 		t.Error("no session was created")
 	}
@@ -71,14 +71,16 @@ func TestIdleSessionYieldsItsMemory(t *testing.T) {
 	}
 }
 
+func multiTenant(o *BrokerOptions) { o.MultiTenant = true }
+
 func TestPrincipalLeavesSessionsForOthers(t *testing.T) {
 	for name, c := range map[string]struct{ room, sessions int }{
 		"memory": {100, 75},
 		"slots":  {10_000, 750},
 	} {
 		t.Run(name, func(t *testing.T) {
-			b := newTestBroker(t)
-			b.multiTenant, b.memory.Clients.Sessions = true, membudget.NewQuota(int64(c.room)*requestcost.FetchPartitionBytes)
+			b := newTestBroker(t, multiTenant)
+			b.memory.Clients.Sessions = membudget.NewQuota(int64(c.room) * requestcost.FetchPartitionBytes)
 			fetch := func(principal string, id, epoch int32) int32 {
 				req := nodetest.FetchRequest(nodetest.OrdersID, 0, 1, 0)
 				req.SessionID, req.SessionEpoch = id, epoch
@@ -96,9 +98,9 @@ func TestPrincipalLeavesSessionsForOthers(t *testing.T) {
 			if fetch("hog", 0, 0) == 0 {
 				t.Error("a closed session still counts towards the share")
 			}
-			b.sessions.clock = b.sessions.clock.Advanced(replication.DefaultSessionEviction + time.Second)
-			if fetch("hog", 0, 0) == 0 || b.sessions.shares.Len() != 1 {
-				t.Errorf("idle sessions still count: %v", b.sessions.shares)
+			b.fetch.sessions.clock = b.fetch.sessions.clock.Advanced(replication.DefaultSessionEviction + time.Second)
+			if fetch("hog", 0, 0) == 0 || b.fetch.sessions.shares.Len() != 1 {
+				t.Errorf("idle sessions still count: %v", b.fetch.sessions.shares)
 			}
 		})
 	}
@@ -106,13 +108,12 @@ func TestPrincipalLeavesSessionsForOthers(t *testing.T) {
 
 func TestRequestsDecompressInTheirPrincipalsShare(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		b, done := newTestBroker(t), make(chan struct{})
-		b.multiTenant = true
+		b, done := newTestBroker(t, multiTenant), make(chan struct{})
 		var admitted atomic.Int32
 		load := func(principal string, bytes int) {
 			req := wire.NewRequest(t.Context(), wire.Header{}, nil, wire.Principal{Name: principal}, nil, nil)
 			req.Listener = wire.External
-			job := b.decompressionJob(req)
+			job := b.produce.tenancy.decompressionJob(b.replicas, req)
 			go func() { _ = job.WithBuffer(bytes, func([]byte) error { admitted.Add(1); <-done; return nil }) }()
 			synctest.Wait()
 		}
@@ -146,7 +147,7 @@ func TestDescribeConfigsFitsItsReservationInEveryVersion(t *testing.T) {
 		if len(resp.Resources) != 130 || len(resp.Resources[129].Configs) == 0 {
 			t.Fatalf("v%d: %d resources, or the last has no configs", version, len(resp.Resources))
 		}
-		if size, reserved := int64(len(resp.AppendTo(nil))), b.describedConfigsBytes(b.Committed, req); size > reserved {
+		if size, reserved := int64(len(resp.AppendTo(nil))), b.configs.describedConfigsBytes(b.Committed, req); size > reserved {
 			t.Errorf("v%d: response of %d bytes, %d reserved", version, size, reserved)
 		}
 	}
@@ -157,7 +158,7 @@ func TestDescribeConfigsRejectsResourcesPastTheResponseBudget(t *testing.T) {
 	b.Apply(&metadata.TopicRecord{Name: "orders", TopicID: nodetest.OrdersID})
 	b.memory.Clients.Responses = membudget.NewPool(64 << 10)
 	req := describeOrders(4, 100)
-	resp := b.receive(b.pipeline(b.serve(b.describeConfigs), req), req).(*kmsg.DescribeConfigsResponse)
+	resp := b.receive(b.pipeline(b.serve(b.configs.describeConfigs), req), req).(*kmsg.DescribeConfigsResponse)
 	frame := resp.AppendTo(nil)
 	if first, last := resp.Resources[0].ErrorCode, resp.Resources[99].ErrorCode; first != 0 || last != kerr.PolicyViolation.Code || len(frame) > 72<<10 {
 		t.Errorf("error codes %d and %d in a response of %d bytes", first, last, len(frame))
@@ -206,7 +207,7 @@ func TestDelayedFetchRespondsEarlyWhenAnotherNeedsItsMemory(t *testing.T) {
 		b.Register()
 		b.Apply(nodetest.TopicRecords("orders", nodetest.OrdersID, 1, nil)...)
 		b.memory.Clients.Fetches = membudget.NewPool(6 << 10)
-		server, req, began := b.serve(b.fetch), nodetest.FetchRequest(nodetest.OrdersID, time.Hour, 1, 0), time.Now()
+		server, req, began := b.serve(b.fetch.handle), nodetest.FetchRequest(nodetest.OrdersID, time.Hour, 1, 0), time.Now()
 		first := b.pipeline(server, req)
 		synctest.Wait()
 		b.pipeline(server, req)
@@ -232,7 +233,7 @@ func TestPipelinedBatchDoesNotOvertakeOneThatTimedOutInValidation(t *testing.T) 
 			return b.receive(conn, produce(0)).(*kmsg.ProduceResponse).Topics[0].Partitions[0]
 		}
 		server := b.serve(func(req *wire.Request) {
-			b.produce(req)
+			b.produce.handle(req)
 			b.producerIDs.allocated.advance(id + 1) // the metadata arrives between the two requests
 		})
 		conn := b.pipeline(server, produce(0), produce(1))

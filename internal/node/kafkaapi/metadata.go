@@ -3,47 +3,60 @@ package kafkaapi
 import (
 	"cmp"
 	"slices"
-	"sync"
 
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"github.com/highwater-io/highwater/internal/node/replicas"
+	"github.com/highwater-io/highwater/internal/node/config"
+	"github.com/highwater-io/highwater/internal/node/quota"
 	"github.com/highwater-io/highwater/internal/wire"
 	"github.com/highwater-io/highwater/pkg/ident"
 	"github.com/highwater-io/highwater/pkg/kafka/topicname"
 	"github.com/highwater-io/highwater/pkg/metadata"
 )
 
+// metadataHandler describes the cluster from the committed metadata: Metadata, DescribeCluster and DescribeTopicPartitions.
+type metadataHandler struct {
+	clusterID   ident.UUID
+	nodeID      ident.NodeID
+	image       func() *metadata.Image
+	unreachable *UnreachableLeaders
+
+	// For automatic topic creation.
+	settings *config.Live
+	quotas   *quota.Limiter
+	creator  *topicCreator
+}
+
 // describeTopics answers Metadata from the committed image. It names a live node as controller, any of them: data
 // nodes forward admin requests (KIP-590), and voters are not for clients.
-func (b *Broker) describeTopics(req *wire.Request) {
+func (h *metadataHandler) describeTopics(req *wire.Request) {
 	body := req.Body.(*kmsg.MetadataRequest)
 	if body.Version < metadataByIDVersion && slices.ContainsFunc(body.Topics, func(t kmsg.MetadataRequestTopic) bool { return t.Topic == nil || hasTopicID(t) }) {
 		req.Reply(invalidMetadataRequest(body))
 		return
 	}
-	if _, err := req.ReserveResponse(metadataResponseBytes(b.replicas.Image(), body)); err != nil {
+	if _, err := req.ReserveResponse(metadataResponseBytes(h.image(), body)); err != nil {
 		req.Fail(err)
 		return
 	}
-	image := b.replicas.Image()
+	image := h.image()
 	resp := kmsg.NewPtrMetadataResponse()
-	cluster := b.cfg.ClusterID.String()
+	cluster := h.clusterID.String()
 	resp.ClusterID = &cluster
 	resp.ControllerID = -1
 	for _, e := range endpointsOf(image, req.ListenerName(), nil) {
 		broker := kmsg.NewMetadataResponseBroker()
 		broker.NodeID, broker.Host, broker.Port, broker.Rack = int32(e.id), e.host, e.port, e.rack
 		resp.Brokers = append(resp.Brokers, broker)
-		if resp.ControllerID < 0 || e.id == b.cfg.NodeID {
+		if resp.ControllerID < 0 || e.id == h.nodeID {
 			resp.ControllerID = broker.NodeID
 		}
 	}
 	if requestsAllTopics(body) {
 		for topic := range image.Topics() {
 			if maySeeTopic(req, topic.Name) {
-				resp.Topics = append(resp.Topics, b.describeTopic(image, topic))
+				resp.Topics = append(resp.Topics, describeTopic(image, topic))
 			}
 		}
 	}
@@ -52,12 +65,12 @@ func (b *Broker) describeTopics(req *wire.Request) {
 	for _, asked := range body.Topics {
 		switch {
 		case hasTopicID(asked):
-			resp.Topics = append(resp.Topics, b.describeByID(req, image, asked.TopicID))
+			resp.Topics = append(resp.Topics, h.describeByID(req, image, asked.TopicID))
 		case byID:
 		case asked.Topic == nil:
 			resp.Topics = append(resp.Topics, failedTopic(nil, asked.TopicID, kerr.InvalidRequest))
 		default:
-			resp.Topics = append(resp.Topics, b.describeByName(req, image, *asked.Topic))
+			resp.Topics = append(resp.Topics, h.describeByName(req, image, *asked.Topic))
 		}
 	}
 	restrictMetadata(image, req, resp)
@@ -148,26 +161,26 @@ func failedTopic(name *string, id [16]byte, code *kerr.Error) kmsg.MetadataRespo
 }
 
 // describeByID does not disclose the name of a topic that the client may not describe.
-func (b *Broker) describeByID(req *wire.Request, image *metadata.Image, id [16]byte) kmsg.MetadataResponseTopic {
+func (h *metadataHandler) describeByID(req *wire.Request, image *metadata.Image, id [16]byte) kmsg.MetadataResponseTopic {
 	topic, code := authorizedTopic(req, wire.OpDescribe, image, true, "", id)
 	if code != nil {
 		return failedTopic(nil, id, code)
 	}
-	return b.describeTopic(image, topic)
+	return describeTopic(image, topic)
 }
 
 // describeByName starts the automatic creation of an unknown topic. As in Kafka, it does not wait: the client gets
 // UNKNOWN_TOPIC_OR_PARTITION and retries.
-func (b *Broker) describeByName(req *wire.Request, image *metadata.Image, name string) kmsg.MetadataResponseTopic {
+func (h *metadataHandler) describeByName(req *wire.Request, image *metadata.Image, name string) kmsg.MetadataResponseTopic {
 	resource := topicResource(name)
 	if !req.Authorize(wire.OpDescribe, resource) {
 		return failedTopic(&name, ident.ZeroUUID, kerr.TopicAuthorizationFailed)
 	}
 	if topic, ok := image.Topic(name); ok {
-		return b.describeTopic(image, topic)
+		return describeTopic(image, topic)
 	}
 	body := req.Body.(*kmsg.MetadataRequest)
-	create := (body.AllowAutoTopicCreation || body.Version < autoCreateFlagVersion) && b.settings.Current().AutoCreateTopics
+	create := (body.AllowAutoTopicCreation || body.Version < autoCreateFlagVersion) && h.settings.Current().AutoCreateTopics
 	t := failedTopic(&name, ident.ZeroUUID, kerr.UnknownTopicOrPartition)
 	t.IsInternal = topicname.IsInternal(name)
 	switch {
@@ -176,12 +189,12 @@ func (b *Broker) describeByName(req *wire.Request, image *metadata.Image, name s
 	case topicname.Check(name) != nil:
 		t.ErrorCode = kerr.InvalidTopicException.Code
 	case create && !t.IsInternal && name != ident.MetadataTopic: // a coordinator creates its topic with its own settings
-		b.autoCreate(req, name)
+		h.autoCreate(req, name)
 	}
 	return t
 }
 
-func (b *Broker) describeTopic(image *metadata.Image, topic *metadata.Topic) kmsg.MetadataResponseTopic {
+func describeTopic(image *metadata.Image, topic *metadata.Topic) kmsg.MetadataResponseTopic {
 	t := kmsg.NewMetadataResponseTopic()
 	t.Topic, t.TopicID, t.IsInternal = kmsg.StringPtr(topic.Name), topic.ID, topicname.IsInternal(topic.Name)
 	t.Partitions = make([]kmsg.MetadataResponseTopicPartition, 0, topic.NumPartitions())
@@ -199,11 +212,11 @@ func (b *Broker) describeTopic(image *metadata.Image, topic *metadata.Topic) kms
 }
 
 // describeCluster answers DescribeCluster (KIP-700) about brokers. Controllers are asked at the controllers.
-func (b *Broker) describeCluster(req *wire.Request) {
+func (h *metadataHandler) describeCluster(req *wire.Request) {
 	body := req.Body.(*kmsg.DescribeClusterRequest)
-	resp := describeBrokers(b.replicas.Image(), b.cfg.ClusterID, req.ListenerName(), body)
+	resp := describeBrokers(h.image(), h.clusterID, req.ListenerName(), body)
 	if resp.ErrorCode == 0 {
-		resp.ControllerID = int32(b.cfg.NodeID)
+		resp.ControllerID = int32(h.nodeID)
 		if body.IncludeClusterAuthorizedOperations {
 			resp.ClusterAuthorizedOperations = clusterOperations(req)
 		}
@@ -239,50 +252,4 @@ func describeBrokers(image *metadata.Image, cluster ident.UUID, listener wire.Li
 		}
 	}
 	return resp
-}
-
-// offsetForLeaderEpoch answers where an epoch ends in this leader's log (KIP-320).
-func (b *Broker) offsetForLeaderEpoch(req *wire.Request) {
-	body := req.Body.(*kmsg.OffsetForLeaderEpochRequest)
-	image, wait := b.replicas.Image(), b.newLeaderWait(maxLeaderWait)
-	resp := kmsg.NewPtrOffsetForLeaderEpochResponse()
-	replica := req.Holds(wire.OpClusterAction, wire.ClusterResource)
-	confirmed := sync.OnceValue(func() leadership { return b.confirmer.confirm(req.Context()) })
-	for _, askedTopic := range body.Topics {
-		topic := kmsg.NewOffsetForLeaderEpochResponseTopic()
-		topic.Topic = askedTopic.Topic
-		found, code := resolveTopic(image, false, askedTopic.Topic, [16]byte{})
-		if !replica && !mayUseTopic(req, wire.OpDescribe, askedTopic.Topic) {
-			code = kerr.TopicAuthorizationFailed
-		}
-		for _, asked := range askedTopic.Partitions {
-			part := kmsg.NewOffsetForLeaderEpochResponseTopicPartition()
-			part.Partition, part.EndOffset, part.LeaderEpoch = asked.Partition, -1, -1
-			if code != nil {
-				part.ErrorCode = code.Code
-			} else if r, code := wait.hosted(req.Context(), found, asked.Partition); code != nil {
-				part.ErrorCode = code.Code
-			} else {
-				epochEnd(r, asked, &part)
-				// Consumers reset their position if its epoch is unknown, but it may be that of this leader's successor.
-				if body.ReplicaID < 0 && part.ErrorCode == 0 && part.EndOffset < 0 {
-					leads := confirmed()
-					if epochEnd(r, asked, &part); !leads(ident.TopicPartition{Topic: found.ID, Index: asked.Partition}) {
-						part.ErrorCode = kerr.NotLeaderForPartition.Code
-					}
-				}
-			}
-			topic.Partitions = append(topic.Partitions, part)
-		}
-		resp.Topics = append(resp.Topics, topic)
-	}
-	req.Reply(resp)
-}
-
-func epochEnd(r *replicas.Replica, asked kmsg.OffsetForLeaderEpochRequestTopicPartition, part *kmsg.OffsetForLeaderEpochResponseTopicPartition) {
-	end, failure := r.EpochEnd(ident.Epoch(asked.CurrentLeaderEpoch), ident.Epoch(asked.LeaderEpoch))
-	part.ErrorCode = int16(failure)
-	if failure == 0 {
-		part.LeaderEpoch, part.EndOffset = int32(end.Epoch), int64(end.End)
-	}
 }

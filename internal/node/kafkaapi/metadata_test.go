@@ -182,10 +182,10 @@ func TestMetadataCreatesOnlyWhatItMay(t *testing.T) {
 		"cluster permission": {true, true, 12, createOn(wire.ResourceCluster, wire.ClusterResource.Name), []string{"a"}, "a:3", []string{"a"}},
 		"topic permission":   {true, true, 12, createOn(wire.ResourceTopic, "a"), []string{"a", "b"}, "a:3 b:29", []string{"a"}},
 	} {
-		b.settings.Set(config.Settings{AutoCreateTopics: c.enabled})
-		created := fakeCreations(b.creator, succeed)
+		b.options.Settings.Set(config.Settings{AutoCreateTopics: c.enabled})
+		created := fakeCreations(b.metadata.creator, succeed)
 		got := topicSummary(b.metadataFor(t, c.authorizer, &kmsg.MetadataRequest{Version: c.version, AllowAutoTopicCreation: c.allow, Topics: topicsNamed(c.names...)}))
-		nodetest.Eventually(t, "the queue is empty", b.creator.idle)
+		nodetest.Eventually(t, "the queue is empty", b.metadata.creator.idle)
 		if got != c.want || !slices.Equal(created(), c.created) {
 			t.Errorf("%s: got %q and created %v, want %q and %v", name, got, created(), c.want, c.created)
 		}
@@ -194,10 +194,10 @@ func TestMetadataCreatesOnlyWhatItMay(t *testing.T) {
 
 func TestMetadataLeavesTheOffsetsTopicToTheCoordinator(t *testing.T) {
 	b := newFetchTest(t)
-	b.settings.Set(config.Settings{AutoCreateTopics: true})
-	created := fakeCreations(b.creator, succeed)
+	b.options.Settings.Set(config.Settings{AutoCreateTopics: true})
+	created := fakeCreations(b.metadata.creator, succeed)
 	b.metadataFor(t, allowAll, &kmsg.MetadataRequest{Version: 12, AllowAutoTopicCreation: true, Topics: topicsNamed("__consumer_offsets")})
-	if nodetest.Eventually(t, "the queue is empty", b.creator.idle); len(created()) > 0 {
+	if nodetest.Eventually(t, "the queue is empty", b.metadata.creator.idle); len(created()) > 0 {
 		t.Errorf("created %v", created())
 	}
 }

@@ -112,11 +112,6 @@ func (m *Metrics) copied(image *metadata.Image, follower ident.NodeID, answers [
 	}
 }
 
-// Collectors returns the metrics of the broker's fetch sessions, client quotas and traffic by zone.
-func (b *Broker) Collectors() []prometheus.Collector {
-	return []prometheus.Collector{b.sessions, b.quotas, b.zones}
-}
-
 // Describers returns a broker's collectors in a form that supports only Describe.
 func Describers() []prometheus.Collector {
 	return []prometheus.Collector{newFetchSessions(loop.Clock{}), new(quota.Limiter), newZoneTraffic("")}

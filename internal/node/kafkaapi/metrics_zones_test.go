@@ -14,8 +14,7 @@ import (
 // zonedBroker returns a broker in zone a, with brokers 1, 2, ... registered in the given racks.
 func zonedBroker(t *testing.T, racks ...*string) *testBroker {
 	t.Helper()
-	b := newTestBroker(t)
-	b.zones = newZoneTraffic("a")
+	b := newTestBroker(t, func(o *BrokerOptions) { o.Config.Rack = "a" })
 	for i, rack := range racks {
 		record := b.Registrations(ident.NodeID(i + 1))[1].(*metadata.RegisterBrokerRecord)
 		record.Rack = rack

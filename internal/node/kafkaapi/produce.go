@@ -9,7 +9,9 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/highwater-io/highwater/internal/node/loop"
+	"github.com/highwater-io/highwater/internal/node/quota"
 	"github.com/highwater-io/highwater/internal/node/replicas"
+	"github.com/highwater-io/highwater/internal/node/sequence"
 	"github.com/highwater-io/highwater/internal/storage/exec"
 	"github.com/highwater-io/highwater/internal/wire"
 	"github.com/highwater-io/highwater/pkg/batch"
@@ -20,9 +22,22 @@ import (
 	"github.com/highwater-io/highwater/pkg/replication"
 )
 
+// produceHandler serves Produce.
+type produceHandler struct {
+	replicas     Replicas
+	clock        loop.Clock
+	tenancy      tenancy
+	quotas       *quota.Limiter
+	metrics      *Metrics
+	zones        *zoneTraffic
+	transactions transactionVerifier
+	producerIDs  *allocatedIDs
+	sequences    *sequence.Guard
+}
+
 // produceOp is one Produce request on its way: its partitions complete one by one.
 type produceOp struct {
-	broker  *Broker
+	handler *produceHandler
 	req     *wire.Request
 	acks    int16
 	timeout time.Duration
@@ -61,17 +76,17 @@ type producePart struct {
 // forgetBatch drops the references to the request's body, which serves another request once it is released.
 func (p *producePart) forgetBatch() { p.replica, p.records, p.valid = nil, nil, batch.Validated{} }
 
-// produce appends what it may before it returns, so that requests of one connection are appended in their order;
+// handle appends what it may before it returns, so that requests of one connection are appended in their order;
 // with acks=all the answer comes when the in-sync replicas have the records. At a node that may be about to lead it waits
 // for that, see leaderWait and Replica.Append. A batch that begins a transaction waits for its coordinator.
-func (b *Broker) produce(req *wire.Request) {
+func (h *produceHandler) handle(req *wire.Request) {
 	body := req.Body.(*kmsg.ProduceRequest)
-	op := &produceOp{broker: b, req: req, acks: body.Acks, resp: kmsg.NewPtrProduceResponse(), remaining: 1}
-	op.resp.ThrottleMillis = b.throttleProduce(req)
+	op := &produceOp{handler: h, req: req, acks: body.Acks, resp: kmsg.NewPtrProduceResponse(), remaining: 1}
+	op.resp.ThrottleMillis = throttleProduce(h.quotas, req)
 	op.timeout = time.Duration(body.TimeoutMillis) * time.Millisecond
-	op.job = b.decompressionJob(req)
-	b.metrics.produces.Inc()
-	image, wait := b.replicas.Image(), b.newLeaderWait(op.timeout)
+	op.job = h.tenancy.decompressionJob(h.replicas, req)
+	h.metrics.produces.Inc()
+	image, wait := h.replicas.Image(), newLeaderWait(h.replicas, h.clock, op.timeout)
 	op.transactional = body.TransactionID != nil
 	denied := admitTransactional(req, body, image)
 	partitions := 0
@@ -150,14 +165,14 @@ func (op *produceOp) Run(in *loop.Inline) {
 		}
 		opts.Verification = op.parts[i].verification
 		if r.Append(op.req.Context(), &opts, valid, op, i) {
-			op.broker.metrics.appended(valid)
+			op.handler.metrics.appended(valid)
 			bytes += len(valid.Bytes())
 		} else {
 			op.noteRejected(i, records)
 		}
 		valid.Release()
 	}
-	op.broker.zones.produced.Add(float64(bytes))
+	op.handler.zones.produced.Add(float64(bytes))
 	op.req.ReleaseBody()
 	op.finishOne(in)
 	op.req.Flush() // with acks=1, the response does not wait until the followers are served
@@ -166,7 +181,7 @@ func (op *produceOp) Run(in *loop.Inline) {
 // Appended implements replicas.AppendWaiter.
 func (op *produceOp) Appended(index int, result exec.Produced, in *loop.Inline) {
 	if result.Code == replication.RequestTimedOut {
-		op.broker.metrics.produceExpired.Inc()
+		op.handler.metrics.produceExpired.Inc()
 	}
 	op.complete(index, result, in)
 }
@@ -197,7 +212,7 @@ func (op *produceOp) finishOne(in *loop.Inline) {
 }
 
 func (op *produceOp) reply(in *loop.Inline) {
-	op.broker.metrics.produced(op.parts)
+	op.handler.metrics.produced(op.parts)
 	if op.acks == 0 {
 		// Nobody reads an answer; a producer learns of a failure only by losing its connection, as in Kafka.
 		for i := range op.parts {
@@ -209,7 +224,7 @@ func (op *produceOp) reply(in *loop.Inline) {
 		op.req.NoReply()
 		return
 	}
-	image := op.broker.replicas.Image()
+	image := op.handler.replicas.Image()
 	hinted := map[ident.NodeID]bool{}
 	for i := range op.parts {
 		entry := &op.parts[i]

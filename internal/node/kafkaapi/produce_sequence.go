@@ -22,15 +22,15 @@ func (op *produceOp) stream(index int, h batch.Header) sequence.Stream {
 // producer's next batch is read. A duplicate may be recorded too: the log checks the batches of a producer that it knows.
 func (op *produceOp) noteRejected(index int, records []byte) {
 	if h, err := batch.ParseHeader(records); err == nil && h.HasProducer() && h.BaseSequence >= 0 {
-		op.broker.sequences.Rejected(op.stream(index, h), h.BaseSequence)
+		op.handler.sequences.Rejected(op.stream(index, h), h.BaseSequence)
 	}
 }
 
 // CheckSequence implements replicas.SequenceChecker.
 func (op *produceOp) CheckSequence(index int, b replicas.UncheckedBatch) (replication.Code, string) {
 	h := b.Header
-	switch op.broker.sequences.Check(sequence.Batch{
-		Stream: op.stream(index, h), Sequence: h.BaseSequence, Topic: b.Topic, Foreign: !op.broker.producerIDs.allocated.own(h.ProducerID),
+	switch op.handler.sequences.Check(sequence.Batch{
+		Stream: op.stream(index, h), Sequence: h.BaseSequence, Topic: b.Topic, Foreign: !op.handler.producerIDs.own(h.ProducerID),
 		EmptyLog: b.EmptyLog, Elected: b.Elected, NewLeader: b.Elected && b.LeaderFor < sequence.LeaderChangeWindow,
 	}) {
 	case sequence.OutOfOrder:

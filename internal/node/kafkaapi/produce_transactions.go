@@ -1,6 +1,8 @@
 package kafkaapi
 
 import (
+	"context"
+
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
@@ -10,6 +12,11 @@ import (
 	"github.com/highwater-io/highwater/pkg/metadata"
 	"github.com/highwater-io/highwater/pkg/txn"
 )
+
+// transactionVerifier is the part of Transactions that Produce uses.
+type transactionVerifier interface {
+	Verify(ctx context.Context, r txn.Request, partitions []txn.Partition) map[txn.Partition]*kerr.Error
+}
 
 // admitTransactional returns the error for all partitions of a Produce request that may not use its transactional id.
 func admitTransactional(req *wire.Request, body *kmsg.ProduceRequest, image *metadata.Image) *kerr.Error {
@@ -61,7 +68,7 @@ func (op *produceOp) verifyTransaction(id string) {
 	if len(parts) == 0 {
 		return
 	}
-	failed := op.broker.transactions.Verify(op.req.Context(), r, partitions)
+	failed := op.handler.transactions.Verify(op.req.Context(), r, partitions)
 	for k, i := range parts {
 		if code := failed[partitions[k]]; code != nil {
 			op.rejectUnverified(i, verificationError(op.req, r, code))

@@ -77,7 +77,7 @@ func (op *produceOp) validate(records []byte, rules batch.Rules) (batch.Validate
 	case h.IsTransactional() && !op.transactional:
 		err = &produceError{kerr.TransactionalIDAuthorizationFailed, "a transactional batch requires a transactional id"}
 	case h.HasProducer():
-		err = op.broker.producerIDs.allocated.check(op.req.Context(), h.ProducerID, !op.timedOut)
+		err = op.handler.producerIDs.check(op.req.Context(), h.ProducerID, !op.timedOut)
 	}
 	if err != nil {
 		return batch.Validated{}, err
@@ -101,7 +101,7 @@ func (op *produceOp) reject(index int, records []byte, err error) {
 		op.timedOut = true
 		op.req.CloseAfterReply(err)
 	}
-	op.broker.metrics.rejected.WithLabelValues(kerr.TypedErrorForCode(int16(result.Code)).Message).Inc()
+	op.handler.metrics.rejected.WithLabelValues(kerr.TypedErrorForCode(int16(result.Code)).Message).Inc()
 	op.complete(index, result, nil)
 }
 

@@ -11,12 +11,12 @@ import (
 
 	"github.com/highwater-io/highwater/internal/node/ctrlclient"
 	"github.com/highwater-io/highwater/internal/wire"
+	"github.com/highwater-io/highwater/pkg/ident"
 	"github.com/highwater-io/highwater/pkg/kafka/producerid"
 )
 
 // producerIDs hands out producer ids from blocks that the controller gives this broker (KIP-730).
 type producerIDs struct {
-	broker *Broker
 	// askBlock gets the next block of ids.
 	askBlock  func(ctx context.Context) (first int64, n int32, err error)
 	allocated allocatedIDs
@@ -33,10 +33,12 @@ type blockRequest struct {
 	err  error
 }
 
-func newProducerIDs(b *Broker) *producerIDs {
-	p := &producerIDs{broker: b}
-	p.askBlock = p.askController
-	p.allocated.first, p.allocated.skipBlock = producerid.First(b.cfg.ClusterID.String()), p.skipBlock
+func newProducerIDs(cluster ident.UUID, broker ident.NodeID, epoch func() int64, controller *ctrlclient.Client) *producerIDs {
+	p := &producerIDs{askBlock: func(ctx context.Context) (int64, int32, error) {
+		return allocateBlock(ctx, controller, broker, epoch())
+	}}
+	p.allocated.first = producerid.First(cluster.String())
+	p.allocated.skipBlock = p.skipBlock
 	return p
 }
 
@@ -88,17 +90,6 @@ func (p *producerIDs) prepare(ctx context.Context) {
 	}
 }
 
-// NewProducerID returns an id that no producer has had, or false if this broker must first get a block from the controller.
-func (b *Broker) NewProducerID() (int64, bool) {
-	id, asking := b.producerIDs.take(1)
-	return id, asking == nil
-}
-
-// CheckProducerID returns an error for an id that this cluster may yet allocate. It can wait for the metadata.
-func (b *Broker) CheckProducerID(ctx context.Context, id int64) error {
-	return b.producerIDs.allocated.check(ctx, id, true)
-}
-
 // fetchBlock outlives whoever asked first: others may wait too. The channel to the controller bounds its time.
 func (p *producerIDs) fetchBlock(r *blockRequest) {
 	first, n, err := p.askBlock(context.Background())
@@ -129,10 +120,10 @@ func (p *producerIDs) skipBlock() {
 	}()
 }
 
-func (p *producerIDs) askController(ctx context.Context) (int64, int32, error) {
+func allocateBlock(ctx context.Context, controller *ctrlclient.Client, broker ident.NodeID, epoch int64) (int64, int32, error) {
 	req := kmsg.NewPtrAllocateProducerIDsRequest()
-	req.BrokerID, req.BrokerEpoch = int32(p.broker.cfg.NodeID), p.broker.epoch()
-	answer, err := p.broker.controllers.Request(ctx, ctrlclient.LaneProducerIDs, req)
+	req.BrokerID, req.BrokerEpoch = int32(broker), epoch
+	answer, err := controller.Request(ctx, ctrlclient.LaneProducerIDs, req)
 	if err != nil {
 		return 0, 0, err
 	}
@@ -147,10 +138,10 @@ func (p *producerIDs) askController(ctx context.Context) (int64, int32, error) {
 }
 
 // initProducerID serves InitProducerId. A producer without a transactional id always gets a new producer id.
-func (b *Broker) initProducerID(req *wire.Request) {
+func (h *transactionHandler) initProducerID(req *wire.Request) {
 	body := req.Body.(*kmsg.InitProducerIDRequest)
 	if body.TransactionalID != nil {
-		b.initTransactions(req, body)
+		h.initTransactions(req, body)
 		return
 	}
 	resp := kmsg.NewPtrInitProducerIDResponse()
@@ -161,9 +152,9 @@ func (b *Broker) initProducerID(req *wire.Request) {
 		return
 	}
 	go func() {
-		id, err := b.producerIDs.allocate(req.Context())
+		id, err := h.producerIDs.allocate(req.Context())
 		if err != nil {
-			b.logger.Info("failed to allocate a producer id", "error", err)
+			h.logger.Info("failed to allocate a producer id", "error", err)
 			resp.ErrorCode = kerr.CoordinatorLoadInProgress.Code
 		} else {
 			resp.ProducerID, resp.ProducerEpoch = id, 0

@@ -86,7 +86,7 @@ func newRouter(backends Backends, table func(*Router) []route) (*Router, error) 
 			entry.handle = direct(entry.forwarded)
 			errs = append(errs, r.add(route{
 				key: entry.key, on: brokers, rule: entry.rule.atForwarder(), peer: entry.peer, reject: entry.reject,
-				handle: func(req *wire.Request) { backends.Broker.forward(req, entry.reject) },
+				handle: func(req *wire.Request) { backends.Broker.forwarder.forward(req, entry.reject) },
 			}))
 		}
 		errs = append(errs, r.add(entry))

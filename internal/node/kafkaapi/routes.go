@@ -1,6 +1,7 @@
 package kafkaapi
 
 import (
+	"cmp"
 	"slices"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
@@ -48,126 +49,126 @@ var (
 
 // table lists every API except ApiVersions and the SASL requests, which wire.Server handles.
 func (r *Router) table() []route {
-	b := r.backends.Broker
+	b := cmp.Or(r.backends.Broker, &Broker{}) // A node that is only a voter has no listener for these routes.
 	return []route{
 		// Records.
-		{key: kmsg.Produce, on: external, rule: perResource(wire.OpWrite), handle: b.produce},
+		{key: kmsg.Produce, on: external, rule: perResource(wire.OpWrite), handle: b.produce.handle},
 		{ // Dead letters.
-			key: kmsg.Produce, on: internal, rule: clusterAction, handle: b.produce,
+			key: kmsg.Produce, on: internal, rule: clusterAction, handle: b.produce.handle,
 			peer: anyNode, reject: rejectWith(rejectedProduce),
 		},
-		{key: kmsg.Fetch, on: external, rule: fetchRule, handle: b.fetch, reject: rejectWith(rejectedFetch)},
+		{key: kmsg.Fetch, on: external, rule: fetchRule, handle: b.fetch.handle, reject: rejectWith(rejectedFetch)},
 		{
 			key: kmsg.Fetch, on: internal, rule: fetchRule, handle: r.internalFetch,
 			peer: typed(peerFetch), reject: rejectWith(rejectedFetch),
 		},
 		{
-			key: kmsg.ListOffsets, rule: perResource(wire.OpDescribe), handle: b.listOffsets,
+			key: kmsg.ListOffsets, rule: perResource(wire.OpDescribe), handle: b.offsets.listOffsets,
 			peer: typed(peerListOffsets), reject: rejectWith(deniedListOffsets),
 		},
 		{
-			key: kmsg.OffsetForLeaderEpoch, rule: perResource(wire.OpDescribe), handle: b.offsetForLeaderEpoch,
+			key: kmsg.OffsetForLeaderEpoch, rule: perResource(wire.OpDescribe), handle: b.offsets.offsetForLeaderEpoch,
 			peer: typed(peerOffsetForLeaderEpoch), reject: rejectWith(deniedOffsetForLeaderEpoch),
 		},
 		{
-			key: kmsg.DeleteRecords, rule: perResource(wire.OpDelete), handle: b.deleteRecords,
+			key: kmsg.DeleteRecords, rule: perResource(wire.OpDelete), handle: b.logs.deleteRecords,
 			peer: administrator, reject: rejectWith(deniedDeleteRecords),
 		},
 		{
-			key: kmsg.InitProducerID, rule: producerIDRule, handle: b.initProducerID,
+			key: kmsg.InitProducerID, rule: producerIDRule, handle: b.transactions.initProducerID,
 			reject: rejectWith(rejectedInitProducerID),
 		},
 
 		// Discovery.
 		{
-			key: kmsg.Metadata, rule: perResource(wire.OpDescribe), handle: b.metadata,
+			key: kmsg.Metadata, rule: perResource(wire.OpDescribe), handle: b.metadata.handle,
 			peer: typed(peerMetadata), reject: rejectWith(deniedMetadata),
 		},
 		{
-			key: kmsg.DescribeTopicPartitions, rule: perResource(wire.OpDescribe), handle: b.describeTopicPartitions,
+			key: kmsg.DescribeTopicPartitions, rule: perResource(wire.OpDescribe), handle: b.metadata.describeTopicPartitions,
 			peer: anyPeer,
 		},
 		{
-			key: kmsg.DescribeConfigs, on: brokers, rule: perResource(wire.OpDescribeConfigs), handle: b.describeConfigs,
+			key: kmsg.DescribeConfigs, on: brokers, rule: perResource(wire.OpDescribeConfigs), handle: b.configs.describeConfigs,
 			peer: anyPeer, reject: rejectWith(rejectedDescribeConfigs),
 		},
 		{
 			key: kmsg.DescribeConfigs, on: voters, rule: onCluster(wire.OpDescribeConfigs), handle: rejectDescribeConfigs,
 			peer: anyPeer, reject: rejectWith(rejectedDescribeConfigs),
 		},
-		{key: kmsg.DescribeCluster, on: brokers, rule: public, handle: b.describeCluster, peer: anyPeer},
+		{key: kmsg.DescribeCluster, on: brokers, rule: public, handle: b.metadata.describeCluster, peer: anyPeer},
 		{
 			key: kmsg.DescribeCluster, on: voters, rule: onCluster(wire.OpAlter), handle: r.describeControllers,
 			peer: anyPeer,
 		},
 
 		// Groups.
-		{key: kmsg.FindCoordinator, rule: perResource(wire.OpDescribe), handle: b.findCoordinator},
-		{key: kmsg.JoinGroup, rule: perResource(wire.OpRead), handle: b.joinGroup},
-		{key: kmsg.SyncGroup, rule: perResource(wire.OpRead), handle: b.syncGroup},
-		{key: kmsg.Heartbeat, rule: perResource(wire.OpRead), handle: b.heartbeat},
-		{key: kmsg.LeaveGroup, rule: perResource(wire.OpRead), handle: b.leaveGroup},
-		{key: kmsg.ConsumerGroupHeartbeat, rule: perResource(wire.OpRead), handle: b.consumerGroupHeartbeat},
-		{key: kmsg.OffsetCommit, rule: perResource(wire.OpRead), handle: b.offsetCommit},
-		{key: kmsg.OffsetFetch, rule: perResource(wire.OpDescribe), handle: b.offsetFetch},
-		{key: kmsg.OffsetDelete, rule: perResource(wire.OpDelete), handle: b.offsetDelete},
-		{key: kmsg.ListGroups, rule: perResource(wire.OpDescribe), handle: b.listGroups},
-		{key: kmsg.DescribeGroups, rule: perResource(wire.OpDescribe), handle: b.describeGroups},
-		{key: kmsg.ConsumerGroupDescribe, rule: perResource(wire.OpDescribe), handle: b.consumerGroupDescribe},
-		{key: kmsg.DeleteGroups, rule: perResource(wire.OpDelete), handle: b.deleteGroups},
+		{key: kmsg.FindCoordinator, rule: perResource(wire.OpDescribe), handle: b.finder.findCoordinator},
+		{key: kmsg.JoinGroup, rule: perResource(wire.OpRead), handle: b.groups.joinGroup},
+		{key: kmsg.SyncGroup, rule: perResource(wire.OpRead), handle: b.groups.syncGroup},
+		{key: kmsg.Heartbeat, rule: perResource(wire.OpRead), handle: b.groups.heartbeat},
+		{key: kmsg.LeaveGroup, rule: perResource(wire.OpRead), handle: b.groups.leaveGroup},
+		{key: kmsg.ConsumerGroupHeartbeat, rule: perResource(wire.OpRead), handle: b.groups.consumerGroupHeartbeat},
+		{key: kmsg.OffsetCommit, rule: perResource(wire.OpRead), handle: b.groups.offsetCommit},
+		{key: kmsg.OffsetFetch, rule: perResource(wire.OpDescribe), handle: b.groups.offsetFetch},
+		{key: kmsg.OffsetDelete, rule: perResource(wire.OpDelete), handle: b.groups.offsetDelete},
+		{key: kmsg.ListGroups, rule: perResource(wire.OpDescribe), handle: b.groups.listGroups},
+		{key: kmsg.DescribeGroups, rule: perResource(wire.OpDescribe), handle: b.groups.describeGroups},
+		{key: kmsg.ConsumerGroupDescribe, rule: perResource(wire.OpDescribe), handle: b.groups.consumerGroupDescribe},
+		{key: kmsg.DeleteGroups, rule: perResource(wire.OpDelete), handle: b.groups.deleteGroups},
 
 		// Share groups.
-		{key: kmsg.ShareGroupHeartbeat, rule: perResource(wire.OpRead), handle: b.shareGroupHeartbeat},
-		{key: kmsg.ShareGroupDescribe, rule: perResource(wire.OpDescribe), handle: b.shareGroupDescribe},
-		{key: kmsg.ShareFetch, rule: perResource(wire.OpRead), handle: b.shareFetch},
-		{key: kmsg.ShareAcknowledge, rule: perResource(wire.OpRead), handle: b.shareAcknowledge},
-		{key: kmsg.DescribeShareGroupOffsets, rule: perResource(wire.OpDescribe), handle: b.describeShareGroupOffsets},
-		{key: kmsg.AlterShareGroupOffsets, rule: perResource(wire.OpRead), handle: b.alterShareGroupOffsets},
-		{key: kmsg.DeleteShareGroupOffsets, rule: perResource(wire.OpDelete), handle: b.deleteShareGroupOffsets},
+		{key: kmsg.ShareGroupHeartbeat, rule: perResource(wire.OpRead), handle: b.shareGroups.shareGroupHeartbeat},
+		{key: kmsg.ShareGroupDescribe, rule: perResource(wire.OpDescribe), handle: b.shareGroups.shareGroupDescribe},
+		{key: kmsg.ShareFetch, rule: perResource(wire.OpRead), handle: b.shareFetch.shareFetch},
+		{key: kmsg.ShareAcknowledge, rule: perResource(wire.OpRead), handle: b.shareFetch.shareAcknowledge},
+		{key: kmsg.DescribeShareGroupOffsets, rule: perResource(wire.OpDescribe), handle: b.shareGroups.describeShareGroupOffsets},
+		{key: kmsg.AlterShareGroupOffsets, rule: perResource(wire.OpRead), handle: b.shareGroups.alterShareGroupOffsets},
+		{key: kmsg.DeleteShareGroupOffsets, rule: perResource(wire.OpDelete), handle: b.shareGroups.deleteShareGroupOffsets},
 		{
-			key: kmsg.InitializeShareGroupState, rule: clusterAction, handle: b.initializeShareGroupState,
+			key: kmsg.InitializeShareGroupState, rule: clusterAction, handle: b.shareFetch.initializeShareGroupState,
 			peer: anyNode, reject: rejectWith(rejectedShareReminder),
 		},
 		{
-			key: kmsg.ReadShareGroupState, rule: clusterAction, handle: b.readShareGroupState,
+			key: kmsg.ReadShareGroupState, rule: clusterAction, handle: b.shareGroups.readShareGroupState,
 			peer: anyNode, reject: rejectWith(rejectedShareRead),
 		},
 		{
-			key: kmsg.WriteShareGroupState, rule: clusterAction, handle: b.writeShareGroupState,
+			key: kmsg.WriteShareGroupState, rule: clusterAction, handle: b.shareGroups.writeShareGroupState,
 			peer: anyNode, reject: rejectWith(rejectedShareWrite),
 		},
 
 		// Transactions.
 		{
-			key: kmsg.AddPartitionsToTxn, on: external, rule: addPartitionsRule, handle: b.addPartitionsToTxn,
+			key: kmsg.AddPartitionsToTxn, on: external, rule: addPartitionsRule, handle: b.transactions.addPartitionsToTxn,
 			reject: rejectWith(rejectedAddPartitionsToTxn),
 		},
 		{
-			key: kmsg.AddPartitionsToTxn, on: internal, rule: clusterAction, handle: b.addPartitionsToTxn,
+			key: kmsg.AddPartitionsToTxn, on: internal, rule: clusterAction, handle: b.transactions.addPartitionsToTxn,
 			peer: anyNode, reject: rejectWith(rejectedAddPartitionsToTxn),
 		},
-		{key: kmsg.AddOffsetsToTxn, rule: perResource(wire.OpWrite), handle: b.addOffsetsToTxn},
-		{key: kmsg.TxnOffsetCommit, rule: perResource(wire.OpWrite), handle: b.txnOffsetCommit},
-		{key: kmsg.EndTxn, rule: perResource(wire.OpWrite), handle: b.endTxn},
+		{key: kmsg.AddOffsetsToTxn, rule: perResource(wire.OpWrite), handle: b.transactions.addOffsetsToTxn},
+		{key: kmsg.TxnOffsetCommit, rule: perResource(wire.OpWrite), handle: b.transactions.txnOffsetCommit},
+		{key: kmsg.EndTxn, rule: perResource(wire.OpWrite), handle: b.transactions.endTxn},
 		{
-			key: kmsg.WriteTxnMarkers, rule: markersRule, handle: b.writeTxnMarkers,
+			key: kmsg.WriteTxnMarkers, rule: markersRule, handle: b.markers.writeTxnMarkers,
 			peer: typed(peerMarkers), reject: rejectWith(rejectedWriteTxnMarkers),
 		},
 		{
-			key: kmsg.DescribeTransactions, rule: perResource(wire.OpDescribe), handle: b.describeTransactions,
+			key: kmsg.DescribeTransactions, rule: perResource(wire.OpDescribe), handle: b.transactions.describeTransactions,
 			peer: anyPeer,
 		},
-		{key: kmsg.ListTransactions, rule: perResource(wire.OpDescribe), handle: b.listTransactions, peer: anyPeer},
+		{key: kmsg.ListTransactions, rule: perResource(wire.OpDescribe), handle: b.transactions.listTransactions, peer: anyPeer},
 
 		// Administration.
-		{key: kmsg.DescribeLogDirs, rule: onCluster(wire.OpDescribe), handle: b.describeLogDirs, peer: anyPeer},
+		{key: kmsg.DescribeLogDirs, rule: onCluster(wire.OpDescribe), handle: b.logs.describeLogDirs, peer: anyPeer},
 		{
-			key: kmsg.AlterReplicaLogDirs, rule: onCluster(wire.OpAlter), handle: b.alterReplicaLogDirs,
+			key: kmsg.AlterReplicaLogDirs, rule: onCluster(wire.OpAlter), handle: b.logs.alterReplicaLogDirs,
 			peer: administrator, reject: rejectWith(rejectedAlterReplicaLogDirs),
 		},
-		{key: kmsg.DescribeProducers, rule: perResource(wire.OpRead), handle: b.describeProducers, peer: anyPeer},
+		{key: kmsg.DescribeProducers, rule: perResource(wire.OpRead), handle: b.logs.describeProducers, peer: anyPeer},
 		{
-			key: kmsg.ListConfigResources, rule: onCluster(wire.OpDescribeConfigs), handle: b.listConfigResources,
+			key: kmsg.ListConfigResources, rule: onCluster(wire.OpDescribeConfigs), handle: b.configs.listConfigResources,
 			peer: anyPeer,
 		},
 		{key: kmsg.CreateTopics, rule: perResource(wire.OpCreate), forwarded: r.createTopics, peer: administrator},
@@ -201,7 +202,7 @@ func (r *Router) table() []route {
 
 		// Quotas and SCRAM credentials.
 		{
-			key: kmsg.DescribeClientQuotas, on: brokers, rule: onCluster(wire.OpDescribeConfigs), handle: b.describeClientQuotas,
+			key: kmsg.DescribeClientQuotas, on: brokers, rule: onCluster(wire.OpDescribeConfigs), handle: b.access.describeClientQuotas,
 			peer: anyPeer,
 		},
 		{
@@ -210,7 +211,7 @@ func (r *Router) table() []route {
 		},
 		{key: kmsg.AlterClientQuotas, rule: onCluster(wire.OpAlterConfigs), forwarded: r.decide, peer: administrator},
 		{
-			key: kmsg.DescribeUserSCRAMCredentials, on: brokers, rule: onCluster(wire.OpDescribe), handle: b.describeScramCredentials,
+			key: kmsg.DescribeUserSCRAMCredentials, on: brokers, rule: onCluster(wire.OpDescribe), handle: b.access.describeScramCredentials,
 			peer: anyPeer,
 		},
 		{
@@ -220,7 +221,7 @@ func (r *Router) table() []route {
 		{key: kmsg.AlterUserSCRAMCredentials, rule: onCluster(wire.OpAlter), forwarded: r.decide, peer: administrator},
 
 		// ACLs.
-		{key: kmsg.DescribeACLs, on: brokers, rule: describeACLs, handle: b.describeACLs, peer: anyPeer},
+		{key: kmsg.DescribeACLs, on: brokers, rule: describeACLs, handle: b.access.describeACLs, peer: anyPeer},
 		{key: kmsg.DescribeACLs, on: voters, rule: describeACLs, handle: direct(r.decide), peer: anyPeer},
 		{key: kmsg.CreateACLs, rule: alterACLs, forwarded: r.decide, peer: administrator},
 		{key: kmsg.DeleteACLs, rule: alterACLs, forwarded: r.decide, peer: administrator},
@@ -265,7 +266,7 @@ func (r *Router) internalFetch(req *wire.Request) {
 		direct(r.raft)(req)
 		return
 	}
-	r.backends.Broker.fetch(req)
+	r.backends.Broker.fetch.handle(req)
 }
 
 // fetchesMetadataLog reports whether a fetch names the metadata log.

@@ -15,10 +15,19 @@ import (
 	"github.com/highwater-io/highwater/pkg/ident"
 	"github.com/highwater-io/highwater/pkg/kafka/brokerconfig"
 	"github.com/highwater-io/highwater/pkg/kafka/journal"
+	"github.com/highwater-io/highwater/pkg/metadata"
 	"github.com/highwater-io/highwater/pkg/share"
 )
 
-// The handlers apply a request to its session before they return, and wait in a goroutine of their own.
+// shareFetchHandler is the partition leader's side of share groups (KIP-932). It applies a ShareFetch or ShareAcknowledge
+// request to its session before it returns, and waits in a separate goroutine.
+type shareFetchHandler struct {
+	image   func() *metadata.Image
+	queues  *queues.Service
+	quotas  *quota.Limiter
+	metrics *Metrics
+	zones   *zoneTraffic
+}
 
 // recordLimitMode is the ShareAcquireMode in which MaxRecords is strict (KIP-1206).
 const recordLimitMode = 1
@@ -50,11 +59,11 @@ func parseAcknowledgements[B acknowledgementBatch | kmsg.ShareFetchRequestTopicP
 }
 
 // shareMember authorizes a ShareFetch or ShareAcknowledge request.
-func (b *Broker) shareMember(req *wire.Request, groupID, memberID *string) (queues.Member, error) {
+func (h *shareFetchHandler) shareMember(req *wire.Request, groupID, memberID *string) (queues.Member, error) {
 	if groupID != nil && !req.Authorize(wire.OpRead, groupResource(*groupID)) {
 		return queues.Member{}, kerr.GroupAuthorizationFailed
 	}
-	if !share.Enabled(b.replicas.Image()) {
+	if !share.Enabled(h.image()) {
 		return queues.Member{}, errSharesDisabled
 	}
 	for _, id := range []*string{groupID, memberID} {
@@ -65,14 +74,14 @@ func (b *Broker) shareMember(req *wire.Request, groupID, memberID *string) (queu
 	return queues.Member{Group: *groupID, ID: *memberID}, nil
 }
 
-func (b *Broker) authorizeShareTopic(req *wire.Request, id ident.UUID) *kerr.Error {
-	_, code := authorizedTopic(req, wire.OpRead, b.replicas.Image(), true, "", id)
+func (h *shareFetchHandler) authorizeShareTopic(req *wire.Request, id ident.UUID) *kerr.Error {
+	_, code := authorizedTopic(req, wire.OpRead, h.image(), true, "", id)
 	return code
 }
 
-func (b *Broker) acknowledge(req *wire.Request, r queues.Request, acks []acknowledgements, mayRenew bool) {
+func (h *shareFetchHandler) acknowledge(req *wire.Request, r queues.Request, acks []acknowledgements, mayRenew bool) {
 	for i, a := range acks {
-		if code := b.authorizeShareTopic(req, a.id.Topic); code != nil {
+		if code := h.authorizeShareTopic(req, a.id.Topic); code != nil {
 			acks[i].receipt = queues.Rejected(code)
 		} else {
 			acks[i].receipt = r.Acknowledge(a.id, a.ranges, mayRenew)
@@ -81,12 +90,12 @@ func (b *Broker) acknowledge(req *wire.Request, r queues.Request, acks []acknowl
 	}
 }
 
-func (b *Broker) shareAcknowledge(req *wire.Request) {
+func (h *shareFetchHandler) shareAcknowledge(req *wire.Request) {
 	body := req.Body.(*kmsg.ShareAcknowledgeRequest)
-	member, err := b.shareMember(req, body.GroupID, body.MemberID)
+	member, err := h.shareMember(req, body.GroupID, body.MemberID)
 	var r queues.Request
 	if err == nil {
-		r, err = b.queues.Resume(member, body.ShareSessionEpoch)
+		r, err = h.queues.Resume(member, body.ShareSessionEpoch)
 	}
 	resp := kmsg.NewPtrShareAcknowledgeResponse()
 	if resp.ErrorCode, resp.ErrorMessage = codeAndMessage(err); err != nil {
@@ -99,19 +108,19 @@ func (b *Broker) shareAcknowledge(req *wire.Request) {
 			acks = append(acks, parseAcknowledgements(t.TopicID, p.Partition, p.AcknowledgementBatches))
 		}
 	}
-	b.acknowledge(req, r, acks, body.IsRenewAck)
+	h.acknowledge(req, r, acks, body.IsRenewAck)
 	if body.ShareSessionEpoch == queues.CloseEpoch {
 		r.Close()
 	}
 	go func() {
-		b.shareResponse(req, member, acks, nil).acknowledgeResponse(resp)
+		h.shareResponse(req, member, acks, nil).acknowledgeResponse(resp)
 		req.Reply(resp)
 	}()
 }
 
-func (b *Broker) shareFetch(req *wire.Request) {
+func (h *shareFetchHandler) shareFetch(req *wire.Request) {
 	body := req.Body.(*kmsg.ShareFetchRequest)
-	member, err := b.shareMember(req, body.GroupID, body.MemberID)
+	member, err := h.shareMember(req, body.GroupID, body.MemberID)
 	added, forgotten, acks := parseShareFetch(body)
 	var r queues.Request
 	switch {
@@ -121,19 +130,19 @@ func (b *Broker) shareFetch(req *wire.Request) {
 	case body.IsRenewAck && (body.MaxWaitMillis != 0 || body.MinBytes != 0 || body.MaxBytes != 0 || body.MaxRecords != 0):
 		err = fmt.Errorf("%w: with IsRenewAck, MaxWaitMs, MinBytes, MaxBytes and MaxRecords must be 0", kerr.InvalidRequest)
 	case body.ShareSessionEpoch == queues.OpenEpoch:
-		r, err = b.queues.Open(req.Context(), member, req.Principal.String())
+		r, err = h.queues.Open(req.Context(), member, req.Principal.String())
 	default:
-		r, err = b.queues.Resume(member, body.ShareSessionEpoch)
+		r, err = h.queues.Resume(member, body.ShareSessionEpoch)
 	}
 	limits := queues.Limits{
 		MaxWait: time.Duration(body.MaxWaitMillis) * time.Millisecond, MinBytes: int(body.MinBytes),
 		MaxBytes: min(max(int(body.MaxBytes), 0), fetchMaxBytes), MaxRecords: int(body.MaxRecords),
 		Strict: body.ShareAcquireMode == recordLimitMode, Acknowledges: len(acks) > 0,
-		Authorize: func(topic ident.UUID) *kerr.Error { return b.authorizeShareTopic(req, topic) },
-		Measure:   b.deferredMeter(req),
+		Authorize: func(topic ident.UUID) *kerr.Error { return h.authorizeShareTopic(req, topic) },
+		Measure:   deferredMeter(h.quotas, req),
 	}
 	if err == nil {
-		b.acknowledge(req, r, acks, body.IsRenewAck)
+		h.acknowledge(req, r, acks, body.IsRenewAck)
 		if body.ShareSessionEpoch == queues.CloseEpoch {
 			r.Close()
 		} else {
@@ -149,23 +158,23 @@ func (b *Broker) shareFetch(req *wire.Request) {
 	} else {
 		limits.MaxWait = min(limits.MaxWait, shortWait)
 	}
-	byteRate, limited := b.quotaOf(req, quota.Fetch)
+	byteRate, limited := lookupQuota(h.quotas, req, quota.Fetch)
 	if limited {
 		// A throttle also delays acknowledgements, so it must not outlast the locks. The client waits for its next
 		// records instead, in short steps.
 		limits.MaxBytes = byteRate.CapBytes(limits.MaxBytes)
-		if debt := b.quotas.Debt(byteRate); debt > 0 {
+		if debt := h.quotas.Debt(byteRate); debt > 0 {
 			limits.MaxRecords = 0
 			req.ThrottleMillis = max(req.ThrottleMillis, throttle(req, debt))
 		}
 	}
 	go func() {
-		resp := b.shareResponse(req, member, acks, r.Fetch(limits))
+		resp := h.shareResponse(req, member, acks, r.Fetch(limits))
 		if limited && resp.recordBytes > 0 {
-			b.quotas.Borrow(byteRate, resp.recordBytes)
+			h.quotas.Borrow(byteRate, resp.recordBytes)
 		}
-		b.metrics.consumerSent.Add(float64(resp.recordBytes))
-		b.zones.unknownConsumer.Add(float64(resp.recordBytes)) // a ShareFetch has no rack
+		h.metrics.consumerSent.Add(float64(resp.recordBytes))
+		h.zones.unknownConsumer.Add(float64(resp.recordBytes)) // a ShareFetch has no rack
 		resp.throttleMillis = req.ThrottleMillis
 		req.ReplyRaw(resp.encodeFetch())
 	}()
@@ -202,7 +211,7 @@ func rejectShareFetch(req *wire.Request, err error, maxWait time.Duration) {
 }
 
 // shareResponse waits until the acknowledgements are stored, and combines their outcomes with the results of a fetch.
-func (b *Broker) shareResponse(
+func (h *shareFetchHandler) shareResponse(
 	req *wire.Request, member queues.Member, acks []acknowledgements, results []queues.Result,
 ) *shareResponse {
 	resp, deadline := &shareResponse{}, req.Received.Add(journal.CommitTimeout)
@@ -212,8 +221,20 @@ func (b *Broker) shareResponse(
 	for _, a := range acks {
 		resp.add(sharePartition{Result: queues.Result{ID: a.id}, ackErr: a.receipt.Wait(deadline)})
 	}
-	image := b.replicas.Image()
+	image := h.image()
 	resp.finish(image, req)
 	resp.lockMillis = int32(brokerconfig.ShareLockDuration(image, member.Group).Milliseconds())
 	return resp
+}
+
+// initializeShareGroupState receives a share.Suspension from a leader, or a share.Reminder from a coordinator, which
+// repeats it and needs no results.
+func (h *shareFetchHandler) initializeShareGroupState(req *wire.Request) {
+	body := req.Body.(*kmsg.InitializeShareGroupStateRequest)
+	if suspension, ok := share.ParseSuspension(body); ok {
+		req.Reply(h.queues.Suspend(suspension).Response())
+		return
+	}
+	h.queues.Remind(share.ParseReminder(body))
+	req.Reply(kmsg.NewPtrInitializeShareGroupStateResponse())
 }

@@ -9,27 +9,35 @@ import (
 
 	"github.com/highwater-io/highwater/internal/wire"
 	"github.com/highwater-io/highwater/pkg/group"
+	"github.com/highwater-io/highwater/pkg/metadata"
 	"github.com/highwater-io/highwater/pkg/share"
 )
+
+// shareGroupHandler is the coordinator's side of share groups (KIP-932): their membership, offsets and stored state.
+type shareGroupHandler struct {
+	image     func() *metadata.Image
+	groups    Groups
+	logBounds LogBounds
+}
 
 var errSharesDisabled = fmt.Errorf("%w: share groups are not enabled; set spec.queues.enabled of the ReplicaSet, "+
 	"or the feature %s to %d", kerr.UnsupportedVersion, share.Feature, share.Level)
 
 // withShareGroup is withGroup for a cluster that has share groups.
-func (b *Broker) withShareGroup(req *wire.Request, op wire.Operation, id string, f func(*group.Shard, group.Time)) error {
+func (h *shareGroupHandler) withShareGroup(req *wire.Request, op wire.Operation, id string, f func(*group.Shard, group.Time)) error {
 	switch {
 	case !req.Authorize(op, groupResource(id)):
 		return kerr.GroupAuthorizationFailed
-	case !share.Enabled(b.replicas.Image()):
+	case !share.Enabled(h.image()):
 		return errSharesDisabled
 	}
-	if code := b.groups.Do(id, f); code != nil {
+	if code := h.groups.Do(id, f); code != nil {
 		return code
 	}
 	return nil
 }
 
-func (b *Broker) shareGroupHeartbeat(req *wire.Request) {
+func (h *shareGroupHandler) shareGroupHeartbeat(req *wire.Request) {
 	body := req.Body.(*kmsg.ShareGroupHeartbeatRequest)
 	reply := replyOr(req, func(code int16) *kmsg.ShareGroupHeartbeatResponse {
 		return &kmsg.ShareGroupHeartbeatResponse{ErrorCode: code}
@@ -39,7 +47,7 @@ func (b *Broker) shareGroupHeartbeat(req *wire.Request) {
 		reply(nil, kerr.TopicAuthorizationFailed)
 		return
 	}
-	if err := b.withShareGroup(req, wire.OpRead, body.GroupID, func(s *group.Shard, now group.Time) {
+	if err := h.withShareGroup(req, wire.OpRead, body.GroupID, func(s *group.Shard, now group.Time) {
 		s.ShareGroupHeartbeat(now, groupClient(req), body, reply)
 	}); err != nil {
 		resp := kmsg.NewPtrShareGroupHeartbeatResponse()
@@ -48,15 +56,15 @@ func (b *Broker) shareGroupHeartbeat(req *wire.Request) {
 	}
 }
 
-func (b *Broker) shareGroupDescribe(req *wire.Request) {
+func (h *shareGroupHandler) shareGroupDescribe(req *wire.Request) {
 	body := req.Body.(*kmsg.ShareGroupDescribeRequest)
-	if !b.reserveDescriptions(req, body.GroupIDs) {
+	if !reserveDescriptions(h.groups, req, body.GroupIDs) {
 		return
 	}
 	resp := kmsg.NewPtrShareGroupDescribeResponse()
 	for _, id := range body.GroupIDs {
 		var d kmsg.ShareGroupDescribeResponseGroup
-		err := b.withShareGroup(req, wire.OpDescribe, id, func(s *group.Shard, _ group.Time) { d = s.DescribeShareGroup(id) })
+		err := h.withShareGroup(req, wire.OpDescribe, id, func(s *group.Shard, _ group.Time) { d = s.DescribeShareGroup(id) })
 		for _, m := range d.Members {
 			for _, t := range m.Assignment.TopicPartitions {
 				if err == nil && !mayUseTopic(req, wire.OpDescribe, t.Topic) {

@@ -21,13 +21,13 @@ type (
 
 // describeShareGroupOffsets blocks its connection while it waits for the leaders. It works while share groups are
 // disabled, because they keep their positions, which a Mirror of this cluster must copy.
-func (b *Broker) describeShareGroupOffsets(req *wire.Request) {
+func (h *shareGroupHandler) describeShareGroupOffsets(req *wire.Request) {
 	body := req.Body.(*kmsg.DescribeShareGroupOffsetsRequest)
 	ids := make([]string, len(body.Groups))
 	for i, g := range body.Groups {
 		ids[i] = g.GroupID
 	}
-	if !b.reserveDescriptions(req, ids) {
+	if !reserveDescriptions(h.groups, req, ids) {
 		return
 	}
 	resp := kmsg.NewPtrDescribeShareGroupOffsetsResponse()
@@ -36,12 +36,12 @@ func (b *Broker) describeShareGroupOffsets(req *wire.Request) {
 	for i, asked := range body.Groups {
 		var stored []group.SharePosition
 		result := kmsg.DescribeShareGroupOffsetsResponseGroup{GroupID: asked.GroupID}
-		if code := b.withGroup(req, wire.OpDescribe, asked.GroupID, func(s *group.Shard, _ group.Time) {
+		if code := withGroup(h.groups, req, wire.OpDescribe, asked.GroupID, func(s *group.Shard, _ group.Time) {
 			stored = s.SharePositions(asked.GroupID)
 		}); code != nil {
 			result.ErrorCode, result.ErrorMessage = codeAndMessage(code)
 		} else {
-			result.Topics = b.selectShareOffsets(req, asked.Topics, stored)
+			result.Topics = h.selectShareOffsets(req, asked.Topics, stored)
 		}
 		resp.Groups, positions[i] = append(resp.Groups, result), map[namedPartition]group.SharePosition{}
 		for _, p := range stored {
@@ -50,7 +50,7 @@ func (b *Broker) describeShareGroupOffsets(req *wire.Request) {
 			}
 		}
 	}
-	boundsOf, image := b.logBounds(req, started), b.replicas.Image()
+	boundsOf, image := h.logBounds(req, started), h.image()
 	for i, g := range resp.Groups {
 		for _, t := range g.Topics {
 			for j := range t.Partitions {
@@ -77,7 +77,7 @@ type namedPartition struct {
 
 // selectShareOffsets returns an entry without offsets for each requested partition, or else for each stored one that the
 // client may see.
-func (b *Broker) selectShareOffsets(
+func (h *shareGroupHandler) selectShareOffsets(
 	req *wire.Request, asked []kmsg.DescribeShareGroupOffsetsRequestGroupTopic, stored []group.SharePosition,
 ) (topics []shareOffsetsTopic) {
 	if asked == nil {
@@ -95,7 +95,7 @@ func (b *Broker) selectShareOffsets(
 		result, entry := shareOffsetsTopic{Topic: t.Topic}, shareOffsetsPartition{StartOffset: -1, Lag: -1}
 		if !mayUseTopic(req, wire.OpDescribe, t.Topic) {
 			entry.ErrorCode = kerr.TopicAuthorizationFailed.Code
-		} else if topic, exists := b.replicas.Image().Topic(t.Topic); exists {
+		} else if topic, exists := h.image().Topic(t.Topic); exists {
 			result.TopicID = topic.ID
 		}
 		for _, entry.Partition = range t.Partitions {
@@ -106,7 +106,7 @@ func (b *Broker) selectShareOffsets(
 	return topics
 }
 
-func (b *Broker) alterShareGroupOffsets(req *wire.Request) {
+func (h *shareGroupHandler) alterShareGroupOffsets(req *wire.Request) {
 	body := req.Body.(*kmsg.AlterShareGroupOffsetsRequest)
 	var denied []kmsg.AlterShareGroupOffsetsResponseTopic
 	body.Topics = slices.DeleteFunc(body.Topics, func(t kmsg.AlterShareGroupOffsetsRequestTopic) bool {
@@ -127,7 +127,7 @@ func (b *Broker) alterShareGroupOffsets(req *wire.Request) {
 		resp.ErrorCode, resp.ErrorMessage = codeAndMessage(err)
 		req.Reply(resp)
 	}
-	if err := b.withShareGroup(req, wire.OpRead, body.GroupID, func(s *group.Shard, now group.Time) {
+	if err := h.withShareGroup(req, wire.OpRead, body.GroupID, func(s *group.Shard, now group.Time) {
 		s.AlterShareOffsets(now, groupClient(req), body, func(resp *kmsg.AlterShareGroupOffsetsResponse, code *kerr.Error) {
 			if code != nil {
 				fail(code)
@@ -141,7 +141,7 @@ func (b *Broker) alterShareGroupOffsets(req *wire.Request) {
 	}
 }
 
-func (b *Broker) deleteShareGroupOffsets(req *wire.Request) {
+func (h *shareGroupHandler) deleteShareGroupOffsets(req *wire.Request) {
 	body := req.Body.(*kmsg.DeleteShareGroupOffsetsRequest)
 	var denied []kmsg.DeleteShareGroupOffsetsResponseTopic
 	body.Topics = slices.DeleteFunc(body.Topics, func(t kmsg.DeleteShareGroupOffsetsRequestTopic) bool {
@@ -157,7 +157,7 @@ func (b *Broker) deleteShareGroupOffsets(req *wire.Request) {
 		resp.ErrorCode, resp.ErrorMessage = codeAndMessage(err)
 		req.Reply(resp)
 	}
-	if err := b.withShareGroup(req, wire.OpDelete, body.GroupID, func(s *group.Shard, now group.Time) {
+	if err := h.withShareGroup(req, wire.OpDelete, body.GroupID, func(s *group.Shard, now group.Time) {
 		s.DeleteShareOffsets(now, body, func(resp *kmsg.DeleteShareGroupOffsetsResponse, code *kerr.Error) {
 			if code != nil {
 				fail(code)

@@ -12,36 +12,24 @@ import (
 // The leaders of a share group's partitions send these two requests. They do not depend on the feature level, so that
 // acknowledgements in flight are stored.
 
-func (b *Broker) readShareGroupState(req *wire.Request) {
+func (h *shareGroupHandler) readShareGroupState(req *wire.Request) {
 	body := req.Body.(*kmsg.ReadShareGroupStateRequest)
 	reply := replyOr(req, func(code int16) *kmsg.ReadShareGroupStateResponse {
 		return rejectedShareRead(body, kerr.TypedErrorForCode(code)).(*kmsg.ReadShareGroupStateResponse)
 	})
-	if code := b.groups.Do(body.GroupID, func(s *group.Shard, now group.Time) { s.ReadShareStates(now, body, reply) }); code != nil {
+	if code := h.groups.Do(body.GroupID, func(s *group.Shard, now group.Time) { s.ReadShareStates(now, body, reply) }); code != nil {
 		reply(nil, code)
 	}
 }
 
-func (b *Broker) writeShareGroupState(req *wire.Request) {
+func (h *shareGroupHandler) writeShareGroupState(req *wire.Request) {
 	body := req.Body.(*kmsg.WriteShareGroupStateRequest)
 	reply := replyOr(req, func(code int16) *kmsg.WriteShareGroupStateResponse {
 		return rejectedShareWrite(body, kerr.TypedErrorForCode(code)).(*kmsg.WriteShareGroupStateResponse)
 	})
-	if code := b.groups.Do(body.GroupID, func(s *group.Shard, now group.Time) { s.WriteShareStates(now, body, reply) }); code != nil {
+	if code := h.groups.Do(body.GroupID, func(s *group.Shard, now group.Time) { s.WriteShareStates(now, body, reply) }); code != nil {
 		reply(nil, code)
 	}
-}
-
-// initializeShareGroupState receives a share.Suspension from a leader, or a share.Reminder from a coordinator, which
-// repeats it and needs no results.
-func (b *Broker) initializeShareGroupState(req *wire.Request) {
-	body := req.Body.(*kmsg.InitializeShareGroupStateRequest)
-	if suspension, ok := share.ParseSuspension(body); ok {
-		req.Reply(b.queues.Suspend(suspension).Response())
-		return
-	}
-	b.queues.Remind(share.ParseReminder(body))
-	req.Reply(kmsg.NewPtrInitializeShareGroupStateResponse())
 }
 
 func rejectedShareReminder(_ *kmsg.InitializeShareGroupStateRequest, code *kerr.Error) kmsg.Response {

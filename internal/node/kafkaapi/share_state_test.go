@@ -46,12 +46,12 @@ func newQueueTest(t *testing.T) (*sessionTest, *letterCoordinator, *membudget.Bu
 	b.Apply(&metadata.ConfigRecord{
 		ResourceType: metadata.ResourceGroup, ResourceName: "g", Name: brokerconfig.DeadLetterTopic, Value: new("dlq.absent"),
 	})
-	b.queues = queues.New(queues.Options{
-		NodeID: b.cfg.NodeID, Clock: b.clock, Memory: memory, Replicas: b.replicas, Send: coordinator.send,
+	b.shareFetch.queues = queues.New(queues.Options{
+		NodeID: b.options.Config.NodeID, Clock: b.options.Clock, Memory: memory, Replicas: b.replicas, Send: coordinator.send,
 		EachShard:   func(func(*group.Shard)) int { return 0 },
 		Coordinator: func(*metadata.Image, string) (ident.NodeID, bool) { return 0, true },
 	})
-	go b.queues.Run(t.Context())
+	go b.shareFetch.queues.Run(t.Context())
 	return b, coordinator, memory
 }
 
@@ -59,7 +59,7 @@ func TestShareFetchWaitsBrieflyWhileItCanHoldBackAcknowledgements(t *testing.T) 
 	synctest.Test(t, func(t *testing.T) {
 		b, _, _ := newQueueTest(t)
 		b.MustWrite("orders", 0, nodetest.OrdersID, "v")
-		r, err := b.queues.Open(t.Context(), queues.Member{Group: "g", ID: "m"}, "alice")
+		r, err := b.shareFetch.queues.Open(t.Context(), queues.Member{Group: "g", ID: "m"}, "alice")
 		if err != nil || r.Update([]ident.TopicPartition{{Topic: nodetest.OrdersID}}, nil) != nil {
 			t.Fatal("the session was rejected: ", err)
 		}
@@ -133,7 +133,7 @@ func TestQueueWithoutMembersIsBlockedForAsLongAsItHasPendingDeadLetters(t *testi
 			t.Helper()
 			virtualtime.Sleep(d)
 			var got string
-			for _, q := range b.queues.Blocked() {
+			for _, q := range b.shareFetch.queues.Blocked() {
 				got += q.Reason
 			}
 			if got != want {

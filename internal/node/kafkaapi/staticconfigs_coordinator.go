@@ -28,8 +28,8 @@ func coordinatorFactor(image *metadata.Image) int {
 }
 
 // transactionConfigs lists the read-only broker configs of the transaction coordinator.
-func (b *Broker) transactionConfigs(image *metadata.Image) []brokerconfig.Static {
-	limits := b.settings.Transactions()
+func (h *configHandler) transactionConfigs(image *metadata.Image) []brokerconfig.Static {
+	limits := h.settings.Transactions()
 	return []brokerconfig.Static{
 		brokerconfig.Int(brokerconfig.TransactionMaxTimeout, limits.MaxTimeout.Milliseconds(),
 			brokerconfig.DefaultTransactionMaxTimeout.Milliseconds(),

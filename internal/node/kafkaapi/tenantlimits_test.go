@@ -40,10 +40,10 @@ func TestTenantLimitsApplyToClientsThatCannotAlterTheCluster(t *testing.T) {
 
 func TestATenantsTopicIsCreatedAutomaticallyOnBehalfOfItsClient(t *testing.T) {
 	b := newMetadataTest(t)
-	b.settings.Set(config.Settings{AutoCreateTopics: true})
+	b.options.Settings.Set(config.Settings{AutoCreateTopics: true})
 	b.Apply(tenantlimit.Records(nil, &tenantlimit.Update(metadata.Empty(), map[string]tenantlimit.Limits{"shop.": {}}).Resources[0])...)
 	sent := make(chan kmsg.Key, 1)
-	b.creator.send = func(request kmsg.Request) (kmsg.Response, error) {
+	b.metadata.creator.send = func(request kmsg.Request) (kmsg.Response, error) {
 		sent <- kmsg.Key(request.Key())
 		return nil, kerr.PolicyViolation
 	}
@@ -53,5 +53,5 @@ func TestATenantsTopicIsCreatedAutomaticallyOnBehalfOfItsClient(t *testing.T) {
 			t.Errorf("%s: sent %s, want %s", topic, got.Name(), want.Name())
 		}
 	}
-	nodetest.Eventually(t, "the queue is empty", b.creator.idle)
+	nodetest.Eventually(t, "the queue is empty", b.metadata.creator.idle)
 }

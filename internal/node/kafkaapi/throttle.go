@@ -12,10 +12,6 @@ import (
 	"github.com/highwater-io/highwater/pkg/kafka/clientquota"
 )
 
-func (b *Broker) quotaOf(req *wire.Request, kind quota.Kind) (quota.Limit, bool) {
-	return lookupQuota(b.quotas, req, kind)
-}
-
 func lookupQuota(quotas *quota.Limiter, req *wire.Request, kind quota.Kind) (quota.Limit, bool) {
 	clientID := ""
 	if req.ClientID != nil {
@@ -35,18 +31,18 @@ func throttle(req *wire.Request, d time.Duration) (millis int32) {
 
 // throttleProduce counts a Produce request against its quota, whether or not its records are accepted. It does so before the
 // connection's next request is read, because the response to this one may wait for followers.
-func (b *Broker) throttleProduce(req *wire.Request) (millis int32) {
-	limit, ok := b.quotaOf(req, quota.Produce)
+func throttleProduce(quotas *quota.Limiter, req *wire.Request) (millis int32) {
+	limit, ok := lookupQuota(quotas, req, quota.Produce)
 	if !ok || req.Listener == wire.Internal { // dead letters
 		return 0
 	}
-	return throttle(req, b.quotas.Charge(limit, req.SizeBytes()))
+	return throttle(req, quotas.Charge(limit, req.SizeBytes()))
 }
 
 // throttleFetch counts the records that a consumer's fetch has found against its quota, or sets op.withheld if they exceed it.
 func (op *fetchOp) throttleFetch() (millis int32) {
-	b := op.reader.broker
-	limit, ok := b.quotaOf(op.req, quota.Fetch)
+	quotas := op.reader.handler.quotas
+	limit, ok := lookupQuota(quotas, op.req, quota.Fetch)
 	if !ok || op.req.Context().Err() != nil {
 		return 0
 	}
@@ -57,7 +53,7 @@ func (op *fetchOp) throttleFetch() (millis int32) {
 	if bytes == 0 {
 		return 0
 	}
-	d, admitted := b.quotas.Admit(limit, bytes)
+	d, admitted := quotas.Admit(limit, bytes)
 	op.withheld = !admitted
 	return throttle(op.req, d)
 }
@@ -73,9 +69,9 @@ func (r *Router) requestQuota(req *wire.Request) (quota.Limit, bool) {
 }
 
 // deferredMeter returns a function that does a request's work outside its handler, under its request_percentage.
-func (b *Broker) deferredMeter(req *wire.Request) func(work func()) {
-	if limit, ok := b.quotaOf(req, quota.Request); ok {
-		return func(work func()) { b.quotas.MeasureDeferred(limit, work) }
+func deferredMeter(quotas *quota.Limiter, req *wire.Request) func(work func()) {
+	if limit, ok := lookupQuota(quotas, req, quota.Request); ok {
+		return func(work func()) { quotas.MeasureDeferred(limit, work) }
 	}
 	return func(work func()) { work() }
 }

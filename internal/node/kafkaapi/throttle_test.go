@@ -148,7 +148,7 @@ func TestThrottledFullFetchLeavesNoSession(t *testing.T) {
 		if resp.ErrorCode != 0 || resp.SessionID != 0 || len(resp.Topics) > 0 || resp.ThrottleMillis == 0 {
 			t.Errorf("got %+v, want an empty response without a session", resp)
 		}
-		if n, used := s.sessions.cache.Len(), s.memory.Clients.Sessions.Used(); n != 1 || used != reserved {
+		if n, used := s.fetch.sessions.cache.Len(), s.memory.Clients.Sessions.Used(); n != 1 || used != reserved {
 			t.Errorf("%d sessions hold %d bytes, want only the earlier one with %d", n, used, reserved)
 		}
 	})

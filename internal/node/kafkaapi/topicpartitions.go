@@ -22,13 +22,13 @@ const maxDescribedPartitions = 2000
 //
 // Per topic: INVALID_REQUEST for a cursor below partition 0 or outside the named topics, TOPIC_AUTHORIZATION_FAILED,
 // INVALID_TOPIC_EXCEPTION, UNKNOWN_TOPIC_OR_PARTITION.
-func (b *Broker) describeTopicPartitions(req *wire.Request) {
+func (h *metadataHandler) describeTopicPartitions(req *wire.Request) {
 	body := req.Body.(*kmsg.DescribeTopicPartitionsRequest)
 	if _, err := req.ReserveResponse(maxDescribedPartitions * describedEntryBytes); err != nil {
 		req.Fail(err)
 		return
 	}
-	image := b.replicas.Image()
+	image := h.image()
 	resp := kmsg.NewPtrDescribeTopicPartitionsResponse()
 	page := describedPage{req: req, image: image, resp: resp, room: int(min(max(body.ResponsePartitionLimit, 1), maxDescribedPartitions))}
 	if !validCursor(body) {

@@ -112,7 +112,7 @@ func TestMetadataOfALeaderlessPartitionShowsItsLastISR(t *testing.T) {
 	if !ok {
 		t.Fatal("no topic")
 	}
-	got := b.describeTopic(b.Committed, topic).Partitions[0]
+	got := describeTopic(b.Committed, topic).Partitions[0]
 	if got.ErrorCode != kerr.LeaderNotAvailable.Code || got.Leader != -1 || !slices.Equal(got.ISR, []int32{0}) || !slices.Equal(got.Replicas, []int32{0}) {
 		t.Fatalf("%+v", got)
 	}

@@ -2,23 +2,37 @@ package kafkaapi
 
 import (
 	"context"
+	"log/slog"
 
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/highwater-io/highwater/internal/node/loop"
 	"github.com/highwater-io/highwater/internal/wire"
 	"github.com/highwater-io/highwater/pkg/kafka/coordinatortopic"
 	"github.com/highwater-io/highwater/pkg/kafka/journal"
+	"github.com/highwater-io/highwater/pkg/metadata"
 	"github.com/highwater-io/highwater/pkg/txn"
 )
 
 // Transactions is the transaction coordinator. coordinator.Transactions documents the methods.
 type Transactions interface {
 	finder
+	transactionVerifier
 	Do(id string, f func(*txn.Shard, txn.Time)) *kerr.Error
 	Each(f func(*txn.Shard, txn.Time)) (loading int)
 	Add(ctx context.Context, r txn.Request, partitions []txn.Partition) *kerr.Error
-	Verify(ctx context.Context, r txn.Request, partitions []txn.Partition) map[txn.Partition]*kerr.Error
+}
+
+// transactionHandler serves InitProducerId and the APIs that open, extend, end and describe transactions.
+type transactionHandler struct {
+	image        func() *metadata.Image
+	transactions Transactions
+	// groups stores the offsets that a transaction commits.
+	groups      Groups
+	producerIDs *producerIDs
+	clock       loop.Clock
+	logger      *slog.Logger
 }
 
 // transactionsDisabled is the message for clients of a cluster that predates transactions.
@@ -73,15 +87,15 @@ func authorizeTransaction(req *wire.Request, op wire.Operation, id string) *kerr
 
 // withTransaction authorizes an operation on a transactional id and calls f with its shard. It returns an error if it did not
 // call f.
-func (b *Broker) withTransaction(req *wire.Request, op wire.Operation, id string, f func(*txn.Shard, txn.Time)) *kerr.Error {
+func (h *transactionHandler) withTransaction(req *wire.Request, op wire.Operation, id string, f func(*txn.Shard, txn.Time)) *kerr.Error {
 	if code := authorizeTransaction(req, op, id); code != nil {
 		return code
 	}
-	return b.transactions.Do(id, f)
+	return h.transactions.Do(id, f)
 }
 
 // initTransactions serves InitProducerId with a transactional id.
-func (b *Broker) initTransactions(req *wire.Request, body *kmsg.InitProducerIDRequest) {
+func (h *transactionHandler) initTransactions(req *wire.Request, body *kmsg.InitProducerIDRequest) {
 	reply := func(p *txn.Producer, code *kerr.Error) {
 		if code != nil {
 			p = &txn.NoProducer
@@ -97,17 +111,17 @@ func (b *Broker) initTransactions(req *wire.Request, body *kmsg.InitProducerIDRe
 		reply(nil, code)
 	case r.ID == "" || (body.ProducerID == -1) != (body.ProducerEpoch == -1):
 		reply(nil, kerr.InvalidRequest)
-	case !coordinatortopic.TransactionsEnabled(b.replicas.Image()):
+	case !coordinatortopic.TransactionsEnabled(h.image()):
 		reply(nil, kerr.UnsupportedVersion)
 	default:
-		b.producerIDs.prepare(req.Context())
-		if code := b.transactions.Do(r.ID, func(s *txn.Shard, now txn.Time) { s.Init(now, r, reply) }); code != nil {
+		h.producerIDs.prepare(req.Context())
+		if code := h.transactions.Do(r.ID, func(s *txn.Shard, now txn.Time) { s.Init(now, r, reply) }); code != nil {
 			reply(nil, code)
 		}
 	}
 }
 
-func (b *Broker) endTxn(req *wire.Request) {
+func (h *transactionHandler) endTxn(req *wire.Request) {
 	body := req.Body.(*kmsg.EndTxnRequest)
 	reply := func(p *txn.Producer, code *kerr.Error) {
 		if code != nil {
@@ -116,7 +130,7 @@ func (b *Broker) endTxn(req *wire.Request) {
 		req.Reply(&kmsg.EndTxnResponse{ErrorCode: transactionCode(req, code), ProducerID: p.ID, ProducerEpoch: p.Epoch})
 	}
 	r := transactionRequest(req, body.TransactionalID, body.ProducerID, body.ProducerEpoch)
-	if code := b.withTransaction(req, wire.OpWrite, r.ID, func(s *txn.Shard, now txn.Time) { s.End(now, r, body.Commit, reply) }); code != nil {
+	if code := h.withTransaction(req, wire.OpWrite, r.ID, func(s *txn.Shard, now txn.Time) { s.End(now, r, body.Commit, reply) }); code != nil {
 		reply(nil, code)
 	}
 }

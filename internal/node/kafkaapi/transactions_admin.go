@@ -24,7 +24,7 @@ const (
 )
 
 // describeTransactions serves DescribeTransactions (KIP-664). It omits the topics that the client may not describe.
-func (b *Broker) describeTransactions(req *wire.Request) {
+func (h *transactionHandler) describeTransactions(req *wire.Request) {
 	ids := req.Body.(*kmsg.DescribeTransactionsRequest).TransactionalIDs
 	found, codes := make([]*txn.Description, len(ids)), make([]*kerr.Error, len(ids))
 	complete := make(chan struct{})
@@ -34,7 +34,7 @@ func (b *Broker) describeTransactions(req *wire.Request) {
 			found[i], codes[i] = d, code
 			done()
 		}
-		if code := b.withTransaction(req, wire.OpDescribe, id, func(s *txn.Shard, now txn.Time) { s.Describe(now, id, reply) }); code != nil {
+		if code := h.withTransaction(req, wire.OpDescribe, id, func(s *txn.Shard, now txn.Time) { s.Describe(now, id, reply) }); code != nil {
 			reply(nil, code)
 		}
 	}
@@ -117,14 +117,14 @@ func listedBytes(d txn.Description) int64 { return listedTransactionBytes + int6
 
 // listTransactions serves ListTransactions (KIP-664, KIP-994, KIP-1152) for the ids that the client may describe. A selection
 // that does not fit the response budget gets POLICY_VIOLATION.
-func (b *Broker) listTransactions(req *wire.Request) {
+func (h *transactionHandler) listTransactions(req *wire.Request) {
 	filter, valid := newTransactionFilter(req)
 	if !valid {
 		req.Reply(&kmsg.ListTransactionsResponse{ErrorCode: kerr.InvalidRegularExpression.Code})
 		return
 	}
 	count, bytes := 0, int64(0)
-	code := b.visitTransactions(filter, func(d txn.Description) { count, bytes = count+1, bytes+listedBytes(d) })
+	code := h.visitTransactions(filter, func(d txn.Description) { count, bytes = count+1, bytes+listedBytes(d) })
 	resp := &kmsg.ListTransactionsResponse{UnknownStateFilters: filter.unknownStates}
 	if code == nil && count > 0 {
 		room, err := req.ReserveResponse(bytes + bytes/8 + 64<<10) // ids may be added before the second pass
@@ -133,7 +133,7 @@ func (b *Broker) listTransactions(req *wire.Request) {
 			return
 		}
 		if code = kerr.PolicyViolation; room >= bytes {
-			resp.TransactionStates, code = b.collectTransactions(filter, count, room)
+			resp.TransactionStates, code = h.collectTransactions(filter, count, room)
 		}
 	}
 	resp.ErrorCode = transactionCode(req, code)
@@ -142,9 +142,9 @@ func (b *Broker) listTransactions(req *wire.Request) {
 
 type listedTransaction = kmsg.ListTransactionsResponseTransactionState
 
-func (b *Broker) collectTransactions(filter transactionFilter, expected int, room int64) ([]listedTransaction, *kerr.Error) {
+func (h *transactionHandler) collectTransactions(filter transactionFilter, expected int, room int64) ([]listedTransaction, *kerr.Error) {
 	listed := make([]listedTransaction, 0, expected)
-	code := b.visitTransactions(filter, func(d txn.Description) {
+	code := h.visitTransactions(filter, func(d txn.Description) {
 		if room -= listedBytes(d); room >= 0 {
 			listed = append(listed, listedTransaction{TransactionalID: d.ID, ProducerID: d.Producer.ID, TransactionState: d.State.String()})
 		}
@@ -153,9 +153,9 @@ func (b *Broker) collectTransactions(filter transactionFilter, expected int, roo
 		code = kerr.CoordinatorLoadInProgress // the retry reserves more
 	}
 	if filter.pattern != nil {
-		deadline := b.clock.Now().Add(listTimeout)
+		deadline := h.clock.Now().Add(listTimeout)
 		listed = slices.DeleteFunc(listed, func(t listedTransaction) bool {
-			if b.clock.Now() > deadline {
+			if h.clock.Now() > deadline {
 				code = kerr.RequestTimedOut
 			}
 			return code != nil || !slices.Equal(filter.pattern.FindStringIndex(t.TransactionalID), []int{0, len(t.TransactionalID)})
@@ -168,9 +168,9 @@ func (b *Broker) collectTransactions(filter transactionFilter, expected int, roo
 }
 
 // visitTransactions calls visit, with a shard locked, for each selected id. It then waits until what it saw is committed.
-func (b *Broker) visitTransactions(filter transactionFilter, visit func(txn.Description)) (code *kerr.Error) {
+func (h *transactionHandler) visitTransactions(filter transactionFilter, visit func(txn.Description)) (code *kerr.Error) {
 	var results []chan *kerr.Error
-	loading := b.transactions.Each(func(s *txn.Shard, now txn.Time) {
+	loading := h.transactions.Each(func(s *txn.Shard, now txn.Time) {
 		result := make(chan *kerr.Error, 1)
 		results = append(results, result)
 		s.List(now, func(d txn.Description) bool {

@@ -18,10 +18,18 @@ import (
 	"github.com/highwater-io/highwater/pkg/txn"
 )
 
+// markerHandler serves WriteTxnMarkers, which ends a transaction in the partitions that this broker leads.
+type markerHandler struct {
+	replicas Replicas
+	// groups writes the markers of __consumer_offsets.
+	groups Groups
+	clock  loop.Clock
+}
+
 // markersOp is one WriteTxnMarkers request, from a coordinator or from an administrator who aborts a hanging transaction.
 type markersOp struct {
-	broker *Broker
-	req    *wire.Request
+	handler *markerHandler
+	req     *wire.Request
 	// codes points into the response, in the order of the request's partitions.
 	codes []*int16
 	done  func()
@@ -30,11 +38,11 @@ type markersOp struct {
 	notAfter ident.Instant
 }
 
-func (b *Broker) writeTxnMarkers(req *wire.Request) {
+func (h *markerHandler) writeTxnMarkers(req *wire.Request) {
 	body := req.Body.(*kmsg.WriteTxnMarkersRequest)
 	resp, codes := markersResponse(body, 0)
 	loop.Run(&markersOp{
-		broker: b, req: req, codes: codes, done: countdown(len(codes)+1, func() { req.Reply(resp) }), notAfter: b.clock.Now().Add(journal.CommitTimeout - time.Since(req.Received)),
+		handler: h, req: req, codes: codes, done: countdown(len(codes)+1, func() { req.Reply(resp) }), notAfter: h.clock.Now().Add(journal.CommitTimeout - time.Since(req.Received)),
 	})
 }
 
@@ -61,7 +69,7 @@ func (op *markersOp) Run(in *loop.Inline) {
 
 // write returns an error if it did not start the append.
 func (op *markersOp) write(opts *replicas.AppendOptions, m batch.Marker, name string, index int32, slot int) *kerr.Error {
-	image := op.broker.replicas.Image()
+	image := op.handler.replicas.Image()
 	topic, exists := image.Topic(name)
 	switch {
 	case m.ProducerID < 0 || m.ProducerEpoch < 0:
@@ -71,7 +79,7 @@ func (op *markersOp) write(opts *replicas.AppendOptions, m batch.Marker, name st
 	case !exists, !coordinatortopic.TransactionsEnabled(image): // Retriable, because a coordinator's metadata can be newer.
 		return kerr.UnknownTopicOrPartition
 	}
-	r, code := op.broker.replicas.Hosted(topic, index)
+	r, code := op.handler.replicas.Hosted(topic, index)
 	switch {
 	case code != nil:
 		return code
@@ -86,7 +94,7 @@ func (op *markersOp) write(opts *replicas.AppendOptions, m batch.Marker, name st
 		op.finish(slot, transactionCode(op.req, code))
 	}
 	late := false
-	if code := op.broker.groups.DoPartition(index, func(s *group.Shard, now group.Time) {
+	if code := op.handler.groups.DoPartition(index, func(s *group.Shard, now group.Time) {
 		if late = now.Monotonic > op.notAfter; !late {
 			s.EndTransaction(now, m, finish)
 		}

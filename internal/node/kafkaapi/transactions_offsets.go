@@ -21,7 +21,7 @@ func authorizeTxnOffsets(req *wire.Request, transactionalID, groupID string) *ke
 }
 
 // txnOffsetCommit blocks while it verifies the transaction, so that the commits of a connection stay in order.
-func (b *Broker) txnOffsetCommit(req *wire.Request) {
+func (h *transactionHandler) txnOffsetCommit(req *wire.Request) {
 	body := req.Body.(*kmsg.TxnOffsetCommitRequest)
 	if code := authorizeTxnOffsets(req, body.TransactionalID, body.Group); code != nil {
 		req.Reply(&kmsg.TxnOffsetCommitResponse{Topics: failedTxnCommits(code.Code, body.Topics...)})
@@ -29,7 +29,7 @@ func (b *Broker) txnOffsetCommit(req *wire.Request) {
 	}
 	var rejected []rejectedTopic[kmsg.TxnOffsetCommitRequestTopic]
 	body.Topics, rejected = splitTopics(body.Topics, func(t *kmsg.TxnOffsetCommitRequestTopic) *kerr.Error {
-		return b.admitTopic(req, wire.OpRead, body.Version >= txnOffsetsByIDVersion, &t.Topic, t.TopicID)
+		return admitTopic(req, wire.OpRead, h.image(), body.Version >= txnOffsetsByIDVersion, &t.Topic, t.TopicID)
 	})
 	reply := func(committed *kmsg.OffsetCommitResponse, code *kerr.Error) {
 		resp := &kmsg.TxnOffsetCommitResponse{}
@@ -50,9 +50,9 @@ func (b *Broker) txnOffsetCommit(req *wire.Request) {
 		reply(&kmsg.OffsetCommitResponse{}, nil)
 		return
 	}
-	verification, code := b.verifyOffsets(req, body)
+	verification, code := h.verifyOffsets(req, body)
 	if code == nil {
-		code = b.groups.Do(body.Group, func(s *group.Shard, now group.Time) {
+		code = h.groups.Do(body.Group, func(s *group.Shard, now group.Time) {
 			s.TxnOffsetCommit(now, groupClient(req), body, verification, reply)
 		})
 	}
@@ -62,23 +62,23 @@ func (b *Broker) txnOffsetCommit(req *wire.Request) {
 }
 
 // verifyOffsets has the transaction coordinator confirm the group's partition, unless the transaction is open there.
-func (b *Broker) verifyOffsets(req *wire.Request, body *kmsg.TxnOffsetCommitRequest) (v group.Verification, code *kerr.Error) {
-	if !coordinatortopic.TransactionsEnabled(b.replicas.Image()) {
+func (h *transactionHandler) verifyOffsets(req *wire.Request, body *kmsg.TxnOffsetCommitRequest) (v group.Verification, code *kerr.Error) {
+	if !coordinatortopic.TransactionsEnabled(h.image()) {
 		return v, kerr.InvalidProducerIDMapping
 	}
 	needed := false
-	code = b.groups.Do(body.Group, func(s *group.Shard, _ group.Time) {
+	code = h.groups.Do(body.Group, func(s *group.Shard, _ group.Time) {
 		v, needed = s.BeginVerification(body.ProducerID, body.ProducerEpoch)
 	})
 	if !needed {
 		return group.Verification{}, code
 	}
-	partition, code := b.offsetsPartition(body.Group)
+	partition, code := h.offsetsPartition(body.Group)
 	if code != nil {
 		return v, code
 	}
 	r := transactionRequest(req, body.TransactionalID, body.ProducerID, body.ProducerEpoch)
-	code = b.transactions.Verify(req.Context(), r, []txn.Partition{partition})[partition]
+	code = h.transactions.Verify(req.Context(), r, []txn.Partition{partition})[partition]
 	if code == kerr.CoordinatorNotAvailable || code == kerr.ConcurrentTransactions {
 		code = kerr.CoordinatorLoadInProgress // the client retries it without looking for another group coordinator
 	}

@@ -54,10 +54,10 @@ func appendPartitions(list []txn.Partition, topic string, indexes []int32) []txn
 }
 
 // addPartitionsToTxn blocks for a client, so that the connection's later requests stay in order.
-func (b *Broker) addPartitionsToTxn(req *wire.Request) {
+func (h *transactionHandler) addPartitionsToTxn(req *wire.Request) {
 	body := req.Body.(*kmsg.AddPartitionsToTxnRequest)
 	if isBrokersAdd(req) {
-		b.addForBroker(req, body)
+		h.addForBroker(req, body)
 		return
 	}
 	var partitions []txn.Partition
@@ -68,8 +68,8 @@ func (b *Broker) addPartitionsToTxn(req *wire.Request) {
 	var failed partitionErrors
 	if code := authorizeTransaction(req, wire.OpWrite, body.TransactionalID); code != nil {
 		failed = forAll(code)
-	} else if failed = checkPartitions(b.replicas.Image(), partitions, mayWrite); failed == nil {
-		failed = forAll(b.transactions.Add(req.Context(), transactionRequest(req, body.TransactionalID, body.ProducerID, body.ProducerEpoch), partitions))
+	} else if failed = checkPartitions(h.image(), partitions, mayWrite); failed == nil {
+		failed = forAll(h.transactions.Add(req.Context(), transactionRequest(req, body.TransactionalID, body.ProducerID, body.ProducerEpoch), partitions))
 	}
 	resp := kmsg.NewPtrAddPartitionsToTxnResponse()
 	for _, t := range body.Topics {
@@ -84,11 +84,11 @@ func (b *Broker) addPartitionsToTxn(req *wire.Request) {
 }
 
 // addForBroker serves the verifications of a partition leader, which has authorized the producers.
-func (b *Broker) addForBroker(req *wire.Request, body *kmsg.AddPartitionsToTxnRequest) {
+func (h *transactionHandler) addForBroker(req *wire.Request, body *kmsg.AddPartitionsToTxnRequest) {
 	resp := &kmsg.AddPartitionsToTxnResponse{Transactions: make([]kmsg.AddPartitionsToTxnResponseTransaction, len(body.Transactions))}
 	done := countdown(len(body.Transactions)+1, func() { req.Reply(resp) })
 	for i, t := range body.Transactions {
-		b.verifyOrAdd(req, t, func(failed partitionErrors) {
+		h.verifyOrAdd(req, t, func(failed partitionErrors) {
 			result := &resp.Transactions[i]
 			result.TransactionalID = t.TransactionalID
 			for _, t := range t.Topics {
@@ -105,17 +105,17 @@ func (b *Broker) addForBroker(req *wire.Request, body *kmsg.AddPartitionsToTxnRe
 	done()
 }
 
-func (b *Broker) verifyOrAdd(req *wire.Request, t kmsg.AddPartitionsToTxnRequestTransaction, finish func(partitionErrors)) {
+func (h *transactionHandler) verifyOrAdd(req *wire.Request, t kmsg.AddPartitionsToTxnRequestTransaction, finish func(partitionErrors)) {
 	var partitions []txn.Partition
 	for _, topic := range t.Topics {
 		partitions = appendPartitions(partitions, topic.Topic, topic.Partitions)
 	}
-	if failed := checkPartitions(b.replicas.Image(), partitions, func(string) bool { return true }); failed != nil {
+	if failed := checkPartitions(h.image(), partitions, func(string) bool { return true }); failed != nil {
 		finish(failed)
 		return
 	}
 	r := transactionRequest(req, t.TransactionalID, t.ProducerID, t.ProducerEpoch)
-	code := b.transactions.Do(r.ID, func(s *txn.Shard, now txn.Time) {
+	code := h.transactions.Do(r.ID, func(s *txn.Shard, now txn.Time) {
 		if !t.VerifyOnly {
 			s.AddPartitions(now, r, partitions, func(_ *struct{}, code *kerr.Error) { finish(forAll(code)) })
 			return
@@ -139,25 +139,25 @@ func (b *Broker) verifyOrAdd(req *wire.Request, t kmsg.AddPartitionsToTxnRequest
 
 // offsetsPartition returns the partition that stores a group's offsets. A client may add it to a transaction before it has
 // looked for the group's coordinator, so this also starts creating the topic.
-func (b *Broker) offsetsPartition(id string) (txn.Partition, *kerr.Error) {
-	image := b.replicas.Image()
+func (h *transactionHandler) offsetsPartition(id string) (txn.Partition, *kerr.Error) {
+	image := h.image()
 	topic, exists := image.Topic(coordinatortopic.Offsets)
 	if !exists {
-		b.groups.Find(image, id)
+		h.groups.Find(image, id)
 		return txn.Partition{}, kerr.CoordinatorLoadInProgress
 	}
 	return txn.Partition{Topic: topic.Name, Index: group.PartitionFor(id, int32(max(topic.NumPartitions(), 1)))}, nil
 }
 
-func (b *Broker) addOffsetsToTxn(req *wire.Request) {
+func (h *transactionHandler) addOffsetsToTxn(req *wire.Request) {
 	body := req.Body.(*kmsg.AddOffsetsToTxnRequest)
 	var partition txn.Partition
 	code := authorizeTxnOffsets(req, body.TransactionalID, body.Group)
 	if code == nil {
-		partition, code = b.offsetsPartition(body.Group)
+		partition, code = h.offsetsPartition(body.Group)
 	}
 	if code == nil {
-		code = b.transactions.Add(req.Context(), transactionRequest(req, body.TransactionalID, body.ProducerID, body.ProducerEpoch), []txn.Partition{partition})
+		code = h.transactions.Add(req.Context(), transactionRequest(req, body.TransactionalID, body.ProducerID, body.ProducerEpoch), []txn.Partition{partition})
 	}
 	req.Reply(&kmsg.AddOffsetsToTxnResponse{ErrorCode: transactionCode(req, code)})
 }

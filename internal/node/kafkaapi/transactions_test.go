@@ -99,7 +99,7 @@ func newTxnBroker(t *testing.T, partition func(*metadata.PartitionRecord)) txnBr
 	b.Register(1)
 	b.Apply(append(nodetest.TopicRecords("orders", nodetest.OrdersID, 1, partition),
 		&metadata.FeatureLevelRecord{Name: metadata.FeatureTransaction, FeatureLevel: 2}, &metadata.ProducerIDsRecord{NextProducerID: 1000})...)
-	return txnBroker{b, b.transactions.(*oneTxnShard)}
+	return txnBroker{b, b.options.Transactions.(*oneTxnShard)}
 }
 
 func transactionalProduce(version int16, sequence int32) *kmsg.ProduceRequest {

@@ -93,27 +93,27 @@ func (m *UnreachableLeaders) wait(image *metadata.Image, body *kmsg.MetadataRequ
 	return atMost, m.changed
 }
 
-// metadata handles Metadata. It delays the response while a requested partition's leader is unreachable.
-func (b *Broker) metadata(req *wire.Request) {
+// handle serves Metadata. It delays the response while a requested partition's leader is unreachable.
+func (h *metadataHandler) handle(req *wire.Request) {
 	body := req.Body.(*kmsg.MetadataRequest)
 	body.Topics = distinctTopics(body.Topics)
 	// Answers leave in order: records of healthy partitions must not wait behind this one.
-	if atMost, _ := b.unreachable.wait(b.replicas.Image(), body); atMost <= 0 || req.BesideRecords {
-		b.describeTopics(req)
+	if atMost, _ := h.unreachable.wait(h.image(), body); atMost <= 0 || req.BesideRecords {
+		h.describeTopics(req)
 		return
 	}
 	restore := req.ResetOnClose()
 	go func() {
-		b.awaitLeaders(req.Context(), body)
+		h.awaitLeaders(req.Context(), body)
 		restore()
-		b.describeTopics(req)
+		h.describeTopics(req)
 	}()
 }
 
 // awaitLeaders blocks until a Metadata response need no longer be delayed, or ctx ends.
-func (b *Broker) awaitLeaders(ctx context.Context, body *kmsg.MetadataRequest) {
+func (h *metadataHandler) awaitLeaders(ctx context.Context, body *kmsg.MetadataRequest) {
 	for ctx.Err() == nil {
-		atMost, changed := b.unreachable.wait(b.replicas.Image(), body)
+		atMost, changed := h.unreachable.wait(h.image(), body)
 		if atMost <= 0 {
 			return
 		}

@@ -19,13 +19,13 @@ import (
 
 func TestDelayedMetadataIsRetriableWhenTheNodeDies(t *testing.T) {
 	b := heldBroker(t)
-	b.unreachable.limit = time.Hour
-	b.unreachable.FetchFailed(2, io.EOF)
+	b.options.Unreachable.limit = time.Hour
+	b.options.Unreachable.FetchFailed(2, io.EOF)
 	delayed := make(chan struct{}, 1)
 	server, err := wire.NewServer(wire.ServerConfig{
 		Listener: wire.External, Log: slog.New(slog.DiscardHandler),
 		Handler: wire.HandlerFunc(func(req *wire.Request) {
-			b.metadata(req)
+			b.metadata.handle(req)
 			loop.Wake(delayed)
 		}),
 	})

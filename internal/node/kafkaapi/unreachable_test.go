@@ -50,11 +50,11 @@ func TestMetadataWaitsForTheSuccessorOfAMissingLeader(t *testing.T) {
 		if leader, took := told(b.askMetadata(t.Context(), "theirs")); leader != 2 || took != 0 {
 			t.Fatalf("leader %d after %v, before anything happened", leader, took)
 		}
-		b.unreachable.FetchFailed(2, context.Canceled) // its own doing
+		b.options.Unreachable.FetchFailed(2, context.Canceled) // its own doing
 		if _, took := told(b.askMetadata(t.Context(), "theirs")); took != 0 {
 			t.Fatalf("told after %v", took)
 		}
-		b.unreachable.FetchFailed(2, io.EOF)
+		b.options.Unreachable.FetchFailed(2, io.EOF)
 		if _, took := told(b.askMetadata(t.Context(), "own")); took != 0 {
 			t.Errorf("what another node leads was told after %v", took)
 		}
@@ -70,7 +70,7 @@ func TestMetadataWaitsForTheSuccessorOfAMissingLeader(t *testing.T) {
 		if leader, took := told(answers); leader != 3 || took != 700*time.Millisecond {
 			t.Errorf("leader %d after %v", leader, took)
 		}
-		if len(b.unreachable.since) != 0 {
+		if len(b.options.Unreachable.since) != 0 {
 			t.Error("a fenced node is missed still")
 		}
 	})
@@ -79,9 +79,9 @@ func TestMetadataWaitsForTheSuccessorOfAMissingLeader(t *testing.T) {
 func TestMetadataIsHeldForNoLongerThanASession(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		b := heldBroker(t)
-		b.unreachable.FetchFailed(2, io.EOF)
+		b.options.Unreachable.FetchFailed(2, io.EOF)
 		virtualtime.Sleep(time.Second)
-		b.unreachable.FetchFailed(2, io.EOF) // again, and it is missed since the first time
+		b.options.Unreachable.FetchFailed(2, io.EOF) // again, and it is missed since the first time
 		if leader, took := told(b.askMetadata(t.Context(), "theirs")); leader != 2 || took != 2500*time.Millisecond {
 			t.Errorf("leader %d after %v, want 2 after what is left of 3.5 s", leader, took)
 		}
@@ -94,14 +94,14 @@ func TestMetadataIsHeldForNoLongerThanASession(t *testing.T) {
 func TestMetadataIsToldWhenTheLeaderAnswersAgain(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		b := heldBroker(t)
-		b.unreachable.FetchFailed(2, io.EOF)
+		b.options.Unreachable.FetchFailed(2, io.EOF)
 		answers := b.askMetadata(t.Context(), "theirs")
-		time.AfterFunc(100*time.Millisecond, func() { b.unreachable.FetchSucceeded(2) })
+		time.AfterFunc(100*time.Millisecond, func() { b.options.Unreachable.FetchSucceeded(2) })
 		if leader, took := told(answers); leader != 2 || took != 100*time.Millisecond {
 			t.Errorf("leader %d after %v", leader, took)
 		}
 		gone, leave := context.WithCancel(t.Context())
-		b.unreachable.FetchFailed(2, io.EOF)
+		b.options.Unreachable.FetchFailed(2, io.EOF)
 		b.askMetadata(gone, "theirs")
 		leave()
 		synctest.Wait() // the bubble ends only when nothing waits any more
@@ -111,9 +111,9 @@ func TestMetadataIsToldWhenTheLeaderAnswersAgain(t *testing.T) {
 func TestMetadataDoesNotWaitWhereRecordsWouldWaitBehindIt(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		b := heldBroker(t)
-		b.unreachable.FetchFailed(2, io.EOF)
+		b.options.Unreachable.FetchFailed(2, io.EOF)
 		req := &kmsg.MetadataRequest{Version: 12, Topics: []kmsg.MetadataRequestTopic{{Topic: new("theirs")}}}
-		if _, took := told(nodetest.Send(t.Context(), t, func(r *wire.Request) { r.BesideRecords = true; b.metadata(r) }, req)); took != 0 {
+		if _, took := told(nodetest.Send(t.Context(), t, func(r *wire.Request) { r.BesideRecords = true; b.metadata.handle(r) }, req)); took != 0 {
 			t.Errorf("told after %v", took)
 		}
 	})
