@@ -18,9 +18,10 @@ type mirrorRecord struct {
 	PromotionExclude patterns                 `json:"promotionExclude,omitempty"`
 }
 
-// Mirror returns a copy of m with the omitted selectors that stay in force, and with the next status.guarded.
+// Mirror returns a shallow copy of m with the omitted selectors that stay in force, and with the next status.guarded. It
+// does not modify m.
 func Mirror(m *hwv1alpha1.Mirror) (inForce *hwv1alpha1.Mirror, held []Held) {
-	inForce = m.DeepCopy()
+	inForce = new(*m)
 	var was mirrorRecord
 	if stored := m.Status.Guarded; stored != nil {
 		_ = json.Unmarshal([]byte(stored.Settings), &was) // An unreadable record holds nothing.
@@ -37,13 +38,16 @@ func Mirror(m *hwv1alpha1.Mirror) (inForce *hwv1alpha1.Mirror, held []Held) {
 	switch {
 	case was.Groups == nil:
 	case spec.Groups != nil:
+		spec.Groups = new(*spec.Groups)
 		hold("groups.exclude", &spec.Groups.Exclude, was.Groups.Exclude, "[]", "groups such as %s get the source's offsets")
 	case !selectsAll(was.Groups.Include) || len(was.Groups.Exclude) > 0:
 		spec.Groups = was.Groups
 		held = append(held, Held{Field: "spec.groups", Confirm: `{include: [".*"]}`, Effect: "all groups get the source's offsets"})
 	}
 	next := mirrorRecord{}
-	if p := spec.Promotion; p != nil {
+	if spec.Promotion != nil {
+		p := new(*spec.Promotion)
+		spec.Promotion = p
 		if p.Mode == hwv1alpha1.PromotionForced { // A planned promotion loses nothing.
 			if !selectsAll(was.PromotionTopics) {
 				hold("promotion.topics", &p.Topics, was.PromotionTopics, `[".*"]`, "all topics, and not only those such as %s, are promoted without their latest records")

@@ -41,6 +41,9 @@ func TestAMirrorKeepsTheOmittedSelectorsThatLimitIt(t *testing.T) {
 			if held := strings.Join(got.Status.Guarded.Held, " "); held != c.held || !equality.Semantic.DeepEqual(got.Spec, want) {
 				t.Errorf("%+v: reconciliation %d holds %q with the spec %+v", c, reconciliation, held, got.Spec)
 			}
+			if !equality.Semantic.DeepEqual(after.Spec, mirror(c.after).Spec) {
+				t.Errorf("%+v: the argument was changed to %+v", c, after.Spec)
+			}
 			after.Status = got.Status
 		}
 	}
