@@ -44,7 +44,7 @@ func bootstrapCommand(dir *string) *cobra.Command {
 	cmd.Flags().StringVarP(&o.namespace, "namespace", "n", "", "namespace of the ReplicaSet (default: the context's)")
 	cmd.Flags().StringVar(&o.listener, "listener", "", "name of the listener (default: the first, or the User's)")
 	cmd.Flags().StringVar(&o.configDir, "config", "", "directory to which to write kcat.conf, client.properties and the other files of the User's Secret")
-	cmd.Flags().StringVar(&o.user, "user", "", "User whose credentials --config writes (default: REPLICASET-admin, unless the listener is anonymous)")
+	cmd.Flags().StringVar(&o.user, "user", "", "User whose credentials --config writes, as NAME or NAMESPACE/NAME (default: REPLICASET-admin, unless the listener is anonymous)")
 	return cmd
 }
 

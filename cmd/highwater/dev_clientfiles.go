@@ -31,11 +31,11 @@ func readUserFiles(ctx context.Context, k client.Client, rs *hwv1alpha1.ReplicaS
 	u, err := session.AwaitUser(ctx, k, rs, name)
 	switch {
 	case err != nil:
-		return nil, "", fmt.Errorf("%w; pass --user with a name from kubectl get hwu -n %s", err, rs.Namespace)
+		return nil, "", fmt.Errorf("%w; pass --user with a NAME or NAMESPACE/NAME from kubectl get hwu -A", err)
 	case u.ReplicaSetKey() != client.ObjectKeyFromObject(rs):
-		return nil, "", session.Usagef("--user=%s belongs to ReplicaSet %s, not to %s", name, u.Spec.ReplicaSetRef.Name, rs.Name)
+		return nil, "", session.Usagef("--user=%s belongs to ReplicaSet %s, not to %s", name, u.ReplicaSetKey(), client.ObjectKeyFromObject(rs))
 	case u.Status.SecretName == "" || u.Status.Listener == "":
-		return nil, "", fmt.Errorf("the Secret of User %s has no client configuration; see kubectl describe hwu %[1]s -n %s", name, rs.Namespace)
+		return nil, "", fmt.Errorf("the Secret of User %s has no client configuration; see kubectl describe hwu %[1]s -n %s", u.Name, u.Namespace)
 	}
 	var secret corev1.Secret
 	if err := k.Get(ctx, client.ObjectKey{Namespace: u.Namespace, Name: u.Status.SecretName}, &secret); err != nil {

@@ -6,7 +6,33 @@ import (
 	"testing"
 
 	. "github.com/onsi/gomega"
+	corev1 "k8s.io/api/core/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/runtime"
+	"sigs.k8s.io/controller-runtime/pkg/client/fake"
+
+	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
 )
+
+func TestClientFilesOfATenantsUser(t *testing.T) {
+	g, scheme := NewWithT(t), runtime.NewScheme()
+	g.Expect(corev1.AddToScheme(scheme)).To(Succeed())
+	g.Expect(hwv1alpha1.AddToScheme(scheme)).To(Succeed())
+	rs := &hwv1alpha1.ReplicaSet{ObjectMeta: metav1.ObjectMeta{Namespace: "kafka", Name: "logs"}}
+	name := metav1.ObjectMeta{Namespace: "shop", Name: "app"}
+	u := &hwv1alpha1.User{ObjectMeta: name, Status: hwv1alpha1.UserStatus{SecretName: "app", Listener: "tls"}}
+	u.Spec.ReplicaSetRef.Namespace, u.Spec.ReplicaSetRef.Name = "kafka", "logs"
+	k := fake.NewClientBuilder().WithScheme(scheme).WithObjects(u, &corev1.Secret{ObjectMeta: name, Data: clientFiles{"password": []byte("secret")}}).Build()
+
+	files, listener, err := readUserFiles(t.Context(), k, rs, "shop/app")
+	g.Expect(err).NotTo(HaveOccurred())
+	g.Expect(files).To(HaveKeyWithValue("password", []byte("secret")))
+	g.Expect(listener).To(Equal("tls"))
+
+	rs.Namespace = "other"
+	_, _, err = readUserFiles(t.Context(), k, rs, "shop/app")
+	g.Expect(err).To(MatchError(ContainSubstring("belongs to ReplicaSet kafka/logs, not to other/logs")))
+}
 
 func TestClientFilesArePrivateAndWorkFromAnyDirectory(t *testing.T) {
 	g, dir := NewWithT(t), t.TempDir()

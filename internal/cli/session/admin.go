@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"strings"
 	"time"
 
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
@@ -42,8 +43,16 @@ func adminCredentials(ctx context.Context, kube client.Client, rs *hwv1alpha1.Re
 	return c, err
 }
 
-// AwaitUser reads a User. If the ReplicaSet is ready, it briefly waits for the User to exist and be ready too. It returns
-// one that does not become ready, because its credentials can still work.
+// userKey resolves the NAME or NAMESPACE/NAME of a User. The namespace defaults to the ReplicaSet's.
+func userKey(rs *hwv1alpha1.ReplicaSet, name string) client.ObjectKey {
+	if namespace, rest, qualified := strings.Cut(name, "/"); qualified {
+		return client.ObjectKey{Namespace: namespace, Name: rest}
+	}
+	return client.ObjectKey{Namespace: rs.Namespace, Name: name}
+}
+
+// AwaitUser reads the User with a NAME or NAMESPACE/NAME. If the ReplicaSet is ready, it briefly waits for the User to
+// exist and be ready too. It returns one that does not become ready, because its credentials can still work.
 func AwaitUser(ctx context.Context, kube client.Client, rs *hwv1alpha1.ReplicaSet, name string) (*hwv1alpha1.User, error) {
 	u := &hwv1alpha1.User{}
 	var readErr error
@@ -54,7 +63,7 @@ func AwaitUser(ctx context.Context, kube client.Client, rs *hwv1alpha1.ReplicaSe
 	}
 	// The only error is the end of the wait. The requests use the caller's context, so that none fails because of that.
 	_ = wait.PollUntilContextTimeout(ctx, 200*time.Millisecond, limit, true, func(context.Context) (bool, error) {
-		readErr = kube.Get(ctx, client.ObjectKey{Namespace: rs.Namespace, Name: name}, u)
+		readErr = kube.Get(ctx, userKey(rs, name), u)
 		settled := meta.IsStatusConditionTrue(u.Status.Conditions, hwv1alpha1.UserReady) || meta.IsStatusConditionTrue(u.Status.Conditions, hwv1alpha1.ConditionStalled)
 		return settled || !serving || client.IgnoreNotFound(readErr) != nil, nil
 	})

@@ -6,7 +6,6 @@ import (
 	"crypto/tls"
 	"crypto/x509"
 	"fmt"
-	"strings"
 
 	"github.com/spf13/cobra"
 	"github.com/twmb/franz-go/pkg/sasl"
@@ -122,10 +121,7 @@ func fileCredentials(path string) (*credentials, error) {
 }
 
 func userCredentials(ctx context.Context, kube client.Client, rs *hwv1alpha1.ReplicaSet, name string) (*credentials, error) {
-	u, key := &hwv1alpha1.User{}, client.ObjectKey{Namespace: rs.Namespace, Name: name}
-	if namespace, rest, qualified := strings.Cut(name, "/"); qualified {
-		key = client.ObjectKey{Namespace: namespace, Name: rest}
-	}
+	u, key := &hwv1alpha1.User{}, userKey(rs, name)
 	if err := kube.Get(ctx, key, u); apierrors.IsNotFound(err) {
 		return nil, fmt.Errorf("namespace %s has no User %q; list them with kubectl get hwu -n %[1]s. To select a kubeconfig user, pass --context", key.Namespace, key.Name)
 	} else if err != nil {
