@@ -11,6 +11,7 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+	"k8s.io/apimachinery/pkg/types"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 	"sigs.k8s.io/yaml"
 
@@ -19,9 +20,8 @@ import (
 	"github.com/highwater-io/highwater/internal/testkit/checkout"
 )
 
-// installPolicies limits the admission policies in a file to some namespaces. It never deletes them, because an API
-// server does not restart its watch of PVCs for a later policy.
-func installPolicies(ctx context.Context, file string, namespaces ...any) {
+// installPolicies limits the admission policies in a file to some namespaces, and returns their objects.
+func installPolicies(ctx context.Context, file string, namespaces ...any) (objects []*unstructured.Unstructured) {
 	GinkgoHelper()
 	text, err := os.ReadFile(filepath.Join(checkout.Root(), "config", "prerequisites", file))
 	Expect(err).NotTo(HaveOccurred())
@@ -32,18 +32,33 @@ func installPolicies(ctx context.Context, file string, namespaces ...any) {
 			own := map[string]any{"key": corev1.LabelMetadataName, "operator": "In", "values": namespaces}
 			Expect(unstructured.SetNestedSlice(object.Object, []any{own}, "spec", "matchResources", "namespaceSelector", "matchExpressions")).To(Succeed())
 		}
-		Expect(api.Create(ctx, object)).To(Succeed())
+		Expect(api.Create(ctx, object.DeepCopy())).To(Succeed())
+		objects = append(objects, object)
+	}
+	return objects
+}
+
+// reinstallPolicies waits in between until a request that they reject succeeds. The API server has then stopped its
+// watches of the parameters.
+func reinstallPolicies(ctx context.Context, objects []*unstructured.Unstructured, request func() error) {
+	GinkgoHelper()
+	for _, object := range objects {
+		Expect(api.Delete(ctx, object.DeepCopy())).To(Succeed())
+	}
+	Eventually(request).Should(Succeed())
+	for _, object := range objects {
+		Expect(api.Create(ctx, object.DeepCopy())).To(Succeed())
 	}
 }
 
 var _ = Describe("A pod from the operator of 0.4.0", func() {
 	It("is rejected until the spec itself secures the cluster", func(ctx SpecContext) {
 		f := newFixture(ctx)
-		installPolicies(ctx, "secure_defaults.yaml", f.namespace)
+		later := newFixture(ctx)
+		policies := installPolicies(ctx, "secure_defaults.yaml", f.namespace, later.namespace)
 		f.start(ctx, nil)
-		running := f.pods(ctx)[specs.PodName(f.getSet(ctx), 0)]
 		create := func(earlier bool) error {
-			pod := running.DeepCopy()
+			pod := new(f.pods(ctx)[specs.PodName(f.getSet(ctx), 0)])
 			pod.Name, pod.ResourceVersion = "replacement", ""
 			if earlier {
 				delete(pod.Annotations, specs.AnnotationSecureDefaults)
@@ -53,10 +68,43 @@ var _ = Describe("A pod from the operator of 0.4.0", func() {
 		Eventually(create).WithArguments(true).Should(MatchError(ContainSubstring("this operator would open ReplicaSet")))
 		Expect(create(false)).To(Succeed())
 
+		By("reinstalling the policy before a ReplicaSet is created")
+		reinstallPolicies(ctx, policies, func() error { return create(true) })
+		first := f
+		f = later
+		f.start(ctx, nil)
+		Eventually(create).WithArguments(true).Should(MatchError(ContainSubstring("this operator would open ReplicaSet")))
+
+		By("adopting a PVC as each operator would")
+		var claims corev1.PersistentVolumeClaimList
+		Expect(api.List(ctx, &claims, client.InNamespace(f.namespace))).To(Succeed())
+		adopt := func(labels ...string) error {
+			claim := claims.Items[0].DeepCopy()
+			for _, label := range labels {
+				claim.Labels[label] = "successor"
+			}
+			return api.Patch(ctx, claim, client.MergeFrom(&claims.Items[0]), client.DryRunAll)
+		}
+		Eventually(adopt).WithArguments(specs.LabelReplicaSetUID).Should(MatchError(ContainSubstring("would open the volumes")))
+		Expect(adopt(specs.LabelReplicaSetUID, specs.LabelSecureDefaults)).To(Succeed())
+
 		change(ctx, f.getSet(ctx), func(rs *hwv1alpha1.ReplicaSet) {
 			rs.Spec.TLS, rs.Spec.Authorization, rs.Spec.Listeners = &hwv1alpha1.TLSSpec{}, &hwv1alpha1.AuthorizationSpec{}, new(rs.EffectiveListeners())
 		})
 		Eventually(create).WithArguments(true).Should(Succeed())
+
+		By("removing the label, as kubectl replace does, before and after 0.4.0 has written the status")
+		rs := first.getSet(ctx)
+		patch := func(text string) client.Patch { return client.RawPatch(types.MergePatchType, []byte(text)) }
+		unlabel := func() error {
+			return api.Patch(ctx, rs.DeepCopy(), patch(`{"metadata":{"labels":null}}`), client.DryRunAll)
+		}
+		Expect(unlabel()).To(Succeed())
+		probe := &corev1.ConfigMap{ObjectMeta: metav1.ObjectMeta{Namespace: first.namespace, Name: "probe"}}
+		allow := first.denyUnless(ctx, "object.metadata.name != 'probe' && !object.?status.?clientAccess.hasValue()", metav1.StatusReasonInvalid, "*/*", probe)
+		defer allow()
+		Expect(api.Status().Patch(ctx, rs, patch(`{"status":{"clientAccess":null}}`))).To(Succeed())
+		Expect(unlabel()).To(MatchError(ContainSubstring("use kubectl apply")))
 	})
 })
 
@@ -65,7 +113,7 @@ var _ = Describe("The deletion of a namespace", func() {
 		f := newFixture(ctx)
 		other := &corev1.Namespace{ObjectMeta: metav1.ObjectMeta{Name: f.namespace + "-other"}}
 		Expect(api.Create(ctx, other)).To(Succeed())
-		installPolicies(ctx, "retained_volumes.yaml", f.namespace, other.Name)
+		policies := installPolicies(ctx, "retained_volumes.yaml", f.namespace, other.Name)
 		namespace := &corev1.Namespace{ObjectMeta: metav1.ObjectMeta{Name: f.namespace}}
 		deletion := func() error { return api.Delete(ctx, namespace.DeepCopy(), client.DryRunAll) }
 		rejected := MatchError(ContainSubstring("kubectl annotate namespace " + f.namespace + " " + specs.AnnotationDeleteVolumes + "=true"))
@@ -91,7 +139,22 @@ var _ = Describe("The deletion of a namespace", func() {
 		Expect(claims.Items).To(HaveEach(HaveField("Annotations", Not(ContainElement(string(hwv1alpha1.VolumesDelete))))))
 		Eventually(deletion).Should(rejected) // The API server's cache of PVCs can lag.
 
-		change(ctx, namespace, func(n *corev1.Namespace) { n.Annotations = map[string]string{specs.AnnotationDeleteVolumes: "true"} })
+		confirm := func(value string) {
+			change(ctx, namespace, func(n *corev1.Namespace) { n.Annotations = map[string]string{specs.AnnotationDeleteVolumes: value} })
+		}
+		confirm("true")
 		Eventually(deletion).Should(Succeed())
+		confirm("false")
+		Eventually(deletion).Should(rejected)
+		deleteClaims := func() error { // as the namespace controller does
+			return api.DeleteAllOf(ctx, &corev1.PersistentVolumeClaim{}, client.InNamespace(f.namespace), client.DryRunAll)
+		}
+		Expect(deleteClaims()).To(Succeed(), "the namespace is not terminating")
+
+		By("reinstalling the policies, while the namespace begins to terminate")
+		reinstallPolicies(ctx, policies, func() error { return api.Delete(ctx, namespace.DeepCopy()) })
+		Eventually(deleteClaims).Should(rejected)
+		confirm("true")
+		Eventually(deleteClaims).Should(Succeed())
 	})
 })

@@ -77,6 +77,9 @@ func (r *Reconciler) prepare(ctx context.Context, api *kube.API, past *history) 
 	if err := upgrade.RecordDefaults(ctx, api); err != nil {
 		return none, err
 	}
+	if err := upgrade.GuardRollback(ctx, api); err != nil {
+		return none, err
+	}
 	// The finalizer must exist before the first PVC that it is to delete.
 	if err := retention.Prepare(ctx, api); err != nil {
 		return none, err

@@ -32,10 +32,7 @@ func BindClaim(rs *hwv1alpha1.ReplicaSet, claim *corev1.PersistentVolumeClaim) {
 	if mayGoWithNamespace(rs) {
 		meta.Annotations[annotationRetention] = string(hwv1alpha1.VolumesDelete)
 	}
-	delete(meta.Labels, LabelSecureDefaults)
-	if reliesOnSecureDefaults(rs) {
-		meta.Labels[LabelSecureDefaults] = "true"
-	}
+	MarkSecureDefaults(rs, meta)
 	PreventPruning(meta)
 }
 

@@ -1,15 +1,28 @@
 package specs
 
-import hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
+import (
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
-// The policy in config/prerequisites/secure_defaults.yaml admits a pod on a PVC with the label only if the pod has the
-// annotation. The operator of 0.4.0 sets neither, so after a rollback it cannot restart the nodes with its own defaults.
+	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
+)
+
+// The policy in config/prerequisites/secure_defaults.yaml admits a pod of a ReplicaSet with the label only if the pod has
+// the annotation, and the adoption of a PVC with the label only if the label changes too. The operator of 0.4.0 sets
+// neither, so after a rollback it cannot start the nodes with its own defaults.
 const (
-	// LabelSecureDefaults is "true" on the PVCs of a ReplicaSet that 0.4.0 would open, and otherwise absent.
+	// LabelSecureDefaults is on a ReplicaSet that 0.4.0 would open, and on its PVCs. Its value is the ReplicaSet's UID.
 	LabelSecureDefaults = labelPrefix + "secure-defaults"
 	// AnnotationSecureDefaults is "true" on the pod of every node.
 	AnnotationSecureDefaults = labelPrefix + "secure-defaults"
 )
+
+// MarkSecureDefaults sets or removes LabelSecureDefaults in the metadata of rs or of one of its PVCs.
+func MarkSecureDefaults(rs *hwv1alpha1.ReplicaSet, meta *metav1.ObjectMeta) {
+	delete(meta.Labels, LabelSecureDefaults)
+	if reliesOnSecureDefaults(rs) {
+		metav1.SetMetaDataLabel(meta, LabelSecureDefaults, string(rs.UID))
+	}
+}
 
 // reliesOnSecureDefaults reports whether something other than the spec protects the cluster: mutual TLS by default, client
 // logins and ACLs by default, or a held omission.

@@ -3,6 +3,7 @@ package upgrade
 import (
 	"context"
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 
@@ -11,10 +12,27 @@ import (
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
 	"github.com/highwater-io/highwater/controllers/omission"
+	"github.com/highwater-io/highwater/controllers/replicaset/internal/findings"
 	"github.com/highwater-io/highwater/controllers/replicaset/internal/kube"
 	"github.com/highwater-io/highwater/controllers/replicaset/internal/observed"
 	"github.com/highwater-io/highwater/controllers/specs"
 )
+
+// GuardRollback maintains specs.LabelSecureDefaults on the ReplicaSet, and updates api.Owner. Call it before any pod is created.
+func GuardRollback(ctx context.Context, api *kube.API) error {
+	rs := api.Owner
+	changed := rs.DeepCopy()
+	if specs.MarkSecureDefaults(rs, &changed.ObjectMeta); maps.Equal(rs.Labels, changed.Labels) {
+		return nil
+	}
+	done, err := api.Attempt(findings.Update, rs, func() error {
+		return api.Client.Patch(ctx, changed, client.MergeFromWithOptions(rs, client.MergeFromWithOptimisticLock{}), fieldOwner)
+	})
+	if done {
+		rs.ObjectMeta = changed.ObjectMeta
+	}
+	return err
+}
 
 // erasedStatus has the fields that a rollback to 0.4.0 removes from the status. Without them, a cluster that relies on
 // the secure defaults is indistinguishable from an open one of 0.4.0.
@@ -28,7 +46,7 @@ type erasedStatus struct {
 func findErased(ctx context.Context, api *kube.API) (erasedStatus, error) {
 	rs := api.Owner
 	var claims corev1.PersistentVolumeClaimList
-	protected := client.MatchingLabels{specs.LabelReplicaSetUID: string(rs.UID), specs.LabelSecureDefaults: "true"}
+	protected := client.MatchingLabels{specs.LabelReplicaSetUID: string(rs.UID), specs.LabelSecureDefaults: string(rs.UID)}
 	if err := api.Live.List(ctx, &claims, client.InNamespace(rs.Namespace), protected); err != nil {
 		return erasedStatus{}, kube.Describe(err, "list the PVCs of", rs)
 	}

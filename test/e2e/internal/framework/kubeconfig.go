@@ -29,6 +29,7 @@ var Prerequisites = append([]string{
 	"validatingadmissionpolicy/highwater-retained-volumes", "validatingadmissionpolicybinding/highwater-retained-volumes",
 	"validatingadmissionpolicy/highwater-retained-replicasets", "validatingadmissionpolicybinding/highwater-retained-replicasets",
 	"validatingadmissionpolicy/highwater-secure-defaults", "validatingadmissionpolicybinding/highwater-secure-defaults",
+	"validatingadmissionpolicybinding/highwater-retained-claims", "validatingadmissionpolicybinding/highwater-secure-defaults-marks",
 }, CRDs...)
 
 // keptInstallation is set once this run has installed Highwater with -keep.
