@@ -6,6 +6,7 @@ import (
 	. "github.com/onsi/ginkgo/v2"
 	. "github.com/onsi/gomega"
 	corev1 "k8s.io/api/core/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
@@ -14,7 +15,7 @@ import (
 )
 
 var _ = Describe("A cluster that starts on existing volumes", func() {
-	It("tells its brokers which Users exist, until it has revoked the others", func(ctx SpecContext) {
+	It("tells its brokers the access of each User, until the metadata has no other", func(ctx SpecContext) {
 		f := newUserFixture(ctx)
 		files := func() map[string]string {
 			var config corev1.ConfigMap
@@ -22,6 +23,8 @@ var _ = Describe("A cluster that starts on existing volumes", func() {
 			return config.Data
 		}
 		kept := eventuallyGranted(ctx, f.createUser(ctx, "kept"))
+		rotated := eventuallyGranted(ctx, f.createUser(ctx, "rotated"))
+		narrowed := eventuallyGranted(ctx, f.createUser(ctx, "narrowed"))
 		gone := eventuallyGranted(ctx, f.createUser(ctx, "gone"))
 		external := eventuallyGranted(ctx, f.createUser(ctx, "external", func(s *hwv1alpha1.UserSpec) {
 			s.Authentication.Type = hwv1alpha1.UserExternal
@@ -37,10 +40,21 @@ var _ = Describe("A cluster that starts on existing volumes", func() {
 		f.cluster.Lose(cluster.Disconnected, time.Now())
 		deleteUser(ctx, gone)
 		deleteUser(ctx, external)
+		Expect(api.Delete(ctx, &corev1.Secret{ObjectMeta: metav1.ObjectMeta{Namespace: f.namespace, Name: rotated.Status.SecretName}})).To(Succeed())
+		change(ctx, narrowed, func(u *hwv1alpha1.User) { u.Spec.ACLs[0].Resource.Name = "another" })
+		for _, u := range []*hwv1alpha1.User{rotated, narrowed} {
+			Eventually(func() (string, error) {
+				err := api.Get(ctx, client.ObjectKeyFromObject(u), u)
+				return u.Status.AccessDigest, err
+			}).Should(BeEmpty())
+		}
 
 		change(ctx, f.getSet(ctx), func(rs *hwv1alpha1.ReplicaSet) { rs.Spec.Hibernate = false })
 		Eventually(f.pods).WithArguments(ctx).ShouldNot(BeEmpty())
-		Expect(files()).To(HaveKeyWithValue(login.RosterFile, string(kept.UID)))
+		Expect(kept.Status.AccessDigest).NotTo(BeEmpty())
+		Expect(login.ParseRoster(files()[login.RosterFile])).To(Equal(login.Roster{
+			string(kept.UID): kept.Status.AccessDigest, string(rotated.UID): login.Unknown, string(narrowed.UID): login.Unknown,
+		}))
 
 		f.cluster.Follow(0, 2)
 		Eventually(files).ShouldNot(HaveKey(login.RosterFile))

@@ -218,6 +218,12 @@ type UserStatus struct {
 	// certificateNotAfter is the time at which the certificate in the Secret expires. The operator renews it earlier.
 	// +optional
 	CertificateNotAfter *metav1.Time `json:"certificateNotAfter,omitempty"`
+
+	// accessDigest identifies the credentials and ACLs that the operator last applied, and reveals nothing of them. Brokers
+	// that start on volumes or a backup with other ones admit the principal only after the operator has replaced those.
+	// +optional
+	// +kubebuilder:validation:MaxLength=64
+	AccessDigest string `json:"accessDigest,omitempty"`
 }
 
 // User is a Kafka principal of a ReplicaSet, with its credentials, ACLs and quotas. Deleting it ends its access.

@@ -24,6 +24,7 @@ import (
 	"github.com/highwater-io/highwater/controllers/report"
 	"github.com/highwater-io/highwater/controllers/salvage"
 	"github.com/highwater-io/highwater/controllers/tenancy"
+	"github.com/highwater-io/highwater/pkg/kafka/login"
 )
 
 // finalizer keeps a deleted User until its access has ended.
@@ -233,6 +234,8 @@ func (r *Reconciler) manage(ctx context.Context, o *observed, u *hwv1alpha1.User
 		log.FromContext(ctx).Info("failed to apply a User; retrying", "user", u.Name, "error", err.Error())
 		result.pending = "the cluster has not confirmed the change; if this lasts, check the operator's log and that the nodes' image supports Users"
 		o.recheckAfter(afterFailure)
+	case verify != nil || u.Spec.Authentication.Type != hwv1alpha1.UserPassword: // An unchecked password may be an old one.
+		result.digest = login.Digest(o.state.Image, o.principal)
 	}
 	return result, nil
 }

@@ -58,6 +58,11 @@ func (r *Reconciler) reconcileSecret(ctx context.Context, o *observed, u *hwv1al
 	if err != nil {
 		return result, err
 	}
+	if c.password != "" && c.issued != "" {
+		if err := r.withdrawDigest(ctx, u); err != nil {
+			return result, err
+		}
+	}
 	next := wantedSecret(u, name, current, secretData(u, c.credentials, e))
 	setOwners(next, u, o.users[1:])
 	switch {

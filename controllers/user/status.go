@@ -31,6 +31,8 @@ type outcome struct {
 	held string
 	// unreachable means that the cluster could not be compared with the spec.
 	unreachable bool
+	// digest is set if the principal's credentials and ACLs are now the intended ones.
+	digest string
 
 	secretName, listener string
 	notAfter             *metav1.Time
@@ -91,5 +93,6 @@ func status(u *hwv1alpha1.User, result outcome, now metav1.Time) hwv1alpha1.User
 	return hwv1alpha1.UserStatus{
 		ObservedGeneration: u.Generation, Conditions: c.Done(), Principal: u.Principal(),
 		SecretName: result.secretName, Listener: result.listener, CertificateNotAfter: result.notAfter,
+		AccessDigest: accessDigest(u, result),
 	}
 }

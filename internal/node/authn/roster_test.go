@@ -10,7 +10,7 @@ import (
 	"github.com/highwater-io/highwater/pkg/metadata"
 )
 
-func TestRosterAdmitsOnlyPrincipalsWhoseUsersExist(t *testing.T) {
+func TestRosterAdmitsOnlyPrincipalsWhoseUsersExistUnchanged(t *testing.T) {
 	grant := func(id byte, name, uid string) metadata.Record {
 		acl := login.Grant{Principal: "User:" + name, Credential: login.UserPrefix + "Password_" + name + "_" + uid}.ACL()
 		acl.ID = ident.UUID{id}
@@ -47,12 +47,31 @@ func TestRosterAdmitsOnlyPrincipalsWhoseUsersExist(t *testing.T) {
 
 	load("")
 	expect("without Users", map[string]bool{"gone": false, "kept": false, "unmanaged": true})
-	load("same\nnew")
+	load("same=current\nnew=current")
 	expect("with a User", map[string]bool{"gone": false, "kept": true})
 	f.apply(grant(3, "gone", "new"))
 	expect("before the successor has replaced the password", map[string]bool{"gone": false})
 	f.apply(&metadata.RemoveAccessControlEntryRecord{ID: ident.UUID{1}})
 	expect("after the takeover", map[string]bool{"gone": true})
+
+	restarted := login.Roster{"same": login.Digest(f.image.Load(), "User:kept")}.String()
+	load(restarted)
+	expect("with the access that was last applied", map[string]bool{"kept": true})
+	deny := metadata.AccessControlEntryRecord{ID: ident.UUID{4}, Principal: "User:kept", Host: "*", ResourceName: "t", ResourceType: 2, PatternType: 3, Operation: 3, PermissionType: 2}
+	f.apply(&deny)
+	expect("with other ACLs", map[string]bool{"kept": false})
+	f.apply(&metadata.RemoveAccessControlEntryRecord{ID: deny.ID})
+	expect("with the same ACLs again", map[string]bool{"kept": true})
+	load("same=")
+	expect("with a change that is not applied", map[string]bool{"kept": false})
+	rotated := *stored(scramSHA512, "kept", "rotated")
+	rotated.Salt = []byte("another salt")
+	delta := metadata.NewDelta(f.image.Load())
+	if err := delta.Replay(&rotated); err != nil {
+		t.Fatal(err)
+	}
+	load(login.Roster{"same": login.Digest(delta.Image(99, 1), "User:kept")}.String())
+	expect("with an earlier password", map[string]bool{"kept": false})
 
 	load("")
 	if err := f.LoadRoster(t.TempDir()); err == nil {

@@ -3,11 +3,13 @@ package security
 import (
 	"context"
 	"maps"
+	"strings"
 	"time"
 
 	. "github.com/onsi/ginkgo/v2"
 	. "github.com/onsi/gomega"
 	"github.com/twmb/franz-go/pkg/kgo"
+	"github.com/twmb/franz-go/pkg/sasl"
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/api/resource"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -20,7 +22,7 @@ import (
 	fw "github.com/highwater-io/highwater/test/e2e/internal/framework"
 )
 
-var _ = Describe("The password of a deleted User", Ordered, label, Label("users", "olddata"), fw.NeedsLocal, func() {
+var _ = Describe("The password of a deleted User, and a replaced one", Ordered, label, Label("users", "olddata"), fw.NeedsLocal, func() {
 	c := userCluster{fw.NewCluster(fw.Setup{})}
 	limit := fw.Limit(5 * time.Minute)
 
@@ -34,11 +36,13 @@ var _ = Describe("The password of a deleted User", Ordered, label, Label("users"
 		return rs
 	}
 
-	// replace deletes the ReplicaSet and then a User, so that the old data still has the User's access. From the creation
-	// of the next ReplicaSet until that is ready, and once afterwards, the User's password must fail.
+	// replace deletes the ReplicaSet and then a User and another's password, so that the old data still has their access.
+	// From the creation of the next ReplicaSet until that is ready, and once afterwards, both passwords must fail.
 	replace := func(ctx SpecContext, volumes hwv1alpha1.VolumeRetention, next *hwv1alpha1.ReplicaSet) {
 		GinkgoHelper()
 		gone, former := c.create(ctx, "gone", hwv1alpha1.UserPassword)
+		_, unchanged := c.create(ctx, "kept-"+strings.ToLower(string(volumes)), hwv1alpha1.UserPassword)
+		rotated, earlier := c.create(ctx, "rotated-"+strings.ToLower(string(volumes)), hwv1alpha1.UserPassword)
 		Eventually(ctx, former.produces).WithArguments("before").Should(Succeed())
 		written := time.Now()
 		Eventually(ctx, c.ReplicaSet).Within(fw.Seconds(90)).Should(HaveField("Status.Backup", And(Not(BeNil()),
@@ -50,32 +54,36 @@ var _ = Describe("The password of a deleted User", Ordered, label, Label("users"
 		fw.Must(c.Kubectl(ctx, "delete", "hwrs", "logs", "--cascade=foreground", "-n", c.Namespace))
 		Eventually(ctx, c.ListPods).WithArguments(client.HasLabels{specs.LabelReplicaSet}).Within(fw.Seconds(120)).Should(BeEmpty())
 		c.remove(ctx, gone)
+		Expect(c.Client.Delete(ctx, &corev1.Secret{ObjectMeta: metav1.ObjectMeta{Namespace: c.Namespace, Name: rotated.SecretName()}})).To(Succeed())
 
 		Expect(c.Client.Create(ctx, next)).To(Succeed())
-		logsIn := func(ctx context.Context) bool {
+		logsIn := func(ctx context.Context, mechanism sasl.Mechanism) bool {
 			address, err := c.Local.Address(ctx, 0, specs.ListenerPortName(9096))
 			if err != nil {
 				return false
 			}
 			config := clientTLS(ctx, c.Cluster)
 			config.ServerName = specs.Host(next, 0)
-			cl := fw.Must(kgo.NewClient(kgo.SeedBrokers(address), kgo.DialTLSConfig(config), kgo.SASL(former.mechanism()), kgo.RequestRetries(0)))
+			cl := fw.Must(kgo.NewClient(kgo.SeedBrokers(address), kgo.DialTLSConfig(config), kgo.SASL(mechanism), kgo.RequestRetries(0)))
 			defer cl.Close()
 			ctx, cancel := context.WithTimeout(ctx, fw.Seconds(1))
 			defer cancel()
 			return ping(ctx, cl) == nil
 		}
 		Eventually(ctx, func() *hwv1alpha1.ReplicaSet {
-			Expect(logsIn(ctx)).To(BeFalse())
+			Expect(logsIn(ctx, former.mechanism())).To(BeFalse())
+			Expect(logsIn(ctx, earlier.mechanism())).To(BeFalse())
 			return c.ReplicaSet(ctx)
 		}).Within(fw.Seconds(120)).ProbeEvery(10 * time.Millisecond).Should(fw.HaveTrue(hwv1alpha1.ReplicaSetReady))
 		app, current := c.create(ctx, "app", hwv1alpha1.UserPassword)
 		current.expectRoundTrip(ctx)
-		Expect(logsIn(ctx)).To(BeFalse())
+		Expect(logsIn(ctx, former.mechanism())).To(BeFalse())
+		Expect(logsIn(ctx, earlier.mechanism())).To(BeFalse())
+		Expect(logsIn(ctx, unchanged.mechanism())).To(BeTrue())
 
 		By("showing that only the password was wrong")
 		former.files = maps.Clone(current.files)
-		Expect(logsIn(ctx)).To(BeTrue())
+		Expect(logsIn(ctx, former.mechanism())).To(BeTrue())
 		c.remove(ctx, app)
 	}
 

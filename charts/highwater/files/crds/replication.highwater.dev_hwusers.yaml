@@ -440,6 +440,12 @@ spec:
               observedGeneration: 0
             description: status is the observed state of the User.
             properties:
+              accessDigest:
+                description: |-
+                  accessDigest identifies the credentials and ACLs that the operator last applied, and reveals nothing of them. Brokers
+                  that start on volumes or a backup with other ones admit the principal only after the operator has replaced those.
+                maxLength: 64
+                type: string
               certificateNotAfter:
                 description: certificateNotAfter is the time at which the certificate
                   in the Secret expires. The operator renews it earlier.

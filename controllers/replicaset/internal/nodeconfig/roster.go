@@ -2,10 +2,12 @@ package nodeconfig
 
 import (
 	"context"
+	"maps"
 	"slices"
 	"sync"
 
 	corev1 "k8s.io/api/core/v1"
+	"k8s.io/apimachinery/pkg/api/meta"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 	"sigs.k8s.io/controller-runtime/pkg/log"
 
@@ -20,7 +22,7 @@ import (
 )
 
 // userRoster returns a function that adds the login.Roster to the nodes' ConfigMap. The roster is there from before the
-// first pod starts on metadata that may be out of date, until the operator has revoked the grants that have no User.
+// first pod starts on metadata that may be out of date, until the operator has brought every grant's access up to date.
 func userRoster(ctx context.Context, api *kube.API, snap observed.Snapshot) func(wanted, existing *corev1.ConfigMap) {
 	read := sync.OnceValues(func() (login.Roster, error) { return readRoster(ctx, api.Client, snap.RS) })
 	return func(wanted, existing *corev1.ConfigMap) {
@@ -31,14 +33,27 @@ func userRoster(ctx context.Context, api *kube.API, snap observed.Snapshot) func
 			return
 		}
 		roster, err := read()
+		roster, previous := maps.Clone(roster), login.ParseRoster(stored)
+		if outdated { // What was confirmed before does not hold for this metadata.
+			maps.DeleteFunc(previous, func(_, access string) bool { return access == login.Current })
+		}
 		if err != nil {
 			log.FromContext(ctx).Info("failed to list the Users; the brokers keep their previous list", "error", err.Error())
-			roster = login.ParseRoster(stored)
+			roster = previous
 		}
-		if outdated || !snap.Confirmed() || !roster.Covers(snap.State.Image) {
-			wanted.Data[login.RosterFile] = roster.String()
-			api.Notes.RecheckAfter(findings.ActivePoll) // Neither a new User nor a revocation triggers a reconciliation.
+		for uid := range roster {
+			if previous[uid] == login.Current {
+				roster[uid] = login.Current
+			}
 		}
+		if !outdated && snap.Confirmed() {
+			if roster.Covers(snap.State.Image) {
+				return
+			}
+			roster.Confirm(snap.State.Image)
+		}
+		wanted.Data[login.RosterFile] = roster.String()
+		api.Notes.RecheckAfter(findings.ActivePoll) // Neither a change of a User nor a revocation triggers a reconciliation.
 	}
 }
 
@@ -56,8 +71,18 @@ func readRoster(ctx context.Context, cache client.Reader, rs *hwv1alpha1.Replica
 	for i := range users {
 		u := &users[i]
 		if _, granted := tenancy.For(rs, u.Namespace); granted && u.DeletionTimestamp.IsZero() {
-			roster[string(u.UID)] = true
+			roster[string(u.UID)] = expectedAccess(u)
 		}
 	}
 	return roster, err
+}
+
+// expectedAccess distrusts a status from before the last change of the spec, or from while the User had no ReplicaSet:
+// its password was not kept current then.
+func expectedAccess(u *hwv1alpha1.User) string {
+	accepted := meta.FindStatusCondition(u.Status.Conditions, hwv1alpha1.UserAccepted)
+	if u.Status.ObservedGeneration != u.Generation || accepted == nil || accepted.Reason == hwv1alpha1.ReasonReplicaSetNotFound {
+		return login.Unknown
+	}
+	return u.Status.AccessDigest
 }
