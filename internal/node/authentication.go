@@ -11,6 +11,7 @@ import (
 
 	"github.com/highwater-io/highwater/internal/node/authn"
 	"github.com/highwater-io/highwater/internal/node/loop"
+	"github.com/highwater-io/highwater/internal/node/restore"
 	"github.com/highwater-io/highwater/internal/wire"
 	"github.com/highwater-io/highwater/pkg/identity"
 	"github.com/highwater-io/highwater/pkg/kafka/login"
@@ -62,6 +63,21 @@ func (n *Node) followRoster(ctx context.Context) {
 		}
 		failing = err != nil
 	})
+}
+
+// followNewerBackup keeps older volumes from reviving access that the bucket knows to be withdrawn. Call it before a
+// client listener is bound.
+func (n *Node) followNewerBackup(ctx context.Context) {
+	b := n.broker
+	if b.authenticator == nil || n.bucket == nil {
+		return
+	}
+	b.authenticator.AwaitLater()
+	superseded := restore.Superseded{
+		Logger: n.logger, Own: n.bucket.own, Image: n.quorum.CommittedImage,
+		Joined: b.tiering.Joined, Ahead: b.tiering.Ahead, Limit: b.authenticator.LimitTo,
+	}
+	n.running.Go(func() { superseded.Run(ctx) })
 }
 
 // closeRevokedSessions runs until ctx ends. It has a goroutine of its own because clients choose how many connections

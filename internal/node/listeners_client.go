@@ -25,6 +25,7 @@ func (n *Node) newClientGate() *admission.Gate {
 
 // listenForClients binds the client listeners, which share one memory budget and connection limit.
 func (n *Node) listenForClients(ctx context.Context, open <-chan struct{}) error {
+	n.followNewerBackup(ctx)
 	for _, l := range n.cfg.clientListeners() {
 		cfg, err := n.clientServerConfig(l, n.clientGate)
 		if err != nil {

@@ -30,6 +30,7 @@ type Authenticator struct {
 	passwords   atomic.Pointer[passwords]
 	keys        atomic.Pointer[keySet]       // nil rejects all tokens
 	roster      atomic.Pointer[login.Roster] // nil admits all principals
+	later       atomic.Pointer[laterAccess]  // nil limits no principal
 	derivations *rate.Limiter
 }
 

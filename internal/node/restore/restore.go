@@ -14,6 +14,7 @@ import (
 	"github.com/highwater-io/highwater/internal/storage/tier/metabackup"
 	"github.com/highwater-io/highwater/internal/storage/tier/objstore"
 	"github.com/highwater-io/highwater/internal/storage/tier/points"
+	"github.com/highwater-io/highwater/pkg/ident"
 	"github.com/highwater-io/highwater/pkg/kafka/restoremark"
 	"github.com/highwater-io/highwater/pkg/metadata"
 	"github.com/highwater-io/highwater/pkg/nodeapi"
@@ -136,19 +137,32 @@ func (i *Importer) begin(ctx context.Context) (*controller.Backup, *nodeapi.Tier
 		return nil, problem
 	}
 	chosen, err := i.choose(ctx)
+	var later metabackup.Backup
+	if err == nil {
+		later, err = chosen.newestMetadata(ctx, i.options.Source)
+	}
 	if err != nil {
 		return nil, problemOf(fmt.Errorf("the source of the restore: %w", err))
 	}
 	chosen.source.StartedAtMs = i.options.NowMs()
-	backup, problem := validate(chosen.Backup, chosen.source)
+	chosen.Outdated = chosen.Outdated || later.Outdated
+	copies := []metabackup.Backup{chosen.Backup}
+	if later.AtMs > chosen.AtMs {
+		chosen.source.AccessOffset, _ = later.Image.Position()
+		chosen.source.AccessAtMs = later.AtMs
+		copies = append(copies, later)
+	}
+	backup, problem := validate(chosen.Backup, later, chosen.source)
 	if problem != nil {
 		return nil, problem
 	}
 	if err := i.recordLosses(ctx, chosen); err != nil {
 		return nil, problemOf(err)
 	}
-	if err := metabackup.Pin(ctx, i.options.Own, chosen.Backup); err != nil {
-		return nil, problemOf(err)
+	for _, b := range copies {
+		if err := metabackup.Pin(ctx, i.options.Own, b); err != nil {
+			return nil, problemOf(err)
+		}
 	}
 	return backup, nil
 }
@@ -166,21 +180,39 @@ func (i *Importer) choose(ctx context.Context) (state, error) {
 
 // resume loads the backup with which an earlier controller began.
 func (i *Importer) resume(ctx context.Context, source restoremark.Source) (*controller.Backup, *nodeapi.TieringProblem) {
-	stored, err := metabackup.Pinned(ctx, i.options.Own, source.Offset, source.AtMs)
-	if errors.Is(err, metabackup.ErrNoBackup) {
-		stored, err = metabackup.At(ctx, i.options.Source, source.Offset, source.AtMs)
-	}
-	if err == nil && stored.ClusterID.String() != source.ClusterID {
-		err = fmt.Errorf("%w: it is now of cluster %s instead of %s", metabackup.ErrNoBackup, stored.ClusterID, source.ClusterID)
+	stored, err := i.pinned(ctx, source.ClusterID, source.Offset, source.AtMs)
+	var later metabackup.Backup
+	if err == nil && source.AccessAtMs != 0 {
+		later, err = i.pinned(ctx, source.ClusterID, source.AccessOffset, source.AccessAtMs)
 	}
 	if err != nil {
 		return nil, problemOf(fmt.Errorf("the backup with which the restore began: %w", err))
 	}
-	return validate(stored, source)
+	return validate(stored, later, source)
 }
 
-func validate(stored metabackup.Backup, source restoremark.Source) (*controller.Backup, *nodeapi.TieringProblem) {
-	backup, err := controller.NewBackup(stored.Image, stored.ClusterID.String(), stored.AtMs)
+// pinned returns this cluster's copy of a backup, or else the source's original.
+func (i *Importer) pinned(ctx context.Context, clusterID string, offset ident.Offset, atMs int64) (metabackup.Backup, error) {
+	stored, err := metabackup.Pinned(ctx, i.options.Own, offset, atMs)
+	if errors.Is(err, metabackup.ErrNoBackup) {
+		stored, err = metabackup.At(ctx, i.options.Source, offset, atMs)
+	}
+	if err == nil && stored.ClusterID.String() != clusterID {
+		err = fmt.Errorf("%w: it is now of cluster %s instead of %s", metabackup.ErrNoBackup, stored.ClusterID, clusterID)
+	}
+	return stored, err
+}
+
+// validate ignores later unless the source names it.
+func validate(stored, later metabackup.Backup, source restoremark.Source) (*controller.Backup, *nodeapi.TieringProblem) {
+	var backup *controller.Backup
+	var err error
+	if source.AccessAtMs != 0 {
+		stored.Image, err = limitAccess(stored.Image, later.Image)
+	}
+	if err == nil {
+		backup, err = controller.NewBackup(stored.Image, stored.ClusterID.String(), stored.AtMs)
+	}
 	if err != nil {
 		return nil, &nodeapi.TieringProblem{Reason: nodeapi.BackupInvalid, Message: "the source's metadata cannot be restored: " + err.Error()}
 	}

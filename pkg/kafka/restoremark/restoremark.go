@@ -36,6 +36,10 @@ type Source struct {
 	RecoveryPointMs int64 `json:"recoveryPointMs,omitempty"`
 	// StartedAtMs is when the restore began. It is 0 if release 0.4.0 or earlier restored a cluster from its current backup.
 	StartedAtMs int64 `json:"startedAtMs,omitempty"`
+	// AccessOffset and AccessAtMs identify later metadata of the source, which limits the restored credentials and ACLs.
+	// They are zero if there is none.
+	AccessOffset ident.Offset `json:"accessOffset,omitempty"`
+	AccessAtMs   int64        `json:"accessAtMs,omitempty"`
 }
 
 // Progress is the state of the import of the source's metadata. It changes in the same batch as the records that it counts.

@@ -1,0 +1,132 @@
+package restore
+
+import (
+	"context"
+	"slices"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/highwater-io/highwater/internal/storage/tier/layout"
+	"github.com/highwater-io/highwater/internal/storage/tier/metabackup"
+	"github.com/highwater-io/highwater/internal/storage/tier/objstore"
+	"github.com/highwater-io/highwater/internal/storage/tier/objstore/storetest"
+	"github.com/highwater-io/highwater/internal/storage/tier/points"
+	"github.com/highwater-io/highwater/pkg/ident"
+	"github.com/highwater-io/highwater/pkg/kafka/login"
+	"github.com/highwater-io/highwater/pkg/kafka/restoremark"
+	"github.com/highwater-io/highwater/pkg/kafka/scramcred"
+	"github.com/highwater-io/highwater/pkg/metadata"
+)
+
+func readACL(id byte, topic string, permission kmsg.ACLPermissionType) *metadata.AccessControlEntryRecord {
+	return &metadata.AccessControlEntryRecord{
+		ID: ident.UUID{0: 2, 1: id}, Principal: "User:app", Host: "*", ResourceType: int8(kmsg.ACLResourceTypeTopic), ResourceName: topic,
+		PatternType: int8(kmsg.ACLResourcePatternTypeLiteral), Operation: int8(kmsg.ACLOperationRead), PermissionType: int8(permission),
+	}
+}
+
+func password(name, salt string) *metadata.UserScramCredentialRecord {
+	key := make([]byte, 32)
+	return &metadata.UserScramCredentialRecord{
+		Name: name, Mechanism: scramcred.SHA256, Salt: []byte(salt), StoredKey: key, ServerKey: key, Iterations: scramcred.MinIterations,
+	}
+}
+
+func TestRestorePointReturnsNoAccessThatWasWithdrawnLater(t *testing.T) {
+	const allow, deny = kmsg.ACLPermissionTypeAllow, kmsg.ACLPermissionTypeDeny
+	grant := login.Grant{Principal: "User:rotated", Credential: login.UserPrefix + "Password_app_uid"}.ACL()
+	grant.ID = ident.UUID{0: 3}
+	client := []metadata.QuotaEntity{{EntityType: "user", EntityName: new("app")}}
+	quota := func(value float64) metadata.Record {
+		return &metadata.ClientQuotaRecord{Entity: client, Key: "consumer_byte_rate", Value: value}
+	}
+	atPoint := []metadata.Record{
+		readACL(1, "kept", allow), readACL(2, "revoked", allow), readACL(3, "undenied", deny), &grant,
+		password("deleted", "old"), password("rotated", "old"), quota(2000),
+	}
+	atEnd := []metadata.Record{
+		readACL(1, "kept", allow), readACL(4, "denied", deny), readACL(5, "added", allow),
+		password("rotated", "new"), password("added", "new"), quota(1000),
+	}
+
+	for _, c := range []struct {
+		name                     string
+		corruptCurrent, failover bool
+	}{{name: "current backup"}, {name: "next controller", failover: true}, {name: "later point", corruptCurrent: true}} {
+		t.Run(c.name, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				f := newFixture(t)
+				f.source = storetest.NewMemory(time.Now)
+				backup := func(offset ident.Offset, records []metadata.Record) metabackup.Backup {
+					delta := metadata.NewDelta(f.image(offset, 10))
+					for _, r := range records {
+						f.must(delta.Replay(r))
+					}
+					return metabackup.Backup{Image: delta.Image(offset, 1), AtMs: time.Now().UnixMilli() + int64(offset)}
+				}
+				first, last := backup(1000, atPoint), backup(9000, atEnd)
+				f.must(metabackup.Upload(t.Context(), f.source, last.Image, last.ClusterID, last.AtMs))
+				if c.corruptCurrent {
+					f.source.Corrupt(f.source.Keys()[0], 50)
+				}
+				for topic := range first.Image.Topics() {
+					manifest := layout.PartitionDir(ident.TopicPartition{Topic: topic.ID}) + layout.ManifestKey(1)
+					f.must(f.source.Create(t.Context(), manifest, (&layout.Manifest{Sweep: 1}).Encode()))
+				}
+				keeper := points.Keeper{Store: f.source, Keep: time.Hour}
+				for _, b := range []metabackup.Backup{first, last} {
+					draft, err := keeper.Begin(t.Context(), b)
+					f.must(err)
+					_, err = draft.Pin(t.Context())
+					f.must(err)
+					_, err = draft.Commit(t.Context(), b.AtMs)
+					f.must(err)
+				}
+				var losses []restoremark.Loss
+				run := func() {
+					i := f.importer()
+					i.options.AtMs = first.AtMs
+					i.options.RecordLoss = func(_ context.Context, l restoremark.Loss) error {
+						losses = append(losses, l)
+						return nil
+					}
+					if problem := f.run(i); problem != nil {
+						t.Fatal(problem)
+					}
+				}
+				if f.stalled = c.failover; c.failover {
+					run()
+					f.stalled, f.committed, f.source.Intercept = false, f.decided, fail(objstore.ErrDenied)
+				}
+				run()
+
+				image := f.committed
+				if source, done := restoremark.Imported(image); !done || source.Offset != 1000 || image.NumTopics() != 10 {
+					t.Fatalf("done: %t, with %d topics from %+v", done, image.NumTopics(), source)
+				}
+				var names, passwords []string
+				for e := range image.ACLs() {
+					names = append(names, e.ResourceName)
+				}
+				if slices.Sort(names); !slices.Equal(names, []string{"denied", grant.ResourceName, "kept", "undenied"}) {
+					t.Errorf("restored the ACLs of %q", names)
+				}
+				for credential := range image.ScramCredentials() {
+					passwords = append(passwords, credential.Name+" "+string(credential.Salt))
+				}
+				if !slices.Equal(passwords, []string{"rotated new"}) {
+					t.Errorf("restored the passwords %q", passwords)
+				}
+				if quotas := image.QuotasOf(client); len(quotas) != 1 || quotas[0].Value != 1000 {
+					t.Errorf("restored the quotas %v", quotas)
+				}
+				if (len(losses) > 0) != c.corruptCurrent {
+					t.Errorf("reported the losses %v", losses)
+				}
+			})
+		})
+	}
+}
