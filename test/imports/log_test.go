@@ -32,9 +32,8 @@ type logPart struct {
 // logParts are in order: a part may use only itself and those before it. See internal/storage/log/doc.go.
 var logParts = []logPart{
 	{name: "formats", files: "checkpoint datadir epochfile errors names"},
-	{name: "segment", shared: true, files: "badrange batchtimes check files headers index indexcheck lookup " +
-		"recordtimes segment timestamp*"},
-	{name: "store", shared: true, files: "abortchecksums closed config deletions settings store tail view"},
+	{name: "store", shared: true, files: "badrange batchtimes check files headers index indexcheck lookup " +
+		"recordtimes segment abortchecksums closed config deletions readcheck settings store tail timestamp* view"},
 	{name: "compactor", files: "clean* compactor offsetmap swap tombstones"},
 	{name: "gapRules", files: "gaps"},
 	{name: "replayer", files: "producerhistory producerreplay"},

@@ -18,6 +18,10 @@ var isrMutants = []overlay{
 		also: []sourceoverlay.Edit{{File: "internal/storage/log/check.go", From: " && expected > c.start", To: ""}},
 	},
 	{
+		name: "damage-served", mistake: "a read skips known corruption without an error", within: 12000,
+		file: "internal/storage/log/read.go", from: "d, below := v.corruptionAt(from, below)", to: "var d *Damage",
+	},
+	{
 		name: "missed-tombstone", mistake: "a follower continues past tombstones that its leader has removed", within: 3000,
 		file: "pkg/replication/follower.go", from: "case ev.MissesTombstones:", to: "case false:",
 	},

@@ -290,7 +290,7 @@ func (l *Log) write(batches []byte) (AppendInfo, error) {
 	for _, h := range l.headers {
 		// No epoch begins below the log start: recovery would take that as evidence against the checkpointed start.
 		if l.epochs.Assign(h.LeaderEpoch, max(h.BaseOffset, l.start)) {
-			l.epochsDirty = true
+			l.epochsChanged()
 		}
 		a.note(x, h, pos)
 		l.tail = l.tail.with(h.BaseOffset, pos)

@@ -61,8 +61,6 @@ type Config struct {
 	// the log reject gaps between batches. It is for the metadata log, which is never compacted, and whose flushed
 	// records a vote relies on.
 	StopOnCorruption bool
-	// ServeDamaged makes Read ignore known corruption. It is a deliberate bug that tests must detect.
-	ServeDamaged bool
 }
 
 func (c Config) withDefaults() (Config, error) {

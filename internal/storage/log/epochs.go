@@ -43,10 +43,11 @@ func (l *Log) AssignEpoch(e ident.Epoch) error {
 		}
 		l.epochs.TruncateFromEnd(from)
 		l.epochs.Assign(e, from)
-		l.epochsDirty, l.droppedEpoch = true, max(l.droppedEpoch, latest)
+		l.epochsChanged()
+		l.droppedEpoch = max(l.droppedEpoch, latest)
 	}
 	if l.epochs.Assign(e, l.active().next) {
-		l.epochsDirty = true
+		l.epochsChanged()
 	}
 	return l.compactor.lead()
 }
@@ -57,7 +58,8 @@ func (l *Log) AssignEpoch(e ident.Epoch) error {
 func (l *Log) dropEmptyEpochs(end ident.Offset) {
 	latest := l.LatestEpoch()
 	if l.epochs.TruncateFromEnd(end) {
-		l.epochsDirty, l.droppedEpoch = true, max(l.droppedEpoch, latest)
+		l.epochsChanged()
+		l.droppedEpoch = max(l.droppedEpoch, latest)
 	}
 }
 

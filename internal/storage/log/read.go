@@ -3,7 +3,6 @@ package log
 import (
 	"errors"
 	"fmt"
-	"io"
 	"slices"
 
 	"github.com/highwater-io/highwater/internal/storage/log/internal/logfile"
@@ -79,9 +78,9 @@ func (l *Log) onView(f func(v *view) error) error {
 			if l.view.Load() == v {
 				return fmt.Errorf("log %s: %w", l.dir, ErrClosed)
 			}
-		case errors.Is(err, io.ErrUnexpectedEOF) && short < 3 && l.view.Load() != v:
-			// A truncation publishes the new view before it shortens the file, so retry. Appends change the view too,
-			// so limit the retries: a file that has really lost its end stays short.
+		case isCorrupt(err) && short < 3 && l.view.Load() != v:
+			// A truncation publishes the new view before it changes the file, so retry. Appends change the view too,
+			// so limit the retries: a file that is really corrupt stays so.
 			short++
 		default:
 			return err
@@ -98,11 +97,7 @@ func (l *Log) read(v *view, from ident.Offset, maxBytes int64, below ident.Offse
 	if from >= below {
 		return c, nil
 	}
-	d, intactBelow := v.corruptionAt(from, below)
-	if l.cfg.ServeDamaged {
-		d, intactBelow = nil, below
-	}
-	below = intactBelow
+	d, below := v.corruptionAt(from, below)
 	if d != nil {
 		return c, fmt.Errorf("log %s: %w: %s", l.dir, ErrCorrupt, d)
 	}
@@ -136,6 +131,9 @@ func (l *Log) read(v *view, from ident.Offset, maxBytes int64, below ident.Offse
 		}
 		if err == nil {
 			err = piece.findEnd()
+		}
+		if err == nil && (piece.tail == nil || piece.start < v.recent.from || piece.first > max(from, s.base)) {
+			err = s.verifyHeaders(v, max(from, s.base), piece.start, piece.end)
 		}
 		if err != nil || piece.end == piece.start {
 			h.release()
@@ -175,9 +173,6 @@ func (p *piece) findStart(from ident.Offset) error {
 		p.start, p.first = pos, from
 	} else {
 		p.start, p.first, err = p.locate(p.size, from)
-		if err == nil && p.start > 0 && (p.first > from || p.start == p.size) {
-			err = p.verifyGap(p.size, p.start)
-		}
 	}
 	p.end, p.next = p.start, from
 	return err
@@ -267,7 +262,7 @@ func (l *Log) OffsetForTimestampLimited(ts int64, job *compression.Job) (found T
 			if s.next <= v.start || s.lost(s.size) {
 				continue
 			}
-			found, ok, err = s.firstNotBefore(ts, v.start, job)
+			found, ok, err = s.firstNotBefore(v, ts, job)
 			if err != nil {
 				ok = false
 				return s.readError(err)

@@ -124,7 +124,7 @@ func (l *Log) dropFirst(n int, start ident.Offset) error {
 	}
 	l.start = start
 	if l.epochs.TruncateFromStart(start) {
-		l.epochsDirty = true
+		l.epochsChanged()
 	}
 	gone := slices.Clone(l.segments[:n])
 	l.dirDirty = l.dirDirty || n > 0

@@ -28,6 +28,8 @@ type store struct {
 	durable   ident.Offset // DurableStartOffset
 	flushed   atomic.Int64
 	epochs    *epoch.Table
+	// publishedEpochs is the view's copy of epochs, or nil if the next view needs a new one.
+	publishedEpochs *epoch.Table
 	// truncations counts them, so that a concurrent flush or scrub can discard its result.
 	truncations int
 	// synced is the number of leading segments that the next flush may skip. Once the log is open, only the active
@@ -40,6 +42,12 @@ type store struct {
 
 	tail tail
 	view atomic.Pointer[view]
+}
+
+// epochsChanged must follow each change of the leader epochs of an open log, unless writeEpochs and publish do.
+func (st *store) epochsChanged() {
+	st.epochsDirty = true
+	st.publishedEpochs = nil
 }
 
 func (st *store) active() *segment { return st.segments[len(st.segments)-1] }

@@ -110,25 +110,35 @@ func (s *segmentView) largestBetween(from, below ident.Offset, job *compression.
 	return largest, err
 }
 
+// firstNotBefore returns the first record of the view that is not older than ts, if this segment has it.
 func (s *segmentView) firstNotBefore(
-	ts int64, start ident.Offset, job *compression.Job,
+	v *view, ts int64, job *compression.Job,
 ) (found TimestampOffset, ok bool, err error) {
-	switch wrong, err := s.hasWrongHeaders(job); {
-	case err != nil:
+	wrong, err := s.hasWrongHeaders(job)
+	if err != nil {
 		return found, false, err
-	case wrong:
-		return s.firstInSpans(ts, start, job)
 	}
-	err = s.lookUp(s.size, func(f vfs.File, x *indexes) error {
-		found, ok, err = s.firstNotBeforeBy(f, x, ts, start, job)
-		return err
-	})
+	var from, pos int64 // the search covers the batches between them
+	if wrong {
+		found, pos, ok, err = s.firstInSpans(ts, v.start, job)
+		from = pos
+	} else {
+		err = s.lookUp(s.size, func(f vfs.File, x *indexes) error {
+			from = x.floor(x.floorTime(ts).rel)
+			found, pos, ok, err = s.firstNotBeforeBy(f, x, ts, v.start, job)
+			return err
+		})
+	}
+	if err == nil {
+		err = s.verifyHeaders(v, s.next, from, pos+1)
+	}
 	return found, ok, err
 }
 
+// firstNotBeforeBy uses the time index, and also returns the position at which the search ended.
 func (s *segmentView) firstNotBeforeBy(
 	f vfs.File, x *indexes, ts int64, start ident.Offset, job *compression.Job,
-) (TimestampOffset, bool, error) {
+) (TimestampOffset, int64, bool, error) {
 	buf := lookUpBuffers.Get().(*[]byte)
 	defer lookUpBuffers.Put(buf)
 	r := headerReader{f: f, size: s.size, buf: *buf}
@@ -138,22 +148,22 @@ func (s *segmentView) firstNotBeforeBy(
 	for pos := skipBad(list, from); pos < s.size; pos = skipBad(list, pos) {
 		h, err := r.at(pos)
 		if pos == from && pos > 0 && (err != nil || h.BaseOffset > s.base+ident.Offset(mark.rel)) {
-			return TimestampOffset{}, false, errIndexWrong
+			return TimestampOffset{}, 0, false, errIndexWrong
 		}
 		if err != nil {
-			return TimestampOffset{}, false, err
+			return TimestampOffset{}, 0, false, err
 		}
 		mark.meet(s.base, h)
 		largest := largestOf(h)
 		if largest >= ts && mark.err() != nil {
-			return TimestampOffset{}, false, errIndexWrong
+			return TimestampOffset{}, 0, false, errIndexWrong
 		}
 		if largest >= ts && h.LastOffset() >= start {
 			if found, ok, err := r.firstNotBefore(pos, h, start, ts, job); ok || err != nil {
-				return found, ok, err
+				return found, pos, ok, err
 			}
 		}
 		pos += int64(h.Size())
 	}
-	return TimestampOffset{}, false, mark.err()
+	return TimestampOffset{}, s.size, false, mark.err()
 }

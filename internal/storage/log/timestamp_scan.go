@@ -24,20 +24,21 @@ func (s *segmentView) hasWrongHeaders(job *compression.Job) (bool, error) {
 // firstInSpans is firstNotBefore for a segment with wrong headers.
 func (s *segmentView) firstInSpans(
 	ts int64, from ident.Offset, job *compression.Job,
-) (found TimestampOffset, ok bool, err error) {
+) (found TimestampOffset, foundPos int64, ok bool, err error) {
 	for _, span := range s.times.allSpans() {
 		if span.largest < ts || span.next <= from {
 			continue
 		}
 		err = s.eachInSpan(span, from, func(r *headerReader, h batch.Header, pos int64) (more bool, err error) {
 			found, ok, err = r.firstNotBefore(pos, h, from, ts, job)
+			foundPos = pos
 			return !ok, err
 		})
 		if ok || err != nil {
 			break
 		}
 	}
-	return found, ok, err
+	return found, foundPos, ok, err
 }
 
 // largestInSpans is largestBetween for a segment with wrong headers.

@@ -3,6 +3,7 @@ package log
 import (
 	"sort"
 
+	"github.com/highwater-io/highwater/pkg/epoch"
 	"github.com/highwater-io/highwater/pkg/ident"
 )
 
@@ -17,9 +18,11 @@ type view struct {
 	start   ident.Offset
 	end     ident.Offset
 	corrupt []Damage
+	epochs  *epoch.Table
 
 	tail       tail  // of the active segment
 	appendedMs int64 // Config.WallMillis when the tail last grew
+	recent     recentBytes
 }
 
 func (v *view) count() int { return len(v.sealed) + 1 }
@@ -61,6 +64,7 @@ func (st *store) publish(sealedChanged bool) {
 		return
 	}
 	st.tail, st.synced = nil, 0
+	st.publishedEpochs = nil
 	v := view{corrupt: st.collectCorruptRanges()}
 	for _, s := range st.segments[:len(st.segments)-1] {
 		v.seal(s)
@@ -99,11 +103,21 @@ func (st *store) publishDrop(n int) {
 // publishFrom publishes a view's sealed segments and corrupt ranges with the current active segment and offsets.
 func (st *store) publishFrom(v view) {
 	a := st.active()
-	v.active, v.start, v.end = segmentView{a, a.size, a.next}, st.start, a.next
 	v.tail, v.appendedMs = st.tail, 0
-	if st.tail != nil && st.cfg.WallMillis != nil {
+	switch {
+	case st.tail == nil:
+		v.recent = recentBytes{from: a.size, next: a.size}
+	case st.cfg.WallMillis == nil:
+		v.recent.from = st.tail[0].pos
+	default:
 		v.appendedMs = st.cfg.WallMillis()
+		v.recent = v.recent.appended(v.active.size, v.appendedMs)
 	}
+	v.active, v.start, v.end = segmentView{a, a.size, a.next}, st.start, a.next
+	if st.publishedEpochs == nil {
+		st.publishedEpochs, _ = epoch.New(st.epochs.Entries()) // the entries of a table are valid
+	}
+	v.epochs = st.publishedEpochs
 	st.view.Store(&v)
 }
 

@@ -56,7 +56,6 @@ var ISRMutants = []ISRMutant{
 	{Name: "quarantine-in-isr", Mistake: "a damaged log is cut while the replica is in the ISR", Within: 3000, replication: replication.QuarantineInISR},
 	{Name: "rejoin-damaged", Mistake: "a damaged replica says that it is whole", Within: 3000, replication: replication.RejoinDamaged},
 	{Name: "follower-serves-all", Mistake: "consumers read at a follower what it has, not what is committed", Within: 200, replication: replication.FollowerServesAll},
-	{Name: "damage-served", Mistake: "known damage is passed over in silence", Within: 12000, replication: replication.DamageServed},
 }
 
 // mutant is the rule that is broken in this schedule.

@@ -57,8 +57,7 @@ func (n *isrNode) open(p *isrPartition) *isrReplica {
 		FS: vfs.Inject(n.fs, n.fault), Dir: p.dir(), Topic: p.topic, ID: p.id,
 		Log: log.Config{
 			RecoveryPoint: points.recoveryPoint, StartOffset: points.logStart, CleanOffset: points.clean, LowerCheckpoints: r.lower,
-			ServeDamaged: n.s.mutant().replication == replication.DamageServed,
-			Settings:     n.s.logSettings(p), CoordinatorLog: p.newMachine != nil,
+			Settings: n.s.logSettings(p), CoordinatorLog: p.newMachine != nil,
 		},
 		FlushApart: n.s.plan.flushApart, CheckpointApart: true, TombstonePatience: 500 * time.Millisecond,
 		Flush: n.flushPolicy(p),

@@ -1,0 +1,128 @@
+package log
+
+import (
+	"bytes"
+	"errors"
+	"fmt"
+	"slices"
+	"testing"
+
+	"github.com/highwater-io/highwater/internal/storage/log/internal/logfile"
+	"github.com/highwater-io/highwater/internal/storage/vfs"
+	"github.com/highwater-io/highwater/pkg/batch"
+	"github.com/highwater-io/highwater/pkg/ident"
+)
+
+// unprotectedBits are those of the base offset, the length and the leader epoch.
+const unprotectedBits = 16 * 8
+
+// observeReads describes what clients receive from each offset and timestamp. An entry is nil if they get ErrCorrupt.
+func observeReads(t *testing.T, l *Log, batchBytes, perBatch int) (results [][]byte) {
+	t.Helper()
+	end := l.EndOffset()
+	note := func(result []byte, err error) {
+		if errors.Is(err, ErrCorrupt) {
+			result = nil
+		} else if err != nil {
+			t.Fatal(err)
+		}
+		results = append(results, result)
+	}
+	for from := ident.Offset(0); from < end; from += 3 {
+		for _, maxBytes := range []int{1, 600, 1 << 20} {
+			c, err := l.Read(from, maxBytes, end, true)
+			var result []byte
+			if err == nil {
+				skipped := c.Next - c.First - ident.Offset(c.Bytes/batchBytes*perBatch)
+				result, err = c.AppendTo(fmt.Appendf(nil, "from %d, skipping %d, any %v: ", c.First, skipped, c.Bytes > 0))
+			}
+			c.Release()
+			note(result, err)
+		}
+		found, ok, err := l.OffsetForTimestamp(1000 + int64(from))
+		note(fmt.Appendln(nil, found, ok), err)
+	}
+	return results
+}
+
+// Each batch has 256 bytes and 4 records, so that flipped bits also lead to the boundaries of other batches.
+func TestFlippedBitInAHeaderNeverSkipsOrShiftsRecords(t *testing.T) {
+	skipSweepUnderRace(t)
+	const batchBytes, perBatch, perSegment = 256, 4, 4
+	for _, interval := range []int64{1, 300, 4096} { // an index entry for every batch, every second one, and none
+		nowMs := int64(1_000_000)
+		l, m := newLog(t, Config{Settings: Settings{IndexIntervalBytes: interval}, WallMillis: func() int64 { return nowMs }})
+		for i := range 2 * perSegment {
+			if i == perSegment {
+				mustRoll(t, l)
+			}
+			b := batch.NewBuilder(0, -1, 1000+int64(i*perBatch))
+			for r, size := range [perBatch]int{42, 42, 42, 41} {
+				b.AppendAt(1000+int64(i*perBatch+r), nil, bytes.Repeat([]byte{byte(i)}, size))
+			}
+			if info, err := l.AppendAsLeader(b.Build(), ident.Epoch(2+i/3*4)); err != nil || info.Bytes != batchBytes {
+				t.Fatalf("appended %d bytes: %v", info.Bytes, err)
+			}
+		}
+		nowMs += tailLifeMs + 1
+		want := observeReads(t, l, batchBytes, perBatch)
+		for target := range 2 * perSegment {
+			name := logfile.Name(ident.Offset(target/perSegment*perSegment*perBatch), logSuffix)
+			for bit := range unprotectedBits {
+				flip := flipBitAt(int64(target%perSegment*batchBytes+bit/8), bit%8)
+				patch(t, m, name, flip)
+				for i, got := range observeReads(t, l, batchBytes, perBatch) {
+					if got != nil && !bytes.HasPrefix(want[i], got) {
+						t.Fatalf("interval %d, bit %d of batch %d: read %d returned %.40q, want %.40q",
+							interval, bit, target, i, got, want[i])
+					}
+				}
+				patch(t, m, name, flip)
+			}
+		}
+		if got := observeReads(t, l, batchBytes, perBatch); !slices.EqualFunc(got, want, bytes.Equal) {
+			t.Fatalf("interval %d: the repaired log is not readable", interval)
+		}
+	}
+}
+
+func TestScrubConfirmsTheFlippedBitThatAReadHasFound(t *testing.T) {
+	whole, segments := filled(t)
+	for bit := range unprotectedBits {
+		m := whole.CrashClone(nil, 100)
+		l, _ := mustOpen(t, m, flushedSmall())
+		patch(t, m, logfile.Name(segments[1], logSuffix), flipBitAt(int64(bit/8), bit%8))
+		if _, err := l.Read(0, 1<<20, l.EndOffset(), true); !l.Suspect(err) || !scrubAll(t, l) {
+			t.Fatalf("bit %d: the read returned %v, and the scrub found %v", bit, err, l.Damage())
+		}
+		for _, from := range []ident.Offset{0, l.Damage()[0].To} {
+			c, err := l.Read(from, 1<<20, l.EndOffset(), true)
+			if err != nil || c.Bytes == 0 {
+				t.Fatalf("bit %d: read %d intact bytes from offset %d: %v", bit, c.Bytes, from, err)
+			}
+			c.Release()
+		}
+	}
+}
+
+func TestOnlyRecentAppendsAreServedWithoutReadingThem(t *testing.T) {
+	nowMs, reads := int64(1_000_000), 0
+	l, _ := mustOpen(t, vfs.Inject(vfs.NewMem(), func(op, _ string) error {
+		if op == vfs.OpRead {
+			reads++
+		}
+		return nil
+	}), Config{WallMillis: func() int64 { return nowMs }})
+	for range tailBatches {
+		nowMs += tailLifeMs * 2 / 3
+		mustAppend(t, l, 0, 1, 10)
+	}
+	for from, verified := range map[ident.Offset]bool{0: true, tailBatches - 2: false} {
+		reads = 0
+		c, err := l.Read(from, 1<<20, l.EndOffset(), true)
+		if err != nil || reads > 0 != verified {
+			t.Errorf("from offset %d: %d reads of the file, %v", from, reads, err)
+		}
+		c.Release()
+	}
+}
