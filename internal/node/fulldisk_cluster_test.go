@@ -11,6 +11,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kerr"
+	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/highwater-io/highwater/internal/storage/vfs"
@@ -28,12 +29,17 @@ type fillingCluster struct {
 // newFillingCluster starts a broker for each volume size.
 func newFillingCluster(t *testing.T, mebibytes ...int64) fillingCluster {
 	t.Helper()
+	return newClusterWithReserve(t, -1, mebibytes...)
+}
+
+func newClusterWithReserve(t *testing.T, reserveBytes int64, mebibytes ...int64) fillingCluster {
+	t.Helper()
 	c := fillingCluster{prepareTiered(t, len(mebibytes), nil), map[ident.NodeID]*vfs.Mem{}}
 	for i, size := range mebibytes {
 		id := ident.NodeID(i)
 		c.disks[id] = vfs.NewMem()
 		c.disks[id].SetCapacity(c.volume(id), size<<20)
-		c.nodes[id].disk, c.nodes[id].config.MinFreeBytes = c.disks[id], -1
+		c.nodes[id].disk, c.nodes[id].config.MinFreeBytes = c.disks[id], reserveBytes
 	}
 	c.run()
 	return c
@@ -52,6 +58,11 @@ func (c fillingCluster) isFull(id ident.NodeID) bool {
 // were acknowledged. It does not retry, so that no write is pending afterwards.
 func (c fillingCluster) fillUntilFull(brokers ...ident.NodeID) (records int) {
 	c.t.Helper()
+	return c.fillKeysUntilFull(func(int) []byte { return nil }, brokers...)
+}
+
+func (c fillingCluster) fillKeysUntilFull(key func(int) []byte, brokers ...ident.NodeID) (records int) {
+	c.t.Helper()
 	client, id := c.client(), c.topicID("orders")
 	produce := func() error {
 		state, err := c.partition("orders")
@@ -60,7 +71,7 @@ func (c fillingCluster) fillUntilFull(brokers ...ident.NodeID) (records int) {
 		}
 		b := batch.NewBuilder(0, -1, c.firstMs)
 		for i := range 25 {
-			b.Append(nil, bulkyValue(records+i))
+			b.Append(key(records+i), bulkyValue(records+i))
 		}
 		request := kmsg.NewPtrProduceRequest()
 		request.Topics = []kmsg.ProduceRequestTopic{{Topic: "orders", TopicID: id, Partitions: []kmsg.ProduceRequestTopicPartition{{Records: b.Build()}}}}
@@ -130,6 +141,55 @@ func TestFullBrokersDeleteRecordsAndRecover(t *testing.T) {
 			c.awaitRecovery()
 		})
 	}
+}
+
+// The last leader is below min ISR, so its high watermark can stay behind the end of its only segment.
+func TestFullBrokersFreeAPartOfOneLargeSegment(t *testing.T) {
+	t.Parallel()
+	for name, free := range map[string]func(fillingCluster){
+		"retention.bytes": func(c fillingCluster) { c.configure("orders", "retention.bytes", "6000000") },
+		"retention.ms":    func(c fillingCluster) { c.configure("orders", "retention.ms", "60000") },
+		"tiering": func(c fillingCluster) {
+			c.configure("orders", "min.insync.replicas", "1") // or the upload first waits for the uncommitted records
+			c.configure("orders", "remote.storage.enable", "true")
+		},
+		"DeleteRecords": func(c fillingCluster) {
+			c.eventually("the records are deleted", func() error {
+				var offsets kadm.Offsets
+				offsets.AddOffset("orders", 0, 800, -1)
+				results, err := kadm.NewClient(c.client()).DeleteRecords(c.deadline(), offsets)
+				return errors.Join(err, results.Error())
+			})
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			c := newClusterWithReserve(t, 2<<20, 16, 16)
+			c.createWithConfigs("orders", []int32{0, 1}, "segment.bytes", "1073741824", "min.insync.replicas", "2")
+			c.inSync("orders", 2)
+			records := c.fillUntilFull(0)
+			free(c)
+			c.awaitRecovery()
+			if name != "retention.ms" {
+				c.expect("orders", 850, records-50, kgo.ConsumeResetOffset(kgo.NewOffset().At(850)))
+			}
+		})
+	}
+}
+
+func TestFullBrokersCompactAndRecover(t *testing.T) {
+	t.Parallel()
+	const keys = 250 // their last values exceed the reserve
+	c := newClusterWithReserve(t, 2<<20, 16, 16)
+	c.createWithConfigs("orders", []int32{0, 1}, "cleanup.policy", "compact", "segment.bytes", "1073741824", "min.insync.replicas", "1")
+	c.inSync("orders", 2)
+	key := func(i int) []byte { return fmt.Append(nil, i%keys) }
+	records := c.fillKeysUntilFull(key, 0)
+	c.must(c.producer().ProduceSync(c.deadline(), &kgo.Record{Topic: "orders", Key: []byte("new")}).FirstErr())
+	c.awaitFree(0, 8<<20)
+	c.waitISR("orders", 2, anybody)
+	from := records - keys + 50 // A batch that was not acknowledged may have replaced earlier values.
+	c.expect("orders", from, records-50, kgo.ConsumeResetOffset(kgo.NewOffset().At(int64(from))))
 }
 
 func TestFullFollowerFollowsTheLogStartOfItsLeader(t *testing.T) {

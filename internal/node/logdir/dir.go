@@ -35,6 +35,8 @@ type Dir struct {
 	room         atomic.Int64  // bytes that may be written before the free space is queried again
 	roomLock     sync.Mutex
 
+	rewriting atomic.Int64
+
 	read atomic.Int64
 }
 

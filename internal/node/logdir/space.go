@@ -3,6 +3,7 @@ package logdir
 import (
 	"fmt"
 	"math"
+	"sync/atomic"
 	"syscall"
 	"time"
 
@@ -30,6 +31,21 @@ func reserveBytes(fsys vfs.FS, dir string, configured int64) int64 {
 
 // MinFreeBytes returns the reserve: the free space that records may not use.
 func (d *Dir) MinFreeBytes() int64 { return d.minFreeBytes }
+
+// Rewriting counts the bytes that the compactions and splits in progress may still write (log.CleanOptions.Writing).
+func (d *Dir) Rewriting() *atomic.Int64 { return &d.rewriting }
+
+// SpareBytes returns the free space that records may use.
+func (d *Dir) SpareBytes() int64 {
+	if d.Full() != nil {
+		return 0
+	}
+	space, err := d.space()
+	if err != nil {
+		return UnknownVolumeBytes
+	}
+	return max(space.FreeBytes-d.minFreeBytes, 0)
+}
 
 // Full returns why the directory admits no records, or nil. A full directory is online: the writes that deleting and
 // uploading need use the reserve. It stays full for the rest of the incarnation.

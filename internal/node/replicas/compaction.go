@@ -55,6 +55,8 @@ func (r compactedReplica) Observe() (cleaner.Observation, error) {
 		o.MinLag = time.Duration(minLagMs) * time.Millisecond
 		o.Hold, o.Holder = p.TombstoneHold(now)
 	})
+	o.ShortOfSpace = o.DirtyBytes > 0 && o.DirtyBytes > r.env.Dir.SpareBytes()
+	o.VolumeFull = r.env.Dir.Full() != nil
 	return o, err
 }
 

@@ -39,7 +39,7 @@ func (m *maintenance) retentionLoop(ctx context.Context) {
 	}
 }
 
-// retain applies time and size retention. It reports whether timestamps remain to be verified.
+// retain applies time and size retention. It reports whether work remains.
 func (m *maintenance) retain(ctx context.Context, r *Replica) (unfinished bool) {
 	values := m.topics.values(m.env.Image(), r.topic)
 	ms := values.RetentionMs
@@ -50,6 +50,9 @@ func (m *maintenance) retain(ctx context.Context, r *Replica) (unfinished bool) 
 		unfinished = r.verifyTimestamps(ctx, 0, m.env.Clock.WallMillis()-ms)
 	}
 	m.applyRetention(r, true)
+	if m.env.Dir.Full() != nil {
+		unfinished = reclaim(ctx, r, values) || unfinished
+	}
 	return unfinished
 }
 

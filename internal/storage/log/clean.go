@@ -29,6 +29,8 @@ type CleanOptions struct {
 	Pace func(bytes int) error
 	// MinFreeBytes are left free on the volume, in addition to a margin for concurrent appends.
 	MinFreeBytes int64
+	// VolumeFull specifies that nothing is appended to the volume, and lets the run use a part of MinFreeBytes.
+	VolumeFull bool
 	// Writing, unless nil, is shared by concurrent runs on one volume. It counts the bytes that they may still write.
 	Writing *atomic.Int64
 	// Job limits the memory and CPU of decompression; nil means no limit.

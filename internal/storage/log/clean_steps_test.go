@@ -195,7 +195,7 @@ func (v volume) Space(string) (vfs.Space, error) {
 }
 
 func TestCompactionLeavesRoomForWhatAnotherRunIsWriting(t *testing.T) {
-	for other, want := range map[int64]error{0: nil, 1000: ErrNoRoom} {
+	for other, want := range map[int64]error{0: nil, 2990: ErrNoRoom} {
 		l, mem, c := dirtyLog(t)
 		var writing atomic.Int64
 		writing.Store(other)

@@ -1,7 +1,6 @@
 package log
 
 import (
-	"errors"
 	"fmt"
 	"math"
 	"os"
@@ -28,6 +27,7 @@ type cleanedGroup struct {
 	file     vfs.File
 	changed  bool // file was created
 	written  int64
+	limit    int64 // of the file's size
 	reserved int64 // in CleanOptions.Writing
 	buf      []byte
 
@@ -37,9 +37,9 @@ type cleanedGroup struct {
 	settled bool
 }
 
-func (c *Clean) newGroup(first, n int) *cleanedGroup {
+// newGroup returns the segment with a base offset that receives the batches of n of the run's segments.
+func (c *Clean) newGroup(base ident.Offset, first, n int) *cleanedGroup {
 	sources := c.segments[first : first+n]
-	base := sources[0].base
 	extent := &segment{
 		fsys: c.fsys, dir: c.dir, base: base, next: base, maxTS: -1,
 		interval: c.settings.IndexIntervalBytes, aborts: abortindex.New(c.fsys, c.dir, base),
@@ -94,37 +94,9 @@ func (g *cleanedGroup) add(raw, kept []byte, pos int64) error {
 	return nil
 }
 
-// hasRoom checks that the volume has room for a copy of the group, and as much again for concurrent appends, up to a
-// twentieth of the volume. A full disk would take all its replicas offline, whereas compaction can wait.
-func (g *cleanedGroup) hasRoom() error {
-	space, err := vfs.SpaceOf(g.clean.fsys, g.clean.dir)
-	if errors.Is(err, errors.ErrUnsupported) {
-		return nil
-	}
-	if err != nil {
-		return err
-	}
-	size := g.sourceBytes()
-	need := g.clean.options.MinFreeBytes + size + min(size, space.TotalBytes/20)
-	if writing := g.clean.options.Writing; writing != nil {
-		g.reserved = size
-		need += writing.Add(size) - size
-	}
-	if space.FreeBytes < need {
-		return fmt.Errorf("%w: %d bytes are free, %d are required", ErrNoRoom, space.FreeBytes, need)
-	}
-	return nil
-}
-
-func (g *cleanedGroup) releaseRoom() {
-	if g.reserved > 0 {
-		g.clean.options.Writing.Add(-g.reserved)
-	}
-}
-
-// begin creates the file, and copies the unchanged bytes before upTo.
-func (g *cleanedGroup) begin(upTo int64) error {
-	if err := g.hasRoom(); err != nil {
+// create creates the file for a copy of size bytes, or for what remains of them.
+func (g *cleanedGroup) create(size int64) error {
+	if err := g.reserveRoom(size); err != nil {
 		return err
 	}
 	f, err := g.clean.fsys.OpenFile(g.path(logSuffix+cleanedSuffix), os.O_RDWR|os.O_CREATE|os.O_TRUNC, 0o644)
@@ -132,7 +104,15 @@ func (g *cleanedGroup) begin(upTo int64) error {
 		return err
 	}
 	g.file, g.changed = f, true
-	g.buf = make([]byte, 0, min(cleanBytes, g.sourceBytes()))
+	g.buf = make([]byte, 0, min(cleanBytes, size))
+	return nil
+}
+
+// begin creates the file, and copies the unchanged bytes before upTo.
+func (g *cleanedGroup) begin(upTo int64) error {
+	if err := g.create(g.sourceBytes()); err != nil {
+		return err
+	}
 	if len(g.sources) > 1 {
 		return nil
 	}
@@ -156,6 +136,9 @@ func (g *cleanedGroup) begin(upTo int64) error {
 func (g *cleanedGroup) flush() error {
 	if len(g.buf) == 0 {
 		return nil
+	}
+	if err := g.fits(g.written + int64(len(g.buf))); err != nil {
+		return err
 	}
 	if _, err := g.file.WriteAt(g.buf, g.written); err != nil {
 		return err

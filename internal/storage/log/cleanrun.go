@@ -123,13 +123,20 @@ func (c *Clean) pace(bytes int, all bool) error {
 
 // each verifies every batch of a segment and calls f for it. last is set for the segment's last batch.
 func (c *Clean) each(s segmentView, f func(raw []byte, h batch.Header, pos int64, last bool) error) error {
+	return c.eachFrom(s, 0, s.base, f)
+}
+
+// eachFrom is each for the batches from a position on, whose offsets are at least least.
+func (c *Clean) eachFrom(
+	s segmentView, pos int64, least ident.Offset, f func(raw []byte, h batch.Header, pos int64, last bool) error,
+) error {
 	file, err := s.acquire()
 	if err != nil {
 		return err
 	}
 	defer file.release()
 	r := batchReader{f: file.file, size: s.size, buf: make([]byte, min(cleanBytes, s.size))}
-	for pos, least := int64(0), s.base; pos < s.size; {
+	for pos < s.size {
 		raw, h, err := r.at(pos)
 		if err == nil {
 			err = batch.VerifyCRC(raw, h)
@@ -177,8 +184,12 @@ func (c *Clean) mapKeys() error {
 }
 
 // groupSize returns how many segments from next on become one: as many as fit into a segment at their present sizes, as
-// in Kafka.
+// in Kafka, and as the volume has room for.
 func (c *Clean) groupSize() (int, error) {
+	room, err := c.roomNow()
+	if err != nil {
+		return 0, err
+	}
 	rest := c.segments[c.next:]
 	var bytes, indexBytes int64
 	for n, s := range rest {
@@ -188,7 +199,7 @@ func (c *Clean) groupSize() (int, error) {
 		}
 		bytes += s.size
 		indexBytes += int64(max(len(*x.offsets.Load())*offsetEntryBytes, len(*x.times.Load())*timeEntryBytes))
-		full := bytes > c.settings.SegmentBytes || indexBytes > c.settings.IndexBytes
+		full := bytes > min(c.settings.SegmentBytes, room) || indexBytes > c.settings.IndexBytes
 		if full || s.next-1-rest[0].base > math.MaxInt32 {
 			return max(n, 1), nil
 		}
@@ -202,7 +213,7 @@ func (c *Clean) rewriteNext() error {
 	if err != nil {
 		return err
 	}
-	g := c.newGroup(c.next, n)
+	g := c.newGroup(c.segments[c.next].base, c.next, n)
 	defer g.releaseRoom()
 	if err := c.rewrite(g); err != nil {
 		g.discard()

@@ -12,7 +12,7 @@ import "github.com/highwater-io/highwater/pkg/ident"
 //	for c.Step() reports more { l.CommitClean(c) }
 //	l.EndClean(c, err)
 //
-// Each commit replaces one group, so a run needs room for one segment and keeps its progress if it ends early. Readers
+// Each commit replaces one group, so a run needs room for what remains of one segment and keeps its progress if it ends early. Readers
 // keep the old segments until they release them.
 //
 //	cleanstate.go         what can be compacted, and when that is due
@@ -21,6 +21,7 @@ import "github.com/highwater-io/highwater/pkg/ident"
 //	cleanfilter.go        which records stay
 //	cleantransactions.go  which transactions are aborted, and which markers stay
 //	cleanfile.go          writing a group
+//	cleanroom.go          how much a run may write
 //	swap.go               replacing segments; recoverswap.go completes that after a crash
 //	tombstones.go         the tombstones that a follower may have missed
 

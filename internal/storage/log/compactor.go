@@ -3,6 +3,7 @@ package log
 import (
 	"errors"
 	"slices"
+	"sync/atomic"
 
 	"github.com/highwater-io/highwater/internal/storage/log/internal/abortindex"
 	"github.com/highwater-io/highwater/internal/storage/log/internal/producerstate"
@@ -26,6 +27,10 @@ type compactor struct {
 	repeat ident.Offset
 	// run is set between BeginClean and EndClean.
 	run *Clean
+	// oversized is the segment whose remaining records did not fit on a full volume. The next run waits until it is
+	// split. splitTried is set once it cannot be split any further.
+	oversized  *segment
+	splitTried bool
 	// tombstones change only after their file has.
 	tombstones tombstoneMarks
 }
@@ -78,7 +83,7 @@ type abortSearch func(from, below ident.Offset, limit int) ([]abortindex.Transac
 func (k *compactor) begin(
 	nowMs int64, upTo ident.Offset, options CleanOptions, abortedBetween abortSearch,
 ) (*Clean, error) {
-	if k.err != nil || k.run != nil || !k.cfg.Compaction.Enabled {
+	if k.err != nil || k.run != nil || !k.cfg.Compaction.Enabled || k.awaitingSplit() != nil {
 		return nil, k.err
 	}
 	n, err := k.cleanable(nowMs, upTo)
@@ -91,23 +96,55 @@ func (k *compactor) begin(
 	if err != nil {
 		return nil, err
 	}
-	c := &Clean{
-		fsys: k.fsys, dir: k.dir, settings: k.cfg.Settings, options: options,
-		aborts: map[*segment]abortindex.View{}, Stats: CleanStats{From: from, To: to}, truncatedTo: maxOffset,
-	}
-	for _, s := range k.segments[:k.indexHolding(to-1)+1] {
-		c.segments = append(c.segments, segmentView{s, s.size, s.next})
-		c.end = s.next
-		c.aborts[s] = s.aborts.View()
-	}
+	c := k.beginRun(options, k.segments[:k.indexHolding(to-1)+1])
+	c.Stats = CleanStats{From: from, To: to}
 	c.filter = newCleanFilter(nowMs, k.cfg.Compaction, options, &c.Stats, k.epochs.Entries(), k.producers)
 	c.filter.transactions = cleanTransactions{
 		aborted:       abortindex.NewSet(aborted),
 		reliedOn:      min(upTo, ident.Offset(k.flushed.Load())),
 		keepProducers: !k.cfg.CoordinatorLog,
 	}
-	k.run = c
 	return c, nil
+}
+
+// beginRun starts a compaction or split of adjacent segments.
+func (k *compactor) beginRun(options CleanOptions, segments []*segment) *Clean {
+	if options.Writing == nil {
+		options.Writing = new(atomic.Int64)
+	}
+	c := &Clean{
+		fsys: k.fsys, dir: k.dir, settings: k.cfg.Settings, options: options,
+		aborts: map[*segment]abortindex.View{}, truncatedTo: maxOffset,
+	}
+	for _, s := range segments {
+		c.segments = append(c.segments, segmentView{s, s.size, s.next})
+		c.end = s.next
+		c.aborts[s] = s.aborts.View()
+	}
+	k.run = c
+	return c
+}
+
+// awaitingSplit returns the segment that must be split before the next run, or nil.
+func (k *compactor) awaitingSplit() *segment {
+	if s := k.oversized; s != nil && !k.splitTried && !s.gone.Load() && s != k.active() {
+		return s
+	}
+	return nil
+}
+
+// endSplit detaches a split, whatever its outcome.
+func (k *compactor) endSplit() {
+	k.splitTried = k.splitTried || k.run.segments[0].segment == k.oversized
+	k.run = nil
+}
+
+// splitInto records that only head remains of a segment.
+func (k *compactor) splitInto(old, head *segment) {
+	if old == k.oversized {
+		k.oversized = head
+		k.splitTried = false
+	}
 }
 
 // commit decides which staged groups are still valid, and calls install for those that differ from their sources.
@@ -170,6 +207,14 @@ func (k *compactor) failed(c *Clean, runErr error) (broken *abortindex.Index, er
 	if unsettled, ok := errors.AsType[unsettledError](runErr); ok {
 		k.restart(min(k.dirtyFrom(), unsettled.offset), k.clean)
 		return nil, nil
+	}
+	if noRoom, ok := errors.AsType[noRoomError](runErr); ok && c.options.VolumeFull {
+		if noRoom.segment != k.oversized {
+			k.oversized = noRoom.segment
+			k.splitTried = false
+			return nil, nil
+		}
+		k.oversized = nil
 	}
 	if broken := abortindex.Broken(runErr); broken != nil {
 		return broken, nil

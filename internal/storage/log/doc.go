@@ -33,6 +33,11 @@
 // Log orders the operations that span parts: append, roll, flush, truncation, retention and quarantine. Where a part
 // needs such an operation, it returns a request or takes a function for the duration of one call.
 //
+// # Reads
+//
+// A read returns ranges of files and leaves their checksums to the client. It verifies the header fields that those omit:
+// see readcheck.go.
+//
 // # Recovery
 //
 // Kafka's checkpoint files have no checksum, so recovery verifies them against the segments. It relies on 2 rules:

@@ -6,6 +6,7 @@ import (
 	"github.com/highwater-io/highwater/internal/storage/log/internal/abortindex"
 	"github.com/highwater-io/highwater/internal/storage/log/internal/logfile"
 	"github.com/highwater-io/highwater/internal/storage/log/internal/producerstate"
+	"github.com/highwater-io/highwater/internal/storage/vfs"
 	"github.com/highwater-io/highwater/pkg/batch"
 	"github.com/highwater-io/highwater/pkg/ident"
 )
@@ -102,12 +103,9 @@ func (rp *replayer) replaySegment(
 			return true, nil
 		}
 		before(h.BaseOffset)
-		var raw []byte
-		if h.IsControl() {
-			raw = make([]byte, h.Size())
-			if err := logfile.ReadFull(f.file, raw, pos); err != nil {
-				return false, err
-			}
+		raw, err := readMarker(f.file, pos, h)
+		if err != nil {
+			return false, err
 		}
 		c, o, err := rp.producers.Update(h, raw)
 		if o == producerstate.Aborted && s.aborts.Lacks(c.Marker) {
@@ -115,6 +113,15 @@ func (rp *replayer) replaySegment(
 		}
 		return true, err
 	})
+}
+
+// readMarker returns the batch at pos if it is a marker. The producer state needs only the header of any other.
+func readMarker(f vfs.File, pos int64, h batch.Header) ([]byte, error) {
+	if !h.IsControl() {
+		return nil, nil
+	}
+	raw := make([]byte, h.Size())
+	return raw, logfile.ReadFull(f, raw, pos)
 }
 
 // restore loads the newest usable one of the first n snapshots at or below an offset, and returns the offset to

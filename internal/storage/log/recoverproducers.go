@@ -46,5 +46,5 @@ func (r *recovery) rewriteSnapshot(i int) error {
 			return s.readError(err)
 		}
 	}
-	return p.RewriteSnapshot(at)
+	return p.InsertSnapshot(at, p.Encode())
 }

@@ -12,7 +12,7 @@ import (
 
 // finishSwaps completes the swaps of compacted segments that a crash has interrupted, including those of Kafka's
 // cleaner, which also splits segments that way. It takes the directory's file names and returns the new ones. swap.go
-// describes the steps.
+// and split.go describe the steps.
 func (r *recovery) finishSwaps(names []string) ([]string, error) {
 	firstCleaned := ident.Offset(-1)
 	var swaps []ident.Offset
@@ -44,7 +44,14 @@ func (r *recovery) finishSwaps(names []string) ([]string, error) {
 		if err != nil {
 			return nil, err
 		}
-		if wrong != nil && left[logfile.Name(base, logSuffix)] {
+		source, cut, err := r.unfinishedSplit(slices.Sorted(maps.Keys(left)), base)
+		if err == nil && source != nil && wrong == nil {
+			err = r.finishSplit(source, cut, left)
+		}
+		if err != nil {
+			return nil, err
+		}
+		if wrong != nil && (source != nil || left[logfile.Name(base, logSuffix)]) {
 			// The old segments are removed in order, and the first one still exists, so all of them do.
 			r.report.note("removed corrupt compaction output %s and kept the original segments: %v", name, wrong)
 			if err := remove(name); err != nil {

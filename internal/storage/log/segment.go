@@ -159,6 +159,27 @@ func (s *segment) writeIndexFiles(x *indexes) error {
 	return vfs.WriteFile(s.fsys, s.path(timeIndexSuffix), x.encodeTimes(), false)
 }
 
+// cutFile durably truncates a sealed segment's file. It removes the indexes first, so that a start after a crash rebuilds
+// them and the abort index.
+func (s *segment) cutFile(size int64) error {
+	for _, suffix := range []string{indexSuffix, timeIndexSuffix} {
+		if err := logfile.RemoveIfThere(s.fsys, s.path(suffix)); err != nil {
+			return err
+		}
+	}
+	if err := s.fsys.SyncDir(s.dir); err != nil {
+		return err
+	}
+	f, err := s.fsys.OpenFile(s.path(logSuffix), os.O_RDWR, 0)
+	if err != nil {
+		return err
+	}
+	if err = f.Truncate(size); err == nil {
+		err = f.Sync()
+	}
+	return errors.Join(err, f.Close())
+}
+
 // readIndexes reads both index files.
 func (s *segment) readIndexes(size int64) (*indexes, error) {
 	raw, err := vfs.ReadFile(s.fsys, s.path(indexSuffix))

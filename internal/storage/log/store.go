@@ -3,6 +3,7 @@ package log
 import (
 	"fmt"
 	"math"
+	"slices"
 	"sort"
 	"sync/atomic"
 
@@ -87,6 +88,17 @@ func (st *store) newActive(base ident.Offset) *segment {
 	s := st.newSegment(base)
 	s.loaded.Store(newIndexes(nil, nil))
 	return s
+}
+
+// replaceSegments publishes other segments in place of n that begin with first. Readers keep their handles to the old ones.
+func (st *store) replaceSegments(first *segment, n int, with ...*segment) {
+	at := slices.Index(st.segments, first)
+	old := st.segments[at : at+n]
+	st.segments = slices.Concat(st.segments[:at], with, st.segments[at+n:])
+	st.publish(true)
+	for _, s := range old {
+		s.drop()
+	}
 }
 
 // removeSegments removes segments that the view no longer holds, the last one first, so that a crash leaves a

@@ -3,7 +3,6 @@ package log
 import (
 	"fmt"
 	"os"
-	"slices"
 )
 
 // Compacted segments replace the old ones in Kafka's 3 steps, each of which is durable before the next:
@@ -20,15 +19,12 @@ import (
 
 // swap replaces a group's sources with its new segment, on the disk and in the log.
 func (k *compactor) swap(g *cleanedGroup) error {
-	if err := k.renameGroup(g, cleanedSuffix, swapSuffix); err != nil {
-		return err
-	}
-	// Update the view first, because files that readers can open must keep their names. The new segment stays open
-	// under its .swap name until it has its final one.
-	s, err := k.replace(g)
+	s, err := k.stage(g)
 	if err != nil {
 		return err
 	}
+	// Update the view first, because files that readers can open must keep their names.
+	k.replaceSegments(g.sources[0].segment, len(g.sources), s)
 	for _, old := range g.sources {
 		if err := k.deletions.add(old.segment); err != nil {
 			return err
@@ -37,6 +33,11 @@ func (k *compactor) swap(g *cleanedGroup) error {
 	if err := k.fsys.SyncDir(k.dir); err != nil {
 		return err
 	}
+	return k.finishSwap(g, s)
+}
+
+// finishSwap is step 3.
+func (k *compactor) finishSwap(g *cleanedGroup, s *segment) error {
 	if err := k.renameGroup(g, swapSuffix, ""); err != nil {
 		return err
 	}
@@ -60,8 +61,11 @@ func (k *compactor) renameGroup(g *cleanedGroup, from, to string) error {
 	return k.fsys.SyncDir(k.dir)
 }
 
-// replace puts a group's new segment into the view. Readers keep their handles to the old ones.
-func (k *compactor) replace(g *cleanedGroup) (*segment, error) {
+// stage is step 1. The new segment stays open under its .swap name until it has its final one.
+func (k *compactor) stage(g *cleanedGroup) (*segment, error) {
+	if err := k.renameGroup(g, cleanedSuffix, swapSuffix); err != nil {
+		return nil, err
+	}
 	s := k.newSegment(g.extent.base)
 	if err := s.pinFile(s.path(logSuffix+swapSuffix), os.O_RDONLY); err != nil {
 		return nil, err
@@ -81,11 +85,5 @@ func (k *compactor) replace(g *cleanedGroup) (*segment, error) {
 	s.maxTSOffset = g.extent.maxTSOffset
 	s.aborts.Adopt(&g.aborts)
 	s.loaded.Store(g.indexes)
-	at := slices.Index(k.segments, g.sources[0].segment)
-	k.segments = slices.Concat(k.segments[:at], []*segment{s}, k.segments[at+len(g.sources):])
-	k.publish(true)
-	for _, old := range g.sources {
-		old.drop()
-	}
 	return s, nil
 }

@@ -6,7 +6,6 @@ import (
 	"context"
 	"slices"
 	"sync"
-	"sync/atomic"
 	"time"
 
 	"github.com/highwater-io/highwater/internal/node/config"
@@ -44,7 +43,6 @@ type Cleaner struct {
 	metrics     *cleanerMetrics
 	long, short *cleanWorker
 	pacer       pacer
-	writing     atomic.Int64 // log.CleanOptions.Writing
 	// reconfigured is signalled when the broker's configs change.
 	reconfigured chan struct{}
 
@@ -83,11 +81,13 @@ func (c *Cleaner) Run(ctx context.Context) {
 		w.start(ctx)
 		defer w.queue.Stop()
 	}
-	for last := time.Now(); ; {
+	for last, filled := time.Now(), c.env.Dir.Filled(); ; {
 		select {
 		case <-ctx.Done():
 			return
 		case <-c.reconfigured:
+		case <-filled:
+			filled = nil
 		case <-time.After(c.interval() - time.Since(last)):
 			last = time.Now()
 			if c.env.Dir.Offline() == nil {
@@ -111,8 +111,14 @@ func (c *Cleaner) Reconfigure() { loop.Wake(c.reconfigured) }
 // The bounds of log.cleaner.backoff.ms. A survey locks every replica, and problems are reported only after one.
 const minCleanerBackoff, maxCleanerBackoff = 100 * time.Millisecond, time.Hour
 
+// fullBackoff replaces log.cleaner.backoff.ms while the data directory is full.
+const fullBackoff = time.Second
+
 // interval returns the time between the starts of two surveys.
 func (c *Cleaner) interval() time.Duration {
+	if c.env.Dir.Full() != nil {
+		return min(fullBackoff, c.env.Config.Timing.CleanerInterval)
+	}
 	backoff := brokerconfig.Duration(c.env.Image(), c.env.Config.NodeID, brokerconfig.CleanerBackoff, -1)
 	if backoff >= 0 {
 		return min(max(backoff, minCleanerBackoff), maxCleanerBackoff)

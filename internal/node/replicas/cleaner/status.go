@@ -32,6 +32,11 @@ type Observation struct {
 	MinLag           time.Duration
 	Hold             replication.TombstoneHold
 	Holder           ident.NodeID // the follower that causes Hold, if this replica leads
+	// ShortOfSpace is set if the dirty bytes exceed those that records may still use. The volume could fill before the log
+	// reaches min.cleanable.dirty.ratio, so a run is due.
+	ShortOfSpace bool
+	// VolumeFull is set if the data directory is full.
+	VolumeFull bool
 }
 
 // cleanStatus follows the compaction of one replica, and decides when it runs and what is reported. It is pure.
@@ -54,11 +59,14 @@ type cleanStatus struct {
 }
 
 func (s *cleanStatus) observe(now ident.Instant, o Observation) {
+	if o.VolumeFull && !s.seen.VolumeFull {
+		s.retryAt = now // runs may use the reserve now
+	}
 	s.seen = o
 	if s.target <= o.DirtyFrom || o.DueBelow == 0 || o.Late && !s.late {
 		s.target, s.late, s.dueSince = o.DueBelow, o.Late, now
 	}
-	if o.DueBelow == 0 && now >= s.retryAt {
+	if o.DueBelow == 0 && !o.ShortOfSpace && now >= s.retryAt {
 		s.failure = nil // there is nothing to retry
 	}
 }
@@ -66,7 +74,7 @@ func (s *cleanStatus) observe(now ident.Instant, o Observation) {
 // due reports whether a run should start, and whether it is a short one.
 func (s *cleanStatus) due(now ident.Instant) (due, short bool) {
 	o := &s.seen
-	due = o.DueBelow > 0 && o.DirtyBytes > 0 && now >= s.retryAt
+	due = (o.DueBelow > 0 || o.ShortOfSpace) && o.DirtyBytes > 0 && now >= s.retryAt
 	short = !s.manyKeys && o.CleanBytes+o.DirtyBytes <= shortRunBytes
 	return due, short
 }
@@ -96,7 +104,7 @@ func (s *cleanStatus) problem(now ident.Instant) (reason, message string) {
 	o, waited := &s.seen, now.Sub(s.dueSince)
 	switch {
 	case errors.Is(s.failure, log.ErrNoRoom):
-		return nodefact.CompactionNoRoom, "the volume has no room for a copy of a segment; expand it or free space"
+		return nodefact.CompactionNoRoom, "the volume has no room for the compacted copy of a segment; expand it or free space"
 	case o.Corrupt:
 		return nodefact.CompactionFailed, "compaction does not pass corrupt records"
 	case s.failure != nil:

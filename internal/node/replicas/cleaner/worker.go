@@ -21,7 +21,7 @@ type cleanWorker struct {
 
 func newCleanWorker(c *Cleaner, mapBytes int64) *cleanWorker {
 	w := &cleanWorker{cleaner: c, options: log.CleanOptions{
-		Map: log.NewOffsetMap(mapBytes), MinFreeBytes: c.env.Dir.MinFreeBytes(), Writing: &c.writing,
+		Map: log.NewOffsetMap(mapBytes), MinFreeBytes: c.env.Dir.MinFreeBytes(), Writing: c.env.Dir.Rewriting(),
 	}}
 	w.queue = workqueue.New(1, w.clean)
 	return w
@@ -37,6 +37,7 @@ func (w *cleanWorker) start(ctx context.Context) {
 func (w *cleanWorker) clean(r Replica) {
 	began := time.Now()
 	var s log.CleanStats
+	w.options.VolumeFull = w.cleaner.env.Dir.Full() != nil
 	stats, done, err := r.Compact(w.options)
 	if stats != nil {
 		s = *stats

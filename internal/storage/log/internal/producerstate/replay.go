@@ -36,7 +36,7 @@ func (p *State) Restore(n int, bounds Bounds, corrupt func(error)) (ident.Offset
 	}
 	for i := n - 1; i >= 0 && p.snapshots[i] >= first; i-- {
 		at := p.snapshots[i]
-		err := p.readSnapshot(at) // also above latest, or a torn one would stay
+		err := p.ReadSnapshot(at) // also above latest, or a torn one would stay
 		// If compaction has removed later markers, the snapshot's open transactions might never end.
 		if err == nil && at <= latest && (len(p.transactions.open) == 0 || at >= bounds.CompactedBelow) {
 			return at, nil

@@ -34,12 +34,13 @@ func (p *State) TakeUnsynced(paths []string) []string {
 	return paths
 }
 
-// RewriteSnapshot writes the state in place of a lost snapshot, which need not be the newest. It does not sync it.
-func (p *State) RewriteSnapshot(at ident.Offset) error {
+// InsertSnapshot durably writes an encoded state as the snapshot at an offset, which need not be the newest. The caller
+// syncs the directory.
+func (p *State) InsertSnapshot(at ident.Offset, data []byte) error {
 	if i, listed := slices.BinarySearch(p.snapshots, at); !listed {
 		p.snapshots = slices.Insert(p.snapshots, i, at)
 	}
-	return vfs.WriteFile(p.fsys, p.SnapshotPath(at), p.Encode(), false)
+	return vfs.WriteFile(p.fsys, p.SnapshotPath(at), data, true)
 }
 
 // WriteSnapshot writes the state as the one before offset o, unless it is written already. It is durable with the
@@ -75,7 +76,8 @@ func (p *State) SnapshotFile(o ident.Offset) (data []byte, intact bool, err erro
 	return data, checkSnapshot(data) == nil, nil
 }
 
-func (p *State) readSnapshot(o ident.Offset) error {
+// ReadSnapshot loads the snapshot at an offset into an empty state.
+func (p *State) ReadSnapshot(o ident.Offset) error {
 	data, err := vfs.ReadFile(p.fsys, p.SnapshotPath(o))
 	if errors.Is(err, fs.ErrNotExist) {
 		return fmt.Errorf("%w: %w", logfile.ErrCorrupt, err)
