@@ -26,7 +26,7 @@ func main() {
 	flag.IntVar(&p.workers, "workers", runtime.GOMAXPROCS(0), "schedules at a time")
 	flag.IntVar(&p.twice, "twice", 50, "play each so-manyth schedule a second time and compare")
 	mutants := flag.Bool("mutants", false, "show that every mutant is caught within its number of schedules")
-	disk := flag.String("disk", "", "with -replay-isr: the disk mode, where it does not follow from the seed")
+	disk := flag.String("disk", "", "the disk mode of isr schedules; by default, it follows from the seed")
 	skip := flag.String("skip", "", "with any -replay flag: what is left out of the schedule")
 	mutant := flag.String("mutant", "", "with any -replay flag: the rule that is broken; with -mutants: only these, separated by commas")
 	flag.Parse()
@@ -43,6 +43,7 @@ func main() {
 			os.Exit(replay(simulations[i], schedule{seed: seed, skip: left, disk: simulator.DiskMode(*disk), mutant: *mutant}))
 		}
 	}
+	p.disk = simulator.DiskMode(*disk)
 	if p.seed == 0 {
 		p.seed = rand.Uint64N(1 << 48)
 	}

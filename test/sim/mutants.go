@@ -19,13 +19,6 @@ type mutant struct {
 	of            simulation
 }
 
-func builtInQuorumMutants() (list []mutant) {
-	for _, m := range simulator.QuorumMutants {
-		list = append(list, mutant{name: string(m.Name), mistake: m.Mistake, within: m.Within})
-	}
-	return list
-}
-
 func builtInISRMutants() (list []mutant) {
 	for _, m := range simulator.ISRMutants {
 		list = append(list, mutant{name: m.Name, mistake: m.Mistake, within: m.Within, disk: m.Disk})
@@ -36,7 +29,7 @@ func builtInISRMutants() (list []mutant) {
 func (s simulation) mutants() []mutant {
 	list := slices.Clone(s.builtIn)
 	for _, o := range s.overlays {
-		list = append(list, mutant{name: o.name, mistake: o.mistake, within: o.within, overlay: &o})
+		list = append(list, mutant{name: o.name, mistake: o.mistake, within: o.within, disk: o.disk, overlay: &o})
 	}
 	for i := range list {
 		list[i].of = s
@@ -100,7 +93,7 @@ func (p *proof) find(m mutant) (seed uint64, violation string, n int, err error)
 		return seed, violation, n, nil
 	}
 	if seed, violation, n, err = p.catchOverlay(m.overlay, m.of.name); violation != "" {
-		if unmutated := m.of.run(schedule{seed: seed}).Violation; unmutated != "" {
+		if unmutated := m.of.run(schedule{seed: seed, disk: m.disk}).Violation; unmutated != "" {
 			err = fmt.Errorf("seed %d fails without the mutant too: %s", seed, unmutated)
 		}
 	}

@@ -10,6 +10,7 @@ import (
 	"strconv"
 
 	sourceoverlay "github.com/highwater-io/highwater/internal/testkit/overlay"
+	"github.com/highwater-io/highwater/test/sim/simulator"
 )
 
 // overlay is a mutant that is compiled into a copy of this program, so that the product needs no switch for it.
@@ -17,6 +18,8 @@ type overlay struct {
 	name, mistake string
 	// within is the number of schedules in which it must be caught, well above the average because seeds are random.
 	within int
+	// disk is the only mode of the isr simulation in which it shows, if any.
+	disk simulator.DiskMode
 	// from must occur exactly once in file, inside a function, and is replaced with to.
 	file, from, to string
 	// also are further edits, for a mistake that 2 rules prevent.
@@ -31,7 +34,7 @@ var failedLine = regexp.MustCompile(`(?m)^FAILED: seed (\d+)[^:]*: (.*)$`)
 
 // catchOverlay returns a schedule of the named simulation that catches the mutant, and its position from 1 on.
 func (p *proof) catchOverlay(m *overlay, name string) (seed uint64, violation string, n int, err error) {
-	args := []string{"-twice=0", "-shrink=0", fmt.Sprint("-seed=", p.seed), fmt.Sprint("-workers=", p.workers)}
+	args := []string{"-twice=0", "-shrink=0", fmt.Sprint("-seed=", p.seed), fmt.Sprint("-workers=", p.workers), "-disk=" + string(m.disk)}
 	for _, s := range simulations {
 		args = append(args, "-"+s.name+"=0")
 	}

@@ -14,6 +14,7 @@ type proof struct {
 	shrinkRuns     int // bounds the work on making a failure smaller
 	limit          time.Duration
 	seed           uint64
+	disk           simulator.DiskMode
 	workers, twice int
 	failed         atomic.Pointer[string]
 	started        time.Time
@@ -88,11 +89,11 @@ func (p *proof) fail(text string) { p.failed.CompareAndSwap(nil, &text) }
 
 // play runs one schedule. It shrinks a failure, and repeats some schedules to check that they are deterministic.
 func (p *proof) play(s simulation, seed uint64, t *tally) {
-	sch := schedule{seed: seed}
-	r := s.run(schedule{seed: seed, visit: t.states.add})
+	sch := schedule{seed: seed, disk: p.disk}
+	r := s.run(schedule{seed: seed, disk: p.disk, visit: t.states.add})
 	if r.Violation != "" {
 		fmt.Printf("sim: schedule %d breaks %s; making it smaller\n", seed, simulator.InvariantOf(r.Violation))
-		small := schedule{seed: seed, skip: s.shrink(seed, p.shrinkRuns), verbose: true}
+		small := schedule{seed: seed, disk: p.disk, skip: s.shrink(sch, p.shrinkRuns), verbose: true}
 		shrunk := s.run(small)
 		p.fail(fmt.Sprintf("%s\nFAILED: seed %d: %s\nreplay:  %s\nshrunk to %d of %d events: %s\nreplay:  %s\n",
 			shrunk.Trace, seed, r.Violation, s.replayCommand(sch),

@@ -4,7 +4,6 @@ import (
 	"fmt"
 	"strings"
 
-	"github.com/highwater-io/highwater/pkg/quorum/raft"
 	"github.com/highwater-io/highwater/test/sim/simulator"
 )
 
@@ -19,7 +18,7 @@ type simulation struct {
 
 	run func(schedule) result
 	// shrink returns the events that a failing schedule does not need.
-	shrink func(seed uint64, runs int) simulator.Skip
+	shrink func(s schedule, runs int) simulator.Skip
 }
 
 // schedule selects one run. A simulation ignores the fields that it does not support.
@@ -40,15 +39,13 @@ type result struct {
 var simulations = []simulation{
 	{
 		name: "quorum", replayFlag: "replay", about: "the metadata quorum",
-		schedules: 20_000, builtIn: builtInQuorumMutants(), overlays: quorumMutants,
+		schedules: 20_000, overlays: quorumMutants,
 		run: func(s schedule) result {
-			r := simulator.RunQuorum(simulator.QuorumOptions{
-				Seed: s.seed, Skip: s.skip, Mutant: raft.Mutant(s.mutant), Verbose: s.verbose, Visit: s.visit,
-			})
+			r := simulator.RunQuorum(simulator.QuorumOptions{Seed: s.seed, Skip: s.skip, Verbose: s.verbose, Visit: s.visit})
 			return result{Report: r.Report, counts: countsOf(r.Counts)}
 		},
-		shrink: func(seed uint64, runs int) simulator.Skip {
-			small, _ := simulator.ShrinkQuorum(simulator.QuorumOptions{Seed: seed}, runs)
+		shrink: func(s schedule, runs int) simulator.Skip {
+			small, _ := simulator.ShrinkQuorum(simulator.QuorumOptions{Seed: s.seed}, runs)
 			return small.Skip
 		},
 	},
@@ -62,8 +59,8 @@ var simulations = []simulation{
 			r.Traits = append(r.Traits, "disk="+string(r.Disk))
 			return result{Report: r.Report, counts: countsOf(r.Counts)}
 		},
-		shrink: func(seed uint64, runs int) simulator.Skip {
-			small, _ := simulator.ShrinkISR(simulator.ISROptions{Seed: seed}, runs)
+		shrink: func(s schedule, runs int) simulator.Skip {
+			small, _ := simulator.ShrinkISR(simulator.ISROptions{Seed: s.seed, Disk: s.disk}, runs)
 			return small.Skip
 		},
 	},
@@ -74,8 +71,8 @@ var simulations = []simulation{
 			r := simulator.RunGroups(simulator.GroupOptions{Seed: s.seed, Skip: s.skip, Verbose: s.verbose})
 			return result{Report: r.Report, counts: countsOf(r.Counts)}
 		},
-		shrink: func(seed uint64, runs int) simulator.Skip {
-			small, _ := simulator.ShrinkGroups(simulator.GroupOptions{Seed: seed}, runs)
+		shrink: func(s schedule, runs int) simulator.Skip {
+			small, _ := simulator.ShrinkGroups(simulator.GroupOptions{Seed: s.seed}, runs)
 			return small.Skip
 		},
 	},
@@ -86,8 +83,8 @@ var simulations = []simulation{
 			r := simulator.RunTransactions(simulator.TransactionOptions{Seed: s.seed, Skip: s.skip, Verbose: s.verbose})
 			return result{Report: r.Report, counts: countsOf(r.Counts)}
 		},
-		shrink: func(seed uint64, runs int) simulator.Skip {
-			small, _ := simulator.ShrinkTransactions(simulator.TransactionOptions{Seed: seed}, runs)
+		shrink: func(s schedule, runs int) simulator.Skip {
+			small, _ := simulator.ShrinkTransactions(simulator.TransactionOptions{Seed: s.seed}, runs)
 			return small.Skip
 		},
 	},
@@ -98,8 +95,8 @@ var simulations = []simulation{
 			r := simulator.RunQueues(simulator.QueueOptions{Seed: s.seed, Skip: s.skip, Verbose: s.verbose})
 			return result{Report: r.Report, counts: countsOf(r.Counts)}
 		},
-		shrink: func(seed uint64, runs int) simulator.Skip {
-			small, _ := simulator.ShrinkQueues(simulator.QueueOptions{Seed: seed}, runs)
+		shrink: func(s schedule, runs int) simulator.Skip {
+			small, _ := simulator.ShrinkQueues(simulator.QueueOptions{Seed: s.seed}, runs)
 			return small.Skip
 		},
 	},
@@ -110,8 +107,8 @@ var simulations = []simulation{
 			r := simulator.RunMirror(simulator.MirrorOptions{Seed: s.seed, Skip: s.skip, Verbose: s.verbose})
 			return result{Report: r.Report, counts: countsOf(r.Counts)}
 		},
-		shrink: func(seed uint64, runs int) simulator.Skip {
-			small, _ := simulator.ShrinkMirror(simulator.MirrorOptions{Seed: seed}, runs)
+		shrink: func(s schedule, runs int) simulator.Skip {
+			small, _ := simulator.ShrinkMirror(simulator.MirrorOptions{Seed: s.seed}, runs)
 			return small.Skip
 		},
 	},
@@ -122,8 +119,8 @@ var simulations = []simulation{
 			r := simulator.RunTier(simulator.TierOptions{Seed: s.seed, Skip: s.skip, Verbose: s.verbose})
 			return result{Report: r.Report, counts: countsOf(r.Counts)}
 		},
-		shrink: func(seed uint64, runs int) simulator.Skip {
-			small, _ := simulator.ShrinkTier(simulator.TierOptions{Seed: seed}, runs)
+		shrink: func(s schedule, runs int) simulator.Skip {
+			small, _ := simulator.ShrinkTier(simulator.TierOptions{Seed: s.seed}, runs)
 			return small.Skip
 		},
 	},

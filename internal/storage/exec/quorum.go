@@ -120,9 +120,6 @@ func (q *Quorum) load(recovery *log.Recovery) error {
 	if err != nil {
 		return err
 	}
-	if q.cfg.Raft.Mutant == raft.MutateForgetVote {
-		vote.Voted = raft.Nobody
-	}
 	bootstrap, err := readBootstrap(q.cfg.FS, q.cfg.Dir)
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return err

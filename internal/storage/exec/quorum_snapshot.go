@@ -85,7 +85,6 @@ func (q *Quorum) loadSnapshots(recovery *log.Recovery) (raft.VoterSet, error) {
 	if q.snapshots, err = openSnapshots(q.cfg.FS, q.cfg.Dir); err != nil {
 		return nil, err
 	}
-	q.snapshots.serveRotten = q.cfg.Raft.Mutant == raft.MutateServeRotten
 	header, err := q.loadLatest(recovery)
 	if err != nil {
 		return nil, err
@@ -170,9 +169,6 @@ func (q *Quorum) restartBehind(id metadata.SnapshotID) error {
 func (q *Quorum) trim() error {
 	if err := q.snapshots.remove(func(f snapshotFile) bool { return f.id.EndOffset < q.log.StartOffset() }); err != nil {
 		return err
-	}
-	if q.cfg.Raft.Mutant == raft.MutateTrimAhead && q.node != nil {
-		return q.log.SetStartOffset(q.node.HighWatermark())
 	}
 	oldest, ok := q.snapshots.oldest()
 	if !ok || len(q.snapshots.files) < 2 && q.log.StartOffset() == 0 {
@@ -261,9 +257,7 @@ func (q *Quorum) install(e *raft.Effects) (raft.Event, error) {
 	if err != nil {
 		return nil, q.fail("install snapshot "+id.String(), err)
 	}
-	if q.cfg.Raft.Mutant == raft.MutateInstallKeepsLog {
-		err = q.snapshots.remove(func(f snapshotFile) bool { return f.id.Compare(fileID(id)) < 0 })
-	} else if q.holds(fileID(id)) {
+	if q.holds(fileID(id)) {
 		err = q.log.SetStartOffset(id.End)
 		if err == nil {
 			err = q.snapshots.remove(func(f snapshotFile) bool { return f.id.Compare(fileID(id)) < 0 })

@@ -74,7 +74,7 @@ func (s *snapshotFiles) readChecked(file *snapshotFile, at int64, n int) ([]byte
 	}
 	for block := from; block < to; block += sumBlockBytes {
 		part := b[block-from : min(block+sumBlockBytes, to)-from]
-		if !s.serveRotten && batch.UpdateCRC(0, part) != file.sums.of(block/sumBlockBytes) {
+		if batch.UpdateCRC(0, part) != file.sums.of(block/sumBlockBytes) {
 			return nil, fmt.Errorf("%s: %w: checksum mismatch in bytes %d to %d", name, errDamaged, block, block+int64(len(part))-1)
 		}
 	}

@@ -24,8 +24,6 @@ type snapshotFiles struct {
 	files []snapshotFile
 	// What was served: bytes, and snapshots to their last byte.
 	sentBytes, sent int64
-	// serveRotten is raft.MutateServeRotten.
-	serveRotten bool
 }
 
 type snapshotFile struct {

@@ -1,72 +1,65 @@
 package raft
 
 import (
+	"cmp"
 	"fmt"
 	"time"
-
-	"github.com/highwater-io/highwater/pkg/ident"
 )
 
-// Config is what a Node is made with. Durations and sizes that are zero take the defaults below.
+// Config configures a Node. A zero duration or size selects its default.
 type Config struct {
-	// Self is this node's id and the id of the directory that holds its log and vote (KIP-853).
+	// Self is this node's id, and the id of the directory that has its log and vote (KIP-853).
 	Self ReplicaKey
-	// ClusterID is compared with what requests name; a request that names none is let through.
+	// ClusterID must match the cluster id of each request that has one.
 	ClusterID string
-	// Endpoints are where the other nodes reach this one; a leader tells them (BeginQuorumEpoch v1).
+	// Endpoints are where other nodes reach this one. A leader advertises them in BeginQuorumEpoch.
 	Endpoints []Endpoint
-	// Bootstrap is where to look for the leader besides the voters that the log names: these may have moved, or be
-	// others by now, since this node last heard of them. Only ids and endpoints count.
+	// Bootstrap lists more places to look for the leader, because the voter set in the local log may be out of date. Only
+	// the ids and endpoints are used.
 	Bootstrap VoterSet
 
-	// ElectionTimeout bounds one round of an election: each is drawn from [T, 2T), so that two candidates
-	// seldom meet twice. It is also the longest wait after EndQuorumEpoch. Elections in a row that bring no leader
-	// last longer, up to eight times.
+	// ElectionTimeout limits a round of pre-votes or votes. Each round takes a random time between 1 and 2 times this
+	// value, and up to 8 times as long after several elections without a winner.
 	ElectionTimeout time.Duration
-	// FetchTimeout is how long a voter goes on without an answer of its leader before it asks whether it
-	// should stand: drawn from [T, 1.5T).
+	// FetchTimeout is how long a voter waits for a response from its leader before it starts a pre-vote. Each wait is a
+	// random time between 1 and 1.5 times this value.
 	FetchTimeout time.Duration
-	// CheckQuorumTimeout is how long a leader goes on without a fetch from a majority before it resigns
-	// (KAFKA-15489). A sole voter never does (KAFKA-16144).
+	// CheckQuorumTimeout is how long a leader waits for fetches from a majority before it resigns.
 	CheckQuorumTimeout time.Duration
-	// RequestTimeout is when a request without an answer is sent anew.
+	// RequestTimeout is how long a node waits for a response before it repeats the request. A fetch adds FetchMaxWait.
 	RequestTimeout time.Duration
-	// RetryBackoff is the pause after a failed request, drawn from [T, 2T).
+	// RetryBackoff is the pause after a failed request. Each pause is a random time between 1 and 2 times this value.
 	RetryBackoff time.Duration
-	// FetchMaxWait is how long this node lets its leader wait for news before an empty answer.
+	// FetchMaxWait is how long this node allows the leader to delay a fetch for which it has nothing new.
 	FetchMaxWait time.Duration
-	// ParkMax is the longest that this node, as leader, lets a fetch wait, whatever it asks for.
+	// ParkMax limits how long this node delays a fetch as leader, whatever the request allows.
 	ParkMax time.Duration
-	// ObserverTimeout is when a leader forgets an observer that no longer fetches.
+	// ObserverTimeout is how long a leader remembers an observer that has stopped fetching.
 	ObserverTimeout time.Duration
-	// FetchMaxBytes limits a fetch, asked or answered; the first batch goes out whole all the same. While answers don't
-	// come in time it is halved, so that a slow link can be used too, and doubled while they come fast.
+	// FetchMaxBytes limits the fetches that this node sends and serves. The first batch of a response may exceed it. On a
+	// slow link, the node requests less.
 	FetchMaxBytes int32
-	// ProposeMaxBytes limits what is appended in one piece.
+	// ProposeMaxBytes limits a single append.
 	ProposeMaxBytes int32
-	// SnapshotChunkBytes is how much of a snapshot is requested at a time. On a slow link it is less, as above, and
-	// from a distant leader up to 4 times as much.
+	// SnapshotChunkBytes is the size of a FetchSnapshot. The node requests less on a slow link, and up to 4 times as much
+	// from a distant leader.
 	SnapshotChunkBytes int32
 	// DistantRoundTrip is the round trip from which a leader counts as distant. A voter then has up to 4 fetches in
 	// flight while records arrive, so FetchedRecords may repeat the end of the log. It has no default: with 0, no
 	// leader is distant.
 	DistantRoundTrip time.Duration
-	// VoterLagMax is how long ago a replica that is to become a voter may have been caught up with the leader.
+	// VoterLagMax is how recently a replica must have caught up with the leader to become a voter.
 	VoterLagMax time.Duration
-	// ChangeVotersTimeout bounds the wait for a change of the voters, unless its request names a shorter one.
+	// ChangeVotersTimeout limits the wait for a voter change, unless the request has a shorter timeout.
 	ChangeVotersTimeout time.Duration
 
-	// Seed starts the jitter. Nodes of one quorum should have different ones.
+	// Seed, combined with the node id, seeds the random timeouts.
 	Seed uint64
-
-	// Mutant breaks one rule on purpose. Only the simulator's mutation check sets it.
-	Mutant Mutant
 }
 
-// Defaults. From the death of a leader to writable metadata they give about 0.8 s in the middle: a follower
-// notices after 0.6–0.9 s, or 0.1–0.2 s when its connection was reset and a new one refused (Unreachable),
-// and an election takes two round trips and two fsyncs. A follower that merely was slow disturbs nobody: its
-// pre-vote is refused (KIP-996).
+// With the defaults, a failover takes about 0.8 s at the median. A follower detects the failure after 0.6 to 0.9 s, or
+// after 0.1 to 0.2 s if the leader refuses connections (see Unreachable), and the election takes 2 round trips and its
+// fsyncs. Such short timeouts are safe because a follower that was merely slow loses its pre-vote (KIP-996).
 const (
 	DefaultElectionTimeout    = 250 * time.Millisecond
 	DefaultFetchTimeout       = 600 * time.Millisecond
@@ -84,34 +77,19 @@ const (
 )
 
 func (c *Config) setDefaults() {
-	for _, d := range []struct {
-		at    *time.Duration
-		value time.Duration
-	}{
-		{&c.ElectionTimeout, DefaultElectionTimeout},
-		{&c.FetchTimeout, DefaultFetchTimeout},
-		{&c.CheckQuorumTimeout, DefaultCheckQuorumTimeout},
-		{&c.RequestTimeout, DefaultRequestTimeout},
-		{&c.RetryBackoff, DefaultRetryBackoff},
-		{&c.FetchMaxWait, DefaultFetchMaxWait},
-		{&c.ParkMax, DefaultParkMax},
-		{&c.ObserverTimeout, DefaultObserverTimeout},
-		{&c.VoterLagMax, DefaultVoterLagMax},
-		{&c.ChangeVotersTimeout, DefaultChangeVoters},
-	} {
-		if *d.at == 0 {
-			*d.at = d.value
-		}
-	}
-	if c.FetchMaxBytes == 0 {
-		c.FetchMaxBytes = DefaultFetchMaxBytes
-	}
-	if c.ProposeMaxBytes == 0 {
-		c.ProposeMaxBytes = DefaultProposeMaxBytes
-	}
-	if c.SnapshotChunkBytes == 0 {
-		c.SnapshotChunkBytes = DefaultSnapshotChunkBytes
-	}
+	c.ElectionTimeout = cmp.Or(c.ElectionTimeout, DefaultElectionTimeout)
+	c.FetchTimeout = cmp.Or(c.FetchTimeout, DefaultFetchTimeout)
+	c.CheckQuorumTimeout = cmp.Or(c.CheckQuorumTimeout, DefaultCheckQuorumTimeout)
+	c.RequestTimeout = cmp.Or(c.RequestTimeout, DefaultRequestTimeout)
+	c.RetryBackoff = cmp.Or(c.RetryBackoff, DefaultRetryBackoff)
+	c.FetchMaxWait = cmp.Or(c.FetchMaxWait, DefaultFetchMaxWait)
+	c.ParkMax = cmp.Or(c.ParkMax, DefaultParkMax)
+	c.ObserverTimeout = cmp.Or(c.ObserverTimeout, DefaultObserverTimeout)
+	c.FetchMaxBytes = cmp.Or(c.FetchMaxBytes, DefaultFetchMaxBytes)
+	c.ProposeMaxBytes = cmp.Or(c.ProposeMaxBytes, DefaultProposeMaxBytes)
+	c.SnapshotChunkBytes = cmp.Or(c.SnapshotChunkBytes, DefaultSnapshotChunkBytes)
+	c.VoterLagMax = cmp.Or(c.VoterLagMax, DefaultVoterLagMax)
+	c.ChangeVotersTimeout = cmp.Or(c.ChangeVotersTimeout, DefaultChangeVoters)
 }
 
 func (c *Config) validate() error {
@@ -134,36 +112,5 @@ func (c *Config) validate() error {
 	return nil
 }
 
-// ReplicaKey is a replica's identity: its node id and the id of its metadata directory, so that a node whose
-// disk was wiped is not taken for the voter it was (KIP-853). A zero directory id is one that is not known.
-type ReplicaKey struct {
-	ID          ident.NodeID
-	DirectoryID ident.UUID
-}
-
-// Nobody is the key of no replica: no vote given.
-var Nobody = ReplicaKey{ID: ident.NoNode}
-
-// String is for logs.
-func (k ReplicaKey) String() string {
-	if k.DirectoryID.IsZero() {
-		return fmt.Sprintf("%d", k.ID)
-	}
-	return fmt.Sprintf("%d@%s", k.ID, k.DirectoryID)
-}
-
-// Compare orders keys by id, then directory id.
-func (k ReplicaKey) Compare(o ReplicaKey) int {
-	if k.ID != o.ID {
-		return int(k.ID) - int(o.ID)
-	}
-	return k.DirectoryID.Compare(o.DirectoryID)
-}
-
-// Endpoint is where a node listens.
-type Endpoint struct {
-	// Name is the listener's name; empty where Kafka's message has none.
-	Name string
-	Host string
-	Port uint16
-}
+// fetchRequestTimeout is the timeout of one Fetch or FetchSnapshot, including the time for which the leader may delay it.
+func (c *Config) fetchRequestTimeout() time.Duration { return c.FetchMaxWait + c.RequestTimeout }

@@ -2,266 +2,166 @@ package raft
 
 import (
 	"fmt"
+	"slices"
 	"time"
 
 	"github.com/highwater-io/highwater/pkg/ident"
 )
 
-// sentFetch is a fetch in flight.
-type sentFetch struct {
-	correlation uint64 // 0 when there is none
-	offset      ident.Offset
-	sentAt      ident.Instant
-	deadline    ident.Instant
-	asked       int32 // its MaxBytes
+// follower is the state of a voter or observer that knows the leader of its epoch. The fetcher sends its requests. The
+// follower applies the leader's responses to the log, and judges whether the leader is alive.
+type follower struct {
+	*localReplica
+	fetcher   *fetcher
+	installer *snapshotInstaller
+	update    voterUpdate
+
+	// hasFetched is set once the leader has served a fetch. Until then, the follower has only been told who leads.
+	hasFetched bool
+	// leaderGone is set when the leader resigns or refuses connections, and cleared if it serves another fetch.
+	leaderGone bool
 }
 
-// fetcher has the fetches of a follower, or of a node in search of the leader.
-type fetcher struct {
-	// sentFetch is the oldest fetch in flight. later has those that overlap it, to the same target in the same epoch.
-	sentFetch
-	later   []sentFetch
-	to      target
-	epoch   ident.Epoch
-	retryAt ident.Instant
-	// roundTrip is the estimate for the current leader, or 0. Fetches overlap until overlapUntil (distant.go).
-	roundTrip    time.Duration
-	overlapUntil ident.Instant
-	// pieceBytes limits the next fetch; 0 is the limits of the configuration. It follows what the link carries within
-	// the timeout.
-	pieceBytes int32
-	// appending: fetched records are on their way into the log; highWatermark is what came with them.
-	appending     bool
-	highWatermark ident.Offset
-	// truncating: the log is about to be cut.
-	truncating bool
-	// storing: a piece of a snapshot is on its way to the disk, or the whole is being installed.
-	storing bool
-	// askOther: the last fetch from the leader failed, so the next one goes elsewhere (target.go).
-	askOther bool
-	rotation int
-	// detour is where the leader was reached when it was not where it says it is.
-	detour []Endpoint
+func newFollower(local *localReplica, fetcher *fetcher, installer *snapshotInstaller) *follower {
+	return &follower{localReplica: local, fetcher: fetcher, installer: installer, update: voterUpdate{localReplica: local}}
 }
 
-// fetchDue is when maybeFetch has something to do.
-func (n *Node) fetchDue() ident.Instant {
-	f := &n.fetch
-	switch {
-	case f.correlation != 0:
-		return min(f.deadline, n.overlapDue())
-	case n.fetchBlocked():
-		return ident.Never
+func (f *follower) poll() {
+	if f.timers.fetchExpired() {
+		// Only an observer gets here; a voter has started a pre-vote. The observer may be a voter in records that it has
+		// not fetched yet, and an election may need its vote, so it must stop rejecting pre-votes.
+		f.hasFetched = false
+		f.timers.restartFetch()
 	}
-	if _, ok := n.fetchTarget(); !ok {
-		return ident.Never
-	}
-	return f.retryAt
+	f.fetcher.poll()
+	f.update.poll(f.hasFetched)
 }
 
-// fetchBlocked: a fetch says that all below its offset is on disk, so it waits until that is so. Observers
-// wait too: the leader may already count one that does not know yet that it became a voter.
-func (n *Node) fetchBlocked() bool {
-	return n.fetch.writing() || n.flushed < n.log.EndOffset()
+func (f *follower) deadline() ident.Instant {
+	return min(f.timers.fetch, f.fetcher.deadline(), f.update.deadline())
 }
 
-func (f *fetcher) writing() bool { return f.appending || f.truncating || f.storing }
-
-func (n *Node) maybeFetch() {
-	f := &n.fetch
-	if f.correlation != 0 && n.now >= f.deadline {
-		f.abandon()
-		n.askForLess()
-		n.fetchLost(fmt.Errorf("node %d did not respond to a fetch within %v", f.to.id, n.cfg.FetchMaxWait+n.cfg.RequestTimeout))
-	}
-	if f.correlation != 0 {
-		n.maybeOverlap()
+// handleFetchResponse applies a successful response from the leader.
+func (f *follower) handleFetchResponse(sent sentFetch, m *FetchResponse) {
+	// Overlapping fetches may have extended the log since the request. The log is then a prefix of the leader's, so records
+	// still apply. A divergence or a snapshot applies only to the exact log that the request described.
+	replacesLog := m.Diverging != nil || m.Snapshot != nil
+	if f.fetcher.writing() || replacesLog && (sent.offset != f.log.EndOffset() || f.fetcher.blocked()) {
+		f.fetcher.backOff()
 		return
 	}
-	if n.fetchBlocked() || n.now < f.retryAt {
-		return
+	f.leaderResponded()
+	f.fetcher.leaderHighWatermark = m.HighWatermark
+	f.fetcher.window.measure(sent)
+	if replacesLog {
+		f.fetcher.window.abandon()
 	}
-	to, ok := n.fetchTarget()
-	if !ok {
-		return
-	}
-	if to.other {
-		f.rotation++
-	}
-	f.to, f.epoch = to, n.vote.Epoch
-	if n.download != nil && n.role == Follower && to.id == n.vote.Leader {
-		maxBytes := n.pieceBytes(n.download.chunkBytes)
-		f.sentFetch = n.sendToTarget(n.fetchSnapshotRequest(maxBytes), maxBytes)
-		return
-	}
-	maxBytes := n.pieceBytes(n.cfg.FetchMaxBytes)
-	f.sentFetch = n.sendToTarget(n.fetchRequest(maxBytes, n.cfg.FetchMaxWait), maxBytes)
-}
 
-func (n *Node) fetchRequest(maxBytes int32, maxWait time.Duration) *FetchRequest {
-	return &FetchRequest{
-		ClusterID:     n.cfg.ClusterID,
-		Replica:       n.cfg.Self,
-		Epoch:         n.fetch.epoch,
-		Offset:        n.log.EndOffset(),
-		LastEpoch:     n.lastEpoch(),
-		HighWatermark: n.highWatermark,
-		MaxBytes:      maxBytes,
-		MaxWait:       maxWait,
-	}
-}
-
-func (n *Node) sendToTarget(request Message, maxBytes int32) sentFetch {
-	return sentFetch{
-		correlation: n.sendTo(n.fetch.to.endpoints, n.fetch.to.id, request), offset: n.log.EndOffset(), asked: maxBytes,
-		sentAt: n.now, deadline: n.now.Add(n.cfg.FetchMaxWait + n.cfg.RequestTimeout),
-	}
-}
-
-// onFetchReceiving restarts the timeout of the fetch in flight. It does not delay an election.
-func (n *Node) onFetchReceiving(ev FetchReceiving) {
-	if f := &n.fetch; f.correlation == ev.Correlation {
-		f.deadline = n.now.Add(n.cfg.FetchMaxWait + n.cfg.RequestTimeout)
-	}
-}
-
-// SmallestFetchBytes is the lowest MaxBytes to which timeouts reduce a fetch.
-const SmallestFetchBytes = 16 << 10
-
-func (n *Node) pieceBytes(limit int32) int32 {
-	if n.fetch.pieceBytes == 0 {
-		return limit
-	}
-	return min(limit, n.fetch.pieceBytes)
-}
-
-// askForLess follows a fetch that failed when much of its time was over: the link may be too slow for that much, and
-// asking for as much again would get nowhere for ever.
-func (n *Node) askForLess() {
-	if f := &n.fetch; 2*n.now.Sub(f.sentAt) >= n.cfg.FetchMaxWait+n.cfg.RequestTimeout {
-		f.pieceBytes = max(f.asked/2, min(SmallestFetchBytes, f.asked))
-	}
-}
-
-// askForMore follows an answer that was as long as it might be and came so fast that one twice as long would have come
-// in good time. A short one says nothing of the link.
-func (n *Node) askForMore(length int) {
-	f := &n.fetch
-	if f.pieceBytes != 0 && 2*length >= int(f.asked) && 4*n.now.Sub(f.sentAt) <= n.cfg.FetchMaxWait+n.cfg.RequestTimeout {
-		if f.pieceBytes *= 2; f.pieceBytes >= max(n.cfg.FetchMaxBytes, n.cfg.SnapshotChunkBytes) {
-			f.pieceBytes = 0
-		}
-	}
-}
-
-// fetchFailed pauses before the next try.
-func (n *Node) fetchFailed(why error) {
-	n.trouble = why
-	n.fetch.retryAt = n.retryAt()
-	n.fetch.askOther = n.role == Follower && n.fetch.to.id == n.vote.Leader && !n.fetch.to.other
-}
-
-// fetchLost is fetchFailed for one that got no answer.
-func (n *Node) fetchLost(why error) {
-	n.fetchFailed(why)
-	n.fetch.detour = nil
-}
-
-func (n *Node) onFetchResponse(r Response) {
-	f := &n.fetch
-	later, overlapUntil := f.later, f.overlapUntil
-	f.abandon() // Only an ordinary response lets the later fetches continue.
-	if r.Err != nil {
-		n.askForLess()
-		n.fetchLost(fmt.Errorf("fetch from node %d: %w", r.From, r.Err))
-		return
-	}
-	epoch, offset, from := f.epoch, f.offset, f.to.id
-	if m, ok := r.Msg.(*FetchSnapshotResponse); ok {
-		n.askForMore(len(m.Bytes))
-		n.onFetchSnapshotResponse(m, from, epoch)
-		return
-	}
-	m, ok := r.Msg.(*FetchResponse)
-	if !ok {
-		n.fatal("unexpected response %T to a fetch", r.Msg)
-		return
-	}
-	n.askForMore(len(m.Records))
-	role := n.role
-	n.learn(m.Current)
-	if m.Code != None {
-		if n.role == role && n.vote.Epoch == epoch {
-			n.fetchFailed(fmt.Errorf("fetch from node %d at offset %d, epoch %d: error %d", from, offset, epoch, m.Code))
-		}
-		if m.Code == OffsetOutOfRange {
-			n.trouble = fmt.Errorf("the log of node %d starts at %d, after the local log end offset %d, and it offers no snapshot; waiting for it to take a new one",
-				from, m.LogStartOffset, offset)
-		}
-		return
-	}
-	// Used only if it comes from the leader that is followed now, in the epoch that it was requested in. The log may
-	// have grown since, by the responses to overlapping fetches. It is then a prefix of the leader's.
-	ordinary := m.Diverging == nil && m.Snapshot == nil
-	if n.role != Follower || from != n.vote.Leader || epoch != n.vote.Epoch || f.writing() ||
-		!ordinary && (offset != n.log.EndOffset() || n.fetchBlocked()) {
-		f.retryAt = n.retryAt()
-		return
-	}
-	n.heardLeader()
-	n.leaderHighWatermark = m.HighWatermark
-	f.measureRoundTrip(n.now.Sub(f.sentAt))
-	if ordinary {
-		if f.overlapUntil = overlapUntil; len(later) > 0 {
-			f.sentFetch, f.later = later[0], later[1:]
-		}
-	}
 	switch {
 	case m.Diverging != nil:
-		n.onDiverging(*m.Diverging)
+		f.truncate(*m.Diverging)
 	case m.Snapshot != nil:
-		n.onSnapshotOffered(*m.Snapshot, m.HighWatermark)
-	case len(m.Records) > 0:
-		n.receivedRecords(len(m.Records))
-		f.appending, f.highWatermark = true, m.HighWatermark
-		n.out.Append = &FetchedRecords{Offset: offset, Epoch: epoch, Records: m.Records}
-	default:
-		n.raiseHighWatermark(min(m.HighWatermark, offset))
-	}
-}
-
-// heardLeader notes that the leader answered, and lives.
-func (n *Node) heardLeader() {
-	n.fetchedFromLeader, n.leaderResigned = true, false
-	n.leaderless = 0
-	n.fetchDeadline = n.now.Add(n.fetchTimeout())
-	n.fetch.askOther = false
-	if n.fetch.to.other {
-		n.fetch.detour = n.fetch.to.endpoints
-	}
-	n.trouble = nil
-}
-
-// onDiverging cuts the log to where it can still agree with the leader's. What is committed is never cut: if
-// the leader lacks it, the quorum is broken and going on would make it worse (KAFKA-12460).
-func (n *Node) onDiverging(d EpochEnd) {
-	end := n.log.EndOffset()
-	to := n.log.StartOffset()
-	if epoch, own, ok := n.epochEnd(d.Epoch); ok {
-		to = own
-		if epoch == d.Epoch {
-			to = min(own, d.End)
+		if err := f.installer.begin(*m.Snapshot, m.HighWatermark); err != nil {
+			f.fetcher.fail(err)
 		}
-	}
-	to = max(to, n.log.StartOffset())
-	switch {
-	case to < n.highWatermark:
-		n.fatal("leader %d reports divergence at epoch %d, offset %d; truncating to %d would lose records below the high watermark %d",
-			n.vote.Leader, d.Epoch, d.End, to, n.highWatermark)
-	case to >= end:
-		n.fetchFailed(fmt.Errorf("leader %d reports divergence at epoch %d, offset %d, but the log ends at %d", n.vote.Leader, d.Epoch, d.End, end))
+	case len(m.Records) > 0:
+		f.fetcher.receivedRecords(len(m.Records))
+		f.log.appending = true
+		f.out.Append = &FetchedRecords{Offset: sent.offset, Epoch: sent.epoch, Records: m.Records}
 	default:
-		n.fetch.truncating = true
-		n.out.Truncate = &to
+		// The leader has compared the logs only below the fetch offset.
+		f.log.raiseHighWatermark(min(m.HighWatermark, sent.offset))
+	}
+}
+
+// truncate removes the records that the leader does not have (LogMatching).
+func (f *follower) truncate(leader EpochEnd) {
+	switch to := f.log.truncationOffset(leader); {
+	case to < f.log.highWatermark:
+		// CommittedStays: the leader lacks committed records. Following it would destroy another copy (KAFKA-12460).
+		f.fatal("leader %d reports divergence at epoch %d, offset %d; truncating to %d would lose records below the high watermark %d",
+			f.state.Leader, leader.Epoch, leader.End, to, f.log.highWatermark)
+	case to >= f.log.EndOffset():
+		f.fetcher.fail(fmt.Errorf("leader %d reports divergence at epoch %d, offset %d, but the log ends at %d",
+			f.state.Leader, leader.Epoch, leader.End, f.log.EndOffset()))
+	default:
+		f.log.truncating = true
+		f.out.Truncate = &to
+	}
+}
+
+// handleSnapshotChunk applies the leader's response to a FetchSnapshot.
+func (f *follower) handleSnapshotChunk(sent sentFetch, m *FetchSnapshotResponse) {
+	d := f.installer.download
+	if d == nil || f.fetcher.blocked() {
+		f.fetcher.backOff()
+		return
+	}
+	if m.Code != None && !snapshotGone(m.Code) { // The download can continue after a retry.
+		f.fetcher.fail(fmt.Errorf("fetch of snapshot %s from leader %d: error %d", d.id, d.leader, m.Code))
+		return
+	}
+	f.leaderResponded()
+	if err := d.checkChunk(m); err != nil {
+		f.installer.abort(err)
+		f.fetcher.failAtLeader(err)
+		return
+	}
+	f.fetcher.window.measure(sent)
+	d.chunkBytes = f.fetcher.nextChunkBytes(sent, len(m.Bytes))
+	f.installer.store(m)
+}
+
+// leaderResponded postpones the next election, because the leader has served a fetch.
+func (f *follower) leaderResponded() {
+	f.hasFetched = true
+	f.leaderGone = false
+	f.timers.leaderlessEpochs = 0
+	f.timers.restartFetch()
+	f.fetcher.succeed()
+}
+
+// leaderAnnounced handles the leader's BeginQuorumEpoch, which may have been overtaken by its EndQuorumEpoch.
+func (f *follower) leaderAnnounced() {
+	if !f.leaderGone {
+		f.timers.restartFetch()
+	}
+}
+
+// leaderResigned handles the leader's EndQuorumEpoch. A repeated request does not restart the wait.
+func (f *follower) leaderResigned(successors []ReplicaKey) {
+	if !f.leaderGone {
+		f.leaderGone = true
+		f.timers.fetch = f.timers.now.Add(f.successionDelay(successors))
+	}
+}
+
+// maxRankedSuccessors is the longest list for which halving the election timeout gives distinct delays.
+const maxRankedSuccessors = 16
+
+// successionDelay staggers the elections after a resignation, so that the successor with the longest log runs unopposed
+// (KIP-595). The first successor starts immediately, and the delay doubles with each later one.
+func (f *follower) successionDelay(successors []ReplicaKey) time.Duration {
+	timeout := f.cfg.ElectionTimeout
+	switch rank := slices.IndexFunc(successors, func(s ReplicaKey) bool { return s.matches(f.cfg.Self) }); {
+	case f.installer.status.Active: // Its log is too short to win.
+		return f.timers.jitter(timeout)
+	case rank == 0:
+		return 0
+	case rank < 0 || len(successors) > maxRankedSuccessors:
+		return f.timers.jitter(timeout)
+	default:
+		return min(timeout, (timeout>>(len(successors)-1))<<(rank-1))
+	}
+}
+
+// unreachableDelay, with jitter, keeps the followers of a crashed leader from starting their elections together.
+const unreachableDelay = 50 * time.Millisecond
+
+// leaderUnreachable shortens a voter's fetch timeout, because the leader's process has evidently exited.
+func (f *follower) leaderUnreachable() {
+	if f.isVoter() {
+		f.leaderGone = true
+		f.timers.fetch = min(f.timers.fetch, f.timers.now.Add(f.timers.jitter(unreachableDelay)))
 	}
 }

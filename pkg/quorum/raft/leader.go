@@ -1,198 +1,220 @@
 package raft
 
 import (
-	"fmt"
 	"slices"
 
 	"github.com/highwater-io/highwater/pkg/ident"
 )
 
-// leadership is what only a leader has.
-type leadership struct {
-	// epochStart is the offset of the leader-change record.
+// leader is the state of the leader for one epoch. It never pushes records: it serves fetches (leader_fetch.go), learns
+// from their offsets what each replica has flushed, and advances the high watermark. Its log only grows.
+type leader struct {
+	*localReplica
+	// epochStart is the offset of the epoch's first record, the LeaderChange control record.
 	epochStart ident.Offset
-	// begun: the high watermark is beyond the epoch's start.
-	begun bool
-	// replicas are the other voters and the observers with a log, in the order of their keys.
-	replicas []replica
-	// change of the voters that is under way.
-	change *voterChange
+	// epochCommitted is set once the high watermark is above epochStart. Only then does the leader know that its high
+	// watermark covers everything that its predecessors committed.
+	epochCommitted bool
+
+	progress      progressTracker
+	delayed       delayedFetches
+	changes       voterChanger
+	announcements broadcast // BeginQuorumEpoch
 }
 
-// replica is what the leader knows of one that fetches.
-type replica struct {
-	key ReplicaKey
-	// end is the offset of its last valid fetch, UnknownOffset before; all below is on its disk.
-	end ident.Offset
-	// contact is its last fetch of this epoch, valid or not, or the start of the leadership.
-	contact ident.Instant
-	// fetched, lastFetch, caughtUp: there was a valid fetch, when, and when it last had all that the leader had.
-	fetched             bool
-	lastFetch, caughtUp ident.Instant
-	everCaughtUp        bool
-	// leaderEnd is the leader's log end at its last valid fetch.
-	leaderEnd ident.Offset
+func newLeader(local *localReplica) *leader {
+	l := &leader{localReplica: local, epochStart: local.log.EndOffset()}
+	l.progress = progressTracker{observerTimeout: local.cfg.ObserverTimeout}
+	l.changes = voterChanger{localReplica: local, progress: &l.progress}
+	l.announcements = newBroadcast(local, l.beginQuorumEpochRequest)
+	l.announcements.notBefore = l.nextAnnouncement
+	l.trackVoters()
+	return l
 }
 
-// maxObservers bounds what a leader remembers; a fetch of one more is served all the same.
-const maxObservers = 4096
-
-func (l *leadership) search(k ReplicaKey) (int, bool) {
-	return slices.BinarySearchFunc(l.replicas, k, func(r replica, k ReplicaKey) int { return r.key.Compare(k) })
-}
-
-func (l *leadership) find(k ReplicaKey) *replica {
-	if i, ok := l.search(k); ok {
-		return &l.replicas[i]
+// startEpoch appends the epoch's control records. They give the leader a record of its own epoch to commit, even if no
+// client writes.
+func (l *leader) startEpoch(granting []ReplicaKey) {
+	voters := l.voters.current()
+	start := &LeaderStart{Epoch: l.state.Epoch, Leader: l.cfg.Self.ID, Voters: voters.Keys(), Granting: granting}
+	if !l.voters.inLog() {
+		start.Bootstrap = voters
 	}
-	return nil
+	l.out.LeaderStart = start
 }
 
-func (l *leadership) add(k ReplicaKey, now ident.Instant) *replica {
-	i, ok := l.search(k)
-	if !ok {
-		l.replicas = slices.Insert(l.replicas, i, replica{key: k, end: ident.UnknownOffset, contact: now})
-	}
-	return &l.replicas[i]
-}
-
-// syncReplicas makes sure that every other voter is known.
-func (n *Node) syncReplicas() {
-	for _, v := range n.Voters() {
-		if v.Key != n.cfg.Self {
-			n.lead.add(v.Key, n.now)
+// trackVoters starts to track the voters that have joined the voter set.
+func (l *leader) trackVoters() {
+	for _, v := range l.voters.current() {
+		if v.Key != l.cfg.Self {
+			l.progress.add(v.Key, l.timers.now)
 		}
 	}
+	l.announcements.trackVoters()
 }
 
-// heardFrom notes a fetch of this epoch and returns the replica; nil for one without a log.
-func (n *Node) heardFrom(k ReplicaKey) *replica {
-	if k.ID < 0 {
-		return nil
+// close ends the leadership. It cancels the current step's effects that need a leader, and rejects the waiting requests.
+func (l *leader) close() {
+	l.out.AppendVoters = nil
+	l.out.Leading = nil
+	l.changes.abort(NotLeaderOrFollower, "the leadership was lost before the change of voters was committed")
+	for _, f := range l.delayed {
+		l.rejectFetch(f.token, NotLeaderOrFollower)
 	}
-	r := n.lead.find(k)
-	if r == nil {
-		n.forgetObservers()
-		if len(n.lead.replicas) >= maxObservers {
-			return nil
-		}
-		r = n.lead.add(k, n.now)
+}
+
+func (l *leader) poll() {
+	l.expireDelayedFetches()
+	l.changes.expire()
+	if l.epochCommitted {
+		l.changes.updateOwnEndpoints()
 	}
-	r.contact = n.now
-	return r
+	l.announcements.poll()
 }
 
-// fetchedUpTo notes a valid fetch: the replica holds all below the offset.
-func (n *Node) fetchedUpTo(r *replica, offset ident.Offset) {
-	end := n.log.EndOffset()
-	switch {
-	case offset >= end:
-		r.caughtUp, r.everCaughtUp = n.now, true
-	case r.fetched && offset >= r.leaderEnd:
-		// It had at this fetch what the leader had at the one before.
-		r.caughtUp, r.everCaughtUp = max(r.caughtUp, r.lastFetch), true
-	}
-	r.end, r.leaderEnd = offset, end
-	r.lastFetch, r.fetched = n.now, true
-	n.advanceHighWatermark()
+func (l *leader) deadline() ident.Instant {
+	return min(l.checkQuorumDeadline(), l.delayed.deadline(), l.changes.deadline(), l.announcements.deadline())
 }
 
-func (n *Node) forgetObservers() {
-	n.lead.replicas = slices.DeleteFunc(n.lead.replicas, func(r replica) bool {
-		return n.now >= r.contact.Add(n.cfg.ObserverTimeout) && !n.Voters().Has(r.key)
-	})
+// appended handles an append to the leader's log. voters are the voter sets among the new records.
+func (l *leader) appended(voters []VotersAt) {
+	l.changes.appended(voters)
+	l.advanceHighWatermark()
+	l.completeDelayedFetches()
 }
 
-// advanceHighWatermark moves the high watermark to what a majority of the voters has on disk, never back, and
-// only when that is beyond the start of the epoch: entries of earlier epochs are not safe by being on a
-// majority, only below one of this epoch that is. The leader counts itself only when it is a voter and only
-// with what it has fsynced (KAFKA-10533).
-func (n *Node) advanceHighWatermark() {
-	if n.role != Leader || len(n.Voters()) == 0 {
+// advanceHighWatermark commits what a majority of the voters has flushed (MajorityReached).
+//
+// It commits nothing until that includes a record of this epoch. A record of an earlier epoch is not safe merely because
+// a majority has it: a candidate that lacks it, but has a higher last epoch, could still win and truncate it (figure 8
+// of the Raft paper). Once a majority has a record of this epoch, no such candidate can win.
+func (l *leader) advanceHighWatermark() {
+	voters := l.voters.current()
+	if len(voters) == 0 {
 		return
 	}
+	// Only voters count. That excludes observers, and a leader that is removing itself.
 	var buffer [8]ident.Offset
-	ends := n.appendVoterEnds(buffer[:0])
+	ends := buffer[:0]
+	for _, v := range voters {
+		ends = append(ends, l.flushedEnd(v.Key))
+	}
 	slices.Sort(ends)
-	switch held := ends[len(ends)-n.Voters().Majority()]; {
-	case held > n.log.EndOffset():
-		n.fatal("a majority fetches from %d, beyond the log's end %d", held, n.log.EndOffset())
-	case held > n.lead.epochStart:
-		n.commit(held)
+	switch replicated := ends[len(ends)-voters.Majority()]; {
+	case replicated > l.log.EndOffset():
+		l.fatal("a majority fetches from %d, beyond the log's end %d", replicated, l.log.EndOffset())
+	case replicated > l.epochStart:
+		l.commit(replicated)
 	}
 }
 
-// appendVoterEnds appends the end of what each voter has on disk.
-func (n *Node) appendVoterEnds(ends []ident.Offset) []ident.Offset {
-	for _, v := range n.Voters() {
-		end := ident.UnknownOffset
-		if v.Key == n.cfg.Self {
-			end = n.flushed
-		} else if r := n.lead.find(v.Key); r != nil {
-			end = r.end
-		}
-		ends = append(ends, end)
+// flushedEnd returns the end of the records that a voter has on disk. Followers can fetch records that the leader has
+// not flushed yet, so the leader's own log end offset does not count (KAFKA-10533).
+func (l *leader) flushedEnd(voter ReplicaKey) ident.Offset {
+	if voter == l.cfg.Self {
+		return l.log.flushed
 	}
-	return ends
+	if p := l.progress.find(voter); p != nil {
+		return p.LogEndOffset
+	}
+	return ident.UnknownOffset
 }
 
-// commit raises the leader's high watermark and completes the requests that waited for it.
-func (n *Node) commit(held ident.Offset) {
-	before := n.highWatermark
-	n.raiseHighWatermark(held)
-	if !n.lead.begun && held > n.lead.epochStart {
-		n.lead.begun, n.leaderless = true, 0
-		n.out.Leading = &EpochStart{Epoch: n.vote.Epoch, Start: n.lead.epochStart}
+// commit raises the high watermark, and completes the requests that were waiting for it.
+func (l *leader) commit(end ident.Offset) {
+	before := l.log.highWatermark
+	l.log.raiseHighWatermark(end)
+	if !l.epochCommitted && end > l.epochStart {
+		l.epochCommitted = true
+		l.timers.leaderlessEpochs = 0
+		l.out.Leading = &EpochStart{Epoch: l.state.Epoch, Start: l.epochStart}
 	}
-	if n.highWatermark != before {
-		n.wakeParked()
-		n.changeCommitted()
+	if l.log.highWatermark != before {
+		l.completeDelayedFetches()
+		l.changes.completeIfCommitted()
 	}
 }
 
-// checkQuorumDeadline is when this leader resigns unless a majority fetches.
-func (n *Node) checkQuorumDeadline() ident.Instant {
-	voters := n.Voters()
-	need := voters.Majority()
+// advertisedHighWatermark is unknown until the epoch is committed. The value that this node learned as a follower may be
+// lower than the one that its predecessor sent to others, and a Kafka follower stops if the high watermark decreases.
+func (l *leader) advertisedHighWatermark() ident.Offset {
+	if !l.epochCommitted {
+		return ident.UnknownOffset
+	}
+	return l.log.highWatermark
+}
+
+func (l *leader) mustResign() bool { return l.isRemoved() || l.timers.now >= l.checkQuorumDeadline() }
+
+// isRemoved reports whether a voter set without this node is committed. Until then, it must lead in order to commit it.
+func (l *leader) isRemoved() bool {
+	return l.epochCommitted && !l.isVoter() && l.voters.committed(l.log.highWatermark)
+}
+
+// checkQuorumDeadline keeps CheckQuorum: it returns when the leader resigns unless more voters fetch (KAFKA-15489). An
+// isolated leader sends no heartbeats that could fail, so it would otherwise never notice that it has been replaced.
+func (l *leader) checkQuorumDeadline() ident.Instant {
+	voters := l.voters.current()
+	needed := voters.Majority()
 	contacts := make([]ident.Instant, 0, len(voters))
 	for _, v := range voters {
-		if v.Key == n.cfg.Self {
-			need--
-		} else if r := n.lead.find(v.Key); r != nil {
-			contacts = append(contacts, r.contact)
+		if v.Key == l.cfg.Self {
+			needed--
+		} else if p := l.progress.find(v.Key); p != nil {
+			contacts = append(contacts, p.lastContact)
 		}
 	}
-	if need <= 0 || need > len(contacts) {
+	if needed <= 0 || needed > len(contacts) { // A sole voter never resigns (KAFKA-16144).
 		return ident.Never
 	}
 	slices.Sort(contacts)
-	return contacts[len(contacts)-need].Add(n.cfg.CheckQuorumTimeout)
+	return contacts[len(contacts)-needed].Add(l.cfg.CheckQuorumTimeout)
 }
 
-// preferredSuccessors are the other voters, the one with the longest log first.
-func (n *Node) preferredSuccessors() []ReplicaKey {
-	var rs []replica
-	for _, v := range n.Voters() {
-		if r := n.lead.find(v.Key); r != nil && v.Key != n.cfg.Self {
-			rs = append(rs, *r)
-		}
-	}
-	slices.SortStableFunc(rs, func(a, b replica) int { return int(b.end - a.end) })
-	keys := make([]ReplicaKey, len(rs))
-	for i, r := range rs {
-		keys[i] = r.key
-	}
-	return keys
+// preferredSuccessors returns the other voters, the one with the longest log first.
+func (l *leader) preferredSuccessors() []ReplicaKey {
+	others := slices.DeleteFunc(l.voters.current().Keys(), func(k ReplicaKey) bool { return k == l.cfg.Self })
+	slices.SortStableFunc(others, func(a, b ReplicaKey) int { return int(l.flushedEnd(b) - l.flushedEnd(a)) })
+	return others
 }
 
-// CheckPropose says whether records of this size can be appended now by the leader of this epoch. The caller
-// appends them at once and reports AppendDone.
-func (n *Node) CheckPropose(epoch ident.Epoch, sizeBytes int) error {
-	switch {
-	case n.role != Leader || n.vote.Epoch != epoch:
-		return fmt.Errorf("append in epoch %d: node %d is %s in epoch %d: %w", epoch, n.cfg.Self.ID, n.role, n.vote.Epoch, ErrNotLeader)
-	case sizeBytes > int(n.cfg.ProposeMaxBytes):
-		return fmt.Errorf("append of %d bytes, at most %d: %w", sizeBytes, n.cfg.ProposeMaxBytes, ErrTooLarge)
+// beginQuorumEpochRequest announces the leader. Replication is pull-based, so a voter must learn where to fetch.
+func (l *leader) beginQuorumEpochRequest(voter ReplicaKey) Message {
+	return &BeginQuorumEpochRequest{
+		ClusterID: l.cfg.ClusterID,
+		Voter:     voter,
+		Leader:    l.cfg.Self.ID,
+		Epoch:     l.state.Epoch,
+		Endpoints: l.cfg.Endpoints,
 	}
-	return nil
+}
+
+// nextAnnouncement postpones BeginQuorumEpoch while a voter keeps fetching, because it evidently knows the leader.
+func (l *leader) nextAnnouncement(voter ReplicaKey) ident.Instant {
+	if p := l.progress.find(voter); p != nil && p.Fetched {
+		return p.LastFetch.Add(l.cfg.FetchTimeout / 2)
+	}
+	return 0
+}
+
+// handleResponse handles a response to one of the leader's requests, and returns the leader and epoch that it reports,
+// if any.
+func (l *leader) handleResponse(r Response) *LeaderInfo {
+	if l.changes.awaitsProbe(r.Correlation) {
+		l.changes.handleProbeResponse(r)
+		return nil
+	}
+	request := l.announcements.complete(r.Correlation)
+	if request == nil || r.Err != nil {
+		return nil
+	}
+	m, ok := r.Msg.(*BeginQuorumEpochResponse)
+	if !ok {
+		l.fatal("unexpected response %T to BeginQuorumEpoch", r.Msg)
+		return nil
+	}
+	if m.Code == None {
+		request.retryAt = l.timers.now.Add(l.cfg.FetchTimeout / 2)
+	}
+	return &m.Current
 }

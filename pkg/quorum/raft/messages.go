@@ -8,10 +8,10 @@ import (
 	"github.com/highwater-io/highwater/pkg/ident"
 )
 
-// Code is a Kafka error code as it goes over the wire.
+// Code is a Kafka error code.
 type Code int16
 
-// The codes of Kafka that the quorum speaks.
+// The error codes that the quorum uses.
 const (
 	None                       Code = 0
 	OffsetOutOfRange           Code = 1
@@ -19,6 +19,7 @@ const (
 	NotLeaderOrFollower        Code = 6
 	RequestTimedOut            Code = 7
 	BrokerNotAvailable         Code = 8
+	ClusterAuthorizationFailed Code = 31
 	UnsupportedVersion         Code = 35
 	InvalidRequest             Code = 42
 	FencedLeaderEpoch          Code = 74
@@ -29,44 +30,43 @@ const (
 	InvalidVoterKey            Code = 125
 	DuplicateVoter             Code = 126
 	VoterNotFound              Code = 127
-	ClusterAuthorizationFailed Code = 31
 )
 
-// Message is a request or a response of the quorum, stripped to what the core looks at. pkg/quorum/raft/rpc
-// turns it into Kafka's message and back.
+// Message is a request or response, reduced to the fields that this package uses. Package rpc converts it to and from
+// Kafka's wire format.
 type Message interface{ message() }
 
-// LeaderInfo is in every response: what the sender knows about the leadership. The receiver takes a newer
-// epoch from it.
+// LeaderInfo is the leader and epoch that the sender knows. Responses carry it, which spreads a new epoch through the
+// quorum. Leader is ident.NoNode if it is unknown.
 type LeaderInfo struct {
 	Leader ident.NodeID
 	Epoch  ident.Epoch
-	// Endpoints are the leader's; empty when not known.
+	// Endpoints are the leader's, or empty if they are unknown.
 	Endpoints []Endpoint
 }
 
-// VoteRequest asks for a vote, or, with PreVote, whether one would be given (KIP-996).
+// VoteRequest requests a vote or, with PreVote, asks whether the voter would grant one (KIP-996).
 type VoteRequest struct {
 	ClusterID string
-	// Voter is whom the request is meant for; Nobody when the sender could not say (v0).
+	// Voter is the intended recipient, or Nobody in version 0.
 	Voter     ReplicaKey
 	Candidate ReplicaKey
-	// Epoch is the candidate's: with PreVote the one it is in, else the one it wants to lead.
+	// Epoch is the sender's current epoch. A Candidate has already increased it; a Prospective has not.
 	Epoch ident.Epoch
-	// LastEpoch and EndOffset say how far the candidate's log goes.
+	// LastEpoch and EndOffset describe the end of the candidate's log.
 	LastEpoch ident.Epoch
 	EndOffset ident.Offset
 	PreVote   bool
 }
 
-// VoteResponse answers a VoteRequest. That it answers a pre-vote only the asker knows.
+// VoteResponse is the response to a vote or a pre-vote; only the requester knows which.
 type VoteResponse struct {
 	Code    Code
 	Granted bool
 	Current LeaderInfo
 }
 
-// BeginQuorumEpochRequest is a leader telling a voter that it leads.
+// BeginQuorumEpochRequest announces the leader of an epoch to a voter.
 type BeginQuorumEpochRequest struct {
 	ClusterID string
 	Voter     ReplicaKey
@@ -75,13 +75,13 @@ type BeginQuorumEpochRequest struct {
 	Endpoints []Endpoint
 }
 
-// BeginQuorumEpochResponse answers it.
+// BeginQuorumEpochResponse is the response to a BeginQuorumEpochRequest.
 type BeginQuorumEpochResponse struct {
 	Code    Code
 	Current LeaderInfo
 }
 
-// EndQuorumEpochRequest is a leader telling that it no longer leads, and who should follow it, best first.
+// EndQuorumEpochRequest announces a leader's resignation, and lists its successors in order of preference.
 type EndQuorumEpochRequest struct {
 	ClusterID  string
 	Leader     ident.NodeID
@@ -89,28 +89,27 @@ type EndQuorumEpochRequest struct {
 	Successors []ReplicaKey
 }
 
-// EndQuorumEpochResponse answers it.
+// EndQuorumEpochResponse is the response to an EndQuorumEpochRequest.
 type EndQuorumEpochResponse struct {
 	Code    Code
 	Current LeaderInfo
 }
 
-// HighWatermarkNotNamed stands in a FetchRequest of a peer that does not say what high watermark it knows
-// (before v18): such a fetch is not answered early because of one.
+// HighWatermarkNotNamed is the HighWatermark of a FetchRequest before version 18, which lacks the field. The leader
+// does not complete such a fetch early because its high watermark has advanced.
 const HighWatermarkNotNamed ident.Offset = math.MaxInt64
 
-// FetchRequest asks the leader for records from an offset on. For a voter it is the acknowledgement of all
-// records below: they are on its disk.
+// FetchRequest requests the records from Offset on. It also acknowledges that the sender has flushed all earlier ones.
 type FetchRequest struct {
 	ClusterID string
 	// Replica is Nobody for an observer without a log.
 	Replica ReplicaKey
-	// Epoch is the leader epoch the fetcher is in.
+	// Epoch is the fetcher's current epoch.
 	Epoch ident.Epoch
-	// Offset is where it goes on, LastEpoch the epoch of its record before that, 0 for an empty log.
+	// Offset is the fetcher's log end offset. LastEpoch is the epoch of its last record, or 0 if there is none.
 	Offset    ident.Offset
 	LastEpoch ident.Epoch
-	// HighWatermark is what the fetcher knows already (v18, KIP-1166).
+	// HighWatermark is the fetcher's high watermark (version 18, KIP-1166).
 	HighWatermark ident.Offset
 	MaxBytes      int32
 	MaxWait       time.Duration
@@ -118,96 +117,96 @@ type FetchRequest struct {
 	StrictMaxBytes bool
 }
 
-// EpochEnd says where an epoch ends in the leader's log.
+// EpochEnd is an epoch and the offset after its last record.
 type EpochEnd struct {
 	Epoch ident.Epoch
 	End   ident.Offset
 }
 
-// FetchResponse answers a FetchRequest. At most one of Diverging, Snapshot and Records is set.
+// FetchResponse is the response to a FetchRequest. At most one of Diverging, Snapshot and Records is set.
 type FetchResponse struct {
 	Code           Code
 	Current        LeaderInfo
 	HighWatermark  ident.Offset
 	LogStartOffset ident.Offset
-	// Diverging: the fetcher's log is not a prefix of the leader's; it shares at most what is below.
+	// Diverging is set if the fetcher's log is not a prefix of the leader's. The logs match at most up to this point.
 	Diverging *EpochEnd
-	// Snapshot: the leader's log can't serve the offset; it offers this snapshot.
+	// Snapshot is set if the fetcher must install this snapshot before it can fetch records.
 	Snapshot *SnapshotID
-	// Records are whole batches. The core looks only at whether there are any.
+	// Records are whole batches. This package uses only their length.
 	Records []byte
 }
 
-// SnapshotID names a snapshot by what it holds: all records below End, the last of them of Epoch (KIP-630).
+// SnapshotID identifies a snapshot by its content: the state after all records below End, the last of which has Epoch
+// (KIP-630).
 type SnapshotID struct {
 	End   ident.Offset
 	Epoch ident.Epoch
 }
 
-// String is the stem of the snapshot's file name without the leading zeros.
+// String returns the stem of the snapshot's file name, without leading zeros.
 func (s SnapshotID) String() string { return fmt.Sprintf("%d-%d", s.End, s.Epoch) }
 
-// FetchSnapshotRequest asks the leader for a piece of a snapshot that it offered.
+// FetchSnapshotRequest requests a chunk of a snapshot that the leader has offered.
 type FetchSnapshotRequest struct {
 	ClusterID string
 	// Replica is Nobody for an observer without a log.
 	Replica  ReplicaKey
 	Epoch    ident.Epoch
 	Snapshot SnapshotID
-	// Position is the byte of the snapshot's file where the piece begins.
+	// Position is the chunk's byte offset in the snapshot's file.
 	Position int64
 	MaxBytes int32
 }
 
-// FetchSnapshotResponse answers it. A piece may end at any byte.
+// FetchSnapshotResponse has one chunk, which may end at any byte.
 type FetchSnapshotResponse struct {
 	Code     Code
 	Current  LeaderInfo
 	Snapshot SnapshotID
-	// Size is that of the whole file in bytes.
+	// Size is the size of the whole file in bytes.
 	Size     int64
 	Position int64
 	Bytes    []byte
 }
 
-// AddVoterRequest asks the leader to make a replica a voter, one that follows the log already (KIP-853).
+// AddVoterRequest promotes an observer to a voter. It is Kafka's AddRaftVoter (KIP-853).
 type AddVoterRequest struct {
 	ClusterID string
 	Voter     Voter
-	// AckAppended: answer when the change is appended; else when it is committed.
+	// AckAppended requests the response when the change is appended, instead of when it is committed.
 	AckAppended bool
 	Timeout     time.Duration
 }
 
-// RemoveVoterRequest asks the leader to take a replica out of the voter set (KIP-853).
+// RemoveVoterRequest removes a voter. It is Kafka's RemoveRaftVoter (KIP-853).
 type RemoveVoterRequest struct {
 	ClusterID string
 	Voter     ReplicaKey
 }
 
-// UpdateVoterRequest is a voter telling its leader that it is reached elsewhere than the voter set says (KIP-853).
+// UpdateVoterRequest reports a voter's new endpoints to the leader. It is Kafka's UpdateRaftVoter (KIP-853).
 type UpdateVoterRequest struct {
 	ClusterID string
-	// Epoch is the leader epoch that the voter is in.
+	// Epoch is the voter's current epoch.
 	Epoch ident.Epoch
 	Voter Voter
 }
 
-// KRaftVersionsRequest asks a node that is to become a voter which versions of the quorum's protocol it knows (KIP-853).
-// Between real nodes it is an ApiVersions request, which the listener answers.
+// KRaftVersionsRequest queries the kraft.version levels that a new voter supports (KIP-853). On the wire, it is an
+// ApiVersions request, which the node's listener serves.
 type KRaftVersionsRequest struct{}
 
-// KRaftVersionsResponse answers it with the supported range of the feature kraft.version. One that does not know the
-// feature supports 0 to 0.
+// KRaftVersionsResponse has the supported range of kraft.version. It is 0 to 0 for a node that lacks the feature.
 type KRaftVersionsResponse struct {
 	Code     Code
 	Min, Max int16
 }
 
-// ChangeVotersResponse answers a request to add, remove or update a voter.
+// ChangeVotersResponse is the response to a request to add, remove or update a voter.
 type ChangeVotersResponse struct {
 	Code Code
-	// Message says in words why not; empty with None.
+	// Message explains an error code.
 	Message string
 	Current LeaderInfo
 }

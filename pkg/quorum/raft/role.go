@@ -7,23 +7,22 @@ import (
 	"github.com/highwater-io/highwater/pkg/ident"
 )
 
-// Role is the state that a node is in. An observer is Unattached or a Follower; IsVoter tells it apart.
+// Role is the state of a node. An observer is Unattached or a Follower; Node.IsVoter distinguishes it from a voter.
 type Role int8
 
 // The states of KRaft (KIP-595, KIP-996).
 const (
-	// Unattached: in an epoch whose leader is not known; may have voted in it.
+	// Unattached does not know the leader of its epoch. It may have voted in that epoch.
 	Unattached Role = iota
-	// Prospective: asks whether it would be elected, and disturbs nobody by it (pre-vote).
+	// Prospective requests pre-votes, without increasing its epoch.
 	Prospective
-	// Candidate: voted for itself in a new epoch and asks for votes.
+	// Candidate has voted for itself in a new epoch, and requests votes.
 	Candidate
-	// Leader of the epoch.
+	// Leader appends records, serves fetches and advances the high watermark.
 	Leader
-	// Follower of a known leader.
+	// Follower fetches from the leader of its epoch.
 	Follower
-	// Resigned: led this epoch; neither votes nor leads in it again, since what it appended may be lost
-	// (KAFKA-10661).
+	// Resigned was the leader of its epoch, and waits for the next one.
 	Resigned
 )
 
@@ -36,148 +35,179 @@ func (r Role) String() string {
 	return fmt.Sprintf("Role(%d)", int8(r))
 }
 
-// transition goes to a role and a vote state. The state is saved when it changed; requests under way are
-// forgotten; a leader that leaves tells those who wait for records who leads now.
-func (n *Node) transition(role Role, v VoteState) {
-	if v.Epoch < n.vote.Epoch {
-		n.fatal("epoch would go back to %d", v.Epoch)
+// start restores the role that the saved vote implies (KIP-595, "Leader election and voter states").
+func (n *Node) start() {
+	n.started = true
+	n.timers.restartElection()
+	if s, ok := n.log.LatestSnapshot(); ok {
+		n.log.raiseHighWatermark(s.End) // A snapshot contains only committed records.
+	}
+	if last := n.log.lastEpoch(); last > n.state.Epoch {
+		n.transition(Unattached, newEpoch(last))
+	}
+
+	switch saved := n.state.VoteState; {
+	case saved.Leader == n.cfg.Self.ID:
+		// SingleLeader: a crash may have lost records that followers have fetched. Leading the same epoch again would
+		// write different records with the same offset and epoch (KAFKA-10661).
+		n.becomeResigned(saved.Epoch, nil)
+	case saved.Voted == n.cfg.Self && !saved.hasLeader() && n.isVoter():
+		n.becomeCandidate(saved.Epoch)
+	case saved.hasLeader():
+		if _, ok := n.Voters().Find(saved.Leader); ok {
+			n.becomeFollower(saved.Epoch, saved.Leader, nil)
+		}
+	}
+	soleVoter := n.isVoter() && len(n.Voters()) == 1
+	if soleVoter && n.state.role != Leader && n.state.role != Candidate {
+		n.becomeProspective()
+	}
+}
+
+// transition is the only function that changes the role or the vote. It discards the old role's state and requests; the
+// caller creates the new role's.
+func (n *Node) transition(role Role, vote VoteState) {
+	old := n.state.VoteState
+	if vote.Epoch < old.Epoch { // MonotonicEpoch
+		n.fatal("epoch would go back to %d", vote.Epoch)
 		return
 	}
-	if v.Leader != n.vote.Leader || v.Epoch != n.vote.Epoch {
-		n.leaderEndpoints, n.fetch.detour = nil, nil
+	if vote.Epoch > old.Epoch {
+		n.timers.leaderlessEpochs++
 	}
-	if v.Epoch > n.vote.Epoch {
-		n.leaderless++
+	if vote.Epoch != old.Epoch || vote.Leader != old.Leader {
+		n.setLeaderEndpoints(nil)
 	}
-	n.role = role
-	if v != n.vote {
-		n.vote = v
-		saved := v
-		n.out.SaveVote = &saved
+	n.state.role = role
+	n.state.VoteState = vote
+	if vote != old {
+		saved := vote
+		n.out.SaveVote = &saved // VoteDurable: the caller saves it before it sends any message of this step.
 	}
-	n.calls = n.calls[:0]
-	n.trouble = nil
-	n.fetch.abandon()
-	n.fetch.retryAt, n.fetch.roundTrip = 0, 0
-	n.update = call{}
-	if role != Leader {
-		n.out.AppendVoters, n.out.Leading = nil, nil // of this very step
-		n.endChange(NotLeaderOrFollower, "the leadership was lost before the change of voters was committed")
-		n.lead = nil
-		parked := n.parked
-		n.parked = nil
-		for _, p := range parked {
-			n.reply(p.token, n.fetchError(NotLeaderOrFollower))
-		}
+
+	n.fetcher.reset()
+	if n.leader != nil {
+		n.leader.close() // Its rejections name the new leader, so this follows the change of state.
 	}
+	n.election = nil
+	n.leader = nil
+	n.follower = nil
+	n.resigned = nil
 }
 
-// becomeUnattached enters an epoch whose leader is not known. The time left to wait is taken along: else a
-// node that is always told of newer epochs would never stand.
+// becomeUnattached enters a higher epoch whose leader is unknown. The running timeout carries over. Otherwise, a
+// candidate that cannot win could delay every other election by repeatedly increasing the epoch.
 func (n *Node) becomeUnattached(epoch ident.Epoch) {
-	deadline := n.electionDeadline
-	switch n.role {
+	switch n.state.role {
 	case Follower:
-		deadline = n.fetchDeadline
+		n.timers.election = n.timers.fetch
 	case Leader:
-		deadline = n.now.Add(n.electionTimeout())
+		n.timers.restartElection()
 	}
-	n.transition(Unattached, VoteState{Epoch: epoch, Leader: ident.NoNode, Voted: Nobody})
-	n.electionDeadline = deadline
+	n.transition(Unattached, newEpoch(epoch))
 }
 
-// becomeFollower follows a leader in an epoch, keeping a vote already given in it.
-func (n *Node) becomeFollower(epoch ident.Epoch, leader ident.NodeID, endpoints []Endpoint) {
-	v := VoteState{Epoch: epoch, Leader: leader, Voted: Nobody}
-	if epoch == n.vote.Epoch {
-		v.Voted = n.vote.Voted
-	}
-	n.transition(Follower, v)
-	if len(endpoints) > 0 {
-		n.leaderEndpoints = endpoints
-	}
-	n.fetchedFromLeader, n.leaderResigned = false, false
-	n.fetchDeadline = n.now.Add(n.fetchTimeout())
-}
-
-// becomeProspective asks the others whether they would vote for this node. Nothing is saved.
+// becomeProspective starts a pre-vote. The epoch and the vote do not change, so nothing is saved (Undisturbed).
 func (n *Node) becomeProspective() {
-	n.transition(Prospective, n.vote)
-	n.electionDeadline = n.now.Add(n.electionTimeout())
-	n.openCalls()
-	n.tally()
+	n.transition(Prospective, n.state.VoteState)
+	n.startElection()
 }
 
-// becomeCandidate stands in an epoch: a new one, or, after a restart, the one it already stood in.
+// becomeCandidate votes for itself in a new epoch, or resumes its candidacy after a restart.
 func (n *Node) becomeCandidate(epoch ident.Epoch) {
 	n.transition(Candidate, VoteState{Epoch: epoch, Leader: ident.NoNode, Voted: n.cfg.Self})
-	n.electionDeadline = n.now.Add(n.electionTimeout())
-	n.openCalls()
-	n.tally()
+	n.startElection()
 }
 
-// becomeLeader starts the epoch with a control batch, beyond which the high watermark has to come before
-// anything counts as committed.
-func (n *Node) becomeLeader() {
-	granting := []ReplicaKey{n.cfg.Self}
-	for _, c := range n.calls {
-		if c.result == granted {
-			granting = append(granting, c.voter)
-		}
-	}
-	n.startLeading(granting)
+func (n *Node) startElection() {
+	n.timers.restartElection()
+	n.election = newElection(n.localReplica)
+	n.countVotes() // A sole voter has already won.
 }
 
-func (n *Node) startLeading(granting []ReplicaKey) {
-	n.transition(Leader, VoteState{Epoch: n.vote.Epoch, Leader: n.cfg.Self.ID, Voted: n.vote.Voted})
-	n.leaderEndpoints = n.cfg.Endpoints
-	n.lead = &leadership{epochStart: n.log.EndOffset()}
-	n.syncReplicas()
-	n.openCalls()
-	start := &LeaderStart{
-		Epoch:    n.vote.Epoch,
-		Leader:   n.cfg.Self.ID,
-		Voters:   n.Voters().Keys(),
-		Granting: granting,
+// countVotes makes the transition that the votes so far allow. A Candidate that has lost waits for its election timeout,
+// which serves as its backoff (KAFKA-18345).
+func (n *Node) countVotes() {
+	switch e := n.election; {
+	case e.preVote && e.won():
+		n.becomeCandidate(n.state.Epoch + 1)
+	case e.preVote && e.lost():
+		n.abandonPreVote()
+	case e.won():
+		n.becomeLeader(e.grantingVoters())
 	}
-	if n.voters.latest().Offset == BootstrapOffset {
-		start.Bootstrap = n.Voters()
-	}
-	n.out.LeaderStart = start
 }
 
-// becomeResigned gives the epoch up and tells the voters, best successor first.
+// abandonPreVote returns to the leader of the epoch, which the other voters may still reach, or else to Unattached.
+func (n *Node) abandonPreVote() {
+	if n.state.hasLeader() && n.state.Leader != n.cfg.Self.ID {
+		n.becomeFollower(n.state.Epoch, n.state.Leader, nil)
+		return
+	}
+	n.transition(Unattached, n.state.VoteState)
+	n.timers.restartElection()
+}
+
+func (n *Node) becomeLeader(granting []ReplicaKey) {
+	n.transition(Leader, n.state.withLeader(n.state.Epoch, n.cfg.Self.ID))
+	n.setLeaderEndpoints(n.cfg.Endpoints)
+	n.leader = newLeader(n.localReplica)
+	n.leader.startEpoch(granting)
+}
+
+// becomeFollower follows a leader. Empty endpoints leave the known ones unchanged.
+func (n *Node) becomeFollower(epoch ident.Epoch, leader ident.NodeID, endpoints []Endpoint) {
+	n.transition(Follower, n.state.withLeader(epoch, leader))
+	if len(endpoints) > 0 {
+		n.state.leaderEndpoints = endpoints
+	}
+	n.follower = newFollower(n.localReplica, n.fetcher, n.installer)
+	n.timers.restartFetch()
+}
+
+// resign ends this node's leadership.
+func (n *Node) resign() { n.becomeResigned(n.state.Epoch, n.leader.preferredSuccessors()) }
+
 func (n *Node) becomeResigned(epoch ident.Epoch, successors []ReplicaKey) {
-	v := VoteState{Epoch: epoch, Leader: n.cfg.Self.ID, Voted: Nobody}
-	if epoch == n.vote.Epoch {
-		v.Voted = n.vote.Voted
-	}
-	n.transition(Resigned, v)
-	n.electionDeadline = n.now.Add(n.electionTimeout())
-	n.successors = successors
-	n.openCalls()
+	n.transition(Resigned, n.state.withLeader(epoch, n.cfg.Self.ID))
+	n.resigned = newResigned(n.localReplica, successors)
+	n.timers.restartElection()
 }
 
-// learn takes what a message says of the leadership: a newer epoch, or the leader of this one.
-func (n *Node) learn(info LeaderInfo) {
+// learn applies what a message reports about the leadership: a higher epoch, the leader of the current epoch, or that
+// leader's new endpoints. It reports whether it made a transition.
+func (n *Node) learn(info LeaderInfo) (transitioned bool) {
 	switch {
-	case info.Epoch < n.vote.Epoch:
-	case info.Epoch > n.vote.Epoch && info.Leader == n.cfg.Self.ID:
-		// Somebody knows us as leader of an epoch that we don't remember: our quorum-state went back in time.
-		// Whatever we did in that epoch, we must not do it again.
-		n.becomeResigned(info.Epoch, nil)
-	case info.Epoch > n.vote.Epoch && info.Leader < 0:
-		n.becomeUnattached(info.Epoch)
-	case info.Epoch > n.vote.Epoch:
+	case info.Epoch > n.state.Epoch:
+		n.enterEpoch(info)
+		return true
+	case info.Epoch < n.state.Epoch || info.Leader < 0 || info.Leader == n.cfg.Self.ID:
+		return false
+	case n.state.acceptsLeader(info.Leader):
 		n.becomeFollower(info.Epoch, info.Leader, info.Endpoints)
-	case info.Leader < 0 || info.Leader == n.cfg.Self.ID:
-	case n.role == Unattached || n.role == Candidate || (n.role == Prospective && n.vote.Leader < 0):
-		if n.vote.Leader < 0 || n.vote.Leader == info.Leader {
-			n.becomeFollower(info.Epoch, info.Leader, info.Endpoints)
-		}
-	case n.role == Follower && n.vote.Leader == info.Leader && len(info.Endpoints) > 0:
-		if !slices.Equal(n.leaderEndpoints, info.Endpoints) {
-			n.leaderEndpoints, n.fetch.detour = info.Endpoints, nil
-		}
+		return true
 	}
+	if n.state.follows(info.Leader, info.Epoch) && len(info.Endpoints) > 0 && !slices.Equal(n.state.leaderEndpoints, info.Endpoints) {
+		n.setLeaderEndpoints(info.Endpoints)
+	}
+	return false
+}
+
+// enterEpoch moves to a higher epoch that another node has reported.
+func (n *Node) enterEpoch(info LeaderInfo) {
+	switch {
+	case info.Leader == n.cfg.Self.ID:
+		// SingleLeader: this node led an epoch that it does not remember, so its quorum-state file is out of date.
+		n.becomeResigned(info.Epoch, nil)
+	case info.Leader < 0:
+		n.becomeUnattached(info.Epoch)
+	default:
+		n.becomeFollower(info.Epoch, info.Leader, info.Endpoints)
+	}
+}
+
+// setLeaderEndpoints replaces the leader's advertised endpoints, and forgets where the fetcher reached it instead.
+func (n *Node) setLeaderEndpoints(endpoints []Endpoint) {
+	n.state.leaderEndpoints = endpoints
+	n.fetcher.targets.detour = nil
 }

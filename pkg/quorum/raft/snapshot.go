@@ -7,241 +7,186 @@ import (
 	"github.com/highwater-io/highwater/pkg/ident"
 )
 
-// needsSnapshot says whether a fetcher at this position needs a snapshot first: the position lies below the log's start,
-// or at it with another epoch than the snapshot that ends there, or in an epoch of which the log holds nothing any
-// more; or the fetcher has nothing at all, and a snapshot is the shorter way (KIP-630, KAFKA-15078).
-func (n *Node) needsSnapshot(offset ident.Offset, lastEpoch ident.Epoch) bool {
-	oldest, ok := n.log.OldestSnapshot()
-	if !ok {
-		return false
-	}
-	start := n.log.StartOffset()
-	if offset < start {
-		return true
-	}
-	if offset == 0 {
-		_, whole := n.log.WholeSnapshot()
-		return whole
-	}
-	// Epochs from before the log's start are known only by the snapshot that ends there. One that ends within the
-	// log says nothing that the log does not say better.
-	return oldest.End <= start && (lastEpoch < oldest.Epoch || offset == start && lastEpoch != oldest.Epoch)
-}
-
-// onFetchSnapshot is the leader's side of a download. It counts as contact, since one that downloads does not fetch
-// (KAFKA-15489).
-func (n *Node) onFetchSnapshot(token uint64, m *FetchSnapshotRequest) {
-	resp := &FetchSnapshotResponse{Current: n.leaderInfo(), Snapshot: m.Snapshot, Position: m.Position}
-	switch {
-	case n.clusterMismatch(m.ClusterID):
-		resp.Code = InconsistentClusterID
-	case n.role != Leader:
-		resp.Code = NotLeaderOrFollower
-	case m.Epoch < n.vote.Epoch:
-		resp.Code = FencedLeaderEpoch
-	case m.Epoch > n.vote.Epoch:
-		resp.Code = UnknownLeaderEpoch
-	case m.MaxBytes <= 0 || m.Replica.ID == n.cfg.Self.ID:
-		resp.Code = InvalidRequest
-	case m.Snapshot.End <= 0:
-		resp.Code = SnapshotNotFound // the 0-0 checkpoint is each voter's own
-	case m.Position < 0:
-		resp.Code = PositionOutOfRange
-	}
-	if resp.Code != None {
-		n.reply(token, resp)
-		return
-	}
-	n.heardFrom(m.Replica)
-	n.out.SnapshotReads = append(n.out.SnapshotReads, SnapshotRead{
-		Token: token, Replica: m.Replica, MaxBytes: min(m.MaxBytes, n.cfg.FetchMaxBytes), Response: resp,
-	})
-}
-
-// Install is a node's way to a state that its leader's log no longer tells: from the offer of a snapshot until the
-// node has everything that was committed then. A change of the leader on the way makes it longer, not another one.
+// Install is the progress of a snapshot install. It lasts from the leader's first offer until the node has everything
+// that was committed at that time. It can span several downloads and several leaders.
 type Install struct {
-	// Active says that one is under way; the rest is then of it, else of the last one.
+	// Active is true during an install. Otherwise, the other fields describe the previous one.
 	Active bool
-	// Snapshot is the one that was offered last.
+	// Snapshot is the latest snapshot that was offered.
 	Snapshot SnapshotID
-	// Bytes of Size are here; Size is 0 until the leader has told it.
+	// Bytes is how much of Size is stored. Size is 0 until the first chunk arrives.
 	Bytes, Size int64
-	// Target is the high watermark at the first offer, at least the snapshot's end.
+	// Target is the high watermark that ends the install: the highest that an offer reported, or the snapshot's end.
 	Target ident.Offset
-	// Since is when the first offer came.
+	// Since is the time of the first offer.
 	Since ident.Instant
-	// FromEpoch is the epoch of the log's last record at that time, and 0 for an empty log.
+	// FromEpoch is the epoch of the log's last record at that time, or 0 if there was none.
 	FromEpoch ident.Epoch
-	// Downloads counts how often a download was begun: more than one after a failure.
-	Downloads int
-	// Failures counts the downloads that were given up, Failure is why the last one was: it wraps one of the errors
-	// below, or what the executor said of the snapshot (SnapshotRefused).
-	Failures int
-	Failure  error
+	// Downloads counts the downloads that started, and Failures those that were aborted.
+	Downloads, Failures int
+	// Failure is the reason for the last abort. It wraps one of the ErrDownload errors, or SnapshotRefused.Err.
+	Failure error
 }
 
-// Why a download is given up; another one follows.
+// The reasons to abort a download. The next Fetch starts another.
 var (
-	// ErrDownloadLeader: who sent it leads no more, or another epoch.
+	// ErrDownloadLeader means that the leader or the epoch has changed.
 	ErrDownloadLeader = errors.New("the leader that sent the snapshot no longer leads the epoch")
-	// ErrDownloadGone: the leader has a newer snapshot by now.
+	// ErrDownloadGone means that the leader has replaced the snapshot with a newer one.
 	ErrDownloadGone = errors.New("the leader no longer serves the snapshot")
-	// ErrDownloadID: an answer to another question than the one that was asked.
+	// ErrDownloadID means that a response does not match its request.
 	ErrDownloadID = errors.New("the leader sent a different snapshot or chunk than requested")
-	// ErrDownloadSize: the pieces do not make up the snapshot's size.
+	// ErrDownloadSize means that the chunks do not add up to the snapshot's size.
 	ErrDownloadSize = errors.New("the snapshot's size differs from its declared size")
 )
 
-// Install returns the state of the node's install.
-func (n *Node) Install() Install { return n.install }
+// snapshotInstaller downloads and installs the leader's snapshot (KIP-630), Raft's InstallSnapshot in pull form.
+//
+//	idle ──begin──▶ downloading ──last chunk stored──▶ installing ──installed──▶ catching up ──Target──▶ idle
+//	                     │                                  │
+//	                     └──────abort; await a new offer────┘
+//
+// While it downloads, store and chunkStored alternate, and the chunks go to a partial file. The log changes only in the
+// install, which the caller performs after it has verified the whole file.
+//
+// The installer outlives the follower role, so a download survives a pre-vote that ends with the same leader.
+type snapshotInstaller struct {
+	*localReplica
+	status Install
+	// download is set while it downloads or installs.
+	download *download
+	// writing is set from Effects.Chunk or Effects.Install until the result arrives.
+	writing bool
+}
 
-// download is a snapshot on its way here. What one leader sent in one epoch is continued with nobody else: two
-// snapshots of one name hold the same state, not the same bytes.
+// download is the transfer of one snapshot from one leader in one epoch.
 type download struct {
-	id       SnapshotID
-	leader   ident.NodeID
-	epoch    ident.Epoch
-	position int64
-	size     int64 // -1: not known yet
-	// chunkBytes is the size of the next chunk, unless timeouts have shown that the link carries less.
+	id     SnapshotID
+	leader ident.NodeID
+	epoch  ident.Epoch
+	// position is the number of bytes stored. size is 0 until the first chunk reports it.
+	position, size int64
+	// chunkBytes is the MaxBytes of the next request, unless fetchSize reduces it.
 	chunkBytes int32
 }
 
-// onSnapshotOffered begins a download.
-func (n *Node) onSnapshotOffered(id SnapshotID, highWatermark ident.Offset) {
+// begin starts to download the snapshot that the leader offers, or returns the reason to ignore the offer.
+func (s *snapshotInstaller) begin(id SnapshotID, leaderHighWatermark ident.Offset) error {
 	switch {
 	case id.End <= 0 || id.Epoch < 0:
-		n.fetchFailed(fmt.Errorf("leader %d offered invalid snapshot %s", n.vote.Leader, id))
-		return
-	case id.End <= n.highWatermark:
-		// It would take back what this node has told others is committed. Such an offer is an old one, or wrong.
-		n.fetchFailed(fmt.Errorf("leader %d offers snapshot %s, which holds less than the %d records that this node knows to be committed",
-			n.vote.Leader, id, n.highWatermark))
-		return
+		return fmt.Errorf("leader %d offered invalid snapshot %s", s.state.Leader, id)
+	case id.End <= s.log.highWatermark:
+		// AppliedStays: the install would revert records that the caller has already applied.
+		return fmt.Errorf("leader %d offers snapshot %s, which holds less than the %d records that this node knows to be committed",
+			s.state.Leader, id, s.log.highWatermark)
 	}
-	n.download = &download{
-		id: id, leader: n.vote.Leader, epoch: n.vote.Epoch, size: -1, chunkBytes: n.cfg.SnapshotChunkBytes,
+	s.download = &download{id: id, leader: s.state.Leader, epoch: s.state.Epoch, chunkBytes: s.cfg.SnapshotChunkBytes}
+	s.out.DropSnapshot = true
+
+	if !s.status.Active {
+		s.status = Install{Active: true, Since: s.timers.now, FromEpoch: s.log.lastEpoch()}
 	}
-	if !n.install.Active {
-		n.install = Install{Active: true, Since: n.now, FromEpoch: n.lastEpoch()}
-	}
-	n.install.Snapshot, n.install.Bytes, n.install.Size = id, 0, 0
-	n.install.Target = max(n.install.Target, id.End, highWatermark)
-	n.install.Downloads++
-	n.out.DropSnapshot = true
-	n.fetch.retryAt = n.now
+	s.status.Snapshot = id
+	s.status.Bytes = 0
+	s.status.Size = 0
+	s.status.Target = max(s.status.Target, id.End, leaderHighWatermark)
+	s.status.Downloads++
+	return nil
 }
 
-// checkDownload gives a download up that can't be continued: another leader, another epoch, or this node leads.
-func (n *Node) checkDownload() {
-	d := n.download
-	if d == nil || n.fetch.storing {
-		return
-	}
-	if d.epoch != n.vote.Epoch || n.role == Leader || n.role == Follower && n.vote.Leader != d.leader {
-		n.dropDownload(fmt.Errorf("snapshot %s from leader %d in epoch %d: %w", d.id, d.leader, d.epoch, ErrDownloadLeader))
-	}
-}
-
-func (n *Node) dropDownload(why error) {
-	n.download = nil
-	n.install.Bytes, n.install.Size = 0, 0
-	n.install.Failures++
-	n.install.Failure = why
-	n.out.DropSnapshot = true
-}
-
-func (n *Node) fetchSnapshotRequest(maxBytes int32) Message {
-	d := n.download
+func (s *snapshotInstaller) chunkRequest(maxBytes int32) Message {
 	return &FetchSnapshotRequest{
-		ClusterID: n.cfg.ClusterID, Replica: n.cfg.Self, Epoch: n.vote.Epoch,
-		Snapshot: d.id, Position: d.position, MaxBytes: maxBytes,
+		ClusterID: s.cfg.ClusterID,
+		Replica:   s.cfg.Self,
+		Epoch:     s.state.Epoch,
+		Snapshot:  s.download.id,
+		Position:  s.download.position,
+		MaxBytes:  maxBytes,
 	}
 }
 
-func (n *Node) onFetchSnapshotResponse(m *FetchSnapshotResponse, from ident.NodeID, epoch ident.Epoch) {
-	n.learn(m.Current)
-	n.checkDownload()
-	d := n.download
-	if d == nil || n.role != Follower || from != n.vote.Leader || epoch != n.vote.Epoch || n.fetchBlocked() {
-		n.fetch.retryAt = n.retryAt()
-		return
-	}
-	length := int64(len(m.Bytes))
-	var wrong error
-	switch {
-	case m.Code == SnapshotNotFound || m.Code == PositionOutOfRange:
-		// It has a newer one by now. The next fetch says which.
-		wrong = fmt.Errorf("snapshot %s at byte %d from leader %d: %w: error %d", d.id, d.position, from, ErrDownloadGone, m.Code)
-	case m.Code != None:
-		n.fetchFailed(fmt.Errorf("fetch of snapshot %s from leader %d: error %d", d.id, from, m.Code))
-		return
+// snapshotGone reports whether an error code means that the leader no longer has the requested file.
+func snapshotGone(code Code) bool { return code == SnapshotNotFound || code == PositionOutOfRange }
+
+// checkChunk returns an error unless a response has the next bytes of this download.
+func (d *download) checkChunk(m *FetchSnapshotResponse) error {
+	switch length := int64(len(m.Bytes)); {
+	case snapshotGone(m.Code):
+		return fmt.Errorf("snapshot %s at byte %d from leader %d: %w: error %d", d.id, d.position, d.leader, ErrDownloadGone, m.Code)
 	case m.Snapshot != d.id || m.Position != d.position:
-		wrong = fmt.Errorf("snapshot %s at byte %d from leader %d: %w: %s at byte %d", d.id, d.position, from, ErrDownloadID, m.Snapshot, m.Position)
-	case m.Size <= 0 || d.size >= 0 && m.Size != d.size:
-		wrong = fmt.Errorf("snapshot %s from leader %d: %w: %d bytes, previously %d", d.id, from, ErrDownloadSize, m.Size, d.size)
+		return fmt.Errorf("snapshot %s at byte %d from leader %d: %w: %s at byte %d", d.id, d.position, d.leader, ErrDownloadID, m.Snapshot, m.Position)
+	case m.Size <= 0 || d.size > 0 && m.Size != d.size:
+		return fmt.Errorf("snapshot %s from leader %d: %w: %d bytes, previously %d", d.id, d.leader, ErrDownloadSize, m.Size, d.size)
 	case length == 0 || d.position+length > m.Size:
-		wrong = fmt.Errorf("snapshot %s from leader %d: %w: received %d bytes at byte %d of %d", d.id, from, ErrDownloadSize, length, d.position, m.Size)
+		return fmt.Errorf("snapshot %s from leader %d: %w: received %d bytes at byte %d of %d", d.id, d.leader, ErrDownloadSize, length, d.position, m.Size)
 	}
-	n.heardLeader()
-	if wrong != nil {
-		n.dropDownload(wrong)
-		n.fetchFailed(wrong)
-		n.fetch.askOther = false
-		return
-	}
-	n.fetch.measureRoundTrip(n.now.Sub(n.fetch.sentAt)) // A pre-vote resets the estimate.
-	d.size, d.chunkBytes = m.Size, n.nextChunkBytes(len(m.Bytes))
-	n.install.Size = m.Size
-	n.fetch.storing = true
-	n.out.Chunk = &SnapshotChunk{Snapshot: d.id, Position: d.position, Bytes: m.Bytes}
+	return nil
 }
 
-func (n *Node) onChunkStored(ev ChunkStored) {
-	n.fetch.storing = false
-	d := n.download
+// store writes a chunk that has passed checkChunk.
+func (s *snapshotInstaller) store(m *FetchSnapshotResponse) {
+	s.download.size = m.Size
+	s.status.Size = m.Size
+	s.writing = true
+	s.out.Chunk = &SnapshotChunk{Snapshot: m.Snapshot, Position: m.Position, Bytes: m.Bytes}
+}
+
+// chunkStored advances the download, and requests the install after the last chunk.
+func (s *snapshotInstaller) chunkStored(ev ChunkStored) {
+	s.writing = false
+	d := s.download
 	if d == nil || d.id != ev.Snapshot {
 		return
 	}
 	d.position = ev.Position
-	n.install.Bytes = ev.Position
-	n.checkDownload()
-	if n.download != nil && d.position == d.size {
-		n.fetch.storing = true
-		n.out.Install = &d.id
+	s.status.Bytes = ev.Position
+	s.abortIfLeaderChanged()
+	if s.download != nil && d.position == d.size {
+		s.writing = true
+		s.out.Install = &d.id
 	}
 }
 
-// onSnapshotRefused starts over: the next fetch gets an offer again.
-func (n *Node) onSnapshotRefused(ev SnapshotRefused) {
-	n.fetch.storing = false
-	if n.download != nil && n.download.id == ev.Snapshot {
-		n.dropDownload(ev.Err)
-	}
-	n.fetchFailed(ev.Err)
-	n.fetch.askOther = false
+// installed ends the download. The install remains active until the node has fetched up to its target.
+func (s *snapshotInstaller) installed() {
+	s.writing = false
+	s.download = nil
 }
 
-// onSnapshotInstalled goes on behind the snapshot.
-func (n *Node) onSnapshotInstalled(ev SnapshotInstalled) {
-	n.fetch.storing = false
-	n.download = nil
-	end := n.log.EndOffset()
-	if n.log.StartOffset() != ev.Snapshot.End || end < ev.Snapshot.End {
-		n.fatal("snapshot %s is installed, but the log goes from %d to %d", ev.Snapshot, n.log.StartOffset(), end)
+// rejected handles a chunk or a file that failed the caller's verification.
+func (s *snapshotInstaller) rejected(ev SnapshotRefused) {
+	s.writing = false
+	if s.download != nil && s.download.id == ev.Snapshot {
+		s.abort(ev.Err)
+	}
+}
+
+// poll ends the install once the node has caught up, even if it did so from a new leader's log instead of a snapshot.
+func (s *snapshotInstaller) poll() {
+	s.abortIfLeaderChanged()
+	if s.download == nil && s.log.highWatermark >= s.status.Target {
+		s.status.Active = false
+	}
+}
+
+// abortIfLeaderChanged keeps DownloadFromOne. Each node writes its own snapshots, so 2 files with the same id have the same
+// state but not the same bytes, and their chunks cannot be combined.
+func (s *snapshotInstaller) abortIfLeaderChanged() {
+	d := s.download
+	if d == nil || s.writing {
 		return
 	}
-	n.flushed = min(max(n.flushed, ev.Snapshot.End), end)
-	n.setVoters(n.voters.behindSnapshot(ev.Snapshot, ev.Voters, end))
-	n.raiseHighWatermark(ev.Snapshot.End)
-	n.advanceHighWatermark()
-	n.installed = true
+	if role := s.state.role; d.epoch != s.state.Epoch || role == Leader || role == Follower && s.state.Leader != d.leader {
+		s.abort(fmt.Errorf("snapshot %s from leader %d in epoch %d: %w", d.id, d.leader, d.epoch, ErrDownloadLeader))
+	}
 }
 
-// maybeInstalled ends an install once all is here that was committed when it began, by whatever way it came.
-func (n *Node) maybeInstalled() {
-	if n.install.Active && n.download == nil && n.highWatermark >= n.install.Target {
-		n.install.Active = false
-	}
+// abort discards the download and its partial file. The install remains active.
+func (s *snapshotInstaller) abort(reason error) {
+	s.download = nil
+	s.out.DropSnapshot = true
+	s.status.Bytes = 0
+	s.status.Size = 0
+	s.status.Failures++
+	s.status.Failure = reason
 }

@@ -7,16 +7,59 @@ import (
 	"github.com/highwater-io/highwater/pkg/ident"
 )
 
+// ReplicaKey identifies a replica by its node id and the id of its metadata directory (KIP-853). A node that returns with
+// an empty disk has lost its votes and records, and its new directory id keeps it from counting as the same voter.
+type ReplicaKey struct {
+	ID ident.NodeID
+	// DirectoryID is zero if it is unknown.
+	DirectoryID ident.UUID
+}
+
+// Nobody is the key of no replica.
+var Nobody = ReplicaKey{ID: ident.NoNode}
+
+// String formats the key for logs.
+func (k ReplicaKey) String() string {
+	if k.DirectoryID.IsZero() {
+		return fmt.Sprintf("%d", k.ID)
+	}
+	return fmt.Sprintf("%d@%s", k.ID, k.DirectoryID)
+}
+
+// Compare orders keys by id, then directory id.
+func (k ReplicaKey) Compare(o ReplicaKey) int {
+	if k.ID != o.ID {
+		return int(k.ID) - int(o.ID)
+	}
+	return k.DirectoryID.Compare(o.DirectoryID)
+}
+
+// matches reports whether a key from a message names a replica. Older versions of the messages have no directory id.
+func (k ReplicaKey) matches(replica ReplicaKey) bool {
+	return k.ID == replica.ID && (k.DirectoryID.IsZero() || k.DirectoryID == replica.DirectoryID)
+}
+
+// addresses reports whether a request with this recipient is for a replica. Version 0 of the requests names no recipient.
+func (k ReplicaKey) addresses(replica ReplicaKey) bool { return k.ID < 0 || k.matches(replica) }
+
+// Endpoint is an address at which a node listens.
+type Endpoint struct {
+	// Name is the listener's name. It is empty if Kafka's message has none.
+	Name string
+	Host string
+	Port uint16
+}
+
 // Voter is one member of the voter set.
 type Voter struct {
 	Key       ReplicaKey
 	Endpoints []Endpoint
 }
 
-// VoterSet is the voters in the order of their ids. It is never changed in place.
+// VoterSet has the voters in the order of their ids. It is immutable.
 type VoterSet []Voter
 
-// NewVoterSet sorts the voters and refuses an id that is there twice.
+// NewVoterSet sorts the voters. It rejects negative and duplicate ids.
 func NewVoterSet(voters ...Voter) (VoterSet, error) {
 	s := slices.Clone(voters)
 	slices.SortFunc(s, func(a, b Voter) int { return a.Key.Compare(b.Key) })
@@ -31,7 +74,7 @@ func NewVoterSet(voters ...Voter) (VoterSet, error) {
 	return s, nil
 }
 
-// Find returns the voter with this id.
+// Find returns the voter with a node id.
 func (s VoterSet) Find(id ident.NodeID) (Voter, bool) {
 	i, ok := slices.BinarySearchFunc(s, id, func(v Voter, id ident.NodeID) int { return int(v.Key.ID) - int(id) })
 	if !ok {
@@ -40,13 +83,13 @@ func (s VoterSet) Find(id ident.NodeID) (Voter, bool) {
 	return s[i], true
 }
 
-// Has says whether this very replica, id and directory, is a voter.
+// Has reports whether a replica is a voter. Both its node id and its directory id must match.
 func (s VoterSet) Has(k ReplicaKey) bool {
 	v, ok := s.Find(k.ID)
 	return ok && v.Key == k
 }
 
-// Majority is the smallest number of voters that is more than half.
+// Majority returns the smallest number of voters that is more than half.
 func (s VoterSet) Majority() int { return len(s)/2 + 1 }
 
 // Keys returns the voters' keys in the order of their ids.
@@ -58,18 +101,23 @@ func (s VoterSet) Keys() []ReplicaKey {
 	return keys
 }
 
-// BootstrapOffset stands for the place of a voter set that is not in the log but in the 0-0 checkpoint.
+// without returns a copy that lacks one voter.
+func (s VoterSet) without(k ReplicaKey) VoterSet {
+	return slices.DeleteFunc(slices.Clone(s), func(v Voter) bool { return v.Key == k })
+}
+
+// BootstrapOffset is the offset of a voter set that comes from the bootstrap checkpoint (0-0) instead of the log.
 const BootstrapOffset ident.Offset = -1
 
-// VotersAt is a voter set together with the offset of the control record it came from.
+// VotersAt is a voter set with the offset of its control record, or BootstrapOffset.
 type VotersAt struct {
-	// Offset is BootstrapOffset for the set of the 0-0 checkpoint.
 	Offset ident.Offset
 	Voters VoterSet
 }
 
-// voterHistory holds the voter sets of the log by offset, the bootstrap set first. The last one counts even
-// before it is committed (KIP-853); a truncation brings back the one before.
+// voterHistory has the voter sets of the log in offset order, after the bootstrap set or the snapshot's. The latest set is
+// in effect even before it is committed (KIP-853), so a truncation must be able to restore the previous one. Its methods
+// return a new history and leave the receiver unchanged.
 type voterHistory []VotersAt
 
 func (h voterHistory) latest() VotersAt {
@@ -79,32 +127,41 @@ func (h voterHistory) latest() VotersAt {
 	return h[len(h)-1]
 }
 
-func (h voterHistory) add(v VotersAt) voterHistory {
-	return append(h.truncate(v.Offset), v)
+func (h voterHistory) current() VoterSet { return h.latest().Voters }
+
+// inLog reports whether a leader has written a voter set to the log.
+func (h voterHistory) inLog() bool { return h.latest().Offset != BootstrapOffset }
+
+// committed reports whether the current set is committed.
+func (h voterHistory) committed(highWatermark ident.Offset) bool {
+	return h.latest().Offset < highWatermark
 }
 
-// truncate drops the sets at and above the offset; the bootstrap set always stays.
+// below returns the set that is in effect for a log that ends at the given offset.
+func (h voterHistory) below(end ident.Offset) VotersAt { return h.truncate(end).latest() }
+
+func (h voterHistory) add(v VotersAt) voterHistory {
+	return append(slices.Clip(h.truncate(v.Offset)), v)
+}
+
+// truncate drops the sets at and above an offset. It keeps the bootstrap set.
 func (h voterHistory) truncate(to ident.Offset) voterHistory {
-	for len(h) > 0 && h[len(h)-1].Offset >= to && h[len(h)-1].Offset != BootstrapOffset {
+	for h.inLog() && h.latest().Offset >= to {
 		h = h[:len(h)-1]
 	}
 	return h
 }
 
-// behindSnapshot is the history once a snapshot is installed and the log goes from its end to the given one: the
-// snapshot's set, and what the log still tells.
-func (h voterHistory) behindSnapshot(s SnapshotID, voters VoterSet, logEnd ident.Offset) voterHistory {
-	out := voterHistory{{Offset: s.End - 1, Voters: voters}}
-	if len(voters) == 0 { // of a time when the voters were not in the log
-		out = voterHistory{h.upTo(s.End)}
+// afterSnapshot returns the history after an install: the snapshot's set, and the sets in the records that remain.
+func (h voterHistory) afterSnapshot(s SnapshotID, voters VoterSet, logEnd ident.Offset) voterHistory {
+	after := voterHistory{{Offset: s.End - 1, Voters: voters}}
+	if len(voters) == 0 { // The snapshot is from kraft.version 0, which does not store the voters.
+		after = voterHistory{h.below(s.End)}
 	}
 	for _, v := range h {
 		if v.Offset >= s.End && v.Offset < logEnd {
-			out = append(out, v)
+			after = append(after, v)
 		}
 	}
-	return out
+	return after
 }
-
-// upTo is the set that counts for the records below an offset.
-func (h voterHistory) upTo(end ident.Offset) VotersAt { return slices.Clone(h).truncate(end).latest() }

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"time"
 
+	"github.com/highwater-io/highwater/internal/storage/vfs"
 	"github.com/highwater-io/highwater/pkg/ident"
 	"github.com/highwater-io/highwater/pkg/metadata"
 	"github.com/highwater-io/highwater/pkg/quorum/raft"
@@ -13,14 +14,15 @@ import (
 type QuorumOptions struct {
 	Seed uint64
 	// Skip leaves parts of the schedule out.
-	Skip Skip
-	// Mutant breaks one rule of the core, the executor or the disk (QuorumMutants).
-	Mutant  raft.Mutant
+	Skip    Skip
 	Verbose bool // keep the text of the trace
 	Voters  int  // how many at first; 0: by the seed
 	// Visit is told of each state that the cluster is in, as a number in which neither offsets, epochs nor times
 	// count, only how they compare.
 	Visit func(state uint64)
+
+	// wrapDisk replaces each node's disk. Tests of the simulator itself use it to cause a violation.
+	wrapDisk func(vfs.FS) vfs.FS
 }
 
 // QuorumReport is what a schedule came to.

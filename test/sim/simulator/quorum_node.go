@@ -95,7 +95,10 @@ func (n *quorumNode) fs() vfs.FS {
 		}
 		return nil
 	})
-	return mutantDisk(fsys, n.s.opts.Mutant)
+	if wrap := n.s.opts.wrapDisk; wrap != nil {
+		return wrap(fsys)
+	}
+	return fsys
 }
 
 // configured are the voters that the node is told of from outside: the first ones, or, with a new disk, those of now.
@@ -121,7 +124,7 @@ func (n *quorumNode) boot() {
 		Log: log.Config{Settings: log.Settings{SegmentBytes: 4 << 10}},
 		Raft: raft.Config{
 			Self: n.key(), ClusterID: "sim", Seed: s.opts.Seed + uint64(n.life)<<32, FetchMaxBytes: s.plan.fetchMaxBytes,
-			ElectionTimeout: s.electionTimeout(), Mutant: s.opts.Mutant, SnapshotChunkBytes: s.plan.snapshotChunk,
+			ElectionTimeout: s.electionTimeout(), SnapshotChunkBytes: s.plan.snapshotChunk,
 			Endpoints: n.endpoints(), Bootstrap: n.configured(), VoterLagMax: s.plan.voterLagMax,
 			DistantRoundTrip: s.plan.distantRoundTrip(n.life),
 		},

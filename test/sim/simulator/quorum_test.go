@@ -34,9 +34,9 @@ func failed(t *testing.T, opts QuorumOptions, r QuorumReport) {
 	t.Fatalf("seed %d: %s\nreplay: %s\nshrunk: %s\nreplay: %s\n%s", opts.Seed, r.Violation, ReplayQuorum(opts), shrunk.Violation, ReplayQuorum(small), shrunk.Trace)
 }
 
-// In this schedule, the mutant loads a snapshot in which a voter's id is corrupt.
+// In this schedule, a node loads a snapshot in which a voter's id is corrupt.
 func TestRequestToAnUnknownNodeIsAViolation(t *testing.T) {
-	r := RunQuorum(QuorumOptions{Seed: 280837526955813, Mutant: MutateRottenLoaded})
+	r := RunQuorum(QuorumOptions{Seed: 280837526955813, wrapDisk: withUncheckedSnapshots})
 	if InvariantOf(r.Violation) != "KnownPeers" {
 		t.Fatalf("got violation %q, want KnownPeers", r.Violation)
 	}
@@ -56,14 +56,14 @@ func TestQuorumRunRepeatsItself(t *testing.T) {
 // command says.
 func TestQuorumFailureIsShrunkAndReplayed(t *testing.T) {
 	for seed := uint64(1); ; seed++ {
-		opts := QuorumOptions{Seed: seed, Mutant: MutateVoteUnsynced}
+		opts := QuorumOptions{Seed: seed, wrapDisk: withUnsyncedVotes}
 		r := RunQuorum(opts)
 		if r.Violation == "" || len(r.Played) < 20 {
 			continue
 		}
 		small, shrunk := ShrinkQuorum(opts, 300)
 		checkShrunk(t, seed, r.Report, shrunk.Report, small.Skip, ReplayQuorum(small), func(skip Skip) Report {
-			return RunQuorum(QuorumOptions{Seed: seed, Mutant: MutateVoteUnsynced, Skip: skip}).Report
+			return RunQuorum(QuorumOptions{Seed: seed, wrapDisk: withUnsyncedVotes, Skip: skip}).Report
 		})
 		return
 	}

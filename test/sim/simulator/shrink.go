@@ -157,7 +157,7 @@ func ReplayGroups(o GroupOptions) string {
 
 // ReplayQuorum is the one command that plays a schedule again and prints its trace.
 func ReplayQuorum(o QuorumOptions) string {
-	return replay("-replay", o.Seed, "-mutant", string(o.Mutant), "-skip", o.Skip.String())
+	return replay("-replay", o.Seed, "-skip", o.Skip.String())
 }
 
 // ReplayISR is ReplayQuorum of an ISR schedule.

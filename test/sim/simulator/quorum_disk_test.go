@@ -11,7 +11,6 @@ import (
 	"github.com/highwater-io/highwater/internal/storage/vfs"
 	"github.com/highwater-io/highwater/pkg/batch"
 	"github.com/highwater-io/highwater/pkg/metadata"
-	"github.com/highwater-io/highwater/pkg/quorum/raft"
 )
 
 // unsyncedFS takes some syncs for done.
@@ -95,17 +94,8 @@ func (f uncheckedFile) ReadAt(b []byte, at int64) (int, error) {
 	return n, nil
 }
 
-// mutantDisk breaks the rule that a mutant names, if it is one of the disk's.
-func mutantDisk(fsys vfs.FS, m raft.Mutant) vfs.FS {
-	switch m {
-	case MutateVoteUnsynced:
-		return &unsyncedFS{FS: fsys, skip: func(path string) bool { return strings.Contains(path, exec.QuorumStateFile) }}
-	case MutateLogUnsynced:
-		return &unsyncedFS{FS: fsys, skip: func(path string) bool { return strings.HasSuffix(path, ".log") }}
-	case MutateSnapshotUnsynced:
-		return &unsyncedFS{FS: fsys, skip: func(path string) bool { return strings.HasSuffix(path, metadata.PartialSnapshotSuffix) }}
-	case MutateRottenLoaded:
-		return uncheckedFS{fsys}
-	}
-	return fsys
+func withUnsyncedVotes(fsys vfs.FS) vfs.FS {
+	return &unsyncedFS{FS: fsys, skip: func(path string) bool { return strings.Contains(path, exec.QuorumStateFile) }}
 }
+
+func withUncheckedSnapshots(fsys vfs.FS) vfs.FS { return uncheckedFS{fsys} }
