@@ -2,6 +2,7 @@ package main
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 
 	"github.com/highwater-io/highwater/test/sim/simulator"
@@ -51,7 +52,7 @@ var simulations = []simulation{
 	},
 	{
 		name: "isr", replayFlag: "replay-isr", about: "partitions, nodes, controllers and quorum together",
-		schedules: 10_000, builtIn: builtInISRMutants(), overlays: isrMutants,
+		schedules: 10_000, builtIn: builtInISRMutants(), overlays: slices.Concat(isrMutants, controllerMutants),
 		run: func(s schedule) result {
 			r := simulator.RunISR(simulator.ISROptions{
 				Seed: s.seed, Skip: s.skip, Disk: s.disk, Mutant: s.mutant, Verbose: s.verbose, Visit: s.visit,

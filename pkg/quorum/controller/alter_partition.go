@@ -10,11 +10,13 @@ import (
 	"github.com/highwater-io/highwater/pkg/metadata"
 )
 
-// AlterPartition (56), versions 2 and 3, is how a leader proposes an ISR (KIP-497, KIP-841, KIP-903). The checks
-// and their order are Kafka's; a refused proposal changes nothing. For the whole request: NOT_CONTROLLER,
-// UNSUPPORTED_VERSION, STALE_BROKER_EPOCH. Per partition: see checkProposal, and NEW_LEADER_ELECTED when the
-// proposal was taken and that moved the leader away from the sender: it completed a reassignment, or the sender's own
-// records are damaged and it is no longer alone.
+// AlterPartition (56), versions 2 and 3, decides a leader's proposal to shrink or expand the ISR (KIP-497, KIP-841,
+// KIP-903). The checks and their order are Kafka's. A rejected proposal changes nothing.
+//
+// The whole request can fail with NOT_CONTROLLER, UNSUPPORTED_VERSION or STALE_BROKER_EPOCH. checkProposal has the errors
+// for a partition. NEW_LEADER_ELECTED is not a rejection: the proposal was accepted, and the sender lost the leadership
+// as a result. Either it completed a reassignment that removes the sender, or the sender has corrupt records and an
+// intact replica has joined the ISR.
 func (c *Controller) AlterPartition(now ident.Instant, request *kmsg.AlterPartitionRequest) Decision {
 	response := request.ResponseKind().(*kmsg.AlterPartitionResponse)
 	if !c.active {
@@ -25,7 +27,7 @@ func (c *Controller) AlterPartition(now ident.Instant, request *kmsg.AlterPartit
 	defer c.plan()
 	sender := ident.NodeID(request.BrokerID)
 	if request.Version < 2 {
-		response.ErrorCode = kerr.UnsupportedVersion.Code // topics go by id
+		response.ErrorCode = kerr.UnsupportedVersion.Code // Earlier versions have no topic ids.
 		return c.answer(response)
 	}
 	if code := c.checkBrokerEpoch(sender, request.BrokerEpoch); code != nil {
@@ -34,37 +36,38 @@ func (c *Controller) AlterPartition(now ident.Instant, request *kmsg.AlterPartit
 	}
 	t := c.begin()
 	for _, topic := range request.Topics {
-		answer := kmsg.NewAlterPartitionResponseTopic()
-		answer.TopidID = topic.TopicID
+		result := kmsg.NewAlterPartitionResponseTopic()
+		result.TopidID = topic.TopicID
 		for i := range topic.Partitions {
-			answer.Partitions = append(answer.Partitions, t.alterPartition(request, topic.TopicID, &topic.Partitions[i]))
+			result.Partitions = append(result.Partitions, t.alterPartition(request, topic.TopicID, &topic.Partitions[i]))
 		}
-		response.Topics = append(response.Topics, answer)
+		response.Topics = append(response.Topics, result)
 	}
 	return t.commit(response)
 }
 
-// A member is one of a proposed ISR. Epoch is what the leader knows it by, -1 when it doesn't.
+// A member is a replica in a proposed ISR, with the broker epoch of its last fetch, or -1 if the leader does not know it.
 type member struct {
 	id    ident.NodeID
 	epoch int64
 }
 
+// alterPartition decides the proposal for one partition, and adds its record to the transaction.
 func (t *tx) alterPartition(request *kmsg.AlterPartitionRequest, topicID ident.UUID, proposal *kmsg.AlterPartitionRequestTopicPartition) kmsg.AlterPartitionResponseTopicPartition {
-	answer := kmsg.NewAlterPartitionResponseTopicPartition()
-	answer.Partition = proposal.Partition
-	refused := func(code *kerr.Error) kmsg.AlterPartitionResponseTopicPartition {
-		answer.ErrorCode = code.Code
-		return answer
+	result := kmsg.NewAlterPartitionResponseTopicPartition()
+	result.Partition = proposal.Partition
+	failed := func(code *kerr.Error) kmsg.AlterPartitionResponseTopicPartition {
+		result.ErrorCode = code.Code
+		return result
 	}
-	s := t.state()
+	s := t.state() // SerialDecisions: it includes the uncommitted records.
 	topic, ok := s.image.TopicByID(topicID)
 	if !ok {
-		return refused(kerr.UnknownTopicID)
+		return failed(kerr.UnknownTopicID)
 	}
 	p, ok := topic.Partition(proposal.Partition)
 	if !ok {
-		return refused(kerr.UnknownTopicOrPartition)
+		return failed(kerr.UnknownTopicOrPartition)
 	}
 	var members []member
 	if request.Version >= 3 {
@@ -77,15 +80,11 @@ func (t *tx) alterPartition(request *kmsg.AlterPartitionRequest, topicID ident.U
 		}
 	}
 	sender := ident.NodeID(request.BrokerID)
-	code := s.checkProposal(p, sender, proposal, members)
-	if s.mutant != "" {
-		code = s.mutatedCheck(p, sender, *proposal, members)
-	}
-	if code != nil {
-		return refused(code)
+	if code := s.checkProposal(p, sender, proposal, members); code != nil {
+		return failed(code)
 	}
 	if !t.room() {
-		return refused(kerr.RequestTimedOut) // the leader asks again as it is
+		return failed(kerr.RequestTimedOut) // The batch is full. The leader retries the same proposal.
 	}
 	tp := ident.TopicPartition{Topic: topicID, Index: proposal.Partition}
 	ch := s.change(tp, p, ident.NoNode)
@@ -93,47 +92,57 @@ func (t *tx) alterPartition(request *kmsg.AlterPartitionRequest, topicID ident.U
 	for i, m := range members {
 		ch.isr[i] = m.id
 	}
-	ch.recovery, ch.election = proposal.LeaderRecoveryState, s.automatic(topic)
+	ch.recovery = proposal.LeaderRecoveryState
+	ch.election = s.automatic(topic)
 	ch.adoptDirectories(members)
-	r := ch.record()
+	r := ch.record() // It also completes a reassignment that was waiting for this ISR.
 	if r == nil {
-		// What already is. A leader that proposes it wants to know that no earlier proposal of this partition epoch can be
-		// taken any more, so the epoch rises. (Kafka's controller writes nothing; its leaders never ask.)
+		// The leader proposes the current ISR in order to fence an earlier proposal whose outcome it does not know, so the
+		// partition epoch must still increase. Kafka's leaders never do this, and its controller writes no record.
 		r = metadata.NewPartitionChange(0)
-		r.TopicID, r.PartitionID, r.ISR = tp.Topic, tp.Index, p.ISR
+		r.TopicID, r.PartitionID = tp.Topic, tp.Index
+		r.ISR = p.ISR
 	}
 	t.add(r)
 	changed, err := p.Apply(r)
 	if err != nil {
 		panic("controller: a change that was just decided does not apply: " + err.Error())
 	}
-	if p = changed; r.Leader != metadata.NoLeaderChange && r.Leader != sender {
-		return refused(kerr.NewLeaderElected)
+	if r.Leader != metadata.NoLeaderChange && r.Leader != sender {
+		return failed(kerr.NewLeaderElected)
 	}
-	answer.LeaderID, answer.LeaderEpoch = int32(p.Leader), int32(p.LeaderEpoch)
-	answer.ISR, answer.PartitionEpoch, answer.LeaderRecoveryState = ident.Int32s(p.ISR), p.PartitionEpoch, p.RecoveryState
-	return answer
+	result.LeaderID = int32(changed.Leader)
+	result.LeaderEpoch = int32(changed.LeaderEpoch)
+	result.PartitionEpoch = changed.PartitionEpoch
+	result.ISR = ident.Int32s(changed.ISR)
+	result.LeaderRecoveryState = changed.RecoveryState
+	return result
 }
 
-// checkProposal says why a proposal is not taken.
+// checkProposal returns the reason to reject a proposal, or nil.
 func (s *state) checkProposal(p *metadata.Partition, sender ident.NodeID, proposal *kmsg.AlterPartitionRequestTopicPartition, members []member) *kerr.Error {
-	le, pe, state := ident.Epoch(proposal.LeaderEpoch), proposal.PartitionEpoch, proposal.LeaderRecoveryState
+	// CurrentProposal: the proposal must be based on the partition's current state.
+	leaderEpoch, partitionEpoch := ident.Epoch(proposal.LeaderEpoch), proposal.PartitionEpoch
 	switch {
-	case le > p.LeaderEpoch || pe > p.PartitionEpoch:
-		return kerr.NotController // the leader knows what this controller does not: it is no controller any more
-	case le < p.LeaderEpoch:
+	case leaderEpoch > p.LeaderEpoch || partitionEpoch > p.PartitionEpoch:
+		return kerr.NotController // The leader has newer metadata, so another controller has replaced this one.
+	case leaderEpoch < p.LeaderEpoch: // This rejects a proposal from before the removal of a replica.
 		return kerr.FencedLeaderEpoch
 	case sender != p.Leader:
 		return kerr.InvalidRequest
-	case pe < p.PartitionEpoch:
+	case partitionEpoch < p.PartitionEpoch:
 		return kerr.InvalidUpdateVersion
 	}
+
+	// ISRWithinReplicas, without duplicates.
 	for i, m := range members {
 		if !slices.Contains(p.Replicas, m.id) || slices.ContainsFunc(members[:i], func(o member) bool { return o.id == m.id }) {
 			return kerr.InvalidRequest
 		}
 	}
-	switch {
+
+	// The ISR includes the leader. After an unclean election, the leader is its only member until it has recovered (KIP-704).
+	switch state := proposal.LeaderRecoveryState; {
 	case !slices.ContainsFunc(members, func(m member) bool { return m.id == p.Leader }):
 		return kerr.InvalidRequest
 	case state != metadata.Recovered && state != metadata.Recovering:
@@ -143,6 +152,8 @@ func (s *state) checkProposal(p *metadata.Partition, sender ident.NodeID, propos
 	case state == metadata.Recovering && p.RecoveryState == metadata.Recovered:
 		return kerr.InvalidRequest
 	}
+
+	// EligibleMembers: a broker may have failed, or even restarted with an empty disk, since its last fetch.
 	for _, m := range members {
 		if !s.active(m.id) || !s.holdsLog(p, m) {
 			return kerr.IneligibleReplica
@@ -161,9 +172,9 @@ func (s *state) holdsLog(p *metadata.Partition, m member) bool {
 	return !damagedIn(p, m.id) || slices.Contains(p.ISR, m.id)
 }
 
-// adoptDirectories notes where replicas that join the ISR are. A member was known to the leader by the epoch of its
-// present registration, so what it has caught up with is in the directory of that registration; one that came back
-// with a new disk could otherwise never lead.
+// adoptDirectories records the log directories of the replicas that join the ISR. A member with a broker epoch caught up
+// under its current registration, so its log is in that registration's directory. Without this, a broker that returned
+// with a new disk could never lead.
 func (ch *change) adoptDirectories(members []member) {
 	for _, m := range members {
 		if m.epoch == -1 || slices.Contains(ch.old.ISR, m.id) || ch.online(m.id) {

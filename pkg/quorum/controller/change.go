@@ -10,19 +10,19 @@ import (
 type election int8
 
 const (
-	electOnline    election = iota // keep the leader while it is valid, else the heir or the first valid replica
-	electPreferred                 // the first replica when it is valid, else as electOnline
-	electUnclean                   // as electOnline, and when nobody is valid the live replica with the longest log, which may lose records
+	electOnline    election = iota // the current leader if it can lead, else the heir, else the first replica that can
+	electPreferred                 // the first replica if it can lead, else as electOnline
+	electUnclean                   // as electOnline, else the live replica with the longest log, which may lose records
 )
 
-// A change is what a decision wants of one partition. record works out what must be written for it: the leader
-// that follows from it, the end of a reassignment that it completes, the leader epoch, and who left the ISR and may
-// lead all the same: see elr.go.
+// A change is the desired state of one partition. A decision edits it and then calls record, which derives the
+// consequences: the end of a reassignment, the leader, the leader epoch, and the eligible leader replicas (elr.go). They
+// all go into 1 PartitionChangeRecord, so no broker sees one without the others.
 type change struct {
 	tp       ident.TopicPartition
 	old      *metadata.Partition
-	alive    func(ident.NodeID) bool // who is registered, unfenced and not shutting down
-	online   func(ident.NodeID) bool // whose replica is in a directory that its broker has, and not damaged
+	alive    func(ident.NodeID) bool // the broker is registered, unfenced and not shutting down
+	online   func(ident.NodeID) bool // the replica is intact, and its broker has its directory
 	dir      func(ident.NodeID) ident.UUID
 	election election
 	// designated is the replica that an unclean election must choose, or NoNode.
@@ -31,22 +31,21 @@ type change struct {
 	heir ident.NodeID
 
 	keepsELR bool         // eligible.leader.replicas.version 1
-	minISR   int          // as set; see effectiveMinISR
-	unclean  ident.NodeID // may have lost what it had acknowledged: it is not eligible. NoNode: nobody
+	minISR   int          // as configured; see effectiveMinISR
+	unclean  ident.NodeID // a broker that is not eligible after an unclean shutdown, or NoNode
 
-	// The targets. change sets them to what is.
+	// The desired state. It starts as the partition's current state.
 	replicas, isr, adding, removing []ident.NodeID
 	directories                     []ident.UUID
 	recovery                        int8
-	// What follows from them.
+	// Derived from the desired state by record.
 	elr, lastKnown []ident.NodeID
 
 	controller *Controller
-	mutant     Mutant
 }
 
-// change begins a change of the partition. excluded may neither lead nor, where the caller drops it from isr, stay
-// in sync: it is about to be fenced. ident.NoNode excludes nobody.
+// change starts a change of a partition. excluded is a broker that is about to be fenced and must not be elected, or
+// ident.NoNode.
 func (s *state) change(tp ident.TopicPartition, p *metadata.Partition, excluded ident.NodeID) *change {
 	ch := &change{
 		tp: tp, old: p,
@@ -55,7 +54,7 @@ func (s *state) change(tp ident.TopicPartition, p *metadata.Partition, excluded 
 		keepsELR: s.image.ELR(), minISR: s.minISR(tp.Topic),
 		dir:      s.defaultDir,
 		replicas: p.Replicas, isr: p.ISR, adding: p.Adding, removing: p.Removing,
-		directories: p.Directories, recovery: p.RecoveryState, controller: s.controller, mutant: s.mutant,
+		directories: p.Directories, recovery: p.RecoveryState, controller: s.controller,
 	}
 	ch.online = func(id ident.NodeID) bool {
 		dir, ok := ch.directory(id)
@@ -64,10 +63,10 @@ func (s *state) change(tp ident.TopicPartition, p *metadata.Partition, excluded 
 	return ch
 }
 
-// lead says who may lead: somebody alive, with the directory that the replica is in.
+// lead reports whether a replica can lead.
 func (ch *change) lead(id ident.NodeID) bool { return ch.alive(id) && ch.online(id) }
 
-// leadDamaged says who may lead when nobody else can: a live replica that has reported damaged records (see
+// leadDamaged reports whether a replica can lead as a last resort: it is alive, but has reported corrupt records (see
 // AssignReplicasToDirs).
 func (ch *change) leadDamaged(id ident.NodeID) bool { return ch.alive(id) && ch.damaged(id) }
 
@@ -76,7 +75,7 @@ func (ch *change) damaged(id ident.NodeID) bool {
 	return ok && dir == ident.LostDirectory
 }
 
-// directory is where a replica is, by what is wanted.
+// directory returns the log directory of a replica in the desired state.
 func (ch *change) directory(id ident.NodeID) (ident.UUID, bool) {
 	if i := slices.Index(ch.replicas, id); i >= 0 && i < len(ch.directories) {
 		return ch.directories[i], true
@@ -84,8 +83,8 @@ func (ch *change) directory(id ident.NodeID) (ident.UUID, bool) {
 	return ident.UUID{}, false
 }
 
-// directoryOnline says whether the broker still has the directory that the partition's replica is in (KIP-858). One
-// that came back with an empty disk has not, and must not lead by an old membership in the ISR.
+// directoryOnline reports whether a broker still has the directory of its replica (KIP-858). A broker that returns with an
+// empty disk does not, and must not lead even if it is still in the ISR.
 func (s *state) directoryOnline(id ident.NodeID, p *metadata.Partition) bool {
 	dir, ok := p.Directory(id)
 	return ok && s.hasDirectory(id, dir)
@@ -96,7 +95,7 @@ func damagedIn(p *metadata.Partition, id ident.NodeID) bool {
 	return ok && dir == ident.LostDirectory
 }
 
-// hasDirectory says whether the broker can use the directory.
+// hasDirectory reports whether a broker can use a directory.
 func (s *state) hasDirectory(id ident.NodeID, dir ident.UUID) bool {
 	b := s.broker(id)
 	if b == nil {
@@ -105,14 +104,14 @@ func (s *state) hasDirectory(id ident.NodeID, dir ident.UUID) bool {
 	switch {
 	case dir == ident.LostDirectory:
 		return false
-	case dir.IsReserved() || len(b.LogDirs) == 0: // not known yet, or a broker that knows no directories
+	case dir.IsReserved() || len(b.LogDirs) == 0: // The directory is unassigned, or the broker reports none.
 		return true
 	}
 	return slices.Contains(b.LogDirs, dir)
 }
 
-// record returns what must be written, nil when nothing changes. The partition and leader epochs follow from the
-// record when it is replayed. An election that waits for log positions starts their survey.
+// record returns the record for the change, or nil if nothing changes. The record has no epochs; they increase when it is
+// replayed. If an election must wait for the replicas' log positions, record starts their survey.
 func (ch *change) record() *metadata.PartitionChangeRecord {
 	r := metadata.NewPartitionChange(0)
 	r.TopicID, r.PartitionID = ch.tp.Topic, ch.tp.Index
@@ -129,7 +128,7 @@ func (ch *change) record() *metadata.PartitionChangeRecord {
 		r.Leader = leader
 	}
 	ch.install(leader, from)
-	// Without eligible leader replicas the last member of the ISR stays in it when its broker goes.
+	// Without eligible leader replicas, the last member stays in the ISR even if its broker fails.
 	if (len(ch.isr) > 0 || ch.keepsELR) && !slices.Equal(ch.isr, ch.old.ISR) {
 		r.ISR = orEmpty(ch.isr)
 	}
@@ -139,7 +138,8 @@ func (ch *change) record() *metadata.PartitionChangeRecord {
 	if !slices.Equal(ch.lastKnown, ch.old.LastKnownELR) {
 		r.LastKnownELR = orEmpty(ch.lastKnown)
 	}
-	// Late fetches and proposals of a replica that leaves must fail on the leader epoch (KIP-455, KAFKA-1097).
+	// RemovalFences: a record that names a leader, even the same one, increases the leader epoch. That fences the removed
+	// replica's fetches, and every proposal in flight that still includes it (KIP-455, KAFKA-1097).
 	removed := func(id ident.NodeID) bool { return !slices.Contains(ch.replicas, id) }
 	if r.Leader == metadata.NoLeaderChange && slices.ContainsFunc(ch.old.Replicas, removed) {
 		r.Leader = ch.old.Leader
@@ -159,9 +159,6 @@ func (ch *change) record() *metadata.PartitionChangeRecord {
 	if ch.recovery != ch.old.RecoveryState {
 		r.LeaderRecoveryState = ch.recovery
 	}
-	if ch.mutant != "" {
-		ch.mutateRecord(r, from)
-	}
 	if r.ISR == nil && r.Leader == metadata.NoLeaderChange && r.Replicas == nil && r.AddingReplicas == nil && r.RemovingReplicas == nil &&
 		r.EligibleLeaderReplicas == nil && r.LastKnownELR == nil && r.Directories == nil && r.LeaderRecoveryState == metadata.NoLeaderRecoveryChanged {
 		return nil
@@ -169,7 +166,7 @@ func (ch *change) record() *metadata.PartitionChangeRecord {
 	return r
 }
 
-// orEmpty makes a list that is to be emptied differ from one that does not change.
+// orEmpty returns a non-nil list, because nil in a record means that the field is unchanged.
 func orEmpty(ids []ident.NodeID) []ident.NodeID {
 	if ids == nil {
 		return []ident.NodeID{}
@@ -177,19 +174,17 @@ func orEmpty(ids []ident.NodeID) []ident.NodeID {
 	return ids
 }
 
-// dropDamaged takes members whose records are damaged out of the ISR while a whole one that may lead is in it: they
-// don't hold all that was acknowledged. Without such a one they stay, or the partition would have nobody to serve what
-// is whole.
+// dropDamaged removes members with corrupt records from the ISR, because they lack acknowledged records. If no intact member
+// can lead, they stay, so that one of them can serve the records that remain.
 func (ch *change) dropDamaged() {
 	if slices.ContainsFunc(ch.isr, ch.damaged) && slices.ContainsFunc(ch.isr, ch.lead) {
 		ch.isr = slices.DeleteFunc(slices.Clone(ch.isr), ch.damaged)
 	}
 }
 
-// completeReassignment ends a reassignment when every target replica is in the ISR. One record then does it all:
-// the replica set shrinks, who leaves is out of the ISR, the leader epoch rises; there is no state in between in
-// which a removed replica could be proposed again (KIP-455). While a target's records are damaged the copies that are
-// to go may be all there is of them.
+// completeReassignment completes a reassignment if every target replica is intact and in the ISR. It shrinks the replica
+// set and the ISR together (RemovalFences), so there is no state in which a replica has left the ISR but could still be
+// proposed for it. While a target replica has corrupt records, the old replicas may have the only intact copies.
 func (ch *change) completeReassignment() {
 	if len(ch.adding) == 0 && len(ch.removing) == 0 {
 		return
@@ -197,17 +192,16 @@ func (ch *change) completeReassignment() {
 	target, isr := without(ch.replicas, ch.removing), without(ch.isr, ch.removing)
 	inSync := func(id ident.NodeID) bool { return slices.Contains(isr, id) && !ch.damaged(id) }
 	missing := slices.ContainsFunc(target, func(id ident.NodeID) bool { return !inSync(id) })
-	if ch.mutant == MutateRemoveFirst {
-		missing = !slices.ContainsFunc(target, inSync)
-	}
-	if len(target) == 0 || missing {
+	if len(target) == 0 || missing { // AddBeforeRemove
 		return
 	}
 	ch.setReplicas(target)
-	ch.isr, ch.adding, ch.removing = isr, nil, nil
+	ch.isr = isr
+	ch.adding = nil
+	ch.removing = nil
 }
 
-// setReplicas sets the replica set; a replica keeps its directory, a new one gets its broker's.
+// setReplicas sets the replica set. An existing replica keeps its directory, and a new one gets its broker's default.
 func (ch *change) setReplicas(replicas []ident.NodeID) {
 	directories := make([]ident.UUID, len(replicas))
 	for i, id := range replicas {
@@ -217,10 +211,11 @@ func (ch *change) setReplicas(replicas []ident.NodeID) {
 			directories[i] = ch.dir(id)
 		}
 	}
-	ch.replicas, ch.directories = replicas, directories
+	ch.replicas = replicas
+	ch.directories = directories
 }
 
-// setDirectory notes where a replica is.
+// setDirectory sets the log directory of a replica.
 func (ch *change) setDirectory(replica ident.NodeID, dir ident.UUID) {
 	ch.directories = slices.Clone(ch.directories)
 	ch.directories[slices.Index(ch.replicas, replica)] = dir

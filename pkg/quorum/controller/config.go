@@ -48,9 +48,6 @@ type Config struct {
 	WallMillis func() int64
 	// RestoreBrokers, if positive, reserves a cluster without topics for Restore, which waits for that many unfenced brokers.
 	RestoreBrokers int
-
-	// Mutant breaks one rule on purpose. Only the simulator's mutation check sets it.
-	Mutant Mutant
 }
 
 func (c *Config) setDefaults() error {

@@ -70,35 +70,36 @@ func (ch *change) lastKnownLeader(leader ident.NodeID) []ident.NodeID {
 	return known
 }
 
-// thins says whether a change that drops replicas leaves fewer of those that hold all that is committed, in sync or
-// eligible, than the min ISR promises: then the loss of fewer machines than that could lose acknowledged records. Who
-// allows unclean elections has chosen otherwise. (Kafka drops them; see KAFKA-14424 for what it refuses.)
-func (ch *change) thins() bool {
-	if ch.election == electUnclean || ch.mutant == MutateGiveUpThin {
+// dropsBelowMinISR reports whether the change removes a replica that has all committed records, in the ISR or the ELR,
+// and leaves fewer such replicas than min ISR. Fewer than min ISR host crashes could then lose acknowledged records. A
+// topic that allows unclean elections accepts that risk. Kafka permits such a change; KAFKA-14424 has what it rejects.
+func (ch *change) dropsBelowMinISR() bool {
+	if ch.election == electUnclean {
 		return false
 	}
-	whole, drops := 0, false
+	intact, drops := 0, false
 	for _, id := range slices.Concat(ch.old.ISR, ch.old.ELR) {
 		switch {
 		case !slices.Contains(ch.replicas, id):
 			drops = true
 		case !ch.damaged(id):
-			whole++
+			intact++
 		}
 	}
-	return drops && whole < ch.effectiveMinISR()
+	return drops && intact < ch.effectiveMinISR()
 }
 
-// strands says whether a change that leaves nobody in sync leaves a partition without a leader that has one, or takes away
-// whoever could lead it without loss. Unlike thins it says so where unclean elections are allowed too.
-func (ch *change) strands() bool {
+// losesCleanLeader reports whether the change empties the ISR and either leaves a partition without its leader, or removes
+// the last replicas that could lead without data loss. Unlike dropsBelowMinISR, it applies even if unclean elections are
+// allowed.
+func (ch *change) losesCleanLeader() bool {
 	if len(ch.isr) > 0 {
 		return false
 	}
 	ch.elr = ch.eligible()
 	leader, from := ch.elect()
 	switch {
-	case leader != ident.NoNode, from == afterSurvey && ch.keepsELR: // at level 0 the ISR can't be empty meanwhile
+	case leader != ident.NoNode, from == afterSurvey && ch.keepsELR: // Without ELR, the ISR cannot be empty during a survey.
 		return false
 	case !ch.keepsELR || ch.old.Leader != ident.NoNode:
 		return true

@@ -10,13 +10,14 @@ import (
 	"github.com/highwater-io/highwater/pkg/metadata"
 )
 
-// AlterPartitionReassignments (45) gives partitions other replicas, or with null replicas takes that back (KIP-455).
-// The new ones are added first; the old ones leave, in one record, when all of the new are in the ISR: see
-// completeReassignment. A new target in place of one under way drops at once what the old one was adding and the new
-// one does not name; it is refused where too few would be left that hold what is acknowledged: see thins.
+// AlterPartitionReassignments (45) starts reassignments, or cancels those whose replicas are null (KIP-455).
 //
-// Per partition: UNKNOWN_TOPIC_OR_PARTITION, NO_REASSIGNMENT_IN_PROGRESS, INVALID_REPLICA_ASSIGNMENT, and
-// INVALID_REPLICATION_FACTOR when the request forbids changing it (KIP-860).
+// It adds the new replicas and only marks the old ones for removal (AddBeforeRemove). The reassignment then needs no
+// further request and no state outside the partition's record, so it survives a controller failover: whichever change
+// puts the last target replica into the ISR also completes it. See completeReassignment.
+//
+// A partition can fail with UNKNOWN_TOPIC_OR_PARTITION, NO_REASSIGNMENT_IN_PROGRESS, INVALID_REPLICA_ASSIGNMENT, or
+// INVALID_REPLICATION_FACTOR if the request forbids a change of the factor (KIP-860).
 func (c *Controller) AlterPartitionReassignments(now ident.Instant, request *kmsg.AlterPartitionAssignmentsRequest) Decision {
 	response := request.ResponseKind().(*kmsg.AlterPartitionAssignmentsResponse)
 	response.AllowReplicationFactorChange = request.AllowReplicationFactorChange
@@ -29,15 +30,15 @@ func (c *Controller) AlterPartitionReassignments(now ident.Instant, request *kms
 	t := c.begin()
 	for i := range request.Topics {
 		topic := &request.Topics[i]
-		answer := kmsg.NewAlterPartitionAssignmentsResponseTopic()
-		answer.Topic = topic.Topic
+		result := kmsg.NewAlterPartitionAssignmentsResponseTopic()
+		result.Topic = topic.Topic
 		for j := range topic.Partitions {
 			partition := kmsg.NewAlterPartitionAssignmentsResponseTopicPartition()
 			partition.Partition = topic.Partitions[j].Partition
 			t.reassign(request, topic.Topic, &topic.Partitions[j]).put(&partition.ErrorCode, &partition.ErrorMessage)
-			answer.Partitions = append(answer.Partitions, partition)
+			result.Partitions = append(result.Partitions, partition)
 		}
-		response.Topics = append(response.Topics, answer)
+		response.Topics = append(response.Topics, result)
 	}
 	if code, why := t.admit(); code != nil {
 		response.Topics = nil
@@ -47,9 +48,11 @@ func (c *Controller) AlterPartitionReassignments(now ident.Instant, request *kms
 	return t.commit(response)
 }
 
+// reassign sets one partition's target replicas. A cancellation is a reassignment to the original replicas, and a new
+// target replaces the one in progress.
 func (t *tx) reassign(request *kmsg.AlterPartitionAssignmentsRequest, name string, wanted *kmsg.AlterPartitionAssignmentsRequestTopicPartition) *refusal {
 	if !t.withinLimits() {
-		return nil // the request is refused as a whole
+		return nil // The caller rejects the whole request.
 	}
 	s := t.state()
 	topic, ok := s.image.Topic(name)
@@ -71,21 +74,23 @@ func (t *tx) reassign(request *kmsg.AlterPartitionAssignmentsRequest, name strin
 		if target, why = s.checkAssignment(wanted.Replicas, 0); why != nil {
 			return why
 		}
-		// What counts is the factor that the partition has or is coming to.
-		if coming := len(p.Replicas) - len(p.Removing); request.Version >= 1 && !request.AllowReplicationFactorChange && len(target) != coming {
-			return refuse(kerr.InvalidReplicationFactor, *text("The replication factor is changed from %d to %d", coming, len(target)))
+		// During a reassignment, the replication factor is the size of its target.
+		if factor := len(p.Replicas) - len(p.Removing); request.Version >= 1 && !request.AllowReplicationFactorChange && len(target) != factor {
+			return refuse(kerr.InvalidReplicationFactor, *text("The replication factor is changed from %d to %d", factor, len(target)))
 		}
 	}
 	ch := s.change(ident.TopicPartition{Topic: topic.ID, Index: wanted.Partition}, p, ident.NoNode)
 	ch.election = s.automatic(topic)
-	ch.adding, ch.removing = without(target, original), without(original, target)
+	ch.adding = without(target, original)
+	ch.removing = without(original, target)
 	ch.setReplicas(append(slices.Clone(target), ch.removing...))
-	// What was being added and is not wanted any more leaves with this record.
+	// ISRWithinReplicas: a replica that only the previous target was adding leaves immediately, even if it is in sync.
+	// That can shrink the ISR, so the next 2 checks protect the acknowledged records.
 	ch.isr = slices.DeleteFunc(slices.Clone(p.ISR), func(id ident.NodeID) bool { return !slices.Contains(ch.replicas, id) })
-	if ch.strands() {
+	if ch.losesCleanLeader() {
 		return refuse(kerr.InvalidReplicaAssignment, *text("Unable to change the assignment of %s:%d because no replica that stays is in sync; it would require an unclean leader election.", name, wanted.Partition))
 	}
-	if ch.thins() {
+	if ch.dropsBelowMinISR() {
 		return refuse(kerr.InvalidReplicaAssignment, *text("Unable to cancel the reassignment of %s:%d: without the added in-sync replicas, fewer than min.insync.replicas would hold the acknowledged records. Wait until more of the other replicas are in sync, or lower min.insync.replicas.", name, wanted.Partition))
 	}
 	if r := ch.record(); r != nil {
@@ -94,7 +99,7 @@ func (t *tx) reassign(request *kmsg.AlterPartitionAssignmentsRequest, name strin
 	return nil
 }
 
-// ListPartitionReassignments (46) lists the reassignments under way, of all topics when the request names none.
+// ListPartitionReassignments (46) lists the reassignments in progress. Null topics select all topics.
 func (c *Controller) ListPartitionReassignments(now ident.Instant, request *kmsg.ListPartitionReassignmentsRequest) Decision {
 	response := request.ResponseKind().(*kmsg.ListPartitionReassignmentsResponse)
 	if !c.active {
@@ -104,8 +109,8 @@ func (c *Controller) ListPartitionReassignments(now ident.Instant, request *kmsg
 	c.enter(now)
 	defer c.plan()
 	list := func(topic *metadata.Topic, indexes []int32) {
-		answer := kmsg.NewListPartitionReassignmentsResponseTopic()
-		answer.Topic = topic.Name
+		result := kmsg.NewListPartitionReassignmentsResponseTopic()
+		result.Topic = topic.Name
 		for _, index := range indexes {
 			p, ok := topic.Partition(index)
 			if !ok || !p.Reassigning() {
@@ -114,10 +119,10 @@ func (c *Controller) ListPartitionReassignments(now ident.Instant, request *kmsg
 			partition := kmsg.NewListPartitionReassignmentsResponseTopicPartition()
 			partition.Partition, partition.Replicas = index, ident.Int32s(p.Replicas)
 			partition.AddingReplicas, partition.RemovingReplicas = ident.Int32s(p.Adding), ident.Int32s(p.Removing)
-			answer.Partitions = append(answer.Partitions, partition)
+			result.Partitions = append(result.Partitions, partition)
 		}
-		if len(answer.Partitions) > 0 {
-			response.Topics = append(response.Topics, answer)
+		if len(result.Partitions) > 0 {
+			response.Topics = append(response.Topics, result)
 		}
 	}
 	if request.Topics == nil {

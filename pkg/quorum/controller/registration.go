@@ -93,9 +93,6 @@ func (c *Controller) BrokerRegistration(now ident.Instant, request *kmsg.BrokerR
 // restart says how the process before this one ended, by the broker epoch that it left behind: only when nothing was
 // lost does the broker say which that was (KIP-966).
 func (c *Controller) restart(existing *metadata.Broker, request *kmsg.BrokerRegistrationRequest) departure {
-	if c.cfg.Mutant == MutateUncleanRestart {
-		return wholeDeparture
-	}
 	return departure(existing == nil || request.PreviousBrokerEpoch != existing.Epoch)
 }
 

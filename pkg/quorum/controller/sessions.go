@@ -32,7 +32,7 @@ func (c *Controller) startSession(id ident.NodeID) {
 // counts from when it came, even if nobody waits for its answer any more (KAFKA-15019). A loop with such heartbeats
 // at hand reports them before it calls Tick.
 func (c *Controller) Contact(at ident.Instant, id ident.NodeID, brokerEpoch int64) {
-	if s := c.sessions[id]; s != nil && (s.epoch == brokerEpoch || c.cfg.Mutant == MutateStaleSession) {
+	if s := c.sessions[id]; s != nil && s.epoch == brokerEpoch {
 		c.renew(s, at)
 	}
 }

@@ -15,7 +15,6 @@ type state struct {
 	index     index
 	footprint footprint
 	defaults  topicconfig.Defaults
-	mutant    Mutant
 	// controller has what unclean elections need and no record holds: sessions and surveys.
 	controller *Controller
 }
@@ -27,7 +26,7 @@ func newState(image *metadata.Image, defaults topicconfig.Defaults) state {
 // begun is the state that a controller begins with, or goes back to.
 func (c *Controller) begun(image *metadata.Image) state {
 	s := newState(image, c.cfg.TopicDefaults)
-	s.mutant, s.controller = c.cfg.Mutant, c
+	s.controller = c
 	return s
 }
 

@@ -23,7 +23,6 @@ type isrController struct {
 	scheduled bool
 	timer     *Timer
 	leading   *raft.EpochStart // it will be active when it has applied all before that
-	committed *metadata.Image  // as far as the node knows
 	sessions  sessionWatch
 	positions positionWatch
 }
@@ -39,7 +38,6 @@ func newISRController(n *isrNode) *isrController {
 		Core: controller.Config{
 			ClusterID: "sim", Random: rand.NewPCG(n.s.opts.Seed, uint64(n.life)<<8|uint64(n.id)), SessionTimeout: isrSession,
 			HeartbeatInterval: isrHeartbeat, BalanceInterval: balance, MaxIdleInterval: 500 * time.Millisecond,
-			Mutant: n.s.mutant().controller,
 		},
 	})
 	if err != nil {
@@ -118,9 +116,6 @@ func (c *isrController) handle(req kmsg.Request, send func(kmsg.Response)) {
 				c.sessions.heard(c, c.n.now(), b.ID, b.Epoch) // another copy of it is a word of that life too
 			}
 		}
-		if core := c.x.Core(); c.n.s.mutant().Name == mutateCommittedImage && core.Active() && c.committed != nil {
-			core.LoseAppends(c.committed, core.NextOffset())
-		}
 	})
 }
 
@@ -150,7 +145,6 @@ func (c *isrController) vouched(r *kmsg.BrokerRegistrationRequest) bool {
 
 // published: the node has applied everything below next.
 func (c *isrController) published(image *metadata.Image, next ident.Offset, openTransaction bool) {
-	c.committed = image
 	if start := c.leading; start != nil && start.Start < next {
 		c.leading = nil
 		c.enqueue(func() {

@@ -1,7 +1,6 @@
 package simulator
 
 import (
-	"github.com/highwater-io/highwater/pkg/quorum/controller"
 	"github.com/highwater-io/highwater/pkg/replication"
 )
 
@@ -13,11 +12,7 @@ type ISRMutant struct {
 	Disk    DiskMode // "": by the seed
 
 	replication replication.Mutant
-	controller  controller.Mutant
 }
-
-// mutateCommittedImage is broken around the controller's core.
-const mutateCommittedImage = "committed-image"
 
 // ISRMutants are those that must be caught. Some more that one could think of break nothing, since other rules
 // cover them: a follower that has not come to the start of the leader's epoch is not at its moving log end either (so
@@ -25,18 +20,7 @@ const mutateCommittedImage = "committed-image"
 // epoch comes an earlier partition epoch (so leader-epoch looks at neither); and a fenced follower that a leader proposes
 // is refused by the controller.
 var ISRMutants = []ISRMutant{
-	{Name: "member-epoch", Mistake: "a proposal is taken though a member has registered anew since", Within: 5000, controller: controller.MutateMemberEpoch},
-	{Name: "leader-epoch", Mistake: "a proposal of an earlier leadership is taken", Within: 3000, controller: controller.MutateLeaderEpoch},
-	{Name: "partition-epoch", Mistake: "a proposal of an earlier partition epoch is taken", Within: 3000, controller: controller.MutatePartitionEpoch},
-	{Name: "fenced-member", Mistake: "a fenced member is taken into the ISR", Within: 1000, controller: controller.MutateFencedMember},
-	{Name: "keep-leader-epoch", Mistake: "the leader epoch stays when a replica is removed", Within: 100, controller: controller.MutateKeepLeaderEpoch},
-	{Name: "stale-session", Mistake: "a heartbeat of an earlier life renews the session", Within: 5000, controller: controller.MutateStaleSession},
-	{Name: "unclean-restart", Mistake: "a node that lost its page cache stays eligible to lead", Within: 1000, Disk: MachineLoss, controller: controller.MutateUncleanRestart},
 	{Name: "shrink-by-answer", Mistake: "a smaller ISR counts when the controller answers, before metadata has come", Within: 5000, replication: replication.ShrinkByAnswer},
-	{Name: "unmarked-unclean", Mistake: "an unclean election looks like any other", Within: 200, controller: controller.MutateUnmarkedUnclean},
-	{Name: "remove-first", Mistake: "replicas are removed before the new ones are in sync", Within: 200, controller: controller.MutateRemoveFirst},
-	{Name: "give-up-thin", Mistake: "a reassignment is given up and leaves fewer who hold what is acknowledged than the min ISR", Within: 3000, Disk: MachineLoss, controller: controller.MutateGiveUpThin},
-	{Name: mutateCommittedImage, Mistake: "decisions rest on the committed image, not on the appended one", Within: 1000},
 	{Name: "minimal-isr", Mistake: "the high watermark goes by the ISR without what a proposal in flight adds", Within: 1000, replication: replication.MinimalISR},
 	{Name: "truncate-to-hw", Mistake: "a new follower cuts its log at the high watermark", Within: 1000, replication: replication.TruncateToHighWatermark},
 	{Name: "fetch-epoch", Mistake: "broker epochs of fetches and proposals are not looked at by the leader", Within: 1000, Disk: MachineLoss, replication: replication.StaleBrokerEpochAccepted},
