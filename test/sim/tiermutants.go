@@ -25,7 +25,7 @@ var tierMutants = []overlay{
 	},
 	{
 		name: "recovering-not-held", mistake: "an unclean leader serves before it has read the manifest", within: 200,
-		file: "internal/storage/exec/partition_tiers.go", from: "m.Held = p.tiering.HoldRecovering &&", to: "m.Held = p.tiering.HoldRecovering && m.LeaderEpoch >= 10_000 &&",
+		file: "internal/storage/exec/partition.go", from: "m.Held = p.tiers.config.HoldRecovering &&", to: "m.Held = p.tiers.config.HoldRecovering && m.LeaderEpoch >= 10_000 &&",
 	},
 	{
 		name: "held-without-fence", mistake: "an unclean leader serves before it has fenced its predecessor", within: 1000,
@@ -63,7 +63,7 @@ var tierMutants = []overlay{
 	},
 	{
 		name: "evicts-unconfirmed", mistake: "a leader drops records without checking that their objects still exist", within: 200,
-		file: "internal/storage/exec/partition_tiers.go", from: "min(p.bucket.confirmed, p.core.Uploaded())", to: "p.core.Uploaded()",
+		file: "internal/storage/exec/partition_tiers.go", from: "min(t.bucket.confirmed, t.core.Uploaded())", to: "t.core.Uploaded()",
 	},
 	{
 		name: "repeats-wrong-marker", mistake: "a log that continues the bucket commits an aborted transaction", within: 500,

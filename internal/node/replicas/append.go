@@ -150,7 +150,7 @@ func (r *Replica) checkSequence(
 	if checker == nil || !h.HasProducer() || h.BaseSequence == 0 {
 		return replication.None, ""
 	}
-	if core.Role() != replication.Leader || r.partition.Mirrored() || l.ChecksSequence(h) {
+	if core.Role() != replication.Leader || r.partition.Mirror().ReadOnly() || l.ChecksSequence(h) {
 		return replication.None, ""
 	}
 	return checker.CheckSequence(slot, UncheckedBatch{

@@ -185,14 +185,14 @@ func (a *applier) applyPartition(image *metadata.Image, id ident.TopicPartition)
 	undo, undone := deletedtopic.UndoOf(image, id.Topic)
 	quota := sizeQuota(tenantlimit.QuotaOf(image, topic, values))
 	r.do(func(now ident.Instant, p *exec.Partition) {
-		p.SetMirrorState(link.State)
-		p.SetTiering(now, tiering)
-		p.SetMaxMessageBytes(int(values.MaxMessageBytes))
-		p.SetMaxRecordBytes(int(values.MaxDecompressedMessageBytes))
-		p.SetFlushPolicy(now, flush)
-		p.SetTimestampAfterMax(values.TimestampAfterMaxMs)
-		p.SetTimestampBeforeMax(values.TimestampBeforeMaxMs)
-		p.SetCompression(values.Compression)
+		p.Mirror().SetState(link.State)
+		p.Tiers().Configure(now, tiering)
+		p.SetProduceLimits(exec.ProduceLimits{
+			MaxMessageBytes: int(values.MaxMessageBytes), MaxRecordBytes: int(values.MaxDecompressedMessageBytes),
+			TimestampAfterMaxMs: values.TimestampAfterMaxMs, TimestampBeforeMaxMs: values.TimestampBeforeMaxMs,
+			Compression: values.Compression,
+		})
+		p.Flusher().SetPolicy(now, flush)
 		r.quota = quota
 		if err := p.Log().SetSettings(quota.fit(a.topics.fittedLogSettings(set, values), p.Log().Size())); err != nil {
 			a.env.Logger.Warn("failed to apply a topic's log settings", "topic", topic.Name, "error", err)

@@ -34,7 +34,7 @@ func (r compactedReplica) Prepare(ctx context.Context) bool {
 		return false
 	}
 	r.do(func(now ident.Instant, p *exec.Partition) {
-		_ = p.RollForCompaction(now, nowMs) // an error takes the directory offline
+		_ = p.Compactor().RollForCompaction(now, nowMs) // an error takes the directory offline
 	})
 	r.FlushSealed()
 	if settings.MinLagMs > 0 {
@@ -48,12 +48,12 @@ func (r compactedReplica) Observe() (cleaner.Observation, error) {
 	var err error
 	r.do(func(now ident.Instant, p *exec.Partition) {
 		l := p.Log()
-		o.CleanState, _, err = p.Dirtiness(now, r.env.Clock.WallMillis())
+		o.CleanState, _, err = p.Compactor().Dirtiness(now, r.env.Clock.WallMillis())
 		o.Start = l.StartOffset()
 		o.DirtyFrom = max(l.CleanOffset(), l.StartOffset())
 		minLagMs := min(l.Settings().Compaction.MinLagMs, int64(math.MaxInt64/time.Millisecond))
 		o.MinLag = time.Duration(minLagMs) * time.Millisecond
-		o.Hold, o.Holder = p.TombstoneHold(now)
+		o.Hold, o.Holder = p.Compactor().TombstoneHold(now)
 	})
 	o.ShortOfSpace = o.DirtyBytes > 0 && o.DirtyBytes > r.env.Dir.SpareBytes()
 	o.VolumeFull = r.env.Dir.Full() != nil
@@ -64,7 +64,7 @@ func (r compactedReplica) Observe() (cleaner.Observation, error) {
 func (r compactedReplica) Compact(options log.CleanOptions) (stats *log.CleanStats, done bool, err error) {
 	var run *log.Clean
 	r.do(func(now ident.Instant, p *exec.Partition) {
-		run, err = p.BeginClean(now, r.env.Clock.WallMillis(), options)
+		run, err = p.Compactor().BeginClean(now, r.env.Clock.WallMillis(), options)
 	})
 	if run == nil {
 		return nil, false, err
@@ -72,10 +72,10 @@ func (r compactedReplica) Compact(options log.CleanOptions) (stats *log.CleanSta
 	for more := true; more && err == nil; {
 		more, err = run.Step()
 		if more {
-			r.doEvenIfClosed(func(now ident.Instant, p *exec.Partition) { err = p.CommitClean(now, run) })
+			r.doEvenIfClosed(func(now ident.Instant, p *exec.Partition) { err = p.Compactor().CommitClean(now, run) })
 			r.runMaintenance() // frees the replaced segments before the next step needs room
 		}
 	}
-	r.doEvenIfClosed(func(now ident.Instant, p *exec.Partition) { done, err = p.EndClean(now, run, err) })
+	r.doEvenIfClosed(func(now ident.Instant, p *exec.Partition) { done, err = p.Compactor().EndClean(now, run, err) })
 	return &run.Stats, done, err
 }

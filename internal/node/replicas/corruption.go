@@ -50,5 +50,5 @@ func (r *Replica) reportCorruption(update corruptionUpdate) {
 
 // suspect queues a check of the segment that an error names. It is for lookups that run outside the mutex.
 func (r *Replica) suspect(err error) {
-	r.do(func(_ ident.Instant, p *exec.Partition) { p.Suspect(err) })
+	r.do(func(_ ident.Instant, p *exec.Partition) { p.Scrubber().Suspect(err) })
 }

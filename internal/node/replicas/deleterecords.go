@@ -18,7 +18,7 @@ type completedDelete struct {
 func (r *Replica) DeleteRecords(before ident.Offset, timeout time.Duration, done func(replication.Deletion)) {
 	allowed, code := r.services.topics.mayDelete(r.topic), replication.NotLeaderOrFollower
 	r.do(func(now ident.Instant, p *exec.Partition) {
-		if (!allowed || p.Mirrored()) && p.Core().Role() == replication.Leader {
+		if (!allowed || p.Mirror().ReadOnly()) && p.Core().Role() == replication.Leader {
 			code = exec.PolicyViolation
 			return
 		}

@@ -39,7 +39,7 @@ type flusher struct {
 // openFlusher replays the journal, so it must precede the opening of logs.
 func openFlusher(env *host.Env, hosted *hostedReplicas, slow *slowLeader, metrics *flushMetrics) *flusher {
 	f := &flusher{env: env, hosted: hosted, slowLeader: slow, metrics: metrics}
-	f.direct = workqueue.New(flushWorkers, func(r *Replica) { f.flush(r, (*exec.Partition).BeginFlush) })
+	f.direct = workqueue.New(flushWorkers, func(r *Replica) { f.flush(r, (*exec.Flusher).Begin) })
 	f.shared = workqueue.NewBatched(sharedFlushWorkers, sharedFlushBatch, f.flushShared)
 	f.openJournal()
 	return f
@@ -52,7 +52,7 @@ func (f *flusher) stop() {
 }
 
 // flushKind begins a flush with the replica locked, and returns false if none is needed.
-type flushKind func(*exec.Partition, ident.Instant) (*log.PendingFlush, bool)
+type flushKind func(*exec.Flusher, ident.Instant) (*log.PendingFlush, bool)
 
 // replicaFlush is a flush that has begun.
 type replicaFlush struct {
@@ -89,8 +89,8 @@ func (f *flusher) flushShared(batch []*Replica) {
 	}
 }
 
-func (f *flusher) beginSharedFlush(p *exec.Partition, now ident.Instant) (*log.PendingFlush, bool) {
-	flush, ok := p.BeginSharedFlush(now, f.journal)
+func (f *flusher) beginSharedFlush(l *exec.Flusher, now ident.Instant) (*log.PendingFlush, bool) {
+	flush, ok := l.BeginShared(now, f.journal)
 	if ok {
 		f.metrics.shared.Inc()
 	}
@@ -113,7 +113,7 @@ func (f *flusher) beginFlush(r *Replica, begin flushKind) (flush replicaFlush, o
 		return flush, false
 	}
 	now := r.env.Clock.Now()
-	flush.pending, ok = begin(r.partition, now)
+	flush.pending, ok = begin(r.partition.Flusher(), now)
 	role, waited := r.partition.Core().Role(), r.partition.Core().FlushAlways()
 	after := r.drain(now)
 	r.mu.Unlock()
@@ -131,11 +131,11 @@ func (f *flusher) finish(flush replicaFlush) {
 	f.slowLeader.end(flush.work, err == nil)
 	f.metrics.flushed(flush.pending, time.Since(flush.began))
 	// The flush holds files, which must be released even if the replica was closed meanwhile.
-	flush.replica.doEvenIfClosed(func(now ident.Instant, p *exec.Partition) { p.EndFlush(now, flush.pending, err) })
+	flush.replica.doEvenIfClosed(func(now ident.Instant, p *exec.Partition) { p.Flusher().End(now, flush.pending, err) })
 }
 
 // flushSealed flushes a log if it has sealed a segment since its last flush.
-func (f *flusher) flushSealed(r *Replica) { f.flush(r, (*exec.Partition).BeginSealedFlush) }
+func (f *flusher) flushSealed(r *Replica) { f.flush(r, (*exec.Flusher).BeginSealed) }
 
 // sealedFlushLoop flushes the logs that have unflushed sealed segments, so that the recovery points advance. This also
 // retries maintenance that waited for a reader of a dropped segment. It is a separate loop so that no checkpoint waits

@@ -45,14 +45,14 @@ func (r *Replica) runMaintenance() {
 		r.mu.Unlock()
 		return
 	}
-	maintenance := r.partition.BeginChores()
+	maintenance := r.partition.Maintenance().BeginChores()
 	r.mu.Unlock()
 	if maintenance == nil {
 		return
 	}
 	err := maintenance.Run()
 	r.services.metrics.logMaintenance.ran(err)
-	r.doEvenIfClosed(func(now ident.Instant, p *exec.Partition) { p.EndChores(now, maintenance, err) })
+	r.doEvenIfClosed(func(now ident.Instant, p *exec.Partition) { p.Maintenance().EndChores(now, maintenance, err) })
 }
 
 // maintenanceMetrics count the runs of background log maintenance.

@@ -98,14 +98,14 @@ func (r *Replica) ListOffset(
 func (r *Replica) boundary(timestamp int64) log.TimestampOffset {
 	p, offset := r.partition, ident.UnknownOffset
 	uploaded := max(p.Core().Uploaded(), p.Log().StartOffset())
-	switch tiered := p.Tiered() && uploaded > p.StartOffset(); {
+	switch tiered := p.Tiers().Enabled() && uploaded > p.StartOffset(); {
 	case timestamp == TimestampEarliest:
 		offset = p.StartOffset()
 	case timestamp == TimestampEarliestLocal:
 		offset = p.Log().StartOffset()
 	case timestamp == TimestampLatestTiered && tiered:
 		offset = uploaded - 1
-	case timestamp == TimestampEarliestPendingUpload && (tiered || p.Tiered() && uploaded < p.Core().HighWatermark()):
+	case timestamp == TimestampEarliestPendingUpload && (tiered || p.Tiers().Enabled() && uploaded < p.Core().HighWatermark()):
 		offset = uploaded
 	default:
 		return log.TimestampOffset{Timestamp: -1, Offset: offset, LeaderEpoch: ident.UnknownEpoch}

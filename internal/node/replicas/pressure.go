@@ -66,7 +66,7 @@ func (t *tiers) relieve() {
 		r.mu.Lock()
 		defer r.mu.Unlock()
 		releasing += r.partition.Log().Footprint().ReleasingBytes
-		if r.partition.Tiered() {
+		if r.partition.Tiers().Enabled() {
 			candidates = append(candidates, candidate{r, r.partition.Log().Size()})
 		}
 	})
@@ -76,7 +76,7 @@ func (t *tiers) relieve() {
 		candidates[i].do(func(now ident.Instant, p *exec.Partition) {
 			keep := p.Log().Footprint().SizeAfterFreeing(missing)
 			// This waits for no confirmation, because it must also work while the store is down.
-			freed := p.Evict(now, t.env.Clock.WallMillis(), log.Limits{Ms: -1, Bytes: keep})
+			freed := p.Tiers().Evict(now, t.env.Clock.WallMillis(), log.Limits{Ms: -1, Bytes: keep})
 			t.evicted.WithLabelValues("pressure").Add(float64(freed))
 			missing -= freed
 		})

@@ -65,8 +65,8 @@ func (m *maintenance) applyRetention(r *Replica, byTime bool) {
 		values := m.topics.values(image, r.topic)
 		// applyPartition logs invalid settings.
 		_ = p.Log().SetSettings(r.quota.fit(m.topics.fittedLogSettings(m.topics.sources(image, r.topic), values), p.Log().Size()))
-		if p.Tiered() {
-			p.RollOversized(now)
+		if p.Tiers().Enabled() {
+			p.Tiers().RollOversized(now)
 			// Total retention comes first, or it would have to delete the same records from the bucket later.
 			defer m.tiers.evict(now, p, log.Limits{Ms: values.LocalRetentionMs, Bytes: values.LocalRetentionBytes})
 		}
@@ -81,7 +81,7 @@ func (m *maintenance) applyRetention(r *Replica, byTime bool) {
 		if full && p.StartOffset() == p.Log().EndOffset() {
 			limits.Bytes = 0 // DeleteRecords leaves the active segment for the next append to roll, and there is none.
 		}
-		segments, bytes, err := p.DeleteOldSegments(now, m.env.Clock.WallMillis(), limits)
+		segments, bytes, err := p.Maintenance().DeleteOldSegments(now, m.env.Clock.WallMillis(), limits)
 		if err == nil && segments > 0 {
 			m.env.Logger.Info("deleted segments past retention",
 				"topic", r.topic, "index", r.id.Index, "segments", segments, "bytes", bytes,

@@ -126,14 +126,14 @@ func (s *scrubber) step(r *Replica) int64 {
 	s.reading.Lock()
 	defer s.reading.Unlock()
 	var scrub *log.Scrub
-	r.do(func(_ ident.Instant, p *exec.Partition) { scrub = p.BeginScrub(scrubStepBytes) })
+	r.do(func(_ ident.Instant, p *exec.Partition) { scrub = p.Scrubber().Begin(scrubStepBytes) })
 	if scrub == nil {
 		return -1
 	}
 	err := scrub.Run()
 	s.scrubbed.Add(float64(scrub.Bytes))
 	// The scrub holds a file, which must be released even if the replica was closed meanwhile.
-	r.doEvenIfClosed(func(now ident.Instant, p *exec.Partition) { p.EndScrub(now, scrub, err) })
+	r.doEvenIfClosed(func(now ident.Instant, p *exec.Partition) { p.Scrubber().End(now, scrub, err) })
 	return scrub.Bytes
 }
 

@@ -85,7 +85,7 @@ func (m *Manager) ReadRemote(
 
 // scheduleRoll has maintenance seal an active segment that new configs have made oversized. The mutex is held.
 func (r *Replica) scheduleRoll() {
-	if r.partition.Oversized() {
+	if r.partition.Tiers().Oversized() {
 		r.services.maintenance.queue.Add(r)
 	}
 }
@@ -155,6 +155,6 @@ func (r *Replica) searchRemote(
 
 // evict applies the local retention. The replica's mutex is held.
 func (t *tiers) evict(now ident.Instant, p *exec.Partition, limits log.Limits) {
-	bytes := p.EvictConfirmed(now, t.env.Clock.WallMillis(), limits)
+	bytes := p.Tiers().EvictConfirmed(now, t.env.Clock.WallMillis(), limits)
 	t.evicted.WithLabelValues("retention").Add(float64(bytes))
 }

@@ -34,7 +34,7 @@ func (m *Manager) InTransaction() (views []nodeapi.Replica) {
 	m.hosted.each(func(r *Replica) {
 		r.mu.Lock()
 		defer r.mu.Unlock()
-		if r.closed || r.partition.Mirrored() {
+		if r.closed || r.partition.Mirror().ReadOnly() {
 			return
 		}
 		if _, found := r.partition.Log().OldestTransaction(r.partition.Core().HighWatermark()); found {
@@ -62,7 +62,7 @@ func (r *Replica) view() nodeapi.Replica {
 			CoordinatorEpoch: p.CoordinatorEpoch, Marked: p.Marked,
 		}
 	}
-	if r.partition.Tiered() {
+	if r.partition.Tiers().Enabled() {
 		view.Tier = &nodeapi.ReplicaTier{
 			LocalStartOffset: log.StartOffset(),
 			UploadedEnd:      max(core.Uploaded(), log.StartOffset()),

@@ -86,7 +86,7 @@ func (h *harness) uploadSizes(topic ident.UUID, index int32, sizes ...int) ident
 	replica, _, err := exec.OpenPartition(exec.PartitionConfig{FS: vfs.NewMem(), Dir: "/p", ID: id, Cluster: h})
 	h.must(err)
 	h.replicas[id] = replica
-	replica.SetTiering(0, exec.Tiering{Enabled: true})
+	replica.Tiers().Configure(0, exec.Tiering{Enabled: true})
 	replica.ApplyMetadata(0, replication.MetadataChanged{Replicas: []ident.NodeID{0}, ISR: []ident.NodeID{0}, MinISR: 1})
 	for _, size := range sizes {
 		b := batch.NewBuilder(0, 0, 1)

@@ -84,7 +84,7 @@ func (g *group) act() {
 func (g *group) flushLoop() {
 	for range g.flush {
 		g.mu.Lock()
-		f, ok := g.BeginFlush(g.now)
+		f, ok := g.Flusher().Begin(g.now)
 		g.mu.Unlock()
 		if !ok {
 			continue
@@ -92,7 +92,7 @@ func (g *group) flushLoop() {
 		err := f.Sync()
 		g.mu.Lock()
 		g.flushes++
-		g.EndFlush(g.now, f, err)
+		g.Flusher().End(g.now, f, err)
 		g.act()
 		g.mu.Unlock()
 	}

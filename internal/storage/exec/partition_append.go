@@ -18,15 +18,15 @@ type offer struct {
 // errDiskFull rejects an append without failing the partition.
 var errDiskFull = errors.New("the broker's disk is full; expand its volume, or delete records")
 
-func (c *PartitionConfig) admits(records []byte) bool { return c.Admit == nil || c.Admit(len(records)) }
+func (p *Partition) admits(records []byte) bool { return p.admit == nil || p.admit(len(records)) }
 
 func (p *Partition) appendOffer() (log.AppendInfo, error) {
 	switch o, epoch := &p.offer, p.core.LeaderEpoch(); {
 	case o.write != nil:
 		return o.write(epoch)
-	case p.Mirrored():
+	case p.mirror.ReadOnly():
 		return log.AppendInfo{}, errReadOnly
-	case !p.cfg.admits(o.records.Bytes()):
+	case !p.admits(o.records.Bytes()):
 		return log.AppendInfo{}, errDiskFull
 	default:
 		return p.log.AppendValidated(o.records, epoch)
@@ -35,7 +35,7 @@ func (p *Partition) appendOffer() (log.AppendInfo, error) {
 
 // append writes the records of the produce that the core has just accepted.
 func (p *Partition) append(token replication.Token) replication.Event {
-	if p.failure != nil {
+	if p.health.failure != nil {
 		return replication.AppendFailed{Token: token, Code: replication.KafkaStorageError}
 	}
 	info, err := p.appendOffer()
@@ -47,7 +47,7 @@ func (p *Partition) append(token replication.Token) replication.Event {
 	}
 	code := appendCode(err)
 	if code == replication.KafkaStorageError && !errors.Is(err, errDiskFull) {
-		p.do("append", err)
+		p.health.check("append", err)
 	}
 	p.appendErr = err.Error()
 	return replication.AppendFailed{Token: token, Code: code}
@@ -76,11 +76,11 @@ func appendCode(err error) replication.Code {
 
 // appendFetched writes the first n batches of the response that is being used.
 func (p *Partition) appendFetched(n int) replication.Event {
-	if p.failure != nil {
+	if p.health.failure != nil {
 		return replication.FetchedRefused{}
 	}
 	batches := p.leading(n)
-	if !p.cfg.admits(batches) {
+	if !p.admits(batches) {
 		return replication.FetchedRefused{DiskFull: true}
 	}
 	leader := p.core.LeaderLog()
@@ -96,7 +96,7 @@ func (p *Partition) appendFetched(n int) replication.Event {
 		p.outputs.Refused = err // what came over the network is at fault, not the disk
 		return replication.FetchedRefused{}
 	}
-	p.do("append", err)
+	p.health.check("append", err)
 	return replication.FetchedRefused{}
 }
 

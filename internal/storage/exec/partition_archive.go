@@ -10,7 +10,6 @@ import (
 	"github.com/highwater-io/highwater/pkg/batch"
 	"github.com/highwater-io/highwater/pkg/epoch"
 	"github.com/highwater-io/highwater/pkg/ident"
-	"github.com/highwater-io/highwater/pkg/kafka/mirrorlink"
 	"github.com/highwater-io/highwater/pkg/replication"
 )
 
@@ -57,26 +56,26 @@ func (a Archive) State() ArchiveState {
 	return ArchiveState{
 		Start: p.StartOffset(), LocalStart: l.StartOffset(), Stable: p.LastStableOffset(), HighWatermark: p.core.HighWatermark(), End: l.EndOffset(),
 		FirstOpen: l.LastStableOffset(l.EndOffset()),
-		Sealed:    l.ActiveBase(), EpochStart: p.core.EpochStart(), Held: p.core.Metadata().Held, Tiered: p.tiering.Enabled,
+		Sealed:    l.ActiveBase(), EpochStart: p.core.EpochStart(), Held: p.core.Metadata().Held, Tiered: p.tiers.Enabled(),
 		Compacted: l.Compacted(), CompactedBelow: max(l.CleanOffset(), l.CompactionBasis().End), TombstonesRemovedBelow: l.TombstonesRemovedBelow(),
-		Uploaded: p.core.Uploaded(), EvictionDue: p.bucket.evictionDue,
-		AwaitsMarkers: p.Mirrored() && p.mirrorState != mirrorlink.Closing,
+		Uploaded: p.core.Uploaded(), EvictionDue: p.tiers.bucket.evictionDue,
+		AwaitsMarkers: p.mirror.awaitsMarkers(),
 	}
 }
 
 // Epochs returns the leader epochs of both tiers.
-func (a Archive) Epochs() []epoch.Entry { return a.p.tiers.Epochs() }
+func (a Archive) Epochs() []epoch.Entry { return a.p.Epochs() }
 
 // Uploaded lets the replicas of a tiered partition drop the records below an offset.
 func (a Archive) Uploaded(end ident.Offset) {
-	if a.p.tiering.Enabled && (end != a.p.core.Uploaded() || a.p.core.UploadsLostBelow() > 0) {
+	if a.p.tiers.Enabled() && (end != a.p.core.Uploaded() || a.p.core.UploadsLostBelow() > 0) {
 		a.p.step(a.now, replication.Uploaded{End: end})
 	}
 }
 
 // Listed passes on a manifest that the log continues, and the end of the records in it that the bucket has lost.
 func (a Archive) Listed(m *layout.Manifest, lostBelow ident.Offset) {
-	a.p.bucket.manifest = m
+	a.p.tiers.bucket.manifest = m
 	if lostBelow != a.p.core.UploadsLostBelow() {
 		a.p.step(a.now, replication.UploadsLost{Below: lostBelow})
 	}
@@ -84,13 +83,13 @@ func (a Archive) Listed(m *layout.Manifest, lostBelow ident.Offset) {
 
 // ConfirmEviction reports that the bucket has the local records below an offset right now.
 func (a Archive) ConfirmEviction(below ident.Offset) {
-	a.p.bucket.evictionDue, a.p.bucket.confirmed = 0, below
+	a.p.tiers.confirmEviction(below)
 	a.p.outputs.Evict = true
 }
 
 // DeleteBelow raises the log start, at most to the high watermark.
 func (a Archive) DeleteBelow(offset ident.Offset) {
-	a.p.step(a.now, a.p.raiseStart(min(offset, a.p.core.HighWatermark())))
+	a.p.step(a.now, a.p.tiers.raiseStart(min(offset, a.p.core.HighWatermark())))
 }
 
 // errReleased protects the log of a leader that a change of its configs has released while its archiver waited for the store.
@@ -102,7 +101,7 @@ var errReleased = errors.New("the leader has begun to serve")
 // It precedes a download, and fails on a full disk: discarding a partial download would let the broker recover, only to
 // fill its disk again.
 func (a Archive) Restart(start, end ident.Offset, epochs []epoch.Entry) error {
-	if !a.p.cfg.admits(nil) {
+	if !a.p.admits(nil) {
 		return errDiskFull
 	}
 	return a.Continue(start, &layout.Manifest{End: end, Epochs: epochs})
@@ -118,11 +117,11 @@ func (a Archive) Continue(start ident.Offset, m *layout.Manifest) error {
 		open = append(open, log.ProducerState{ID: t.ProducerID, Epoch: t.ProducerEpoch, TransactionStart: t.First})
 	}
 	var err error
-	if start == m.End && len(open) == 0 && !a.p.tiers.Attached() {
+	if start == m.End && len(open) == 0 && !a.p.tiers.both.Attached() {
 		err = a.p.log.TruncateFully(m.End)
 	} else {
 		epochs := tierlog.Between(m.Epochs, start, m.End)
-		err = a.p.reseed(tierlog.Seed{Start: start, Offset: m.End, Epochs: epochs, Producers: log.TransactionSnapshot(open)})
+		err = a.p.tiers.reseed(tierlog.Seed{Start: start, Offset: m.End, Epochs: epochs, Producers: log.TransactionSnapshot(open)})
 	}
 	a.p.step(a.now, replication.TruncateDone{})
 	return a.check("restart the log", err)
@@ -136,9 +135,9 @@ func (a Archive) Trim(start, end ident.Offset) error {
 	if err := a.check("truncate", a.p.log.Truncate(end)); err != nil {
 		return err
 	}
-	a.p.step(a.now, a.p.raiseStart(min(start, a.p.log.EndOffset())))
+	a.p.step(a.now, a.p.tiers.raiseStart(min(start, a.p.log.EndOffset())))
 	a.p.step(a.now, replication.TruncateDone{})
-	return a.p.failure
+	return a.p.health.failure
 }
 
 // ErrRejected reports restored batches that are malformed or do not continue the log, which is unchanged.
@@ -158,7 +157,7 @@ func (a Archive) Append(batches []byte, belowEpoch ident.Epoch) error {
 			return fmt.Errorf("%w: the one at offset %d is malformed or has leader epoch %d", ErrRejected, h.BaseOffset, h.LeaderEpoch)
 		}
 	}
-	if !a.p.cfg.admits(batches) {
+	if !a.p.admits(batches) {
 		return errDiskFull
 	}
 	_, err := a.p.log.AppendAsFollower(batches)
@@ -208,17 +207,6 @@ func markersFor(producers *log.Producers, m *layout.Manifest) (decided, others [
 	return decided, others
 }
 
-// closingMarkers end the open transactions of a mirrored log for its promotion. They abort, unless the log was restored
-// within a committed transaction whose records consumers already get from the bucket.
-func (p *Partition) closingMarkers() ([]batch.Marker, error) {
-	first, open := p.log.Producers().FirstOpenOffset()
-	if open && first < p.log.StartOffset() && p.tiers.HasRemote() && p.bucket.manifest == nil {
-		return nil, fmt.Errorf("the outcome of the transaction at offset %d is in the bucket, which has not responded yet", first)
-	}
-	decided, others := markersFor(p.log.Producers(), p.bucket.manifest)
-	return append(decided, others...), nil
-}
-
 func (a Archive) appendMarkers(nowMs int64, leaderEpoch ident.Epoch, markers []batch.Marker) error {
 	if !a.p.core.Metadata().Held {
 		return errReleased
@@ -249,7 +237,7 @@ func (a Archive) Flush() error {
 
 func (a Archive) check(what string, err error) error {
 	if err != nil {
-		a.p.step(a.now, a.p.fail(what, err))
+		a.p.health.fail(a.now, what, err)
 	}
 	return err
 }

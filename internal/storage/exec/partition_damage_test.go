@@ -35,8 +35,8 @@ func (r *rig) rot(name string, at int64) {
 // scrub checks the whole log as the node does in the course of a day.
 func (r *rig) scrub() *Output {
 	r.t.Helper()
-	for s := r.BeginScrub(100); s != nil; s = r.BeginScrub(100) {
-		r.EndScrub(r.now, s, s.Run())
+	for s := r.Scrubber().Begin(100); s != nil; s = r.Scrubber().Begin(100) {
+		r.Scrubber().End(r.now, s, s.Run())
 	}
 	return r.drain()
 }
@@ -135,7 +135,7 @@ func TestRottenLeaderServesWhatIsWholeAndNothingElse(t *testing.T) {
 	if p := leader.produce(1, records("still").Build()); p.Code != replication.None || leader.Core().Role() != replication.Leader {
 		t.Fatalf("produce %+v as %s", p, leader.Core().Role())
 	}
-	if _, _, err := leader.DeleteOldSegments(leader.now, 1<<40, log.Limits{Ms: 1, Bytes: -1}); err != nil {
+	if _, _, err := leader.Maintenance().DeleteOldSegments(leader.now, 1<<40, log.Limits{Ms: 1, Bytes: -1}); err != nil {
 		t.Fatal(err)
 	}
 	if leader.drain(); leader.Log().Damaged() || leader.Core().DirectoryWish() != replication.WishOnline {

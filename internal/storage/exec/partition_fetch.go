@@ -14,10 +14,10 @@ import (
 type Fetch struct {
 	replication.Fetch
 	MaxBytes int
-	// MinOne: hand out one whole batch even when it is larger than MaxBytes, as the first partition of a fetch
-	// that has data does (KIP-74).
+	// MinOne returns one whole batch even if it exceeds MaxBytes, as for the first partition of a fetch that has
+	// data (KIP-74).
 	MinOne bool
-	// Reader is whose session it is a partition of, when it is parked over many requests.
+	// Reader is the fetch session that has the partition, if it stays delayed over several requests.
 	Reader replication.Reader
 }
 
@@ -39,8 +39,8 @@ type FetchResult struct {
 	Seed []byte
 }
 
-// Fetch answers at once. When that is too little, the caller may Park the fetch and evaluate it again (with Again
-// set) after Output.Wake has named its token.
+// Fetch responds immediately. If the result is too small, the caller may Park the fetch, and repeat it with Again once
+// Output.Wake has its token.
 func (p *Partition) Fetch(now ident.Instant, f Fetch) FetchResult {
 	p.step(now, f.Fetch)
 	res := FetchResult{FetchAnswer: p.answer, LastStable: p.log.LastStableOffset(p.answer.HighWatermark)}
@@ -49,14 +49,15 @@ func (p *Partition) Fetch(now ident.Instant, f Fetch) FetchResult {
 	}
 	var err error
 	if res.Code == replication.OffsetMovedToTieredStorage {
-		if res.Seed, err = p.seedFor(f); err != nil {
+		if res.Seed, err = p.tiers.seedFor(f); err != nil {
 			return p.fetchFailed(now, f, res.LeaderLog, err)
 		}
 	}
 	if res.Code != replication.None || res.Diverging != replication.NoEpochEnd || res.From >= res.Below || f.MaxBytes <= 0 && !f.MinOne {
 		return res
 	}
-	if res.Remote = res.From < p.log.StartOffset(); res.Remote {
+	res.Remote = res.From < p.log.StartOffset()
+	if res.Remote {
 		return res
 	}
 	if f.Replica < 0 {
@@ -80,8 +81,8 @@ func (p *Partition) through(records log.Chunk) replication.EpochEnd {
 }
 
 func (p *Partition) fetchFailed(now ident.Instant, f Fetch, leader replication.LeaderLog, err error) FetchResult {
-	if !p.suspect(err) {
-		p.step(now, p.fail("read", err))
+	if !suspect(p.log, err) {
+		p.health.fail(now, "read", err)
 	}
 	return FetchResult{LeaderLog: leader, LastStable: ident.UnknownOffset, FetchAnswer: replication.FetchAnswer{
 		Token: f.Token, Code: replication.KafkaStorageError, From: f.Offset, Below: f.Offset,
@@ -99,9 +100,9 @@ func (p *Partition) describeLog(now ident.Instant, from ident.Offset) (l replica
 	if damage := p.log.Damage(); len(damage) > 0 {
 		l.CorruptBelow = damage[len(damage)-1].To
 	}
-	l.ReportsCorruption = l.CorruptBelow > 0 || slices.Contains(p.core.Metadata().Lost, p.cfg.Replication.Self)
+	l.ReportsCorruption = l.CorruptBelow > 0 || slices.Contains(p.core.Metadata().Lost, p.self)
 	if p.log.Compacted() {
-		l.Hold, _ = p.TombstoneHold(now)
+		l.Hold, _ = p.compactor.TombstoneHold(now)
 	}
 	return l
 }
@@ -114,19 +115,19 @@ func (p *Partition) basisBeyond(offset ident.Offset) replication.EpochEnd {
 	return replication.EpochEnd{}
 }
 
-// Park keeps a fetch that was answered up to seen (FetchAnswer.Below) until there is more; if there is already,
-// Output.Wake has it at once.
+// Park delays a fetch until there are records beyond seen, its FetchAnswer.Below. If there already are, the next
+// Output.Wake has its token.
 func (p *Partition) Park(now ident.Instant, f Fetch, seen ident.Offset) {
 	p.step(now, replication.ParkFetch{Fetch: f.Fetch, Seen: seen, Reader: f.Reader})
 }
 
-// Unpark forgets a parked fetch: its connection is gone, or another partition of it had enough.
+// Unpark forgets a delayed fetch, whose connection has closed or whose other partitions have enough records.
 func (p *Partition) Unpark(now ident.Instant, token replication.Token) {
 	p.step(now, replication.UnparkFetch{Token: token})
 }
 
-// NextFetch is the question for this replica's leader, when it has one. It stays the same until its answer is
-// handed to HandleFetchResponse or metadata changes: whoever sends it remembers that it is under way.
+// NextFetch returns a follower's next request to its leader. It stays the same until HandleFetchResponse or a change of
+// the metadata, so the caller must remember that it is in flight.
 func (p *Partition) NextFetch() (replication.FetchPosition, bool) {
 	position, ok := p.core.NextFetch()
 	if ok {
@@ -156,7 +157,7 @@ func (p *Partition) HandleFetchResponse(now ident.Instant, r FetchResponse) {
 	}
 	p.fetched, p.batches = p.fetched[:0], p.batches[:0]
 	if r.Code == replication.OffsetMovedToTieredStorage {
-		ev.SeedOffset, r.Records = p.receiveSeed(r.Records), nil
+		ev.SeedOffset, r.Records = p.tiers.receiveSeed(r.Records), nil
 	}
 	for rest := r.Records; len(rest) > 0; {
 		one, next, h, err := batch.Next(rest)
@@ -173,7 +174,8 @@ func (p *Partition) HandleFetchResponse(now ident.Instant, r FetchResponse) {
 	ev.Batches = p.batches // the core keeps none of them
 	p.response = r.Records
 	p.step(now, ev)
-	p.response, p.seed = nil, nil
+	p.response = nil
+	p.tiers.seed = nil
 	clear(p.fetched)
 }
 

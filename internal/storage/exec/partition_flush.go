@@ -8,114 +8,160 @@ import (
 	"github.com/highwater-io/highwater/pkg/replication"
 )
 
-// FlushPolicy says when what is appended is made durable. The zero value leaves it to the operating system, as Kafka
+// FlushPolicy specifies when appended records are flushed. The zero value leaves that to the operating system, as Kafka
 // does by default.
 type FlushPolicy struct {
-	// Always: only flushed records are acknowledged, counted for the high watermark and vouched for by a follower's
-	// fetch (flush.messages=1).
+	// Always is flush.messages=1: only flushed records are acknowledged, count for the high watermark, and are confirmed
+	// by a follower's fetch.
 	Always bool
-	// Records: a flush in the background, which nobody waits for, once so many records are not flushed
-	// (flush.messages above 1); 0 is never.
+	// Records is a higher flush.messages: that many unflushed records start a flush, for which nothing waits. 0 is never.
 	Records int64
-	// After: a flush in the background once a record has not been flushed for so long (flush.ms); 0 is never.
+	// After is flush.ms: a record that stays unflushed for that long starts such a flush. 0 is never.
 	After time.Duration
 }
 
-// SetFlushPolicy follows the topic's configuration, also while records wait.
-func (p *Partition) SetFlushPolicy(now ident.Instant, policy FlushPolicy) {
-	p.cfg.Flush = policy
-	p.step(now, replication.FlushPolicyChanged{Always: policy.Always})
+// Flusher is the part of a Partition that decides when its log is flushed. At most one flush is in progress. Records that
+// are appended meanwhile share the next one (group commit).
+type Flusher struct {
+	log    *log.Log
+	health *health
+	events eventQueue
+	// apart is PartitionConfig.FlushApart.
+	apart  bool
+	policy FlushPolicy
+
+	// due is set from the request for a flush until it begins, and unshared if that flush cannot use the journal.
+	due, unshared bool
+	// inProgress is set between the beginning of a flush and End. That flush covers the offsets below covered.
+	inProgress bool
+	covered    ident.Offset
+	// timing is set while the policy limits records that no flush covers. The oldest was appended at since.
+	timing bool
+	since  ident.Instant
 }
 
-// flushClock is when the oldest record was appended that no flush covers, even one that is under way.
-type flushClock struct {
-	covered ident.Offset // by the flush under way
-	since   ident.Instant
-	running bool
-	// unshared is set if the flush that is due cannot use the journal.
-	unshared bool
+// SetPolicy applies the topic's configs, also to the records that are waiting.
+func (f *Flusher) SetPolicy(now ident.Instant, policy FlushPolicy) {
+	f.policy = policy
+	f.events.step(now, replication.FlushPolicyChanged{Always: policy.Always})
 }
 
-// noteUnflushed runs after each step: it starts the clock of FlushPolicy.After and asks for the flush that is due. One
-// is due, too, before a new log start may be written down.
-func (p *Partition) noteUnflushed(now ident.Instant) {
-	policy, c := &p.cfg.Flush, &p.unflushed
-	p.flush = p.flush || !p.flushing && p.log.StartOffset() > p.log.DurableStartOffset()
-	if policy.Records == 0 && policy.After == 0 || p.failure != nil || p.closed {
-		c.running = false
+// request makes a flush due.
+func (f *Flusher) request() { f.due = true }
+
+// observe runs after each step, and requests the flush that the policy requires. A new log start needs one too, before
+// it may be checkpointed.
+func (f *Flusher) observe(now ident.Instant) {
+	if !f.due && !f.inProgress && f.log.StartOffset() > f.log.DurableStartOffset() {
+		f.request()
+	}
+	policy := &f.policy
+	if policy.Records == 0 && policy.After == 0 || !f.health.usable() {
+		f.timing = false
 		return
 	}
-	covered := p.log.FlushedOffset()
-	if p.flushing {
-		covered = max(covered, c.covered)
+	covered := f.log.FlushedOffset()
+	if f.inProgress {
+		covered = max(covered, f.covered)
 	}
-	records := int64(p.log.EndOffset() - covered)
+	records := int64(f.log.EndOffset() - covered)
 	if records <= 0 {
-		c.running = false
+		f.timing = false
 		return
 	}
-	if !c.running {
-		c.running, c.since = true, now
+	if !f.timing {
+		f.timing = true
+		f.since = now
 	}
-	if policy.Records > 0 && records >= policy.Records || policy.After > 0 && now.Sub(c.since) >= policy.After {
-		p.flush = true
+	if policy.Records > 0 && records >= policy.Records || policy.After > 0 && now.Sub(f.since) >= policy.After {
+		f.request()
 	}
 }
 
-// flushDeadline is when a flush is due by FlushPolicy.After; Never when it is asked for already.
-func (p *Partition) flushDeadline() ident.Instant {
-	if p.flush || !p.unflushed.running || p.cfg.Flush.After == 0 {
+// deadline returns when FlushPolicy.After makes a flush due, or ident.Never if one is due already.
+func (f *Flusher) deadline() ident.Instant {
+	if f.due || !f.timing || f.policy.After == 0 {
 		return ident.Never
 	}
-	return p.unflushed.since.Add(p.cfg.Flush.After)
+	return f.since.Add(f.policy.After)
 }
 
-// BeginFlush notes what a flush has to cover. The caller may then let go of the mutex, call Sync, and report it by
-// EndFlush; what is appended meanwhile is for the next one, so that all who wait share it (group commit). It says
-// false when there is nothing to be done.
-func (p *Partition) BeginFlush(now ident.Instant) (*log.PendingFlush, bool) {
-	if !p.flush || p.flushing {
-		return nil, false
+// flushDue performs the flushes that are due, unless the caller does.
+func (f *Flusher) flushDue(now ident.Instant) {
+	for f.due && !f.apart {
+		if flush, ok := f.Begin(now); ok {
+			f.End(now, flush, flush.Sync())
+		}
 	}
-	p.flush = false
-	if p.failure != nil || p.closed {
-		return nil, false
-	}
-	return p.startFlush(now, p.log.BeginFlush)
 }
 
-// BeginSharedFlush is BeginFlush through a journal. If the log declines, the next Output requests BeginFlush.
-func (p *Partition) BeginSharedFlush(now ident.Instant, j log.Journal) (*log.PendingFlush, bool) {
-	if !p.flush || p.flushing || p.failure != nil || p.closed {
-		return nil, false
-	}
-	f, ok := p.startFlush(now, func() (*log.PendingFlush, error) { return p.log.BeginSharedFlush(j) })
-	p.flush, p.unflushed.unshared = !ok, !ok
-	return f, ok
+// report requests the flush that is due from the caller.
+func (f *Flusher) report(out *Output) {
+	out.Flush = f.due && !f.inProgress && f.health.usable()
+	out.SharedFlush = out.Flush && f.policy.Always && !f.unshared
 }
 
-func (p *Partition) startFlush(now ident.Instant, begin func() (*log.PendingFlush, error)) (*log.PendingFlush, bool) {
-	f, err := begin()
+// Begin starts the flush that is due, and returns false if there is none. The caller releases the mutex, calls Sync, and
+// passes the result to End.
+func (f *Flusher) Begin(now ident.Instant) (*log.PendingFlush, bool) {
+	if !f.due || f.inProgress {
+		return nil, false
+	}
+	f.due = false
+	if !f.health.usable() {
+		return nil, false
+	}
+	return f.start(now, f.log.BeginFlush)
+}
+
+// BeginShared is Begin through a journal. If the log declines, the next Output requests Begin.
+func (f *Flusher) BeginShared(now ident.Instant, j log.Journal) (*log.PendingFlush, bool) {
+	if !f.due || f.inProgress || !f.health.usable() {
+		return nil, false
+	}
+	flush, ok := f.start(now, func() (*log.PendingFlush, error) { return f.log.BeginSharedFlush(j) })
+	f.due = !ok
+	f.unshared = !ok
+	return flush, ok
+}
+
+// BeginSealed is Begin for a segment that was sealed since the last flush. Like Kafka's flush on roll, it limits the
+// recovery after a crash to about the last segment, and nothing waits for it. It also lets compaction pass a transaction
+// that was open at the last flush. It returns false if each append is flushed anyway.
+func (f *Flusher) BeginSealed(now ident.Instant) (*log.PendingFlush, bool) {
+	if f.inProgress || !f.health.usable() || f.policy.Always {
+		return nil, false
+	}
+	if f.log.FlushedOffset() >= f.log.ActiveBase() && !f.log.CompactionAwaitsFlush() {
+		return nil, false
+	}
+	return f.start(now, f.log.BeginFlush)
+}
+
+func (f *Flusher) start(now ident.Instant, begin func() (*log.PendingFlush, error)) (*log.PendingFlush, bool) {
+	flush, err := begin()
 	if err != nil {
-		p.step(now, p.fail("flush", err))
+		f.health.fail(now, "flush", err)
 	}
-	if f == nil {
+	if flush == nil {
 		return nil, false
 	}
-	p.flushing = true
-	p.unflushed = flushClock{covered: p.log.EndOffset()}
-	return f, true
+	f.inProgress = true
+	f.covered = f.log.EndOffset()
+	f.timing = false
+	f.unshared = false
+	return flush, true
 }
 
-// EndFlush takes the outcome of a flush: acknowledgements, the high watermark and the next fetch rest on it.
-func (p *Partition) EndFlush(now ident.Instant, f *log.PendingFlush, syncErr error) {
-	p.flushing = false
-	_, err := p.log.EndFlush(f, syncErr)
+// End takes the result of Sync. Acknowledgements, the high watermark and a follower's next fetch may be waiting for it.
+func (f *Flusher) End(now ident.Instant, flush *log.PendingFlush, syncErr error) {
+	f.inProgress = false
+	_, err := f.log.EndFlush(flush, syncErr)
 	switch {
-	case p.closed:
+	case f.health.closed:
 	case err != nil:
-		p.step(now, p.fail("flush", err))
+		f.health.fail(now, "flush", err)
 	default:
-		p.step(now, replication.FlushDone{})
+		f.events.step(now, replication.FlushDone{})
 	}
 }

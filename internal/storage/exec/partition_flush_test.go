@@ -40,20 +40,20 @@ func TestFlushApartCoversWhatCameBeforeIt(t *testing.T) {
 	if out := r.drain(); !out.Flush || len(out.Completed) != 0 {
 		t.Fatalf("flush wanted %v, completed %+v", out.Flush, out.Completed)
 	}
-	f, ok := r.BeginFlush(r.now)
+	f, ok := r.Flusher().Begin(r.now)
 	if !ok {
 		t.Fatal("no flush begins")
 	}
 	put(3)
-	if _, again := r.BeginFlush(r.now); again || r.drain().Flush {
+	if _, again := r.Flusher().Begin(r.now); again || r.drain().Flush {
 		t.Fatal("a second flush beside the first")
 	}
-	r.EndFlush(r.now, f, f.Sync())
+	r.Flusher().End(r.now, f, f.Sync())
 	if out := r.drain(); len(out.Completed) != 2 || !out.Flush {
 		t.Fatalf("completed %+v, flush wanted %v; want 1 and 2, and a flush for 3", out.Completed, out.Flush)
 	}
-	f, _ = r.BeginFlush(r.now)
-	r.EndFlush(r.now, f, errors.New("input/output error"))
+	f, _ = r.Flusher().Begin(r.now)
+	r.Flusher().End(r.now, f, errors.New("input/output error"))
 	if out := r.drain(); out.Failed == nil || len(out.Completed) != 1 || out.Completed[0].Code != replication.KafkaStorageError {
 		t.Fatalf("failed %v, completed %+v", out.Failed, out.Completed)
 	}
@@ -82,15 +82,15 @@ func TestFlushPolicySwitchedOnCountsOnlyWhatIsFlushed(t *testing.T) {
 	}
 	flush := func(r *rig) {
 		t.Helper()
-		pending, ok := r.BeginFlush(r.now)
+		pending, ok := r.Flusher().Begin(r.now)
 		if !ok {
 			t.Fatal("no flush is wanted")
 		}
-		r.EndFlush(r.now, pending, pending.Sync())
+		r.Flusher().End(r.now, pending, pending.Sync())
 		r.drain()
 	}
 	for _, r := range []*rig{l, f} {
-		r.SetFlushPolicy(r.now, FlushPolicy{Always: true})
+		r.Flusher().SetPolicy(r.now, FlushPolicy{Always: true})
 		if out := r.drain(); !out.Flush || r.HighWatermark() != 1 {
 			t.Fatalf("switched on: flush wanted %v, high watermark %d; want the flush of what there is, and nothing taken back", out.Flush, r.HighWatermark())
 		}
@@ -122,7 +122,7 @@ func TestFlushPolicySwitchedOnCountsOnlyWhatIsFlushed(t *testing.T) {
 	if len(l.out.Completed) != 0 {
 		t.Fatalf("completed %+v", l.out.Completed)
 	}
-	l.SetFlushPolicy(l.now, FlushPolicy{})
+	l.Flusher().SetPolicy(l.now, FlushPolicy{})
 	if out := l.drain(); len(out.Completed) != 1 {
 		t.Fatalf("switched off: completed %+v", out.Completed)
 	}
@@ -152,7 +152,7 @@ func TestFlushInTheBackgroundByRecordsAndByTime(t *testing.T) {
 	if !r.out.Flush || r.NextDeadline() < r.now.Add(time.Second) {
 		t.Fatalf("three records: flush wanted %v, deadline %v", r.out.Flush, r.NextDeadline())
 	}
-	f, ok := r.BeginFlush(r.now)
+	f, ok := r.Flusher().Begin(r.now)
 	if !ok || f.Records() != 3 || f.Bytes() != 3*int64(len(records("a").Build())) {
 		t.Fatalf("begun %v", f)
 	}
@@ -160,14 +160,14 @@ func TestFlushInTheBackgroundByRecordsAndByTime(t *testing.T) {
 	if r.out.Flush || r.NextDeadline() != r.now.Add(50*time.Millisecond) {
 		t.Fatalf("beside a flush: wanted %v, deadline %v", r.out.Flush, r.NextDeadline())
 	}
-	r.EndFlush(r.now, f, f.Sync())
+	r.Flusher().End(r.now, f, f.Sync())
 	r.now = r.NextDeadline()
 	r.Tick(r.now)
 	if out := r.drain(); !out.Flush || r.Log().FlushedOffset() != 3 {
 		t.Fatalf("when the time is over: flush wanted %v, flushed to %d", out.Flush, r.Log().FlushedOffset())
 	}
-	f, _ = r.BeginFlush(r.now)
-	r.EndFlush(r.now, f, f.Sync())
+	f, _ = r.Flusher().Begin(r.now)
+	r.Flusher().End(r.now, f, f.Sync())
 	if r.drain(); r.NextDeadline() < r.now.Add(time.Second) || r.Log().FlushedOffset() != 4 {
 		t.Fatalf("all flushed to %d: deadline %v", r.Log().FlushedOffset(), r.NextDeadline())
 	}

@@ -23,7 +23,7 @@ func transactionalBatch(sequence int32) []byte {
 
 // leadInTransaction leaves a transaction open at the offsets 0 and 1, and writes another record at 2.
 func (r *rig) leadInTransaction(state mirrorlink.State) *rig {
-	r.SetMirrorState(state)
+	r.Mirror().SetState(state)
 	r.role(1, 1, 1)
 	for _, data := range [][]byte{transactionalBatch(0), transactionalBatch(1), batch.NewBuilder(0, 0, 1).Append([]byte("a"), []byte("1")).Build()} {
 		r.ProduceAsCoordinator(r.now, replication.Produce{Acks: 1}, data)
@@ -46,10 +46,10 @@ func (r *rig) restartPromoted(leaderEpoch ident.Epoch, clean bool) {
 		}
 	}
 	r.cfg.Log.StartOffset, r.cfg.Log.CleanOffset = r.Log().StartOffset(), r.Log().CleanOffset()
-	tiering := r.tiering
+	tiering := r.tiers.config
 	r.open()
-	r.SetTiering(r.now, tiering)
-	r.SetMirrorState(mirrorlink.Promoted)
+	r.Tiers().Configure(r.now, tiering)
+	r.Mirror().SetState(mirrorlink.Promoted)
 	r.role(1, leaderEpoch, 1)
 }
 
@@ -80,7 +80,7 @@ func TestOnlyAMirroredTopicForgetsADeletedTransaction(t *testing.T) {
 
 func TestFollowerForgetsADeletedTransaction(t *testing.T) {
 	leader, follower := newRig(t, 1, false).leadInTransaction(mirrorlink.Copying), newRig(t, 2, false)
-	follower.SetMirrorState(mirrorlink.Copying)
+	follower.Mirror().SetState(mirrorlink.Copying)
 	follower.role(1, 1, 1)
 	pull(follower, leader)
 	follower.expectStable(0)
@@ -189,8 +189,8 @@ func TestCompactionPassesAForgottenTransaction(t *testing.T) {
 func TestRestoredTransactionStaysOpenWhileTheBucketMayHaveItsRecords(t *testing.T) {
 	for start, wantOpen := range map[ident.Offset]int{7: 1, 8: 0} {
 		r := newRig(t, 1, false)
-		r.SetMirrorState(mirrorlink.Copying)
-		r.SetTiering(r.now, Tiering{Enabled: true, HoldRecovering: true})
+		r.Mirror().SetState(mirrorlink.Copying)
+		r.Tiers().Configure(r.now, Tiering{Enabled: true, HoldRecovering: true})
 		r.ApplyMetadata(r.now, replication.MetadataChanged{
 			Leader: 1, LeaderEpoch: 2, Replicas: []ident.NodeID{1}, ISR: []ident.NodeID{1}, MinISR: 1, Recovering: true,
 		})
@@ -233,12 +233,12 @@ func TestOnlyAResyncEmptiesAPartialCopyOfACompactedLog(t *testing.T) {
 				pullAtMost(1, follower, leader)
 			}
 			if test.tiered {
-				follower.SetTiering(follower.now, Tiering{Enabled: true})
-				if err := follower.tiers.SetStart(0); err != nil || !follower.tiers.Attached() {
+				follower.Tiers().Configure(follower.now, Tiering{Enabled: true})
+				if err := follower.tiers.both.SetStart(0); err != nil || !follower.tiers.both.Attached() {
 					t.Fatalf("the log has no tier checkpoint: %v", err)
 				}
 			}
-			follower.SetMirrorState(test.state)
+			follower.Mirror().SetState(test.state)
 			follower.role(test.leader, 2, 1, 2)
 			if end := follower.Log().EndOffset(); (end == 0) != test.wantEmpty {
 				t.Errorf("the log ends at %d, want it to be empty: %t", end, test.wantEmpty)

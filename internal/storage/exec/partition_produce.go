@@ -39,28 +39,35 @@ func (p *Partition) produce(now ident.Instant, ev replication.Produce, o offer) 
 	p.offer = offer{}
 }
 
-// ProduceRules returns the rules for a batch that arrives now.
-func (p *Partition) ProduceRules() batch.Rules {
-	rules := batch.Rules{
-		MaxBytes: p.cfg.MaxMessageBytes, RequireKeys: p.log.Compacted(), LogAppendTime: p.log.StampsAppends(), TimestampAfterMaxMs: -1,
-		Compression: p.compression, MaxRecordBytes: p.maxRecordBytes,
-	}
-	if wall := p.cfg.Log.WallMillis; wall != nil {
-		rules.NowMs, rules.TimestampAfterMaxMs = wall(), p.cfg.TimestampAfterMaxMs
-		rules.LimitAge, rules.TimestampBeforeMaxMs = p.limitAge, p.timestampBeforeMaxMs
-	}
-	return rules
+// ProduceLimits are the topic configs that apply to a client's batches.
+type ProduceLimits struct {
+	// MaxMessageBytes is max.message.bytes, and MaxRecordBytes is max.decompressed.message.bytes. 0 means no limit.
+	MaxMessageBytes, MaxRecordBytes int
+	// TimestampAfterMaxMs is message.timestamp.after.max.ms. A negative value means no limit.
+	TimestampAfterMaxMs int64
+	// TimestampBeforeMaxMs is message.timestamp.before.max.ms. math.MaxInt64 means no limit.
+	TimestampBeforeMaxMs int64
+	// Compression is compression.type with its level.
+	Compression batch.Target
 }
 
-// SetCompression applies the topic's compression.type and level to later batches.
-func (p *Partition) SetCompression(target batch.Target) { p.compression = target }
+// SetProduceLimits applies the topic's configs to later batches.
+func (p *Partition) SetProduceLimits(limits ProduceLimits) { p.limits = limits }
 
-// SetMaxRecordBytes applies the topic's max.decompressed.message.bytes to later batches.
-func (p *Partition) SetMaxRecordBytes(n int) { p.maxRecordBytes = n }
-
-// SetTimestampBeforeMax applies the topic's message.timestamp.before.max.ms. math.MaxInt64, the default, means no limit.
-func (p *Partition) SetTimestampBeforeMax(ms int64) {
-	p.limitAge, p.timestampBeforeMaxMs = ms != math.MaxInt64, ms
+// ProduceRules returns the rules for a batch that arrives now.
+func (p *Partition) ProduceRules() batch.Rules {
+	limits := &p.limits
+	rules := batch.Rules{
+		MaxBytes: limits.MaxMessageBytes, RequireKeys: p.log.Compacted(), LogAppendTime: p.log.StampsAppends(), TimestampAfterMaxMs: -1,
+		Compression: limits.Compression, MaxRecordBytes: limits.MaxRecordBytes,
+	}
+	if wall := p.wallMillis; wall != nil {
+		rules.NowMs = wall()
+		rules.TimestampAfterMaxMs = limits.TimestampAfterMaxMs
+		rules.LimitAge = limits.TimestampBeforeMaxMs != math.MaxInt64
+		rules.TimestampBeforeMaxMs = limits.TimestampBeforeMaxMs
+	}
+	return rules
 }
 
 // Rejected returns the result, without a token, for an error of batch.Validate or Recompress.

@@ -7,21 +7,20 @@ import (
 
 // LogStartCheckpointed reports the log start in log-start-offset-checkpoint; see PartitionConfig.CheckpointApart.
 func (p *Partition) LogStartCheckpointed(now ident.Instant, start ident.Offset) {
-	if p.tiers.Attached() { // That file then has only the local start.
+	if p.tiers.both.Attached() { // That file then has only the local start.
 		start = p.StartOffset()
 	}
 	p.step(now, replication.LogStartCheckpointed{Start: start})
 }
 
-// noteLogStart tells the caller where the log's start may be written down by now, and which deletions may be told of
-// then: the start is not written down before a flush has covered it, see log.DurableStartOffset, and a crash would bring
-// back what was deleted.
+// noteLogStart reports a new log start, and the deletions that it completes, once a flush has covered it. If they were
+// reported earlier, a crash could bring back the deleted records; see log.DurableStartOffset.
 func (p *Partition) noteLogStart(now ident.Instant) {
 	durable := p.log.DurableStartOffset()
 	if durable != p.start {
 		p.start = durable
 		p.outputs.LogStart = true
-		if !p.cfg.CheckpointApart {
+		if !p.checkpointApart {
 			p.LogStartCheckpointed(now, durable)
 		}
 	}
@@ -29,9 +28,9 @@ func (p *Partition) noteLogStart(now ident.Instant) {
 	for _, d := range p.deleted {
 		switch {
 		case d.Code != replication.None || d.LowWatermark <= durable:
-		case p.failure != nil:
+		case p.health.failure != nil:
 			d.Code, d.LowWatermark = replication.KafkaStorageError, ident.UnknownOffset
-		case p.closed:
+		case p.health.closed:
 			d.Code, d.LowWatermark = replication.NotLeaderOrFollower, ident.UnknownOffset
 		default:
 			waiting = append(waiting, d)

@@ -23,12 +23,12 @@ func TestDeletionIsToldOnceItsStartIsFlushed(t *testing.T) {
 	if len(out.Deleted) != 0 || out.LogStart || !out.Flush || r.Log().StartOffset() != 2 {
 		t.Fatalf("before the flush: %+v", out)
 	}
-	f, ok := r.BeginFlush(r.now)
+	f, ok := r.Flusher().Begin(r.now)
 	if !ok {
 		t.Fatal("no flush")
 	}
 	r.DeleteRecords(r.now, replication.DeleteRecords{Token: 9, Before: 3, Timeout: time.Second}) // is not in it
-	r.EndFlush(r.now, f, f.Sync())
+	r.Flusher().End(r.now, f, f.Sync())
 	out = r.drain()
 	if len(out.Deleted) != 1 || out.Deleted[0] != (replication.Deletion{Token: 8, LowWatermark: 2}) || !out.LogStart || !out.Flush {
 		t.Fatalf("after the flush: %+v", out)

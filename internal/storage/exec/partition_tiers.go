@@ -1,12 +1,14 @@
 package exec
 
 import (
+	"errors"
+	"fmt"
 	"slices"
 
 	"github.com/highwater-io/highwater/internal/storage/log"
 	"github.com/highwater-io/highwater/internal/storage/tier/layout"
 	"github.com/highwater-io/highwater/internal/storage/tier/tierlog"
-	"github.com/highwater-io/highwater/pkg/epoch"
+	"github.com/highwater-io/highwater/pkg/batch"
 	"github.com/highwater-io/highwater/pkg/ident"
 	"github.com/highwater-io/highwater/pkg/replication"
 )
@@ -20,6 +22,24 @@ type Tiering struct {
 	HoldRecovering bool
 }
 
+// Tiers is the part of a Partition that joins its local log to the records that only the bucket has.
+//
+// It drops a local record only if the bucket has it: on a follower below the offset that the leader reports as
+// uploaded, and on a leader below the offset that its archiver has just confirmed.
+type Tiers struct {
+	// both has the offsets and epochs of both tiers. It is the log that the core sees.
+	both   *tierlog.Log
+	local  *log.Log
+	core   *replication.Replica
+	health *health
+	events eventQueue
+
+	config Tiering
+	bucket bucketState
+	// seed is that of the fetch response that is being handled, or nil.
+	seed *tierlog.Seed
+}
+
 // bucketState is what a leader and its archiver exchange. It ends with the leader epoch.
 type bucketState struct {
 	// evictionDue ends the records that wait for the archiver's check, and confirmed those that have just passed it.
@@ -28,147 +48,142 @@ type bucketState struct {
 	manifest *layout.Manifest
 }
 
-// SetTiering applies a topic's configs. The caller applies the metadata of the same image before it releases its mutex.
-func (p *Partition) SetTiering(now ident.Instant, t Tiering) {
-	if !t.Enabled {
-		p.step(now, replication.Uploaded{})
+// Configure applies a topic's configs. The caller applies the metadata of the same image before it releases its mutex.
+func (t *Tiers) Configure(now ident.Instant, config Tiering) {
+	if !config.Enabled {
+		t.events.step(now, replication.Uploaded{})
 	}
-	p.tiering = t
+	t.config = config
 }
 
-// Tiered reports whether the topic has remote.storage.enable.
-func (p *Partition) Tiered() bool { return p.tiering.Enabled }
+// Enabled reports whether the topic has remote.storage.enable.
+func (t *Tiers) Enabled() bool { return t.config.Enabled }
 
-// StartOffset is the partition's log start. That of Log is the first local offset.
-func (p *Partition) StartOffset() ident.Offset { return p.tiers.StartOffset() }
+// inUse reports whether the log is tiered, or has been and still has a tierlog.CheckpointFile.
+func (t *Tiers) inUse() bool { return t.config.Enabled || t.both.Attached() }
 
-// EpochAt returns the leader epoch of a record in either tier.
-func (p *Partition) EpochAt(o ident.Offset) (ident.Epoch, bool) { return p.tiers.EpochAt(o) }
+// endLeadership forgets what the archiver of the previous leader epoch has established.
+func (t *Tiers) endLeadership() { t.bucket = bucketState{} }
 
-// Epochs returns the leader epochs of both tiers.
-func (p *Partition) Epochs() []epoch.Entry { return p.tiers.Epochs() }
-
-// ApplyMetadata takes over a committed state of the partition, known already or new.
-func (p *Partition) ApplyMetadata(now ident.Instant, m replication.MetadataChanged) {
-	serving := p.core.Role() == replication.Leader && p.core.LeaderEpoch() == m.LeaderEpoch
-	if !serving {
-		p.bucket = bucketState{}
+// dropRemoteIfDisabled lets a leader delete the records that only the bucket has, once tiering is turned off.
+func (t *Tiers) dropRemoteIfDisabled(now ident.Instant) {
+	if !t.config.Enabled && t.both.HasRemote() && t.core.Role() == replication.Leader {
+		t.events.step(now, t.raiseStart(t.local.StartOffset()))
 	}
-	if m.LeaderEpoch != p.core.LeaderEpoch() && m.Leader != ident.NoNode {
-		p.discardIncompleteLog(now)
-	}
-	m.Held = p.tiering.HoldRecovering && m.Recovering && m.Leader == p.cfg.Replication.Self && !serving
-	p.step(now, m)
-	if !p.tiering.Enabled && p.tiers.HasRemote() && p.core.Role() == replication.Leader {
-		p.step(now, p.raiseStart(p.log.StartOffset()))
-	}
+}
+
+// confirmEviction lets the next EvictConfirmed drop the records below an offset.
+func (t *Tiers) confirmEviction(below ident.Offset) {
+	t.bucket.evictionDue = 0
+	t.bucket.confirmed = below
 }
 
 // raiseStart deletes the records below an offset, and returns the outcome for the core.
-func (p *Partition) raiseStart(to ident.Offset) replication.Event {
+func (t *Tiers) raiseStart(to ident.Offset) replication.Event {
 	var err error
 	switch {
-	case !p.tiering.Enabled && !p.tiers.Attached():
-		err = p.log.SetStartOffset(to)
-	case to > p.StartOffset():
-		err = p.tiers.SetStart(to)
-		p.todo = append(p.todo, replication.LogStartCheckpointed{Start: p.StartOffset()})
+	case !t.inUse():
+		err = t.local.SetStartOffset(to)
+	case to > t.both.StartOffset():
+		err = t.both.SetStart(to)
+		t.events.enqueue(replication.LogStartCheckpointed{Start: t.both.StartOffset()})
 	}
 	if err != nil {
-		return p.fail("raise the log start", err)
+		return t.health.record("raise the log start", err)
 	}
 	return replication.LogStartRaised{}
 }
 
 // restart carries out a truncation that leaves no local record of a log that has a tierlog.CheckpointFile.
-func (p *Partition) restart(t replication.Truncation) error {
-	seed := tierlog.Seed{Start: t.To, Offset: t.To}
-	if !t.Full {
-		seed.Start = min(p.StartOffset(), t.To)
-		seed.Epochs = tierlog.Between(p.tiers.Epochs(), seed.Start, t.To)
+func (t *Tiers) restart(cut replication.Truncation) error {
+	seed := tierlog.Seed{Start: cut.To, Offset: cut.To}
+	if !cut.Full {
+		seed.Start = min(t.both.StartOffset(), cut.To)
+		seed.Epochs = tierlog.Between(t.both.Epochs(), seed.Start, cut.To)
 	}
-	return p.reseed(seed)
+	return t.reseed(seed)
 }
 
-func (p *Partition) reseed(seed tierlog.Seed) error {
-	p.todo = append(p.todo, replication.LogStartCheckpointed{Start: seed.Start})
-	return p.tiers.Restart(seed)
+func (t *Tiers) reseed(seed tierlog.Seed) error {
+	t.events.enqueue(replication.LogStartCheckpointed{Start: seed.Start})
+	return t.both.Restart(seed)
 }
 
 // seedFor returns the encoded seed for a follower, or nil if it exceeds the limits of its fetch.
-func (p *Partition) seedFor(f Fetch) ([]byte, error) {
+func (t *Tiers) seedFor(f Fetch) ([]byte, error) {
 	if f.MaxBytes <= 0 && !f.MinOne {
 		return nil, nil
 	}
-	seed, err := p.tiers.Seed(p.core.SeedOffset())
+	seed, err := t.both.Seed(t.core.SeedOffset())
 	if err != nil {
 		return nil, err
 	}
-	if data := seed.Encode(); f.MinOne || len(data) <= f.MaxBytes {
+	data := seed.Encode()
+	if f.MinOne || len(data) <= f.MaxBytes {
 		return data, nil
 	}
 	return nil, nil
 }
 
 // receiveSeed returns the offset of the seed in a response, or 0 if it has none.
-func (p *Partition) receiveSeed(data []byte) ident.Offset {
+func (t *Tiers) receiveSeed(data []byte) ident.Offset {
 	seed, err := tierlog.ParseSeed(data)
 	if err != nil {
 		return 0
 	}
-	seed.Start = max(seed.Start, p.StartOffset()) // What this replica has deleted stays deleted.
-	p.seed = &seed
+	seed.Start = max(seed.Start, t.both.StartOffset()) // What this replica has deleted stays deleted.
+	t.seed = &seed
 	return seed.Offset
 }
 
 // Evict drops the oldest local segments that are beyond a limit and that the bucket has, and returns their size. nowMs is in ms
 // since 1970.
-func (p *Partition) Evict(now ident.Instant, nowMs int64, limits log.Limits) int64 {
-	return p.evictBelow(now, p.evictionEnd(now, nowMs, limits, p.core.Uploaded()))
+func (t *Tiers) Evict(now ident.Instant, nowMs int64, limits log.Limits) int64 {
+	return t.evictBelow(now, t.evictionEnd(now, nowMs, limits, t.core.Uploaded()))
 }
 
 // Oversized reports whether the partition is tiered and its active segment exceeds the segment size.
-func (p *Partition) Oversized() bool {
-	return p.tiering.Enabled && p.log.ActiveSize() > p.log.Settings().SegmentBytes
+func (t *Tiers) Oversized() bool {
+	return t.config.Enabled && t.local.ActiveSize() > t.local.Settings().SegmentBytes
 }
 
 // RollOversized seals such a segment, as the next append would. On a leader, that makes its upload due, so an idle
 // partition does not hold the space for a whole upload interval.
-func (p *Partition) RollOversized(now ident.Instant) {
-	if p.closed || p.failure != nil || !p.Oversized() {
+func (t *Tiers) RollOversized(now ident.Instant) {
+	if !t.health.usable() || !t.Oversized() {
 		return
 	}
-	if err := p.log.Roll(); err != nil {
-		p.step(now, p.fail("roll", err))
+	if err := t.local.Roll(); err != nil {
+		t.health.fail(now, "roll", err)
 	}
 }
 
 // EvictConfirmed is Evict, except that a leader first has its archiver check that the objects still exist. Output.Evict
 // then requests another call.
-func (p *Partition) EvictConfirmed(now ident.Instant, nowMs int64, limits log.Limits) int64 {
-	if p.core.Role() != replication.Leader {
-		return p.Evict(now, nowMs, limits)
+func (t *Tiers) EvictConfirmed(now ident.Instant, nowMs int64, limits log.Limits) int64 {
+	if t.core.Role() != replication.Leader {
+		return t.Evict(now, nowMs, limits)
 	}
-	bytes := p.evictBelow(now, p.evictionEnd(now, nowMs, limits, min(p.bucket.confirmed, p.core.Uploaded())))
-	p.bucket.confirmed = 0
-	p.bucket.evictionDue = p.evictionEnd(now, nowMs, limits, p.core.Uploaded())
+	bytes := t.evictBelow(now, t.evictionEnd(now, nowMs, limits, min(t.bucket.confirmed, t.core.Uploaded())))
+	t.bucket.confirmed = 0
+	t.bucket.evictionDue = t.evictionEnd(now, nowMs, limits, t.core.Uploaded())
 	return bytes
 }
 
 // evictionEnd returns the offset, at most upTo, below which to drop the local records, or 0.
-func (p *Partition) evictionEnd(now ident.Instant, nowMs int64, limits log.Limits, upTo ident.Offset) ident.Offset {
-	if !p.tiering.Enabled || p.closed || p.failure != nil {
+func (t *Tiers) evictionEnd(now ident.Instant, nowMs int64, limits log.Limits, upTo ident.Offset) ident.Offset {
+	if !t.config.Enabled || !t.health.usable() {
 		return 0
 	}
-	end, err := p.log.EvictionEnd(nowMs, limits, upTo)
-	if err != nil || end <= p.log.StartOffset() {
-		p.evictionFailed(now, err)
+	end, err := t.local.EvictionEnd(nowMs, limits, upTo)
+	if err != nil || end <= t.local.StartOffset() {
+		t.evictionFailed(now, err)
 		return 0
 	}
 	// The objects can be those of a replica that has compacted less. Their values must not be followed by local segments
 	// that lack the tombstones, so those segments go together.
-	if removed := p.log.TombstonesRemovedBelow(); removed > end {
-		ends := append(p.log.Segments(), p.log.EndOffset())
+	if removed := t.local.TombstonesRemovedBelow(); removed > end {
+		ends := append(t.local.Segments(), t.local.EndOffset())
 		i, _ := slices.BinarySearch(ends, removed)
 		if i == len(ends) || ends[i] > upTo {
 			return 0
@@ -178,37 +193,57 @@ func (p *Partition) evictionEnd(now ident.Instant, nowMs int64, limits log.Limit
 	return end
 }
 
-func (p *Partition) evictBelow(now ident.Instant, end ident.Offset) (bytes int64) {
+func (t *Tiers) evictBelow(now ident.Instant, end ident.Offset) (bytes int64) {
 	if end == 0 {
 		return 0
 	}
-	size := p.log.Size()
-	p.evictionFailed(now, p.tiers.Evict(end))
-	return size - p.log.Size()
+	size := t.local.Size()
+	t.evictionFailed(now, t.both.Evict(end))
+	return size - t.local.Size()
 }
 
-func (p *Partition) evictionFailed(now ident.Instant, err error) {
-	if err != nil && !p.suspect(err) {
-		p.step(now, p.fail("drop uploaded segments", err))
+func (t *Tiers) evictionFailed(now ident.Instant, err error) {
+	if err != nil && !suspect(t.local, err) {
+		t.health.fail(now, "drop uploaded segments", err)
 	}
 }
 
-// retainTiered is DeleteOldSegments for a log that is or was tiered. Only the leader's archiver knows the age and size
+// retain is DeleteOldSegments for a log that is or was tiered. Only the leader's archiver knows the age and size
 // of the records that are not local. But if a local segment is beyond the size limit, then so are all of those.
-func (p *Partition) retainTiered(now ident.Instant, nowMs int64, limits log.Limits) (segments int, bytes int64, err error) {
-	if p.tiers.HasRemote() {
+func (t *Tiers) retain(now ident.Instant, nowMs int64, limits log.Limits) (segments int, bytes int64, err error) {
+	if t.both.HasRemote() {
 		limits.Ms = -1
 	}
-	end, err := p.log.RetentionEnd(nowMs, limits, p.core.HighWatermark())
-	if err == nil && end > p.log.StartOffset() {
-		before, size := len(p.log.Segments()), p.log.Size()
-		p.step(now, p.raiseStart(end))
-		if bytes = size - p.log.Size(); bytes > 0 {
-			segments = max(before-len(p.log.Segments()), 1)
+	end, err := t.local.RetentionEnd(nowMs, limits, t.core.HighWatermark())
+	if err == nil && end > t.local.StartOffset() {
+		before, size := len(t.local.Segments()), t.local.Size()
+		t.events.step(now, t.raiseStart(end))
+		if bytes = size - t.local.Size(); bytes > 0 {
+			segments = max(before-len(t.local.Segments()), 1)
 		}
 	}
-	if err == nil && !p.tiering.Enabled {
-		err = p.tiers.Detach()
+	if err == nil && !t.config.Enabled {
+		err = t.both.Detach()
 	}
 	return segments, bytes, err
+}
+
+// closingMarkers end the open transactions of a mirrored log for its promotion. They abort, unless the log was restored
+// within a committed transaction whose records consumers already get from the bucket.
+func (t *Tiers) closingMarkers() ([]batch.Marker, error) {
+	first, open := t.local.Producers().FirstOpenOffset()
+	if open && first < t.local.StartOffset() && t.both.HasRemote() && t.bucket.manifest == nil {
+		return nil, fmt.Errorf("the outcome of the transaction at offset %d is in the bucket, which has not responded yet", first)
+	}
+	decided, others := markersFor(t.local.Producers(), t.bucket.manifest)
+	return append(decided, others...), nil
+}
+
+// settledBelow returns the offset, at most to, at which a mirror may truncate the log without splitting a transaction
+// that the bucket has.
+func (t *Tiers) settledBelow(to ident.Offset) (ident.Offset, error) {
+	if t.bucket.manifest == nil {
+		return 0, errors.New("a tiered log cannot be truncated until the bucket has responded")
+	}
+	return max(t.bucket.manifest.SettledBelow(to), t.both.StartOffset()), nil
 }

@@ -15,7 +15,7 @@ func TestUnreadableProducerSnapshotFailsTheFetchOfASeed(t *testing.T) {
 	r := newRig(t, 1, false)
 	r.cfg.Log.SegmentBytes = 1024
 	r.open()
-	r.SetTiering(r.now, Tiering{Enabled: true})
+	r.Tiers().Configure(r.now, Tiering{Enabled: true})
 	r.role(1, leaderEpoch, 1)
 	for sequence := range int32(2) {
 		r.produce(1, records(strings.Repeat("a", 600)).Producer(9, 0, sequence).Build())

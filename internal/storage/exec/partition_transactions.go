@@ -38,7 +38,7 @@ func (p *Partition) BeginVerification(h batch.Header) (v Verification, needed bo
 // CheckTransaction returns replication.None if a batch may be passed to ProduceValidated, or else the producer's error and a
 // message. The caller keeps its mutex between the 2 calls.
 func (p *Partition) CheckTransaction(h batch.Header, v Verification) (replication.Code, string) {
-	if !h.IsTransactional() || p.core.Role() != replication.Leader || p.Mirrored() {
+	if !h.IsTransactional() || p.core.Role() != replication.Leader || p.mirror.ReadOnly() {
 		return replication.None, ""
 	}
 	producers := p.log.Producers()
@@ -59,7 +59,7 @@ func (p *Partition) CheckTransaction(h batch.Header, v Verification) (replicatio
 // ProduceMarker is ProduceValidated for a transaction marker. nowMs is the wall clock in ms since 1970.
 func (p *Partition) ProduceMarker(now ident.Instant, nowMs int64, ev replication.Produce, m batch.Marker) {
 	p.produce(now, ev, offer{write: func(e ident.Epoch) (log.AppendInfo, error) {
-		if p.dropsMarker(m.ProducerID) {
+		if p.mirror.dropsMarker(m.ProducerID) {
 			return log.AppendInfo{Last: -1, LogAppendTime: -1}, nil
 		}
 		return p.log.AppendMarker(m, e, nowMs)
@@ -70,7 +70,7 @@ func (p *Partition) ProduceMarker(now ident.Instant, nowMs int64, ev replication
 // or not at all, and the coordinator has checked their producers.
 func (p *Partition) ProduceAsCoordinator(now ident.Instant, ev replication.Produce, batches []byte) {
 	p.produce(now, ev, offer{write: func(e ident.Epoch) (log.AppendInfo, error) {
-		if !p.cfg.admits(batches) {
+		if !p.admits(batches) {
 			return log.AppendInfo{}, errDiskFull
 		}
 		return p.log.AppendAsCoordinator(batches, e)

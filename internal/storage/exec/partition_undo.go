@@ -8,10 +8,9 @@ import (
 	"github.com/highwater-io/highwater/pkg/replication"
 )
 
-// Stop ends a replica whose directory is kept: everything that waits is answered. The caller then closes the log.
+// Stop ends a replica whose directory is kept: it completes everything that waits. The caller then closes the log.
 func (p *Partition) Stop(now ident.Instant) {
-	p.step(now, replication.Removed{})
-	p.closed = true
+	p.health.close(now)
 }
 
 // EndTransactionsBefore lets a leader end the open transactions that began before a leader epoch. Their coordinators

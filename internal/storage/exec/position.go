@@ -16,7 +16,7 @@ func (p *Partition) Position() logposition.Position {
 			corrupt += int64(d.To - d.From)
 		}
 	}
-	return logposition.New(end, corrupt, p.tiers.Epochs())
+	return logposition.New(end, corrupt, p.Epochs())
 }
 
 // Leaderless reports whether the replica is usable and knows that the leader epoch has no leader. Its position is then

@@ -167,7 +167,7 @@ func (s *isrSim) retention(d Dice, n *isrNode) {
 	if r == nil || !s.deletable(p) {
 		return
 	}
-	segments, _, err := r.part.DeleteOldSegments(n.now(), 1, log.Limits{Ms: -1, Bytes: 1024})
+	segments, _, err := r.part.Maintenance().DeleteOldSegments(n.now(), 1, log.Limits{Ms: -1, Bytes: 1024})
 	if err == nil && segments > 0 {
 		s.counts.Retentions++
 		s.w.Trace("node %d drops %d segments of partition %d, its log starts at %d", n.id, segments, p.index, r.part.Log().StartOffset())

@@ -133,7 +133,7 @@ func (n *isrNode) applyPartition(p *isrPartition) {
 			return
 		}
 	}
-	r.part.SetFlushPolicy(n.now(), n.flushPolicy(p))
+	r.part.Flusher().SetPolicy(n.now(), n.flushPolicy(p))
 	r.settle() // the checker looks at what the old leadership has committed by it
 	r.minISR = isrMinISR(n.image, p)
 	r.part.ApplyMetadata(n.now(), metadataOf(state, state.EffectiveMinISR(r.minISR)))

@@ -248,7 +248,7 @@ func (r *isrReplica) act() bool {
 
 // flush has the disk work for a while. A crash meanwhile leaves nothing of it.
 func (r *isrReplica) flush() {
-	f, ok := r.part.BeginFlush(r.n.now())
+	f, ok := r.part.Flusher().Begin(r.n.now())
 	if !ok {
 		return
 	}
@@ -257,7 +257,7 @@ func (r *isrReplica) flush() {
 		took = r.n.dice.Between(20*time.Millisecond, 1500*time.Millisecond)
 	}
 	r.n.after(took, func() {
-		r.part.EndFlush(r.n.now(), f, f.Sync())
+		r.part.Flusher().End(r.n.now(), f, f.Sync())
 		r.worked()
 	})
 }

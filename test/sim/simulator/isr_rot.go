@@ -130,8 +130,8 @@ func (n *isrNode) scrub() {
 		if r == nil || r.leaving != nil || n.broken {
 			continue
 		}
-		for s := r.part.BeginScrub(1 << 20); s != nil; s = r.part.BeginScrub(1 << 20) {
-			r.part.EndScrub(n.now(), s, s.Run())
+		for s := r.part.Scrubber().Begin(1 << 20); s != nil; s = r.part.Scrubber().Begin(1 << 20) {
+			r.part.Scrubber().End(n.now(), s, s.Run())
 		}
 		r.passes++
 		r.settle()
@@ -186,7 +186,7 @@ func (c *isrChecker) damage(r *isrReplica, l *isrLog) (filled bool) {
 	if !found {
 		i--
 	}
-	r.part.Suspect(&log.CorruptError{Segment: segments[max(i, 0)], Err: batch.ErrCorrupt})
+	r.part.Scrubber().Suspect(&log.CorruptError{Segment: segments[max(i, 0)], Err: batch.ErrCorrupt})
 	if !r.examining {
 		r.examining = true
 		r.after(0, func() {

@@ -135,11 +135,11 @@ func (r *isrReplica) compact() {
 	if n.broken {
 		return
 	}
-	if f, ok := r.part.BeginSealedFlush(n.now()); ok { // only what is flushed is compacted
-		r.part.EndFlush(n.now(), f, f.Sync())
+	if f, ok := r.part.Flusher().BeginSealed(n.now()); ok { // only what is flushed is compacted
+		r.part.Flusher().End(n.now(), f, f.Sync())
 		r.settle()
 	}
-	c, err := r.part.BeginClean(n.now(), int64(n.s.w.Now())/1e6, log.CleanOptions{Map: log.NewOffsetMap(1 << 12)})
+	c, err := r.part.Compactor().BeginClean(n.now(), int64(n.s.w.Now())/1e6, log.CleanOptions{Map: log.NewOffsetMap(1 << 12)})
 	r.settle()
 	if err != nil || c == nil {
 		return
@@ -158,12 +158,12 @@ func (r *isrReplica) compactStep(c *log.Clean) {
 		n.after(n.dice.Between(0, 10*time.Millisecond), func() {
 			defer r.worked()
 			if more {
-				if err = r.part.CommitClean(n.now(), c); err == nil {
+				if err = r.part.Compactor().CommitClean(n.now(), c); err == nil {
 					r.compactStep(c)
 					return
 				}
 			}
-			if done, err := r.part.EndClean(n.now(), c, err); !done {
+			if done, err := r.part.Compactor().EndClean(n.now(), c, err); !done {
 				n.s.w.Trace("node %d gives a compaction up: %v", n.id, fmt.Sprint(err))
 				return
 			}

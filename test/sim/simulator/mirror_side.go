@@ -22,7 +22,7 @@ func newMirrorSide(s *mirrorSim, name string) *mirrorSide {
 		Enabled: s.plan.traits[traitCompact], DeleteRetentionMs: time.Hour.Milliseconds(),
 	}}
 	c.apply = func(_ ident.NodeID, p *exec.Partition) {
-		p.SetMirrorState(c.link.State)
+		p.Mirror().SetState(c.link.State)
 		p.ApplyMetadata(s.w.Now(), c.meta)
 	}
 	c.start(0, 0, 1, 2)

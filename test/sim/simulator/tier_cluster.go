@@ -84,7 +84,7 @@ func (c *tierCluster) applyImage(id ident.NodeID, p *exec.Partition) {
 	c.known[id] = config
 	// Replicas roll at different offsets.
 	settings.SegmentBytes, settings.Compaction.Enabled = settings.SegmentBytes+200*int64(id), config.compacted
-	p.SetTiering(c.w.Now(), exec.Tiering{Enabled: config.tiered, HoldRecovering: config.tiered || config.restore != nil})
+	p.Tiers().Configure(c.w.Now(), exec.Tiering{Enabled: config.tiered, HoldRecovering: config.tiered || config.restore != nil})
 	_ = p.Log().SetSettings(settings) // They are valid, and settle reports a failed disk.
 	p.ApplyMetadata(c.w.Now(), c.meta)
 	c.s.noteLeader(c, p)
@@ -189,9 +189,9 @@ func (c *tierCluster) tick() {
 func (c *tierCluster) retain(id ident.NodeID, local log.Limits) {
 	p := c.replicas[id]
 	if !c.known[id].compacted {
-		_, _, _ = p.DeleteOldSegments(c.w.Now(), c.wallMillis(), c.known[id].retention) // settle reports a failure.
+		_, _, _ = p.Maintenance().DeleteOldSegments(c.w.Now(), c.wallMillis(), c.known[id].retention) // settle reports a failure.
 	}
-	if p.Evict(c.w.Now(), c.wallMillis(), local) > 0 {
+	if p.Tiers().Evict(c.w.Now(), c.wallMillis(), local) > 0 {
 		c.s.counts.Evictions++
 		c.w.Trace("%s evicts on replica %d below %d", c.name, id, p.Log().StartOffset())
 	}

@@ -44,7 +44,7 @@ func (s *tierSim) checkRepairs() {
 	}
 	repaired := s.runFor(tierHealTime, func() bool {
 		for _, p := range c.replicas {
-			p.EvictConfirmed(s.w.Now(), s.wallMillis(), log.Limits{Ms: -1})
+			p.Tiers().EvictConfirmed(s.w.Now(), s.wallMillis(), log.Limits{Ms: -1})
 		}
 		c.settle()
 		return !c.listed[key] && s.caughtUp()

@@ -174,7 +174,7 @@ func (c *trio) compact(id ident.NodeID) (done bool) {
 	if !p.Log().Compacted() {
 		return false
 	}
-	run, err := p.BeginClean(now, c.wallMillis(), log.CleanOptions{Map: log.NewOffsetMap(1 << 12)})
+	run, err := p.Compactor().BeginClean(now, c.wallMillis(), log.CleanOptions{Map: log.NewOffsetMap(1 << 12)})
 	if c.disks[id].remains == nil {
 		c.must(err)
 	}
@@ -183,10 +183,10 @@ func (c *trio) compact(id ident.NodeID) (done bool) {
 	}
 	for more := true; more && err == nil; {
 		if more, err = run.Step(); more && err == nil {
-			err = p.CommitClean(now, run)
+			err = p.Compactor().CommitClean(now, run)
 		}
 	}
-	if done, _ = p.EndClean(now, run, err); done {
+	if done, _ = p.Compactor().EndClean(now, run, err); done {
 		c.w.Trace("%s compacts replica %d up to %d", c.name, id, run.Stats.To)
 	}
 	return done

@@ -56,7 +56,7 @@ func newLeader(t *testing.T, tiered bool, source *leader) *leader {
 	var err error
 	l.replica, _, err = exec.OpenPartition(exec.PartitionConfig{FS: l.disk, Dir: "/p", Cluster: l, Admit: l.admit})
 	l.must(err)
-	l.replica.SetTiering(0, exec.Tiering{Enabled: tiered, HoldRecovering: true})
+	l.replica.Tiers().Configure(0, exec.Tiering{Enabled: tiered, HoldRecovering: true})
 	if source == nil {
 		l.elect(0, false)
 	} else {
@@ -126,8 +126,8 @@ func (l *leader) corrupt(offset int64) {
 // scrub marks the corrupt records.
 func (l *leader) scrub() {
 	l.replica.Log().SuspectOffset(0)
-	for scrub := l.replica.BeginScrub(1 << 20); scrub != nil; scrub = l.replica.BeginScrub(1 << 20) {
-		l.replica.EndScrub(0, scrub, scrub.Run())
+	for scrub := l.replica.Scrubber().Begin(1 << 20); scrub != nil; scrub = l.replica.Scrubber().Begin(1 << 20) {
+		l.replica.Scrubber().End(0, scrub, scrub.Run())
 	}
 }
 

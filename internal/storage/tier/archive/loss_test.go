@@ -15,7 +15,7 @@ import (
 
 // evict drops all uploaded records, as disk pressure does.
 func (l *leader) evict() *leader {
-	l.replica.Evict(0, 0, log.Limits{Ms: -1})
+	l.replica.Tiers().Evict(0, 0, log.Limits{Ms: -1})
 	return l
 }
 
@@ -61,7 +61,7 @@ func TestLeaderRepairsAnUnnoticedLossBeforeItEvicts(t *testing.T) {
 			l := newLeader(t, true, nil).write("abc")
 			fault(l)
 			for range 3 {
-				l.replica.EvictConfirmed(0, 0, log.Limits{Ms: -1})
+				l.replica.Tiers().EvictConfirmed(0, 0, log.Limits{Ms: -1})
 				l.settle(time.Second)
 			}
 			if start := l.replica.Log().StartOffset(); start != 3 {
@@ -76,7 +76,7 @@ func TestLocalPartOfALostObjectIsUploadedAgain(t *testing.T) {
 	l := newLeader(t, true, nil)
 	l.o.ObjectBytes = DefaultObjectBytes
 	l.must(l.write("ab").replica.Log().Roll())
-	l.write("cd").replica.Evict(0, 0, log.Limits{Ms: -1, Bytes: 1})
+	l.write("cd").replica.Tiers().Evict(0, 0, log.Limits{Ms: -1, Bytes: 1})
 	l.lose(layout.DataDir, 0)
 	l.settle(sweepDelay)
 	l.expectMissing(layout.Range{From: 0, Below: 2})

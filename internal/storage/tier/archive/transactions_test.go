@@ -75,7 +75,7 @@ func TestRestoredMirrorContinuesWithTheMarkerOfItsSource(t *testing.T) {
 	for _, tiered := range []bool{false, true} {
 		t.Run(fmt.Sprint("tiered=", tiered), func(t *testing.T) {
 			l := newLeader(t, tiered, uploadedWithout(t, tiered, "-"))
-			l.replica.SetMirrorState(mirrorlink.Copying)
+			l.replica.Mirror().SetState(mirrorlink.Copying)
 			mirror, leads := l.write("").replica.AsMirror(0, l.o.LeaderEpoch)
 			if s := mirror.State(); !leads || s.End != 2 || s.OpenTransactions != 1 || s.FirstOpen != 0 {
 				t.Fatalf("got %+v, want the transaction to be open at the end of the backup", s)
@@ -87,8 +87,8 @@ func TestRestoredMirrorContinuesWithTheMarkerOfItsSource(t *testing.T) {
 func TestPromotionKeepsTheOutcomeThatConsumersGetFromTheBucket(t *testing.T) {
 	for _, marker := range []string{"+", "-"} {
 		l := newLeader(t, true, uploadedWithout(t, true, marker))
-		l.replica.SetMirrorState(mirrorlink.Copying)
-		l.write("").replica.SetMirrorState(mirrorlink.Closing)
+		l.replica.Mirror().SetState(mirrorlink.Copying)
+		l.write("").replica.Mirror().SetState(mirrorlink.Closing)
 		l.elect(11, false)
 		mirror, _ := l.replica.AsMirror(0, 11)
 		if mirror.AbortTransactions(1) == nil {
@@ -127,7 +127,7 @@ func TestResyncKeepsNoUploadedRecordOfACutTransaction(t *testing.T) {
 			for _, objectBytes := range []int64{1, DefaultObjectBytes} {
 				l := newLeader(t, true, nil)
 				l.o.ObjectBytes = objectBytes
-				l.write(test.before).write(test.after).evict().replica.SetMirrorState(mirrorlink.Discarding)
+				l.write(test.before).write(test.after).evict().replica.Mirror().SetState(mirrorlink.Discarding)
 				l.elect(1, false)
 				mirror, _ := l.write("").replica.AsMirror(0, 1)
 				l.must(mirror.Reposition(test.cut, false))

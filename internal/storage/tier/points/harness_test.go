@@ -106,7 +106,7 @@ func (c *cluster) write(bytes int) {
 
 // expire applies a retention to the log and the backup.
 func (c *cluster) expire(retention time.Duration) {
-	_, _, err := c.replica.DeleteOldSegments(0, c.now.UnixMilli(), log.Limits{Ms: retention.Milliseconds(), Bytes: -1})
+	_, _, err := c.replica.Maintenance().DeleteOldSegments(0, c.now.UnixMilli(), log.Limits{Ms: retention.Milliseconds(), Bytes: -1})
 	c.must(err)
 	c.settle()
 }

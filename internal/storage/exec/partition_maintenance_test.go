@@ -51,11 +51,11 @@ func TestDrainDoesTheChoresUnlessTheyAreRunApart(t *testing.T) {
 		if !apart {
 			continue
 		}
-		c := r.BeginChores()
-		if c == nil || r.BeginChores() != nil || r.drain().Chores {
+		c := r.Maintenance().BeginChores()
+		if c == nil || r.Maintenance().BeginChores() != nil || r.drain().Chores {
 			t.Fatal("chores begin twice, or not at all")
 		}
-		r.EndChores(r.now, c, c.Run())
+		r.Maintenance().EndChores(r.now, c, c.Run())
 		if out := r.drain(); out.Failed != nil || !r.has(index) {
 			t.Fatalf("failed %v, index there %v", out.Failed, r.has(index))
 		}
@@ -78,8 +78,8 @@ func TestAFailedChoreTakesTheDirectoryOutOfService(t *testing.T) {
 		for range 3 {
 			r.Produce(r.now, replication.Produce{Token: 7, Acks: 1}, records(strings.Repeat("x", 200)).Build())
 			if apart {
-				if c := r.BeginChores(); c != nil {
-					r.EndChores(r.now, c, c.Run())
+				if c := r.Maintenance().BeginChores(); c != nil {
+					r.Maintenance().EndChores(r.now, c, c.Run())
 				}
 			}
 			if out := r.drain(); out.Failed != nil {

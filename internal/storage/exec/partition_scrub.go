@@ -1,0 +1,121 @@
+package exec
+
+import (
+	"errors"
+	"slices"
+
+	"github.com/highwater-io/highwater/internal/storage/log"
+	"github.com/highwater-io/highwater/pkg/ident"
+	"github.com/highwater-io/highwater/pkg/replication"
+)
+
+// scrubStepBytes is how much of a suspect segment Drain checks in one scrub.
+const scrubStepBytes = 64 << 20
+
+// Scrubber is the part of a Partition that finds corrupt records, and sets them aside to be replicated again. Corrupt
+// records concern only this replica, whereas an error to read them takes the directory offline.
+//
+// After each Drain, the core knows the log's current corruption, and the caller has been told of each range once.
+type Scrubber struct {
+	log    *log.Log
+	core   *replication.Replica
+	health *health
+	events eventQueue
+	// apart is PartitionConfig.ScrubApart.
+	apart bool
+
+	// reported are the corrupt ranges that an Output has had.
+	reported []log.Damage
+}
+
+// suspect reports whether the error of a lookup means that records are corrupt. It then schedules a check of their segment.
+func suspect(l *log.Log, err error) bool {
+	if !errors.Is(err, log.ErrCorrupt) {
+		return false
+	}
+	l.Suspect(err)
+	return true
+}
+
+// Suspect takes the error of a lookup that bypassed the executor.
+func (s *Scrubber) Suspect(err error) { suspect(s.log, err) }
+
+// Begin prepares a check of about limitBytes of the log, beginning with the suspect segments. The caller releases the
+// mutex, calls Run, and passes the result to End. It returns nil after the whole log, and the next call starts over.
+func (s *Scrubber) Begin(limitBytes int64) *log.Scrub {
+	if !s.health.usable() {
+		return nil
+	}
+	return s.log.BeginScrub(limitBytes)
+}
+
+// End takes the result of Run.
+func (s *Scrubber) End(now ident.Instant, scrub *log.Scrub, runErr error) {
+	_, err := s.log.EndScrub(scrub, runErr)
+	if err != nil && s.health.usable() {
+		s.health.fail(now, "check", err)
+	}
+}
+
+// checkSuspects checks the segments in which a lookup has met an invalid batch, or requests that from the caller.
+func (s *Scrubber) checkSuspects(now ident.Instant, out *Output) {
+	if s.apart {
+		out.Scrub = s.health.usable() && s.log.Suspects()
+		return
+	}
+	for s.log.Suspects() {
+		scrub := s.Begin(scrubStepBytes)
+		if scrub == nil {
+			return
+		}
+		s.End(now, scrub, scrub.Run())
+	}
+}
+
+// report notifies the core and the caller of changes in the log's corruption.
+func (s *Scrubber) report(now ident.Instant, out *Output) {
+	if state := s.state(); state != s.core.Damage() {
+		s.events.step(now, state)
+	}
+	known := s.reported
+	s.reported = s.log.Damage()
+	for _, d := range s.reported {
+		if !slices.ContainsFunc(known, func(k log.Damage) bool { return k.From <= d.From && k.To >= d.To }) {
+			out.Damage = append(out.Damage, d)
+		}
+	}
+}
+
+func (s *Scrubber) state() replication.DamageChanged {
+	refill, refilling := s.log.Refilling()
+	return replication.DamageChanged{Damaged: s.log.Damaged(), Refilling: refilling, RefillTo: refill.To, QuarantineFrom: s.log.QuarantineOffset()}
+}
+
+// Refilled describes the records that a replica has replicated again.
+type Refilled struct {
+	log.Refill
+	// Bytes were kept in quarantine until now.
+	Bytes int64
+}
+
+// quarantine performs replication.Effects.Quarantine, and returns the log's new state.
+func (s *Scrubber) quarantine(out *Output) replication.Event {
+	q, err := s.log.Quarantine()
+	s.health.check("quarantine", err)
+	if err == nil && len(q.Segments) > 0 {
+		out.Quarantined = &q
+	}
+	return s.state()
+}
+
+// endRefill performs replication.Effects.Refilled, and returns the log's new state.
+func (s *Scrubber) endRefill(out *Output) replication.Event {
+	refill, _ := s.log.Refilling()
+	bytes, err := s.log.EndRefill()
+	s.health.check("finish re-replication", err)
+	if err == nil {
+		refill.To = min(refill.To, s.log.EndOffset())
+		out.Refilled = &Refilled{refill, bytes}
+	}
+	return s.state()
+}
