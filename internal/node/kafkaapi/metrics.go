@@ -73,11 +73,11 @@ func (m *Metrics) appended(records batch.Validated) {
 	m.appendedRecords.Add(float64(records.Header().NumRecords))
 }
 
-// produced notes the end of a Produce.
-func (m *Metrics) produced(parts []producePart) {
+// produced records the end of a Produce request and its errors.
+func (m *Metrics) produced(partitions []producePartition) {
 	m.produces.Dec()
-	for i := range parts {
-		if code := parts[i].part.ErrorCode; code != 0 {
+	for i := range partitions {
+		if code := partitions[i].result.ErrorCode; code != 0 {
 			m.produceErrors.WithLabelValues(kerr.TypedErrorForCode(code).Message).Inc()
 		}
 	}

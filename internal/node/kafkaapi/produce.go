@@ -1,6 +1,7 @@
 package kafkaapi
 
 import (
+	"context"
 	"fmt"
 	"sync"
 	"time"
@@ -35,108 +36,151 @@ type produceHandler struct {
 	sequences    *sequence.Guard
 }
 
-// produceOp is one Produce request on its way: its partitions complete one by one.
+// produceOp is one Produce request in progress. It has these stages:
+//
+//  1. resolve authorizes each topic and finds the local replica of each partition.
+//  2. validateAhead checks the batches, and verifyTransaction has the coordinator confirm those that begin a transaction.
+//  3. Run appends the batches, and releases the request's body.
+//  4. complete records the result of each partition. With acks=all that happens once the ISR has its batch, concurrently
+//     with stage 3 and on any goroutine.
+//  5. reply responds after the last partition is complete.
+//
+// A partition that fails in one stage skips the later ones. Stages 1 to 3 run in the handler.
 type produceOp struct {
 	handler *produceHandler
 	req     *wire.Request
 	acks    int16
 	timeout time.Duration
-	job     *compression.Job
-	// resp is begun with the topics; the request's body is gone by the time it is sent.
-	resp *kmsg.ProduceResponse
-
-	mu        sync.Mutex
-	remaining int
-	parts     []producePart
-
-	// validated is the number of leading parts whose batches are validated before the first append.
-	validated int
-	// timedOut is set by the handler once a batch was rejected after a wait. Later batches do not wait for metadata.
-	timedOut bool
 	// transactional is set if the request has a transactional id.
 	transactional bool
+	// job is the decompression budget of all batches.
+	job *compression.Job
+	// resp gets its topics in stage 1, because the request's body is released before the response is sent.
+	resp *kmsg.ProduceResponse
+
+	// Only the handler uses these fields.
+
+	// validated is the number of leading partitions whose batches are validated before the first append.
+	validated int
+	// timedOut is set once a batch was rejected after a wait. Later batches do not wait for metadata.
+	timedOut bool
 	// recordErrors counts towards maxRecordErrors.
 	recordErrors int
+
+	// mu guards pending and the partitions' results.
+	mu sync.Mutex
+	// pending counts the incomplete partitions, plus 1 until stage 3 ends, so that the response cannot precede that.
+	pending    int
+	partitions []producePartition
 }
 
-type producePart struct {
-	topic   int // index into the response's topics
-	part    kmsg.ProduceResponseTopicPartition
-	id      ident.TopicPartition
-	hasHint bool
+// producePartition is one partition of a Produce request.
+type producePartition struct {
+	id         ident.TopicPartition
+	topicIndex int // in the response
+	result     kmsg.ProduceResponseTopicPartition
+	// notLeader is set if the response should name the current leader (KIP-951).
+	notLeader bool
 
-	// What is to be appended where, until it is.
-	name         string // of the topic
+	// These fields describe the append. replica is nil if the partition has failed, or its append has begun.
+	topicName    string
 	replica      *replicas.Replica
 	records      []byte
 	valid        batch.Validated
 	verification exec.Verification
 }
 
-// forgetBatch drops the references to the request's body, which serves another request once it is released.
-func (p *producePart) forgetBatch() { p.replica, p.records, p.valid = nil, nil, batch.Validated{} }
+// forgetBatch drops the references to the request's body, whose buffer is reused once it is released.
+func (p *producePartition) forgetBatch() {
+	p.replica = nil
+	p.records = nil
+	p.valid = batch.Validated{}
+}
 
-// handle appends what it may before it returns, so that requests of one connection are appended in their order;
-// with acks=all the answer comes when the in-sync replicas have the records. At a node that may be about to lead it waits
-// for that, see leaderWait and Replica.Append. A batch that begins a transaction waits for its coordinator.
+// handle validates and appends the batches before it returns, which keeps a connection's requests in order. With acks=all,
+// it responds once the ISR has them. It blocks while this broker is about to become a partition's leader (see leaderWait
+// and Replica.Append), and while a coordinator verifies a transaction.
 func (h *produceHandler) handle(req *wire.Request) {
 	body := req.Body.(*kmsg.ProduceRequest)
-	op := &produceOp{handler: h, req: req, acks: body.Acks, resp: kmsg.NewPtrProduceResponse(), remaining: 1}
+	op := &produceOp{
+		handler: h, req: req, acks: body.Acks, timeout: time.Duration(body.TimeoutMillis) * time.Millisecond,
+		transactional: body.TransactionID != nil, resp: kmsg.NewPtrProduceResponse(), pending: 1,
+	}
 	op.resp.ThrottleMillis = throttleProduce(h.quotas, req)
-	op.timeout = time.Duration(body.TimeoutMillis) * time.Millisecond
 	op.job = h.tenancy.decompressionJob(h.replicas, req)
 	h.metrics.produces.Inc()
-	image, wait := h.replicas.Image(), newLeaderWait(h.replicas, h.clock, op.timeout)
-	op.transactional = body.TransactionID != nil
-	denied := admitTransactional(req, body, image)
-	partitions := 0
-	for t := range body.Topics {
-		partitions += len(body.Topics[t].Partitions)
-	}
-	op.parts = make([]producePart, 0, partitions)
-	op.resp.Topics = make([]kmsg.ProduceResponseTopic, 0, len(body.Topics))
-	for t := range body.Topics {
-		topic := &body.Topics[t]
-		answer := kmsg.NewProduceResponseTopic()
-		answer.Topic, answer.TopicID = topic.Topic, topic.TopicID
-		op.resp.Topics = append(op.resp.Topics, answer)
-		found, code := authorizedTopic(req, wire.OpWrite, image, body.Version >= 13, topic.Topic, topic.TopicID)
-		for p := range topic.Partitions {
-			asked := &topic.Partitions[p]
-			part := kmsg.NewProduceResponseTopicPartition()
-			part.Partition = asked.Partition
-			part.BaseOffset, part.LogStartOffset = -1, -1
-			entry := producePart{topic: t, part: part}
-			switch {
-			case denied != nil:
-				entry.part.ErrorCode = denied.Code
-			case code != nil:
-				entry.part.ErrorCode = code.Code
-			case topicname.IsInternal(found.Name) && asked.Partition >= 0 && int(asked.Partition) < found.NumPartitions():
-				entry.part.ErrorCode = kerr.InvalidTopicException.Code
-				entry.part.ErrorMessage = new("cannot append to internal topic " + found.Name)
-			default:
-				entry.id = ident.TopicPartition{Topic: found.ID, Index: asked.Partition}
-				r, code := wait.hosted(req.Context(), found, asked.Partition)
-				if code != nil {
-					entry.part.ErrorCode = code.Code
-					entry.hasHint = code == kerr.NotLeaderForPartition
-				} else {
-					entry.name, entry.replica, entry.records = found.Name, r, asked.Records
-					op.remaining++
-				}
-			}
-			op.parts = append(op.parts, entry)
-			if entry.replica == nil && code != kerr.TopicAuthorizationFailed && denied == nil {
-				op.noteRejected(len(op.parts)-1, asked.Records)
-			}
-		}
-	}
+	op.resolve(body)
 	op.validateAhead()
 	if op.transactional {
 		op.verifyTransaction(*body.TransactionID)
 	}
 	loop.Run(op)
+}
+
+// resolve adds each partition of the request, with either its replica or an error.
+func (op *produceOp) resolve(body *kmsg.ProduceRequest) {
+	h, req := op.handler, op.req
+	image := h.replicas.Image()
+	wait := newLeaderWait(h.replicas, h.clock, op.timeout)
+	requestErr := admitTransactional(req, body, image)
+	count := 0
+	for t := range body.Topics {
+		count += len(body.Topics[t].Partitions)
+	}
+	op.partitions = make([]producePartition, 0, count)
+	op.resp.Topics = make([]kmsg.ProduceResponseTopic, len(body.Topics))
+	for t := range body.Topics {
+		requested := &body.Topics[t]
+		op.resp.Topics[t] = kmsg.ProduceResponseTopic{Topic: requested.Topic, TopicID: requested.TopicID}
+		topic, topicErr := authorizedTopic(req, wire.OpWrite, image, body.Version >= 13, requested.Topic, requested.TopicID)
+		authorized := requestErr == nil && topicErr != kerr.TopicAuthorizationFailed
+		for i := range requested.Partitions {
+			index, records := requested.Partitions[i].Partition, requested.Partitions[i].Records
+			p := newProducePartition(t, index)
+			switch {
+			case requestErr != nil:
+				p.result.ErrorCode = requestErr.Code
+			case topicErr != nil:
+				p.result.ErrorCode = topicErr.Code
+			default:
+				p.findReplica(req.Context(), wait, topic, records)
+			}
+			op.partitions = append(op.partitions, p)
+			if p.replica != nil {
+				op.pending++
+			} else if authorized {
+				op.noteRejected(len(op.partitions)-1, records)
+			}
+		}
+	}
+}
+
+func newProducePartition(topicIndex int, index int32) producePartition {
+	result := kmsg.NewProduceResponseTopicPartition()
+	result.Partition = index
+	result.BaseOffset = -1
+	result.LogStartOffset = -1
+	return producePartition{topicIndex: topicIndex, result: result}
+}
+
+// findReplica prepares the append to a topic that the client may write, or sets the partition's error.
+func (p *producePartition) findReplica(ctx context.Context, wait leaderWait, topic *metadata.Topic, records []byte) {
+	index := p.result.Partition
+	if topicname.IsInternal(topic.Name) && index >= 0 && int(index) < topic.NumPartitions() {
+		p.result.ErrorCode = kerr.InvalidTopicException.Code
+		p.result.ErrorMessage = new("cannot append to internal topic " + topic.Name)
+		return
+	}
+	p.id = ident.TopicPartition{Topic: topic.ID, Index: index}
+	replica, code := wait.hosted(ctx, topic, index)
+	if code != nil {
+		p.result.ErrorCode = code.Code
+		p.notLeader = code == kerr.NotLeaderForPartition
+		return
+	}
+	p.topicName = topic.Name
+	p.replica = replica
+	p.records = records
 }
 
 // coalesceBytes is how much a request appends before the followers that it has woken are served concurrently.
@@ -146,65 +190,68 @@ const coalesceBytes = 1 << 20
 // all partitions in one response, unless they would have to wait for a validation, which can take long.
 func (op *produceOp) Run(in *loop.Inline) {
 	opts := replicas.AppendOptions{Acks: op.acks, Timeout: op.timeout, Inline: in, Sequences: op}
-	bytes := 0
-	for i := range op.parts {
-		r, records, valid := op.parts[i].replica, op.parts[i].records, op.parts[i].valid
-		if r == nil {
+	appendedBytes := 0
+	for i := range op.partitions {
+		p := &op.partitions[i]
+		replica, records, valid := p.replica, p.records, p.valid
+		if replica == nil {
 			continue
 		}
-		op.parts[i].forgetBatch()
-		if bytes >= coalesceBytes || i >= op.validated {
+		p.forgetBatch()
+		if appendedBytes >= coalesceBytes || i >= op.validated {
 			in.Spill()
 		}
 		if i >= op.validated {
 			var err error
-			if valid, err = op.validate(records, op.rules(r)); err != nil {
+			if valid, err = op.validate(records, op.rules(replica)); err != nil {
 				op.reject(i, records, err)
 				continue
 			}
 		}
-		opts.Verification = op.parts[i].verification
-		if r.Append(op.req.Context(), &opts, valid, op, i) {
+		opts.Verification = p.verification
+		appended := replica.Append(op.req.Context(), &opts, valid, op, i)
+		if appended {
 			op.handler.metrics.appended(valid)
-			bytes += len(valid.Bytes())
+			appendedBytes += len(valid.Bytes())
 		} else {
 			op.noteRejected(i, records)
 		}
 		valid.Release()
 	}
-	op.handler.zones.produced.Add(float64(bytes))
+	op.handler.zones.produced.Add(float64(appendedBytes))
 	op.req.ReleaseBody()
 	op.finishOne(in)
-	op.req.Flush() // with acks=1, the response does not wait until the followers are served
+	op.req.Flush() // With acks=1, the response does not wait until the followers are served.
 }
 
 // Appended implements replicas.AppendWaiter.
-func (op *produceOp) Appended(index int, result exec.Produced, in *loop.Inline) {
-	if result.Code == replication.RequestTimedOut {
+func (op *produceOp) Appended(index int, produced exec.Produced, in *loop.Inline) {
+	if produced.Code == replication.RequestTimedOut {
 		op.handler.metrics.produceExpired.Inc()
 	}
-	op.complete(index, result, in)
+	op.complete(index, produced, in)
 }
 
-func (op *produceOp) complete(index int, result exec.Produced, in *loop.Inline) {
+// complete records the result of a pending partition. It is called once for each.
+func (op *produceOp) complete(index int, produced exec.Produced, in *loop.Inline) {
 	op.mu.Lock()
-	entry := &op.parts[index]
-	entry.part.ErrorCode = int16(result.Code)
-	entry.part.BaseOffset = int64(result.Base)
-	entry.part.LogStartOffset = int64(result.LogStart)
-	entry.part.LogAppendTime = result.LogAppendTime
-	if result.Message != "" {
-		entry.part.ErrorMessage = kmsg.StringPtr(result.Message)
+	p := &op.partitions[index]
+	p.result.ErrorCode = int16(produced.Code)
+	p.result.BaseOffset = int64(produced.Base)
+	p.result.LogStartOffset = int64(produced.LogStart)
+	p.result.LogAppendTime = produced.LogAppendTime
+	if produced.Message != "" {
+		p.result.ErrorMessage = kmsg.StringPtr(produced.Message)
 	}
-	entry.hasHint = result.Code == replication.NotLeaderOrFollower
+	p.notLeader = produced.Code == replication.NotLeaderOrFollower
 	op.mu.Unlock()
 	op.finishOne(in)
 }
 
 func (op *produceOp) finishOne(in *loop.Inline) {
 	op.mu.Lock()
-	op.remaining--
-	last := op.remaining == 0
+	op.pending--
+	last := op.pending == 0
 	op.mu.Unlock()
 	if last {
 		op.reply(in)
@@ -212,41 +259,44 @@ func (op *produceOp) finishOne(in *loop.Inline) {
 }
 
 func (op *produceOp) reply(in *loop.Inline) {
-	op.handler.metrics.produced(op.parts)
+	op.handler.metrics.produced(op.partitions)
 	if op.acks == 0 {
-		// Nobody reads an answer; a producer learns of a failure only by losing its connection, as in Kafka.
-		for i := range op.parts {
-			if code := op.parts[i].part.ErrorCode; code != 0 {
-				op.req.Fail(fmt.Errorf("produce with acks=0 failed: %w", kerr.ErrorForCode(code)))
-				return
-			}
-		}
-		op.req.NoReply()
+		op.endWithoutResponse()
 		return
 	}
 	image := op.handler.replicas.Image()
-	hinted := map[ident.NodeID]bool{}
-	for i := range op.parts {
-		entry := &op.parts[i]
-		if entry.hasHint && op.req.Version >= 10 {
-			if leader, epoch, ok := leaderOf(image, entry.id); ok {
-				entry.part.CurrentLeader.LeaderID, entry.part.CurrentLeader.LeaderEpoch = int32(leader), int32(epoch)
-				hinted[leader] = true
+	leaders := map[ident.NodeID]bool{}
+	for i := range op.partitions {
+		p := &op.partitions[i]
+		if p.notLeader && op.req.Version >= 10 {
+			if leader, epoch, ok := leaderOf(image, p.id); ok {
+				p.result.CurrentLeader.LeaderID = int32(leader)
+				p.result.CurrentLeader.LeaderEpoch = int32(epoch)
+				leaders[leader] = true
 			}
 		}
-		topic := &op.resp.Topics[entry.topic]
-		topic.Partitions = append(topic.Partitions, entry.part)
+		topic := &op.resp.Topics[p.topicIndex]
+		topic.Partitions = append(topic.Partitions, p.result)
 	}
-	for _, e := range leaderEndpoints(image, op.req, hinted) {
-		broker := kmsg.NewProduceResponseBroker()
-		broker.NodeID, broker.Host, broker.Port, broker.Rack = int32(e.id), e.host, e.port, e.rack
-		op.resp.Brokers = append(op.resp.Brokers, broker)
+	for _, e := range leaderEndpoints(image, op.req, leaders) {
+		op.resp.Brokers = append(op.resp.Brokers, kmsg.ProduceResponseBroker{NodeID: int32(e.id), Host: e.host, Port: e.port, Rack: e.rack})
 	}
-	if in != nil { // one follower fetch often completes several requests of a connection, which then share a write
+	if in != nil { // One follower fetch often completes several requests of a connection, which then share a write.
 		op.req.HoldResponse()
 		defer in.Go(flushResponse{op.req})
 	}
 	op.req.Reply(op.resp)
+}
+
+// endWithoutResponse ends a request with acks=0. As in Kafka, the producer learns of a failure by losing its connection.
+func (op *produceOp) endWithoutResponse() {
+	for i := range op.partitions {
+		if code := op.partitions[i].result.ErrorCode; code != 0 {
+			op.req.Fail(fmt.Errorf("produce with acks=0 failed: %w", kerr.ErrorForCode(code)))
+			return
+		}
+	}
+	op.req.NoReply()
 }
 
 // flushResponse is the task of sending a held response.
@@ -255,7 +305,7 @@ type flushResponse struct{ req *wire.Request }
 // Run implements loop.Task.
 func (f flushResponse) Run(*loop.Inline) { f.req.Flush() }
 
-// leaderOf returns who leads a partition by an image (KIP-951).
+// leaderOf returns a partition's leader and leader epoch, for the hint in an error response (KIP-951).
 func leaderOf(image *metadata.Image, id ident.TopicPartition) (ident.NodeID, ident.Epoch, bool) {
 	p, ok := image.Partition(id)
 	if !ok {

@@ -13,9 +13,9 @@ import (
 )
 
 func (op *produceOp) stream(index int, h batch.Header) sequence.Stream {
-	p := &op.parts[index]
-	topic := &op.resp.Topics[p.topic]
-	return sequence.Stream{Topic: topic.Topic, TopicID: topic.TopicID, Partition: p.part.Partition, Producer: h.ProducerID, Epoch: h.ProducerEpoch}
+	p := &op.partitions[index]
+	topic := &op.resp.Topics[p.topicIndex]
+	return sequence.Stream{Topic: topic.Topic, TopicID: topic.TopicID, Partition: p.result.Partition, Producer: h.ProducerID, Epoch: h.ProducerEpoch}
 }
 
 // noteRejected records a batch that was not appended. It must be called before the handler returns, and so before the

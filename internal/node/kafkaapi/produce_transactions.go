@@ -45,11 +45,11 @@ func hasTransactionalBatch(body *kmsg.ProduceRequest) bool {
 func (op *produceOp) verifyTransaction(id string) {
 	var (
 		r          txn.Request
-		parts      []int
+		indexes    []int
 		partitions []txn.Partition
 	)
-	for i := range op.parts {
-		p := &op.parts[i]
+	for i := range op.partitions {
+		p := &op.partitions[i]
 		h, err := batch.ParseHeader(p.records)
 		if err != nil || !h.IsTransactional() {
 			continue
@@ -58,28 +58,33 @@ func (op *produceOp) verifyTransaction(id string) {
 		if r == (txn.Request{}) {
 			r = sender
 		}
-		var needed bool
 		if sender != r {
 			op.rejectUnverified(i, &produceError{kerr.InvalidProducerIDMapping, "the transactional batches of a request must have one producer id and epoch"})
-		} else if p.verification, needed = p.replica.BeginVerification(h); needed {
-			parts, partitions = append(parts, i), append(partitions, txn.Partition{Topic: p.name, Index: p.id.Index})
+			continue
+		}
+		verification, needed := p.replica.BeginVerification(h)
+		p.verification = verification
+		if needed {
+			indexes = append(indexes, i)
+			partitions = append(partitions, txn.Partition{Topic: p.topicName, Index: p.id.Index})
 		}
 	}
-	if len(parts) == 0 {
+	if len(indexes) == 0 {
 		return
 	}
 	failed := op.handler.transactions.Verify(op.req.Context(), r, partitions)
-	for k, i := range parts {
+	for k, i := range indexes {
 		if code := failed[partitions[k]]; code != nil {
 			op.rejectUnverified(i, verificationError(op.req, r, code))
 		} else {
-			op.parts[i].verification.Confirmed, op.parts[i].verification.NewEpoch = true, r.Version >= txn.TV2
+			op.partitions[i].verification.Confirmed = true
+			op.partitions[i].verification.NewEpoch = r.Version >= txn.TV2
 		}
 	}
 }
 
 func (op *produceOp) rejectUnverified(index int, err error) {
-	p := &op.parts[index]
+	p := &op.partitions[index]
 	op.reject(index, p.records, err)
 	p.valid.Release()
 	p.forgetBatch()

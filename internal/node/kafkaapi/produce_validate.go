@@ -33,8 +33,8 @@ func (e *produceError) Error() string { return e.message }
 // validateAhead validates the batches up to the first that needs recompression, whose result holds memory until it is
 // appended. Later batches must not use up the request's decompression budget first, or no retry would append anything.
 func (op *produceOp) validateAhead() {
-	for ; op.validated < len(op.parts); op.validated++ {
-		p := &op.parts[op.validated]
+	for ; op.validated < len(op.partitions); op.validated++ {
+		p := &op.partitions[op.validated]
 		if p.replica == nil {
 			continue
 		}
@@ -109,9 +109,10 @@ func (op *produceOp) listInvalid(index int, invalid []batch.RecordError) {
 	listed := make([]kmsg.ProduceResponseTopicPartitionErrorRecord, min(len(invalid), 1+maxRecordErrors-op.recordErrors))
 	op.recordErrors += len(listed) - 1
 	for i := range listed {
-		listed[i].RelativeOffset, listed[i].ErrorMessage = invalid[i].Index, new(invalid[i].Error())
+		listed[i].RelativeOffset = invalid[i].Index
+		listed[i].ErrorMessage = new(invalid[i].Error())
 	}
 	op.mu.Lock()
 	defer op.mu.Unlock()
-	op.parts[index].part.ErrorRecords = listed
+	op.partitions[index].result.ErrorRecords = listed
 }
