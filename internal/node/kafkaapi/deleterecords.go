@@ -25,7 +25,7 @@ type logHandler struct {
 	metrics  *Metrics
 }
 
-// deleteOp is one DeleteRecords request on its way: its partitions complete one by one.
+// deleteOp is one DeleteRecords request in progress. Its partitions complete independently.
 type deleteOp struct {
 	handler *logHandler
 	req     *wire.Request
@@ -41,9 +41,9 @@ type deletePart struct {
 	part  kmsg.DeleteRecordsResponseTopicPartition
 }
 
-// DeleteRecords moves the starts of logs that this node leads. Each is answered when the live and the electable
-// replicas have durably followed, or when the time is over. Before success is told, log-start-offset-checkpoint has the new start: Kafka
-// writes it by and by, so that a crash may bring deleted records back.
+// deleteRecords advances the log start offsets of partitions that this broker leads. A partition completes once its live
+// and electable replicas have stored the offset, or after the timeout. The broker writes log-start-offset-checkpoint before it
+// reports success. Kafka writes it periodically, so a crash there can bring deleted records back.
 func (h *logHandler) deleteRecords(req *wire.Request) {
 	body := req.Body.(*kmsg.DeleteRecordsRequest)
 	op := &deleteOp{handler: h, req: req, resp: kmsg.NewPtrDeleteRecordsResponse(), remaining: 1}
@@ -100,7 +100,7 @@ func (h *logHandler) deleteRecords(req *wire.Request) {
 	op.finishOne()
 }
 
-// done takes one partition's result; it may be called from any goroutine, without locks of a replica.
+// done records one partition's result; it may be called from any goroutine, without locks of a replica.
 func (op *deleteOp) done(index int, result replication.Deletion) {
 	op.mu.Lock()
 	part := &op.parts[index].part

@@ -18,7 +18,7 @@ import (
 	"github.com/highwater-io/highwater/pkg/replication"
 )
 
-// fetchMaxBytes bounds the records of an answer, whatever is asked for: Kafka's fetch.max.bytes.
+// fetchMaxBytes limits the records in a response, whatever the request specifies. It is Kafka's fetch.max.bytes.
 const fetchMaxBytes = 55 << 20
 
 // Isolation levels (KIP-98).
@@ -49,13 +49,13 @@ type fetchHandler struct {
 	readAsFollower atomic.Bool
 }
 
-// fetchOp is one Fetch request of a follower or a consumer. The partitions of its reader that have news are looked at,
-// the others are parked at their replicas, and it is evaluated again when one of them wakes it or its time is over. At
-// most one evaluation of a reader runs at a time, that of its oldest request.
+// fetchOp is one Fetch request of a follower or a consumer. An evaluation reads the partitions that have changed. If
+// they have less than minBytes, the fetch is delayed, and evaluated again when a replica wakes it or its deadline passes.
+// At most one evaluation of a reader runs at a time, that of its oldest request.
 type fetchOp struct {
 	reader   *fetchReader
 	req      *wire.Request
-	full     bool // the answer names every partition
+	full     bool // the response lists every partition
 	minBytes int
 	maxBytes int
 	deadline ident.Instant
@@ -73,7 +73,7 @@ type fetchOp struct {
 	// Guarded by the reader's mutex.
 	evaluating bool
 	again      bool // woken while evaluating
-	answered   bool
+	responded  bool
 	expired    bool // before its deadline, to free memory
 	overtaken  bool // by the reader's next request
 	withheld   bool // the response is empty, because its records exceed the consumer's quota
@@ -81,7 +81,7 @@ type fetchOp struct {
 	stopConfirming context.CancelFunc
 }
 
-// handle starts a Fetch request: in the session that it names, in a new one, or outside of any (KIP-227).
+// handle starts a Fetch request: in the session that it names, in a new session, or without one.
 func (h *fetchHandler) handle(req *wire.Request) {
 	body := req.Body.(*kmsg.FetchRequest)
 	if !validIsolation(body.IsolationLevel) {
@@ -106,7 +106,7 @@ func (h *fetchHandler) handle(req *wire.Request) {
 	if limit, ok := lookupQuota(h.quotas, req, quota.Fetch); ok && follower < 0 {
 		op.maxBytes = limit.CapBytes(op.maxBytes)
 	}
-	// Kafka's bound, too: more than may be sent is never there.
+	// As in Kafka, the fetch does not wait for more than the response can hold.
 	op.minBytes = min(op.minBytes, op.maxBytes)
 	if body.SessionEpoch != replication.InitialSessionEpoch && body.SessionEpoch != replication.FinalSessionEpoch {
 		h.sessions.resume(op, body)
@@ -116,7 +116,8 @@ func (h *fetchHandler) handle(req *wire.Request) {
 		h.sessions.end(req, body)
 	}
 	reader := newFetchReader(h, req, body)
-	op.reader, op.full = reader, true
+	op.reader = reader
+	op.full = true
 	reader.op = op
 	if partitions := countPartitions(body); partitions > 0 && body.SessionEpoch == replication.InitialSessionEpoch {
 		h.sessions.add(reader, body, partitions)
@@ -132,7 +133,7 @@ func countPartitions(body *kmsg.FetchRequest) (n int) {
 	return n
 }
 
-// begin takes over what the request asks, unless it has done so. No partition of the reader is being evaluated.
+// begin applies the request to its reader, at most once. No partition of the reader is being evaluated.
 func (op *fetchOp) begin() {
 	if op.begun {
 		return
@@ -146,8 +147,9 @@ func (op *fetchOp) begin() {
 	r.parts.Begin()
 	op.stopGone = context.AfterFunc(op.req.Context(), op.wake)
 	size := r.parts.Len()
-	if !op.full && size == 0 { // then the session is over
-		op.full, r.closed = true, true
+	if !op.full && size == 0 { // A session ends with its last partition.
+		op.full = true
+		r.closed = true
 	}
 	r.mu.Unlock()
 	for _, p := range forgotten {
@@ -177,7 +179,7 @@ func (op *fetchOp) wake() {
 // wakeLocked schedules another evaluation on in, which may be nil. The reader's mutex is held.
 func (op *fetchOp) wakeLocked(in *loop.Inline) {
 	switch {
-	case op.answered:
+	case op.responded:
 	case op.evaluating:
 		op.again = true
 		if op.stopConfirming != nil && op.interrupted() {
@@ -194,24 +196,24 @@ func (op *fetchOp) Run(in *loop.Inline) {
 	op.fetchScratch = fetchScratches.Get().(*fetchScratch)
 	defer op.recycle() // bound to this scratch now: after wait, another goroutine may run the fetch
 	op.beginQueued()
-	enough := op.look(in)
+	enough := op.evaluate(in)
 	if op.needsConfirmation() {
 		op.confirmAndRepeat()
 		return
 	}
-	if enough || op.over() {
+	if enough || op.waitEnded() {
 		op.finish(enough, in)
 		return
 	}
 	op.release()
-	op.park()
+	op.watchPartitions()
 	if !op.wait() {
 		in.Go(op)
 	}
 }
 
-// over says whether the request is answered with what there is.
-func (op *fetchOp) over() bool {
+// waitEnded reports whether the fetch must respond even with less than minBytes.
+func (op *fetchOp) waitEnded() bool {
 	if op.reader.handler.clock.Now() >= op.deadline || op.req.Context().Err() != nil {
 		return true
 	}
@@ -225,7 +227,7 @@ func (op *fetchOp) interrupted() bool {
 	return op.expired || op.overtaken || op.reader.closed || op.reader.windowExceeded()
 }
 
-// wait ends an evaluation that found too little, unless something has come meanwhile.
+// wait delays the fetch after an evaluation that found too little. It returns false if the fetch was woken meanwhile.
 func (op *fetchOp) wait() bool {
 	r := op.reader
 	r.mu.Lock()
@@ -243,7 +245,7 @@ func (op *fetchOp) wait() bool {
 	return true
 }
 
-// finish answers, and lets the reader's next request begin if that has come already.
+// finish responds, and starts the reader's next request if that has arrived.
 func (op *fetchOp) finish(enough bool, in *loop.Inline) {
 	op.stopGone()
 	if op.timer != nil {
@@ -251,7 +253,7 @@ func (op *fetchOp) finish(enough bool, in *loop.Inline) {
 	}
 	r := op.reader
 	r.mu.Lock()
-	op.answered = true
+	op.responded = true
 	resp := wire.FetchResult{ThrottleMillis: op.req.ThrottleMillis}
 	switch {
 	case op.overtaken:
@@ -267,19 +269,20 @@ func (op *fetchOp) finish(enough bool, in *loop.Inline) {
 	// Clients accept an empty response to a full fetch only without a session, and then repeat the full fetch.
 	abandoned := op.withheld && op.full && r.session
 	if abandoned {
-		r.closed, resp.SessionID = true, replication.NoSession
+		r.closed = true
+		resp.SessionID = replication.NoSession
 	}
 	bytes := 0
 	if resp.ErrorCode == 0 && !op.withheld {
 		for i, p := range op.round {
-			l := &op.looked[i]
+			l := &op.results[i]
 			if op.full || p.Tells(l.result, l.bytes > 0) {
 				p.Told(l.result)
 				l.placeIn(&p.Of.stream)
-				op.answers = append(op.answers, l)
+				op.listed = append(op.listed, l)
 				bytes += l.bytes
 				if r.consumer && l.bytes > 0 {
-					p.Of.watch.CountTraffic(r.handler.zones.flowTo(l.ask.Rack), int64(l.bytes))
+					p.Of.watch.CountTraffic(r.handler.zones.flowTo(l.request.Rack), int64(l.bytes))
 				}
 			}
 		}
@@ -292,12 +295,12 @@ func (op *fetchOp) finish(enough bool, in *loop.Inline) {
 		r.handler.sessions.abandon(r)
 	}
 	if ended {
-		r.unparkAll()
+		r.cancelWatches()
 	}
 	r.handler.metrics.fetched(r.consumer, bytes, !enough && resp.ErrorCode == 0 && op.req.Context().Err() == nil)
 	r.handler.zones.sent(r, bytes)
 	if !r.consumer {
-		r.handler.metrics.copied(r.handler.replicas.Image(), r.replica, op.answers)
+		r.handler.metrics.copied(r.handler.replicas.Image(), r.replica, op.listed)
 	}
 
 	op.req.HoldResponse()
@@ -306,9 +309,9 @@ func (op *fetchOp) finish(enough bool, in *loop.Inline) {
 		op.req.ReplyRaw(wire.EncodeFetch(op.req.Version, &resp))
 	} else {
 		if !r.consumer && r.byID && op.req.Context().Err() == nil {
-			for _, l := range op.answers {
+			for _, l := range op.listed {
 				if l.bytes > 0 {
-					r.handler.followers.FollowerServed(r.replica, l.id, l.result.From, l.result.From > l.ask.Offset)
+					r.handler.followers.FollowerServed(r.replica, l.id, l.result.From, l.result.From > l.request.Offset)
 				}
 			}
 		}
@@ -322,7 +325,7 @@ func (op *fetchOp) finish(enough bool, in *loop.Inline) {
 	}
 	op.req.Flush()
 	for _, later := range unserved {
-		later.refuse(kerr.FetchSessionIDNotFound)
+		later.reject(kerr.FetchSessionIDNotFound)
 	}
 	if next != nil {
 		next.begin()
@@ -330,8 +333,8 @@ func (op *fetchOp) finish(enough bool, in *loop.Inline) {
 	}
 }
 
-// refuse answers a request that was never evaluated.
-func (op *fetchOp) refuse(code *kerr.Error) {
+// reject responds to a request that was never evaluated.
+func (op *fetchOp) reject(code *kerr.Error) {
 	if op.begun {
 		op.stopGone()
 	}
@@ -342,20 +345,21 @@ func (op *fetchOp) refuse(code *kerr.Error) {
 // noAbortedTransactions is encoded as an empty list, where nil is encoded as null.
 var noAbortedTransactions = []kmsg.FetchResponseTopicPartitionAbortedTransaction{}
 
-// reply sends the answers, those of one topic that follow each other together.
+// reply sends the response. Consecutive partitions of a topic share its entry.
 func (op *fetchOp) reply(resp *wire.FetchResult) {
 	h := op.reader.handler
 	image := h.replicas.Image()
 	hinted := map[ident.NodeID]bool{}
 	var last replication.FetchKey
-	op.partitions = slices.Grow(op.partitions, len(op.answers))[:len(op.answers)]
+	op.partitions = slices.Grow(op.partitions, len(op.listed))[:len(op.listed)]
 	partitions := op.partitions[:0]
-	for _, l := range op.answers {
-		a := &l.answer
+	for _, l := range op.listed {
+		a := &l.response
 		switch a.ErrorCode {
 		case kerr.NotLeaderForPartition.Code, kerr.FencedLeaderEpoch.Code:
 			if leader, epoch, ok := leaderOf(image, l.id); ok && op.req.Version >= 12 && !l.unconfirmed {
-				a.CurrentLeader.LeaderID, a.CurrentLeader.LeaderEpoch = int32(leader), int32(epoch)
+				a.CurrentLeader.LeaderID = int32(leader)
+				a.CurrentLeader.LeaderEpoch = int32(epoch)
 				hinted[leader] = op.reader.consumer
 			}
 		case kerr.OffsetOutOfRange.Code:
@@ -388,7 +392,7 @@ func (op *fetchOp) reply(resp *wire.FetchResult) {
 	op.req.ReplyRaw(wire.EncodeFetch(op.req.Version, resp))
 }
 
-// fetchKey is the name under which a partition of a request stands in a session.
+// fetchKey identifies a requested partition within a session.
 func fetchKey(byID bool, name string, id [16]byte, index int32) replication.FetchKey {
 	if byID {
 		return replication.FetchKey{Topic: id, Index: index}

@@ -20,12 +20,12 @@ import (
 
 // partitionFetchResult is the outcome of a fetch for one partition.
 type partitionFetchResult struct {
-	key    replication.FetchKey
-	id     ident.TopicPartition
-	ask    exec.Fetch
-	result replication.FetchAnswer
-	answer wire.FetchPartition
-	bytes  int
+	key      replication.FetchKey
+	id       ident.TopicPartition
+	request  exec.Fetch
+	result   replication.FetchAnswer
+	response wire.FetchPartition
+	bytes    int
 	// through is exec.FetchResult.Through.
 	through replication.EpochEnd
 	urgent  bool
@@ -33,16 +33,16 @@ type partitionFetchResult struct {
 	unconfirmed bool
 }
 
-// lacksPosition reports whether the reader has got to an offset or epoch that this leader's log has not.
+// lacksPosition reports whether the reader's offset or epoch is missing from this leader's log.
 func (l *partitionFetchResult) lacksPosition() bool {
-	return !l.result.AtFollower && l.result.Diverging != replication.NoEpochEnd && l.ask.Offset >= l.result.LogStart
+	return !l.result.AtFollower && l.result.Diverging != replication.NoEpochEnd && l.request.Offset >= l.result.LogStart
 }
 
 // needsConfirmation reports whether the evaluation must be repeated once op.leads is known.
 func (op *fetchOp) needsConfirmation() bool {
 	if op.reader.consumer && op.leads == nil {
-		for i := range op.looked {
-			if op.looked[i].unconfirmed {
+		for i := range op.results {
+			if op.results[i].unconfirmed {
 				return true
 			}
 		}
@@ -50,39 +50,39 @@ func (op *fetchOp) needsConfirmation() bool {
 	return false
 }
 
-// idle says that there is nothing that the reader waits for.
+// idle reports whether the partition has neither records nor anything else for the reader.
 func (l *partitionFetchResult) idle() bool {
 	return l.result.Code == replication.None && l.result.Diverging == replication.NoEpochEnd &&
-		l.result.From >= l.result.Below && !l.tells()
+		l.result.From >= l.result.Below && !l.forcesResponse()
 }
 
-// tells says whether the request is answered because of it, whatever the bytes.
-func (l *partitionFetchResult) tells() bool {
-	return l.result.Code != replication.None || l.result.Diverging != replication.NoEpochEnd || l.result.TellsLogStart(l.ask.Fetch) ||
+// forcesResponse reports whether the result ends the wait regardless of minBytes.
+func (l *partitionFetchResult) forcesResponse() bool {
+	return l.result.Code != replication.None || l.result.Diverging != replication.NoEpochEnd || l.result.TellsLogStart(l.request.Fetch) ||
 		l.result.Redirect || l.urgent
 }
 
-// verdict says what the session is to do with the i-th partition of the round.
+// verdict returns the next state, in the session, of the i-th partition of the round.
 func (op *fetchOp) verdict(i int) replication.Verdict {
-	l := &op.looked[i]
+	l := &op.results[i]
 	switch {
-	case !op.answered && op.full || op.overtaken || op.withheld:
+	case !op.responded && op.full || op.overtaken || op.withheld:
 		return replication.Waiting
 	case l.idle() && !op.round[i].Tells(l.result, false):
 		return replication.Parked
-	case op.answered && (l.bytes > 0 || l.tells()):
+	case op.responded && (l.bytes > 0 || l.forcesResponse()):
 		return replication.Served
 	}
-	return replication.Waiting // for enough, for room for its records, or for the answer that tells its news
+	return replication.Waiting // for minBytes, for room for its records, or for a response that reports its change
 }
 
-// lookLimit is for how long a request of a session goes from replica to replica when it has enough. A replica that writes
-// to a slow disk keeps it waiting, and many of them would until the reader gives up.
-const lookLimit = 500 * time.Millisecond
+// evaluationLimit is how long an evaluation that can already respond continues to read partitions. Each replica that
+// writes to a slow disk delays it, and many of them would make the request time out.
+const evaluationLimit = 500 * time.Millisecond
 
-// look asks the replicas of all partitions that have news, in the order of their turns, and says whether there is enough
-// to answer: records, an error, or a divergence.
-func (op *fetchOp) look(in *loop.Inline) bool {
+// evaluate reads the partitions that have changed, in the session's order. It reports whether there is enough to respond:
+// minBytes of records, an error, or a diverging epoch.
+func (op *fetchOp) evaluate(in *loop.Inline) bool {
 	r := op.reader
 	r.mu.Lock()
 	if !op.overtaken { // otherwise the next request reads them
@@ -90,17 +90,18 @@ func (op *fetchOp) look(in *loop.Inline) bool {
 	}
 	empty := r.parts.Len() == 0
 	r.mu.Unlock()
-	op.looked, op.remoteHeld = slices.Grow(op.looked, len(op.round))[:len(op.round)], 0
-	// A fetch of nothing waits for nothing: no partition could ever wake it.
+	op.results = slices.Grow(op.results, len(op.round))[:len(op.round)]
+	op.remoteHeld = 0
+	// A fetch without partitions responds immediately, because nothing could wake it.
 	total, enough := 0, empty || op.minBytes <= 0
 	image := r.handler.replicas.Image()
-	limit := r.handler.clock.Now().Add(lookLimit)
+	limit := r.handler.clock.Now().Add(evaluationLimit)
 	rack := readableRack(image, r.rack, op.req.ListenerName())
 	for i, p := range op.round {
-		l := &op.looked[i]
-		op.lookAt(image, rack, p, l, total, in)
+		l := &op.results[i]
+		op.readPartition(image, rack, p, l, total, in)
 		total += l.bytes
-		enough = enough || l.tells() || total >= op.minBytes
+		enough = enough || l.forcesResponse() || total >= op.minBytes
 		if enough && op.mayOmit() && r.handler.clock.Now() >= limit {
 			op.endRound(i + 1)
 			break
@@ -119,46 +120,52 @@ func (op *fetchOp) endRound(n int) {
 	defer op.reader.mu.Unlock()
 	op.reader.parts.Return(op.round[n:], func(int) replication.Verdict { return replication.Waiting })
 	clear(op.round[n:])
-	clear(op.looked[n:])
-	op.round, op.looked = op.round[:n], op.looked[:n]
+	clear(op.results[n:])
+	op.round = op.round[:n]
+	op.results = op.results[:n]
 }
 
-// lookAt asks the replica of one partition. One of a session that has nothing is parked at once.
-func (op *fetchOp) lookAt(image *metadata.Image, rack string, p *readerPart, l *partitionFetchResult, total int, in *loop.Inline) {
+// readPartition reads one replica. In a session, an idle partition starts to watch its replica in the same call.
+func (op *fetchOp) readPartition(image *metadata.Image, rack string, p *readerPart, l *partitionFetchResult, total int, in *loop.Inline) {
 	r := op.reader
-	*l = partitionFetchResult{key: p.Key, answer: wire.NewFetchPartition(p.Key.Index)}
-	l.ask = exec.Fetch{Fetch: p.Look(), MaxBytes: max(0, min(p.MaxBytes, op.maxBytes-total))}
-	l.ask.MinOne = total == 0 && !op.probes()
-	l.ask.Rack, l.ask.ReadCommitted = rack, op.readCommitted && r.consumer
-	l.ask.Sent = p.Of.stream.Sent()
+	*l = partitionFetchResult{key: p.Key, response: wire.NewFetchPartition(p.Key.Index)}
+	l.request = exec.Fetch{Fetch: p.Look(), MaxBytes: max(0, min(p.MaxBytes, op.maxBytes-total))}
+	l.request.MinOne = total == 0 && !op.probes()
+	l.request.Rack = rack
+	l.request.ReadCommitted = op.readCommitted && r.consumer
+	l.request.Sent = p.Of.stream.Sent()
 	replica, code := op.find(image, p, l)
 	if code != nil {
-		l.refuse(code)
+		l.reject(code)
 		return
 	}
 	slot := &p.Of
 	if slot.reader == nil {
-		slot.reader, slot.part = r, p
+		slot.reader = r
+		slot.part = p
 	}
-	result, open := slot.watch.Fetch(replica, l.ask, slot, in, func(result replication.FetchAnswer) bool {
-		l.result, l.urgent = result, r.session && p.Urgent(result)
+	result, open := slot.watch.Fetch(replica, l.request, slot, in, func(result replication.FetchAnswer) bool {
+		l.result = result
+		l.urgent = r.session && p.Urgent(result)
 		return r.session && l.idle()
 	})
 	l.unconfirmed = open && r.consumer && l.lacksPosition() && (op.leads == nil || !op.leads(l.id))
 	if !open || l.unconfirmed {
-		l.refuse(kerr.NotLeaderForPartition)
+		l.reject(kerr.NotLeaderForPartition)
 		return
 	}
 	if l.result.AtFollower {
 		r.handler.readAsFollower.Store(true)
 	}
-	if l.fill(result); result.Remote {
+	l.fill(result)
+	if result.Remote {
 		op.readRemote(l, slot)
 	}
-	fetchtag.SetLeaderLog(&l.answer.UnknownTags, result.LeaderLog)
+	fetchtag.SetLeaderLog(&l.response.UnknownTags, result.LeaderLog)
 }
 
-// find resolves the partition by today's metadata: a topic may have been made, deleted or made anew since it was asked for.
+// find resolves the partition in the current metadata, because its topic may have been created, deleted or recreated
+// since the session added it.
 func (op *fetchOp) find(image *metadata.Image, p *readerPart, l *partitionFetchResult) (*replicas.Replica, *kerr.Error) {
 	r := op.reader
 	var topic *metadata.Topic
@@ -175,18 +182,19 @@ func (op *fetchOp) find(image *metadata.Image, p *readerPart, l *partitionFetchR
 	return r.handler.replicas.Hosted(topic, p.Key.Index)
 }
 
-// refuse is for a partition that isn't read at all.
-func (l *partitionFetchResult) refuse(code *kerr.Error) {
+// reject replaces the result with an error.
+func (l *partitionFetchResult) reject(code *kerr.Error) {
 	l.result = replication.FetchAnswer{
 		Code: replication.Code(code.Code), HighWatermark: ident.UnknownOffset, LogStart: ident.UnknownOffset, Diverging: replication.NoEpochEnd,
 	}
-	l.answer.ErrorCode = code.Code
+	l.response.ErrorCode = code.Code
 }
 
 func (l *partitionFetchResult) fill(result exec.FetchResult) {
-	a := &l.answer
+	a := &l.response
 	a.ErrorCode = int16(l.result.Code)
-	a.HighWatermark, a.LogStartOffset = int64(l.result.HighWatermark), int64(l.result.LogStart)
+	a.HighWatermark = int64(l.result.HighWatermark)
+	a.LogStartOffset = int64(l.result.LogStart)
 	a.LastStableOffset = int64(result.LastStable)
 	for _, t := range result.Aborted {
 		a.AbortedTransactions = append(a.AbortedTransactions, kmsg.FetchResponseTopicPartitionAbortedTransaction{ProducerID: t.ProducerID, FirstOffset: int64(t.First)})
@@ -195,20 +203,23 @@ func (l *partitionFetchResult) fill(result exec.FetchResult) {
 		a.PreferredReadReplica = int32(l.result.Preferred)
 	}
 	if l.result.Diverging != replication.NoEpochEnd {
-		a.DivergingEpoch.Epoch, a.DivergingEpoch.EndOffset = int32(l.result.Diverging.Epoch), int64(l.result.Diverging.End)
+		a.DivergingEpoch.Epoch = int32(l.result.Diverging.Epoch)
+		a.DivergingEpoch.EndOffset = int64(l.result.Diverging.End)
 	}
-	l.bytes, l.through = result.Records.Bytes, result.Through
+	l.bytes = result.Records.Bytes
+	l.through = result.Through
 	if len(result.Records.Ranges) > 0 {
 		records := result.Records // escapes, so it is copied only here
 		a.Records = segmentsOf(records)
 		a.Release = records.Release
 	}
 	if len(result.Seed) > 0 {
-		l.bytes, a.Records = len(result.Seed), []wire.Segment{{Bytes: result.Seed}}
+		l.bytes = len(result.Seed)
+		a.Records = []wire.Segment{{Bytes: result.Seed}}
 	}
 }
 
-// segmentsOf makes a log's file ranges parts of a response.
+// segmentsOf converts a log's file ranges to segments of a response.
 func segmentsOf(chunk log.Chunk) []wire.Segment {
 	segments := make([]wire.Segment, 0, len(chunk.Ranges))
 	for _, r := range chunk.Ranges {
@@ -217,25 +228,25 @@ func segmentsOf(chunk log.Chunk) []wire.Segment {
 	return segments
 }
 
-// release lets go of the records that were found.
+// release frees the records that the evaluation has found.
 func (op *fetchOp) release() {
-	for i := range op.looked {
-		if a := &op.looked[i].answer; a.Release != nil {
+	for i := range op.results {
+		if a := &op.results[i].response; a.Release != nil {
 			a.Release()
 			a.Release = nil
 		}
 	}
 }
 
-// park has every partition that was looked at wake the reader when there is more.
-func (op *fetchOp) park() {
+// watchPartitions has the replica of each evaluated partition wake the reader when it changes.
+func (op *fetchOp) watchPartitions() {
 	for i, p := range op.round {
-		l := &op.looked[i]
-		if l.tells() || op.reader.session && l.idle() {
-			continue // lookAt has parked the idle ones of a session
+		l := &op.results[i]
+		if l.forcesResponse() || op.reader.session && l.idle() {
+			continue // readPartition already watches the idle partitions of a session
 		}
-		if !p.Of.watch.Delay(l.ask, l.result.Below, &p.Of) {
-			op.reader.news(p, true, nil)
+		if !p.Of.watch.Delay(l.request, l.result.Below, &p.Of) {
+			op.reader.partitionChanged(p, true, nil)
 		}
 	}
 }

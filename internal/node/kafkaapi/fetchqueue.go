@@ -67,8 +67,8 @@ func (r *fetchReader) advanceQueue(ended bool) (next *fetchOp, unserved []*fetch
 
 // leavesRecords reports whether a size limit has kept records out of the response.
 func (op *fetchOp) leavesRecords() bool {
-	for i := range op.looked {
-		if l := &op.looked[i]; l.result.Code == replication.None && max(l.result.From, l.through.End) < l.result.Below {
+	for i := range op.results {
+		if l := &op.results[i]; l.result.Code == replication.None && max(l.result.From, l.through.End) < l.result.Below {
 			return true
 		}
 	}
@@ -77,7 +77,7 @@ func (op *fetchOp) leavesRecords() bool {
 
 // placeIn records that the result is sent, and marks its place in the partition's stream, if there is one.
 func (l *partitionFetchResult) placeIn(stream *fetchstream.Sender) {
-	if span, ok := stream.Respond(max(l.result.From, l.ask.Offset), l.through); ok {
-		fetchtag.SetSpan(&l.answer.UnknownTags, span)
+	if span, ok := stream.Respond(max(l.result.From, l.request.Offset), l.through); ok {
+		fetchtag.SetSpan(&l.response.UnknownTags, span)
 	}
 }

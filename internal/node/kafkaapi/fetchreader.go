@@ -16,10 +16,10 @@ import (
 	"github.com/highwater-io/highwater/pkg/replication"
 )
 
-// fetchReader is who asks in Fetch requests, and for what: over all requests of a session, or in a single one.
+// fetchReader is a consumer or follower with the partitions that it fetches, throughout a session or for one request.
 //
-// Its partitions are parked at their replicas while they have nothing new, over many requests in a session, and the
-// replicas tell of news (news): so a request costs what has happened, not what is asked for.
+// An idle partition watches its replica across the requests of a session, and is read again only after the replica has
+// called partitionChanged. So the cost of a request depends on the partitions that have changed, not on their total.
 type fetchReader struct {
 	handler   *fetchHandler
 	consumer  bool
@@ -37,11 +37,11 @@ type fetchReader struct {
 	parts       *replication.FetchSession[readerSlot]
 	brokerEpoch int64
 	aclChanges  uint64   // the broker's count when the last request began
-	op          *fetchOp // under way
+	op          *fetchOp // in progress
 	// queue has the later requests, oldest first: one that overtook op, or those of a pipelined follower.
 	queue  []*fetchOp
 	window int  // that the latest request specified
-	closed bool // the session is over
+	closed bool // the session has ended
 	// early, if set, is closed when the session epoch advances. See awaitPredecessor.
 	early chan struct{}
 }
@@ -59,7 +59,7 @@ type readerSlot struct {
 }
 
 // Changed implements replicas.Watcher.
-func (s *readerSlot) Changed(wake bool, in *loop.Inline) { s.reader.news(s.part, wake, in) }
+func (s *readerSlot) Changed(wake bool, in *loop.Inline) { s.reader.partitionChanged(s.part, wake, in) }
 
 // Session implements replicas.Watcher.
 func (s *readerSlot) Session() replication.Reader {
@@ -78,11 +78,10 @@ func newFetchReader(h *fetchHandler, req *wire.Request, body *kmsg.FetchRequest)
 	}
 }
 
-// LastAsked is replication.Reader's.
+// LastAsked implements replication.Reader.
 func (r *fetchReader) LastAsked() ident.Instant { return ident.Instant(r.lastAsked.Load()) }
 
-// update takes over what a request changes and returns the partitions that are not asked for any more. The mutex is
-// held.
+// update applies a request's changes, and returns the partitions that it removes. The mutex is held.
 func (r *fetchReader) update(body *kmsg.FetchRequest) (forgotten []*readerPart) {
 	for i := range body.ForgottenTopics {
 		t := &body.ForgottenTopics[i]
@@ -93,7 +92,7 @@ func (r *fetchReader) update(body *kmsg.FetchRequest) (forgotten []*readerPart) 
 		}
 	}
 	if _, epoch := wire.FetchReplica(body); epoch != r.brokerEpoch {
-		// The follower has registered anew. What it holds is to be counted for its new self.
+		// The follower has re-registered, so the leader must record its offsets under the new broker epoch.
 		r.brokerEpoch = epoch
 		r.parts.All(func(p *readerPart) {
 			p.Ask.BrokerEpoch = epoch
@@ -155,9 +154,9 @@ func (r *fetchReader) advanceEpoch() {
 // optionalEpoch treats every negative epoch of a Fetch request as absent, as Kafka does.
 func optionalEpoch(epoch int32) ident.Epoch { return max(ident.Epoch(epoch), ident.UnknownEpoch) }
 
-// news is told by a replica at which a partition is parked. With wake the request that waits is evaluated; else, for a
-// high watermark or a log start that moved, the next answer tells it.
-func (r *fetchReader) news(p *readerPart, wake bool, in *loop.Inline) {
+// partitionChanged is called by a watched replica. With wake, the delayed fetch is evaluated again. Otherwise only the
+// high watermark or the log start has moved, which the next response reports.
+func (r *fetchReader) partitionChanged(p *readerPart, wake bool, in *loop.Inline) {
 	if r.consumer {
 		in = nil // a consumer chooses how much its evaluation costs, so it must not delay replication
 	}
@@ -169,7 +168,7 @@ func (r *fetchReader) news(p *readerPart, wake bool, in *loop.Inline) {
 	}
 }
 
-// close ends a session: nobody waits at a replica for it any more.
+// close ends a session and cancels its watches.
 func (r *fetchReader) close() {
 	r.mu.Lock()
 	r.closed = true
@@ -179,11 +178,11 @@ func (r *fetchReader) close() {
 	}
 	r.mu.Unlock()
 	if !busy {
-		go r.unparkAll() // it waits for each replica's write, which must not delay the session that replaces this one
+		go r.cancelWatches() // it waits for each replica's write, which must not delay the session that replaces this one
 	}
 }
 
-// unparkAll is for a reader whose last request has ended.
-func (r *fetchReader) unparkAll() {
+// cancelWatches is called after the reader's last request has ended.
+func (r *fetchReader) cancelWatches() {
 	r.parts.All(func(p *readerPart) { p.Of.watch.Cancel() })
 }

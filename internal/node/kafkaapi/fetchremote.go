@@ -19,7 +19,7 @@ func (op *fetchOp) readRemote(l *partitionFetchResult, slot *readerSlot) {
 	records := tiering.Records{Invalid: true}
 	if h.remote != nil {
 		q := tiering.Query{Partition: l.id, Waiter: slot, Held: op.remoteHeld, Selection: layout.Selection{
-			From: l.result.From, Below: l.result.Below, MaxBytes: l.ask.MaxBytes, MinOne: l.ask.MinOne,
+			From: l.result.From, Below: l.result.Below, MaxBytes: l.request.MaxBytes, MinOne: l.request.MinOne,
 		}}
 		if h.tenancy.limitsToShare(op.req) {
 			q.Principal = op.req.Principal.String()
@@ -27,17 +27,19 @@ func (op *fetchOp) readRemote(l *partitionFetchResult, slot *readerSlot) {
 		records = h.remote(q)
 	}
 	if records.Invalid {
-		l.answer = wire.NewFetchPartition(l.key.Index)
-		l.refuse(kerr.KafkaStorageError)
+		l.response = wire.NewFetchPartition(l.key.Index)
+		l.reject(kerr.KafkaStorageError)
 	}
 	op.remoteHeld += records.Held
-	a := &l.answer
+	a := &l.response
 	// Waiting for fetch.min.bytes would gain nothing, because a response gets no more than the cache has.
-	l.bytes, l.urgent, a.Release = records.Bytes, l.urgent || records.Bytes > 0, records.Release
+	l.urgent = l.urgent || records.Bytes > 0
+	l.bytes = records.Bytes
+	a.Release = records.Release
 	for _, batches := range records.Batches {
 		a.Records = append(a.Records, wire.Segment{Bytes: batches, Lent: true})
 	}
-	if l.ask.ReadCommitted {
+	if l.request.ReadCommitted {
 		for _, t := range records.Aborts {
 			a.AbortedTransactions = append(a.AbortedTransactions, kmsg.FetchResponseTopicPartitionAbortedTransaction{ProducerID: t.ProducerID, FirstOffset: int64(t.First)})
 		}

@@ -13,8 +13,8 @@ const smallScratch = 512
 // refer to it.
 type fetchScratch struct {
 	round      []*readerPart           // that the evaluation reads
-	looked     []partitionFetchResult  // in the order of round
-	answers    []*partitionFetchResult // those of looked that the response lists
+	results    []partitionFetchResult  // in the order of round
+	listed     []*partitionFetchResult // the results that the response lists
 	partitions []wire.FetchPartition   // of all topics of the response
 }
 
@@ -22,8 +22,8 @@ var fetchScratches = sync.Pool{New: func() any { return new(fetchScratch) }}
 
 // recycle pools a large scratch only while evaluations fill it, so that small requests do not retain the memory of a rare large one.
 func (s *fetchScratch) recycle() {
-	if cap(s.looked) <= max(smallScratch, 4*len(s.looked)) {
-		s.round, s.looked, s.answers, s.partitions = emptied(s.round), emptied(s.looked), emptied(s.answers), emptied(s.partitions)
+	if cap(s.results) <= max(smallScratch, 4*len(s.results)) {
+		s.round, s.results, s.listed, s.partitions = emptied(s.round), emptied(s.results), emptied(s.listed), emptied(s.partitions)
 		fetchScratches.Put(s)
 	}
 }

@@ -27,7 +27,7 @@ func newFetchSessions(c loop.Clock) *fetchSessions {
 	return &fetchSessions{clock: c, metrics: newFetchSessionMetrics(), cache: replication.NewSessionCache[*fetchReader]()}
 }
 
-// add makes a reader's fetch the first of a session, if there is a slot and memory for one.
+// add starts a session with a reader's first fetch, if there is a slot and memory for one.
 func (s *fetchSessions) add(r *fetchReader, body *kmsg.FetchRequest, partitions int) {
 	s.mu.Lock()
 	fits, evicted := s.reserve(r, body, partitions)
@@ -38,7 +38,9 @@ func (s *fetchSessions) add(r *fetchReader, body *kmsg.FetchRequest, partitions 
 		}
 		added, replaced := s.cache.Add(s.clock.Now(), id, r, !r.consumer, partitions)
 		if added != nil {
-			r.session, r.id, r.cached = true, id, added
+			r.session = true
+			r.id = id
+			r.cached = added
 		} else {
 			r.memory.release()
 		}
@@ -106,7 +108,7 @@ func (s *fetchSessions) closeEvicted(evicted []*fetchReader) {
 	}
 }
 
-// find is the session that a request names, if it is its own: nobody goes on with another's.
+// find returns the session that a request names, or nil if it belongs to another replica or principal.
 func (s *fetchSessions) find(req *wire.Request, body *kmsg.FetchRequest) *fetchReader {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -133,12 +135,12 @@ func (s *fetchSessions) end(req *wire.Request, body *kmsg.FetchRequest) {
 	r.close()
 }
 
-// resume goes on with a session. A request that comes while the one before is held back overtakes it: a reader does that
-// when it has a new question and the answer can wait no longer. A pipelined follower's request queues behind it instead.
+// resume continues a session. A request that arrives while the previous one is delayed overtakes it, which lets a reader
+// change its partitions without waiting. A pipelined follower's request queues behind it instead.
 func (s *fetchSessions) resume(op *fetchOp, body *kmsg.FetchRequest) {
 	r := s.find(op.req, body)
 	if r == nil {
-		op.refuse(kerr.FetchSessionIDNotFound)
+		op.reject(kerr.FetchSessionIDNotFound)
 		return
 	}
 	op.reader = r
@@ -157,7 +159,7 @@ func (s *fetchSessions) resume(op *fetchOp, body *kmsg.FetchRequest) {
 	}
 	if code != nil {
 		r.mu.Unlock()
-		op.refuse(code)
+		op.reject(code)
 		return
 	}
 	r.advanceEpoch()

@@ -14,7 +14,7 @@ import (
 	"github.com/highwater-io/highwater/internal/wire"
 )
 
-// forwardTimeout bounds a forwarded request whose body names no time-out of its own.
+// forwardTimeout bounds a forwarded request whose body names no timeout of its own.
 const forwardTimeout = 15 * time.Second
 
 // forwarder serves the APIs that change the metadata, by forwarding them to the active controller.
@@ -32,7 +32,7 @@ func (f *forwarder) forward(req *wire.Request, reject rejecter) {
 	if t, ok := req.Body.(kmsg.TimeoutRequest); ok && t.Timeout() > 0 {
 		timeout = time.Duration(t.Timeout()) * time.Millisecond
 	}
-	// Made now: the body's bytes are the connection's.
+	// The body refers to the connection's buffer, so it is encoded before the handler returns.
 	envelope := wire.NewEnvelope(req.Header, req.Body, req.Principal, req.RemoteAddr)
 	go func() {
 		// The client chooses the timeout, so it must not be a deadline: a missed deadline closes the shared connection.

@@ -116,7 +116,8 @@ func (op *fetchOp) confirmAndRepeat() {
 	op.fetchScratch = nil
 	ctx, cancel := context.WithCancel(op.req.Context())
 	op.reader.mu.Lock()
-	if op.stopConfirming = cancel; op.interrupted() {
+	op.stopConfirming = cancel
+	if op.interrupted() {
 		cancel()
 	}
 	op.reader.mu.Unlock()

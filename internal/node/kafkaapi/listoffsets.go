@@ -25,7 +25,7 @@ type offsetHandler struct {
 	tenancy   tenancy
 }
 
-// timestampSince is the version of ListOffsets from which on each of them is known.
+// timestampSince has the first version of ListOffsets that supports each special timestamp.
 var timestampSince = map[int64]int16{
 	replicas.TimestampLatest: 1, replicas.TimestampEarliest: 1, replicas.TimestampMax: 7, replicas.TimestampEarliestLocal: 8, replicas.TimestampLatestTiered: 9,
 	replicas.TimestampEarliestPendingUpload: 11,
@@ -35,7 +35,7 @@ var timestampSince = map[int64]int16{
 // get the partitions that are done and retry the others.
 const maxRemoteLookup = 15 * time.Second
 
-// listOffsets answers where a partition begins, ends, or first has a record of some time.
+// listOffsets returns a partition's start offset, its end offset, or the first offset at or after a timestamp.
 func (h *offsetHandler) listOffsets(req *wire.Request) {
 	body := req.Body.(*kmsg.ListOffsetsRequest)
 	image, wait := h.replicas.Image(), newLeaderWait(h.replicas, h.clock, maxLeaderWait)
@@ -115,7 +115,7 @@ func listOffset(ctx context.Context, r *replicas.Replica, asked kmsg.ListOffsets
 	return 0
 }
 
-// offsetForLeaderEpoch answers where an epoch ends in this leader's log (KIP-320).
+// offsetForLeaderEpoch returns the end offset of an epoch in this leader's log (KIP-320).
 func (h *offsetHandler) offsetForLeaderEpoch(req *wire.Request) {
 	body := req.Body.(*kmsg.OffsetForLeaderEpochRequest)
 	image, wait := h.replicas.Image(), newLeaderWait(h.replicas, h.clock, maxLeaderWait)
@@ -141,7 +141,8 @@ func (h *offsetHandler) offsetForLeaderEpoch(req *wire.Request) {
 				// Consumers reset their position if its epoch is unknown, but it may be that of this leader's successor.
 				if body.ReplicaID < 0 && part.ErrorCode == 0 && part.EndOffset < 0 {
 					leads := confirmed()
-					if epochEnd(r, asked, &part); !leads(ident.TopicPartition{Topic: found.ID, Index: asked.Partition}) {
+					epochEnd(r, asked, &part)
+					if !leads(ident.TopicPartition{Topic: found.ID, Index: asked.Partition}) {
 						part.ErrorCode = kerr.NotLeaderForPartition.Code
 					}
 				}

@@ -28,8 +28,8 @@ type metadataHandler struct {
 	creator  *topicCreator
 }
 
-// describeTopics answers Metadata from the committed image. It names a live node as controller, any of them: data
-// nodes forward admin requests (KIP-590), and voters are not for clients.
+// describeTopics responds to Metadata from the committed image. It reports a live broker as the controller, because every
+// broker forwards admin requests (KIP-590) and clients cannot reach the voters.
 func (h *metadataHandler) describeTopics(req *wire.Request) {
 	body := req.Body.(*kmsg.MetadataRequest)
 	if body.Version < metadataByIDVersion && slices.ContainsFunc(body.Topics, func(t kmsg.MetadataRequestTopic) bool { return t.Topic == nil || hasTopicID(t) }) {
@@ -211,7 +211,7 @@ func describeTopic(image *metadata.Image, topic *metadata.Topic) kmsg.MetadataRe
 	return t
 }
 
-// describeCluster answers DescribeCluster (KIP-700) about brokers. Controllers are asked at the controllers.
+// describeCluster serves DescribeCluster (KIP-700) for brokers. Only the CONTROLLER listener describes the controllers.
 func (h *metadataHandler) describeCluster(req *wire.Request) {
 	body := req.Body.(*kmsg.DescribeClusterRequest)
 	resp := describeBrokers(h.image(), h.clusterID, req.ListenerName(), body)

@@ -101,9 +101,9 @@ func (m *Metrics) fetched(consumer bool, bytes int, expired bool) {
 
 // copied counts the part of a follower's response that is reassignment traffic. An in-sync follower never fetches below
 // the high watermark, so it costs no metadata lookup.
-func (m *Metrics) copied(image *metadata.Image, follower ident.NodeID, answers []*partitionFetchResult) {
-	for _, a := range answers {
-		if a.bytes == 0 || a.ask.Offset >= a.result.HighWatermark {
+func (m *Metrics) copied(image *metadata.Image, follower ident.NodeID, listed []*partitionFetchResult) {
+	for _, a := range listed {
+		if a.bytes == 0 || a.request.Offset >= a.result.HighWatermark {
 			continue
 		}
 		if p, ok := image.Partition(a.id); ok && slices.Contains(p.Adding, follower) {

@@ -29,7 +29,7 @@ func produceTo(topic ident.UUID, partitions int32) *kmsg.ProduceRequest {
 }
 
 func TestFollowerReceivesAllPartitionsOfAProduceInOneResponse(t *testing.T) {
-	synctest.Test(t, testFollowerReceivesAllPartitions) // in real time, a stall could reach lookLimit
+	synctest.Test(t, testFollowerReceivesAllPartitions) // in real time, a stall could reach evaluationLimit
 }
 
 func testFollowerReceivesAllPartitions(t *testing.T) {

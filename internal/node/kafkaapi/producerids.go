@@ -15,7 +15,7 @@ import (
 	"github.com/highwater-io/highwater/pkg/kafka/producerid"
 )
 
-// producerIDs hands out producer ids from blocks that the controller gives this broker (KIP-730).
+// producerIDs allocates producer ids from the blocks that the controller assigns to this broker (KIP-730).
 type producerIDs struct {
 	// askBlock gets the next block of ids.
 	askBlock  func(ctx context.Context) (first int64, n int32, err error)
@@ -24,10 +24,10 @@ type producerIDs struct {
 
 	mu        sync.Mutex
 	next, end int64         // what is left of the block
-	asking    *blockRequest // under way, nil when there is none
+	asking    *blockRequest // in flight, or nil
 }
 
-// blockRequest is a request for a block, with all who wait for it.
+// blockRequest is a request for a block, which all concurrent callers share.
 type blockRequest struct {
 	done chan struct{}
 	err  error
@@ -42,8 +42,8 @@ func newProducerIDs(cluster ident.UUID, broker ident.NodeID, epoch func() int64,
 	return p
 }
 
-// allocate returns an id that nobody else has. One request for a block is under way at most: the others wait for it
-// and share its failure, so that nobody waits longer than one request takes.
+// allocate returns a new id. At most one request for a block is in flight. Other callers wait for it and share its
+// failure, so none waits longer than one request takes.
 func (p *producerIDs) allocate(ctx context.Context) (int64, error) {
 	for {
 		id, asking := p.take(1)
@@ -90,7 +90,7 @@ func (p *producerIDs) prepare(ctx context.Context) {
 	}
 }
 
-// fetchBlock outlives whoever asked first: others may wait too. The channel to the controller bounds its time.
+// fetchBlock outlives its first caller, because others may wait too. The controller client limits its duration.
 func (p *producerIDs) fetchBlock(r *blockRequest) {
 	first, n, err := p.askBlock(context.Background())
 	if err == nil && n <= 0 {

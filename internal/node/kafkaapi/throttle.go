@@ -47,8 +47,8 @@ func (op *fetchOp) throttleFetch() (millis int32) {
 		return 0
 	}
 	var bytes int64
-	for i := range op.looked {
-		bytes += int64(op.looked[i].bytes)
+	for i := range op.results {
+		bytes += int64(op.results[i].bytes)
 	}
 	if bytes == 0 {
 		return 0

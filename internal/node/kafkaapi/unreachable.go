@@ -18,11 +18,11 @@ import (
 // names such a leader would keep most clients from refreshing for seconds, although a new leader is elected much
 // sooner. It is therefore delayed until the leader changes, responds again, or its session must have expired.
 type UnreachableLeaders struct {
-	limit time.Duration // how long after a node was missed first an answer may wait
+	limit time.Duration // how long a response may be delayed after a leader's first failure
 
 	mu      sync.Mutex
 	since   map[ident.NodeID]time.Time
-	changed chan struct{} // closed at the next change of anything that a held answer looks at
+	changed chan struct{} // closed at the next change that can end a delay
 }
 
 // NewUnreachableLeaders returns a tracker in which all leaders are reachable.
@@ -48,7 +48,7 @@ func (m *UnreachableLeaders) FetchSucceeded(leader ident.NodeID) {
 	defer m.mu.Unlock()
 	if _, known := m.since[leader]; known {
 		delete(m.since, leader)
-		m.news()
+		m.notify()
 	}
 }
 
@@ -64,15 +64,15 @@ func (m *UnreachableLeaders) MetadataChanged(image *metadata.Image) {
 			delete(m.since, id)
 		}
 	}
-	m.news()
+	m.notify()
 }
 
-func (m *UnreachableLeaders) news() {
+func (m *UnreachableLeaders) notify() {
 	close(m.changed)
 	m.changed = make(chan struct{})
 }
 
-// wait is for how long, and until which change, an answer by this image should wait; 0 when not at all.
+// wait returns the longest delay of a response from this image, or 0, and a channel that is closed if that may change.
 func (m *UnreachableLeaders) wait(image *metadata.Image, body *kmsg.MetadataRequest) (atMost time.Duration, changed <-chan struct{}) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -97,7 +97,7 @@ func (m *UnreachableLeaders) wait(image *metadata.Image, body *kmsg.MetadataRequ
 func (h *metadataHandler) handle(req *wire.Request) {
 	body := req.Body.(*kmsg.MetadataRequest)
 	body.Topics = distinctTopics(body.Topics)
-	// Answers leave in order: records of healthy partitions must not wait behind this one.
+	// Responses are sent in order, and records of healthy partitions must not wait behind this one.
 	if atMost, _ := h.unreachable.wait(h.image(), body); atMost <= 0 || req.BesideRecords {
 		h.describeTopics(req)
 		return
