@@ -8,7 +8,7 @@ import (
 )
 
 func (b *bench) shrinkTo(minISR int, isr, elr []ident.NodeID) {
-	m := b.r.meta
+	m := b.r.Metadata()
 	m.PartitionEpoch++
 	m.ISR, m.ELR, m.MinISR = isr, elr, minISR
 	b.step(m)

@@ -1,9 +1,9 @@
 package replication
 
-// Code is a Kafka error code as a core names it; the protocol's edge writes it as it is.
+// Code is a Kafka error code, with its value on the wire.
 type Code int16
 
-// The codes that this package answers with or reacts to.
+// The codes that this package returns or handles.
 const (
 	UnknownServerError           Code = -1
 	None                         Code = 0

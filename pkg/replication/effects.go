@@ -6,74 +6,81 @@ import (
 	"github.com/highwater-io/highwater/pkg/ident"
 )
 
-// Effects is what Step wants done, owned and reused by the caller. Reset empties it; Step only adds.
+// Effects is the work that Step requests from the executor. The executor owns and reuses it: Step only adds to it, and
+// Reset empties it.
 type Effects struct {
-	// AssignEpoch: note in the log's epoch table that this epoch starts at the log's end, before anything else is
-	// done. Set on becoming leader, also when no record of that epoch follows (KAFKA-7415).
+	// AssignEpoch is a leader epoch that starts at the log end. Record it before any other effect. A new leader sets it
+	// even if no record of that epoch follows (KAFKA-7415).
 	AssignEpoch *ident.Epoch
-	// Append: the produces whose records are to be appended, in this order. Answer each by AppendDone or
-	// AppendFailed.
+	// Append lists the produces whose records to append, in order. Report each with AppendDone or AppendFailed.
 	Append []Token
-	// AppendFetched: append this many of the leading batches of the FetchResponse, then FetchedAppended.
+	// AppendFetched is the number of leading batches of the FetchResponse to append. Report FetchedAppended or
+	// FetchedRefused.
 	AppendFetched int
-	// Truncate the log, then TruncateDone or TruncateRefused. No fetch position is given out meanwhile.
+	// Truncate is a truncation to apply. Report TruncateDone or TruncateRefused; the replica does not fetch until then.
 	Truncate *Truncation
-	// Seed: the truncation skips to the seed in the FetchResponse, and keeps the log start.
+	// Seed specifies that the truncation skips to the seed in the FetchResponse, and keeps the log start.
 	Seed bool
-	// RaiseLogStart: the log is to start here, because the leader's does or because records were deleted; then
-	// LogStartRaised.
+	// RaiseLogStart is a new log start, from DeleteRecords or from the leader. Report LogStartRaised.
 	RaiseLogStart *ident.Offset
-	// Quarantine: end the log before its first damaged record, then DamageChanged and QuarantineDone. No fetch position
-	// is given out meanwhile.
+	// Quarantine requests that the log end before its first corrupt record. Report DamageChanged and then
+	// QuarantineDone; the replica does not fetch until then.
 	Quarantine bool
-	// Refilled: what was quarantined is not needed any more, then DamageChanged.
+	// Refilled indicates that the quarantined records are re-replicated and can be deleted. Report DamageChanged.
 	Refilled bool
-	// Directory: what DirectoryWish says has changed.
+	// Directory indicates that Replica.DirectoryWish has changed.
 	Directory bool
-	// Flush: the log is to be flushed soon, then FlushDone.
+	// Flush requests a flush of the log. Report FlushDone.
 	Flush bool
-	// Completed: produces that are to be answered.
+	// Completed holds the responses to Produce events.
 	Completed []Completion
-	// Deleted: DeleteRecords that are to be answered.
+	// Deleted holds the responses to DeleteRecords events.
 	Deleted []Deletion
-	// Answers: one for each Fetch event.
+	// Answers holds one result for each Fetch event.
 	Answers []FetchAnswer
-	// Wake: parked fetches to be evaluated again (Fetch with Again) and answered or parked anew.
+	// Wake lists the delayed fetches to evaluate again, with Fetch.Again. Respond to each, or delay it again.
 	Wake []Token
-	// Proposal: an AlterPartition to send; answer by AlterPartitionDone, also when the sending failed.
+	// Proposal is an AlterPartition to send. Report AlterPartitionDone, even if sending fails.
 	Proposal *Proposal
-	// HighWatermark has moved (down only on a follower that truncates).
+	// HighWatermark indicates that the high watermark has moved.
 	HighWatermark bool
-	// Fetcher: what NextFetch says has changed.
+	// Fetcher indicates that Replica.NextFetch may have changed.
 	Fetcher bool
-	// Facts that metadata does not carry.
+	// Facts are events to publish.
 	Facts []Fact
 }
 
-// Truncation cuts the log's end off at To; with Full the log is emptied and starts and ends at To.
+// Reset empties e and keeps its memory.
+func (e *Effects) Reset() {
+	*e = Effects{
+		Append: e.Append[:0], Completed: e.Completed[:0], Deleted: e.Deleted[:0],
+		Answers: e.Answers[:0], Wake: e.Wake[:0], Facts: e.Facts[:0],
+	}
+}
+
+// Truncation removes the records from offset To on. With Full, it removes all records, and the log restarts at To.
 type Truncation struct {
 	To   ident.Offset
 	Full bool
 }
 
-// Completion answers a produce. Base is the offset of its first record and LogStart the log's start, both -1 on
-// an error that left nothing in the log.
+// Completion is the response to a Produce.
 type Completion struct {
 	Token    Token
 	Code     Code
-	Base     ident.Offset
-	LogStart ident.Offset
+	Base     ident.Offset // of its first record, or -1 if nothing was appended
+	LogStart ident.Offset // -1 if the produce was not admitted
 }
 
-// Deletion answers a DeleteRecords. LowWatermark is the smallest durable log start of the replicas that it waited for, -1 when unknown.
+// Deletion is the response to a DeleteRecords.
 type Deletion struct {
-	Token        Token
-	Code         Code
+	Token Token
+	Code  Code
+	// LowWatermark is the smallest durable log start of the replicas that the deletion waited for, or -1 if unknown.
 	LowWatermark ident.Offset
 }
 
-// FetchAnswer answers a Fetch: an error, a divergence, or the records to be read from From below Below (none when
-// they are equal).
+// FetchAnswer is the result of a Fetch: an error, a divergence, a redirect, or the offsets [From, Below) to read.
 type FetchAnswer struct {
 	Token         Token
 	Code          Code
@@ -81,81 +88,98 @@ type FetchAnswer struct {
 	HighWatermark ident.Offset
 	LogStart      ident.Offset
 	Diverging     EpochEnd // see FetchResponse.Diverging
-	// Redirect: the consumer is to read from Preferred, and nothing here.
+	// Redirect sends a consumer to the replica Preferred, without records.
 	Redirect  bool
 	Preferred ident.NodeID
-	// AtFollower: a consumer has asked this replica, which does not lead.
+	// AtFollower is set if a follower served a consumer's fetch.
 	AtFollower bool
-	// Serves: consumers read from the follower that asks. It is told of a high watermark without delay.
+	// Serves is set if the fetching follower serves consumers, and so needs each new high watermark without delay.
 	Serves bool
-	// Superseded: since this fetch was first looked at, another one of the follower has named a lower offset, which counts
-	// now. It is answered without delay, so that the follower says again where it is.
+	// Superseded is set if the follower has fetched at a lower offset since this fetch was first evaluated. Respond
+	// without delay, so that the follower reports its position again.
 	Superseded bool
 	// Uploaded is Replica.Uploaded, for a follower.
 	Uploaded ident.Offset
-	// UploadsLostBelow is the leader's Replica.UploadsLostBelow.
+	// UploadsLostBelow is Replica.UploadsLostBelow, for a follower.
 	UploadsLostBelow ident.Offset
 }
 
-// Proposal is one AlterPartition of this partition: the in-sync replicas that the leader wants. The recovery state
-// to send with it is always RECOVERED, as Kafka's leader does: there is nothing that a leader has to recover first.
+// TellsLogStart reports whether the result has a higher log start than the follower that sent f. Respond without waiting
+// for records in that case, because a deletion may wait for the follower.
+func (a FetchAnswer) TellsLogStart(f Fetch) bool {
+	return a.Code == None && f.fromFollower() && f.LogStart >= 0 && f.LogStart < a.LogStart
+}
+
+// FetchPosition is a follower's next fetch.
+type FetchPosition struct {
+	Leader           ident.NodeID
+	LeaderEpoch      ident.Epoch
+	Offset           ident.Offset
+	LastFetchedEpoch ident.Epoch // -1 if there is nothing to compare
+	LogStart         ident.Offset
+	HighWatermark    ident.Offset
+	// LogStartPending is the number of offsets below LogStart that a restart would bring back.
+	LogStartPending ident.Offset
+	// CompactionBasis is set by the executor while the log lacks records that were compacted in favour of records beyond
+	// its end. The leader must have that epoch up to that offset. End is 0 otherwise.
+	CompactionBasis EpochEnd
+}
+
+// Proposal is one partition's part of an AlterPartition request. The epochs are those of the state that it replaces.
+// Send it with the leader recovery state RECOVERED: as in Kafka, a leader has nothing to recover.
 type Proposal struct {
 	LeaderEpoch    ident.Epoch
 	PartitionEpoch int32
 	ISR            []Member
 }
 
-// Member is a replica by its broker epoch; -1 when the leader does not know it.
+// Member is a replica in a proposed ISR.
 type Member struct {
 	ID          ident.NodeID
-	BrokerEpoch int64
+	BrokerEpoch int64 // -1 if unknown
 }
 
-// FactKind says what a Fact is about.
-type FactKind uint8
-
-// Kinds of facts.
-const (
-	ISRShrunk            FactKind = iota + 1 // committed: Replica left
-	ISRExpanded                              // committed: Replica joined
-	ReplicaReset                             // this follower restarted at the leader's log start: From -> To
-	TruncatedBelowHW                         // this follower cut off records below its high watermark: From -> To
-	ISRChangeRefused                         // the controller said Code to a proposal
-	MissedTombstones                         // this follower emptied its log, which ended at From, to copy the leader's from To
-	KeptForCorruptLeader                     // this follower did not truncate from From to To, because the leader is corrupt above To
-)
-
-// String names the kind.
-func (k FactKind) String() string {
-	return [...]string{"", "ISRShrunk", "ISRExpanded", "ReplicaReset", "TruncatedBelowHW", "ISRChangeRefused", "MissedTombstones", "KeptForCorruptLeader"}[k]
-}
-
-// Reason says why the leader changed the in-sync replicas. Fencing is the controller's reason, not one of these.
-type Reason string
-
-// Reasons of an ISR change that the leader proposed.
-const (
-	LagTimeExceeded Reason = "LagTimeExceeded"
-	CaughtUp        Reason = "CaughtUp"
-)
-
-// Fact is what happened here and stands in no metadata record. An ISR fact is keyed by the partition epoch that the
-// change was committed with.
+// Fact is an event that the metadata log does not record, such as the reason for an ISR change.
 type Fact struct {
-	Kind           FactKind
-	Replica        ident.NodeID
-	Reason         Reason
-	LeaderEpoch    ident.Epoch
+	Kind        FactKind
+	Replica     ident.NodeID
+	Reason      Reason
+	LeaderEpoch ident.Epoch
+	// PartitionEpoch identifies a committed ISR change: it is the epoch that the change created.
 	PartitionEpoch int32
 	LagOffsets     int64         // behind the leader's log end when the change was proposed
-	LagTime        time.Duration // since it last was caught up, -1 when it never was in this leadership
+	LagTime        time.Duration // since the replica was caught up, or -1 if it never was in this leader epoch
 	From, To       ident.Offset
 	Code           Code
 }
 
-// Reset empties e and keeps its memory.
-func (e *Effects) Reset() {
-	*e = Effects{
-		Append: e.Append[:0], Completed: e.Completed[:0], Deleted: e.Deleted[:0], Answers: e.Answers[:0], Wake: e.Wake[:0], Facts: e.Facts[:0],
-	}
+// FactKind is the type of a Fact.
+type FactKind uint8
+
+// A leader emits the facts about the ISR, and a follower those about its own log.
+const (
+	ISRShrunk            FactKind = iota + 1 // the controller committed the removal of Replica
+	ISRExpanded                              // the controller committed the addition of Replica
+	ReplicaReset                             // the log ended at From, and restarted at the leader's log start To
+	TruncatedBelowHW                         // the log was truncated to To, below its high watermark From
+	ISRChangeRefused                         // the controller rejected a proposal with Code
+	MissedTombstones                         // the log ended at From, and was emptied to copy the leader's from To
+	KeptForCorruptLeader                     // the log was not truncated from From to To, because the leader is corrupt above To
+)
+
+// String returns the name of the kind.
+func (k FactKind) String() string {
+	return [...]string{
+		"", "ISRShrunk", "ISRExpanded", "ReplicaReset", "TruncatedBelowHW", "ISRChangeRefused", "MissedTombstones",
+		"KeptForCorruptLeader",
+	}[k]
 }
+
+// Reason is why a leader proposed an ISR change.
+type Reason string
+
+// Fencing is not among the reasons, because the controller removes a fenced broker without a proposal.
+const (
+	LagTimeExceeded Reason = "LagTimeExceeded"
+	CaughtUp        Reason = "CaughtUp"
+)

@@ -6,93 +6,91 @@ import (
 	"github.com/highwater-io/highwater/pkg/ident"
 )
 
-// Token is the caller's name for a produce or fetch that it waits for. It is unique among those waiting at one
-// replica; the core only hands it back.
+// Token identifies a request. The executor chooses it, and it must be unique among a replica's outstanding requests.
 type Token uint64
 
-// Event is what Step takes. Each is a plain value.
+// Event is an input to Replica.Step. Every event is a plain value.
 type Event interface{ event() }
 
-// Tick says that time has passed; every other event does so as well.
+// Tick only advances the time, which every other event does too.
 type Tick struct{}
 
-// MetadataChanged is the partition as a committed metadata record has it. The same state may come again, or an
-// earlier one of the same leader epoch: it changes nothing then but MinISR. One of an earlier leader epoch is ignored.
+// MetadataChanged is the state of the partition in a committed metadata record. A repeated or earlier state of the same
+// leader epoch changes only MinISR. A state of an earlier leader epoch is ignored.
+//
+// The replica keeps the slices, so the caller must not modify them afterwards.
 type MetadataChanged struct {
-	Leader         ident.NodeID // ident.NoNode: nobody leads
+	Leader         ident.NodeID // ident.NoNode if there is none
 	LeaderEpoch    ident.Epoch
 	PartitionEpoch int32
-	Replicas       []ident.NodeID // kept, not copied: the caller must not change them afterwards
+	Replicas       []ident.NodeID // the assignment; during a reassignment, both the old and the new replicas
 	ISR            []ident.NodeID
-	ELR            []ident.NodeID // who left the ISR while it was too small, and may lead (KIP-966)
-	Recovering     bool           // the leader was elected though records may be lost by it, and has not said yet that it goes on
-	Lost           []ident.NodeID // replicas whose directory is LOST: they reported damaged records
-	MinISR         int            // min.insync.replicas as metadata.Partition.EffectiveMinISR has it; never above len(Replicas)
-	// Held keeps the leader idle, until the same state comes without it. Its executor may replace the log meanwhile, and then
-	// reports TruncateDone.
+	ELR            []ident.NodeID // eligible leader replicas, which left an ISR that was below min ISR (KIP-966)
+	Recovering     bool           // the leader was elected uncleanly, and has not yet reported its recovery (KIP-704)
+	Lost           []ident.NodeID // replicas that reported corrupt records, and so are in the LOST directory (KIP-858)
+	MinISR         int            // min.insync.replicas, at most len(Replicas)
+	// Held keeps the leader Idle until the same state arrives without it. Meanwhile, the executor may replace the log,
+	// and then reports TruncateDone.
 	Held bool
 }
 
-// BrokersChanged says that what Cluster tells of nodes has changed: who may join the ISR, and with it who holds the
-// high watermark back, is not what it was.
+// BrokersChanged reports a change in Cluster. It can change which followers may join the ISR, and so which of them the
+// high watermark waits for.
 type BrokersChanged struct{}
 
-// Produce asks whether records may be appended. Acks is Kafka's (-1 all, 0, 1), Timeout bounds the wait for
-// acks=all. A produce that may be appended comes back in Effects.Append and is to be answered by AppendDone or
-// AppendFailed; any other is completed at once.
+// Produce requests an append. An admitted produce appears in Effects.Append, and any other is completed immediately.
 type Produce struct {
 	Token   Token
-	Acks    int16
-	Timeout time.Duration
+	Acks    int16         // 0, 1, or -1 for all
+	Timeout time.Duration // limits the wait for replication
 }
 
-// AppendDone says that the records of an accepted produce are in the log at [Base, End). A duplicate of an
-// idempotent producer is reported with the offsets it got the first time.
+// AppendDone reports that the records of an admitted produce are in the log at [Base, End). An idempotent producer's
+// duplicate is reported with its original offsets.
 type AppendDone struct {
 	Token     Token
 	Base, End ident.Offset
 }
 
-// AppendFailed says that nothing of an accepted produce was appended; it is completed with Code.
+// AppendFailed reports that no record of an admitted produce was appended. The produce is completed with Code.
 type AppendFailed struct {
 	Token Token
 	Code  Code
 }
 
-// DeleteRecords asks a leader to drop the records below Before (-1: the high watermark). It is answered in
-// Effects.Deleted once every replica that is live or may be elected has durably dropped them too, or after Timeout.
+// DeleteRecords requests that a leader delete the records below Before, or below the high watermark if Before is -1. The
+// response appears in Effects.Deleted once every live or electable replica has durably deleted them, or after Timeout.
 type DeleteRecords struct {
 	Token   Token
 	Before  ident.Offset
 	Timeout time.Duration
 }
 
-// LogStartRaised says that Effects.RaiseLogStart has been done, or that retention has moved the log's start.
+// LogStartRaised reports that Effects.RaiseLogStart or retention has moved the log start.
 type LogStartRaised struct{}
 
 // LogStartCheckpointed reports the log start that a restart would find; see Config.CheckpointsLogStart.
 type LogStartCheckpointed struct{ Start ident.Offset }
 
-// FlushDone says that LogView.FlushedOffset has moved.
+// FlushDone reports that LogView.FlushedOffset has moved.
 type FlushDone struct{}
 
-// FlushPolicyChanged changes Config.FlushAlways. Switched on, only what is flushed counts from now on; what was
-// acknowledged or counted before stays so. Switched off, all that is appended counts.
+// FlushPolicyChanged changes Config.FlushAlways. Records that were already acknowledged or committed remain so.
 type FlushPolicyChanged struct{ Always bool }
 
-// Fetch is a read by a follower (Replica >= 0) or a consumer (Replica < 0). It is answered at once in
-// Effects.Answers; a caller that would rather wait for more sends ParkFetch next. A follower's Fetch counts as
-// its progress unless Again is set, which a caller does when it evaluates a parked fetch once more.
+// Fetch is a read by a follower or a consumer. Its result appears immediately in Effects.Answers. To wait for more
+// records, the executor sends ParkFetch next.
 type Fetch struct {
 	Token            Token
-	Replica          ident.NodeID
-	BrokerEpoch      int64       // -1: unknown
-	LeaderEpoch      ident.Epoch // -1: not checked
-	Offset           ident.Offset
-	LastFetchedEpoch ident.Epoch // -1: no divergence check
-	LogStart         ident.Offset
-	Again            bool
-	// Rack is the consumer's (client.rack, KIP-392). One that has none, "", reads from leaders alone.
+	Replica          ident.NodeID // the follower, or negative for a consumer
+	BrokerEpoch      int64        // the follower's, or -1 if unknown
+	LeaderEpoch      ident.Epoch  // -1 skips the check
+	Offset           ident.Offset // a follower acknowledges all records below it
+	LastFetchedEpoch ident.Epoch  // the epoch of the record before Offset; -1 skips the divergence check
+	LogStart         ident.Offset // the follower's
+	// Again is set when the executor evaluates a delayed fetch again. Such a fetch does not count as progress.
+	Again bool
+	// Rack is a consumer's client.rack (KIP-392). A consumer without one reads only from the leader.
 	Rack string
 	// LogStartPending is FetchPosition.LogStartPending.
 	LogStartPending ident.Offset
@@ -100,34 +98,35 @@ type Fetch struct {
 	CompactionBasis EpochEnd
 	// ReadCommitted limits a consumer to the last stable offset.
 	ReadCommitted bool
-	// Sent is where the records end that a pipelined follower has been sent. The read continues there. Only Offset
+	// Sent ends the records that a pipelined follower has been sent. The read continues there, but only Offset
 	// acknowledges records.
 	Sent EpochEnd
 }
 
-// ParkFetch keeps a fetch until something it could read or must know has happened since its answer, whose Below is
-// Seen; its token then comes once in Effects.Wake. If it has happened already, that is at once. How long its reader
-// waits is the caller's.
-//
-// Reader is set for a partition of a fetch session: it stays parked over many requests of its reader, each of which asks
-// for it again without a word.
+func (f Fetch) fromFollower() bool { return f.Replica >= 0 }
+
+// ParkFetch delays a fetch until its result changes. Its token then appears once in Effects.Wake, immediately if the
+// result has already changed. The executor enforces the timeout.
 type ParkFetch struct {
-	Fetch  Fetch
-	Seen   ident.Offset
+	Fetch Fetch
+	// Seen is FetchAnswer.Below of the fetch's last result.
+	Seen ident.Offset
+	// Reader is set if the fetch belongs to a fetch session. It then stays delayed over many requests, each of which
+	// repeats it implicitly.
 	Reader Reader
 }
 
-// Reader is whoever reads in a fetch session.
+// Reader is the client of a fetch session.
 type Reader interface {
-	// LastAsked is when its last request came.
+	// LastAsked returns when the session's last request arrived.
 	LastAsked() ident.Instant
 }
 
-// UnparkFetch forgets a parked fetch without waking it.
+// UnparkFetch cancels a delayed fetch without waking it.
 type UnparkFetch struct{ Token Token }
 
-// AlterPartitionDone answers the proposal that was made at LeaderEpoch and PartitionEpoch. With Code None the
-// Now fields are the controller's state after it.
+// AlterPartitionDone is the result of one attempt to send the Proposal with LeaderEpoch and PartitionEpoch. If Code is
+// None, the Now fields hold the controller's state afterwards.
 type AlterPartitionDone struct {
 	LeaderEpoch    ident.Epoch
 	PartitionEpoch int32
@@ -140,9 +139,9 @@ type AlterPartitionDone struct {
 	NowRecovering     bool
 }
 
-// FetchResponse is the leader's answer to the fetch that NextFetch asked for. LeaderEpoch, Offset and
-// LastFetchedEpoch repeat the question; the answer counts only if they still are the replica's.
+// FetchResponse is the leader's response to the fetch from Replica.NextFetch.
 type FetchResponse struct {
+	// These repeat the request. The follower ignores the response unless they still match its position.
 	LeaderEpoch      ident.Epoch
 	Offset           ident.Offset
 	LastFetchedEpoch ident.Epoch
@@ -150,13 +149,14 @@ type FetchResponse struct {
 	Code           Code
 	HighWatermark  ident.Offset
 	LeaderLogStart ident.Offset
-	// Diverging is set (Epoch or End not -1) when the follower's log differs; with OffsetOutOfRange it is the
-	// leader's last epoch and its log end.
+	// Diverging is NoEpochEnd unless the follower's log has diverged. It is then the leader's largest epoch up to
+	// LastFetchedEpoch, and its end. With OffsetOutOfRange, it is the leader's last epoch and log end.
 	Diverging EpochEnd
 	Batches   []Batch
 
 	LeaderLog LeaderLog
-	// MissesTombstones: by LeaderLog.TombstonesRemovedBelow, this log may hold values whose tombstones it cannot fetch.
+	// MissesTombstones is set if, by LeaderLog.TombstonesRemovedBelow, this log may hold values whose tombstones it can
+	// no longer fetch.
 	MissesTombstones bool
 	// CompactedBelow ends the records that this log's compaction has relied on.
 	CompactedBelow ident.Offset
@@ -164,8 +164,8 @@ type FetchResponse struct {
 	SeedOffset ident.Offset
 }
 
-// LeaderLog is what a leader reports of its log to a follower, in addition to Kafka's fields. The zero value reports
-// nothing, like a leader that does not know these fields.
+// LeaderLog is what a leader reports about its log to a follower, in addition to Kafka's fields. The zero value reports
+// nothing.
 type LeaderLog struct {
 	// CorruptBelow is the end of the last corrupt range. ReportsCorruption is set with it, and also while it is 0 and the
 	// leader's replica is still marked as lost.
@@ -182,55 +182,58 @@ type LeaderLog struct {
 	UploadsLostBelow ident.Offset
 }
 
-// Batch is what a core knows of a record batch. End is exclusive.
+// Batch describes a record batch with the offsets [Base, End).
 type Batch struct {
 	Base, End ident.Offset
 	Epoch     ident.Epoch
 }
 
-// EpochEnd is an epoch and the offset where it ends, exclusive; {-1, -1} when there is none.
+// EpochEnd is a leader epoch and its exclusive end offset.
 type EpochEnd struct {
 	Epoch ident.Epoch
 	End   ident.Offset
 }
 
-// NoEpochEnd is the EpochEnd of nothing.
+// NoEpochEnd is the absent EpochEnd.
 var NoEpochEnd = EpochEnd{Epoch: ident.UnknownEpoch, End: ident.UnknownOffset}
 
-// FetchedAppended says that the batches of Effects.AppendFetched are in the log.
+// FetchedAppended reports that the batches of Effects.AppendFetched are in the log.
 type FetchedAppended struct{}
 
-// FetchedRefused says that the log refused fetched batches (corrupt, not contiguous); the log is as it was.
+// FetchedRefused reports that the log rejected the fetched batches, for example as corrupt or not contiguous, and is
+// unchanged.
 type FetchedRefused struct {
 	// DiskFull is set if there was no room for them. The rest of the response still applies, so that the replica can
 	// delete and evict what its leader has.
 	DiskFull bool
 }
 
-// TruncateDone says that Effects.Truncate has been done.
+// TruncateDone reports that Effects.Truncate was applied.
 type TruncateDone struct{}
 
-// TruncateRefused reports that Effects.Truncate was not done, because the log is corrupt at or just below its offset
-// and the replica is not Withdrawn. A DamageChanged has come before it.
+// TruncateRefused reports that Effects.Truncate was not applied, because the log is corrupt at or just below its offset
+// and the replica is not Withdrawn. A DamageChanged precedes it.
 type TruncateRefused struct{}
 
-// DamageChanged says what the log is like by now: Damaged means that records in it are not whole; Refilling, that it
-// lacks what it had up to RefillTo since Effects.Quarantine.
+// DamageChanged reports the state of the log's corruption and repair.
 type DamageChanged struct {
-	Damaged, Refilling bool
-	RefillTo           ident.Offset
+	// Damaged is set while the log has corrupt records.
+	Damaged bool
+	// Refilling is set from a quarantine until Effects.Refilled. RefillTo is the log end before the quarantine.
+	Refilling bool
+	RefillTo  ident.Offset
 	// QuarantineFrom is where Effects.Quarantine would end the log.
 	QuarantineFrom ident.Offset
 }
 
-// QuarantineDone says that Effects.Quarantine has been done. A DamageChanged has come before it.
+// QuarantineDone reports that Effects.Quarantine was applied. A DamageChanged precedes it.
 type QuarantineDone struct{}
 
-// DirFailed says that the log can't be trusted any more (a write or a flush failed). The replica answers
-// KafkaStorageError to everybody from now on.
+// DirFailed reports that a write or flush failed, so the log can no longer be trusted. From then on, the replica responds
+// to every request with KafkaStorageError.
 type DirFailed struct{}
 
-// Removed says that the replica is going away: everything that waits is completed with NotLeaderOrFollower.
+// Removed reports that the replica is being closed. Every delayed request fails with NotLeaderOrFollower.
 type Removed struct{}
 
 func (Tick) event()                 {}

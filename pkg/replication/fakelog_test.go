@@ -175,24 +175,24 @@ func (b *bench) wait(d time.Duration) {
 
 // accept answers the proposal that is in flight with success.
 func (b *bench) accept() {
-	p := b.r.leader.pending
+	p := b.r.leader.isr.proposer.pending
 	b.step(AlterPartitionDone{
-		LeaderEpoch: p.proposal.LeaderEpoch, PartitionEpoch: p.proposal.PartitionEpoch, NowLeader: 1,
-		NowLeaderEpoch: p.proposal.LeaderEpoch, NowPartitionEpoch: p.proposal.PartitionEpoch + 1, NowISR: p.isr,
+		LeaderEpoch: p.request.LeaderEpoch, PartitionEpoch: p.request.PartitionEpoch, NowLeader: 1,
+		NowLeaderEpoch: p.request.LeaderEpoch, NowPartitionEpoch: p.request.PartitionEpoch + 1, NowISR: p.isr,
 	})
 }
 
 // commit has metadata bring what the proposal in flight asks for.
 func (b *bench) commit() {
-	m := b.r.meta
+	m := b.r.Metadata()
 	m.PartitionEpoch++
-	m.ISR, m.Recovering = b.r.leader.pending.isr, false
+	m.ISR, m.Recovering = b.r.leader.isr.proposer.pending.isr, false
 	b.step(m)
 }
 
 func (b *bench) refuse(code Code) {
-	p := b.r.leader.pending
-	b.step(AlterPartitionDone{LeaderEpoch: p.proposal.LeaderEpoch, PartitionEpoch: p.proposal.PartitionEpoch, Code: code})
+	p := b.r.leader.isr.proposer.pending
+	b.step(AlterPartitionDone{LeaderEpoch: p.request.LeaderEpoch, PartitionEpoch: p.request.PartitionEpoch, Code: code})
 }
 
 func (b *bench) codeOf(t *testing.T, token Token) Code {

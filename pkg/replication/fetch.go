@@ -1,181 +1,157 @@
 package replication
 
-import (
-	"slices"
+import "github.com/highwater-io/highwater/pkg/ident"
 
-	"github.com/highwater-io/highwater/pkg/ident"
-)
-
-// serveFetch answers a fetch at once. The order of the checks is Kafka's: an error or a divergence changes
-// nothing about the follower.
-func (r *Replica) serveFetch(now ident.Instant, f Fetch, out *Effects) {
-	a := FetchAnswer{
-		Token: f.Token, From: f.Offset, Below: f.Offset, HighWatermark: ident.UnknownOffset,
-		LogStart: ident.UnknownOffset, Diverging: NoEpochEnd,
+// fetch responds to a Fetch immediately. The checks run in Kafka's order, and a fetch that fails one or has diverged
+// does not count as a follower's progress.
+func (r *Replica) fetch(now ident.Instant, f Fetch, out *Effects) {
+	result := FetchAnswer{
+		Token: f.Token, Code: r.checkLeaderEpoch(f.LeaderEpoch), From: f.Offset, Below: f.Offset,
+		HighWatermark: ident.UnknownOffset, LogStart: ident.UnknownOffset, Diverging: NoEpochEnd,
 	}
-	if a.Code = r.refuseFetch(f); a.Code == None {
-		if r.role == Follower {
-			r.serveAsFollower(f, &a)
-		} else {
-			r.serveAsLeader(now, f, &a, out)
-		}
+	switch {
+	case result.Code != None:
+	case r.role == Leader && f.fromFollower():
+		r.leader.serveFollower(now, f, &result, out)
+	case r.role == Leader:
+		r.leader.serveConsumer(now, f, &result, out)
+	case r.role == Follower && !f.fromFollower() && f.Rack != "":
+		r.follower.serveConsumer(f, &result)
+	default:
+		result.Code = NotLeaderOrFollower
 	}
-	out.Answers = append(out.Answers, a)
+	out.Answers = append(out.Answers, result)
 }
 
-func (r *Replica) serveAsLeader(now ident.Instant, f Fetch, a *FetchAnswer, out *Effects) {
-	if r.position(f, a); a.Code != None {
+// serveConsumer lets a consumer read up to the high watermark, or redirects it to a follower in its rack.
+func (l *leader) serveConsumer(now ident.Instant, f Fetch, result *FetchAnswer, out *Effects) {
+	l.log.checkPosition(f, result)
+	if result.Code != None {
 		return
 	}
-	a.LogStart = r.log.StartOffset()
-	if a.Diverging == NoEpochEnd {
-		if r.needsSeed(f) {
-			a.Code = OffsetMovedToTieredStorage
-			return
-		}
-		r.readRange(now, f, a, out)
+	result.LogStart = l.log.StartOffset()
+	result.HighWatermark = l.log.highWatermark
+	if result.Diverging != NoEpochEnd {
+		return
 	}
-	a.HighWatermark = r.hw
-	if fol := r.follower(f.Replica); fol != nil {
-		a.Serves, a.Uploaded, a.UploadsLostBelow = fol.serves, r.Uploaded(), r.uploadsLostBelow
+	result.Preferred, result.Redirect = l.selectReadReplica(now, f, out)
+	if !result.Redirect {
+		result.Below = l.log.consumerEnd(f.Offset, l.log.highWatermark, f.ReadCommitted)
 	}
 }
 
-// refuseFetch is about who asks whom.
-func (r *Replica) refuseFetch(f Fetch) Code {
-	code := r.checkEpoch(f.LeaderEpoch)
-	if code == NotLeaderOrFollower && f.Replica < 0 && f.Rack != "" && r.role == Follower {
-		return None
+// serveFollower lets a follower read up to the log end, and takes its fetch offset as an acknowledgement.
+func (l *leader) serveFollower(now ident.Instant, f Fetch, result *FetchAnswer, out *Effects) {
+	p := l.isr.follower(f.Replica)
+	result.Code = l.checkFollower(f, p)
+	if result.Code != None {
+		return
 	}
-	if code != None || f.Replica < 0 {
-		return code
+	l.log.checkPosition(f, result)
+	if result.Code != None {
+		return
 	}
-	fol := r.follower(f.Replica)
-	if fol == nil || !slices.Contains(r.meta.Replicas, f.Replica) {
-		if f.LeaderEpoch != ident.UnknownEpoch {
-			return UnknownLeaderEpoch // it may know newer metadata
-		}
-		return NotLeaderOrFollower
-	}
-	if f.BrokerEpoch >= 0 {
-		b, ok := r.cluster.Broker(f.Replica)
-		if (ok && f.BrokerEpoch < b.Epoch) || f.BrokerEpoch < fol.brokerEpoch {
-			return NotLeaderOrFollower // sent before its restart
-		}
-	}
-	return None
-}
-
-// checkEpoch compares a request's leader epoch (-1: not checked) and wants this replica to lead.
-func (r *Replica) checkEpoch(epoch ident.Epoch) Code {
+	result.LogStart = l.log.StartOffset()
 	switch {
-	case r.role == Failed:
-		return KafkaStorageError
-	case epoch != ident.UnknownEpoch && epoch < r.meta.LeaderEpoch:
-		return FencedLeaderEpoch
-	case epoch != ident.UnknownEpoch && epoch > r.meta.LeaderEpoch:
-		return UnknownLeaderEpoch
-	case r.role != Leader:
+	case result.Diverging != NoEpochEnd:
+	case l.mustCopyAgain(f):
+		result.Diverging = EpochEnd{Epoch: l.log.LatestEpoch(), End: l.log.StartOffset()}
+	case l.log.needsSeed(f):
+		result.Code = OffsetMovedToTieredStorage
+		return
+	case f.Again:
+		result.From, result.Below = l.log.unsentRange(f)
+		result.Superseded = p.logEnd < f.Offset
+	default:
+		result.From, result.Below = l.log.unsentRange(f)
+		l.recordProgress(now, f, p, out)
+	}
+	result.HighWatermark = l.log.highWatermark
+	result.Serves = p.readReplica
+	result.Uploaded = l.log.uploadedEnd()
+	result.UploadsLostBelow = l.log.uploadsLostBelow
+}
+
+// checkFollower returns the error for a fetch that must not count as the progress p, or None.
+func (l *leader) checkFollower(f Fetch, p *progress) Code {
+	// Invariant AssignedOnly: the leader has no progress for a removed replica, and a fetch never creates one.
+	if p == nil || !l.partition.assigned(f.Replica) {
+		if f.LeaderEpoch != ident.UnknownEpoch {
+			return UnknownLeaderEpoch // retriable: the leader may not have read the record that adds the replica
+		}
 		return NotLeaderOrFollower
+	}
+	// Invariant CompleteJoin: a fetch from before the follower's restart may acknowledge records that it has lost.
+	if f.BrokerEpoch >= 0 {
+		broker, registered := l.cluster.Broker(f.Replica)
+		if registered && f.BrokerEpoch < broker.Epoch || f.BrokerEpoch < p.brokerEpoch {
+			return NotLeaderOrFollower
+		}
 	}
 	return None
 }
 
-// position is about where the reader stands: in the log, on it, or on another branch of history.
-func (r *Replica) position(f Fetch, a *FetchAnswer) {
-	outOfRange := f.Offset < r.log.StartOffset() || f.Offset > r.log.EndOffset()
-	if f.LastFetchedEpoch != ident.UnknownEpoch && f.Offset >= r.log.StartOffset() {
-		epoch, end, ok := r.log.EpochEndOffset(f.LastFetchedEpoch)
+// recordProgress applies a follower's acknowledgement, which can expand the ISR and commit records.
+func (l *leader) recordProgress(now ident.Instant, f Fetch, p *progress, out *Effects) {
+	// If the follower has a delayed fetch at a higher offset, it has either truncated or sent this fetch earlier, in
+	// another session. Completing the delayed fetch makes it report its position again.
+	l.wake(now, out, func(d delayedFetch) bool { return d.replica == f.Replica && d.offset > f.Offset })
+
+	p.recordFetch(now, f, l.log.EndOffset())
+	l.completeDeletions(now, out)
+	l.isr.maybeExpand(now, out)
+	l.advanceHighWatermark(now, out)
+}
+
+// checkPosition sets result.Diverging if the fetcher's log diverges from this one, and result.Code as well if its offset
+// is out of range.
+//
+// Invariant LogMatching: each epoch has one leader, so 2 logs that have a record of the same epoch at the same offset
+// agree up to that record. It is enough to compare the epoch of the fetcher's last record (KIP-595).
+func (l *replicaLog) checkPosition(f Fetch, result *FetchAnswer) {
+	start := l.StartOffset()
+	outOfRange := f.Offset < start || f.Offset > l.EndOffset()
+	if f.LastFetchedEpoch != ident.UnknownEpoch && f.Offset >= start {
+		epoch, end, ok := l.EpochEndOffset(f.LastFetchedEpoch)
 		switch {
 		case !ok:
 			outOfRange = true
 		case epoch < f.LastFetchedEpoch || end < f.Offset:
-			a.Diverging = EpochEnd{Epoch: epoch, End: end}
+			result.Diverging = EpochEnd{Epoch: epoch, End: end}
 			return
-		case f.Replica >= 0 && end <= r.log.StartOffset() && f.LastFetchedEpoch < r.log.LatestEpoch():
-			// Nothing of that epoch is left here, so where it really ended is not known: it may have been below the
-			// log start, and what the follower has beyond that is another branch of history. Kafka lets it pass.
-			a.Diverging = EpochEnd{Epoch: epoch, End: r.log.StartOffset()}
+		case f.fromFollower() && end <= start && f.LastFetchedEpoch < l.LatestEpoch():
+			// This log has no record of that epoch left. The epoch may have ended below the log start, in which case
+			// the follower's last records have diverged. Kafka accepts such a fetch.
+			result.Diverging = EpochEnd{Epoch: epoch, End: start}
 			return
 		}
-	}
-	if !outOfRange && (r.cannotCompare(f) || r.lacksBasis(f)) {
-		a.Diverging = EpochEnd{Epoch: r.log.LatestEpoch(), End: r.log.StartOffset()}
-		return
 	}
 	if outOfRange {
-		a.Code = OffsetOutOfRange
-		a.LogStart = r.log.StartOffset()
-		// The follower has to know both ends of this log to find its place; this saves it two ListOffsets.
-		a.Diverging = EpochEnd{Epoch: r.log.LatestEpoch(), End: r.log.EndOffset()}
+		// Reporting both ends of the log saves a follower 2 ListOffsets requests.
+		result.Code = OffsetOutOfRange
+		result.LogStart = start
+		result.Diverging = EpochEnd{Epoch: l.LatestEpoch(), End: l.EndOffset()}
 	}
 }
 
-// cannotCompare reports whether a follower is empty, starts above this log, and names no epoch. After an unclean election,
-// the offsets in between may hold new records instead of those that it deleted, so it must copy them before it joins the
-// ISR. A replica that can be elected has joined since the last such election.
-func (r *Replica) cannotCompare(f Fetch) bool {
-	return f.Replica >= 0 && f.LastFetchedEpoch == ident.UnknownEpoch && f.Offset == f.LogStart && f.Offset > r.log.StartOffset() &&
-		!r.electable(f.Replica)
+// mustCopyAgain reports whether an unclean election may have invalidated a follower's log in a way that its last epoch
+// does not show. An electable replica has joined the ISR since the last such election, so it is exempt.
+func (l *leader) mustCopyAgain(f Fetch) bool {
+	// The follower is empty and starts above this log. The offsets in between may hold new records instead of those
+	// that it deleted.
+	incomparable := f.LastFetchedEpoch == ident.UnknownEpoch && f.Offset == f.LogStart && f.Offset > l.log.StartOffset()
+	// The follower's compaction relied on records that were lost. It may lack keys that this log has, or keep keys that
+	// were deleted at the reused offsets.
+	lostBasis := f.CompactionBasis.End > f.Offset && !l.log.hasHistory(f.CompactionBasis)
+
+	return (incomparable || lostBasis) && !l.isr.electable(f.Replica)
 }
 
-// lacksBasis reports whether an unclean election has lost records that the follower's compaction relied on. Its log may then
-// lack keys that this one has, or keep keys that were deleted at the reused offsets, so it must be copied again.
-func (r *Replica) lacksBasis(f Fetch) bool {
-	basis := f.CompactionBasis
-	if basis.End <= f.Offset || f.Replica < 0 || r.electable(f.Replica) {
-		return false
+// unsentRange returns the offsets to send to a follower. A pipelined follower continues after the records in flight,
+// unless a Reposition has replaced them.
+func (l *replicaLog) unsentRange(f Fetch) (from, below ident.Offset) {
+	if f.Sent.End > f.Offset && l.hasHistory(f.Sent) {
+		return f.Sent.End, l.EndOffset()
 	}
-	return !r.hasHistory(basis)
-}
-
-// hasHistory reports whether this log has an epoch up to an offset.
-func (r *Replica) hasHistory(upTo EpochEnd) bool {
-	epoch, end, ok := r.log.EpochEndOffset(upTo.Epoch)
-	return ok && epoch == upTo.Epoch && end >= upTo.End
-}
-
-// readRange says what may be read, followers to the log end and consumers to the high watermark, and takes a
-// follower's offset as its progress.
-func (r *Replica) readRange(now ident.Instant, f Fetch, a *FetchAnswer, out *Effects) {
-	if f.Replica < 0 {
-		if a.Preferred, a.Redirect = r.preferred(now, f, out); !a.Redirect {
-			a.Below = r.consumable(f.Offset, f.ReadCommitted)
-		}
-		return
-	}
-	a.Below = r.log.EndOffset()
-	if f.Sent.End > f.Offset && r.hasHistory(f.Sent) { // a Reposition may have replaced what was sent
-		a.From = f.Sent.End
-	}
-	fol := r.follower(f.Replica)
-	if f.Again {
-		a.Superseded = fol.end < f.Offset
-		return
-	}
-	// Either the follower has cut its log, or this fetch is older than the one that is parked, in another session. Only
-	// the follower knows, and a parked fetch would never be looked at again.
-	r.wake(now, out, func(p parkedFetch) bool { return p.replica == f.Replica && p.offset > f.Offset })
-	fol.fetched(now, f, r.log.EndOffset())
-	r.completeDeletions(now, out)
-	r.maybeExpand(now, out)
-	r.advanceHighWatermark(now, out)
-}
-
-// TellsLogStart says whether the answer has a log start that the follower which asked does not have yet. Such an answer
-// is not held back for records: deletions wait for the followers.
-func (a FetchAnswer) TellsLogStart(f Fetch) bool {
-	return a.Code == None && f.Replica >= 0 && f.LogStart >= 0 && f.LogStart < a.LogStart
-}
-
-// EpochEnd answers OffsetForLeaderEpoch: where the asked epoch ends in this leader's log.
-func (r *Replica) EpochEnd(leaderEpoch, asked ident.Epoch) (EpochEnd, Code) {
-	if code := r.checkEpoch(leaderEpoch); code != None {
-		return NoEpochEnd, code
-	}
-	epoch, end, ok := r.log.EpochEndOffset(asked)
-	if !ok || asked == ident.UnknownEpoch {
-		return NoEpochEnd, None
-	}
-	return EpochEnd{Epoch: epoch, End: end}, None
+	return f.Offset, l.EndOffset()
 }

@@ -35,14 +35,14 @@ func TestFetchAnswers(t *testing.T) {
 		{"longer in an old epoch", Fetch{Replica: 2, LeaderEpoch: 5, Offset: 45, LastFetchedEpoch: 3}, None, 45, EpochEnd{3, 40}},
 		{"an epoch in between", Fetch{Replica: 2, LeaderEpoch: 5, Offset: 40, LastFetchedEpoch: 4}, None, 40, EpochEnd{3, 40}},
 	} {
-		before := *b.r.follower(2)
+		before := *b.r.leader.isr.follower(2)
 		c.f.Token, c.f.BrokerEpoch = 77, 102
 		b.step(c.f)
 		a := b.out.Answers[0]
 		if a.Token != 77 || a.Code != c.code || a.Below != c.below || a.Diverging != c.div {
 			t.Errorf("%s: %+v", c.name, a)
 		}
-		if (c.code != None || c.div != NoEpochEnd) && *b.r.follower(2) != before {
+		if (c.code != None || c.div != NoEpochEnd) && *b.r.leader.isr.follower(2) != before {
 			t.Errorf("%s: changed the follower's progress", c.name)
 		}
 	}
@@ -60,9 +60,9 @@ func TestParkedFollowerIsWokenByAnAppendAndConsumerByTheHighWatermark(t *testing
 	if !slices.Equal(b.out.Wake, []Token{1}) {
 		t.Fatalf("append woke %v", b.out.Wake)
 	}
-	progress := *b.r.follower(2)
+	progress := *b.r.leader.isr.follower(2)
 	follower.Again = true
-	if b.step(follower); b.out.Answers[0].Below != 10 || *b.r.follower(2) != progress {
+	if b.step(follower); b.out.Answers[0].Below != 10 || *b.r.leader.isr.follower(2) != progress {
 		t.Fatal("evaluating again must read more and count as no progress")
 	}
 	if b.fetch(2, 10); !slices.Equal(b.out.Wake, []Token{2}) {

@@ -6,213 +6,250 @@ import (
 	"github.com/highwater-io/highwater/pkg/ident"
 )
 
+// fetchState is a follower's place in its fetch loop. It leaves fetching because of a response, and returns to it from
+// every other state except fenced.
 type fetchState uint8
 
 const (
-	notFetching fetchState = iota
-	fetching               // a fetch position is given out
-	appending              // fetched batches are with the executor
-	truncating             // a truncation is with the executor
-	backingOff             // until fetcherState.until
-	fenced                 // this leader epoch is over; waits for metadata
+	fetching   fetchState = iota // NextFetch returns a request, and the follower accepts its response
+	appending                    // the executor is appending the fetched batches
+	truncating                   // the executor is truncating or quarantining the log
+	backingOff                   // an error delays the next fetch
+	fenced                       // the leader has a later epoch; only metadata ends this state
 )
 
-// fetcherState exists while role is Follower.
-type fetcherState struct {
-	state fetchState
-	// heard: the leader of this epoch has confirmed the log by an answer without an error or a divergence.
-	heard bool
-	until ident.Instant // of backingOff
-	// early is the last pause while one answer after the other says that the leader does not know yet what this follower
-	// knows, else 0.
-	early time.Duration
+// firstElectionBackoff is the first delay after a response from a leader that has not yet learned of its election.
+const firstElectionBackoff = 20 * time.Millisecond
 
-	// What the last answer without an error or a divergence said, also while its batches are being appended.
-	leaderHW, leaderLogStart ident.Offset
-	leaderLog                LeaderLog
-	// keeping: KeptForCorruptLeader was reported in this leader epoch.
-	keeping bool
-	// compared: this leader has chosen the log's end, in its epoch comparedEpoch. A log that is left without epochs names
-	// that one in its fetches.
-	compared      bool
-	comparedEpoch ident.Epoch
-	// reached: see ReachedLeader.
-	reached bool
+// follower is the Follower role during one leader epoch. It never decides whether it is in sync: it fetches, and the
+// leader draws the conclusions.
+type follower struct {
+	cfg       *Config
+	cluster   Cluster
+	log       *replicaLog
+	partition *partitionState
+	repair    *repair
+
+	state   fetchState
+	retryAt ident.Instant // ends backingOff
+	// electionBackoff is the last delay of awaitLeader. A successful response resets it to 0.
+	electionBackoff time.Duration
+
+	// verified is set once the leader has responded without an error or a divergence.
+	verified bool
+	// These come from the last such response, including one whose batches are still being appended.
+	leaderHighWatermark ident.Offset
+	leaderLogStart      ident.Offset
+	// leaderLog comes from the last response that had no error or that reported corruption.
+	leaderLog LeaderLog
+	// reachedLeader is set once the log has reached leaderHighWatermark. A truncation resets it.
+	reachedLeader bool
+
+	// divergedEpoch is the leader's epoch at the offset to which this log was last truncated, or ident.UnknownEpoch. A
+	// log that is left without epochs sends it as its last fetched epoch, so that the leader can still compare.
+	divergedEpoch ident.Epoch
+	// reportedCorruptLeader limits the KeptForCorruptLeader fact to one per leader epoch.
+	reportedCorruptLeader bool
+
+	consumers delayedFetches
 }
 
-func (f *fetcherState) retryAt() ident.Instant {
+func newFollower(cfg *Config, cluster Cluster, log *replicaLog, partition *partitionState, repair *repair) *follower {
+	return &follower{
+		cfg: cfg, cluster: cluster, log: log, partition: partition, repair: repair,
+		state: fetching, divergedEpoch: ident.UnknownEpoch,
+	}
+}
+
+func (f *follower) handle(now ident.Instant, event Event, out *Effects) {
+	switch ev := event.(type) {
+	case FetchResponse:
+		if f.expects(&ev) {
+			f.handleResponse(now, &ev, out)
+		}
+	case FetchedAppended:
+		if f.state == appending {
+			f.appended(out)
+		}
+	case FetchedRefused:
+		if f.state == appending {
+			f.appendRejected(now, ev, out)
+		}
+	case TruncateDone:
+		f.consumers.wakeAll(out) // their offsets may be gone
+		if f.state == truncating {
+			f.log.requestFlush(out)
+			f.setState(fetching, out)
+		}
+	case TruncateRefused:
+		// After the backoff, the controller has usually removed this corrupt replica from the ISR.
+		if f.state == truncating {
+			f.divergedEpoch = ident.UnknownEpoch
+			f.backOff(now, out)
+		}
+	case FlushDone:
+		out.Fetcher = true
+	case LogStartCheckpointed:
+		// A deletion may wait for the next fetch, which reports the durable log start. The last stable offset rises if
+		// the log has forgotten the transactions below its start.
+		out.Fetcher = true
+		f.consumers.wake(out, f.readableChanged)
+	case UnparkFetch:
+		f.consumers.cancel(ev.Token)
+	}
+}
+
+// partitionChanged reacts to a new ISR or assignment within the leader epoch.
+func (f *follower) partitionChanged(out *Effects) {
+	out.Fetcher = true // ISR membership determines how the executor fetches
+	if !f.servesConsumers() {
+		f.consumers.wakeAll(out)
+	}
+}
+
+// tick ends a backoff that is over, and quarantines corrupt records as soon as that is safe.
+func (f *follower) tick(now ident.Instant, out *Effects) {
+	if f.state == backingOff && now >= f.retryAt {
+		f.setState(fetching, out)
+	}
+	f.maybeQuarantine(out)
+}
+
+func (f *follower) nextDeadline() ident.Instant {
 	if f.state == backingOff {
-		return f.until
+		return f.retryAt
 	}
 	return ident.Never
 }
 
-// FetchPosition is the question that a follower puts to its leader next.
-type FetchPosition struct {
-	Leader           ident.NodeID
-	LeaderEpoch      ident.Epoch
-	Offset           ident.Offset
-	LastFetchedEpoch ident.Epoch // -1: the log is empty, nothing to compare
-	LogStart         ident.Offset
-	HighWatermark    ident.Offset
-	// LogStartPending is the number of offsets below LogStart that a restart would bring back.
-	LogStartPending ident.Offset
-	// CompactionBasis is set by the executor while the log lacks records that were compacted in favour of records beyond its
-	// end. The leader must have that epoch up to that offset. End is 0 otherwise.
-	CompactionBasis EpochEnd
+// setState changes the state and notifies the executor's fetcher.
+func (f *follower) setState(state fetchState, out *Effects) {
+	f.state = state
+	out.Fetcher = true
 }
 
-// NextFetch is the fetch that this replica wants to send now, if any. Effects.Fetcher tells when to ask again.
-// Under flush: Always there is none before the log is flushed, since the offset is what this replica vouches for.
-func (r *Replica) NextFetch() (FetchPosition, bool) {
-	flushed := r.acked() == r.log.EndOffset()
-	if r.role != Follower || r.fetcher.state != fetching || !flushed {
+// nextFetch returns the fetch to send now, if any. Its offset acknowledges the whole log, so it waits for a required
+// flush.
+func (f *follower) nextFetch() (FetchPosition, bool) {
+	if f.state != fetching || f.log.awaitsFlush() {
 		return FetchPosition{}, false
 	}
-	return r.fetchPosition(), true
+	return FetchPosition{
+		Leader: f.partition.Leader, LeaderEpoch: f.partition.LeaderEpoch,
+		Offset: f.log.EndOffset(), LastFetchedEpoch: f.lastFetchedEpoch(), HighWatermark: f.log.highWatermark,
+		LogStart: f.log.StartOffset(), LogStartPending: f.log.logStartPending(),
+	}, true
 }
 
-// ReachedLeader says whether this follower has, in this leader epoch, once had all that its leader called committed. From
-// then on the leader's high watermark may wait for it, though it is not in the ISR yet, so it must not be throttled
-// (KIP-73 exempts it as well). Effects.Fetcher tells when to ask again.
-func (r *Replica) ReachedLeader() bool { return r.role == Follower && r.fetcher.reached }
-
-// LeaderLog returns what the leader reported in the last response that this follower used. While Effects.AppendFetched is
-// carried out, that is the response with the batches.
-func (r *Replica) LeaderLog() LeaderLog { return r.fetcher.leaderLog }
-
-func (r *Replica) fetchPosition() FetchPosition {
-	p := FetchPosition{
-		Leader: r.meta.Leader, LeaderEpoch: r.meta.LeaderEpoch, Offset: r.log.EndOffset(),
-		LastFetchedEpoch: r.log.LatestEpoch(), LogStart: r.log.StartOffset(), HighWatermark: r.hw,
-		LogStartPending: r.logStartPending(),
+func (f *follower) lastFetchedEpoch() ident.Epoch {
+	if epoch := f.log.LatestEpoch(); epoch != ident.UnknownEpoch {
+		return epoch
 	}
-	if p.LastFetchedEpoch == ident.UnknownEpoch && r.fetcher.compared {
-		p.LastFetchedEpoch = r.fetcher.comparedEpoch
-	}
-	return p
+	return f.divergedEpoch
 }
 
-// awaits reports whether a response is to exactly the fetch that this replica would send now. Any other is stale.
-func (r *Replica) awaits(ev *FetchResponse) bool {
-	if r.role != Follower || r.fetcher.state != fetching {
-		return false
-	}
-	p := r.fetchPosition()
-	return ev.LeaderEpoch == p.LeaderEpoch && ev.Offset == p.Offset && ev.LastFetchedEpoch == p.LastFetchedEpoch
+// expects reports whether a response belongs to exactly the fetch that the follower would send now.
+//
+// Invariant LogMatching: the leader compared the logs at the position in the request. Its response is void for any
+// other position or leader epoch.
+func (f *follower) expects(ev *FetchResponse) bool {
+	samePosition := ev.Offset == f.log.EndOffset() && ev.LastFetchedEpoch == f.lastFetchedEpoch()
+	return f.state == fetching && ev.LeaderEpoch == f.partition.LeaderEpoch && samePosition
 }
 
-// fetchResponse applies a response that the replica awaits.
-func (r *Replica) fetchResponse(now ident.Instant, ev FetchResponse, out *Effects) {
-	if ev.Code == None || ev.LeaderLog.ReportsCorruption { // a read of corrupt records fails
-		r.fetcher.leaderLog = ev.LeaderLog
+func (f *follower) handleResponse(now ident.Instant, ev *FetchResponse, out *Effects) {
+	if ev.Code == None || ev.LeaderLog.ReportsCorruption { // reading corrupt records is an error
+		f.leaderLog = ev.LeaderLog
 	}
 	switch ev.Code {
 	case None:
 		switch {
 		case ev.Diverging != NoEpochEnd:
-			r.diverged(now, ev, out)
+			f.truncateDiverged(now, ev, out)
 		case ev.MissesTombstones:
-			r.resetForTombstones(now, ev, out)
+			f.resetForTombstones(now, ev, out)
 		default:
-			r.useBatches(now, ev, out)
+			f.acceptBatches(now, ev, out)
 		}
 	case OffsetOutOfRange:
-		r.outOfRange(now, ev, out)
+		f.handleOutOfRange(now, ev, out)
 	case OffsetMovedToTieredStorage:
-		r.seed(now, ev, out)
+		f.skipToSeed(now, ev, out)
 	case FencedLeaderEpoch:
-		r.fetcher.state = fenced
-		out.Fetcher = true
+		f.setState(fenced, out)
 	case UnknownLeaderEpoch, NotLeaderOrFollower, UnknownTopicID, UnknownTopicOrPartition:
-		r.awaitLeader(now, out)
+		f.awaitLeader(now, out)
 	default:
-		r.backOff(now, out)
+		f.backOff(now, out)
 	}
 }
 
-// useBatches takes the batches up to the first of an epoch above the question's: a former leader that truncates
-// while it sends ships those (KAFKA-18723).
-func (r *Replica) useBatches(now ident.Instant, ev FetchResponse, out *Effects) {
+// acceptBatches handles a successful response.
+func (f *follower) acceptBatches(now ident.Instant, ev *FetchResponse, out *Effects) {
+	f.verified = true
+	f.electionBackoff = 0
+	f.leaderHighWatermark = ev.HighWatermark
+	f.leaderLogStart = ev.LeaderLogStart
+
+	// Invariant LogMatching: a deposed leader that truncates and refetches while it sends a response can include
+	// batches of a later epoch, which do not continue this log (KAFKA-18723).
 	n := 0
 	for n < len(ev.Batches) && ev.Batches[n].Epoch <= ev.LeaderEpoch {
 		n++
 	}
-	r.fetcher.early, r.fetcher.heard = 0, true
-	r.fetcher.leaderHW, r.fetcher.leaderLogStart = ev.HighWatermark, ev.LeaderLogStart
 	switch {
 	case n > 0:
-		r.fetcher.state = appending
+		f.state = appending
 		out.AppendFetched = n
 	case len(ev.Batches) > 0:
-		r.backOff(now, out)
+		f.backOff(now, out)
 	default:
-		r.followLeader(now, out)
-		r.maybeRefilled(true, out)
+		f.adoptLeaderOffsets(out)
+		f.maybeFinishRepair(true, out)
 		out.Fetcher = true
 	}
 }
 
-func (r *Replica) fetchedAppended(now ident.Instant, out *Effects) {
-	if r.role != Follower || r.fetcher.state != appending {
-		return
-	}
-	r.fetcher.state = fetching
-	out.Flush = out.Flush || r.cfg.FlushAlways
-	out.Fetcher = true
-	r.followLeader(now, out)
-	r.maybeRefilled(false, out)
+func (f *follower) appended(out *Effects) {
+	f.setState(fetching, out)
+	f.log.requestFlush(out)
+	f.adoptLeaderOffsets(out)
+	f.maybeFinishRepair(false, out)
 }
 
-// followLeader takes over the leader's high watermark, as far as this log goes. It never goes back by it: a leader
-// that has just been elected lags behind what is known to be committed.
-func (r *Replica) followLeader(now ident.Instant, out *Effects) {
-	r.fetcher.reached = r.fetcher.reached || r.log.EndOffset() >= r.fetcher.leaderHW
-	if hw := min(r.fetcher.leaderHW, r.log.EndOffset()); hw > r.hw {
-		r.hw = hw
-		out.HighWatermark = true
-	}
-	r.uploaded = min(r.fetcher.leaderLog.Uploaded, r.log.EndOffset())
-	r.uploadsLostBelow = r.fetcher.leaderLog.UploadsLostBelow
-	r.wakeConsumers(now, out)
-	if start := r.fetcher.leaderLogStart; start > r.log.StartOffset() && start <= r.hw {
-		out.RaiseLogStart = &start
-	}
-}
-
-func (r *Replica) fetchedRefused(now ident.Instant, ev FetchedRefused, out *Effects) {
-	if r.role != Follower || r.fetcher.state != appending {
-		return
-	}
+func (f *follower) appendRejected(now ident.Instant, ev FetchedRefused, out *Effects) {
 	if ev.DiskFull {
-		r.followLeader(now, out)
+		f.adoptLeaderOffsets(out) // the leader's deletions and uploads can free space
 	}
-	r.backOff(now, out)
+	f.backOff(now, out)
 }
 
-// firstEarlyRetry is the pause after the first answer of a leader that has not heard yet that it leads.
-const firstEarlyRetry = 20 * time.Millisecond
-
-// awaitLeader: metadata reaches the nodes milliseconds apart, and the new leader's produces wait for this follower. So
-// it asks again soon, after twice the pause each time, up to that of any other error.
-func (r *Replica) awaitLeader(now ident.Instant, out *Effects) {
-	r.fetcher.early = min(r.cfg.FetchBackoff, max(firstEarlyRetry, 2*r.fetcher.early))
-	r.backOffFor(now, r.fetcher.early, out)
-}
-
-func (r *Replica) backOff(now ident.Instant, out *Effects) {
-	r.backOffFor(now, r.cfg.FetchBackoff, out)
-}
-
-func (r *Replica) backOffFor(now ident.Instant, pause time.Duration, out *Effects) {
-	r.fetcher.state = backingOff
-	r.fetcher.until = now.Add(pause)
-	out.Fetcher = true
-}
-
-func (r *Replica) fetcherTimer(now ident.Instant, out *Effects) {
-	if r.fetcher.state == backingOff && now >= r.fetcher.until {
-		r.fetcher.state = fetching
-		out.Fetcher = true
+// adoptLeaderOffsets takes the leader's high watermark, log start and uploads, as far as this log reaches.
+//
+// Invariant MonotonicHighWatermark: a new leader's high watermark can be lower than this follower's, which then stays.
+func (f *follower) adoptLeaderOffsets(out *Effects) {
+	end := f.log.EndOffset()
+	if end >= f.leaderHighWatermark {
+		f.reachedLeader = true
 	}
+	f.log.raiseHighWatermark(min(f.leaderHighWatermark, end), out)
+	f.log.setUploaded(f.leaderLog.Uploaded)
+	f.log.uploadsLostBelow = f.leaderLog.UploadsLostBelow
+	f.consumers.wake(out, f.readableChanged)
+	if f.leaderLogStart > f.log.StartOffset() && f.leaderLogStart <= f.log.highWatermark {
+		out.RaiseLogStart = new(f.leaderLogStart)
+	}
+}
+
+// awaitLeader retries soon, with exponential backoff up to FetchBackoff. Brokers read a metadata record milliseconds
+// apart, and the new leader's acks=all produces wait for this follower.
+func (f *follower) awaitLeader(now ident.Instant, out *Effects) {
+	f.electionBackoff = min(f.cfg.FetchBackoff, max(firstElectionBackoff, 2*f.electionBackoff))
+	f.retryAt = now.Add(f.electionBackoff)
+	f.setState(backingOff, out)
+}
+
+func (f *follower) backOff(now ident.Instant, out *Effects) {
+	f.retryAt = now.Add(f.cfg.FetchBackoff)
+	f.setState(backingOff, out)
 }

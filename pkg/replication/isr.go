@@ -2,292 +2,265 @@ package replication
 
 import (
 	"slices"
+	"time"
 
 	"github.com/highwater-io/highwater/pkg/ident"
 )
 
-// pending is the one proposal in flight.
-type pending struct {
-	proposal Proposal
-	isr      []ident.NodeID // what is proposed
-	facts    []Fact         // told when it is committed
-	since    ident.Instant
-	retryAt  ident.Instant // Never while an answer is awaited, or metadata is
-	// unsure: what became of an earlier attempt is not known. It may lie unread in a socket and be decided yet.
-	unsure bool
-	// withdrawn: proposal is the committed ISR by now, see withdraw. isr still counts.
-	withdrawn bool
+// isrTracker follows the progress of the followers during one leader epoch. It decides which of them should join or
+// leave the ISR, and which of them the high watermark waits for.
+type isrTracker struct {
+	cfg       *Config
+	cluster   Cluster
+	log       *replicaLog
+	partition *partitionState
+
+	// followers has an entry for each other replica that is assigned or in the ISR, in the order of the assignment.
+	followers []progress
+	proposer  proposer
+
+	// epochStart is the log end at the start of this leader epoch. Earlier leaders committed nothing beyond it.
+	epochStart ident.Offset
+	// startFloor is at least every log start that this or an earlier leader has acknowledged to DeleteRecords.
+	startFloor ident.Offset
 }
 
-func (p *pending) committedFacts(partitionEpoch int32) []Fact {
-	for i := range p.facts {
-		p.facts[i].PartitionEpoch = partitionEpoch
+func newISRTracker(now ident.Instant, cfg *Config, cluster Cluster, log *replicaLog, partition *partitionState) isrTracker {
+	t := isrTracker{
+		cfg: cfg, cluster: cluster, log: log, partition: partition,
+		proposer:   newProposer(cfg, partition),
+		epochStart: log.EndOffset(),
+		startFloor: log.StartOffset(),
 	}
-	return p.facts
-}
-
-// inMaximalISR: the maximal ISR is the committed one united with the proposed one. A shrink is never assumed to
-// have succeeded, an expansion always is, so it contains what the controller may have committed by now.
-func (r *Replica) inMaximalISR(id ident.NodeID) bool {
-	p := r.leader.pending
-	return slices.Contains(r.meta.ISR, id) || (p != nil && slices.Contains(p.isr, id))
-}
-
-// electable reports whether a follower can win a clean election. The ELR in meta can be stale after the controller's
-// response to an expansion, but the real one is empty at min ISR.
-func (r *Replica) electable(id ident.NodeID) bool {
-	return r.inMaximalISR(id) || r.UnderMinISR() && slices.Contains(r.meta.ELR, id)
-}
-
-func (r *Replica) maximalISRSize() int {
-	n := len(r.meta.ISR)
-	if p := r.leader.pending; p != nil {
-		for _, id := range p.isr {
-			if !slices.Contains(r.meta.ISR, id) {
-				n++
-			}
+	t.syncFollowers(now)
+	for i := range t.followers {
+		if p := &t.followers[i]; partition.inISR(p.id) {
+			p.assumeCaughtUp(now)
 		}
 	}
-	return n
+	return t
 }
 
-// effectiveMinISR is what metadata says, which is within these bounds already. With more the partition could never
-// acknowledge, with less nothing would be promised; so the core goes by neither, whatever it is told.
-func (r *Replica) effectiveMinISR() int {
-	return max(1, min(r.meta.MinISR, len(r.meta.Replicas)))
-}
-
-// maybeExpand proposes every assigned follower that may join now.
-func (r *Replica) maybeExpand(now ident.Instant, out *Effects) {
-	if r.leader.pending != nil || now < r.leader.refusedUntil {
-		return
-	}
-	isr := r.meta.ISR[:len(r.meta.ISR):len(r.meta.ISR)]
-	var facts []Fact
-	for i := range r.leader.followers {
-		f := &r.leader.followers[i]
-		if slices.Contains(isr, f.id) || !slices.Contains(r.meta.Replicas, f.id) || !r.mayJoin(now, f) {
+// syncFollowers starts to track new replicas, and forgets removed ones. It also tracks ISR members outside the
+// assignment, which old metadata can contain (KAFKA-9672), so that they leave the ISR when they lag.
+func (t *isrTracker) syncFollowers(now ident.Instant) {
+	ids := slices.Concat(t.partition.Replicas, t.partition.ISR)
+	followers := make([]progress, 0, len(t.partition.Replicas))
+	for i, id := range ids {
+		if id == t.cfg.Self || slices.Contains(ids[:i], id) {
 			continue
 		}
-		isr = append(isr, f.id)
-		facts = append(facts, r.isrFact(now, ISRExpanded, CaughtUp, f))
+		if known := t.follower(id); known != nil {
+			followers = append(followers, *known)
+		} else {
+			followers = append(followers, newProgress(now, id, t.epochStart))
+		}
 	}
-	if len(facts) > 0 {
-		r.propose(now, isr, facts, out)
-	}
+	t.followers = followers
 }
 
-// expandStanding is maybeExpand for followers whose fetches are parked in their sessions: nothing of them is seen when a
-// proposal that was in flight is settled, or when the time after a refusal is over.
-func (r *Replica) expandStanding(now ident.Instant, out *Effects) {
-	if r.role != Leader || r.leader.pending != nil || now < r.leader.refusedUntil {
+// follower returns the progress of a follower, or nil if it is not tracked.
+func (t *isrTracker) follower(id ident.NodeID) *progress {
+	for i := range t.followers {
+		if p := &t.followers[i]; p.id == id {
+			return p
+		}
+	}
+	return nil
+}
+
+// replicatedEnd returns the offset below which the leader and every follower that it waits for have all records.
+//
+// Invariant MaximalISR: the controller can elect any replica in the maximal ISR, so a record is committed only when all
+// of them have it. The leader also waits for a follower that is about to join. Otherwise a busy partition's high
+// watermark could stay ahead of that follower forever.
+func (t *isrTracker) replicatedEnd(now ident.Instant) ident.Offset {
+	end := t.log.ackedEnd()
+	for i := range t.followers {
+		p := &t.followers[i]
+		if t.proposer.inMaximalISR(p.id) || t.caughtUp(now, p) && t.eligible(p) {
+			end = min(end, p.logEnd)
+		}
+	}
+	return end
+}
+
+// maybeExpand proposes to add every follower that may join the ISR.
+func (t *isrTracker) maybeExpand(now ident.Instant, out *Effects) {
+	if !t.proposer.ready(now) {
 		return
 	}
-	r.leader.refusedUntil = longAgo
-	if r.standingOutside(func(f *follower) bool { return f.asks(now, r.cfg.LagTimeMax) }) {
-		r.maybeExpand(now, out)
+	isr := slices.Clip(t.partition.ISR)
+	var facts []Fact
+	for i := range t.followers {
+		if p := &t.followers[i]; !t.partition.inISR(p.id) && t.mayJoin(now, p) {
+			isr = append(isr, p.id)
+			facts = append(facts, t.fact(now, ISRExpanded, CaughtUp, p))
+		}
+	}
+	if len(facts) > 0 {
+		t.propose(now, isr, facts, out)
 	}
 }
 
-// nextExpansion is when a refused proposal may be made again for a follower that is not going to show itself.
-func (r *Replica) nextExpansion() ident.Instant {
-	if r.leader.pending == nil && r.leader.refusedUntil != longAgo && r.standingOutside(func(*follower) bool { return true }) {
-		return r.leader.refusedUntil
-	}
-	return ident.Never
+// mayJoin reports whether a follower meets every condition for joining the ISR.
+func (t *isrTracker) mayJoin(now ident.Instant, p *progress) bool {
+	// Invariant AssignedOnly.
+	assigned := t.partition.assigned(p.id)
+	// Invariant CompleteJoin: a new leader's high watermark lags, so records up to the start of its epoch may be
+	// committed too (KAFKA-7128).
+	complete := p.logEnd >= t.log.highWatermark && p.logEnd >= t.epochStart
+	// Invariant DurableDeletion: as leader, it would serve whatever it has not deleted.
+	hasDeleted := p.logStart >= t.startFloor || p.logStart == ident.UnknownOffset
+
+	return assigned && complete && hasDeleted && t.caughtUp(now, p) && t.eligible(p)
 }
 
-// standingOutside says whether a follower that is not in the ISR has such a parked fetch.
-func (r *Replica) standingOutside(such func(*follower) bool) bool {
-	for i := range r.leader.followers {
-		if f := &r.leader.followers[i]; f.standing.reader != nil && !slices.Contains(r.meta.ISR, f.id) && such(f) {
+// eligible reports whether the metadata allows a follower in the ISR. Its broker must be unfenced and not shutting down
+// (KIP-841), and its replica not marked as lost (KIP-858).
+func (t *isrTracker) eligible(p *progress) bool {
+	broker, registered := t.cluster.Broker(p.id)
+	if !registered || broker.Fenced || broker.ShuttingDown || t.partition.markedLost(p.id) {
+		return false
+	}
+	// Invariant CompleteJoin: progress from before a restart proves nothing about the log after it (KIP-903).
+	return p.brokerEpoch == broker.Epoch
+}
+
+func (t *isrTracker) caughtUp(now ident.Instant, p *progress) bool {
+	return p.caughtUp(now, t.log.EndOffset(), t.cfg.LagTimeMax)
+}
+
+// maybeShrink proposes to remove every follower that was not caught up at asOf.
+func (t *isrTracker) maybeShrink(now, asOf ident.Instant, out *Effects) {
+	if t.proposer.pending != nil {
+		return
+	}
+	isr := make([]ident.NodeID, 0, len(t.partition.ISR))
+	var facts []Fact
+	for _, id := range t.partition.ISR {
+		if p := t.follower(id); p != nil && !t.caughtUp(asOf, p) {
+			facts = append(facts, t.fact(now, ISRShrunk, LagTimeExceeded, p))
+		} else {
+			isr = append(isr, id)
+		}
+	}
+	if len(facts) > 0 {
+		t.propose(now, isr, facts, out)
+	}
+}
+
+// maybeFinishRecovery reports to the controller that an uncleanly elected leader has recovered. Until then, no follower
+// can join the ISR (KIP-704). Kafka reports it with the next ISR change, which never comes for a single replica, so this
+// leader proposes the unchanged ISR.
+func (t *isrTracker) maybeFinishRecovery(now ident.Instant, out *Effects) {
+	if t.partition.Recovering && t.proposer.ready(now) {
+		t.propose(now, slices.Clone(t.partition.ISR), nil, out)
+	}
+}
+
+// maybeExpandForSessions is maybeExpand for followers that wait in a fetch session. They send no Fetch event, which
+// would otherwise trigger the expansion after a proposal is resolved or a backoff ends.
+func (t *isrTracker) maybeExpandForSessions(now ident.Instant, out *Effects) {
+	if !t.proposer.ready(now) {
+		return
+	}
+	t.proposer.endBackoff()
+	if t.anyOutOfSync(func(p *progress) bool { return p.sessionActive(now, t.cfg.LagTimeMax) }) {
+		t.maybeExpand(now, out)
+	}
+}
+
+func (t *isrTracker) anyOutOfSync(matches func(*progress) bool) bool {
+	for i := range t.followers {
+		if p := &t.followers[i]; matches(p) && !t.partition.inISR(p.id) {
 			return true
 		}
 	}
 	return false
 }
 
-// mayJoin: it keeps pace with the moving log end, it holds everything that was ever committed (below the high
-// watermark, and below the start of this leader's epoch while the high watermark lags behind that: KAFKA-7128),
-// it has durably deleted what was acknowledged as deleted, and metadata lets it.
-func (r *Replica) mayJoin(now ident.Instant, f *follower) bool {
-	keepsPace := r.caughtUp(now, f) && f.end >= r.leader.epochStart
-	hasDeleted := f.logStart >= r.leader.startFloor || f.logStart == ident.UnknownOffset
-	return f.end >= r.hw && hasDeleted && r.eligible(f) && (keepsPace || r.cfg.Mutant == ExpandOnHighWatermark)
+// nextDeadline returns when a proposal is due that no event would trigger.
+func (t *isrTracker) nextDeadline() ident.Instant {
+	switch {
+	case t.proposer.pending != nil:
+		return t.proposer.pending.retryAt
+	case t.partition.Recovering, t.proposer.backingOff() && t.anyOutOfSync((*progress).waitsInSession):
+		return t.proposer.backoffUntil
+	}
+	return ident.Never
 }
 
-// maybeRecovered has a leader that was elected though records may be lost say that it goes on with what it has
-// (KIP-704): until then the controller lets nobody join it. It does so with the ISR as it is, not with the next change as
-// Kafka's does, so that a partition with one replica does not stay marked.
-func (r *Replica) maybeRecovered(now ident.Instant, out *Effects) {
-	if r.role == Leader && r.meta.Recovering && r.leader.pending == nil && now >= r.leader.refusedUntil {
-		r.propose(now, slices.Clone(r.meta.ISR), nil, out)
+// propose sends an ISR to the controller. The facts are emitted if the controller commits it.
+//
+// Invariant CompleteJoin: each follower is named with the broker epoch of its fetches, so the controller rejects one
+// that has restarted since (KIP-903).
+func (t *isrTracker) propose(now ident.Instant, isr []ident.NodeID, facts []Fact, out *Effects) {
+	members := make([]Member, len(isr))
+	for i, id := range isr {
+		members[i] = Member{ID: id, BrokerEpoch: t.brokerEpoch(id)}
 	}
+	t.proposer.propose(now, members, facts, out)
 }
 
-// checkLaggards proposes, every half lag time, an ISR without the members that are behind for longer than the lag
-// time. A check that is late by another half means that the leader stalled and could not serve fetches, so it is
-// skipped. Consecutive late checks are not skipped, or a dead follower would stay forever: they measure lag at the
-// time they were due.
-func (r *Replica) checkLaggards(now ident.Instant, out *Effects) {
-	if r.role != Leader || now < r.leader.nextCheck {
-		return
+func (t *isrTracker) brokerEpoch(id ident.NodeID) int64 {
+	if p := t.follower(id); p != nil {
+		return p.brokerEpoch
 	}
-	half := r.cfg.LagTimeMax / 2
-	due, wasLate := r.leader.nextCheck, r.leader.checkLate
-	r.leader.nextCheck, r.leader.checkLate = now.Add(half), now.Sub(due) > half
-	asOf := now
-	if r.leader.checkLate {
-		if !wasLate {
-			return
-		}
-		asOf = due
+	if broker, registered := t.cluster.Broker(id); registered && id == t.cfg.Self {
+		return broker.Epoch
 	}
-	// A follower outside the ISR that is no longer caught up stops holding the high watermark back.
-	r.advanceHighWatermark(now, out)
-	if r.leader.pending != nil {
-		return
-	}
-	isr := make([]ident.NodeID, 0, len(r.meta.ISR))
-	var facts []Fact
-	for _, id := range r.meta.ISR {
-		if f := r.follower(id); f != nil && !r.caughtUp(asOf, f) {
-			facts = append(facts, r.isrFact(now, ISRShrunk, LagTimeExceeded, f))
-		} else {
-			isr = append(isr, id)
+	return unknownBrokerEpoch
+}
+
+// electable reports whether a replica can win a clean election. The known ELR can be stale after the response to an
+// expansion, but the real one is empty at min ISR.
+func (t *isrTracker) electable(id ident.NodeID) bool {
+	return t.proposer.inMaximalISR(id) || t.partition.underMinISR() && t.partition.inELR(id)
+}
+
+// allElectable reports whether every follower that can win a clean election matches.
+func (t *isrTracker) allElectable(matches func(*progress) bool) bool {
+	for i := range t.followers {
+		if p := &t.followers[i]; t.electable(p.id) && !matches(p) {
+			return false
 		}
 	}
-	if len(facts) > 0 {
-		r.propose(now, isr, facts, out)
-	}
+	return true
 }
 
-func (r *Replica) isrFact(now ident.Instant, kind FactKind, reason Reason, f *follower) Fact {
-	offsets, since := f.lag(now, r.log.EndOffset())
+func (t *isrTracker) fact(now ident.Instant, kind FactKind, reason Reason, p *progress) Fact {
+	lagOffsets, lagTime := p.lag(now, t.log.EndOffset())
 	return Fact{
-		Kind: kind, Replica: f.id, Reason: reason, LeaderEpoch: r.meta.LeaderEpoch,
-		LagOffsets: offsets, LagTime: since, From: ident.UnknownOffset, To: ident.UnknownOffset,
+		Kind: kind, Replica: p.id, Reason: reason, LeaderEpoch: t.partition.LeaderEpoch,
+		LagOffsets: lagOffsets, LagTime: lagTime, From: ident.UnknownOffset, To: ident.UnknownOffset,
 	}
 }
 
-// propose puts a proposal in flight. There is none before.
-func (r *Replica) propose(now ident.Instant, isr []ident.NodeID, facts []Fact, out *Effects) {
-	p := &pending{isr: isr, facts: facts, since: now, retryAt: ident.Never, proposal: Proposal{
-		LeaderEpoch: r.meta.LeaderEpoch, PartitionEpoch: r.meta.PartitionEpoch, ISR: make([]Member, 0, len(isr)),
-	}}
-	for _, id := range isr {
-		p.proposal.ISR = append(p.proposal.ISR, Member{ID: id, BrokerEpoch: r.memberEpoch(id)})
-	}
-	r.leader.pending = p
-	out.Proposal = &p.proposal
+// lagCheck schedules the check for lagging followers, every half LagTimeMax.
+type lagCheck struct {
+	interval time.Duration
+	next     ident.Instant
+	late     bool // the last check was more than one interval late
 }
 
-// memberEpoch is the broker epoch that vouches for a member: its fetches', so that the controller refuses one that
-// has restarted since (KIP-903). A member that has not fetched yet in this leadership is known by -1.
-func (r *Replica) memberEpoch(id ident.NodeID) int64 {
-	if id == r.cfg.Self {
-		if b, ok := r.cluster.Broker(id); ok {
-			return b.Epoch
-		}
-		return -1
-	}
-	if f := r.follower(id); f != nil {
-		return f.brokerEpoch
-	}
-	return -1
+func newLagCheck(now ident.Instant, lagTimeMax time.Duration) lagCheck {
+	return lagCheck{interval: lagTimeMax / 2, next: now.Add(lagTimeMax / 2)}
 }
 
-// alterPartitionDone settles the proposal in flight, or not: the cases are below.
-func (r *Replica) alterPartitionDone(now ident.Instant, ev AlterPartitionDone, out *Effects) {
-	p := r.leader.pending
-	if p == nil || ev.LeaderEpoch != p.proposal.LeaderEpoch || ev.PartitionEpoch != p.proposal.PartitionEpoch {
-		return // metadata or a new leadership has settled it meanwhile
+// due reports whether to check the followers now, and at which time to measure their lag.
+//
+// A late check means that the leader stalled and could not serve fetches, so it is skipped. Consecutive late checks are
+// not, or a dead follower would stay in the ISR forever. They measure the lag at the time when they were due.
+func (c *lagCheck) due(now ident.Instant) (asOf ident.Instant, due bool) {
+	if now < c.next {
+		return now, false
 	}
-	switch ev.Code {
-	case None:
-		p.retryAt = ident.Never
-		switch {
-		case ev.NowLeaderEpoch != r.meta.LeaderEpoch || ev.NowPartitionEpoch < r.meta.PartitionEpoch:
-		case ev.NowPartitionEpoch == p.proposal.PartitionEpoch && p.unsure:
-			// As Kafka's controller answers what changes nothing. The earlier attempt could be taken yet.
-			p.retryAt = now.Add(r.cfg.ProposalRetry)
-		case r.shrinks(ev.NowISR):
-			// Metadata settles it.
-		default:
-			r.commitISR(now, ev, p, out)
-		}
-	case IneligibleReplica, OperationNotAttempted:
-		// This attempt was surely not applied. Not tried again by itself: a later fetch or check will, and not in a hot
-		// loop.
-		r.leader.refusedUntil = now.Add(min(r.cfg.FetchBackoff, r.cfg.LagTimeMax/2))
-		switch {
-		case p.withdrawn:
-			p.retryAt = now.Add(r.cfg.ProposalRetry)
-		case p.unsure:
-			out.Facts = append(out.Facts, r.refusedFacts(ev, p)...)
-			r.withdraw(p, out)
-		default:
-			out.Facts = append(out.Facts, r.refusedFacts(ev, p)...)
-			r.settle(now, out)
-		}
-	case UnknownTopicOrPartition, InvalidRequest, FencedLeaderEpoch, InvalidUpdateVersion, UnknownTopicID, NewLeaderElected:
-		// The controller knows more than this leader; metadata will tell. Until then it stays pending.
-		p.retryAt = ident.Never
-	default:
-		p.unsure, p.retryAt = true, now.Add(r.cfg.ProposalRetry)
+	scheduled, wasLate := c.next, c.late
+	c.next = now.Add(c.interval)
+	c.late = now.Sub(scheduled) > c.interval
+	if c.late {
+		return scheduled, wasLate
 	}
-}
-
-// withdraw is for a proposal that was refused while an earlier attempt of it may still lie unread in some socket: when
-// its member is eligible again, the controller would take that attempt, though the leader has long gone on with the
-// smaller ISR. So the leader proposes the committed ISR, at the same partition epoch. The controller takes only one of
-// the two, since the partition epoch rises by either, and until it is known which the maximal ISR has what was proposed.
-func (r *Replica) withdraw(p *pending, out *Effects) {
-	p.withdrawn, p.retryAt = true, ident.Never
-	p.proposal.ISR = make([]Member, 0, len(r.meta.ISR))
-	for _, id := range r.meta.ISR {
-		p.proposal.ISR = append(p.proposal.ISR, Member{ID: id, BrokerEpoch: -1}) // nobody joins, so nobody needs to be vouched for
-	}
-	out.Proposal = &p.proposal
-}
-
-// shrinks says whether a member is missing in isr. A smaller ISR is settled by metadata alone: whether who left it counts
-// as eligible was decided by the min ISR that stands before the change in the metadata log. A leader that took the
-// controller's answer for it could still go by an older, smaller one, commit alone, and lose it to whom it left behind.
-func (r *Replica) shrinks(isr []ident.NodeID) bool {
-	return slices.ContainsFunc(r.meta.ISR, func(id ident.NodeID) bool { return !slices.Contains(isr, id) })
-}
-
-func (r *Replica) commitISR(now ident.Instant, ev AlterPartitionDone, p *pending, out *Effects) {
-	if ev.NowPartitionEpoch == p.proposal.PartitionEpoch+1 && sameMembers(ev.NowISR, p.isr) {
-		out.Facts = append(out.Facts, p.committedFacts(ev.NowPartitionEpoch)...)
-	}
-	r.meta.ISR = slices.Clone(ev.NowISR)
-	r.meta.PartitionEpoch = ev.NowPartitionEpoch
-	r.meta.Recovering = ev.NowRecovering
-	r.settle(now, out)
-}
-
-// settle ends the proposal in flight; the high watermark may move by it without any other traffic.
-func (r *Replica) settle(now ident.Instant, out *Effects) {
-	r.leader.pending = nil
-	r.advanceHighWatermark(now, out)
-	r.completeProduces(out)
-}
-
-// refusedFacts is one fact at most: of the first member that would have changed, if any would have.
-func (r *Replica) refusedFacts(ev AlterPartitionDone, p *pending) []Fact {
-	if len(p.facts) == 0 {
-		return nil
-	}
-	f := p.facts[0]
-	f.Kind, f.Code, f.PartitionEpoch = ISRChangeRefused, ev.Code, ev.PartitionEpoch
-	return []Fact{f}
-}
-
-func (r *Replica) retryProposal(now ident.Instant, out *Effects) {
-	if p := r.leader.pending; p != nil && now >= p.retryAt {
-		p.retryAt = ident.Never
-		out.Proposal = &p.proposal
-	}
+	return now, true
 }

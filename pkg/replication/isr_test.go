@@ -72,7 +72,7 @@ func TestShrinkIsSettledByMetadataAlone(t *testing.T) {
 		if b.wait(time.Second); b.out.Proposal != nil {
 			t.Fatal("proposed again though it was taken")
 		}
-		m := b.r.meta
+		m := b.r.Metadata()
 		m.PartitionEpoch, m.ISR = 21, []ident.NodeID{1}
 		if raised {
 			m.MinISR, m.ELR = 2, []ident.NodeID{2}
@@ -106,7 +106,7 @@ func TestLeaderThatWasElectedWithLossSaysThatItGoesOn(t *testing.T) {
 	b.wait(time.Second)
 	b.wantProposal(t, 1)
 	b.step(AlterPartitionDone{LeaderEpoch: 5, PartitionEpoch: 20, NowLeader: 1, NowLeaderEpoch: 5, NowPartitionEpoch: 21, NowISR: []ident.NodeID{1}})
-	if b.r.meta.Recovering {
+	if b.r.Metadata().Recovering {
 		t.Fatal("it is still marked")
 	}
 	b.fetch(2, 0)
@@ -213,7 +213,7 @@ func TestFetchWithAnOldOrUnknownBrokerEpochDoesNotCount(t *testing.T) {
 	ask.BrokerEpoch = 104
 	b.step(ask)
 	ask.BrokerEpoch = 103
-	if b.step(ask); b.out.Answers[0].Code != NotLeaderOrFollower || b.r.follower(3).brokerEpoch != 104 {
+	if b.step(ask); b.out.Answers[0].Code != NotLeaderOrFollower || b.r.leader.isr.follower(3).brokerEpoch != 104 {
 		t.Fatalf("fetch from before the restart: code %d", b.out.Answers[0].Code)
 	}
 }

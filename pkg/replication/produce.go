@@ -7,166 +7,170 @@ import (
 	"github.com/highwater-io/highwater/pkg/ident"
 )
 
+// A produce passes through 3 stages:
+//
+//  1. Replica.produce admits it, and the executor appends its records.
+//  2. Replica.appendDone learns their offsets, and the leader delays the produce.
+//  3. leader.completeProduces responds once the records are replicated as far as acks requires.
+
 const acksAll = -1
 
-// produceQueue holds the produces that were accepted and not yet answered.
-type produceQueue struct {
-	appending []waitingProduce // handed out for append
-	// Appended, and waiting by required offset, so that completing is popping a prefix: acks=all for the high
-	// watermark, the others for this replica's own flush.
-	all, local []waitingProduce
-	deadline   ident.Instant // not above the earliest deadline of those that wait
+// pendingProduce is an admitted produce that has no response yet.
+type pendingProduce struct {
+	token     Token
+	acks      int16
+	deadline  ident.Instant
+	base, end ident.Offset // the offsets of its records, once they are appended
 }
 
-type waitingProduce struct {
-	token    Token
-	acks     int16
-	base     ident.Offset
-	required ident.Offset // the log end after its append
-	deadline ident.Instant
+func (p pendingProduce) complete(code Code, logStart ident.Offset, out *Effects) {
+	out.Completed = append(out.Completed, Completion{Token: p.token, Code: code, Base: p.base, LogStart: logStart})
 }
 
-// produce decides whether records may be appended at all.
-func (r *Replica) produce(now ident.Instant, ev Produce, out *Effects) {
-	refuse := func(code Code) {
-		out.Completed = append(out.Completed, Completion{Token: ev.Token, Code: code, Base: -1, LogStart: -1})
+// pendingAppends holds the produces whose records the executor is appending. They can outlast the Leader role.
+type pendingAppends []pendingProduce
+
+func (q *pendingAppends) take(token Token) (pendingProduce, bool) {
+	i := slices.IndexFunc(*q, func(p pendingProduce) bool { return p.token == token })
+	if i < 0 {
+		return pendingProduce{}, false
 	}
+	p := (*q)[i]
+	*q = slices.Delete(*q, i, i+1)
+	return p, true
+}
+
+func (r *Replica) produce(now ident.Instant, ev Produce, out *Effects) {
+	code := r.checkLeader()
 	switch {
 	case ev.Acks < acksAll || ev.Acks > 1:
-		refuse(InvalidRequiredAcks)
-	case r.role == Failed:
-		refuse(KafkaStorageError)
-	case r.role != Leader:
-		refuse(NotLeaderOrFollower)
-	case ev.Acks == acksAll && len(r.meta.ISR) < r.effectiveMinISR():
-		refuse(NotEnoughReplicas)
-	default:
-		r.produces.appending = append(r.produces.appending,
-			waitingProduce{token: ev.Token, acks: ev.Acks, deadline: now.Add(ev.Timeout)})
-		out.Append = append(out.Append, ev.Token)
+		code = InvalidRequiredAcks
+	case code == None && ev.Acks == acksAll && r.partition.underMinISR():
+		code = NotEnoughReplicas
 	}
-}
-
-// take removes the produce that the executor reports on.
-func (q *produceQueue) take(token Token) (waitingProduce, bool) {
-	i := slices.IndexFunc(q.appending, func(w waitingProduce) bool { return w.token == token })
-	if i < 0 {
-		return waitingProduce{}, false
+	if code != None {
+		out.Completed = append(out.Completed, Completion{Token: ev.Token, Code: code, Base: -1, LogStart: -1})
+		return
 	}
-	w := q.appending[i]
-	q.appending = slices.Delete(q.appending, i, i+1)
-	return w, true
+	r.appends = append(r.appends, pendingProduce{token: ev.Token, acks: ev.Acks, deadline: now.Add(ev.Timeout)})
+	out.Append = append(out.Append, ev.Token)
 }
 
 func (r *Replica) appendDone(now ident.Instant, ev AppendDone, out *Effects) {
-	w, ok := r.produces.take(ev.Token)
+	p, ok := r.appends.take(ev.Token)
 	if !ok {
 		return
 	}
-	w.base, w.required = ev.Base, ev.End
-	out.Flush = out.Flush || r.cfg.FlushAlways
-	if r.role != Leader { // lost between the decision and the append; the next leader decides about the records
-		code := NotLeaderOrFollower
-		if r.role == Failed {
-			code = KafkaStorageError
-		}
-		w.complete(code, r.log.StartOffset(), out)
+	p.base = ev.Base
+	p.end = ev.End
+	r.log.requestFlush(out)
+	if code := r.checkLeader(); code != None {
+		// Leadership ended during the append. The records survive only if the next leader has them.
+		p.complete(code, r.log.StartOffset(), out)
 		return
 	}
-	r.produces.park(w)
-	r.wakeFollowers(now, out)
-	r.advanceHighWatermark(now, out)
-	r.completeProduces(out)
+	r.leader.appended(now, p, out)
 }
 
 func (r *Replica) appendFailed(ev AppendFailed, out *Effects) {
-	if _, ok := r.produces.take(ev.Token); ok {
-		out.Completed = append(out.Completed, Completion{Token: ev.Token, Code: ev.Code, Base: -1, LogStart: r.log.StartOffset()})
+	if p, ok := r.appends.take(ev.Token); ok {
+		p.base = ident.UnknownOffset
+		p.complete(ev.Code, r.log.StartOffset(), out)
 	}
 }
 
-// park keeps a produce until completeProduces or expire answers it.
-func (q *produceQueue) park(w waitingProduce) {
-	if q.size() == 0 || w.deadline < q.deadline {
-		q.deadline = w.deadline
-	}
-	if w.acks == acksAll {
-		q.all = insertByRequired(q.all, w)
-	} else {
-		q.local = insertByRequired(q.local, w)
-	}
+func (l *leader) appended(now ident.Instant, p pendingProduce, out *Effects) {
+	l.produces.add(p)
+	l.wakeFollowers(now, out)
+	l.commitAndAcknowledge(now, out)
 }
 
-// insertByRequired keeps the order. Appends come in it; a duplicate of an idempotent producer is the exception.
-func insertByRequired(list []waitingProduce, w waitingProduce) []waitingProduce {
-	i := len(list)
-	if i > 0 && list[i-1].required > w.required {
-		i = sort.Search(i, func(j int) bool { return list[j].required > w.required })
-	}
-	return slices.Insert(list, i, w)
-}
-
-func (q *produceQueue) size() int { return len(q.all) + len(q.local) }
-
-// completeProduces answers what is due: acks=1 and 0 when this replica vouches for the records, acks=all when the
-// high watermark has reached them, with an error if the ISR is too small by then (the records stay).
-func (r *Replica) completeProduces(out *Effects) {
-	if r.role != Leader || r.produces.size() == 0 {
+// completeProduces responds to the produces whose records are replicated far enough: for acks=all below the high
+// watermark, otherwise on the leader. If the ISR has become too small, acks=all fails, but the records stay in the log.
+func (l *leader) completeProduces(out *Effects) {
+	if l.produces.len() == 0 {
 		return
 	}
-	start, acked, committed := r.log.StartOffset(), r.acked(), r.hw
 	code := None
-	if r.maximalISRSize() < r.effectiveMinISR() {
+	if l.isr.proposer.maximalISRSize() < l.partition.effectiveMinISR() {
 		code = NotEnoughReplicasAfterAppend
 	}
-	r.produces.local = completePrefix(r.produces.local, acked, None, start, out)
-	r.produces.all = completePrefix(r.produces.all, committed, code, start, out)
+	logStart := l.log.StartOffset()
+	l.produces.local.completeUpTo(l.log.ackedEnd(), None, logStart, out)
+	l.produces.all.completeUpTo(l.log.highWatermark, code, logStart, out)
 }
 
-func completePrefix(list []waitingProduce, reached ident.Offset, code Code, logStart ident.Offset, out *Effects) []waitingProduce {
-	n := 0
-	for n < len(list) && list[n].required <= reached {
-		list[n].complete(code, logStart, out)
-		n++
+// delayedProduces holds the appended produces until they complete, time out or fail.
+type delayedProduces struct {
+	all      produceQueue  // acks=all, which waits for the high watermark
+	local    produceQueue  // acks=0 and acks=1, which wait at most for the leader's flush
+	deadline ident.Instant // no produce has an earlier one
+}
+
+func (d *delayedProduces) len() int { return len(d.all) + len(d.local) }
+
+func (d *delayedProduces) add(p pendingProduce) {
+	if d.len() == 0 || p.deadline < d.deadline {
+		d.deadline = p.deadline
 	}
-	return slices.Delete(list, 0, n)
+	if p.acks == acksAll {
+		d.all.insert(p)
+	} else {
+		d.local.insert(p)
+	}
 }
 
-// expire answers what has waited for too long. The records stay in the log and may well be committed later.
-func (q *produceQueue) expire(now ident.Instant, logStart ident.Offset, out *Effects) {
-	if q.size() == 0 || now < q.deadline {
+// expire fails the produces that have timed out. Their records stay in the log and may still be committed.
+func (d *delayedProduces) expire(now ident.Instant, logStart ident.Offset, out *Effects) {
+	if now < d.nextDeadline() {
 		return
 	}
-	q.deadline = ident.Never
-	late := func(w waitingProduce) bool {
-		if now >= w.deadline {
-			w.complete(RequestTimedOut, logStart, out)
+	d.deadline = ident.Never
+	expired := func(p pendingProduce) bool {
+		if now >= p.deadline {
+			p.complete(RequestTimedOut, logStart, out)
 			return true
 		}
-		q.deadline = min(q.deadline, w.deadline)
+		d.deadline = min(d.deadline, p.deadline)
 		return false
 	}
-	q.local = slices.DeleteFunc(q.local, late)
-	q.all = slices.DeleteFunc(q.all, late)
+	d.local = slices.DeleteFunc(d.local, expired)
+	d.all = slices.DeleteFunc(d.all, expired)
 }
 
-func (q *produceQueue) next() ident.Instant {
-	if q.size() == 0 {
+func (d *delayedProduces) nextDeadline() ident.Instant {
+	if d.len() == 0 {
 		return ident.Never
 	}
-	return q.deadline
+	return d.deadline
 }
 
-// failAll answers everything that waits. What is out for append is answered when its append is reported.
-func (q *produceQueue) failAll(code Code, logStart ident.Offset, out *Effects) {
-	for _, list := range [][]waitingProduce{q.local, q.all} {
-		for _, w := range list {
-			w.complete(code, logStart, out)
-		}
+func (d *delayedProduces) failAll(code Code, logStart ident.Offset, out *Effects) {
+	for _, p := range slices.Concat(d.local, d.all) {
+		p.complete(code, logStart, out)
 	}
-	q.local, q.all = q.local[:0], q.all[:0]
+	*d = delayedProduces{}
 }
 
-func (w waitingProduce) complete(code Code, logStart ident.Offset, out *Effects) {
-	out.Completed = append(out.Completed, Completion{Token: w.token, Code: code, Base: w.base, LogStart: logStart})
+// produceQueue is sorted by end offset, so the produces that are complete form a prefix.
+type produceQueue []pendingProduce
+
+// insert usually appends. The exception is an idempotent producer's duplicate, which has its original offsets.
+func (q *produceQueue) insert(p pendingProduce) {
+	queue := *q
+	i := len(queue)
+	if i > 0 && queue[i-1].end > p.end {
+		i = sort.Search(i, func(j int) bool { return queue[j].end > p.end })
+	}
+	*q = slices.Insert(queue, i, p)
+}
+
+func (q *produceQueue) completeUpTo(end ident.Offset, code Code, logStart ident.Offset, out *Effects) {
+	queue := *q
+	n := 0
+	for n < len(queue) && queue[n].end <= end {
+		queue[n].complete(code, logStart, out)
+		n++
+	}
+	*q = slices.Delete(queue, 0, n)
 }

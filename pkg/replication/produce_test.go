@@ -161,8 +161,8 @@ func TestReelectionKeepsProducesAndForgetsPositions(t *testing.T) {
 	b.produce(1, -1, 10)
 	b.fetch(2, 9)
 	b.step(MetadataChanged{Leader: 1, LeaderEpoch: 7, PartitionEpoch: 23, Replicas: []ident.NodeID{1, 2}, ISR: []ident.NodeID{1, 2}, MinISR: 2})
-	if len(b.out.Completed) != 0 || b.r.follower(2).end != -1 {
-		t.Fatalf("completed %v, follower's end %d", b.out.Completed, b.r.follower(2).end)
+	if len(b.out.Completed) != 0 || b.r.leader.isr.follower(2).logEnd != -1 {
+		t.Fatalf("completed %v, follower's end %d", b.out.Completed, b.r.leader.isr.follower(2).logEnd)
 	}
 	if b.r.EpochStart() != 10 {
 		t.Fatalf("epoch starts at %d", b.r.EpochStart())
@@ -178,11 +178,11 @@ func TestFlushAlwaysCountsWhatIsFlushed(t *testing.T) {
 	b.produce(1, 1, 10)
 	b.produce(2, -1, 10)
 	b.fetch(2, 20)
-	if b.wantHW(t, 0); !b.r.acksPending(2) {
+	if b.wantHW(t, 0); b.r.leader.produces.len() != 2 {
 		t.Fatal("acknowledged without a flush")
 	}
 	b.log.flushed = 10
-	if b.step(FlushDone{}); b.codeOf(t, 1) != None || !b.r.acksPending(1) {
+	if b.step(FlushDone{}); b.codeOf(t, 1) != None || b.r.leader.produces.len() != 1 {
 		t.Fatalf("after flush to 10: %+v", b.out.Completed)
 	}
 	b.log.flushed = 20
@@ -190,8 +190,6 @@ func TestFlushAlwaysCountsWhatIsFlushed(t *testing.T) {
 		t.Fatal("after flush to 20")
 	}
 }
-
-func (r *Replica) acksPending(n int) bool { return r.produces.size() == n }
 
 func TestHighWatermarkMovesOnASmallerISRWithoutTraffic(t *testing.T) {
 	b := newBench(Config{LagTimeMax: 2 * time.Second})

@@ -1,120 +1,144 @@
 package replication
 
 import (
+	"math"
 	"time"
 
 	"github.com/highwater-io/highwater/pkg/ident"
 )
 
-// follower is what the leader knows of one other replica.
-type follower struct {
-	id          ident.NodeID
-	brokerEpoch int64         // of its last fetch, -1 before
-	end         ident.Offset  // its log end: the offset of its last fetch, -1 before
-	logStart    ident.Offset  // that survives its restart, -1 before its first fetch
-	since       ident.Instant // when this leader began to track it
+// longAgo is the time of something that has not happened. It precedes every real time by more than any lag limit.
+const longAgo = ident.Instant(math.MinInt64 / 2)
 
-	lastFetch          ident.Instant // when the last fetch was handled, apart from those that fetched passes over
-	lastFetchLeaderEnd ident.Offset  // the leader's log end at that time
-	lastCaughtUp       ident.Instant // latest time at which it is known to have had all that the leader then had
+// progress is what a leader has learned from one follower's fetches in the current leader epoch.
+type progress struct {
+	id           ident.NodeID
+	trackedSince ident.Instant
 
-	standing standingFetch
-	serves   bool // consumers were sent to it in this leadership
+	// These come from the follower's last fetch, and are -1 before its first. An ISR member that has not fetched yet
+	// therefore holds the high watermark where it is.
+	brokerEpoch int64
+	logEnd      ident.Offset // the follower has acknowledged every record below it
+	logStart    ident.Offset // the log start that survives the follower's restart
+
+	// lastCaughtUp is the latest time t such that the follower has everything that the leader had at t. It never
+	// decreases.
+	lastCaughtUp ident.Instant
+	// target is the leader's log end at targetTime, the time of an earlier fetch. When the follower reaches target,
+	// lastCaughtUp advances to targetTime.
+	target     ident.Offset
+	targetTime ident.Instant
+
+	session sessionFetch
+	// readReplica is set once the leader has redirected a consumer to this follower (KIP-392).
+	readReplica bool
 }
 
-// standingFetch is a fetch of a follower's session that is parked here: with every request the follower asks for this
-// partition too, at the end that it has and the leader had when it was parked, and nobody has to look at it for that.
-// What these fetches say is taken into account when the leader's end moves, the last moment at which it can be known.
-type standingFetch struct {
-	reader    Reader // nil: none
+// sessionFetch is a delayed fetch that belongs to a fetch session (KIP-227). Each request of the session repeats it
+// implicitly, without a Fetch event, so an idle partition costs nothing. The leader accounts for those repetitions when
+// the fetch ends.
+type sessionFetch struct {
+	reader    Reader // nil if the follower has no such fetch
 	token     Token
-	leaderEnd ident.Offset
+	leaderEnd ident.Offset // the leader's log end when the fetch was delayed
 }
 
-// endStanding takes a fetch of a session out of standing: it was woken, or is not asked for any more.
-func (r *Replica) endStanding(now ident.Instant, token Token) {
-	for i := range r.leader.followers {
-		if f := &r.leader.followers[i]; f.standing.reader != nil && f.standing.token == token {
-			s := f.standing
-			at := max(f.lastFetch, min(now, s.reader.LastAsked()))
-			repeated := Fetch{BrokerEpoch: f.brokerEpoch, Offset: f.end, LogStart: f.logStart}
-			repeated.Sent.End = s.leaderEnd // otherwise it would not have been parked
-			f.fetched(at, repeated, s.leaderEnd)
-		}
+func newProgress(now ident.Instant, id ident.NodeID, leaderEnd ident.Offset) progress {
+	return progress{
+		id: id, trackedSince: now,
+		brokerEpoch: unknownBrokerEpoch, logEnd: ident.UnknownOffset, logStart: ident.UnknownOffset,
+		lastCaughtUp: longAgo, target: leaderEnd, targetTime: longAgo,
 	}
 }
 
-// asks says whether a session of the follower asked for this partition not long ago.
-func (f *follower) asks(now ident.Instant, lagTimeMax time.Duration) bool {
-	return f.standing.reader != nil && now.Sub(f.standing.reader.LastAsked()) <= lagTimeMax
+// assumeCaughtUp gives an ISR member one LagTimeMax to send its first fetch to a new leader.
+func (p *progress) assumeCaughtUp(now ident.Instant) {
+	p.lastCaughtUp = now
+	p.targetTime = now
 }
 
-func newFollower(id ident.NodeID, epochStart ident.Offset) follower {
-	return follower{
-		id: id, brokerEpoch: -1, end: ident.UnknownOffset, logStart: ident.UnknownOffset,
-		lastFetch: longAgo, lastFetchLeaderEnd: epochStart, lastCaughtUp: longAgo,
-	}
-}
-
-// fetched notes a fetch at offset while the leader's log ended at leaderEnd. A follower of a busy leader never
-// reads up to the end of the moment; that it reached the end of its previous fetch is enough, dated to that
-// (KAFKA-4485). A pipelined follower fetches several times before it can acknowledge that end, so the end stays its
-// target while the records up to it are in flight.
-func (f *follower) fetched(now ident.Instant, fetch Fetch, leaderEnd ident.Offset) {
+// recordFetch records a valid fetch that arrived while the leader's log ended at leaderEnd.
+//
+// The follower of a busy leader never fetches at the current log end. It is enough that it reaches the log end as of its
+// previous fetch, which shows that it is at most one fetch behind (KAFKA-4485).
+func (p *progress) recordFetch(now ident.Instant, fetch Fetch, leaderEnd ident.Offset) {
 	switch {
 	case fetch.Offset >= leaderEnd:
-		f.lastCaughtUp = max(f.lastCaughtUp, now)
-	case fetch.Offset >= f.lastFetchLeaderEnd:
-		f.lastCaughtUp = max(f.lastCaughtUp, f.lastFetch)
+		p.lastCaughtUp = max(p.lastCaughtUp, now)
+	case fetch.Offset >= p.target:
+		p.lastCaughtUp = max(p.lastCaughtUp, p.targetTime)
 	}
-	f.standing = standingFetch{}
-	f.end = fetch.Offset
-	f.logStart = fetch.LogStart - max(fetch.LogStartPending, 0)
-	f.brokerEpoch = fetch.BrokerEpoch
-	if fetch.Offset < f.lastFetchLeaderEnd && f.lastFetchLeaderEnd <= fetch.Sent.End {
+	p.brokerEpoch = fetch.BrokerEpoch
+	p.logEnd = fetch.Offset
+	p.logStart = fetch.LogStart - max(fetch.LogStartPending, 0)
+	p.session = sessionFetch{}
+
+	// A pipelined follower fetches several times before it can acknowledge its target, so the target stays while the
+	// records up to it are in flight.
+	if fetch.Offset < p.target && p.target <= fetch.Sent.End {
 		return
 	}
-	f.lastFetch = now
-	f.lastFetchLeaderEnd = max(f.lastFetchLeaderEnd, leaderEnd)
+	p.target = max(p.target, leaderEnd)
+	p.targetTime = now
 }
 
-// caughtUp: at the leader's end (however long ago it got there: KAFKA-7152), or it was within the lag time.
-func (f *follower) caughtUp(now ident.Instant, leaderEnd ident.Offset, lagTimeMax time.Duration) bool {
-	return f.end == leaderEnd || (f.lastCaughtUp != longAgo && now.Sub(f.lastCaughtUp) <= lagTimeMax)
+// caughtUp reports whether the follower was caught up within lagTimeMax. A follower at the leader's log end is caught
+// up however long ago it fetched (KAFKA-7152).
+func (p *progress) caughtUp(now ident.Instant, leaderEnd ident.Offset, lagTimeMax time.Duration) bool {
+	return p.logEnd == leaderEnd || p.lastCaughtUp != longAgo && now.Sub(p.lastCaughtUp) <= lagTimeMax
 }
 
-// lag is for facts and metrics: offsets behind, and the time since it was caught up (-1: never).
-func (f *follower) lag(now ident.Instant, leaderEnd ident.Offset) (int64, time.Duration) {
-	since := time.Duration(-1)
-	caughtUp := f.lastCaughtUp
-	if f.standing.reader != nil && f.end >= f.standing.leaderEnd {
-		caughtUp = max(caughtUp, min(now, f.standing.reader.LastAsked()))
+// lag returns how many offsets the follower is behind, and the time since it was caught up, or -1 if it never was.
+func (p *progress) lag(now ident.Instant, leaderEnd ident.Offset) (int64, time.Duration) {
+	offsets := int64(leaderEnd - max(p.logEnd, 0))
+	caughtUp := p.lastCaughtUp
+	if p.waitsInSession() && p.logEnd >= p.session.leaderEnd {
+		caughtUp = max(caughtUp, min(now, p.session.reader.LastAsked()))
 	}
-	if caughtUp != longAgo {
-		since = now.Sub(caughtUp)
+	if caughtUp == longAgo {
+		return offsets, -1
 	}
-	return int64(leaderEnd - max(f.end, 0)), since
+	return offsets, now.Sub(caughtUp)
 }
 
-func (r *Replica) follower(id ident.NodeID) *follower {
-	for i := range r.leader.followers {
-		if f := &r.leader.followers[i]; f.id == id {
-			return f
-		}
+// lastSeen returns when the follower last fetched, or else when the leader began to track it.
+func (p *progress) lastSeen() ident.Instant {
+	seen := max(p.trackedSince, p.targetTime)
+	if p.waitsInSession() {
+		seen = max(seen, p.session.reader.LastAsked())
 	}
-	return nil
+	return seen
 }
 
-// eligible says whether metadata lets the follower into the ISR: unfenced, not shutting down (KIP-841), and the one
-// that fetches is the one that is registered (KIP-903), no damage reported (KIP-858). An unknown broker epoch is not eligible.
-func (r *Replica) eligible(f *follower) bool {
-	b, ok := r.cluster.Broker(f.id)
-	if !ok || b.Fenced || b.ShuttingDown || r.toldLost(f.id) {
-		return false
-	}
-	return f.brokerEpoch == b.Epoch
+// forgetPosition discards the follower's offsets after the leader's own log was truncated to leaderEnd.
+func (p *progress) forgetPosition(leaderEnd ident.Offset) {
+	p.logEnd = ident.UnknownOffset
+	p.logStart = ident.UnknownOffset
+	p.target = leaderEnd
 }
 
-func (r *Replica) caughtUp(now ident.Instant, f *follower) bool {
-	return f.caughtUp(now, r.log.EndOffset(), r.cfg.LagTimeMax)
+func (p *progress) waitsInSession() bool { return p.session.reader != nil }
+
+// sessionActive reports whether the follower's session has repeated a delayed fetch within lagTimeMax.
+func (p *progress) sessionActive(now ident.Instant, lagTimeMax time.Duration) bool {
+	return p.waitsInSession() && now.Sub(p.session.reader.LastAsked()) <= lagTimeMax
+}
+
+// beginSessionFetch notes a delayed fetch if it belongs to a session and is the follower's latest.
+func (p *progress) beginSessionFetch(ev ParkFetch) {
+	if ev.Reader != nil && ev.Fetch.Offset == p.logEnd && ev.Fetch.BrokerEpoch == p.brokerEpoch {
+		p.session = sessionFetch{reader: ev.Reader, token: ev.Fetch.Token, leaderEnd: ev.Seen}
+	}
+}
+
+// endSessionFetch records the last implicit repetition of a delayed fetch that was woken or cancelled. It ignores the
+// tokens of other fetches.
+func (p *progress) endSessionFetch(now ident.Instant, token Token) {
+	if !p.waitsInSession() || p.session.token != token {
+		return
+	}
+	at := max(p.targetTime, min(now, p.session.reader.LastAsked()))
+	repeated := Fetch{BrokerEpoch: p.brokerEpoch, Offset: p.logEnd, LogStart: p.logStart}
+	repeated.Sent.End = p.session.leaderEnd // otherwise the fetch would not have been delayed
+	p.recordFetch(at, repeated, p.session.leaderEnd)
 }

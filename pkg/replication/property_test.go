@@ -213,7 +213,7 @@ func (m *promises) finish(t *rapid.T) {
 // than the follower has now.
 func TestCaughtUpTimeIsTrue(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
-		f := newFollower(2, 0)
+		f := newProgress(0, 2, 0)
 		type point struct {
 			at  ident.Instant
 			end ident.Offset
@@ -227,14 +227,14 @@ func TestCaughtUpTimeIsTrue(t *testing.T) {
 				history = append(history, point{now, end})
 				continue
 			}
-			offset := ident.Offset(rapid.IntRange(int(max(f.end, 0)), int(end)).Draw(t, "offset"))
-			f.fetched(now, Fetch{Offset: offset}, end)
+			offset := ident.Offset(rapid.IntRange(int(max(f.logEnd, 0)), int(end)).Draw(t, "offset"))
+			f.recordFetch(now, Fetch{Offset: offset}, end)
 			if f.lastCaughtUp == longAgo {
 				continue
 			}
 			for _, p := range history {
-				if p.at <= f.lastCaughtUp && p.end > f.end {
-					t.Fatalf("at %d noted caught up at %d with end %d, but the leader had %d at %d", now, f.lastCaughtUp, f.end, p.end, p.at)
+				if p.at <= f.lastCaughtUp && p.end > f.logEnd {
+					t.Fatalf("at %d noted caught up at %d with end %d, but the leader had %d at %d", now, f.lastCaughtUp, f.logEnd, p.end, p.at)
 				}
 			}
 		}

@@ -1,71 +1,35 @@
 package replication
 
 import (
-	"math"
+	"cmp"
+	"slices"
 	"time"
 
 	"github.com/highwater-io/highwater/pkg/ident"
 )
 
-// LogView is what a core reads of the replica's log. It shows the state as of the last completion event.
-type LogView interface {
-	StartOffset() ident.Offset
-	// EndOffset is the offset of the next record, exclusive end of what is appended.
-	EndOffset() ident.Offset
-	// FlushedOffset is the exclusive end of what survives a machine crash.
-	FlushedOffset() ident.Offset
-	// LatestEpoch is the last entry of the epoch table, ident.UnknownEpoch when it is empty.
-	LatestEpoch() ident.Epoch
-	// EpochEndOffset is the divergence look-up of KIP-101 and KIP-279: the largest known epoch not above e, and
-	// where it ends.
-	EpochEndOffset(e ident.Epoch) (ident.Epoch, ident.Offset, bool)
-}
-
-// StableLogView is a LogView of a log that can hold transactions. With any other LogView, all committed records are stable.
-type StableLogView interface {
-	LogView
-	// LastStableOffset is the first offset of the oldest transaction that has no marker below the high watermark, or else the
-	// high watermark. It changes only with the high watermark, the log start and truncation.
-	LastStableOffset(highWatermark ident.Offset) ident.Offset
-}
-
-// Cluster is what a core asks of the committed metadata about nodes.
-type Cluster interface {
-	Broker(id ident.NodeID) (Broker, bool)
-}
-
-// Broker is a registered node.
-type Broker struct {
-	Epoch        int64
-	Fenced       bool
-	ShuttingDown bool
-	Rack         string // "": unknown
-}
-
-// Config of a Replica. Zero durations mean the defaults.
+// Config configures a Replica. A zero duration selects the default.
 type Config struct {
 	Self ident.NodeID
-	// LagTimeMax is replica.lag.time.max.ms: a follower that was not caught up for longer leaves the ISR. 30 s.
+	// LagTimeMax is replica.lag.time.max.ms: a follower that has not caught up for longer leaves the ISR. It defaults
+	// to 30 s.
 	LagTimeMax time.Duration
-	// ProposalRetry is the wait before an AlterPartition with an unclear answer is sent again. 50 ms.
+	// ProposalRetry is the delay before an AlterPartition with an unknown outcome is retried. It defaults to 50 ms.
 	ProposalRetry time.Duration
-	// FetchBackoff is replica.fetch.backoff.ms, the pause after an error; shorter at first when it is the leader that has
-	// not heard yet. 1 s.
+	// FetchBackoff is replica.fetch.backoff.ms, a follower's delay after an error. It defaults to 1 s.
 	FetchBackoff time.Duration
-	// FlushAlways counts only flushed records for acks, high watermark and fetch positions; see FlushPolicyChanged.
+	// FlushAlways makes the replica acknowledge only flushed records. FlushPolicyChanged changes it.
 	FlushAlways bool
-	// HighWatermark is the checkpointed one; it is clamped into the log (KAFKA-3978).
+	// HighWatermark is the checkpointed high watermark. New clamps it to the log (KAFKA-3978).
 	HighWatermark ident.Offset
-	// Mutant breaks one rule on purpose, for the tests of the tests.
-	Mutant Mutant
 	// CheckpointsLogStart specifies that a new log start survives a restart only once LogStartCheckpointed reports it.
 	CheckpointsLogStart bool
 }
 
-// Role is what a replica is at the moment.
+// Role is the state of a Replica.
 type Role uint8
 
-// Roles. Idle: no metadata yet, nobody leads, or this node is not assigned. Failed: the log dir is lost.
+// The package comment describes the roles.
 const (
 	Idle Role = iota
 	Leader
@@ -74,190 +38,251 @@ const (
 	Gone
 )
 
-// String names the role.
+// String returns the name of the role.
 func (r Role) String() string { return [...]string{"Idle", "Leader", "Follower", "Failed", "Gone"}[r] }
 
-// longAgo is the time of what never happened: further back than any lag time.
-const longAgo = ident.Instant(math.MinInt64 / 2)
-
-// Replica is the core of one partition replica. It is not safe for concurrent use.
+// Replica is the state machine of one partition replica. It holds the state that outlasts a role, and routes each event
+// to the current role. It is not safe for concurrent use.
 type Replica struct {
 	cfg     Config
-	log     LogView
-	tiers   TieredLogView // log, or nil
 	cluster Cluster
 
-	role Role
-	meta MetadataChanged // what metadata and accepted proposals say; LeaderEpoch -1 before the first
-	hw   ident.Offset
-	// checkpointedStart is the log start that a restart would find.
-	checkpointedStart ident.Offset
-	// uploaded never exceeds the log end, and falls with it.
-	uploaded         ident.Offset
-	uploadsLostBelow ident.Offset
+	log       replicaLog
+	partition partitionState
+	repair    repair
+	appends   pendingAppends
 
-	leader    leaderState
-	fetcher   fetcherState
-	produces  produceQueue
-	deletions []waitingDeletion
-	damage    damageState
-	parked    []parkedFetch
+	role     Role
+	leader   *leader   // non-nil exactly while role is Leader
+	follower *follower // non-nil exactly while role is Follower; replaced in each leader epoch
 }
 
-// leaderState exists while role is Leader.
-type leaderState struct {
-	epochStart   ident.Offset
-	followers    []follower // assigned or in the ISR, without self, in the order of the assignment
-	pending      *pending
-	nextCheck    ident.Instant // of the ISR for laggards
-	checkLate    bool          // the last such check followed a stall
-	refusedUntil ident.Instant // no new expansion before, after the controller refused one
-	// startFloor is at least every log start that this or an earlier leader has acknowledged. A follower joins the ISR only
-	// when its durable log start has reached it, so no clean election lowers an acknowledged log start.
-	startFloor ident.Offset
-	// repositioning is set while the truncation of a Reposition is with the executor.
-	repositioning bool
-}
-
-// New makes a replica that knows no metadata yet.
+// New creates an Idle replica.
 func New(cfg Config, log LogView, cluster Cluster) *Replica {
-	cfg.LagTimeMax = orDefault(cfg.LagTimeMax, 30*time.Second)
-	cfg.ProposalRetry = orDefault(cfg.ProposalRetry, 50*time.Millisecond)
-	cfg.FetchBackoff = orDefault(cfg.FetchBackoff, time.Second)
-	r := &Replica{
-		cfg: cfg, log: log, cluster: cluster,
-		meta: MetadataChanged{Leader: ident.NoNode, LeaderEpoch: ident.UnknownEpoch, PartitionEpoch: -1},
-
-		checkpointedStart: log.StartOffset(),
-	}
-	r.tiers, _ = log.(TieredLogView)
-	r.hw = clamp(cfg.HighWatermark, r.localStart(), log.EndOffset())
-	if cfg.Mutant != NoMutant {
-		mutated{r}.install()
-	}
+	cfg.LagTimeMax = cmp.Or(cfg.LagTimeMax, 30*time.Second)
+	cfg.ProposalRetry = cmp.Or(cfg.ProposalRetry, 50*time.Millisecond)
+	cfg.FetchBackoff = cmp.Or(cfg.FetchBackoff, time.Second)
+	r := &Replica{cfg: cfg, cluster: cluster, log: newReplicaLog(cfg, log), partition: unknownPartition()}
+	r.repair = repair{self: cfg.Self, partition: &r.partition}
 	return r
 }
 
-func orDefault(d, standard time.Duration) time.Duration {
-	if d == 0 {
-		return standard
-	}
-	return d
-}
-
-func clamp(o, low, high ident.Offset) ident.Offset { return max(low, min(o, high)) }
-
-// Step handles one event at now, which never goes back, and then whatever is due by the time. It only adds to out.
+// Step handles an event and then the timers that are due, and adds the resulting effects to out. now must not decrease.
+//
+// The event comes first so that, after a process pause, a waiting fetch counts before its follower's lag is checked.
 func (r *Replica) Step(now ident.Instant, ev Event, out *Effects) {
-	if r.cfg.Mutant != NoMutant {
-		mutated{r}.step(now, ev, out)
-		return
-	}
 	r.handle(now, ev, out)
-	r.timers(now, out)
-	r.repair(out)
+	r.repair.updateAssignment(r.role, out)
+	switch r.role {
+	case Leader:
+		r.leader.tick(now, out)
+	case Follower:
+		r.follower.tick(now, out)
+	}
 }
 
-func (r *Replica) handle(now ident.Instant, ev Event, out *Effects) {
-	switch ev := ev.(type) {
-	case Tick:
+// NextDeadline returns when the next Tick is due, unless another event comes first.
+func (r *Replica) NextDeadline() ident.Instant {
+	switch r.role {
+	case Leader:
+		return r.leader.nextDeadline()
+	case Follower:
+		return r.follower.nextDeadline()
+	}
+	return ident.Never
+}
+
+// handle applies the events that concern every role, and passes the others on.
+func (r *Replica) handle(now ident.Instant, event Event, out *Effects) {
+	switch ev := event.(type) {
 	case MetadataChanged:
-		r.metadataChanged(now, ev, out)
-	case BrokersChanged:
-		r.brokersChanged(now, out)
+		r.applyMetadata(now, ev, out)
+	case DirFailed:
+		r.stop(Failed, KafkaStorageError, out)
+	case Removed:
+		r.stop(Gone, NotLeaderOrFollower, out)
+
+	// Every request gets a response, whatever the role.
 	case Produce:
 		r.produce(now, ev, out)
 	case AppendDone:
 		r.appendDone(now, ev, out)
 	case AppendFailed:
 		r.appendFailed(ev, out)
+	case Fetch:
+		r.fetch(now, ev, out)
+	case ParkFetch:
+		r.delayFetch(ev, out)
 	case DeleteRecords:
 		r.deleteRecords(now, ev, out)
-	case Reposition:
-		r.reposition(ev.Truncation, out)
-	case LogStartRaised:
-		r.logStartRaised(now, out)
-	case LogStartCheckpointed:
-		r.logStartCheckpointed(now, ev, out)
-	case UploadsLost:
-		r.uploadsLostBelow = ev.Below
-	case Uploaded:
-		r.uploaded = min(ev.End, r.log.EndOffset())
-	case FlushDone:
-		r.flushDone(now, out)
-	case FlushPolicyChanged:
-		r.flushPolicyChanged(now, ev.Always, out)
-	case Fetch:
-		r.serveFetch(now, ev, out)
-	case ParkFetch:
-		r.parkFetch(ev, out)
-	case UnparkFetch:
-		r.unparkFetch(now, ev.Token)
-	case AlterPartitionDone:
-		r.alterPartitionDone(now, ev, out)
-	case FetchResponse:
-		if r.awaits(&ev) {
-			r.fetchResponse(now, ev, out)
-		}
-	case FetchedAppended:
-		r.fetchedAppended(now, out)
-	case FetchedRefused:
-		r.fetchedRefused(now, ev, out)
+
+	// The executor can report a change to the log after the role that requested it has ended.
 	case TruncateDone:
-		r.truncateDone(now, out)
-	case TruncateRefused:
-		r.truncateRefused(now, out)
-	case DamageChanged:
-		r.damageChanged(ev)
+		r.truncated(now, out)
 	case QuarantineDone:
-		r.quarantineDone(now, out)
-	case DirFailed:
-		r.stop(now, Failed, KafkaStorageError, out)
-	case Removed:
-		r.stop(now, Gone, NotLeaderOrFollower, out)
+		r.repair.quarantineDone()
+		r.truncated(now, out)
+	case DamageChanged:
+		r.repair.setCorruption(ev)
+	case FlushPolicyChanged:
+		r.setFlushPolicy(now, ev.Always, out)
+	case LogStartCheckpointed:
+		r.log.setCheckpointedStart(ev.Start)
+		r.forward(now, event, out)
+	case Uploaded:
+		r.log.setUploaded(ev.End)
+	case UploadsLost:
+		r.log.uploadsLostBelow = ev.Below
+
+	default:
+		r.forward(now, event, out)
 	}
 }
 
-// timers does what is due. It runs after the event: after a pause of the whole process the fetches that waited in
-// the sockets are heard before anybody is called a laggard.
-func (r *Replica) timers(now ident.Instant, out *Effects) {
-	r.produces.expire(now, r.log.StartOffset(), out)
-	r.completeDeletions(now, out)
-	r.retryProposal(now, out)
-	r.maybeRecovered(now, out)
-	r.checkLaggards(now, out)
-	r.expandStanding(now, out)
-	r.fetcherTimer(now, out)
-}
-
-// NextDeadline is when a Tick is wanted at the latest if no other event comes.
-func (r *Replica) NextDeadline() ident.Instant {
-	next := min(r.produces.next(), r.nextDeletion(), r.fetcher.retryAt())
-	if r.role == Leader {
-		if p := r.leader.pending; p != nil {
-			next = min(next, p.retryAt)
-		}
-		if len(r.leader.followers) > 0 {
-			next = min(next, r.leader.nextCheck)
-		}
-		next = min(next, r.nextExpansion())
-		if r.meta.Recovering && r.leader.pending == nil {
-			next = min(next, r.leader.refusedUntil)
-		}
+// forward passes an event to the current role, which ignores those that are meant for another.
+func (r *Replica) forward(now ident.Instant, event Event, out *Effects) {
+	switch r.role {
+	case Leader:
+		r.leader.handle(now, event, out)
+	case Follower:
+		r.follower.handle(now, event, out)
 	}
-	return next
 }
 
-// stop ends all service with one code.
-func (r *Replica) stop(now ident.Instant, role Role, code Code, out *Effects) {
+// applyMetadata adopts a committed state of the partition unless it is stale, and takes the role that it specifies.
+func (r *Replica) applyMetadata(now ident.Instant, m MetadataChanged, out *Effects) {
+	old := r.partition
+	sameEpoch := m.LeaderEpoch == old.LeaderEpoch
+	released := old.Held && !m.Held
+	switch {
+	case r.role == Gone || m.LeaderEpoch < old.LeaderEpoch:
+		return
+	case sameEpoch && m.PartitionEpoch <= old.PartitionEpoch && !released:
+		// The state is known, or an AlterPartition response has overtaken it. Min ISR is a topic config, so it changes
+		// without a new partition epoch.
+		r.setMinISR(now, m.MinISR, out)
+		return
+	case m.PartitionEpoch < old.PartitionEpoch:
+		return
+	}
+	r.partition = partitionState{m}
+
+	leads := m.Leader == r.cfg.Self
+	follows := !leads && m.Leader != ident.NoNode && r.partition.assigned(r.cfg.Self)
+	switch {
+	case r.role == Failed:
+	case m.Held || !leads && !follows:
+		r.resign(NotLeaderOrFollower, out)
+	case leads && sameEpoch && r.role == Leader:
+		reassigned := !slices.Equal(m.Replicas, old.Replicas)
+		r.leader.partitionChanged(now, reassigned, out)
+	case leads:
+		r.becomeLeader(now, out)
+	case sameEpoch && r.role == Follower:
+		r.follower.partitionChanged(out)
+	default:
+		r.becomeFollower(out)
+	}
+}
+
+// becomeLeader begins a leader epoch. A re-elected leader keeps its delayed produces and deletions.
+func (r *Replica) becomeLeader(now ident.Instant, out *Effects) {
+	if r.role != Leader {
+		r.resign(NotLeaderOrFollower, out)
+		r.role = Leader
+		r.leader = &leader{cfg: &r.cfg, cluster: r.cluster, log: &r.log, partition: &r.partition}
+	}
+	r.leader.beginEpoch(now, out)
+}
+
+// becomeFollower starts to follow the leader of a new epoch.
+//
+// Invariant LogMatching: the log is not truncated here. The high watermark of a follower lags, so truncating to it
+// would drop committed records (KIP-101). The leader reports any divergence in response to the first fetch.
+func (r *Replica) becomeFollower(out *Effects) {
+	r.resign(NotLeaderOrFollower, out)
+	r.role = Follower
+	r.follower = newFollower(&r.cfg, r.cluster, &r.log, &r.partition, &r.repair)
+}
+
+// resign makes the replica Idle. It fails the delayed produces and deletions with code, and wakes the delayed fetches.
+func (r *Replica) resign(code Code, out *Effects) {
+	switch r.role {
+	case Leader:
+		r.leader.resign(code, out)
+	case Follower:
+		r.follower.consumers.wakeAll(out)
+	}
+	r.role = Idle
+	r.leader = nil
+	r.follower = nil
+	out.Fetcher = true
+}
+
+// stop enters the role Failed or Gone.
+func (r *Replica) stop(role Role, code Code, out *Effects) {
 	if r.role == Gone {
 		return
 	}
+	r.resign(code, out)
 	r.role = role
-	r.produces.failAll(code, r.log.StartOffset(), out)
-	r.failDeletions(code, out)
-	r.wakeAll(now, out)
-	r.leader = leaderState{}
-	r.fetcher = fetcherState{}
-	out.Fetcher = true
+}
+
+func (r *Replica) setMinISR(now ident.Instant, minISR int, out *Effects) {
+	if r.partition.MinISR == minISR {
+		return
+	}
+	r.partition.MinISR = minISR
+	if r.role == Leader {
+		r.leader.commitAndAcknowledge(now, out)
+	}
+}
+
+// setFlushPolicy changes which records this replica acknowledges. It never lowers the high watermark: a leader that has
+// committed unflushed records advances it again once the flush has passed it.
+func (r *Replica) setFlushPolicy(now ident.Instant, always bool, out *Effects) {
+	if r.log.flushAlways == always {
+		return
+	}
+	r.log.flushAlways = always
+	if r.role == Failed || r.role == Gone {
+		return
+	}
+	if r.log.awaitsFlush() {
+		out.Flush = true
+	}
+	r.forward(now, FlushDone{}, out)
+}
+
+func (r *Replica) truncated(now ident.Instant, out *Effects) {
+	r.log.clampToLog(out)
+	r.forward(now, TruncateDone{}, out)
+}
+
+// checkLeader returns the error for a request that only the leader serves, or None if this replica leads.
+func (r *Replica) checkLeader() Code {
+	switch r.role {
+	case Leader:
+		return None
+	case Failed:
+		return KafkaStorageError
+	}
+	return NotLeaderOrFollower
+}
+
+// checkLeaderEpoch returns the error for a request that carries another leader epoch than the current one, or None. A
+// Failed replica rejects every epoch.
+func (r *Replica) checkLeaderEpoch(epoch ident.Epoch) Code {
+	switch {
+	case r.role == Failed:
+		return KafkaStorageError
+	case epoch == ident.UnknownEpoch: // old clients send none
+		return None
+	case epoch < r.partition.LeaderEpoch:
+		// Invariant AssignedOnly: removing a replica raises the leader epoch, so its late fetches end here.
+		return FencedLeaderEpoch
+	case epoch > r.partition.LeaderEpoch:
+		return UnknownLeaderEpoch
+	}
+	return None
 }

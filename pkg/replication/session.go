@@ -2,24 +2,24 @@ package replication
 
 import "github.com/highwater-io/highwater/pkg/ident"
 
-// FetchKey names a partition as a reader does: by topic id, or by the topic's name up to version 12 of Fetch.
+// FetchKey identifies a partition in a Fetch request: by topic ID, or by topic name up to version 12.
 type FetchKey struct {
 	Topic ident.UUID
 	Name  string
 	Index int32
 }
 
-// Numbers with which a reader says what it wants of a session (KIP-227).
+// Special session IDs and epochs (KIP-227).
 const (
-	// NoSession is the id of a fetch outside of any session.
+	// NoSession is the session ID of a fetch without a session.
 	NoSession int32 = 0
-	// InitialSessionEpoch asks for a new session; the request lists all partitions.
+	// InitialSessionEpoch requests a new session. The request lists all partitions.
 	InitialSessionEpoch int32 = 0
-	// FinalSessionEpoch ends the session, if there is one; the request lists all partitions.
+	// FinalSessionEpoch closes the session, if there is one. The request lists all partitions.
 	FinalSessionEpoch int32 = -1
 )
 
-// NextSessionEpoch is the epoch of the request that follows one of epoch e: from 1 on, round and round.
+// NextSessionEpoch returns the epoch that follows e. It wraps around to 1.
 func NextSessionEpoch(e int32) int32 {
 	if e < 0 {
 		return FinalSessionEpoch
@@ -27,19 +27,22 @@ func NextSessionEpoch(e int32) int32 {
 	return max(e+1, 1)
 }
 
-// FetchSession is what a leading node remembers of one reader's questions (KIP-227), and which of them have to be
-// looked at: those that the reader asked anew, those of which a core told news (Effects.Wake, a high watermark or a log
-// start that moved), and those whose last answer was records, an error or a divergence, since the reader is bound to ask
-// again. All others are parked at their cores, and cost nothing however many they are. A fetch outside of any session
-// is one that lasts for one request.
+// FetchSession is the broker's side of an incremental fetch session (KIP-227). It holds the client's latest fetch of each
+// partition, and evaluates only the partitions that are ready:
+//   - the client has changed their fetch;
+//   - their replica has reported an update, such as Effects.Wake or a new high watermark or log start;
+//   - their last result had records, an error or a divergence, so the client will fetch them again.
 //
-// P is what its owner keeps with each partition. It is not safe for concurrent use.
+// The other partitions are delayed at their replicas and cost nothing. A fetch without a session uses a FetchSession
+// that lasts for one request.
+//
+// P is the caller's state for each partition. A FetchSession is not safe for concurrent use.
 type FetchSession[P any] struct {
-	Epoch      int32 // that the next request must have
+	Epoch      int32 // the epoch that the next request must have
 	partitions map[FetchKey]*SessionPartition[P]
-	// The ready ones as a ring, in the order in which they get the bytes of a response.
+	// ready holds the ready partitions, in the order in which they get space in a response.
 	ready ring[P]
-	// Looked counts the partitions that were taken to be looked at: what the session costs.
+	// Looked counts the evaluations of partitions, which is the session's cost.
 	Looked uint64
 }
 
@@ -50,48 +53,53 @@ type SessionPartition[P any] struct {
 	MaxBytes int
 	Of       P
 
-	fresh      bool // not looked at since the request began
-	told       bool
-	hw         ident.Offset
-	logStart   ident.Offset
-	uploaded   ident.Offset
-	lostBelow  ident.Offset
-	next, prev *SessionPartition[P] // in the ring; nil outside of it
+	// sent is set if the client has the last result, whose offsets follow.
+	sent          bool
+	highWatermark ident.Offset
+	logStart      ident.Offset
+	uploaded      ident.Offset
+	lostBelow     ident.Offset
+
+	fresh      bool                 // not evaluated since the request began
+	next, prev *SessionPartition[P] // nil unless the partition is ready
 	forgotten  bool
 }
 
-// ring is a doubly linked list of partitions without an allocation of its own.
+// ring is a circular list that links partitions through their own fields, so it does not allocate.
 type ring[P any] struct {
 	first *SessionPartition[P]
 	size  int
 }
 
-// NewFetchSession makes one without partitions. The request that makes it is its first.
+// NewFetchSession creates an empty session. The request that creates it is its first.
 func NewFetchSession[P any](partitions int) *FetchSession[P] {
 	return &FetchSession[P]{Epoch: NextSessionEpoch(InitialSessionEpoch), partitions: make(map[FetchKey]*SessionPartition[P], partitions)}
 }
 
-// Len is how many partitions it has.
+// Len returns the number of partitions.
 func (s *FetchSession[P]) Len() int { return len(s.partitions) }
 
-// Ready is how many of them have to be looked at.
+// Ready returns the number of ready partitions.
 func (s *FetchSession[P]) Ready() int { return s.ready.size }
 
-// Put takes a question of the reader, about a new partition or in place of an earlier one, and says whether the partition
-// is new. Its answer is told whatever it says.
-func (s *FetchSession[P]) Put(key FetchKey, ask Fetch, maxBytes int) (p *SessionPartition[P], added bool) {
+// Put adds or replaces the fetch of a partition, and reports whether the partition is new. Its next result is sent even
+// if nothing has changed.
+func (s *FetchSession[P]) Put(key FetchKey, fetch Fetch, maxBytes int) (p *SessionPartition[P], added bool) {
 	p = s.partitions[key]
 	if p == nil {
-		p, added = &SessionPartition[P]{Key: key, hw: ident.UnknownOffset}, true
+		p = &SessionPartition[P]{Key: key, highWatermark: ident.UnknownOffset}
 		s.partitions[key] = p
+		added = true
 	}
-	ask.Again = false
-	p.Ask, p.MaxBytes, p.told = ask, maxBytes, false
+	fetch.Again = false
+	p.Ask = fetch
+	p.MaxBytes = maxBytes
+	p.sent = false
 	s.News(p)
 	return p, added
 }
 
-// Forget drops a partition that the reader no longer asks for and returns it, nil when there is none.
+// Forget removes a partition and returns it, or nil if the session does not have it.
 func (s *FetchSession[P]) Forget(key FetchKey) *SessionPartition[P] {
 	p := s.partitions[key]
 	if p != nil {
@@ -102,22 +110,22 @@ func (s *FetchSession[P]) Forget(key FetchKey) *SessionPartition[P] {
 	return p
 }
 
-// News makes a partition ready, behind those that are.
+// News makes a partition ready, after those that already are.
 func (s *FetchSession[P]) News(p *SessionPartition[P]) {
 	if !p.forgotten && p.next == nil {
 		s.ready.push(p)
 	}
 }
 
-// Begin starts a request: for each partition that is ready it is a question asked now. For the others, which are parked,
-// it is one too, but there is nothing to be seen of it (Reader).
+// Begin starts a request, which repeats the fetch of every ready partition. The replicas of the delayed partitions learn
+// of the request through Reader.
 func (s *FetchSession[P]) Begin() {
 	for p, n := s.ready.first, s.ready.size; n > 0; p, n = p.next, n-1 {
 		p.fresh = true
 	}
 }
 
-// Take moves what is ready to the end of round, in order. Each has to be given back by Return.
+// Take moves the ready partitions to the end of round, in order. The caller must pass them to Return.
 func (s *FetchSession[P]) Take(round []*SessionPartition[P]) []*SessionPartition[P] {
 	for s.ready.first != nil {
 		p := s.ready.first
@@ -128,25 +136,25 @@ func (s *FetchSession[P]) Take(round []*SessionPartition[P]) []*SessionPartition
 	return round
 }
 
-// Look is the question to be put to the core: as new the first time within a request, then as asked again.
+// Look returns the Fetch event for the partition's replica. Again is set except the first time in a request.
 func (p *SessionPartition[P]) Look() Fetch {
-	ask := p.Ask
-	ask.Again = !p.fresh
+	fetch := p.Ask
+	fetch.Again = !p.fresh
 	p.fresh = false
-	return ask
+	return fetch
 }
 
-// Verdict says what became of a partition that was looked at.
+// Verdict is the outcome of evaluating a partition.
 type Verdict uint8
 
-// Verdicts.
+// The verdict determines when a partition is evaluated next.
 const (
-	Parked  Verdict = iota // there is nothing to read, and its core wakes it
-	Waiting                // to be looked at again, in its turn
-	Served                 // it had its turn: to be looked at again, behind all others
+	Parked  Verdict = iota // it has nothing to read: when its replica wakes it
+	Waiting                // it is still ready: in the next round, at its current place
+	Served                 // it had its turn: in the next round, after all others
 )
 
-// Return gives a round back with a verdict on each. Those that wait stay before what has become ready meanwhile.
+// Return ends a round with a verdict on each partition. Waiting partitions precede those that became ready meanwhile.
 func (s *FetchSession[P]) Return(round []*SessionPartition[P], verdict func(i int) Verdict) {
 	for i := len(round) - 1; i >= 0; i-- {
 		if p := round[i]; verdict(i) == Waiting && !p.forgotten {
@@ -162,33 +170,37 @@ func (s *FetchSession[P]) Return(round []*SessionPartition[P], verdict func(i in
 	}
 }
 
-// Tells says whether the reader has to be told of an answer: records, an error or a divergence, or a high watermark,
-// log start or end of uploads that it does not know.
+// Tells reports whether the response must include a result: it has records, an error, a redirect, a divergence, or an
+// offset that the client does not know.
 func (p *SessionPartition[P]) Tells(a FetchAnswer, records bool) bool {
-	return records || a.Code != None || a.Redirect || a.Diverging != NoEpochEnd || !p.told || a.HighWatermark != p.hw || a.LogStart != p.logStart ||
-		a.Uploaded != p.uploaded || a.UploadsLostBelow != p.lostBelow
+	known := p.sent && a.HighWatermark == p.highWatermark && a.LogStart == p.logStart &&
+		a.Uploaded == p.uploaded && a.UploadsLostBelow == p.lostBelow
+	return records || a.Code != None || a.Redirect || a.Diverging != NoEpochEnd || !known
 }
 
-// Urgent says whether the reader is answered without waiting for records: a follower that serves consumers and does not
-// know the high watermark yet, or one that has to ask again.
+// Urgent reports whether to respond without waiting for records. That applies to a follower that must fetch again, and
+// to one that serves consumers and does not know the high watermark.
 func (p *SessionPartition[P]) Urgent(a FetchAnswer) bool {
-	return a.Code == None && (a.Superseded || a.Serves && a.HighWatermark > p.hw)
+	return a.Code == None && (a.Superseded || a.Serves && a.HighWatermark > p.highWatermark)
 }
 
-// Told notes that the reader is told. After an error it is told of whatever comes, so that it knows that the error is over.
+// Told records a result that was sent. The result after an error is always sent, so that the client sees the error end.
 func (p *SessionPartition[P]) Told(a FetchAnswer) {
-	p.told, p.hw, p.logStart, p.uploaded = a.Code == None, a.HighWatermark, a.LogStart, a.Uploaded
+	p.sent = a.Code == None
+	p.highWatermark = a.HighWatermark
+	p.logStart = a.LogStart
+	p.uploaded = a.Uploaded
 	p.lostBelow = a.UploadsLostBelow
 }
 
-// All calls f with each partition, in no order.
+// All calls f with each partition, in no particular order.
 func (s *FetchSession[P]) All(f func(*SessionPartition[P])) {
 	for _, p := range s.partitions {
 		f(p)
 	}
 }
 
-// push puts p behind the last.
+// push adds p at the end.
 func (r *ring[P]) push(p *SessionPartition[P]) {
 	if r.first == nil {
 		p.next, p.prev = p, p
@@ -205,7 +217,8 @@ func (r *ring[P]) remove(p *SessionPartition[P]) {
 	if p.next == nil {
 		return
 	}
-	if r.size--; r.size == 0 {
+	r.size--
+	if r.size == 0 {
 		r.first = nil
 	} else {
 		p.prev.next, p.next.prev = p.next, p.prev

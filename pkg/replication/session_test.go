@@ -77,7 +77,7 @@ func (b *sessionBench) fetch(now ident.Instant) map[int]FetchAnswer {
 	if r.Full() {
 		b.session = NewFetchSession[sessionSlot](len(b.cores))
 		for i, core := range b.cores {
-			for _, p := range core.r.parked {
+			for _, p := range core.r.leader.fetches {
 				b.step(i, UnparkFetch{Token: p.token})
 			}
 		}
@@ -426,7 +426,7 @@ func TestLateParkingIsNoStandingFetch(t *testing.T) {
 		b.fetch(2, 5)
 		f.Token, f.Replica, f.LeaderEpoch, f.LastFetchedEpoch, f.LogStart = 9, 2, 5, -1, -1
 		b.step(ParkFetch{Fetch: f, Seen: 5, Reader: &sessionBench{}})
-		if stands := b.r.follower(2).standing.reader != nil; stands != (what == "") {
+		if stands := b.r.leader.isr.follower(2).waitsInSession(); stands != (what == "") {
 			t.Errorf("%q: stands: %v", what, stands)
 		}
 	}
@@ -464,7 +464,7 @@ func TestSessionsLeaveTheRulesOfTheISRAsTheyAre(t *testing.T) {
 				if x, y := a.Followers(core.now)[0], b.Followers(scans.now)[0]; x != y {
 					t.Fatalf("at %v by its session\n%+v, by a scan\n%+v", core.now, x, y)
 				}
-				if a.HighWatermark() != b.HighWatermark() || a.Pending() != b.Pending() || !slices.Equal(a.MaximalISR(), b.MaximalISR()) || !slices.Equal(a.meta.ISR, b.meta.ISR) {
+				if a.HighWatermark() != b.HighWatermark() || a.Pending() != b.Pending() || !slices.Equal(a.MaximalISR(), b.MaximalISR()) || !slices.Equal(a.Metadata().ISR, b.Metadata().ISR) {
 					t.Fatalf("high watermark %d and %d, in flight %v and %v, maximal ISR %v and %v",
 						a.HighWatermark(), b.HighWatermark(), a.Pending(), b.Pending(), a.MaximalISR(), b.MaximalISR())
 				}

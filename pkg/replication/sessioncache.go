@@ -7,18 +7,21 @@ import (
 	"github.com/highwater-io/highwater/pkg/ident"
 )
 
-// Defaults of a SessionCache, Kafka's: max.incremental.fetch.session.cache.slots and
+// Kafka's defaults for max.incremental.fetch.session.cache.slots and
 // min.incremental.fetch.session.eviction.ms.
 const (
 	DefaultSessionSlots    = 1000
 	DefaultSessionEviction = 2 * time.Minute
 )
 
-// SessionCache decides which fetch sessions a node keeps, by the rules of KIP-227. It is not safe for concurrent use.
+// SessionCache decides which fetch sessions a broker keeps, by the rules of KIP-227. It is not safe for concurrent use.
 //
-// When all slots are taken a session that was not used for Eviction goes first. A follower's (privileged) may also take
-// the place of a consumer's, and any session that of one of the same kind with fewer partitions, once that is older than
-// Eviction; so a follower keeps its slot whatever consumers do.
+// When all slots are taken, a new session evicts the first of these that exists:
+//  1. a session that was not used for Eviction;
+//  2. a consumer's session, if the new one is privileged, that is, a follower's;
+//  3. a session of the same kind that has fewer partitions and is older than Eviction.
+//
+// Consumers therefore cannot evict an active follower.
 type SessionCache[S any] struct {
 	Slots    int
 	Eviction time.Duration
@@ -37,15 +40,15 @@ type CachedSession[S any] struct {
 	slot       int
 }
 
-// NewSessionCache makes an empty one with the default limits.
+// NewSessionCache creates an empty cache with the default limits.
 func NewSessionCache[S any]() *SessionCache[S] {
 	return &SessionCache[S]{Slots: DefaultSessionSlots, Eviction: DefaultSessionEviction, byID: map[int32]*CachedSession[S]{}}
 }
 
-// Len is how many sessions there are.
+// Len returns the number of sessions.
 func (c *SessionCache[S]) Len() int { return len(c.entries) }
 
-// Partitions is how many partitions they have together.
+// Partitions returns the number of partitions in all sessions.
 func (c *SessionCache[S]) Partitions() (n int) {
 	for _, e := range c.entries {
 		n += e.size
@@ -53,34 +56,37 @@ func (c *SessionCache[S]) Partitions() (n int) {
 	return n
 }
 
-// Get is the session of an id, nil when there is none.
+// Get returns the session with an ID, or nil.
 func (c *SessionCache[S]) Get(id int32) *CachedSession[S] { return c.byID[id] }
 
-// Touch notes that a session was used, and how many partitions it has by now.
+// Touch records a use of a session and its current number of partitions.
 func (c *SessionCache[S]) Touch(now ident.Instant, e *CachedSession[S], size int) {
-	e.used, e.size = now, size
+	e.used = now
+	e.size = size
 }
 
-// Remove ends a session. One that is not there any more is left alone.
+// Remove removes a session if it is still in the cache.
 func (c *SessionCache[S]) Remove(e *CachedSession[S]) {
 	if c.byID[e.ID] != e {
 		return
 	}
 	delete(c.byID, e.ID)
 	last := c.entries[len(c.entries)-1]
-	c.entries[e.slot], last.slot = last, e.slot
+	c.entries[e.slot] = last
+	last.slot = e.slot
 	c.entries = slices.Delete(c.entries, len(c.entries)-1, len(c.entries))
 }
 
-// Add gives a new session a slot under an id that is free and not NoSession. There may be none (nil), or another session
-// has to go for it.
+// Add caches a new session, and returns the one that it evicted, if any. added is nil if there is no slot, or if the ID
+// is in use or not positive.
 func (c *SessionCache[S]) Add(now ident.Instant, id int32, s S, privileged bool, size int) (added, evicted *CachedSession[S]) {
 	if id <= NoSession || c.byID[id] != nil {
 		return nil, nil
 	}
 	added = &CachedSession[S]{ID: id, Session: s, privileged: privileged, size: size, created: now, used: now}
 	if len(c.entries) >= c.Slots {
-		if evicted = c.victim(now, added); evicted == nil {
+		evicted = c.victim(now, added)
+		if evicted == nil {
 			return nil, nil
 		}
 		c.Remove(evicted)
@@ -91,7 +97,7 @@ func (c *SessionCache[S]) Add(now ident.Instant, id int32, s S, privileged bool,
 	return added, evicted
 }
 
-// RemoveIdle ends and returns the sessions that were not used for Eviction.
+// RemoveIdle removes and returns the sessions that were not used for Eviction.
 func (c *SessionCache[S]) RemoveIdle(now ident.Instant) (removed []*CachedSession[S]) {
 	for _, e := range c.entries {
 		if now.Sub(e.used) > c.Eviction {
@@ -104,15 +110,15 @@ func (c *SessionCache[S]) RemoveIdle(now ident.Instant) (removed []*CachedSessio
 	return removed
 }
 
-// victim is the session that has to make room for another, nil when none has to.
+// victim returns the session that a newcomer may evict, or nil.
 func (c *SessionCache[S]) victim(now ident.Instant, newcomer *CachedSession[S]) *CachedSession[S] {
 	var oldest, least *CachedSession[S]
 	for _, e := range c.entries {
 		if oldest == nil || e.used < oldest.used {
 			oldest = e
 		}
-		settled := now.Sub(e.created) > c.Eviction
-		if (settled || newcomer.privileged && !e.privileged) && (least == nil || e.lessThan(least)) {
+		evictable := now.Sub(e.created) > c.Eviction
+		if (evictable || newcomer.privileged && !e.privileged) && (least == nil || e.lessThan(least)) {
 			least = e
 		}
 	}
@@ -127,7 +133,7 @@ func (c *SessionCache[S]) victim(now ident.Instant, newcomer *CachedSession[S]) 
 	return nil
 }
 
-// lessThan: a consumer's session is worth less than a follower's, then one with fewer partitions; the ids settle the rest.
+// lessThan orders sessions by value: consumers before followers, then by number of partitions, then by ID.
 func (e *CachedSession[S]) lessThan(other *CachedSession[S]) bool {
 	switch {
 	case e.privileged != other.privileged:

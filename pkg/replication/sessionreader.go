@@ -2,30 +2,30 @@ package replication
 
 import "slices"
 
-// ReaderSession is a follower's side of a fetch session with one leading node (KIP-227): which questions the node has,
-// and which it does not have yet. It is not safe for concurrent use.
+// ReaderSession is a follower's side of an incremental fetch session with one broker (KIP-227). It tracks which fetch
+// positions the broker has, so that a request carries only the changes. It is not safe for concurrent use.
 //
-// Several requests may be under way: one with the next session epoch overtakes the one that the leader still holds back,
-// whose answer then says InvalidFetchSessionEpoch.
+// Several requests can be in flight. A request with the next session epoch overtakes one that the broker still delays,
+// which then fails with INVALID_FETCH_SESSION_EPOCH.
 type ReaderSession[K comparable] struct {
 	id         int32
 	epoch      int32  // of the next request
-	generation int    // of the session
-	requests   uint64 // so far
-	list       []*question[K]
-	index      map[K]*question[K]
-	changed    []*question[K] // to be sent, among them some that were dropped since
-	gone       []K            // that the leader may have, some of which are asked for again since
-	start      int            // where the next full request begins
+	generation int    // rises whenever the session is replaced
+	requests   uint64 // the number of requests so far
+	list       []*wantedPartition[K]
+	index      map[K]*wantedPartition[K]
+	changed    []*wantedPartition[K] // positions to send; some may have been dropped since
+	dropped    []K                   // partitions to forget; some may be wanted again
+	start      int                   // where the next full request begins
 }
 
-// question is one partition.
-type question[K comparable] struct {
-	key      K
-	position FetchPosition
-	sent     uint64 // the number of the request that told it first, 0 while none has
-	held     bool   // by the leader, at some position
-	slot     int
+// wantedPartition is a partition that the follower fetches.
+type wantedPartition[K comparable] struct {
+	key       K
+	position  FetchPosition
+	sent      uint64 // the number of the request that carried the position, or 0
+	inSession bool   // the broker may have the partition, at some position
+	slot      int    // the index in ReaderSession.list
 }
 
 // ReaderRequest is one request of a ReaderSession.
@@ -37,70 +37,72 @@ type ReaderRequest[K comparable] struct {
 	number                  uint64
 }
 
-// Asked is one question as it is put.
+// Asked is one partition of a request.
 type Asked[K comparable] struct {
 	Key      K
 	Position FetchPosition
 }
 
-// Full says whether a request lists all partitions, because it is to make a session.
+// Full reports whether the request lists all partitions, to create a session.
 func (r *ReaderRequest[K]) Full() bool { return r.SessionEpoch == InitialSessionEpoch }
 
-// NewReaderSession has no partitions and asks for a session with its first request.
+// NewReaderSession creates a session without partitions. Its first request is full.
 func NewReaderSession[K comparable]() *ReaderSession[K] {
-	return &ReaderSession[K]{index: map[K]*question[K]{}}
+	return &ReaderSession[K]{index: map[K]*wantedPartition[K]{}}
 }
 
-// Len is how many partitions it asks for.
+// Len returns the number of partitions.
 func (s *ReaderSession[K]) Len() int { return len(s.list) }
 
-// Changed says whether the leader does not know all questions yet.
+// Changed reports whether there are positions that have not been sent.
 func (s *ReaderSession[K]) Changed() bool { return len(s.changed) > 0 }
 
-// Established says whether the leader keeps a session, so that a request may overtake another one.
+// Established reports whether the broker keeps the session, so that one request may overtake another.
 func (s *ReaderSession[K]) Established() bool { return s.epoch != InitialSessionEpoch }
 
-// Want asks for a partition from a position on. Nothing changes where it asks that already.
+// Want adds a partition or changes its fetch position.
 func (s *ReaderSession[K]) Want(key K, position FetchPosition) {
-	q := s.index[key]
+	p := s.index[key]
 	switch {
-	case q == nil:
-		q = &question[K]{key: key, slot: len(s.list)}
-		s.index[key] = q
-		s.list = append(s.list, q)
-		s.changed = append(s.changed, q)
-	case sameQuestion(q.position, position):
+	case p == nil:
+		p = &wantedPartition[K]{key: key, slot: len(s.list)}
+		s.index[key] = p
+		s.list = append(s.list, p)
+		s.changed = append(s.changed, p)
+	case samePosition(p.position, position):
 		return
-	case q.sent != 0:
-		q.sent = 0
-		s.changed = append(s.changed, q)
+	case p.sent != 0:
+		p.sent = 0
+		s.changed = append(s.changed, p)
 	}
-	q.position = position
+	p.position = position
 }
 
-// sameQuestion: the high watermark is no part of it.
-func sameQuestion(a, b FetchPosition) bool {
+// samePosition ignores the high watermark, which is not worth a request.
+func samePosition(a, b FetchPosition) bool {
 	a.HighWatermark = b.HighWatermark
 	return a == b
 }
 
-// Drop asks no longer for a partition.
+// Drop removes a partition.
 func (s *ReaderSession[K]) Drop(key K) {
-	q := s.index[key]
-	if q == nil {
+	p := s.index[key]
+	if p == nil {
 		return
 	}
 	delete(s.index, key)
 	last := s.list[len(s.list)-1]
-	s.list[q.slot], last.slot = last, q.slot
+	s.list[p.slot] = last
+	last.slot = p.slot
 	s.list[len(s.list)-1] = nil
 	s.list = s.list[:len(s.list)-1]
-	if q.held {
-		s.gone = append(s.gone, key)
+	if p.inSession {
+		s.dropped = append(s.dropped, key)
 	}
 }
 
-// Next makes the next request: all questions, from another one on each time, or in a session those that are new.
+// Next builds the next request. A full one starts at a different partition each time, so that none starves. An
+// incremental one has only the changes.
 func (s *ReaderSession[K]) Next() ReaderRequest[K] {
 	s.requests++
 	r := ReaderRequest[K]{SessionID: s.id, SessionEpoch: s.epoch, generation: s.generation, number: s.requests}
@@ -111,41 +113,44 @@ func (s *ReaderSession[K]) Next() ReaderRequest[K] {
 		}
 	} else {
 		r.Ask = slices.Grow(r.Ask, len(s.changed))
-		for _, q := range s.changed {
-			if s.index[q.key] == q {
-				s.put(&r, q)
+		for _, p := range s.changed {
+			if s.index[p.key] == p {
+				s.put(&r, p)
 			}
 		}
-		for _, key := range s.gone {
+		for _, key := range s.dropped {
 			if s.index[key] == nil {
 				r.Forget = append(r.Forget, key)
 			}
 		}
 		s.epoch = NextSessionEpoch(s.epoch)
 	}
-	s.nothingToSend()
+	s.clearChanges()
 	return r
 }
 
-func (s *ReaderSession[K]) put(r *ReaderRequest[K], q *question[K]) {
-	r.Ask = append(r.Ask, Asked[K]{q.key, q.position})
-	q.sent, q.held = r.number, true
+func (s *ReaderSession[K]) put(r *ReaderRequest[K], p *wantedPartition[K]) {
+	r.Ask = append(r.Ask, Asked[K]{p.key, p.position})
+	p.sent = r.number
+	p.inSession = true
 }
 
-func (s *ReaderSession[K]) nothingToSend() {
+func (s *ReaderSession[K]) clearChanges() {
 	clear(s.changed)
-	clear(s.gone)
-	s.changed, s.gone = s.changed[:0], s.gone[:0]
+	clear(s.dropped)
+	s.changed = s.changed[:0]
+	s.dropped = s.dropped[:0]
 }
 
-// Answered takes what an answer without an error says of the session. It returns false when that makes no sense; then
-// the session is reset.
+// Answered applies the session ID of a successful response. If that contradicts the request, it resets the session and
+// returns false.
 func (s *ReaderSession[K]) Answered(r *ReaderRequest[K], id int32) bool {
 	switch {
 	case r.generation != s.generation:
 	case r.Full():
 		s.generation++
-		s.id, s.epoch = id, InitialSessionEpoch
+		s.id = id
+		s.epoch = InitialSessionEpoch
 		if id != NoSession {
 			s.epoch = NextSessionEpoch(InitialSessionEpoch)
 		}
@@ -156,31 +161,31 @@ func (s *ReaderSession[K]) Answered(r *ReaderRequest[K], id int32) bool {
 	return true
 }
 
-// Lost is for a request without an answer, and for an answer that there is no such session or another epoch is its next:
-// the next request lists everything, and ends what the leader may still have. It does nothing when r belongs to a session
-// that is over already.
+// Lost resets the session after a request got no response or a session error. It ignores requests of earlier sessions.
 func (s *ReaderSession[K]) Lost(r *ReaderRequest[K]) {
 	if r.generation == s.generation {
 		s.Reset()
 	}
 }
 
-// Reset has the next request begin a new session.
+// Reset makes the next request full, which also closes any session that the broker still has.
 func (s *ReaderSession[K]) Reset() {
 	s.generation++
 	s.epoch = InitialSessionEpoch
-	s.nothingToSend()
-	for _, q := range s.list {
-		q.sent, q.held = 0, false
-		s.changed = append(s.changed, q)
+	s.clearChanges()
+	for _, p := range s.list {
+		p.sent = 0
+		p.inSession = false
+		s.changed = append(s.changed, p)
 	}
 }
 
-// Question is what an answer to r about a partition answers; false when that is no longer what is asked.
+// Question returns the position to which a partition's result in the response to r belongs. It returns false if the
+// partition was dropped or its position has changed since r.
 func (s *ReaderSession[K]) Question(r *ReaderRequest[K], key K) (FetchPosition, bool) {
-	q := s.index[key]
-	if q == nil || q.sent == 0 || q.sent > r.number {
+	p := s.index[key]
+	if p == nil || p.sent == 0 || p.sent > r.number {
 		return FetchPosition{}, false
 	}
-	return q.position, true
+	return p.position, true
 }

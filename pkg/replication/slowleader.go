@@ -7,54 +7,57 @@ import (
 	"github.com/highwater-io/highwater/pkg/ident"
 )
 
-// When a leading node is slow (docs/adr/0021).
+// The thresholds of SlowLeader (docs/adr/0021).
 const (
-	// SlowLeaderFloor is what an append takes at least, on average, for its node to be slow.
+	// SlowLeaderFloor is the minimum mean append latency of a slow broker.
 	SlowLeaderFloor = 500 * time.Millisecond
-	// SlowLeaderFactor is how many times as long as its followers' it takes.
+	// SlowLeaderFactor is the minimum ratio of that latency to its followers'.
 	SlowLeaderFactor = 5
-	// SlowLeaderAfter is for how long that has to be so, without a break.
+	// SlowLeaderAfter is how long both conditions must hold without interruption.
 	SlowLeaderAfter = 10 * time.Second
-	// SlowLeaderHold is for how long a slow node is one after its last slow append.
+	// SlowLeaderHold is how long a broker remains slow after its last slow append.
 	SlowLeaderHold = 5 * time.Minute
 
-	slowLeaderWindow   = 5  // seconds over which appends are averaged
-	slowLeaderMemory   = 60 // seconds for which it is known how followers were, and a silent one is waited for
-	slowLeaderLeast    = 3  // slow appends that it takes, unless one takes SlowLeaderAfter alone
-	slowLeaderBlindFor = 3 * time.Second
+	slowLeaderWindow = 5               // seconds over which appends are averaged
+	slowLeaderMemory = 60              // seconds for which a follower's measurements and unacknowledged records are kept
+	slowLeaderMinOps = 3               // slow operations required, unless a single one takes SlowLeaderAfter
+	slowLeaderStall  = 3 * time.Second // a longer gap between checks is a process stall
 )
 
-// DiskWork is what an append consists of.
+// DiskWork is a disk operation that is part of an append.
 type DiskWork uint8
 
-// The kinds of DiskWork. An append takes as long as one of each.
+// An append takes as long as one operation of each kind.
 const (
 	WriteWork DiskWork = iota
-	FlushWork          // where only flushed records count
+	FlushWork          // only with Config.FlushAlways
 	diskWorks
 )
 
-// A DiskTicket is work that has begun; the zero one is not looked at.
+// DiskTicket identifies an operation in progress. The zero ticket is not measured.
 type DiskTicket uint64
 
-// SlowLeader notices that a node which leads partitions appends much slower than those who follow them: that its disk is
-// slow, and not the cluster. What it knows of followers is how long they take from the answer that carries records until
-// they ask for what comes after them. Work that has not ended counts with its age.
+// SlowLeader detects that a leader's disk is much slower than its followers', as opposed to the whole cluster being slow.
+// A follower's latency is the time from a response with records to its fetch of the offset after them. An operation that
+// has not ended counts with its age.
 //
 // It is not safe for concurrent use.
 type SlowLeader struct {
-	last      DiskTicket
-	working   map[DiskTicket]diskWork
-	own       [diskWorks]meanWindow
-	followers map[ident.NodeID]*meanWindow
-	sent      map[sentTo]sentRecords
+	lastTicket DiskTicket
+	working    map[DiskTicket]diskWork
+	own        [diskWorks]meanWindow
+	followers  map[ident.NodeID]*meanWindow
+	sent       map[sentTo]sentRecords
 
-	slow   bool
-	until  ident.Instant
-	since  ident.Instant // of the streak, with streak
-	streak bool
-	long   int // slow pieces of work since it was well
-	looked ident.Instant
+	lastCheck ident.Instant
+
+	// A streak is a series of checks that exceed the thresholds.
+	inStreak    bool
+	streakStart ident.Instant
+	slowOps     int // slow operations since the last check within the thresholds
+
+	slow      bool
+	slowUntil ident.Instant
 }
 
 type diskWork struct {
@@ -68,13 +71,13 @@ type sentTo struct {
 }
 
 type sentRecords struct {
-	from ident.Offset // of the first
+	from ident.Offset // of the first record
 	at   ident.Instant
 	// ahead is set if earlier records were still in flight.
 	ahead bool
 }
 
-// NewSlowLeader makes one that knows nothing yet.
+// NewSlowLeader creates a detector without measurements.
 func NewSlowLeader() *SlowLeader {
 	s := &SlowLeader{working: map[DiskTicket]diskWork{}, followers: map[ident.NodeID]*meanWindow{}, sent: map[sentTo]sentRecords{}}
 	for i := range s.own {
@@ -83,18 +86,18 @@ func NewSlowLeader() *SlowLeader {
 	return s
 }
 
-// Begin notes that this node begins to write or flush a partition that it leads. What it does as a follower counts only
-// while it is slow, as a sign that it still is.
+// Begin records the start of a write or flush. An operation on a followed partition counts only while the broker is slow,
+// as evidence that it still is.
 func (s *SlowLeader) Begin(now ident.Instant, kind DiskWork, leads bool) DiskTicket {
 	if !leads && !s.slow {
 		return 0
 	}
-	s.last++
-	s.working[s.last] = diskWork{kind, now}
-	return s.last
+	s.lastTicket++
+	s.working[s.lastTicket] = diskWork{kind, now}
+	return s.lastTicket
 }
 
-// End notes that the work is over; one that did not reach the disk does not count.
+// End records the end of an operation. counts is false if it did not reach the disk.
 func (s *SlowLeader) End(now ident.Instant, t DiskTicket, counts bool) {
 	w, ok := s.working[t]
 	delete(s.working, t)
@@ -104,14 +107,14 @@ func (s *SlowLeader) End(now ident.Instant, t DiskTicket, counts bool) {
 	took := now.Sub(w.began)
 	s.own[w.kind].add(now, took)
 	if took >= SlowLeaderFloor/time.Duration(diskWorks) {
-		s.long++
+		s.slowOps++
 	}
 }
 
-// Sent notes that a follower is about to be sent records from an offset on.
+// Sent records that a follower is about to be sent records from an offset on.
 func (s *SlowLeader) Sent(now ident.Instant, follower ident.NodeID, id ident.TopicPartition, from ident.Offset) {
 	to := sentTo{follower, id}
-	if old, waits := s.sent[to]; !waits || from > old.from {
+	if old, measuring := s.sent[to]; !measuring || from > old.from {
 		s.sent[to] = sentRecords{from: from, at: now}
 	}
 }
@@ -119,20 +122,20 @@ func (s *SlowLeader) Sent(now ident.Instant, follower ident.NodeID, id ident.Top
 // SentAhead is Sent for records that follow unacknowledged ones. Only one response at a time is measured.
 func (s *SlowLeader) SentAhead(now ident.Instant, follower ident.NodeID, id ident.TopicPartition, from ident.Offset) {
 	to := sentTo{follower, id}
-	if _, waits := s.sent[to]; !waits {
+	if _, measuring := s.sent[to]; !measuring {
 		s.sent[to] = sentRecords{from: from, at: now, ahead: true}
 	}
 }
 
-// Asked notes that a follower asks for what is at an offset: it has all before.
+// Asked records a follower's fetch at an offset.
 func (s *SlowLeader) Asked(now ident.Instant, follower ident.NodeID, id ident.TopicPartition, at ident.Offset) {
 	to := sentTo{follower, id}
-	sent, waits := s.sent[to]
+	sent, measuring := s.sent[to]
 	if sent.ahead && at <= sent.from { // it acknowledges the earlier records
 		return
 	}
 	delete(s.sent, to)
-	if !waits || at <= sent.from { // the answer never came, which says nothing of the follower's disk
+	if !measuring || at <= sent.from { // the response was lost, which indicates nothing about the follower's disk
 		return
 	}
 	w := s.followers[follower]
@@ -144,53 +147,63 @@ func (s *SlowLeader) Asked(now ident.Instant, follower ident.NodeID, id ident.To
 	w.add(now, now.Sub(sent.at))
 }
 
-// SlowLeaderVerdict is what Look says. Own and Followers are how long their appends take, on average.
+// SlowLeaderVerdict is the result of Look. Own and Followers are mean append latencies.
 type SlowLeaderVerdict struct {
 	Slow           bool
 	Changed        bool
 	Own, Followers time.Duration
 }
 
-// Look says whether the node is slow. It is to be called every second; inSync says whether, by metadata, the node leads a
-// partition and the follower is in its ISR.
+// Look decides whether the broker is slow. Call it every second. inSync reports whether the broker leads a partition
+// whose ISR has the follower.
 func (s *SlowLeader) Look(now ident.Instant, inSync func(ident.TopicPartition, ident.NodeID) bool) SlowLeaderVerdict {
 	for to, sent := range s.sent {
 		if !inSync(to.id, to.follower) || now.Sub(sent.at) > slowLeaderMemory*time.Second {
 			delete(s.sent, to)
 		}
 	}
-	if gap := now.Sub(s.looked); gap > slowLeaderBlindFor {
-		s.since = s.since.Add(gap - time.Second) // a process stall neither counts toward a streak nor ends it
+	if gap := now.Sub(s.lastCheck); gap > slowLeaderStall {
+		s.streakStart = s.streakStart.Add(gap - time.Second) // a process stall neither counts toward a streak nor ends it
 	}
-	s.looked = now
+	s.lastCheck = now
 	own, hanging, oldest := s.ownMean(now)
 	followers, known := s.followersMean(now)
 	v := SlowLeaderVerdict{Own: own, Followers: followers}
 	if s.slow {
 		if own >= SlowLeaderFloor {
-			s.until = now.Add(SlowLeaderHold)
+			s.slowUntil = now.Add(SlowLeaderHold)
 		}
-		if now >= s.until {
-			s.slow, s.streak, s.long, v.Changed = false, false, 0, true
+		if now >= s.slowUntil {
+			s.slow = false
+			s.endStreak()
+			v.Changed = true
 		}
 		v.Slow = s.slow
 		return v
 	}
-	switch bad := known && own >= SlowLeaderFloor && own >= SlowLeaderFactor*followers; {
-	case !bad:
-		s.streak, s.long = false, 0
+	if !known || own < SlowLeaderFloor || own < SlowLeaderFactor*followers {
+		s.endStreak()
 		return v
-	case !s.streak:
-		s.streak, s.since = true, now
 	}
-	if now.Sub(s.since) >= SlowLeaderAfter && (s.long+hanging >= slowLeaderLeast || oldest >= SlowLeaderAfter) {
-		s.slow, s.until = true, now.Add(SlowLeaderHold)
-		v.Slow, v.Changed = true, true
+	if !s.inStreak {
+		s.inStreak = true
+		s.streakStart = now
+	}
+	if now.Sub(s.streakStart) >= SlowLeaderAfter && (s.slowOps+hanging >= slowLeaderMinOps || oldest >= SlowLeaderAfter) {
+		s.slow = true
+		s.slowUntil = now.Add(SlowLeaderHold)
+		v.Slow = true
+		v.Changed = true
 	}
 	return v
 }
 
-// ownMean is how long an append takes, with how many hang, and the oldest of them for how long.
+func (s *SlowLeader) endStreak() {
+	s.inStreak = false
+	s.slowOps = 0
+}
+
+// ownMean returns the broker's mean append latency, the number of hanging operations, and the age of the oldest.
 func (s *SlowLeader) ownMean(now ident.Instant) (mean time.Duration, hanging int, oldest time.Duration) {
 	var aged [diskWorks]sum
 	for _, w := range s.working {
@@ -208,8 +221,8 @@ func (s *SlowLeader) ownMean(now ident.Instant) (mean time.Duration, hanging int
 	return mean, hanging, oldest
 }
 
-// followersMean is the median of what the followers take, the larger one of two: leadership is of no use to a cluster
-// of which half is as slow. One who had nothing to do lately is known by what it did last.
+// followersMean returns the upper median of the followers' mean latencies: moving leadership does not help if half of
+// them are as slow. An idle follower counts with its earlier measurements.
 func (s *SlowLeader) followersMean(now ident.Instant) (time.Duration, bool) {
 	waiting := map[ident.NodeID]sum{}
 	for to, sent := range s.sent {
@@ -245,15 +258,18 @@ func (s *SlowLeader) followersMean(now ident.Instant) (time.Duration, bool) {
 	return means[len(means)/2], true
 }
 
-// sum is durations added up.
+// sum accumulates durations.
 type sum struct {
 	total time.Duration
 	n     int
 }
 
-func (s *sum) add(d time.Duration) { s.total, s.n = s.total+d, s.n+1 }
+func (s *sum) add(d time.Duration) { s.join(sum{total: d, n: 1}) }
 
-func (s *sum) join(o sum) { s.total, s.n = s.total+o.total, s.n+o.n }
+func (s *sum) join(o sum) {
+	s.total += o.total
+	s.n += o.n
+}
 
 func (s sum) mean() time.Duration {
 	if s.n == 0 {
@@ -262,7 +278,7 @@ func (s sum) mean() time.Duration {
 	return s.total / time.Duration(s.n)
 }
 
-// meanWindow keeps sums by second, for as many seconds as it has slots.
+// meanWindow is a ring of sums, one for each second.
 type meanWindow []struct {
 	second int64
 	sum
@@ -274,12 +290,13 @@ func (w meanWindow) add(now ident.Instant, d time.Duration) {
 	second := int64(now) / int64(time.Second)
 	slot := &w[second%int64(len(w))]
 	if slot.second != second {
-		slot.second, slot.sum = second, sum{}
+		slot.second = second
+		slot.sum = sum{}
 	}
 	slot.add(d)
 }
 
-// over is the sum of the last seconds, the one that is under way included.
+// over returns the sum of the last seconds, including the current one.
 func (w meanWindow) over(now ident.Instant, seconds int64) (total sum) {
 	second := int64(now) / int64(time.Second)
 	for i := range w {

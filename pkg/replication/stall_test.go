@@ -27,7 +27,7 @@ func TestRepeatedStallsDoNotHideASlowDisk(t *testing.T) {
 		for range 4 {
 			w.second(700*ms, 0, 2*ms)
 		}
-		w.now = w.now.Add(slowLeaderBlindFor)
+		w.now = w.now.Add(slowLeaderStall)
 	}
 	if !w.v.Slow {
 		t.Errorf("the slow disk was not detected: %+v", w.v)

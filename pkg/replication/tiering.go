@@ -2,19 +2,20 @@ package replication
 
 import "github.com/highwater-io/highwater/pkg/ident"
 
-// TieredLogView is a LogView whose older records may be in a bucket only. Its start offset and its epochs cover both tiers.
+// TieredLogView is a LogView whose older records may be only in a bucket. Its start offset and epochs cover both tiers.
 //
-// Replicas never read the bucket to follow a leader. A follower that lacks uploaded records skips them: the leader responds with
-// OffsetMovedToTieredStorage, and the executor adds the epochs and the producer state up to the offset at which to continue.
+// Replicas never read the bucket to follow a leader. A follower that lacks uploaded records skips them: the leader
+// responds with OffsetMovedToTieredStorage, and the executor adds a seed, which holds the epochs and the producer state
+// up to the offset at which to continue.
 type TieredLogView interface {
 	LogView
-	// LocalStartOffset is the first offset on this replica's disk. All records below it are committed.
+	// LocalStartOffset returns the first offset on this replica's disk. All records below it are committed.
 	LocalStartOffset() ident.Offset
-	// SeedOffset is the highest offset, from LocalStartOffset up to the given one, at which a follower can continue.
+	// SeedOffset returns the highest offset, from LocalStartOffset up to the given one, at which a follower can continue.
 	SeedOffset(upTo ident.Offset) ident.Offset
 }
 
-// Uploaded reports that the bucket has the records of this log below End, so that replicas may drop them. 0 withdraws that.
+// Uploaded reports that the bucket has the records below End, so that replicas may evict them. 0 withdraws that.
 type Uploaded struct{ End ident.Offset }
 
 func (Uploaded) event() {}
@@ -24,47 +25,57 @@ type UploadsLost struct{ Below ident.Offset }
 
 func (UploadsLost) event() {}
 
-// UploadsLostBelow returns the last UploadsLost of this replica or its leader.
-func (r *Replica) UploadsLostBelow() ident.Offset { return r.uploadsLostBelow }
-
 // Uploaded returns the offset below which the bucket is known to have this log's records. A follower knows what its
-// leader last reported, and keeps that when it is elected. A restart forgets it.
-//
-// It is 0 while this replica may have the last copy of a lost record. A loss below the local log does not stop
-// evictions, which would fill the volume and save nothing.
-func (r *Replica) Uploaded() ident.Offset {
-	if r.uploadsLostBelow > 0 && r.uploadsLostBelow > r.localStart() {
-		return 0
-	}
-	return min(r.uploaded, r.hw)
-}
+// leader last reported, and keeps that when it is elected. A restart forgets it. It is 0 while this replica may have the
+// last copy of a record that the bucket has lost.
+func (r *Replica) Uploaded() ident.Offset { return r.log.uploadedEnd() }
+
+// UploadsLostBelow returns the last UploadsLost of this replica or its leader.
+func (r *Replica) UploadsLostBelow() ident.Offset { return r.log.uploadsLostBelow }
 
 // SeedOffset returns where a new follower of this replica would begin to copy.
-func (r *Replica) SeedOffset() ident.Offset {
-	if r.tiers == nil {
-		return r.log.StartOffset()
+func (r *Replica) SeedOffset() ident.Offset { return r.log.seedOffset() }
+
+func (l *replicaLog) setUploaded(end ident.Offset) { l.uploaded = min(end, l.EndOffset()) }
+
+// uploadedEnd returns the end of the records that replicas may evict.
+//
+// Invariant LastCopy: nothing is evicted while the local log may have a record that the bucket has lost. A loss below
+// the local log does not stop evictions, which would fill the volume and save nothing.
+func (l *replicaLog) uploadedEnd() ident.Offset {
+	if l.uploadsLostBelow > 0 && l.uploadsLostBelow > l.localStart() {
+		return 0
 	}
-	return r.tiers.SeedOffset(r.Uploaded())
+	return min(l.uploaded, l.highWatermark)
 }
 
-func (r *Replica) localStart() ident.Offset {
-	if r.tiers == nil {
-		return r.log.StartOffset()
+func (l *replicaLog) localStart() ident.Offset {
+	if l.tiered == nil {
+		return l.StartOffset()
 	}
-	return r.tiers.LocalStartOffset()
+	return l.tiered.LocalStartOffset()
 }
 
-// needsSeed is true for a follower that needs records which this replica has dropped, and for an empty one that can skip some.
-func (r *Replica) needsSeed(f Fetch) bool {
-	return f.Replica >= 0 && (f.Offset < r.localStart() || f.Offset == f.LogStart && r.uploaded > f.Offset && r.SeedOffset() > f.Offset)
+func (l *replicaLog) seedOffset() ident.Offset {
+	if l.tiered == nil {
+		return l.StartOffset()
+	}
+	return l.tiered.SeedOffset(l.uploadedEnd())
 }
 
-// seed restarts the log at the leader's offset. The leader has found no divergence, so all that it drops is in the bucket.
-func (r *Replica) seed(now ident.Instant, ev FetchResponse, out *Effects) {
-	if ev.SeedOffset <= r.log.EndOffset() { // The response had no room for the seed.
-		r.backOff(now, out)
+// needsSeed reports whether a follower needs records that this log has evicted, or is empty and can skip uploaded ones.
+func (l *replicaLog) needsSeed(f Fetch) bool {
+	empty := f.Offset == f.LogStart
+	return f.Offset < l.localStart() || empty && l.uploaded > f.Offset && l.seedOffset() > f.Offset
+}
+
+// skipToSeed restarts the log at the leader's seed. The leader found no divergence, so the bucket has all that the
+// follower drops.
+func (f *follower) skipToSeed(now ident.Instant, ev *FetchResponse, out *Effects) {
+	if ev.SeedOffset <= f.log.EndOffset() { // the response had no room for the seed
+		f.backOff(now, out)
 		return
 	}
-	r.beginTruncation(Truncation{To: ev.SeedOffset, Full: true}, out)
+	f.beginTruncation(Truncation{To: ev.SeedOffset, Full: true}, out)
 	out.Seed = true
 }

@@ -1,3 +1,5 @@
-// Sim plays schedules of faults against the shipping cores and executors (test/sim/simulator), one on each core, for `make sim` and
-// `make sim-mutants`: it counts what happened, plays some twice, and shows a failure as small as it can be made.
+// Sim plays schedules of faults against the production state machines and executors (test/sim/simulator), for `make sim`.
+// It counts what happened, repeats some schedules to check that they are deterministic, and shrinks a failing one.
+//
+// With -mutants, it checks the checkers: it builds a copy of itself with deliberate bugs, and fails if one is not caught.
 package main

@@ -1,9 +1,133 @@
 package main
 
-import sourceoverlay "github.com/highwater-io/highwater/internal/testkit/overlay"
+import (
+	sourceoverlay "github.com/highwater-io/highwater/internal/testkit/overlay"
+	"github.com/highwater-io/highwater/test/sim/simulator"
+)
 
-// isrMutants break partitions and controllers, like sim.ISRMutants, but as source overlays.
+// isrMutants break the invariants of pkg/replication, and of the logs, elections and fetch streams around it.
+//
+// Some plausible mutants break nothing, because another rule covers them. A follower that has not reached the start of the
+// leader's epoch is not caught up either, so join-at-hw omits both checks. A removed replica's late fetch has a stale leader
+// epoch. The controller rejects a fenced follower that a leader proposes.
 var isrMutants = []overlay{
+	// The high watermark and acknowledgements.
+	{
+		name: "minimal-isr", mistake: "the high watermark assumes that a pending shrink succeeds and an expansion fails", within: 1000,
+		file: "pkg/replication/isr.go", from: "if t.proposer.inMaximalISR(p.id) ||",
+		to: "if t.partition.inISR(p.id) && (t.proposer.pending == nil || slices.Contains(t.proposer.pending.isr, p.id)) ||",
+	},
+	{
+		name: "hw-under-min-isr", mistake: "the high watermark advances below min ISR", within: 200,
+		file: "pkg/replication/leader.go", from: "if l.partition.underMinISR() {", to: "if false {",
+	},
+	{
+		name: "ack-on-append", mistake: "acks=all completes when the leader has appended (redpanda#6018)", within: 100,
+		file: "pkg/replication/produce.go", from: "completeUpTo(l.log.highWatermark,", to: "completeUpTo(l.log.ackedEnd(),",
+	},
+	{
+		name: "ack-minimal-isr", mistake: "acks=all waits only for the ISR that a pending shrink would leave", within: 1000,
+		file: "pkg/replication/produce.go", from: "l.produces.all.completeUpTo(l.log.highWatermark,",
+		to: `end, pending := l.log.ackedEnd(), l.isr.proposer.pending
+			for _, p := range l.isr.followers {
+				if l.partition.inISR(p.id) && (pending == nil || slices.Contains(pending.isr, p.id)) {
+					end = min(end, p.logEnd)
+				}
+			}
+			l.produces.all.completeUpTo(end,`,
+	},
+	{
+		name: "latest-too-early", mistake: "ListOffsets responds before the start of the leader epoch is committed", within: 1000,
+		file: "pkg/replication/leader.go", from: "l.log.highWatermark < l.isr.epochStart", to: "false",
+	},
+	{
+		name: "follower-serves-all", mistake: "a follower serves uncommitted records to consumers", within: 200,
+		file: "pkg/replication/readreplica.go",
+		from: "f.log.consumerEnd(fetch.Offset, result.HighWatermark, fetch.ReadCommitted)", to: "f.log.EndOffset()",
+	},
+
+	// Flushing.
+	{
+		name: "ack-before-flush", mistake: "with flush: Always, the leader commits records that it has not flushed", within: 1000,
+		disk: simulator.FlushAlways,
+		file: "pkg/replication/isr.go", from: "end := t.log.ackedEnd()", to: "end := t.log.EndOffset()",
+	},
+	{
+		name: "fetch-before-flush", mistake: "with flush: Always, a follower acknowledges records that it has not flushed", within: 1000,
+		disk: simulator.FlushAlways,
+		file: "pkg/replication/follower.go", from: " || f.log.awaitsFlush()", to: "",
+	},
+	{
+		name: "switch-ignored", mistake: "switching to flush: Always has no effect", within: 1000,
+		disk: simulator.FlushSwitched,
+		file: "pkg/replication/replica.go", from: "r.log.flushAlways == always", to: "true",
+	},
+
+	// ISR changes.
+	{
+		name: "join-at-hw", mistake: "a follower joins as soon as it has reached the high watermark (KAFKA-7128)", within: 3000,
+		file: "pkg/replication/isr.go", from: " && p.logEnd >= t.epochStart", to: "",
+		also: []sourceoverlay.Edit{{File: "pkg/replication/isr.go", From: "hasDeleted && t.caughtUp(now, p)", To: "hasDeleted"}},
+	},
+	{
+		name: "fetch-epoch", mistake: "the leader ignores the broker epochs of fetches (KIP-903)", within: 1000,
+		disk: simulator.MachineLoss,
+		file: "pkg/replication/fetch.go", from: "if f.BrokerEpoch >= 0 {", to: "if false {",
+		also: []sourceoverlay.Edit{
+			{File: "pkg/replication/isr.go", From: "p.brokerEpoch == broker.Epoch", To: "true"},
+			{File: "pkg/replication/progress.go", From: "p.brokerEpoch = fetch.BrokerEpoch", To: ""},
+			{File: "pkg/replication/progress.go", From: " && ev.Fetch.BrokerEpoch == p.brokerEpoch", To: ""},
+		},
+	},
+	{
+		name: "shrink-by-answer", mistake: "a shrink takes effect with the controller's response, before the metadata", within: 5000,
+		file: "pkg/replication/proposal.go", from: "case p.partition.shrinksTo(ev.NowISR):", to: "case false:",
+	},
+	{
+		name: "unclear-is-no", mistake: "every AlterPartition error counts as a rejection", within: 3000,
+		file: "pkg/replication/proposal.go", from: "return p.pending == nil\n",
+		to: `if ev.Code != None && ev.Code != IneligibleReplica && ev.Code != OperationNotAttempted {
+				p.pending = nil
+			}
+			return p.pending == nil
+		`,
+	},
+	{
+		name: "refusal-settles", mistake: "a rejected retry resolves a proposal whose earlier attempt can still be committed", within: 30000,
+		file: "pkg/replication/proposal.go", from: "if p.pending.outcomeUnknown {", to: "if false {",
+	},
+
+	// Divergence.
+	{
+		name: "truncate-to-hw", mistake: "a new follower truncates to its high watermark and compares no epochs (KIP-101)", within: 1000,
+		file: "pkg/replication/replica.go", from: "&r.partition, &r.repair)",
+		to:   "&r.partition, &r.repair); r.follower.truncate(Truncation{To: r.log.highWatermark}, out)",
+		also: []sourceoverlay.Edit{{File: "pkg/replication/follower.go", From: "epoch != ident.UnknownEpoch", To: "false"}},
+	},
+	{
+		name: "stale-response", mistake: "a follower uses a response for another epoch or position", within: 1000,
+		file: "pkg/replication/follower.go", from: "if f.expects(&ev) {", to: "if f.state == fetching {",
+	},
+	{
+		name: "divergence-ignored", mistake: "a follower ignores a reported divergence", within: 200,
+		file: "pkg/replication/follower.go", from: "f.truncateDiverged(now, ev, out)", to: "",
+	},
+	{
+		name: "diverging-records", mistake: "a leader sends records to a follower that has diverged", within: 1000,
+		file: "pkg/replication/fetch.go", from: "epoch < f.LastFetchedEpoch || end < f.Offset", to: "f.Offset > l.EndOffset()",
+	},
+
+	// Corruption.
+	{
+		name: "quarantine-in-isr", mistake: "a replica quarantines corrupt records while it is in the ISR", within: 3000,
+		file: "pkg/replication/corruption.go", from: " && f.mayQuarantine()", to: "",
+	},
+	{
+		name: "rejoin-damaged", mistake: "a corrupt replica reports that it is intact", within: 3000,
+		file: "pkg/replication/corruption.go", from: "intact := ", to: "intact := !r.partition.inISR(r.self) || ",
+	},
+
+	// Unclean elections, the log and pipelining.
 	{
 		name: "first-live-replica", mistake: "an unclean election takes the first live replica", within: 1000,
 		file: "pkg/quorum/controller/election_unclean.go", from: "logposition.Rank(candidates)", to: "",
@@ -27,10 +151,14 @@ var isrMutants = []overlay{
 	},
 	{
 		name: "corrupt-leader-followed", mistake: "followers truncate to the intact prefix of a corrupt leader", within: 3000,
-		file: "pkg/replication/damage.go", from: "t.To >= r.leaderCorruptBelow(ev.LeaderLog) ||", to: "true ||",
+		file: "pkg/replication/corruption.go", from: "t.To < f.leaderCorruptBelow(ev.LeaderLog)", to: "false",
 		also: []sourceoverlay.Edit{{
-			File: "pkg/replication/fetch.go", From: "case !ok:",
-			To: "case r.damage.Damaged && f.Offset > r.damage.QuarantineFrom: a.Diverging = EpochEnd{epoch, r.damage.QuarantineFrom}; return; case !ok:",
+			File: "pkg/replication/fetch.go", From: "case r.role == Leader && f.fromFollower():",
+			To: `case r.role == Leader && f.fromFollower() && r.repair.log.Damaged && f.Offset > r.repair.log.QuarantineFrom:
+				epoch, _, _ := r.log.EpochEndOffset(f.LastFetchedEpoch)
+				result.Diverging = EpochEnd{epoch, r.repair.log.QuarantineFrom}
+				result.LogStart, result.HighWatermark = r.log.StartOffset(), r.log.highWatermark
+			case r.role == Leader && f.fromFollower():`,
 		}},
 	},
 	{
@@ -39,7 +167,7 @@ var isrMutants = []overlay{
 	},
 	{
 		name: "sent-is-replicated", mistake: "a record counts as replicated when the leader has sent it", within: 300,
-		file: "pkg/replication/progress.go", from: "f.end = fetch.Offset", to: "f.end = max(fetch.Offset, fetch.Sent.End)",
+		file: "pkg/replication/progress.go", from: "p.logEnd = fetch.Offset", to: "p.logEnd = max(fetch.Offset, fetch.Sent.End)",
 	},
 	{
 		name: "stream-gap", mistake: "a follower appends a response that does not start at its log end", within: 300,

@@ -56,16 +56,13 @@ func main() {
 // replay prints the trace of one schedule, and returns the exit code.
 func replay(s simulation, sch schedule) int {
 	if sch.mutant != "" {
-		list := s.mutants()
-		i := slices.IndexFunc(list, func(m mutant) bool { return m.name == sch.mutant })
+		i := slices.IndexFunc(s.overlays, func(o overlay) bool { return o.name == sch.mutant })
 		if i < 0 {
-			fmt.Fprintf(os.Stderr, "sim: -mutant: %q is not a mutant of %s; make sim-mutants lists them\n", sch.mutant, s.about)
+			fmt.Fprintf(os.Stderr, "sim: -mutant: %q is not a mutant of %s; make sim MUTANTS=1 lists them\n", sch.mutant, s.about)
 			return 2
 		}
-		if overlay := list[i].overlay; overlay != nil {
-			sch.mutant = ""
-			return overlay.replay(s.replayArgs(sch)...)
-		}
+		sch.mutant = ""
+		return mutant{overlay: s.overlays[i], of: s}.replay(sch)
 	}
 	sch.verbose = true
 	r := s.run(sch)

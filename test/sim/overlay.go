@@ -26,39 +26,55 @@ type overlay struct {
 	also []sourceoverlay.Edit
 }
 
-func (m *overlay) edits() []sourceoverlay.Edit {
+func (m overlay) edits() []sourceoverlay.Edit {
 	return append(slices.Clone(m.also), sourceoverlay.Edit{File: m.file, From: m.from, To: m.to})
 }
 
 var failedLine = regexp.MustCompile(`(?m)^FAILED: seed (\d+)[^:]*: (.*)$`)
 
-// catchOverlay returns a schedule of the named simulation that catches the mutant, and its position from 1 on.
-func (p *proof) catchOverlay(m *overlay, name string) (seed uint64, violation string, n int, err error) {
-	args := []string{"-twice=0", "-shrink=0", fmt.Sprint("-seed=", p.seed), fmt.Sprint("-workers=", p.workers), "-disk=" + string(m.disk)}
-	for _, s := range simulations {
-		args = append(args, "-"+s.name+"=0")
-	}
-	out, failed, err := m.run(p.mutated, append(args, fmt.Sprint("-", name, "=", m.within))...)
+// catch plays schedules until one catches the mutant, and returns its seed and violation. The violation is empty if the
+// mutant survives. program comes from buildMutants.
+func (p *proof) catch(program string, m mutant) (seed uint64, violation string, err error) {
+	out, failed, err := m.run(program, p.huntArgs(m, "-shrink=0")...)
 	if err != nil || !failed {
-		return 0, "", 0, err
+		return 0, "", err
 	}
 	match := failedLine.FindSubmatch(out)
 	if match == nil {
-		return 0, "", 0, fmt.Errorf("the mutated program failed without a violation:\n%s", out)
+		return 0, "", fmt.Errorf("the mutated program failed without a violation:\n%s", out)
 	}
 	seed, err = strconv.ParseUint(string(match[1]), 10, 64)
-	return seed, string(match[2]), int(seed-p.seed) + 1, err
+	if err != nil {
+		return 0, "", err
+	}
+	if unmutated := m.of.run(schedule{seed: seed, disk: m.disk}).Violation; unmutated != "" {
+		return 0, "", fmt.Errorf("seed %d fails without the mutant too: %s", seed, unmutated)
+	}
+	return seed, string(match[2]), nil
+}
+
+// huntArgs returns the arguments with which this program plays only the schedules that must catch a mutant.
+func (p *proof) huntArgs(m mutant, more ...string) []string {
+	args := []string{"-twice=0", fmt.Sprint("-seed=", p.seed), fmt.Sprint("-workers=", p.workers), "-disk=" + string(m.disk)}
+	for _, s := range simulations {
+		schedules := 0
+		if s.name == m.of.name {
+			schedules = m.within
+		}
+		args = append(args, fmt.Sprintf("-%s=%d", s.name, schedules))
+	}
+	return append(args, more...)
 }
 
 // replay prints the trace of one schedule with the mutant, and returns the exit code.
-func (m *overlay) replay(args ...string) int {
-	program, remove, err := buildOverlays(mutant{overlay: m})
+func (m mutant) replay(sch schedule) int {
+	program, remove, err := buildMutants(m)
 	if err != nil {
 		fmt.Fprintln(os.Stderr, "sim:", err)
 		return 2
 	}
 	defer remove()
-	out, failed, err := m.run(program, args...)
+	out, failed, err := m.run(program, m.of.replayArgs(sch)...)
 	fmt.Printf("%s", out)
 	switch {
 	case err != nil:
@@ -70,13 +86,11 @@ func (m *overlay) replay(args ...string) int {
 	return 0
 }
 
-// buildOverlays builds one copy of this program that contains the overlays of some mutants.
-func buildOverlays(list ...mutant) (program string, remove func(), err error) {
+// buildMutants builds one copy of this program that contains the overlays of some mutants.
+func buildMutants(list ...mutant) (program string, remove func(), err error) {
 	variants := sourceoverlay.Variants{}
 	for _, m := range list {
-		if m.overlay != nil {
-			variants[m.overlay.name] = m.overlay.edits()
-		}
+		variants[m.name] = m.edits()
 	}
 	dir, err := os.MkdirTemp("", "sim-mutants-")
 	if err != nil {
@@ -91,8 +105,8 @@ func buildOverlays(list ...mutant) (program string, remove func(), err error) {
 	return program, remove, nil
 }
 
-// run runs the program from buildOverlays with this mutant selected.
-func (m *overlay) run(program string, args ...string) (out []byte, failed bool, err error) {
+// run runs the program from buildMutants with this mutant selected.
+func (m overlay) run(program string, args ...string) (out []byte, failed bool, err error) {
 	out, err = sourceoverlay.Command(program, m.name, args...).CombinedOutput()
 	if exit := (*exec.ExitError)(nil); errors.As(err, &exit) {
 		return out, true, nil

@@ -18,7 +18,6 @@ type proof struct {
 	workers, twice int
 	failed         atomic.Pointer[string]
 	started        time.Time
-	mutated        string // the program from buildOverlays
 }
 
 // run plays the given number of schedules of each simulation, and returns the exit code.

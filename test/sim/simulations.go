@@ -13,8 +13,7 @@ type simulation struct {
 	name       string // also the flag that sets the number of schedules
 	replayFlag string
 	about      string
-	schedules  int      // in a full run
-	builtIn    []mutant // selected by schedule.mutant
+	schedules  int // in a full run
 	overlays   []overlay
 
 	run func(schedule) result
@@ -27,7 +26,7 @@ type schedule struct {
 	seed    uint64
 	skip    simulator.Skip
 	disk    simulator.DiskMode
-	mutant  string
+	mutant  string // only for the replay command: the mutated program runs the schedule
 	verbose bool
 	visit   func(state uint64)
 }
@@ -52,10 +51,10 @@ var simulations = []simulation{
 	},
 	{
 		name: "isr", replayFlag: "replay-isr", about: "partitions, nodes, controllers and quorum together",
-		schedules: 10_000, builtIn: builtInISRMutants(), overlays: slices.Concat(isrMutants, controllerMutants),
+		schedules: 10_000, overlays: slices.Concat(isrMutants, controllerMutants),
 		run: func(s schedule) result {
 			r := simulator.RunISR(simulator.ISROptions{
-				Seed: s.seed, Skip: s.skip, Disk: s.disk, Mutant: s.mutant, Verbose: s.verbose, Visit: s.visit,
+				Seed: s.seed, Skip: s.skip, Disk: s.disk, Verbose: s.verbose, Visit: s.visit,
 			})
 			r.Traits = append(r.Traits, "disk="+string(r.Disk))
 			return result{Report: r.Report, counts: countsOf(r.Counts)}

@@ -13,9 +13,7 @@ import (
 type ISROptions struct {
 	Seed uint64
 	// Skip leaves parts of the schedule out.
-	Skip Skip
-	// Mutant breaks one rule (ISRMutants).
-	Mutant  string
+	Skip    Skip
 	Verbose bool // keep the text of the trace
 	// Disk: "" draws one.
 	Disk DiskMode
@@ -159,7 +157,7 @@ func newCluster(o ISROptions, topics []isrTopic) *isrSim {
 			s.parts = append(s.parts, p)
 		}
 	}
-	w.Trace("seed %d disk %s, %d nodes, min ISR %d, %v, mutant %s", o.Seed, string(s.plan.disk), s.plan.nodes, s.plan.minISR, fmt.Sprint(s.plan.traitsOf(isrTraitNames)), o.Mutant)
+	w.Trace("seed %d disk %s, %d nodes, min ISR %d, %v", o.Seed, string(s.plan.disk), s.plan.nodes, s.plan.minISR, fmt.Sprint(s.plan.traitsOf(isrTraitNames)))
 	return s
 }
 

@@ -39,8 +39,7 @@ func (j judged) other() ident.NodeID {
 
 func (j judged) replica() *isrReplica { return j.leader.replicas[j.c.p.index] }
 
-// TestEachBrokenInvariantIsSeen: the checker says so when something is not as it must be. Some of this no mutant of
-// ISRMutants brings about, since another invariant is broken before.
+// The checker reports each violation directly. No mutant reaches some of them, because it breaks another invariant first.
 func TestEachBrokenInvariantIsSeen(t *testing.T) {
 	for _, wrong := range []struct {
 		what, want string

@@ -63,7 +63,7 @@ func (n *isrNode) open(p *isrPartition) *isrReplica {
 		Flush: n.flushPolicy(p),
 		Replication: replication.Config{
 			Self: n.id, LagTimeMax: isrLagTime, FetchBackoff: 200 * time.Millisecond,
-			HighWatermark: points.highWatermark, Mutant: n.s.mutant().replication,
+			HighWatermark: points.highWatermark,
 		},
 		Cluster: n,
 	})

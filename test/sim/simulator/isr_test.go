@@ -73,19 +73,11 @@ func TestPipelinedFollowerRejoinsAfterALateFetchWithALowerOffset(t *testing.T) {
 	}
 }
 
-// A failure is shrunk to a schedule that is smaller, fails by the same invariant, and is played again by what the
-// command says.
-func TestISRFailureIsShrunkAndReplayed(t *testing.T) {
-	for seed := uint64(1); ; seed++ {
-		opts := ISROptions{Seed: seed, Mutant: "ack-on-append"}
-		r := RunISR(opts)
-		if r.Violation == "" || len(r.Played) < 10 {
-			continue
+func TestISRRunRepeatsItself(t *testing.T) {
+	for seed := uint64(1); seed <= 10; seed++ {
+		a, b := RunISR(ISROptions{Seed: seed, Visit: func(uint64) {}}), RunISR(ISROptions{Seed: seed, Verbose: true})
+		if a.Hash != b.Hash || a.Steps != b.Steps {
+			t.Fatalf("seed %d: hash %016x in %d steps, then %016x in %d", seed, a.Hash, a.Steps, b.Hash, b.Steps)
 		}
-		small, shrunk := ShrinkISR(opts, 100)
-		checkShrunk(t, seed, r.Report, shrunk.Report, small.Skip, ReplayISR(small), func(skip Skip) Report {
-			return RunISR(ISROptions{Seed: seed, Mutant: "ack-on-append", Skip: skip}).Report
-		})
-		return
 	}
 }

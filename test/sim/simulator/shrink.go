@@ -162,7 +162,7 @@ func ReplayQuorum(o QuorumOptions) string {
 
 // ReplayISR is ReplayQuorum of an ISR schedule.
 func ReplayISR(o ISROptions) string {
-	return replay("-replay-isr", o.Seed, "-disk", string(o.Disk), "-mutant", o.Mutant, "-skip", o.Skip.String())
+	return replay("-replay-isr", o.Seed, "-disk", string(o.Disk), "-skip", o.Skip.String())
 }
 
 // replay is the command with those of the flags, each followed by its value, that have one.

@@ -7,12 +7,12 @@ import (
 )
 
 // damaged makes a follower of node 2 in epoch 5 with 40 records, of which those from 20 on can't be trusted.
-func damaged(t *testing.T, mutant Mutant) *bench {
+func damaged(t *testing.T) *bench {
 	t.Helper()
-	b := newBench(Config{HighWatermark: 40, Mutant: mutant})
+	b := newBench(Config{HighWatermark: 40})
 	b.log.append(5, 40)
 	b.log.damagedFrom = 20
-	b.r.hw = 40
+	b.r.log.highWatermark = 40
 	b.meta(1, []ident.NodeID{1, 2, 3})
 	b.step(DamageChanged{Damaged: true})
 	return b
@@ -38,7 +38,7 @@ func (b *bench) leaderSays(end, hw ident.Offset) {
 }
 
 func TestDamagedFollowerLeavesThenCutsThenRefillsThenReturns(t *testing.T) {
-	b := damaged(t, NoMutant)
+	b := damaged(t)
 	if !b.out.Directory || b.r.DirectoryWish() != WishLost || b.out.Quarantine {
 		t.Fatalf("damaged in the ISR: %+v, wish %s", b.out, b.r.DirectoryWish())
 	}
@@ -79,7 +79,7 @@ func TestDamagedFollowerLeavesThenCutsThenRefillsThenReturns(t *testing.T) {
 // A replica that said it is whole again may be in the ISR before it knows. What is damaged then is no reason to cut
 // before the controller has been told anew.
 func TestReplicaThatIsDamagedAgainBeforeItKnowsItReturnedDoesNotCut(t *testing.T) {
-	b := damaged(t, NoMutant)
+	b := damaged(t)
 	b.meta(2, []ident.NodeID{2, 3}, 1)
 	for range 10 {
 		b.leaderSays(40, 40)
@@ -104,7 +104,7 @@ func TestReplicaThatIsDamagedAgainBeforeItKnowsItReturnedDoesNotCut(t *testing.T
 }
 
 func TestRefillEndsWhereTheLeadersLogDoes(t *testing.T) {
-	b := damaged(t, NoMutant)
+	b := damaged(t)
 	b.meta(2, []ident.NodeID{2}, 1)
 	b.leaderSays(30, 30) // an unclean leader has less
 	if b.out.Refilled {
@@ -154,21 +154,9 @@ func TestFollowerThatReportedDamageIsNotProposed(t *testing.T) {
 	}
 }
 
-func TestMutantsOfDamageBreakTheirRule(t *testing.T) {
-	if b := damaged(t, QuarantineInISR); !b.out.Quarantine {
-		t.Error("QuarantineInISR does not cut")
-	}
-	b := damaged(t, RejoinDamaged)
-	b.cluster[2] = Broker{Epoch: 102, Fenced: true}
-	b.meta(2, []ident.NodeID{2, 3}, 1)
-	if b.r.DirectoryWish() != WishOnline {
-		t.Error("RejoinDamaged does not return")
-	}
-}
-
 // Whoever is eligible may be elected for what it has, by the metadata that it knows and by what comes after that.
 func TestDamagedFollowerThatIsEligibleDoesNotCutItsLog(t *testing.T) {
-	b := damaged(t, NoMutant)
+	b := damaged(t)
 	m := MetadataChanged{Leader: 2, LeaderEpoch: 5, PartitionEpoch: 2, Replicas: []ident.NodeID{1, 2, 3}, ISR: []ident.NodeID{2}, ELR: []ident.NodeID{1}, Lost: []ident.NodeID{1}, MinISR: 2}
 	if b.step(m); b.out.Quarantine {
 		t.Fatal("cut while it is eligible")

@@ -1,0 +1,159 @@
+package replication
+
+import (
+	"math"
+
+	"github.com/highwater-io/highwater/pkg/ident"
+)
+
+// A replica repairs corrupt records in 4 steps:
+//
+//  1. It assigns itself to the LOST directory (KIP-858). The controller removes it from the ISR and, if it leads, elects
+//     another member. Until then it keeps replicating, and serves only its intact records.
+//  2. Once it follows a live leader and cannot be elected, it quarantines its log from the first corrupt record on.
+//  3. It re-replicates the quarantined offsets.
+//  4. It assigns itself to its own directory again. Only then may it rejoin the ISR.
+//
+// A leader never quarantines: the last in-sync replica continues with its intact records.
+
+// DirectoryWish is the AssignReplicasToDirs request that a replica needs.
+type DirectoryWish uint8
+
+// The directory assignments that a replica can request.
+const (
+	NoWish     DirectoryWish = iota // the metadata is up to date
+	WishLost                        // records are corrupt, or not yet re-replicated
+	WishOnline                      // the replica is intact again, in its own directory
+)
+
+// String returns the name of the assignment.
+func (w DirectoryWish) String() string { return [...]string{"none", "lost", "online"}[w] }
+
+// repair tracks a replica through those steps. It outlasts roles and leader epochs.
+type repair struct {
+	self      ident.NodeID
+	partition *partitionState
+
+	log          DamageChanged // the executor's last report
+	quarantining bool          // the executor is quarantining the log
+	finished     bool          // Effects.Refilled was emitted for the current quarantine
+
+	assignment DirectoryWish
+	// requestedOnline is set from step 4 until the metadata no longer marks the replica as lost. Meanwhile, the replica
+	// may already be back in the ISR without knowing it.
+	requestedOnline bool
+}
+
+func (r *repair) setCorruption(report DamageChanged) {
+	r.log = report
+	if !report.Refilling {
+		r.finished = false
+	}
+}
+
+// updateAssignment performs steps 1 and 4. It runs after every event.
+func (r *repair) updateAssignment(role Role, out *Effects) {
+	assignment := NoWish
+	if role != Failed && role != Gone && r.partition.assigned(r.self) {
+		assignment = r.nextAssignment()
+	}
+	if assignment != r.assignment {
+		r.assignment = assignment
+		out.Directory = true
+	}
+}
+
+func (r *repair) nextAssignment() DirectoryWish {
+	intact := !r.log.Damaged && !r.log.Refilling
+	if !r.partition.markedLost(r.self) {
+		r.requestedOnline = false
+		if intact {
+			return NoWish
+		}
+		return WishLost
+	}
+	if intact {
+		r.requestedOnline = true
+	}
+	// The request stands even if there is new corruption, because the controller may already have committed it. Once
+	// the metadata shows that, the repair restarts at step 1.
+	if r.requestedOnline {
+		return WishOnline
+	}
+	return NoWish
+}
+
+// withdrawn reports whether the controller knows of the corruption and cannot elect this replica cleanly.
+func (r *repair) withdrawn() bool {
+	return r.partition.markedLost(r.self) && !r.requestedOnline && !r.partition.inISR(r.self) && !r.partition.inELR(r.self)
+}
+
+func (r *repair) needsQuarantine() bool { return r.log.Damaged && !r.quarantining }
+
+func (r *repair) beginQuarantine(out *Effects) {
+	r.quarantining = true
+	out.Quarantine = true
+}
+
+func (r *repair) quarantineDone() { r.quarantining = false }
+
+// maybeFinish ends step 3 once the log has reached its former end, or the leader has no more records.
+func (r *repair) maybeFinish(logEnd ident.Offset, atLeaderEnd bool, out *Effects) {
+	inProgress := r.log.Refilling && !r.log.Damaged && !r.finished
+	if inProgress && (logEnd >= r.log.RefillTo || atLeaderEnd) {
+		r.finished = true
+		out.Refilled = true
+	}
+}
+
+// maybeQuarantine performs step 2.
+func (f *follower) maybeQuarantine(out *Effects) {
+	logBusy := f.state == appending || f.state == truncating
+	if f.repair.needsQuarantine() && !logBusy && f.mayQuarantine() {
+		f.repair.beginQuarantine(out)
+		f.setState(truncating, out)
+	}
+}
+
+// mayQuarantine reports whether the replica can give up the records from its first corrupt one on.
+//
+// Invariant LastCopy: the replica must not be electable without them, and a live leader must have them intact.
+func (f *follower) mayQuarantine() bool {
+	broker, registered := f.cluster.Broker(f.partition.Leader)
+	leaderIntact := f.leaderCorruptBelow(f.leaderLog) <= f.repair.log.QuarantineFrom
+	return f.repair.withdrawn() && registered && !broker.Fenced && leaderIntact
+}
+
+// maybeFinishRepair ends step 3 only if the log has every record that the leader has committed.
+func (f *follower) maybeFinishRepair(atLeaderEnd bool, out *Effects) {
+	if end := f.log.EndOffset(); end >= f.leaderHighWatermark {
+		f.repair.maybeFinish(end, atLeaderEnd, out)
+	}
+}
+
+// leaderCorruptBelow returns the end of the leader's corrupt records. If the metadata marks the leader as lost and it
+// has not reported where they are, they may be anywhere.
+func (f *follower) leaderCorruptBelow(reported LeaderLog) ident.Offset {
+	if !reported.ReportsCorruption && f.partition.markedLost(f.partition.Leader) {
+		return math.MaxInt64
+	}
+	return reported.CorruptBelow
+}
+
+// mayHaveLastCopy reports whether a truncation would remove records below the end of the leader's corrupt ones.
+//
+// Invariant LastCopy: those may be the only intact copy, and the divergence may itself stem from the corruption. Keeping
+// them costs no progress, because the follower could not fetch past the corrupt records afterwards.
+func (f *follower) mayHaveLastCopy(t Truncation, ev *FetchResponse) bool {
+	removesRecords := f.log.EndOffset() > max(t.To, f.log.StartOffset())
+	return removesRecords && t.To < f.leaderCorruptBelow(ev.LeaderLog)
+}
+
+// postponeTruncation backs off instead of truncating, until the leader is repaired or replaced.
+func (f *follower) postponeTruncation(now ident.Instant, t Truncation, out *Effects) {
+	if !f.reportedCorruptLeader {
+		f.reportedCorruptLeader = true
+		out.Facts = append(out.Facts, f.fact(KeptForCorruptLeader, f.log.EndOffset(), t.To))
+	}
+	f.backOff(now, out)
+}
