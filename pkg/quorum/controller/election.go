@@ -7,7 +7,7 @@ import (
 	"github.com/highwater-io/highwater/pkg/metadata"
 )
 
-// electedFrom says by what right a leader leads.
+// electedFrom is the group from which a leader was elected.
 type electedFrom int8
 
 const (
@@ -18,9 +18,9 @@ const (
 	afterSurvey                    // there is no leader until the replicas have reported their log positions
 )
 
-// elect returns who leads after the change, and by what right. Nothing is changed by it.
+// elect returns the leader after the change, and its group. It modifies nothing.
 func (ch *change) elect() (ident.NodeID, electedFrom) {
-	for _, may := range []func(ident.NodeID) bool{ch.lead, ch.leadDamaged} { // a damaged member still has more than anybody outside
+	for _, may := range []func(ident.NodeID) bool{ch.lead, ch.leadDamaged} { // Even a corrupt member has more than any other replica.
 		if id := ch.electAmong(ch.isr, may); id != ident.NoNode {
 			return id, fromISR
 		}
@@ -29,7 +29,7 @@ func (ch *change) elect() (ident.NodeID, electedFrom) {
 		if id := ch.electAmong(ch.elr, ch.lead); id != ident.NoNode {
 			return id, fromELR
 		}
-		// A damaged member may lack its log's end, and a whole one that comes back later would be cut to that.
+		// A corrupt member may lack the end of its log. An intact one that returned later would truncate to match it.
 		if id := ch.electAmong(ch.elr, ch.leadDamaged); id != ident.NoNode && !slices.ContainsFunc(ch.elr, ch.online) {
 			return id, fromELR
 		}
@@ -37,8 +37,8 @@ func (ch *change) elect() (ident.NodeID, electedFrom) {
 	return ch.electLongestLog()
 }
 
-// electAmong returns the member that leads: the preferred replica where it is asked for, who leads already, the heir,
-// else the first in the order of the replicas.
+// electAmong returns the first member that may lead, in this order: the preferred replica in a preferred election, the
+// current leader, the heir, and the other replicas.
 func (ch *change) electAmong(members []ident.NodeID, may func(ident.NodeID) bool) ident.NodeID {
 	valid := func(id ident.NodeID) bool { return slices.Contains(members, id) && may(id) }
 	if ch.election == electPreferred && len(ch.replicas) > 0 && valid(ch.replicas[0]) {
@@ -56,12 +56,12 @@ func (ch *change) electAmong(members []ident.NodeID, may func(ident.NodeID) bool
 	return ident.NoNode
 }
 
-// install sets the targets to what the election makes of them.
+// install applies the result of the election to the desired state.
 func (ch *change) install(leader ident.NodeID, from electedFrom) {
 	switch from {
 	case fromELR:
 		ch.isr = []ident.NodeID{leader}
-		ch.completeReassignment() // to this replica alone: no change of the ISR is going to follow
+		ch.completeReassignment() // If this replica is the whole target, no AlterPartition will follow.
 	case fromUnclean: // the partition is RECOVERING until its leader reports otherwise (KAFKA-18940)
 		ch.isr = []ident.NodeID{leader}
 		ch.elr = nil

@@ -7,24 +7,21 @@ import (
 	"github.com/highwater-io/highwater/pkg/metadata"
 )
 
-// Eligible leader replicas (KIP-966 part 1). A leader's high watermark stands while the ISR is smaller than the
-// effective min ISR. Whoever leaves the ISR then, or takes it there, holds all that is committed for as long as the ISR
-// stays that small: it is eligible, and leads without loss once nobody is in sync any more. So the ISR may become
-// empty, and a partition is available again when any of them is back, not only the one that was in sync last.
+// Eligible leader replicas, or ELR (KIP-966 part 1). A leader does not advance its high watermark while the ISR is below
+// min ISR. A replica whose departure leaves the ISR below min ISR therefore has every committed record for as long as the
+// ISR stays that small. It is eligible: if the ISR becomes empty, it can lead without data loss. The partition is then
+// available again when any eligible replica returns, not only the last member of the ISR.
 //
-// Three things end it: the ISR reaches the min ISR, so that the high watermark may move; the replica loses records, as
-// a machine that dies does with its page cache; the min ISR changes (configs_elr.go).
-//
-// At level 0 none of it is kept.
+// Eligibility ends when the ISR reaches min ISR, when the replica may have lost records in an unclean shutdown, or when
+// min ISR changes (configs_elr.go). With eligible.leader.replicas.version 0, the controller keeps no ELR.
 
-// effectiveMinISR is the partition's own: partitions of one topic may differ in their number of replicas. It is the rule
-// that the leader goes by (metadata.Partition.EffectiveMinISR), of the partition as it will be.
+// effectiveMinISR applies the leader's rule, metadata.Partition.EffectiveMinISR, to the desired replicas.
 func (ch *change) effectiveMinISR() int {
 	after := metadata.Partition{Replicas: ch.replicas, Adding: ch.adding}
 	return after.EffectiveMinISR(ch.minISR)
 }
 
-// eligible returns who is after the change, in the order of the replicas, if nobody is elected.
+// eligible returns the ELR after the change but before any election, in the order of the replicas.
 func (ch *change) eligible() []ident.NodeID {
 	if !ch.keepsELR || len(ch.isr) >= ch.effectiveMinISR() {
 		return nil
@@ -39,9 +36,9 @@ func (ch *change) eligible() []ident.NodeID {
 	return elr
 }
 
-// settleELR ends the change with the leader that is elected: who is in sync with it is not eligible besides, and
-// nobody is where it may commit on its own. While somebody leads, a damaged replica is not either: it cuts its log to
-// be refilled. Without a leader it may be all there is.
+// settleELR updates the ELR after the election. It excludes the members of the ISR, and is empty if the leader can commit.
+// While there is a leader, it also excludes corrupt replicas, which truncate their logs to re-replicate. Without a leader,
+// they may have the only copies.
 func (ch *change) settleELR(leader ident.NodeID) {
 	ch.lastKnown = ch.lastKnownLeader(leader)
 	if len(ch.isr) >= ch.effectiveMinISR() {
@@ -52,8 +49,8 @@ func (ch *change) settleELR(leader ident.NodeID) {
 	})
 }
 
-// lastKnownLeader is who led last, kept while nobody leads. In a log from before there were eligible leader replicas it
-// is the one that stayed in the ISR.
+// lastKnownLeader returns the previous leader while the partition has none. In metadata from before the ELR, that is the
+// replica that stayed in the ISR.
 func (ch *change) lastKnownLeader(leader ident.NodeID) []ident.NodeID {
 	known := ch.old.LastKnownELR
 	switch {

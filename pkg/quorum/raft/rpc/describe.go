@@ -9,8 +9,8 @@ import (
 	"github.com/highwater-io/highwater/pkg/quorum/raft"
 )
 
-// DescribeQuorum answers a DescribeQuorum request (KIP-595, KIP-853). The description is that of a leader,
-// made at the instant now, which is the wall time wall; leads is false for a node that only says who leads.
+// DescribeQuorum builds the response to a DescribeQuorum request (KIP-595, KIP-853). d was taken at the instant now, which
+// corresponds to the wall clock time wall. If leads is false, d has only the leader and the epoch.
 func DescribeQuorum(req *kmsg.DescribeQuorumRequest, d raft.Description, leads bool, voters raft.VoterSet, now ident.Instant, wall time.Time) *kmsg.DescribeQuorumResponse {
 	resp := req.ResponseKind().(*kmsg.DescribeQuorumResponse)
 	if len(req.Topics) != 1 || req.Topics[0].Topic != ident.MetadataTopic || len(req.Topics[0].Partitions) != 1 || req.Topics[0].Partitions[0].Partition != 0 {

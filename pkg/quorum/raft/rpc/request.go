@@ -9,8 +9,7 @@ import (
 	"github.com/highwater-io/highwater/pkg/quorum/raft"
 )
 
-// Versions that this package writes and reads, by key: smallest and largest. A listener that serves the quorum
-// announces these.
+// The lowest and highest version that this package reads and writes, by API key. The quorum's listener advertises them.
 var Versions = map[int16][2]int16{
 	int16(kmsg.Fetch):            {12, 18},
 	int16(kmsg.Vote):             {0, 2},
@@ -21,12 +20,12 @@ var Versions = map[int16][2]int16{
 	int16(kmsg.AddRaftVoter):     {0, 1},
 	int16(kmsg.RemoveRaftVoter):  {0, 0},
 	int16(kmsg.UpdateRaftVoter):  {0, 0},
-	// Version 4 is the first to tell of a feature whose smallest version is 0 (KAFKA-17011).
+	// Version 4 is the first to report a feature whose minimum version is 0 (KAFKA-17011).
 	int16(kmsg.ApiVersions): {3, 4},
 }
 
-// MinVersion is the smallest version of a request that still says what the message means. A peer that knows
-// only older ones has to be taken for one that answers raft.ErrUnsupportedVersion.
+// MinVersion returns the lowest version of a request that preserves the message's meaning. If a peer supports only older
+// ones, the caller must report raft.ErrUnsupportedVersion.
 func MinVersion(m raft.Message) int16 {
 	switch m := m.(type) {
 	case *raft.VoteRequest:
@@ -41,8 +40,7 @@ func MinVersion(m raft.Message) int16 {
 	return 0
 }
 
-// ToRequest makes Kafka's request from a request of the core, with the fields of all versions. It panics for a
-// message that is none: that is an error in the program.
+// ToRequest converts a request to Kafka's format, with the fields of all versions. It panics if m is not a request.
 func ToRequest(m raft.Message) kmsg.Request {
 	switch m := m.(type) {
 	case *raft.VoteRequest:
@@ -158,8 +156,8 @@ func fetchRequest(m *raft.FetchRequest) *kmsg.FetchRequest {
 	return req
 }
 
-// FromRequest takes Kafka's request apart. When it can't mean our quorum, or is none of its requests, the
-// message is nil and the response says why.
+// FromRequest converts a request from Kafka's format. If it is not a valid request for the metadata quorum, the message is
+// nil and the response has the error.
 func FromRequest(req kmsg.Request) (raft.Message, kmsg.Response) {
 	var m raft.Message
 	switch req := req.(type) {

@@ -9,7 +9,7 @@ import (
 	"github.com/highwater-io/highwater/pkg/quorum/raft"
 )
 
-// Refuse makes a response to any request that the quorum could get, with nothing in it but an error.
+// Refuse returns a response that has only an error code, for any request of the quorum.
 func Refuse(req kmsg.Request, code raft.Code) kmsg.Response {
 	resp := req.ResponseKind()
 	switch r := resp.(type) {
@@ -35,8 +35,8 @@ func Refuse(req kmsg.Request, code raft.Code) kmsg.Response {
 	return resp
 }
 
-// ToResponse makes Kafka's response to a request from the answer of the core. A wrong cluster id is told at the
-// top, as Kafka does, everything else with the partition.
+// ToResponse converts a response to Kafka's format. As in Kafka, a wrong cluster id is a top-level error, and all other
+// errors belong to the partition.
 func ToResponse(req kmsg.Request, m raft.Message) (kmsg.Response, error) {
 	resp := req.ResponseKind()
 	switch m := m.(type) {
@@ -78,7 +78,7 @@ func ToResponse(req kmsg.Request, m raft.Message) (kmsg.Response, error) {
 	return nil, fmt.Errorf("%T is not a response to %T", m, req)
 }
 
-// endpoint is the one that Kafka's node endpoints have room for.
+// endpoint returns the leader's first endpoint, because Kafka's responses have room for only 1.
 func endpoint(l raft.LeaderInfo) (raft.Endpoint, bool) {
 	if l.Leader < 0 || len(l.Endpoints) == 0 {
 		return raft.Endpoint{}, false
@@ -175,12 +175,12 @@ func fillFetch(r *kmsg.FetchResponse, m *raft.FetchResponse) {
 	}
 }
 
-// FromResponse takes Kafka's response apart. An error means that it says nothing: it is for another partition,
-// or the peer does not know the request (raft.ErrUnsupportedVersion).
+// FromResponse converts a response from Kafka's format. It fails if the response is for another partition, or if the peer
+// does not support the request (raft.ErrUnsupportedVersion).
 func FromResponse(resp kmsg.Response) (raft.Message, error) {
 	switch r := resp.(type) {
 	case *kmsg.VoteResponse:
-		m := &raft.VoteResponse{Code: raft.Code(r.ErrorCode), Current: nothing}
+		m := &raft.VoteResponse{Code: raft.Code(r.ErrorCode), Current: noLeader}
 		if r.ErrorCode != 0 {
 			return m, unsupported(r.ErrorCode)
 		}
@@ -193,7 +193,7 @@ func FromResponse(resp kmsg.Response) (raft.Message, error) {
 			return m, nil
 		}
 	case *kmsg.BeginQuorumEpochResponse:
-		m := &raft.BeginQuorumEpochResponse{Code: raft.Code(r.ErrorCode), Current: nothing}
+		m := &raft.BeginQuorumEpochResponse{Code: raft.Code(r.ErrorCode), Current: noLeader}
 		if r.ErrorCode != 0 {
 			return m, unsupported(r.ErrorCode)
 		}
@@ -206,7 +206,7 @@ func FromResponse(resp kmsg.Response) (raft.Message, error) {
 			return m, nil
 		}
 	case *kmsg.EndQuorumEpochResponse:
-		m := &raft.EndQuorumEpochResponse{Code: raft.Code(r.ErrorCode), Current: nothing}
+		m := &raft.EndQuorumEpochResponse{Code: raft.Code(r.ErrorCode), Current: noLeader}
 		if r.ErrorCode != 0 {
 			return m, unsupported(r.ErrorCode)
 		}
@@ -231,7 +231,7 @@ func FromResponse(resp kmsg.Response) (raft.Message, error) {
 }
 
 func fromFetchResponse(r *kmsg.FetchResponse) (raft.Message, error) {
-	m := &raft.FetchResponse{Code: raft.Code(r.ErrorCode), Current: nothing, HighWatermark: ident.UnknownOffset}
+	m := &raft.FetchResponse{Code: raft.Code(r.ErrorCode), Current: noLeader, HighWatermark: ident.UnknownOffset}
 	if r.ErrorCode != 0 {
 		return m, unsupported(r.ErrorCode)
 	}
@@ -256,8 +256,8 @@ func fromFetchResponse(r *kmsg.FetchResponse) (raft.Message, error) {
 	return m, nil
 }
 
-// nothing is what a response without partition says of the leadership.
-var nothing = raft.LeaderInfo{Leader: ident.NoNode, Epoch: ident.UnknownEpoch}
+// noLeader is the leader and epoch of a response that has no partition.
+var noLeader = raft.LeaderInfo{Leader: ident.NoNode, Epoch: ident.UnknownEpoch}
 
 func unsupported(code int16) error {
 	if raft.Code(code) == raft.UnsupportedVersion {

@@ -67,7 +67,7 @@ func fillFetchSnapshot(r *kmsg.FetchSnapshotResponse, m *raft.FetchSnapshotRespo
 }
 
 func fromFetchSnapshotResponse(r *kmsg.FetchSnapshotResponse) (raft.Message, error) {
-	m := &raft.FetchSnapshotResponse{Code: raft.Code(r.ErrorCode), Current: nothing}
+	m := &raft.FetchSnapshotResponse{Code: raft.Code(r.ErrorCode), Current: noLeader}
 	if r.ErrorCode != 0 {
 		return m, unsupported(r.ErrorCode)
 	}

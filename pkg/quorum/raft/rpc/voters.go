@@ -9,14 +9,13 @@ import (
 	"github.com/highwater-io/highwater/pkg/quorum/raft"
 )
 
-// kraftVersion is the version of the quorum's own protocol that a voter must know: voters in the log (KIP-853).
+// kraftVersion is the level of kraft.version that a voter must support (KIP-853).
 const kraftVersion = raft.KRaftVersion
 
-// featureKRaft is the feature by which nodes tell which versions of it they know: metadata.FeatureKRaft, which this
-// package does not know.
+// featureKRaft repeats metadata.FeatureKRaft, which this package does not import.
 const featureKRaft = "kraft.version"
 
-// apiVersionsRequest asks in words that KIP-511 takes.
+// apiVersionsRequest has a client software name and version that KIP-511 accepts.
 func apiVersionsRequest() *kmsg.ApiVersionsRequest {
 	req := kmsg.NewPtrApiVersionsRequest()
 	req.ClientSoftwareName, req.ClientSoftwareVersion = "highwater-quorum", "1"
@@ -95,7 +94,7 @@ func updateVoterRequest(m *raft.UpdateVoterRequest) *kmsg.UpdateRaftVoterRequest
 	return req
 }
 
-// fromUpdateVoter returns nil for a voter that does not know the version in use.
+// fromUpdateVoter returns nil for a voter that does not support the quorum's kraft.version.
 func fromUpdateVoter(req *kmsg.UpdateRaftVoterRequest) raft.Message {
 	if f := req.KRaftVersionFeature; f.MinSupportedVersion > kraftVersion || f.MaxSupportedVersion < kraftVersion {
 		return nil
@@ -111,7 +110,7 @@ func fromUpdateVoter(req *kmsg.UpdateRaftVoterRequest) raft.Message {
 	return m
 }
 
-// fillChangeVoters fills the response to any of the three requests; false when it is another one.
+// fillChangeVoters fills the response to AddRaftVoter, RemoveRaftVoter or UpdateRaftVoter. It returns false for any other.
 func fillChangeVoters(resp kmsg.Response, m *raft.ChangeVotersResponse) bool {
 	var message *string
 	if m.Message != "" {
@@ -135,7 +134,7 @@ func fillChangeVoters(resp kmsg.Response, m *raft.ChangeVotersResponse) bool {
 }
 
 func fromChangeVoters(resp kmsg.Response) (raft.Message, error) {
-	m := &raft.ChangeVotersResponse{Current: nothing}
+	m := &raft.ChangeVotersResponse{Current: noLeader}
 	switch r := resp.(type) {
 	case *kmsg.AddRaftVoterResponse:
 		m.Code, m.Message = raft.Code(r.ErrorCode), stringOf(r.ErrorMessage)
