@@ -3,6 +3,7 @@ package log
 import (
 	"slices"
 
+	"github.com/highwater-io/highwater/internal/storage/log/internal/abortindex"
 	"github.com/highwater-io/highwater/internal/storage/log/internal/producerstate"
 	"github.com/highwater-io/highwater/pkg/batch"
 	"github.com/highwater-io/highwater/pkg/ident"
@@ -155,6 +156,8 @@ func (sp *Split) End(runErr error) (done bool, err error) {
 		return false, l.err
 	case outdated:
 		return false, l.err
+	case abortindex.Broken(runErr) != nil:
+		return false, l.repairAborts(&source.aborts)
 	case sp.piece == nil:
 		return false, runErr
 	}
@@ -166,6 +169,11 @@ func (sp *Split) End(runErr error) (done bool, err error) {
 		return false, l.poison("split a segment", err)
 	}
 	l.compactor.splitInto(source.segment, head)
+	if head.aborts.Stale() { // Its file was unreadable when it was truncated. Without entries it would expose aborted records.
+		if err := l.repairAborts(&head.aborts); err != nil {
+			return false, err
+		}
+	}
 	if head.next <= l.start {
 		return true, l.dropFirst(slices.Index(l.segments, head)+1, l.start)
 	}

@@ -251,3 +251,38 @@ func TestTruncationCancelsASplit(t *testing.T) {
 		t.Errorf("done %v, segments %v: %v", done, l.Segments(), err)
 	}
 }
+
+func TestSplitRebuildsALostAbortIndex(t *testing.T) {
+	for _, lostBefore := range []string{"Run", "End"} {
+		t.Run(lostBefore, func(t *testing.T) {
+			l, m := newLog(t, Config{})
+			transactionalLog(t, l)
+			mustRoll(t, l)
+			mustFlush(t, l)
+			committed := len(consumeCommitted(t, l, 0, 3000))
+			fillVolume(t, m)
+			loseBefore := func(step string) {
+				if step != lostBefore {
+					return
+				}
+				if err := m.Remove(firstAbortIndex); err != nil {
+					t.Fatal(err)
+				}
+			}
+			r := Reclaim{HighWatermark: l.EndOffset(), Uploaded: 25, Retention: noLimits}
+			s, err := r.BeginSplit(l, CleanOptions{VolumeFull: true})
+			if s == nil {
+				t.Fatal(err)
+			}
+			loseBefore("Run")
+			err = s.Run()
+			loseBefore("End")
+			if _, err := s.End(err); err != nil {
+				t.Fatal(err)
+			}
+			if pieces, got := splitAll(t, l, r), len(consumeCommitted(t, l, 0, 3000)); pieces == 0 || got != committed {
+				t.Errorf("%d more pieces, and %d committed records instead of %d", pieces, got, committed)
+			}
+		})
+	}
+}
