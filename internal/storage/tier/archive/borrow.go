@@ -178,7 +178,11 @@ func (h History) Verify(ctx context.Context, e layout.Extent) error {
 	if err != nil {
 		return err
 	}
-	blocks := index.Blocks[index.Find(h.Start) : index.Find(e.End-1)+1]
+	return h.verifyBlocks(ctx, e, index.Blocks[index.Find(h.Start):index.Find(e.End-1)+1])
+}
+
+// verifyBlocks checks the checksums of consecutive blocks of an object, with 1 request.
+func (h History) verifyBlocks(ctx context.Context, e layout.Extent, blocks []layout.Block) error {
 	r, err := h.OpenBlocks(ctx, e, blocks)
 	if err != nil {
 		return err

@@ -38,7 +38,7 @@ func (a *Archiver) isReplaceable(ctx context.Context, p Policy, stale staleLog) 
 	if stale.compacted { // The only value of a key can be in any later object.
 		needed.Below = stale.manifest.End
 	}
-	err := a.history(&stale.manifest).verify(ctx, needed)
+	err := a.history(&stale.manifest).verifyRange(ctx, needed)
 	failed, isObject := errors.AsType[*objectError](err)
 	if !isObject || !errors.Is(err, layout.ErrInvalid) {
 		return err == nil, err
@@ -79,18 +79,16 @@ func (a *Archiver) appendBackup(ctx context.Context, now Time, p Policy, m layou
 	return d.finish()
 }
 
-// verify reads the blocks that have a range of offsets, and checks their checksums.
-func (h History) verify(ctx context.Context, offsets layout.Range) error {
+// verifyRange reads the blocks that have a range of offsets, and checks their checksums.
+func (h History) verifyRange(ctx context.Context, offsets layout.Range) error {
 	for next := offsets.From; next < offsets.Below; {
 		object, index, err := h.indexAt(ctx, next)
 		if err != nil {
 			return err
 		}
 		last := min(offsets.Below, object.End) - 1
-		for _, block := range index.Blocks[index.Find(next) : index.Find(last)+1] {
-			if _, err := h.block(ctx, object, block); err != nil {
-				return err
-			}
+		if err := h.verifyBlocks(ctx, object, index.Blocks[index.Find(next):index.Find(last)+1]); err != nil {
+			return err
 		}
 		next = object.End
 	}

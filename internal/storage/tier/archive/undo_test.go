@@ -7,7 +7,10 @@ import (
 
 	"github.com/highwater-io/highwater/internal/storage/exec"
 	"github.com/highwater-io/highwater/internal/storage/tier/layout"
+	"github.com/highwater-io/highwater/internal/storage/tier/objstore/storetest"
+	"github.com/highwater-io/highwater/pkg/batch"
 	"github.com/highwater-io/highwater/pkg/nodeapi"
+	"github.com/highwater-io/highwater/pkg/replication"
 )
 
 // undo elects the leader again after an undone deletion, with the backup of another replica of the partition.
@@ -119,5 +122,22 @@ func TestUndoKeepsACompactedReplicaUntilTheWholeBackupIsIntact(t *testing.T) {
 		if l.settle(maxBackoff); l.committed() != c.want {
 			t.Errorf("%+v: got %q", c, l.committed())
 		}
+	}
+}
+
+// The partition has no leader until the verification ends, so it must not wait for a response per block.
+func TestStaleLeaderVerifiesAnObjectWithOneRequestForItsBlocks(t *testing.T) {
+	const blocks = 4
+	backup := newLeader(t, false, nil)
+	backup.o.ObjectBytes = DefaultObjectBytes
+	for range blocks {
+		backup.replica.ProduceAsCoordinator(0, replication.Produce{Acks: 1},
+			batch.NewBuilder(0, 0, 1).Append(nil, make([]byte, layout.BlockBytes*2/3)).Build())
+	}
+	backup.settle(time.Minute)
+	before := backup.store.Requests(storetest.OpGet)
+	backup.must(backup.history(backup.manifest).verifyRange(t.Context(), layout.Range{Below: blocks}))
+	if got := backup.store.Requests(storetest.OpGet) - before; got != 2 {
+		t.Errorf("%d requests, want 1 for the index and 1 for the blocks", got)
 	}
 }
