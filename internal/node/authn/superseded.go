@@ -51,6 +51,7 @@ func (l *laterAccess) check(image *metadata.Image, principal string) error {
 	return nil
 }
 
+// hasUser reports whether a principal has the grant of any User. An empty roster rejects exactly those.
 func hasUser(image *metadata.Image, principal string) bool {
 	return !login.Roster{}.Admits(image, principal)
 }
