@@ -55,7 +55,7 @@ func TestFollowerReportsItsLogStartAsPendingUntilItIsCheckpointed(t *testing.T) 
 	b := newBench(Config{CheckpointsLogStart: true})
 	b.log.appendTo(4, 10)
 	b.follow(5, 20)
-	r := b.answer(t)
+	r := b.respond(t)
 	r.HighWatermark, r.LeaderLogStart = 10, 6
 	b.step(r)
 	if p, _ := b.r.NextFetch(); p.LogStart != 6 || p.LogStartPending != 6 {
@@ -67,7 +67,7 @@ func TestFollowerReportsItsLogStartAsPendingUntilItIsCheckpointed(t *testing.T) 
 	}
 }
 
-func TestWhatAFollowerDiscards(t *testing.T) {
+func TestFollowerDiscardsOnlyWhatItCanCopyAgain(t *testing.T) {
 	diverge := func(r *FetchResponse) { r.Diverging = EpochEnd{4, 20} }
 	for name, c := range map[string]struct {
 		respond      func(*FetchResponse)
@@ -87,7 +87,7 @@ func TestWhatAFollowerDiscards(t *testing.T) {
 		b.log.appendTo(4, 30)
 		b.log.start = 5
 		b.follow(5, 20)
-		r := b.answer(t)
+		r := b.respond(t)
 		c.respond(&r)
 		r.LeaderLog.CorruptBelow = c.corruptBelow
 		if b.step(r); b.log.start != 5 || b.log.end != c.end {
@@ -106,7 +106,7 @@ func TestCorruptFollowerKeepsItsLogWhileTheLeaderCannotRefillIt(t *testing.T) {
 		if b.log.end != 30 {
 			t.Fatalf("quarantined before the leader reported corruption below %d", corruptBelow)
 		}
-		r := b.answer(t)
+		r := b.respond(t)
 		r.Code, r.LeaderLog = KafkaStorageError, LeaderLog{CorruptBelow: corruptBelow, ReportsCorruption: true}
 		b.step(r)
 		b.wait(time.Second)
@@ -137,7 +137,7 @@ func TestTombstonesAreHeldForAFollowerUntilItHasBeenAbsentTooLong(t *testing.T) 
 
 	b.follow(6, 21)
 	want(TombstoneHold{Active: true}, ident.NoNode)
-	r := b.answer(t)
+	r := b.respond(t)
 	r.LeaderLog.Hold = TombstoneHold{Active: true, From: 7}
 	b.step(r)
 	want(r.LeaderLog.Hold, ident.NoNode)
@@ -148,7 +148,7 @@ func TestFollowerKeepsItsLogIfALostLeaderDoesNotReportWhere(t *testing.T) {
 		b := newBench(Config{})
 		b.log.appendTo(4, 30)
 		b.step(MetadataChanged{Leader: 2, LeaderEpoch: 5, PartitionEpoch: 20, Replicas: []ident.NodeID{1, 2}, ISR: []ident.NodeID{2}, Lost: []ident.NodeID{2}})
-		r := b.answer(t)
+		r := b.respond(t)
 		r.Diverging, r.LeaderLog.ReportsCorruption = EpochEnd{4, 20}, reports
 		if b.step(r); b.log.end != end {
 			t.Errorf("leader reports its corruption: %v: log end %d, want %d", reports, b.log.end, end)
@@ -168,12 +168,12 @@ func TestEmptyFollowerWithoutAnEpochCopiesWhatLiesBelowItsStart(t *testing.T) {
 	}
 }
 
-func TestFollowerThatALeaderTruncatedToItsStartNamesThatEpoch(t *testing.T) {
+func TestFollowerTruncatedToItsStartSendsTheDivergedEpoch(t *testing.T) {
 	b := newBench(Config{})
 	b.log.start, b.log.end = 5, 5
 	b.log.appendTo(2, 10)
 	b.follow(5, 20)
-	r := b.answer(t)
+	r := b.respond(t)
 	r.Diverging = EpochEnd{0, 20}
 	b.step(r)
 	if p, _ := b.r.NextFetch(); p.LogStart != 5 || p.Offset != 5 || p.LastFetchedEpoch != 0 {

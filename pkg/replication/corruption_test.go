@@ -6,7 +6,7 @@ import (
 	"github.com/highwater-io/highwater/pkg/ident"
 )
 
-// damaged makes a follower of node 2 in epoch 5 with 40 records, of which those from 20 on can't be trusted.
+// damaged creates a follower of broker 2 in epoch 5 with 40 records, which are corrupt from offset 20 on.
 func damaged(t *testing.T) *bench {
 	t.Helper()
 	b := newBench(Config{HighWatermark: 40})
@@ -18,13 +18,13 @@ func damaged(t *testing.T) *bench {
 	return b
 }
 
-// meta is a commit within leader epoch 5 of node 2.
+// meta applies a metadata record within leader epoch 5 of broker 2.
 func (b *bench) meta(partitionEpoch int32, isr []ident.NodeID, lost ...ident.NodeID) {
 	b.step(MetadataChanged{Leader: 2, LeaderEpoch: 5, PartitionEpoch: partitionEpoch, Replicas: []ident.NodeID{1, 2, 3}, ISR: isr, Lost: lost, MinISR: 2})
 }
 
-// answer is what the leader, whose log ends at end, says to the next fetch.
-func (b *bench) leaderSays(end, hw ident.Offset) {
+// leaderResponds responds to the next fetch as a leader whose log ends at end.
+func (b *bench) leaderResponds(end, hw ident.Offset) {
 	p, ok := b.r.NextFetch()
 	if !ok {
 		b.out = Effects{}
@@ -37,16 +37,16 @@ func (b *bench) leaderSays(end, hw ident.Offset) {
 	b.step(ev)
 }
 
-func TestDamagedFollowerLeavesThenCutsThenRefillsThenReturns(t *testing.T) {
+func TestCorruptFollowerLeavesQuarantinesRefillsAndRejoins(t *testing.T) {
 	b := damaged(t)
 	if !b.out.Directory || b.r.DirectoryWish() != WishLost || b.out.Quarantine {
 		t.Fatalf("damaged in the ISR: %+v, wish %s", b.out, b.r.DirectoryWish())
 	}
-	b.leaderSays(50, 40) // it goes on with what it can vouch for
+	b.leaderResponds(50, 40) // it keeps replicating
 	if b.log.end != 50 || b.r.DirectoryWish() != WishLost {
 		t.Fatalf("ends at %d", b.log.end)
 	}
-	b.meta(2, []ident.NodeID{2, 3}) // out for another reason: the controller does not know yet
+	b.meta(2, []ident.NodeID{2, 3}) // removed for another reason: the controller does not know of the corruption
 	if b.out.Quarantine {
 		t.Fatal("cut before its damage is known")
 	}
@@ -61,12 +61,12 @@ func TestDamagedFollowerLeavesThenCutsThenRefillsThenReturns(t *testing.T) {
 		t.Fatalf("ends at %d, high watermark %d, wish %s, %+v", b.log.end, b.r.HighWatermark(), b.r.DirectoryWish(), b.out)
 	}
 	for b.log.end < 50 {
-		b.leaderSays(60, 55)
+		b.leaderResponds(60, 55)
 		if b.out.Refilled {
 			t.Fatalf("refilled at %d, below the leader's high watermark", b.log.end)
 		}
 	}
-	b.leaderSays(60, 55)
+	b.leaderResponds(60, 55)
 	if !b.out.Refilled || b.r.DirectoryWish() != WishOnline || !b.out.Directory {
 		t.Fatalf("at %d: %+v, wish %s", b.log.end, b.out, b.r.DirectoryWish())
 	}
@@ -76,18 +76,18 @@ func TestDamagedFollowerLeavesThenCutsThenRefillsThenReturns(t *testing.T) {
 	}
 }
 
-// A replica that said it is whole again may be in the ISR before it knows. What is damaged then is no reason to cut
-// before the controller has been told anew.
-func TestReplicaThatIsDamagedAgainBeforeItKnowsItReturnedDoesNotCut(t *testing.T) {
+// A replica that has reported its repair may be back in the ISR before it knows. It must not quarantine new corruption
+// until the controller knows of that too.
+func TestReplicaThatMayHaveRejoinedDoesNotQuarantine(t *testing.T) {
 	b := damaged(t)
 	b.meta(2, []ident.NodeID{2, 3}, 1)
 	for range 10 {
-		b.leaderSays(40, 40)
+		b.leaderResponds(40, 40)
 	}
 	if b.r.DirectoryWish() != WishOnline {
 		t.Fatalf("wish %s", b.r.DirectoryWish())
 	}
-	// The controller takes it, and the leader takes the replica back; metadata of that is still on its way here.
+	// The controller commits it, and the replica rejoins the ISR, but that metadata has not arrived yet.
 	b.log.damagedFrom = 10
 	b.step(DamageChanged{Damaged: true})
 	if b.out.Quarantine || b.log.end != 40 || b.r.DirectoryWish() != WishOnline {
@@ -106,17 +106,17 @@ func TestReplicaThatIsDamagedAgainBeforeItKnowsItReturnedDoesNotCut(t *testing.T
 func TestRefillEndsWhereTheLeadersLogDoes(t *testing.T) {
 	b := damaged(t)
 	b.meta(2, []ident.NodeID{2}, 1)
-	b.leaderSays(30, 30) // an unclean leader has less
+	b.leaderResponds(30, 30) // an unclean leader has less
 	if b.out.Refilled {
 		t.Fatal("there may be more")
 	}
-	b.leaderSays(30, 30)
+	b.leaderResponds(30, 30)
 	if !b.out.Refilled || b.log.end != 30 {
 		t.Fatalf("at %d: %+v", b.log.end, b.out)
 	}
 }
 
-func TestDamagedLeaderNeverCuts(t *testing.T) {
+func TestCorruptLeaderNeverQuarantines(t *testing.T) {
 	b := newBench(Config{HighWatermark: 40})
 	b.log.append(5, 40)
 	b.step(DamageChanged{Damaged: true}) // found when the log was opened
@@ -134,7 +134,7 @@ func TestDamagedLeaderNeverCuts(t *testing.T) {
 	}
 }
 
-func TestFollowerThatReportedDamageIsNotProposed(t *testing.T) {
+func TestFollowerThatReportedCorruptionIsNotProposed(t *testing.T) {
 	b := newBench(Config{})
 	b.step(MetadataChanged{Leader: 1, LeaderEpoch: 5, PartitionEpoch: 20, Replicas: []ident.NodeID{1, 2}, ISR: []ident.NodeID{1}, Lost: []ident.NodeID{2}, MinISR: 1})
 	fetch := Fetch{Token: 1, Replica: 2, BrokerEpoch: 102, LeaderEpoch: 5, LastFetchedEpoch: -1}
@@ -154,8 +154,8 @@ func TestFollowerThatReportedDamageIsNotProposed(t *testing.T) {
 	}
 }
 
-// Whoever is eligible may be elected for what it has, by the metadata that it knows and by what comes after that.
-func TestDamagedFollowerThatIsEligibleDoesNotCutItsLog(t *testing.T) {
+// A replica in the ELR can be elected, so it must keep its committed records.
+func TestCorruptFollowerInTheELRDoesNotQuarantine(t *testing.T) {
 	b := damaged(t)
 	m := MetadataChanged{Leader: 2, LeaderEpoch: 5, PartitionEpoch: 2, Replicas: []ident.NodeID{1, 2, 3}, ISR: []ident.NodeID{2}, ELR: []ident.NodeID{1}, Lost: []ident.NodeID{1}, MinISR: 2}
 	if b.step(m); b.out.Quarantine {

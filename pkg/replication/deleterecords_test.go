@@ -7,7 +7,7 @@ import (
 	"github.com/highwater-io/highwater/pkg/ident"
 )
 
-// leaderOfTen leads ten committed records that all three replicas have.
+// leaderOfTen creates a leader with 10 committed records that all 3 replicas have.
 func leaderOfTen(t *testing.T) *bench {
 	t.Helper()
 	b := newBench(Config{})
@@ -19,7 +19,7 @@ func leaderOfTen(t *testing.T) *bench {
 	return b
 }
 
-// fetchAt is fetch by a follower that tells where its log starts.
+// fetchAt is fetch with the follower's log start.
 func (b *bench) fetchAt(id ident.NodeID, offset, start ident.Offset) FetchAnswer {
 	b.step(Fetch{Token: 1000 + Token(id), Replica: id, BrokerEpoch: 100 + int64(id), LeaderEpoch: b.r.LeaderEpoch(), Offset: offset,
 		LastFetchedEpoch: -1, LogStart: start})
@@ -38,7 +38,7 @@ func wantDeletion(t *testing.T, got []Deletion, want Deletion) {
 	}
 }
 
-func TestDeletionIsAnsweredWhenEveryLiveReplicaHasFollowed(t *testing.T) {
+func TestDeletionCompletesWhenEveryLiveReplicaHasAppliedIt(t *testing.T) {
 	b := leaderOfTen(t)
 	if got := b.deleteRecords(9, 4); len(got) != 0 || b.log.start != 4 {
 		t.Fatalf("answered %+v, log starts at %d", got, b.log.start)
@@ -52,7 +52,7 @@ func TestDeletionIsAnsweredWhenEveryLiveReplicaHasFollowed(t *testing.T) {
 	}
 	b.fetchAt(3, 10, 4)
 	wantDeletion(t, b.out.Deleted, Deletion{Token: 9, LowWatermark: 4})
-	// The same again asks nobody; all is there.
+	// A repeated deletion completes immediately.
 	wantDeletion(t, b.deleteRecords(10, 3), Deletion{Token: 10, LowWatermark: 4})
 }
 
@@ -85,7 +85,7 @@ func TestDeletionWaitsForNoFencedReplicaAndUpToItsTimeout(t *testing.T) {
 	}
 }
 
-func TestDeletionIsRefusedWithKafkasCodes(t *testing.T) {
+func TestDeletionIsRejectedWithKafkasCodes(t *testing.T) {
 	b := leaderOfTen(t)
 	b.produce(2, 1, 5) // not committed
 	for before, code := range map[ident.Offset]Code{11: OffsetOutOfRange, -2: OffsetOutOfRange, 10: None} {
@@ -111,14 +111,14 @@ func TestDeletionWithoutFollowersIsDoneWhateverTheTimeout(t *testing.T) {
 	wantDeletion(t, b.out.Deleted, Deletion{Token: 9, LowWatermark: 7})
 }
 
-func TestLosingLeadershipAnswersDeletions(t *testing.T) {
+func TestLosingLeadershipFailsDeletions(t *testing.T) {
 	b := leaderOfTen(t)
 	b.deleteRecords(9, 4)
 	b.follow(6, 30)
 	wantDeletion(t, b.out.Deleted, Deletion{Token: 9, Code: NotLeaderOrFollower, LowWatermark: -1})
 }
 
-func TestParkedFollowerHearsOfANewLogStartAtOnce(t *testing.T) {
+func TestNewLogStartWakesADelayedFollower(t *testing.T) {
 	b := leaderOfTen(t)
 	park := func(token Token, start ident.Offset) {
 		f := Fetch{Token: token, Replica: 2, BrokerEpoch: 102, LeaderEpoch: 5, Offset: 10, LastFetchedEpoch: -1, LogStart: start}
@@ -130,7 +130,7 @@ func TestParkedFollowerHearsOfANewLogStartAtOnce(t *testing.T) {
 	if len(b.out.Wake) != 1 || b.out.Wake[0] != 50 {
 		t.Fatalf("woken %v, want the follower", b.out.Wake)
 	}
-	// One that was asked before the deletion and parks after it must not miss it.
+	// A fetch that was evaluated before the deletion and delayed after it must not miss it.
 	park(52, 0)
 	if len(b.out.Wake) != 1 || b.out.Wake[0] != 52 {
 		t.Fatalf("woken %v", b.out.Wake)

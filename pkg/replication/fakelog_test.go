@@ -8,10 +8,10 @@ import (
 	"github.com/highwater-io/highwater/pkg/ident"
 )
 
-// fakeLog is a log without bytes: where it starts and ends, and its epochs.
+// fakeLog is a log without records. It has only offsets and epochs.
 type fakeLog struct {
 	start, end, flushed ident.Offset
-	damagedFrom         ident.Offset // where Quarantine cuts
+	damagedFrom         ident.Offset // where a quarantine ends the log
 	epochs              epoch.Table
 }
 
@@ -37,12 +37,12 @@ func (l *fakeLog) truncate(t Truncation) {
 	l.epochs.TruncateFromEnd(t.To)
 }
 
-// fakeCluster is the nodes that metadata has.
+// fakeCluster holds the registered brokers.
 type fakeCluster map[ident.NodeID]Broker
 
 func (c fakeCluster) Broker(id ident.NodeID) (Broker, bool) { b, ok := c[id]; return b, ok }
 
-// bench is a replica with what it stands on, and the executor's part played at once.
+// bench is a replica with its log, its cluster, and an executor that completes every effect immediately.
 type bench struct {
 	r       *Replica
 	log     *fakeLog
@@ -54,7 +54,7 @@ type bench struct {
 
 const second = ident.Instant(time.Second)
 
-// newBench makes replica 1 of nodes 1, 2 and 3 with broker epochs 101, 102, 103 and a lag time of 10 s.
+// newBench creates replica 1 of brokers 1, 2 and 3, with broker epochs 101 to 103 and a lag time of 10 s.
 func newBench(cfg Config) *bench {
 	b := &bench{
 		log: &fakeLog{}, records: map[Token]int{}, now: 100 * second,
@@ -154,13 +154,13 @@ func (b *bench) produce(token Token, acks int16, records int) {
 	b.step(Produce{Token: token, Acks: acks, Timeout: 5 * time.Second})
 }
 
-// fetch has a follower read at an offset, with its proper broker epoch and the leader's epoch.
+// fetch sends a follower's fetch with its registered broker epoch and the current leader epoch.
 func (b *bench) fetch(id ident.NodeID, offset ident.Offset) FetchAnswer {
 	b.step(Fetch{Token: 1000 + Token(id), Replica: id, BrokerEpoch: 100 + int64(id), LeaderEpoch: b.r.LeaderEpoch(), Offset: offset, LastFetchedEpoch: -1})
 	return b.out.Answers[0]
 }
 
-// wait lets time pass, ticking whenever the core asked for it, and gathers the effects.
+// wait advances the time, ticks at each deadline, and collects the effects.
 func (b *bench) wait(d time.Duration) {
 	var all Effects
 	end := b.now.Add(d)
@@ -173,7 +173,7 @@ func (b *bench) wait(d time.Duration) {
 	b.out = all
 }
 
-// accept answers the proposal that is in flight with success.
+// accept responds to the pending proposal with success.
 func (b *bench) accept() {
 	p := b.r.leader.isr.proposer.pending
 	b.step(AlterPartitionDone{
@@ -182,7 +182,7 @@ func (b *bench) accept() {
 	})
 }
 
-// commit has metadata bring what the proposal in flight asks for.
+// commit delivers the pending proposal through the metadata log.
 func (b *bench) commit() {
 	m := b.r.Metadata()
 	m.PartitionEpoch++
@@ -190,7 +190,7 @@ func (b *bench) commit() {
 	b.step(m)
 }
 
-func (b *bench) refuse(code Code) {
+func (b *bench) reject(code Code) {
 	p := b.r.leader.isr.proposer.pending
 	b.step(AlterPartitionDone{LeaderEpoch: p.request.LeaderEpoch, PartitionEpoch: p.request.PartitionEpoch, Code: code})
 }

@@ -7,7 +7,7 @@ import (
 	"github.com/highwater-io/highwater/pkg/ident"
 )
 
-func TestFetchAnswers(t *testing.T) {
+func TestLeaderValidatesFetches(t *testing.T) {
 	b := newBench(Config{})
 	b.log.appendTo(3, 40)
 	b.log.start = 10
@@ -48,7 +48,7 @@ func TestFetchAnswers(t *testing.T) {
 	}
 }
 
-func TestParkedFollowerIsWokenByAnAppendAndConsumerByTheHighWatermark(t *testing.T) {
+func TestAppendWakesFollowersAndHighWatermarkWakesConsumers(t *testing.T) {
 	b := newBench(Config{})
 	b.lead(2, 1, 2)
 	follower := Fetch{Token: 1, Replica: 2, BrokerEpoch: 102, LeaderEpoch: 5, LastFetchedEpoch: -1}
@@ -70,7 +70,7 @@ func TestParkedFollowerIsWokenByAnAppendAndConsumerByTheHighWatermark(t *testing
 	}
 }
 
-func TestParkingLateWakesAtOnce(t *testing.T) {
+func TestFetchThatIsDelayedTooLateWakesImmediately(t *testing.T) {
 	b := newBench(Config{})
 	b.lead(1, 1, 2)
 	b.produce(9, 1, 10)
@@ -84,7 +84,7 @@ func TestParkingLateWakesAtOnce(t *testing.T) {
 	}
 }
 
-func TestUnparkedFetchIsNotWoken(t *testing.T) {
+func TestCancelledFetchIsNotWoken(t *testing.T) {
 	b := newBench(Config{})
 	b.lead(1, 1)
 	for i := range Token(3) {

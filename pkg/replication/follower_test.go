@@ -8,8 +8,8 @@ import (
 	"github.com/highwater-io/highwater/pkg/ident"
 )
 
-// answer is the response to what the replica asks now.
-func (b *bench) answer(t *testing.T) FetchResponse {
+// respond returns a response to the replica's next fetch.
+func (b *bench) respond(t *testing.T) FetchResponse {
 	t.Helper()
 	p, ok := b.r.NextFetch()
 	if !ok {
@@ -25,7 +25,7 @@ func TestFollowerAppendsAndFollowsTheHighWatermark(t *testing.T) {
 	if want := (FetchPosition{Leader: 2, LeaderEpoch: 5, LastFetchedEpoch: -1}); !ok || p != want {
 		t.Fatalf("asks %+v, want %+v", p, want)
 	}
-	r := b.answer(t)
+	r := b.respond(t)
 	r.HighWatermark = 25
 	r.Batches = []Batch{{0, 10, 4}, {10, 20, 5}}
 	b.step(r)
@@ -36,7 +36,7 @@ func TestFollowerAppendsAndFollowsTheHighWatermark(t *testing.T) {
 	if p, _ = b.r.NextFetch(); p.Offset != 20 || p.LastFetchedEpoch != 5 {
 		t.Fatalf("asks %+v", p)
 	}
-	r = b.answer(t) // empty: the last fetched epoch stays (KAFKA-15510), an older high watermark is no news
+	r = b.respond(t) // empty: the last fetched epoch stays (KAFKA-15510), and a lower high watermark is ignored
 	r.HighWatermark = 3
 	b.step(r)
 	b.wantHW(t, 20)
@@ -45,7 +45,7 @@ func TestFollowerAppendsAndFollowsTheHighWatermark(t *testing.T) {
 	}
 }
 
-func TestResponseToAnotherQuestionIsIgnored(t *testing.T) {
+func TestResponseToAnotherFetchIsIgnored(t *testing.T) {
 	for name, change := range map[string]func(*FetchResponse){
 		"another epoch":              func(r *FetchResponse) { r.LeaderEpoch = 4 },
 		"another offset":             func(r *FetchResponse) { r.Offset = 3 },
@@ -54,7 +54,7 @@ func TestResponseToAnotherQuestionIsIgnored(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			b := newBench(Config{})
 			b.follow(5, 20)
-			r := b.answer(t)
+			r := b.respond(t)
 			r.Batches, r.HighWatermark = []Batch{{0, 10, 4}}, 10
 			change(&r)
 			b.step(r)
@@ -68,7 +68,7 @@ func TestResponseToAnotherQuestionIsIgnored(t *testing.T) {
 func TestBatchesOfALaterEpochAreDropped(t *testing.T) { // KAFKA-18723
 	b := newBench(Config{})
 	b.follow(5, 20)
-	r := b.answer(t)
+	r := b.respond(t)
 	r.Batches = []Batch{{0, 10, 5}, {10, 20, 7}, {20, 30, 5}}
 	if b.step(r); b.log.end != 10 {
 		t.Fatalf("log end %d, want only the batch of epoch 5", b.log.end)
@@ -79,7 +79,7 @@ func TestDivergenceTruncatesBeforeAnythingElse(t *testing.T) {
 	b := newBench(Config{})
 	b.log.appendTo(3, 30)
 	b.follow(5, 20)
-	r := b.answer(t)
+	r := b.respond(t)
 	r.Diverging, r.HighWatermark, r.Batches = EpochEnd{3, 20}, 30, []Batch{{30, 40, 5}}
 	b.step(r)
 	if b.log.end != 20 || b.r.HighWatermark() != 0 {
@@ -99,7 +99,7 @@ func TestFollowerFindsTheCommonPrefixInSeveralRounds(t *testing.T) { // KAFKA-63
 	b.follow(5, 20)
 	rounds := 0
 	for ; rounds < 5; rounds++ {
-		r := b.answer(t)
+		r := b.respond(t)
 		e, end, ok := leader.EpochEndOffset(r.LastFetchedEpoch)
 		if !ok || e == r.LastFetchedEpoch && end >= r.Offset {
 			break
@@ -117,7 +117,7 @@ func TestEmptyEpochsAtTheSameEndConverge(t *testing.T) { // KAFKA-10706
 	b.log.appendTo(1, 10)
 	b.log.epochs.Assign(4, 10) // led epoch 4 without a record
 	b.follow(5, 20)
-	r := b.answer(t)
+	r := b.respond(t)
 	if r.LastFetchedEpoch != 4 {
 		t.Fatalf("asks with %d", r.LastFetchedEpoch)
 	}
@@ -146,7 +146,7 @@ func TestOutOfRange(t *testing.T) {
 			b.log.start = 5
 			b.r = New(Config{Self: 1, HighWatermark: 25}, b.log, b.cluster)
 			b.follow(5, 20)
-			r := b.answer(t)
+			r := b.respond(t)
 			r.Code, r.LeaderLogStart, r.Diverging, r.HighWatermark = OffsetOutOfRange, c.leaderStart, EpochEnd{4, c.leaderEnd}, -1
 			b.step(r)
 			if b.log.start != c.start || b.log.end != c.end || b.r.HighWatermark() != c.hw {
@@ -163,7 +163,7 @@ func TestOutOfRange(t *testing.T) {
 	}
 }
 
-func TestRecordsCutOffBelowTheHighWatermarkAreTold(t *testing.T) {
+func TestTruncationBelowTheHighWatermarkEmitsAFact(t *testing.T) {
 	for name, c := range map[string]struct {
 		start, end ident.Offset
 		told       bool
@@ -178,7 +178,7 @@ func TestRecordsCutOffBelowTheHighWatermarkAreTold(t *testing.T) {
 			b.log.start = c.start
 			b.r = New(Config{Self: 1, HighWatermark: 25}, b.log, b.cluster)
 			b.follow(5, 20)
-			r := b.answer(t)
+			r := b.respond(t)
 			r.Code, r.LeaderLogStart, r.Diverging, r.HighWatermark = OffsetOutOfRange, 10, EpochEnd{4, 20}, -1
 			b.step(r)
 			told := slices.ContainsFunc(b.out.Facts, func(f Fact) bool { return f.Kind == TruncatedBelowHW && f.From == 25 })
@@ -192,7 +192,7 @@ func TestRecordsCutOffBelowTheHighWatermarkAreTold(t *testing.T) {
 func TestFencedFollowerWaitsForMetadataAndOthersBackOff(t *testing.T) {
 	b := newBench(Config{})
 	b.follow(5, 20)
-	r := b.answer(t)
+	r := b.respond(t)
 	r.Code = FencedLeaderEpoch
 	b.step(r)
 	b.wait(time.Minute)
@@ -201,7 +201,7 @@ func TestFencedFollowerWaitsForMetadataAndOthersBackOff(t *testing.T) {
 	}
 	b.follow(6, 21)
 	for _, code := range []Code{UnknownLeaderEpoch, NotLeaderOrFollower, KafkaStorageError, NetworkException, UnknownTopicID} {
-		r = b.answer(t)
+		r = b.respond(t)
 		r.Code = code
 		b.step(r)
 		if _, ok := b.r.NextFetch(); ok {
@@ -217,7 +217,7 @@ func TestNewEpochRunsTheDivergenceCheckAgain(t *testing.T) { // KAFKA-7164
 	b := newBench(Config{})
 	b.log.appendTo(3, 30)
 	b.follow(5, 20)
-	late := b.answer(t)
+	late := b.respond(t)
 	b.follow(7, 22) // same leader, epoch 6 missed
 	late.Batches = []Batch{{30, 40, 5}}
 	if b.step(late); b.log.end != 30 {
@@ -231,22 +231,22 @@ func TestNewEpochRunsTheDivergenceCheckAgain(t *testing.T) { // KAFKA-7164
 func TestFollowerRaisesItsLogStartBelowTheHighWatermarkOnly(t *testing.T) {
 	b := newBench(Config{})
 	b.follow(5, 20)
-	r := b.answer(t)
+	r := b.respond(t)
 	r.Batches, r.HighWatermark, r.LeaderLogStart = []Batch{{0, 10, 5}}, 10, 7
 	if b.step(r); b.log.start != 7 {
 		t.Fatalf("log start %d", b.log.start)
 	}
-	r = b.answer(t)
+	r = b.respond(t)
 	r.Batches, r.HighWatermark, r.LeaderLogStart = []Batch{{10, 20, 5}}, 10, 15
 	if b.step(r); b.log.start != 7 {
 		t.Fatalf("log start %d beyond the high watermark 10", b.log.start)
 	}
 }
 
-func TestFlushAlwaysFollowerAsksAfterTheFlush(t *testing.T) {
+func TestFlushAlwaysFollowerFetchesAfterTheFlush(t *testing.T) {
 	b := newBench(Config{FlushAlways: true})
 	b.follow(5, 20)
-	r := b.answer(t)
+	r := b.respond(t)
 	r.Batches = []Batch{{0, 10, 5}}
 	if b.step(r); !b.out.Flush {
 		t.Fatal("wants no flush")
@@ -261,10 +261,10 @@ func TestFlushAlwaysFollowerAsksAfterTheFlush(t *testing.T) {
 	}
 }
 
-func TestRefusedBatchesBackOff(t *testing.T) {
+func TestRejectedBatchesBackOff(t *testing.T) {
 	b := newBench(Config{})
 	b.follow(5, 20)
-	r := b.answer(t)
+	r := b.respond(t)
 	r.Batches = []Batch{{0, 10, 5}}
 	var e Effects
 	b.r.Step(b.now, r, &e)
@@ -273,7 +273,7 @@ func TestRefusedBatchesBackOff(t *testing.T) {
 		t.Fatal("asks again at once")
 	}
 	b.wait(time.Second)
-	b.answer(t)
+	b.respond(t)
 }
 
 func TestStaleMetadataIsIgnored(t *testing.T) {
@@ -286,7 +286,7 @@ func TestStaleMetadataIsIgnored(t *testing.T) {
 	}
 }
 
-func TestFailedReplicaFollowsEpochsAndAnswersStorageError(t *testing.T) {
+func TestFailedReplicaTracksEpochsAndReturnsStorageError(t *testing.T) {
 	b := newBench(Config{})
 	b.follow(5, 20)
 	b.step(DirFailed{})
@@ -301,7 +301,7 @@ func TestFailedReplicaFollowsEpochsAndAnswersStorageError(t *testing.T) {
 }
 
 func TestHistoryBelowTheLeadersLogStartIsNotTrusted(t *testing.T) {
-	// The leader's epoch 5 began at 43; retention has moved its log start to 45, so it can't tell any more.
+	// The leader's epoch 5 began at 43, but it cannot know that once retention has moved its log start to 45.
 	leader := newBench(Config{HighWatermark: 45})
 	leader.log.appendTo(3, 43)
 	leader.log.appendTo(5, 60)
@@ -314,14 +314,14 @@ func TestHistoryBelowTheLeadersLogStartIsNotTrusted(t *testing.T) {
 		if leader.step(f); leader.out.Answers[0].Diverging != (EpochEnd{3, 45}) || leader.out.Answers[0].LogStart != 45 {
 			t.Fatalf("follower at %d: %+v", end, leader.out.Answers[0])
 		}
-		f.Replica = -1 // a consumer has read what was committed, and may go on where the log begins
+		f.Replica = -1 // a consumer has read only committed records, and may continue at the log start
 		if leader.step(f); end == 45 && leader.out.Answers[0].Diverging != NoEpochEnd {
 			t.Fatalf("consumer at %d: %+v", end, leader.out.Answers[0])
 		}
 		b := newBench(Config{})
-		b.log.appendTo(3, end) // 43 and 44 are of another branch
+		b.log.appendTo(3, end) // 43 and 44 have diverged
 		b.follow(5, 20)
-		r := b.answer(t)
+		r := b.respond(t)
 		r.Diverging, r.LeaderLogStart = EpochEnd{3, 45}, 45
 		b.step(r)
 		if b.log.start != 45 || b.log.end != 45 || b.r.HighWatermark() != 45 {
@@ -333,13 +333,13 @@ func TestHistoryBelowTheLeadersLogStartIsNotTrusted(t *testing.T) {
 	}
 }
 
-func TestFollowerThatIsAheadOfItsLeaderAsksAgainSoon(t *testing.T) {
+func TestFollowerRetriesSoonIfItsLeaderHasNotLearnedOfTheElection(t *testing.T) {
 	for _, code := range []Code{UnknownLeaderEpoch, NotLeaderOrFollower, UnknownTopicID} {
 		b := newBench(Config{})
 		b.follow(5, 20)
 		var pauses []time.Duration
-		ask := func() { // until it asks again
-			r := b.answer(t)
+		ask := func() { // until it fetches again
+			r := b.respond(t)
 			r.Code = code
 			b.step(r)
 			next := b.r.NextDeadline()
@@ -355,7 +355,7 @@ func TestFollowerThatIsAheadOfItsLeaderAsksAgainSoon(t *testing.T) {
 		if !slices.Equal(pauses, want) {
 			t.Fatalf("code %d: pauses %v, want %v", code, pauses, want)
 		}
-		b.step(b.answer(t)) // it leads by now
+		b.step(b.respond(t)) // the leader has read the metadata
 		pauses = nil
 		if ask(); pauses[0] != 20*ms {
 			t.Fatalf("code %d: pause %s after a leader that answered", code, pauses[0])

@@ -27,7 +27,7 @@ func (b *bench) wantProposal(t *testing.T, want ...ident.NodeID) {
 	}
 }
 
-func TestLaggingFollowerIsProposedOutWithReasonAndLag(t *testing.T) {
+func TestShrinkOfALaggingFollowerReportsReasonAndLag(t *testing.T) {
 	b := newBench(Config{})
 	b.lead(2, 1, 2, 3)
 	b.produce(1, -1, 10)
@@ -47,7 +47,7 @@ func TestLaggingFollowerIsProposedOutWithReasonAndLag(t *testing.T) {
 	}
 	b.wantHW(t, 4) // the shrink is not assumed to succeed
 	b.accept()
-	b.wantHW(t, 4) // nor by the controller's word
+	b.wantHW(t, 4) // not even after the controller's response
 	b.commit()
 	b.wantHW(t, 10)
 	want := Fact{Kind: ISRShrunk, Replica: 3, Reason: LagTimeExceeded, LeaderEpoch: 5, PartitionEpoch: 21, LagOffsets: 6, LagTime: 15 * time.Second, From: -1, To: -1}
@@ -56,9 +56,9 @@ func TestLaggingFollowerIsProposedOutWithReasonAndLag(t *testing.T) {
 	}
 }
 
-// KIP-966: who left is eligible by the min ISR that stands in the metadata log before the change. A leader that has not
-// applied it yet, and commits alone, would have its records lost to whom it left behind.
-func TestShrinkIsSettledByMetadataAlone(t *testing.T) {
+// KIP-966: a removed replica enters the ELR by the min ISR that precedes the shrink in the metadata log. A leader that
+// committed alone under an older min ISR would lose those records if that replica were elected.
+func TestOnlyMetadataResolvesAShrink(t *testing.T) {
 	for _, raised := range []bool{false, true} {
 		b := newBench(Config{LagTimeMax: 2 * time.Second})
 		b.lead(1, 1, 2)
@@ -90,8 +90,8 @@ func TestShrinkIsSettledByMetadataAlone(t *testing.T) {
 	}
 }
 
-// KIP-704: nobody may join a leader that is marked, so it says at once that it goes on.
-func TestLeaderThatWasElectedWithLossSaysThatItGoesOn(t *testing.T) {
+// KIP-704: no follower can join a recovering leader, so it reports its recovery immediately.
+func TestUncleanlyElectedLeaderReportsItsRecovery(t *testing.T) {
 	b := newBench(Config{})
 	b.step(MetadataChanged{Leader: 1, LeaderEpoch: 5, PartitionEpoch: 20, Replicas: []ident.NodeID{1, 2, 3}, ISR: []ident.NodeID{1}, MinISR: 1, Recovering: true})
 	b.wantProposal(t, 1)
@@ -99,7 +99,7 @@ func TestLeaderThatWasElectedWithLossSaysThatItGoesOn(t *testing.T) {
 	if b.out.Proposal != nil {
 		t.Fatal("two proposals in flight")
 	}
-	b.refuse(107)
+	b.reject(107)
 	if len(b.out.Facts) > 0 || b.r.Pending() {
 		t.Fatalf("facts %+v", b.out.Facts)
 	}
@@ -113,7 +113,7 @@ func TestLeaderThatWasElectedWithLossSaysThatItGoesOn(t *testing.T) {
 	b.wantProposal(t, 1, 2)
 }
 
-func TestIdleFollowerAtTheEndIsNeverALaggard(t *testing.T) { // KAFKA-7152
+func TestIdleFollowerAtTheLogEndNeverLags(t *testing.T) { // KAFKA-7152
 	b := newBench(Config{})
 	b.lead(1, 1, 2, 3)
 	b.produce(1, 1, 10)
@@ -209,7 +209,7 @@ func TestFetchWithAnOldOrUnknownBrokerEpochDoesNotCount(t *testing.T) {
 	if b.step(ask); b.out.Answers[0].Code != None || b.out.Proposal != nil {
 		t.Fatalf("unknown broker epoch: code %d, proposal %v", b.out.Answers[0].Code, b.out.Proposal)
 	}
-	// Restarted under 104, which metadata here has not: a late fetch of the earlier life is refused all the same.
+	// It restarted in epoch 104, which the leader's metadata lacks. A late fetch of the old epoch is still rejected.
 	ask.BrokerEpoch = 104
 	b.step(ask)
 	ask.BrokerEpoch = 103
@@ -234,7 +234,7 @@ func TestNewLeaderGivesTheISROneLagTimeOfGrace(t *testing.T) { // apache/fluss#3
 	b.wantProposal(t, 1)
 }
 
-func TestAnswersOfAlterPartition(t *testing.T) {
+func TestAlterPartitionResponses(t *testing.T) {
 	for _, c := range []struct {
 		code    Code
 		pending bool
@@ -259,7 +259,7 @@ func TestAnswersOfAlterPartition(t *testing.T) {
 		b.fetch(2, 10)
 		b.fetch(3, 10)
 		first := *b.out.Proposal
-		b.refuse(c.code)
+		b.reject(c.code)
 		if got := b.r.Pending(); got != c.pending {
 			t.Errorf("code %d: pending %v, want %v", c.code, got, c.pending)
 		}
@@ -273,7 +273,7 @@ func TestAnswersOfAlterPartition(t *testing.T) {
 		if c.retried && !reflect.DeepEqual(*b.out.Proposal, first) {
 			t.Errorf("code %d: retried as %v, was %v", c.code, *b.out.Proposal, first)
 		}
-		// Metadata settles it in any case, and the next expansion goes out at the new epoch.
+		// Metadata resolves it in every case, and the next expansion uses the new epoch.
 		b.step(MetadataChanged{Leader: 1, LeaderEpoch: 5, PartitionEpoch: 22, Replicas: []ident.NodeID{1, 2, 3}, ISR: []ident.NodeID{1, 2}, MinISR: 1})
 		if b.r.Pending() {
 			t.Errorf("code %d: still pending after metadata", c.code)
@@ -284,9 +284,9 @@ func TestAnswersOfAlterPartition(t *testing.T) {
 	}
 }
 
-// The answer of the first attempt was lost; it may lie unread in the controller's socket and be taken after the retry
-// was refused, when the member is unfenced again. Only another partition epoch settles which of them counts.
-func TestRefusedRetryDoesNotSettleAnEarlierAttempt(t *testing.T) {
+// The first attempt got no response. The controller may read it after it has rejected the retry, when the member is
+// unfenced again. Only a later partition epoch shows which one counts.
+func TestRejectedRetryDoesNotResolveAnEarlierAttempt(t *testing.T) {
 	expanding := func(t *testing.T) *bench {
 		b := newBench(Config{})
 		b.lead(1, 1, 2)
@@ -296,10 +296,10 @@ func TestRefusedRetryDoesNotSettleAnEarlierAttempt(t *testing.T) {
 		b.wantProposal(t, 1, 2, 3)
 		b.produce(2, -1, 1)
 		b.fetch(2, 11)
-		b.refuse(NetworkException)
+		b.reject(NetworkException)
 		b.wait(100 * time.Millisecond)
 		b.wantProposal(t, 1, 2, 3)
-		b.refuse(IneligibleReplica)
+		b.reject(IneligibleReplica)
 		if want := []Member{{1, -1}, {2, -1}}; b.out.Proposal == nil || b.out.Proposal.PartitionEpoch != 20 || !slices.Equal(b.out.Proposal.ISR, want) {
 			t.Fatalf("proposes %+v, want the committed ISR", b.out.Proposal)
 		}
@@ -321,7 +321,7 @@ func TestRefusedRetryDoesNotSettleAnEarlierAttempt(t *testing.T) {
 	})
 	t.Run("the earlier attempt was taken first", func(t *testing.T) {
 		b := expanding(t)
-		b.refuse(InvalidUpdateVersion)
+		b.reject(InvalidUpdateVersion)
 		b.wantHW(t, 10)
 		b.step(MetadataChanged{Leader: 1, LeaderEpoch: 5, PartitionEpoch: 21, Replicas: []ident.NodeID{1, 2, 3}, ISR: []ident.NodeID{1, 2, 3}, MinISR: 1})
 		b.wantHW(t, 10)
@@ -341,17 +341,17 @@ func TestRefusedRetryDoesNotSettleAnEarlierAttempt(t *testing.T) {
 	})
 }
 
-func TestRefusedExpansionIsNotRetriedInAHotLoop(t *testing.T) { // KAFKA-13916
+func TestRejectedExpansionIsNotRetriedInAHotLoop(t *testing.T) { // KAFKA-13916
 	b := newBench(Config{})
 	b.lead(1, 1, 2)
 	b.fetch(3, 0)
-	b.refuse(IneligibleReplica)
+	b.reject(IneligibleReplica)
 	n := 0
 	for range 100 {
 		b.now += second / 50
 		if b.fetch(3, 0); b.out.Proposal != nil {
 			n++
-			b.refuse(IneligibleReplica)
+			b.reject(IneligibleReplica)
 		}
 	}
 	if n == 0 || n > 3 {
@@ -359,7 +359,7 @@ func TestRefusedExpansionIsNotRetriedInAHotLoop(t *testing.T) { // KAFKA-13916
 	}
 }
 
-func TestLateAnswerOfAnEarlierLeadershipIsIgnored(t *testing.T) { // KAFKA-12686
+func TestLateResponseOfAnEarlierLeaderEpochIsIgnored(t *testing.T) { // KAFKA-12686
 	b := newBench(Config{})
 	b.lead(1, 1, 2)
 	b.fetch(3, 0)
@@ -375,7 +375,7 @@ func TestLateAnswerOfAnEarlierLeadershipIsIgnored(t *testing.T) { // KAFKA-12686
 	}
 }
 
-func TestNoOpAnswerEndsTheProposal(t *testing.T) { // KAFKA-12751
+func TestNoOpResponseResolvesTheProposal(t *testing.T) { // KAFKA-12751
 	b := newBench(Config{})
 	b.lead(1, 1, 2)
 	b.fetch(3, 0)
@@ -416,7 +416,7 @@ func TestNoShrinkWhileAnExpansionIsInFlight(t *testing.T) { // apache/kafka#9100
 	}
 }
 
-func TestStalledLeaderHearsItsFollowersBeforeItShrinks(t *testing.T) {
+func TestStalledLeaderLetsItsFollowersFetchBeforeItShrinks(t *testing.T) {
 	b := newBench(Config{})
 	b.lead(1, 1, 2, 3)
 	b.produce(1, 1, 10)
@@ -431,7 +431,7 @@ func TestStalledLeaderHearsItsFollowersBeforeItShrinks(t *testing.T) {
 	b.wantProposal(t, 1, 2)
 }
 
-func TestRemovedReplicaCannotComeBack(t *testing.T) { // KAFKA-1097
+func TestRemovedReplicaCannotRejoin(t *testing.T) { // KAFKA-1097
 	b := newBench(Config{})
 	b.lead(1, 1, 2, 3)
 	b.step(MetadataChanged{Leader: 1, LeaderEpoch: 6, PartitionEpoch: 21, Replicas: []ident.NodeID{1, 3}, ISR: []ident.NodeID{1, 3}, MinISR: 1})
@@ -449,13 +449,13 @@ func TestFencedFollowerThatWasAboutToJoinNoLongerHoldsTheHighWatermark(t *testin
 	b.lead(1, 1)
 	b.produce(1, -1, 10)
 	b.fetch(3, 10)
-	b.refuse(IneligibleReplica) // the controller knows already that it is fenced
+	b.reject(IneligibleReplica) // the controller knows already that it is fenced
 	b.produce(2, -1, 5)
 	if b.wantHW(t, 10); len(b.out.Completed) != 0 {
 		t.Fatal("acknowledged past a follower that may be about to join")
 	}
 	b.cluster[3] = Broker{Epoch: 103, Fenced: true}
-	b.step(BrokersChanged{}) // nobody fetches
+	b.step(BrokersChanged{}) // no follower fetches
 	if b.wantHW(t, 15); b.codeOf(t, 2) != None {
 		t.Fatalf("completed %+v", b.out.Completed)
 	}
@@ -485,9 +485,9 @@ func TestAgeOfAnISRChangeIsThatOfItsFirstProposal(t *testing.T) { // linkedin/ka
 		t.Fatalf("%s with nothing proposed", got)
 	}
 	b.fetch(3, 0)
-	for range 3 { // the controller is slow, and the answers get lost
+	for range 3 { // the controller is slow, and its responses are lost
 		b.wait(time.Second)
-		b.refuse(NetworkException)
+		b.reject(NetworkException)
 	}
 	if got := b.r.PendingFor(b.now); got != 3*time.Second {
 		t.Fatalf("in flight for %s, want 3 s", got)
@@ -498,7 +498,7 @@ func TestAgeOfAnISRChangeIsThatOfItsFirstProposal(t *testing.T) { // linkedin/ka
 	}
 }
 
-func TestReplicaThatIsBeingAddedIsNotMissed(t *testing.T) {
+func TestAddingReplicaDoesNotCountAsUnderReplicated(t *testing.T) {
 	b := newBench(Config{})
 	b.lead(1, 1, 2)
 	if !b.r.UnderReplicated(nil) || b.r.UnderReplicated([]ident.NodeID{3}) || !b.r.UnderReplicated([]ident.NodeID{2}) {
@@ -514,13 +514,13 @@ func TestReplicaThatIsBeingAddedIsNotMissed(t *testing.T) {
 func TestLeaderElectedOutOfSyncServesOnlyWhatItHasFlushed(t *testing.T) {
 	b := newBench(Config{FlushAlways: true})
 	b.follow(5, 20)
-	b.leaderSays(10, 10)
+	b.leaderResponds(10, 10)
 	b.wantHW(t, 10)
 	b.step(MetadataChanged{Leader: 1, LeaderEpoch: 6, PartitionEpoch: 21, Replicas: []ident.NodeID{1, 2, 3}, ISR: []ident.NodeID{1}, MinISR: 1, Recovering: true})
 	b.wantHW(t, 0)
 }
 
-func TestMinISRCountsThoughItComesWithAnISRThatAnAnswerHasOvertaken(t *testing.T) {
+func TestMinISRAppliesFromMetadataThatAResponseHasOvertaken(t *testing.T) {
 	b := newBench(Config{})
 	b.lead(1, 1)
 	b.fetch(2, 0)

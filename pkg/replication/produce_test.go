@@ -37,7 +37,7 @@ func TestAcksOneAndZeroAreDoneOnAppend(t *testing.T) {
 	b.wantHW(t, 0) // but nothing is committed below min ISR
 }
 
-func TestProduceRefusedBeforeAppend(t *testing.T) {
+func TestProduceRejectedBeforeAppend(t *testing.T) {
 	for name, c := range map[string]struct {
 		prepare func(*bench)
 		acks    int16
@@ -101,9 +101,9 @@ func TestFallingUnderMinISRWhileWaitingTimesOut(t *testing.T) {
 	}
 }
 
-// An append that is reported late, or a duplicate that was committed long ago, is the case where the high watermark
-// is there and the replicas are not.
-func TestCommittedButUnderMinISRSaysSo(t *testing.T) {
+// An append that is reported late, or a duplicate that was committed long ago, can be below the high watermark while
+// the ISR is too small.
+func TestCommittedProduceFailsUnderMinISR(t *testing.T) {
 	b := newBench(Config{})
 	b.lead(2, 1, 2)
 	b.produce(1, -1, 10)
@@ -117,7 +117,7 @@ func TestCommittedButUnderMinISRSaysSo(t *testing.T) {
 	}
 }
 
-func TestLosingLeadershipAnswersEverybody(t *testing.T) {
+func TestLosingLeadershipCompletesEveryRequest(t *testing.T) {
 	for name, c := range map[string]struct {
 		lose func(*bench)
 		want Code
@@ -134,7 +134,7 @@ func TestLosingLeadershipAnswersEverybody(t *testing.T) {
 			b.lead(2, 1, 2)
 			b.produce(1, -1, 10)
 			var e Effects
-			b.r.Step(b.now, Produce{Token: 2, Acks: -1, Timeout: time.Second}, &e) // with the executor
+			b.r.Step(b.now, Produce{Token: 2, Acks: -1, Timeout: time.Second}, &e) // the executor is appending it
 			b.step(ParkFetch{Fetch: Fetch{Token: 3, Replica: -1, LeaderEpoch: -1}, Seen: 0})
 			b.step(ParkFetch{Fetch: Fetch{Token: 4, Replica: 2, LeaderEpoch: 5, Offset: 10}, Seen: 10})
 			c.lose(b)
@@ -206,12 +206,12 @@ func TestPendingExpansionHoldsTheHighWatermark(t *testing.T) {
 	b := newBench(Config{LagTimeMax: 2 * time.Second})
 	b.lead(1, 1, 2)
 	b.fetch(2, 0)
-	b.fetch(3, 0) // proposed, no answer yet
+	b.fetch(3, 0) // proposed, no response yet
 	b.produce(1, -1, 10)
 	b.fetch(2, 10)
 	b.wait(4 * time.Second) // 3 is not caught up any more, but may be in the ISR by now
 	b.wantHW(t, 0)
-	b.refuse(IneligibleReplica)
+	b.reject(IneligibleReplica)
 	b.wantHW(t, 10)
 }
 
@@ -240,7 +240,7 @@ func TestLatestOffsetWaitsForTheEpochStart(t *testing.T) { // redpanda#10885
 	}
 }
 
-func TestHighWatermarkStandsWhileTheISRIsBelowItsMinimum(t *testing.T) { // KAFKA-15583
+func TestHighWatermarkStopsBelowMinISR(t *testing.T) { // KAFKA-15583
 	b := newBench(Config{})
 	b.lead(2, 1)
 	b.produce(1, 1, 10)

@@ -9,9 +9,9 @@ import (
 	"pgregory.net/rapid"
 )
 
-// TestLeaderKeepsItsPromisesUnderAnyEvents throws any events at a leader and checks after each what must hold
-// whatever the followers, the network and the controller do.
-func TestLeaderKeepsItsPromisesUnderAnyEvents(t *testing.T) {
+// The test sends random events to a leader, and checks the invariants after each one, whatever the followers, the
+// network and the controller do.
+func TestLeaderKeepsItsInvariantsUnderAnyEvents(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		b := newBench(Config{LagTimeMax: 2 * time.Second})
 		m := newPromises(b)
@@ -23,7 +23,7 @@ func TestLeaderKeepsItsPromisesUnderAnyEvents(t *testing.T) {
 			"fetch":    m.fetch,
 			"park":     m.park,
 			"pass":     m.pass,
-			"answer":   m.answer,
+			"answer":   m.respond,
 			"metadata": m.changeMetadata,
 			"fence":    m.fence,
 		})
@@ -31,14 +31,14 @@ func TestLeaderKeepsItsPromisesUnderAnyEvents(t *testing.T) {
 	})
 }
 
-// promises is the model: what was told to whom.
+// promises is the model: what the leader and its followers have acknowledged.
 type promises struct {
 	b        *bench
 	metadata MetadataChanged // as the controller has it
 	token    Token
 	produced map[Token]ident.Offset // required offset of those not completed
 	parked   map[Token]bool
-	reported map[ident.NodeID]ident.Offset // what each follower vouched for in this epoch
+	reported map[ident.NodeID]ident.Offset // what each follower has acknowledged in this epoch
 	epoch    ident.Epoch
 	hw       ident.Offset
 	inFlight *Proposal
@@ -48,8 +48,8 @@ func newPromises(b *bench) *promises {
 	return &promises{b: b, produced: map[Token]ident.Offset{}, parked: map[Token]bool{}, reported: map[ident.NodeID]ident.Offset{}}
 }
 
-// took looks at the effects of a step.
-func (m *promises) took(t *rapid.T) {
+// observe checks the effects of a step.
+func (m *promises) observe(t *rapid.T) {
 	b := m.b
 	if m.epoch != b.r.LeaderEpoch() {
 		m.epoch = b.r.LeaderEpoch()
@@ -89,7 +89,7 @@ func (m *promises) produce(t *rapid.T) {
 	n := rapid.IntRange(1, 5).Draw(t, "records")
 	m.produced[m.token] = m.b.log.end + ident.Offset(n)
 	m.b.produce(m.token, -1, n)
-	m.took(t)
+	m.observe(t)
 }
 
 func (m *promises) fetch(t *rapid.T) {
@@ -102,7 +102,7 @@ func (m *promises) fetch(t *rapid.T) {
 	} else if epoch == m.b.r.LeaderEpoch() && offset <= m.b.log.end {
 		t.Fatalf("fetch of %d at %d refused: %+v", id, offset, m.b.out.Answers[0])
 	}
-	m.took(t)
+	m.observe(t)
 }
 
 func (m *promises) park(t *rapid.T) {
@@ -110,16 +110,16 @@ func (m *promises) park(t *rapid.T) {
 	m.parked[m.token] = true
 	f := Fetch{Token: m.token, Replica: -1, LeaderEpoch: -1, Offset: m.b.r.HighWatermark()}
 	m.b.step(ParkFetch{Fetch: f, Seen: f.Offset})
-	m.took(t)
+	m.observe(t)
 }
 
 func (m *promises) pass(t *rapid.T) {
 	m.b.wait(time.Duration(rapid.IntRange(1, 3000).Draw(t, "ms")) * time.Millisecond)
-	m.took(t)
+	m.observe(t)
 }
 
-// answer plays the controller on the proposal in flight: right, refused, lost, or lost after it was applied.
-func (m *promises) answer(t *rapid.T) {
+// respond plays the controller: it commits the pending proposal, rejects it, loses it, or loses the response.
+func (m *promises) respond(t *rapid.T) {
 	p := m.inFlight
 	if p == nil {
 		return
@@ -141,10 +141,10 @@ func (m *promises) answer(t *rapid.T) {
 		}
 	}
 	m.b.step(done)
-	m.took(t)
+	m.observe(t)
 }
 
-// changeMetadata delivers what the controller has, after a change of its own perhaps.
+// changeMetadata delivers the controller's state, sometimes after a change by the controller.
 func (m *promises) changeMetadata(t *rapid.T) {
 	switch rapid.SampledFrom([]string{"same", "shrink", "elect"}).Draw(t, "change") {
 	case "shrink":
@@ -157,7 +157,7 @@ func (m *promises) changeMetadata(t *rapid.T) {
 		m.metadata.PartitionEpoch++
 	}
 	m.b.step(m.metadata)
-	m.took(t)
+	m.observe(t)
 }
 
 func (m *promises) fence(t *rapid.T) {
@@ -167,11 +167,11 @@ func (m *promises) fence(t *rapid.T) {
 	m.b.cluster[id] = broker
 	if rapid.Bool().Draw(t, "told") {
 		m.b.step(BrokersChanged{})
-		m.took(t)
+		m.observe(t)
 	}
 }
 
-// check is what holds after every event.
+// check verifies the invariants.
 func (m *promises) check(t *rapid.T) {
 	b := m.b
 	if b.r.HighWatermark() < m.hw {
@@ -200,18 +200,17 @@ func (m *promises) check(t *rapid.T) {
 	}
 }
 
-// finish ends the replica: nobody is left waiting.
+// finish removes the replica, which must complete every request.
 func (m *promises) finish(t *rapid.T) {
 	m.b.step(Removed{})
-	m.took(t)
+	m.observe(t)
 	if len(m.produced)+len(m.parked) > 0 {
 		t.Fatalf("left waiting: produces %v, fetches %v", m.produced, m.parked)
 	}
 }
 
-// TestCaughtUpTimeIsTrue: whatever the fetches, at the time that is noted as "was caught up" the leader had no more
-// than the follower has now.
-func TestCaughtUpTimeIsTrue(t *testing.T) {
+// Whatever the fetches, the follower has everything that the leader had at lastCaughtUp.
+func TestLastCaughtUpIsNeverTooLate(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		f := newProgress(0, 2, 0)
 		type point struct {

@@ -19,7 +19,7 @@ func (b *bench) racks(one, two, three string) {
 }
 
 // KAFKA-14372, KAFKA-15390: consumers were sent to replicas that lagged or were fenced.
-func TestConsumerIsSentToAReplicaOfItsRackOnlyWhenThatIsFit(t *testing.T) {
+func TestConsumerIsRedirectedOnlyToASuitableReplicaInItsRack(t *testing.T) {
 	for _, c := range []struct {
 		name   string
 		change func(*bench)
@@ -50,7 +50,7 @@ func TestConsumerIsSentToAReplicaOfItsRackOnlyWhenThatIsFit(t *testing.T) {
 		b.lead(1, 1, 2)
 		b.produce(1, 1, 20)
 		b.fetchAt(2, 20, 0)
-		b.fetchAt(3, 20, 0) // caught up, and its proposal not answered yet
+		b.fetchAt(3, 20, 0) // caught up, with its proposal still pending
 		c.change(b)
 		a := b.consume(5, c.offset, c.rack)
 		if a.Code != None || a.Redirect != (c.want != ident.NoNode) || a.Preferred != c.want {
@@ -90,7 +90,7 @@ func TestFollowerServesConsumersBelowItsHighWatermark(t *testing.T) {
 		{"at the high watermark", 5, 20, nil, None, 20, false},
 		{"here, not known to be committed", 5, 25, nil, None, 25, false},
 		{"at the end", 5, 30, nil, None, 30, false},
-		{"committed by the leader, not here", 5, 43, func(b *bench) { b.leaderSays(40, 45) }, None, 43, true},
+		{"committed by the leader, not here", 5, 43, func(b *bench) { b.leaderResponds(40, 45) }, None, 43, true},
 		{"nobody's", 5, 50, nil, None, 50, true},
 		{"below the log's start", 5, 3, func(b *bench) { b.log.start = 5 }, None, 3, true},
 		{"an older leader's", 4, 3, nil, FencedLeaderEpoch, 3, false},
@@ -135,7 +135,7 @@ func TestFollowerServesConsumersBelowItsHighWatermark(t *testing.T) {
 
 func TestConsumerThatWaitsAtAFollowerIsWoken(t *testing.T) {
 	for name, event := range map[string]func(*bench){
-		"the high watermark moves": func(b *bench) { b.leaderSays(30, 25) },
+		"the high watermark moves": func(b *bench) { b.leaderResponds(30, 25) },
 		"out of the ISR":           func(b *bench) { b.meta(21, []ident.NodeID{2, 3}) },
 		"another leader":           func(b *bench) { b.follow(6, 22) },
 		"it leads": func(b *bench) {
@@ -162,8 +162,8 @@ func TestConsumerThatWaitsAtAFollowerIsWoken(t *testing.T) {
 	}
 }
 
-// What came between a consumer's answer and its parking at a follower is not missed.
-func TestConsumerIsNotParkedAtAFollowerThatLeftTheISR(t *testing.T) {
+// A change between the evaluation of a consumer's fetch and its delay must not be missed.
+func TestConsumerIsNotDelayedAtAFollowerThatLeftTheISR(t *testing.T) {
 	b := followed()
 	b.meta(21, []ident.NodeID{2, 3})
 	b.step(ParkFetch{Fetch: Fetch{Token: 7, Replica: -1, LeaderEpoch: 5, Offset: 20, LastFetchedEpoch: -1, Rack: "b"}, Seen: 20})
@@ -172,7 +172,7 @@ func TestConsumerIsNotParkedAtAFollowerThatLeftTheISR(t *testing.T) {
 	}
 }
 
-// What a follower has above its high watermark may not be the leader's, and says nothing of a consumer's history.
+// A follower's records above its high watermark may not be the leader's, so their epochs prove no divergence.
 func TestFollowerComparesNoEpochsAboveItsHighWatermark(t *testing.T) {
 	b := followed()
 	b.step(Fetch{Replica: -1, LeaderEpoch: 5, Offset: 25, LastFetchedEpoch: 4, Rack: "b"})
@@ -181,9 +181,9 @@ func TestFollowerComparesNoEpochsAboveItsHighWatermark(t *testing.T) {
 	}
 }
 
-// KAFKA-9731: without records there was nothing that told a follower of the high watermark, and its consumers waited for
-// the follower's next fetch.
-func TestFollowerThatServesConsumersHearsOfTheHighWatermarkAtOnce(t *testing.T) {
+// KAFKA-9731: without new records, a follower learned the high watermark only when its fetch timed out, and its
+// consumers waited that long.
+func TestReadReplicaLearnsTheHighWatermarkImmediately(t *testing.T) {
 	b := newBench(Config{})
 	b.racks("a", "b", "c")
 	b.lead(1, 1, 2, 3)
@@ -225,15 +225,15 @@ func TestFollowerThatServesConsumersHearsOfTheHighWatermarkAtOnce(t *testing.T) 
 	}
 }
 
-// Whatever happens to a replica, consumers read below its high watermark and its leader's alone, and what one of them read below a
-// high watermark is below all later ones unless the log was cut.
-func TestConsumersReadCommittedRecordsAlone(t *testing.T) {
+// Consumers read only below the high watermarks of the replica and its leader. A record that was read stays below the
+// high watermark unless the log is truncated.
+func TestConsumersReadOnlyCommittedRecords(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		b := newBench(Config{})
 		b.racks("a", "b", "c")
 		epoch, change := ident.Epoch(5), int32(20)
 		b.follow(epoch, change)
-		said := ident.Offset(0) // last, by its leader
+		said := ident.Offset(0) // the last high watermark that the leader reported
 		read := func(t *rapid.T) {
 			asked := epoch - ident.Epoch(rapid.SampledFrom([]int{0, 0, 0, 1, -1}).Draw(t, "behind"))
 			offset := ident.Offset(rapid.IntRange(0, int(b.log.end)+2).Draw(t, "offset"))

@@ -9,15 +9,15 @@ import (
 	"pgregory.net/rapid"
 )
 
-// sessionBench is a follower's fetch session with a node that leads many partitions, each a real core. It plays the loop
-// on both sides, and knows what the follower has been told.
+// sessionBench is a follower's fetch session with a broker that leads many partitions, each with a real Replica. It
+// plays both sides, and tracks what the follower has learned.
 type sessionBench struct {
 	cores   []*bench
 	session *FetchSession[sessionSlot]
 	reader  *ReaderSession[int]
 	asked   ident.Instant
 	token   Token
-	told    []FetchAnswer // what the follower knows of each partition, by answers and by their absence
+	told    []FetchAnswer // what the follower knows of each partition, from results and from their absence
 	want    []FetchPosition
 }
 
@@ -52,7 +52,7 @@ func (b *sessionBench) follow(i int, offset ident.Offset) {
 	b.reader.Want(i, b.want[i])
 }
 
-// step hands an event to a core and passes its news on.
+// step passes an event to a replica, and its updates to the session.
 func (b *sessionBench) step(i int, ev Event) {
 	core := b.cores[i]
 	hw, start := core.r.HighWatermark(), core.log.start
@@ -70,7 +70,7 @@ func (b *sessionBench) question(p FetchPosition) Fetch {
 	return Fetch{Replica: 2, BrokerEpoch: 102, LeaderEpoch: p.LeaderEpoch, Offset: p.Offset, LastFetchedEpoch: p.LastFetchedEpoch, LogStart: p.LogStart}
 }
 
-// fetch sends one request and returns the partitions that were in its answer.
+// fetch sends one request and returns the partitions in its response.
 func (b *sessionBench) fetch(now ident.Instant) map[int]FetchAnswer {
 	r := b.reader.Next()
 	b.asked = now
@@ -133,9 +133,8 @@ func (b *sessionBench) fetch(now ident.Instant) map[int]FetchAnswer {
 	return said
 }
 
-// Whatever happens to the partitions and whatever the follower asks, by the answers of its session it knows of each
-// partition what a full fetch at that moment would say.
-func TestSessionTellsWhatFullFetchesWouldTell(t *testing.T) {
+// After any events, the incremental responses give the follower the same knowledge as a full fetch would.
+func TestIncrementalFetchesMatchFullFetches(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		const partitions = 3
 		b := newSessionBench(partitions, 1, 2, 3)
@@ -219,8 +218,8 @@ func TestSessionTellsWhatFullFetchesWouldTell(t *testing.T) {
 	})
 }
 
-// A session costs what has news, not what it has.
-func TestSessionLooksOnlyAtWhatHasNews(t *testing.T) {
+// A session's cost depends on its updates, not on its size.
+func TestSessionEvaluatesOnlyUpdatedPartitions(t *testing.T) {
 	for _, partitions := range []int{10, 1000, 10_000} {
 		b := newSessionBench(partitions, 1, 2)
 		now := 100 * second
@@ -243,7 +242,7 @@ func TestSessionLooksOnlyAtWhatHasNews(t *testing.T) {
 	}
 }
 
-// KAFKA-9338: an incremental fetch that names no partition is refused for the one whose leader epoch is over.
+// KAFKA-9338: even an incremental fetch without partitions fails for a partition whose leader epoch is stale.
 func TestSessionChecksLeaderEpochsOnEveryFetch(t *testing.T) {
 	b := newSessionBench(3, 1, 2)
 	for i := range b.cores {
@@ -254,7 +253,7 @@ func TestSessionChecksLeaderEpochsOnEveryFetch(t *testing.T) {
 	m.LeaderEpoch++
 	m.PartitionEpoch++
 	b.step(1, m)
-	for range 2 { // it stays refused until the follower asks in another way
+	for range 2 { // it fails until the follower changes its fetch
 		if said := b.fetch(100 * second); len(said) != 1 || said[1].Code != FencedLeaderEpoch {
 			t.Fatalf("%+v", said)
 		}
@@ -265,7 +264,7 @@ func TestSessionChecksLeaderEpochsOnEveryFetch(t *testing.T) {
 	}
 }
 
-// KAFKA-15510: empty answers take nothing from what a session's question is compared by.
+// KAFKA-15510: an empty response does not change the last fetched epoch in the session.
 func TestSessionKeepsTheDivergenceCheck(t *testing.T) {
 	b := newSessionBench(1, 1, 2)
 	core := b.cores[0]
@@ -275,7 +274,7 @@ func TestSessionKeepsTheDivergenceCheck(t *testing.T) {
 	for range 3 {
 		b.fetch(core.now)
 	}
-	// Another led epoch 6 with less, and this one follows it before it leads again.
+	// Another broker led epoch 6 with a shorter log, and this one follows it before it leads again.
 	b.step(0, MetadataChanged{Leader: 2, LeaderEpoch: 6, PartitionEpoch: 21, Replicas: []ident.NodeID{1, 2, 3}, ISR: []ident.NodeID{1, 2}, MinISR: 1})
 	core.log.truncate(Truncation{To: 8})
 	b.step(0, MetadataChanged{Leader: 1, LeaderEpoch: 7, PartitionEpoch: 22, Replicas: []ident.NodeID{1, 2, 3}, ISR: []ident.NodeID{1, 2}, MinISR: 1})
@@ -309,8 +308,8 @@ func TestSessionServesPartitionsInTurn(t *testing.T) {
 	}
 }
 
-// An idle follower in a session is not heard of for a long time, and yet it was caught up until the leader appended.
-func TestParkedSessionKeepsItsFollowerCaughtUp(t *testing.T) {
+// An idle follower in a session sends no Fetch events for a long time, but was caught up until the leader appended.
+func TestDelayedSessionFetchKeepsItsFollowerCaughtUp(t *testing.T) {
 	b := newSessionBench(1, 1, 2)
 	core := b.cores[0]
 	start := core.now
@@ -335,13 +334,13 @@ func TestParkedSessionKeepsItsFollowerCaughtUp(t *testing.T) {
 	}
 }
 
-// A session that is silent vouches for nothing after its last request.
+// A silent session acknowledges nothing after its last request.
 func TestSilentSessionIsCaughtUpUntilItsLastRequest(t *testing.T) {
 	b := newSessionBench(1, 1, 2)
 	core := b.cores[0]
 	b.follow(0, 0)
 	b.fetch(core.now)
-	core.wait(time.Minute) // idle: it is no laggard, whether it asks or not
+	core.wait(time.Minute) // idle: it does not lag, whether it fetches or not
 	if core.out.Proposal != nil {
 		t.Fatal("an idle follower was taken out")
 	}
@@ -353,8 +352,8 @@ func TestSilentSessionIsCaughtUpUntilItsLastRequest(t *testing.T) {
 	}
 }
 
-// A follower that waits in its session joins the ISR when what was in the way is over, though nothing is heard of it.
-func TestParkedFollowerJoinsAfterARefusal(t *testing.T) {
+// A follower that waits in its session joins the ISR after the backoff, without another Fetch event.
+func TestFollowerInASessionJoinsAfterARejection(t *testing.T) {
 	b := newSessionBench(1, 1, 2)
 	core := b.cores[0]
 	core.step(MetadataChanged{Leader: 1, LeaderEpoch: 5, PartitionEpoch: 21, Replicas: []ident.NodeID{1, 2, 3}, ISR: []ident.NodeID{1}, MinISR: 1})
@@ -363,14 +362,14 @@ func TestParkedFollowerJoinsAfterARefusal(t *testing.T) {
 	if !core.r.Pending() {
 		t.Fatal("no proposal")
 	}
-	core.refuse(IneligibleReplica)
+	core.reject(IneligibleReplica)
 	b.asked = core.now
 	core.wait(time.Second)
 	if core.out.Proposal == nil || !core.r.Pending() {
 		t.Fatal("not proposed again")
 	}
-	// And it does not, nor is there a spinning deadline, when its session is dead.
-	core.refuse(IneligibleReplica)
+	// With a dead session, it does not join, and the deadline does not spin.
+	core.reject(IneligibleReplica)
 	b.asked = core.now - 100*second
 	core.wait(2 * time.Second)
 	if core.out.Proposal != nil {
@@ -378,8 +377,8 @@ func TestParkedFollowerJoinsAfterARefusal(t *testing.T) {
 	}
 }
 
-// A question counts as progress once for each request, however often it is put to the core.
-func TestSessionAsksOnceForEachRequest(t *testing.T) {
+// A fetch counts as progress once per request, however often it is evaluated.
+func TestSessionCountsProgressOncePerRequest(t *testing.T) {
 	s := NewFetchSession[struct{}](1)
 	p, _ := s.Put(keyOf(0), Fetch{Offset: 7}, 1)
 	for range 2 {
@@ -394,7 +393,7 @@ func TestSessionAsksOnceForEachRequest(t *testing.T) {
 	}
 }
 
-func TestSessionTellsWhereToReadAndNothingOfWhatIsForgotten(t *testing.T) {
+func TestSessionSendsRedirectsAndOmitsForgottenPartitions(t *testing.T) {
 	s := NewFetchSession[struct{}](1)
 	p, _ := s.Put(keyOf(0), Fetch{Replica: -1}, 1)
 	a := FetchAnswer{HighWatermark: 5, Diverging: NoEpochEnd}
@@ -408,13 +407,13 @@ func TestSessionTellsWhereToReadAndNothingOfWhatIsForgotten(t *testing.T) {
 	if s.Forget(keyOf(0)) != p || s.Forget(keyOf(0)) != nil {
 		t.Error("not forgotten, or twice")
 	}
-	if s.News(p); s.Ready() != 0 { // its core wakes it late
+	if s.News(p); s.Ready() != 0 { // its replica wakes it late
 		t.Error("what is forgotten has to be looked at")
 	}
 }
 
-// A fetch of an earlier life or position of the follower, parked late, says nothing of what it has now.
-func TestLateParkingIsNoStandingFetch(t *testing.T) {
+// A fetch from an earlier broker epoch or position that is delayed late proves nothing about the follower's log.
+func TestStaleDelayedFetchIsNotRepeatedImplicitly(t *testing.T) {
 	for what, f := range map[string]Fetch{
 		"of another position":     {Offset: 0, BrokerEpoch: 102},
 		"of another registration": {Offset: 5, BrokerEpoch: 101},
@@ -432,7 +431,7 @@ func TestLateParkingIsNoStandingFetch(t *testing.T) {
 	}
 }
 
-func TestSessionEpochsGoRound(t *testing.T) {
+func TestSessionEpochsWrapAround(t *testing.T) {
 	for e, want := range map[int32]int32{-1: -1, 0: 1, 1: 2, 1<<31 - 1: 1} {
 		if got := NextSessionEpoch(e); got != want {
 			t.Errorf("after %d: %d, want %d", e, got, want)
@@ -440,9 +439,9 @@ func TestSessionEpochsGoRound(t *testing.T) {
 	}
 }
 
-// A leader that hears of its followers by sessions decides about the ISR as one that looks at every partition with every
-// request does: two leaders live through the same, and differ in nothing but that.
-func TestSessionsLeaveTheRulesOfTheISRAsTheyAre(t *testing.T) {
+// 2 leaders receive the same events, one through sessions and one through full fetches. They must make the same
+// decisions about the ISR.
+func TestSessionsDoNotChangeISRDecisions(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		isr := []ident.NodeID{1, 2}
 		if rapid.Bool().Draw(t, "out of sync") {

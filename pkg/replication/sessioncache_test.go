@@ -14,7 +14,7 @@ func cacheBench() *SessionCache[string] {
 	return c
 }
 
-func TestSessionCacheMakesRoomByKafkasRules(t *testing.T) {
+func TestSessionCacheEvictsByKafkasRules(t *testing.T) {
 	const fresh, settled = 0, ident.Instant(2*time.Minute + 1)
 	type session struct {
 		id         int32

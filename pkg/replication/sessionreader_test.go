@@ -42,17 +42,17 @@ func TestReaderSendsWhatTheLeaderDoesNotKnow(t *testing.T) {
 	wantRequest(t, s.Next(), 9, 2, []string{"c", "b"}, nil)
 	s.Drop("a")
 	s.Want("d", at(1, 0))
-	s.Drop("d") // the leader never heard of it
+	s.Drop("d") // it was never sent
 	wantRequest(t, s.Next(), 9, 3, nil, []string{"a"})
 	s.Drop("b")
-	s.Want("b", at(1, 8)) // gone and back: the leader is asked anew, not told to forget
+	s.Want("b", at(1, 8)) // dropped and wanted again: it is sent again, not forgotten
 	wantRequest(t, s.Next(), 9, 4, []string{"b"}, nil)
 	if s.Changed() || s.Len() != 2 {
 		t.Fatalf("%d partitions", s.Len())
 	}
 }
 
-func TestReaderBeginsAnewWhenItsSessionIsLost(t *testing.T) {
+func TestReaderRestartsALostSession(t *testing.T) {
 	s := NewReaderSession[string]()
 	s.Want("a", at(1, 0))
 	s.Want("b", at(1, 0))
@@ -62,8 +62,8 @@ func TestReaderBeginsAnewWhenItsSessionIsLost(t *testing.T) {
 	s.Drop("b")
 	s.Lost(&r1)
 	r2 := s.Next()
-	wantRequest(t, r2, 9, 0, []string{"a"}, nil) // ends the old session, and asks for another
-	s.Lost(&r1)                                  // a late answer to the old one is no news
+	wantRequest(t, r2, 9, 0, []string{"a"}, nil) // closes the old session, and requests another
+	s.Lost(&r1)                                  // a late response in the old session is ignored
 	s.Answered(&r2, 10)
 	wantRequest(t, s.Next(), 10, 1, nil, nil)
 	s.Lost(&r1)
@@ -94,15 +94,15 @@ func TestReaderOfALeaderWithoutSessionsSendsEverything(t *testing.T) {
 	}
 }
 
-// An answer is to the question that its request asked, not to the one that is asked by now: several requests may be
-// under way.
-func TestReaderTakesAnAnswerForItsOwnQuestionOnly(t *testing.T) {
+// A response belongs to the position in its own request, which may not be the current one, because several requests
+// can be in flight.
+func TestReaderUsesAResponseOnlyForItsOwnPosition(t *testing.T) {
 	s := NewReaderSession[string]()
 	s.Want("a", at(1, 10))
 	s.Want("b", at(1, 0))
 	full := s.Next()
 	s.Answered(&full, 9)
-	poll := s.Next() // held back by the leader
+	poll := s.Next() // the leader delays it
 	wantQuestion := func(r ReaderRequest[string], key string, want FetchPosition, wantOK bool) {
 		t.Helper()
 		if got, ok := s.Question(&r, key); got != want || ok != wantOK {

@@ -7,7 +7,7 @@ import (
 	"github.com/highwater-io/highwater/pkg/ident"
 )
 
-// slowWorld plays a node that leads one partition: each second it appends, and its followers take what it appended.
+// slowWorld simulates a broker that leads one partition. Each second, it appends and its followers replicate.
 type slowWorld struct {
 	s    *SlowLeader
 	now  ident.Instant
@@ -21,7 +21,7 @@ func newSlowWorld() *slowWorld {
 	return &slowWorld{s: NewSlowLeader(), now: ident.Instant(time.Hour)}
 }
 
-// second plays one: appends of that duration, one after the other, as many as have room; followers take as long as given.
+// second simulates one second of consecutive appends, with the given latencies of the leader and its followers.
 func (w *slowWorld) second(write, flush time.Duration, followers ...time.Duration) {
 	began, took := w.now, time.Duration(0)
 	for n := 0; n < 10 && took < time.Second; n++ {
@@ -59,7 +59,7 @@ const outOfSync = 9
 
 const ms = time.Millisecond
 
-func TestSlowLeaderIsToldFromASlowCluster(t *testing.T) {
+func TestSlowLeaderIsDistinguishedFromASlowCluster(t *testing.T) {
 	for name, c := range map[string]struct {
 		write, flush time.Duration
 		followers    []time.Duration
@@ -90,7 +90,7 @@ func TestSlowLeaderIsToldFromASlowCluster(t *testing.T) {
 	}
 }
 
-// The ISR is in danger after 30 s; a spike is none.
+// Detection must precede an ISR shrink at 30 s, and must ignore a spike.
 func TestSlowLeaderIsNoticedInTimeAndASpikeIsNot(t *testing.T) {
 	w := newSlowWorld()
 	for range 10 {
@@ -118,7 +118,7 @@ func TestSlowLeaderIsNoticedInTimeAndASpikeIsNot(t *testing.T) {
 	}
 }
 
-func TestSlowLeaderThatIsIdleIsNoneAndAHangingAppendIsOne(t *testing.T) {
+func TestIdleLeaderIsNotSlowButAHangingAppendIs(t *testing.T) {
 	w := newSlowWorld()
 	w.second(1*ms, 0, 2*ms)
 	for range 100 {
@@ -152,7 +152,7 @@ func TestSlowLeaderThatIsIdleIsNoneAndAHangingAppendIsOne(t *testing.T) {
 		}
 	}
 
-	// A process that stood still knows nothing of what was meanwhile.
+	// A stalled process has no measurements for the stall.
 	w = newSlowWorld()
 	w.second(1*ms, 0, 2*ms)
 	ticket = w.s.Begin(w.now, WriteWork, true)
@@ -168,8 +168,8 @@ func TestSlowLeaderThatIsIdleIsNoneAndAHangingAppendIsOne(t *testing.T) {
 	}
 }
 
-// It is slow until five minutes after its last slow append, as a follower too, and may be found slow again then.
-func TestSlowLeaderStaysOneForFiveMinutes(t *testing.T) {
+// A broker stays slow until 5 minutes after its last slow append, also as a follower, and can then become slow again.
+func TestSlowLeaderStaysSlowForFiveMinutes(t *testing.T) {
 	w := newSlowWorld()
 	becomes := func() {
 		t.Helper()
@@ -200,7 +200,7 @@ func TestSlowLeaderStaysOneForFiveMinutes(t *testing.T) {
 	becomes()
 }
 
-func TestRecordsThatNobodyIsAppendingHideNoSlowLeader(t *testing.T) {
+func TestUnacknowledgedRecordsDoNotHideASlowLeader(t *testing.T) {
 	for name, send := range map[string]func(w *slowWorld){
 		"the answer was lost": func(w *slowWorld) {
 			w.s.Sent(w.now, 2, slowPartition, w.next)

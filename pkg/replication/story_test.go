@@ -11,8 +11,8 @@ import (
 	"github.com/highwater-io/highwater/pkg/ident"
 )
 
-// TestStories plays testdata/stories: each line a command, below it what the core wanted done. Node 1 is the
-// replica under test; see command for the words. Rewrite the answers with -rewrite and read the difference.
+// TestStories plays testdata/stories, in which each command is followed by its effects. Broker 1 is the replica under
+// test, and bench.command defines the commands. Update the effects with -rewrite, and review the difference.
 func TestStories(t *testing.T) {
 	datadriven.Walk(t, "testdata/stories", func(t *testing.T, path string) {
 		b := newBench(Config{})
@@ -49,7 +49,7 @@ func (b *bench) command(t *testing.T, d *datadriven.TestData) {
 			Leader: ident.NodeID(arg("leader", 1)), LeaderEpoch: ident.Epoch(arg("le", 1)), PartitionEpoch: int32(arg("pe", 1)),
 			Replicas: nodes("replicas"), ISR: nodes("isr"), MinISR: int(arg("min", 1)),
 		})
-	case "node": // id epoch fenced: what metadata says of a node from now on
+	case "node": // id epoch fenced: the broker's registration from now on
 		id := ident.NodeID(arg("id", 0))
 		b.cluster[id] = Broker{Epoch: arg("epoch", 100+int64(id)), Fenced: d.HasArg("fenced")}
 		b.out = Effects{}
@@ -66,13 +66,13 @@ func (b *bench) command(t *testing.T, d *datadriven.TestData) {
 	case "accept":
 		b.accept()
 	case "refuse": // code
-		b.refuse(Code(arg("code", 107)))
+		b.reject(Code(arg("code", 107)))
 	default:
 		d.Fatalf(t, "unknown command %q", d.Cmd)
 	}
 }
 
-// story writes the effects of the last command and where the replica stands.
+// story describes the effects of the last command and the replica's state.
 func (b *bench) story() string {
 	var s strings.Builder
 	for _, a := range b.out.Answers {
