@@ -20,11 +20,11 @@
 //	Idle      no metadata yet, no leader, or this broker is not assigned
 //	Leader    appends, tracks the followers, proposes ISR changes, advances the high watermark
 //	Follower  fetches from the leader, and truncates where the logs diverge
-//	Failed    the log directory has failed; only Gone can follow
+//	Failed    the log directory has failed; the only next role is Gone
 //	Gone      the replica was removed; final
 //
-// From the leader's point of view, a follower moves through 4 states. The high watermark waits for it in the 3 states
-// that form the maximal ISR, and also while it is out of sync but about to be proposed.
+// From the leader's point of view, a follower moves through 4 states. The committed ISR holds the followers that are in
+// sync or leaving, and the maximal ISR adds those that are joining. The high watermark waits for the maximal ISR.
 //
 //	             catches up: the leader proposes an expansion
 //	out of sync ----------------------------------------------> joining
@@ -41,12 +41,12 @@
 // # Invariants
 //
 // The protocol guarantees that every replica that can win a clean election has every committed record. The first 6
-// invariants provide that. The code names each invariant where it keeps it: search for "Invariant MaximalISR".
+// invariants provide that. The code names each one where it keeps it, as in "Invariant MaximalISR".
 //
 //   - MaximalISR: the high watermark waits for every replica that the controller may have in the ISR. An expansion
 //     counts from when it is proposed, and a shrink only once it is committed (KIP-497).
-//   - MinISR: the high watermark stops while the committed ISR is smaller than min ISR. A replica that leaves such an
-//     ISR therefore keeps every committed record, and remains an eligible leader replica (ELR, KIP-966).
+//   - MinISR: the high watermark stops while the committed ISR is smaller than min ISR. A replica whose removal
+//     makes it that small therefore has every committed record, and stays an eligible leader replica (ELR, KIP-966).
 //   - CompleteJoin: the leader proposes a follower only if it has every committed record, and has shown that in its
 //     current broker epoch (KAFKA-7128, KIP-903).
 //   - OneProposal: at most one proposal is pending, and it stays pending for as long as the controller may commit it.
@@ -54,8 +54,8 @@
 //     proposes only assigned replicas (KAFKA-1097).
 //   - LogMatching: a follower appends only where its log agrees with the leader's. It finds that offset by leader
 //     epochs, never by its high watermark (KIP-101, KIP-279).
-//   - MonotonicHighWatermark: only a truncation or an unclean election lowers a replica's high watermark, and no clean
-//     election lowers the latest offset that clients see (KIP-207).
+//   - MonotonicHighWatermark: only a truncation or an unclean election lowers a running replica's high watermark, and
+//     no clean election lowers the latest offset that clients see (KIP-207).
 //   - DurableDeletion: no clean election brings back records whose deletion was acknowledged.
 //   - LastCopy: a replica does not discard records of which it may have the last intact copy.
 //

@@ -15,7 +15,7 @@ import (
 // Invariant OneProposal: a proposal stays pending until one of these events shows that it can no longer be committed:
 //   - the controller's response commits an expansion;
 //   - the controller rejects it, and no earlier attempt has an unknown outcome;
-//   - the metadata log delivers a later partition epoch.
+//   - the metadata log delivers a later partition epoch or leader epoch.
 type proposer struct {
 	cfg       *Config
 	partition *partitionState

@@ -92,7 +92,7 @@ var isrMutants = []overlay{
 			return p.pending == nil
 		`,
 	},
-	{
+	{ // Rare. -seed=743 catches it in the first schedule, until the simulation changes.
 		name: "refusal-settles", mistake: "a rejected retry resolves a proposal whose earlier attempt can still be committed", within: 30000,
 		file: "pkg/replication/proposal.go", from: "if p.pending.outcomeUnknown {", to: "if false {",
 	},
