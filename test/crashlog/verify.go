@@ -186,7 +186,7 @@ func agrees(l *log.Log, h *history, found []entry, rng *rand.Rand, lookUps int, 
 
 // timeAgrees compares a look-up by time with all records.
 func timeAgrees(l *log.Log, found []entry, ts int64) error {
-	got, ok, err := l.OffsetForTimestamp(ts)
+	got, ok, err := l.OffsetForTimestamp(ts, nil)
 	if err != nil {
 		return fmt.Errorf("look-up of time %d: %w", ts, err)
 	}

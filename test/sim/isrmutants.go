@@ -138,7 +138,7 @@ var isrMutants = []overlay{
 	},
 	{
 		name: "deleted-batches-stay", mistake: "a follower appends a lower epoch after the batches that it has deleted", within: 10000,
-		file: "internal/storage/log/logstart.go", from: "return l.dropDeleted()", to: "return nil",
+		file: "internal/storage/log/follower.go", from: "return l.dropDeleted()", to: "return nil",
 		also: []sourceoverlay.Edit{{File: "internal/storage/log/check.go", From: " && expected > c.start", To: ""}},
 	},
 	{

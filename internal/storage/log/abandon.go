@@ -15,7 +15,7 @@ type Abandoning struct {
 // BeginAbandon prevents further maintenance. Afterwards the owner may call only Abandon, and the EndFlush, EndChores,
 // EndScrub or EndClean of work in progress.
 func (l *Log) BeginAbandon() *Abandoning {
-	a := &Abandoning{&l.syncs, l.maintenance, fmt.Errorf("log %s: %w", l.dir, ErrClosed)}
+	a := &Abandoning{&l.flusher.syncs, l.maintainer.maintenance, fmt.Errorf("log %s: %w", l.dir, ErrClosed)}
 	if a.maintenance != nil {
 		a.maintenance.stopped.Store(true)
 	}
@@ -25,11 +25,9 @@ func (l *Log) BeginAbandon() *Abandoning {
 // Over reports whether Wait would return immediately. Like Wait, it fails any flush that has not reached the disk yet,
 // which could otherwise start between the 2 calls.
 func (a *Abandoning) Over() bool {
-	if !a.syncs.mu.TryLock() {
+	if !a.syncs.tryFail(a.closed) {
 		return false
 	}
-	a.syncs.err = a.closed
-	a.syncs.mu.Unlock()
 	if a.maintenance == nil {
 		return true
 	}
@@ -43,9 +41,7 @@ func (a *Abandoning) Over() bool {
 // Wait returns when nothing writes to the directory any more. A flush that has not started yet fails. It blocks on the
 // disk, and does not need the owner's lock.
 func (a *Abandoning) Wait() {
-	a.syncs.mu.Lock()
-	a.syncs.err = a.closed
-	a.syncs.mu.Unlock()
+	a.syncs.fail(a.closed)
 	if a.maintenance != nil {
 		a.maintenance.stop()
 	}
@@ -59,7 +55,7 @@ func (l *Log) Abandon() {
 	}
 	a := l.BeginAbandon()
 	a.Wait()
-	l.stopMaintenance()
+	l.maintainer.stop()
 	for _, s := range l.segments {
 		s.drop()
 	}

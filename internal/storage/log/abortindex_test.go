@@ -108,7 +108,7 @@ func TestLookupsAndTruncationsSpanTheBlocksOfAnAbortIndex(t *testing.T) {
 	if err := errors.Join(err, vfs.WriteFile(m, firstAbortIndex, spoiled, true)); err != nil {
 		t.Fatal(err)
 	}
-	if found, _, err := l.searchAborts(0, 2, MaxAbortsPerRead); err != nil || len(found) != 2 || found[1].ProducerID != 2 {
+	if found, _, err := l.abortFinder.search(0, 2, MaxAbortsPerRead); err != nil || len(found) != 2 || found[1].ProducerID != 2 {
 		t.Errorf("found %v, %v", found, err)
 	}
 	if err := vfs.WriteFile(m, firstAbortIndex, intact, true); err != nil {
@@ -120,7 +120,7 @@ func TestLookupsAndTruncationsSpanTheBlocksOfAnAbortIndex(t *testing.T) {
 			t.Fatal(err)
 		}
 		mustMark(t, l, batch.Marker{ProducerID: 2})
-		if found, _, err := l.searchAborts(0, l.EndOffset(), aborts); err != nil || len(found) != kept+1 {
+		if found, _, err := l.abortFinder.search(0, l.EndOffset(), aborts); err != nil || len(found) != kept+1 {
 			t.Errorf("found %d aborts after keeping %d and adding 1: %v", len(found), kept, err)
 		}
 	}

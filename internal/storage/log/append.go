@@ -5,9 +5,23 @@ import (
 	"fmt"
 	"math"
 
+	"github.com/highwater-io/highwater/internal/storage/log/internal/producerstate"
 	"github.com/highwater-io/highwater/pkg/batch"
 	"github.com/highwater-io/highwater/pkg/ident"
 )
+
+var (
+	// ErrOutOfOrderSequence reports that a producer's batch does not follow its last one. Kafka:
+	// OUT_OF_ORDER_SEQUENCE_NUMBER (45).
+	ErrOutOfOrderSequence = producerstate.ErrOutOfOrderSequence
+	// ErrProducerFenced reports that a producer has been replaced by one with a higher epoch. Kafka:
+	// INVALID_PRODUCER_EPOCH (47).
+	ErrProducerFenced = producerstate.ErrProducerFenced
+)
+
+// ErrTransactionOpen reports a batch that is not transactional although its producer has an open transaction. Kafka:
+// INVALID_TXN_STATE (48).
+var ErrTransactionOpen = producerstate.ErrTransactionOpen
 
 // AppendInfo describes the result of an append.
 type AppendInfo struct {
@@ -24,8 +38,28 @@ type AppendInfo struct {
 	Duplicate bool
 }
 
+func duplicateOf(b producerstate.Batch) AppendInfo {
+	return AppendInfo{First: b.First, Last: b.Last, MaxTimestamp: b.Timestamp, Duplicate: true}
+}
+
 // End is the log's end after the append.
 func (i AppendInfo) End() ident.Offset { return i.Last + 1 }
+
+// appender validates batches, assigns their offsets and writes them to the active segment. The owner's lock guards it.
+//
+// Invariant: a batch is published to readers only after the producer state, abort index, leader epochs and offset index
+// include it.
+type appender struct {
+	*store
+	producers    *producerstate.State
+	replayer     *replayer
+	flusher      *flusher
+	maintainer   *maintainer
+	leaderEpochs *leaderEpochs
+	roller       *roller
+
+	headers []batch.Header // of the batches that are being appended; reused by the next append
+}
 
 // AppendAsLeader appends complete batches with one write. It sets their offsets, the leader epoch and, with
 // Settings.LogAppendTime, their timestamp in place. It verifies each checksum once, but no record; see AppendValidated.
@@ -33,50 +67,50 @@ func (i AppendInfo) End() ident.Offset { return i.Last + 1 }
 // ErrProducerFenced or AppendInfo.Duplicate.
 //
 // batch.ErrCorrupt, batch.ErrTruncated, ErrTooLarge and the producer errors leave the log as it was.
-func (l *Log) AppendAsLeader(batches []byte, epoch ident.Epoch) (AppendInfo, error) {
-	if err := l.parse(batches); err != nil {
+func (ap *appender) AppendAsLeader(batches []byte, epoch ident.Epoch) (AppendInfo, error) {
+	if err := ap.parse(batches); err != nil {
 		return AppendInfo{}, err
 	}
-	return l.appendParsed(batches, epoch)
+	return ap.appendParsed(batches, epoch)
 }
 
 // AppendValidated is AppendAsLeader for a batch whose checksum and timestamps need no further verification.
-func (l *Log) AppendValidated(valid batch.Validated, epoch ident.Epoch) (AppendInfo, error) {
+func (ap *appender) AppendValidated(valid batch.Validated, epoch ident.Epoch) (AppendInfo, error) {
 	switch {
-	case l.err != nil:
-		return AppendInfo{}, l.err
+	case ap.err != nil:
+		return AppendInfo{}, ap.err
 	case len(valid.Bytes()) == 0:
-		return AppendInfo{}, fmt.Errorf("log %s: append: %w", l.dir, batch.ErrTruncated)
+		return AppendInfo{}, fmt.Errorf("log %s: append: %w", ap.dir, batch.ErrTruncated)
 	}
-	l.headers = append(l.headers[:0], valid.Header())
-	info, err := l.appendParsed(valid.Bytes(), epoch)
+	ap.headers = append(ap.headers[:0], valid.Header())
+	info, err := ap.appendParsed(valid.Bytes(), epoch)
 	if err == nil && !info.Duplicate {
-		l.trustTimestamps(info)
+		ap.trustTimestamps(info)
 	}
 	return info, err
 }
 
 // AppendAsCoordinator is AppendAsLeader for batches that the broker itself has built. They may be markers, and their
 // producers are not checked: the offsets of a transaction have no sequence numbers.
-func (l *Log) AppendAsCoordinator(batches []byte, epoch ident.Epoch) (AppendInfo, error) {
-	if err := l.parse(batches); err != nil {
+func (ap *appender) AppendAsCoordinator(batches []byte, epoch ident.Epoch) (AppendInfo, error) {
+	if err := ap.parse(batches); err != nil {
 		return AppendInfo{}, err
 	}
-	if err := l.lowerEpoch(epoch); err != nil {
+	if err := ap.leaderEpochs.acceptLower(epoch); err != nil {
 		return AppendInfo{}, err
 	}
-	info, err := l.stampAndWrite(batches, epoch)
+	info, err := ap.stampAndWrite(batches, epoch)
 	if err == nil {
-		l.trustTimestamps(info)
+		ap.trustTimestamps(info)
 	}
 	return info, err
 }
 
 // trustTimestamps records that the headers of the batches that were just appended have the right timestamps.
-func (l *Log) trustTimestamps(info AppendInfo) {
-	a := l.active()
+func (ap *appender) trustTimestamps(info AppendInfo) {
+	a := ap.active()
 	pos := a.size - int64(info.Bytes)
-	for _, h := range l.headers {
+	for _, h := range ap.headers {
 		if prefix := a.times.verified(); prefix.bytes == pos {
 			a.times.extend(prefix, h, pos, h.MaxTimestamp)
 		}
@@ -84,29 +118,20 @@ func (l *Log) trustTimestamps(info AppendInfo) {
 	}
 }
 
-// lowerEpoch accepts a leader epoch below the latest. A replica assigns only a higher one when it is elected, so the
-// latest has a wrong digit.
-func (l *Log) lowerEpoch(epoch ident.Epoch) error {
-	if latest, ok := l.epochs.Latest(); ok && epoch < latest {
-		return l.AssignEpoch(epoch)
-	}
-	return nil
-}
-
 // appendParsed is AppendAsLeader for the batches that l.headers describe.
-func (l *Log) appendParsed(batches []byte, epoch ident.Epoch) (AppendInfo, error) {
-	if err := l.lowerEpoch(epoch); err != nil {
+func (ap *appender) appendParsed(batches []byte, epoch ident.Epoch) (AppendInfo, error) {
+	if err := ap.leaderEpochs.acceptLower(epoch); err != nil {
 		return AppendInfo{}, err
 	}
-	earlier, found, err := l.producers.CheckAll(l.headers)
+	earlier, found, err := ap.producers.CheckAll(ap.headers)
 	if errors.Is(err, ErrOutOfOrderSequence) {
-		more, failed := l.producers.Recall(l.headers, &l.replayer)
+		more, failed := ap.producers.Recall(ap.headers, ap.replayer)
 		if failed != nil {
-			return AppendInfo{}, l.poison("read a producer's earlier batches", failed)
+			return AppendInfo{}, ap.poison("read a producer's earlier batches", failed)
 		}
-		forgot := l.producers.ForgetOutdated(l.headers, &l.replayer)
+		forgot := ap.producers.ForgetOutdated(ap.headers, ap.replayer)
 		if forgot || more {
-			earlier, found, err = l.producers.CheckAll(l.headers)
+			earlier, found, err = ap.producers.CheckAll(ap.headers)
 		}
 	}
 	if found || err != nil {
@@ -115,23 +140,23 @@ func (l *Log) appendParsed(batches []byte, epoch ident.Epoch) (AppendInfo, error
 			info = duplicateOf(earlier)
 		}
 		info.LogAppendTime = -1
-		if l.cfg.LogAppendTime {
+		if ap.cfg.LogAppendTime {
 			info.LogAppendTime = info.MaxTimestamp
 		}
 		return info, err
 	}
-	return l.stampAndWrite(batches, epoch)
+	return ap.stampAndWrite(batches, epoch)
 }
 
 // stampAndWrite gives the batches of l.headers their offsets, epoch and append time, and writes them.
-func (l *Log) stampAndWrite(batches []byte, epoch ident.Epoch) (AppendInfo, error) {
+func (ap *appender) stampAndWrite(batches []byte, epoch ident.Epoch) (AppendInfo, error) {
 	stamp := int64(-1)
-	if l.cfg.LogAppendTime && l.cfg.WallMillis != nil {
-		stamp = l.cfg.WallMillis()
+	if ap.cfg.LogAppendTime && ap.cfg.WallMillis != nil {
+		stamp = ap.cfg.WallMillis()
 	}
-	next, pos := l.active().next, 0
-	for i := range l.headers {
-		h := &l.headers[i]
+	next, pos := ap.active().next, 0
+	for i := range ap.headers {
+		h := &ap.headers[i]
 		h.BaseOffset, h.LeaderEpoch = next, epoch
 		batch.SetBaseOffset(batches[pos:], next)
 		batch.SetLeaderEpoch(batches[pos:], epoch)
@@ -142,65 +167,24 @@ func (l *Log) stampAndWrite(batches []byte, epoch ident.Epoch) (AppendInfo, erro
 			batch.ClearLogAppendTime(batches[pos:], h) // only the leader may set that attribute
 		}
 		if h.NextOffset() <= next {
-			return AppendInfo{}, fmt.Errorf("log %s: offset overflow at %d", l.dir, next)
+			return AppendInfo{}, fmt.Errorf("log %s: offset overflow at %d", ap.dir, next)
 		}
 		next = h.NextOffset()
 		pos += h.Size()
 	}
-	info, err := l.write(batches)
+	info, err := ap.write(batches)
 	info.LogAppendTime = stamp
 	return info, err
 }
 
-// AppendAsFollower appends the leader's batches unchanged, with one write unless they span more offsets than a segment
-// can. It verifies their checksums, and returns ErrNotContiguous unless they continue the log with rising offsets and
-// epochs. Compaction gaps are allowed, except in the metadata log (Config.StopOnCorruption). An empty log also accepts
-// a batch that begins before its start, because the leader's log start can lie within a batch.
-func (l *Log) AppendAsFollower(batches []byte) (AppendInfo, error) {
-	if err := l.parse(batches); err != nil {
-		return AppendInfo{}, err
-	}
-	next := l.active().next
-	latest, _ := l.epochs.Latest()
-	first, gaps := l.headers[0], false
-	empty := l.start == next
-	if empty && first.LastOffset() >= next {
-		next = min(next, first.BaseOffset)
-	}
-	for _, h := range l.headers {
-		if !l.gaps.mayFollow(h.BaseOffset, next) {
-			return AppendInfo{}, fmt.Errorf("log %s: %w: batch at offset %d, the log ends at %d",
-				l.dir, ErrNotContiguous, h.BaseOffset, next)
-		}
-		if h.LeaderEpoch < latest {
-			return AppendInfo{}, fmt.Errorf("log %s: %w: batch at offset %d has leader epoch %d, after epoch %d",
-				l.dir, ErrNotContiguous, h.BaseOffset, h.LeaderEpoch, latest)
-		}
-		gaps = gaps || h.BaseOffset > next
-		next, latest = h.NextOffset(), h.LeaderEpoch
-	}
-	if gaps {
-		if err := l.gaps.record(); err != nil {
-			return AppendInfo{}, err
-		}
-		l.producers.MissedBelow(next)
-	}
-	if empty {
-		if err := l.prepareEmpty(first, batches); err != nil {
-			return AppendInfo{}, err
-		}
-	}
-	return l.writeParts(batches)
-}
-
 // writeParts calls write as often as needed: in a compacted log, adjacent batches can be further apart than one
 // segment's offsets reach.
-func (l *Log) writeParts(batches []byte) (AppendInfo, error) {
-	all := l.headers
-	defer func() { l.headers = all }()
+func (ap *appender) writeParts(batches []byte) (AppendInfo, error) {
+	all := ap.headers
+	defer func() { ap.headers = all }()
 	var sum AppendInfo
-	for done := 0; done < len(all); done += len(l.headers) {
-		a := l.active()
+	for done := 0; done < len(all); done += len(ap.headers) {
+		a := ap.active()
 		base := a.base
 		if all[done].LastOffset()-base > math.MaxInt32 {
 			base = a.next // where the next segment will begin
@@ -210,8 +194,8 @@ func (l *Log) writeParts(batches []byte) (AppendInfo, error) {
 			size += all[done+n].Size()
 			n++
 		}
-		l.headers = all[done : done+n]
-		info, err := l.write(batches[:size])
+		ap.headers = all[done : done+n]
+		info, err := ap.write(batches[:size])
 		if err != nil {
 			return AppendInfo{}, err
 		}
@@ -227,75 +211,101 @@ func (l *Log) writeParts(batches []byte) (AppendInfo, error) {
 }
 
 // parse splits batches into l.headers and checks each of them.
-func (l *Log) parse(batches []byte) error {
-	if l.err != nil {
-		return l.err
+func (ap *appender) parse(batches []byte) error {
+	if ap.err != nil {
+		return ap.err
 	}
-	l.headers = l.headers[:0]
+	ap.headers = ap.headers[:0]
 	if len(batches) > math.MaxInt32 {
-		return fmt.Errorf("log %s: %w: %d bytes", l.dir, ErrTooLarge, len(batches))
+		return fmt.Errorf("log %s: %w: %d bytes", ap.dir, ErrTooLarge, len(batches))
 	}
-	for rest := batches; len(rest) > 0 || len(l.headers) == 0; {
+	for rest := batches; len(rest) > 0 || len(ap.headers) == 0; {
 		one, after, h, err := batch.Next(rest)
 		if err == nil {
 			err = batch.VerifyCRC(one, h)
 		}
 		if err != nil {
-			return fmt.Errorf("log %s: append: %w", l.dir, err)
+			return fmt.Errorf("log %s: append: %w", ap.dir, err)
 		}
-		l.headers = append(l.headers, h)
+		ap.headers = append(ap.headers, h)
 		rest = after
 	}
 	return nil
 }
 
 // write appends the batches that l.headers describe.
-func (l *Log) write(batches []byte) (AppendInfo, error) {
-	first, last := l.headers[0], l.headers[len(l.headers)-1]
+func (ap *appender) write(batches []byte) (AppendInfo, error) {
+	first, last := ap.headers[0], ap.headers[len(ap.headers)-1]
 	info := AppendInfo{
 		First: first.BaseOffset, Last: last.LastOffset(),
-		Batches: len(l.headers), Bytes: len(batches),
+		Batches: len(ap.headers), Bytes: len(batches),
 		MaxTimestamp: -1, LogAppendTime: -1,
 	}
-	for i := range l.headers {
-		info.MaxTimestamp = max(info.MaxTimestamp, l.headers[i].MaxTimestamp)
+	for i := range ap.headers {
+		info.MaxTimestamp = max(info.MaxTimestamp, ap.headers[i].MaxTimestamp)
 	}
-	if err := l.admitEpoch(first.LeaderEpoch); err != nil {
+	if err := ap.leaderEpochs.admit(first.LeaderEpoch); err != nil {
 		return AppendInfo{}, err
 	}
-	if err := l.rollFor(int64(len(batches)), info.Last, max(info.MaxTimestamp, headerTimestamp(last))); err != nil {
+	if err := ap.roller.rollFor(int64(len(batches)), info.Last, max(info.MaxTimestamp, headerTimestamp(last))); err != nil {
 		return AppendInfo{}, err
 	}
-	a := l.active()
+	a := ap.active()
 	if last.LastOffset()-a.base > math.MaxInt32 {
 		return AppendInfo{}, fmt.Errorf("log %s: %w: offsets %d to %d",
-			l.dir, ErrTooLarge, first.BaseOffset, last.LastOffset())
+			ap.dir, ErrTooLarge, first.BaseOffset, last.LastOffset())
 	}
 	if n, err := a.file().WriteAt(batches, a.size); err != nil || n != len(batches) {
 		if err == nil {
 			err = errors.New("short write")
 		}
-		return AppendInfo{}, l.poison("write", err)
+		return AppendInfo{}, ap.poison("write", err)
 	}
 	a.dirty = true
 	if a.size == 0 {
-		a.firstTS, a.firstKnown = headerTimestamp(first), true
+		a.firstTS = headerTimestamp(first)
+		a.firstKnown = true
 	}
-	l.unflushedBytes += int64(len(batches))
+	ap.flusher.appended(len(batches))
 	x := a.loaded.Load()
-	if err := l.updateProducers(batches); err != nil {
-		return AppendInfo{}, l.poison("transaction marker", err)
+	if err := ap.updateProducers(batches); err != nil {
+		return AppendInfo{}, ap.poison("transaction marker", err)
 	}
 	pos := a.size
-	for _, h := range l.headers {
+	for _, h := range ap.headers {
 		// No epoch begins below the log start: recovery would take that as evidence against the checkpointed start.
-		if l.epochs.Assign(h.LeaderEpoch, max(h.BaseOffset, l.start)) {
-			l.epochsChanged()
+		if ap.epochs.Assign(h.LeaderEpoch, max(h.BaseOffset, ap.start)) {
+			ap.epochsChanged()
 		}
 		a.note(x, h, pos)
-		l.tail = l.tail.with(h.BaseOffset, pos)
+		ap.tail = ap.tail.with(h.BaseOffset, pos)
 		pos += int64(h.Size())
 	}
-	l.publish(false)
-	return info, l.settle()
+	ap.publish(false)
+	return info, ap.maintainer.settle()
+}
+
+// AppendMarker appends a transaction marker as the leader. The errors of batch.Marker.Check leave the log as it was.
+// nowMs is in ms since 1970.
+func (ap *appender) AppendMarker(m batch.Marker, epoch ident.Epoch, nowMs int64) (AppendInfo, error) {
+	marked, err := ap.producers.CheckMarker(m)
+	if err != nil {
+		return AppendInfo{}, err
+	}
+	info, err := ap.AppendAsCoordinator(m.Batch(nowMs), epoch)
+	if err == nil {
+		ap.producers.SetMarked(m.ProducerID, marked)
+	}
+	return info, err
+}
+
+// updateProducers applies the batches that were just written, which l.headers describe.
+func (ap *appender) updateProducers(batches []byte) error {
+	aborts, err := ap.producers.Append(ap.headers, batches)
+	if err != nil || len(aborts) == 0 {
+		return err
+	}
+	a := ap.active()
+	ap.dirDirty = ap.dirDirty || a.aborts.Empty()
+	return a.aborts.Append(aborts)
 }

@@ -22,7 +22,7 @@ func TestTombstoneStaysForItsRetentionAfterTheRunThatRemovedWhatItDeletes(t *tes
 	if got := keysAt(t, l); got[0] != "" || got[2] != "a=" || got[1] != "a'=1" {
 		t.Fatalf("%v", got)
 	}
-	at, ok, err := l.OffsetForTimestamp(1002) // timestamps are what they were
+	at, ok, err := l.OffsetForTimestamp(1002, nil) // timestamps are what they were
 	if err != nil || !ok || at.Offset != 2 || at.Timestamp != 1003 {
 		t.Fatalf("%+v, %v, %v", at, ok, err)
 	}
@@ -74,7 +74,7 @@ func TestEmptiedBatchesHaveNoTimestampAndDoNotHoldUpRetention(t *testing.T) {
 	if got := l.Segments(); len(got) != 3 {
 		t.Fatalf("segments %v", got)
 	}
-	if at, ok, err := l.MaxTimestamp(l.EndOffset()); err != nil || !ok || at.Offset != 1 || at.Timestamp != 5000 {
+	if at, ok, err := l.MaxTimestamp(l.EndOffset(), nil); err != nil || !ok || at.Offset != 1 || at.Timestamp != 5000 {
 		t.Fatalf("%+v, %v, %v", at, ok, err)
 	}
 	if n, _, err := l.DeleteOldSegments(6000, Limits{Ms: 2000, Bytes: -1}, 2); n != 1 || err != nil {
@@ -98,11 +98,11 @@ func TestTimestampLookupSkipsAnEmptiedBatch(t *testing.T) {
 		t.Fatalf("segments %v, want the two in one", got)
 	}
 	for ts, want := range map[int64]ident.Offset{3500: 1, 4000: 1, 4500: 3, 5000: 3} {
-		if at, ok, err := l.OffsetForTimestamp(ts); err != nil || !ok || at.Offset != want {
+		if at, ok, err := l.OffsetForTimestamp(ts, nil); err != nil || !ok || at.Offset != want {
 			t.Errorf("time %d: %+v, %v, %v; want offset %d", ts, at, ok, err, want)
 		}
 	}
-	if at, ok, err := l.OffsetForTimestamp(5001); err != nil || ok {
+	if at, ok, err := l.OffsetForTimestamp(5001, nil); err != nil || ok {
 		t.Errorf("time 5001: %+v, %v, %v", at, ok, err)
 	}
 }

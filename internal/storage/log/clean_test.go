@@ -127,7 +127,7 @@ func TestReadersMayRunDuringCompaction(t *testing.T) {
 				raw, o = rest, h.NextOffset()
 			}
 		}
-		_, ok, err := l.OffsetForTimestamp(1000)
+		_, ok, err := l.OffsetForTimestamp(1000, nil)
 		if err == nil && !ok {
 			err = errors.New("no record by its timestamp")
 		}

@@ -31,7 +31,7 @@ func (l *Log) CleanOffset() ident.Offset { return l.compactor.clean }
 // CleanState reports how dirty the log is below upTo, the high watermark. It belongs to the owner. nowMs is in ms since
 // 1970.
 func (l *Log) CleanState(nowMs int64, upTo ident.Offset) (CleanState, error) {
-	return l.compactor.state(nowMs, upTo, func(s *segment) (bool, error) { return l.pastMaxLag(s, nowMs, upTo) })
+	return l.compactor.state(nowMs, upTo, func(s *segment) (bool, error) { return l.roller.pastMaxLag(s, nowMs, upTo) })
 }
 
 // CompactionAwaitsFlush reports whether only a flush of the latest markers would let compaction pass more sealed
@@ -41,44 +41,10 @@ func (l *Log) CompactionAwaitsFlush() bool {
 	return l.Compacted() && l.indexHolding(p.FlushedStable()) < l.indexHolding(p.StableAtEnd(l.active().next))
 }
 
-// RollForCompaction seals the active segment if its first batch is committed and older than MaxLagMs. It does not wait
-// for the whole segment to be committed: under steady writes, a follower's high watermark never reaches its log end.
-// upTo is the high watermark, and nowMs is in ms since 1970. It belongs to the owner.
-func (l *Log) RollForCompaction(nowMs int64, upTo ident.Offset) error {
-	if l.err != nil || !l.cfg.Compaction.Enabled {
-		return l.err
-	}
-	late, err := l.pastMaxLag(l.active(), nowMs, upTo)
-	if err != nil {
-		return l.poison("age of the segment", err)
-	}
-	if !late {
-		return nil
-	}
-	return l.Roll()
-}
-
-// pastMaxLag reports whether a segment's first batch is committed and older than MaxLagMs. A batch without a timestamp
-// ages from the time when its segment was opened.
-func (l *Log) pastMaxLag(s *segment, nowMs int64, upTo ident.Offset) (bool, error) {
-	maxLag := l.cfg.Compaction.MaxLagMs
-	if maxLag == 0 || s.size == 0 || s.base >= upTo {
-		return false, nil
-	}
-	first, err := l.firstTimestamp(s)
-	if err != nil {
-		return false, s.readError(err)
-	}
-	if first < 0 && l.cfg.WallMillis != nil {
-		first = s.openedMs
-	}
-	return first >= 0 && nowMs-first > maxLag, nil
-}
-
 // BeginClean prepares a compaction of what lies below upTo, the high watermark, and below the last stable offset. It
 // returns nil if nothing is dirty, whatever the ratio, or if a run is in progress. nowMs is in ms since 1970.
 func (l *Log) BeginClean(nowMs int64, upTo ident.Offset, options CleanOptions) (*Clean, error) {
-	return l.compactor.begin(nowMs, upTo, options, l.abortedBetween)
+	return l.compactor.begin(nowMs, upTo, options, l.abortFinder.between)
 }
 
 // CommitClean swaps in the groups that Step has written. It discards a group that retention has shortened in the
@@ -98,14 +64,14 @@ func (l *Log) installGroup(c *Clean, g *cleanedGroup) error {
 	// A transaction that is open in an earlier snapshot would continue with batches that are no longer transactional,
 	// which Kafka rejects, and its marker may go.
 	if g.settled {
-		if err := l.secureSnapshot(end); err != nil {
+		if err := l.flusher.secureSnapshot(end); err != nil {
 			return err
 		}
 		if err := l.producers.RemoveSnapshotsBelow(end); err != nil {
 			return err
 		}
 	}
-	if err := l.completeSeals(end); err != nil {
+	if err := l.seals.complete(end); err != nil {
 		return err
 	}
 	if err := l.compactor.swap(g); err != nil {
@@ -114,7 +80,7 @@ func (l *Log) installGroup(c *Clean, g *cleanedGroup) error {
 	if err := l.producers.RemoveStraySnapshots(l.isBase); err != nil {
 		return err
 	}
-	return l.settle()
+	return l.maintainer.settle()
 }
 
 // EndClean ends a run with the error of its last step, and commits what is staged if there is none. done reports that
@@ -125,7 +91,7 @@ func (l *Log) EndClean(c *Clean, runErr error) (done bool, err error) {
 	if runErr != nil {
 		broken, err := l.compactor.failed(c, runErr)
 		if broken != nil {
-			err = l.repairAborts(broken)
+			err = l.abortFinder.repair(broken)
 		}
 		return false, err
 	}

@@ -272,11 +272,11 @@ func TestTimestampAfterCorruptionIsNotGuessed(t *testing.T) {
 	l, _ := mustOpen(t, m, flushedSmall())
 	scrubAll(t, l)
 	d := l.Damage()[0]
-	if _, _, err := l.OffsetForTimestamp(1000 + int64(d.From)); !errors.Is(err, ErrCorrupt) {
+	if _, _, err := l.OffsetForTimestamp(1000+int64(d.From), nil); !errors.Is(err, ErrCorrupt) {
 		t.Fatalf("a record that is damaged: %v", err)
 	}
 	for _, o := range []ident.Offset{d.From - 1, d.To + 1} {
-		if got, ok, err := l.OffsetForTimestamp(1000 + int64(o)); err != nil || !ok || got.Offset != o {
+		if got, ok, err := l.OffsetForTimestamp(1000+int64(o), nil); err != nil || !ok || got.Offset != o {
 			t.Fatalf("%d: %+v, %v, %v", o, got, ok, err)
 		}
 	}
@@ -389,7 +389,7 @@ func TestFileThatLostItsEndMeanwhileIsCorruption(t *testing.T) {
 		t.Fatalf("not found: %v", l.Damage())
 	}
 	readIntact(t, l)
-	if got, ok, err := l.MaxTimestamp(40); err != nil || !ok || got.Offset != 39 {
+	if got, ok, err := l.MaxTimestamp(40, nil); err != nil || !ok || got.Offset != 39 {
 		t.Fatalf("%+v, %v, %v", got, ok, err)
 	}
 	// The age of the lost records is unknown, so their segment expires with the next one.
@@ -416,10 +416,10 @@ func TestFileThatIsGoneMeanwhileHoldsNothingUp(t *testing.T) {
 		t.Fatal("not found")
 	}
 	wantLost(t, "gone", l, 0, segments[1])
-	if got, ok, err := l.OffsetForTimestamp(1000 + int64(segments[1]) + 1); err != nil || !ok || got.Offset != segments[1]+1 {
+	if got, ok, err := l.OffsetForTimestamp(1000+int64(segments[1])+1, nil); err != nil || !ok || got.Offset != segments[1]+1 {
 		t.Fatalf("%+v, %v, %v", got, ok, err)
 	}
-	if got, ok, err := l.MaxTimestamp(40); err != nil || !ok || got.Offset != 39 {
+	if got, ok, err := l.MaxTimestamp(40, nil); err != nil || !ok || got.Offset != 39 {
 		t.Fatalf("%+v, %v, %v", got, ok, err)
 	}
 	mustTruncate(t, l, 39)

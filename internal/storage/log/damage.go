@@ -2,12 +2,6 @@ package log
 
 import "github.com/highwater-io/highwater/pkg/ident"
 
-// Damage returns the corrupt ranges in offset order. Like Read it needs no lock.
-func (l *Log) Damage() []Damage { return l.corruptRanges() }
-
-// Damaged reports whether any record is corrupt.
-func (l *Log) Damaged() bool { return len(l.Damage()) > 0 }
-
 // Suspect has the segment that a CorruptError names checked first. It returns false if the log no longer has that
 // segment.
 func (l *Log) Suspect(err error) bool { return l.corruption.suspect(err) }
@@ -29,7 +23,7 @@ func (l *Log) BeginScrub(limitBytes int64) *Scrub { return l.corruption.beginScr
 
 // EndScrub records the result of Run. found reports new corruption.
 func (l *Log) EndScrub(s *Scrub, runErr error) (found bool, err error) {
-	return l.corruption.endScrub(s, runErr, l.repairAborts)
+	return l.corruption.endScrub(s, runErr, l.abortFinder.repair)
 }
 
 // Refilling returns the range that must be replicated again, if there is one.
@@ -63,7 +57,7 @@ func (l *Log) Quarantine() (Quarantined, error) {
 		return Quarantined{}, err
 	}
 	q := Quarantined{Refill: *l.corruption.toReplicate}
-	if err := l.leaveJournal(); err != nil {
+	if err := l.flusher.leaveJournal(); err != nil {
 		return q, err
 	}
 	if err := l.lower(end, l.start); err != nil {
@@ -71,10 +65,10 @@ func (l *Log) Quarantine() (Quarantined, error) {
 	}
 	l.truncations++
 	gone := l.segments[keep:]
-	if err := l.completeSeals(gone[0].base); err != nil {
+	if err := l.seals.complete(gone[0].base); err != nil {
 		return q, err
 	}
-	l.cancelSeals(gone[0].base)
+	l.seals.cancel(gone[0].base)
 	if keep > 0 {
 		// A segment records the offsets that are missing after it, and those are about to be fetched again.
 		l.segments[keep-1].setDamage(nil)
@@ -109,7 +103,7 @@ func (l *Log) Quarantine() (Quarantined, error) {
 		return q, l.poison("rebuild producer state", err)
 	}
 	l.epochs.TruncateFromEnd(end)
-	if err := l.writeEpochs(); err != nil {
+	if err := l.leaderEpochs.checkpoint(); err != nil {
 		return q, err
 	}
 	return q, l.corruption.save()

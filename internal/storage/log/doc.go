@@ -2,47 +2,80 @@
 // time indexes, aborted transactions, leader epochs, producer state and checkpoints. It also implements recovery,
 // retention, compaction and checksum scans.
 //
-// The owner of a [Log] serializes writes with its own lock. Read, StartOffset, EndOffset and FlushedOffset may run
-// concurrently with writes, because they use an immutable view that each change replaces. All I/O uses explicit
-// positions, without mmap. Sealed segments and their indexes are opened on demand, within the limits of [Files].
+// The owner of a [Log] serializes writes with its own lock. Reads use an immutable view that each change replaces, and
+// need no lock. Slow work has 3 steps, of which the second runs outside the lock: BeginFlush, Sync and EndFlush, and
+// likewise background maintenance ([Chores]), compaction ([Clean]), splits ([Split]) and checksum scans ([Scrub]). All
+// I/O uses explicit positions, without mmap. Sealed segments are opened on demand, within the limits of [Files].
 //
-// Rolls, truncation and retention defer their slow work to background maintenance ([Chores]), which the owner may run
-// outside its lock.
+// # States
 //
-// A record is durable once Flush has returned a higher offset. After a failed write or sync, the state of the disk is
-// unknown, so every later write returns that first error.
+// A log is open, poisoned or closed. After a failed write or sync, the state of the disk is unknown. The log is then
+// poisoned: every later write returns that first error, and only Open can recover it.
+//
+// A segment is active, sealed or dropped:
+//
+//	active  --roll-->  sealed  --retention, compaction, split-->  dropped  --last reader gone-->  unlinked
+//	   ^                 |
+//	   +---truncation----+
+//
+// # Invariants
+//
+//  1. Log start offset <= log end offset, and flushed offset <= log end offset. The records below the flushed offset
+//     survive a crash, with their leader epochs and aborted transactions.
+//  2. Each segment begins where the previous one ends, even after compaction, so that a lost file is detected. Only the
+//     last one is appended to.
+//  3. Offsets and leader epochs never fall from one batch to the next. Only compaction leaves gaps.
+//  4. A change is published to readers before any file is removed or truncated.
+//  5. A checkpoint never claims more than the disk holds: it is lowered before a truncation, and raised after a flush.
+//  6. A read returns the right batches or [ErrCorrupt]. It leaves their checksums to the client, and verifies the header
+//     fields that those omit (readcheck.go).
+//
+// # Example
+//
+// A leader in epoch 4 has one segment, 0.log, with offsets 0 to 99, all flushed.
+//
+//	Event                                Start  Flushed  End  Files
+//	AppendAsLeader, 20 records           0      100      120  0.log is full and sealed; 100.log is created
+//	Flush                                0      120      120  0.index, 100.snapshot and both segments are synced
+//	AppendAsLeader, 10 records           0      120      130  100.log has them, perhaps only in the page cache
+//	host crash, Open                     0      125      125  100.log is scanned, and a torn batch is truncated
+//	Truncate(110), as a follower         0      110      110  the recovery point is lowered, then 100.log is truncated
+//	AppendAsFollower, 30 records         0      110      140  epoch 5 begins at offset 110
+//	DeleteOldSegments                    100    110      140  0.log is renamed, and unlinked when it has no reader
+//	Flush                                100    140      140  the owner may now checkpoint the log start offset
 //
 // # Parts
 //
 // Each part may use only those above it, and none refers to [Log]. A part's fields are assigned only by that part,
-// except for those of segment and store, which all later parts share. test/imports enforces both rules, and lists the
-// files of each part.
+// except for those of the store and its segments, which the later parts share. parts_test.go enforces both rules, and
+// lists the files of each part.
 //
-//	Part                    Owns                                       May touch
-//	internal/abortindex     a segment's N.txnindex and its checksums   nothing else
-//	internal/producerstate  producers, open transactions, N.snapshot   batches, through its History interface
-//	segment                 N.log, its indexes and corrupt ranges      its abort index, and Files
-//	store                   segment list, offsets, epochs, view        segments
-//	compactor               clean offset, run, tombstone-checkpoint    replaces segments; reads producer state
-//	gapRules                the file "gaps"                            reads segments and the clean offset
-//	replayer                no state                                   rebuilds producer state and abort indexes
-//	corruption              scrub, quarantine, damage-checkpoint       marks ranges in segments; uses gapRules
-//	recovery                what it learns during Open                 all of the above, until Open returns
-//	Log                     flushes, journal, seals, maintenance       all of the above
-//
-// Log orders the operations that span parts: append, roll, flush, truncation, retention and quarantine. Where a part
-// needs such an operation, it returns a request or takes a function for the duration of one call.
-//
-// # Reads
-//
-// A read returns ranges of files and leaves their checksums to the client. It verifies the header fields that those omit:
-// see readcheck.go.
+//	Part                    Job                                       Owns
+//	internal/abortindex     aborted transactions of a segment         N.txnindex and its checksums
+//	internal/producerstate  idempotence, open transactions            producer state, N.snapshot
+//	store                   the base of all later parts               segments, offsets, leader epochs, the view
+//	reader                  fetches and lookups without the lock      nothing; it sees only the view
+//	compactor               compaction                                clean offset, the run, tombstone-checkpoint
+//	gapRules                tells compaction from lost records        the file "gaps"
+//	replayer                rebuilds producer state, abort indexes    nothing
+//	corruption              scans and quarantines segments            scan progress, damage-checkpoint
+//	recovery                repairs a directory during Open           what it learns until Open returns
+//	sealQueue               completes sealed segments                 their unwritten indexes and snapshots
+//	flusher                 durability                                flushes in progress, the journal's guard
+//	maintainer              background maintenance                    the run, the next segment's file
+//	leaderEpochs            KIP-101                                   the epochs that the checkpoint still lists
+//	roller                  starts new segments                       nothing
+//	retention               advances the log start offset             nothing
+//	abortFinder             read_committed fetches                    nothing
+//	appender                validates and writes batches              the headers of the current append
+//	Log                     orders operations that span many parts    the parts
 //
 // # Recovery
 //
-// Kafka's checkpoint files have no checksum, so recovery verifies them against the segments. It relies on 2 rules:
-// checkpoints are lowered before a truncation, and a log start offset is checkpointed only after a flush covers it. A
-// leader epoch without records is added to and removed from leader-epoch-checkpoint by the next flush, so a leader
+// Kafka's checkpoint files have no checksum, so recovery verifies them against the segments. It relies on
+// invariant 5.
+//
+// A leader epoch without records is added to and removed from leader-epoch-checkpoint by the next flush, so a leader
 // change of an idle partition does not wait for the disk. If records of a lower epoch arrive before that flush, the
 // file is rewritten first. If DeleteRecords has emptied the partition, its former leader may also have to replace the
 // segment.

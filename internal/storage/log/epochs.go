@@ -2,85 +2,97 @@ package log
 
 import (
 	"fmt"
-	"path/filepath"
 
-	"github.com/highwater-io/highwater/internal/storage/vfs"
 	"github.com/highwater-io/highwater/pkg/epoch"
 	"github.com/highwater-io/highwater/pkg/ident"
 )
 
+// leaderEpochs is Kafka's leader epoch cache (KIP-101). It decides when a change of the store's table must reach
+// leader-epoch-checkpoint before the next flush. The owner's lock guards it.
+//
+// Invariant: the file never lists a higher epoch than that of a later batch in the log.
+type leaderEpochs struct {
+	*store
+	compactor *compactor
+	flusher   *flusher
+
+	droppedEpoch ident.Epoch // the highest epoch that the file may list although it was dropped, or 0
+}
+
 // LatestEpoch is the last leader epoch, ident.UnknownEpoch when there is none.
-func (l *Log) LatestEpoch() ident.Epoch {
-	e, _ := l.epochs.Latest()
+func (le *leaderEpochs) LatestEpoch() ident.Epoch {
+	e, _ := le.epochs.Latest()
 	return e
 }
 
 // EpochEndOffset returns the largest epoch that is not above e, and where it ends; see epoch.Table.EndOffsetFor.
-func (l *Log) EpochEndOffset(e ident.Epoch) (ident.Epoch, ident.Offset, bool) {
-	return l.epochs.EndOffsetFor(e, l.active().next)
+func (le *leaderEpochs) EpochEndOffset(e ident.Epoch) (ident.Epoch, ident.Offset, bool) {
+	return le.epochs.EndOffsetFor(e, le.active().next)
 }
 
 // EpochAt returns the leader epoch in which the record at offset o was written.
-func (l *Log) EpochAt(o ident.Offset) (ident.Epoch, bool) { return l.epochs.EpochAt(o) }
+func (le *leaderEpochs) EpochAt(o ident.Offset) (ident.Epoch, bool) { return le.epochs.EpochAt(o) }
 
 // Epochs returns all leader epochs and where they start.
-func (l *Log) Epochs() []epoch.Entry { return l.epochs.Entries() }
+func (le *leaderEpochs) Epochs() []epoch.Entry { return le.epochs.Entries() }
 
 // AssignEpoch records that leader epoch e starts at the log's end. A new leader calls it before it writes, or
 // back-to-back elections would hide an epoch (KAFKA-7415). It is durable with the next flush, but a restart drops an
 // epoch that has no records.
-func (l *Log) AssignEpoch(e ident.Epoch) error {
-	if l.err != nil {
-		return l.err
+func (le *leaderEpochs) AssignEpoch(e ident.Epoch) error {
+	if le.err != nil {
+		return le.err
 	}
-	if latest, ok := l.epochs.Latest(); ok && e < latest {
+	if latest, ok := le.epochs.Latest(); ok && e < latest {
 		// Entries that only corrupt batches vouch for may have a wrong digit. Their offsets go to the new epoch,
 		// because extending the previous one would hide a follower's divergence. Followers keep their copies of those
 		// batches: they truncate nothing below their leader's corruption.
-		_, from, _ := l.EpochEndOffset(e)
-		if d := l.Damage(); len(d) == 0 || d[len(d)-1].From > from || d[len(d)-1].To < l.active().next {
-			return fmt.Errorf("log %s: leader epoch %d after %d", l.dir, e, latest)
+		_, from, _ := le.EpochEndOffset(e)
+		if d := le.corruptRanges(); len(d) == 0 || d[len(d)-1].From > from || d[len(d)-1].To < le.active().next {
+			return fmt.Errorf("log %s: leader epoch %d after %d", le.dir, e, latest)
 		}
-		l.epochs.TruncateFromEnd(from)
-		l.epochs.Assign(e, from)
-		l.epochsChanged()
-		l.droppedEpoch = max(l.droppedEpoch, latest)
+		le.epochs.TruncateFromEnd(from)
+		le.epochs.Assign(e, from)
+		le.epochsChanged()
+		le.droppedEpoch = max(le.droppedEpoch, latest)
 	}
-	if l.epochs.Assign(e, l.active().next) {
-		l.epochsChanged()
+	if le.epochs.Assign(e, le.active().next) {
+		le.epochsChanged()
 	}
-	return l.compactor.lead()
+	return le.compactor.lead()
 }
 
-// dropEmptyEpochs removes the leader epochs that start at the log's end. The checkpoint file can wait for the next
+// dropEmpty removes the leader epochs that start at the log's end. The checkpoint file can wait for the next
 // flush, because recovery drops such epochs too. A former leader does this for every idle partition, and syncing each
 // file would stall its replication of the busy ones (KAFKA-15046).
-func (l *Log) dropEmptyEpochs(end ident.Offset) {
-	latest := l.LatestEpoch()
-	if l.epochs.TruncateFromEnd(end) {
-		l.epochsChanged()
-		l.droppedEpoch = max(l.droppedEpoch, latest)
+func (le *leaderEpochs) dropEmpty(end ident.Offset) {
+	latest := le.LatestEpoch()
+	if le.epochs.TruncateFromEnd(end) {
+		le.epochsChanged()
+		le.droppedEpoch = max(le.droppedEpoch, latest)
 	}
 }
 
-// admitEpoch prepares for appending records of epoch e. If the file may still list a higher epoch that was dropped, it
+// admit prepares for appending records of epoch e. If the file may still list a higher epoch that was dropped, it
 // is rewritten first: after a crash, recovery would take those records for corrupt.
-func (l *Log) admitEpoch(e ident.Epoch) error {
-	if e < 0 || e >= l.droppedEpoch {
+func (le *leaderEpochs) admit(e ident.Epoch) error {
+	if e < 0 || e >= le.droppedEpoch {
 		return nil
 	}
-	return l.writeEpochs()
+	return le.checkpoint()
 }
 
-func (l *Log) writeEpochs() error {
-	l.syncs.mu.Lock()
-	defer l.syncs.mu.Unlock()
-	l.syncs.epochsOf = l.flushes
-	l.droppedEpoch = 0
-	l.epochsDirty, l.dirDirty = false, false // the file's directory is synced with it
-	path := filepath.Join(l.dir, EpochCheckpointFile)
-	if err := vfs.WriteFileAtomic(l.fsys, path, encodeEpochs(l.epochs.Entries())); err != nil {
-		return l.poison("write leader epochs", err)
+// checkpoint durably writes the table.
+func (le *leaderEpochs) checkpoint() error {
+	le.droppedEpoch = 0
+	return le.flusher.writeEpochs()
+}
+
+// acceptLower accepts a leader epoch below the latest. A replica assigns only a higher one when it is elected, so the
+// latest has a wrong digit.
+func (le *leaderEpochs) acceptLower(epoch ident.Epoch) error {
+	if latest, ok := le.epochs.Latest(); ok && epoch < latest {
+		return le.AssignEpoch(epoch)
 	}
 	return nil
 }

@@ -7,17 +7,51 @@ import (
 	"slices"
 	"sync"
 
+	"github.com/highwater-io/highwater/internal/storage/log/internal/producerstate"
 	"github.com/highwater-io/highwater/internal/storage/vfs"
 	"github.com/highwater-io/highwater/pkg/ident"
 )
 
-// Flush makes all appended records durable, and returns the flushed offset.
-func (l *Log) Flush() (ident.Offset, error) {
-	f, err := l.BeginFlush()
-	if err != nil {
-		return l.FlushedOffset(), err
+// flusher makes appends durable. It owns the flushes in progress and the log's membership in a Journal, and only it
+// advances the flushed offset. The owner's lock guards it; PendingFlush.Sync works outside the lock.
+//
+// Invariant: the records below the flushed offset survive a crash, with their leader epochs and abort index entries.
+type flusher struct {
+	*store
+	producers *producerstate.State
+	seals     *sealQueue
+
+	unflushedBytes int64           // appended since the last flush began
+	pending        []*PendingFlush // between BeginFlush and EndFlush
+	flushes        int             // the number of the last flush that began
+	syncs          syncs
+	journaled      journaled
+}
+
+// appended records an append to the active segment.
+func (fl *flusher) appended(bytes int) { fl.unflushedBytes += int64(bytes) }
+
+// writeEpochs durably writes leader-epoch-checkpoint, and keeps the flushes in progress from writing an older table.
+func (fl *flusher) writeEpochs() error {
+	fl.syncs.mu.Lock()
+	defer fl.syncs.mu.Unlock()
+	fl.syncs.epochsOf = fl.flushes
+	fl.epochsDirty = false
+	fl.dirDirty = false // the file's directory is synced with it
+	path := filepath.Join(fl.dir, EpochCheckpointFile)
+	if err := vfs.WriteFileAtomic(fl.fsys, path, encodeEpochs(fl.epochs.Entries())); err != nil {
+		return fl.poison("write leader epochs", err)
 	}
-	return l.EndFlush(f, f.Sync())
+	return nil
+}
+
+// Flush makes all appended records durable, and returns the flushed offset.
+func (fl *flusher) Flush() (ident.Offset, error) {
+	f, err := fl.BeginFlush()
+	if err != nil {
+		return fl.FlushedOffset(), err
+	}
+	return fl.EndFlush(f, f.Sync())
 }
 
 // PendingFlush is a flush between BeginFlush and EndFlush.
@@ -56,30 +90,32 @@ type syncs struct {
 // BeginFlush collects the files to sync. The owner may then release its lock, call Sync, and pass the outcome to
 // EndFlush under the lock; appends may continue meanwhile. A flush that begins while another is in progress also syncs
 // all files of the other, whose outcome is not known yet.
-func (l *Log) BeginFlush() (*PendingFlush, error) {
-	if l.err != nil {
-		return nil, l.err
+func (fl *flusher) BeginFlush() (*PendingFlush, error) {
+	if fl.err != nil {
+		return nil, fl.err
 	}
 	var indexes []string
-	for _, other := range l.pending {
+	for _, other := range fl.pending {
 		for _, s := range other.segments {
-			s.dirty, l.synced = true, 0
+			s.dirty = true
+			fl.synced = 0
 		}
 		indexes = append(indexes, other.indexes...)
-		l.epochsDirty = l.epochsDirty || other.epochs != nil
-		l.dirDirty = l.dirDirty || other.syncDir
+		fl.epochsDirty = fl.epochsDirty || other.epochs != nil
+		fl.dirDirty = fl.dirDirty || other.syncDir
 	}
-	l.flushes++
-	f := &PendingFlush{fsys: l.fsys, dir: l.dir, upTo: l.active().next, truncations: l.truncations, syncDir: l.dirDirty,
-		indexes: indexes, number: l.flushes, syncs: &l.syncs, bytes: l.unflushedBytes, start: l.start}
-	f.stable = l.producers.StableAtEnd(f.upTo)
-	f.records = int64(f.upTo - l.FlushedOffset())
-	l.unflushedBytes = 0
-	for _, s := range l.segments[l.synced:] {
+	fl.flushes++
+	f := &PendingFlush{fsys: fl.fsys, dir: fl.dir, upTo: fl.active().next, truncations: fl.truncations, syncDir: fl.dirDirty,
+		indexes: indexes, number: fl.flushes, syncs: &fl.syncs, bytes: fl.unflushedBytes, start: fl.start}
+	f.stable = fl.producers.StableAtEnd(f.upTo)
+	f.records = int64(f.upTo - fl.FlushedOffset())
+	fl.unflushedBytes = 0
+	for _, s := range fl.segments[fl.synced:] {
 		if s.dirty {
 			h := s.pinned.Load()
 			h.refs.Add(1)
-			f.segments, f.files = append(f.segments, s), append(f.files, h)
+			f.segments = append(f.segments, s)
+			f.files = append(f.files, h)
 			s.dirty = false
 		}
 		if s.indexDirty {
@@ -91,17 +127,17 @@ func (l *Log) BeginFlush() (*PendingFlush, error) {
 			s.aborts.MarkSyncing()
 		}
 	}
-	l.synced = len(l.segments) - 1
-	f.indexes = l.producers.TakeUnsynced(f.indexes)
-	if l.epochsDirty {
-		f.epochs = encodeEpochs(l.epochs.Entries())
-		l.epochsDirty = false
+	fl.synced = len(fl.segments) - 1
+	f.indexes = fl.producers.TakeUnsynced(f.indexes)
+	if fl.epochsDirty {
+		f.epochs = encodeEpochs(fl.epochs.Entries())
+		fl.epochsDirty = false
 	}
-	f.seals = append(f.seals, l.seals...)
+	f.seals = append(f.seals, fl.seals.pending...)
 	f.syncDir = f.syncDir || len(f.seals) > 0
-	l.active().writtenBack = l.active().size
-	l.dirDirty = false
-	l.pending = append(l.pending, f)
+	fl.active().writtenBack = fl.active().size
+	fl.dirDirty = false
+	fl.pending = append(fl.pending, f)
 	return f, nil
 }
 
@@ -121,6 +157,23 @@ func (s *syncs) do(sync func() error) error {
 		s.err = sync()
 	}
 	return s.err
+}
+
+// fail waits for the sync in progress, and makes all later ones return an error.
+func (s *syncs) fail(err error) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.err = err
+}
+
+// tryFail is fail, unless a sync is in progress.
+func (s *syncs) tryFail(err error) bool {
+	if !s.mu.TryLock() {
+		return false
+	}
+	defer s.mu.Unlock()
+	s.err = err
+	return true
 }
 
 func (f *PendingFlush) sync() error {
@@ -162,45 +215,72 @@ func (f *PendingFlush) syncSegments() error {
 }
 
 // EndFlush records the outcome of Sync and returns the flushed offset. An error poisons the log.
-func (l *Log) EndFlush(f *PendingFlush, syncErr error) (ident.Offset, error) {
-	l.pending = slices.DeleteFunc(l.pending, func(p *PendingFlush) bool { return p == f })
+func (fl *flusher) EndFlush(f *PendingFlush, syncErr error) (ident.Offset, error) {
+	fl.pending = slices.DeleteFunc(fl.pending, func(p *PendingFlush) bool { return p == f })
 	for _, h := range f.files {
 		h.release()
 	}
-	l.collectSeals()
+	fl.seals.collect()
 	if syncErr == nil {
 		for _, s := range f.segments {
-			if s != l.active() && !s.dirty && !l.syncing(s) {
+			if s != fl.active() && !s.dirty && !fl.syncing(s) {
 				s.unpin()
 			}
 		}
 	}
-	if f.truncations != l.truncations && f.epochs != nil {
-		l.epochsDirty = true // an older table may have been written over the truncated one
+	if f.truncations != fl.truncations && f.epochs != nil {
+		fl.epochsDirty = true // an older table may have been written over the truncated one
 	}
 	if syncErr != nil {
-		return l.FlushedOffset(), l.poison("flush", syncErr)
+		return fl.FlushedOffset(), fl.poison("flush", syncErr)
 	}
-	if l.err != nil {
-		return l.FlushedOffset(), l.err
+	if fl.err != nil {
+		return fl.FlushedOffset(), fl.err
 	}
-	if f.truncations == l.truncations {
-		l.flushed.Store(max(l.flushed.Load(), int64(f.upTo)))
-		l.durable = max(l.durable, f.start)
-		l.producers.Flushed(f.stable)
+	if f.truncations == fl.truncations {
+		fl.flushed.Store(max(fl.flushed.Load(), int64(f.upTo)))
+		fl.durable = max(fl.durable, f.start)
+		fl.producers.Flushed(f.stable)
 	}
-	return l.FlushedOffset(), nil
+	return fl.FlushedOffset(), nil
 }
 
 // syncing reports whether a flush of the segment is in progress.
-func (l *Log) syncing(s *segment) bool {
-	return slices.ContainsFunc(l.pending, func(f *PendingFlush) bool { return slices.Contains(f.segments, s) })
+func (fl *flusher) syncing(s *segment) bool {
+	return slices.ContainsFunc(fl.pending, func(f *PendingFlush) bool { return slices.Contains(f.segments, s) })
 }
 
 // syncFile syncs a file by name. One that was removed meanwhile, with its segment, needs no sync.
 func syncFile(fsys vfs.FS, name string) error {
 	if err := vfs.SyncFile(fsys, name); !errors.Is(err, fs.ErrNotExist) {
 		return err
+	}
+	return nil
+}
+
+// DurableStartOffset is the log start that may be checkpointed: the last StartOffset that a flush has covered. A
+// checkpointed start is therefore never beyond the log end after a crash, the leader epochs begin there, and no segment
+// lies entirely below it. Recovery treats a start that violates one of these rules as corrupt. It belongs to the log's
+// owner.
+func (fl *flusher) DurableStartOffset() ident.Offset { return fl.durable }
+
+// FlushedOffset is the offset below which everything is durable. It falls with a truncation.
+func (fl *flusher) FlushedOffset() ident.Offset { return ident.Offset(fl.flushed.Load()) }
+
+// secureSnapshot makes the snapshot at a segment's base durable, if there is one, before the earlier segments or
+// snapshots are removed. A flush has usually done that already.
+func (fl *flusher) secureSnapshot(at ident.Offset) error {
+	if err := fl.seals.complete(at); err != nil || fl.producers.Len() == 0 || fl.FlushedOffset() > at {
+		return err
+	}
+	// A crash can undo some of the removals. The segments that return must be complete, or recovery would truncate the
+	// log below this snapshot.
+	if fl.FlushedOffset() < at {
+		_, err := fl.Flush()
+		return err
+	}
+	if err := errors.Join(syncFile(fl.fsys, fl.producers.SnapshotPath(at)), fl.fsys.SyncDir(fl.dir)); err != nil {
+		return fl.poison("sync the producer snapshot", err)
 	}
 	return nil
 }

@@ -10,9 +10,9 @@ type Footprint struct {
 }
 
 // Footprint belongs to the owner.
-func (l *Log) Footprint() Footprint {
-	f := Footprint{view: l.view.Load()}
-	for _, d := range l.deletions {
+func (mt *maintainer) Footprint() Footprint {
+	f := Footprint{view: mt.view.Load()}
+	for _, d := range mt.deletions {
 		if d.segment.unused() && !d.gone.Load() {
 			f.ReleasingBytes += d.bytes
 		}

@@ -33,50 +33,53 @@ type journaled struct{ file, guard string }
 
 // BeginSharedFlush is BeginFlush through a journal, in which one Sync completes all flushes that have begun. Unless
 // only a small append has to be synced, it returns nil, and the caller continues with BeginFlush.
-func (l *Log) BeginSharedFlush(j Journal) (*PendingFlush, error) {
-	a, n := l.active(), l.unflushedBytes
-	if l.err != nil || n == 0 || n > maxJournaledBytes {
-		return nil, l.err
+func (fl *flusher) BeginSharedFlush(j Journal) (*PendingFlush, error) {
+	a, n := fl.active(), fl.unflushedBytes
+	if fl.err != nil || n == 0 || n > maxJournaledBytes {
+		return nil, fl.err
 	}
-	if l.journaled.guard == "" {
+	if fl.journaled.guard == "" {
 		guard := "journal-" + strconv.FormatUint(j.NewID(), 36) + deletedSuffix
-		if err := vfs.WriteFile(l.fsys, filepath.Join(l.dir, guard), nil, false); err != nil {
-			return nil, l.poison("create the journal's guard", err)
+		if err := vfs.WriteFile(fl.fsys, filepath.Join(fl.dir, guard), nil, false); err != nil {
+			return nil, fl.poison("create the journal's guard", err)
 		}
-		l.journaled, l.dirDirty = journaled{a.path(logSuffix), guard}, true
+		fl.journaled = journaled{a.path(logSuffix), guard}
+		fl.dirDirty = true
 	}
 	// An ordinary flush must have completed since the guard was created. It has made the guard and all earlier bytes
 	// durable.
-	if n > a.size || l.dirDirty || len(l.pending) > 0 || l.epochsDirty || a.aborts.Dirty() {
+	if n > a.size || fl.dirDirty || len(fl.pending) > 0 || fl.epochsDirty || a.aborts.Dirty() {
 		return nil, nil
 	}
-	ticket := j.Add(l.journaled.file, l.journaled.guard, a.file(), a.size-n, int(n))
+	ticket := j.Add(fl.journaled.file, fl.journaled.guard, a.file(), a.size-n, int(n))
 	if ticket == 0 {
 		return nil, nil
 	}
 	writtenBack := a.writtenBack
-	f, err := l.BeginFlush()
+	f, err := fl.BeginFlush()
 	if err == nil {
-		f.journal, f.ticket, a.writtenBack = j, ticket, writtenBack
+		f.journal = j
+		f.ticket = ticket
+		a.writtenBack = writtenBack
 	}
 	return f, err
 }
 
 // leaveJournal makes the active segment durable on its own, and invalidates its entries.
-func (l *Log) leaveJournal() error {
-	if l.journaled.guard == "" {
+func (fl *flusher) leaveJournal() error {
+	if fl.journaled.guard == "" {
 		return nil
 	}
-	err := l.syncs.do(l.active().file().Sync)
+	err := fl.syncs.do(fl.active().file().Sync)
 	if err == nil {
-		err = logfile.RemoveIfThere(l.fsys, filepath.Join(l.dir, l.journaled.guard))
+		err = logfile.RemoveIfThere(fl.fsys, filepath.Join(fl.dir, fl.journaled.guard))
 	}
 	if err == nil {
-		err = l.fsys.SyncDir(l.dir)
+		err = fl.fsys.SyncDir(fl.dir)
 	}
 	if err != nil {
-		return l.poison("leave the journal", err)
+		return fl.poison("leave the journal", err)
 	}
-	l.journaled = journaled{}
+	fl.journaled = journaled{}
 	return nil
 }

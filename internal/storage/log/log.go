@@ -6,82 +6,64 @@ import (
 
 	"github.com/highwater-io/highwater/internal/storage/log/internal/producerstate"
 	"github.com/highwater-io/highwater/internal/storage/vfs"
-	"github.com/highwater-io/highwater/pkg/batch"
-	"github.com/highwater-io/highwater/pkg/ident"
 )
 
-// Log is one partition's log. The package comment has the rules for concurrent use.
+// Log is one partition's log. It consists of parts that own their fields; the package comment describes them and has the
+// rules for concurrent use. Log itself orders the operations that span many parts: recovery, replication, truncation,
+// compaction, quarantine and shutdown.
 type Log struct {
 	store
 
-	// The parts that own state. None of them refers to the Log.
+	// These parts serve their share of the API themselves.
+	reader
+	flusher
+	maintainer
+	leaderEpochs
+	roller
+	retention
+	abortFinder
+	appender
+
 	producers  *producerstate.State
 	compactor  compactor
 	gaps       gapRules
-	corruption corruption
 	replayer   replayer
-
-	headers []batch.Header // scratch of append
-
-	unflushedBytes int64           // appended since the last flush began
-	droppedEpoch   ident.Epoch     // the highest epoch that the file may list although it was dropped, or 0
-	pending        []*PendingFlush // between BeginFlush and EndFlush
-	flushes        int             // counts them
-	syncs          syncs
-	journaled      journaled
-
-	seals       []*seal // of sealed segments, in offset order, to be written
-	prepared    bool    // nextSegmentFile exists
-	maintenance *Chores // between BeginChores and EndChores
+	corruption corruption
+	seals      sealQueue
 }
 
-// assemble connects the parts of a log that has no segments yet.
+// assemble connects the parts of a log that has no segments yet. Each part refers only to earlier ones.
 func assemble(fsys vfs.FS, dir string, cfg Config) *Log {
 	l := &Log{store: store{fsys: fsys, dir: dir, cfg: cfg}}
+	st := &l.store
+	l.reader = reader{name: dir, wallMillis: cfg.WallMillis, published: &st.view}
 	l.producers = producerstate.New(fsys, dir, cfg.WallMillis, (*producerstate.Budget)(cfg.ProducerBudget))
-	l.compactor = compactor{store: &l.store, producers: l.producers}
-	l.gaps = gapRules{store: &l.store, compactor: &l.compactor}
-	l.corruption = corruption{store: &l.store, gaps: &l.gaps}
-	l.replayer = replayer{store: &l.store, producers: l.producers, compactor: &l.compactor, gaps: &l.gaps}
+	l.compactor = compactor{store: st, producers: l.producers}
+	l.gaps = gapRules{store: st, compactor: &l.compactor}
+	l.replayer = replayer{store: st, producers: l.producers, compactor: &l.compactor, gaps: &l.gaps}
+	l.corruption = corruption{store: st, gaps: &l.gaps}
+	l.seals = sealQueue{store: st, producers: l.producers}
+	l.flusher = flusher{store: st, producers: l.producers, seals: &l.seals}
+	l.maintainer = maintainer{store: st, seals: &l.seals}
+	l.leaderEpochs = leaderEpochs{store: st, compactor: &l.compactor, flusher: &l.flusher}
+	l.roller = roller{store: st, corruption: &l.corruption, seals: &l.seals, flusher: &l.flusher, maintainer: &l.maintainer}
+	l.retention = retention{
+		store: st, producers: l.producers, corruption: &l.corruption,
+		flusher: &l.flusher, maintainer: &l.maintainer, roller: &l.roller,
+	}
+	l.abortFinder = abortFinder{
+		store: st, reader: &l.reader, producers: l.producers, compactor: &l.compactor,
+		replayer: &l.replayer, corruption: &l.corruption, seals: &l.seals,
+	}
+	l.appender = appender{
+		store: st, producers: l.producers, replayer: &l.replayer,
+		flusher: &l.flusher, maintainer: &l.maintainer, leaderEpochs: &l.leaderEpochs, roller: &l.roller,
+	}
 	return l
 }
 
-// StartOffset is the first offset that can be read.
-func (l *Log) StartOffset() ident.Offset { return l.view.Load().start }
-
-// DurableStartOffset is the log start that may be checkpointed: the last StartOffset that a flush has covered. A
-// checkpointed start is therefore never beyond the log end after a crash, the leader epochs begin there, and no segment
-// lies entirely below it. Recovery treats a start that violates one of these rules as corrupt. It belongs to the log's
-// owner.
-func (l *Log) DurableStartOffset() ident.Offset { return l.durable }
-
-// EndOffset is the offset that the next record will get.
-func (l *Log) EndOffset() ident.Offset { return l.view.Load().end }
-
-// FlushedOffset is the offset below which everything is durable. It falls with a truncation.
-func (l *Log) FlushedOffset() ident.Offset { return ident.Offset(l.flushed.Load()) }
-
-// Size is the length of all segments in bytes.
-func (l *Log) Size() int64 { return l.view.Load().size() }
-
 // Dir is the log's directory.
 func (l *Log) Dir() string { return l.dir }
-
-// Segments returns the base offsets of the segments, in order.
-func (l *Log) Segments() []ident.Offset {
-	v := l.view.Load()
-	out := make([]ident.Offset, 0, v.count())
-	for i := range v.count() {
-		out = append(out, v.at(i).base)
-	}
-	return out
-}
-
-// ActiveBase is the base offset of the segment that is appended to.
-func (l *Log) ActiveBase() ident.Offset { return l.view.Load().active.base }
-
-// ActiveSize is the length of that segment in bytes.
-func (l *Log) ActiveSize() int64 { return l.view.Load().active.size }
 
 // Err is the error that poisoned the log, nil while it is healthy.
 func (l *Log) Err() error { return l.err }
@@ -93,7 +75,7 @@ func (l *Log) Close() error {
 	if errors.Is(l.err, ErrClosed) {
 		return nil
 	}
-	l.stopMaintenance()
+	l.maintainer.stop()
 	err := l.err
 	if err == nil {
 		err = l.closeCleanly()
@@ -107,7 +89,7 @@ func (l *Log) Close() error {
 }
 
 func (l *Log) closeCleanly() error {
-	if err := l.leaveJournal(); err != nil {
+	if err := l.flusher.leaveJournal(); err != nil {
 		return err
 	}
 	a := l.active()
@@ -124,15 +106,12 @@ func (l *Log) closeCleanly() error {
 	if err := l.producers.WriteSnapshot(a.next); err != nil {
 		return l.poison("write producer snapshot", err)
 	}
-	if err := l.finishMaintenance(); err != nil {
+	if err := l.maintainer.finish(); err != nil {
 		return l.poison("unlink dropped segments", err)
 	}
 	_, err := l.Flush()
 	return err
 }
-
-// StampsAppends reports whether appends get the leader's time.
-func (l *Log) StampsAppends() bool { return l.cfg.LogAppendTime }
 
 // Settings returns the current settings. It belongs to the owner.
 func (l *Log) Settings() Settings { return l.cfg.Settings }

@@ -39,7 +39,7 @@ func TestIndexWithAFlippedBitMisleadsNoLookup(t *testing.T) {
 					t.Fatalf("%s, bit %d: read from %d below %d: to %d, %v", suffix, bit, o&^7, o&^1+2, c.Next, err)
 				}
 				c.Release()
-				found, ok, err := l.OffsetForTimestamp(1000 + int64(o))
+				found, ok, err := l.OffsetForTimestamp(1000+int64(o), nil)
 				if err != nil || !ok || found.Offset != o {
 					t.Fatalf("%s, bit %d: look-up of the time of %d: %+v, %v", suffix, bit, o, found, err)
 				}

@@ -38,36 +38,47 @@ type Chores struct {
 	err      error // the outcome of Run
 }
 
+// maintainer schedules background maintenance. It owns the run in progress, of which there is at most one, and the file
+// of the next segment. The owner's lock guards it; Chores.Run works outside the lock.
+type maintainer struct {
+	*store
+	seals *sealQueue
+
+	prepared    bool    // nextSegmentFile exists
+	maintenance *Chores // between BeginChores and EndChores
+}
+
 // ChoresWanted reports whether BeginChores has work to do.
-func (l *Log) ChoresWanted() bool {
-	if l.maintenance != nil || l.err != nil {
+func (mt *maintainer) ChoresWanted() bool {
+	if mt.maintenance != nil || mt.err != nil {
 		return false
 	}
-	return len(l.seals) > 0 || l.wantsNext() || l.writeBackDue() > 0 || l.deletions.firstUnused() != nil
+	return len(mt.seals.pending) > 0 || mt.wantsNext() || mt.writeBackDue() > 0 || mt.deletions.firstUnused() != nil
 }
 
 // HasOldSegments reports whether the log has a sealed segment, or a dropped one that is not unlinked yet. It belongs to
 // the owner.
-func (l *Log) HasOldSegments() bool { return len(l.segments) > 1 || len(l.deletions) > 0 }
+func (mt *maintainer) HasOldSegments() bool { return len(mt.segments) > 1 || len(mt.deletions) > 0 }
 
 // BeginChores collects the pending maintenance. It returns nil if there is none, or if a run is in progress.
-func (l *Log) BeginChores() *Chores {
-	if !l.ChoresWanted() {
+func (mt *maintainer) BeginChores() *Chores {
+	if !mt.ChoresWanted() {
 		return nil
 	}
-	c := &Chores{fsys: l.fsys, dir: l.dir, prepare: l.wantsNext()}
-	c.seals = append(c.seals, l.seals...)
-	for _, d := range l.deletions {
+	c := &Chores{fsys: mt.fsys, dir: mt.dir, prepare: mt.wantsNext()}
+	c.seals = append(c.seals, mt.seals.pending...)
+	for _, d := range mt.deletions {
 		if d.segment.unused() {
 			c.deletions = append(c.deletions, d)
 		}
 	}
-	if a := l.active(); l.writeBackDue() > 0 {
-		c.writeBack, c.from, c.to = a.pinned.Load(), a.writtenBack, a.size
+	if a := mt.active(); mt.writeBackDue() > 0 {
+		c.writeBack = a.pinned.Load()
+		c.from, c.to = a.writtenBack, a.size
 		c.writeBack.refs.Add(1)
 		a.writtenBack = a.size
 	}
-	l.maintenance = c
+	mt.maintenance = c
 	return c
 }
 
@@ -117,97 +128,97 @@ func (c *Chores) stop() {
 }
 
 // EndChores records the outcome of Run. An error poisons the log.
-func (l *Log) EndChores(c *Chores, runErr error) error {
-	if l.maintenance != c {
-		return l.err // it was closed meanwhile
+func (mt *maintainer) EndChores(c *Chores, runErr error) error {
+	if mt.maintenance != c {
+		return mt.err // it was closed meanwhile
 	}
-	l.collectMaintenance()
+	mt.collect()
 	if runErr != nil {
-		return l.poison("background maintenance", runErr)
+		return mt.poison("background maintenance", runErr)
 	}
-	return l.err
+	return mt.err
 }
 
-// collectMaintenance applies the results of the current run to the log.
-func (l *Log) collectMaintenance() {
-	c := l.maintenance
-	l.maintenance = nil
+// collect applies the results of the current run to the log.
+func (mt *maintainer) collect() {
+	c := mt.maintenance
+	mt.maintenance = nil
 	if c.writeBack != nil {
 		c.writeBack.release()
 	}
-	l.prepared = l.prepared || c.prepared
+	mt.prepared = mt.prepared || c.prepared
 	if len(c.seals) > 0 {
-		l.dirDirty = true
+		mt.dirDirty = true
 	}
-	l.collectSeals()
-	l.deletions.collect()
+	mt.seals.collect()
+	mt.deletions.collect()
 }
 
 // RunChores performs all pending maintenance synchronously.
-func (l *Log) RunChores() error {
-	if c := l.BeginChores(); c != nil {
-		return l.EndChores(c, c.Run())
+func (mt *maintainer) RunChores() error {
+	if c := mt.BeginChores(); c != nil {
+		return mt.EndChores(c, c.Run())
 	}
-	return l.err
+	return mt.err
 }
 
 // settle runs the maintenance that a call has caused, unless Config.ChoresApart leaves that to the owner.
-func (l *Log) settle() error {
-	if l.cfg.ChoresApart {
+func (mt *maintainer) settle() error {
+	if mt.cfg.ChoresApart {
 		return nil
 	}
-	return l.RunChores()
+	return mt.RunChores()
 }
 
 // wantsNext reports whether a roll is near enough to create the next segment's file in advance.
-func (l *Log) wantsNext() bool {
-	return l.cfg.ChoresApart && !l.prepared && l.active().size > l.cfg.SegmentBytes/2
+func (mt *maintainer) wantsNext() bool {
+	return mt.cfg.ChoresApart && !mt.prepared && mt.active().size > mt.cfg.SegmentBytes/2
 }
 
 // writeBackDue returns the bytes appended since the last writeback, or 0 if they are too few.
-func (l *Log) writeBackDue() int64 {
-	a := l.active()
-	if n := a.size - a.writtenBack; l.cfg.ChoresApart && n >= writeBackBytes {
+func (mt *maintainer) writeBackDue() int64 {
+	a := mt.active()
+	if n := a.size - a.writtenBack; mt.cfg.ChoresApart && n >= writeBackBytes {
 		return n
 	}
 	return 0
 }
 
 // createNext creates the file of a new active segment, and uses the prepared file if there is one.
-func (l *Log) createNext(s *segment) error {
-	if !l.prepared {
+func (mt *maintainer) createNext(s *segment) error {
+	if !mt.prepared {
 		return s.create()
 	}
-	l.prepared = false
-	if err := l.fsys.Rename(filepath.Join(l.dir, nextSegmentFile), s.path(logSuffix)); err != nil {
+	mt.prepared = false
+	if err := mt.fsys.Rename(filepath.Join(mt.dir, nextSegmentFile), s.path(logSuffix)); err != nil {
 		return err
 	}
 	return s.pin()
 }
 
-// stopMaintenance ends the run in progress, for a log that is being closed.
-func (l *Log) stopMaintenance() {
-	if c := l.maintenance; c != nil {
+// stop ends the run in progress, for a log that is being closed.
+func (mt *maintainer) stop() {
+	if c := mt.maintenance; c != nil {
 		c.stop()
-		l.collectMaintenance()
+		mt.collect()
 		if c.err != nil {
-			_ = l.poison("background maintenance", c.err)
+			_ = mt.poison("background maintenance", c.err)
 		}
 	}
 }
 
-// finishMaintenance performs all remaining maintenance, for a clean shutdown.
-func (l *Log) finishMaintenance() error {
-	if l.prepared {
-		if err := logfile.RemoveIfThere(l.fsys, filepath.Join(l.dir, nextSegmentFile)); err != nil {
+// finish performs all remaining maintenance, for a clean shutdown.
+func (mt *maintainer) finish() error {
+	if mt.prepared {
+		if err := logfile.RemoveIfThere(mt.fsys, filepath.Join(mt.dir, nextSegmentFile)); err != nil {
 			return err
 		}
 	}
-	for _, d := range l.deletions {
-		if err := d.unlink(l.fsys, d.segment.unused(), func() bool { return false }); err != nil {
+	for _, d := range mt.deletions {
+		if err := d.unlink(mt.fsys, d.segment.unused(), func() bool { return false }); err != nil {
 			return err
 		}
 	}
-	l.deletions.collect()
+	mt.deletions.collect()
 	return nil
 }

@@ -70,7 +70,7 @@ func (l *Log) perform(step finalStep) (err error) {
 	case stepFlush:
 		_, err = l.Flush()
 	case stepWriteEpochs:
-		err = l.writeEpochs()
+		err = l.leaderEpochs.checkpoint()
 	case stepEmpty:
 		err = l.TruncateFully(l.start)
 	}

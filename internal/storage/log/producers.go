@@ -1,25 +1,10 @@
 package log
 
 import (
-	"errors"
-
 	"github.com/highwater-io/highwater/internal/storage/log/internal/producerstate"
 	"github.com/highwater-io/highwater/pkg/batch"
 	"github.com/highwater-io/highwater/pkg/ident"
 )
-
-var (
-	// ErrOutOfOrderSequence reports that a producer's batch does not follow its last one. Kafka:
-	// OUT_OF_ORDER_SEQUENCE_NUMBER (45).
-	ErrOutOfOrderSequence = producerstate.ErrOutOfOrderSequence
-	// ErrProducerFenced reports that a producer has been replaced by one with a higher epoch. Kafka:
-	// INVALID_PRODUCER_EPOCH (47).
-	ErrProducerFenced = producerstate.ErrProducerFenced
-)
-
-// ErrTransactionOpen reports a batch that is not transactional although its producer has an open transaction. Kafka:
-// INVALID_TXN_STATE (48).
-var ErrTransactionOpen = producerstate.ErrTransactionOpen
 
 // ProducerBytes is the memory charged for one producer of one log: its state, map entry and pending snapshot entry.
 const ProducerBytes = producerstate.ProducerBytes
@@ -96,10 +81,6 @@ func (p *Producers) HasOpenTransaction(producerID int64) bool {
 	return p.state().HasOpenTransaction(producerID)
 }
 
-func duplicateOf(b producerstate.Batch) AppendInfo {
-	return AppendInfo{First: b.First, Last: b.Last, MaxTimestamp: b.Timestamp, Duplicate: true}
-}
-
 // Producers is the state of the idempotent producers. It belongs to the log's owner.
 func (l *Log) Producers() *Producers { return (*Producers)(l.producers) }
 
@@ -115,22 +96,4 @@ func (l *Log) ChecksSequence(h batch.Header) bool { return l.producers.ChecksSeq
 // record timestamps.
 func (l *Log) ExpireProducers(nowMs int64) int {
 	return l.producers.Expire(nowMs, l.cfg.ProducerExpirationMs)
-}
-
-// secureSnapshot makes the snapshot at a segment's base durable, if there is one, before the earlier segments or
-// snapshots are removed. A flush has usually done that already.
-func (l *Log) secureSnapshot(at ident.Offset) error {
-	if err := l.completeSeals(at); err != nil || l.producers.Len() == 0 || l.FlushedOffset() > at {
-		return err
-	}
-	// A crash can undo some of the removals. The segments that return must be complete, or recovery would truncate the
-	// log below this snapshot.
-	if l.FlushedOffset() < at {
-		_, err := l.Flush()
-		return err
-	}
-	if err := errors.Join(syncFile(l.fsys, l.producers.SnapshotPath(at)), l.fsys.SyncDir(l.dir)); err != nil {
-		return l.poison("sync the producer snapshot", err)
-	}
-	return nil
 }

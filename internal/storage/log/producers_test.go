@@ -305,7 +305,7 @@ func TestLeaderSetsTimestampsWithLogAppendTime(t *testing.T) {
 	if first.LogAppendTime != 50_000 || first.MaxTimestamp != 50_000 || !again.Duplicate || again.LogAppendTime != 50_000 {
 		t.Fatalf("first %+v, repeated %+v", first, again)
 	}
-	found, ok, err := l.OffsetForTimestamp(50_001)
+	found, ok, err := l.OffsetForTimestamp(50_001, nil)
 	if err != nil || !ok || found.Offset != 2 || found.Timestamp != 60_000 {
 		t.Fatalf("%+v, %v, %v", found, ok, err)
 	}

@@ -58,27 +58,27 @@ func (c *Chunk) AppendTo(dst []byte) ([]byte, error) {
 // It returns ErrOffsetOutOfRange if from is below the log start or beyond the log end, and ErrCorrupt if the records
 // there are corrupt. For newly found corruption, that error is a CorruptError. Intact records before and after a
 // corrupt range can be read.
-func (l *Log) Read(from ident.Offset, maxBytes int, below ident.Offset, minOne bool) (Chunk, error) {
+func (rd *reader) Read(from ident.Offset, maxBytes int, below ident.Offset, minOne bool) (Chunk, error) {
 	var c Chunk
-	err := l.onView(func(v *view) (err error) {
-		c, err = l.read(v, from, int64(maxBytes), below, minOne)
+	err := rd.onView(func(v *view) (err error) {
+		c, err = rd.read(v, from, int64(maxBytes), below, minOne)
 		return err
 	})
 	return c, err
 }
 
 // onView calls f with the current view, and again if a concurrent change has invalidated the read.
-func (l *Log) onView(f func(v *view) error) error {
+func (rd *reader) onView(f func(v *view) error) error {
 	for short := 0; ; {
-		v := l.view.Load()
+		v := rd.published.Load()
 		err := f(v)
 		switch {
 		case errors.Is(err, errTruncatedMeanwhile):
 		case errors.Is(err, errSegmentGone):
-			if l.view.Load() == v {
-				return fmt.Errorf("log %s: %w", l.dir, ErrClosed)
+			if rd.published.Load() == v {
+				return fmt.Errorf("log %s: %w", rd.name, ErrClosed)
 			}
-		case isCorrupt(err) && short < 3 && l.view.Load() != v:
+		case isCorrupt(err) && short < 3 && rd.published.Load() != v:
 			// A truncation publishes the new view before it changes the file, so retry. Appends change the view too,
 			// so limit the retries: a file that is really corrupt stays so.
 			short++
@@ -88,10 +88,10 @@ func (l *Log) onView(f func(v *view) error) error {
 	}
 }
 
-func (l *Log) read(v *view, from ident.Offset, maxBytes int64, below ident.Offset, minOne bool) (c Chunk, err error) {
+func (rd *reader) read(v *view, from ident.Offset, maxBytes int64, below ident.Offset, minOne bool) (c Chunk, err error) {
 	c.First, c.Next = from, from
 	if from < v.start || from > v.end {
-		return c, fmt.Errorf("log %s: %w: %d is not in %d to %d", l.dir, ErrOffsetOutOfRange, from, v.start, v.end)
+		return c, fmt.Errorf("log %s: %w: %d is not in %d to %d", rd.name, ErrOffsetOutOfRange, from, v.start, v.end)
 	}
 	below = min(below, v.end)
 	if from >= below {
@@ -99,7 +99,7 @@ func (l *Log) read(v *view, from ident.Offset, maxBytes int64, below ident.Offse
 	}
 	d, below := v.corruptionAt(from, below)
 	if d != nil {
-		return c, fmt.Errorf("log %s: %w: %s", l.dir, ErrCorrupt, d)
+		return c, fmt.Errorf("log %s: %w: %s", rd.name, ErrCorrupt, d)
 	}
 	defer func() {
 		if err != nil {
@@ -122,7 +122,7 @@ func (l *Log) read(v *view, from ident.Offset, maxBytes int64, below ident.Offse
 		piece := piece{segmentView: s, below: below,
 			maxBytes: maxBytes - int64(c.Bytes), minOne: minOne && c.Bytes == 0}
 		if s == &v.active {
-			piece.tail = l.recentTail(v)
+			piece.tail = rd.recentTail(v)
 		}
 		if len(c.Ranges) == 0 {
 			err = piece.findStart(from)
@@ -238,8 +238,8 @@ func (p *piece) findEndBy(f vfs.File, x *indexes) error {
 }
 
 // recentTail returns the view's tail, or nil if it has expired. Without a clock it never does.
-func (l *Log) recentTail(v *view) tail {
-	if wall := l.cfg.WallMillis; wall != nil && v.tail != nil {
+func (rd *reader) recentTail(v *view) tail {
+	if wall := rd.wallMillis; wall != nil && v.tail != nil {
 		if age := wall() - v.appendedMs; age < 0 || age > tailLifeMs {
 			return nil
 		}
@@ -250,13 +250,9 @@ func (l *Log) recentTail(v *view) tail {
 // OffsetForTimestamp returns the first record, not before the log's start, that is not older than ts. ok is
 // false when there is none. Like Read it needs no lock. If corrupt records lie directly before it, one of
 // them may have been the first: ErrCorrupt.
-func (l *Log) OffsetForTimestamp(ts int64) (found TimestampOffset, ok bool, err error) {
-	return l.OffsetForTimestampLimited(ts, nil)
-}
-
-// OffsetForTimestampLimited is OffsetForTimestamp within the limits of job.
-func (l *Log) OffsetForTimestampLimited(ts int64, job *compression.Job) (found TimestampOffset, ok bool, err error) {
-	err = l.onView(func(v *view) error {
+// job, which may be nil, limits decompression.
+func (rd *reader) OffsetForTimestampLimited(ts int64, job *compression.Job) (found TimestampOffset, ok bool, err error) {
+	err = rd.onView(func(v *view) error {
 		for i := range v.count() {
 			s := v.at(i)
 			if s.next <= v.start || s.lost(s.size) {
@@ -273,7 +269,7 @@ func (l *Log) OffsetForTimestampLimited(ts int64, job *compression.Job) (found T
 			for _, d := range v.corrupt {
 				if d.To == found.Offset {
 					ok = false
-					return fmt.Errorf("log %s: lookup of timestamp %d: %w: %s", l.dir, ts, ErrCorrupt, d)
+					return fmt.Errorf("log %s: lookup of timestamp %d: %w: %s", rd.name, ts, ErrCorrupt, d)
 				}
 			}
 			return nil
@@ -285,16 +281,11 @@ func (l *Log) OffsetForTimestampLimited(ts int64, job *compression.Job) (found T
 
 // MaxTimestamp returns the first record with the largest timestamp from the log start up to, but not including, below.
 // Records above the high watermark may still be truncated (ListOffsets -3, KIP-734).
-func (l *Log) MaxTimestamp(below ident.Offset) (found TimestampOffset, ok bool, err error) {
-	return l.MaxTimestampLimited(below, nil)
-}
-
-// MaxTimestampLimited is MaxTimestamp within the limits of job.
-func (l *Log) MaxTimestampLimited(
+func (rd *reader) MaxTimestampLimited(
 	below ident.Offset, job *compression.Job,
 ) (found TimestampOffset, ok bool, err error) {
 	var largest int64
-	err = l.onView(func(v *view) error {
+	err = rd.onView(func(v *view) error {
 		largest = -1
 		for i := range v.count() {
 			s := v.at(i)
@@ -312,5 +303,5 @@ func (l *Log) MaxTimestampLimited(
 	if err != nil || largest < 0 {
 		return TimestampOffset{}, false, err
 	}
-	return l.OffsetForTimestampLimited(largest, job)
+	return rd.OffsetForTimestampLimited(largest, job)
 }

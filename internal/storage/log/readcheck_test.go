@@ -39,7 +39,7 @@ func observeReads(t *testing.T, l *Log, batchBytes, perBatch int) (results [][]b
 			c.Release()
 			note(result, err)
 		}
-		found, ok, err := l.OffsetForTimestamp(1000 + int64(from))
+		found, ok, err := l.OffsetForTimestamp(1000+int64(from), nil)
 		note(fmt.Appendln(nil, found, ok), err)
 	}
 	return results

@@ -2,6 +2,7 @@ package log
 
 import (
 	"github.com/highwater-io/highwater/internal/storage/log/internal/abortindex"
+	"github.com/highwater-io/highwater/internal/storage/log/internal/producerstate"
 	"github.com/highwater-io/highwater/pkg/ident"
 )
 
@@ -16,17 +17,29 @@ type AbortedTransaction struct {
 	First      ident.Offset
 }
 
+// abortFinder serves read_committed consumers from the segments' abort indexes, and rebuilds an index that fails its
+// checksum. The owner's lock guards it.
+type abortFinder struct {
+	*store
+	reader     *reader
+	producers  *producerstate.State
+	compactor  *compactor
+	replayer   *replayer
+	corruption *corruption
+	seals      *sealQueue
+}
+
 // ReadCommitted is Read for a read_committed consumer, for which below must not exceed the last stable offset. It also
 // returns the aborted transactions that overlap the chunk. Unlike Read it belongs to the owner, because compaction must
 // not remove a marker between the 2 lookups.
-func (l *Log) ReadCommitted(
+func (af *abortFinder) ReadCommitted(
 	from ident.Offset, maxBytes int, below ident.Offset, minOne bool,
 ) (Chunk, []AbortedTransaction, error) {
-	chunk, err := l.Read(from, maxBytes, below, minOne)
+	chunk, err := af.reader.Read(from, maxBytes, below, minOne)
 	if err != nil || chunk.Bytes == 0 {
 		return chunk, nil, err
 	}
-	found, end, err := l.abortedBetween(from, chunk.Next, MaxAbortsPerRead)
+	found, end, err := af.between(from, chunk.Next, MaxAbortsPerRead)
 	var aborted []AbortedTransaction
 	for _, c := range found {
 		aborted = append(aborted, AbortedTransaction{c.ProducerID, c.First})
@@ -38,53 +51,69 @@ func (l *Log) ReadCommitted(
 	if err != nil {
 		return Chunk{First: from, Next: from}, nil, err
 	}
-	chunk, err = l.Read(from, maxBytes, end, minOne)
+	chunk, err = af.reader.Read(from, maxBytes, end, minOne)
 	return chunk, aborted, err
 }
 
-// abortedBetween returns the aborted transactions that overlap the offsets from one up to another, in the order of
+// between returns the aborted transactions that overlap the offsets from one up to another, in the order of
 // their markers. If the range has more than limit such markers, it is shortened to end after that many, and the new end
 // is returned.
-func (l *Log) abortedBetween(
+func (af *abortFinder) between(
 	from, below ident.Offset, limit int,
 ) (found []abortindex.Transaction, end ident.Offset, err error) {
 	for repaired := map[*abortindex.Index]bool{}; ; {
-		found, end, err = l.searchAborts(from, below, limit)
+		found, end, err = af.search(from, below, limit)
 		broken := abortindex.Broken(err)
-		if broken == nil || l.err != nil || repaired[broken] {
+		if broken == nil || af.err != nil || repaired[broken] {
 			return found, end, err
 		}
-		if err := l.repairAborts(broken); err != nil {
+		if err := af.repair(broken); err != nil {
 			return nil, 0, err
 		}
 		repaired[broken] = true
 	}
 }
 
-func (l *Log) searchAborts(from, below ident.Offset, limit int) ([]abortindex.Transaction, ident.Offset, error) {
+func (af *abortFinder) search(from, below ident.Offset, limit int) ([]abortindex.Transaction, ident.Offset, error) {
 	search := abortindex.Search{From: from, Below: below, Limit: limit}
-	for i := l.indexHolding(from); i < len(l.segments) && !search.Complete; i++ {
-		if err := search.In(&l.segments[i].aborts); err != nil {
+	for i := af.indexHolding(from); i < len(af.segments) && !search.Complete; i++ {
+		if err := search.In(&af.segments[i].aborts); err != nil {
 			return nil, 0, err
 		}
 	}
 	return search.Found, search.Below, nil
 }
 
-// repairAborts rebuilds an index that has become unreadable while the log was open. An error poisons the log.
-func (l *Log) repairAborts(index *abortindex.Index) error {
+// repair rebuilds an index that has become unreadable while the log was open. An error poisons the log.
+func (af *abortFinder) repair(index *abortindex.Index) error {
 	index.Invalidate()
-	l.compactor.overtake() // it may have copied the broken entries
-	err := l.completeSeals(l.active().base)
+	af.compactor.overtake() // it may have copied the broken entries
+	err := af.seals.complete(af.active().base)
 	if err == nil {
-		err = l.corruption.examineAnd(func() error { return l.replayer.rebuild(nil) })
+		err = af.corruption.examineAnd(func() error { return af.replayer.rebuild(nil) })
 	}
 	if err == nil {
-		err = l.fsys.SyncDir(l.dir)
+		err = af.fsys.SyncDir(af.dir)
 	}
 	if err != nil {
-		return l.poison("rebuild the abort index", err)
+		return af.poison("rebuild the abort index", err)
 	}
-	l.producers.ForgetMarkersBelow(l.active().next) // a snapshot has no offsets of markers
+	af.producers.ForgetMarkersBelow(af.active().next) // a snapshot has no offsets of markers
 	return nil
+}
+
+// Abort is an aborted transaction, from its first record to its marker.
+type Abort struct {
+	ProducerID    int64
+	First, Marker ident.Offset
+}
+
+// Aborts returns the aborted transactions that overlap a range below the last stable offset. If the range has more than
+// limit markers, it is shortened. It belongs to the owner.
+func (af *abortFinder) Aborts(from, below ident.Offset, limit int) (aborts []Abort, end ident.Offset, err error) {
+	found, end, err := af.between(from, below, limit)
+	for _, c := range found {
+		aborts = append(aborts, Abort{c.ProducerID, c.First, c.Marker})
+	}
+	return aborts, end, err
 }

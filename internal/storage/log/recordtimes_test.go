@@ -91,16 +91,16 @@ func TestLookupsUseRecordTimestamps(t *testing.T) {
 				}
 			}
 		}
-		expect(0)(l.OffsetForTimestamp(0))
-		expect(2)(l.OffsetForTimestamp(3500))
-		expect(-1)(l.OffsetForTimestamp(9001))
-		expect(2)(l.MaxTimestamp(5))
-		expect(0)(l.MaxTimestamp(1))
+		expect(0)(l.OffsetForTimestamp(0, nil))
+		expect(2)(l.OffsetForTimestamp(3500, nil))
+		expect(-1)(l.OffsetForTimestamp(9001, nil))
+		expect(2)(l.MaxTimestamp(5, nil))
+		expect(0)(l.MaxTimestamp(1, nil))
 		if err := l.SetStartOffset(3); err != nil {
 			t.Fatal(err)
 		}
-		expect(3)(l.OffsetForTimestamp(0))
-		expect(4)(l.MaxTimestamp(5))
+		expect(3)(l.OffsetForTimestamp(0, nil))
+		expect(4)(l.MaxTimestamp(5, nil))
 	})
 }
 

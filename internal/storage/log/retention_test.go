@@ -93,7 +93,7 @@ func TestOffsetForTimestampEqualsBruteForce(t *testing.T) {
 				want = o
 			}
 		}
-		got, ok, err := l.OffsetForTimestamp(ts)
+		got, ok, err := l.OffsetForTimestamp(ts, nil)
 		if err != nil || ok != (want >= 0) || ok && (got.Offset != want || got.Timestamp != times[want]) {
 			t.Fatalf("time %d: %+v, %v, %v; want %d", ts, got, ok, err, want)
 		}
@@ -102,7 +102,7 @@ func TestOffsetForTimestampEqualsBruteForce(t *testing.T) {
 
 func TestMaxTimestampIsTheFirstRecordThatHasIt(t *testing.T) {
 	l, _ := newLog(t, Config{Settings: Settings{SegmentBytes: 400}})
-	if _, ok, err := l.MaxTimestamp(l.EndOffset()); ok || err != nil {
+	if _, ok, err := l.MaxTimestamp(l.EndOffset(), nil); ok || err != nil {
 		t.Fatalf("of an empty log: %v, %v", ok, err)
 	}
 	for o, ts := range []int64{5, 9, 7, 9, 3, 8} {
@@ -110,7 +110,7 @@ func TestMaxTimestampIsTheFirstRecordThatHasIt(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	got, ok, err := l.MaxTimestamp(l.EndOffset())
+	got, ok, err := l.MaxTimestamp(l.EndOffset(), nil)
 	if err != nil || !ok || got.Offset != 1 || got.Timestamp != 9 || got.LeaderEpoch != 0 {
 		t.Fatalf("%+v, %v, %v", got, ok, err)
 	}
@@ -141,7 +141,7 @@ func TestMaxTimestampEqualsBruteForceBetweenStartAndHighWatermark(t *testing.T) 
 					want = o
 				}
 			}
-			got, ok, err := l.MaxTimestamp(below)
+			got, ok, err := l.MaxTimestamp(below, nil)
 			if err != nil || ok != (want >= 0) || ok && (got.Offset != want || got.Timestamp != times[want]) {
 				t.Fatalf("from %d to %d: %+v, %v, %v; want %d", start, below, got, ok, err, want)
 			}
@@ -158,7 +158,7 @@ func TestUndecodableRecordsUseTheirBatchTimestamp(t *testing.T) {
 	if _, err := l.AppendAsLeader(raw, 0); err != nil {
 		t.Fatal(err)
 	}
-	got, ok, err := l.OffsetForTimestamp(3000)
+	got, ok, err := l.OffsetForTimestamp(3000, nil)
 	if err != nil || !ok || got.Offset != 1 || got.Timestamp != 5000 {
 		t.Fatalf("%+v, %v, %v", got, ok, err)
 	}

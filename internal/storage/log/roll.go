@@ -9,99 +9,112 @@ import (
 	"github.com/highwater-io/highwater/pkg/ident"
 )
 
+// roller applies segment.bytes, segment.ms and max.compaction.lag.ms to the active segment. It is the only part that
+// appends a segment to an open log. The owner's lock guards it.
+//
+// Invariant: the new segment begins at the offset where the sealed one ends, so that a missing file is detected.
+type roller struct {
+	*store
+	corruption *corruption
+	seals      *sealQueue
+	flusher    *flusher
+	maintainer *maintainer
+}
+
 // Roll seals the active segment, unless it is empty, and starts the next one at the log's end. Appends roll by
 // themselves when the segment is full or old.
-func (l *Log) Roll() error {
-	if err := l.roll(); err != nil {
+func (ro *roller) Roll() error {
+	if err := ro.roll(); err != nil {
 		return err
 	}
-	return l.settle()
+	return ro.maintainer.settle()
 }
 
 // roll is fast, because it leaves the sealed segment's index files and snapshot to background maintenance, unless those
 // of the previous segment are still pending. Only a log that has used a Journal waits for syncs here.
-func (l *Log) roll() error {
-	if l.err != nil {
-		return l.err
+func (ro *roller) roll() error {
+	if ro.err != nil {
+		return ro.err
 	}
-	sealed := l.active()
+	sealed := ro.active()
 	if sealed.size == 0 {
 		return nil
 	}
-	if err := l.completeSeals(sealed.base); err != nil {
+	if err := ro.seals.complete(sealed.base); err != nil {
 		return err
 	}
-	if err := l.leaveJournal(); err != nil {
+	if err := ro.flusher.leaveJournal(); err != nil {
 		return err
 	}
-	l.seal(sealed)
-	next := l.newActive(sealed.next)
-	if err := l.createNext(next); err != nil {
-		return l.poison("create segment", err)
+	ro.seals.add(sealed)
+	next := ro.newActive(sealed.next)
+	if err := ro.maintainer.createNext(next); err != nil {
+		return ro.poison("create segment", err)
 	}
-	l.dirDirty = true
-	l.segments = append(l.segments, next)
-	if !sealed.dirty && !l.syncing(sealed) {
+	ro.dirDirty = true
+	ro.segments = append(ro.segments, next)
+	if !sealed.dirty && !ro.flusher.syncing(sealed) {
 		sealed.unpin()
 	}
-	l.publishRoll()
+	ro.publishRoll()
 	return nil
 }
 
 // rollFor rolls if an append of this size, last offset and largest timestamp belongs in a new segment.
-func (l *Log) rollFor(bytes int64, last ident.Offset, ts int64) error {
-	a := l.active()
+func (ro *roller) rollFor(bytes int64, last ident.Offset, ts int64) error {
+	a := ro.active()
 	if a.size == 0 {
 		return nil
 	}
-	full := l.isFull(a, bytes, last)
-	if !full && l.cfg.SegmentMs > 0 {
-		age, err := l.age(a, ts)
+	full := ro.isFull(a, bytes, last)
+	if !full && ro.cfg.SegmentMs > 0 {
+		age, err := ro.age(a, ts)
 		if err != nil {
-			return l.poison("age of the segment", a.readError(err))
+			return ro.poison("age of the segment", a.readError(err))
 		}
-		full = age > l.cfg.SegmentMs-l.jitter(a.base)
+		full = age > ro.cfg.SegmentMs-ro.jitter(a.base)
 	}
 	if !full {
 		return nil
 	}
-	return l.roll()
+	return ro.roll()
 }
 
 // isFull reports whether an append of this size and last offset does not fit.
-func (l *Log) isFull(a *segment, bytes int64, last ident.Offset) bool {
+func (ro *roller) isFull(a *segment, bytes int64, last ident.Offset) bool {
 	entries := int64(len(*a.loaded.Load().offsets.Load()))
-	return a.size+bytes > l.cfg.SegmentBytes || last-a.base > math.MaxInt32 ||
-		(entries+1)*offsetEntryBytes > l.cfg.IndexBytes
+	return a.size+bytes > ro.cfg.SegmentBytes || last-a.base > math.MaxInt32 ||
+		(entries+1)*offsetEntryBytes > ro.cfg.IndexBytes
 }
 
 // age is how old the segment is, in ms, for an append of records with timestamps up to ts. As in Kafka, records that
 // are older than the segment's first do not age it, and the wall clock counts only where that first has no timestamp.
-func (l *Log) age(a *segment, ts int64) (int64, error) {
-	first, err := l.firstTimestamp(a)
+func (ro *roller) age(a *segment, ts int64) (int64, error) {
+	first, err := ro.firstTimestamp(a)
 	switch {
 	case err != nil:
 		return 0, err
 	case first >= 0:
 		return ts - first, nil
-	case l.cfg.WallMillis == nil:
+	case ro.cfg.WallMillis == nil:
 		return 0, nil
 	}
-	return l.cfg.WallMillis() - a.openedMs, nil
+	return ro.cfg.WallMillis() - a.openedMs, nil
 }
 
 // firstTimestamp is the largest timestamp of a segment's first batch, -1 when it has none.
-func (l *Log) firstTimestamp(s *segment) (int64, error) {
+func (ro *roller) firstTimestamp(s *segment) (int64, error) {
 	if pos := skipBad(s.damage(), 0); !s.firstKnown && pos < s.size {
 		h, err := s.headerAt(pos, s.size)
 		switch {
 		case isCorrupt(err):
-			l.Suspect(s.readError(err))
+			ro.corruption.suspect(s.readError(err))
 			return -1, nil
 		case err != nil:
 			return 0, err
 		}
-		s.firstTS, s.firstKnown = headerTimestamp(h), true
+		s.firstTS = headerTimestamp(h)
+		s.firstKnown = true
 	}
 	if !s.firstKnown {
 		return -1, nil
@@ -110,12 +123,46 @@ func (l *Log) firstTimestamp(s *segment) (int64, error) {
 }
 
 // jitter returns a segment's share of Settings.SegmentJitterMs. It is the same on every replica and after a restart.
-func (l *Log) jitter(base ident.Offset) int64 {
-	limit := min(l.cfg.SegmentJitterMs, l.cfg.SegmentMs)
+func (ro *roller) jitter(base ident.Offset) int64 {
+	limit := min(ro.cfg.SegmentJitterMs, ro.cfg.SegmentMs)
 	if limit == 0 {
 		return 0
 	}
 	h := fnv.New64a()
-	h.Write([]byte(filepath.Join(filepath.Base(l.dir), logfile.Name(base, logSuffix))))
+	h.Write([]byte(filepath.Join(filepath.Base(ro.dir), logfile.Name(base, logSuffix))))
 	return int64(h.Sum64() % uint64(limit))
+}
+
+// RollForCompaction seals the active segment if its first batch is committed and older than MaxLagMs. It does not wait
+// for the whole segment to be committed: under steady writes, a follower's high watermark never reaches its log end.
+// upTo is the high watermark, and nowMs is in ms since 1970. It belongs to the owner.
+func (ro *roller) RollForCompaction(nowMs int64, upTo ident.Offset) error {
+	if ro.err != nil || !ro.cfg.Compaction.Enabled {
+		return ro.err
+	}
+	late, err := ro.pastMaxLag(ro.active(), nowMs, upTo)
+	if err != nil {
+		return ro.poison("age of the segment", err)
+	}
+	if !late {
+		return nil
+	}
+	return ro.Roll()
+}
+
+// pastMaxLag reports whether a segment's first batch is committed and older than MaxLagMs. A batch without a timestamp
+// ages from the time when its segment was opened.
+func (ro *roller) pastMaxLag(s *segment, nowMs int64, upTo ident.Offset) (bool, error) {
+	maxLag := ro.cfg.Compaction.MaxLagMs
+	if maxLag == 0 || s.size == 0 || s.base >= upTo {
+		return false, nil
+	}
+	first, err := ro.firstTimestamp(s)
+	if err != nil {
+		return false, s.readError(err)
+	}
+	if first < 0 && ro.cfg.WallMillis != nil {
+		first = s.openedMs
+	}
+	return first >= 0 && nowMs-first > maxLag, nil
 }

@@ -3,6 +3,7 @@ package log
 import (
 	"sync"
 
+	"github.com/highwater-io/highwater/internal/storage/log/internal/producerstate"
 	"github.com/highwater-io/highwater/internal/storage/vfs"
 	"github.com/highwater-io/highwater/pkg/ident"
 )
@@ -26,7 +27,8 @@ func (s *seal) write() error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if !s.done {
-		s.done, s.err = true, s.writeFiles()
+		s.done = true
+		s.err = s.writeFiles()
 	}
 	return s.err
 }
@@ -45,7 +47,8 @@ func (s *seal) writeFiles() error {
 func (s *seal) cancel() {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	s.done, s.cancelled = true, true
+	s.done = true
+	s.cancelled = true
 }
 
 func (s *seal) state() (done, cancelled bool) {
@@ -54,49 +57,60 @@ func (s *seal) state() (done, cancelled bool) {
 	return s.done, s.cancelled
 }
 
-// seal queues the files of the active segment, which gets no more batches.
-func (l *Log) seal(s *segment) {
+// sealQueue owns the seals whose files are not written yet. The owner's lock guards it.
+//
+// Invariant: a seal is written or cancelled before its segment is replaced, truncated or removed. A late write would
+// otherwise overwrite the files of another segment.
+type sealQueue struct {
+	*store
+	producers *producerstate.State
+
+	pending []*seal // in offset order
+}
+
+// add queues the files of the active segment, which gets no more batches.
+func (q *sealQueue) add(s *segment) {
 	x := s.loaded.Load()
 	s.noteMaxTimestamp(x)
 	s.indexDirty = true
 	p := &seal{segment: s, indexes: x}
-	if l.producers.NoteSnapshot(s.next) {
-		p.snapshot = l.producers.SnapshotPath(s.next)
-		p.content = l.producers.Encode()
+	if q.producers.NoteSnapshot(s.next) {
+		p.snapshot = q.producers.SnapshotPath(s.next)
+		p.content = q.producers.Encode()
 	}
-	l.seals = append(l.seals, p)
+	q.pending = append(q.pending, p)
 }
 
-// completeSeals writes the pending files of the segments below an offset.
-func (l *Log) completeSeals(below ident.Offset) error {
-	for _, p := range l.seals {
+// complete writes the pending files of the segments below an offset.
+func (q *sealQueue) complete(below ident.Offset) error {
+	for _, p := range q.pending {
 		if p.segment.base >= below {
 			break
 		}
-		l.dirDirty = true
+		q.dirDirty = true
 		if err := p.write(); err != nil {
-			return l.poison("write index", err)
+			return q.poison("write index", err)
 		}
 	}
-	l.collectSeals()
+	q.collect()
 	return nil
 }
 
-// cancelSeals drops the pending files of the segments at or above an offset. The caller must forget their producer
+// cancel drops the pending files of the segments at or above an offset. The caller must forget their producer
 // snapshots, which are never written.
-func (l *Log) cancelSeals(from ident.Offset) {
-	for _, p := range l.seals {
+func (q *sealQueue) cancel(from ident.Offset) {
+	for _, p := range q.pending {
 		if p.segment.base >= from {
 			p.cancel()
 		}
 	}
-	l.collectSeals()
+	q.collect()
 }
 
-// collectSeals drops the seals that are written. Their indexes can be reloaded, so they need not stay in memory.
-func (l *Log) collectSeals() {
-	kept := l.seals[:0]
-	for _, p := range l.seals {
+// collect drops the seals that are written. Their indexes can be reloaded, so they need not stay in memory.
+func (q *sealQueue) collect() {
+	kept := q.pending[:0]
+	for _, p := range q.pending {
 		switch done, cancelled := p.state(); {
 		case !done:
 			kept = append(kept, p)
@@ -104,6 +118,6 @@ func (l *Log) collectSeals() {
 			p.segment.unpinIndex()
 		}
 	}
-	clear(l.seals[len(kept):])
-	l.seals = kept
+	clear(q.pending[len(kept):])
+	q.pending = kept
 }

@@ -161,7 +161,7 @@ func (sp *Split) End(runErr error) (done bool, err error) {
 	case sp.piece == nil:
 		return false, runErr
 	}
-	if err := l.completeSeals(source.next); err != nil {
+	if err := l.seals.complete(source.next); err != nil {
 		return false, err
 	}
 	head, err := sp.commit()
@@ -175,7 +175,7 @@ func (sp *Split) End(runErr error) (done bool, err error) {
 		}
 	}
 	if head.next <= l.start {
-		return true, l.dropFirst(slices.Index(l.segments, head)+1, l.start)
+		return true, l.retention.dropFirst(slices.Index(l.segments, head)+1, l.start)
 	}
 	return true, nil
 }

@@ -1,9 +1,6 @@
 package log
 
-import (
-	"github.com/highwater-io/highwater/pkg/batch"
-	"github.com/highwater-io/highwater/pkg/ident"
-)
+import "github.com/highwater-io/highwater/pkg/ident"
 
 // ForgetStable frees the state of the transactions whose markers are below the high watermark. The owner calls it
 // whenever that has advanced.
@@ -36,29 +33,4 @@ type UnstableTransaction struct {
 func (l *Log) OldestTransaction(highWatermark ident.Offset) (UnstableTransaction, bool) {
 	state, marked, found := l.producers.OldestTransaction(highWatermark)
 	return UnstableTransaction{ProducerState(state), marked}, found
-}
-
-// AppendMarker appends a transaction marker as the leader. The errors of batch.Marker.Check leave the log as it was.
-// nowMs is in ms since 1970.
-func (l *Log) AppendMarker(m batch.Marker, epoch ident.Epoch, nowMs int64) (AppendInfo, error) {
-	marked, err := l.producers.CheckMarker(m)
-	if err != nil {
-		return AppendInfo{}, err
-	}
-	info, err := l.AppendAsCoordinator(m.Batch(nowMs), epoch)
-	if err == nil {
-		l.producers.SetMarked(m.ProducerID, marked)
-	}
-	return info, err
-}
-
-// updateProducers applies the batches that were just written, which l.headers describe.
-func (l *Log) updateProducers(batches []byte) error {
-	aborts, err := l.producers.Append(l.headers, batches)
-	if err != nil || len(aborts) == 0 {
-		return err
-	}
-	a := l.active()
-	l.dirDirty = l.dirDirty || a.aborts.Empty()
-	return a.aborts.Append(aborts)
 }

@@ -45,19 +45,19 @@ func (l *Log) truncate(to ident.Offset) error {
 	}
 	if to >= l.active().next {
 		// An epoch without records must go too, or the search for the divergence would never end (KAFKA-10706).
-		l.dropEmptyEpochs(to)
+		l.leaderEpochs.dropEmpty(to)
 		return nil
 	}
-	if err := l.leaveJournal(); err != nil {
+	if err := l.flusher.leaveJournal(); err != nil {
 		return err
 	}
 	last := l.holding(to - 1)
 	keep := slices.Index(l.segments, last) + 1
 	gone := l.segments[keep:]
-	if err := l.completeSeals(last.base); err != nil {
+	if err := l.seals.complete(last.base); err != nil {
 		return err
 	}
-	l.cancelSeals(last.base)
+	l.seals.cancel(last.base)
 	if err := l.corruption.pinAgain(last); err != nil {
 		return l.poison("truncate", err)
 	}
@@ -128,13 +128,13 @@ func (l *Log) truncate(to ident.Offset) error {
 		return l.poison("rebuild producer state", err)
 	}
 	l.epochs.TruncateFromEnd(end)
-	if err := l.writeEpochs(); err != nil {
+	if err := l.leaderEpochs.checkpoint(); err != nil {
 		return err
 	}
 	if err := l.corruption.save(); err != nil {
 		return err
 	}
-	return l.settle()
+	return l.maintainer.settle()
 }
 
 // TruncateFully removes all records, leader epochs and producer state, and makes the log begin and end at start, which
@@ -147,7 +147,7 @@ func (l *Log) TruncateFully(start ident.Offset) error {
 	if start < 0 {
 		return fmt.Errorf("log %s: %w: truncation to %d", l.dir, ErrOffsetOutOfRange, start)
 	}
-	if err := l.leaveJournal(); err != nil {
+	if err := l.flusher.leaveJournal(); err != nil {
 		return err
 	}
 	// A crash in between may leave the log empty at any older start.
@@ -156,7 +156,7 @@ func (l *Log) TruncateFully(start ident.Offset) error {
 	}
 	l.truncations++
 	l.flushed.Store(0)
-	l.cancelSeals(0)
+	l.seals.cancel(0)
 	gone := l.segments
 	next := l.newActive(start)
 	l.segments = []*segment{next}
@@ -178,7 +178,7 @@ func (l *Log) TruncateFully(start ident.Offset) error {
 	if err := next.file().Sync(); err != nil {
 		return l.poison("sync", err)
 	}
-	if err := l.writeEpochs(); err != nil {
+	if err := l.leaderEpochs.checkpoint(); err != nil {
 		return err
 	}
 	l.flushed.Store(int64(start))
@@ -186,5 +186,5 @@ func (l *Log) TruncateFully(start ident.Offset) error {
 	if err := l.corruption.save(); err != nil {
 		return err
 	}
-	return l.settle()
+	return l.maintainer.settle()
 }

@@ -63,7 +63,8 @@ func (st *store) publish(sealedChanged bool) {
 		st.publishFrom(*old)
 		return
 	}
-	st.tail, st.synced = nil, 0
+	st.tail = nil
+	st.synced = 0
 	st.publishedEpochs = nil
 	v := view{corrupt: st.collectCorruptRanges()}
 	for _, s := range st.segments[:len(st.segments)-1] {
@@ -88,11 +89,13 @@ func (st *store) publishRoll() {
 // once most of it is dropped, to release their memory.
 func (st *store) publishDrop(n int) {
 	v := *st.view.Load()
-	if v.dropped += n; len(v.corrupt) > 0 || v.dropped >= len(st.segments) {
+	v.dropped += n
+	if len(v.corrupt) > 0 || v.dropped >= len(st.segments) {
 		st.publish(true)
 		return
 	}
-	st.tail, st.synced = nil, max(st.synced-n, 0)
+	st.tail = nil
+	st.synced = max(st.synced-n, 0)
 	for _, s := range v.sealed[:n] {
 		v.sealedBytes -= s.size
 	}

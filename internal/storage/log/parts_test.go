@@ -1,4 +1,4 @@
-package imports
+package log_test
 
 import (
 	"go/ast"
@@ -16,12 +16,7 @@ import (
 	"testing"
 )
 
-const (
-	root   = "../.."
-	module = "github.com/highwater-io/highwater/"
-)
-
-// logPart is a group of files in internal/storage/log. The parts share a package because they declare its exported types.
+// logPart is a group of files of the package. The parts share a package because they declare its exported types.
 type logPart struct {
 	name  string
 	files string // patterns, without ".go"
@@ -29,20 +24,29 @@ type logPart struct {
 	shared bool
 }
 
-// logParts are in order: a part may use only itself and those before it. See internal/storage/log/doc.go.
+// logParts are in order: a part may use only itself and those before it. See doc.go.
 var logParts = []logPart{
 	{name: "formats", files: "checkpoint datadir epochfile errors names"},
 	{name: "store", shared: true, files: "badrange batchtimes check files headers index indexcheck lookup " +
 		"recordtimes segment abortchecksums closed config deletions readcheck settings store tail timestamp* view"},
+	{name: "reader", files: "read reader"},
 	{name: "compactor", files: "clean* compactor offsetmap swap tombstones"},
 	{name: "gapRules", files: "gaps"},
 	{name: "replayer", files: "producerhistory producerreplay"},
 	{name: "corruption", files: "corruption examine quarantine scrub truncatecheck"},
 	{name: "recovery", files: "epochcheck misread recover* trust"},
+	{name: "sealQueue", files: "seal"},
+	{name: "flusher", files: "flush journal"},
+	{name: "maintainer", files: "footprint maintenance"},
+	{name: "leaderEpochs", files: "epochs"},
+	{name: "roller", files: "roll"},
+	{name: "retention", files: "age retention"},
+	{name: "abortFinder", files: "readcommitted visibleend"},
+	{name: "appender", files: "append"},
 	{name: "Log", files: "*"},
 }
 
-// logSource is internal/storage/log without its tests.
+// logSource is the package without its tests.
 type logSource struct {
 	fset  *token.FileSet
 	files []*ast.File
@@ -52,7 +56,7 @@ type logSource struct {
 
 func loadLog(t *testing.T) *logSource {
 	t.Helper()
-	dir, err := build.ImportDir(filepath.Join(root, "internal/storage/log"), 0)
+	dir, err := build.ImportDir(".", 0)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -76,7 +80,7 @@ func loadLog(t *testing.T) *logSource {
 	}
 	open := func(path string) (io.ReadCloser, error) { return os.Open(exports[path]) }
 	config := types.Config{Importer: importer.ForCompiler(s.fset, "gc", open)}
-	if s.pkg, err = config.Check(module+"internal/storage/log", s.fset, s.files, &s.info); err != nil {
+	if s.pkg, err = config.Check("log", s.fset, s.files, &s.info); err != nil {
 		t.Fatal(err)
 	}
 	return s
