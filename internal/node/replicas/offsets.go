@@ -61,9 +61,9 @@ func (r *Replica) ListOffset(
 	case TimestampEarliest, TimestampEarliestLocal, TimestampLatestTiered, TimestampEarliestPendingUpload:
 		return boundary, nil
 	case TimestampMax:
-		found, ok, err = l.MaxTimestampLimited(end, job)
+		found, ok, err = l.MaxTimestamp(end, job)
 	default:
-		found, ok, err = l.OffsetForTimestampLimited(timestamp, job)
+		found, ok, err = l.OffsetForTimestamp(timestamp, job)
 	}
 	if timestamp != TimestampLatest && err == nil {
 		var remoteErr error

@@ -58,7 +58,7 @@ func (p *Partition) SetProduceLimits(limits ProduceLimits) { p.limits = limits }
 func (p *Partition) ProduceRules() batch.Rules {
 	limits := &p.limits
 	rules := batch.Rules{
-		MaxBytes: limits.MaxMessageBytes, RequireKeys: p.log.Compacted(), LogAppendTime: p.log.StampsAppends(), TimestampAfterMaxMs: -1,
+		MaxBytes: limits.MaxMessageBytes, RequireKeys: p.log.Compacted(), LogAppendTime: p.log.Settings().LogAppendTime, TimestampAfterMaxMs: -1,
 		Compression: limits.Compression, MaxRecordBytes: limits.MaxRecordBytes,
 	}
 	if wall := p.wallMillis; wall != nil {

@@ -251,7 +251,7 @@ func (rd *reader) recentTail(v *view) tail {
 // false when there is none. Like Read it needs no lock. If corrupt records lie directly before it, one of
 // them may have been the first: ErrCorrupt.
 // job, which may be nil, limits decompression.
-func (rd *reader) OffsetForTimestampLimited(ts int64, job *compression.Job) (found TimestampOffset, ok bool, err error) {
+func (rd *reader) OffsetForTimestamp(ts int64, job *compression.Job) (found TimestampOffset, ok bool, err error) {
 	err = rd.onView(func(v *view) error {
 		for i := range v.count() {
 			s := v.at(i)
@@ -281,7 +281,7 @@ func (rd *reader) OffsetForTimestampLimited(ts int64, job *compression.Job) (fou
 
 // MaxTimestamp returns the first record with the largest timestamp from the log start up to, but not including, below.
 // Records above the high watermark may still be truncated (ListOffsets -3, KIP-734).
-func (rd *reader) MaxTimestampLimited(
+func (rd *reader) MaxTimestamp(
 	below ident.Offset, job *compression.Job,
 ) (found TimestampOffset, ok bool, err error) {
 	var largest int64
@@ -303,5 +303,5 @@ func (rd *reader) MaxTimestampLimited(
 	if err != nil || largest < 0 {
 		return TimestampOffset{}, false, err
 	}
-	return rd.OffsetForTimestampLimited(largest, job)
+	return rd.OffsetForTimestamp(largest, job)
 }
