@@ -51,7 +51,6 @@ func (i AppendInfo) End() ident.Offset { return i.Last + 1 }
 // include it.
 type appender struct {
 	*store
-	producers    *producerstate.State
 	replayer     *replayer
 	flusher      *flusher
 	maintainer   *maintainer

@@ -6,7 +6,6 @@ import (
 	"sync/atomic"
 
 	"github.com/highwater-io/highwater/internal/storage/log/internal/abortindex"
-	"github.com/highwater-io/highwater/internal/storage/log/internal/producerstate"
 	"github.com/highwater-io/highwater/pkg/ident"
 )
 
@@ -16,7 +15,6 @@ import (
 // or emptied.
 type compactor struct {
 	*store
-	producers *producerstate.State
 
 	// clean is the first dirty offset. No stored record below it, deleted ones included, has a key that occurs again
 	// below it. That is what makes a tombstone below it safe to remove. It advances with each committed group.

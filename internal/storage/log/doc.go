@@ -72,8 +72,7 @@
 //
 // # Recovery
 //
-// Kafka's checkpoint files have no checksum, so recovery verifies them against the segments. It relies on
-// invariant 5.
+// Kafka's checkpoint files have no checksum, so recovery verifies them against the segments. It relies on invariant 5.
 //
 // A leader epoch without records is added to and removed from leader-epoch-checkpoint by the next flush, so a leader
 // change of an idle partition does not wait for the disk. If records of a lower epoch arrive before that flush, the

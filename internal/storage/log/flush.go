@@ -7,7 +7,6 @@ import (
 	"slices"
 	"sync"
 
-	"github.com/highwater-io/highwater/internal/storage/log/internal/producerstate"
 	"github.com/highwater-io/highwater/internal/storage/vfs"
 	"github.com/highwater-io/highwater/pkg/ident"
 )
@@ -18,14 +17,13 @@ import (
 // Invariant: the records below the flushed offset survive a crash, with their leader epochs and abort index entries.
 type flusher struct {
 	*store
-	producers *producerstate.State
-	seals     *sealQueue
+	seals *sealQueue
 
 	unflushedBytes int64           // appended since the last flush began
 	pending        []*PendingFlush // between BeginFlush and EndFlush
 	flushes        int             // the number of the last flush that began
 	syncs          syncs
-	journaled      journaled
+	journaled      *journaled // nil unless a Journal may have entries
 }
 
 // appended records an append to the active segment.

@@ -28,7 +28,7 @@ type Journal interface {
 	Sync(ticket uint64) error
 }
 
-// journaled is the part of a log that a Journal may have entries for. Both fields are empty or set.
+// journaled is the part of a log that a Journal may have entries for.
 type journaled struct{ file, guard string }
 
 // BeginSharedFlush is BeginFlush through a journal, in which one Sync completes all flushes that have begun. Unless
@@ -38,12 +38,12 @@ func (fl *flusher) BeginSharedFlush(j Journal) (*PendingFlush, error) {
 	if fl.err != nil || n == 0 || n > maxJournaledBytes {
 		return nil, fl.err
 	}
-	if fl.journaled.guard == "" {
+	if fl.journaled == nil {
 		guard := "journal-" + strconv.FormatUint(j.NewID(), 36) + deletedSuffix
 		if err := vfs.WriteFile(fl.fsys, filepath.Join(fl.dir, guard), nil, false); err != nil {
 			return nil, fl.poison("create the journal's guard", err)
 		}
-		fl.journaled = journaled{a.path(logSuffix), guard}
+		fl.journaled = &journaled{a.path(logSuffix), guard}
 		fl.dirDirty = true
 	}
 	// An ordinary flush must have completed since the guard was created. It has made the guard and all earlier bytes
@@ -67,7 +67,7 @@ func (fl *flusher) BeginSharedFlush(j Journal) (*PendingFlush, error) {
 
 // leaveJournal makes the active segment durable on its own, and invalidates its entries.
 func (fl *flusher) leaveJournal() error {
-	if fl.journaled.guard == "" {
+	if fl.journaled == nil {
 		return nil
 	}
 	err := fl.syncs.do(fl.active().file().Sync)
@@ -80,6 +80,6 @@ func (fl *flusher) leaveJournal() error {
 	if err != nil {
 		return fl.poison("leave the journal", err)
 	}
-	fl.journaled = journaled{}
+	fl.journaled = nil
 	return nil
 }

@@ -24,7 +24,6 @@ type Log struct {
 	abortFinder
 	appender
 
-	producers  *producerstate.State
 	compactor  compactor
 	gaps       gapRules
 	replayer   replayer
@@ -36,27 +35,26 @@ type Log struct {
 func assemble(fsys vfs.FS, dir string, cfg Config) *Log {
 	l := &Log{store: store{fsys: fsys, dir: dir, cfg: cfg}}
 	st := &l.store
+	st.producers = producerstate.New(fsys, dir, cfg.WallMillis, (*producerstate.Budget)(cfg.ProducerBudget))
 	l.reader = reader{name: dir, wallMillis: cfg.WallMillis, published: &st.view}
-	l.producers = producerstate.New(fsys, dir, cfg.WallMillis, (*producerstate.Budget)(cfg.ProducerBudget))
-	l.compactor = compactor{store: st, producers: l.producers}
+	l.compactor = compactor{store: st}
 	l.gaps = gapRules{store: st, compactor: &l.compactor}
-	l.replayer = replayer{store: st, producers: l.producers, compactor: &l.compactor, gaps: &l.gaps}
+	l.replayer = replayer{store: st, compactor: &l.compactor, gaps: &l.gaps}
 	l.corruption = corruption{store: st, gaps: &l.gaps}
-	l.seals = sealQueue{store: st, producers: l.producers}
-	l.flusher = flusher{store: st, producers: l.producers, seals: &l.seals}
+	l.seals = sealQueue{store: st}
+	l.flusher = flusher{store: st, seals: &l.seals}
 	l.maintainer = maintainer{store: st, seals: &l.seals}
 	l.leaderEpochs = leaderEpochs{store: st, compactor: &l.compactor, flusher: &l.flusher}
 	l.roller = roller{store: st, corruption: &l.corruption, seals: &l.seals, flusher: &l.flusher, maintainer: &l.maintainer}
 	l.retention = retention{
-		store: st, producers: l.producers, corruption: &l.corruption,
+		store: st, corruption: &l.corruption,
 		flusher: &l.flusher, maintainer: &l.maintainer, roller: &l.roller,
 	}
 	l.abortFinder = abortFinder{
-		store: st, reader: &l.reader, producers: l.producers, compactor: &l.compactor,
-		replayer: &l.replayer, corruption: &l.corruption, seals: &l.seals,
+		store: st, reader: &l.reader, replayer: &l.replayer, corruption: &l.corruption, seals: &l.seals,
 	}
 	l.appender = appender{
-		store: st, producers: l.producers, replayer: &l.replayer,
+		store: st, replayer: &l.replayer,
 		flusher: &l.flusher, maintainer: &l.maintainer, leaderEpochs: &l.leaderEpochs, roller: &l.roller,
 	}
 	return l

@@ -45,7 +45,7 @@ func Open(fsys vfs.FS, dir string, cfg Config) (*Log, Recovery, error) {
 // files that show it. discarded, which may be nil, has an earlier attempt's leader epochs for weighStart.
 func (l *Log) open(exchanged ident.Offset, discarded *epoch.Table, rec *Recovery) (ident.Offset, error) {
 	r := recovery{
-		store: &l.store, producers: l.producers, compactor: &l.compactor, gaps: &l.gaps, corruption: &l.corruption,
+		store: &l.store, compactor: &l.compactor, gaps: &l.gaps, corruption: &l.corruption,
 		replayer: &l.replayer, report: rec, exchanged: exchanged, unindexed: map[*segment]bool{},
 	}
 	err := r.run(discarded)

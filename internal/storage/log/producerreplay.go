@@ -15,7 +15,6 @@ import (
 // no state of its own. The caller holds the owner's lock, and examines the segment that a CorruptError names.
 type replayer struct {
 	*store
-	producers *producerstate.State
 	compactor *compactor
 	gaps      *gapRules
 }

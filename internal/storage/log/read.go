@@ -132,7 +132,7 @@ func (rd *reader) read(v *view, from ident.Offset, maxBytes int64, below ident.O
 		if err == nil {
 			err = piece.findEnd()
 		}
-		if err == nil && (piece.tail == nil || piece.start < v.recent.from || piece.first > max(from, s.base)) {
+		if err == nil && (piece.tail == nil || piece.start < int64(v.recent.from) || piece.first > max(from, s.base)) {
 			err = s.verifyHeaders(v, max(from, s.base), piece.start, piece.end)
 		}
 		if err != nil || piece.end == piece.start {

@@ -2,7 +2,6 @@ package log
 
 import (
 	"github.com/highwater-io/highwater/internal/storage/log/internal/abortindex"
-	"github.com/highwater-io/highwater/internal/storage/log/internal/producerstate"
 	"github.com/highwater-io/highwater/pkg/ident"
 )
 
@@ -22,8 +21,6 @@ type AbortedTransaction struct {
 type abortFinder struct {
 	*store
 	reader     *reader
-	producers  *producerstate.State
-	compactor  *compactor
 	replayer   *replayer
 	corruption *corruption
 	seals      *sealQueue
@@ -87,7 +84,7 @@ func (af *abortFinder) search(from, below ident.Offset, limit int) ([]abortindex
 // repair rebuilds an index that has become unreadable while the log was open. An error poisons the log.
 func (af *abortFinder) repair(index *abortindex.Index) error {
 	index.Invalidate()
-	af.compactor.overtake() // it may have copied the broken entries
+	af.replayer.compactor.overtake() // it may have copied the broken entries
 	err := af.seals.complete(af.active().base)
 	if err == nil {
 		err = af.corruption.examineAnd(func() error { return af.replayer.rebuild(nil) })

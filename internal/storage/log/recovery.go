@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"path/filepath"
 
-	"github.com/highwater-io/highwater/internal/storage/log/internal/producerstate"
 	"github.com/highwater-io/highwater/pkg/epoch"
 	"github.com/highwater-io/highwater/pkg/ident"
 )
@@ -16,7 +15,6 @@ import (
 // markIndexed.
 type recovery struct {
 	*store
-	producers  *producerstate.State
 	compactor  *compactor
 	gaps       *gapRules
 	corruption *corruption

@@ -4,7 +4,6 @@ import (
 	"fmt"
 	"slices"
 
-	"github.com/highwater-io/highwater/internal/storage/log/internal/producerstate"
 	"github.com/highwater-io/highwater/pkg/ident"
 )
 
@@ -19,7 +18,6 @@ type Limits struct {
 // Invariant: segments are removed from the oldest on, and only after the producer snapshot that follows them is durable.
 type retention struct {
 	*store
-	producers  *producerstate.State
 	corruption *corruption
 	flusher    *flusher
 	maintainer *maintainer

@@ -9,8 +9,7 @@ import (
 	"github.com/highwater-io/highwater/pkg/ident"
 )
 
-// roller applies segment.bytes, segment.ms and max.compaction.lag.ms to the active segment. It is the only part that
-// appends a segment to an open log. The owner's lock guards it.
+// roller applies segment.bytes, segment.ms and max.compaction.lag.ms to the active segment. The owner's lock guards it.
 //
 // Invariant: the new segment begins at the offset where the sealed one ends, so that a missing file is detected.
 type roller struct {

@@ -3,7 +3,6 @@ package log
 import (
 	"sync"
 
-	"github.com/highwater-io/highwater/internal/storage/log/internal/producerstate"
 	"github.com/highwater-io/highwater/internal/storage/vfs"
 	"github.com/highwater-io/highwater/pkg/ident"
 )
@@ -63,7 +62,6 @@ func (s *seal) state() (done, cancelled bool) {
 // otherwise overwrite the files of another segment.
 type sealQueue struct {
 	*store
-	producers *producerstate.State
 
 	pending []*seal // in offset order
 }

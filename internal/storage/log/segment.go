@@ -39,12 +39,12 @@ type segment struct {
 	maxTS       int64        // largest timestamp of a batch, -1 when there is none
 	maxTSOffset ident.Offset // last offset of the first batch that has it
 	firstTS     int64        // timestamp of the first batch, when firstKnown
+	openedMs    int64        // Config.WallMillis when it was opened
+	writtenBack int64        // the position up to which writeback was started
+	sinceIndex  int64        // bytes since the last index entry
 	firstKnown  bool
-	openedMs    int64 // Config.WallMillis when it was opened
-	writtenBack int64 // the position up to which writeback was started
-	sinceIndex  int64 // bytes since the last index entry
-	dirty       bool  // the file has unsynced bytes
-	indexDirty  bool  // the index files have unsynced bytes
+	dirty       bool // the file has unsynced bytes
+	indexDirty  bool // the index files have unsynced bytes
 
 	bad atomic.Pointer[[]bad] // the known corrupt ranges in order, or nil
 

@@ -157,7 +157,7 @@ func (sp *Split) End(runErr error) (done bool, err error) {
 	case outdated:
 		return false, l.err
 	case abortindex.Broken(runErr) != nil:
-		return false, l.repairAborts(&source.aborts)
+		return false, l.abortFinder.repair(&source.aborts)
 	case sp.piece == nil:
 		return false, runErr
 	}
@@ -170,7 +170,7 @@ func (sp *Split) End(runErr error) (done bool, err error) {
 	}
 	l.compactor.splitInto(source.segment, head)
 	if head.aborts.Stale() { // Its file was unreadable when it was truncated. Without entries it would expose aborted records.
-		if err := l.repairAborts(&head.aborts); err != nil {
+		if err := l.abortFinder.repair(&head.aborts); err != nil {
 			return false, err
 		}
 	}

@@ -8,6 +8,7 @@ import (
 	"sync/atomic"
 
 	"github.com/highwater-io/highwater/internal/storage/log/internal/abortindex"
+	"github.com/highwater-io/highwater/internal/storage/log/internal/producerstate"
 	"github.com/highwater-io/highwater/internal/storage/vfs"
 	"github.com/highwater-io/highwater/pkg/batch"
 	"github.com/highwater-io/highwater/pkg/epoch"
@@ -15,8 +16,8 @@ import (
 )
 
 // store is the base that all parts of a log share: its directory, its segments with their offsets and leader epochs,
-// and the first write error. The owner's lock guards it, except for view and flushed. After changing the segments or
-// the log start, the caller must publish them before it removes any file.
+// the producer state, and the first write error. The owner's lock guards it, except for view and flushed. After changing
+// the segments or the log start, the caller must publish them before it removes any file (invariant 4).
 type store struct {
 	fsys vfs.FS
 	dir  string
@@ -29,8 +30,7 @@ type store struct {
 	durable   ident.Offset // DurableStartOffset
 	flushed   atomic.Int64
 	epochs    *epoch.Table
-	// publishedEpochs is the view's copy of epochs, or nil if the next view needs a new one.
-	publishedEpochs *epoch.Table
+	producers *producerstate.State
 	// truncations counts them, so that a concurrent flush or scrub can discard its result.
 	truncations int
 	// synced is the number of leading segments that the next flush may skip. Once the log is open, only the active
@@ -38,6 +38,7 @@ type store struct {
 	synced int
 
 	epochsDirty    bool // the table differs from its file
+	epochsStale    bool // the table differs from the view's copy
 	dirDirty       bool // files were created since the directory was synced
 	abortChecksums bool // Open found an AbortChecksumsFile
 
@@ -48,7 +49,7 @@ type store struct {
 // epochsChanged must follow each change of the leader epochs of an open log, unless writeEpochs and publish do.
 func (st *store) epochsChanged() {
 	st.epochsDirty = true
-	st.publishedEpochs = nil
+	st.epochsStale = true
 }
 
 func (st *store) active() *segment { return st.segments[len(st.segments)-1] }

@@ -43,13 +43,14 @@ func (t tail) position(o ident.Offset) (pos int64, ok bool) {
 // recentBytes is the end of the active segment that was appended within the last few tailLifeMs. It is still in the page
 // cache, so readers that keep up with the producers need not verify its headers.
 type recentBytes struct {
-	from int64
+	from uint32
 	// next replaces from once it is tailLifeMs old. It was the segment's size at nextMs.
-	next, nextMs int64
+	next   uint32
+	nextMs int64
 }
 
 // appended returns the range after an append at a position.
-func (r recentBytes) appended(pos, nowMs int64) recentBytes {
+func (r recentBytes) appended(pos uint32, nowMs int64) recentBytes {
 	switch age := nowMs - r.nextMs; {
 	case age < 0 || age > 2*tailLifeMs:
 		return recentBytes{pos, pos, nowMs}

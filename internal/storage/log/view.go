@@ -65,7 +65,6 @@ func (st *store) publish(sealedChanged bool) {
 	}
 	st.tail = nil
 	st.synced = 0
-	st.publishedEpochs = nil
 	v := view{corrupt: st.collectCorruptRanges()}
 	for _, s := range st.segments[:len(st.segments)-1] {
 		v.seal(s)
@@ -109,18 +108,18 @@ func (st *store) publishFrom(v view) {
 	v.tail, v.appendedMs = st.tail, 0
 	switch {
 	case st.tail == nil:
-		v.recent = recentBytes{from: a.size, next: a.size}
+		v.recent = recentBytes{from: uint32(a.size), next: uint32(a.size)}
 	case st.cfg.WallMillis == nil:
-		v.recent.from = st.tail[0].pos
+		v.recent.from = uint32(st.tail[0].pos)
 	default:
 		v.appendedMs = st.cfg.WallMillis()
-		v.recent = v.recent.appended(v.active.size, v.appendedMs)
+		v.recent = v.recent.appended(uint32(v.active.size), v.appendedMs)
 	}
 	v.active, v.start, v.end = segmentView{a, a.size, a.next}, st.start, a.next
-	if st.publishedEpochs == nil {
-		st.publishedEpochs, _ = epoch.New(st.epochs.Entries()) // the entries of a table are valid
+	if v.epochs == nil || st.epochsStale {
+		v.epochs, _ = epoch.New(st.epochs.Entries()) // the entries of a table are valid
+		st.epochsStale = false
 	}
-	v.epochs = st.publishedEpochs
 	st.view.Store(&v)
 }
 
