@@ -7,7 +7,7 @@ import (
 
 // step passes an event to the core and performs its effects, whose results are further events.
 func (p *Partition) step(now ident.Instant, ev replication.Event) {
-	p.todo = append(p.todo, ev)
+	p.enqueue(ev)
 	for done := 0; done < len(p.todo); { // perform adds to it
 		next := p.todo[done]
 		done++
@@ -22,7 +22,8 @@ func (p *Partition) step(now ident.Instant, ev replication.Event) {
 
 func (p *Partition) enqueue(ev replication.Event) { p.todo = append(p.todo, ev) }
 
-// perform applies the effects of one event to the log, and collects those that are for the caller.
+// perform applies the effects of one event to the log, and collects those that are for the caller. An operation that fails
+// enqueues replication.DirFailed itself, so the core learns of the failure before the operation's result.
 func (p *Partition) perform() {
 	e := &p.eff
 	p.collect(e)
@@ -30,30 +31,31 @@ func (p *Partition) perform() {
 		p.health.check("assign epoch", p.log.AssignEpoch(*e.AssignEpoch))
 	}
 	for _, token := range e.Append {
-		p.todo = append(p.todo, p.append(token))
+		p.enqueue(p.append(token))
 	}
 	if e.AppendFetched > 0 {
-		p.todo = append(p.todo, p.appendFetched(e.AppendFetched))
+		p.enqueue(p.appendFetched(e.AppendFetched))
 	}
 	if t := e.Truncate; t != nil {
 		switch done, err := p.truncate(*t, e.Seed); {
 		case err != nil:
 			p.health.check("truncate", err)
 		case done:
-			p.todo = append(p.todo, replication.TruncateDone{})
+			p.enqueue(replication.TruncateDone{})
 		default:
-			p.todo = append(p.todo, p.scrubber.state(), replication.TruncateRefused{})
+			p.enqueue(p.scrubber.state())
+			p.enqueue(replication.TruncateRefused{})
 		}
 	}
 	if e.Quarantine {
-		p.todo = append(p.todo, p.scrubber.quarantine(&p.outputs), replication.QuarantineDone{})
+		p.enqueue(p.scrubber.quarantine(&p.outputs))
+		p.enqueue(replication.QuarantineDone{})
 	}
 	if e.Refilled {
-		p.todo = append(p.todo, p.scrubber.endRefill(&p.outputs))
+		p.enqueue(p.scrubber.endRefill(&p.outputs))
 	}
 	if e.RaiseLogStart != nil {
-		raised := p.tiers.raiseStart(*e.RaiseLogStart)
-		p.todo = append(p.todo, raised)
+		p.enqueue(p.tiers.raiseStart(*e.RaiseLogStart))
 	}
 	if e.Flush {
 		p.flusher.request()
