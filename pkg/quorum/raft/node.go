@@ -241,6 +241,6 @@ func (n *Node) reportLeadership() {
 	l := n.Leadership()
 	if l.Leader != n.reported.Leader || l.Epoch != n.reported.Epoch || !slices.Equal(l.Endpoints, n.reported.Endpoints) {
 		n.reported = l
-		n.out.Leadership = &l
+		n.out.Leadership = new(l) // &l would allocate in every step.
 	}
 }
