@@ -35,8 +35,8 @@
 //	  leaving <------------------------------------------------ in sync
 //	             lags for LagTimeMax: the leader proposes a shrink
 //
-// A rejected proposal returns the follower to its previous state. The controller also shrinks the ISR without a
-// proposal, when it fences a broker or completes a reassignment.
+// A rejected proposal returns the follower to its previous state, but only once the leader knows that no attempt can be
+// committed. The controller also shrinks the ISR without a proposal, when it fences a broker or completes a reassignment.
 //
 // # Invariants
 //

@@ -6,8 +6,8 @@ import (
 	"github.com/highwater-io/highwater/pkg/ident"
 )
 
-// fetchState is a follower's place in its fetch loop. It leaves fetching because of a response, and returns to it from
-// every other state except fenced.
+// fetchState is a follower's place in its fetch loop. It leaves fetching because of a response or a quarantine, and
+// returns to it when the resulting work or backoff ends.
 type fetchState uint8
 
 const (
@@ -15,7 +15,7 @@ const (
 	appending                    // the executor is appending the fetched batches
 	truncating                   // the executor is truncating or quarantining the log
 	backingOff                   // an error delays the next fetch
-	fenced                       // the leader has a later epoch; only metadata ends this state
+	fenced                       // the leader has a later epoch, so the follower waits for metadata
 )
 
 // firstElectionBackoff is the first delay after a response from a leader that has not yet learned of its election.

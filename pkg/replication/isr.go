@@ -71,7 +71,7 @@ func (t *isrTracker) follower(id ident.NodeID) *progress {
 
 // replicatedEnd returns the offset below which the leader and every follower that it waits for have all records.
 //
-// Invariant MaximalISR: the controller can elect any replica in the maximal ISR, so a record is committed only when all
+// Invariant MaximalISR: any replica in the maximal ISR may be electable, so a record is committed only when all
 // of them have it. The leader also waits for a follower that is about to join. Otherwise a busy partition's high
 // watermark could stay ahead of that follower forever.
 func (t *isrTracker) replicatedEnd(now ident.Instant) ident.Offset {

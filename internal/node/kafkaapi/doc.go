@@ -31,7 +31,7 @@
 //	coordinatorFinder   coordinator.go           FindCoordinator
 //	groupHandler        groups.go                Membership, offsets and administration of groups
 //	shareGroupHandler   share_groups.go          Membership, offsets and state of share groups
-//	shareFetchHandler   share_fetch.go           ShareFetch, ShareAcknowledge
+//	shareFetchHandler   share_fetch.go           ShareFetch, ShareAcknowledge, InitializeShareGroupState
 //	transactionHandler  transactions.go          InitProducerId, the transaction coordinator's APIs, TxnOffsetCommit
 //	markerHandler       transactions_markers.go  WriteTxnMarkers
 //	forwarder           forward.go               The controller's APIs, in an Envelope (KIP-590)

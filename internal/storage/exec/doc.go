@@ -16,8 +16,8 @@
 //
 // # Parts of a Partition
 //
-// A Partition handles produces, fetches and metadata. The rest belongs to its parts, which share only the log, the core
-// and the partition's health:
+// A Partition handles produces, fetches and metadata. The rest belongs to its parts, which own their state and share
+// the log, the core, its event queue and the partition's health. Only Maintenance calls another part, Tiers:
 //
 //	Flusher      when the log is flushed
 //	Tiers        the records in the bucket, and the eviction of local segments
@@ -32,7 +32,7 @@
 // # Example
 //
 // A leader with one in-sync follower and flush.messages=1 receives a batch with acks=all. Its log ends at offset 10.
-// After each step, the caller calls Drain and releases its mutex.
+// The caller has set FlushApart. After each step, it calls Drain and releases its mutex.
 //
 //  1. ProduceValidated passes a replication.Produce to the core, whose effect is an append. The executor writes offset 10
 //     and reports replication.AppendDone, and the core requests a flush. The Output has Flush, but no result yet.

@@ -24,8 +24,9 @@ type Tiering struct {
 
 // Tiers is the part of a Partition that joins its local log to the records that only the bucket has.
 //
-// It drops a local record only if the bucket has it: on a follower below the offset that the leader reports as
-// uploaded, and on a leader below the offset that its archiver has just confirmed.
+// It evicts a local record only below the offset that the leader reports as uploaded. For local retention, a leader also
+// waits until its archiver has confirmed that the objects still exist (EvictConfirmed). Under disk pressure it does not
+// (Evict), because that must work while the store is down.
 type Tiers struct {
 	// both has the offsets and epochs of both tiers. It is the log that the core sees.
 	both   *tierlog.Log

@@ -19,7 +19,7 @@
 //     requests in flight, only 1 succeeds. This state, the appended image, is discarded when leadership or an append is
 //     lost.
 //   - CurrentProposal: only the leader changes the ISR with AlterPartition, and only from the current leader epoch and
-//     partition epoch. The request is a compare-and-swap (KIP-497).
+//     partition epoch. The request is a compare-and-set (KIP-497).
 //   - ISRWithinReplicas: every member of the ISR is a replica of the partition.
 //   - EligibleMembers: a proposed member is unfenced, is not shutting down, and has not restarted since the leader saw it
 //     catch up (KIP-841, KIP-903).

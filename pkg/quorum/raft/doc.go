@@ -20,7 +20,8 @@
 //	  └───────────────────────────────────timeout, into the next epoch────────────────────────────────┘
 //
 // In every state, a node that learns of a higher epoch enters it: as Follower if the message names the leader, and
-// otherwise as Unattached. An observer is always Unattached or a Follower.
+// otherwise as Unattached. An observer is Unattached or a Follower, except that a leader that removes itself from the
+// voter set leads until that is committed, and then resigns.
 //
 // # Invariants
 //
