@@ -24,6 +24,8 @@ const (
 	// maxScanInterval is the longest pause between listings of the topics.
 	maxScanInterval = 10 * time.Minute
 	keeperRetry     = 5 * time.Second
+	// accessPause is the shortest time between uploads of the metadata for changes of passwords and ACLs.
+	accessPause = time.Second
 )
 
 // isKeeper selects the unfenced broker with the lowest id. Its tasks are safe even if several brokers believe to be that one.
@@ -47,7 +49,8 @@ func (o *Options) hasJoined(image *metadata.Image) bool {
 type keeper struct {
 	o *Options
 
-	backUpAt ident.Instant
+	// backUpAt is when the next upload is due, and accessAt from when a change of access makes it so.
+	backUpAt, accessAt ident.Instant
 	// backedUp is the last uploaded metadata, and backupProblem why uploads have failed since.
 	backedUp      atomic.Pointer[backupMark]
 	backupProblem atomic.Pointer[nodeapi.TieringProblem]
@@ -63,6 +66,13 @@ type backupMark struct {
 	at     ident.Instant
 	// completeByMs is that of the last request for a restore point that has had its upload.
 	completeByMs int64
+	// image is what was uploaded. It is nil before the first upload.
+	image *metadata.Image
+}
+
+// lacksAccessOf reports whether the passwords or ACLs have changed since the upload.
+func (m *backupMark) lacksAccessOf(image *metadata.Image) bool {
+	return m.image != nil && (!m.image.SameACLs(image) || !m.image.SameScramCredentials(image))
 }
 
 // absence is when a topic was first missed.
@@ -84,13 +94,16 @@ func (k *keeper) forgetBackup() { k.backedUp.Store(&backupMark{offset: ident.Unk
 
 // backUpMetadata dates a backup by the arrival of its image. The controller writes a record every 500 ms, so a broker that has lost
 // the quorum cannot advance the recovery point.
+//
+// A change of passwords or ACLs does not wait for the interval, because a restore of any point takes them from the newest backup.
 func (k *keeper) backUpMetadata(ctx context.Context, image *observedImage) {
 	interval, now := time.Duration(k.o.Config.BackupIntervalMillis)*time.Millisecond, k.o.Clock.Now()
 	last, completeBy := k.backedUp.Load(), backupmark.RequestOf(image.Image).CompleteByMs
 	if completeBy > image.atMs {
 		completeBy = last.completeByMs
 	}
-	urgent := last.offset == ident.UnknownOffset || completeBy != last.completeByMs
+	urgent := last.offset == ident.UnknownOffset || completeBy != last.completeByMs ||
+		last.lacksAccessOf(image.Image) && now >= k.accessAt
 	due := now >= k.backUpAt || urgent && k.backupProblem.Load() == nil
 	if interval == 0 || !due || image.offset == last.offset || restoremark.AwaitsImport(image.Image, k.o.Config.Restore != nil) {
 		return
@@ -103,7 +116,9 @@ func (k *keeper) backUpMetadata(ctx context.Context, image *observedImage) {
 		return
 	}
 	k.backUpAt = now.Add(interval)
-	k.backedUp.Store(&backupMark{offset: image.offset, atMs: image.atMs, at: image.at, completeByMs: completeBy})
+	// Constant changes keep the keeper uploading for at most a fifth of the time.
+	k.accessAt = now.Add(max(accessPause, 5*k.o.Clock.Now().Sub(now)))
+	k.backedUp.Store(&backupMark{offset: image.offset, atMs: image.atMs, at: image.at, completeByMs: completeBy, image: image.Image})
 	k.backupProblem.Store(nil)
 }
 

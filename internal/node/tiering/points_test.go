@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/highwater-io/highwater/internal/testkit/virtualtime"
+	"github.com/highwater-io/highwater/pkg/ident"
 	"github.com/highwater-io/highwater/pkg/metadata"
 )
 
@@ -36,6 +37,35 @@ func TestMetadataBackupIsAsOldAsItsImageAfterAClockCorrection(t *testing.T) {
 		h.o.Clock.SetWallOffset(0)
 		if got := h.Report().MetadataBackupAtMs; got != arrivedAtMs {
 			t.Errorf("the backup is dated %d ms after its image", got-arrivedAtMs)
+		}
+	})
+}
+
+func TestChangedAccessIsBackedUpBeforeTheInterval(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		h := newHarness(t)
+		h.o.Config.BackupIntervalMillis, h.o.Own = time.Hour.Milliseconds(), h.store
+		image := metadata.Empty()
+		for i, step := range []struct {
+			record   metadata.Record
+			after    time.Duration
+			uploaded bool
+		}{
+			{&metadata.FeatureLevelRecord{Name: metadata.FeatureMetadataVersion, FeatureLevel: int16(metadata.Pinned)}, 0, true},
+			{&metadata.NoOpRecord{}, accessPause, false},
+			{&metadata.UserScramCredentialRecord{Name: "app", Mechanism: 2, Iterations: 4096}, 0, true},
+			{&metadata.RemoveUserScramCredentialRecord{Name: "app", Mechanism: 2}, 0, false},
+			{&metadata.NoOpRecord{}, accessPause, true},
+			{&metadata.AccessControlEntryRecord{ID: ident.UUID{1}, ResourceType: 2, PatternType: 3, Operation: 2, PermissionType: 2}, accessPause, true},
+		} {
+			delta := metadata.NewDelta(image)
+			h.must(delta.Replay(step.record))
+			image = delta.Image(ident.Offset(i), 1)
+			virtualtime.Sleep(step.after)
+			h.keeper.backUpMetadata(t.Context(), &observedImage{Image: image, offset: ident.Offset(i), atMs: h.o.Clock.WallMillis()})
+			if uploaded := h.keeper.backedUp.Load().image == image; uploaded != step.uploaded {
+				t.Errorf("step %d, %T: uploaded is %t, want %t", i, step.record, uploaded, step.uploaded)
+			}
 		}
 	})
 }
