@@ -98,7 +98,7 @@ var _ = Describe("A User", func() {
 		By("withdrawing an ACL even without the source")
 		Expect(api.Delete(ctx, foreign)).To(Succeed())
 		eventuallyUser(ctx, u, hwv1alpha1.UserAccepted, hwv1alpha1.ReasonPasswordUnavailable)
-		change(ctx, u, func(u *hwv1alpha1.User) { u.Spec.ACLs = nil })
+		change(ctx, u, func(u *hwv1alpha1.User) { u.Spec.ACLs = []hwv1alpha1.ACLRule{} })
 		Eventually(f.aclsOf).WithArguments("User:orders").Should(Equal([]string{"grant"}))
 		Expect(f.credentialOf("orders")).NotTo(BeNil())
 	})

@@ -51,11 +51,11 @@ type UserSpec struct {
 	Authentication UserAuthentication `json:"authentication"`
 
 	// acls is the complete list of the principal's ACLs; the operator removes any others. A principal without any may
-	// do nothing.
+	// do nothing. If the field is omitted, its denials stay in force until it is set to [].
 	// +optional
 	// +listType=atomic
 	// +kubebuilder:validation:MaxItems=256
-	ACLs []ACLRule `json:"acls,omitempty"`
+	ACLs []ACLRule `json:"acls,omitzero"`
 
 	// quotas limits all of the principal's clients together.
 	// +optional

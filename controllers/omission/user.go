@@ -7,6 +7,20 @@ import (
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
 )
 
+// Denials returns the rules that stay in force when a User omits its whole list, given those that it had. An ACL for all
+// principals can allow what they deny.
+func Denials(was []hwv1alpha1.ACLRule) (inForce []hwv1alpha1.ACLRule, held []Held) {
+	for _, rule := range was {
+		if rule.Permission == hwv1alpha1.PermissionDeny {
+			inForce = append(inForce, rule)
+		}
+	}
+	if len(inForce) == 0 {
+		return nil, nil
+	}
+	return inForce, []Held{{Field: "spec.acls", Was: "a list with a Deny", Confirm: "[]", Effect: "nothing is denied to the principal"}}
+}
+
 // ACLs returns the rules of a User with the omitted fields that stay in force: a Deny stays one and keeps its prefix, and an
 // Allow keeps its hosts. The list is one value, so a rule that leaves it is not an omission.
 //

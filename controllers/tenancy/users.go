@@ -81,7 +81,7 @@ func (g Grant) Confine(u *hwv1alpha1.User) (_ *hwv1alpha1.User, violation error)
 		return u, nil
 	}
 	confined, count := u.DeepCopy(), 0
-	violation, confined.Spec.ACLs = g.checkOverlap(), nil
+	violation, confined.Spec.ACLs = g.checkOverlap(), confined.Spec.ACLs[:0] // An omitted list stays nil.
 	for i, rule := range u.Spec.ACLs {
 		kept := rule
 		kept.Operations = nil

@@ -59,6 +59,19 @@ func TestNoOmissionInARuleGrantsAccess(t *testing.T) {
 		}
 	}
 
+	for fields := 1; fields < 8; fields += 2 {
+		have, short := stored{rules: wantedRules(userWith(fields, []hwv1alpha1.ACLRule{read("*")})), holders: holders}, userWith(0, nil)
+		short.Spec.ACLs = nil
+		inForce, held := withHeldACLs(have, short)
+		if after := wantedRules(inForce); !slices.Equal(after.denies, have.denies) || len(after.allows) > 0 || !strings.Contains(held, "write []") {
+			t.Errorf("omitting the list with %03b leaves %v and reports %q, want only the denial", fields, after, held)
+		}
+		short.Spec.ACLs = []hwv1alpha1.ACLRule{}
+		if inForce, held := withHeldACLs(have, short); len(inForce.Spec.ACLs) > 0 || held != "" {
+			t.Errorf("an empty list is held: %q", held)
+		}
+	}
+
 	have, reduced := stored{rules: wantedRules(userWith(1, nil)), holders: holders}, userWith(0, nil)
 	if _, held := withHeldACLs(have, reduced); !strings.HasPrefix(held, "spec.acls[0].permission was Deny and stays in force; restore it, or write Allow") {
 		t.Errorf("the message is %q", held)

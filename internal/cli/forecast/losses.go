@@ -9,6 +9,7 @@ import (
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
 	"github.com/highwater-io/highwater/controllers/loss"
+	"github.com/highwater-io/highwater/controllers/omission"
 	"github.com/highwater-io/highwater/controllers/tenancy"
 	"github.com/highwater-io/highwater/pkg/topicconfig"
 )
@@ -62,6 +63,12 @@ func ObjectLosses(before, after client.Object) []Notice {
 	if user, isUser := after.(*hwv1alpha1.User); isUser {
 		stored, _ := before.(*hwv1alpha1.User)
 		l.object = idOf(user, tenancy.Name(user))
+		if stored != nil && user.Spec.ACLs == nil {
+			var held []omission.Held
+			user = new(*user)
+			user.Spec.ACLs, held = omission.Denials(stored.Spec.ACLs)
+			l.add(len(held) > 0, hwv1alpha1.ReasonOmissionHeld, "%s", omission.Message(held))
+		}
 		l.addAll(loss.User(stored, user))
 	}
 	l.add(before != nil && !deletesRecords(before) && deletesRecords(after), DurabilityLowered, "deleting the object will delete the topic's records")

@@ -59,7 +59,7 @@ func (c userCluster) create(ctx context.Context, name string, kind hwv1alpha1.Us
 	groups.Resource.PatternType = hwv1alpha1.PatternPrefixed
 	u.Spec.ACLs = []hwv1alpha1.ACLRule{allow(hwv1alpha1.ResourceTopic, fw.Topic, hwv1alpha1.OperationRead, hwv1alpha1.OperationWrite), groups}
 	if c.ReplicaSet(ctx).EffectiveAuthorization().Mode == hwv1alpha1.AuthorizationDisabled {
-		u.Spec.ACLs = nil
+		u.Spec.ACLs = []hwv1alpha1.ACLRule{}
 	}
 	if u.Spec.Authentication.Type = kind; kind == hwv1alpha1.UserServiceAccount {
 		u.Spec.Authentication.ServiceAccountRef = &hwv1alpha1.ServiceAccountReference{Name: hwv1alpha1.ObjectName(name)}
