@@ -149,8 +149,8 @@ func (m *Member) installSeen() installSeen {
 	q := m.quorum
 	q.mu.Lock()
 	seen := installSeen{
-		install: q.exec.Core().Install(), snapshots: q.exec.Snapshots(), follows: q.exec.Core().Follows(), highWatermark: q.exec.HighWatermark(),
-		fetchErr: q.exec.Core().Trouble(), syncing: q.syncing.Load(),
+		install: q.exec.Core().Install(), snapshots: q.exec.Snapshots(), follows: q.exec.Core().CaughtUp(), highWatermark: q.exec.HighWatermark(),
+		fetchErr: q.exec.Core().FetchError(), syncing: q.syncing.Load(),
 	}
 	q.mu.Unlock()
 	applied, _ := m.publisher.image().Position()

@@ -159,7 +159,7 @@ func (q *quorum) settle(err error) {
 		q.committed.Store(int64(q.exec.HighWatermark()))
 		q.latency.committed(now, q.exec.HighWatermark())
 	}
-	if err == nil && q.exec.Core().Follows() {
+	if err == nil && q.exec.Core().CaughtUp() {
 		q.joined.Store(true)
 	}
 	flush := q.exec.FlushWanted()

@@ -516,7 +516,7 @@ func (q *Quorum) appendFetched(e *raft.Effects) (raft.Event, error) {
 	for rest := e.Append.Records; len(rest) > 0; {
 		_, after, h, err := batch.Next(rest)
 		if err != nil && (whole == 0 || !errors.Is(err, batch.ErrTruncated)) {
-			return raft.AppendRefused{Err: err}, nil
+			return raft.AppendRejected{Err: err}, nil
 		}
 		if err != nil || h.LeaderEpoch > e.Append.Epoch {
 			break
@@ -529,21 +529,21 @@ func (q *Quorum) appendFetched(e *raft.Effects) (raft.Event, error) {
 	}
 	records := e.Append.Records[repeated:whole]
 	if whole == 0 {
-		return raft.AppendRefused{Err: fmt.Errorf("records at offset %d have an epoch greater than %d", e.Append.Offset, e.Append.Epoch)}, nil
+		return raft.AppendRejected{Err: fmt.Errorf("records at offset %d have an epoch greater than %d", e.Append.Offset, e.Append.Epoch)}, nil
 	}
 	if len(records) == 0 {
 		return raft.AppendDone{End: q.log.EndOffset()}, nil
 	}
 	voters, err := votersIn(records)
 	if err != nil {
-		return raft.AppendRefused{Err: err}, nil
+		return raft.AppendRejected{Err: err}, nil
 	}
 	info, err := q.log.AppendAsFollower(records)
 	switch {
 	case q.log.Err() != nil:
 		return nil, q.fail("append", q.log.Err())
 	case err != nil:
-		return raft.AppendRefused{Err: err}, nil
+		return raft.AppendRejected{Err: err}, nil
 	}
 	return raft.AppendDone{End: info.End(), Voters: voters}, nil
 }

@@ -80,17 +80,17 @@ func voterLife(fsys vfs.FS, m *told) (*exec.Quorum, error) {
 		})
 	}
 	do(q.Start)
-	request(&raft.VoteRequest{Voter: raft.Nobody, Candidate: quorumKey(3), Epoch: 1})
-	request(&raft.BeginQuorumEpochRequest{Voter: raft.Nobody, Leader: 1, Epoch: 5})
+	request(&raft.VoteRequest{Voter: raft.NoReplica, Candidate: quorumKey(3), Epoch: 1})
+	request(&raft.BeginQuorumEpochRequest{Voter: raft.NoReplica, Leader: 1, Epoch: 5})
 	answer(1, 5, &raft.FetchResponse{Records: append(batchAt(0, 4, "a", "b"), batchAt(2, 5, "c", "d")...)})
 	flush()
 	answer(1, 5, &raft.FetchResponse{HighWatermark: 2, Records: batchAt(4, 5, "e")})
 	flush()
-	request(&raft.BeginQuorumEpochRequest{Voter: raft.Nobody, Leader: 3, Epoch: 6})
+	request(&raft.BeginQuorumEpochRequest{Voter: raft.NoReplica, Leader: 3, Epoch: 6})
 	answer(3, 6, &raft.FetchResponse{HighWatermark: 2, Diverging: &raft.EpochEnd{Epoch: 4, End: 2}})
 	answer(3, 6, &raft.FetchResponse{HighWatermark: 2, Records: batchAt(2, 6, "C", "D", "E", "F")})
 	flush()
-	request(&raft.VoteRequest{Voter: raft.Nobody, Candidate: quorumKey(3), Epoch: 7, LastEpoch: 6, EndOffset: 6})
+	request(&raft.VoteRequest{Voter: raft.NoReplica, Candidate: quorumKey(3), Epoch: 7, LastEpoch: 6, EndOffset: 6})
 	do(func(ident.Instant) error { return q.Tick(ident.Instant(5e9)) })
 	return q, err
 }

@@ -67,7 +67,7 @@ func wantStopped(t *testing.T, q *exec.Quorum, where string) {
 	if !errors.Is(q.Err(), errBadDisk) {
 		t.Fatalf("%s: goes on, error %v", where, q.Err())
 	}
-	err := q.HandleRequest(ident.Instant(6e9), 77, &raft.VoteRequest{Voter: raft.Nobody, Candidate: quorumKey(3), Epoch: 99, LastEpoch: 98, EndOffset: 99})
+	err := q.HandleRequest(ident.Instant(6e9), 77, &raft.VoteRequest{Voter: raft.NoReplica, Candidate: quorumKey(3), Epoch: 99, LastEpoch: 98, EndOffset: 99})
 	var out exec.QuorumOutput
 	q.Drain(&out)
 	if !errors.Is(err, errBadDisk) || len(out.Sends) > 0 || len(out.Replies) > 0 || q.FlushWanted() || q.NextDeadline() != ident.Never {

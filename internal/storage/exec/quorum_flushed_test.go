@@ -133,7 +133,7 @@ func TestFlushedPointFollowsTheFlushesAndGoesDownBeforeATruncation(t *testing.T)
 		return points[log.TopicIndex{Topic: ident.MetadataTopic}]
 	}
 	now := ident.Instant(1)
-	if err := q.HandleRequest(now, 1, &raft.BeginQuorumEpochRequest{Voter: raft.Nobody, Leader: 1, Epoch: 5}); err != nil {
+	if err := q.HandleRequest(now, 1, &raft.BeginQuorumEpochRequest{Voter: raft.NoReplica, Leader: 1, Epoch: 5}); err != nil {
 		t.Fatal(err)
 	}
 	step := func(at ident.Instant, resp *raft.FetchResponse) {

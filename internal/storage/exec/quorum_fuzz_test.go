@@ -42,7 +42,7 @@ func FuzzFetchedRecords(f *testing.F) {
 		}
 		for _, err := range []error{
 			q.Start(0),
-			q.HandleRequest(1, 1, &raft.BeginQuorumEpochRequest{Voter: raft.Nobody, Leader: 1, Epoch: 5}),
+			q.HandleRequest(1, 1, &raft.BeginQuorumEpochRequest{Voter: raft.NoReplica, Leader: 1, Epoch: 5}),
 		} {
 			if err != nil {
 				t.Fatal(err)

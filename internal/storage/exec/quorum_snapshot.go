@@ -32,8 +32,8 @@ func (l quorumLog) LatestSnapshot() (raft.SnapshotID, bool) {
 	return raftID(id), ok
 }
 
-// WholeSnapshot is raft.LogView's.
-func (l quorumLog) WholeSnapshot() (raft.SnapshotID, bool) {
+// IntactSnapshot is raft.LogView's.
+func (l quorumLog) IntactSnapshot() (raft.SnapshotID, bool) {
 	id, ok := l.snapshots.latestWhole()
 	return raftID(id), ok
 }
@@ -199,7 +199,7 @@ func (q *Quorum) storeChunk(e *raft.Effects) (raft.Event, error) {
 	}
 	q.received += int64(len(c.Bytes))
 	if err := p.reader.Append(c.Bytes); err != nil {
-		return raft.SnapshotRefused{Snapshot: c.Snapshot, Err: err}, q.dropPartial()
+		return raft.SnapshotRejected{Snapshot: c.Snapshot, Err: err}, q.dropPartial()
 	}
 	if n, err := p.file.WriteAt(c.Bytes, p.size()); err != nil || n < len(c.Bytes) {
 		if err == nil {
@@ -252,7 +252,7 @@ func (q *Quorum) install(e *raft.Effects) (raft.Event, error) {
 		voters, err = snapshotVoters(header)
 	}
 	if errors.Is(err, metadata.ErrSnapshot) {
-		return raft.SnapshotRefused{Snapshot: id, Err: err}, nil
+		return raft.SnapshotRejected{Snapshot: id, Err: err}, nil
 	}
 	if err != nil {
 		return nil, q.fail("install snapshot "+id.String(), err)

@@ -158,7 +158,7 @@ func TestSnapshotThatIsBeingFetchedIsKept(t *testing.T) {
 	ask := func(now ident.Instant, position int64) *raft.FetchSnapshotResponse {
 		t.Helper()
 		err := q.HandleRequest(now, 9, &raft.FetchSnapshotRequest{
-			ClusterID: "c", Replica: raft.Nobody, Epoch: q.Core().Epoch(), Snapshot: raft.SnapshotID{End: first.EndOffset, Epoch: first.Epoch}, Position: position, MaxBytes: 50,
+			ClusterID: "c", Replica: raft.NoReplica, Epoch: q.Core().Epoch(), Snapshot: raft.SnapshotID{End: first.EndOffset, Epoch: first.Epoch}, Position: position, MaxBytes: 50,
 		})
 		if err != nil {
 			t.Fatal(err)
@@ -279,7 +279,7 @@ type installer struct {
 // drive lets q and the leader talk until q has installed the snapshot and fetches behind it.
 func (l *installer) drive(q *exec.Quorum) error {
 	current := raft.LeaderInfo{Leader: 1, Epoch: 5}
-	if err := q.HandleRequest(1, 1, &raft.BeginQuorumEpochRequest{Voter: raft.Nobody, Leader: 1, Epoch: 5}); err != nil {
+	if err := q.HandleRequest(1, 1, &raft.BeginQuorumEpochRequest{Voter: raft.NoReplica, Leader: 1, Epoch: 5}); err != nil {
 		return err
 	}
 	var out exec.QuorumOutput

@@ -161,7 +161,7 @@ func TestFirstBatchHasLeaderChangeVersionAndVoters(t *testing.T) {
 func TestVoteIsOnDiskBeforeItIsAnswered(t *testing.T) {
 	fsys := formatted(t, 1, 2, 3)
 	q := openQuorum(t, fsys, 1)
-	ask := &raft.VoteRequest{Candidate: quorumKey(2), Voter: raft.Nobody, Epoch: 4}
+	ask := &raft.VoteRequest{Candidate: quorumKey(2), Voter: raft.NoReplica, Epoch: 4}
 	if err := q.HandleRequest(1, 9, ask); err != nil {
 		t.Fatal(err)
 	}
@@ -190,7 +190,7 @@ func TestVoteThatCannotBeSavedIsNotAnswered(t *testing.T) {
 		return nil
 	}), 1)
 	broken = true
-	err := q.HandleRequest(1, 9, &raft.VoteRequest{Candidate: quorumKey(2), Voter: raft.Nobody, Epoch: 4})
+	err := q.HandleRequest(1, 9, &raft.VoteRequest{Candidate: quorumKey(2), Voter: raft.NoReplica, Epoch: 4})
 	var out exec.QuorumOutput
 	q.Drain(&out)
 	if err == nil || q.Err() == nil || len(out.Replies) != 0 || len(out.Sends) != 0 {
@@ -285,7 +285,7 @@ func serve(t *testing.T, q *exec.Quorum, now ident.Instant, resp *raft.FetchResp
 func following(t *testing.T, fsys vfs.FS) *exec.Quorum {
 	t.Helper()
 	q := openQuorum(t, fsys, 2)
-	if err := q.HandleRequest(1, 1, &raft.BeginQuorumEpochRequest{Voter: raft.Nobody, Leader: 1, Epoch: 5}); err != nil {
+	if err := q.HandleRequest(1, 1, &raft.BeginQuorumEpochRequest{Voter: raft.NoReplica, Leader: 1, Epoch: 5}); err != nil {
 		t.Fatal(err)
 	}
 	return q
@@ -331,7 +331,7 @@ func TestFollowerSkipsTheBatchesThatOverlappingFetchesRepeat(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	begin := &raft.BeginQuorumEpochRequest{Voter: raft.Nobody, Leader: 1, Epoch: 5}
+	begin := &raft.BeginQuorumEpochRequest{Voter: raft.NoReplica, Leader: 1, Epoch: 5}
 	if err := errors.Join(q.Start(0), q.HandleRequest(0, 1, begin)); err != nil {
 		t.Fatal(err)
 	}
@@ -346,7 +346,7 @@ func TestFollowerSkipsTheBatchesThatOverlappingFetchesRepeat(t *testing.T) {
 		response := &raft.FetchResponse{HighWatermark: 4, Records: records}
 		response.Current = raft.LeaderInfo{Leader: 1, Epoch: 5}
 		err := q.HandleResponse(2*roundTrip, 1, out.Sends[i].Correlation, response, nil)
-		if err := errors.Join(err, q.Core().Trouble()); err != nil {
+		if err := errors.Join(err, q.Core().FetchError()); err != nil {
 			t.Fatalf("response %d: %v", i, err)
 		}
 	}
@@ -406,7 +406,7 @@ func TestFollowerRefusesDamagedAndForeignRecords(t *testing.T) {
 			if q.EndOffset() != c.end || q.Err() != nil {
 				t.Fatalf("log ends at %d, %v", q.EndOffset(), q.Err())
 			}
-			if c.end == 0 && q.Core().Trouble() == nil {
+			if c.end == 0 && q.Core().FetchError() == nil {
 				t.Fatal("no word of the trouble")
 			}
 			// It goes on.
@@ -432,10 +432,10 @@ func TestVoteAndTruncationWaitForTheFlushUnderWay(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if err := q.HandleRequest(3, 7, &raft.VoteRequest{Candidate: quorumKey(3), Voter: raft.Nobody, Epoch: 6, LastEpoch: 5, EndOffset: 2}); err != nil {
+	if err := q.HandleRequest(3, 7, &raft.VoteRequest{Candidate: quorumKey(3), Voter: raft.NoReplica, Epoch: 6, LastEpoch: 5, EndOffset: 2}); err != nil {
 		t.Fatal(err)
 	}
-	if err := q.HandleRequest(4, 8, &raft.VoteRequest{Candidate: quorumKey(1), Voter: raft.Nobody, Epoch: 6, LastEpoch: 5, EndOffset: 2}); err != nil {
+	if err := q.HandleRequest(4, 8, &raft.VoteRequest{Candidate: quorumKey(1), Voter: raft.NoReplica, Epoch: 6, LastEpoch: 5, EndOffset: 2}); err != nil {
 		t.Fatal(err)
 	}
 	var out exec.QuorumOutput
@@ -469,7 +469,7 @@ func TestFlushBesideATruncationDoesNotVouchForWhatCameAfter(t *testing.T) {
 		t.Fatal(err)
 	}
 	// The fetch for offset 4 is not out yet, so a divergence can't come; a new leader can.
-	if err := q.HandleRequest(4, 1, &raft.BeginQuorumEpochRequest{Voter: raft.Nobody, Leader: 3, Epoch: 6}); err != nil {
+	if err := q.HandleRequest(4, 1, &raft.BeginQuorumEpochRequest{Voter: raft.NoReplica, Leader: 3, Epoch: 6}); err != nil {
 		t.Fatal(err)
 	}
 	if err := q.EndFlush(5, f, f.Sync()); err != nil {

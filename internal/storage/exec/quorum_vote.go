@@ -61,7 +61,7 @@ func decodeVote(data []byte) (raft.VoteState, error) {
 	case *s.LeaderEpoch < 0 || *s.LeaderID < ident.NoNode || *s.VotedID < ident.NoNode:
 		return raft.NoVote(), fmt.Errorf("leaderEpoch %d, leaderId %d, votedId %d: out of range", *s.LeaderEpoch, *s.LeaderID, *s.VotedID)
 	}
-	v := raft.VoteState{Epoch: *s.LeaderEpoch, Leader: *s.LeaderID, Voted: raft.Nobody}
+	v := raft.VoteState{Epoch: *s.LeaderEpoch, Leader: *s.LeaderID, Voted: raft.NoReplica}
 	if *s.VotedID >= 0 {
 		v.Voted.ID = *s.VotedID
 		if s.VotedDirectoryID != nil {

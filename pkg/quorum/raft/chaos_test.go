@@ -141,7 +141,7 @@ func TestNodeKeepsItsOwnRulesWhateverPeersSay(t *testing.T) {
 			if p.fatal == nil && p.saves > 0 && v != p.saved {
 				rt.Fatalf("in memory %+v, saved %+v", v, p.saved)
 			}
-			if v.Voted != raft.Nobody {
+			if v.Voted != raft.NoReplica {
 				if had, ok := votes[v.Epoch]; ok && had != v.Voted {
 					rt.Fatalf("votes in epoch %d for %v and %v", v.Epoch, had, v.Voted)
 				}
@@ -187,7 +187,7 @@ func TestNodeKeepsItsOwnRulesWhateverPeersSay(t *testing.T) {
 				return
 			}
 		}
-		now = now.Add(raft.DefaultParkMax + time.Second)
+		now = now.Add(raft.DefaultFetchDelayMax + time.Second)
 		p.step(now, raft.Tick{})
 		check()
 		if len(open) > 0 {

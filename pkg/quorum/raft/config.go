@@ -32,8 +32,8 @@ type Config struct {
 	RetryBackoff time.Duration
 	// FetchMaxWait is how long this node allows the leader to delay a fetch for which it has nothing new.
 	FetchMaxWait time.Duration
-	// ParkMax limits how long this node delays a fetch as leader, whatever the request allows.
-	ParkMax time.Duration
+	// FetchDelayMax limits how long this node delays a fetch as leader, whatever the request allows.
+	FetchDelayMax time.Duration
 	// ObserverTimeout is how long a leader remembers an observer that has stopped fetching.
 	ObserverTimeout time.Duration
 	// FetchMaxBytes limits the fetches that this node sends and serves. The first batch of a response may exceed it. On a
@@ -61,19 +61,19 @@ type Config struct {
 // after 0.1 to 0.2 s if the leader refuses connections (see Unreachable), and the election takes 2 round trips and its
 // fsyncs. Such short timeouts are safe because a follower that was merely slow loses its pre-vote (KIP-996).
 const (
-	DefaultElectionTimeout    = 250 * time.Millisecond
-	DefaultFetchTimeout       = 600 * time.Millisecond
-	DefaultCheckQuorumTimeout = 1200 * time.Millisecond
-	DefaultRequestTimeout     = 500 * time.Millisecond
-	DefaultRetryBackoff       = 20 * time.Millisecond
-	DefaultFetchMaxWait       = 200 * time.Millisecond
-	DefaultParkMax            = 5 * time.Second
-	DefaultObserverTimeout    = 5 * time.Minute
-	DefaultFetchMaxBytes      = 8 << 20
-	DefaultProposeMaxBytes    = 8 << 20
-	DefaultSnapshotChunkBytes = 1 << 20
-	DefaultVoterLagMax        = 5 * time.Second
-	DefaultChangeVoters       = 30 * time.Second
+	DefaultElectionTimeout     = 250 * time.Millisecond
+	DefaultFetchTimeout        = 600 * time.Millisecond
+	DefaultCheckQuorumTimeout  = 1200 * time.Millisecond
+	DefaultRequestTimeout      = 500 * time.Millisecond
+	DefaultRetryBackoff        = 20 * time.Millisecond
+	DefaultFetchMaxWait        = 200 * time.Millisecond
+	DefaultFetchDelayMax       = 5 * time.Second
+	DefaultObserverTimeout     = 5 * time.Minute
+	DefaultFetchMaxBytes       = 8 << 20
+	DefaultProposeMaxBytes     = 8 << 20
+	DefaultSnapshotChunkBytes  = 1 << 20
+	DefaultVoterLagMax         = 5 * time.Second
+	DefaultChangeVotersTimeout = 30 * time.Second
 )
 
 func (c *Config) setDefaults() {
@@ -83,13 +83,13 @@ func (c *Config) setDefaults() {
 	c.RequestTimeout = cmp.Or(c.RequestTimeout, DefaultRequestTimeout)
 	c.RetryBackoff = cmp.Or(c.RetryBackoff, DefaultRetryBackoff)
 	c.FetchMaxWait = cmp.Or(c.FetchMaxWait, DefaultFetchMaxWait)
-	c.ParkMax = cmp.Or(c.ParkMax, DefaultParkMax)
+	c.FetchDelayMax = cmp.Or(c.FetchDelayMax, DefaultFetchDelayMax)
 	c.ObserverTimeout = cmp.Or(c.ObserverTimeout, DefaultObserverTimeout)
 	c.FetchMaxBytes = cmp.Or(c.FetchMaxBytes, DefaultFetchMaxBytes)
 	c.ProposeMaxBytes = cmp.Or(c.ProposeMaxBytes, DefaultProposeMaxBytes)
 	c.SnapshotChunkBytes = cmp.Or(c.SnapshotChunkBytes, DefaultSnapshotChunkBytes)
 	c.VoterLagMax = cmp.Or(c.VoterLagMax, DefaultVoterLagMax)
-	c.ChangeVotersTimeout = cmp.Or(c.ChangeVotersTimeout, DefaultChangeVoters)
+	c.ChangeVotersTimeout = cmp.Or(c.ChangeVotersTimeout, DefaultChangeVotersTimeout)
 }
 
 func (c *Config) validate() error {
@@ -97,7 +97,7 @@ func (c *Config) validate() error {
 	case c.Self.ID < 0:
 		return fmt.Errorf("raft: node id %d: must not be negative", c.Self.ID)
 	case c.ElectionTimeout < 0 || c.FetchTimeout < 0 || c.CheckQuorumTimeout < 0 || c.RequestTimeout < 0 ||
-		c.RetryBackoff < 0 || c.FetchMaxWait < 0 || c.ParkMax < 0 || c.ObserverTimeout < 0 || c.VoterLagMax < 0 ||
+		c.RetryBackoff < 0 || c.FetchMaxWait < 0 || c.FetchDelayMax < 0 || c.ObserverTimeout < 0 || c.VoterLagMax < 0 ||
 		c.ChangeVotersTimeout < 0 || c.DistantRoundTrip < 0:
 		return fmt.Errorf("raft: node %d: a timeout is negative", c.Self.ID)
 	case c.FetchMaxWait >= c.FetchTimeout:

@@ -23,7 +23,7 @@ type remote struct {
 func newRemote(t *testing.T, id ident.NodeID) *remote {
 	cfg := config(id)
 	cfg.DistantRoundTrip = 4 * time.Millisecond
-	p := newPeer(t, cfg, logOf(1, 1), raft.VoteState{Epoch: 5, Leader: 1, Voted: raft.Nobody}, votersOf(1, 2, 3))
+	p := newPeer(t, cfg, logOf(1, 1), raft.VoteState{Epoch: 5, Leader: 1, Voted: raft.NoReplica}, votersOf(1, 2, 3))
 	return &remote{peer: p, inFlight: p.take()}
 }
 
@@ -85,8 +85,8 @@ func TestOverlappingFetchesAppendEachRecordOnceAndAcknowledgeOnlyFlushedOnes(t *
 	// A response that overtakes an older one replaces it.
 	r.respond(1, withRecords(4), nil)
 	r.respond(0, withRecords(9), nil)
-	if r.log.EndOffset() != 7 || r.node.Trouble() != nil {
-		t.Fatalf("the log is %s, and the trouble %v", r.log, r.node.Trouble())
+	if r.log.EndOffset() != 7 || r.node.FetchError() != nil {
+		t.Fatalf("the log is %s, and the trouble %v", r.log, r.node.FetchError())
 	}
 }
 
@@ -118,8 +118,8 @@ func TestLargeResponseEndsTheOverlapAndIsAcknowledgedImmediately(t *testing.T) {
 	r.pass(farRoundTrip)
 	r.wantFetches(3 + large)
 	m := r.inFlight[0].Msg.(*raft.FetchRequest)
-	if m.MaxBytes != raft.DefaultFetchMaxBytes || m.StrictMaxBytes || r.node.Trouble() != nil {
-		t.Fatalf("a follower that catches up requests %+v, and has the trouble %v", m, r.node.Trouble())
+	if m.MaxBytes != raft.DefaultFetchMaxBytes || m.StrictMaxBytes || r.node.FetchError() != nil {
+		t.Fatalf("a follower that catches up requests %+v, and has the trouble %v", m, r.node.FetchError())
 	}
 }
 

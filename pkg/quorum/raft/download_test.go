@@ -52,7 +52,7 @@ func TestDownloadOverALinkThatBreaksDownIsFinishedWithoutAnElection(t *testing.T
 	current := raft.LeaderInfo{Leader: 1, Epoch: 5}
 	cfg := config(2)
 	cfg.SnapshotChunkBytes = chunk
-	p := newPeer(t, cfg, logOf(), raft.VoteState{Epoch: 5, Leader: 1, Voted: raft.Nobody}, votersOf(1, 2, 3))
+	p := newPeer(t, cfg, logOf(), raft.VoteState{Epoch: 5, Leader: 1, Voted: raft.NoReplica}, votersOf(1, 2, 3))
 	up := func(at ident.Instant) bool { return time.Duration(at)%(works+broken) < works }
 	type answer struct {
 		at ident.Instant
@@ -62,7 +62,7 @@ func TestDownloadOverALinkThatBreaksDownIsFinishedWithoutAnElection(t *testing.T
 	begin, breaks := ident.Instant(0), 0
 	for now := ident.Instant(0); p.installs == 0; {
 		if now > ident.Instant(time.Minute) {
-			t.Fatalf("not finished: %+v, trouble %v", p.node.Install(), p.node.Trouble())
+			t.Fatalf("not finished: %+v, trouble %v", p.node.Install(), p.node.FetchError())
 		}
 		for _, s := range p.take() {
 			switch m := s.Msg.(type) {

@@ -23,14 +23,14 @@ type Effects struct {
 	LeaderStart *LeaderStart
 	// AppendVoters is appended by the leader. Report AppendDone, with the set in its Voters.
 	AppendVoters *VotersChange
-	// Append is verified and appended by a follower. Report AppendDone or AppendRefused.
+	// Append is verified and appended by a follower. Report AppendDone or AppendRejected.
 	Append *FetchedRecords
 	// DropSnapshot deletes the partial snapshot file, if there is one.
 	DropSnapshot bool
-	// Chunk is written to the partial file. Report ChunkStored or SnapshotRefused.
+	// Chunk is written to the partial file. Report ChunkStored or SnapshotRejected.
 	Chunk *SnapshotChunk
 	// Install verifies the complete partial file, and makes it the node's state in a crash-safe way. Report
-	// SnapshotInstalled or SnapshotRefused before any other event, because the log changes without the node's knowledge.
+	// SnapshotInstalled or SnapshotRejected before any other event, because the log changes without the node's knowledge.
 	Install *SnapshotID
 	// FlushWanted requests a flush of the log. Report FlushDone. The flush may run later, concurrently with further steps,
 	// and may include later appends.

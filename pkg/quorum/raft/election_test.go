@@ -39,7 +39,7 @@ func TestVoteIsRefusedWithKafkasCode(t *testing.T) {
 		{"no cluster named", other(vote(2, 4, 3, 3), func(m *raft.VoteRequest) { m.ClusterID = "" }), raft.None, true},
 		{"meant for another directory", other(vote(2, 4, 3, 3), func(m *raft.VoteRequest) { m.Voter.DirectoryID = dir(9) }), raft.InvalidVoterKey, false},
 		{"meant for another node", other(vote(2, 4, 3, 3), func(m *raft.VoteRequest) { m.Voter = keyOf(3) }), raft.InvalidVoterKey, false},
-		{"voter not named", other(vote(2, 4, 3, 3), func(m *raft.VoteRequest) { m.Voter = raft.Nobody }), raft.None, true},
+		{"voter not named", other(vote(2, 4, 3, 3), func(m *raft.VoteRequest) { m.Voter = raft.NoReplica }), raft.None, true},
 		{"negative end", vote(2, 4, 3, -1), raft.InvalidRequest, false},
 		{"from nobody", vote(-1, 4, 3, 3), raft.InvalidRequest, false},
 	} {
@@ -163,7 +163,7 @@ func TestRestartTakesUpTheRoleThatWasSaved(t *testing.T) {
 		{"voted for itself", raft.VoteState{Epoch: 3, Leader: -1, Voted: keyOf(1)}, logOf(1), raft.Candidate, 3},
 		{"voted for itself with another disk", raft.VoteState{Epoch: 3, Leader: -1, Voted: raft.ReplicaKey{ID: 1, DirectoryID: dir(9)}}, logOf(1), raft.Unattached, 3},
 		{"had a leader", raft.VoteState{Epoch: 3, Leader: 2, Voted: keyOf(2)}, logOf(1), raft.Follower, 3},
-		{"had a leader that is no voter", raft.VoteState{Epoch: 3, Leader: 8, Voted: raft.Nobody}, logOf(1), raft.Unattached, 3},
+		{"had a leader that is no voter", raft.VoteState{Epoch: 3, Leader: 8, Voted: raft.NoReplica}, logOf(1), raft.Unattached, 3},
 		{"log ahead of the vote", raft.VoteState{Epoch: 3, Leader: 2, Voted: keyOf(2)}, logOf(1, 4), raft.Unattached, 4},
 	} {
 		t.Run(c.name, func(t *testing.T) {
@@ -229,7 +229,7 @@ func TestResigningLeaderNamesTheLongestLogFirst(t *testing.T) {
 
 func TestFirstSuccessorStandsAtOnceOthersWait(t *testing.T) {
 	follower := func() *peer {
-		p := newPeer(t, config(1), logOf(1), raft.VoteState{Epoch: 1, Leader: 2, Voted: raft.Nobody}, votersOf(1, 2, 3))
+		p := newPeer(t, config(1), logOf(1), raft.VoteState{Epoch: 1, Leader: 2, Voted: raft.NoReplica}, votersOf(1, 2, 3))
 		p.answerAll(1, func(raft.Send) raft.Message {
 			return &raft.FetchResponse{Current: raft.LeaderInfo{Leader: 2, Epoch: 1}, HighWatermark: 1}
 		})
@@ -252,7 +252,7 @@ func TestFirstSuccessorStandsAtOnceOthersWait(t *testing.T) {
 }
 
 func TestFollowerOfADeadConnectionDoesNotWaitOutItsTimeout(t *testing.T) {
-	p := newPeer(t, config(1), logOf(1), raft.VoteState{Epoch: 1, Leader: 2, Voted: raft.Nobody}, votersOf(1, 2, 3))
+	p := newPeer(t, config(1), logOf(1), raft.VoteState{Epoch: 1, Leader: 2, Voted: raft.NoReplica}, votersOf(1, 2, 3))
 	p.step(1, raft.Unreachable{Node: 3})
 	p.step(ident.Instant(200*time.Millisecond), raft.Tick{})
 	if p.node.Role() != raft.Follower {
@@ -266,7 +266,7 @@ func TestFollowerOfADeadConnectionDoesNotWaitOutItsTimeout(t *testing.T) {
 }
 
 func TestProspectiveWhosePeersHaveALeaderFollowsIt(t *testing.T) {
-	p := newPeer(t, config(1), logOf(1), raft.VoteState{Epoch: 1, Leader: -1, Voted: raft.Nobody}, votersOf(1, 2, 3))
+	p := newPeer(t, config(1), logOf(1), raft.VoteState{Epoch: 1, Leader: -1, Voted: raft.NoReplica}, votersOf(1, 2, 3))
 	now := ident.Instant(2 * raft.DefaultElectionTimeout)
 	p.take()
 	p.step(now, raft.Tick{})
@@ -345,7 +345,7 @@ func TestObserverThatCannotReachItsLeaderAsksOthersInTurn(t *testing.T) {
 			}
 		}
 	}
-	if p.node.HighWatermark() != 0 || p.node.Trouble() != nil {
-		t.Fatalf("high watermark %d, trouble %v", p.node.HighWatermark(), p.node.Trouble())
+	if p.node.HighWatermark() != 0 || p.node.FetchError() != nil {
+		t.Fatalf("high watermark %d, trouble %v", p.node.HighWatermark(), p.node.FetchError())
 	}
 }

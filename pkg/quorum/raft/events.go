@@ -42,8 +42,8 @@ type (
 		End    ident.Offset
 		Voters []VotersAt
 	}
-	// AppendRefused reports that fetched records were invalid or did not continue the log. None was appended.
-	AppendRefused struct{ Err error }
+	// AppendRejected reports that fetched records were invalid or did not continue the log. None was appended.
+	AppendRejected struct{ Err error }
 	// TruncateDone reports that the records at and above To are removed.
 	TruncateDone struct{ To ident.Offset }
 	// FlushDone reports that the records below End are on disk.
@@ -54,8 +54,8 @@ type (
 		// Position is the end of the chunk.
 		Position int64
 	}
-	// SnapshotRefused reports that a chunk or the whole snapshot was invalid. The partial file is deleted.
-	SnapshotRefused struct {
+	// SnapshotRejected reports that a chunk or the whole snapshot was invalid. The partial file is deleted.
+	SnapshotRejected struct {
 		Snapshot SnapshotID
 		Err      error
 	}
@@ -75,9 +75,9 @@ func (FetchReceiving) event()    {}
 func (Unreachable) event()       {}
 func (Resign) event()            {}
 func (AppendDone) event()        {}
-func (AppendRefused) event()     {}
+func (AppendRejected) event()    {}
 func (TruncateDone) event()      {}
 func (FlushDone) event()         {}
 func (ChunkStored) event()       {}
-func (SnapshotRefused) event()   {}
+func (SnapshotRejected) event()  {}
 func (SnapshotInstalled) event() {}

@@ -80,7 +80,7 @@ func (l *oneEpochLog) EpochEndOffset(e ident.Epoch) (ident.Epoch, ident.Offset, 
 
 func (l *oneEpochLog) OldestSnapshot() (raft.SnapshotID, bool) { return raft.SnapshotID{}, false }
 func (l *oneEpochLog) LatestSnapshot() (raft.SnapshotID, bool) { return raft.SnapshotID{}, false }
-func (l *oneEpochLog) WholeSnapshot() (raft.SnapshotID, bool)  { return raft.SnapshotID{}, false }
+func (l *oneEpochLog) IntactSnapshot() (raft.SnapshotID, bool) { return raft.SnapshotID{}, false }
 
 func check(err error) {
 	if err != nil {

@@ -53,7 +53,7 @@ func (l *fakeLog) LatestSnapshot() (raft.SnapshotID, bool) {
 	return l.snapshots[len(l.snapshots)-1].id, true
 }
 
-func (l *fakeLog) WholeSnapshot() (raft.SnapshotID, bool) {
+func (l *fakeLog) IntactSnapshot() (raft.SnapshotID, bool) {
 	if l.damaged {
 		return raft.SnapshotID{}, false
 	}
@@ -366,7 +366,7 @@ func (p *peer) install(id raft.SnapshotID) raft.Event {
 	}
 	p.partial = nil
 	if len(s.records) != int(id.End) || s.records[id.End-1] != id.Epoch {
-		return raft.SnapshotRefused{Snapshot: id, Err: fmt.Errorf("not snapshot %s: %d records", id, len(s.records))}
+		return raft.SnapshotRejected{Snapshot: id, Err: fmt.Errorf("not snapshot %s: %d records", id, len(s.records))}
 	}
 	for o, e := range s.records {
 		if set, ok := p.sets[raft.SnapshotID{End: ident.Offset(o), Epoch: e}]; ok {
@@ -399,7 +399,7 @@ func (p *peer) readSnapshot(r raft.SnapshotRead) {
 
 func (p *peer) appendFetched(a *raft.FetchedRecords) raft.Event {
 	if a.Offset > p.log.EndOffset() || a.Offset < p.log.EndOffset() && p.cfg.DistantRoundTrip == 0 {
-		return raft.AppendRefused{Err: fmt.Errorf("offset %d, log ends at %d", a.Offset, p.log.EndOffset())}
+		return raft.AppendRejected{Err: fmt.Errorf("offset %d, log ends at %d", a.Offset, p.log.EndOffset())}
 	}
 	ev := raft.AppendDone{}
 	for i, e := range a.Records[min(len(a.Records), int(p.log.EndOffset()-a.Offset)):] {
@@ -407,7 +407,7 @@ func (p *peer) appendFetched(a *raft.FetchedRecords) raft.Event {
 			if i > 0 {
 				break
 			}
-			return raft.AppendRefused{Err: fmt.Errorf("epoch %d after %d", e, p.log.LatestEpoch())}
+			return raft.AppendRejected{Err: fmt.Errorf("epoch %d after %d", e, p.log.LatestEpoch())}
 		}
 		if ident.Epoch(e) > a.Epoch {
 			break
@@ -489,6 +489,6 @@ func elect(t testing.TB, p *peer, now ident.Instant) ident.Instant {
 func fetch(id ident.NodeID, e ident.Epoch, offset ident.Offset, last ident.Epoch) *raft.FetchRequest {
 	return &raft.FetchRequest{
 		ClusterID: "c", Replica: keyOf(id), Epoch: e, Offset: offset, LastEpoch: last,
-		HighWatermark: raft.HighWatermarkNotNamed, MaxBytes: 1 << 20, MaxWait: 100 * time.Millisecond,
+		HighWatermark: raft.HighWatermarkUnspecified, MaxBytes: 1 << 20, MaxWait: 100 * time.Millisecond,
 	}
 }

@@ -17,7 +17,7 @@ func TestIdleNodeWakesSeldomInEachRole(t *testing.T) {
 	const refusals = 2 * int(time.Second/raft.DefaultRetryBackoff)
 	refused := errors.New("connection refused")
 	current := raft.LeaderInfo{Leader: 2, Epoch: 5}
-	following := raft.VoteState{Epoch: 5, Leader: 2, Voted: raft.Nobody}
+	following := raft.VoteState{Epoch: 5, Leader: 2, Voted: raft.NoReplica}
 	// answers answers a fetch as a leader without news does, when its wait is over; others at once.
 	answers := func(m raft.Message) (raft.Message, time.Duration) {
 		switch m := m.(type) {

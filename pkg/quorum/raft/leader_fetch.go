@@ -33,7 +33,7 @@ func (l *leader) handleFetch(token uint64, m *FetchRequest) {
 	case m.MaxWait <= 0 || len(l.delayed) >= maxDelayedFetches:
 		l.out.reply(token, l.fetchResponse())
 	default:
-		l.delayed.add(token, m, l.timers.now.Add(min(m.MaxWait, l.cfg.ParkMax)))
+		l.delayed.add(token, m, l.timers.now.Add(min(m.MaxWait, l.cfg.FetchDelayMax)))
 	}
 }
 
@@ -58,7 +58,7 @@ func (l *leader) checkFetchOffset(token uint64, m *FetchRequest) bool {
 }
 
 func (l *leader) offerSnapshot(token uint64) {
-	id, ok := l.log.WholeSnapshot()
+	id, ok := l.log.IntactSnapshot()
 	if !ok { // The snapshot is corrupt. The fetcher retries until the caller has written a new one.
 		l.rejectFetch(token, OffsetOutOfRange)
 		return

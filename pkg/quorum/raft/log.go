@@ -14,9 +14,9 @@ type LogView interface {
 	// checkpoint (0-0). They return false if there is none. The log starts at or below the end of the oldest.
 	OldestSnapshot() (SnapshotID, bool)
 	LatestSnapshot() (SnapshotID, bool)
-	// WholeSnapshot returns the latest snapshot, unless it is known to be corrupt. A corrupt snapshot still counts for
+	// IntactSnapshot returns the latest snapshot, unless it is known to be corrupt. A corrupt snapshot still counts for
 	// the 2 methods above, because its id gives the epoch of the record before the log start offset.
-	WholeSnapshot() (SnapshotID, bool)
+	IntactSnapshot() (SnapshotID, bool)
 }
 
 // replicatedLog adds to the caller's log what is flushed and what is committed. It also compares that log with the log
@@ -131,7 +131,7 @@ func (l *replicatedLog) needsSnapshot(end ident.Offset, lastEpoch ident.Epoch) b
 	case end < start: // Its next record has been deleted.
 		return true
 	case end == 0: // It has nothing, and a snapshot is faster than the whole log (KAFKA-15078).
-		_, intact := l.WholeSnapshot()
+		_, intact := l.IntactSnapshot()
 		return intact
 	case oldest.End > start: // The log itself has every epoch that the snapshot has.
 		return false

@@ -48,7 +48,7 @@ type LeaderInfo struct {
 // VoteRequest requests a vote or, with PreVote, asks whether the voter would grant one (KIP-996).
 type VoteRequest struct {
 	ClusterID string
-	// Voter is the intended recipient, or Nobody in version 0.
+	// Voter is the intended recipient, or NoReplica in version 0.
 	Voter     ReplicaKey
 	Candidate ReplicaKey
 	// Epoch is the sender's current epoch. A Candidate has already increased it; a Prospective has not.
@@ -95,14 +95,14 @@ type EndQuorumEpochResponse struct {
 	Current LeaderInfo
 }
 
-// HighWatermarkNotNamed is the HighWatermark of a FetchRequest before version 18, which lacks the field. The leader
+// HighWatermarkUnspecified is the HighWatermark of a FetchRequest before version 18, which lacks the field. The leader
 // does not complete such a fetch early because its high watermark has advanced.
-const HighWatermarkNotNamed ident.Offset = math.MaxInt64
+const HighWatermarkUnspecified ident.Offset = math.MaxInt64
 
 // FetchRequest requests the records from Offset on. It also acknowledges that the sender has flushed all earlier ones.
 type FetchRequest struct {
 	ClusterID string
-	// Replica is Nobody for an observer without a log.
+	// Replica is NoReplica for an observer without a log.
 	Replica ReplicaKey
 	// Epoch is the fetcher's current epoch.
 	Epoch ident.Epoch
@@ -150,7 +150,7 @@ func (s SnapshotID) String() string { return fmt.Sprintf("%d-%d", s.End, s.Epoch
 // FetchSnapshotRequest requests a chunk of a snapshot that the leader has offered.
 type FetchSnapshotRequest struct {
 	ClusterID string
-	// Replica is Nobody for an observer without a log.
+	// Replica is NoReplica for an observer without a log.
 	Replica  ReplicaKey
 	Epoch    ident.Epoch
 	Snapshot SnapshotID

@@ -93,7 +93,7 @@ func (n *Node) handle(ev Event) {
 	// The remaining events report the results of writes.
 	case AppendDone:
 		n.handleAppendDone(ev)
-	case AppendRefused:
+	case AppendRejected:
 		n.log.appending = false
 		n.fetcher.fail(ev.Err)
 	case TruncateDone:
@@ -106,7 +106,7 @@ func (n *Node) handle(ev Event) {
 		}
 	case ChunkStored:
 		n.installer.chunkStored(ev)
-	case SnapshotRefused:
+	case SnapshotRejected:
 		n.installer.rejected(ev)
 		n.fetcher.failAtLeader(ev.Err)
 	case SnapshotInstalled:

@@ -159,9 +159,9 @@ func TestFetchBelowTheLogStartGetsAClearError(t *testing.T) {
 	if r.Code != raft.OffsetOutOfRange || r.LogStartOffset != 2 {
 		t.Fatalf("%+v", r)
 	}
-	f := newPeer(t, config(2), logOf(1), raft.VoteState{Epoch: 2, Leader: 1, Voted: raft.Nobody}, votersOf(1, 2, 3))
+	f := newPeer(t, config(2), logOf(1), raft.VoteState{Epoch: 2, Leader: 1, Voted: raft.NoReplica}, votersOf(1, 2, 3))
 	f.answerAll(1, func(raft.Send) raft.Message { return r })
-	if err := f.node.Trouble(); err == nil || !strings.Contains(err.Error(), "starts at 2") {
+	if err := f.node.FetchError(); err == nil || !strings.Contains(err.Error(), "starts at 2") {
 		t.Fatalf("trouble %v", err)
 	}
 }
@@ -273,7 +273,7 @@ func TestProposalIsRefusedClearly(t *testing.T) {
 
 // follower is node 2, following node 1 in epoch 5 from the given log, with its first fetch sent.
 func follower(t *testing.T, log *fakeLog) (*peer, raft.Send) {
-	p := newPeer(t, config(2), log, raft.VoteState{Epoch: 5, Leader: 1, Voted: raft.Nobody}, votersOf(1, 2, 3))
+	p := newPeer(t, config(2), log, raft.VoteState{Epoch: 5, Leader: 1, Voted: raft.NoReplica}, votersOf(1, 2, 3))
 	return p, onlyFetch(t, p)
 }
 
@@ -401,8 +401,8 @@ func TestRefusedRecordsAreAskedForAgain(t *testing.T) {
 	if out.Append == nil {
 		t.Fatal("records not handed on")
 	}
-	p.step(1, raft.AppendRefused{Err: errors.New("checksum")})
-	if err := p.node.Trouble(); err == nil {
+	p.step(1, raft.AppendRejected{Err: errors.New("checksum")})
+	if err := p.node.FetchError(); err == nil {
 		t.Fatal("no word of the trouble")
 	}
 	p.step(p.node.NextDeadline(), raft.Tick{})
@@ -413,7 +413,7 @@ func TestRefusedRecordsAreAskedForAgain(t *testing.T) {
 
 func TestRestartedVoterFollowsWithoutElection(t *testing.T) {
 	// It knows only an old leader; the one that leads now tells it.
-	p := newPeer(t, config(2), logOf(1), raft.VoteState{Epoch: 3, Leader: 3, Voted: raft.Nobody}, votersOf(1, 2, 3))
+	p := newPeer(t, config(2), logOf(1), raft.VoteState{Epoch: 3, Leader: 3, Voted: raft.NoReplica}, votersOf(1, 2, 3))
 	p.answerAll(1, func(raft.Send) raft.Message {
 		return &raft.FetchResponse{Code: raft.FencedLeaderEpoch, Current: raft.LeaderInfo{Leader: 1, Epoch: 5, Endpoints: []raft.Endpoint{{Host: "new", Port: 1}}}}
 	})

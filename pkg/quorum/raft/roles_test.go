@@ -11,7 +11,7 @@ import (
 // standing is node 1 of these voters, just gone from no leader to its pre-vote.
 func standing(t *testing.T, voters raft.VoterSet) (*peer, ident.Instant) {
 	t.Helper()
-	p := newPeer(t, config(1), logOf(1), raft.VoteState{Epoch: 1, Leader: -1, Voted: raft.Nobody}, voters)
+	p := newPeer(t, config(1), logOf(1), raft.VoteState{Epoch: 1, Leader: -1, Voted: raft.NoReplica}, voters)
 	now := ident.Instant(2 * raft.DefaultElectionTimeout)
 	p.take()
 	p.step(now, raft.Tick{})
@@ -48,7 +48,7 @@ func TestPreVoteIsLostAsSoonAsItCannotBeWon(t *testing.T) {
 		t.Fatalf("%s in epoch %d after two of three others refused", p.node.Role(), p.node.Epoch())
 	}
 	// One that had a leader goes back to it.
-	f := newPeer(t, config(1), logOf(1), raft.VoteState{Epoch: 3, Leader: 2, Voted: raft.Nobody}, votersOf(1, 2, 3))
+	f := newPeer(t, config(1), logOf(1), raft.VoteState{Epoch: 3, Leader: 2, Voted: raft.NoReplica}, votersOf(1, 2, 3))
 	f.take()
 	f.step(ident.Instant(time.Second), raft.Tick{})
 	answerVotes(f, ident.Instant(time.Second), nobody)
@@ -109,7 +109,7 @@ func TestSuccessorsStandOneAfterTheOther(t *testing.T) {
 		{"not named", []ident.NodeID{3, 4}, longest, 2 * longest},
 	} {
 		t.Run(c.name, func(t *testing.T) {
-			p := newPeer(t, config(1), logOf(1), raft.VoteState{Epoch: 1, Leader: 2, Voted: raft.Nobody}, votersOf(1, 2, 3, 4, 5))
+			p := newPeer(t, config(1), logOf(1), raft.VoteState{Epoch: 1, Leader: 2, Voted: raft.NoReplica}, votersOf(1, 2, 3, 4, 5))
 			p.answerAll(1, func(raft.Send) raft.Message {
 				return &raft.FetchResponse{Current: raft.LeaderInfo{Leader: 2, Epoch: 1}, HighWatermark: 1}
 			})
@@ -139,7 +139,7 @@ func TestRestartedVoterThatKnowsNoEndpointsFollowsTheLeaderThatCalls(t *testing.
 	for _, v := range votersOf(1, 2, 3) {
 		bare = append(bare, raft.Voter{Key: v.Key})
 	}
-	p := newPeer(t, config(2), logOf(1), raft.VoteState{Epoch: 5, Leader: -1, Voted: raft.Nobody}, bare)
+	p := newPeer(t, config(2), logOf(1), raft.VoteState{Epoch: 5, Leader: -1, Voted: raft.NoReplica}, bare)
 	at := []raft.Endpoint{{Name: "CONTROLLER", Host: "here", Port: 1}}
 	p.take()
 	r := p.ask(1, &raft.BeginQuorumEpochRequest{ClusterID: "c", Voter: keyOf(2), Leader: 1, Epoch: 5, Endpoints: at}).(*raft.BeginQuorumEpochResponse)
@@ -174,7 +174,7 @@ func TestTimeoutsAreDrawnWithinTheirBounds(t *testing.T) {
 		at := roleAfter(newPeer(t, cfg, logOf(), raft.NoVote(), votersOf(1, 2, 3)), raft.Unattached)
 		within("stands", at, raft.DefaultElectionTimeout, 2*raft.DefaultElectionTimeout)
 		elections[at] = true
-		following := raft.VoteState{Epoch: 1, Leader: 2, Voted: raft.Nobody}
+		following := raft.VoteState{Epoch: 1, Leader: 2, Voted: raft.NoReplica}
 		at = roleAfter(newPeer(t, cfg, logOf(1), following, votersOf(1, 2, 3)), raft.Follower)
 		within("leaves its leader", at, raft.DefaultFetchTimeout, raft.DefaultFetchTimeout*3/2)
 		fetches[at] = true

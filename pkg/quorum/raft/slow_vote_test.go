@@ -74,7 +74,7 @@ func (s *slowVotes) run(limit ident.Instant) (ident.Instant, bool) {
 		s.step(at, id, ev)
 		following := 0
 		for _, p := range s.peers {
-			if p.node.Follows() && p.node.HighWatermark() > 0 {
+			if p.node.CaughtUp() && p.node.HighWatermark() > 0 {
 				following++
 			}
 		}

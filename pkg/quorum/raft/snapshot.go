@@ -24,7 +24,7 @@ type Install struct {
 	FromEpoch ident.Epoch
 	// Downloads counts the downloads that started, and Failures those that were aborted.
 	Downloads, Failures int
-	// Failure is the reason for the last abort. It wraps one of the ErrDownload errors, or SnapshotRefused.Err.
+	// Failure is the reason for the last abort. It wraps one of the ErrDownload errors, or SnapshotRejected.Err.
 	Failure error
 }
 
@@ -154,7 +154,7 @@ func (s *snapshotInstaller) installed() {
 }
 
 // rejected handles a chunk or a file that failed the caller's verification.
-func (s *snapshotInstaller) rejected(ev SnapshotRefused) {
+func (s *snapshotInstaller) rejected(ev SnapshotRejected) {
 	s.writing = false
 	if s.download != nil && s.download.id == ev.Snapshot {
 		s.abort(ev.Err)

@@ -93,7 +93,7 @@ func TestDivergenceBehindASnapshotIsFoundByItsEpoch(t *testing.T) {
 	// And so does the follower, whose log is nothing but the snapshot's successor in another epoch.
 	l := trimmed(10, 10)
 	l.append(4, 3)
-	f := newPeer(t, config(2), l, raft.VoteState{Epoch: 6, Leader: 1, Voted: raft.Nobody}, votersOf(1, 2, 3))
+	f := newPeer(t, config(2), l, raft.VoteState{Epoch: 6, Leader: 1, Voted: raft.NoReplica}, votersOf(1, 2, 3))
 	f.answerAll(1, func(raft.Send) raft.Message {
 		return &raft.FetchResponse{Current: raft.LeaderInfo{Leader: 1, Epoch: 6}, HighWatermark: 10, Diverging: &raft.EpochEnd{Epoch: 3, End: 10}}
 	})
@@ -126,13 +126,13 @@ func TestFetchSnapshotIsAnsweredByTheLeaderOnly(t *testing.T) {
 		"a later epoch":      {func(m *raft.FetchSnapshotRequest) { m.Epoch++ }, raft.UnknownLeaderEpoch, 0},
 		"another cluster":    {func(m *raft.FetchSnapshotRequest) { m.ClusterID = "x" }, raft.InconsistentClusterID, 0},
 		"no room for a byte": {func(m *raft.FetchSnapshotRequest) { m.MaxBytes = 0 }, raft.InvalidRequest, 0},
-		"an observer":        {func(m *raft.FetchSnapshotRequest) { m.Replica = raft.Nobody }, raft.None, 4},
+		"an observer":        {func(m *raft.FetchSnapshotRequest) { m.Replica = raft.NoReplica }, raft.None, 4},
 	} {
 		if r := ask(c.change); r.Code != c.code || len(r.Bytes) != c.bytes || r.Current.Leader != 1 || c.code == raft.None && r.Size != 10 {
 			t.Errorf("%s: %+v, want code %d and %d bytes", name, r, c.code, c.bytes)
 		}
 	}
-	f := newPeer(t, config(2), trimmed(10, 12), raft.VoteState{Epoch: 5, Leader: 1, Voted: raft.Nobody}, votersOf(1, 2, 3))
+	f := newPeer(t, config(2), trimmed(10, 12), raft.VoteState{Epoch: 5, Leader: 1, Voted: raft.NoReplica}, votersOf(1, 2, 3))
 	r := f.ask(1, &raft.FetchSnapshotRequest{ClusterID: "c", Replica: keyOf(3), Epoch: 5, Snapshot: id, MaxBytes: 4}).(*raft.FetchSnapshotResponse)
 	if r.Code != raft.NotLeaderOrFollower || r.Current.Leader != 1 {
 		t.Fatalf("a follower answers %+v", r)
@@ -156,7 +156,7 @@ func TestDownloadCountsAsContactForCheckQuorum(t *testing.T) {
 func downloading(t *testing.T, cfg raft.Config) (p *peer, next func() raft.Send) {
 	t.Helper()
 	cfg.SnapshotChunkBytes = 4
-	p = newPeer(t, cfg, logOf(1, 1), raft.VoteState{Epoch: 5, Leader: 1, Voted: raft.Nobody}, votersOf(1, 2, 3))
+	p = newPeer(t, cfg, logOf(1, 1), raft.VoteState{Epoch: 5, Leader: 1, Voted: raft.NoReplica}, votersOf(1, 2, 3))
 	now := ident.Instant(0)
 	next = func() raft.Send {
 		t.Helper()
@@ -246,8 +246,8 @@ func TestDownloadThatIsNotWhatItShouldBeStartsOver(t *testing.T) {
 			if _, ok := next().Msg.(*raft.FetchRequest); !ok {
 				t.Fatal("does not ask for an offer again")
 			}
-			if i := p.node.Install(); len(p.partial) > 0 || !i.Active || i.Bytes != 0 || p.node.Trouble() == nil || p.node.Role() != raft.Follower {
-				t.Fatalf("%d bytes left, %+v, trouble %v, %s", len(p.partial), i, p.node.Trouble(), p.node.Role())
+			if i := p.node.Install(); len(p.partial) > 0 || !i.Active || i.Bytes != 0 || p.node.FetchError() == nil || p.node.Role() != raft.Follower {
+				t.Fatalf("%d bytes left, %+v, trouble %v, %s", len(p.partial), i, p.node.FetchError(), p.node.Role())
 			}
 			if i := p.node.Install(); i.Failures != 1 || !errors.Is(i.Failure, tc.why) {
 				t.Fatalf("%d failures, %v; want %v", i.Failures, i.Failure, tc.why)
@@ -268,7 +268,7 @@ func TestRottenSnapshotIsNotInstalled(t *testing.T) {
 	if m := next().Msg.(*raft.FetchRequest); p.installs != 0 || m.Offset != 2 || p.log.EndOffset() != 2 {
 		t.Fatalf("%d installs, goes on with %+v", p.installs, m)
 	}
-	if err := p.node.Trouble(); err == nil || !strings.Contains(err.Error(), "not snapshot 9-4") || !errors.Is(p.node.Install().Failure, err) {
+	if err := p.node.FetchError(); err == nil || !strings.Contains(err.Error(), "not snapshot 9-4") || !errors.Is(p.node.Install().Failure, err) {
 		t.Fatalf("trouble %v, %+v", err, p.node.Install())
 	}
 }
@@ -289,7 +289,7 @@ func TestDownloadOverASlowLinkAsksForLess(t *testing.T) {
 	}
 	big := config(2)
 	big.SnapshotChunkBytes = 1 << 20
-	q := newPeer(t, big, logOf(1, 1), raft.VoteState{Epoch: 5, Leader: 1, Voted: raft.Nobody}, votersOf(1, 2, 3))
+	q := newPeer(t, big, logOf(1, 1), raft.VoteState{Epoch: 5, Leader: 1, Voted: raft.NoReplica}, votersOf(1, 2, 3))
 	q.answerAll(1, func(raft.Send) raft.Message {
 		return &raft.FetchResponse{Current: raft.LeaderInfo{Leader: 1, Epoch: 5}, Snapshot: &raft.SnapshotID{End: 9, Epoch: 4}}
 	})
@@ -315,7 +315,7 @@ func TestFetchAsksForWhatTheLinkCarries(t *testing.T) {
 	cfg := config(2)
 	cfg.FetchMaxBytes = 1 << 20
 	var s raft.Send
-	p := newPeer(t, cfg, logOf(1, 1), raft.VoteState{Epoch: 5, Leader: 1, Voted: raft.Nobody}, votersOf(1, 2, 3))
+	p := newPeer(t, cfg, logOf(1, 1), raft.VoteState{Epoch: 5, Leader: 1, Voted: raft.NoReplica}, votersOf(1, 2, 3))
 	now := ident.Instant(0)
 	// The leader lives: it says so beside the fetches.
 	alive := func(until ident.Instant) {
@@ -414,14 +414,14 @@ func TestStaleOfferIsRefused(t *testing.T) {
 	s = p.take()[0]
 	p.step(p.node.NextDeadline()-1, raft.Response{From: 1, Correlation: s.Correlation, Msg: &raft.FetchResponse{
 		Current: leader1, HighWatermark: 3, Snapshot: &raft.SnapshotID{End: 3, Epoch: 1}}})
-	if i := p.node.Install(); i.Active || p.node.Trouble() == nil {
-		t.Fatalf("%+v, trouble %v", i, p.node.Trouble())
+	if i := p.node.Install(); i.Active || p.node.FetchError() == nil {
+		t.Fatalf("%+v, trouble %v", i, p.node.FetchError())
 	}
 	for _, id := range []raft.SnapshotID{{End: 0, Epoch: 0}, {End: 9, Epoch: -1}, {End: -1, Epoch: 1}} {
 		p, s := follower(t, logOf(1))
 		p.step(1, raft.Response{From: 1, Correlation: s.Correlation, Msg: &raft.FetchResponse{Current: leader1, Snapshot: &id}})
-		if i := p.node.Install(); i.Active || p.node.Trouble() == nil {
-			t.Fatalf("%s: %+v, trouble %v", id, i, p.node.Trouble())
+		if i := p.node.Install(); i.Active || p.node.FetchError() == nil {
+			t.Fatalf("%s: %+v, trouble %v", id, i, p.node.FetchError())
 		}
 	}
 }
@@ -471,7 +471,7 @@ func TestCandidateBehindASnapshotSaysItsEpoch(t *testing.T) {
 
 func TestRefusedChunkStartsOver(t *testing.T) {
 	var out raft.Effects
-	n, err := raft.New(config(2), logOf(1), raft.VoteState{Epoch: 5, Leader: 1, Voted: raft.Nobody}, []raft.VotersAt{{Offset: raft.BootstrapOffset, Voters: votersOf(1, 2, 3)}})
+	n, err := raft.New(config(2), logOf(1), raft.VoteState{Epoch: 5, Leader: 1, Voted: raft.NoReplica}, []raft.VotersAt{{Offset: raft.BootstrapOffset, Voters: votersOf(1, 2, 3)}})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -488,8 +488,8 @@ func TestRefusedChunkStartsOver(t *testing.T) {
 		t.Fatal("asks for more before this piece is stored")
 	}
 	out.Reset()
-	n.Step(3, raft.SnapshotRefused{Snapshot: id, Err: errors.New("spoilt")}, &out)
-	if !out.DropSnapshot || n.Trouble() == nil || n.NextDeadline() == ident.Never {
-		t.Fatalf("drop %v, trouble %v, deadline %d", out.DropSnapshot, n.Trouble(), n.NextDeadline())
+	n.Step(3, raft.SnapshotRejected{Snapshot: id, Err: errors.New("spoilt")}, &out)
+	if !out.DropSnapshot || n.FetchError() == nil || n.NextDeadline() == ident.Never {
+		t.Fatalf("drop %v, trouble %v, deadline %d", out.DropSnapshot, n.FetchError(), n.NextDeadline())
 	}
 }

@@ -12,10 +12,10 @@ import (
 // the others whether it should stand although it knows whom to follow.
 func TestNothingIsDueBeforeStart(t *testing.T) {
 	for name, vote := range map[string]raft.VoteState{
-		"follower":  {Epoch: 5, Leader: 1, Voted: raft.Nobody},
+		"follower":  {Epoch: 5, Leader: 1, Voted: raft.NoReplica},
 		"candidate": {Epoch: 5, Leader: ident.NoNode, Voted: keyOf(2)},
 		"led":       {Epoch: 5, Leader: 2, Voted: keyOf(2)},
-		"new":       {Leader: ident.NoNode, Voted: raft.Nobody},
+		"new":       {Leader: ident.NoNode, Voted: raft.NoReplica},
 	} {
 		t.Run(name, func(t *testing.T) {
 			n, err := raft.New(config(2), logOf(1, 1), vote, []raft.VotersAt{{Offset: raft.BootstrapOffset, Voters: votersOf(1, 2, 3)}})

@@ -7,7 +7,7 @@ type VoteState struct {
 	Epoch ident.Epoch
 	// Leader is the leader of Epoch, or ident.NoNode if it is unknown.
 	Leader ident.NodeID
-	// Voted is the candidate for which this node voted in Epoch, or Nobody.
+	// Voted is the candidate for which this node voted in Epoch, or NoReplica.
 	Voted ReplicaKey
 }
 
@@ -15,7 +15,7 @@ type VoteState struct {
 func NoVote() VoteState { return newEpoch(0) }
 
 func newEpoch(epoch ident.Epoch) VoteState {
-	return VoteState{Epoch: epoch, Leader: ident.NoNode, Voted: Nobody}
+	return VoteState{Epoch: epoch, Leader: ident.NoNode, Voted: NoReplica}
 }
 
 func (v VoteState) hasLeader() bool { return v.Leader >= 0 }

@@ -49,8 +49,8 @@ func (n *Node) LiveLeader() ident.NodeID {
 	return ident.NoNode
 }
 
-// Follows reports whether this node leads, or fetches successfully and has reached the leader's last high watermark.
-func (n *Node) Follows() bool {
+// CaughtUp reports whether this node leads, or fetches successfully and has reached the leader's last high watermark.
+func (n *Node) CaughtUp() bool {
 	if n.follower == nil {
 		return n.leader != nil
 	}
@@ -58,8 +58,8 @@ func (n *Node) Follows() bool {
 	return n.follower.hasFetched && n.fetcher.err == nil && target >= 0 && n.log.highWatermark >= target
 }
 
-// Trouble returns why the last fetch failed, or nil if a fetch has succeeded or the role has changed since.
-func (n *Node) Trouble() error { return n.fetcher.err }
+// FetchError returns why the last fetch failed, or nil if a fetch has succeeded or the role has changed since.
+func (n *Node) FetchError() error { return n.fetcher.err }
 
 // Install returns the progress of the current or previous snapshot install.
 func (n *Node) Install() Install { return n.installer.status }

@@ -75,7 +75,7 @@ func (h *hosts) run(d time.Duration) {
 }
 
 func (h *hosts) call() {
-	h.p.ask(h.now, &raft.BeginQuorumEpochRequest{Voter: raft.Nobody, Leader: h.info.Leader, Epoch: h.info.Epoch, Endpoints: h.info.Endpoints})
+	h.p.ask(h.now, &raft.BeginQuorumEpochRequest{Voter: raft.NoReplica, Leader: h.info.Leader, Epoch: h.info.Epoch, Endpoints: h.info.Endpoints})
 }
 
 func (h *hosts) deliver(s raft.Send) {
@@ -124,12 +124,12 @@ func TestLeaderIsFoundWhereverItIsReached(t *testing.T) {
 		t.Run(c.name, func(t *testing.T) {
 			cfg := config(c.id)
 			cfg.Bootstrap = bootstrap
-			p := newPeer(t, cfg, logOf(1), raft.VoteState{Epoch: 5, Leader: -1, Voted: raft.Nobody}, voters)
+			p := newPeer(t, cfg, logOf(1), raft.VoteState{Epoch: 5, Leader: -1, Voted: raft.NoReplica}, voters)
 			h := &hosts{p: p, info: info, up: c.up, now: 1, asked: map[string]int{}}
 			h.call() // an observer hears it from whomever it asks; here it is told
 			h.run(10 * time.Second)
 			if p.node.HighWatermark() != 1 || p.node.Role() != raft.Follower || p.node.Epoch() != 5 {
-				t.Fatalf("%s of epoch %d, high watermark %d, trouble %v", p.node.Role(), p.node.Epoch(), p.node.HighWatermark(), p.node.Trouble())
+				t.Fatalf("%s of epoch %d, high watermark %d, trouble %v", p.node.Role(), p.node.Epoch(), p.node.HighWatermark(), p.node.FetchError())
 			}
 			// From then on it goes there straight, and tells others what the leader says of itself.
 			h.run(10 * time.Second)
@@ -149,8 +149,8 @@ func TestLeaderIsFoundWhereverItIsReached(t *testing.T) {
 			}
 			h.run(10 * time.Second)
 			h.run(10 * time.Second)
-			if p.node.Role() != raft.Follower || p.node.Epoch() != 5 || p.node.Trouble() != nil || len(h.asked) != 1 || h.asked[c.at] != 0 {
-				t.Fatalf("asked %v, %s, trouble %v", h.asked, p.node.Role(), p.node.Trouble())
+			if p.node.Role() != raft.Follower || p.node.Epoch() != 5 || p.node.FetchError() != nil || len(h.asked) != 1 || h.asked[c.at] != 0 {
+				t.Fatalf("asked %v, %s, trouble %v", h.asked, p.node.Role(), p.node.FetchError())
 			}
 		})
 	}
@@ -160,10 +160,10 @@ func TestLeaderIsFoundWhereverItIsReached(t *testing.T) {
 func TestNodeWhoseVotersAreAllGoneFindsTheQuorumByItsConfiguration(t *testing.T) {
 	cfg := config(9)
 	cfg.Bootstrap = votersAt(map[ident.NodeID]string{4: "conf-4", 5: "conf-5"})
-	p := newPeer(t, cfg, logOf(1), raft.VoteState{Epoch: 5, Leader: 1, Voted: raft.Nobody}, votersAt(map[ident.NodeID]string{1: "log-1", 2: "log-2"}))
+	p := newPeer(t, cfg, logOf(1), raft.VoteState{Epoch: 5, Leader: 1, Voted: raft.NoReplica}, votersAt(map[ident.NodeID]string{1: "log-1", 2: "log-2"}))
 	h := &hosts{p: p, info: raft.LeaderInfo{Leader: 5, Epoch: 8, Endpoints: endpointAt("conf-5")}, up: map[string]ident.NodeID{"conf-4": 4, "conf-5": 5}}
 	h.run(20 * time.Second)
 	if l := p.node.Leadership(); l.Leader != 5 || l.Epoch != 8 || p.node.HighWatermark() != 1 {
-		t.Fatalf("%+v, high watermark %d, trouble %v", l, p.node.HighWatermark(), p.node.Trouble())
+		t.Fatalf("%+v, high watermark %d, trouble %v", l, p.node.HighWatermark(), p.node.FetchError())
 	}
 }

@@ -49,7 +49,7 @@ func (n *Node) grantVote(candidate ReplicaKey, upToDate bool) bool {
 		return false
 	case n.state.Voted == candidate: // The candidate is retrying.
 		return true
-	case n.state.Voted != Nobody:
+	case n.state.Voted != NoReplica:
 		return false
 	case n.state.hasLeader() || !upToDate:
 		return false

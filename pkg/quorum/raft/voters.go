@@ -15,8 +15,8 @@ type ReplicaKey struct {
 	DirectoryID ident.UUID
 }
 
-// Nobody is the key of no replica.
-var Nobody = ReplicaKey{ID: ident.NoNode}
+// NoReplica is the key of no replica.
+var NoReplica = ReplicaKey{ID: ident.NoNode}
 
 // String formats the key for logs.
 func (k ReplicaKey) String() string {

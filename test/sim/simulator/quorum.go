@@ -244,7 +244,7 @@ func (s *quorumSim) state() string {
 		c := n.q.Core()
 		text += fmt.Sprintf("%d %s epoch %d log %d to %d flushed %d hw %d voters %v install %+v trouble %v; ",
 			n.id, c.Role(), c.Epoch(), n.q.Log().StartOffset(), n.q.EndOffset(), n.q.Log().FlushedOffset(), c.HighWatermark(),
-			len(c.Voters()), c.Install(), c.Trouble())
+			len(c.Voters()), c.Install(), c.FetchError())
 	}
 	return text
 }

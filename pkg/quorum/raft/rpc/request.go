@@ -180,10 +180,10 @@ func FromRequest(req kmsg.Request) (raft.Message, kmsg.Response) {
 	case *kmsg.ApiVersionsRequest:
 		m = &raft.KRaftVersionsRequest{}
 	default:
-		return nil, Refuse(req, raft.UnsupportedVersion)
+		return nil, Reject(req, raft.UnsupportedVersion)
 	}
 	if m == nil {
-		return nil, Refuse(req, raft.InvalidRequest)
+		return nil, Reject(req, raft.InvalidRequest)
 	}
 	return m, nil
 }
@@ -197,7 +197,7 @@ func stringOf(s *string) string {
 
 func key(id int32, directory [16]byte) raft.ReplicaKey {
 	if id < 0 {
-		return raft.Nobody
+		return raft.NoReplica
 	}
 	return raft.ReplicaKey{ID: ident.NodeID(id), DirectoryID: directory}
 }

@@ -9,8 +9,8 @@ import (
 	"github.com/highwater-io/highwater/pkg/quorum/raft"
 )
 
-// Refuse returns a response that has only an error code, for any request of the quorum.
-func Refuse(req kmsg.Request, code raft.Code) kmsg.Response {
+// Reject returns a response that has only an error code, for any request of the quorum.
+func Reject(req kmsg.Request, code raft.Code) kmsg.Response {
 	resp := req.ResponseKind()
 	switch r := resp.(type) {
 	case *kmsg.VoteResponse:

@@ -24,7 +24,7 @@ var (
 	keys = rapid.Custom(func(t *rapid.T) raft.ReplicaKey {
 		return raft.ReplicaKey{ID: nodeIDs.Draw(t, "id"), DirectoryID: uuids.Draw(t, "directory")}
 	})
-	maybeKeys = rapid.OneOf(keys, rapid.Just(raft.Nobody))
+	maybeKeys = rapid.OneOf(keys, rapid.Just(raft.NoReplica))
 	named     = rapid.Custom(func(t *rapid.T) raft.Endpoint {
 		return raft.Endpoint{Name: rapid.String().Draw(t, "name"), Host: rapid.String().Draw(t, "host"), Port: rapid.Uint16Min(1).Draw(t, "port")}
 	})
@@ -92,7 +92,7 @@ func TestRequestsComeBackAsTheyWere(t *testing.T) {
 			m := &raft.FetchRequest{
 				ClusterID: rapid.String().Draw(t, "cluster"), Replica: maybeKeys.Draw(t, "replica"), Epoch: epochs.Draw(t, "epoch"),
 				Offset: offsets.Draw(t, "offset"), LastEpoch: epochs.Draw(t, "last"),
-				HighWatermark: rapid.OneOf(offsets, rapid.Just(ident.UnknownOffset), rapid.Just(raft.HighWatermarkNotNamed)).Draw(t, "hw"),
+				HighWatermark: rapid.OneOf(offsets, rapid.Just(ident.UnknownOffset), rapid.Just(raft.HighWatermarkUnspecified)).Draw(t, "hw"),
 				MaxBytes:      rapid.Int32Min(0).Draw(t, "bytes"), MaxWait: time.Duration(rapid.Int32Range(0, 100000).Draw(t, "wait")) * time.Millisecond,
 			}
 			m.StrictMaxBytes = rapid.Bool().Draw(t, "strict")
@@ -136,13 +136,13 @@ func TestResponsesComeBackAsTheyWere(t *testing.T) {
 		var asked, m raft.Message
 		switch rapid.IntRange(0, 8).Draw(t, "kind") {
 		case 0:
-			asked, m = &raft.VoteRequest{Voter: raft.Nobody}, &raft.VoteResponse{Code: code, Granted: rapid.Bool().Draw(t, "granted"), Current: info}
+			asked, m = &raft.VoteRequest{Voter: raft.NoReplica}, &raft.VoteResponse{Code: code, Granted: rapid.Bool().Draw(t, "granted"), Current: info}
 		case 1:
-			asked, m = &raft.BeginQuorumEpochRequest{Voter: raft.Nobody}, &raft.BeginQuorumEpochResponse{Code: code, Current: info}
+			asked, m = &raft.BeginQuorumEpochRequest{Voter: raft.NoReplica}, &raft.BeginQuorumEpochResponse{Code: code, Current: info}
 		case 2:
 			asked, m = &raft.EndQuorumEpochRequest{}, &raft.EndQuorumEpochResponse{Code: code, Current: info}
 		case 3:
-			asked, m = &raft.FetchSnapshotRequest{Replica: raft.Nobody}, &raft.FetchSnapshotResponse{
+			asked, m = &raft.FetchSnapshotRequest{Replica: raft.NoReplica}, &raft.FetchSnapshotResponse{
 				Code: code, Current: info, Snapshot: *snapshots.Draw(t, "snapshot"), Size: rapid.Int64().Draw(t, "size"),
 				Position: rapid.Int64().Draw(t, "position"), Bytes: rapid.SliceOfN(rapid.Byte(), 1, 9).Draw(t, "bytes"),
 			}
@@ -166,7 +166,7 @@ func TestResponsesComeBackAsTheyWere(t *testing.T) {
 			default:
 				f.Records = rapid.SliceOf(rapid.Byte()).Draw(t, "records")
 			}
-			asked, m = &raft.FetchRequest{Replica: raft.Nobody}, f
+			asked, m = &raft.FetchRequest{Replica: raft.NoReplica}, f
 		}
 		req, _ := overTheWire(t, asked)
 		resp, err := rpc.ToResponse(req, m)
@@ -203,7 +203,7 @@ func TestRequestForAnotherPartitionIsRefused(t *testing.T) {
 		"two topics":        func(r *kmsg.VoteRequest) { r.Topics = append(r.Topics, r.Topics[0]) },
 	} {
 		t.Run(name, func(t *testing.T) {
-			req := rpc.ToRequest(&raft.VoteRequest{Voter: raft.Nobody}).(*kmsg.VoteRequest)
+			req := rpc.ToRequest(&raft.VoteRequest{Voter: raft.NoReplica}).(*kmsg.VoteRequest)
 			req.Version = 2
 			change(req)
 			m, resp := rpc.FromRequest(req)
@@ -212,7 +212,7 @@ func TestRequestForAnotherPartitionIsRefused(t *testing.T) {
 			}
 		})
 	}
-	fetch := rpc.ToRequest(&raft.FetchRequest{Replica: raft.Nobody}).(*kmsg.FetchRequest)
+	fetch := rpc.ToRequest(&raft.FetchRequest{Replica: raft.NoReplica}).(*kmsg.FetchRequest)
 	fetch.Version = 17
 	fetch.Topics[0].TopicID = [16]byte{9}
 	if m, resp := rpc.FromRequest(fetch); m != nil || resp.(*kmsg.FetchResponse).ErrorCode != int16(raft.InvalidRequest) {
@@ -309,10 +309,10 @@ func TestDescribeQuorumTellsWallTime(t *testing.T) {
 // FuzzRequests: whatever bytes come as a request of the quorum, they are read or refused.
 func FuzzRequests(f *testing.F) {
 	for i, m := range []raft.Message{
-		&raft.VoteRequest{ClusterID: "c", Voter: raft.Nobody, Epoch: 3, PreVote: true},
+		&raft.VoteRequest{ClusterID: "c", Voter: raft.NoReplica, Epoch: 3, PreVote: true},
 		&raft.BeginQuorumEpochRequest{Leader: 1, Epoch: 2, Endpoints: []raft.Endpoint{{Name: "n", Host: "h", Port: 1}}},
 		&raft.EndQuorumEpochRequest{Leader: 1, Successors: []raft.ReplicaKey{{ID: 2}}},
-		&raft.FetchRequest{Replica: raft.Nobody, Offset: 9},
+		&raft.FetchRequest{Replica: raft.NoReplica, Offset: 9},
 	} {
 		req := rpc.ToRequest(m)
 		req.SetVersion(rpc.Versions[req.Key()][1])
