@@ -12,7 +12,8 @@ import (
 // ballastFile is in the data directory. Its content has no meaning, and earlier releases and Kafka ignore it.
 const ballastFile = ".ballast"
 
-// maxBallastBytes limits the ballast, which is half the reserve.
+// maxBallastBytes limits the ballast, which is 3/4 of the reserve. It must suffice to split a segment that fills the volume,
+// although the small files of each piece use up some of it.
 const maxBallastBytes = 16 << 20
 
 // ballast is a file that holds space for the case that the reserve is gone too, because of another writer or a quota.
@@ -25,7 +26,7 @@ type ballast struct {
 }
 
 func ballastOf(d *Dir) ballast {
-	return ballast{d.under, filepath.Join(d.path, ballastFile), min(d.minFreeBytes/2, maxBallastBytes)}
+	return ballast{d.under, filepath.Join(d.path, ballastFile), min(d.minFreeBytes/4*3, maxBallastBytes)}
 }
 
 // missingBytes returns the space that create needs.
