@@ -19,7 +19,7 @@ func TestLeaderAppendsAndServesFetchesWithoutAllocating(t *testing.T) {
 		consume := Fetch{Token: 3, Replica: -1, LeaderEpoch: 5, Offset: base, LastFetchedEpoch: -1}
 		for _, f := range []Fetch{fetch, consume} {
 			b.r.fetch(b.now, f, &out)
-			b.r.delayFetch(ParkFetch{Fetch: f, Seen: base}, &out)
+			b.r.delayFetch(DelayFetch{Fetch: f, Seen: base}, &out)
 		}
 		b.r.produce(b.now, Produce{Token: 1, Acks: acksAll, Timeout: time.Second}, &out)
 		b.log.end++

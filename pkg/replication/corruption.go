@@ -16,35 +16,35 @@ import (
 //
 // A leader never quarantines: the last in-sync replica continues with its intact records.
 
-// DirectoryWish is the AssignReplicasToDirs request that a replica needs.
-type DirectoryWish uint8
+// DirectoryAssignment is the AssignReplicasToDirs request that a replica needs.
+type DirectoryAssignment uint8
 
 // The directory assignments that a replica can request.
 const (
-	NoWish     DirectoryWish = iota // the metadata is up to date
-	WishLost                        // records are corrupt, or not yet re-replicated
-	WishOnline                      // the replica is intact again, in its own directory
+	NoAssignment DirectoryAssignment = iota // the metadata is up to date
+	AssignLost                              // records are corrupt, or not yet re-replicated
+	AssignOnline                            // the replica is intact again, in its own directory
 )
 
 // String returns the name of the assignment.
-func (w DirectoryWish) String() string { return [...]string{"none", "lost", "online"}[w] }
+func (a DirectoryAssignment) String() string { return [...]string{"none", "lost", "online"}[a] }
 
 // repair tracks a replica through those steps. It outlasts roles and leader epochs.
 type repair struct {
 	self      ident.NodeID
 	partition *partitionState
 
-	log          DamageChanged // the executor's last report
-	quarantining bool          // the executor is quarantining the log
-	finished     bool          // Effects.Refilled was emitted for the current quarantine
+	log          CorruptionChanged // the executor's last report
+	quarantining bool              // the executor is quarantining the log
+	finished     bool              // Effects.Refilled was emitted for the current quarantine
 
-	assignment DirectoryWish
+	assignment DirectoryAssignment
 	// requestedOnline is set from step 4 until the metadata no longer marks the replica as lost. Meanwhile, the replica
 	// may already be back in the ISR without knowing it.
 	requestedOnline bool
 }
 
-func (r *repair) setCorruption(report DamageChanged) {
+func (r *repair) setCorruption(report CorruptionChanged) {
 	r.log = report
 	if !report.Refilling {
 		r.finished = false
@@ -53,7 +53,7 @@ func (r *repair) setCorruption(report DamageChanged) {
 
 // updateAssignment performs steps 1 and 4. It runs after every event.
 func (r *repair) updateAssignment(role Role, out *Effects) {
-	assignment := NoWish
+	assignment := NoAssignment
 	if role != Failed && role != Gone && r.partition.assigned(r.self) {
 		assignment = r.nextAssignment()
 	}
@@ -63,14 +63,14 @@ func (r *repair) updateAssignment(role Role, out *Effects) {
 	}
 }
 
-func (r *repair) nextAssignment() DirectoryWish {
-	intact := !r.log.Damaged && !r.log.Refilling
+func (r *repair) nextAssignment() DirectoryAssignment {
+	intact := !r.log.Corrupt && !r.log.Refilling
 	if !r.partition.markedLost(r.self) {
 		r.requestedOnline = false
 		if intact {
-			return NoWish
+			return NoAssignment
 		}
-		return WishLost
+		return AssignLost
 	}
 	if intact {
 		r.requestedOnline = true
@@ -78,9 +78,9 @@ func (r *repair) nextAssignment() DirectoryWish {
 	// The request stands even if there is new corruption, because the controller may already have committed it. Once
 	// the metadata shows that, the repair restarts at step 1.
 	if r.requestedOnline {
-		return WishOnline
+		return AssignOnline
 	}
-	return NoWish
+	return NoAssignment
 }
 
 // withdrawn reports whether the controller knows of the corruption and cannot elect this replica cleanly.
@@ -88,7 +88,7 @@ func (r *repair) withdrawn() bool {
 	return r.partition.markedLost(r.self) && !r.requestedOnline && !r.partition.inISR(r.self) && !r.partition.inELR(r.self)
 }
 
-func (r *repair) needsQuarantine() bool { return r.log.Damaged && !r.quarantining }
+func (r *repair) needsQuarantine() bool { return r.log.Corrupt && !r.quarantining }
 
 func (r *repair) beginQuarantine(out *Effects) {
 	r.quarantining = true
@@ -99,7 +99,7 @@ func (r *repair) quarantineDone() { r.quarantining = false }
 
 // maybeFinish ends step 3 once the log has reached its former end, or the leader has no more records.
 func (r *repair) maybeFinish(logEnd ident.Offset, atLeaderEnd bool, out *Effects) {
-	inProgress := r.log.Refilling && !r.log.Damaged && !r.finished
+	inProgress := r.log.Refilling && !r.log.Corrupt && !r.finished
 	if inProgress && (logEnd >= r.log.RefillTo || atLeaderEnd) {
 		r.finished = true
 		out.Refilled = true

@@ -14,7 +14,7 @@ func damaged(t *testing.T) *bench {
 	b.log.damagedFrom = 20
 	b.r.log.highWatermark = 40
 	b.meta(1, []ident.NodeID{1, 2, 3})
-	b.step(DamageChanged{Damaged: true})
+	b.step(CorruptionChanged{Corrupt: true})
 	return b
 }
 
@@ -39,11 +39,11 @@ func (b *bench) leaderResponds(end, hw ident.Offset) {
 
 func TestCorruptFollowerLeavesQuarantinesRefillsAndRejoins(t *testing.T) {
 	b := damaged(t)
-	if !b.out.Directory || b.r.DirectoryWish() != WishLost || b.out.Quarantine {
-		t.Fatalf("damaged in the ISR: %+v, wish %s", b.out, b.r.DirectoryWish())
+	if !b.out.Directory || b.r.DirectoryAssignment() != AssignLost || b.out.Quarantine {
+		t.Fatalf("damaged in the ISR: %+v, wish %s", b.out, b.r.DirectoryAssignment())
 	}
 	b.leaderResponds(50, 40) // it keeps replicating
-	if b.log.end != 50 || b.r.DirectoryWish() != WishLost {
+	if b.log.end != 50 || b.r.DirectoryAssignment() != AssignLost {
 		t.Fatalf("ends at %d", b.log.end)
 	}
 	b.meta(2, []ident.NodeID{2, 3}) // removed for another reason: the controller does not know of the corruption
@@ -57,8 +57,8 @@ func TestCorruptFollowerLeavesQuarantinesRefillsAndRejoins(t *testing.T) {
 	}
 	b.cluster[2] = Broker{Epoch: 102}
 	b.step(Tick{})
-	if !b.out.Quarantine || b.log.end != 20 || b.r.HighWatermark() != 20 || b.r.DirectoryWish() != NoWish {
-		t.Fatalf("ends at %d, high watermark %d, wish %s, %+v", b.log.end, b.r.HighWatermark(), b.r.DirectoryWish(), b.out)
+	if !b.out.Quarantine || b.log.end != 20 || b.r.HighWatermark() != 20 || b.r.DirectoryAssignment() != NoAssignment {
+		t.Fatalf("ends at %d, high watermark %d, wish %s, %+v", b.log.end, b.r.HighWatermark(), b.r.DirectoryAssignment(), b.out)
 	}
 	for b.log.end < 50 {
 		b.leaderResponds(60, 55)
@@ -67,12 +67,12 @@ func TestCorruptFollowerLeavesQuarantinesRefillsAndRejoins(t *testing.T) {
 		}
 	}
 	b.leaderResponds(60, 55)
-	if !b.out.Refilled || b.r.DirectoryWish() != WishOnline || !b.out.Directory {
-		t.Fatalf("at %d: %+v, wish %s", b.log.end, b.out, b.r.DirectoryWish())
+	if !b.out.Refilled || b.r.DirectoryAssignment() != AssignOnline || !b.out.Directory {
+		t.Fatalf("at %d: %+v, wish %s", b.log.end, b.out, b.r.DirectoryAssignment())
 	}
 	b.meta(4, []ident.NodeID{2, 3})
-	if b.r.DirectoryWish() != NoWish || b.r.Damage() != (DamageChanged{}) {
-		t.Fatalf("wish %s", b.r.DirectoryWish())
+	if b.r.DirectoryAssignment() != NoAssignment || b.r.Corruption() != (CorruptionChanged{}) {
+		t.Fatalf("wish %s", b.r.DirectoryAssignment())
 	}
 }
 
@@ -84,22 +84,22 @@ func TestReplicaThatMayHaveRejoinedDoesNotQuarantine(t *testing.T) {
 	for range 10 {
 		b.leaderResponds(40, 40)
 	}
-	if b.r.DirectoryWish() != WishOnline {
-		t.Fatalf("wish %s", b.r.DirectoryWish())
+	if b.r.DirectoryAssignment() != AssignOnline {
+		t.Fatalf("wish %s", b.r.DirectoryAssignment())
 	}
 	// The controller commits it, and the replica rejoins the ISR, but that metadata has not arrived yet.
 	b.log.damagedFrom = 10
-	b.step(DamageChanged{Damaged: true})
-	if b.out.Quarantine || b.log.end != 40 || b.r.DirectoryWish() != WishOnline {
-		t.Fatalf("ends at %d, wish %s", b.log.end, b.r.DirectoryWish())
+	b.step(CorruptionChanged{Corrupt: true})
+	if b.out.Quarantine || b.log.end != 40 || b.r.DirectoryAssignment() != AssignOnline {
+		t.Fatalf("ends at %d, wish %s", b.log.end, b.r.DirectoryAssignment())
 	}
 	b.meta(4, []ident.NodeID{2, 3, 1})
-	if b.out.Quarantine || b.r.DirectoryWish() != WishLost {
-		t.Fatalf("ends at %d, wish %s", b.log.end, b.r.DirectoryWish())
+	if b.out.Quarantine || b.r.DirectoryAssignment() != AssignLost {
+		t.Fatalf("ends at %d, wish %s", b.log.end, b.r.DirectoryAssignment())
 	}
 	b.meta(5, []ident.NodeID{2, 3}, 1)
 	if !b.out.Quarantine || b.log.end != 10 {
-		t.Fatalf("ends at %d, wish %s", b.log.end, b.r.DirectoryWish())
+		t.Fatalf("ends at %d, wish %s", b.log.end, b.r.DirectoryAssignment())
 	}
 }
 
@@ -119,18 +119,18 @@ func TestRefillEndsWhereTheLeadersLogDoes(t *testing.T) {
 func TestCorruptLeaderNeverQuarantines(t *testing.T) {
 	b := newBench(Config{HighWatermark: 40})
 	b.log.append(5, 40)
-	b.step(DamageChanged{Damaged: true}) // found when the log was opened
+	b.step(CorruptionChanged{Corrupt: true}) // found when the log was opened
 	b.step(MetadataChanged{Leader: 1, LeaderEpoch: 5, PartitionEpoch: 20, Replicas: []ident.NodeID{1, 2}, ISR: []ident.NodeID{1}, Lost: []ident.NodeID{1}, MinISR: 1})
-	if b.out.Quarantine || b.r.Role() != Leader || b.r.DirectoryWish() != NoWish {
-		t.Fatalf("%+v, %s", b.out, b.r.DirectoryWish())
+	if b.out.Quarantine || b.r.Role() != Leader || b.r.DirectoryAssignment() != NoAssignment {
+		t.Fatalf("%+v, %s", b.out, b.r.DirectoryAssignment())
 	}
 	b.produce(1, 1, 1)
 	if len(b.out.Completed) != 1 || b.out.Completed[0].Code != None {
 		t.Fatalf("produce: %+v", b.out.Completed)
 	}
-	b.step(DamageChanged{}) // the log start has passed it
-	if b.r.DirectoryWish() != WishOnline {
-		t.Fatalf("wish %s", b.r.DirectoryWish())
+	b.step(CorruptionChanged{}) // the log start has passed it
+	if b.r.DirectoryAssignment() != AssignOnline {
+		t.Fatalf("wish %s", b.r.DirectoryAssignment())
 	}
 }
 

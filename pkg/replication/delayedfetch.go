@@ -17,7 +17,7 @@ type delayedFetch struct {
 	seen          ident.Offset // the end of what it could read when it was delayed
 }
 
-func newDelayedFetch(ev ParkFetch) delayedFetch {
+func newDelayedFetch(ev DelayFetch) delayedFetch {
 	return delayedFetch{
 		token: ev.Fetch.Token, replica: ev.Fetch.Replica, readCommitted: ev.Fetch.ReadCommitted,
 		offset: ev.Fetch.Offset, logStart: ev.Fetch.LogStart, seen: ev.Seen,
@@ -49,7 +49,7 @@ func (q *delayedFetches) cancel(token Token) {
 }
 
 // delayFetch delays a fetch, or wakes it immediately if its result has already changed.
-func (r *Replica) delayFetch(ev ParkFetch, out *Effects) {
+func (r *Replica) delayFetch(ev DelayFetch, out *Effects) {
 	delayed := false
 	switch {
 	case r.checkLeaderEpoch(ev.Fetch.LeaderEpoch) != None:
@@ -63,7 +63,7 @@ func (r *Replica) delayFetch(ev ParkFetch, out *Effects) {
 	}
 }
 
-func (l *leader) tryDelayFetch(ev ParkFetch) bool {
+func (l *leader) tryDelayFetch(ev DelayFetch) bool {
 	d := newDelayedFetch(ev)
 	if l.readableChanged(d) || l.lacksLogStart(d) {
 		return false

@@ -20,10 +20,10 @@ func leaderOfTen(t *testing.T) *bench {
 }
 
 // fetchAt is fetch with the follower's log start.
-func (b *bench) fetchAt(id ident.NodeID, offset, start ident.Offset) FetchAnswer {
+func (b *bench) fetchAt(id ident.NodeID, offset, start ident.Offset) ReadResult {
 	b.step(Fetch{Token: 1000 + Token(id), Replica: id, BrokerEpoch: 100 + int64(id), LeaderEpoch: b.r.LeaderEpoch(), Offset: offset,
 		LastFetchedEpoch: -1, LogStart: start})
-	return b.out.Answers[0]
+	return b.out.ReadResults[0]
 }
 
 func (b *bench) deleteRecords(token Token, before ident.Offset) []Deletion {
@@ -43,7 +43,7 @@ func TestDeletionCompletesWhenEveryLiveReplicaHasAppliedIt(t *testing.T) {
 	if got := b.deleteRecords(9, 4); len(got) != 0 || b.log.start != 4 {
 		t.Fatalf("answered %+v, log starts at %d", got, b.log.start)
 	}
-	if a := b.fetchAt(2, 10, 0); a.LogStart != 4 || !a.TellsLogStart(Fetch{Replica: 2, LogStart: 0}) {
+	if a := b.fetchAt(2, 10, 0); a.LogStart != 4 || !a.RaisesLogStart(Fetch{Replica: 2, LogStart: 0}) {
 		t.Fatalf("answer %+v", a)
 	}
 	b.fetchAt(2, 10, 4)
@@ -122,10 +122,10 @@ func TestNewLogStartWakesADelayedFollower(t *testing.T) {
 	b := leaderOfTen(t)
 	park := func(token Token, start ident.Offset) {
 		f := Fetch{Token: token, Replica: 2, BrokerEpoch: 102, LeaderEpoch: 5, Offset: 10, LastFetchedEpoch: -1, LogStart: start}
-		b.step(ParkFetch{Fetch: f, Seen: 10})
+		b.step(DelayFetch{Fetch: f, Seen: 10})
 	}
 	park(50, 0)
-	b.step(ParkFetch{Fetch: Fetch{Token: 51, Replica: -1, Offset: 10, LeaderEpoch: -1, LogStart: -1}, Seen: 10})
+	b.step(DelayFetch{Fetch: Fetch{Token: 51, Replica: -1, Offset: 10, LeaderEpoch: -1, LogStart: -1}, Seen: 10})
 	b.deleteRecords(9, 4)
 	if len(b.out.Wake) != 1 || b.out.Wake[0] != 50 {
 		t.Fatalf("woken %v, want the follower", b.out.Wake)

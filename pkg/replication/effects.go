@@ -15,20 +15,20 @@ type Effects struct {
 	// Append lists the produces whose records to append, in order. Report each with AppendDone or AppendFailed.
 	Append []Token
 	// AppendFetched is the number of leading batches of the FetchResponse to append. Report FetchedAppended or
-	// FetchedRefused.
+	// FetchedRejected.
 	AppendFetched int
-	// Truncate is a truncation to apply. Report TruncateDone or TruncateRefused; the replica does not fetch until then.
+	// Truncate is a truncation to apply. Report TruncateDone or TruncateRejected; the replica does not fetch until then.
 	Truncate *Truncation
 	// Seed specifies that the truncation skips to the seed in the FetchResponse, and keeps the log start.
 	Seed bool
 	// RaiseLogStart is a new log start, from DeleteRecords or from the leader. Report LogStartRaised.
 	RaiseLogStart *ident.Offset
-	// Quarantine requests that the log end before its first corrupt record. Report DamageChanged and then
+	// Quarantine requests that the log end before its first corrupt record. Report CorruptionChanged and then
 	// QuarantineDone; the replica does not fetch until then.
 	Quarantine bool
-	// Refilled indicates that the quarantined records are re-replicated and can be deleted. Report DamageChanged.
+	// Refilled indicates that the quarantined records are re-replicated and can be deleted. Report CorruptionChanged.
 	Refilled bool
-	// Directory indicates that Replica.DirectoryWish has changed.
+	// Directory indicates that Replica.DirectoryAssignment has changed.
 	Directory bool
 	// Flush requests a flush of the log. Report FlushDone.
 	Flush bool
@@ -36,8 +36,8 @@ type Effects struct {
 	Completed []Completion
 	// Deleted holds the responses to DeleteRecords events.
 	Deleted []Deletion
-	// Answers holds one result for each Fetch event.
-	Answers []FetchAnswer
+	// ReadResults holds one result for each Fetch event.
+	ReadResults []ReadResult
 	// Wake lists the delayed fetches to evaluate again, with Fetch.Again. Respond to each, or delay it again.
 	Wake []Token
 	// Proposal is an AlterPartition to send. Report AlterPartitionDone, even if sending fails.
@@ -54,7 +54,7 @@ type Effects struct {
 func (e *Effects) Reset() {
 	*e = Effects{
 		Append: e.Append[:0], Completed: e.Completed[:0], Deleted: e.Deleted[:0],
-		Answers: e.Answers[:0], Wake: e.Wake[:0], Facts: e.Facts[:0],
+		ReadResults: e.ReadResults[:0], Wake: e.Wake[:0], Facts: e.Facts[:0],
 	}
 }
 
@@ -80,8 +80,8 @@ type Deletion struct {
 	LowWatermark ident.Offset
 }
 
-// FetchAnswer is the result of a Fetch: an error, a divergence, a redirect, or the offsets [From, Below) to read.
-type FetchAnswer struct {
+// ReadResult is the result of a Fetch: an error, a divergence, a redirect, or the offsets [From, Below) to read.
+type ReadResult struct {
 	Token         Token
 	Code          Code
 	From, Below   ident.Offset
@@ -93,8 +93,8 @@ type FetchAnswer struct {
 	Preferred ident.NodeID
 	// AtFollower is set if a follower served a consumer's fetch.
 	AtFollower bool
-	// Serves is set if the fetching follower serves consumers, and so needs each new high watermark without delay.
-	Serves bool
+	// ReadReplica is set if the fetching follower serves consumers, and so needs each new high watermark without delay.
+	ReadReplica bool
 	// Superseded is set if the follower has fetched at a lower offset since this fetch was first evaluated. Respond
 	// without delay, so that the follower reports its position again.
 	Superseded bool
@@ -104,9 +104,9 @@ type FetchAnswer struct {
 	UploadsLostBelow ident.Offset
 }
 
-// TellsLogStart reports whether the result has a higher log start than the follower that sent f. Respond without waiting
+// RaisesLogStart reports whether the result has a higher log start than the follower that sent f. Respond without waiting
 // for records in that case, because a deletion may wait for the follower.
-func (a FetchAnswer) TellsLogStart(f Fetch) bool {
+func (a ReadResult) RaisesLogStart(f Fetch) bool {
 	return a.Code == None && f.fromFollower() && f.LogStart >= 0 && f.LogStart < a.LogStart
 }
 

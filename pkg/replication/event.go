@@ -78,8 +78,8 @@ type FlushDone struct{}
 // FlushPolicyChanged changes Config.FlushAlways. Records that were already acknowledged or committed remain so.
 type FlushPolicyChanged struct{ Always bool }
 
-// Fetch is a read by a follower or a consumer. Its result appears immediately in Effects.Answers. To wait for more
-// records, the executor sends ParkFetch next.
+// Fetch is a read by a follower or a consumer. Its result appears immediately in Effects.ReadResults. To wait for more
+// records, the executor sends DelayFetch next.
 type Fetch struct {
 	Token            Token
 	Replica          ident.NodeID // the follower, or negative for a consumer
@@ -105,11 +105,11 @@ type Fetch struct {
 
 func (f Fetch) fromFollower() bool { return f.Replica >= 0 }
 
-// ParkFetch delays a fetch until its result changes. Its token then appears once in Effects.Wake, immediately if the
+// DelayFetch delays a fetch until its result changes. Its token then appears once in Effects.Wake, immediately if the
 // result has already changed. The executor enforces the timeout.
-type ParkFetch struct {
+type DelayFetch struct {
 	Fetch Fetch
-	// Seen is FetchAnswer.Below of the fetch's last result.
+	// Seen is ReadResult.Below of the fetch's last result.
 	Seen ident.Offset
 	// Reader is set if the fetch belongs to a fetch session. It then stays delayed over many requests, each of which
 	// repeats it implicitly.
@@ -118,12 +118,12 @@ type ParkFetch struct {
 
 // Reader is the client of a fetch session.
 type Reader interface {
-	// LastAsked returns when the session's last request arrived.
-	LastAsked() ident.Instant
+	// LastRequest returns when the session's last request arrived.
+	LastRequest() ident.Instant
 }
 
-// UnparkFetch cancels a delayed fetch without waking it.
-type UnparkFetch struct{ Token Token }
+// CancelFetch cancels a delayed fetch without waking it.
+type CancelFetch struct{ Token Token }
 
 // AlterPartitionDone is the result of one attempt to send the Proposal with LeaderEpoch and PartitionEpoch. If Code is
 // None, the Now fields hold the controller's state afterwards.
@@ -200,9 +200,9 @@ var NoEpochEnd = EpochEnd{Epoch: ident.UnknownEpoch, End: ident.UnknownOffset}
 // FetchedAppended reports that the batches of Effects.AppendFetched are in the log.
 type FetchedAppended struct{}
 
-// FetchedRefused reports that the log rejected the fetched batches, for example as corrupt or not contiguous, and is
+// FetchedRejected reports that the log rejected the fetched batches, for example as corrupt or not contiguous, and is
 // unchanged.
-type FetchedRefused struct {
+type FetchedRejected struct {
 	// DiskFull is set if there was no room for them. The rest of the response still applies, so that the replica can
 	// delete and evict what its leader has.
 	DiskFull bool
@@ -211,14 +211,14 @@ type FetchedRefused struct {
 // TruncateDone reports that Effects.Truncate was applied.
 type TruncateDone struct{}
 
-// TruncateRefused reports that Effects.Truncate was not applied, because the log is corrupt at or just below its offset
-// and the replica is not Withdrawn. A DamageChanged precedes it.
-type TruncateRefused struct{}
+// TruncateRejected reports that Effects.Truncate was not applied, because the log is corrupt at or just below its offset
+// and the replica is not Withdrawn. A CorruptionChanged precedes it.
+type TruncateRejected struct{}
 
-// DamageChanged reports the state of the log's corruption and repair.
-type DamageChanged struct {
-	// Damaged is set while the log has corrupt records.
-	Damaged bool
+// CorruptionChanged reports the state of the log's corruption and repair.
+type CorruptionChanged struct {
+	// Corrupt is set while the log has corrupt records.
+	Corrupt bool
 	// Refilling is set from a quarantine until Effects.Refilled. RefillTo is the log end before the quarantine.
 	Refilling bool
 	RefillTo  ident.Offset
@@ -226,7 +226,7 @@ type DamageChanged struct {
 	QuarantineFrom ident.Offset
 }
 
-// QuarantineDone reports that Effects.Quarantine was applied. A DamageChanged precedes it.
+// QuarantineDone reports that Effects.Quarantine was applied. A CorruptionChanged precedes it.
 type QuarantineDone struct{}
 
 // DirFailed reports that a write or flush failed, so the log can no longer be trusted. From then on, the replica responds
@@ -248,15 +248,15 @@ func (LogStartCheckpointed) event() {}
 func (FlushDone) event()            {}
 func (FlushPolicyChanged) event()   {}
 func (Fetch) event()                {}
-func (ParkFetch) event()            {}
-func (UnparkFetch) event()          {}
+func (DelayFetch) event()           {}
+func (CancelFetch) event()          {}
 func (AlterPartitionDone) event()   {}
 func (FetchResponse) event()        {}
 func (FetchedAppended) event()      {}
-func (FetchedRefused) event()       {}
+func (FetchedRejected) event()      {}
 func (TruncateDone) event()         {}
-func (TruncateRefused) event()      {}
-func (DamageChanged) event()        {}
+func (TruncateRejected) event()     {}
+func (CorruptionChanged) event()    {}
 func (QuarantineDone) event()       {}
 func (DirFailed) event()            {}
 func (Removed) event()              {}

@@ -56,7 +56,7 @@ func Example_reassignment() {
 	for _, leaderEpoch := range []ident.Epoch{5, 6} {
 		effects := fetchFromBroker3(leaderEpoch)
 		fmt.Printf("6. a fetch in leader epoch %d fails with %s; proposal: %v\n",
-			leaderEpoch, errorNames[effects.Answers[0].Code], effects.Proposal)
+			leaderEpoch, errorNames[effects.ReadResults[0].Code], effects.Proposal)
 	}
 	// Output:
 	// 1. the controller commits replicas [1 2] in leader epoch 6

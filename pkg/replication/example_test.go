@@ -35,7 +35,7 @@ func Example() {
 				fmt.Println("append produce", token)
 				queue = append(queue, replication.AppendDone{Token: token, Base: info.First, End: info.End()})
 			}
-			for _, answer := range effects.Answers {
+			for _, answer := range effects.ReadResults {
 				fmt.Printf("respond to fetch %d with offsets [%d, %d)\n", answer.Token, answer.From, answer.Below)
 			}
 			for _, done := range effects.Completed {

@@ -102,10 +102,10 @@ func (b *bench) perform(ev Event, e *Effects) (done []Event) {
 	if e.Quarantine {
 		was := b.log.end
 		b.log.truncate(Truncation{To: b.log.damagedFrom})
-		done = append(done, DamageChanged{Refilling: true, RefillTo: was}, QuarantineDone{})
+		done = append(done, CorruptionChanged{Refilling: true, RefillTo: was}, QuarantineDone{})
 	}
 	if e.Refilled {
-		done = append(done, DamageChanged{})
+		done = append(done, CorruptionChanged{})
 	}
 	if e.RaiseLogStart != nil {
 		b.log.start = *e.RaiseLogStart
@@ -118,7 +118,7 @@ func merge(into, e *Effects) {
 	into.Append = append(into.Append, e.Append...)
 	into.Completed = append(into.Completed, e.Completed...)
 	into.Deleted = append(into.Deleted, e.Deleted...)
-	into.Answers = append(into.Answers, e.Answers...)
+	into.ReadResults = append(into.ReadResults, e.ReadResults...)
 	into.Wake = append(into.Wake, e.Wake...)
 	into.Facts = append(into.Facts, e.Facts...)
 	into.HighWatermark = into.HighWatermark || e.HighWatermark
@@ -155,9 +155,9 @@ func (b *bench) produce(token Token, acks int16, records int) {
 }
 
 // fetch sends a follower's fetch with its registered broker epoch and the current leader epoch.
-func (b *bench) fetch(id ident.NodeID, offset ident.Offset) FetchAnswer {
+func (b *bench) fetch(id ident.NodeID, offset ident.Offset) ReadResult {
 	b.step(Fetch{Token: 1000 + Token(id), Replica: id, BrokerEpoch: 100 + int64(id), LeaderEpoch: b.r.LeaderEpoch(), Offset: offset, LastFetchedEpoch: -1})
-	return b.out.Answers[0]
+	return b.out.ReadResults[0]
 }
 
 // wait advances the time, ticks at each deadline, and collects the effects.

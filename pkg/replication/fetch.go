@@ -5,7 +5,7 @@ import "github.com/highwater-io/highwater/pkg/ident"
 // fetch responds to a Fetch immediately. The checks run in Kafka's order, and a fetch that fails one or has diverged
 // does not count as a follower's progress.
 func (r *Replica) fetch(now ident.Instant, f Fetch, out *Effects) {
-	result := FetchAnswer{
+	result := ReadResult{
 		Token: f.Token, Code: r.checkLeaderEpoch(f.LeaderEpoch), From: f.Offset, Below: f.Offset,
 		HighWatermark: ident.UnknownOffset, LogStart: ident.UnknownOffset, Diverging: NoEpochEnd,
 	}
@@ -20,11 +20,11 @@ func (r *Replica) fetch(now ident.Instant, f Fetch, out *Effects) {
 	default:
 		result.Code = NotLeaderOrFollower
 	}
-	out.Answers = append(out.Answers, result)
+	out.ReadResults = append(out.ReadResults, result)
 }
 
 // serveConsumer lets a consumer read up to the high watermark, or redirects it to a follower in its rack.
-func (l *leader) serveConsumer(now ident.Instant, f Fetch, result *FetchAnswer, out *Effects) {
+func (l *leader) serveConsumer(now ident.Instant, f Fetch, result *ReadResult, out *Effects) {
 	l.log.checkPosition(f, result)
 	if result.Code != None {
 		return
@@ -41,7 +41,7 @@ func (l *leader) serveConsumer(now ident.Instant, f Fetch, result *FetchAnswer, 
 }
 
 // serveFollower lets a follower read up to the log end, and takes its fetch offset as an acknowledgement.
-func (l *leader) serveFollower(now ident.Instant, f Fetch, result *FetchAnswer, out *Effects) {
+func (l *leader) serveFollower(now ident.Instant, f Fetch, result *ReadResult, out *Effects) {
 	p := l.isr.follower(f.Replica)
 	result.Code = l.checkFollower(f, p)
 	if result.Code != None {
@@ -67,7 +67,7 @@ func (l *leader) serveFollower(now ident.Instant, f Fetch, result *FetchAnswer, 
 		l.recordProgress(now, f, p, out)
 	}
 	result.HighWatermark = l.log.highWatermark
-	result.Serves = p.readReplica
+	result.ReadReplica = p.readReplica
 	result.Uploaded = l.log.uploadedEnd()
 	result.UploadsLostBelow = l.log.uploadsLostBelow
 }
@@ -108,7 +108,7 @@ func (l *leader) recordProgress(now ident.Instant, f Fetch, p *progress, out *Ef
 //
 // Invariant LogMatching: each epoch has one leader, so 2 logs that have a record of the same epoch at the same offset
 // agree up to that record. It is enough to compare the epoch of the fetcher's last record (KIP-595).
-func (l *replicaLog) checkPosition(f Fetch, result *FetchAnswer) {
+func (l *replicaLog) checkPosition(f Fetch, result *ReadResult) {
 	start := l.StartOffset()
 	outOfRange := f.Offset < start || f.Offset > l.EndOffset()
 	if f.LastFetchedEpoch != ident.UnknownEpoch && f.Offset >= start {

@@ -38,7 +38,7 @@ func TestLeaderValidatesFetches(t *testing.T) {
 		before := *b.r.leader.isr.follower(2)
 		c.f.Token, c.f.BrokerEpoch = 77, 102
 		b.step(c.f)
-		a := b.out.Answers[0]
+		a := b.out.ReadResults[0]
 		if a.Token != 77 || a.Code != c.code || a.Below != c.below || a.Diverging != c.div {
 			t.Errorf("%s: %+v", c.name, a)
 		}
@@ -54,15 +54,15 @@ func TestAppendWakesFollowersAndHighWatermarkWakesConsumers(t *testing.T) {
 	follower := Fetch{Token: 1, Replica: 2, BrokerEpoch: 102, LeaderEpoch: 5, LastFetchedEpoch: -1}
 	consumer := Fetch{Token: 2, Replica: -1, LeaderEpoch: -1, LastFetchedEpoch: -1}
 	b.fetch(2, 0)
-	b.step(ParkFetch{Fetch: follower, Seen: 0})
-	b.step(ParkFetch{Fetch: consumer, Seen: 0})
+	b.step(DelayFetch{Fetch: follower, Seen: 0})
+	b.step(DelayFetch{Fetch: consumer, Seen: 0})
 	b.produce(9, -1, 10)
 	if !slices.Equal(b.out.Wake, []Token{1}) {
 		t.Fatalf("append woke %v", b.out.Wake)
 	}
 	progress := *b.r.leader.isr.follower(2)
 	follower.Again = true
-	if b.step(follower); b.out.Answers[0].Below != 10 || *b.r.leader.isr.follower(2) != progress {
+	if b.step(follower); b.out.ReadResults[0].Below != 10 || *b.r.leader.isr.follower(2) != progress {
 		t.Fatal("evaluating again must read more and count as no progress")
 	}
 	if b.fetch(2, 10); !slices.Equal(b.out.Wake, []Token{2}) {
@@ -74,11 +74,11 @@ func TestFetchThatIsDelayedTooLateWakesImmediately(t *testing.T) {
 	b := newBench(Config{})
 	b.lead(1, 1, 2)
 	b.produce(9, 1, 10)
-	b.step(ParkFetch{Fetch: Fetch{Token: 1, Replica: 2, LeaderEpoch: 5}, Seen: 0})
+	b.step(DelayFetch{Fetch: Fetch{Token: 1, Replica: 2, LeaderEpoch: 5}, Seen: 0})
 	if !slices.Equal(b.out.Wake, []Token{1}) {
 		t.Fatalf("woken %v: the append between answer and parking is missed", b.out.Wake)
 	}
-	b.step(ParkFetch{Fetch: Fetch{Token: 2, Replica: 2, LeaderEpoch: 4, Offset: 10}, Seen: 10})
+	b.step(DelayFetch{Fetch: Fetch{Token: 2, Replica: 2, LeaderEpoch: 4, Offset: 10}, Seen: 10})
 	if !slices.Equal(b.out.Wake, []Token{2}) {
 		t.Fatalf("woken %v: the epoch between answer and parking is missed", b.out.Wake)
 	}
@@ -88,9 +88,9 @@ func TestCancelledFetchIsNotWoken(t *testing.T) {
 	b := newBench(Config{})
 	b.lead(1, 1)
 	for i := range Token(3) {
-		b.step(ParkFetch{Fetch: Fetch{Token: i, Replica: -1, LeaderEpoch: -1}, Seen: 0})
+		b.step(DelayFetch{Fetch: Fetch{Token: i, Replica: -1, LeaderEpoch: -1}, Seen: 0})
 	}
-	b.step(UnparkFetch{Token: 1})
+	b.step(CancelFetch{Token: 1})
 	b.produce(9, 1, 5)
 	if !slices.Equal(b.out.Wake, []Token{0, 2}) {
 		t.Fatalf("woken %v", b.out.Wake)

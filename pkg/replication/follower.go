@@ -71,7 +71,7 @@ func (f *follower) handle(now ident.Instant, event Event, out *Effects) {
 		if f.state == appending {
 			f.appended(out)
 		}
-	case FetchedRefused:
+	case FetchedRejected:
 		if f.state == appending {
 			f.appendRejected(now, ev, out)
 		}
@@ -81,7 +81,7 @@ func (f *follower) handle(now ident.Instant, event Event, out *Effects) {
 			f.log.requestFlush(out)
 			f.setState(fetching, out)
 		}
-	case TruncateRefused:
+	case TruncateRejected:
 		// After the backoff, the controller has usually removed this corrupt replica from the ISR.
 		if f.state == truncating {
 			f.divergedEpoch = ident.UnknownEpoch
@@ -94,7 +94,7 @@ func (f *follower) handle(now ident.Instant, event Event, out *Effects) {
 		// the log has forgotten the transactions below its start.
 		out.Fetcher = true
 		f.consumers.wake(out, f.readableChanged)
-	case UnparkFetch:
+	case CancelFetch:
 		f.consumers.cancel(ev.Token)
 	}
 }
@@ -217,7 +217,7 @@ func (f *follower) appended(out *Effects) {
 	f.maybeFinishRepair(false, out)
 }
 
-func (f *follower) appendRejected(now ident.Instant, ev FetchedRefused, out *Effects) {
+func (f *follower) appendRejected(now ident.Instant, ev FetchedRejected, out *Effects) {
 	if ev.DiskFull {
 		f.adoptLeaderOffsets(out) // the leader's deletions and uploads can free space
 	}

@@ -268,7 +268,7 @@ func TestRejectedBatchesBackOff(t *testing.T) {
 	r.Batches = []Batch{{0, 10, 5}}
 	var e Effects
 	b.r.Step(b.now, r, &e)
-	b.step(FetchedRefused{})
+	b.step(FetchedRejected{})
 	if _, ok := b.r.NextFetch(); ok {
 		t.Fatal("asks again at once")
 	}
@@ -311,12 +311,12 @@ func TestHistoryBelowTheLeadersLogStartIsNotTrusted(t *testing.T) {
 	leader.lead(1, 1)
 	for _, end := range []ident.Offset{52, 45} {
 		f := Fetch{Replica: 2, BrokerEpoch: 102, LeaderEpoch: 5, Offset: end, LastFetchedEpoch: 3}
-		if leader.step(f); leader.out.Answers[0].Diverging != (EpochEnd{3, 45}) || leader.out.Answers[0].LogStart != 45 {
-			t.Fatalf("follower at %d: %+v", end, leader.out.Answers[0])
+		if leader.step(f); leader.out.ReadResults[0].Diverging != (EpochEnd{3, 45}) || leader.out.ReadResults[0].LogStart != 45 {
+			t.Fatalf("follower at %d: %+v", end, leader.out.ReadResults[0])
 		}
 		f.Replica = -1 // a consumer has read only committed records, and may continue at the log start
-		if leader.step(f); end == 45 && leader.out.Answers[0].Diverging != NoEpochEnd {
-			t.Fatalf("consumer at %d: %+v", end, leader.out.Answers[0])
+		if leader.step(f); end == 45 && leader.out.ReadResults[0].Diverging != NoEpochEnd {
+			t.Fatalf("consumer at %d: %+v", end, leader.out.ReadResults[0])
 		}
 		b := newBench(Config{})
 		b.log.appendTo(3, end) // 43 and 44 have diverged

@@ -202,19 +202,19 @@ func TestFetchWithAnOldOrUnknownBrokerEpochDoesNotCount(t *testing.T) {
 	b := newBench(Config{})
 	b.lead(1, 1, 2)
 	ask := Fetch{Token: 9, Replica: 3, BrokerEpoch: 102, LeaderEpoch: 5, LastFetchedEpoch: -1}
-	if b.step(ask); b.out.Answers[0].Code != NotLeaderOrFollower {
-		t.Fatalf("old broker epoch: code %d", b.out.Answers[0].Code)
+	if b.step(ask); b.out.ReadResults[0].Code != NotLeaderOrFollower {
+		t.Fatalf("old broker epoch: code %d", b.out.ReadResults[0].Code)
 	}
 	ask.BrokerEpoch = -1
-	if b.step(ask); b.out.Answers[0].Code != None || b.out.Proposal != nil {
-		t.Fatalf("unknown broker epoch: code %d, proposal %v", b.out.Answers[0].Code, b.out.Proposal)
+	if b.step(ask); b.out.ReadResults[0].Code != None || b.out.Proposal != nil {
+		t.Fatalf("unknown broker epoch: code %d, proposal %v", b.out.ReadResults[0].Code, b.out.Proposal)
 	}
 	// It restarted in epoch 104, which the leader's metadata lacks. A late fetch of the old epoch is still rejected.
 	ask.BrokerEpoch = 104
 	b.step(ask)
 	ask.BrokerEpoch = 103
-	if b.step(ask); b.out.Answers[0].Code != NotLeaderOrFollower || b.r.leader.isr.follower(3).brokerEpoch != 104 {
-		t.Fatalf("fetch from before the restart: code %d", b.out.Answers[0].Code)
+	if b.step(ask); b.out.ReadResults[0].Code != NotLeaderOrFollower || b.r.leader.isr.follower(3).brokerEpoch != 104 {
+		t.Fatalf("fetch from before the restart: code %d", b.out.ReadResults[0].Code)
 	}
 }
 
@@ -439,7 +439,7 @@ func TestRemovedReplicaCannotRejoin(t *testing.T) { // KAFKA-1097
 		t.Fatalf("fetch of a removed replica: code %d, proposal %v", a.Code, b.out.Proposal)
 	}
 	b.step(Fetch{Token: 7, Replica: 2, BrokerEpoch: 102, LeaderEpoch: 5, LastFetchedEpoch: -1})
-	if code := b.out.Answers[0].Code; code != FencedLeaderEpoch {
+	if code := b.out.ReadResults[0].Code; code != FencedLeaderEpoch {
 		t.Fatalf("fetch in the old epoch: code %d", code)
 	}
 }

@@ -67,7 +67,7 @@ func (l *leader) handle(now ident.Instant, event Event, out *Effects) {
 		l.completeDeletions(now, out)
 	case FlushDone:
 		l.commitAndAcknowledge(now, out)
-	case UnparkFetch:
+	case CancelFetch:
 		l.cancelFetch(now, ev.Token)
 	case LogStartRaised:
 		// A deletion waits for the followers, so they must learn the new log start immediately.
@@ -81,7 +81,7 @@ func (l *leader) handle(now ident.Instant, event Event, out *Effects) {
 	case TruncateDone:
 		l.wakeAll(now, out) // their offsets may be gone
 		l.finishReposition(out)
-	case TruncateRefused:
+	case TruncateRejected:
 		l.repositioning = false
 	}
 }

@@ -8,12 +8,12 @@ import (
 )
 
 // fetchAhead is the fetch of a pipelined follower that has been sent the records up to sent.
-func (b *bench) fetchAhead(id ident.NodeID, offset ident.Offset, sent EpochEnd) FetchAnswer {
+func (b *bench) fetchAhead(id ident.NodeID, offset ident.Offset, sent EpochEnd) ReadResult {
 	b.step(Fetch{
 		Replica: id, BrokerEpoch: 100 + int64(id), LeaderEpoch: b.r.LeaderEpoch(), Offset: offset, LastFetchedEpoch: -1,
 		Sent: sent,
 	})
-	return b.out.Answers[0]
+	return b.out.ReadResults[0]
 }
 
 func TestSentRecordsAreSkippedButNotAcknowledged(t *testing.T) {
@@ -61,8 +61,8 @@ func TestSlowLeaderMeasuresAFollowerThatIsAlwaysSentAhead(t *testing.T) {
 	s, id := NewSlowLeader(), ident.TopicPartition{}
 	s.SentAhead(0, 2, id, 10)
 	s.SentAhead(1*second, 2, id, 20)
-	s.Asked(2*second, 2, id, 10)
-	s.Asked(3*second, 2, id, 20)
+	s.Fetched(2*second, 2, id, 10)
+	s.Fetched(3*second, 2, id, 20)
 	if got, _ := s.followersMean(3 * second); got != 3*time.Second {
 		t.Errorf("the follower's latency is %s, want 3 s", got)
 	}

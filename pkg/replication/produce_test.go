@@ -135,8 +135,8 @@ func TestLosingLeadershipCompletesEveryRequest(t *testing.T) {
 			b.produce(1, -1, 10)
 			var e Effects
 			b.r.Step(b.now, Produce{Token: 2, Acks: -1, Timeout: time.Second}, &e) // the executor is appending it
-			b.step(ParkFetch{Fetch: Fetch{Token: 3, Replica: -1, LeaderEpoch: -1}, Seen: 0})
-			b.step(ParkFetch{Fetch: Fetch{Token: 4, Replica: 2, LeaderEpoch: 5, Offset: 10}, Seen: 10})
+			b.step(DelayFetch{Fetch: Fetch{Token: 3, Replica: -1, LeaderEpoch: -1}, Seen: 0})
+			b.step(DelayFetch{Fetch: Fetch{Token: 4, Replica: 2, LeaderEpoch: 5, Offset: 10}, Seen: 10})
 			c.lose(b)
 			if code := b.codeOf(t, 1); code != c.want {
 				t.Fatalf("waiting produce: code %d", code)
@@ -248,10 +248,10 @@ func TestHighWatermarkStopsBelowMinISR(t *testing.T) { // KAFKA-15583
 		t.Fatal("acks=1 is not done on append")
 	}
 	b.step(Fetch{Token: 7, Replica: -1, LeaderEpoch: -1, LastFetchedEpoch: -1})
-	if a := b.out.Answers[0]; a.Below != 0 {
+	if a := b.out.ReadResults[0]; a.Below != 0 {
 		t.Fatalf("a consumer reads %+v", a)
 	}
-	b.step(ParkFetch{Fetch: Fetch{Token: 7, Replica: -1, LeaderEpoch: -1}})
+	b.step(DelayFetch{Fetch: Fetch{Token: 7, Replica: -1, LeaderEpoch: -1}})
 	b.fetch(2, 10) // it joins
 	if b.wantHW(t, 0); b.out.Proposal == nil {
 		t.Fatal("nobody is proposed")

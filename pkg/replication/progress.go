@@ -93,7 +93,7 @@ func (p *progress) lag(now ident.Instant, leaderEnd ident.Offset) (int64, time.D
 	offsets := int64(leaderEnd - max(p.logEnd, 0))
 	caughtUp := p.lastCaughtUp
 	if p.waitsInSession() && p.logEnd >= p.session.leaderEnd {
-		caughtUp = max(caughtUp, min(now, p.session.reader.LastAsked()))
+		caughtUp = max(caughtUp, min(now, p.session.reader.LastRequest()))
 	}
 	if caughtUp == longAgo {
 		return offsets, -1
@@ -105,7 +105,7 @@ func (p *progress) lag(now ident.Instant, leaderEnd ident.Offset) (int64, time.D
 func (p *progress) lastSeen() ident.Instant {
 	seen := max(p.trackedSince, p.targetTime)
 	if p.waitsInSession() {
-		seen = max(seen, p.session.reader.LastAsked())
+		seen = max(seen, p.session.reader.LastRequest())
 	}
 	return seen
 }
@@ -121,11 +121,11 @@ func (p *progress) waitsInSession() bool { return p.session.reader != nil }
 
 // sessionActive reports whether the follower's session has repeated a delayed fetch within lagTimeMax.
 func (p *progress) sessionActive(now ident.Instant, lagTimeMax time.Duration) bool {
-	return p.waitsInSession() && now.Sub(p.session.reader.LastAsked()) <= lagTimeMax
+	return p.waitsInSession() && now.Sub(p.session.reader.LastRequest()) <= lagTimeMax
 }
 
 // beginSessionFetch notes a delayed fetch if it belongs to a session and is the follower's latest.
-func (p *progress) beginSessionFetch(ev ParkFetch) {
+func (p *progress) beginSessionFetch(ev DelayFetch) {
 	if ev.Reader != nil && ev.Fetch.Offset == p.logEnd && ev.Fetch.BrokerEpoch == p.brokerEpoch {
 		p.session = sessionFetch{reader: ev.Reader, token: ev.Fetch.Token, leaderEnd: ev.Seen}
 	}
@@ -137,7 +137,7 @@ func (p *progress) endSessionFetch(now ident.Instant, token Token) {
 	if !p.waitsInSession() || p.session.token != token {
 		return
 	}
-	at := max(p.targetTime, min(now, p.session.reader.LastAsked()))
+	at := max(p.targetTime, min(now, p.session.reader.LastRequest()))
 	repeated := Fetch{BrokerEpoch: p.brokerEpoch, Offset: p.logEnd, LogStart: p.logStart}
 	repeated.Sent.End = p.session.leaderEnd // otherwise the fetch would not have been delayed
 	p.recordFetch(at, repeated, p.session.leaderEnd)

@@ -97,10 +97,10 @@ func (m *promises) fetch(t *rapid.T) {
 	offset := ident.Offset(rapid.IntRange(0, int(m.b.log.end)+1).Draw(t, "offset"))
 	epoch := m.b.r.LeaderEpoch() - ident.Epoch(rapid.IntRange(0, 1).Draw(t, "behind"))
 	m.b.step(Fetch{Replica: id, BrokerEpoch: 100 + int64(id), LeaderEpoch: epoch, Offset: offset, LastFetchedEpoch: -1})
-	if m.b.out.Answers[0].Code == None {
+	if m.b.out.ReadResults[0].Code == None {
 		m.reported[id] = offset
 	} else if epoch == m.b.r.LeaderEpoch() && offset <= m.b.log.end {
-		t.Fatalf("fetch of %d at %d refused: %+v", id, offset, m.b.out.Answers[0])
+		t.Fatalf("fetch of %d at %d refused: %+v", id, offset, m.b.out.ReadResults[0])
 	}
 	m.observe(t)
 }
@@ -109,7 +109,7 @@ func (m *promises) park(t *rapid.T) {
 	m.token++
 	m.parked[m.token] = true
 	f := Fetch{Token: m.token, Replica: -1, LeaderEpoch: -1, Offset: m.b.r.HighWatermark()}
-	m.b.step(ParkFetch{Fetch: f, Seen: f.Offset})
+	m.b.step(DelayFetch{Fetch: f, Seen: f.Offset})
 	m.observe(t)
 }
 

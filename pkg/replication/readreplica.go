@@ -66,7 +66,7 @@ func (f *follower) visibleHighWatermark() ident.Offset {
 
 // serveConsumer lets a consumer read committed records. For an offset outside the local log, it redirects the consumer
 // to the leader: KIP-392 specifies errors for that, but clients handle them inconsistently.
-func (f *follower) serveConsumer(fetch Fetch, result *FetchAnswer) {
+func (f *follower) serveConsumer(fetch Fetch, result *ReadResult) {
 	result.AtFollower = true
 	switch {
 	case !f.servesConsumers() || fetch.Offset < f.log.localStart() || fetch.Offset > f.log.EndOffset():
@@ -85,7 +85,7 @@ func (f *follower) serveConsumer(fetch Fetch, result *FetchAnswer) {
 	}
 }
 
-func (f *follower) tryDelayFetch(ev ParkFetch) bool {
+func (f *follower) tryDelayFetch(ev DelayFetch) bool {
 	d := newDelayedFetch(ev)
 	if d.fromFollower() || !f.servesConsumers() || f.readableChanged(d) {
 		return false

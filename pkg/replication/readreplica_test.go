@@ -9,9 +9,9 @@ import (
 )
 
 // consume is a fetch of a consumer that reads from any replica.
-func (b *bench) consume(epoch ident.Epoch, offset ident.Offset, rack string) FetchAnswer {
+func (b *bench) consume(epoch ident.Epoch, offset ident.Offset, rack string) ReadResult {
 	b.step(Fetch{Token: 7, Replica: -1, LeaderEpoch: epoch, Offset: offset, LastFetchedEpoch: -1, LogStart: -1, Rack: rack})
-	return b.out.Answers[0]
+	return b.out.ReadResults[0]
 }
 
 func (b *bench) racks(one, two, three string) {
@@ -115,11 +115,11 @@ func TestFollowerServesConsumersBelowItsHighWatermark(t *testing.T) {
 	if a := b.consume(5, 3, ""); a.Code != NotLeaderOrFollower {
 		t.Errorf("a consumer without a rack: %+v", a)
 	}
-	if b.step(Fetch{Replica: 3, BrokerEpoch: 103, LeaderEpoch: 5, Offset: 3, LastFetchedEpoch: -1, Rack: "b"}); b.out.Answers[0].Code != NotLeaderOrFollower {
-		t.Errorf("a follower reads from a follower: %+v", b.out.Answers[0])
+	if b.step(Fetch{Replica: 3, BrokerEpoch: 103, LeaderEpoch: 5, Offset: 3, LastFetchedEpoch: -1, Rack: "b"}); b.out.ReadResults[0].Code != NotLeaderOrFollower {
+		t.Errorf("a follower reads from a follower: %+v", b.out.ReadResults[0])
 	}
 	b.step(Fetch{Replica: -1, LeaderEpoch: 5, Offset: 15, LastFetchedEpoch: 3, Rack: "b"})
-	if a := b.out.Answers[0]; a.Code != OffsetOutOfRange && a.Diverging == NoEpochEnd {
+	if a := b.out.ReadResults[0]; a.Code != OffsetOutOfRange && a.Diverging == NoEpochEnd {
 		t.Errorf("another history below the high watermark is taken for this one: %+v", a)
 	}
 	if _, code := b.r.EpochEnd(4, 5); code != FencedLeaderEpoch {
@@ -152,7 +152,7 @@ func TestConsumerThatWaitsAtAFollowerIsWoken(t *testing.T) {
 	} {
 		b := followed()
 		f := Fetch{Token: 7, Replica: -1, LeaderEpoch: 5, Offset: 20, LastFetchedEpoch: -1, Rack: "b"}
-		b.step(ParkFetch{Fetch: f, Seen: 20})
+		b.step(DelayFetch{Fetch: f, Seen: 20})
 		if len(b.out.Wake) != 0 {
 			t.Fatalf("%s: woken at once", name)
 		}
@@ -166,7 +166,7 @@ func TestConsumerThatWaitsAtAFollowerIsWoken(t *testing.T) {
 func TestConsumerIsNotDelayedAtAFollowerThatLeftTheISR(t *testing.T) {
 	b := followed()
 	b.meta(21, []ident.NodeID{2, 3})
-	b.step(ParkFetch{Fetch: Fetch{Token: 7, Replica: -1, LeaderEpoch: 5, Offset: 20, LastFetchedEpoch: -1, Rack: "b"}, Seen: 20})
+	b.step(DelayFetch{Fetch: Fetch{Token: 7, Replica: -1, LeaderEpoch: 5, Offset: 20, LastFetchedEpoch: -1, Rack: "b"}, Seen: 20})
 	if !slices.Equal(b.out.Wake, []Token{7}) {
 		t.Errorf("woken %v", b.out.Wake)
 	}
@@ -176,7 +176,7 @@ func TestConsumerIsNotDelayedAtAFollowerThatLeftTheISR(t *testing.T) {
 func TestFollowerComparesNoEpochsAboveItsHighWatermark(t *testing.T) {
 	b := followed()
 	b.step(Fetch{Replica: -1, LeaderEpoch: 5, Offset: 25, LastFetchedEpoch: 4, Rack: "b"})
-	if a := b.out.Answers[0]; a.Code != None || a.Redirect || a.Diverging != NoEpochEnd || a.Below != 25 {
+	if a := b.out.ReadResults[0]; a.Code != None || a.Redirect || a.Diverging != NoEpochEnd || a.Below != 25 {
 		t.Errorf("got %+v", a)
 	}
 }
@@ -190,7 +190,7 @@ func TestReadReplicaLearnsTheHighWatermarkImmediately(t *testing.T) {
 	b.produce(1, 1, 20)
 	b.fetchAt(2, 20, 0)
 	park := func(id ident.NodeID, token Token, end ident.Offset) {
-		b.step(ParkFetch{
+		b.step(DelayFetch{
 			Fetch: Fetch{Token: token, Replica: id, BrokerEpoch: 100 + int64(id), LeaderEpoch: 5, Offset: end, LogStart: -1},
 			Seen:  b.log.end,
 		})
@@ -202,25 +202,25 @@ func TestReadReplicaLearnsTheHighWatermarkImmediately(t *testing.T) {
 	if a := b.consume(5, 20, "b"); a.Preferred != 2 || !slices.Equal(b.out.Wake, []Token{11}) {
 		t.Fatalf("sent to %d; woken %v: it does not know the high watermark yet", a.Preferred, b.out.Wake)
 	}
-	if a := b.fetchAt(2, 20, 0); !a.Serves {
+	if a := b.fetchAt(2, 20, 0); !a.ReadReplica {
 		t.Fatal("the follower is not known to serve")
 	}
 	b.produce(2, 1, 5)
 	b.fetchAt(2, 25, 0)
 	park(2, 12, 25)
-	if a := b.fetchAt(3, 25, 0); a.Serves || !slices.Equal(b.out.Wake, []Token{12}) {
+	if a := b.fetchAt(3, 25, 0); a.ReadReplica || !slices.Equal(b.out.Wake, []Token{12}) {
 		t.Fatalf("woken %v of a high watermark at %d", b.out.Wake, b.r.HighWatermark())
 	}
 	s := NewFetchSession[int](1)
 	p, _ := s.Put(FetchKey{}, Fetch{}, 1)
-	if a := (FetchAnswer{HighWatermark: 25, Serves: true}); !p.Urgent(a) || !p.Tells(a, false) {
+	if a := (ReadResult{HighWatermark: 25, ReadReplica: true}); !p.Urgent(a) || !p.MustSend(a, false) {
 		t.Error("it is not told")
-	} else if p.Told(a); p.Urgent(a) {
+	} else if p.MarkSent(a); p.Urgent(a) {
 		t.Error("it is told again")
 	} else if s.Put(FetchKey{}, Fetch{Offset: 25}, 1); p.Urgent(a) {
 		t.Error("its next question forgets what it was told")
 	}
-	if p.Urgent(FetchAnswer{HighWatermark: 26}) {
+	if p.Urgent(ReadResult{HighWatermark: 26}) {
 		t.Error("one that nobody reads from is woken at every move")
 	}
 }

@@ -111,7 +111,7 @@ func (r *Replica) handle(now ident.Instant, event Event, out *Effects) {
 		r.appendFailed(ev, out)
 	case Fetch:
 		r.fetch(now, ev, out)
-	case ParkFetch:
+	case DelayFetch:
 		r.delayFetch(ev, out)
 	case DeleteRecords:
 		r.deleteRecords(now, ev, out)
@@ -122,7 +122,7 @@ func (r *Replica) handle(now ident.Instant, event Event, out *Effects) {
 	case QuarantineDone:
 		r.repair.quarantineDone()
 		r.truncated(now, out)
-	case DamageChanged:
+	case CorruptionChanged:
 		r.repair.setCorruption(ev)
 	case FlushPolicyChanged:
 		r.setFlushPolicy(now, ev.Always, out)

@@ -42,14 +42,14 @@ type FetchSession[P any] struct {
 	partitions map[FetchKey]*SessionPartition[P]
 	// ready holds the ready partitions, in the order in which they get space in a response.
 	ready ring[P]
-	// Looked counts the evaluations of partitions, which is the session's cost.
-	Looked uint64
+	// Evaluations counts the evaluations of partitions, which is the session's cost.
+	Evaluations uint64
 }
 
 // SessionPartition is one partition of a FetchSession.
 type SessionPartition[P any] struct {
 	Key      FetchKey
-	Ask      Fetch // Again is set by Look
+	Fetch    Fetch // Again is set by NextFetch
 	MaxBytes int
 	Of       P
 
@@ -92,10 +92,10 @@ func (s *FetchSession[P]) Put(key FetchKey, fetch Fetch, maxBytes int) (p *Sessi
 		added = true
 	}
 	fetch.Again = false
-	p.Ask = fetch
+	p.Fetch = fetch
 	p.MaxBytes = maxBytes
 	p.sent = false
-	s.News(p)
+	s.MarkReady(p)
 	return p, added
 }
 
@@ -110,8 +110,8 @@ func (s *FetchSession[P]) Forget(key FetchKey) *SessionPartition[P] {
 	return p
 }
 
-// News makes a partition ready, after those that already are.
-func (s *FetchSession[P]) News(p *SessionPartition[P]) {
+// MarkReady makes a partition ready, after those that already are.
+func (s *FetchSession[P]) MarkReady(p *SessionPartition[P]) {
 	if !p.forgotten && p.next == nil {
 		s.ready.push(p)
 	}
@@ -132,13 +132,13 @@ func (s *FetchSession[P]) Take(round []*SessionPartition[P]) []*SessionPartition
 		s.ready.remove(p)
 		round = append(round, p)
 	}
-	s.Looked += uint64(len(round))
+	s.Evaluations += uint64(len(round))
 	return round
 }
 
-// Look returns the Fetch event for the partition's replica. Again is set except the first time in a request.
-func (p *SessionPartition[P]) Look() Fetch {
-	fetch := p.Ask
+// NextFetch returns the Fetch event for the partition's replica. Again is set except the first time in a request.
+func (p *SessionPartition[P]) NextFetch() Fetch {
+	fetch := p.Fetch
 	fetch.Again = !p.fresh
 	p.fresh = false
 	return fetch
@@ -149,7 +149,7 @@ type Verdict uint8
 
 // The verdict determines when a partition is evaluated next.
 const (
-	Parked  Verdict = iota // it has nothing to read: when its replica wakes it
+	Delayed Verdict = iota // it has nothing to read: when its replica wakes it
 	Waiting                // it is still ready: in the next round, at its current place
 	Served                 // it had its turn: in the next round, after all others
 )
@@ -165,14 +165,14 @@ func (s *FetchSession[P]) Return(round []*SessionPartition[P], verdict func(i in
 	}
 	for i, p := range round {
 		if verdict(i) == Served {
-			s.News(p)
+			s.MarkReady(p)
 		}
 	}
 }
 
-// Tells reports whether the response must include a result: it has records, an error, a redirect, a divergence, or an
+// MustSend reports whether the response must include a result: it has records, an error, a redirect, a divergence, or an
 // offset that the client does not know.
-func (p *SessionPartition[P]) Tells(a FetchAnswer, records bool) bool {
+func (p *SessionPartition[P]) MustSend(a ReadResult, records bool) bool {
 	known := p.sent && a.HighWatermark == p.highWatermark && a.LogStart == p.logStart &&
 		a.Uploaded == p.uploaded && a.UploadsLostBelow == p.lostBelow
 	return records || a.Code != None || a.Redirect || a.Diverging != NoEpochEnd || !known
@@ -180,12 +180,12 @@ func (p *SessionPartition[P]) Tells(a FetchAnswer, records bool) bool {
 
 // Urgent reports whether to respond without waiting for records. That applies to a follower that must fetch again, and
 // to one that serves consumers and does not know the high watermark.
-func (p *SessionPartition[P]) Urgent(a FetchAnswer) bool {
-	return a.Code == None && (a.Superseded || a.Serves && a.HighWatermark > p.highWatermark)
+func (p *SessionPartition[P]) Urgent(a ReadResult) bool {
+	return a.Code == None && (a.Superseded || a.ReadReplica && a.HighWatermark > p.highWatermark)
 }
 
-// Told records a result that was sent. The result after an error is always sent, so that the client sees the error end.
-func (p *SessionPartition[P]) Told(a FetchAnswer) {
+// MarkSent records a result that was sent. The result after an error is always sent, so that the client sees the error end.
+func (p *SessionPartition[P]) MarkSent(a ReadResult) {
 	p.sent = a.Code == None
 	p.highWatermark = a.HighWatermark
 	p.logStart = a.LogStart

@@ -17,7 +17,7 @@ type sessionBench struct {
 	reader  *ReaderSession[int]
 	asked   ident.Instant
 	token   Token
-	told    []FetchAnswer // what the follower knows of each partition, from results and from their absence
+	told    []ReadResult // what the follower knows of each partition, from results and from their absence
 	want    []FetchPosition
 }
 
@@ -26,12 +26,12 @@ type sessionSlot struct {
 	token Token
 }
 
-func (b *sessionBench) LastAsked() ident.Instant { return b.asked }
+func (b *sessionBench) LastRequest() ident.Instant { return b.asked }
 
 func newSessionBench(partitions int, isr ...ident.NodeID) *sessionBench {
 	b := &sessionBench{
 		session: NewFetchSession[sessionSlot](partitions), reader: NewReaderSession[int](),
-		told: make([]FetchAnswer, partitions), want: make([]FetchPosition, partitions),
+		told: make([]ReadResult, partitions), want: make([]FetchPosition, partitions),
 	}
 	for range partitions {
 		core := newBench(Config{})
@@ -62,7 +62,7 @@ func (b *sessionBench) step(i int, ev Event) {
 		return
 	}
 	if slices.Contains(core.out.Wake, p.Of.token) || hw != core.r.HighWatermark() || start != core.log.start {
-		b.session.News(p)
+		b.session.MarkReady(p)
 	}
 }
 
@@ -71,14 +71,14 @@ func (b *sessionBench) question(p FetchPosition) Fetch {
 }
 
 // fetch sends one request and returns the partitions in its response.
-func (b *sessionBench) fetch(now ident.Instant) map[int]FetchAnswer {
+func (b *sessionBench) fetch(now ident.Instant) map[int]ReadResult {
 	r := b.reader.Next()
 	b.asked = now
 	if r.Full() {
 		b.session = NewFetchSession[sessionSlot](len(b.cores))
 		for i, core := range b.cores {
 			for _, p := range core.r.leader.fetches {
-				b.step(i, UnparkFetch{Token: p.token})
+				b.step(i, CancelFetch{Token: p.token})
 			}
 		}
 	} else {
@@ -86,46 +86,46 @@ func (b *sessionBench) fetch(now ident.Instant) map[int]FetchAnswer {
 	}
 	for _, i := range r.Forget {
 		if p := b.session.Forget(keyOf(i)); p != nil {
-			b.cores[i].step(UnparkFetch{Token: p.Of.token})
+			b.cores[i].step(CancelFetch{Token: p.Of.token})
 		}
 	}
-	for _, a := range r.Ask {
+	for _, a := range r.Partitions {
 		p, _ := b.session.Put(keyOf(a.Key), b.question(a.Position), 1)
 		p.Of.index = a.Key
 	}
 	b.session.Begin()
 	round := b.session.Take(nil)
-	answers := make([]FetchAnswer, len(round))
-	said := map[int]FetchAnswer{}
+	answers := make([]ReadResult, len(round))
+	said := map[int]ReadResult{}
 	for n, p := range round {
 		core := b.cores[p.Of.index]
 		core.now = now
-		core.step(UnparkFetch{Token: p.Of.token})
-		core.step(p.Look())
-		answers[n] = core.out.Answers[0]
+		core.step(CancelFetch{Token: p.Of.token})
+		core.step(p.NextFetch())
+		answers[n] = core.out.ReadResults[0]
 		if a := answers[n]; a.Code == None && a.Diverging == NoEpochEnd && a.From == a.Below {
 			b.token++
 			p.Of.token = b.token
-			ask := p.Ask
+			ask := p.Fetch
 			ask.Token = b.token
-			b.step(p.Of.index, ParkFetch{Fetch: ask, Seen: a.Below, Reader: b})
+			b.step(p.Of.index, DelayFetch{Fetch: ask, Seen: a.Below, Reader: b})
 		}
 	}
 	for n, p := range round {
-		if p.Tells(answers[n], answers[n].Below > answers[n].From) {
-			p.Told(answers[n])
+		if p.MustSend(answers[n], answers[n].Below > answers[n].From) {
+			p.MarkSent(answers[n])
 			said[p.Of.index] = answers[n]
 		}
 	}
 	b.session.Return(round, func(n int) Verdict {
 		if a := answers[n]; a.Code == None && a.Diverging == NoEpochEnd && a.From == a.Below {
-			return Parked
+			return Delayed
 		}
 		return Served
 	})
-	b.reader.Answered(&r, 7)
+	b.reader.HandleResponse(&r, 7)
 	for i, a := range said {
-		if position, ok := b.reader.Question(&r, i); !ok || position != b.want[i] {
+		if position, ok := b.reader.Position(&r, i); !ok || position != b.want[i] {
 			panic("an answer to another question")
 		}
 		b.told[i] = a
@@ -174,7 +174,7 @@ func TestIncrementalFetchesMatchFullFetches(t *testing.T) {
 				p := b.session.partitions[keyOf(i)]
 				core.step(LogStartRaised{})
 				if p != nil { // its start moved before the event
-					b.session.News(p)
+					b.session.MarkReady(p)
 				}
 			},
 			"elect": func(t *rapid.T) {
@@ -207,7 +207,7 @@ func TestIncrementalFetchesMatchFullFetches(t *testing.T) {
 					full.Again = true
 					b.cores[i].now = now
 					b.cores[i].step(full)
-					got, want := b.told[i], b.cores[i].out.Answers[0]
+					got, want := b.told[i], b.cores[i].out.ReadResults[0]
 					got.Token, want.Token = 0, 0
 					if got != want {
 						t.Fatalf("partition %d: by its session the follower knows\n%+v, a full fetch says\n%+v", i, got, want)
@@ -229,15 +229,15 @@ func TestSessionEvaluatesOnlyUpdatedPartitions(t *testing.T) {
 		if said := b.fetch(now); len(said) != partitions {
 			t.Fatalf("%d partitions: the first answer has %d", partitions, len(said))
 		}
-		before := b.session.Looked
-		if said := b.fetch(now); len(said) != 0 || b.session.Looked != before {
-			t.Fatalf("%d partitions without news: %d answered, %d looked at", partitions, len(said), b.session.Looked-before)
+		before := b.session.Evaluations
+		if said := b.fetch(now); len(said) != 0 || b.session.Evaluations != before {
+			t.Fatalf("%d partitions without news: %d answered, %d looked at", partitions, len(said), b.session.Evaluations-before)
 		}
 		i := partitions / 2
 		b.cores[i].records[1] = 1
 		b.step(i, Produce{Token: 1, Acks: 1, Timeout: time.Hour})
-		if said := b.fetch(now); len(said) != 1 || said[i].Below != 1 || b.session.Looked != before+1 {
-			t.Fatalf("%d partitions, one with news: %v answered, %d looked at", partitions, said, b.session.Looked-before)
+		if said := b.fetch(now); len(said) != 1 || said[i].Below != 1 || b.session.Evaluations != before+1 {
+			t.Fatalf("%d partitions, one with news: %v answered, %d looked at", partitions, said, b.session.Evaluations-before)
 		}
 	}
 }
@@ -385,7 +385,7 @@ func TestSessionCountsProgressOncePerRequest(t *testing.T) {
 		s.Begin()
 		for _, again := range []bool{false, true, true} {
 			round := s.Take(nil)
-			if len(round) != 1 || p.Look().Again != again {
+			if len(round) != 1 || p.NextFetch().Again != again {
 				t.Fatalf("%d to be looked at; asked again: %v, want %v", len(round), !again, again)
 			}
 			s.Return(round, func(int) Verdict { return Waiting })
@@ -396,18 +396,18 @@ func TestSessionCountsProgressOncePerRequest(t *testing.T) {
 func TestSessionSendsRedirectsAndOmitsForgottenPartitions(t *testing.T) {
 	s := NewFetchSession[struct{}](1)
 	p, _ := s.Put(keyOf(0), Fetch{Replica: -1}, 1)
-	a := FetchAnswer{HighWatermark: 5, Diverging: NoEpochEnd}
-	p.Told(a)
-	if p.Tells(a, false) {
+	a := ReadResult{HighWatermark: 5, Diverging: NoEpochEnd}
+	p.MarkSent(a)
+	if p.MustSend(a, false) {
 		t.Error("the same is told twice")
 	}
-	if a.Redirect = true; !p.Tells(a, false) {
+	if a.Redirect = true; !p.MustSend(a, false) {
 		t.Error("the reader is not sent elsewhere")
 	}
 	if s.Forget(keyOf(0)) != p || s.Forget(keyOf(0)) != nil {
 		t.Error("not forgotten, or twice")
 	}
-	if s.News(p); s.Ready() != 0 { // its replica wakes it late
+	if s.MarkReady(p); s.Ready() != 0 { // its replica wakes it late
 		t.Error("what is forgotten has to be looked at")
 	}
 }
@@ -424,7 +424,7 @@ func TestStaleDelayedFetchIsNotRepeatedImplicitly(t *testing.T) {
 		b.produce(1, 1, 5)
 		b.fetch(2, 5)
 		f.Token, f.Replica, f.LeaderEpoch, f.LastFetchedEpoch, f.LogStart = 9, 2, 5, -1, -1
-		b.step(ParkFetch{Fetch: f, Seen: 5, Reader: &sessionBench{}})
+		b.step(DelayFetch{Fetch: f, Seen: 5, Reader: &sessionBench{}})
 		if stands := b.r.leader.isr.follower(2).waitsInSession(); stands != (what == "") {
 			t.Errorf("%q: stands: %v", what, stands)
 		}

@@ -31,14 +31,14 @@ type wantedPartition[K comparable] struct {
 // ReaderRequest is one request of a ReaderSession.
 type ReaderRequest[K comparable] struct {
 	SessionID, SessionEpoch int32
-	Ask                     []Asked[K]
+	Partitions              []RequestedPartition[K]
 	Forget                  []K
 	generation              int
 	number                  uint64
 }
 
-// Asked is one partition of a request.
-type Asked[K comparable] struct {
+// RequestedPartition is one partition of a request.
+type RequestedPartition[K comparable] struct {
 	Key      K
 	Position FetchPosition
 }
@@ -112,7 +112,7 @@ func (s *ReaderSession[K]) Next() ReaderRequest[K] {
 			s.put(&r, s.list[(s.start+i)%len(s.list)])
 		}
 	} else {
-		r.Ask = slices.Grow(r.Ask, len(s.changed))
+		r.Partitions = slices.Grow(r.Partitions, len(s.changed))
 		for _, p := range s.changed {
 			if s.index[p.key] == p {
 				s.put(&r, p)
@@ -130,7 +130,7 @@ func (s *ReaderSession[K]) Next() ReaderRequest[K] {
 }
 
 func (s *ReaderSession[K]) put(r *ReaderRequest[K], p *wantedPartition[K]) {
-	r.Ask = append(r.Ask, Asked[K]{p.key, p.position})
+	r.Partitions = append(r.Partitions, RequestedPartition[K]{p.key, p.position})
 	p.sent = r.number
 	p.inSession = true
 }
@@ -142,9 +142,9 @@ func (s *ReaderSession[K]) clearChanges() {
 	s.dropped = s.dropped[:0]
 }
 
-// Answered applies the session ID of a successful response. If that contradicts the request, it resets the session and
+// HandleResponse applies the session ID of a successful response. If that contradicts the request, it resets the session and
 // returns false.
-func (s *ReaderSession[K]) Answered(r *ReaderRequest[K], id int32) bool {
+func (s *ReaderSession[K]) HandleResponse(r *ReaderRequest[K], id int32) bool {
 	switch {
 	case r.generation != s.generation:
 	case r.Full():
@@ -180,9 +180,9 @@ func (s *ReaderSession[K]) Reset() {
 	}
 }
 
-// Question returns the position to which a partition's result in the response to r belongs. It returns false if the
+// Position returns the position to which a partition's result in the response to r belongs. It returns false if the
 // partition was dropped or its position has changed since r.
-func (s *ReaderSession[K]) Question(r *ReaderRequest[K], key K) (FetchPosition, bool) {
+func (s *ReaderSession[K]) Position(r *ReaderRequest[K], key K) (FetchPosition, bool) {
 	p := s.index[key]
 	if p == nil || p.sent == 0 || p.sent > r.number {
 		return FetchPosition{}, false

@@ -14,7 +14,7 @@ func at(epoch ident.Epoch, offset ident.Offset) FetchPosition {
 func wantRequest(t *testing.T, r ReaderRequest[string], id, epoch int32, ask, forget []string) {
 	t.Helper()
 	var asked []string
-	for _, a := range r.Ask {
+	for _, a := range r.Partitions {
 		asked = append(asked, a.Key)
 	}
 	if r.SessionID != id || r.SessionEpoch != epoch || !slices.Equal(asked, ask) || !slices.Equal(r.Forget, forget) {
@@ -28,7 +28,7 @@ func TestReaderSendsWhatTheLeaderDoesNotKnow(t *testing.T) {
 	s.Want("b", at(1, 5))
 	r := s.Next()
 	wantRequest(t, r, 0, 0, []string{"b", "a"}, nil)
-	if s.Established() || !s.Answered(&r, 9) || !s.Established() {
+	if s.Established() || !s.HandleResponse(&r, 9) || !s.Established() {
 		t.Fatal("no session")
 	}
 	wantRequest(t, s.Next(), 9, 1, nil, nil)
@@ -57,19 +57,19 @@ func TestReaderRestartsALostSession(t *testing.T) {
 	s.Want("a", at(1, 0))
 	s.Want("b", at(1, 0))
 	r := s.Next()
-	s.Answered(&r, 9)
+	s.HandleResponse(&r, 9)
 	r1 := s.Next()
 	s.Drop("b")
 	s.Lost(&r1)
 	r2 := s.Next()
 	wantRequest(t, r2, 9, 0, []string{"a"}, nil) // closes the old session, and requests another
 	s.Lost(&r1)                                  // a late response in the old session is ignored
-	s.Answered(&r2, 10)
+	s.HandleResponse(&r2, 10)
 	wantRequest(t, s.Next(), 10, 1, nil, nil)
 	s.Lost(&r1)
 	wantRequest(t, s.Next(), 10, 2, nil, nil)
 	r3 := s.Next()
-	if s.Answered(&r3, 11) {
+	if s.HandleResponse(&r3, 11) {
 		t.Fatal("an answer in another session passed")
 	}
 	wantRequest(t, s.Next(), 10, 0, []string{"a"}, nil)
@@ -83,11 +83,11 @@ func TestReaderOfALeaderWithoutSessionsSendsEverything(t *testing.T) {
 	var first []string
 	for range 3 {
 		r := s.Next()
-		if len(r.Ask) != 3 || !r.Full() {
+		if len(r.Partitions) != 3 || !r.Full() {
 			t.Fatalf("%+v", r)
 		}
-		first = append(first, r.Ask[0].Key)
-		s.Answered(&r, NoSession)
+		first = append(first, r.Partitions[0].Key)
+		s.HandleResponse(&r, NoSession)
 	}
 	if slices.Sort(first); !slices.Equal(first, []string{"a", "b", "c"}) {
 		t.Fatalf("first in turn: %v", first)
@@ -101,11 +101,11 @@ func TestReaderUsesAResponseOnlyForItsOwnPosition(t *testing.T) {
 	s.Want("a", at(1, 10))
 	s.Want("b", at(1, 0))
 	full := s.Next()
-	s.Answered(&full, 9)
+	s.HandleResponse(&full, 9)
 	poll := s.Next() // the leader delays it
 	wantQuestion := func(r ReaderRequest[string], key string, want FetchPosition, wantOK bool) {
 		t.Helper()
-		if got, ok := s.Question(&r, key); got != want || ok != wantOK {
+		if got, ok := s.Position(&r, key); got != want || ok != wantOK {
 			t.Fatalf("%s: %+v, %v", key, got, ok)
 		}
 	}

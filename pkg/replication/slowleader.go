@@ -127,8 +127,8 @@ func (s *SlowLeader) SentAhead(now ident.Instant, follower ident.NodeID, id iden
 	}
 }
 
-// Asked records a follower's fetch at an offset.
-func (s *SlowLeader) Asked(now ident.Instant, follower ident.NodeID, id ident.TopicPartition, at ident.Offset) {
+// Fetched records a follower's fetch at an offset.
+func (s *SlowLeader) Fetched(now ident.Instant, follower ident.NodeID, id ident.TopicPartition, at ident.Offset) {
 	to := sentTo{follower, id}
 	sent, measuring := s.sent[to]
 	if sent.ahead && at <= sent.from { // it acknowledges the earlier records
@@ -147,16 +147,16 @@ func (s *SlowLeader) Asked(now ident.Instant, follower ident.NodeID, id ident.To
 	w.add(now, now.Sub(sent.at))
 }
 
-// SlowLeaderVerdict is the result of Look. Own and Followers are mean append latencies.
+// SlowLeaderVerdict is the result of Check. Own and Followers are mean append latencies.
 type SlowLeaderVerdict struct {
 	Slow           bool
 	Changed        bool
 	Own, Followers time.Duration
 }
 
-// Look decides whether the broker is slow. Call it every second. inSync reports whether the broker leads a partition
+// Check decides whether the broker is slow. Call it every second. inSync reports whether the broker leads a partition
 // whose ISR has the follower.
-func (s *SlowLeader) Look(now ident.Instant, inSync func(ident.TopicPartition, ident.NodeID) bool) SlowLeaderVerdict {
+func (s *SlowLeader) Check(now ident.Instant, inSync func(ident.TopicPartition, ident.NodeID) bool) SlowLeaderVerdict {
 	for to, sent := range s.sent {
 		if !inSync(to.id, to.follower) || now.Sub(sent.at) > slowLeaderMemory*time.Second {
 			delete(s.sent, to)

@@ -28,7 +28,7 @@ func (w *slowWorld) second(write, flush time.Duration, followers ...time.Duratio
 		took += w.append(write, flush, true)
 		for i, f := range followers {
 			w.s.Sent(w.now, ident.NodeID(i+1), slowPartition, w.next-1)
-			w.s.Asked(w.now.Add(f), ident.NodeID(i+1), slowPartition, w.next)
+			w.s.Fetched(w.now.Add(f), ident.NodeID(i+1), slowPartition, w.next)
 		}
 	}
 	w.now = max(w.now, began.Add(time.Second))
@@ -49,7 +49,7 @@ func (w *slowWorld) append(write, flush time.Duration, leads bool) time.Duration
 }
 
 func (w *slowWorld) look() {
-	w.v = w.s.Look(w.now, func(id ident.TopicPartition, follower ident.NodeID) bool {
+	w.v = w.s.Check(w.now, func(id ident.TopicPartition, follower ident.NodeID) bool {
 		return id == slowPartition && follower != outOfSync
 	})
 }
@@ -204,7 +204,7 @@ func TestUnacknowledgedRecordsDoNotHideASlowLeader(t *testing.T) {
 	for name, send := range map[string]func(w *slowWorld){
 		"the answer was lost": func(w *slowWorld) {
 			w.s.Sent(w.now, 2, slowPartition, w.next)
-			w.s.Asked(w.now, 2, slowPartition, w.next)
+			w.s.Fetched(w.now, 2, slowPartition, w.next)
 		},
 		"the follower has left the ISR": func(w *slowWorld) { w.s.Sent(w.now, outOfSync, slowPartition, w.next) },
 	} {

@@ -75,7 +75,7 @@ func (b *bench) command(t *testing.T, d *datadriven.TestData) {
 // story describes the effects of the last command and the replica's state.
 func (b *bench) story() string {
 	var s strings.Builder
-	for _, a := range b.out.Answers {
+	for _, a := range b.out.ReadResults {
 		switch {
 		case a.Code != None:
 			fmt.Fprintf(&s, "fetch answered: error %d\n", a.Code)

@@ -154,12 +154,12 @@ func (r *Replica) LagBehindLeader() int64 {
 	return int64(max(r.follower.leaderHighWatermark-r.log.EndOffset(), 0))
 }
 
-// Damage returns the executor's last report of corruption.
-func (r *Replica) Damage() DamageChanged { return r.repair.log }
+// Corruption returns the executor's last report of corruption.
+func (r *Replica) Corruption() CorruptionChanged { return r.repair.log }
 
-// DirectoryWish returns the assignment that the broker should send to the controller. Effects.Directory announces a
+// DirectoryAssignment returns the assignment that the broker should send to the controller. Effects.Directory announces a
 // change.
-func (r *Replica) DirectoryWish() DirectoryWish { return r.repair.assignment }
+func (r *Replica) DirectoryAssignment() DirectoryAssignment { return r.repair.assignment }
 
 // Withdrawn reports whether the controller knows of this replica's corruption and can no longer elect it cleanly. Only
 // then may the log drop corrupt records that were committed. A leader without them would give their offsets to new

@@ -154,7 +154,7 @@ var isrMutants = []overlay{
 		file: "pkg/replication/corruption.go", from: "t.To < f.leaderCorruptBelow(ev.LeaderLog)", to: "false",
 		also: []sourceoverlay.Edit{{
 			File: "pkg/replication/fetch.go", From: "case r.role == Leader && f.fromFollower():",
-			To: `case r.role == Leader && f.fromFollower() && r.repair.log.Damaged && f.Offset > r.repair.log.QuarantineFrom:
+			To: `case r.role == Leader && f.fromFollower() && r.repair.log.Corrupt && f.Offset > r.repair.log.QuarantineFrom:
 				epoch, _, _ := r.log.EpochEndOffset(f.LastFetchedEpoch)
 				result.Diverging = EpochEnd{epoch, r.repair.log.QuarantineFrom}
 				result.LogStart, result.HighWatermark = r.log.StartOffset(), r.log.highWatermark

@@ -276,8 +276,8 @@ func (op *fetchOp) finish(enough bool, in *loop.Inline) {
 	if resp.ErrorCode == 0 && !op.withheld {
 		for i, p := range op.round {
 			l := &op.results[i]
-			if op.full || p.Tells(l.result, l.bytes > 0) {
-				p.Told(l.result)
+			if op.full || p.MustSend(l.result, l.bytes > 0) {
+				p.MarkSent(l.result)
 				l.placeIn(&p.Of.stream)
 				op.listed = append(op.listed, l)
 				bytes += l.bytes

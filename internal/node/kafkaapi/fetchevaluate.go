@@ -23,7 +23,7 @@ type partitionFetchResult struct {
 	key      replication.FetchKey
 	id       ident.TopicPartition
 	request  exec.Fetch
-	result   replication.FetchAnswer
+	result   replication.ReadResult
 	response wire.FetchPartition
 	bytes    int
 	// through is exec.FetchResult.Through.
@@ -58,7 +58,7 @@ func (l *partitionFetchResult) idle() bool {
 
 // forcesResponse reports whether the result ends the wait regardless of minBytes.
 func (l *partitionFetchResult) forcesResponse() bool {
-	return l.result.Code != replication.None || l.result.Diverging != replication.NoEpochEnd || l.result.TellsLogStart(l.request.Fetch) ||
+	return l.result.Code != replication.None || l.result.Diverging != replication.NoEpochEnd || l.result.RaisesLogStart(l.request.Fetch) ||
 		l.result.Redirect || l.urgent
 }
 
@@ -68,8 +68,8 @@ func (op *fetchOp) verdict(i int) replication.Verdict {
 	switch {
 	case !op.responded && op.full || op.overtaken || op.withheld:
 		return replication.Waiting
-	case l.idle() && !op.round[i].Tells(l.result, false):
-		return replication.Parked
+	case l.idle() && !op.round[i].MustSend(l.result, false):
+		return replication.Delayed
 	case op.responded && (l.bytes > 0 || l.forcesResponse()):
 		return replication.Served
 	}
@@ -129,7 +129,7 @@ func (op *fetchOp) endRound(n int) {
 func (op *fetchOp) readPartition(image *metadata.Image, rack string, p *readerPart, l *partitionFetchResult, total int, in *loop.Inline) {
 	r := op.reader
 	*l = partitionFetchResult{key: p.Key, response: wire.NewFetchPartition(p.Key.Index)}
-	l.request = exec.Fetch{Fetch: p.Look(), MaxBytes: max(0, min(p.MaxBytes, op.maxBytes-total))}
+	l.request = exec.Fetch{Fetch: p.NextFetch(), MaxBytes: max(0, min(p.MaxBytes, op.maxBytes-total))}
 	l.request.MinOne = total == 0 && !op.probes()
 	l.request.Rack = rack
 	l.request.ReadCommitted = op.readCommitted && r.consumer
@@ -144,7 +144,7 @@ func (op *fetchOp) readPartition(image *metadata.Image, rack string, p *readerPa
 		slot.reader = r
 		slot.part = p
 	}
-	result, open := slot.watch.Fetch(replica, l.request, slot, in, func(result replication.FetchAnswer) bool {
+	result, open := slot.watch.Fetch(replica, l.request, slot, in, func(result replication.ReadResult) bool {
 		l.result = result
 		l.urgent = r.session && p.Urgent(result)
 		return r.session && l.idle()
@@ -184,7 +184,7 @@ func (op *fetchOp) find(image *metadata.Image, p *readerPart, l *partitionFetchR
 
 // reject replaces the result with an error.
 func (l *partitionFetchResult) reject(code *kerr.Error) {
-	l.result = replication.FetchAnswer{
+	l.result = replication.ReadResult{
 		Code: replication.Code(code.Code), HighWatermark: ident.UnknownOffset, LogStart: ident.UnknownOffset, Diverging: replication.NoEpochEnd,
 	}
 	l.response.ErrorCode = code.Code

@@ -78,8 +78,8 @@ func newFetchReader(h *fetchHandler, req *wire.Request, body *kmsg.FetchRequest)
 	}
 }
 
-// LastAsked implements replication.Reader.
-func (r *fetchReader) LastAsked() ident.Instant { return ident.Instant(r.lastAsked.Load()) }
+// LastRequest implements replication.Reader.
+func (r *fetchReader) LastRequest() ident.Instant { return ident.Instant(r.lastAsked.Load()) }
 
 // update applies a request's changes, and returns the partitions that it removes. The mutex is held.
 func (r *fetchReader) update(body *kmsg.FetchRequest) (forgotten []*readerPart) {
@@ -95,14 +95,14 @@ func (r *fetchReader) update(body *kmsg.FetchRequest) (forgotten []*readerPart) 
 		// The follower has re-registered, so the leader must record its offsets under the new broker epoch.
 		r.brokerEpoch = epoch
 		r.parts.All(func(p *readerPart) {
-			p.Ask.BrokerEpoch = epoch
-			r.parts.News(p)
+			p.Fetch.BrokerEpoch = epoch
+			r.parts.MarkReady(p)
 		})
 	}
 	if changes := r.handler.aclChanges.Load(); r.consumer && changes != r.aclChanges {
 		// Idle partitions are not evaluated, so the consumer would not learn that it has lost access to them.
 		r.aclChanges = changes
-		r.parts.All(r.parts.News)
+		r.parts.All(r.parts.MarkReady)
 	}
 	for i := range body.Topics {
 		t := &body.Topics[i]
@@ -162,7 +162,7 @@ func (r *fetchReader) partitionChanged(p *readerPart, wake bool, in *loop.Inline
 	}
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	r.parts.News(p)
+	r.parts.MarkReady(p)
 	if wake && r.op != nil {
 		r.op.wakeLocked(in)
 	}

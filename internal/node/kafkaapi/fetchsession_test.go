@@ -41,7 +41,7 @@ func (s *sessionTest) looked(t testing.TB) uint64 {
 	}
 	cached.Session.mu.Lock()
 	defer cached.Session.mu.Unlock()
-	return cached.Session.parts.Looked
+	return cached.Session.parts.Evaluations
 }
 
 func TestFetchInASessionCostsWhatHasNewsWhateverItsSize(t *testing.T) {

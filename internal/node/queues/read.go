@@ -130,7 +130,7 @@ func (p *partition) logFetch(from ident.Offset, maxBytes int, minOne bool) exec.
 // read returns the batches from an offset on. If there are none, it arranges for the waiters to be woken.
 func (p *partition) read(f *fetch, from ident.Offset) (read logRead, err error) {
 	request := p.logFetch(from, min(f.limits.MaxBytes, maxReadBytes), !f.delivered)
-	result, open := p.watch.Fetch(p.replica, request, &p.waiters, nil, func(a replication.FetchAnswer) bool {
+	result, open := p.watch.Fetch(p.replica, request, &p.waiters, nil, func(a replication.ReadResult) bool {
 		return a.Code == replication.None && a.From >= a.Below
 	})
 	switch code := kerr.TypedErrorForCode(int16(result.Code)); {
@@ -200,7 +200,7 @@ func (p *partition) backlog(limit int) int {
 	}
 	var watch replicas.Watch
 	result, _ := watch.Fetch(p.replica, p.logFetch(p.core.End(), limit, true), &p.waiters, nil,
-		func(replication.FetchAnswer) bool { return false })
+		func(replication.ReadResult) bool { return false })
 	if result.Records.Bytes > 0 {
 		defer result.Records.Release()
 	}

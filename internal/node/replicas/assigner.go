@@ -101,10 +101,10 @@ func (a *assigner) assignments() map[ident.UUID][]queuedAssignment {
 	n := 0
 	for _, r := range queued {
 		switch wish := r.directoryWish(); {
-		case wish == replication.NoWish:
+		case wish == replication.NoAssignment:
 			a.settled(r)
 		case n == maxAssignments:
-		case wish == replication.WishLost:
+		case wish == replication.AssignLost:
 			out[ident.LostDirectory] = append(out[ident.LostDirectory], r)
 			n++
 		default:
@@ -116,13 +116,13 @@ func (a *assigner) assignments() map[ident.UUID][]queuedAssignment {
 }
 
 // directoryWish returns the directory assignment that the replica needs.
-func (r *Replica) directoryWish() replication.DirectoryWish {
+func (r *Replica) directoryWish() replication.DirectoryAssignment {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	if r.closed {
-		return replication.NoWish
+		return replication.NoAssignment
 	}
-	return r.partition.Core().DirectoryWish()
+	return r.partition.Core().DirectoryAssignment()
 }
 
 // send sends the waiting assignments, and reports whether any must be retried.

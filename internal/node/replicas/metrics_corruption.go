@@ -27,8 +27,8 @@ func (c corruptionCollector) Collect(ch chan<- prometheus.Metric) {
 		if r.closed {
 			return
 		}
-		state := r.partition.Core().Damage()
-		if state.Damaged || state.Refilling {
+		state := r.partition.Core().Corruption()
+		if state.Corrupt || state.Refilling {
 			corrupt++
 		}
 		if state.Refilling {

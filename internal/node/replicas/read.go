@@ -30,7 +30,7 @@ type Watch struct {
 // if it returns true, the fetch is delayed on behalf of the watcher's session within the same critical section. in
 // receives the tasks of the requests that the fetch completes or wakes.
 func (w *Watch) Fetch(
-	r *Replica, request exec.Fetch, watcher Watcher, in *loop.Inline, idle func(replication.FetchAnswer) bool,
+	r *Replica, request exec.Fetch, watcher Watcher, in *loop.Inline, idle func(replication.ReadResult) bool,
 ) (result exec.FetchResult, open bool) {
 	if w.replica != r {
 		w.Cancel()
@@ -38,7 +38,7 @@ func (w *Watch) Fetch(
 	}
 	open = r.doInline(in, func(now ident.Instant, p *exec.Partition) {
 		result = r.throttledFetch(now, request)
-		if idle(result.FetchAnswer) {
+		if idle(result.ReadResult) {
 			request.Reader = watcher.Session()
 			w.delay(now, request, result.Below, watcher)
 		}

@@ -54,7 +54,7 @@ func TestReplicaWhoseDirectoryWasRemovedByHandIsCorruptNotEmpty(t *testing.T) {
 				if d := l.Damage(); len(d) != 1 || d[0].From != 0 || d[0].To != 3 || l.EndOffset() < 3 {
 					t.Fatalf("the log ends at %d, damaged: %v", l.EndOffset(), d)
 				}
-				if wish := r.directoryWish(); wish != replication.WishLost {
+				if wish := r.directoryWish(); wish != replication.AssignLost {
 					t.Fatalf("metadata is told %v", wish)
 				}
 				if !slices.Contains(b.factKinds(), nodefact.ReplicaDamaged) {

@@ -87,7 +87,7 @@ func TestLeaderWithoutHighWatermarkCheckpointServesItsFollowers(t *testing.T) {
 				Replica: 1, BrokerEpoch: 101, LeaderEpoch: 1, Offset: offset, LastFetchedEpoch: 1, LogStart: 2,
 			}})
 			if res.Code != 0 || res.Diverging != replication.NoEpochEnd {
-				t.Errorf("fetch at %d: %+v", offset, res.FetchAnswer)
+				t.Errorf("fetch at %d: %+v", offset, res.ReadResult)
 			}
 			res.Records.Release()
 		}

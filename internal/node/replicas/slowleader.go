@@ -94,7 +94,7 @@ func (s *slowLeader) requested(follower ident.NodeID, body *kmsg.FetchRequest) {
 		for j := range t.Partitions {
 			p := &t.Partitions[j]
 			id := ident.TopicPartition{Topic: t.TopicID, Index: p.Partition}
-			s.core.Asked(now, follower, id, ident.Offset(p.FetchOffset))
+			s.core.Fetched(now, follower, id, ident.Offset(p.FetchOffset))
 		}
 	}
 }
@@ -115,7 +115,7 @@ func (s *slowLeader) check() {
 	s.mu.Lock()
 	var v replication.SlowLeaderVerdict
 	if on {
-		v = s.core.Look(s.env.Clock.Now(), s.inSync)
+		v = s.core.Check(s.env.Clock.Now(), s.inSync)
 	} else {
 		v.Changed = s.slow
 		s.core = replication.NewSlowLeader() // the measurements would be stale when it is enabled again

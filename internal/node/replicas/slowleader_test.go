@@ -23,7 +23,7 @@ func (m *measured) slowSecond(n int) {
 	m.slowLeader.mu.Lock()
 	now := m.env.Clock.Now()
 	m.slowLeader.core.Sent(now, 1, id, ident.Offset(n))
-	m.slowLeader.core.Asked(now.Add(time.Millisecond), 1, id, ident.Offset(n+1))
+	m.slowLeader.core.Fetched(now.Add(time.Millisecond), 1, id, ident.Offset(n+1))
 	m.slowLeader.mu.Unlock()
 	m.slowLeader.check()
 }

@@ -80,7 +80,7 @@ type Partition struct {
 	stamps map[replication.Token]int64
 
 	// answer is the core's response to the fetch that is being served.
-	answer replication.FetchAnswer
+	answer replication.ReadResult
 	// response has the records of the fetch response that is being handled, and fetched and batches its batches.
 	response []byte
 	fetched  [][]byte

@@ -77,11 +77,11 @@ func appendCode(err error) replication.Code {
 // appendFetched writes the first n batches of the response that is being used.
 func (p *Partition) appendFetched(n int) replication.Event {
 	if p.health.failure != nil {
-		return replication.FetchedRefused{}
+		return replication.FetchedRejected{}
 	}
 	batches := p.leading(n)
 	if !p.admits(batches) {
-		return replication.FetchedRefused{DiskFull: true}
+		return replication.FetchedRejected{DiskFull: true}
 	}
 	leader := p.core.LeaderLog()
 	err := p.log.FollowCompaction(leader.TombstonesRemovedBelow, log.CompactionBasis(leader.CompactionBasis))
@@ -94,10 +94,10 @@ func (p *Partition) appendFetched(n int) replication.Event {
 	case errors.Is(err, log.ErrNotContiguous), errors.Is(err, log.ErrTooLarge),
 		errors.Is(err, batch.ErrCorrupt), errors.Is(err, batch.ErrTruncated):
 		p.outputs.Refused = err // what came over the network is at fault, not the disk
-		return replication.FetchedRefused{}
+		return replication.FetchedRejected{}
 	}
 	p.health.check("append", err)
-	return replication.FetchedRefused{}
+	return replication.FetchedRejected{}
 }
 
 // leading is the bytes of the first n fetched batches.

@@ -76,8 +76,8 @@ func TestRottenFollowerIsQuarantinedAndRefilled(t *testing.T) {
 	if len(out.Damage) != 1 || out.Damage[0].From != segments[1] || !out.Directory || out.Failed != nil || out.Quarantined != nil {
 		t.Fatalf("%+v", out)
 	}
-	if follower.Core().DirectoryWish() != replication.WishLost || follower.Log().EndOffset() != 20 {
-		t.Fatalf("wish %s, ends at %d", follower.Core().DirectoryWish(), follower.Log().EndOffset())
+	if follower.Core().DirectoryAssignment() != replication.AssignLost || follower.Log().EndOffset() != 20 {
+		t.Fatalf("wish %s, ends at %d", follower.Core().DirectoryAssignment(), follower.Log().EndOffset())
 	}
 	follower.cfg.Log.RecoveryPoint = 20
 	follower.open() // a restart knows of it
@@ -87,8 +87,8 @@ func TestRottenFollowerIsQuarantinedAndRefilled(t *testing.T) {
 	}
 	follower.open() // and that it lacks what it had
 	follower.meta(3, 4, []ident.NodeID{1}, 2)
-	if follower.Core().DirectoryWish() != replication.NoWish {
-		t.Fatalf("wish %s before it is refilled", follower.Core().DirectoryWish())
+	if follower.Core().DirectoryAssignment() != replication.NoAssignment {
+		t.Fatalf("wish %s before it is refilled", follower.Core().DirectoryAssignment())
 	}
 	var refilled *Refilled
 	for range 30 {
@@ -97,8 +97,8 @@ func TestRottenFollowerIsQuarantinedAndRefilled(t *testing.T) {
 			refilled = follower.out.Refilled
 		}
 	}
-	if refilled == nil || refilled.Bytes == 0 || follower.Core().DirectoryWish() != replication.WishOnline || follower.Log().Damaged() {
-		t.Fatalf("refilled %+v, wish %s", refilled, follower.Core().DirectoryWish())
+	if refilled == nil || refilled.Bytes == 0 || follower.Core().DirectoryAssignment() != replication.AssignOnline || follower.Log().Damaged() {
+		t.Fatalf("refilled %+v, wish %s", refilled, follower.Core().DirectoryAssignment())
 	}
 	if !bytes.Equal(leader.bytes(0), follower.bytes(0)) {
 		t.Fatal("the logs differ")
@@ -138,8 +138,8 @@ func TestRottenLeaderServesWhatIsWholeAndNothingElse(t *testing.T) {
 	if _, _, err := leader.Maintenance().DeleteOldSegments(leader.now, 1<<40, log.Limits{Ms: 1, Bytes: -1}); err != nil {
 		t.Fatal(err)
 	}
-	if leader.drain(); leader.Log().Damaged() || leader.Core().DirectoryWish() != replication.WishOnline {
-		t.Fatalf("damage that retention has passed: %v, wish %s", leader.Log().Damage(), leader.Core().DirectoryWish())
+	if leader.drain(); leader.Log().Damaged() || leader.Core().DirectoryAssignment() != replication.AssignOnline {
+		t.Fatalf("damage that retention has passed: %v, wish %s", leader.Log().Damage(), leader.Core().DirectoryAssignment())
 	}
 }
 
@@ -187,7 +187,7 @@ func TestISRFollowerDefersATruncationThatWouldCutCorruptRecords(t *testing.T) {
 			leader.meta(5, 10, []ident.NodeID{1, 2})
 			follower.meta(5, 10, []ident.NodeID{1, 2})
 			pull(follower, leader)
-			if end, wish := follower.Log().EndOffset(), follower.Core().DirectoryWish(); end != 28 || wish != replication.WishLost {
+			if end, wish := follower.Log().EndOffset(), follower.Core().DirectoryAssignment(); end != 28 || wish != replication.AssignLost {
 				t.Fatalf("in the ISR: ends at %d with wish %s, want 28 and lost", end, wish)
 			}
 			leader.meta(5, 11, []ident.NodeID{1}, 2)
@@ -195,8 +195,8 @@ func TestISRFollowerDefersATruncationThatWouldCutCorruptRecords(t *testing.T) {
 			for range 30 {
 				pull(follower, leader)
 			}
-			if follower.Core().DirectoryWish() != replication.WishOnline || !bytes.Equal(leader.bytes(0), follower.bytes(0)) {
-				t.Fatalf("out of the ISR: ends at %d with wish %s, want the leader's log", follower.Log().EndOffset(), follower.Core().DirectoryWish())
+			if follower.Core().DirectoryAssignment() != replication.AssignOnline || !bytes.Equal(leader.bytes(0), follower.bytes(0)) {
+				t.Fatalf("out of the ISR: ends at %d with wish %s, want the leader's log", follower.Log().EndOffset(), follower.Core().DirectoryAssignment())
 			}
 		})
 	}
@@ -270,7 +270,7 @@ func TestFollowerFetchesARecordOfADisputedEpochAgain(t *testing.T) {
 		follower.Tick(follower.now)
 		pull(follower, leader)
 	}
-	if follower.Core().DirectoryWish() != replication.WishOnline || !bytes.Equal(leader.bytes(20), follower.bytes(20)) {
-		t.Errorf("ends at %d with wish %s, want the leader's log", follower.Log().EndOffset(), follower.Core().DirectoryWish())
+	if follower.Core().DirectoryAssignment() != replication.AssignOnline || !bytes.Equal(leader.bytes(20), follower.bytes(20)) {
+		t.Errorf("ends at %d with wish %s, want the leader's log", follower.Log().EndOffset(), follower.Core().DirectoryAssignment())
 	}
 }

@@ -23,7 +23,7 @@ type Fetch struct {
 
 // FetchResult answers a Fetch. The caller releases Records, which is empty unless Code is None and nothing diverges.
 type FetchResult struct {
-	replication.FetchAnswer
+	replication.ReadResult
 	Records log.Chunk
 	// Through is where a follower's Records end, for its next Fetch.Sent. It is zero if there are none.
 	Through replication.EpochEnd
@@ -43,7 +43,7 @@ type FetchResult struct {
 // Output.Wake has its token.
 func (p *Partition) Fetch(now ident.Instant, f Fetch) FetchResult {
 	p.step(now, f.Fetch)
-	res := FetchResult{FetchAnswer: p.answer, LastStable: p.log.LastStableOffset(p.answer.HighWatermark)}
+	res := FetchResult{ReadResult: p.answer, LastStable: p.log.LastStableOffset(p.answer.HighWatermark)}
 	if f.Replica >= 0 && p.core.Role() == replication.Leader {
 		res.LeaderLog = p.describeLog(now, f.Offset)
 	}
@@ -84,7 +84,7 @@ func (p *Partition) fetchFailed(now ident.Instant, f Fetch, leader replication.L
 	if !suspect(p.log, err) {
 		p.health.fail(now, "read", err)
 	}
-	return FetchResult{LeaderLog: leader, LastStable: ident.UnknownOffset, FetchAnswer: replication.FetchAnswer{
+	return FetchResult{LeaderLog: leader, LastStable: ident.UnknownOffset, ReadResult: replication.ReadResult{
 		Token: f.Token, Code: replication.KafkaStorageError, From: f.Offset, Below: f.Offset,
 		HighWatermark: ident.UnknownOffset, LogStart: ident.UnknownOffset, Diverging: replication.NoEpochEnd,
 	}}
@@ -115,15 +115,15 @@ func (p *Partition) basisBeyond(offset ident.Offset) replication.EpochEnd {
 	return replication.EpochEnd{}
 }
 
-// Park delays a fetch until there are records beyond seen, its FetchAnswer.Below. If there already are, the next
+// Park delays a fetch until there are records beyond seen, its ReadResult.Below. If there already are, the next
 // Output.Wake has its token.
 func (p *Partition) Park(now ident.Instant, f Fetch, seen ident.Offset) {
-	p.step(now, replication.ParkFetch{Fetch: f.Fetch, Seen: seen, Reader: f.Reader})
+	p.step(now, replication.DelayFetch{Fetch: f.Fetch, Seen: seen, Reader: f.Reader})
 }
 
 // Unpark forgets a delayed fetch, whose connection has closed or whose other partitions have enough records.
 func (p *Partition) Unpark(now ident.Instant, token replication.Token) {
-	p.step(now, replication.UnparkFetch{Token: token})
+	p.step(now, replication.CancelFetch{Token: token})
 }
 
 // NextFetch returns a follower's next request to its leader. It stays the same until HandleFetchResponse or a change of

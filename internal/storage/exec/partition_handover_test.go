@@ -61,10 +61,10 @@ func TestFormerLeaderOfAnIdlePartitionFollowsWithoutUsingTheDisk(t *testing.T) {
 				return nil
 			}
 			if res, _ := pull(former, leader); res.Diverging.End != ident.Offset(c.records) {
-				t.Fatalf("the first response is %+v, want a divergence at the log end", res.FetchAnswer)
+				t.Fatalf("the first response is %+v, want a divergence at the log end", res.ReadResult)
 			}
 			if res, _ := pull(former, leader); res.Code != 0 || res.Diverging.End != ident.UnknownOffset {
-				t.Fatalf("the second response is %+v, want agreement", res.FetchAnswer)
+				t.Fatalf("the second response is %+v, want agreement", res.ReadResult)
 			}
 			if start, end := former.Log().StartOffset(), former.Log().EndOffset(); start != c.logStart || end != ident.Offset(c.records) {
 				t.Errorf("the log spans %d to %d, want %d to %d", start, end, c.logStart, c.records)

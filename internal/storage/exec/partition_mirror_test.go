@@ -95,7 +95,7 @@ func TestTransactionIsForgottenOnlyOnceACrashCannotRestoreItsRecords(t *testing.
 	r.open()
 	r.leadInTransaction(mirrorlink.Copying).deleteBelow(2)
 	r.expectStable(2)
-	r.step(r.now, replication.ParkFetch{Seen: 2, Fetch: replication.Fetch{Token: 5, Replica: ident.NoNode, LeaderEpoch: 1, Offset: 2, ReadCommitted: true}})
+	r.step(r.now, replication.DelayFetch{Seen: 2, Fetch: replication.Fetch{Token: 5, Replica: ident.NoNode, LeaderEpoch: 1, Offset: 2, ReadCommitted: true}})
 	if woken := r.drain().Wake; len(woken) > 0 {
 		t.Fatalf("before the checkpoint, the fetches %v were woken", woken)
 	}

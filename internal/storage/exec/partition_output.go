@@ -20,7 +20,7 @@ type Output struct {
 	Proposal *replication.Proposal
 	// Fetcher is set if NextFetch has changed.
 	Fetcher bool
-	// Directory is set if the core's DirectoryWish has changed.
+	// Directory is set if the core's DirectoryAssignment has changed.
 	Directory bool
 	Facts     []replication.Fact
 

@@ -74,7 +74,7 @@ func (s *Scrubber) checkSuspects(now ident.Instant, out *Output) {
 
 // report notifies the core and the caller of changes in the log's corruption.
 func (s *Scrubber) report(now ident.Instant, out *Output) {
-	if state := s.state(); state != s.core.Damage() {
+	if state := s.state(); state != s.core.Corruption() {
 		s.events.step(now, state)
 	}
 	known := s.reported
@@ -86,9 +86,9 @@ func (s *Scrubber) report(now ident.Instant, out *Output) {
 	}
 }
 
-func (s *Scrubber) state() replication.DamageChanged {
+func (s *Scrubber) state() replication.CorruptionChanged {
 	refill, refilling := s.log.Refilling()
-	return replication.DamageChanged{Damaged: s.log.Damaged(), Refilling: refilling, RefillTo: refill.To, QuarantineFrom: s.log.QuarantineOffset()}
+	return replication.CorruptionChanged{Corrupt: s.log.Damaged(), Refilling: refilling, RefillTo: refill.To, QuarantineFrom: s.log.QuarantineOffset()}
 }
 
 // Refilled describes the records that a replica has replicated again.

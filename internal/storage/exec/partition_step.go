@@ -44,7 +44,7 @@ func (p *Partition) perform() {
 			p.enqueue(replication.TruncateDone{})
 		default:
 			p.enqueue(p.scrubber.state())
-			p.enqueue(replication.TruncateRefused{})
+			p.enqueue(replication.TruncateRejected{})
 		}
 	}
 	if e.Quarantine {
@@ -72,7 +72,7 @@ func (p *Partition) collect(e *replication.Effects) {
 		p.outputs.Completed = append(p.outputs.Completed, done)
 	}
 	p.appendErr = ""
-	for _, a := range e.Answers {
+	for _, a := range e.ReadResults {
 		p.answer = a
 	}
 	p.deleted = append(p.deleted, e.Deleted...)

@@ -51,7 +51,7 @@ func TestEmptyAnswerKeepsTheDivergenceCheck(t *testing.T) {
 	other.role(1, 4, 1, 2)
 	f.role(1, 4, 1, 2)
 	if res, ok := pull(f, other); !ok || res.Diverging == replication.NoEpochEnd {
-		t.Fatalf("a leader of another history is taken for the same: %+v", res.FetchAnswer)
+		t.Fatalf("a leader of another history is taken for the same: %+v", res.ReadResult)
 	}
 }
 

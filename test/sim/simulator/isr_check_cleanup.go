@@ -82,7 +82,7 @@ func (c *isrChecker) recoverable() {
 
 // followed checks a follower after a response of its leader, before which it ended at end.
 func (c *isrChecker) followed(r *isrReplica, end ident.Offset, leader replication.LeaderLog) {
-	if now := r.end(); now < end && now < leader.CorruptBelow && r.part.Core().Damage() == (replication.DamageChanged{}) {
+	if now := r.end(); now < end && now < leader.CorruptBelow && r.part.Core().Corruption() == (replication.CorruptionChanged{}) {
 		c.s.fail("Damage: node %d truncated from %d to %d for a leader that is corrupt below %d", r.n.id, end, now, leader.CorruptBelow)
 	}
 }

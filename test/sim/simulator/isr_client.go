@@ -176,7 +176,7 @@ func (c *isrConsumer) fetch() {
 						c.s.txns.read(c.p, node, offset, records, r.Aborted)
 					}
 				}
-				c.s.net.Send(node.id, c.id, func() { c.sentAway(request, r.FetchAnswer); c.answered(request, r.Code, records) })
+				c.s.net.Send(node.id, c.id, func() { c.sentAway(request, r.ReadResult); c.answered(request, r.Code, records) })
 			})
 		})
 	})
@@ -184,7 +184,7 @@ func (c *isrConsumer) fetch() {
 }
 
 // sentAway follows an answer that names another replica.
-func (c *isrConsumer) sentAway(request int, a replication.FetchAnswer) {
+func (c *isrConsumer) sentAway(request int, a replication.ReadResult) {
 	if request != c.request || a.Code != replication.None || !a.Redirect {
 		return
 	}

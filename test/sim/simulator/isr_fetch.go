@@ -84,7 +84,7 @@ func (r *isrReplica) handleResponse(resp exec.FetchResponse) {
 func (n *isrNode) serveFetch(index int, f exec.Fetch, reply func(exec.FetchResult, []byte)) {
 	r := n.replicas[index]
 	if r == nil || r.leaving != nil {
-		reply(exec.FetchResult{FetchAnswer: replication.FetchAnswer{
+		reply(exec.FetchResult{ReadResult: replication.ReadResult{
 			Code: replication.NotLeaderOrFollower, HighWatermark: -1, LogStart: -1, Diverging: replication.NoEpochEnd,
 		}}, nil)
 		return
@@ -97,7 +97,7 @@ func (n *isrNode) serveFetch(index int, f exec.Fetch, reply func(exec.FetchResul
 	}
 	r.token++
 	f.Token = r.token
-	if res := r.read(f); res.empty() && !res.TellsLogStart(f.Fetch) && !res.Superseded {
+	if res := r.read(f); res.empty() && !res.RaisesLogStart(f.Fetch) && !res.Superseded {
 		r.park(f, res.Below, reply)
 	} else {
 		reply(res.FetchResult, res.records)

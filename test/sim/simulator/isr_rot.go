@@ -106,7 +106,7 @@ func (s *isrSim) rotOver(p *isrPartition) {
 		return
 	}
 	rot.known = rot.known || r.part.Log().Damaged()
-	if r.part.Core().Damage() != (replication.DamageChanged{}) || lostIn(state, n.id) {
+	if r.part.Core().Corruption() != (replication.CorruptionChanged{}) || lostIn(state, n.id) {
 		return
 	}
 	// A start that recovery found, such as the base of the first segment, needs no checkpoint.
@@ -142,13 +142,13 @@ func (n *isrNode) scrub() {
 // assign tells the controller what the replica wishes, until it has taken it.
 func (r *isrReplica) assign() {
 	n := r.n
-	if r.assigning || n.brokerEpoch < 0 || r.part.Core().DirectoryWish() == replication.NoWish {
+	if r.assigning || n.brokerEpoch < 0 || r.part.Core().DirectoryAssignment() == replication.NoAssignment {
 		return
 	}
 	req := kmsg.NewPtrAssignReplicasToDirsRequest()
 	req.BrokerID, req.BrokerEpoch = int32(n.id), n.brokerEpoch
 	dir, topic := kmsg.NewAssignReplicasToDirsRequestDirectory(), kmsg.NewAssignReplicasToDirsRequestDirectoryTopic()
-	if dir.ID = n.dir; r.part.Core().DirectoryWish() == replication.WishLost {
+	if dir.ID = n.dir; r.part.Core().DirectoryAssignment() == replication.AssignLost {
 		dir.ID, r.saidWhole = ident.LostDirectory, false
 	} else if _, refilling := r.part.Log().Refilling(); !refilling && !r.part.Log().Damaged() {
 		r.saidWhole = true

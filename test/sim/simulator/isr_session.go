@@ -21,8 +21,8 @@ type isrReader struct {
 	brokerEpoch int64
 }
 
-// LastAsked is replication.Reader's.
-func (p *isrParked) LastAsked() ident.Instant { return p.asked }
+// LastRequest is replication.Reader's.
+func (p *isrParked) LastRequest() ident.Instant { return p.asked }
 
 func readerOf(f exec.Fetch) isrReader { return isrReader{f.Replica, f.BrokerEpoch} }
 

@@ -244,7 +244,7 @@ func (l *fetchLoop) freeConnection() (int, bool) {
 func (l *fetchLoop) send(ctx context.Context, now time.Time, connection, maxBytes int) {
 	flight := &fetchFlight{connection: connection, request: l.session.Next(), sent: now}
 	if flight.request.Full() {
-		l.beginSession(flight.request.Ask)
+		l.beginSession(flight.request.Partitions)
 	}
 	flight.pipelined, flight.measured = l.pipeline.on(), l.measures(now)
 	if flight.probe = len(l.pending) == 0 && l.pipeline.needsProbe(now); flight.probe {

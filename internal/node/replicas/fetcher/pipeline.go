@@ -85,7 +85,7 @@ func (l *fetchLoop) measures(now time.Time) bool {
 }
 
 // beginSession chooses the kind of the session that a full request creates.
-func (l *fetchLoop) beginSession(asked []replication.Asked[Replica]) {
+func (l *fetchLoop) beginSession(asked []replication.RequestedPartition[Replica]) {
 	p := &l.pipeline
 	p.window, p.streams = p.roundTrip.Window(), nil
 	if !p.on() {

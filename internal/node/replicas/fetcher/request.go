@@ -50,7 +50,7 @@ func (l *fetchLoop) message(flight *fetchFlight, maxBytes int) *kmsg.FetchReques
 		fetchtag.SetWindow(&req.UnknownTags, l.pipeline.window)
 	}
 	topics := map[ident.UUID]int{}
-	for _, q := range r.Ask {
+	for _, q := range r.Partitions {
 		id := q.Key.ID()
 		n, ok := topics[id.Topic]
 		if !ok {

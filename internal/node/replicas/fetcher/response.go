@@ -43,7 +43,7 @@ func (l *fetchLoop) handle(flight *fetchFlight, response kmsg.Response, err erro
 		}
 		return
 	}
-	if !l.session.Answered(&flight.request, resp.SessionID) {
+	if !l.session.HandleResponse(&flight.request, resp.SessionID) {
 		l.failed(fmt.Errorf("the leader responded with fetch session %d instead of %d", resp.SessionID,
 			flight.request.SessionID))
 		return
@@ -120,7 +120,7 @@ func (l *fetchLoop) take(flight *fetchFlight, id ident.TopicPartition, part *kms
 		rejected := part.ErrorCode != 0 || diverging != replication.NoEpochEnd
 		requested, ok = l.streamPosition(r, part, rejected)
 	} else {
-		requested, ok = l.session.Question(&flight.request, r)
+		requested, ok = l.session.Position(&flight.request, r)
 	}
 	if !ok {
 		return
