@@ -134,6 +134,10 @@ func (r *restorePoints) create(ctx context.Context, image *observedImage) error 
 		case <-time.After(pollInterval):
 		}
 	}
+	if draft.AwaitsRestore() {
+		r.retryAt = r.o.Clock.Now().Add(keeperRetry)
+		return nil
+	}
 	catalog, err := draft.Commit(ctx, r.o.Clock.WallMillis())
 	if err == nil {
 		r.remember(catalog)

@@ -185,6 +185,14 @@ func create(ctx context.Context, store objstore.Store, key string, content []byt
 	return nil
 }
 
+// AwaitsRestore reports whether an unrequested point would have nothing, because the partitions are still being restored.
+func (d *Draft) AwaitsRestore() bool {
+	pinned := slices.ContainsFunc(d.index.Topics, func(t topic) bool {
+		return slices.ContainsFunc(t.Partitions, func(p partition) bool { return p.Pin != "" && p.End > p.Start })
+	})
+	return !pinned && slices.ContainsFunc(d.pending, func(s *slot) bool { return s.restoring }) && !d.catalog.CanFulfil(d.state)
+}
+
 // CanFulfil reports whether the metadata has a new request, and the recovery point that it asks for.
 func (c Catalog) CanFulfil(state backupmark.State) bool {
 	r := state.Request

@@ -9,9 +9,11 @@ import (
 
 	"github.com/highwater-io/highwater/internal/storage/tier/archive"
 	"github.com/highwater-io/highwater/internal/storage/tier/layout"
+	"github.com/highwater-io/highwater/internal/storage/tier/metabackup"
 	"github.com/highwater-io/highwater/internal/storage/tier/objstore"
 	"github.com/highwater-io/highwater/internal/storage/tier/objstore/storetest"
 	"github.com/highwater-io/highwater/pkg/kafka/backupmark"
+	"github.com/highwater-io/highwater/pkg/kafka/restoremark"
 	"github.com/highwater-io/highwater/pkg/metadata"
 )
 
@@ -295,5 +297,22 @@ func TestSweepSparesAPinThatIsConfirmedAfterItsFirstListing(t *testing.T) {
 	c.store.Intercept = nil
 	if invalid := c.verify(p); len(invalid) > 0 || p.Bytes == 0 {
 		t.Errorf("the point with %d bytes lacks %v", p.Bytes, invalid)
+	}
+}
+
+func TestNoEmptyPointWhileARestoreIsCopying(t *testing.T) {
+	c := newCluster(t, day)
+	for _, step := range []struct {
+		record metadata.Record
+		awaits bool
+	}{{restoremark.Mark{}.Record(orders.Topic), true}, {restoremark.Removal(orders.Topic), false}} {
+		c.apply(step.record)
+		draft, err := c.keeper.Begin(t.Context(), metabackup.Backup{Image: c.image})
+		c.must(err)
+		_, err = draft.Pin(t.Context())
+		c.must(err)
+		if got := draft.AwaitsRestore(); got != step.awaits {
+			t.Errorf("AwaitsRestore is %t, want %t", got, step.awaits)
+		}
 	}
 }
