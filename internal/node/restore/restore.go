@@ -145,6 +145,7 @@ func (i *Importer) begin(ctx context.Context) (*controller.Backup, *nodeapi.Tier
 		return nil, problemOf(fmt.Errorf("the source of the restore: %w", err))
 	}
 	chosen.source.StartedAtMs = i.options.NowMs()
+	chosen.source.Deleted = chosen.deletions()
 	chosen.Outdated = chosen.Outdated || later.Outdated
 	copies := []metabackup.Backup{chosen.Backup}
 	if later.AtMs > chosen.AtMs {

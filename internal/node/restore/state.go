@@ -3,11 +3,13 @@ package restore
 import (
 	"context"
 	"fmt"
+	"slices"
 
 	"github.com/highwater-io/highwater/internal/storage/tier/metabackup"
 	"github.com/highwater-io/highwater/internal/storage/tier/objstore"
 	"github.com/highwater-io/highwater/internal/storage/tier/points"
 	"github.com/highwater-io/highwater/pkg/kafka/backupmark"
+	"github.com/highwater-io/highwater/pkg/kafka/deletedtopic"
 	"github.com/highwater-io/highwater/pkg/kafka/restoremark"
 )
 
@@ -29,6 +31,16 @@ func newState(store objstore.Store, backup metabackup.Backup, point points.Point
 			RecoveryPointMs: backupmark.Of(backup.Image).RecoveryPointMs,
 		},
 	}
+}
+
+// deletions covers the topics that were in their grace period, which a restore of the cluster omits.
+func (s state) deletions() restoremark.Deletions {
+	deleted := slices.DeleteFunc(deletedtopic.All(s.Image), func(t deletedtopic.Topic) bool { return slices.Contains(s.erased, t.Name) })
+	if len(deleted) == 0 {
+		return restoremark.Deletions{}
+	}
+	last := deleted[len(deleted)-1]
+	return restoremark.Deletions{Count: len(deleted), Last: last.Name, LastAtMs: last.DeletedAtMs}
 }
 
 func currentState(ctx context.Context, store objstore.Store) (state, error) {

@@ -40,6 +40,15 @@ type Source struct {
 	// They are zero if there is none.
 	AccessOffset ident.Offset `json:"accessOffset,omitempty"`
 	AccessAtMs   int64        `json:"accessAtMs,omitempty"`
+	// Deleted is set for the restore of a cluster.
+	Deleted Deletions `json:"deleted,omitzero"`
+}
+
+// Deletions summarizes the topics that were deleted shortly before a backup, which is often why it is restored.
+type Deletions struct {
+	Count    int    `json:"count"`
+	Last     string `json:"last"`
+	LastAtMs int64  `json:"lastAtMs"`
 }
 
 // Progress is the state of the import of the source's metadata. It changes in the same batch as the records that it counts.

@@ -341,6 +341,7 @@ func TestARestoreToATimeNamesItsRestorePoint(t *testing.T) {
 
 	w.roll()
 	source := restoremark.Source{AtMs: 7500, Point: "p", PointAtMs: 8000, RecoveryPointMs: 6500}
+	source.Deleted = restoremark.Deletions{Count: 3, Last: "carts", LastAtMs: 7000}
 	fixture.Commit(&w.Snapshot, restoremark.Progress{Source: source, Done: true}.Record())
 	w.recoveryState(metadata.Recovered)
 	for at, skipped := range map[int64]int{7: 1, 8: 0, 9: 0} {
@@ -352,6 +353,7 @@ func TestARestoreToATimeNamesItsRestorePoint(t *testing.T) {
 	w.upload(0, 0, 0, 10_000, nil)
 	w.expect(restored, hwv1alpha1.ReasonRestoreComplete,
 		"the recovery point is 1970-01-01T00:00:06Z; restored the restore point of 1970-01-01T00:00:08Z")
+	w.expect(restored, hwv1alpha1.ReasonRestoreComplete, "it lacks topic carts, which was deleted at 1970-01-01T00:00:07Z, and 2 more")
 }
 
 func TestOnlyANewClusterIsNotReadyWithAForeignPrefix(t *testing.T) {

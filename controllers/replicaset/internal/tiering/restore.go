@@ -57,7 +57,22 @@ func (in Input) restore() (*hwv1alpha1.RestoreStatus, finding) {
 	if stored := in.stored(condition, finding{}); in.State.Image == nil && stored.reason == reason {
 		return status, stored // Only the metadata has the read-only topics.
 	}
-	return status, finding{metav1.ConditionTrue, reason, message + in.readOnlyCopies()}
+	return status, finding{metav1.ConditionTrue, reason, message + in.deletedTopics() + in.readOnlyCopies()}
+}
+
+// deletedTopics returns a clause about the source's recent deletions, or "". They can be later than the recovery point.
+func (in Input) deletedTopics() string {
+	progress, _ := in.importProgress()
+	deleted := progress.Source.Deleted
+	if deleted.Count == 0 {
+		return ""
+	}
+	var others string
+	if deleted.Count > 1 {
+		others = fmt.Sprintf(", and %d more before it", deleted.Count-1)
+	}
+	return fmt.Sprintf("; it lacks topic %s, which was deleted at %s%s: keep the source if you need that, and restore it with a Topic's restore.from",
+		deleted.Last, timeText(timeOf(deleted.LastAtMs)), others)
 }
 
 // readOnlyCopies returns a clause about the restored topics that Mirrors have yet to promote, or "".

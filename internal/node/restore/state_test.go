@@ -1,0 +1,26 @@
+package restore
+
+import (
+	"testing"
+
+	"github.com/highwater-io/highwater/internal/storage/tier/metabackup"
+	"github.com/highwater-io/highwater/internal/testkit/imagetest"
+	"github.com/highwater-io/highwater/pkg/ident"
+	"github.com/highwater-io/highwater/pkg/kafka/deletedtopic"
+	"github.com/highwater-io/highwater/pkg/kafka/restoremark"
+	"github.com/highwater-io/highwater/pkg/metadata"
+)
+
+func TestRestoreNamesTheLastDeletedTopic(t *testing.T) {
+	image := metadata.Empty()
+	for i, name := range []string{"payments", "orders", "erased"} {
+		deleted := deletedtopic.Topic{Name: name, ID: ident.UUID{byte(i + 1)}, Offset: ident.Offset(i), DeletedAtMs: int64(1000 * i)}
+		for _, record := range deleted.Store(nil) {
+			image = imagetest.With(image, record)
+		}
+	}
+	s := state{Backup: metabackup.Backup{Image: image}, erased: []string{"erased"}}
+	if got, want := s.deletions(), (restoremark.Deletions{Count: 2, Last: "orders", LastAtMs: 1000}); got != want {
+		t.Errorf("got %+v, want %+v", got, want)
+	}
+}
