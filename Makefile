@@ -144,7 +144,7 @@ journeys: build ## Check every record through random backups, restores, mirrors,
 	$(BIN)/proofs/journeys -duration $(DURATION) -seed '$(SEED)' $(JOURNEYS_ARGS)
 
 .PHONY: upgrade-test
-upgrade-test: build ## Upgrade a cluster from each release under a producer, and roll back to the last; BASELINE=0.2.0 selects one.
+upgrade-test: build ## Upgrade a cluster from each release, and roll back to the last; BASELINE=0.4.0 and ONLY=rolling select checks.
 	hack/upgrade-test.sh $(UPGRADE_ARGS)
 
 COMPAT := compat-kcat kafka-decode kafka-data kafka-import kafka-mirror kafka-peer kafka-diff compat-clients

@@ -14,6 +14,7 @@ import (
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
 	"github.com/highwater-io/highwater/controllers/specs"
 	"github.com/highwater-io/highwater/pkg/metadata"
+	"github.com/highwater-io/highwater/pkg/release"
 )
 
 // startEarlierRelease starts a cluster with 1 broker and 1 voter, as 0.4.0 does for the shortest manifest.
@@ -122,7 +123,7 @@ var _ = Describe("The client access of a ReplicaSet", func() {
 		_, err := admin(ctx)
 		Expect(err).To(MatchError(apierrors.IsNotFound, "IsNotFound"))
 
-		f.cluster.Upgrade(0, metadata.SupportedFeature{Name: metadata.FeatureFormat, MaxSupportedVersion: metadata.LatestFormat})
+		f.cluster.Upgrade(0, metadata.SupportedFeature{Name: metadata.FeatureFormat, MaxSupportedVersion: int16(release.Current)})
 		Eventually(ctx, f.stages).Should(ConsistOf(hwv1alpha1.TLSOff, hwv1alpha1.TLSAccept))
 		Expect(f.getSet(ctx).Spec.TLS).NotTo(BeNil(), "a rollback of the operator must keep TLS")
 	})

@@ -1,5 +1,6 @@
 #!/usr/bin/env bash
-# upgrade-test.sh: upgrades a cluster from each release, or from $BASELINE, to bin/. Arguments go to test/upgrade.
+# upgrade-test.sh: upgrades a cluster from each release, or from $BASELINE, to bin/. $ONLY selects the checks whose names
+# contain it, and arguments go to test/upgrade.
 set -euo pipefail
 cd "$(dirname "$0")/.."
 source hack/baseline.sh
@@ -10,6 +11,7 @@ results=() status=0
 
 # check NAME PROGRAM ARG... runs a program on a scratch copy of the baseline's binaries, and records its result.
 check() {
+  [[ $1 == *"${ONLY:-}"* ]] || return 0
   rm -rf "$work/installed"
   cp -R "$baseline_bin" "$work/installed"
   if "bin/proofs/$2" -bin "$work/installed" "${@:3}"; then
@@ -27,20 +29,22 @@ for baseline in "${baselines[@]}"; do
   echo "== building $baseline"
   extract "$baseline"
   build_baseline "$baseline" highwater=highwater node=highwater-node operator=highwater-operator
-  flags=()
-  # 0.1.0 has no TLS, Users, Topics or groups.
-  [[ ! -d $work/src/config/samples/secured ]] || flags+=(-secured -samples test/upgrade/secured)
+  flags=(-old-bin "$baseline_bin" -old-config "$work/src/config")
   # Transactions came with 0.3.0.
-  [[ ! -d $work/src/internal/txn ]] || flags+=(-transactional)
-  old=(-old-bin "$baseline_bin" -old-config "$work/src/config")
-  if [[ $baseline == "${releases[${#releases[@]} - 1]}" ]]; then
-    check "$baseline, anonymous clients" upgrade "${old[@]}" -samples test/upgrade/open -transactional -rollback "$@"
-    flags+=(-rollback)
+  [[ ! -d $work/src/internal/txn && ! -d $work/src/pkg/txn ]] || flags+=(-transactional)
+  # 0.1.0 has no TLS, Users, Topics or groups.
+  secured=()
+  [[ ! -d $work/src/config/samples/secured ]] || secured=(-secured -samples test/upgrade/secured)
+  if git merge-base --is-ancestor "$(commit_of "${releases[${#releases[@]} - 1]}")" "$(commit_of "$baseline")"; then
+    flags+=(-previous)
+    check "$baseline, rolling, anonymous clients" upgrade "${flags[@]}" -rolling -samples test/upgrade/open "$@"
+    check "$baseline, rolling, secured" upgrade "${flags[@]}" -rolling ${secured[@]+"${secured[@]}"} "$@"
   fi
-  check "$baseline" upgrade "${old[@]}" ${flags[@]+"${flags[@]}"} "$@"
-  if [[ -d $work/src/internal/tier ]]; then
+  check "$baseline, stop and start" upgrade "${flags[@]}" ${secured[@]+"${secured[@]}"} "$@"
+  if [[ -d $work/src/internal/tier || -d $work/src/internal/storage/tier ]]; then
     check "$baseline, buckets and Mirrors" journeys -new-bin bin -seed 1 -steps mirror,evict,upgrade,restore,promote,restore-topic
   fi
 done
+((${#results[@]})) || { echo "upgrade-test: no check has \"$ONLY\" in its name" >&2; exit 2; }
 printf 'upgrade-test: %s\n' "${results[@]}"
 exit $status

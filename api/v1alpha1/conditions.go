@@ -360,16 +360,21 @@ const (
 	ReasonAwaitingMaintenanceWindow = "AwaitingMaintenanceWindow"
 	// ReasonPodsOutdated: some pods run an older revision of the spec; the message describes the rolling update.
 	ReasonPodsOutdated = "PodsOutdated"
-	// ReasonRollBlocked: the next restart would endanger the partition or quorum that the message names, or the
-	// release of an updated voter is unknown in a cluster with transactions or queues.
-	// Remedy: restore that partition or voter, or the operator's connection to the voter.
+	// ReasonRollBlocked: the next restart would endanger the partition or quorum that the message names.
+	// Remedy: restore that partition or voter.
 	ReasonRollBlocked = "RollBlocked"
-	// ReasonRollStalled: a pod with the current spec cannot start, cannot pass a readiness gate or does not support the
-	// cluster's transactions, so no other pod is restarted.
+	// ReasonRollStalled: a pod with the current spec cannot start, cannot pass a readiness gate or runs a release that is
+	// too old for the cluster, so no other pod is restarted.
 	// Remedy: check the pod's events, and correct or revert the spec. The operator replaces that pod first.
 	ReasonRollStalled = "RollStalled"
-	// ReasonPodStalled: outside a rolling update, a new pod cannot start, or a pod cannot pass a readiness gate or does
-	// not support the cluster's transactions or queues.
+	// ReasonRollbackRefused: spec.image has an older release than status.format.version allows, so no pod is restarted.
+	// Remedy: restore spec.image.
+	ReasonRollbackRefused = "RollbackRefused"
+	// ReasonFullRestartRequired: the nodes run a release that is too old for a rolling update, so no pod is restarted.
+	// Remedy: set spec.image to the operator's release, hibernate the cluster and wake it.
+	ReasonFullRestartRequired = "FullRestartRequired"
+	// ReasonPodStalled: outside a rolling update, a new pod cannot start, or a pod cannot pass a readiness gate or runs a
+	// release that is too old for the cluster.
 	// Remedy: check the pod's events, and correct the image, the scheduling constraints or the gates.
 	ReasonPodStalled = "PodStalled"
 	// ReasonRollPaused: spec.paused holds back a restart, volume replacement, scale-down, voter change or rebalance.

@@ -154,6 +154,8 @@ var ConditionTable = append([]ConditionRow{
 	{KindReplicaSet, ReplicaSetProgressing, yes, ReasonPodsOutdated},
 	{KindReplicaSet, ReplicaSetProgressing, yes, ReasonRollBlocked},
 	{KindReplicaSet, ReplicaSetProgressing, yes, ReasonRollStalled},
+	{KindReplicaSet, ReplicaSetProgressing, yes, ReasonRollbackRefused},
+	{KindReplicaSet, ReplicaSetProgressing, yes, ReasonFullRestartRequired},
 	{KindReplicaSet, ReplicaSetProgressing, yes, ReasonPodStalled},
 	{KindReplicaSet, ReplicaSetProgressing, yes, ReasonRollPaused},
 	{KindReplicaSet, ReplicaSetProgressing, yes, ReasonNodesRejoining},

@@ -2,9 +2,8 @@ package v1alpha1
 
 // QueuesSpec enables or disables share groups (KIP-932).
 type QueuesSpec struct {
-	// enabled sets the feature highwater.share.version, without a restart. True applies once every node supports it;
-	// 0.3.0 and earlier releases can then no longer run the cluster. False stops all share consumers, keeps their
-	// positions and allows a rollback again.
+	// enabled sets the feature highwater.share.version, without a restart. True applies once every node runs. False
+	// stops all share consumers and keeps their positions.
 	// +required
 	Enabled bool `json:"enabled"`
 }

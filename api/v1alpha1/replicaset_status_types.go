@@ -439,6 +439,10 @@ type ReplicaSetStatus struct {
 	// +optional
 	Partitions *PartitionCounts `json:"partitions,omitempty"`
 
+	// format shows whether the last upgrade is finalized. It is unset while the nodes run 0.3.0 or earlier.
+	// +optional
+	Format *FormatStatus `json:"format,omitempty"`
+
 	// transactions shows whether the cluster serves transactions, and at which feature level.
 	// +optional
 	Transactions *TransactionsStatus `json:"transactions,omitempty"`

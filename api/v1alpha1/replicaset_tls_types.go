@@ -152,7 +152,7 @@ type AuthorizationSpec struct {
 	SuperUsers []string `json:"superUsers,omitempty"`
 
 	// hostRanges lets the host of an ACL be a CIDR range, and puts the stored ACLs with such hosts into force. It
-	// applies once every node supports it, without a restart; 0.3.0 and earlier can then no longer run the cluster.
+	// applies once every node runs, without a restart.
 	// Removing the field leaves ranges enabled.
 	// +optional
 	HostRanges bool `json:"hostRanges,omitempty"`

@@ -5,8 +5,8 @@ package v1alpha1
 // +kubebuilder:validation:MinProperties=1
 type TransactionsSpec struct {
 	// version is the level of the feature transaction.version, and must be 2. New clusters start at that level. In a
-	// cluster that 0.2.0 or earlier created, setting it enables transactions once every node supports them, without a
-	// restart. Those releases can then no longer run the cluster. Removing the field leaves the level as it is.
+	// cluster that 0.2.0 or earlier created, setting it enables transactions once every node runs, without a
+	// restart. Removing the field leaves the level as it is.
 	// +optional
 	// +kubebuilder:validation:XValidation:rule="self == 2",message="transactions.version must be 2: omit it to leave the level as it is; it cannot be lowered, because earlier releases would expose aborted records"
 	Version *int32 `json:"version,omitempty"`

@@ -33,6 +33,14 @@ type ReplicaSetSpec struct {
 	// +kubebuilder:validation:Pattern=`^\S+$`
 	Image string `json:"image,omitempty"`
 
+	// formatVersion is the oldest release that must be able to run the cluster: 4 is release 0.4.0. 4 keeps a rollback
+	// possible, and 5 finalizes the upgrade as soon as every node runs 0.5.0. If it is unset, the operator finalizes 24
+	// hours after that, and a new cluster immediately. A finalized upgrade cannot be reverted.
+	// +optional
+	// +kubebuilder:validation:Minimum=4
+	// +kubebuilder:validation:Maximum=1000
+	FormatVersion int32 `json:"formatVersion,omitempty"`
+
 	// storage configures the volume of each broker.
 	// +required
 	Storage StorageSpec `json:"storage"`

@@ -130,6 +130,7 @@ func runCommand() *cobra.Command {
 	s.StringVar(&f.AdvertisedInternal, "advertised-internal", "", "host:port at which other nodes reach the INTERNAL listener")
 	s.StringVar(&f.AdvertisedExternal, "advertised-external", "", "host:port at which clients reach the EXTERNAL listener")
 	addClientListenerFlag(s, &f.ClientListeners)
+	addFormatVersionFlag(s)
 	addSecurityFlags(s, &f.Security)
 	s.StringVar(&f.Rack, "rack", "", "rack or zone of this node (broker.rack)")
 	s.StringVar(&f.rackFile, "rack-file", "", "file with the rack if --rack is not set; the node waits up to 5 minutes while it is empty")

@@ -16,10 +16,6 @@ type Features interface {
 	// UpgradeFeature raises the level of a feature. It is bounded by AdminTimeout and safe to repeat, and a rejection by
 	// the controller is a RefusedError.
 	UpgradeFeature(ctx context.Context, name string, level int16) error
-}
-
-// FeatureDisabler lowers feature levels. A Connection that implements Features may implement it too.
-type FeatureDisabler interface {
 	// DisableFeature sets the level of a feature to 0, unless that is unsafe. It fails as UpgradeFeature does.
 	DisableFeature(ctx context.Context, name string) error
 }
@@ -53,7 +49,7 @@ func (r Requester) UpgradeFeature(ctx context.Context, name string, level int16)
 	return r.updateFeature(ctx, "upgrade", name, level, featureUpgrade)
 }
 
-// DisableFeature implements FeatureDisabler.
+// DisableFeature implements Features.
 func (r Requester) DisableFeature(ctx context.Context, name string) error {
 	return r.updateFeature(ctx, "disable", name, 0, featureSafeDowngrade)
 }

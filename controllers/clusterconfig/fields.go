@@ -2,7 +2,6 @@ package clusterconfig
 
 import (
 	"cmp"
-	"maps"
 	"strconv"
 	"strings"
 	"time"
@@ -31,16 +30,6 @@ func Transactions(spec *hwv1alpha1.ReplicaSetSpec) hwv1alpha1.TransactionsSpec {
 	t.MaxTimeout = cmp.Or(t.MaxTimeout, c.duration(brokerconfig.TransactionMaxTimeout))
 	t.IDExpiration = cmp.Or(t.IDExpiration, c.duration(brokerconfig.TransactionalIDExpiration))
 	return t
-}
-
-// WithoutTransactions returns a spec without the limits of transactions, in either spelling.
-func WithoutTransactions(spec hwv1alpha1.ReplicaSetSpec) hwv1alpha1.ReplicaSetSpec {
-	declared := maps.Clone(spec.DeclaredConfig())
-	delete(declared, brokerconfig.TransactionMaxTimeout)
-	delete(declared, brokerconfig.TransactionalIDExpiration)
-	spec.Transactions = nil
-	spec.Config = &declared
-	return spec
 }
 
 type config map[string]hwv1alpha1.ConfigValue

@@ -40,7 +40,7 @@ type history struct {
 	scaleDown   scaledown.Memory
 	rebalancing rebalancing.Memory
 	balance     rebalancing.BalanceCheck
-	support     features.Memory
+	releases    features.Memory
 	tiering     tiering.Memory
 	marks       marks.Memory
 	// sizes is shared by volume replacements, scale-downs and rebalances.

@@ -199,9 +199,21 @@ func (r *Reconciler) operate(ctx context.Context, api *kube.API, past *history, 
 		template.RS.Status.Bucket = held // After Outdated, so that the status shows the update as pending.
 		api.Notes.Report(hwv1alpha1.ReasonRollBlocked, "Blocked", "waiting for the nodes to report whether they have verified %s", held.Location())
 	}
-	ops, err := advanceOperations(ctx, api, past, snap, view, template, outdated, config, p.access.Window)
+	p.Releases = features.ReadReleases(ctx, api.Notes, &past.releases, snap)
+	tooOld := features.NeedsFullRestart(api.Notes, snap, p.Releases)
+	verdict, err := upgrade.CheckImage(ctx, api, snap, defaults, outdated)
 	if err != nil {
 		return none, err
+	}
+	if tooOld || verdict != upgrade.Admitted { // A pod that is lost meanwhile returns with the image of the others.
+		config.Current = false
+		template.RS.Spec.Image = upgrade.RunningImage(snap)
+	}
+	ops := operationResults{status: status.StoredOperations(snap)}
+	if !tooOld {
+		if ops, err = advanceOperations(ctx, api, past, snap, view, template, outdated, p.Releases, config, p.access.Window); err != nil {
+			return none, err
+		}
 	}
 	// The budget follows the operations, whose disruptions close it. It must close before a missing pod is recreated.
 	if err := budget.Ensure(ctx, api, budget.Input{
@@ -210,7 +222,7 @@ func (r *Reconciler) operate(ctx context.Context, api *kube.API, past *history, 
 		return none, err
 	}
 	if config.Exists {
-		if err := pods.Ensure(ctx, api, snap, template, ops.emptied); err != nil {
+		if err := pods.Ensure(ctx, api, snap, template, append(verdict.Postponed(snap), ops.emptied...)); err != nil {
 			return none, err
 		}
 	}
@@ -283,7 +295,7 @@ type operationResults struct {
 // disruptions that those before it have recorded. Failed admin requests appear in the status and are retried; only
 // errors from the API server are returned.
 func advanceOperations(ctx context.Context, api *kube.API, past *history, snap observed.Snapshot, view disruption.View,
-	template pods.Template, outdated []int32, config nodeconfig.Result, window maintenance.Window,
+	template pods.Template, outdated []int32, releases features.Releases, config nodeconfig.Result, window maintenance.Window,
 ) (operationResults, error) {
 	// The plan comes first, so that the rolling update skips the brokers that are about to be removed.
 	plan := scaledown.PlanOf(snap)
@@ -291,9 +303,7 @@ func advanceOperations(ctx context.Context, api *kube.API, past *history, snap o
 	disruptions := disruption.Refresh(ctx, api.Notes, &past.disruptions, snap, view)
 	// A reassignment to a deleted volume is cancelled before the rolling update can release that volume.
 	volumes.ProtectOnlyCopies(ctx, api.Notes, snap, view)
-	support := features.ReadSupport(ctx, api.Notes, &past.support, snap)
-	versionErr := features.Settle(ctx, api, snap, support, outdated)
-	tooOld, unverified := support.Suspects(snap)
+	versionErr := features.Settle(ctx, api, snap, releases, outdated)
 	// A migration only chooses a node. The rolling update stops it, so that the same checks precede every restart.
 	replacing := migration.Pending(snap, plan.Removable)
 	due, deferred := rollout.Schedule(api.Notes, snap, view, window, outdated, replacing)
@@ -304,7 +314,7 @@ func advanceOperations(ctx context.Context, api *kube.API, past *history, snap o
 	rolled, rollErr := rollout.Advance(ctx, api, &past.rollout, rollout.Input{
 		Snapshot: snap, View: view, Disruptions: disruptions,
 		Template: template, Outdated: outdated, Removable: plan.Removable, ConfigCurrent: config.Current,
-		Deferred: deferred, Vacate: migrated.Vacate, TooOld: tooOld, Unverified: unverified,
+		Deferred: deferred, Vacate: migrated.Vacate, TooOld: releases.Before(snap.FormatVersion()),
 	})
 	// Replicas move after the rolling update has chosen its next nodes, so that none moves to a broker about to stop.
 	scaled, scaleErr := scaledown.Advance(ctx, api, &past.scaleDown, &past.sizes, scaledown.Input{

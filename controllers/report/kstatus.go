@@ -31,6 +31,8 @@ var stallingReasons = []string{
 	hwv1alpha1.ReasonVolumeExpansionRefused,
 	hwv1alpha1.ReasonVolumeReplacementBlocked,
 	hwv1alpha1.ReasonRollStalled,
+	hwv1alpha1.ReasonRollbackRefused,
+	hwv1alpha1.ReasonFullRestartRequired,
 	hwv1alpha1.ReasonPodStalled,
 	hwv1alpha1.ReasonRouteNotAccepted,
 	hwv1alpha1.ReasonScaleDownBlocked,

@@ -13,7 +13,8 @@ import (
 // A new reason of Progressing is in progress until it is added here and to the stalling reasons.
 func TestAReplicaSetStallsOnlyWhenAUserMustAct(t *testing.T) {
 	stalls := []string{
-		hwv1alpha1.ReasonResourceRejected, hwv1alpha1.ReasonRollStalled, hwv1alpha1.ReasonScaleDownBlocked, hwv1alpha1.ReasonVolumeExpansionRefused,
+		hwv1alpha1.ReasonResourceRejected, hwv1alpha1.ReasonRollStalled, hwv1alpha1.ReasonRollbackRefused, hwv1alpha1.ReasonFullRestartRequired,
+		hwv1alpha1.ReasonScaleDownBlocked, hwv1alpha1.ReasonVolumeExpansionRefused,
 		hwv1alpha1.ReasonVolumeIdentityMismatch, hwv1alpha1.ReasonVolumeLost, hwv1alpha1.ReasonNameTaken, hwv1alpha1.ReasonInvalidSpec,
 		hwv1alpha1.ReasonPodStalled, hwv1alpha1.ReasonVolumeReplacementBlocked, hwv1alpha1.ReasonForeignBucket,
 		hwv1alpha1.ReasonRouteNotAccepted, hwv1alpha1.ReasonOmissionHeld,

@@ -15,8 +15,7 @@ import (
 
 const configFile = nodefile.Name
 
-// nodeConfig lists the sections of node.yaml that the operator writes. It omits those that the spec does not have,
-// because nodes of an earlier release may reject them.
+// nodeConfig lists the sections of node.yaml that the operator writes. It omits those that the spec does not have.
 type nodeConfig struct {
 	ClusterID    ident.UUID             `json:"clusterId"`
 	Voters       []nodefile.Voter       `json:"voters"`
@@ -31,12 +30,6 @@ type (
 	nodeSnapshots    nodefile.Snapshots[hwv1alpha1.Duration]
 	nodeTransactions nodefile.Transactions[hwv1alpha1.Duration]
 )
-
-// LimitsTransactions reports whether the nodes' ConfigMap has a setting of spec.transactions.
-func LimitsTransactions(configMap *corev1.ConfigMap) bool {
-	var config nodeConfig
-	return yaml.Unmarshal([]byte(configMap.Data[configFile]), &config) == nil && config.Transactions != nodeTransactions{}
-}
 
 // KeepSettings replaces the defaults and transaction limits in wanted with those in existing, unless that is unreadable.
 func KeepSettings(wanted, existing *corev1.ConfigMap) {

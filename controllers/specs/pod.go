@@ -9,6 +9,7 @@ import (
 	corev1 "k8s.io/api/core/v1"
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
+	"github.com/highwater-io/highwater/pkg/release"
 )
 
 // Where a node finds its files.
@@ -25,6 +26,9 @@ const (
 
 // ContainerName is the name of a node's only container.
 const ContainerName = "node"
+
+// ExitBadFlags is the code that a node exits with when it rejects its flags or node.yaml.
+const ExitBadFlags = 2
 
 // ExitBadVolume is the code that a node exits with when its volume is not the one it should have.
 const ExitBadVolume = 78
@@ -213,6 +217,9 @@ func flags(rs *hwv1alpha1.ReplicaSet, node Node, identity Identity) []string {
 		"--termination-log=" + terminationIn,
 		fmt.Sprintf("--listener-http=0.0.0.0:%d", PortHTTP),
 	}
+	if version := release.Version(rs.Status.FormatVersion()); version > release.Previous {
+		args = append(args, formatFlag(version))
+	}
 	listener := func(name string, port int32) {
 		args = append(args,
 			fmt.Sprintf("--listener-%s=0.0.0.0:%d", name, port),
@@ -229,6 +236,9 @@ func flags(rs *hwv1alpha1.ReplicaSet, node Node, identity Identity) []string {
 	}
 	return args
 }
+
+// formatFlag makes an older release exit with ExitBadFlags before it opens the volume.
+func formatFlag(version release.Version) string { return fmt.Sprintf("--format-version=%d", version) }
 
 func containerPorts(rs *hwv1alpha1.ReplicaSet, node Node) []corev1.ContainerPort {
 	ports := []corev1.ContainerPort{{Name: "http", ContainerPort: PortHTTP, Protocol: corev1.ProtocolTCP}}

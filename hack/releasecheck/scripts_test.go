@@ -80,8 +80,8 @@ func TestUpgradeTestTellsNotRunFromFailed(t *testing.T) {
 	f.stub("out/path/go", `[ "$1" != -C ] || touch "$7"`) // the output of build_baseline
 	f.stub("bin/proofs/upgrade", "exit 3")
 	f.expectExit("hack/upgrade-test.sh", 3, "NOT RUN: 0.2.0")
-	f.stub("bin/proofs/upgrade", `case "$*" in *-rollback*) exit 3 ;; *) exit 1 ;; esac`)
-	f.expectExit("hack/upgrade-test.sh", 1, "FAILED: 0.1.0")
+	f.stub("bin/proofs/upgrade", `case "$*" in *-rolling*) exit 3 ;; *) exit 1 ;; esac`)
+	f.expectExit("hack/upgrade-test.sh", 1, "FAILED: 0.1.0, stop and start")
 }
 
 func TestMalformedReleaseIsRejected(t *testing.T) {

@@ -29,8 +29,14 @@ const queueGroup = "billing:eu"
 
 func (c *testCluster) enableQueues() {
 	c.t.Helper()
+	c.finalizeUpgrade()
+	c.raiseFeature(share.Feature, share.Level)
+}
+
+func (c *testCluster) raiseFeature(name string, level int16) {
+	c.t.Helper()
 	client, req := c.client(), kmsg.NewPtrUpdateFeaturesRequest()
-	req.FeatureUpdates = []kmsg.UpdateFeaturesRequestFeatureUpdate{{Feature: share.Feature, MaxVersionLevel: share.Level, UpgradeType: 1}}
+	req.FeatureUpdates = []kmsg.UpdateFeaturesRequestFeatureUpdate{{Feature: name, MaxVersionLevel: level, UpgradeType: 1}}
 	resp, err := req.RequestWith(c.t.Context(), client)
 	c.must(err)
 	c.must(kerr.ErrorForCode(resp.ErrorCode))

@@ -26,8 +26,10 @@ import (
 	"github.com/highwater-io/highwater/pkg/kafka/deletedtopic"
 	"github.com/highwater-io/highwater/pkg/kafka/restoremark"
 	"github.com/highwater-io/highwater/pkg/kafka/retainmark"
+	"github.com/highwater-io/highwater/pkg/metadata"
 	"github.com/highwater-io/highwater/pkg/nodeapi"
 	"github.com/highwater-io/highwater/pkg/nodeapi/nodefact"
+	"github.com/highwater-io/highwater/pkg/release"
 )
 
 // undoCluster does the operator's part for deleted topics.
@@ -39,7 +41,19 @@ type undoCluster struct {
 func newUndoCluster(t *testing.T, brokers int) (undoCluster, *memDisks) {
 	t.Helper()
 	c, disks := newMemCluster(t, false, brokers)
-	return undoCluster{c, c.observe()}, disks
+	return asUndoCluster(c), disks
+}
+
+func asUndoCluster(c *testCluster) undoCluster {
+	c.t.Helper()
+	c.finalizeUpgrade()
+	return undoCluster{c, c.observe()}
+}
+
+// finalizeUpgrade does what the operator does for a new cluster.
+func (c *testCluster) finalizeUpgrade() {
+	c.t.Helper()
+	c.raiseFeature(metadata.FeatureFormat, int16(release.Current))
 }
 
 func (c *testCluster) alterRecords(request *kmsg.IncrementalAlterConfigsRequest) {
@@ -231,7 +245,7 @@ func TestUndoNamesWhatAHostCrashMayHaveLost(t *testing.T) {
 	unflushed := emptyCluster(t)
 	unflushed.shared.Defaults.Flush = FlushPageCache
 	disks := unflushed.onMemory(false, 2)
-	c := undoCluster{unflushed, unflushed.observe()}
+	c := asUndoCluster(unflushed)
 	c.createWithConfigs("orders", []int32{0, 1}, "min.insync.replicas", "1")
 	producer := c.client()
 	c.produce(producer, "orders", 0, 10)
@@ -254,7 +268,7 @@ func TestUndoNamesWhatAHostCrashMayHaveLost(t *testing.T) {
 
 func TestUndoneTopicHasTheOutcomesOfItsOpenTransactions(t *testing.T) {
 	withEachProtocol(t, func(ctx context.Context, cluster *testCluster, protocol kgo.Opt) {
-		c := undoCluster{cluster, cluster.observe()}
+		c := asUndoCluster(cluster)
 		committing, aborting := c.client(protocol, kgo.TransactionalID("committing")), c.client(protocol, kgo.TransactionalID("aborting"))
 		c.beginWith(ctx, aborting, "aborted")
 		c.beginWith(ctx, committing, "committed")
@@ -290,7 +304,7 @@ func TestErasureAndTheEndOfTheGracePeriodLeaveNothing(t *testing.T) {
 	t.Parallel()
 	cluster := newCluster(t, 1, 1)
 	cluster.waitReady(1000, 0)
-	c := undoCluster{cluster, cluster.observe()}
+	c := asUndoCluster(cluster)
 	for _, topic := range []string{"customers", "orders"} {
 		c.createOn(topic, 0)
 		c.produce(c.client(), topic, 0, 3)
@@ -315,7 +329,7 @@ func TestErasureAndTheEndOfTheGracePeriodLeaveNothing(t *testing.T) {
 func TestUndoneTieredTopicKeepsItsObjectsAndItsLogStart(t *testing.T) {
 	t.Parallel()
 	tiered := prepareTiered(t, 1, withPoints).run()
-	c := undoCluster{tiered.testCluster, tiered.observe()}
+	c := asUndoCluster(tiered.testCluster)
 	tiered.createTiered(0)
 	tiered.fill(tiered.producer(), "orders", 0, 350)
 	tiered.awaitEvicted(200, 0)
@@ -341,6 +355,7 @@ func TestRestoreFromTheBucketNamesTheRecordsThatOnlyTheReplicasHad(t *testing.T)
 	c.createOn("orders", 0)
 	c.fill(c.producer(), "orders", 0, 20)
 	c.requestPoint(1, nil)
+	c.finalizeUpgrade()
 	undoCluster{c.testCluster, c.metadata}.delete("orders", 0)
 	c.endGracePeriod()
 	c.gone(0, "orders")
@@ -354,7 +369,7 @@ func TestRestoreFromTheBucketNamesTheRecordsThatOnlyTheReplicasHad(t *testing.T)
 func TestUndoTakesOnlyTheLostPartitionFromTheBackup(t *testing.T) {
 	t.Parallel()
 	tiered := prepareTiered(t, 1, func(t *nodeapi.Tiering) { t.BackupIntervalMillis = time.Hour.Milliseconds() }).run()
-	c := undoCluster{tiered.testCluster, tiered.observe()}
+	c := asUndoCluster(tiered.testCluster)
 	c.createTopic("orders", 2, 1, nil)
 	producer := c.client(kgo.RecordPartitioner(kgo.ManualPartitioner()))
 	write := func(partition int32, from, to int) {

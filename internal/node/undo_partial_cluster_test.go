@@ -33,7 +33,7 @@ func TestStuckRestoreDoesNotKeepReplicasOnAFullVolume(t *testing.T) {
 func TestUndoOfATieredTopicTakesOnlyTheLostPartitionFromTheBucket(t *testing.T) {
 	t.Parallel()
 	tiered := prepareTiered(t, 1, withPoints).run()
-	c := undoCluster{tiered.testCluster, tiered.observe()}
+	c := asUndoCluster(tiered.testCluster)
 	c.createTopic("orders", 2, 1, map[string]*string{"remote.storage.enable": new("true")})
 	producer := c.client(kgo.RecordPartitioner(kgo.ManualPartitioner()))
 	tiered.fill(producer, "orders", 0, 20)

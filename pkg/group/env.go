@@ -27,8 +27,6 @@ type env struct {
 	topics Topics
 	// topicsVersion changes with topics, so that consumer groups know when to check their subscriptions again.
 	topicsVersion int
-	// hasShareUpdates is set if a share state may have an update.
-	hasShareUpdates bool
 
 	journal journal.Journal
 	timers  timerHeap

@@ -15,6 +15,7 @@ import (
 	"github.com/highwater-io/highwater/pkg/ident"
 	"github.com/highwater-io/highwater/pkg/kafka/journal"
 	"github.com/highwater-io/highwater/pkg/membudget"
+	"github.com/highwater-io/highwater/pkg/metadata"
 )
 
 const (
@@ -53,6 +54,7 @@ func (l topicList) All() iter.Seq[Topic] { return slices.Values(l) }
 
 // harness owns a shard, its clock and its partition. Writes commit immediately unless stalled is set.
 type harness struct {
+	image  *metadata.Image
 	t      *testing.T
 	shard  *Shard
 	now    Time
@@ -73,6 +75,7 @@ type harness struct {
 
 func newHarness(t *testing.T) *harness {
 	h := &harness{t: t, now: Time{WallMillis: 1_700_000_000_000}, topics: topicList{orders, payments}, memory: membudget.NewQuota(64 << 20)}
+	h.image = metadata.Empty()
 	h.client = Client{ID: "client", Host: "/host", Principal: "User:a"}
 	h.load()
 	t.Cleanup(h.close)
@@ -102,6 +105,7 @@ func (h *harness) loadBatches() {
 		NewID:   func() ident.UUID { h.ids++; return ident.UUID{h.ids} },
 		Observe: func(e Event) { h.events = append(h.events, e) },
 	})
+	h.shard.env.image = func() *metadata.Image { return h.image }
 	if err := h.shard.Load(h.batches); err != nil {
 		h.t.Fatal(err)
 	}

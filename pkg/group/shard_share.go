@@ -114,27 +114,6 @@ func (s *Shard) ShareReminders() (reminders []share.Reminder) {
 	return reminders
 }
 
-// BrokersChanged replaces all updates of share states with snapshots if a broker of an earlier release has
-// registered, as in a rollback.
-func (s *Shard) BrokersChanged(now Time) {
-	if !s.env.hasShareUpdates || loadsShareUpdates(s.env.image()) {
-		return
-	}
-	s.env.now, s.env.hasShareUpdates = now, false
-	s.groups.each(func(g *group) {
-		c, ok := protocolOf[*shareGroup](g)
-		if !ok {
-			return
-		}
-		for _, id := range c.states.sorted() {
-			if stored := c.states.byPartition[id]; stored.update != nil {
-				c.storeState(g, id, storedState{State: stored.State})
-			}
-		}
-		g.settle()
-	})
-}
-
 func (g *group) shareState(id ident.TopicPartition) (share.State, bool) {
 	if c, ok := protocolOf[*shareGroup](g); ok {
 		s, exists := c.states.byPartition[id]

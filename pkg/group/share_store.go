@@ -83,7 +83,7 @@ func (c *shareGroup) storeState(g *group, id ident.TopicPartition, s storedState
 	c.states.set(id, s)
 	kind, value := record.ShareState, &s.State
 	if s.update != nil {
-		kind, value, g.env.hasShareUpdates = record.ShareUpdate, s.update, true
+		kind, value = record.ShareUpdate, s.update
 	}
 	g.journalState(kind, id, record.Encode((*record.ShareStateValue)(value)))
 }
@@ -161,7 +161,6 @@ func restoreShare(g *group, values map[record.Key]storedValue) error {
 			var stored storedState
 			stored, err = restoreShareState(key, values)
 			c.states.set(id, stored)
-			g.env.hasShareUpdates = g.env.hasShareUpdates || stored.update != nil
 		}
 		errs = append(errs, err)
 	}

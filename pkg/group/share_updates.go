@@ -1,11 +1,9 @@
 package group
 
 import (
-	"slices"
-
 	"github.com/highwater-io/highwater/pkg/group/internal/record"
 	"github.com/highwater-io/highwater/pkg/ident"
-	"github.com/highwater-io/highwater/pkg/metadata"
+	"github.com/highwater-io/highwater/pkg/release"
 	"github.com/highwater-io/highwater/pkg/share"
 )
 
@@ -16,12 +14,8 @@ import (
 // Updates grow with each write. Once they have together cost as much as a snapshot, the next write is one. For a state of n
 // ranges, a write that changes 1 range so stores √(2n) ranges on average.
 
-const (
-	// minUpdatedRanges is the size below which a snapshot costs little more than the key and batch header of an update.
-	minUpdatedRanges = 16
-	// updateFormat is the level of metadata.FeatureFormat from which a broker loads updates.
-	updateFormat = 5
-)
+// minUpdatedRanges is the size below which a snapshot costs little more than the key and batch header of an update.
+const minUpdatedRanges = 16
 
 type storedState struct {
 	share.State
@@ -43,7 +37,7 @@ func (s storedState) bytes() int64 {
 // followedBy decides how the successor of s is stored.
 func (s storedState) followedBy(next share.State, e *env) storedState {
 	snapshot := storedState{State: next}
-	if len(next.Ranges) < minUpdatedRanges || !loadsShareUpdates(e.image()) {
+	if len(next.Ranges) < minUpdatedRanges || !release.ShareUpdates.Enabled(e.image()) {
 		return snapshot
 	}
 	update, ok := s.UpdateTo(next)
@@ -58,18 +52,6 @@ func (s storedState) followedBy(next share.State, e *env) storedState {
 		return snapshot
 	}
 	return storedState{State: next, update: &update, spent: spent}
-}
-
-// loadsShareUpdates reports whether every broker that could become the coordinator would find the updates.
-func loadsShareUpdates(image *metadata.Image) bool {
-	for b := range image.Brokers() {
-		if !slices.ContainsFunc(b.Features, func(f metadata.SupportedFeature) bool {
-			return f.Name == metadata.FeatureFormat && f.MaxSupportedVersion >= updateFormat
-		}) {
-			return false
-		}
-	}
-	return true
 }
 
 // updateKey returns the key of a snapshot's update.

@@ -12,6 +12,7 @@ import (
 	"github.com/highwater-io/highwater/pkg/group/internal/record"
 	"github.com/highwater-io/highwater/pkg/ident"
 	"github.com/highwater-io/highwater/pkg/metadata"
+	"github.com/highwater-io/highwater/pkg/release"
 	"github.com/highwater-io/highwater/pkg/share"
 )
 
@@ -27,6 +28,7 @@ func (h *harness) acceptOddOffset(s share.State) share.State {
 // fragmentedQueue returns a state whose last write was an update.
 func fragmentedQueue(t *testing.T) (*harness, share.State) {
 	h := newHarness(t)
+	h.image = imagetest.With(metadata.Empty(), &metadata.FeatureLevelRecord{Name: metadata.FeatureFormat, FeatureLevel: release.ShareUpdates.Level})
 	h.resetShare(0).ok()
 	s := h.readShare(0)
 	for len(s.Ranges) < 50 || h.snapshot().Version == s.Version {
@@ -107,16 +109,12 @@ func TestFullCoordinatorStoresAShareStateThatShrinks(t *testing.T) {
 	expectEqual(t, "the version of the snapshot", h.snapshot().Version, s.Version)
 }
 
-func TestBrokerOfAnEarlierReleaseFindsCompleteSnapshots(t *testing.T) {
-	h, s := fragmentedQueue(t)
-	h.failover()
-	image := imagetest.With(metadata.Empty(), &metadata.RegisterBrokerRecord{BrokerID: 1})
-	h.shard.ConfigureShareGroups(func(string) share.Config { return share.DefaultConfig }, func() *metadata.Image { return image })
-	h.shard.BrokersChanged(h.now)
-	h.drain()
-	for range 3 {
-		expectEqual(t, "the snapshot", fmt.Sprint(h.snapshot()), fmt.Sprint(s))
+func TestSnapshotsAreCompleteUntilTheUpgradeIsFinalized(t *testing.T) {
+	h := newHarness(t)
+	h.resetShare(0).ok()
+	for s := h.readShare(0); len(s.Ranges) < 50; {
 		s = h.acceptOddOffset(s)
+		expectEqual(t, "the snapshot", fmt.Sprint(h.snapshot()), fmt.Sprint(s))
 	}
 }
 

@@ -48,13 +48,9 @@ const (
 	// FeatureACL is Highwater's own. At level 1, the host of an ACL can be a CIDR range (KIP-1276). Kafka ties that to
 	// a metadata.version whose other records this build does not have.
 	FeatureACL = "highwater.acl.version"
-	// FeatureFormat is Highwater's own. The highest level that a node supports is the newest stored format that it reads,
-	// and so identifies its release. Releases up to 0.4.0 lack it.
+	// FeatureFormat is Highwater's own. Its level is the oldest release that can run the cluster; see package release.
 	FeatureFormat = "highwater.format.version"
 )
-
-// LatestFormat is the level of FeatureFormat that this release supports.
-const LatestFormat int16 = 5
 
 // LatestELRVersion is the highest level of FeatureELR that is known: an ISR may be empty, and who left it while it was
 // too small may lead without loss (KIP-966 part 1).

@@ -2,6 +2,7 @@ package main
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"os"
 	"os/exec"
@@ -33,15 +34,16 @@ func (u *upgrade) readVersions(ctx context.Context) error {
 	return nil
 }
 
-// install replaces a binary with that of a build. The local cluster maps every image to one directory, so running
-// processes keep their build and the next start uses this one.
-func (u *upgrade) install(b *build, name string) error {
+const nodeBinary = "highwater-node"
+
+// install copies a binary of a build to a directory. Running processes keep theirs, and the next start uses this one.
+func install(b *build, name, dir string) error {
 	binary, err := os.ReadFile(filepath.Join(b.bin, name))
 	if err != nil {
 		return err
 	}
-	path := filepath.Join(u.Options.Bin, name)
-	if err := os.WriteFile(path+".new", binary, 0o755); err != nil {
+	path := filepath.Join(dir, name)
+	if err := errors.Join(os.MkdirAll(dir, 0o755), os.WriteFile(path+".new", binary, 0o755)); err != nil {
 		return err
 	}
 	return os.Rename(path+".new", path)

@@ -1,5 +1,5 @@
 // Command upgrade follows docs/upgrading.md on a local cluster that an older build created, under an acks=all producer
-// and a consumer. It can also roll the cluster back. Run it with make upgrade-test.
+// and a consumer. It either stops and starts the nodes, or rolls them forward, back and forward again. Run it with make upgrade-test.
 package main
 
 import (
@@ -14,6 +14,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/highwater-io/highwater/internal/testkit/testscale"
+	"github.com/highwater-io/highwater/pkg/release"
 	"github.com/highwater-io/highwater/test/devcluster"
 	"github.com/highwater-io/highwater/test/workload"
 )
@@ -31,9 +32,10 @@ var (
 
 type upgrade struct {
 	*devcluster.Proof
-	old, new          build
-	secured, rollback bool
-	transactional     bool // the old build creates clusters with transactions enabled
+	old, new         build
+	secured, rolling bool
+	transactional    bool // the old build creates clusters with transactions enabled
+	previous         bool // the old build can run together with the new one
 
 	// fractional is set if the baseline has stored a Partition that later releases reject.
 	fractional bool
@@ -54,7 +56,8 @@ func main() {
 	flag.StringVar(&u.old.config, "old-config", "", "config directory of the version to roll back to")
 	flag.StringVar(&u.new.bin, "new-bin", "bin", "directory with the binaries to upgrade to")
 	flag.BoolVar(&u.secured, "secured", false, "use Users, a Topic and groups from the start; requires -samples test/upgrade/secured")
-	flag.BoolVar(&u.rollback, "rollback", false, "roll back after the upgrade, and upgrade again")
+	flag.BoolVar(&u.previous, "previous", false, "the old build is the previous release, or later")
+	flag.BoolVar(&u.rolling, "rolling", false, "upgrade and roll back without a stop; requires -previous")
 	flag.BoolVar(&u.transactional, "transactional", false, "use transactions from the start")
 	u.Proof = &devcluster.Proof{Name: "upgrade", Samples: "test/upgrade/cluster", Ready: u.readVersions, Run: u.run}
 	u.Main()
@@ -80,47 +83,63 @@ func (u *upgrade) steps() []step {
 		[]step{{"write the archive", u.writeArchive}, {"start the producer and the consumer", u.startClients}},
 		only(u.secured, step{"start the groups", u.resumeGroups}, step{"write the compacted Topic", u.writeCompacted}),
 		only(u.transactional, step{"write transactions", u.enableTransactions}),
-		change{u, &u.old, &u.new, "6s"}.steps("upgrade"),
-		only(u.rollback, step{"use a queue", u.resumeQueue}),
-		only(u.rollback, change{u, &u.new, &u.old, "5s"}.steps("rollback")...),
-		// The new version must not trust state that it left behind and that the old version did not maintain.
-		only(u.rollback, change{u, &u.old, &u.new, "6s"}.steps("second upgrade")...),
-		[]step{{"resume the groups", u.resumeGroups}},
+		only(u.previous, step{"use a queue", u.resumeQueue}),
+		[]step{u.operatorStep("upgrade the operator", &u.new, "6s")},
+		only(u.rolling, u.rollingSteps()...),
+		only(!u.previous, step{"attempt a rolling update", u.attemptRoll}),
+		// All brokers get new addresses, which a running client could find only through DNS.
+		only(!u.rolling, step{"stop the clients", u.stopClients}, step{"stop the nodes, and start them on the new release", u.stopAndStart}),
+		u.checks("upgraded", &u.new),
 		only(!u.transactional,
-			step{"enable transactions", u.enableTransactions},
-			step{"attempt a rollback with transactions", u.attemptRollback}),
-		[]step{
-			{"resume the queue", u.resumeQueue},
-			{"verify the produced records", u.verifyProduced},
-			{"hibernate and wake", u.hibernate},
-			{"edit a stored Partition", u.editStored},
-		},
+			step{"verify that transactions are rejected", u.verifyTransactionsRejected}, step{"enable transactions", u.enableTransactions}),
+		[]step{{"finalize the upgrade", u.finalize}},
+		only(u.rolling, step{"attempt a rollback", u.attemptRollback}, step{"stop the clients", u.stopClients}),
+		only(!u.rolling, step{"verify the produced records", u.verifyProduced}),
+		[]step{{"resume the queue", u.resumeQueue}, {"edit a stored Partition", u.editStored}},
 		only(u.secured, step{"delete a stored User", u.deleteUser}),
 		[]step{{"delete the stored objects", u.deleteStored}},
 	)
 }
 
-func (c change) steps(name string) []step {
-	gainsTransactions := c.to == &c.new && !c.transactional
+// rollingSteps ends with a second upgrade, because the new release must not trust state that it left behind and that the
+// old one did not maintain.
+func (u *upgrade) rollingSteps() []step {
+	return slices.Concat(
+		[]step{{"restart old nodes under the new operator", u.restartOldNodes}, u.nodesStep("upgrade the nodes", &u.new)},
+		u.checks("before the rollback", &u.new),
+		[]step{u.nodesStep("roll the nodes back", &u.old)},
+		u.checks("rolled back", &u.old),
+		[]step{
+			u.operatorStep("roll the operator back", &u.old, "5s"),
+			u.operatorStep("upgrade the operator again", &u.new, "6s"),
+			u.nodesStep("upgrade the nodes again", &u.new),
+		},
+	)
+}
+
+func (u *upgrade) operatorStep(name string, to *build, snapshotInterval string) step {
+	return step{name, func(ctx context.Context) error { return u.replaceOperator(ctx, to, snapshotInterval) }}
+}
+
+func (u *upgrade) nodesStep(name string, to *build) step {
+	return step{name, func(ctx context.Context) error { return u.replaceNodes(ctx, to) }}
+}
+
+// checks verifies and extends the data while the nodes run a build and the upgrade is not finalized.
+func (u *upgrade) checks(stage string, running *build) []step {
 	steps := slices.Concat(
 		[]step{
-			{"apply the CRDs and RBAC", c.applyManifests},
-			{"replace the operator", c.replaceOperator},
-			{"restart nodes under the other operator", c.restartNodes},
+			{"verify status.format", func(ctx context.Context) error { return u.awaitFormat(ctx, release.Previous, running == &u.new) }},
+			{"verify mutual TLS among the nodes", u.verifyPeerTLS},
+			{"verify the archive on every broker", u.verifyArchive},
+			{"consume through the groups", u.resumeGroups},
 		},
-		only(gainsTransactions, step{"request transactions too early", c.requestTransactionsEarly}),
-		[]step{
-			{"replace the nodes", c.replaceNodes},
-			{"verify mutual TLS among the nodes", c.verifyPeerTLS},
-			{"verify the archive on every broker", c.verifyArchive},
-			{"consume through the groups", c.resumeGroups},
-		},
-		only(c.transactional, step{"write and verify transactions", c.extendLedger}),
-		only(gainsTransactions, step{"verify that transactions are rejected", c.verifyTransactionsRejected}),
-		only(c.secured, step{"verify the Users' access", c.verifyAccess}, step{"verify and write the compacted Topic", c.writeCompacted}),
+		only(u.previous, step{"consume through the queue", u.resumeQueue}),
+		only(u.transactional, step{"write and verify transactions", u.extendLedger}),
+		only(u.secured, step{"verify the Users' access", u.verifyAccess}, step{"verify and write the compacted Topic", u.writeCompacted}),
 	)
 	for i := range steps {
-		steps[i].name = name + ": " + steps[i].name
+		steps[i].name = stage + ": " + steps[i].name
 	}
 	return steps
 }

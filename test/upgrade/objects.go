@@ -51,7 +51,7 @@ func (u *upgrade) editStored(ctx context.Context) error {
 
 // deleteStored verifies that deletion completes and follows the stored policies for topics and volumes.
 func (u *upgrade) deleteStored(ctx context.Context) error {
-	objects, kept := []string{"hwp/" + devcluster.SamplePartition, "hwp/" + archiveTopic}, []string{devcluster.SamplePartition}
+	objects, kept := []string{"hwp/" + devcluster.SamplePartition, "hwp/" + archiveTopic}, []string{ledger, devcluster.SamplePartition}
 	if u.secured {
 		objects = append(objects, "hwt/"+compactedTopic)
 	}

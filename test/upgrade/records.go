@@ -46,6 +46,9 @@ func (u *upgrade) startClients(ctx context.Context) error {
 
 // awaitServing waits until the cluster has acknowledged and served further records, and every replica is in sync.
 func (u *upgrade) awaitServing(ctx context.Context) error {
+	if u.consumer == nil { // The clients are stopped.
+		return u.Eventually(ctx, waitTimeout, u.Healthy)
+	}
 	before, _ := u.producer.Acked()
 	return u.Eventually(ctx, waitTimeout, func(ctx context.Context) error {
 		if acked, _ := u.producer.Acked(); acked-before < recordsPerStage {
@@ -58,21 +61,38 @@ func (u *upgrade) awaitServing(ctx context.Context) error {
 	})
 }
 
-func (u *upgrade) verifyProduced(ctx context.Context) error {
+// stopClients verifies that the running consumer has read every record.
+func (u *upgrade) stopClients(ctx context.Context) error {
 	if err := u.producer.Stop(ctx); err != nil {
 		return err
 	}
-	options, err := u.connect(ctx, adminUser)
+	produced, err := u.readProduced(ctx)
 	if err != nil {
 		return err
+	}
+	read, err := u.consumer.Stop(produced)
+	u.consumer = nil
+	u.Say("  the running consumer read %d", read)
+	return err
+}
+
+func (u *upgrade) verifyProduced(ctx context.Context) error {
+	_, err := u.readProduced(ctx)
+	return err
+}
+
+// readProduced fails if a write has failed, or if the partition differs from what was acknowledged.
+func (u *upgrade) readProduced(ctx context.Context) ([]*kgo.Record, error) {
+	options, err := u.connect(ctx, adminUser)
+	if err != nil {
+		return nil, err
 	}
 	report, err := u.producer.VerifyWith(ctx, options...)
 	if err != nil {
-		return err
+		return nil, err
 	}
-	read, err := u.consumer.Stop(report.Records)
-	u.Say("  %s; the running consumer read %d", report, read)
-	return errors.Join(report.Err(), report.Failed, err)
+	u.Say("  %s", report)
+	return report.Records, errors.Join(report.Err(), report.Failed)
 }
 
 // archive returns the same records on every call.

@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"maps"
 	"os"
 	"path/filepath"
 	"slices"
@@ -18,62 +17,46 @@ import (
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
 	"github.com/highwater-io/highwater/controllers/specs"
 	"github.com/highwater-io/highwater/internal/localkube"
+	"github.com/highwater-io/highwater/internal/localkube/kubelet"
 	"github.com/highwater-io/highwater/test/devcluster"
 )
 
-// change replaces one build with another. An upgrade and a rollback take the same steps.
-type change struct {
-	*upgrade
-	from, to *build
-	// snapshotInterval must differ from the one in the ReplicaSet's spec.
-	snapshotInterval string
-}
-
-func (c change) applyManifests(ctx context.Context) error {
-	for _, dir := range []string{"crd", "rbac"} {
-		if _, err := c.Kubectl(ctx, "apply", "--server-side", "-k", filepath.Join(c.to.config, dir)); err != nil {
+// replaceOperator installs the CRDs, RBAC and operator of a build, which must neither restart a node nor mark its pod
+// outdated. snapshotInterval must differ from the one in the ReplicaSet's spec.
+func (u *upgrade) replaceOperator(ctx context.Context, to *build, snapshotInterval string) error {
+	return u.withoutRestarts(ctx, func() error {
+		for _, dir := range []string{"crd", "rbac"} {
+			if _, err := u.Kubectl(ctx, "apply", "--server-side", "-k", filepath.Join(to.config, dir)); err != nil {
+				return err
+			}
+		}
+		if err := install(to, "highwater-operator", u.Options.Bin); err != nil {
 			return err
 		}
-	}
-	return c.awaitServing(ctx)
-}
-
-// replaceOperator verifies that the other operator neither restarts a node nor marks its pod outdated.
-func (c change) replaceOperator(ctx context.Context) error {
-	before, err := c.restartCounts(ctx)
-	if err != nil {
-		return err
-	}
-	if err := c.install(c.to, "highwater-operator"); err != nil {
-		return err
-	}
-	if _, err := localkube.Signal(c.Dir, "operator", syscall.SIGTERM); err != nil {
-		return err
-	}
-	if err := c.Eventually(ctx, waitTimeout, func(context.Context) error { return c.operatorRuns(c.to.version) }); err != nil {
-		return err
-	}
-	if c.fractional {
-		// This operator reports the Partition as invalid, so the cluster is healthy only without it.
-		if err := c.delete(ctx, "hwp/fractional"); err != nil {
+		if _, err := localkube.Signal(u.Dir, "operator", syscall.SIGTERM); err != nil {
 			return err
 		}
-	}
-	// Nodes reload this field. The new generation proves that this operator wrote the status checked below.
-	if err := c.patchSpec(ctx, replicaSet, `{"quorum":{"snapshots":{"maxInterval":"`+c.snapshotInterval+`"}}}`); err != nil {
-		return err
-	}
-	if err := c.awaitSettled(ctx); err != nil {
-		return err
-	}
-	if err := c.awaitServing(ctx); err != nil {
-		return err
-	}
-	after, err := c.restartCounts(ctx)
-	if err == nil && !maps.Equal(before, after) {
-		err = fmt.Errorf("nodes restarted: restart counts by pod UID were %v and are %v", before, after)
-	}
-	return err
+		if err := u.Eventually(ctx, waitTimeout, func(context.Context) error { return u.operatorRuns(to.version) }); err != nil {
+			return err
+		}
+		if u.fractional { // This operator reports the Partition as invalid, so the cluster is healthy only without it.
+			if err := u.delete(ctx, "hwp/fractional"); err != nil {
+				return err
+			}
+		}
+		// Nodes reload this field. The new generation proves that this operator wrote the status checked below.
+		if err := u.patchSpec(ctx, replicaSet, `{"quorum":{"snapshots":{"maxInterval":"`+snapshotInterval+`"}}}`); err != nil {
+			return err
+		}
+		reason := hwv1alpha1.ReasonFullRestartRequired
+		if u.previous {
+			reason = hwv1alpha1.ReasonSettled
+		}
+		if err := u.awaitProgressing(ctx, reason, ""); err != nil {
+			return err
+		}
+		return u.awaitServing(ctx)
+	})
 }
 
 func (u *upgrade) restartCounts(ctx context.Context) (map[types.UID]int32, error) {
@@ -90,33 +73,39 @@ func (u *upgrade) restartCounts(ctx context.Context) (map[types.UID]int32, error
 	return counts, nil
 }
 
-// restartNodes verifies that nodes accept the flags and configuration that the other version's operator generates.
-func (c change) restartNodes(ctx context.Context) error {
-	if err := c.replacePod(ctx, voters[0], c.from.version); err != nil {
+// restartOldNodes verifies that old nodes accept the flags and configuration that the new operator generates.
+func (u *upgrade) restartOldNodes(ctx context.Context) error {
+	if err := u.replacePod(ctx, voters[0], u.old.version); err != nil {
 		return err
 	}
-	return c.replacePod(ctx, brokers[0], c.from.version)
+	return u.replacePod(ctx, brokers[0], u.old.version)
 }
 
 func (u *upgrade) setImage(ctx context.Context, b *build) error {
-	if err := u.install(b, "highwater-node"); err != nil {
+	image := "highwater:" + b.version
+	if err := install(b, nodeBinary, kubelet.ImageDir(u.Options.Bin, image)); err != nil {
 		return err
 	}
-	return u.patchSpec(ctx, replicaSet, `{"image":"highwater:`+b.version+`"}`)
+	return u.patchSpec(ctx, replicaSet, fmt.Sprintf(`{"image":%q}`, image))
 }
 
 // replaceNodes changes spec.image, after which the operator must replace every pod by itself.
-func (c change) replaceNodes(ctx context.Context) error {
-	if err := c.setImage(ctx, c.to); err != nil {
+func (u *upgrade) replaceNodes(ctx context.Context, to *build) error {
+	if err := u.setImage(ctx, to); err != nil {
 		return err
 	}
-	if err := c.awaitSettled(ctx); err != nil {
+	return u.awaitNodes(ctx, to)
+}
+
+// awaitNodes waits until all nodes run a build and serve clients. None may have crashed.
+func (u *upgrade) awaitNodes(ctx context.Context, b *build) error {
+	if err := u.awaitSettled(ctx); err != nil {
 		return err
 	}
-	if err := c.nodesRun(ctx, c.to.version, slices.Concat(voters, brokers)...); err != nil {
+	if err := u.nodesRun(ctx, b.version, slices.Concat(voters, brokers)...); err != nil {
 		return err
 	}
-	counts, err := c.restartCounts(ctx)
+	counts, err := u.restartCounts(ctx)
 	if err != nil {
 		return err
 	}
@@ -125,7 +114,7 @@ func (c change) replaceNodes(ctx context.Context) error {
 			return fmt.Errorf("the replaced pod with UID %s restarted %d times", uid, restarts)
 		}
 	}
-	return c.awaitServing(ctx)
+	return u.awaitServing(ctx)
 }
 
 // verifyPeerTLS checks that the upgrade has secured the nodes' own ports, and that a rollback keeps them secured.

@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"maps"
 	"slices"
 	"time"
 
@@ -19,24 +18,9 @@ import (
 
 const (
 	// ledger is the name of a topic and of the transactional id that writes to it.
-	ledger              = "ledger"
-	enableTransactions  = `{"transactions":{"version":2,"maxTimeout":"1h"}}`
-	withoutTransactions = `{"transactions":null}`
+	ledger             = "ledger"
+	enableTransactions = `{"transactions":{"version":2,"maxTimeout":"1h"}}`
 )
-
-// requestTransactionsEarly verifies that the spec change waits for old nodes, and that those can still start.
-func (u *upgrade) requestTransactionsEarly(ctx context.Context) error {
-	if err := u.patchSpec(ctx, replicaSet, enableTransactions); err != nil {
-		return err
-	}
-	if err := u.awaitProgressing(ctx, hwv1alpha1.ReasonSpecNotApplied, "nodes 0, 1, 2, 1000, 1001, 1002 run a release that does not support it"); err != nil {
-		return err
-	}
-	if err := u.replacePod(ctx, voters[1], u.old.version); err != nil {
-		return err
-	}
-	return u.patchSpec(ctx, replicaSet, withoutTransactions)
-}
 
 func (u *upgrade) verifyTransactionsRejected(ctx context.Context) error {
 	if err := u.awaitTransactionVersion(ctx, 0); err != nil {
@@ -50,71 +34,24 @@ func (u *upgrade) verifyTransactionsRejected(ctx context.Context) error {
 
 // enableTransactions verifies that the spec change enables transactions and raises their timeout, without a restart.
 func (u *upgrade) enableTransactions(ctx context.Context) error {
-	before, err := u.restartCounts(ctx)
-	if err != nil {
-		return err
-	}
-	if err := u.patchSpec(ctx, replicaSet, enableTransactions); err != nil {
-		return err
-	}
-	if err := u.awaitTransactionVersion(ctx, 2); err != nil {
-		return err
-	}
-	err = u.awaitAdmin(ctx, func(ctx context.Context, admin *kadm.Client) error {
-		_, err := admin.CreateTopic(ctx, 1, int16(len(brokers)), nil, ledger)
-		return err
-	})
-	if err != nil {
-		return err
-	}
-	if err := u.Eventually(ctx, waitTimeout, func(ctx context.Context) error { return u.transact(ctx, time.Hour) }); err != nil {
-		return err
-	}
-	after, err := u.restartCounts(ctx)
-	if err == nil && !maps.Equal(before, after) {
-		err = fmt.Errorf("nodes restarted: restart counts by pod UID were %v and are %v", before, after)
-	}
-	return errors.Join(err, u.verifyLedger(ctx))
-}
-
-// attemptRollback verifies that the old image stalls the rolling update at a voter, and that restoring the image repairs it.
-func (u *upgrade) attemptRollback(ctx context.Context) error {
-	// Removing the field leaves the level. Without the limits in its configuration, an old voter starts and becomes ready.
-	if err := u.patchSpec(ctx, replicaSet, withoutTransactions); err != nil {
-		return err
-	}
-	if err := errors.Join(u.awaitSettled(ctx), u.setImage(ctx, &u.old)); err != nil {
-		return err
-	}
-	if err := u.awaitProgressing(ctx, hwv1alpha1.ReasonRollStalled, "does not support the cluster's transactions"); err != nil {
-		return err
-	}
-	if err := errors.Join(u.transact(ctx, time.Minute), u.awaitServing(ctx), u.nodesRun(ctx, u.new.version, brokers...)); err != nil {
-		return err
-	}
-	return change{upgrade: u, to: &u.new}.replaceNodes(ctx)
-}
-
-// hibernate verifies that the level and the outcomes of transactions outlast a stop of all nodes.
-func (u *upgrade) hibernate(ctx context.Context) error {
-	if err := u.patchSpec(ctx, replicaSet, `{"hibernate":true}`); err != nil {
-		return err
-	}
-	if _, err := u.Kubectl(ctx, "wait", replicaSet, "--for=jsonpath={.status.progress}=Hibernated", "--timeout="+testscale.Duration(waitTimeout).String()); err != nil {
-		return err
-	}
-	if err := u.patchSpec(ctx, replicaSet, `{"hibernate":false}`); err != nil {
-		return err
-	}
-	if err := u.Eventually(ctx, waitTimeout, u.Healthy); err != nil {
-		return err
-	}
-	if err := u.extendLedger(ctx); err != nil {
-		return err
-	}
-	return u.awaitAdmin(ctx, func(ctx context.Context, admin *kadm.Client) error {
-		_, err := admin.DeleteTopic(ctx, ledger)
-		return err
+	return u.withoutRestarts(ctx, func() error {
+		if err := u.patchSpec(ctx, replicaSet, enableTransactions); err != nil {
+			return err
+		}
+		if err := u.awaitTransactionVersion(ctx, 2); err != nil {
+			return err
+		}
+		err := u.awaitAdmin(ctx, func(ctx context.Context, admin *kadm.Client) error {
+			_, err := admin.CreateTopic(ctx, 1, int16(len(brokers)), nil, ledger)
+			return err
+		})
+		if err != nil {
+			return err
+		}
+		if err := u.Eventually(ctx, waitTimeout, func(ctx context.Context) error { return u.transact(ctx, time.Hour) }); err != nil {
+			return err
+		}
+		return u.verifyLedger(ctx)
 	})
 }
 

@@ -3,23 +3,20 @@ package forecast
 import (
 	"context"
 	"fmt"
-
-	"k8s.io/utils/ptr"
+	"slices"
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
 	"github.com/highwater-io/highwater/controllers/cluster"
+	"github.com/highwater-io/highwater/controllers/clusterconfig"
 	"github.com/highwater-io/highwater/pkg/metadata"
 	"github.com/highwater-io/highwater/pkg/quorum/controller"
-	"github.com/highwater-io/highwater/pkg/share"
+	"github.com/highwater-io/highwater/pkg/release"
 )
 
-// RollbackPrevented is the reason of the warning for a change after which earlier releases cannot run the cluster.
+// RollbackPrevented is the reason of the warning for a change that cannot be reverted.
 const RollbackPrevented = "RollbackPrevented"
 
-var (
-	_ cluster.Features        = (*kafka)(nil)
-	_ cluster.FeatureDisabler = (*kafka)(nil)
-)
+var _ cluster.Features = (*kafka)(nil)
 
 // SupportedFeatures assumes that a node supports the same as this build. The controller still checks the registrations of
 // the brokers that the plan does not restart.
@@ -32,8 +29,8 @@ func (k *kafka) UpgradeFeature(ctx context.Context, name string, level int16) er
 	if err := k.Requester.UpgradeFeature(ctx, name, level); err != nil {
 		return err
 	}
-	if name != share.Feature || !k.defaultQueues {
-		k.rec.upgrade(name, int32(before), int32(level))
+	if !slices.Contains(k.initialFeatures, name) {
+		k.rec.changeFeature(name, before, level)
 	}
 	return nil
 }
@@ -43,107 +40,68 @@ func (k *kafka) DisableFeature(ctx context.Context, name string) error {
 	if err := k.Requester.DisableFeature(ctx, name); err != nil {
 		return err
 	}
-	k.rec.disable(name, before)
+	k.rec.changeFeature(name, before, 0)
 	return nil
 }
 
-func (r *recorder) disable(name string, from int16) {
-	r.step(UpdateFeatures, name, fmt.Sprintf("from %d to 0", from))
+// initialFeatures returns the features that the operator raises as part of creating a cluster, which is not a step.
+func initialFeatures(rs *hwv1alpha1.ReplicaSet) (names []string) {
+	if rs.Spec.Queues == nil {
+		names = append(names, release.Queues.Feature)
+	}
+	if f := rs.Status.Format; rs.Status.Quorum == nil || f != nil && f.Version == 0 {
+		names = append(names, metadata.FeatureFormat)
+	}
+	return names
 }
 
-func (r *recorder) upgrade(name string, from, to int32) {
+func (r *recorder) changeFeature(name string, from, to int16) {
+	if name == metadata.FeatureFormat {
+		from = max(from, int16(release.Previous))
+		r.assume("the voters and all new pods run release %s", release.Version(to))
+		r.plan.Warnings = append(r.plan.Warnings, Notice{
+			Object: hwv1alpha1.KindReplicaSet + "/" + r.plan.ReplicaSet, Reason: RollbackPrevented,
+			Message: fmt.Sprintf("this finalizes the upgrade, so the nodes cannot return to release %s", release.Version(from)),
+		})
+	}
 	r.step(UpdateFeatures, name, fmt.Sprintf("from %d to %d", from, to))
-	r.assume("the voters and all new pods run a release that supports %s %d", name, to)
-	if from == 0 {
-		r.warnOfRollback(name)
+}
+
+// assumeRelease describes what the operator does about the release of a new image.
+func (s *simulation) assumeRelease() {
+	before, rs := release.Version(s.current.Status.FormatVersion()), s.replicaSet()
+	switch {
+	case rs.Spec.Image == s.current.Spec.Image:
+	case before > release.Previous:
+		s.rec.assume("the new image has release %s or later; the operator checks that before it restarts a pod", before)
+	case rs.Status.Format != nil && rs.Status.Format.FinalizesAt != nil:
+		s.rec.assume("the new image has release %s, so the operator later finalizes the upgrade, unless spec.formatVersion is %d; "+
+			"an image of %[3]s is a rollback, and cancels that", release.Current, release.Previous, release.Previous)
 	}
 }
 
-func (r *recorder) warnOfRollback(name string) {
-	message := name + " cannot be lowered again, so the nodes cannot return to a release without it"
-	switch name {
-	case share.Feature:
-		message = "the nodes cannot return to a release without " + name + " until you set spec.queues.enabled to false"
-	case metadata.FeatureACL:
-		message = "the nodes cannot return to a release without " + name + " until you delete the ACLs for ranges and lower it"
-	}
-	r.plan.Warnings = append(r.plan.Warnings, Notice{
-		Object: hwv1alpha1.KindReplicaSet + "/" + r.plan.ReplicaSet, Reason: RollbackPrevented,
-		Message: message,
-	})
-}
-
-// upgradeWithoutMetadata plans the feature levels from the status, once the reconcilers have come to rest without
-// the metadata. It reports whether it has changed a level. If something else delays that, the plan only warns.
+// upgradeWithoutMetadata plans a change of a feature level from the status, once the reconcilers have come to rest
+// without the metadata. It reports whether it has changed one.
 func (s *simulation) upgradeWithoutMetadata() bool {
-	return s.kafka.controller == nil && (s.upgradeTransactions() || s.enableHostRanges() || s.switchQueues())
-}
-
-func (s *simulation) upgradeTransactions() bool {
 	rs := s.replicaSet()
-	from := ptr.Deref(rs.Status.Transactions, hwv1alpha1.TransactionsStatus{}).Version
-	to := ptr.Deref(ptr.Deref(rs.Spec.Transactions, hwv1alpha1.TransactionsSpec{}).Version, 0)
-	if to <= from {
-		return false
-	}
-	if rs.Status.Transactions == nil {
-		s.rec.assume("%s is 0, because the status does not have it", metadata.FeatureTransaction)
-	}
-	raised := rs.DeepCopy()
-	raised.Status.Transactions = &hwv1alpha1.TransactionsStatus{Enabled: true, Version: to}
-	return s.raise(metadata.FeatureTransaction, from, to, raised)
-}
-
-func (s *simulation) enableHostRanges() bool {
-	raised := s.replicaSet().DeepCopy()
-	if !wantsHostRanges(raised) || raised.Status.ACLHostRanges {
-		return false
-	}
-	raised.Status.ACLHostRanges = true
-	return s.raise(metadata.FeatureACL, 0, 1, raised)
-}
-
-func wantsHostRanges(rs *hwv1alpha1.ReplicaSet) bool {
-	return rs.Spec.Authorization != nil && rs.Spec.Authorization.HostRanges
-}
-
-func (s *simulation) switchQueues() bool {
-	rs := s.replicaSet()
-	if rs.Spec.Queues == nil || rs.Spec.Queues.Enabled == hasQueues(rs) {
+	if blocker, _ := replicaSetBlocker(rs); s.kafka.controller != nil || blocker.Reason != hwv1alpha1.ReasonSpecNotApplied || s.lostQuorum() {
 		return false
 	}
 	changed := rs.DeepCopy()
-	changed.Status.Queues = &hwv1alpha1.QueuesStatus{Enabled: rs.Spec.Queues.Enabled}
-	if rs.Spec.Queues.Enabled {
-		return s.raise(share.Feature, 0, int32(share.Level), changed)
-	}
-	if !s.lacksOnlyMetadata() {
-		return false
-	}
-	s.rec.disable(share.Feature, share.Level)
-	s.api.write(rs, changed)
-	return true
-}
-
-func hasQueues(rs *hwv1alpha1.ReplicaSet) bool {
-	return rs.Status.Queues != nil && rs.Status.Queues.Enabled
-}
-
-// lacksOnlyMetadata reports whether nothing but the missing metadata delays a change of a level.
-func (s *simulation) lacksOnlyMetadata() bool {
-	blocker, _ := replicaSetBlocker(s.replicaSet())
-	return blocker.Reason == hwv1alpha1.ReasonSpecNotApplied && !s.lostQuorum()
-}
-
-// raise stores the status with the new level, unless something other than the missing metadata delays the upgrade.
-func (s *simulation) raise(name string, from, to int32, raised *hwv1alpha1.ReplicaSet) bool {
-	if !s.lacksOnlyMetadata() {
-		if from == 0 {
-			s.rec.warnOfRollback(name)
+	for _, f := range release.Optional() {
+		from := clusterconfig.ReportedLevel(&rs.Status, f)
+		if to, requested := clusterconfig.RequestedLevel(&rs.Spec, f); requested && to != from {
+			clusterconfig.ReportLevel(&changed.Status, f, to)
+			s.rec.changeFeature(f.Feature, from, to)
+			s.api.write(rs, changed)
+			return true
 		}
+	}
+	if release.Version(rs.Spec.FormatVersion) != release.Current || rs.Status.FormatVersion() >= rs.Spec.FormatVersion {
 		return false
 	}
-	s.rec.upgrade(name, from, to)
-	s.api.write(s.replicaSet(), raised)
+	changed.Status.Format = &hwv1alpha1.FormatStatus{Version: rs.Spec.FormatVersion}
+	s.rec.changeFeature(metadata.FeatureFormat, 0, int16(release.Current))
+	s.api.write(rs, changed)
 	return true
 }

@@ -11,10 +11,6 @@ import (
 	"github.com/highwater-io/highwater/pkg/share"
 )
 
-var rollbackPrevented = []Notice{{
-	Object: "ReplicaSet/logs", Reason: RollbackPrevented, Message: "transaction.version cannot be lowered again, so the nodes cannot return to a release without it",
-}}
-
 func enableTransactions(s *spec) {
 	s.Transactions = &hwv1alpha1.TransactionsSpec{Version: new(int32(2)), MaxTimeout: new(hwv1alpha1.Duration("1h"))}
 }
@@ -43,14 +39,11 @@ func withoutTransactions(t *testing.T) *fixture {
 func TestANewClusterHasTransactions(t *testing.T) {
 	f := newFixture(t, newReplicaSet(2))
 	f.expect(f.plan(f.spec(enableTransactions)), "1 UpdateConfigMap logs-nodes: the nodes' configuration")
-	f.equal(true, slices.Contains(f.plan(f.spec(newImage)).Assumptions, "the new image supports transactions; otherwise the rolling update stalls"))
 }
 
-func TestEnablingTransactionsRestartsNothingAndPreventsARollback(t *testing.T) {
+func TestEnablingTransactionsRestartsNothing(t *testing.T) {
 	f := withoutTransactions(t)
-	plan := f.plan(f.spec(enableTransactions))
-	f.expect(plan, "1 UpdateFeatures transaction.version: from 0 to 2", "2 UpdateConfigMap logs-nodes: the nodes' configuration")
-	f.equal(rollbackPrevented, plan.Warnings)
+	f.expect(f.plan(f.spec(enableTransactions)), "1 UpdateConfigMap logs-nodes: the nodes' configuration", "1 UpdateFeatures transaction.version: from 0 to 2")
 }
 
 func TestAHibernatedClusterEnablesTransactionsWhenItWakes(t *testing.T) {
@@ -63,65 +56,75 @@ func TestAHibernatedClusterEnablesTransactionsWhenItWakes(t *testing.T) {
 			f.last.replicaSet().Status.Transactions = stored
 			plan := f.plan(f.spec(enableTransactions))
 			f.expect(plan)
-			f.equal(rollbackPrevented, plan.Warnings)
 
 			plan = f.plan(f.spec(func(s *spec) { enableTransactions(s); s.Hibernate = false }))
-			f.expect(plan,
+			f.expect(plan, "1 UpdateConfigMap logs-nodes: the nodes' configuration",
 				"1 AddPod logs-0: broker", "1 AddPod logs-1: broker", "1 AddPod logs-1000: voter", "1 AddPod logs-1001: voter", "1 AddPod logs-1002: voter",
-				"2 UpdateFeatures transaction.version: from 0 to 2", "3 UpdateConfigMap logs-nodes: the nodes' configuration")
-			f.equal(rollbackPrevented, plan.Warnings)
+				"2 UpdateFeatures transaction.version: from 0 to 2")
 		})
 	}
 }
 
-func TestTransactionsAreEnabledOnlyAfterOldBrokersAreReplaced(t *testing.T) {
-	f := withoutTransactions(t)
+// upgradedFrom returns a cluster that is not finalized, and whose broker 1 reports only one feature.
+func upgradedFrom(t *testing.T, feature string) *fixture {
+	f := newFixture(t, newReplicaSet(2))
+	f.commit(&metadata.FeatureLevelRecord{Name: metadata.FeatureFormat})
+	f.last.replicaSet().Status.Format = nil
 	broker, _ := f.last.kafka.controller.image.Broker(1)
-	f.commit(&metadata.RegisterBrokerRecord{BrokerID: 1, BrokerEpoch: broker.Epoch, LogDirs: broker.LogDirs})
-	f.expect(f.plan(f.spec(enableTransactions)), "blocked ReplicaSet/logs SpecNotApplied: spec.transactions.version is 2, but 0 is still in force: "+
-		"nodes 1 run a release that does not support it; upgrade spec.image, or remove the field")
-
-	var actions []Action
-	for _, step := range f.plan(f.spec(func(s *spec) { enableTransactions(s); newImage(s) })).Steps {
-		actions = append(actions, step.Action)
-	}
-	f.equal([]Action{RestartPod, UpdateFeatures, UpdateConfigMap}, slices.Compact(actions))
+	f.commit(&metadata.RegisterBrokerRecord{
+		BrokerID: 1, BrokerEpoch: broker.Epoch, LogDirs: broker.LogDirs, Features: []metadata.SupportedFeature{{Name: feature, MaxSupportedVersion: 1}},
+	})
+	return f
 }
 
-func TestHostRangesNeedNoRestartButEveryNodesSupport(t *testing.T) {
+func TestFinalizingFollowsTheRollingUpdateAndPreventsARollback(t *testing.T) {
+	f := upgradedFrom(t, share.Feature)
+	f.equal(0, len(f.plan(f.spec(newImage)).Targets(UpdateFeatures)))
+	f.expect(f.plan(f.spec(func(s *spec) { s.FormatVersion = 5 })), "blocked ReplicaSet/logs SpecNotApplied: spec.formatVersion is not in force yet: "+
+		"nodes 1 run a release before 0.5.0; upgrade spec.image, or remove the field")
+
+	plan := f.plan(f.spec(func(s *spec) { s.FormatVersion = 5; newImage(s) }))
+	f.equal(UpdateFeatures, plan.Steps[len(plan.Steps)-1].Action)
+	f.equal([]Notice{{
+		Object: "ReplicaSet/logs", Reason: RollbackPrevented, Message: "this finalizes the upgrade, so the nodes cannot return to release 0.4.0",
+	}}, plan.Warnings)
+}
+
+func TestAFinalizedClusterChecksANewImage(t *testing.T) {
+	f := newFixture(t, newReplicaSet(2))
+	f.equal(true, slices.Contains(f.plan(f.spec(newImage)).Assumptions,
+		"the new image has release 0.5.0 or later; the operator checks that before it restarts a pod"))
+}
+
+func TestAnOlderClusterIsNotRolled(t *testing.T) {
+	f := upgradedFrom(t, metadata.FeatureTransaction)
+	plan := f.plan(f.spec(newImage))
+	f.equal(0, len(plan.Steps))
+	f.equal(hwv1alpha1.ReasonFullRestartRequired, plan.Blockers[0].Reason)
+}
+
+func TestHostRangesNeedNoRestart(t *testing.T) {
 	rs := newReplicaSet(2)
 	rs.Spec.TLS, rs.Spec.Authorization = &hwv1alpha1.TLSSpec{}, &hwv1alpha1.AuthorizationSpec{}
 	f := newFixture(t, rs)
 	f.commit(&metadata.FeatureLevelRecord{Name: share.Feature})
 	enable := func(s *spec) { s.Authorization.HostRanges = true }
 	f.expect(f.plan(f.spec(enable)), "1 UpdateFeatures highwater.acl.version: from 0 to 1")
-
-	broker, _ := f.last.kafka.controller.image.Broker(1)
-	f.commit(&metadata.RegisterBrokerRecord{
-		BrokerID: 1, BrokerEpoch: broker.Epoch, LogDirs: broker.LogDirs,
-		Features: []metadata.SupportedFeature{{Name: metadata.FeatureTransaction, MaxSupportedVersion: 2}},
-	})
-	f.expect(f.plan(f.spec(enable)), "blocked ReplicaSet/logs SpecNotApplied: spec.authorization.hostRanges is not in force yet: "+
-		"nodes 1 run a release that does not support it; upgrade spec.image, or remove the field")
 }
 
 func TestQueuesAreOnByDefaultAndSwitchWithoutARestart(t *testing.T) {
 	set := func(enabled bool) func(*spec) {
 		return func(s *spec) { s.Queues = &hwv1alpha1.QueuesSpec{Enabled: enabled} }
 	}
-	const assumption = "the new image supports queues; otherwise the rolling update stalls"
 	f := newFixture(t, newReplicaSet(2))
 	f.expect(f.plan(f.spec(set(true))))
-	f.equal(true, slices.Contains(f.plan(f.spec(newImage)).Assumptions, assumption))
 
 	rollback := f.plan(f.spec(func(s *spec) { set(false)(s); newImage(s) }))
 	f.equal(UpdateFeatures, rollback.Steps[0].Action)
-	f.equal(false, slices.Contains(rollback.Assumptions, assumption))
 
 	f.expect(f.plan(f.spec(set(false))), "1 UpdateFeatures highwater.share.version: from 1 to 0")
 	f.apply(f.spec(set(false)))
 	f.expect(f.plan(f.spec(func(s *spec) { s.Queues = nil })))
 	plan := f.plan(f.spec(set(true)))
 	f.expect(plan, "1 UpdateFeatures highwater.share.version: from 0 to 1")
-	f.equal(RollbackPrevented, plan.Warnings[0].Reason)
 }

@@ -94,12 +94,7 @@ func (s *simulation) reportAssumptions(plan *Plan) {
 	if restarts+len(plan.Targets(AddPod)) > 0 {
 		assume("each new pod is scheduled, pulls its image, becomes ready and catches up")
 	}
-	if t := s.current.Status.Transactions; restarts > 0 && t != nil && t.Enabled && rs.Spec.Image != s.current.Spec.Image {
-		assume("the new image supports transactions; otherwise the rolling update stalls")
-	}
-	if restarts > 0 && hasQueues(s.current) && hasQueues(rs) && rs.Spec.Image != s.current.Spec.Image {
-		assume("the new image supports queues; otherwise the rolling update stalls")
-	}
+	s.assumeRelease()
 	if restarts > 1 && s.kafka.controller != nil {
 		assume("the quorum leader, which restarts last, does not change")
 	}

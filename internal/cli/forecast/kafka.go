@@ -40,8 +40,8 @@ type kafka struct {
 	book       *cluster.FactBook
 	started    map[ident.NodeID]bool
 	rec        *recorder
-	// defaultQueues means that the spec has no queues. Enabling them is then part of creating the cluster, not a step.
-	defaultQueues bool
+	// initialFeatures are raised without a step.
+	initialFeatures []string
 	// cause explains a reassignment that the running reconciler requests.
 	cause func(topic string, from, to []int32) string
 }

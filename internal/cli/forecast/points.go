@@ -9,8 +9,7 @@ import (
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
 )
 
-// reportRestorePoints adds the steps that the brokers carry out for backup.requestedAt and backup.erase, and what
-// backup.keep means for a rollback.
+// reportRestorePoints adds the steps that the brokers carry out for backup.requestedAt and backup.erase.
 func (s *simulation) reportRestorePoints() {
 	rs := s.inForce()
 	was, is := s.current.Spec.TieredStorage, rs.Spec.TieredStorage
@@ -23,18 +22,6 @@ func (s *simulation) reportRestorePoints() {
 	}
 	if at := is.Backup.RequestedAt; at != nil && (was.BackupKeep() == 0 || !at.Equal(was.Backup.RequestedAt)) {
 		s.rec.step(CreateRestorePoint, is.Location(), "as requested at "+timeText(*at)+", once the bucket has all records")
-	}
-	if is.Backup.Keep == nil { // Earlier releases ignore the default.
-		return
-	}
-	if was.BackupKeep() == 0 || was.Backup.Keep == nil {
-		s.rec.plan.Warnings = append(s.rec.plan.Warnings, Notice{
-			Object: idOf(rs, rs.Name), Reason: RollbackPrevented,
-			Message: "release 0.3.0 does not start with backup.keep, and without it deletes objects that the restore points need",
-		})
-	}
-	if rs.Spec.Image != s.current.Spec.Image {
-		s.rec.assume("the new image supports restore points; 0.3.0 stalls the rolling update unless backup.keep is removed")
 	}
 }
 

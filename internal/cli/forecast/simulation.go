@@ -125,7 +125,7 @@ func newSimulation(ctx context.Context, in Input) (s *simulation, err error) {
 	if s.kafka, err = newKafka(in.Observed, specs.MinInSyncReplicas(s.current), s.rec); err != nil {
 		return nil, err
 	}
-	s.kafka.defaultQueues = s.replicaSet().Spec.Queues == nil
+	s.kafka.initialFeatures = initialFeatures(s.replicaSet())
 	clusters := cluster.NewRegistry(func(cluster.Target, func(cluster.Change)) cluster.Connection { return s.kafka })
 	if id, err := ident.ParseUUID(in.ReplicaSet.Status.ClusterID); err == nil {
 		clusters.Ensure(cluster.Target{ReplicaSet: client.ObjectKeyFromObject(in.ReplicaSet), UID: in.ReplicaSet.UID, ClusterID: id})

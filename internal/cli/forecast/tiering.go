@@ -78,8 +78,7 @@ func (s *simulation) reportBucket() {
 	if before == nil && s.current.Status.Quorum != nil {
 		s.rec.plan.Warnings = append(s.rec.plan.Warnings, Notice{
 			Object: idOf(rs, rs.Name), Reason: RollbackPrevented,
-			Message: "once a broker has verified the bucket, its location cannot change and spec.tieredStorage cannot be removed, " +
-				"so the nodes cannot return to a release without tiered storage",
+			Message: "once a broker has verified the bucket, its location cannot change and spec.tieredStorage cannot be removed",
 		})
 	}
 }

@@ -186,7 +186,6 @@ func TestChangesOfRestorePoints(t *testing.T) {
 	f.expectText(lossTexts(f.plan(edit(request)).Blockers), "creates no restore point with keep: None")
 	plan := f.plan(edit(keep("7d")))
 	f.equal([]int{7, 0}, []int{len(plan.Targets(RestartPod)), len(plan.Losses)})
-	f.expectText(lossTexts(plan.Warnings), RollbackPrevented)
 
 	f.apply(edit(func(b *backup) { keep("7d")(b); erase(5)(b) }))
 	plan = f.plan(edit(request))
@@ -197,5 +196,4 @@ func TestChangesOfRestorePoints(t *testing.T) {
 	f.expect(f.plan(edit(erase(4))))
 	f.expectText(lossTexts(f.plan(edit(keep("1h"))).Losses), "DurabilityLowered: new restore points are kept for 1h instead of 7d")
 	f.expectText(lossTexts(f.plan(edit(keep(hwv1alpha1.KeepNone))).Losses), "DurabilityLowered: no new restore point")
-	f.expectText(f.plan(f.spec(func(s *spec) { s.Image = "other" })).Assumptions, "unless backup.keep is removed")
 }

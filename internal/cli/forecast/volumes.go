@@ -24,7 +24,7 @@ import (
 const StorageClassMissing = "StorageClassMissing"
 
 func (s *simulation) isProbe(object client.Object) bool {
-	return object.GetName() == specs.VolumeProbeName(s.current)
+	return object.GetName() == specs.VolumeProbeName(s.current) || object.GetName() == specs.ImageProbeName(s.current)
 }
 
 // onProbeWritten adds one step for the pod and the PVC that test a storage class.
@@ -39,12 +39,14 @@ func (s *simulation) onProbeWritten(before, after client.Object) {
 	}
 }
 
+var failedProbeReasons = []string{hwv1alpha1.ReasonVolumeReplacementBlocked, hwv1alpha1.ReasonRollbackRefused, hwv1alpha1.ReasonRollStalled}
+
 // runProbe lets a probe succeed, unless the operator has already reported that it does not.
 func (s *simulation) runProbe(pod *corev1.Pod) {
 	switch {
 	case !pod.DeletionTimestamp.IsZero():
 		s.api.write(pod, nil)
-	case s.starting[pod.Name] || progressReason(s.current) != hwv1alpha1.ReasonVolumeReplacementBlocked:
+	case s.starting[pod.Name] || !slices.Contains(failedProbeReasons, progressReason(s.current)):
 		ended := pod.DeepCopy()
 		ended.Status = corev1.PodStatus{Phase: corev1.PodSucceeded, ContainerStatuses: []corev1.ContainerStatus{{
 			Name: specs.ContainerName, State: corev1.ContainerState{Terminated: &corev1.ContainerStateTerminated{}},

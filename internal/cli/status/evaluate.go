@@ -22,6 +22,7 @@ var stuckReasons = []string{
 	hwv1alpha1.ReasonRollBlocked, hwv1alpha1.ReasonRollStalled, hwv1alpha1.ReasonScaleDownBlocked, hwv1alpha1.ReasonVoterChangeBlocked,
 	hwv1alpha1.ReasonResourceRejected, hwv1alpha1.ReasonSpecNotApplied, hwv1alpha1.ReasonVolumeExpansionRefused,
 	hwv1alpha1.ReasonNodeUnreachable, hwv1alpha1.ReasonVolumeTerminating, hwv1alpha1.ReasonPodStalled, hwv1alpha1.ReasonVolumeReplacementBlocked,
+	hwv1alpha1.ReasonRollbackRefused, hwv1alpha1.ReasonFullRestartRequired,
 }
 
 // derivedReasons are the reasons of Ready=False that only repeat what the quorum and the nodes show.
@@ -33,6 +34,7 @@ func evaluate(o *observed) *Report {
 		Namespace: o.rs.Namespace, Name: o.rs.Name, ObservedAt: o.now, Health: Healthy, Live: o.metadata != nil,
 		ClusterID: status.ClusterID, Quorum: quorum(o), Operations: operations(o.rs), Rejected: rejections(o), Nodes: []Node{},
 		Listeners: status.Listeners, Security: security(o.rs), Transactions: status.Transactions, TieredStorage: tieredStorage(o),
+		Format: status.Format,
 	}
 	if len(status.Listeners) > 0 {
 		r.Bootstrap = status.Listeners[0].Bootstrap
@@ -204,6 +206,9 @@ func notes(o *observed, states []partitionstate.State) []string {
 		if err != nil {
 			all = append(all, fmt.Sprintf("The report is incomplete: %v.", err))
 		}
+	}
+	if note := unfinalizedUpgrade(o.rs); note != "" {
+		all = append(all, note)
 	}
 	if note := unresponsiveBrokers(o); note != "" {
 		all = append(all, note)

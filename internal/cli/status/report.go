@@ -38,6 +38,8 @@ type Report struct {
 	Security  Security                    `json:"security"`
 	// Transactions is from the ReplicaSet's status. It is nil if the operator has not reported it.
 	Transactions *hwv1alpha1.TransactionsStatus `json:"transactions,omitempty"`
+	// Format is from the ReplicaSet's status.
+	Format *hwv1alpha1.FormatStatus `json:"format,omitempty"`
 	// Problems are the reasons why the ReplicaSet is not Healthy, the most severe first.
 	Problems []string `json:"problems,omitempty"`
 	// Notes qualify the report and do not affect Health.

@@ -83,7 +83,6 @@ func (m *groupMachine) Start(now group.Time, v *view) {
 	m.ConfigureShareGroups(func(id string) share.Config { return brokerconfig.ShareGroup(m.view.image, id) },
 		func() *metadata.Image { return m.view.image })
 	m.Activate(now, group.TopicsOf(v.image))
-	m.BrokersChanged(now)
 }
 
 func (m *groupMachine) MetadataChanged(now group.Time, v *view) {
@@ -93,7 +92,6 @@ func (m *groupMachine) MetadataChanged(now group.Time, v *view) {
 	}
 	m.view = v
 	m.Configure(now, v.timing, v.session)
-	m.BrokersChanged(now)
 	if v.changes != previous.changes {
 		m.TopicsChanged(now, group.TopicsOf(v.image), v.deletions != previous.deletions)
 	}

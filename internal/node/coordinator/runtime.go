@@ -99,8 +99,6 @@ func (r *runtime[M]) metadataChanged(delta *metadata.Delta, image *metadata.Imag
 	previous := r.view.Load()
 	next := previous.after(delta, image)
 	r.view.Store(next)
-	// An idle machine must also see a broker of an earlier release before that broker becomes coordinator.
-	wake := next.changes != previous.changes || len(delta.ChangedBrokers()) > 0
 	topic, exists := image.Topic(r.topic)
 	leads := map[int32]ident.Epoch{}
 	r.mu.Lock()
@@ -117,7 +115,7 @@ func (r *runtime[M]) metadataChanged(delta *metadata.Delta, image *metadata.Imag
 		// If the epoch rose by 1, no other broker can have led in between, so the state is still complete.
 		if epoch, ok := leads[index]; ok && topic.ID == p.topic.ID && epoch <= p.leaderEpoch()+1 {
 			p.epoch.Store(int32(epoch))
-			if wake {
+			if next.changes != previous.changes {
 				loop.Wake(p.wake)
 			}
 		} else {

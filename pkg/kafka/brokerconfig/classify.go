@@ -42,7 +42,7 @@ const (
 )
 
 // Kafka's defaults of TransactionMaxTimeout and TransactionalIDExpiration. Unlike the rows of settings, both travel in
-// node.yaml: 0.3.0 reads them only there, and would otherwise delete transactional ids early after a rollback.
+// node.yaml.
 const (
 	DefaultTransactionMaxTimeout     = 15 * time.Minute
 	DefaultTransactionalIDExpiration = 7 * 24 * time.Hour

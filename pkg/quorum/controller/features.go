@@ -11,6 +11,7 @@ import (
 	"github.com/highwater-io/highwater/pkg/ident"
 	"github.com/highwater-io/highwater/pkg/kafka/coordinatortopic"
 	"github.com/highwater-io/highwater/pkg/metadata"
+	"github.com/highwater-io/highwater/pkg/release"
 	"github.com/highwater-io/highwater/pkg/share"
 )
 
@@ -21,9 +22,9 @@ func SupportedFeatures() []metadata.SupportedFeature {
 		{Name: metadata.FeatureELR, MinSupportedVersion: 0, MaxSupportedVersion: metadata.LatestELRVersion},
 		// Brokers serve both group protocols at either level. Apache Kafka's brokers and tools go by it.
 		{Name: metadata.FeatureGroup, MinSupportedVersion: 0, MaxSupportedVersion: groupVersion},
-		// Even a new cluster starts at 0, because neither 0.3.0 nor Apache Kafka can join at a higher level of these.
+		// Even a new cluster starts at 0, because Apache Kafka cannot join at a higher level of these. The operator raises them.
 		{Name: metadata.FeatureACL, MinSupportedVersion: 0, MaxSupportedVersion: aclVersion},
-		{Name: metadata.FeatureFormat, MinSupportedVersion: 0, MaxSupportedVersion: metadata.LatestFormat},
+		{Name: metadata.FeatureFormat, MinSupportedVersion: 0, MaxSupportedVersion: int16(release.Current)},
 		{Name: share.Feature, MinSupportedVersion: 0, MaxSupportedVersion: share.Level},
 		{Name: metadata.FeatureMetadataVersion, MinSupportedVersion: int16(minimumLevel), MaxSupportedVersion: int16(metadata.Pinned)},
 		{Name: metadata.FeatureTransaction, MinSupportedVersion: 0, MaxSupportedVersion: transactionVersion},
@@ -145,6 +146,8 @@ func (t *tx) updateFeature(update *kmsg.UpdateFeaturesRequestFeatureUpdate, vers
 		return invalid("Can't downgrade to a newer version.")
 	case name == metadata.FeatureMetadataVersion && level < current:
 		return invalid("Downgrades of metadata.version are not supported.")
+	case name == metadata.FeatureFormat && level < current && kind != unsafeDowngrade:
+		return invalid("An earlier release would drop deleted topics and recent acknowledgements of queues. Use an unsafe downgrade to accept that.")
 	case name == metadata.FeatureACL && level == 0 && hasRangeACLs(t.state().image):
 		return invalid("ACLs whose host is a CIDR range would lose their effect. Delete them first.")
 	case name == metadata.FeatureTransaction && level == 0 && kind != unsafeDowngrade && t.state().hasTransactions():

@@ -12,6 +12,7 @@ import (
 
 	"github.com/highwater-io/highwater/pkg/ident"
 	"github.com/highwater-io/highwater/pkg/metadata"
+	"github.com/highwater-io/highwater/pkg/release"
 )
 
 const testClusterID = "4L6g3nShT-eMCtK--X86sw"
@@ -159,7 +160,9 @@ func registration(id ident.NodeID, incarnation byte) *kmsg.BrokerRegistrationReq
 	elr.Name, elr.MaxSupportedVersion = metadata.FeatureELR, 1
 	groups := elr
 	groups.Name, groups.MaxSupportedVersion = metadata.FeatureGroup, groupVersion
-	r.Features = append(r.Features, f, elr, groups)
+	format := elr
+	format.Name, format.MaxSupportedVersion = metadata.FeatureFormat, int16(release.Current)
+	r.Features = append(r.Features, f, elr, groups, format)
 	return r
 }
 

@@ -49,7 +49,7 @@ func TestRegistrationErrors(t *testing.T) {
 					t.Errorf("got %+v, the registration stands at %d", answer, h.next-1)
 				}
 				b := h.broker(2)
-				if !b.Fenced || b.Epoch != answer.BrokerEpoch || len(b.LogDirs) != 1 || len(b.Endpoints) != 1 || len(b.Features) != 3 {
+				if !b.Fenced || b.Epoch != answer.BrokerEpoch || len(b.LogDirs) != 1 || len(b.Endpoints) != 1 || len(b.Features) != 4 {
 					t.Errorf("registered %+v", b)
 				}
 				return

@@ -75,6 +75,7 @@ func newRestoreHarness(t *testing.T, edit func(*Config)) *harness {
 	}
 	h := newHarness(t, cfg)
 	h.start(0, 1)
+	h.finalizeUpgrade()
 	return h
 }
 

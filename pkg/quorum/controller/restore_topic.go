@@ -13,6 +13,7 @@ import (
 	"github.com/highwater-io/highwater/pkg/kafka/restoremark"
 	"github.com/highwater-io/highwater/pkg/kafka/topicname"
 	"github.com/highwater-io/highwater/pkg/metadata"
+	"github.com/highwater-io/highwater/pkg/release"
 	"github.com/highwater-io/highwater/pkg/topicconfig"
 )
 
@@ -101,9 +102,15 @@ func (t *tx) restoreTopic(b TopicBackup) (id ident.UUID, err error) {
 	if changes := changesThatLoseRecords(had, gets); len(changes) > 0 {
 		return id, lossyConfigs(changes)
 	}
+	pauses := restoremark.PausesOf(b.Image, source.Name, b.Origin.Source.AtMs)
+	extended := gets.Delete && pauses.Extend(gets.RetentionMs, b.Origin.Source.AtMs) > gets.RetentionMs
+	if extended && !release.InheritedPauses.Enabled(image) {
+		return id, fmt.Errorf("it was itself restored, and a rollback would expire its records; "+
+			"finalize the upgrade by setting the ReplicaSet's spec.formatVersion to %d", release.InheritedPauses.Since)
+	}
 	id = created.TopicID
 	t.add(mark.Record(id), b.Origin.Record(id))
-	t.add(restoremark.PausesOf(b.Image, source.Name, b.Origin.Source.AtMs).Records(id)...)
+	t.add(pauses.Records(id)...)
 	for _, loss := range b.Losses {
 		loss.Topic, loss.Name = id, request.Name
 		if !loss.CoveredBy(t.state().image) {

@@ -17,6 +17,7 @@ import (
 	"github.com/highwater-io/highwater/pkg/kafka/restoremark"
 	"github.com/highwater-io/highwater/pkg/kafka/topicname"
 	"github.com/highwater-io/highwater/pkg/metadata"
+	"github.com/highwater-io/highwater/pkg/release"
 	"github.com/highwater-io/highwater/pkg/topicconfig"
 )
 
@@ -28,8 +29,8 @@ const forgetInterval = time.Second
 func (t *tx) keepDeleted(topic *metadata.Topic) {
 	cfg, image := &t.c.cfg, t.c.appended.image
 	_, restoring := restoremark.Of(image, topic.Name)
-	if cfg.WallMillis == nil || brokerconfig.DeletionGraceOf(image) == 0 || topicname.IsInternal(topic.Name) || restoring ||
-		topic.NumPartitions() > cfg.MaxRecords-cfg.MaxRecords/100 {
+	if cfg.WallMillis == nil || !release.DeletedTopics.Enabled(image) || brokerconfig.DeletionGraceOf(image) == 0 ||
+		topicname.IsInternal(topic.Name) || restoring || topic.NumPartitions() > cfg.MaxRecords-cfg.MaxRecords/100 {
 		return
 	}
 	deleted, partitions := deletedtopic.Describe(image, topic)

@@ -16,6 +16,7 @@ import (
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
 	"github.com/highwater-io/highwater/controllers/specs"
+	"github.com/highwater-io/highwater/pkg/release"
 	"github.com/highwater-io/highwater/test/e2e/cluster"
 	fw "github.com/highwater-io/highwater/test/e2e/internal/framework"
 	"github.com/highwater-io/highwater/test/e2e/internal/monitor"
@@ -114,6 +115,10 @@ func (f *fixture) revertBadImage(ctx context.Context) {
 		Consistently(ctx, f.ReplicaSet).WithTimeout(5 * time.Second).Should(stalled)
 		f.patch(ctx, `{"image":null}`)
 	})
-	Expect(h.stopped()).To(And(HaveLen(2), HaveEach(h.stops[0].node)), "one node should get the bad image, and then the previous one")
+	if f.ReplicaSet(ctx).Status.FormatVersion() == int32(release.Current) {
+		Expect(h.stopped()).To(BeEmpty(), "only the probe should get the bad image")
+	} else {
+		Expect(h.stopped()).To(And(HaveLen(2), HaveEach(h.stops[0].node)), "one node should get the bad image, and then the previous one")
+	}
 	expectPreferredLeaders(report)
 }

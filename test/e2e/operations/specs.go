@@ -57,7 +57,7 @@ func defineSpecs(mode hwv1alpha1.QuorumMode) {
 
 	It("spreads the voters over the zones", fw.NeedsKubelet, limit, f.expectVotersSpread)
 	It("rolls from the released version, one node at a time and the quorum leader last", limit, f.upgrade)
-	It("stops a bad image after one pod, and repairs it when the spec is reverted", limit, f.revertBadImage)
+	It("stops a bad image after at most one pod, and repairs it when the spec is reverted", limit, f.revertBadImage)
 	It("scales from 3 to 5 brokers and rebalances", limit, f.scaleUp)
 	It("takes racks from Node labels", fw.NeedsLocal, limit, f.enableRacks)
 	It("restarts the brokers of a rack together", fw.NeedsLocal, limit, f.restartByRack)

@@ -110,7 +110,7 @@ spec:
                   hostRanges:
                     description: |-
                       hostRanges lets the host of an ACL be a CIDR range, and puts the stored ACLs with such hosts into force. It
-                      applies once every node supports it, without a restart; 0.3.0 and earlier can then no longer run the cluster.
+                      applies once every node runs, without a restart.
                       Removing the field leaves ranges enabled.
                     type: boolean
                   mode:
@@ -235,6 +235,15 @@ spec:
                     - Disabled
                     type: string
                 type: object
+              formatVersion:
+                description: |-
+                  formatVersion is the oldest release that must be able to run the cluster: 4 is release 0.4.0. 4 keeps a rollback
+                  possible, and 5 finalizes the upgrade as soon as every node runs 0.5.0. If it is unset, the operator finalizes 24
+                  hours after that, and a new cluster immediately. A finalized upgrade cannot be reverted.
+                format: int32
+                maximum: 1000
+                minimum: 4
+                type: integer
               hibernate:
                 description: hibernate stops all pods and keeps their PVCs. Setting
                   it to false starts the cluster again.
@@ -2844,9 +2853,8 @@ spec:
                 properties:
                   enabled:
                     description: |-
-                      enabled sets the feature highwater.share.version, without a restart. True applies once every node supports it;
-                      0.3.0 and earlier releases can then no longer run the cluster. False stops all share consumers, keeps their
-                      positions and allows a rollback again.
+                      enabled sets the feature highwater.share.version, without a restart. True applies once every node runs. False
+                      stops all share consumers and keeps their positions.
                     type: boolean
                 required:
                 - enabled
@@ -5024,8 +5032,8 @@ spec:
                   version:
                     description: |-
                       version is the level of the feature transaction.version, and must be 2. New clusters start at that level. In a
-                      cluster that 0.2.0 or earlier created, setting it enables transactions once every node supports them, without a
-                      restart. Those releases can then no longer run the cluster. Removing the field leaves the level as it is.
+                      cluster that 0.2.0 or earlier created, setting it enables transactions once every node runs, without a
+                      restart. Removing the field leaves the level as it is.
                     format: int32
                     maximum: 2147483647
                     minimum: -2147483648
@@ -5420,6 +5428,25 @@ spec:
                 x-kubernetes-list-map-keys:
                 - nodeId
                 x-kubernetes-list-type: map
+              format:
+                description: format shows whether the last upgrade is finalized. It
+                  is unset while the nodes run 0.3.0 or earlier.
+                properties:
+                  finalizesAt:
+                    description: |-
+                      finalizesAt is when the operator raises version, which ends the possibility of a rollback. It is set while every
+                      node runs a newer release than version and spec.formatVersion is unset.
+                    format: date-time
+                    pattern: ^[0-9]{4}-[0-9]{2}-[0-9]{2}T[0-9]{2}:[0-9]{2}:[0-9]{2}([.,][0-9]+)?(Z|[+-]([01][0-9]|2[0-3]):[0-5][0-9])$
+                    type: string
+                  version:
+                    description: 'version is the oldest release that can run the cluster:
+                      4 is release 0.4.0. It is unset while a new cluster starts.'
+                    format: int32
+                    maximum: 2147483647
+                    minimum: -2147483648
+                    type: integer
+                type: object
               guarded:
                 description: guarded records the settings that stay in force if the
                   spec omits them.

@@ -36,7 +36,7 @@ func Ensure(ctx context.Context, api *kube.API, keys *tokenkeys.Source, snap obs
 	if !complete || err != nil || !valid && current == nil && len(snap.Pods) == 0 {
 		return Result{Exists: current != nil}, err
 	}
-	wanted, err := specs.ConfigMap(applicableSpec(snap, current), snap.ClusterID, voters)
+	wanted, err := specs.ConfigMap(snap.RS, snap.ClusterID, voters)
 	if err != nil {
 		return Result{}, err
 	}
@@ -55,18 +55,6 @@ func Ensure(ctx context.Context, api *kube.API, keys *tokenkeys.Source, snap obs
 	})
 	_, rejected := api.Rejected(findings.Update, wanted)
 	return Result{Exists: exists, Current: exists && !rejected && valid}, err
-}
-
-// applicableSpec returns the ReplicaSet without transaction limits at level 0, because nodes of an earlier release reject those
-// settings. While the level is unknown, the current ConfigMap keeps what it has. A new one gets them: a broker that started
-// with the default would delete ids that a longer idExpiration protects.
-func applicableSpec(snap observed.Snapshot, current *corev1.ConfigMap) *hwv1alpha1.ReplicaSet {
-	if snap.TransactionVersion() > 0 || snap.Transactions() == nil && (current == nil || specs.LimitsTransactions(current)) {
-		return snap.RS
-	}
-	rs := *snap.RS
-	rs.Spec = clusterconfig.WithoutTransactions(rs.Spec)
-	return &rs
 }
 
 // ownConfigMap returns the nodes' ConfigMap, or nil if there is none.

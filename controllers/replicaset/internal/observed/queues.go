@@ -1,18 +1,15 @@
 package observed
 
 import (
-	"slices"
-
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
-	"github.com/highwater-io/highwater/controllers/specs"
 	"github.com/highwater-io/highwater/pkg/metadata"
+	"github.com/highwater-io/highwater/pkg/release"
 	"github.com/highwater-io/highwater/pkg/share"
 )
 
 // Queues returns the state of share groups, according to the metadata or else the stored status.
 //
-// A cluster is new if this ReplicaSet has created it, and no operator has seen its quorum yet. From then on, only the
-// stored Pending distinguishes it from a cluster that an earlier release created.
+// Once a cluster is no longer IsNew, only the stored Pending distinguishes it from one that an earlier release created.
 func (snap Snapshot) Queues() (q hwv1alpha1.QueuesStatus) {
 	rs := snap.RS
 	if rs.Status.Queues != nil {
@@ -21,8 +18,7 @@ func (snap Snapshot) Queues() (q hwv1alpha1.QueuesStatus) {
 	if snap.KnowsFeatures() {
 		q.Enabled = share.Enabled(snap.State.Image)
 	}
-	q.Pending = (q.Pending || rs.Status.Quorum == nil) && !q.Enabled && rs.Spec.Queues == nil &&
-		snap.ClusterID == specs.ClusterID(rs.UID) && !hasBrokerWithoutQueues(snap.State.Image)
+	q.Pending = (q.Pending || snap.IsNew()) && !q.Enabled && rs.Spec.Queues == nil && !hasBrokerWithoutQueues(snap.State.Image)
 	return q
 }
 
@@ -30,9 +26,8 @@ func hasBrokerWithoutQueues(image *metadata.Image) bool {
 	if image == nil {
 		return false
 	}
-	isShare := func(f metadata.SupportedFeature) bool { return f.Name == share.Feature }
 	for broker := range image.Brokers() {
-		if !slices.ContainsFunc(broker.Features, isShare) {
+		if release.Of(broker.Features) < release.Queues.Since {
 			return true
 		}
 	}

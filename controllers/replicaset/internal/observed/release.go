@@ -1,12 +1,11 @@
 package observed
 
 import (
-	"slices"
-
 	"github.com/highwater-io/highwater/controllers/apiview"
+	"github.com/highwater-io/highwater/controllers/clusterconfig"
 	"github.com/highwater-io/highwater/controllers/specs"
 	"github.com/highwater-io/highwater/pkg/ident"
-	"github.com/highwater-io/highwater/pkg/metadata"
+	"github.com/highwater-io/highwater/pkg/release"
 )
 
 // Upgraded reports whether all nodes are known to run the operator's release or a later one: the brokers have registered
@@ -14,9 +13,6 @@ import (
 func (snap Snapshot) Upgraded() bool {
 	if snap.State.Image == nil {
 		return false
-	}
-	isCurrent := func(f metadata.SupportedFeature) bool {
-		return f.Name == metadata.FeatureFormat && f.MaxSupportedVersion >= metadata.LatestFormat
 	}
 	images := map[string]bool{}
 	for _, node := range snap.Nodes {
@@ -29,9 +25,38 @@ func (snap Snapshot) Upgraded() bool {
 			continue
 		}
 		broker, registered := snap.State.Image.Broker(ident.NodeID(node.ID))
-		if !registered || !slices.ContainsFunc(broker.Features, isCurrent) {
+		if !registered || release.Of(broker.Features) < release.Current {
 			return false
 		}
 	}
 	return len(images) == 1
+}
+
+// IsNew reports whether this ReplicaSet has created the cluster, and no operator has seen its quorum yet.
+func (snap Snapshot) IsNew() bool {
+	return snap.RS.Status.Quorum == nil && snap.ClusterID == specs.ClusterID(snap.RS.UID)
+}
+
+// FormatVersion returns the oldest release that can run the cluster, according to the metadata or else the stored status.
+// It is 0 until the upgrade is finalized or the status has a version.
+func (snap Snapshot) FormatVersion() release.Version {
+	stored := release.Version(snap.RS.Status.FormatVersion())
+	if !snap.KnowsFeatures() {
+		return stored
+	}
+	switch version := release.Finalized(snap.State.Image); {
+	case version > release.Previous:
+		return version
+	case snap.Confirmed():
+		return min(stored, version)
+	}
+	return stored // The metadata may be older than the status.
+}
+
+// FeatureLevel returns the level of one of release.Optional, according to the metadata or else the stored status.
+func (snap Snapshot) FeatureLevel(f release.Format) int16 {
+	if snap.KnowsFeatures() {
+		return snap.State.Image.Feature(f.Feature)
+	}
+	return clusterconfig.ReportedLevel(&snap.RS.Status, f)
 }

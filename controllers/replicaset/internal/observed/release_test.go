@@ -9,6 +9,7 @@ import (
 	"github.com/highwater-io/highwater/controllers/specs"
 	"github.com/highwater-io/highwater/pkg/ident"
 	"github.com/highwater-io/highwater/pkg/metadata"
+	"github.com/highwater-io/highwater/pkg/release"
 )
 
 func TestUpgradedIgnoresInjectedSidecars(t *testing.T) {
@@ -22,7 +23,7 @@ func TestUpgradedIgnoresInjectedSidecars(t *testing.T) {
 	for id := range snap.Brokers() {
 		fixture.Commit(&snap, &metadata.RegisterBrokerRecord{
 			BrokerID: id, BrokerEpoch: 2, IncarnationID: ident.UUID{2}, LogDirs: []ident.UUID{fixture.Directory(int32(id))},
-			Features: []metadata.SupportedFeature{{Name: metadata.FeatureFormat, MaxSupportedVersion: metadata.LatestFormat}},
+			Features: []metadata.SupportedFeature{{Name: metadata.FeatureFormat, MaxSupportedVersion: int16(release.Current)}},
 		})
 	}
 	snap.Pods[0].Spec.Containers[0].Image = "proxy:2"

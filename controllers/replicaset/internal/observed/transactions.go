@@ -20,11 +20,3 @@ func (snap Snapshot) Transactions() *hwv1alpha1.TransactionsStatus {
 	image := snap.State.Image
 	return &hwv1alpha1.TransactionsStatus{Enabled: coordinatortopic.TransactionsEnabled(image), Version: int32(image.Feature(metadata.FeatureTransaction))}
 }
-
-// TransactionVersion returns the level of transaction.version, or 0 if it is not known.
-func (snap Snapshot) TransactionVersion() int32 {
-	if t := snap.Transactions(); t != nil {
-		return t.Version
-	}
-	return 0
-}

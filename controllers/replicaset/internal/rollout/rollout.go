@@ -32,8 +32,8 @@ type Input struct {
 	Removable []int32
 	// ConfigCurrent means that a node that starts now reads the current configuration.
 	ConfigCurrent bool
-	// TooOld lists the nodes whose release does not support the cluster's transactions, and Unverified those whose release may not.
-	TooOld, Unverified []int32
+	// TooOld lists the nodes whose release is older than the cluster's format version.
+	TooOld []int32
 }
 
 // Result is valid even if Advance returns an error.
@@ -105,8 +105,6 @@ func (o *operation) advance(ctx context.Context) error {
 		if o.awaits = o.Disruptions.Awaited(o.View, int32(step.Await.ID)); !o.reportStalled(plan) {
 			o.reportUpdating("waiting for " + o.awaits)
 		}
-		return nil
-	case o.reportUnverified(plan):
 		return nil
 	}
 	return o.restart(ctx, step)

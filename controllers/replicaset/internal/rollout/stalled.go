@@ -16,6 +16,7 @@ import (
 	"github.com/highwater-io/highwater/controllers/replicaset/internal/observed"
 	"github.com/highwater-io/highwater/controllers/report"
 	"github.com/highwater-io/highwater/controllers/specs"
+	"github.com/highwater-io/highwater/pkg/release"
 )
 
 const (
@@ -37,6 +38,15 @@ func (o *operation) reportStalled(plan roll.Plan) bool {
 		problem, remedy = o.unmetGate(plan)
 	}
 	return o.stall(problem, remedy)
+}
+
+// reportTooOld reports a pod that has the current spec and a release that is too old for the cluster. Such a voter becomes
+// ready, so the rolling update would otherwise continue.
+func (o *operation) reportTooOld(plan roll.Plan) bool {
+	ids := nodeIDs(plan, func(n roll.Node) bool { return o.updated(n) && slices.Contains(o.TooOld, int32(n.ID)) })
+	return len(ids) > 0 && o.stall(
+		fmt.Sprintf("pod %s runs a release before %s, the oldest that can run this cluster", o.Snapshot.Pods[ids[0]].Name, o.Snapshot.FormatVersion()),
+		"restore spec.image")
 }
 
 // stall reports whether there is a problem.
@@ -95,36 +105,26 @@ func (o *operation) failedStart(plan roll.Plan) (problem, remedy string) {
 		case beingPlaced(pod) && claim.NeverProvisioned():
 			return fmt.Sprintf("pod %s does not start (%s), and PVC %s has no volume", pod.Name, cmp.Or(cause, "Pending"), claim.Name),
 				"check their events and correct the spec; if that changes the size or storage class, delete both"
+		case rejectedFlags(container) && o.Snapshot.FormatVersion() > release.Previous:
+			return fmt.Sprintf("pod %s rejects its flags or configuration", pod.Name),
+				fmt.Sprintf("if its log names --format-version, set spec.image to release %s or later, and otherwise correct or revert the spec", o.Snapshot.FormatVersion())
 		case cause == "" && beingPlaced(pod):
 			return fmt.Sprintf("the kubelet does not start pod %s", pod.Name), "check the pod's events, volume and init containers"
 		default:
 			return fmt.Sprintf("pod %s does not start with the current spec (%s)", pod.Name, cmp.Or(cause, "not ready")),
-				"correct or revert the spec" + limitsRemedy(o.Snapshot, container) + pointsRemedy(pod, container)
+				"correct or revert the spec"
 		}
 	}
 	return "", ""
 }
 
-// rejectedConfig reports whether a container, which may be nil, has exited because of its flags or node.yaml.
-func rejectedConfig(container *corev1.ContainerStatus) bool {
+// rejectedFlags reports whether a container, which may be nil, has exited because of its flags or node.yaml.
+func rejectedFlags(container *corev1.ContainerStatus) bool {
 	if container == nil {
 		return false
 	}
 	crash := cmp.Or(container.State.Terminated, container.LastTerminationState.Terminated)
-	return crash != nil && crash.ExitCode == exitBadConfig
-}
-
-// pointsRemedy returns what to add to the remedy for a container that may have rejected restore points, or "".
-func pointsRemedy(pod *corev1.Pod, container *corev1.ContainerStatus) string {
-	switch given, _ := specs.TieringOf(pod); {
-	case !rejectedConfig(container):
-	case given.AtMs != 0:
-		return "; 0.3.0 cannot restore a restore point, so if the pod's log names atMs, set spec.image to a later release"
-	case given.KeepMillis != 0:
-		return "; 0.3.0 rejects spec.tieredStorage.backup.keep, so if the pod's log names backupKeepMillis, set spec.image to a later release, " +
-			"or remove keep, which lets 0.3.0 delete the objects of the restore points"
-	}
-	return ""
+	return crash != nil && crash.ExitCode == specs.ExitBadFlags
 }
 
 // unmetGate describes a pod that has waited for a readiness gate for gateDelay.

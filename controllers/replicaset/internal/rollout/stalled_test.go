@@ -137,26 +137,3 @@ func TestOutsideARollOnlyAPodThatCannotStartStalls(t *testing.T) {
 		}
 	}
 }
-
-func TestOnlyAPodThatRejectsItsFlagsGetsTheRemedyForKeep(t *testing.T) {
-	for _, c := range []struct {
-		keep *hwv1alpha1.Duration
-		exit int32
-		want bool
-	}{
-		{new(hwv1alpha1.Duration("7d")), exitBadConfig, true},
-		{new(hwv1alpha1.Duration("7d")), 1, false},
-		{nil, exitBadConfig, false},
-	} {
-		snap := fixture.Healthy()
-		snap.RS.Spec.TieredStorage = &hwv1alpha1.TieredStorageSpec{Backup: &hwv1alpha1.BackupSpec{Keep: c.keep}}
-		pod, err := specs.Pod(snap.RS, snap.Nodes[0], specs.Identity{}, "image")
-		if err != nil {
-			t.Fatal(err)
-		}
-		crashed := &corev1.ContainerStatus{State: corev1.ContainerState{Terminated: &corev1.ContainerStateTerminated{ExitCode: c.exit}}}
-		if got := pointsRemedy(pod, crashed); strings.Contains(got, "remove keep") != c.want {
-			t.Errorf("%+v: got %q", c, got)
-		}
-	}
-}

@@ -12,6 +12,7 @@ import (
 	"github.com/highwater-io/highwater/controllers/replicaset/internal/tls"
 	"github.com/highwater-io/highwater/controllers/report"
 	"github.com/highwater-io/highwater/pkg/ident"
+	"github.com/highwater-io/highwater/pkg/release"
 )
 
 // Events returns the events for the change from the stored status to next. Write them before the status: if the status
@@ -160,6 +161,9 @@ func operationEvents(in Input, after *hwv1alpha1.ReplicaSetStatus) (all []report
 		add(hwv1alpha1.EventRollStarted, "", "started a rolling update of nodes %s", findings.ListIDs(in.Outdated))
 	case before.Rollout != nil && after.Rollout == nil && !in.Hibernating:
 		add(hwv1alpha1.EventRollCompleted, "", "completed the rolling update after %s", in.Timestamp().Sub(before.Rollout.StartedAt.Time))
+	}
+	if was, is := before.FormatVersion(), after.FormatVersion(); was > 0 && is > was {
+		add(hwv1alpha1.EventUpgradeFinalized, "", "finalized the upgrade to %s; the nodes can no longer be rolled back", release.Version(is))
 	}
 	for _, node := range before.Nodes {
 		if _, stays := in.Node(node.ID); node.Removing && !stays && !in.ClusterID.IsZero() {

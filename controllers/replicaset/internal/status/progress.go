@@ -23,6 +23,8 @@ var progressOrder = []string{
 	hwv1alpha1.ReasonHibernating,
 	hwv1alpha1.ReasonVolumeTerminating,
 	hwv1alpha1.ReasonRouteNotAccepted,
+	hwv1alpha1.ReasonFullRestartRequired,
+	hwv1alpha1.ReasonRollbackRefused,
 	hwv1alpha1.ReasonRollPaused,
 	hwv1alpha1.ReasonRollStalled,
 	hwv1alpha1.ReasonPodStalled,

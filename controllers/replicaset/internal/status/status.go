@@ -12,6 +12,7 @@ import (
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
 	"github.com/highwater-io/highwater/controllers/cluster"
 	"github.com/highwater-io/highwater/controllers/replicaset/internal/brokerconfigs"
+	"github.com/highwater-io/highwater/controllers/replicaset/internal/features"
 	"github.com/highwater-io/highwater/controllers/replicaset/internal/findings"
 	"github.com/highwater-io/highwater/controllers/replicaset/internal/listeners"
 	"github.com/highwater-io/highwater/controllers/replicaset/internal/observed"
@@ -39,6 +40,7 @@ type Input struct {
 	Tiering    tiering.Result
 	Growth     volumes.Growth
 	Voters     voters.Step
+	Releases   features.Releases
 	// Guarded is nil if the settings were not compared.
 	Guarded *hwv1alpha1.GuardedStatus
 	// Hibernating is true while spec.hibernate is in force.
@@ -79,6 +81,7 @@ func Compute(in Input) hwv1alpha1.ReplicaSetStatus {
 		Nodes:              nodesOf(in),
 		Quorum:             quorumStatus(in),
 		Partitions:         before.Partitions,
+		Format:             features.Format(in.Snapshot, in.Releases),
 		Transactions:       in.Transactions(),
 		Queues:             new(in.Queues()),
 		ACLHostRanges:      in.ACLHostRanges(),

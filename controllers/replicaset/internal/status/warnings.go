@@ -32,7 +32,7 @@ func Warnings(in Input) []report.Event {
 	for _, p := range in.Notes.Progress {
 		switch p.Reason {
 		case hwv1alpha1.ReasonScaleDownBlocked, hwv1alpha1.ReasonRollStalled, hwv1alpha1.ReasonPodStalled, hwv1alpha1.ReasonNodeUnreachable,
-			hwv1alpha1.ReasonVolumeReplacementBlocked, hwv1alpha1.ReasonInvalidSpec:
+			hwv1alpha1.ReasonVolumeReplacementBlocked, hwv1alpha1.ReasonInvalidSpec, hwv1alpha1.ReasonRollbackRefused, hwv1alpha1.ReasonFullRestartRequired:
 			notApplied(p.Reason, "", p.Message)
 		case hwv1alpha1.ReasonOmissionHeld:
 			notApplied(p.Reason, p.Message, p.Message)

@@ -2,6 +2,7 @@ package features
 
 import (
 	"context"
+	"maps"
 	"slices"
 	"sync"
 	"time"
@@ -14,7 +15,7 @@ import (
 	"github.com/highwater-io/highwater/controllers/replicaset/internal/observed"
 	"github.com/highwater-io/highwater/controllers/specs"
 	"github.com/highwater-io/highwater/pkg/ident"
-	"github.com/highwater-io/highwater/pkg/metadata"
+	"github.com/highwater-io/highwater/pkg/release"
 )
 
 // queryTimeout bounds how long an unresponsive node can delay a reconciliation. A slow link adds queryRoundTrips, for
@@ -24,20 +25,20 @@ const (
 	queryRoundTrips = 4
 )
 
-// Support has the feature levels that each node supports. A node is absent if that is not known.
-type Support map[int32][]metadata.SupportedFeature
+// Releases has the release that each node runs. A node is absent if that is not known.
+type Releases map[int32]release.Version
 
-// Memory is what ReadSupport keeps between reconciliations. The zero value is ready for use.
+// Memory is what ReadReleases keeps between reconciliations. The zero value is ready for use.
 type Memory struct {
 	queries map[int32]*query
 }
 
 // query is the latest request to a node.
 type query struct {
-	process  process
-	at       time.Time
-	answered bool
-	features []metadata.SupportedFeature
+	process process
+	at      time.Time
+	// release is 0 until the node has responded.
+	release release.Version
 }
 
 // process identifies one run of a node's container. It includes readiness, so that a node that did not respond while it
@@ -59,41 +60,40 @@ func processOf(pod *corev1.Pod) (p process, running bool) {
 	return p, running || p.ready
 }
 
-// ReadSupport returns what the running nodes support, if the cluster has a feature or its spec requests one. Voters do
-// not register, so it queries them. A broker accepts no connection until it has registered.
-func ReadSupport(ctx context.Context, notes *findings.Log, memory *Memory, snap observed.Snapshot) Support {
-	inUse := enabled(snap) || snap.ACLHostRanges() || snap.Queues().Enabled
-	if snap.Features == nil || !inUse && len(pendingUpgrades(snap)) == 0 {
+// ReadReleases returns the releases of the running nodes. Voters do not register, so it queries them. A broker accepts no
+// connection until it has registered.
+func ReadReleases(ctx context.Context, notes *findings.Log, memory *Memory, snap observed.Snapshot) Releases {
+	if snap.Features == nil || !snap.KnowsFeatures() {
 		return nil
 	}
-	support, queries := Support{}, map[int32]*query{}
+	releases, queries := Releases{}, map[int32]*query{}
 	var requests sync.WaitGroup
 	for _, node := range snap.Nodes {
 		switch p, running := processOf(snap.Pods[node.ID]); {
 		case !running:
 		case node.Role.Votes():
 			q := memory.queries[node.ID]
-			if q == nil || q.process != p || !q.answered && snap.Now.Sub(q.at) >= findings.BlockedPoll {
+			if q == nil || q.process != p || q.release == 0 && snap.Now.Sub(q.at) >= findings.BlockedPoll {
 				q = &query{process: p, at: snap.Now}
 				requests.Go(func() { q.send(ctx, snap, node) })
 			}
 			queries[node.ID] = q
-		case p.ready && snap.State.Image != nil:
+		case p.ready && snap.Confirmed(): // Older metadata may have the registration of the pod's predecessor.
 			if broker, registered := snap.State.Image.Broker(ident.NodeID(node.ID)); registered && broker.Active() {
-				support[node.ID] = broker.Features
+				releases[node.ID] = release.Of(broker.Features)
 			}
 		}
 	}
 	requests.Wait()
 	memory.queries = queries
 	for id, q := range queries {
-		if q.answered {
-			support[id] = q.features
-		} else {
+		releases[id] = q.release
+		if q.release == 0 {
 			notes.RecheckAfter(findings.BlockedPoll)
 		}
 	}
-	return support
+	maps.DeleteFunc(releases, func(_ int32, v release.Version) bool { return v == 0 })
+	return releases
 }
 
 func (q *query) send(ctx context.Context, snap observed.Snapshot, node specs.Node) {
@@ -108,23 +108,26 @@ func (q *query) send(ctx context.Context, snap observed.Snapshot, node specs.Nod
 		log.FromContext(ctx).V(1).Info("failed to read a node's features", "node", node.ID, "error", err.Error())
 		return
 	}
-	q.answered, q.features = true, features
+	q.release = release.Of(features)
 }
 
-func highestVersion(features []metadata.SupportedFeature, name string) int32 {
-	if i := slices.IndexFunc(features, func(f metadata.SupportedFeature) bool { return f.Name == name }); i >= 0 {
-		return int32(features[i].MaxSupportedVersion)
-	}
-	return 0
-}
-
-// below lists the nodes that are known not to support a level, in ascending order.
-func (s Support) below(name string, version int32) (ids []int32) {
-	for id, features := range s {
-		if highestVersion(features, name) < version {
+// Before lists the nodes that are known to run an older release, in ascending order.
+func (r Releases) Before(version release.Version) (ids []int32) {
+	for id, runs := range r {
+		if runs < version {
 			ids = append(ids, id)
 		}
 	}
 	slices.Sort(ids)
+	return ids
+}
+
+// unknown lists the nodes whose release is not known.
+func (r Releases) unknown(snap observed.Snapshot) (ids []int32) {
+	for _, node := range snap.Nodes {
+		if r[node.ID] == 0 {
+			ids = append(ids, node.ID)
+		}
+	}
 	return ids
 }

@@ -1,0 +1,83 @@
+package controller
+
+import (
+	"strings"
+	"testing"
+
+	"github.com/twmb/franz-go/pkg/kerr"
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/highwater-io/highwater/pkg/kafka/deletedtopic"
+	"github.com/highwater-io/highwater/pkg/kafka/restoremark"
+	"github.com/highwater-io/highwater/pkg/metadata"
+	"github.com/highwater-io/highwater/pkg/release"
+)
+
+func (h *harness) setFormat(version release.Version, kind int8) (why string) {
+	_, why = h.update(featureRequest(metadata.FeatureFormat, int16(version), kind))
+	return why
+}
+
+func (h *harness) finalizeUpgrade() {
+	h.t.Helper()
+	if why := h.setFormat(release.Current, upgrade); release.Finalized(h.committed) != release.Current {
+		h.t.Fatalf("the upgrade is not finalized: %s", why)
+	}
+}
+
+func TestFinalizingAndThePreviousReleaseExcludeEachOther(t *testing.T) {
+	previous := func(incarnation byte) *kmsg.BrokerRegistrationRequest {
+		r := registration(1, incarnation)
+		r.Features = r.Features[:len(r.Features)-1]
+		return r
+	}
+	h := newHarness(t, testConfig())
+	h.start(0)
+	h.register(previous(1))
+	if why := h.setFormat(release.Current, upgrade); !strings.Contains(why, "Broker 1 does not support") {
+		t.Errorf("finalizing with an old broker: %q", why)
+	}
+
+	h = newHarness(t, testConfig())
+	h.start(0)
+	h.finalizeUpgrade()
+	if code := h.register(previous(1)).ErrorCode; code != kerr.UnsupportedVersion.Code {
+		t.Errorf("an old broker's registration got %s", name(code))
+	}
+	if why := h.setFormat(0, safeDowngrade); !strings.Contains(why, "unsafe downgrade") {
+		t.Errorf("a safe downgrade: %q", why)
+	}
+}
+
+func TestDeletedTopicsAreKeptOnlyOnceTheUpgradeIsFinalized(t *testing.T) {
+	cfg := testConfig()
+	cfg.WallMillis = func() int64 { return 1 }
+	h := newHarness(t, cfg)
+	h.start(0)
+	for want, topic := range []string{"before", "after"} {
+		h.create(topic, []int32{0})
+		h.take(h.c.DeleteTopics(h.now, &kmsg.DeleteTopicsRequest{TopicNames: []string{topic}}))
+		if kept := deletedtopic.Named(h.committed, topic); len(kept) != want {
+			t.Errorf("the metadata keeps %v of the topic deleted %s finalizing", kept, topic)
+		}
+		h.finalizeUpgrade()
+	}
+}
+
+func TestRestoreOfARestoredTopicWaitsForFinalizing(t *testing.T) {
+	h := newRestoreHarness(t, func(cfg *Config) { cfg.WallMillis = func() int64 { return 40 } })
+	backup, err := NewBackup(sourceImage(t, sourceTopic("a", 1)...), sourceClusterID, 10)
+	if err != nil {
+		t.Fatal(err)
+	}
+	h.restore(backup.WithSource(restoremark.Source{AtMs: 10, StartedAtMs: 20}))
+	h.setFormat(0, unsafeDowngrade)
+	request, source := h.requestRestore("b", "a", nil), restoremark.Source{AtMs: 30, StartedAtMs: 40}
+	if err := h.restoreTopic(request, h.committed, source); err == nil || !strings.Contains(err.Error(), "spec.formatVersion to 5") {
+		t.Fatalf("before finalizing: %v", err)
+	}
+	h.finalizeUpgrade()
+	if err := h.restoreTopic(request, h.committed, source); err != nil {
+		t.Fatal(err)
+	}
+}

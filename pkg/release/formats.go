@@ -1,0 +1,85 @@
+package release
+
+import (
+	"slices"
+
+	"github.com/highwater-io/highwater/pkg/metadata"
+	"github.com/highwater-io/highwater/pkg/share"
+)
+
+// Format is a kind of stored data.
+type Format struct {
+	// Name is the format's row in docs/upgrading.md.
+	Name string
+	// Since is the release that introduced it.
+	Since Version
+	// Feature must be at Level before nodes write the format. It is empty if that needs no permission, because the release
+	// before Since ignores the format without losing or exposing records, or can no longer be rolled back to.
+	Feature string
+	Level   int16
+	// Field is the field of a ReplicaSet that enables this format alone.
+	Field string
+	// Lowerable means that Field also disables the feature, and the data stays for when it is enabled again.
+	Lowerable bool
+}
+
+// Enabled reports whether nodes may write the format.
+func (f Format) Enabled(image *metadata.Image) bool { return image.Feature(f.Feature) >= f.Level }
+
+// The formats that a field of the spec enables.
+var (
+	Transactions = Format{
+		Name: "Transactions", Since: 3, Feature: metadata.FeatureTransaction, Level: 2, Field: "spec.transactions.version",
+	}
+	ACLHostRanges = Format{
+		Name: "ACLs for host ranges", Since: 4, Feature: metadata.FeatureACL, Level: 1, Field: "spec.authorization.hostRanges",
+	}
+	Queues = Format{
+		Name: "Queues", Since: 4, Feature: share.Feature, Level: share.Level, Field: "spec.queues.enabled", Lowerable: true,
+	}
+)
+
+// The formats that finalizing an upgrade enables.
+var (
+	// DeletedTopics waits because 0.4.0 deletes the kept replicas and their groups' offsets.
+	DeletedTopics = afterFinalizing("Deleted topics in their grace period", 5)
+	// InheritedPauses waits because 0.4.0 extends a topic's retention only by its last restore.
+	InheritedPauses = afterFinalizing("Retention across a chain of restores", 5)
+	// ShareUpdates waits because 0.4.0 loads only the snapshots.
+	ShareUpdates = afterFinalizing("Incremental updates of a queue's state", 5)
+)
+
+// Formats lists every stored format, in the order of the releases.
+var Formats = []Format{
+	{Name: "Partition logs and the metadata log", Since: 1},
+	{Name: "Groups, credentials, ACLs and quotas", Since: 2},
+	{Name: "Buckets, Mirrors and the flush journal", Since: 3},
+	Transactions,
+	{Name: "Restore points", Since: 4},
+	ACLHostRanges,
+	Queues,
+	{Name: "Tenants' limits and marks of retained topics", Since: 5},
+	{Name: "Typed losses of a restore", Since: 5},
+	{Name: "Reports of corrupt objects", Since: 5},
+	{Name: "Restored credentials that wait for their User", Since: 5},
+	DeletedTopics,
+	InheritedPauses,
+	ShareUpdates,
+}
+
+func afterFinalizing(name string, since Version) Format {
+	return Format{Name: name, Since: since, Feature: metadata.FeatureFormat, Level: int16(since)}
+}
+
+// Optional returns the formats that have a Field.
+func Optional() []Format {
+	return slices.DeleteFunc(slices.Clone(Formats), func(f Format) bool { return f.Field == "" })
+}
+
+// ByFeature returns the format among Optional that has a feature, or the zero value.
+func ByFeature(name string) Format {
+	if i := slices.IndexFunc(Formats, func(f Format) bool { return f.Field != "" && f.Feature == name }); i >= 0 {
+		return Formats[i]
+	}
+	return Format{}
+}

@@ -1,0 +1,50 @@
+// Package release lists what each release of Highwater stores, and decides when a cluster may store it.
+// docs/adr/0058-finalizing-an-upgrade.md gives the reasons.
+//
+// A cluster has a format version: the oldest release that can run it. It is the level of metadata.FeatureFormat, as
+// Kafka's is that of metadata.version (KIP-778). An upgrade goes through these states:
+//
+//  1. Some or all nodes run the Current release, and the format version is the Previous one. Nodes write nothing that
+//     the Previous release would misread or drop, so a rollback is only a restart with its binary.
+//  2. The upgrade is finalized: the level is raised, which the controller allows only if every broker supports it.
+//     Nodes now write the Current formats, and the controller rejects the registration of an older broker.
+//
+// For example, 0.4.0 skips the updates of a queue's state, and would deliver acknowledged records again. A coordinator
+// of 0.5.0 therefore writes whole snapshots until ShareUpdates.Enabled is true.
+//
+// Every release reads the formats of all earlier ones, whatever the format version is.
+package release
+
+import (
+	"fmt"
+
+	"github.com/highwater-io/highwater/pkg/metadata"
+)
+
+// Version identifies a release and its formats: 5 is release 0.5.0. It is 0 if it is unknown.
+type Version int16
+
+// A rolling upgrade or rollback is possible only between these releases.
+const (
+	Current  Version = 5
+	Previous         = Current - 1
+)
+
+func (v Version) String() string { return fmt.Sprintf("0.%d.0", int16(v)) }
+
+// Finalized returns a cluster's format version. Releases up to 0.4.0 stored none.
+func Finalized(image *metadata.Image) Version {
+	return max(Version(image.Feature(metadata.FeatureFormat)), Previous)
+}
+
+// Of returns the release of a node that reports these features, or 0 if it reports none. Releases up to 0.4.0 do not
+// report theirs, so the result is the latest one that has introduced any of the features, and at least 0.1.0.
+func Of(supported []metadata.SupportedFeature) (v Version) {
+	for _, s := range supported {
+		if s.Name == metadata.FeatureFormat {
+			return Version(s.MaxSupportedVersion)
+		}
+		v = max(v, 1, ByFeature(s.Name).Since)
+	}
+	return v
+}

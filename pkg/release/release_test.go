@@ -1,0 +1,64 @@
+package release_test
+
+import (
+	"fmt"
+	"os"
+	"strings"
+	"testing"
+
+	"github.com/highwater-io/highwater/pkg/metadata"
+	"github.com/highwater-io/highwater/pkg/quorum/controller"
+	"github.com/highwater-io/highwater/pkg/release"
+	"github.com/highwater-io/highwater/pkg/share"
+)
+
+func TestFeaturesIdentifyARelease(t *testing.T) {
+	features := func(names ...string) (supported []metadata.SupportedFeature) {
+		for _, name := range names {
+			supported = append(supported, metadata.SupportedFeature{Name: name, MaxSupportedVersion: 1})
+		}
+		return supported
+	}
+	for want, supported := range map[release.Version][]metadata.SupportedFeature{
+		0:               nil,
+		1:               features(metadata.FeatureELR, metadata.FeatureMetadataVersion),
+		3:               features(metadata.FeatureMetadataVersion, metadata.FeatureTransaction),
+		4:               features(metadata.FeatureACL, share.Feature, metadata.FeatureTransaction),
+		release.Current: controller.SupportedFeatures(),
+	} {
+		if got := release.Of(supported); got != want {
+			t.Errorf("%v identify release %s, want %s", supported, got, want)
+		}
+	}
+}
+
+func read(t *testing.T, path string) string {
+	t.Helper()
+	content, err := os.ReadFile(path)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return string(content)
+}
+
+func TestTheUpgradeGuideListsEveryFormat(t *testing.T) {
+	guide := read(t, "../../docs/upgrading.md")
+	for _, f := range release.Formats {
+		written := "Always"
+		if f.Field != "" {
+			written = "With `" + f.Field + "`"
+		} else if f.Feature != "" {
+			written = "Once finalized"
+		}
+		if row := fmt.Sprintf("| %s | %s | %s", f.Name, f.Since, written); !strings.Contains(guide, row) {
+			t.Errorf("docs/upgrading.md has no row that begins with %q", row)
+		}
+	}
+}
+
+func TestThePreviousReleaseIsTheLastOneRecorded(t *testing.T) {
+	lines := strings.Split(strings.TrimSpace(read(t, "../../hack/releases.txt")), "\n")
+	if last, _, _ := strings.Cut(lines[len(lines)-1], " "); !strings.HasPrefix(last, fmt.Sprintf("0.%d.", release.Previous)) {
+		t.Errorf("hack/releases.txt ends with %s, but the previous release is %s; update release.Current", last, release.Previous)
+	}
+}
