@@ -157,20 +157,6 @@ var _ = Describe("Deleting a PVC", func() {
 	})
 })
 
-var _ = Describe("A connection without Maintenance", func() {
-	It("lets the operator replace a PVC when no election is needed", func(ctx SpecContext) {
-		f := newFixture(ctx)
-		clusters.omitMaintenance(f.namespace)
-		f.start(ctx, nil)
-		f.topic("a", []int32{0, 1, 2})
-		old, release := directoryOf(f.claim(ctx, 1)), f.deleteClaim(ctx, 1)
-		f.eventuallyGone(ctx, "logs-1")
-		release()
-		f.awaitNewPod(ctx, 1)
-		Expect(directoryOf(f.claim(ctx, 1))).NotTo(Equal(old))
-	})
-})
-
 // supersedeRecovery lets the old majority return while a voter recovers the quorum, and then lose its leader again.
 func (f *fixture) supersedeRecovery(ctx context.Context, mode hwv1alpha1.QuorumMode, voter int32) {
 	GinkgoHelper()

@@ -142,13 +142,11 @@ func applyRBAC() {
 }
 
 // clusters gives each namespace a cluster of its own.
-var clusters = &farm{all: map[string]*clustertest.Cluster{}, basic: map[string]bool{}}
+var clusters = &farm{all: map[string]*clustertest.Cluster{}}
 
 type farm struct {
 	mu  sync.Mutex
 	all map[string]*clustertest.Cluster
-	// basic has the namespaces whose connections do not implement cluster.Maintenance.
-	basic map[string]bool
 	// registry receives the changes of all clusters. It is known once the operator has opened a connection.
 	registry func(cluster.Change)
 }
@@ -167,16 +165,7 @@ func (f *farm) open(target cluster.Target, notify func(cluster.Change)) cluster.
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	f.registry = notify
-	if f.basic[target.ReplicaSet.Namespace] {
-		return struct{ cluster.Connection }{connection}
-	}
 	return connection
-}
-
-func (f *farm) omitMaintenance(namespace string) {
-	f.mu.Lock()
-	defer f.mu.Unlock()
-	f.basic[namespace] = true
 }
 
 // notify announces a change to the operator, even if it has no connection to that cluster.

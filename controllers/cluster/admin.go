@@ -11,6 +11,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/highwater-io/highwater/pkg/ident"
+	"github.com/highwater-io/highwater/pkg/kafka/backupmark"
 	"github.com/highwater-io/highwater/pkg/metadata"
 )
 
@@ -49,6 +50,8 @@ type QuorumState struct {
 // Admin changes a cluster. Every call is bounded by AdminTimeout and safe to repeat. Its errors are RefusedError when
 // the controller said no, and anything else when it is not known what came of the call.
 type Admin interface {
+	Access
+
 	// CreateTopic makes a topic. That it exists already is a RefusedError with kerr.TopicAlreadyExists.
 	CreateTopic(ctx context.Context, topic NewTopic) error
 	// GrowTopic gives a topic count partitions in all; assignments, when not empty, has the replicas of the new ones.
@@ -61,6 +64,12 @@ type Admin interface {
 	AlterTopicConfig(ctx context.Context, topic string, set map[string]string, remove []string) error
 	// AlterClusterConfig sets keys for all topics that don't set them, of those that metadata may set so.
 	AlterClusterConfig(ctx context.Context, set map[string]string) error
+	// AlterBrokerConfigs makes all of the changes to the cluster default, or none.
+	AlterBrokerConfigs(ctx context.Context, set map[string]string, remove []string) error
+	// AlterBackupMarks makes all of the changes, or none.
+	AlterBackupMarks(ctx context.Context, changes backupmark.Changes) error
+	// AlterMarks sends a request of package retainmark or tenantlimit. A controller of 0.4.0 returns a RefusedError.
+	AlterMarks(ctx context.Context, request *kmsg.IncrementalAlterConfigsRequest) error
 	// DeleteTopic deletes a topic by id. That it is gone already is no error.
 	DeleteTopic(ctx context.Context, id ident.UUID) error
 	// Quorum describes the metadata quorum.

@@ -8,7 +8,7 @@ import (
 	"github.com/highwater-io/highwater/pkg/metadata"
 )
 
-// Features has the calls for feature levels (KIP-584). A Connection may implement it.
+// Features has the calls for feature levels (KIP-584).
 type Features interface {
 	// SupportedFeatures returns the levels that the node at address supports. The metadata has those of registered
 	// brokers, but not those of voters.

@@ -33,14 +33,11 @@ type Maintenance interface {
 	// Unregister removes a broker's registration. A broker that is not registered is not an error.
 	Unregister(ctx context.Context, broker ident.NodeID) error
 	// PartitionBytes returns the size of the largest replica of each partition on the active brokers. It fails if any
-	// of them does not respond, with ErrSizesUnsupported if one is too old to report sizes.
+	// of them does not respond. A simulation that does not know the sizes returns nil.
 	PartitionBytes(ctx context.Context) (map[PartitionRef]int64, error)
-}
-
-// MaintenanceOf returns the Maintenance of a connection, or false if the connection does not implement it.
-func MaintenanceOf(c Connection) (Maintenance, bool) {
-	m, ok := c.(Maintenance)
-	return m, ok
+	// TailBytes returns how much a new replica of each tiered partition would copy. It omits the partitions whose leaders
+	// do not respond within AdminTimeout, and sends no request if no topic is tiered.
+	TailBytes(ctx context.Context) map[PartitionRef]int64
 }
 
 // The election types of ElectLeaders (KIP-460).

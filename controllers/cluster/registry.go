@@ -11,6 +11,9 @@ import (
 
 // Connection is the connection to one cluster. It is safe for concurrent use.
 type Connection interface {
+	Features
+	Maintenance
+
 	// State returns what is known now; it does not wait.
 	State() State
 	// Admin returns how to change the cluster.

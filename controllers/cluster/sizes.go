@@ -16,9 +16,6 @@ import (
 	"github.com/highwater-io/highwater/pkg/metadata"
 )
 
-// ErrSizesUnsupported means that a broker runs a version without the DescribeLogDirs API.
-var ErrSizesUnsupported = errors.New("the broker does not report partition sizes; upgrade its image")
-
 func (l *live) PartitionBytes(ctx context.Context) (map[PartitionRef]int64, error) {
 	image := l.State().Image
 	if image == nil {
@@ -71,9 +68,6 @@ func describeLogDirs(ctx context.Context, dialer *wire.Dialer, broker *metadata.
 	}
 	defer conn.Close()
 	body, err := conn.Request(ctx, kmsg.NewPtrDescribeLogDirsRequest()) // Null topics select all partitions.
-	if errors.Is(err, wire.ErrNotServed) {
-		return nil, ErrSizesUnsupported
-	}
 	if err != nil {
 		return nil, err
 	}

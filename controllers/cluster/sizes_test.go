@@ -69,7 +69,7 @@ func TestPartitionBytesIsTheLargestReplicaOnActiveBrokers(t *testing.T) {
 
 func TestPartitionBytesNamesTheBrokerThatFails(t *testing.T) {
 	for want, response := range map[error]*kmsg.DescribeLogDirsResponse{
-		ErrSizesUnsupported:             nil,
+		wire.ErrNotServed:               nil,
 		kerr.ClusterAuthorizationFailed: {ErrorCode: kerr.ClusterAuthorizationFailed.Code},
 	} {
 		got, err := partitionBytes(t.Context(), &wire.Dialer{}, []*metadata.Broker{sizedBroker(t, 0, ordersSized(1)), sizedBroker(t, 7, response)})

@@ -11,13 +11,6 @@ import (
 	"github.com/highwater-io/highwater/pkg/nodeapi"
 )
 
-// Tails measures tiered partitions. A Connection may implement it.
-type Tails interface {
-	// TailBytes returns how much a new replica of each tiered partition would copy. It omits the partitions whose leaders
-	// do not respond within AdminTimeout, and sends no request if no topic is tiered.
-	TailBytes(ctx context.Context) map[PartitionRef]int64
-}
-
 func (l *live) TailBytes(ctx context.Context) map[PartitionRef]int64 {
 	image := l.State().Image
 	if image == nil {

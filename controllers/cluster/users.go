@@ -27,12 +27,6 @@ type Access interface {
 	AlterUserQuotas(ctx context.Context, user string, set map[string]float64, remove []string) error
 }
 
-// AccessOf returns the Access of a connection, or false if its Admin does not implement it.
-func AccessOf(c Connection) (Access, bool) {
-	a, ok := c.Admin().(Access)
-	return a, ok
-}
-
 // maxACLsPerRequest keeps a request within one metadata batch, and bounds the time that the controller spends on it.
 const maxACLsPerRequest = 200
 

@@ -16,8 +16,6 @@ import (
 	"github.com/highwater-io/highwater/pkg/metadata"
 )
 
-var _ cluster.Access = admin{}
-
 // Image returns the committed metadata.
 func (c *Cluster) Image() *metadata.Image {
 	c.mu.Lock()

@@ -5,6 +5,10 @@ import (
 	"maps"
 	"slices"
 
+	"github.com/twmb/franz-go/pkg/kerr"
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/highwater-io/highwater/controllers/cluster"
 	"github.com/highwater-io/highwater/pkg/kafka/backupmark"
 	"github.com/highwater-io/highwater/pkg/kafka/restoremark"
 	"github.com/highwater-io/highwater/pkg/metadata"
@@ -19,6 +23,11 @@ func (a admin) AlterBackupMarks(_ context.Context, changes backupmark.Changes) e
 	a.mu.Unlock()
 	a.Commit(records...)
 	return nil
+}
+
+// AlterMarks responds as a controller of 0.4.0 does. Only nodes act on these marks.
+func (a admin) AlterMarks(context.Context, *kmsg.IncrementalAlterConfigsRequest) error {
+	return &cluster.RefusedError{Code: kerr.InvalidRequest}
 }
 
 // TopicRestore returns the stored request for a topic.

@@ -4,11 +4,8 @@ import (
 	"context"
 	"fmt"
 
-	"github.com/highwater-io/highwater/controllers/cluster"
 	"github.com/highwater-io/highwater/pkg/metadata"
 )
-
-var _ cluster.Features = (*connection)(nil)
 
 // SetSupportedFeatures sets what the node at address reports. A node without a call does not respond.
 func (c *Cluster) SetSupportedFeatures(address string, features ...metadata.SupportedFeature) {

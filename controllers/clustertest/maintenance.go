@@ -101,6 +101,9 @@ func (k *connection) PartitionBytes(context.Context) (map[cluster.PartitionRef]i
 	return maps.Clone(c.sizes), nil
 }
 
+// TailBytes knows no tails, so a new replica of a tiered partition copies all of it.
+func (k *connection) TailBytes(context.Context) map[cluster.PartitionRef]int64 { return nil }
+
 // SetPartitionBytes sets the sizes that PartitionBytes returns.
 func (c *Cluster) SetPartitionBytes(sizes map[cluster.PartitionRef]int64) {
 	c.mu.Lock()

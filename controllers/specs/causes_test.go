@@ -39,7 +39,7 @@ func TestRestartCausesNameWhatMakesAPodOutdated(t *testing.T) {
 			t.Fatal(err)
 		}
 		got := RestartCauses(before, NodeOf(before, test.node.ID, pod), after, test.node)
-		if upToDate := UpToDate(after, test.node, Identity{}, pod); !slices.Equal(got, test.want) || upToDate != (got == nil) {
+		if upToDate := UpToDate(after, test.node, pod); !slices.Equal(got, test.want) || upToDate != (got == nil) {
 			t.Errorf("node %d: causes %q, want %q; up to date: %t", test.node.ID, got, test.want, upToDate)
 		}
 	}

@@ -121,29 +121,6 @@ func ClaimMismatches(rs *hwv1alpha1.ReplicaSet, node Node, claim *corev1.Persist
 	return wanted.Cmp(ClaimCapacity(claim)) < 0 || !ClaimHasClass(rs, node, claim)
 }
 
-// SetClaimOwner gives the claim the owner that the retention wants, or none, and says whether that changed it.
-//
-// Deprecated: Use BindClaim. The garbage collector follows an owner reference even if the retention has since changed
-// to Retain.
-func SetClaimOwner(rs *hwv1alpha1.ReplicaSet, claim *corev1.PersistentVolumeClaim) (changed bool) {
-	wanted := rs.Spec.Storage.Retention != nil && *rs.Spec.Storage.Retention == hwv1alpha1.VolumesDelete
-	if wanted == IsOwner(rs, claim) {
-		return false
-	}
-	if wanted {
-		claim.OwnerReferences = append(claim.OwnerReferences, ownerReference(rs))
-		return true
-	}
-	var others []metav1.OwnerReference
-	for _, ref := range claim.OwnerReferences {
-		if ref.UID != rs.UID {
-			others = append(others, ref)
-		}
-	}
-	claim.OwnerReferences = others
-	return true
-}
-
 // ClaimIdentity reads what Claim wrote. It is false for a claim that is not of this ReplicaSet, or whose identity
 // can't be read.
 func ClaimIdentity(rs *hwv1alpha1.ReplicaSet, claim *corev1.PersistentVolumeClaim) (Identity, bool) {

@@ -2,9 +2,7 @@ package specs
 
 import (
 	"cmp"
-	"encoding/json"
 	"fmt"
-	"maps"
 	"slices"
 	"strconv"
 	"strings"
@@ -14,10 +12,6 @@ import (
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
 	"github.com/highwater-io/highwater/pkg/nodeapi"
 )
-
-// AnnotationListeners records, on a broker's pod, the listeners that it serves. A pod without it has the default one.
-// It is for a rollback to release 0.3.0 or earlier. Because it can be edited, ServedListeners does not read it.
-const AnnotationListeners = labelPrefix + "listeners"
 
 const clientListenerFlag = "--client-listener="
 
@@ -129,15 +123,6 @@ func customListeners(rs *hwv1alpha1.ReplicaSet, node Node) []ServedListener {
 	}
 	slices.SortFunc(served, func(a, b ServedListener) int { return cmp.Compare(a.Port, b.Port) })
 	return served
-}
-
-// recordListeners adds the listeners to the metadata of a new pod.
-func recordListeners(rs *hwv1alpha1.ReplicaSet, node Node, pod *corev1.Pod) {
-	if served := customListeners(rs, node); served != nil {
-		content, _ := json.Marshal(served) // The type has no values that fail to encode.
-		pod.Annotations[AnnotationListeners] = string(content)
-		maps.Copy(pod.Labels, listenerLabels(pod))
-	}
 }
 
 // listenerLabels returns the labels by which the Services of external listeners select a pod.

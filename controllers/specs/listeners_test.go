@@ -84,7 +84,7 @@ func TestOnlyWhatAPodServesRestartsIt(t *testing.T) {
 		{base, strings.Replace(base, "Plain, ", "", 1), true},
 	} {
 		before, after := with(t, set(nil), "listeners: ["+c.before+"]"), with(t, set(nil), "listeners: ["+c.after+"]")
-		restarts := !specs.UpToDate(after, nodeOf(after, 0), identity(0, true), pod(t, before, 0, true))
+		restarts := !specs.UpToDate(after, nodeOf(after, 0), pod(t, before, 0, true))
 		causes := specs.RestartCauses(before, nodeOf(before, 0), after, nodeOf(after, 0))
 		if restarts != c.restarts || slices.Contains(causes, "spec.listeners") != c.restarts {
 			t.Errorf("%s to %s: restarts %t, causes %v", c.before, c.after, restarts, causes)
@@ -109,7 +109,7 @@ func TestExternalServicesSelectOnlyPodsWithTheExternalListener(t *testing.T) {
 	rs := with(t, set(nil), "listeners: [{name: a, port: 9096, type: NodePort, tls: true}]")
 	repaired := pod(t, rs, 1, true)
 	clear(repaired.Labels)
-	specs.Repair(rs, nodeOf(rs, 1), identity(1, true), repaired)
+	specs.Repair(rs, nodeOf(rs, 1), repaired)
 	for id, want := range map[int32]string{0: "[true false false false]", 1: "[false true false false]", specs.Bootstrap: "[true true false false]"} {
 		selector := labels.SelectorFromSet(specs.ExternalService(rs, rs.Spec.DeclaredListeners()[0], id).Spec.Selector)
 		var got []bool

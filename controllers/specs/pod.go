@@ -73,7 +73,7 @@ func (d Defaults) Pod(rs *hwv1alpha1.ReplicaSet, node Node, identity Identity) (
 	if hasRack(rs, node) {
 		pod.Annotations[AnnotationRackKey] = rackKey(rs)
 	}
-	recordListeners(rs, node, pod)
+	maps.Copy(pod.Labels, listenerLabels(pod))
 	if err := addTiering(rs, pod); err != nil {
 		return nil, err
 	}

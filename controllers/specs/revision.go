@@ -18,17 +18,17 @@ import (
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
 )
 
-// revisionPrefix distinguishes a revision from a legacy one, which has only hexadecimal digits.
+// revisionPrefix is part of the revisions that existing pods have.
 const revisionPrefix = "v2-"
 
 // UpToDate reports whether the pod was created from the current spec and has had the requested restart. It compares
 // annotations, so neither the operator's defaults nor changes made by admission affect the result.
-func UpToDate(rs *hwv1alpha1.ReplicaSet, node Node, identity Identity, pod *corev1.Pod) bool {
+func UpToDate(rs *hwv1alpha1.ReplicaSet, node Node, pod *corev1.Pod) bool {
 	if RestartRequested(rs, pod) || !restoreUpToDate(rs, pod) {
 		return false
 	}
 	wanted, err := revision(rs, node)
-	return err == nil && (pod.Annotations[AnnotationRevision] == wanted || hasLegacyRevision(rs, node, identity, pod))
+	return err == nil && pod.Annotations[AnnotationRevision] == wanted
 }
 
 // RestartRequested reports whether the pod has yet to be restarted for spec.restartedAt.
@@ -37,9 +37,8 @@ func RestartRequested(rs *hwv1alpha1.ReplicaSet, pod *corev1.Pod) bool {
 	return at != "" && at != pod.Annotations[AnnotationRestartedAt]
 }
 
-// Repair restores the operator's labels on a pod of rs and converts a legacy revision that matches the spec. It keeps the
-// role label, which describes the running process.
-func Repair(rs *hwv1alpha1.ReplicaSet, node Node, identity Identity, pod *corev1.Pod) (changed bool) {
+// Repair restores the operator's labels on a pod of rs. It keeps the role label, which describes the running process.
+func Repair(rs *hwv1alpha1.ReplicaSet, node Node, pod *corev1.Pod) (changed bool) {
 	labels := operatorLabels(rs, node)
 	maps.Copy(labels, listenerLabels(pod))
 	delete(labels, LabelRole)
@@ -47,12 +46,6 @@ func Repair(rs *hwv1alpha1.ReplicaSet, node Node, identity Identity, pod *corev1
 	for key, value := range labels {
 		if pod.Labels[key] != value {
 			metav1.SetMetaDataLabel(&pod.ObjectMeta, key, value)
-			changed = true
-		}
-	}
-	if hasLegacyRevision(rs, node, identity, pod) {
-		if converted, err := revision(rs, node); err == nil {
-			pod.Annotations[AnnotationRevision] = converted
 			changed = true
 		}
 	}

@@ -2,8 +2,6 @@ package specs_test
 
 import (
 	"maps"
-	"os"
-	"path/filepath"
 	"strings"
 	"testing"
 
@@ -30,11 +28,11 @@ func nodeOf(rs *hwv1alpha1.ReplicaSet, id int32) specs.Node {
 }
 
 func upToDate(rs *hwv1alpha1.ReplicaSet, id int32, p *corev1.Pod) bool {
-	return specs.UpToDate(rs, nodeOf(rs, id), identity(id, true), p)
+	return specs.UpToDate(rs, nodeOf(rs, id), p)
 }
 
 func repair(rs *hwv1alpha1.ReplicaSet, id int32, p *corev1.Pod) bool {
-	return specs.Repair(rs, nodeOf(rs, id), identity(id, true), p)
+	return specs.Repair(rs, nodeOf(rs, id), p)
 }
 
 const allSettings = `rack: {topologyKey: example.com/rack}, restartedAt: "2026-01-31T12:00:00Z", quorum: {resources: {limits: {cpu: 1}}}, pods: {
@@ -147,51 +145,6 @@ func admit(p *corev1.Pod) {
 	p.Spec.Containers[0].Image = "mirror.example/cache/" + p.Spec.Containers[0].Image + "@sha256:00"
 	p.Spec.Containers[0].Resources.Limits = p.Spec.Containers[0].Resources.Requests
 	p.Spec.Containers = append([]corev1.Container{{Name: "proxy", Image: "proxy"}}, p.Spec.Containers...)
-}
-
-// The files in testdata/ca84b2f are pods as that commit built them. They are never regenerated.
-func TestLegacyPodsAreUpToDateUntilTheSpecChanges(t *testing.T) {
-	for file, c := range map[string]struct {
-		rs *hwv1alpha1.ReplicaSet
-		id int32
-	}{"pod-data": {set(nil), 0}, "pod-data-full": {set(full), 2}, "pod-voter": {set(nil), 1000}, "pod-combined": {set(combined), 1}} {
-		t.Run(file, func(t *testing.T) {
-			text, err := os.ReadFile(filepath.Join("testdata", "ca84b2f", file+".yaml"))
-			if err != nil {
-				t.Fatal(err)
-			}
-			legacy := &corev1.Pod{}
-			if err := yaml.UnmarshalStrict(text, legacy); err != nil {
-				t.Fatal(err)
-			}
-			admitted := legacy.DeepCopy()
-			admit(admitted)
-			if !upToDate(c.rs, c.id, legacy) || !upToDate(c.rs, c.id, admitted) {
-				t.Fatal("upgrading the operator outdates the pod")
-			}
-			for _, fields := range []string{
-				"image: other", "resources: {limits: {cpu: 3}}", "pods: {labels: {new: a}}", "pods: {nodeSelector: {new: a}}",
-				"rack: {topologyKey: a}", "pods: {priorityClassName: a}", "restartedAt: '2026-01-31T12:00:00Z'",
-			} {
-				changed, p := with(t, c.rs, fields), legacy.DeepCopy()
-				before := upToDate(changed, c.id, p)
-				repair(changed, c.id, p)
-				if before || upToDate(changed, c.id, p) || !upToDate(c.rs, c.id, p) {
-					t.Errorf("{%s} must outdate the pod until it is reverted", fields)
-				}
-			}
-			current := pod(t, c.rs, c.id, true)
-			if !repair(c.rs, c.id, legacy) || repair(c.rs, c.id, legacy) {
-				t.Error("Repair must change the pod exactly once")
-			}
-			if got, want := legacy.Annotations[specs.AnnotationRevision], current.Annotations[specs.AnnotationRevision]; got != want {
-				t.Errorf("revision %s, want %s", got, want)
-			}
-			if diff := cmp.Diff(current.Labels, legacy.Labels); diff != "" {
-				t.Error(diff)
-			}
-		})
-	}
 }
 
 func TestRepairRestoresLabelsButKeepsTheRunningRole(t *testing.T) {

@@ -238,9 +238,7 @@ func TestBindClaimDropsTheOwnerAndKeepsUserOptions(t *testing.T) {
 	rs := set(full)
 	claim := &corev1.PersistentVolumeClaim{}
 	claim.Annotations = map[string]string{syncOptions: "Replace=false, Prune=confirm"}
-	if !specs.SetClaimOwner(rs, claim) || !specs.IsOwner(rs, claim) {
-		t.Fatal("SetClaimOwner set no owner under Delete")
-	}
+	claim.OwnerReferences = specs.ChildMeta(rs, "data").OwnerReferences // As 0.1.0 set them.
 	for range 2 {
 		specs.BindClaim(rs, claim)
 		if got, want := claim.Annotations[syncOptions], "Replace=false, Prune=confirm,Delete=false"; got != want || len(claim.OwnerReferences) > 0 {

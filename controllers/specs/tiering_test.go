@@ -106,7 +106,7 @@ func TestARestoreRestartsPodsOnlyWhileTheyCanActOnIt(t *testing.T) {
 		before := rs.DeepCopy()
 		test.edit(rs)
 		causes := RestartCauses(before, tieredVoter, rs, tieredVoter)
-		if UpToDate(rs, tieredVoter, Identity{}, pod) == test.restarts || (causes != nil) != test.restarts {
+		if UpToDate(rs, tieredVoter, pod) == test.restarts || (causes != nil) != test.restarts {
 			t.Errorf("%s: the causes are %v, want a restart: %t", name, causes, test.restarts)
 		}
 	}
@@ -140,7 +140,7 @@ func TestDefaultKeepRestartsNoPodAndLeavesTheFlagToOldReleases(t *testing.T) {
 		t.Errorf("the revision covers %+v, want %+v", got, as040)
 	}
 	rs.Spec.TieredStorage.Backup.Keep = new(hwv1alpha1.KeepNone)
-	if UpToDate(rs, tieredVoter, Identity{}, pod) {
+	if UpToDate(rs, tieredVoter, pod) {
 		t.Error("None restarts no pod")
 	}
 	if pod, flag = tieredPod(t, rs); flag.BackupKeepMillis != 0 || slices.Contains(pod.Spec.Containers[0].Env, variable) {

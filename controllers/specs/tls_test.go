@@ -58,7 +58,7 @@ func TestPodsGetTheFlagsOfTheirStage(t *testing.T) {
 		if got := strings.Join(pod.Spec.Containers[0].Command[len(plain.Spec.Containers[0].Command):], " "); got != want || StageOf(pod) != stage {
 			t.Errorf("%s: got the flags %q and the stage %s; want %q", stage, got, StageOf(pod), want)
 		}
-		if got := UpToDate(rs, node, Identity{}, plain); got != (stage == hwv1alpha1.TLSOff) {
+		if got := UpToDate(rs, node, plain); got != (stage == hwv1alpha1.TLSOff) {
 			t.Errorf("%s: a plaintext pod is up to date: %t", stage, got)
 		}
 	}
@@ -67,7 +67,7 @@ func TestPodsGetTheFlagsOfTheirStage(t *testing.T) {
 	secured := build(Defaults{})
 	slices.Reverse(rs.Spec.Authorization.SuperUsers)
 	rs.Spec.Authorization.Mode, rs.Spec.TLS.CertificateLifetime = hwv1alpha1.AuthorizationEnforce, new(hwv1alpha1.Duration("1d"))
-	if !UpToDate(rs, node, Identity{}, secured) {
+	if !UpToDate(rs, node, secured) {
 		t.Error("a change that does not affect the flags restarts the pod")
 	}
 	for platform, want := range map[bool]int32{false: 0o440, true: 0o444} {

@@ -12,19 +12,11 @@ import (
 	"github.com/highwater-io/highwater/pkg/metadata"
 )
 
-func alterMarks(ctx context.Context, connection cluster.Connection, changes backupmark.Changes) error {
-	admin, supported := connection.Admin().(cluster.BackupMarks)
-	if !supported {
-		return fmt.Errorf("request a restore: %w", errors.ErrUnsupported)
-	}
-	return admin.AlterBackupMarks(ctx, changes)
-}
-
 // sendRestore stores a request, and updates o.state to metadata that has it.
 func sendRestore(ctx context.Context, connection cluster.Connection, o *observed, wanted backupmark.TopicRestore) outcome {
-	err := alterMarks(ctx, connection, wanted.Set())
+	err := connection.Admin().AlterBackupMarks(ctx, wanted.Set())
 	if refused, is := errors.AsType[*cluster.RefusedError](err); is {
-		return outcome{refused: fmt.Errorf("the nodes reject the restore, as releases up to 0.3.0 do: upgrade the ReplicaSet's image (%w)", refused)}
+		return outcome{refused: fmt.Errorf("the controller rejects the restore: %w", refused)}
 	}
 	if err != nil {
 		log.FromContext(ctx).Info("failed to request the restore; retrying", "topic", wanted.Name, "error", err.Error())
@@ -45,7 +37,7 @@ func withdrawObsolete(ctx context.Context, connection cluster.Connection, o *obs
 		seen = backupmark.TopicRestore{Name: o.t.EffectiveTopic()}
 		seen.Requester = string(o.t.UID)
 	}
-	err := alterMarks(ctx, connection, seen.Remove())
+	err := connection.Admin().AlterBackupMarks(ctx, seen.Remove())
 	if _, refused := errors.AsType[*cluster.RefusedError](err); err != nil && !refused {
 		log.FromContext(ctx).Info("failed to remove the restore request; retrying",
 			"topic", seen.Name, "error", err.Error())

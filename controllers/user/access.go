@@ -74,8 +74,6 @@ type stored struct {
 	credentials map[int8]*metadata.UserScramCredentialRecord
 	// hostRanges is set if the cluster enforces ACLs for CIDR ranges.
 	hostRanges bool
-	// oldBroker enforces only byte-rate quotas. It is nil if there is no such broker.
-	oldBroker *metadata.Broker
 }
 
 // nameOf returns the name under which Kafka stores a principal's SCRAM credentials and quotas.
@@ -83,7 +81,7 @@ func nameOf(principal string) string { return strings.TrimPrefix(principal, "Use
 
 func readStored(image *metadata.Image, principal string) stored {
 	s := stored{quotas: map[string]float64{}, credentials: map[int8]*metadata.UserScramCredentialRecord{}}
-	s.hostRanges, s.oldBroker = image.ACLHostRanges(), oldBroker(image)
+	s.hostRanges = image.ACLHostRanges()
 	offset, epoch := image.Position()
 	s.position = fmt.Sprintf("%s/%d/%d", principal, epoch, offset)
 	for e := range image.ACLsOfPrincipal(principal) {

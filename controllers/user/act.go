@@ -25,12 +25,8 @@ func (o *observed) converge(ctx context.Context, password string, planner func(s
 	if sent = planner(o.stored); len(sent) == 0 {
 		return nil, nil
 	}
-	admin, ok := cluster.AccessOf(o.connection)
-	if !ok {
-		return nil, errors.New("the connection to the cluster cannot change ACLs")
-	}
 	for i, s := range sent {
-		if err := send(ctx, admin, o.principal, password, s); err != nil {
+		if err := send(ctx, o.connection.Admin(), o.principal, password, s); err != nil {
 			var refused *cluster.RefusedError
 			o.outdated = i > 0 || !errors.As(err, &refused)
 			return nil, err

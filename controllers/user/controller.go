@@ -213,8 +213,6 @@ func (r *Reconciler) manage(ctx context.Context, o *observed, u *hwv1alpha1.User
 		result.rejected = ignored
 	} else if _, problem := unenforceable(o.stored, confined); problem != nil {
 		planner, result.rejected = planHold, reject(hwv1alpha1.ReasonRefused, "%v", problem)
-	} else if problem := checkQuotas(o.stored, confined); problem != nil {
-		result.rejected = reject(hwv1alpha1.ReasonRefused, "%v", problem)
 	}
 	// A problem with the credentials must not keep a permission from being withdrawn. It does keep a User from taking
 	// over the principal, or from completing that, because its present credentials would gain the User's permissions.

@@ -3,17 +3,14 @@ package user
 import (
 	"cmp"
 	"fmt"
-	"maps"
 	"slices"
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
 	"github.com/highwater-io/highwater/pkg/kafka/acl"
-	"github.com/highwater-io/highwater/pkg/kafka/clientquota"
-	"github.com/highwater-io/highwater/pkg/metadata"
 )
 
 // unenforceable returns the ACLs of u that the cluster would not enforce, and describes the first. This cannot be left to
-// the controller: it would create the login grant without the denial next to it, and one of 0.3.0 accepts any host.
+// the controller: it would create the login grant without the denial next to it.
 func unenforceable(have stored, u *hwv1alpha1.User) (found []rule, first error) {
 	want := wantedRules(u)
 	for _, r := range slices.Concat(want.denies, want.allows) {
@@ -53,34 +50,4 @@ func planHold(have stored, u *hwv1alpha1.User, verify verifier) plan {
 	want.allows = without(have.allows, withdrawn)
 	want.denies = slices.Concat(have.denies, without(want.denies, waiting))
 	return planRules(have, want, u, verify)
-}
-
-// oldBroker returns a registered broker of 0.3.0 or earlier, if there is one. The release that added the other quotas
-// is also the first to support metadata.FeatureACL.
-func oldBroker(image *metadata.Image) *metadata.Broker {
-	isNew := func(f metadata.SupportedFeature) bool { return f.Name == metadata.FeatureACL }
-	for b := range image.Brokers() {
-		if !slices.ContainsFunc(b.Features, isNew) {
-			return b
-		}
-	}
-	return nil
-}
-
-// enforces reports whether all brokers enforce a quota. The others are not sent: an old controller would reject them,
-// which ends a plan before it has withdrawn any permission.
-func (s stored) enforces(quota string) bool {
-	return s.oldBroker == nil || quota == clientquota.ProducerByteRate || quota == clientquota.ConsumerByteRate
-}
-
-// checkQuotas describes the first quota of u that the cluster would not enforce.
-func checkQuotas(have stored, u *hwv1alpha1.User) error {
-	for _, quota := range slices.Sorted(maps.Keys(wantedQuotas(u))) {
-		if !have.enforces(quota) {
-			return fmt.Errorf("the quota %s cannot be enforced, because broker %d runs an earlier release: "+
-				"upgrade the ReplicaSet's image, or remove the quota from the User and its grant",
-				quota, have.oldBroker.ID)
-		}
-	}
-	return nil
 }

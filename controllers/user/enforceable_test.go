@@ -2,10 +2,7 @@ package user
 
 import (
 	"errors"
-	"fmt"
 	"testing"
-
-	"k8s.io/apimachinery/pkg/api/resource"
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
 	"github.com/highwater-io/highwater/pkg/kafka/acl"
@@ -37,28 +34,5 @@ func TestAnUnenforceableACLDoesNotDelayAnotherDenial(t *testing.T) {
 	u.Spec.ACLs = append(u.Spec.ACLs, ranged, topicRule(hwv1alpha1.PermissionDeny, "secret", hwv1alpha1.OperationRead))
 	if p := planHold(b.stored(u), u, nil); p.String() != "added ACLs (1)" || p[0].create[0].name != "secret" {
 		t.Errorf("got %+v", []step(p))
-	}
-}
-
-func TestQuotasThatAnOldBrokerLacksWaitWithoutDelayingOtherChanges(t *testing.T) {
-	b, u := newBench(t), newUser(hwv1alpha1.UserExternal, "1", allowRead("withdrawn"))
-	b.apply(u, "")
-	u.Spec.ACLs, u.Spec.Quotas = nil, &hwv1alpha1.UserQuotas{
-		ProducerByteRate: new(resource.MustParse("1Ki")), RequestPercentage: new(int32(50)),
-		ControllerMutationRate: new(resource.MustParse("0.1")),
-	}
-	upgraded := []metadata.SupportedFeature{{Name: metadata.FeatureACL, MaxSupportedVersion: 1}}
-	all := "map[controller_mutation_rate:0.1 producer_byte_rate:1024 request_percentage:50]"
-	for epoch, step := range []struct {
-		features []metadata.SupportedFeature
-		quotas   string
-	}{{nil, "map[producer_byte_rate:1024]"}, {upgraded, all}, {nil, all}} {
-		b.Commit(&metadata.RegisterBrokerRecord{BrokerEpoch: int64(epoch), Features: step.features})
-		b.apply(u, "")
-		have := b.stored(u)
-		err := checkQuotas(have, u)
-		if fmt.Sprint(have.quotas) != step.quotas || len(have.allows) > 0 || (err == nil) != (step.features != nil) {
-			t.Errorf("epoch %d: quotas %v, ACLs %v and error %v", epoch, have.quotas, have.allows, err)
-		}
 	}
 }

@@ -57,15 +57,9 @@ func TestAnOutageDoesNotCountAgainstAHandover(t *testing.T) {
 // cannotCreateACLs is a connection on which the first step of a successor times out.
 type cannotCreateACLs struct{ cluster.Connection }
 
-func (c cannotCreateACLs) Admin() cluster.Admin {
-	access, _ := cluster.AccessOf(c.Connection)
-	return timingOutAdmin{c.Connection.Admin(), access}
-}
+func (c cannotCreateACLs) Admin() cluster.Admin { return timingOutAdmin{c.Connection.Admin()} }
 
-type timingOutAdmin struct {
-	cluster.Admin
-	cluster.Access
-}
+type timingOutAdmin struct{ cluster.Admin }
 
 func (timingOutAdmin) CreateACLs(context.Context, []metadata.AccessControlEntryRecord) error {
 	return context.DeadlineExceeded

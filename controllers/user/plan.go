@@ -35,9 +35,7 @@ func (p *plan) remove(rules ...[]rule) {
 
 func (p *plan) alterQuotas(have stored, want map[string]float64) {
 	s := step{setQuotas: maps.Clone(want)}
-	maps.DeleteFunc(s.setQuotas, func(key string, value float64) bool {
-		return have.quotas[key] == value || !have.enforces(key)
-	})
+	maps.DeleteFunc(s.setQuotas, func(key string, value float64) bool { return have.quotas[key] == value })
 	for _, key := range slices.Sorted(maps.Keys(have.quotas)) {
 		if _, wanted := want[key]; !wanted {
 			s.removeQuotas = append(s.removeQuotas, key)

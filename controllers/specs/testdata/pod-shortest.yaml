@@ -1,7 +1,6 @@
 metadata:
   annotations:
     replication.highwater.dev/format-permit: 0QAAAAAAAAAAAAAAAAAAAA
-    replication.highwater.dev/listeners: '[{"port":9096,"tls":true,"authentication":["ScramSHA512"]}]'
     replication.highwater.dev/revision: v2-ec7df7e476d4ecf5
     replication.highwater.dev/secure-defaults: "true"
   labels:

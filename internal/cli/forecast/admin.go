@@ -2,13 +2,17 @@ package forecast
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"maps"
 	"slices"
 	"strings"
 
+	"github.com/twmb/franz-go/pkg/kmsg"
+
 	"github.com/highwater-io/highwater/controllers/cluster"
 	"github.com/highwater-io/highwater/pkg/ident"
+	"github.com/highwater-io/highwater/pkg/kafka/backupmark"
 	"github.com/highwater-io/highwater/pkg/metadata"
 )
 
@@ -86,11 +90,20 @@ func (a admin) AlterClusterConfig(ctx context.Context, set map[string]string) er
 
 func (a admin) AlterBrokerConfigs(ctx context.Context, set map[string]string, remove []string) error {
 	before := a.k.controller.image.Config(metadata.ResourceBroker, metadata.ClusterDefault)
-	if err := a.Admin.(cluster.BrokerConfigs).AlterBrokerConfigs(ctx, set, remove); err != nil {
+	if err := a.Admin.AlterBrokerConfigs(ctx, set, remove); err != nil {
 		return err
 	}
 	a.k.rec.step(AlterConfigs, "all brokers", describeConfigs(before, set, remove))
 	return nil
+}
+
+// errNotSimulated is for the requests that only the nodes act on. The plan derives their steps from the spec.
+var errNotSimulated = fmt.Errorf("a plan does not simulate the request: %w", errors.ErrUnsupported)
+
+func (a admin) AlterBackupMarks(context.Context, backupmark.Changes) error { return errNotSimulated }
+
+func (a admin) AlterMarks(context.Context, *kmsg.IncrementalAlterConfigsRequest) error {
+	return errNotSimulated
 }
 
 func describeConfigs(before metadata.Config, set map[string]string, remove []string) string {

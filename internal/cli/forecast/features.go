@@ -6,7 +6,6 @@ import (
 	"slices"
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
-	"github.com/highwater-io/highwater/controllers/cluster"
 	"github.com/highwater-io/highwater/controllers/clusterconfig"
 	"github.com/highwater-io/highwater/pkg/metadata"
 	"github.com/highwater-io/highwater/pkg/quorum/controller"
@@ -15,8 +14,6 @@ import (
 
 // RollbackPrevented is the reason of the warning for a change that cannot be reverted.
 const RollbackPrevented = "RollbackPrevented"
-
-var _ cluster.Features = (*kafka)(nil)
 
 // SupportedFeatures assumes that a node supports the same as this build. The controller still checks the registrations of
 // the brokers that the plan does not restart.

@@ -46,11 +46,6 @@ type kafka struct {
 	cause func(topic string, from, to []int32) string
 }
 
-var (
-	_ cluster.Connection  = (*kafka)(nil)
-	_ cluster.Maintenance = (*kafka)(nil)
-)
-
 func newKafka(observed Observed, defaultMinISR int32, rec *recorder) (k *kafka, err error) {
 	k = &kafka{quorum: observed.Quorum, sizes: observed.Sizes, tails: observed.Tails, book: cluster.NewFactBook(), started: map[ident.NodeID]bool{}, rec: rec}
 	k.traffic = observed.Traffic
@@ -79,9 +74,6 @@ func (k *kafka) Retarget(cluster.Target)  {}
 func (k *kafka) Close()                   {}
 
 func (k *kafka) PartitionBytes(context.Context) (map[cluster.PartitionRef]int64, error) {
-	if k.sizes == nil {
-		return nil, cluster.ErrSizesUnsupported
-	}
 	return k.sizes, nil
 }
 

@@ -18,8 +18,6 @@ import (
 // EndpointChanged is the warning for another endpoint of a verified bucket.
 const EndpointChanged = "EndpointChanged"
 
-var _ cluster.Tails = (*kafka)(nil)
-
 func (k *kafka) TailBytes(context.Context) map[cluster.PartitionRef]int64 { return k.tails }
 
 // copiedBytes returns what a new replica copies: the tail while the topic is tiered, and otherwise the whole local log.

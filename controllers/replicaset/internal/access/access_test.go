@@ -133,10 +133,8 @@ func TestAHeldListenerKeepsItsNetworkPolicyPeers(t *testing.T) {
 func TestEditedPodMetadataDoesNotChangeWhatIsHeld(t *testing.T) {
 	const before = "tls: {}, listeners: [{name: a, port: 9097, type: NodePort, tls: true, authentication: [Certificate], clientCA: {name: ours}}]"
 	for name, edit := range map[string]func(*corev1.Pod){
-		"other listener": func(pod *corev1.Pod) { pod.Annotations[specs.AnnotationListeners] = `[{"port":9097}]` },
-		"malformed":      func(pod *corev1.Pod) { pod.Annotations[specs.AnnotationListeners] = "{" },
-		"removed":        func(pod *corev1.Pod) { delete(pod.Annotations, specs.AnnotationListeners) },
-		"role":           func(pod *corev1.Pod) { pod.Labels[specs.LabelRole] = "voter" },
+		"annotations": func(pod *corev1.Pod) { pod.Annotations = nil },
+		"role":        func(pod *corev1.Pod) { pod.Labels[specs.LabelRole] = "voter" },
 	} {
 		for _, spec := range []string{before, "tls: {}, " + moved} {
 			g := NewWithT(t)

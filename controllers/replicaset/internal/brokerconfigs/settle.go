@@ -46,7 +46,7 @@ func Settle(ctx context.Context, api *kube.API, snap observed.Snapshot) error {
 		if err := api.CheckCurrent(ctx); err != nil { // An outdated spec could shorten retention.
 			return err
 		}
-		if err := alter(ctx, snap.Admin, c); err != nil {
+		if err := snap.Admin.AlterBrokerConfigs(ctx, c.set, c.remove); err != nil {
 			notes.Skip("spec.config is not in force for %s: %s", strings.Join(names, ", "), explain(err))
 			notes.RecheckAfter(findings.BlockedPoll)
 			return nil
@@ -56,14 +56,6 @@ func Settle(ctx context.Context, api *kube.API, snap observed.Snapshot) error {
 	notes.Report(hwv1alpha1.ReasonSpecNotApplied, "", "applying spec.config")
 	notes.RecheckAfter(findings.ActivePoll)
 	return nil
-}
-
-func alter(ctx context.Context, admin cluster.Admin, c change) error {
-	configs, supported := admin.(cluster.BrokerConfigs)
-	if !supported {
-		return errors.New("the operator's connection to the cluster cannot change broker configs")
-	}
-	return configs.AlterBrokerConfigs(ctx, c.set, c.remove)
 }
 
 // explain adds the remedy for a controller that does not know a config which this release has validated.

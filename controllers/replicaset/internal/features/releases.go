@@ -63,7 +63,7 @@ func processOf(pod *corev1.Pod) (p process, running bool) {
 // ReadReleases returns the releases of the running nodes. Voters do not register, so it queries them. A broker accepts no
 // connection until it has registered.
 func ReadReleases(ctx context.Context, notes *findings.Log, memory *Memory, snap observed.Snapshot) Releases {
-	if snap.Features == nil || !snap.KnowsFeatures() {
+	if !snap.KnowsFeatures() {
 		return nil
 	}
 	releases, queries := Releases{}, map[int32]*query{}

@@ -24,7 +24,7 @@ import (
 // rejectionDelay is how long a controller that has rejected the marks is left alone, unless another is elected.
 const rejectionDelay = time.Minute
 
-// Memory has the last rejection, which is expected of releases up to 0.4.0. The zero value is ready for use.
+// Memory has the last rejection, which is expected of release 0.4.0. The zero value is ready for use.
 type Memory struct {
 	rejectedAt time.Time
 	epoch      ident.Epoch
@@ -32,15 +32,14 @@ type Memory struct {
 
 // Record sends the next changes of the marks. The metadata that results triggers another reconciliation.
 func Record(ctx context.Context, notes *findings.Log, memory *Memory, snap observed.Snapshot) {
-	admin, supported := snap.Admin.(cluster.Marks)
-	if !supported || !snap.Confirmed() || memory.epoch == snap.State.Epoch && snap.Now.Sub(memory.rejectedAt) < rejectionDelay {
+	if !snap.Confirmed() || memory.epoch == snap.State.Epoch && snap.Now.Sub(memory.rejectedAt) < rejectionDelay {
 		return
 	}
 	send := func(request *kmsg.IncrementalAlterConfigsRequest) {
 		if request == nil {
 			return
 		}
-		err := admin.AlterMarks(ctx, request)
+		err := snap.Admin.AlterMarks(ctx, request)
 		if err == nil {
 			return
 		}

@@ -65,7 +65,7 @@ func (u usage) overflow(ids []int32) (obstacle string) {
 	for _, id := range ids {
 		node, _ := u.snap.Node(id)
 		if node.Role.HoldsData() && u.partitions == nil && u.snap.State.Image.NumTopics() > 0 {
-			return "the partitions' sizes are unknown, because a broker runs version 0.1.0: upgrade it first, with storage.updatePolicy InPlace"
+			return "the partitions' sizes are unknown"
 		}
 		size, stored := specs.ClaimSize(u.snap.RS, node), u.stored[id]
 		excess := stored - usable(size.Value())

@@ -2,7 +2,6 @@ package moves
 
 import (
 	"context"
-	"errors"
 	"time"
 
 	"github.com/highwater-io/highwater/controllers/cluster"
@@ -44,24 +43,20 @@ type grownSize struct {
 // Expired returns Sizes that measure again, but still know how large the tiered partitions were.
 func (s *Sizes) Expired() Sizes { return Sizes{grown: s.grown} }
 
-// Get returns recent partition sizes. They are nil if a broker's version does not report them. snap must have an image.
+// Get returns recent partition sizes. They are nil in a plan that could not read them. snap must have an image.
 func (s *Sizes) Get(ctx context.Context, snap observed.Snapshot) (map[cluster.PartitionRef]Size, error) {
 	if snap.Now.Sub(s.readAt) <= sizesMaxAge {
 		return s.sizes, nil
 	}
 	local, err := snap.Maintenance.PartitionBytes(ctx)
-	if err != nil && !errors.Is(err, cluster.ErrSizesUnsupported) {
+	if err != nil {
 		return nil, err
 	}
 	s.sizes, s.readAt = nil, snap.Now
 	if local == nil {
 		return nil, nil
 	}
-	var tails map[cluster.PartitionRef]int64
-	if source, supported := snap.Maintenance.(cluster.Tails); supported {
-		tails = source.TailBytes(ctx)
-	}
-	s.sizes, s.grown = estimate(snap.State.Image, local, tails, s.grown, snap.Now)
+	s.sizes, s.grown = estimate(snap.State.Image, local, snap.Maintenance.TailBytes(ctx), s.grown, snap.Now)
 	return s.sizes, nil
 }
 

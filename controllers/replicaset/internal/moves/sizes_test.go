@@ -16,7 +16,7 @@ var tiered, untiered = cluster.PartitionRef{Topic: "t0"}, cluster.PartitionRef{T
 
 // measured reports the same local size for both partitions, and the tail unless it is negative.
 type measured struct {
-	observed.NoMaintenance
+	cluster.Maintenance
 	local, tail int64
 }
 

@@ -2,7 +2,6 @@ package observed
 
 import (
 	"context"
-	"errors"
 	"time"
 
 	"k8s.io/apimachinery/pkg/util/wait"
@@ -38,20 +37,14 @@ type Cluster struct {
 	Book        *cluster.FactBook
 	// CertificateReports is nil for a custom connection without them, whose nodes count as up to date.
 	CertificateReports cluster.CertificateReports
-	// Features is nil for a custom connection without them.
-	Features cluster.Features
+	Features           cluster.Features
 }
 
 // ReadCluster reads the metadata, and waits up to confirmTimeout for the quorum leader to confirm it.
 func ReadCluster(ctx context.Context, connection cluster.Connection) Cluster {
-	c := Cluster{Admin: connection.Admin(), Book: connection.Facts()}
+	c := Cluster{Admin: connection.Admin(), Features: connection, Maintenance: connection, Book: connection.Facts()}
 	c.State, c.Quorum = confirmState(ctx, connection)
 	c.CertificateReports, _ = connection.(cluster.CertificateReports)
-	c.Features, _ = connection.(cluster.Features)
-	var supported bool
-	if c.Maintenance, supported = cluster.MaintenanceOf(connection); !supported {
-		c.Maintenance = NoMaintenance{}
-	}
 	return c
 }
 
@@ -133,27 +126,4 @@ func RackOf(image *metadata.Image, id int32) string {
 // RefOf returns the partition of a replica.
 func RefOf(r gate.Replica) cluster.PartitionRef {
 	return cluster.PartitionRef{Topic: r.Topic, Index: r.Index}
-}
-
-// NoMaintenance is used with a custom cluster.Connection that does not implement cluster.Maintenance. Preferred leaders
-// then return with the controller's periodic balancing.
-type NoMaintenance struct{}
-
-// ElectPreferred does nothing.
-func (NoMaintenance) ElectPreferred(context.Context, []cluster.PartitionRef) error { return nil }
-
-// ElectUnclean fails unless there are no partitions.
-func (NoMaintenance) ElectUnclean(_ context.Context, partitions []cluster.PartitionRef) error {
-	if len(partitions) == 0 {
-		return nil
-	}
-	return errors.ErrUnsupported
-}
-
-// Unregister always fails.
-func (NoMaintenance) Unregister(context.Context, ident.NodeID) error { return errors.ErrUnsupported }
-
-// PartitionBytes always returns cluster.ErrSizesUnsupported.
-func (NoMaintenance) PartitionBytes(context.Context) (map[cluster.PartitionRef]int64, error) {
-	return nil, cluster.ErrSizesUnsupported
 }

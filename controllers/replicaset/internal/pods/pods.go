@@ -72,7 +72,7 @@ func startNode(ctx context.Context, api *kube.API, snap observed.Snapshot, t Tem
 // PVC comes first: otherwise a restarted operator could give the next pod a permit again.
 func repairPod(ctx context.Context, api *kube.API, snap observed.Snapshot, t Template, node specs.Node, pod *corev1.Pod) error {
 	c, changed := snap.Claims[node.ID], pod.DeepCopy()
-	repaired := specs.Repair(t.RS, node, c.Identity, changed)
+	repaired := specs.Repair(t.RS, node, changed)
 	if _, has := pod.Annotations[specs.AnnotationFormatPermit]; has && c.Formatted {
 		delete(changed.Annotations, specs.AnnotationFormatPermit)
 		repaired = true

@@ -30,7 +30,7 @@ func (t Template) Outdated(snap observed.Snapshot) (ids []int32) {
 	for _, node := range snap.Nodes {
 		pod, c := snap.Pods[node.ID], snap.Claims[node.ID]
 		if observed.IsLive(pod) && !observed.HasEnded(pod) && !snap.VolumeDeleted(node.ID) && c.PersistentVolumeClaim != nil &&
-			(!specs.UpToDate(t.RS, node, c.Identity, pod) || volumes.RecoverySourcesChanged(snap, c, pod)) {
+			(!specs.UpToDate(t.RS, node, pod) || volumes.RecoverySourcesChanged(snap, c, pod)) {
 			ids = append(ids, node.ID)
 		}
 	}

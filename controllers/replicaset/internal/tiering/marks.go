@@ -112,7 +112,7 @@ func erasures(rs *hwv1alpha1.ReplicaSet) (all []backupmark.Erasure) {
 	return all
 }
 
-// rejection is the last one by the controller, which is expected of release 0.3.0.
+// rejection is the last one by the controller.
 type rejection struct {
 	at    time.Time
 	epoch ident.Epoch
@@ -121,8 +121,7 @@ type rejection struct {
 
 // Record writes the difference between the Marks to the metadata. Only errors from the API server are returned.
 func Record(ctx context.Context, api *kube.API, memory *Memory, snap observed.Snapshot, m Marks) error {
-	admin, supported := snap.Admin.(cluster.BackupMarks)
-	if !supported {
+	if snap.Admin == nil {
 		return nil
 	}
 	if len(m.premature) > 0 {
@@ -145,7 +144,7 @@ func Record(ctx context.Context, api *kube.API, memory *Memory, snap observed.Sn
 				return err
 			}
 		}
-		err := admin.AlterBackupMarks(ctx, changes)
+		err := snap.Admin.AlterBackupMarks(ctx, changes)
 		if err == nil {
 			if requests {
 				log.FromContext(ctx).Info("recorded the backup's requests",
@@ -162,7 +161,7 @@ func Record(ctx context.Context, api *kube.API, memory *Memory, snap observed.Sn
 		memory.rejection = rejection{api.Now, snap.State.Epoch, findings.ErrorText(err)}
 	}
 	if requests && snap.RS.Status.Rollout == nil {
-		api.Notes.Skip("requestedAt and erase in spec.tieredStorage.backup need a release after 0.3.0 in spec.image: %s",
+		api.Notes.Skip("requestedAt and erase in spec.tieredStorage.backup are not in force yet: %s",
 			memory.rejection.text)
 	}
 	return nil
