@@ -82,13 +82,10 @@ generate: ## Deep copies of the API types.
 	$(TOOL) controller-gen object:headerFile=hack/boilerplate.go.txt paths=./api/...
 
 .PHONY: manifests
-manifests: ## CRDs and RBAC from the markers in the code.
+manifests: ## CRDs and RBAC from the markers in the code, and the chart's copies of config/.
 	$(TOOL) controller-gen crd paths=./api/... output:crd:artifacts:config=config/crd/bases
 	go run ./hack/crdbounds config/crd/bases/*.yaml
 	$(TOOL) controller-gen rbac:roleName=highwater-operator paths=./controllers/... output:rbac:artifacts:config=config/rbac
-
-.PHONY: chart-files
-chart-files: ## Copy CRDs, RBAC, alerts and dashboards from config/ into the chart.
 	cp config/crd/bases/*.yaml charts/highwater/files/crds/
 	cp config/rbac/role.yaml config/rbac/leader_election_role.yaml charts/highwater/files/rbac/
 	cp config/prerequisites/{retained_volumes,secure_defaults}.yaml charts/highwater/files/policy/
@@ -140,8 +137,8 @@ soak: build ## Check retention, compaction, statuses and leaks under faults and 
 
 .PHONY: journeys
 journeys: build ## Check every record through random backups, restores, mirrors, promotions and losses; DURATION=5m SEED=1,2,3.
-	go build -o $(BIN)/proofs/ ./test/internal/journeys
-	$(BIN)/proofs/journeys -duration $(DURATION) -seed '$(SEED)' $(JOURNEYS_ARGS)
+	go build -o $(BIN)/proofs/ ./test/chaos
+	$(BIN)/proofs/chaos journeys -duration $(DURATION) -seed '$(SEED)' $(JOURNEYS_ARGS)
 
 .PHONY: upgrade-test
 upgrade-test: build ## Upgrade a cluster from each release, and roll back to the last; BASELINE=0.4.0 and ONLY=rolling select checks.
@@ -256,13 +253,8 @@ dist-test: # Verify the artifacts of make dist, and use Highwater from the archi
 apiserver: # Find, fetch or build the API server that the tests and the local cluster run (minutes when cold).
 	go run ./cmd/highwater dev assets
 
-.PHONY: docs-picture
-docs-picture: build # Run the tutorial, and redraw the README's picture from its output.
-	go build -o $(BIN)/proofs/ ./hack/doccheck
-	$(BIN)/proofs/doccheck -picture docs/status.svg
-
 .PHONY: generated-clean
-generated-clean: generate manifests docs chart-files # Fail when generated files differ from what is committed.
+generated-clean: generate manifests docs # Fail when generated files differ from what is committed.
 	@changed=$$(git status --porcelain --untracked-files=all -- api config docs/reference.md docs/reference charts/highwater/files) && \
 		if [[ -n $$changed ]]; then printf 'generated-clean: these files differ from HEAD; review and commit them:\n%s\n' "$$changed" >&2; exit 1; fi
 	go mod tidy -diff

@@ -12,8 +12,8 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
+	"github.com/highwater-io/highwater/controllers/caches"
 	"github.com/highwater-io/highwater/controllers/cluster"
-	"github.com/highwater-io/highwater/controllers/indexes"
 	"github.com/highwater-io/highwater/pkg/ident"
 	"github.com/highwater-io/highwater/pkg/metadata"
 )
@@ -111,8 +111,8 @@ var _ = Describe("The API server", func() {
 		Expect(selected.Items).To(HaveLen(2))
 		set := client.ObjectKey{Namespace: f.namespace, Name: setName.name}
 		for _, reader := range []client.Reader{api, withoutSelectableFields{api}} {
-			Expect(indexes.LivePartitionsOfTopic(ctx, reader, set, "t")).To(ConsistOf(HaveField("Name", "t"), HaveField("Name", "a"), HaveField("Name", "u")))
-			Expect(indexes.LivePartitionsOfTopic(ctx, reader, set, "u")).To(ConsistOf(HaveField("Name", "b")))
+			Expect(caches.LivePartitionsOfTopic(ctx, reader, set, "t")).To(ConsistOf(HaveField("Name", "t"), HaveField("Name", "a"), HaveField("Name", "u")))
+			Expect(caches.LivePartitionsOfTopic(ctx, reader, set, "u")).To(ConsistOf(HaveField("Name", "b")))
 		}
 	})
 })

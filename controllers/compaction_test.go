@@ -6,7 +6,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
-	"github.com/highwater-io/highwater/pkg/nodeapi/nodefact"
+	"github.com/highwater-io/highwater/pkg/nodeapi"
 )
 
 var _ = Describe("A compaction problem", func() {
@@ -20,7 +20,7 @@ var _ = Describe("A compaction problem", func() {
 		f.eventuallyPartition(ctx, "orders", compacted, metav1.ConditionTrue, hwv1alpha1.ReasonNoCompactionProblem)
 		f.settle(ctx)
 
-		f.cluster.ReportCompaction(1, "orders", nodefact.CompactionProblem{Reason: nodefact.CompactionNoRoom, Replica: 1, Message: "no room"})
+		f.cluster.ReportCompaction(1, "orders", nodeapi.CompactionProblem{Reason: nodeapi.CompactionNoRoom, Replica: 1, Message: "no room"})
 		f.eventuallyPartition(ctx, "orders", compacted, metav1.ConditionFalse, hwv1alpha1.ReasonCompactionNoRoom)
 		f.restartOperatorSilently(ctx)
 

@@ -13,7 +13,7 @@ import (
 	"github.com/highwater-io/highwater/controllers/cluster"
 	"github.com/highwater-io/highwater/pkg/ident"
 	"github.com/highwater-io/highwater/pkg/metadata"
-	"github.com/highwater-io/highwater/pkg/nodeapi/nodefact"
+	"github.com/highwater-io/highwater/pkg/nodeapi"
 )
 
 var _ = Describe("A disk that fails", func() {
@@ -48,7 +48,7 @@ var _ = Describe("A disk that fails", func() {
 			Eventually(logDir(ctx, 1)).Should(Equal("Online "))
 			Eventually(minAvailable(ctx, f)).Should(Equal(5))
 			const said = "/var/lib/highwater/data is offline (DiskFull): write 0.log: no space left on device"
-			f.cluster.LoseDirectory(1, nodefact.DiskFull, said)
+			f.cluster.LoseDirectory(1, nodeapi.DiskFull, said)
 			f.cluster.ISR("orders", 0, metadata.NoLeaderChange, 0, 2)
 			condition := f.eventuallySet(ctx, hwv1alpha1.ReplicaSetReplicasAvailable, metav1.ConditionFalse, hwv1alpha1.ReasonLogDirOffline)
 			Expect(condition.Message).To(Equal("data directory offline on logs-1: DiskFull (to free space, raise spec.storage.size, " +
@@ -66,7 +66,7 @@ var _ = Describe("A disk that fails", func() {
 
 			// The operator starts, first while the node does not answer, then it does.
 			silent(ctx, f.cluster.ForgetFacts)
-			silent(ctx, func() { f.cluster.LoseDirectory(1, nodefact.DiskFull, said) })
+			silent(ctx, func() { f.cluster.LoseDirectory(1, nodeapi.DiskFull, said) })
 			Expect(ofSet(ctx, hwv1alpha1.EventLogDirOffline)()).To(HaveLen(1))
 			Expect(ofSet(ctx, hwv1alpha1.EventLogDirOnline)()).To(BeEmpty())
 
@@ -76,7 +76,7 @@ var _ = Describe("A disk that fails", func() {
 			Expect(ofSet(ctx, hwv1alpha1.EventLogDirOnline)()).To(ConsistOf("node 1 (pod logs-1) has its data directory back online"))
 
 			// A second time is told of again.
-			f.cluster.LoseDirectory(1, nodefact.IOError, "")
+			f.cluster.LoseDirectory(1, nodeapi.IOError, "")
 			condition = f.eventuallySet(ctx, hwv1alpha1.ReplicaSetReplicasAvailable, metav1.ConditionFalse, hwv1alpha1.ReasonLogDirOffline)
 			Expect(condition.Message).To(ContainSubstring("IOError (check the disk"))
 			Expect(ofSet(ctx, hwv1alpha1.EventLogDirOffline)()).To(HaveLen(2))
@@ -84,7 +84,7 @@ var _ = Describe("A disk that fails", func() {
 
 		It("is told apart from other nodes that do not serve", func(ctx SpecContext) {
 			f.cluster.Fence(0, true)
-			f.cluster.LoseDirectory(2, nodefact.ReadOnly, "")
+			f.cluster.LoseDirectory(2, nodeapi.ReadOnly, "")
 			Eventually(func() string {
 				return f.eventuallySet(ctx, hwv1alpha1.ReplicaSetReplicasAvailable, metav1.ConditionFalse, hwv1alpha1.ReasonLogDirOffline).Message
 			}).Should(And(ContainSubstring("logs-2: ReadOnly ("), HaveSuffix("; other unavailable brokers: logs-0 (Fenced)")))
@@ -98,7 +98,7 @@ var _ = Describe("A disk that fails", func() {
 			}
 			Eventually(logDir(ctx, 4)).Should(Equal("Online "))
 			ready(corev1.ConditionFalse)
-			f.cluster.LoseDirectory(1001, nodefact.DiskFull, "")
+			f.cluster.LoseDirectory(1001, nodeapi.DiskFull, "")
 			const said = "data directory offline on logs-1001: DiskFull (to free space, raise spec.quorum.storage.size; the node recovers automatically)"
 			quorum := func(status metav1.ConditionStatus, reason string) func() string {
 				return func() string {
@@ -124,7 +124,7 @@ var _ = Describe("A disk that fails", func() {
 			f.cluster.Fence(2, true)
 			f.cluster.ISR("orders", 0, metadata.NoLeaderChange, 0, 1)
 			f.eventuallyPartition(ctx, "orders", hwv1alpha1.PartitionInSync, metav1.ConditionFalse, hwv1alpha1.ReasonNodeFenced)
-			f.cluster.LoseDirectory(2, nodefact.DiskFull, "")
+			f.cluster.LoseDirectory(2, nodeapi.DiskFull, "")
 			f.eventuallyPartition(ctx, "orders", hwv1alpha1.PartitionInSync, metav1.ConditionFalse, hwv1alpha1.ReasonLogDirOffline)
 			silent(ctx, f.cluster.ForgetFacts)
 		})
@@ -133,7 +133,7 @@ var _ = Describe("A disk that fails", func() {
 	Describe("in one replica", func() {
 		damage := func(node ident.NodeID, isr ...ident.NodeID) {
 			defer f.cluster.Lag()() // The operator sees both records at once.
-			f.cluster.Fact(node, "orders", nodefact.Fact{Kind: nodefact.ReplicaDamaged, From: 120, To: 480})
+			f.cluster.Fact(node, "orders", nodeapi.Fact{Kind: nodeapi.ReplicaDamaged, From: 120, To: 480})
 			f.cluster.Directory("orders", 0, node, ident.LostDirectory)
 			f.cluster.ISR("orders", 0, metadata.NoLeaderChange, isr...)
 		}
@@ -166,7 +166,7 @@ var _ = Describe("A disk that fails", func() {
 			f.cluster.Directory("orders", 0, 1, ident.LostDirectory)
 			condition := f.eventuallyPartition(ctx, "orders", hwv1alpha1.PartitionIntact, metav1.ConditionFalse, hwv1alpha1.ReasonReplicaDamaged)
 			Expect(condition.Message).To(HavePrefix("the replica on broker 1 is corrupt: "))
-			f.cluster.Fact(1, "orders", nodefact.Fact{Kind: nodefact.ReplicaDamaged, From: 1, To: 2})
+			f.cluster.Fact(1, "orders", nodeapi.Fact{Kind: nodeapi.ReplicaDamaged, From: 1, To: 2})
 			Eventually(func() *int64 { return replica(ctx, 1)().Damage.ToOffset }).Should(HaveValue(BeEquivalentTo(2)))
 			Expect(ofPartition(ctx, hwv1alpha1.EventReplicaDamaged)()).To(HaveLen(1))
 		})

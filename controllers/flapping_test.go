@@ -15,7 +15,7 @@ import (
 	"github.com/highwater-io/highwater/controllers/cluster"
 	"github.com/highwater-io/highwater/controllers/report"
 	"github.com/highwater-io/highwater/pkg/metadata"
-	"github.com/highwater-io/highwater/pkg/nodeapi/nodefact"
+	"github.com/highwater-io/highwater/pkg/nodeapi"
 )
 
 var _ = Describe("A Partition with a replica that flaps", func() {
@@ -50,7 +50,7 @@ var _ = Describe("A Partition with a replica that flaps", func() {
 		writesOfSet := countWrites(ctx, f, &hwv1alpha1.ReplicaSetList{}, f.getSet(ctx))
 		flap := func() {
 			before, _ := f.cluster.Partition("orders", 0)
-			f.cluster.Fact(0, "orders", nodefact.Fact{Replica: 2, PartitionEpoch: before.PartitionEpoch + 1, Reason: cluster.ReasonLagTimeExceeded, LagOffsets: 9, LagMillis: 4000})
+			f.cluster.Fact(0, "orders", nodeapi.Fact{Replica: 2, PartitionEpoch: before.PartitionEpoch + 1, Reason: cluster.ReasonLagTimeExceeded, LagOffsets: 9, LagMillis: 4000})
 			f.cluster.ISR("orders", 0, metadata.NoLeaderChange, 0, 1)
 		}
 		for range 3 { // each of them seen

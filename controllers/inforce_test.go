@@ -16,7 +16,7 @@ import (
 	"github.com/highwater-io/highwater/controllers/cluster"
 	"github.com/highwater-io/highwater/controllers/specs"
 	"github.com/highwater-io/highwater/pkg/ident"
-	"github.com/highwater-io/highwater/pkg/nodeapi/nodefact"
+	"github.com/highwater-io/highwater/pkg/nodeapi"
 )
 
 const policyMessage = "denied by the platform team"
@@ -63,7 +63,7 @@ func (f *fixture) reportDefaults(flush hwv1alpha1.FlushPolicy, lag time.Duration
 	connection := f.cluster.Open(cluster.Target{}, func(cluster.Change) {})
 	defer connection.Close()
 	for _, id := range ids {
-		connection.Facts().SetDefaults(id, nodefact.Defaults{Flush: string(flush), ReplicaLagTimeMaxMillis: lag.Milliseconds()})
+		connection.Facts().SetDefaults(id, nodeapi.Defaults{Flush: string(flush), ReplicaLagTimeMaxMillis: lag.Milliseconds()})
 		f.cluster.Tell(id)
 	}
 }

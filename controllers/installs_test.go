@@ -15,7 +15,7 @@ import (
 	"github.com/highwater-io/highwater/controllers/report"
 	"github.com/highwater-io/highwater/controllers/specs"
 	"github.com/highwater-io/highwater/pkg/ident"
-	"github.com/highwater-io/highwater/pkg/nodeapi/nodefact"
+	"github.com/highwater-io/highwater/pkg/nodeapi"
 )
 
 var _ = Describe("The install of a metadata snapshot", func() {
@@ -29,30 +29,30 @@ var _ = Describe("The install of a metadata snapshot", func() {
 		f = newFixture(ctx)
 		f.start(ctx, nil)
 		for _, id := range []ident.NodeID{0, 1, 2, 1000, 1001, 1002} {
-			f.cluster.Tell(id, nodefact.Fact{Kind: nodefact.MetadataCurrent})
+			f.cluster.Tell(id, nodeapi.Fact{Kind: nodeapi.MetadataCurrent})
 		}
 		Eventually(minAvailable(ctx, f)).Should(Equal(5))
 	})
 
-	fact := func(kind, snapshot string, after time.Duration) nodefact.Fact {
-		return nodefact.Fact{Kind: kind, Install: install, SnapshotID: snapshot, Time: began.Add(after)}
+	fact := func(kind, snapshot string, after time.Duration) nodeapi.Fact {
+		return nodeapi.Fact{Kind: kind, Install: install, SnapshotID: snapshot, Time: began.Add(after)}
 	}
-	start := func(snapshot string) nodefact.Fact {
-		s := fact(nodefact.SnapshotInstallStarted, snapshot, 0)
+	start := func(snapshot string) nodeapi.Fact {
+		s := fact(nodeapi.SnapshotInstallStarted, snapshot, 0)
 		s.TotalBytes = 40 << 20
 		return s
 	}
-	progress := func(bytes, rate int64, after time.Duration) nodefact.Fact {
-		p := fact(nodefact.SnapshotInstallProgress, first, after)
+	progress := func(bytes, rate int64, after time.Duration) nodeapi.Fact {
+		p := fact(nodeapi.SnapshotInstallProgress, first, after)
 		p.Bytes, p.TotalBytes, p.BytesPerSecond = bytes, 40<<20, rate
 		return p
 	}
-	end := func(snapshot string) nodefact.Fact {
-		e := fact(nodefact.SnapshotInstalled, snapshot, 61*time.Second)
+	end := func(snapshot string) nodeapi.Fact {
+		e := fact(nodeapi.SnapshotInstalled, snapshot, 61*time.Second)
 		e.Bytes, e.TotalBytes, e.DurationMillis = 40<<20, 40<<20, 61_234
 		return e
 	}
-	behind, current := nodefact.Fact{Kind: nodefact.MetadataBehind}, nodefact.Fact{Kind: nodefact.MetadataCurrent}
+	behind, current := nodeapi.Fact{Kind: nodeapi.MetadataBehind}, nodeapi.Fact{Kind: nodeapi.MetadataCurrent}
 	node := func(ctx SpecContext) func() hwv1alpha1.NodeStatus {
 		return func() hwv1alpha1.NodeStatus { return f.getSet(ctx).Status.Nodes[1] }
 	}
@@ -154,22 +154,22 @@ var _ = Describe("The install of a metadata snapshot", func() {
 
 	It("that fails says why, once for each reason, and goes on", func(ctx SpecContext) {
 		fail := func(reason, message string) {
-			x := fact(nodefact.SnapshotInstallFailed, first, time.Second)
+			x := fact(nodeapi.SnapshotInstallFailed, first, time.Second)
 			x.Reason, x.Message = reason, message
 			f.cluster.Tell(1001, x)
 		}
 		failure := func() string { return f.getSet(ctx).Status.Nodes[4].SnapshotInstall.LastFailure }
 		f.cluster.Tell(1001, behind, start(first))
-		fail(nodefact.InstallWrongCRC, "the checksum is not what it should be")
+		fail(nodeapi.InstallWrongCRC, "the checksum is not what it should be")
 		Eventually(func(g Gomega) {
 			g.Expect(f.getSet(ctx).Status.Nodes[4].SnapshotInstall).NotTo(BeNil())
-			g.Expect(failure()).To(Equal(nodefact.InstallWrongCRC))
+			g.Expect(failure()).To(Equal(nodeapi.InstallWrongCRC))
 		}).Should(Succeed())
 		Expect(told(ctx, hwv1alpha1.EventSnapshotInstallFailed)()).To(ConsistOf(
 			"node 1001 (pod logs-1001) failed to download metadata snapshot " + first + " and is retrying: WrongCRC: the checksum is not what it should be"))
-		f.silent(ctx, func() { fail(nodefact.InstallWrongCRC, "again, elsewhere") })
-		fail(nodefact.InstallLeaderLost, "leader 1000 is gone")
-		Eventually(failure).Should(Equal(nodefact.InstallLeaderLost))
+		f.silent(ctx, func() { fail(nodeapi.InstallWrongCRC, "again, elsewhere") })
+		fail(nodeapi.InstallLeaderLost, "leader 1000 is gone")
+		Eventually(failure).Should(Equal(nodeapi.InstallLeaderLost))
 		Expect(told(ctx, hwv1alpha1.EventSnapshotInstallFailed)()).To(HaveLen(2))
 		Expect(f.eventuallySet(ctx, hwv1alpha1.ReplicaSetSnapshotInstalling, metav1.ConditionTrue, hwv1alpha1.ReasonInstalling).Message).To(
 			HaveSuffix(", restarted after LeaderLost"))

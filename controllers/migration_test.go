@@ -16,7 +16,6 @@ import (
 	"github.com/highwater-io/highwater/pkg/ident"
 	"github.com/highwater-io/highwater/pkg/metadata"
 	"github.com/highwater-io/highwater/pkg/nodeapi"
-	"github.com/highwater-io/highwater/pkg/nodeapi/nodefact"
 )
 
 const probeName = "logs-volume-probe"
@@ -245,11 +244,11 @@ var _ = Describe("While the OIDC provider is down", func() {
 		})
 		f.cluster.SetPartitionBytes(map[cluster.PartitionRef]int64{})
 		replaced := f.replacedSince(ctx)
-		report := func(id ident.NodeID, problems ...nodefact.OIDCProblem) {
+		report := func(id ident.NodeID, problems ...nodeapi.OIDCProblem) {
 			f.cluster.SetOIDC(id, problems)
-			f.cluster.Tell(id, nodefact.Fact{Kind: nodefact.MetadataCurrent})
+			f.cluster.Tell(id, nodeapi.Fact{Kind: nodeapi.MetadataCurrent})
 		}
-		report(0, nodefact.OIDCProblem{Listener: "CLIENT_9096", HasKeys: true, Message: "status 503"})
+		report(0, nodeapi.OIDCProblem{Listener: "CLIENT_9096", HasKeys: true, Message: "status 503"})
 		report(1)
 		report(2)
 		f.edit(ctx, brokerClass("new"))
@@ -264,7 +263,7 @@ var _ = Describe("While the OIDC provider is down", func() {
 		f.cluster.Begin(0)
 		f.startPod(ctx, 0)
 		f.eventuallyProgress(ctx, hwv1alpha1.ReasonReplacingVolumes, "broker 0 to report that it accepts OIDC tokens")
-		report(0, nodefact.OIDCProblem{Listener: "CLIENT_9096", Message: "status 503"})
+		report(0, nodeapi.OIDCProblem{Listener: "CLIENT_9096", Message: "status 503"})
 		f.eventuallyProgress(ctx, hwv1alpha1.ReasonReplacingVolumes, "Also: broker 0 accepts no OIDC token")
 		f.topic("a", []int32{0, 1, 2})
 		f.eventuallySet(ctx, hwv1alpha1.ReplicaSetReplicasAvailable, metav1.ConditionFalse, hwv1alpha1.ReasonLeadersUnreachable)

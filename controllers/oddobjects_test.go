@@ -14,7 +14,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
-	"github.com/highwater-io/highwater/controllers/internal/childcache"
+	"github.com/highwater-io/highwater/controllers/caches"
 	"github.com/highwater-io/highwater/pkg/metadata"
 )
 
@@ -132,7 +132,7 @@ var _ = Describe("Odd objects", func() {
 		f, padding := newUserFixture(ctx), strings.Repeat("x", 300<<10)
 		pod := f.pods(ctx)["logs-0"]
 		change(ctx, &pod, func(pod *corev1.Pod) { pod.Annotations["padding"] = padding[:100<<10] })
-		Eventually(func() bool { return childcache.IsSummary(new(f.podsIn(ctx, operator)["logs-0"])) }).Should(BeTrue())
+		Eventually(func() bool { return caches.IsSummary(new(f.podsIn(ctx, operator)["logs-0"])) }).Should(BeTrue())
 		f.volumeLost(ctx, "logs-0")
 		f.eventuallySet(ctx, hwv1alpha1.ReplicaSetReady, metav1.ConditionFalse, hwv1alpha1.ReasonVolumeLost)
 

@@ -7,7 +7,7 @@ import (
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
 	"github.com/highwater-io/highwater/pkg/ident"
-	"github.com/highwater-io/highwater/pkg/nodeapi/nodefact"
+	"github.com/highwater-io/highwater/pkg/nodeapi"
 )
 
 var _ = Describe("An overdue transaction", func() {
@@ -20,7 +20,7 @@ var _ = Describe("An overdue transaction", func() {
 		f.settle(ctx)
 		leader := ident.NodeID(*f.getPartition(ctx, "orders").Status.Leader)
 
-		f.cluster.ReportTransactions(leader, "orders", nodefact.OverdueTransaction{Reason: nodefact.TransactionHanging, Message: "producer 7"})
+		f.cluster.ReportTransactions(leader, "orders", nodeapi.OverdueTransaction{Reason: nodeapi.TransactionHanging, Message: "producer 7"})
 		f.eventuallyPartition(ctx, "orders", overdue, metav1.ConditionTrue, hwv1alpha1.ReasonTransactionHanging)
 		f.restartOperatorSilently(ctx)
 

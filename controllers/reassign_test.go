@@ -13,7 +13,7 @@ import (
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
 	"github.com/highwater-io/highwater/controllers/cluster"
 	"github.com/highwater-io/highwater/pkg/metadata"
-	"github.com/highwater-io/highwater/pkg/nodeapi/nodefact"
+	"github.com/highwater-io/highwater/pkg/nodeapi"
 )
 
 var _ = Describe("A Partition that moves", func() {
@@ -78,7 +78,7 @@ var _ = Describe("A Partition that moves", func() {
 		Eventually(func() *hwv1alpha1.PartitionCounts { return f.getSet(ctx).Status.Partitions }).
 			Should(HaveValue(Equal(hwv1alpha1.PartitionCounts{Total: 1, Reassigning: 1})), "a replica that is being added is not missed")
 
-		f.cluster.Fact(0, "orders", nodefact.Fact{Kind: nodefact.ReplicaCopying, Replica: 2, Percent: 42})
+		f.cluster.Fact(0, "orders", nodeapi.Fact{Kind: nodeapi.ReplicaCopying, Replica: 2, Percent: 42})
 		Eventually(func() string { return reassigning(ctx, hwv1alpha1.ReasonMoving) }).Should(Equal("adding 2 (40% copied), removing 1"))
 		f.cluster.Fence(2, true)
 		Expect(reassigning(ctx, hwv1alpha1.ReasonBlocked)).To(ContainSubstring("blocked: broker 2 is fenced"))
@@ -95,7 +95,7 @@ var _ = Describe("A Partition that moves", func() {
 		Expect(p.Status.Adding).To(BeEmpty())
 
 		committed, _ := f.cluster.Partition("orders", 0)
-		f.cluster.Fact(1, "orders", nodefact.Fact{Kind: nodefact.ReplicaDeleted, Replica: 1, PartitionEpoch: committed.PartitionEpoch})
+		f.cluster.Fact(1, "orders", nodeapi.Fact{Kind: nodeapi.ReplicaDeleted, Replica: 1, PartitionEpoch: committed.PartitionEpoch})
 		Eventually(func() []hwv1alpha1.DeletionStatus { return f.getPartition(ctx, "orders").Status.PendingDeletion }).Should(BeEmpty())
 		Expect(told(ctx)()).To(ContainElement("ReplicaRemoved deleted the replica data on broker 1"))
 		Expect(told(ctx)()).To(HaveLen(3))
@@ -117,7 +117,7 @@ var _ = Describe("A Partition that moves", func() {
 		quiet(ctx, 1)
 		// The node has been restarted, and its fact is lost: what it has still to delete says that the copy is gone.
 		f.cluster.Begin(0)
-		f.cluster.Settle(0, nodefact.Leftover{TopicID: f.cluster.TopicID("orders")})
+		f.cluster.Settle(0, nodeapi.Leftover{TopicID: f.cluster.TopicID("orders")})
 		quiet(ctx, 1)
 		f.cluster.Settle(0)
 		Eventually(told(ctx)).Should(ConsistOf(

@@ -10,7 +10,7 @@ import (
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
 	"github.com/highwater-io/highwater/pkg/ident"
-	"github.com/highwater-io/highwater/pkg/nodeapi/nodefact"
+	"github.com/highwater-io/highwater/pkg/nodeapi"
 )
 
 func brokers(n int32) func(*hwv1alpha1.ReplicaSet) {
@@ -53,7 +53,7 @@ var _ = Describe("Scaling down", func() {
 		f.completeMoves("a")
 		Eventually(f.completeMoves).WithArguments("a").Should(Equal(1))
 
-		f.cluster.Settle(4, nodefact.Leftover{TopicID: f.cluster.TopicID("a")})
+		f.cluster.Settle(4, nodeapi.Leftover{TopicID: f.cluster.TopicID("a")})
 		f.eventuallyProgress(ctx, hwv1alpha1.ReasonScalingDown, "waiting for it to delete its replica data")
 		f.settle(ctx)
 		Expect(replaced()).To(BeEmpty())

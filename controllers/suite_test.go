@@ -28,7 +28,7 @@ import (
 	"github.com/highwater-io/highwater/controllers/setup"
 	"github.com/highwater-io/highwater/internal/testkit/checkout"
 	"github.com/highwater-io/highwater/internal/testkit/testenv"
-	"github.com/highwater-io/highwater/internal/testkit/testscale"
+	"github.com/highwater-io/highwater/internal/testkit/wait"
 )
 
 // api is the administrator's client; it reads from the API server.
@@ -44,7 +44,7 @@ const operatorImage = "example.com/highwater:test"
 var flappingRule = partition.FlappingRule{Exits: partition.DefaultFlapping.Exits, Window: time.Hour, Pause: 2 * time.Second, Calm: time.Hour}
 
 // pace is the product's, in a shorter time.
-var pace = testscale.Duration(time.Second)
+var pace = wait.Scaled(time.Second)
 
 // core marks the main spec of each operation. make test runs only these, and make test-race runs all specs.
 var core = Label("core")
@@ -64,7 +64,7 @@ func TestControllers(t *testing.T) {
 	debug.SetGCPercent(200)
 	RegisterFailHandler(Fail)
 	// The operator retries a rejected write after up to 30 s.
-	SetDefaultEventuallyTimeout(testscale.Duration(time.Minute))
+	SetDefaultEventuallyTimeout(wait.Scaled(time.Minute))
 	SetDefaultEventuallyPollingInterval(50 * time.Millisecond)
 	if testing.Short() {
 		config.RandomSeed = 1 // a fixed order of specs

@@ -16,9 +16,8 @@ import (
 	"github.com/highwater-io/highwater/controllers/cluster"
 	"github.com/highwater-io/highwater/controllers/specs"
 	"github.com/highwater-io/highwater/pkg/ident"
-	"github.com/highwater-io/highwater/pkg/kafka/backupmark"
-	"github.com/highwater-io/highwater/pkg/kafka/login"
-	"github.com/highwater-io/highwater/pkg/kafka/restoremark"
+	"github.com/highwater-io/highwater/pkg/kafka/access"
+	"github.com/highwater-io/highwater/pkg/kafka/marks"
 	"github.com/highwater-io/highwater/pkg/metadata"
 	"github.com/highwater-io/highwater/pkg/nodeapi"
 	"github.com/highwater-io/highwater/pkg/topicconfig"
@@ -133,7 +132,7 @@ var _ = Describe("Tiered storage", func() {
 
 		replaced, at := f.replacedSince(ctx), new(metav1.Unix(9, 0))
 		f.edit(ctx, func(spec *hwv1alpha1.ReplicaSetSpec) { spec.TieredStorage.Backup.RequestedAt = at })
-		Eventually(ctx, func() int64 { return backupmark.RequestOf(f.cluster.Image()).AtMs }).Should(Equal(at.UnixMilli()))
+		Eventually(ctx, func() int64 { return marks.BackupRequestOf(f.cluster.Image()).AtMs }).Should(Equal(at.UnixMilli()))
 		point := &nodeapi.RestorePoint{AtMs: time.Now().UnixMilli(), RequestedAtMs: at.UnixMilli()}
 		f.reportTiering(ctx, nodeapi.TieringReport{
 			Checked: true, RestorePoints: &nodeapi.RestorePointReport{Sequence: 1, Count: 1, Oldest: point, Newest: point, Requested: point},
@@ -226,23 +225,23 @@ var _ = Describe("Tiered storage", func() {
 		eventuallyUser(ctx, u, hwv1alpha1.UserAccepted, hwv1alpha1.ReasonPending)
 
 		By("importing")
-		source := restoremark.Source{AtMs: 5000}
-		f.cluster.Commit(restoremark.Progress{Source: source}.Record())
+		source := marks.RestoreSource{AtMs: 5000}
+		f.cluster.Commit(marks.RestoreProgress{Source: source}.Record())
 		f.cluster.MakeTopic(cluster.NewTopic{Name: "orders", Assignments: [][]int32{{0, 1, 2}}, Configs: map[string]string{topicconfig.RetentionMs: "-1"}})
 		id := f.cluster.TopicID("orders")
 		lead := func(leader ident.NodeID, state int8) metadata.Record {
 			return &metadata.PartitionChangeRecord{TopicID: id, ISR: []ident.NodeID{leader}, Leader: leader, LeaderRecoveryState: state}
 		}
-		grant := login.Grant{Credential: "hwuser_Password_legacy_of-the-source"}.ACL()
+		grant := access.LoginGrant{Credential: "hwuser_Password_legacy_of-the-source"}.ACL()
 		grant.Principal, grant.ID = "User:legacy", ident.UUID{9}
-		tenantGrant := login.Grant{Credential: "hwuser_Password_app_of-the-source_shop"}.ACL()
+		tenantGrant := access.LoginGrant{Credential: "hwuser_Password_app_of-the-source_shop"}.ACL()
 		tenantGrant.Principal, tenantGrant.ID = "User:shop.app", ident.UUID{10}
-		f.cluster.Commit(restoremark.Mark{Partitions: 1}.Record(id), lead(0, metadata.Recovering), &grant, &tenantGrant)
+		f.cluster.Commit(marks.Restore{Partitions: 1}.Record(id), lead(0, metadata.Recovering), &grant, &tenantGrant)
 		f.reportTiering(ctx, nodeapi.TieringReport{Checked: true})
 		f.settleTopics(ctx)
 		Expect(f.cluster.Calls()).To(BeEmpty())
 
-		f.cluster.Commit(restoremark.Progress{Source: source, Done: true}.Record())
+		f.cluster.Commit(marks.RestoreProgress{Source: source, Done: true}.Record())
 		f.eventuallySet(ctx, restored, metav1.ConditionFalse, hwv1alpha1.ReasonRecovering)
 		eventuallyTopic(ctx, t, hwv1alpha1.TopicAccepted, metav1.ConditionTrue, hwv1alpha1.ReasonAccepted)
 		Expect(t.Status.Origin).To(Equal(hwv1alpha1.OriginAdopted))
@@ -255,7 +254,7 @@ var _ = Describe("Tiered storage", func() {
 		Eventually(func() string {
 			return f.eventuallyPartition(ctx, first, hwv1alpha1.PartitionReady, metav1.ConditionUnknown, hwv1alpha1.ReasonPending).Message
 		}).Should(ContainSubstring("broker 1 is restoring"))
-		f.cluster.Commit(&metadata.PartitionChangeRecord{TopicID: id, Leader: metadata.NoLeaderChange, LeaderRecoveryState: metadata.Recovered}, restoremark.Removal(id))
+		f.cluster.Commit(&metadata.PartitionChangeRecord{TopicID: id, Leader: metadata.NoLeaderChange, LeaderRecoveryState: metadata.Recovered}, marks.RestoreRemoval(id))
 		eventuallyApplied(ctx, t)
 		f.eventuallySet(ctx, restored, metav1.ConditionFalse, hwv1alpha1.ReasonCopying)
 		Expect(f.claim(ctx, 0).Annotations).To(ContainElement("S3:acme/old"))

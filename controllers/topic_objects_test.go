@@ -14,7 +14,7 @@ import (
 	"github.com/highwater-io/highwater/controllers/cluster"
 	"github.com/highwater-io/highwater/pkg/ident"
 	"github.com/highwater-io/highwater/pkg/metadata"
-	"github.com/highwater-io/highwater/pkg/nodeapi/nodefact"
+	"github.com/highwater-io/highwater/pkg/nodeapi"
 )
 
 func withoutObjects(s *hwv1alpha1.TopicSpec) { s.PartitionObjects = hwv1alpha1.PartitionObjectsNone }
@@ -179,9 +179,9 @@ var _ = Describe("A Topic without Partition objects", Label("topic"), func() {
 			}))
 			f.settleTopics(ctx)
 			f.cluster.ReportCompaction(1, "orders",
-				nodefact.CompactionProblem{Index: 1, Reason: nodefact.CompactionNoRoom, Replica: 1, Message: "no room"})
+				nodeapi.CompactionProblem{Index: 1, Reason: nodeapi.CompactionNoRoom, Replica: 1, Message: "no room"})
 			f.cluster.ReportTransactions(0, "orders",
-				nodefact.OverdueTransaction{Reason: hwv1alpha1.ReasonTransactionHanging, Message: "hangs"})
+				nodeapi.OverdueTransaction{Reason: hwv1alpha1.ReasonTransactionHanging, Message: "hangs"})
 			eventuallyTopic(ctx, t, hwv1alpha1.TopicCompacted, no, hwv1alpha1.ReasonCompactionNoRoom)
 			eventuallyTopic(ctx, t, hwv1alpha1.TopicTransactionOverdue, yes, hwv1alpha1.ReasonTransactionHanging)
 			restartSilently(ctx)
@@ -198,7 +198,7 @@ var _ = Describe("A Topic without Partition objects", Label("topic"), func() {
 			t := createTopic(ctx, f.newTopic("orders", 1, mode))
 			f.settleTopics(ctx)
 			f.cluster.ReportQueues(0, "orders",
-				nodefact.BlockedQueue{Group: "g", Offset: 7, Reason: hwv1alpha1.ReasonRecordHeld, Message: "held"})
+				nodeapi.BlockedQueue{Group: "g", Offset: 7, Reason: hwv1alpha1.ReasonRecordHeld, Message: "held"})
 			eventuallyTopic(ctx, t, hwv1alpha1.TopicQueueBlocked, yes, hwv1alpha1.ReasonRecordHeld)
 			eventuallyTopic(ctx, t, hwv1alpha1.TopicReady, yes, hwv1alpha1.ReasonLeaderElected)
 			restartSilently(ctx)

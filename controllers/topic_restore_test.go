@@ -9,7 +9,7 @@ import (
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
 	"github.com/highwater-io/highwater/controllers/cluster"
-	"github.com/highwater-io/highwater/pkg/kafka/restoremark"
+	"github.com/highwater-io/highwater/pkg/kafka/marks"
 )
 
 var _ = Describe("A Topic with a restore", Label("topic"), func() {
@@ -34,7 +34,7 @@ var _ = Describe("A Topic with a restore", Label("topic"), func() {
 		Expect(patchRestore(ctx, t, `{"topic":"old"}`)).To(Succeed())
 		Eventually(func() string { r, _ := f.cluster.TopicRestore("orders"); return r.Topic }).Should(Equal("old"))
 
-		f.cluster.BeginTopicRestore("orders", restoremark.Origin{Partitions: 2, Source: restoremark.Source{AtMs: 60_000}})
+		f.cluster.BeginTopicRestore("orders", marks.Origin{Partitions: 2, Source: marks.RestoreSource{AtMs: 60_000}})
 		eventuallyTopic(ctx, t, restored, metav1.ConditionFalse, hwv1alpha1.ReasonRecovering)
 		f.settleTopics(ctx)
 		eventuallyTopic(ctx, t, hwv1alpha1.TopicReady, metav1.ConditionUnknown, hwv1alpha1.ReasonPending)

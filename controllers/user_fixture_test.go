@@ -16,8 +16,7 @@ import (
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
 	"github.com/highwater-io/highwater/controllers/cluster"
-	"github.com/highwater-io/highwater/pkg/kafka/login"
-	"github.com/highwater-io/highwater/pkg/kafka/scramcred"
+	"github.com/highwater-io/highwater/pkg/kafka/access"
 	"github.com/highwater-io/highwater/pkg/metadata"
 )
 
@@ -121,7 +120,7 @@ func (f *fixture) userSecret(ctx context.Context, name string) *corev1.Secret {
 // aclsOf returns the resource names in a principal's ACLs, with "grant" for a login grant.
 func (f *fixture) aclsOf(principal string) (names []string) {
 	for acl := range f.cluster.Image().ACLsOfPrincipal(principal) {
-		if _, isGrant := login.GrantOf(acl); isGrant {
+		if _, isGrant := access.LoginGrantOf(acl); isGrant {
 			names = append(names, "grant")
 		} else {
 			names = append(names, acl.ResourceName)
@@ -132,6 +131,6 @@ func (f *fixture) aclsOf(principal string) (names []string) {
 }
 
 func (f *fixture) credentialOf(name string) *metadata.UserScramCredentialRecord {
-	credential, _ := f.cluster.Image().ScramCredential(scramcred.SHA512, name)
+	credential, _ := f.cluster.Image().ScramCredential(access.SHA512, name)
 	return credential
 }

@@ -11,7 +11,7 @@ import (
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
 	"github.com/highwater-io/highwater/controllers/cluster"
-	"github.com/highwater-io/highwater/pkg/kafka/login"
+	"github.com/highwater-io/highwater/pkg/kafka/access"
 )
 
 var _ = Describe("A cluster that starts on existing volumes", func() {
@@ -33,7 +33,7 @@ var _ = Describe("A cluster that starts on existing volumes", func() {
 				Operations: []hwv1alpha1.ACLOperation{hwv1alpha1.OperationAll}, Permission: hwv1alpha1.PermissionDeny,
 			})
 		}))
-		Expect(files()).NotTo(HaveKey(login.RosterFile))
+		Expect(files()).NotTo(HaveKey(access.RosterFile))
 
 		change(ctx, f.getSet(ctx), func(rs *hwv1alpha1.ReplicaSet) { rs.Spec.Hibernate = true })
 		Eventually(f.cluster.Connections).Should(BeZero())
@@ -52,12 +52,12 @@ var _ = Describe("A cluster that starts on existing volumes", func() {
 		change(ctx, f.getSet(ctx), func(rs *hwv1alpha1.ReplicaSet) { rs.Spec.Hibernate = false })
 		Eventually(f.pods).WithArguments(ctx).ShouldNot(BeEmpty())
 		Expect(kept.Status.AccessDigest).NotTo(BeEmpty())
-		Expect(login.ParseRoster(files()[login.RosterFile])).To(Equal(login.Roster{
-			string(kept.UID): kept.Status.AccessDigest, string(rotated.UID): login.Unknown, string(narrowed.UID): login.Unknown,
+		Expect(access.ParseRoster(files()[access.RosterFile])).To(Equal(access.Roster{
+			string(kept.UID): kept.Status.AccessDigest, string(rotated.UID): access.Unknown, string(narrowed.UID): access.Unknown,
 		}))
 
 		f.cluster.Follow(0, 2)
-		Eventually(files).ShouldNot(HaveKey(login.RosterFile))
+		Eventually(files).ShouldNot(HaveKey(access.RosterFile))
 		Expect(f.credentialOf("gone")).To(BeNil())
 		Expect(f.credentialOf("kept")).NotTo(BeNil())
 		Expect(f.aclsOf("User:external")).To(Equal([]string{"denied"}), "it can still log in")

@@ -12,7 +12,7 @@ import (
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
 	"github.com/highwater-io/highwater/controllers/cluster"
-	"github.com/highwater-io/highwater/pkg/kafka/login"
+	"github.com/highwater-io/highwater/pkg/kafka/access"
 	"github.com/highwater-io/highwater/pkg/metadata"
 )
 
@@ -179,7 +179,7 @@ var _ = Describe("A User", func() {
 			eventuallyUser(ctx, rejected, hwv1alpha1.UserAccepted, hwv1alpha1.ReasonAlreadyClaimed)
 			f.cluster.StartOperator(func() {
 				removeOld(ctx)
-				grant := login.Grant{Principal: "User:app", Credential: "hwuser_Password_successor_" + string(rejected.UID)}
+				grant := access.LoginGrant{Principal: "User:app", Credential: "hwuser_Password_successor_" + string(rejected.UID)}
 				Expect(f.cluster.Access().CreateACLs(ctx, []metadata.AccessControlEntryRecord{grant.ACL()})).To(Succeed())
 			})
 			Eventually(f.aclsOf).WithArguments("User:app").Should(BeEmpty())

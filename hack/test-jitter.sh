@@ -12,5 +12,5 @@ GOFLAGS="${GOFLAGS:-} -overlay=$overlay"
 export KUBEBUILDER_ASSETS GOFLAGS HIGHWATER_BIN=$dir/bin
 make --no-print-directory build BIN="$HIGHWATER_BIN" GOFLAGS="$GOFLAGS"
 for ((round = 1; round <= rounds; round++)); do
-  go test -short -count=1 -p 2 -timeout 20m "$@" ./internal/node/... ./internal/wire/observer ./test/badinput ./test/idempotence ./test/e2e
+  go test -short -count=1 -p 2 -timeout 20m "$@" ./internal/node/... ./internal/wire/observer ./test/nodes ./test/e2e
 done

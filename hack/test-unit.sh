@@ -5,9 +5,9 @@ cd "$(dirname "$0")/.."
 
 # A package is left out if its tests depend, directly or not, on:
 #   os/exec    They can start processes. So can client-go, which also takes seconds to link into each test binary.
-#   testscale  They wait in real time.
+#   wait       They wait in real time.
 #   simulator  They simulate whole clusters.
-slow='^(os/exec|.*/internal/testkit/testscale|.*/test/sim/simulator)$'
+slow='^(os/exec|.*/internal/testkit/wait|.*/test/sim/simulator)$'
 # Each line has the package under test, then a package that is compiled for its tests, and that package's dependencies.
 packages=$(go list -test -f '{{if .ForTest}}{{.ForTest}} {{.ImportPath}} {{join .Deps " "}}{{end}}' ./... |
   awk -v slow="$slow" '

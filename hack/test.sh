@@ -31,7 +31,7 @@ make --no-print-directory build
 export HIGHWATER_BIN=$PWD/bin
 
 # go test starts packages in this order: the long ones first, so that the many short ones fill the gaps at the end.
-packages=(./internal/node ./test/e2e ./internal/localkube ./test/badinput ./test/idempotence ./internal/node/replicas
+packages=(./internal/node ./test/e2e ./internal/localkube ./test/nodes ./internal/node/replicas
   ./controllers ./internal/storage/log ./...)
 # A package can need 2 GB and several cores, for the linker or for its servers.
 cores=$(getconf _NPROCESSORS_ONLN)
@@ -67,7 +67,7 @@ test_concurrent() {
   local concurrent='^[[:space:]]*go [[:alpha:]]|\.(Go|AfterFunc|Parallel)\(|<-|httptest|synctest'
   local tested waiting package dir raced=()
   waiting=$(go list -test -f '{{if .ForTest}}{{.ForTest}} {{join .Deps " "}} {{end}}' ./... |
-    awk '/\/internal\/(localkube|testkit\/testscale) / { print $1 }') || return
+    awk '/\/internal\/(localkube|testkit\/wait) / { print $1 }') || return
   tested=$(go list -f '{{if or .TestGoFiles .XTestGoFiles}}{{.ImportPath}} {{.Dir}}{{end}}' "${packages[@]}") || return
   while read -r package dir; do
     # Its nodes and operator are the processes that make test runs, without the race detector.

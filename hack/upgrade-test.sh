@@ -6,7 +6,7 @@ cd "$(dirname "$0")/.."
 source hack/baseline.sh
 require_commits "${baselines[@]}"
 
-go build -o bin/proofs/ ./test/upgrade ./test/internal/journeys
+go build -o bin/proofs/ ./test/upgrade ./test/chaos
 results=() status=0
 
 # check NAME PROGRAM ARG... runs a program on a scratch copy of the baseline's binaries, and records its result.
@@ -42,7 +42,7 @@ for baseline in "${baselines[@]}"; do
   fi
   check "$baseline, stop and start" upgrade "${flags[@]}" ${secured[@]+"${secured[@]}"} "$@"
   if [[ -d $work/src/internal/tier || -d $work/src/internal/storage/tier ]]; then
-    check "$baseline, buckets and Mirrors" journeys -new-bin bin -seed 1 -steps mirror,evict,upgrade,restore,promote,restore-topic
+    check "$baseline, buckets and Mirrors" chaos journeys -new-bin bin -seed 1 -steps mirror,evict,upgrade,restore,promote,restore-topic
   fi
 done
 ((${#results[@]})) || { echo "upgrade-test: no check has \"$ONLY\" in its name" >&2; exit 2; }

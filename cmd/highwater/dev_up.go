@@ -20,7 +20,6 @@ import (
 
 	"github.com/highwater-io/highwater/controllers/specs"
 	"github.com/highwater-io/highwater/internal/localkube"
-	"github.com/highwater-io/highwater/internal/localkube/install"
 	"github.com/highwater-io/highwater/internal/localkube/kubelet"
 	"github.com/highwater-io/highwater/internal/procs"
 )
@@ -107,7 +106,7 @@ func up(ctx context.Context, o upOptions, out io.Writer) (err error) {
 		fmt.Fprintln(out, "stopping")
 		cluster.Stop()
 	}()
-	operator, err := install.Apply(ctx, cluster, install.Options{BinDir: o.bin, Kustomization: o.config, OperatorArgs: o.operatorArgs})
+	operator, err := localkube.Install(ctx, cluster, localkube.InstallOptions{BinDir: o.bin, Kustomization: o.config, OperatorArgs: o.operatorArgs})
 	if err != nil {
 		return err
 	}
@@ -120,7 +119,7 @@ func up(ctx context.Context, o upOptions, out io.Writer) (err error) {
 			filepath.Join(cluster.Dir(), "logs", operator.Name+".log"))
 	}
 	for _, file := range o.apply {
-		said, err := install.Kubectl(ctx, cluster, nil, "apply", "-f", file)
+		said, err := localkube.Kubectl(ctx, cluster, nil, "apply", "-f", file)
 		if err != nil {
 			return err
 		}

@@ -17,8 +17,8 @@ import (
 
 	"github.com/highwater-io/highwater/controllers/certificates"
 	"github.com/highwater-io/highwater/controllers/cluster"
+	"github.com/highwater-io/highwater/controllers/report"
 	"github.com/highwater-io/highwater/controllers/setup"
-	"github.com/highwater-io/highwater/controllers/statusmetric"
 	"github.com/highwater-io/highwater/controllers/teardown"
 	"github.com/highwater-io/highwater/internal/wire"
 )
@@ -79,7 +79,7 @@ func newManager(ctx context.Context, config *rest.Config, scheme *runtime.Scheme
 		}
 	}
 	for _, collector := range []prometheus.Collector{
-		certificates.Collector{Cache: mgr.GetCache()}, statusmetric.Collector{Cache: mgr.GetCache()},
+		certificates.Collector{Cache: mgr.GetCache()}, report.StatusCollector{Cache: mgr.GetCache()},
 	} {
 		if err := metrics.Registry.Register(collector); err != nil {
 			return nil, fmt.Errorf("register the metrics: %w", err)

@@ -5,7 +5,7 @@ import (
 	"time"
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
-	"github.com/highwater-io/highwater/pkg/kafka/restoremark"
+	"github.com/highwater-io/highwater/pkg/kafka/marks"
 	"github.com/highwater-io/highwater/pkg/metadata"
 )
 
@@ -17,7 +17,7 @@ const MaxRequestLead = 5 * time.Minute
 // image or an outdated one, and then goes by the ReplicaSet.
 func AwaitsImport(rs *hwv1alpha1.ReplicaSet, image *metadata.Image) bool {
 	if image != nil {
-		if progress, started := restoremark.Started(image); started {
+		if progress, started := marks.RestoreStarted(image); started {
 			return !progress.Done
 		}
 	}

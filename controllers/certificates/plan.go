@@ -14,7 +14,6 @@ import (
 	"github.com/highwater-io/highwater/controllers/pki"
 	"github.com/highwater-io/highwater/controllers/report"
 	"github.com/highwater-io/highwater/controllers/specs"
-	"github.com/highwater-io/highwater/controllers/trust"
 	"github.com/highwater-io/highwater/internal/wire/mtls"
 	"github.com/highwater-io/highwater/pkg/identity"
 )
@@ -82,7 +81,7 @@ func Next(in Input) Plan {
 	clientsCAs := p.published(clientsCAFile)
 	if ca := p.authority(authorityInput{
 		name: "clients-ca", field: "spec.tls.clientsCA", secret: specs.ClientsCASecretName(in.ReplicaSet), spec: spec.ClientsCA,
-		published: clientsCAFile, probe: trust.UserRequest(in.ReplicaSet, "probe", "probe"), keepPrevious: true,
+		published: clientsCAFile, probe: UserRequest(in.ReplicaSet, "probe", "probe"), keepPrevious: true,
 	}); ca != nil {
 		clientsCAs = ca.Trusted()
 	}

@@ -11,7 +11,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/highwater-io/highwater/pkg/ident"
-	"github.com/highwater-io/highwater/pkg/kafka/backupmark"
+	"github.com/highwater-io/highwater/pkg/kafka/marks"
 	"github.com/highwater-io/highwater/pkg/metadata"
 )
 
@@ -67,8 +67,8 @@ type Admin interface {
 	// AlterBrokerConfigs makes all of the changes to the cluster default, or none.
 	AlterBrokerConfigs(ctx context.Context, set map[string]string, remove []string) error
 	// AlterBackupMarks makes all of the changes, or none.
-	AlterBackupMarks(ctx context.Context, changes backupmark.Changes) error
-	// AlterMarks sends a request of package retainmark or tenantlimit. A controller of 0.4.0 returns a RefusedError.
+	AlterBackupMarks(ctx context.Context, changes marks.BackupChanges) error
+	// AlterMarks sends a request of package marks or tenantlimit. A controller of 0.4.0 returns a RefusedError.
 	AlterMarks(ctx context.Context, request *kmsg.IncrementalAlterConfigsRequest) error
 	// DeleteTopic deletes a topic by id. That it is gone already is no error.
 	DeleteTopic(ctx context.Context, id ident.UUID) error

@@ -6,10 +6,10 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"github.com/highwater-io/highwater/pkg/kafka/backupmark"
+	"github.com/highwater-io/highwater/pkg/kafka/marks"
 )
 
-func (a controllerAdmin) AlterBackupMarks(ctx context.Context, changes backupmark.Changes) error {
+func (a controllerAdmin) AlterBackupMarks(ctx context.Context, changes marks.BackupChanges) error {
 	response, err := ask[*kmsg.IncrementalAlterConfigsResponse](ctx, a, changes.Request())
 	if err != nil {
 		return err

@@ -9,11 +9,9 @@ import (
 
 	"github.com/highwater-io/highwater/internal/wire/observer"
 	"github.com/highwater-io/highwater/pkg/ident"
-	"github.com/highwater-io/highwater/pkg/kafka/backupmark"
 	"github.com/highwater-io/highwater/pkg/kafka/deletedtopic"
-	"github.com/highwater-io/highwater/pkg/kafka/retainmark"
+	"github.com/highwater-io/highwater/pkg/kafka/marks"
 	"github.com/highwater-io/highwater/pkg/kafka/tenantlimit"
-	"github.com/highwater-io/highwater/pkg/kafka/terms"
 	"github.com/highwater-io/highwater/pkg/metadata"
 )
 
@@ -118,11 +116,11 @@ func restorableChanged(s observer.Step) (names []string) {
 
 // concernsPartitions is false for the broker resources that change regularly, such as with each recovery point.
 func concernsPartitions(s observer.Step, resource string) bool {
-	if resource == backupmark.ResourceName {
-		return !reflect.DeepEqual(backupmark.TopicRestores(s.Old), backupmark.TopicRestores(s.New))
+	if resource == marks.BackupResource {
+		return !reflect.DeepEqual(marks.TopicRestores(s.Old), marks.TopicRestores(s.New))
 	}
 	return !slices.Contains([]string{
-		terms.ResourceName, retainmark.ResourceName, deletedtopic.ResourceName, deletedtopic.NotesResourceName,
+		marks.TermsResource, marks.RetainResource, deletedtopic.ResourceName, deletedtopic.NotesResourceName,
 		tenantlimit.ResourceName, tenantlimit.MarksResourceName,
 	}, resource)
 }

@@ -7,7 +7,7 @@ import (
 
 	"github.com/highwater-io/highwater/internal/wire/observer"
 	"github.com/highwater-io/highwater/pkg/ident"
-	"github.com/highwater-io/highwater/pkg/kafka/backupmark"
+	"github.com/highwater-io/highwater/pkg/kafka/marks"
 	"github.com/highwater-io/highwater/pkg/metadata"
 )
 
@@ -57,13 +57,13 @@ func TestChangeCountsChangedAndRejoiningPartitions(t *testing.T) {
 }
 
 func TestARecoveryPointConcernsNoPartition(t *testing.T) {
-	for everything, changes := range map[bool]backupmark.Changes{
-		false: backupmark.State{RecoveryPointMs: 1}.ChangesFrom(backupmark.State{}),
-		true:  backupmark.TopicRestore{Name: "t"}.Set(),
+	for everything, changes := range map[bool]marks.BackupChanges{
+		false: marks.Backup{RecoveryPointMs: 1}.ChangesFrom(marks.Backup{}),
+		true:  marks.TopicRestore{Name: "t"}.Set(),
 	} {
 		old := metadata.Empty()
 		delta := metadata.NewDelta(old)
-		if err := delta.Replay(backupmark.Records(old, &changes.Request().Resources[0])[0]); err != nil {
+		if err := delta.Replay(marks.BackupRecords(old, &changes.Request().Resources[0])[0]); err != nil {
 			t.Fatal(err)
 		}
 		change, _ := changeOf(types.NamespacedName{}, observer.Step{Old: old, New: delta.Image(1, 1), Delta: delta})

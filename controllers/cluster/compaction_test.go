@@ -11,7 +11,7 @@ import (
 
 	"github.com/highwater-io/highwater/pkg/ident"
 	"github.com/highwater-io/highwater/pkg/metadata"
-	"github.com/highwater-io/highwater/pkg/nodeapi/nodefact"
+	"github.com/highwater-io/highwater/pkg/nodeapi"
 )
 
 func TestCompactionNotifiesOnlyAboutChangedPartitions(t *testing.T) {
@@ -24,7 +24,7 @@ func TestCompactionNotifiesOnlyAboutChangedPartitions(t *testing.T) {
 	var change Change
 	l := &live{facts: NewFactBook(), state: State{Image: delta.Image(1, 1)}, notify: func(c Change) { change.Merge(c) }}
 
-	var page atomic.Pointer[nodefact.Page]
+	var page atomic.Pointer[nodeapi.FactPage]
 	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
 		if p := page.Load(); p != nil {
 			_ = json.NewEncoder(w).Encode(p)
@@ -33,19 +33,19 @@ func TestCompactionNotifiesOnlyAboutChangedPartitions(t *testing.T) {
 	defer server.Close()
 	reader := &factReader{
 		address: strings.TrimPrefix(server.URL, "http://"), client: server.Client(),
-		began: func(ident.UUID) {}, opened: func(ident.UUID) {}, take: func(ident.UUID, []nodefact.Fact) {},
-		settled:    func(ident.Offset, []nodefact.Leftover) {},
-		compaction: func(list []nodefact.CompactionProblem) { l.takeCompaction(1, list) },
+		began: func(ident.UUID) {}, opened: func(ident.UUID) {}, take: func(ident.UUID, []nodeapi.Fact) {},
+		settled:    func(ident.Offset, []nodeapi.Leftover) {},
+		compaction: func(list []nodeapi.CompactionProblem) { l.takeCompaction(1, list) },
 	}
-	problem := func(index int32, message string) nodefact.CompactionProblem {
-		return nodefact.CompactionProblem{TopicID: topic.TopicID, Index: index, Reason: nodefact.CompactionFailed, Replica: 1, Message: message}
+	problem := func(index int32, message string) nodeapi.CompactionProblem {
+		return nodeapi.CompactionProblem{TopicID: topic.TopicID, Index: index, Reason: nodeapi.CompactionFailed, Replica: 1, Message: message}
 	}
-	pageOf := func(incarnation byte, list ...nodefact.CompactionProblem) *nodefact.Page {
-		return &nodefact.Page{Incarnation: ident.UUID{incarnation}, Facts: []nodefact.Fact{{Seq: 1}}, Compaction: list}
+	pageOf := func(incarnation byte, list ...nodeapi.CompactionProblem) *nodeapi.FactPage {
+		return &nodeapi.FactPage{Incarnation: ident.UUID{incarnation}, Facts: []nodeapi.Fact{{Seq: 1}}, Compaction: list}
 	}
 	for _, step := range []struct {
 		name            string
-		page            *nodefact.Page
+		page            *nodeapi.FactPage
 		changed, listed []int32
 	}{
 		{"unreachable at the start", nil, nil, []int32{3}},
@@ -54,7 +54,7 @@ func TestCompactionNotifiesOnlyAboutChangedPartitions(t *testing.T) {
 		{"another cause", pageOf(1, problem(0, "a"), problem(1, "b")), []int32{1}, []int32{0, 1}},
 		{"unreachable", nil, nil, []int32{0, 1}},
 		{"restarted", pageOf(2, problem(1, "b"), problem(2, "a")), []int32{0, 2}, []int32{1, 2}},
-		{"unknown topic", pageOf(2, nodefact.CompactionProblem{TopicID: ident.UUID{6}}), []int32{1, 2}, nil},
+		{"unknown topic", pageOf(2, nodeapi.CompactionProblem{TopicID: ident.UUID{6}}), []int32{1, 2}, nil},
 	} {
 		l.facts.RestoreCompaction(1, problem(3, "from a status"))
 		page.Store(step.page)

@@ -4,7 +4,7 @@ import (
 	"slices"
 
 	"github.com/highwater-io/highwater/pkg/ident"
-	"github.com/highwater-io/highwater/pkg/nodeapi/nodefact"
+	"github.com/highwater-io/highwater/pkg/nodeapi"
 )
 
 // copies is what nodes told of copies that come and of copies that go. It is the part of a FactBook that its lock guards.
@@ -20,23 +20,23 @@ type copies struct {
 // settled is what a node has still to delete as of an offset of the metadata.
 type settled struct {
 	asOf ident.Offset
-	left []nodefact.Leftover
+	left []nodeapi.Leftover
 }
 
 func newCopies() copies {
 	return copies{map[replicaKey]int{}, map[replicaKey]int32{}, map[ident.NodeID]settled{}, map[replicaKey]ident.Offset{}}
 }
 
-func (c copies) add(node ident.NodeID, f nodefact.Fact) bool {
+func (c copies) add(node ident.NodeID, f nodeapi.Fact) bool {
 	tp := ident.TopicPartition{Topic: f.TopicID, Index: f.Index}
 	switch f.Kind {
-	case nodefact.ReplicaCopying:
+	case nodeapi.ReplicaCopying:
 		key := replicaKey{tp, f.Replica}
 		before, known := c.progress[key]
 		makeRoom(c.progress, key) // it costs a message its percentage
 		c.progress[key] = f.Percent
 		return !known || before != f.Percent
-	case nodefact.ReplicaDeleted:
+	case nodeapi.ReplicaDeleted:
 		key := replicaKey{tp, node}
 		delete(c.progress, key)
 		makeRoom(c.deleted, key) // what a node has still to delete says so too
@@ -84,12 +84,12 @@ func (b *FactBook) Deleted(partition ident.TopicPartition, node ident.NodeID, la
 }
 
 func (s settled) without(partition ident.TopicPartition, asOf ident.Offset) bool {
-	return s.asOf >= asOf && s.asOf > 0 && !slices.Contains(s.left, nodefact.Leftover{TopicID: partition.Topic, Index: partition.Index})
+	return s.asOf >= asOf && s.asOf > 0 && !slices.Contains(s.left, nodeapi.Leftover{TopicID: partition.Topic, Index: partition.Index})
 }
 
 // Settled notes what a node has still to delete, as of an offset of the metadata, and returns the partitions of which
 // somebody waits to hear that their copy there is gone. An offset of 0 says nothing.
-func (b *FactBook) Settled(node ident.NodeID, asOf ident.Offset, left []nodefact.Leftover) (gone []ident.TopicPartition) {
+func (b *FactBook) Settled(node ident.NodeID, asOf ident.Offset, left []nodeapi.Leftover) (gone []ident.TopicPartition) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	s := settled{asOf, left}

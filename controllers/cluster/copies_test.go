@@ -4,14 +4,14 @@ import (
 	"testing"
 
 	"github.com/highwater-io/highwater/pkg/ident"
-	"github.com/highwater-io/highwater/pkg/nodeapi/nodefact"
+	"github.com/highwater-io/highwater/pkg/nodeapi"
 )
 
 func TestWhatIsKnownOfCopiesIsBoundedAndTheNewestIsKept(t *testing.T) {
 	book := NewFactBook()
 	for i := range int32(maxPartitions + 10) {
-		for _, kind := range []string{nodefact.ReplicaDeleted, nodefact.ReplicaCopying} {
-			book.Add(7, ident.UUID{}, nodefact.Fact{Kind: kind, Index: i, Replica: 7, Percent: 30, PartitionEpoch: 5})
+		for _, kind := range []string{nodeapi.ReplicaDeleted, nodeapi.ReplicaCopying} {
+			book.Add(7, ident.UUID{}, nodeapi.Fact{Kind: kind, Index: i, Replica: 7, Percent: 30, PartitionEpoch: 5})
 		}
 		tp := ident.TopicPartition{Index: i}
 		if percent, known := book.Copied(tp, 7); !known || percent != 30 {
@@ -34,7 +34,7 @@ func TestWhatIsKnownOfCopiesIsBoundedAndTheNewestIsKept(t *testing.T) {
 
 func TestCopyProgressIsNewsWhenItIsAnotherShare(t *testing.T) {
 	book := NewFactBook()
-	fact := nodefact.Fact{Kind: nodefact.ReplicaCopying, Replica: 2, Percent: 10}
+	fact := nodeapi.Fact{Kind: nodeapi.ReplicaCopying, Replica: 2, Percent: 10}
 	for i, want := range []bool{true, false} {
 		if news := book.Add(1, ident.UUID{}, fact); news != want {
 			t.Errorf("told for the %d. time: %t", i+1, news)

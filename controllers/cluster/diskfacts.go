@@ -5,19 +5,19 @@ import (
 
 	"github.com/highwater-io/highwater/pkg/ident"
 	"github.com/highwater-io/highwater/pkg/metadata"
-	"github.com/highwater-io/highwater/pkg/nodeapi/nodefact"
+	"github.com/highwater-io/highwater/pkg/nodeapi"
 )
 
 // disks is what nodes told of their disks. It is the part of a FactBook that its lock guards.
 type disks struct {
 	offline map[ident.NodeID]offlineDir
-	damage  map[replicaKey]nodefact.Fact
+	damage  map[replicaKey]nodeapi.Fact
 }
 
 // offlineDir is a LogDirOffline and the incarnation that told it: a directory never comes back within one.
 type offlineDir struct {
 	incarnation ident.UUID
-	fact        nodefact.Fact
+	fact        nodeapi.Fact
 	// registered is the incarnation that the metadata had when the fact came: that one, or an earlier one, for a node
 	// may lose its directory before it has registered. Any other is a later one. It is known once seen is true.
 	registered ident.UUID
@@ -30,20 +30,20 @@ type replicaKey struct {
 }
 
 func newDisks() disks {
-	return disks{offline: map[ident.NodeID]offlineDir{}, damage: map[replicaKey]nodefact.Fact{}}
+	return disks{offline: map[ident.NodeID]offlineDir{}, damage: map[replicaKey]nodeapi.Fact{}}
 }
 
-func (d disks) add(node ident.NodeID, incarnation ident.UUID, f nodefact.Fact) bool {
+func (d disks) add(node ident.NodeID, incarnation ident.UUID, f nodeapi.Fact) bool {
 	key := replicaKey{ident.TopicPartition{Topic: f.TopicID, Index: f.Index}, node}
 	switch f.Kind {
-	case nodefact.LogDirOffline:
+	case nodeapi.LogDirOffline:
 		told := d.offline[node]
 		if told.incarnation != incarnation {
 			told = offlineDir{incarnation: incarnation}
 		}
 		told.fact = f // a full disk may turn out to be broken
 		d.offline[node] = told
-	case nodefact.ReplicaDamaged:
+	case nodeapi.ReplicaDamaged:
 		before, known := d.damage[key]
 		switch {
 		case known: // further damage of the same replica
@@ -52,7 +52,7 @@ func (d disks) add(node ident.NodeID, incarnation ident.UUID, f nodefact.Fact) b
 			return false // it costs the offsets in a message: what is damaged stands in the metadata
 		}
 		d.damage[key] = f
-	case nodefact.ReplicaRefilled:
+	case nodeapi.ReplicaRefilled:
 		delete(d.damage, key)
 	default:
 		return false
@@ -68,7 +68,7 @@ func (b *FactBook) Began(node ident.NodeID, incarnation ident.UUID) {
 	delete(b.metadata, node)
 	delete(b.startups, node)
 	delete(b.slow, node)
-	maps.DeleteFunc(b.disks.damage, func(key replicaKey, _ nodefact.Fact) bool { return key.node == node })
+	maps.DeleteFunc(b.disks.damage, func(key replicaKey, _ nodeapi.Fact) bool { return key.node == node })
 	if told, has := b.disks.offline[node]; has && told.incarnation != incarnation {
 		delete(b.disks.offline, node)
 	}
@@ -77,7 +77,7 @@ func (b *FactBook) Began(node ident.NodeID, incarnation ident.UUID) {
 // LogDirOffline returns what a node tells of its directory when that is offline. The committed metadata, where it is
 // known, decides whether it still holds: a node that serves in a later incarnation has opened the directory anew. That
 // was then the last word of the earlier one, also when the node is fenced again before it has answered in the new one.
-func (b *FactBook) LogDirOffline(image *metadata.Image, node ident.NodeID) (nodefact.Fact, bool) {
+func (b *FactBook) LogDirOffline(image *metadata.Image, node ident.NodeID) (nodeapi.Fact, bool) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	told, has := b.disks.offline[node]
@@ -91,7 +91,7 @@ func (b *FactBook) LogDirOffline(image *metadata.Image, node ident.NodeID) (node
 		told.registered = broker.Incarnation
 	case broker.Active() && broker.Incarnation != told.incarnation && broker.Incarnation != told.registered:
 		delete(b.disks.offline, node)
-		return nodefact.Fact{}, false
+		return nodeapi.Fact{}, false
 	}
 	told.seen = true
 	b.disks.offline[node] = told
@@ -100,7 +100,7 @@ func (b *FactBook) LogDirOffline(image *metadata.Image, node ident.NodeID) (node
 
 // Damage returns what a node told of its replica of a partition when that was damaged, the offsets being the first and
 // the last of all that is.
-func (b *FactBook) Damage(partition ident.TopicPartition, node ident.NodeID) (nodefact.Fact, bool) {
+func (b *FactBook) Damage(partition ident.TopicPartition, node ident.NodeID) (nodeapi.Fact, bool) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	fact, has := b.disks.damage[replicaKey{partition, node}]

@@ -6,7 +6,7 @@ import (
 	"github.com/highwater-io/highwater/controllers/cluster"
 	"github.com/highwater-io/highwater/pkg/ident"
 	"github.com/highwater-io/highwater/pkg/metadata"
-	"github.com/highwater-io/highwater/pkg/nodeapi/nodefact"
+	"github.com/highwater-io/highwater/pkg/nodeapi"
 )
 
 // registered is the metadata of a cluster in which node 1 is registered in an incarnation.
@@ -22,7 +22,7 @@ func registered(t *testing.T, incarnation byte, fenced bool) *metadata.Image {
 }
 
 func TestADirectoryIsOfflineUntilItsNodeServesInAnotherIncarnation(t *testing.T) {
-	offline := nodefact.Fact{Kind: nodefact.LogDirOffline, Index: -1, Replica: 1, Reason: nodefact.DiskFull}
+	offline := nodeapi.Fact{Kind: nodeapi.LogDirOffline, Index: -1, Replica: 1, Reason: nodeapi.DiskFull}
 	tell := func(book *cluster.FactBook, incarnation byte) {
 		if !book.Add(1, ident.UUID{incarnation}, offline) {
 			t.Fatal("the fact was not taken")
@@ -48,7 +48,7 @@ func TestADirectoryIsOfflineUntilItsNodeServesInAnotherIncarnation(t *testing.T)
 			if i == 0 || c.wanted[i] {
 				tell(book, c.told) // a connection that is made anew reads it again
 			}
-			if fact, is := book.LogDirOffline(image, 1); is != c.wanted[i] || is && fact.Reason != nodefact.DiskFull {
+			if fact, is := book.LogDirOffline(image, 1); is != c.wanted[i] || is && fact.Reason != nodeapi.DiskFull {
 				t.Errorf("%s: after step %d offline is %v %+v, want %v", name, i, is, fact, c.wanted[i])
 			}
 		}
@@ -70,8 +70,8 @@ func TestADirectoryIsOfflineUntilItsNodeServesInAnotherIncarnation(t *testing.T)
 
 func TestFullDirectoryThatIsBrokenBesidesIsToldOfAsBroken(t *testing.T) {
 	book := cluster.NewFactBook()
-	for _, reason := range []string{nodefact.DiskFull, nodefact.IOError} {
-		book.Add(1, ident.UUID{2}, nodefact.Fact{Kind: nodefact.LogDirOffline, Index: -1, Replica: 1, Reason: reason})
+	for _, reason := range []string{nodeapi.DiskFull, nodeapi.IOError} {
+		book.Add(1, ident.UUID{2}, nodeapi.Fact{Kind: nodeapi.LogDirOffline, Index: -1, Replica: 1, Reason: reason})
 		if fact, is := book.LogDirOffline(registered(t, 1, true), 1); !is || fact.Reason != reason {
 			t.Errorf("%+v %v, want %s", fact, is, reason)
 		}
@@ -85,23 +85,23 @@ func TestDamageIsKnownUntilTheReplicaIsRefilled(t *testing.T) {
 	book := cluster.NewFactBook()
 	at := ident.TopicPartition{Topic: topic, Index: 1}
 	tell := func(kind string, from, to ident.Offset) {
-		if !book.Add(2, ident.UUID{1}, nodefact.Fact{Kind: kind, TopicID: topic, Index: 1, From: from, To: to}) {
+		if !book.Add(2, ident.UUID{1}, nodeapi.Fact{Kind: kind, TopicID: topic, Index: 1, From: from, To: to}) {
 			t.Fatalf("a %s was not taken", kind)
 		}
 	}
-	tell(nodefact.ReplicaDamaged, 300, 480)
-	tell(nodefact.ReplicaDamaged, 120, 150)
+	tell(nodeapi.ReplicaDamaged, 300, 480)
+	tell(nodeapi.ReplicaDamaged, 120, 150)
 	if fact, is := book.Damage(at, 2); !is || fact.From != 120 || fact.To != 480 {
 		t.Errorf("%+v %v, want all that is damaged", fact, is)
 	}
 	if _, is := book.Damage(at, 1); is {
 		t.Error("another node's replica is damaged")
 	}
-	tell(nodefact.ReplicaRefilled, 120, 480)
+	tell(nodeapi.ReplicaRefilled, 120, 480)
 	if _, is := book.Damage(at, 2); is {
 		t.Error("damaged after it was refilled")
 	}
-	tell(nodefact.ReplicaDamaged, 500, 510)
+	tell(nodeapi.ReplicaDamaged, 500, 510)
 	book.Began(1, ident.UUID{2})
 	if fact, is := book.Damage(at, 2); !is || fact.From != 500 {
 		t.Errorf("%+v %v, want the new damage alone", fact, is)
@@ -115,9 +115,9 @@ func TestDamageIsKnownUntilTheReplicaIsRefilled(t *testing.T) {
 func TestDamageIsKeptWithABound(t *testing.T) {
 	book := cluster.NewFactBook()
 	for index := range int32(10_000) {
-		book.Add(2, ident.UUID{1}, nodefact.Fact{Kind: nodefact.ReplicaDamaged, TopicID: topic, Index: index})
+		book.Add(2, ident.UUID{1}, nodeapi.Fact{Kind: nodeapi.ReplicaDamaged, TopicID: topic, Index: index})
 	}
-	if book.Add(2, ident.UUID{1}, nodefact.Fact{Kind: nodefact.ReplicaDamaged, TopicID: topic, Index: 10_000}) {
+	if book.Add(2, ident.UUID{1}, nodeapi.Fact{Kind: nodeapi.ReplicaDamaged, TopicID: topic, Index: 10_000}) {
 		t.Error("one more than the bound was taken")
 	}
 }

@@ -3,4 +3,7 @@
 // A Registry holds one Connection per ReplicaSet. A Connection follows the metadata log as an observer (State), streams
 // node events from each node's /facts endpoint (FactBook), and sends Kafka admin requests to the active controller
 // (Admin, Maintenance). Each Change triggers reconciliation of the affected objects.
+//
+// An [ISRExitLog] remembers when and why replicas left the ISR. The current metadata does not show that once the broker
+// has registered again or the replica has rejoined.
 package cluster

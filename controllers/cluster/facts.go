@@ -7,7 +7,6 @@ import (
 
 	"github.com/highwater-io/highwater/pkg/ident"
 	"github.com/highwater-io/highwater/pkg/nodeapi"
-	"github.com/highwater-io/highwater/pkg/nodeapi/nodefact"
 )
 
 // ReasonLagTimeExceeded is the reason of a fact about a replica that its leader took out of the ISR.
@@ -25,17 +24,17 @@ const maxPartitions = 10_000
 // follow the metadata. It is safe for concurrent use.
 type FactBook struct {
 	mu    sync.Mutex
-	facts map[ident.TopicPartition][]nodefact.Fact
+	facts map[ident.TopicPartition][]nodeapi.Fact
 	order []ident.TopicPartition
 	disks disks
 	// copies that come and go.
 	copies copies
 	// compaction and transactions have the compaction problems and the overdue transactions of each node.
-	compaction   nodeReports[nodefact.CompactionProblem]
-	transactions nodeReports[nodefact.OverdueTransaction]
+	compaction   nodeReports[nodeapi.CompactionProblem]
+	transactions nodeReports[nodeapi.OverdueTransaction]
 	unreported   map[ident.TopicPartition]unreportedTransaction
 	// queues has the blocked queues of each node that has responded.
-	queues nodeReports[nodefact.BlockedQueue]
+	queues nodeReports[nodeapi.BlockedQueue]
 	// full has the size limits of the full partitions of each node that has responded.
 	full nodeReports[int64]
 	// compactionReported has the nodes that have responded. The others' compaction problems were restored from statuses.
@@ -45,7 +44,7 @@ type FactBook struct {
 	// tiering has each node's last tiering report.
 	tiering map[ident.NodeID]NodeTiering
 	// slow are the nodes whose disks are slow beside their followers'.
-	slow map[ident.NodeID]nodefact.Fact
+	slow map[ident.NodeID]nodeapi.Fact
 
 	metadata    map[ident.NodeID]*NodeMetadata
 	acknowledge func(node ident.NodeID, incarnation ident.UUID, upTo int64)
@@ -54,11 +53,11 @@ type FactBook struct {
 	// opened are the directories that nodes last told to have.
 	opened map[ident.NodeID]ident.UUID
 	// defaults are the settings that nodes started with.
-	defaults map[ident.NodeID]nodefact.Defaults
+	defaults map[ident.NodeID]nodeapi.Defaults
 	// throttles has the reassignment throttle of each node that reports one.
 	throttles map[ident.NodeID]int64
 	// oidc has each broker's problems with OIDC providers.
-	oidc map[ident.NodeID][]nodefact.OIDCProblem
+	oidc map[ident.NodeID][]nodeapi.OIDCProblem
 	// leaderless has the replicas of leaderless partitions, by broker.
 	leaderless map[ident.NodeID]map[ident.TopicPartition]leaderlessReplica
 }
@@ -66,20 +65,20 @@ type FactBook struct {
 // NewFactBook returns an empty book.
 func NewFactBook() *FactBook {
 	return &FactBook{
-		compaction: nodeReports[nodefact.CompactionProblem]{}, transactions: nodeReports[nodefact.OverdueTransaction]{},
+		compaction: nodeReports[nodeapi.CompactionProblem]{}, transactions: nodeReports[nodeapi.OverdueTransaction]{},
 		unreported: map[ident.TopicPartition]unreportedTransaction{}, compactionReported: map[ident.NodeID]bool{},
-		facts: map[ident.TopicPartition][]nodefact.Fact{}, disks: newDisks(), copies: newCopies(), slow: map[ident.NodeID]nodefact.Fact{},
-		metadata: map[ident.NodeID]*NodeMetadata{}, opened: map[ident.NodeID]ident.UUID{}, defaults: map[ident.NodeID]nodefact.Defaults{},
+		facts: map[ident.TopicPartition][]nodeapi.Fact{}, disks: newDisks(), copies: newCopies(), slow: map[ident.NodeID]nodeapi.Fact{},
+		metadata: map[ident.NodeID]*NodeMetadata{}, opened: map[ident.NodeID]ident.UUID{}, defaults: map[ident.NodeID]nodeapi.Defaults{},
 		leaderless: map[ident.NodeID]map[ident.TopicPartition]leaderlessReplica{}, startups: map[ident.NodeID]*Startup{},
-		oidc: map[ident.NodeID][]nodefact.OIDCProblem{}, tiering: map[ident.NodeID]NodeTiering{},
-		queues: nodeReports[nodefact.BlockedQueue]{}, full: nodeReports[int64]{}, throttles: map[ident.NodeID]int64{},
+		oidc: map[ident.NodeID][]nodeapi.OIDCProblem{}, tiering: map[ident.NodeID]NodeTiering{},
+		queues: nodeReports[nodeapi.BlockedQueue]{}, full: nodeReports[int64]{}, throttles: map[ident.NodeID]int64{},
 	}
 }
 
 // Add keeps the facts that a node told with one answer, in one of its incarnations, and says whether somebody may wait
 // for any of them. Readers see all of them or none: an operator that starts is told the node's past, and a part of that
 // (the start of an install without its end) would be shown as the present.
-func (b *FactBook) Add(node ident.NodeID, incarnation ident.UUID, facts ...nodefact.Fact) (news bool) {
+func (b *FactBook) Add(node ident.NodeID, incarnation ident.UUID, facts ...nodeapi.Fact) (news bool) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	for _, f := range facts {
@@ -89,20 +88,20 @@ func (b *FactBook) Add(node ident.NodeID, incarnation ident.UUID, facts ...nodef
 }
 
 // add keeps one fact. The lock is held.
-func (b *FactBook) add(node ident.NodeID, incarnation ident.UUID, f nodefact.Fact) bool {
+func (b *FactBook) add(node ident.NodeID, incarnation ident.UUID, f nodeapi.Fact) bool {
 	switch f.Kind {
-	case nodefact.ISRChange:
+	case nodeapi.ISRChange:
 		b.addISRChange(f)
 		return true
-	case nodefact.SnapshotInstallStarted, nodefact.SnapshotInstallProgress, nodefact.SnapshotInstallFailed, nodefact.SnapshotInstalled,
-		nodefact.MetadataCurrent, nodefact.MetadataBehind:
+	case nodeapi.SnapshotInstallStarted, nodeapi.SnapshotInstallProgress, nodeapi.SnapshotInstallFailed, nodeapi.SnapshotInstalled,
+		nodeapi.MetadataCurrent, nodeapi.MetadataBehind:
 		return b.addMetadata(node, incarnation, f)
-	case nodefact.ReplicaCopying, nodefact.ReplicaDeleted:
+	case nodeapi.ReplicaCopying, nodeapi.ReplicaDeleted:
 		return b.copies.add(node, f)
-	case nodefact.LeaderSlow:
+	case nodeapi.LeaderSlow:
 		b.slow[node] = f
 		return false // it tells why leadership moves, once it does
-	case nodefact.LeaderSlowOver:
+	case nodeapi.LeaderSlowOver:
 		delete(b.slow, node)
 		return false
 	}
@@ -110,7 +109,7 @@ func (b *FactBook) add(node ident.NodeID, incarnation ident.UUID, f nodefact.Fac
 }
 
 // LeaderSlow returns what a node tells of its disk while that is too slow to lead.
-func (b *FactBook) LeaderSlow(node ident.NodeID) (nodefact.Fact, bool) {
+func (b *FactBook) LeaderSlow(node ident.NodeID) (nodeapi.Fact, bool) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	f, slow := b.slow[node]
@@ -135,7 +134,7 @@ func (b *FactBook) HasOpened(node ident.NodeID, directory ident.UUID) bool {
 	return b.opened[node] == directory
 }
 
-func (b *FactBook) addISRChange(f nodefact.Fact) {
+func (b *FactBook) addISRChange(f nodeapi.Fact) {
 	key := ident.TopicPartition{Topic: f.TopicID, Index: f.Index}
 	of, known := b.facts[key]
 	if !known {
@@ -154,8 +153,8 @@ func (b *FactBook) addISRChange(f nodefact.Fact) {
 // Shrink returns the fact that tells why the leader took a replica out of the ISR with a change that was committed at
 // a partition epoch above after and not above until. The newest one counts; when that one tells that the replica came
 // back, none is returned.
-func (b *FactBook) Shrink(partition ident.TopicPartition, replica ident.NodeID, after, until int32) (nodefact.Fact, bool) {
-	var newest nodefact.Fact
+func (b *FactBook) Shrink(partition ident.TopicPartition, replica ident.NodeID, after, until int32) (nodeapi.Fact, bool) {
+	var newest nodeapi.Fact
 	found := false
 	for _, f := range b.changes(partition, replica, after, until) {
 		if !found || f.PartitionEpoch >= newest.PartitionEpoch {
@@ -167,12 +166,12 @@ func (b *FactBook) Shrink(partition ident.TopicPartition, replica ident.NodeID, 
 
 // Exits returns the facts that tell of a replica that its leader took out of the ISR with changes that were committed at
 // partition epochs above after and not above until, in the order in which they came.
-func (b *FactBook) Exits(partition ident.TopicPartition, replica ident.NodeID, after, until int32) []nodefact.Fact {
-	return slices.DeleteFunc(b.changes(partition, replica, after, until), func(f nodefact.Fact) bool { return f.Reason != ReasonLagTimeExceeded })
+func (b *FactBook) Exits(partition ident.TopicPartition, replica ident.NodeID, after, until int32) []nodeapi.Fact {
+	return slices.DeleteFunc(b.changes(partition, replica, after, until), func(f nodeapi.Fact) bool { return f.Reason != ReasonLagTimeExceeded })
 }
 
 // Repeated returns 1 fact for each replica that its leader has removed from the ISR at least n times since a time.
-func (b *FactBook) Repeated(n int, since time.Time) (repeated []nodefact.Fact) {
+func (b *FactBook) Repeated(n int, since time.Time) (repeated []nodeapi.Fact) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	exits := map[ident.NodeID]int{}
@@ -190,7 +189,7 @@ func (b *FactBook) Repeated(n int, since time.Time) (repeated []nodefact.Fact) {
 }
 
 // changes returns the facts about a replica's exits and returns at partition epochs above after and not above until.
-func (b *FactBook) changes(partition ident.TopicPartition, replica ident.NodeID, after, until int32) (of []nodefact.Fact) {
+func (b *FactBook) changes(partition ident.TopicPartition, replica ident.NodeID, after, until int32) (of []nodeapi.Fact) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	for _, f := range b.facts[partition] {

@@ -16,7 +16,7 @@ import (
 
 	"github.com/highwater-io/highwater/internal/wire"
 	"github.com/highwater-io/highwater/pkg/ident"
-	"github.com/highwater-io/highwater/pkg/nodeapi/nodefact"
+	"github.com/highwater-io/highwater/pkg/nodeapi"
 )
 
 const (
@@ -38,23 +38,23 @@ type factReader struct {
 	// opened is told of the directory that the node has, with each answer.
 	opened func(directory ident.UUID)
 	// defaults, if set, receives the node's startup settings from each response.
-	defaults func(nodefact.Defaults)
+	defaults func(nodeapi.Defaults)
 	// compaction, if set, receives the node's compaction problems from each response.
-	compaction func([]nodefact.CompactionProblem)
+	compaction func([]nodeapi.CompactionProblem)
 	// transactions, if set, receives the node's overdue transactions from each response.
-	transactions func([]nodefact.OverdueTransaction)
+	transactions func([]nodeapi.OverdueTransaction)
 	// queues, if set, receives the node's blocked queues from each response.
-	queues func([]nodefact.BlockedQueue)
+	queues func([]nodeapi.BlockedQueue)
 	// full, if set, receives the node's full partitions from each response.
-	full func([]nodefact.FullPartition)
+	full func([]nodeapi.FullPartition)
 	// oidc, if set, receives the node's problems with OIDC providers from each response.
-	oidc func([]nodefact.OIDCProblem)
+	oidc func([]nodeapi.OIDCProblem)
 	// throttle, if set, receives the node's reassignment throttle from each response.
 	throttle func(bytesPerSecond *int64)
 	// take is given the new facts of an answer together.
-	take func(incarnation ident.UUID, facts []nodefact.Fact)
+	take func(incarnation ident.UUID, facts []nodeapi.Fact)
 	// settled is told of what the node has still to delete, after the facts of each answer.
-	settled func(asOf ident.Offset, left []nodefact.Leftover)
+	settled func(asOf ident.Offset, left []nodeapi.Leftover)
 
 	incarnation ident.UUID
 	after       int64
@@ -116,7 +116,7 @@ func (r *factReader) read(ctx context.Context) error {
 	if response.StatusCode != http.StatusOK {
 		return fmt.Errorf("GET %s: %s", where.String(), response.Status)
 	}
-	var page nodefact.Page
+	var page nodeapi.FactPage
 	if err := json.NewDecoder(io.LimitReader(response.Body, maxFactPage)).Decode(&page); err != nil {
 		return fmt.Errorf("read node events from %s: %w", r.address, err)
 	}
@@ -152,7 +152,7 @@ func (r *factReader) read(ctx context.Context) error {
 		}
 	}
 	r.opened(page.DirectoryID)
-	if facts := slices.DeleteFunc(page.Facts, func(f nodefact.Fact) bool { return f.Seq <= r.after }); len(facts) > 0 {
+	if facts := slices.DeleteFunc(page.Facts, func(f nodeapi.Fact) bool { return f.Seq <= r.after }); len(facts) > 0 {
 		r.after = facts[len(facts)-1].Seq
 		r.take(page.Incarnation, facts)
 	}

@@ -14,17 +14,17 @@ import (
 	"github.com/go-logr/logr"
 
 	"github.com/highwater-io/highwater/pkg/ident"
-	"github.com/highwater-io/highwater/pkg/nodeapi/nodefact"
+	"github.com/highwater-io/highwater/pkg/nodeapi"
 )
 
 // factNode is a node's fact stream as the nodes serve it.
 type factNode struct {
 	mu          sync.Mutex
 	incarnation ident.UUID
-	facts       []nodefact.Fact
+	facts       []nodeapi.Fact
 	broken      bool
 	asOf        ident.Offset
-	left        []nodefact.Leftover
+	left        []nodeapi.Leftover
 }
 
 func (n *factNode) ServeHTTP(w http.ResponseWriter, r *http.Request) {
@@ -35,7 +35,7 @@ func (n *factNode) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		http.Error(w, "broken", http.StatusInternalServerError)
 		return
 	}
-	page := nodefact.Page{Incarnation: n.incarnation, Facts: []nodefact.Fact{}, MetadataOffset: n.asOf, Leftovers: n.left}
+	page := nodeapi.FactPage{Incarnation: n.incarnation, Facts: []nodeapi.Fact{}, MetadataOffset: n.asOf, Leftovers: n.left}
 	for _, f := range n.facts {
 		if f.Seq > after {
 			page.Facts = append(page.Facts, f)
@@ -49,7 +49,7 @@ func (n *factNode) become(incarnation byte, facts int) {
 	defer n.mu.Unlock()
 	n.incarnation, n.facts = ident.UUID{0: incarnation}, nil
 	for seq := range facts {
-		n.facts = append(n.facts, nodefact.Fact{Seq: int64(seq) + 1, Kind: "ISRChange", LagOffsets: int64(incarnation)})
+		n.facts = append(n.facts, nodeapi.Fact{Seq: int64(seq) + 1, Kind: "ISRChange", LagOffsets: int64(incarnation)})
 	}
 }
 
@@ -62,12 +62,12 @@ func TestFactReaderResumesAndBeginsAnewWithAnotherProcess(t *testing.T) {
 		address: strings.TrimPrefix(server.URL, "http://"), client: server.Client(), log: logr.Discard(),
 		began:  func(incarnation ident.UUID) { got = append(got, "began/"+strconv.Itoa(int(incarnation[0]))) },
 		opened: func(ident.UUID) {},
-		settled: func(asOf ident.Offset, left []nodefact.Leftover) {
+		settled: func(asOf ident.Offset, left []nodeapi.Leftover) {
 			if asOf != 0 {
 				got = append(got, fmt.Sprintf("%d/%d", asOf, len(left)))
 			}
 		},
-		take: func(incarnation ident.UUID, facts []nodefact.Fact) {
+		take: func(incarnation ident.UUID, facts []nodeapi.Fact) {
 			var seqs []int64
 			for _, f := range facts {
 				seqs = append(seqs, f.Seq)
@@ -91,7 +91,7 @@ func TestFactReaderResumesAndBeginsAnewWithAnotherProcess(t *testing.T) {
 	node.become(1, 3)
 	read("1/[3]")
 	node.mu.Lock()
-	node.asOf, node.left = 7, []nodefact.Leftover{{}}
+	node.asOf, node.left = 7, []nodeapi.Leftover{{}}
 	node.mu.Unlock()
 	read("7/1") // with every answer, also one without facts
 	node.mu.Lock()

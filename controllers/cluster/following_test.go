@@ -4,7 +4,6 @@ import (
 	"slices"
 	"testing"
 
-	"github.com/highwater-io/highwater/controllers/internal/isrexits"
 	"github.com/highwater-io/highwater/internal/wire/observer"
 	"github.com/highwater-io/highwater/pkg/ident"
 	"github.com/highwater-io/highwater/pkg/metadata"
@@ -12,7 +11,7 @@ import (
 
 func TestStateHasTheLatestISRExitOfEachReplica(t *testing.T) {
 	partition, all := ident.TopicPartition{Topic: ident.UUID{1}}, []ident.NodeID{1, 2, 3}
-	f := &following{live: &live{notify: func(Change) {}}, exits: &isrexits.Log{}}
+	f := &following{live: &live{notify: func(Change) {}}, exits: &ISRExitLog{}}
 	image := metadata.Empty()
 	step := func(records ...metadata.Record) {
 		t.Helper()

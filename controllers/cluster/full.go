@@ -2,13 +2,13 @@ package cluster
 
 import (
 	"github.com/highwater-io/highwater/pkg/ident"
-	"github.com/highwater-io/highwater/pkg/nodeapi/nodefact"
+	"github.com/highwater-io/highwater/pkg/nodeapi"
 )
 
 // SetFull replaces a node's full partitions, and returns the partitions whose entries changed.
-func (b *FactBook) SetFull(node ident.NodeID, list []nodefact.FullPartition) (changed []ident.TopicPartition) {
+func (b *FactBook) SetFull(node ident.NodeID, list []nodeapi.FullPartition) (changed []ident.TopicPartition) {
 	limits := map[ident.TopicPartition]int64{}
-	for _, p := range list[:min(len(list), nodefact.MaxFullPartitions)] {
+	for _, p := range list[:min(len(list), nodeapi.MaxFullPartitions)] {
 		limits[ident.TopicPartition{Topic: p.TopicID, Index: p.Index}] = p.LimitBytes
 	}
 	b.mu.Lock()
@@ -26,7 +26,7 @@ func (b *FactBook) ReachedLimit(id ident.TopicPartition, node ident.NodeID) (byt
 }
 
 // takeFull notifies about the partitions whose entries changed.
-func (l *live) takeFull(node ident.NodeID, list []nodefact.FullPartition) {
+func (l *live) takeFull(node ident.NodeID, list []nodeapi.FullPartition) {
 	if refs := l.refsOf(l.facts.SetFull(node, list)); len(refs) > 0 {
 		l.notify(Change{ReplicaSet: l.replicaSet, Full: refs})
 	}

@@ -5,12 +5,12 @@ import (
 	"time"
 
 	"github.com/highwater-io/highwater/pkg/ident"
-	"github.com/highwater-io/highwater/pkg/nodeapi/nodefact"
+	"github.com/highwater-io/highwater/pkg/nodeapi"
 )
 
 // NodeMetadata is what a node told, in its present incarnation, of how it follows the metadata.
 type NodeMetadata struct {
-	// Told is nodefact.MetadataCurrent or nodefact.MetadataBehind; empty before either was heard.
+	// Told is nodeapi.MetadataCurrent or nodeapi.MetadataBehind; empty before either was heard.
 	Told string
 	// Installs of snapshots that were not acknowledged as ended, in order. Only the last may be under way.
 	Installs []Install
@@ -44,7 +44,7 @@ type Install struct {
 
 	shownAt time.Time
 	// withheld is the newest progress, if it came too soon to be shown.
-	withheld *nodefact.Fact
+	withheld *nodeapi.Fact
 }
 
 // InstallFailure is why a download was given up.
@@ -66,19 +66,19 @@ const (
 
 // addMetadata takes a fact of an install or of following, and says whether it is one that changes anything. The lock is
 // held.
-func (b *FactBook) addMetadata(node ident.NodeID, incarnation ident.UUID, f nodefact.Fact) bool {
+func (b *FactBook) addMetadata(node ident.NodeID, incarnation ident.UUID, f nodeapi.Fact) bool {
 	m := b.metadata[node]
 	if m == nil || m.Incarnation != incarnation {
 		m = &NodeMetadata{Incarnation: incarnation}
 		b.metadata[node] = m
 	}
-	if f.Kind == nodefact.MetadataCurrent || f.Kind == nodefact.MetadataBehind {
+	if f.Kind == nodeapi.MetadataCurrent || f.Kind == nodeapi.MetadataBehind {
 		news := m.Told != f.Kind
 		m.Told = f.Kind
 		return news
 	}
 	i := slices.IndexFunc(m.Installs, func(i Install) bool { return i.ID == f.Install })
-	if f.Kind == nodefact.SnapshotInstallStarted && i < 0 {
+	if f.Kind == nodeapi.SnapshotInstallStarted && i < 0 {
 		m.Installs = append(m.Installs, Install{ID: f.Install, SnapshotID: f.SnapshotID, StartedAt: f.Time, TotalBytes: f.TotalBytes})
 		return true
 	}
@@ -92,21 +92,21 @@ func (b *FactBook) addMetadata(node ident.NodeID, incarnation ident.UUID, f node
 		install.TotalBytes = f.TotalBytes
 	}
 	switch f.Kind {
-	case nodefact.SnapshotInstallStarted:
+	case nodeapi.SnapshotInstallStarted:
 		return news
-	case nodefact.SnapshotInstallProgress:
+	case nodeapi.SnapshotInstallProgress:
 		return install.progress(f) || news
-	case nodefact.SnapshotInstallFailed:
+	case nodeapi.SnapshotInstallFailed:
 		install.Failures = slices.DeleteFunc(install.Failures, func(known InstallFailure) bool { return known.Reason == f.Reason })
 		install.Failures = append(install.Failures, InstallFailure{f.Reason, f.Message})
-	case nodefact.SnapshotInstalled:
+	case nodeapi.SnapshotInstalled:
 		install.End = &InstallEnd{At: f.Time, Bytes: f.Bytes, Duration: time.Duration(f.DurationMillis) * time.Millisecond}
 		m.EndsUpTo = f.Seq
 	}
 	return true
 }
 
-func (i *Install) progress(f nodefact.Fact) bool {
+func (i *Install) progress(f nodeapi.Fact) bool {
 	since := f.Time.Sub(i.shownAt)
 	if i.shownAt.IsZero() || since >= latestProgress || since >= soonestProgress && tenth(f.Bytes, f.TotalBytes) != tenth(i.Bytes, i.TotalBytes) {
 		i.show(f)
@@ -116,7 +116,7 @@ func (i *Install) progress(f nodefact.Fact) bool {
 	return false
 }
 
-func (i *Install) show(f nodefact.Fact) {
+func (i *Install) show(f nodeapi.Fact) {
 	i.Bytes, i.BytesPerSecond, i.shownAt, i.withheld = f.Bytes, f.BytesPerSecond, f.Time, nil
 }
 

@@ -9,13 +9,13 @@ import (
 
 	"github.com/highwater-io/highwater/controllers/cluster"
 	"github.com/highwater-io/highwater/pkg/ident"
-	"github.com/highwater-io/highwater/pkg/nodeapi/nodefact"
+	"github.com/highwater-io/highwater/pkg/nodeapi"
 )
 
 var life, nextLife = ident.UUID{0: 1}, ident.UUID{0: 2}
 
-func installFact(kind string, id byte, seq int64) nodefact.Fact {
-	return nodefact.Fact{Kind: kind, Seq: seq, Install: ident.UUID{0: id}, SnapshotID: "s", Time: time.Unix(1000+seq, 0)}
+func installFact(kind string, id byte, seq int64) nodeapi.Fact {
+	return nodeapi.Fact{Kind: kind, Seq: seq, Install: ident.UUID{0: id}, SnapshotID: "s", Time: time.Unix(1000+seq, 0)}
 }
 
 func TestInstallsOfANodeAreReadInOrderAndForgottenWhenWrittenDown(t *testing.T) {
@@ -27,20 +27,20 @@ func TestInstallsOfANodeAreReadInOrderAndForgottenWhenWrittenDown(t *testing.T) 
 		}
 		acknowledged = append(acknowledged, upTo)
 	})
-	book.Add(3, life, installFact(nodefact.SnapshotInstallStarted, 1, 1))
-	if book.Add(3, life, installFact(nodefact.SnapshotInstallStarted, 1, 2)) {
+	book.Add(3, life, installFact(nodeapi.SnapshotInstallStarted, 1, 1))
+	if book.Add(3, life, installFact(nodeapi.SnapshotInstallStarted, 1, 2)) {
 		t.Error("one start is news twice")
 	}
 	if underWay := book.Metadata(3); underWay.UnderWay() == nil || underWay.EndsUpTo != 0 {
 		t.Errorf("%+v", underWay)
 	}
 	book.WrittenDown(3, book.Metadata(3))
-	end := installFact(nodefact.SnapshotInstalled, 1, 3)
+	end := installFact(nodeapi.SnapshotInstalled, 1, 3)
 	end.Bytes, end.DurationMillis = 7, 1500
 	book.Add(3, life, end)
 	read := book.Metadata(3)
-	book.Add(3, life, installFact(nodefact.SnapshotInstallStarted, 2, 4))
-	book.Add(3, life, installFact(nodefact.SnapshotInstalled, 2, 5))
+	book.Add(3, life, installFact(nodeapi.SnapshotInstallStarted, 2, 4))
+	book.Add(3, life, installFact(nodeapi.SnapshotInstalled, 2, 5))
 	book.WrittenDown(3, read) // what came meanwhile was not
 	left := book.Metadata(3)
 	if len(left.Installs) != 1 || left.Installs[0].ID != (ident.UUID{0: 2}) || left.EndsUpTo != 5 {
@@ -54,7 +54,7 @@ func TestInstallsOfANodeAreReadInOrderAndForgottenWhenWrittenDown(t *testing.T) 
 	if read.Installs[0].End == nil || read.Installs[0].End.Duration != 1500*time.Millisecond || read.Installs[0].End.Bytes != 7 {
 		t.Errorf("end %+v", read.Installs[0].End)
 	}
-	if book.Add(3, life, installFact(nodefact.SnapshotInstallProgress, 1, 9)) || len(book.Metadata(3).Installs) != 0 {
+	if book.Add(3, life, installFact(nodeapi.SnapshotInstallProgress, 1, 9)) || len(book.Metadata(3).Installs) != 0 {
 		t.Error("what is over begins again with its progress")
 	}
 }
@@ -62,17 +62,17 @@ func TestInstallsOfANodeAreReadInOrderAndForgottenWhenWrittenDown(t *testing.T) 
 func TestAnotherIncarnationTellsAnew(t *testing.T) {
 	book := cluster.NewFactBook()
 	book.OnWrittenDown(func(ident.NodeID, ident.UUID, int64) { t.Error("acknowledged to another incarnation") })
-	book.Add(3, life, installFact(nodefact.SnapshotInstallStarted, 1, 1))
-	book.Add(3, life, installFact(nodefact.SnapshotInstalled, 1, 2))
-	book.Add(3, life, nodefact.Fact{Kind: nodefact.MetadataCurrent})
+	book.Add(3, life, installFact(nodeapi.SnapshotInstallStarted, 1, 1))
+	book.Add(3, life, installFact(nodeapi.SnapshotInstalled, 1, 2))
+	book.Add(3, life, nodeapi.Fact{Kind: nodeapi.MetadataCurrent})
 	old := book.Metadata(3)
 	book.Began(3, nextLife)
 	if now := book.Metadata(3); now.Told != "" || len(now.Installs) != 0 {
 		t.Errorf("%+v", now)
 	}
 	book.WrittenDown(3, old)
-	book.Add(3, nextLife, installFact(nodefact.SnapshotInstallStarted, 1, 1))
-	book.Add(3, nextLife, installFact(nodefact.SnapshotInstalled, 1, 2))
+	book.Add(3, nextLife, installFact(nodeapi.SnapshotInstallStarted, 1, 1))
+	book.Add(3, nextLife, installFact(nodeapi.SnapshotInstalled, 1, 2))
 	book.WrittenDown(3, old)
 	if now := book.Metadata(3); len(now.Installs) != 1 {
 		t.Errorf("%+v", now)
@@ -95,10 +95,10 @@ func TestProgressCountsByTenthsAndNotTooOften(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			book := cluster.NewFactBook()
 			at := time.Unix(1000, 0)
-			book.Add(3, life, installFact(nodefact.SnapshotInstallStarted, 1, 1))
+			book.Add(3, life, installFact(nodeapi.SnapshotInstallStarted, 1, 1))
 			counted := 0
 			for step := int64(1); step <= min(c.steps, 1800); step++ {
-				f := installFact(nodefact.SnapshotInstallProgress, 1, step+1)
+				f := installFact(nodeapi.SnapshotInstallProgress, 1, step+1)
 				f.Bytes, f.TotalBytes, f.Time = step, c.steps, at
 				if book.Add(3, life, f) {
 					counted++
@@ -117,9 +117,9 @@ func TestProgressCountsByTenthsAndNotTooOften(t *testing.T) {
 
 func TestFailuresAreKeptByReasonTheNewestLast(t *testing.T) {
 	book := cluster.NewFactBook()
-	book.Add(3, life, installFact(nodefact.SnapshotInstallStarted, 1, 1))
+	book.Add(3, life, installFact(nodeapi.SnapshotInstallStarted, 1, 1))
 	for i, reason := range []string{"a", "b", "a"} {
-		f := installFact(nodefact.SnapshotInstallFailed, 1, int64(i)+2)
+		f := installFact(nodeapi.SnapshotInstallFailed, 1, int64(i)+2)
 		f.Reason, f.Message = reason, reason
 		book.Add(3, life, f)
 	}
@@ -130,11 +130,11 @@ func TestFailuresAreKeptByReasonTheNewestLast(t *testing.T) {
 }
 
 func TestNobodyReadsAPartOfWhatANodeToldAtOnce(t *testing.T) {
-	past := []nodefact.Fact{installFact(nodefact.SnapshotInstallStarted, 1, 1)}
+	past := []nodeapi.Fact{installFact(nodeapi.SnapshotInstallStarted, 1, 1)}
 	for seq := range int64(4000) {
-		past = append(past, installFact(nodefact.SnapshotInstallProgress, 1, 2+seq))
+		past = append(past, installFact(nodeapi.SnapshotInstallProgress, 1, 2+seq))
 	}
-	past = append(past, installFact(nodefact.SnapshotInstalled, 1, 4002))
+	past = append(past, installFact(nodeapi.SnapshotInstalled, 1, 4002))
 	for range 50 {
 		book := cluster.NewFactBook()
 		go book.Add(3, life, past...)

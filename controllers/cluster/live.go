@@ -17,12 +17,11 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 	"k8s.io/apimachinery/pkg/types"
 
-	"github.com/highwater-io/highwater/controllers/internal/isrexits"
 	"github.com/highwater-io/highwater/internal/wire"
 	"github.com/highwater-io/highwater/internal/wire/mtls"
 	"github.com/highwater-io/highwater/internal/wire/observer"
 	"github.com/highwater-io/highwater/pkg/ident"
-	"github.com/highwater-io/highwater/pkg/nodeapi/nodefact"
+	"github.com/highwater-io/highwater/pkg/nodeapi"
 )
 
 // clientID is how the operator calls itself towards nodes.
@@ -129,7 +128,7 @@ func (l *live) listenTo(node ident.NodeID, address string) *teller {
 				l.notify(Change{ReplicaSet: l.replicaSet})
 			}
 		},
-		defaults: func(defaults nodefact.Defaults) {
+		defaults: func(defaults nodeapi.Defaults) {
 			if l.facts.SetDefaults(node, defaults) {
 				l.notify(Change{ReplicaSet: l.replicaSet})
 			}
@@ -139,13 +138,13 @@ func (l *live) listenTo(node ident.NodeID, address string) *teller {
 				l.notify(Change{ReplicaSet: l.replicaSet})
 			}
 		},
-		compaction:   func(list []nodefact.CompactionProblem) { l.takeCompaction(node, list) },
-		transactions: func(list []nodefact.OverdueTransaction) { l.takeTransactions(node, list) },
-		queues:       func(list []nodefact.BlockedQueue) { l.takeQueues(node, list) },
-		full:         func(list []nodefact.FullPartition) { l.takeFull(node, list) },
-		oidc:         func(list []nodefact.OIDCProblem) { l.takeOIDC(node, list) },
-		take:         func(incarnation ident.UUID, facts []nodefact.Fact) { l.takeFacts(node, incarnation, facts) },
-		settled: func(asOf ident.Offset, left []nodefact.Leftover) {
+		compaction:   func(list []nodeapi.CompactionProblem) { l.takeCompaction(node, list) },
+		transactions: func(list []nodeapi.OverdueTransaction) { l.takeTransactions(node, list) },
+		queues:       func(list []nodeapi.BlockedQueue) { l.takeQueues(node, list) },
+		full:         func(list []nodeapi.FullPartition) { l.takeFull(node, list) },
+		oidc:         func(list []nodeapi.OIDCProblem) { l.takeOIDC(node, list) },
+		take:         func(incarnation ident.UUID, facts []nodeapi.Fact) { l.takeFacts(node, incarnation, facts) },
+		settled: func(asOf ident.Offset, left []nodeapi.Leftover) {
 			for _, partition := range l.facts.Settled(node, asOf, left) {
 				l.concerns(partition.Topic)
 			}
@@ -218,7 +217,7 @@ func (l *live) observe(ctx context.Context) {
 func (l *live) follow(ctx context.Context) error {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
-	run := &following{live: l, exits: &isrexits.Log{}}
+	run := &following{live: l, exits: &ISRExitLog{}}
 	o, err := observer.New(observer.Config{
 		Bootstrap: l.voterAddresses,
 		Latency:   l.latency,
@@ -257,7 +256,7 @@ type following struct {
 	live *live
 	// live.mu guards the other fields.
 	done  bool // caught up once
-	exits *isrexits.Log
+	exits *ISRExitLog
 }
 
 func (f *following) caughtUp(o *observer.Observer) {
@@ -271,7 +270,7 @@ func (f *following) caughtUp(o *observer.Observer) {
 func (f *following) step(s observer.Step) {
 	f.live.mu.Lock()
 	if s.Snapshot {
-		f.exits = &isrexits.Log{}
+		f.exits = &ISRExitLog{}
 	}
 	f.exits.Add(s.Delta, s.New) // The first catch-up has the exits from while no operator ran.
 	if !f.done {
@@ -327,13 +326,13 @@ func (f *following) stateChanged(s observer.State) {
 	l.notify(Change{ReplicaSet: l.replicaSet, Everything: true})
 }
 
-func (l *live) takeFacts(node ident.NodeID, incarnation ident.UUID, facts []nodefact.Fact) {
+func (l *live) takeFacts(node ident.NodeID, incarnation ident.UUID, facts []nodeapi.Fact) {
 	if !l.facts.Add(node, incarnation, facts...) {
 		return
 	}
 	for _, fact := range facts {
 		switch {
-		case fact.Kind == nodefact.LogDirOffline:
+		case fact.Kind == nodeapi.LogDirOffline:
 			l.notify(Change{ReplicaSet: l.replicaSet, Everything: true})
 		case fact.TopicID.IsZero(): // of the node alone: no Partition is concerned
 			l.notify(Change{ReplicaSet: l.replicaSet})

@@ -9,7 +9,7 @@ import (
 	"go.uber.org/goleak"
 
 	"github.com/highwater-io/highwater/controllers/cluster"
-	"github.com/highwater-io/highwater/internal/testkit/testscale"
+	"github.com/highwater-io/highwater/internal/testkit/wait"
 	"github.com/highwater-io/highwater/pkg/ident"
 )
 
@@ -43,7 +43,7 @@ func TestConnectionToNobodySaysWhomItTriedAndEndsWithoutATrace(t *testing.T) {
 	if state := connection.State(); state.Reach != cluster.Starting || state.Image != nil {
 		t.Errorf("before anybody was asked: %+v", state)
 	}
-	deadline := time.After(testscale.Duration(10 * time.Second))
+	deadline := time.After(wait.Scaled(10 * time.Second))
 	for connection.State().Reach != cluster.Disconnected {
 		select {
 		case <-changed:

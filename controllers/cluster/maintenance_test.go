@@ -9,7 +9,6 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"github.com/highwater-io/highwater/controllers/internal/isrexits"
 	"github.com/highwater-io/highwater/internal/wire/observer"
 	"github.com/highwater-io/highwater/pkg/metadata"
 )
@@ -113,7 +112,7 @@ func TestUnknownHighWatermarkIsReplacedByTheLogEndOffset(t *testing.T) {
 
 func TestImagePositionAdvancesWithRecordsThatChangeNothing(t *testing.T) {
 	loader := metadata.NewLoader(metadata.Empty(), 0)
-	run := &following{live: &live{notify: func(Change) { t.Error("unexpected change") }}, done: true, exits: &isrexits.Log{}}
+	run := &following{live: &live{notify: func(Change) { t.Error("unexpected change") }}, done: true, exits: &ISRExitLog{}}
 	for _, b := range []metadata.Batch{
 		{BaseOffset: 0, LastOffset: 1, Epoch: 1}, // A control batch has no metadata records.
 		{BaseOffset: 2, LastOffset: 2, Epoch: 1, Records: []metadata.Record{&metadata.NoOpRecord{}}},

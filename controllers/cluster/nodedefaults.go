@@ -4,11 +4,11 @@ import (
 	"maps"
 
 	"github.com/highwater-io/highwater/pkg/ident"
-	"github.com/highwater-io/highwater/pkg/nodeapi/nodefact"
+	"github.com/highwater-io/highwater/pkg/nodeapi"
 )
 
 // SetDefaults records the startup settings that a node reported and returns whether they changed.
-func (b *FactBook) SetDefaults(node ident.NodeID, defaults nodefact.Defaults) bool {
+func (b *FactBook) SetDefaults(node ident.NodeID, defaults nodeapi.Defaults) bool {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	previous, known := b.defaults[node]
@@ -18,13 +18,13 @@ func (b *FactBook) SetDefaults(node ident.NodeID, defaults nodefact.Defaults) bo
 
 // Defaults returns the startup settings of every node that has responded. The value is zero for a node whose version
 // does not report them.
-func (b *FactBook) Defaults() map[ident.NodeID]nodefact.Defaults {
+func (b *FactBook) Defaults() map[ident.NodeID]nodeapi.Defaults {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	return maps.Clone(b.defaults)
 }
 
-// SetThrottle records a node's nodefact.Page.Throttle and returns whether it changed.
+// SetThrottle records a node's nodeapi.FactPage.Throttle and returns whether it changed.
 func (b *FactBook) SetThrottle(node ident.NodeID, bytesPerSecond *int64) bool {
 	b.mu.Lock()
 	defer b.mu.Unlock()

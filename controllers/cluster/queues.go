@@ -2,13 +2,13 @@ package cluster
 
 import (
 	"github.com/highwater-io/highwater/pkg/ident"
-	"github.com/highwater-io/highwater/pkg/nodeapi/nodefact"
+	"github.com/highwater-io/highwater/pkg/nodeapi"
 )
 
 // SetQueues replaces a node's blocked queues, and returns the partitions whose entries changed.
-func (b *FactBook) SetQueues(node ident.NodeID, list []nodefact.BlockedQueue) (changed []ident.TopicPartition) {
-	blocked := map[ident.TopicPartition]nodefact.BlockedQueue{}
-	for _, q := range list[:min(len(list), nodefact.MaxBlockedQueues)] {
+func (b *FactBook) SetQueues(node ident.NodeID, list []nodeapi.BlockedQueue) (changed []ident.TopicPartition) {
+	blocked := map[ident.TopicPartition]nodeapi.BlockedQueue{}
+	for _, q := range list[:min(len(list), nodeapi.MaxBlockedQueues)] {
 		blocked[ident.TopicPartition{Topic: q.TopicID, Index: q.Index}] = q
 	}
 	b.mu.Lock()
@@ -18,7 +18,7 @@ func (b *FactBook) SetQueues(node ident.NodeID, list []nodefact.BlockedQueue) (c
 
 // BlockedQueue returns what a node last reported for a partition, which is zero if no queue was blocked there.
 // responded is false until the node's first response.
-func (b *FactBook) BlockedQueue(id ident.TopicPartition, node ident.NodeID) (q nodefact.BlockedQueue, responded bool) {
+func (b *FactBook) BlockedQueue(id ident.TopicPartition, node ident.NodeID) (q nodeapi.BlockedQueue, responded bool) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	blocked, responded := b.queues[node]
@@ -26,7 +26,7 @@ func (b *FactBook) BlockedQueue(id ident.TopicPartition, node ident.NodeID) (q n
 }
 
 // takeQueues notifies about the partitions whose entries changed.
-func (l *live) takeQueues(node ident.NodeID, list []nodefact.BlockedQueue) {
+func (l *live) takeQueues(node ident.NodeID, list []nodeapi.BlockedQueue) {
 	if refs := l.refsOf(l.facts.SetQueues(node, list)); len(refs) > 0 {
 		l.notify(Change{ReplicaSet: l.replicaSet, Queues: refs})
 	}

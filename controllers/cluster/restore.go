@@ -6,7 +6,7 @@ import (
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
 	"github.com/highwater-io/highwater/controllers/apiview"
 	"github.com/highwater-io/highwater/pkg/ident"
-	"github.com/highwater-io/highwater/pkg/kafka/restoremark"
+	"github.com/highwater-io/highwater/pkg/kafka/marks"
 	"github.com/highwater-io/highwater/pkg/metadata"
 )
 
@@ -42,6 +42,6 @@ func AwaitsRestore(image *metadata.Image, id ident.TopicPartition) bool {
 	if p, found := topic.Partition(id.Index); !found || p.RecoveryState != metadata.Recovering {
 		return false
 	}
-	_, marked := restoremark.Of(image, topic.Name)
+	_, marked := marks.RestoreOf(image, topic.Name)
 	return marked
 }

@@ -8,14 +8,14 @@ import (
 	"time"
 
 	"github.com/highwater-io/highwater/pkg/ident"
-	"github.com/highwater-io/highwater/pkg/nodeapi/nodefact"
+	"github.com/highwater-io/highwater/pkg/nodeapi"
 )
 
 func TestTheLastBytesBeforeAStallAreShown(t *testing.T) {
 	book := NewFactBook()
-	for i, kind := range []string{nodefact.SnapshotInstallStarted, nodefact.SnapshotInstallProgress, nodefact.SnapshotInstallProgress} {
+	for i, kind := range []string{nodeapi.SnapshotInstallStarted, nodeapi.SnapshotInstallProgress, nodeapi.SnapshotInstallProgress} {
 		n := int64(i)
-		book.Add(1, ident.UUID{1}, nodefact.Fact{Kind: kind, Seq: n + 1, Time: time.Unix(n, 0), Bytes: n, TotalBytes: 100})
+		book.Add(1, ident.UUID{1}, nodeapi.Fact{Kind: kind, Seq: n + 1, Time: time.Unix(n, 0), Bytes: n, TotalBytes: 100})
 	}
 	if !book.showWithheld(1) || book.showWithheld(1) || book.showWithheld(2) {
 		t.Error("withheld progress must be new exactly once")

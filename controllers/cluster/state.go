@@ -6,7 +6,6 @@ import (
 
 	"k8s.io/apimachinery/pkg/types"
 
-	"github.com/highwater-io/highwater/controllers/internal/isrexits"
 	"github.com/highwater-io/highwater/internal/wire/mtls"
 	"github.com/highwater-io/highwater/pkg/ident"
 	"github.com/highwater-io/highwater/pkg/metadata"
@@ -52,7 +51,7 @@ type State struct {
 	// not written to: a new one takes its place.
 	lossy map[ident.TopicPartition]metadata.Election
 	// Exits are the ISR exits since the last snapshot that the operator loaded. It may be nil.
-	Exits *isrexits.Log
+	Exits *ISRExitLog
 	// RoundTrip is the latency to the voters that timeouts must allow for. It is first measured when requests fail.
 	RoundTrip time.Duration
 	// Tried are the addresses that did not answer, when Reach is Disconnected.

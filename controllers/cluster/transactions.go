@@ -9,7 +9,6 @@ import (
 	"github.com/highwater-io/highwater/pkg/ident"
 	"github.com/highwater-io/highwater/pkg/metadata"
 	"github.com/highwater-io/highwater/pkg/nodeapi"
-	"github.com/highwater-io/highwater/pkg/nodeapi/nodefact"
 )
 
 const (
@@ -27,11 +26,11 @@ type unreportedTransaction struct {
 }
 
 // SetTransactions replaces a node's overdue transactions, and returns the partitions whose entries changed.
-func (b *FactBook) SetTransactions(node ident.NodeID, list []nodefact.OverdueTransaction) (changed []ident.TopicPartition) {
-	overdue := map[ident.TopicPartition]nodefact.OverdueTransaction{}
+func (b *FactBook) SetTransactions(node ident.NodeID, list []nodeapi.OverdueTransaction) (changed []ident.TopicPartition) {
+	overdue := map[ident.TopicPartition]nodeapi.OverdueTransaction{}
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	for _, t := range list[:min(len(list), nodefact.MaxOverdueTransactions)] {
+	for _, t := range list[:min(len(list), nodeapi.MaxOverdueTransactions)] {
 		overdue[ident.TopicPartition{Topic: t.TopicID, Index: t.Index}] = t
 	}
 	changed = b.transactions.replace(node, overdue)
@@ -42,7 +41,7 @@ func (b *FactBook) SetTransactions(node ident.NodeID, list []nodefact.OverdueTra
 }
 
 // Transaction returns the overdue transaction that a node last reported for a partition.
-func (b *FactBook) Transaction(partition ident.TopicPartition, node ident.NodeID) (nodefact.OverdueTransaction, bool) {
+func (b *FactBook) Transaction(partition ident.TopicPartition, node ident.NodeID) (nodeapi.OverdueTransaction, bool) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	t, found := b.transactions[node][partition]
@@ -88,7 +87,7 @@ func (b *FactBook) unsettledTransactions(image *metadata.Image, node ident.NodeI
 }
 
 // takeTransactions notifies about the partitions whose entries changed.
-func (l *live) takeTransactions(node ident.NodeID, list []nodefact.OverdueTransaction) {
+func (l *live) takeTransactions(node ident.NodeID, list []nodeapi.OverdueTransaction) {
 	if refs := l.refsOf(l.facts.SetTransactions(node, list)); len(refs) > 0 {
 		l.notify(Change{ReplicaSet: l.replicaSet, Transactions: refs})
 	}

@@ -11,7 +11,7 @@ import (
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
 	"github.com/highwater-io/highwater/pkg/kafka/brokerconfig"
 	"github.com/highwater-io/highwater/pkg/kafka/coordinatortopic"
-	"github.com/highwater-io/highwater/pkg/nodeapi/nodefile"
+	"github.com/highwater-io/highwater/pkg/nodeapi"
 	"github.com/highwater-io/highwater/pkg/topicconfig"
 )
 
@@ -76,7 +76,7 @@ func misfits(spec *hwv1alpha1.ReplicaSetSpec) (problems []string) {
 	}
 	if value, set := spec.DeclaredConfig()[transactionMinISR]; set {
 		replicas := min(int(spec.Replicas), coordinatortopic.ReplicationFactor)
-		minISR := int(ptr.Deref(Defaults(spec).MinInSyncReplicas, nodefile.DefaultMinInSyncReplicas))
+		minISR := int(ptr.Deref(Defaults(spec).MinInSyncReplicas, nodeapi.DefaultMinInSyncReplicas))
 		if wanted, err := strconv.Atoi(strings.TrimSpace(string(value))); err != nil || min(wanted, replicas) > minISR {
 			problems = append(problems, fmt.Sprintf("%s is %.64q, but %s gets a min ISR of %d; raise %s, or remove it",
 				transactionMinISR, value, coordinatortopic.Transactions, minISR, topicconfig.MinInsyncReplicas))

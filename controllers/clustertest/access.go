@@ -11,8 +11,7 @@ import (
 
 	"github.com/highwater-io/highwater/controllers/cluster"
 	"github.com/highwater-io/highwater/pkg/ident"
-	"github.com/highwater-io/highwater/pkg/kafka/clientquota"
-	"github.com/highwater-io/highwater/pkg/kafka/scramcred"
+	"github.com/highwater-io/highwater/pkg/kafka/access"
 	"github.com/highwater-io/highwater/pkg/metadata"
 )
 
@@ -63,7 +62,7 @@ func (a admin) SetScramCredential(_ context.Context, credential kmsg.AlterUserSC
 	if err := a.call("set credential %d of %s", credential.Mechanism, credential.Name); err != nil {
 		return err
 	}
-	record, err := scramcred.Derive(&credential)
+	record, err := access.DeriveCredential(&credential)
 	if err != nil {
 		return &cluster.RefusedError{Code: kerr.UnacceptableCredential, Message: err.Error()}
 	}
@@ -83,7 +82,7 @@ func (a admin) AlterUserQuotas(_ context.Context, user string, set map[string]fl
 	if err := a.call("alter quotas of %s: set %v, remove %v", user, set, remove); err != nil {
 		return err
 	}
-	entity := []metadata.QuotaEntity{{EntityType: clientquota.User, EntityName: &user}}
+	entity := []metadata.QuotaEntity{{EntityType: access.UserEntity, EntityName: &user}}
 	var records []metadata.Record
 	for _, key := range slices.Sorted(maps.Keys(set)) {
 		records = append(records, &metadata.ClientQuotaRecord{Entity: entity, Key: key, Value: set[key]})

@@ -9,17 +9,16 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/highwater-io/highwater/controllers/cluster"
-	"github.com/highwater-io/highwater/pkg/kafka/backupmark"
-	"github.com/highwater-io/highwater/pkg/kafka/restoremark"
+	"github.com/highwater-io/highwater/pkg/kafka/marks"
 	"github.com/highwater-io/highwater/pkg/metadata"
 )
 
-func (a admin) AlterBackupMarks(_ context.Context, changes backupmark.Changes) error {
+func (a admin) AlterBackupMarks(_ context.Context, changes marks.BackupChanges) error {
 	if err := a.call("alter backup: %v", slices.Sorted(maps.Keys(changes))); err != nil {
 		return err
 	}
 	a.mu.Lock()
-	records := backupmark.Records(a.image, &changes.Request().Resources[0])
+	records := marks.BackupRecords(a.image, &changes.Request().Resources[0])
 	a.mu.Unlock()
 	a.Commit(records...)
 	return nil
@@ -31,14 +30,14 @@ func (a admin) AlterMarks(context.Context, *kmsg.IncrementalAlterConfigsRequest)
 }
 
 // TopicRestore returns the stored request for a topic.
-func (c *Cluster) TopicRestore(name string) (backupmark.TopicRestore, bool) {
+func (c *Cluster) TopicRestore(name string) (marks.TopicRestore, bool) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	return backupmark.TopicRestoreOf(c.image, name)
+	return marks.TopicRestoreOf(c.image, name)
 }
 
 // BeginTopicRestore commits what the controller does for a stored request. origin needs only Partitions.
-func (c *Cluster) BeginTopicRestore(name string, origin restoremark.Origin) {
+func (c *Cluster) BeginTopicRestore(name string, origin marks.Origin) {
 	request, found := c.TopicRestore(name)
 	if !found {
 		panic("no restore is requested for topic " + name)
@@ -46,7 +45,7 @@ func (c *Cluster) BeginTopicRestore(name string, origin restoremark.Origin) {
 	id := c.TopicID(name)
 	request.TopicID, origin.Requester, origin.Topic = id, request.Requester, request.Topic
 	records := []metadata.Record{
-		&metadata.TopicRecord{Name: name, TopicID: id}, request.Record(), origin.Record(id), restoremark.Mark{Partitions: origin.Partitions}.Record(id),
+		&metadata.TopicRecord{Name: name, TopicID: id}, request.Record(), origin.Record(id), marks.Restore{Partitions: origin.Partitions}.Record(id),
 	}
 	for _, key := range slices.Sorted(maps.Keys(request.Configs)) {
 		records = append(records, &metadata.ConfigRecord{ResourceType: metadata.ResourceTopic, ResourceName: name, Name: key, Value: new(request.Configs[key])})
@@ -62,7 +61,7 @@ func (c *Cluster) BeginTopicRestore(name string, origin restoremark.Origin) {
 // FinishTopicRestore lets all partitions of a restored topic serve clients.
 func (c *Cluster) FinishTopicRestore(name string) {
 	id := c.TopicID(name)
-	records := []metadata.Record{restoremark.Removal(id)}
+	records := []metadata.Record{marks.RestoreRemoval(id)}
 	for index := int32(0); ; index++ {
 		if _, found := c.Partition(name, index); !found {
 			break

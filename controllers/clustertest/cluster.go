@@ -10,10 +10,9 @@ import (
 	"time"
 
 	"github.com/highwater-io/highwater/controllers/cluster"
-	"github.com/highwater-io/highwater/controllers/internal/isrexits"
 	"github.com/highwater-io/highwater/pkg/ident"
 	"github.com/highwater-io/highwater/pkg/metadata"
-	"github.com/highwater-io/highwater/pkg/nodeapi/nodefact"
+	"github.com/highwater-io/highwater/pkg/nodeapi"
 )
 
 // Cluster is a cluster of which a test is the master. It is safe for concurrent use.
@@ -22,7 +21,7 @@ type Cluster struct {
 	state   cluster.State
 	image   *metadata.Image
 	offset  ident.Offset
-	exits   isrexits.Log
+	exits   cluster.ISRExitLog
 	targets []cluster.Target
 	open    map[*connection]struct{}
 	facts   *cluster.FactBook
@@ -218,13 +217,13 @@ func (c *Cluster) commitVoters() {
 }
 
 // Fact hands in what a node tells of a topic, which is an ISRChange when its kind is not set.
-func (c *Cluster) Fact(node ident.NodeID, topic string, f nodefact.Fact) {
+func (c *Cluster) Fact(node ident.NodeID, topic string, f nodeapi.Fact) {
 	c.mu.Lock()
 	if t, found := c.image.Topic(topic); found {
 		f.TopicID = t.ID
 	}
 	if f.Kind == "" {
-		f.Kind = nodefact.ISRChange
+		f.Kind = nodeapi.ISRChange
 	}
 	c.facts.Add(node, c.incarnation(node), f)
 	c.mu.Unlock()
@@ -234,7 +233,7 @@ func (c *Cluster) Fact(node ident.NodeID, topic string, f nodefact.Fact) {
 // LoseDirectory lets a node tell that it can't use its directory, and the quorum fence it when it is a data node.
 func (c *Cluster) LoseDirectory(id ident.NodeID, reason, message string) {
 	c.mu.Lock()
-	c.facts.Add(id, c.incarnation(id), nodefact.Fact{Kind: nodefact.LogDirOffline, Index: -1, Replica: id, Reason: reason, Message: message})
+	c.facts.Add(id, c.incarnation(id), nodeapi.Fact{Kind: nodeapi.LogDirOffline, Index: -1, Replica: id, Reason: reason, Message: message})
 	_, registered := c.image.Broker(id)
 	c.mu.Unlock()
 	c.tell(nil, true)

@@ -3,11 +3,11 @@ package clustertest
 import (
 	"github.com/highwater-io/highwater/controllers/cluster"
 	"github.com/highwater-io/highwater/pkg/ident"
-	"github.com/highwater-io/highwater/pkg/nodeapi/nodefact"
+	"github.com/highwater-io/highwater/pkg/nodeapi"
 )
 
 // ReportCompaction replaces a node's compaction problems, which must all be of one topic.
-func (c *Cluster) ReportCompaction(node ident.NodeID, topic string, problems ...nodefact.CompactionProblem) {
+func (c *Cluster) ReportCompaction(node ident.NodeID, topic string, problems ...nodeapi.CompactionProblem) {
 	for i := range problems {
 		problems[i].TopicID = c.TopicID(topic)
 	}

@@ -3,11 +3,11 @@ package clustertest
 import (
 	"github.com/highwater-io/highwater/controllers/cluster"
 	"github.com/highwater-io/highwater/pkg/ident"
-	"github.com/highwater-io/highwater/pkg/nodeapi/nodefact"
+	"github.com/highwater-io/highwater/pkg/nodeapi"
 )
 
 // ReportQueues replaces a node's blocked queues, which must all be of one topic.
-func (c *Cluster) ReportQueues(node ident.NodeID, topic string, blocked ...nodefact.BlockedQueue) {
+func (c *Cluster) ReportQueues(node ident.NodeID, topic string, blocked ...nodeapi.BlockedQueue) {
 	for i := range blocked {
 		blocked[i].TopicID = c.TopicID(topic)
 	}

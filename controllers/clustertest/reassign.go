@@ -10,7 +10,7 @@ import (
 	"github.com/highwater-io/highwater/controllers/cluster"
 	"github.com/highwater-io/highwater/pkg/ident"
 	"github.com/highwater-io/highwater/pkg/metadata"
-	"github.com/highwater-io/highwater/pkg/nodeapi/nodefact"
+	"github.com/highwater-io/highwater/pkg/nodeapi"
 )
 
 func (a admin) Reassign(_ context.Context, topic string, index int32, replicas []int32) error {
@@ -70,7 +70,7 @@ func (c *Cluster) finishMove(topic string, index int32) {
 }
 
 // Settle lets a node tell that it has looked through its disk, and what it has still to delete.
-func (c *Cluster) Settle(node ident.NodeID, left ...nodefact.Leftover) {
+func (c *Cluster) Settle(node ident.NodeID, left ...nodeapi.Leftover) {
 	c.mu.Lock()
 	gone := c.facts.Settled(node, max(c.offset, 1), left)
 	var topics []string

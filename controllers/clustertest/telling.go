@@ -6,12 +6,12 @@ import (
 
 	"github.com/highwater-io/highwater/controllers/cluster"
 	"github.com/highwater-io/highwater/pkg/ident"
-	"github.com/highwater-io/highwater/pkg/nodeapi/nodefact"
+	"github.com/highwater-io/highwater/pkg/nodeapi"
 )
 
 // telling is what a node has to tell of itself, as it keeps it until it is acknowledged.
 type telling struct {
-	facts []nodefact.Fact
+	facts []nodeapi.Fact
 	next  int64
 	acked int64
 }
@@ -28,17 +28,17 @@ func (c *Cluster) newBook() *cluster.FactBook {
 		}
 		t.acked = upTo
 		ended := func(install ident.UUID) bool {
-			return slices.ContainsFunc(t.facts, func(f nodefact.Fact) bool {
-				return f.Install == install && f.Kind == nodefact.SnapshotInstalled && f.Seq <= upTo
+			return slices.ContainsFunc(t.facts, func(f nodeapi.Fact) bool {
+				return f.Install == install && f.Kind == nodeapi.SnapshotInstalled && f.Seq <= upTo
 			})
 		}
-		t.facts = slices.DeleteFunc(slices.Clone(t.facts), func(f nodefact.Fact) bool { return ended(f.Install) })
+		t.facts = slices.DeleteFunc(slices.Clone(t.facts), func(f nodeapi.Fact) bool { return ended(f.Install) })
 	})
 	return book
 }
 
 // Tell lets a node tell facts of itself with one answer, which it keeps until they are acknowledged.
-func (c *Cluster) Tell(node ident.NodeID, facts ...nodefact.Fact) {
+func (c *Cluster) Tell(node ident.NodeID, facts ...nodeapi.Fact) {
 	c.mu.Lock()
 	t := c.tellings[node]
 	if t == nil {
@@ -95,7 +95,7 @@ func (c *Cluster) StartOperator(beforeMetadata func()) {
 }
 
 // SetOIDC replaces a broker's problems with OIDC providers. The operator notices that with the next Tell.
-func (c *Cluster) SetOIDC(node ident.NodeID, problems []nodefact.OIDCProblem) {
+func (c *Cluster) SetOIDC(node ident.NodeID, problems []nodeapi.OIDCProblem) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	c.facts.SetOIDC(node, problems)

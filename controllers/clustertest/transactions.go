@@ -4,11 +4,10 @@ import (
 	"github.com/highwater-io/highwater/controllers/cluster"
 	"github.com/highwater-io/highwater/pkg/ident"
 	"github.com/highwater-io/highwater/pkg/nodeapi"
-	"github.com/highwater-io/highwater/pkg/nodeapi/nodefact"
 )
 
 // ReportTransactions replaces a node's overdue transactions, which must all be of one topic.
-func (c *Cluster) ReportTransactions(node ident.NodeID, topic string, overdue ...nodefact.OverdueTransaction) {
+func (c *Cluster) ReportTransactions(node ident.NodeID, topic string, overdue ...nodeapi.OverdueTransaction) {
 	for i := range overdue {
 		overdue[i].TopicID = c.TopicID(topic)
 	}

@@ -6,7 +6,7 @@ import (
 	"strconv"
 
 	"github.com/highwater-io/highwater/pkg/ident"
-	"github.com/highwater-io/highwater/pkg/kafka/restoremark"
+	"github.com/highwater-io/highwater/pkg/kafka/marks"
 	"github.com/highwater-io/highwater/pkg/metadata"
 	"github.com/highwater-io/highwater/pkg/topicconfig"
 )
@@ -46,8 +46,8 @@ func indexPartitions(c Cluster) map[ident.NodeID][]Replica {
 	defaults := topicconfig.Defaults{topicconfig.MinInsyncReplicas: strconv.Itoa(int(c.DefaultMinISR))}
 	for topic := range c.Image.Topics() {
 		minISR := defaults.MinISR(topicconfig.In(c.Image, topic.Name))
-		_, single := restoremark.OriginOf(c.Image, topic.ID)
-		_, marked := restoremark.Of(c.Image, topic.Name)
+		_, single := marks.OriginOf(c.Image, topic.ID)
+		_, marked := marks.RestoreOf(c.Image, topic.Name)
 		for index, p := range topic.Partitions() {
 			awaitsRestore := single && marked && p.RecoveryState == metadata.Recovering
 			for _, id := range p.Replicas {

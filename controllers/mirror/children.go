@@ -12,7 +12,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
-	"github.com/highwater-io/highwater/controllers/indexes"
+	"github.com/highwater-io/highwater/controllers/caches"
 	"github.com/highwater-io/highwater/controllers/tenancy"
 	"github.com/highwater-io/highwater/pkg/ident"
 	"github.com/highwater-io/highwater/pkg/metadata"
@@ -42,8 +42,8 @@ func newObjects() objects {
 func (r *Reconciler) listObjects(ctx context.Context, set *hwv1alpha1.ReplicaSet) (objects, error) {
 	o := newObjects()
 	o.none = set.Spec.DefaultPartitionObjects() == hwv1alpha1.PartitionObjectsNone
-	everywhere, key := indexes.In(r.Client, metav1.NamespaceAll), client.ObjectKeyFromObject(set)
-	topics, err := indexes.TopicsOf(ctx, everywhere, key, "")
+	everywhere, key := caches.In(r.Client, metav1.NamespaceAll), client.ObjectKeyFromObject(set)
+	topics, err := caches.TopicsOf(ctx, everywhere, key, "")
 	if err != nil && !meta.IsNoMatchError(err) {
 		return o, err
 	}
@@ -52,7 +52,7 @@ func (r *Reconciler) listObjects(ctx context.Context, set *hwv1alpha1.ReplicaSet
 			o.addTopic(t)
 		}
 	}
-	return o, indexes.EachPartitionOf(ctx, r.Client, key, o.addPartition)
+	return o, caches.EachPartitionOf(ctx, r.Client, key, o.addPartition)
 }
 
 // addTopic goes by the status: a Topic that was never accepted has claimed and adopted nothing.

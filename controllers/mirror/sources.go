@@ -16,8 +16,8 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
-	"github.com/highwater-io/highwater/controllers/internal/stall"
 	"github.com/highwater-io/highwater/controllers/mirrorplan"
+	"github.com/highwater-io/highwater/controllers/report"
 	"github.com/highwater-io/highwater/controllers/salvage"
 	"github.com/highwater-io/highwater/controllers/specs"
 	"github.com/highwater-io/highwater/pkg/nodeapi"
@@ -178,7 +178,7 @@ func classify(err error, action string) (*nodeapi.MirrorProblem, error) {
 	switch {
 	case err == nil, apierrors.IsAlreadyExists(err), apierrors.HasStatusCause(err, corev1.NamespaceTerminatingCause):
 		return nil, nil
-	case stall.IsRejection(err):
+	case report.IsRejection(err):
 		return nodeapi.Problemf(hwv1alpha1.ReasonResourceRejected, "cannot %s (%s): check the namespace's quotas and admission policies", action, apierrors.ReasonForError(err)), nil
 	}
 	return nil, fmt.Errorf("%s: %w", action, err)

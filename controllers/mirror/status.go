@@ -12,7 +12,6 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
-	"github.com/highwater-io/highwater/controllers/internal/stall"
 	"github.com/highwater-io/highwater/controllers/mirrorplan"
 	"github.com/highwater-io/highwater/controllers/omission"
 	"github.com/highwater-io/highwater/controllers/report"
@@ -64,7 +63,7 @@ func status(s *subject, now time.Time) hwv1alpha1.MirrorStatus {
 	default:
 		c.Set(hwv1alpha1.MirrorAccepted, metav1.ConditionTrue, hwv1alpha1.ReasonAccepted, s.remark)
 	}
-	stall.Delay(c, nil)
+	report.StallDelay(c, nil)
 	unknown := func(reason, message string) {
 		c.Set(hwv1alpha1.MirrorCaughtUp, metav1.ConditionUnknown, reason, message)
 		c.Set(hwv1alpha1.MirrorPromoted, metav1.ConditionUnknown, reason, message)

@@ -9,8 +9,8 @@ import (
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
 	"github.com/highwater-io/highwater/pkg/ident"
+	"github.com/highwater-io/highwater/pkg/kafka/marks"
 	"github.com/highwater-io/highwater/pkg/kafka/mirrorlink"
-	"github.com/highwater-io/highwater/pkg/kafka/restoremark"
 	"github.com/highwater-io/highwater/pkg/nodeapi"
 )
 
@@ -390,11 +390,11 @@ func TestLostMarkerIsReportedUnlessTheStoppedCopyIsReplaced(t *testing.T) {
 
 func TestOffsetsThatARestoreSkippedAreMissingUntilTheyAreCopiedOrDeleted(t *testing.T) {
 	skipped := func(w *world) {
-		w.skipped = []restoremark.Loss{
+		w.skipped = []marks.Loss{
 			ordersHole,
-			{Kind: restoremark.LostOffsets, Topic: localID, Name: "orders", Partition: 1, From: 15, Below: 20},
-			{Kind: restoremark.LostPartition, Topic: localID, Name: "orders"},
-			{Kind: restoremark.LostOffsets, Name: "gone", From: 1, Below: 3},
+			{Kind: marks.LostOffsets, Topic: localID, Name: "orders", Partition: 1, From: 15, Below: 20},
+			{Kind: marks.LostPartition, Topic: localID, Name: "orders"},
+			{Kind: marks.LostOffsets, Name: "gone", From: 1, Below: 3},
 		}
 	}
 	newWorld(finishing, planned, skipped, func(w *world) { w.partitions[1].LogStart = 20 }).step(t, closing)

@@ -2,8 +2,8 @@ package mirrorplan
 
 import (
 	"github.com/highwater-io/highwater/pkg/ident"
+	"github.com/highwater-io/highwater/pkg/kafka/marks"
 	"github.com/highwater-io/highwater/pkg/kafka/mirrorlink"
-	"github.com/highwater-io/highwater/pkg/kafka/restoremark"
 	"github.com/highwater-io/highwater/pkg/metadata"
 	"github.com/highwater-io/highwater/pkg/nodeapi"
 )
@@ -30,19 +30,19 @@ const (
 func (o Observed) addRestoreLosses() {
 	copiedSince := func(topic *metadata.Topic) bool {
 		link := mirrorlink.Of(o.Image, topic.Name)
-		return link.Recopy && link.State == mirrorlink.Discarding || link.SeededAtMs > restoremark.SourceOf(o.Image, topic.Name).AtMs
+		return link.Recopy && link.State == mirrorlink.Discarding || link.SeededAtMs > marks.SourceOf(o.Image, topic.Name).AtMs
 	}
-	losses := restoremark.Losses(o.Image)
-	if len(losses) >= restoremark.MaxLosses {
+	losses := marks.Losses(o.Image)
+	if len(losses) >= marks.MaxLosses {
 		for topic := range o.Image.Topics() {
 			// The losses of single topics can fill the list of a cluster that was never restored.
-			if restoremark.SourceOf(o.Image, topic.Name) != (restoremark.Source{}) && !copiedSince(topic) {
+			if marks.SourceOf(o.Image, topic.Name) != (marks.RestoreSource{}) && !copiedSince(topic) {
 				o.holes[topic.ID] = unlistedHoles
 			}
 		}
 	}
 	for _, loss := range losses {
-		if topic, exists := o.Image.TopicByID(loss.Topic); loss.Kind == restoremark.LostOffsets && exists && !copiedSince(topic) {
+		if topic, exists := o.Image.TopicByID(loss.Topic); loss.Kind == marks.LostOffsets && exists && !copiedSince(topic) {
 			o.addHole(ident.TopicPartition{Topic: topic.ID, Index: loss.Partition}, nodeapi.OffsetRange{From: loss.From, To: loss.Below})
 		}
 	}

@@ -5,22 +5,22 @@ import (
 	"testing"
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
+	"github.com/highwater-io/highwater/pkg/kafka/marks"
 	"github.com/highwater-io/highwater/pkg/kafka/mirrorlink"
-	"github.com/highwater-io/highwater/pkg/kafka/restoremark"
 )
 
-var ordersHole = restoremark.Loss{Kind: restoremark.LostOffsets, Topic: localID, Name: "orders", Partition: 1, From: 5, Below: 10}
+var ordersHole = marks.Loss{Kind: marks.LostOffsets, Topic: localID, Name: "orders", Partition: 1, From: 5, Below: 10}
 
 func TestHolesAreReportedUntilAResync(t *testing.T) {
-	var full []restoremark.Loss
-	for index := range int32(restoremark.MaxLosses) {
-		full = append(full, restoremark.Loss{Kind: restoremark.LostOffsets, Name: "other", Partition: index, From: 1, Below: 3})
+	var full []marks.Loss
+	for index := range int32(marks.MaxLosses) {
+		full = append(full, marks.Loss{Kind: marks.LostOffsets, Name: "other", Partition: index, From: 1, Below: 3})
 	}
 	others := newWorld(finishing, planned, func(w *world) { w.skipped, w.restoredAlone = full, true })
 	if gaps := others.plan(t).Gaps(); len(gaps) > 0 {
 		t.Errorf("a topic that was never restored has the gaps %+v", gaps)
 	}
-	for name, skipped := range map[string][]restoremark.Loss{"listed": {ordersHole}, "the list is full": full} {
+	for name, skipped := range map[string][]marks.Loss{"listed": {ordersHole}, "the list is full": full} {
 		t.Run(name, func(t *testing.T) {
 			w := newWorld(finishing, planned, func(w *world) { w.skipped = skipped })
 			plan := w.plan(t)
@@ -51,7 +51,7 @@ func TestHolesAreReportedUntilAResync(t *testing.T) {
 }
 
 func TestTakeOverKeepsTheHolesOfAnEarlierLink(t *testing.T) {
-	w := newWorld(promoted, takeOver, func(w *world) { w.link.Mirror, w.skipped = "earlier", []restoremark.Loss{ordersHole} })
+	w := newWorld(promoted, takeOver, func(w *world) { w.link.Mirror, w.skipped = "earlier", []marks.Loss{ordersHole} })
 	w.step(t, mirrorlink.Checking)
 	w.step(t, mirrorlink.Copying)
 	if plan := w.plan(t); reasonOf(plan) != hwv1alpha1.ReasonRecordsMissing {

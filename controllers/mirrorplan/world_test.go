@@ -10,8 +10,8 @@ import (
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
 	"github.com/highwater-io/highwater/pkg/ident"
 	"github.com/highwater-io/highwater/pkg/kafka/coordinatortopic"
+	"github.com/highwater-io/highwater/pkg/kafka/marks"
 	"github.com/highwater-io/highwater/pkg/kafka/mirrorlink"
-	"github.com/highwater-io/highwater/pkg/kafka/restoremark"
 	"github.com/highwater-io/highwater/pkg/metadata"
 	"github.com/highwater-io/highwater/pkg/nodeapi"
 )
@@ -38,8 +38,8 @@ type world struct {
 	sourceAge        time.Duration
 	reported, gaps   []hwv1alpha1.MirrorFinding
 	specAt           time.Time
-	skipped          []restoremark.Loss // by a restore
-	restoredAlone    bool               // another topic, and not the cluster
+	skipped          []marks.Loss // by a restore
+	restoredAlone    bool         // another topic, and not the cluster
 	bucket           bool
 	configs          map[string]string
 }
@@ -97,7 +97,7 @@ func (w *world) image(t *testing.T) *metadata.Image {
 		add(&metadata.ConfigRecord{ResourceType: metadata.ResourceTopic, ResourceName: "orders", Name: mirrorlink.ConfigName, Value: new(w.link.String())})
 	}
 	if len(w.skipped) > 0 && !w.restoredAlone {
-		add(restoremark.Progress{Source: restoremark.Source{ClusterID: "old"}, Done: true}.Record())
+		add(marks.RestoreProgress{Source: marks.RestoreSource{ClusterID: "old"}, Done: true}.Record())
 	}
 	for _, loss := range w.skipped {
 		add(loss.Record())

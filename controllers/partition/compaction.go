@@ -12,7 +12,7 @@ import (
 	"github.com/highwater-io/highwater/controllers/report"
 	"github.com/highwater-io/highwater/pkg/ident"
 	"github.com/highwater-io/highwater/pkg/metadata"
-	"github.com/highwater-io/highwater/pkg/nodeapi/nodefact"
+	"github.com/highwater-io/highwater/pkg/nodeapi"
 	"github.com/highwater-io/highwater/pkg/topicconfig"
 )
 
@@ -61,14 +61,14 @@ func isCompacted(image *metadata.Image, topic string) bool {
 func compactionPrefix(id ident.NodeID) string { return fmt.Sprintf("broker %d: ", id) }
 
 // shownCompaction returns the problem in the current status, if this broker reported it.
-func shownCompaction(f facts, id ident.NodeID) (nodefact.CompactionProblem, bool) {
+func shownCompaction(f facts, id ident.NodeID) (nodeapi.CompactionProblem, bool) {
 	c := meta.FindStatusCondition(f.p.Status.Conditions, hwv1alpha1.PartitionCompacted)
 	if c == nil || c.Status != metav1.ConditionFalse {
-		return nodefact.CompactionProblem{}, false
+		return nodeapi.CompactionProblem{}, false
 	}
 	message, found := strings.CutPrefix(c.Message, compactionPrefix(id))
 	key := f.key()
-	return nodefact.CompactionProblem{TopicID: key.Topic, Index: key.Index, Reason: c.Reason, Replica: id, Message: message}, found
+	return nodeapi.CompactionProblem{TopicID: key.Topic, Index: key.Index, Reason: c.Reason, Replica: id, Message: message}, found
 }
 
 // compactionEvent warns when Compacted becomes False or changes its reason. No epoch marks that change, so the event's key

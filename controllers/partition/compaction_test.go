@@ -10,7 +10,7 @@ import (
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
 	"github.com/highwater-io/highwater/controllers/cluster"
 	"github.com/highwater-io/highwater/pkg/ident"
-	"github.com/highwater-io/highwater/pkg/nodeapi/nodefact"
+	"github.com/highwater-io/highwater/pkg/nodeapi"
 )
 
 func TestCompactedFollowsTheBrokersReports(t *testing.T) {
@@ -19,7 +19,7 @@ func TestCompactedFollowsTheBrokersReports(t *testing.T) {
 	f := facts{p: &p, leftAfter: -1, defaultMinISR: 1}
 	policy := func(value string) { f.state.Image = image(1, map[string]string{"cleanup.policy": value}) }
 	reports := func(node, replica ident.NodeID, reason, message string) {
-		book.SetCompaction(node, []nodefact.CompactionProblem{{TopicID: topicID, Reason: reason, Replica: replica, Message: message}})
+		book.SetCompaction(node, []nodeapi.CompactionProblem{{TopicID: topicID, Reason: reason, Replica: replica, Message: message}})
 	}
 	const healthy = "NoCompactionProblem: no broker reports a compaction problem"
 	long := strings.Repeat("x", 2000)
@@ -32,21 +32,21 @@ func TestCompactedFollowsTheBrokersReports(t *testing.T) {
 	}{
 		{"not compacted", func() { policy("delete") }, "", false},
 		{"compacted", func() { policy("compact,delete") }, healthy, false},
-		{"report of a former replica", func() { reports(7, 7, nodefact.CompactionFailed, "a") }, healthy, false},
-		{"held for a former replica", func() { reports(0, 7, nodefact.TombstonesHeld, "a") }, healthy, false},
-		{"held by a former leader", func() { reports(1, 2, nodefact.TombstonesHeld, "a") }, healthy, false},
+		{"report of a former replica", func() { reports(7, 7, nodeapi.CompactionFailed, "a") }, healthy, false},
+		{"held for a former replica", func() { reports(0, 7, nodeapi.TombstonesHeld, "a") }, healthy, false},
+		{"held by a former leader", func() { reports(1, 2, nodeapi.TombstonesHeld, "a") }, healthy, false},
 		{"unknown reason", func() { reports(0, 0, "New", "a") }, healthy, false},
-		{"held", func() { reports(0, 2, nodefact.TombstonesHeld, "a") }, "TombstonesHeld: broker 0: a", true},
-		{"overdue", func() { reports(2, 2, nodefact.CompactionOverdue, "b") }, "CompactionOverdue: broker 2: b", true},
-		{"same reason", func() { reports(1, 1, nodefact.CompactionOverdue, "c") }, "CompactionOverdue: broker 1: c", false},
-		{"no room", func() { reports(1, 1, nodefact.CompactionNoRoom, "d") }, "CompactionNoRoom: broker 1: d", true},
-		{"failed", func() { reports(2, 2, nodefact.CompactionFailed, long) }, truncated, true},
+		{"held", func() { reports(0, 2, nodeapi.TombstonesHeld, "a") }, "TombstonesHeld: broker 0: a", true},
+		{"overdue", func() { reports(2, 2, nodeapi.CompactionOverdue, "b") }, "CompactionOverdue: broker 2: b", true},
+		{"same reason", func() { reports(1, 1, nodeapi.CompactionOverdue, "c") }, "CompactionOverdue: broker 1: c", false},
+		{"no room", func() { reports(1, 1, nodeapi.CompactionNoRoom, "d") }, "CompactionNoRoom: broker 1: d", true},
+		{"failed", func() { reports(2, 2, nodeapi.CompactionFailed, long) }, truncated, true},
 		{"operator restarts", func() { book, f.state.Image = cluster.NewFactBook(), nil }, truncated, false},
 		{"metadata is read", func() { policy("compact") }, truncated, false},
-		{"another broker responds", func() { reports(1, 1, nodefact.CompactionNoRoom, "d") }, truncated, false},
+		{"another broker responds", func() { reports(1, 1, nodeapi.CompactionNoRoom, "d") }, truncated, false},
 		{"the named broker responds", func() { book.SetCompaction(2, nil) }, "CompactionNoRoom: broker 1: d", true},
 		{"resolved while broker 0 is unreachable", func() { book.SetCompaction(1, nil) }, healthy, false},
-		{"no longer compacted", func() { reports(1, 1, nodefact.CompactionNoRoom, "d"); policy("delete") }, "", false},
+		{"no longer compacted", func() { reports(1, 1, nodeapi.CompactionNoRoom, "d"); policy("delete") }, "", false},
 	} {
 		step.do()
 		f.told = book

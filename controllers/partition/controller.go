@@ -20,13 +20,10 @@ import (
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
 	"github.com/highwater-io/highwater/controllers/apiview"
+	"github.com/highwater-io/highwater/controllers/caches"
 	"github.com/highwater-io/highwater/controllers/cluster"
-	"github.com/highwater-io/highwater/controllers/indexes"
 	"github.com/highwater-io/highwater/controllers/internal/fairqueue"
 	"github.com/highwater-io/highwater/controllers/internal/finalizers"
-	"github.com/highwater-io/highwater/controllers/internal/precedence"
-	"github.com/highwater-io/highwater/controllers/internal/stall"
-	"github.com/highwater-io/highwater/controllers/internal/summaries"
 	"github.com/highwater-io/highwater/controllers/internal/tenants"
 	"github.com/highwater-io/highwater/controllers/report"
 	"github.com/highwater-io/highwater/controllers/specs"
@@ -44,7 +41,7 @@ type Reconciler struct {
 	// Clusters are the connections to the clusters.
 	Clusters *cluster.Registry
 	// Precedence, if set, lets the ReplicaSet's status go first.
-	Precedence *precedence.Table
+	Precedence *report.Precedence
 	// Flapping is when a replica counts as flapping.
 	Flapping FlappingRule
 	// TopicsServed indicates whether the Topic CRD is installed. WatchTopics sets it.
@@ -54,11 +51,11 @@ type Reconciler struct {
 	requests   *fairqueue.Queue[ctrl.Request]
 	dispatcher dispatcher
 	// ranking has the ReplicaSets for which a mass change is being enqueued.
-	ranking   precedence.Table
+	ranking   report.Precedence
 	unseen    unseenWrites
 	shrinks   shrinks
 	arrivals  arrivals
-	summaries summaries.Collector
+	summaries report.Summaries
 	// deletionStarts maps the UID of a terminating Partition to the time of the first attempt to finalize it.
 	deletionStarts sync.Map
 	controller     controller.Controller
@@ -73,7 +70,7 @@ type Reconciler struct {
 func (r *Reconciler) SetUp(mgr ctrl.Manager, changes <-chan event.TypedGenericEvent[cluster.Change]) error {
 	r.apiReader = mgr.GetAPIReader()
 	r.requests = r.newQueue()
-	r.summaries = summaries.Collector{Kind: hwv1alpha1.KindPartition, Reasons: summarized, Backlog: r.requests.Backlog}
+	r.summaries = report.Summaries{Kind: hwv1alpha1.KindPartition, Reasons: summarized, Backlog: r.requests.Backlog}
 	writeSummaries := func(ctx context.Context) error { return r.summaries.Run(ctx, r.Client, r.Events) }
 	if err := mgr.Add(manager.RunnableFunc(writeSummaries)); err != nil {
 		return fmt.Errorf("add the writer of event summaries: %w", err)
@@ -140,16 +137,16 @@ func retryConflict(result ctrl.Result, err error) (ctrl.Result, error) {
 // For a Topic's Partition, they are only index 0 and its own index, so the cost does not grow with the Topic. A view
 // depends only on its own index, and no other Partition depends on a view.
 func (r *Reconciler) siblings(ctx context.Context, p *hwv1alpha1.Partition) (all []hwv1alpha1.Partition, err error) {
-	set, topic, cache := p.ReplicaSetKey(), p.EffectiveTopic(), indexes.In(r.Client, p.Namespace)
+	set, topic, cache := p.ReplicaSetKey(), p.EffectiveTopic(), caches.In(r.Client, p.Namespace)
 	switch {
 	case p.IsView():
-		return indexes.PartitionsAt(ctx, cache, set, topic, p.Spec.Index)
+		return caches.PartitionsAt(ctx, cache, set, topic, p.Spec.Index)
 	case standalone(p) || !p.DeletionTimestamp.IsZero():
-		all, err = indexes.PartitionsOfTopic(ctx, cache, set, topic)
+		all, err = caches.PartitionsOfTopic(ctx, cache, set, topic)
 	default:
-		if all, err = indexes.PartitionsAt(ctx, cache, set, topic, 0); err == nil && p.Spec.Index > 0 {
+		if all, err = caches.PartitionsAt(ctx, cache, set, topic, 0); err == nil && p.Spec.Index > 0 {
 			var own []hwv1alpha1.Partition
-			own, err = indexes.PartitionsAt(ctx, cache, set, topic, p.Spec.Index)
+			own, err = caches.PartitionsAt(ctx, cache, set, topic, p.Spec.Index)
 			all = append(all, own...)
 		}
 	}
@@ -314,7 +311,7 @@ func (r *Reconciler) tell(ctx context.Context, f *facts) (wait time.Duration, er
 	if partition != nil { // Only metadata can end an episode.
 		wait = earliest(wait, f.flapping.settles(next.Replicas, now))
 	}
-	wait = earliest(wait, stall.Recheck(next.Conditions, f.now.Time))
+	wait = earliest(wait, report.StallRecheck(next.Conditions, f.now.Time))
 	if equality.Semantic.DeepEqual(p.Status, next) {
 		return wait, nil
 	}

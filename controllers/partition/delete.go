@@ -13,9 +13,8 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/log"
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
+	"github.com/highwater-io/highwater/controllers/caches"
 	"github.com/highwater-io/highwater/controllers/cluster"
-	"github.com/highwater-io/highwater/controllers/indexes"
-	"github.com/highwater-io/highwater/controllers/internal/departure"
 	"github.com/highwater-io/highwater/controllers/internal/finalizers"
 	"github.com/highwater-io/highwater/controllers/internal/tenants"
 	"github.com/highwater-io/highwater/controllers/tenancy"
@@ -105,14 +104,14 @@ func (r *Reconciler) deleteTopic(ctx context.Context, p *hwv1alpha1.Partition, s
 	if planned := d.plan(); planned.topic == nil {
 		return planned, nil
 	}
-	switch departing, err := departure.Begun(ctx, r.liveReader(), set); {
+	switch departing, err := finalizers.DepartureBegun(ctx, r.liveReader(), set); {
 	case err != nil:
 		return deletionPlan{}, err
 	case departing:
-		return d.keep(departure.Cause), nil
+		return d.keep(finalizers.DepartureCause), nil
 	}
 	// One snapshot: between two reads, a sibling could hand over Retain and disappear.
-	live, err := indexes.ScanPartitionsOfTopic(ctx, r.liveReader(), p.ReplicaSetKey(), p.EffectiveTopic())
+	live, err := caches.ScanPartitionsOfTopic(ctx, r.liveReader(), p.ReplicaSetKey(), p.EffectiveTopic())
 	if err != nil {
 		return deletionPlan{}, err
 	}
@@ -121,7 +120,7 @@ func (r *Reconciler) deleteTopic(ctx context.Context, p *hwv1alpha1.Partition, s
 	if planned.topic == nil {
 		return planned, nil
 	}
-	topics, err := r.topicsNaming(ctx, indexes.TopicsOf, r.liveReader(), p)
+	topics, err := r.topicsNaming(ctx, caches.TopicsOf, r.liveReader(), p)
 	if err != nil {
 		return deletionPlan{}, err
 	}

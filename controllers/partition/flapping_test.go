@@ -19,11 +19,11 @@ import (
 	"github.com/highwater-io/highwater/controllers/cluster"
 	"github.com/highwater-io/highwater/pkg/ident"
 	"github.com/highwater-io/highwater/pkg/metadata"
-	"github.com/highwater-io/highwater/pkg/nodeapi/nodefact"
+	"github.com/highwater-io/highwater/pkg/nodeapi"
 )
 
 // Exits are none: these tests show differences only.
-func (told) Exits(ident.TopicPartition, ident.NodeID, int32, int32) []nodefact.Fact { return nil }
+func (told) Exits(ident.TopicPartition, ident.NodeID, int32, int32) []nodeapi.Fact { return nil }
 
 // watched is one Partition, its committed state, and an operator that passes over it at the test's times.
 type watched struct {
@@ -316,7 +316,7 @@ func TestAnOfflineLogDirIsNeverLateDuringAnEpisode(t *testing.T) {
 		}
 	}
 	for incarnation := range byte(3) {
-		book.Add(2, ident.UUID{incarnation}, nodefact.Fact{Kind: nodefact.LogDirOffline, Index: -1, Replica: 2})
+		book.Add(2, ident.UUID{incarnation}, nodeapi.Fact{Kind: nodeapi.LogDirOffline, Index: -1, Replica: 2})
 		w.commit(metadata.NoLeaderChange, 0, 1)
 		step(hwv1alpha1.ReasonLogDirOffline)
 		book.Began(2, ident.UUID{incarnation + 1}) // The node has reopened its directory.
@@ -345,7 +345,7 @@ func TestALateReportOfAnOfflineLogDirCorrectsTheExit(t *testing.T) {
 			w.replay(&metadata.BrokerRegistrationChangeRecord{BrokerID: 2, BrokerEpoch: 1, Fenced: metadata.Fence})
 			w.commit(metadata.NoLeaderChange, 0, 1)
 			step(hwv1alpha1.ReasonNodeFenced)
-			book.Add(2, ident.UUID{}, nodefact.Fact{Kind: nodefact.LogDirOffline, Index: -1, Replica: 2})
+			book.Add(2, ident.UUID{}, nodeapi.Fact{Kind: nodeapi.LogDirOffline, Index: -1, Replica: 2})
 			step(hwv1alpha1.ReasonLogDirOffline)
 		})
 	}
@@ -372,7 +372,7 @@ func TestExitsThatOnlyTheLeaderToldCount(t *testing.T) {
 	for range 4 {
 		w.commit(metadata.NoLeaderChange, 0, 1)
 		made, _ := w.image.Partition(ident.TopicPartition{Topic: topicID})
-		book.Add(0, ident.UUID{1}, nodefact.Fact{Kind: nodefact.ISRChange, TopicID: topicID, Replica: 2, PartitionEpoch: made.PartitionEpoch, Reason: cluster.ReasonLagTimeExceeded})
+		book.Add(0, ident.UUID{1}, nodeapi.Fact{Kind: nodeapi.ISRChange, TopicID: topicID, Replica: 2, PartitionEpoch: made.PartitionEpoch, Reason: cluster.ReasonLagTimeExceeded})
 		w.commit(metadata.NoLeaderChange, 0, 1, 2)
 	}
 	w.pass()

@@ -10,7 +10,7 @@ import (
 	"github.com/highwater-io/highwater/controllers/cluster"
 	"github.com/highwater-io/highwater/pkg/ident"
 	"github.com/highwater-io/highwater/pkg/metadata"
-	"github.com/highwater-io/highwater/pkg/nodeapi/nodefact"
+	"github.com/highwater-io/highwater/pkg/nodeapi"
 )
 
 // setISR does not reconcile, so the operator sees several changes together, as after a lost connection.
@@ -27,7 +27,7 @@ func (h *harness) restartBroker2() {
 }
 
 func (h *harness) corrupt(broker ident.NodeID, isr ...ident.NodeID) metav1.Condition {
-	h.cluster.Fact(broker, "t", nodefact.Fact{Kind: nodefact.ReplicaDamaged, From: 120, To: 480})
+	h.cluster.Fact(broker, "t", nodeapi.Fact{Kind: nodeapi.ReplicaDamaged, From: 120, To: 480})
 	h.cluster.Directory("t", 0, broker, ident.LostDirectory)
 	h.setISR(isr...)
 	return h.expectCondition(hwv1alpha1.PartitionIntact, metav1.ConditionFalse, hwv1alpha1.ReasonReplicaDamaged)
@@ -69,7 +69,7 @@ func TestEndedMinISRViolationIsReportedWithTheCauseOfEachExit(t *testing.T) {
 	h, g := withPartition(t, "minInSyncReplicas: 2")
 	h.setISR(0, 1)
 	lagged, _ := h.cluster.Partition("t", 0)
-	h.cluster.Fact(0, "t", nodefact.Fact{
+	h.cluster.Fact(0, "t", nodeapi.Fact{
 		Replica: 2, PartitionEpoch: lagged.PartitionEpoch, Reason: cluster.ReasonLagTimeExceeded, LagOffsets: 7, LagMillis: 4000,
 	})
 	h.cluster.Fence(1, true)

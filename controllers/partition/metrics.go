@@ -13,8 +13,8 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/log"
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
+	"github.com/highwater-io/highwater/controllers/caches"
 	"github.com/highwater-io/highwater/controllers/cluster"
-	"github.com/highwater-io/highwater/controllers/indexes"
 	"github.com/highwater-io/highwater/controllers/internal/tenants"
 	"github.com/highwater-io/highwater/controllers/tenancy"
 )
@@ -82,15 +82,15 @@ func (c FlappingCollector) countWithoutObject(ctx context.Context, set client.Ob
 		return nil
 	}
 	for _, exit := range connection.Facts().Repeated(DefaultFlapping.Exits, time.Now().Add(-DefaultFlapping.Window)) {
-		cache := indexes.In(c.Cache, metav1.NamespaceAll)
-		objects, err := indexes.PartitionsAt(ctx, cache, set, exit.Topic, exit.Index)
+		cache := caches.In(c.Cache, metav1.NamespaceAll)
+		objects, err := caches.PartitionsAt(ctx, cache, set, exit.Topic, exit.Index)
 		if err != nil {
 			return err
 		}
 		if len(objects) > 0 {
 			continue
 		}
-		topics, err := indexes.CachedTopicsOf(ctx, cache, set, exit.Topic)
+		topics, err := caches.CachedTopicsOf(ctx, cache, set, exit.Topic)
 		if err != nil && !meta.IsNoMatchError(err) { // The CRD of Topics may be missing.
 			return err
 		}

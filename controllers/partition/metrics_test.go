@@ -13,10 +13,10 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client/interceptor"
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
+	"github.com/highwater-io/highwater/controllers/caches"
 	"github.com/highwater-io/highwater/controllers/cluster"
 	"github.com/highwater-io/highwater/controllers/clustertest"
-	"github.com/highwater-io/highwater/controllers/indexes"
-	"github.com/highwater-io/highwater/pkg/nodeapi/nodefact"
+	"github.com/highwater-io/highwater/pkg/nodeapi"
 )
 
 type builderIndexer struct{ *fake.ClientBuilder }
@@ -32,7 +32,7 @@ func TestScrapeDoesNotListAllPartitionsAtOnce(t *testing.T) {
 		t.Fatal(err)
 	}
 	builder := fake.NewClientBuilder().WithScheme(scheme).WithObjects(&hwv1alpha1.ReplicaSet{ObjectMeta: metav1.ObjectMeta{Namespace: "n", Name: "logs"}})
-	if err := indexes.Add(t.Context(), builderIndexer{builder}); err != nil {
+	if err := caches.AddPartitionIndexes(t.Context(), builderIndexer{builder}); err != nil {
 		t.Fatal(err)
 	}
 	const partitions = 10
@@ -74,7 +74,7 @@ func TestLagCountsAsFlappingOnPartitionsWithoutAnObject(t *testing.T) {
 	topic := &hwv1alpha1.Topic{ObjectMeta: metav1.ObjectMeta{Namespace: "n", Name: "t"}}
 	topic.Spec.ReplicaSetRef.Name, topic.Spec.Partitions, topic.Status.TopicID = "logs", 3, "id"
 	builder := fake.NewClientBuilder().WithScheme(scheme).WithObjects(set, &withObject, topic)
-	if err := indexes.Add(t.Context(), builderIndexer{builder}); err != nil {
+	if err := caches.AddPartitionIndexes(t.Context(), builderIndexer{builder}); err != nil {
 		t.Fatal(err)
 	}
 	c := clustertest.New()
@@ -87,7 +87,7 @@ func TestLagCountsAsFlappingOnPartitionsWithoutAnObject(t *testing.T) {
 	for index, minutesAgo := range [][]int{{1, 2, 3}, {1, 2, 3, 4}, {1, 2, 60}} {
 		for _, ago := range minutesAgo {
 			for _, name := range []string{"t", "__consumer_offsets"} {
-				c.Fact(0, name, nodefact.Fact{
+				c.Fact(0, name, nodeapi.Fact{
 					Topic: name, Index: int32(index), Replica: 2, Reason: cluster.ReasonLagTimeExceeded,
 					Time: time.Now().Add(-time.Duration(ago) * time.Minute),
 				})

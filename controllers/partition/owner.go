@@ -18,7 +18,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/source"
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
-	"github.com/highwater-io/highwater/controllers/indexes"
+	"github.com/highwater-io/highwater/controllers/caches"
 	"github.com/highwater-io/highwater/controllers/internal/tenants"
 	"github.com/highwater-io/highwater/controllers/salvage"
 	"github.com/highwater-io/highwater/controllers/tenancy"
@@ -61,7 +61,7 @@ func (r *Reconciler) topicsNaming(ctx context.Context, list topicLister, reader 
 	if !r.TopicsServed.Load() && p.OwningTopic() == nil {
 		return nil, nil
 	}
-	topics, err := list(ctx, indexes.In(reader, p.Namespace), p.ReplicaSetKey(), p.EffectiveTopic())
+	topics, err := list(ctx, caches.In(reader, p.Namespace), p.ReplicaSetKey(), p.EffectiveTopic())
 	if apierrors.IsNotFound(err) || meta.IsNoMatchError(err) {
 		return nil, nil // The CRD has been removed, which must not block a Partition's finalizer.
 	}
@@ -71,7 +71,7 @@ func (r *Reconciler) topicsNaming(ctx context.Context, list topicLister, reader 
 // claimingTopic returns the Topic that has claimed p's Kafka topic by recording an origin, or nil. A second claim
 // exists only briefly, and never has a topic ID.
 func (r *Reconciler) claimingTopic(ctx context.Context, p *hwv1alpha1.Partition) (owner *hwv1alpha1.Topic, err error) {
-	topics, err := r.topicsNaming(ctx, indexes.CachedTopicsOf, r.Client, p)
+	topics, err := r.topicsNaming(ctx, caches.CachedTopicsOf, r.Client, p)
 	for _, t := range topics {
 		if t.Status.Origin != "" && (owner == nil || t.Status.TopicID != "") {
 			owner = t

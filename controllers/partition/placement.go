@@ -5,14 +5,14 @@ import (
 
 	"github.com/highwater-io/highwater/pkg/ident"
 	"github.com/highwater-io/highwater/pkg/metadata"
-	"github.com/highwater-io/highwater/pkg/placement/placer"
+	"github.com/highwater-io/highwater/pkg/placement"
 )
 
 // placerFor returns the Placer that changes the replication factor of one partition.
 //
 // The Partitions of a topic are reconciled concurrently, often from the same metadata, so each would choose the same
 // emptiest broker. Instead, each first repeats the choices of the lower indexes that have yet to change.
-func (f family) placerFor(index int32, factor int, brokers []placer.Broker, image *metadata.Image) *placer.Placer {
+func (f family) placerFor(index int32, factor int, brokers []placement.Broker, image *metadata.Image) *placement.Placer {
 	// A partition that is about to shrink counts with its first replicas, which it keeps unless there is a reason not to.
 	expected := func(i int32, p *metadata.Partition) []ident.NodeID {
 		target := p.Target()
@@ -21,7 +21,7 @@ func (f family) placerFor(index int32, factor int, brokers []placer.Broker, imag
 		}
 		return target
 	}
-	own, others := placer.Load{}, placer.Load{}
+	own, others := placement.Load{}, placement.Load{}
 	for topic := range image.Topics() {
 		for i, p := range topic.Partitions() {
 			if topic.Name == f.topic {
@@ -33,7 +33,7 @@ func (f family) placerFor(index int32, factor int, brokers []placer.Broker, imag
 	}
 	seed := fnv.New64a()
 	seed.Write([]byte(f.topic))
-	pl := placer.New(brokers, own, others.Plus(own), seed.Sum64())
+	pl := placement.NewPlacer(brokers, own, others.Plus(own), seed.Sum64())
 	for i := range index {
 		if p := f.partition(i); p != nil && f.leavesPlacement(i) && len(p.Replicas)-len(p.Removing) != factor {
 			pl.Forget(expected(i, p))
@@ -50,6 +50,6 @@ func (f family) leavesPlacement(index int32) bool {
 	return f.owner != nil || f.claims[index] != nil && len(f.claims[index].Spec.Assignment) == 0
 }
 
-func stateOf(p *metadata.Partition, replicas []ident.NodeID) placer.Partition {
-	return placer.Partition{Replicas: replicas, Adding: p.Adding, ISR: p.ISR, Leader: p.Leader}
+func stateOf(p *metadata.Partition, replicas []ident.NodeID) placement.Partition {
+	return placement.Partition{Replicas: replicas, Adding: p.Adding, ISR: p.ISR, Leader: p.Leader}
 }

@@ -6,8 +6,8 @@ import (
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
 	"github.com/highwater-io/highwater/pkg/ident"
 	"github.com/highwater-io/highwater/pkg/metadata"
-	"github.com/highwater-io/highwater/pkg/placement/placer"
-	"github.com/highwater-io/highwater/pkg/placement/placer/placertest"
+	"github.com/highwater-io/highwater/pkg/placement"
+	"github.com/highwater-io/highwater/pkg/placement/placementtest"
 )
 
 // All Partitions plan from the same metadata, as they do when the cache lags behind their requests.
@@ -21,13 +21,13 @@ func TestChangedFactorSpreadsFailover(t *testing.T) {
 					t.Fatal(err)
 				}
 			}
-			var brokers []placer.Broker
+			var brokers []placement.Broker
 			for b := range len(layout) {
-				brokers = append(brokers, placer.Broker{ID: ident.NodeID(b), Rack: placertest.Rack(layout, b), Live: true})
+				brokers = append(brokers, placement.Broker{ID: ident.NodeID(b), Rack: placementtest.Rack(layout, b), Live: true})
 				add(&metadata.RegisterBrokerRecord{BrokerID: brokers[b].ID, BrokerEpoch: 1, Rack: &brokers[b].Rack})
 			}
 			add(&metadata.TopicRecord{Name: "t", TopicID: topicID})
-			initial := placer.New(brokers, nil, nil, 1)
+			initial := placement.NewPlacer(brokers, nil, nil, 1)
 			var members []hwv1alpha1.Partition
 			for index := range int32(120) {
 				replicas := initial.Place(factors[0])
@@ -47,7 +47,7 @@ func TestChangedFactorSpreadsFailover(t *testing.T) {
 					assignments[i] = append(assignments[i], ident.NodeID(id))
 				}
 			}
-			if err := placertest.CheckFailover(layout, assignments, 0); err != nil {
+			if err := placementtest.CheckFailover(layout, assignments, 0); err != nil {
 				t.Errorf("%s, factors %v: %v", layout, factors, err)
 			}
 		}

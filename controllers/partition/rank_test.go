@@ -12,7 +12,7 @@ import (
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
 	"github.com/highwater-io/highwater/controllers/cluster"
 	"github.com/highwater-io/highwater/controllers/internal/fairqueue"
-	"github.com/highwater-io/highwater/controllers/internal/precedence"
+	"github.com/highwater-io/highwater/controllers/report"
 )
 
 func TestOutagesRankFirstUntilTheStatusShowsThem(t *testing.T) {
@@ -91,7 +91,7 @@ func TestWorkersYieldToTheirReplicaSet(t *testing.T) {
 		h.api.add(p)
 		h.settle()
 		r, began := h.reconciler, time.Now()
-		r.Precedence = &precedence.Table{}
+		r.Precedence = &report.Precedence{}
 		work := workQueue(t, r)
 		r.Precedence.Changed(p.ReplicaSetKey(), 2000)
 		work.Add(requestFor(&p))

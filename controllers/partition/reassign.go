@@ -15,7 +15,7 @@ import (
 	"github.com/highwater-io/highwater/controllers/report"
 	"github.com/highwater-io/highwater/pkg/ident"
 	"github.com/highwater-io/highwater/pkg/metadata"
-	"github.com/highwater-io/highwater/pkg/placement/placer"
+	"github.com/highwater-io/highwater/pkg/placement"
 )
 
 // wantedFactor is how many replicas p is to have, 0 when nobody says. It is inherited only from an index 0 that is accepted
@@ -69,7 +69,7 @@ func (f family) planMove(p *hwv1alpha1.Partition, image *metadata.Image, mayHold
 	case len(from) < factor: // who was to leave has a copy already
 		from = registeredOf(image, partition.Replicas)
 	}
-	brokers := slices.DeleteFunc(placer.Brokers(image), func(b placer.Broker) bool { return !mayHold(b.ID) })
+	brokers := slices.DeleteFunc(placement.Brokers(image), func(b placement.Broker) bool { return !mayHold(b.ID) })
 	chosen := toInts(f.placerFor(p.Spec.Index, factor, brokers, image).Change(stateOf(partition, from), factor))
 	// A replica on a broker that is being removed does not count towards an increase, which would otherwise reach only the
 	// partitions that still have one.

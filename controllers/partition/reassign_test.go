@@ -13,7 +13,7 @@ import (
 	"github.com/highwater-io/highwater/controllers/cluster"
 	"github.com/highwater-io/highwater/pkg/ident"
 	"github.com/highwater-io/highwater/pkg/metadata"
-	"github.com/highwater-io/highwater/pkg/nodeapi/nodefact"
+	"github.com/highwater-io/highwater/pkg/nodeapi"
 )
 
 func anyNode(ident.NodeID) bool { return true }
@@ -124,8 +124,8 @@ func TestCopyIsPendingUntilItsNodeSaysThatItIsGone(t *testing.T) {
 	ids := func(list ...ident.NodeID) []ident.NodeID { return list }
 	key := ident.TopicPartition{Topic: topicID}
 	start, done := metadata.Partition{Replicas: ids(0, 1), ISR: ids(0, 1)}, metadata.Partition{Replicas: ids(0, 2), ISR: ids(0, 2)}
-	deleted := func(epoch int32) nodefact.Fact {
-		return nodefact.Fact{Kind: nodefact.ReplicaDeleted, TopicID: topicID, Replica: 1, PartitionEpoch: epoch}
+	deleted := func(epoch int32) nodeapi.Fact {
+		return nodeapi.Fact{Kind: nodeapi.ReplicaDeleted, TopicID: topicID, Replica: 1, PartitionEpoch: epoch}
 	}
 	for name, c := range map[string]struct {
 		tell func(book *cluster.FactBook)
@@ -138,8 +138,8 @@ func TestCopyIsPendingUntilItsNodeSaysThatItIsGone(t *testing.T) {
 		"it has none, later":                      {func(b *cluster.FactBook) { b.Settled(1, 150, nil) }, true},
 		"it has none, by metadata of before":      {func(b *cluster.FactBook) { b.Settled(1, 100, nil) }, false},
 		"it has not looked":                       {func(b *cluster.FactBook) { b.Settled(1, 0, nil) }, false},
-		"it has one still":                        {func(b *cluster.FactBook) { b.Settled(1, 150, []nodefact.Leftover{{TopicID: key.Topic}}) }, false},
-		"it has one still, of another index":      {func(b *cluster.FactBook) { b.Settled(1, 150, []nodefact.Leftover{{TopicID: key.Topic, Index: 1}}) }, true},
+		"it has one still":                        {func(b *cluster.FactBook) { b.Settled(1, 150, []nodeapi.Leftover{{TopicID: key.Topic}}) }, false},
+		"it has one still, of another index":      {func(b *cluster.FactBook) { b.Settled(1, 150, []nodeapi.Leftover{{TopicID: key.Topic, Index: 1}}) }, true},
 		"another one has none":                    {func(b *cluster.FactBook) { b.Settled(0, 150, nil) }, false},
 		"it deleted one that an earlier one left": {func(b *cluster.FactBook) { b.Add(1, ident.UUID{}, deleted(-1)) }, false},
 	} {
@@ -242,7 +242,7 @@ func TestMoveIsToldOnceThoughTheOperatorDiesBeforeItsStatus(t *testing.T) {
 		}
 		book := cluster.NewFactBook()
 		if n >= 2 {
-			book.Add(1, ident.UUID{}, nodefact.Fact{Kind: nodefact.ReplicaDeleted, TopicID: topicID, Replica: 1, PartitionEpoch: 3})
+			book.Add(1, ident.UUID{}, nodeapi.Fact{Kind: nodeapi.ReplicaDeleted, TopicID: topicID, Replica: 1, PartitionEpoch: 3})
 		}
 		f := facts{p: &p, leftAfter: -1, flapping: DefaultFlapping, defaultMinISR: 1, now: metav1.NewTime(time.Unix(int64(100*n), 0)), told: book}
 		f.state.Image = delta.Image(ident.Offset(100+n), 1)
@@ -411,8 +411,8 @@ func TestReassigningIsNotFalseBetweenTheSpecAndItsMove(t *testing.T) {
 
 func TestProgressOfACopyEndsWithIt(t *testing.T) {
 	book := cluster.NewFactBook()
-	book.Add(0, ident.UUID{}, nodefact.Fact{Kind: nodefact.ReplicaCopying, TopicID: topicID, Replica: 2, Percent: 90})
-	book.Add(2, ident.UUID{}, nodefact.Fact{Kind: nodefact.ReplicaDeleted, TopicID: topicID, Replica: 2, PartitionEpoch: 5})
+	book.Add(0, ident.UUID{}, nodeapi.Fact{Kind: nodeapi.ReplicaCopying, TopicID: topicID, Replica: 2, Percent: 90})
+	book.Add(2, ident.UUID{}, nodeapi.Fact{Kind: nodeapi.ReplicaDeleted, TopicID: topicID, Replica: 2, PartitionEpoch: 5})
 	if percent, known := book.Copied(ident.TopicPartition{Topic: topicID}, 2); known {
 		t.Errorf("%d%% of a deleted copy", percent)
 	}

@@ -6,7 +6,7 @@ import (
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
 	"github.com/highwater-io/highwater/pkg/ident"
 	"github.com/highwater-io/highwater/pkg/metadata"
-	"github.com/highwater-io/highwater/pkg/nodeapi/nodefact"
+	"github.com/highwater-io/highwater/pkg/nodeapi"
 )
 
 // replicaStatus returns a replica's state and, if it is out of sync, why it left. Later events do not change the reason:
@@ -70,7 +70,7 @@ func replicaStatus(f facts, partition *metadata.Partition, id ident.NodeID) hwv1
 	return next
 }
 
-func setLag(r *hwv1alpha1.ReplicaStatus, fact nodefact.Fact) {
+func setLag(r *hwv1alpha1.ReplicaStatus, fact nodeapi.Fact) {
 	r.Reason, r.LagOffsets = hwv1alpha1.ReasonLagTimeExceeded, &fact.LagOffsets
 	if fact.LagMillis >= 0 {
 		r.LagMillis = &fact.LagMillis

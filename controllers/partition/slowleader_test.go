@@ -6,24 +6,24 @@ import (
 
 	"github.com/highwater-io/highwater/pkg/ident"
 	"github.com/highwater-io/highwater/pkg/metadata"
-	"github.com/highwater-io/highwater/pkg/nodeapi/nodefact"
+	"github.com/highwater-io/highwater/pkg/nodeapi"
 )
 
 // Whoever reads the events of a Partition sees why a leader went that was well otherwise, once, and nothing where it
 // went for another reason.
 func TestLeaderTooSlowIsToldWithItsNumbers(t *testing.T) {
 	incarnation := ident.UUID{1}
-	slow := nodefact.Fact{Kind: nodefact.LeaderSlow, Index: -1, Replica: 0, OwnAppendMillis: 812, FollowersAppendMillis: 3, DurationMillis: 10_000}
+	slow := nodeapi.Fact{Kind: nodeapi.LeaderSlow, Index: -1, Replica: 0, OwnAppendMillis: 812, FollowersAppendMillis: 3, DurationMillis: 10_000}
 	elected := "LeaderElected: broker 1 is the leader in epoch 1"
 	for name, c := range map[string]struct {
-		tell []nodefact.Fact
+		tell []nodeapi.Fact
 		also metadata.Record
 		want []string
 	}{
-		"slow":         {[]nodefact.Fact{slow}, nil, []string{"LeaderTooSlow: leadership moved from broker 0 to broker 1: appends averaged 812ms, compared with 3ms on its followers, for 10s", elected}},
+		"slow":         {[]nodeapi.Fact{slow}, nil, []string{"LeaderTooSlow: leadership moved from broker 0 to broker 1: appends averaged 812ms, compared with 3ms on its followers, for 10s", elected}},
 		"well":         {nil, nil, []string{elected}},
-		"well again":   {[]nodefact.Fact{slow, {Kind: nodefact.LeaderSlowOver, Index: -1}}, nil, []string{elected}},
-		"fenced, too":  {[]nodefact.Fact{slow}, &metadata.BrokerRegistrationChangeRecord{BrokerID: 0, BrokerEpoch: 1, Fenced: metadata.Fence}, []string{elected}},
+		"well again":   {[]nodeapi.Fact{slow, {Kind: nodeapi.LeaderSlowOver, Index: -1}}, nil, []string{elected}},
+		"fenced, too":  {[]nodeapi.Fact{slow}, &metadata.BrokerRegistrationChangeRecord{BrokerID: 0, BrokerEpoch: 1, Fenced: metadata.Fence}, []string{elected}},
 		"another node": {nil, nil, []string{elected}},
 	} {
 		w := newELRWatch(t)

@@ -11,12 +11,10 @@ import (
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
 	"github.com/highwater-io/highwater/controllers/cluster"
-	"github.com/highwater-io/highwater/controllers/internal/stall"
 	"github.com/highwater-io/highwater/controllers/report"
 	"github.com/highwater-io/highwater/pkg/ident"
 	"github.com/highwater-io/highwater/pkg/metadata"
 	"github.com/highwater-io/highwater/pkg/nodeapi"
-	"github.com/highwater-io/highwater/pkg/nodeapi/nodefact"
 )
 
 // unavailableAfter is how long the quorum may be away before Partitions say so: an election takes a second or two and
@@ -75,19 +73,19 @@ type facts struct {
 // nodeFacts is cluster.FactBook.
 type nodeFacts interface {
 	// Shrink finds the leader's reason why a replica left.
-	Shrink(partition ident.TopicPartition, replica ident.NodeID, after, until int32) (nodefact.Fact, bool)
+	Shrink(partition ident.TopicPartition, replica ident.NodeID, after, until int32) (nodeapi.Fact, bool)
 	// Exits finds all facts that tell of a replica that left.
-	Exits(partition ident.TopicPartition, replica ident.NodeID, after, until int32) []nodefact.Fact
+	Exits(partition ident.TopicPartition, replica ident.NodeID, after, until int32) []nodeapi.Fact
 	// LogDirOffline tells of a node that can't use its data directory.
-	LogDirOffline(image *metadata.Image, node ident.NodeID) (nodefact.Fact, bool)
+	LogDirOffline(image *metadata.Image, node ident.NodeID) (nodeapi.Fact, bool)
 	// Damage tells what of a replica is damaged.
-	Damage(partition ident.TopicPartition, node ident.NodeID) (nodefact.Fact, bool)
+	Damage(partition ident.TopicPartition, node ident.NodeID) (nodeapi.Fact, bool)
 	// Compaction returns a broker's compaction problem with its replica.
-	Compaction(partition ident.TopicPartition, node ident.NodeID) (nodefact.CompactionProblem, bool)
+	Compaction(partition ident.TopicPartition, node ident.NodeID) (nodeapi.CompactionProblem, bool)
 	// RestoreCompaction keeps a problem from a status until its broker has responded.
-	RestoreCompaction(node ident.NodeID, problem nodefact.CompactionProblem)
+	RestoreCompaction(node ident.NodeID, problem nodeapi.CompactionProblem)
 	// Transaction returns the overdue transaction of a broker's replica.
-	Transaction(partition ident.TopicPartition, node ident.NodeID) (nodefact.OverdueTransaction, bool)
+	Transaction(partition ident.TopicPartition, node ident.NodeID) (nodeapi.OverdueTransaction, bool)
 	// TransactionEnded reports whether the leader has confirmed the end of the transaction that begins at an offset.
 	TransactionEnded(partition ident.TopicPartition, first ident.Offset) bool
 	// Mirrored returns why a mirrored partition is not caught up.
@@ -95,7 +93,7 @@ type nodeFacts interface {
 	// Tiering returns a node's last tiering report.
 	Tiering(node ident.NodeID) cluster.NodeTiering
 	// LeaderSlow tells of a node whose disk is too slow to lead.
-	LeaderSlow(node ident.NodeID) (nodefact.Fact, bool)
+	LeaderSlow(node ident.NodeID) (nodeapi.Fact, bool)
 	// Copied tells how much a replica has that is being added.
 	Copied(partition ident.TopicPartition, replica ident.NodeID) (percent int, known bool)
 	// Deleted tells whether a node's copy is gone from its disk.
@@ -156,7 +154,7 @@ func status(f facts) hwv1alpha1.PartitionStatus {
 	setUploadsCurrent(conditions, f, partition)
 	setAccepted(conditions, f, partition, &next)
 	setReady(conditions, f, partition)
-	stall.Delay(conditions, nil)
+	report.StallDelay(conditions, nil)
 	conditions.SummarizeAccepted(f.clusterSettled)
 	next.Conditions = conditions.Done()
 	return next
@@ -425,7 +423,7 @@ func setReady(c *report.Conditions, f facts, partition *metadata.Partition) {
 		c.Set(condition, metav1.ConditionUnknown, hwv1alpha1.ReasonPending, fmt.Sprintf("broker %d is restoring the partition, and serves no clients yet", partition.Leader))
 	default:
 		message := fmt.Sprintf("broker %d is the leader", partition.Leader)
-		if fact, offline := f.told.LogDirOffline(f.state.Image, partition.Leader); offline && fact.Reason == nodefact.DiskFull {
+		if fact, offline := f.told.LogDirOffline(f.state.Image, partition.Leader); offline && fact.Reason == nodeapi.DiskFull {
 			message += ", but rejects writes because its disk is full"
 		}
 		c.Set(condition, metav1.ConditionTrue, hwv1alpha1.ReasonLeaderElected, message)

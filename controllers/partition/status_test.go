@@ -17,7 +17,6 @@ import (
 	"github.com/highwater-io/highwater/pkg/ident"
 	"github.com/highwater-io/highwater/pkg/metadata"
 	"github.com/highwater-io/highwater/pkg/nodeapi"
-	"github.com/highwater-io/highwater/pkg/nodeapi/nodefact"
 )
 
 func quantity(s string) resource.Quantity { return resource.MustParse(s) }
@@ -25,13 +24,13 @@ func quantity(s string) resource.Quantity { return resource.MustParse(s) }
 // told is what nodes tell: that replica 2 lagged, whose directory is offline, and what of each damaged replica.
 type told struct {
 	offline []ident.NodeID
-	damage  nodefact.Fact
+	damage  nodeapi.Fact
 }
 
 func drawTold(t *rapid.T) told {
 	return told{
 		offline: rapid.SampledFrom([][]ident.NodeID{nil, {1}, {0, 2}}).Draw(t, "offline"),
-		damage:  nodefact.Fact{From: 7, To: rapid.SampledFrom([]ident.Offset{0, 9}).Draw(t, "end of the damage")},
+		damage:  nodeapi.Fact{From: 7, To: rapid.SampledFrom([]ident.Offset{0, 9}).Draw(t, "end of the damage")},
 	}
 }
 
@@ -39,22 +38,22 @@ func (told) LeaderlessReplica(ident.TopicPartition, int32, *metadata.Broker) *no
 	return nil
 }
 
-func (told) Shrink(_ ident.TopicPartition, replica ident.NodeID, _, _ int32) (nodefact.Fact, bool) {
-	return nodefact.Fact{Replica: replica, LagOffsets: 5, LagMillis: 6}, replica == 2
+func (told) Shrink(_ ident.TopicPartition, replica ident.NodeID, _, _ int32) (nodeapi.Fact, bool) {
+	return nodeapi.Fact{Replica: replica, LagOffsets: 5, LagMillis: 6}, replica == 2
 }
 
-func (f told) LogDirOffline(_ *metadata.Image, node ident.NodeID) (nodefact.Fact, bool) {
-	return nodefact.Fact{Reason: nodefact.DiskFull}, slices.Contains(f.offline, node)
+func (f told) LogDirOffline(_ *metadata.Image, node ident.NodeID) (nodeapi.Fact, bool) {
+	return nodeapi.Fact{Reason: nodeapi.DiskFull}, slices.Contains(f.offline, node)
 }
 
-func (told) Compaction(ident.TopicPartition, ident.NodeID) (nodefact.CompactionProblem, bool) {
-	return nodefact.CompactionProblem{}, false
+func (told) Compaction(ident.TopicPartition, ident.NodeID) (nodeapi.CompactionProblem, bool) {
+	return nodeapi.CompactionProblem{}, false
 }
 
-func (told) RestoreCompaction(ident.NodeID, nodefact.CompactionProblem) {}
+func (told) RestoreCompaction(ident.NodeID, nodeapi.CompactionProblem) {}
 
-func (told) Transaction(ident.TopicPartition, ident.NodeID) (nodefact.OverdueTransaction, bool) {
-	return nodefact.OverdueTransaction{}, false
+func (told) Transaction(ident.TopicPartition, ident.NodeID) (nodeapi.OverdueTransaction, bool) {
+	return nodeapi.OverdueTransaction{}, false
 }
 
 func (told) TransactionEnded(ident.TopicPartition, ident.Offset) bool { return false }
@@ -63,8 +62,8 @@ func (told) Mirrored(cluster.PartitionRef) (nodeapi.MirrorProblem, bool) {
 	return nodeapi.MirrorProblem{}, false
 }
 
-func (told) LeaderSlow(node ident.NodeID) (nodefact.Fact, bool) {
-	return nodefact.Fact{OwnAppendMillis: 800}, node == 1
+func (told) LeaderSlow(node ident.NodeID) (nodeapi.Fact, bool) {
+	return nodeapi.Fact{OwnAppendMillis: 800}, node == 1
 }
 
 func (told) Tiering(ident.NodeID) cluster.NodeTiering { return cluster.NodeTiering{} }
@@ -77,7 +76,7 @@ func (f told) Deleted(_ ident.TopicPartition, node ident.NodeID, _ int32, _ iden
 	return node%2 == 0
 }
 
-func (f told) Damage(ident.TopicPartition, ident.NodeID) (nodefact.Fact, bool) {
+func (f told) Damage(ident.TopicPartition, ident.NodeID) (nodeapi.Fact, bool) {
 	return f.damage, f.damage.To > 0
 }
 

@@ -5,11 +5,10 @@ import (
 	"time"
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
-	"github.com/highwater-io/highwater/controllers/internal/precedence"
 	"github.com/highwater-io/highwater/controllers/report"
 )
 
-const massChange = precedence.MassChange
+const massChange = report.MassChange
 
 // summarized are the reasons that a broker's failure or a rebalance causes on many Partitions. Possible data loss, corruption and problems
 // with a spec always get an event of their own.

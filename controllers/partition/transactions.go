@@ -11,7 +11,6 @@ import (
 	"github.com/highwater-io/highwater/pkg/ident"
 	"github.com/highwater-io/highwater/pkg/metadata"
 	"github.com/highwater-io/highwater/pkg/nodeapi"
-	"github.com/highwater-io/highwater/pkg/nodeapi/nodefact"
 )
 
 // overdueReasons are the reasons of TransactionOverdue. Brokers report them under the same names.
@@ -42,13 +41,13 @@ func setTransactionOverdue(c *report.Conditions, f facts, partition *metadata.Pa
 	}
 }
 
-func overdueTransaction(f facts, partition *metadata.Partition) (nodefact.OverdueTransaction, bool) {
+func overdueTransaction(f facts, partition *metadata.Partition) (nodeapi.OverdueTransaction, bool) {
 	for _, broker := range append([]ident.NodeID{partition.Leader}, partition.ISR...) {
 		if t, _ := f.told.Transaction(f.key(), broker); slices.Contains(overdueReasons, t.Reason) { // A newer broker may have others.
 			return t, true
 		}
 	}
-	return nodefact.OverdueTransaction{}, false
+	return nodeapi.OverdueTransaction{}, false
 }
 
 // transactionEvents reports each change of TransactionOverdue. Their keys are like those of compactionEvent.

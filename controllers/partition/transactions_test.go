@@ -12,7 +12,6 @@ import (
 	"github.com/highwater-io/highwater/pkg/ident"
 	"github.com/highwater-io/highwater/pkg/metadata"
 	"github.com/highwater-io/highwater/pkg/nodeapi"
-	"github.com/highwater-io/highwater/pkg/nodeapi/nodefact"
 )
 
 func TestTransactionOverdueFollowsTheLeadersReport(t *testing.T) {
@@ -29,7 +28,7 @@ func TestTransactionOverdueFollowsTheLeadersReport(t *testing.T) {
 		f.state.Image = delta.Image(100, 1)
 	}
 	reports := func(node ident.NodeID, reason, message string) {
-		book.SetTransactions(node, []nodefact.OverdueTransaction{{TopicID: topicID, Reason: reason, Message: message}})
+		book.SetTransactions(node, []nodeapi.OverdueTransaction{{TopicID: topicID, Reason: reason, Message: message}})
 	}
 	views := func(role string, oldest *nodeapi.Transaction) {
 		book.SettleTransaction(&nodeapi.Replica{TopicID: topicID, Role: role, Transaction: oldest})
@@ -45,11 +44,11 @@ func TestTransactionOverdueFollowsTheLeadersReport(t *testing.T) {
 		want, event string
 	}{
 		{"no report", func() { leads(0) }, "", ""},
-		{"the report of a broker outside the ISR", func() { reports(9, nodefact.TransactionHanging, "a\x1b%s") }, "", ""},
+		{"the report of a broker outside the ISR", func() { reports(9, nodeapi.TransactionHanging, "a\x1b%s") }, "", ""},
 		{"unknown reason", func() { reports(0, "New", "a") }, "", ""},
-		{"delayed", func() { reports(0, nodefact.CoordinatorDelayed, "b") }, "CoordinatorDelayed: b", overdue},
-		{"hanging", func() { reports(0, nodefact.TransactionHanging, "a\x1b%s") }, hanging, overdue},
-		{"the next transaction", func() { reports(0, nodefact.TransactionHanging, message) }, next, overdue},
+		{"delayed", func() { reports(0, nodeapi.CoordinatorDelayed, "b") }, "CoordinatorDelayed: b", overdue},
+		{"hanging", func() { reports(0, nodeapi.TransactionHanging, "a\x1b%s") }, hanging, overdue},
+		{"the next transaction", func() { reports(0, nodeapi.TransactionHanging, message) }, next, overdue},
 		{"no leader", func() { leads(ident.NoNode) }, next, ""},
 		{"the leader restarts", func() { leads(0); book.SetTransactions(0, nil) }, next, ""},
 		{"it has the transaction", func() { views(nodeapi.RoleLeader, open) }, next, ""},
@@ -57,11 +56,11 @@ func TestTransactionOverdueFollowsTheLeadersReport(t *testing.T) {
 		{"another leader", func() { leads(1) }, next, ""},
 		{"it does not know yet that it leads", func() { views(nodeapi.RoleFollower, nil) }, next, ""},
 		{"it has a later transaction", func() { views(nodeapi.RoleLeader, &nodeapi.Transaction{FirstOffset: 41}) }, ended, resolved},
-		{"an unclean election revives it", func() { reports(1, nodefact.TransactionHanging, message) }, next, overdue},
+		{"an unclean election revives it", func() { reports(1, nodeapi.TransactionHanging, message) }, next, overdue},
 		{"that leader restarts", func() { book.SetTransactions(1, nil) }, next, ""},
 		{"it has no transaction", func() { views(nodeapi.RoleLeader, nil) }, ended, resolved},
 		{"another restart", func() { book = cluster.NewFactBook() }, ended, ""},
-		{"only a follower has it", func() { reports(0, nodefact.TransactionHanging, message) }, next, overdue},
+		{"only a follower has it", func() { reports(0, nodeapi.TransactionHanging, message) }, next, overdue},
 		{"the leader's view does not end it", func() { views(nodeapi.RoleLeader, nil) }, next, ""},
 		{"the follower gets a marker", func() { book.SetTransactions(0, nil) }, next, ""},
 		{"the leader confirms", func() { views(nodeapi.RoleLeader, nil) }, ended, resolved},

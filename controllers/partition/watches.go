@@ -18,8 +18,8 @@ import (
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
 	"github.com/highwater-io/highwater/controllers/apiview"
+	"github.com/highwater-io/highwater/controllers/caches"
 	"github.com/highwater-io/highwater/controllers/cluster"
-	"github.com/highwater-io/highwater/controllers/indexes"
 	"github.com/highwater-io/highwater/controllers/internal/tenants"
 	"github.com/highwater-io/highwater/controllers/tenancy"
 )
@@ -86,7 +86,7 @@ func (r *Reconciler) enqueueSiblings(ctx context.Context, p *hwv1alpha1.Partitio
 		return
 	}
 	// A view depends on the other Partitions of its index.
-	others, _ := indexes.PartitionsAt(ctx, indexes.In(r.Client, p.Namespace), p.ReplicaSetKey(), p.EffectiveTopic(),
+	others, _ := caches.PartitionsAt(ctx, caches.In(r.Client, p.Namespace), p.ReplicaSetKey(), p.EffectiveTopic(),
 		p.Spec.Index)
 	for i := range others {
 		if others[i].IsView() {
@@ -99,7 +99,7 @@ func (r *Reconciler) enqueueSiblings(ctx context.Context, p *hwv1alpha1.Partitio
 func (r *Reconciler) enqueueTenants(ctx context.Context, p *hwv1alpha1.Partition, q queue) {
 	set, _ := tenants.ReplicaSet(ctx, r.Client, p) // The cache fails only at shutdown.
 	for _, namespace := range tenancy.NamespacesOf(set, p.EffectiveTopic()) {
-		members, _ := indexes.PartitionsOfTopic(ctx, indexes.In(r.Client, namespace), p.ReplicaSetKey(), p.EffectiveTopic())
+		members, _ := caches.PartitionsOfTopic(ctx, caches.In(r.Client, namespace), p.ReplicaSetKey(), p.EffectiveTopic())
 		for i := range members {
 			q.Add(requestFor(&members[i]))
 		}
@@ -154,7 +154,7 @@ func (r *Reconciler) enqueueChange(ctx context.Context, change cluster.Change, q
 
 func (r *Reconciler) enqueueAll(ctx context.Context, set types.NamespacedName, q queue, exceptTopics ...string) {
 	b, except := r.newBatch(set), sets.New(exceptTopics...)
-	err := indexes.EachPartitionOf(ctx, indexes.In(r.Client, metav1.NamespaceAll), set, func(p *hwv1alpha1.Partition) {
+	err := caches.EachPartitionOf(ctx, caches.In(r.Client, metav1.NamespaceAll), set, func(p *hwv1alpha1.Partition) {
 		if !except.Has(p.EffectiveTopic()) {
 			b.add(p)
 		}
@@ -168,7 +168,7 @@ func (r *Reconciler) enqueueAll(ctx context.Context, set types.NamespacedName, q
 func (r *Reconciler) enqueuePartitions(ctx context.Context, set types.NamespacedName, q queue, partitions []cluster.PartitionRef) {
 	b := r.newBatch(set)
 	for _, partition := range partitions {
-		members, err := indexes.PartitionsAt(ctx, indexes.In(r.Client, metav1.NamespaceAll), set, partition.Topic, partition.Index)
+		members, err := caches.PartitionsAt(ctx, caches.In(r.Client, metav1.NamespaceAll), set, partition.Topic, partition.Index)
 		if err != nil {
 			log.FromContext(ctx).Error(err, "failed to enqueue Partitions", "partition", partition.String())
 		}
@@ -182,7 +182,7 @@ func (r *Reconciler) enqueuePartitions(ctx context.Context, set types.Namespaced
 func (r *Reconciler) enqueueTopics(ctx context.Context, set types.NamespacedName, namespace string, q queue, topics ...string) {
 	b := r.newBatch(set)
 	for _, topic := range topics {
-		members, err := indexes.PartitionsOfTopic(ctx, indexes.In(r.Client, namespace), set, topic)
+		members, err := caches.PartitionsOfTopic(ctx, caches.In(r.Client, namespace), set, topic)
 		if err != nil {
 			log.FromContext(ctx).Error(err, "failed to enqueue Partitions", "topic", topic)
 		}

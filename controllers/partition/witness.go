@@ -13,7 +13,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/controller/controllerutil"
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
-	"github.com/highwater-io/highwater/controllers/indexes"
+	"github.com/highwater-io/highwater/controllers/caches"
 	"github.com/highwater-io/highwater/controllers/internal/finalizers"
 	"github.com/highwater-io/highwater/controllers/tenancy"
 )
@@ -25,7 +25,7 @@ const witnessGracePeriod = 2 * time.Second
 // finishWitness releases a Topic's deleted Partition, unless the Topic needs it as evidence that it was not orphaned.
 // The watch on Topics reports when a deleted Topic no longer does.
 func (r *Reconciler) finishWitness(ctx context.Context, p *hwv1alpha1.Partition) (ctrl.Result, error) {
-	topics, err := r.topicsNaming(ctx, indexes.LiveTopicsOf, r.liveReader(), p)
+	topics, err := r.topicsNaming(ctx, caches.LiveTopicsOf, r.liveReader(), p)
 	if err != nil {
 		return ctrl.Result{}, err
 	}

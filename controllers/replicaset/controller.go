@@ -26,7 +26,6 @@ import (
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
 	"github.com/highwater-io/highwater/controllers/cluster"
-	"github.com/highwater-io/highwater/controllers/internal/precedence"
 	"github.com/highwater-io/highwater/controllers/replicaset/internal/findings"
 	"github.com/highwater-io/highwater/controllers/replicaset/internal/kube"
 	"github.com/highwater-io/highwater/controllers/replicaset/internal/listeners"
@@ -61,7 +60,7 @@ type Reconciler struct {
 	// Clusters are the connections to the clusters.
 	Clusters *cluster.Registry
 	// Precedence, if set, pauses the Partitions and Topics of a ReplicaSet while its status is computed and written.
-	Precedence *precedence.Table
+	Precedence *report.Precedence
 	// TokenKeys provides the keys of ServiceAccount tokens. If it is nil, the brokers keep those that they have.
 	TokenKeys *tokenkeys.Source
 	// DefaultImage is what nodes run when the spec names no image.
@@ -168,7 +167,7 @@ func (r *Reconciler) WatchUsers(informers cache.Cache) error {
 
 // batchingDelay returns how long a change can wait for more. Only a few partitions at a time are worth batching.
 func batchingDelay(change cluster.Change) time.Duration {
-	if change.Everything || len(change.Topics) == 0 || change.Partitions > precedence.MassChange {
+	if change.Everything || len(change.Topics) == 0 || change.Partitions > report.MassChange {
 		return 0
 	}
 	return partitionDelay

@@ -7,17 +7,15 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
+	"github.com/highwater-io/highwater/controllers/replicaset/internal/brokerconfigs"
 	"github.com/highwater-io/highwater/controllers/replicaset/internal/disruption"
 	"github.com/highwater-io/highwater/controllers/replicaset/internal/features"
 	"github.com/highwater-io/highwater/controllers/replicaset/internal/kube"
-	"github.com/highwater-io/highwater/controllers/replicaset/internal/marks"
+	"github.com/highwater-io/highwater/controllers/replicaset/internal/listeners"
 	"github.com/highwater-io/highwater/controllers/replicaset/internal/migration"
-	"github.com/highwater-io/highwater/controllers/replicaset/internal/minisr"
 	"github.com/highwater-io/highwater/controllers/replicaset/internal/moves"
 	"github.com/highwater-io/highwater/controllers/replicaset/internal/rebalancing"
 	"github.com/highwater-io/highwater/controllers/replicaset/internal/rollout"
-	"github.com/highwater-io/highwater/controllers/replicaset/internal/routeprobe"
-	"github.com/highwater-io/highwater/controllers/replicaset/internal/routes"
 	"github.com/highwater-io/highwater/controllers/replicaset/internal/scaledown"
 	"github.com/highwater-io/highwater/controllers/replicaset/internal/tiering"
 )
@@ -31,9 +29,9 @@ type history struct {
 	// warned has the keys of the Warning events that are written and still apply.
 	warned map[string]bool
 
-	minISR      minisr.Memory
-	routes      routes.Memory
-	probes      routeprobe.Memory
+	minISR      brokerconfigs.MinISRMemory
+	routes      listeners.RouteMemory
+	probes      listeners.ProbeMemory
 	disruptions disruption.Memory
 	rollout     rollout.Memory
 	migration   migration.Memory
@@ -42,7 +40,7 @@ type history struct {
 	balance     rebalancing.BalanceCheck
 	releases    features.Memory
 	tiering     tiering.Memory
-	marks       marks.Memory
+	marks       brokerconfigs.MarkMemory
 	// sizes is shared by volume replacements, scale-downs and rebalances.
 	sizes moves.Sizes
 }

@@ -9,7 +9,6 @@ import (
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
 	"github.com/highwater-io/highwater/controllers/cluster"
-	"github.com/highwater-io/highwater/controllers/replicaset/internal/budget"
 	"github.com/highwater-io/highwater/controllers/replicaset/internal/disruption"
 	"github.com/highwater-io/highwater/controllers/replicaset/internal/kube"
 	"github.com/highwater-io/highwater/controllers/replicaset/internal/observed"
@@ -31,7 +30,7 @@ func (r *Reconciler) observe(ctx context.Context, api *kube.API) (snap observed.
 	}
 	if mayDeletePods(snap) { // That decision must not rest on the cache.
 		reader = r.Live
-		if snap.EvictionsExcluded, err = budget.EvictionsExcluded(ctx, api, snap); err != nil {
+		if snap.EvictionsExcluded, err = disruption.EvictionsExcluded(ctx, api, snap); err != nil {
 			return snap, err
 		}
 		if snap.Pods, err = observed.ListPods(ctx, reader, rs); err != nil {

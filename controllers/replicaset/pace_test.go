@@ -9,7 +9,7 @@ import (
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
 	"github.com/highwater-io/highwater/controllers/cluster"
-	"github.com/highwater-io/highwater/controllers/internal/precedence"
+	"github.com/highwater-io/highwater/controllers/report"
 )
 
 func TestCountsOfPartitionsMayWaitButWhatHurtsMayNot(t *testing.T) {
@@ -112,8 +112,8 @@ func TestOnlySmallChangesOfPartitionsAreBatched(t *testing.T) {
 		change cluster.Change
 		want   time.Duration
 	}{
-		"a few partitions": {cluster.Change{Topics: topics, Partitions: precedence.MassChange}, partitionDelay},
-		"a mass change":    {cluster.Change{Topics: topics, Partitions: precedence.MassChange + 1}, 0},
+		"a few partitions": {cluster.Change{Topics: topics, Partitions: report.MassChange}, partitionDelay},
+		"a mass change":    {cluster.Change{Topics: topics, Partitions: report.MassChange + 1}, 0},
 		"a broker":         {cluster.Change{Topics: topics, Everything: true}, 0},
 		"a node event":     {cluster.Change{}, 0},
 	} {

@@ -16,7 +16,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/source"
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
-	"github.com/highwater-io/highwater/controllers/indexes"
+	"github.com/highwater-io/highwater/controllers/caches"
 	"github.com/highwater-io/highwater/controllers/internal/tenants"
 	"github.com/highwater-io/highwater/controllers/partition"
 	"github.com/highwater-io/highwater/controllers/replicaset/internal/observed"
@@ -27,7 +27,7 @@ import (
 // pinnedPartitions returns the Partitions with an explicit assignment. Of several for one partition, the one that precedes
 // the others counts.
 func pinnedPartitions(ctx context.Context, reader client.Reader, set types.NamespacedName) (map[observed.TopicIndex]*hwv1alpha1.Partition, error) {
-	all, err := indexes.PinnedPartitionsOf(ctx, reader, set)
+	all, err := caches.PinnedPartitionsOf(ctx, reader, set)
 	pinned := make(map[observed.TopicIndex]*hwv1alpha1.Partition, len(all))
 	for i := range all {
 		p := &all[i]
@@ -96,7 +96,7 @@ func (c *managedCache) read(ctx context.Context, reader client.Reader, rs *hwv1a
 	if err != nil || !c.topicsServed.Load() {
 		return m, err
 	}
-	topics, err := indexes.AllCachedTopicsOf(ctx, indexes.In(reader, metav1.NamespaceAll),
+	topics, err := caches.AllCachedTopicsOf(ctx, caches.In(reader, metav1.NamespaceAll),
 		client.ObjectKeyFromObject(rs))
 	for _, t := range topics {
 		if n := managedBy(t); n > 0 && tenancy.Includes(rs, t) {
@@ -124,7 +124,7 @@ func retainedBy(t *hwv1alpha1.Topic) string {
 }
 
 // WatchTopics makes the reconciler count the partitions of Topics as managed. Call it after SetUp and
-// indexes.AddTopics.
+// caches.AddTopicIndexes.
 func (r *Reconciler) WatchTopics(informers cache.Cache) error {
 	changed := func(t *hwv1alpha1.Topic, q queue) {
 		if managedBy(t) > 0 {

@@ -9,29 +9,20 @@ import (
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
 	"github.com/highwater-io/highwater/controllers/cluster"
 	"github.com/highwater-io/highwater/controllers/replicaset/internal/access"
-	"github.com/highwater-io/highwater/controllers/replicaset/internal/adminuser"
 	"github.com/highwater-io/highwater/controllers/replicaset/internal/brokerconfigs"
-	"github.com/highwater-io/highwater/controllers/replicaset/internal/budget"
 	"github.com/highwater-io/highwater/controllers/replicaset/internal/disruption"
 	"github.com/highwater-io/highwater/controllers/replicaset/internal/features"
 	"github.com/highwater-io/highwater/controllers/replicaset/internal/findings"
-	"github.com/highwater-io/highwater/controllers/replicaset/internal/hibernation"
 	"github.com/highwater-io/highwater/controllers/replicaset/internal/kube"
 	"github.com/highwater-io/highwater/controllers/replicaset/internal/listeners"
-	"github.com/highwater-io/highwater/controllers/replicaset/internal/maintenance"
-	"github.com/highwater-io/highwater/controllers/replicaset/internal/marks"
 	"github.com/highwater-io/highwater/controllers/replicaset/internal/migration"
-	"github.com/highwater-io/highwater/controllers/replicaset/internal/minisr"
 	"github.com/highwater-io/highwater/controllers/replicaset/internal/moves"
 	"github.com/highwater-io/highwater/controllers/replicaset/internal/nodeconfig"
 	"github.com/highwater-io/highwater/controllers/replicaset/internal/observed"
-	"github.com/highwater-io/highwater/controllers/replicaset/internal/offsets"
-	"github.com/highwater-io/highwater/controllers/replicaset/internal/omissions"
 	"github.com/highwater-io/highwater/controllers/replicaset/internal/pods"
 	"github.com/highwater-io/highwater/controllers/replicaset/internal/rebalancing"
 	"github.com/highwater-io/highwater/controllers/replicaset/internal/retention"
 	"github.com/highwater-io/highwater/controllers/replicaset/internal/rollout"
-	"github.com/highwater-io/highwater/controllers/replicaset/internal/routeprobe"
 	"github.com/highwater-io/highwater/controllers/replicaset/internal/scaledown"
 	"github.com/highwater-io/highwater/controllers/replicaset/internal/status"
 	"github.com/highwater-io/highwater/controllers/replicaset/internal/tiering"
@@ -98,7 +89,7 @@ func (r *Reconciler) prepare(ctx context.Context, api *kube.API, past *history) 
 	if snap.ClusterID.IsZero() {
 		return prepared{Input: status.Input{Snapshot: snap, Tiering: evaluateTiering(api.Notes, snap, missing)}}, nil
 	}
-	guarded := omissions.Hold(api.Notes, snap)
+	guarded := holdOmissions(api.Notes, snap)
 	for _, problem := range tenancy.Problems(snap.RS, r.WatchedNamespaces) {
 		api.Notes.Skip("%s", problem)
 	}
@@ -118,7 +109,7 @@ func (r *Reconciler) prepare(ctx context.Context, api *kube.API, past *history) 
 	servicesErr := listeners.EnsureSharedServices(ctx, api, snap)
 	addresses, listenersErr := listeners.Reconcile(ctx, api, &r.nodeCache, snap, provided, r.Operator)
 	stuckErr := pods.ReleaseStuck(ctx, api, snap)
-	hibernating, err := hibernation.Advance(ctx, api, snap)
+	hibernating, err := disruption.Hibernate(ctx, api, snap)
 	if err := errors.Join(servicesErr, listenersErr, stuckErr, err); err != nil {
 		return none, err
 	}
@@ -132,7 +123,7 @@ func (r *Reconciler) prepare(ctx context.Context, api *kube.API, past *history) 
 		if security, err = tls.Reconcile(ctx, api, &r.rings, provided, security, addresses, r.LocalHosts); err != nil {
 			return none, err
 		}
-		if err := adminuser.Ensure(ctx, api, snap); err != nil {
+		if err := access.EnsureAdminUser(ctx, api, snap); err != nil {
 			return none, err
 		}
 	}
@@ -176,7 +167,7 @@ func (r *Reconciler) prepareCluster(ctx context.Context, api *kube.API, past *hi
 			return err
 		}
 	}
-	marks.Record(ctx, api.Notes, &past.marks, p.Snapshot)
+	brokerconfigs.RecordMarks(ctx, api.Notes, &past.marks, p.Snapshot)
 	return brokerconfigs.Settle(ctx, api, afterImport(p.Snapshot))
 }
 
@@ -216,7 +207,7 @@ func (r *Reconciler) operate(ctx context.Context, api *kube.API, past *history, 
 		}
 	}
 	// The budget follows the operations, whose disruptions close it. It must close before a missing pod is recreated.
-	if err := budget.Ensure(ctx, api, budget.Input{
+	if err := disruption.EnsureBudget(ctx, api, disruption.BudgetInput{
 		Snapshot: snap, View: view, Voters: p.Voters, Disruptions: ops.disruptions, Irreplaceable: ops.irreplaceable,
 	}); err != nil {
 		return none, err
@@ -232,7 +223,7 @@ func (r *Reconciler) operate(ctx context.Context, api *kube.API, past *history, 
 	removeErr := scaledown.RemoveRetired(ctx, api, snap, view)
 	refreshErr := nodeconfig.RefreshPods(ctx, api, snap)
 	if r.ProbeRoutes {
-		p.Probes = routeprobe.Advance(ctx, &past.probes, snap, p.TLS.Certificates)
+		p.Probes = listeners.AdvanceProbes(ctx, &past.probes, snap, p.TLS.Certificates)
 	}
 	p.Outdated, p.Operations = outdated, ops.status
 	return p.Input, errors.Join(racksErr, advertiseErr, removeErr, refreshErr)
@@ -260,12 +251,12 @@ func (r *Reconciler) stayHibernated(ctx context.Context, api *kube.API, snap obs
 	}
 	ops := status.StoredOperations(snap)
 	ops.Disruptions, ops.Rollout = nil, nil
-	return ops, budget.Ensure(ctx, api, budget.Input{Snapshot: snap, View: disruption.NewView(snap, voters.Step{}), Hibernating: true})
+	return ops, disruption.EnsureBudget(ctx, api, disruption.BudgetInput{Snapshot: snap, View: disruption.NewView(snap, voters.Step{}), Hibernating: true})
 }
 
 // settleCluster brings format permits, the voter set and the min ISR in line with the spec. It returns the updated PVCs
 // and the voter change that is in progress.
-func settleCluster(ctx context.Context, api *kube.API, memory *minisr.Memory, snap observed.Snapshot) (_ map[int32]observed.Claim, _ voters.Step, err error) {
+func settleCluster(ctx context.Context, api *kube.API, memory *brokerconfigs.MinISRMemory, snap observed.Snapshot) (_ map[int32]observed.Claim, _ voters.Step, err error) {
 	// A node becomes a voter only after its PVC is marked: one that formats its volume again could vote twice.
 	var waiting bool
 	if snap.Claims, waiting, err = volumes.MarkFormatted(ctx, api, snap); err != nil {
@@ -273,7 +264,7 @@ func settleCluster(ctx context.Context, api *kube.API, memory *minisr.Memory, sn
 	}
 	step := voters.Advance(ctx, api.Notes, snap)
 	// The coordinators' topics fall back to the cluster's default min ISR, so the default changes first.
-	retry := minisr.Settle(ctx, api.Notes, memory, afterImport(snap)) || offsets.SettleMinISR(ctx, api.Notes, afterImport(snap))
+	retry := brokerconfigs.SettleMinISR(ctx, api.Notes, memory, afterImport(snap)) || moves.SettleCoordinatorMinISR(ctx, api.Notes, afterImport(snap))
 	unconfirmed := snap.State.Reach == cluster.Following && !snap.Confirmed()
 	if retry || waiting || unconfirmed || step.Reason != "" {
 		api.Notes.RecheckAfter(findings.ActivePoll)
@@ -295,7 +286,7 @@ type operationResults struct {
 // disruptions that those before it have recorded. Failed admin requests appear in the status and are retried; only
 // errors from the API server are returned.
 func advanceOperations(ctx context.Context, api *kube.API, past *history, snap observed.Snapshot, view disruption.View,
-	template pods.Template, outdated []int32, releases features.Releases, config nodeconfig.Result, window maintenance.Window,
+	template pods.Template, outdated []int32, releases features.Releases, config nodeconfig.Result, window disruption.Window,
 ) (operationResults, error) {
 	// The plan comes first, so that the rolling update skips the brokers that are about to be removed.
 	plan := scaledown.PlanOf(snap)
@@ -321,7 +312,7 @@ func advanceOperations(ctx context.Context, api *kube.API, past *history, snap o
 		Snapshot: snap, View: view, Plan: plan, Disruptions: rolled.Disruptions,
 	})
 	disruptions = scaled.Disruptions
-	raising := offsets.RaiseFactor(ctx, api.Notes, moves.Pool{Snapshot: afterImport(snap), View: view, Disruptions: disruptions, Removable: plan.Removable})
+	raising := moves.RaiseCoordinatorFactor(ctx, api.Notes, moves.Pool{Snapshot: afterImport(snap), View: view, Disruptions: disruptions, Removable: plan.Removable})
 	// A rebalance only optimizes, so it waits for all of the above.
 	rebalanced := rebalancing.Advance(ctx, api.Notes, &past.rebalancing, &past.sizes, rebalancing.Input{
 		Snapshot: snap, View: view, Disruptions: disruptions, Outdated: due, ReplacingVolumes: migrated.Active, Replicating: raising,

@@ -18,6 +18,14 @@
 //
 // A ReplicaSet's delays for failed writes and VolumeLost restart with the operator, unless it is already stalled. Those
 // of the other kinds count from the lastTransitionTime of Accepted.
+//
+// [Precedence] lets a ReplicaSet's status go ahead of those of its Partitions and Topics. They share the operator's CPU
+// and the API server, and a backlog would otherwise delay the counts that summarize it.
+//
+// [Summaries] replaces the routine events of a mass change with 1 event for each reason on the ReplicaSet.
+//
+// [StatusCollector] exports what only the status of a ReplicaSet has: whether it needs an action from a user, and its
+// backup.
 package report
 
 // FieldOwner is the name under which the operator applies status.

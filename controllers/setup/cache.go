@@ -18,7 +18,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
-	"github.com/highwater-io/highwater/controllers/internal/childcache"
+	"github.com/highwater-io/highwater/controllers/caches"
 )
 
 // Scheme has the types that the operator reads and writes.
@@ -44,11 +44,11 @@ func childBudget() int64 {
 type completingManager struct{ ctrl.Manager }
 
 func (m completingManager) GetClient() client.Client {
-	return childcache.Client{Client: m.Manager.GetClient(), Live: m.Manager.GetAPIReader()}
+	return caches.BoundedClient{Client: m.Manager.GetClient(), Live: m.Manager.GetAPIReader()}
 }
 
 func (m completingManager) GetAPIReader() client.Reader {
-	return childcache.Reader{Reader: m.Manager.GetAPIReader()}
+	return caches.Reader{Reader: m.Manager.GetAPIReader()}
 }
 
 // CacheOptions cache only the objects that the operator created, without their managed fields. Beyond a memory budget the
@@ -68,7 +68,7 @@ func CacheOptions(namespaces []string) cache.Options {
 			&policyv1.PodDisruptionBudget{}: ours,
 		},
 	}
-	options.NewInformer = childcache.NewBudget(childBudget()).Informers(slices.Collect(maps.Keys(options.ByObject)))
+	options.NewInformer = caches.NewBudget(childBudget()).Informers(slices.Collect(maps.Keys(options.ByObject)))
 	if len(namespaces) > 0 {
 		options.DefaultNamespaces = map[string]cache.Config{}
 		for _, namespace := range namespaces {

@@ -19,7 +19,7 @@ import (
 	toolscache "k8s.io/client-go/tools/cache"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
-	"github.com/highwater-io/highwater/controllers/internal/childcache"
+	"github.com/highwater-io/highwater/controllers/caches"
 	"github.com/highwater-io/highwater/controllers/specs"
 )
 
@@ -132,7 +132,7 @@ func (c *configMaps) page(options metav1.ListOptions) *corev1.ConfigMapList {
 }
 
 // cached returns what an informer stores after a list.
-func (c *configMaps) cached(t *testing.T, account *childcache.Account) *configMaps {
+func (c *configMaps) cached(t *testing.T, account *caches.Account) *configMaps {
 	t.Helper()
 	source := account.Filter(&toolscache.ListWatch{
 		ListWithContextFunc: func(_ context.Context, options metav1.ListOptions) (runtime.Object, error) {
@@ -151,11 +151,11 @@ func TestTheBudgetBoundsEachNamespaceAndTheirSum(t *testing.T) {
 	for _, namespace := range []string{"a", "b", "c", "d", "e"} {
 		server.add(namespace, 20, 9000)
 	}
-	account := childcache.NewBudget(4 * 28000).NewAccount()
+	account := caches.NewBudget(4 * 28000).NewAccount()
 	for range 2 { // A relist starts afresh.
 		whole := map[string]int{}
 		for _, m := range server.cached(t, account).items {
-			if !childcache.IsSummary(&m) {
+			if !caches.IsSummary(&m) {
 				whole[m.Namespace]++
 			}
 		}
@@ -168,11 +168,11 @@ func TestTheBudgetBoundsEachNamespaceAndTheirSum(t *testing.T) {
 func TestReadsCompleteSummariesWithinALimit(t *testing.T) {
 	var server configMaps
 	server.add("n", 20, 1<<20)
-	read := func() (c childcache.Client) {
-		return childcache.Client{Client: server.cached(t, childcache.NewBudget(1<<30).NewAccount()), Live: &server}
+	read := func() (c caches.BoundedClient) {
+		return caches.BoundedClient{Client: server.cached(t, caches.NewBudget(1<<30).NewAccount()), Live: &server}
 	}
 	var list corev1.ConfigMapList
-	cache, live := read(), childcache.Reader{Reader: &server}
+	cache, live := read(), caches.Reader{Reader: &server}
 	for _, reader := range []client.Reader{cache, live} {
 		if err := reader.List(t.Context(), &list); err != nil || !reflect.DeepEqual(list.Items, server.items) {
 			t.Errorf("%T: the list differs from the API server's: %v", reader, err)

@@ -10,9 +10,8 @@ import (
 	ctrl "sigs.k8s.io/controller-runtime"
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
+	"github.com/highwater-io/highwater/controllers/caches"
 	"github.com/highwater-io/highwater/controllers/cluster"
-	"github.com/highwater-io/highwater/controllers/indexes"
-	"github.com/highwater-io/highwater/controllers/internal/precedence"
 	"github.com/highwater-io/highwater/controllers/mirror"
 	"github.com/highwater-io/highwater/controllers/partition"
 	"github.com/highwater-io/highwater/controllers/replicaset"
@@ -73,10 +72,10 @@ func Controllers(ctx context.Context, mgr ctrl.Manager, open cluster.Opener, o O
 	// them would cost several requests for each Partition during an outage.
 	withSummaries := mgr.GetClient()
 	mgr = completingManager{mgr}
-	if err := indexes.Add(ctx, mgr.GetFieldIndexer()); err != nil {
+	if err := caches.AddPartitionIndexes(ctx, mgr.GetFieldIndexer()); err != nil {
 		return err
 	}
-	first := &precedence.Table{}
+	first := &report.Precedence{}
 	clusters := cluster.NewRegistry(withPrecedence(open, first))
 	if err := mgr.Add(clusters); err != nil {
 		return fmt.Errorf("add the cluster connections: %w", err)
@@ -125,7 +124,7 @@ func Controllers(ctx context.Context, mgr ctrl.Manager, open cluster.Opener, o O
 		Events: events, Statuses: report.NewStatuses(hwv1alpha1.KindTopic, statuses),
 	}
 	return whenServed(mgr, hwv1alpha1.KindTopic, func() error {
-		if err := indexes.AddTopics(ctx, mgr.GetFieldIndexer()); err != nil {
+		if err := caches.AddTopicIndexes(ctx, mgr.GetFieldIndexer()); err != nil {
 			return err
 		}
 		if err := errors.Join(sets.WatchTopics(mgr.GetCache()), partitions.WatchTopics(mgr.GetCache())); err != nil {
@@ -136,7 +135,7 @@ func Controllers(ctx context.Context, mgr ctrl.Manager, open cluster.Opener, o O
 }
 
 // withPrecedence reports each change to the table before any controller can react to it.
-func withPrecedence(open cluster.Opener, table *precedence.Table) cluster.Opener {
+func withPrecedence(open cluster.Opener, table *report.Precedence) cluster.Opener {
 	return func(target cluster.Target, notify func(cluster.Change)) cluster.Connection {
 		return open(target, func(change cluster.Change) {
 			table.Changed(change.ReplicaSet, change.Partitions)

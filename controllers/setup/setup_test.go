@@ -8,12 +8,12 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 
 	"github.com/highwater-io/highwater/controllers/cluster"
-	"github.com/highwater-io/highwater/controllers/internal/precedence"
+	"github.com/highwater-io/highwater/controllers/report"
 )
 
 func TestMassChangeHasPrecedenceBeforeControllersSeeIt(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		var table precedence.Table
+		var table report.Precedence
 		open := withPrecedence(func(target cluster.Target, notify func(cluster.Change)) cluster.Connection {
 			notify(cluster.Change{ReplicaSet: target.ReplicaSet, Partitions: 2000})
 			return nil

@@ -10,25 +10,25 @@ import (
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
 	"github.com/highwater-io/highwater/controllers/clusterconfig"
 	"github.com/highwater-io/highwater/pkg/ident"
-	"github.com/highwater-io/highwater/pkg/nodeapi/nodefile"
+	"github.com/highwater-io/highwater/pkg/nodeapi"
 )
 
-const configFile = nodefile.Name
+const configFile = nodeapi.SettingsFile
 
 // nodeConfig lists the sections of node.yaml that the operator writes. It omits those that the spec does not have.
 type nodeConfig struct {
-	ClusterID    ident.UUID             `json:"clusterId"`
-	Voters       []nodefile.Voter       `json:"voters"`
-	Defaults     nodeDefaults           `json:"defaults"`
-	Snapshots    *nodeSnapshots         `json:"snapshots,omitempty"`
-	Reassignment *nodefile.Reassignment `json:"reassignment,omitempty"`
-	Transactions nodeTransactions       `json:"transactions,omitzero"`
+	ClusterID    ident.UUID                    `json:"clusterId"`
+	Voters       []nodeapi.VoterSetting        `json:"voters"`
+	Defaults     nodeDefaults                  `json:"defaults"`
+	Snapshots    *nodeSnapshots                `json:"snapshots,omitempty"`
+	Reassignment *nodeapi.ReassignmentSettings `json:"reassignment,omitempty"`
+	Transactions nodeTransactions              `json:"transactions,omitzero"`
 }
 
 type (
-	nodeDefaults     nodefile.Defaults[string, hwv1alpha1.FlushPolicy, hwv1alpha1.SlowLeaderDetection]
-	nodeSnapshots    nodefile.Snapshots[hwv1alpha1.Duration]
-	nodeTransactions nodefile.Transactions[hwv1alpha1.Duration]
+	nodeDefaults     nodeapi.DefaultSettings[string, hwv1alpha1.FlushPolicy, hwv1alpha1.SlowLeaderDetection]
+	nodeSnapshots    nodeapi.SnapshotSettings[hwv1alpha1.Duration]
+	nodeTransactions nodeapi.TransactionSettings[hwv1alpha1.Duration]
 )
 
 // KeepSettings replaces the defaults and transaction limits in wanted with those in existing, unless that is unreadable.
@@ -63,12 +63,12 @@ func ConfigMap(rs *hwv1alpha1.ReplicaSet, clusterID ident.UUID, voters []Identit
 	content.Defaults.setTopicCreation(rs)
 	content.Snapshots = snapshots(rs.Spec.Quorum.Snapshots)
 	if r := rs.Spec.Reassignment; r != nil && r.MaxBytesPerSecond != nil {
-		content.Reassignment = &nodefile.Reassignment{MaxBytesPerSecond: r.MaxBytesPerSecond.Value()}
+		content.Reassignment = &nodeapi.ReassignmentSettings{MaxBytesPerSecond: r.MaxBytesPerSecond.Value()}
 	}
 	t := clusterconfig.Transactions(&rs.Spec)
 	content.Transactions = nodeTransactions{nodeDuration(ptr.Deref(t.MaxTimeout, "")), nodeDuration(ptr.Deref(t.IDExpiration, ""))}
 	for _, v := range voters {
-		content.Voters = append(content.Voters, nodefile.Voter{
+		content.Voters = append(content.Voters, nodeapi.VoterSetting{
 			ID: ident.NodeID(v.NodeID), DirectoryID: v.DirectoryID,
 			Host: Host(rs, v.NodeID), Port: int(PortController), Joins: !v.First,
 		})
@@ -125,7 +125,7 @@ func ReplicaLagTimeMax(rs *hwv1alpha1.ReplicaSet) string {
 
 // MinInSyncReplicas is the effective default of the set.
 func MinInSyncReplicas(rs *hwv1alpha1.ReplicaSet) int32 {
-	return ptr.Deref(clusterconfig.Defaults(&rs.Spec).MinInSyncReplicas, nodefile.DefaultMinInSyncReplicas)
+	return ptr.Deref(clusterconfig.Defaults(&rs.Spec).MinInSyncReplicas, nodeapi.DefaultMinInSyncReplicas)
 }
 
 // Flush is the effective default of the set.

@@ -27,7 +27,7 @@ import (
 	"github.com/highwater-io/highwater/controllers/specs"
 	"github.com/highwater-io/highwater/internal/testkit/checkout"
 	"github.com/highwater-io/highwater/internal/testkit/testenv"
-	"github.com/highwater-io/highwater/internal/testkit/testscale"
+	"github.com/highwater-io/highwater/internal/testkit/wait"
 )
 
 const foreignFinalizer = "example.com/backup"
@@ -64,7 +64,7 @@ type fixture struct {
 func newFixture(t *testing.T) *fixture {
 	ctx := t.Context()
 	f := &fixture{WithT: NewWithT(t), namespace: &corev1.Namespace{ObjectMeta: metav1.ObjectMeta{GenerateName: "team-"}}}
-	f.SetDefaultEventuallyTimeout(testscale.Duration(time.Minute))
+	f.SetDefaultEventuallyTimeout(wait.Scaled(time.Minute))
 	f.Expect(admin.Create(ctx, f.namespace)).To(Succeed())
 	namespace, user := f.namespace.Name, "operator-"+f.namespace.Name
 	read := func(path string, into any) {

@@ -15,8 +15,8 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
-	"github.com/highwater-io/highwater/controllers/internal/stall"
 	"github.com/highwater-io/highwater/controllers/partition"
+	"github.com/highwater-io/highwater/controllers/report"
 	"github.com/highwater-io/highwater/controllers/salvage"
 )
 
@@ -88,7 +88,7 @@ func (r *Reconciler) syncChildren(ctx context.Context, o observed) (obstacle rej
 			return rejection{}, err
 		}
 		obstacle = cmp.Or(obstacle, failed)
-		if stall.IsServerError(failed.response) {
+		if report.IsServerError(failed.response) {
 			break // Each further write could wait for the same webhook to time out.
 		}
 		writes++
@@ -142,7 +142,7 @@ func classify(err error, verb, name string) (rejection, error) {
 	switch {
 	case err == nil, apierrors.IsAlreadyExists(err), apierrors.IsConflict(err), apierrors.HasStatusCause(err, corev1.NamespaceTerminatingCause):
 		return rejection{}, nil
-	case stall.IsRejection(err):
+	case report.IsRejection(err):
 		return rejection{hwv1alpha1.ReasonResourceRejected, fmt.Sprintf("cannot %s Partition %s: %v", verb, name, err), err}, nil
 	}
 	return rejection{}, fmt.Errorf("%s Partition %s: %w", verb, name, err)

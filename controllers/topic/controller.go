@@ -16,9 +16,6 @@ import (
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
 	"github.com/highwater-io/highwater/controllers/cluster"
 	"github.com/highwater-io/highwater/controllers/internal/finalizers"
-	"github.com/highwater-io/highwater/controllers/internal/precedence"
-	"github.com/highwater-io/highwater/controllers/internal/stall"
-	"github.com/highwater-io/highwater/controllers/internal/summaries"
 	"github.com/highwater-io/highwater/controllers/internal/tenants"
 	"github.com/highwater-io/highwater/controllers/report"
 	"github.com/highwater-io/highwater/controllers/tenancy"
@@ -45,7 +42,7 @@ type Reconciler struct {
 	// Clusters are the connections to the clusters.
 	Clusters *cluster.Registry
 	// Precedence, if set, lets the ReplicaSet's status go first.
-	Precedence *precedence.Table
+	Precedence *report.Precedence
 
 	// deletionStarts maps the UID of a terminating Topic to the time of the first attempt to finalize it.
 	deletionStarts sync.Map
@@ -56,7 +53,7 @@ type Reconciler struct {
 	// lossyElections maps the UID of a Topic to its reportedElections.
 	lossyElections sync.Map
 	tenantLocks    tenants.Locks
-	summaries      summaries.Collector
+	summaries      report.Summaries
 }
 
 // +kubebuilder:rbac:groups=replication.highwater.dev,resources=topics,verbs=get;list;watch;patch
@@ -161,7 +158,7 @@ func (r *Reconciler) reconcile(ctx context.Context, t *hwv1alpha1.Topic) (again 
 			return 0, err
 		}
 	}
-	rechecks := []time.Duration{stall.Recheck(next.Conditions, now), restoreRecheck(o, &next), queueRecheck(o, &next), fullRecheck(o, &next)}
+	rechecks := []time.Duration{report.StallRecheck(next.Conditions, now), restoreRecheck(o, &next), queueRecheck(o, &next), fullRecheck(o, &next)}
 	for _, after := range append(rechecks, applied.Again, untilUnavailable) {
 		if after > 0 {
 			again = min(cmp.Or(again, after), after)

@@ -12,7 +12,6 @@ import (
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
 	"github.com/highwater-io/highwater/controllers/cluster"
-	"github.com/highwater-io/highwater/controllers/internal/departure"
 	"github.com/highwater-io/highwater/controllers/internal/finalizers"
 	"github.com/highwater-io/highwater/controllers/internal/tenants"
 	"github.com/highwater-io/highwater/controllers/report"
@@ -83,11 +82,11 @@ func (r *Reconciler) deleteKafkaTopic(ctx context.Context, admin cluster.Admin, 
 	if current, err := tenants.GrantIsCurrent(ctx, r.Live, d.t, d.set); err != nil || !current {
 		return deletionPlan{retry: true}, err
 	}
-	switch departing, err := departure.Begun(ctx, r.Live, d.set); {
+	switch departing, err := finalizers.DepartureBegun(ctx, r.Live, d.set); {
 	case err != nil:
 		return deletionPlan{}, err
 	case departing:
-		return d.keep(departure.Cause), nil
+		return d.keep(finalizers.DepartureCause), nil
 	}
 	var refused *cluster.RefusedError
 	switch err := admin.DeleteTopic(ctx, id); {

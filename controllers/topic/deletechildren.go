@@ -12,7 +12,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
-	"github.com/highwater-io/highwater/controllers/internal/stall"
+	"github.com/highwater-io/highwater/controllers/report"
 )
 
 // deleteChildren deletes a batch of the Partitions, and reports a rejection in the status. It returns when to continue, or
@@ -28,7 +28,7 @@ func (r *Reconciler) deleteChildren(ctx context.Context, o observed) (again time
 		if obstacle, _ := classify(err, "delete", p.Name); obstacle.reason != "" && o.t.Status.TopicID != "" {
 			now := time.Now().Truncate(time.Second)
 			next := blockedStatus(o, obstacle, metav1.NewTime(now))
-			return cmp.Or(stall.Recheck(next.Conditions, now), afterRejection), r.writeStatus(ctx, o.t, &next)
+			return cmp.Or(report.StallRecheck(next.Conditions, now), afterRejection), r.writeStatus(ctx, o.t, &next)
 		}
 		if err != nil {
 			return 0, fmt.Errorf("delete Partition %s: %w", p.Name, err)

@@ -10,7 +10,7 @@ import (
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
 	"github.com/highwater-io/highwater/controllers/cluster"
 	"github.com/highwater-io/highwater/controllers/report"
-	"github.com/highwater-io/highwater/pkg/nodeapi/nodefact"
+	"github.com/highwater-io/highwater/pkg/nodeapi"
 )
 
 func TestFullFollowsTheLeadersReports(t *testing.T) {
@@ -19,7 +19,7 @@ func TestFullFollowsTheLeadersReports(t *testing.T) {
 	topic := o.kafkaTopic()
 	p0, _ := topic.Partition(0)
 	p1, _ := topic.Partition(1)
-	second := []nodefact.FullPartition{{TopicID: topic.ID, Index: 1, LimitBytes: 1 << 30}}
+	second := []nodeapi.FullPartition{{TopicID: topic.ID, Index: 1, LimitBytes: 1 << 30}}
 	const full = "1 of 2 partitions rejecting writes at the tenant's size limit of 1Gi: 1;"
 	for _, step := range []struct {
 		name         string

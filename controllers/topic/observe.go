@@ -9,8 +9,8 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
+	"github.com/highwater-io/highwater/controllers/caches"
 	"github.com/highwater-io/highwater/controllers/cluster"
-	"github.com/highwater-io/highwater/controllers/indexes"
 	"github.com/highwater-io/highwater/controllers/internal/tenants"
 	"github.com/highwater-io/highwater/controllers/partition"
 	"github.com/highwater-io/highwater/controllers/tenancy"
@@ -63,12 +63,12 @@ func (r *Reconciler) observe(ctx context.Context, t *hwv1alpha1.Topic) (o observ
 	if connection != nil {
 		o.state, o.facts = connection.State().AfterImport(o.set), connection.Facts()
 	}
-	partitions, err := indexes.PartitionsOfTopic(ctx, indexes.In(r.Client, t.Namespace), t.ReplicaSetKey(), t.EffectiveTopic())
+	partitions, err := caches.PartitionsOfTopic(ctx, caches.In(r.Client, t.Namespace), t.ReplicaSetKey(), t.EffectiveTopic())
 	if err != nil {
 		return o, nil, err
 	}
 	o.setPartitions(partitions)
-	topics, err := indexes.CachedTopicsOf(ctx, indexes.In(r.Client, t.Namespace), t.ReplicaSetKey(), t.EffectiveTopic())
+	topics, err := caches.CachedTopicsOf(ctx, caches.In(r.Client, t.Namespace), t.ReplicaSetKey(), t.EffectiveTopic())
 	o.setRivals(topics)
 	return o, connection, err
 }
@@ -78,13 +78,13 @@ func (r *Reconciler) observeLive(ctx context.Context, o *observed) error {
 	if err := r.observeOtherNamespace(ctx, o); err != nil {
 		return err
 	}
-	live := indexes.In(r.Live, o.t.Namespace)
-	partitions, err := indexes.LivePartitionsOfTopic(ctx, live, o.t.ReplicaSetKey(), o.t.EffectiveTopic())
+	live := caches.In(r.Live, o.t.Namespace)
+	partitions, err := caches.LivePartitionsOfTopic(ctx, live, o.t.ReplicaSetKey(), o.t.EffectiveTopic())
 	if err != nil {
 		return err
 	}
 	o.setPartitions(partitions)
-	topics, err := indexes.LiveTopicsOf(ctx, live, o.t.ReplicaSetKey(), o.t.EffectiveTopic())
+	topics, err := caches.LiveTopicsOf(ctx, live, o.t.ReplicaSetKey(), o.t.EffectiveTopic())
 	o.setRivals(topics)
 	return err
 }

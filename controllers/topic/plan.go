@@ -11,7 +11,7 @@ import (
 	"github.com/highwater-io/highwater/controllers/internal/tenants"
 	"github.com/highwater-io/highwater/controllers/partition"
 	"github.com/highwater-io/highwater/controllers/tenancy"
-	"github.com/highwater-io/highwater/pkg/kafka/backupmark"
+	"github.com/highwater-io/highwater/pkg/kafka/marks"
 	"github.com/highwater-io/highwater/pkg/metadata"
 )
 
@@ -87,7 +87,7 @@ func (o observed) claimPending() bool { return o.t.Status.Origin != "" && o.t.St
 // request is an admin request. At most one field is set.
 type request struct {
 	create  *cluster.NewTopic
-	restore *backupmark.TopicRestore
+	restore *marks.TopicRestore
 	growTo  int32
 }
 

@@ -11,7 +11,7 @@ import (
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
 	"github.com/highwater-io/highwater/controllers/report"
 	"github.com/highwater-io/highwater/pkg/ident"
-	"github.com/highwater-io/highwater/pkg/nodeapi/nodefact"
+	"github.com/highwater-io/highwater/pkg/nodeapi"
 )
 
 // queueReasons are the reasons of QueueBlocked. Brokers report them under the same names.
@@ -24,7 +24,7 @@ const noBlockedQueueText = "no partition's leader reports a blocked queue"
 
 // blockedQueues returns the leaders' reports in the order of the partitions. complete is false until all leaders have
 // responded, as after a restart of the operator.
-func (o observed) blockedQueues() (blocked []nodefact.BlockedQueue, complete bool) {
+func (o observed) blockedQueues() (blocked []nodeapi.BlockedQueue, complete bool) {
 	topic := o.kafkaTopic()
 	if topic == nil || o.facts == nil {
 		return nil, true
@@ -57,7 +57,7 @@ func setQueueBlocked(c *report.Conditions, o observed) {
 	}
 }
 
-func describeBlocked(blocked []nodefact.BlockedQueue) string {
+func describeBlocked(blocked []nodeapi.BlockedQueue) string {
 	first, total := blocked[0], len(blocked)
 	for _, q := range blocked {
 		total += q.Others

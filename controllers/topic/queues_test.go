@@ -10,7 +10,6 @@ import (
 	"github.com/highwater-io/highwater/controllers/cluster"
 	"github.com/highwater-io/highwater/controllers/report"
 	"github.com/highwater-io/highwater/pkg/nodeapi"
-	"github.com/highwater-io/highwater/pkg/nodeapi/nodefact"
 )
 
 func TestQueueBlockedFollowsTheLeadersReports(t *testing.T) {
@@ -19,8 +18,8 @@ func TestQueueBlockedFollowsTheLeadersReports(t *testing.T) {
 	topic := o.kafkaTopic()
 	p0, _ := topic.Partition(0)
 	p1, _ := topic.Partition(1)
-	blocked := func(index int32, reason string) []nodefact.BlockedQueue {
-		return []nodefact.BlockedQueue{{
+	blocked := func(index int32, reason string) []nodeapi.BlockedQueue {
+		return []nodeapi.BlockedQueue{{
 			TopicID: topic.ID, Index: index, Group: "a\nb", Offset: 7, Reason: reason, Message: "why",
 			Others: int(index),
 		}}

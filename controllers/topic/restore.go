@@ -11,18 +11,17 @@ import (
 	"github.com/highwater-io/highwater/controllers/specs"
 	"github.com/highwater-io/highwater/controllers/tenancy"
 	"github.com/highwater-io/highwater/pkg/ident"
-	"github.com/highwater-io/highwater/pkg/kafka/backupmark"
-	"github.com/highwater-io/highwater/pkg/kafka/restoremark"
+	"github.com/highwater-io/highwater/pkg/kafka/marks"
 	"github.com/highwater-io/highwater/pkg/kafka/topicname"
 )
 
 // restoreOrigin returns the source of the Kafka topic, if that was restored for t.
-func (o observed) restoreOrigin() (restoremark.Origin, bool) {
+func (o observed) restoreOrigin() (marks.Origin, bool) {
 	topic := o.kafkaTopic()
 	if topic == nil || o.vanished() {
-		return restoremark.Origin{}, false
+		return marks.Origin{}, false
 	}
-	origin, restored := restoremark.OriginOf(o.state.Image, topic.ID)
+	origin, restored := marks.OriginOf(o.state.Image, topic.ID)
 	if undo, undone := o.undo(); undone {
 		origin, restored = originOfUndo(undo), true
 	}
@@ -51,7 +50,7 @@ func (o observed) restoring() bool {
 	if o.state.Image == nil {
 		return false
 	}
-	_, marked := restoremark.Of(o.state.Image, o.t.EffectiveTopic())
+	_, marked := marks.RestoreOf(o.state.Image, o.t.EffectiveTopic())
 	return marked
 }
 
@@ -100,9 +99,9 @@ func isTopicID(source string) bool {
 }
 
 // restoreSource requires spec.restore. It omits a location that is the cluster's own, whose restore points a request holds.
-func (o observed) restoreSource() backupmark.TopicSource {
+func (o observed) restoreSource() marks.TopicSource {
 	t, spec := o.t, o.t.Spec.Restore
-	source := backupmark.TopicSource{Requester: string(t.UID), Topic: cmp.Or(spec.Topic, t.EffectiveTopic())}
+	source := marks.TopicSource{Requester: string(t.UID), Topic: cmp.Or(spec.Topic, t.EffectiveTopic())}
 	if tenancy.IsTenant(t) {
 		source.Tenant = t.Namespace
 	}
@@ -121,21 +120,21 @@ func (o observed) restoreSource() backupmark.TopicSource {
 }
 
 // restoreRequest is the request for an accepted spec.
-func (o observed) restoreRequest() backupmark.TopicRestore {
+func (o observed) restoreRequest() marks.TopicRestore {
 	t := o.t
 	configs, _ := partition.TopicConfigs(t) // validated by judge
-	return backupmark.TopicRestore{
+	return marks.TopicRestore{
 		TopicSource: o.restoreSource(), Name: t.EffectiveTopic(), MaxPartitions: t.Spec.Partitions,
 		ReplicationFactor: int16(*t.Spec.ReplicationFactor), Configs: configs, //nolint:gosec // the schema allows 32
 	}
 }
 
 // storedRequest returns t's request in the metadata.
-func (o observed) storedRequest() (backupmark.TopicRestore, bool) {
+func (o observed) storedRequest() (marks.TopicRestore, bool) {
 	if o.state.Image == nil {
-		return backupmark.TopicRestore{}, false
+		return marks.TopicRestore{}, false
 	}
-	stored, found := backupmark.TopicRestoreOf(o.state.Image, o.t.EffectiveTopic())
+	stored, found := marks.TopicRestoreOf(o.state.Image, o.t.EffectiveTopic())
 	return stored, found && stored.Requester == string(o.t.UID)
 }
 
@@ -166,7 +165,7 @@ func (o observed) requestObsolete(rejected rejection) bool {
 func (o observed) mayHaveRequest() bool {
 	t := o.t
 	if o.state.Image != nil {
-		if stored, found := backupmark.TopicRestoreOf(o.state.Image, t.EffectiveTopic()); found {
+		if stored, found := marks.TopicRestoreOf(o.state.Image, t.EffectiveTopic()); found {
 			return stored.Requester == string(t.UID) && !stored.Begun()
 		}
 	}

@@ -8,12 +8,12 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/log"
 
 	"github.com/highwater-io/highwater/controllers/cluster"
-	"github.com/highwater-io/highwater/pkg/kafka/backupmark"
+	"github.com/highwater-io/highwater/pkg/kafka/marks"
 	"github.com/highwater-io/highwater/pkg/metadata"
 )
 
 // sendRestore stores a request, and updates o.state to metadata that has it.
-func sendRestore(ctx context.Context, connection cluster.Connection, o *observed, wanted backupmark.TopicRestore) outcome {
+func sendRestore(ctx context.Context, connection cluster.Connection, o *observed, wanted marks.TopicRestore) outcome {
 	err := connection.Admin().AlterBackupMarks(ctx, wanted.Set())
 	if refused, is := errors.AsType[*cluster.RefusedError](err); is {
 		return outcome{refused: fmt.Errorf("the controller rejects the restore: %w", refused)}
@@ -23,7 +23,7 @@ func sendRestore(ctx context.Context, connection cluster.Connection, o *observed
 		return outcome{unknown: true}
 	}
 	o.state = cluster.Await(ctx, connection, func(image *metadata.Image) bool {
-		stored, found := backupmark.TopicRestoreOf(image, wanted.Name)
+		stored, found := marks.TopicRestoreOf(image, wanted.Name)
 		return found && (stored.Begun() || stored.SameRequest(wanted))
 	})
 	return outcome{}
@@ -34,7 +34,7 @@ func sendRestore(ctx context.Context, connection cluster.Connection, o *observed
 func withdrawObsolete(ctx context.Context, connection cluster.Connection, o *observed) bool {
 	seen, found := o.storedRequest()
 	if !found {
-		seen = backupmark.TopicRestore{Name: o.t.EffectiveTopic()}
+		seen = marks.TopicRestore{Name: o.t.EffectiveTopic()}
 		seen.Requester = string(o.t.UID)
 	}
 	err := connection.Admin().AlterBackupMarks(ctx, seen.Remove())
@@ -44,7 +44,7 @@ func withdrawObsolete(ctx context.Context, connection cluster.Connection, o *obs
 		return false
 	}
 	o.state = cluster.Await(ctx, connection, func(image *metadata.Image) bool {
-		stored, found := backupmark.TopicRestoreOf(image, seen.Name)
+		stored, found := marks.TopicRestoreOf(image, seen.Name)
 		return !found || !stored.SameAttempt(seen)
 	})
 	return true

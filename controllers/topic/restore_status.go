@@ -13,11 +13,10 @@ import (
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
 	"github.com/highwater-io/highwater/controllers/apiview"
 	"github.com/highwater-io/highwater/controllers/cluster"
-	"github.com/highwater-io/highwater/controllers/internal/restoring"
 	"github.com/highwater-io/highwater/controllers/report"
 	"github.com/highwater-io/highwater/controllers/tenancy"
 	"github.com/highwater-io/highwater/pkg/ident"
-	"github.com/highwater-io/highwater/pkg/kafka/restoremark"
+	"github.com/highwater-io/highwater/pkg/kafka/marks"
 	"github.com/highwater-io/highwater/pkg/metadata"
 	"github.com/highwater-io/highwater/pkg/nodeapi"
 )
@@ -82,22 +81,22 @@ func addLateLosses(c *report.Conditions, o observed, message string) *hwv1alpha1
 }
 
 // requestProblem explains why the topic does not exist yet. A problem of an earlier spec does not count.
-func (o observed) requestProblem() restoring.Finding {
+func (o observed) requestProblem() report.RestoreFinding {
 	stored, found := o.storedRequest()
 	problem := stored.Problem
 	switch {
 	case !found || problem.Reason == "" || !stored.SameRequest(o.restoreRequest()):
-		return restoring.Findingf(hwv1alpha1.ReasonPending, "waiting for the active controller to find topic %s in the backup", o.restoreSource().Topic)
+		return report.RestoreFindingf(hwv1alpha1.ReasonPending, "waiting for the active controller to find topic %s in the backup", o.restoreSource().Topic)
 	case !tenancy.IsTenant(o.t) || problem.Reason == nodeapi.TopicMismatch || problem.Reason == nodeapi.Pending:
-		return restoring.Finding(problem)
+		return report.RestoreFinding(problem)
 	case problem.Reason == nodeapi.NotInBackup: // A tenant must not learn which other topics existed.
-		return restoring.Findingf(problem.Reason, "the backup has no topic %s of this namespace for that time: correct spec.restore.topic or spec.restore.at", stored.Topic)
+		return report.RestoreFindingf(problem.Reason, "the backup has no topic %s of this namespace for that time: correct spec.restore.topic or spec.restore.at", stored.Topic)
 	}
-	return restoring.Findingf(problem.Reason, "the cluster cannot read its backup; ask the administrator of ReplicaSet %s", o.t.ReplicaSetKey())
+	return report.RestoreFindingf(problem.Reason, "the cluster cannot read its backup; ask the administrator of ReplicaSet %s", o.t.ReplicaSetKey())
 }
 
 // setBegun is setRestored once the topic exists, until the stored status has the completion.
-func setBegun(c *report.Conditions, o observed, origin restoremark.Origin, now metav1.Time) *hwv1alpha1.TopicRestoreStatus {
+func setBegun(c *report.Conditions, o observed, origin marks.Origin, now metav1.Time) *hwv1alpha1.TopicRestoreStatus {
 	const condition = hwv1alpha1.TopicRestored
 	source := origin.Source
 	status := &hwv1alpha1.TopicRestoreStatus{RestorePoint: timeOf(cmp.Or(source.PointAtMs, source.AtMs))}
@@ -109,11 +108,11 @@ func setBegun(c *report.Conditions, o observed, origin restoremark.Origin, now m
 		changed = "; spec.restore was changed after the restore had begun, which has no effect: create another Topic for that source"
 	}
 	// The completion ends the request, which a status without the topic's id would send again.
-	unrecorded := restoring.Finding{}
+	unrecorded := report.RestoreFinding{}
 	if o.t.Status.TopicID == "" {
-		unrecorded = restoring.Finding{Reason: hwv1alpha1.ReasonPending, Message: "the topic has been created"}
+		unrecorded = report.RestoreFinding{Reason: hwv1alpha1.ReasonPending, Message: "the topic has been created"}
 	}
-	if found := cmp.Or(o.remainingWork(), unrecorded); found != (restoring.Finding{}) {
+	if found := cmp.Or(o.remainingWork(), unrecorded); found != (report.RestoreFinding{}) {
 		c.Set(condition, metav1.ConditionFalse, found.Reason, strings.TrimSuffix(found.Message, changed)+changed)
 		return status
 	}
@@ -126,7 +125,7 @@ func setBegun(c *report.Conditions, o observed, origin restoremark.Origin, now m
 	if lost := o.losses(); len(lost) > 0 {
 		reason, message = hwv1alpha1.ReasonRestoredWithLoss, message+lossClause(lost)
 		status.Missing = &lost
-	} else if !undone && len(restoremark.Losses(o.state.Image)) >= restoremark.MaxLosses {
+	} else if !undone && len(marks.Losses(o.state.Image)) >= marks.MaxLosses {
 		message += "; the cluster's list of skipped records is full, so a loss would not be named"
 	}
 	if groups := o.groups.oversized; len(groups) > 0 {
@@ -147,11 +146,11 @@ func setBegun(c *report.Conditions, o observed, origin restoremark.Origin, now m
 }
 
 // remainingWork returns the zero value once the restore is complete. What needs an action comes first.
-func (o observed) remainingWork() restoring.Finding {
+func (o observed) remainingWork() report.RestoreFinding {
 	if _, undone := o.undo(); undone {
 		return o.undoWork()
 	}
-	topics := restoring.Topics{Kind: hwv1alpha1.KindTopic, Image: o.state.Image, Sorted: []*metadata.Topic{o.kafkaTopic()}, Report: o.report}
+	topics := report.RestoredTopics{Kind: hwv1alpha1.KindTopic, Image: o.state.Image, Sorted: []*metadata.Topic{o.kafkaTopic()}, Report: o.report}
 	topics.Tenant = tenancy.IsTenant(o.t)
 	stored := o.storedRestored()
 	records := topics.Remaining(stored)
@@ -164,21 +163,21 @@ func (o observed) remainingWork() restoring.Finding {
 	return records
 }
 
-func (o observed) groupsWork() restoring.Finding {
+func (o observed) groupsWork() report.RestoreFinding {
 	const remedy = "remove spec.restore.groups"
 	switch g, tenant := o.groups, tenancy.IsTenant(o.t); {
 	case g.invalid != "" && tenant:
-		return restoring.Findingf(hwv1alpha1.ReasonBackupInvalid, "the backup lacks group offsets; ask the administrator of ReplicaSet %s, or %s", o.t.ReplicaSetKey(), remedy)
+		return report.RestoreFindingf(hwv1alpha1.ReasonBackupInvalid, "the backup lacks group offsets; ask the administrator of ReplicaSet %s, or %s", o.t.ReplicaSetKey(), remedy)
 	case g.invalid != "":
-		return restoring.Findingf(hwv1alpha1.ReasonBackupInvalid, "the backup lacks group offsets: %s; put the objects back, or %s", g.invalid, remedy)
+		return report.RestoreFindingf(hwv1alpha1.ReasonBackupInvalid, "the backup lacks group offsets: %s; put the objects back, or %s", g.invalid, remedy)
 	case len(g.active) > 0:
-		return restoring.Findingf(hwv1alpha1.ReasonGroupsActive, "these groups get their offsets once they have no members: %s; stop their members, or %s", groupsText(g.active), remedy)
+		return report.RestoreFindingf(hwv1alpha1.ReasonGroupsActive, "these groups get their offsets once they have no members: %s; stop their members, or %s", groupsText(g.active), remedy)
 	case g.pending && g.failure != nil && !tenant:
-		return restoring.Findingf(hwv1alpha1.ReasonPending, "retrying the group offsets: %v", g.failure).Steady(o.storedRestored())
+		return report.RestoreFindingf(hwv1alpha1.ReasonPending, "retrying the group offsets: %v", g.failure).Steady(o.storedRestored())
 	case g.pending:
-		return restoring.Finding{Reason: hwv1alpha1.ReasonPending, Message: "restoring the group offsets"}
+		return report.RestoreFinding{Reason: hwv1alpha1.ReasonPending, Message: "restoring the group offsets"}
 	}
-	return restoring.Finding{}
+	return report.RestoreFinding{}
 }
 
 func (o observed) report(leader ident.NodeID) cluster.NodeTiering {
@@ -198,11 +197,11 @@ func (o observed) leadersAsked() bool {
 	return true
 }
 
-func (o observed) storedRestored() restoring.Finding {
+func (o observed) storedRestored() report.RestoreFinding {
 	if c := meta.FindStatusCondition(o.t.Status.Conditions, hwv1alpha1.TopicRestored); c != nil && c.Status == metav1.ConditionFalse && c.ObservedGeneration == o.t.Generation {
-		return restoring.Finding{Reason: c.Reason, Message: c.Message}
+		return report.RestoreFinding{Reason: c.Reason, Message: c.Message}
 	}
-	return restoring.Finding{}
+	return report.RestoreFinding{}
 }
 
 func (o observed) losses() (texts []string) {
@@ -212,10 +211,10 @@ func (o observed) losses() (texts []string) {
 	}
 	if undo, undone := o.undo(); undone {
 		texts = undo.Losses
-	} else if origin, _ := restoremark.OriginOf(o.state.Image, topic.ID); origin.Deleted {
+	} else if origin, _ := marks.OriginOf(o.state.Image, topic.ID); origin.Deleted {
 		texts = []string{"any records that were acknowledged between the recovery point and the deletion (the deleted replicas are gone)"}
 	}
-	for _, loss := range restoremark.Losses(o.state.Image) {
+	for _, loss := range marks.Losses(o.state.Image) {
 		if loss.Topic == topic.ID {
 			texts = append(texts, loss.String())
 		}

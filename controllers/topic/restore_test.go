@@ -13,8 +13,7 @@ import (
 	"github.com/highwater-io/highwater/controllers/cluster"
 	"github.com/highwater-io/highwater/controllers/clustertest"
 	"github.com/highwater-io/highwater/pkg/ident"
-	"github.com/highwater-io/highwater/pkg/kafka/backupmark"
-	"github.com/highwater-io/highwater/pkg/kafka/restoremark"
+	"github.com/highwater-io/highwater/pkg/kafka/marks"
 	"github.com/highwater-io/highwater/pkg/nodeapi"
 )
 
@@ -56,7 +55,7 @@ func (c *restoreCase) from(bucket hwv1alpha1.BucketName, prefix hwv1alpha1.Bucke
 	c.topic.Spec.Restore.From = &hwv1alpha1.TopicRestoreSource{Bucket: bucket, Prefix: prefix}
 }
 
-func (c *restoreCase) store(problem backupmark.Problem) {
+func (c *restoreCase) store(problem marks.RestoreProblem) {
 	request := c.observe().restoreRequest()
 	request.Problem = problem
 	c.cluster.Commit(request.Record())
@@ -64,9 +63,9 @@ func (c *restoreCase) store(problem backupmark.Problem) {
 
 // begin does what the controller does, for a source with 2 partitions.
 func (c *restoreCase) begin() {
-	c.store(backupmark.Problem{})
-	c.cluster.BeginTopicRestore("shop.orders", restoremark.Origin{
-		Partitions: 2, Source: restoremark.Source{AtMs: 3_599_500, PointAtMs: 3_600_000, RecoveryPointMs: 3_300_000},
+	c.store(marks.RestoreProblem{})
+	c.cluster.BeginTopicRestore("shop.orders", marks.Origin{
+		Partitions: 2, Source: marks.RestoreSource{AtMs: 3_599_500, PointAtMs: 3_600_000, RecoveryPointMs: 3_300_000},
 	})
 }
 
@@ -91,9 +90,9 @@ func TestWhichRestoresAreRejected(t *testing.T) {
 	pending := func(partitions int32) func(*restoreCase) {
 		return func(c *restoreCase) {
 			c.asTenant()
-			c.store(backupmark.Problem{})
-			c.cluster.Commit(backupmark.TopicRestore{Name: "shop.other", MaxPartitions: partitions}.Record())
-			c.cluster.Commit(backupmark.TopicRestore{Name: "bank.other", MaxPartitions: 9}.Record())
+			c.store(marks.RestoreProblem{})
+			c.cluster.Commit(marks.TopicRestore{Name: "shop.other", MaxPartitions: partitions}.Record())
+			c.cluster.Commit(marks.TopicRestore{Name: "bank.other", MaxPartitions: 9}.Record())
 		}
 	}
 	directory := func(bucket hwv1alpha1.BucketName) func(*restoreCase) {
@@ -136,14 +135,14 @@ func TestTheRequestFollowsTheSpecUntilItBegins(t *testing.T) {
 	c := newRestoreCase(t)
 	c.asTenant()
 	c.topic.Spec.MinInSyncReplicas, c.topic.Spec.Restore.At = new(int32(2)), new(metav1.Unix(60, 0))
-	want := backupmark.TopicRestore{
-		TopicSource: backupmark.TopicSource{Requester: "own", Tenant: "shop", Topic: "shop.orders", AtMs: 60_000},
+	want := marks.TopicRestore{
+		TopicSource: marks.TopicSource{Requester: "own", Tenant: "shop", Topic: "shop.orders", AtMs: 60_000},
 		Name:        "shop.orders", MaxPartitions: 3, ReplicationFactor: 2, Configs: map[string]string{"min.insync.replicas": "2"},
 	}
 	if got := c.observe().plan(); got.create != nil || got.restore == nil || !got.restore.SameRequest(want) {
 		t.Fatalf("planned %+v, want %+v", got, want)
 	}
-	c.store(backupmark.Problem{Reason: nodeapi.NotInBackup, Message: "it belonged to namespace bank"})
+	c.store(marks.RestoreProblem{Reason: nodeapi.NotInBackup, Message: "it belonged to namespace bank"})
 	if o := c.observe(); o.plan() != (request{}) || o.requestObsolete(rejection{}) || !o.requestObsolete(rejection{reason: "any"}) {
 		t.Error("a stored request is repeated, removed, or outlasts a rejection")
 	}
@@ -154,7 +153,7 @@ func TestTheRequestFollowsTheSpecUntilItBegins(t *testing.T) {
 		t.Error("an edit does not replace the request")
 	}
 	c.expect(hwv1alpha1.ReasonPending, "waiting for the active controller", false)
-	c.store(backupmark.Problem{Reason: nodeapi.AccessDenied, Message: "bucket acme"})
+	c.store(marks.RestoreProblem{Reason: nodeapi.AccessDenied, Message: "bucket acme"})
 	c.expect(hwv1alpha1.ReasonAccessDenied, "ask the administrator", false)
 
 	c.topic.Spec.Restore = nil
@@ -216,12 +215,12 @@ func TestARestoreIsCompleteOnlyWithItsRecordsAndGroups(t *testing.T) {
 		t.Error("the request outlasts the restore")
 	}
 
-	c.cluster.Commit(restoremark.Loss{Kind: restoremark.LostOffsets, Topic: id, Name: "shop.orders", From: 1, Below: 3}.Record())
+	c.cluster.Commit(marks.Loss{Kind: marks.LostOffsets, Topic: id, Name: "shop.orders", From: 1, Below: 3}.Record())
 	c.expect(hwv1alpha1.ReasonRestoredWithLoss, "it lacks shop.orders-0 offsets 1-2", false)
 	c.topic.Status.Restore.Missing = nil // as release 0.4.0 has left it
 	c.expect(hwv1alpha1.ReasonRestoredWithLoss, "it lacks shop.orders-0 offsets 1-2", false)
 	c.topic.Spec.Restore = nil
-	c.cluster.Commit(restoremark.Loss{Kind: restoremark.LostOffsets, Topic: id, Name: "shop.orders", Partition: 1, From: 3, Below: 5}.Record())
+	c.cluster.Commit(marks.Loss{Kind: marks.LostOffsets, Topic: id, Name: "shop.orders", Partition: 1, From: 3, Below: 5}.Record())
 	for range 2 {
 		c.expect(hwv1alpha1.ReasonRestoredWithLoss,
 			`"billing"; it lacks shop.orders-0 offsets 1-2; it lacks shop.orders-1 offsets 3-4`, false)
@@ -290,7 +289,7 @@ func TestADeletedTopicKeepsAnUnrecordedRestoreThatHasBegun(t *testing.T) {
 
 func TestWithdrawalThatRacesWithTheStartKeepsTheRequest(t *testing.T) {
 	c := newRestoreCase(t)
-	c.store(backupmark.Problem{})
+	c.store(marks.RestoreProblem{})
 	o := c.observe()
 	c.begin()
 	done := withdrawObsolete(t.Context(), c.cluster.Open(cluster.Target{}, func(cluster.Change) {}), &o)

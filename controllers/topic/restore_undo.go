@@ -6,11 +6,11 @@ import (
 	"time"
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
-	"github.com/highwater-io/highwater/controllers/internal/restoring"
+	"github.com/highwater-io/highwater/controllers/report"
 	"github.com/highwater-io/highwater/controllers/tenancy"
 	"github.com/highwater-io/highwater/pkg/ident"
 	"github.com/highwater-io/highwater/pkg/kafka/deletedtopic"
-	"github.com/highwater-io/highwater/pkg/kafka/restoremark"
+	"github.com/highwater-io/highwater/pkg/kafka/marks"
 	"github.com/highwater-io/highwater/pkg/metadata"
 )
 
@@ -23,8 +23,8 @@ func (o observed) undo() (deletedtopic.Undo, bool) {
 }
 
 // originOfUndo describes an undo as a restore from the moment of the deletion. The groups' offsets return by themselves.
-func originOfUndo(undo deletedtopic.Undo) restoremark.Origin {
-	origin := restoremark.Origin{Requester: undo.Requester, Topic: undo.Name, Source: restoremark.Source{AtMs: undo.DeletedAtMs}}
+func originOfUndo(undo deletedtopic.Undo) marks.Origin {
+	origin := marks.Origin{Requester: undo.Requester, Topic: undo.Name, Source: marks.RestoreSource{AtMs: undo.DeletedAtMs}}
 	if len(undo.Losses) == 0 {
 		origin.Source.RecoveryPointMs = undo.DeletedAtMs
 	}
@@ -32,20 +32,20 @@ func originOfUndo(undo deletedtopic.Undo) restoremark.Origin {
 }
 
 // undoWork returns the zero value once every partition of an undone deletion serves clients.
-func (o observed) undoWork() restoring.Finding {
+func (o observed) undoWork() report.RestoreFinding {
 	topic := o.kafkaTopic()
-	topics := restoring.Topics{
+	topics := report.RestoredTopics{
 		Kind: hwv1alpha1.KindTopic, Tenant: tenancy.IsTenant(o.t), Image: o.state.Image, Sorted: []*metadata.Topic{topic}, Report: o.report,
 	}
 	for index, p := range topic.Partitions() {
 		if p.Leader == ident.NoNode || p.RecoveryState == metadata.Recovering {
-			if found := topics.Remaining(restoring.Finding{}); found.Reason == hwv1alpha1.ReasonBackupInvalid {
+			if found := topics.Remaining(report.RestoreFinding{}); found.Reason == hwv1alpha1.ReasonBackupInvalid {
 				return found
 			}
-			return restoring.Findingf(hwv1alpha1.ReasonRecovering, "waiting for the leader of partition %s-%d", topic.Name, index)
+			return report.RestoreFindingf(hwv1alpha1.ReasonRecovering, "waiting for the leader of partition %s-%d", topic.Name, index)
 		}
 	}
-	return restoring.Finding{}
+	return report.RestoreFinding{}
 }
 
 // undoText describes a completed undo. It names the other deleted topics of that name, in case one of them was meant.

@@ -7,9 +7,8 @@ import (
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
 	"github.com/highwater-io/highwater/controllers/cluster"
 	"github.com/highwater-io/highwater/pkg/ident"
-	"github.com/highwater-io/highwater/pkg/kafka/backupmark"
 	"github.com/highwater-io/highwater/pkg/kafka/deletedtopic"
-	"github.com/highwater-io/highwater/pkg/kafka/restoremark"
+	"github.com/highwater-io/highwater/pkg/kafka/marks"
 )
 
 func TestRestoreWithoutABucketNeedsADeletedTopicOfItsOwn(t *testing.T) {
@@ -38,8 +37,8 @@ func TestUndoIsCompleteOnlyWithoutALoss(t *testing.T) {
 
 func TestDeletedTopicFromTheBackupIsRestoredWithLoss(t *testing.T) {
 	c := newRestoreCase(t)
-	c.store(backupmark.Problem{})
-	c.cluster.BeginTopicRestore("shop.orders", restoremark.Origin{Partitions: 2, Deleted: true})
+	c.store(marks.RestoreProblem{})
+	c.cluster.BeginTopicRestore("shop.orders", marks.Origin{Partitions: 2, Deleted: true})
 	c.finish()
 	c.topic.Status.TopicID = c.observe().kafkaTopic().ID.String()
 	c.expect(hwv1alpha1.ReasonRestoredWithLoss, "between the recovery point and the deletion", false)

@@ -9,7 +9,6 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
-	"github.com/highwater-io/highwater/controllers/internal/stall"
 	"github.com/highwater-io/highwater/controllers/report"
 	"github.com/highwater-io/highwater/pkg/kafka/mirrorlink"
 )
@@ -41,7 +40,7 @@ func status(o observed, rejected rejection, sent outcome, obstacle rejection, no
 	children := tallyOf(states, hwv1alpha1.PartitionAccepted)
 	if own := cmp.Or(rejected, refusal(t, sent), obstacle); own.reason != "" {
 		setAccepted(c, o, children, own)
-		stall.Delay(c, own.response)
+		report.StallDelay(c, own.response)
 	} else {
 		inherited, stalled := childRejection(o, children)
 		setAccepted(c, o, children, inherited)
@@ -49,7 +48,7 @@ func status(o observed, rejected rejection, sent outcome, obstacle rejection, no
 			c.Tolerate(inherited.reason)
 		}
 		if inherited.reason == "" {
-			stall.Delay(c, nil)
+			report.StallDelay(c, nil)
 		}
 	}
 	next.Restore = setRestored(c, o, now)

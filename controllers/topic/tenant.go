@@ -4,7 +4,7 @@ import (
 	"context"
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
-	"github.com/highwater-io/highwater/controllers/indexes"
+	"github.com/highwater-io/highwater/controllers/caches"
 	"github.com/highwater-io/highwater/controllers/internal/tenants"
 	"github.com/highwater-io/highwater/controllers/partition"
 	"github.com/highwater-io/highwater/controllers/tenancy"
@@ -47,11 +47,11 @@ func (r *Reconciler) observeOtherNamespace(ctx context.Context, o *observed) (er
 		o.successor, err = tenants.Successor(ctx, r.Live, o.set, name)
 		return err
 	}
-	topics, err := indexes.LiveTopicsOf(ctx, r.Live, key, name)
+	topics, err := caches.LiveTopicsOf(ctx, r.Live, key, name)
 	if err != nil {
 		return err
 	}
-	partitions, err := indexes.LivePartitionsOfTopic(ctx, r.Live, key, name)
+	partitions, err := caches.LivePartitionsOfTopic(ctx, r.Live, key, name)
 	o.outranked = len(topics) > 0 || tenants.AnyOutranks(partitions)
 	return err
 }

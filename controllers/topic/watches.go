@@ -23,10 +23,9 @@ import (
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
 	"github.com/highwater-io/highwater/controllers/apiview"
+	"github.com/highwater-io/highwater/controllers/caches"
 	"github.com/highwater-io/highwater/controllers/cluster"
-	"github.com/highwater-io/highwater/controllers/indexes"
 	"github.com/highwater-io/highwater/controllers/internal/fairqueue"
-	"github.com/highwater-io/highwater/controllers/internal/summaries"
 	"github.com/highwater-io/highwater/controllers/internal/tenants"
 	"github.com/highwater-io/highwater/controllers/report"
 	"github.com/highwater-io/highwater/controllers/specs"
@@ -44,7 +43,7 @@ type queue = workqueue.TypedRateLimitingInterface[reconcile.Request]
 // SetUp registers the reconciler with the manager, which may be running already.
 func (r *Reconciler) SetUp(mgr ctrl.Manager, changes <-chan event.TypedGenericEvent[cluster.Change]) error {
 	requests := r.newQueue()
-	r.summaries = summaries.Collector{Kind: hwv1alpha1.KindTopic, Reasons: summarized, Backlog: requests.Backlog}
+	r.summaries = report.Summaries{Kind: hwv1alpha1.KindTopic, Reasons: summarized, Backlog: requests.Backlog}
 	writeSummaries := func(ctx context.Context) error { return r.summaries.Run(ctx, r.Client, r.Events) }
 	if err := mgr.Add(manager.RunnableFunc(writeSummaries)); err != nil {
 		return fmt.Errorf("add the writer of event summaries: %w", err)
@@ -170,13 +169,13 @@ func (r *Reconciler) requestsIn(ctx context.Context, namespace string, change cl
 			requests = append(requests, reconcile.Request{NamespacedName: client.ObjectKeyFromObject(t)})
 		}
 	}
-	cache := indexes.In(r.Client, namespace)
+	cache := caches.In(r.Client, namespace)
 	if change.Everything {
-		add(indexes.AllCachedTopicsOf(ctx, cache, change.ReplicaSet))
+		add(caches.AllCachedTopicsOf(ctx, cache, change.ReplicaSet))
 		return requests
 	}
 	for _, topic := range change.Topics {
-		add(indexes.CachedTopicsOf(ctx, cache, change.ReplicaSet, topic))
+		add(caches.CachedTopicsOf(ctx, cache, change.ReplicaSet, topic))
 	}
 	return requests
 }

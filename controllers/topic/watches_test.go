@@ -16,7 +16,7 @@ import (
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
 	"github.com/highwater-io/highwater/controllers/cluster"
-	"github.com/highwater-io/highwater/controllers/internal/precedence"
+	"github.com/highwater-io/highwater/controllers/report"
 )
 
 func TestWorkersYieldOnlyToTheirOwnReplicaSet(t *testing.T) {
@@ -29,7 +29,7 @@ func TestWorkersYieldOnlyToTheirOwnReplicaSet(t *testing.T) {
 	cache := fake.NewClientBuilder().WithScheme(scheme).WithObjects(orders).Build()
 	for changed, want := range map[string]time.Duration{"own": 500 * time.Millisecond, "other": 0} {
 		synctest.Test(t, func(t *testing.T) {
-			r, began := &Reconciler{Client: cache, Precedence: &precedence.Table{}}, time.Now()
+			r, began := &Reconciler{Client: cache, Precedence: &report.Precedence{}}, time.Now()
 			work := r.newQueue().Options().NewQueue("", workqueue.DefaultTypedControllerRateLimiter[reconcile.Request]())
 			defer work.ShutDown()
 			r.Precedence.Changed(types.NamespacedName{Namespace: "shop", Name: changed}, 2000)

@@ -9,8 +9,8 @@ import (
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
 	"github.com/highwater-io/highwater/controllers/internal/finalizers"
-	"github.com/highwater-io/highwater/controllers/internal/stall"
 	"github.com/highwater-io/highwater/controllers/partition"
+	"github.com/highwater-io/highwater/controllers/report"
 )
 
 // noWitness is no partition's index.
@@ -117,7 +117,7 @@ func (r *Reconciler) holdWitness(ctx context.Context, o observed) error {
 		return nil
 	}
 	_, err := finalizers.Add(ctx, r.Client, p, finalizer)
-	if err != nil && (!stall.IsRejection(err) || stall.IsServerError(err)) {
+	if err != nil && (!report.IsRejection(err) || report.IsServerError(err)) {
 		return fmt.Errorf("update Partition %s: %w", p.Name, err)
 	}
 	return nil

@@ -9,9 +9,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
-	"github.com/highwater-io/highwater/pkg/kafka/acl"
-	"github.com/highwater-io/highwater/pkg/kafka/clientquota"
-	"github.com/highwater-io/highwater/pkg/kafka/login"
+	"github.com/highwater-io/highwater/pkg/kafka/access"
 	"github.com/highwater-io/highwater/pkg/metadata"
 )
 
@@ -21,12 +19,12 @@ type rule struct {
 	name, host                                       string
 }
 
-func ruleOf(e *acl.Entry) rule {
+func ruleOf(e *access.ACLEntry) rule {
 	return rule{e.ResourceType, e.PatternType, e.Operation, e.PermissionType, e.ResourceName, e.Host}
 }
 
-func (r rule) entry(principal string) acl.Entry {
-	return acl.Entry{
+func (r rule) entry(principal string) access.ACLEntry {
+	return access.ACLEntry{
 		ResourceType: r.resourceType, PatternType: r.patternType, Operation: r.operation, PermissionType: r.permission,
 		ResourceName: r.name, Host: r.host, Principal: principal,
 	}
@@ -37,8 +35,8 @@ type rules struct {
 	grants, allows, denies []rule
 }
 
-func (rs *rules) add(e *acl.Entry) {
-	_, isGrant := login.GrantOf(e)
+func (rs *rules) add(e *access.ACLEntry) {
+	_, isGrant := access.LoginGrantOf(e)
 	switch {
 	case isGrant:
 		rs.grants = append(rs.grants, ruleOf(e))
@@ -86,14 +84,14 @@ func readStored(image *metadata.Image, principal string) stored {
 	s.position = fmt.Sprintf("%s/%d/%d", principal, epoch, offset)
 	for e := range image.ACLsOfPrincipal(principal) {
 		s.add(e)
-		if grant, ok := login.GrantOf(e); ok {
+		if grant, ok := access.LoginGrantOf(e); ok {
 			if h, ours := parseHolder(grant); ours {
 				s.holders = append(s.holders, h)
 			}
 		}
 	}
 	name := nameOf(principal)
-	for _, quota := range image.QuotasOf([]metadata.QuotaEntity{{EntityType: clientquota.User, EntityName: &name}}) {
+	for _, quota := range image.QuotasOf([]metadata.QuotaEntity{{EntityType: access.UserEntity, EntityName: &name}}) {
 		s.quotas[quota.Key] = quota.Value
 	}
 	for _, mechanism := range mechanisms {
@@ -135,7 +133,7 @@ var (
 
 // wantedRules returns the User's grant and the ACLs of its spec.
 func wantedRules(u *hwv1alpha1.User) (wanted rules) {
-	wanted.add(new(login.Grant{Credential: holderOf(u).credential()}.ACL()))
+	wanted.add(new(access.LoginGrant{Credential: holderOf(u).credential()}.ACL()))
 	for _, r := range u.Spec.ACLs {
 		for _, operation := range r.Operations {
 			wanted.add(entryOf(r, operation))
@@ -145,13 +143,13 @@ func wantedRules(u *hwv1alpha1.User) (wanted rules) {
 }
 
 // entryOf returns one ACL of a rule, without its principal.
-func entryOf(r hwv1alpha1.ACLRule, operation hwv1alpha1.ACLOperation) *acl.Entry {
-	e := acl.Entry{
+func entryOf(r hwv1alpha1.ACLRule, operation hwv1alpha1.ACLOperation) *access.ACLEntry {
+	e := access.ACLEntry{
 		ResourceType: int8(resourceTypes[r.Resource.Type]), ResourceName: r.Resource.Name, Host: cmp.Or(r.Host, metadata.ACLWildcard),
 		PatternType: int8(kmsg.ACLResourcePatternTypeLiteral), PermissionType: int8(kmsg.ACLPermissionTypeAllow), Operation: int8(operations[operation]),
 	}
 	if r.Resource.Type == hwv1alpha1.ResourceCluster {
-		e.ResourceName = acl.ClusterName
+		e.ResourceName = access.ClusterName
 	}
 	if r.Resource.PatternType == hwv1alpha1.PatternPrefixed {
 		e.PatternType = int8(kmsg.ACLResourcePatternTypePrefixed)
@@ -166,16 +164,16 @@ func wantedQuotas(u *hwv1alpha1.User) map[string]float64 {
 	wanted := map[string]float64{}
 	if q := u.Spec.Quotas; q != nil {
 		if q.ProducerByteRate != nil {
-			wanted[clientquota.ProducerByteRate] = float64(q.ProducerByteRate.Value())
+			wanted[access.ProducerByteRate] = float64(q.ProducerByteRate.Value())
 		}
 		if q.ConsumerByteRate != nil {
-			wanted[clientquota.ConsumerByteRate] = float64(q.ConsumerByteRate.Value())
+			wanted[access.ConsumerByteRate] = float64(q.ConsumerByteRate.Value())
 		}
 		if q.RequestPercentage != nil {
-			wanted[clientquota.RequestPercentage] = float64(*q.RequestPercentage)
+			wanted[access.RequestPercentage] = float64(*q.RequestPercentage)
 		}
 		if q.ControllerMutationRate != nil {
-			wanted[clientquota.ControllerMutationRate] = float64(q.ControllerMutationRate.MilliValue()) / 1000
+			wanted[access.ControllerMutationRate] = float64(q.ControllerMutationRate.MilliValue()) / 1000
 		}
 	}
 	return wanted

@@ -8,7 +8,7 @@ import (
 	"k8s.io/apimachinery/pkg/util/wait"
 
 	"github.com/highwater-io/highwater/controllers/cluster"
-	"github.com/highwater-io/highwater/pkg/kafka/acl"
+	"github.com/highwater-io/highwater/pkg/kafka/access"
 )
 
 // awaitTimeout bounds the wait for metadata that the controller has already committed.
@@ -46,7 +46,7 @@ func (o *observed) converge(ctx context.Context, password string, planner func(s
 }
 
 func send(ctx context.Context, admin cluster.Access, principal, password string, s step) error {
-	entries := func(rules []rule) (all []acl.Entry) {
+	entries := func(rules []rule) (all []access.ACLEntry) {
 		for _, r := range rules {
 			all = append(all, r.entry(principal))
 		}

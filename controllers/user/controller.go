@@ -19,12 +19,11 @@ import (
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
 	"github.com/highwater-io/highwater/controllers/cluster"
-	"github.com/highwater-io/highwater/controllers/internal/stall"
 	"github.com/highwater-io/highwater/controllers/internal/tenants"
 	"github.com/highwater-io/highwater/controllers/report"
 	"github.com/highwater-io/highwater/controllers/salvage"
 	"github.com/highwater-io/highwater/controllers/tenancy"
-	"github.com/highwater-io/highwater/pkg/kafka/login"
+	"github.com/highwater-io/highwater/pkg/kafka/access"
 )
 
 // finalizer keeps a deleted User until its access has ended.
@@ -233,7 +232,7 @@ func (r *Reconciler) manage(ctx context.Context, o *observed, u *hwv1alpha1.User
 		result.pending = "the cluster has not confirmed the change; if this lasts, check the operator's log and that the nodes' image supports Users"
 		o.recheckAfter(afterFailure)
 	case verify != nil || u.Spec.Authentication.Type != hwv1alpha1.UserPassword: // An unchecked password may be an old one.
-		result.digest = login.Digest(o.state.Image, o.principal)
+		result.digest = access.Digest(o.state.Image, o.principal)
 	}
 	return result, nil
 }
@@ -242,7 +241,7 @@ func (r *Reconciler) writeStatus(ctx context.Context, o *observed, u *hwv1alpha1
 	u.Status.Conditions = report.OwnConditions(hwv1alpha1.KindUser, u.Status.Conditions)
 	now := time.Now().Truncate(time.Second)
 	next := status(u, result, metav1.NewTime(now))
-	if after := stall.Recheck(next.Conditions, now); after > 0 {
+	if after := report.StallRecheck(next.Conditions, now); after > 0 {
 		o.recheckAfter(after)
 	}
 	if err := r.events.Write(ctx, hwv1alpha1.KindUser, u, append(result.events, statusEvents(u, &next)...)...); err != nil {

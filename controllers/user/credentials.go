@@ -9,8 +9,8 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
+	"github.com/highwater-io/highwater/controllers/certificates"
 	"github.com/highwater-io/highwater/controllers/pki"
-	"github.com/highwater-io/highwater/controllers/trust"
 	"github.com/highwater-io/highwater/internal/secretdata"
 )
 
@@ -79,13 +79,13 @@ func choosePassword(u *hwv1alpha1.User, have stored, current string, source map[
 
 func (r *Reconciler) resolveCertificate(ctx context.Context, o *observed, u *hwv1alpha1.User, current map[string][]byte) (c resolved, err error) {
 	pair, _ := pki.ParseKeyPair(current) // An unusable pair is replaced.
-	switch ca, err := trust.ClientsCA(ctx, r.client, o.set); {
-	case errors.Is(err, trust.ErrUnavailable):
+	switch ca, err := certificates.ClientsCA(ctx, r.client, o.set); {
+	case errors.Is(err, certificates.ErrCAUnavailable):
 		c.rejected = reject(hwv1alpha1.ReasonCertificateUnavailable, "%v; see the conditions of ReplicaSet %s", err, o.set.Name)
 	case err != nil:
 		return c, err
 	default:
-		request := trust.UserRequest(o.set, u.EffectiveUsername(), holderOf(u).credential())
+		request := certificates.UserRequest(o.set, u.EffectiveUsername(), holderOf(u).credential())
 		if !o.now.Before(ca.RenewAt(o.now, pair, request)) {
 			renewed, err := ca.Issue(o.now, request)
 			if err != nil {

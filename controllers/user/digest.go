@@ -7,7 +7,7 @@ import (
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
 	"github.com/highwater-io/highwater/controllers/report"
-	"github.com/highwater-io/highwater/pkg/kafka/login"
+	"github.com/highwater-io/highwater/pkg/kafka/access"
 )
 
 // accessDigest returns the next status.accessDigest. The previous one holds while nothing waits to be applied, and while a
@@ -18,7 +18,7 @@ func accessDigest(u *hwv1alpha1.User, result outcome) string {
 	case result.digest != "":
 		return result.digest
 	case result.rejected.reason == hwv1alpha1.ReasonOutsideGrant, waiting && u.Status.ObservedGeneration != u.Generation:
-		return login.Unknown
+		return access.Unknown
 	}
 	return u.Status.AccessDigest
 }
@@ -26,11 +26,11 @@ func accessDigest(u *hwv1alpha1.User, result outcome) string {
 // withdrawDigest must precede the write of a new password to the Secret, after which no reconciliation can tell that the
 // digest is of the old one. It updates u in place.
 func (r *Reconciler) withdrawDigest(ctx context.Context, u *hwv1alpha1.User) error {
-	if u.Status.AccessDigest == login.Unknown {
+	if u.Status.AccessDigest == access.Unknown {
 		return nil
 	}
 	before := u.DeepCopy()
-	u.Status.AccessDigest = login.Unknown
+	u.Status.AccessDigest = access.Unknown
 	patch := client.MergeFromWithOptions(before, client.MergeFromWithOptimisticLock{})
 	return r.client.Status().Patch(ctx, u, patch, client.FieldOwner(report.FieldOwner))
 }

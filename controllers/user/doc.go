@@ -8,7 +8,7 @@
 // A reconciliation selects the managing User (observe.go), resolves its credentials (credentials.go), writes the Secret
 // (secret.go, clientconfig.go), plans the admin requests (plan.go), sends them (act.go) and writes the status
 // (status.go). delete.go handles deleted Users, and those that only a backup or older volumes still know. Until the
-// access in such old metadata is revoked or updated, a login.Roster of the Users' digests (digest.go) keeps it from working.
+// access in such old metadata is revoked or updated, an access.Roster of the Users' digests (digest.go) keeps it from working.
 //
 // While a change is applied, a request is allowed only if the old or the new spec allows it, and is never denied if
 // both do. A User outside its tenant's grant gains no ACL, but still loses those that leave its spec. A successor has

@@ -11,8 +11,8 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
+	"github.com/highwater-io/highwater/controllers/certificates"
 	"github.com/highwater-io/highwater/controllers/pki"
-	"github.com/highwater-io/highwater/controllers/trust"
 )
 
 const (
@@ -98,12 +98,12 @@ func (r *Reconciler) endpoint(ctx context.Context, o *observed, u *hwv1alpha1.Us
 	}
 	var bundle pki.Bundle
 	if listener.Certificate == nil {
-		bundle, err = trust.BrokerCAs(ctx, r.client, o.set)
+		bundle, err = certificates.BrokerCAs(ctx, r.client, o.set)
 	} else {
 		bundle, err = r.listenerCA(ctx, client.ObjectKey{Namespace: o.set.Namespace, Name: string(listener.Certificate.Name)})
 		o.recheckAfter(listenerCATTL)
 	}
-	if errors.Is(err, trust.ErrUnavailable) {
+	if errors.Is(err, certificates.ErrCAUnavailable) {
 		return previous, fmt.Sprintf("listener %s: %v", listener.Name, err), nil
 	}
 	e.ca = string(bundle.PEM())
@@ -125,10 +125,10 @@ func (r *Reconciler) listenerCA(ctx context.Context, key client.ObjectKey) (pki.
 	case client.IgnoreNotFound(err) != nil:
 		return nil, fmt.Errorf("read Secret %s: %w", key, err)
 	case err != nil:
-		l.err = fmt.Errorf("%w: Secret %s does not exist", trust.ErrUnavailable, key.Name)
+		l.err = fmt.Errorf("%w: Secret %s does not exist", certificates.ErrCAUnavailable, key.Name)
 	case len(secret.Data[hwv1alpha1.UserKeyCA]) > 0:
 		if l.bundle, err = pki.ParseBundle(secret.Data[hwv1alpha1.UserKeyCA]); err != nil {
-			l.err = fmt.Errorf("%w: Secret %s: %s %w", trust.ErrUnavailable, key.Name, hwv1alpha1.UserKeyCA, err)
+			l.err = fmt.Errorf("%w: Secret %s: %s %w", certificates.ErrCAUnavailable, key.Name, hwv1alpha1.UserKeyCA, err)
 		}
 	}
 	r.listenerCAs.Set(key, l, listenerCATTL)

@@ -6,7 +6,7 @@ import (
 	"slices"
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
-	"github.com/highwater-io/highwater/pkg/kafka/acl"
+	"github.com/highwater-io/highwater/pkg/kafka/access"
 )
 
 // unenforceable returns the ACLs of u that the cluster would not enforce, and describes the first. This cannot be left to
@@ -15,9 +15,9 @@ func unenforceable(have stored, u *hwv1alpha1.User) (found []rule, first error) 
 	want := wantedRules(u)
 	for _, r := range slices.Concat(want.denies, want.allows) {
 		e := r.entry(u.Principal())
-		if err := acl.CheckEnforceable(&e, have.hostRanges); err != nil {
+		if err := access.CheckEnforceable(&e, have.hostRanges); err != nil {
 			found = append(found, r)
-			first = cmp.Or(first, fmt.Errorf("spec.acls: %s cannot be enforced: %w", acl.Summary(&e), err))
+			first = cmp.Or(first, fmt.Errorf("spec.acls: %s cannot be enforced: %w", access.ACLSummary(&e), err))
 		}
 	}
 	return found, first

@@ -5,7 +5,7 @@ import (
 	"testing"
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
-	"github.com/highwater-io/highwater/pkg/kafka/acl"
+	"github.com/highwater-io/highwater/pkg/kafka/access"
 	"github.com/highwater-io/highwater/pkg/metadata"
 )
 
@@ -14,7 +14,7 @@ func TestAUserWithAnUnenforceableACLOnlyLosesWhatItWithdraws(t *testing.T) {
 	b, u := newBench(t), newUser(hwv1alpha1.UserExternal, "1", allowRead("moved"), denial, allowRead("withdrawn"))
 	b.apply(u, "")
 	u.Spec.ACLs[0].Host, u.Spec.ACLs[1].Host, u.Spec.ACLs[2] = "10.0.0.0/8", "10.1.0.0/16", allowRead("new")
-	if _, err := unenforceable(b.stored(u), u); !errors.Is(err, acl.ErrRangesDisabled) {
+	if _, err := unenforceable(b.stored(u), u); !errors.Is(err, access.ErrRangesDisabled) {
 		t.Fatalf("got %v", err)
 	}
 	if p := planHold(b.stored(u), u, nil); p.String() != "removed ACLs (1)" || p[0].remove[0].name != "withdrawn" {

@@ -8,7 +8,7 @@ import (
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
 	"github.com/highwater-io/highwater/controllers/tenancy"
-	"github.com/highwater-io/highwater/pkg/kafka/login"
+	"github.com/highwater-io/highwater/pkg/kafka/access"
 )
 
 // holder identifies a User in the credential ID of its login grant. The UID keeps a recreated User from admitting the
@@ -31,7 +31,7 @@ func holderOf(u *hwv1alpha1.User) holder {
 }
 
 func (h holder) credential() string {
-	return login.UserPrefix + string(h.kind) + "_" + h.name + "_" + string(h.uid) + ifSet(h.namespace, "_"+h.namespace)
+	return access.UserPrefix + string(h.kind) + "_" + h.name + "_" + string(h.uid) + ifSet(h.namespace, "_"+h.namespace)
 }
 
 // String names the User in the ReplicaSet's events.
@@ -39,8 +39,8 @@ func (h holder) String() string {
 	return ifSet(h.namespace, h.namespace+"/") + h.name
 }
 
-func parseHolder(grant login.Grant) (holder, bool) {
-	rest, ours := strings.CutPrefix(grant.Credential, login.UserPrefix)
+func parseHolder(grant access.LoginGrant) (holder, bool) {
+	rest, ours := strings.CutPrefix(grant.Credential, access.UserPrefix)
 	parts := strings.Split(rest, "_")
 	if !ours || len(parts) < 3 || len(validation.IsDNS1123Subdomain(parts[1])) > 0 {
 		return holder{}, false

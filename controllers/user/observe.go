@@ -12,9 +12,9 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
+	"github.com/highwater-io/highwater/controllers/caches"
 	"github.com/highwater-io/highwater/controllers/cluster"
-	"github.com/highwater-io/highwater/controllers/indexes"
-	"github.com/highwater-io/highwater/controllers/internal/departure"
+	"github.com/highwater-io/highwater/controllers/internal/finalizers"
 	"github.com/highwater-io/highwater/controllers/omission"
 	"github.com/highwater-io/highwater/controllers/tenancy"
 )
@@ -41,7 +41,7 @@ type observed struct {
 }
 
 func (r *Reconciler) observe(ctx context.Context, request Request) (*observed, error) {
-	users, err := indexes.UsersOfPrincipal(ctx, r.client, request.ReplicaSet, request.Principal)
+	users, err := caches.UsersOfPrincipal(ctx, r.client, request.ReplicaSet, request.Principal)
 	if err != nil {
 		return nil, err
 	}
@@ -76,7 +76,7 @@ func (r *Reconciler) observe(ctx context.Context, request Request) (*observed, e
 		o.recheckAfter(cluster.ImportRecheck)
 	}
 	if o.reachable() && len(o.predecessors()) > 0 { // Their access is about to end.
-		departing, err := departure.Begun(ctx, r.live, set)
+		departing, err := finalizers.DepartureBegun(ctx, r.live, set)
 		if err != nil {
 			return nil, err
 		}

@@ -13,7 +13,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 	"k8s.io/utils/lru"
 
-	"github.com/highwater-io/highwater/pkg/kafka/scramcred"
+	"github.com/highwater-io/highwater/pkg/kafka/access"
 	"github.com/highwater-io/highwater/pkg/metadata"
 )
 
@@ -21,7 +21,7 @@ import (
 const maxPasswordBytes = 256
 
 // mechanisms are those for which a password is stored.
-var mechanisms = []int8{scramcred.SHA256, scramcred.SHA512}
+var mechanisms = []int8{access.SHA256, access.SHA512}
 
 // checkPassword accepts the passwords that all clients send unchanged: some normalize Unicode, and some trim spaces. Its
 // errors do not contain the password.
@@ -44,7 +44,7 @@ func checkPassword(password string) error {
 // salted computes SaltedPassword of RFC 5802.
 func salted(name, password string, mechanism int8, salt []byte, iterations int32) (kmsg.AlterUserSCRAMCredentialsRequestUpsertion, error) {
 	newHash := sha256.New
-	if mechanism == scramcred.SHA512 {
+	if mechanism == access.SHA512 {
 		newHash = sha512.New
 	}
 	key, err := pbkdf2.Key(newHash, password, salt, int(iterations), newHash().Size())
@@ -52,14 +52,14 @@ func salted(name, password string, mechanism int8, salt []byte, iterations int32
 }
 
 func newCredential(name, password string, mechanism int8) (kmsg.AlterUserSCRAMCredentialsRequestUpsertion, error) {
-	return salted(name, password, mechanism, []byte(rand.Text()), scramcred.MinIterations)
+	return salted(name, password, mechanism, []byte(rand.Text()), access.MinSCRAMIterations)
 }
 
 // derivations remembers which passwords match which credentials, because a comparison takes milliseconds. It is safe for
 // concurrent use.
 type derivations struct{ matches *lru.Cache }
 
-func newDerivations() derivations { return derivations{lru.New(4 * scramcred.MaxCredentials)} }
+func newDerivations() derivations { return derivations{lru.New(4 * access.MaxCredentials)} }
 
 // verifier compares with the stored salt and iteration count, so a credential that kafka-configs derived from the same
 // password matches. It returns nil for an unknown password.
@@ -79,13 +79,13 @@ func (d derivations) verifier(password string) verifier {
 }
 
 func derivedFrom(have *metadata.UserScramCredentialRecord, password string) bool {
-	if have.Iterations > scramcred.MaxIterations {
+	if have.Iterations > access.MaxSCRAMIterations {
 		return false
 	}
 	upsertion, err := salted(have.Name, password, have.Mechanism, have.Salt, have.Iterations)
 	if err != nil {
 		return false
 	}
-	want, err := scramcred.Derive(&upsertion)
+	want, err := access.DeriveCredential(&upsertion)
 	return err == nil && hmac.Equal(want.StoredKey, have.StoredKey) && hmac.Equal(want.ServerKey, have.ServerKey)
 }

@@ -14,8 +14,7 @@ import (
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
 	"github.com/highwater-io/highwater/controllers/clustertest"
-	"github.com/highwater-io/highwater/pkg/kafka/acl"
-	"github.com/highwater-io/highwater/pkg/kafka/scramcred"
+	"github.com/highwater-io/highwater/pkg/kafka/access"
 )
 
 func newUser(kind hwv1alpha1.UserAuthenticationType, uid types.UID, acls ...hwv1alpha1.ACLRule) *hwv1alpha1.User {
@@ -75,7 +74,7 @@ func (b bench) apply(u *hwv1alpha1.User, password string) string {
 
 // setPassword acts like kafka-configs.
 func (b bench) setPassword(u *hwv1alpha1.User, password string) {
-	credential, err := salted(nameOf(u.Principal()), password, scramcred.SHA512, []byte("another salt"), 8192)
+	credential, err := salted(nameOf(u.Principal()), password, access.SHA512, []byte("another salt"), 8192)
 	if err == nil {
 		err = b.Access().SetScramCredential(b.t.Context(), credential)
 	}
@@ -109,9 +108,9 @@ func TestPlanChangesOnlyWhatDiffers(t *testing.T) {
 func TestTakingOverKeepsACredentialWithTheSamePassword(t *testing.T) {
 	b, u := newBench(t), newUser(hwv1alpha1.UserPassword, "1")
 	b.setPassword(u, "secret")
-	before := b.stored(u).credentials[scramcred.SHA512]
+	before := b.stored(u).credentials[access.SHA512]
 	b.apply(u, "secret")
-	if after := b.stored(u).credentials; after[scramcred.SHA512] != before || after[scramcred.SHA256] == nil {
+	if after := b.stored(u).credentials; after[access.SHA512] != before || after[access.SHA256] == nil {
 		t.Errorf("credentials: %v", after)
 	}
 }
@@ -191,11 +190,11 @@ func TestAccessStaysBetweenTheOldAndTheNewSpec(t *testing.T) {
 		b := newBench(t)
 		decisions := func() map[string]bool {
 			all := map[string]bool{}
-			caller := acl.Caller{PrincipalType: "User", PrincipalName: "orders", Host: netip.MustParseAddr("192.0.2.1")}
-			rules := acl.RulesFor(b.Image(), caller, kmsg.ACLResourceTypeTopic)
+			caller := access.Caller{PrincipalType: "User", PrincipalName: "orders", Host: netip.MustParseAddr("192.0.2.1")}
+			rules := access.RulesFor(b.Image(), caller, kmsg.ACLResourceTypeTopic)
 			for _, topic := range []string{"a", "ab", "abc", "b", "c"} {
 				for _, operation := range []kmsg.ACLOperation{kmsg.ACLOperationRead, kmsg.ACLOperationWrite, kmsg.ACLOperationDescribe} {
-					all[fmt.Sprint(operation, " ", topic)] = rules.Check(operation, topic) == acl.Allowed
+					all[fmt.Sprint(operation, " ", topic)] = rules.Check(operation, topic) == access.Allowed
 				}
 			}
 			return all

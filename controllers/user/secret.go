@@ -15,8 +15,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
-	"github.com/highwater-io/highwater/controllers/indexes"
-	"github.com/highwater-io/highwater/controllers/internal/stall"
+	"github.com/highwater-io/highwater/controllers/caches"
 	"github.com/highwater-io/highwater/controllers/report"
 	"github.com/highwater-io/highwater/controllers/specs"
 )
@@ -97,10 +96,10 @@ func (r *Reconciler) reconcileSecret(ctx context.Context, o *observed, u *hwv1al
 // writeFailed turns a write that the API server did not admit into a rejection, and schedules the retry. A lost race
 // remains an error.
 func (o *observed) writeFailed(err error, verb, name string) (rejection, error) {
-	if !stall.IsRejection(err) || apierrors.IsNotFound(err) {
+	if !report.IsRejection(err) || apierrors.IsNotFound(err) {
 		return rejection{}, fmt.Errorf("%s Secret %s: %w", verb, name, err)
 	}
-	o.retrying = stall.Patience(err) > 0
+	o.retrying = report.StallPatience(err) > 0
 	o.recheckAfter(afterRejection)
 	return rejection{hwv1alpha1.ReasonResourceRejected, fmt.Sprintf("cannot %s Secret %s: %v", verb, name, err), err}, nil
 }
@@ -108,7 +107,7 @@ func (o *observed) writeFailed(err error, verb, name string) (rejection, error) 
 // findSecrets returns the Secrets that the User controls, starting with the one that has the wanted name, and what keeps
 // it from having that name.
 func (r *Reconciler) findSecrets(ctx context.Context, o *observed, u *hwv1alpha1.User) (owned []corev1.Secret, obstacle rejection, err error) {
-	if owned, err = indexes.SecretsOf(ctx, r.client, u); err != nil {
+	if owned, err = caches.SecretsOf(ctx, r.client, u); err != nil {
 		return nil, obstacle, err
 	}
 	name := u.SecretName()

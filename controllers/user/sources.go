@@ -14,7 +14,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
-	"github.com/highwater-io/highwater/controllers/internal/childcache"
+	"github.com/highwater-io/highwater/controllers/caches"
 )
 
 const (
@@ -30,7 +30,7 @@ const (
 type passwordSources struct {
 	ctx    context.Context //nolint:containedctx // it ends the watches that reconciliations start
 	core   rest.Interface
-	budget *childcache.Budget
+	budget *caches.Budget
 	// changed is called for each Secret that appears, changes or disappears.
 	changed func(types.NamespacedName)
 
@@ -57,7 +57,7 @@ func (s *passwordSources) read(ctx context.Context, namespace, name string) (map
 		return nil, err
 	}
 	secret := object.(*corev1.Secret)
-	if childcache.IsSummary(secret) {
+	if caches.IsSummary(secret) {
 		secret = &corev1.Secret{}
 		if err := s.core.Get().Namespace(namespace).Resource("secrets").Name(name).Do(ctx).Into(secret); client.IgnoreNotFound(err) != nil {
 			return nil, fmt.Errorf("read Secret %s: %w", name, err)

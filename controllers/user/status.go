@@ -7,7 +7,6 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
-	"github.com/highwater-io/highwater/controllers/internal/stall"
 	"github.com/highwater-io/highwater/controllers/report"
 )
 
@@ -87,7 +86,7 @@ func status(u *hwv1alpha1.User, result outcome, now metav1.Time) hwv1alpha1.User
 		c.Set(hwv1alpha1.UserReady, metav1.ConditionTrue, hwv1alpha1.ReasonAccessGranted, "")
 	}
 	if result.rejected.reason != "" {
-		stall.Delay(c, result.rejected.response)
+		report.StallDelay(c, result.rejected.response)
 	}
 	c.SummarizeUser()
 	return hwv1alpha1.UserStatus{

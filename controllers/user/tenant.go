@@ -16,8 +16,7 @@ import (
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
 	"github.com/highwater-io/highwater/controllers/specs"
 	"github.com/highwater-io/highwater/controllers/tenancy"
-	"github.com/highwater-io/highwater/pkg/kafka/acl"
-	"github.com/highwater-io/highwater/pkg/kafka/login"
+	"github.com/highwater-io/highwater/pkg/kafka/access"
 	"github.com/highwater-io/highwater/pkg/metadata"
 )
 
@@ -129,7 +128,7 @@ func (s stored) keptBy(u *hwv1alpha1.User) bool {
 // countPrincipals counts the principals that the Users of a tenant hold.
 func countPrincipals(image *metadata.Image, namespace string) int {
 	principals := sets.New[string]()
-	for grant := range login.Grants(image) {
+	for grant := range access.LoginGrants(image) {
 		if h, ours := parseHolder(grant); ours && h.namespace == namespace {
 			principals.Insert(grant.Principal)
 		}
@@ -153,14 +152,14 @@ func addedDenials(have stored, u *hwv1alpha1.User) (added []rule, omitted error)
 	wanted := without(wantedRules(u).denies, have.denies)
 	for _, r := range wanted {
 		e := r.entry(u.Principal())
-		err := acl.CheckEnforceable(&e, have.hostRanges)
+		err := access.CheckEnforceable(&e, have.hostRanges)
 		if err == nil && len(have.denies)+len(added) >= hwv1alpha1.MaxTenantACLs {
 			err = fmt.Errorf("the principal has reached the limit of %d denials", hwv1alpha1.MaxTenantACLs)
 		}
 		if err == nil {
 			added = append(added, r)
 		} else if omitted == nil {
-			omitted = fmt.Errorf("%s: %w", acl.Summary(&e), err)
+			omitted = fmt.Errorf("%s: %w", access.ACLSummary(&e), err)
 		}
 	}
 	if omitted != nil {

@@ -20,12 +20,11 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/source"
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
+	"github.com/highwater-io/highwater/controllers/caches"
 	"github.com/highwater-io/highwater/controllers/cluster"
-	"github.com/highwater-io/highwater/controllers/indexes"
-	"github.com/highwater-io/highwater/controllers/internal/childcache"
 	"github.com/highwater-io/highwater/controllers/internal/fairqueue"
 	"github.com/highwater-io/highwater/controllers/specs"
-	"github.com/highwater-io/highwater/pkg/kafka/login"
+	"github.com/highwater-io/highwater/pkg/kafka/access"
 )
 
 // workersPerReplicaSet is how many principals of one ReplicaSet are reconciled concurrently.
@@ -35,14 +34,14 @@ type queue = workqueue.TypedRateLimitingInterface[Request]
 
 // SetUp registers the reconciler with the manager, which may be running already. ctx ends with the manager.
 func (r *Reconciler) SetUp(ctx context.Context, mgr ctrl.Manager, changes <-chan event.TypedGenericEvent[cluster.Change]) error {
-	if err := indexes.AddUsers(ctx, mgr.GetFieldIndexer()); err != nil {
+	if err := caches.AddUserIndexes(ctx, mgr.GetFieldIndexer()); err != nil {
 		return err
 	}
 	core, err := corev1client.NewForConfigAndClient(mgr.GetConfig(), mgr.GetHTTPClient())
 	if err != nil {
 		return fmt.Errorf("create a client: %w", err)
 	}
-	r.sources = &passwordSources{ctx: ctx, core: core.RESTClient(), budget: childcache.NewBudget(sourceBytes), watches: map[string]sourceWatch{}}
+	r.sources = &passwordSources{ctx: ctx, core: core.RESTClient(), budget: caches.NewBudget(sourceBytes), watches: map[string]sourceWatch{}}
 	logger := mgr.GetLogger().WithValues("controller", "user")
 	err = builder.TypedControllerManagedBy[Request](mgr).
 		Named("user").
@@ -60,7 +59,7 @@ func (r *Reconciler) SetUp(ctx context.Context, mgr ctrl.Manager, changes <-chan
 		WatchesRawSource(source.TypedChannel(changes, handler.TypedEnqueueRequestsFromMapFunc(r.requests))).
 		WatchesRawSource(source.TypedFunc[Request](func(_ context.Context, q queue) error {
 			r.sources.changed = func(secret types.NamespacedName) {
-				users, err := indexes.UsersOfPasswordSource(ctx, r.client, secret)
+				users, err := caches.UsersOfPasswordSource(ctx, r.client, secret)
 				for _, request := range requestsFor(ctx, users, err) {
 					q.Add(request)
 				}
@@ -97,9 +96,9 @@ func replicaSetChanged(e event.UpdateEvent) bool {
 // forget drops what the reconciler keeps for a deleted User.
 func (r *Reconciler) forget(ctx context.Context, u client.Object) {
 	r.statuses.Forget(u.GetUID())
-	anySource := types.NamespacedName{Namespace: u.GetNamespace(), Name: indexes.AnyPasswordSource}
+	anySource := types.NamespacedName{Namespace: u.GetNamespace(), Name: caches.AnyPasswordSource}
 	r.sources.release(u.GetNamespace(), func() bool {
-		users, err := indexes.UsersOfPasswordSource(ctx, r.client, anySource, client.Limit(1))
+		users, err := caches.UsersOfPasswordSource(ctx, r.client, anySource, client.Limit(1))
 		return err == nil && len(users) == 0
 	})
 }
@@ -114,12 +113,12 @@ func (r *Reconciler) requests(ctx context.Context, change cluster.Change) (reque
 	}
 	if connection, found := r.clusters.Get(change.ReplicaSet); found {
 		if image := connection.State().Image; image != nil {
-			for grant := range login.Grants(image) {
+			for grant := range access.LoginGrants(image) {
 				requests = append(requests, Request{change.ReplicaSet, grant.Principal})
 			}
 		}
 	}
-	users, err := indexes.UsersOf(ctx, r.client, change.ReplicaSet)
+	users, err := caches.UsersOf(ctx, r.client, change.ReplicaSet)
 	return append(requests, requestsFor(ctx, users, err)...)
 }
 
@@ -137,7 +136,7 @@ func (r *Reconciler) dependents(ctx context.Context, object client.Object) []Req
 	if name := object.GetName(); name != specs.ClientsCASecretName(set) && name != specs.CAConfigMapName(set) {
 		return nil
 	}
-	users, err := indexes.UsersOf(ctx, r.client, client.ObjectKeyFromObject(set))
+	users, err := caches.UsersOf(ctx, r.client, client.ObjectKeyFromObject(set))
 	return requestsFor(ctx, users, err)
 }
 

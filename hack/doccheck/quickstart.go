@@ -12,7 +12,7 @@ import (
 	"syscall"
 	"time"
 
-	"github.com/highwater-io/highwater/internal/testkit/testscale"
+	"github.com/highwater-io/highwater/internal/testkit/wait"
 )
 
 // userShell prepares a script as the second terminal of the quick start does, and keeps its files out of the checkout.
@@ -63,7 +63,7 @@ func (s session) startCluster(ctx context.Context, script string) (stop func(), 
 	case err := <-exited:
 		cancel()
 		return nil, errors.Join(errors.New("exited before the cluster was up"), err)
-	case <-time.After(testscale.Duration(30 * time.Minute)): // the first start may build the API server
+	case <-time.After(wait.Scaled(30 * time.Minute)): // the first start may build the API server
 		cancel()
 		return nil, errors.Join(errors.New("timed out waiting for the cluster"), <-exited)
 	}
@@ -88,7 +88,7 @@ func (w *bannerWriter) Write(p []byte) (int, error) {
 }
 
 func (s session) run(ctx context.Context, script, stdin string) (string, error) {
-	ctx, cancel := context.WithTimeout(ctx, testscale.Duration(5*time.Minute))
+	ctx, cancel := context.WithTimeout(ctx, wait.Scaled(5*time.Minute))
 	defer cancel()
 	cmd := s.shell(ctx, script)
 	cmd.Stdin = strings.NewReader(stdin)

@@ -12,7 +12,7 @@ import (
 
 	"github.com/highwater-io/highwater/controllers/certificates"
 	"github.com/highwater-io/highwater/controllers/partition"
-	"github.com/highwater-io/highwater/controllers/statusmetric"
+	"github.com/highwater-io/highwater/controllers/report"
 	"github.com/highwater-io/highwater/internal/node"
 )
 
@@ -23,7 +23,7 @@ func writeMetrics(out *markdown) error {
 		return err
 	}
 	out.block("## Operator")
-	return writeMetricTable(out, append(append(certificates.Metrics(), partition.FlappingMetric), statusmetric.Metrics()...)...)
+	return writeMetricTable(out, append(append(certificates.Metrics(), partition.FlappingMetric), report.StatusMetrics()...)...)
 }
 
 // descFields parses the string form of a prometheus.Desc, which has no accessors.

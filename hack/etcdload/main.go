@@ -15,11 +15,11 @@ import (
 
 	clientv3 "go.etcd.io/etcd/client/v3"
 
-	"github.com/highwater-io/highwater/internal/testkit/benchload"
+	"github.com/highwater-io/highwater/internal/testkit/benchmark"
 )
 
 func main() {
-	var s benchload.Settings
+	var s benchmark.Load
 	endpoint := flag.String("endpoint", "", "client URL of the member that leads")
 	valueBytes := flag.Int("value-bytes", 256, "size of the values")
 	flag.IntVar(&s.Clients, "clients", 1, "how many clients, with a connection each")
@@ -35,7 +35,7 @@ func main() {
 	}
 }
 
-func run(ctx context.Context, endpoint string, valueBytes int, s benchload.Settings) (err error) {
+func run(ctx context.Context, endpoint string, valueBytes int, s benchmark.Load) (err error) {
 	clients := make([]*clientv3.Client, s.Clients)
 	for i := range clients {
 		c, err := clientv3.New(clientv3.Config{Endpoints: []string{endpoint}, DialTimeout: 5 * time.Second})
@@ -54,7 +54,7 @@ func run(ctx context.Context, endpoint string, valueBytes int, s benchload.Setti
 	if _, err := random.Read(value); err != nil {
 		return err
 	}
-	result, err := benchload.Run(ctx, s, func(ctx context.Context, client, n int) error {
+	result, err := benchmark.RunLoad(ctx, s, func(ctx context.Context, client, n int) error {
 		_, err := clients[client].Put(ctx, fmt.Sprintf("highwater/%d", client), string(value))
 		return err
 	})

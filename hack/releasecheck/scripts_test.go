@@ -44,7 +44,7 @@ func (f fake) expectExit(script string, code int, output string) {
 }
 
 func TestGeneratedCleanSeesUntrackedAndStagedFiles(t *testing.T) {
-	const check = "make -o generate -o manifests -o docs -o chart-files generated-clean"
+	const check = "make -o generate -o manifests -o docs generated-clean"
 	f := newScripts(t)
 	f.expectExit(check, 0, "")
 	f.write("config/new.yaml", "")

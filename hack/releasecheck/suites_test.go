@@ -13,7 +13,7 @@ import (
 var exempt = map[string][]string{
 	"checks nothing": {
 		"help", "help-all", "build", "dist", "image-push", "deploy", "deploy-kind", "apiserver",
-		"generate", "manifests", "docs", "docs-picture", "chart-files", "release-check", "release-status",
+		"generate", "manifests", "docs", "release-check", "release-status",
 	},
 	"part of test":         {"test-unit", "envtest"},
 	"part of e2e-versions": {"crd-check"},

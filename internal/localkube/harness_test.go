@@ -27,7 +27,6 @@ import (
 	ctrllog "sigs.k8s.io/controller-runtime/pkg/log"
 
 	"github.com/highwater-io/highwater/internal/localkube/kubelet"
-	"github.com/highwater-io/highwater/internal/testkit/testscale"
 	"github.com/highwater-io/highwater/internal/testkit/wait"
 )
 
@@ -211,7 +210,7 @@ func (e *env) ask(pod, path string, form ...string) (string, error) {
 	for i := 0; i < len(form); i += 2 {
 		values.Set(form[i], form[i+1])
 	}
-	client := http.Client{Timeout: testscale.Duration(10 * time.Second), Transport: &http.Transport{DisableKeepAlives: true}}
+	client := http.Client{Timeout: wait.Scaled(10 * time.Second), Transport: &http.Transport{DisableKeepAlives: true}}
 	resp, err := client.PostForm("http://"+addr+path, values)
 	if err != nil {
 		return "", err

@@ -9,34 +9,34 @@ import (
 	"slices"
 	"time"
 
-	"github.com/highwater-io/highwater/internal/node/authn"
+	"github.com/highwater-io/highwater/internal/node/auth"
 	"github.com/highwater-io/highwater/internal/node/loop"
 	"github.com/highwater-io/highwater/internal/node/restore"
 	"github.com/highwater-io/highwater/internal/wire"
 	"github.com/highwater-io/highwater/pkg/identity"
-	"github.com/highwater-io/highwater/pkg/kafka/login"
-	"github.com/highwater-io/highwater/pkg/nodeapi/nodefact"
+	"github.com/highwater-io/highwater/pkg/kafka/access"
+	"github.com/highwater-io/highwater/pkg/nodeapi"
 )
 
 // serviceAccountKeysInterval is how often a broker reads Security.ServiceAccountKeysFile.
 const serviceAccountKeysInterval = time.Second
 
-// rosterInterval is how often a broker reads login.RosterFile. It delays the clients of a User that is new in the file.
+// rosterInterval is how often a broker reads access.RosterFile. It delays the clients of a User that is new in the file.
 const rosterInterval = 250 * time.Millisecond
 
 // openAuthenticator returns nil if no client listener authenticates.
-func (n *Node) openAuthenticator() (*authn.Authenticator, error) {
+func (n *Node) openAuthenticator() (*auth.Authenticator, error) {
 	if !slices.ContainsFunc(n.cfg.clientListeners(), ClientListener.authenticates) {
 		return nil, nil
 	}
-	options := authn.Options{Now: time.Now, Revalidate: func() { loop.Wake(n.revalidate) }}
+	options := auth.AuthenticatorOptions{Now: time.Now, Revalidate: func() { loop.Wake(n.revalidate) }}
 	if slices.ContainsFunc(n.cfg.clientListeners(), ClientListener.acceptsTokens) {
 		var err error
 		if options.Scope, err = identity.ParseScope(n.cfg.Security.ReplicaSet); err != nil {
 			return nil, err
 		}
 	}
-	authenticator := authn.New(options)
+	authenticator := auth.NewAuthenticator(options)
 	if n.cfg.SharedFile != "" {
 		if err := authenticator.LoadRoster(n.rosterFile()); err != nil {
 			return nil, err
@@ -47,7 +47,7 @@ func (n *Node) openAuthenticator() (*authn.Authenticator, error) {
 }
 
 func (n *Node) rosterFile() string {
-	return filepath.Join(filepath.Dir(n.cfg.SharedFile), login.RosterFile)
+	return filepath.Join(filepath.Dir(n.cfg.SharedFile), access.RosterFile)
 }
 
 // followRoster reloads the list of Users until ctx ends.
@@ -117,7 +117,7 @@ func (n *Node) requireAuthentication(cfg *wire.ServerConfig, l ClientListener) (
 		return err
 	}
 	if l.OIDCFile != "" {
-		provider := authenticator.Provider(authn.ProviderOptions{Listener: l.Name, ConfigFile: l.OIDCFile, KeysFile: l.OIDCKeysFile, Logger: n.logger})
+		provider := authenticator.Provider(auth.ProviderOptions{Listener: l.Name, ConfigFile: l.OIDCFile, KeysFile: l.OIDCKeysFile, Logger: n.logger})
 		n.providers = append(n.providers, provider)
 		cfg.SASL = provider.AddTo(cfg.SASL)
 	}
@@ -129,7 +129,7 @@ func (n *Node) requireAuthentication(cfg *wire.ServerConfig, l ClientListener) (
 
 // followProviders keeps the keys of the OIDC providers current until ctx ends. Call it once all listeners are bound.
 func (n *Node) followProviders(ctx context.Context) {
-	n.facts.SetOIDC(func() (problems []nodefact.OIDCProblem) {
+	n.facts.SetOIDC(func() (problems []nodeapi.OIDCProblem) {
 		for _, provider := range n.providers {
 			if problem, failing := provider.Report(); failing {
 				problems = append(problems, problem)
@@ -138,7 +138,7 @@ func (n *Node) followProviders(ctx context.Context) {
 		return problems
 	})
 	notify := func() {
-		n.facts.Add(nodefact.Fact{Kind: nodefact.OIDCChanged, Time: n.clock.Wall().UTC(), Replica: n.cfg.NodeID})
+		n.facts.Add(nodeapi.Fact{Kind: nodeapi.OIDCChanged, Time: n.clock.Wall().UTC(), Replica: n.cfg.NodeID})
 	}
 	for _, provider := range n.providers {
 		notify()
@@ -151,7 +151,7 @@ func (n *Node) followProviders(ctx context.Context) {
 				notify()
 			}
 		}
-		n.running.Go(func() { loop.Every(ctx, authn.ProviderPollInterval, poll) })
+		n.running.Go(func() { loop.Every(ctx, auth.ProviderPollInterval, poll) })
 	}
 }
 

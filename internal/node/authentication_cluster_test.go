@@ -25,12 +25,12 @@ import (
 	"github.com/twmb/franz-go/pkg/sasl/scram"
 
 	"github.com/highwater-io/highwater/internal/testkit/testaddr"
-	"github.com/highwater-io/highwater/internal/testkit/testscale"
 	"github.com/highwater-io/highwater/internal/testkit/tokentest"
+	"github.com/highwater-io/highwater/internal/testkit/wait"
 	"github.com/highwater-io/highwater/internal/wire"
 	"github.com/highwater-io/highwater/internal/wire/mtls"
 	"github.com/highwater-io/highwater/internal/wire/mtls/mtlstest"
-	"github.com/highwater-io/highwater/pkg/kafka/login"
+	"github.com/highwater-io/highwater/pkg/kafka/access"
 )
 
 // authenticatingNode is a combined node with the listeners EXTERNAL (open), SASL and CERTIFICATE.
@@ -82,7 +82,7 @@ func (n *authenticatingNode) setPassword(mechanism kadm.ScramMechanism, user, pa
 	})
 }
 
-func (n *authenticatingNode) setGrant(grant login.Grant, exists bool) {
+func (n *authenticatingNode) setGrant(grant access.LoginGrant, exists bool) {
 	acl := grant.ACL()
 	var req kmsg.Request = &kmsg.CreateACLsRequest{Creations: []kmsg.CreateACLsRequestCreation{{
 		ResourceType: kmsg.ACLResourceType(acl.ResourceType), ResourceName: acl.ResourceName, ResourcePatternType: kmsg.ACLResourcePatternType(acl.PatternType),
@@ -129,7 +129,7 @@ func (n *authenticatingNode) login(options []kgo.Opt) error {
 		n.t.Fatal(err)
 	}
 	defer client.Close()
-	ctx, cancel := context.WithTimeout(n.t.Context(), testscale.Duration(30*time.Second))
+	ctx, cancel := context.WithTimeout(n.t.Context(), wait.Scaled(30*time.Second))
 	defer cancel()
 	return client.Ping(ctx)
 }
@@ -177,7 +177,7 @@ func TestClientsAuthenticateAndLoseTheirConnectionsWithTheirCredentials(t *testi
 		return func(valid bool) { n.setPassword(mechanism, user, fmt.Sprint("is ", valid)) }
 	}
 	grant := func(principal string) func(bool) {
-		return func(valid bool) { n.setGrant(login.Grant{Principal: principal, Credential: "id-1"}, valid) }
+		return func(valid bool) { n.setGrant(access.LoginGrant{Principal: principal, Credential: "id-1"}, valid) }
 	}
 	bystander := n.withCertificate(n.clients.Issue(mtlstest.Request{Subject: pkix.Name{CommonName: "needs no grant"}}))
 

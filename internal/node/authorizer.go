@@ -3,7 +3,7 @@ package node
 import (
 	"fmt"
 
-	"github.com/highwater-io/highwater/internal/node/authz"
+	"github.com/highwater-io/highwater/internal/node/auth"
 )
 
 // openAuthorizer replaces the authorizer that allows everything, if authorization is on. The quorum is open.
@@ -16,7 +16,7 @@ func (n *Node) openAuthorizer() error {
 	default:
 		return fmt.Errorf("--authorization=%q is unknown; use off, audit or enforce", mode)
 	}
-	authorizer := authz.New(authz.Options{
+	authorizer := auth.NewAuthorizer(auth.AuthorizerOptions{
 		Audit: mode == AuthorizationAudit, SuperUsers: n.cfg.Security.SuperUsers,
 		Committed: n.quorum.CommittedImage, Decided: n.quorum.DecidedImage, Logger: n.logger, Now: n.clock.Now,
 	})

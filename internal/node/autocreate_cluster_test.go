@@ -11,8 +11,8 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"github.com/highwater-io/highwater/internal/testkit/testscale"
-	"github.com/highwater-io/highwater/pkg/kafka/clientquota"
+	"github.com/highwater-io/highwater/internal/testkit/wait"
+	"github.com/highwater-io/highwater/pkg/kafka/access"
 )
 
 func TestProducerCreatesATopicWithTheDefaults(t *testing.T) {
@@ -26,7 +26,7 @@ func TestProducerCreatesATopicWithTheDefaults(t *testing.T) {
 	c.produce(client, "fresh", 0, 2)
 	c.consume("fresh", 2)
 	c.eventually("the topic has 3 partitions", func() error {
-		ctx, cancel := context.WithTimeout(t.Context(), testscale.Duration(10*time.Second))
+		ctx, cancel := context.WithTimeout(t.Context(), wait.Scaled(10*time.Second))
 		defer cancel()
 		topics, err := kadm.NewClient(client).ListTopics(ctx, "fresh")
 		if n := len(topics["fresh"].Partitions); err == nil && n != 3 {
@@ -45,8 +45,8 @@ func TestAutomaticCreationCountsAgainstTheMutationQuota(t *testing.T) {
 	c.waitReady(1000, 0)
 	client := c.client()
 	if _, err := kadm.NewClient(client).AlterClientQuotas(t.Context(), []kadm.AlterClientQuotaEntry{{
-		Entity: kadm.ClientQuotaEntity{{Type: clientquota.User}},
-		Ops:    []kadm.AlterClientQuotaOp{{Key: clientquota.ControllerMutationRate, Value: 0.001}},
+		Entity: kadm.ClientQuotaEntity{{Type: access.UserEntity}},
+		Ops:    []kadm.AlterClientQuotaOp{{Key: access.ControllerMutationRate, Value: 0.001}},
 	}}); err != nil {
 		t.Fatal(err)
 	}

@@ -11,7 +11,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kgo"
 
-	"github.com/highwater-io/highwater/internal/testkit/testscale"
+	"github.com/highwater-io/highwater/internal/testkit/wait"
 	"github.com/highwater-io/highwater/pkg/ident"
 )
 
@@ -42,7 +42,7 @@ func (c *powerCluster) moveTo(bootID string, ids ...ident.NodeID) {
 // is not synced, and returns the log end and the committed offset.
 func (c *powerCluster) survivors(topic string) (end, committed int64) {
 	c.t.Helper()
-	ctx, cancel := context.WithTimeout(c.t.Context(), testscale.Duration(time.Minute))
+	ctx, cancel := context.WithTimeout(c.t.Context(), wait.Scaled(time.Minute))
 	defer cancel()
 	client := c.client(kgo.DefaultProduceTopic(topic), kgo.ProducerLinger(0))
 	admin := kadm.NewClient(client)

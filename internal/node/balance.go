@@ -4,12 +4,12 @@ import (
 	"errors"
 	"time"
 
-	"github.com/highwater-io/highwater/pkg/nodeapi/nodefile"
+	"github.com/highwater-io/highwater/pkg/nodeapi"
 )
 
 // LeaderBalance controls when leadership returns to the preferred replicas. A round moves at most 1,000 leaders; if
 // more remain, the next round follows after 500 ms.
-type LeaderBalance nodefile.LeaderBalance[Duration]
+type LeaderBalance nodeapi.LeaderBalanceSettings[Duration]
 
 func (b LeaderBalance) validate() error {
 	if b.Interval != 0 && time.Duration(b.Interval) < time.Second {

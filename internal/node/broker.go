@@ -7,7 +7,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"github.com/highwater-io/highwater/internal/node/authn"
+	"github.com/highwater-io/highwater/internal/node/auth"
 	"github.com/highwater-io/highwater/internal/node/coordinator"
 	"github.com/highwater-io/highwater/internal/node/ctrlclient"
 	"github.com/highwater-io/highwater/internal/node/kafkaapi"
@@ -37,7 +37,7 @@ type broker struct {
 	mirrors      *mirrors.Service
 	tiering      *tiering.Service // nil without a bucket
 	// authenticator is nil unless a client listener authenticates.
-	authenticator *authn.Authenticator
+	authenticator *auth.Authenticator
 }
 
 // openBroker creates the components of the data role and connects them to the quorum, the watchdog and the metrics.

@@ -17,7 +17,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"github.com/highwater-io/highwater/internal/testkit/testscale"
+	"github.com/highwater-io/highwater/internal/testkit/wait"
 	"github.com/highwater-io/highwater/pkg/batch"
 	"github.com/highwater-io/highwater/pkg/ident"
 )
@@ -42,7 +42,7 @@ func TestBuffersAreNobodyElsesWhileTheyAreUsed(t *testing.T) {
 	var before, after sync.WaitGroup
 	const producers, half = 4, 150
 	produce := func(client *kgo.Client, producer, from, to int) {
-		ctx, cancel := context.WithTimeout(context.Background(), testscale.Duration(60*time.Second))
+		ctx, cancel := context.WithTimeout(context.Background(), wait.Scaled(60*time.Second))
 		defer cancel()
 		for i := from; i < to; i++ {
 			record := &kgo.Record{Topic: "bytes", Key: fmt.Appendf(nil, "%d-%d", producer, i), Value: numberedValue(producer, i)}
@@ -75,7 +75,7 @@ func TestBuffersAreNobodyElsesWhileTheyAreUsed(t *testing.T) {
 	slow.verify()
 
 	// Everything is there once, as it was sent.
-	ctx, cancel := context.WithTimeout(context.Background(), testscale.Duration(60*time.Second))
+	ctx, cancel := context.WithTimeout(context.Background(), wait.Scaled(60*time.Second))
 	defer cancel()
 	consumer := c.client(kgo.ConsumePartitions(map[string]map[int32]kgo.Offset{"bytes": {0: kgo.NewOffset().AtStart()}}))
 	for seen := map[string]bool{}; len(seen) < producers*2*half; {
@@ -128,7 +128,7 @@ func (c *testCluster) openSlowFetch(topic string) *slowFetch {
 		c.t.Fatal(err)
 	}
 	c.t.Cleanup(func() { conn.Close() })
-	_ = conn.SetDeadline(time.Now().Add(testscale.Duration(60 * time.Second)))
+	_ = conn.SetDeadline(time.Now().Add(wait.Scaled(60 * time.Second)))
 	req := kmsg.NewPtrFetchRequest()
 	req.Version, req.ReplicaID, req.MinBytes, req.MaxBytes = 11, -1, 1, 64<<20
 	asked, part := kmsg.NewFetchRequestTopic(), kmsg.NewFetchRequestTopicPartition()

@@ -11,7 +11,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"github.com/highwater-io/highwater/internal/testkit/testscale"
+	"github.com/highwater-io/highwater/internal/testkit/wait"
 	"github.com/highwater-io/highwater/pkg/ident"
 )
 
@@ -27,7 +27,7 @@ func TestLateFollowerOfACompactedTopicHasTheSameEndState(t *testing.T) {
 	}
 	c.startAll()
 	c.waitReady(0, 1, 2)
-	ctx, cancel := context.WithTimeout(context.Background(), testscale.Duration(90*time.Second))
+	ctx, cancel := context.WithTimeout(context.Background(), wait.Scaled(90*time.Second))
 	defer cancel()
 	admin := kadm.NewClient(c.client())
 	create := kmsg.NewPtrCreateTopicsRequest()

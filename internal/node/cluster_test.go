@@ -22,7 +22,6 @@ import (
 	"github.com/highwater-io/highwater/internal/node/nodetest"
 	"github.com/highwater-io/highwater/internal/storage/vfs"
 	"github.com/highwater-io/highwater/internal/testkit/testaddr"
-	"github.com/highwater-io/highwater/internal/testkit/testscale"
 	"github.com/highwater-io/highwater/internal/testkit/wait"
 	"github.com/highwater-io/highwater/internal/wire"
 	"github.com/highwater-io/highwater/pkg/ident"
@@ -123,7 +122,7 @@ func (c *testCluster) holdData(config *Config) {
 	config.Data = true
 	if config.Voter {
 		// When all combined nodes stop, the last has no quorum and waits for the whole timeout.
-		config.Timing.ShutdownTimeout = testscale.Duration(3 * time.Second)
+		config.Timing.ShutdownTimeout = wait.Scaled(3 * time.Second)
 	}
 	config.InternalListener, config.ExternalListener = testaddr.Free(c.t), testaddr.Free(c.t)
 	config.AdvertisedInternal, config.AdvertisedExternal = config.InternalListener, config.ExternalListener
@@ -188,7 +187,7 @@ func (c *testCluster) stop(id ident.NodeID) error {
 	select {
 	case <-n.done:
 		return n.err
-	case <-time.After(testscale.Duration(60 * time.Second)):
+	case <-time.After(wait.Scaled(60 * time.Second)):
 		c.t.Errorf("node %d does not stop", id)
 		return errors.New("still running")
 	}
@@ -262,7 +261,7 @@ func (c *testCluster) client(opts ...kgo.Opt) *kgo.Client {
 
 func (c *testCluster) createTopic(name string, partitions int32, replicas int16, configs map[string]*string) {
 	c.t.Helper()
-	ctx, cancel := context.WithTimeout(context.Background(), testscale.Duration(30*time.Second))
+	ctx, cancel := context.WithTimeout(context.Background(), wait.Scaled(30*time.Second))
 	defer cancel()
 	// A request that times out or meets an election is retried, and then finds the topic that it created.
 	resp, err := kadm.NewClient(c.client()).CreateTopic(ctx, partitions, replicas, configs, name)
@@ -273,7 +272,7 @@ func (c *testCluster) createTopic(name string, partitions int32, replicas int16,
 
 func (c *testCluster) produce(client *kgo.Client, topic string, from, to int) {
 	c.t.Helper()
-	ctx, cancel := context.WithTimeout(context.Background(), testscale.Duration(60*time.Second))
+	ctx, cancel := context.WithTimeout(context.Background(), wait.Scaled(60*time.Second))
 	defer cancel()
 	for i := from; i < to; i++ {
 		record := &kgo.Record{Topic: topic, Value: fmt.Appendf(nil, "record-%d", i)}
@@ -286,7 +285,7 @@ func (c *testCluster) produce(client *kgo.Client, topic string, from, to int) {
 // consume reads the first n records of partition 0 and checks that they are there once and in order.
 func (c *testCluster) consume(topic string, n int) {
 	c.t.Helper()
-	ctx, cancel := context.WithTimeout(context.Background(), testscale.Duration(60*time.Second))
+	ctx, cancel := context.WithTimeout(context.Background(), wait.Scaled(60*time.Second))
 	defer cancel()
 	client := c.client(kgo.ConsumePartitions(map[string]map[int32]kgo.Offset{topic: {0: kgo.NewOffset().AtStart()}}))
 	for seen := 0; seen < n; {
@@ -344,7 +343,7 @@ func (c *testCluster) inSync(topic string, n int) (now kadm.PartitionDetail) {
 // partition returns partition 0 of a topic as any broker reports it. It waits if that broker does not know the topic
 // yet, because CreateTopics returns before every broker has applied it.
 func (c *testCluster) partition(topic string) (kadm.PartitionDetail, error) {
-	ctx, cancel := context.WithTimeout(context.Background(), testscale.Duration(5*time.Second))
+	ctx, cancel := context.WithTimeout(context.Background(), wait.Scaled(5*time.Second))
 	defer cancel()
 	for {
 		if detail, err := c.describe(ctx, topic); !errors.Is(err, kerr.UnknownTopicOrPartition) {
@@ -466,7 +465,7 @@ func (c *testCluster) quorumLeader(id ident.NodeID) ident.NodeID {
 // describeQuorum asks a voter; only the leader names the others.
 func (c *testCluster) describeQuorum(id ident.NodeID) *kmsg.DescribeQuorumResponse {
 	c.t.Helper()
-	ctx, cancel := context.WithTimeout(context.Background(), testscale.Duration(10*time.Second))
+	ctx, cancel := context.WithTimeout(context.Background(), wait.Scaled(10*time.Second))
 	defer cancel()
 	conn, err := (&wire.Dialer{}).Dial(ctx, c.nodes[id].config.AdvertisedController)
 	if err != nil {

@@ -13,7 +13,6 @@ import (
 	"github.com/highwater-io/highwater/internal/node/config"
 	"github.com/highwater-io/highwater/pkg/ident"
 	"github.com/highwater-io/highwater/pkg/nodeapi"
-	"github.com/highwater-io/highwater/pkg/nodeapi/nodefile"
 )
 
 // Config is the configuration of one node: its flags and the file shared by all nodes.
@@ -103,22 +102,22 @@ type SharedConfig struct {
 }
 
 // Transactions holds the settings of the transaction coordinator. Each must fit a 32-bit number of milliseconds, as in Kafka.
-type Transactions nodefile.Transactions[Duration]
+type Transactions nodeapi.TransactionSettings[Duration]
 
 // Reassignment throttles the replication caused by reassignments.
-type Reassignment nodefile.Reassignment
+type Reassignment nodeapi.ReassignmentSettings
 
 // Snapshots are the limits of metadata snapshots and of the log behind them.
-type Snapshots nodefile.Snapshots[Duration]
+type Snapshots nodeapi.SnapshotSettings[Duration]
 
 // VoterConfig is a voter.
-type VoterConfig nodefile.Voter
+type VoterConfig nodeapi.VoterSetting
 
 // Address is host:port of the voter's CONTROLLER listener.
 func (v VoterConfig) Address() string { return net.JoinHostPort(v.Host, strconv.Itoa(v.Port)) }
 
 // Defaults are the cluster-wide defaults of topic and replication settings.
-type Defaults nodefile.Defaults[Duration, FlushPolicy, SlowLeaderDetection]
+type Defaults nodeapi.DefaultSettings[Duration, FlushPolicy, SlowLeaderDetection]
 
 // SlowLeaderDetection controls whether a broker that appends much more slowly than its followers gives up its
 // leaderships.
@@ -206,7 +205,7 @@ func LoadSharedConfig(path string) (SharedConfig, error) {
 		shared.Defaults.ReplicaLagTimeMax = Duration(30 * time.Second)
 	}
 	if shared.Defaults.MinInSyncReplicas == 0 {
-		shared.Defaults.MinInSyncReplicas = nodefile.DefaultMinInSyncReplicas
+		shared.Defaults.MinInSyncReplicas = nodeapi.DefaultMinInSyncReplicas
 	}
 	if shared.Defaults.Flush == "" {
 		shared.Defaults.Flush = FlushAuto

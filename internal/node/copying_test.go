@@ -6,7 +6,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kgo"
 
-	"github.com/highwater-io/highwater/pkg/nodeapi/nodefact"
+	"github.com/highwater-io/highwater/pkg/nodeapi"
 )
 
 // The leader tells how far a replica is that a reassignment adds, while that copies at the limit; nothing afterwards.
@@ -29,10 +29,10 @@ func TestLeaderTellsHowMuchAnAddedReplicaHas(t *testing.T) {
 	if err := c.reassign(client, "orders", 0, 1); err != nil {
 		t.Fatal(err)
 	}
-	told := func() (last *nodefact.Fact, err error) {
+	told := func() (last *nodeapi.Fact, err error) {
 		page, _, err := c.told(0)
 		for i := range page.Facts {
-			if f := &page.Facts[i]; f.Kind == nodefact.ReplicaCopying && f.Topic == "orders" && f.Replica == 1 {
+			if f := &page.Facts[i]; f.Kind == nodeapi.ReplicaCopying && f.Topic == "orders" && f.Replica == 1 {
 				if last != nil {
 					t.Errorf("two facts are kept: %+v and %+v", last, f)
 				}

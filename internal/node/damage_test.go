@@ -13,7 +13,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kgo"
 
-	"github.com/highwater-io/highwater/internal/testkit/testscale"
+	"github.com/highwater-io/highwater/internal/testkit/wait"
 	"github.com/highwater-io/highwater/pkg/ident"
 )
 
@@ -43,7 +43,7 @@ func (c *testCluster) content(id ident.NodeID, topic string) []byte {
 
 func (c *testCluster) produceValue(client *kgo.Client, topic, value string) {
 	c.t.Helper()
-	ctx, cancel := context.WithTimeout(context.Background(), testscale.Duration(60*time.Second))
+	ctx, cancel := context.WithTimeout(context.Background(), wait.Scaled(60*time.Second))
 	defer cancel()
 	if err := client.ProduceSync(ctx, &kgo.Record{Topic: topic, Value: []byte(value)}).FirstErr(); err != nil {
 		c.t.Fatal(err)
@@ -53,7 +53,7 @@ func (c *testCluster) produceValue(client *kgo.Client, topic, value string) {
 // consumePadded reads n records and checks that they are there once and in order.
 func (c *testCluster) consumePadded(topic string, n int) {
 	c.t.Helper()
-	ctx, cancel := context.WithTimeout(context.Background(), testscale.Duration(60*time.Second))
+	ctx, cancel := context.WithTimeout(context.Background(), wait.Scaled(60*time.Second))
 	defer cancel()
 	client := c.client(kgo.ConsumePartitions(map[string]map[int32]kgo.Offset{topic: {0: kgo.NewOffset().AtStart()}}))
 	for seen := 0; seen < n; {

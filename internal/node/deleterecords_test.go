@@ -10,7 +10,7 @@ import (
 
 	"github.com/highwater-io/highwater/internal/storage/log"
 	"github.com/highwater-io/highwater/internal/storage/vfs"
-	"github.com/highwater-io/highwater/internal/testkit/testscale"
+	"github.com/highwater-io/highwater/internal/testkit/wait"
 	"github.com/highwater-io/highwater/pkg/ident"
 )
 
@@ -21,7 +21,7 @@ func TestClientsDeleteRecords(t *testing.T) {
 	c.createTopic("orders", 1, 3, nil)
 	client := c.client()
 	c.produce(client, "orders", 0, 10)
-	ctx, cancel := context.WithTimeout(t.Context(), testscale.Duration(30*time.Second))
+	ctx, cancel := context.WithTimeout(t.Context(), wait.Scaled(30*time.Second))
 	defer cancel()
 	admin := kadm.NewClient(client)
 	var offsets kadm.Offsets

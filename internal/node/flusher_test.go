@@ -14,7 +14,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"github.com/highwater-io/highwater/internal/storage/vfs"
-	"github.com/highwater-io/highwater/internal/testkit/testscale"
+	"github.com/highwater-io/highwater/internal/testkit/wait"
 	"github.com/highwater-io/highwater/pkg/ident"
 	"github.com/highwater-io/highwater/pkg/topicconfig"
 )
@@ -139,7 +139,7 @@ func (c *powerCluster) produceOn(topic string) (*ackedLog, func()) {
 // holds checks that every acknowledged record is where it was acknowledged.
 func (c *powerCluster) holds(topic string, acked *ackedLog) {
 	c.t.Helper()
-	ctx, cancel := context.WithTimeout(context.Background(), testscale.Duration(60*time.Second))
+	ctx, cancel := context.WithTimeout(context.Background(), wait.Scaled(60*time.Second))
 	defer cancel()
 	client := c.client(kgo.ConsumePartitions(map[string]map[int32]kgo.Offset{topic: {0: kgo.NewOffset().AtStart()}}))
 	last := int64(-1)
@@ -206,7 +206,7 @@ func TestFlushPolicyIsSwitchedWhileTheTopicIsUsed(t *testing.T) {
 	all := []ident.NodeID{0, 1, 2}
 	alter := func(op kadm.IncrementalOp, value string) {
 		t.Helper()
-		ctx, cancel := context.WithTimeout(context.Background(), testscale.Duration(30*time.Second))
+		ctx, cancel := context.WithTimeout(context.Background(), wait.Scaled(30*time.Second))
 		defer cancel()
 		resp, err := kadm.NewClient(c.client()).AlterTopicConfigs(ctx,
 			[]kadm.AlterConfig{{Op: op, Name: topicconfig.FlushMessages, Value: &value}}, "orders")

@@ -14,7 +14,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kgo"
 
-	"github.com/highwater-io/highwater/internal/testkit/testscale"
+	"github.com/highwater-io/highwater/internal/testkit/wait"
 	"github.com/highwater-io/highwater/pkg/ident"
 )
 
@@ -73,7 +73,7 @@ func (c *testCluster) wholeISR(n int) (state kadm.PartitionDetail) {
 // writeNumbered produces n records of about 10 kB, with acks of all replicas, and returns how many there are by now.
 func (c *testCluster) writeNumbered(client *kgo.Client, from, n int) int {
 	c.t.Helper()
-	ctx, cancel := context.WithTimeout(context.Background(), testscale.Duration(60*time.Second))
+	ctx, cancel := context.WithTimeout(context.Background(), wait.Scaled(60*time.Second))
 	defer cancel()
 	for i := from; i < from+n; i++ {
 		value := fmt.Appendf(nil, "record-%d %s", i, bytes.Repeat([]byte{'x'}, 10_000))
@@ -87,7 +87,7 @@ func (c *testCluster) writeNumbered(client *kgo.Client, from, n int) int {
 // readNumbered polls until records up to, but not including, number to were read in order from number from on.
 func (c *testCluster) readNumbered(client *kgo.Client, from, to int) {
 	c.t.Helper()
-	ctx, cancel := context.WithTimeout(context.Background(), testscale.Duration(60*time.Second))
+	ctx, cancel := context.WithTimeout(context.Background(), wait.Scaled(60*time.Second))
 	defer cancel()
 	for from < to {
 		fetches := client.PollFetches(ctx)
@@ -212,7 +212,7 @@ func TestConsumerIsToldOfRecordsThatAnUncleanElectionLost(t *testing.T) {
 		return err
 	})
 	c.writeNumbered(c.client(), n, 1)
-	ctx, cancel := context.WithTimeout(context.Background(), testscale.Duration(60*time.Second))
+	ctx, cancel := context.WithTimeout(context.Background(), wait.Scaled(60*time.Second))
 	defer cancel()
 	var loss *kgo.ErrDataLoss
 	after := 0

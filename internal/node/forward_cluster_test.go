@@ -12,7 +12,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/highwater-io/highwater/internal/node/config"
-	"github.com/highwater-io/highwater/internal/testkit/testscale"
+	"github.com/highwater-io/highwater/internal/testkit/wait"
 	"github.com/highwater-io/highwater/internal/wire"
 	"github.com/highwater-io/highwater/pkg/ident"
 	"github.com/highwater-io/highwater/pkg/metadata"
@@ -25,7 +25,7 @@ func TestDataNodePassesVoterChangesToTheLeader(t *testing.T) {
 	t.Parallel()
 	c := newCluster(t, 3, 1)
 	c.waitReady(1000, 1001, 1002, 0)
-	ctx, cancel := context.WithTimeout(context.Background(), testscale.Duration(30*time.Second))
+	ctx, cancel := context.WithTimeout(context.Background(), wait.Scaled(30*time.Second))
 	defer cancel()
 	client := c.client()
 	defer client.Close()
@@ -96,7 +96,7 @@ func TestEveryNodeTellsTheFinalizedLevels(t *testing.T) {
 		c.nodes[1000].config.AdvertisedController, c.nodes[0].config.AdvertisedInternal, c.nodes[0].config.AdvertisedExternal,
 	} {
 		c.eventually("the levels at "+address, func() error {
-			ctx, cancel := context.WithTimeout(context.Background(), testscale.Duration(5*time.Second))
+			ctx, cancel := context.WithTimeout(context.Background(), wait.Scaled(5*time.Second))
 			defer cancel()
 			conn, err := (&wire.Dialer{}).Dial(ctx, address)
 			if err != nil {

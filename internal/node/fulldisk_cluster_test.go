@@ -17,7 +17,7 @@ import (
 	"github.com/highwater-io/highwater/internal/storage/vfs"
 	"github.com/highwater-io/highwater/pkg/batch"
 	"github.com/highwater-io/highwater/pkg/ident"
-	"github.com/highwater-io/highwater/pkg/nodeapi/nodefact"
+	"github.com/highwater-io/highwater/pkg/nodeapi"
 )
 
 // fillingCluster has brokers whose data and metadata share a volume in memory, with the default reserve.
@@ -198,7 +198,7 @@ func TestFullFollowerFollowsTheLogStartOfItsLeader(t *testing.T) {
 	c.createWithConfigs("orders", []int32{0, 1}, "segment.bytes", "1048576", "min.insync.replicas", "1")
 	c.inSync("orders", 2)
 	c.fillUntilFull(1)
-	c.waitOffline(1, nodefact.DiskFull)
+	c.waitOffline(1, nodeapi.DiskFull)
 	c.waitISR("orders", 1, func(id ident.NodeID) bool { return id == 0 })
 	c.fill(c.producer(), "orders", 0, 10)
 

@@ -12,7 +12,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kgo"
 
-	"github.com/highwater-io/highwater/internal/testkit/testscale"
+	"github.com/highwater-io/highwater/internal/testkit/wait"
 	"github.com/highwater-io/highwater/pkg/group"
 	"github.com/highwater-io/highwater/pkg/ident"
 )
@@ -20,7 +20,7 @@ import (
 // consumeInGroup joins a group, checks that it receives exactly the records from..to-1 of partition 0, commits and leaves.
 func (c *testCluster) consumeInGroup(id, topic string, from, to int, opts ...kgo.Opt) {
 	c.t.Helper()
-	ctx, cancel := context.WithTimeout(context.Background(), testscale.Duration(time.Minute))
+	ctx, cancel := context.WithTimeout(context.Background(), wait.Scaled(time.Minute))
 	defer cancel()
 	client := c.client(append(opts, kgo.ConsumerGroup(id), kgo.ConsumeTopics(topic), kgo.DisableAutoCommit())...)
 	defer client.Close()

@@ -14,13 +14,13 @@ import (
 	"github.com/highwater-io/highwater/internal/node/httpapi"
 	"github.com/highwater-io/highwater/internal/node/nodetest"
 	"github.com/highwater-io/highwater/pkg/ident"
-	"github.com/highwater-io/highwater/pkg/nodeapi/nodefact"
+	"github.com/highwater-io/highwater/pkg/nodeapi"
 )
 
 func TestHTTP(t *testing.T) {
 	t.Parallel()
-	facts := facts.NewStream(nodetest.UUID(1, 1), nodefact.Defaults{})
-	facts.Add(nodefact.Fact{Kind: nodefact.ISRChange, TopicID: ident.UUID{0: 3}, Topic: "orders", Replica: 2, Reason: "LagTimeExceeded", LagOffsets: 5, LagMillis: 7, Time: time.Unix(1, 0).UTC()})
+	facts := facts.NewStream(nodetest.UUID(1, 1), nodeapi.Defaults{})
+	facts.Add(nodeapi.Fact{Kind: nodeapi.ISRChange, TopicID: ident.UUID{0: 3}, Topic: "orders", Replica: 2, Reason: "LagTimeExceeded", LagOffsets: 5, LagMillis: 7, Time: time.Unix(1, 0).UTC()})
 	var notReady error
 	s := httpapi.New(func() error { return nil }, func() error { return notReady }, facts, newMetrics().registry)
 	server := httptest.NewServer(s.Handler())
@@ -68,7 +68,7 @@ func TestHTTP(t *testing.T) {
 		t.Error("a node that is not ready is alive")
 	}
 	_, text := get("/facts")
-	var page nodefact.Page
+	var page nodeapi.FactPage
 	if err := json.Unmarshal([]byte(text), &page); err != nil {
 		t.Fatal(err)
 	}

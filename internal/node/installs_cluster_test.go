@@ -15,9 +15,9 @@ import (
 	"github.com/twmb/franz-go/pkg/kadm"
 
 	"github.com/highwater-io/highwater/internal/node/nodetest"
-	"github.com/highwater-io/highwater/internal/testkit/testscale"
+	"github.com/highwater-io/highwater/internal/testkit/wait"
 	"github.com/highwater-io/highwater/pkg/ident"
-	"github.com/highwater-io/highwater/pkg/nodeapi/nodefact"
+	"github.com/highwater-io/highwater/pkg/nodeapi"
 )
 
 // A node in the middle of an install, however long it takes, is alive, so that nobody kills it, and not ready: a data
@@ -28,7 +28,7 @@ func TestInstallingNodeIsAliveAndNotReadyUntilItIsThrough(t *testing.T) {
 	c := newCluster(t, 3, 2)
 	c.waitReady(1000, 1001, 1002, 0, 1)
 	c.createTopic("orders", 1, 2, map[string]*string{})
-	ctx, cancel := context.WithTimeout(t.Context(), testscale.Duration(60*time.Second))
+	ctx, cancel := context.WithTimeout(t.Context(), wait.Scaled(60*time.Second))
 	defer cancel()
 	fenced := func(id ident.NodeID) error {
 		brokers, err := kadm.NewClient(c.client()).ListBrokers(ctx)
@@ -67,7 +67,7 @@ func TestInstallingNodeIsAliveAndNotReadyUntilItIsThrough(t *testing.T) {
 				return fmt.Errorf("/readyz: %d %s", code, body)
 			}
 			for _, f := range c.facts(id).Facts {
-				if f.Kind == nodefact.SnapshotInstallStarted && f.Install == install {
+				if f.Kind == nodeapi.SnapshotInstallStarted && f.Install == install {
 					return nil
 				}
 			}
@@ -109,7 +109,7 @@ func TestInstallingNodeIsAliveAndNotReadyUntilItIsThrough(t *testing.T) {
 		c.waitReady(id)
 		c.eventually("its end is told", func() error {
 			for _, f := range c.facts(id).Facts {
-				if f.Kind == nodefact.SnapshotInstalled && f.Install == install {
+				if f.Kind == nodeapi.SnapshotInstalled && f.Install == install {
 					return nil
 				}
 			}

@@ -17,14 +17,14 @@ import (
 
 	"github.com/highwater-io/highwater/internal/storage/log"
 	"github.com/highwater-io/highwater/internal/storage/vfs"
-	"github.com/highwater-io/highwater/internal/testkit/testscale"
+	"github.com/highwater-io/highwater/internal/testkit/wait"
 	"github.com/highwater-io/highwater/pkg/ident"
-	"github.com/highwater-io/highwater/pkg/nodeapi/nodefact"
+	"github.com/highwater-io/highwater/pkg/nodeapi"
 )
 
 // elrOf asks a node for the in-sync and eligible replicas of partition 0.
 func (c *testCluster) elrOf(topic string) (p kmsg.DescribeTopicPartitionsResponseTopicPartition, err error) {
-	ctx, cancel := context.WithTimeout(context.Background(), testscale.Duration(5*time.Second))
+	ctx, cancel := context.WithTimeout(context.Background(), wait.Scaled(5*time.Second))
 	defer cancel()
 	req := kmsg.NewPtrDescribeTopicPartitionsRequest()
 	t := kmsg.NewDescribeTopicPartitionsRequestTopic()
@@ -221,7 +221,7 @@ func TestVolumeThatWasReadOnlyDoesNotLead(t *testing.T) {
 		disks[0].SetReadOnly(c.nodes[0].config.MetadataDir, on)
 	}
 	readOnly(true)
-	c.waitOffline(0, nodefact.ReadOnly)
+	c.waitOffline(0, nodeapi.ReadOnly)
 	readOnly(false)
 	c.onlyNodeOneLeads()
 }

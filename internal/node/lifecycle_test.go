@@ -14,7 +14,7 @@ import (
 
 	"github.com/highwater-io/highwater/internal/node/config"
 	"github.com/highwater-io/highwater/internal/node/nodetest"
-	"github.com/highwater-io/highwater/internal/testkit/testscale"
+	"github.com/highwater-io/highwater/internal/testkit/wait"
 	"github.com/highwater-io/highwater/internal/wire"
 	"github.com/highwater-io/highwater/pkg/batch"
 	"github.com/highwater-io/highwater/pkg/ident"
@@ -32,7 +32,7 @@ func TestUnregisteredBrokerRegistersAnewAndServesOn(t *testing.T) {
 		t.Fatal(err)
 	}
 
-	ctx, cancel := context.WithTimeout(t.Context(), testscale.Duration(30*time.Second))
+	ctx, cancel := context.WithTimeout(t.Context(), wait.Scaled(30*time.Second))
 	defer cancel()
 	conn, err := (&wire.Dialer{}).Dial(ctx, c.nodes[1000].config.AdvertisedController)
 	if err != nil {
@@ -123,7 +123,7 @@ func TestLeaderThatShutsDownStopsLeadingWhenMetadataSaysSo(t *testing.T) { // KA
 	if err != nil {
 		t.Fatal(err)
 	}
-	ctx, cancel := context.WithTimeout(t.Context(), testscale.Duration(60*time.Second))
+	ctx, cancel := context.WithTimeout(t.Context(), wait.Scaled(60*time.Second))
 	defer cancel()
 	catchUp := c.behind(ctx, 7)
 	leader := c.nodes[ident.NodeID(before.Leader)]

@@ -18,7 +18,7 @@ import (
 
 	"github.com/highwater-io/highwater/internal/node/nodetest"
 	"github.com/highwater-io/highwater/internal/testkit/testaddr"
-	"github.com/highwater-io/highwater/internal/testkit/testscale"
+	"github.com/highwater-io/highwater/internal/testkit/wait"
 	"github.com/highwater-io/highwater/internal/wire"
 	"github.com/highwater-io/highwater/pkg/batch"
 	"github.com/highwater-io/highwater/pkg/ident"
@@ -74,7 +74,7 @@ func (c outsideCluster) roles() (leader, follower ident.NodeID, err error) {
 
 // askAt sends a request in the highest common version on a new connection.
 func askAt[Response kmsg.Response](address string, req kmsg.Request) (Response, error) {
-	ctx, cancel := context.WithTimeout(context.Background(), testscale.Duration(30*time.Second))
+	ctx, cancel := context.WithTimeout(context.Background(), wait.Scaled(30*time.Second))
 	defer cancel()
 	var none Response
 	conn, err := (&wire.Dialer{}).Dial(ctx, address)

@@ -18,7 +18,7 @@ import (
 	"github.com/highwater-io/highwater/internal/node/nodetest"
 	"github.com/highwater-io/highwater/internal/storage/vfs"
 	"github.com/highwater-io/highwater/pkg/ident"
-	"github.com/highwater-io/highwater/pkg/nodeapi/nodefact"
+	"github.com/highwater-io/highwater/pkg/nodeapi"
 )
 
 // memDisks gives every node a disk in memory, whose size and faults the test decides.
@@ -201,7 +201,7 @@ func TestFullDiskMovesLeadersAndTheNodeComesBackWithRoom(t *testing.T) {
 	full := ident.NodeID(before.Leader)
 	dir := c.nodes[full].config.DataDir
 	disks.fill(full, dir)
-	c.waitOffline(full, nodefact.DiskFull)
+	c.waitOffline(full, nodeapi.DiskFull)
 	c.waitISR("orders", 2, func(id ident.NodeID) bool { return id >= 0 && id != full })
 	w.more(20)
 	disks.makeRoom(full, dir)
@@ -252,7 +252,7 @@ func TestVoterWithAVolumeOfItsOwnLeadsOnWhileItsDataIsOffline(t *testing.T) {
 	w.more(20)
 	dir := c.nodes[quorum].config.DataDir
 	disks.mem[quorum].SetReadOnly(dir, true)
-	c.waitOffline(quorum, nodefact.ReadOnly)
+	c.waitOffline(quorum, nodeapi.ReadOnly)
 	c.waitISR(orders, 2, func(id ident.NodeID) bool { return id >= 0 && id != quorum })
 	if leader := c.quorumLeader(quorum); leader != quorum {
 		t.Errorf("the quorum is led by %d, the voter %d has lost nothing", leader, quorum)
@@ -275,7 +275,7 @@ func TestNodeWithoutRoomForItsMetadataWaitsAndComesBack(t *testing.T) {
 	quorum := c.quorumLeader(0)
 	volume := filepath.Dir(c.nodes[quorum].config.DataDir) // of both directories
 	disks.fill(quorum, volume)
-	c.waitOffline(quorum, nodefact.DiskFull)
+	c.waitOffline(quorum, nodeapi.DiskFull)
 	c.eventually("the quorum goes on with another leader", func() error {
 		for id := range c.nodes {
 			if id != quorum {
@@ -311,7 +311,7 @@ func TestStartOnAFullDiskWaitsForRoom(t *testing.T) {
 			}
 			disks.mem[1].SetReadOnly(dir, true)
 			c.start(1)
-			c.waitOffline(1, nodefact.ReadOnly)
+			c.waitOffline(1, nodeapi.ReadOnly)
 			c.produce(c.client(), "orders", 20, 40)
 			disks.fill(1, dir)
 			disks.mem[1].SetReadOnly(dir, false)
@@ -367,7 +367,7 @@ func TestIOErrorStaysUntilSomebodyActs(t *testing.T) {
 				}
 				return nil // and from now on all would be well, as after a failed fsync
 			})
-			c.waitOffline(broken, nodefact.IOError)
+			c.waitOffline(broken, nodeapi.IOError)
 			c.waitISR("orders", 2, func(id ident.NodeID) bool { return id >= 0 && id != broken })
 			w.more(20)
 			w.finish("orders")
@@ -400,13 +400,13 @@ func TestIOErrorOutlivesTheReturnOfTheMetadataDirectory(t *testing.T) {
 	})
 	disks.mem[1].SetCapacity(config.DataDir, 1)
 	c.createTopic("orders", 1, 3, nil)
-	c.waitOffline(1, nodefact.DiskFull)
+	c.waitOffline(1, nodeapi.DiskFull)
 	disks.makeRoom(1, config.DataDir)
-	c.waitOffline(1, nodefact.IOError)
+	c.waitOffline(1, nodeapi.IOError)
 
 	disks.mem[1].SetReadOnly(config.MetadataDir, true)
-	c.waitOffline(1, nodefact.ReadOnly)
+	c.waitOffline(1, nodeapi.ReadOnly)
 	disks.mem[1].SetReadOnly(config.MetadataDir, false)
-	c.waitOffline(1, nodefact.IOError)
+	c.waitOffline(1, nodeapi.IOError)
 	c.waitISR("orders", 2, func(id ident.NodeID) bool { return id >= 0 && id != 1 })
 }

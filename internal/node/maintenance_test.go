@@ -12,7 +12,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kgo"
 
-	"github.com/highwater-io/highwater/internal/testkit/testscale"
+	"github.com/highwater-io/highwater/internal/testkit/wait"
 )
 
 // Segments roll by time, are sealed and unlinked beside those who write, and closed until somebody reads them.
@@ -22,7 +22,7 @@ func TestSegmentsAreSealedUnlinkedAndClosedInTheBackground(t *testing.T) {
 	c.waitReady(1000, 0)
 	hour := "3600000"
 	c.createTopic("t", 1, 1, map[string]*string{"segment.ms": &hour})
-	ctx, cancel := context.WithTimeout(context.Background(), testscale.Duration(60*time.Second))
+	ctx, cancel := context.WithTimeout(context.Background(), wait.Scaled(60*time.Second))
 	defer cancel()
 	client := c.client()
 	const records = 30

@@ -22,17 +22,17 @@ import (
 	"github.com/highwater-io/highwater/internal/storage/log"
 	"github.com/highwater-io/highwater/internal/storage/vfs"
 	"github.com/highwater-io/highwater/internal/testkit/testaddr"
-	"github.com/highwater-io/highwater/internal/testkit/testscale"
+	"github.com/highwater-io/highwater/internal/testkit/wait"
 	"github.com/highwater-io/highwater/internal/wire"
 	"github.com/highwater-io/highwater/pkg/ident"
-	"github.com/highwater-io/highwater/pkg/nodeapi/nodefact"
+	"github.com/highwater-io/highwater/pkg/nodeapi"
 	"github.com/highwater-io/highwater/pkg/quorum/raft"
 	"github.com/highwater-io/highwater/pkg/quorum/raft/rpc"
 )
 
 // changeVoters asks a voter for a change of the voters.
 func (c *testCluster) changeVoters(id ident.NodeID, m raft.Message) error {
-	ctx, cancel := context.WithTimeout(context.Background(), testscale.Duration(10*time.Second))
+	ctx, cancel := context.WithTimeout(context.Background(), wait.Scaled(10*time.Second))
 	defer cancel()
 	conn, err := (&wire.Dialer{}).Dial(ctx, c.nodes[id].config.AdvertisedController)
 	if err != nil {
@@ -373,7 +373,7 @@ func TestVoterTakesNoPartWhileItsPermitStands(t *testing.T) {
 }
 
 // told reads a node's page of facts and its readiness.
-func (c *testCluster) told(id ident.NodeID) (page nodefact.Page, ready string, err error) {
+func (c *testCluster) told(id ident.NodeID) (page nodeapi.FactPage, ready string, err error) {
 	base := "http://" + c.nodes[id].config.HTTPListener
 	resp, err := http.Get(base + "/facts")
 	if err != nil {

@@ -10,8 +10,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/highwater-io/highwater/internal/buildinfo"
-	"github.com/highwater-io/highwater/internal/node/authn"
-	"github.com/highwater-io/highwater/internal/node/authz"
+	"github.com/highwater-io/highwater/internal/node/auth"
 	"github.com/highwater-io/highwater/internal/node/coordinator"
 	"github.com/highwater-io/highwater/internal/node/fdcache"
 	"github.com/highwater-io/highwater/internal/node/httpapi"
@@ -40,7 +39,7 @@ type nodeMetrics struct {
 	connections  *prometheus.GaugeVec
 	closed       *prometheus.CounterVec
 
-	authentications *authn.Metrics
+	authentications *auth.LoginMetrics
 }
 
 func newMetrics() *nodeMetrics {
@@ -64,7 +63,7 @@ func newMetrics() *nodeMetrics {
 			Namespace: "highwater", Name: "connections_closed_total", Help: "Closed connections, by reason.",
 		}, []string{"listener", "reason"}),
 	}
-	m.authentications = authn.NewMetrics(registry)
+	m.authentications = auth.NewLoginMetrics(registry)
 	build := prometheus.NewGauge(prometheus.GaugeOpts{
 		Namespace: "highwater", Name: "build_info", Help: "Always 1; the label is the version.",
 		ConstLabels: prometheus.Labels{"version": buildinfo.Version},
@@ -103,7 +102,7 @@ func MetricDescriptions() []*prometheus.Desc {
 	m.registry.MustRegister(mirrors.New(mirrors.Options{}), &tiering.Service{})
 	m.registry.MustRegister(tiering.NewMetrics().Collectors()...)
 	m.registry.MustRegister(queues.Describer())
-	m.registry.MustRegister(slices.Concat(kraft.Describers(), replicas.Describers(), kafkaapi.Describers(), authz.Describers())...)
+	m.registry.MustRegister(slices.Concat(kraft.Describers(), replicas.Describers(), kafkaapi.Describers(), auth.Describers())...)
 	out := make(chan *prometheus.Desc)
 	go func() {
 		m.registry.Describe(out)

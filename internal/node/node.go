@@ -11,7 +11,7 @@ import (
 	"time"
 
 	"github.com/highwater-io/highwater/internal/buildinfo"
-	"github.com/highwater-io/highwater/internal/node/authn"
+	"github.com/highwater-io/highwater/internal/node/auth"
 	"github.com/highwater-io/highwater/internal/node/config"
 	"github.com/highwater-io/highwater/internal/node/ctrlclient"
 	"github.com/highwater-io/highwater/internal/node/facts"
@@ -29,7 +29,7 @@ import (
 	"github.com/highwater-io/highwater/pkg/ident"
 	"github.com/highwater-io/highwater/pkg/kafka/brokerconfig"
 	"github.com/highwater-io/highwater/pkg/membudget"
-	"github.com/highwater-io/highwater/pkg/nodeapi/nodefact"
+	"github.com/highwater-io/highwater/pkg/nodeapi"
 	"github.com/highwater-io/highwater/pkg/replication/autoflush"
 )
 
@@ -66,8 +66,8 @@ type Node struct {
 	importer atomic.Pointer[restore.Importer]
 
 	servers    []*wire.Server
-	revalidate chan struct{}     // wakes closeRevokedSessions
-	providers  []*authn.Provider // of the client listeners that have one
+	revalidate chan struct{}    // wakes closeRevokedSessions
+	providers  []*auth.Provider // of the client listeners that have one
 	running    sync.WaitGroup
 
 	fatalOnce sync.Once
@@ -251,12 +251,12 @@ func (n *Node) close() error {
 }
 
 // reportedDefaults returns the defaults that a node reads only at startup.
-func reportedDefaults(d Defaults) nodefact.Defaults {
+func reportedDefaults(d Defaults) nodeapi.Defaults {
 	flush := FlushPageCache
 	if d.Flush == FlushAlways {
 		flush = FlushAlways
 	}
-	return nodefact.Defaults{
+	return nodeapi.Defaults{
 		Flush:                   string(flush),
 		ReplicaLagTimeMaxMillis: time.Duration(d.ReplicaLagTimeMax).Milliseconds(),
 	}

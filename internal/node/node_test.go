@@ -15,10 +15,10 @@ import (
 	"github.com/highwater-io/highwater/internal/node/nodetest"
 	"github.com/highwater-io/highwater/internal/storage/vfs"
 	"github.com/highwater-io/highwater/internal/testkit/testaddr"
-	"github.com/highwater-io/highwater/internal/testkit/testscale"
+	"github.com/highwater-io/highwater/internal/testkit/wait"
 	"github.com/highwater-io/highwater/internal/wire"
 	"github.com/highwater-io/highwater/pkg/ident"
-	"github.com/highwater-io/highwater/pkg/nodeapi/nodefact"
+	"github.com/highwater-io/highwater/pkg/nodeapi"
 )
 
 func TestNodeWhoseListenerIsTakenEndsWithTheReason(t *testing.T) {
@@ -71,7 +71,7 @@ func TestEveryKeyOfAListenerHasAHandler(t *testing.T) {
 // answersEmptyRequest wants an answer to a request of nothing, or of something that does not exist.
 func answersEmptyRequest(t *testing.T, listener wire.Listener, address string, row wire.KeyVersions) {
 	t.Helper()
-	ctx, cancel := context.WithTimeout(t.Context(), testscale.Duration(10*time.Second))
+	ctx, cancel := context.WithTimeout(t.Context(), wait.Scaled(10*time.Second))
 	defer cancel()
 	conn, err := (&wire.Dialer{}).Dial(ctx, address)
 	if err != nil {
@@ -100,7 +100,7 @@ func TestNodeReportsItsStartupDefaults(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if got, want := nodetest.Facts(n.facts).Defaults, (nodefact.Defaults{Flush: "Always", ReplicaLagTimeMaxMillis: 30_000}); got != want {
+	if got, want := nodetest.Facts(n.facts).Defaults, (nodeapi.Defaults{Flush: "Always", ReplicaLagTimeMaxMillis: 30_000}); got != want {
 		t.Errorf("got %+v, want %+v", got, want)
 	}
 }

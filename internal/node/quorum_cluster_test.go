@@ -10,15 +10,15 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kadm"
 
-	"github.com/highwater-io/highwater/internal/testkit/scrape"
-	"github.com/highwater-io/highwater/internal/testkit/testscale"
+	"github.com/highwater-io/highwater/internal/testkit/wait"
 	"github.com/highwater-io/highwater/pkg/ident"
-	"github.com/highwater-io/highwater/pkg/nodeapi/nodefact"
+	"github.com/highwater-io/highwater/pkg/nodeapi"
+	"github.com/highwater-io/highwater/test/nodes"
 )
 
 // metric reads one of a node's metrics, by what it serves.
 func (c *testCluster) metric(id ident.NodeID, name string) (float64, error) {
-	return scrape.Value(context.Background(), c.nodes[id].config.HTTPListener, name)
+	return nodes.Metric(context.Background(), c.nodes[id].config.HTTPListener, name)
 }
 
 func (c *testCluster) wantMetric(id ident.NodeID, name string, want float64) {
@@ -92,7 +92,7 @@ func TestNodesThatWereAwayInstallASnapshot(t *testing.T) {
 	for _, id := range []ident.NodeID{away, 1} {
 		installs[id] = c.installTold(id)
 	}
-	ctx, cancel := context.WithTimeout(context.Background(), testscale.Duration(30*time.Second))
+	ctx, cancel := context.WithTimeout(context.Background(), wait.Scaled(30*time.Second))
 	defer cancel()
 	for range 2 {
 		found, err := kadm.NewClient(c.client()).ListTopics(ctx)
@@ -138,14 +138,14 @@ func TestNodesThatWereAwayInstallASnapshot(t *testing.T) {
 }
 
 // facts reads what a node has to tell.
-func (c *testCluster) facts(id ident.NodeID) nodefact.Page {
+func (c *testCluster) facts(id ident.NodeID) nodeapi.FactPage {
 	c.t.Helper()
 	resp, err := http.Get("http://" + c.nodes[id].config.HTTPListener + "/facts")
 	if err != nil {
 		c.t.Fatal(err)
 	}
 	defer resp.Body.Close()
-	var page nodefact.Page
+	var page nodeapi.FactPage
 	if err := json.NewDecoder(resp.Body).Decode(&page); err != nil {
 		c.t.Fatal(err)
 	}
@@ -160,14 +160,14 @@ func (c *testCluster) installTold(id ident.NodeID) ident.UUID {
 		count := map[string]int{}
 		for _, f := range c.facts(id).Facts {
 			count[f.Kind]++
-			if f.Kind == nodefact.SnapshotInstallStarted {
+			if f.Kind == nodeapi.SnapshotInstallStarted {
 				install = f.Install
 			}
-			if f.Kind == nodefact.SnapshotInstalled && (f.Install != install || f.Bytes == 0 || f.SnapshotID == "") {
+			if f.Kind == nodeapi.SnapshotInstalled && (f.Install != install || f.Bytes == 0 || f.SnapshotID == "") {
 				return fmt.Errorf("%+v after the start of %s", f, install)
 			}
 		}
-		if count[nodefact.SnapshotInstallStarted] != 1 || count[nodefact.SnapshotInstalled] != 1 || count[nodefact.MetadataCurrent] != 1 {
+		if count[nodeapi.SnapshotInstallStarted] != 1 || count[nodeapi.SnapshotInstalled] != 1 || count[nodeapi.MetadataCurrent] != 1 {
 			return fmt.Errorf("told %v", count)
 		}
 		return nil

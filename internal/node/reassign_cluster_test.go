@@ -18,15 +18,15 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/highwater-io/highwater/internal/node/nodetest"
-	"github.com/highwater-io/highwater/internal/testkit/testscale"
+	"github.com/highwater-io/highwater/internal/testkit/wait"
 	"github.com/highwater-io/highwater/pkg/ident"
-	"github.com/highwater-io/highwater/pkg/nodeapi/nodefact"
+	"github.com/highwater-io/highwater/pkg/nodeapi"
 )
 
 // reassign asks a data node, which passes it on.
 func (c *testCluster) reassign(client *kgo.Client, topic string, replicas ...int32) error {
 	c.t.Helper()
-	ctx, cancel := context.WithTimeout(context.Background(), testscale.Duration(30*time.Second))
+	ctx, cancel := context.WithTimeout(context.Background(), wait.Scaled(30*time.Second))
 	defer cancel()
 	answer, err := nodetest.Reassignment(topic, 0, replicas...).RequestWith(ctx, client)
 	if err != nil {
@@ -162,7 +162,7 @@ func TestPartitionIsMovedUnderItsClients(t *testing.T) {
 	stop()
 	running.Wait()
 	c.consume("orders", int(written.Load()))
-	if gap := time.Duration(longest.Load()); gap > testscale.Duration(5*time.Second) {
+	if gap := time.Duration(longest.Load()); gap > wait.Scaled(5*time.Second) {
 		t.Errorf("the reader stood still for %s", gap)
 	}
 	if err := c.reassign(client, "orders"); !errors.Is(err, kerr.NoReassignmentInProgress) {
@@ -212,7 +212,7 @@ func TestCancelledMoveLeavesNothingBehind(t *testing.T) {
 	// The node tells so itself, as of metadata that it has applied.
 	c.eventually("nothing is left over", func() error {
 		page, _, err := c.told(2)
-		if err == nil && (page.MetadataOffset == 0 || len(page.Leftovers) > 0 || !slices.ContainsFunc(page.Facts, func(f nodefact.Fact) bool { return f.Kind == nodefact.StraysCleared })) {
+		if err == nil && (page.MetadataOffset == 0 || len(page.Leftovers) > 0 || !slices.ContainsFunc(page.Facts, func(f nodeapi.Fact) bool { return f.Kind == nodeapi.StraysCleared })) {
 			err = fmt.Errorf("left over %v as of %d", page.Leftovers, page.MetadataOffset)
 		}
 		return err

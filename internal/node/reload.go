@@ -17,7 +17,6 @@ import (
 	"github.com/highwater-io/highwater/internal/node/config"
 	"github.com/highwater-io/highwater/pkg/ident"
 	"github.com/highwater-io/highwater/pkg/nodeapi"
-	"github.com/highwater-io/highwater/pkg/nodeapi/nodefact"
 )
 
 // reloader applies changes of the shared configuration file, which Kubernetes updates in place with its ConfigMap.
@@ -51,7 +50,7 @@ func (l *reloader) run(ctx context.Context, reloaded func()) {
 // publishThrottle lets the operator wait for a new throttle before it starts reassignments.
 func (n *Node) publishThrottle() {
 	if n.facts.SetThrottle(n.settings.Current().ReassignmentBytesPerSecond) {
-		n.facts.Add(nodefact.Fact{Kind: nodefact.ThrottleChanged, Time: n.clock.Wall().UTC(), Replica: n.cfg.NodeID})
+		n.facts.Add(nodeapi.Fact{Kind: nodeapi.ThrottleChanged, Time: n.clock.Wall().UTC(), Replica: n.cfg.NodeID})
 	}
 }
 

@@ -10,7 +10,7 @@ import (
 
 	"github.com/highwater-io/highwater/internal/node/ctrlclient"
 	"github.com/highwater-io/highwater/internal/node/restore"
-	"github.com/highwater-io/highwater/pkg/kafka/restoremark"
+	"github.com/highwater-io/highwater/pkg/kafka/marks"
 	"github.com/highwater-io/highwater/pkg/nodeapi"
 )
 
@@ -41,7 +41,7 @@ func (n *Node) startRestore(ctx context.Context) {
 }
 
 // recordRestoreLoss returns once the controller has committed a loss.
-func (n *Node) recordRestoreLoss(ctx context.Context, loss restoremark.Loss) error {
+func (n *Node) recordRestoreLoss(ctx context.Context, loss marks.Loss) error {
 	response, err := n.controllers.Request(ctx, ctrlclient.LaneAdmin, loss.Request())
 	if err == nil {
 		for _, r := range response.(*kmsg.IncrementalAlterConfigsResponse).Resources {

@@ -9,8 +9,8 @@ import (
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kerr"
 
-	"github.com/highwater-io/highwater/internal/storage/tier/metabackup"
 	"github.com/highwater-io/highwater/internal/storage/tier/objstore"
+	"github.com/highwater-io/highwater/internal/storage/tier/points"
 	"github.com/highwater-io/highwater/pkg/ident"
 	"github.com/highwater-io/highwater/pkg/metadata"
 	"github.com/highwater-io/highwater/pkg/nodeapi"
@@ -30,7 +30,7 @@ func TestVoterImportsTheMetadataOnceAllBrokersAreUnfenced(t *testing.T) {
 	if err := errors.Join(err,
 		delta.Replay(&metadata.TopicRecord{Name: "orders", TopicID: id}),
 		delta.Replay(&metadata.PartitionRecord{TopicID: id, Replicas: []ident.NodeID{7, 8, 9}, LeaderEpoch: 4}),
-		metabackup.Upload(t.Context(), source, delta.Image(50, 1), ident.UUID{0: 8}, 1),
+		points.UploadMetadata(t.Context(), source, delta.Image(50, 1), ident.UUID{0: 8}, 1),
 	); err != nil {
 		t.Fatal(err)
 	}

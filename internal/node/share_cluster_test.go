@@ -17,7 +17,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 	"golang.org/x/sync/errgroup"
 
-	"github.com/highwater-io/highwater/internal/testkit/testscale"
+	"github.com/highwater-io/highwater/internal/testkit/wait"
 	"github.com/highwater-io/highwater/pkg/group"
 	"github.com/highwater-io/highwater/pkg/ident"
 	"github.com/highwater-io/highwater/pkg/share"
@@ -85,7 +85,7 @@ func (c *testCluster) queueConsumer(id string, topics ...string) *kgo.Client {
 }
 
 func (c *testCluster) patience() context.Context {
-	ctx, cancel := context.WithTimeout(c.t.Context(), testscale.Duration(time.Minute))
+	ctx, cancel := context.WithTimeout(c.t.Context(), wait.Scaled(time.Minute))
 	c.t.Cleanup(cancel)
 	return ctx
 }

@@ -7,7 +7,7 @@ import (
 	"os"
 	"testing"
 
-	"github.com/highwater-io/highwater/pkg/kafka/backupmark"
+	"github.com/highwater-io/highwater/pkg/kafka/marks"
 	"github.com/highwater-io/highwater/pkg/nodeapi"
 )
 
@@ -38,7 +38,7 @@ func TestCorruptionThatAReadFindsDamagesOldPointsAndSparesNewOnes(t *testing.T) 
 	for name, read := range map[string]func(c pointsCluster, atMs int64){
 		"verification": func(c pointsCluster, atMs int64) { c.verifyPoint(atMs) },
 		"restore": func(c pointsCluster, atMs int64) {
-			c.restoreTopic("stalled", backupmark.TopicSource{Topic: "orders", AtMs: atMs}, nil)
+			c.restoreTopic("stalled", marks.TopicSource{Topic: "orders", AtMs: atMs}, nil)
 		},
 	} {
 		t.Run(name, func(t *testing.T) {

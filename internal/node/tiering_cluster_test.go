@@ -21,7 +21,7 @@ import (
 	"github.com/highwater-io/highwater/internal/node/replicas"
 	"github.com/highwater-io/highwater/internal/storage/tier/layout"
 	"github.com/highwater-io/highwater/internal/storage/vfs"
-	"github.com/highwater-io/highwater/internal/testkit/testscale"
+	"github.com/highwater-io/highwater/internal/testkit/wait"
 	"github.com/highwater-io/highwater/pkg/ident"
 	"github.com/highwater-io/highwater/pkg/kafka/mirrorlink"
 	"github.com/highwater-io/highwater/pkg/nodeapi"
@@ -104,7 +104,7 @@ func (c *tieredCluster) fill(producer *kgo.Client, topic string, from, to int) {
 }
 
 func (c *tieredCluster) deadline() context.Context {
-	ctx, cancel := context.WithTimeout(c.t.Context(), testscale.Duration(time.Minute))
+	ctx, cancel := context.WithTimeout(c.t.Context(), wait.Scaled(time.Minute))
 	c.t.Cleanup(cancel)
 	return ctx
 }

@@ -17,7 +17,7 @@ import (
 	"github.com/highwater-io/highwater/internal/testkit/wait"
 	"github.com/highwater-io/highwater/internal/wire/observer"
 	"github.com/highwater-io/highwater/pkg/group"
-	"github.com/highwater-io/highwater/pkg/kafka/backupmark"
+	"github.com/highwater-io/highwater/pkg/kafka/marks"
 	"github.com/highwater-io/highwater/pkg/nodeapi"
 )
 
@@ -32,7 +32,7 @@ type pointsCluster struct {
 	metadata *observer.Observer
 }
 
-func (c pointsCluster) record(changes backupmark.Changes) {
+func (c pointsCluster) record(changes marks.BackupChanges) {
 	c.t.Helper()
 	if r := c.askController(1000, changes.Request()).(*kmsg.IncrementalAlterConfigsResponse); r.Resources[0].ErrorCode != 0 {
 		c.t.Fatalf("got %+v", r)
@@ -44,8 +44,8 @@ func (c pointsCluster) requestPoint(partitions int, tenants map[string]string) (
 	c.t.Helper()
 	now := time.Now().UnixMilli()
 	c.awaitBackup(partitions)
-	state := backupmark.State{RecoveryPointMs: now, Request: backupmark.Request{AtMs: now, CompleteByMs: now}, Tenants: tenants}
-	c.record(state.ChangesFrom(backupmark.Of(c.metadata.Image())))
+	state := marks.Backup{RecoveryPointMs: now, Request: marks.BackupRequest{AtMs: now, CompleteByMs: now}, Tenants: tenants}
+	c.record(state.ChangesFrom(marks.BackupOf(c.metadata.Image())))
 	c.awaitReport(0, "the requested point exists", func(r nodeapi.TieringReport) bool {
 		if r.RestorePoints != nil && r.RestorePoints.Requested != nil && r.RestorePoints.Requested.RequestedAtMs == now {
 			atMs = r.RestorePoints.Requested.AtMs
@@ -56,11 +56,11 @@ func (c pointsCluster) requestPoint(partitions int, tenants map[string]string) (
 }
 
 // restoreTopic returns the request once the controller has created the topic or reported a problem.
-func (c pointsCluster) restoreTopic(name string, source backupmark.TopicSource, configs map[string]string) (r backupmark.TopicRestore) {
+func (c pointsCluster) restoreTopic(name string, source marks.TopicSource, configs map[string]string) (r marks.TopicRestore) {
 	c.t.Helper()
-	c.record(backupmark.TopicRestore{TopicSource: source, Name: name, MaxPartitions: 1, ReplicationFactor: 1, Configs: configs}.Set())
+	c.record(marks.TopicRestore{TopicSource: source, Name: name, MaxPartitions: 1, ReplicationFactor: 1, Configs: configs}.Set())
 	c.eventually("the controller decides the restore of "+name, wait.True(func() bool {
-		r, _ = backupmark.TopicRestoreOf(c.metadata.Image(), name)
+		r, _ = marks.TopicRestoreOf(c.metadata.Image(), name)
 		return r.Begun() || r.Problem.Reason != ""
 	}))
 	return r
@@ -92,20 +92,20 @@ func TestRestorePointsUndoADeletedTopicAndABadRetention(t *testing.T) {
 	c.requestPoint(2, map[string]string{"shop": "ord"})
 
 	tiered := map[string]string{"remote.storage.enable": "true"}
-	for reason, r := range map[string]backupmark.TopicRestore{
-		"NotInBackup its oldest restore point":   c.restoreTopic("a", backupmark.TopicSource{Topic: "orders", AtMs: 1}, nil),
-		"NotInBackup this namespace had no":      c.restoreTopic("b", backupmark.TopicSource{Topic: "orders", AtMs: at, Tenant: "shop"}, nil),
-		"NotInBackup lacks this namespace's":     c.restoreTopic("plain-2", backupmark.TopicSource{Topic: "plain", AtMs: at, Tenant: "shop"}, nil),
-		"TopicMismatch it had retention.ms=6048": c.restoreTopic("c", backupmark.TopicSource{Topic: "plain", AtMs: at}, map[string]string{"retention.ms": "1"}),
+	for reason, r := range map[string]marks.TopicRestore{
+		"NotInBackup its oldest restore point":   c.restoreTopic("a", marks.TopicSource{Topic: "orders", AtMs: 1}, nil),
+		"NotInBackup this namespace had no":      c.restoreTopic("b", marks.TopicSource{Topic: "orders", AtMs: at, Tenant: "shop"}, nil),
+		"NotInBackup lacks this namespace's":     c.restoreTopic("plain-2", marks.TopicSource{Topic: "plain", AtMs: at, Tenant: "shop"}, nil),
+		"TopicMismatch it had retention.ms=6048": c.restoreTopic("c", marks.TopicSource{Topic: "plain", AtMs: at}, map[string]string{"retention.ms": "1"}),
 	} {
 		if reason, text, _ := strings.Cut(reason, " "); r.Begun() || r.Problem.Reason != reason || !strings.Contains(r.Problem.Message, text) {
 			t.Errorf("got %+v, want %s: %s", r, reason, text)
 		}
 	}
-	restored := c.restoreTopic("orders", backupmark.TopicSource{Topic: "orders", AtMs: at}, tiered)
-	c.record(backupmark.State{Tenants: map[string]string{"shop": "pla"}}.ChangesFrom(backupmark.State{}))
+	restored := c.restoreTopic("orders", marks.TopicSource{Topic: "orders", AtMs: at}, tiered)
+	c.record(marks.Backup{Tenants: map[string]string{"shop": "pla"}}.ChangesFrom(marks.Backup{}))
 	c.eventually("the tenant's restore begins once it has the prefix again", wait.True(func() bool {
-		r, _ := backupmark.TopicRestoreOf(c.metadata.Image(), "plain-2")
+		r, _ := marks.TopicRestoreOf(c.metadata.Image(), "plain-2")
 		return r.Begun()
 	}))
 	c.expect("orders", 0, 300)

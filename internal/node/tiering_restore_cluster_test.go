@@ -18,7 +18,7 @@ import (
 	"github.com/highwater-io/highwater/pkg/group"
 	"github.com/highwater-io/highwater/pkg/ident"
 	"github.com/highwater-io/highwater/pkg/kafka/brokerconfig"
-	"github.com/highwater-io/highwater/pkg/kafka/restoremark"
+	"github.com/highwater-io/highwater/pkg/kafka/marks"
 	"github.com/highwater-io/highwater/pkg/nodeapi"
 )
 
@@ -224,7 +224,7 @@ func TestRestoreWaitsForLostObjectsAndRemembersWhatItSkipped(t *testing.T) {
 	c.expect("plain", 0, 150)
 	c.expect("orders", 33, 150, kgo.ConsumerGroup("readers"))
 
-	forged := restoremark.Loss{Kind: restoremark.LostOffsets, Topic: c.topicID("plain"), Name: "plain", From: 1, Below: 3}.Request()
+	forged := marks.Loss{Kind: marks.LostOffsets, Topic: c.topicID("plain"), Name: "plain", From: 1, Below: 3}.Request()
 	if r, err := forged.RequestWith(c.deadline(), c.client().Broker(0)); err == nil && r.Resources[0].ErrorCode == 0 {
 		t.Error("a client has recorded a loss")
 	}

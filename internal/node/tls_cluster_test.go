@@ -20,7 +20,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/highwater-io/highwater/internal/node/nodetest"
-	"github.com/highwater-io/highwater/internal/testkit/testscale"
+	"github.com/highwater-io/highwater/internal/testkit/wait"
 	"github.com/highwater-io/highwater/internal/wire"
 	"github.com/highwater-io/highwater/internal/wire/mtls"
 	"github.com/highwater-io/highwater/internal/wire/mtls/mtlstest"
@@ -102,7 +102,7 @@ func TestAdjacentTLSStagesReplicateInBothDirections(t *testing.T) {
 			c.waitReady(0, 1)
 			// Each node leads 1 partition, and a write needs both.
 			c.createTopic("orders", 2, 2, map[string]*string{"min.insync.replicas": new("2")})
-			client := c.client(kgo.RecordPartitioner(kgo.ManualPartitioner()), kgo.RecordDeliveryTimeout(testscale.Duration(time.Minute)))
+			client := c.client(kgo.RecordPartitioner(kgo.ManualPartitioner()), kgo.RecordDeliveryTimeout(wait.Scaled(time.Minute)))
 			if err := client.ProduceSync(t.Context(), &kgo.Record{Topic: "orders"}, &kgo.Record{Topic: "orders", Partition: 1}).FirstErr(); err != nil {
 				t.Fatal(err)
 			}
@@ -154,7 +154,7 @@ func TestSecuredNodeAdmitsOnlyItsPeers(t *testing.T) {
 	elsewhere := mtlstest.Node(1)
 	elsewhere.Scope.Name = "other"
 	presenting := func(issuer *mtlstest.CA, r mtlstest.Request) *wire.Dialer {
-		return &wire.Dialer{TLS: issuer.Issue(r).ClientConfig(ca), Timeout: testscale.Duration(time.Minute)}
+		return &wire.Dialer{TLS: issuer.Issue(r).ClientConfig(ca), Timeout: wait.Scaled(time.Minute)}
 	}
 	for name, dialer := range map[string]*wire.Dialer{
 		"plaintext":          {},
@@ -202,7 +202,7 @@ func TestSecuredNodeAdmitsOnlyItsPeers(t *testing.T) {
 		return nil
 	})
 	c.produceValue(producer, "orders", string(value))
-	ctx, cancel := context.WithTimeout(t.Context(), testscale.Duration(time.Minute))
+	ctx, cancel := context.WithTimeout(t.Context(), wait.Scaled(time.Minute))
 	defer cancel()
 	if records := c.client(overTLS, kgo.ConsumeTopics("orders")).PollFetches(ctx).Records(); len(records) != 1 || !slices.Equal(records[0].Value, value) {
 		t.Errorf("consumed %d records over TLS, want the 1 that was produced", len(records))

@@ -16,7 +16,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 	"github.com/twmb/franz-go/pkg/kversion"
 
-	"github.com/highwater-io/highwater/internal/testkit/testscale"
+	"github.com/highwater-io/highwater/internal/testkit/wait"
 	"github.com/highwater-io/highwater/pkg/ident"
 	"github.com/highwater-io/highwater/pkg/metadata"
 	"github.com/highwater-io/highwater/pkg/txn"
@@ -30,7 +30,7 @@ func withEachProtocol(t *testing.T, test func(ctx context.Context, c *testCluste
 			c := newCluster(t, 1, 3)
 			c.waitReady(1000, 0, 1, 2)
 			c.createTopic("orders", 1, 3, nil)
-			ctx, cancel := context.WithTimeout(t.Context(), testscale.Duration(time.Minute))
+			ctx, cancel := context.WithTimeout(t.Context(), wait.Scaled(time.Minute))
 			defer cancel()
 			test(ctx, c, kgo.MaxVersions(versions))
 		})
@@ -142,7 +142,7 @@ func TestSuccessorFencesAProducerAndAbortsItsTransaction(t *testing.T) {
 // KAFKA-19690: Streams survives INVALID_PRODUCER_EPOCH, but not INVALID_TXN_STATE.
 func TestProduceAfterATimeoutGetsInvalidProducerEpoch(t *testing.T) {
 	withEachProtocol(t, func(ctx context.Context, c *testCluster, protocol kgo.Opt) {
-		producer := c.client(protocol, kgo.TransactionalID("payments"), kgo.TransactionTimeout(testscale.Duration(2*time.Second)))
+		producer := c.client(protocol, kgo.TransactionalID("payments"), kgo.TransactionTimeout(wait.Scaled(2*time.Second)))
 		c.beginWith(ctx, producer, "abandoned")
 		c.expectStableOffset(ctx, 2)
 		if err := producer.ProduceSync(ctx, &kgo.Record{Topic: "orders"}).FirstErr(); !errors.Is(err, kerr.InvalidProducerEpoch) {

@@ -21,14 +21,11 @@ import (
 	"github.com/highwater-io/highwater/internal/wire/observer"
 	"github.com/highwater-io/highwater/pkg/group"
 	"github.com/highwater-io/highwater/pkg/ident"
-	"github.com/highwater-io/highwater/pkg/kafka/backupmark"
 	"github.com/highwater-io/highwater/pkg/kafka/brokerconfig"
 	"github.com/highwater-io/highwater/pkg/kafka/deletedtopic"
-	"github.com/highwater-io/highwater/pkg/kafka/restoremark"
-	"github.com/highwater-io/highwater/pkg/kafka/retainmark"
+	"github.com/highwater-io/highwater/pkg/kafka/marks"
 	"github.com/highwater-io/highwater/pkg/metadata"
 	"github.com/highwater-io/highwater/pkg/nodeapi"
-	"github.com/highwater-io/highwater/pkg/nodeapi/nodefact"
 	"github.com/highwater-io/highwater/pkg/release"
 )
 
@@ -89,16 +86,16 @@ func (c undoCluster) delete(topic string, brokers ...ident.NodeID) (deleted dele
 	return deleted
 }
 
-func (c undoCluster) request(name string, source backupmark.TopicSource, configs map[string]string) {
+func (c undoCluster) request(name string, source marks.TopicSource, configs map[string]string) {
 	c.t.Helper()
 	source.Requester = fmt.Sprint(time.Now().UnixNano())
-	c.alterRecords(backupmark.TopicRestore{TopicSource: source, Name: name, MaxPartitions: 1, ReplicationFactor: 1, Configs: configs}.Set().Request())
+	c.alterRecords(marks.TopicRestore{TopicSource: source, Name: name, MaxPartitions: 1, ReplicationFactor: 1, Configs: configs}.Set().Request())
 }
 
 func (c undoCluster) awaitProblem(name, text string) {
 	c.t.Helper()
 	c.eventually("the restore of "+name+" reports "+text, func() error {
-		r, _ := backupmark.TopicRestoreOf(c.metadata.Image(), name)
+		r, _ := marks.TopicRestoreOf(c.metadata.Image(), name)
 		if r.Begun() {
 			c.t.Fatalf("the restore has begun: %+v", r)
 		}
@@ -121,7 +118,7 @@ func (c undoCluster) awaitUndo(deleted deletedtopic.Topic) (undo deletedtopic.Un
 // undo restores a deleted topic, and expects no loss.
 func (c undoCluster) undo(deleted deletedtopic.Topic, name string, configs map[string]string) {
 	c.t.Helper()
-	c.request(name, backupmark.TopicSource{Topic: deleted.ID.String()}, configs)
+	c.request(name, marks.TopicSource{Topic: deleted.ID.String()}, configs)
 	if undo := c.awaitUndo(deleted); len(undo.Losses) > 0 {
 		c.t.Fatalf("the undo lacks %v", undo.Losses)
 	}
@@ -166,9 +163,9 @@ func TestUndoReturnsEveryRecordAndOffsetWithoutABucket(t *testing.T) {
 	}
 	c.waitReady(0, 1, 2)
 
-	c.request("short", backupmark.TopicSource{Topic: "orders"}, map[string]string{"retention.ms": "1"})
+	c.request("short", marks.TopicSource{Topic: "orders"}, map[string]string{"retention.ms": "1"})
 	c.awaitProblem("short", "TopicMismatch")
-	c.request("foreign", backupmark.TopicSource{Topic: "orders", Tenant: "shop"}, nil)
+	c.request("foreign", marks.TopicSource{Topic: "orders", Tenant: "shop"}, nil)
 	c.awaitProblem("foreign", "NotInBackup")
 	c.undo(first, "earlier", nil)
 	c.inSync("earlier", 3)
@@ -227,7 +224,7 @@ func TestUndoWaitsForAReplicaThatWasInSync(t *testing.T) {
 	c.waitReady(0)
 	id, _ := c.metadata.Image().Topic("orders")
 	c.askController(1000, &kmsg.DeleteTopicsRequest{TopicNames: []string{"orders"}, Topics: []kmsg.DeleteTopicsRequestTopic{{TopicID: id.ID}}})
-	c.request("orders", backupmark.TopicSource{Topic: "orders"}, nil)
+	c.request("orders", marks.TopicSource{Topic: "orders"}, nil)
 	c.awaitProblem("orders", "waiting for broker 1")
 	deleted, _ := deletedtopic.Find(c.metadata.Image(), "orders", id.ID)
 
@@ -257,7 +254,7 @@ func TestUndoNamesWhatAHostCrashMayHaveLost(t *testing.T) {
 	topic, _ := c.metadata.Image().Topic("orders")
 	c.askController(1000, &kmsg.DeleteTopicsRequest{TopicNames: []string{"orders"}, Topics: []kmsg.DeleteTopicsRequestTopic{{TopicID: topic.ID}}})
 	c.start(1)
-	c.request("orders", backupmark.TopicSource{Topic: "orders"}, nil)
+	c.request("orders", marks.TopicSource{Topic: "orders"}, nil)
 	c.eventually("the undo names partition 0", func() error {
 		if undo, _ := deletedtopic.UndoOf(c.metadata.Image(), topic.ID); len(undo.Losses) != 1 || !strings.Contains(undo.Losses[0], "partition 0") {
 			return fmt.Errorf("got %+v", undo)
@@ -274,7 +271,7 @@ func TestUndoneTopicHasTheOutcomesOfItsOpenTransactions(t *testing.T) {
 		c.beginWith(ctx, committing, "committed")
 		deleted := c.delete("orders", 0, 1, 2)
 		c.must(aborting.EndTransaction(ctx, kgo.TryAbort))
-		c.request("undone", backupmark.TopicSource{Topic: "orders"}, nil)
+		c.request("undone", marks.TopicSource{Topic: "orders"}, nil)
 		c.awaitProblem("undone", "waiting for the transactions")
 		c.createTopic("orders", 1, 3, nil) // It gets the marker too.
 		c.must(committing.EndTransaction(ctx, kgo.TryCommit))
@@ -296,7 +293,7 @@ func TestFullVolumeDropsDeletedReplicasFirst(t *testing.T) {
 	c.waitMetric(0, "highwater_deleted_topic_dropped_bytes_total", atLeast(1000))
 	disks.makeRoom(0, c.nodes[0].config.DataDir)
 	c.eventually("the metadata has the loss", wait.True(func() bool { return deleted.Held(c.metadata.Image()).Empty() }))
-	c.request("orders", backupmark.TopicSource{Topic: "orders"}, nil)
+	c.request("orders", marks.TopicSource{Topic: "orders"}, nil)
 	c.awaitProblem("orders", "no broker has a replica")
 }
 
@@ -310,8 +307,8 @@ func TestErasureAndTheEndOfTheGracePeriodLeaveNothing(t *testing.T) {
 		c.produce(c.client(), topic, 0, 3)
 		c.delete(topic, 0)
 	}
-	erasure := backupmark.State{Erasures: []backupmark.Erasure{{Topic: "customers", BeforeMs: time.Now().UnixMilli()}}}
-	c.alterRecords(erasure.ChangesFrom(backupmark.State{}).Request())
+	erasure := marks.Backup{Erasures: []marks.Erasure{{Topic: "customers", BeforeMs: time.Now().UnixMilli()}}}
+	c.alterRecords(erasure.ChangesFrom(marks.Backup{}).Request())
 	c.gone(0, "customers")
 	if len(c.directories(0, "orders")) != 1 {
 		t.Fatal("the erasure has removed another topic")
@@ -321,7 +318,7 @@ func TestErasureAndTheEndOfTheGracePeriodLeaveNothing(t *testing.T) {
 	c.eventually("the metadata has nothing of them", wait.True(func() bool {
 		return deletedtopic.Records(c.metadata.Image()).Len()+deletedtopic.Notes(c.metadata.Image()).Len() == 0
 	}))
-	if page := c.facts(0); !slices.ContainsFunc(page.Facts, func(f nodefact.Fact) bool { return f.Kind == nodefact.ReplicaDeleted }) {
+	if page := c.facts(0); !slices.ContainsFunc(page.Facts, func(f nodeapi.Fact) bool { return f.Kind == nodeapi.ReplicaDeleted }) {
 		t.Error("the broker has not reported the deletion of a replica")
 	}
 }
@@ -341,7 +338,7 @@ func TestUndoneTieredTopicKeepsItsObjectsAndItsLogStart(t *testing.T) {
 	c.mustStop(0)
 	c.start(0)
 
-	c.request("untiered", backupmark.TopicSource{Topic: "orders"}, nil)
+	c.request("untiered", marks.TopicSource{Topic: "orders"}, nil)
 	c.awaitProblem("untiered", "remote.storage.enable=true")
 	c.undo(deleted, "renamed", map[string]string{"remote.storage.enable": "true"})
 	tiered.fill(tiered.producer(), "renamed", 350, 360)
@@ -359,8 +356,8 @@ func TestRestoreFromTheBucketNamesTheRecordsThatOnlyTheReplicasHad(t *testing.T)
 	undoCluster{c.testCluster, c.metadata}.delete("orders", 0)
 	c.endGracePeriod()
 	c.gone(0, "orders")
-	r := c.restoreTopic("orders", backupmark.TopicSource{Topic: "orders"}, nil)
-	if origin, _ := restoremark.OriginOf(c.metadata.Image(), r.TopicID); !origin.Deleted {
+	r := c.restoreTopic("orders", marks.TopicSource{Topic: "orders"}, nil)
+	if origin, _ := marks.OriginOf(c.metadata.Image(), r.TopicID); !origin.Deleted {
 		t.Errorf("got the request %+v and the origin %+v", r, origin)
 	}
 	c.expect("orders", 0, 20)
@@ -395,8 +392,8 @@ func TestUndoTakesOnlyTheLostPartitionFromTheBackup(t *testing.T) {
 	c.must(errors.Join(err, os.RemoveAll(lost[0])))
 	c.start(0)
 
-	source := backupmark.TopicSource{Topic: "orders"}
-	c.alterRecords(backupmark.TopicRestore{TopicSource: source, Name: "orders", MaxPartitions: 2, ReplicationFactor: 1}.Set().Request())
+	source := marks.TopicSource{Topic: "orders"}
+	c.alterRecords(marks.TopicRestore{TopicSource: source, Name: "orders", MaxPartitions: 2, ReplicationFactor: 1}.Set().Request())
 	if undo := c.awaitUndo(deleted); len(undo.Losses) != 1 || !strings.Contains(undo.Losses[0], "partition 1 ") {
 		t.Errorf("the undo lacks %v", undo.Losses)
 	}
@@ -422,15 +419,15 @@ func TestClientCannotDeleteARetainedTopicOrItsMark(t *testing.T) {
 	awaitMark := func(want bool) {
 		c.eventually("the mark", wait.True(func() bool {
 			_, exists := c.metadata.Image().TopicByID(id)
-			_, marked := retainmark.Of(c.metadata.Image(), id)
+			_, marked := marks.Retained(c.metadata.Image(), id)
 			return exists && marked == want
 		}))
 	}
 	awaitMark(false)
-	c.alterRecords(retainmark.Request(c.metadata.Image(), map[ident.UUID]string{id: "Topic shop/orders"}))
+	c.alterRecords(marks.RetainRequest(c.metadata.Image(), map[ident.UUID]string{id: "Topic shop/orders"}))
 	awaitMark(true)
 
-	client, removal := c.client(), retainmark.Request(c.metadata.Image(), nil)
+	client, removal := c.client(), marks.RetainRequest(c.metadata.Image(), nil)
 	if response, err := client.Broker(0).Request(c.patience(), removal); err == nil &&
 		response.(*kmsg.IncrementalAlterConfigsResponse).Resources[0].ErrorCode == 0 {
 		t.Fatal("a client has removed the mark")

@@ -10,7 +10,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"github.com/highwater-io/highwater/internal/testkit/wait"
-	"github.com/highwater-io/highwater/pkg/kafka/backupmark"
+	"github.com/highwater-io/highwater/pkg/kafka/marks"
 )
 
 func TestStuckRestoreDoesNotKeepReplicasOnAFullVolume(t *testing.T) {
@@ -19,14 +19,14 @@ func TestStuckRestoreDoesNotKeepReplicasOnAFullVolume(t *testing.T) {
 	c.createOn("orders", 0)
 	c.produce(c.client(), "orders", 0, 100)
 	deleted := c.delete("orders", 0)
-	c.request("short", backupmark.TopicSource{Topic: "orders"}, map[string]string{"retention.ms": "1"})
+	c.request("short", marks.TopicSource{Topic: "orders"}, map[string]string{"retention.ms": "1"})
 	c.awaitProblem("short", "TopicMismatch")
 
 	disks.fill(0, c.nodes[0].config.DataDir)
 	c.waitMetric(0, "highwater_deleted_topic_dropped_bytes_total", atLeast(1000))
 	disks.makeRoom(0, c.nodes[0].config.DataDir)
 	c.eventually("the metadata has the loss", wait.True(func() bool { return deleted.Held(c.metadata.Image()).Empty() }))
-	c.request("orders", backupmark.TopicSource{Topic: "orders"}, nil)
+	c.request("orders", marks.TopicSource{Topic: "orders"}, nil)
 	c.awaitProblem("orders", "no broker has a replica")
 }
 
@@ -50,8 +50,8 @@ func TestUndoOfATieredTopicTakesOnlyTheLostPartitionFromTheBucket(t *testing.T) 
 	c.start(0)
 	c.eventually("the metadata has the loss", wait.True(func() bool { return len(deleted.Held(c.metadata.Image()).Incomplete) == 1 }))
 
-	c.alterRecords(backupmark.TopicRestore{
-		TopicSource: backupmark.TopicSource{Requester: "uid", Topic: "orders"},
+	c.alterRecords(marks.TopicRestore{
+		TopicSource: marks.TopicSource{Requester: "uid", Topic: "orders"},
 		Name:        "orders", MaxPartitions: 2, ReplicationFactor: 1, Configs: map[string]string{"remote.storage.enable": "true"},
 	}.Set().Request())
 	if undo := c.awaitUndo(deleted); len(undo.Losses) != 1 || !strings.Contains(undo.Losses[0], "partition 1") {

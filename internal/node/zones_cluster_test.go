@@ -9,8 +9,8 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kgo"
 
-	"github.com/highwater-io/highwater/internal/testkit/scrape"
 	"github.com/highwater-io/highwater/pkg/ident"
+	"github.com/highwater-io/highwater/test/nodes"
 )
 
 func zoneSeries(kind, source, destination string) string {
@@ -23,7 +23,7 @@ func (c *testCluster) wantZoneTraffic(want map[string]float64) {
 	c.eventually("the traffic by zone", func() error {
 		got := map[string]float64{}
 		for id := range ident.NodeID(3) {
-			text, err := scrape.Text(c.t.Context(), c.nodes[id].config.HTTPListener)
+			text, err := nodes.Scrape(c.t.Context(), c.nodes[id].config.HTTPListener)
 			if err != nil {
 				return err
 			}

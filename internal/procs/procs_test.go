@@ -14,7 +14,6 @@ import (
 	"testing"
 	"time"
 
-	"github.com/highwater-io/highwater/internal/testkit/testscale"
 	"github.com/highwater-io/highwater/internal/testkit/wait"
 )
 
@@ -74,7 +73,7 @@ func TestExitCodesAndSignalsAreReported(t *testing.T) {
 	if err != nil || ref.Pid != p.Pid() || !ref.Alive() {
 		t.Fatalf("pid file gives %+v, %v; want the living process %d", ref, err, p.Pid())
 	}
-	p.Stop(testscale.Duration(20 * time.Second))
+	p.Stop(wait.Scaled(20 * time.Second))
 	if _, code, signal := p.Ended(); code != 128+int(syscall.SIGTERM) || signal != syscall.SIGTERM {
 		t.Errorf("ended with %d, %v; want SIGTERM", code, signal)
 	}

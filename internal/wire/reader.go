@@ -16,7 +16,7 @@ import (
 
 	"github.com/highwater-io/highwater/internal/wire/admission"
 	"github.com/highwater-io/highwater/pkg/buffer"
-	"github.com/highwater-io/highwater/pkg/kafka/requestcost"
+	"github.com/highwater-io/highwater/pkg/kafka/apitable"
 	"github.com/highwater-io/highwater/pkg/membudget"
 )
 
@@ -131,7 +131,7 @@ func (c *conn) receive(in *bufio.Reader, size int32, r *Request) error {
 	if err != nil {
 		return err
 	}
-	cost, err := requestcost.Estimate(frame)
+	cost, err := apitable.EstimateRequest(frame)
 	if err != nil {
 		return fmt.Errorf("%w: %s: %w", ErrMalformed, key.Name(), err)
 	}

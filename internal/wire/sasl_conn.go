@@ -10,7 +10,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"github.com/highwater-io/highwater/pkg/kafka/requestcost"
+	"github.com/highwater-io/highwater/pkg/kafka/apitable"
 )
 
 const (
@@ -80,7 +80,7 @@ func (c *conn) unauthenticatedRequest(ctx context.Context, frame []byte) (Header
 	if key != kmsg.ApiVersions && key != kmsg.SASLHandshake && key != kmsg.SASLAuthenticate {
 		return Header{}, saslStep{err: unexpectedRequest(key.Int16(), "before authentication")}
 	}
-	if _, err := requestcost.Estimate(frame); err != nil {
+	if _, err := apitable.EstimateRequest(frame); err != nil {
 		return Header{}, saslStep{err: fmt.Errorf("%w: %s: %w", ErrMalformed, key.Name(), err)}
 	}
 	header, body, err := ParseRequest(frame, cfg.Versions)

@@ -8,7 +8,6 @@ import (
 
 	"github.com/highwater-io/highwater/pkg/ident"
 	"github.com/highwater-io/highwater/pkg/kafka/coordinatortopic"
-	"github.com/highwater-io/highwater/pkg/kafka/topicregex"
 )
 
 // OffsetsTopic is the compacted topic that stores groups and their offsets.
@@ -27,8 +26,6 @@ const (
 	MaxEmbeddedEntries = 100_000
 	// MaxOffsetMetadataBytes is Kafka's default offset.metadata.max.bytes. Despite the name, both count UTF-16 units.
 	MaxOffsetMetadataBytes = 4096
-	// MaxRegexBytes limits a subscription's regular expression, also after its repetitions are expanded.
-	MaxRegexBytes = topicregex.MaxBytes
 )
 
 // Timing holds the coordinator's durations.

@@ -11,7 +11,6 @@ import (
 	"github.com/highwater-io/highwater/pkg/group/internal/assignor"
 	"github.com/highwater-io/highwater/pkg/group/internal/record"
 	"github.com/highwater-io/highwater/pkg/ident"
-	"github.com/highwater-io/highwater/pkg/kafka/topicregex"
 )
 
 func validateHeartbeat(req *kmsg.ConsumerGroupHeartbeatRequest) *rejection {
@@ -226,7 +225,7 @@ func updatedMetadata(
 		v.Topics = sortedNames(req.SubscribedTopicNames)
 	}
 	if regex := req.SubscribedTopicRegex; regex != nil && *regex != v.Regex {
-		if err := topicregex.Validate(*regex); err != nil {
+		if err := ValidateRegex(*regex); err != nil {
 			return v, rejectf(kerr.InvalidRegularExpression,
 				"SubscribedTopicRegex is not a valid RE2 expression: %.200s.", err)
 		}

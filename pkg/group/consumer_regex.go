@@ -5,10 +5,9 @@ import (
 	"slices"
 
 	"github.com/highwater-io/highwater/pkg/group/internal/record"
-	"github.com/highwater-io/highwater/pkg/kafka/topicregex"
 )
 
-// Matching runs under the shard's lock, so it is metered in the steps of package topicregex. A heartbeat spends at most
+// Matching runs under the shard's lock, so it is metered in the steps of a RegexMatcher. A heartbeat spends at most
 // about heartbeatSteps, from its principal's allowance, and later heartbeats continue from there.
 const (
 	heartbeatSteps = 2_000_000
@@ -112,7 +111,7 @@ func (r *regex) continueScan(e *env, client Client, budget int) (steps int, done
 	if r.scan == nil {
 		r.scan = &regexScan{version: e.topicsVersion}
 	}
-	matcher, err := topicregex.Compile(r.expression)
+	matcher, err := CompileRegex(r.expression)
 	if err != nil {
 		r.scan.matches = r.topics // stored by Apache Kafka, which has no size limit
 		return 0, true

@@ -59,4 +59,11 @@
 //
 // Matching a topic against a regular expression costs 24 steps plus, ordinarily, at most 1 per character of its name.
 // Members that wait for a match or an assignment are asked for a heartbeat every second.
+//
+// [RegexMatcher] matches a subscription's RE2 expression against whole topic names, and counts the work that it takes.
+// Its size limit also applies to the pattern of ListTransactions.
+//
+// Package regexp can neither report nor limit its work, which for one name grows with the size of the expression. A RegexMatcher
+// builds a deterministic automaton lazily, so an ordinary expression costs one step per character, and its caller can stop
+// after any name.
 package group

@@ -5,7 +5,7 @@ import (
 
 	"github.com/highwater-io/highwater/pkg/ident"
 	"github.com/highwater-io/highwater/pkg/kafka/deletedtopic"
-	"github.com/highwater-io/highwater/pkg/kafka/restoremark"
+	"github.com/highwater-io/highwater/pkg/kafka/marks"
 	"github.com/highwater-io/highwater/pkg/metadata"
 )
 
@@ -53,7 +53,7 @@ func (t imageTopics) ByID(id ident.UUID) (Topic, bool) { return topicOf(t.image.
 func (t imageTopics) Restorable(id ident.UUID) bool { return deletedtopic.Has(t.image, id) }
 
 func (t imageTopics) PausedMillis(name string, since, now int64) int64 {
-	return restoremark.PausesOf(t.image, name, now).After(since)
+	return marks.PausesOf(t.image, name, now).After(since)
 }
 
 func (t imageTopics) All() iter.Seq[Topic] {

@@ -18,7 +18,6 @@ import (
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
 	"github.com/highwater-io/highwater/internal/localkube"
-	"github.com/highwater-io/highwater/internal/localkube/install"
 	"github.com/highwater-io/highwater/internal/localkube/kubelet"
 )
 
@@ -70,7 +69,7 @@ func Start(ctx context.Context, env *envtest.Environment, o Options) (_ *Cluster
 	if err != nil {
 		return nil, fmt.Errorf("start the Nodes: %w", err)
 	}
-	operator, err := install.Apply(ctx, c.local, install.Options{BinDir: bin})
+	operator, err := localkube.Install(ctx, c.local, localkube.InstallOptions{BinDir: bin})
 	if err != nil {
 		return nil, fmt.Errorf("install Highwater: %w", err)
 	}

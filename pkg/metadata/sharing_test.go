@@ -4,12 +4,12 @@ import (
 	"runtime"
 	"testing"
 
-	"github.com/highwater-io/highwater/internal/testkit/bigcluster"
+	"github.com/highwater-io/highwater/internal/testkit/imagetest"
 	"github.com/highwater-io/highwater/pkg/ident"
 	"github.com/highwater-io/highwater/pkg/metadata"
 )
 
-func imageOf(t testing.TB, s bigcluster.Shape) *metadata.Image {
+func imageOf(t testing.TB, s imagetest.Shape) *metadata.Image {
 	t.Helper()
 	im, err := s.Image()
 	if err != nil {
@@ -22,7 +22,7 @@ func imageOf(t testing.TB, s bigcluster.Shape) *metadata.Image {
 func shrink(t testing.TB, im *metadata.Image, topic int) *metadata.Image {
 	d := metadata.NewDelta(im)
 	r := metadata.NewPartitionChange(1)
-	r.TopicID, r.PartitionID, r.ISR = bigcluster.TopicID(topic), 7, []ident.NodeID{bigcluster.BrokerID(0), bigcluster.BrokerID(1)}
+	r.TopicID, r.PartitionID, r.ISR = imagetest.TopicID(topic), 7, []ident.NodeID{imagetest.BrokerID(0), imagetest.BrokerID(1)}
 	if err := d.Replay(r); err != nil {
 		t.Fatal(err)
 	}
@@ -40,15 +40,15 @@ func live() uint64 {
 }
 
 func TestAllocationsOfOnePartitionsChangeGrowWithTheLogarithm(t *testing.T) {
-	change := func(s bigcluster.Shape) (allocs, bytes float64) {
+	change := func(s imagetest.Shape) (allocs, bytes float64) {
 		im := imageOf(t, s)
 		topic := 0
-		return bigcluster.Spent(500, func() {
+		return imagetest.Spent(500, func() {
 			shrink(t, im, topic%s.Topics) // On the same image, so that a topic's second turn also shrinks an ISR.
 			topic += 7
 		})
 	}
-	for _, large := range bigcluster.Shapes {
+	for _, large := range imagetest.Shapes {
 		small := large
 		small.Topics /= 100
 		a1, b1 := change(small)
@@ -62,9 +62,9 @@ func TestAllocationsOfOnePartitionsChangeGrowWithTheLogarithm(t *testing.T) {
 }
 
 func TestAllocationsOfWritingASnapshotDoNotGrowWithThePartitions(t *testing.T) {
-	for _, s := range bigcluster.Shapes {
+	for _, s := range imagetest.Shapes {
 		im := imageOf(t, s)
-		allocs, bytes := bigcluster.Spent(1, func() {
+		allocs, bytes := imagetest.Spent(1, func() {
 			if err := metadata.WriteSnapshot(discard{}, im, metadata.SnapshotHeader{}); err != nil {
 				t.Fatal(err)
 			}
@@ -79,12 +79,12 @@ func TestAllocationsOfWritingASnapshotDoNotGrowWithThePartitions(t *testing.T) {
 
 // A load may take for each partition what the image keeps of it and the record that told of it.
 func TestAllocationsOfLoadingASnapshotAreTheImagesOwn(t *testing.T) {
-	for _, s := range bigcluster.Shapes {
+	for _, s := range imagetest.Shapes {
 		im := imageOf(t, s)
 		id := im.SnapshotID()
 		raw := metadata.AppendSnapshot(nil, im, metadata.SnapshotHeader{})
 		before := live()
-		allocs, bytes := bigcluster.Spent(1, func() {
+		allocs, bytes := imagetest.Spent(1, func() {
 			var err error
 			if im, _, err = metadata.ReadSnapshot(raw, id); err != nil {
 				t.Fatal(err)
@@ -105,22 +105,22 @@ func TestAllocationsOfLoadingASnapshotAreTheImagesOwn(t *testing.T) {
 }
 
 func TestUntouchedPartsAreShared(t *testing.T) {
-	s := bigcluster.Shape{Topics: 10, Partitions: 10, Brokers: 3}
+	s := imagetest.Shape{Topics: 10, Partitions: 10, Brokers: 3}
 	before := imageOf(t, s)
 	after := shrink(t, before, 5)
 	for topic := range before.Topics() {
 		now, _ := after.TopicByID(topic.ID)
-		if changed := topic.ID == bigcluster.TopicID(5); (now != topic) != changed {
+		if changed := topic.ID == imagetest.TopicID(5); (now != topic) != changed {
 			t.Errorf("topic %s is another: %v, want %v", topic.Name, now != topic, changed)
 		}
 	}
 }
 
 func TestCompareSkipsWhatIsShared(t *testing.T) {
-	before := imageOf(t, bigcluster.Shape{Topics: 10, Partitions: 10, Brokers: 3})
+	before := imageOf(t, imagetest.Shape{Topics: 10, Partitions: 10, Brokers: 3})
 	after := shrink(t, before, 5)
 	d := metadata.Compare(before, after)
-	if got := d.ChangedPartitions(); len(got) != 1 || got[0] != (ident.TopicPartition{Topic: bigcluster.TopicID(5), Index: 7}) {
+	if got := d.ChangedPartitions(); len(got) != 1 || got[0] != (ident.TopicPartition{Topic: imagetest.TopicID(5), Index: 7}) {
 		t.Errorf("changed partitions: %v", got)
 	}
 	if metadata.Compare(after, after).Changed() {
@@ -133,7 +133,7 @@ type discard struct{}
 func (discard) Write(b []byte) (int, error) { return len(b), nil }
 
 func BenchmarkOnePartitionsChange(b *testing.B) {
-	for _, s := range []bigcluster.Shape{{Topics: 10, Partitions: 100, Brokers: 12}, bigcluster.Shapes[0], {Topics: 100, Partitions: 10, Brokers: 12}, bigcluster.Shapes[1]} {
+	for _, s := range []imagetest.Shape{{Topics: 10, Partitions: 100, Brokers: 12}, imagetest.Shapes[0], {Topics: 100, Partitions: 10, Brokers: 12}, imagetest.Shapes[1]} {
 		b.Run(s.String(), func(b *testing.B) {
 			im := imageOf(b, s)
 			b.ReportAllocs()
@@ -157,7 +157,7 @@ func BenchmarkDecodePartitionChange(b *testing.B) {
 }
 
 func BenchmarkSnapshot(b *testing.B) {
-	for _, s := range bigcluster.Shapes {
+	for _, s := range imagetest.Shapes {
 		im := imageOf(b, s)
 		raw := metadata.AppendSnapshot(nil, im, metadata.SnapshotHeader{})
 		b.Run("Write/"+s.String(), func(b *testing.B) {
@@ -195,7 +195,7 @@ func BenchmarkSnapshot(b *testing.B) {
 
 // BenchmarkReplay loads the log that a cluster began with, as a voter does at its start when there is no snapshot.
 func BenchmarkReplay(b *testing.B) {
-	for _, s := range bigcluster.Shapes {
+	for _, s := range imagetest.Shapes {
 		var log []byte
 		var records []metadata.Record
 		next := ident.Offset(0)

@@ -4,7 +4,7 @@ import (
 	"context"
 	"flag"
 
-	"github.com/highwater-io/highwater/internal/testkit/benchpage"
+	"github.com/highwater-io/highwater/internal/testkit/benchmark"
 )
 
 // runLog runs the Go benchmarks of the log and prints a table. It asserts nothing; tests enforce the allocation bounds.
@@ -20,12 +20,12 @@ import (
 //   - FlushGroupCommit: Concurrent producers each wait for the fsync of a 1 KiB record, as with flush: Always.
 func runLog(ctx context.Context, args []string) error {
 	flags := flag.NewFlagSet("bench log", flag.ContinueOnError)
-	write := flags.Bool("write", false, "put the table into "+benchpage.Page)
+	write := flags.Bool("write", false, "put the table into "+benchmark.Page)
 	benchtime := flags.String("benchtime", "300ms", "how long each benchmark runs")
 	if err := flags.Parse(args); err != nil {
 		return err
 	}
-	table, err := benchpage.GoBench{
+	table, err := benchmark.GoBench{
 		Pattern:   "^Benchmark(AppendAs|Read|LookUp|Roll|Recovery|Send|FlushGroupCommit)",
 		Packages:  []string{"./internal/storage/log", "./internal/wire", "./internal/storage/exec"},
 		Benchtime: *benchtime,
@@ -34,5 +34,5 @@ func runLog(ctx context.Context, args []string) error {
 	if err != nil {
 		return err
 	}
-	return benchpage.Report("bench-log", *write, table.String(), nil)
+	return benchmark.Report("bench-log", *write, table.String(), nil)
 }

@@ -17,9 +17,9 @@ import (
 	"github.com/highwater-io/highwater/pkg/ident"
 	"github.com/highwater-io/highwater/pkg/kafka/coordinatortopic"
 	"github.com/highwater-io/highwater/pkg/metadata"
-	"github.com/highwater-io/highwater/test/chaos/internal/claims"
+	"github.com/highwater-io/highwater/test/chaos/oracle"
 	"github.com/highwater-io/highwater/test/devcluster"
-	"github.com/highwater-io/highwater/test/internal/follower"
+	"github.com/highwater-io/highwater/test/workload"
 )
 
 // state is what is committed of a partition, or what its object shows.
@@ -68,7 +68,7 @@ type shown struct {
 
 // audit follows the committed metadata and the Partitions, apart from each other, and compares them in the end.
 type audit struct {
-	observer *follower.Follower
+	observer *workload.Follower
 	client   client.WithWatch
 	topics   []string // whose data must survive the faults
 	cancel   context.CancelFunc
@@ -76,7 +76,7 @@ type audit struct {
 
 	// recording keeps what finishAudit compares, which grows with the length of the run.
 	recording bool
-	causes    claims.Causes
+	causes    oracle.Causes
 
 	mu         sync.Mutex
 	seen       []position         // of the committed metadata
@@ -110,7 +110,7 @@ func (c *chaos) startAudit(ctx context.Context, recording bool, topics ...string
 	ctx, a.cancel = context.WithCancel(ctx)
 	config := viewer.Observer()
 	config.OnStep = a.step
-	a.observer, err = follower.Start(ctx, config)
+	a.observer, err = workload.Follow(ctx, config)
 	if err != nil {
 		return nil, err
 	}
@@ -228,7 +228,7 @@ func (a *audit) note(p *hwv1alpha1.Partition, now time.Time) {
 // not have been written yet.
 func (a *audit) disturbed(felt time.Duration) {
 	now := time.Now()
-	a.causes.Begin(claims.AnyPod, unresponsive...)(now.Add(felt)) // A new registration may erase the real cause meanwhile.
+	a.causes.Begin(oracle.AnyPod, unresponsive...)(now.Add(felt)) // A new registration may erase the real cause meanwhile.
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	if !a.recording {

@@ -10,7 +10,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
 
-	"github.com/highwater-io/highwater/internal/testkit/testscale"
+	"github.com/highwater-io/highwater/internal/testkit/wait"
 	"github.com/highwater-io/highwater/test/history"
 )
 
@@ -76,7 +76,7 @@ func (c *clients) tail(ctx context.Context, name string) {
 // awaitTails waits until the consumers that lived through all faults have what is committed now. One that is stuck reads
 // nothing wrong, so no history would show it.
 func (c *clients) awaitTails(ctx context.Context) error {
-	ctx, cancel := context.WithTimeout(ctx, testscale.Duration(30*time.Second))
+	ctx, cancel := context.WithTimeout(ctx, wait.Scaled(30*time.Second))
 	defer cancel()
 	ends := c.seen.highest()
 	for {

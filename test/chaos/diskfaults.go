@@ -14,7 +14,7 @@ import (
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
 	"github.com/highwater-io/highwater/internal/localkube"
 	"github.com/highwater-io/highwater/pkg/ident"
-	"github.com/highwater-io/highwater/test/chaos/internal/claims"
+	"github.com/highwater-io/highwater/test/chaos/oracle"
 	"github.com/highwater-io/highwater/test/loopvolume"
 )
 
@@ -286,7 +286,7 @@ func (p *player) backAndKept(pod string) error {
 func (p *player) wipedDisk() error {
 	pod, began := p.victim(), time.Now().Truncate(time.Second)
 	p.note("%s", pod)
-	defer p.justify(claims.AnyPod, hwv1alpha1.ReasonVolumeLost)()
+	defer p.justify(oracle.AnyPod, hwv1alpha1.ReasonVolumeLost)()
 	if err := p.replace(pod, ""); err != nil {
 		return err
 	}

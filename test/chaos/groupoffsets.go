@@ -10,7 +10,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"github.com/highwater-io/highwater/internal/testkit/testscale"
+	"github.com/highwater-io/highwater/internal/testkit/wait"
 	"github.com/highwater-io/highwater/pkg/group"
 	"github.com/highwater-io/highwater/test/history"
 )
@@ -105,7 +105,7 @@ func (c *clients) fetchOffsets(ctx context.Context, id string) (map[int32]int64,
 // awaitGroups waits until every group has committed the records that exist now. A stuck group violates nothing in the
 // history. The timeout lets a lost member's session of 45 s expire.
 func (c *clients) awaitGroups(ctx context.Context) error {
-	ctx, cancel := context.WithTimeout(ctx, testscale.Duration(90*time.Second))
+	ctx, cancel := context.WithTimeout(ctx, wait.Scaled(90*time.Second))
 	defer cancel()
 	ends := c.seen.highest()
 	for _, g := range groups {

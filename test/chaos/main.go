@@ -8,7 +8,7 @@
 // decides. chaos -check DIR checks the histories again that a run has left in a directory.
 //
 // With -soak it runs workloads that shorten their logs, for as long as requested, and also requires the use of resources
-// to level off; see soak.go.
+// to level off; see soak.go. chaos journeys runs package journeys instead.
 package main
 
 import (
@@ -26,7 +26,8 @@ import (
 	"time"
 
 	"github.com/highwater-io/highwater/internal/localkube"
-	"github.com/highwater-io/highwater/internal/testkit/testscale"
+	"github.com/highwater-io/highwater/internal/testkit/wait"
+	"github.com/highwater-io/highwater/test/chaos/journeys"
 	"github.com/highwater-io/highwater/test/devcluster"
 	"github.com/highwater-io/highwater/test/internal/snapshottap"
 )
@@ -35,6 +36,11 @@ import (
 const dataNodes = 5
 
 func main() {
+	if len(os.Args) > 1 && os.Args[1] == "journeys" {
+		os.Args = os.Args[1:]
+		journeys.Main()
+		return
+	}
 	if len(os.Args) == 3 && os.Args[1] == "-check" {
 		if err := recheck(os.Args[2]); err != nil {
 			fmt.Fprintf(os.Stderr, "\nchaos: MISSED: %v\n", err)
@@ -291,7 +297,7 @@ func (c *chaos) finish(ctx context.Context) error {
 		c.pipelines.stop()
 	}
 	c.Say("stop writing and read everything back")
-	limited, cancel := context.WithTimeout(ctx, testscale.Duration(2*time.Minute))
+	limited, cancel := context.WithTimeout(ctx, wait.Scaled(2*time.Minute))
 	defer cancel()
 	err = errors.Join(err, c.clients.stop(limited), c.clients.drainAll(limited))
 	report, auditErr := c.finishAudit(ctx)

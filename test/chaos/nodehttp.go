@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"github.com/highwater-io/highwater/controllers/specs"
-	"github.com/highwater-io/highwater/internal/testkit/testscale"
+	"github.com/highwater-io/highwater/internal/testkit/wait"
 	"github.com/highwater-io/highwater/pkg/identity"
 	"github.com/highwater-io/highwater/pkg/nodeapi"
 	"github.com/highwater-io/highwater/test/devcluster"
@@ -16,7 +16,7 @@ import (
 
 // getJSON decodes a node's response to a GET request.
 func (c *chaos) getJSON(ctx context.Context, pod, path string, into any) error {
-	ctx, cancel := context.WithTimeout(ctx, testscale.Duration(10*time.Second))
+	ctx, cancel := context.WithTimeout(ctx, wait.Scaled(10*time.Second))
 	defer cancel()
 	operator, err := c.Peer(ctx, devcluster.SampleReplicaSet, identity.Identity{Role: identity.Operator})
 	if err != nil {

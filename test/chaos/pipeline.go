@@ -14,7 +14,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
 
-	"github.com/highwater-io/highwater/internal/testkit/testscale"
+	"github.com/highwater-io/highwater/internal/testkit/wait"
 	"github.com/highwater-io/highwater/pkg/topicconfig"
 	"github.com/highwater-io/highwater/test/history"
 	"github.com/highwater-io/highwater/test/workload"
@@ -195,7 +195,7 @@ func (p *pipelines) settle(ctx context.Context) error {
 		return err
 	}
 	// A request of a closed client can still be in flight.
-	if err := p.Wait(ctx, testscale.Duration(time.Second)); err != nil {
+	if err := p.Wait(ctx, wait.Scaled(time.Second)); err != nil {
 		return err
 	}
 	if err := p.Eventually(ctx, transactionTimeout+30*time.Second, p.drained); err != nil {

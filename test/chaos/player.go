@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"github.com/highwater-io/highwater/internal/localkube"
-	"github.com/highwater-io/highwater/test/chaos/internal/claims"
+	"github.com/highwater-io/highwater/test/chaos/oracle"
 	"github.com/highwater-io/highwater/test/devcluster"
 )
 
@@ -108,7 +108,7 @@ func (c *chaos) round(ctx context.Context, n int, s step) error {
 func (c *chaos) playOne(ctx context.Context, s step) error {
 	p := &player{chaos: c, ctx: ctx, step: s, random: rand.New(rand.NewPCG(s.seed, 0))}
 	p.harsh = !c.unsafe && p.random.IntN(2) == 0 && c.mortal == nil
-	defer p.justify(claims.AnyPod, s.kind.reasons()...)()
+	defer p.justify(oracle.AnyPod, s.kind.reasons()...)()
 	err := s.kind.play(p)
 	switch {
 	case errors.Is(err, errSkipped):

@@ -8,18 +8,18 @@ import (
 	"syscall"
 
 	"github.com/highwater-io/highwater/pkg/ident"
-	"github.com/highwater-io/highwater/test/chaos/internal/growth"
+	"github.com/highwater-io/highwater/test/chaos/oracle"
 )
 
 // resource is something whose use must level off.
 type resource struct {
 	name      string
 	unit      float64
-	allowance growth.Allowance // in that unit
+	allowance oracle.Allowance // in that unit
 }
 
 func counted(name string, allowance float64) resource {
-	return resource{name, 1, growth.Allowance{Absolute: allowance}}
+	return resource{name, 1, oracle.Allowance{Absolute: allowance}}
 }
 
 // gauge is one resource of a process, a volume or a topic.
@@ -29,24 +29,24 @@ type gauge struct {
 }
 
 var (
-	rss         = resource{"RSS, MiB", 1 << 20, growth.Allowance{Absolute: 4, Relative: 0.05}}
-	replicaDisk = resource{"largest replica, KiB", 1 << 10, growth.Allowance{Absolute: 48, Relative: 0.2}}
+	rss         = resource{"RSS, MiB", 1 << 20, oracle.Allowance{Absolute: 4, Relative: 0.05}}
+	replicaDisk = resource{"largest replica, KiB", 1 << 10, oracle.Allowance{Absolute: 48, Relative: 0.2}}
 	// metadataDisk allows for a segment, which takes hours to fill and cannot be deleted before.
-	metadataDisk = resource{"metadata on disk, KiB", 1 << 10, growth.Allowance{Absolute: 9 << 10}}
+	metadataDisk = resource{"metadata on disk, KiB", 1 << 10, oracle.Allowance{Absolute: 9 << 10}}
 
 	// metadataSnapshot shows within a usual run whether deleted objects stay in the metadata.
-	metadataSnapshot = gauge{"all volumes", resource{"largest metadata snapshot, KiB", 1 << 10, growth.Allowance{Absolute: 2}}}
+	metadataSnapshot = gauge{"all volumes", resource{"largest metadata snapshot, KiB", 1 << 10, oracle.Allowance{Absolute: 2}}}
 	// logDisk is a sum, because reassignments move logs between volumes.
-	logDisk = gauge{"all volumes", resource{"logs on disk, KiB", 1 << 10, growth.Allowance{Absolute: 512, Relative: 0.1}}}
+	logDisk = gauge{"all volumes", resource{"logs on disk, KiB", 1 << 10, oracle.Allowance{Absolute: 512, Relative: 0.1}}}
 	// bucketSize covers all but the objects of the compacted topics that exist.
-	bucketSize = gauge{"the bucket", resource{"objects, KiB", 1 << 10, growth.Allowance{Absolute: 1 << 10, Relative: 0.1}}}
+	bucketSize = gauge{"the bucket", resource{"objects, KiB", 1 << 10, oracle.Allowance{Absolute: 1 << 10, Relative: 0.1}}}
 	// compactedBackup allows for the 16 MiB of replaced records after which a leader uploads a compacted log again.
-	compactedBackup = gauge{"the bucket", resource{"largest compacted partition, KiB", 1 << 10, growth.Allowance{Absolute: 17 << 10}}}
+	compactedBackup = gauge{"the bucket", resource{"largest compacted partition, KiB", 1 << 10, oracle.Allowance{Absolute: 17 << 10}}}
 	// controllerConnections follows the role from voter to voter.
 	controllerConnections = gauge{"active controller", counted("connections", 20)}
 
 	// testHeap allows for the histories, which take about 10 minutes to reach their bounds.
-	testHeap       = gauge{"this test", resource{"heap, MiB", 1 << 20, growth.Allowance{Absolute: 8, Relative: 0.1}}}
+	testHeap       = gauge{"this test", resource{"heap, MiB", 1 << 20, oracle.Allowance{Absolute: 8, Relative: 0.1}}}
 	testGoroutines = gauge{"this test", counted("goroutines", 30)}
 )
 

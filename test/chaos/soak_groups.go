@@ -14,7 +14,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"github.com/highwater-io/highwater/internal/testkit/testscale"
+	"github.com/highwater-io/highwater/internal/testkit/wait"
 	"github.com/highwater-io/highwater/pkg/group"
 	"github.com/highwater-io/highwater/pkg/topicconfig"
 	"github.com/highwater-io/highwater/test/history"
@@ -132,7 +132,7 @@ func (l *groupLane) live(ctx context.Context, id string) {
 	running.Go(func() { l.watchOffsets(living, id) })
 	rest(ctx, life)
 	// The timeout covers a long outage and the session of a lost member.
-	limited, cancel := context.WithTimeout(ctx, testscale.Duration(4*time.Minute))
+	limited, cancel := context.WithTimeout(ctx, wait.Scaled(4*time.Minute))
 	defer cancel()
 	if err := l.awaitGroup(limited, id, l.seen.highest()); err == nil {
 		l.caughtUp.Add(1)
@@ -151,7 +151,7 @@ func (l *groupLane) endGroup(id string) {
 // retry repeats a request until it succeeds, and reports whether it has. The timeout covers a long outage and the
 // session of a lost member.
 func (l *groupLane) retry(ctx context.Context, what string, request func(context.Context) error) bool {
-	limited, cancel := context.WithTimeout(ctx, testscale.Duration(4*time.Minute))
+	limited, cancel := context.WithTimeout(ctx, wait.Scaled(4*time.Minute))
 	defer cancel()
 	for {
 		err := request(limited)

@@ -8,9 +8,9 @@ import (
 	"time"
 
 	"github.com/highwater-io/highwater/internal/storage/exec"
-	"github.com/highwater-io/highwater/internal/testkit/testscale"
+	"github.com/highwater-io/highwater/internal/testkit/wait"
 	"github.com/highwater-io/highwater/pkg/ident"
-	"github.com/highwater-io/highwater/pkg/nodeapi/nodefact"
+	"github.com/highwater-io/highwater/pkg/nodeapi"
 	"github.com/highwater-io/highwater/test/devcluster"
 )
 
@@ -64,7 +64,7 @@ func (p *player) longOutage() error {
 // awaitTombstonesRemoved waits until one leader has led without the replica for its patience and 2 compactions. If late
 // elections prevent that, it skips the fault, because the workloads do not wait for a much longer outage.
 func (p *player) awaitTombstonesRemoved(r replica) error {
-	needed := exec.MinTombstonePatience + testscale.Duration(twoCompactions)
+	needed := exec.MinTombstonePatience + wait.Scaled(twoCompactions)
 	var epoch ident.Epoch
 	since := time.Now()
 	err := p.Eventually(p.ctx, 150*time.Second, func(context.Context) error {
@@ -89,12 +89,12 @@ func (p *player) awaitTombstonesRemoved(r replica) error {
 // lastTombstoneReset returns the sequence number of the last node event that reports the replica's reset for missed
 // tombstones, or -1.
 func (p *player) lastTombstoneReset(ctx context.Context, r replica) (int64, error) {
-	var page nodefact.Page
+	var page nodeapi.FactPage
 	if err := p.getJSON(ctx, devcluster.SamplePod(int32(r.node)), "/facts", &page); err != nil {
 		return 0, err
 	}
 	for _, f := range slices.Backward(page.Facts) {
-		if f.Kind == nodefact.ReplicaReset && f.Reason == nodefact.MissedTombstones && f.TopicID == r.topicID && f.Index == r.index {
+		if f.Kind == nodeapi.ReplicaReset && f.Reason == nodeapi.MissedTombstones && f.TopicID == r.topicID && f.Index == r.index {
 			return f.Seq, nil
 		}
 	}

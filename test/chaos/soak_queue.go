@@ -13,7 +13,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"github.com/highwater-io/highwater/pkg/topicconfig"
-	"github.com/highwater-io/highwater/test/chaos/internal/jobs"
+	"github.com/highwater-io/highwater/test/chaos/oracle"
 	"github.com/highwater-io/highwater/test/workload"
 )
 
@@ -32,7 +32,7 @@ const (
 type soakQueue struct {
 	*soak
 	group  string
-	ledger jobs.Ledger
+	ledger oracle.Jobs
 }
 
 func newSoakQueue(ctx context.Context, s *soak) (soakWorkload, error) {

@@ -19,7 +19,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
-	"github.com/highwater-io/highwater/internal/testkit/testscale"
+	"github.com/highwater-io/highwater/internal/testkit/wait"
 	"github.com/highwater-io/highwater/test/devcluster"
 	"github.com/highwater-io/highwater/test/history"
 )
@@ -72,7 +72,7 @@ func (t *topicChurn) useTopicObject(ctx context.Context, namespace, name string)
 	if err := t.Client.Create(ctx, topic); err != nil {
 		return err
 	}
-	limited, cancel := context.WithTimeout(ctx, testscale.Duration(within))
+	limited, cancel := context.WithTimeout(ctx, wait.Scaled(within))
 	defer cancel()
 	if err := t.writeAndRead(limited, name); err != nil {
 		return fmt.Errorf("topic %s: %w", name, err)

@@ -14,9 +14,9 @@ import (
 	"time"
 
 	"github.com/highwater-io/highwater/internal/localkube"
-	"github.com/highwater-io/highwater/internal/testkit/scrape"
-	"github.com/highwater-io/highwater/test/chaos/internal/growth"
+	"github.com/highwater-io/highwater/test/chaos/oracle"
 	"github.com/highwater-io/highwater/test/devcluster"
+	"github.com/highwater-io/highwater/test/nodes"
 )
 
 const sampleInterval = 5 * time.Second
@@ -24,7 +24,7 @@ const sampleInterval = 5 * time.Second
 // life is the samples of a gauge from one process. Those of volumes, topics and the active controller have a single life.
 type life struct {
 	pid int
-	growth.Series
+	oracle.Series
 }
 
 func (l *life) span() time.Duration { return l.Samples[len(l.Samples)-1].At - l.Samples[0].At }
@@ -102,7 +102,7 @@ func (u *usage) addAt(at time.Duration, pid int, values map[gauge]float64) {
 			lives = append(worthJudging(lives), &life{pid: pid})
 			u.lives[g] = lives
 		}
-		lives[len(lives)-1].Add(growth.Sample{At: at, Value: value / g.unit})
+		lives[len(lives)-1].Add(oracle.GrowthSample{At: at, Value: value / g.unit})
 	}
 }
 
@@ -112,7 +112,7 @@ func worthJudging(lives []*life) []*life {
 		return nil
 	}
 	longest := slices.MaxFunc(lives, func(a, b *life) int { return int(a.span() - b.span()) })
-	return slices.DeleteFunc(slices.Clone(lives), func(l *life) bool { return l != longest && l.span() < growth.MinSpan })
+	return slices.DeleteFunc(slices.Clone(lives), func(l *life) bool { return l != longest && l.span() < oracle.MinSpan })
 }
 
 // sampleProcess reads a process's own metrics, unless a fault prevents that.
@@ -125,7 +125,7 @@ func (s *soak) sampleProcess(ctx context.Context, u *usage, p process) {
 	if p.name != operator {
 		text, _ = s.Metrics(ctx, p.name)
 	} else if address, listens := operatorMetrics(pids[0]); listens {
-		text, _ = scrape.Text(ctx, address)
+		text, _ = nodes.Scrape(ctx, address)
 	}
 	u.add(pids[0], p.read(text))
 }
@@ -153,13 +153,13 @@ func (u *usage) report() error {
 			lives = []*life{{}}
 		}
 		for _, l := range lives {
-			r := growth.Judge(l.Samples, g.allowance)
+			r := oracle.JudgeGrowth(l.Samples, g.allowance)
 			fmt.Fprintf(table, "  %s\t%s\t%v\t%.1f\t%.1f\t%.1f\t%.1f\t%.0f\t%s\n",
 				g.name, g.owner, r.Span.Round(time.Second), r.Medians[0], r.Medians[1], r.Medians[2], r.Allowed, r.DetectsPerHour, r.Verdict)
-			if r.Verdict == growth.Grows {
+			if r.Verdict == oracle.Grows {
 				growing = append(growing, fmt.Errorf("%s: no levelling off: %s went from %.0f to %.0f", g.owner, g.name, r.Medians[0], r.Medians[2]))
 			}
-			judged = judged || r.Verdict != growth.TooShort
+			judged = judged || r.Verdict != oracle.TooShort
 		}
 		if !judged {
 			undecided++
@@ -169,5 +169,5 @@ func (u *usage) report() error {
 		return err
 	}
 	return fmt.Errorf("%w: whether resources level off: %d of %d series are shorter than %v; use DURATION=30m or more",
-		devcluster.ErrNotRun, undecided, len(u.lives), growth.MinSpan)
+		devcluster.ErrNotRun, undecided, len(u.lives), oracle.MinSpan)
 }

@@ -15,8 +15,8 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
-	"github.com/highwater-io/highwater/internal/testkit/testscale"
-	"github.com/highwater-io/highwater/test/chaos/internal/claims"
+	"github.com/highwater-io/highwater/internal/testkit/wait"
+	"github.com/highwater-io/highwater/test/chaos/oracle"
 	"github.com/highwater-io/highwater/test/devcluster"
 )
 
@@ -30,7 +30,7 @@ const (
 const statusInterval = 200 * time.Millisecond
 
 // withSlack allows for sampling and for a machine that runs the whole cluster.
-func withSlack(delay time.Duration) time.Duration { return delay + testscale.Duration(3*time.Second) }
+func withSlack(delay time.Duration) time.Duration { return delay + wait.Scaled(3*time.Second) }
 
 // statusChecker compares what the objects claim with evidence that does not come from the operator.
 type statusChecker struct {
@@ -42,7 +42,7 @@ type statusChecker struct {
 	topics      map[string]*hwv1alpha1.Topic
 	objects     map[string]*hwv1alpha1.Partition
 	writes      map[string]writeResult // the last of each probe
-	exits       map[replica]*claims.Exit
+	exits       map[replica]*oracle.Exit
 	transfer    transfer
 	aided       bool // VolumeLost may set Stalled
 	// samples counts all of them, and excused those during a fault of the operator or the quorum.
@@ -51,25 +51,25 @@ type statusChecker struct {
 
 // statusCheck is one kind of claim. compare runs with the checker's mutex held.
 type statusCheck struct {
-	claims.Ledger
-	compare func(now time.Time, into claims.Sample)
+	oracle.Claims
+	compare func(now time.Time, into oracle.ClaimSample)
 }
 
 func newStatusChecker(_ context.Context, s *soak) (soakWorkload, error) {
 	c := &statusChecker{
 		soak: s, replicaSets: map[string]*hwv1alpha1.ReplicaSet{}, topics: map[string]*hwv1alpha1.Topic{},
-		objects: map[string]*hwv1alpha1.Partition{}, writes: map[string]writeResult{}, exits: map[replica]*claims.Exit{},
+		objects: map[string]*hwv1alpha1.Partition{}, writes: map[string]writeResult{}, exits: map[replica]*oracle.Exit{},
 	}
 	c.checks = []*statusCheck{
 		// A leader that has lost the quorum acts on an old ISR until its session ends.
-		{claims.Ledger{Name: "MinISRSatisfied", Limit: withSlack(isrDelay + sessionTimeout)}, c.compareMinISR},
-		{claims.Ledger{Name: "ISR cause", Limit: withSlack(isrDelay)}, c.compareCauses},
-		{claims.Ledger{Name: "SnapshotInstalling", Limit: withSlack(installDelay)}, c.compareInstalling},
-		{claims.Ledger{Name: "receivedBytes", Limit: withSlack(installDelay)}, c.compareReceivedBytes},
-		{claims.Ledger{Name: "Installing", Limit: withSlack(installDelay)}, c.compareInstallReason(false, hwv1alpha1.ReasonInstalling)},
-		{claims.Ledger{Name: "InstallStalled", Limit: withSlack(installStallDelay)}, c.compareInstallReason(true, hwv1alpha1.ReasonInstallStalled)},
+		{oracle.Claims{Name: "MinISRSatisfied", Limit: withSlack(isrDelay + sessionTimeout)}, c.compareMinISR},
+		{oracle.Claims{Name: "ISR cause", Limit: withSlack(isrDelay)}, c.compareCauses},
+		{oracle.Claims{Name: "SnapshotInstalling", Limit: withSlack(installDelay)}, c.compareInstalling},
+		{oracle.Claims{Name: "receivedBytes", Limit: withSlack(installDelay)}, c.compareReceivedBytes},
+		{oracle.Claims{Name: "Installing", Limit: withSlack(installDelay)}, c.compareInstallReason(false, hwv1alpha1.ReasonInstalling)},
+		{oracle.Claims{Name: "InstallStalled", Limit: withSlack(installStallDelay)}, c.compareInstallReason(true, hwv1alpha1.ReasonInstallStalled)},
 		// Flux and Argo CD fail a rollout as soon as they see Stalled.
-		{claims.Ledger{Name: "Stalled"}, c.compareStalled},
+		{oracle.Claims{Name: "Stalled"}, c.compareStalled},
 	}
 	return c, nil
 }
@@ -117,7 +117,7 @@ func (c *statusChecker) sample(now time.Time) {
 		c.excused++
 	}
 	for _, check := range c.checks {
-		sample := claims.Sample{}
+		sample := oracle.ClaimSample{}
 		// A fault of the operator or the quorum excuses a late claim, but not one that must never be made.
 		if check.compare(now, sample); excused && check.Limit > 0 {
 			clear(sample)
@@ -130,9 +130,9 @@ func (c *statusChecker) sample(now time.Time) {
 
 // compareStalled relies on the run's other checks, which require every operation to finish. The test never corrects a
 // manifest, and acts as an administrator only by restoring a wiped volume.
-func (c *statusChecker) compareStalled(now time.Time, into claims.Sample) {
+func (c *statusChecker) compareStalled(now time.Time, into oracle.ClaimSample) {
 	// An operator that is killed just after the volume is restored cannot withdraw the condition.
-	c.aided = slices.Contains(c.audit.causes.Of(now, claims.AnyPod), hwv1alpha1.ReasonVolumeLost) || c.aided && c.audit.isDisturbed(now)
+	c.aided = slices.Contains(c.audit.causes.Of(now, oracle.AnyPod), hwv1alpha1.ReasonVolumeLost) || c.aided && c.audit.isDisturbed(now)
 	check := func(subject string, conditions []metav1.Condition) {
 		if stalled := meta.FindStatusCondition(conditions, hwv1alpha1.ConditionStalled); stalled != nil {
 			right := stalled.Status != metav1.ConditionTrue || c.aided && strings.HasPrefix(stalled.Message, hwv1alpha1.ReasonVolumeLost)

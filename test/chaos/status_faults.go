@@ -10,7 +10,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 
 	"github.com/highwater-io/highwater/pkg/ident"
-	"github.com/highwater-io/highwater/test/chaos/internal/claims"
+	"github.com/highwater-io/highwater/test/chaos/oracle"
 	"github.com/highwater-io/highwater/test/devcluster"
 	"github.com/highwater-io/highwater/test/internal/snapshottap"
 )
@@ -38,7 +38,7 @@ func (p *player) flapping() error {
 // reads the shutdown and the fencing together.
 func (p *player) slowUpdate() error {
 	// The wait keeps an earlier fault from justifying another cause than the shutdown.
-	if err := errors.Join(p.Wait(p.ctx, claims.Linger), p.Cordon(p.ctx, true), p.signal(operator, pause)); err != nil {
+	if err := errors.Join(p.Wait(p.ctx, oracle.Linger), p.Cordon(p.ctx, true), p.signal(operator, pause)); err != nil {
 		return err
 	}
 	return p.update(`{"resources":{"requests":{"cpu":"60m"}}}`, func() error {

@@ -8,7 +8,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
-	"github.com/highwater-io/highwater/test/chaos/internal/claims"
+	"github.com/highwater-io/highwater/test/chaos/oracle"
 	"github.com/highwater-io/highwater/test/devcluster"
 )
 
@@ -50,7 +50,7 @@ func (c *statusChecker) shownInstall() (condition metav1.Condition, install hwv1
 	return condition, install
 }
 
-func (c *statusChecker) compareInstalling(_ time.Time, into claims.Sample) {
+func (c *statusChecker) compareInstalling(_ time.Time, into oracle.ClaimSample) {
 	if condition, _ := c.shownInstall(); c.transfer.tapped {
 		into.Check("the ReplicaSet", (condition.Status == metav1.ConditionTrue) == c.transfer.inProgress(),
 			"it is %s after %d of %d bytes", condition.Status, c.transfer.received, c.transfer.total)
@@ -59,7 +59,7 @@ func (c *statusChecker) compareInstalling(_ time.Time, into claims.Sample) {
 
 // compareReceivedBytes checks milestones, because the counts never agree while bytes flow. The time for which the link and
 // the status are on different sides of a milestone is the age of the status.
-func (c *statusChecker) compareReceivedBytes(_ time.Time, into claims.Sample) {
+func (c *statusChecker) compareReceivedBytes(_ time.Time, into oracle.ClaimSample) {
 	const milestoneBytes = 64 << 10
 	if !c.transfer.inProgress() {
 		return
@@ -73,9 +73,9 @@ func (c *statusChecker) compareReceivedBytes(_ time.Time, into claims.Sample) {
 }
 
 // compareInstallReason expects a reason while the download is stopped, or while it is not.
-func (c *statusChecker) compareInstallReason(stopped bool, want string) func(time.Time, claims.Sample) {
+func (c *statusChecker) compareInstallReason(stopped bool, want string) func(time.Time, oracle.ClaimSample) {
 	const betweenChunks = 2 * time.Second
-	return func(now time.Time, into claims.Sample) {
+	return func(now time.Time, into oracle.ClaimSample) {
 		if quiet := now.Sub(c.transfer.changedAt); c.transfer.inProgress() && stopped == (quiet > betweenChunks) {
 			condition, _ := c.shownInstall()
 			into.Check("the ReplicaSet", condition.Reason == want, "the reason is %s, and the last bytes passed %v ago", condition.Reason, quiet.Round(time.Second))

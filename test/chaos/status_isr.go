@@ -14,7 +14,7 @@ import (
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
 	"github.com/highwater-io/highwater/pkg/batch"
 	"github.com/highwater-io/highwater/pkg/ident"
-	"github.com/highwater-io/highwater/test/chaos/internal/claims"
+	"github.com/highwater-io/highwater/test/chaos/oracle"
 	"github.com/highwater-io/highwater/test/devcluster"
 )
 
@@ -67,7 +67,7 @@ func (c *statusChecker) write(ctx context.Context, topic string) error {
 	return kerr.ErrorForCode(response.Topics[0].Partitions[0].ErrorCode)
 }
 
-func (c *statusChecker) compareMinISR(_ time.Time, into claims.Sample) {
+func (c *statusChecker) compareMinISR(_ time.Time, into oracle.ClaimSample) {
 	for name, result := range c.writes {
 		if p := c.objects[name]; p != nil && result != writeInconclusive {
 			satisfied := meta.IsStatusConditionTrue(p.Status.Conditions, hwv1alpha1.PartitionMinISRSatisfied)
@@ -91,8 +91,8 @@ func (k kind) reasons() []string {
 	return unresponsive
 }
 
-func (c *statusChecker) compareCauses(now time.Time, into claims.Sample) {
-	exits := map[replica]*claims.Exit{}
+func (c *statusChecker) compareCauses(now time.Time, into oracle.ClaimSample) {
+	exits := map[replica]*oracle.Exit{}
 	for name, p := range c.objects {
 		topicID, err := ident.ParseUUID(p.Status.TopicID)
 		committed, exists := c.audit.observer.Image().Partition(ident.TopicPartition{Topic: topicID, Index: p.Spec.Index})
@@ -106,7 +106,7 @@ func (c *statusChecker) compareCauses(now time.Time, into claims.Sample) {
 			if exit == nil && !inISR {
 				continue // It has never been in the ISR.
 			} else if exit == nil {
-				exit = &claims.Exit{}
+				exit = &oracle.Exit{}
 			}
 			exits[key] = exit
 			want := exit.Observe(now, inISR, current, c.audit.causes.Of(now, devcluster.SamplePod(r.ID)))

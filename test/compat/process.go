@@ -14,7 +14,7 @@ import (
 	"time"
 
 	"github.com/highwater-io/highwater/internal/procs"
-	"github.com/highwater-io/highwater/internal/testkit/testscale"
+	"github.com/highwater-io/highwater/internal/testkit/wait"
 )
 
 const clientsDir = "test/compat/clients/"
@@ -82,7 +82,7 @@ func (p *process) unexpectedExit() error {
 // stop sends SIGTERM and requires a clean exit.
 func (p *process) stop() error {
 	p.stopping = true
-	p.Stop(testscale.Duration(patience))
+	p.Stop(wait.Scaled(patience))
 	if _, code, _ := p.Ended(); code != 0 && code != 128+int(syscall.SIGTERM) {
 		return p.exitError()
 	}
@@ -138,7 +138,7 @@ func (t *trial) killProcesses() {
 
 // execute runs a command to its end and returns its standard output. All output is appended to commands.log.
 func (t *trial) execute(stdin string, command ...string) (string, error) {
-	ctx, cancel := context.WithTimeout(t.ctx, testscale.Duration(patience))
+	ctx, cancel := context.WithTimeout(t.ctx, wait.Scaled(patience))
 	defer cancel()
 	var stdout, stderr bytes.Buffer
 	cmd := exec.CommandContext(ctx, command[0], command[1:]...)

@@ -9,7 +9,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kgo"
 
-	"github.com/highwater-io/highwater/pkg/kafka/clientquota"
+	"github.com/highwater-io/highwater/pkg/kafka/access"
 )
 
 const (
@@ -49,14 +49,14 @@ func runQuotaRates(t *trial) {
 		}
 	}
 	cases := []*rateCase{
-		{name: "Java producer", key: clientquota.ProducerByteRate, command: javaProducer("all")},
-		{name: "Java producer with acks=0", key: clientquota.ProducerByteRate, command: javaProducer("0")},
-		{name: "kcat producer", key: clientquota.ProducerByteRate, command: kcat("-P", "-l", input)},
-		{name: "Java consumer", key: clientquota.ConsumerByteRate, command: func(id string) []string {
+		{name: "Java producer", key: access.ProducerByteRate, command: javaProducer("all")},
+		{name: "Java producer with acks=0", key: access.ProducerByteRate, command: javaProducer("0")},
+		{name: "kcat producer", key: access.ProducerByteRate, command: kcat("-P", "-l", input)},
+		{name: "Java consumer", key: access.ConsumerByteRate, command: func(id string) []string {
 			return t.toolCommand(fmt.Sprintf("kafka-console-consumer @ --topic %s --from-beginning --consumer-property client.id=%[1]s "+
 				"--property print.value=false --property print.offset=true", id))
 		}},
-		{name: "kcat consumer", key: clientquota.ConsumerByteRate, command: kcat("-C", "-u", "-f", `Offset:%o\n`)},
+		{name: "kcat consumer", key: access.ConsumerByteRate, command: kcat("-C", "-u", "-f", `Offset:%o\n`)},
 	}
 	measured := t.measureRates(cases)
 	for _, c := range cases {
@@ -104,13 +104,13 @@ func (t *trial) measureRates(cases []*rateCase) (err error) {
 
 // prepareRateCase sets the quota and creates a topic with one partition, so that one broker's quota applies.
 func (t *trial) prepareRateCase(c *rateCase) error {
-	if err := t.setQuota(clientquota.ClientID, c.id, c.key, quotaBytesPerSecond); err != nil {
+	if err := t.setQuota(access.ClientIDEntity, c.id, c.key, quotaBytesPerSecond); err != nil {
 		return err
 	}
 	if _, err := t.admin.CreateTopic(t.ctx, 1, int16(len(t.brokers)), nil, c.id); err != nil {
 		return err
 	}
-	if err := t.awaitHealthy(c.id); err != nil || c.key == clientquota.ProducerByteRate {
+	if err := t.awaitHealthy(c.id); err != nil || c.key == access.ProducerByteRate {
 		return err
 	}
 	producer, err := t.connect(kgo.DefaultProduceTopic(c.id), kgo.ProducerBatchCompression(kgo.NoCompression()), kgo.ProducerBatchMaxBytes(16<<10))
@@ -126,7 +126,7 @@ func (t *trial) prepareRateCase(c *rateCase) error {
 }
 
 func (t *trial) transferred(c *rateCase) (records int64, err error) {
-	if c.key == clientquota.ConsumerByteRate {
+	if c.key == access.ConsumerByteRate {
 		return int64(len(c.process.lines("Offset:"))), nil
 	}
 	listed, err := t.admin.ListEndOffsets(t.ctx, c.id)

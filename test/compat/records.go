@@ -11,7 +11,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kgo"
 
-	"github.com/highwater-io/highwater/internal/testkit/testscale"
+	"github.com/highwater-io/highwater/internal/testkit/wait"
 )
 
 // partitions is the partition count of the topics that the suites and the drivers create.
@@ -59,7 +59,7 @@ func (t *trial) awaitHealthy(topics ...string) error {
 
 // write produces the values to the partitions in turn.
 func (c *cluster) write(ctx context.Context, topic string, values []string) error {
-	ctx, cancel := context.WithTimeout(ctx, testscale.Duration(patience))
+	ctx, cancel := context.WithTimeout(ctx, wait.Scaled(patience))
 	defer cancel()
 	var records []*kgo.Record
 	for i, value := range values {

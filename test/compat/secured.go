@@ -10,8 +10,8 @@ import (
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"github.com/highwater-io/highwater/internal/testkit/testscale"
-	"github.com/highwater-io/highwater/pkg/kafka/clientquota"
+	"github.com/highwater-io/highwater/internal/testkit/wait"
+	"github.com/highwater-io/highwater/pkg/kafka/access"
 )
 
 // securedSuffix follows a client's name in the name of its secured suite.
@@ -53,7 +53,7 @@ func (q *quickStart) prepareUsers() error {
 		err = errors.Join(err, q.allow(user, kmsg.ACLResourceTypeTopic, q.topic, kmsg.ACLOperationRead, kmsg.ACLOperationWrite),
 			q.allow(user, kmsg.ACLResourceTypeGroup, q.group, kmsg.ACLOperationRead))
 	}
-	// This is the login grant that the operator writes for a User; see pkg/kafka/login.
+	// This is the login grant that the operator writes for a User; see pkg/kafka/access.
 	err = errors.Join(err, q.allow(tokenUser, kmsg.ACLResourceTypeUser, "token", kmsg.ACLOperationDescribe))
 	return errors.Join(err, q.addUser(passwordUser), q.createTopic(q.topic))
 }
@@ -100,7 +100,7 @@ func (q *quickStart) wrongPassword() error {
 		return err
 	}
 	// The clients' request and delivery timeouts are no shorter than this.
-	if took := time.Since(began); took >= testscale.Duration(30*time.Second) {
+	if took := time.Since(began); took >= wait.Scaled(30*time.Second) {
 		return fmt.Errorf("the client reported the error only after %v", took)
 	}
 	stored, err := q.read(q.ctx, q.topic)
@@ -117,7 +117,7 @@ func (q *quickStart) consumeAboveQuota() error {
 		}
 	}
 	if err := errors.Join(
-		q.setQuota(clientquota.User, passwordUser, clientquota.ConsumerByteRate, float64(bytesPerSecond*partitions/len(q.brokers))),
+		q.setQuota(access.UserEntity, passwordUser, access.ConsumerByteRate, float64(bytesPerSecond*partitions/len(q.brokers))),
 		q.settle(), q.logIn(login{scram512, passwordUser, q.security.password}), q.startMember(0),
 	); err != nil {
 		return err

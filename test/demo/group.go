@@ -11,7 +11,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"github.com/highwater-io/highwater/internal/testkit/program"
-	"github.com/highwater-io/highwater/internal/testkit/testscale"
+	"github.com/highwater-io/highwater/internal/testkit/wait"
 	"github.com/highwater-io/highwater/test/workload"
 )
 
@@ -28,7 +28,7 @@ func member(protocol workload.Protocol) workload.Member {
 
 // consumeInGroup runs a member until the group has read up to an offset.
 func (d *demo) consumeInGroup(ctx context.Context, protocol workload.Protocol, to int) error {
-	ctx, cancel := context.WithTimeout(ctx, testscale.Duration(groupTimeout))
+	ctx, cancel := context.WithTimeout(ctx, wait.Scaled(groupTimeout))
 	defer cancel()
 	began, from := time.Now(), len(d.consumed)
 	records, err := member(protocol).ConsumeWith(ctx, int64(from), int64(to), d.client()...)

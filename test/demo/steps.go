@@ -16,7 +16,7 @@ import (
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
 	"github.com/highwater-io/highwater/internal/testkit/program"
-	"github.com/highwater-io/highwater/internal/testkit/testscale"
+	"github.com/highwater-io/highwater/internal/testkit/wait"
 	"github.com/highwater-io/highwater/test/workload"
 )
 
@@ -155,7 +155,7 @@ func (d *demo) pauseDataNodes(ctx context.Context) error {
 		}
 	}
 	err = d.wait(ctx, 30*time.Second, "a write is rejected", func(ctx context.Context) (string, error) {
-		ctx, cancel := context.WithTimeout(ctx, testscale.Duration(5*time.Second))
+		ctx, cancel := context.WithTimeout(ctx, wait.Scaled(5*time.Second))
 		defer cancel()
 		err := workload.Probe(ctx, []string{addresses[*p.Status.Leader]}, partition, d.login...)
 		switch {
@@ -259,7 +259,7 @@ func (d *demo) pauseVoters(ctx context.Context) error {
 // readBack ends the writing and compares what is there with what was acknowledged.
 func (d *demo) readBack(ctx context.Context) error {
 	program.Logf("stop writing and read everything back")
-	ctx, cancel := context.WithTimeout(ctx, testscale.Duration(90*time.Second))
+	ctx, cancel := context.WithTimeout(ctx, wait.Scaled(90*time.Second))
 	defer cancel()
 	if err := d.producer.Stop(ctx); err != nil {
 		return err

@@ -9,14 +9,14 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"github.com/highwater-io/highwater/internal/testkit/program"
-	"github.com/highwater-io/highwater/internal/testkit/testscale"
+	"github.com/highwater-io/highwater/internal/testkit/wait"
 	"github.com/highwater-io/highwater/test/workload"
 )
 
 // abortTransaction shows that only a read_uncommitted consumer receives the record of an aborted transaction.
 func (d *demo) abortTransaction(ctx context.Context) error {
 	const aborted, committed = "cancelled order", "paid order"
-	ctx, cancel := context.WithTimeout(ctx, testscale.Duration(time.Minute))
+	ctx, cancel := context.WithTimeout(ctx, wait.Scaled(time.Minute))
 	defer cancel()
 	program.Logf("a transactional producer writes %q and aborts, then writes %q and commits", aborted, committed)
 	producer, err := workload.NewClient(d.seeds, d.client(kgo.TransactionalID("checkout"), kgo.DefaultProduceTopic(partition))...)

@@ -27,7 +27,6 @@ import (
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
 	"github.com/highwater-io/highwater/internal/localkube/assets"
 	"github.com/highwater-io/highwater/internal/procs"
-	"github.com/highwater-io/highwater/internal/testkit/testscale"
 	"github.com/highwater-io/highwater/internal/testkit/wait"
 )
 
@@ -152,7 +151,7 @@ func (c *Cluster) NewClient() (client.WithWatch, error) {
 }
 
 // Stop ends the cluster and everything that it started.
-func (c *Cluster) Stop() { c.up.Stop(testscale.Duration(90 * time.Second)) }
+func (c *Cluster) Stop() { c.up.Stop(wait.Scaled(90 * time.Second)) }
 
 // errEnded is what every wait says then.
 var errEnded = errors.New("the local cluster ended by itself")

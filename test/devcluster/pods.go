@@ -12,8 +12,8 @@ import (
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
 	"github.com/highwater-io/highwater/controllers/specs"
 	"github.com/highwater-io/highwater/internal/localkube"
-	"github.com/highwater-io/highwater/internal/testkit/scrape"
 	"github.com/highwater-io/highwater/pkg/ident"
+	"github.com/highwater-io/highwater/test/nodes"
 )
 
 // Pod reads a pod.
@@ -91,7 +91,7 @@ func (c *Cluster) MetadataDir(ctx context.Context, pod string) (string, error) {
 	return found, err
 }
 
-// Metrics returns all of a node's metrics (scrape.Text). It presents the viewer's certificate if the node has TLS.
+// Metrics returns all of a node's metrics (nodes.Scrape). It presents the viewer's certificate if the node has TLS.
 func (c *Cluster) Metrics(ctx context.Context, name string) (string, error) {
 	pod, err := c.Pod(ctx, name)
 	if err != nil {
@@ -102,20 +102,20 @@ func (c *Cluster) Metrics(ctx context.Context, name string) (string, error) {
 		if err != nil {
 			return "", err
 		}
-		return scrape.Text(ctx, address)
+		return nodes.Scrape(ctx, address)
 	}
 	viewer, err := c.Viewer(ctx, pod.Labels[specs.LabelReplicaSet])
 	if err != nil {
 		return "", err
 	}
-	return scrape.TextFrom(ctx, viewer.HTTP(), "https://"+viewer.Address(name, specs.PortHTTP))
+	return nodes.ScrapeWith(ctx, viewer.HTTP(), "https://"+viewer.Address(name, specs.PortHTTP))
 }
 
-// Metric returns one of a node's metrics (scrape.Value).
+// Metric returns one of a node's metrics (nodes.Metric).
 func (c *Cluster) Metric(ctx context.Context, pod, name string) (float64, error) {
 	text, err := c.Metrics(ctx, pod)
 	if err != nil {
 		return 0, err
 	}
-	return scrape.Find(text, name)
+	return nodes.FindMetric(text, name)
 }

@@ -11,7 +11,7 @@ import (
 	"time"
 
 	"github.com/highwater-io/highwater/internal/testkit/program"
-	"github.com/highwater-io/highwater/internal/testkit/testscale"
+	"github.com/highwater-io/highwater/internal/testkit/wait"
 	"github.com/highwater-io/highwater/test/devcluster"
 )
 
@@ -61,7 +61,7 @@ func (r *release) use(ctx context.Context, dir, bin, script string, want ...stri
 		return err
 	}
 	defer cluster.Stop()
-	timeout := testscale.Duration(3 * time.Minute)
+	timeout := wait.Scaled(3 * time.Minute)
 	ctx, cancel := context.WithTimeout(ctx, 2*timeout)
 	defer cancel()
 	out, err := output(ctx, dir, []string{

@@ -12,7 +12,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 	"github.com/twmb/franz-go/pkg/kversion"
 
-	"github.com/highwater-io/highwater/internal/testkit/testscale"
+	"github.com/highwater-io/highwater/internal/testkit/wait"
 )
 
 // groups has one live member in a classic group and one in a consumer group. Both stay members while the servers take
@@ -32,7 +32,7 @@ const (
 
 // takeTurn checks the members and offsets that the previous server left, and commits the next offset.
 func (g *groups) takeTurn(ctx context.Context, seed string) error {
-	ctx, cancel := context.WithTimeout(ctx, testscale.Duration(2*time.Minute))
+	ctx, cancel := context.WithTimeout(ctx, wait.Scaled(2*time.Minute))
 	defer cancel()
 	versions := kversion.Stable() // without those that need topic ids
 	versions.SetMaxKeyVersion(kmsg.OffsetCommit.Int16(), 9)

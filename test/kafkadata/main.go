@@ -13,7 +13,6 @@ import (
 
 	"github.com/highwater-io/highwater/internal/testkit/kafkacluster"
 	"github.com/highwater-io/highwater/internal/testkit/program"
-	"github.com/highwater-io/highwater/test/kafkajars"
 	"github.com/highwater-io/highwater/test/nodes"
 )
 
@@ -41,7 +40,7 @@ var series = map[string]func(*proof, context.Context) error{
 }
 
 func run(ctx context.Context, bin, only string) error {
-	if err := kafkajars.FetchOracle(ctx); err != nil {
+	if err := kafkacluster.FetchOracle(ctx); err != nil {
 		return err
 	}
 	return program.InTempDir("kafka-data", func(dir string) error {

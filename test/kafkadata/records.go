@@ -15,7 +15,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"github.com/highwater-io/highwater/internal/testkit/testscale"
+	"github.com/highwater-io/highwater/internal/testkit/wait"
 	"github.com/highwater-io/highwater/pkg/batch"
 	"github.com/highwater-io/highwater/pkg/ident"
 	"github.com/highwater-io/highwater/test/workload"
@@ -24,7 +24,7 @@ import (
 // clientOptions leave the choice of partitions to the caller.
 func clientOptions(seed string) []kgo.Opt {
 	return []kgo.Opt{kgo.SeedBrokers(seed), kgo.RecordPartitioner(kgo.ManualPartitioner()),
-		kgo.RetryTimeout(testscale.Duration(30 * time.Second)), kgo.ProducerBatchMaxBytes(60_000)}
+		kgo.RetryTimeout(wait.Scaled(30 * time.Second)), kgo.ProducerBatchMaxBytes(60_000)}
 }
 
 func client(seed string, opts ...kgo.Opt) (*kgo.Client, error) {

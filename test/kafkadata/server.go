@@ -15,7 +15,6 @@ import (
 
 	"github.com/highwater-io/highwater/internal/procs"
 	"github.com/highwater-io/highwater/internal/testkit/kafkacluster"
-	"github.com/highwater-io/highwater/internal/testkit/testscale"
 	"github.com/highwater-io/highwater/internal/testkit/wait"
 	"github.com/highwater-io/highwater/test/nodes"
 )
@@ -58,7 +57,7 @@ func (s *server) stop() error {
 	s.process.Signal(syscall.SIGTERM)
 	select {
 	case <-s.process.Done():
-	case <-time.After(testscale.Duration(time.Minute)):
+	case <-time.After(wait.Scaled(time.Minute)):
 		s.process.Kill()
 		return fmt.Errorf("%s did not stop; it says:\n%s", s.name, tail(s.log))
 	}

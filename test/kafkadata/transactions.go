@@ -8,8 +8,8 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kadm"
 
-	"github.com/highwater-io/highwater/internal/testkit/testscale"
-	"github.com/highwater-io/highwater/test/kafkaledger"
+	"github.com/highwater-io/highwater/internal/testkit/wait"
+	"github.com/highwater-io/highwater/test/workload"
 )
 
 // Every transaction writes to both topics. The first keeps its aborted records, so it needs the transaction indexes.
@@ -23,23 +23,23 @@ const (
 
 // transactions leaves open, committed and aborted transactions for the next server, and checks those of the previous one.
 type transactions struct {
-	*kafkaledger.Ledger
-	protocols []kafkaledger.Protocol
+	*workload.Ledger
+	protocols []workload.TransactionProtocol
 	// These stay open between 2 turns. The next server commits, aborts or times them out.
-	committers, aborters, abandoned []*kafkaledger.Producer
+	committers, aborters, abandoned []*workload.TransactionalProducer
 	// These have ended a transaction behind the open ones, where the cleaner cannot reach it.
-	finished []*kafkaledger.Producer
+	finished []*workload.TransactionalProducer
 	turn     int
 }
 
 // beginTransactions creates the topics and producers on a directory's first server.
 func beginTransactions(ctx context.Context, seed string, level int) (*transactions, error) {
 	t := &transactions{
-		Ledger:    kafkaledger.New(kafkaledger.Partition{Topic: ledgerTopic}, kafkaledger.Partition{Topic: compactedLedgerTopic}),
-		protocols: []kafkaledger.Protocol{kafkaledger.TV1},
+		Ledger:    workload.NewLedger(workload.LedgerPartition{Topic: ledgerTopic}, workload.LedgerPartition{Topic: compactedLedgerTopic}),
+		protocols: []workload.TransactionProtocol{workload.TV1},
 	}
 	if level == 2 {
-		t.protocols = append(t.protocols, kafkaledger.TV2)
+		t.protocols = append(t.protocols, workload.TV2)
 	}
 	defer t.Close()
 	if err := errors.Join(
@@ -57,10 +57,10 @@ func beginTransactions(ctx context.Context, seed string, level int) (*transactio
 		return nil, err
 	}
 	// These never write again, so their offsets must survive each server's compaction.
-	var retired []*kafkaledger.Producer
+	var retired []*workload.TransactionalProducer
 	return t, errors.Join(
 		t.add(ctx, &retired, "retired", longTimeout),
-		each(retired, func(p *kafkaledger.Producer) error { return errors.Join(p.Run(ctx, true), p.Run(ctx, false)) }),
+		each(retired, func(p *workload.TransactionalProducer) error { return errors.Join(p.Run(ctx, true), p.Run(ctx, false)) }),
 		compactOffsetsSoon(ctx, seed), t.leaveOpen(ctx), t.abandon(ctx),
 	)
 }
@@ -82,7 +82,7 @@ func compactOffsetsSoon(ctx context.Context, seed string) error {
 }
 
 // add appends a producer of each protocol to a list.
-func (t *transactions) add(ctx context.Context, list *[]*kafkaledger.Producer, name string, timeout time.Duration) error {
+func (t *transactions) add(ctx context.Context, list *[]*workload.TransactionalProducer, name string, timeout time.Duration) error {
 	for _, protocol := range t.protocols {
 		id := fmt.Sprint(name, "-", protocol)
 		p, err := t.NewProducer(ctx, id, id, protocol, timeout)
@@ -94,7 +94,7 @@ func (t *transactions) add(ctx context.Context, list *[]*kafkaledger.Producer, n
 	return nil
 }
 
-func each(producers []*kafkaledger.Producer, f func(*kafkaledger.Producer) error) error {
+func each(producers []*workload.TransactionalProducer, f func(*workload.TransactionalProducer) error) error {
 	for _, p := range producers {
 		if err := f(p); err != nil {
 			return err
@@ -105,10 +105,10 @@ func each(producers []*kafkaledger.Producer, f func(*kafkaledger.Producer) error
 
 func (t *transactions) leaveOpen(ctx context.Context) error {
 	t.abandoned = nil
-	begin := func(p *kafkaledger.Producer) error { return p.Begin(ctx) }
+	begin := func(p *workload.TransactionalProducer) error { return p.Begin(ctx) }
 	return errors.Join(
 		each(t.committers, begin), each(t.aborters, begin),
-		each(t.finished, func(p *kafkaledger.Producer) error { return errors.Join(p.Run(ctx, true), p.Run(ctx, false)) }),
+		each(t.finished, func(p *workload.TransactionalProducer) error { return errors.Join(p.Run(ctx, true), p.Run(ctx, false)) }),
 		t.CheckOpen(ctx),
 	)
 }
@@ -117,8 +117,8 @@ func (t *transactions) leaveOpen(ctx context.Context) error {
 func (t *transactions) abandon(ctx context.Context) error {
 	t.turn++
 	return errors.Join(
-		t.add(ctx, &t.abandoned, fmt.Sprint("abandoned-", t.turn), min(testscale.Duration(shortTimeout), longTimeout)),
-		each(t.abandoned, func(p *kafkaledger.Producer) error { return p.Begin(ctx) }),
+		t.add(ctx, &t.abandoned, fmt.Sprint("abandoned-", t.turn), min(wait.Scaled(shortTimeout), longTimeout)),
+		each(t.abandoned, func(p *workload.TransactionalProducer) error { return p.Begin(ctx) }),
 	)
 }
 
@@ -133,18 +133,20 @@ func (t *transactions) takeTurn(ctx context.Context, seed string, abandon bool) 
 	for _, step := range []func() error{
 		func() error { return t.Connect(seed) },
 		func() error {
-			return each(t.abandoned, func(p *kafkaledger.Producer) error { return p.AwaitTimeout(ctx) })
+			return each(t.abandoned, func(p *workload.TransactionalProducer) error { return p.AwaitTimeout(ctx) })
 		},
 		func() error { return t.CheckOpen(ctx) },
 		func() error {
-			return each(t.committers, func(p *kafkaledger.Producer) error { return p.End(ctx, true) })
+			return each(t.committers, func(p *workload.TransactionalProducer) error { return p.End(ctx, true) })
 		},
 		func() error {
-			return each(t.aborters, func(p *kafkaledger.Producer) error { return p.End(ctx, false) })
+			return each(t.aborters, func(p *workload.TransactionalProducer) error { return p.End(ctx, false) })
 		},
 		check,
 		// These writes seal the segments of __consumer_offsets that have the markers.
-		func() error { return each(t.finished, func(p *kafkaledger.Producer) error { return p.Run(ctx, true) }) },
+		func() error {
+			return each(t.finished, func(p *workload.TransactionalProducer) error { return p.Run(ctx, true) })
+		},
 		func() error { return t.AwaitCompaction(ctx, compactedLedgerTopic) },
 		check,
 		func() error { return t.leaveOpen(ctx) },

@@ -15,8 +15,8 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"github.com/highwater-io/highwater/internal/testkit/wait"
-	"github.com/highwater-io/highwater/test/kafkaledger"
 	"github.com/highwater-io/highwater/test/nodes"
+	"github.com/highwater-io/highwater/test/workload"
 )
 
 // A node commits, aborts and leaves open one transaction with each protocol. The test needs make build.
@@ -39,11 +39,11 @@ func TestKafkaReadsOurTransactions(t *testing.T) {
 		_, err := kadm.NewClient(client).CreateTopic(ctx, 1, 1, nil, "ledger")
 		return err
 	})
-	ledger := kafkaledger.New(kafkaledger.Partition{Topic: "ledger"})
+	ledger := workload.NewLedger(workload.LedgerPartition{Topic: "ledger"})
 	defer ledger.Close()
 	must(ledger.Connect(node.External))
-	var producers []*kafkaledger.Producer
-	for _, protocol := range []kafkaledger.Protocol{kafkaledger.TV1, kafkaledger.TV2} {
+	var producers []*workload.TransactionalProducer
+	for _, protocol := range []workload.TransactionProtocol{workload.TV1, workload.TV2} {
 		p, err := ledger.NewProducer(ctx, string(protocol), string(protocol), protocol, 10*time.Minute)
 		must(err)
 		must(errors.Join(p.Run(ctx, true), p.Run(ctx, false), p.Begin(ctx)))

@@ -8,7 +8,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"github.com/highwater-io/highwater/pkg/kafka/scramcred"
+	"github.com/highwater-io/highwater/pkg/kafka/access"
 )
 
 var authorizationScenarios = []scenario{
@@ -311,7 +311,7 @@ var probes = map[kmsg.Key]func(probe){
 	kmsg.DeleteACLs:                   func(p probe) { p.try(deleteACLs(aclsOf(p.principal + "-other"))) },
 	kmsg.DescribeUserSCRAMCredentials: func(p probe) { p.try(describeCredentials(p.name)) },
 	kmsg.AlterUserSCRAMCredentials: func(p probe) {
-		p.try(deleteCredentials(scramDeletion{Name: p.name, Mechanism: scramcred.SHA512}))
+		p.try(deleteCredentials(scramDeletion{Name: p.name, Mechanism: access.SHA512}))
 	},
 	kmsg.DescribeClientQuotas: func(p probe) { p.try(&kmsg.DescribeClientQuotasRequest{}) },
 	kmsg.AlterClientQuotas: func(p probe) {

@@ -7,7 +7,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"github.com/highwater-io/highwater/pkg/kafka/clientquota"
+	"github.com/highwater-io/highwater/pkg/kafka/access"
 )
 
 // Quotas are cluster-wide, and defaults apply to the other runs' clients.
@@ -39,11 +39,11 @@ func alterQuotas(entries ...quotaEntry) *kmsg.AlterClientQuotasRequest {
 }
 
 func producerRate(value float64) quotaOp {
-	return quotaOp{Key: clientquota.ProducerByteRate, Value: value}
+	return quotaOp{Key: access.ProducerByteRate, Value: value}
 }
 
 func consumerRate(value float64) quotaOp {
-	return quotaOp{Key: clientquota.ConsumerByteRate, Value: value}
+	return quotaOp{Key: access.ConsumerByteRate, Value: value}
 }
 
 func withoutQuota(key string) quotaOp { return quotaOp{Key: key, Remove: true} }
@@ -60,7 +60,7 @@ func quotas(s *session) {
 		"user=<default>", "client-id=a b/ü%", "client-id=other,user=CN=bob",
 	} {
 		create = append(create, quotasOf(entity, producerRate(1e9+float64(i)), consumerRate(2e9)))
-		remove = append(remove, quotasOf(entity, withoutQuota(clientquota.ProducerByteRate), withoutQuota(clientquota.ConsumerByteRate)))
+		remove = append(remove, quotasOf(entity, withoutQuota(access.ProducerByteRate), withoutQuota(access.ConsumerByteRate)))
 	}
 	alter("validate only", &kmsg.AlterClientQuotasRequest{Entries: create, ValidateOnly: true})
 	alter("create", alterQuotas(create...))
@@ -71,7 +71,7 @@ func quotas(s *session) {
 			"default": {{EntityType: kind, MatchType: kmsg.QuotasMatchTypeDefault}}, "any": {{EntityType: kind, MatchType: kmsg.QuotasMatchTypeAny}},
 		}
 	}
-	users, clients := choices(clientquota.User, "alice"), choices(clientquota.ClientID, "app")
+	users, clients := choices(access.UserEntity, "alice"), choices(access.ClientIDEntity, "app")
 	matches := []string{"none", "exact", "unknown", "default", "any"}
 	for _, user := range matches {
 		for _, client := range matches {
@@ -82,7 +82,7 @@ func quotas(s *session) {
 		}
 	}
 
-	alter("change and remove", alterQuotas(quotasOf("client-id=app,user=alice", producerRate(3e9), withoutQuota(clientquota.ConsumerByteRate))))
+	alter("change and remove", alterQuotas(quotasOf("client-id=app,user=alice", producerRate(3e9), withoutQuota(access.ConsumerByteRate))))
 	alter("same value", alterQuotas(quotasOf("user=alice", consumerRate(2e9))))
 	alter("valid and invalid key", alterQuotas(quotasOf("user=alice", producerRate(4e9), quotaOp{Key: "unknown", Value: 1})))
 	alter("valid and invalid entity", alterQuotas(quotasOf("user=alice", producerRate(5e9)), quotasOf("group=a", producerRate(1))))
@@ -98,12 +98,12 @@ func invalidQuotas(s *session) {
 	try("no changes", quotasOf(user))
 	try("empty entity", quotasOf("", producerRate(1)))
 	try("empty name", quotasOf("user=", producerRate(1)))
-	try("long name", quotasOf("user="+strings.Repeat("n", clientquota.MaxNameBytes+1), producerRate(1)))
+	try("long name", quotasOf("user="+strings.Repeat("n", access.MaxEntityNameBytes+1), producerRate(1)))
 	try("unknown entity type", quotasOf("group=a", producerRate(1)))
 	try("duplicate entity", quotasOf(user, producerRate(1)), quotasOf(user, consumerRate(1)))
 	try("duplicate key", quotasOf(user, producerRate(1), producerRate(2)))
 	try("unknown key", quotasOf(user, quotaOp{Key: "unknown", Value: 1}))
-	try("remove a missing quota", quotasOf(user, withoutQuota(clientquota.ProducerByteRate), withoutQuota("request_percentage"), withoutQuota("unknown")))
+	try("remove a missing quota", quotasOf(user, withoutQuota(access.ProducerByteRate), withoutQuota("request_percentage"), withoutQuota("unknown")))
 	for _, value := range []float64{1, 0, -1, 0.5, 1.5, 1 + 1e-7, math.MaxInt64, 1e19, math.Inf(1), math.NaN()} {
 		try(fmt.Sprint("value ", value), quotasOf(user, consumerRate(value)))
 	}
@@ -122,13 +122,13 @@ func invalidQuotaFilters(s *session) {
 	anyOf := func(kind string) quotaFilter {
 		return quotaFilter{EntityType: kind, MatchType: kmsg.QuotasMatchTypeAny}
 	}
-	try("ip", anyOf(clientquota.IP))
-	try("ip and user", anyOf(clientquota.IP), anyOf(clientquota.User))
+	try("ip", anyOf(access.IPEntity))
+	try("ip and user", anyOf(access.IPEntity), anyOf(access.UserEntity))
 	try("empty entity type", anyOf(""))
 	try("unknown entity type", anyOf("group"))
-	try("duplicate entity type", anyOf(clientquota.User), anyOf(clientquota.User))
-	try("exact match without a name", quotaFilter{EntityType: clientquota.User})
-	try("default with a name", quotaFilter{EntityType: clientquota.User, MatchType: kmsg.QuotasMatchTypeDefault, Match: new("alice")})
-	try("any with a name", quotaFilter{EntityType: clientquota.User, MatchType: kmsg.QuotasMatchTypeAny, Match: new("alice")})
-	try("unknown match type", quotaFilter{EntityType: clientquota.User, MatchType: 3})
+	try("duplicate entity type", anyOf(access.UserEntity), anyOf(access.UserEntity))
+	try("exact match without a name", quotaFilter{EntityType: access.UserEntity})
+	try("default with a name", quotaFilter{EntityType: access.UserEntity, MatchType: kmsg.QuotasMatchTypeDefault, Match: new("alice")})
+	try("any with a name", quotaFilter{EntityType: access.UserEntity, MatchType: kmsg.QuotasMatchTypeAny, Match: new("alice")})
+	try("unknown match type", quotaFilter{EntityType: access.UserEntity, MatchType: 3})
 }

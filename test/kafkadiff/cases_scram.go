@@ -5,7 +5,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"github.com/highwater-io/highwater/pkg/kafka/scramcred"
+	"github.com/highwater-io/highwater/pkg/kafka/access"
 )
 
 // Credentials are cluster-wide, and a request without users describes all of them.
@@ -21,7 +21,7 @@ type (
 
 func (s *session) credential(user string, mechanism int8, iterations int32) scramUpsertion {
 	size := 32
-	if mechanism == scramcred.SHA512 {
+	if mechanism == access.SHA512 {
 		size = 64
 	}
 	return scramUpsertion{Name: user, Mechanism: mechanism, Iterations: iterations, Salt: s.bytes(24), SaltedPassword: s.bytes(size)}
@@ -51,22 +51,22 @@ func scramCredentials(s *session) {
 		s.check("after "+label, describeCredentials(alice, bob))
 	}
 	s.check("no credentials", describeCredentials())
-	alter("create", upsertCredentials(s.credential(alice, scramcred.SHA256, 4096), s.credential(bob, scramcred.SHA512, 16384)))
-	alter("second mechanism", upsertCredentials(s.credential(alice, scramcred.SHA512, 8192)))
-	alter("replace", upsertCredentials(s.credential(alice, scramcred.SHA256, 5000)))
+	alter("create", upsertCredentials(s.credential(alice, access.SHA256, 4096), s.credential(bob, access.SHA512, 16384)))
+	alter("second mechanism", upsertCredentials(s.credential(alice, access.SHA512, 8192)))
+	alter("replace", upsertCredentials(s.credential(alice, access.SHA256, 5000)))
 	s.check("null users", describeCredentials())
 	s.check("no users", &kmsg.DescribeUserSCRAMCredentialsRequest{Users: []kmsg.DescribeUserSCRAMCredentialsRequestUser{}})
 	s.check("unknown user", describeCredentials(unknown, bob))
 	s.check("duplicate user", describeCredentials(alice, bob, alice, unknown, unknown))
 	s.check("empty name", describeCredentials(""))
 
-	alice256, alice512 := scramDeletion{Name: alice, Mechanism: scramcred.SHA256}, scramDeletion{Name: alice, Mechanism: scramcred.SHA512}
-	bob256, bob512 := scramDeletion{Name: bob, Mechanism: scramcred.SHA256}, scramDeletion{Name: bob, Mechanism: scramcred.SHA512}
-	alter("2 upsertions of a user", upsertCredentials(s.credential(bob, scramcred.SHA256, 4096), s.credential(bob, scramcred.SHA512, 4096)))
+	alice256, alice512 := scramDeletion{Name: alice, Mechanism: access.SHA256}, scramDeletion{Name: alice, Mechanism: access.SHA512}
+	bob256, bob512 := scramDeletion{Name: bob, Mechanism: access.SHA256}, scramDeletion{Name: bob, Mechanism: access.SHA512}
+	alter("2 upsertions of a user", upsertCredentials(s.credential(bob, access.SHA256, 4096), s.credential(bob, access.SHA512, 4096)))
 	alter("2 deletions of a user", deleteCredentials(alice256, alice512))
 	alter("deletion and upsertion of a user", &kmsg.AlterUserSCRAMCredentialsRequest{
 		Deletions:  []scramDeletion{alice256, bob256},
-		Upsertions: []scramUpsertion{s.credential(alice, scramcred.SHA512, 4096), s.credential(bob, scramcred.SHA512, 4096)},
+		Upsertions: []scramUpsertion{s.credential(alice, access.SHA512, 4096), s.credential(bob, access.SHA512, 4096)},
 	})
 	alter("existing and missing credential", deleteCredentials(alice256, bob256))
 	alter("delete", deleteCredentials(alice512, bob512))
@@ -74,7 +74,7 @@ func scramCredentials(s *session) {
 
 func invalidScramCredentials(s *session) {
 	try := func(label string, edit func(*scramUpsertion)) {
-		credential := s.credential(s.name(label), scramcred.SHA256, 4096)
+		credential := s.credential(s.name(label), access.SHA256, 4096)
 		edit(&credential)
 		s.check(label, upsertCredentials(credential))
 	}
@@ -85,10 +85,10 @@ func invalidScramCredentials(s *session) {
 	try("too few iterations", func(u *scramUpsertion) { u.Iterations = 4095 })
 	try("too many iterations", func(u *scramUpsertion) { u.Iterations = 16385 })
 	try("negative iterations", func(u *scramUpsertion) { u.Iterations = -1 })
-	try("long name", func(u *scramUpsertion) { u.Name += strings.Repeat("n", scramcred.MaxNameBytes) })
+	try("long name", func(u *scramUpsertion) { u.Name += strings.Repeat("n", access.MaxUserNameBytes) })
 	try("empty salt", func(u *scramUpsertion) { u.Salt = []byte{} })
-	try("long salt", func(u *scramUpsertion) { u.Salt = s.bytes(scramcred.MaxSaltBytes + 1) })
+	try("long salt", func(u *scramUpsertion) { u.Salt = s.bytes(access.MaxSaltBytes + 1) })
 	try("short salted password", func(u *scramUpsertion) { u.SaltedPassword = u.SaltedPassword[:8] })
-	s.check("delete with an empty name", deleteCredentials(scramDeletion{Mechanism: scramcred.SHA256}))
+	s.check("delete with an empty name", deleteCredentials(scramDeletion{Mechanism: access.SHA256}))
 	s.check("delete with an unknown mechanism", deleteCredentials(scramDeletion{Name: s.name("user"), Mechanism: 3}))
 }

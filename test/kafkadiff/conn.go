@@ -14,7 +14,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"github.com/highwater-io/highwater/internal/testkit/testscale"
+	"github.com/highwater-io/highwater/internal/testkit/wait"
 )
 
 // Outcomes of a request without a usable response. They are compared like responses, and errTimedOut also fails the run.
@@ -97,7 +97,7 @@ func (c *conn) frame(req kmsg.Request, edit func([]byte) []byte) []byte {
 }
 
 func (c *conn) exchange(frames []byte) ([]byte, error) {
-	if err := c.socket.SetDeadline(time.Now().Add(testscale.Duration(patience))); err != nil {
+	if err := c.socket.SetDeadline(time.Now().Add(wait.Scaled(patience))); err != nil {
 		return nil, err
 	}
 	if _, err := c.socket.Write(frames); err != nil {

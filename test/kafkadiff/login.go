@@ -7,7 +7,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 	"github.com/twmb/franz-go/pkg/sasl/scram"
 
-	"github.com/highwater-io/highwater/pkg/kafka/scramcred"
+	"github.com/highwater-io/highwater/pkg/kafka/access"
 )
 
 const (
@@ -24,7 +24,7 @@ type user struct {
 
 // newUser creates a user's credential. The user has not authenticated yet.
 func (s *session) newUser(suffix string) *user {
-	credential := s.credential(s.name(suffix), scramcred.SHA256, 4096)
+	credential := s.credential(s.name(suffix), access.SHA256, 4096)
 	var err error
 	if credential.SaltedPassword, err = pbkdf2.Key(sha256.New, password, credential.Salt, int(credential.Iterations), sha256.Size); err != nil {
 		s.abort("salting a password: %w", err)

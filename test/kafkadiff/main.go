@@ -11,8 +11,8 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/highwater-io/highwater/internal/testkit/kafkacluster"
 	"github.com/highwater-io/highwater/internal/testkit/program"
-	"github.com/highwater-io/highwater/test/kafkajars"
 )
 
 const (
@@ -58,7 +58,7 @@ func (o options) run(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	if err := kafkajars.FetchOracle(ctx); err != nil {
+	if err := kafkacluster.FetchOracle(ctx); err != nil {
 		return err
 	}
 	fmt.Println("seed", o.seed)

@@ -12,8 +12,8 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
+	"github.com/highwater-io/highwater/internal/testkit/kafkacluster"
 	"github.com/highwater-io/highwater/internal/testkit/program"
-	"github.com/highwater-io/highwater/test/kafkajars"
 )
 
 func main() {
@@ -24,7 +24,7 @@ func main() {
 
 func run(ctx context.Context, bin string) error {
 	binary, err := filepath.Abs(filepath.Join(bin, "highwater"))
-	if err := errors.Join(err, kafkajars.Fetch(ctx)); err != nil {
+	if err := errors.Join(err, kafkacluster.Fetch(ctx)); err != nil {
 		return err
 	}
 	return program.InTempDir("kafka-import", func(dir string) error { return check(ctx, binary, dir) })

@@ -14,8 +14,7 @@ import (
 
 	"github.com/highwater-io/highwater/internal/localkube"
 	"github.com/highwater-io/highwater/internal/procs"
-	"github.com/highwater-io/highwater/internal/testkit/benchload"
-	"github.com/highwater-io/highwater/internal/testkit/benchpage"
+	"github.com/highwater-io/highwater/internal/testkit/benchmark"
 	"github.com/highwater-io/highwater/internal/testkit/wait"
 	"github.com/highwater-io/highwater/test/devcluster"
 )
@@ -34,8 +33,8 @@ const (
 // sample is a round's throughput, and its CPU seconds per GB in Highwater's processes and MirrorMaker's.
 type sample struct{ megabytesPerSecond, cpu float64 }
 
-// benchmark has a Mirror and MirrorMaker 2 copy backlogs in turns. Each sees a topic only once an ACL allows it.
-type benchmark struct {
+// mirrorBenchmark has a Mirror and MirrorMaker 2 copy backlogs in turns. Each sees a topic only once an ACL allows it.
+type mirrorBenchmark struct {
 	*migration
 	seeds       []string
 	admin       *kadm.Client
@@ -43,7 +42,7 @@ type benchmark struct {
 }
 
 func (m *migration) benchmark(ctx context.Context, write bool) (err error) {
-	b := &benchmark{migration: m}
+	b := &mirrorBenchmark{migration: m}
 	if b.seeds, err = m.Bootstrap(ctx, devcluster.SampleReplicaSet); err != nil {
 		return err
 	}
@@ -59,7 +58,7 @@ func (m *migration) benchmark(ctx context.Context, write bool) (err error) {
 	}
 	defer b.mirrorMaker.Kill()
 	copiers, rounds := []string{direct, mirrorUser, mirrorMakerUser}, warmupRounds+measuredRounds
-	samples, err := benchload.InTurns(rounds, copiers, func(round int, copier string) (sample, error) {
+	samples, err := benchmark.InTurns(rounds, copiers, func(round int, copier string) (sample, error) {
 		s, err := b.round(ctx, copier, fmt.Sprintf("%s-%d", copier, round))
 		if err != nil {
 			return s, fmt.Errorf("%s: %w", copier, err)
@@ -73,7 +72,7 @@ func (m *migration) benchmark(ctx context.Context, write bool) (err error) {
 	return publish(write, warmMedian(samples[0]), warmMedian(samples[1]), warmMedian(samples[2]))
 }
 
-func (b *benchmark) round(ctx context.Context, copier, topic string) (s sample, err error) {
+func (b *mirrorBenchmark) round(ctx context.Context, copier, topic string) (s sample, err error) {
 	if copier == direct {
 		var both errgroup.Group
 		if _, err = b.admin.CreateTopic(ctx, benchPartitions, 3, nil, topic); err == nil {
@@ -100,7 +99,7 @@ func (b *benchmark) round(ctx context.Context, copier, topic string) (s sample, 
 // settle keeps the write-back of earlier records, and the hypervisor's page faults, out of a round.
 func settle() error {
 	syscall.Sync()
-	return benchload.TouchMemory(4 * benchRecords * benchRecordBytes)
+	return benchmark.TouchMemory(4 * benchRecords * benchRecordBytes)
 }
 
 // fill writes incompressible records in large batches.
@@ -120,7 +119,7 @@ func fill(ctx context.Context, seeds []string, topic string) error {
 }
 
 // measure covers the time from the first committed record to the last, which leaves out the discovery of the topic.
-func (b *benchmark) measure(ctx context.Context, topic string, pids []int) (sample, error) {
+func (b *mirrorBenchmark) measure(ctx context.Context, topic string, pids []int) (sample, error) {
 	for _, name := range []string{"operator", devcluster.SamplePod(0), devcluster.SamplePod(1), devcluster.SamplePod(2)} {
 		found, err := localkube.Signal(b.Dir, name, 0)
 		if err != nil {
@@ -158,21 +157,21 @@ func (b *benchmark) measure(ctx context.Context, topic string, pids []int) (samp
 func warmMedian(samples []sample) sample {
 	warm := samples[warmupRounds:]
 	return sample{
-		benchload.Median(benchload.Each(warm, func(s sample) float64 { return s.megabytesPerSecond })),
-		benchload.Median(benchload.Each(warm, func(s sample) float64 { return s.cpu })),
+		benchmark.Median(benchmark.Each(warm, func(s sample) float64 { return s.megabytesPerSecond })),
+		benchmark.Median(benchmark.Each(warm, func(s sample) float64 { return s.cpu })),
 	}
 }
 
 func publish(write bool, base, ours, theirs sample) error {
-	table := benchpage.Table{Columns: []string{"Measure", "Mirror", "MirrorMaker 2", "Ratio"}}
+	table := benchmark.Table{Columns: []string{"Measure", "Mirror", "MirrorMaker 2", "Ratio"}}
 	add := func(name string, a, b float64) {
 		table.Add(name, fmt.Sprintf("%.1f", a), fmt.Sprintf("%.1f", b), fmt.Sprintf("%.2f", a/b))
 	}
 	add("Throughput, MB/s", ours.megabytesPerSecond, theirs.megabytesPerSecond)
 	add("CPU seconds per GB, with the brokers'", ours.cpu, theirs.cpu)
 	add("CPU seconds per GB, beyond a direct producer's", ours.cpu-base.cpu, theirs.cpu-base.cpu)
-	var failures benchpage.Failures
+	var failures benchmark.Failures
 	added := (ours.cpu - base.cpu) / (theirs.cpu - base.cpu)
 	failures.Check(added <= maxAddedCPU, "the Mirror adds %.2f times MirrorMaker's CPU, above %v", added, maxAddedCPU)
-	return benchpage.Report("bench-mirror", write, table.String(), failures)
+	return benchmark.Report("bench-mirror", write, table.String(), failures)
 }

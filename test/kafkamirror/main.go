@@ -10,10 +10,10 @@ import (
 	"path/filepath"
 	"time"
 
-	"github.com/highwater-io/highwater/internal/testkit/benchpage"
-	"github.com/highwater-io/highwater/internal/testkit/testscale"
+	"github.com/highwater-io/highwater/internal/testkit/benchmark"
+	"github.com/highwater-io/highwater/internal/testkit/kafkacluster"
+	"github.com/highwater-io/highwater/internal/testkit/wait"
 	"github.com/highwater-io/highwater/test/devcluster"
-	"github.com/highwater-io/highwater/test/kafkajars"
 )
 
 // patience limits every wait, and timeout the whole migration.
@@ -21,17 +21,17 @@ const patience, timeout = 4 * time.Minute, 30 * time.Minute
 
 func main() {
 	bench := flag.Bool("bench", false, "compare the throughput and CPU of a Mirror with those of MirrorMaker 2 instead")
-	write := flag.Bool("write", false, "with -bench, put the table into "+benchpage.Page)
+	write := flag.Bool("write", false, "with -bench, put the table into "+benchmark.Page)
 	(&devcluster.Proof{
 		// The fault proxies would use half as much CPU as the brokers, and only kills are needed.
 		Name: "kafka-mirror", Options: devcluster.Options{MaxBackoff: time.Second, DirectPeers: true},
-		Ready: kafkajars.FetchOracle,
+		Ready: kafkacluster.FetchOracle,
 		Run:   func(ctx context.Context, p *devcluster.Proof) error { return run(ctx, p, *bench, *write) },
 	}).Main()
 }
 
 func run(ctx context.Context, p *devcluster.Proof, bench, write bool) (err error) {
-	ctx, cancel := context.WithTimeout(ctx, testscale.Duration(timeout))
+	ctx, cancel := context.WithTimeout(ctx, wait.Scaled(timeout))
 	defer cancel()
 	m := &migration{Proof: p, groups: []*group{{id: "billing", topic: plain}, {id: "audit", topic: transactional}}}
 	work, env := m.migrate, []string(nil)

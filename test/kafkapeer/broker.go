@@ -10,7 +10,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/highwater-io/highwater/internal/testkit/testscale"
+	"github.com/highwater-io/highwater/internal/testkit/wait"
 	"github.com/highwater-io/highwater/test/nodes"
 )
 
@@ -107,7 +107,7 @@ func (p *proof) loadErrors(ctx context.Context, expected ...string) (string, err
 
 // fencedInTime checks how long the fencing took after the broker's last heartbeat, which came within half a second.
 func fencedInTime(took time.Duration) error {
-	if limit := sessionTimeout + testscale.Duration(1500*time.Millisecond); took > limit {
+	if limit := sessionTimeout + wait.Scaled(1500*time.Millisecond); took > limit {
 		return fmt.Errorf("fenced after %s, the session is %s", took.Round(time.Millisecond), sessionTimeout)
 	}
 	return nil

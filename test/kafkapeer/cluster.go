@@ -7,7 +7,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kgo"
 
-	"github.com/highwater-io/highwater/internal/testkit/testscale"
+	"github.com/highwater-io/highwater/internal/testkit/wait"
 	"github.com/highwater-io/highwater/test/nodes"
 )
 
@@ -40,7 +40,7 @@ func (p *proof) start(ctx context.Context) error {
 		return err
 	}
 	p.client, err = kgo.NewClient(kgo.SeedBrokers(p.ours.Seeds()...),
-		kgo.RetryTimeout(testscale.Duration(10*time.Second)), kgo.MetadataMinAge(50*time.Millisecond))
+		kgo.RetryTimeout(wait.Scaled(10*time.Second)), kgo.MetadataMinAge(50*time.Millisecond))
 	if err != nil {
 		return err
 	}

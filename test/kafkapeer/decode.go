@@ -15,7 +15,7 @@ import (
 	"time"
 
 	"github.com/highwater-io/highwater/internal/testkit/program"
-	"github.com/highwater-io/highwater/internal/testkit/testscale"
+	"github.com/highwater-io/highwater/internal/testkit/wait"
 	"github.com/highwater-io/highwater/pkg/batch"
 	"github.com/highwater-io/highwater/pkg/ident"
 	"github.com/highwater-io/highwater/pkg/metadata"
@@ -175,7 +175,7 @@ var ofEverything = []string{
 // own, and reads what both have on their disks.
 func (p *proof) controllersFiles(ctx context.Context) error {
 	out := filepath.Join(p.dir, "controller")
-	ctx, cancel := context.WithTimeout(ctx, testscale.Duration(5*time.Minute))
+	ctx, cancel := context.WithTimeout(ctx, wait.Scaled(5*time.Minute))
 	defer cancel()
 	program.Logf("a controller and a broker of Apache Kafka's: topics, configurations, elections, reassignments, users, ACLs, quotas, tokens")
 	command := exec.CommandContext(ctx, script("make-golden.sh"), out, "features")
@@ -187,7 +187,7 @@ func (p *proof) controllersFiles(ctx context.Context) error {
 	command.Stdout, command.Stderr = log, log
 	// It ends what it has started.
 	command.Cancel = func() error { return command.Process.Signal(syscall.SIGTERM) }
-	command.WaitDelay = testscale.Duration(time.Minute)
+	command.WaitDelay = wait.Scaled(time.Minute)
 	if err := command.Run(); err != nil {
 		return fmt.Errorf("%s: %w, see %s", command, err, log.Name())
 	}

@@ -13,7 +13,7 @@ import (
 	"time"
 
 	"github.com/highwater-io/highwater/internal/testkit/kafkacluster"
-	"github.com/highwater-io/highwater/internal/testkit/testscale"
+	"github.com/highwater-io/highwater/internal/testkit/wait"
 	"github.com/highwater-io/highwater/test/nodes"
 )
 
@@ -65,7 +65,7 @@ advertised.listeners=CONTROLLER://%s
 listener.security.protocol.map=CONTROLLER:PLAINTEXT
 broker.session.timeout.ms=%d
 controller.performance.always.log.threshold.ms=%d
-`, kafkaControllerID, k.controller, k.controller, sessionTimeout.Milliseconds(), testscale.Duration(2*time.Second).Milliseconds()))
+`, kafkaControllerID, k.controller, k.controller, sessionTimeout.Milliseconds(), wait.Scaled(2*time.Second).Milliseconds()))
 }
 
 func newKafka(c *nodes.Cluster, dir string) (*kafka, error) {
@@ -91,7 +91,7 @@ func (k *kafka) format(ctx context.Context, c *nodes.Cluster, properties string)
 controller.listener.names=CONTROLLER
 metadata.log.max.record.bytes.between.snapshots=1000
 `, c.Controllers())
-	ctx, cancel := context.WithTimeout(ctx, testscale.Duration(toolTimeout))
+	ctx, cancel := context.WithTimeout(ctx, wait.Scaled(toolTimeout))
 	defer cancel()
 	return k.Format(ctx, nodes.ClusterID.String(), "--no-initial-controllers", "--release-version", "4.1-IV1")
 }
@@ -114,7 +114,7 @@ func (k *kafka) stop() error {
 	select {
 	case <-k.Done():
 		return nil
-	case <-time.After(testscale.Duration(time.Minute)):
+	case <-time.After(wait.Scaled(time.Minute)):
 		k.kill()
 		return errors.New("it did not stop within a minute of SIGTERM")
 	}
@@ -164,7 +164,7 @@ func tool(ctx context.Context, class string, args ...string) (string, error) {
 
 // toolWith also gives it something to read.
 func toolWith(ctx context.Context, stdin []byte, class string, args ...string) (string, error) {
-	ctx, cancel := context.WithTimeout(ctx, testscale.Duration(toolTimeout))
+	ctx, cancel := context.WithTimeout(ctx, wait.Scaled(toolTimeout))
 	defer cancel()
 	command := kafkacluster.Command(ctx, []string{"KAFKA_HEAP=256m"}, class, args...)
 	command.Stdin = bytes.NewReader(stdin)

@@ -11,7 +11,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
 
-	"github.com/highwater-io/highwater/internal/testkit/testscale"
+	"github.com/highwater-io/highwater/internal/testkit/wait"
 	"github.com/highwater-io/highwater/test/nodes"
 	"github.com/highwater-io/highwater/test/workload"
 )
@@ -84,7 +84,7 @@ func (p *proof) kills(ctx context.Context) error {
 	})
 	p.check("kill -9 of the quorum's leader: the broker stays in service and follows the next one", func() (string, error) { return p.killQuorumLeader(ctx) })
 	p.check("no acknowledged record of the load is lost, doubled or elsewhere", func() (string, error) {
-		ctx, cancel := context.WithTimeout(ctx, testscale.Duration(2*time.Minute))
+		ctx, cancel := context.WithTimeout(ctx, wait.Scaled(2*time.Minute))
 		defer cancel()
 		if err := load.Stop(ctx); err != nil {
 			return "", err
@@ -145,7 +145,7 @@ func (p *proof) killQuorumLeader(ctx context.Context) (string, error) {
 	}
 	leader := p.ours.Node(before.leader)
 	leader.Crash()
-	client, err := kgo.NewClient(kgo.SeedBrokers(p.broker.external), kgo.RetryTimeout(testscale.Duration(30*time.Second)))
+	client, err := kgo.NewClient(kgo.SeedBrokers(p.broker.external), kgo.RetryTimeout(wait.Scaled(30*time.Second)))
 	if err != nil {
 		return "", err
 	}

@@ -9,9 +9,9 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kgo"
 
+	"github.com/highwater-io/highwater/internal/testkit/kafkacluster"
 	"github.com/highwater-io/highwater/internal/testkit/program"
-	"github.com/highwater-io/highwater/internal/testkit/testscale"
-	"github.com/highwater-io/highwater/test/kafkajars"
+	"github.com/highwater-io/highwater/internal/testkit/wait"
 	"github.com/highwater-io/highwater/test/nodes"
 )
 
@@ -22,9 +22,9 @@ func main() {
 }
 
 func run(ctx context.Context, bin string) error {
-	ctx, cancel := context.WithTimeout(ctx, testscale.Duration(15*time.Minute))
+	ctx, cancel := context.WithTimeout(ctx, wait.Scaled(15*time.Minute))
 	defer cancel()
-	if err := kafkajars.Fetch(ctx); err != nil {
+	if err := kafkacluster.Fetch(ctx); err != nil {
 		return err
 	}
 	return program.InTempDir("kafka-peer", func(dir string) error {

@@ -14,7 +14,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kgo"
 
-	"github.com/highwater-io/highwater/internal/testkit/testscale"
+	"github.com/highwater-io/highwater/internal/testkit/wait"
 	"github.com/highwater-io/highwater/test/nodes"
 	"github.com/highwater-io/highwater/test/workload"
 )
@@ -29,7 +29,7 @@ const (
 
 // records writes to and reads from the broker, and has it and our node replicate from each other.
 func (p *proof) records(ctx context.Context) error {
-	theirs, err := kgo.NewClient(kgo.SeedBrokers(p.broker.external), kgo.RetryTimeout(testscale.Duration(30*time.Second)))
+	theirs, err := kgo.NewClient(kgo.SeedBrokers(p.broker.external), kgo.RetryTimeout(wait.Scaled(30*time.Second)))
 	if err != nil {
 		return err
 	}
@@ -82,7 +82,7 @@ func (p *proof) console(ctx context.Context) (string, error) {
 		return "", err
 	}
 	out, err := tool(ctx, consoleConsumer, "--bootstrap-server", p.broker.external, "--topic", topicKafkas,
-		"--partition", "0", "--offset", "earliest", "--max-messages", "100", "--timeout-ms", fmt.Sprint(testscale.Duration(30*time.Second).Milliseconds()))
+		"--partition", "0", "--offset", "earliest", "--max-messages", "100", "--timeout-ms", fmt.Sprint(wait.Scaled(30*time.Second).Milliseconds()))
 	if err != nil {
 		return "", err
 	}
@@ -99,7 +99,7 @@ func (p *proof) produce(ctx context.Context, topic string, partition int32, n in
 
 // produceTo asks no node but these, and the leader.
 func produceTo(ctx context.Context, seeds []string, topic string, partition int32, n int, acks kgo.Acks) error {
-	ctx, cancel := context.WithTimeout(ctx, testscale.Duration(time.Minute))
+	ctx, cancel := context.WithTimeout(ctx, wait.Scaled(time.Minute))
 	defer cancel()
 	options := []kgo.Opt{
 		kgo.SeedBrokers(seeds...), kgo.RecordPartitioner(kgo.ManualPartitioner()), kgo.RequiredAcks(acks),
@@ -120,7 +120,7 @@ func produceTo(ctx context.Context, seeds []string, topic string, partition int3
 
 // consume reads a topic from its start to its end and returns how many records it has.
 func (p *proof) consume(ctx context.Context, topic string, partitions int32) (int, error) {
-	ctx, cancel := context.WithTimeout(ctx, testscale.Duration(time.Minute))
+	ctx, cancel := context.WithTimeout(ctx, wait.Scaled(time.Minute))
 	defer cancel()
 	n, seeds := 0, kgo.SeedBrokers(p.ours.Node(0).External, p.broker.external)
 	for index := range partitions {

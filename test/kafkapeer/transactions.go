@@ -11,7 +11,6 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 	"golang.org/x/sync/errgroup"
 
-	"github.com/highwater-io/highwater/test/kafkaledger"
 	"github.com/highwater-io/highwater/test/nodes"
 	"github.com/highwater-io/highwater/test/workload"
 )
@@ -25,7 +24,7 @@ const (
 // transactions runs transactions whose coordinator, group coordinator and partition leaders are on both kinds of broker. Kafka 4.1
 // has only version 1 of WriteTxnMarkers, so our coordinator must negotiate it (KAFKA-20322).
 func (p *proof) transactions(ctx context.Context) error {
-	ledger := kafkaledger.New(kafkaledger.Partition{Topic: topicLedger}, kafkaledger.Partition{Topic: topicLedger, Index: 1})
+	ledger := workload.NewLedger(workload.LedgerPartition{Topic: topicLedger}, workload.LedgerPartition{Topic: topicLedger, Index: 1})
 	defer ledger.Close()
 	if err := errors.Join(
 		workload.CreateTopic(ctx, p.client, topicLedger, nil, []int32{0, kafkaID}, []int32{kafkaID, 0}), ledger.Connect(p.ours.Node(0).External, p.broker.external),
@@ -37,13 +36,13 @@ func (p *proof) transactions(ctx context.Context) error {
 		return fmt.Sprintf("%d committed records in each partition", n), errors.Join(err,
 			p.inSync(ctx, topicLedger, 0, 0, 0, kafkaID), p.inSync(ctx, topicLedger, 1, kafkaID, 0, kafkaID))
 	}
-	both := func(producer *kafkaledger.Producer) error {
+	both := func(producer *workload.TransactionalProducer) error {
 		if err := producer.Run(ctx, true); err != nil {
 			return err
 		}
 		return producer.Run(ctx, false)
 	}
-	for _, protocol := range []kafkaledger.Protocol{kafkaledger.TV1, kafkaledger.TV2} {
+	for _, protocol := range []workload.TransactionProtocol{workload.TV1, workload.TV2} {
 		if !p.check(string(protocol)+" commits and aborts, with each coordinator on the broker and on our node", func() (string, error) {
 			producers, err := p.spanning(ctx, ledger, string(protocol), protocol)
 			if err == nil {
@@ -61,22 +60,22 @@ func (p *proof) transactions(ctx context.Context) error {
 		if err := p.setTransactionLevel(ctx, 0, "downgrade", "--unsafe"); err != nil {
 			return "", err
 		}
-		open, err1 := p.spanning(ctx, ledger, "open", kafkaledger.TV1)
-		running, err2 := p.spanning(ctx, ledger, "running", kafkaledger.TV1)
+		open, err1 := p.spanning(ctx, ledger, "open", workload.TV1)
+		running, err2 := p.spanning(ctx, ledger, "running", workload.TV1)
 		if err := errors.Join(err1, err2); err != nil {
 			return "", err
 		}
-		if err := concurrently(open, func(producer *kafkaledger.Producer) error { return producer.Begin(ctx) }); err != nil {
+		if err := concurrently(open, func(producer *workload.TransactionalProducer) error { return producer.Begin(ctx) }); err != nil {
 			return "", err
 		}
 		if err := errors.Join(p.raiseUnderLoad(ctx, running, both), ledger.CheckOpen(ctx)); err != nil {
 			return "", err
 		}
-		if err := concurrently(open, func(producer *kafkaledger.Producer) error { return producer.End(ctx, true) }); err != nil {
+		if err := concurrently(open, func(producer *workload.TransactionalProducer) error { return producer.End(ctx, true) }); err != nil {
 			return "", err
 		}
-		if err := concurrently(append(open, running...), func(producer *kafkaledger.Producer) error {
-			return errors.Join(producer.Use(ctx, kafkaledger.TV2), both(producer))
+		if err := concurrently(append(open, running...), func(producer *workload.TransactionalProducer) error {
+			return errors.Join(producer.Use(ctx, workload.TV2), both(producer))
 		}); err != nil {
 			return "", err
 		}
@@ -94,7 +93,7 @@ func (p *proof) transactions(ctx context.Context) error {
 	return nil
 }
 
-func concurrently(producers []*kafkaledger.Producer, f func(*kafkaledger.Producer) error) error {
+func concurrently(producers []*workload.TransactionalProducer, f func(*workload.TransactionalProducer) error) error {
 	var group errgroup.Group
 	for _, producer := range producers {
 		group.Go(func() error { return f(producer) })
@@ -103,7 +102,7 @@ func concurrently(producers []*kafkaledger.Producer, f func(*kafkaledger.Produce
 }
 
 // raiseUnderLoad raises the level to 2 while the producers repeat a round of transactions.
-func (p *proof) raiseUnderLoad(ctx context.Context, producers []*kafkaledger.Producer, round func(*kafkaledger.Producer) error) error {
+func (p *proof) raiseUnderLoad(ctx context.Context, producers []*workload.TransactionalProducer, round func(*workload.TransactionalProducer) error) error {
 	raised := make(chan error, 1)
 	go func() { raised <- p.setTransactionLevel(ctx, 2, "upgrade") }()
 	for {
@@ -145,7 +144,7 @@ func (p *proof) setTransactionLevel(ctx context.Context, level int16, command ..
 }
 
 // spanning returns 4 producers, whose transaction and group coordinators are our node and the broker in each combination.
-func (p *proof) spanning(ctx context.Context, ledger *kafkaledger.Ledger, name string, protocol kafkaledger.Protocol) (producers []*kafkaledger.Producer, err error) {
+func (p *proof) spanning(ctx context.Context, ledger *workload.Ledger, name string, protocol workload.TransactionProtocol) (producers []*workload.TransactionalProducer, err error) {
 	admin := kadm.NewClient(p.client)
 	for _, coordinator := range []int32{0, kafkaID} {
 		for _, groupCoordinator := range []int32{0, kafkaID} {

@@ -16,7 +16,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"github.com/highwater-io/highwater/internal/testkit/testscale"
+	"github.com/highwater-io/highwater/internal/testkit/wait"
 	"github.com/highwater-io/highwater/pkg/group"
 	"github.com/highwater-io/highwater/test/nodes"
 )
@@ -73,7 +73,7 @@ func withCoordinator(run input) input {
 }
 
 func commitOrdinarily(ctx context.Context, client *kgo.Client, offset int64) error {
-	ctx, cancel := context.WithTimeout(ctx, testscale.Duration(outageAfter))
+	ctx, cancel := context.WithTimeout(ctx, wait.Scaled(outageAfter))
 	defer cancel()
 	offsets := kadm.Offsets{}
 	offsets.AddOffset(groupsTopic, 0, offset, -1)
@@ -263,7 +263,7 @@ func costlyRegexes(ctx context.Context, l *load, scale int) error {
 		})
 	}
 	create := func(ctx context.Context, l *load, _ int) error {
-		ctx, cancel := context.WithTimeout(ctx, testscale.Duration(outageAfter))
+		ctx, cancel := context.WithTimeout(ctx, wait.Scaled(outageAfter))
 		defer cancel()
 		return createTopic(ctx, l.address, "during", 1)
 	}

@@ -17,7 +17,7 @@ import (
 	"github.com/twmb/franz-go/pkg/sasl/scram"
 	"golang.org/x/sync/errgroup"
 
-	"github.com/highwater-io/highwater/internal/testkit/testscale"
+	"github.com/highwater-io/highwater/internal/testkit/wait"
 	"github.com/highwater-io/highwater/test/nodes"
 )
 
@@ -152,7 +152,7 @@ func (t *tenant) repeat(ctx context.Context, operation string, pause time.Durati
 				last = true
 			case <-time.After(pause):
 			}
-			ctx, cancel := context.WithTimeout(ctx, testscale.Duration(outageAfter))
+			ctx, cancel := context.WithTimeout(ctx, wait.Scaled(outageAfter))
 			began := time.Now()
 			err := call(ctx, i)
 			cancel()
@@ -207,7 +207,7 @@ func listOwnGroups(ctx context.Context, client *kgo.Client) error {
 }
 
 func roundTrip(ctx context.Context, client *kgo.Client, value []byte) error {
-	ctx, cancel := context.WithTimeout(ctx, testscale.Duration(outageAfter))
+	ctx, cancel := context.WithTimeout(ctx, wait.Scaled(outageAfter))
 	defer cancel()
 	// An idempotent producer does not abandon a record that is in flight, so ProduceSync could outlast ctx.
 	produced := make(chan error, 1)

@@ -8,14 +8,12 @@ import (
 	"slices"
 	"strings"
 	"testing"
-
-	"github.com/highwater-io/highwater/test/monitoring/grafana"
 )
 
-func eachDashboard(t *testing.T, check func(*testing.T, grafana.Dashboard)) {
+func eachDashboard(t *testing.T, check func(*testing.T, Dashboard)) {
 	for _, name := range glob(t, "config/grafana/*.json") {
 		t.Run(path.Base(name), func(t *testing.T) {
-			var d grafana.Dashboard
+			var d Dashboard
 			if err := json.Unmarshal(read(t, name), &d); err != nil {
 				t.Fatal(err)
 			}
@@ -29,7 +27,7 @@ func eachDashboard(t *testing.T, check func(*testing.T, grafana.Dashboard)) {
 
 func TestDashboardsUseMetricsThatNodesServe(t *testing.T) {
 	metrics := served(t)
-	eachDashboard(t, func(t *testing.T, d grafana.Dashboard) {
+	eachDashboard(t, func(t *testing.T, d Dashboard) {
 		for _, panel := range d.Visualizations() {
 			for _, target := range panel.Targets {
 				for _, problem := range checkExpression(metrics, target.Expr) {
@@ -49,7 +47,7 @@ func TestDashboardsUseMetricsThatNodesServe(t *testing.T) {
 
 func TestPanelsShowOnlyTheSelectedReplicaSet(t *testing.T) {
 	reference := regexp.MustCompile(`\$(\w+)`)
-	eachDashboard(t, func(t *testing.T, d grafana.Dashboard) {
+	eachDashboard(t, func(t *testing.T, d Dashboard) {
 		defined := []string{"__rate_interval"}
 		for _, variable := range d.Templating.List {
 			defined = append(defined, variable.Name)
@@ -75,13 +73,13 @@ func TestPanelsShowOnlyTheSelectedReplicaSet(t *testing.T) {
 }
 
 func TestPanelsAreLabelledAndDoNotOverlap(t *testing.T) {
-	eachDashboard(t, func(t *testing.T, d grafana.Dashboard) {
+	eachDashboard(t, func(t *testing.T, d Dashboard) {
 		for _, p := range d.Visualizations() {
 			if p.Title == "" || p.Description == "" || p.FieldConfig.Defaults.Unit == "" || len(p.Targets) == 0 {
 				t.Errorf("panel %d (%s) needs a title, a description, a unit and a query", p.ID, p.Title)
 			}
 		}
-		area := func(p grafana.Panel) image.Rectangle {
+		area := func(p Panel) image.Rectangle {
 			return image.Rect(0, 0, p.GridPos.W, p.GridPos.H).Add(image.Pt(p.GridPos.X, p.GridPos.Y))
 		}
 		for i, p := range d.Panels {

@@ -36,12 +36,12 @@ func TestChartHasCurrentCopiesOfAlertsAndDashboards(t *testing.T) {
 		copied := path.Join(files, path.Base(path.Dir(source)), path.Base(source))
 		want = append(want, copied)
 		if content, _ := fs.ReadFile(repository, copied); !bytes.Equal(content, read(t, source)) {
-			t.Errorf("%s differs from %s: run make chart-files", copied, source)
+			t.Errorf("%s differs from %s: run make manifests", copied, source)
 		}
 	}
 	for _, copied := range append(glob(t, files+"/grafana/*"), glob(t, files+"/prometheus/*")...) {
 		if !slices.Contains(want, copied) {
-			t.Errorf("%s has no source in config: run make chart-files", copied)
+			t.Errorf("%s has no source in config: run make manifests", copied)
 		}
 	}
 }

@@ -10,7 +10,7 @@ import (
 
 	"github.com/highwater-io/highwater/controllers/certificates"
 	"github.com/highwater-io/highwater/controllers/partition"
-	"github.com/highwater-io/highwater/controllers/statusmetric"
+	"github.com/highwater-io/highwater/controllers/report"
 	"github.com/highwater-io/highwater/internal/node"
 )
 
@@ -19,7 +19,7 @@ func served(t *testing.T) map[string][]string {
 	t.Helper()
 	form := regexp.MustCompile(`fqName: "([a-z_]+)".*variableLabels: \{([^}]*)\}`)
 	all := map[string][]string{"up": nil, "ALERTS": {"alertname", "alertstate", "severity"}}
-	for _, d := range slices.Concat(append(node.MetricDescriptions(), partition.FlappingMetric), statusmetric.Metrics(), certificates.Metrics()) {
+	for _, d := range slices.Concat(append(node.MetricDescriptions(), partition.FlappingMetric), report.StatusMetrics(), certificates.Metrics()) {
 		found := form.FindStringSubmatch(d.String())
 		if found == nil {
 			if !strings.Contains(d.String(), `fqName: "go_`) && !strings.Contains(d.String(), `fqName: "process_`) {

@@ -1,5 +1,3 @@
-// Package nodes runs highwater-node processes with nothing around them, for proofs and benchmarks that need neither
-// Kubernetes nor an operator: a quorum of voters, and data nodes that follow it.
 package nodes
 
 import (
@@ -16,9 +14,6 @@ import (
 	"time"
 
 	"github.com/highwater-io/highwater/internal/procs"
-	"github.com/highwater-io/highwater/internal/testkit/nodeproc"
-	"github.com/highwater-io/highwater/internal/testkit/scrape"
-	"github.com/highwater-io/highwater/internal/testkit/testscale"
 	"github.com/highwater-io/highwater/internal/testkit/wait"
 	"github.com/highwater-io/highwater/internal/wire/mtls/mtlstest"
 	"github.com/highwater-io/highwater/pkg/ident"
@@ -136,11 +131,11 @@ func (c *Cluster) add(id int32, voter, data bool) (*Node, error) {
 // Configure writes the configuration that the nodes share, with further lines of YAML. It counts from the next start of
 // a node on.
 func (c *Cluster) Configure(more string) error {
-	var voters []nodeproc.Node
+	var voters []Process
 	for _, n := range c.Voters {
 		voters = append(voters, n.describe())
 	}
-	config, err := nodeproc.Config(ClusterID.String(), voters...)
+	config, err := ProcessConfig(ClusterID.String(), voters...)
 	if err != nil {
 		return err
 	}
@@ -201,10 +196,10 @@ func (c *Cluster) Crash() {
 	}
 }
 
-func (n *Node) describe() nodeproc.Node {
-	return nodeproc.Node{
+func (n *Node) describe() Process {
+	return Process{
 		ID: n.ID, DirectoryID: Directory(n.ID).String(), Voter: n.Voter, Data: n.Data, Dir: n.dir, Config: n.cluster.config(),
-		Addresses: nodeproc.Addresses{Controller: n.Controller, Internal: n.Internal, External: n.External, HTTP: n.HTTP},
+		ProcessAddresses: ProcessAddresses{Controller: n.Controller, Internal: n.Internal, External: n.External, HTTP: n.HTTP},
 	}
 }
 
@@ -228,7 +223,7 @@ func (n *Node) Start() error {
 // End stops the node's process and waits for it; nothing happens when none runs.
 func (n *Node) End() {
 	if n.Process != nil {
-		n.Stop(testscale.Duration(30 * time.Second))
+		n.Stop(wait.Scaled(30 * time.Second))
 		n.Process = nil
 	}
 }
@@ -252,9 +247,9 @@ func (n *Node) Resume() {
 	}
 }
 
-// Metric reads one of the node's metrics (scrape.Value).
+// Metric reads one of the node's metrics (Metric).
 func (n *Node) Metric(ctx context.Context, name string) (float64, error) {
-	return scrape.Value(ctx, n.HTTP, name)
+	return Metric(ctx, n.HTTP, name)
 }
 
 // DataDir is the node's data directory, in which its metadata log lies too.

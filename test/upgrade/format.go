@@ -7,7 +7,7 @@ import (
 	"maps"
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
-	"github.com/highwater-io/highwater/internal/testkit/testscale"
+	"github.com/highwater-io/highwater/internal/testkit/wait"
 	"github.com/highwater-io/highwater/pkg/release"
 	"github.com/highwater-io/highwater/test/devcluster"
 )
@@ -89,7 +89,7 @@ func (u *upgrade) stopAndStart(ctx context.Context) error {
 	if err := u.patchSpec(ctx, replicaSet, `{"hibernate":true}`); err != nil {
 		return err
 	}
-	timeout := "--timeout=" + testscale.Duration(waitTimeout).String()
+	timeout := "--timeout=" + wait.Scaled(waitTimeout).String()
 	if _, err := u.Kubectl(ctx, "wait", replicaSet, "--for=jsonpath={.status.progress}=Hibernated", timeout); err != nil {
 		return err
 	}

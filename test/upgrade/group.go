@@ -10,7 +10,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kgo"
 
-	"github.com/highwater-io/highwater/internal/testkit/testscale"
+	"github.com/highwater-io/highwater/internal/testkit/wait"
 	"github.com/highwater-io/highwater/pkg/group"
 	"github.com/highwater-io/highwater/test/devcluster"
 	"github.com/highwater-io/highwater/test/workload"
@@ -42,7 +42,7 @@ func (u *upgrade) resumeGroups(ctx context.Context) error {
 }
 
 func (u *upgrade) resumeGroup(ctx context.Context, m workload.Member) error {
-	ctx, cancel := context.WithTimeout(ctx, testscale.Duration(2*waitTimeout))
+	ctx, cancel := context.WithTimeout(ctx, wait.Scaled(2*waitTimeout))
 	defer cancel()
 	options, err := u.connect(ctx, consumerUser)
 	if err != nil {

@@ -13,7 +13,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
-	"github.com/highwater-io/highwater/internal/testkit/testscale"
+	"github.com/highwater-io/highwater/internal/testkit/wait"
 	"github.com/highwater-io/highwater/pkg/release"
 	"github.com/highwater-io/highwater/test/devcluster"
 	"github.com/highwater-io/highwater/test/workload"
@@ -145,7 +145,7 @@ func (u *upgrade) checks(stage string, running *build) []step {
 }
 
 func (u *upgrade) run(ctx context.Context, _ *devcluster.Proof) error {
-	ctx, cancel := context.WithTimeout(ctx, testscale.Duration(runTimeout))
+	ctx, cancel := context.WithTimeout(ctx, wait.Scaled(runTimeout))
 	defer cancel()
 	for _, step := range u.steps() {
 		u.Say("%s", step.name)

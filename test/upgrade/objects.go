@@ -9,7 +9,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kadm"
 	corev1 "k8s.io/api/core/v1"
 
-	"github.com/highwater-io/highwater/internal/testkit/testscale"
+	"github.com/highwater-io/highwater/internal/testkit/wait"
 	"github.com/highwater-io/highwater/test/devcluster"
 )
 
@@ -22,7 +22,7 @@ func (u *upgrade) patchSpec(ctx context.Context, object, spec string) error {
 
 // delete returns once the objects' finalizers have run.
 func (u *upgrade) delete(ctx context.Context, objects ...string) error {
-	_, err := u.Kubectl(ctx, append([]string{"delete", "--timeout=" + testscale.Duration(waitTimeout).String()}, objects...)...)
+	_, err := u.Kubectl(ctx, append([]string{"delete", "--timeout=" + wait.Scaled(waitTimeout).String()}, objects...)...)
 	return err
 }
 

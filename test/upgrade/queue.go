@@ -8,7 +8,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kgo"
 
-	"github.com/highwater-io/highwater/internal/testkit/testscale"
+	"github.com/highwater-io/highwater/internal/testkit/wait"
 	"github.com/highwater-io/highwater/test/workload"
 )
 
@@ -23,7 +23,7 @@ func (u *upgrade) enableQueues(ctx context.Context) error {
 
 // resumeQueue enables queues, and lets a share group continue in the archive after the records that it has accepted.
 func (u *upgrade) resumeQueue(ctx context.Context) error {
-	ctx, cancel := context.WithTimeout(ctx, testscale.Duration(2*waitTimeout))
+	ctx, cancel := context.WithTimeout(ctx, wait.Scaled(2*waitTimeout))
 	defer cancel()
 	if err := u.enableQueues(ctx); err != nil {
 		return err

@@ -12,7 +12,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
-	"github.com/highwater-io/highwater/internal/testkit/testscale"
+	"github.com/highwater-io/highwater/internal/testkit/wait"
 	"github.com/highwater-io/highwater/test/devcluster"
 )
 
@@ -73,7 +73,7 @@ func (u *upgrade) awaitTransactionVersion(ctx context.Context, version int32) er
 
 // transact aborts one transaction and commits the next.
 func (u *upgrade) transact(ctx context.Context, timeout time.Duration) error {
-	ctx, cancel := context.WithTimeout(ctx, testscale.Duration(waitTimeout))
+	ctx, cancel := context.WithTimeout(ctx, wait.Scaled(waitTimeout))
 	defer cancel()
 	client, err := u.kafkaClient(ctx, adminUser, kgo.TransactionalID(ledger), kgo.TransactionTimeout(timeout))
 	if err != nil {
@@ -102,7 +102,7 @@ func (u *upgrade) transact(ctx context.Context, timeout time.Duration) error {
 }
 
 func (u *upgrade) verifyLedger(ctx context.Context) error {
-	ctx, cancel := context.WithTimeout(ctx, testscale.Duration(waitTimeout))
+	ctx, cancel := context.WithTimeout(ctx, wait.Scaled(waitTimeout))
 	defer cancel()
 	client, err := u.kafkaClient(ctx, adminUser, kgo.ConsumeTopics(ledger), kgo.FetchIsolationLevel(kgo.ReadCommitted()))
 	if err != nil {

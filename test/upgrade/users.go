@@ -20,7 +20,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
-	"github.com/highwater-io/highwater/internal/testkit/testscale"
+	"github.com/highwater-io/highwater/internal/testkit/wait"
 	"github.com/highwater-io/highwater/test/devcluster"
 )
 
@@ -111,7 +111,7 @@ func (u *upgrade) recordAccess(ctx context.Context) (err error) {
 
 // readSecrets waits until the Users and the Topic are ready, and returns the Users' Secrets.
 func (u *upgrade) readSecrets(ctx context.Context) (map[string]map[string][]byte, error) {
-	if _, err := u.Kubectl(ctx, "wait", "hwu,hwt", "--all", "--for=condition=Ready", "--timeout="+testscale.Duration(waitTimeout).String()); err != nil {
+	if _, err := u.Kubectl(ctx, "wait", "hwu,hwt", "--all", "--for=condition=Ready", "--timeout="+wait.Scaled(waitTimeout).String()); err != nil {
 		return nil, err
 	}
 	secrets := map[string]map[string][]byte{}

@@ -10,7 +10,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kgo"
 
-	"github.com/highwater-io/highwater/internal/testkit/testscale"
+	"github.com/highwater-io/highwater/internal/testkit/wait"
 )
 
 // NewClient returns an idempotent acks=all client that retries quickly and indefinitely. options override these
@@ -26,7 +26,7 @@ func NewClient(seeds []string, options ...kgo.Opt) (*kgo.Client, error) {
 	if err != nil {
 		return nil, err
 	}
-	ctx, cancel := context.WithTimeout(context.Background(), testscale.Duration(30*time.Second))
+	ctx, cancel := context.WithTimeout(context.Background(), wait.Scaled(30*time.Second))
 	defer cancel()
 	if _, _, err := client.ProducerID(ctx); err != nil {
 		client.Close()

@@ -1,5 +1,3 @@
-// Package workload writes numbered records with a real Kafka client, notes which were acknowledged, and reads
-// everything back to see that each of those is there once and in order.
 package workload
 
 import (

@@ -104,7 +104,7 @@ func (w workers[T]) Done(request T) {
 	w.TypedInterface.Done(request)
 }
 
-// Push implements workqueue.Queue.
+// Push implements loop.Queue.
 func (q *Queue[T]) Push(request T) {
 	name, rank := q.classify(request)
 	q.mu.Lock()
@@ -117,7 +117,7 @@ func (q *Queue[T]) Push(request T) {
 	q.waiting[request] = position{set, rank, set.waiting[rank].PushBack(request)}
 }
 
-// Touch implements workqueue.Queue. It promotes a waiting request whose rank has risen.
+// Touch implements loop.Queue. It promotes a waiting request whose rank has risen.
 func (q *Queue[T]) Touch(request T) {
 	_, rank := q.classify(request)
 	q.mu.Lock()
@@ -128,7 +128,7 @@ func (q *Queue[T]) Touch(request T) {
 	}
 }
 
-// Len implements workqueue.Queue. It is positive only if a request may start now, so workers wait rather than exceed a share.
+// Len implements loop.Queue. It is positive only if a request may start now, so workers wait rather than exceed a share.
 func (q *Queue[T]) Len() (n int) {
 	q.mu.Lock()
 	defer q.mu.Unlock()
@@ -138,7 +138,7 @@ func (q *Queue[T]) Len() (n int) {
 	return n
 }
 
-// Pop implements workqueue.Queue. Len must be positive.
+// Pop implements loop.Queue. Len must be positive.
 func (q *Queue[T]) Pop() T {
 	q.mu.Lock()
 	defer q.mu.Unlock()

@@ -1,4 +1,3 @@
-// Package finalizers edits the finalizers of stored objects.
 package finalizers
 
 import (

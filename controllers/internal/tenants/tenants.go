@@ -15,7 +15,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
-	"github.com/highwater-io/highwater/controllers/indexes"
+	"github.com/highwater-io/highwater/controllers/caches"
 	"github.com/highwater-io/highwater/controllers/omission"
 	"github.com/highwater-io/highwater/controllers/tenancy"
 )
@@ -72,11 +72,11 @@ func OutrankedText(topic string) string {
 // Outranked reports whether a cached Topic or Partition in the ReplicaSet's namespace names a Kafka topic. These always
 // prevail, so no status that a tenant writes can affect them.
 func Outranked(ctx context.Context, cache client.Reader, set types.NamespacedName, topic string) (bool, error) {
-	topics, err := indexes.CachedTopicsOf(ctx, cache, set, topic)
+	topics, err := caches.CachedTopicsOf(ctx, cache, set, topic)
 	if err != nil || len(topics) > 0 {
 		return true, err
 	}
-	partitions, err := indexes.PartitionsOfTopic(ctx, cache, set, topic)
+	partitions, err := caches.PartitionsOfTopic(ctx, cache, set, topic)
 	return AnyOutranks(partitions), err
 }
 
@@ -90,7 +90,7 @@ func AnyOutranks(partitions []hwv1alpha1.Partition) bool {
 // Successor returns a tenant's Topic that is waiting to take over a Kafka topic, or nil.
 func Successor(ctx context.Context, live client.Reader, set *hwv1alpha1.ReplicaSet, topic string) (*hwv1alpha1.Topic, error) {
 	for _, namespace := range tenancy.NamespacesOf(set, topic) {
-		topics, err := indexes.TopicsOf(ctx, indexes.In(live, namespace), client.ObjectKeyFromObject(set), topic)
+		topics, err := caches.TopicsOf(ctx, caches.In(live, namespace), client.ObjectKeyFromObject(set), topic)
 		// The operator's Role is deleted with the tenant's namespace, and the Topic CRD is optional.
 		if err != nil && !apierrors.IsForbidden(err) && !apierrors.IsNotFound(err) && !meta.IsNoMatchError(err) {
 			return nil, err
@@ -105,7 +105,7 @@ func Successor(ctx context.Context, live client.Reader, set *hwv1alpha1.ReplicaS
 // EachGrantedPartition visits the cached Partitions of a ReplicaSet, including those of its tenants' Topics. Do not modify
 // them.
 func EachGrantedPartition(ctx context.Context, cache client.Reader, set *hwv1alpha1.ReplicaSet, visit func(*hwv1alpha1.Partition)) error {
-	return indexes.EachPartitionOf(ctx, indexes.In(cache, metav1.NamespaceAll), client.ObjectKeyFromObject(set), func(p *hwv1alpha1.Partition) {
+	return caches.EachPartitionOf(ctx, caches.In(cache, metav1.NamespaceAll), client.ObjectKeyFromObject(set), func(p *hwv1alpha1.Partition) {
 		if tenancy.Includes(set, p) {
 			visit(p)
 		}

@@ -9,7 +9,6 @@ import (
 	"github.com/highwater-io/highwater/internal/cli/clitest"
 	"github.com/highwater-io/highwater/internal/cli/session"
 	"github.com/highwater-io/highwater/internal/storage/tier/layout"
-	"github.com/highwater-io/highwater/internal/storage/tier/metabackup"
 	"github.com/highwater-io/highwater/internal/storage/tier/objstore"
 	"github.com/highwater-io/highwater/internal/storage/tier/points"
 	"github.com/highwater-io/highwater/internal/testkit/imagetest"
@@ -45,7 +44,7 @@ func directoryBackup(t *testing.T) string {
 		}
 	}
 	nowMs := clitest.Now.UnixMilli()
-	draft, err := points.Keeper{Store: store, Keep: time.Hour, Interval: time.Minute}.Begin(ctx, metabackup.Backup{Image: image, ClusterID: ident.UUID{7}, AtMs: nowMs})
+	draft, err := points.Keeper{Store: store, Keep: time.Hour, Interval: time.Minute}.Begin(ctx, points.MetadataBackup{Image: image, ClusterID: ident.UUID{7}, AtMs: nowMs})
 	must(err)
 	_, err = draft.Pin(ctx)
 	must(err)

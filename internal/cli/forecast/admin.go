@@ -12,7 +12,7 @@ import (
 
 	"github.com/highwater-io/highwater/controllers/cluster"
 	"github.com/highwater-io/highwater/pkg/ident"
-	"github.com/highwater-io/highwater/pkg/kafka/backupmark"
+	"github.com/highwater-io/highwater/pkg/kafka/marks"
 	"github.com/highwater-io/highwater/pkg/metadata"
 )
 
@@ -100,7 +100,7 @@ func (a admin) AlterBrokerConfigs(ctx context.Context, set map[string]string, re
 // errNotSimulated is for the requests that only the nodes act on. The plan derives their steps from the spec.
 var errNotSimulated = fmt.Errorf("a plan does not simulate the request: %w", errors.ErrUnsupported)
 
-func (a admin) AlterBackupMarks(context.Context, backupmark.Changes) error { return errNotSimulated }
+func (a admin) AlterBackupMarks(context.Context, marks.BackupChanges) error { return errNotSimulated }
 
 func (a admin) AlterMarks(context.Context, *kmsg.IncrementalAlterConfigsRequest) error {
 	return errNotSimulated

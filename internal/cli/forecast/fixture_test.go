@@ -24,7 +24,7 @@ import (
 	"github.com/highwater-io/highwater/controllers/apiview"
 	"github.com/highwater-io/highwater/controllers/cluster"
 	"github.com/highwater-io/highwater/pkg/ident"
-	"github.com/highwater-io/highwater/pkg/placement/traffic"
+	"github.com/highwater-io/highwater/pkg/placement/rebalance"
 )
 
 const partitionBytes = 1000
@@ -32,7 +32,7 @@ const partitionBytes = 1000
 // fixture is a cluster that earlier simulations have built.
 type fixture struct {
 	testing.TB
-	traffic traffic.Reports
+	traffic rebalance.TrafficReports
 	last    *simulation
 	// reject is the real API server's response to a dry run.
 	reject func(client.Object) error

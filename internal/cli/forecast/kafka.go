@@ -11,7 +11,6 @@ import (
 	"github.com/highwater-io/highwater/pkg/ident"
 	"github.com/highwater-io/highwater/pkg/metadata"
 	"github.com/highwater-io/highwater/pkg/nodeapi"
-	"github.com/highwater-io/highwater/pkg/nodeapi/nodefact"
 )
 
 // Observed is the current state of a cluster. It is zero if the cluster has no quorum leader or does not exist yet.
@@ -90,9 +89,9 @@ func (k *kafka) start(rs *hwv1alpha1.ReplicaSet, node specs.Node, volume specs.I
 	id := ident.NodeID(node.ID)
 	k.started[id] = true
 	k.book.Opened(id, volume.DirectoryID)
-	k.book.Add(id, volume.DirectoryID, nodefact.Fact{Kind: nodefact.MetadataCurrent})
+	k.book.Add(id, volume.DirectoryID, nodeapi.Fact{Kind: nodeapi.MetadataCurrent})
 	lag, _ := hwv1alpha1.Duration(specs.ReplicaLagTimeMax(rs)).Parse() // The schema admits only valid durations.
-	k.book.SetDefaults(id, nodefact.Defaults{Flush: string(specs.Flush(rs)), ReplicaLagTimeMaxMillis: lag.Milliseconds()})
+	k.book.SetDefaults(id, nodeapi.Defaults{Flush: string(specs.Flush(rs)), ReplicaLagTimeMaxMillis: lag.Milliseconds()})
 	if k.controller == nil {
 		return nil
 	}

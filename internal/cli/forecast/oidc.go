@@ -8,7 +8,7 @@ import (
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
 	"github.com/highwater-io/highwater/controllers/specs"
 	"github.com/highwater-io/highwater/pkg/metadata"
-	"github.com/highwater-io/highwater/pkg/nodeapi/nodefact"
+	"github.com/highwater-io/highwater/pkg/nodeapi"
 )
 
 // failingProviders returns the listeners whose OIDC provider some broker cannot reach, and whose oidc the change keeps.
@@ -43,9 +43,9 @@ func (s *simulation) reportOIDCKeys() {
 			before = s.current.Status.Nodes[i]
 		}
 		// The gate trusts only the reports of the registered process.
-		report := nodefact.Fact{Kind: nodefact.MetadataCurrent}
+		report := nodeapi.Fact{Kind: nodeapi.MetadataCurrent}
 		if before.Metadata == hwv1alpha1.MetadataBehind && !s.kafka.started[broker.ID] {
-			report.Kind = nodefact.MetadataBehind
+			report.Kind = nodeapi.MetadataBehind
 		}
 		s.kafka.book.Add(broker.ID, broker.Incarnation, report)
 		s.kafka.book.SetOIDC(broker.ID, oidcProblems(failing, broker, before, s.current.Status.Replicas))
@@ -56,12 +56,12 @@ func (s *simulation) reportOIDCKeys() {
 // if all existing ones do. before is zero for such a broker.
 func oidcProblems(failing []hwv1alpha1.ListenerStatus, broker *metadata.Broker, before hwv1alpha1.NodeStatus,
 	existing int32,
-) (problems []nodefact.OIDCProblem) {
+) (problems []nodeapi.OIDCProblem) {
 	sameVolume := len(broker.LogDirs) > 0 && broker.LogDirs[0].String() == before.DirectoryID
 	for _, l := range failing {
 		listed := slices.Concat(l.OIDCBrokers.WithStaleKeys, l.OIDCBrokers.WithoutKeys)
 		if slices.Contains(listed, int32(broker.ID)) || before.Pod == "" && len(listed) >= int(existing) {
-			problems = append(problems, nodefact.OIDCProblem{
+			problems = append(problems, nodeapi.OIDCProblem{
 				Listener: specs.KafkaListenerName(l.Port), HasKeys: sameVolume && slices.Contains(l.OIDCBrokers.WithStaleKeys, int32(broker.ID)),
 				Message: "see oidcProblem in status.listeners",
 			})

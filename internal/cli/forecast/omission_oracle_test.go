@@ -16,7 +16,6 @@ import (
 	"github.com/highwater-io/highwater/controllers/specs"
 	"github.com/highwater-io/highwater/pkg/kafka/brokerconfig"
 	"github.com/highwater-io/highwater/pkg/nodeapi"
-	"github.com/highwater-io/highwater/pkg/nodeapi/nodefile"
 	"github.com/highwater-io/highwater/pkg/topicconfig"
 )
 
@@ -50,7 +49,7 @@ func (p *protections) readConfigs(f *fixture) {
 		}
 		Transactions struct{ IDExpiration string }
 	}
-	if err := yaml.Unmarshal([]byte(get[*corev1.ConfigMap](f.last.api.store, "logs-nodes").Data[nodefile.Name]), &node); err != nil {
+	if err := yaml.Unmarshal([]byte(get[*corev1.ConfigMap](f.last.api.store, "logs-nodes").Data[nodeapi.SettingsFile]), &node); err != nil {
 		f.Fatal(err)
 	}
 	defaults := topicconfig.Defaults{topicconfig.MinInsyncReplicas: fmt.Sprint(node.Defaults.MinInSyncReplicas)}

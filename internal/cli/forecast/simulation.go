@@ -16,8 +16,8 @@ import (
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
 	"github.com/highwater-io/highwater/controllers/apiview"
+	"github.com/highwater-io/highwater/controllers/caches"
 	"github.com/highwater-io/highwater/controllers/cluster"
-	"github.com/highwater-io/highwater/controllers/indexes"
 	"github.com/highwater-io/highwater/controllers/omission"
 	"github.com/highwater-io/highwater/controllers/partition"
 	"github.com/highwater-io/highwater/controllers/replicaset"
@@ -131,7 +131,7 @@ func newSimulation(ctx context.Context, in Input) (s *simulation, err error) {
 		clusters.Ensure(cluster.Target{ReplicaSet: client.ObjectKeyFromObject(in.ReplicaSet), UID: in.ReplicaSet.UID, ClusterID: id})
 	}
 	s.reconcilers = newReconcilers(s.api, clusters, s.podDefaults(), s.onProgress)
-	return s, errors.Join(indexes.Add(ctx, s.api), indexes.AddTopics(ctx, s.api))
+	return s, errors.Join(caches.AddPartitionIndexes(ctx, s.api), caches.AddTopicIndexes(ctx, s.api))
 }
 
 func newReconcilers(api client.Client, clusters *cluster.Registry, defaults specs.Defaults, onProgress func(reason, message string)) map[string]reconcile.Reconciler {

@@ -13,7 +13,7 @@ import (
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
 	"github.com/highwater-io/highwater/controllers/specs"
 	"github.com/highwater-io/highwater/pkg/ident"
-	"github.com/highwater-io/highwater/pkg/kafka/login"
+	"github.com/highwater-io/highwater/pkg/kafka/access"
 	"github.com/highwater-io/highwater/pkg/nodeapi"
 )
 
@@ -64,7 +64,7 @@ func (s *simulation) onWrite(before, after client.Object) {
 func settingsIn(config *corev1.ConfigMap) map[string]string {
 	files := maps.Clone(config.Data)
 	delete(files, nodeapi.GatedBrokersFile)
-	delete(files, login.RosterFile)
+	delete(files, access.RosterFile)
 	return files
 }
 

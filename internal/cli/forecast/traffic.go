@@ -8,7 +8,7 @@ import (
 	"k8s.io/apimachinery/pkg/api/equality"
 
 	"github.com/highwater-io/highwater/pkg/nodeapi"
-	"github.com/highwater-io/highwater/pkg/placement/traffic"
+	"github.com/highwater-io/highwater/pkg/placement/rebalance"
 )
 
 // Load is what a broker receives and sends before and after the moves, in bytes per second.
@@ -19,8 +19,8 @@ type Load struct {
 }
 
 // TrafficReports returns the observed traffic. A broker that the plan starts has measured nothing yet.
-func (k *kafka) TrafficReports(context.Context, []int32) traffic.Reports {
-	reports := traffic.Reports{}
+func (k *kafka) TrafficReports(context.Context, []int32) rebalance.TrafficReports {
+	reports := rebalance.TrafficReports{}
 	maps.Copy(reports, k.traffic)
 	for id := range k.started {
 		reports[id] = nodeapi.Traffic{}
@@ -34,7 +34,7 @@ func (s *simulation) reportLoads(plan *Plan, observed Observed) {
 	if observed.Traffic == nil || len(plan.Moves) == 0 && equality.Semantic.DeepEqual(spec, s.current.Spec.Rebalance) {
 		return
 	}
-	table, err := traffic.Combine(observed.Image, observed.Traffic)
+	table, err := rebalance.CombineTraffic(observed.Image, observed.Traffic)
 	if err != nil {
 		s.rec.assume("traffic does not affect the moves: %v", err)
 		return

@@ -13,7 +13,7 @@ import (
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
 	"github.com/highwater-io/highwater/controllers/cluster"
 	"github.com/highwater-io/highwater/pkg/nodeapi"
-	"github.com/highwater-io/highwater/pkg/placement/traffic"
+	"github.com/highwater-io/highwater/pkg/placement/rebalance"
 )
 
 // hotFixture has 9 partitions with 1 replica. The 3 on broker 0 receive 10 MB/s each.
@@ -28,7 +28,7 @@ func hotFixture(t *testing.T) *fixture {
 			hot.Partitions = append(hot.Partitions, rates)
 		}
 	}
-	f.traffic = traffic.Reports{0: hot, 1: {Complete: true}, 2: {Complete: true}}
+	f.traffic = rebalance.TrafficReports{0: hot, 1: {Complete: true}, 2: {Complete: true}}
 	return f
 }
 
@@ -78,9 +78,9 @@ func TestAutomaticRebalancesObserveWindowsAndTheBudget(t *testing.T) {
 }
 
 func TestBalancedDoesNotWaitForWhatNoRebalanceChanges(t *testing.T) {
-	for reason, change := range map[string]func(traffic.Reports){
-		hwv1alpha1.ReasonBalanced:    func(r traffic.Reports) { delete(r, 2) },
-		hwv1alpha1.ReasonNoMoveHelps: func(r traffic.Reports) { clear(r[0].Partitions[1:]) },
+	for reason, change := range map[string]func(rebalance.TrafficReports){
+		hwv1alpha1.ReasonBalanced:    func(r rebalance.TrafficReports) { delete(r, 2) },
+		hwv1alpha1.ReasonNoMoveHelps: func(r rebalance.TrafficReports) { clear(r[0].Partitions[1:]) },
 	} {
 		f := hotFixture(t)
 		f.apply(f.spec(func(*spec) {}))

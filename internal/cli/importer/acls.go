@@ -9,7 +9,7 @@ import (
 	"strings"
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
-	"github.com/highwater-io/highwater/pkg/kafka/acl"
+	"github.com/highwater-io/highwater/pkg/kafka/access"
 )
 
 // Limits of the User CRD.
@@ -93,7 +93,7 @@ func (b binding) rule() (rule hwv1alpha1.ACLRule, err error) {
 		rule.Permission = hwv1alpha1.PermissionDeny
 	}
 	if b.host != "*" {
-		if err := acl.CheckHost(b.host, true); err != nil {
+		if err := access.CheckHost(b.host, true); err != nil {
 			return rule, err
 		}
 		if address, _ := netip.ParseAddr(b.host); address.Zone() != "" || address.Is4In6() {

@@ -18,7 +18,7 @@ import (
 	"k8s.io/apimachinery/pkg/util/validation"
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
-	"github.com/highwater-io/highwater/pkg/kafka/clientquota"
+	"github.com/highwater-io/highwater/pkg/kafka/access"
 )
 
 // clusterSecurity is what a running cluster discloses about its principals.
@@ -103,7 +103,7 @@ const (
 func (s *clusterSecurity) accounts(to target, r *report) []account {
 	acls, quotas := s.bindings(), map[string]map[string]float64{}
 	for _, entry := range s.quotas {
-		if e := entry.Entity; len(e) != 1 || e[0].Type != clientquota.User || e[0].Name == nil {
+		if e := entry.Entity; len(e) != 1 || e[0].Type != access.UserEntity || e[0].Name == nil {
 			r.add(warning, quotaEntity(e), "the quota is not imported, because it is not that of one user; set it with kafka-configs")
 			continue
 		}

@@ -12,7 +12,7 @@ import (
 	"k8s.io/apimachinery/pkg/util/validation"
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
-	"github.com/highwater-io/highwater/pkg/kafka/clientquota"
+	"github.com/highwater-io/highwater/pkg/kafka/access"
 )
 
 // secretSuffix distinguishes a User's Secret from Strimzi's, which has the name of the KafkaUser and exists as long as
@@ -184,8 +184,8 @@ func readACLRule(rule object) ([]binding, error) {
 }
 
 var strimziQuotas = map[string]string{
-	"producerByteRate": clientquota.ProducerByteRate, "consumerByteRate": clientquota.ConsumerByteRate,
-	"requestPercentage": clientquota.RequestPercentage, "controllerMutationRate": clientquota.ControllerMutationRate,
+	"producerByteRate": access.ProducerByteRate, "consumerByteRate": access.ConsumerByteRate,
+	"requestPercentage": access.RequestPercentage, "controllerMutationRate": access.ControllerMutationRate,
 }
 
 func (a *account) readQuotas(o object, r *report) error {

@@ -14,7 +14,7 @@ import (
 	"k8s.io/apimachinery/pkg/util/validation"
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
-	"github.com/highwater-io/highwater/pkg/kafka/clientquota"
+	"github.com/highwater-io/highwater/pkg/kafka/access"
 )
 
 // Limits of the User CRD.
@@ -113,13 +113,13 @@ func (a *account) convertQuotas() *hwv1alpha1.UserQuotas {
 		switch {
 		case math.IsNaN(value):
 			a.advise(warning, "dropped the quota %.64q, which is not a number", name)
-		case name == clientquota.ProducerByteRate:
+		case name == access.ProducerByteRate:
 			quotas.ProducerByteRate = a.byteRate(name)
-		case name == clientquota.ConsumerByteRate:
+		case name == access.ConsumerByteRate:
 			quotas.ConsumerByteRate = a.byteRate(name)
-		case name == clientquota.RequestPercentage:
+		case name == access.RequestPercentage:
 			quotas.RequestPercentage = new(int32(a.nearestQuota(name, 1)))
-		case name == clientquota.ControllerMutationRate:
+		case name == access.ControllerMutationRate:
 			quotas.ControllerMutationRate = resource.NewMilliQuantity(a.nearestQuota(name, 1000), resource.DecimalSI)
 		default:
 			a.advise(warning, "dropped the quota %.64q, which a User does not have", name)

@@ -15,7 +15,7 @@ import (
 	"github.com/highwater-io/highwater/internal/cli/partitionstate"
 	"github.com/highwater-io/highwater/internal/cli/session"
 	"github.com/highwater-io/highwater/pkg/kafka/topicname"
-	"github.com/highwater-io/highwater/pkg/nodeapi/nodefact"
+	"github.com/highwater-io/highwater/pkg/nodeapi"
 )
 
 // diagnose adds the problems, remedies and notes to a report. Remedies that risk data come last.
@@ -96,7 +96,7 @@ func brokerCause(o *observed, id int32) (cause, remedy string) {
 	podState, podDetail := o.podState(id)
 	restarting := slices.ContainsFunc(o.rs.Status.Disruptions, func(d hwv1alpha1.Disruption) bool { return d.NodeID == id })
 	switch {
-	case node.LogDirReason == nodefact.DiskFull && node.LogDir == hwv1alpha1.LogDirOffline:
+	case node.LogDirReason == nodeapi.DiskFull && node.LogDir == hwv1alpha1.LogDirOffline:
 		return "has a full disk", fmt.Sprintf(
 			"Raise spec.storage.size of ReplicaSet %s, or reassign partitions to other brokers. The broker then recovers automatically.", o.rs.Name)
 	case node.LogDir == hwv1alpha1.LogDirOffline || o.views[id].Value.DirOffline:

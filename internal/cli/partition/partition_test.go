@@ -18,7 +18,6 @@ import (
 	"github.com/highwater-io/highwater/pkg/kafka/mirrorlink"
 	"github.com/highwater-io/highwater/pkg/metadata"
 	"github.com/highwater-io/highwater/pkg/nodeapi"
-	"github.com/highwater-io/highwater/pkg/nodeapi/nodefact"
 )
 
 type ids = gatetest.IDs
@@ -56,7 +55,7 @@ func TestDiagnosis(t *testing.T) {
 		{"fenced", observe(two, 2), unchanged, 1, []string{"2 Offline", "Fenced, although its pod runs", "port 9093"}},
 		{"pod missing", observe(two, 2), func(o *observed) { o.pods = o.pods[:2] }, 1, []string{"pod logs-2 is Missing", "kubectl describe pod logs-2 -n default"}},
 		{"disk full", observe(two, 2), func(o *observed) {
-			o.rs.Status.Nodes[2].LogDir, o.rs.Status.Nodes[2].LogDirReason = hwv1alpha1.LogDirOffline, nodefact.DiskFull
+			o.rs.Status.Nodes[2].LogDir, o.rs.Status.Nodes[2].LogDirReason = hwv1alpha1.LogDirOffline, nodeapi.DiskFull
 		}, 1, []string{"full disk", "spec.storage.size"}},
 		{"corrupt", observe(gatetest.Partition{ISR: ids{0, 1}, Corrupt: ids{2}}), unchanged, 1, []string{"Health: Corrupt", "corrupt records"}},
 		{"below min ISR", observe(one), unchanged, 2, []string{"NOT_ENOUGH_REPLICAS", "spec.minInSyncReplicas to 1 in Partition t0"}},

@@ -3,7 +3,7 @@ package partitionstate
 import (
 	"github.com/highwater-io/highwater/controllers/apiview"
 	"github.com/highwater-io/highwater/pkg/ident"
-	"github.com/highwater-io/highwater/pkg/kafka/restoremark"
+	"github.com/highwater-io/highwater/pkg/kafka/marks"
 	"github.com/highwater-io/highwater/pkg/metadata"
 )
 
@@ -17,6 +17,6 @@ func AwaitsBucket(image *metadata.Image, key Key) bool {
 	if p, found := topic.Partition(key.Index); !found || p.Leader == ident.NoNode || p.RecoveryState != metadata.Recovering {
 		return false
 	}
-	_, restoring := restoremark.Of(image, key.Topic)
+	_, restoring := marks.RestoreOf(image, key.Topic)
 	return restoring || apiview.Tiered(image, key.Topic)
 }

@@ -8,7 +8,7 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/highwater-io/highwater/internal/localkube/ports"
+	"github.com/highwater-io/highwater/internal/procs"
 )
 
 // pickPort returns a port of 127.0.0.1 that is free now: the one in file when it still is, else a random one,
@@ -20,12 +20,12 @@ func pickPort(file string) (int, error) {
 		}
 	}
 	for range 100 {
-		port := ports.ControlPlane.Draw()
+		port := procs.ControlPlanePorts.Draw()
 		if free(port) {
 			return port, os.WriteFile(file, []byte(strconv.Itoa(port)+"\n"), 0o644)
 		}
 	}
-	return 0, fmt.Errorf("no free port on 127.0.0.1 between %d and %d for %s", ports.ControlPlane.First, ports.ControlPlane.Last, filepath.Base(file))
+	return 0, fmt.Errorf("no free port on 127.0.0.1 between %d and %d for %s", procs.ControlPlanePorts.First, procs.ControlPlanePorts.Last, filepath.Base(file))
 }
 
 func free(port int) bool {

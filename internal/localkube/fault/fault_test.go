@@ -12,7 +12,7 @@ import (
 
 	"go.uber.org/goleak"
 
-	"github.com/highwater-io/highwater/internal/testkit/testscale"
+	"github.com/highwater-io/highwater/internal/testkit/wait"
 )
 
 func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
@@ -62,7 +62,7 @@ func (c *client) send(line string) {
 
 func (c *client) expect(line string) {
 	c.t.Helper()
-	_ = c.c.SetReadDeadline(time.Now().Add(testscale.Duration(20 * time.Second)))
+	_ = c.c.SetReadDeadline(time.Now().Add(wait.Scaled(20 * time.Second)))
 	if got, err := c.r.ReadString('\n'); err != nil || got != line+"\n" {
 		c.t.Fatalf("read %q, %v; want %q", got, err, line)
 	}
@@ -241,7 +241,7 @@ func TestKilledTargetIsSeenUnlessTheLinkIsCut(t *testing.T) {
 			c.silent()
 			tbl.Heal("a", "c", "internal", false)
 		}
-		_ = c.c.SetReadDeadline(time.Now().Add(testscale.Duration(20 * time.Second)))
+		_ = c.c.SetReadDeadline(time.Now().Add(wait.Scaled(20 * time.Second)))
 		if _, err := c.r.ReadByte(); err == nil || errors.Is(err, os.ErrDeadlineExceeded) {
 			t.Errorf("cut %v: the end of the server was not passed on: %v", cut, err)
 		}
@@ -261,7 +261,7 @@ func TestViaSendsNewConnectionsElsewhereAndResetsOldOnes(t *testing.T) {
 	}
 	defer l.Close()
 	tbl.Via("a", "b", "internal", l.Addr().String())
-	_ = old.c.SetReadDeadline(time.Now().Add(testscale.Duration(20 * time.Second)))
+	_ = old.c.SetReadDeadline(time.Now().Add(wait.Scaled(20 * time.Second)))
 	if _, err := old.r.ReadByte(); !errors.Is(err, syscall.ECONNRESET) {
 		t.Fatalf("a connection from before ended with %v, want a reset", err)
 	}
@@ -284,7 +284,7 @@ func TestViaSendsNewConnectionsElsewhereAndResetsOldOnes(t *testing.T) {
 func TestResetEndsWhatStandsAndTakesWhatIsNew(t *testing.T) {
 	tbl := table(t)
 	ended := func(c *client) bool {
-		_ = c.c.SetReadDeadline(time.Now().Add(testscale.Duration(20 * time.Second)))
+		_ = c.c.SetReadDeadline(time.Now().Add(wait.Scaled(20 * time.Second)))
 		_, err := c.r.ReadByte()
 		return errors.Is(err, syscall.ECONNRESET)
 	}

@@ -8,7 +8,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/highwater-io/highwater/internal/localkube/ports"
+	"github.com/highwater-io/highwater/internal/procs"
 )
 
 // Table holds all proxies of a cluster and the rules for them. Participants are names; a pod's is its own.
@@ -134,7 +134,7 @@ func (t *Table) target(link Direction) (string, bool) {
 // bind finds a port for a proxy. The caller holds the lock.
 func (t *Table) bind(p *proxy) error {
 	for range 200 {
-		addr := net.JoinHostPort(t.host, strconv.Itoa(ports.Proxies.Draw()))
+		addr := net.JoinHostPort(t.host, strconv.Itoa(procs.ProxyPorts.Draw()))
 		if t.taken(addr) {
 			continue
 		}

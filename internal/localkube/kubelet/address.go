@@ -11,7 +11,7 @@ import (
 
 	corev1 "k8s.io/api/core/v1"
 
-	"github.com/highwater-io/highwater/internal/localkube/ports"
+	"github.com/highwater-io/highwater/internal/procs"
 )
 
 // AddressMode says how pods get addresses of this machine.
@@ -146,7 +146,7 @@ func (n *Network) allocate(pod *corev1.Pod) (podAddress, error) {
 
 func (n *Network) freePort() (int, error) {
 	for range 200 {
-		port := ports.Pods.Draw()
+		port := procs.PodPorts.Draw()
 		if n.ports[port] {
 			continue
 		}
@@ -158,7 +158,7 @@ func (n *Network) freePort() (int, error) {
 		n.ports[port] = true
 		return port, nil
 	}
-	return 0, fmt.Errorf("no free port on %s between %d and %d", n.Host(), ports.Pods.First, ports.Pods.Last)
+	return 0, fmt.Errorf("no free port on %s between %d and %d", n.Host(), procs.PodPorts.First, procs.PodPorts.Last)
 }
 
 func (n *Network) free(a podAddress) {

@@ -12,7 +12,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/highwater-io/highwater/internal/testkit/testscale"
+	"github.com/highwater-io/highwater/internal/testkit/wait"
 )
 
 func logOf(t *testing.T, lines int) (string, *logWriter) {
@@ -87,7 +87,7 @@ func TestFollowedLogGoesOnOverRotationUntilTheEnd(t *testing.T) {
 	}()
 	wait := func(want string) {
 		t.Helper()
-		deadline := time.Now().Add(testscale.Duration(20 * time.Second))
+		deadline := time.Now().Add(wait.Scaled(20 * time.Second))
 		tick := time.NewTicker(time.Millisecond)
 		defer tick.Stop()
 		for {

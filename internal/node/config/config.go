@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"github.com/highwater-io/highwater/pkg/ident"
-	"github.com/highwater-io/highwater/pkg/nodeapi/nodefile"
+	"github.com/highwater-io/highwater/pkg/nodeapi"
 	"github.com/highwater-io/highwater/pkg/topicconfig"
 )
 
@@ -46,7 +46,7 @@ type Config struct {
 }
 
 // Voter is node.VoterConfig.
-type Voter nodefile.Voter
+type Voter nodeapi.VoterSetting
 
 // Timing is node.Timing.
 type Timing struct {

@@ -8,7 +8,7 @@ import (
 
 	"github.com/highwater-io/highwater/pkg/ident"
 	"github.com/highwater-io/highwater/pkg/kafka/brokerconfig"
-	"github.com/highwater-io/highwater/pkg/nodeapi/nodefile"
+	"github.com/highwater-io/highwater/pkg/nodeapi"
 )
 
 // Settings can change while the node runs. The zero value selects the defaults.
@@ -27,10 +27,10 @@ type Settings struct {
 }
 
 // Transactions is node.Transactions.
-type Transactions nodefile.Transactions[time.Duration]
+type Transactions nodeapi.TransactionSettings[time.Duration]
 
 // Snapshots is node.Snapshots.
-type Snapshots nodefile.Snapshots[time.Duration]
+type Snapshots nodeapi.SnapshotSettings[time.Duration]
 
 // Live holds the current Settings. It is safe for concurrent use.
 type Live struct {

@@ -9,7 +9,7 @@ import (
 
 	"github.com/highwater-io/highwater/pkg/group"
 	"github.com/highwater-io/highwater/pkg/kafka/brokerconfig"
-	"github.com/highwater-io/highwater/pkg/kafka/restoremark"
+	"github.com/highwater-io/highwater/pkg/kafka/marks"
 	"github.com/highwater-io/highwater/pkg/metadata"
 )
 
@@ -87,7 +87,7 @@ func TestOffsetsDoNotAgeWhileTheirTopicIsPaused(t *testing.T) {
 	withRig(t, func(r *rig) {
 		r.expect(r.commit(60), nil)
 		pausedAt := time.Now().Add(2 * day)
-		r.apply(restoremark.Pauses{{FromMs: pausedAt.UnixMilli(), ToMs: pausedAt.Add(10 * day).UnixMilli()}}.Records(offsetsID)...)
+		r.apply(marks.Pauses{{FromMs: pausedAt.UnixMilli(), ToMs: pausedAt.Add(10 * day).UnixMilli()}}.Records(offsetsID)...)
 		r.lead(1, 1)
 		wait(12 * day)
 		r.lead(0, 2)

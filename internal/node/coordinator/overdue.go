@@ -10,7 +10,6 @@ import (
 
 	"github.com/highwater-io/highwater/pkg/ident"
 	"github.com/highwater-io/highwater/pkg/nodeapi"
-	"github.com/highwater-io/highwater/pkg/nodeapi/nodefact"
 )
 
 const (
@@ -111,17 +110,17 @@ func (w *watchedReplica) verdict(now ident.Instant, maxTimeout time.Duration) *n
 	var reason, cause string
 	switch marked := w.view.Transaction.Marked; {
 	case w.denials > 1 && w.id != "" && !marked:
-		reason, cause = nodefact.TransactionHanging, "its coordinator has no open transaction for this partition, so it must be aborted"
+		reason, cause = nodeapi.TransactionHanging, "its coordinator has no open transaction for this partition, so it must be aborted"
 	case w.denials >= maxSearches && !marked:
-		reason, cause = nodefact.TransactionHanging, "no coordinator knows the producer, so its transaction must be aborted"
+		reason, cause = nodeapi.TransactionHanging, "no coordinator knows the producer, so its transaction must be aborted"
 	case !late:
 		return nil
 	case marked: // Its coordinator may have completed it with the previous leader.
-		reason, cause = nodefact.CoordinatorDelayed, "its transaction is past its timeout, and too few replicas have confirmed its marker"
+		reason, cause = nodeapi.CoordinatorDelayed, "its transaction is past its timeout, and too few replicas have confirmed its marker"
 	case w.state != "":
-		reason, cause = nodefact.CoordinatorDelayed, fmt.Sprintf("its transaction is past its timeout of %s, in the state %s", w.timeout, w.state)
+		reason, cause = nodeapi.CoordinatorDelayed, fmt.Sprintf("its transaction is past its timeout of %s, in the state %s", w.timeout, w.state)
 	case w.failed:
-		reason, cause = nodefact.CoordinatorUnavailable, "its transaction is past its timeout, and its coordinator is unavailable"
+		reason, cause = nodeapi.CoordinatorUnavailable, "its transaction is past its timeout, and its coordinator is unavailable"
 	default:
 		return nil
 	}

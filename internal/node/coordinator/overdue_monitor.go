@@ -16,7 +16,6 @@ import (
 	"github.com/highwater-io/highwater/pkg/ident"
 	"github.com/highwater-io/highwater/pkg/metadata"
 	"github.com/highwater-io/highwater/pkg/nodeapi"
-	"github.com/highwater-io/highwater/pkg/nodeapi/nodefact"
 	"github.com/highwater-io/highwater/pkg/txn"
 )
 
@@ -56,7 +55,7 @@ type OverdueOptions struct {
 	Each    func(func(*txn.Shard, txn.Time)) (loading int)
 	Request RequestFunc
 	// Notify receives a fact whenever the result of Overdue has changed.
-	Notify func(nodefact.Fact) int64
+	Notify func(nodeapi.Fact) int64
 }
 
 // OverdueMonitor finds the transactions that should have ended in the partitions that this broker leads, and those that it has
@@ -73,7 +72,7 @@ type OverdueMonitor struct {
 
 // overdueReport is the result of one check. It is immutable.
 type overdueReport struct {
-	facts     []nodefact.OverdueTransaction
+	facts     []nodeapi.OverdueTransaction
 	overdue   map[ident.TopicPartition]nodeapi.Transaction
 	stableLag ident.Offset
 	counts    txn.Counts
@@ -87,7 +86,7 @@ func NewOverdueMonitor(o OverdueOptions) *OverdueMonitor {
 }
 
 // Overdue returns the findings of the latest check. The caller must not modify them.
-func (m *OverdueMonitor) Overdue() []nodefact.OverdueTransaction { return m.report.Load().facts }
+func (m *OverdueMonitor) Overdue() []nodeapi.OverdueTransaction { return m.report.Load().facts }
 
 // Run checks periodically until ctx ends.
 func (m *OverdueMonitor) Run(ctx context.Context) {
@@ -150,16 +149,16 @@ func (m *OverdueMonitor) publish(now ident.Instant, candidates []*watchedReplica
 		if open.Overdue = w.verdict(now, o.Settings.Transactions().MaxTimeout); open.Overdue == nil {
 			continue
 		}
-		fact := nodefact.OverdueTransaction{TopicID: key.Topic, Index: key.Index, Reason: open.Overdue.Reason, Message: open.Overdue.Message}
+		fact := nodeapi.OverdueTransaction{TopicID: key.Topic, Index: key.Index, Reason: open.Overdue.Reason, Message: open.Overdue.Message}
 		report.overdue[key], report.facts = open, append(report.facts, fact)
 		if was := before.overdue[key].Overdue; (was == nil || *was != *open.Overdue) && m.warnings.Allow() {
 			o.Logger.Warn("a transaction is overdue, and read_committed consumers wait for it", "topic", w.view.Topic, "index", key.Index, "reason", fact.Reason, "detail", fact.Message)
 		}
 	}
-	report.facts = report.facts[:min(len(report.facts), nodefact.MaxOverdueTransactions)]
+	report.facts = report.facts[:min(len(report.facts), nodeapi.MaxOverdueTransactions)]
 	m.report.Store(report)
 	if !slices.Equal(before.facts, report.facts) {
-		o.Notify(nodefact.Fact{Kind: nodefact.TransactionsChanged, Time: o.Clock.Wall().UTC(), Replica: o.NodeID})
+		o.Notify(nodeapi.Fact{Kind: nodeapi.TransactionsChanged, Time: o.Clock.Wall().UTC(), Replica: o.NodeID})
 	}
 }
 
@@ -196,7 +195,7 @@ func (m *OverdueMonitor) Collect(out chan<- prometheus.Metric) {
 	gauge(openDesc, report.counts.Open)
 	gauge(endingDesc, report.counts.Ending)
 	gauge(stableLagDesc, int(report.stableLag))
-	byReason := map[string]int{nodefact.TransactionHanging: 0, nodefact.CoordinatorDelayed: 0, nodefact.CoordinatorUnavailable: 0}
+	byReason := map[string]int{nodeapi.TransactionHanging: 0, nodeapi.CoordinatorDelayed: 0, nodeapi.CoordinatorUnavailable: 0}
 	for _, t := range report.overdue {
 		byReason[t.Overdue.Reason]++
 	}

@@ -22,7 +22,6 @@ import (
 	"github.com/highwater-io/highwater/pkg/ident"
 	"github.com/highwater-io/highwater/pkg/metadata"
 	"github.com/highwater-io/highwater/pkg/nodeapi"
-	"github.com/highwater-io/highwater/pkg/nodeapi/nodefact"
 	"github.com/highwater-io/highwater/pkg/txn"
 )
 
@@ -51,7 +50,7 @@ func newOverdueFixture(t *testing.T) *overdueFixture {
 		}
 	}
 	f := &overdueFixture{
-		t: t, facts: facts.NewStream(ident.UUID{1}, nodefact.Defaults{}), image: delta.Image(1, 1), requests: map[kmsg.Key]int{},
+		t: t, facts: facts.NewStream(ident.UUID{1}, nodeapi.Defaults{}), image: delta.Image(1, 1), requests: map[kmsg.Key]int{},
 		replica: nodeapi.Replica{
 			Topic: "t", Role: nodeapi.RoleLeader, ISR: []ident.NodeID{0}, HighWatermark: 100, LogEndOffset: 100,
 			LastStableOffset: new(ident.Offset(40)), Transaction: &nodeapi.Transaction{ProducerID: 7, FirstOffset: 40},
@@ -118,7 +117,7 @@ func (f *overdueFixture) after(d time.Duration, reason string) string {
 	ctx, cancel := context.WithCancel(f.t.Context())
 	cancel()
 	page := f.facts.After(ctx, 0)
-	got := append(page.Transactions, nodefact.OverdueTransaction{})[0]
+	got := append(page.Transactions, nodeapi.OverdueTransaction{})[0]
 	if got.Reason != reason || reason != "" && len(page.Facts) != 1 {
 		f.t.Fatalf("page %+v, want the reason %q", page, reason)
 	}
@@ -126,7 +125,7 @@ func (f *overdueFixture) after(d time.Duration, reason string) string {
 }
 
 func TestTransactionIsOverdueWhenItShouldHaveEnded(t *testing.T) {
-	const hanging, delayed, unavailable = nodefact.TransactionHanging, nodefact.CoordinatorDelayed, nodefact.CoordinatorUnavailable
+	const hanging, delayed, unavailable = nodeapi.TransactionHanging, nodeapi.CoordinatorDelayed, nodeapi.CoordinatorUnavailable
 	const tick = overdueInterval
 	for name, story := range map[string]func(*overdueFixture){
 		"past its timeout": func(f *overdueFixture) {
@@ -229,8 +228,8 @@ func TestLeaderShowsAnOverdueTransactionInItsViewAndMetrics(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		f := newOverdueFixture(t)
 		f.id.Topics = nil
-		message := f.after(time.Minute, nodefact.TransactionHanging)
-		want := nodeapi.Overdue{Reason: nodefact.TransactionHanging, Message: message, TransactionalID: "payments"}
+		message := f.after(time.Minute, nodeapi.TransactionHanging)
+		want := nodeapi.Overdue{Reason: nodeapi.TransactionHanging, Message: message, TransactionalID: "payments"}
 		if got := f.monitor.View(nil).Replicas[0].Transaction.Overdue; got == nil || *got != want {
 			t.Errorf("the view has %+v, want %+v", got, want)
 		}
@@ -249,10 +248,10 @@ func TestFollowerReportsADeletedTransactionThatItsLeaderLacks(t *testing.T) {
 		change func(*overdueFixture)
 		want   string
 	}{
-		"no coordinator knows it":          {func(f *overdueFixture) { f.id = nil }, nodefact.TransactionHanging},
-		"its id has other partitions":      {func(*overdueFixture) {}, nodefact.TransactionHanging},
-		"its coordinator does not end it":  {func(f *overdueFixture) { f.id.Topics[0].Partitions = []int32{0} }, nodefact.CoordinatorDelayed},
-		"its coordinator is down":          {func(f *overdueFixture) { f.down = true }, nodefact.CoordinatorUnavailable},
+		"no coordinator knows it":          {func(f *overdueFixture) { f.id = nil }, nodeapi.TransactionHanging},
+		"its id has other partitions":      {func(*overdueFixture) {}, nodeapi.TransactionHanging},
+		"its coordinator does not end it":  {func(f *overdueFixture) { f.id.Topics[0].Partitions = []int32{0} }, nodeapi.CoordinatorDelayed},
+		"its coordinator is down":          {func(f *overdueFixture) { f.down = true }, nodeapi.CoordinatorUnavailable},
 		"the leader has its later records": {func(f *overdueFixture) { f.onLeader = 60 }, ""},
 		"the leader is unreachable":        {func(f *overdueFixture) { f.replica.Leader = 1 }, ""},
 		"its first record exists":          {func(f *overdueFixture) { f.replica.LogStartOffset = 40 }, ""},

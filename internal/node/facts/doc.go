@@ -1,2 +1,2 @@
-// Package facts buffers the node events (see package nodefact) that the operator reads from /facts.
+// Package facts buffers the node events (see nodeapi.Fact) that the operator reads from /facts.
 package facts

@@ -6,7 +6,7 @@ import (
 	"sync"
 
 	"github.com/highwater-io/highwater/pkg/ident"
-	"github.com/highwater-io/highwater/pkg/nodeapi/nodefact"
+	"github.com/highwater-io/highwater/pkg/nodeapi"
 )
 
 // Capacity is the number of facts that a stream retains. A reader that falls further behind misses the oldest.
@@ -15,20 +15,20 @@ const Capacity = 4096
 // Stream retains the latest facts and wakes the readers that wait for them. It is safe for concurrent use.
 type Stream struct {
 	incarnation ident.UUID
-	defaults    nodefact.Defaults
+	defaults    nodeapi.Defaults
 	// onAcknowledged is told up to which number the reader has written down what it read, nil where nobody asks.
 	onAcknowledged func(upTo int64) error
 
 	mu         sync.Mutex
 	directory  ident.UUID
-	leftovers  func() ([]nodefact.Leftover, ident.Offset) // nil while there is no data directory to look into
-	compaction func() []nodefact.CompactionProblem        // likewise
-	overdue    func() []nodefact.OverdueTransaction       // likewise
-	queues     func() []nodefact.BlockedQueue             // likewise
-	full       func() []nodefact.FullPartition            // likewise
-	oidc       func() []nodefact.OIDCProblem              // nil until the client listeners are bound
+	leftovers  func() ([]nodeapi.Leftover, ident.Offset) // nil while there is no data directory to look into
+	compaction func() []nodeapi.CompactionProblem        // likewise
+	overdue    func() []nodeapi.OverdueTransaction       // likewise
+	queues     func() []nodeapi.BlockedQueue             // likewise
+	full       func() []nodeapi.FullPartition            // likewise
+	oidc       func() []nodeapi.OIDCProblem              // nil until the client listeners are bound
 	throttle   *int64
-	facts      []nodefact.Fact
+	facts      []nodeapi.Fact
 	next       int64
 	grown      chan struct{}
 }
@@ -37,7 +37,7 @@ type Stream struct {
 func (s *Stream) Incarnation() ident.UUID { return s.incarnation }
 
 // NewStream returns an empty stream. Every page reports the incarnation id and the defaults.
-func NewStream(incarnation ident.UUID, defaults nodefact.Defaults) *Stream {
+func NewStream(incarnation ident.UUID, defaults nodeapi.Defaults) *Stream {
 	return &Stream{incarnation: incarnation, defaults: defaults, next: 1, grown: make(chan struct{})}
 }
 
@@ -50,42 +50,42 @@ func (s *Stream) SetDirectory(directory ident.UUID) {
 }
 
 // SetLeftovers sets the function that lists, for each page, the replicas that await deletion.
-func (s *Stream) SetLeftovers(list func() ([]nodefact.Leftover, ident.Offset)) {
+func (s *Stream) SetLeftovers(list func() ([]nodeapi.Leftover, ident.Offset)) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.leftovers = list
 }
 
 // SetCompaction sets the function that lists, for each page, the replicas whose compaction is overdue or held back.
-func (s *Stream) SetCompaction(list func() []nodefact.CompactionProblem) {
+func (s *Stream) SetCompaction(list func() []nodeapi.CompactionProblem) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.compaction = list
 }
 
 // SetTransactions sets the function that lists, for each page, the replicas that have an overdue transaction.
-func (s *Stream) SetTransactions(list func() []nodefact.OverdueTransaction) {
+func (s *Stream) SetTransactions(list func() []nodeapi.OverdueTransaction) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.overdue = list
 }
 
 // SetQueues sets the function that lists, for each page, the partitions that have a blocked queue.
-func (s *Stream) SetQueues(list func() []nodefact.BlockedQueue) {
+func (s *Stream) SetQueues(list func() []nodeapi.BlockedQueue) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.queues = list
 }
 
 // SetFull sets the function that lists, for each page, the partitions that are at their tenant's size limit.
-func (s *Stream) SetFull(list func() []nodefact.FullPartition) {
+func (s *Stream) SetFull(list func() []nodeapi.FullPartition) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.full = list
 }
 
 // SetOIDC sets the function that lists, for each page, the listeners whose OIDC provider is unavailable.
-func (s *Stream) SetOIDC(list func() []nodefact.OIDCProblem) {
+func (s *Stream) SetOIDC(list func() []nodeapi.OIDCProblem) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.oidc = list
@@ -100,9 +100,9 @@ func (s *Stream) SetThrottle(bytesPerSecond int64) (changed bool) {
 }
 
 // page is what is told with the facts.
-func (s *Stream) page(facts []nodefact.Fact) nodefact.Page {
+func (s *Stream) page(facts []nodeapi.Fact) nodeapi.FactPage {
 	s.mu.Lock()
-	p := nodefact.Page{Incarnation: s.incarnation, DirectoryID: s.directory, Facts: facts, Defaults: s.defaults, Throttle: s.throttle}
+	p := nodeapi.FactPage{Incarnation: s.incarnation, DirectoryID: s.directory, Facts: facts, Defaults: s.defaults, Throttle: s.throttle}
 	leftovers, compaction, overdue, queues, full, oidc := s.leftovers, s.compaction, s.overdue, s.queues, s.full, s.oidc
 	s.mu.Unlock()
 	if leftovers != nil {
@@ -133,7 +133,7 @@ func (s *Stream) wake() {
 }
 
 // Add appends a fact, drops the facts that it supersedes and returns its sequence number.
-func (s *Stream) Add(f nodefact.Fact) int64 {
+func (s *Stream) Add(f nodeapi.Fact) int64 {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	f.Seq = s.next
@@ -142,7 +142,7 @@ func (s *Stream) Add(f nodefact.Fact) int64 {
 		s.removeFirst(superseded)
 	}
 	if len(s.facts) >= Capacity {
-		s.removeFirst(func(old *nodefact.Fact) bool { return !held(old) })
+		s.removeFirst(func(old *nodeapi.Fact) bool { return !held(old) })
 	}
 	s.facts = append(s.facts, f)
 	s.wake()
@@ -150,11 +150,11 @@ func (s *Stream) Add(f nodefact.Fact) int64 {
 }
 
 // removeFirst removes the oldest matching fact. It moves only older ones, so a full stream adds a fact in constant time.
-func (s *Stream) removeFirst(matches func(*nodefact.Fact) bool) {
+func (s *Stream) removeFirst(matches func(*nodeapi.Fact) bool) {
 	for i := range s.facts {
 		if matches(&s.facts[i]) {
 			copy(s.facts[1:], s.facts[:i])
-			s.facts[0] = nodefact.Fact{}
+			s.facts[0] = nodeapi.Fact{}
 			s.facts = s.facts[1:]
 			return
 		}
@@ -162,46 +162,46 @@ func (s *Stream) removeFirst(matches func(*nodefact.Fact) bool) {
 }
 
 // supersededBy matches the fact that f makes obsolete, of which a stream has at most one. It is nil for other kinds.
-func supersededBy(f *nodefact.Fact) func(old *nodefact.Fact) bool {
+func supersededBy(f *nodeapi.Fact) func(old *nodeapi.Fact) bool {
 	switch f.Kind {
-	case nodefact.SnapshotInstallProgress, nodefact.SnapshotInstalled:
-		return func(old *nodefact.Fact) bool {
-			return old.Kind == nodefact.SnapshotInstallProgress && old.Install == f.Install
+	case nodeapi.SnapshotInstallProgress, nodeapi.SnapshotInstalled:
+		return func(old *nodeapi.Fact) bool {
+			return old.Kind == nodeapi.SnapshotInstallProgress && old.Install == f.Install
 		}
-	case nodefact.ReplicaCopying:
-		return func(old *nodefact.Fact) bool {
-			return old.Kind == nodefact.ReplicaCopying && old.TopicID == f.TopicID && old.Index == f.Index && old.Replica == f.Replica
+	case nodeapi.ReplicaCopying:
+		return func(old *nodeapi.Fact) bool {
+			return old.Kind == nodeapi.ReplicaCopying && old.TopicID == f.TopicID && old.Index == f.Index && old.Replica == f.Replica
 		}
-	case nodefact.CompactionChanged, nodefact.TransactionsChanged, nodefact.QueuesChanged, nodefact.FullChanged,
-		nodefact.OIDCChanged, nodefact.ThrottleChanged:
-		return func(old *nodefact.Fact) bool { return old.Kind == f.Kind }
-	case nodefact.LeaderSlow, nodefact.LeaderSlowOver:
-		return func(old *nodefact.Fact) bool {
-			return old.Kind == nodefact.LeaderSlow || old.Kind == nodefact.LeaderSlowOver
+	case nodeapi.CompactionChanged, nodeapi.TransactionsChanged, nodeapi.QueuesChanged, nodeapi.FullChanged,
+		nodeapi.OIDCChanged, nodeapi.ThrottleChanged:
+		return func(old *nodeapi.Fact) bool { return old.Kind == f.Kind }
+	case nodeapi.LeaderSlow, nodeapi.LeaderSlowOver:
+		return func(old *nodeapi.Fact) bool {
+			return old.Kind == nodeapi.LeaderSlow || old.Kind == nodeapi.LeaderSlowOver
 		}
-	case nodefact.MetadataCurrent, nodefact.MetadataBehind:
-		return func(old *nodefact.Fact) bool {
-			return old.Kind == nodefact.MetadataCurrent || old.Kind == nodefact.MetadataBehind
+	case nodeapi.MetadataCurrent, nodeapi.MetadataBehind:
+		return func(old *nodeapi.Fact) bool {
+			return old.Kind == nodeapi.MetadataCurrent || old.Kind == nodeapi.MetadataBehind
 		}
 	}
 	return nil
 }
 
 // held says whether a fact is kept however many came since: whoever told it drops it, or another one replaces it.
-func held(f *nodefact.Fact) bool {
+func held(f *nodeapi.Fact) bool {
 	switch f.Kind {
-	case nodefact.SnapshotInstallStarted, nodefact.SnapshotInstalled, nodefact.MetadataCurrent, nodefact.MetadataBehind,
-		nodefact.LeaderSlow, nodefact.LeaderSlowOver:
+	case nodeapi.SnapshotInstallStarted, nodeapi.SnapshotInstalled, nodeapi.MetadataCurrent, nodeapi.MetadataBehind,
+		nodeapi.LeaderSlow, nodeapi.LeaderSlowOver:
 		return true
 	}
 	return false
 }
 
 // Drop removes the matching facts.
-func (s *Stream) Drop(gone func(*nodefact.Fact) bool) {
+func (s *Stream) Drop(gone func(*nodeapi.Fact) bool) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	s.facts = slices.DeleteFunc(s.facts, func(f nodefact.Fact) bool { return gone(&f) })
+	s.facts = slices.DeleteFunc(s.facts, func(f nodeapi.Fact) bool { return gone(&f) })
 }
 
 // Acknowledge records that the reader has persisted the facts up to a sequence number.
@@ -213,7 +213,7 @@ func (s *Stream) Acknowledge(upTo int64) error {
 }
 
 // After returns the facts with sequence numbers above seq. If there are none, it waits for one until ctx ends.
-func (s *Stream) After(ctx context.Context, seq int64) nodefact.Page {
+func (s *Stream) After(ctx context.Context, seq int64) nodeapi.FactPage {
 	for {
 		s.mu.Lock()
 		if seq >= s.next {
@@ -221,7 +221,7 @@ func (s *Stream) After(ctx context.Context, seq int64) nodefact.Page {
 			seq = 0
 		}
 		grown := s.grown
-		facts := []nodefact.Fact{}
+		facts := []nodeapi.Fact{}
 		for i := range s.facts {
 			if s.facts[i].Seq > seq {
 				facts = append(facts, s.facts[i:]...)

@@ -5,13 +5,13 @@ import (
 	"testing"
 
 	"github.com/highwater-io/highwater/internal/node/nodetest"
-	"github.com/highwater-io/highwater/pkg/nodeapi/nodefact"
+	"github.com/highwater-io/highwater/pkg/nodeapi"
 )
 
 func TestFactsAreNumberedAndTheOldestGo(t *testing.T) {
-	s := NewStream(nodetest.UUID(1, 1), nodefact.Defaults{})
+	s := NewStream(nodetest.UUID(1, 1), nodeapi.Defaults{})
 	for i := range Capacity + 10 {
-		s.Add(nodefact.Fact{Kind: nodefact.ISRChange, Index: int32(i)})
+		s.Add(nodeapi.Fact{Kind: nodeapi.ISRChange, Index: int32(i)})
 	}
 	page := s.After(t.Context(), 0)
 	if len(page.Facts) != Capacity || page.Facts[0].Seq != 11 || page.Facts[Capacity-1].Seq != Capacity+10 {
@@ -32,31 +32,31 @@ func TestFactsAreNumberedAndTheOldestGo(t *testing.T) {
 }
 
 func TestFullStreamKeepsHeldFactsAndDropsSupersededOnes(t *testing.T) {
-	s := NewStream(nodetest.UUID(1, 1), nodefact.Defaults{})
-	s.Add(nodefact.Fact{Kind: nodefact.MetadataBehind})
-	s.Add(nodefact.Fact{Kind: nodefact.LeaderSlow})
+	s := NewStream(nodetest.UUID(1, 1), nodeapi.Defaults{})
+	s.Add(nodeapi.Fact{Kind: nodeapi.MetadataBehind})
+	s.Add(nodeapi.Fact{Kind: nodeapi.LeaderSlow})
 	for range 2 * Capacity {
-		s.Add(nodefact.Fact{Kind: nodefact.ISRChange})
+		s.Add(nodeapi.Fact{Kind: nodeapi.ISRChange})
 	}
 	oldest := s.After(t.Context(), 0).Facts[2].Seq
-	last := s.Add(nodefact.Fact{Kind: nodefact.LeaderSlowOver})
+	last := s.Add(nodeapi.Fact{Kind: nodeapi.LeaderSlowOver})
 	facts := s.After(t.Context(), 0).Facts
-	if len(facts) != Capacity || facts[0].Kind != nodefact.MetadataBehind || facts[1].Seq != oldest || facts[Capacity-1].Seq != last {
+	if len(facts) != Capacity || facts[0].Kind != nodeapi.MetadataBehind || facts[1].Seq != oldest || facts[Capacity-1].Seq != last {
 		t.Errorf("%d facts, starting with %+v", len(facts), facts[:2])
 	}
 }
 
 func TestReaderOfFactsWaitsForTheNext(t *testing.T) {
-	s := NewStream(nodetest.UUID(1, 1), nodefact.Defaults{})
-	s.Add(nodefact.Fact{Kind: nodefact.ISRChange})
+	s := NewStream(nodetest.UUID(1, 1), nodeapi.Defaults{})
+	s.Add(nodeapi.Fact{Kind: nodeapi.ISRChange})
 	const readers = 3
-	pages := make(chan nodefact.Page, readers)
+	pages := make(chan nodeapi.FactPage, readers)
 	for range readers {
 		go func() { pages <- s.After(t.Context(), 1) }()
 	}
-	s.Add(nodefact.Fact{Kind: nodefact.ReplicaReset})
+	s.Add(nodeapi.Fact{Kind: nodeapi.ReplicaReset})
 	for range readers {
-		if page := <-pages; len(page.Facts) != 1 || page.Facts[0].Kind != nodefact.ReplicaReset || page.Facts[0].Seq != 2 {
+		if page := <-pages; len(page.Facts) != 1 || page.Facts[0].Kind != nodeapi.ReplicaReset || page.Facts[0].Seq != 2 {
 			t.Fatalf("%+v", page)
 		}
 	}

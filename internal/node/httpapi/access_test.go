@@ -20,7 +20,6 @@ import (
 	"github.com/highwater-io/highwater/internal/wire/mtls/mtlstest"
 	"github.com/highwater-io/highwater/pkg/ident"
 	"github.com/highwater-io/highwater/pkg/nodeapi"
-	"github.com/highwater-io/highwater/pkg/nodeapi/nodefact"
 )
 
 // serveTLS returns the server's address, and a channel of its failed handshakes.
@@ -130,7 +129,7 @@ func TestInvalidCertificateIsNotTreatedAsAnonymous(t *testing.T) {
 func TestConnectionEndsWhenItsCAIsRemoved(t *testing.T) {
 	ca, next := mtlstest.NewCA("cluster"), mtlstest.NewCA("next")
 	store := ca.Store(mtlstest.Node(1))
-	s := New(nil, nil, facts.NewStream(ident.UUID{1}, nodefact.Defaults{}), prometheus.NewRegistry())
+	s := New(nil, nil, facts.NewStream(ident.UUID{1}, nodeapi.Defaults{}), prometheus.NewRegistry())
 	address, _ := serveTLS(t, s, store, true)
 	conn, err := ca.Store(mtlstest.Operator).Dial(new(net.Dialer).DialContext)(context.Background(), "tcp", address)
 	if err != nil {

@@ -13,7 +13,7 @@ import (
 	"github.com/highwater-io/highwater/internal/node/logdir"
 	"github.com/highwater-io/highwater/internal/node/nodetest"
 	"github.com/highwater-io/highwater/internal/wire/mtls/mtlstest"
-	"github.com/highwater-io/highwater/pkg/nodeapi/nodefact"
+	"github.com/highwater-io/highwater/pkg/nodeapi"
 )
 
 func TestOnlyTheViewerReadsNamesFromPublicRoutesWhileACLsAreEnforced(t *testing.T) {
@@ -23,7 +23,7 @@ func TestOnlyTheViewerReadsNamesFromPublicRoutesWhileACLsAreEnforced(t *testing.
 		registry.MustRegister(prometheus.NewGauge(prometheus.GaugeOpts{Name: "by_" + label, ConstLabels: prometheus.Labels{label: value}}))
 	}
 	offline := func() error {
-		return &logdir.Failure{Dir: "data", Reason: nodefact.DiskFull, Err: errors.New("write data/payroll-0/0.log: no space left")}
+		return &logdir.Failure{Dir: "data", Reason: nodeapi.DiskFull, Err: errors.New("write data/payroll-0/0.log: no space left")}
 	}
 	ca := mtlstest.NewCA("cluster")
 	for _, enforced := range []bool{true, false} {
@@ -38,7 +38,7 @@ func TestOnlyTheViewerReadsNamesFromPublicRoutesWhileACLsAreEnforced(t *testing.
 			"viewer":         {"https://", nodetest.HTTPClient(ca.Store(mtlstest.Viewer)), true},
 			"operator":       {"https://", nodetest.HTTPClient(ca.Store(mtlstest.Operator)), true},
 		} {
-			for path, public := range map[string]string{"/metrics": "CLIENT_9096", "/readyz": nodefact.DiskFull} {
+			for path, public := range map[string]string{"/metrics": "CLIENT_9096", "/readyz": nodeapi.DiskFull} {
 				request, _ := http.NewRequestWithContext(t.Context(), http.MethodGet, c.scheme+address+path, nil)
 				response, err := c.client.Do(request)
 				if err != nil {

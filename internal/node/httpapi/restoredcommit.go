@@ -7,7 +7,7 @@ import (
 	"slices"
 
 	"github.com/highwater-io/highwater/pkg/ident"
-	"github.com/highwater-io/highwater/pkg/kafka/restoremark"
+	"github.com/highwater-io/highwater/pkg/kafka/marks"
 	"github.com/highwater-io/highwater/pkg/metadata"
 	"github.com/highwater-io/highwater/pkg/nodeapi"
 	"github.com/highwater-io/highwater/pkg/share"
@@ -28,7 +28,7 @@ func (s *Server) WithRestoredCommits(self ident.NodeID, latest func() *metadata.
 		image := latest()
 		id, _ := ident.ParseUUID(r.URL.Query().Get("topicId"))
 		topic, exists := image.TopicByID(id)
-		if _, restored := restoremark.OriginOf(image, id); !exists || !restored {
+		if _, restored := marks.OriginOf(image, id); !exists || !restored {
 			http.Error(w, "topicId is not that of a restored topic", http.StatusNotFound)
 			return
 		}

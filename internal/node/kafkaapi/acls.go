@@ -5,7 +5,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/highwater-io/highwater/internal/wire"
-	"github.com/highwater-io/highwater/pkg/kafka/acl"
+	"github.com/highwater-io/highwater/pkg/kafka/access"
 )
 
 // describedACLBytes is the memory of an ACL in a response under construction, without its text.
@@ -38,5 +38,5 @@ func (h *accessHandler) describeACLs(req *wire.Request) {
 		req.Fail(err)
 		return
 	}
-	req.Reply(acl.Describe(image, req.Body.(*kmsg.DescribeACLsRequest)))
+	req.Reply(access.DescribeACLs(image, req.Body.(*kmsg.DescribeACLsRequest)))
 }

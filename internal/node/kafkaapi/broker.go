@@ -15,7 +15,6 @@ import (
 	"github.com/highwater-io/highwater/internal/node/queues"
 	"github.com/highwater-io/highwater/internal/node/quota"
 	"github.com/highwater-io/highwater/internal/node/replicas"
-	"github.com/highwater-io/highwater/internal/node/sequence"
 	"github.com/highwater-io/highwater/pkg/compression"
 	"github.com/highwater-io/highwater/pkg/ident"
 	"github.com/highwater-io/highwater/pkg/membudget"
@@ -111,7 +110,7 @@ func NewBroker(o BrokerOptions) *Broker {
 	return &Broker{
 		produce: &produceHandler{
 			replicas: o.Replicas, clock: o.Clock, tenancy: tenancy, quotas: quotas, metrics: o.Metrics, zones: zones,
-			transactions: o.Transactions, producerIDs: &producerIDs.allocated, sequences: sequence.NewGuard(),
+			transactions: o.Transactions, producerIDs: &producerIDs.allocated, sequences: newSequenceGuard(),
 		},
 		fetch: &fetchHandler{
 			replicas: o.Replicas, followers: o.Followers, remote: o.Remote, confirmer: confirmer, clock: o.Clock,

@@ -20,7 +20,7 @@ import (
 	"github.com/highwater-io/highwater/pkg/ident"
 	"github.com/highwater-io/highwater/pkg/membudget"
 	"github.com/highwater-io/highwater/pkg/metadata"
-	"github.com/highwater-io/highwater/pkg/nodeapi/nodefact"
+	"github.com/highwater-io/highwater/pkg/nodeapi"
 )
 
 // testBroker is the handlers of broker 0 over real replicas. No loop runs and no controller is known.
@@ -55,7 +55,7 @@ func newTestBroker(t testing.TB, changes ...func(*BrokerOptions)) *testBroker {
 	}
 	manager, err := replicas.Open(replicas.Options{
 		Config: cfg, Logger: logger, Clock: o.Clock, Dir: dir, Incarnation: nodetest.Incarnation, Dialer: dialer,
-		Memory: o.Memory, Settings: config.NewLive(config.Settings{FlushPageCache: true}), Facts: facts.NewStream(nodetest.Incarnation, nodefact.Defaults{}),
+		Memory: o.Memory, Settings: config.NewLive(config.Settings{FlushPageCache: true}), Facts: facts.NewStream(nodetest.Incarnation, nodeapi.Defaults{}),
 		Metrics: replicas.NewMetrics(registry), Controller: o.Controller, Session: unregistered{}, Leaders: o.Unreachable,
 		Stop: func(err error) { t.Errorf("the broker stops: %v", err) },
 	})

@@ -18,7 +18,6 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/highwater-io/highwater/internal/node/nodetest"
-	"github.com/highwater-io/highwater/internal/node/sequence"
 	"github.com/highwater-io/highwater/internal/storage/exec"
 	"github.com/highwater-io/highwater/internal/testkit/virtualtime"
 	"github.com/highwater-io/highwater/internal/wire"
@@ -274,7 +273,7 @@ func expectHeapCharged(t *testing.T, name string, listener wire.Listener, frame 
 	before := liveHeapBytes()
 	compare := func(when string) {
 		synctest.Wait()
-		b.produce.sequences = sequence.NewGuard() // sequence.Remembered bounds it instead of a pool
+		b.produce.sequences = newSequenceGuard() // sequence.Remembered bounds it instead of a pool
 		var retained, charged int64
 		for range 100 { // large free buffers are dropped in the background, after several collections
 			if retained, charged = liveHeapBytes()-before-stored(), chargedBytes(b.memory); retained <= charged+unchargedBytes {

@@ -13,7 +13,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"github.com/highwater-io/highwater/internal/node/authz"
+	"github.com/highwater-io/highwater/internal/node/auth"
 	"github.com/highwater-io/highwater/internal/node/nodetest"
 	"github.com/highwater-io/highwater/internal/storage/exec"
 	"github.com/highwater-io/highwater/internal/wire"
@@ -71,7 +71,7 @@ func allowAlice(op wire.Operation, topic, host string) *metadata.AccessControlEn
 }
 
 func enforcing(committed, decided func() *metadata.Image) wire.Authorizer {
-	return authz.New(authz.Options{Committed: committed, Decided: decided, Logger: slog.New(slog.DiscardHandler), Now: func() ident.Instant { return 0 }})
+	return auth.NewAuthorizer(auth.AuthorizerOptions{Committed: committed, Decided: decided, Logger: slog.New(slog.DiscardHandler), Now: func() ident.Instant { return 0 }})
 }
 
 // forward sends a request of alice at 10.0.0.1 in an Envelope, and returns the Envelope's error code and the response.

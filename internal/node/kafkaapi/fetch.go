@@ -9,11 +9,11 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"github.com/highwater-io/highwater/internal/node/fetchtag"
 	"github.com/highwater-io/highwater/internal/node/loop"
 	"github.com/highwater-io/highwater/internal/node/quota"
 	"github.com/highwater-io/highwater/internal/wire"
 	"github.com/highwater-io/highwater/pkg/ident"
+	"github.com/highwater-io/highwater/pkg/kafka/fetchstream"
 	"github.com/highwater-io/highwater/pkg/membudget"
 	"github.com/highwater-io/highwater/pkg/replication"
 )
@@ -59,7 +59,7 @@ type fetchOp struct {
 	minBytes int
 	maxBytes int
 	deadline ident.Instant
-	window   int // see fetchtag.SetWindow
+	window   int // see fetchstream.SetWindow
 	begun    bool
 	stopGone func() bool
 	timer    *time.Timer
@@ -101,7 +101,7 @@ func (h *fetchHandler) handle(req *wire.Request) {
 	if follower < 0 {
 		h.awaitFetchLeaders(req, body)
 	} else {
-		op.window = fetchtag.Window(&body.UnknownTags)
+		op.window = fetchstream.Window(&body.UnknownTags)
 	}
 	if limit, ok := lookupQuota(h.quotas, req, quota.Fetch); ok && follower < 0 {
 		op.maxBytes = limit.CapBytes(op.maxBytes)
@@ -316,10 +316,10 @@ func (op *fetchOp) finish(enough bool, in *loop.Inline) {
 			}
 		}
 		if op.window > 0 && !ended {
-			fetchtag.SetHeld(&resp.UnknownTags, time.Since(op.req.Received))
+			fetchstream.SetHeld(&resp.UnknownTags, time.Since(op.req.Received))
 		}
 		if op.pipelined() && op.leavesRecords() {
-			fetchtag.SetBacklog(&resp.UnknownTags)
+			fetchstream.SetBacklog(&resp.UnknownTags)
 		}
 		op.reply(&resp)
 	}

@@ -7,13 +7,13 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"github.com/highwater-io/highwater/internal/node/fetchtag"
 	"github.com/highwater-io/highwater/internal/node/loop"
 	"github.com/highwater-io/highwater/internal/node/replicas"
 	"github.com/highwater-io/highwater/internal/storage/exec"
 	"github.com/highwater-io/highwater/internal/storage/log"
 	"github.com/highwater-io/highwater/internal/wire"
 	"github.com/highwater-io/highwater/pkg/ident"
+	"github.com/highwater-io/highwater/pkg/kafka/fetchstream"
 	"github.com/highwater-io/highwater/pkg/metadata"
 	"github.com/highwater-io/highwater/pkg/replication"
 )
@@ -161,7 +161,7 @@ func (op *fetchOp) readPartition(image *metadata.Image, rack string, p *readerPa
 	if result.Remote {
 		op.readRemote(l, slot)
 	}
-	fetchtag.SetLeaderLog(&l.response.UnknownTags, result.LeaderLog)
+	fetchstream.SetLeaderLog(&l.response.UnknownTags, result.LeaderLog)
 }
 
 // find resolves the partition in the current metadata, because its topic may have been created, deleted or recreated

@@ -3,7 +3,6 @@ package kafkaapi
 import (
 	"slices"
 
-	"github.com/highwater-io/highwater/internal/node/fetchtag"
 	"github.com/highwater-io/highwater/pkg/kafka/fetchstream"
 	"github.com/highwater-io/highwater/pkg/replication"
 )
@@ -78,6 +77,6 @@ func (op *fetchOp) leavesRecords() bool {
 // placeIn records that the result is sent, and marks its place in the partition's stream, if there is one.
 func (l *partitionFetchResult) placeIn(stream *fetchstream.Sender) {
 	if span, ok := stream.Respond(max(l.result.From, l.request.Offset), l.through); ok {
-		fetchtag.SetSpan(&l.response.UnknownTags, span)
+		fetchstream.SetSpan(&l.response.UnknownTags, span)
 	}
 }

@@ -8,7 +8,6 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"github.com/highwater-io/highwater/internal/node/fetchtag"
 	"github.com/highwater-io/highwater/internal/node/nodetest"
 	"github.com/highwater-io/highwater/internal/testkit/virtualtime"
 	"github.com/highwater-io/highwater/internal/wire"
@@ -35,8 +34,8 @@ func newPipelineTest(t *testing.T) *pipelineTest {
 
 func (p *pipelineTest) request(stream fetchstream.ID, offset int64) {
 	req := p.session.Request(time.Hour, map[int32]int64{0: offset})
-	fetchtag.SetWindow(&req.UnknownTags, testWindow)
-	fetchtag.SetStream(&req.Topics[0].Partitions[0].UnknownTags, stream)
+	fetchstream.SetWindow(&req.UnknownTags, testWindow)
+	fetchstream.SetStream(&req.Topics[0].Partitions[0].UnknownTags, stream)
 	p.inFlight = append(p.inFlight, p.Send(p.T.Context(), req))
 	synctest.Wait()
 }
@@ -54,7 +53,7 @@ func (p *pipelineTest) expect(want fetchstream.Span) {
 	}
 	part := nodetest.FetchedPartitions(p.T, <-p.inFlight[0])[0]
 	p.inFlight = p.inFlight[1:]
-	if got := fetchtag.Span(&part.UnknownTags); got != want || len(part.RecordBatches) > 0 != (want.Next > want.From) {
+	if got := fetchstream.SpanOf(&part.UnknownTags); got != want || len(part.RecordBatches) > 0 != (want.Next > want.From) {
 		p.T.Fatalf("got %+v with %d bytes, want %+v", got, len(part.RecordBatches), want)
 	}
 }
@@ -86,7 +85,7 @@ func TestARequestBeyondTheWindowReleasesTheOldest(t *testing.T) {
 		virtualtime.Sleep(time.Minute)
 		p.request(1, 0)
 		resp := (<-p.inFlight[0]).(*kmsg.FetchResponse)
-		if held, ok := fetchtag.Held(&resp.UnknownTags); resp.ErrorCode != 0 || held != time.Minute || !ok {
+		if held, ok := fetchstream.Held(&resp.UnknownTags); resp.ErrorCode != 0 || held != time.Minute || !ok {
 			t.Errorf("code %d after %s, want success after the minute", resp.ErrorCode, held)
 		}
 		if len(p.inFlight[1]) > 0 {
@@ -103,9 +102,9 @@ func TestOnlyAResponseThatLeavesRecordsAnnouncesAnother(t *testing.T) {
 		for offset, want := range []bool{true, false} {
 			req := s.session.Request(time.Hour, map[int32]int64{0: int64(offset)})
 			req.MaxBytes = 1
-			fetchtag.SetWindow(&req.UnknownTags, testWindow)
+			fetchstream.SetWindow(&req.UnknownTags, testWindow)
 			resp := (<-s.Send(t.Context(), req)).(*kmsg.FetchResponse)
-			if got := fetchtag.Backlog(&resp.UnknownTags); got != want {
+			if got := fetchstream.Backlog(&resp.UnknownTags); got != want {
 				t.Errorf("offset %d: the backlog is %t", offset, got)
 			}
 		}
@@ -119,8 +118,8 @@ func TestAProbeGetsNoRecordsAndLeavesThemToTheNextRequest(t *testing.T) {
 		for maxBytes := range int32(2) {
 			req := s.session.Request(time.Hour, map[int32]int64{0: 0})
 			req.MaxBytes = maxBytes
-			fetchtag.SetWindow(&req.UnknownTags, testWindow)
-			fetchtag.SetStream(&req.Topics[0].Partitions[0].UnknownTags, 1)
+			fetchstream.SetWindow(&req.UnknownTags, testWindow)
+			fetchstream.SetStream(&req.Topics[0].Partitions[0].UnknownTags, 1)
 			began, bytes := time.Now(), 0
 			for _, part := range nodetest.FetchedPartitions(t, <-s.Send(t.Context(), req)) {
 				bytes += len(part.RecordBatches)

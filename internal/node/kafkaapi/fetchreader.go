@@ -7,7 +7,6 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"github.com/highwater-io/highwater/internal/node/fetchtag"
 	"github.com/highwater-io/highwater/internal/node/loop"
 	"github.com/highwater-io/highwater/internal/node/replicas"
 	"github.com/highwater-io/highwater/internal/wire"
@@ -112,11 +111,11 @@ func (r *fetchReader) update(body *kmsg.FetchRequest) (forgotten []*readerPart) 
 				Replica: r.replica, BrokerEpoch: r.brokerEpoch,
 				LeaderEpoch: optionalEpoch(asked.CurrentLeaderEpoch), Offset: ident.Offset(asked.FetchOffset),
 				LastFetchedEpoch: optionalEpoch(asked.LastFetchedEpoch), LogStart: ident.Offset(asked.LogStartOffset),
-				Rack: r.rack, LogStartPending: fetchtag.LogStartPending(&asked.UnknownTags),
-				CompactionBasis: fetchtag.CompactionBasis(&asked.UnknownTags),
+				Rack: r.rack, LogStartPending: fetchstream.LogStartPending(&asked.UnknownTags),
+				CompactionBasis: fetchstream.CompactionBasis(&asked.UnknownTags),
 			}, int(asked.PartitionMaxBytes))
 			if !r.consumer {
-				p.Of.stream.Requested(fetchtag.Stream(&asked.UnknownTags))
+				p.Of.stream.Requested(fetchstream.StreamOf(&asked.UnknownTags))
 			}
 		}
 	}

@@ -4,7 +4,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/highwater-io/highwater/internal/wire"
-	"github.com/highwater-io/highwater/pkg/kafka/requestcost"
+	"github.com/highwater-io/highwater/pkg/kafka/apitable"
 	"github.com/highwater-io/highwater/pkg/membudget"
 	"github.com/highwater-io/highwater/pkg/membudget/ledger"
 	"github.com/highwater-io/highwater/pkg/replication"
@@ -46,7 +46,7 @@ func (m *sessionMemory) grow(body *kmsg.FetchRequest, partitions int) bool {
 	for i := range body.Topics {
 		m.longestName = max(m.longestName, len(body.Topics[i].Topic))
 	}
-	needed := int64(len(body.Rack)) + int64(partitions)*int64(requestcost.FetchPartitionBytes+m.longestName)
+	needed := int64(len(body.Rack)) + int64(partitions)*int64(apitable.FetchPartitionBytes+m.longestName)
 	if needed <= m.bytes {
 		return true
 	}

@@ -16,7 +16,7 @@ import (
 	"github.com/highwater-io/highwater/internal/wire"
 	"github.com/highwater-io/highwater/internal/wire/admission"
 	"github.com/highwater-io/highwater/pkg/batch"
-	"github.com/highwater-io/highwater/pkg/kafka/requestcost"
+	"github.com/highwater-io/highwater/pkg/kafka/apitable"
 	"github.com/highwater-io/highwater/pkg/membudget"
 	"github.com/highwater-io/highwater/pkg/metadata"
 	"github.com/highwater-io/highwater/pkg/replication"
@@ -25,7 +25,7 @@ import (
 // newBrokerWithSessionRoom returns a broker whose consumer sessions can hold 100 partitions in all.
 func newBrokerWithSessionRoom(t *testing.T) *testBroker {
 	b := newTestBroker(t)
-	b.memory.Clients.Sessions = membudget.NewQuota(100 * requestcost.FetchPartitionBytes)
+	b.memory.Clients.Sessions = membudget.NewQuota(100 * apitable.FetchPartitionBytes)
 	return b
 }
 
@@ -80,7 +80,7 @@ func TestPrincipalLeavesSessionsForOthers(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			b := newTestBroker(t, multiTenant)
-			b.memory.Clients.Sessions = membudget.NewQuota(int64(c.room) * requestcost.FetchPartitionBytes)
+			b.memory.Clients.Sessions = membudget.NewQuota(int64(c.room) * apitable.FetchPartitionBytes)
 			fetch := func(principal string, id, epoch int32) int32 {
 				req := nodetest.FetchRequest(nodetest.OrdersID, 0, 1, 0)
 				req.SessionID, req.SessionEpoch = id, epoch

@@ -12,7 +12,6 @@ import (
 	"github.com/highwater-io/highwater/internal/node/loop"
 	"github.com/highwater-io/highwater/internal/node/quota"
 	"github.com/highwater-io/highwater/internal/node/replicas"
-	"github.com/highwater-io/highwater/internal/node/sequence"
 	"github.com/highwater-io/highwater/internal/storage/exec"
 	"github.com/highwater-io/highwater/internal/wire"
 	"github.com/highwater-io/highwater/pkg/batch"
@@ -33,7 +32,7 @@ type produceHandler struct {
 	zones        *zoneTraffic
 	transactions transactionVerifier
 	producerIDs  *allocatedIDs
-	sequences    *sequence.Guard
+	sequences    *sequenceGuard
 }
 
 // produceOp is one Produce request in progress. It has these stages:

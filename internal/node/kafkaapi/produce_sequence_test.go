@@ -7,7 +7,6 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 
 	"github.com/highwater-io/highwater/internal/node/nodetest"
-	"github.com/highwater-io/highwater/internal/node/sequence"
 	"github.com/highwater-io/highwater/internal/testkit/virtualtime"
 	"github.com/highwater-io/highwater/pkg/batch"
 	"github.com/highwater-io/highwater/pkg/ident"
@@ -69,7 +68,7 @@ func TestBatchDoesNotOvertakeOneInFlightToThePreviousLeader(t *testing.T) {
 		b.MustWrite("orders", 0, nodetest.OrdersID, "of another producer")
 		b.expectSequence(id, 1, kerr.NotEnoughReplicas)
 		b.expectSequence(id, 0, nil)
-		virtualtime.Sleep(sequence.LeaderChangeWindow)
+		virtualtime.Sleep(leaderChangeWindow)
 		b.expectSequence(id+1, 70, nil)
 	})
 }

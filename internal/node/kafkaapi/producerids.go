@@ -12,7 +12,6 @@ import (
 	"github.com/highwater-io/highwater/internal/node/ctrlclient"
 	"github.com/highwater-io/highwater/internal/wire"
 	"github.com/highwater-io/highwater/pkg/ident"
-	"github.com/highwater-io/highwater/pkg/kafka/producerid"
 )
 
 // producerIDs allocates producer ids from the blocks that the controller assigns to this broker (KIP-730).
@@ -37,7 +36,7 @@ func newProducerIDs(cluster ident.UUID, broker ident.NodeID, epoch func() int64,
 	p := &producerIDs{askBlock: func(ctx context.Context) (int64, int32, error) {
 		return allocateBlock(ctx, controller, broker, epoch())
 	}}
-	p.allocated.first = producerid.First(cluster.String())
+	p.allocated.first = ident.FirstProducerID(cluster.String())
 	p.allocated.skipBlock = p.skipBlock
 	return p
 }

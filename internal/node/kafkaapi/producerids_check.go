@@ -9,7 +9,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kerr"
 
-	"github.com/highwater-io/highwater/pkg/kafka/producerid"
+	"github.com/highwater-io/highwater/pkg/ident"
 )
 
 const (
@@ -51,7 +51,7 @@ func (a *allocatedIDs) advance(end int64) {
 // reserved reports whether the controller may still allocate id.
 func (a *allocatedIDs) reserved(id int64) bool {
 	end := a.end.Load()
-	within := func(from int64) bool { return id >= from && id-from < producerid.Span }
+	within := func(from int64) bool { return id >= from && id-from < ident.ProducerIDSpan }
 	return within(end) || within(max(end, a.first))
 }
 
@@ -59,7 +59,7 @@ func (a *allocatedIDs) reserved(id int64) bool {
 // moves the range above that of its source, whose ids remain foreign.
 func (a *allocatedIDs) own(id int64) bool {
 	end := a.end.Load()
-	return id < end && (id >= max(a.first, end-producerid.Span) || end < a.first)
+	return id < end && (id >= max(a.first, end-ident.ProducerIDSpan) || end < a.first)
 }
 
 // check returns an error if id is reserved. A producer can get an id from another broker and use it here before the

@@ -7,7 +7,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"github.com/highwater-io/highwater/pkg/kafka/retainmark"
+	"github.com/highwater-io/highwater/pkg/kafka/marks"
 	"github.com/highwater-io/highwater/pkg/metadata"
 )
 
@@ -21,7 +21,7 @@ func withoutRetained(image *metadata.Image, body *kmsg.DeleteTopicsRequest) (rej
 		if !exists {
 			return false
 		}
-		object, retained := retainmark.Of(image, topic.ID)
+		object, retained := marks.Retained(image, topic.ID)
 		if retained {
 			message := fmt.Sprintf("Topic '%s' is not deleted, because the Kubernetes object %s has the deletionPolicy Retain. "+
 				"Set that to Delete, or delete the object, and try again.", topic.Name, object)

@@ -17,8 +17,8 @@ import (
 	"github.com/highwater-io/highwater/internal/wire"
 	"github.com/highwater-io/highwater/pkg/group"
 	"github.com/highwater-io/highwater/pkg/ident"
+	"github.com/highwater-io/highwater/pkg/kafka/access"
 	"github.com/highwater-io/highwater/pkg/kafka/brokerconfig"
-	"github.com/highwater-io/highwater/pkg/kafka/clientquota"
 	"github.com/highwater-io/highwater/pkg/membudget"
 	"github.com/highwater-io/highwater/pkg/metadata"
 	"github.com/highwater-io/highwater/pkg/nodeapi"
@@ -87,7 +87,7 @@ func TestByteRateQuotaDelaysAQueuesRecordsButNotItsAcknowledgements(t *testing.T
 	synctest.Test(t, func(t *testing.T) {
 		b, _, _ := newQueueTest(t)
 		b.Apply(&metadata.FeatureLevelRecord{Name: share.Feature, FeatureLevel: share.Level})
-		b.setQuota(clientquota.ConsumerByteRate, 1000)
+		b.setQuota(access.ConsumerByteRate, 1000)
 		for range 2 {
 			b.MustWrite("orders", 0, nodetest.OrdersID, strings.Repeat("v", 60_000))
 		}

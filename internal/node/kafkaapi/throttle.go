@@ -9,7 +9,7 @@ import (
 	"github.com/highwater-io/highwater/internal/storage/exec"
 	"github.com/highwater-io/highwater/internal/wire"
 	"github.com/highwater-io/highwater/pkg/identity"
-	"github.com/highwater-io/highwater/pkg/kafka/clientquota"
+	"github.com/highwater-io/highwater/pkg/kafka/access"
 )
 
 func lookupQuota(quotas *quota.Limiter, req *wire.Request, kind quota.Kind) (quota.Limit, bool) {
@@ -101,7 +101,7 @@ func (r *Router) decideMutation(req *wire.Request, send exec.Send) {
 		return
 	}
 	meter := r.quotas.Mutations(limit, strict)
-	metered := &clientquota.Metered{Request: withTenantLimits(req), Meter: meter}
+	metered := &access.Metered{Request: withTenantLimits(req), Meter: meter}
 	r.backends.Controller.HandleController(req.Context(), metered, func(resp kmsg.Response, inDoubt bool) {
 		req.ThrottleMillis = int32(meter.Throttle().Milliseconds())
 		send(resp, inDoubt)

@@ -19,14 +19,14 @@ import (
 	"github.com/highwater-io/highwater/pkg/batch"
 	"github.com/highwater-io/highwater/pkg/ident"
 	"github.com/highwater-io/highwater/pkg/identity"
-	"github.com/highwater-io/highwater/pkg/kafka/clientquota"
+	"github.com/highwater-io/highwater/pkg/kafka/access"
 	"github.com/highwater-io/highwater/pkg/metadata"
 )
 
 // setQuota sets the default quota of users. 0 removes it.
 func (b *testBroker) setQuota(key string, value float64) {
 	b.Apply(&metadata.ClientQuotaRecord{
-		Entity: []metadata.QuotaEntity{{EntityType: clientquota.User}}, Key: key, Value: value, Remove: value == 0,
+		Entity: []metadata.QuotaEntity{{EntityType: access.UserEntity}}, Key: key, Value: value, Remove: value == 0,
 	})
 }
 
@@ -63,7 +63,7 @@ func TestProducerAboveItsQuotaIsAnsweredAndThenMuted(t *testing.T) {
 	for _, tc := range []struct{ version, acks int16 }{{12, -1}, {3, 1}, {12, 0}} {
 		synctest.Test(t, func(t *testing.T) {
 			s := newSessionTest(t, 1, -1)
-			s.setQuota(clientquota.ProducerByteRate, 1000)
+			s.setQuota(access.ProducerByteRate, 1000)
 			send := s.connect()
 			produce := &kmsg.ProduceRequest{Version: tc.version, Acks: tc.acks, TimeoutMillis: 1000, Topics: []kmsg.ProduceRequestTopic{{
 				Topic:      "orders",
@@ -81,7 +81,7 @@ func TestProducerAboveItsQuotaIsAnsweredAndThenMuted(t *testing.T) {
 				t.Errorf("%+v: muted for %v, want %d ms", tc, muted, excess)
 			}
 
-			s.setQuota(clientquota.ProducerByteRate, 0)
+			s.setQuota(access.ProducerByteRate, 0)
 			began = time.Now()
 			send(produce)
 			if send(&kmsg.ApiVersionsRequest{}); time.Since(began) > 0 {
@@ -94,7 +94,7 @@ func TestProducerAboveItsQuotaIsAnsweredAndThenMuted(t *testing.T) {
 // throttledSession is a session with a quota that admits one record of 6,000 bytes in a window. 2 partitions have one each.
 func throttledSession(t *testing.T, replica int32) *sessionTest {
 	s := newSessionTest(t, 3, replica)
-	s.setQuota(clientquota.ConsumerByteRate, 1000)
+	s.setQuota(access.ConsumerByteRate, 1000)
 	for partition := range int32(2) {
 		s.MustWrite("orders", partition, nodetest.OrdersID, strings.Repeat("v", 6000))
 	}
@@ -173,7 +173,7 @@ func TestClientAboveItsRequestQuotaIsServedAndThenMuted(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := newSessionTest(t, 1, -1)
 		s.MustWrite("orders", 0, nodetest.OrdersID, "v")
-		s.setQuota(clientquota.RequestPercentage, 1e-6) // less than the overhead of a request
+		s.setQuota(access.RequestPercentage, 1e-6) // less than the overhead of a request
 		send, describe := s.connect(), &kmsg.MetadataRequest{Version: 12}
 		if millis := throttleOf(send(describe)); millis != 0 {
 			t.Errorf("the first request is throttled for %d ms", millis)
@@ -211,8 +211,8 @@ func creating(version int16, partitions ...int32) *kmsg.CreateTopicsRequest {
 
 func TestMutationQuotaAppliesToTheValidChangesOfClients(t *testing.T) {
 	c := newTestController(t, &metadata.ClientQuotaRecord{
-		Entity: []metadata.QuotaEntity{{EntityType: clientquota.User}},
-		Key:    clientquota.ControllerMutationRate, Value: 1,
+		Entity: []metadata.QuotaEntity{{EntityType: access.UserEntity}},
+		Key:    access.ControllerMutationRate, Value: 1,
 	})
 	quotas := quota.NewLimiter(func() ident.Instant { return 0 }, slog.New(slog.DiscardHandler))
 	quotas.Update(c.image)

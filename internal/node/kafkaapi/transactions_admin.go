@@ -11,7 +11,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/highwater-io/highwater/internal/wire"
-	"github.com/highwater-io/highwater/pkg/kafka/topicregex"
+	"github.com/highwater-io/highwater/pkg/group"
 	"github.com/highwater-io/highwater/pkg/txn"
 )
 
@@ -95,7 +95,7 @@ func newTransactionFilter(req *wire.Request) (transactionFilter, bool) {
 	if body.TransactionalIDPattern == nil || *body.TransactionalIDPattern == "" {
 		return f, true
 	}
-	err := topicregex.Validate(*body.TransactionalIDPattern)
+	err := group.ValidateRegex(*body.TransactionalIDPattern)
 	if err == nil {
 		f.pattern, err = regexp.Compile(*body.TransactionalIDPattern)
 	}

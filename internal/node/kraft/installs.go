@@ -17,7 +17,7 @@ import (
 	"github.com/highwater-io/highwater/pkg/batch"
 	"github.com/highwater-io/highwater/pkg/ident"
 	"github.com/highwater-io/highwater/pkg/metadata"
-	"github.com/highwater-io/highwater/pkg/nodeapi/nodefact"
+	"github.com/highwater-io/highwater/pkg/nodeapi"
 	"github.com/highwater-io/highwater/pkg/quorum/raft"
 )
 
@@ -215,7 +215,7 @@ func (s *installs) lookForStart(now time.Time, seen installSeen) error {
 			return err
 		}
 		s.current = installTelling{seen: now}
-		s.facts.Drop(func(f *nodefact.Fact) bool { return !f.Install.IsZero() && !s.records.has(f.Install) })
+		s.facts.Drop(func(f *nodeapi.Fact) bool { return !f.Install.IsZero() && !s.records.has(f.Install) })
 		s.logger.Info("installing a metadata snapshot because the leader's log no longer has the next offset",
 			"install", id, "snapshot", name.String(), "target", i.Target)
 	case r.Snapshot != name || r.Target < i.Target:
@@ -252,7 +252,7 @@ func (s *installs) lookAtProgress(now time.Time, r *installRecord, seen installS
 	if !i.Active || !c.start || i.Bytes == 0 || now.Sub(c.progressAt) < installProgressInterval {
 		return
 	}
-	f := s.fact(now, nodefact.SnapshotInstallProgress, r)
+	f := s.fact(now, nodeapi.SnapshotInstallProgress, r)
 	f.Bytes, f.TotalBytes, f.DurationMillis = i.Bytes, c.size, r.duration(now).Milliseconds()
 	if took := now.Sub(c.progressAt); c.download == i.Downloads && i.Bytes > c.bytes {
 		f.BytesPerSecond = int64(float64(i.Bytes-c.bytes) / took.Seconds())
@@ -285,18 +285,18 @@ func (s *installs) over(now time.Time, r *installRecord, seen installSeen) error
 	return nil
 }
 
-func (s *installs) fact(at time.Time, kind string, r *installRecord) nodefact.Fact {
-	return nodefact.Fact{Kind: kind, Time: at, Index: -1, Replica: s.node, Install: r.ID, SnapshotID: r.Snapshot.String()}
+func (s *installs) fact(at time.Time, kind string, r *installRecord) nodeapi.Fact {
+	return nodeapi.Fact{Kind: kind, Time: at, Index: -1, Replica: s.node, Install: r.ID, SnapshotID: r.Snapshot.String()}
 }
 
 func (s *installs) tellStart(r *installRecord, size int64) {
-	f := s.fact(r.StartedAt, nodefact.SnapshotInstallStarted, r)
+	f := s.fact(r.StartedAt, nodeapi.SnapshotInstallStarted, r)
 	f.TotalBytes = size
 	s.facts.Add(f)
 }
 
 func (s *installs) tellEnd(r *installRecord) {
-	f := s.fact(r.End.At, nodefact.SnapshotInstalled, r)
+	f := s.fact(r.End.At, nodeapi.SnapshotInstalled, r)
 	f.Bytes, f.TotalBytes, f.DurationMillis = r.End.Bytes, r.End.Bytes, r.duration(r.End.At).Milliseconds()
 	s.ends[r.ID] = s.facts.Add(f)
 }
@@ -310,7 +310,7 @@ func (s *installs) tellFailure(now time.Time, r *installRecord, reason string, e
 		c.failedAt = map[string]time.Time{}
 	}
 	c.failedAt[reason] = now
-	f := s.fact(now, nodefact.SnapshotInstallFailed, r)
+	f := s.fact(now, nodeapi.SnapshotInstallFailed, r)
 	f.Reason, f.Message = reason, err.Error()
 	f.Bytes, f.TotalBytes, f.DurationMillis = c.here, c.size, r.duration(now).Milliseconds()
 	s.facts.Add(f)
@@ -322,30 +322,30 @@ func (s *installs) diskFailed(now time.Time, err error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if r := s.records.active(); r != nil {
-		s.tellFailure(now, r, nodefact.InstallDisk, err)
+		s.tellFailure(now, r, nodeapi.InstallDisk, err)
 	}
 }
 
-// failureReason is nodefact's word for why a download was given up.
+// failureReason is nodeapi's word for why a download was given up.
 func failureReason(err error) string {
 	for _, known := range []struct {
 		err    error
 		reason string
 	}{
-		{raft.ErrDownloadLeader, nodefact.InstallLeaderLost},
-		{raft.ErrDownloadGone, nodefact.InstallSnapshotGone},
-		{raft.ErrDownloadID, nodefact.InstallWrongID},
-		{raft.ErrDownloadSize, nodefact.InstallWrongSize},
-		{batch.ErrTruncated, nodefact.InstallWrongSize},
-		{batch.ErrCRC, nodefact.InstallWrongCRC},
-		{metadata.ErrSnapshotHeader, nodefact.InstallWrongHeader},
-		{metadata.ErrSnapshotFooter, nodefact.InstallWrongFooter},
+		{raft.ErrDownloadLeader, nodeapi.InstallLeaderLost},
+		{raft.ErrDownloadGone, nodeapi.InstallSnapshotGone},
+		{raft.ErrDownloadID, nodeapi.InstallWrongID},
+		{raft.ErrDownloadSize, nodeapi.InstallWrongSize},
+		{batch.ErrTruncated, nodeapi.InstallWrongSize},
+		{batch.ErrCRC, nodeapi.InstallWrongCRC},
+		{metadata.ErrSnapshotHeader, nodeapi.InstallWrongHeader},
+		{metadata.ErrSnapshotFooter, nodeapi.InstallWrongFooter},
 	} {
 		if errors.Is(err, known.err) {
 			return known.reason
 		}
 	}
-	return nodefact.InstallWrongContent
+	return nodeapi.InstallWrongContent
 }
 
 // lookWhetherCurrent tells when the node follows the metadata and when it no longer does. A pause, an election above
@@ -356,25 +356,25 @@ func (s *installs) lookWhetherCurrent(now time.Time, seen installSeen) {
 	if current {
 		s.behind = now
 	}
-	kind := nodefact.MetadataCurrent
+	kind := nodeapi.MetadataCurrent
 	switch {
 	case current:
 	case installing, now.Sub(s.behind) >= metadataBehindAfter:
-		kind = nodefact.MetadataBehind
+		kind = nodeapi.MetadataBehind
 	default:
 		return
 	}
 	if kind != s.metadata {
 		s.metadata = kind
 		switch {
-		case kind == nodefact.MetadataCurrent, installing:
+		case kind == nodeapi.MetadataCurrent, installing:
 		case seen.backlog >= slowApply:
 			s.logger.Warn("this broker is not applying committed metadata; check its disk and its CPU limit", "backlog", seen.backlog)
 		default:
 			s.logger.Warn("this node is not following the metadata log; check its connection to the voters and its disk",
 				"lastFetchError", seen.fetchErr, "waitingForFsync", seen.syncing, "highWatermark", seen.highWatermark, "applied", seen.applied)
 		}
-		s.facts.Add(nodefact.Fact{Kind: kind, Time: now, Index: -1, Replica: s.node})
+		s.facts.Add(nodeapi.Fact{Kind: kind, Time: now, Index: -1, Replica: s.node})
 	}
 }
 
@@ -390,7 +390,7 @@ func (s *installs) acknowledged(upTo int64) error {
 	if err := s.records.forget(gone); err != nil {
 		return err
 	}
-	s.facts.Drop(func(f *nodefact.Fact) bool { return gone(f.Install) })
+	s.facts.Drop(func(f *nodeapi.Fact) bool { return gone(f.Install) })
 	maps.DeleteFunc(s.ends, func(_ ident.UUID, seq int64) bool { return seq <= upTo })
 	return nil
 }

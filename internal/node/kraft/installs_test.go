@@ -25,7 +25,7 @@ import (
 	"github.com/highwater-io/highwater/pkg/batch"
 	"github.com/highwater-io/highwater/pkg/ident"
 	"github.com/highwater-io/highwater/pkg/metadata"
-	"github.com/highwater-io/highwater/pkg/nodeapi/nodefact"
+	"github.com/highwater-io/highwater/pkg/nodeapi"
 	"github.com/highwater-io/highwater/pkg/quorum/raft"
 )
 
@@ -45,7 +45,7 @@ func newInstallLife(t *testing.T, fsys vfs.FS, now time.Time) *installLife {
 	}
 	m := &Member{
 		cfg: config.Config{NodeID: 3, MetadataDir: "metadata"}, logger: slog.New(slog.DiscardHandler),
-		metrics: NewMetrics(prometheus.NewRegistry()), facts: facts.NewStream(id, nodefact.Defaults{}), metadataDir: logdir.New(fsys, "metadata", 0),
+		metrics: NewMetrics(prometheus.NewRegistry()), facts: facts.NewStream(id, nodeapi.Defaults{}), metadataDir: logdir.New(fsys, "metadata", 0),
 	}
 	s, err := openInstalls(m, now)
 	if err != nil {
@@ -98,12 +98,12 @@ func (l *installLife) done() {
 	l.seen.applied, l.seen.highWatermark, l.seen.follows = i.Target, i.Target, true
 }
 
-func (l *installLife) all() []nodefact.Fact {
+func (l *installLife) all() []nodeapi.Fact {
 	return nodetest.Facts(l.s.facts).Facts
 }
 
-func (l *installLife) told(kind string) []nodefact.Fact {
-	return slices.DeleteFunc(l.all(), func(f nodefact.Fact) bool { return f.Kind != kind })
+func (l *installLife) told(kind string) []nodeapi.Fact {
+	return slices.DeleteFunc(l.all(), func(f nodeapi.Fact) bool { return f.Kind != kind })
 }
 
 // want says which kinds were told, in order.
@@ -124,15 +124,15 @@ func TestInstallIsToldFromItsOfferToItsTarget(t *testing.T) {
 	l.want()
 	l.offer(90, 120)
 	l.after(0)
-	l.want(nodefact.MetadataBehind) // at once; the start waits for the size
+	l.want(nodeapi.MetadataBehind) // at once; the start waits for the size
 	l.seen.install.Size, l.seen.install.Bytes = 4000, 1000
 	l.after(100 * time.Millisecond)
-	l.want(nodefact.MetadataBehind, nodefact.SnapshotInstallStarted, nodefact.SnapshotInstallProgress)
+	l.want(nodeapi.MetadataBehind, nodeapi.SnapshotInstallStarted, nodeapi.SnapshotInstallProgress)
 	for at := int64(1100); at <= 3000; at += 100 { // ten times a second
 		l.seen.install.Bytes = at
 		l.after(100 * time.Millisecond)
 	}
-	start, progress := l.told(nodefact.SnapshotInstallStarted)[0], l.told(nodefact.SnapshotInstallProgress)
+	start, progress := l.told(nodeapi.SnapshotInstallStarted)[0], l.told(nodeapi.SnapshotInstallProgress)
 	if len(progress) != 1 || progress[0].Bytes != 3000 || progress[0].TotalBytes != 4000 || progress[0].BytesPerSecond != 1000 || progress[0].DurationMillis != 2100 {
 		t.Fatalf("progress %+v, want the newest alone", progress)
 	}
@@ -143,7 +143,7 @@ func TestInstallIsToldFromItsOfferToItsTarget(t *testing.T) {
 	l.seen.install.Bytes, l.seen.install.Active = 4000, true
 	l.seen.applied, l.seen.highWatermark, l.seen.follows = 90, 90, true
 	l.after(time.Second)
-	if l.s.target() != 120 || len(l.told(nodefact.SnapshotInstalled)) > 0 {
+	if l.s.target() != 120 || len(l.told(nodeapi.SnapshotInstalled)) > 0 {
 		t.Fatalf("target %d", l.s.target())
 	}
 	l.seen.install.Active, l.seen.highWatermark, l.seen.applied = false, 130, 119
@@ -153,18 +153,18 @@ func TestInstallIsToldFromItsOfferToItsTarget(t *testing.T) {
 	}
 	l.done()
 	l.after(time.Second)
-	l.want(nodefact.SnapshotInstallStarted, nodefact.SnapshotInstalled, nodefact.MetadataCurrent)
-	end := l.told(nodefact.SnapshotInstalled)[0]
+	l.want(nodeapi.SnapshotInstallStarted, nodeapi.SnapshotInstalled, nodeapi.MetadataCurrent)
+	end := l.told(nodeapi.SnapshotInstalled)[0]
 	if end.Install != start.Install || end.Bytes != 4000 || end.DurationMillis != 5100 || end.SnapshotID != start.SnapshotID || l.s.target() != 0 {
 		t.Fatalf("end %+v", end)
 	}
 	l.after(time.Hour)
-	l.want(nodefact.SnapshotInstallStarted, nodefact.SnapshotInstalled, nodefact.MetadataCurrent)
+	l.want(nodeapi.SnapshotInstallStarted, nodeapi.SnapshotInstalled, nodeapi.MetadataCurrent)
 	// Another one is another one.
 	l.offer(190, 220)
 	l.seen.install.Size = 5
 	l.after(0)
-	if starts := l.told(nodefact.SnapshotInstallStarted); len(starts) != 2 || starts[1].Install == start.Install {
+	if starts := l.told(nodeapi.SnapshotInstallStarted); len(starts) != 2 || starts[1].Install == start.Install {
 		t.Fatalf("%+v", starts)
 	}
 }
@@ -175,8 +175,8 @@ func TestInstallThatIsOverBeforeAnybodyLooksIsToldWhole(t *testing.T) {
 	l.seen.install.Size = 77
 	l.done()
 	l.after(0)
-	l.want(nodefact.SnapshotInstallStarted, nodefact.SnapshotInstalled, nodefact.MetadataCurrent)
-	if end := l.told(nodefact.SnapshotInstalled)[0]; end.Bytes != 77 {
+	l.want(nodeapi.SnapshotInstallStarted, nodeapi.SnapshotInstalled, nodeapi.MetadataCurrent)
+	if end := l.told(nodeapi.SnapshotInstalled)[0]; end.Bytes != 77 {
 		t.Fatalf("%+v", end)
 	}
 }
@@ -189,22 +189,22 @@ func TestFailuresAreToldByReasonAndBelongToOneInstall(t *testing.T) {
 		err  error
 		want string
 	}{
-		{fmt.Errorf("x: %w", raft.ErrDownloadLeader), nodefact.InstallLeaderLost},
-		{fmt.Errorf("x: %w", raft.ErrDownloadGone), nodefact.InstallSnapshotGone},
-		{fmt.Errorf("x: %w", raft.ErrDownloadID), nodefact.InstallWrongID},
-		{fmt.Errorf("x: %w", raft.ErrDownloadSize), nodefact.InstallWrongSize},
-		{fmt.Errorf("%w: %w", metadata.ErrSnapshot, batch.ErrTruncated), nodefact.InstallWrongSize},
-		{fmt.Errorf("%w: %w", metadata.ErrSnapshot, batch.ErrCRC), nodefact.InstallWrongCRC},
-		{fmt.Errorf("%w: %w", metadata.ErrSnapshot, metadata.ErrSnapshotHeader), nodefact.InstallWrongHeader},
-		{fmt.Errorf("%w: %w", metadata.ErrSnapshot, metadata.ErrSnapshotFooter), nodefact.InstallWrongFooter},
-		{fmt.Errorf("%w: %w", metadata.ErrSnapshot, errors.New("something")), nodefact.InstallWrongContent},
+		{fmt.Errorf("x: %w", raft.ErrDownloadLeader), nodeapi.InstallLeaderLost},
+		{fmt.Errorf("x: %w", raft.ErrDownloadGone), nodeapi.InstallSnapshotGone},
+		{fmt.Errorf("x: %w", raft.ErrDownloadID), nodeapi.InstallWrongID},
+		{fmt.Errorf("x: %w", raft.ErrDownloadSize), nodeapi.InstallWrongSize},
+		{fmt.Errorf("%w: %w", metadata.ErrSnapshot, batch.ErrTruncated), nodeapi.InstallWrongSize},
+		{fmt.Errorf("%w: %w", metadata.ErrSnapshot, batch.ErrCRC), nodeapi.InstallWrongCRC},
+		{fmt.Errorf("%w: %w", metadata.ErrSnapshot, metadata.ErrSnapshotHeader), nodeapi.InstallWrongHeader},
+		{fmt.Errorf("%w: %w", metadata.ErrSnapshot, metadata.ErrSnapshotFooter), nodeapi.InstallWrongFooter},
+		{fmt.Errorf("%w: %w", metadata.ErrSnapshot, errors.New("something")), nodeapi.InstallWrongContent},
 	} {
 		l.offer(90+ident.Offset(i), 120+ident.Offset(i))
 		l.seen.install.Size, l.seen.install.Bytes = 4000, 10
 		l.after(installFailureInterval)
 		l.fail(tc.err)
 		l.after(time.Millisecond)
-		failures := l.told(nodefact.SnapshotInstallFailed)
+		failures := l.told(nodeapi.SnapshotInstallFailed)
 		if len(failures) != i+1 {
 			t.Fatalf("%v: %d failures told, want %d", tc.err, len(failures), i+1)
 		}
@@ -215,18 +215,18 @@ func TestFailuresAreToldByReasonAndBelongToOneInstall(t *testing.T) {
 			l.fail(tc.err)
 			l.after(time.Millisecond)
 		}
-		if n := len(l.told(nodefact.SnapshotInstallFailed)); n != i+1 {
+		if n := len(l.told(nodeapi.SnapshotInstallFailed)); n != i+1 {
 			t.Fatalf("%d failures told", n)
 		}
 	}
-	if starts := l.told(nodefact.SnapshotInstallStarted); len(starts) != 1 || l.s.target() != 128 {
+	if starts := l.told(nodeapi.SnapshotInstallStarted); len(starts) != 1 || l.s.target() != 128 {
 		t.Fatalf("%d starts, target %d", len(starts), l.s.target())
 	}
 	l.offer(100, 130)
 	l.seen.install.Size = 7
 	l.done()
 	l.after(time.Second)
-	if end := l.told(nodefact.SnapshotInstalled); len(end) != 1 || end[0].SnapshotID != "00000000000000000100-0000000002" || end[0].Bytes != 7 {
+	if end := l.told(nodeapi.SnapshotInstalled); len(end) != 1 || end[0].SnapshotID != "00000000000000000100-0000000002" || end[0].Bytes != 7 {
 		t.Fatalf("%+v", end)
 	}
 }
@@ -238,7 +238,7 @@ func TestRestartGoesOnWithTheSameInstall(t *testing.T) {
 	first.offer(90, 120)
 	first.seen.install.Size = 4000
 	first.after(0)
-	id := first.told(nodefact.SnapshotInstallStarted)[0].Install
+	id := first.told(nodeapi.SnapshotInstallStarted)[0].Install
 
 	second := newInstallLife(t, disk, time.Unix(1060, 0))
 	second.want()
@@ -249,8 +249,8 @@ func TestRestartGoesOnWithTheSameInstall(t *testing.T) {
 	second.after(0)
 	second.seen.install.Size = 4100
 	second.after(0)
-	second.want(nodefact.MetadataBehind, nodefact.SnapshotInstallStarted)
-	if f := second.told(nodefact.SnapshotInstallStarted)[0]; f.Install != id || !f.Time.Equal(time.Unix(1000, 0)) || f.SnapshotID != "00000000000000000095-0000000002" {
+	second.want(nodeapi.MetadataBehind, nodeapi.SnapshotInstallStarted)
+	if f := second.told(nodeapi.SnapshotInstallStarted)[0]; f.Install != id || !f.Time.Equal(time.Unix(1000, 0)) || f.SnapshotID != "00000000000000000095-0000000002" {
 		t.Fatalf("%+v, want install %s again", f, id)
 	}
 
@@ -261,22 +261,22 @@ func TestRestartGoesOnWithTheSameInstall(t *testing.T) {
 	third.after(0)
 	third.seen.applied, third.seen.highWatermark = 125, 125
 	third.after(time.Second)
-	third.want(nodefact.SnapshotInstallStarted, nodefact.SnapshotInstalled, nodefact.MetadataCurrent)
-	end := third.told(nodefact.SnapshotInstalled)[0]
+	third.want(nodeapi.SnapshotInstallStarted, nodeapi.SnapshotInstalled, nodeapi.MetadataCurrent)
+	end := third.told(nodeapi.SnapshotInstalled)[0]
 	if end.Install != id || end.Bytes != 4100 || end.DurationMillis != 71_000 {
 		t.Fatalf("%+v", end)
 	}
 
 	// Nobody has acknowledged it: it is told again, the very same.
 	fourth := newInstallLife(t, disk, time.Unix(2000, 0))
-	fourth.want(nodefact.SnapshotInstallStarted, nodefact.SnapshotInstalled)
-	if f := fourth.told(nodefact.SnapshotInstalled)[0]; f.Install != id || f.DurationMillis != 71_000 || !f.Time.Equal(end.Time) {
+	fourth.want(nodeapi.SnapshotInstallStarted, nodeapi.SnapshotInstalled)
+	if f := fourth.told(nodeapi.SnapshotInstalled)[0]; f.Install != id || f.DurationMillis != 71_000 || !f.Time.Equal(end.Time) {
 		t.Fatalf("%+v", f)
 	}
 	if err := fourth.s.facts.Acknowledge(1); err != nil { // the start alone
 		t.Fatal(err)
 	}
-	fourth.want(nodefact.SnapshotInstallStarted, nodefact.SnapshotInstalled)
+	fourth.want(nodeapi.SnapshotInstallStarted, nodeapi.SnapshotInstalled)
 	if err := fourth.s.facts.Acknowledge(2); err != nil {
 		t.Fatal(err)
 	}
@@ -312,7 +312,7 @@ func TestPowerCutAtAnyStepKeepsWhatWasTold(t *testing.T) {
 			told, gone := map[string]ident.UUID{}, map[ident.UUID]bool{}
 			note := func(l *installLife) {
 				for _, f := range l.all() {
-					if f.Kind == nodefact.SnapshotInstallStarted || f.Kind == nodefact.SnapshotInstalled {
+					if f.Kind == nodeapi.SnapshotInstallStarted || f.Kind == nodeapi.SnapshotInstalled {
 						told[f.Kind] = f.Install
 					}
 				}
@@ -333,7 +333,7 @@ func TestPowerCutAtAnyStepKeepsWhatWasTold(t *testing.T) {
 				if err := l.s.facts.Acknowledge(1 << 30); err != nil {
 					return err
 				}
-				gone[told[nodefact.SnapshotInstalled]] = true
+				gone[told[nodeapi.SnapshotInstalled]] = true
 				return nil
 			}
 			err := run()
@@ -351,10 +351,10 @@ func TestPowerCutAtAnyStepKeepsWhatWasTold(t *testing.T) {
 			again := newInstallLife(t, after, time.Unix(1010, 0))
 			again.seen.applied = 95
 			again.after(2 * installStartPatience)
-			start, wasTold := told[nodefact.SnapshotInstallStarted]
-			starts := again.told(nodefact.SnapshotInstallStarted)
-			ends := again.told(nodefact.SnapshotInstalled)
-			switch _, over := told[nodefact.SnapshotInstalled]; {
+			start, wasTold := told[nodeapi.SnapshotInstallStarted]
+			starts := again.told(nodeapi.SnapshotInstallStarted)
+			ends := again.told(nodeapi.SnapshotInstalled)
+			switch _, over := told[nodeapi.SnapshotInstalled]; {
 			case len(starts) > 1 || len(ends) > 1:
 				t.Fatalf("step %d: %d starts, %d ends", step, len(starts), len(ends))
 			case len(starts) == 1 && wasTold && starts[0].Install != start:
@@ -407,7 +407,7 @@ func TestEndsThatNobodyAcknowledgesAreBounded(t *testing.T) {
 		l.done()
 		l.after(time.Second)
 	}
-	if kept, told := len(l.s.records.all), len(l.told(nodefact.SnapshotInstalled)); kept != keptInstalls || told != keptInstalls {
+	if kept, told := len(l.s.records.all), len(l.told(nodeapi.SnapshotInstalled)); kept != keptInstalls || told != keptInstalls {
 		t.Fatalf("%d are kept, the ends of %d are told", kept, told)
 	}
 }
@@ -418,7 +418,7 @@ func TestDiskThatFailsIsToldAndTheInstallGoesOn(t *testing.T) {
 	l.offer(90, 120)
 	l.after(0)
 	l.s.diskFailed(l.now, os.ErrInvalid)
-	if f := l.told(nodefact.SnapshotInstallFailed); len(f) != 1 || f[0].Reason != nodefact.InstallDisk || !l.s.underWay() {
+	if f := l.told(nodeapi.SnapshotInstallFailed); len(f) != 1 || f[0].Reason != nodeapi.InstallDisk || !l.s.underWay() {
 		t.Fatalf("%+v", f)
 	}
 }
@@ -428,22 +428,22 @@ func TestPauseOfTheQuorumDoesNotMakeANodeBehind(t *testing.T) {
 	l.after(metadataBehindAfter - 1)
 	l.want()
 	l.after(1)
-	l.want(nodefact.MetadataBehind)
+	l.want(nodeapi.MetadataBehind)
 	l.seen.follows, l.seen.highWatermark, l.seen.applied = true, 10, 9
 	l.after(time.Second)
-	l.want(nodefact.MetadataBehind)
+	l.want(nodeapi.MetadataBehind)
 	l.seen.applied = 10
 	l.after(time.Second)
-	l.want(nodefact.MetadataCurrent)
+	l.want(nodeapi.MetadataCurrent)
 	l.seen.follows = false // an election
 	l.after(metadataBehindAfter - 1)
 	l.seen.follows = true
 	l.after(1)
 	l.seen.follows = false
 	l.after(metadataBehindAfter - 1)
-	l.want(nodefact.MetadataCurrent)
+	l.want(nodeapi.MetadataCurrent)
 	l.after(1)
-	l.want(nodefact.MetadataBehind)
+	l.want(nodeapi.MetadataBehind)
 }
 
 func TestWhatIsHeldOutlivesTheRing(t *testing.T) {
@@ -453,9 +453,9 @@ func TestWhatIsHeldOutlivesTheRing(t *testing.T) {
 	l.done()
 	l.after(0)
 	for range 2 * facts.Capacity {
-		l.s.facts.Add(nodefact.Fact{Kind: nodefact.ISRChange})
+		l.s.facts.Add(nodeapi.Fact{Kind: nodeapi.ISRChange})
 	}
-	if n := len(l.all()); n != facts.Capacity || len(l.told(nodefact.SnapshotInstallStarted)) != 1 || len(l.told(nodefact.SnapshotInstalled)) != 1 || len(l.told(nodefact.MetadataCurrent)) != 1 {
+	if n := len(l.all()); n != facts.Capacity || len(l.told(nodeapi.SnapshotInstallStarted)) != 1 || len(l.told(nodeapi.SnapshotInstalled)) != 1 || len(l.told(nodeapi.MetadataCurrent)) != 1 {
 		t.Fatalf("%d are kept, the first are %+v", n, l.all()[:3])
 	}
 }
@@ -493,8 +493,8 @@ func TestAcknowledgementNamesTheIncarnation(t *testing.T) {
 		{self + "&upto=9", 204, 0},
 		{self + "&upto=9", 204, 0},
 	} {
-		if code := post(tc.query); code != tc.code || len(l.told(nodefact.SnapshotInstalled)) != tc.left {
-			t.Errorf("%s: %d, %d ends left", tc.query, code, len(l.told(nodefact.SnapshotInstalled)))
+		if code := post(tc.query); code != tc.code || len(l.told(nodeapi.SnapshotInstalled)) != tc.left {
+			t.Errorf("%s: %d, %d ends left", tc.query, code, len(l.told(nodeapi.SnapshotInstalled)))
 		}
 	}
 	resp, err := http.Get(server.URL + "/facts/acknowledged?" + self + "&upto=9")
@@ -510,7 +510,7 @@ func TestAcknowledgementNamesTheIncarnation(t *testing.T) {
 	l.done()
 	l.after(0)
 	_ = l.s.records.fs.(*logdir.Dir).Fail(vfs.OpSync, os.ErrInvalid)
-	if code := post(self + "&upto=99"); code != 503 || len(l.told(nodefact.SnapshotInstalled)) != 1 {
+	if code := post(self + "&upto=99"); code != 503 || len(l.told(nodeapi.SnapshotInstalled)) != 1 {
 		t.Errorf("%d", code)
 	}
 }

@@ -27,7 +27,7 @@ import (
 	"github.com/highwater-io/highwater/pkg/batch"
 	"github.com/highwater-io/highwater/pkg/ident"
 	"github.com/highwater-io/highwater/pkg/metadata"
-	"github.com/highwater-io/highwater/pkg/nodeapi/nodefact"
+	"github.com/highwater-io/highwater/pkg/nodeapi"
 	"github.com/highwater-io/highwater/pkg/quorum/raft"
 )
 
@@ -61,7 +61,7 @@ func newMember(t *testing.T, fsys vfs.FS, id ident.NodeID, dialer *wire.Dialer) 
 	logger, fatal := slog.New(slog.DiscardHandler), make(chan error, 16)
 	m, err := Open(Options{
 		Config: cfg, Logger: logger, Clock: loop.NewClock(), Dir: logdir.New(fsys, cfg.MetadataDir, 0), Dialer: dialer,
-		Settings: config.NewLive(config.Settings{}), Facts: facts.NewStream(nodetest.Incarnation, nodefact.Defaults{}), Metrics: NewMetrics(prometheus.NewRegistry()),
+		Settings: config.NewLive(config.Settings{}), Facts: facts.NewStream(nodetest.Incarnation, nodeapi.Defaults{}), Metrics: NewMetrics(prometheus.NewRegistry()),
 		Controller: ctrlclient.New(ctrlclient.NewPool(dialer), cfg.Timing.RequestTimeout), Stop: func(err error) { fatal <- err },
 	})
 	if err != nil {

@@ -2,7 +2,7 @@ package kraft
 
 import (
 	"github.com/highwater-io/highwater/pkg/ident"
-	"github.com/highwater-io/highwater/pkg/kafka/backupmark"
+	"github.com/highwater-io/highwater/pkg/kafka/marks"
 	"github.com/highwater-io/highwater/pkg/quorum/controller"
 )
 
@@ -17,7 +17,7 @@ func (m *Member) RestoreTopic(topic controller.TopicBackup) error {
 }
 
 // UndoDeletion is Restore for a topic whose deleted replicas still exist.
-func (m *Member) UndoDeletion(request backupmark.TopicRestore, id ident.UUID, losses []string) error {
+func (m *Member) UndoDeletion(request marks.TopicRestore, id ident.UUID, losses []string) error {
 	return m.restore(func(c *controllerLoop) error { return c.exec.UndoDeletion(c.clock.Now(), request, id, losses) })
 }
 

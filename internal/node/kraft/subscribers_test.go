@@ -12,7 +12,7 @@ import (
 	"github.com/highwater-io/highwater/internal/testkit/virtualtime"
 	"github.com/highwater-io/highwater/pkg/ident"
 	"github.com/highwater-io/highwater/pkg/metadata"
-	"github.com/highwater-io/highwater/pkg/nodeapi/nodefact"
+	"github.com/highwater-io/highwater/pkg/nodeapi"
 )
 
 func TestStalledSubscriberIsReportedAndDoesNotDelayAccessControl(t *testing.T) {
@@ -53,10 +53,10 @@ func TestStalledSubscriberIsReportedAndDoesNotDelayAccessControl(t *testing.T) {
 				t.Errorf("backlog %v and %s, want %v and %s", seen.backlog, v.installs.metadata, backlog, kind)
 			}
 		}
-		expect(2*metadataBehindAfter, nodefact.MetadataBehind)
+		expect(2*metadataBehindAfter, nodeapi.MetadataBehind)
 		<-stalled
-		expect(metadataBehindAfter, nodefact.MetadataBehind)
+		expect(metadataBehindAfter, nodeapi.MetadataBehind)
 		<-stalled
-		expect(0, nodefact.MetadataCurrent)
+		expect(0, nodeapi.MetadataCurrent)
 	})
 }

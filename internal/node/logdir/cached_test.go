@@ -7,7 +7,7 @@ import (
 
 	"github.com/highwater-io/highwater/internal/node/fdcache"
 	"github.com/highwater-io/highwater/internal/storage/vfs"
-	"github.com/highwater-io/highwater/pkg/nodeapi/nodefact"
+	"github.com/highwater-io/highwater/pkg/nodeapi"
 )
 
 func TestFailedEvictionTakesTheFilesOwnDirectoryOfflineForGood(t *testing.T) {
@@ -30,7 +30,7 @@ func TestFailedEvictionTakesTheFilesOwnDirectoryOfflineForGood(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	if failure := data.Offline(); failure == nil || failure.Reason != nodefact.IOError || metadata.Offline() != nil {
+	if failure := data.Offline(); failure == nil || failure.Reason != nodeapi.IOError || metadata.Offline() != nil {
 		t.Errorf("data directory: %v; metadata directory: %v", failure, metadata.Offline())
 	}
 }

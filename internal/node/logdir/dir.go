@@ -15,7 +15,7 @@ import (
 	"github.com/highwater-io/highwater/internal/storage/log"
 	"github.com/highwater-io/highwater/internal/storage/vfs"
 	"github.com/highwater-io/highwater/pkg/ident"
-	"github.com/highwater-io/highwater/pkg/nodeapi/nodefact"
+	"github.com/highwater-io/highwater/pkg/nodeapi"
 )
 
 // Dir is a data or metadata directory, and the vfs.FS through which it is accessed. It goes offline at the first I/O
@@ -55,7 +55,7 @@ func (d *Dir) Down() <-chan struct{} { return d.down }
 // Failure is the error that took a directory offline or made it full.
 type Failure struct {
 	Dir    string
-	Reason string // nodefact.DiskFull, ReadOnly, IOError or Unreadable
+	Reason string // nodeapi.DiskFull, ReadOnly, IOError or Unreadable
 	Err    error
 	Since  time.Time
 }
@@ -100,28 +100,28 @@ func offlineReason(op string, err error) string {
 	}
 	switch {
 	case op == vfs.OpSync || op == vfs.OpSyncDir || op == vfs.OpBack || op == vfs.OpClose:
-		return nodefact.IOError
+		return nodeapi.IOError
 	case errors.Is(err, syscall.ENOSPC), errors.Is(err, syscall.EDQUOT):
-		return nodefact.DiskFull
+		return nodeapi.DiskFull
 	case errors.Is(err, syscall.EROFS):
-		return nodefact.ReadOnly
+		return nodeapi.ReadOnly
 	case errors.Is(err, syscall.EIO):
-		return nodefact.IOError
+		return nodeapi.IOError
 	case op == vfs.OpWrite, op == vfs.OpTruncate, op == vfs.OpCreate, op == vfs.OpRename, op == vfs.OpRemove, op == vfs.OpMkdir:
-		return nodefact.IOError
+		return nodeapi.IOError
 	}
-	return nodefact.Unreadable
+	return nodeapi.Unreadable
 }
 
 // comesBack says whether the directory can be used again without anybody's word once a probe succeeds. After an
 // I/O error it can't: what a start would read from the page cache may not be on the disk.
 func (f *Failure) comesBack() bool {
-	return f.Reason == nodefact.DiskFull || f.Reason == nodefact.ReadOnly
+	return f.Reason == nodeapi.DiskFull || f.Reason == nodeapi.ReadOnly
 }
 
 // MayHaveLostWrites reports whether unsynced writes may never reach the disk. That includes a read-only file system,
 // which is usually the result of an error (errors=remount-ro).
-func (f *Failure) MayHaveLostWrites() bool { return f.Reason != nodefact.DiskFull }
+func (f *Failure) MayHaveLostWrites() bool { return f.Reason != nodeapi.DiskFull }
 
 // Error says what failed and what to do about it.
 func (f *Failure) Error() string {
@@ -140,11 +140,11 @@ func (f *Failure) remedy() string {
 		return "run the version that wrote it, or a newer one; no data was modified"
 	}
 	switch f.Reason {
-	case nodefact.DiskFull:
+	case nodeapi.DiskFull:
 		return "expand the volume or reassign partitions; lowering retention and deleting records or topics also free space, but permanently destroy records; the node recovers automatically once there is free space"
-	case nodefact.ReadOnly:
+	case nodeapi.ReadOnly:
 		return "make the volume writable again; the node then recovers automatically"
-	case nodefact.IOError:
+	case nodeapi.IOError:
 		return "check the disk: unsynced writes may be lost even if they are still readable from the page cache; restart the node on this disk only if you are sure that no writes were lost; " + volumeReplacementLoss
 	}
 	return "check the volume and restart the node once it is readable; " + volumeReplacementLoss
@@ -153,8 +153,8 @@ func (f *Failure) remedy() string {
 // ReportOffline logs a failure and publishes it to the operator.
 func ReportOffline(logger *slog.Logger, facts *facts.Stream, self ident.NodeID, failure *Failure) {
 	logger.Error("a directory is offline", "dir", failure.Dir, "reason", failure.Reason, "error", failure.Err, "do", failure.remedy())
-	facts.Add(nodefact.Fact{
-		Kind: nodefact.LogDirOffline, Time: failure.Since.UTC(), Index: -1, Replica: self,
+	facts.Add(nodeapi.Fact{
+		Kind: nodeapi.LogDirOffline, Time: failure.Since.UTC(), Index: -1, Replica: self,
 		Reason: failure.Reason, Message: failure.Error(),
 	})
 }

@@ -9,7 +9,7 @@ import (
 	"github.com/highwater-io/highwater/internal/storage/log"
 	"github.com/highwater-io/highwater/internal/storage/vfs"
 	"github.com/highwater-io/highwater/pkg/batch"
-	"github.com/highwater-io/highwater/pkg/nodeapi/nodefact"
+	"github.com/highwater-io/highwater/pkg/nodeapi"
 )
 
 // A sync may have begun before another write found the disk full. Its pages are lost all the same.
@@ -23,7 +23,7 @@ func TestSyncThatFailsOnAFullDiskIsRemembered(t *testing.T) {
 		return syscall.ENOSPC
 	}), "/", 0)
 	err := vfs.WriteFile(d, "/a", []byte("v"), true)
-	if f := d.Offline(); !errors.Is(err, syscall.ENOSPC) || f.Reason != nodefact.IOError || f.comesBack() {
+	if f := d.Offline(); !errors.Is(err, syscall.ENOSPC) || f.Reason != nodeapi.IOError || f.comesBack() {
 		t.Errorf("%v, offline %v", err, f)
 	}
 }

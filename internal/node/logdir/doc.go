@@ -7,4 +7,7 @@
 //
 // A Dir never returns to an earlier state. A Prober detects when the disk is usable again, and the node then restarts in
 // the same process. If the disk has no space at all, the Prober removes the ballast file, and the node restarts as full.
+//
+// [Checkpoints] maintains a data directory's checkpoint files: high watermarks, recovery points, log start offsets and
+// cleaner offsets.
 package logdir

@@ -9,7 +9,7 @@ import (
 	"syscall"
 
 	"github.com/highwater-io/highwater/internal/storage/vfs"
-	"github.com/highwater-io/highwater/pkg/nodeapi/nodefact"
+	"github.com/highwater-io/highwater/pkg/nodeapi"
 )
 
 // Dir is the vfs.FS of its directory: no writer has to remember what an error means, since every change comes by
@@ -26,7 +26,7 @@ func (d *Dir) change(op string, do func() error) error {
 
 // Allows reports whether a vfs operation is still permitted. A full disk permits those needed to delete files.
 func (f *Failure) Allows(op string) bool {
-	return f.Reason == nodefact.DiskFull && (op == vfs.OpRemove || op == vfs.OpRename || op == vfs.OpSyncDir)
+	return f.Reason == nodeapi.DiskFull && (op == vfs.OpRemove || op == vfs.OpRename || op == vfs.OpSyncDir)
 }
 
 // check takes the directory out of service unless the error is an answer and no failure.
@@ -40,7 +40,7 @@ func (d *Dir) check(op string, err error) error {
 		return err // in use, say: nothing is lost, and whoever removes tries again
 	}
 	_ = d.Fail(op, err)
-	if d.Offline().comesBack() && offlineReason(op, err) == nodefact.IOError {
+	if d.Offline().comesBack() && offlineReason(op, err) == nodeapi.IOError {
 		d.broken(err) // a full disk that is broken besides; the change may have begun before the disk was known to be full
 	}
 	return err

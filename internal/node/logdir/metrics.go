@@ -3,7 +3,7 @@ package logdir
 import (
 	"github.com/prometheus/client_golang/prometheus"
 
-	"github.com/highwater-io/highwater/pkg/nodeapi/nodefact"
+	"github.com/highwater-io/highwater/pkg/nodeapi"
 )
 
 // logDirCollector shows how a directory stands and what its volume has room for, when it is asked to.
@@ -50,7 +50,7 @@ func (c logDirCollector) Collect(out chan<- prometheus.Metric) {
 }
 
 // logDirReasons are what a directory can be offline for.
-var logDirReasons = []string{nodefact.DiskFull, nodefact.ReadOnly, nodefact.IOError, nodefact.Unreadable}
+var logDirReasons = []string{nodeapi.DiskFull, nodeapi.ReadOnly, nodeapi.IOError, nodeapi.Unreadable}
 
 // NewCollector returns the metrics of a directory and its volume.
 func NewCollector(d *Dir) prometheus.Collector { return logDirCollector{d} }

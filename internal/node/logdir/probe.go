@@ -10,7 +10,7 @@ import (
 	"syscall"
 	"time"
 
-	"github.com/highwater-io/highwater/pkg/nodeapi/nodefact"
+	"github.com/highwater-io/highwater/pkg/nodeapi"
 )
 
 // probeFile is written and removed to see whether a directory can be used again. The name is one that an empty
@@ -46,7 +46,7 @@ func (d *Dir) probe() error {
 // makeRoom releases the ballast of a directory that is offline and short of space. It reports whether the node can then
 // run with a full data directory.
 func (d *Dir) makeRoom(probeErr error) bool {
-	if d.Offline() == nil || d.Lost() || d.ballast.bytes == 0 || offlineReason("", probeErr) != nodefact.DiskFull {
+	if d.Offline() == nil || d.Lost() || d.ballast.bytes == 0 || offlineReason("", probeErr) != nodeapi.DiskFull {
 		return false
 	}
 	return d.ballast.release() == nil && d.tryWrite(d.ballast.bytes/2) == nil
@@ -87,7 +87,7 @@ func (d *Dir) Lost() bool {
 
 // broken notes that a directory that was only full or read-only can't come back.
 func (d *Dir) broken(err error) {
-	failure := &Failure{Dir: d.path, Reason: nodefact.IOError, Err: err, Since: time.Now()}
+	failure := &Failure{Dir: d.path, Reason: nodeapi.IOError, Err: err, Since: time.Now()}
 	d.Inherit(failure)
 	d.failure.Store(failure)
 }

@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"github.com/highwater-io/highwater/internal/storage/vfs"
-	"github.com/highwater-io/highwater/pkg/nodeapi/nodefact"
+	"github.com/highwater-io/highwater/pkg/nodeapi"
 )
 
 func TestProbeWhoseSyncFailsIsTheLast(t *testing.T) {
@@ -24,7 +24,7 @@ func TestProbeWhoseSyncFailsIsTheLast(t *testing.T) {
 		t.Fatal("a full disk does not come back")
 	}
 	backoff := NewProber(time.Millisecond)
-	if backoff.Await(t.Context(), func(error) {}, d) || d.Offline().Reason != nodefact.IOError {
+	if backoff.Await(t.Context(), func(error) {}, d) || d.Offline().Reason != nodeapi.IOError {
 		t.Fatalf("after a probe that could not be synced: %v", d.Offline())
 	}
 }

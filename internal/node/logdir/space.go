@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"github.com/highwater-io/highwater/internal/storage/vfs"
-	"github.com/highwater-io/highwater/pkg/nodeapi/nodefact"
+	"github.com/highwater-io/highwater/pkg/nodeapi"
 )
 
 // The default reserve is a share of the volume, up to a limit.
@@ -63,7 +63,7 @@ func (d *Dir) Problem() *Failure {
 }
 
 func (d *Dir) markFull(cause error) {
-	if d.full.CompareAndSwap(nil, &Failure{Dir: d.path, Reason: nodefact.DiskFull, Err: cause, Since: time.Now()}) {
+	if d.full.CompareAndSwap(nil, &Failure{Dir: d.path, Reason: nodeapi.DiskFull, Err: cause, Since: time.Now()}) {
 		close(d.filled)
 	}
 }

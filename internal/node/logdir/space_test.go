@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"github.com/highwater-io/highwater/internal/storage/vfs"
-	"github.com/highwater-io/highwater/pkg/nodeapi/nodefact"
+	"github.com/highwater-io/highwater/pkg/nodeapi"
 )
 
 // smallVolume returns a volume of 20 MiB, so that the reserve is 1 MiB.
@@ -48,7 +48,7 @@ func TestRecordsStopAtTheReserveAndOtherWritesUseIt(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	if f := d.Full(); pieces != 18 || f.Reason != nodefact.DiskFull || !errors.Is(f, syscall.ENOSPC) {
+	if f := d.Full(); pieces != 18 || f.Reason != nodeapi.DiskFull || !errors.Is(f, syscall.ENOSPC) {
 		t.Fatalf("%d MiB were admitted: %v", pieces, f)
 	}
 	if err := vfs.WriteFileAtomic(d, "/data/checkpoint", piece); err != nil || d.Offline() != nil || d.Admit(1) {

@@ -10,7 +10,7 @@ import (
 
 	"github.com/highwater-io/highwater/internal/node/loop"
 	"github.com/highwater-io/highwater/internal/node/mirrors/source"
-	"github.com/highwater-io/highwater/internal/node/mirrors/sourcetest"
+	"github.com/highwater-io/highwater/internal/node/nodetest"
 	"github.com/highwater-io/highwater/pkg/ident"
 	"github.com/highwater-io/highwater/pkg/kafka/mirrorlink"
 	"github.com/highwater-io/highwater/pkg/membudget"
@@ -26,7 +26,7 @@ func (emptyLog) State() (mirror.LogState, error) { return mirror.LogState{Replic
 // workerOf returns a worker that is not started. Its source has the topic orders with 2 empty partitions.
 func workerOf(t *testing.T, fetch func(*kmsg.FetchRequest) *kmsg.FetchResponse) (w *worker, address string) {
 	t.Helper()
-	address = sourcetest.Mock{Respond: func(request kmsg.Request) kmsg.Response {
+	address = nodetest.MockSource{Respond: func(request kmsg.Request) kmsg.Response {
 		if r, isFetch := request.(*kmsg.FetchRequest); isFetch {
 			return fetch(r)
 		}

@@ -13,10 +13,9 @@ import (
 
 	"go.uber.org/goleak"
 
-	"github.com/highwater-io/highwater/internal/testkit/testscale"
 	"github.com/highwater-io/highwater/internal/testkit/wait"
 	"github.com/highwater-io/highwater/pkg/buffer"
-	"github.com/highwater-io/highwater/pkg/nodeapi/nodefact"
+	"github.com/highwater-io/highwater/pkg/nodeapi"
 )
 
 // Eventually polls a condition and fails the test if it does not become true.
@@ -27,8 +26,8 @@ func Eventually(t testing.TB, what string, check func() bool) {
 
 // Facts returns the current content of a stream without waiting.
 func Facts(stream interface {
-	After(context.Context, int64) nodefact.Page
-}) nodefact.Page {
+	After(context.Context, int64) nodeapi.FactPage
+}) nodeapi.FactPage {
 	done, cancel := context.WithCancel(context.Background())
 	cancel()
 	return stream.After(done, 0)
@@ -50,7 +49,7 @@ func Within(t *testing.T, what string, done <-chan struct{}) {
 	t.Helper()
 	select {
 	case <-done:
-	case <-time.After(testscale.Duration(20 * time.Second)):
+	case <-time.After(wait.Scaled(20 * time.Second)):
 		t.Fatalf("%s: still waiting", what)
 	}
 }

@@ -6,26 +6,25 @@ import (
 
 	"github.com/highwater-io/highwater/pkg/ident"
 	"github.com/highwater-io/highwater/pkg/nodeapi"
-	"github.com/highwater-io/highwater/pkg/nodeapi/nodefact"
 )
 
 // Blocked returns the partitions with a blocked queue as of the last check, for the operator.
-func (m *monitor) Blocked() []nodefact.BlockedQueue { return blockedOf(m.Queues()) }
+func (m *monitor) Blocked() []nodeapi.BlockedQueue { return blockedOf(m.Queues()) }
 
 // publish stores a report, and notifies if other queues are blocked than before. An error's text can vary with each
 // attempt, so a new message alone does not count.
 func (s *Service) publish(report []nodeapi.Queue) {
 	before := *s.report.Swap(&report)
-	same := slices.EqualFunc(blockedOf(before), blockedOf(report), func(a, b nodefact.BlockedQueue) bool {
+	same := slices.EqualFunc(blockedOf(before), blockedOf(report), func(a, b nodeapi.BlockedQueue) bool {
 		a.Message = b.Message
 		return a == b
 	})
 	if !same && s.o.Notify != nil {
-		s.o.Notify(nodefact.Fact{Kind: nodefact.QueuesChanged, Time: s.o.Clock.Wall().UTC(), Replica: s.o.NodeID})
+		s.o.Notify(nodeapi.Fact{Kind: nodeapi.QueuesChanged, Time: s.o.Clock.Wall().UTC(), Replica: s.o.NodeID})
 	}
 }
 
-func blockedOf(report []nodeapi.Queue) (blocked []nodefact.BlockedQueue) {
+func blockedOf(report []nodeapi.Queue) (blocked []nodeapi.BlockedQueue) {
 	positions := map[ident.TopicPartition]int{}
 	for _, q := range report {
 		id := ident.TopicPartition{Topic: q.TopicID, Index: q.Index}
@@ -33,12 +32,12 @@ func blockedOf(report []nodeapi.Queue) (blocked []nodefact.BlockedQueue) {
 		case q.Blocked == nil:
 		case listed:
 			blocked[i].Others++
-		case len(blocked) < nodefact.MaxBlockedQueues:
+		case len(blocked) < nodeapi.MaxBlockedQueues:
 			positions[id] = len(blocked)
-			blocked = append(blocked, nodefact.BlockedQueue{
-				TopicID: q.TopicID, Index: q.Index, Group: shorten(q.Group, nodefact.MaxQueueGroupBytes),
+			blocked = append(blocked, nodeapi.BlockedQueue{
+				TopicID: q.TopicID, Index: q.Index, Group: shorten(q.Group, nodeapi.MaxQueueGroupBytes),
 				Offset: q.Blocked.Offset, Reason: q.Blocked.Reason,
-				Message: shorten(q.Blocked.Message, nodefact.MaxQueueMessageBytes),
+				Message: shorten(q.Blocked.Message, nodeapi.MaxQueueMessageBytes),
 			})
 		}
 	}

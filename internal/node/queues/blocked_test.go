@@ -7,7 +7,6 @@ import (
 	"github.com/highwater-io/highwater/internal/node/loop"
 	"github.com/highwater-io/highwater/pkg/ident"
 	"github.com/highwater-io/highwater/pkg/nodeapi"
-	"github.com/highwater-io/highwater/pkg/nodeapi/nodefact"
 )
 
 func heldQueue(group string, index int32, offset ident.Offset, message string) nodeapi.Queue {
@@ -20,15 +19,15 @@ func heldQueue(group string, index int32, offset ident.Offset, message string) n
 func TestBlockedQueuesAreBounded(t *testing.T) {
 	long := strings.Repeat("€", 1000)
 	report := []nodeapi.Queue{{Group: "flowing"}}
-	for index := range int32(nodefact.MaxBlockedQueues + 1) {
+	for index := range int32(nodeapi.MaxBlockedQueues + 1) {
 		report = append(report, heldQueue(long, index, 7, long))
 	}
 	blocked := blockedOf(append(report, heldQueue("second", 0, 9, "")))
-	want := nodefact.BlockedQueue{
+	want := nodeapi.BlockedQueue{
 		Group: strings.Repeat("€", 66) + "...", Offset: 7, Reason: nodeapi.QueueRecordHeld,
 		Message: strings.Repeat("€", 170) + "...", Others: 1,
 	}
-	if len(blocked) != nodefact.MaxBlockedQueues || blocked[0] != want {
+	if len(blocked) != nodeapi.MaxBlockedQueues || blocked[0] != want {
 		t.Errorf("got %d entries, starting with %+v", len(blocked), blocked[0])
 	}
 }
@@ -36,7 +35,7 @@ func TestBlockedQueuesAreBounded(t *testing.T) {
 func TestOnlyAChangeOfBlockedQueuesNotifies(t *testing.T) {
 	var notified int64
 	s := &Service{monitor: newMonitor(), o: Options{
-		Clock: loop.NewClock(), Notify: func(nodefact.Fact) int64 { notified++; return notified },
+		Clock: loop.NewClock(), Notify: func(nodeapi.Fact) int64 { notified++; return notified },
 	}}
 	for i, step := range []struct {
 		queue nodeapi.Queue

@@ -16,7 +16,7 @@ import (
 	"github.com/highwater-io/highwater/pkg/compression"
 	"github.com/highwater-io/highwater/pkg/ident"
 	"github.com/highwater-io/highwater/pkg/kafka/journal"
-	"github.com/highwater-io/highwater/pkg/nodeapi/nodefact"
+	"github.com/highwater-io/highwater/pkg/nodeapi"
 	"github.com/highwater-io/highwater/pkg/share"
 	"github.com/highwater-io/highwater/pkg/topicconfig"
 )
@@ -161,7 +161,7 @@ func (p *partition) encode(letters []share.Letter, copied copies, to destination
 		}
 		headers := append(record.Headers, origin.Headers(l)...)
 		if copied.omitted != nil {
-			reason := shorten(copied.omitted.Error(), nodefact.MaxQueueMessageBytes)
+			reason := shorten(copied.omitted.Error(), nodeapi.MaxQueueMessageBytes)
 			headers = append(headers, batch.RecordHeader{Key: share.CopyOmittedHeader, Value: []byte(reason)})
 		}
 		builder.AppendAt(now, record.Key, record.Value, headers...)

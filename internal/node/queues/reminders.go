@@ -9,7 +9,6 @@ import (
 	"github.com/highwater-io/highwater/pkg/group"
 	"github.com/highwater-io/highwater/pkg/ident"
 	"github.com/highwater-io/highwater/pkg/nodeapi"
-	"github.com/highwater-io/highwater/pkg/nodeapi/nodefact"
 	"github.com/highwater-io/highwater/pkg/share"
 )
 
@@ -82,7 +81,7 @@ func (s *Service) Remind(r share.Reminder) {
 func (s *Service) noteUnloaded(key unloadedKey) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if _, known := s.unloaded[key]; known || len(s.unloaded) < nodefact.MaxBlockedQueues {
+	if _, known := s.unloaded[key]; known || len(s.unloaded) < nodeapi.MaxBlockedQueues {
 		s.unloaded[key] = s.o.Clock.Now()
 	}
 }

@@ -19,7 +19,7 @@ import (
 	"github.com/highwater-io/highwater/pkg/membudget"
 	"github.com/highwater-io/highwater/pkg/membudget/ledger"
 	"github.com/highwater-io/highwater/pkg/metadata"
-	"github.com/highwater-io/highwater/pkg/nodeapi/nodefact"
+	"github.com/highwater-io/highwater/pkg/nodeapi"
 	"github.com/highwater-io/highwater/pkg/share"
 	"github.com/highwater-io/highwater/pkg/topicconfig"
 )
@@ -48,7 +48,7 @@ type Options struct {
 	// Send sends a request to a broker, which may be this one, on the connection with a given name.
 	Send func(ctx context.Context, broker ident.NodeID, connection string, request kmsg.Request) (kmsg.Response, error)
 	// Notify, if set, reports that the result of Blocked has changed.
-	Notify func(nodefact.Fact) int64
+	Notify func(nodeapi.Fact) int64
 	// MultiTenant limits each principal to a share of the sessions and the memory.
 	MultiTenant bool
 }

@@ -29,7 +29,7 @@ func (t *tokens) debt(now ident.Instant, pending int, perSecond float64) time.Du
 	return time.Duration(min(max(0, seconds), maxThrottle.Seconds()) * float64(time.Second))
 }
 
-// Mutations is the clientquota.Meter of one request. It is not safe for concurrent use.
+// Mutations is the access.Meter of one request. It is not safe for concurrent use.
 type Mutations struct {
 	limiter   *Limiter
 	limit     Limit
@@ -57,7 +57,7 @@ func (m *Mutations) Admit(partitions int) bool {
 	return debt == 0
 }
 
-// Charge implements clientquota.Meter.
+// Charge implements access.Meter.
 func (m *Mutations) Charge(partitions int) {
 	m.limiter.use(m.limit, func(now ident.Instant, b *bucket) {
 		b.tokens.spend(now, partitions-m.charged, m.limit.value)

@@ -1,7 +1,7 @@
 package quota
 
 import (
-	"github.com/highwater-io/highwater/pkg/kafka/clientquota"
+	"github.com/highwater-io/highwater/pkg/kafka/access"
 	"github.com/highwater-io/highwater/pkg/metadata"
 )
 
@@ -18,8 +18,8 @@ const (
 )
 
 var keys = [kinds]string{
-	Produce: clientquota.ProducerByteRate, Fetch: clientquota.ConsumerByteRate,
-	Request: clientquota.RequestPercentage, Mutation: clientquota.ControllerMutationRate,
+	Produce: access.ProducerByteRate, Fetch: access.ConsumerByteRate,
+	Request: access.RequestPercentage, Mutation: access.ControllerMutationRate,
 }
 
 // String returns the quota's key in Kafka's API.
@@ -70,9 +70,9 @@ func entityOf(parts []metadata.QuotaEntity) (e entity, ok bool) {
 			how, name = named, *part.EntityName
 		}
 		switch part.EntityType {
-		case clientquota.User:
+		case access.UserEntity:
 			e.user, e.userName = how, name
-		case clientquota.ClientID:
+		case access.ClientIDEntity:
 			e.client, e.clientID = how, name
 		default:
 			return entity{}, false

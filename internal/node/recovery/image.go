@@ -7,7 +7,6 @@ import (
 	"slices"
 
 	"github.com/highwater-io/highwater/pkg/ident"
-	"github.com/highwater-io/highwater/pkg/kafka/producerid"
 	"github.com/highwater-io/highwater/pkg/metadata"
 )
 
@@ -24,7 +23,7 @@ const (
 // find the new leader could be fenced before them, and lose its claim to the only copy of a partition.
 func (p Plan) Image(source *metadata.Image) (*metadata.Image, error) {
 	// The lost records may include the first allocation from the cluster's range.
-	next := max(source.NextProducerID(), producerid.First(p.cluster.String()))
+	next := max(source.NextProducerID(), ident.FirstProducerID(p.cluster.String()))
 	if next > math.MaxInt64-2*producerIDGap {
 		return nil, errors.New("the producer ids are exhausted")
 	}

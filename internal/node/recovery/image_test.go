@@ -6,7 +6,6 @@ import (
 	"testing"
 
 	"github.com/highwater-io/highwater/pkg/ident"
-	"github.com/highwater-io/highwater/pkg/kafka/producerid"
 	"github.com/highwater-io/highwater/pkg/metadata"
 )
 
@@ -60,10 +59,10 @@ func TestImageFencesLostBrokersAndSkipsEpochsAndProducerIDs(t *testing.T) {
 	if p.LeaderEpoch != 5+partitionEpochGap || p.PartitionEpoch != 8+partitionEpochGap || p.Leader != 1 || !slices.Equal(p.ISR, p.Replicas) {
 		t.Errorf("the partition is %+v", p)
 	}
-	if image.NextProducerID() != producerid.First(cluster.String())+producerIDGap || image.SnapshotID() != plan.Snapshot {
+	if image.NextProducerID() != ident.FirstProducerID(cluster.String())+producerIDGap || image.SnapshotID() != plan.Snapshot {
 		t.Errorf("next producer id %d, snapshot %s", image.NextProducerID(), image.SnapshotID())
 	}
-	later := producerid.First(cluster.String()) + 2000
+	later := ident.FirstProducerID(cluster.String()) + 2000
 	if image, err := plan.Image(sourceImage(t, 5, later)); err != nil || image.NextProducerID() != later+producerIDGap {
 		t.Errorf("producer ids in the cluster's range were not skipped: %v", err)
 	}

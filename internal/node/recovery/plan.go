@@ -7,7 +7,7 @@ import (
 	"slices"
 
 	"github.com/highwater-io/highwater/pkg/ident"
-	"github.com/highwater-io/highwater/pkg/kafka/terms"
+	"github.com/highwater-io/highwater/pkg/kafka/marks"
 	"github.com/highwater-io/highwater/pkg/metadata"
 )
 
@@ -15,7 +15,7 @@ import (
 // reader such as the operator may have followed them.
 const (
 	EpochGap  = 1 << 20
-	offsetGap = terms.RecoveryGap
+	offsetGap = marks.RecoveryGap
 )
 
 // Survivor is a node that still has its volume.

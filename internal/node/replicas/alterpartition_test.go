@@ -13,7 +13,7 @@ import (
 
 	"github.com/highwater-io/highwater/internal/node/nodetest"
 	"github.com/highwater-io/highwater/internal/storage/vfs"
-	"github.com/highwater-io/highwater/internal/testkit/testscale"
+	"github.com/highwater-io/highwater/internal/testkit/wait"
 	"github.com/highwater-io/highwater/internal/wire"
 	"github.com/highwater-io/highwater/pkg/batch"
 	"github.com/highwater-io/highwater/pkg/ident"
@@ -117,7 +117,7 @@ func (c *crowd) shuffled() []int32 {
 
 func (c *crowd) produce() *kmsg.ProduceRequest {
 	req := kmsg.NewPtrProduceRequest()
-	req.Version, req.Acks, req.TimeoutMillis = 12, -1, int32(testscale.Duration(time.Minute).Milliseconds())
+	req.Version, req.Acks, req.TimeoutMillis = 12, -1, int32(wait.Scaled(time.Minute).Milliseconds())
 	topic := kmsg.NewProduceRequestTopic()
 	topic.Topic, topic.TopicID = "t", c.topic
 	for _, index := range c.shuffled() {
@@ -157,7 +157,7 @@ func (c *crowd) fetch(id ident.NodeID, wait time.Duration) *kmsg.FetchRequest {
 func TestAlterPartitionResponsesCauseNoDeadlock(t *testing.T) {
 	t.Parallel()
 	c := &crowd{testBroker: newTestBroker(t, vfs.NewMem()), topic: ident.UUID{0: 3, 15: 1}, partitions: 32}
-	c.env.Config.ReplicaLagTimeMax = testscale.Duration(time.Second)
+	c.env.Config.ReplicaLagTimeMax = wait.Scaled(time.Second)
 	c.runTimers()
 	c.Register(1)
 	c.Apply(nodetest.TopicRecords("t", c.topic, c.partitions, func(p *metadata.PartitionRecord) {
@@ -236,7 +236,7 @@ func TestAlterPartitionResponsesCauseNoDeadlock(t *testing.T) {
 	}
 	select {
 	case <-over:
-	case <-time.After(testscale.Duration(time.Minute)):
+	case <-time.After(wait.Scaled(time.Minute)):
 		stalled("the answers, or what they complete, stall")
 	}
 	stop()
@@ -244,7 +244,7 @@ func TestAlterPartitionResponsesCauseNoDeadlock(t *testing.T) {
 	go func() { running.Wait(); close(ended) }()
 	select {
 	case <-ended:
-	case <-time.After(testscale.Duration(20 * time.Second)):
+	case <-time.After(wait.Scaled(20 * time.Second)):
 		stalled("the clients wait for ever")
 	}
 	if rejected.Load() > 0 || fetched.Load() == 0 {

@@ -7,8 +7,8 @@ import (
 	"sync"
 	"time"
 
-	"github.com/highwater-io/highwater/internal/node/checkpoint"
 	"github.com/highwater-io/highwater/internal/node/config"
+	"github.com/highwater-io/highwater/internal/node/logdir"
 	"github.com/highwater-io/highwater/internal/node/loop"
 	"github.com/highwater-io/highwater/internal/node/replicas/cleaner"
 	"github.com/highwater-io/highwater/internal/node/replicas/host"
@@ -34,7 +34,7 @@ type applier struct {
 	hosted      *hostedReplicas
 	topics      *topicSettings
 	tiers       *tiers
-	checkpoints *checkpoint.Store
+	checkpoints *logdir.Checkpoints
 	openings    *openings
 	removals    *removal.Remover
 

@@ -7,7 +7,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/highwater-io/highwater/internal/node/checkpoint"
+	"github.com/highwater-io/highwater/internal/node/logdir"
 	"github.com/highwater-io/highwater/internal/node/loop"
 	"github.com/highwater-io/highwater/internal/node/replicas/host"
 	"github.com/highwater-io/highwater/internal/storage/exec"
@@ -20,7 +20,7 @@ import (
 type checkpointer struct {
 	env    *host.Env
 	hosted *hostedReplicas
-	store  *checkpoint.Store
+	store  *logdir.Checkpoints
 	// A checkpoint takes every replica's mutex, so activity also reveals a produce or fetch that is stuck holding one.
 	activity   loop.Activity
 	persisting loop.Group // the goroutines of persistLogStarts
@@ -30,7 +30,7 @@ type checkpointer struct {
 	moved map[*Replica]bool // the replicas whose log start awaits a checkpoint
 }
 
-func newCheckpointer(env *host.Env, hosted *hostedReplicas, store *checkpoint.Store) *checkpointer {
+func newCheckpointer(env *host.Env, hosted *hostedReplicas, store *logdir.Checkpoints) *checkpointer {
 	return &checkpointer{
 		env: env, hosted: hosted, store: store, kick: make(chan struct{}, 1), moved: map[*Replica]bool{},
 	}

@@ -10,8 +10,8 @@ import (
 	"testing/synctest"
 	"time"
 
-	"github.com/highwater-io/highwater/internal/node/checkpoint"
 	"github.com/highwater-io/highwater/internal/node/config"
+	"github.com/highwater-io/highwater/internal/node/logdir"
 	"github.com/highwater-io/highwater/internal/node/nodetest"
 	"github.com/highwater-io/highwater/internal/storage/log"
 	"github.com/highwater-io/highwater/internal/storage/vfs"
@@ -24,7 +24,7 @@ func TestCheckpointsAreWrittenWhenSomethingHasChangedAndAtACleanStop(t *testing.
 	fsys := vfs.Inject(vfs.NewMem(), func(op, path string) error {
 		mu.Lock()
 		defer mu.Unlock()
-		if name, ok := strings.CutSuffix(filepath.Base(path), ".tmp"); ok && op == vfs.OpSync && slices.Contains(checkpoint.Files, name) {
+		if name, ok := strings.CutSuffix(filepath.Base(path), ".tmp"); ok && op == vfs.OpSync && slices.Contains(logdir.CheckpointFiles, name) {
 			written = append(written, name)
 		}
 		return nil
@@ -47,7 +47,7 @@ func TestCheckpointsAreWrittenWhenSomethingHasChangedAndAtACleanStop(t *testing.
 	expectWritten() // there is nothing yet
 	b.Register()
 	b.Apply(nodetest.TopicRecords("orders", nodetest.OrdersID, 1, nil)...)
-	expectWritten(checkpoint.Files[1:]...) // the first is the cleaner's: nothing was compacted
+	expectWritten(logdir.CheckpointFiles[1:]...) // the first is the cleaner's: nothing was compacted
 	expectWritten()
 	b.MustWrite("orders", 0, nodetest.OrdersID, "v")
 	expectWritten(log.HighWatermarkCheckpointFile)
@@ -65,7 +65,7 @@ func TestCheckpointsAreWrittenWhenSomethingHasChangedAndAtACleanStop(t *testing.
 	if err := b.Close(); err != nil {
 		t.Fatal(err)
 	}
-	if !slices.Equal(written, checkpoint.Files) {
+	if !slices.Equal(written, logdir.CheckpointFiles) {
 		t.Fatalf("a clean stop wrote %q", written)
 	}
 }

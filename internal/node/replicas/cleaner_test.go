@@ -20,7 +20,7 @@ import (
 	"github.com/highwater-io/highwater/pkg/batch"
 	"github.com/highwater-io/highwater/pkg/ident"
 	"github.com/highwater-io/highwater/pkg/metadata"
-	"github.com/highwater-io/highwater/pkg/nodeapi/nodefact"
+	"github.com/highwater-io/highwater/pkg/nodeapi"
 )
 
 func topicConfigs(topic string, pairs ...string) []metadata.Record {
@@ -185,7 +185,7 @@ func TestLogThatCantBeCompactedDoesNotHoldUpTheOthers(t *testing.T) {
 		t.Fatalf("%v", got)
 	}
 	problems := b.env.Facts.After(t.Context(), 0).Compaction
-	if len(problems) != 1 || problems[0].TopicID != nodetest.UUID(4, 1) || problems[0].Reason != nodefact.CompactionFailed {
+	if len(problems) != 1 || problems[0].TopicID != nodetest.UUID(4, 1) || problems[0].Reason != nodeapi.CompactionFailed {
 		t.Fatalf("reported %+v", problems)
 	}
 	if n := b.counter("highwater_log_cleaner_uncleanable_partitions", ""); n != 1 {

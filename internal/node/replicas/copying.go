@@ -11,7 +11,7 @@ import (
 	"github.com/highwater-io/highwater/internal/node/replicas/host"
 	"github.com/highwater-io/highwater/pkg/ident"
 	"github.com/highwater-io/highwater/pkg/metadata"
-	"github.com/highwater-io/highwater/pkg/nodeapi/nodefact"
+	"github.com/highwater-io/highwater/pkg/nodeapi"
 	"github.com/highwater-io/highwater/pkg/replication"
 )
 
@@ -109,8 +109,8 @@ func (c *copying) check() bool {
 				continue
 			}
 			c.reported[key] = reportedCopy{percent, now}
-			c.env.Facts.Add(nodefact.Fact{
-				Kind: nodefact.ReplicaCopying, Time: c.env.Clock.Wall().UTC(),
+			c.env.Facts.Add(nodeapi.Fact{
+				Kind: nodeapi.ReplicaCopying, Time: c.env.Clock.Wall().UTC(),
 				TopicID: id.Topic, Topic: r.topic, Index: id.Index,
 				Replica: replica, Percent: percent,
 			})

@@ -6,7 +6,7 @@ import (
 	"github.com/highwater-io/highwater/internal/storage/exec"
 	"github.com/highwater-io/highwater/internal/storage/log"
 	"github.com/highwater-io/highwater/pkg/ident"
-	"github.com/highwater-io/highwater/pkg/nodeapi/nodefact"
+	"github.com/highwater-io/highwater/pkg/nodeapi"
 )
 
 // corruptionUpdate has the changes to a replica's corrupt records that drain has collected.
@@ -19,7 +19,7 @@ type corruptionUpdate struct {
 // reportCorruption logs the detection and repair of corrupt records, and emits node events for them.
 func (r *Replica) reportCorruption(update corruptionUpdate) {
 	fact := func(kind string, from, to ident.Offset, message string) {
-		r.env.Facts.Add(nodefact.Fact{
+		r.env.Facts.Add(nodeapi.Fact{
 			Kind: kind, Time: r.env.Clock.Wall().UTC(), TopicID: r.id.Topic, Topic: r.topic, Index: r.id.Index,
 			Replica: r.env.Config.NodeID, From: from, To: to, Message: message,
 		})
@@ -33,7 +33,7 @@ func (r *Replica) reportCorruption(update corruptionUpdate) {
 			"the replica leaves the ISR and re-replicates them, "+
 			"or serves its intact records if no other replica is in sync",
 			"from", d.From, "to", d.To, "error", d.Err)
-		fact(nodefact.ReplicaDamaged, d.From, d.To, d.String())
+		fact(nodeapi.ReplicaDamaged, d.From, d.To, d.String())
 	}
 	if q := update.quarantined; q != nil {
 		logger.Warn("renamed the corrupt segments and all later ones to *.quarantine; "+
@@ -44,7 +44,7 @@ func (r *Replica) reportCorruption(update corruptionUpdate) {
 		logger.Info("re-replicated the corrupt records and deleted the quarantined segments",
 			"from", q.From, "to", q.To, "bytes", q.Bytes)
 		message := fmt.Sprintf("re-replicated offsets %d to %d from the leader", q.From, q.To-1)
-		fact(nodefact.ReplicaRefilled, q.From, q.To, message)
+		fact(nodeapi.ReplicaRefilled, q.From, q.To, message)
 	}
 }
 

@@ -17,14 +17,14 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/highwater-io/highwater/internal/node/logdir"
+	"github.com/highwater-io/highwater/internal/node/loop"
 	"github.com/highwater-io/highwater/internal/node/nodetest"
-	"github.com/highwater-io/highwater/internal/node/replicas/workqueue"
 	"github.com/highwater-io/highwater/internal/storage/exec"
 	"github.com/highwater-io/highwater/internal/storage/log"
 	"github.com/highwater-io/highwater/internal/storage/vfs"
 	"github.com/highwater-io/highwater/pkg/ident"
 	"github.com/highwater-io/highwater/pkg/metadata"
-	"github.com/highwater-io/highwater/pkg/nodeapi/nodefact"
+	"github.com/highwater-io/highwater/pkg/nodeapi"
 	"github.com/highwater-io/highwater/pkg/replication"
 )
 
@@ -92,7 +92,7 @@ func diskWork(b *testBroker) map[string]int {
 	// just before another one fails, and reach the disk after it.
 	var turn sync.Mutex
 	turn.Lock()
-	for _, q := range []*workqueue.Queue[*Replica]{b.maintenance.queue, b.flusher.direct} {
+	for _, q := range []*loop.Queue[*Replica]{b.maintenance.queue, b.flusher.direct} {
 		do := q.Do
 		q.Workers, q.Do = 1, func(batch []*Replica) {
 			turn.Lock()
@@ -205,9 +205,9 @@ func breakChange(t *testing.T, at int, errno syscall.Errno) {
 	if failure == nil {
 		t.Fatalf("%s failed and the directory is online", disk.failed)
 	}
-	want := map[syscall.Errno]string{syscall.EIO: nodefact.IOError, syscall.ENOSPC: nodefact.DiskFull, syscall.EROFS: nodefact.ReadOnly}[errno]
+	want := map[syscall.Errno]string{syscall.EIO: nodeapi.IOError, syscall.ENOSPC: nodeapi.DiskFull, syscall.EROFS: nodeapi.ReadOnly}[errno]
 	if op == vfs.OpSync || op == vfs.OpSyncDir || op == vfs.OpBack {
-		want = nodefact.IOError
+		want = nodeapi.IOError
 	}
 	if failure.Reason != want || !errors.Is(failure, errno) || !strings.Contains(failure.Error(), "; ") {
 		t.Errorf("reason %s, want %s: %v", failure.Reason, want, failure)
@@ -216,17 +216,17 @@ func breakChange(t *testing.T, at int, errno syscall.Errno) {
 	for _, change := range disk.after {
 		op, _, _ := strings.Cut(change, " ")
 		// What was written to a failed disk may not be there, so the node forgets that it lost nothing.
-		if forgets := change == "remove /"+KeptEpochFile; want != nodefact.DiskFull && (forgets || forgot && change == "syncdir ") {
+		if forgets := change == "remove /"+KeptEpochFile; want != nodeapi.DiskFull && (forgets || forgot && change == "syncdir ") {
 			forgot = forgets
 			continue
 		}
-		if want != nodefact.DiskFull || op != vfs.OpRemove && op != vfs.OpRename && op != vfs.OpSyncDir {
+		if want != nodeapi.DiskFull || op != vfs.OpRemove && op != vfs.OpRename && op != vfs.OpSyncDir {
 			t.Errorf("after the failed %s the disk was changed: %s", disk.failed, change)
 		}
 	}
 	req := b.lifecycle.HeartbeatRequest()
 	lost := 0 // a disk that is full has all that it had
-	if want != nodefact.DiskFull {
+	if want != nodeapi.DiskFull {
 		lost = 1
 	}
 	if len(req.OfflineLogDirs) != lost || !req.WantFence || b.lifecycle.Ready() == nil {
@@ -270,16 +270,16 @@ func TestOfflineDirectoryFailsReplicasAndEmitsAnEvent(t *testing.T) {
 			t.Errorf("fetch: code %d", p.ErrorCode)
 		}
 	}
-	var f nodefact.Fact
+	var f nodeapi.Fact
 	nodetest.Eventually(t, "the fact", func() bool {
 		told := b.env.Facts.After(t.Context(), 0).Facts
-		i := slices.IndexFunc(told, func(f nodefact.Fact) bool { return f.Kind == nodefact.LogDirOffline })
+		i := slices.IndexFunc(told, func(f nodeapi.Fact) bool { return f.Kind == nodeapi.LogDirOffline })
 		if i >= 0 {
 			f = told[i]
 		}
 		return i >= 0
 	})
-	if f.Kind != nodefact.LogDirOffline || f.Reason != nodefact.ReadOnly || f.Index != -1 || !strings.Contains(f.Message, "make the volume writable") || time.Since(f.Time) > time.Hour {
+	if f.Kind != nodeapi.LogDirOffline || f.Reason != nodeapi.ReadOnly || f.Index != -1 || !strings.Contains(f.Message, "make the volume writable") || time.Since(f.Time) > time.Hour {
 		t.Errorf("fact %+v", f)
 	}
 }
@@ -294,7 +294,7 @@ func TestUnreadableCheckpointTakesTheDirectoryOfflineAndNotTheNode(t *testing.T)
 		}))
 		b.Register()
 		b.Apply(nodetest.TopicRecords("orders", nodetest.OrdersID, 1, nil)...)
-		if f := b.env.Dir.Offline(); f == nil || f.Reason != nodefact.IOError {
+		if f := b.env.Dir.Offline(); f == nil || f.Reason != nodeapi.IOError {
 			t.Errorf("%s can't be read: %v", file, f)
 		}
 		if code := b.Write("orders", 0, nodetest.OrdersID, "v").ErrorCode; code != kerr.KafkaStorageError.Code {
@@ -330,7 +330,7 @@ func TestDeletedTopicLeavesAFullDiskOnWhichItsLogsWereNotOpened(t *testing.T) {
 	}
 	deleted := 0
 	for _, f := range b.env.Facts.After(t.Context(), 0).Facts {
-		if f.Kind == nodefact.ReplicaDeleted {
+		if f.Kind == nodeapi.ReplicaDeleted {
 			deleted++
 		}
 	}
@@ -364,7 +364,7 @@ func TestFullDiskContinuesRemovingAfterAFailedRemoval(t *testing.T) {
 				t.Errorf("%s is left", e.Name())
 			}
 		}
-		if f := b.env.Dir.Offline(); f == nil || f.Reason != nodefact.DiskFull {
+		if f := b.env.Dir.Offline(); f == nil || f.Reason != nodeapi.DiskFull {
 			t.Errorf("offline %v", f)
 		}
 	})

@@ -6,7 +6,6 @@ import (
 
 	"github.com/highwater-io/highwater/internal/node/loop"
 	"github.com/highwater-io/highwater/internal/node/replicas/host"
-	"github.com/highwater-io/highwater/internal/node/replicas/workqueue"
 	"github.com/highwater-io/highwater/internal/storage/exec"
 	"github.com/highwater-io/highwater/internal/storage/flushjournal"
 	"github.com/highwater-io/highwater/internal/storage/log"
@@ -31,7 +30,7 @@ type flusher struct {
 	metrics    *flushMetrics
 
 	// shared takes the flushes of flush: Always. Those that cannot use the journal, and all others, go to direct.
-	shared, direct *workqueue.Queue[*Replica]
+	shared, direct *loop.Queue[*Replica]
 	journal        *flushjournal.Journal
 	journalFull    chan struct{}
 }
@@ -39,8 +38,8 @@ type flusher struct {
 // openFlusher replays the journal, so it must precede the opening of logs.
 func openFlusher(env *host.Env, hosted *hostedReplicas, slow *slowLeader, metrics *flushMetrics) *flusher {
 	f := &flusher{env: env, hosted: hosted, slowLeader: slow, metrics: metrics}
-	f.direct = workqueue.New(flushWorkers, func(r *Replica) { f.flush(r, (*exec.Flusher).Begin) })
-	f.shared = workqueue.NewBatched(sharedFlushWorkers, sharedFlushBatch, f.flushShared)
+	f.direct = loop.NewQueue(flushWorkers, func(r *Replica) { f.flush(r, (*exec.Flusher).Begin) })
+	f.shared = loop.NewBatchedQueue(sharedFlushWorkers, sharedFlushBatch, f.flushShared)
 	f.openJournal()
 	return f
 }

@@ -15,7 +15,6 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/highwater-io/highwater/internal/node/config"
-	"github.com/highwater-io/highwater/internal/node/fetchtag"
 	"github.com/highwater-io/highwater/internal/node/nodetest"
 	"github.com/highwater-io/highwater/internal/node/replicas/fetcher"
 	"github.com/highwater-io/highwater/internal/storage/exec"
@@ -25,6 +24,7 @@ import (
 	"github.com/highwater-io/highwater/internal/wire"
 	"github.com/highwater-io/highwater/pkg/batch"
 	"github.com/highwater-io/highwater/pkg/ident"
+	"github.com/highwater-io/highwater/pkg/kafka/fetchstream"
 	"github.com/highwater-io/highwater/pkg/metadata"
 	"github.com/highwater-io/highwater/pkg/replication"
 )
@@ -109,7 +109,7 @@ func (f *followTest) topic(name string, id ident.UUID, partitions int32, change 
 
 func (f *followTest) handle(req *wire.Request) {
 	body := req.Body.(*kmsg.FetchRequest)
-	fetchtag.SetWindow(&body.UnknownTags, 0)
+	fetchstream.SetWindow(&body.UnknownTags, 0)
 	f.mu.Lock()
 	f.requests = append(f.requests, body)
 	var held <-chan struct{}

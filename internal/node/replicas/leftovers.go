@@ -2,7 +2,7 @@ package replicas
 
 import (
 	"github.com/highwater-io/highwater/pkg/ident"
-	"github.com/highwater-io/highwater/pkg/nodeapi/nodefact"
+	"github.com/highwater-io/highwater/pkg/nodeapi"
 )
 
 // maxLeftovers limits the list in a page of node events. Beyond it, only each completed deletion is reported.
@@ -10,7 +10,7 @@ const maxLeftovers = 1000
 
 // leftovers lists the replicas that are on disk although the metadata up to asOf does not assign them to this broker.
 // asOf is 0 if the list is unknown. It waits while an image is being applied.
-func (a *applier) leftovers() (list []nodefact.Leftover, asOf ident.Offset) {
+func (a *applier) leftovers() (list []nodeapi.Leftover, asOf ident.Offset) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	if !a.cleared || a.env.Dir.Offline() != nil {
@@ -21,7 +21,7 @@ func (a *applier) leftovers() (list []nodefact.Leftover, asOf ident.Offset) {
 	add := func(id ident.TopicPartition) {
 		if !seen[id] {
 			seen[id] = true
-			list = append(list, nodefact.Leftover{TopicID: id.Topic, Index: id.Index})
+			list = append(list, nodeapi.Leftover{TopicID: id.Topic, Index: id.Index})
 		}
 	}
 	// A log that is being opened or flushed is removed once that has finished.

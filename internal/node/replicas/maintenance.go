@@ -3,9 +3,9 @@ package replicas
 import (
 	"github.com/prometheus/client_golang/prometheus"
 
+	"github.com/highwater-io/highwater/internal/node/loop"
 	"github.com/highwater-io/highwater/internal/node/metric"
 	"github.com/highwater-io/highwater/internal/node/replicas/host"
-	"github.com/highwater-io/highwater/internal/node/replicas/workqueue"
 	"github.com/highwater-io/highwater/internal/storage/exec"
 	"github.com/highwater-io/highwater/pkg/ident"
 )
@@ -17,12 +17,12 @@ type maintenance struct {
 	hosted *hostedReplicas
 	topics *topicSettings
 	tiers  *tiers
-	queue  *workqueue.Queue[*Replica]
+	queue  *loop.Queue[*Replica]
 }
 
 func newMaintenance(env *host.Env, hosted *hostedReplicas, topics *topicSettings, tiers *tiers) *maintenance {
 	m := &maintenance{env: env, hosted: hosted, topics: topics, tiers: tiers}
-	m.queue = workqueue.New(maintenanceWorkers, m.maintain)
+	m.queue = loop.NewQueue(maintenanceWorkers, m.maintain)
 	return m
 }
 

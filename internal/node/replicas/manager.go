@@ -11,7 +11,6 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"github.com/highwater-io/highwater/internal/node/checkpoint"
 	"github.com/highwater-io/highwater/internal/node/ctrlclient"
 	"github.com/highwater-io/highwater/internal/node/logdir"
 	"github.com/highwater-io/highwater/internal/node/replicas/cleaner"
@@ -57,7 +56,7 @@ func Open(o Options) (*Manager, error) {
 	if err != nil && dir.Offline() == nil {
 		return nil, fmt.Errorf("read the clean shutdown marker: %w", err)
 	}
-	checkpoints, err := checkpoint.Load(dir, cfg.DataDir, logger)
+	checkpoints, err := logdir.LoadCheckpoints(dir, cfg.DataDir, logger)
 	if err != nil && dir.Offline() == nil {
 		return nil, fmt.Errorf("read the checkpoints: %w", err)
 	}
@@ -117,7 +116,7 @@ func Open(o Options) (*Manager, error) {
 }
 
 // openServices creates the parts that replicas call, and replays the flush journal.
-func openServices(o Options, env *host.Env, hosted *hostedReplicas, checkpoints *checkpoint.Store, fetchEpoch func() int64) *services {
+func openServices(o Options, env *host.Env, hosted *hostedReplicas, checkpoints *logdir.Checkpoints, fetchEpoch func() int64) *services {
 	s := &services{
 		timers:         newTimers(o.Clock),
 		alterPartition: newAlterPartitionManager(env, o.Controller, o.Session, &o.Metrics.isr),

@@ -21,7 +21,7 @@ import (
 	"github.com/highwater-io/highwater/pkg/ident"
 	"github.com/highwater-io/highwater/pkg/membudget"
 	"github.com/highwater-io/highwater/pkg/metadata"
-	"github.com/highwater-io/highwater/pkg/nodeapi/nodefact"
+	"github.com/highwater-io/highwater/pkg/nodeapi"
 	"github.com/highwater-io/highwater/pkg/quorum/raft"
 )
 
@@ -76,7 +76,7 @@ func newTestBrokerWith(t testing.TB, fsys vfs.FS, change func(*config.Config)) *
 	options := Options{
 		Config: cfg, Logger: logger, Clock: loop.NewClock(), Dir: dir, Incarnation: nodetest.Incarnation,
 		Dialer: &wire.Dialer{Timeout: cfg.Timing.RequestTimeout}, Memory: membudget.New(cfg.MemoryLimitBytes),
-		Settings: config.NewLive(config.Settings{FlushPageCache: true}), Facts: facts.NewStream(nodetest.Incarnation, nodefact.Defaults{}), Metrics: NewMetrics(b.registry),
+		Settings: config.NewLive(config.Settings{FlushPageCache: true}), Facts: facts.NewStream(nodetest.Incarnation, nodeapi.Defaults{}), Metrics: NewMetrics(b.registry),
 		Controller: registrar{}, Session: b.lifecycle, Leaders: ignoreLeaders{}, Stop: stop,
 	}
 	b.settings = options.Settings

@@ -14,12 +14,12 @@ import (
 	"github.com/highwater-io/highwater/internal/node/nodetest"
 	"github.com/highwater-io/highwater/internal/storage/exec"
 	"github.com/highwater-io/highwater/internal/storage/vfs"
-	"github.com/highwater-io/highwater/internal/testkit/scrape"
 	"github.com/highwater-io/highwater/internal/wire"
 	"github.com/highwater-io/highwater/pkg/batch"
 	"github.com/highwater-io/highwater/pkg/ident"
 	"github.com/highwater-io/highwater/pkg/metadata"
 	"github.com/highwater-io/highwater/pkg/replication"
+	"github.com/highwater-io/highwater/test/nodes"
 )
 
 // measured is a broker that leads one partition, whose metrics are read as a scraper does, and whose clock the test moves.
@@ -64,8 +64,8 @@ func (m *measured) between(name string, low, high float64) {
 
 func (m *measured) value(name string) float64 {
 	m.T.Helper()
-	got, err := scrape.Value(m.T.Context(), m.address, "highwater_"+name)
-	if err != nil && !errors.Is(err, scrape.ErrAbsent) {
+	got, err := nodes.Metric(m.T.Context(), m.address, "highwater_"+name)
+	if err != nil && !errors.Is(err, nodes.ErrMetricAbsent) {
 		m.T.Fatal(err)
 	}
 	return got

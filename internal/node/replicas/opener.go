@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"io/fs"
 
-	"github.com/highwater-io/highwater/internal/node/checkpoint"
 	"github.com/highwater-io/highwater/internal/node/logdir"
 	"github.com/highwater-io/highwater/internal/node/replicas/host"
 	"github.com/highwater-io/highwater/internal/node/replicas/removal"
@@ -14,7 +13,7 @@ import (
 	"github.com/highwater-io/highwater/internal/storage/tier/tierlog"
 	"github.com/highwater-io/highwater/pkg/ident"
 	"github.com/highwater-io/highwater/pkg/kafka/coordinatortopic"
-	"github.com/highwater-io/highwater/pkg/nodeapi/nodefact"
+	"github.com/highwater-io/highwater/pkg/nodeapi"
 	"github.com/highwater-io/highwater/pkg/replication"
 )
 
@@ -23,7 +22,7 @@ import (
 type logOpener struct {
 	env         *host.Env
 	topics      *topicSettings
-	checkpoints *checkpoint.Store
+	checkpoints *logdir.Checkpoints
 	removals    *removal.Remover
 	keptEpoch   *keptEpoch
 	producers   *producerExpirer
@@ -96,8 +95,8 @@ func (l *logOpener) openReplica(o *opening, progress func(bytes int64) error) (*
 		for _, repair := range recovery.Repairs {
 			l.env.Logger.Warn("log recovery made a repair", "topic", o.topic, "index", o.id.Index, "repair", repair)
 		}
-		l.env.Facts.Add(nodefact.Fact{
-			Kind: nodefact.LogRecovered, Time: l.env.Clock.Wall().UTC(),
+		l.env.Facts.Add(nodeapi.Fact{
+			Kind: nodeapi.LogRecovered, Time: l.env.Clock.Wall().UTC(),
 			TopicID: o.id.Topic, Topic: o.topic, Index: o.id.Index,
 			Replica: l.env.Config.NodeID, Message: fmt.Sprint(recovery.Repairs),
 		})

@@ -16,7 +16,7 @@ import (
 	"github.com/highwater-io/highwater/internal/storage/vfs"
 	"github.com/highwater-io/highwater/pkg/ident"
 	"github.com/highwater-io/highwater/pkg/metadata"
-	"github.com/highwater-io/highwater/pkg/nodeapi/nodefact"
+	"github.com/highwater-io/highwater/pkg/nodeapi"
 	"github.com/highwater-io/highwater/pkg/replication"
 )
 
@@ -236,7 +236,7 @@ func TestRemovedReplicaIsDeletedAsideAndTriedAgain(t *testing.T) {
 		}
 		gone := 0
 		for _, f := range b.env.Facts.After(t.Context(), 0).Facts {
-			if f.Kind == nodefact.ReplicaDeleted && f.TopicID == nodetest.OrdersID && f.Topic == "orders" && f.Reason == removal.Reassigned {
+			if f.Kind == nodeapi.ReplicaDeleted && f.TopicID == nodetest.OrdersID && f.Topic == "orders" && f.Reason == removal.Reassigned {
 				gone++
 			}
 		}

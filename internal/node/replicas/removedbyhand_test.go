@@ -14,7 +14,7 @@ import (
 	"github.com/highwater-io/highwater/internal/storage/vfs"
 	"github.com/highwater-io/highwater/pkg/ident"
 	"github.com/highwater-io/highwater/pkg/metadata"
-	"github.com/highwater-io/highwater/pkg/nodeapi/nodefact"
+	"github.com/highwater-io/highwater/pkg/nodeapi"
 	"github.com/highwater-io/highwater/pkg/replication"
 )
 
@@ -57,7 +57,7 @@ func TestReplicaWhoseDirectoryWasRemovedByHandIsCorruptNotEmpty(t *testing.T) {
 				if wish := r.directoryWish(); wish != replication.AssignLost {
 					t.Fatalf("metadata is told %v", wish)
 				}
-				if !slices.Contains(b.factKinds(), nodefact.ReplicaDamaged) {
+				if !slices.Contains(b.factKinds(), nodeapi.ReplicaDamaged) {
 					t.Fatalf("facts: %q", b.factKinds())
 				}
 				if got := b.Write("orders", 0, nodetest.OrdersID, "later"); got.ErrorCode != 0 || got.BaseOffset < 3 {

@@ -14,7 +14,7 @@ import (
 	"github.com/highwater-io/highwater/pkg/batch"
 	"github.com/highwater-io/highwater/pkg/kafka/tenantlimit"
 	"github.com/highwater-io/highwater/pkg/metadata"
-	"github.com/highwater-io/highwater/pkg/nodeapi/nodefact"
+	"github.com/highwater-io/highwater/pkg/nodeapi"
 )
 
 // tenantTable is a broker with a compacted topic whose tenant has a size limit of 2 MiB.
@@ -111,14 +111,14 @@ func TestAFullPartitionIsReportedUntilItHasRoom(t *testing.T) {
 		b.mark()
 		b.Apply(append(nodetest.TopicRecords("shop.prices", nodetest.OrdersID, 1, nil), topicConfigs("shop.prices", "cleanup.policy", policy)...)...)
 		b.fill(func(i int) string { return fmt.Sprint("sku", i) })
-		expect := func(want ...nodefact.FullPartition) {
+		expect := func(want ...nodeapi.FullPartition) {
 			t.Helper()
 			b.full.survey()
 			if metric := (partitionCollector{b.env, b.hosted, b.assigner}).see().atSizeLimit; !slices.Equal(b.full.list(), want) || int(metric) != len(want) {
 				t.Fatalf("%s: the report is %+v and the metric %d, want %+v", policy, b.full.list(), metric, want)
 			}
 		}
-		expect(nodefact.FullPartition{TopicID: nodetest.OrdersID, LimitBytes: 2 << 20})
+		expect(nodeapi.FullPartition{TopicID: nodetest.OrdersID, LimitBytes: 2 << 20})
 		b.limit(4 << 20)
 		expect()
 	}

@@ -13,7 +13,7 @@ import (
 	"github.com/highwater-io/highwater/internal/node/replicas/host"
 	"github.com/highwater-io/highwater/pkg/ident"
 	"github.com/highwater-io/highwater/pkg/metadata"
-	"github.com/highwater-io/highwater/pkg/nodeapi/nodefact"
+	"github.com/highwater-io/highwater/pkg/nodeapi"
 	"github.com/highwater-io/highwater/pkg/replication"
 )
 
@@ -125,8 +125,8 @@ func (s *slowLeader) check() {
 	if !v.Changed {
 		return
 	}
-	fact := nodefact.Fact{
-		Kind: nodefact.LeaderSlow, Time: s.env.Clock.Wall().UTC(), Index: -1, Replica: s.env.Config.NodeID,
+	fact := nodeapi.Fact{
+		Kind: nodeapi.LeaderSlow, Time: s.env.Clock.Wall().UTC(), Index: -1, Replica: s.env.Config.NodeID,
 		OwnAppendMillis: v.Own.Milliseconds(), FollowersAppendMillis: v.Followers.Milliseconds(),
 		DurationMillis: replication.SlowLeaderAfter.Milliseconds(),
 	}
@@ -137,7 +137,7 @@ func (s *slowLeader) check() {
 			"append", v.Own, "followers", v.Followers, "for", replication.SlowLeaderAfter)
 	} else {
 		s.metrics.slow.Set(0)
-		fact.Kind = nodefact.LeaderSlowOver
+		fact.Kind = nodeapi.LeaderSlowOver
 		s.env.Logger.Info("this node's disk is no longer slow", "append", v.Own)
 	}
 	s.env.Facts.Add(fact)

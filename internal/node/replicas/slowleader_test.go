@@ -9,7 +9,7 @@ import (
 	"github.com/highwater-io/highwater/internal/node/config"
 	"github.com/highwater-io/highwater/pkg/ident"
 	"github.com/highwater-io/highwater/pkg/metadata"
-	"github.com/highwater-io/highwater/pkg/nodeapi/nodefact"
+	"github.com/highwater-io/highwater/pkg/nodeapi"
 	"github.com/highwater-io/highwater/pkg/quorum/controller"
 	"github.com/highwater-io/highwater/pkg/replication"
 )
@@ -34,7 +34,7 @@ func (m *measured) requestsHandover() bool {
 }
 
 // slowFacts returns the LeaderSlow and LeaderSlowOver events.
-func (m *measured) slowFacts() (facts []nodefact.Fact) {
+func (m *measured) slowFacts() (facts []nodeapi.Fact) {
 	ctx, cancel := context.WithCancel(m.T.Context())
 	cancel()
 	for _, f := range m.env.Facts.After(ctx, 0).Facts {
@@ -58,7 +58,7 @@ func TestSlowNodeReportsTheCauseBeforeItRequestsAHandover(t *testing.T) {
 		m.slowSecond(n)
 	}
 	facts := m.slowFacts()
-	if m.requestsHandover() || len(facts) != 1 || facts[0].Kind != nodefact.LeaderSlow || facts[0].FollowersAppendMillis != 1 {
+	if m.requestsHandover() || len(facts) != 1 || facts[0].Kind != nodeapi.LeaderSlow || facts[0].FollowersAppendMillis != 1 {
 		t.Fatalf("asks %v, tells %v", m.requestsHandover(), facts)
 	}
 	// The broker's clock also advances with real time.
@@ -77,7 +77,7 @@ func TestSlowNodeReportsTheCauseBeforeItRequestsAHandover(t *testing.T) {
 	// Disabling the detection withdraws the request.
 	m.settings.Set(config.Settings{SlowLeaderDetectionDisabled: true})
 	m.slowLeader.check()
-	if facts := m.slowFacts(); m.requestsHandover() || len(facts) != 1 || facts[0].Kind != nodefact.LeaderSlowOver {
+	if facts := m.slowFacts(); m.requestsHandover() || len(facts) != 1 || facts[0].Kind != nodeapi.LeaderSlowOver {
 		t.Fatalf("disabled: asks %v, tells %v", m.requestsHandover(), facts)
 	}
 	m.want("slow_leader", 0)

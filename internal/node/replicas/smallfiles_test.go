@@ -6,7 +6,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/highwater-io/highwater/internal/node/checkpoint"
+	"github.com/highwater-io/highwater/internal/node/logdir"
 	"github.com/highwater-io/highwater/internal/node/nodetest"
 	"github.com/highwater-io/highwater/internal/storage/log"
 	"github.com/highwater-io/highwater/internal/storage/tier/tierlog"
@@ -55,7 +55,7 @@ func TestDeletedRecordsStayDeletedWithoutTheLogStartCheckpoint(t *testing.T) {
 			if err := lose(fsys); err != nil {
 				t.Fatal(err)
 			}
-			store, err := checkpoint.Load(fsys, nodetest.DataDir, b.env.Logger)
+			store, err := logdir.LoadCheckpoints(fsys, nodetest.DataDir, b.env.Logger)
 			if err != nil || store.LogStart("orders", 0) != 1 || store.LogStart("orders", 1) != 0 {
 				t.Errorf("the logs start at %d and %d: %v", store.LogStart("orders", 0), store.LogStart("orders", 1), err)
 			}

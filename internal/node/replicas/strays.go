@@ -9,7 +9,7 @@ import (
 	"github.com/highwater-io/highwater/internal/storage/vfs"
 	"github.com/highwater-io/highwater/pkg/ident"
 	"github.com/highwater-io/highwater/pkg/metadata"
-	"github.com/highwater-io/highwater/pkg/nodeapi/nodefact"
+	"github.com/highwater-io/highwater/pkg/nodeapi"
 )
 
 // clearStrays finds the directories of partitions that left this broker while it was down (KAFKA-16209), once the
@@ -49,8 +49,8 @@ func (a *applier) clearStrays(image *metadata.Image) {
 	}
 	a.removals.DeleteLater(strays)
 	a.cleared = true
-	a.env.Facts.Add(nodefact.Fact{
-		Kind: nodefact.StraysCleared, Time: a.env.Clock.Wall().UTC(), Index: -1, Replica: a.env.Config.NodeID,
+	a.env.Facts.Add(nodeapi.Fact{
+		Kind: nodeapi.StraysCleared, Time: a.env.Clock.Wall().UTC(), Index: -1, Replica: a.env.Config.NodeID,
 	})
 }
 

@@ -18,7 +18,7 @@ import (
 	"github.com/highwater-io/highwater/internal/storage/vfs"
 	"github.com/highwater-io/highwater/pkg/ident"
 	"github.com/highwater-io/highwater/pkg/metadata"
-	"github.com/highwater-io/highwater/pkg/nodeapi/nodefact"
+	"github.com/highwater-io/highwater/pkg/nodeapi"
 )
 
 // whileDown leaves the directories of orders-0 and orders-1, of which metadata has another idea when the node is back.
@@ -44,7 +44,7 @@ func (b *testBroker) deletedFacts() (reasons []string) {
 	noWait, cancel := context.WithCancel(b.T.Context())
 	cancel()
 	for _, f := range b.env.Facts.After(noWait, 0).Facts {
-		if f.Kind == nodefact.ReplicaDeleted {
+		if f.Kind == nodeapi.ReplicaDeleted {
 			reasons = append(reasons, f.Topic+" "+f.Reason)
 		}
 	}

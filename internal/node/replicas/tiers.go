@@ -16,7 +16,7 @@ import (
 	"github.com/highwater-io/highwater/pkg/epoch"
 	"github.com/highwater-io/highwater/pkg/ident"
 	"github.com/highwater-io/highwater/pkg/kafka/deletedtopic"
-	"github.com/highwater-io/highwater/pkg/kafka/restoremark"
+	"github.com/highwater-io/highwater/pkg/kafka/marks"
 	"github.com/highwater-io/highwater/pkg/metadata"
 	"github.com/highwater-io/highwater/pkg/topicconfig"
 )
@@ -97,7 +97,7 @@ func (r *Replica) History() (l *log.Log, epochs []epoch.Entry) {
 }
 
 func (t *tiers) policy(image *metadata.Image, topic string, values topicconfig.Values) exec.Tiering {
-	_, restoring := restoremark.Of(image, topic)
+	_, restoring := marks.RestoreOf(image, topic)
 	inBucket := t.bucket != nil && (values.RemoteStorage || t.bucket.BacksUp() && deletedtopic.Incomplete(image, topic))
 	return exec.Tiering{Enabled: values.RemoteStorage, HoldRecovering: restoring || inBucket}
 }

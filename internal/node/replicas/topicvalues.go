@@ -7,8 +7,8 @@ import (
 
 	"github.com/highwater-io/highwater/internal/node/replicas/host"
 	"github.com/highwater-io/highwater/pkg/kafka/brokerconfig"
+	"github.com/highwater-io/highwater/pkg/kafka/marks"
 	"github.com/highwater-io/highwater/pkg/kafka/mirrorlink"
-	"github.com/highwater-io/highwater/pkg/kafka/restoremark"
 	"github.com/highwater-io/highwater/pkg/metadata"
 	"github.com/highwater-io/highwater/pkg/topicconfig"
 )
@@ -62,11 +62,11 @@ func (t *topicSettings) parse(image *metadata.Image, topic string) (topicconfig.
 	// prevents that.
 	mayWait := func() bool { return entry.values.RemoteStorage || !underPressure(t.env.Dir) }
 	var restoringAtMs int64
-	if _, restoring := restoremark.Of(image, topic); restoring && mayWait() {
+	if _, restoring := marks.RestoreOf(image, topic); restoring && mayWait() {
 		restoringAtMs = nowMs
 	}
-	entry.values = extendAges(entry.values, restoremark.PausesOf(image, topic, restoringAtMs), nowMs)
-	if source := restoremark.SourceOf(image, topic); source.StartedAtMs > 0 && restoremark.WasRestored(image, topic) {
+	entry.values = extendAges(entry.values, marks.PausesOf(image, topic, restoringAtMs), nowMs)
+	if source := marks.SourceOf(image, topic); source.StartedAtMs > 0 && marks.WasRestored(image, topic) {
 		// Like a Mirror's copy, a restored log has other segments than its source.
 		entry.retentionStartsAtMs = max(entry.retentionStartsAtMs, source.StartedAtMs+mirrorlink.RetentionDelay.Milliseconds())
 	}
@@ -78,7 +78,7 @@ func (t *topicSettings) parse(image *metadata.Image, topic string) (topicconfig.
 
 // extendAges excludes a topic's pauses from each limit on the age of its records. A tiered topic's local retention
 // stays, because it deletes nothing that the bucket lacks.
-func extendAges(v topicconfig.Values, pauses restoremark.Pauses, nowMs int64) topicconfig.Values {
+func extendAges(v topicconfig.Values, pauses marks.Pauses, nowMs int64) topicconfig.Values {
 	v.RetentionMs = pauses.Extend(v.RetentionMs, nowMs)
 	v.MinCompactionLagMs = pauses.Extend(v.MinCompactionLagMs, nowMs)
 	v.MaxCompactionLagMs = pauses.Extend(v.MaxCompactionLagMs, nowMs)

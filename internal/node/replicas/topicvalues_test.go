@@ -9,8 +9,8 @@ import (
 	"github.com/highwater-io/highwater/internal/node/nodetest"
 	"github.com/highwater-io/highwater/internal/storage/vfs"
 	"github.com/highwater-io/highwater/pkg/ident"
+	"github.com/highwater-io/highwater/pkg/kafka/marks"
 	"github.com/highwater-io/highwater/pkg/kafka/mirrorlink"
-	"github.com/highwater-io/highwater/pkg/kafka/restoremark"
 	"github.com/highwater-io/highwater/pkg/metadata"
 )
 
@@ -117,8 +117,8 @@ func TestRestoredRecordsAgeAsIfNoTimeHadPassedSinceTheirPoint(t *testing.T) {
 		b.Register()
 		b.Apply(nodetest.TopicRecords("orders", nodetest.OrdersID, 1, func(p *metadata.PartitionRecord) { p.LeaderEpoch = test.epoch })...)
 		started := time.Now().Add(-test.restoredAgo)
-		source := restoremark.Source{AtMs: started.Add(-3 * day).UnixMilli(), StartedAtMs: started.UnixMilli()}
-		b.Apply(restoremark.Progress{Source: source, Done: true}.Record())
+		source := marks.RestoreSource{AtMs: started.Add(-3 * day).UnixMilli(), StartedAtMs: started.UnixMilli()}
+		b.Apply(marks.RestoreProgress{Source: source, Done: true}.Record())
 		if got := b.TopicValues(b.Image(), "orders").RetentionMs; got != test.wantMs {
 			t.Errorf("%s: retention.ms is %d, want %d", name, got, test.wantMs)
 		}
@@ -132,8 +132,8 @@ func TestEveryAgeLimitExcludesThePauses(t *testing.T) {
 	b.Apply(nodetest.TopicRecords("orders", nodetest.OrdersID, 1, func(p *metadata.PartitionRecord) { p.LeaderEpoch = 10_000 })...)
 	b.Apply(ordersConfig("min.compaction.lag.ms", 2*day), ordersConfig("max.compaction.lag.ms", 3*day))
 	now := b.env.Clock.WallMillis()
-	b.Apply(restoremark.Origin{Source: restoremark.Source{AtMs: now - 3*day, StartedAtMs: now - day/2}}.Record(nodetest.OrdersID))
-	b.Apply(restoremark.Pauses{{FromMs: now - 14*day, ToMs: now - 4*day}}.Records(nodetest.OrdersID)...)
+	b.Apply(marks.Origin{Source: marks.RestoreSource{AtMs: now - 3*day, StartedAtMs: now - day/2}}.Record(nodetest.OrdersID))
+	b.Apply(marks.Pauses{{FromMs: now - 14*day, ToMs: now - 4*day}}.Records(nodetest.OrdersID)...)
 
 	values := b.TopicValues(b.Image(), "orders")
 	compaction := logSettings(values).Compaction
@@ -144,7 +144,7 @@ func TestEveryAgeLimitExcludesThePauses(t *testing.T) {
 		t.Errorf("got %v, want %v", got, want)
 	}
 
-	b.Apply(restoremark.Mark{Partitions: 1}.Record(nodetest.OrdersID))
+	b.Apply(marks.Restore{Partitions: 1}.Record(nodetest.OrdersID))
 	if got := b.TopicValues(b.Image(), "orders").RetentionMs; got < 7*day+13*day {
 		t.Errorf("while the restore is in progress, retention.ms is %d", got)
 	}

@@ -7,21 +7,19 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"github.com/highwater-io/highwater/internal/storage/tier/metabackup"
 	"github.com/highwater-io/highwater/internal/storage/tier/objstore"
 	"github.com/highwater-io/highwater/internal/storage/tier/points"
-	"github.com/highwater-io/highwater/pkg/kafka/acl"
-	"github.com/highwater-io/highwater/pkg/kafka/login"
+	"github.com/highwater-io/highwater/pkg/kafka/access"
 	"github.com/highwater-io/highwater/pkg/metadata"
 )
 
 // newestMetadata returns the source's last readable metadata, from its current backup or a restore point. That may be
 // the state's own. The result is Outdated if newer metadata is corrupt.
-func (s state) newestMetadata(ctx context.Context, store objstore.Store) (metabackup.Backup, error) {
-	newest := s.Backup
+func (s state) newestMetadata(ctx context.Context, store objstore.Store) (points.MetadataBackup, error) {
+	newest := s.MetadataBackup
 	if s.source.Point != "" {
-		current, err := metabackup.Latest(ctx, store)
-		if err != nil && !errors.Is(err, metabackup.ErrNoBackup) {
+		current, err := points.LatestMetadata(ctx, store)
+		if err != nil && !errors.Is(err, points.ErrNoBackup) {
 			return newest, err
 		}
 		if err == nil && current.ClusterID == s.ClusterID && current.AtMs > newest.AtMs {
@@ -41,7 +39,7 @@ func (s state) newestMetadata(ctx context.Context, store objstore.Store) (metaba
 			break
 		}
 		switch backup, _, err := catalog.Metadata(ctx, store, point); {
-		case errors.Is(err, metabackup.ErrNoBackup):
+		case errors.Is(err, points.ErrNoBackup):
 		case err != nil:
 			return newest, err
 		case backup.ClusterID == s.ClusterID && backup.AtMs > newest.AtMs:
@@ -93,8 +91,8 @@ func limitAccess(old, later *metadata.Image) (*metadata.Image, error) {
 	return delta.Image(old.Position()), nil
 }
 
-func restricts(e *acl.Entry) bool {
-	grant, _ := login.GrantOf(e)
+func restricts(e *access.ACLEntry) bool {
+	grant, _ := access.LoginGrantOf(e)
 	_, ofUser := grant.UserUID()
 	return ofUser || e.PermissionType != int8(kmsg.ACLPermissionTypeAllow)
 }

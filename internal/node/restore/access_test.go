@@ -10,14 +10,12 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/highwater-io/highwater/internal/storage/tier/layout"
-	"github.com/highwater-io/highwater/internal/storage/tier/metabackup"
 	"github.com/highwater-io/highwater/internal/storage/tier/objstore"
 	"github.com/highwater-io/highwater/internal/storage/tier/objstore/storetest"
 	"github.com/highwater-io/highwater/internal/storage/tier/points"
 	"github.com/highwater-io/highwater/pkg/ident"
-	"github.com/highwater-io/highwater/pkg/kafka/login"
-	"github.com/highwater-io/highwater/pkg/kafka/restoremark"
-	"github.com/highwater-io/highwater/pkg/kafka/scramcred"
+	"github.com/highwater-io/highwater/pkg/kafka/access"
+	"github.com/highwater-io/highwater/pkg/kafka/marks"
 	"github.com/highwater-io/highwater/pkg/metadata"
 )
 
@@ -31,13 +29,13 @@ func readACL(id byte, topic string, permission kmsg.ACLPermissionType) *metadata
 func password(name, salt string) *metadata.UserScramCredentialRecord {
 	key := make([]byte, 32)
 	return &metadata.UserScramCredentialRecord{
-		Name: name, Mechanism: scramcred.SHA256, Salt: []byte(salt), StoredKey: key, ServerKey: key, Iterations: scramcred.MinIterations,
+		Name: name, Mechanism: access.SHA256, Salt: []byte(salt), StoredKey: key, ServerKey: key, Iterations: access.MinSCRAMIterations,
 	}
 }
 
 func TestRestorePointReturnsNoAccessThatWasWithdrawnLater(t *testing.T) {
 	const allow, deny = kmsg.ACLPermissionTypeAllow, kmsg.ACLPermissionTypeDeny
-	grant := login.Grant{Principal: "User:rotated", Credential: login.UserPrefix + "Password_app_uid"}.ACL()
+	grant := access.LoginGrant{Principal: "User:rotated", Credential: access.UserPrefix + "Password_app_uid"}.ACL()
 	grant.ID = ident.UUID{0: 3}
 	client := []metadata.QuotaEntity{{EntityType: "user", EntityName: new("app")}}
 	quota := func(value float64) metadata.Record {
@@ -60,15 +58,15 @@ func TestRestorePointReturnsNoAccessThatWasWithdrawnLater(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				f := newFixture(t)
 				f.source = storetest.NewMemory(time.Now)
-				backup := func(offset ident.Offset, records []metadata.Record) metabackup.Backup {
+				backup := func(offset ident.Offset, records []metadata.Record) points.MetadataBackup {
 					delta := metadata.NewDelta(f.image(offset, 10))
 					for _, r := range records {
 						f.must(delta.Replay(r))
 					}
-					return metabackup.Backup{Image: delta.Image(offset, 1), AtMs: time.Now().UnixMilli() + int64(offset)}
+					return points.MetadataBackup{Image: delta.Image(offset, 1), AtMs: time.Now().UnixMilli() + int64(offset)}
 				}
 				first, last := backup(1000, atPoint), backup(9000, atEnd)
-				f.must(metabackup.Upload(t.Context(), f.source, last.Image, last.ClusterID, last.AtMs))
+				f.must(points.UploadMetadata(t.Context(), f.source, last.Image, last.ClusterID, last.AtMs))
 				if c.corruptCurrent {
 					f.source.Corrupt(f.source.Keys()[0], 50)
 				}
@@ -77,7 +75,7 @@ func TestRestorePointReturnsNoAccessThatWasWithdrawnLater(t *testing.T) {
 					f.must(f.source.Create(t.Context(), manifest, (&layout.Manifest{Sweep: 1}).Encode()))
 				}
 				keeper := points.Keeper{Store: f.source, Keep: time.Hour}
-				for _, b := range []metabackup.Backup{first, last} {
+				for _, b := range []points.MetadataBackup{first, last} {
 					draft, err := keeper.Begin(t.Context(), b)
 					f.must(err)
 					_, err = draft.Pin(t.Context())
@@ -85,11 +83,11 @@ func TestRestorePointReturnsNoAccessThatWasWithdrawnLater(t *testing.T) {
 					_, err = draft.Commit(t.Context(), b.AtMs)
 					f.must(err)
 				}
-				var losses []restoremark.Loss
+				var losses []marks.Loss
 				run := func() {
 					i := f.importer()
 					i.options.AtMs = first.AtMs
-					i.options.RecordLoss = func(_ context.Context, l restoremark.Loss) error {
+					i.options.RecordLoss = func(_ context.Context, l marks.Loss) error {
 						losses = append(losses, l)
 						return nil
 					}
@@ -104,7 +102,7 @@ func TestRestorePointReturnsNoAccessThatWasWithdrawnLater(t *testing.T) {
 				run()
 
 				image := f.committed
-				if source, done := restoremark.Imported(image); !done || source.Offset != 1000 || image.NumTopics() != 10 {
+				if source, done := marks.Imported(image); !done || source.Offset != 1000 || image.NumTopics() != 10 {
 					t.Fatalf("done: %t, with %d topics from %+v", done, image.NumTopics(), source)
 				}
 				var names, passwords []string

@@ -7,26 +7,26 @@ import (
 	"github.com/highwater-io/highwater/internal/storage/tier/archive"
 	"github.com/highwater-io/highwater/internal/storage/tier/layout"
 	"github.com/highwater-io/highwater/pkg/ident"
+	"github.com/highwater-io/highwater/pkg/kafka/marks"
 	"github.com/highwater-io/highwater/pkg/kafka/mirrorlink"
-	"github.com/highwater-io/highwater/pkg/kafka/restoremark"
 )
 
 // recordLosses records what a backup is known to lack before its import begins: newer metadata that is corrupt, erased
 // topics, and the holes that the source has from its own restore.
 func (i *Importer) recordLosses(ctx context.Context, backup state) error {
 	if backup.Outdated {
-		loss := restoremark.Loss{Kind: restoremark.LostMetadata, AfterSeconds: backup.AtMs / 1000}
+		loss := marks.Loss{Kind: marks.LostMetadata, AfterSeconds: backup.AtMs / 1000}
 		if err := i.options.RecordLoss(ctx, loss); err != nil {
 			return err
 		}
 	}
 	for _, topic := range backup.erased {
-		if err := i.options.RecordLoss(ctx, restoremark.Loss{Kind: restoremark.ErasedTopic, Name: topic}); err != nil {
+		if err := i.options.RecordLoss(ctx, marks.Loss{Kind: marks.ErasedTopic, Name: topic}); err != nil {
 			return err
 		}
 	}
-	inherited := restoremark.Losses(backup.Image)
-	full := len(inherited) >= restoremark.MaxLosses // It must stay full, because it stands for unlisted holes.
+	inherited := marks.Losses(backup.Image)
+	full := len(inherited) >= marks.MaxLosses // It must stay full, because it stands for unlisted holes.
 	for _, loss := range inherited {
 		remains, err := backup.holeRemains(ctx, loss)
 		if err == nil && (remains || full) {
@@ -40,11 +40,11 @@ func (i *Importer) recordLosses(ctx context.Context, backup state) error {
 }
 
 // holeRemains reports whether the source has neither deleted a hole nor copied it again.
-func (s state) holeRemains(ctx context.Context, loss restoremark.Loss) (bool, error) {
+func (s state) holeRemains(ctx context.Context, loss marks.Loss) (bool, error) {
 	image := s.Image
 	topic, exists := image.TopicByID(loss.Topic)
-	if loss.Kind != restoremark.LostOffsets || !exists ||
-		mirrorlink.Of(image, topic.Name).SeededAtMs > restoremark.SourceOf(image, topic.Name).AtMs {
+	if loss.Kind != marks.LostOffsets || !exists ||
+		mirrorlink.Of(image, topic.Name).SeededAtMs > marks.SourceOf(image, topic.Name).AtMs {
 		return false, nil
 	}
 	manifest, _, err := archive.Latest(ctx, s.partitions.Partition(ident.TopicPartition{Topic: topic.ID, Index: loss.Partition}))

@@ -7,23 +7,22 @@ import (
 	"time"
 
 	"github.com/highwater-io/highwater/internal/storage/tier/layout"
-	"github.com/highwater-io/highwater/internal/storage/tier/metabackup"
 	"github.com/highwater-io/highwater/internal/storage/tier/objstore/storetest"
 	"github.com/highwater-io/highwater/internal/storage/tier/points"
 	"github.com/highwater-io/highwater/pkg/ident"
-	"github.com/highwater-io/highwater/pkg/kafka/restoremark"
+	"github.com/highwater-io/highwater/pkg/kafka/marks"
 	"github.com/highwater-io/highwater/pkg/metadata"
 )
 
 func TestOnlyTheHolesThatTheSourceStillHasAreInherited(t *testing.T) {
 	id, deleted := ident.UUID{1}, ident.UUID{2}
-	remaining := restoremark.Loss{Kind: restoremark.LostOffsets, Topic: id, Name: "t", From: 10, Below: 11}
+	remaining := marks.Loss{Kind: marks.LostOffsets, Topic: id, Name: "t", From: 10, Below: 11}
 	delta := metadata.NewDelta(metadata.Empty())
 	for _, record := range []metadata.Record{
 		&metadata.TopicRecord{Name: "t", TopicID: id},
 		remaining.Record(),
-		restoremark.Loss{Kind: restoremark.LostOffsets, Topic: id, Name: "t", From: 5, Below: 10}.Record(),
-		restoremark.Loss{Kind: restoremark.LostOffsets, Topic: deleted, Name: "t", From: 20, Below: 30}.Record(),
+		marks.Loss{Kind: marks.LostOffsets, Topic: id, Name: "t", From: 5, Below: 10}.Record(),
+		marks.Loss{Kind: marks.LostOffsets, Topic: deleted, Name: "t", From: 20, Below: 30}.Record(),
 	} {
 		if err := delta.Replay(record); err != nil {
 			t.Fatal(err)
@@ -34,13 +33,13 @@ func TestOnlyTheHolesThatTheSourceStillHasAreInherited(t *testing.T) {
 	if err := source.Create(t.Context(), key, (&layout.Manifest{Start: 10, End: 10}).Encode()); err != nil {
 		t.Fatal(err)
 	}
-	var got []restoremark.Loss
-	importer := New(Options{Source: source, RecordLoss: func(_ context.Context, loss restoremark.Loss) error {
+	var got []marks.Loss
+	importer := New(Options{Source: source, RecordLoss: func(_ context.Context, loss marks.Loss) error {
 		got = append(got, loss)
 		return nil
 	}})
-	err := importer.recordLosses(t.Context(), newState(source, metabackup.Backup{Image: delta.Image(1, 1)}, points.Point{}))
-	if err != nil || !slices.Equal(got, []restoremark.Loss{remaining}) {
+	err := importer.recordLosses(t.Context(), newState(source, points.MetadataBackup{Image: delta.Image(1, 1)}, points.Point{}))
+	if err != nil || !slices.Equal(got, []marks.Loss{remaining}) {
 		t.Errorf("got %v, %v", got, err)
 	}
 }

@@ -11,11 +11,10 @@ import (
 	"time"
 
 	"github.com/highwater-io/highwater/internal/storage/tier/layout"
-	"github.com/highwater-io/highwater/internal/storage/tier/metabackup"
 	"github.com/highwater-io/highwater/internal/storage/tier/objstore"
 	"github.com/highwater-io/highwater/internal/storage/tier/points"
 	"github.com/highwater-io/highwater/pkg/ident"
-	"github.com/highwater-io/highwater/pkg/kafka/restoremark"
+	"github.com/highwater-io/highwater/pkg/kafka/marks"
 	"github.com/highwater-io/highwater/pkg/metadata"
 	"github.com/highwater-io/highwater/pkg/nodeapi"
 	"github.com/highwater-io/highwater/pkg/quorum/controller"
@@ -51,7 +50,7 @@ type Options struct {
 	Own, Source objstore.Store
 	Claim       func(context.Context) *nodeapi.TieringProblem
 	// RecordLoss returns once the controller has committed a loss.
-	RecordLoss func(context.Context, restoremark.Loss) error
+	RecordLoss func(context.Context, marks.Loss) error
 }
 
 // An Importer runs on every voter, and acts while that is the active controller.
@@ -71,7 +70,7 @@ func (i *Importer) Problem() *nodeapi.TieringProblem { return i.problem.Load() }
 func (i *Importer) Run(ctx context.Context) {
 	for ctx.Err() == nil {
 		var pause time.Duration
-		if _, done := restoremark.Imported(i.options.Voter.CommittedImage()); !done {
+		if _, done := marks.Imported(i.options.Voter.CommittedImage()); !done {
 			var problem *nodeapi.TieringProblem
 			pause, problem = i.step(ctx)
 			i.report(ctx, problem)
@@ -102,8 +101,8 @@ func (i *Importer) step(ctx context.Context) (pause time.Duration, problem *node
 		return pollInterval, nil
 	}
 	image := voter.DecidedImage()
-	progress, started := restoremark.Started(image)
-	if committed, _ := restoremark.Started(voter.CommittedImage()); committed != progress {
+	progress, started := marks.RestoreStarted(image)
+	if committed, _ := marks.RestoreStarted(voter.CommittedImage()); committed != progress {
 		return pollInterval, nil
 	}
 	if err := controller.CheckRestore(image, i.options.Brokers); err != nil {
@@ -137,7 +136,7 @@ func (i *Importer) begin(ctx context.Context) (*controller.Backup, *nodeapi.Tier
 		return nil, problem
 	}
 	chosen, err := i.choose(ctx)
-	var later metabackup.Backup
+	var later points.MetadataBackup
 	if err == nil {
 		later, err = chosen.newestMetadata(ctx, i.options.Source)
 	}
@@ -147,13 +146,13 @@ func (i *Importer) begin(ctx context.Context) (*controller.Backup, *nodeapi.Tier
 	chosen.source.StartedAtMs = i.options.NowMs()
 	chosen.source.Deleted = chosen.deletions()
 	chosen.Outdated = chosen.Outdated || later.Outdated
-	copies := []metabackup.Backup{chosen.Backup}
+	copies := []points.MetadataBackup{chosen.MetadataBackup}
 	if later.AtMs > chosen.AtMs {
 		chosen.source.AccessOffset, _ = later.Image.Position()
 		chosen.source.AccessAtMs = later.AtMs
 		copies = append(copies, later)
 	}
-	backup, problem := validate(chosen.Backup, later, chosen.source)
+	backup, problem := validate(chosen.MetadataBackup, later, chosen.source)
 	if problem != nil {
 		return nil, problem
 	}
@@ -161,7 +160,7 @@ func (i *Importer) begin(ctx context.Context) (*controller.Backup, *nodeapi.Tier
 		return nil, problemOf(err)
 	}
 	for _, b := range copies {
-		if err := metabackup.Pin(ctx, i.options.Own, b); err != nil {
+		if err := points.Pin(ctx, i.options.Own, b); err != nil {
 			return nil, problemOf(err)
 		}
 	}
@@ -171,7 +170,7 @@ func (i *Importer) begin(ctx context.Context) (*controller.Backup, *nodeapi.Tier
 func (i *Importer) choose(ctx context.Context) (state, error) {
 	if i.options.AtMs == 0 {
 		chosen, err := currentState(ctx, i.options.Source)
-		if errors.Is(err, metabackup.ErrNoBackup) {
+		if errors.Is(err, points.ErrNoBackup) {
 			err = fmt.Errorf("%w; restore.from must name the prefix of a cluster with a backup", err)
 		}
 		return chosen, err
@@ -180,9 +179,9 @@ func (i *Importer) choose(ctx context.Context) (state, error) {
 }
 
 // resume loads the backup with which an earlier controller began.
-func (i *Importer) resume(ctx context.Context, source restoremark.Source) (*controller.Backup, *nodeapi.TieringProblem) {
+func (i *Importer) resume(ctx context.Context, source marks.RestoreSource) (*controller.Backup, *nodeapi.TieringProblem) {
 	stored, err := i.pinned(ctx, source.ClusterID, source.Offset, source.AtMs)
-	var later metabackup.Backup
+	var later points.MetadataBackup
 	if err == nil && source.AccessAtMs != 0 {
 		later, err = i.pinned(ctx, source.ClusterID, source.AccessOffset, source.AccessAtMs)
 	}
@@ -193,19 +192,19 @@ func (i *Importer) resume(ctx context.Context, source restoremark.Source) (*cont
 }
 
 // pinned returns this cluster's copy of a backup, or else the source's original.
-func (i *Importer) pinned(ctx context.Context, clusterID string, offset ident.Offset, atMs int64) (metabackup.Backup, error) {
-	stored, err := metabackup.Pinned(ctx, i.options.Own, offset, atMs)
-	if errors.Is(err, metabackup.ErrNoBackup) {
-		stored, err = metabackup.At(ctx, i.options.Source, offset, atMs)
+func (i *Importer) pinned(ctx context.Context, clusterID string, offset ident.Offset, atMs int64) (points.MetadataBackup, error) {
+	stored, err := points.Pinned(ctx, i.options.Own, offset, atMs)
+	if errors.Is(err, points.ErrNoBackup) {
+		stored, err = points.MetadataAt(ctx, i.options.Source, offset, atMs)
 	}
 	if err == nil && stored.ClusterID.String() != clusterID {
-		err = fmt.Errorf("%w: it is now of cluster %s instead of %s", metabackup.ErrNoBackup, stored.ClusterID, clusterID)
+		err = fmt.Errorf("%w: it is now of cluster %s instead of %s", points.ErrNoBackup, stored.ClusterID, clusterID)
 	}
 	return stored, err
 }
 
 // validate ignores later unless the source names it.
-func validate(stored, later metabackup.Backup, source restoremark.Source) (*controller.Backup, *nodeapi.TieringProblem) {
+func validate(stored, later points.MetadataBackup, source marks.RestoreSource) (*controller.Backup, *nodeapi.TieringProblem) {
 	var backup *controller.Backup
 	var err error
 	if source.AccessAtMs != 0 {
@@ -229,7 +228,7 @@ func (i *Importer) cleanUp(ctx context.Context) bool {
 	if i.options.Claim(ctx) != nil {
 		return false
 	}
-	err := metabackup.Unpin(ctx, i.options.Own)
+	err := points.Unpin(ctx, i.options.Own)
 	return err == nil || errors.Is(err, objstore.ErrDenied) // A write-once bucket keeps them.
 }
 
@@ -242,7 +241,7 @@ func problemOf(err error) *nodeapi.TieringProblem {
 		reason = nodeapi.ClusterNotEmpty
 	case errors.Is(err, controller.ErrTooFewBrokers):
 		reason = nodeapi.WaitingForBrokers
-	case errors.Is(err, controller.ErrBackupTooLarge), errors.Is(err, metabackup.ErrNoBackup),
+	case errors.Is(err, controller.ErrBackupTooLarge), errors.Is(err, points.ErrNoBackup),
 		errors.Is(err, layout.ErrInvalid):
 		reason = nodeapi.BackupInvalid
 	case errors.Is(err, points.ErrNotInBackup):

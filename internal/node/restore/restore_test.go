@@ -9,11 +9,11 @@ import (
 	"testing/synctest"
 	"time"
 
-	"github.com/highwater-io/highwater/internal/storage/tier/metabackup"
 	"github.com/highwater-io/highwater/internal/storage/tier/objstore"
 	"github.com/highwater-io/highwater/internal/storage/tier/objstore/storetest"
+	"github.com/highwater-io/highwater/internal/storage/tier/points"
 	"github.com/highwater-io/highwater/pkg/ident"
-	"github.com/highwater-io/highwater/pkg/kafka/restoremark"
+	"github.com/highwater-io/highwater/pkg/kafka/marks"
 	"github.com/highwater-io/highwater/pkg/metadata"
 	"github.com/highwater-io/highwater/pkg/nodeapi"
 	"github.com/highwater-io/highwater/pkg/quorum/controller"
@@ -77,7 +77,7 @@ func newFixture(t *testing.T) *fixture {
 }
 
 func (f *fixture) upload(offset ident.Offset, topics int) {
-	f.must(metabackup.Upload(f.t.Context(), f.source, f.image(offset, topics), ident.UUID{0: 9}, 1))
+	f.must(points.UploadMetadata(f.t.Context(), f.source, f.image(offset, topics), ident.UUID{0: 9}, 1))
 }
 
 func (f *fixture) importer() *Importer {
@@ -116,7 +116,7 @@ func TestNextControllerContinuesWithTheSameBackup(t *testing.T) {
 				f.upload(200, 20)
 				change(f)
 				problem := f.run(f.importer())
-				if _, done := restoremark.Imported(f.committed); !done || problem != nil || f.committed.NumTopics() != 10 || len(f.own.Keys()) > 0 {
+				if _, done := marks.Imported(f.committed); !done || problem != nil || f.committed.NumTopics() != 10 || len(f.own.Keys()) > 0 {
 					t.Fatalf("done: %t, with %d topics and the objects %v: %v", done, f.committed.NumTopics(), f.own.Keys(), problem)
 				}
 			})
@@ -139,7 +139,7 @@ func TestImportThatCannotBeginReportsWhyAndWritesNothing(t *testing.T) {
 				i := f.importer()
 				change(f, i)
 				problem := f.run(i)
-				if _, started := restoremark.Started(f.decided); problem == nil || problem.Reason != reason || started || len(f.own.Keys()) > 0 {
+				if _, started := marks.RestoreStarted(f.decided); problem == nil || problem.Reason != reason || started || len(f.own.Keys()) > 0 {
 					t.Fatalf("got %+v, started: %t, objects: %v", problem, started, f.own.Keys())
 				}
 				f.core.Resign()
@@ -155,7 +155,7 @@ func TestRestoreOfTheCurrentBackupRecordsWhenItBegan(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		f := newFixture(t)
 		problem := f.run(f.importer())
-		if source, _ := restoremark.Imported(f.committed); problem != nil || source.StartedAtMs != 9000 {
+		if source, _ := marks.Imported(f.committed); problem != nil || source.StartedAtMs != 9000 {
 			t.Errorf("got %+v and %v; its data would age in the backup", source, problem)
 		}
 	})

@@ -5,46 +5,44 @@ import (
 	"fmt"
 	"slices"
 
-	"github.com/highwater-io/highwater/internal/storage/tier/metabackup"
 	"github.com/highwater-io/highwater/internal/storage/tier/objstore"
 	"github.com/highwater-io/highwater/internal/storage/tier/points"
-	"github.com/highwater-io/highwater/pkg/kafka/backupmark"
 	"github.com/highwater-io/highwater/pkg/kafka/deletedtopic"
-	"github.com/highwater-io/highwater/pkg/kafka/restoremark"
+	"github.com/highwater-io/highwater/pkg/kafka/marks"
 )
 
 // state is the current backup of a cluster, or one of its restore points.
 type state struct {
-	metabackup.Backup
-	source     restoremark.Source
+	points.MetadataBackup
+	source     marks.RestoreSource
 	partitions *points.Source
 	// erased names the topics that were removed from the image.
 	erased []string
 }
 
-func newState(store objstore.Store, backup metabackup.Backup, point points.Point) state {
+func newState(store objstore.Store, backup points.MetadataBackup, point points.Point) state {
 	offset, _ := backup.Image.Position()
 	return state{
-		Backup: backup, partitions: points.NewSource(store, point.ID),
-		source: restoremark.Source{
+		MetadataBackup: backup, partitions: points.NewSource(store, point.ID),
+		source: marks.RestoreSource{
 			ClusterID: backup.ClusterID.String(), AtMs: backup.AtMs, Offset: offset, Point: point.ID, PointAtMs: point.AtMs,
-			RecoveryPointMs: backupmark.Of(backup.Image).RecoveryPointMs,
+			RecoveryPointMs: marks.BackupOf(backup.Image).RecoveryPointMs,
 		},
 	}
 }
 
 // deletions covers the topics that were in their grace period, which a restore of the cluster omits.
-func (s state) deletions() restoremark.Deletions {
+func (s state) deletions() marks.Deletions {
 	deleted := slices.DeleteFunc(deletedtopic.All(s.Image), func(t deletedtopic.Topic) bool { return slices.Contains(s.erased, t.Name) })
 	if len(deleted) == 0 {
-		return restoremark.Deletions{}
+		return marks.Deletions{}
 	}
 	last := deleted[len(deleted)-1]
-	return restoremark.Deletions{Count: len(deleted), Last: last.Name, LastAtMs: last.DeletedAtMs}
+	return marks.Deletions{Count: len(deleted), Last: last.Name, LastAtMs: last.DeletedAtMs}
 }
 
 func currentState(ctx context.Context, store objstore.Store) (state, error) {
-	backup, err := metabackup.Latest(ctx, store)
+	backup, err := points.LatestMetadata(ctx, store)
 	if err != nil {
 		return state{}, err
 	}

@@ -3,11 +3,11 @@ package restore
 import (
 	"testing"
 
-	"github.com/highwater-io/highwater/internal/storage/tier/metabackup"
+	"github.com/highwater-io/highwater/internal/storage/tier/points"
 	"github.com/highwater-io/highwater/internal/testkit/imagetest"
 	"github.com/highwater-io/highwater/pkg/ident"
 	"github.com/highwater-io/highwater/pkg/kafka/deletedtopic"
-	"github.com/highwater-io/highwater/pkg/kafka/restoremark"
+	"github.com/highwater-io/highwater/pkg/kafka/marks"
 	"github.com/highwater-io/highwater/pkg/metadata"
 )
 
@@ -19,8 +19,8 @@ func TestRestoreNamesTheLastDeletedTopic(t *testing.T) {
 			image = imagetest.With(image, record)
 		}
 	}
-	s := state{Backup: metabackup.Backup{Image: image}, erased: []string{"erased"}}
-	if got, want := s.deletions(), (restoremark.Deletions{Count: 2, Last: "orders", LastAtMs: 1000}); got != want {
+	s := state{MetadataBackup: points.MetadataBackup{Image: image}, erased: []string{"erased"}}
+	if got, want := s.deletions(), (marks.Deletions{Count: 2, Last: "orders", LastAtMs: 1000}); got != want {
 		t.Errorf("got %+v, want %+v", got, want)
 	}
 }

@@ -6,9 +6,9 @@ import (
 	"log/slog"
 	"time"
 
-	"github.com/highwater-io/highwater/internal/storage/tier/metabackup"
 	"github.com/highwater-io/highwater/internal/storage/tier/objstore"
-	"github.com/highwater-io/highwater/pkg/kafka/terms"
+	"github.com/highwater-io/highwater/internal/storage/tier/points"
+	"github.com/highwater-io/highwater/pkg/kafka/marks"
 	"github.com/highwater-io/highwater/pkg/metadata"
 )
 
@@ -62,8 +62,8 @@ func (s Superseded) Run(ctx context.Context) {
 func (s Superseded) read(ctx context.Context) (*metadata.Image, error) {
 	ctx, cancel := context.WithTimeout(ctx, stepTimeout)
 	defer cancel()
-	backup, err := metabackup.Latest(ctx, s.Own)
-	if errors.Is(err, metabackup.ErrNoBackup) || err == nil && terms.Of(s.Image()).Agrees(terms.Of(backup.Image)) {
+	backup, err := points.LatestMetadata(ctx, s.Own)
+	if errors.Is(err, points.ErrNoBackup) || err == nil && marks.TermsOf(s.Image()).Agrees(marks.TermsOf(backup.Image)) {
 		return nil, nil
 	}
 	return backup.Image, err

@@ -7,11 +7,11 @@ import (
 	"testing/synctest"
 	"time"
 
-	"github.com/highwater-io/highwater/internal/storage/tier/metabackup"
 	"github.com/highwater-io/highwater/internal/storage/tier/objstore/storetest"
+	"github.com/highwater-io/highwater/internal/storage/tier/points"
 	"github.com/highwater-io/highwater/internal/testkit/virtualtime"
 	"github.com/highwater-io/highwater/pkg/ident"
-	"github.com/highwater-io/highwater/pkg/kafka/terms"
+	"github.com/highwater-io/highwater/pkg/kafka/marks"
 	"github.com/highwater-io/highwater/pkg/metadata"
 )
 
@@ -20,11 +20,11 @@ func TestNewerBackupLimitsAccessUntilItIsDiscarded(t *testing.T) {
 		f, store := &fixture{t: t}, storetest.NewMemory(time.Now)
 		history := func(startedAtMs int64) *metadata.Image {
 			delta := metadata.NewDelta(f.image(100, 0))
-			f.must(delta.Replay(terms.Begin(metadata.Empty(), terms.Term{Offset: 50, StartedAtMs: startedAtMs})[0]))
+			f.must(delta.Replay(marks.BeginTerm(metadata.Empty(), marks.Term{Offset: 50, StartedAtMs: startedAtMs})[0]))
 			return delta.Image(100, 1)
 		}
 		own := history(2)
-		f.must(metabackup.Upload(t.Context(), store, history(1), ident.UUID{}, 1))
+		f.must(points.UploadMetadata(t.Context(), store, history(1), ident.UUID{}, 1))
 		var joined, checked, ahead atomic.Bool
 		var state atomic.Value
 		state.Store("waiting")
@@ -51,7 +51,7 @@ func TestNewerBackupLimitsAccessUntilItIsDiscarded(t *testing.T) {
 		expect(time.Minute, "limited", "with a newer backup")
 		ahead.Store(false)
 		expect(time.Minute, "limited", "after a check that failed")
-		f.must(metabackup.Upload(t.Context(), store, own, ident.UUID{}, 2))
+		f.must(points.UploadMetadata(t.Context(), store, own, ident.UUID{}, 2))
 		expect(time.Minute, "open", "once the backup is of the older state")
 	})
 }

@@ -8,14 +8,12 @@ import (
 	"slices"
 	"time"
 
-	"github.com/highwater-io/highwater/internal/storage/tier/metabackup"
 	"github.com/highwater-io/highwater/internal/storage/tier/objstore"
 	"github.com/highwater-io/highwater/internal/storage/tier/points"
 	"github.com/highwater-io/highwater/pkg/ident"
-	"github.com/highwater-io/highwater/pkg/kafka/backupmark"
 	"github.com/highwater-io/highwater/pkg/kafka/coordinatortopic"
 	"github.com/highwater-io/highwater/pkg/kafka/deletedtopic"
-	"github.com/highwater-io/highwater/pkg/kafka/restoremark"
+	"github.com/highwater-io/highwater/pkg/kafka/marks"
 	"github.com/highwater-io/highwater/pkg/metadata"
 	"github.com/highwater-io/highwater/pkg/nodeapi"
 	"github.com/highwater-io/highwater/pkg/quorum/controller"
@@ -33,7 +31,7 @@ type TopicVoter interface {
 	ControllerActive() bool
 	DecidedImage() *metadata.Image
 	RestoreTopic(controller.TopicBackup) error
-	UndoDeletion(request backupmark.TopicRestore, id ident.UUID, losses []string) error
+	UndoDeletion(request marks.TopicRestore, id ident.UUID, losses []string) error
 }
 
 // TopicOptions are the dependencies of Topics.
@@ -57,7 +55,7 @@ type Topics struct {
 }
 
 type attempt struct {
-	request backupmark.TopicRestore
+	request marks.TopicRestore
 	waits   waits
 	backoff time.Duration
 	retryAt time.Time
@@ -81,13 +79,13 @@ func (t *Topics) Run(ctx context.Context) {
 }
 
 // next returns the request that has been due for longest. A new or changed one precedes all retries.
-func (t *Topics) next() (next backupmark.TopicRestore, found bool) {
+func (t *Topics) next() (next marks.TopicRestore, found bool) {
 	if !t.options.Voter.ControllerActive() {
 		t.failed = nil
 		return next, false
 	}
 	image, failed, dueBefore := t.options.Voter.DecidedImage(), map[string]attempt{}, time.Now()
-	for _, request := range backupmark.TopicRestores(image) {
+	for _, request := range marks.TopicRestores(image) {
 		if _, exists := image.Topic(request.Name); exists || request.Begun() {
 			continue
 		}
@@ -102,7 +100,7 @@ func (t *Topics) next() (next backupmark.TopicRestore, found bool) {
 	return next, found
 }
 
-func (t *Topics) try(ctx context.Context, request backupmark.TopicRestore) {
+func (t *Topics) try(ctx context.Context, request marks.TopicRestore) {
 	step, cancel := context.WithTimeout(ctx, stepTimeout)
 	defer cancel()
 	last := t.failed[request.Name]
@@ -120,7 +118,7 @@ func (t *Topics) try(ctx context.Context, request backupmark.TopicRestore) {
 	if problem.Reason == nodeapi.StoreUnreachable && request.Problem.Reason == problem.Reason {
 		return // Its message varies.
 	}
-	reported := backupmark.Problem{Reason: problem.Reason, Message: fmt.Sprintf("%.*s", maxProblemBytes, problem.Message)}
+	reported := marks.RestoreProblem{Reason: problem.Reason, Message: fmt.Sprintf("%.*s", maxProblemBytes, problem.Message)}
 	if reported != request.Problem {
 		t.options.Logger.Warn("the topic is not restored", "topic", request.Name, "reason", reported.Reason, "error", err)
 		request.Problem = reported
@@ -129,7 +127,7 @@ func (t *Topics) try(ctx context.Context, request backupmark.TopicRestore) {
 }
 
 // begin creates the topic of a request from the most complete source.
-func (t *Topics) begin(ctx context.Context, request backupmark.TopicRestore, w *waits) error {
+func (t *Topics) begin(ctx context.Context, request marks.TopicRestore, w *waits) error {
 	image := t.options.Voter.DecidedImage()
 	if deleted, found := deletedtopic.Select(image, request.TopicSource); found {
 		return t.undo(ctx, image, request, deleted, w)
@@ -145,8 +143,8 @@ func (t *Topics) begin(ctx context.Context, request backupmark.TopicRestore, w *
 }
 
 // find locates the topic of a request in the backup.
-func (t *Topics) find(ctx context.Context, image *metadata.Image, request backupmark.TopicRestore) (controller.TopicBackup, error) {
-	if !backupmark.MayRestore(image, request.Tenant, request.Topic) {
+func (t *Topics) find(ctx context.Context, image *metadata.Image, request marks.TopicRestore) (controller.TopicBackup, error) {
+	if !marks.MayRestore(image, request.Tenant, request.Topic) {
 		return controller.TopicBackup{}, fmt.Errorf("%w: topic %s lacks this namespace's prefix", points.ErrNotInBackup, request.Topic)
 	}
 	store, err := t.options.Open(request.Bucket, request.Prefix)
@@ -154,7 +152,7 @@ func (t *Topics) find(ctx context.Context, image *metadata.Image, request backup
 		return controller.TopicBackup{}, fmt.Errorf("%w: %w", points.ErrNotInBackup, err)
 	}
 	s, err := stateWith(ctx, store, request.TopicSource)
-	if errors.Is(err, metabackup.ErrNoBackup) && request.Prefix != "" {
+	if errors.Is(err, points.ErrNoBackup) && request.Prefix != "" {
 		err = fmt.Errorf("prefix %s: %w; check restore.from", request.Prefix, err)
 	}
 	if err != nil {
@@ -166,7 +164,7 @@ func (t *Topics) find(ctx context.Context, image *metadata.Image, request backup
 		when = "the restore point of " + points.FormatTime(s.source.PointAtMs)
 	}
 	switch {
-	case request.Tenant != "" && (!exists || !backupmark.MayRestore(s.Image, request.Tenant, request.Topic)):
+	case request.Tenant != "" && (!exists || !marks.MayRestore(s.Image, request.Tenant, request.Topic)):
 		// The message must not depend on whether or when another namespace had that topic.
 		return controller.TopicBackup{}, fmt.Errorf("%w: this namespace had no topic %s at that time; check restore.topic and restore.at",
 			points.ErrNotInBackup, request.Topic)
@@ -176,7 +174,7 @@ func (t *Topics) find(ctx context.Context, image *metadata.Image, request backup
 		return controller.TopicBackup{}, fmt.Errorf("%w: %s has no topic %s; kubectl highwater backup list shows what can be restored",
 			points.ErrNotInBackup, when, request.Topic)
 	}
-	origin := restoremark.Origin{
+	origin := marks.Origin{
 		Requester: request.Requester, Bucket: request.Bucket, Prefix: request.Prefix, Source: s.source,
 		Topic: topic.Name, TopicID: topic.ID, Partitions: int32(topic.NumPartitions()),
 	}
@@ -192,7 +190,7 @@ func (t *Topics) find(ctx context.Context, image *metadata.Image, request backup
 
 // stateWith returns the state that a request selects. Without a time, that is the current backup if no restore point
 // has the topic, or if it has the topic and no more points are created.
-func stateWith(ctx context.Context, store objstore.Store, source backupmark.TopicSource) (state, error) {
+func stateWith(ctx context.Context, store objstore.Store, source marks.TopicSource) (state, error) {
 	if source.AtMs != 0 {
 		return stateAt(ctx, store, source.AtMs)
 	}
@@ -222,8 +220,8 @@ func stateWith(ctx context.Context, store objstore.Store, source backupmark.Topi
 }
 
 // holesOf returns what a topic lacks from an earlier restore.
-func (s state) holesOf(ctx context.Context, topic *metadata.Topic) (holes []restoremark.Loss, err error) {
-	for _, loss := range restoremark.Losses(s.Image) {
+func (s state) holesOf(ctx context.Context, topic *metadata.Topic) (holes []marks.Loss, err error) {
+	for _, loss := range marks.Losses(s.Image) {
 		if loss.Topic != topic.ID {
 			continue
 		}

@@ -7,12 +7,11 @@ import (
 	"fmt"
 	"time"
 
-	"github.com/highwater-io/highwater/internal/storage/tier/metabackup"
 	"github.com/highwater-io/highwater/internal/storage/tier/points"
 	"github.com/highwater-io/highwater/pkg/ident"
-	"github.com/highwater-io/highwater/pkg/kafka/backupmark"
 	"github.com/highwater-io/highwater/pkg/kafka/coordinatortopic"
 	"github.com/highwater-io/highwater/pkg/kafka/deletedtopic"
+	"github.com/highwater-io/highwater/pkg/kafka/marks"
 	"github.com/highwater-io/highwater/pkg/metadata"
 	"github.com/highwater-io/highwater/pkg/topicconfig"
 )
@@ -60,7 +59,7 @@ func lacksCoordinator(image *metadata.Image) bool {
 
 // undo restores a deleted topic from its replicas, or from a backup of the same topic if none is left. The leader of an
 // incomplete partition takes what it lacks from the bucket.
-func (t *Topics) undo(ctx context.Context, image *metadata.Image, request backupmark.TopicRestore, deleted deletedtopic.Topic, w *waits) error {
+func (t *Topics) undo(ctx context.Context, image *metadata.Image, request marks.TopicRestore, deleted deletedtopic.Topic, w *waits) error {
 	plan := deleted.Offered(image)
 	forOffers, forOutcomes := w.advance(time.Now(), image, plan)
 	if err := obstacle(plan, request, forOffers, forOutcomes < t.options.MaxTransactionTimeout()+outcomeSlack); err != nil {
@@ -73,7 +72,7 @@ func (t *Topics) undo(ctx context.Context, image *metadata.Image, request backup
 		case err == nil && backup.Origin.TopicID == deleted.ID:
 			backup.Request = request
 			return t.options.Voter.RestoreTopic(backup)
-		case err != nil && !errors.Is(err, points.ErrNotInBackup) && !errors.Is(err, metabackup.ErrNoBackup):
+		case err != nil && !errors.Is(err, points.ErrNotInBackup) && !errors.Is(err, points.ErrNoBackup):
 			return err
 		}
 	}
@@ -85,7 +84,7 @@ func (t *Topics) undo(ctx context.Context, image *metadata.Image, request backup
 
 // obstacle returns errWaiting while an undo could restore more later. outcomesDue is set while a transaction that was
 // open at the deletion may still be running.
-func obstacle(plan deletedtopic.Plan, request backupmark.TopicRestore, waited time.Duration, outcomesDue bool) error {
+func obstacle(plan deletedtopic.Plan, request marks.TopicRestore, waited time.Duration, outcomesDue bool) error {
 	const remedy = "set uncleanLeaderElection to restore without them"
 	switch {
 	case len(plan.Pending) > 0 && waited < offerPatience:

@@ -9,12 +9,11 @@ import (
 
 	"github.com/highwater-io/highwater/internal/storage/tier/archive"
 	"github.com/highwater-io/highwater/internal/storage/tier/layout"
-	"github.com/highwater-io/highwater/internal/storage/tier/metabackup"
 	"github.com/highwater-io/highwater/internal/storage/tier/objstore"
+	"github.com/highwater-io/highwater/internal/storage/tier/points"
 	"github.com/highwater-io/highwater/pkg/ident"
-	"github.com/highwater-io/highwater/pkg/kafka/backupmark"
 	"github.com/highwater-io/highwater/pkg/kafka/deletedtopic"
-	"github.com/highwater-io/highwater/pkg/kafka/restoremark"
+	"github.com/highwater-io/highwater/pkg/kafka/marks"
 	"github.com/highwater-io/highwater/pkg/metadata"
 	"github.com/highwater-io/highwater/pkg/nodeapi"
 )
@@ -98,17 +97,17 @@ func (k *keeper) forgetBackup() { k.backedUp.Store(&backupMark{offset: ident.Unk
 // A change of passwords or ACLs does not wait for the interval, because a restore of any point takes them from the newest backup.
 func (k *keeper) backUpMetadata(ctx context.Context, image *observedImage) {
 	interval, now := time.Duration(k.o.Config.BackupIntervalMillis)*time.Millisecond, k.o.Clock.Now()
-	last, completeBy := k.backedUp.Load(), backupmark.RequestOf(image.Image).CompleteByMs
+	last, completeBy := k.backedUp.Load(), marks.BackupRequestOf(image.Image).CompleteByMs
 	if completeBy > image.atMs {
 		completeBy = last.completeByMs
 	}
 	urgent := last.offset == ident.UnknownOffset || completeBy != last.completeByMs ||
 		last.lacksAccessOf(image.Image) && now >= k.accessAt
 	due := now >= k.backUpAt || urgent && k.backupProblem.Load() == nil
-	if interval == 0 || !due || image.offset == last.offset || restoremark.AwaitsImport(image.Image, k.o.Config.Restore != nil) {
+	if interval == 0 || !due || image.offset == last.offset || marks.AwaitsImport(image.Image, k.o.Config.Restore != nil) {
 		return
 	}
-	if err := metabackup.Upload(ctx, k.o.Own, image.Image, k.o.ClusterID, image.atMs); err != nil {
+	if err := points.UploadMetadata(ctx, k.o.Own, image.Image, k.o.ClusterID, image.atMs); err != nil {
 		if k.backupProblem.Swap(problemOf(err)) == nil && ctx.Err() == nil {
 			k.o.Logger.Warn("failed to back up the metadata; retrying", "error", err)
 		}

@@ -5,14 +5,14 @@ import (
 
 	"github.com/highwater-io/highwater/internal/storage/tier/archive"
 	"github.com/highwater-io/highwater/internal/storage/tier/layout"
-	"github.com/highwater-io/highwater/internal/storage/tier/metabackup"
+	"github.com/highwater-io/highwater/internal/storage/tier/points"
 	"github.com/highwater-io/highwater/pkg/ident"
-	"github.com/highwater-io/highwater/pkg/kafka/restoremark"
+	"github.com/highwater-io/highwater/pkg/kafka/marks"
 )
 
 // recordLoss must succeed before a restore continues without some records. Neither a crash or election, nor a report
 // of this broker, nor a restore of this cluster's backup can then show the progress without the loss.
-func (s *Service) recordLoss(ctx context.Context, loss restoremark.Loss) error {
+func (s *Service) recordLoss(ctx context.Context, loss marks.Loss) error {
 	if err := s.o.RecordLoss(ctx, loss); err != nil {
 		return err
 	}
@@ -22,17 +22,17 @@ func (s *Service) recordLoss(ctx context.Context, loss restoremark.Loss) error {
 		}
 	}
 	image := s.image.Load()
-	if s.o.Config.BackupIntervalMillis == 0 || restoremark.AwaitsImport(image.Image, true) {
+	if s.o.Config.BackupIntervalMillis == 0 || marks.AwaitsImport(image.Image, true) {
 		return nil // The first backup of the metadata is yet to come.
 	}
-	return metabackup.Upload(ctx, s.o.Own, image.Image, s.o.ClusterID, image.atMs)
+	return points.UploadMetadata(ctx, s.o.Own, image.Image, s.o.ClusterID, image.atMs)
 }
 
 // lossOf describes a range that the restore of a partition has skipped.
-func lossOf(topic string, id ident.TopicPartition, skipped layout.Range) restoremark.Loss {
-	loss := restoremark.Loss{Kind: restoremark.LostPartition, Topic: id.Topic, Name: topic, Partition: id.Index}
+func lossOf(topic string, id ident.TopicPartition, skipped layout.Range) marks.Loss {
+	loss := marks.Loss{Kind: marks.LostPartition, Topic: id.Topic, Name: topic, Partition: id.Index}
 	if !archive.IsWholePartition(skipped) {
-		loss.Kind, loss.From, loss.Below = restoremark.LostOffsets, skipped.From, skipped.Below
+		loss.Kind, loss.From, loss.Below = marks.LostOffsets, skipped.From, skipped.Below
 	}
 	return loss
 }

@@ -14,7 +14,7 @@ import (
 	"github.com/highwater-io/highwater/pkg/batch"
 	"github.com/highwater-io/highwater/pkg/group"
 	"github.com/highwater-io/highwater/pkg/ident"
-	"github.com/highwater-io/highwater/pkg/kafka/restoremark"
+	"github.com/highwater-io/highwater/pkg/kafka/marks"
 )
 
 // maxRewrittenBytes limits what a block decompresses to. A coordinator's largest batch has 12 MiB.
@@ -32,7 +32,7 @@ func (s *Service) newOffsetClamp() offsetClamp {
 	var ends sync.Map // ident.TopicPartition -> ident.Offset
 	return offsetClamp{func(ctx context.Context, name string, id ident.TopicPartition) (ident.Offset, error) {
 		image := s.image.Load()
-		if _, done := restoremark.Imported(image.Image); !done {
+		if _, done := marks.Imported(image.Image); !done {
 			return 0, errors.New("the metadata has not been restored yet")
 		}
 		topic, exists := image.Topic(name)
@@ -49,7 +49,7 @@ func (s *Service) newOffsetClamp() offsetClamp {
 		if end, known := ends.Load(id); known {
 			return end.(ident.Offset), nil
 		}
-		_, restoring := restoremark.Of(image.Image, topic.Name)
+		_, restoring := marks.RestoreOf(image.Image, topic.Name)
 		end, err := archive.RestoredEnd(ctx, s.stores(id), !restoring)
 		if errors.Is(err, layout.ErrInvalid) { // That error would blame the objects of the offsets topic.
 			return 0, fmt.Errorf("its groups wait for the manifest of %s-%d", topic.Name, id.Index)

@@ -14,10 +14,9 @@ import (
 	"github.com/highwater-io/highwater/internal/storage/tier/layout"
 	"github.com/highwater-io/highwater/internal/storage/tier/objstore"
 	"github.com/highwater-io/highwater/pkg/ident"
-	"github.com/highwater-io/highwater/pkg/kafka/backupmark"
 	"github.com/highwater-io/highwater/pkg/kafka/coordinatortopic"
 	"github.com/highwater-io/highwater/pkg/kafka/deletedtopic"
-	"github.com/highwater-io/highwater/pkg/kafka/restoremark"
+	"github.com/highwater-io/highwater/pkg/kafka/marks"
 	"github.com/highwater-io/highwater/pkg/metadata"
 	"github.com/highwater-io/highwater/pkg/topicconfig"
 )
@@ -98,13 +97,13 @@ func (s *Service) policy(image *metadata.Image, topic *metadata.Topic) *archive.
 		p.Interval = min(p.Interval, backupInterval)
 	}
 	if keeper := s.o.pointKeeper(); keeper.Keep > 0 {
-		p.PinnedSweep, p.CompleteByMs = keeper.Period(), backupmark.RequestOf(image).CompleteByMs
+		p.PinnedSweep, p.CompleteByMs = keeper.Period(), marks.BackupRequestOf(image).CompleteByMs
 	}
-	if mark, restoring := restoremark.Of(image, topic.Name); restoring {
+	if mark, restoring := marks.RestoreOf(image, topic.Name); restoring {
 		p.Restore = &archive.Restore{FirstEpoch: mark.FirstEpoch()}
 		if backup == coordinatortopic.BackupOffsets {
 			p.Restore.Rewrite = s.newOffsetClamp().rewrite
-		} else if _, single := restoremark.OriginOf(image, topic.ID); single {
+		} else if _, single := marks.OriginOf(image, topic.ID); single {
 			p.Restore.Rewrite = withoutSequences
 		}
 	}
@@ -139,7 +138,7 @@ func (s *Service) newPartition(image *observedImage, topic string, id ident.Topi
 		},
 		Invalid: func(key string) { s.Suspect(layout.PartitionDir(id) + key) },
 		InvalidInSource: func(key string) {
-			if origin, single := restoremark.OriginOf(s.image.Load().Image, id.Topic); single {
+			if origin, single := marks.OriginOf(s.image.Load().Image, id.Topic); single {
 				s.suspectInSource(origin, ident.TopicPartition{Topic: origin.TopicID, Index: id.Index}, key)
 			}
 		},

@@ -11,11 +11,9 @@ import (
 
 	"github.com/highwater-io/highwater/internal/node/loop"
 	"github.com/highwater-io/highwater/internal/storage/tier/archive"
-	"github.com/highwater-io/highwater/internal/storage/tier/metabackup"
 	"github.com/highwater-io/highwater/internal/storage/tier/points"
 	"github.com/highwater-io/highwater/pkg/ident"
-	"github.com/highwater-io/highwater/pkg/kafka/backupmark"
-	"github.com/highwater-io/highwater/pkg/kafka/restoremark"
+	"github.com/highwater-io/highwater/pkg/kafka/marks"
 	"github.com/highwater-io/highwater/pkg/metadata"
 	"github.com/highwater-io/highwater/pkg/nodeapi"
 )
@@ -62,7 +60,7 @@ func newRestorePoints(o *Options, running *loop.Group) *restorePoints {
 
 func (r *restorePoints) maintain(ctx context.Context, image *observedImage) {
 	outdated := r.o.Clock.Now().Sub(image.at) > maxImageAge
-	if outdated || r.o.Clock.Now() < r.retryAt || restoremark.AwaitsImport(image.Image, r.o.Config.Restore != nil) {
+	if outdated || r.o.Clock.Now() < r.retryAt || marks.AwaitsImport(image.Image, r.o.Config.Restore != nil) {
 		return
 	}
 	err := r.pass(ctx, image)
@@ -89,10 +87,10 @@ func (r *restorePoints) pass(ctx context.Context, image *observedImage) error {
 			r.loadAt = now.Add(keeper.Period())
 		}
 	}
-	catalog, state := r.current(), backupmark.Of(image.Image)
+	catalog, state := r.current(), marks.BackupOf(image.Image)
 	// Each is attempted even if the other fails, so that neither starves.
 	var retireErr, createErr error
-	erasing := slices.ContainsFunc(state.Erasures, func(e backupmark.Erasure) bool { return !catalog.HasApplied(e) })
+	erasing := slices.ContainsFunc(state.Erasures, func(e marks.Erasure) bool { return !catalog.HasApplied(e) })
 	if erasing || catalog.Exists() && int64(now) >= r.collectAt.Load() && !r.collecting.Load() {
 		retireErr = r.retire(ctx, image.Image, state)
 	}
@@ -113,7 +111,7 @@ func isDue(catalog points.Catalog, imageAtMs int64, interval time.Duration) bool
 }
 
 func (r *restorePoints) create(ctx context.Context, image *observedImage) error {
-	backup := metabackup.Backup{Image: image.Image, ClusterID: r.o.ClusterID, AtMs: image.atMs}
+	backup := points.MetadataBackup{Image: image.Image, ClusterID: r.o.ClusterID, AtMs: image.atMs}
 	draft, err := r.o.pointKeeper().Begin(ctx, backup)
 	if err != nil {
 		return err
@@ -147,10 +145,10 @@ func (r *restorePoints) create(ctx context.Context, image *observedImage) error 
 
 // retire starts a collection. It changes the catalog on the goroutine that also creates points, because a change would
 // fail a draft in progress. Only the slow part runs in the background.
-func (r *restorePoints) retire(ctx context.Context, image *metadata.Image, state backupmark.State) error {
+func (r *restorePoints) retire(ctx context.Context, image *metadata.Image, state marks.Backup) error {
 	var held []string
-	for _, request := range backupmark.TopicRestores(image) {
-		if origin, begun := restoremark.OriginOf(image, request.TopicID); begun {
+	for _, request := range marks.TopicRestores(image) {
+		if origin, begun := marks.OriginOf(image, request.TopicID); begun {
 			held = append(held, origin.Source.Point)
 		}
 	}
@@ -218,7 +216,7 @@ func (r *restorePoints) report(image *metadata.Image) *nodeapi.RestorePointRepor
 	if !catalog.Exists() && (problem == nil || r.o.Config.BackupKeepMillis == 0) {
 		return nil
 	}
-	report := catalog.Report(backupmark.Of(image).Erasures)
+	report := catalog.Report(marks.BackupOf(image).Erasures)
 	report.Problem = problem
 	return &report
 }

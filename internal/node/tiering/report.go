@@ -8,7 +8,7 @@ import (
 	"github.com/highwater-io/highwater/internal/storage/log"
 	"github.com/highwater-io/highwater/internal/storage/tier/archive"
 	"github.com/highwater-io/highwater/pkg/ident"
-	"github.com/highwater-io/highwater/pkg/kafka/restoremark"
+	"github.com/highwater-io/highwater/pkg/kafka/marks"
 	"github.com/highwater-io/highwater/pkg/nodeapi"
 )
 
@@ -61,7 +61,7 @@ func (s *Service) Report() nodeapi.TieringReport {
 		return cmp.Or(slices.Compare(a.TopicID[:], b.TopicID[:]), cmp.Compare(a.Index, b.Index))
 	})
 	// The losses are read last, so that they cover the progress that is reported.
-	for _, loss := range restoremark.ClusterLosses(s.image.Load().Image) {
+	for _, loss := range marks.ClusterLosses(s.image.Load().Image) {
 		report.RestoreLosses = append(report.RestoreLosses, loss.String())
 	}
 	report.NowMs = s.o.Clock.WallMillis()

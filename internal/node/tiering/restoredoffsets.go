@@ -17,7 +17,7 @@ import (
 	"github.com/highwater-io/highwater/pkg/batch"
 	"github.com/highwater-io/highwater/pkg/group"
 	"github.com/highwater-io/highwater/pkg/ident"
-	"github.com/highwater-io/highwater/pkg/kafka/restoremark"
+	"github.com/highwater-io/highwater/pkg/kafka/marks"
 	"github.com/highwater-io/highwater/pkg/nodeapi"
 )
 
@@ -27,7 +27,7 @@ const maxRestoredOffsetBytes = 16 << 20
 // RestoredOffsets returns the groups' offsets for a singly restored topic, from one partition of its source's
 // __consumer_offsets.
 func (s *Service) RestoredOffsets(ctx context.Context, topic ident.UUID, index int32) (nodeapi.RestoredOffsets, error) {
-	origin, restored := restoremark.OriginOf(s.image.Load().Image, topic)
+	origin, restored := marks.OriginOf(s.image.Load().Image, topic)
 	if !restored || index < 0 || index >= origin.OffsetsPartitions {
 		return nodeapi.RestoredOffsets{}, fmt.Errorf("%w: this broker knows no such restore yet", points.ErrNotInBackup)
 	}
@@ -42,7 +42,7 @@ func (s *Service) RestoredOffsets(ctx context.Context, topic ident.UUID, index i
 }
 
 func (s *Service) restoredOffsets(
-	ctx context.Context, topic ident.UUID, origin restoremark.Origin, index int32,
+	ctx context.Context, topic ident.UUID, origin marks.Origin, index int32,
 ) ([]nodeapi.RestoredOffset, error) {
 	store := s.sources.inOrigin(topic, origin, ident.TopicPartition{Topic: origin.OffsetsID, Index: index})
 	if store == nil {
@@ -88,7 +88,7 @@ type groupPartition struct {
 
 // offsetTable replays the committed offsets and the share groups' start offsets for one topic.
 type offsetTable struct {
-	origin  restoremark.Origin
+	origin  marks.Origin
 	offsets map[groupPartition]nodeapi.RestoredOffset
 	bytes   int
 }

@@ -19,7 +19,7 @@ import (
 	"github.com/highwater-io/highwater/pkg/compression"
 	"github.com/highwater-io/highwater/pkg/epoch"
 	"github.com/highwater-io/highwater/pkg/ident"
-	"github.com/highwater-io/highwater/pkg/kafka/restoremark"
+	"github.com/highwater-io/highwater/pkg/kafka/marks"
 	"github.com/highwater-io/highwater/pkg/membudget"
 	"github.com/highwater-io/highwater/pkg/metadata"
 	"github.com/highwater-io/highwater/pkg/nodeapi"
@@ -60,7 +60,7 @@ type Options struct {
 	Metrics       *Metrics
 	Replicas      Replicas
 	// RecordLoss returns once the controller has committed a loss.
-	RecordLoss func(context.Context, restoremark.Loss) error
+	RecordLoss func(context.Context, marks.Loss) error
 	// Directory is the id of Volume. History is lineage.Options.Replica.
 	Directory ident.UUID
 	Volume    lineage.Volume

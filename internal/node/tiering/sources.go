@@ -11,7 +11,7 @@ import (
 	"github.com/highwater-io/highwater/internal/storage/tier/points"
 	"github.com/highwater-io/highwater/pkg/batch"
 	"github.com/highwater-io/highwater/pkg/ident"
-	"github.com/highwater-io/highwater/pkg/kafka/restoremark"
+	"github.com/highwater-io/highwater/pkg/kafka/marks"
 	"github.com/highwater-io/highwater/pkg/metadata"
 )
 
@@ -28,18 +28,18 @@ func newSources(o *Options) *sources { return &sources{o: o, opened: map[ident.U
 
 // of returns nil for a partition without a source. It makes no request.
 func (s *sources) of(image *metadata.Image, id ident.TopicPartition) objstore.Store {
-	if origin, single := restoremark.OriginOf(image, id.Topic); single {
+	if origin, single := marks.OriginOf(image, id.Topic); single {
 		return s.inOrigin(id.Topic, origin, ident.TopicPartition{Topic: origin.TopicID, Index: id.Index})
 	}
 	if s.o.Source == nil {
 		return nil
 	}
-	imported, _ := restoremark.Imported(image)
+	imported, _ := marks.Imported(image)
 	return s.cached(ident.UUID{}, s.o.Source, imported.Point).Partition(id)
 }
 
 // inOrigin returns a partition of the backup that a topic is restored from: one of its source, or of the group offsets.
-func (s *sources) inOrigin(topic ident.UUID, origin restoremark.Origin, id ident.TopicPartition) objstore.Store {
+func (s *sources) inOrigin(topic ident.UUID, origin marks.Origin, id ident.TopicPartition) objstore.Store {
 	store, err := s.o.Open(origin.Bucket, origin.Prefix)
 	if err != nil { // The controller has opened it, so this node's bucket differs.
 		return nil

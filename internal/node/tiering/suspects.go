@@ -8,9 +8,9 @@ import (
 	"time"
 
 	"github.com/highwater-io/highwater/internal/storage/tier/layout"
-	"github.com/highwater-io/highwater/internal/storage/tier/suspect"
+	"github.com/highwater-io/highwater/internal/storage/tier/points"
 	"github.com/highwater-io/highwater/pkg/ident"
-	"github.com/highwater-io/highwater/pkg/kafka/restoremark"
+	"github.com/highwater-io/highwater/pkg/kafka/marks"
 )
 
 const (
@@ -32,7 +32,7 @@ func (s *Service) Suspect(key string) {
 }
 
 // suspectInSource is Suspect for a key of a partition that a topic is restored from. Another cluster's prefix is only read.
-func (s *Service) suspectInSource(origin restoremark.Origin, id ident.TopicPartition, key string) {
+func (s *Service) suspectInSource(origin marks.Origin, id ident.TopicPartition, key string) {
 	if store, err := s.o.Open(origin.Bucket, origin.Prefix); err == nil && store == s.unmarked {
 		s.Suspect(layout.PartitionDir(id) + key)
 	}
@@ -45,7 +45,7 @@ type suspectWatcher struct {
 	unstored map[string]bool
 	storedAt map[string]ident.Instant
 	// known is the last listing.
-	known suspect.Reports
+	known points.Suspects
 	// cleared has the names that each archiver's manifest does not list, or whose objects are intact.
 	cleared map[*partition][]string
 }
@@ -76,14 +76,14 @@ func (s *Service) watchSuspects() {
 func (w *suspectWatcher) enqueue(key string) {
 	now := w.s.o.Clock.Now()
 	maps.DeleteFunc(w.storedAt, func(_ string, at ident.Instant) bool { return now.Sub(at) >= suspectRepeat })
-	if _, recent := w.storedAt[key]; !recent && len(w.unstored)+len(w.storedAt) < suspect.MaxReports {
+	if _, recent := w.storedAt[key]; !recent && len(w.unstored)+len(w.storedAt) < points.MaxSuspects {
 		w.unstored[key] = true
 	}
 }
 
 func (w *suspectWatcher) store(ctx context.Context) error {
 	for key := range w.unstored {
-		if err := suspect.Add(ctx, w.s.o.Own, key); err != nil {
+		if err := points.AddSuspect(ctx, w.s.o.Own, key); err != nil {
 			return err
 		}
 		w.s.o.Logger.Warn("an object in the bucket is missing or corrupt", "key", key)
@@ -95,7 +95,7 @@ func (w *suspectWatcher) store(ctx context.Context) error {
 
 // follow makes the check of the restore points due for a new report, and passes the reports on to this broker's archivers.
 func (w *suspectWatcher) follow(ctx context.Context) error {
-	reports, err := suspect.List(ctx, w.s.o.Own)
+	reports, err := points.ListSuspects(ctx, w.s.o.Own)
 	if err != nil {
 		return err
 	}

@@ -2,7 +2,7 @@ package exec
 
 import (
 	"github.com/highwater-io/highwater/pkg/ident"
-	"github.com/highwater-io/highwater/pkg/kafka/backupmark"
+	"github.com/highwater-io/highwater/pkg/kafka/marks"
 	"github.com/highwater-io/highwater/pkg/quorum/controller"
 )
 
@@ -26,7 +26,7 @@ func (c *Controller) RestoreTopic(now ident.Instant, topic controller.TopicBacku
 }
 
 // UndoDeletion is Restore for a topic whose deleted replicas still exist.
-func (c *Controller) UndoDeletion(now ident.Instant, request backupmark.TopicRestore, id ident.UUID, losses []string) error {
+func (c *Controller) UndoDeletion(now ident.Instant, request marks.TopicRestore, id ident.UUID, losses []string) error {
 	decision, err := c.core.UndoDeletion(now, request, id, losses)
 	if err == nil {
 		c.appendAll([]controller.Decision{decision})

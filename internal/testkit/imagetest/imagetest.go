@@ -1,4 +1,3 @@
-// Package imagetest derives metadata images for tests. Its functions panic if a record is malformed.
 package imagetest
 
 import "github.com/highwater-io/highwater/pkg/metadata"

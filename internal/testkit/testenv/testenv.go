@@ -13,7 +13,7 @@ import (
 
 	"github.com/highwater-io/highwater/internal/localkube/assets"
 	"github.com/highwater-io/highwater/internal/testkit/checkout"
-	"github.com/highwater-io/highwater/internal/testkit/testscale"
+	"github.com/highwater-io/highwater/internal/testkit/wait"
 )
 
 // Run starts an API server, hands the connection of its administrator to use, runs the tests and stops the server.
@@ -43,8 +43,8 @@ func Start(ctx context.Context) (stop func() error, config *rest.Config, err err
 		BinaryAssetsDirectory:    binaries,
 		CRDDirectoryPaths:        []string{filepath.Join(checkout.Root(), "config", "crd", "bases")},
 		ErrorIfCRDPathMissing:    true,
-		ControlPlaneStartTimeout: testscale.Duration(time.Minute),
-		ControlPlaneStopTimeout:  testscale.Duration(time.Minute),
+		ControlPlaneStartTimeout: wait.Scaled(time.Minute),
+		ControlPlaneStopTimeout:  wait.Scaled(time.Minute),
 	}
 	// Nothing collects the Services of finished tests, and the default range has 254 addresses.
 	environment.ControlPlane.GetAPIServer().Configure().Set("service-cluster-ip-range", "10.0.0.0/16")

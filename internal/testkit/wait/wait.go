@@ -1,4 +1,3 @@
-// Package wait polls a condition in tests and benchmarks.
 package wait
 
 import (
@@ -7,8 +6,6 @@ import (
 	"fmt"
 	"testing"
 	"time"
-
-	"github.com/highwater-io/highwater/internal/testkit/testscale"
 )
 
 // ErrExited reports that the process of Poll.Exited ended during a wait.
@@ -25,7 +22,7 @@ type Poll struct {
 // Until calls check until it returns nil. If the time limit or ctx ends first, the error wraps the last one of check.
 // The context of check ends with the time limit.
 func (p Poll) Until(ctx context.Context, check func(context.Context) error) error {
-	within := testscale.Duration(p.Within)
+	within := Scaled(p.Within)
 	ctx, cancel := context.WithTimeout(ctx, within)
 	defer cancel()
 	var last error

@@ -6,8 +6,6 @@ import (
 	"testing"
 	"testing/synctest"
 	"time"
-
-	"github.com/highwater-io/highwater/internal/testkit/testscale"
 )
 
 func TestUntilEndsWithSuccessTheLimitOrTheProcess(t *testing.T) {
@@ -20,8 +18,8 @@ func TestUntilEndsWithSuccessTheLimitOrTheProcess(t *testing.T) {
 		after  time.Duration
 	}{
 		"success":           {nil, func(context.Context) error { return nil }, nil, time.Second},
-		"limit":             {nil, func(context.Context) error { return missing }, missing, testscale.Duration(time.Minute)},
-		"interrupted check": {nil, func(ctx context.Context) error { <-ctx.Done(); return ctx.Err() }, missing, testscale.Duration(time.Minute)},
+		"limit":             {nil, func(context.Context) error { return missing }, missing, Scaled(time.Minute)},
+		"interrupted check": {nil, func(ctx context.Context) error { <-ctx.Done(); return ctx.Err() }, missing, Scaled(time.Minute)},
 		"exit":              {exited, nil, ErrExited, 0},
 	} {
 		synctest.Test(t, func(t *testing.T) {

@@ -1,6 +1,3 @@
-// Package apitable describes each Kafka API on the wire: its listeners, its versions and the layout of its request.
-// internal/wire derives its version tables from it, and requestcost the memory that a request needs. Programs without a
-// broker link both, so the handlers are bound separately, in kafkaapi's routes.
 package apitable
 
 import "github.com/twmb/franz-go/pkg/kmsg"

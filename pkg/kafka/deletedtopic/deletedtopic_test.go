@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"github.com/highwater-io/highwater/pkg/ident"
-	"github.com/highwater-io/highwater/pkg/kafka/backupmark"
+	"github.com/highwater-io/highwater/pkg/kafka/marks"
 	"github.com/highwater-io/highwater/pkg/metadata"
 )
 
@@ -116,10 +116,10 @@ func TestSelectChoosesByNameOrIDAndTenant(t *testing.T) {
 	for _, topic := range []Topic{numbered(1, "a", "shop"), numbered(2, "a", "bank"), numbered(3, "a.b", "shop")} {
 		image = with(t, image, topic.Store(onePartition)...)
 	}
-	grants := backupmark.State{Tenants: map[string]string{"shop": "a"}}
-	image = with(t, image, backupmark.Records(image, &grants.ChangesFrom(backupmark.State{}).Request().Resources[0])...)
+	grants := marks.Backup{Tenants: map[string]string{"shop": "a"}}
+	image = with(t, image, marks.BackupRecords(image, &grants.ChangesFrom(marks.Backup{}).Request().Resources[0])...)
 	first, second := numbered(1, "a", "").ID.String(), numbered(2, "a", "").ID.String()
-	for source, want := range map[backupmark.TopicSource]ident.Offset{
+	for source, want := range map[marks.TopicSource]ident.Offset{
 		{Topic: "a"}: 2, {Topic: first}: 1, {Topic: "a", AtMs: 2000}: 0, {Topic: "a", Prefix: "other"}: 0,
 		{Topic: "a", Tenant: "shop"}: 1, {Topic: first, Tenant: "bank"}: 0,
 		{Topic: "a", Tenant: "bank"}: 0, {Topic: second, Tenant: "bank"}: 0, // It has lost the prefix since.
@@ -141,7 +141,7 @@ func TestTenantThatDeletesManyTopicsDisplacesOnlyItsOwn(t *testing.T) {
 }
 
 func TestRequestedTopicOutlastsItsGracePeriod(t *testing.T) {
-	request := backupmark.TopicRestore{TopicSource: backupmark.TopicSource{Topic: "a"}, Name: "b"}
+	request := marks.TopicRestore{TopicSource: marks.TopicSource{Topic: "a"}, Name: "b"}
 	image := with(t, metadata.Empty(), slices.Concat(numbered(1, "a", "").Store(onePartition), numbered(2, "a", "").Store(onePartition))...)
 	if expired := Expired(with(t, image, request.Record()), 9000, time.Second); len(expired) != 1 || expired[0].Offset != 1 {
 		t.Errorf("got %+v", expired)

@@ -4,7 +4,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/highwater-io/highwater/pkg/kafka/backupmark"
+	"github.com/highwater-io/highwater/pkg/kafka/marks"
 	"github.com/highwater-io/highwater/pkg/metadata"
 )
 
@@ -23,10 +23,10 @@ type Expiry struct {
 
 // Expired returns the topics to remove. One that a request is about to restore is removed only by an erasure.
 func Expired(image *metadata.Image, nowMs int64, grace time.Duration) (expired []Expiry) {
-	erasures, requested := backupmark.Of(image).Erasures, Requested(image)
+	erasures, requested := marks.BackupOf(image).Erasures, Requested(image)
 	var remaining []Topic
 	for _, t := range All(image) {
-		erased := func(e backupmark.Erasure) bool { return e.Topic == t.Name && t.DeletedAtMs <= e.BeforeMs }
+		erased := func(e marks.Erasure) bool { return e.Topic == t.Name && t.DeletedAtMs <= e.BeforeMs }
 		switch {
 		case slices.ContainsFunc(erasures, erased):
 			expired = append(expired, Expiry{t, "it is erased"})

@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"github.com/highwater-io/highwater/pkg/ident"
-	"github.com/highwater-io/highwater/pkg/kafka/backupmark"
+	"github.com/highwater-io/highwater/pkg/kafka/marks"
 	"github.com/highwater-io/highwater/pkg/metadata"
 )
 
@@ -77,7 +77,7 @@ func Describe(image *metadata.Image, topic *metadata.Topic) (Topic, []Partition)
 	}
 	slices.Sort(t.Brokers)
 	t.Brokers = slices.Clone(slices.Compact(t.Brokers))
-	state := backupmark.Of(image)
+	state := marks.BackupOf(image)
 	for namespace := range state.Tenants {
 		if state.Owns(namespace, topic.Name) { // No 2 recorded prefixes overlap.
 			t.Tenant = namespace
@@ -138,7 +138,7 @@ func Find(image *metadata.Image, name string, id ident.UUID) (Topic, bool) {
 
 // Select returns the deleted topic that a restore asks for: the last one with the name, or the one with that id. A time
 // or a location always selects a backup. A tenant must have had the topic's prefix at the deletion, and still have it.
-func Select(image *metadata.Image, source backupmark.TopicSource) (Topic, bool) {
+func Select(image *metadata.Image, source marks.TopicSource) (Topic, bool) {
 	if source.AtMs != 0 || source.Bucket != "" || source.Prefix != "" {
 		return Topic{}, false
 	}
@@ -147,7 +147,7 @@ func Select(image *metadata.Image, source backupmark.TopicSource) (Topic, bool) 
 		candidates = slices.DeleteFunc(All(image), func(t Topic) bool { return t.ID != id })
 	}
 	for _, t := range slices.Backward(candidates) {
-		if t.VisibleTo(source.Tenant) && backupmark.MayRestore(image, source.Tenant, t.Name) {
+		if t.VisibleTo(source.Tenant) && marks.MayRestore(image, source.Tenant, t.Name) {
 			return t, true
 		}
 	}
@@ -160,7 +160,7 @@ func (t Topic) VisibleTo(tenant string) bool { return tenant == "" || tenant == 
 // Requested returns the ids of the deleted topics that a stored request is about to restore.
 func Requested(image *metadata.Image) map[ident.UUID]bool {
 	ids := map[ident.UUID]bool{}
-	for _, request := range backupmark.TopicRestores(image) {
+	for _, request := range marks.TopicRestores(image) {
 		if t, found := Select(image, request.TopicSource); found && !request.Begun() {
 			ids[t.ID] = true
 		}

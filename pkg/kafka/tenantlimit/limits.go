@@ -10,7 +10,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"github.com/highwater-io/highwater/pkg/kafka/backupmark"
+	"github.com/highwater-io/highwater/pkg/kafka/marks"
 	"github.com/highwater-io/highwater/pkg/metadata"
 )
 
@@ -67,7 +67,7 @@ func UsedPartitions(image *metadata.Image, prefix, except string) (used int) {
 			used += topic.NumPartitions()
 		}
 	}
-	for _, restore := range backupmark.TopicRestores(image) {
+	for _, restore := range marks.TopicRestores(image) {
 		if _, exists := image.Topic(restore.Name); !exists && restore.Name != except && strings.HasPrefix(restore.Name, prefix) {
 			used += int(restore.MaxPartitions)
 		}

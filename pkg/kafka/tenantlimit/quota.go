@@ -28,7 +28,7 @@ func QuotaOf(image *metadata.Image, topic *metadata.Topic, values topicconfig.Va
 		return Quota{}
 	}
 	size, sized := retentionBytes(topicconfig.In(image, topic.Name).Topic)
-	text, marked := marks(image).Get(topic.ID.String())
+	text, marked := quotaMarks(image).Get(topic.ID.String())
 	if !marked && (values.Delete || !sized) {
 		return Quota{}
 	}
@@ -40,13 +40,13 @@ func QuotaOf(image *metadata.Image, topic *metadata.Topic, values topicconfig.Va
 
 // Marked reports whether a topic has a Quota whatever its configs are.
 func Marked(image *metadata.Image, topic ident.UUID) bool {
-	_, marked := marks(image).Get(topic.String())
+	_, marked := quotaMarks(image).Get(topic.String())
 	return marked
 }
 
 // CopyMark returns the records that give a topic of a restored cluster the mark that it has in the backup.
 func CopyMark(backup *metadata.Image, topic ident.UUID) []metadata.Record {
-	text, _ := marks(backup).Get(topic.String())
+	text, _ := quotaMarks(backup).Get(topic.String())
 	if bytes, err := strconv.ParseInt(text, 10, 64); err == nil && bytes > 0 {
 		return []metadata.Record{markRecord(topic, new(strconv.FormatInt(bytes, 10)))}
 	}
@@ -78,7 +78,7 @@ func retentionBytes(configs topicconfig.Get) (int64, bool) {
 	return size, err == nil && size >= 0
 }
 
-func marks(image *metadata.Image) metadata.Config {
+func quotaMarks(image *metadata.Image) metadata.Config {
 	return image.Config(metadata.ResourceBroker, MarksResourceName)
 }
 

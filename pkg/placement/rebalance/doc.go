@@ -52,4 +52,6 @@
 // or preferred leader counts differ by more than max(h/5, 6*sqrt(h)), where h is the higher count. That bound is at most
 // h/2 and at least 1. It also reports a failure that leaves 2 survivors further apart than twice the tolerance of goal 5.
 // MissedTarget reports the smaller misses of goal 5.
+//
+// [CombineTraffic] combines the brokers' measurements into the traffic of each partition.
 package rebalance

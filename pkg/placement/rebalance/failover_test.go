@@ -8,8 +8,8 @@ import (
 	"testing"
 
 	"github.com/highwater-io/highwater/pkg/ident"
-	"github.com/highwater-io/highwater/pkg/placement/placer"
-	"github.com/highwater-io/highwater/pkg/placement/placer/placertest"
+	"github.com/highwater-io/highwater/pkg/placement"
+	"github.com/highwater-io/highwater/pkg/placement/placementtest"
 )
 
 // shapes are the partition counts of the topics in a cluster of about n partitions.
@@ -48,13 +48,13 @@ type placeFunc func(brokers []Broker, sizes []int, factor int) []Partition
 
 // placedNow places topics as the controller does.
 func placedNow(brokers []Broker, sizes []int, factor int) (partitions []Partition) {
-	var live []placer.Broker
+	var live []placement.Broker
 	for _, b := range brokers {
-		live = append(live, placer.Broker{ID: b.ID, Rack: b.Rack, Live: true})
+		live = append(live, placement.Broker{ID: b.ID, Rack: b.Rack, Live: true})
 	}
-	all := placer.Load{}
+	all := placement.Load{}
 	for topic, n := range sizes {
-		p, added := placer.New(live, nil, all, uint64(topic)<<60), placer.Load{}
+		p, added := placement.NewPlacer(live, nil, all, uint64(topic)<<60), placement.Load{}
 		for i := range int32(n) {
 			replicas := p.Place(factor)
 			added.Add(replicas, 1)
@@ -102,9 +102,9 @@ func (c Cluster) assignments() (all [][]ident.NodeID) {
 }
 
 func TestRebalanceSpreadsFailover(t *testing.T) {
-	eachCluster(t, placertest.Layouts, placedByCounts, func(t *testing.T, c Cluster, racks string, seed uint64) {
+	eachCluster(t, placementtest.Layouts, placedByCounts, func(t *testing.T, c Cluster, racks string, seed uint64) {
 		got := rebalancing(1+int(seed)*3/2, seed).run(t, c)
-		if err := placertest.CheckFailover(racks, got.assignments(), 0); err != nil {
+		if err := placementtest.CheckFailover(racks, got.assignments(), 0); err != nil {
 			t.Errorf("seed %d: %v", seed, err)
 		}
 		if sentence := Imbalance(got.Cluster); sentence != "" {
@@ -121,7 +121,7 @@ func TestRebalanceAfterAScaleUpSpreadsFailover(t *testing.T) {
 		return placedNow(brokers[:3], sizes, factor)
 	}
 	eachCluster(t, []string{"....", "......", "abcabc"}, onFirst3, func(t *testing.T, c Cluster, racks string, seed uint64) {
-		if err := placertest.CheckFailover(racks, rebalancing(8, seed).run(t, c).assignments(), 0); err != nil {
+		if err := placementtest.CheckFailover(racks, rebalancing(8, seed).run(t, c).assignments(), 0); err != nil {
 			t.Errorf("seed %d: %v", seed, err)
 		}
 	})
@@ -137,7 +137,7 @@ func TestRebalanceRepairsEachLargeTopic(t *testing.T) {
 			for i := range sizes {
 				// A topic's tolerance applies to the inherited partitions, and its preferred leaders may differ as well.
 				topic := got.topic(fmt.Sprint("t", i))
-				if err := placertest.CheckFailover(racks, topic.assignments(), int(spread(topic.leaderCounts()))); err != nil {
+				if err := placementtest.CheckFailover(racks, topic.assignments(), int(spread(topic.leaderCounts()))); err != nil {
 					t.Errorf("%s, factor %d, topic %d: %v", racks, factor, i, err)
 				}
 			}
@@ -154,7 +154,7 @@ func TestAssignmentsOfEarlierVersionsStayIfEveryBrokerHasEveryPartition(t *testi
 }
 
 func TestNewTopicsHaveNoImbalance(t *testing.T) {
-	eachCluster(t, append([]string{"aab", "aaab", "aaabbc", "aaaabbcc"}, placertest.Layouts...), placedNow, func(t *testing.T, c Cluster, _ string, seed uint64) {
+	eachCluster(t, append([]string{"aab", "aaab", "aaabbc", "aaaabbcc"}, placementtest.Layouts...), placedNow, func(t *testing.T, c Cluster, _ string, seed uint64) {
 		if sentence := Imbalance(c); strings.HasPrefix(sentence, "if broker") {
 			t.Errorf("seed %d: %s", seed, sentence)
 		}
@@ -166,7 +166,7 @@ func TestEvacuateSpreadsFailover(t *testing.T) {
 		last := len(racks) - 1
 		c.Brokers, c.Racks = c.Brokers[:last], map[ident.NodeID]string{ident.NodeID(last): c.Brokers[last].Rack}
 		got := evacuating(ident.NodeID(last), 1+int(seed)*3/2, seed).run(t, c)
-		if err := placertest.CheckFailover(racks[:last], got.assignments(), 0); err != nil || got.reorders > 0 {
+		if err := placementtest.CheckFailover(racks[:last], got.assignments(), 0); err != nil || got.reorders > 0 {
 			t.Errorf("seed %d: %d reorders, %v", seed, got.reorders, err)
 		}
 	})
@@ -179,7 +179,7 @@ func TestAnEvacuationKeepsAPlanThatReplanningLoses(t *testing.T) {
 	random.Uint64()
 	c := Cluster{Brokers: rackless(5), Partitions: withSizes(random, placedNow(rackless(6), sizes, 2))}
 	o := evacuating(5, limit, seed)
-	if err := placertest.CheckFailover(".....", o.run(t, c).assignments(), 0); err != nil {
+	if err := placementtest.CheckFailover(".....", o.run(t, c).assignments(), 0); err != nil {
 		t.Error(err)
 	}
 	o = evacuating(5, limit, seed)
@@ -198,7 +198,7 @@ func TestGrowSpreadsFailover(t *testing.T) {
 					c.Partitions[move.Index].Replicas = move.Replicas
 				}
 			}
-			if err := placertest.CheckFailover(racks, c.assignments(), 0); err != nil {
+			if err := placementtest.CheckFailover(racks, c.assignments(), 0); err != nil {
 				t.Errorf("from %d brokers to %s: %v", brokers, racks, err)
 			}
 		}
@@ -230,7 +230,7 @@ func TestRepairOfOneLargeTopic(t *testing.T) {
 		if got.copies > want.copies || newLeaders > want.newLeaders {
 			t.Errorf("%+v: %d copies and %d new preferred leaders", want, got.copies, newLeaders)
 		}
-		if err := placertest.CheckDiversity(want.racks, got.assignments()); err != nil {
+		if err := placementtest.CheckDiversity(want.racks, got.assignments()); err != nil {
 			t.Errorf("%+v: %v", want, err)
 		}
 		for i := range c.Partitions {
@@ -264,7 +264,7 @@ func TestFailoverOutranksBytesInSmallClusters(t *testing.T) {
 			c := Cluster{Brokers: brokersIn(racks)}
 			c.Partitions = withSizes(random, placedByCounts(c.Brokers, []int{len(racks) * (2 + random.IntN(6))}, 2))
 			got := rebalancing(1+int(seed%3), seed).run(t, c)
-			if err := placertest.CheckFailover(racks, got.assignments(), 0); err != nil {
+			if err := placementtest.CheckFailover(racks, got.assignments(), 0); err != nil {
 				t.Errorf("%s, seed %d: %v", racks, seed, err)
 			}
 			wantEven(t, "replicas", got.replicaCounts(), 1)
@@ -297,7 +297,7 @@ func TestRebalanceLeavesLocalMinima(t *testing.T) {
 				withSizes(rand.New(rand.NewPCG(seed, 0)), cluster.Partitions)
 			}
 			got := rebalancing(1+int(seed%2)*7, seed).run(t, cluster)
-			if err := placertest.CheckFailover(c.racks, got.assignments(), 0); err != nil {
+			if err := placementtest.CheckFailover(c.racks, got.assignments(), 0); err != nil {
 				t.Errorf("%s, seed %d: %v", c.name, seed, err)
 			}
 			wantEven(t, "replicas", got.replicaCounts(), 1)
@@ -345,14 +345,14 @@ func TestAMissThatAnEvacuationCannotAvoidIsReportedUntilARebalance(t *testing.T)
 	// Broker 1 inherits all 3 partitions of broker 0, wherever the replica on broker 3 goes.
 	c := Cluster{Brokers: rackless(3), Partitions: parse(strings.Repeat("01 12 20 ", 3) + "13")}
 	got := evacuating(3, 8, 1).run(t, c)
-	if err := placertest.CheckFailover("...", got.assignments(), 0); err == nil || got.copies != 1 || got.reorders > 0 {
+	if err := placementtest.CheckFailover("...", got.assignments(), 0); err == nil || got.copies != 1 || got.reorders > 0 {
 		t.Errorf("the evacuation changed other partitions: %d copies and %d reorders", got.copies, got.reorders)
 	}
 	if sentence, want := MissedTarget(got.Cluster), "if broker 0 fails, broker 1 leads 7 partitions and broker 2 leads 3"; sentence != want {
 		t.Errorf("got %q, want %q", sentence, want)
 	}
 	got = rebalancing(8, 1).run(t, got.Cluster)
-	if err, sentence := placertest.CheckFailover("...", got.assignments(), 0), MissedTarget(got.Cluster); err != nil || sentence != "" {
+	if err, sentence := placementtest.CheckFailover("...", got.assignments(), 0), MissedTarget(got.Cluster); err != nil || sentence != "" {
 		t.Errorf("after the rebalance: %v, and the report %q", err, sentence)
 	}
 }

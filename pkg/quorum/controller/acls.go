@@ -10,7 +10,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/highwater-io/highwater/pkg/ident"
-	"github.com/highwater-io/highwater/pkg/kafka/acl"
+	"github.com/highwater-io/highwater/pkg/kafka/access"
 	"github.com/highwater-io/highwater/pkg/metadata"
 )
 
@@ -43,7 +43,7 @@ func (c *Controller) CreateACLs(now ident.Instant, request *kmsg.CreateACLsReque
 	}
 	t, added := c.begin(), map[creation]bool{}
 	for i := range request.Creations {
-		e := acl.EntryOf(&request.Creations[i])
+		e := access.ACLEntryOf(&request.Creations[i])
 		if why := checkNewACL(c.appended.image, &e); why != nil {
 			why.put(&response.Results[i].ErrorCode, &response.Results[i].ErrorMessage)
 			continue
@@ -65,9 +65,9 @@ func (c *Controller) CreateACLs(now ident.Instant, request *kmsg.CreateACLsReque
 }
 
 // checkNewACL accepts only an ACL that will be enforced. As in Kafka, a range that is not enabled is UNSUPPORTED_VERSION.
-func checkNewACL(image *metadata.Image, e *acl.Entry) *refusal {
-	switch err := cmp.Or(acl.Validate(e), acl.CheckEnforceable(e, image.ACLHostRanges())); {
-	case errors.Is(err, acl.ErrRangesDisabled):
+func checkNewACL(image *metadata.Image, e *access.ACLEntry) *refusal {
+	switch err := cmp.Or(access.ValidateACL(e), access.CheckEnforceable(e, image.ACLHostRanges())); {
+	case errors.Is(err, access.ErrRangesDisabled):
 		return refuse(kerr.UnsupportedVersion, err.Error())
 	case err != nil:
 		return refuse(kerr.InvalidRequest, err.Error())
@@ -76,7 +76,7 @@ func checkNewACL(image *metadata.Image, e *acl.Entry) *refusal {
 }
 
 func hasRangeACLs(image *metadata.Image) bool {
-	return slices.ContainsFunc(slices.Collect(image.ACLs()), acl.NeedsRanges)
+	return slices.ContainsFunc(slices.Collect(image.ACLs()), access.NeedsRanges)
 }
 
 func aclBytes(image *metadata.Image) int64 {
@@ -117,7 +117,7 @@ func (c *Controller) DeleteACLs(now ident.Instant, request *kmsg.DeleteACLsReque
 	}
 	t, removed, matches := c.begin(), map[ident.UUID]bool{}, 0
 	for i := range request.Filters {
-		filter, result := (*acl.Filter)(&request.Filters[i]), &response.Results[i]
+		filter, result := (*access.ACLFilter)(&request.Filters[i]), &response.Results[i]
 		if err := filter.Validate(); err != nil {
 			refuse(kerr.InvalidRequest, err.Error()).put(&result.ErrorCode, &result.ErrorMessage)
 			continue
@@ -140,7 +140,7 @@ func (c *Controller) DeleteACLs(now ident.Instant, request *kmsg.DeleteACLsReque
 	return t.commit(response)
 }
 
-func deletedACL(e *acl.Entry) kmsg.DeleteACLsResponseResultMatchingACL {
+func deletedACL(e *access.ACLEntry) kmsg.DeleteACLsResponseResultMatchingACL {
 	return kmsg.DeleteACLsResponseResultMatchingACL{
 		ResourceType: kmsg.ACLResourceType(e.ResourceType), ResourceName: e.ResourceName, ResourcePatternType: kmsg.ACLResourcePatternType(e.PatternType),
 		Principal: e.Principal, Host: e.Host, Operation: kmsg.ACLOperation(e.Operation), PermissionType: kmsg.ACLPermissionType(e.PermissionType),
@@ -154,5 +154,5 @@ func (c *Controller) DescribeACLs(now ident.Instant, request *kmsg.DescribeACLsR
 	}
 	c.enter(now)
 	defer c.plan()
-	return c.answer(acl.Describe(c.appended.image, request))
+	return c.answer(access.DescribeACLs(c.appended.image, request))
 }

@@ -6,7 +6,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"github.com/highwater-io/highwater/internal/testkit/bigcluster"
+	"github.com/highwater-io/highwater/internal/testkit/imagetest"
 	"github.com/highwater-io/highwater/pkg/ident"
 )
 
@@ -55,7 +55,7 @@ func BenchmarkBecomeLeader(b *testing.B) {
 }
 
 func BenchmarkNewIndex(b *testing.B) {
-	for _, s := range bigcluster.Shapes {
+	for _, s := range imagetest.Shapes {
 		image, err := s.Image()
 		if err != nil {
 			b.Fatal(err)

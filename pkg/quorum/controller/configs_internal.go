@@ -5,10 +5,8 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"github.com/highwater-io/highwater/pkg/kafka/backupmark"
 	"github.com/highwater-io/highwater/pkg/kafka/deletedtopic"
-	"github.com/highwater-io/highwater/pkg/kafka/restoremark"
-	"github.com/highwater-io/highwater/pkg/kafka/retainmark"
+	"github.com/highwater-io/highwater/pkg/kafka/marks"
 	"github.com/highwater-io/highwater/pkg/kafka/tenantlimit"
 	"github.com/highwater-io/highwater/pkg/metadata"
 )
@@ -30,23 +28,23 @@ func internalChange(r *kmsg.IncrementalAlterConfigsRequestResource) configRecord
 		return nil
 	}
 	switch r.ResourceName {
-	case backupmark.ResourceName:
-		return backupmark.Records
+	case marks.BackupResource:
+		return marks.BackupRecords
 	case deletedtopic.NotesResourceName:
 		return deletedtopic.NoteRecords
-	case retainmark.ResourceName:
-		return retainmark.Records
+	case marks.RetainResource:
+		return marks.RetainRecords
 	case tenantlimit.ResourceName:
 		return tenantlimit.Records
 	}
-	if _, isLoss := restoremark.RequestedLoss(r); isLoss {
+	if _, isLoss := marks.RequestedLoss(r); isLoss {
 		return lossRecords
 	}
 	return nil
 }
 
 func lossRecords(image *metadata.Image, r *kmsg.IncrementalAlterConfigsRequestResource) []metadata.Record {
-	if loss, _ := restoremark.RequestedLoss(r); !loss.CoveredBy(image) {
+	if loss, _ := marks.RequestedLoss(r); !loss.CoveredBy(image) {
 		return []metadata.Record{loss.Record()}
 	}
 	return nil

@@ -6,9 +6,9 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/highwater-io/highwater/pkg/ident"
-	"github.com/highwater-io/highwater/pkg/kafka/clientquota"
+	"github.com/highwater-io/highwater/pkg/kafka/access"
+	"github.com/highwater-io/highwater/pkg/kafka/marks"
 	"github.com/highwater-io/highwater/pkg/kafka/tenantlimit"
-	"github.com/highwater-io/highwater/pkg/kafka/terms"
 	"github.com/highwater-io/highwater/pkg/metadata"
 )
 
@@ -30,7 +30,7 @@ type Controller struct {
 	deadline ident.Instant // what NextDeadline promised after the last call
 	resumed  ident.Instant // when the last stall ended
 
-	meter  clientquota.Meter   // of the request that is being handled; nil if it has no quota
+	meter  access.Meter        // of the request that is being handled; nil if it has no quota
 	tenant tenantlimit.Checker // of the request that is being handled; zero if it is not limited
 
 	sessions    map[ident.NodeID]*session
@@ -112,7 +112,7 @@ func (c *Controller) BecomeLeader(now ident.Instant, epoch ident.Epoch, committe
 		t.add(c.elrConfigs(committed)...)
 	}
 	if c.cfg.TieredStorage && c.cfg.StartedAtMs != 0 {
-		t.add(terms.Begin(committed, terms.Term{Offset: t.nextOffset(), StartedAtMs: c.cfg.StartedAtMs})...)
+		t.add(marks.BeginTerm(committed, marks.Term{Offset: t.nextOffset(), StartedAtMs: c.cfg.StartedAtMs})...)
 	}
 	if len(t.records) == 0 {
 		return nil, nil
@@ -167,7 +167,7 @@ func (c *Controller) LoseAppends(image *metadata.Image, nextOffset ident.Offset)
 // Handle decides a request of any kind that the controller answers; false for other kinds.
 func (c *Controller) Handle(now ident.Instant, request kmsg.Request) (Decision, bool) {
 	switch r := request.(type) {
-	case *clientquota.Metered:
+	case *access.Metered:
 		c.meter = r.Meter
 		defer func() { c.meter = nil }()
 		return c.Handle(now, r.Request)

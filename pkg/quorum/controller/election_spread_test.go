@@ -7,7 +7,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"github.com/highwater-io/highwater/internal/testkit/bigcluster"
+	"github.com/highwater-io/highwater/internal/testkit/imagetest"
 )
 
 func askToBeFenced(r *kmsg.BrokerHeartbeatRequest) { r.WantFence = true }
@@ -93,16 +93,16 @@ func TestFailoverLeavesRoomForThePartitionsOfARestartedBroker(t *testing.T) {
 }
 
 func BenchmarkHeirs(b *testing.B) {
-	for _, shape := range bigcluster.Shapes {
+	for _, shape := range imagetest.Shapes {
 		image, err := shape.Image()
 		if err != nil {
 			b.Fatal(err)
 		}
 		s := newHarness(b, testConfig()).c.begun(image)
-		partitions := s.index.of(bigcluster.BrokerID(0))
+		partitions := s.index.of(imagetest.BrokerID(0))
 		b.Run(shape.String(), func(b *testing.B) {
 			for b.Loop() {
-				s.heirs(bigcluster.BrokerID(0), partitions)
+				s.heirs(imagetest.BrokerID(0), partitions)
 			}
 		})
 	}

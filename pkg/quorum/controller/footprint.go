@@ -7,22 +7,20 @@ import (
 
 	"github.com/highwater-io/highwater/pkg/kafka/brokerconfig"
 	"github.com/highwater-io/highwater/pkg/kafka/deletedtopic"
-	"github.com/highwater-io/highwater/pkg/kafka/restoremark"
-	"github.com/highwater-io/highwater/pkg/kafka/retainmark"
+	"github.com/highwater-io/highwater/pkg/kafka/marks"
 	"github.com/highwater-io/highwater/pkg/kafka/tenantlimit"
-	"github.com/highwater-io/highwater/pkg/kafka/terms"
 	"github.com/highwater-io/highwater/pkg/metadata"
-	"github.com/highwater-io/highwater/pkg/placement/placer"
+	"github.com/highwater-io/highwater/pkg/placement"
 )
 
 // A footprint counts the metadata that clients can create and that nodes keep in memory. It is immutable.
 type footprint struct {
-	load                          placer.Load
+	load                          placement.Load
 	configBytes, groupConfigBytes int64
 }
 
 func newFootprint(image *metadata.Image) footprint {
-	f := footprint{load: placer.Load{}}
+	f := footprint{load: placement.Load{}}
 	for topic := range image.Topics() {
 		f.load.AddTopic(topic, 1)
 	}
@@ -34,7 +32,7 @@ func newFootprint(image *metadata.Image) footprint {
 
 // after returns the footprint of image, which is the result of delta.
 func (f footprint) after(image *metadata.Image, delta *metadata.Delta) footprint {
-	base, added := delta.Base(), placer.Load{}
+	base, added := delta.Base(), placement.Load{}
 	for _, topic := range delta.DeletedTopics() {
 		added.AddTopic(topic, -1)
 	}
@@ -62,7 +60,7 @@ func (f footprint) after(image *metadata.Image, delta *metadata.Delta) footprint
 // uncounted are the broker resources with limits of their own. A backup at the limit must remain restorable, and a
 // deletion must make room.
 var uncounted = []string{
-	restoremark.ResourceName, terms.ResourceName, retainmark.ResourceName, deletedtopic.ResourceName, deletedtopic.NotesResourceName,
+	marks.RestoreResource, marks.TermsResource, marks.RetainResource, deletedtopic.ResourceName, deletedtopic.NotesResourceName,
 	tenantlimit.ResourceName, tenantlimit.MarksResourceName,
 }
 

@@ -8,7 +8,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/highwater-io/highwater/pkg/kafka/deletedtopic"
-	"github.com/highwater-io/highwater/pkg/kafka/restoremark"
+	"github.com/highwater-io/highwater/pkg/kafka/marks"
 	"github.com/highwater-io/highwater/pkg/metadata"
 	"github.com/highwater-io/highwater/pkg/release"
 )
@@ -70,9 +70,9 @@ func TestRestoreOfARestoredTopicWaitsForFinalizing(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	h.restore(backup.WithSource(restoremark.Source{AtMs: 10, StartedAtMs: 20}))
+	h.restore(backup.WithSource(marks.RestoreSource{AtMs: 10, StartedAtMs: 20}))
 	h.setFormat(0, unsafeDowngrade)
-	request, source := h.requestRestore("b", "a", nil), restoremark.Source{AtMs: 30, StartedAtMs: 40}
+	request, source := h.requestRestore("b", "a", nil), marks.RestoreSource{AtMs: 30, StartedAtMs: 40}
 	if err := h.restoreTopic(request, h.committed, source); err == nil || !strings.Contains(err.Error(), "spec.formatVersion to 5") {
 		t.Fatalf("before finalizing: %v", err)
 	}

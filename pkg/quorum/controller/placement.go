@@ -7,20 +7,20 @@ import (
 
 	"github.com/highwater-io/highwater/pkg/ident"
 	"github.com/highwater-io/highwater/pkg/metadata"
-	"github.com/highwater-io/highwater/pkg/placement/placer"
+	"github.com/highwater-io/highwater/pkg/placement"
 )
 
 // place assigns replicas to n new partitions of a topic. existing is the load of the topic's partitions so far, so a topic
 // that grows in steps ends up as even as one that was created in one request.
-func (c *Controller) place(s *state, existing placer.Load, n int, factor int) ([][]ident.NodeID, *refusal) {
-	brokers := placer.Brokers(s.image)
+func (c *Controller) place(s *state, existing placement.Load, n int, factor int) ([][]ident.NodeID, *refusal) {
+	brokers := placement.Brokers(s.image)
 	switch {
-	case !slices.ContainsFunc(brokers, func(b placer.Broker) bool { return b.Live }):
+	case !slices.ContainsFunc(brokers, func(b placement.Broker) bool { return b.Live }):
 		return nil, refuse(kerr.InvalidReplicationFactor, *text("Unable to replicate the partition %d time(s): All brokers are currently fenced or in controlled shutdown.", factor))
 	case factor > len(brokers):
 		return nil, refuse(kerr.InvalidReplicationFactor, *text("Unable to replicate the partition %d time(s): The target replication factor of %d cannot be reached because only %d broker(s) are registered.", factor, factor, len(brokers)))
 	}
-	p := placer.New(brokers, existing, s.footprint.load, c.cfg.Random.Uint64())
+	p := placement.NewPlacer(brokers, existing, s.footprint.load, c.cfg.Random.Uint64())
 	out := make([][]ident.NodeID, n)
 	for i := range out {
 		out[i] = p.Place(factor)

@@ -7,7 +7,6 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/highwater-io/highwater/pkg/ident"
-	"github.com/highwater-io/highwater/pkg/kafka/producerid"
 	"github.com/highwater-io/highwater/pkg/metadata"
 )
 
@@ -59,5 +58,5 @@ func (c *Controller) nextProducerID() int64 {
 			return next
 		}
 	}
-	return max(next, producerid.First(c.cfg.ClusterID))
+	return max(next, ident.FirstProducerID(c.cfg.ClusterID))
 }

@@ -11,7 +11,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/highwater-io/highwater/pkg/ident"
-	"github.com/highwater-io/highwater/pkg/kafka/clientquota"
+	"github.com/highwater-io/highwater/pkg/kafka/access"
 	"github.com/highwater-io/highwater/pkg/metadata"
 )
 
@@ -33,8 +33,8 @@ func (c *Controller) alterQuotas(now ident.Instant, request *kmsg.AlterClientQuo
 		switch {
 		case err != nil:
 			change.why = refuse(kerr.InvalidRequest, err.Error())
-		case growth > 0 && count >= clientquota.MaxEntities:
-			change.why = refuse(kerr.PolicyViolation, fmt.Sprintf("the cluster has reached its limit of %d entities with quotas; delete unused quotas or use defaults", clientquota.MaxEntities))
+		case growth > 0 && count >= access.MaxQuotaEntities:
+			change.why = refuse(kerr.PolicyViolation, fmt.Sprintf("the cluster has reached its limit of %d entities with quotas; delete unused quotas or use defaults", access.MaxQuotaEntities))
 		default:
 			count += growth
 			t.add(records...)
@@ -84,7 +84,7 @@ func quotaChanges(request *kmsg.AlterClientQuotasRequest) (changes []*quotaChang
 // records returns the records that apply the change, and by how much they change the number of entities with quotas. Any key
 // may be removed, because tools remove the quotas that their configuration omits.
 func (q *quotaChange) records(image *metadata.Image) (records []metadata.Record, growth int, err error) {
-	if err := clientquota.CheckEntity(q.entity); err != nil {
+	if err := access.CheckQuotaEntity(q.entity); err != nil {
 		return nil, 0, err
 	}
 	current := image.QuotasOf(q.entity)
@@ -102,7 +102,7 @@ func (q *quotaChange) records(image *metadata.Image) (records []metadata.Record,
 			}
 			continue
 		}
-		if err := clientquota.CheckQuota(q.entity, op.Key, op.Value); err != nil {
+		if err := access.CheckQuota(q.entity, op.Key, op.Value); err != nil {
 			return nil, 0, err
 		}
 		if at < 0 {
@@ -134,14 +134,14 @@ func (c *Controller) describeQuotas(request *kmsg.DescribeClientQuotasRequest) D
 	if !c.active {
 		return notController(&kmsg.DescribeClientQuotasResponse{Version: request.Version, ErrorCode: kerr.NotController.Code})
 	}
-	return c.answer(clientquota.Describe(c.appended.image, request))
+	return c.answer(access.DescribeQuotas(c.appended.image, request))
 }
 
 // mutate counts the partitions that a valid change of one topic creates or deletes, unless the client has exhausted its
 // controller_mutation_rate (KIP-599). The client is charged only if the decision is committed.
 func (t *tx) mutate(partitions int) *refusal {
 	if t.c.meter != nil && !t.c.meter.Admit(t.mutated) {
-		return refuse(kerr.ThrottlingQuotaExceeded, "The client has exceeded its "+clientquota.ControllerMutationRate+
+		return refuse(kerr.ThrottlingQuotaExceeded, "The client has exceeded its "+access.ControllerMutationRate+
 			" quota; retry after the throttle time.")
 	}
 	t.mutated += partitions

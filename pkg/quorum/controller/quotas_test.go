@@ -10,7 +10,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"github.com/highwater-io/highwater/pkg/kafka/clientquota"
+	"github.com/highwater-io/highwater/pkg/kafka/access"
 )
 
 type (
@@ -32,13 +32,13 @@ func quotasOf(entity string, ops ...quotaOp) quotaEntry {
 }
 
 func produceRate(value float64) quotaOp {
-	return quotaOp{Key: clientquota.ProducerByteRate, Value: value}
+	return quotaOp{Key: access.ProducerByteRate, Value: value}
 }
 func consumeRate(value float64) quotaOp {
-	return quotaOp{Key: clientquota.ConsumerByteRate, Value: value}
+	return quotaOp{Key: access.ConsumerByteRate, Value: value}
 }
 
-var noProduceRate = quotaOp{Key: clientquota.ProducerByteRate, Remove: true}
+var noProduceRate = quotaOp{Key: access.ProducerByteRate, Remove: true}
 
 func (h *harness) alterQuotas(entries ...quotaEntry) (codes []int16) {
 	h.t.Helper()
@@ -60,8 +60,8 @@ func TestInvalidQuotaChangeAffectsOnlyItsEntity(t *testing.T) {
 		"ip":                    {quotasOf("ip", quotaOp{Key: "connection_creation_rate", Value: 1})},
 		"ip and user":           {quotasOf("ip user", noProduceRate)},
 		"key is not enforced":   {quotasOf("user", produceRate(1), quotaOp{Key: "connection_creation_rate", Value: 1})},
-		"no requests":           {quotasOf("user", quotaOp{Key: clientquota.RequestPercentage})},
-		"infinite mutations":    {quotasOf("user", quotaOp{Key: clientquota.ControllerMutationRate, Value: math.Inf(1)})},
+		"no requests":           {quotasOf("user", quotaOp{Key: access.RequestPercentage})},
+		"infinite mutations":    {quotasOf("user", quotaOp{Key: access.ControllerMutationRate, Value: math.Inf(1)})},
 		"zero":                  {quotasOf("user", produceRate(0))},
 		"negative":              {quotasOf("user", produceRate(-1))},
 		"fraction":              {quotasOf("user", produceRate(1.5))},
@@ -92,7 +92,7 @@ func TestQuotaChangeWithoutEffectWritesNothing(t *testing.T) {
 func TestQuotaEntitiesAreLimited(t *testing.T) {
 	h := newHarness(t, testConfig())
 	var all []quotaEntry
-	for i := range clientquota.MaxEntities {
+	for i := range access.MaxQuotaEntities {
 		all = append(all, quotasOf(fmt.Sprint("user=", i), produceRate(1)))
 	}
 	h.alterQuotas(all...)
@@ -108,7 +108,7 @@ func TestDescribeQuotasFilters(t *testing.T) {
 	h.alterQuotas(quotasOf("user=a", produceRate(1)), quotasOf("user", produceRate(2)), quotasOf("client-id=a", produceRate(3)),
 		quotasOf("user=a client-id", produceRate(4), consumeRate(40)))
 	type filter = []kmsg.DescribeClientQuotasRequestComponent
-	const user, client, byDefault, byType = clientquota.User, clientquota.ClientID, kmsg.QuotasMatchTypeDefault, kmsg.QuotasMatchTypeAny
+	const user, client, byDefault, byType = access.UserEntity, access.ClientIDEntity, kmsg.QuotasMatchTypeDefault, kmsg.QuotasMatchTypeAny
 	for name, tc := range map[string]struct {
 		filter filter
 		strict bool

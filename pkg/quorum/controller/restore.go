@@ -7,9 +7,8 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 
 	"github.com/highwater-io/highwater/pkg/ident"
-	"github.com/highwater-io/highwater/pkg/kafka/clientquota"
-	"github.com/highwater-io/highwater/pkg/kafka/restoremark"
-	"github.com/highwater-io/highwater/pkg/kafka/scramcred"
+	"github.com/highwater-io/highwater/pkg/kafka/access"
+	"github.com/highwater-io/highwater/pkg/kafka/marks"
 	"github.com/highwater-io/highwater/pkg/metadata"
 )
 
@@ -31,7 +30,7 @@ const restoreBatchItems = 1000
 
 // CheckRestore returns why an unfinished import cannot begin or continue, or nil.
 func CheckRestore(image *metadata.Image, brokers int) error {
-	if _, started := restoremark.Started(image); !started && image.NumTopics() > 0 {
+	if _, started := marks.RestoreStarted(image); !started && image.NumTopics() > 0 {
 		return ErrClusterNotEmpty
 	}
 	active := 0
@@ -48,7 +47,7 @@ func CheckRestore(image *metadata.Image, brokers int) error {
 
 // importing is false without a source, so that a cluster whose import was abandoned can create topics.
 func (c *Controller) importing() bool {
-	return c.cfg.RestoreBrokers > 0 && restoremark.AwaitsImport(c.appended.image, true)
+	return c.cfg.RestoreBrokers > 0 && marks.AwaitsImport(c.appended.image, true)
 }
 
 // refuseDuringRestore uses a code that clients retry, and that does not make them search for another controller.
@@ -56,7 +55,7 @@ func refuseDuringRestore(subject string) *refusal {
 	return refuse(kerr.LeaderNotAvailable, subject+" is being restored from a backup; retry when the restore has finished.")
 }
 
-// Restore decides the next batch of the import of a backup. The caller repeats it until restoremark.Imported reports that it
+// Restore decides the next batch of the import of a backup. The caller repeats it until marks.Imported reports that it
 // is done. Each batch records the progress, so any later controller can continue with the same backup.
 func (c *Controller) Restore(now ident.Instant, backup *Backup) (Decision, error) {
 	if !c.active || c.cfg.RestoreBrokers < 1 {
@@ -64,7 +63,7 @@ func (c *Controller) Restore(now ident.Instant, backup *Backup) (Decision, error
 	}
 	c.enter(now)
 	defer c.plan()
-	progress, started := restoremark.Started(c.appended.image)
+	progress, started := marks.RestoreStarted(c.appended.image)
 	if started && (progress.Done || progress.Source != backup.source) {
 		return Decision{}, ErrRestoreOutdated
 	}
@@ -93,7 +92,7 @@ func (c *Controller) Restore(now ident.Instant, backup *Backup) (Decision, error
 
 // restoreItems fills a batch. It splits only a topic that needs more than a batch of its own, because clients that see a part of
 // the partitions map keys to the wrong ones.
-func (t *tx) restoreItems(backup *Backup, p restoremark.Progress) restoremark.Progress {
+func (t *tx) restoreItems(backup *Backup, p marks.RestoreProgress) marks.RestoreProgress {
 	for end := min(len(backup.items), p.Items+restoreBatchItems); p.Items < end && len(t.records) < restoreBatchItems; p.Items++ {
 		before := *t
 		next := backup.items[p.Items](t, p.Partitions)
@@ -117,10 +116,10 @@ func (t *tx) admitRestore() error {
 	switch limit := t.c.cfg.MaxACLBytes; {
 	case limit > 0 && aclBytes(after) > max(limit, aclBytes(before)):
 		return fmt.Errorf("ACLs would take %d bytes, above the limit of %d; raise the nodes' memory limit", aclBytes(after), limit)
-	case after.NumScramCredentials() > max(scramcred.MaxCredentials, before.NumScramCredentials()):
-		return fmt.Errorf("there would be more than %d SCRAM credentials", scramcred.MaxCredentials)
-	case after.NumQuotaEntities() > max(clientquota.MaxEntities, before.NumQuotaEntities()):
-		return fmt.Errorf("there would be more than %d entities with quotas", clientquota.MaxEntities)
+	case after.NumScramCredentials() > max(access.MaxCredentials, before.NumScramCredentials()):
+		return fmt.Errorf("there would be more than %d SCRAM credentials", access.MaxCredentials)
+	case after.NumQuotaEntities() > max(access.MaxQuotaEntities, before.NumQuotaEntities()):
+		return fmt.Errorf("there would be more than %d entities with quotas", access.MaxQuotaEntities)
 	}
 	return nil
 }
@@ -133,12 +132,12 @@ func (c *Controller) unmark() []Decision {
 	}
 	c.nextUnmark = ident.Never
 	t, image := c.begin(), c.appended.image
-	for id := range restoremark.Marked(image) {
+	for id := range marks.RestoreMarked(image) {
 		if topic, exists := image.TopicByID(id); t.room() && (!exists || isRestored(image, topic)) {
 			if exists && c.cfg.WallMillis != nil { // The topic's data starts to age again.
-				t.add(restoremark.PausesOf(image, topic.Name, c.cfg.WallMillis()).Records(id)...)
+				t.add(marks.PausesOf(image, topic.Name, c.cfg.WallMillis()).Records(id)...)
 			}
-			t.add(restoremark.Removal(id))
+			t.add(marks.RestoreRemoval(id))
 		} else {
 			c.nextUnmark = c.now.Add(c.cfg.MaxIdleInterval)
 		}
@@ -162,6 +161,6 @@ func isRestored(image *metadata.Image, topic *metadata.Topic) bool {
 			return false
 		}
 	}
-	mark, _ := restoremark.Of(image, topic.Name)
+	mark, _ := marks.RestoreOf(image, topic.Name)
 	return topic.NumPartitions() >= int(mark.Partitions)
 }

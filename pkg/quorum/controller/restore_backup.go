@@ -11,14 +11,11 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/highwater-io/highwater/pkg/ident"
-	"github.com/highwater-io/highwater/pkg/kafka/acl"
+	"github.com/highwater-io/highwater/pkg/kafka/access"
 	"github.com/highwater-io/highwater/pkg/kafka/brokerconfig"
-	"github.com/highwater-io/highwater/pkg/kafka/clientquota"
 	"github.com/highwater-io/highwater/pkg/kafka/coordinatortopic"
+	"github.com/highwater-io/highwater/pkg/kafka/marks"
 	"github.com/highwater-io/highwater/pkg/kafka/mirrorlink"
-	"github.com/highwater-io/highwater/pkg/kafka/producerid"
-	"github.com/highwater-io/highwater/pkg/kafka/restoremark"
-	"github.com/highwater-io/highwater/pkg/kafka/scramcred"
 	"github.com/highwater-io/highwater/pkg/kafka/tenantlimit"
 	"github.com/highwater-io/highwater/pkg/kafka/topicname"
 	"github.com/highwater-io/highwater/pkg/metadata"
@@ -27,8 +24,8 @@ import (
 
 // A Backup is the validated metadata of another cluster, ready for Restore. It is immutable.
 type Backup struct {
-	source restoremark.Source
-	// items are in the order of the import. restoremark.Progress counts them, so an entry that is dropped keeps its place, and
+	source marks.RestoreSource
+	// items are in the order of the import. marks.RestoreProgress counts them, so an entry that is dropped keeps its place, and
 	// the order must be the same in every release.
 	items []restoreItem
 	// hostRanges is set if the source enforced ACLs for CIDR ranges.
@@ -45,10 +42,10 @@ type restoreItem func(t *tx, from int32) (next int32)
 // have. It fails if dropping an entry would lose a topic or widen access.
 func NewBackup(image *metadata.Image, clusterID string, atMs int64) (*Backup, error) {
 	offset, _ := image.Position()
-	b := &Backup{source: restoremark.Source{ClusterID: clusterID, AtMs: atMs, Offset: offset}}
+	b := &Backup{source: marks.RestoreSource{ClusterID: clusterID, AtMs: atMs, Offset: offset}}
 	// The source may have allocated its first ids after the upload.
-	nextID := max(image.NextProducerID(), producerid.First(clusterID))
-	if nextID > math.MaxInt64-2*restoreIDRanges*producerid.Span {
+	nextID := max(image.NextProducerID(), ident.FirstProducerID(clusterID))
+	if nextID > math.MaxInt64-2*restoreIDRanges*ident.ProducerIDSpan {
 		return nil, errors.New("the source's producer ids are exhausted")
 	}
 	b.add(true, func(t *tx) { t.skipProducerIDs(nextID) })
@@ -67,10 +64,10 @@ func NewBackup(image *metadata.Image, clusterID string, atMs int64) (*Backup, er
 }
 
 // Source identifies the backup.
-func (b *Backup) Source() restoremark.Source { return b.source }
+func (b *Backup) Source() marks.RestoreSource { return b.source }
 
 // WithSource returns the same backup with a fuller description, which the import records.
-func (b *Backup) WithSource(source restoremark.Source) *Backup {
+func (b *Backup) WithSource(source marks.RestoreSource) *Backup {
 	described := *b
 	described.source = source
 	return &described
@@ -87,9 +84,9 @@ func (b *Backup) add(valid bool, restore func(t *tx)) {
 
 func (b *Backup) addACLs(image *metadata.Image) error {
 	b.hostRanges = image.ACLHostRanges() && hasRangeACLs(image)
-	denyFirst := func(x, y *acl.Entry) int { return cmp.Compare(x.PermissionType, y.PermissionType) }
+	denyFirst := func(x, y *access.ACLEntry) int { return cmp.Compare(x.PermissionType, y.PermissionType) }
 	for _, e := range slices.SortedStableFunc(image.ACLs(), denyFirst) {
-		err := acl.Validate(e)
+		err := access.ValidateACL(e)
 		if err != nil && e.PermissionType != int8(kmsg.ACLPermissionTypeAllow) {
 			return fmt.Errorf("ACL %s: %w", e.ID, err)
 		}
@@ -100,10 +97,10 @@ func (b *Backup) addACLs(image *metadata.Image) error {
 
 func (b *Backup) addUsers(image *metadata.Image) {
 	for credential := range image.ScramCredentials() {
-		b.add(scramcred.Acceptable(credential), func(t *tx) { t.restoreCredential(*credential) })
+		b.add(access.AcceptableCredential(credential), func(t *tx) { t.restoreCredential(*credential) })
 	}
 	for entity, quota := range image.Quotas() {
-		valid := clientquota.CheckEntity(entity) == nil && clientquota.CheckQuota(entity, quota.Key, quota.Value) == nil
+		valid := access.CheckQuotaEntity(entity) == nil && access.CheckQuota(entity, quota.Key, quota.Value) == nil
 		b.add(valid, func(t *tx) { t.restoreQuota(entity, quota) })
 	}
 }
@@ -149,7 +146,7 @@ func (b *Backup) addTopic(image *metadata.Image, topic *metadata.Topic) error {
 		}
 		return name == mirrorlink.ConfigName || topicconfig.Validate(name, value) == nil
 	})}
-	restored.pauses = restoremark.PausesOf(image, topic.Name, b.source.AtMs)
+	restored.pauses = marks.PausesOf(image, topic.Name, b.source.AtMs)
 	restored.quota = tenantlimit.CopyMark(image, topic.ID)
 	var err error
 	if restored.mark, err = markFor(topic); err != nil {
@@ -163,7 +160,7 @@ func (b *Backup) addTopic(image *metadata.Image, topic *metadata.Topic) error {
 }
 
 // markFor returns the mark with which a topic of a backup is restored.
-func markFor(topic *metadata.Topic) (mark restoremark.Mark, err error) {
+func markFor(topic *metadata.Topic) (mark marks.Restore, err error) {
 	for index, p := range topic.Partitions() {
 		if index != mark.Partitions {
 			return mark, fmt.Errorf("partition %d is missing", mark.Partitions)
@@ -171,10 +168,10 @@ func markFor(topic *metadata.Topic) (mark restoremark.Mark, err error) {
 		mark.Epoch = max(mark.Epoch, p.LeaderEpoch)
 		mark.Partitions++
 	}
-	if mark.Epoch > math.MaxInt32-2*restoremark.EpochGap {
+	if mark.Epoch > math.MaxInt32-2*marks.EpochGap {
 		return mark, errors.New("its leader epochs are exhausted")
 	}
-	mark.Epoch += restoremark.EpochGap
+	mark.Epoch += marks.EpochGap
 	return mark, nil
 }
 

@@ -4,12 +4,11 @@ import (
 	"slices"
 
 	"github.com/highwater-io/highwater/pkg/ident"
-	"github.com/highwater-io/highwater/pkg/kafka/acl"
+	"github.com/highwater-io/highwater/pkg/kafka/access"
 	"github.com/highwater-io/highwater/pkg/kafka/brokerconfig"
-	"github.com/highwater-io/highwater/pkg/kafka/producerid"
-	"github.com/highwater-io/highwater/pkg/kafka/restoremark"
+	"github.com/highwater-io/highwater/pkg/kafka/marks"
 	"github.com/highwater-io/highwater/pkg/metadata"
-	"github.com/highwater-io/highwater/pkg/placement/placer"
+	"github.com/highwater-io/highwater/pkg/placement"
 )
 
 // restoreIDRanges is among how many ranges of producer ids a restored cluster chooses by its id, so that 2 restores of one
@@ -18,15 +17,15 @@ const restoreIDRanges = 1024
 
 // skipProducerIDs moves to a range above the source's, from which a live source continues to allocate.
 func (t *tx) skipProducerIDs(sourceNext int64) {
-	own := producerid.First(t.c.cfg.ClusterID)
+	own := ident.FirstProducerID(t.c.cfg.ClusterID)
 	next := max(t.state().image.NextProducerID(), own)
-	if above := sourceNext/producerid.Span + 2; next/producerid.Span < above {
-		next = (above + own/producerid.Span%restoreIDRanges) * producerid.Span
+	if above := sourceNext/ident.ProducerIDSpan + 2; next/ident.ProducerIDSpan < above {
+		next = (above + own/ident.ProducerIDSpan%restoreIDRanges) * ident.ProducerIDSpan
 	}
 	t.add(&metadata.ProducerIDsRecord{BrokerID: ident.NoNode, BrokerEpoch: -1, NextProducerID: next})
 }
 
-func (t *tx) restoreACL(e acl.Entry) {
+func (t *tx) restoreACL(e access.ACLEntry) {
 	if !t.state().image.HasACL(e) {
 		e.ID, e.UnknownTags = t.c.newACLID(), nil
 		t.add(&e)
@@ -75,20 +74,20 @@ type restoredTopic struct {
 	name    string
 	id      ident.UUID
 	configs []configValue
-	mark    restoremark.Mark
-	pauses  restoremark.Pauses
+	mark    marks.Restore
+	pauses  marks.Pauses
 	quota   []metadata.Record
 	factors []int // the replication factor of each partition
 }
 
 // awaitRestore leaves only the leader of a new partition in sync. It is Recovering until it has the records in the bucket.
-func awaitRestore(p *metadata.PartitionRecord, mark restoremark.Mark) {
+func awaitRestore(p *metadata.PartitionRecord, mark marks.Restore) {
 	p.ISR, p.LeaderEpoch, p.LeaderRecoveryState = []ident.NodeID{p.Leader}, mark.FirstEpoch(), metadata.Recovering
 }
 
 // restore is a restoreItem.
 func (r *restoredTopic) restore(t *tx, from int32) (next int32) {
-	s, existing := *t.state(), placer.Load{}
+	s, existing := *t.state(), placement.Load{}
 	_, nameTaken := s.image.Topic(r.name)
 	topic, idTaken := s.image.TopicByID(r.id)
 	switch {
@@ -102,8 +101,8 @@ func (r *restoredTopic) restore(t *tx, from int32) (next int32) {
 		t.add(r.quota...)
 		t.restoreConfigs(metadata.ConfigResource{Type: metadata.ResourceTopic, Name: r.name}, r.configs)
 	}
-	brokers := placer.Brokers(s.image)
-	place := placer.New(brokers, existing, s.footprint.load, t.c.cfg.Random.Uint64())
+	brokers := placement.Brokers(s.image)
+	place := placement.NewPlacer(brokers, existing, s.footprint.load, t.c.cfg.Random.Uint64())
 	for index := from; index < r.mark.Partitions; index++ {
 		if index > from && !t.room() {
 			return index

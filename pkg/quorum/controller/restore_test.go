@@ -14,9 +14,8 @@ import (
 
 	"github.com/highwater-io/highwater/pkg/ident"
 	"github.com/highwater-io/highwater/pkg/kafka/coordinatortopic"
+	"github.com/highwater-io/highwater/pkg/kafka/marks"
 	"github.com/highwater-io/highwater/pkg/kafka/mirrorlink"
-	"github.com/highwater-io/highwater/pkg/kafka/producerid"
-	"github.com/highwater-io/highwater/pkg/kafka/restoremark"
 	"github.com/highwater-io/highwater/pkg/metadata"
 )
 
@@ -86,7 +85,7 @@ func (h *harness) restoreBatch(b *Backup) (done bool) {
 		h.t.Fatalf("restore: %v", err)
 	}
 	h.take(d)
-	_, done = restoremark.Imported(h.committed)
+	_, done = marks.Imported(h.committed)
 	return done
 }
 
@@ -146,8 +145,8 @@ func TestRestoreImportsTopics(t *testing.T) {
 		sourceConfig(metadata.ResourceTopic, "a", "segment.bytes", "many"),
 		sourceConfig(metadata.ResourceTopic, "a", "leader.replication.throttled.replicas", "0:7"),
 		sourceConfig(metadata.ResourceTopic, "a", mirrorlink.ConfigName, mirrorLink(4)),
-		restoremark.Mark{Epoch: 1}.Record(sourceTopicID("a")),
-		restoremark.Progress{Source: restoremark.Source{ClusterID: "older"}, Done: true}.Record(),
+		marks.Restore{Epoch: 1}.Record(sourceTopicID("a")),
+		marks.RestoreProgress{Source: marks.RestoreSource{ClusterID: "older"}, Done: true}.Record(),
 	})...)
 	delta := metadata.NewDelta(h.committed)
 	h.restore(b)
@@ -157,7 +156,7 @@ func TestRestoreImportsTopics(t *testing.T) {
 		}
 	}
 
-	if source, _ := restoremark.Imported(h.committed); source != (restoremark.Source{ClusterID: sourceClusterID, AtMs: 1234, Offset: 500}) {
+	if source, _ := marks.Imported(h.committed); source != (marks.RestoreSource{ClusterID: sourceClusterID, AtMs: 1234, Offset: 500}) {
 		t.Errorf("the source is %+v", source)
 	}
 	if topic, _ := h.committed.Topic("a"); topic.ID != sourceTopicID("a") || topic.NumPartitions() != 4 || h.committed.NumTopics() != 1 {
@@ -166,7 +165,7 @@ func TestRestoreImportsTopics(t *testing.T) {
 	if got, want := h.configs("a"), mirrorlink.ConfigName+"="+mirrorLink(4)+" retention.ms=5"; got != want {
 		t.Errorf("the configs are %s, want %s", got, want)
 	}
-	if mark, _ := restoremark.Of(h.committed, "a"); mark.FirstEpoch() != 10_003 {
+	if mark, _ := marks.RestoreOf(h.committed, "a"); mark.FirstEpoch() != 10_003 {
 		t.Errorf("the mark is %+v", mark)
 	}
 	led := map[ident.NodeID]int{}
@@ -218,11 +217,11 @@ func TestRestoreKeepsWhatTheClusterHas(t *testing.T) {
 }
 
 func TestRestoreReusesNoProducerID(t *testing.T) {
-	own := producerid.First(testClusterID)
-	for _, sourceNext := range []int64{0, own - 5, own + 5, own + 7*producerid.Span} {
+	own := ident.FirstProducerID(testClusterID)
+	for _, sourceNext := range []int64{0, own - 5, own + 5, own + 7*ident.ProducerIDSpan} {
 		h := newRestoreHarness(t, nil)
 		h.restore(backupOf(t, &metadata.ProducerIDsRecord{NextProducerID: sourceNext}))
-		if next := h.committed.NextProducerID(); next < own || next-producerid.Span <= max(sourceNext, producerid.First(sourceClusterID)) {
+		if next := h.committed.NextProducerID(); next < own || next-ident.ProducerIDSpan <= max(sourceNext, ident.FirstProducerID(sourceClusterID)) {
 			t.Errorf("the next id is %d after the source's %d", next, sourceNext)
 		}
 	}
@@ -253,7 +252,7 @@ func TestRestoreResumesAfterEveryBatch(t *testing.T) {
 		h.wantCreation("LEADER_NOT_AVAILABLE")
 		h.wantRestoreError(other, ErrRestoreOutdated)
 		if large, ok := h.committed.Topic("large"); ok {
-			if _, marked := restoremark.Of(h.committed, "large"); marked != (large.NumPartitions() < 50) {
+			if _, marked := marks.RestoreOf(h.committed, "large"); marked != (large.NumPartitions() < 50) {
 				t.Fatalf("with %d recovered partitions, marked is %t", large.NumPartitions(), marked)
 			}
 		}
@@ -312,8 +311,8 @@ func TestRestoredPartitionIsRecoveringUntilItsLeaderReportsOtherwise(t *testing.
 	leader := h.partition("a", 0).Leader
 	want := func(when string, leader ident.NodeID) {
 		t.Helper()
-		if p := h.partition("a", 0); p.Leader != leader || p.RecoveryState != metadata.Recovering || restoremark.Pending(h.committed) != 1 {
-			t.Fatalf("%s: %s, with %d marks", when, show(p), restoremark.Pending(h.committed))
+		if p := h.partition("a", 0); p.Leader != leader || p.RecoveryState != metadata.Recovering || marks.RestorePending(h.committed) != 1 {
+			t.Fatalf("%s: %s, with %d marks", when, show(p), marks.RestorePending(h.committed))
 		}
 	}
 	h.run(2*balanceDelay, 0, 1)
@@ -334,12 +333,12 @@ func TestRestoredPartitionIsRecoveringUntilItsLeaderReportsOtherwise(t *testing.
 	}
 	h.reportRecovered("a", 0, h.partition("a", 0).Leader)
 	h.run(time.Second, 0, 1)
-	if _, marked := restoremark.Of(h.committed, "a"); !marked {
+	if _, marked := marks.RestoreOf(h.committed, "a"); !marked {
 		t.Error("the mark was removed while only the leader had the records")
 	}
 	h.finishRecovery("a", 0)
 	h.run(time.Second, 0, 1)
-	if _, marked := restoremark.Of(h.committed, "a"); marked {
+	if _, marked := marks.RestoreOf(h.committed, "a"); marked {
 		t.Error("the mark outlived the recovery")
 	}
 }
@@ -351,30 +350,30 @@ func TestMarkStaysUntilAllPartitionsRecoverOrTheTopicIsDeleted(t *testing.T) {
 	h.run(time.Second, 0, 1)
 	grown := h.c.CreatePartitions(h.now, growRequest("a", 3)).Response.(*kmsg.CreatePartitionsResponse).Topics[0]
 	expectResult(t, grown.ErrorCode, grown.ErrorMessage, kerr.LeaderNotAvailable, "being restored")
-	altered := h.alterConfigs(brokerConfigRequest(restoremark.ResourceName, configOp(opDelete, "import")))[0]
+	altered := h.alterConfigs(brokerConfigRequest(marks.RestoreResource, configOp(opDelete, "import")))[0]
 	expectResult(t, altered.ErrorCode, altered.ErrorMessage, kerr.InvalidRequest, "invalid broker resource name")
 
 	h.take(h.c.DeleteTopics(h.now, &kmsg.DeleteTopicsRequest{TopicNames: []string{"a"}}))
 	h.create("a", []int32{0})
-	if _, marked := restoremark.Of(h.committed, "a"); marked || restoremark.Pending(h.committed) != 0 {
+	if _, marked := marks.RestoreOf(h.committed, "a"); marked || marks.RestorePending(h.committed) != 0 {
 		t.Error("a recreated topic inherited the mark")
 	}
 	h.run(time.Second, 0, 1)
-	if ids := slices.Collect(restoremark.Marked(h.committed)); len(ids) > 0 {
+	if ids := slices.Collect(marks.RestoreMarked(h.committed)); len(ids) > 0 {
 		t.Errorf("the marks of %v remain", ids)
 	}
 }
 
 func TestLossesAreRecordedOnceAndUpToTheLimit(t *testing.T) {
 	h := newRestoreHarness(t, nil)
-	for i := range restoremark.MaxLosses + 1 {
-		loss := restoremark.Loss{Kind: restoremark.LostOffsets, Topic: ident.UUID{byte(i)}, Name: "a", From: 1, Below: 3}
+	for i := range marks.MaxLosses + 1 {
+		loss := marks.Loss{Kind: marks.LostOffsets, Topic: ident.UUID{byte(i)}, Name: "a", From: 1, Below: 3}
 		for range 2 {
 			if result := h.alterConfigs(loss.Request())[0]; result.ErrorCode != 0 || !loss.CoveredBy(h.committed) {
 				t.Fatalf("loss %d is not covered: %+v", i, result)
 			}
 		}
-		if got, want := len(restoremark.Losses(h.committed)), min(i+1, restoremark.MaxLosses); got != want {
+		if got, want := len(marks.Losses(h.committed)), min(i+1, marks.MaxLosses); got != want {
 			t.Fatalf("the metadata has %d losses, want %d", got, want)
 		}
 	}

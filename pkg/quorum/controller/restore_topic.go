@@ -8,9 +8,8 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/highwater-io/highwater/pkg/ident"
-	"github.com/highwater-io/highwater/pkg/kafka/backupmark"
 	"github.com/highwater-io/highwater/pkg/kafka/deletedtopic"
-	"github.com/highwater-io/highwater/pkg/kafka/restoremark"
+	"github.com/highwater-io/highwater/pkg/kafka/marks"
 	"github.com/highwater-io/highwater/pkg/kafka/topicname"
 	"github.com/highwater-io/highwater/pkg/metadata"
 	"github.com/highwater-io/highwater/pkg/release"
@@ -22,12 +21,12 @@ var ErrTopicMismatch = errors.New("cannot restore the topic as specified")
 
 // TopicBackup is what a backup has for a request to restore one topic.
 type TopicBackup struct {
-	Request backupmark.TopicRestore
+	Request marks.TopicRestore
 	// Image is the backup's metadata. If it is nil, RestoreTopic only records Request.Problem.
 	Image  *metadata.Image
-	Origin restoremark.Origin
+	Origin marks.Origin
 	// Losses are the holes that the source has from an earlier restore.
-	Losses []restoremark.Loss
+	Losses []marks.Loss
 }
 
 // RestoreTopic creates the topic of a request in one batch, with partitions that wait for their records. It returns
@@ -48,7 +47,7 @@ func (c *Controller) RestoreTopic(now ident.Instant, b TopicBackup) (Decision, e
 		if request.TopicID, err = t.restoreTopic(b); err != nil {
 			return Decision{}, fmt.Errorf("%w: %w", ErrTopicMismatch, err)
 		}
-		request.Problem = backupmark.Problem{}
+		request.Problem = marks.RestoreProblem{}
 		t.add(restoredQuota(c.appended.image, request)...)
 	}
 	t.add(request.Record())
@@ -66,8 +65,8 @@ func (c *Controller) RestoreTopic(now ident.Instant, b TopicBackup) (Decision, e
 }
 
 // awaitsRestore reports whether a request is the stored one, and its topic has yet to be created.
-func (c *Controller) awaitsRestore(request backupmark.TopicRestore) bool {
-	stored, requested := backupmark.TopicRestoreOf(c.appended.image, request.Name)
+func (c *Controller) awaitsRestore(request marks.TopicRestore) bool {
+	stored, requested := marks.TopicRestoreOf(c.appended.image, request.Name)
 	_, exists := c.appended.image.Topic(request.Name)
 	return requested && stored.SameRequest(request) && !stored.Begun() && !exists && !c.importing()
 }
@@ -102,7 +101,7 @@ func (t *tx) restoreTopic(b TopicBackup) (id ident.UUID, err error) {
 	if changes := changesThatLoseRecords(had, gets); len(changes) > 0 {
 		return id, lossyConfigs(changes)
 	}
-	pauses := restoremark.PausesOf(b.Image, source.Name, b.Origin.Source.AtMs)
+	pauses := marks.PausesOf(b.Image, source.Name, b.Origin.Source.AtMs)
 	extended := gets.Delete && pauses.Extend(gets.RetentionMs, b.Origin.Source.AtMs) > gets.RetentionMs
 	if extended && !release.InheritedPauses.Enabled(image) {
 		return id, fmt.Errorf("it was itself restored, and a rollback would expire its records; "+
@@ -162,21 +161,21 @@ func (t *tx) forgetDeletedOrigins() {
 		_, exists := image.TopicByID(id)
 		return !exists && !deletedtopic.Has(image, id)
 	}
-	for id := range restoremark.WithPauses(image) {
+	for id := range marks.WithPauses(image) {
 		if isGone(id) && t.room() {
-			t.add(restoremark.PausesRemoval(id))
+			t.add(marks.PausesRemoval(id))
 		}
 	}
-	for id := range restoremark.WithOrigin(image) {
+	for id := range marks.WithOrigin(image) {
 		if isGone(id) {
-			for _, r := range restoremark.OriginRemoval(image, id) {
+			for _, r := range marks.OriginRemoval(image, id) {
 				if t.room() {
 					t.add(r)
 				}
 			}
 		}
 	}
-	for _, request := range backupmark.TopicRestores(image) {
+	for _, request := range marks.TopicRestores(image) {
 		if _, exists := image.TopicByID(request.TopicID); request.Begun() && !exists && t.room() {
 			t.add(request.Removal())
 		}

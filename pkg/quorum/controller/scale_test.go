@@ -3,23 +3,23 @@ package controller
 import (
 	"testing"
 
-	"github.com/highwater-io/highwater/internal/testkit/bigcluster"
+	"github.com/highwater-io/highwater/internal/testkit/imagetest"
 	"github.com/highwater-io/highwater/pkg/ident"
 )
 
 // A decision about one partition must cost what a change costs, not what the cluster holds: image, index and answer.
 func TestAllocationsOfAnAlterPartitionGrowWithTheLogarithm(t *testing.T) {
-	decide := func(s bigcluster.Shape) (allocs, bytes float64) {
+	decide := func(s imagetest.Shape) (allocs, bytes float64) {
 		image, err := s.Image()
 		if err != nil {
 			t.Fatal(err)
 		}
 		h := newHarness(t, testConfig())
-		h.committed, h.next = image, bigcluster.Offset+1
+		h.committed, h.next = image, imagetest.Offset+1
 		h.lead(2)
 		topic := 0
-		return bigcluster.Spent(500, func() {
-			id := bigcluster.TopicID(topic % s.Topics)
+		return imagetest.Spent(500, func() {
+			id := imagetest.TopicID(topic % s.Topics)
 			p, _ := h.committed.Partition(ident.TopicPartition{Topic: id, Index: 7})
 			isr := p.Replicas[:2] // once without the last member, once with it
 			if len(p.ISR) == 2 {
@@ -33,7 +33,7 @@ func TestAllocationsOfAnAlterPartitionGrowWithTheLogarithm(t *testing.T) {
 			topic += 7
 		})
 	}
-	large := bigcluster.Shapes[1]
+	large := imagetest.Shapes[1]
 	small := large
 	small.Topics /= 100
 	a1, b1 := decide(small)

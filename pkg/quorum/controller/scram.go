@@ -9,7 +9,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/highwater-io/highwater/pkg/ident"
-	"github.com/highwater-io/highwater/pkg/kafka/scramcred"
+	"github.com/highwater-io/highwater/pkg/kafka/access"
 	"github.com/highwater-io/highwater/pkg/metadata"
 )
 
@@ -31,14 +31,14 @@ func (c *Controller) alterScram(now ident.Instant, request *kmsg.AlterUserSCRAMC
 	defer c.plan()
 	image := c.appended.image
 	for _, d := range request.Deletions {
-		why := unacceptable(scramcred.CheckKey(d.Name, d.Mechanism))
+		why := unacceptable(access.CheckCredentialKey(d.Name, d.Mechanism))
 		if _, exists := image.ScramCredential(d.Mechanism, d.Name); why == nil && !exists {
 			why = refuse(kerr.ResourceNotFound, "the user has no credential for this mechanism")
 		}
 		changes.add(d.Name, &metadata.RemoveUserScramCredentialRecord{Name: d.Name, Mechanism: d.Mechanism}, why)
 	}
 	for i := range request.Upsertions {
-		record, err := scramcred.Derive(&request.Upsertions[i])
+		record, err := access.DeriveCredential(&request.Upsertions[i])
 		changes.add(request.Upsertions[i].Name, record, unacceptable(err))
 	}
 
@@ -50,8 +50,8 @@ func (c *Controller) alterScram(now ident.Instant, request *kmsg.AlterUserSCRAMC
 		if upsert, ok := change.record.(*metadata.UserScramCredentialRecord); !ok {
 			count--
 		} else if _, replaces := image.ScramCredential(upsert.Mechanism, upsert.Name); !replaces {
-			if count >= scramcred.MaxCredentials {
-				change.why = refuse(kerr.PolicyViolation, fmt.Sprintf("the cluster has reached its limit of %d SCRAM credentials; delete unused ones", scramcred.MaxCredentials))
+			if count >= access.MaxCredentials {
+				change.why = refuse(kerr.PolicyViolation, fmt.Sprintf("the cluster has reached its limit of %d SCRAM credentials; delete unused ones", access.MaxCredentials))
 				continue
 			}
 			count++
@@ -68,7 +68,7 @@ func unacceptable(err error) *refusal {
 	switch {
 	case err == nil:
 		return nil
-	case errors.Is(err, scramcred.ErrUnknownMechanism):
+	case errors.Is(err, access.ErrUnknownMechanism):
 		return refuse(kerr.UnsupportedSaslMechanism, err.Error())
 	}
 	return refuse(kerr.UnacceptableCredential, err.Error())
@@ -117,5 +117,5 @@ func (c *Controller) describeScram(request *kmsg.DescribeUserSCRAMCredentialsReq
 	if !c.active {
 		return notController(&kmsg.DescribeUserSCRAMCredentialsResponse{Version: request.Version, ErrorCode: kerr.NotController.Code})
 	}
-	return c.answer(scramcred.Describe(c.appended.image, request))
+	return c.answer(access.DescribeCredentials(c.appended.image, request))
 }

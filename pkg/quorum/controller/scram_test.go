@@ -13,7 +13,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"github.com/highwater-io/highwater/pkg/kafka/scramcred"
+	"github.com/highwater-io/highwater/pkg/kafka/access"
 )
 
 type (
@@ -22,7 +22,7 @@ type (
 )
 
 func credential(user string) upsertion {
-	return upsertion{Name: user, Mechanism: scramcred.SHA256, Iterations: 4096, Salt: []byte("salt"), SaltedPassword: bytes.Repeat([]byte("s"), 32)}
+	return upsertion{Name: user, Mechanism: access.SHA256, Iterations: 4096, Salt: []byte("salt"), SaltedPassword: bytes.Repeat([]byte("s"), 32)}
 }
 
 // decide appends the decision on a request and returns its response.
@@ -51,7 +51,7 @@ func TestScramCredentialStoresOnlyTheServersKeys(t *testing.T) {
 	h.alterScram(nil, u)
 	clear(u.Salt) // the connection reuses the request's buffer
 
-	stored, _ := h.c.appended.image.ScramCredential(scramcred.SHA256, "user")
+	stored, _ := h.c.appended.image.ScramCredential(access.SHA256, "user")
 	encode := base64.StdEncoding.EncodeToString
 	got := []string{encode(stored.Salt), encode(stored.StoredKey), encode(stored.ServerKey)}
 	want := []string{"W22ZaJ0SNY7soEsUEjb6gQ==", "WG5d8oPm3OtcPnkdi4Uo7BkeZkBFzpcXkuLmtbsT4qY=", "wfPLwcE6nTWhTAmQ7tl2KeoiWGPlZqQxSrmfPwDl2dU="}
@@ -79,10 +79,10 @@ func TestInvalidScramChangeAffectsOnlyItsUser(t *testing.T) {
 		"too many iterations":   {nil, edited(func(u *upsertion) { u.Iterations = 16385 }), kerr.UnacceptableCredential},
 		"no salt":               {nil, edited(func(u *upsertion) { u.Salt = nil }), kerr.UnacceptableCredential},
 		"long salt":             {nil, edited(func(u *upsertion) { u.Salt = make([]byte, 129) }), kerr.UnacceptableCredential},
-		"hash of another size":  {nil, edited(func(u *upsertion) { u.Mechanism = scramcred.SHA512 }), kerr.UnacceptableCredential},
+		"hash of another size":  {nil, edited(func(u *upsertion) { u.Mechanism = access.SHA512 }), kerr.UnacceptableCredential},
 		"2 upsertions":          {nil, []upsertion{credential("alice"), credential("alice")}, kerr.DuplicateResource},
-		"deletion and upsert":   {[]deletion{{Name: "alice", Mechanism: scramcred.SHA256}}, []upsertion{credential("alice")}, kerr.DuplicateResource},
-		"missing credential":    {[]deletion{{Name: "alice", Mechanism: scramcred.SHA512}}, nil, kerr.ResourceNotFound},
+		"deletion and upsert":   {[]deletion{{Name: "alice", Mechanism: access.SHA256}}, []upsertion{credential("alice")}, kerr.DuplicateResource},
+		"missing credential":    {[]deletion{{Name: "alice", Mechanism: access.SHA512}}, nil, kerr.ResourceNotFound},
 		"deletion, mechanism 0": {[]deletion{{Name: "alice"}}, nil, kerr.UnsupportedSaslMechanism},
 	} {
 		h := newHarness(t, testConfig())
@@ -97,7 +97,7 @@ func TestInvalidScramChangeAffectsOnlyItsUser(t *testing.T) {
 func TestScramCredentialsAreLimited(t *testing.T) {
 	h := newHarness(t, testConfig())
 	var all []upsertion
-	for i := range scramcred.MaxCredentials {
+	for i := range access.MaxCredentials {
 		all = append(all, credential(fmt.Sprint(i)))
 	}
 	if codes := h.alterScram(nil, all...); codes[0] != kerr.PolicyViolation.Code || len(h.log) > 0 {
@@ -106,7 +106,7 @@ func TestScramCredentialsAreLimited(t *testing.T) {
 	for chunk := range slices.Chunk(all, h.c.cfg.MaxRecords) {
 		h.alterScram(nil, chunk...)
 	}
-	codes := h.alterScram([]deletion{{Name: "0", Mechanism: scramcred.SHA256}}, credential("new"), credential("one more"), credential("1"))
+	codes := h.alterScram([]deletion{{Name: "0", Mechanism: access.SHA256}}, credential("new"), credential("one more"), credential("1"))
 	if want := []int16{0, 0, kerr.PolicyViolation.Code, 0}; !slices.Equal(codes, want) {
 		t.Errorf("delete, add, add and replace at the limit got %v, want %v", codes, want)
 	}
@@ -115,7 +115,7 @@ func TestScramCredentialsAreLimited(t *testing.T) {
 func TestDescribeScramCredentials(t *testing.T) {
 	h := newHarness(t, testConfig())
 	h.alterScram(nil, credential("bob"), credential("alice"))
-	h.alterScram(nil, upsertion{Name: "alice", Mechanism: scramcred.SHA512, Iterations: 8192, Salt: []byte{1}, SaltedPassword: make([]byte, 64)})
+	h.alterScram(nil, upsertion{Name: "alice", Mechanism: access.SHA512, Iterations: 8192, Salt: []byte{1}, SaltedPassword: make([]byte, 64)})
 	for users, want := range map[string]string{
 		"":                "alice 1:4096 2:8192; bob 1:4096; ",
 		"bob carol":       "bob 1:4096; carol RESOURCE_NOT_FOUND; ",

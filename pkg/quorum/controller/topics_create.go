@@ -10,7 +10,7 @@ import (
 
 	"github.com/highwater-io/highwater/pkg/ident"
 	"github.com/highwater-io/highwater/pkg/kafka/coordinatortopic"
-	"github.com/highwater-io/highwater/pkg/kafka/restoremark"
+	"github.com/highwater-io/highwater/pkg/kafka/marks"
 	"github.com/highwater-io/highwater/pkg/metadata"
 	"github.com/highwater-io/highwater/pkg/topicconfig"
 )
@@ -130,7 +130,7 @@ func (c *Controller) checkNewTopic(name string, names collisions) *refusal {
 }
 
 // createTopic adds the records of one topic, or returns why it cannot. restored is nil for a topic that starts empty.
-func (t *tx) createTopic(topic *kmsg.CreateTopicsRequestTopic, restored *restoremark.Mark) (kmsg.CreateTopicsResponseTopic, *refusal) {
+func (t *tx) createTopic(topic *kmsg.CreateTopicsRequestTopic, restored *marks.Restore) (kmsg.CreateTopicsResponseTopic, *refusal) {
 	answer := kmsg.NewCreateTopicsResponseTopic()
 	configs, set, why := t.newTopicConfigs(topic)
 	if why != nil {

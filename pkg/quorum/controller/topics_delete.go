@@ -7,7 +7,7 @@ import (
 	"github.com/highwater-io/highwater/pkg/ident"
 	"github.com/highwater-io/highwater/pkg/kafka/coordinatortopic"
 	"github.com/highwater-io/highwater/pkg/kafka/deletedtopic"
-	"github.com/highwater-io/highwater/pkg/kafka/retainmark"
+	"github.com/highwater-io/highwater/pkg/kafka/marks"
 	"github.com/highwater-io/highwater/pkg/kafka/tenantlimit"
 	"github.com/highwater-io/highwater/pkg/metadata"
 )
@@ -72,8 +72,8 @@ func (c *Controller) DeleteTopics(now ident.Instant, request *kmsg.DeleteTopicsR
 		if deletions++; deletions <= deletedtopic.MaxTopics { // More would only displace these.
 			t.keepDeleted(topic)
 		}
-		if _, retained := retainmark.Of(c.appended.image, topic.ID); retained {
-			t.add(retainmark.Removal(topic.ID))
+		if _, retained := marks.Retained(c.appended.image, topic.ID); retained {
+			t.add(marks.RetainRemoval(topic.ID))
 		}
 		t.add(tenantlimit.Unmark(c.appended.image, topic.ID)...)
 		t.add(&metadata.RemoveTopicRecord{TopicID: topic.ID})

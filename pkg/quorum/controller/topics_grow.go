@@ -5,11 +5,11 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/highwater-io/highwater/pkg/ident"
-	"github.com/highwater-io/highwater/pkg/kafka/restoremark"
+	"github.com/highwater-io/highwater/pkg/kafka/marks"
 	"github.com/highwater-io/highwater/pkg/kafka/tenantlimit"
 	"github.com/highwater-io/highwater/pkg/kafka/topicname"
 	"github.com/highwater-io/highwater/pkg/metadata"
-	"github.com/highwater-io/highwater/pkg/placement/placer"
+	"github.com/highwater-io/highwater/pkg/placement"
 )
 
 // CreatePartitions (37) gives topics more partitions, with as many replicas as partition 0 has. Per topic:
@@ -71,7 +71,7 @@ func (t *tx) growTopic(request *kmsg.CreatePartitionsRequestTopic) *refusal {
 	if !ok {
 		return refuse(kerr.UnknownTopicOrPartition, "")
 	}
-	if _, marked := restoremark.Of(s.image, topic.Name); marked { // The mark would apply to partitions that the source lacks.
+	if _, marked := marks.RestoreOf(s.image, topic.Name); marked { // The mark would apply to partitions that the source lacks.
 		return refuseDuringRestore("The topic")
 	}
 	if topicname.IsInternal(topic.Name) {
@@ -110,7 +110,7 @@ func (t *tx) growTopic(request *kmsg.CreatePartitionsRequestTopic) *refusal {
 	case more > t.c.cfg.MaxRecords:
 		return refuse(kerr.PolicyViolation, *text("Excessively large number of partitions per request: %d, the limit is %d.", more, t.c.cfg.MaxRecords))
 	default:
-		existing := placer.Load{}
+		existing := placement.Load{}
 		existing.AddTopic(topic, 1)
 		if assignments, why = t.c.place(s, existing, more, factor); why != nil {
 			return why

@@ -4,7 +4,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"github.com/highwater-io/highwater/pkg/kafka/backupmark"
+	"github.com/highwater-io/highwater/pkg/kafka/marks"
 	"github.com/highwater-io/highwater/pkg/kafka/tenantlimit"
 	"github.com/highwater-io/highwater/pkg/metadata"
 )
@@ -22,7 +22,7 @@ func allConfigs(string) bool { return true }
 
 // restoredQuota returns the records that limit the size of a topic that is restored under a tenant's prefix, whichever
 // namespace has requested that. The topic may lack retention.bytes.
-func restoredQuota(image *metadata.Image, request backupmark.TopicRestore) []metadata.Record {
+func restoredQuota(image *metadata.Image, request marks.TopicRestore) []metadata.Record {
 	return tenantlimit.NewChecker(image).Mark(request.Name, request.TopicID, allConfigs)
 }
 

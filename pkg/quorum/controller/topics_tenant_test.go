@@ -6,9 +6,8 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"github.com/highwater-io/highwater/pkg/kafka/backupmark"
 	"github.com/highwater-io/highwater/pkg/kafka/deletedtopic"
-	"github.com/highwater-io/highwater/pkg/kafka/restoremark"
+	"github.com/highwater-io/highwater/pkg/kafka/marks"
 	"github.com/highwater-io/highwater/pkg/kafka/tenantlimit"
 	"github.com/highwater-io/highwater/pkg/metadata"
 	"github.com/highwater-io/highwater/pkg/topicconfig"
@@ -153,9 +152,9 @@ func TestOnlyATableOrAClientsChangeGivesAnExistingTopicAQuota(t *testing.T) {
 func TestATenantsRestoredTopicGetsAQuota(t *testing.T) {
 	h := newRestoreHarness(t, func(cfg *Config) { cfg.RestoreBrokers, cfg.WallMillis = 0, func() int64 { return 1 } })
 	h.limitShop(tenantBytes)
-	h.alterConfigs(backupmark.State{Tenants: map[string]string{"shop": "shop."}}.ChangesFrom(backupmark.State{}).Request())
-	request := func(name, tenant string) backupmark.TopicRestore {
-		r := backupmark.TopicRestore{Name: name, MaxPartitions: 1, ReplicationFactor: 1}
+	h.alterConfigs(marks.Backup{Tenants: map[string]string{"shop": "shop."}}.ChangesFrom(marks.Backup{}).Request())
+	request := func(name, tenant string) marks.TopicRestore {
+		r := marks.TopicRestore{Name: name, MaxPartitions: 1, ReplicationFactor: 1}
 		r.Topic, r.Tenant = "shop.a", tenant
 		h.alterConfigs(r.Set().Request())
 		return r
@@ -170,8 +169,8 @@ func TestATenantsRestoredTopicGetsAQuota(t *testing.T) {
 		t.Fatal(err)
 	}
 	h.take(d)
-	for _, r := range []backupmark.TopicRestore{request("shop.copy", "shop"), request("shop.of-the-administrator", "")} {
-		if err := h.restoreTopic(r, backup, restoremark.Source{}); err != nil {
+	for _, r := range []marks.TopicRestore{request("shop.copy", "shop"), request("shop.of-the-administrator", "")} {
+		if err := h.restoreTopic(r, backup, marks.RestoreSource{}); err != nil {
 			t.Fatal(err)
 		}
 	}

@@ -10,7 +10,6 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/highwater-io/highwater/pkg/ident"
-	"github.com/highwater-io/highwater/pkg/kafka/producerid"
 	"github.com/highwater-io/highwater/pkg/metadata"
 )
 
@@ -370,7 +369,7 @@ func TestProducerIDBlocksNeverOverlap(t *testing.T) {
 	for i := range int64(3) {
 		for j, id := range []ident.NodeID{1, 2} {
 			got := ask(id, h.broker(id).Epoch)
-			if want := producerid.First(testClusterID) + (2*i+int64(j))*1000; got.ErrorCode != 0 || got.ProducerIDStart != want || got.ProducerIDLen != 1000 {
+			if want := ident.FirstProducerID(testClusterID) + (2*i+int64(j))*1000; got.ErrorCode != 0 || got.ProducerIDStart != want || got.ProducerIDLen != 1000 {
 				t.Errorf("got %+v, want a block from %d", got, want)
 			}
 		}

@@ -11,10 +11,9 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/highwater-io/highwater/pkg/ident"
-	"github.com/highwater-io/highwater/pkg/kafka/backupmark"
 	"github.com/highwater-io/highwater/pkg/kafka/brokerconfig"
 	"github.com/highwater-io/highwater/pkg/kafka/deletedtopic"
-	"github.com/highwater-io/highwater/pkg/kafka/restoremark"
+	"github.com/highwater-io/highwater/pkg/kafka/marks"
 	"github.com/highwater-io/highwater/pkg/kafka/topicname"
 	"github.com/highwater-io/highwater/pkg/metadata"
 	"github.com/highwater-io/highwater/pkg/release"
@@ -28,7 +27,7 @@ const forgetInterval = time.Second
 // kept, because its backup has more. Neither is one that no single batch could recreate.
 func (t *tx) keepDeleted(topic *metadata.Topic) {
 	cfg, image := &t.c.cfg, t.c.appended.image
-	_, restoring := restoremark.Of(image, topic.Name)
+	_, restoring := marks.RestoreOf(image, topic.Name)
 	if cfg.WallMillis == nil || !release.DeletedTopics.Enabled(image) || brokerconfig.DeletionGraceOf(image) == 0 ||
 		topicname.IsInternal(topic.Name) || restoring || topic.NumPartitions() > cfg.MaxRecords-cfg.MaxRecords/100 {
 		return
@@ -75,7 +74,7 @@ func (c *Controller) forgetDeleted() []Decision {
 
 // UndoDeletion recreates a deleted topic under its old id, with the replicas that brokers have offered. The caller has
 // decided to accept the given losses. It returns ErrRestoreOutdated if the request, its source or the losses differ.
-func (c *Controller) UndoDeletion(now ident.Instant, request backupmark.TopicRestore, id ident.UUID, losses []string) (Decision, error) {
+func (c *Controller) UndoDeletion(now ident.Instant, request marks.TopicRestore, id ident.UUID, losses []string) (Decision, error) {
 	if !c.active || c.cfg.WallMillis == nil {
 		return Decision{}, ErrRestoreOutdated
 	}
@@ -94,12 +93,12 @@ func (c *Controller) UndoDeletion(now ident.Instant, request backupmark.TopicRes
 	if err := t.recreate(request, deleted, plan); err != nil {
 		return Decision{}, fmt.Errorf("%w: %w", ErrTopicMismatch, err)
 	}
-	request.TopicID, request.Problem = id, backupmark.Problem{}
+	request.TopicID, request.Problem = id, marks.RestoreProblem{}
 	undo := deletedtopic.Undo{
 		Requester: request.Requester, Name: deleted.Name, Offset: deleted.Offset, DeletedAtMs: deleted.DeletedAtMs,
 		AtMs: c.cfg.WallMillis(), FirstEpoch: deleted.LeaderEpoch + 1, Losses: losses,
 	}
-	t.add(restoremark.StoredPauses(image, id).With(undo.DeletedAtMs, undo.AtMs).Records(id)...)
+	t.add(marks.StoredPauses(image, id).With(undo.DeletedAtMs, undo.AtMs).Records(id)...)
 	t.add(deleted.Removal(image)...)
 	t.add(undo.Record(id), request.Record())
 	t.add(restoredQuota(image, request)...)
@@ -115,7 +114,7 @@ func (c *Controller) UndoDeletion(now ident.Instant, request backupmark.TopicRes
 }
 
 // recreate adds the records of the topic, its configs and its partitions.
-func (t *tx) recreate(request backupmark.TopicRestore, deleted deletedtopic.Topic, plan deletedtopic.Plan) error {
+func (t *tx) recreate(request marks.TopicRestore, deleted deletedtopic.Topic, plan deletedtopic.Plan) error {
 	c, s := t.c, t.state()
 	if topicname.IsInternal(request.Name) {
 		return errors.New("only a topic that is not internal can be restored")
@@ -174,7 +173,7 @@ func (t *tx) recreate(request backupmark.TopicRestore, deleted deletedtopic.Topi
 	return nil
 }
 
-func requestedConfigs(request backupmark.TopicRestore) (configs []kmsg.CreateTopicsRequestTopicConfig) {
+func requestedConfigs(request marks.TopicRestore) (configs []kmsg.CreateTopicsRequestTopicConfig) {
 	for _, name := range slices.Sorted(maps.Keys(request.Configs)) {
 		configs = append(configs, kmsg.CreateTopicsRequestTopicConfig{Name: name, Value: new(request.Configs[name])})
 	}

@@ -12,24 +12,23 @@ import (
 	"slices"
 	"time"
 
-	"github.com/highwater-io/highwater/internal/testkit/benchload"
-	"github.com/highwater-io/highwater/internal/testkit/benchpage"
+	"github.com/highwater-io/highwater/internal/testkit/benchmark"
 )
 
 type bench struct {
 	bin, dir string
 	kills    int
 	random   *rand.Rand
-	table    *benchpage.Table
-	failures benchpage.Failures
+	table    *benchmark.Table
+	failures benchmark.Failures
 }
 
 // Run runs the benchmark with the flags in args.
 func Run(ctx context.Context, args []string) error {
 	flags := flag.NewFlagSet("bench failover", flag.ContinueOnError)
-	b := &bench{table: &benchpage.Table{Columns: []string{"Fault", "Samples", "Min", "p50", "p90", "p99", "Max"}}}
+	b := &bench{table: &benchmark.Table{Columns: []string{"Fault", "Samples", "Min", "p50", "p90", "p99", "Max"}}}
 	bin := flags.String("bin", "bin", "directory with highwater-node")
-	write := flags.Bool("write", false, "put the table into "+benchpage.Page)
+	write := flags.Bool("write", false, "put the table into "+benchmark.Page)
 	only := flags.String("only", "", "one part: leader, both, quorum, stop or reset")
 	flags.IntVar(&b.kills, "kills", 20, "how often each is done")
 	seed := flags.Uint64("seed", 0, "of the moments; 0 draws one")
@@ -61,7 +60,7 @@ func Run(ctx context.Context, args []string) error {
 		{"leader", b.killLeaders, dedicated}, {"quorum", b.killQuorumLeaders, dedicated}, {"stop", b.stopLeaders, dedicated},
 		{"both", b.killBoth, combined}, {"stop", b.stopBoth, combined}, {"reset", b.resetConnections, proxied},
 	}
-	return benchpage.InTempDir(ctx, "bench-failover", func(dir string) error {
+	return benchmark.InTempDir(ctx, "bench-failover", func(dir string) error {
 		b.dir = dir
 		for _, part := range parts {
 			if *only != "" && *only != part.name {
@@ -71,7 +70,7 @@ func Run(ctx context.Context, args []string) error {
 				return fmt.Errorf("%s: %w", part.name, err)
 			}
 		}
-		return benchpage.Report("bench-failover", *write, b.table.String(), b.failures)
+		return benchmark.Report("bench-failover", *write, b.table.String(), b.failures)
 	})
 }
 
@@ -98,12 +97,12 @@ func (b *bench) moment(ctx context.Context, least time.Duration) {
 // row adds a fault's times, and checks that their quantile q is below the bound.
 func (b *bench) row(fault string, times []time.Duration, q float64, bound time.Duration) {
 	b.add(fault, times)
-	got := benchload.Quantile(times, q)
+	got := benchmark.Quantile(times, q)
 	b.failures.Check(got < bound, "%s: p%.0f is %s, not below %s", fault, 100*q, ms(got), ms(bound))
 }
 
 func (b *bench) add(fault string, times []time.Duration) {
-	at := func(q float64) string { return ms(benchload.Quantile(times, q)) }
+	at := func(q float64) string { return ms(benchmark.Quantile(times, q)) }
 	b.table.Add(fault, fmt.Sprint(len(times)), at(0), at(0.5), at(0.9), at(0.99), at(1))
 }
 

@@ -6,7 +6,7 @@ import (
 	"fmt"
 	"time"
 
-	"github.com/highwater-io/highwater/internal/testkit/benchload"
+	"github.com/highwater-io/highwater/internal/testkit/benchmark"
 	"github.com/highwater-io/highwater/test/bench/kafka/cluster"
 	"github.com/highwater-io/highwater/test/bench/kafka/load"
 	"github.com/highwater-io/highwater/test/bench/kafka/report"
@@ -37,7 +37,7 @@ func (c comparison) run(ctx context.Context) (report.Workload, error) {
 		return nil, err
 	}
 	rounds := report.Rounds(c.workload.Name, c.options.rounds)
-	samples, err := benchload.InTurns(rounds, c.contenders, func(round int, who *contender) (report.Sample, error) {
+	samples, err := benchmark.InTurns(rounds, c.contenders, func(round int, who *contender) (report.Sample, error) {
 		sample, err := c.round(ctx, who, fmt.Sprintf("round %d", round+1), false)
 		if err != nil {
 			err = fmt.Errorf("%s: %w", who.cluster.System, err)

@@ -11,7 +11,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/highwater-io/highwater/internal/testkit/benchpage"
+	"github.com/highwater-io/highwater/internal/testkit/benchmark"
 	"github.com/highwater-io/highwater/test/bench/kafka/load"
 	"github.com/highwater-io/highwater/test/bench/kafka/report"
 )
@@ -63,7 +63,7 @@ func parseOptions(args []string, usage io.Writer) (options, error) {
 	flags.StringVar(&o.json, "json", "bin/bench-kafka.json", "save every round in this file")
 	flags.StringVar(&o.from, "from", "", "instead of measuring, report these comma-separated files that -json has saved")
 	flags.StringVar(&o.chart, "chart", "", "save the chart in this SVG file")
-	flags.BoolVar(&o.write, "write", false, "replace the tables and the chart of "+benchpage.Page)
+	flags.BoolVar(&o.write, "write", false, "replace the tables and the chart of "+benchmark.Page)
 	if err := flags.Parse(args); err != nil {
 		return o, err
 	}

@@ -9,7 +9,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/highwater-io/highwater/internal/testkit/benchpage"
+	"github.com/highwater-io/highwater/internal/testkit/benchmark"
 	"github.com/highwater-io/highwater/test/bench/kafka/load"
 	"github.com/highwater-io/highwater/test/bench/kafka/report"
 )
@@ -56,17 +56,17 @@ func TestAPatternSelectsWorkloadsWithTheirDelays(t *testing.T) {
 }
 
 func TestTheDelayedWorkloadsArePublishedWithoutTheOthers(t *testing.T) {
-	page, err := os.ReadFile("../../" + benchpage.Page)
+	page, err := os.ReadFile("../../" + benchmark.Page)
 	if err != nil {
 		t.Fatal(err)
 	}
 	t.Chdir(t.TempDir())
 	o, err := parseOptions([]string{"-write", "-only=rtt*"}, io.Discard)
 	delayed := allWorkloads().Split()[report.DelayedTable]
-	if err := errors.Join(err, writeFile(benchpage.Page, page), publish(delayed, o)); err != nil {
+	if err := errors.Join(err, writeFile(benchmark.Page, page), publish(delayed, o)); err != nil {
 		t.Fatal(err)
 	}
-	written, err := os.ReadFile(benchpage.Page)
+	written, err := os.ReadFile(benchmark.Page)
 	loopback, _, _ := strings.Cut(string(page), "<!-- end: make bench-kafka -->")
 	if err != nil || !strings.HasPrefix(string(written), loopback) ||
 		!strings.Contains(string(written), delayed.Markdown()) {

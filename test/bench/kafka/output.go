@@ -8,11 +8,11 @@ import (
 	"os"
 	"path/filepath"
 
-	"github.com/highwater-io/highwater/internal/testkit/benchpage"
+	"github.com/highwater-io/highwater/internal/testkit/benchmark"
 	"github.com/highwater-io/highwater/test/bench/kafka/report"
 )
 
-// chartFile is next to benchpage.Page.
+// chartFile is next to benchmark.Page.
 const chartFile = "docs/benchmarks-kafka.svg"
 
 func writeResults(path string, results report.Results) error {
@@ -82,11 +82,11 @@ func publish(results report.Results, o options) error {
 
 func writeTable(table string, results report.Results) error {
 	if table != report.MainTable {
-		return benchpage.Write("bench-kafka BENCH_ARGS=-only="+table, results.Markdown())
+		return benchmark.WritePage("bench-kafka BENCH_ARGS=-only="+table, results.Markdown())
 	}
 	image := fmt.Sprintf("![Ratios of Highwater to Apache Kafka](%s)\n\n", filepath.Base(chartFile))
 	return errors.Join(
-		benchpage.Write("bench-kafka", image+results.Markdown()),
+		benchmark.WritePage("bench-kafka", image+results.Markdown()),
 		writeFile(chartFile, []byte(results.Chart())),
 	)
 }

@@ -16,11 +16,11 @@ import (
 	"strings"
 	"time"
 
-	"github.com/highwater-io/highwater/internal/testkit/benchpage"
+	"github.com/highwater-io/highwater/internal/testkit/benchmark"
+	"github.com/highwater-io/highwater/internal/testkit/kafkacluster"
 	"github.com/highwater-io/highwater/internal/testkit/program"
 	"github.com/highwater-io/highwater/test/bench/kafka/floor"
 	"github.com/highwater-io/highwater/test/bench/kafka/report"
-	"github.com/highwater-io/highwater/test/kafkajars"
 )
 
 // kafkaVersion is the newest release of Kafka 4. The compatibility tests use the version in hack/kafka/pom.xml.
@@ -54,7 +54,7 @@ func Run(ctx context.Context, args []string) error {
 	if err != nil {
 		return err
 	}
-	failures := benchpage.Failures(results.Missed())
+	failures := benchmark.Failures(results.Missed())
 	return errors.Join(publish(results, o), failures.Err())
 }
 
@@ -79,13 +79,13 @@ func measure(ctx context.Context, o options) (report.Results, error) {
 		}
 	}
 	began := time.Now()
-	err = benchpage.InTempDir(ctx, "bench-kafka", func(dir string) error {
+	err = benchmark.InTempDir(ctx, "bench-kafka", func(dir string) error {
 		return runStages(ctx, o, dir, results.Workloads)
 	})
 	if len(results.Workloads) == 0 {
 		return results, err
 	}
-	results.Measured = strings.TrimSpace(benchpage.Measured())
+	results.Measured = strings.TrimSpace(benchmark.Measured())
 	fmt.Printf("Finished after %v; saving the rounds to %s\n", time.Since(began).Round(time.Second), o.json)
 	return results, errors.Join(err, writeResults(o.json, results))
 }
@@ -95,7 +95,7 @@ func fetchKafka(ctx context.Context, version string) (string, error) {
 	if err := os.Setenv("KAFKA_VERSION", version); err != nil {
 		return "", err
 	}
-	if err := kafkajars.Fetch(ctx); err != nil {
+	if err := kafkacluster.Fetch(ctx); err != nil {
 		return "", err
 	}
 	output, err := exec.CommandContext(ctx, "java", "--version").Output()

@@ -15,7 +15,6 @@ import (
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
 	"github.com/highwater-io/highwater/controllers/setup"
 	"github.com/highwater-io/highwater/internal/localkube"
-	"github.com/highwater-io/highwater/internal/localkube/install"
 	"github.com/highwater-io/highwater/internal/localkube/kubelet"
 	"github.com/highwater-io/highwater/internal/procs"
 )
@@ -105,7 +104,7 @@ func (b *bench) install(ctx context.Context, bin string) error {
 	if err := listener.Close(); err != nil {
 		return err
 	}
-	b.operatorSpec, err = install.Apply(ctx, b.Cluster, install.Options{BinDir: bin, OperatorArgs: []string{"--metrics-bind-address=" + b.metricsAddress}})
+	b.operatorSpec, err = localkube.Install(ctx, b.Cluster, localkube.InstallOptions{BinDir: bin, OperatorArgs: []string{"--metrics-bind-address=" + b.metricsAddress}})
 	if err != nil {
 		return err
 	}

@@ -15,9 +15,9 @@ import (
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
 	"github.com/highwater-io/highwater/controllers/report"
 	"github.com/highwater-io/highwater/internal/procs"
-	"github.com/highwater-io/highwater/internal/testkit/benchpage"
-	"github.com/highwater-io/highwater/internal/testkit/scrape"
+	"github.com/highwater-io/highwater/internal/testkit/benchmark"
 	"github.com/highwater-io/highwater/pkg/metadata"
+	"github.com/highwater-io/highwater/test/nodes"
 )
 
 const (
@@ -136,7 +136,7 @@ func (b *bench) restartWithTopics(ctx context.Context, topics int, r *topicResul
 		return err
 	}
 	err := await(ctx, "the operator's first reconciliations", func() bool {
-		done, err := scrape.Value(ctx, b.metricsAddress,
+		done, err := nodes.Metric(ctx, b.metricsAddress,
 			`controller_runtime_reconcile_total{controller="topic",result="success"}`)
 		return err == nil && int(done) >= topics
 	})
@@ -179,7 +179,7 @@ func (b *bench) killWithTopics(ctx context.Context, topics int, r *topicResults)
 }
 
 // tabulateTopics returns the table, and the figures above their bounds.
-func tabulateTopics(topics int, r topicResults, peakMB float64) (table benchpage.Table, failures benchpage.Failures) {
+func tabulateTopics(topics int, r topicResults, peakMB float64) (table benchmark.Table, failures benchmark.Failures) {
 	table.Columns = []string{fmt.Sprintf("Topics of %d partitions", partitionsPerTopic), fmt.Sprint(topics)}
 	for _, row := range []struct {
 		name, format string

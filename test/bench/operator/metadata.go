@@ -18,7 +18,7 @@ import (
 	"github.com/highwater-io/highwater/internal/wire/observer"
 	"github.com/highwater-io/highwater/pkg/identity"
 	"github.com/highwater-io/highwater/pkg/metadata"
-	"github.com/highwater-io/highwater/test/internal/follower"
+	"github.com/highwater-io/highwater/test/workload"
 )
 
 // commit is a committed state, dated to when the quorum leader appended its last record.
@@ -29,7 +29,7 @@ type commit struct {
 
 // metadataLog records the changes of a ReplicaSet's metadata with an observer of its own.
 type metadataLog struct {
-	*follower.Follower
+	*workload.Follower
 
 	mu      sync.Mutex
 	commits []commit
@@ -59,7 +59,7 @@ func (b *bench) observe(ctx context.Context, set string) (*metadataLog, error) {
 		return nil, err
 	}
 	l := &metadataLog{}
-	l.Follower, err = follower.Start(ctx, observer.Config{
+	l.Follower, err = workload.Follow(ctx, observer.Config{
 		Bootstrap: func() []string { return addresses }, Dialer: dialer,
 		OnState: func(s observer.State) {
 			if s.Status == observer.Failed {

@@ -16,8 +16,8 @@ import (
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
 	"github.com/highwater-io/highwater/controllers/report"
 	"github.com/highwater-io/highwater/internal/localkube"
-	"github.com/highwater-io/highwater/internal/testkit/scrape"
 	"github.com/highwater-io/highwater/pkg/ident"
+	"github.com/highwater-io/highwater/test/nodes"
 )
 
 const (
@@ -185,7 +185,7 @@ func (b *bench) restartOperator(ctx context.Context) (err error) {
 // awaitReconciliations waits until a new operator has completed as many reconciliations as there are Partitions.
 func (b *bench) awaitReconciliations(ctx context.Context) error {
 	return await(ctx, "the operator's first reconciliations", func() bool {
-		done, err := scrape.Value(ctx, b.metricsAddress, `controller_runtime_reconcile_total{controller="partition",result="success"}`)
+		done, err := nodes.Metric(ctx, b.metricsAddress, `controller_runtime_reconcile_total{controller="partition",result="success"}`)
 		return err == nil && int(done) >= b.results.partitions
 	})
 }

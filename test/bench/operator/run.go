@@ -53,7 +53,7 @@ import (
 	"k8s.io/klog/v2"
 	ctrllog "sigs.k8s.io/controller-runtime/pkg/log"
 
-	"github.com/highwater-io/highwater/internal/testkit/benchpage"
+	"github.com/highwater-io/highwater/internal/testkit/benchmark"
 	"github.com/highwater-io/highwater/internal/testkit/program"
 )
 
@@ -73,7 +73,7 @@ func Run(ctx context.Context, args []string) error {
 	partitions := flags.String("partitions", "1000,10000", "comma-separated numbers of Partitions; each gets a new cluster")
 	topics := flags.Int("topics", 5000, "number of Topics in the cluster without Partition objects; 0 omits it")
 	bin := flags.String("bin", "bin", "directory with highwater-node and highwater-operator")
-	write := flags.Bool("write", false, "put the table into "+benchpage.Page)
+	write := flags.Bool("write", false, "put the table into "+benchmark.Page)
 	if err := flags.Parse(args); err != nil {
 		return err
 	}
@@ -107,15 +107,15 @@ func withPartitions(ctx context.Context, bin string, sizes []int, write bool) er
 		}
 	}
 	table, failures := tabulate(all)
-	return benchpage.Report("bench-operator", write, table.String(), failures)
+	return benchmark.Report("bench-operator", write, table.String(), failures)
 }
 
 func withoutPartitions(ctx context.Context, bin string, topics int, write bool) error {
 	if topics == 0 {
 		return nil
 	}
-	var table benchpage.Table
-	var failures benchpage.Failures
+	var table benchmark.Table
+	var failures benchmark.Failures
 	err := measure(ctx, bin, true, func(ctx context.Context, b *bench) error {
 		r, err := b.runTopicPhases(ctx, topics)
 		table, failures = tabulateTopics(topics, r, b.results.peakMB)
@@ -124,7 +124,7 @@ func withoutPartitions(ctx context.Context, bin string, topics int, write bool) 
 	if err != nil {
 		return fmt.Errorf("%d Topics: %w", topics, err)
 	}
-	return benchpage.Report("bench-operator BENCH_ARGS=-partitions=", write, table.String(), failures)
+	return benchmark.Report("bench-operator BENCH_ARGS=-partitions=", write, table.String(), failures)
 }
 
 func parseSizes(text string) (sizes []int, _ error) {

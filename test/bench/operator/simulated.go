@@ -23,8 +23,6 @@ import (
 	"github.com/highwater-io/highwater/internal/wire"
 	"github.com/highwater-io/highwater/pkg/ident"
 	"github.com/highwater-io/highwater/pkg/nodeapi"
-	"github.com/highwater-io/highwater/pkg/nodeapi/nodefact"
-	"github.com/highwater-io/highwater/pkg/nodeapi/nodefile"
 )
 
 const (
@@ -52,10 +50,10 @@ func writeSimulatedImage(dir, bin string) (string, error) {
 type simulatedBroker struct {
 	flags  map[string]string
 	config struct {
-		ClusterID ident.UUID       `json:"clusterId"`
-		Voters    []nodefile.Voter `json:"voters"`
+		ClusterID ident.UUID             `json:"clusterId"`
+		Voters    []nodeapi.VoterSetting `json:"voters"`
 	}
-	page     nodefact.Page
+	page     nodeapi.FactPage
 	unfenced atomic.Bool
 }
 

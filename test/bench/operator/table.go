@@ -3,7 +3,7 @@ package operator
 import (
 	"fmt"
 
-	"github.com/highwater-io/highwater/internal/testkit/benchpage"
+	"github.com/highwater-io/highwater/internal/testkit/benchmark"
 )
 
 // results are the figures of one cluster. Times are in seconds.
@@ -65,7 +65,7 @@ var rows = []row{
 }
 
 // tabulate returns a table with a column for each cluster, and the figures above their bounds.
-func tabulate(all []results) (table benchpage.Table, failures benchpage.Failures) {
+func tabulate(all []results) (table benchmark.Table, failures benchmark.Failures) {
 	table.Columns = []string{"Partitions"}
 	for _, r := range all {
 		table.Columns = append(table.Columns, fmt.Sprint(r.partitions))

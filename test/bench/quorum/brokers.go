@@ -9,7 +9,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"github.com/highwater-io/highwater/internal/testkit/bigcluster"
+	"github.com/highwater-io/highwater/internal/testkit/imagetest"
 	"github.com/highwater-io/highwater/pkg/ident"
 	"github.com/highwater-io/highwater/pkg/metadata"
 	"github.com/highwater-io/highwater/pkg/quorum/controller"
@@ -30,7 +30,7 @@ type brokers struct {
 const heartbeatInterval = 500 * time.Millisecond
 
 // register registers a shape's brokers and keeps them alive until stop.
-func register(ctx context.Context, c *nodes.Cluster, shape bigcluster.Shape) (*brokers, error) {
+func register(ctx context.Context, c *nodes.Cluster, shape imagetest.Shape) (*brokers, error) {
 	b := &brokers{cluster: c, epochs: map[int32]int64{}}
 	q, err := c.Quorum(ctx)
 	if err != nil {
@@ -153,7 +153,7 @@ func (b *brokers) stop() {
 const perRequest = 1000
 
 // create makes a shape's topics, as an administrator would, and says how long it took.
-func create(ctx context.Context, leader *nodes.Node, shape bigcluster.Shape) (time.Duration, error) {
+func create(ctx context.Context, leader *nodes.Node, shape imagetest.Shape) (time.Duration, error) {
 	conn, err := nodes.Connect(leader.Controller)
 	if err != nil {
 		return 0, err

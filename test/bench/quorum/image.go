@@ -14,9 +14,8 @@ import (
 	"time"
 
 	"github.com/highwater-io/highwater/internal/procs"
-	"github.com/highwater-io/highwater/internal/testkit/benchload"
-	"github.com/highwater-io/highwater/internal/testkit/benchpage"
-	"github.com/highwater-io/highwater/internal/testkit/bigcluster"
+	"github.com/highwater-io/highwater/internal/testkit/benchmark"
+	"github.com/highwater-io/highwater/internal/testkit/imagetest"
 	"github.com/highwater-io/highwater/internal/testkit/program"
 	"github.com/highwater-io/highwater/pkg/metadata"
 	"github.com/highwater-io/highwater/test/nodes"
@@ -25,7 +24,7 @@ import (
 // inMemory runs the Go benchmarks of an image of 100,000 partitions.
 func (b *bench) inMemory(ctx context.Context) error {
 	program.Logf("an image of 100,000 partitions in memory: a change, a snapshot, its load, a new leader's index")
-	table, err := benchpage.GoBench{
+	table, err := benchmark.GoBench{
 		Pattern:   "^Benchmark(OnePartitionsChange|Snapshot|Replay|NewIndex)$",
 		Packages:  []string{"./pkg/metadata", "./pkg/quorum/controller"},
 		Benchtime: "500ms",
@@ -45,8 +44,8 @@ const maxPeak = 8
 
 // betweenProcesses has real nodes hold, write, send and load an image of 100,000 partitions.
 func (b *bench) betweenProcesses(ctx context.Context) error {
-	table := &benchpage.Table{Columns: []string{"Topics x partitions"}}
-	for i, shape := range bigcluster.Shapes {
+	table := &benchmark.Table{Columns: []string{"Topics x partitions"}}
+	for i, shape := range imagetest.Shapes {
 		program.Logf("real nodes with %s partitions", shape)
 		m := &imageRun{bench: b, shape: shape}
 		if err := m.run(ctx, filepath.Join(b.dir, shape.String())); err != nil {
@@ -64,7 +63,7 @@ func (b *bench) betweenProcesses(ctx context.Context) error {
 // imageRun is what one shape goes through.
 type imageRun struct {
 	*bench
-	shape   bigcluster.Shape
+	shape   imagetest.Shape
 	cluster *nodes.Cluster
 	brokers *brokers
 
@@ -162,7 +161,7 @@ func (r *imageRun) commits(ctx context.Context) error {
 	}
 	files := watchSnapshots(r.cluster.Voters)
 	defer files.stop()
-	result, err := loadController(ctx, benchload.Settings{Clients: 8, Warmup: 500 * time.Millisecond, For: 2 * r.round}, before.Leader)
+	result, err := loadController(ctx, benchmark.Load{Clients: 8, Warmup: 500 * time.Millisecond, For: 2 * r.round}, before.Leader)
 	if err != nil {
 		return err
 	}
@@ -225,11 +224,11 @@ func (r *imageRun) install(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	var load benchload.Result
+	var load benchmark.LoadResult
 	var loadErr error
 	var running sync.WaitGroup
 	running.Go(func() {
-		load, loadErr = loadController(ctx, benchload.Settings{Clients: 1, For: 2 * r.round}, before.Leader)
+		load, loadErr = loadController(ctx, benchmark.Load{Clients: 1, For: 2 * r.round}, before.Leader)
 	})
 	defer running.Wait()
 	files := watchInstall(n)

@@ -12,8 +12,8 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"github.com/highwater-io/highwater/internal/testkit/benchload"
-	"github.com/highwater-io/highwater/internal/testkit/bigcluster"
+	"github.com/highwater-io/highwater/internal/testkit/benchmark"
+	"github.com/highwater-io/highwater/internal/testkit/imagetest"
 	"github.com/highwater-io/highwater/test/nodes"
 )
 
@@ -23,7 +23,7 @@ const LoadCommand = "quorum-load"
 // Load is that process: each client, on a connection of its own, changes four configs of a topic of its own, again and
 // again. That is one batch of about 300 bytes in the metadata log, answered when it is committed.
 func Load(ctx context.Context, args []string) error {
-	var s benchload.Settings
+	var s benchmark.Load
 	flags := flag.NewFlagSet(LoadCommand, flag.ExitOnError)
 	controller := flags.String("controller", "", "host:port of the active controller")
 	settingsFlags(flags, &s)
@@ -43,7 +43,7 @@ func Load(ctx context.Context, args []string) error {
 			return err
 		}
 	}
-	result, err := benchload.Run(ctx, s, func(ctx context.Context, client, n int) error {
+	result, err := benchmark.RunLoad(ctx, s, func(ctx context.Context, client, n int) error {
 		return alterConfigs(ctx, conns[client], client, n)
 	})
 	if err != nil {
@@ -52,7 +52,7 @@ func Load(ctx context.Context, args []string) error {
 	return result.Print(os.Stdout)
 }
 
-func settingsFlags(flags *flag.FlagSet, s *benchload.Settings) {
+func settingsFlags(flags *flag.FlagSet, s *benchmark.Load) {
 	flags.IntVar(&s.Clients, "clients", 1, "how many clients, with a connection each")
 	flags.DurationVar(&s.Warmup, "warmup", 0, "not counted")
 	flags.DurationVar(&s.For, "for", 0, "how long")
@@ -63,7 +63,7 @@ var changed = []string{"delete.retention.ms", "max.compaction.lag.ms", "retentio
 
 func alterConfigs(ctx context.Context, conn *nodes.Conn, client, n int) error {
 	resource := kmsg.NewIncrementalAlterConfigsRequestResource()
-	resource.ResourceType, resource.ResourceName = kmsg.ConfigResourceTypeTopic, bigcluster.TopicName(client)
+	resource.ResourceType, resource.ResourceName = kmsg.ConfigResourceTypeTopic, imagetest.TopicName(client)
 	for _, name := range changed {
 		c := kmsg.NewIncrementalAlterConfigsRequestResourceConfig()
 		c.Name, c.Value = name, kmsg.StringPtr(strconv.Itoa(1_000_000_000_000+n))
@@ -93,22 +93,22 @@ func deref(s *string) string {
 }
 
 // runLoad runs a load program and returns what it measured.
-func runLoad(ctx context.Context, s benchload.Settings, path string, args ...string) (benchload.Result, error) {
+func runLoad(ctx context.Context, s benchmark.Load, path string, args ...string) (benchmark.LoadResult, error) {
 	command := exec.CommandContext(ctx, path, append(args,
 		"-clients="+strconv.Itoa(s.Clients), "-warmup="+s.Warmup.String(), "-for="+s.For.String())...)
 	command.Stderr = os.Stderr
 	printed, err := command.Output()
 	if err != nil {
-		return benchload.Result{}, fmt.Errorf("%s %v: %w", path, args, err)
+		return benchmark.LoadResult{}, fmt.Errorf("%s %v: %w", path, args, err)
 	}
-	return benchload.ReadResult(printed)
+	return benchmark.ReadLoadResult(printed)
 }
 
 // loadController runs the load against the active controller.
-func loadController(ctx context.Context, s benchload.Settings, leader *nodes.Node) (benchload.Result, error) {
+func loadController(ctx context.Context, s benchmark.Load, leader *nodes.Node) (benchmark.LoadResult, error) {
 	self, err := os.Executable()
 	if err != nil {
-		return benchload.Result{}, err
+		return benchmark.LoadResult{}, err
 	}
 	return runLoad(ctx, s, self, LoadCommand, "-controller="+leader.Controller)
 }

@@ -10,9 +10,8 @@ import (
 	"time"
 
 	"github.com/highwater-io/highwater/internal/procs"
-	"github.com/highwater-io/highwater/internal/testkit/benchload"
-	"github.com/highwater-io/highwater/internal/testkit/benchpage"
-	"github.com/highwater-io/highwater/internal/testkit/bigcluster"
+	"github.com/highwater-io/highwater/internal/testkit/benchmark"
+	"github.com/highwater-io/highwater/internal/testkit/imagetest"
 	"github.com/highwater-io/highwater/internal/testkit/program"
 	"github.com/highwater-io/highwater/test/nodes"
 )
@@ -25,21 +24,21 @@ const maxLatencyRatio = 1.25
 type system struct {
 	name      string
 	processes []*procs.Process
-	run       func(context.Context, benchload.Settings) (benchload.Result, error)
+	run       func(context.Context, benchmark.Load) (benchmark.LoadResult, error)
 }
 
 // measured is one round of a system.
 type measured struct {
-	benchload.Result
+	benchmark.LoadResult
 	processor time.Duration // of the three servers, for each operation
 }
 
-func (s system) measure(ctx context.Context, settings benchload.Settings) (m measured, err error) {
+func (s system) measure(ctx context.Context, settings benchmark.Load) (m measured, err error) {
 	before, err := processorTime(s.processes)
 	if err != nil {
 		return m, err
 	}
-	if m.Result, err = s.run(ctx, settings); err != nil {
+	if m.LoadResult, err = s.run(ctx, settings); err != nil {
 		return m, err
 	}
 	after, err := processorTime(s.processes)
@@ -68,7 +67,7 @@ func (b *bench) comparePeers(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	shape := bigcluster.Shape{Topics: slices.Max(b.clients), Partitions: 1, Brokers: 3}
+	shape := imagetest.Shape{Topics: slices.Max(b.clients), Partitions: 1, Brokers: 3}
 	brokers, err := register(ctx, cluster, shape)
 	if err != nil {
 		return err
@@ -84,20 +83,20 @@ func (b *bench) comparePeers(ctx context.Context) error {
 	defer peer.stop()
 
 	ours := system{name: "Highwater"}
-	ours.run = func(ctx context.Context, s benchload.Settings) (benchload.Result, error) {
+	ours.run = func(ctx context.Context, s benchmark.Load) (benchmark.LoadResult, error) {
 		return loadController(ctx, s, quorum.Leader)
 	}
 	for _, n := range cluster.Voters {
 		ours.processes = append(ours.processes, n.Process)
 	}
 	etcds := system{name: "etcd", processes: peer.members}
-	etcds.run = func(ctx context.Context, s benchload.Settings) (benchload.Result, error) {
+	etcds.run = func(ctx context.Context, s benchmark.Load) (benchmark.LoadResult, error) {
 		return runLoad(ctx, s, b.etcdload, "-endpoint="+peer.urls[peer.leader])
 	}
-	table := &benchpage.Table{Columns: []string{"Clients", "Commits/s", "etcd", "Ratio", "p50", "etcd", "Ratio", "p99", "etcd", "Ratio", "Server CPU per commit", "etcd", "Ratio"}}
+	table := &benchmark.Table{Columns: []string{"Clients", "Commits/s", "etcd", "Ratio", "p50", "etcd", "Ratio", "p99", "etcd", "Ratio", "Server CPU per commit", "etcd", "Ratio"}}
 	for _, clients := range b.clients {
-		settings := benchload.Settings{Clients: clients, Warmup: 500 * time.Millisecond, For: b.round}
-		samples, err := benchload.InTurns(b.rounds, []system{ours, etcds}, func(round int, s system) (measured, error) {
+		settings := benchmark.Load{Clients: clients, Warmup: 500 * time.Millisecond, For: b.round}
+		samples, err := benchmark.InTurns(b.rounds, []system{ours, etcds}, func(round int, s system) (measured, error) {
 			m, err := s.measure(ctx, settings)
 			program.Logf("%3d clients, round %d, %s: %.0f/s, p50 %s", clients, round+1, s.name, m.PerSecond(), short(m.P50))
 			return m, err
@@ -125,12 +124,12 @@ func (b *bench) comparePeers(ctx context.Context) error {
 }
 
 // addRow adds what the rounds with so many clients gave, and checks it.
-func (b *bench) addRow(table *benchpage.Table, clients int, ours, etcds []measured) {
+func (b *bench) addRow(table *benchmark.Table, clients int, ours, etcds []measured) {
 	cells := []string{strconv.Itoa(clients)}
 	ratio := func(value func(measured) float64, show func(float64) string) float64 {
-		a, e := benchload.Each(ours, value), benchload.Each(etcds, value)
-		r := benchload.Median(benchload.Ratios(a, e))
-		cells = append(cells, show(benchload.Median(a)), show(benchload.Median(e)), fmt.Sprintf("%.2f", r))
+		a, e := benchmark.Each(ours, value), benchmark.Each(etcds, value)
+		r := benchmark.Median(benchmark.Ratios(a, e))
+		cells = append(cells, show(benchmark.Median(a)), show(benchmark.Median(e)), fmt.Sprintf("%.2f", r))
 		return r
 	}
 	duration := func(f float64) string { return short(time.Duration(f)) }

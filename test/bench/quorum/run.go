@@ -32,7 +32,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/highwater-io/highwater/internal/testkit/benchpage"
+	"github.com/highwater-io/highwater/internal/testkit/benchmark"
 	"github.com/highwater-io/highwater/internal/testkit/program"
 )
 
@@ -44,14 +44,14 @@ type bench struct {
 	round                    time.Duration
 
 	text     strings.Builder // the tables
-	failures benchpage.Failures
+	failures benchmark.Failures
 }
 
 // Run runs the benchmark with the flags in args.
 func Run(ctx context.Context, args []string) error {
 	flags := flag.NewFlagSet("bench quorum", flag.ContinueOnError)
 	b := &bench{clients: []int{1, 8, 64, 128}}
-	write := flags.Bool("write", false, "put the tables into "+benchpage.Page)
+	write := flags.Bool("write", false, "put the tables into "+benchmark.Page)
 	bin := flags.String("bin", "bin", "directory with highwater and highwater-node")
 	flags.IntVar(&b.rounds, "rounds", 3, "how often the two systems take turns")
 	flags.DurationVar(&b.round, "round", 3*time.Second, "how long each load runs")
@@ -75,7 +75,7 @@ func Run(ctx context.Context, args []string) error {
 	case *only != "" && *write:
 		return errors.New("-only measures a part, -write needs all of them")
 	}
-	return benchpage.InTempDir(ctx, "bench-quorum", func(dir string) error {
+	return benchmark.InTempDir(ctx, "bench-quorum", func(dir string) error {
 		b.dir = dir
 		if err := b.prepare(ctx, *only); err != nil {
 			return err
@@ -88,7 +88,7 @@ func Run(ctx context.Context, args []string) error {
 				return fmt.Errorf("%s: %w", part.name, err)
 			}
 		}
-		return benchpage.Report("bench-quorum", *write, b.text.String(), b.failures)
+		return benchmark.Report("bench-quorum", *write, b.text.String(), b.failures)
 	})
 }
 

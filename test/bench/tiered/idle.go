@@ -10,8 +10,8 @@ import (
 	"strings"
 	"time"
 
+	"github.com/highwater-io/highwater/internal/testkit/benchmark"
 	"github.com/highwater-io/highwater/internal/testkit/program"
-	"github.com/highwater-io/highwater/test/bench/kafka/usage"
 	"github.com/highwater-io/highwater/test/nodes"
 )
 
@@ -43,9 +43,9 @@ func (b *bench) idleMemory(ctx context.Context) error {
 		return ctx.Err()
 	case <-time.After(idleTime):
 	}
-	resetErr := usage.ResetPeakRSS(pids)
-	before, beforeErr := usage.PeakRSS(pids[:1])
-	after, afterErr := usage.PeakRSS(pids[1:])
+	resetErr := benchmark.ResetPeakRSS(pids)
+	before, beforeErr := benchmark.PeakRSS(pids[:1])
+	after, afterErr := benchmark.PeakRSS(pids[1:])
 	b.add("Idle RSS without a bucket", fmt.Sprintf("%.1f MB", float64(after)/1e6),
 		fmt.Sprintf("%.1f MB in 0.2.0", float64(before)/1e6))
 	b.failures.Check(after-before <= 10e6, "idle RSS has grown by more than 10 MB")

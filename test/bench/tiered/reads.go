@@ -14,10 +14,9 @@ import (
 
 	"github.com/highwater-io/highwater/internal/storage/tier/layout"
 	"github.com/highwater-io/highwater/internal/storage/tier/objstore"
-	"github.com/highwater-io/highwater/internal/testkit/benchload"
+	"github.com/highwater-io/highwater/internal/testkit/benchmark"
 	"github.com/highwater-io/highwater/internal/wire"
 	"github.com/highwater-io/highwater/pkg/batch"
-	"github.com/highwater-io/highwater/test/bench/kafka/usage"
 )
 
 // rangeBytes is the size of a broker's requests.
@@ -94,7 +93,7 @@ func (b *bench) remoteRead(ctx context.Context, c *cluster, t topic) error {
 	if err := b.countRequests(ctx, c, "Requests per GB read", readers[0]); err != nil {
 		return err
 	}
-	rates, err := benchload.InTurns(rounds, readers, func(_ int, read func() (int64, error)) (float64, error) {
+	rates, err := benchmark.InTurns(rounds, readers, func(_ int, read func() (int64, error)) (float64, error) {
 		began := time.Now()
 		bytes, err := read()
 		return float64(bytes) / 1e6 / time.Since(began).Seconds(), err
@@ -102,7 +101,7 @@ func (b *bench) remoteRead(ctx context.Context, c *cluster, t topic) error {
 	if err != nil {
 		return err
 	}
-	medians := benchload.Each(rates, benchload.Median)
+	medians := benchmark.Each(rates, benchmark.Median)
 	remote, single, parallel, allocating := medians[0], medians[1], medians[2], medians[3]
 	b.add(fmt.Sprintf("Remote read at %.0f MB/s", remote), fmt.Sprintf("%.0f%%", 100*remote/single),
 		fmt.Sprintf("ranged download at %.0f MB/s", single))
@@ -117,7 +116,7 @@ func (b *bench) remoteRead(ctx context.Context, c *cluster, t topic) error {
 func (b *bench) manyReaders(ctx context.Context, c *cluster, t topic) error {
 	const readers = 20
 	broker := []int{c.Data[0].Pid()}
-	if err := usage.ResetPeakRSS(broker); err != nil {
+	if err := benchmark.ResetPeakRSS(broker); err != nil {
 		return err
 	}
 	group, ctx := errgroup.WithContext(ctx)
@@ -128,7 +127,7 @@ func (b *bench) manyReaders(ctx context.Context, c *cluster, t topic) error {
 		})
 	}
 	began, err := time.Now(), group.Wait()
-	peak, rssErr := usage.PeakRSS(broker)
+	peak, rssErr := benchmark.PeakRSS(broker)
 	b.add(fmt.Sprintf("Peak RSS with %d readers at %.0f MB/s in total", readers, float64(t.bytes)/1e6/time.Since(began).Seconds()),
 		fmt.Sprintf("%d MiB", peak>>20), "")
 	b.failures.Check(peak <= memoryLimit, "the peak RSS exceeds the memory limit of %d MiB", memoryLimit>>20)

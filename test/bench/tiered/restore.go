@@ -14,8 +14,8 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/highwater-io/highwater/internal/storage/tier/points"
-	"github.com/highwater-io/highwater/internal/testkit/benchload"
-	"github.com/highwater-io/highwater/pkg/kafka/backupmark"
+	"github.com/highwater-io/highwater/internal/testkit/benchmark"
+	"github.com/highwater-io/highwater/pkg/kafka/marks"
 	"github.com/highwater-io/highwater/pkg/nodeapi"
 	"github.com/highwater-io/highwater/test/nodes"
 )
@@ -53,14 +53,14 @@ func (b *bench) restoreTopics(ctx context.Context, sizes ...int64) error {
 		}
 		sources = append(sources, t)
 	}
-	seconds, err := benchload.InTurns(rounds, sources, func(round int, t topic) (float64, error) {
+	seconds, err := benchmark.InTurns(rounds, sources, func(round int, t topic) (float64, error) {
 		took, err := c.restore(ctx, t, fmt.Sprint(t.name, "-restored-", round))
 		return took.Seconds(), err
 	})
 	if err != nil {
 		return err
 	}
-	short, long := benchload.Median(seconds[0]), benchload.Median(seconds[1])
+	short, long := benchmark.Median(seconds[0]), benchmark.Median(seconds[1])
 	b.add(fmt.Sprintf("A restored topic of %g GB serves", float64(sizes[1])/gigabyte), fmt.Sprintf("%.2f s", long),
 		fmt.Sprintf("%.2f s for %g GB", short, float64(sizes[0])/gigabyte))
 	b.failures.Check(long <= 1.25*short+restoreJitter.Seconds(), "the larger topic takes more than 25%% and %s longer", restoreJitter)
@@ -93,8 +93,8 @@ func (c *cluster) restore(ctx context.Context, source topic, name string) (time.
 		return 0, err
 	}
 	defer controller.Close()
-	request := backupmark.TopicRestore{
-		TopicSource: backupmark.TopicSource{Requester: name, Topic: source.name},
+	request := marks.TopicRestore{
+		TopicSource: marks.TopicSource{Requester: name, Topic: source.name},
 		Name:        name, MaxPartitions: 1, ReplicationFactor: 1, Configs: source.configs,
 	}
 	began := time.Now()

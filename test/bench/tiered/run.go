@@ -10,7 +10,7 @@ import (
 	"path/filepath"
 
 	"github.com/highwater-io/highwater/internal/storage/tier/objstore/storeserver"
-	"github.com/highwater-io/highwater/internal/testkit/benchpage"
+	"github.com/highwater-io/highwater/internal/testkit/benchmark"
 	"github.com/highwater-io/highwater/internal/testkit/program"
 	"github.com/highwater-io/highwater/pkg/nodeapi"
 )
@@ -24,8 +24,8 @@ const (
 type bench struct {
 	target, bin, dir string
 	write            bool
-	table            *benchpage.Table
-	failures         benchpage.Failures
+	table            *benchmark.Table
+	failures         benchmark.Failures
 }
 
 // Run measures tiered storage, with the flags in args.
@@ -56,10 +56,10 @@ func RunRestore(ctx context.Context, args []string) error {
 }
 
 func newBench(name string) (*bench, *flag.FlagSet) {
-	b := &bench{target: "bench-" + name, table: &benchpage.Table{Columns: []string{"Measure", "Result", "Compared with"}}}
+	b := &bench{target: "bench-" + name, table: &benchmark.Table{Columns: []string{"Measure", "Result", "Compared with"}}}
 	flags := flag.NewFlagSet("bench "+name, flag.ContinueOnError)
 	flags.StringVar(&b.bin, "bin", "bin", "directory with highwater-node")
-	flags.BoolVar(&b.write, "write", false, "put the table into "+benchpage.Page)
+	flags.BoolVar(&b.write, "write", false, "put the table into "+benchmark.Page)
 	return b, flags
 }
 
@@ -68,13 +68,13 @@ func (b *bench) measure(ctx context.Context, run func() error) (err error) {
 	if b.bin, err = filepath.Abs(b.bin); err != nil {
 		return err
 	}
-	if err := benchpage.InTempDir(ctx, b.target, func(dir string) error {
+	if err := benchmark.InTempDir(ctx, b.target, func(dir string) error {
 		b.dir = dir
 		return run()
 	}); err != nil {
 		return err
 	}
-	return benchpage.Report(b.target, b.write, b.table.String(), b.failures)
+	return benchmark.Report(b.target, b.write, b.table.String(), b.failures)
 }
 
 func (b *bench) withBucket(ctx context.Context, history int64) error {

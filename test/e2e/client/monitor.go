@@ -17,7 +17,7 @@ import (
 	"github.com/highwater-io/highwater/internal/wire/mtls"
 	"github.com/highwater-io/highwater/internal/wire/observer"
 	"github.com/highwater-io/highwater/pkg/identity"
-	"github.com/highwater-io/highwater/test/e2e/internal/monitor"
+	"github.com/highwater-io/highwater/test/workload"
 )
 
 // monitorAddress is reachable only from inside the pod.
@@ -38,7 +38,7 @@ func serveMonitor(ctx context.Context, args []string) error {
 	if _, err := store.Load("/secret"); err != nil {
 		return err
 	}
-	m, err := monitor.Start(ctx, monitor.Config{
+	m, err := workload.StartMonitor(ctx, workload.MonitorConfig{
 		Bootstrap: *brokers,
 		Seeds:     func(context.Context) ([]string, error) { return []string{*brokers}, nil },
 		Voters:    observer.Config{Bootstrap: func() []string { return strings.Split(*voters, ",") }, Dialer: &wire.Dialer{Secure: store.Secure}},
@@ -52,7 +52,7 @@ func serveMonitor(ctx context.Context, args []string) error {
 		return err
 	}
 	server := &http.Server{ReadHeaderTimeout: 10 * time.Second, Handler: http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		report, err := m.Do(r.Context(), monitor.Command(strings.TrimPrefix(r.URL.Path, "/")))
+		report, err := m.Do(r.Context(), workload.MonitorCommand(strings.TrimPrefix(r.URL.Path, "/")))
 		if err != nil {
 			http.Error(w, err.Error(), http.StatusServiceUnavailable)
 			return

@@ -26,7 +26,7 @@ func TestChartFilesAreThoseOfConfig(t *testing.T) {
 	for copied, source := range want {
 		a, err := os.ReadFile(copied)
 		if err != nil {
-			t.Errorf("%v: run make chart-files", err)
+			t.Errorf("%v: run make manifests", err)
 			continue
 		}
 		b, err := os.ReadFile(source)
@@ -34,7 +34,7 @@ func TestChartFilesAreThoseOfConfig(t *testing.T) {
 			t.Fatal(err)
 		}
 		if !bytes.Equal(a, b) {
-			t.Errorf("%s differs from %s: run make chart-files", copied, source)
+			t.Errorf("%s differs from %s: run make manifests", copied, source)
 		}
 	}
 	var have []string
@@ -47,7 +47,7 @@ func TestChartFilesAreThoseOfConfig(t *testing.T) {
 	}
 	for _, path := range have {
 		if _, known := want[filepath.Clean(path)]; !known {
-			t.Errorf("%s has no source in config: run make chart-files", path)
+			t.Errorf("%s has no source in config: run make manifests", path)
 		}
 	}
 }

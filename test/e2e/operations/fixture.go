@@ -18,12 +18,12 @@ import (
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
 	"github.com/highwater-io/highwater/controllers/specs"
 	fw "github.com/highwater-io/highwater/test/e2e/internal/framework"
-	"github.com/highwater-io/highwater/test/e2e/internal/monitor"
+	"github.com/highwater-io/highwater/test/workload"
 )
 
 const (
 	managedPartitions = 3
-	allPartitions     = managedPartitions + monitor.UnmanagedPartitions
+	allPartitions     = managedPartitions + workload.UnmanagedPartitions
 	monitorPod        = "monitor"
 )
 
@@ -31,7 +31,7 @@ type fixture struct {
 	*fw.Cluster
 	mode    hwv1alpha1.QuorumMode
 	random  *rand.Rand
-	monitor func(context.Context, monitor.Command) (monitor.Report, error)
+	monitor func(context.Context, workload.MonitorCommand) (workload.MonitorReport, error)
 	// noBaseline is why the pods did not start on the released version, or "" if they did.
 	noBaseline string
 	// otherClass is the StorageClass to which the volumes change.
@@ -70,7 +70,7 @@ func (f *fixture) startWith(ctx context.Context, customize func(*hwv1alpha1.Repl
 			ObjectMeta: metav1.ObjectMeta{Namespace: f.Namespace, Name: fmt.Sprintf("%s-%d", fw.Topic, index)},
 			Spec: hwv1alpha1.PartitionSpec{
 				ReplicaSetRef: hwv1alpha1.ReplicaSetReference{Name: rs.Name}, Topic: fw.Topic, Index: index,
-				ReplicationFactor: new(int32(monitor.ReplicationFactor)), MinInSyncReplicas: new(int32(monitor.MinISR)),
+				ReplicationFactor: new(int32(workload.ReplicationFactor)), MinInSyncReplicas: new(int32(workload.MinISR)),
 			},
 		})).To(Succeed())
 	}
@@ -93,7 +93,7 @@ func voterIDs(rs *hwv1alpha1.ReplicaSet) (ids []int32) {
 }
 
 func (f *fixture) startLocalMonitor(ctx context.Context) {
-	m := fw.Must(monitor.Start(ctx, monitor.Config{
+	m := fw.Must(workload.StartMonitor(ctx, workload.MonitorConfig{
 		Bootstrap: fw.BootstrapService, Dial: f.Local.Dial, Seeds: f.Local.Seeds,
 		Voters: f.Local.Viewer(ctx).Observer(),
 	}))
@@ -116,7 +116,7 @@ func (f *fixture) startMonitorPod(ctx context.Context, rs *hwv1alpha1.ReplicaSet
 		Name: monitorPod, Secret: specs.ViewerSecretName(rs),
 		Args: []string{"monitor", "--brokers", bootstrap, "--voters", strings.Join(voters, ","), "--namespace", rs.Namespace, "--replicaset", rs.Name},
 	})
-	f.monitor = func(ctx context.Context, command monitor.Command) (report monitor.Report, err error) {
+	f.monitor = func(ctx context.Context, command workload.MonitorCommand) (report workload.MonitorReport, err error) {
 		out, err := f.Exec(ctx, monitorPod, "query", string(command))
 		if err != nil {
 			return report, err
@@ -126,7 +126,7 @@ func (f *fixture) startMonitorPod(ctx context.Context, rs *hwv1alpha1.ReplicaSet
 }
 
 // report runs a command of the monitor, which must not have seen a failed or lost record.
-func (f *fixture) report(ctx context.Context, command monitor.Command) (report monitor.Report) {
+func (f *fixture) report(ctx context.Context, command workload.MonitorCommand) (report workload.MonitorReport) {
 	GinkgoHelper()
 	Eventually(ctx, func() (err error) {
 		report, err = f.monitor(ctx, command)
@@ -139,10 +139,10 @@ func (f *fixture) report(ctx context.Context, command monitor.Command) (report m
 // awaitAcks waits until every partition has acknowledged more records.
 func (f *fixture) awaitAcks(ctx context.Context) {
 	GinkgoHelper()
-	before := f.report(ctx, monitor.Status).Acked
+	before := f.report(ctx, workload.Status).Acked
 	Expect(before).To(HaveLen(allPartitions))
 	Eventually(ctx, func(g Gomega) {
-		for name, acked := range f.report(ctx, monitor.Status).Acked {
+		for name, acked := range f.report(ctx, workload.Status).Acked {
 			g.Expect(acked).To(BeNumerically(">=", before[name]+10), "acknowledged records of %s", name)
 		}
 	}).Should(Succeed())

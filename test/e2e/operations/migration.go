@@ -18,7 +18,6 @@ import (
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
 	"github.com/highwater-io/highwater/controllers/specs"
 	fw "github.com/highwater-io/highwater/test/e2e/internal/framework"
-	"github.com/highwater-io/highwater/test/e2e/internal/monitor"
 	"github.com/highwater-io/highwater/test/workload"
 )
 
@@ -123,5 +122,5 @@ func (f *fixture) shrinkUnreplicated(ctx context.Context) {
 		Expect(p.Stop(ctx)).To(Succeed())
 		Expect(fw.Must(p.VerifyWith(ctx, connection...)).Err()).To(Succeed())
 	}
-	f.report(ctx, monitor.Verify)
+	f.report(ctx, workload.Verify)
 }

@@ -12,7 +12,7 @@ import (
 	"k8s.io/apimachinery/pkg/util/wait"
 
 	fw "github.com/highwater-io/highwater/test/e2e/internal/framework"
-	"github.com/highwater-io/highwater/test/e2e/internal/monitor"
+	"github.com/highwater-io/highwater/test/workload"
 )
 
 const (
@@ -37,8 +37,8 @@ func logf(format string, args ...any) {
 
 // perform runs an operation while killing the operator, and waits until the cluster has settled. It asserts that no
 // record failed or was lost and that no partition fell below min ISR.
-func (f *fixture) perform(ctx context.Context, op operation, run func()) (*history, monitor.Report) {
-	f.report(ctx, monitor.Reset)
+func (f *fixture) perform(ctx context.Context, op operation, run func()) (*history, workload.MonitorReport) {
+	f.report(ctx, workload.Reset)
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	h := f.recordHistory(ctx)
@@ -54,7 +54,7 @@ func (f *fixture) perform(ctx context.Context, op operation, run func()) (*histo
 
 	f.awaitAcks(ctx)
 	report := f.awaitMetadata(ctx)
-	f.report(ctx, monitor.Verify)
+	f.report(ctx, workload.Verify)
 	f.results = append(f.results, fmt.Sprintf("%8.1f s  %8d ms  %17d  %s", took.Seconds(), report.Gap.Length.Milliseconds(), report.Changes, op.name))
 	logf("%s took %v and %d object changes; the longest gap was %v on %s at %s", op.name, took.Round(time.Millisecond), h.changes,
 		report.Gap.Length.Round(time.Millisecond), report.Gap.Partition, report.Gap.Start.UTC().Format(clockFormat))
@@ -65,13 +65,13 @@ func (f *fixture) perform(ctx context.Context, op operation, run func()) (*histo
 }
 
 // awaitMetadata waits until the monitor has checked all metadata that the status reflects, and every ISR is full.
-func (f *fixture) awaitMetadata(ctx context.Context) (report monitor.Report) {
+func (f *fixture) awaitMetadata(ctx context.Context) (report workload.MonitorReport) {
 	offset := f.ReplicaSet(ctx).Status.AsOf.Offset
 	Eventually(ctx, func(g Gomega) {
-		report = f.report(ctx, monitor.Status)
+		report = f.report(ctx, workload.Status)
 		g.Expect(report.Offset).To(BeNumerically(">=", offset))
 		g.Expect(report.Partitions).To(And(HaveLen(allPartitions), HaveEach(And(
-			HaveField("Replicas", HaveLen(monitor.ReplicationFactor)), HaveField("ISR", HaveLen(monitor.ReplicationFactor))))))
+			HaveField("Replicas", HaveLen(workload.ReplicationFactor)), HaveField("ISR", HaveLen(workload.ReplicationFactor))))))
 	}).Should(Succeed())
 	return report
 }

@@ -19,7 +19,7 @@ import (
 	"github.com/highwater-io/highwater/pkg/release"
 	"github.com/highwater-io/highwater/test/e2e/cluster"
 	fw "github.com/highwater-io/highwater/test/e2e/internal/framework"
-	"github.com/highwater-io/highwater/test/e2e/internal/monitor"
+	"github.com/highwater-io/highwater/test/workload"
 )
 
 const (
@@ -81,7 +81,7 @@ func (f *fixture) upgrade(ctx context.Context) {
 }
 
 // roll applies a patch that must restart every node once, one at a time, and the quorum leader last.
-func (f *fixture) roll(ctx context.Context, name, patch string) monitor.Report {
+func (f *fixture) roll(ctx context.Context, name, patch string) workload.MonitorReport {
 	nodes := slices.Collect(maps.Keys(f.NodePods(ctx)))
 	h, report := f.perform(ctx, operation{name: name, changes: changesPerRestart * len(nodes)}, func() { f.patch(ctx, "%s", patch) })
 	Expect(h.stopped()).To(ConsistOf(nodes))
@@ -96,7 +96,7 @@ func (f *fixture) roll(ctx context.Context, name, patch string) monitor.Report {
 	return report
 }
 
-func expectPreferredLeaders(report monitor.Report) {
+func expectPreferredLeaders(report workload.MonitorReport) {
 	GinkgoHelper()
 	for _, p := range report.Partitions {
 		Expect(p.Leader).To(Equal(p.Replicas[0]), "leader of %s", p.Name())

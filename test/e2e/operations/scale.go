@@ -9,7 +9,7 @@ import (
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
 	"github.com/highwater-io/highwater/pkg/ident"
 	fw "github.com/highwater-io/highwater/test/e2e/internal/framework"
-	"github.com/highwater-io/highwater/test/e2e/internal/monitor"
+	"github.com/highwater-io/highwater/test/workload"
 )
 
 func (f *fixture) scaleUp(ctx context.Context) {
@@ -39,7 +39,7 @@ func (f *fixture) scaleDown(ctx context.Context) {
 }
 
 // expectSpreadOver asserts that so many brokers are registered, and that they all have the same number of replicas.
-func expectSpreadOver(report monitor.Report, brokers int) {
+func expectSpreadOver(report workload.MonitorReport, brokers int) {
 	GinkgoHelper()
 	Expect(report.Racks).To(HaveLen(brokers), "registered brokers")
 	replicas := map[ident.NodeID]int{}
@@ -48,5 +48,5 @@ func expectSpreadOver(report monitor.Report, brokers int) {
 			replicas[id]++
 		}
 	}
-	Expect(replicas).To(And(HaveLen(brokers), HaveEach(allPartitions*monitor.ReplicationFactor/brokers)), "replicas by broker")
+	Expect(replicas).To(And(HaveLen(brokers), HaveEach(allPartitions*workload.ReplicationFactor/brokers)), "replicas by broker")
 }

@@ -15,7 +15,7 @@ import (
 
 	"github.com/highwater-io/highwater/controllers/specs"
 	fw "github.com/highwater-io/highwater/test/e2e/internal/framework"
-	"github.com/highwater-io/highwater/test/e2e/internal/monitor"
+	"github.com/highwater-io/highwater/test/workload"
 )
 
 // zones returns the zone of every Kubernetes Node, by name.
@@ -60,7 +60,7 @@ func (f *fixture) enableRacks(ctx context.Context) {
 // restartByRack restarts twice. An operator that is killed between the pods of a rack finishes the rest in a later
 // step, so only the undisturbed restart must stop brokers together.
 func (f *fixture) restartByRack(ctx context.Context) {
-	racks, nodes := f.report(ctx, monitor.Status).Racks, slices.Collect(maps.Keys(f.NodePods(ctx)))
+	racks, nodes := f.report(ctx, workload.Status).Racks, slices.Collect(maps.Keys(f.NodePods(ctx)))
 	restart := func(op operation) *history {
 		h, report := f.perform(ctx, op, func() {
 			f.patch(ctx, `{"updateStrategy":{"type":"Rack"},"restartedAt":%q}`, now())

@@ -13,7 +13,6 @@ import (
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
 	fw "github.com/highwater-io/highwater/test/e2e/internal/framework"
-	"github.com/highwater-io/highwater/test/e2e/internal/monitor"
 	"github.com/highwater-io/highwater/test/workload"
 )
 
@@ -60,7 +59,7 @@ var _ = Describe("A hot topic", Ordered, Label("lifecycle", "operations", "traff
 		}
 		logf("hot streams that each broker receives or sends: %v", transfers)
 		Expect(transfers).To(And(HaveLen(4), HaveEach(BeNumerically("<=", 7))), "broker 0 had 12 streams, and the mean is 5")
-		f.report(ctx, monitor.Verify)
+		f.report(ctx, workload.Verify)
 	})
 })
 

@@ -1,5 +1,3 @@
-// Package replication contains the smoke specs: ISR changes, failover and reassignment under an acks=all producer. It
-// also checks the default durability.
 package replication
 
 import (

@@ -13,8 +13,8 @@ import (
 	"github.com/highwater-io/highwater/internal/wire"
 	"github.com/highwater-io/highwater/pkg/ident"
 	"github.com/highwater-io/highwater/pkg/identity"
+	"github.com/highwater-io/highwater/pkg/kafka/access"
 	"github.com/highwater-io/highwater/pkg/kafka/brokerconfig"
-	"github.com/highwater-io/highwater/pkg/kafka/scramcred"
 )
 
 // The resources that the matrix's requests name. ACLs refer to them by their prefix.
@@ -217,7 +217,7 @@ func (s scene) settingProbes() map[string]probe {
 		}}}),
 		"DescribeUserSCRAMCredentials": send(&kmsg.DescribeUserSCRAMCredentialsRequest{}).revealing(superUser),
 		"AlterUserSCRAMCredentials": send(&kmsg.AlterUserSCRAMCredentialsRequest{Upsertions: []kmsg.AlterUserSCRAMCredentialsRequestUpsertion{{
-			Name: scratchUser, Mechanism: scramcred.SHA512, Iterations: 4096, Salt: []byte("salt"), SaltedPassword: saltedPassword,
+			Name: scratchUser, Mechanism: access.SHA512, Iterations: 4096, Salt: []byte("salt"), SaltedPassword: saltedPassword,
 		}}}),
 		"DescribeClientQuotas": send(&kmsg.DescribeClientQuotasRequest{}),
 		"AlterClientQuotas": send(&kmsg.AlterClientQuotasRequest{Entries: []kmsg.AlterClientQuotasRequestEntry{{

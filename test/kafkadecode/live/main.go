@@ -13,14 +13,14 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kgo"
 
-	"github.com/highwater-io/highwater/internal/testkit/testscale"
+	"github.com/highwater-io/highwater/internal/testkit/kafkacluster"
+	"github.com/highwater-io/highwater/internal/testkit/wait"
 	"github.com/highwater-io/highwater/test/devcluster"
-	"github.com/highwater-io/highwater/test/kafkajars"
 	"github.com/highwater-io/highwater/test/workload"
 )
 
 func main() {
-	p := &devcluster.Proof{Name: "kafka-decode", Ready: kafkajars.Fetch}
+	p := &devcluster.Proof{Name: "kafka-decode", Ready: kafkacluster.Fetch}
 	p.Run = func(ctx context.Context, p *devcluster.Proof) error {
 		seeds, err := p.Bootstrap(ctx, devcluster.SampleReplicaSet)
 		if err != nil {
@@ -43,7 +43,7 @@ func script(ctx context.Context, name string, args ...string) error {
 }
 
 func write(ctx context.Context, seeds []string) error {
-	ctx, cancel := context.WithTimeout(ctx, testscale.Duration(time.Minute))
+	ctx, cancel := context.WithTimeout(ctx, wait.Scaled(time.Minute))
 	defer cancel()
 	records := make([]*kgo.Record, 500*workload.Codecs)
 	for i := range records {

@@ -9,11 +9,10 @@ import (
 
 	"github.com/highwater-io/highwater/internal/storage/tier/archive"
 	"github.com/highwater-io/highwater/internal/storage/tier/layout"
-	"github.com/highwater-io/highwater/internal/storage/tier/metabackup"
 	"github.com/highwater-io/highwater/internal/storage/tier/objstore"
 	"github.com/highwater-io/highwater/internal/storage/tier/points"
 	"github.com/highwater-io/highwater/pkg/ident"
-	"github.com/highwater-io/highwater/pkg/kafka/backupmark"
+	"github.com/highwater-io/highwater/pkg/kafka/marks"
 	"github.com/highwater-io/highwater/pkg/metadata"
 )
 
@@ -32,7 +31,7 @@ type tierPoints struct {
 	sweep time.Duration
 	// running counts the tasks in progress. With a limit of 1, even a slow draft is not overtaken.
 	running, maxRunning int
-	erasures            []backupmark.Erasure
+	erasures            []marks.Erasure
 
 	catalog points.Catalog
 	// known has every point that was ever listed, and needed the keys of the listed ones.
@@ -74,7 +73,7 @@ func (p *tierPoints) tick() {
 	case w.Chance(30):
 		p.run(p.collect)
 	case w.Chance(1) && p.s.restore == nil:
-		p.erasures = []backupmark.Erasure{{Topic: "t", BeforeMs: p.s.wallMillis() - w.Int64N(5000)}}
+		p.erasures = []marks.Erasure{{Topic: "t", BeforeMs: p.s.wallMillis() - w.Int64N(5000)}}
 	}
 }
 
@@ -91,7 +90,7 @@ func (p *tierPoints) run(task func(context.Context) error) {
 }
 
 func (p *tierPoints) create(ctx context.Context) error {
-	draft, err := p.keeper.Begin(ctx, metabackup.Backup{Image: p.image, AtMs: p.s.wallMillis()})
+	draft, err := p.keeper.Begin(ctx, points.MetadataBackup{Image: p.image, AtMs: p.s.wallMillis()})
 	for attempts, pending := 0, true; err == nil && pending && attempts < 3; attempts++ {
 		pending, err = draft.Pin(ctx)
 	}

@@ -8,9 +8,9 @@ import (
 	corev1 "k8s.io/api/core/v1"
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
+	"github.com/highwater-io/highwater/controllers/replicaset/internal/disruption"
 	"github.com/highwater-io/highwater/controllers/replicaset/internal/findings"
 	"github.com/highwater-io/highwater/controllers/replicaset/internal/listeners"
-	"github.com/highwater-io/highwater/controllers/replicaset/internal/maintenance"
 	"github.com/highwater-io/highwater/controllers/replicaset/internal/observed"
 	"github.com/highwater-io/highwater/controllers/report"
 	"github.com/highwater-io/highwater/controllers/specs"
@@ -19,7 +19,7 @@ import (
 // Plan is the decision for one reconciliation. The zero value applies the spec now.
 type Plan struct {
 	// Window is the maintenance window that restarts must observe.
-	Window maintenance.Window
+	Window disruption.Window
 	// HeldRoutes has the ports of the listeners that keep their earlier addresses.
 	HeldRoutes []int32
 	// listeners and authorization replace those of the spec unless they are nil.
@@ -42,7 +42,7 @@ func (a authorization) equal(b authorization) bool {
 
 // Decide chooses the settings of new pods, and reports a change that it holds back.
 func Decide(notes *findings.Log, snap observed.Snapshot) Plan {
-	p := Plan{Window: maintenance.At(notes, snap.RS, snap.Now)}
+	p := Plan{Window: disruption.WindowAt(notes, snap.RS, snap.Now)}
 	var nodes, brokers []*corev1.Pod
 	restarting := false
 	for _, node := range snap.Nodes {

@@ -5,4 +5,7 @@
 // waits for a maintenance window. Nodes may differ in every other setting, including adjacent TLS stages.
 //
 // Those settings come from the pods' commands and from status.listeners, never from metadata that a pod's editor can change.
+//
+// [EnsureAdminUser] creates the User with which people and the kubectl plugin first reach a cluster that requires a
+// login.
 package access

@@ -6,4 +6,10 @@
 //
 // A caller that stops a node of a serving cluster must therefore check both that the record is persisted and that
 // Snapshot.EvictionsExcluded is true.
+//
+// [EnsureBudget] maintains the PodDisruptionBudget, which keeps evictions from overlapping with any other disruption.
+//
+// [Hibernate] stops all pods while spec.hibernate is true.
+//
+// [WindowAt] decides whether spec.updateStrategy.maintenance allows a voluntary disruption now.
 package disruption

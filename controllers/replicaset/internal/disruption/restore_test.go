@@ -8,15 +8,15 @@ import (
 	"github.com/highwater-io/highwater/controllers/replicaset/internal/fixture"
 	"github.com/highwater-io/highwater/controllers/replicaset/internal/voters"
 	"github.com/highwater-io/highwater/pkg/ident"
-	"github.com/highwater-io/highwater/pkg/kafka/restoremark"
+	"github.com/highwater-io/highwater/pkg/kafka/marks"
 	"github.com/highwater-io/highwater/pkg/metadata"
 )
 
 func TestNoRestartWaitsForASingleRestoredTopicUntilItServes(t *testing.T) {
 	for state, waits := range map[int8]bool{metadata.Recovering: false, metadata.Recovered: true} {
 		snap, topic := fixture.Healthy(), ident.UUID{5}
-		fixture.Commit(&snap, restoremark.Mark{Partitions: 1}.Record(topic))
-		fixture.Commit(&snap, restoremark.Origin{}.Record(topic))
+		fixture.Commit(&snap, marks.Restore{Partitions: 1}.Record(topic))
+		fixture.Commit(&snap, marks.Origin{}.Record(topic))
 		fixture.Commit(&snap, &metadata.PartitionChangeRecord{
 			TopicID: topic, ISR: []ident.NodeID{0}, Leader: metadata.NoLeaderChange, LeaderRecoveryState: state,
 		})

@@ -9,8 +9,8 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/highwater-io/highwater/controllers/apiview"
-	"github.com/highwater-io/highwater/controllers/internal/stall"
 	"github.com/highwater-io/highwater/controllers/replicaset/internal/findings"
+	"github.com/highwater-io/highwater/controllers/report"
 )
 
 // Backoff has the rejected writes of the previous reconciliation.
@@ -41,11 +41,11 @@ func (api *API) Attempt(v findings.Verb, object client.Object, send func() error
 	case apierrors.HasStatusCause(err, corev1.NamespaceTerminatingCause):
 		api.Notes.NamespaceTerminating = true
 	case apierrors.IsNotFound(err) && v != findings.Create:
-	case stall.IsRejection(err):
+	case report.IsRejection(err):
 		delay := min(max(2*last.Delay, findings.MinRetryDelay), findings.MaxRetryDelay)
 		api.Notes.Rejected = append(api.Notes.Rejected, findings.Rejection{
 			Write: w, Cause: findings.ErrorText(err), Delay: delay, RetryAt: api.Now.Add(delay),
-			Since: cmp.Or(last.Since, api.Now), Patience: stall.Patience(err),
+			Since: cmp.Or(last.Since, api.Now), Patience: report.StallPatience(err),
 		})
 	default:
 		return false, Describe(err, string(v), object)

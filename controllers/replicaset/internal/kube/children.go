@@ -11,8 +11,8 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/highwater-io/highwater/controllers/apiview"
-	"github.com/highwater-io/highwater/controllers/internal/stall"
 	"github.com/highwater-io/highwater/controllers/replicaset/internal/findings"
+	"github.com/highwater-io/highwater/controllers/report"
 	"github.com/highwater-io/highwater/controllers/specs"
 )
 
@@ -58,7 +58,7 @@ func (api *API) Create(ctx context.Context, object client.Object) (created bool,
 func (api *API) CreateWith(ctx context.Context, object client.Object, send func() error) (created bool, err error) {
 	return api.Attempt(findings.Create, object, func() error {
 		err := send()
-		if stall.IsRejection(err) && api.Live.Get(ctx, client.ObjectKeyFromObject(object), object.DeepCopyObject().(client.Object)) == nil {
+		if report.IsRejection(err) && api.Live.Get(ctx, client.ObjectKeyFromObject(object), object.DeepCopyObject().(client.Object)) == nil {
 			return apierrors.NewAlreadyExists(schema.GroupResource{Resource: apiview.Kind(object)}, object.GetName())
 		}
 		return err

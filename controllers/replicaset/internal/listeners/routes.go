@@ -13,23 +13,22 @@ import (
 	"github.com/highwater-io/highwater/controllers/replicaset/internal/findings"
 	"github.com/highwater-io/highwater/controllers/replicaset/internal/kube"
 	"github.com/highwater-io/highwater/controllers/replicaset/internal/observed"
-	"github.com/highwater-io/highwater/controllers/replicaset/internal/routes"
 	"github.com/highwater-io/highwater/controllers/report"
 	"github.com/highwater-io/highwater/controllers/specs"
 )
 
 // RouteProblems describes the routes that clients cannot use.
-type RouteProblems map[endpoint]routes.Verdict
+type RouteProblems map[endpoint]RouteVerdict
 
 // ReconcileRoutes maintains the routes to the Services in assigned, and adds the hosts that OpenShift generates to it.
 // A broker advertises its host whatever the route's status, so that a wrong status disconnects no client.
-func ReconcileRoutes(ctx context.Context, api *kube.API, memory *routes.Memory, provided observed.Snapshot, assigned Addresses) (RouteProblems, error) {
+func ReconcileRoutes(ctx context.Context, api *kube.API, memory *RouteMemory, provided observed.Snapshot, assigned Addresses) (RouteProblems, error) {
 	wasRouted := func(s hwv1alpha1.ListenerStatus) bool { return s.Type.Routed() }
 	if len(assigned) == 0 && !memory.Active() && !slices.ContainsFunc(provided.RS.Status.Listeners, wasRouted) {
 		return nil, nil
 	}
 	wanted := wantedRoutes(provided, assigned)
-	states, err := routes.Reconcile(ctx, api, memory, wanted)
+	states, err := applyRoutes(ctx, api, memory, wanted)
 	if err != nil {
 		return nil, err
 	}
@@ -38,7 +37,7 @@ func ReconcileRoutes(ctx context.Context, api *kube.API, memory *routes.Memory, 
 		state := states[i]
 		if state.Problem != "" {
 			state.Problem = fmt.Sprintf("%s %.900s", route, state.Problem)
-			problems[endpoint{route.Port, route.ID}] = state.Verdict
+			problems[endpoint{route.Port, route.ID}] = state.RouteVerdict
 		}
 		if e, managed := assigned[endpoint{route.Port, route.ID}]; managed {
 			e.host = cmp.Or(state.Host, e.host)
@@ -56,7 +55,7 @@ func (p RouteProblems) Report(notes *findings.Log, snap observed.Snapshot, assig
 	}
 	if issued != nil {
 		for _, m := range issued.MissingRouteHosts {
-			p[endpoint{m.Port, m.Broker}] = cmp.Or(p[endpoint{m.Port, m.Broker}], routes.Verdict{Problem: fmt.Sprintf(
+			p[endpoint{m.Port, m.Broker}] = cmp.Or(p[endpoint{m.Port, m.Broker}], RouteVerdict{Problem: fmt.Sprintf(
 				"the certificate of broker %d on port %d lacks the host %s: supply one that has it", m.Broker, m.Port, m.Host)})
 		}
 	}
@@ -74,8 +73,8 @@ func (p RouteProblems) Report(notes *findings.Log, snap observed.Snapshot, assig
 }
 
 // byPort returns each listener's first problem.
-func (p RouteProblems) byPort() map[int32]routes.Verdict {
-	first := map[int32]routes.Verdict{}
+func (p RouteProblems) byPort() map[int32]RouteVerdict {
+	first := map[int32]RouteVerdict{}
 	for _, e := range slices.SortedFunc(maps.Keys(p), func(a, b endpoint) int { return cmp.Compare(a.id, b.id) }) {
 		first[e.port] = cmp.Or(first[e.port], p[e])
 	}
@@ -98,12 +97,12 @@ func (p RouteProblems) Unrouted(snap observed.Snapshot, assigned Addresses) map[
 
 // wantedRoutes returns a route for each Service of a routed listener, with the bootstrap route after those of the brokers.
 // A Service that awaits a restart keeps the route of its earlier listener.
-func wantedRoutes(snap observed.Snapshot, assigned Addresses) (all []routes.Route) {
+func wantedRoutes(snap observed.Snapshot, assigned Addresses) (all []Route) {
 	add := func(listeners []hwv1alpha1.Listener, applies func(endpoint) bool) {
 		for _, l := range listeners {
 			for _, id := range append(snap.BrokerIDs(), specs.Bootstrap) {
 				if l.Type.Routed() && applies(endpoint{l.Port, id}) {
-					all = append(all, routes.New(snap.RS, l, id))
+					all = append(all, NewRoute(snap.RS, l, id))
 				}
 			}
 		}

@@ -16,7 +16,6 @@ import (
 	"github.com/highwater-io/highwater/controllers/certificates"
 	"github.com/highwater-io/highwater/controllers/replicaset/internal/findings"
 	"github.com/highwater-io/highwater/controllers/replicaset/internal/kube"
-	"github.com/highwater-io/highwater/controllers/replicaset/internal/routes"
 	"github.com/highwater-io/highwater/controllers/specs"
 )
 
@@ -44,7 +43,7 @@ func TestARouteProblemAffectsReadinessOnceTheListenerIsPublished(t *testing.T) {
 			snap.RS.Status.Listeners = Statuses(snap, assigned)
 		}
 		api := &kube.API{Live: forbiddenReader{}, Owner: snap.RS, Notes: &findings.Log{}}
-		problems, err := ReconcileRoutes(t.Context(), api, &routes.Memory{}, snap, assigned)
+		problems, err := ReconcileRoutes(t.Context(), api, &RouteMemory{}, snap, assigned)
 		g.Expect(err).NotTo(HaveOccurred())
 		problems.Report(api.Notes, snap, assigned, nil)
 		statuses := Statuses(snap, assigned)
@@ -70,24 +69,24 @@ func TestABrokerWhoseCertificateLacksItsHostIsUnroutedWhileAnotherWorks(t *testi
 	g.Expect(UnreachableLeaders(snap, published)).To(ConsistOf(ContainSubstring("lacks the host one")))
 	g.Expect(problems.Unrouted(snap, assigned)).To(Equal(map[int32]bool{1: true}))
 	for _, id := range snap.BrokerIDs() {
-		problems[endpoint{9097, id}] = routes.Verdict{Problem: "rejected"}
+		problems[endpoint{9097, id}] = RouteVerdict{Problem: "rejected"}
 	}
 	g.Expect(problems.Unrouted(snap, assigned)).To(BeEmpty())
 }
 
 func TestOnlyTheRejectionOfTheBootstrapRouteIsTimed(t *testing.T) {
 	g, snap := NewWithT(t), snapshotWith(t, routed, routed)
-	since := func(id int32, verdict routes.Verdict) *metav1.Time {
+	since := func(id int32, verdict RouteVerdict) *metav1.Time {
 		snap.Now = snap.Now.Add(time.Minute)
 		statuses := Statuses(snap, nil)
 		RouteProblems{{9097, id}: verdict}.AddTo(snap, statuses)
 		snap.RS.Status.Listeners = statuses
 		return statuses[0].RouteRejectedSince
 	}
-	rejected := routes.Verdict{Problem: "is rejected"}
+	rejected := RouteVerdict{Problem: "is rejected"}
 	first := since(specs.Bootstrap, rejected)
 	g.Expect(first).To(HaveValue(Equal(snap.Timestamp())))
 	g.Expect(since(specs.Bootstrap, rejected)).To(Equal(first))
 	g.Expect(since(0, rejected)).To(BeNil())
-	g.Expect(since(specs.Bootstrap, routes.Verdict{Problem: "waits", Undecided: true})).To(BeNil())
+	g.Expect(since(specs.Bootstrap, RouteVerdict{Problem: "waits", Undecided: true})).To(BeNil())
 }

@@ -12,15 +12,15 @@ import (
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
 	"github.com/highwater-io/highwater/controllers/gate"
+	"github.com/highwater-io/highwater/controllers/replicaset/internal/disruption"
 	"github.com/highwater-io/highwater/controllers/replicaset/internal/findings"
 	"github.com/highwater-io/highwater/controllers/replicaset/internal/kube"
-	"github.com/highwater-io/highwater/controllers/replicaset/internal/maintenance"
 	"github.com/highwater-io/highwater/controllers/replicaset/internal/moves"
 	"github.com/highwater-io/highwater/controllers/replicaset/internal/observed"
 	"github.com/highwater-io/highwater/controllers/replicaset/internal/volumes"
 	"github.com/highwater-io/highwater/controllers/specs"
 	"github.com/highwater-io/highwater/pkg/ident"
-	"github.com/highwater-io/highwater/pkg/nodeapi/nodefact"
+	"github.com/highwater-io/highwater/pkg/nodeapi"
 	"github.com/highwater-io/highwater/pkg/placement/rebalance"
 )
 
@@ -31,7 +31,7 @@ type Input struct {
 	Pending []int32
 	// Restarting lists the nodes that a rolling update is about to restart.
 	Restarting []int32
-	Window     maintenance.Window
+	Window     disruption.Window
 	// Defaults apply to the pod that tests the storage class.
 	Defaults specs.Defaults
 }
@@ -212,7 +212,7 @@ func (o *operation) stillNeeded(id ident.NodeID) string {
 	if obstacle := o.View.Retire(id); obstacle != "" {
 		return fmt.Sprintf("node %d must keep its volume for now: %s", id, obstacle)
 	}
-	if slices.ContainsFunc(o.Snapshot.OIDC[int32(id)], func(p nodefact.OIDCProblem) bool { return p.HasKeys }) {
+	if slices.ContainsFunc(o.Snapshot.OIDC[int32(id)], func(p nodeapi.OIDCProblem) bool { return p.HasKeys }) {
 		return fmt.Sprintf("broker %d keeps its volume, which has the keys of an OIDC provider that it cannot reach", id)
 	}
 	return ""

@@ -15,9 +15,8 @@ import (
 	"github.com/highwater-io/highwater/controllers/replicaset/internal/kube"
 	"github.com/highwater-io/highwater/controllers/replicaset/internal/observed"
 	"github.com/highwater-io/highwater/controllers/specs"
-	"github.com/highwater-io/highwater/pkg/kafka/login"
+	"github.com/highwater-io/highwater/pkg/kafka/access"
 	"github.com/highwater-io/highwater/pkg/nodeapi"
-	"github.com/highwater-io/highwater/pkg/nodeapi/nodefile"
 )
 
 // annotationConfigDigest identifies the files of the ConfigMap that a pod needs promptly. A change makes the kubelet
@@ -58,16 +57,16 @@ func urgentDigest(files map[string]string, node specs.Node, pod *corev1.Pod) str
 	if slices.ContainsFunc(specs.ServedListeners(pod), specs.ServedListener.AcceptsServiceAccounts) {
 		content = files[specs.ServiceAccountKeysFile]
 	}
-	if roster, present := files[login.RosterFile]; present && node.Role.HoldsData() {
-		content += login.RosterFile + roster // An empty roster differs from none.
+	if roster, present := files[access.RosterFile]; present && node.Role.HoldsData() {
+		content += access.RosterFile + roster // An empty roster differs from none.
 	}
 	if node.Role.Votes() {
 		content += files[nodeapi.GatedBrokersFile]
 	}
 	var settings struct {
-		Reassignment nodefile.Reassignment `json:"reassignment"`
+		Reassignment nodeapi.ReassignmentSettings `json:"reassignment"`
 	}
-	if node.Role.HoldsData() && yaml.Unmarshal([]byte(files[nodefile.Name]), &settings) == nil && settings.Reassignment.MaxBytesPerSecond > 0 {
+	if node.Role.HoldsData() && yaml.Unmarshal([]byte(files[nodeapi.SettingsFile]), &settings) == nil && settings.Reassignment.MaxBytesPerSecond > 0 {
 		content += fmt.Sprint(settings.Reassignment.MaxBytesPerSecond)
 	}
 	if content == "" {

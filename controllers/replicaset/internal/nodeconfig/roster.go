@@ -12,38 +12,38 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/log"
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
-	"github.com/highwater-io/highwater/controllers/indexes"
+	"github.com/highwater-io/highwater/controllers/caches"
 	"github.com/highwater-io/highwater/controllers/replicaset/internal/findings"
 	"github.com/highwater-io/highwater/controllers/replicaset/internal/kube"
 	"github.com/highwater-io/highwater/controllers/replicaset/internal/observed"
 	"github.com/highwater-io/highwater/controllers/specs"
 	"github.com/highwater-io/highwater/controllers/tenancy"
-	"github.com/highwater-io/highwater/pkg/kafka/login"
+	"github.com/highwater-io/highwater/pkg/kafka/access"
 )
 
-// userRoster returns a function that adds the login.Roster to the nodes' ConfigMap. The roster is there from before the
+// userRoster returns a function that adds the access.Roster to the nodes' ConfigMap. The roster is there from before the
 // first pod starts on metadata that may be out of date, until the operator has brought every grant's access up to date.
 func userRoster(ctx context.Context, api *kube.API, snap observed.Snapshot) func(wanted, existing *corev1.ConfigMap) {
-	read := sync.OnceValues(func() (login.Roster, error) { return readRoster(ctx, api.Client, snap.RS) })
+	read := sync.OnceValues(func() (access.Roster, error) { return readRoster(ctx, api.Client, snap.RS) })
 	return func(wanted, existing *corev1.ConfigMap) {
-		delete(wanted.Data, login.RosterFile)
-		stored, present := existing.Data[login.RosterFile]
+		delete(wanted.Data, access.RosterFile)
+		stored, present := existing.Data[access.RosterFile]
 		outdated := mayStartOutdated(snap)
 		if !present && !outdated {
 			return
 		}
 		roster, err := read()
-		roster, previous := maps.Clone(roster), login.ParseRoster(stored)
+		roster, previous := maps.Clone(roster), access.ParseRoster(stored)
 		if outdated { // What was confirmed before does not hold for this metadata.
-			maps.DeleteFunc(previous, func(_, access string) bool { return access == login.Current })
+			maps.DeleteFunc(previous, func(_, digest string) bool { return digest == access.Current })
 		}
 		if err != nil {
 			log.FromContext(ctx).Info("failed to list the Users; the brokers keep their previous list", "error", err.Error())
 			roster = previous
 		}
 		for uid := range roster {
-			if previous[uid] == login.Current {
-				roster[uid] = login.Current
+			if previous[uid] == access.Current {
+				roster[uid] = access.Current
 			}
 		}
 		if !outdated && snap.Confirmed() {
@@ -52,7 +52,7 @@ func userRoster(ctx context.Context, api *kube.API, snap observed.Snapshot) func
 			}
 			roster.Confirm(snap.State.Image)
 		}
-		wanted.Data[login.RosterFile] = roster.String()
+		wanted.Data[access.RosterFile] = roster.String()
 		api.Notes.RecheckAfter(findings.ActivePoll) // Neither a change of a User nor a revocation triggers a reconciliation.
 	}
 }
@@ -65,9 +65,9 @@ func mayStartOutdated(snap observed.Snapshot) bool {
 	return authenticates && (cold || snap.State.AfterImport(snap.RS).AwaitsImport)
 }
 
-func readRoster(ctx context.Context, cache client.Reader, rs *hwv1alpha1.ReplicaSet) (login.Roster, error) {
-	users, err := indexes.UsersOf(ctx, cache, client.ObjectKeyFromObject(rs))
-	roster := login.Roster{}
+func readRoster(ctx context.Context, cache client.Reader, rs *hwv1alpha1.ReplicaSet) (access.Roster, error) {
+	users, err := caches.UsersOf(ctx, cache, client.ObjectKeyFromObject(rs))
+	roster := access.Roster{}
 	for i := range users {
 		u := &users[i]
 		if _, granted := tenancy.For(rs, u.Namespace); granted && u.DeletionTimestamp.IsZero() {
@@ -82,7 +82,7 @@ func readRoster(ctx context.Context, cache client.Reader, rs *hwv1alpha1.Replica
 func expectedAccess(u *hwv1alpha1.User) string {
 	accepted := meta.FindStatusCondition(u.Status.Conditions, hwv1alpha1.UserAccepted)
 	if u.Status.ObservedGeneration != u.Generation || accepted == nil || accepted.Reason == hwv1alpha1.ReasonReplicaSetNotFound {
-		return login.Unknown
+		return access.Unknown
 	}
 	return u.Status.AccessDigest
 }

@@ -12,7 +12,7 @@ import (
 	"github.com/highwater-io/highwater/controllers/specs"
 	"github.com/highwater-io/highwater/pkg/ident"
 	"github.com/highwater-io/highwater/pkg/metadata"
-	"github.com/highwater-io/highwater/pkg/nodeapi/nodefact"
+	"github.com/highwater-io/highwater/pkg/nodeapi"
 )
 
 // Cluster is what the connection to the cluster provides. It is zero without one.
@@ -23,11 +23,11 @@ type Cluster struct {
 	// Quorum is the leader's view of the quorum. It is nil unless the leader has confirmed that State is current.
 	Quorum *cluster.QuorumState
 	// Running has the startup settings of the nodes that have responded.
-	Running map[ident.NodeID]nodefact.Defaults
+	Running map[ident.NodeID]nodeapi.Defaults
 	// Offline has the nodes whose data directory is offline.
-	Offline map[int32]nodefact.Fact
+	Offline map[int32]nodeapi.Fact
 	// OIDC has each broker's problems with OIDC providers.
-	OIDC map[int32][]nodefact.OIDCProblem
+	OIDC map[int32][]nodeapi.OIDCProblem
 	// Metadata is how each node follows the metadata log. Call AckNodeEvents once that is in the status.
 	Metadata map[int32]cluster.NodeMetadata
 
@@ -53,7 +53,7 @@ func (c Cluster) WithNodeEvents(nodes []specs.Node) Cluster {
 	if c.Book == nil {
 		return c
 	}
-	c.Offline, c.OIDC, c.Metadata = map[int32]nodefact.Fact{}, map[int32][]nodefact.OIDCProblem{}, map[int32]cluster.NodeMetadata{}
+	c.Offline, c.OIDC, c.Metadata = map[int32]nodeapi.Fact{}, map[int32][]nodeapi.OIDCProblem{}, map[int32]cluster.NodeMetadata{}
 	for _, node := range nodes {
 		if fact, offline := c.Book.LogDirOffline(c.State.Image, ident.NodeID(node.ID)); offline {
 			c.Offline[node.ID] = fact

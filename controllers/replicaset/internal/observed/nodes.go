@@ -11,7 +11,7 @@ import (
 	"github.com/highwater-io/highwater/controllers/cluster"
 	"github.com/highwater-io/highwater/controllers/specs"
 	"github.com/highwater-io/highwater/pkg/ident"
-	"github.com/highwater-io/highwater/pkg/nodeapi/nodefact"
+	"github.com/highwater-io/highwater/pkg/nodeapi"
 )
 
 // maxRackLength is the schema's limit. The API server would reject the whole status for a longer rack.
@@ -115,13 +115,13 @@ func setMetadata(next *hwv1alpha1.NodeStatus, reported cluster.NodeMetadata, bef
 		} else if was := before.SnapshotInstall; was != nil && was.ID == next.SnapshotInstall.ID {
 			next.SnapshotInstall.LastFailure = was.LastFailure
 		}
-	case ended || reported.Told == nodefact.MetadataCurrent:
+	case ended || reported.Told == nodeapi.MetadataCurrent:
 		next.SnapshotInstall = nil
 	}
 	switch {
-	case next.SnapshotInstall != nil || reported.Told == nodefact.MetadataBehind:
+	case next.SnapshotInstall != nil || reported.Told == nodeapi.MetadataBehind:
 		next.Metadata = hwv1alpha1.MetadataBehind
-	case reported.Told == nodefact.MetadataCurrent:
+	case reported.Told == nodeapi.MetadataCurrent:
 		next.Metadata = hwv1alpha1.MetadataCurrent
 	}
 }
@@ -130,12 +130,12 @@ func setMetadata(next *hwv1alpha1.NodeStatus, reported cluster.NodeMetadata, bef
 func seconds(t time.Time) metav1.Time { return metav1.NewTime(t.Truncate(time.Second)) }
 
 // OfflineReasons are the values that the schema admits for a node's logDirReason, in the order in which messages list them.
-var OfflineReasons = []string{nodefact.DiskFull, nodefact.ReadOnly, nodefact.IOError, nodefact.Unreadable}
+var OfflineReasons = []string{nodeapi.DiskFull, nodeapi.ReadOnly, nodeapi.IOError, nodeapi.Unreadable}
 
 // knownReason maps a reason from another node version to one that the schema admits.
 func knownReason(reason string) string {
 	if slices.Contains(OfflineReasons, reason) {
 		return reason
 	}
-	return nodefact.Unreadable
+	return nodeapi.Unreadable
 }

@@ -6,12 +6,12 @@ import (
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
 	"github.com/highwater-io/highwater/controllers/specs"
 	"github.com/highwater-io/highwater/pkg/ident"
-	"github.com/highwater-io/highwater/pkg/nodeapi/nodefact"
+	"github.com/highwater-io/highwater/pkg/nodeapi"
 )
 
 // LacksKeys reports whether a broker is known to accept no OIDC token on a port.
 func (snap Snapshot) LacksKeys(id, port int32) bool {
-	return slices.ContainsFunc(snap.OIDC[id], func(p nodefact.OIDCProblem) bool {
+	return slices.ContainsFunc(snap.OIDC[id], func(p nodeapi.OIDCProblem) bool {
 		return !p.HasKeys && p.Listener == specs.KafkaListenerName(port)
 	})
 }

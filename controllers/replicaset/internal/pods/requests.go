@@ -8,8 +8,8 @@ import (
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
-	"github.com/highwater-io/highwater/controllers/internal/stall"
 	"github.com/highwater-io/highwater/controllers/replicaset/internal/kube"
+	"github.com/highwater-io/highwater/controllers/report"
 	"github.com/highwater-io/highwater/controllers/specs"
 )
 
@@ -22,7 +22,7 @@ func (t Template) Submit(ctx context.Context, api *kube.API, node specs.Node, po
 		return err
 	}
 	bareErr := api.Client.Create(ctx, bare, options...)
-	if stall.IsRejection(bareErr) && strings.Contains(err.Error(), "exceeded quota") {
+	if report.IsRejection(bareErr) && strings.Contains(err.Error(), "exceeded quota") {
 		return err // The quota rejects the second pod only for its missing requests.
 	}
 	bare.DeepCopyInto(pod)

@@ -15,19 +15,18 @@ import (
 	"github.com/highwater-io/highwater/pkg/kafka/topicname"
 	"github.com/highwater-io/highwater/pkg/nodeapi"
 	"github.com/highwater-io/highwater/pkg/placement/rebalance"
-	"github.com/highwater-io/highwater/pkg/placement/traffic"
 )
 
 // trafficSource is implemented by the connections that can measure traffic.
 type trafficSource interface {
-	TrafficReports(ctx context.Context, brokers []int32) traffic.Reports
+	TrafficReports(ctx context.Context, brokers []int32) rebalance.TrafficReports
 }
 
 // A measurement is read once per interval. The brokers keep the window, so a new operator loses nothing.
 type measurement struct {
 	readAt time.Time
 	// traffic is nil if it is unknown, and err is then the reason.
-	traffic traffic.Table
+	traffic rebalance.TrafficTable
 	err     error
 	sizes   map[cluster.PartitionRef]moves.Size
 	// assessed and planned keep the reconciliations of an interval from repeating the same searches.
@@ -49,7 +48,7 @@ func (o *operation) measure(ctx context.Context) {
 	interval := brokerconfig.TrafficWindowOf(snap.State.Image) / nodeapi.TrafficSamples
 	if snap.Now.Sub(m.readAt) >= interval {
 		*m = measurement{readAt: snap.Now}
-		m.traffic, m.err = traffic.Combine(snap.State.Image, source.TrafficReports(ctx, snap.BrokerIDs()))
+		m.traffic, m.err = rebalance.CombineTraffic(snap.State.Image, source.TrafficReports(ctx, snap.BrokerIDs()))
 		o.measureSizes(ctx)
 	}
 	o.notes.RecheckAfter(interval - snap.Now.Sub(m.readAt))

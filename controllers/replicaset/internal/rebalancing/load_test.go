@@ -16,7 +16,6 @@ import (
 	"github.com/highwater-io/highwater/pkg/ident"
 	"github.com/highwater-io/highwater/pkg/metadata"
 	"github.com/highwater-io/highwater/pkg/placement/rebalance"
-	"github.com/highwater-io/highwater/pkg/placement/traffic"
 )
 
 func TestADeadBrokerIsNotOverloaded(t *testing.T) {
@@ -38,7 +37,7 @@ func TestAFullVolumeReportsTheSpentBudget(t *testing.T) {
 	snap, topic := fixture.Healthy(), ident.UUID{6}
 	snap.Book = cluster.NewFactBook()
 	snap.RS.Spec.Storage.Size = resource.MustParse("100Gi")
-	m := measurement{traffic: traffic.Table{}, sizes: map[cluster.PartitionRef]moves.Size{}}
+	m := measurement{traffic: rebalance.TrafficTable{}, sizes: map[cluster.PartitionRef]moves.Size{}}
 	fixture.Commit(&snap, &metadata.TopicRecord{Name: "even", TopicID: topic})
 	for i := range int32(30) {
 		replicas := [][]ident.NodeID{{0, 1}, {0, 2}, {1, 0}, {2, 0}, {1, 2}, {2, 1}}[i%6]

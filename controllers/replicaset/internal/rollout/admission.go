@@ -11,16 +11,16 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
-	"github.com/highwater-io/highwater/controllers/internal/roll"
+	"github.com/highwater-io/highwater/controllers/gate"
 	"github.com/highwater-io/highwater/controllers/replicaset/internal/findings"
 	"github.com/highwater-io/highwater/controllers/specs"
 )
 
 // admitReplacements checks with a dry run that the API server would accept the replacement of one pod of each role.
 // Otherwise the roll would delete a working pod that it cannot recreate.
-func (o *operation) admitReplacements(ctx context.Context, plan roll.Plan) (admitted bool, err error) {
+func (o *operation) admitReplacements(ctx context.Context, plan gate.Roll) (admitted bool, err error) {
 	snap := o.Snapshot
-	for _, id := range nodeIDs(plan, func(n roll.Node) bool { return slices.Contains(o.Outdated, int32(n.ID)) }) {
+	for _, id := range nodeIDs(plan, func(n gate.RollNode) bool { return slices.Contains(o.Outdated, int32(n.ID)) }) {
 		node, _ := snap.Node(id)
 		if slices.Contains(o.memory.admitted, node.Role) {
 			continue

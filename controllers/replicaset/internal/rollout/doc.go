@@ -1,4 +1,4 @@
-// Package rollout performs rolling updates. Package roll chooses the next nodes; this package checks that they can be
+// Package rollout performs rolling updates. gate.NextRollStep chooses the next nodes; this package checks that they can be
 // replaced, and stops them.
 //
 // A pod is broken if it is pending, if its container is not running, or if it has run for 2 minutes without becoming

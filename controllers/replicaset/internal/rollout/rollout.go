@@ -6,7 +6,6 @@ import (
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
 	"github.com/highwater-io/highwater/controllers/gate"
-	"github.com/highwater-io/highwater/controllers/internal/roll"
 	"github.com/highwater-io/highwater/controllers/replicaset/internal/disruption"
 	"github.com/highwater-io/highwater/controllers/replicaset/internal/findings"
 	"github.com/highwater-io/highwater/controllers/replicaset/internal/kube"
@@ -77,7 +76,7 @@ func (o *operation) advance(ctx context.Context) error {
 	if o.reportTooOld(plan) {
 		return nil
 	}
-	step := roll.Next(plan, o.View.Gate)
+	step := gate.NextRollStep(plan, o.View.Gate)
 	if step.Stop == nil && step.Await == nil && step.Blocked == nil {
 		o.reportStalled(plan)
 		if len(o.Deferred) == 0 {
@@ -91,7 +90,7 @@ func (o *operation) advance(ctx context.Context) error {
 	case err != nil || !admitted:
 		return err
 	case snap.RS.Spec.Paused:
-		o.api.Notes.ReportPaused("the restart of nodes " + findings.ListIDs(nodeIDs(plan, func(n roll.Node) bool { return n.Replace })))
+		o.api.Notes.ReportPaused("the restart of nodes " + findings.ListIDs(nodeIDs(plan, func(n gate.RollNode) bool { return n.Replace })))
 		return nil
 	case !o.ConfigCurrent:
 		return nil // A restarted node would read the previous configuration. The cause is reported as a rejected write or an invalid spec.
@@ -110,12 +109,12 @@ func (o *operation) advance(ctx context.Context) error {
 	return o.restart(ctx, step)
 }
 
-func (o *operation) rollPlan() roll.Plan {
+func (o *operation) rollPlan() gate.Roll {
 	snap := o.Snapshot
 	strategy := snap.RS.Spec.UpdateStrategy
-	plan := roll.Plan{Leader: snap.State.Leader, ByRack: strategy != nil && strategy.Type == hwv1alpha1.UpdateByRack}
+	plan := gate.Roll{Leader: snap.State.Leader, ByRack: strategy != nil && strategy.Type == hwv1alpha1.UpdateByRack}
 	for _, node := range snap.Nodes {
-		n := roll.Node{
+		n := gate.RollNode{
 			ID: ident.NodeID(node.ID), Voter: node.Role.Votes(), Rack: observed.RackOf(snap.State.Image, node.ID), Health: o.View.Health[node.ID],
 			Rejoining: o.Disruptions.Of(node.ID) != nil, Warming: snap.WarmingFor(node.ID) > 0,
 			RecentlyReady: observed.RecentlyReady(snap.Pods[node.ID], snap.Now), Advancing: o.View.Advancing(node.ID),
@@ -133,7 +132,7 @@ func (o *operation) rollPlan() roll.Plan {
 }
 
 // updated reports whether the node needs no restart, now or later.
-func (o *operation) updated(n roll.Node) bool {
+func (o *operation) updated(n gate.RollNode) bool {
 	return !n.Replace && !slices.Contains(o.Deferred, int32(n.ID))
 }
 
@@ -141,7 +140,7 @@ func (o *operation) losesVolume(id int32) bool {
 	return o.Snapshot.VolumeDeleted(id) || slices.Contains(o.Vacate, id)
 }
 
-func nodeIDs(plan roll.Plan, match func(roll.Node) bool) (ids []int32) {
+func nodeIDs(plan gate.Roll, match func(gate.RollNode) bool) (ids []int32) {
 	for _, n := range plan.Nodes {
 		if match(n) {
 			ids = append(ids, int32(n.ID))
@@ -151,7 +150,7 @@ func nodeIDs(plan roll.Plan, match func(roll.Node) bool) (ids []int32) {
 }
 
 // restart records the step's disruptions, and deletes the pods once an earlier reconciliation has persisted them.
-func (o *operation) restart(ctx context.Context, step roll.Step) error {
+func (o *operation) restart(ctx context.Context, step gate.RollStep) error {
 	snap := o.Snapshot
 	var ids []int32
 	persisted := true

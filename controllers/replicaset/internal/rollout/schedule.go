@@ -6,14 +6,13 @@ import (
 	"github.com/highwater-io/highwater/controllers/gate"
 	"github.com/highwater-io/highwater/controllers/replicaset/internal/disruption"
 	"github.com/highwater-io/highwater/controllers/replicaset/internal/findings"
-	"github.com/highwater-io/highwater/controllers/replicaset/internal/maintenance"
 	"github.com/highwater-io/highwater/controllers/replicaset/internal/observed"
 	"github.com/highwater-io/highwater/controllers/specs"
 )
 
 // Schedule divides the outdated nodes into those to restart now and those that wait. A node in replacing gets its new pod
 // together with its new volume: that saves a restart, and its old volume may not be reachable from where the new pod runs.
-func Schedule(notes *findings.Log, snap observed.Snapshot, view disruption.View, window maintenance.Window, outdated, replacing []int32) (due, deferred []int32) {
+func Schedule(notes *findings.Log, snap observed.Snapshot, view disruption.View, window disruption.Window, outdated, replacing []int32) (due, deferred []int32) {
 	var waiting, withVolume []int32
 	for _, id := range outdated {
 		switch {

@@ -11,7 +11,6 @@ import (
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
 	"github.com/highwater-io/highwater/controllers/gate"
-	"github.com/highwater-io/highwater/controllers/internal/roll"
 	"github.com/highwater-io/highwater/controllers/replicaset/internal/findings"
 	"github.com/highwater-io/highwater/controllers/replicaset/internal/observed"
 	"github.com/highwater-io/highwater/controllers/report"
@@ -32,7 +31,7 @@ const (
 func (o *operation) rolling() bool { return len(o.Outdated) > 0 || o.Snapshot.RS.Status.Rollout != nil }
 
 // reportStalled reports a pod that has the current spec and cannot become ready without a user.
-func (o *operation) reportStalled(plan roll.Plan) bool {
+func (o *operation) reportStalled(plan gate.Roll) bool {
 	problem, remedy := o.failedStart(plan)
 	if problem == "" {
 		problem, remedy = o.unmetGate(plan)
@@ -42,8 +41,8 @@ func (o *operation) reportStalled(plan roll.Plan) bool {
 
 // reportTooOld reports a pod that has the current spec and a release that is too old for the cluster. Such a voter becomes
 // ready, so the rolling update would otherwise continue.
-func (o *operation) reportTooOld(plan roll.Plan) bool {
-	ids := nodeIDs(plan, func(n roll.Node) bool { return o.updated(n) && slices.Contains(o.TooOld, int32(n.ID)) })
+func (o *operation) reportTooOld(plan gate.Roll) bool {
+	ids := nodeIDs(plan, func(n gate.RollNode) bool { return o.updated(n) && slices.Contains(o.TooOld, int32(n.ID)) })
 	return len(ids) > 0 && o.stall(
 		fmt.Sprintf("pod %s runs a release before %s, the oldest that can run this cluster", o.Snapshot.Pods[ids[0]].Name, o.Snapshot.FormatVersion()),
 		"restore spec.image")
@@ -63,7 +62,7 @@ func (o *operation) stall(problem, remedy string) bool {
 }
 
 // failsToStart reports whether a node's pod has the current spec and does not start, for however long.
-func (o *operation) failsToStart(n roll.Node) bool {
+func (o *operation) failsToStart(n gate.RollNode) bool {
 	pod := o.Snapshot.Pods[int32(n.ID)]
 	if !o.updated(n) || !observed.IsLive(pod) {
 		return false
@@ -92,7 +91,7 @@ func (o *operation) stalledBefore() bool {
 }
 
 // failedStart describes a pod that is not expected to start by itself.
-func (o *operation) failedStart(plan roll.Plan) (problem, remedy string) {
+func (o *operation) failedStart(plan gate.Roll) (problem, remedy string) {
 	for _, id := range nodeIDs(plan, o.failsToStart) {
 		pod, claim := o.Snapshot.Pods[id], o.Snapshot.Claims[id]
 		container := observed.ContainerStatus(pod)
@@ -128,7 +127,7 @@ func rejectedFlags(container *corev1.ContainerStatus) bool {
 }
 
 // unmetGate describes a pod that has waited for a readiness gate for gateDelay.
-func (o *operation) unmetGate(plan roll.Plan) (problem, remedy string) {
+func (o *operation) unmetGate(plan gate.Roll) (problem, remedy string) {
 	for _, id := range nodeIDs(plan, o.updated) {
 		pod := o.Snapshot.Pods[id]
 		unmet := observed.UnmetGate(pod)

@@ -6,7 +6,6 @@ import (
 
 	"github.com/highwater-io/highwater/controllers/replicaset/internal/moves"
 	"github.com/highwater-io/highwater/controllers/replicaset/internal/observed"
-	"github.com/highwater-io/highwater/controllers/replicaset/internal/offsets"
 )
 
 // Plan divides the surplus brokers into those that can be removed and those that must stay.
@@ -52,7 +51,7 @@ func PlanOf(snap observed.Snapshot) (plan Plan) {
 func highestFactor(snap observed.Snapshot) (factor int, partition string) {
 	own := snap.Brokers()
 	for topic := range snap.State.Image.Topics() {
-		if offsets.Manages(topic.Name) {
+		if moves.ManagesFactor(topic.Name) {
 			continue
 		}
 		for index, p := range topic.Partitions() {

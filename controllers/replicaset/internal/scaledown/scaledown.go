@@ -13,7 +13,6 @@ import (
 	"github.com/highwater-io/highwater/controllers/replicaset/internal/kube"
 	"github.com/highwater-io/highwater/controllers/replicaset/internal/moves"
 	"github.com/highwater-io/highwater/controllers/replicaset/internal/observed"
-	"github.com/highwater-io/highwater/controllers/replicaset/internal/offsets"
 	"github.com/highwater-io/highwater/pkg/ident"
 	"github.com/highwater-io/highwater/pkg/metadata"
 	"github.com/highwater-io/highwater/pkg/placement/rebalance"
@@ -131,7 +130,7 @@ func (o *operation) evacuate(ctx context.Context, id int32) string {
 	if awaited := pool.AwaitedThrottle(); awaited != "" {
 		return awaited
 	}
-	dropped, err := offsets.LowerFactor(ctx, o.api.Notes, pool, broker)
+	dropped, err := moves.LowerCoordinatorFactor(ctx, o.api.Notes, pool, broker)
 	if err != nil {
 		return "a reassignment failed: " + findings.ErrorText(err)
 	}
@@ -139,7 +138,9 @@ func (o *operation) evacuate(ctx context.Context, id int32) string {
 	slots := moves.FreeSlots(snap, func(r gate.Replica) bool { return !slices.Contains(r.Target(), broker) })
 	if slots > 0 {
 		sizes, _ := o.sizes.Get(ctx, snap) // Sizes only refine the choice of brokers.
-		input := moves.PlacementInput(snap, sizes, pool.CanReceive, func(r gate.Replica) bool { return r.Leader == ident.NoNode || offsets.ExceedsRemaining(pool, r) })
+		input := moves.PlacementInput(snap, sizes, pool.CanReceive, func(r gate.Replica) bool {
+			return r.Leader == ident.NoNode || moves.CoordinatorFactorExceedsRemaining(pool, r)
+		})
 		planned := o.memory.evacuation.Next(input, broker, slots)
 		if err := moves.Start(ctx, snap.Admin, planned); err != nil {
 			return "a reassignment failed: " + findings.ErrorText(err)
@@ -157,7 +158,7 @@ func (o *operation) unmovable(r gate.Replica) string {
 		return fmt.Sprintf("waiting for Partition %s to apply its assignment", pinned.Name)
 	case r.Leader == ident.NoNode:
 		return fmt.Sprintf("partition %s has no leader to copy from", r)
-	case offsets.ExceedsRemaining(o.pool(), r):
+	case moves.CoordinatorFactorExceedsRemaining(o.pool(), r):
 		return fmt.Sprintf("waiting for the other replicas of partition %s to be available and in sync", r)
 	}
 	return fmt.Sprintf("waiting for an available broker that can take a replica of partition %s", r)

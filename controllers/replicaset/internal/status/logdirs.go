@@ -8,20 +8,20 @@ import (
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
 	"github.com/highwater-io/highwater/controllers/replicaset/internal/observed"
 	"github.com/highwater-io/highwater/controllers/report"
-	"github.com/highwater-io/highwater/pkg/nodeapi/nodefact"
+	"github.com/highwater-io/highwater/pkg/nodeapi"
 )
 
 // remedies has the advice for each of observed.OfflineReasons.
 var remedies = map[string]string{
-	nodefact.DiskFull:   "to free space, raise spec.%sstorage.size%s; the node recovers automatically",
-	nodefact.ReadOnly:   "make the volume writable; the node recovers automatically",
-	nodefact.IOError:    "check the disk; after repairing it or copying its data to a healthy one, delete the pod to reopen it; the PVC is kept",
-	nodefact.Unreadable: "check the volume; when it can be read again, delete the pod to reopen it; the PVC is kept",
+	nodeapi.DiskFull:   "to free space, raise spec.%sstorage.size%s; the node recovers automatically",
+	nodeapi.ReadOnly:   "make the volume writable; the node recovers automatically",
+	nodeapi.IOError:    "check the disk; after repairing it or copying its data to a healthy one, delete the pod to reopen it; the PVC is kept",
+	nodeapi.Unreadable: "check the volume; when it can be read again, delete the pod to reopen it; the PVC is kept",
 }
 
 func remedy(reason string, role hwv1alpha1.NodeRole) string {
 	switch {
-	case reason != nodefact.DiskFull:
+	case reason != nodeapi.DiskFull:
 		return remedies[reason]
 	case role.HoldsData():
 		return fmt.Sprintf(remedies[reason], "", ", reassign partitions to other brokers, or lower retention or delete topics, which permanently destroys records")
@@ -49,7 +49,7 @@ func offlineText(nodes []hwv1alpha1.NodeStatus, holdData bool) string {
 }
 
 // logDirEvents reports directories that went offline or came back. at distinguishes repeated events.
-func logDirEvents(before, after *hwv1alpha1.ReplicaSetStatus, offline map[int32]nodefact.Fact, at string) []report.Event {
+func logDirEvents(before, after *hwv1alpha1.ReplicaSetStatus, offline map[int32]nodeapi.Fact, at string) []report.Event {
 	var all []report.Event
 	for _, node := range after.Nodes {
 		was := hwv1alpha1.LogDirState("")

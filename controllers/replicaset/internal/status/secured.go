@@ -14,7 +14,7 @@ import (
 	"github.com/highwater-io/highwater/controllers/replicaset/internal/tls"
 	"github.com/highwater-io/highwater/controllers/report"
 	"github.com/highwater-io/highwater/controllers/specs"
-	"github.com/highwater-io/highwater/pkg/kafka/acl"
+	"github.com/highwater-io/highwater/pkg/kafka/access"
 )
 
 // setSecured considers both the spec and the existing pods, so it is True only once a protection is in force. Its
@@ -108,7 +108,7 @@ func exposureEvents(before, after *hwv1alpha1.ReplicaSetStatus) []report.Event {
 // unenforcedACLs keeps the stored finding while the metadata is unknown, so that the condition does not turn True.
 func unenforcedACLs(in Input) string {
 	if in.State.Image != nil {
-		return acl.Unenforced(in.State.Image)
+		return access.Unenforced(in.State.Image)
 	}
 	stored := meta.FindStatusCondition(in.RS.Status.Conditions, hwv1alpha1.ReplicaSetSecured)
 	if stored != nil && stored.Reason == hwv1alpha1.ReasonACLsNotEnforced {

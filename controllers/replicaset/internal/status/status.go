@@ -16,7 +16,6 @@ import (
 	"github.com/highwater-io/highwater/controllers/replicaset/internal/findings"
 	"github.com/highwater-io/highwater/controllers/replicaset/internal/listeners"
 	"github.com/highwater-io/highwater/controllers/replicaset/internal/observed"
-	"github.com/highwater-io/highwater/controllers/replicaset/internal/routeprobe"
 	"github.com/highwater-io/highwater/controllers/replicaset/internal/tiering"
 	"github.com/highwater-io/highwater/controllers/replicaset/internal/tls"
 	"github.com/highwater-io/highwater/controllers/replicaset/internal/volumes"
@@ -33,7 +32,7 @@ type Input struct {
 	Notes     findings.Log
 	Addresses listeners.Addresses
 	Routes    listeners.RouteProblems
-	Probes    routeprobe.Problems
+	Probes    listeners.ProbeProblems
 	// HeldRoutes is that of access.Plan.
 	HeldRoutes []int32
 	TLS        tls.State

@@ -20,7 +20,7 @@ import (
 	"github.com/highwater-io/highwater/controllers/specs"
 	"github.com/highwater-io/highwater/pkg/ident"
 	"github.com/highwater-io/highwater/pkg/metadata"
-	"github.com/highwater-io/highwater/pkg/nodeapi/nodefact"
+	"github.com/highwater-io/highwater/pkg/nodeapi"
 )
 
 func healthy() Input { return Input{Snapshot: fixture.Healthy()} }
@@ -38,7 +38,7 @@ func TestStatusIsAFixedPointOfTheFacts(t *testing.T) {
 		},
 		"installs ended": func(in *Input) {
 			ended := &cluster.InstallEnd{At: time.Unix(12, 5), Bytes: 9, Duration: time.Second}
-			in.Metadata = map[int32]cluster.NodeMetadata{0: {Told: nodefact.MetadataCurrent, EndsUpTo: 4, Installs: []cluster.Install{
+			in.Metadata = map[int32]cluster.NodeMetadata{0: {Told: nodeapi.MetadataCurrent, EndsUpTo: 4, Installs: []cluster.Install{
 				{ID: ident.UUID{3}, SnapshotID: "s", StartedAt: time.Unix(9, 7), End: ended},
 				{ID: ident.UUID{4}, SnapshotID: "t", StartedAt: time.Unix(9, 7), End: ended},
 			}}}
@@ -109,7 +109,7 @@ func TestMessageOfManyInstallsNamesAFew(t *testing.T) {
 	for id := range int32(20) {
 		in.Metadata[id] = cluster.NodeMetadata{Installs: []cluster.Install{{
 			ID: ident.UUID{byte(id)}, SnapshotID: "00000000000000000090-0000000002", Bytes: 5 << 20, TotalBytes: 40 << 20, BytesPerSecond: 1 << 20,
-			Failures: []cluster.InstallFailure{{Reason: nodefact.InstallLeaderLost}},
+			Failures: []cluster.InstallFailure{{Reason: nodeapi.InstallLeaderLost}},
 		}}}
 	}
 	next := Compute(in)

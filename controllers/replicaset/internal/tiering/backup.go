@@ -16,7 +16,7 @@ import (
 	"github.com/highwater-io/highwater/controllers/tenancy"
 	"github.com/highwater-io/highwater/pkg/ident"
 	"github.com/highwater-io/highwater/pkg/kafka/coordinatortopic"
-	"github.com/highwater-io/highwater/pkg/kafka/restoremark"
+	"github.com/highwater-io/highwater/pkg/kafka/marks"
 	"github.com/highwater-io/highwater/pkg/nodeapi"
 )
 
@@ -140,7 +140,7 @@ func (in Input) restoresAlone(p partition) bool {
 	if !p.single {
 		return false
 	}
-	_, marked := restoremark.Of(in.State.Image, p.topic.Name)
+	_, marked := marks.RestoreOf(in.State.Image, p.topic.Name)
 	return marked || p.entry.Restoring
 }
 

@@ -16,15 +16,15 @@ import (
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
 	"github.com/highwater-io/highwater/controllers/apiview"
+	"github.com/highwater-io/highwater/controllers/caches"
 	"github.com/highwater-io/highwater/controllers/cluster"
-	"github.com/highwater-io/highwater/controllers/indexes"
-	"github.com/highwater-io/highwater/controllers/internal/restoring"
 	"github.com/highwater-io/highwater/controllers/replicaset/internal/findings"
 	"github.com/highwater-io/highwater/controllers/replicaset/internal/kube"
 	"github.com/highwater-io/highwater/controllers/replicaset/internal/observed"
+	"github.com/highwater-io/highwater/controllers/report"
 	"github.com/highwater-io/highwater/controllers/tenancy"
 	"github.com/highwater-io/highwater/pkg/ident"
-	"github.com/highwater-io/highwater/pkg/kafka/backupmark"
+	"github.com/highwater-io/highwater/pkg/kafka/marks"
 )
 
 const (
@@ -34,11 +34,11 @@ const (
 	orphanInterval = time.Minute
 )
 
-// Marks is what the metadata has of package backupmark, and what it is to have. Both are zero while it must not change.
+// Marks is what the metadata has of package marks, and what it is to have. Both are zero while it must not change.
 type Marks struct {
-	recorded, wanted backupmark.State
+	recorded, wanted marks.Backup
 	// idle has the requests to restore a topic whose restore point nothing reads.
-	idle []backupmark.TopicRestore
+	idle []marks.TopicRestore
 	// premature names the fields whose time is in the future.
 	premature []string
 }
@@ -49,7 +49,7 @@ func (p points) marks(available finding) (m Marks) {
 	}
 	m.recorded, m.idle = p.recorded, p.idleRestores()
 	spec := p.RS.Spec.TieredStorage
-	m.wanted = backupmark.State{Tenants: tenancy.Prefixes(p.RS)} // A deleted topic keeps its tenant, also without a backup.
+	m.wanted = marks.Backup{Tenants: tenancy.Prefixes(p.RS)} // A deleted topic keeps its tenant, also without a backup.
 	if spec.BackupInterval() == 0 {
 		return m
 	}
@@ -65,7 +65,7 @@ func (p points) marks(available finding) (m Marks) {
 		m.premature = append(m.premature, "requestedAt")
 	} else if at != nil && spec.BackupKeep() > 0 {
 		if m.wanted.Request = m.recorded.Request; m.wanted.Request.AtMs != requestID(at) {
-			m.wanted.Request = backupmark.Request{AtMs: requestID(at), CompleteByMs: max(at.UnixMilli(), p.Now.UnixMilli())}
+			m.wanted.Request = marks.BackupRequest{AtMs: requestID(at), CompleteByMs: max(at.UnixMilli(), p.Now.UnixMilli())}
 		}
 	}
 	if voidsBackup(available) || p.backupGaps() != (finding{}) {
@@ -80,18 +80,18 @@ func (p points) marks(available finding) (m Marks) {
 	return m
 }
 
-func (p points) idleRestores() []backupmark.TopicRestore {
-	all := backupmark.TopicRestores(p.State.Image)
+func (p points) idleRestores() []marks.TopicRestore {
+	all := marks.TopicRestores(p.State.Image)
 	if len(all) == 0 {
 		return nil
 	}
 	reading := map[ident.UUID]bool{}
 	for part := range p.partitions() {
-		if part.single && (p.restoresAlone(part) || restoring.MayNeedSource(p.State.Image, part.topic.Name, part.entry, part.valid)) {
+		if part.single && (p.restoresAlone(part) || report.MayNeedSource(p.State.Image, part.topic.Name, part.entry, part.valid)) {
 			reading[part.topic.ID] = true
 		}
 	}
-	return slices.DeleteFunc(all, func(r backupmark.TopicRestore) bool { return reading[r.TopicID] })
+	return slices.DeleteFunc(all, func(r marks.TopicRestore) bool { return reading[r.TopicID] })
 }
 
 // backupSpec is zero without a backup.
@@ -105,9 +105,9 @@ func backupSpec(rs *hwv1alpha1.ReplicaSet) hwv1alpha1.BackupSpec {
 // requestID is never 0, which means that there is no request.
 func requestID(requestedAt *metav1.Time) int64 { return max(requestedAt.UnixMilli(), 1) }
 
-func erasures(rs *hwv1alpha1.ReplicaSet) (all []backupmark.Erasure) {
+func erasures(rs *hwv1alpha1.ReplicaSet) (all []marks.Erasure) {
 	for _, e := range rs.Spec.TieredStorage.Erasures() {
-		all = append(all, backupmark.Erasure{Topic: e.Topic, BeforeMs: e.Before.UnixMilli()})
+		all = append(all, marks.Erasure{Topic: e.Topic, BeforeMs: e.Before.UnixMilli()})
 	}
 	return all
 }
@@ -169,8 +169,8 @@ func Record(ctx context.Context, api *kube.API, memory *Memory, snap observed.Sn
 
 // orphans returns the removal of the requests whose Topic has lost its grant, or was deleted without its finalizer. They
 // would keep their restore points for ever, or create a topic that no object wants.
-func orphans(ctx context.Context, api *kube.API, requests []backupmark.TopicRestore) backupmark.Changes {
-	removals, topics := backupmark.Changes{}, map[string][]*hwv1alpha1.Topic{}
+func orphans(ctx context.Context, api *kube.API, requests []marks.TopicRestore) marks.BackupChanges {
+	removals, topics := marks.BackupChanges{}, map[string][]*hwv1alpha1.Topic{}
 	for _, r := range requests {
 		namespace := r.Tenant
 		if namespace == "" {
@@ -178,7 +178,7 @@ func orphans(ctx context.Context, api *kube.API, requests []backupmark.TopicRest
 		}
 		_, granted := tenancy.For(api.Owner, namespace)
 		if _, read := topics[namespace]; granted && !read {
-			found, err := indexes.TopicsOf(ctx, indexes.In(api.Live, namespace), client.ObjectKeyFromObject(api.Owner), "")
+			found, err := caches.TopicsOf(ctx, caches.In(api.Live, namespace), client.ObjectKeyFromObject(api.Owner), "")
 			if err != nil && !apierrors.IsNotFound(err) && !meta.IsNoMatchError(err) { // The Topic CRD is optional.
 				log.FromContext(ctx).V(1).Info("failed to check a request to restore a topic", "topic", r.Name, "error", err.Error())
 				continue

@@ -16,7 +16,7 @@ import (
 	"github.com/highwater-io/highwater/controllers/cluster"
 	"github.com/highwater-io/highwater/controllers/specs"
 	"github.com/highwater-io/highwater/pkg/ident"
-	"github.com/highwater-io/highwater/pkg/kafka/backupmark"
+	"github.com/highwater-io/highwater/pkg/kafka/marks"
 	"github.com/highwater-io/highwater/pkg/nodeapi"
 )
 
@@ -29,7 +29,7 @@ type points struct {
 	// keeper is the report of the broker that maintains them. It is zero without one.
 	keeper nodeapi.RestorePointReport
 	// recorded is zero while the metadata is unknown.
-	recorded backupmark.State
+	recorded marks.Backup
 }
 
 func (in Input) points() points {
@@ -41,7 +41,7 @@ func (in Input) points() points {
 		}
 	}
 	if in.State.Image != nil {
-		p.recorded = backupmark.Of(in.State.Image)
+		p.recorded = marks.BackupOf(in.State.Image)
 	}
 	return p
 }

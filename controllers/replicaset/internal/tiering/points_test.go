@@ -19,8 +19,7 @@ import (
 	"github.com/highwater-io/highwater/controllers/replicaset/internal/fixture"
 	"github.com/highwater-io/highwater/controllers/replicaset/internal/kube"
 	"github.com/highwater-io/highwater/pkg/ident"
-	"github.com/highwater-io/highwater/pkg/kafka/backupmark"
-	"github.com/highwater-io/highwater/pkg/kafka/restoremark"
+	"github.com/highwater-io/highwater/pkg/kafka/marks"
 	"github.com/highwater-io/highwater/pkg/metadata"
 	"github.com/highwater-io/highwater/pkg/nodeapi"
 )
@@ -51,9 +50,9 @@ func newKeeping(t *testing.T) *keeping {
 	return k
 }
 
-func (k *keeping) AlterBackupMarks(_ context.Context, changes backupmark.Changes) error {
+func (k *keeping) AlterBackupMarks(_ context.Context, changes marks.BackupChanges) error {
 	if k.calls++; k.reject == nil {
-		for _, record := range backupmark.Records(k.State.Image, &changes.Request().Resources[0]) {
+		for _, record := range marks.BackupRecords(k.State.Image, &changes.Request().Resources[0]) {
 			fixture.Commit(&k.Snapshot, record)
 		}
 	}
@@ -72,14 +71,14 @@ func (k *keeping) tryRecord() (*findings.Log, error) {
 }
 
 // record returns the recorded state, and checks that another reconciliation sends no request.
-func (k *keeping) record() backupmark.State {
+func (k *keeping) record() marks.Backup {
 	k.t.Helper()
 	_, first := k.tryRecord()
 	calls := k.calls
 	if _, second := k.tryRecord(); first != nil || second != nil || k.calls != calls {
 		k.t.Fatalf("got %v and %v, and %d repeated requests", first, second, k.calls-calls)
 	}
-	return backupmark.Of(k.State.Image)
+	return marks.BackupOf(k.State.Image)
 }
 
 // list makes broker 1 the keeper, with a newest restore point of that Unix time.
@@ -112,7 +111,7 @@ func TestTheRecoveryPointIsRecordedTwicePerIntervalOrForARequest(t *testing.T) {
 	k.backup.RequestedAt = new(metav1.Unix(7, 0))
 	step("a request", 10_012, 10_011, 10_010)
 	step("the request is met", 10_013, 10_012, 10_012)
-	if got, want := k.record().Request, (backupmark.Request{AtMs: 7000, CompleteByMs: 10_012_000}); got != want {
+	if got, want := k.record().Request, (marks.BackupRequest{AtMs: 7000, CompleteByMs: 10_012_000}); got != want {
 		t.Errorf("recorded %+v, want %+v", got, want)
 	}
 	quorum := k.Snapshot.Quorum
@@ -143,7 +142,7 @@ func TestTenantsAndErasuresAreRecordedFromTheLiveSpec(t *testing.T) {
 		t.Fatalf("got %v after %d requests", err, k.calls)
 	}
 	k.RS = rs
-	want := backupmark.State{Tenants: map[string]string{"shop": "shop."}, Erasures: []backupmark.Erasure{{Topic: "t", BeforeMs: 9000}}}
+	want := marks.Backup{Tenants: map[string]string{"shop": "shop."}, Erasures: []marks.Erasure{{Topic: "t", BeforeMs: 9000}}}
 	if got := k.record(); !reflect.DeepEqual(got, want) {
 		t.Errorf("recorded %+v, want %+v", got, want)
 	}
@@ -173,7 +172,7 @@ func TestTenantsAndErasuresAreRecordedFromTheLiveSpec(t *testing.T) {
 		}
 	}
 	rs.Spec.TieredStorage.Backup = nil
-	if got := k.record(); !reflect.DeepEqual(got, backupmark.State{Tenants: map[string]string{"shop": "shop."}}) {
+	if got := k.record(); !reflect.DeepEqual(got, marks.Backup{Tenants: map[string]string{"shop": "shop."}}) {
 		t.Errorf("without a backup, got %+v, want only the tenants", got)
 	}
 }
@@ -265,7 +264,7 @@ func TestARequestNamesItsObstacleUntilItsRestorePointExists(t *testing.T) {
 	}
 
 	k.backup.Keep, k.backup.RequestedAt = new(hwv1alpha1.KeepNone), new(k.Timestamp())
-	if got := Evaluate(k.Input).Skipped; len(got) != 1 || k.record().Request != (backupmark.Request{}) {
+	if got := Evaluate(k.Input).Skipped; len(got) != 1 || k.record().Request != (marks.BackupRequest{}) {
 		t.Errorf("without keep, the user reads %q", got)
 	}
 }
@@ -279,7 +278,7 @@ func (w *world) restoreAlone() ident.UUID {
 			TopicID: id, Replicas: []ident.NodeID{2}, ISR: []ident.NodeID{2}, Leader: 2, Directories: make([]ident.UUID, 1),
 			LeaderRecoveryState: metadata.Recovering,
 		},
-		restoremark.Mark{Partitions: 1}.Record(id), restoremark.Origin{}.Record(id), restoremark.Loss{Kind: restoremark.LostOffsets, Topic: id, Name: "copy", Below: 2}.Record(),
+		marks.Restore{Partitions: 1}.Record(id), marks.Origin{}.Record(id), marks.Loss{Kind: marks.LostOffsets, Topic: id, Name: "copy", Below: 2}.Record(),
 	} {
 		fixture.Commit(&w.Snapshot, record)
 	}
@@ -296,7 +295,7 @@ func TestTheRestoreOfOneTopicLeavesTheClustersStatusAlone(t *testing.T) {
 	if w.expect(current, hwv1alpha1.ReasonUpToDate, ""); w.skipped != nil {
 		t.Errorf("the user reads %q", w.skipped)
 	}
-	fixture.Commit(&w.Snapshot, restoremark.Removal(id))
+	fixture.Commit(&w.Snapshot, marks.RestoreRemoval(id))
 	w.report(2, nodeapi.TieringReport{})
 	if got := w.recoveryPointMs(); got != 0 {
 		t.Errorf("the recovery point %d ignores a topic whose restore may have ended", got)
@@ -313,18 +312,18 @@ func TestOnlyIdleRequestsWithoutATopicAreRemoved(t *testing.T) {
 	owner := hwv1alpha1.Topic{ObjectMeta: metav1.ObjectMeta{Namespace: "n", Name: "wanted", UID: "exists"}}
 	owner.Spec.ReplicaSetRef.Name = "logs"
 	k.topics = []hwv1alpha1.Topic{owner}
-	for _, r := range []backupmark.TopicRestore{
+	for _, r := range []marks.TopicRestore{
 		{Name: "copy", TopicID: k.restoreAlone()},
 		{Name: "t", TopicID: topicID},
 		{Name: "orphan"},
-		{Name: "renamed", TopicSource: backupmark.TopicSource{Requester: "exists"}},
-		{Name: "revoked", TopicSource: backupmark.TopicSource{Requester: "exists", Tenant: "shop"}},
-		{Name: "wanted", TopicSource: backupmark.TopicSource{Requester: "exists"}},
+		{Name: "renamed", TopicSource: marks.TopicSource{Requester: "exists"}},
+		{Name: "revoked", TopicSource: marks.TopicSource{Requester: "exists", Tenant: "shop"}},
+		{Name: "wanted", TopicSource: marks.TopicSource{Requester: "exists"}},
 	} {
 		fixture.Commit(&k.Snapshot, r.Record())
 	}
 	k.record()
-	if got := backupmark.TopicRestores(k.State.Image); len(got) != 2 || got[0].Name != "copy" || got[1].Name != "wanted" {
+	if got := marks.TopicRestores(k.State.Image); len(got) != 2 || got[0].Name != "copy" || got[1].Name != "wanted" {
 		t.Errorf("%+v remain", got)
 	}
 }
@@ -340,9 +339,9 @@ func TestARestoreToATimeNamesItsRestorePoint(t *testing.T) {
 	w.expect(restored, hwv1alpha1.ReasonPending, "")
 
 	w.roll()
-	source := restoremark.Source{AtMs: 7500, Point: "p", PointAtMs: 8000, RecoveryPointMs: 6500}
-	source.Deleted = restoremark.Deletions{Count: 3, Last: "carts", LastAtMs: 7000}
-	fixture.Commit(&w.Snapshot, restoremark.Progress{Source: source, Done: true}.Record())
+	source := marks.RestoreSource{AtMs: 7500, Point: "p", PointAtMs: 8000, RecoveryPointMs: 6500}
+	source.Deleted = marks.Deletions{Count: 3, Last: "carts", LastAtMs: 7000}
+	fixture.Commit(&w.Snapshot, marks.RestoreProgress{Source: source, Done: true}.Record())
 	w.recoveryState(metadata.Recovered)
 	for at, skipped := range map[int64]int{7: 1, 8: 0, 9: 0} {
 		spec.At = new(metav1.Unix(at, 0))

@@ -10,11 +10,11 @@ import (
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
 	"github.com/highwater-io/highwater/controllers/cluster"
-	"github.com/highwater-io/highwater/controllers/internal/restoring"
+	"github.com/highwater-io/highwater/controllers/report"
 	"github.com/highwater-io/highwater/controllers/specs"
 	"github.com/highwater-io/highwater/pkg/ident"
+	"github.com/highwater-io/highwater/pkg/kafka/marks"
 	"github.com/highwater-io/highwater/pkg/kafka/mirrorlink"
-	"github.com/highwater-io/highwater/pkg/kafka/restoremark"
 	"github.com/highwater-io/highwater/pkg/metadata"
 	"github.com/highwater-io/highwater/pkg/nodeapi"
 )
@@ -36,7 +36,7 @@ func (in Input) restore() (*hwv1alpha1.RestoreStatus, finding) {
 	case in.State.Image == nil || in.State.Reach != cluster.Following || !in.allAsked():
 		progress = in.stored(condition, pending)
 	default:
-		if _, done := restoremark.Imported(in.State.Image); done {
+		if _, done := marks.Imported(in.State.Image); done {
 			progress = in.dataProgress()
 		} else {
 			progress = in.importObstacle(pending)
@@ -82,7 +82,7 @@ func (in Input) readOnlyCopies() string {
 	}
 	var mirrors []string
 	for topic := range in.State.Image.Topics() {
-		if link := mirrorlink.Of(in.State.Image, topic.Name); link.ReadOnly() && restoremark.WasRestored(in.State.Image, topic.Name) {
+		if link := mirrorlink.Of(in.State.Image, topic.Name); link.ReadOnly() && marks.WasRestored(in.State.Image, topic.Name) {
 			mirrors = append(mirrors, link.Mirror)
 		}
 	}
@@ -121,7 +121,7 @@ func restoredState(status *hwv1alpha1.RestoreStatus) string {
 // restoreLosses adds those in the metadata and in the brokers' reports, because either can show progress first.
 func (in Input) restoreLosses(known []string) []string {
 	if in.State.Image != nil {
-		for _, loss := range restoremark.ClusterLosses(in.State.Image) {
+		for _, loss := range marks.ClusterLosses(in.State.Image) {
 			known = append(known, loss.String())
 		}
 	}
@@ -132,7 +132,7 @@ func (in Input) restoreLosses(known []string) []string {
 	}
 	slices.Sort(known)
 	known = slices.Compact(known)
-	return known[:min(len(known), restoremark.MaxLosses)]
+	return known[:min(len(known), marks.MaxLosses)]
 }
 
 // restoreStatus returns a new value, or nil if there is no restore or it has been cancelled.
@@ -161,11 +161,11 @@ func (in Input) restoreStatus() *hwv1alpha1.RestoreStatus {
 	return status
 }
 
-func (in Input) importProgress() (restoremark.Progress, bool) {
+func (in Input) importProgress() (marks.RestoreProgress, bool) {
 	if in.State.Image == nil {
-		return restoremark.Progress{}, false
+		return marks.RestoreProgress{}, false
 	}
-	return restoremark.Started(in.State.Image)
+	return marks.RestoreStarted(in.State.Image)
 }
 
 // unrestoredTopics omits those that are restored by themselves.
@@ -173,9 +173,9 @@ func (in Input) unrestoredTopics() (n int) {
 	if in.State.Image == nil {
 		return 0
 	}
-	for id := range restoremark.Marked(in.State.Image) {
+	for id := range marks.RestoreMarked(in.State.Image) {
 		_, exists := in.State.Image.TopicByID(id)
-		if _, single := restoremark.OriginOf(in.State.Image, id); exists && !single {
+		if _, single := marks.OriginOf(in.State.Image, id); exists && !single {
 			n++
 		}
 	}
@@ -200,17 +200,17 @@ func (in Input) importObstacle(pending finding) finding {
 
 // dataProgress returns the zero value once no partition needs the source. It omits the topics that are restored by themselves.
 func (in Input) dataProgress() finding {
-	topics := restoring.Topics{
+	topics := report.RestoredTopics{
 		Kind: hwv1alpha1.KindReplicaSet, Image: in.State.Image, Report: func(leader ident.NodeID) cluster.NodeTiering { return in.Reports[leader] },
 	}
 	for topic := range in.State.Image.Topics() {
-		if _, single := restoremark.OriginOf(in.State.Image, topic.ID); !single {
+		if _, single := marks.OriginOf(in.State.Image, topic.ID); !single {
 			topics.Sorted = append(topics.Sorted, topic)
 		}
 	}
 	slices.SortFunc(topics.Sorted, func(a, b *metadata.Topic) int { return cmp.Compare(a.Name, b.Name) })
 	stored := in.stored(hwv1alpha1.ReplicaSetRestored, finding{})
-	if found := topics.Remaining(restoring.Finding{Reason: stored.reason, Message: stored.message}); found.Reason != "" {
+	if found := topics.Remaining(report.RestoreFinding{Reason: stored.reason, Message: stored.message}); found.Reason != "" {
 		return failed(found.Reason, "%s", found.Message)
 	}
 	return finding{}

@@ -7,8 +7,8 @@ import (
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
 	"github.com/highwater-io/highwater/controllers/replicaset/internal/fixture"
 	"github.com/highwater-io/highwater/pkg/ident"
+	"github.com/highwater-io/highwater/pkg/kafka/marks"
 	"github.com/highwater-io/highwater/pkg/kafka/mirrorlink"
-	"github.com/highwater-io/highwater/pkg/kafka/restoremark"
 	"github.com/highwater-io/highwater/pkg/metadata"
 )
 
@@ -32,7 +32,7 @@ func TestRestoredNamesTheMirrorsOfReadOnlyTopics(t *testing.T) {
 	w := completedWorld(t)
 	id := ident.UUID{7}
 	fixture.Commit(&w.Snapshot, &metadata.TopicRecord{Name: "copy", TopicID: id})
-	fixture.Commit(&w.Snapshot, &metadata.PartitionRecord{TopicID: id, Replicas: []ident.NodeID{0}, ISR: []ident.NodeID{0}, LeaderEpoch: restoremark.EpochGap})
+	fixture.Commit(&w.Snapshot, &metadata.PartitionRecord{TopicID: id, Replicas: []ident.NodeID{0}, ISR: []ident.NodeID{0}, LeaderEpoch: marks.EpochGap})
 	fixture.Commit(&w.Snapshot, &metadata.ConfigRecord{
 		ResourceType: metadata.ResourceTopic, ResourceName: "copy", Name: mirrorlink.ConfigName,
 		Value: new(mirrorlink.Link{Mirror: "from-east", State: mirrorlink.Copying}.String()),

@@ -18,7 +18,7 @@ import (
 	"github.com/highwater-io/highwater/controllers/report"
 	"github.com/highwater-io/highwater/controllers/specs"
 	"github.com/highwater-io/highwater/pkg/ident"
-	"github.com/highwater-io/highwater/pkg/kafka/restoremark"
+	"github.com/highwater-io/highwater/pkg/kafka/marks"
 	"github.com/highwater-io/highwater/pkg/metadata"
 	"github.com/highwater-io/highwater/pkg/nodeapi"
 )
@@ -210,7 +210,7 @@ func (p partition) String() string { return fmt.Sprintf("partition %s-%d", p.top
 func (in Input) partitions() iter.Seq[partition] {
 	return func(yield func(partition) bool) {
 		for _, topic := range slices.SortedFunc(in.State.Image.Topics(), func(a, b *metadata.Topic) int { return strings.Compare(a.Name, b.Name) }) {
-			_, single := restoremark.OriginOf(in.State.Image, topic.ID)
+			_, single := marks.OriginOf(in.State.Image, topic.ID)
 			for index, committed := range topic.Partitions() {
 				p := partition{Partition: committed, topic: topic, index: index, single: single}
 				p.entry, p.valid = in.Reports[committed.Leader].Of(ident.TopicPartition{Topic: topic.ID, Index: index}, committed)

@@ -16,8 +16,7 @@ import (
 	"github.com/highwater-io/highwater/controllers/report"
 	"github.com/highwater-io/highwater/controllers/specs"
 	"github.com/highwater-io/highwater/pkg/ident"
-	"github.com/highwater-io/highwater/pkg/kafka/backupmark"
-	"github.com/highwater-io/highwater/pkg/kafka/restoremark"
+	"github.com/highwater-io/highwater/pkg/kafka/marks"
 	"github.com/highwater-io/highwater/pkg/metadata"
 	"github.com/highwater-io/highwater/pkg/nodeapi"
 )
@@ -119,7 +118,7 @@ func problem(reason string) *nodeapi.TieringProblem {
 func TestAReplicaSetWithoutABucketHasOnlyTheMarksForAnUndo(t *testing.T) {
 	snap := fixture.Healthy()
 	snap.RS.Spec.Tenants = &[]hwv1alpha1.Tenant{{Namespace: "shop", Prefix: "shop."}}
-	fixture.Commit(&snap, backupmark.TopicRestore{Name: "orphan"}.Record())
+	fixture.Commit(&snap, marks.TopicRestore{Name: "orphan"}.Record())
 	got := Evaluate(Input{Snapshot: snap})
 	if m := got.Marks; m.wanted.Tenants["shop"] != "shop." || len(m.idle) != 1 {
 		t.Errorf("got the marks %+v", m)
@@ -303,13 +302,13 @@ func TestARestoreKeepsItsSourceUntilNoPartitionNeedsIt(t *testing.T) {
 	w.RS.Spec.TieredStorage.Restore = nil
 	w.expect(restored, hwv1alpha1.ReasonPending, "cancelled")
 	fixture.Commit(&w.Snapshot, &metadata.ConfigRecord{ResourceType: metadata.ResourceTopic, ResourceName: "t", Name: "remote.storage.enable", Value: new("true")})
-	fixture.Commit(&w.Snapshot, restoremark.Mark{Partitions: 1}.Record(topicID))
-	fixture.Commit(&w.Snapshot, restoremark.Progress{Source: restoremark.Source{AtMs: 5_000}, Done: true}.Record())
+	fixture.Commit(&w.Snapshot, marks.Restore{Partitions: 1}.Record(topicID))
+	fixture.Commit(&w.Snapshot, marks.RestoreProgress{Source: marks.RestoreSource{AtMs: 5_000}, Done: true}.Record())
 	w.recoveryState(metadata.Recovering)
 	w.expect(restored, hwv1alpha1.ReasonRecovering, "0% of 1 partitions")
 
 	w.recoveryState(metadata.Recovered)
-	fixture.Commit(&w.Snapshot, restoremark.Removal(topicID))
+	fixture.Commit(&w.Snapshot, marks.RestoreRemoval(topicID))
 	leader := func(p nodeapi.TieredPartition) {
 		p.TopicID, p.Tiered = topicID, true
 		w.report(0, nodeapi.TieringReport{Partitions: []nodeapi.TieredPartition{p}})
@@ -336,7 +335,7 @@ func TestARestoreKeepsItsSourceUntilNoPartitionNeedsIt(t *testing.T) {
 // importedWorld has imported the untiered topic t, whose leader is its only in-sync replica.
 func importedWorld(t *testing.T, state int8) *world {
 	w := restoreWorld(t)
-	fixture.Commit(&w.Snapshot, restoremark.Progress{Source: restoremark.Source{AtMs: 5_000}, Done: true}.Record())
+	fixture.Commit(&w.Snapshot, marks.RestoreProgress{Source: marks.RestoreSource{AtMs: 5_000}, Done: true}.Record())
 	w.recoveryState(state)
 	return w
 }
@@ -365,7 +364,7 @@ func TestAMissingSourceDelaysOnlyAnUnfinishedRestore(t *testing.T) {
 
 func TestTheProgressNamesAPartitionOnlyForAnError(t *testing.T) {
 	w := importedWorld(t, metadata.Recovering)
-	fixture.Commit(&w.Snapshot, restoremark.Mark{Partitions: 1}.Record(topicID))
+	fixture.Commit(&w.Snapshot, marks.Restore{Partitions: 1}.Record(topicID))
 	w.upload(0, 0, 0, 0, problem(nodeapi.Recovering))
 	if got := Evaluate(w.Input).restored.message; got != "0% of 1 partitions have their records" {
 		t.Errorf("got %q", got)
@@ -400,7 +399,7 @@ func TestARestoreNamesWhatItWaitsForAndWhatItHasSkipped(t *testing.T) {
 	w.expect(restored, hwv1alpha1.ReasonRestoredWithLoss, "without t-0 offsets 1-4")
 	w.roll()
 	w.expect(restored, hwv1alpha1.ReasonRestoredWithLoss, "without t-0 offsets 1-4")
-	fixture.Commit(&w.Snapshot, restoremark.Loss{Kind: restoremark.LostOffsets, Topic: topicID, Name: "t", From: 7, Below: 9}.Record())
+	fixture.Commit(&w.Snapshot, marks.Loss{Kind: marks.LostOffsets, Topic: topicID, Name: "t", From: 7, Below: 9}.Record())
 	w.expect(restored, hwv1alpha1.ReasonRestoredWithLoss, "t-0 offsets 7-8")
 	w.expectEvents(hwv1alpha1.EventMetadataRestored, hwv1alpha1.EventRestoreBlocked, hwv1alpha1.EventRestoredWithLoss)
 }

@@ -12,7 +12,7 @@ import (
 
 	"github.com/highwater-io/highwater/internal/wire"
 	"github.com/highwater-io/highwater/pkg/buffer"
-	"github.com/highwater-io/highwater/pkg/kafka/requestcost"
+	"github.com/highwater-io/highwater/pkg/kafka/apitable"
 	"github.com/highwater-io/highwater/pkg/nodeapi"
 )
 
@@ -72,7 +72,7 @@ func (c *Conn) Version(ctx context.Context, key kmsg.Key) (int16, *nodeapi.Mirro
 }
 
 func (c *Conn) commonVersion(key kmsg.Key) (int16, *nodeapi.MirrorProblem) {
-	lowest, highest, _ := requestcost.ResponseVersions(key)
+	lowest, highest, _ := apitable.ResponseVersions(key)
 	served, listed := c.versions[int16(key)]
 	if version := min(highest, served.MaxVersion); listed && version >= max(lowest, served.MinVersion) {
 		return version, nil
@@ -150,7 +150,7 @@ func (c *Conn) roundTrip(ctx context.Context, request kmsg.Request, use func(kms
 		return err
 	}
 	response := request.ResponseKind()
-	cost, err := requestcost.EstimateResponse(key, request.GetVersion(), frame.B)
+	cost, err := apitable.EstimateResponse(key, request.GetVersion(), frame.B)
 	if err == nil && cost > allowance {
 		return tooLarge()
 	} else if err == nil {

@@ -17,7 +17,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"github.com/highwater-io/highwater/internal/node/mirrors/sourcetest"
+	"github.com/highwater-io/highwater/internal/node/nodetest"
 	"github.com/highwater-io/highwater/internal/testkit/virtualtime"
 	"github.com/highwater-io/highwater/internal/testkit/wait"
 	"github.com/highwater-io/highwater/pkg/nodeapi"
@@ -48,11 +48,11 @@ func TestBadResponseIsRejectedAndTheNextRequestReconnects(t *testing.T) {
 		"largest size":          {put(sizeAt, math.MaxInt32), nodeapi.MirrorInvalid, tooLarge},
 		"no response":           {func([]byte) []byte { return []byte{} }, nodeapi.MirrorUnreachable, closed},
 		"incomplete frame":      {put(sizeAt, 1<<20), nodeapi.MirrorUnreachable, closed},
-		"only a header":         {func(frame []byte) []byte { return sourcetest.Sized(frame[:8]) }, nodeapi.MirrorInvalid, malformed},
-		"incomplete body":       {func(frame []byte) []byte { return sourcetest.Sized(frame[:len(frame)-1]) }, nodeapi.MirrorInvalid, malformed},
+		"only a header":         {func(frame []byte) []byte { return nodetest.Sized(frame[:8]) }, nodeapi.MirrorInvalid, malformed},
+		"incomplete body":       {func(frame []byte) []byte { return nodetest.Sized(frame[:len(frame)-1]) }, nodeapi.MirrorInvalid, malformed},
 		"inflated array":        {put(groupsAt, 20), nodeapi.MirrorInvalid, malformed},
 		"body of another API": {func(frame []byte) []byte {
-			return sourcetest.Sized((&kmsg.SASLAuthenticateResponse{ErrorMessage: new(serverText)}).AppendTo(frame[:8]))
+			return nodetest.Sized((&kmsg.SASLAuthenticateResponse{ErrorMessage: new(serverText)}).AppendTo(frame[:8]))
 		}, nodeapi.MirrorInvalid, malformed},
 	} {
 		t.Run(name, func(t *testing.T) {

@@ -7,7 +7,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 	"go.uber.org/goleak"
 
-	"github.com/highwater-io/highwater/internal/node/mirrors/sourcetest"
+	"github.com/highwater-io/highwater/internal/node/nodetest"
 	"github.com/highwater-io/highwater/pkg/buffer"
 	"github.com/highwater-io/highwater/pkg/membudget"
 	"github.com/highwater-io/highwater/pkg/nodeapi"
@@ -24,11 +24,11 @@ func TestMain(m *testing.M) {
 	goleak.VerifyTestMain(m)
 }
 
-type mock sourcetest.Mock
+type mock nodetest.MockSource
 
 func (m mock) start(t *testing.T) string {
 	t.Helper()
-	return sourcetest.Mock(m).Start(t)
+	return nodetest.MockSource(m).Start(t)
 }
 
 func always(response kmsg.Response) mock {

@@ -14,7 +14,7 @@ import (
 	"github.com/highwater-io/highwater/internal/storage/log"
 	"github.com/highwater-io/highwater/pkg/ident"
 	"github.com/highwater-io/highwater/pkg/kafka/brokerconfig"
-	"github.com/highwater-io/highwater/pkg/nodeapi/nodefact"
+	"github.com/highwater-io/highwater/pkg/nodeapi"
 )
 
 // shortMapShare is the fraction of the key map's size that the worker for short runs has in addition.
@@ -51,7 +51,7 @@ type Cleaner struct {
 	// busy are the directories of the replicas that are queued or being compacted. A recreated topic reuses the
 	// directory, and its run must not meet the temporary files of its predecessor's.
 	busy     map[string]bool
-	problems []nodefact.CompactionProblem // sorted; replaced, never modified
+	problems []nodeapi.CompactionProblem // sorted; replaced, never modified
 	lastRun  time.Time
 }
 
@@ -193,24 +193,24 @@ func (c *Cleaner) ran(r Replica, w *cleanWorker, stats log.CleanStats, done bool
 }
 
 var severity = []string{
-	nodefact.CompactionFailed, nodefact.CompactionNoRoom, nodefact.CompactionOverdue, nodefact.TombstonesHeld,
+	nodeapi.CompactionFailed, nodeapi.CompactionNoRoom, nodeapi.CompactionOverdue, nodeapi.TombstonesHeld,
 }
 
 // publish updates the problems, and notifies the operator if they have changed.
 func (c *Cleaner) publish() {
-	var problems []nodefact.CompactionProblem
+	var problems []nodeapi.CompactionProblem
 	c.mu.Lock()
 	for r, s := range c.statuses {
-		p := nodefact.CompactionProblem{TopicID: r.ID().Topic, Index: r.ID().Index, Replica: c.env.Config.NodeID}
+		p := nodeapi.CompactionProblem{TopicID: r.ID().Topic, Index: r.ID().Index, Replica: c.env.Config.NodeID}
 		p.Reason, p.Message = s.problem(c.env.Clock.Now())
-		if p.Reason == nodefact.TombstonesHeld {
+		if p.Reason == nodeapi.TombstonesHeld {
 			p.Replica = s.seen.Holder
 		}
 		if p.Reason != "" {
 			problems = append(problems, p)
 		}
 	}
-	slices.SortFunc(problems, func(a, b nodefact.CompactionProblem) int {
+	slices.SortFunc(problems, func(a, b nodeapi.CompactionProblem) int {
 		return cmp.Or(slices.Index(severity, a.Reason)-slices.Index(severity, b.Reason),
 			slices.Compare(a.TopicID[:], b.TopicID[:]), cmp.Compare(a.Index, b.Index))
 	})
@@ -218,15 +218,15 @@ func (c *Cleaner) publish() {
 	c.problems = problems
 	c.mu.Unlock()
 	if changed {
-		c.env.Facts.Add(nodefact.Fact{
-			Kind: nodefact.CompactionChanged, Time: c.env.Clock.Wall().UTC(), Replica: c.env.Config.NodeID,
+		c.env.Facts.Add(nodeapi.Fact{
+			Kind: nodeapi.CompactionChanged, Time: c.env.Clock.Wall().UTC(), Replica: c.env.Config.NodeID,
 		})
 	}
 }
 
 // Problems returns the problems for a page of node events.
-func (c *Cleaner) Problems() []nodefact.CompactionProblem {
+func (c *Cleaner) Problems() []nodeapi.CompactionProblem {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	return c.problems[:min(len(c.problems), nodefact.MaxCompactionProblems)]
+	return c.problems[:min(len(c.problems), nodeapi.MaxCompactionProblems)]
 }

@@ -15,14 +15,14 @@ import (
 	"github.com/highwater-io/highwater/internal/storage/vfs"
 	"github.com/highwater-io/highwater/pkg/membudget"
 	"github.com/highwater-io/highwater/pkg/metadata"
-	"github.com/highwater-io/highwater/pkg/nodeapi/nodefact"
+	"github.com/highwater-io/highwater/pkg/nodeapi"
 )
 
 func newEnv() *host.Env {
 	cfg := nodetest.BrokerConfig()
 	return &host.Env{
 		Config: cfg, Dir: logdir.New(vfs.NewMem(), cfg.DataDir, 5<<20), Memory: membudget.New(cfg.MemoryLimitBytes),
-		Facts: facts.NewStream(nodetest.Incarnation, nodefact.Defaults{}),
+		Facts: facts.NewStream(nodetest.Incarnation, nodeapi.Defaults{}),
 	}
 }
 

@@ -8,7 +8,7 @@ import (
 
 	"github.com/highwater-io/highwater/internal/node/metric"
 	"github.com/highwater-io/highwater/internal/storage/log"
-	"github.com/highwater-io/highwater/pkg/nodeapi/nodefact"
+	"github.com/highwater-io/highwater/pkg/nodeapi"
 )
 
 // cleanerMetrics are about log compaction.
@@ -106,10 +106,10 @@ func (m *cleanerMetrics) Collect(out chan<- prometheus.Metric) {
 		byReason[p.Reason]++
 	}
 	c.mu.Unlock()
-	uncleanable := byReason[nodefact.CompactionFailed] + byReason[nodefact.CompactionNoRoom]
+	uncleanable := byReason[nodeapi.CompactionFailed] + byReason[nodeapi.CompactionNoRoom]
 	for desc, v := range map[*prometheus.Desc]float64{
 		dirtyRatioDesc: ratio, uncleanableDesc: uncleanable, sinceRunDesc: time.Since(last).Seconds(),
-		overdueDesc: byReason[nodefact.CompactionOverdue], tombstonesHeldDesc: byReason[nodefact.TombstonesHeld],
+		overdueDesc: byReason[nodeapi.CompactionOverdue], tombstonesHeldDesc: byReason[nodeapi.TombstonesHeld],
 	} {
 		out <- prometheus.MustNewConstMetric(desc, prometheus.GaugeValue, v)
 	}

@@ -7,7 +7,7 @@ import (
 
 	"github.com/highwater-io/highwater/internal/storage/log"
 	"github.com/highwater-io/highwater/pkg/ident"
-	"github.com/highwater-io/highwater/pkg/nodeapi/nodefact"
+	"github.com/highwater-io/highwater/pkg/nodeapi"
 	"github.com/highwater-io/highwater/pkg/replication"
 )
 
@@ -104,18 +104,18 @@ func (s *cleanStatus) problem(now ident.Instant) (reason, message string) {
 	o, waited := &s.seen, now.Sub(s.dueSince)
 	switch {
 	case errors.Is(s.failure, log.ErrNoRoom):
-		return nodefact.CompactionNoRoom, "the volume has no room for the compacted copy of a segment; expand it or free space"
+		return nodeapi.CompactionNoRoom, "the volume has no room for the compacted copy of a segment; expand it or free space"
 	case o.Corrupt:
-		return nodefact.CompactionFailed, "compaction does not pass corrupt records"
+		return nodeapi.CompactionFailed, "compaction does not pass corrupt records"
 	case s.failure != nil:
-		return nodefact.CompactionFailed, s.failure.Error()
+		return nodeapi.CompactionFailed, s.failure.Error()
 	case s.target > 0 && s.late && waited-o.MinLag > maxLagGrace:
-		return nodefact.CompactionOverdue, "records are older than max.compaction.lag.ms, because " + o.delay()
+		return nodeapi.CompactionOverdue, "records are older than max.compaction.lag.ms, because " + o.delay()
 	case s.target > 0 && !s.late && waited > ratioGrace:
-		return nodefact.CompactionOverdue,
+		return nodeapi.CompactionOverdue,
 			"the log has exceeded min.cleanable.dirty.ratio for over an hour, because " + o.delay()
 	case s.held && o.Holder != ident.NoNode && o.Hold.From <= s.firstHeld && s.firstHeld >= o.Start:
-		return nodefact.TombstonesHeld,
+		return nodeapi.TombstonesHeld,
 			fmt.Sprintf("expired tombstones are kept until the replica on broker %d has fetched them", o.Holder)
 	}
 	return "", ""

@@ -6,7 +6,7 @@ import (
 
 	"github.com/highwater-io/highwater/internal/storage/log"
 	"github.com/highwater-io/highwater/pkg/ident"
-	"github.com/highwater-io/highwater/pkg/nodeapi/nodefact"
+	"github.com/highwater-io/highwater/pkg/nodeapi"
 	"github.com/highwater-io/highwater/pkg/replication"
 )
 
@@ -32,7 +32,7 @@ func TestCompactionIsOverdueOnlyIfItDoesNotReachWhatWasDue(t *testing.T) {
 		wantProblem(t, &s, time.Duration(minute)*time.Minute, "")
 	}
 	s.observe(at(25*time.Minute), lateBelow(190, 900))
-	wantProblem(t, &s, 25*time.Minute, nodefact.CompactionOverdue)
+	wantProblem(t, &s, 25*time.Minute, nodeapi.CompactionOverdue)
 	s.observe(at(26*time.Minute), lateBelow(200, 900))
 	wantProblem(t, &s, 26*time.Minute, "")
 }
@@ -41,7 +41,7 @@ func TestFailedCompactionIsReportedAndRetried(t *testing.T) {
 	for reason, c := range map[string]struct {
 		err   error
 		retry time.Duration
-	}{nodefact.CompactionNoRoom: {log.ErrNoRoom, time.Minute}, nodefact.CompactionFailed: {log.ErrCorrupt, 5 * time.Minute}} {
+	}{nodeapi.CompactionNoRoom: {log.ErrNoRoom, time.Minute}, nodeapi.CompactionFailed: {log.ErrCorrupt, 5 * time.Minute}} {
 		var s cleanStatus
 		s.observe(0, lateBelow(0, 10))
 		s.ran(0, log.CleanStats{}, true, false, c.err)
@@ -59,7 +59,7 @@ func TestFailedCompactionIsReportedAndRetried(t *testing.T) {
 func TestCorruptionIsReportedAlthoughNothingIsDue(t *testing.T) {
 	var s cleanStatus
 	s.observe(at(time.Hour), Observation{CleanState: log.CleanState{Corrupt: true}, Holder: ident.NoNode})
-	wantProblem(t, &s, time.Hour, nodefact.CompactionFailed)
+	wantProblem(t, &s, time.Hour, nodeapi.CompactionFailed)
 }
 
 func TestLogWithManyKeysMovesToTheLargeMap(t *testing.T) {
@@ -75,7 +75,7 @@ func TestLogWithManyKeysMovesToTheLargeMap(t *testing.T) {
 func TestHeldTombstonesAreReportedUntilTheFollowerHasThem(t *testing.T) {
 	var s cleanStatus
 	s.ran(0, log.CleanStats{HeldTombstones: 1, FirstHeld: 7}, true, true, nil)
-	for from, want := range map[ident.Offset]string{7: nodefact.TombstonesHeld, 8: ""} {
+	for from, want := range map[ident.Offset]string{7: nodeapi.TombstonesHeld, 8: ""} {
 		s.observe(0, Observation{Hold: replication.TombstoneHold{Active: true, From: from}, Holder: 2})
 		wantProblem(t, &s, 0, want)
 	}

@@ -7,7 +7,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/highwater-io/highwater/internal/node/replicas/workqueue"
+	"github.com/highwater-io/highwater/internal/node/loop"
 	"github.com/highwater-io/highwater/internal/storage/log"
 	"github.com/highwater-io/highwater/pkg/compression"
 )
@@ -16,14 +16,14 @@ import (
 type cleanWorker struct {
 	cleaner *Cleaner
 	options log.CleanOptions
-	queue   *workqueue.Queue[Replica]
+	queue   *loop.Queue[Replica]
 }
 
 func newCleanWorker(c *Cleaner, mapBytes int64) *cleanWorker {
 	w := &cleanWorker{cleaner: c, options: log.CleanOptions{
 		Map: log.NewOffsetMap(mapBytes), MinFreeBytes: c.env.Dir.MinFreeBytes(), Writing: c.env.Dir.Rewriting(),
 	}}
-	w.queue = workqueue.New(1, w.clean)
+	w.queue = loop.NewQueue(1, w.clean)
 	return w
 }
 

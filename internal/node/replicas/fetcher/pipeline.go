@@ -5,7 +5,6 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"github.com/highwater-io/highwater/internal/node/fetchtag"
 	"github.com/highwater-io/highwater/pkg/kafka/fetchstream"
 	"github.com/highwater-io/highwater/pkg/replication"
 )
@@ -61,7 +60,7 @@ func (p *pipeline) beginStream(r Replica, position replication.FetchPosition) {
 
 // observe measures a response. It returns false if the session must be replaced by one with another window.
 func (p *pipeline) observe(flight *fetchFlight, resp *kmsg.FetchResponse, took time.Duration, bytes int) bool {
-	held, ok := fetchtag.Held(&resp.UnknownTags)
+	held, ok := fetchstream.Held(&resp.UnknownTags)
 	if !ok { // Kafka, an earlier release, or no session
 		p.roundTrip = fetchstream.RoundTrip{}
 		return !p.on()
@@ -69,7 +68,7 @@ func (p *pipeline) observe(flight *fetchFlight, resp *kmsg.FetchResponse, took t
 	now := flight.sent.Add(took)
 	p.roundTrip.Observe(now, took-held, bytes)
 	if !flight.probe || !p.on() { // Otherwise the session would appear idle, and then send a burst.
-		backlog := fetchtag.Backlog(&resp.UnknownTags)
+		backlog := fetchstream.Backlog(&resp.UnknownTags)
 		p.lastBytes, p.lastTook, p.nextBy = bytes, took-held, time.Time{}
 		p.saturated = p.roundTrip.Saturated(p.lastTook, bytes, p.saturated && backlog)
 		if backlog || p.needsProbe(now) { // A path that has become longer looks saturated without any backlog.
@@ -127,7 +126,7 @@ func (l *fetchLoop) streamPosition(
 	if stream == nil {
 		return replication.FetchPosition{}, false
 	}
-	verdict := stream.Accept(fetchtag.Span(&part.UnknownTags), rejected, part.RecordBatches)
+	verdict := stream.Accept(fetchstream.SpanOf(&part.UnknownTags), rejected, part.RecordBatches)
 	if verdict == fetchstream.Restart {
 		l.owner.Metrics.restarts.Inc()
 		l.restartStream(r, stream.Position())

@@ -6,7 +6,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"github.com/highwater-io/highwater/internal/node/fetchtag"
+	"github.com/highwater-io/highwater/pkg/kafka/fetchstream"
 )
 
 const roundTrip, large = 10 * time.Millisecond, 1 << 20
@@ -28,9 +28,9 @@ func newPipelineTest() *pipelineTest {
 // respond completes a request that is sent now. One without records despite a backlog is a probe.
 func (p *pipelineTest) respond(took time.Duration, bytes int, backlog bool) (keepsSession bool) {
 	resp := kmsg.NewPtrFetchResponse()
-	fetchtag.SetHeld(&resp.UnknownTags, 0)
+	fetchstream.SetHeld(&resp.UnknownTags, 0)
 	if backlog {
-		fetchtag.SetBacklog(&resp.UnknownTags)
+		fetchstream.SetBacklog(&resp.UnknownTags)
 	}
 	flight := &fetchFlight{sent: p.now, probe: bytes == 0 && backlog}
 	p.now = p.now.Add(took)

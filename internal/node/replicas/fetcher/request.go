@@ -8,9 +8,9 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"github.com/highwater-io/highwater/internal/node/fetchtag"
 	"github.com/highwater-io/highwater/internal/wire"
 	"github.com/highwater-io/highwater/pkg/ident"
+	"github.com/highwater-io/highwater/pkg/kafka/fetchstream"
 )
 
 // timeout is short while responses are quick, so that a dead connection delays acks=all only for seconds. It grows with
@@ -47,7 +47,7 @@ func (l *fetchLoop) message(flight *fetchFlight, maxBytes int) *kmsg.FetchReques
 	req.MinBytes, req.MaxBytes = 1, int32(maxBytes)
 	req.SessionID, req.SessionEpoch = r.SessionID, r.SessionEpoch
 	if flight.measured || r.Full() {
-		fetchtag.SetWindow(&req.UnknownTags, l.pipeline.window)
+		fetchstream.SetWindow(&req.UnknownTags, l.pipeline.window)
 	}
 	topics := map[ident.UUID]int{}
 	for _, q := range r.Partitions {
@@ -67,10 +67,10 @@ func (l *fetchLoop) message(flight *fetchFlight, maxBytes int) *kmsg.FetchReques
 		part.LastFetchedEpoch = int32(q.Position.LastFetchedEpoch)
 		part.LogStartOffset = int64(q.Position.LogStart)
 		part.PartitionMaxBytes = replicaFetchMaxBytes
-		fetchtag.SetLogStartPending(&part.UnknownTags, q.Position.LogStartPending)
-		fetchtag.SetCompactionBasis(&part.UnknownTags, q.Position.CompactionBasis)
+		fetchstream.SetLogStartPending(&part.UnknownTags, q.Position.LogStartPending)
+		fetchstream.SetCompactionBasis(&part.UnknownTags, q.Position.CompactionBasis)
 		if stream := l.pipeline.streams[q.Key]; stream != nil {
-			fetchtag.SetStream(&part.UnknownTags, stream.ID())
+			fetchstream.SetStream(&part.UnknownTags, stream.ID())
 		}
 		req.Topics[n].Partitions = append(req.Topics[n].Partitions, part)
 	}

@@ -11,7 +11,6 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"github.com/highwater-io/highwater/internal/node/fetchtag"
 	"github.com/highwater-io/highwater/internal/storage/exec"
 	"github.com/highwater-io/highwater/pkg/ident"
 	"github.com/highwater-io/highwater/pkg/kafka/fetchstream"
@@ -133,6 +132,6 @@ func (l *fetchLoop) take(flight *fetchFlight, id ident.TopicPartition, part *kms
 	r.HandleResponse(exec.FetchResponse{
 		Asked: requested, Code: replication.Code(part.ErrorCode),
 		HighWatermark: ident.Offset(part.HighWatermark), LeaderLogStart: ident.Offset(part.LogStartOffset),
-		Diverging: diverging, Records: part.RecordBatches, LeaderLog: fetchtag.LeaderLog(&part.UnknownTags),
+		Diverging: diverging, Records: part.RecordBatches, LeaderLog: fetchstream.LeaderLog(&part.UnknownTags),
 	})
 }

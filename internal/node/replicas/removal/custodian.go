@@ -12,10 +12,10 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/highwater-io/highwater/pkg/ident"
-	"github.com/highwater-io/highwater/pkg/kafka/backupmark"
 	"github.com/highwater-io/highwater/pkg/kafka/deletedtopic"
+	"github.com/highwater-io/highwater/pkg/kafka/marks"
 	"github.com/highwater-io/highwater/pkg/metadata"
-	"github.com/highwater-io/highwater/pkg/nodeapi/nodefact"
+	"github.com/highwater-io/highwater/pkg/nodeapi"
 )
 
 const (
@@ -179,7 +179,7 @@ func keptOf(t deletedtopic.Topic, kept map[ident.TopicPartition]*keptDir) (dirs 
 func (c *Custodian) missingBytes() int64 {
 	dir := c.Remover.env.Dir
 	if failure := dir.Problem(); failure != nil {
-		if failure.Reason == nodefact.DiskFull {
+		if failure.Reason == nodeapi.DiskFull {
 			return math.MaxInt64
 		}
 		return 0
@@ -196,7 +196,7 @@ func (c *Custodian) report(ctx context.Context, applied Applied) {
 	env, image := c.Remover.env, applied.Image
 	kept, changes := c.Remover.allKept() // after Applied, so that it has all replicas of the topics that are not busy
 	input := reportInput{
-		deletedtopic.Records(image), deletedtopic.Notes(image), image.Config(metadata.ResourceBroker, backupmark.ResourceName), changes,
+		deletedtopic.Records(image), deletedtopic.Notes(image), image.Config(metadata.ResourceBroker, marks.BackupResource), changes,
 	}
 	self, registered := image.Broker(env.Config.NodeID)
 	if input == c.reported || !registered || time.Now().Before(c.reportAt) {

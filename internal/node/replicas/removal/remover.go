@@ -13,16 +13,16 @@ import (
 	"sync"
 	"time"
 
-	"github.com/highwater-io/highwater/internal/node/checkpoint"
+	"github.com/highwater-io/highwater/internal/node/logdir"
 	"github.com/highwater-io/highwater/internal/node/replicas/host"
 	"github.com/highwater-io/highwater/internal/storage/log"
 	"github.com/highwater-io/highwater/internal/storage/vfs"
 	"github.com/highwater-io/highwater/pkg/ident"
 	"github.com/highwater-io/highwater/pkg/kafka/deletedtopic"
-	"github.com/highwater-io/highwater/pkg/nodeapi/nodefact"
+	"github.com/highwater-io/highwater/pkg/nodeapi"
 )
 
-// Reasons of a removal, in nodefact.ReplicaDeleted.
+// Reasons of a removal, in nodeapi.ReplicaDeleted.
 const (
 	TopicDeleted = "TopicDeleted"
 	Reassigned   = "Reassigned"
@@ -41,7 +41,7 @@ type Dir struct {
 // use. The caller must have closed the log, and must not open one in a directory that is being renamed.
 type Remover struct {
 	env         *host.Env
-	checkpoints *checkpoint.Store
+	checkpoints *logdir.Checkpoints
 	ctx         context.Context
 	cancel      context.CancelFunc
 	working     sync.WaitGroup
@@ -57,7 +57,7 @@ type Remover struct {
 }
 
 // New returns a Remover for the broker's data directory.
-func New(env *host.Env, checkpoints *checkpoint.Store) *Remover {
+func New(env *host.Env, checkpoints *logdir.Checkpoints) *Remover {
 	ctx, cancel := context.WithCancel(context.Background())
 	return &Remover{
 		env: env, checkpoints: checkpoints, ctx: ctx, cancel: cancel, left: map[string]ident.TopicPartition{},
@@ -179,8 +179,8 @@ func (q *Remover) run() {
 			pause = removalRetryMin
 			q.env.Logger.Info("deleted the directory of a removed replica", "dir", r.name)
 			q.removePending(r.name)
-			q.env.Facts.Add(nodefact.Fact{
-				Kind: nodefact.ReplicaDeleted, Time: q.env.Clock.Wall().UTC(),
+			q.env.Facts.Add(nodeapi.Fact{
+				Kind: nodeapi.ReplicaDeleted, Time: q.env.Clock.Wall().UTC(),
 				TopicID: r.id.Topic, Topic: r.topic, Index: r.id.Index,
 				PartitionEpoch: r.epoch, Replica: q.env.Config.NodeID, Reason: r.reason,
 			})

@@ -8,8 +8,8 @@ import (
 
 	"github.com/highwater-io/highwater/internal/storage/tier/archive"
 	"github.com/highwater-io/highwater/internal/storage/tier/layout"
-	"github.com/highwater-io/highwater/internal/storage/tier/metabackup"
 	"github.com/highwater-io/highwater/internal/storage/tier/objstore"
+	"github.com/highwater-io/highwater/internal/storage/tier/points"
 	"github.com/highwater-io/highwater/pkg/ident"
 	"github.com/highwater-io/highwater/pkg/metadata"
 )
@@ -57,10 +57,10 @@ func (g *Guard) discardHistory(ctx context.Context, markers []marker) error {
 	// A restore would prefer the other history's backups for their higher offsets.
 	foreign, err := g.hasForeignBackup(ctx, ident.UnknownOffset)
 	if foreign {
-		err = metabackup.Clear(ctx, g.o.Store)
+		err = points.ClearMetadata(ctx, g.o.Store)
 	}
 	for _, m := range markers {
-		if !g.isForeign(m.History) {
+		if !g.isForeign(m.TermHistory) {
 			continue
 		}
 		for i := 0; i < len(m.keys) && err == nil; i++ {

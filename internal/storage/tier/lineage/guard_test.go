@@ -11,7 +11,7 @@ import (
 	"github.com/highwater-io/highwater/internal/storage/tier/objstore/storetest"
 	"github.com/highwater-io/highwater/internal/storage/vfs"
 	"github.com/highwater-io/highwater/pkg/ident"
-	"github.com/highwater-io/highwater/pkg/kafka/terms"
+	"github.com/highwater-io/highwater/pkg/kafka/marks"
 	"github.com/highwater-io/highwater/pkg/metadata"
 )
 
@@ -25,7 +25,7 @@ func must(t *testing.T, err error) {
 // start returns the guard of one of 2 brokers, at offset 100 of a term that began at offset 50.
 func start(t *testing.T, store objstore.Store, id ident.NodeID, startedAtMs int64) *Guard {
 	delta := metadata.NewDelta(metadata.Empty())
-	records := terms.Begin(metadata.Empty(), terms.Term{Offset: 50, StartedAtMs: startedAtMs})
+	records := marks.BeginTerm(metadata.Empty(), marks.Term{Offset: 50, StartedAtMs: startedAtMs})
 	for broker := range ident.NodeID(2) {
 		records = append(records, &metadata.RegisterBrokerRecord{
 			BrokerID: broker, BrokerEpoch: 60 + int64(broker), IncarnationID: ident.UUID{byte(startedAtMs), byte(broker)},

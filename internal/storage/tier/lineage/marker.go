@@ -13,7 +13,7 @@ import (
 
 	"github.com/highwater-io/highwater/internal/storage/tier/objstore"
 	"github.com/highwater-io/highwater/pkg/ident"
-	"github.com/highwater-io/highwater/pkg/kafka/terms"
+	"github.com/highwater-io/highwater/pkg/kafka/marks"
 )
 
 const (
@@ -28,7 +28,7 @@ const (
 // marker is a broker's state when it last changed or checked the bucket. A write that arrives late makes it older,
 // which raises no false alarm.
 type marker struct {
-	terms.History
+	marks.TermHistory
 	Directory ident.UUID `json:"directoryId"`
 	Count     int64      `json:"count"`
 
@@ -83,7 +83,7 @@ func (g *Guard) mark(ctx context.Context) error {
 	if g.Settled() && g.o.Volume.store(g.count+1) == nil {
 		g.count++
 	}
-	m := marker{History: terms.Of(g.o.Image()), Directory: g.o.Directory, Count: g.count}
+	m := marker{TermHistory: marks.TermsOf(g.o.Image()), Directory: g.o.Directory, Count: g.count}
 	m.Terms = m.Terms[max(0, len(m.Terms)-markerTerms):]
 	data, err := json.Marshal(m)
 	if err != nil {

@@ -7,10 +7,10 @@ import (
 
 	"github.com/highwater-io/highwater/internal/storage/tier/archive"
 	"github.com/highwater-io/highwater/internal/storage/tier/layout"
-	"github.com/highwater-io/highwater/internal/storage/tier/metabackup"
 	"github.com/highwater-io/highwater/internal/storage/tier/objstore"
+	"github.com/highwater-io/highwater/internal/storage/tier/points"
 	"github.com/highwater-io/highwater/pkg/ident"
-	"github.com/highwater-io/highwater/pkg/kafka/terms"
+	"github.com/highwater-io/highwater/pkg/kafka/marks"
 )
 
 func (g *Guard) checkMetadata(ctx context.Context, markers []marker, keeper bool) error {
@@ -33,7 +33,7 @@ func (g *Guard) hasForked(ctx context.Context, markers []marker) (bool, error) {
 	marked := ident.UnknownOffset
 	if len(markers) > 0 {
 		newest := markers[len(markers)-1]
-		if g.isForeign(newest.History) {
+		if g.isForeign(newest.TermHistory) {
 			return true, nil
 		}
 		marked = newest.Offset
@@ -44,23 +44,23 @@ func (g *Guard) hasForked(ctx context.Context, markers []marker) (bool, error) {
 	return g.hasNewerTopic(ctx)
 }
 
-func (g *Guard) isForeign(theirs terms.History) bool {
-	ours := terms.Of(g.o.Image())
+func (g *Guard) isForeign(theirs marks.TermHistory) bool {
+	ours := marks.TermsOf(g.o.Image())
 	// A quorum recovery skips offsets without a new term. It may lose the end of the log, which the administrator has
 	// accepted, but not because the survivors' volumes are old.
-	recoveredBelow := slices.ContainsFunc(ours.Terms, func(t terms.Term) bool {
-		return t.Offset-theirs.Offset > terms.RecoveryGap/2 && t.Offset-theirs.Offset < terms.RecoveryGap
+	recoveredBelow := slices.ContainsFunc(ours.Terms, func(t marks.Term) bool {
+		return t.Offset-theirs.Offset > marks.RecoveryGap/2 && t.Offset-theirs.Offset < marks.RecoveryGap
 	})
 	return !ours.Agrees(theirs) || recoveredBelow && g.count > max(g.o.Volume.count, 0)
 }
 
 // hasForeignBackup ignores the backups of the metadata up to an offset.
 func (g *Guard) hasForeignBackup(ctx context.Context, after ident.Offset) (bool, error) {
-	backup, err := metabackup.LatestAfter(ctx, g.o.Store, after)
-	if errors.Is(err, metabackup.ErrNoBackup) {
+	backup, err := points.LatestMetadataAfter(ctx, g.o.Store, after)
+	if errors.Is(err, points.ErrNoBackup) {
 		return false, nil
 	}
-	return err == nil && g.isForeign(terms.Of(backup.Image)), err
+	return err == nil && g.isForeign(marks.TermsOf(backup.Image)), err
 }
 
 // hasNewerTopic looks for an unknown topic that existed at an offset which this history had not reached when its
@@ -68,7 +68,7 @@ func (g *Guard) hasForeignBackup(ctx context.Context, after ident.Offset) (bool,
 func (g *Guard) hasNewerTopic(ctx context.Context) (bool, error) {
 	topics, err := g.topics(ctx)
 	image := g.o.Image()
-	known := terms.Of(image).Terms
+	known := marks.TermsOf(image).Terms
 	if err != nil || len(known) == 0 {
 		return false, err
 	}

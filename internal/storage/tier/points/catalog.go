@@ -12,7 +12,7 @@ import (
 	"github.com/highwater-io/highwater/internal/storage/tier/layout"
 	"github.com/highwater-io/highwater/internal/storage/tier/numbered"
 	"github.com/highwater-io/highwater/internal/storage/tier/objstore"
-	"github.com/highwater-io/highwater/pkg/kafka/backupmark"
+	"github.com/highwater-io/highwater/pkg/kafka/marks"
 	"github.com/highwater-io/highwater/pkg/nodeapi"
 )
 
@@ -40,9 +40,9 @@ type Point struct {
 type Catalog struct {
 	Points []Point `json:"points,omitempty"`
 	// Erasures has at most 1 entry for a topic.
-	Erasures []backupmark.Erasure `json:"erasures,omitempty"`
+	Erasures []marks.Erasure `json:"erasures,omitempty"`
 	// Fulfilled is the last request for which a point was created.
-	Fulfilled backupmark.Request `json:"fulfilled,omitzero"`
+	Fulfilled marks.BackupRequest `json:"fulfilled,omitzero"`
 	// Stopped is set while the cluster creates no points, so that its current backup can be far newer than the last.
 	Stopped bool `json:"stopped,omitempty"`
 	// Repin makes the next point write all of its pins, because one that it would share is lost.
@@ -107,7 +107,7 @@ func rebuild(ctx context.Context, store objstore.Store, head numbered.Head) (Cat
 		listed[i].ID = strings.TrimPrefix(key, indexDir)
 	}
 	slices.SortStableFunc(listed, func(a, b Point) int { return cmp.Compare(a.number(), b.number()) })
-	var erasures []backupmark.Erasure
+	var erasures []marks.Erasure
 	previous := &index{}
 	for _, p := range listed {
 		x, err := readIndex(ctx, store, p.ID)
@@ -168,19 +168,19 @@ func FormatTime(ms int64) string { return time.UnixMilli(ms).UTC().Format(time.R
 
 // Erases reports whether a topic was erased from a point.
 func (c Catalog) Erases(p Point, topic string) bool {
-	return slices.ContainsFunc(c.Erasures, func(e backupmark.Erasure) bool {
+	return slices.ContainsFunc(c.Erasures, func(e marks.Erasure) bool {
 		return e.Topic == topic && p.BeganAtMs <= e.BeforeMs
 	})
 }
 
 // HasApplied reports whether an erasure has nothing left to do.
-func (c Catalog) HasApplied(e backupmark.Erasure) bool {
+func (c Catalog) HasApplied(e marks.Erasure) bool {
 	return !slices.ContainsFunc(c.Points, func(p Point) bool { return p.BeganAtMs <= e.BeforeMs && !c.Erases(p, e.Topic) })
 }
 
 // erase records erasures, with their times lowered to that of the newest point. Otherwise one with a future time would
 // keep erasing new points after it has left the spec.
-func (c *Catalog) erase(erasures []backupmark.Erasure) {
+func (c *Catalog) erase(erasures []marks.Erasure) {
 	c.Erasures = slices.Clone(c.Erasures)
 	for _, e := range erasures {
 		if c.HasApplied(e) {
@@ -190,16 +190,16 @@ func (c *Catalog) erase(erasures []backupmark.Erasure) {
 		for _, p := range c.Points {
 			newest = max(newest, p.BeganAtMs)
 		}
-		c.Erasures = slices.DeleteFunc(c.Erasures, func(old backupmark.Erasure) bool { return old.Topic == e.Topic })
-		c.Erasures = append(c.Erasures, backupmark.Erasure{Topic: e.Topic, BeforeMs: min(e.BeforeMs, newest)})
+		c.Erasures = slices.DeleteFunc(c.Erasures, func(old marks.Erasure) bool { return old.Topic == e.Topic })
+		c.Erasures = append(c.Erasures, marks.Erasure{Topic: e.Topic, BeforeMs: min(e.BeforeMs, newest)})
 	}
-	c.Erasures = slices.DeleteFunc(c.Erasures, func(e backupmark.Erasure) bool {
+	c.Erasures = slices.DeleteFunc(c.Erasures, func(e marks.Erasure) bool {
 		return !slices.ContainsFunc(c.Points, func(p Point) bool { return p.BeganAtMs <= e.BeforeMs })
 	})
 }
 
 // Report summarizes the offered points, and which of the erasures apply.
-func (c Catalog) Report(erasures []backupmark.Erasure) nodeapi.RestorePointReport {
+func (c Catalog) Report(erasures []marks.Erasure) nodeapi.RestorePointReport {
 	offered := c.Offered()
 	r := nodeapi.RestorePointReport{Sequence: c.head.Sequence, Count: len(offered), Erased: map[string]int64{}}
 	for i := range offered {

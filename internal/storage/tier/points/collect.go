@@ -14,9 +14,8 @@ import (
 	"github.com/highwater-io/highwater/internal/storage/tier/archive"
 	"github.com/highwater-io/highwater/internal/storage/tier/layout"
 	"github.com/highwater-io/highwater/internal/storage/tier/objstore"
-	"github.com/highwater-io/highwater/internal/storage/tier/suspect"
 	"github.com/highwater-io/highwater/pkg/ident"
-	"github.com/highwater-io/highwater/pkg/kafka/backupmark"
+	"github.com/highwater-io/highwater/pkg/kafka/marks"
 	"github.com/highwater-io/highwater/pkg/nodeapi"
 )
 
@@ -25,7 +24,7 @@ const maxFaults = 100
 
 // Retire applies the erasures, thins and expires the points, and drops those that have been retired for a period. The
 // points whose ids are held stay whole. It returns the new catalog, for Collect.
-func (k Keeper) Retire(ctx context.Context, nowMs int64, erasures []backupmark.Erasure, held []string) (Catalog, error) {
+func (k Keeper) Retire(ctx context.Context, nowMs int64, erasures []marks.Erasure, held []string) (Catalog, error) {
 	c, err := Load(ctx, k.Store)
 	if err != nil || len(c.Points) == 0 {
 		return c, err
@@ -98,7 +97,7 @@ func (k Keeper) Collect(ctx context.Context, catalog Catalog) (Catalog, error) {
 	}
 	obsolete, err := c.suspects.obsolete(ctx)
 	for i := 0; i < len(obsolete) && err == nil; i++ {
-		if err = suspect.Remove(ctx, k.Store, obsolete[i]); errors.Is(err, objstore.ErrDenied) { // See delete.
+		if err = RemoveSuspect(ctx, k.Store, obsolete[i]); errors.Is(err, objstore.ErrDenied) { // See delete.
 			err = nil
 		}
 	}

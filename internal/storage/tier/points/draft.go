@@ -9,12 +9,10 @@ import (
 
 	"github.com/highwater-io/highwater/internal/storage/tier/archive"
 	"github.com/highwater-io/highwater/internal/storage/tier/layout"
-	"github.com/highwater-io/highwater/internal/storage/tier/metabackup"
 	"github.com/highwater-io/highwater/internal/storage/tier/objstore"
 	"github.com/highwater-io/highwater/pkg/ident"
-	"github.com/highwater-io/highwater/pkg/kafka/backupmark"
 	"github.com/highwater-io/highwater/pkg/kafka/coordinatortopic"
-	"github.com/highwater-io/highwater/pkg/kafka/restoremark"
+	"github.com/highwater-io/highwater/pkg/kafka/marks"
 	"github.com/highwater-io/highwater/pkg/metadata"
 	"github.com/highwater-io/highwater/pkg/nodeapi"
 	"github.com/highwater-io/highwater/pkg/topicconfig"
@@ -25,8 +23,8 @@ import (
 type Draft struct {
 	keeper  Keeper
 	catalog Catalog
-	backup  metabackup.Backup
-	state   backupmark.State
+	backup  MetadataBackup
+	state   marks.Backup
 	index   index
 	// previous is the index of the catalog's newest point, or an empty one.
 	previous *index
@@ -54,13 +52,13 @@ type slot struct {
 func (s *slot) pinned() bool { return s.topic.Partitions[s.index].Pin != "" }
 
 // Begin starts a point for a backup of the metadata, which must not be older than the catalog's points.
-func (k Keeper) Begin(ctx context.Context, backup metabackup.Backup) (*Draft, error) {
+func (k Keeper) Begin(ctx context.Context, backup MetadataBackup) (*Draft, error) {
 	catalog, err := Load(ctx, k.Store)
 	if err != nil {
 		return nil, err
 	}
 	d := &Draft{
-		keeper: k, catalog: catalog, backup: backup, state: backupmark.Of(backup.Image), previous: &index{}, suspects: newSuspects(k.Store),
+		keeper: k, catalog: catalog, backup: backup, state: marks.BackupOf(backup.Image), previous: &index{}, suspects: newSuspects(k.Store),
 	}
 	if n := len(catalog.Points); n > 0 {
 		if x, err := readIndex(ctx, k.Store, catalog.Points[n-1].ID); err == nil {
@@ -94,7 +92,7 @@ func (d *Draft) addSlots(t *topic) {
 	if before != nil && before.ID == t.ID && !d.catalog.Repin && !d.catalog.Erases(d.previous.Point, t.Name) {
 		shared = before.Partitions
 	}
-	_, restoring := restoremark.Of(d.backup.Image, t.Name)
+	_, restoring := marks.RestoreOf(d.backup.Image, t.Name)
 	for i := range t.Partitions {
 		s := &slot{topic: t, index: int32(i), restoring: restoring}
 		if i < len(shared) {
@@ -194,9 +192,9 @@ func (d *Draft) AwaitsRestore() bool {
 }
 
 // CanFulfil reports whether the metadata has a new request, and the recovery point that it asks for.
-func (c Catalog) CanFulfil(state backupmark.State) bool {
+func (c Catalog) CanFulfil(state marks.Backup) bool {
 	r := state.Request
-	return r != backupmark.Request{} && r != c.Fulfilled && state.RecoveryPointMs >= r.CompleteByMs
+	return r != marks.BackupRequest{} && r != c.Fulfilled && state.RecoveryPointMs >= r.CompleteByMs
 }
 
 // Commit adds the point, without the partitions that have no pin, and returns the new catalog. nowMs must follow the
@@ -210,7 +208,7 @@ func (d *Draft) Commit(ctx context.Context, nowMs int64) (Catalog, error) {
 	}
 	d.index.MetadataOffset, _ = d.backup.Image.Position()
 	d.index.MetadataAtMs, d.index.Erasures = d.backup.AtMs, c.Erasures
-	if err := metabackup.Save(ctx, store, metadataDirOf(number), d.backup); err != nil {
+	if err := SaveMetadata(ctx, store, metadataDirOf(number), d.backup); err != nil {
 		return Catalog{}, err
 	}
 	content := layout.Seal(indexMagic, d.index)

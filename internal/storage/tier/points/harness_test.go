@@ -10,12 +10,11 @@ import (
 	"github.com/highwater-io/highwater/internal/storage/exec"
 	"github.com/highwater-io/highwater/internal/storage/log"
 	"github.com/highwater-io/highwater/internal/storage/tier/archive"
-	"github.com/highwater-io/highwater/internal/storage/tier/metabackup"
 	"github.com/highwater-io/highwater/internal/storage/tier/objstore/storetest"
 	"github.com/highwater-io/highwater/internal/storage/vfs"
 	"github.com/highwater-io/highwater/pkg/batch"
 	"github.com/highwater-io/highwater/pkg/ident"
-	"github.com/highwater-io/highwater/pkg/kafka/backupmark"
+	"github.com/highwater-io/highwater/pkg/kafka/marks"
 	"github.com/highwater-io/highwater/pkg/metadata"
 	"github.com/highwater-io/highwater/pkg/replication"
 )
@@ -80,9 +79,9 @@ func (c *cluster) apply(records ...metadata.Record) {
 }
 
 // record does the operator's part.
-func (c *cluster) record(state backupmark.State) {
-	request := state.ChangesFrom(backupmark.Of(c.image)).Request()
-	c.apply(backupmark.Records(c.image, &request.Resources[0])...)
+func (c *cluster) record(state marks.Backup) {
+	request := state.ChangesFrom(marks.BackupOf(c.image)).Request()
+	c.apply(marks.BackupRecords(c.image, &request.Resources[0])...)
 }
 
 // settle runs the archiver until it is idle.
@@ -115,7 +114,7 @@ func (c *cluster) expire(retention time.Duration) {
 func (c *cluster) point() Point {
 	c.tb.Helper()
 	c.now = c.now.Add(interval)
-	draft, err := c.keeper.Begin(context.Background(), metabackup.Backup{Image: c.image, AtMs: c.now.UnixMilli()})
+	draft, err := c.keeper.Begin(context.Background(), MetadataBackup{Image: c.image, AtMs: c.now.UnixMilli()})
 	c.must(err)
 	_, err = draft.Pin(context.Background())
 	c.must(err)
@@ -128,7 +127,7 @@ func (c *cluster) point() Point {
 func (c *cluster) collect(after time.Duration, held ...string) Catalog {
 	c.tb.Helper()
 	c.now = c.now.Add(after)
-	catalog, err := c.keeper.Retire(context.Background(), c.now.UnixMilli(), backupmark.Of(c.image).Erasures, held)
+	catalog, err := c.keeper.Retire(context.Background(), c.now.UnixMilli(), marks.BackupOf(c.image).Erasures, held)
 	c.must(err)
 	catalog, err = c.keeper.Collect(context.Background(), catalog)
 	c.must(err)

@@ -8,10 +8,9 @@ import (
 	"strings"
 
 	"github.com/highwater-io/highwater/internal/storage/tier/layout"
-	"github.com/highwater-io/highwater/internal/storage/tier/metabackup"
 	"github.com/highwater-io/highwater/internal/storage/tier/objstore"
 	"github.com/highwater-io/highwater/pkg/ident"
-	"github.com/highwater-io/highwater/pkg/kafka/backupmark"
+	"github.com/highwater-io/highwater/pkg/kafka/marks"
 )
 
 const (
@@ -31,7 +30,7 @@ type index struct {
 	MetadataOffset ident.Offset `json:"metadataOffset"`
 	MetadataAtMs   int64        `json:"metadataAtMs"`
 	// Erasures are those of the catalog at the time, in case that is lost.
-	Erasures []backupmark.Erasure `json:"erasures,omitempty"`
+	Erasures []marks.Erasure `json:"erasures,omitempty"`
 	// Topics is sorted by name.
 	Topics []topic `json:"topics"`
 }
@@ -98,12 +97,12 @@ func (x *index) topic(name string) *topic {
 func metadataDirOf(catalog int64) string { return fmt.Sprintf("%s%d/", metadataDir, catalog) }
 
 func (x *index) metadataKey() string {
-	return metadataDirOf(x.Point.number()) + metabackup.Name(x.MetadataOffset, x.MetadataAtMs)
+	return metadataDirOf(x.Point.number()) + MetadataName(x.MetadataOffset, x.MetadataAtMs)
 }
 
-// metadata returns an error that wraps metabackup.ErrNoBackup if the object is missing or corrupt.
-func (x *index) metadata(ctx context.Context, store objstore.Store) (metabackup.Backup, error) {
-	return metabackup.In(ctx, store, metadataDirOf(x.Point.number()), x.MetadataOffset, x.MetadataAtMs)
+// metadata returns an error that wraps ErrNoBackup if the object is missing or corrupt.
+func (x *index) metadata(ctx context.Context, store objstore.Store) (MetadataBackup, error) {
+	return MetadataIn(ctx, store, metadataDirOf(x.Point.number()), x.MetadataOffset, x.MetadataAtMs)
 }
 
 func partitionStore(store objstore.Store, id ident.TopicPartition) objstore.Store {

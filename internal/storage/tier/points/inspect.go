@@ -8,7 +8,6 @@ import (
 
 	"github.com/highwater-io/highwater/internal/storage/tier/archive"
 	"github.com/highwater-io/highwater/internal/storage/tier/layout"
-	"github.com/highwater-io/highwater/internal/storage/tier/metabackup"
 	"github.com/highwater-io/highwater/internal/storage/tier/objstore"
 	"github.com/highwater-io/highwater/pkg/ident"
 	"github.com/highwater-io/highwater/pkg/nodeapi"
@@ -29,7 +28,7 @@ func List(ctx context.Context, store objstore.Store) (list nodeapi.RestorePoints
 	for _, p := range c.Offered() {
 		list.Points = append(list.Points, p.RestorePoint)
 	}
-	list.BackupAtMs, err = metabackup.LatestTime(ctx, store)
+	list.BackupAtMs, err = LatestMetadataTime(ctx, store)
 	return list, err
 }
 
@@ -54,7 +53,7 @@ func Describe(ctx context.Context, store objstore.Store, id string) (content nod
 		}
 		_, err = x.metadata(ctx, store)
 	}
-	if errors.Is(err, layout.ErrInvalid) || errors.Is(err, metabackup.ErrNoBackup) {
+	if errors.Is(err, layout.ErrInvalid) || errors.Is(err, ErrNoBackup) {
 		content.Invalid, content.InvalidKey = err.Error(), key
 		return content, nil
 	}

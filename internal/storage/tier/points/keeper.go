@@ -11,7 +11,7 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"github.com/highwater-io/highwater/internal/storage/tier/objstore"
-	"github.com/highwater-io/highwater/pkg/kafka/backupmark"
+	"github.com/highwater-io/highwater/pkg/kafka/marks"
 )
 
 // A Keeper maintains the restore points of one cluster. It has no state, and is safe for concurrent use.
@@ -92,7 +92,7 @@ func spacing(age time.Duration) time.Duration {
 }
 
 // update applies the erasures, and retires the points that have expired or are thinned.
-func (k Keeper) update(c *Catalog, nowMs int64, erasures []backupmark.Erasure) {
+func (k Keeper) update(c *Catalog, nowMs int64, erasures []marks.Erasure) {
 	c.Stopped = k.Keep == 0
 	c.Points = slices.Clone(c.Points)
 	c.correctFutureTimes(nowMs)

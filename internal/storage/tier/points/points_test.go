@@ -9,11 +9,9 @@ import (
 
 	"github.com/highwater-io/highwater/internal/storage/tier/archive"
 	"github.com/highwater-io/highwater/internal/storage/tier/layout"
-	"github.com/highwater-io/highwater/internal/storage/tier/metabackup"
 	"github.com/highwater-io/highwater/internal/storage/tier/objstore"
 	"github.com/highwater-io/highwater/internal/storage/tier/objstore/storetest"
-	"github.com/highwater-io/highwater/pkg/kafka/backupmark"
-	"github.com/highwater-io/highwater/pkg/kafka/restoremark"
+	"github.com/highwater-io/highwater/pkg/kafka/marks"
 	"github.com/highwater-io/highwater/pkg/metadata"
 )
 
@@ -31,7 +29,7 @@ func TestThinningKeepsFewerPointsWithAgeAndTheSpecialOnes(t *testing.T) {
 		switch i {
 		case 400:
 			at := c.now.UnixMilli()
-			c.record(backupmark.State{RecoveryPointMs: at, Request: backupmark.Request{AtMs: at, CompleteByMs: at}})
+			c.record(marks.Backup{RecoveryPointMs: at, Request: marks.BackupRequest{AtMs: at, CompleteByMs: at}})
 			requested = c.point()
 		case 500:
 			beforeLoss = c.point()
@@ -135,13 +133,13 @@ func TestErasureRemovesATopicFromEarlierPointsOnly(t *testing.T) {
 	c.write(large)
 	erased := c.point()
 	c.expire(0)
-	erasure := backupmark.Erasure{Topic: "orders", BeforeMs: c.now.UnixMilli()}
-	c.record(backupmark.State{Erasures: []backupmark.Erasure{erasure}})
+	erasure := marks.Erasure{Topic: "orders", BeforeMs: c.now.UnixMilli()}
+	c.record(marks.Backup{Erasures: []marks.Erasure{erasure}})
 	c.write(10)
 	later := c.point()
-	c.record(backupmark.State{})
+	c.record(marks.Backup{})
 	catalog := c.collect(c.keeper.Period())
-	if got := catalog.Report([]backupmark.Erasure{erasure}).Erased["orders"]; got != erasure.BeforeMs {
+	if got := catalog.Report([]marks.Erasure{erasure}).Erased["orders"]; got != erasure.BeforeMs {
 		t.Errorf("confirmed the time %d, want %d", got, erasure.BeforeMs)
 	}
 	backup, names, err := catalog.Metadata(t.Context(), c.store, erased)
@@ -244,9 +242,9 @@ func TestErasureOutlastsALostIndexAndALostCatalog(t *testing.T) {
 	lost := c.point()
 	c.expire(0)
 	c.must(c.store.Delete(t.Context(), indexDir+lost.ID))
-	c.record(backupmark.State{Erasures: []backupmark.Erasure{{Topic: "orders", BeforeMs: c.now.UnixMilli()}}})
+	c.record(marks.Backup{Erasures: []marks.Erasure{{Topic: "orders", BeforeMs: c.now.UnixMilli()}}})
 	c.collect(c.keeper.Period())
-	c.record(backupmark.State{})
+	c.record(marks.Backup{})
 	c.point()
 	c.must(c.store.Delete(t.Context(), c.keys(catalogDir + layout.ManifestsDir)[0]))
 	if catalog := c.collect(0); !catalog.Erases(erased, "orders") || len(c.keys(".records")) > 0 {
@@ -305,9 +303,9 @@ func TestNoEmptyPointWhileARestoreIsCopying(t *testing.T) {
 	for _, step := range []struct {
 		record metadata.Record
 		awaits bool
-	}{{restoremark.Mark{}.Record(orders.Topic), true}, {restoremark.Removal(orders.Topic), false}} {
+	}{{marks.Restore{}.Record(orders.Topic), true}, {marks.RestoreRemoval(orders.Topic), false}} {
 		c.apply(step.record)
-		draft, err := c.keeper.Begin(t.Context(), metabackup.Backup{Image: c.image})
+		draft, err := c.keeper.Begin(t.Context(), MetadataBackup{Image: c.image})
 		c.must(err)
 		_, err = draft.Pin(t.Context())
 		c.must(err)

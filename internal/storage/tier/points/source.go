@@ -10,25 +10,24 @@ import (
 	"sync"
 
 	"github.com/highwater-io/highwater/internal/storage/tier/layout"
-	"github.com/highwater-io/highwater/internal/storage/tier/metabackup"
 	"github.com/highwater-io/highwater/internal/storage/tier/objstore"
 	"github.com/highwater-io/highwater/pkg/ident"
 	"github.com/highwater-io/highwater/pkg/metadata"
 )
 
 // Metadata returns the metadata of a point without the erased topics, and the names of those. A missing or corrupt
-// object yields metabackup.ErrNoBackup.
-func (c Catalog) Metadata(ctx context.Context, store objstore.Store, p Point) (metabackup.Backup, []string, error) {
+// object yields ErrNoBackup.
+func (c Catalog) Metadata(ctx context.Context, store objstore.Store, p Point) (MetadataBackup, []string, error) {
 	x, err := readIndex(ctx, store, p.ID)
 	if errors.Is(err, layout.ErrInvalid) {
-		err = fmt.Errorf("%w: %w", metabackup.ErrNoBackup, err)
+		err = fmt.Errorf("%w: %w", ErrNoBackup, err)
 	}
 	if err != nil {
-		return metabackup.Backup{}, nil, err
+		return MetadataBackup{}, nil, err
 	}
 	backup, err := x.metadata(ctx, store)
 	if err != nil {
-		return metabackup.Backup{}, nil, err
+		return MetadataBackup{}, nil, err
 	}
 	var erased []string
 	delta := metadata.NewDelta(backup.Image)
@@ -36,7 +35,7 @@ func (c Catalog) Metadata(ctx context.Context, store objstore.Store, p Point) (m
 		if c.Erases(p, t.Name) {
 			erased = append(erased, t.Name)
 			if err := delta.Replay(&metadata.RemoveTopicRecord{TopicID: t.ID}); err != nil {
-				return metabackup.Backup{}, nil, fmt.Errorf("%w: %w", metabackup.ErrNoBackup, err)
+				return MetadataBackup{}, nil, fmt.Errorf("%w: %w", ErrNoBackup, err)
 			}
 		}
 	}

@@ -8,9 +8,7 @@ import (
 	"sync"
 
 	"github.com/highwater-io/highwater/internal/storage/tier/layout"
-	"github.com/highwater-io/highwater/internal/storage/tier/metabackup"
 	"github.com/highwater-io/highwater/internal/storage/tier/objstore"
-	"github.com/highwater-io/highwater/internal/storage/tier/suspect"
 	"github.com/highwater-io/highwater/pkg/ident"
 )
 
@@ -18,7 +16,7 @@ import (
 // Different partitions may use it concurrently.
 type suspects struct {
 	store   objstore.Store
-	reports suspect.Reports
+	reports Suspects
 
 	mu sync.Mutex
 	// invalid has the result of each read, by key and by the offsets that a manifest uses of the object.
@@ -31,7 +29,7 @@ func newSuspects(store objstore.Store) *suspects {
 
 // list loads the current reports. It must not run concurrently with other methods.
 func (s *suspects) list(ctx context.Context) (err error) {
-	s.reports, err = suspect.List(ctx, s.store)
+	s.reports, err = ListSuspects(ctx, s.store)
 	return err
 }
 
@@ -47,7 +45,7 @@ func (s *suspects) confirm(key string, offsets layout.Range, read func() error) 
 		return invalid, nil
 	}
 	err := read()
-	if invalid = errors.Is(err, layout.ErrInvalid) || errors.Is(err, metabackup.ErrNoBackup); err != nil && !invalid {
+	if invalid = errors.Is(err, layout.ErrInvalid) || errors.Is(err, ErrNoBackup); err != nil && !invalid {
 		return false, err
 	}
 	s.mu.Lock()
@@ -74,7 +72,7 @@ func (s *suspects) obsolete(ctx context.Context) (keys []string, err error) {
 	for _, key := range slices.Sorted(maps.Keys(s.reports)) {
 		results := slices.Collect(maps.Values(s.invalid[key]))
 		needed := slices.Contains(results, true)
-		if _, _, isExtent := suspect.ParseExtentKey(key); isExtent && len(results) == 0 {
+		if _, _, isExtent := ParseExtentKey(key); isExtent && len(results) == 0 {
 			if err := s.store.List(ctx, key, func(objstore.Object) bool { needed = true; return false }); err != nil {
 				return nil, err
 			}

@@ -6,11 +6,9 @@ import (
 	"time"
 
 	"github.com/highwater-io/highwater/internal/storage/tier/layout"
-	"github.com/highwater-io/highwater/internal/storage/tier/metabackup"
 	"github.com/highwater-io/highwater/internal/storage/tier/objstore"
-	"github.com/highwater-io/highwater/internal/storage/tier/suspect"
 	"github.com/highwater-io/highwater/pkg/batch"
-	"github.com/highwater-io/highwater/pkg/kafka/backupmark"
+	"github.com/highwater-io/highwater/pkg/kafka/marks"
 	"github.com/highwater-io/highwater/pkg/replication"
 )
 
@@ -19,7 +17,7 @@ func (c *cluster) corruptAndReport(key string) (repair func()) {
 	data, err := objstore.Read(c.tb.Context(), c.store, key, 1<<20)
 	c.must(err)
 	c.store.Corrupt(key, 70)
-	c.must(suspect.Add(c.tb.Context(), c.store, key))
+	c.must(AddSuspect(c.tb.Context(), c.store, key))
 	return func() {
 		c.must(c.store.Delete(c.tb.Context(), key))
 		c.must(c.store.Create(c.tb.Context(), key, data))
@@ -60,7 +58,7 @@ func TestNewPointWaitsForTheRepairOfAReportedObjectOrNamesIt(t *testing.T) {
 		c := newCluster(t, 7*day)
 		c.write(large)
 		c.corruptAndReport(c.keys(".records")[0])
-		draft, err := c.keeper.Begin(t.Context(), metabackup.Backup{Image: c.image, AtMs: c.now.UnixMilli()})
+		draft, err := c.keeper.Begin(t.Context(), MetadataBackup{Image: c.image, AtMs: c.now.UnixMilli()})
 		c.must(err)
 		if pending, err := draft.Pin(t.Context()); !pending {
 			t.Fatalf("the draft does not wait: %v", err)
@@ -88,7 +86,7 @@ func TestOutdatedReportNeitherDelaysNorDamagesANewPoint(t *testing.T) {
 	c.write(large)
 	repair := c.corruptAndReport(c.keys(".records")[0])
 	repair()
-	draft, err := c.keeper.Begin(t.Context(), metabackup.Backup{Image: c.image, AtMs: c.now.UnixMilli()})
+	draft, err := c.keeper.Begin(t.Context(), MetadataBackup{Image: c.image, AtMs: c.now.UnixMilli()})
 	c.must(err)
 	if pending, err := draft.Pin(t.Context()); pending || err != nil {
 		t.Errorf("pending is %t: %v", pending, err)
@@ -110,7 +108,7 @@ func TestCorruptionOfDeletedRecordsDamagesOnlyThePointsThatHaveThem(t *testing.T
 	c.point()
 	key := c.keys(".records")[0]
 	c.store.Corrupt(key, 70)
-	c.must(suspect.Add(t.Context(), c.store, key))
+	c.must(AddSuspect(t.Context(), c.store, key))
 
 	if p := c.point(); p.Damage != "" || len(c.verify(p)) > 0 {
 		t.Errorf("the new point has the damage %q, and a verification finds %v", p.Damage, c.verify(p))
@@ -124,7 +122,7 @@ func TestCorruptionOfDeletedRecordsDamagesOnlyThePointsThatHaveThem(t *testing.T
 func (c *cluster) pointAt(skew time.Duration) {
 	c.now = c.now.Add(time.Second)
 	nowMs := c.now.Add(skew).UnixMilli()
-	draft, err := c.keeper.Begin(c.tb.Context(), metabackup.Backup{Image: c.image, AtMs: nowMs})
+	draft, err := c.keeper.Begin(c.tb.Context(), MetadataBackup{Image: c.image, AtMs: nowMs})
 	c.must(err)
 	_, err = draft.Pin(c.tb.Context())
 	c.must(err)
@@ -138,7 +136,7 @@ func TestErasureSelectsPointsThatAClockDatedAhead(t *testing.T) {
 	c.pointAt(time.Hour)
 	c.expire(0)
 	c.pointAt(0)
-	c.record(backupmark.State{Erasures: []backupmark.Erasure{{Topic: "orders", BeforeMs: c.now.UnixMilli()}}})
+	c.record(marks.Backup{Erasures: []marks.Erasure{{Topic: "orders", BeforeMs: c.now.UnixMilli()}}})
 	catalog := c.collect(c.keeper.Period())
 	if p, err := catalog.LastWith(t.Context(), c.store, "orders"); err == nil || len(c.keys(".records")) > 0 {
 		t.Errorf("got the point %+v and the objects %v", p, c.keys(".records"))
@@ -148,7 +146,7 @@ func TestErasureSelectsPointsThatAClockDatedAhead(t *testing.T) {
 func TestSlowClockExposesNoLaterPointToAnErasure(t *testing.T) {
 	c := newCluster(t, 7*day)
 	c.point()
-	c.record(backupmark.State{Erasures: []backupmark.Erasure{{Topic: "orders", BeforeMs: c.now.UnixMilli()}}})
+	c.record(marks.Backup{Erasures: []marks.Erasure{{Topic: "orders", BeforeMs: c.now.UnixMilli()}}})
 	c.point()
 	c.pointAt(-time.Hour)
 	if catalog := c.collect(0); catalog.Erases(catalog.Points[1], "orders") {

@@ -8,7 +8,6 @@ import (
 	"os"
 	"path/filepath"
 
-	"github.com/highwater-io/highwater/internal/testkit/scrape"
 	"github.com/highwater-io/highwater/test/nodes"
 )
 
@@ -53,8 +52,8 @@ func (c *Cluster) ReplicaFetches(ctx context.Context) (total int64, _ error) {
 		if n.Metrics == "" {
 			continue
 		}
-		served, err := scrape.Value(ctx, n.Metrics, `highwater_request_seconds_count{api="Fetch",listener="INTERNAL"}`)
-		if err != nil && !errors.Is(err, scrape.ErrAbsent) { // A node that has led nothing has no such series.
+		served, err := nodes.Metric(ctx, n.Metrics, `highwater_request_seconds_count{api="Fetch",listener="INTERNAL"}`)
+		if err != nil && !errors.Is(err, nodes.ErrMetricAbsent) { // A node that has led nothing has no such series.
 			return 0, err
 		}
 		total += int64(served)

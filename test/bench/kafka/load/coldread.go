@@ -8,7 +8,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kgo"
 
-	"github.com/highwater-io/highwater/test/bench/kafka/usage"
+	"github.com/highwater-io/highwater/internal/testkit/benchmark"
 )
 
 // The consumer reads 100,000 records per second for 3 s. A fixed rate disturbs each system equally, whereas an unlimited
@@ -34,9 +34,9 @@ func (c coldRead) run(ctx context.Context) error {
 		return err
 	}
 	defer client.Close()
-	before, beforeErr := usage.DiskReads(c.target.Pids())
+	before, beforeErr := benchmark.DiskReads(c.target.Pids())
 	err = poll(ctx, client, c.sent, coldInterval)
-	after, afterErr := usage.DiskReads(c.target.Pids())
+	after, afterErr := benchmark.DiskReads(c.target.Pids())
 	if err := errors.Join(beforeErr, err, afterErr); err != nil {
 		return err
 	}

@@ -8,10 +8,9 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/highwater-io/highwater/internal/procs"
-	"github.com/highwater-io/highwater/internal/testkit/benchload"
+	"github.com/highwater-io/highwater/internal/testkit/benchmark"
 	"github.com/highwater-io/highwater/test/bench/kafka/cluster"
 	"github.com/highwater-io/highwater/test/bench/kafka/report"
-	"github.com/highwater-io/highwater/test/bench/kafka/usage"
 )
 
 // Meter measures what server processes use for a piece of work.
@@ -25,13 +24,13 @@ type Meter struct {
 // Measure waits until the servers are quiet, and then runs work, which produces about the given number of bytes and
 // returns its number of records.
 func (m *Meter) Measure(ctx context.Context, bytes int, work func() (records int, err error)) (report.Sample, error) {
-	if err := errors.Join(m.settle(ctx), benchload.TouchMemory(bytes*cluster.Size*5/4), usage.ResetPeakRSS(m.Servers)); err != nil {
+	if err := errors.Join(m.settle(ctx), benchmark.TouchMemory(bytes*cluster.Size*5/4), benchmark.ResetPeakRSS(m.Servers)); err != nil {
 		return report.Sample{}, err
 	}
-	var syscalls *usage.SyscallCounter
+	var syscalls *benchmark.SyscallCounter
 	if m.Count {
 		var err error
-		if syscalls, err = usage.CountSyscalls(m.Servers); err != nil {
+		if syscalls, err = benchmark.CountSyscalls(m.Servers); err != nil {
 			return report.Sample{}, err
 		}
 		defer syscalls.Close()
@@ -59,7 +58,7 @@ func (m *Meter) Measure(ctx context.Context, bytes int, work func() (records int
 			return report.Sample{}, err
 		}
 	}
-	sample.PeakRSS, err = usage.PeakRSS(m.Servers)
+	sample.PeakRSS, err = benchmark.PeakRSS(m.Servers)
 	return sample, err
 }
 
@@ -72,9 +71,9 @@ func (m *Meter) read() (c counters, err error) {
 	var errs [4]error
 	c.cpu, errs[0] = procs.CPUTime(m.Servers...)
 	c.idle, errs[1] = procs.CPUTime(m.Idle...)
-	c.compiler, errs[2] = usage.CompilerCPU(m.Servers)
+	c.compiler, errs[2] = benchmark.CompilerCPU(m.Servers)
 	if m.Count {
-		c.switches, errs[3] = usage.Switches(m.Servers)
+		c.switches, errs[3] = benchmark.Switches(m.Servers)
 	}
 	return c, errors.Join(errs[:]...)
 }

@@ -6,7 +6,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kgo"
 
-	"github.com/highwater-io/highwater/internal/testkit/benchload"
+	"github.com/highwater-io/highwater/internal/testkit/benchmark"
 	"github.com/highwater-io/highwater/test/bench/kafka/report"
 )
 
@@ -27,14 +27,14 @@ func (s single) open(ctx context.Context, target Target) (Session, error) {
 }
 
 func (s single) Round(ctx context.Context, meter *Meter) (report.Sample, error) {
-	var result benchload.Result
+	var result benchmark.LoadResult
 	results := make(chan error, 1)
 	finished := func(r *kgo.Record, err error) {
 		s.finished(r, err)
 		results <- err
 	}
 	sample, err := s.measure(ctx, meter, int(s.duration/fastestRoundTrip), func() (records int, err error) {
-		result, err = benchload.Run(ctx, benchload.Settings{Clients: 1, For: s.duration}, func(context.Context, int, int) error {
+		result, err = benchmark.RunLoad(ctx, benchmark.Load{Clients: 1, For: s.duration}, func(context.Context, int, int) error {
 			records++
 			s.send(ctx, finished)
 			select {

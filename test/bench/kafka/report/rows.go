@@ -5,7 +5,7 @@ import (
 	"fmt"
 	"slices"
 
-	"github.com/highwater-io/highwater/internal/testkit/benchload"
+	"github.com/highwater-io/highwater/internal/testkit/benchmark"
 )
 
 // row is one comparison.
@@ -99,15 +99,15 @@ var rows = []row{
 type comparison struct {
 	row
 	// ratios divides Highwater's value by each system's in the same round.
-	values, ratios map[System]benchload.Spread
+	values, ratios map[System]benchmark.Spread
 }
 
 func (r row) compare(rounds map[System][]float64) comparison {
-	c := comparison{row: r, values: map[System]benchload.Spread{}, ratios: map[System]benchload.Spread{}}
+	c := comparison{row: r, values: map[System]benchmark.Spread{}, ratios: map[System]benchmark.Spread{}}
 	for system, values := range rounds {
-		c.values[system] = benchload.SpreadOf(values)
+		c.values[system] = benchmark.SpreadOf(values)
 		if !r.metric.relative {
-			c.ratios[system] = benchload.SpreadOf(benchload.Ratios(rounds[Highwater], values))
+			c.ratios[system] = benchmark.SpreadOf(benchmark.Ratios(rounds[Highwater], values))
 		}
 	}
 	return c
@@ -135,9 +135,9 @@ func (r Results) rounds(row row, system System) []float64 {
 	if system == Floor && row.metric.memory {
 		return nil
 	}
-	highest := benchload.Each(r.Workloads[row.workloads[0]][system].Rounds, row.metric.value)
+	highest := benchmark.Each(r.Workloads[row.workloads[0]][system].Rounds, row.metric.value)
 	for _, name := range row.workloads[1:] {
-		values := benchload.Each(r.Workloads[name][system].Rounds, row.metric.value)
+		values := benchmark.Each(r.Workloads[name][system].Rounds, row.metric.value)
 		if len(values) != len(highest) {
 			return nil
 		}
@@ -146,7 +146,7 @@ func (r Results) rounds(row row, system System) []float64 {
 		}
 	}
 	if row.baseline != "" {
-		return benchload.Ratios(highest, benchload.Each(r.Workloads[row.baseline][system].Rounds, row.metric.value))
+		return benchmark.Ratios(highest, benchmark.Each(r.Workloads[row.baseline][system].Rounds, row.metric.value))
 	}
 	return highest
 }

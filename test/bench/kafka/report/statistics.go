@@ -3,11 +3,11 @@ package report
 import (
 	"cmp"
 
-	"github.com/highwater-io/highwater/internal/testkit/benchload"
+	"github.com/highwater-io/highwater/internal/testkit/benchmark"
 )
 
 // Quantile returns the smallest value that at least the fraction q of the values do not exceed. There must be a value.
-func Quantile[T cmp.Ordered](values []T, q float64) T { return benchload.Quantile(values, q) }
+func Quantile[T cmp.Ordered](values []T, q float64) T { return benchmark.Quantile(values, q) }
 
 // The rule that ends a warm-up.
 const (
@@ -22,7 +22,7 @@ func Stable(warmup []Sample) bool {
 	if len(warmup) < stableRounds {
 		return false
 	}
-	cost := benchload.SpreadOf(benchload.Each(warmup[len(warmup)-stableRounds:], Sample.cpuPerRecord))
+	cost := benchmark.SpreadOf(benchmark.Each(warmup[len(warmup)-stableRounds:], Sample.cpuPerRecord))
 	return max(cost.Max-cost.Median, cost.Median-cost.Min) <= stableTolerance*cost.Median &&
 		warmup[len(warmup)-1].compilerShare() <= stableCompilerShare
 }

@@ -6,8 +6,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/highwater-io/highwater/internal/testkit/benchload"
-	"github.com/highwater-io/highwater/internal/testkit/benchpage"
+	"github.com/highwater-io/highwater/internal/testkit/benchmark"
 )
 
 var systemTitles = map[System]string{Highwater: "Highwater", Release: "Release", Kafka: "Kafka", Floor: "Floor"}
@@ -22,7 +21,7 @@ func (r Results) Comparison() string {
 		text += fmt.Sprintf("This run has no check for regressions, which needs %d rounds with a release.\n\n",
 			minJudgedRounds)
 	}
-	failures := benchpage.Failures(r.Missed())
+	failures := benchmark.Failures(r.Missed())
 	return text + failures.Markdown()
 }
 
@@ -30,7 +29,7 @@ func (r Results) Comparison() string {
 func (r Results) Diagnostics() string { return r.countTable() + r.conditions() }
 
 func (r Results) comparisonTable() string {
-	table := benchpage.Table{Columns: []string{"Measurement", "Highwater", "Kafka", "Ratio (min–max)"}}
+	table := benchmark.Table{Columns: []string{"Measurement", "Highwater", "Kafka", "Ratio (min–max)"}}
 	hasFloor := slices.ContainsFunc(r.comparisons(), func(c comparison) bool { return c.values[Floor].Rounds > 0 })
 	if hasFloor {
 		table.Columns = append(table.Columns, "Floor", "Ratio to floor")
@@ -50,14 +49,14 @@ func (r Results) comparisonTable() string {
 	return table.String()
 }
 
-func median(s benchload.Spread, format func(float64) string) string {
+func median(s benchmark.Spread, format func(float64) string) string {
 	if s.Rounds == 0 {
 		return ""
 	}
 	return format(s.Median)
 }
 
-func formatSpread(ratio benchload.Spread) string {
+func formatSpread(ratio benchmark.Spread) string {
 	if ratio.Rounds == 0 {
 		return ""
 	}
@@ -66,7 +65,7 @@ func formatSpread(ratio benchload.Spread) string {
 
 // countTable shows what the servers do per record in the workloads that have a counted round.
 func (r Results) countTable() string {
-	table := benchpage.Table{Columns: []string{"Per record, 3 nodes together", "Produce requests", "Replica fetches", "System calls", "Context switches"}}
+	table := benchmark.Table{Columns: []string{"Per record, 3 nodes together", "Produce requests", "Replica fetches", "System calls", "Context switches"}}
 	var source string
 	for _, name := range slices.Sorted(maps.Keys(r.Workloads)) {
 		for _, system := range Systems() {
@@ -105,7 +104,7 @@ func (r Results) conditions() string {
 			}
 		}
 	}
-	if s := benchload.SpreadOf(idle); s.Rounds > 0 {
+	if s := benchmark.SpreadOf(idle); s.Rounds > 0 {
 		sentences = append(sentences, fmt.Sprintf("The idle systems used a median of %s of a core during a round, and at most %s.",
 			formatPercent(s.Median), formatPercent(s.Max)))
 	}
@@ -128,7 +127,7 @@ func (r Results) warmup(system System) string {
 			continue
 		}
 		text := "`" + name + "`"
-		if share := benchload.SpreadOf(benchload.Each(series.Rounds, Sample.compilerShare)); share.Median > 0 {
+		if share := benchmark.SpreadOf(benchmark.Each(series.Rounds, Sample.compilerShare)); share.Median > 0 {
 			text += fmt.Sprintf(" (JIT share %s)", formatPercent(share.Median))
 		}
 		unstable = append(unstable, text)

@@ -1,6 +1,6 @@
 package report
 
-import "github.com/highwater-io/highwater/internal/testkit/benchpage"
+import "github.com/highwater-io/highwater/internal/testkit/benchmark"
 
 // A row has regressed if the checkout's best round is worse than the release's worst by more than regressionMargin.
 // Without a margin, equal systems would fail 1 in 20 rows of 3 rounds by chance, and 1 in 252 rows of 5.
@@ -13,7 +13,7 @@ const (
 // Missed is the verdict. It describes each row that Kafka wins, and each in which Highwater is slower than the release
 // beyond the spread of the rounds. A system that did not run fails no row.
 func (r Results) Missed() []string {
-	var failures benchpage.Failures
+	var failures benchmark.Failures
 	for _, c := range r.comparisons() {
 		failures.Check(!c.kafkaWins(), "%s: Kafka wins, ratio %s", c.title, formatSpread(c.ratios[Kafka]))
 		failures.Check(!c.regressed(), "%s: slower than the release, ratio %s", c.title, formatSpread(c.ratios[Release]))

@@ -7,7 +7,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/highwater-io/highwater/internal/testkit/benchpage"
+	"github.com/highwater-io/highwater/internal/testkit/benchmark"
 )
 
 func thrice(s Sample) Series { return Series{Rounds: []Sample{s, s, s}} }
@@ -53,7 +53,7 @@ func TestVerdict(t *testing.T) {
 
 // The published minimum, median and maximum ratios to Kafka serve as 3 rounds, which the release has in another order.
 func TestPublishedResultsPassAndASlowdownOfThemFails(t *testing.T) {
-	page, err := os.ReadFile("../../../" + benchpage.Page)
+	page, err := os.ReadFile("../../../" + benchmark.Page)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -15,7 +15,7 @@ import (
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
-	"github.com/highwater-io/highwater/internal/testkit/testscale"
+	"github.com/highwater-io/highwater/internal/testkit/wait"
 	"github.com/highwater-io/highwater/pkg/highwatertest"
 )
 
@@ -27,10 +27,10 @@ func Must[T any](value T, err error) T {
 }
 
 // Seconds returns a timeout scaled by HIGHWATER_TEST_SCALE.
-func Seconds(n int) time.Duration { return testscale.Duration(time.Duration(n) * time.Second) }
+func Seconds(n int) time.Duration { return wait.Scaled(time.Duration(n) * time.Second) }
 
 // Limit is the decorator for a spec's timeout, scaled by HIGHWATER_TEST_SCALE.
-func Limit(d time.Duration) NodeTimeout { return NodeTimeout(testscale.Duration(d)) }
+func Limit(d time.Duration) NodeTimeout { return NodeTimeout(wait.Scaled(d)) }
 
 // Logf adds a line to the spec's output.
 func Logf(format string, args ...any) { GinkgoWriter.Printf(format+"\n", args...) }

@@ -1,0 +1,2 @@
+// Package finalizers edits the finalizers of stored objects.
+package finalizers

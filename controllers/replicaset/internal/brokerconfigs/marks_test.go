@@ -1,0 +1,58 @@
+package brokerconfigs
+
+import (
+	"context"
+	"testing"
+
+	"github.com/twmb/franz-go/pkg/kerr"
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
+	"github.com/highwater-io/highwater/controllers/cluster"
+	"github.com/highwater-io/highwater/controllers/replicaset/internal/findings"
+	"github.com/highwater-io/highwater/controllers/replicaset/internal/fixture"
+	"github.com/highwater-io/highwater/controllers/replicaset/internal/observed"
+	"github.com/highwater-io/highwater/pkg/kafka/tenantlimit"
+)
+
+// controller commits tenants' limits to a snapshot, unless it is of a release that rejects them.
+type controller struct {
+	cluster.Admin
+	snap     *observed.Snapshot
+	old      bool
+	requests int
+}
+
+func (c *controller) AlterMarks(_ context.Context, request *kmsg.IncrementalAlterConfigsRequest) error {
+	if c.requests++; c.old {
+		return &cluster.RefusedError{Code: kerr.InvalidRequest}
+	}
+	for _, record := range tenantlimit.Records(nil, &request.Resources[0]) {
+		fixture.Commit(c.snap, record)
+	}
+	return nil
+}
+
+func TestTheMetadataFollowsTheGrantsOnceTheControllerSupportsThem(t *testing.T) {
+	snap, memory := fixture.Healthy(), &MarkMemory{}
+	c := &controller{snap: &snap, old: true}
+	snap.Admin = c
+	expect := func(step string, requests int, recorded bool) {
+		t.Helper()
+		for range 2 {
+			RecordMarks(t.Context(), &findings.Log{}, memory, snap)
+		}
+		if got := tenantlimit.Covers(snap.State.Image, "shop.a"); c.requests != requests || got != recorded {
+			t.Fatalf("%s: %d requests, and recorded is %t", step, c.requests, got)
+		}
+	}
+	expect("no tenants", 0, false)
+	snap.RS.Spec.Tenants = &[]hwv1alpha1.Tenant{{Namespace: "shop", Prefix: "shop.", Topics: &hwv1alpha1.TenantTopics{MaxPartitions: 4}}}
+	expect("an old controller", 1, false)
+	c.old, snap.State.Epoch = false, snap.State.Epoch+1
+	expect("a new controller", 2, true)
+	(*snap.RS.Spec.Tenants)[0].Topics.MaxPartitions = 8
+	expect("a higher limit", 3, true)
+	snap.RS.Spec.Tenants = &[]hwv1alpha1.Tenant{}
+	expect("a withdrawal", 4, false)
+}

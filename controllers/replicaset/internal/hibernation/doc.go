@@ -1,2 +1,0 @@
-// Package hibernation stops all pods while spec.hibernate is true.
-package hibernation

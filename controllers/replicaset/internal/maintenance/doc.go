@@ -1,2 +1,0 @@
-// Package maintenance decides whether spec.updateStrategy.maintenance allows a voluntary disruption now.
-package maintenance

@@ -1,2 +1,0 @@
-// Package trust gives other controllers the CAs that the ReplicaSet controller maintains.
-package trust

@@ -1,2 +1,0 @@
-// Package install installs Highwater on a local cluster from the shipped manifests.
-package install

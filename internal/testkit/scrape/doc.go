@@ -1,2 +1,0 @@
-// Package scrape reads individual values from a node's Prometheus endpoint for tests.
-package scrape

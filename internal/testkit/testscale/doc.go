@@ -1,2 +1,0 @@
-// Package testscale multiplies test timeouts by HIGHWATER_TEST_SCALE, for slow or busy machines.
-package testscale
