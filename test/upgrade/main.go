@@ -130,7 +130,6 @@ func (u *upgrade) checks(stage string, running *build) []step {
 	steps := slices.Concat(
 		[]step{
 			{"verify status.format", func(ctx context.Context) error { return u.awaitFormat(ctx, release.Previous, running == &u.new) }},
-			{"verify mutual TLS among the nodes", u.verifyPeerTLS},
 			{"verify the archive on every broker", u.verifyArchive},
 			{"consume through the groups", u.resumeGroups},
 		},

@@ -21,6 +21,9 @@ import (
 	"github.com/highwater-io/highwater/test/devcluster"
 )
 
+// rollingUpdates follow a new image: one for that, and one for each TLS stage.
+const rollingUpdates = 4
+
 // replaceOperator installs the CRDs, RBAC and operator of a build, which must neither restart a node nor mark its pod
 // outdated. snapshotInterval must differ from the one in the ReplicaSet's spec.
 func (u *upgrade) replaceOperator(ctx context.Context, to *build, snapshotInterval string) error {
@@ -97,8 +100,12 @@ func (u *upgrade) replaceNodes(ctx context.Context, to *build) error {
 	return u.awaitNodes(ctx, to)
 }
 
-// awaitNodes waits until all nodes run a build and serve clients. None may have crashed.
+// awaitNodes waits until all nodes run a build with mutual TLS, and serve clients. None may have crashed.
 func (u *upgrade) awaitNodes(ctx context.Context, b *build) error {
+	// The ReplicaSet can settle briefly before the rolling updates to mutual TLS begin.
+	if err := u.Eventually(ctx, rollingUpdates*waitTimeout, u.verifyPeerTLS); err != nil {
+		return err
+	}
 	if err := u.awaitSettled(ctx); err != nil {
 		return err
 	}
@@ -176,7 +183,6 @@ func (u *upgrade) awaitSettled(ctx context.Context) error {
 
 // awaitProgressing waits for a reason of the Progressing condition whose message contains text.
 func (u *upgrade) awaitProgressing(ctx context.Context, reason, text string) error {
-	const rollingUpdates = 4 // One for the image, and one for each TLS stage.
 	return u.Eventually(ctx, rollingUpdates*waitTimeout, func(ctx context.Context) error {
 		rs, err := u.ReplicaSet(ctx, devcluster.SampleReplicaSet)
 		if err != nil {

@@ -7,6 +7,8 @@ import (
 	"errors"
 	"fmt"
 	"net"
+	"os/exec"
+	"path/filepath"
 	"reflect"
 	"slices"
 	"strings"
@@ -50,9 +52,11 @@ func (u *upgrade) connect(ctx context.Context, as user) ([]kgo.Opt, error) {
 		seeds, err := u.Bootstrap(ctx, devcluster.SampleReplicaSet)
 		return append(options, kgo.SeedBrokers(seeds...)), err
 	}
-	seeds, err := u.Dev(ctx, "bootstrap", devcluster.SampleReplicaSet, "--listener", as.listener)
+	// The command of 0.3.0 or earlier does not find the listeners of newer pods.
+	seeds, err := exec.CommandContext(ctx, filepath.Join(u.new.bin, "highwater"),
+		"dev", "--dir", u.Dir, "bootstrap", devcluster.SampleReplicaSet, "--listener", as.listener).Output()
 	if err != nil {
-		return nil, err
+		return nil, fmt.Errorf("find the addresses of listener %s: %w", as.listener, err)
 	}
 	secret := u.access.secrets[as.name]
 	// The local cluster has no DNS, so the client verifies the bootstrap Service's name whichever broker it dials.
