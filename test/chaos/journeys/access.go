@@ -3,7 +3,6 @@ package journeys
 import (
 	"context"
 	"fmt"
-	"net"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kadm"
@@ -56,9 +55,6 @@ func (s *site) login(user string) (files map[string][]byte, config clientconfig.
 		}
 		return expect(config.TLS != nil && config.SASL != nil, "it lacks the CA or the password")
 	})
-	if s.newBin != "" { // The local cluster of an earlier release does not have its addresses added to the certificates.
-		config.TLS.ServerName, _, _ = net.SplitHostPort(string(files[hwv1alpha1.UserKeyBootstrapServers]))
-	}
 	return files, config
 }
 

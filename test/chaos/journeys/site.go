@@ -23,7 +23,7 @@ const brokers = 2
 type site struct {
 	*env
 	set *hwv1alpha1.ReplicaSet
-	// open is set for a site of an earlier release, which stays open to anonymous clients after the upgrade.
+	// open is set for a site that admits anonymous clients, as all do in a journey that begins on an earlier release.
 	open bool
 	// keep is backup.keep as it applies, or 0 without restore points.
 	keep time.Duration
@@ -66,7 +66,12 @@ func (j *journey) newSiteKeeping(keep *hwv1alpha1.Duration, restore *hwv1alpha1.
 			Restore:       restore,
 		},
 	}}
-	s := &site{env: j.env, set: set, open: j.oldRelease, views: map[*partition]oracle.View{}}
+	// The local cluster of an earlier release does not add its addresses to certificates, so a Mirror could not use TLS.
+	open := j.oldRelease || j.newBin != ""
+	if open && !j.oldRelease {
+		set.Spec.ClientAccess = hwv1alpha1.ClientAccessOpen
+	}
+	s := &site{env: j.env, set: set, open: open, views: map[*partition]oracle.View{}}
 	if keep != nil || !j.oldRelease {
 		s.keep = set.Spec.TieredStorage.BackupKeep()
 	}
