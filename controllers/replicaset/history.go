@@ -18,6 +18,7 @@ import (
 	"github.com/highwater-io/highwater/controllers/replicaset/internal/rollout"
 	"github.com/highwater-io/highwater/controllers/replicaset/internal/scaledown"
 	"github.com/highwater-io/highwater/controllers/replicaset/internal/tiering"
+	"github.com/highwater-io/highwater/controllers/replicaset/internal/upgrade"
 )
 
 // history is what one reconciliation passes to the next for the same spec. Losing it costs only repeated requests and
@@ -39,6 +40,7 @@ type history struct {
 	rebalancing rebalancing.Memory
 	balance     rebalancing.BalanceCheck
 	releases    features.Memory
+	image       upgrade.Memory
 	tiering     tiering.Memory
 	marks       brokerconfigs.MarkMemory
 	// sizes is shared by volume replacements, scale-downs and rebalances.

@@ -192,7 +192,7 @@ func (r *Reconciler) operate(ctx context.Context, api *kube.API, past *history, 
 	}
 	p.Releases = features.ReadReleases(ctx, api.Notes, &past.releases, snap)
 	tooOld := features.NeedsFullRestart(api.Notes, snap, p.Releases)
-	verdict, err := upgrade.CheckImage(ctx, api, snap, defaults, outdated)
+	verdict, err := upgrade.CheckImage(ctx, api, &past.image, snap, defaults, outdated)
 	if err != nil {
 		return none, err
 	}

@@ -134,7 +134,6 @@ func TestAdmissionBlocksARollButALackOfPermissionDoesNot(t *testing.T) {
 	}
 	deny("violates PodSecurity")
 	f.expect(f.plan(f.spec(newImage)), "blocked ReplicaSet/logs ResourceRejected: "+
-		"cannot create the probe Pod logs-image-probe: pods \"logs-image-probe\" is forbidden: violates PodSecurity; "+
 		"cannot replace Pod logs-0: pods \"logs-0\" is forbidden: violates PodSecurity")
 
 	deny(`User "dev" cannot create resource "pods"`)

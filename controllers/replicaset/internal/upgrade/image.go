@@ -5,7 +5,6 @@ import (
 	"context"
 	"fmt"
 	"slices"
-	"strings"
 	"time"
 
 	corev1 "k8s.io/api/core/v1"
@@ -22,7 +21,7 @@ import (
 	"github.com/highwater-io/highwater/pkg/release"
 )
 
-// probeDelay is how long a probe may wait for a host and its image. An autoscaler may have to add the host.
+// probeDelay is how long a probe may take to pull its image and start.
 const probeDelay = 15 * time.Minute
 
 // Verdict is the result of CheckImage.
@@ -34,6 +33,11 @@ const (
 	Probing
 	Rejected
 )
+
+// Memory is what CheckImage keeps between reconciliations. The caller must reset it when the spec changes.
+type Memory struct {
+	admitted bool
+}
 
 // Postponed lists the nodes that have never run and whose pods wait for the probe, so that they need no restart after it.
 func (v Verdict) Postponed(snap observed.Snapshot) (ids []int32) {
@@ -58,10 +62,14 @@ func RunningImage(snap observed.Snapshot) (image string) {
 }
 
 // CheckImage decides whether pods may get spec.image. Once an upgrade is finalized, a new image must first show in a
-// probe pod that it supports the format version. The probe stays until every pod has the image, as the record of that.
-func CheckImage(ctx context.Context, api *kube.API, snap observed.Snapshot, defaults specs.Defaults, outdated []int32) (Verdict, error) {
+// probe pod that it supports the format version.
+//
+// A probe that the namespace does not admit, or that fits on no host, must not prevent upgrades, so the image is then
+// admitted unchecked. If it is too old, it rejects the flag of the first replaced pod before it opens the volume, and the
+// rolling update stalls. An admitted image gets no further probe, which would take the room of that pod.
+func CheckImage(ctx context.Context, api *kube.API, memory *Memory, snap observed.Snapshot, defaults specs.Defaults, outdated []int32) (Verdict, error) {
 	rs, version := snap.RS, snap.FormatVersion()
-	needed := rs.Spec.Image != "" && version > release.Previous && slices.ContainsFunc(outdated, func(id int32) bool {
+	needed := !memory.admitted && rs.Spec.Image != "" && version > release.Previous && slices.ContainsFunc(outdated, func(id int32) bool {
 		return apiview.ContainerImage(snap.Pods[id], specs.ContainerName) != rs.Spec.Image
 	})
 	probe := &corev1.Pod{}
@@ -69,7 +77,7 @@ func CheckImage(ctx context.Context, api *kube.API, snap observed.Snapshot, defa
 	if client.IgnoreNotFound(err) != nil {
 		return Rejected, kube.Describe(err, "read the image probe of", rs)
 	}
-	exists := err == nil && specs.IsOwner(rs, probe)
+	exists := err == nil && probe.Annotations[specs.AnnotationProbeFor] != "" // An earlier ReplicaSet may have orphaned it.
 	if !needed {
 		if exists {
 			return Admitted, deleteProbe(ctx, api, probe)
@@ -78,24 +86,29 @@ func CheckImage(ctx context.Context, api *kube.API, snap observed.Snapshot, defa
 	}
 	node, _ := snap.Node(outdated[0])
 	wanted, err := defaults.ImageProbe(rs, node, version)
+	var verdict Verdict
 	switch {
 	case err != nil:
 		return Rejected, err
 	case !exists:
-		return createProbe(ctx, api, wanted)
-	case !probe.DeletionTimestamp.IsZero() || probe.Annotations[specs.AnnotationProbeFor] != wanted.Annotations[specs.AnnotationProbeFor]:
+		verdict, err = createProbe(ctx, api, wanted)
+	case !observed.IsLive(probe) || !specs.IsOwner(rs, probe) ||
+		probe.Annotations[specs.AnnotationProbeFor] != wanted.Annotations[specs.AnnotationProbeFor]:
 		reportProbing(api.Notes, wanted)
 		return Probing, deleteProbe(ctx, api, probe)
+	default:
+		verdict = judge(api.Notes, snap, probe)
 	}
-	return judge(api.Notes, snap, probe), nil
+	memory.admitted = verdict == Admitted
+	return verdict, err
 }
 
 func createProbe(ctx context.Context, api *kube.API, probe *corev1.Pod) (Verdict, error) {
-	var noRoom bool
+	var denied bool // by a quota, a LimitRange or a policy
 	sent, err := api.Attempt(findings.CreateProbe, probe, func() error {
 		err := api.Client.Create(ctx, probe)
-		noRoom = apierrors.IsForbidden(err) && strings.Contains(err.Error(), "exceeded quota")
-		if noRoom {
+		denied = apierrors.IsForbidden(err) || apierrors.IsInvalid(err) || apierrors.IsBadRequest(err)
+		if denied {
 			return nil
 		}
 		return client.IgnoreAlreadyExists(err)
@@ -103,9 +116,7 @@ func createProbe(ctx context.Context, api *kube.API, probe *corev1.Pod) (Verdict
 	switch {
 	case !sent:
 		return Rejected, err
-	case noRoom:
-		// A quota must not prevent upgrades. An image that is too old rejects the flag of the first replaced pod, before
-		// it opens the volume, and the rolling update stalls.
+	case denied:
 		return Admitted, nil
 	}
 	reportProbing(api.Notes, probe)
@@ -131,7 +142,8 @@ func judge(notes *findings.Log, snap observed.Snapshot, probe *corev1.Pod) Verdi
 	exit, stuck := container.State.Terminated, observed.StuckOn(probe)
 	cause := cmp.Or(stuck, probe.Status.Reason, string(probe.Status.Phase))
 	patience := probeDelay
-	if apiview.StartFailure(*container) != "" { // The kubelet retries, and a registry may recover.
+	unschedulable := stuck == corev1.PodReasonUnschedulable
+	if unschedulable || apiview.StartFailure(*container) != "" { // An autoscaler may add a host, and a registry may recover.
 		patience = report.RetryDelay
 	}
 	switch {
@@ -146,6 +158,8 @@ func judge(notes *findings.Log, snap observed.Snapshot, probe *corev1.Pod) Verdi
 	case !observed.HasEnded(probe) && snap.Now.Sub(probe.CreationTimestamp.Time) < patience:
 		reportProbing(notes, probe)
 		return Probing
+	case unschedulable:
+		return Admitted
 	}
 	notes.Report(hwv1alpha1.ReasonRollStalled, "Stalled", "pod %s cannot run image %s (%s), so no pod is restarted; "+
 		"correct or revert the spec, or delete that pod to retry", probe.Name, snap.RS.Spec.Image, cause)
