@@ -64,10 +64,15 @@ func finalization(snap observed.Snapshot, releases Releases) (c change, due bool
 	}
 	c.field, c.byDefault = "the default of spec.formatVersion", true
 	format := Format(snap, releases)
-	if format == nil || len(releases.unknown(snap)) > 0 || len(releases.Before(release.Current)) > 0 {
+	switch {
+	case format == nil || len(releases) == 0 || len(releases.Before(release.Current)) > 0:
 		return c, false
+	case format.Version == 0:
+		// All pods of a new cluster have one image. Waiting for one that cannot start would leave deletions final.
+		c.needs = 0
+		return c, true
 	}
-	return c, format.Version == 0 || format.FinalizesAt != nil && !snap.Now.Before(format.FinalizesAt.Time) && !snap.RS.Spec.Paused
+	return c, len(releases.unknown(snap)) == 0 && format.FinalizesAt != nil && !snap.Now.Before(format.FinalizesAt.Time) && !snap.RS.Spec.Paused
 }
 
 // NeedsFullRestart reports a cluster that is too old for a rolling update. The caller must then stop no pod.

@@ -39,6 +39,8 @@ func TestWhenAnUpgradeIsFinalized(t *testing.T) {
 		"requested":                    {spec: hwv1alpha1.ReplicaSetSpec{FormatVersion: 5}, stored: previous, releases: upgraded, want: previous, due: true},
 		"a later release is requested": {spec: hwv1alpha1.ReplicaSetSpec{FormatVersion: 6}, stored: previous, releases: upgraded, want: previous},
 		"new":                          {stored: &status{}, releases: upgraded, want: &status{}, due: true},
+		"new, with a node pending":     {stored: &status{}, releases: Releases{0: 5}, want: &status{}, due: true},
+		"new, before any node runs":    {stored: &status{}, want: &status{}},
 		"new, and held":                {spec: hwv1alpha1.ReplicaSetSpec{FormatVersion: 4}, stored: &status{}, releases: upgraded, want: previous},
 		"new, with the previous image": {stored: &status{}, releases: Releases{0: 4}, want: previous},
 	} {
@@ -47,8 +49,11 @@ func TestWhenAnUpgradeIsFinalized(t *testing.T) {
 			rs := &hwv1alpha1.ReplicaSet{Spec: c.spec, Status: hwv1alpha1.ReplicaSetStatus{Format: c.stored, Quorum: &hwv1alpha1.QuorumStatus{}}}
 			snap := observed.Snapshot{RS: rs, Now: now, Nodes: []specs.Node{{ID: 0}, {ID: 1}}}
 			g.Expect(Format(snap, c.releases)).To(BeComparableTo(c.want))
-			_, due := finalization(snap, c.releases)
+			next, due := finalization(snap, c.releases)
 			g.Expect(due).To(Equal(c.due))
+			if due {
+				g.Expect(next.obstacle(snap, c.releases)).NotTo(ContainSubstring("nodes"))
+			}
 		})
 	}
 }
