@@ -117,7 +117,7 @@ func (ap *appender) trustTimestamps(info AppendInfo) {
 	}
 }
 
-// appendParsed is AppendAsLeader for the batches that l.headers describe.
+// appendParsed is AppendAsLeader for the batches that ap.headers describe.
 func (ap *appender) appendParsed(batches []byte, epoch ident.Epoch) (AppendInfo, error) {
 	if err := ap.leaderEpochs.acceptLower(epoch); err != nil {
 		return AppendInfo{}, err
@@ -147,7 +147,7 @@ func (ap *appender) appendParsed(batches []byte, epoch ident.Epoch) (AppendInfo,
 	return ap.stampAndWrite(batches, epoch)
 }
 
-// stampAndWrite gives the batches of l.headers their offsets, epoch and append time, and writes them.
+// stampAndWrite gives the batches of ap.headers their offsets, epoch and append time, and writes them.
 func (ap *appender) stampAndWrite(batches []byte, epoch ident.Epoch) (AppendInfo, error) {
 	stamp := int64(-1)
 	if ap.cfg.LogAppendTime && ap.cfg.WallMillis != nil {
@@ -209,7 +209,7 @@ func (ap *appender) writeParts(batches []byte) (AppendInfo, error) {
 	return sum, nil
 }
 
-// parse splits batches into l.headers and checks each of them.
+// parse splits batches into ap.headers and checks each of them.
 func (ap *appender) parse(batches []byte) error {
 	if ap.err != nil {
 		return ap.err
@@ -232,7 +232,7 @@ func (ap *appender) parse(batches []byte) error {
 	return nil
 }
 
-// write appends the batches that l.headers describe.
+// write appends the batches that ap.headers describe.
 func (ap *appender) write(batches []byte) (AppendInfo, error) {
 	first, last := ap.headers[0], ap.headers[len(ap.headers)-1]
 	info := AppendInfo{
@@ -298,7 +298,7 @@ func (ap *appender) AppendMarker(m batch.Marker, epoch ident.Epoch, nowMs int64)
 	return info, err
 }
 
-// updateProducers applies the batches that were just written, which l.headers describe.
+// updateProducers applies the batches that were just written, which ap.headers describe.
 func (ap *appender) updateProducers(batches []byte) error {
 	aborts, err := ap.producers.Append(ap.headers, batches)
 	if err != nil || len(aborts) == 0 {

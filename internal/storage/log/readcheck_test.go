@@ -105,6 +105,37 @@ func TestScrubConfirmsTheFlippedBitThatAReadHasFound(t *testing.T) {
 	}
 }
 
+// A replica led epoch 5 from offset 4, and the new leader has more records of epoch 4 there (KIP-279).
+func TestRecordsThatReplaceADroppedEpochAreNotCorrupt(t *testing.T) {
+	for _, how := range []string{"truncation", "restart"} {
+		t.Run(how, func(t *testing.T) {
+			nowMs := int64(1_000_000)
+			cfg := Config{WallMillis: func() int64 { return nowMs }}
+			l, m := newLog(t, cfg)
+			mustAppend(t, l, 4, 4, 10)
+			if how == "truncation" {
+				mustAppend(t, l, 5, 2, 10)
+				mustTruncate(t, l, 4)
+			} else {
+				if err := l.AssignEpoch(5); err != nil {
+					t.Fatal(err)
+				}
+				mustClose(t, l)
+				l, _ = mustOpen(t, m, cfg)
+			}
+			if _, err := l.AppendAsFollower(batchOf(4, 3, 4)); err != nil {
+				t.Fatal(err)
+			}
+			nowMs += tailLifeMs + 1
+			c, err := l.Read(4, 1<<20, l.EndOffset(), true)
+			if err != nil || c.Next != 7 {
+				t.Fatalf("read up to offset %d, want 7: %v", c.Next, err)
+			}
+			c.Release()
+		})
+	}
+}
+
 func TestOnlyRecentAppendsAreServedWithoutReadingThem(t *testing.T) {
 	nowMs, reads := int64(1_000_000), 0
 	l, _ := mustOpen(t, vfs.Inject(vfs.NewMem(), func(op, _ string) error {

@@ -46,7 +46,7 @@ type store struct {
 	view atomic.Pointer[view]
 }
 
-// epochsChanged must follow each change of the leader epochs of an open log, unless writeEpochs and publish do.
+// epochsChanged must follow each change of the leader epochs of an open log, unless leaderEpochs.checkpoint and publish(true) do.
 func (st *store) epochsChanged() {
 	st.epochsDirty = true
 	st.epochsStale = true
