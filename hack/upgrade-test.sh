@@ -9,12 +9,13 @@ require_commits "${baselines[@]}"
 go build -o bin/proofs/ ./test/upgrade ./test/chaos
 results=() status=0
 
-# check NAME PROGRAM ARG... runs a program on a scratch copy of the baseline's binaries, and records its result.
+# check NAME COMMAND ARG... runs a program, or a command of one, on a scratch copy of the baseline's binaries, and records its result.
 check() {
   [[ $1 == *"${ONLY:-}"* ]] || return 0
   rm -rf "$work/installed"
   cp -R "$baseline_bin" "$work/installed"
-  if "bin/proofs/$2" -bin "$work/installed" "${@:3}"; then
+  # shellcheck disable=SC2086 # the program and its command
+  if bin/proofs/$2 -bin "$work/installed" "${@:3}"; then
     results+=("ok: $1")
   elif (($? == 3)); then
     results+=("NOT RUN: $1")
@@ -42,7 +43,7 @@ for baseline in "${baselines[@]}"; do
   fi
   check "$baseline, stop and start" upgrade "${flags[@]}" ${secured[@]+"${secured[@]}"} "$@"
   if [[ -d $work/src/internal/tier || -d $work/src/internal/storage/tier ]]; then
-    check "$baseline, buckets and Mirrors" chaos journeys -new-bin bin -seed 1 -steps mirror,evict,upgrade,restore,promote,restore-topic
+    check "$baseline, buckets and Mirrors" "chaos journeys" -new-bin bin -seed 1 -steps mirror,evict,upgrade,restore,promote,restore-topic
   fi
 done
 ((${#results[@]})) || { echo "upgrade-test: no check has \"$ONLY\" in its name" >&2; exit 2; }
