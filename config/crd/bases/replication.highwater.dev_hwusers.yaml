@@ -77,7 +77,7 @@ spec:
               acls:
                 description: |-
                   acls is the complete list of the principal's ACLs; the operator removes any others. A principal without any may
-                  do nothing.
+                  do nothing. If the field is omitted, its denials stay in force until it is set to [].
                 items:
                   description: ACLRule allows or denies operations on resources. It
                     becomes one Kafka ACL for each operation.
