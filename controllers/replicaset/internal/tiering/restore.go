@@ -71,7 +71,7 @@ func (in Input) deletedTopics() string {
 	if deleted.Count > 1 {
 		others = fmt.Sprintf(", and %d more before it", deleted.Count-1)
 	}
-	return fmt.Sprintf("; it lacks topic %s, which was deleted at %s%s: keep the source if you need that, and restore it with a Topic's restore.from",
+	return fmt.Sprintf("; it lacks topic %s, which was deleted at %s%s: if you need that, restore it with a Topic's restore.from before you delete the source",
 		deleted.Last, timeText(timeOf(deleted.LastAtMs)), others)
 }
 
