@@ -46,13 +46,17 @@ func (in Input) restore() (*hwv1alpha1.RestoreStatus, finding) {
 		return status, cmp.Or(in.Missing.source, progress)
 	}
 	status.CompletedAt = cmp.Or(status.CompletedAt, new(in.Timestamp()))
-	reason, outcome := hwv1alpha1.ReasonRestoreComplete, "which is no longer needed"
+	reason, outcome := hwv1alpha1.ReasonRestoreComplete, "which the cluster no longer reads"
 	if len(missing) > 0 {
 		reason, outcome = hwv1alpha1.ReasonRestoredWithLoss, "without "+nodeapi.JoinRanges(missing)
 	}
 	message := fmt.Sprintf("restored %s from %s, %s", restoredState(status), status.From.Location(), outcome)
 	if status.RecoveryPoint != nil {
 		message = "the recovery point is " + timeText(status.RecoveryPoint) + "; " + message
+	}
+	if status.RestorePoint == nil {
+		// The current backup follows DeleteRecords and retention within seconds, whatever its recovery point.
+		message += "; records that the source deleted, even after that time, are only in its restore points (restore.at)"
 	}
 	if stored := in.stored(condition, finding{}); in.State.Image == nil && stored.reason == reason {
 		return status, stored // Only the metadata has the read-only topics.
