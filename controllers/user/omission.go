@@ -10,11 +10,8 @@ import (
 )
 
 // withHeldACLs returns u with the omitted fields of its ACLs that stay in force, and the message that names them. A User
-// that does not hold the principal yet has omitted nothing.
+// without a list keeps the principal's denials, whoever set them.
 func withHeldACLs(have stored, u *hwv1alpha1.User) (_ *hwv1alpha1.User, held string) {
-	if !have.heldBy(u) {
-		return u, ""
-	}
 	inForce := *u
 	var omitted []omission.Held
 	if u.Spec.ACLs == nil {
@@ -26,6 +23,9 @@ func withHeldACLs(have stored, u *hwv1alpha1.User) (_ *hwv1alpha1.User, held str
 		}
 		inForce.Spec.ACLs, omitted = omission.Denials(denials)
 		return &inForce, omission.Message(omitted)
+	}
+	if !have.heldBy(u) { // The principal's ACLs are not earlier forms of its rules.
+		return u, ""
 	}
 	hosts := map[rule][]string{}
 	for _, r := range slices.Concat(have.allows, have.denies) {

@@ -66,6 +66,9 @@ func TestNoOmissionInARuleGrantsAccess(t *testing.T) {
 		if after := wantedRules(inForce); !slices.Equal(after.denies, have.denies) || len(after.allows) > 0 || !strings.Contains(held, "write []") {
 			t.Errorf("omitting the list with %03b leaves %v and reports %q, want only the denial", fields, after, held)
 		}
+		if inForce, _ := withHeldACLs(stored{rules: have.rules}, short); !slices.Equal(wantedRules(inForce).denies, have.denies) {
+			t.Errorf("a new User without a list removes the denial %03b", fields)
+		}
 		short.Spec.ACLs = []hwv1alpha1.ACLRule{}
 		if inForce, held := withHeldACLs(have, short); len(inForce.Spec.ACLs) > 0 || held != "" {
 			t.Errorf("an empty list is held: %q", held)

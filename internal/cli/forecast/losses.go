@@ -63,16 +63,21 @@ func ObjectLosses(before, after client.Object) []Notice {
 	if user, isUser := after.(*hwv1alpha1.User); isUser {
 		stored, _ := before.(*hwv1alpha1.User)
 		l.object = idOf(user, tenancy.Name(user))
-		if stored != nil && user.Spec.ACLs == nil {
-			var held []omission.Held
-			user = new(*user)
-			user.Spec.ACLs, held = omission.Denials(stored.Spec.ACLs)
-			l.add(len(held) > 0, hwv1alpha1.ReasonOmissionHeld, "%s", omission.Message(held))
-		}
-		l.addAll(loss.User(stored, user))
+		l.compareUsers(stored, user)
 	}
 	l.add(before != nil && !deletesRecords(before) && deletesRecords(after), DurabilityLowered, "deleting the object will delete the topic's records")
 	return l.all
+}
+
+// compareUsers adds the losses of a User's spec as it will be in force. before may be nil.
+func (l *losses) compareUsers(before, after *hwv1alpha1.User) {
+	if before != nil && after.Spec.ACLs == nil {
+		var held []omission.Held
+		after = new(*after)
+		after.Spec.ACLs, held = omission.Denials(before.Spec.ACLs)
+		l.add(len(held) > 0, hwv1alpha1.ReasonOmissionHeld, "%s", omission.Message(held))
+	}
+	l.addAll(loss.User(before, after))
 }
 
 // Predecessor returns the stored User that a new one replaces in a rename, or nil.
@@ -91,7 +96,7 @@ func Predecessor(created *hwv1alpha1.User, stored []hwv1alpha1.User) *hwv1alpha1
 // RenameLosses returns what changes for the clients when a new User takes over its predecessor's principal.
 func RenameLosses(predecessor, created *hwv1alpha1.User) []Notice {
 	l := losses{object: idOf(created, tenancy.Name(created))}
-	l.addAll(loss.User(predecessor, created))
+	l.compareUsers(predecessor, created)
 	l.add(predecessor.Spec.Authentication.Type == hwv1alpha1.UserCertificate, AccessCut, "clients must load a new certificate")
 	for i := range l.all {
 		l.all[i].Message = fmt.Sprintf("once it replaces User %s, %s", predecessor.Name, l.all[i].Message)

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 
+	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
 	"github.com/highwater-io/highwater/internal/cli/forecast"
 	"github.com/highwater-io/highwater/internal/cli/session"
 )
@@ -60,6 +61,7 @@ func summarizeLosses(losses []forecast.Notice) string {
 		forecast.RecordsDeleted: "delete records", forecast.RecordsLeftBehind: "leave records behind in a source",
 		forecast.DurabilityLowered: "lower durability",
 		forecast.AccessOpened:      "open access", forecast.AccessCut: "cut access",
+		hwv1alpha1.ReasonOmissionHeld: "stall on an omitted field",
 	}
 	bytes, known := int64(0), true
 	var parts []string
