@@ -21,7 +21,7 @@
 //	Leader    appends, tracks the followers, proposes ISR changes, advances the high watermark
 //	Follower  fetches from the leader, and truncates where the logs diverge
 //	Failed    the log directory has failed; the only next role is Gone
-//	Gone      the replica was removed; final
+//	Gone      the executor has closed the replica; final. A replica that only leaves the assignment becomes Idle.
 //
 // From the leader's point of view, a follower moves through 4 states. The committed ISR holds the followers that are in
 // sync or leaving, and the maximal ISR adds those that are joining. The high watermark waits for the maximal ISR.
@@ -51,7 +51,7 @@
 //     current broker epoch (KAFKA-7128, KIP-903).
 //   - OneProposal: at most one proposal is pending, and it stays pending for as long as the controller may commit it.
 //   - AssignedOnly: a fetch counts only if its replica is assigned and its leader epoch is not stale, and the leader
-//     proposes only assigned replicas (KAFKA-1097).
+//     proposes to add only assigned replicas (KAFKA-1097).
 //   - LogMatching: a follower appends only where its log agrees with the leader's. It finds that offset by leader
 //     epochs, never by its high watermark (KIP-101, KIP-279).
 //   - MonotonicHighWatermark: only a truncation or an unclean election lowers a running replica's high watermark, and
@@ -74,6 +74,7 @@
 //  3. The controller rejects the stale epochs. Had the proposal arrived before step 1, the record would have removed
 //     broker 3 from the ISR again. The controller also rejects any ISR with an unassigned replica.
 //  4. The leader keeps the proposal pending, and its high watermark waits for broker 3 (OneProposal, MaximalISR).
+//     A stale-epoch error does not show whether an earlier attempt was committed.
 //  5. The leader reads the record. It begins epoch 6 without the proposal and without progress for broker 3.
 //  6. Broker 3 fetches again. Epoch 5 is fenced, and in epoch 6 it is not assigned, so the leader rejects the fetch
 //     either way and has no reason to propose it (AssignedOnly).

@@ -74,10 +74,12 @@ func (l *leader) serveFollower(now ident.Instant, f Fetch, result *ReadResult, o
 
 // checkFollower returns the error for a fetch that must not count as the progress p, or None.
 func (l *leader) checkFollower(f Fetch, p *progress) Code {
-	// Invariant AssignedOnly: the leader has no progress for a removed replica, and a fetch never creates one.
+	// Invariant AssignedOnly: a fetch never creates progress. An unassigned replica has some only if old metadata has
+	// left it in the ISR (KAFKA-9672), and is rejected all the same.
 	if p == nil || !l.partition.assigned(f.Replica) {
 		if f.LeaderEpoch != ident.UnknownEpoch {
-			return UnknownLeaderEpoch // retriable: the leader may not have read the record that adds the replica
+			// This is retriable, because the leader cannot tell a removed replica from one whose addition it has yet to read.
+			return UnknownLeaderEpoch
 		}
 		return NotLeaderOrFollower
 	}

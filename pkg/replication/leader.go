@@ -36,7 +36,8 @@ func (l *leader) beginEpoch(now ident.Instant, out *Effects) {
 	l.commitAndAcknowledge(now, out)
 }
 
-// partitionChanged reacts to a new ISR or assignment within the leader epoch.
+// partitionChanged reacts to a new ISR or assignment within the leader epoch. Removing a replica raises that epoch, so it
+// never arrives here.
 func (l *leader) partitionChanged(now ident.Instant, reassigned bool, out *Effects) {
 	l.isr.proposer.resolveByMetadata(out)
 	l.isr.syncFollowers(now)

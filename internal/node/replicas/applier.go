@@ -10,7 +10,7 @@ import (
 	"github.com/highwater-io/highwater/internal/node/config"
 	"github.com/highwater-io/highwater/internal/node/logdir"
 	"github.com/highwater-io/highwater/internal/node/loop"
-	"github.com/highwater-io/highwater/internal/node/replicas/cleaner"
+	"github.com/highwater-io/highwater/internal/node/replicas/cleanscheduler"
 	"github.com/highwater-io/highwater/internal/node/replicas/host"
 	"github.com/highwater-io/highwater/internal/node/replicas/removal"
 	"github.com/highwater-io/highwater/internal/node/replicas/throttle"
@@ -43,7 +43,7 @@ type applier struct {
 	leaders    LeaderObserver
 	slowLeader *slowLeader
 	copying    *copying
-	cleaner    *cleaner.Cleaner
+	cleaner    *cleanscheduler.Cleaner
 	keptEpoch  *keptEpoch
 
 	// keeping limits the logs of deleted topics that are flushed concurrently.

@@ -14,7 +14,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 
 	"github.com/highwater-io/highwater/internal/node/nodetest"
-	"github.com/highwater-io/highwater/internal/node/replicas/cleaner"
+	"github.com/highwater-io/highwater/internal/node/replicas/cleanscheduler"
 	"github.com/highwater-io/highwater/internal/storage/log"
 	"github.com/highwater-io/highwater/internal/storage/vfs"
 	"github.com/highwater-io/highwater/pkg/batch"
@@ -213,7 +213,7 @@ func (r *interceptedReplica) Compact(options log.CleanOptions) (*log.CleanStats,
 
 // interceptCompaction installs a cleaner that surveys the topics in order, and then calls before ahead of each run.
 func (b *testBroker) interceptCompaction(before func(compactedReplica, *log.CleanOptions), topics ...ident.UUID) {
-	b.cleaner = cleaner.New(b.env, func(visit func(cleaner.Replica)) {
+	b.cleaner = cleanscheduler.New(b.env, func(visit func(cleanscheduler.Replica)) {
 		surveyed := make(chan struct{})
 		defer close(surveyed)
 		for _, id := range topics {

@@ -5,16 +5,16 @@ import (
 	"math"
 	"time"
 
-	"github.com/highwater-io/highwater/internal/node/replicas/cleaner"
+	"github.com/highwater-io/highwater/internal/node/replicas/cleanscheduler"
 	"github.com/highwater-io/highwater/internal/storage/exec"
 	"github.com/highwater-io/highwater/internal/storage/log"
 	"github.com/highwater-io/highwater/pkg/ident"
 )
 
-// compactedReplica is a Replica as a cleaner.Replica.
+// compactedReplica is a Replica as a cleanscheduler.Replica.
 type compactedReplica struct{ *Replica }
 
-func (h *hostedReplicas) eachForCleaner(f func(cleaner.Replica)) {
+func (h *hostedReplicas) eachForCleaner(f func(cleanscheduler.Replica)) {
 	h.each(func(r *Replica) { f(compactedReplica{r}) })
 }
 
@@ -43,8 +43,8 @@ func (r compactedReplica) Prepare(ctx context.Context) bool {
 	return true
 }
 
-func (r compactedReplica) Observe() (cleaner.Observation, error) {
-	o := cleaner.Observation{Holder: ident.NoNode}
+func (r compactedReplica) Observe() (cleanscheduler.Observation, error) {
+	o := cleanscheduler.Observation{Holder: ident.NoNode}
 	var err error
 	r.do(func(now ident.Instant, p *exec.Partition) {
 		l := p.Log()

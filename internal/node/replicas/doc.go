@@ -31,7 +31,7 @@
 //	timers                 the replicas' deadlines        Replica.tick
 //	slowLeader             disk latencies                 live settings
 //	package fetcher        fetch loops and sessions       followerReplica, throttle, LeaderObserver
-//	package cleaner        the compaction schedule        compactedReplica
+//	package cleanscheduler the compaction schedule        compactedReplica
 //	package removal        directories to be deleted,     checkpoint store; its Custodian: applier.applied, hosted,
 //	                       or kept for an undo            Controller
 //	package throttle       replication rate limits        live settings

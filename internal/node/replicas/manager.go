@@ -13,7 +13,7 @@ import (
 
 	"github.com/highwater-io/highwater/internal/node/ctrlclient"
 	"github.com/highwater-io/highwater/internal/node/logdir"
-	"github.com/highwater-io/highwater/internal/node/replicas/cleaner"
+	"github.com/highwater-io/highwater/internal/node/replicas/cleanscheduler"
 	"github.com/highwater-io/highwater/internal/node/replicas/fetcher"
 	"github.com/highwater-io/highwater/internal/node/replicas/host"
 	"github.com/highwater-io/highwater/internal/node/replicas/removal"
@@ -40,7 +40,7 @@ type Manager struct {
 	removals  *removal.Remover
 	custodian *removal.Custodian
 	keptEpoch *keptEpoch
-	cleaner   *cleaner.Cleaner
+	cleaner   *cleanscheduler.Cleaner
 	full      *fullPartitions
 	copying   *copying
 	producers *producerExpirer
@@ -86,7 +86,7 @@ func Open(o Options) (*Manager, error) {
 	} else {
 		previous = m.keptEpoch.read()
 	}
-	m.cleaner = cleaner.New(env, hosted.eachForCleaner)
+	m.cleaner = cleanscheduler.New(env, hosted.eachForCleaner)
 	m.full = newFullPartitions(env, hosted)
 	files := log.NewFiles(min(openSegmentFiles, o.Memory.MaxFileDescriptors/4),
 		min(segmentIndexBytes, o.Memory.IndexCacheBytes))

@@ -4,7 +4,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 
 	"github.com/highwater-io/highwater/internal/node/metric"
-	"github.com/highwater-io/highwater/internal/node/replicas/cleaner"
+	"github.com/highwater-io/highwater/internal/node/replicas/cleanscheduler"
 	"github.com/highwater-io/highwater/internal/node/replicas/fetcher"
 	"github.com/highwater-io/highwater/internal/node/replicas/throttle"
 )
@@ -55,6 +55,6 @@ func (m *Manager) Collectors() []prometheus.Collector {
 
 // Describers returns a manager's collectors in a form that supports only Describe.
 func Describers() []prometheus.Collector {
-	return append(newSlowLeaderMetrics().collectors(), cleaner.Describer(), throttle.NewMetrics(),
+	return append(newSlowLeaderMetrics().collectors(), cleanscheduler.Describer(), throttle.NewMetrics(),
 		partitionCollector{}, corruptionCollector{}, recoveryCollector{}, logCollector{}, keptCollector{}, new(fetcher.Fetchers))
 }

@@ -1,5 +1,6 @@
-// Package cleaner schedules log compaction and reports the logs on which it fails or falls behind.
-package cleaner
+// Package cleanscheduler schedules log compaction and reports the logs on which it fails or falls behind. The compaction
+// itself is in internal/storage/log.
+package cleanscheduler
 
 import (
 	"cmp"

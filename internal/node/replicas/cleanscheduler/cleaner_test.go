@@ -1,4 +1,4 @@
-package cleaner
+package cleanscheduler
 
 import (
 	"context"
