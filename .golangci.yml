@@ -135,6 +135,14 @@ linters:
       - linters: [forbidigo]
         path-except: (_test\.go$|^test/)
         text: a test
+      # Benchmarks pace their loads in real time.
+      - linters: [forbidigo]
+        path: ^test/bench/
+        text: a test
+      # Inside the package, a selector names the part of the Log that owns the field.
+      - linters: [staticcheck]
+        path: ^internal/storage/log/
+        text: QF1008
       # The e2e specs dot-import Ginkgo and Gomega outside _test files.
       - linters: [staticcheck]
         path: ^test/e2e/

@@ -4,7 +4,7 @@ import (
 	"cmp"
 	"hash/maphash"
 	"iter"
-	"net/netip" //nolint:depguard // it parses addresses and opens no sockets
+	"net/netip"
 	"slices"
 	"strings"
 

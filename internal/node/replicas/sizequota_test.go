@@ -114,7 +114,7 @@ func TestAFullPartitionIsReportedUntilItHasRoom(t *testing.T) {
 		expect := func(want ...nodeapi.FullPartition) {
 			t.Helper()
 			b.full.survey()
-			if metric := (partitionCollector{b.env, b.hosted, b.assigner}).see().atSizeLimit; !slices.Equal(b.full.list(), want) || int(metric) != len(want) {
+			if metric := (partitionCollector{b.env, b.hosted, b.assigner}).see().atSizeLimit; !slices.Equal(b.full.list(), want) || metric != len(want) {
 				t.Fatalf("%s: the report is %+v and the metric %d, want %+v", policy, b.full.list(), metric, want)
 			}
 		}
