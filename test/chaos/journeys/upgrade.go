@@ -1,10 +1,12 @@
 package journeys
 
 import (
+	"context"
 	"os"
 	"path/filepath"
 	"syscall"
 
+	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
 	"github.com/highwater-io/highwater/internal/localkube"
 )
 
@@ -24,8 +26,21 @@ func (j *journey) upgrade() {
 	for _, s := range []*site{j.primary, j.standby} {
 		if s != nil {
 			s.restart()
+			s.awaitMutualTLS()
 			j.write()
 			j.checkAll()
 		}
 	}
+}
+
+// awaitMutualTLS waits for the rolling updates that follow an upgrade. They change every broker's address, so the client
+// must connect again.
+func (s *site) awaitMutualTLS() {
+	s.await(s.set.Name+" to use mutual TLS", func(context.Context) error {
+		s.refresh(s.set)
+		status := s.set.Status
+		done := status.TLS != nil && status.TLS.Stage == hwv1alpha1.TLSRequire && status.Progress == hwv1alpha1.ReasonSettled
+		return expect(done, "its progress is %s", status.Progress)
+	})
+	s.awaitReady()
 }
