@@ -3,6 +3,7 @@ package v1alpha1
 import metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 // FormatStatus describes the formats that the cluster stores, and so how far its nodes can be rolled back.
+// +structType=atomic
 type FormatStatus struct {
 	// version is the oldest release that can run the cluster: 4 is release 0.4.0. It is unset while a new cluster starts.
 	// +optional

@@ -5447,6 +5447,7 @@ spec:
                     minimum: -2147483648
                     type: integer
                 type: object
+                x-kubernetes-map-type: atomic
               guarded:
                 description: guarded records the settings that stay in force if the
                   spec omits them.
