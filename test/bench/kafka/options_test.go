@@ -56,7 +56,7 @@ func TestAPatternSelectsWorkloadsWithTheirDelays(t *testing.T) {
 }
 
 func TestTheDelayedWorkloadsArePublishedWithoutTheOthers(t *testing.T) {
-	page, err := os.ReadFile("../../" + benchmark.Page)
+	page, err := os.ReadFile("../../../" + benchmark.Page)
 	if err != nil {
 		t.Fatal(err)
 	}

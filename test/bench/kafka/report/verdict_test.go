@@ -53,7 +53,7 @@ func TestVerdict(t *testing.T) {
 
 // The published minimum, median and maximum ratios to Kafka serve as 3 rounds, which the release has in another order.
 func TestPublishedResultsPassAndASlowdownOfThemFails(t *testing.T) {
-	page, err := os.ReadFile("../../../" + benchmark.Page)
+	page, err := os.ReadFile("../../../../" + benchmark.Page)
 	if err != nil {
 		t.Fatal(err)
 	}
