@@ -94,7 +94,7 @@ func (o observed) judgeRestore() rejection {
 	return o.judgeDenials(source)
 }
 
-// judgeDenials rejects a restore under a name that a principal may read although it is denied the source.
+// judgeDenials rejects a restore under a name that lacks a denial on the source.
 func (o observed) judgeDenials(source marks.TopicSource) rejection {
 	image, name := o.state.Image, source.Topic
 	if image == nil {
@@ -108,7 +108,7 @@ func (o observed) judgeDenials(source marks.TopicSource) rejection {
 		}
 	}
 	if principal := access.EscapesDenial(image, name, o.t.EffectiveTopic()); principal != "" {
-		return reject(hwv1alpha1.ReasonRefused, "%s is denied reading topic %s, but could read its records in %s: deny it that name too, or choose another spec.topic",
+		return reject(hwv1alpha1.ReasonRefused, "%s is denied reading topic %s, but not %s, which would have its records: deny it that name too, or choose another spec.topic",
 			principal, name, o.t.EffectiveTopic())
 	}
 	return rejection{}

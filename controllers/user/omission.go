@@ -9,8 +9,8 @@ import (
 	"github.com/highwater-io/highwater/controllers/omission"
 )
 
-// withHeldACLs returns u with the omitted fields of its ACLs that stay in force, and the message that names them. A User
-// without a list keeps the principal's denials, whoever set them.
+// withHeldACLs returns u with the omitted fields of its ACLs that stay in force, and the message that names them. It
+// compares with the principal's ACLs, whoever set them, so a rename or a restore releases nothing.
 func withHeldACLs(have stored, u *hwv1alpha1.User) (_ *hwv1alpha1.User, held string) {
 	inForce := *u
 	var omitted []omission.Held
@@ -23,9 +23,6 @@ func withHeldACLs(have stored, u *hwv1alpha1.User) (_ *hwv1alpha1.User, held str
 		}
 		inForce.Spec.ACLs, omitted = omission.Denials(denials)
 		return &inForce, omission.Message(omitted)
-	}
-	if !have.heldBy(u) { // The principal's ACLs are not earlier forms of its rules.
-		return u, ""
 	}
 	hosts := map[rule][]string{}
 	for _, r := range slices.Concat(have.allows, have.denies) {

@@ -46,7 +46,7 @@ func TestNoOmissionInARuleGrantsAccess(t *testing.T) {
 		for full := range 8 {
 			for removed := range 8 {
 				before := wantedRules(userWith(full, others))
-				inForce, _ := withHeldACLs(stored{rules: before, holders: holders}, userWith(full&^removed, others))
+				inForce, _ := withHeldACLs(stored{rules: before}, userWith(full&^removed, others))
 				after := wantedRules(inForce)
 				for _, topic := range []string{"pay", "payroll"} {
 					for _, host := range []string{"192.0.2.1", "192.0.2.2"} {
@@ -82,5 +82,23 @@ func TestNoOmissionInARuleGrantsAccess(t *testing.T) {
 	reduced.Spec.ACLs[0].Permission = hwv1alpha1.PermissionAllow
 	if inForce, held := withHeldACLs(have, reduced); held != "" || !mayRead(wantedRules(inForce), "pay", "192.0.2.1") {
 		t.Errorf("an explicit Allow is held: %q", held)
+	}
+}
+
+func TestMissingUserKeepsItsDenials(t *testing.T) {
+	u := &hwv1alpha1.User{Spec: hwv1alpha1.UserSpec{
+		Authentication: hwv1alpha1.UserAuthentication{Type: hwv1alpha1.UserPassword},
+		ACLs: []hwv1alpha1.ACLRule{{
+			Resource:   hwv1alpha1.ACLResource{Type: hwv1alpha1.ResourceTopic, Name: "pay"},
+			Operations: []hwv1alpha1.ACLOperation{hwv1alpha1.OperationRead}, Permission: hwv1alpha1.PermissionDeny,
+		}},
+	}}
+	have := stored{rules: wantedRules(u), holders: []holder{holderOf(u)}}
+	var removed []rule
+	for _, s := range planRevokeMissing(have) {
+		removed = append(removed, s.remove...)
+	}
+	if !slices.Equal(removed, have.grants) {
+		t.Errorf("removed %v, want only the grant", removed)
 	}
 }

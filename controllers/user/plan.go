@@ -98,11 +98,12 @@ func planRevoke(have stored) (p plan) {
 	return p
 }
 
-// planRevokeMissing is planRevoke for a User that may yet be applied, as after a restore. An External principal can
-// still log in, so it keeps its denials and quotas: it must not gain what they withheld.
+// planRevokeMissing is planRevoke for a User that may yet be applied, as after a restore. The principal keeps its
+// denials, so that neither that User's omissions nor a copy of a topic escape them. An External principal can still log
+// in, so it also keeps its quotas.
 func planRevokeMissing(have stored) plan {
+	have.denies = nil
 	if !have.managesCredentials() {
-		have.denies = nil
 		have.quotas = nil
 	}
 	return planRevoke(have)

@@ -11,13 +11,13 @@ import (
 	"github.com/highwater-io/highwater/pkg/metadata"
 )
 
-// EscapesDenial returns a principal that an ACL denies reading the topic source, but that could read a copy under
-// another name. It returns "" if there is none.
+// EscapesDenial returns a principal that an ACL denies reading the topic source, but not a copy under another name, or
+// "". What the principal is allowed does not matter, because its User may be applied after the copy exists.
 func EscapesDenial(image *metadata.Image, source, copyName string) (principal string) {
-	// Only the ACLs on the 2 names distinguish callers, so it suffices to try their principals and hosts.
+	// It suffices to try the principals and hosts of the denials on the source.
 	principals, hosts := map[string]bool{}, map[netip.Addr]bool{{}: true}
 	for e := range image.ACLs() {
-		if e.ResourceType != int8(kmsg.ACLResourceTypeTopic) || !covers(e, source) && !covers(e, copyName) {
+		if e.ResourceType != int8(kmsg.ACLResourceTypeTopic) || e.PermissionType != int8(kmsg.ACLPermissionTypeDeny) || !covers(e, source) {
 			continue
 		}
 		principals[e.Principal] = true
@@ -30,7 +30,7 @@ func EscapesDenial(image *metadata.Image, source, copyName string) (principal st
 		principalType, name, _ := strings.Cut(principal, ":")
 		for host := range hosts {
 			rules := RulesFor(image, Caller{principalType, name, host}, kmsg.ACLResourceTypeTopic)
-			if rules.Check(kmsg.ACLOperationRead, source) == Denied && rules.Check(kmsg.ACLOperationRead, copyName) == Allowed {
+			if rules.Check(kmsg.ACLOperationRead, source) == Denied && rules.Check(kmsg.ACLOperationRead, copyName) != Denied {
 				return principal
 			}
 		}

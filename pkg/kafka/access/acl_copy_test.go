@@ -15,14 +15,13 @@ func TestCopyUnderAnotherNameEscapesADenial(t *testing.T) {
 	// A rule is a permission, a user, a host, and a name or a prefix that ends with a dash.
 	for rules, want := range map[string]string{
 		"allow app * *":                                        "",
-		"deny app * secret":                                    "",
+		"deny app * secret":                                    "User:app",
 		"allow app * *, deny app * secret":                     "User:app",
 		"allow * * *, deny app * secret":                       "User:app",
-		"allow app * *, deny * * secret":                       "User:app",
-		"allow app * *, deny * 192.0.2.1 secret":               "User:app",
+		"allow app * *, deny * * secret":                       "User:*",
+		"allow app * *, deny * 192.0.2.1 secret":               "User:*",
 		"allow app * *, deny app * sec-":                       "",
 		"allow app * *, deny app * secret, deny * * secret2":   "",
-		"allow reader * secret2, deny app * secret":            "",
 		"allow app * *, deny app * secret, deny bob * secret2": "User:app",
 	} {
 		image := metadata.Empty()
