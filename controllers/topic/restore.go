@@ -108,7 +108,7 @@ func (o observed) judgeDenials(source marks.TopicSource) rejection {
 		}
 	}
 	if principal := access.EscapesDenial(image, name, o.t.EffectiveTopic()); principal != "" {
-		return reject(hwv1alpha1.ReasonRefused, "%s is denied reading topic %s, but not %s, which would have its records: deny it that name too, or choose another spec.topic",
+		return reject(hwv1alpha1.ReasonRefused, "%s is denied reading topic %s, but not %s, which would have its records: add that denial to its User, or with Kafka's tools if it has none, or choose another spec.topic",
 			principal, name, o.t.EffectiveTopic())
 	}
 	return rejection{}
