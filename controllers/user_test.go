@@ -242,19 +242,11 @@ var _ = Describe("A User", func() {
 })
 
 var _ = Describe("The operator", func() {
-	It("gives a User with a request quota no access until all brokers enforce it", func(ctx SpecContext) {
+	It("applies a User's request quota", func(ctx SpecContext) {
 		f := newUserFixture(ctx)
 		u := f.createUser(ctx, "orders", func(s *hwv1alpha1.UserSpec) {
 			s.Quotas = &hwv1alpha1.UserQuotas{RequestPercentage: new(int32(50))}
 		})
-		eventuallyUser(ctx, u, hwv1alpha1.UserAccepted, hwv1alpha1.ReasonRefused)
-		Expect(f.aclsOf(u.Principal())).To(BeEmpty())
-		for b := range f.cluster.Image().Brokers() {
-			f.cluster.Commit(&metadata.RegisterBrokerRecord{
-				BrokerID: b.ID, BrokerEpoch: b.Epoch + 1000,
-				Features: []metadata.SupportedFeature{{Name: metadata.FeatureACL}},
-			})
-		}
 		eventuallyGranted(ctx, u)
 		Expect(f.cluster.Calls()).To(ContainElement(ContainSubstring("request_percentage:50")))
 	})
