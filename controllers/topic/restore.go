@@ -101,7 +101,7 @@ func (o observed) judgeDenials(source marks.TopicSource) rejection {
 		return rejection{}
 	}
 	if id, err := ident.ParseUUID(name); err == nil {
-		if topic, exists := image.TopicByID(id); exists {
+		if topic, exists := image.TopicByID(id); exists && marks.MayRestore(image, source.Tenant, topic.Name) {
 			name = topic.Name
 		} else if deleted, kept := deletedtopic.Select(image, source); kept {
 			name = deleted.Name

@@ -14,17 +14,18 @@ import (
 // EscapesDenial returns a principal that an ACL denies reading the topic source, but not a copy under another name, or
 // "". What the principal is allowed does not matter, because its User may be applied after the copy exists.
 func EscapesDenial(image *metadata.Image, source, copyName string) (principal string) {
-	// It suffices to try the principals and hosts of the denials on the source.
+	// The verdicts change only where a denied range begins or ends, so it suffices to try those hosts.
 	principals, hosts := map[string]bool{}, map[netip.Addr]bool{{}: true}
 	for e := range image.ACLs() {
-		if e.ResourceType != int8(kmsg.ACLResourceTypeTopic) || e.PermissionType != int8(kmsg.ACLPermissionTypeDeny) || !covers(e, source) {
+		denial := e.ResourceType == int8(kmsg.ACLResourceTypeTopic) && e.PermissionType == int8(kmsg.ACLPermissionTypeDeny)
+		if !denial || !covers(e, source) && !covers(e, copyName) {
 			continue
 		}
-		principals[e.Principal] = true
-		address, _, _ := strings.Cut(e.Host, "/")
-		if host, err := netip.ParseAddr(address); err == nil {
-			hosts[host] = true
+		if covers(e, source) {
+			principals[e.Principal] = true
 		}
+		first, after := boundsOf(e.Host)
+		hosts[first], hosts[after] = true, true
 	}
 	for _, principal := range slices.Sorted(maps.Keys(principals)) {
 		principalType, name, _ := strings.Cut(principal, ":")
@@ -43,4 +44,19 @@ func covers(e *ACLEntry, name string) bool {
 		return strings.HasPrefix(name, e.ResourceName)
 	}
 	return e.ResourceName == name || e.ResourceName == metadata.ACLWildcard
+}
+
+// boundsOf returns the first address of an ACL's host or range, and the one after its last. They are zero for the wildcard.
+func boundsOf(host string) (first, after netip.Addr) {
+	hosts, err := netip.ParsePrefix(host)
+	if err != nil {
+		first, _ = netip.ParseAddr(host)
+		return first, first.Next()
+	}
+	bytes := hosts.Addr().AsSlice()
+	for i := hosts.Bits(); i < 8*len(bytes); i++ {
+		bytes[i/8] |= 0x80 >> (i % 8)
+	}
+	last, _ := netip.AddrFromSlice(bytes)
+	return hosts.Masked().Addr(), last.Next()
 }

@@ -14,17 +14,19 @@ import (
 func TestCopyUnderAnotherNameEscapesADenial(t *testing.T) {
 	// A rule is a permission, a user, a host, and a name or a prefix that ends with a dash.
 	for rules, want := range map[string]string{
-		"allow app * *":                                        "",
-		"deny app * secret":                                    "User:app",
-		"allow app * *, deny app * secret":                     "User:app",
-		"allow * * *, deny app * secret":                       "User:app",
-		"allow app * *, deny * * secret":                       "User:*",
-		"allow app * *, deny * 192.0.2.1 secret":               "User:*",
-		"allow app * *, deny app * sec-":                       "",
-		"allow app * *, deny app * secret, deny * * secret2":   "",
-		"allow app * *, deny app * secret, deny bob * secret2": "User:app",
+		"allow app * *":                                            "",
+		"deny app * secret":                                        "User:app",
+		"allow app * *, deny app * secret":                         "User:app",
+		"allow * * *, deny app * secret":                           "User:app",
+		"allow app * *, deny * * secret":                           "User:*",
+		"allow app * *, deny * 192.0.2.1 secret":                   "User:*",
+		"allow app * *, deny app * sec-":                           "",
+		"allow app * *, deny app * secret, deny * * secret2":       "",
+		"allow app * *, deny app * secret, deny bob * secret2":     "User:app",
+		"deny app 10.0.0.0/8 secret, deny app 10.0.0.0/24 secret2": "User:app",
+		"deny app 10.0.0.0/24 secret, deny app 10.0.0.0/8 secret2": "",
 	} {
-		image := metadata.Empty()
+		image := imagetest.With(metadata.Empty(), &metadata.FeatureLevelRecord{Name: metadata.FeatureACL, FeatureLevel: 1})
 		for i, rule := range strings.Split(rules, ", ") {
 			words := strings.Fields(rule)
 			e := &ACLEntry{
