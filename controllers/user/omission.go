@@ -10,7 +10,7 @@ import (
 )
 
 // withHeldACLs returns u with the omitted fields of its ACLs that stay in force, and the message that names them. It
-// compares with the principal's ACLs, whoever set them, so a rename or a restore releases nothing.
+// compares with the principal's committed ACLs, so it also covers a new User, but not an Allow that has been removed.
 func withHeldACLs(have stored, u *hwv1alpha1.User) (_ *hwv1alpha1.User, held string) {
 	inForce := *u
 	var omitted []omission.Held
