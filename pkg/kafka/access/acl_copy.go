@@ -39,13 +39,6 @@ func EscapesDenial(image *metadata.Image, source, copyName string) (principal st
 	return ""
 }
 
-func covers(e *ACLEntry, name string) bool {
-	if isPrefixed(e) {
-		return strings.HasPrefix(name, e.ResourceName)
-	}
-	return e.ResourceName == name || e.ResourceName == metadata.ACLWildcard
-}
-
 // boundsOf returns the first address of an ACL's host or range, and the one after its last. They are zero for the wildcard.
 func boundsOf(host string) (first, after netip.Addr) {
 	hosts, err := netip.ParsePrefix(host)

@@ -47,10 +47,16 @@ func (f *ACLFilter) matchesPattern(e *ACLEntry) bool {
 			nilOr(f.ResourceName, e.ResourceName)
 	case f.ResourceName == nil:
 		return true
-	case isPrefixed(e): // Match selects every ACL that applies to the named resource (KIP-290).
-		return strings.HasPrefix(*f.ResourceName, e.ResourceName)
 	}
-	return e.ResourceName == *f.ResourceName || e.ResourceName == metadata.ACLWildcard
+	return covers(e, *f.ResourceName) // Match selects every ACL that applies to the named resource (KIP-290).
+}
+
+// covers reports whether an ACL's pattern applies to the resource with that name.
+func covers(e *ACLEntry, name string) bool {
+	if isPrefixed(e) {
+		return strings.HasPrefix(name, e.ResourceName)
+	}
+	return e.ResourceName == name || e.ResourceName == metadata.ACLWildcard
 }
 
 func nilOr(wanted *string, actual string) bool { return wanted == nil || *wanted == actual }
