@@ -29,6 +29,8 @@ type ArchiveState struct {
 	EpochStart ident.Offset
 	// Held is set while the leader waits for Release.
 	Held bool
+	// UnderMinISR is set while HighWatermark cannot advance.
+	UnderMinISR bool
 	// Tiered is Tiering.Enabled.
 	Tiered    bool
 	Compacted bool
@@ -59,7 +61,7 @@ func (a Archive) State() ArchiveState {
 		Sealed:    l.ActiveBase(), EpochStart: p.core.EpochStart(), Held: p.core.Metadata().Held, Tiered: p.tiers.Enabled(),
 		Compacted: l.Compacted(), CompactedBelow: max(l.CleanOffset(), l.CompactionBasis().End), TombstonesRemovedBelow: l.TombstonesRemovedBelow(),
 		Uploaded: p.core.Uploaded(), EvictionDue: p.tiers.bucket.evictionDue,
-		AwaitsMarkers: p.mirror.awaitsMarkers(),
+		AwaitsMarkers: p.mirror.awaitsMarkers(), UnderMinISR: p.core.UnderMinISR(),
 	}
 }
 

@@ -127,7 +127,8 @@ func compactionIsStable(s exec.ArchiveState) bool {
 	return s.HighWatermark >= min(s.CompactedBelow, s.End)
 }
 
-// due waits for a transaction that holds back the goal, but not for long, so that its progress does not yield many small objects.
+// due reports whether to upload now. While the last stable offset advances toward the goal, it waits for a while to avoid
+// many small objects. Below min ISR that offset cannot advance, and a full broker may need the upload to rejoin the ISR.
 func (c *schedule) due(now Time, p Policy, s exec.ArchiveState, m *layout.Manifest) bool {
 	if _, due := c.replacementDue(now, p, s, m); due {
 		return true
@@ -135,7 +136,8 @@ func (c *schedule) due(now Time, p Policy, s exec.ArchiveState, m *layout.Manife
 	if c.goal == nil || now.Monotonic < c.pausedUntil || p.CopyDisabled || s.Stable <= m.End || !compactionIsStable(s) {
 		return false
 	}
-	return s.Stable >= c.goal.end || now.Monotonic.Sub(max(c.lastUpload, c.goal.at.Monotonic)) >= min(p.Interval, patience)
+	waited := now.Monotonic.Sub(max(c.lastUpload, c.goal.at.Monotonic))
+	return s.Stable >= c.goal.end || s.UnderMinISR || waited >= min(p.Interval, patience)
 }
 
 // foundGap ends the goal, because compaction has left no batch between the manifest's end and below. The next goal may be the same.

@@ -67,6 +67,17 @@ func TestCompactedLogIsNotUploadedBeforeItsBasisIsCommitted(t *testing.T) {
 	}
 }
 
+func TestUploadWaitsForUncommittedRecordsOnlyIfTheyCanCommit(t *testing.T) {
+	for _, underMinISR := range []bool{false, true} {
+		s := exec.ArchiveState{Tiered: true, Stable: 4, HighWatermark: 4, Sealed: 6, End: 6, UnderMinISR: underMinISR}
+		c, p, m := newSchedule(), Policy{Interval: time.Minute}, &layout.Manifest{}
+		c.observe(Time{}, p, s, m)
+		if due := c.due(Time{}, p, s, m); due != underMinISR {
+			t.Errorf("under min ISR: %t, but an upload is due: %t", underMinISR, due)
+		}
+	}
+}
+
 func TestRequestedPointGetsOneUploadAlthoughTheClockIsAhead(t *testing.T) {
 	now := Time{Monotonic: 1, WallMillis: time.Hour.Milliseconds()}
 	c, p, m := newSchedule(), Policy{Backup: true, Interval: time.Minute}, &layout.Manifest{}
