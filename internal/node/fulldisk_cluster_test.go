@@ -81,15 +81,20 @@ func (c fillingCluster) fillKeysUntilFull(key func(int) []byte, brokers ...ident
 		}
 		return kerr.ErrorForCode(response.(*kmsg.ProduceResponse).Topics[0].Partitions[0].ErrorCode)
 	}
-	c.eventually("the volumes are full", func() error {
-		for slices.ContainsFunc(brokers, func(id ident.NodeID) bool { return !c.isFull(id) }) {
+	// The time limit applies to each batch, because the duration of the whole depends on the machine.
+	for hasSpace := true; hasSpace; {
+		c.eventually("a batch is acknowledged, or the volumes are full", func() error {
+			hasSpace = slices.ContainsFunc(brokers, func(id ident.NodeID) bool { return !c.isFull(id) })
+			if !hasSpace {
+				return nil
+			}
 			if err := produce(); err != nil {
 				return err
 			}
 			records += 25
-		}
-		return nil
-	})
+			return nil
+		})
+	}
 	return records
 }
 
@@ -130,7 +135,6 @@ func TestFullBrokersDeleteRecordsAndRecover(t *testing.T) {
 		"DeleteRecords in the active segment": {"1073741824", fillingCluster.deleteAllRecords},
 	} {
 		t.Run(name, func(t *testing.T) {
-			t.Parallel()
 			c := newFillingCluster(t, 8, 8)
 			c.createWithConfigs("orders", []int32{0, 1}, "segment.bytes", test.segmentBytes, "min.insync.replicas", "1")
 			c.inSync("orders", 2)
@@ -149,10 +153,7 @@ func TestFullBrokersFreeAPartOfOneLargeSegment(t *testing.T) {
 	for name, free := range map[string]func(fillingCluster){
 		"retention.bytes": func(c fillingCluster) { c.configure("orders", "retention.bytes", "6000000") },
 		"retention.ms":    func(c fillingCluster) { c.configure("orders", "retention.ms", "60000") },
-		"tiering": func(c fillingCluster) {
-			c.configure("orders", "min.insync.replicas", "1") // or the upload first waits for the uncommitted records
-			c.configure("orders", "remote.storage.enable", "true")
-		},
+		"tiering":         func(c fillingCluster) { c.configure("orders", "remote.storage.enable", "true") },
 		"DeleteRecords": func(c fillingCluster) {
 			c.eventually("the records are deleted", func() error {
 				var offsets kadm.Offsets
@@ -163,7 +164,6 @@ func TestFullBrokersFreeAPartOfOneLargeSegment(t *testing.T) {
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
-			t.Parallel()
 			c := newClusterWithReserve(t, 2<<20, 16, 16)
 			c.createWithConfigs("orders", []int32{0, 1}, "segment.bytes", "1073741824", "min.insync.replicas", "2")
 			c.inSync("orders", 2)

@@ -93,7 +93,7 @@ func (c *testCluster) onMemory(combined bool, nodes int, changes ...func(*Config
 
 // probe asks a node's HTTP listener.
 func (c *testCluster) probe(id ident.NodeID, path string) (int, string) {
-	resp, err := http.Get("http://" + c.nodes[id].config.HTTPListener + path)
+	resp, err := probeClient.Get("http://" + c.nodes[id].config.HTTPListener + path)
 	if err != nil {
 		return 0, err.Error()
 	}
@@ -410,3 +410,6 @@ func TestIOErrorOutlivesTheReturnOfTheMetadataDirectory(t *testing.T) {
 	c.waitOffline(1, nodeapi.IOError)
 	c.waitISR("orders", 2, func(id ident.NodeID) bool { return id >= 0 && id != 1 })
 }
+
+// probeClient requests no compression, which dominates the cost of a scrape under the race detector.
+var probeClient = &http.Client{Transport: &http.Transport{DisableCompression: true, DisableKeepAlives: true}}
