@@ -9,12 +9,28 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/types"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
 	"github.com/highwater-io/highwater/controllers/certificates"
 	"github.com/highwater-io/highwater/controllers/pki"
+	"github.com/highwater-io/highwater/controllers/specs"
+	"github.com/highwater-io/highwater/internal/wire/mtls"
+	"github.com/highwater-io/highwater/pkg/ident"
+	"github.com/highwater-io/highwater/pkg/identity"
 )
+
+// mountedCertificates returns the report of a node that has loaded its Secret, or nil if that does not exist.
+func mountedCertificates(set types.NamespacedName, node ident.NodeID) *mtls.Status {
+	rs, secret := &hwv1alpha1.ReplicaSet{ObjectMeta: metav1.ObjectMeta{Namespace: set.Namespace, Name: set.Name}}, &corev1.Secret{}
+	if api.Get(context.Background(), client.ObjectKey{Namespace: set.Namespace, Name: specs.NodeSecretName(rs, int32(node))}, secret) != nil {
+		return nil
+	}
+	store := mtls.NewStore(identity.Identity{Scope: specs.Scope(rs), Role: identity.Node, NodeID: node}, time.Now)
+	_, _ = store.Set(secret.Data) // The status has the error.
+	return new(store.Status())
+}
 
 var _ = Describe("The certificates of a ReplicaSet", func() {
 	var f *fixture

@@ -156,6 +156,7 @@ func (f *farm) of(namespace string) *clustertest.Cluster {
 	defer f.mu.Unlock()
 	if f.all[namespace] == nil {
 		f.all[namespace] = clustertest.New()
+		f.all[namespace].LoadCertificatesWith(mountedCertificates)
 	}
 	return f.all[namespace]
 }

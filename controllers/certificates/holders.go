@@ -26,7 +26,7 @@ type Node struct {
 	ExternalHosts map[int32][]string
 	// ClientHostsByPort divides ClientHosts among the external listeners.
 	ClientHostsByPort map[int32][]string
-	// Observed means that the node runs with a Secret and can report what it has loaded. Loaded is its last report.
+	// Observed means that the node runs with a Secret. Loaded is its last report of what it has loaded.
 	Observed bool
 	Loaded   *mtls.Status
 }

@@ -10,6 +10,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/highwater-io/highwater/pkg/ident"
+	"github.com/highwater-io/highwater/pkg/nodeapi"
 )
 
 // PartitionRef identifies a partition by topic name and index.
@@ -38,6 +39,8 @@ type Maintenance interface {
 	// TailBytes returns how much a new replica of each tiered partition would copy. It omits the partitions whose leaders
 	// do not respond within AdminTimeout, and sends no request if no topic is tiered.
 	TailBytes(ctx context.Context) map[PartitionRef]int64
+	// TrafficReports returns the traffic of the brokers that respond within AdminTimeout.
+	TrafficReports(ctx context.Context, brokers []int32) map[ident.NodeID]nodeapi.Traffic
 }
 
 // The election types of ElectLeaders (KIP-460).

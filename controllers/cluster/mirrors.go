@@ -2,10 +2,8 @@ package cluster
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"maps"
-	"net/http"
 	"net/url"
 	"sync"
 	"time"
@@ -22,17 +20,15 @@ const (
 	mirrorResponseBytes = 16 << 20
 )
 
-// Mirroring is implemented by a Connection to real nodes.
+// Mirroring has the calls for Mirrors.
 type Mirroring interface {
-	// MirrorReports returns the reports of the brokers that respond. That of an earlier release is zero.
+	// MirrorReports returns the reports of the brokers that respond.
 	MirrorReports(ctx context.Context) map[ident.NodeID]nodeapi.Mirrors
 	// MirrorSource has a broker describe the source of a Mirror.
 	MirrorSource(ctx context.Context, broker ident.NodeID, mirror string) (nodeapi.MirrorSource, error)
 	// PublishMirrored replaces the results of FactBook.Mirrored, and announces those that have changed.
 	PublishMirrored(verdicts map[PartitionRef]nodeapi.MirrorProblem)
 }
-
-var _ Mirroring = (*live)(nil)
 
 func (l *live) httpAddress(node ident.NodeID) (string, bool) {
 	l.mu.Lock()
@@ -53,8 +49,7 @@ func (l *live) MirrorReports(ctx context.Context) map[ident.NodeID]nodeapi.Mirro
 		if address, known := l.httpAddress(broker.ID); known {
 			requests.Go(func() {
 				var report nodeapi.Mirrors
-				err := l.getJSON(ctx, url.URL{Host: address, Path: nodeapi.MirrorsPath}, mirrorResponseBytes, &report)
-				if status, is := errors.AsType[*statusError](err); err == nil || is && status.code == http.StatusNotFound {
+				if err := l.getJSON(ctx, url.URL{Host: address, Path: nodeapi.MirrorsPath}, mirrorResponseBytes, &report); err == nil {
 					mu.Lock()
 					defer mu.Unlock()
 					reports[broker.ID] = report

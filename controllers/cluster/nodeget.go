@@ -14,14 +14,6 @@ import (
 	"github.com/highwater-io/highwater/pkg/metadata"
 )
 
-// statusError is a response other than 200.
-type statusError struct {
-	method, url, status string
-	code                int
-}
-
-func (e *statusError) Error() string { return e.method + " " + e.url + ": " + e.status }
-
 // getJSON decodes a response of at most limit bytes from a node's HTTP listener.
 func (l *live) getJSON(ctx context.Context, target url.URL, limit int64, into any) error {
 	return l.requestJSON(ctx, http.MethodGet, target, http.NoBody, limit, into)
@@ -39,7 +31,7 @@ func (l *live) requestJSON(ctx context.Context, method string, target url.URL, b
 	}
 	defer response.Body.Close()
 	if response.StatusCode != http.StatusOK {
-		return &statusError{method, target.String(), response.Status, response.StatusCode}
+		return fmt.Errorf("%s %s: %s", method, target.String(), response.Status)
 	}
 	if err := json.NewDecoder(io.LimitReader(response.Body, limit)).Decode(into); err != nil {
 		return fmt.Errorf("decode the response of %s: %w", target.String(), err)

@@ -11,8 +11,11 @@ import (
 
 // Connection is the connection to one cluster. It is safe for concurrent use.
 type Connection interface {
+	CertificateReports
 	Features
+	GroupRestorer
 	Maintenance
+	Mirroring
 
 	// State returns what is known now; it does not wait.
 	State() State

@@ -20,7 +20,7 @@ const (
 	restoredOffsetsBytes   = 64 << 20
 )
 
-// GroupRestorer is implemented by a Connection whose brokers can restore the group offsets of a restored topic.
+// GroupRestorer has the calls that restore the group offsets of a restored topic.
 type GroupRestorer interface {
 	// RestoredOffsets has a broker read one partition of the source's __consumer_offsets. It can take minutes.
 	RestoredOffsets(ctx context.Context, broker ident.NodeID, topic ident.UUID, index int32) (nodeapi.RestoredOffsets, error)
@@ -33,8 +33,6 @@ func FitsCommit(offset nodeapi.RestoredOffset) bool {
 	body, err := json.Marshal(nodeapi.RestoredOffsets{Offsets: []nodeapi.RestoredOffset{offset}})
 	return err == nil && len(body) <= nodeapi.MaxRestoredCommitBytes
 }
-
-var _ GroupRestorer = (*live)(nil)
 
 func (l *live) restoredOffsetsURL(broker ident.NodeID, query url.Values) (url.URL, error) {
 	address, known := l.httpAddress(broker)

@@ -24,7 +24,7 @@ func (l *live) secure(ctx context.Context, conn net.Conn, address string) (net.C
 	return conn, nil
 }
 
-// CertificateReports is the optional part of a Connection that reports the certificates which the nodes have loaded.
+// CertificateReports has the calls for the certificates that the nodes have loaded.
 type CertificateReports interface {
 	// LoadedCertificates returns a node's last report, or nil if it has sent none.
 	LoadedCertificates(node ident.NodeID) *mtls.Status

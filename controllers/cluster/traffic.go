@@ -7,7 +7,6 @@ import (
 	"github.com/highwater-io/highwater/pkg/nodeapi"
 )
 
-// TrafficReports returns the traffic of the brokers that respond within AdminTimeout.
 func (l *live) TrafficReports(ctx context.Context, brokers []int32) map[ident.NodeID]nodeapi.Traffic {
 	return getFromBrokers[nodeapi.Traffic](ctx, l, brokers, nodeapi.TrafficPath)
 }

@@ -9,7 +9,10 @@ import (
 	"sync"
 	"time"
 
+	"k8s.io/apimachinery/pkg/types"
+
 	"github.com/highwater-io/highwater/controllers/cluster"
+	"github.com/highwater-io/highwater/internal/wire/mtls"
 	"github.com/highwater-io/highwater/pkg/ident"
 	"github.com/highwater-io/highwater/pkg/metadata"
 	"github.com/highwater-io/highwater/pkg/nodeapi"
@@ -38,6 +41,9 @@ type Cluster struct {
 	sizes    map[cluster.PartitionRef]int64
 	sizesErr error
 	features map[string][]metadata.SupportedFeature // by address
+	// loadCertificates may be nil. certificates has its latest results.
+	loadCertificates func(set types.NamespacedName, node ident.NodeID) *mtls.Status
+	certificates     map[ident.NodeID]*mtls.Status
 
 	notifications int
 }
@@ -51,6 +57,8 @@ func New() *Cluster {
 		lives:    map[ident.NodeID]byte{},
 		tellings: map[ident.NodeID]*telling{},
 		features: map[string][]metadata.SupportedFeature{},
+
+		certificates: map[ident.NodeID]*mtls.Status{},
 	}
 	c.facts = c.newBook()
 	return c

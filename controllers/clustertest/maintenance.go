@@ -11,8 +11,6 @@ import (
 	"github.com/highwater-io/highwater/pkg/metadata"
 )
 
-var _ cluster.Maintenance = (*connection)(nil)
-
 func (k *connection) ElectPreferred(_ context.Context, partitions []cluster.PartitionRef) error {
 	return k.cluster.elect("preferred", partitions, func(p metadata.Partition, change *metadata.PartitionChangeRecord) bool {
 		change.Leader = p.Replicas[0]

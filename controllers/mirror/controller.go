@@ -178,18 +178,17 @@ func (r *Reconciler) subjects(ctx context.Context, set types.NamespacedName) (su
 // follow does what needs the cluster, and returns when to poll again.
 func (r *Reconciler) follow(ctx context.Context, set *hwv1alpha1.ReplicaSet, subjects []*subject) (again time.Duration, err error) {
 	connection, _, connected := r.Clusters.Lookup(client.ObjectKeyFromObject(set), set.UID)
-	brokers, hasBrokers := connection.(cluster.Mirroring)
-	if !connected || !hasBrokers || connection.State().AfterImport(set).Image == nil || connection.State().Reach != cluster.Following {
+	if !connected || connection.State().AfterImport(set).Image == nil || connection.State().Reach != cluster.Following {
 		return idlePoll, nil
 	}
 	if len(subjects) == 0 {
-		brokers.PublishMirrored(verdicts(mirrorplan.Observed{Image: connection.State().Image}, nil))
+		connection.PublishMirrored(verdicts(mirrorplan.Observed{Image: connection.State().Image}, nil))
 		return idlePoll, nil
 	}
 	reportsAt := time.Now()
-	reports := brokers.MirrorReports(ctx)
+	reports := connection.MirrorReports(ctx)
 	observed := mirrorplan.Observe(connection.State().Image, reports)
-	brokers.PublishMirrored(verdicts(observed, subjects))
+	connection.PublishMirrored(verdicts(observed, subjects))
 	objects, err := r.listObjects(ctx, set)
 	if err != nil {
 		return 0, err
@@ -218,7 +217,7 @@ func (r *Reconciler) follow(ctx context.Context, set *hwv1alpha1.ReplicaSet, sub
 		}
 		if s.rejected == nil {
 			urgent := s.isIn(mirrorlink.Finishing) || in.SourceAt.Before(s.specAt)
-			s.discovery.refresh(ctx, brokers, observed, s.source.config, urgent)
+			s.discovery.refresh(ctx, connection, observed, s.source.config, urgent)
 		}
 		if err := r.act(ctx, connection.Admin(), set, s); err != nil {
 			return 0, err

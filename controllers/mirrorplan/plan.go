@@ -200,7 +200,7 @@ func usable(t *Topic) *nodeapi.MirrorProblem {
 	return nil
 }
 
-// unsupported requires a report of every broker, because one of an earlier release would let producers write to the topic.
+// unsupported requires a report of every broker, because one without support for mirrors would let producers write to the topic.
 func (in Input) unsupported() *nodeapi.MirrorProblem {
 	if len(in.Outdated) > 0 {
 		return OutdatedProblem(in.Observed)

@@ -72,7 +72,7 @@ func wantsGroups(t *hwv1alpha1.Topic) bool {
 }
 
 // restoreGroups returns the progress of o.t's groups, and starts another round if one is due. It does not block.
-func (r *Reconciler) restoreGroups(ctx context.Context, connection cluster.Connection, o observed) groupsProgress {
+func (r *Reconciler) restoreGroups(ctx context.Context, restorer cluster.GroupRestorer, o observed) groupsProgress {
 	t := o.t
 	origin, own := o.restoreOrigin()
 	if !own || !wantsGroups(t) {
@@ -94,9 +94,8 @@ func (r *Reconciler) restoreGroups(ctx context.Context, connection cluster.Conne
 	}
 	g.mu.Lock()
 	defer g.mu.Unlock()
-	restorer, supported := connection.(cluster.GroupRestorer)
 	remains := g.progress.pending || g.progress.invalid != "" || len(g.progress.active) > 0
-	if supported && remains && len(brokers) > 0 && g.stop == nil && !o.now.Before(g.retryAt) && !o.outranked {
+	if remains && len(brokers) > 0 && g.stop == nil && !o.now.Before(g.retryAt) && !o.outranked {
 		ctx, stop := context.WithCancel(context.WithoutCancel(ctx))
 		g.stop = stop
 		go g.run(ctx, restorer, brokers, o.grant().CoversGroup)

@@ -34,7 +34,7 @@ func (n *Node) serveProbes(ctx context.Context, server *httpapi.Server) (stop fu
 	}
 	ctx, cancel := context.WithCancel(ctx)
 	var serving sync.WaitGroup
-	n.tls.secureHTTP(server.WithoutMirrors())
+	n.tls.secureHTTP(server)
 	serving.Go(func() { n.tls.watch(ctx, server, nil) })
 	serving.Go(func() {
 		if err := server.Serve(ctx, listener); err != nil {

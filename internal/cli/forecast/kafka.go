@@ -30,6 +30,9 @@ type Observed struct {
 // kafka is the simulated cluster, as the reconcilers' connection to it.
 type kafka struct {
 	cluster.Requester
+	// These are nil, because a plan assumes the certificates and does not reconcile Mirrors.
+	cluster.CertificateReports
+	cluster.Mirroring
 	// controller is nil if the metadata is unknown.
 	controller *activeController
 	quorum     cluster.QuorumState

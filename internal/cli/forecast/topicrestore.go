@@ -2,6 +2,8 @@ package forecast
 
 import (
 	"cmp"
+	"context"
+	"errors"
 	"fmt"
 	"maps"
 	"slices"
@@ -12,6 +14,8 @@ import (
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
 	"github.com/highwater-io/highwater/controllers/apiview"
+	"github.com/highwater-io/highwater/pkg/ident"
+	"github.com/highwater-io/highwater/pkg/nodeapi"
 )
 
 // reportTopicRestores adds a step for each accepted Topic of the change whose restore has yet to begin. The nodes carry it
@@ -51,4 +55,15 @@ func describeRestore(t *hwv1alpha1.Topic) string {
 		text += ", and its group offsets"
 	}
 	return text
+}
+
+// errNoBackup keeps the restore of a topic's group offsets pending.
+var errNoBackup = errors.New("a plan cannot read the backup")
+
+func (*kafka) RestoredOffsets(context.Context, ident.NodeID, ident.UUID, int32) (nodeapi.RestoredOffsets, error) {
+	return nodeapi.RestoredOffsets{}, errNoBackup
+}
+
+func (*kafka) CommitRestored(context.Context, ident.NodeID, ident.UUID, []nodeapi.RestoredOffset) (nodeapi.RestoredCommit, error) {
+	return nodeapi.RestoredCommit{}, errNoBackup
 }

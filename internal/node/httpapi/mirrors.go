@@ -58,14 +58,6 @@ func (s *Server) WithMirrors(mirrors Mirrors) *Server {
 	return s
 }
 
-// WithoutMirrors is for a node that has not started. The operator would take a missing route for that of an earlier release.
-func (s *Server) WithoutMirrors() *Server {
-	s.handle("GET "+nodeapi.MirrorsPath, func(w http.ResponseWriter, _ *http.Request) {
-		http.Error(w, "the node has not started", http.StatusServiceUnavailable)
-	})
-	return s
-}
-
 // limited rejects the requests beyond a number of concurrent ones.
 func limited(concurrent int, handler http.HandlerFunc) http.HandlerFunc {
 	slots := make(chan struct{}, concurrent)

@@ -32,19 +32,17 @@ type Cluster struct {
 	Metadata map[int32]cluster.NodeMetadata
 
 	// The remaining fields belong to the connection from which State was read. Requests through them do not change State.
-	Admin       cluster.Admin
-	Maintenance cluster.Maintenance
-	Book        *cluster.FactBook
-	// CertificateReports is nil for a custom connection without them, whose nodes count as up to date.
+	Admin              cluster.Admin
+	Maintenance        cluster.Maintenance
+	Book               *cluster.FactBook
 	CertificateReports cluster.CertificateReports
 	Features           cluster.Features
 }
 
 // ReadCluster reads the metadata, and waits up to confirmTimeout for the quorum leader to confirm it.
 func ReadCluster(ctx context.Context, connection cluster.Connection) Cluster {
-	c := Cluster{Admin: connection.Admin(), Features: connection, Maintenance: connection, Book: connection.Facts()}
+	c := Cluster{Admin: connection.Admin(), CertificateReports: connection, Features: connection, Maintenance: connection, Book: connection.Facts()}
 	c.State, c.Quorum = confirmState(ctx, connection)
-	c.CertificateReports, _ = connection.(cluster.CertificateReports)
 	return c
 }
 

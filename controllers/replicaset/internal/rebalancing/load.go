@@ -17,11 +17,6 @@ import (
 	"github.com/highwater-io/highwater/pkg/placement/rebalance"
 )
 
-// trafficSource is implemented by the connections that can measure traffic.
-type trafficSource interface {
-	TrafficReports(ctx context.Context, brokers []int32) rebalance.TrafficReports
-}
-
 // A measurement is read once per interval. The brokers keep the window, so a new operator loses nothing.
 type measurement struct {
 	readAt time.Time
@@ -37,8 +32,7 @@ type measurement struct {
 // measure renews the measurement if that is due. It never waits for a broker that is known to be down.
 func (o *operation) measure(ctx context.Context) {
 	snap, m := o.Snapshot, &o.memory.measurement
-	source, supported := snap.Maintenance.(trafficSource)
-	if !supported || !snap.Confirmed() {
+	if !snap.Confirmed() {
 		return
 	}
 	if slices.ContainsFunc(snap.BrokerIDs(), func(id int32) bool { return o.View.Health[id] != gate.Up }) {
@@ -48,7 +42,7 @@ func (o *operation) measure(ctx context.Context) {
 	interval := brokerconfig.TrafficWindowOf(snap.State.Image) / nodeapi.TrafficSamples
 	if snap.Now.Sub(m.readAt) >= interval {
 		*m = measurement{readAt: snap.Now}
-		m.traffic, m.err = rebalance.CombineTraffic(snap.State.Image, source.TrafficReports(ctx, snap.BrokerIDs()))
+		m.traffic, m.err = rebalance.CombineTraffic(snap.State.Image, snap.Maintenance.TrafficReports(ctx, snap.BrokerIDs()))
 		o.measureSizes(ctx)
 	}
 	o.notes.RecheckAfter(interval - snap.Now.Sub(m.readAt))

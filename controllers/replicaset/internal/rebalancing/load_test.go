@@ -19,11 +19,7 @@ import (
 )
 
 func TestADeadBrokerIsNotOverloaded(t *testing.T) {
-	snap := fixture.Healthy()
-	snap.Maintenance = struct { // Any request panics.
-		cluster.Maintenance
-		trafficSource
-	}{}
+	snap := fixture.Healthy() // It has no connection, so any request panics.
 	snap.RS.Status.Rebalance = &hwv1alpha1.RebalanceStatus{Overload: &hwv1alpha1.OverloadStatus{Broker: 0}}
 	view := disruption.NewView(snap, voters.Step{})
 	view.Health[0] = gate.Down

@@ -109,8 +109,8 @@ func certificateNodes(snap observed.Snapshot, assigned listeners.Addresses, loca
 			n.ClientHosts = slices.Compact(n.ClientHosts)
 		}
 		if runsWithSecret(n.Pod) {
-			n.Observed = snap.CertificateReports != nil || snap.Book == nil // The connection may not be open yet.
-			if snap.CertificateReports != nil {
+			n.Observed = true
+			if snap.CertificateReports != nil { // The connection may not be open yet.
 				n.Loaded = snap.CertificateReports.LoadedCertificates(ident.NodeID(node.ID))
 			}
 		}
