@@ -18,7 +18,7 @@ const certificateBlock = "CERTIFICATE"
 // Bundle is a list of certificates. Its methods do not modify it.
 type Bundle []*x509.Certificate
 
-// ParseBundle parses at least 1 PEM certificate, by the rules with which nodes load it, but skips a byte order mark.
+// ParseBundle parses at least 1 PEM certificate, by the rules with which nodes load it, after secretdata.Trim.
 func ParseBundle(text []byte) (Bundle, error) {
 	bundle, err := mtls.ParseCertificates(secretdata.Trim(text))
 	if err != nil {

@@ -26,7 +26,7 @@ func TestASecretWorksOrTheErrorNamesTheMistake(t *testing.T) {
 		{func(s string) string { return "Bag Attributes\n    friendlyName: a\n" + s }, ""},
 		{func(string) string { return "" }, "is missing or empty; the Secret has the keys tls.crt, tls.key"},
 		{func(s string) string { return base64.StdEncoding.EncodeToString([]byte(s)) }, "is encoded in base64 twice"},
-		{func(s string) string { return "\xff\xfe" + strings.Join(strings.Split(s, ""), "\x00") }, "is in UTF-16"},
+		{func(s string) string { return "\xff\xfe" + strings.Join(strings.Split(s, ""), "\x00") + "\x00" }, ""},
 		{func(s string) string { return strings.TrimSpace(s) + s }, "has 2 PEM blocks on one line"},
 		{der, "is binary"},
 		{replace("\n", `\n`), `has the characters \n`},

@@ -26,6 +26,7 @@ func TestChoosePassword(t *testing.T) {
 		"needs the key":                      {referenced: true, source: map[string][]byte{}, wantError: "missing or empty"},
 		"names the other keys":               {referenced: true, source: map[string][]byte{"pw.txt": []byte("s3cret")}, wantError: "has the keys pw.txt"},
 		"rejects a byte order mark":          {referenced: true, source: source("\ufeffs3cret"), wantError: "byte order mark"},
+		"rejects UTF-16":                     {referenced: true, source: source("\xff\xfes\x00"), wantError: "UTF-16"},
 		"rejects a line break":               {referenced: true, source: source("s3cret\n"), wantError: "echo -n"},
 		"rejects an injected setting":        {referenced: true, source: source("s3cret\ndebug=all"), wantError: "printable ASCII"},
 		"rejects Unicode":                    {referenced: true, source: source("s3cretß"), wantError: "printable ASCII"},

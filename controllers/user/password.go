@@ -13,6 +13,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 	"k8s.io/utils/lru"
 
+	"github.com/highwater-io/highwater/internal/textfile"
 	"github.com/highwater-io/highwater/pkg/kafka/access"
 	"github.com/highwater-io/highwater/pkg/metadata"
 )
@@ -29,10 +30,10 @@ func checkPassword(password string) error {
 	switch {
 	case password == "":
 		return errors.New("it is missing or empty")
+	case string(textfile.Decode([]byte(password))) != password:
+		return errors.New("it is in UTF-16 or starts with a byte order mark; save the file as ASCII")
 	case strings.HasSuffix(password, "\n"), strings.HasSuffix(password, "\r"):
 		return errors.New("it ends with a line break; write it with printf or echo -n")
-	case strings.HasPrefix(password, "\ufeff"):
-		return errors.New("it starts with a byte order mark; save the file without one")
 	case len(password) > maxPasswordBytes:
 		return fmt.Errorf("it has more than %d bytes", maxPasswordBytes)
 	case strings.ContainsFunc(password, func(r rune) bool { return r < ' ' || r > '~' }), strings.TrimSpace(password) != password:

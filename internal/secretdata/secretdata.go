@@ -12,32 +12,25 @@ import (
 	"slices"
 	"strings"
 	"unicode/utf8"
+
+	"github.com/highwater-io/highwater/internal/textfile"
 )
 
-// Trim removes a UTF-8 byte order mark and final line breaks. It keeps spaces, which can be part of a password.
+// Trim decodes a value as text, and removes final line breaks. It keeps spaces, which can be part of a password.
 func Trim(value []byte) []byte {
-	return bytes.TrimRight(bytes.TrimPrefix(value, []byte("\ufeff")), "\r\n")
+	return bytes.TrimRight(textfile.Decode(value), "\r\n")
 }
 
-// Check returns an error unless a key has a value that may be text.
+// Check returns an error unless a key has a value.
 func Check[V string | []byte](data map[string]V, key string) error {
-	value := []byte(data[key])
 	switch {
 	case len(data) == 0:
 		return errors.New("is missing or empty")
-	case len(Trim(value)) == 0:
+	case len(Trim([]byte(data[key]))) == 0:
 		keys := strings.Join(slices.Sorted(maps.Keys(data)), ", ")
 		return fmt.Errorf("is missing or empty; the Secret has the keys %.200s", keys)
-	case isUTF16(value):
-		return errUTF16
 	}
 	return nil
-}
-
-var errUTF16 = errors.New("is in UTF-16; save the file as UTF-8")
-
-func isUTF16(value []byte) bool {
-	return bytes.HasPrefix(value, []byte{0xff, 0xfe}) || bytes.HasPrefix(value, []byte{0xfe, 0xff})
 }
 
 const pemStart = "-----BEGIN "
@@ -57,10 +50,9 @@ var pemMistakes = []struct {
 
 // ExplainPEM returns the likely reason why a PEM parser has rejected a value, or nil if it finds none.
 func ExplainPEM(value []byte) error {
-	decoded, _ := base64.StdEncoding.DecodeString(string(Trim(value))) // A part is enough.
+	value = Trim(value)
+	decoded, _ := base64.StdEncoding.DecodeString(string(value)) // A part is enough.
 	switch {
-	case isUTF16(value):
-		return errUTF16
 	case bytes.Contains(decoded, []byte(pemStart)):
 		return errors.New("is encoded in base64 twice; give stringData or --from-file the PEM text itself")
 	case !utf8.Valid(value) && !bytes.Contains(value, []byte(pemStart)):

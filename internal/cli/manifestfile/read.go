@@ -9,8 +9,7 @@ import (
 	"os"
 	"unicode/utf8"
 
-	"golang.org/x/text/encoding/unicode"
-	"golang.org/x/text/transform"
+	"github.com/highwater-io/highwater/internal/textfile"
 )
 
 // maxFileBytes holds about 30,000 KafkaTopics as kubectl exports them.
@@ -45,10 +44,10 @@ func Read(path string, stdin io.Reader) ([]byte, error) {
 	return toUTF8(data)
 }
 
-// toUTF8 converts UTF-16, which PowerShell writes, and removes byte order marks, including those of concatenated files.
+// toUTF8 rejects binary files, and also removes the byte order marks within concatenated files.
 func toUTF8(data []byte) ([]byte, error) {
-	data, _, err := transform.Bytes(unicode.BOMOverride(transform.Nop), data)
-	if err != nil || !utf8.Valid(data) || bytes.IndexByte(data, 0) >= 0 {
+	data = textfile.Decode(data)
+	if !utf8.Valid(data) || bytes.IndexByte(data, 0) >= 0 {
 		return nil, errors.New("not UTF-8 or UTF-16 text; save the file as UTF-8")
 	}
 	return bytes.ReplaceAll(data, []byte("\n\ufeff"), []byte("\n")), nil

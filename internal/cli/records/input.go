@@ -2,7 +2,6 @@ package records
 
 import (
 	"bufio"
-	"bytes"
 	"errors"
 	"fmt"
 	"io"
@@ -10,6 +9,8 @@ import (
 	"strings"
 
 	"github.com/twmb/franz-go/pkg/kgo"
+
+	"github.com/highwater-io/highwater/internal/textfile"
 )
 
 // maxLineBytes limits a line of input, whatever the topic's max.message.bytes.
@@ -56,20 +57,13 @@ func (f lineFormat) field(text string) []byte {
 	return append([]byte{}, text...)
 }
 
-// lines yields the lines of a text without their line endings and without a leading byte order mark.
+// lines yields the lines of a text file without their line endings.
 func lines(in io.Reader) iter.Seq2[string, error] {
 	return func(yield func(string, error) bool) {
-		scanner := bufio.NewScanner(in)
+		scanner := bufio.NewScanner(textfile.NewReader(in))
 		scanner.Buffer(nil, maxLineBytes+len("\r\n"))
-		for first := true; scanner.Scan(); first = false {
-			line := scanner.Bytes()
-			if first && (bytes.HasPrefix(line, []byte{0xff, 0xfe}) || bytes.HasPrefix(line, []byte{0xfe, 0xff})) {
-				yield("", errors.New("the input is UTF-16; convert it to UTF-8"))
-				return
-			} else if first {
-				line = bytes.TrimPrefix(line, []byte("\ufeff"))
-			}
-			if !yield(string(line), nil) {
+		for scanner.Scan() {
+			if !yield(scanner.Text(), nil) {
 				return
 			}
 		}

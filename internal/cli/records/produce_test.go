@@ -27,11 +27,17 @@ func TestLinesBecomeRecords(t *testing.T) {
 	}
 }
 
-func TestUnreadableInputIsAnError(t *testing.T) {
-	for want, text := range map[string]string{"UTF-16": "\xff\xfea\x00", "longer than 16 MiB": strings.Repeat("x", maxLineBytes+3)} {
-		if in := <-(lineFormat{}).parse(t.Context(), lines(strings.NewReader(text))); in.err == nil || !strings.Contains(in.err.Error(), want) {
-			t.Errorf("got %v, want an error with %q", in.err, want)
-		}
+func TestUTF16InputIsDecoded(t *testing.T) {
+	in := <-(lineFormat{}).parse(t.Context(), lines(strings.NewReader("\xff\xfe\xe4\x00\r\x00\n\x00")))
+	if in.err != nil || string(in.record.Value) != "ä" {
+		t.Errorf("got %+v, want the value ä", in)
+	}
+}
+
+func TestOverlongLineIsAnError(t *testing.T) {
+	in := <-(lineFormat{}).parse(t.Context(), lines(strings.NewReader(strings.Repeat("x", maxLineBytes+3))))
+	if in.err == nil || !strings.Contains(in.err.Error(), "longer than 16 MiB") {
+		t.Errorf("got %v, want an error that names the limit", in.err)
 	}
 }
 

@@ -28,11 +28,13 @@ func TestRotatedKeysTakeEffect(t *testing.T) {
 	expect("SECOND", "")
 	m.writeSecret(t, secret{AWSAccessKeyIDFile: "\ufeffTHIRD\r\n"})
 	expect("THIRD", "")
+	m.writeSecret(t, secret{AWSAccessKeyIDFile: "\xff\xfeI\x00V\x00\r\x00\n\x00"}) // UTF-16
+	expect("IV", "")
 }
 
 func TestAMistakeInTheSecretIsNamed(t *testing.T) {
 	for value, want := range map[string]string{
-		"": "accessKey", `"s3cret"`: "in quotes", "[default]\nkey=s3cret": "several lines", "\xff\xfes\x00": "UTF-16",
+		"": "accessKey", `"s3cret"`: "in quotes", "[default]\nkey=s3cret": "several lines",
 		"AccountName=a;AccountKey=s3cret": "connection string",
 	} {
 		m := newMock(t, S3, http.NotFound)
