@@ -1,5 +1,5 @@
 // Package tiered measures tiered storage on SeaweedFS, or the restore of a topic from a directory, and fails if a
-// figure is outside its bound. docs/benchmarks.md describes the rows.
+// figure is outside its bound. test/bench/README.md describes the rows.
 package tiered
 
 import (
