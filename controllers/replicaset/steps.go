@@ -191,7 +191,7 @@ func (r *Reconciler) operate(ctx context.Context, api *kube.API, past *history, 
 		api.Notes.Report(hwv1alpha1.ReasonRollBlocked, "Blocked", "waiting for the nodes to report whether they have verified %s", held.Location())
 	}
 	p.Releases = features.ReadReleases(ctx, api.Notes, &past.releases, snap)
-	tooOld := features.NeedsFullRestart(api.Notes, snap, p.Releases)
+	tooOld := features.NeedsFullRestart(api.Notes, snap, p.Releases, outdated)
 	verdict, err := upgrade.CheckImage(ctx, api, &past.image, snap, defaults, outdated)
 	if err != nil {
 		return none, err

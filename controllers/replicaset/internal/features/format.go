@@ -6,7 +6,6 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
-	"github.com/highwater-io/highwater/controllers/replicaset/internal/findings"
 	"github.com/highwater-io/highwater/controllers/replicaset/internal/observed"
 	"github.com/highwater-io/highwater/pkg/metadata"
 	"github.com/highwater-io/highwater/pkg/release"
@@ -17,8 +16,8 @@ const finalizeDelay = 24 * time.Hour
 
 // Format returns the next status.format. It is pure, and releases is nil if the nodes were not queried.
 //
-// The status is nil until an existing cluster has been seen to run at least the previous release. That of a new cluster
-// has no version for as long as the cluster can be finalized without a delay, because it has nothing to roll back to.
+// The status is nil until every node of an existing cluster has been seen to run at least the previous release. That of a
+// new cluster has no version for as long as it can be finalized without a delay, because it has nothing to roll back to.
 func Format(snap observed.Snapshot, releases Releases) *hwv1alpha1.FormatStatus {
 	stored, version := snap.RS.Status.Format, snap.FormatVersion()
 	if version >= release.Current {
@@ -30,7 +29,7 @@ func Format(snap observed.Snapshot, releases Releases) *hwv1alpha1.FormatStatus 
 	isNew := stored != nil && stored.Version == 0
 	requested, older := release.Version(snap.RS.Spec.FormatVersion), len(releases.Before(release.Current)) > 0
 	switch {
-	case len(releases) == 0 || version == 0 && len(releases.Before(release.Previous)) > 0:
+	case len(releases) == 0, version == 0 && len(releases.Before(release.Previous)) > 0, stored == nil && len(releases.unknown(snap)) > 0:
 		return withoutDeadline(stored, requested != 0)
 	case isNew && !older && requested != release.Previous:
 		return stored
@@ -73,16 +72,4 @@ func finalization(snap observed.Snapshot, releases Releases) (c change, due bool
 		return c, true
 	}
 	return c, len(releases.unknown(snap)) == 0 && format.FinalizesAt != nil && !snap.Now.Before(format.FinalizesAt.Time) && !snap.RS.Spec.Paused
-}
-
-// NeedsFullRestart reports a cluster that is too old for a rolling update. The caller must then stop no pod.
-func NeedsFullRestart(notes *findings.Log, snap observed.Snapshot, releases Releases) bool {
-	old := releases.Before(release.Previous)
-	if len(old) == 0 || snap.FormatVersion() != 0 { // Otherwise an update has brought in the old release, and can be reverted.
-		return false
-	}
-	notes.Report(hwv1alpha1.ReasonFullRestartRequired, "", "nodes %s run a release before %s, which cannot run together with %s, so no pod is restarted; "+
-		"set spec.image to release %[3]s and spec.hibernate to true, wait for the reason Hibernated, and set spec.hibernate to false",
-		findings.ListIDs(old), release.Previous, release.Current)
-	return true
 }
