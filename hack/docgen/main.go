@@ -26,6 +26,7 @@ var pages = []struct {
 	{"flags.md", "Flags", "Command-line help of the 3 binaries", writeFlags},
 	{"topic-configs.md", "Topic configs", "Supported Kafka topic configs and their defaults", writeTopicConfigs},
 	{"kafka-apis.md", "Kafka APIs", "Request versions per listener", writeKafkaAPIs},
+	{"formats.md", "Stored formats", "What each release stores, and from when", writeFormats},
 }
 
 func main() {

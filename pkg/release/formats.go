@@ -9,7 +9,7 @@ import (
 
 // Format is a kind of stored data.
 type Format struct {
-	// Name is the format's row in docs/upgrading.md.
+	// Name is the format's row in docs/reference/formats.md.
 	Name string
 	// Since is the release that introduced it.
 	Since Version
@@ -21,6 +21,8 @@ type Format struct {
 	Field string
 	// Lowerable means that Field also disables the feature, and the data stays for when it is enabled again.
 	Lowerable bool
+	// Note is for the reference: what happens while the format is not enabled, or else on the release before Since.
+	Note string
 }
 
 // Enabled reports whether nodes may write the format.
@@ -30,23 +32,31 @@ func (f Format) Enabled(image *metadata.Image) bool { return image.Feature(f.Fea
 var (
 	Transactions = Format{
 		Name: "Transactions", Since: 3, Feature: metadata.FeatureTransaction, Level: 2, Field: "spec.transactions.version",
+		Note: "Enabled in a new cluster.",
 	}
 	ACLHostRanges = Format{
 		Name: "ACLs for host ranges", Since: 4, Feature: metadata.FeatureACL, Level: 1, Field: "spec.authorization.hostRanges",
 	}
 	Queues = Format{
 		Name: "Queues", Since: 4, Feature: share.Feature, Level: share.Level, Field: "spec.queues.enabled", Lowerable: true,
+		Note: "Enabled in a new cluster.",
 	}
 )
 
 // The formats that finalizing an upgrade enables.
 var (
 	// DeletedTopics waits because 0.4.0 deletes the kept replicas and their groups' offsets.
-	DeletedTopics = afterFinalizing("Deleted topics in their grace period", 5)
+	DeletedTopics = afterFinalizing("Deleted topics in their grace period", 5,
+		"Until then, a deletion cannot be undone from the brokers' replicas.")
 	// InheritedPauses waits because 0.4.0 extends a topic's retention only by its last restore.
-	InheritedPauses = afterFinalizing("Retention across a chain of restores", 5)
+	InheritedPauses = afterFinalizing("Retention across a chain of restores", 5,
+		"Until then, restoring a recently restored topic reports `TopicMismatch`.")
 	// ShareUpdates waits because 0.4.0 loads only the snapshots.
-	ShareUpdates = afterFinalizing("Incremental updates of a queue's state", 5)
+	ShareUpdates = afterFinalizing("Incremental updates of a queue's state", 5,
+		"Until then, each acknowledgement stores the whole window.")
+	// VersionMarks exist because 0.4.0 does not check the format version, but rejects a file with a later header.
+	VersionMarks = afterFinalizing("Version 2 of `metadata/meta.properties` and of metadata backups", 5,
+		"0.4.0 does not start on such a volume, and does not read such a backup.")
 )
 
 // Formats lists every stored format, in the order of the releases.
@@ -58,17 +68,18 @@ var Formats = []Format{
 	{Name: "Restore points", Since: 4},
 	ACLHostRanges,
 	Queues,
-	{Name: "Tenants' limits and marks of retained topics", Since: 5},
-	{Name: "Typed losses of a restore", Since: 5},
-	{Name: "Reports of corrupt objects", Since: 5},
-	{Name: "Restored credentials that wait for their User", Since: 5},
+	{Name: "Tenants' limits and marks of retained topics", Since: 5, Note: "0.4.0 keeps them, and does not enforce them."},
+	{Name: "Typed losses of a restore", Since: 5, Note: "They include the text that 0.4.0 reads."},
+	{Name: "Reports of corrupt objects", Since: 5, Note: "0.4.0 ignores them."},
+	{Name: "Restored credentials that wait for their User", Since: 5, Note: "The operator revokes them on either release."},
 	DeletedTopics,
 	InheritedPauses,
 	ShareUpdates,
+	VersionMarks,
 }
 
-func afterFinalizing(name string, since Version) Format {
-	return Format{Name: name, Since: since, Feature: metadata.FeatureFormat, Level: int16(since)}
+func afterFinalizing(name string, since Version, note string) Format {
+	return Format{Name: name, Since: since, Feature: metadata.FeatureFormat, Level: int16(since), Note: note}
 }
 
 // Optional returns the formats that have a Field.

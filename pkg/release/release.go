@@ -7,7 +7,8 @@
 //  1. Some or all nodes run the Current release, and the format version is the Previous one. Nodes write nothing that
 //     the Previous release would misread or drop, so a rollback is only a restart with its binary.
 //  2. The upgrade is finalized: the level is raised, which the controller allows only if every broker supports it.
-//     Nodes now write the Current formats, and the controller rejects the registration of an older broker.
+//     Nodes now write the Current formats. Each marks its volume and its backups so that an older binary rejects
+//     them (VersionMarks), and the controller rejects the registration of an older broker.
 //
 // For example, 0.4.0 skips the updates of a queue's state, and would deliver acknowledged records again. A coordinator
 // of 0.5.0 therefore writes whole snapshots until ShareUpdates.Enabled is true.

@@ -41,21 +41,6 @@ func read(t *testing.T, path string) string {
 	return string(content)
 }
 
-func TestTheUpgradeGuideListsEveryFormat(t *testing.T) {
-	guide := read(t, "../../docs/upgrading.md")
-	for _, f := range release.Formats {
-		written := "Always"
-		if f.Field != "" {
-			written = "With `" + f.Field + "`"
-		} else if f.Feature != "" {
-			written = "Once finalized"
-		}
-		if row := fmt.Sprintf("| %s | %s | %s", f.Name, f.Since, written); !strings.Contains(guide, row) {
-			t.Errorf("docs/upgrading.md has no row that begins with %q", row)
-		}
-	}
-}
-
 func TestThePreviousReleaseIsTheLastOneRecorded(t *testing.T) {
 	lines := strings.Split(strings.TrimSpace(read(t, "../../hack/releases.txt")), "\n")
 	if last, _, _ := strings.Cut(lines[len(lines)-1], " "); !strings.HasPrefix(last, fmt.Sprintf("0.%d.", release.Previous)) {

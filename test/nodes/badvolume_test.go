@@ -99,11 +99,11 @@ func TestVolumeOfALaterVersionIsRefusedAndNotTouched(t *testing.T) {
 	n.kill()
 	var was []byte
 	n.edit(n.path("data/meta.properties"), func(b []byte) []byte {
-		was = bytes.Replace(b, []byte("version=1"), []byte("version=2"), 1)
+		was = bytes.Replace(b, []byte("version=1"), []byte("version=3"), 1)
 		return was
 	})
 	n.run()
-	n.refused("VolumeUnreadable", "found version 2, this build supports 1", "run the version that wrote it, or a newer one")
+	n.refused("VolumeUnreadable", "found version 3, this build supports 2", "run the version that wrote it, or a newer one")
 	if got, err := os.ReadFile(n.path("data/meta.properties")); err != nil || !bytes.Equal(got, was) {
 		t.Errorf("the file is %q, %v", got, err)
 	}

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"sync/atomic"
 	"time"
 
@@ -105,7 +106,9 @@ func (p *publisher) publish() error {
 			return errors.New("the log ends below its high watermark")
 		}
 	}
-	p.hand(highWatermark)
+	if err := p.hand(highWatermark); err != nil {
+		return err
+	}
 	if joined && highWatermark >= p.member.quorum.endAtOpen { // A new leader has joined before its log is committed.
 		p.loaded.Store(true)
 	}
@@ -118,13 +121,19 @@ func (p *publisher) publish() error {
 
 // hand tells the controller first, and never waits for the broker: the cluster's answers must not wait for the logs
 // of one node.
-func (p *publisher) hand(highWatermark ident.Offset) {
+func (p *publisher) hand(highWatermark ident.Offset) error {
 	m := p.member
 	old := p.latest.Load()
 	before, _ := old.Position()
 	delta, image := p.loader.Publish()
 	if p.replaced {
 		delta, p.replaced = metadata.Compare(old, image), false
+	}
+	// Only a change counts: after a restart, the first images can be older than the mark.
+	if slices.Contains(delta.ChangedFeatures(), metadata.FeatureFormat) {
+		if err := m.metadataDir.MarkFormatVersion(image); err != nil {
+			return fmt.Errorf("record the format version: %w", err)
+		}
 	}
 	if m.controller != nil {
 		if start := p.leading.Load(); start != nil && start.Start < highWatermark && p.leading.CompareAndSwap(start, nil) {
@@ -133,7 +142,7 @@ func (p *publisher) hand(highWatermark ident.Offset) {
 		m.controller.committed(highWatermark)
 	}
 	if after, _ := image.Position(); after == before {
-		return
+		return nil
 	}
 	if m.controller != nil {
 		p.counts.follow(delta, old, image)
@@ -152,4 +161,5 @@ func (p *publisher) hand(highWatermark ident.Offset) {
 	if len(m.subscribers) > 0 {
 		p.backlog.add(change{delta, image, time.Now()})
 	}
+	return nil
 }

@@ -291,7 +291,9 @@ func TestControllerDoesNotWaitForTheLogsOfItsNode(t *testing.T) {
 	done := make(chan struct{})
 	go func() {
 		defer close(done)
-		p.hand(1)
+		if err := p.hand(1); err != nil {
+			t.Error(err)
+		}
 		l.settle()
 	}()
 	nodetest.Within(t, "the publisher", done)

@@ -15,6 +15,8 @@ import (
 	"github.com/highwater-io/highwater/internal/storage/log"
 	"github.com/highwater-io/highwater/internal/storage/vfs"
 	"github.com/highwater-io/highwater/pkg/ident"
+	"github.com/highwater-io/highwater/pkg/metadata"
+	"github.com/highwater-io/highwater/pkg/release"
 )
 
 // VolumeError reports why a node cannot start on its volume. The operator reads Reason from the termination message.
@@ -43,6 +45,9 @@ const volumeReplacementLoss = "replacing the volume permanently loses all record
 // is not the one that voted and acknowledged under this id, and must not pretend to be.
 func openVolume(fsys vfs.FS, dir string, cfg *config.Config) error {
 	found, err := log.ReadMetaProperties(fsys, dir)
+	if format := release.Version(found.FormatVersion); format > release.Current {
+		err = fmt.Errorf("%s was %w, %s", dir, log.ErrLaterVersion, format)
+	}
 	switch {
 	case err == nil:
 		return checkIdentity(dir, found, cfg)
@@ -68,6 +73,21 @@ func openVolume(fsys vfs.FS, dir string, cfg *config.Config) error {
 	return log.WriteMetaProperties(fsys, dir, log.MetaProperties{
 		ClusterID: cfg.ClusterID.String(), NodeID: cfg.NodeID, DirectoryID: cfg.DirectoryID,
 	})
+}
+
+// MarkFormatVersion durably records the format version of an image, so that an older release does not start on the volume,
+// whatever its flags are. Call it before the node writes anything in that format.
+func (d *Dir) MarkFormatVersion(image *metadata.Image) error {
+	var version int16
+	if release.VersionMarks.Enabled(image) {
+		version = image.Feature(metadata.FeatureFormat)
+	}
+	properties, err := log.ReadMetaProperties(d, d.path)
+	if err != nil || properties.FormatVersion == version {
+		return err
+	}
+	properties.FormatVersion = version
+	return log.WriteMetaProperties(d, d.path, properties)
 }
 
 func checkIdentity(dir string, found log.MetaProperties, cfg *config.Config) error {

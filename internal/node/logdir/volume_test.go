@@ -12,6 +12,7 @@ import (
 	"github.com/highwater-io/highwater/internal/storage/log"
 	"github.com/highwater-io/highwater/internal/storage/vfs"
 	"github.com/highwater-io/highwater/pkg/ident"
+	"github.com/highwater-io/highwater/pkg/release"
 )
 
 func TestOpenVolumeTakesOnlyItsOwn(t *testing.T) {
@@ -35,7 +36,8 @@ func TestOpenVolumeTakesOnlyItsOwn(t *testing.T) {
 		"of another node":                         {meta: other(func(m *log.MetaProperties) { m.NodeID = 5 }), want: WrongNodeID},
 		"of an earlier life":                      {meta: other(func(m *log.MetaProperties) { m.DirectoryID = nodetest.UUID(9, 5) }), want: WrongDirectoryID},
 		"damaged":                                 {raw: "version=1\ncluster.id", want: VolumeUnreadable},
-		"of a later version":                      {raw: "version=2\ncluster.id=x\nnode.id=4\n", want: VolumeUnreadable},
+		"of a later version":                      {raw: "version=3\ncluster.id=x\nnode.id=4\n", want: VolumeUnreadable},
+		"of a later format":                       {meta: other(func(m *log.MetaProperties) { m.FormatVersion = int16(release.Current + 1) }), want: VolumeUnreadable},
 		"empty, no permit":                        {want: VolumeLost},
 		"empty, permit used up":                   {permit: "\n", want: VolumeLost},
 		"empty, permit for another directory":     {permit: nodetest.UUID(9, 5).String(), want: VolumeLost},

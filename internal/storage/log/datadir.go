@@ -23,7 +23,7 @@ const (
 // ErrLaterVersion reports that a file is not corrupt, but has the format of a later version of Highwater or Kafka.
 var ErrLaterVersion = errors.New("written by a newer version")
 
-// knownVersion checks a file's version against the only one that is known.
+// knownVersion checks a file's version against the latest one that is known.
 func knownVersion(found, known string) error {
 	if found == known {
 		return nil
@@ -32,15 +32,20 @@ func knownVersion(found, known string) error {
 	if want, _ := strconv.Atoi(known); err == nil && have > want {
 		return fmt.Errorf("%w: found version %d, this build supports %s", ErrLaterVersion, have, known)
 	}
-	return fmt.Errorf("version is %q, only %s is known", found, known)
+	return fmt.Errorf("version %q is unknown; this build supports %s", found, known)
 }
 
-// MetaProperties identifies the cluster and node that a data directory belongs to: meta.properties, version 1.
+// MetaProperties identifies the cluster and node that a data directory belongs to: meta.properties.
 type MetaProperties struct {
 	ClusterID   string
 	NodeID      ident.NodeID
 	DirectoryID ident.UUID
+	// FormatVersion is the cluster's format version, or 0. The file has Kafka's version 1 without it, and version 2 with it,
+	// which Kafka and release 0.4.0 reject.
+	FormatVersion int16
 }
+
+const formatVersionKey = "highwater.format.version"
 
 // ReadMetaProperties reads the file. It returns fs.ErrNotExist if the directory was never formatted.
 func ReadMetaProperties(fsys vfs.FS, dataDir string) (MetaProperties, error) {
@@ -70,10 +75,17 @@ func decodeMetaProperties(data []byte) (MetaProperties, error) {
 		value = strings.NewReplacer(`\=`, "=", `\:`, ":", `\\`, `\`).Replace(strings.TrimSpace(value))
 		values[strings.TrimSpace(key)] = value
 	}
-	if err := knownVersion(values["version"], "1"); err != nil {
-		return MetaProperties{}, err
-	}
 	m := MetaProperties{ClusterID: values["cluster.id"]}
+	if values["version"] != "1" {
+		if err := knownVersion(values["version"], "2"); err != nil {
+			return m, err
+		}
+		format, err := strconv.ParseUint(values[formatVersionKey], 10, 15)
+		if err != nil {
+			return m, fmt.Errorf("%s %q: want a non-negative integer", formatVersionKey, values[formatVersionKey])
+		}
+		m.FormatVersion = int16(format)
+	}
 	if m.ClusterID == "" {
 		return m, errors.New("cluster.id is missing")
 	}
@@ -94,8 +106,11 @@ func decodeMetaProperties(data []byte) (MetaProperties, error) {
 
 // WriteMetaProperties writes the file, durably.
 func WriteMetaProperties(fsys vfs.FS, dataDir string, m MetaProperties) error {
-	text := fmt.Sprintf("#\nnode.id=%d\ndirectory.id=%s\nversion=1\ncluster.id=%s\n",
-		m.NodeID, m.DirectoryID, m.ClusterID)
+	version := "version=1"
+	if m.FormatVersion > 0 {
+		version = fmt.Sprintf("version=2\n%s=%d", formatVersionKey, m.FormatVersion)
+	}
+	text := fmt.Sprintf("#\nnode.id=%d\ndirectory.id=%s\n%s\ncluster.id=%s\n", m.NodeID, m.DirectoryID, version, m.ClusterID)
 	return vfs.WriteFileAtomic(fsys, filepath.Join(dataDir, MetaPropertiesFile), []byte(text))
 }
 

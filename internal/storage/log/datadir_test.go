@@ -64,7 +64,8 @@ func TestMetaPropertiesAsKafkaWritesThem(t *testing.T) {
 		"version=1\nnode.id=one\ncluster.id=x\n":                   "node.id",
 		"version=1\nnode.id=1\n":                                   "cluster.id",
 		"version=1\nnode.id=1\ncluster.id=x\ndirectory.id=short\n": "directory.id",
-		"version\n": "key=value",
+		"version\n":                            "key=value",
+		"version=2\nnode.id=1\ncluster.id=x\n": "highwater.format.version",
 	} {
 		if _, err := decodeMetaProperties([]byte(bad)); err == nil || !strings.Contains(err.Error(), word) {
 			t.Errorf("%q: %v, want it to name %s", bad, err, word)
@@ -159,7 +160,7 @@ func FuzzSmallFiles(f *testing.F) {
 }
 
 func TestFilesOfALaterVersionAreNotReportedAsCorrupt(t *testing.T) {
-	for version, later := range map[string]bool{"0": false, "1": false, "2": true, "17": true, "": false, "x": false, "-1": false} {
+	for version, later := range map[string]bool{"0": false, "1": false, "3": true, "17": true, "": false, "x": false, "-1": false} {
 		_, err := decodeMetaProperties([]byte("version=" + version + "\nnode.id=1\ncluster.id=c\n"))
 		if errors.Is(err, ErrLaterVersion) != later || (err == nil) != (version == "1") {
 			t.Errorf("meta.properties %q: %v", version, err)

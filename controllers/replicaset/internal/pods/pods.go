@@ -106,11 +106,19 @@ func createPod(ctx context.Context, api *kube.API, t Template, node specs.Node, 
 	return err
 }
 
-// noteBadVolume reports a node that stopped because its volume is empty or belongs to another node.
+// newerVolume is in the termination message of every release that finds a volume of a later one.
+const newerVolume = "written by a newer version"
+
+// noteBadVolume reports a node that stopped because its volume is empty, too new or another node's.
 func noteBadVolume(notes *findings.Log, snap observed.Snapshot, node specs.Node, pod *corev1.Pod) {
 	message, refused := badVolume(pod, snap.Now)
 	// A recovering voter that got no permit is meant to reject its new volume: see volumes.LacksRecoverySource.
 	if !refused || snap.Claims[node.ID].Recovers() && pod.Annotations[specs.AnnotationFormatPermit] == "" {
+		return
+	}
+	if strings.Contains(message, newerVolume) { // The volume is intact, so the advice below would destroy data needlessly.
+		notes.Report(hwv1alpha1.ReasonRollbackRefused, "Refused", "pod %s runs an older release than its volume needs, and has not modified it; "+
+			"set spec.image to the release that the cluster last ran", pod.Name)
 		return
 	}
 	lost := "this broker's replicas, and the operator replaces the volume only if other brokers have them"

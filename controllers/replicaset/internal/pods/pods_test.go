@@ -10,6 +10,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
+	"github.com/highwater-io/highwater/controllers/replicaset/internal/findings"
 	"github.com/highwater-io/highwater/controllers/replicaset/internal/fixture"
 	"github.com/highwater-io/highwater/controllers/replicaset/internal/observed"
 	"github.com/highwater-io/highwater/controllers/replicaset/internal/tls"
@@ -121,5 +122,21 @@ func TestRestoredVolumeIsNotLostWhenItsNodeIsKilled(t *testing.T) {
 	}}}}
 	if _, lost := badVolume(pod, time.Unix(1000, 0)); lost {
 		t.Error("the exit before the last one counts")
+	}
+}
+
+func TestAFinalizedVolumeIsNotLostWithAnOldImage(t *testing.T) {
+	snap, notes := fixture.Healthy(), &findings.Log{}
+	pod := &corev1.Pod{Status: corev1.PodStatus{ContainerStatuses: []corev1.ContainerStatus{{
+		Name: specs.ContainerName,
+		State: corev1.ContainerState{Terminated: &corev1.ContainerStateTerminated{
+			ExitCode: specs.ExitBadVolume,
+			Message: "VolumeUnreadable: meta.properties in /var/lib/highwater/metadata: written by a newer version: " + // as 0.4.0 reports it
+				"found version 2, this build supports 1; run the version that wrote it, or a newer one; no data was modified",
+		}},
+	}}}}
+	noteBadVolume(notes, snap, snap.Nodes[0], pod)
+	if len(notes.Problems) > 0 || len(notes.Progress) != 1 || notes.Progress[0].Reason != hwv1alpha1.ReasonRollbackRefused {
+		t.Errorf("got problems %v and progress %v", notes.Problems, notes.Progress)
 	}
 }
