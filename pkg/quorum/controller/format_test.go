@@ -81,3 +81,55 @@ func TestRestoreOfARestoredTopicWaitsForFinalizing(t *testing.T) {
 		t.Fatal(err)
 	}
 }
+
+func formatRecord(version release.Version) metadata.Record {
+	return &metadata.FeatureLevelRecord{Name: metadata.FeatureFormat, FeatureLevel: int16(version)}
+}
+
+func TestARestoredClusterHasTheFormatThatItsBackupNeeds(t *testing.T) {
+	const day, now = 24 * 3600 * 1000, 100 * 24 * 3600 * 1000
+	pausedUntil := func(ms int64) []metadata.Record {
+		return marks.Pauses{{FromMs: ms - day, ToMs: ms}}.Records(sourceTopicID("a"))
+	}
+	for name, c := range map[string]struct {
+		source []metadata.Record
+		want   release.Version
+	}{
+		"not finalized":     {nil, release.Previous},
+		"finalized":         {[]metadata.Record{formatRecord(release.Current)}, release.Current},
+		"recently restored": {pausedUntil(now - day), release.Current},
+		"restored long ago": {pausedUntil(now - 30*day), release.Previous},
+	} {
+		h := newRestoreHarness(t, nil)
+		h.setFormat(0, unsafeDowngrade)
+		backup, err := NewBackup(sourceImage(t, append(sourceTopic("a", 1), c.source...)...), sourceClusterID, now)
+		if err != nil {
+			t.Fatal(err)
+		}
+		h.restore(backup)
+		if got := release.Finalized(h.committed); got != c.want {
+			t.Errorf("%s: the format is that of %s, want %s", name, got, c.want)
+		}
+	}
+}
+
+func TestAFinalizedBackupWaitsForABrokerOfThePreviousRelease(t *testing.T) {
+	h := newRestoreHarness(t, nil)
+	h.setFormat(0, unsafeDowngrade)
+	previous := registration(2, 1)
+	previous.Features = previous.Features[:len(previous.Features)-1]
+	h.register(previous)
+	h.wantRestoreError(backupOf(t, formatRecord(release.Current)), ErrBackupTooLarge)
+}
+
+func TestTheBackupOfALaterReleaseIsRejected(t *testing.T) {
+	later := sourceImage(t, append(sourceTopic("a", 1), formatRecord(release.Current+1))...)
+	h := newHarness(t, testConfig())
+	h.start(0, 1, 2)
+	_, clusterErr := NewBackup(later, sourceClusterID, 1)
+	for _, err := range []error{clusterErr, h.restoreTopic(h.requestRestore("b", "a", nil), later, marks.RestoreSource{})} {
+		if err == nil || !strings.Contains(err.Error(), "format of release "+(release.Current+1).String()) {
+			t.Errorf("got %v", err)
+		}
+	}
+}

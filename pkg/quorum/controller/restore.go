@@ -71,6 +71,9 @@ func (c *Controller) Restore(now ident.Instant, backup *Backup) (Decision, error
 		return Decision{}, err
 	}
 	t := c.begin()
+	if err := t.adoptFormat(backup); err != nil {
+		return Decision{}, err
+	}
 	if backup.hostRanges && !c.appended.image.ACLHostRanges() { // Otherwise the source's denials would lose their effect.
 		if why := t.state().unsupported(metadata.FeatureACL, aclVersion); why != "" {
 			return Decision{}, fmt.Errorf("%w: its ACLs need %s, so upgrade the nodes: %s",

@@ -19,6 +19,7 @@ import (
 	"github.com/highwater-io/highwater/pkg/kafka/tenantlimit"
 	"github.com/highwater-io/highwater/pkg/kafka/topicname"
 	"github.com/highwater-io/highwater/pkg/metadata"
+	"github.com/highwater-io/highwater/pkg/release"
 	"github.com/highwater-io/highwater/pkg/topicconfig"
 )
 
@@ -30,6 +31,10 @@ type Backup struct {
 	items []restoreItem
 	// hostRanges is set if the source enforced ACLs for CIDR ranges.
 	hostRanges bool
+	// format is the source's format version, which applies to its records too.
+	format release.Version
+	// paused has the topics that the source had itself restored or undeleted.
+	paused []pausedTopic
 }
 
 // A restoreItem adds the records for one entry of a backup, unless the cluster has its own. A topic continues at the partition
@@ -41,8 +46,11 @@ type restoreItem func(t *tx, from int32) (next int32)
 // It drops the configs, quotas, credentials and allowing ACLs that this controller would not accept, as a log that Kafka wrote can
 // have. It fails if dropping an entry would lose a topic or widen access.
 func NewBackup(image *metadata.Image, clusterID string, atMs int64) (*Backup, error) {
+	if err := checkSourceFormat(image); err != nil {
+		return nil, err
+	}
 	offset, _ := image.Position()
-	b := &Backup{source: marks.RestoreSource{ClusterID: clusterID, AtMs: atMs, Offset: offset}}
+	b := &Backup{source: marks.RestoreSource{ClusterID: clusterID, AtMs: atMs, Offset: offset}, format: release.Finalized(image)}
 	// The source may have allocated its first ids after the upload.
 	nextID := max(image.NextProducerID(), ident.FirstProducerID(clusterID))
 	if nextID > math.MaxInt64-2*restoreIDRanges*ident.ProducerIDSpan {
@@ -147,6 +155,9 @@ func (b *Backup) addTopic(image *metadata.Image, topic *metadata.Topic) error {
 		return name == mirrorlink.ConfigName || topicconfig.Validate(name, value) == nil
 	})}
 	restored.pauses = marks.PausesOf(image, topic.Name, b.source.AtMs)
+	if len(restored.pauses) > 0 {
+		b.paused = append(b.paused, pausedTopic{restored.pauses, topicconfig.In(image, topic.Name)})
+	}
 	restored.quota = tenantlimit.CopyMark(image, topic.ID)
 	var err error
 	if restored.mark, err = markFor(topic); err != nil {

@@ -73,6 +73,9 @@ func (c *Controller) awaitsRestore(request marks.TopicRestore) bool {
 
 func (t *tx) restoreTopic(b TopicBackup) (id ident.UUID, err error) {
 	request, image := b.Request, t.state().image
+	if err := checkSourceFormat(b.Image); err != nil {
+		return id, err
+	}
 	source, found := b.Image.TopicByID(b.Origin.TopicID)
 	if !found || topicname.IsInternal(source.Name) || topicname.IsInternal(request.Name) {
 		return id, errors.New("only a topic that is not internal can be restored")
@@ -102,8 +105,7 @@ func (t *tx) restoreTopic(b TopicBackup) (id ident.UUID, err error) {
 		return id, lossyConfigs(changes)
 	}
 	pauses := marks.PausesOf(b.Image, source.Name, b.Origin.Source.AtMs)
-	extended := gets.Delete && pauses.Extend(gets.RetentionMs, b.Origin.Source.AtMs) > gets.RetentionMs
-	if extended && !release.InheritedPauses.Enabled(image) {
+	if extendRetention(pauses, gets, b.Origin.Source.AtMs) && !release.InheritedPauses.Enabled(image) {
 		return id, fmt.Errorf("it was itself restored, and a rollback would expire its records; "+
 			"finalize the upgrade by setting the ReplicaSet's spec.formatVersion to %d", release.InheritedPauses.Since)
 	}

@@ -10,16 +10,22 @@ import (
 	"github.com/highwater-io/highwater/pkg/batch"
 	"github.com/highwater-io/highwater/pkg/ident"
 	"github.com/highwater-io/highwater/pkg/metadata"
+	"github.com/highwater-io/highwater/pkg/release"
 )
 
 const (
 	magic         = "HWMB"
-	version       = 1
 	checksumBytes = 4
 	// maxBytes bounds an object. The metadata of 100,000 partitions takes about 15 MB.
 	maxBytes = 256 << 20
 	// maxBatchBytes is well above the batches of a snapshot, which end at 1 MiB.
 	maxBatchBytes = 8 << 20
+)
+
+// Both versions have the same layout. The second keeps release 0.4.0 from restoring a cluster whose upgrade is finalized.
+const (
+	firstVersion     = 1
+	finalizedVersion = 2
 )
 
 // errInvalid distinguishes an object that will never be readable from a failure of the store.
@@ -46,7 +52,10 @@ type header struct {
 }
 
 func (b MetadataBackup) encode() ([]byte, error) {
-	h := header{[len(magic)]byte([]byte(magic)), version, b.ClusterID, b.AtMs, b.Image.SnapshotID()}
+	h := header{[len(magic)]byte([]byte(magic)), firstVersion, b.ClusterID, b.AtMs, b.Image.SnapshotID()}
+	if release.VersionMarks.Enabled(b.Image) {
+		h.Version = finalizedVersion
+	}
 	if h.Snapshot.EndOffset <= 0 || b.AtMs < 0 {
 		return nil, errors.New("a metadata backup needs committed records and a time")
 	}
@@ -77,8 +86,8 @@ func decode(r io.Reader, size int64) (MetadataBackup, error) {
 	switch {
 	case string(h.Magic[:]) != magic || h.Snapshot.EndOffset <= 0 || h.AtMs < 0:
 		return MetadataBackup{}, fmt.Errorf("%w: its header is corrupt", errInvalid)
-	case h.Version != version:
-		return MetadataBackup{}, fmt.Errorf("%w: its format version is %d, but this release reads only %d", errInvalid, h.Version, version)
+	case h.Version < firstVersion || h.Version > finalizedVersion:
+		return MetadataBackup{}, fmt.Errorf("%w: its format version is %d, but this release reads up to %d", errInvalid, h.Version, finalizedVersion)
 	}
 	snapshot := metadata.NewSnapshotReader(h.Snapshot)
 	for remaining > 0 {
