@@ -163,7 +163,7 @@ func addTiering(rs *hwv1alpha1.ReplicaSet, pod *corev1.Pod) error {
 	c := &pod.Spec.Containers[0]
 	c.Command = append(c.Command, "--tiered-storage="+string(value))
 	if s.BackupIntervalMillis > 0 && s.BackupKeepMillis == 0 && !s.NoRestorePoints {
-		// Earlier releases ignore the variable, whereas 0.3.0 rejects the flag's field.
+		// A lost pod of 0.3.0 must still start before its cluster's full restart, and would reject the flag's field.
 		c.Env = append(c.Env, corev1.EnvVar{Name: "HIGHWATER_DEFAULT_BACKUP_KEEP", Value: hwv1alpha1.DefaultBackupKeep.String()})
 	}
 	pod.Annotations[annotationTiering] = string(annotation)

@@ -17,8 +17,7 @@ type holder struct {
 	kind hwv1alpha1.UserAuthenticationType
 	name string
 	uid  types.UID
-	// namespace is set only for a tenant's User. Release 0.2.0 does not recognize such a credential, and leaves its
-	// principal alone.
+	// namespace is set only for a tenant's User.
 	namespace string
 }
 

@@ -115,8 +115,7 @@ func (s Backup) ChangesFrom(recorded Backup) BackupChanges {
 	return changes
 }
 
-// Request returns the request that applies the changes. Only the controller listener accepts it, and a controller of
-// release 0.3.0 rejects it.
+// Request returns the request that applies the changes. Only the controller listener accepts it.
 func (c BackupChanges) Request() *kmsg.IncrementalAlterConfigsRequest {
 	resource := kmsg.IncrementalAlterConfigsRequestResource{
 		ResourceType: kmsg.ConfigResourceTypeBroker, ResourceName: BackupResource,

@@ -30,8 +30,8 @@ func (p Pool) CanReceive(id int32) bool {
 }
 
 // AwaitedThrottle describes a broker that could receive a replica faster than the spec allows, or returns "". One edit can
-// both lower the throttle and start moves, and the ConfigMap arrives later than they would. Brokers that do not report
-// their throttle, such as those of release 0.3.0, hold up nothing.
+// both lower the throttle and start moves, and the ConfigMap arrives later than they would. A broker that has not reported
+// its throttle delays nothing.
 func (p Pool) AwaitedThrottle() string {
 	snap := p.Snapshot
 	r := snap.RS.Spec.Reassignment
