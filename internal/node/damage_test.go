@@ -11,10 +11,13 @@ import (
 	"testing"
 	"time"
 
+	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
+	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/highwater-io/highwater/internal/testkit/wait"
 	"github.com/highwater-io/highwater/pkg/ident"
+	"github.com/highwater-io/highwater/pkg/nodeapi"
 )
 
 // segmentsOf lists the segments of a node's copy of partition 0.
@@ -139,4 +142,74 @@ func TestRottenSegmentOfAFollowerAndThenOfTheLeaderIsRefilled(t *testing.T) {
 		})
 	}
 	c.consumePadded("orders", n)
+}
+
+// corruptOnLeader writes 12 records, and overwrites the value of the second on the leader. No periodic scan runs.
+func corruptOnLeader(t *testing.T, brokers int) (*testCluster, ident.NodeID) {
+	c := newCluster(t, 1, brokers)
+	for id := range ident.NodeID(brokers) {
+		c.waitReady(id)
+	}
+	c.createTopic("orders", 1, int16(brokers), map[string]*string{"segment.bytes": new("1048576"), "min.insync.replicas": new("1")})
+	producer := c.client(kgo.ProducerBatchCompression(kgo.NoCompression()))
+	for n := range 12 { // The first segment is sealed, so it does not count as recent.
+		c.produceValue(producer, "orders", fmt.Sprintf("record-%d", n)+strings.Repeat("x", 100_000))
+	}
+	leader := ident.NodeID(c.inSync("orders", brokers).Leader)
+	file, err := os.OpenFile(c.segmentsOf(leader, "orders")[0], os.O_RDWR, 0)
+	c.must(err)
+	defer file.Close()
+	_, err = file.WriteAt([]byte("s"), int64(bytes.Index(c.content(leader, "orders"), []byte("record-1x"))))
+	c.must(err)
+	return c, leader
+}
+
+func (c *testCluster) waitForEventAt(id ident.NodeID, kind string, offset ident.Offset) {
+	c.t.Helper()
+	c.eventually(fmt.Sprintf("node %d reports %s", id, kind), func() error {
+		events := c.facts(id).Facts
+		if !slices.ContainsFunc(events, func(f nodeapi.Fact) bool { return f.Kind == kind && f.From <= offset && offset < f.To }) {
+			return fmt.Errorf("events: %v", events)
+		}
+		return nil
+	})
+}
+
+func TestConsumerReceivesABatchThatIsCorruptOnTheLeaderFromAnotherReplica(t *testing.T) {
+	t.Parallel()
+	c, leader := corruptOnLeader(t, 2)
+	c.consumePadded("orders", 12)
+	c.waitForEventAt(leader, nodeapi.ReplicaRefilled, 1)
+}
+
+func TestOnlyReplicaServesTheRecordsAroundACorruptBatch(t *testing.T) {
+	t.Parallel()
+	c, leader := corruptOnLeader(t, 1)
+	broker, topic := c.client().Broker(int(leader)), c.topicID("orders")
+	fetch := func(offset int64) kmsg.FetchResponseTopicPartition {
+		partition, request := kmsg.NewFetchRequestTopicPartition(), kmsg.NewPtrFetchRequest()
+		partition.FetchOffset, partition.PartitionMaxBytes = offset, 1<<20
+		request.Topics = []kmsg.FetchRequestTopic{{TopicID: topic, Partitions: []kmsg.FetchRequestTopicPartition{partition}}}
+		response, err := request.RequestWith(c.patience(), broker)
+		c.must(err)
+		return response.Topics[0].Partitions[0]
+	}
+	if p := fetch(0); p.ErrorCode != kerr.KafkaStorageError.Code || len(p.RecordBatches) > 0 {
+		t.Fatalf("the first fetch returned error %d and %d bytes", p.ErrorCode, len(p.RecordBatches))
+	}
+	c.waitForEventAt(leader, nodeapi.ReplicaDamaged, 1)
+	for offset, want := range []int16{0, kerr.KafkaStorageError.Code, 0} {
+		if p := fetch(int64(offset)); p.ErrorCode != want || len(p.RecordBatches) > 0 != (want == 0) {
+			t.Errorf("offset %d: error %d and %d bytes, want error %d", offset, p.ErrorCode, len(p.RecordBatches), want)
+		}
+	}
+}
+
+func TestLeaderFindsACorruptBatchThatANewFollowerFetches(t *testing.T) {
+	t.Parallel()
+	c, leader := corruptOnLeader(t, 2)
+	c.mustStop(1 - leader)
+	c.replaceVolume(1 - leader)
+	c.start(1 - leader)
+	c.waitForEventAt(leader, nodeapi.ReplicaDamaged, 1)
 }

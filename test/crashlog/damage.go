@@ -166,7 +166,7 @@ func (c *kase) serves(l *log.Log, e *expectation, recovery log.Recovery, kind st
 	return nil
 }
 
-// served reads from offset o on, and returns how far what was served is right or has a checksum that tells the client.
+// served reads from offset o on, and returns how far what was served is right.
 func (c *kase) served(l *log.Log, e *expectation, o ident.Offset, kind string, strictBelow ident.Offset) (ident.Offset, error) {
 	chunk, err := l.Read(o, 1+c.rng.IntN(3000), l.EndOffset(), true)
 	if err != nil {
@@ -184,11 +184,8 @@ func (c *kase) served(l *log.Log, e *expectation, o ident.Offset, kind string, s
 		if err == nil {
 			err = batch.VerifyCRC(one, h)
 		}
-		if err != nil && expected < strictBelow {
-			return o, fmt.Errorf("served after a scrub: %w", err)
-		}
 		if err != nil {
-			return max(next, expected), nil // the client sees it
+			return o, fmt.Errorf("served a corrupt batch: %w", err)
 		}
 		if listed, _ := l.EpochAt(h.LastOffset()); kind == log.EpochCheckpointFile && listed != h.LeaderEpoch && !l.Damaged() {
 			return o, fmt.Errorf("the leader epochs are %v, but offset %d has epoch %d", l.Epochs(), h.LastOffset(), h.LeaderEpoch)

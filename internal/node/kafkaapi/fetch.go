@@ -202,6 +202,7 @@ func (op *fetchOp) Run(in *loop.Inline) {
 		return
 	}
 	if enough || op.waitEnded() {
+		op.verifyRecords()
 		op.finish(enough, in)
 		return
 	}

@@ -26,6 +26,8 @@ type partitionFetchResult struct {
 	result   replication.ReadResult
 	response wire.FetchPartition
 	bytes    int
+	// records are those of the response that are in the local log, or nil.
+	records *log.Chunk
 	// through is exec.FetchResult.Through.
 	through replication.EpochEnd
 	urgent  bool
@@ -210,12 +212,29 @@ func (l *partitionFetchResult) fill(result exec.FetchResult) {
 	l.through = result.Through
 	if len(result.Records.Ranges) > 0 {
 		records := result.Records // escapes, so it is copied only here
+		l.records = &records
 		a.Records = segmentsOf(records)
 		a.Release = records.Release
 	}
 	if len(result.Seed) > 0 {
 		l.bytes = len(result.Seed)
 		a.Records = []wire.Segment{{Bytes: result.Seed}}
+	}
+}
+
+// verifyRecords replaces corrupt records with an error. It reads old records from the disk, so it runs once for a response
+// instead of in each evaluation.
+func (op *fetchOp) verifyRecords() {
+	for i, p := range op.round {
+		l := &op.results[i]
+		if l.records == nil || p.Of.watch.Verify(l.records) == nil {
+			continue
+		}
+		l.records.Release()
+		leaderLog := l.response.UnknownTags
+		*l = partitionFetchResult{key: l.key, id: l.id, request: l.request, response: wire.NewFetchPartition(l.key.Index)}
+		l.response.UnknownTags = leaderLog
+		l.reject(kerr.KafkaStorageError)
 	}
 }
 

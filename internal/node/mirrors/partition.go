@@ -85,7 +85,11 @@ func (l localLog) Read(from ident.Offset, maxBytes int) ([]byte, error) {
 		return nil, err
 	}
 	defer chunk.Release()
-	return chunk.AppendTo(nil)
+	batches, err := chunk.AppendTo(nil)
+	if err != nil {
+		return nil, l.locked(func(m exec.MirrorLog) error { m.Suspect(err); return err })
+	}
+	return batches, nil
 }
 
 func (l localLog) Append(batches []byte) error {

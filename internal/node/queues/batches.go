@@ -1,6 +1,7 @@
 package queues
 
 import (
+	"cmp"
 	"fmt"
 	"sync"
 
@@ -24,7 +25,7 @@ func offer(a *share.Acquisition, read logRead, newJob func() *compression.Job) (
 	continues := false // whether the last included segment ends with the previous batch
 	current, more, err := batches.next()
 	for first := true; more && !a.Done; first = false {
-		if err := batches.verify(current); err != nil {
+		if err := cmp.Or(batches.verify(current), read.local.VerifyEpoch(current.Header)); err != nil {
 			return included, err
 		}
 		var following located

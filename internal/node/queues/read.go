@@ -8,6 +8,7 @@ import (
 	"github.com/highwater-io/highwater/internal/node/replicas"
 	"github.com/highwater-io/highwater/internal/node/tiering"
 	"github.com/highwater-io/highwater/internal/storage/exec"
+	"github.com/highwater-io/highwater/internal/storage/log"
 	"github.com/highwater-io/highwater/internal/storage/tier/layout"
 	"github.com/highwater-io/highwater/internal/wire"
 	"github.com/highwater-io/highwater/pkg/compression"
@@ -113,6 +114,8 @@ var (
 type logRead struct {
 	segments []wire.Segment
 	aborts   []share.Abort
+	// local has the segments that are files.
+	local log.Chunk
 	// below is the offset that no batch can reach.
 	below      ident.Offset
 	remoteHeld int64
@@ -155,7 +158,7 @@ func (p *partition) read(f *fetch, from ident.Offset) (read logRead, err error) 
 		read.aborts = append(read.aborts, share.Abort{ProducerID: t.ProducerID, First: t.First})
 	}
 	if len(read.segments) > 0 {
-		read.release, read.below = result.Records.Release, result.Records.Next
+		read.local, read.release, read.below = result.Records, result.Records.Release, result.Records.Next
 	}
 	return read, nil
 }

@@ -7,12 +7,11 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 
 	"github.com/highwater-io/highwater/internal/storage/exec"
-	"github.com/highwater-io/highwater/pkg/batch"
 	"github.com/highwater-io/highwater/pkg/ident"
 	"github.com/highwater-io/highwater/pkg/replication"
 )
 
-// Coordinators load a partition with the methods in this file. Unlike a fetch, loading verifies checksums.
+// Coordinators load a partition with the methods in this file.
 
 // Bounds returns the log start offset, the high watermark and the log end offset. The replica must be leader in the
 // given epoch.
@@ -33,7 +32,7 @@ func (r *Replica) Bounds(epoch ident.Epoch) (start, committed, end ident.Offset,
 // The replica must be leader in the given epoch. A new leader's high watermark can lag: to load all committed state,
 // read up to the log end that Bounds returns.
 //
-// Read verifies checksums. After a mismatch it fails with KAFKA_STORAGE_ERROR and has the segment scanned, which moves
+// At a corrupt batch, Read fails with KAFKA_STORAGE_ERROR and has the segment scanned, which moves
 // leadership to an intact replica. If the partition has no other replica, later calls skip the corrupt records.
 func (r *Replica) Read(dst []byte, epoch ident.Epoch, from ident.Offset, maxBytes int) ([]byte, ident.Offset, error) {
 	request := exec.Fetch{MaxBytes: maxBytes, MinOne: true, Fetch: replication.Fetch{
@@ -65,11 +64,7 @@ func (r *Replica) Read(dst []byte, epoch ident.Epoch, from ident.Offset, maxByte
 	}
 	records, err := result.Records.AppendTo(dst)
 	if err != nil {
-		return dst, from, fmt.Errorf("read %s-%d at offset %d: %w", r.topic, r.id.Index, from, err)
-	}
-	if err := verifyBatches(records[len(dst):]); err != nil {
-		r.SuspectOffset(request.Offset)
-		r.SuspectOffset(result.Records.Next - 1)
+		r.suspect(err)
 		return dst, from, fmt.Errorf("read %s-%d at offset %d: %w: %w",
 			r.topic, r.id.Index, from, kerr.KafkaStorageError, err)
 	}
@@ -90,18 +85,4 @@ func afterUnrecoverable(p *exec.Partition, offset ident.Offset) ident.Offset {
 		}
 	}
 	return offset
-}
-
-func verifyBatches(batches []byte) error {
-	for len(batches) > 0 {
-		one, rest, header, err := batch.Next(batches)
-		if err != nil {
-			return err
-		}
-		if err := batch.VerifyCRC(one, header); err != nil {
-			return err
-		}
-		batches = rest
-	}
-	return nil
 }

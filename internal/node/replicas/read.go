@@ -3,6 +3,7 @@ package replicas
 import (
 	"github.com/highwater-io/highwater/internal/node/loop"
 	"github.com/highwater-io/highwater/internal/storage/exec"
+	"github.com/highwater-io/highwater/internal/storage/log"
 	"github.com/highwater-io/highwater/pkg/ident"
 	"github.com/highwater-io/highwater/pkg/replication"
 )
@@ -44,6 +45,16 @@ func (w *Watch) Fetch(
 		}
 	})
 	return result, open
+}
+
+// Verify verifies the records of the latest Fetch, without the replica's mutex. If they are corrupt, it has their segment
+// scanned, which reports the corruption and starts the repair.
+func (w *Watch) Verify(records *log.Chunk) error {
+	err := records.Verify()
+	if err != nil {
+		w.replica.suspect(err)
+	}
+	return err
 }
 
 // Delay wakes the watcher when the replica of the latest Fetch has records beyond seen or changes state. It returns

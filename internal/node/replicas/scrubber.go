@@ -15,9 +15,8 @@ import (
 	"github.com/highwater-io/highwater/pkg/ident"
 )
 
-// scrubber verifies the checksums of all replicas' sealed segments, because fetches send records from the disk to the
-// socket without reading them. A full scan takes one --scrub-interval. Segments in which a lookup has found an error
-// are checked immediately.
+// scrubber verifies the checksums of all replicas' sealed segments, to find corruption in records that no client
+// reads. A full scan takes one --scrub-interval. Segments in which a read has found an error are checked immediately.
 type scrubber struct {
 	env      *host.Env
 	hosted   *hostedReplicas

@@ -21,7 +21,8 @@ type Fetch struct {
 	Reader replication.Reader
 }
 
-// FetchResult answers a Fetch. The caller releases Records, which is empty unless Code is None and nothing diverges.
+// FetchResult answers a Fetch. The caller verifies and releases Records, which is empty unless Code is None and nothing
+// diverges.
 type FetchResult struct {
 	replication.ReadResult
 	Records log.Chunk

@@ -50,6 +50,9 @@ func (m MirrorLog) Read(from ident.Offset, maxBytes int) (log.Chunk, error) {
 	return chunk, err
 }
 
+// Suspect takes the error with which the batches of a Read could not be copied.
+func (m MirrorLog) Suspect(err error) { suspect(m.p.log, err) }
+
 // Append writes the source's batches at their offsets. Their result arrives in Output.Completed with the token 0.
 func (m MirrorLog) Append(batches []byte) error {
 	if !m.p.admits(batches) {

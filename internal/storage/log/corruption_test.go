@@ -58,7 +58,9 @@ func readIntact(t tb, l *Log) map[ident.Offset]bool {
 		}
 		raw, err := c.AppendTo(nil)
 		c.Release()
-		if err != nil {
+		if errors.As(err, new(*CorruptError)) {
+			return nil // the scrub finds the offsets
+		} else if err != nil {
 			t.Fatal(err)
 		}
 		for len(raw) > 0 {
@@ -67,7 +69,7 @@ func readIntact(t tb, l *Log) map[ident.Offset]bool {
 				err = batch.Verify(one)
 			}
 			if err != nil {
-				return nil // sendfile checks no record; the scrub will
+				t.Fatalf("a corrupt batch was read at %d: %v", o, err)
 			}
 			for r, err := range batch.Records(one) {
 				if err != nil || !bytes.HasPrefix(r.Value, value(ident.Epoch(r.Offset/10), r.Offset, 0)) {

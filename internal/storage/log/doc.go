@@ -27,8 +27,7 @@
 //  3. Offsets and leader epochs never fall from one batch to the next. Only compaction leaves gaps.
 //  4. A change is published to readers before any file is removed or truncated.
 //  5. A checkpoint never claims more than the disk holds: it is lowered before a truncation, and raised after a flush.
-//  6. A read returns the right batches or [ErrCorrupt]. It leaves their checksums to the client, and verifies the header
-//     fields that those omit (readcheck.go).
+//  6. A read returns the right batches or [ErrCorrupt]. [Chunk.Verify] completes it outside the lock (readcheck.go).
 //
 // # Example
 //

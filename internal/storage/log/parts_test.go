@@ -29,7 +29,7 @@ var logParts = []logPart{
 	{name: "formats", files: "checkpoint datadir epochfile errors names"},
 	{name: "store", shared: true, files: "badrange batchtimes check files headers index indexcheck lookup " +
 		"recordtimes segment abortchecksums closed config deletions readcheck settings store tail timestamp* view"},
-	{name: "reader", files: "read reader"},
+	{name: "reader", files: "read reader readverify"},
 	{name: "compactor", files: "clean* compactor offsetmap swap tombstones"},
 	{name: "gapRules", files: "gaps"},
 	{name: "replayer", files: "producerhistory producerreplay"},

@@ -13,7 +13,7 @@ import (
 )
 
 // Chunk is a run of complete batches, as ranges of the log's files. The ranges stay readable until Release, even if
-// retention removes their segment.
+// retention removes their segment. The batches can be corrupt unless Verify or AppendTo has succeeded.
 type Chunk struct {
 	Ranges []Range
 	// First is the base offset of the first batch. It can be below the requested offset, or above it after a compaction
@@ -28,7 +28,8 @@ type Range struct {
 	Pos  int64
 	Len  int
 
-	handle *handle
+	handle     *handle
+	unverified *rangeSource // nil for recent appends, which need no verification
 }
 
 // Release releases the files. It must be called once.
@@ -39,12 +40,17 @@ func (c *Chunk) Release() {
 	c.Ranges = nil
 }
 
-// AppendTo reads the chunk and appends it to dst. It returns io.ErrUnexpectedEOF if a truncation has removed it.
+// AppendTo reads the chunk, verifies it like Verify, and appends it to dst. It returns io.ErrUnexpectedEOF if a truncation
+// has removed it.
 func (c *Chunk) AppendTo(dst []byte) ([]byte, error) {
 	for _, r := range c.Ranges {
 		n := len(dst)
 		dst = append(dst, make([]byte, r.Len)...)
-		if err := logfile.ReadFull(r.File, dst[n:], r.Pos); err != nil {
+		err := logfile.ReadFull(r.File, dst[n:], r.Pos)
+		if err == nil && r.unverified != nil {
+			err = r.verify(dst[n:], r.Len)
+		}
+		if err != nil {
 			return dst[:n], err
 		}
 	}
@@ -132,8 +138,9 @@ func (rd *reader) read(v *view, from ident.Offset, maxBytes int64, below ident.O
 		if err == nil {
 			err = piece.findEnd()
 		}
+		var unverified *rangeSource
 		if err == nil && (piece.tail == nil || piece.start < int64(v.recent.from) || piece.first > max(from, s.base)) {
-			err = s.verifyHeaders(v, max(from, s.base), piece.start, piece.end)
+			unverified, err = &rangeSource{v, s.segment}, piece.verifyEnds(v, max(from, s.base))
 		}
 		if err != nil || piece.end == piece.start {
 			h.release()
@@ -145,7 +152,9 @@ func (rd *reader) read(v *view, from ident.Offset, maxBytes int64, below ident.O
 		if len(c.Ranges) == 0 {
 			c.First = piece.first
 		}
-		c.Ranges = append(c.Ranges, Range{File: h.file, Pos: piece.start, Len: int(piece.end - piece.start), handle: h})
+		c.Ranges = append(c.Ranges, Range{
+			File: h.file, Pos: piece.start, Len: int(piece.end - piece.start), handle: h, unverified: unverified,
+		})
 		c.Bytes += int(piece.end - piece.start)
 		c.Next = piece.next
 		if piece.end < s.size {

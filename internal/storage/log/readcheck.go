@@ -10,24 +10,28 @@ import (
 	"github.com/highwater-io/highwater/pkg/ident"
 )
 
-// A batch's checksum omits its base offset, length and leader epoch, so a client cannot detect a flipped bit in them: it
-// would skip records, or receive them at other offsets. A read therefore verifies these fields before it returns a batch:
+// Clients cannot be relied on to detect corruption: some ignore checksums, and a checksum omits the base offset, length and
+// leader epoch. So the log verifies every batch that it serves, except for recentBytes, which have not left the page cache.
 //
 //   - A wrong base offset overlaps the previous batch, the next one or the end of the segment.
-//   - A wrong length leads to bytes that are no header. Or it leads to a later batch, which looks like a compaction gap,
-//     so the checksum is verified before each gap.
 //   - A wrong leader epoch contradicts the log's table.
+//   - Any other wrong bit fails the checksum. In a batch that a search only passes, a wrong length or last offset leads to
+//     bytes that are no header, to an overlap, or to what looks like a compaction gap. So the checksum is verified before
+//     each gap.
+//
+// Read verifies only the headers around both ends of a range, because its caller may hold the owner's lock. The batches in
+// between are left to Chunk.Verify or Chunk.AppendTo.
 //
 // One case remains in a compacted log: nothing contradicts a base offset that moves its batch within an adjacent gap.
 
 var scanBuffers = sync.Pool{New: func() any { b := make([]byte, scanBytes); return &b }}
 
-// verifyHeaders verifies the batches from position start up to end, their neighbours, and those that the search for offset
-// from has passed. The segment belongs to v.
-func (s *segmentView) verifyHeaders(v *view, from ident.Offset, start, end int64) error {
+// verifyAround verifies the batches from position start up to end, which may be none. It also verifies the headers of their
+// neighbours, and of the batches that the search for offset from has passed. The segment belongs to v.
+func (s *segmentView) verifyAround(v *view, from ident.Offset, start, end int64) error {
 	pool := &lookUpBuffers
-	if end-start > 2*lookUpBytes {
-		pool = &scanBuffers // sequential reads also let the kernel read ahead
+	if end > start {
+		pool = &scanBuffers
 	}
 	buf := pool.Get().(*[]byte)
 	defer pool.Put(buf)
@@ -50,19 +54,17 @@ func (s *segmentView) verifyHeaders(v *view, from ident.Offset, start, end int64
 				return fmt.Errorf("%s at %d: %w: offsets %d to %d, but the segment ends at %d",
 					f.Name(), pos, batch.ErrCorrupt, h.BaseOffset, h.LastOffset(), s.next)
 			}
-			afterGap := previousPos >= 0 && h.BaseOffset > previous.NextOffset()
-			if afterGap {
+			if previousPos >= 0 && h.BaseOffset > previous.NextOffset() {
 				if err := r.verifyChecksum(previousPos, previous); err != nil {
 					return err
 				}
 			}
-			// The batch at end determines Chunk.Next, so after a gap the next one must confirm it.
-			if pos > end || pos == end && end > start && !afterGap {
+			if pos > end { // The batch at end determines Chunk.First or Chunk.Next, so the next one must confirm it.
 				return nil
 			}
 			if pos >= start && pos < end {
-				if err := v.verifyEpoch(h); err != nil {
-					return fmt.Errorf("%s at %d: %w", f.Name(), pos, err)
+				if err := r.verifyBatch(v, pos, h); err != nil {
+					return err
 				}
 			}
 			previous, previousPos, indexed = h, pos, false
@@ -73,6 +75,14 @@ func (s *segmentView) verifyHeaders(v *view, from ident.Offset, start, end int64
 		}
 		return nil
 	})
+}
+
+// verifyBatch verifies the leader epoch and the checksum of the batch at pos.
+func (r *headerReader) verifyBatch(v *view, pos int64, h batch.Header) error {
+	if err := v.verifyEpoch(h); err != nil {
+		return fmt.Errorf("%s at %d: %w", r.f.Name(), pos, err)
+	}
+	return r.verifyChecksum(pos, h)
 }
 
 // verifyEpoch compares a batch with the leader epochs.

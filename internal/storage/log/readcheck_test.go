@@ -35,6 +35,9 @@ func observeReads(t *testing.T, l *Log, batchBytes, perBatch int) (results [][]b
 			if err == nil {
 				skipped := c.Next - c.First - ident.Offset(c.Bytes/batchBytes*perBatch)
 				result, err = c.AppendTo(fmt.Appendf(nil, "from %d, skipping %d, any %v: ", c.First, skipped, c.Bytes > 0))
+				if streamed := c.Verify(); (streamed == nil) != (err == nil) {
+					t.Fatalf("from offset %d: Verify returned %v, but AppendTo %v", from, streamed, err)
+				}
 			}
 			c.Release()
 			note(result, err)
@@ -46,7 +49,7 @@ func observeReads(t *testing.T, l *Log, batchBytes, perBatch int) (results [][]b
 }
 
 // Each batch has 256 bytes and 4 records, so that flipped bits also lead to the boundaries of other batches.
-func TestFlippedBitInAHeaderNeverSkipsOrShiftsRecords(t *testing.T) {
+func TestFlippedBitNeverChangesWhatIsRead(t *testing.T) {
 	skipSweepUnderRace(t)
 	const batchBytes, perBatch, perSegment = 256, 4, 4
 	for _, interval := range []int64{1, 300, 4096} { // an index entry for every batch, every second one, and none
@@ -68,7 +71,12 @@ func TestFlippedBitInAHeaderNeverSkipsOrShiftsRecords(t *testing.T) {
 		want := observeReads(t, l, batchBytes, perBatch)
 		for target := range 2 * perSegment {
 			name := logfile.Name(ident.Offset(target/perSegment*perSegment*perBatch), logSuffix)
-			for bit := range unprotectedBits {
+			segment := l.segments[target/perSegment]
+			index := segment.loaded.Load()
+			for bit := range batchBytes * 8 {
+				if bit >= unprotectedBits && bit%8 != (bit/8+target)%8 || bit >= batch.HeaderSize*8 && bit/8%64 != 63 {
+					continue // the checksum treats all its bits alike
+				}
 				flip := flipBitAt(int64(target%perSegment*batchBytes+bit/8), bit%8)
 				patch(t, m, name, flip)
 				for i, got := range observeReads(t, l, batchBytes, perBatch) {
@@ -78,6 +86,7 @@ func TestFlippedBitInAHeaderNeverSkipsOrShiftsRecords(t *testing.T) {
 					}
 				}
 				patch(t, m, name, flip)
+				segment.replaceIndex(index) // a read may have rebuilt it from the flipped header
 			}
 		}
 		if got := observeReads(t, l, batchBytes, perBatch); !slices.EqualFunc(got, want, bytes.Equal) {
@@ -88,11 +97,14 @@ func TestFlippedBitInAHeaderNeverSkipsOrShiftsRecords(t *testing.T) {
 
 func TestScrubConfirmsTheFlippedBitThatAReadHasFound(t *testing.T) {
 	whole, segments := filled(t)
-	for bit := range unprotectedBits {
+	for bit := range (batch.HeaderSize + 1) * 8 {
 		m := whole.CrashClone(nil, 100)
 		l, _ := mustOpen(t, m, flushedSmall())
 		patch(t, m, logfile.Name(segments[1], logSuffix), flipBitAt(int64(bit/8), bit%8))
-		if _, err := l.Read(0, 1<<20, l.EndOffset(), true); !l.Suspect(err) || !scrubAll(t, l) {
+		c, err := l.Read(0, 1<<20, l.EndOffset(), true)
+		err = errors.Join(err, c.Verify())
+		c.Release()
+		if !l.Suspect(err) || !scrubAll(t, l) {
 			t.Fatalf("bit %d: the read returned %v, and the scrub found %v", bit, err, l.Damage())
 		}
 		for _, from := range []ident.Offset{0, l.Damage()[0].To} {
@@ -151,9 +163,34 @@ func TestOnlyRecentAppendsAreServedWithoutReadingThem(t *testing.T) {
 	for from, verified := range map[ident.Offset]bool{0: true, tailBatches - 2: false} {
 		reads = 0
 		c, err := l.Read(from, 1<<20, l.EndOffset(), true)
-		if err != nil || reads > 0 != verified {
+		if err = errors.Join(err, c.Verify()); err != nil || reads > 0 != verified {
 			t.Errorf("from offset %d: %d reads of the file, %v", from, reads, err)
 		}
 		c.Release()
+	}
+}
+
+// Read may hold the owner's lock.
+func TestReadLeavesTheBatchesToVerify(t *testing.T) {
+	reads := 0
+	l, _ := mustOpen(t, vfs.Inject(vfs.NewMem(), func(op, _ string) error {
+		if op == vfs.OpRead {
+			reads++
+		}
+		return nil
+	}), Config{})
+	for l.Size() < 64*scanBytes {
+		mustAppend(t, l, 0, 16, 1000)
+	}
+	mustRoll(t, l)
+	reads = 0
+	c, err := l.Read(0, int(l.Size()), l.EndOffset(), true)
+	defer c.Release()
+	if err != nil || int64(c.Bytes) != l.Size() || reads > 8 {
+		t.Fatalf("located %d of %d bytes with %d reads of the file: %v", c.Bytes, l.Size(), reads, err)
+	}
+	reads = 0
+	if _, err := c.AppendTo(nil); err != nil || reads != 1 {
+		t.Fatalf("copied and verified the chunk with %d reads of the file: %v", reads, err)
 	}
 }

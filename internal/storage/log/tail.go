@@ -10,7 +10,7 @@ import (
 const tailBatches = 8
 
 // tailLifeMs is how long after the last append readers use the tail. Older batches may have left the page cache, and
-// reading their headers is what detects corruption or a failing disk in the active segment, which no scrub covers.
+// verifying them is what detects corruption or a failing disk in the active segment, which no scrub covers.
 const tailLifeMs = 1000
 
 // tail lists where the latest batches of the active segment start, so that readers near the log end need no index
@@ -41,7 +41,7 @@ func (t tail) position(o ident.Offset) (pos int64, ok bool) {
 }
 
 // recentBytes is the end of the active segment that was appended within the last few tailLifeMs. It is still in the page
-// cache, so readers that keep up with the producers need not verify its headers.
+// cache, so readers that keep up with the producers need not verify it.
 type recentBytes struct {
 	from uint32
 	// next replaces from once it is tailLifeMs old. It was the segment's size at nextMs.

@@ -45,6 +45,15 @@ func (m *timeMark) meet(base ident.Offset, h batch.Header) {
 	}
 }
 
+// meetVerified is meet for a batch whose checksum is not verified yet. If the two disagree, the checksum shows which is wrong,
+// so that the index is not rebuilt from a corrupt header.
+func (m *timeMark) meetVerified(base ident.Offset, r *headerReader, pos int64, h batch.Header) error {
+	if m.meet(base, h); m.wrong {
+		return r.verifyChecksum(pos, h)
+	}
+	return nil
+}
+
 // err returns errIndexWrong unless a batch has confirmed the entry.
 func (m *timeMark) err() error {
 	if m.known && (m.wrong || !m.met) {
@@ -94,7 +103,9 @@ func (s *segmentView) largestBetween(from, below ident.Offset, job *compression.
 			if h.LastOffset() >= below {
 				break
 			}
-			last.meet(s.base, h)
+			if err := last.meetVerified(s.base, &r, pos, h); err != nil {
+				return err
+			}
 			if ts := largestOf(h); ts > largest && h.LastOffset() >= from {
 				if h.BaseOffset < from {
 					if ts, err = r.largestFrom(pos, h, from, job); err != nil {
@@ -124,13 +135,17 @@ func (s *segmentView) firstNotBefore(
 		from = pos
 	} else {
 		err = s.lookUp(s.size, func(f vfs.File, x *indexes) error {
-			from = x.floor(x.floorTime(ts).rel)
+			mark := x.floorTime(ts)
+			from = x.floor(mark.rel)
 			found, pos, ok, err = s.firstNotBeforeBy(f, x, ts, v.start, job)
+			if !ok && mark.known && s.base+ident.Offset(mark.rel) == s.next-1 {
+				from = pos // The index confirms that all records are older.
+			}
 			return err
 		})
 	}
 	if err == nil {
-		err = s.verifyHeaders(v, s.next, from, pos+1)
+		err = s.verifyAround(v, s.next, from, pos+1)
 	}
 	return found, ok, err
 }
@@ -153,7 +168,9 @@ func (s *segmentView) firstNotBeforeBy(
 		if err != nil {
 			return TimestampOffset{}, 0, false, err
 		}
-		mark.meet(s.base, h)
+		if err := mark.meetVerified(s.base, &r, pos, h); err != nil {
+			return TimestampOffset{}, 0, false, err
+		}
 		largest := largestOf(h)
 		if largest >= ts && mark.err() != nil {
 			return TimestampOffset{}, 0, false, errIndexWrong

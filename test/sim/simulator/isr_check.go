@@ -1,7 +1,6 @@
 package simulator
 
 import (
-	"errors"
 	"fmt"
 	"maps"
 	"slices"
@@ -202,7 +201,7 @@ func (c *isrChecker) follow(r *isrReplica, l *isrLog) bool {
 	c.logStart = max(c.logStart, r.part.Log().StartOffset())
 	for len(l.entries) < end && c.s.violation() == "" {
 		chunk, err := r.part.Log().Read(ident.Offset(len(l.entries)), 1<<20, ident.Offset(end), true)
-		if rotten := c.p.rotten != nil && c.p.rotten.node == n; rotten && errors.Is(err, log.ErrCorrupt) {
+		if r.rotten(err) {
 			if !c.damage(r, l) {
 				return false
 			}
@@ -212,7 +211,7 @@ func (c *isrChecker) follow(r *isrReplica, l *isrLog) bool {
 			c.s.fail("Disk: node %d: read at %d: %v", n.id, len(l.entries), err)
 			return true
 		}
-		data, err := chunk.AppendTo(nil)
+		data, err := storedBytes(chunk)
 		chunk.Release()
 		if err != nil || len(data) == 0 {
 			c.s.fail("Disk: node %d: read at %d of %d: %d bytes, %v", n.id, len(l.entries), end, len(data), err)

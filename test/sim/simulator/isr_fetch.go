@@ -124,10 +124,18 @@ func (r *isrRead) empty() bool {
 func (r *isrReplica) read(f exec.Fetch) isrRead {
 	res := isrRead{FetchResult: r.part.Fetch(r.n.now(), f)}
 	var err error
-	if res.records, err = res.Records.AppendTo(nil); err != nil {
+	res.records, err = res.Records.AppendTo(nil)
+	res.Records.Release()
+	switch {
+	case r.rotten(err):
+		r.part.Scrubber().Suspect(err)
+		return isrRead{FetchResult: exec.FetchResult{LeaderLog: res.LeaderLog, LastStable: ident.UnknownOffset, ReadResult: replication.ReadResult{
+			Token: f.Token, Code: replication.KafkaStorageError, From: f.Offset, Below: f.Offset,
+			HighWatermark: ident.UnknownOffset, LogStart: ident.UnknownOffset, Diverging: replication.NoEpochEnd,
+		}}}
+	case err != nil:
 		r.n.s.fail("Disk: node %d: read at %d: %v", r.n.id, f.Offset, err)
 	}
-	res.Records.Release()
 	return res
 }
 

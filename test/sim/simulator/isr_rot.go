@@ -89,6 +89,11 @@ func (s *isrSim) rot(d Dice, p *isrPartition, n *isrNode) {
 	s.w.Trace("a bit of node %d rots in offsets %d to %d of partition %d, position %d of %s", n.id, chunk.First, chunk.Next-1, p.index, at, r.File.Name())
 }
 
+// rotten reports whether a flipped bit explains the error of a read.
+func (r *isrReplica) rotten(err error) bool {
+	return r.p.rotten != nil && r.p.rotten.node == r.n && errors.Is(err, log.ErrCorrupt)
+}
+
 // rotOver forgets a rot that is made good, or has gone with the records before anybody noticed.
 func (s *isrSim) rotOver(p *isrPartition) {
 	rot := p.rotten
@@ -225,6 +230,19 @@ func (c *isrChecker) identical() bool {
 		}
 	}
 	return true
+}
+
+// storedBytes returns a chunk without verifying it, because the checker must not rely on the code that it checks.
+func storedBytes(chunk log.Chunk) ([]byte, error) {
+	data := make([]byte, chunk.Bytes)
+	rest := data
+	for _, r := range chunk.Ranges {
+		if n, err := r.File.ReadAt(rest[:r.Len], r.Pos); n < r.Len {
+			return nil, err
+		}
+		rest = rest[r.Len:]
+	}
+	return data, nil
 }
 
 // bytesFrom reads the log from an offset to its end.
