@@ -45,7 +45,7 @@ func (r *run) draw() {
 		r.named("assign-epoch", func() error { return p.log.AssignEpoch(p.epoch) })
 	case k < 83:
 		p.expired = true
-		r.named("expire-producers", func() error { p.log.ExpireProducers(r.clock + 1<<40); return nil })
+		r.named("expire-producers", func() error { p.log.Producers().ExpireBefore(r.clock + 1<<40); return nil })
 	case k < 90:
 		r.named("checkpoint", r.written(r.owner.checkpoint))
 	case k < 93:

@@ -11,8 +11,6 @@ import (
 type Config struct {
 	Settings
 
-	// ProducerExpirationMs is how long an idle producer is remembered; 0 is a day (producer.id.expiration.ms).
-	ProducerExpirationMs int64
 	// ProducerBudget bounds the memory of producer state; nil means no limit.
 	ProducerBudget *ProducerBudget
 
@@ -69,7 +67,6 @@ func (c Config) withDefaults() (Config, error) {
 	if err != nil {
 		return c, err
 	}
-	setDefault(&c.ProducerExpirationMs, 24*60*60*1000)
 	if c.Files == nil {
 		c.Files = NewFiles(defaultOpenFiles, defaultIndexBytes)
 	}

@@ -19,10 +19,10 @@ func appendFirstBatch(t *testing.T, l *Log, id, timestamp int64) bool {
 }
 
 func TestProducerExpiryIgnoresRecordTimestamps(t *testing.T) {
-	const now, expiration = 1 << 40, 1000
+	const now = 1 << 40
 	for _, event := range []string{"restart", "crash", "truncation", "replication"} {
 		for _, timestamp := range []int64{-1, 1, 2 * now} {
-			fsys, cfg := vfs.NewMem(), Config{WallMillis: func() int64 { return now }, ProducerExpirationMs: expiration}
+			fsys, cfg := vfs.NewMem(), Config{WallMillis: func() int64 { return now }}
 			l, _ := mustOpen(t, fsys, cfg)
 			appendFirstBatch(t, l, 7, timestamp)
 			if err := l.Roll(); err != nil { // writes a snapshot
@@ -45,10 +45,10 @@ func TestProducerExpiryIgnoresRecordTimestamps(t *testing.T) {
 					t.Fatal(err)
 				}
 			}
-			if l.ExpireProducers(now + expiration - 1); !appendFirstBatch(t, l, 7, timestamp) {
+			if l.Producers().ExpireBefore(now); !appendFirstBatch(t, l, 7, timestamp) {
 				t.Errorf("%s, timestamp %d: the retry was appended again", event, timestamp)
 			}
-			if l.ExpireProducers(now+expiration) != 1 {
+			if l.Producers().ExpireBefore(now + 1); l.Producers().Len() != 0 {
 				t.Errorf("%s, timestamp %d: the idle producer did not expire", event, timestamp)
 			}
 		}

@@ -8,16 +8,18 @@ import (
 )
 
 func TestSequenceGapIsAcceptedOnlyWhereCompactionMayHaveHiddenIt(t *testing.T) {
-	cfg := Config{Settings: cleanSettings(0), ProducerExpirationMs: 100}
+	var nowMs int64
+	cfg := Config{Settings: cleanSettings(0), WallMillis: func() int64 { return nowMs }}
 	leader, _ := newLog(t, cfg)
 	write := func(id int64, sequence int32, timestamp int64, key string) {
+		nowMs = timestamp
 		put(t, leader, batch.NewBuilder(0, -1, timestamp).Producer(id, 0, sequence).Append([]byte(key), []byte("v")))
 	}
 	write(1, 0, 1000, "stays")
 	write(1, 1, 1000, "replaced")
 	write(2, 0, 2000, "replaced")
 	write(3, 0, 2000, "last")
-	leader.ExpireProducers(2000)
+	leader.Producers().ExpireBefore(2000)
 	mustRoll(t, leader)
 	compact(t, leader, 2000)
 	for _, restart := range []bool{false, true} {

@@ -54,7 +54,10 @@ func (p *Producers) States() []ProducerState {
 // producer, an evicted one may continue with any sequence number. A producer with an open transaction always stays.
 func (p *Producers) Evict(keep int) int { return p.state().Evict(keep) }
 
-// ExpireBefore drops the producers that last appended before the given time, ahead of their regular expiry.
+// ExpireBefore drops the producers that last appended before the given time and have no open transaction.
+//
+// That time is by Config.WallMillis, so a producer of old records keeps its state. Kafka's snapshot format has no field
+// for it, so the idle period restarts when the state is reloaded.
 func (p *Producers) ExpireBefore(ms int64) { p.state().ExpireBefore(ms) }
 
 // OpenTransactions returns the number of open transactions.
@@ -87,13 +90,3 @@ func (l *Log) Producers() *Producers { return (*Producers)(l.producers) }
 // ChecksSequence reports whether the log knows the sequence number that must precede a batch of an idempotent producer.
 // If not, it appends the batch whatever its sequence number. It belongs to the log's owner.
 func (l *Log) ChecksSequence(h batch.Header) bool { return l.producers.ChecksSequence(h, &l.replayer) }
-
-// ExpireProducers forgets the producers that wrote nothing for the log's ProducerExpirationMs and have no open
-// transaction, and returns how many. nowMs is in ms since 1970.
-//
-// Idle time is measured by Config.WallMillis, so that a producer of old records keeps its state. Kafka's snapshot
-// format has no field for that time, so it restarts when the state is reloaded. Only a log without a wall clock uses
-// record timestamps.
-func (l *Log) ExpireProducers(nowMs int64) int {
-	return l.producers.Expire(nowMs, l.cfg.ProducerExpirationMs)
-}

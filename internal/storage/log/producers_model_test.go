@@ -104,7 +104,7 @@ func (m *producerModel) step() {
 			}
 		}
 	case 1:
-		r.ExpireProducers(m.nowMs)
+		r.Producers().ExpireBefore(m.nowMs - modelExpirationMs + 1)
 	case 2, 3:
 		m.write(m.producers[0]) // so that something is dirty
 		mustRoll(m.t, r.Log)
@@ -164,7 +164,7 @@ func TestEveryReplicaGivesAProducerTheSameVerdict(t *testing.T) {
 	for seed := range uint64(30) {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {
 			m := &producerModel{t: t, rand: rand.New(rand.NewPCG(seed, 0)), nowMs: 1000}
-			m.cfg = Config{Settings: cleanSettings(0), WallMillis: func() int64 { return m.nowMs }, ProducerExpirationMs: modelExpirationMs}
+			m.cfg = Config{Settings: cleanSettings(0), WallMillis: func() int64 { return m.nowMs }}
 			for range 3 {
 				l, fsys := newLog(t, m.cfg)
 				m.replicas = append(m.replicas, modelReplica{l, fsys})

@@ -195,7 +195,7 @@ func TestTransactionMarkerEndsTheTransactionAndRaisesTheEpoch(t *testing.T) {
 	if _, err := l.AppendAsLeader(raw, 0); err != nil {
 		t.Fatal(err)
 	}
-	if l.ExpireProducers(1<<50) != 0 {
+	if l.Producers().ExpireBefore(1 << 50); l.Producers().Len() != 1 {
 		t.Fatal("a producer with an open transaction was forgotten")
 	}
 	marker := batch.NewBuilder(0, -1, 2000).Producer(7, 2, -1).Transactional().AppendControl(batch.Commit, []byte{0, 0, 0, 0, 0, 3}).Build()
@@ -234,25 +234,16 @@ func TestProducersOutliveTheirRecords(t *testing.T) {
 	}
 }
 
-func TestProducerOfOldRecordsIsRememberedWhileItWrites(t *testing.T) {
-	const day = 24 * 60 * 60 * 1000
-	wall := int64(400 * day)
-	l, _ := newLog(t, Config{WallMillis: func() int64 { return wall }})
-	produce(t, l, 9, 0, 0, 2) // of times around 1000
-	if n := l.ExpireProducers(wall + day - 1); n != 0 {
-		t.Fatalf("%d producers forgotten", n)
-	}
-	if n := l.ExpireProducers(wall + day); n != 1 {
-		t.Fatalf("%d producers forgotten after a day", n)
-	}
-}
-
-func TestIdleProducersAreForgotten(t *testing.T) {
-	l, _ := newLog(t, Config{ProducerExpirationMs: 100})
-	produce(t, l, 1, 0, 0, 1)  // at 1000
-	produce(t, l, 2, 0, 50, 1) // at 1050
-	if n := l.ExpireProducers(1100); n != 1 || l.Producers().Len() != 1 {
-		t.Fatalf("%d forgotten, %d left", n, l.Producers().Len())
+func TestOnlyIdleProducersExpire(t *testing.T) {
+	nowMs := int64(1 << 40) // long after the records' timestamps
+	l, _ := newLog(t, Config{WallMillis: func() int64 { return nowMs }})
+	produce(t, l, 1, 0, 0, 1)
+	produce(t, l, 2, 0, 0, 1)
+	nowMs++
+	produce(t, l, 1, 0, 1, 1)
+	l.Producers().ExpireBefore(nowMs)
+	if left := l.Producers().States(); len(left) != 1 || left[0].ID != 1 {
+		t.Fatalf("%+v are left, want only producer 1", left)
 	}
 }
 

@@ -39,7 +39,7 @@ func (m *txnModel) must(err error) {
 
 func (m *txnModel) open() {
 	disk, cfg := m.disk, m.checkpoints
-	cfg.Settings, cfg.ProducerExpirationMs = cleanSettings(10), 1
+	cfg.Settings = cleanSettings(10)
 	cfg.LowerCheckpoints = func(point, _ ident.Offset) error {
 		m.checkpoints.RecoveryPoint, m.checkpoints.CleanOffset = min(m.checkpoints.RecoveryPoint, point), min(m.checkpoints.CleanOffset, point)
 		return nil
@@ -95,7 +95,7 @@ func (m *txnModel) append() {
 
 func (m *txnModel) compact() {
 	m.nowMs += 7
-	m.log.ExpireProducers(1 << 60)
+	m.log.Producers().ExpireBefore(1 << 60)
 	c, err := m.log.BeginClean(m.nowMs, m.committed, CleanOptions{Map: NewOffsetMap(0)})
 	if m.must(err); c == nil {
 		return

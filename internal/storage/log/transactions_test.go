@@ -160,7 +160,6 @@ func TestEvictionKeepsOpenTransactionsAndRemembersMarkers(t *testing.T) {
 	p := l.Producers()
 	p.Evict(0)
 	p.ExpireBefore(1 << 60)
-	l.ExpireProducers(1 << 60)
 	if oldest, _ := l.OldestTransaction(l.EndOffset()); oldest.ID != 1 || p.Len() != 1 || quota.Used() != ProducerBytes {
 		t.Errorf("%d producers in %d bytes are left, and the oldest transaction is %+v", p.Len(), quota.Used(), oldest)
 	}
@@ -192,7 +191,7 @@ func TestCompactionRemovesAMarkerOnlyWhenNoReplicaCanMissIt(t *testing.T) {
 	mustMark(t, l, batch.Marker{ProducerID: 1})
 	put(t, l, inTransaction(2, 0, 0, "b", "committed"))
 	mustMark(t, l, batch.Marker{ProducerID: 2, Commit: true})
-	l.ExpireProducers(1 << 60)
+	l.Producers().ExpireBefore(1 << 60)
 	const abortMarker, commitMarker = 2, 4
 	expectMarkers := func(nowMs int64, holdFrom ident.Offset, want ...ident.Offset) {
 		t.Helper()

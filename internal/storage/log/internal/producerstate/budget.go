@@ -56,7 +56,7 @@ func (p *State) Evict(keep int) int {
 	return evicted
 }
 
-// ExpireBefore drops the producers that last appended before the given time, ahead of their regular expiry.
+// ExpireBefore drops the producers that last appended before the given time and have no open transaction.
 func (p *State) ExpireBefore(ms int64) {
 	p.removeIf(func(s *producer) bool { return s.seenMs < ms })
 }
@@ -108,15 +108,4 @@ func (p *State) ReleaseBudget() {
 		p.budget.Quota.Release(int64(p.Len()) * ProducerBytes)
 		p.budget = nil
 	}
-}
-
-// Expire drops the producers that have been idle for expirationMs, and returns how many.
-func (p *State) Expire(nowMs, expirationMs int64) int {
-	return p.removeIf(func(s *producer) bool {
-		activeMs := s.seenMs
-		if p.wall == nil {
-			activeMs = max(s.lastTimestamp, 0)
-		}
-		return nowMs-activeMs >= expirationMs
-	})
 }
