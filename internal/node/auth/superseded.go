@@ -1,12 +1,8 @@
 package auth
 
 import (
-	"bytes"
 	"errors"
 	"fmt"
-	"strings"
-
-	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/highwater-io/highwater/pkg/kafka/access"
 	"github.com/highwater-io/highwater/pkg/metadata"
@@ -43,8 +39,9 @@ func (l *laterAccess) check(image *metadata.Image, principal string) error {
 		return nil
 	case l.image == nil:
 		return errBucketUnchecked
-	case withdrawn(image, l.image, "User:"+metadata.ACLWildcard), !hasUser(image, principal) && withdrawn(image, l.image, principal):
-		return fmt.Errorf("the volumes are older than the bucket, in which %s has less access or another password; "+
+	case access.Withdrawn(image, l.image, "User:"+metadata.ACLWildcard).Any(),
+		!hasUser(image, principal) && access.Withdrawn(image, l.image, principal).Any():
+		return fmt.Errorf("the volumes are older than the bucket, whose backup does not confirm the ACLs and the password of %s; "+
 			"see the ReplicaSet's condition BucketAvailable", principal)
 	}
 	return nil
@@ -53,27 +50,4 @@ func (l *laterAccess) check(image *metadata.Image, principal string) error {
 // hasUser reports whether a principal has the grant of any User. An empty roster rejects exactly those.
 func hasUser(image *metadata.Image, principal string) bool {
 	return !access.Roster{}.Admits(image, principal)
-}
-
-// withdrawn reports whether a principal has a permission or a password, or lacks a denial, only in the old metadata.
-func withdrawn(old, later *metadata.Image, principal string) bool {
-	const allow = int8(kmsg.ACLPermissionTypeAllow)
-	for e := range old.ACLsOfPrincipal(principal) {
-		if e.PermissionType == allow && !later.HasACL(*e) {
-			return true
-		}
-	}
-	for e := range later.ACLsOfPrincipal(principal) {
-		if e.PermissionType != allow && !old.HasACL(*e) {
-			return true
-		}
-	}
-	name := strings.TrimPrefix(principal, "User:")
-	for _, mechanism := range []int8{access.SHA256, access.SHA512} {
-		was, existed := old.ScramCredential(mechanism, name)
-		if is, exists := later.ScramCredential(mechanism, name); existed && (!exists || !bytes.Equal(was.StoredKey, is.StoredKey)) {
-			return true
-		}
-	}
-	return false
 }

@@ -45,6 +45,8 @@ func TestOlderVolumesAdmitNoAccessThatTheBucketHasWithdrawn(t *testing.T) {
 	later.apply(read(5, "*", deny))
 	f.LimitTo(later.image.Load())
 	expect("with a later denial for everyone", nil)
+	f.LimitTo(metadata.Empty())
+	expect("without a readable backup", []string{"widened", "managed", "denied"})
 	f.LimitTo(nil)
 	expect("without a newer backup", all)
 }

@@ -2,10 +2,9 @@ package restore
 
 import (
 	"context"
+	"crypto/sha256"
 	"errors"
 	"slices"
-
-	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/highwater-io/highwater/internal/storage/tier/objstore"
 	"github.com/highwater-io/highwater/internal/storage/tier/points"
@@ -55,29 +54,25 @@ func (s state) newestMetadata(ctx context.Context, store objstore.Store) (points
 //
 //   - An allowing ACL must be in both, and a denial in either.
 //   - A User's grant must be in either. It keeps the credentials disabled until the operator has checked them.
+//   - An Allow of a User that is only in one of them leaves a host note.
 //   - A SCRAM credential must be in both, and has the later password.
 //   - A quota has its later value.
 func limitAccess(old, later *metadata.Image) (*metadata.Image, error) {
-	var changes []metadata.Record
-	for e := range old.ACLs() {
-		if !restricts(e) && !later.HasACL(*e) {
-			changes = append(changes, &metadata.RemoveAccessControlEntryRecord{ID: e.ID})
+	principals := map[string]bool{}
+	for _, image := range []*metadata.Image{old, later} {
+		for e := range image.ACLs() {
+			principals[e.Principal] = true
 		}
 	}
-	for e := range later.ACLs() {
-		if restricts(e) && !old.HasACL(*e) {
-			changes = append(changes, e)
-		}
+	for credential := range old.ScramCredentials() {
+		principals["User:"+credential.Name] = true
+	}
+	var changes []metadata.Record
+	for principal := range principals {
+		changes = append(changes, limitPrincipal(old, later, principal)...)
 	}
 	if later.ACLHostRanges() { // Otherwise a later denial of a range would have no effect.
 		changes = append(changes, &metadata.FeatureLevelRecord{Name: metadata.FeatureACL, FeatureLevel: later.Feature(metadata.FeatureACL)})
-	}
-	for credential := range old.ScramCredentials() {
-		if current, exists := later.ScramCredential(credential.Mechanism, credential.Name); exists {
-			changes = append(changes, current)
-		} else {
-			changes = append(changes, &metadata.RemoveUserScramCredentialRecord{Name: credential.Name, Mechanism: credential.Mechanism})
-		}
 	}
 	for entity, quota := range later.Quotas() {
 		changes = append(changes, &metadata.ClientQuotaRecord{Entity: entity, Key: quota.Key, Value: quota.Value})
@@ -91,8 +86,55 @@ func limitAccess(old, later *metadata.Image) (*metadata.Image, error) {
 	return delta.Image(old.Position()), nil
 }
 
-func restricts(e *access.ACLEntry) bool {
-	grant, _ := access.LoginGrantOf(e)
-	_, ofUser := grant.UserUID()
-	return ofUser || e.PermissionType != int8(kmsg.ACLPermissionTypeAllow)
+// limitPrincipal returns the changes of limitAccess to the ACLs and credentials of one principal.
+func limitPrincipal(old, later *metadata.Image, principal string) (changes []metadata.Record) {
+	withdrawn := access.Withdrawn(old, later, principal)
+	for _, e := range withdrawn.Allows {
+		changes = append(changes, &metadata.RemoveAccessControlEntryRecord{ID: e.ID})
+	}
+	for _, e := range withdrawn.Denials {
+		changes = append(changes, e)
+	}
+	for _, credential := range withdrawn.Credentials {
+		if current, exists := later.ScramCredential(credential.Mechanism, credential.Name); exists {
+			changes = append(changes, current)
+		} else {
+			changes = append(changes, &metadata.RemoveUserScramCredentialRecord{Name: credential.Name, Mechanism: credential.Mechanism})
+		}
+	}
+	for e := range later.ACLsOfPrincipal(principal) {
+		if access.IsUserGrant(e) && !old.HasACL(*e) {
+			changes = append(changes, e)
+		}
+	}
+	return append(changes, replaceHostNotes(old, later, principal)...)
+}
+
+// replaceHostNotes returns no change for a principal that has never had a User.
+func replaceHostNotes(old, later *metadata.Image, principal string) (changes []metadata.Record) {
+	var was, is, remaining []access.ACLEntry
+	for e := range old.ACLsOfPrincipal(principal) {
+		was = append(was, *e)
+		if _, isNote := access.NotedAllow(e); isNote {
+			changes = append(changes, &metadata.RemoveAccessControlEntryRecord{ID: e.ID})
+		} else if later.HasACL(*e) {
+			remaining = append(remaining, *e)
+		}
+	}
+	for e := range later.ACLsOfPrincipal(principal) {
+		is = append(is, *e)
+	}
+	ofUser := func(e access.ACLEntry) bool {
+		_, isNote := access.NotedAllow(&e)
+		return isNote || access.IsUserGrant(&e)
+	}
+	if !slices.ContainsFunc(slices.Concat(was, is), ofUser) {
+		return nil
+	}
+	for _, note := range access.HostNotes(remaining, is, was) {
+		sum := sha256.Sum256(metadata.Encode(nil, &note)) // A controller that resumes the import must derive the same ID.
+		copy(note.ID[:], sum[:])
+		changes = append(changes, &note)
+	}
+	return changes
 }

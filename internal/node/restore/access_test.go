@@ -128,3 +128,57 @@ func TestRestorePointReturnsNoAccessThatWasWithdrawnLater(t *testing.T) {
 		})
 	}
 }
+
+func TestRestorePointKeepsTheNewestHostOfAUsersAllow(t *testing.T) {
+	from := func(hosts ...string) (all []access.ACLEntry) {
+		for _, host := range hosts {
+			e := *readACL(0, "pay", kmsg.ACLPermissionTypeAllow)
+			e.Host = host
+			all = append(all, e)
+		}
+		return all
+	}
+	const first, second = "192.0.2.1", "192.0.2.2"
+	noted := access.HostNotes(nil, from(first))
+	for name, c := range map[string]struct {
+		old, later []access.ACLEntry
+		noUser     bool
+		want       []string
+	}{
+		"limited later":     {old: from("*"), later: from(first), want: []string{first}},
+		"added later":       {later: from(first), want: []string{first}},
+		"moved later":       {old: from(first), later: from(second), want: []string{second}},
+		"removed later":     {old: from(first), want: []string{first}},
+		"noted later":       {old: from("*"), later: noted, want: []string{first}},
+		"noted in both":     {old: noted, later: noted, want: []string{first}},
+		"opened later":      {old: from(first), later: from("*")},
+		"opened after note": {old: noted, later: from("*")},
+		"unchanged":         {old: from(first), later: from(first)},
+		"without a User":    {old: from("*"), later: from(first), noUser: true},
+	} {
+		f, id := &fixture{t: t}, byte(0)
+		image := func(acls []access.ACLEntry) *metadata.Image {
+			if !c.noUser {
+				acls = append(slices.Clone(acls), access.LoginGrant{Principal: "User:app", Credential: access.UserPrefix + "Password_app_uid"}.ACL())
+			}
+			delta := metadata.NewDelta(metadata.Empty())
+			for _, e := range acls {
+				id++
+				e.ID = ident.UUID{4, id}
+				f.must(delta.Replay(&e))
+			}
+			return delta.Image(1, 1)
+		}
+		restored, err := limitAccess(image(c.old), image(c.later))
+		f.must(err)
+		var hosts []string
+		for e := range restored.ACLs() {
+			if allow, isNote := access.NotedAllow(e); isNote {
+				hosts = append(hosts, allow.Host)
+			}
+		}
+		if !slices.Equal(hosts, c.want) {
+			t.Errorf("%s: the notes have the hosts %q, want %q", name, hosts, c.want)
+		}
+	}
+}

@@ -3,6 +3,7 @@ package restore
 import (
 	"context"
 	"errors"
+	"fmt"
 	"log/slog"
 	"time"
 
@@ -22,16 +23,16 @@ type Superseded struct {
 	// Image returns the committed metadata, and Joined whether that includes this process's registration.
 	Image  func() *metadata.Image
 	Joined func() bool
-	// Ahead reports whether the broker has checked the bucket, and found it newer than the volumes.
+	// Ahead reports whether the broker has checked the bucket, and knows its metadata to be newer than that on the volumes.
 	Ahead func() (ahead, checked bool)
-	// Limit receives the newer metadata, or nil if there is none or the store does not respond in time.
+	// Limit receives the newer metadata, which is empty if no backup of it can be read. It receives nil if there is none,
+	// or if the store does not respond to the first check in time.
 	Limit func(*metadata.Image)
 }
 
 // Run returns when ctx ends.
 func (s Superseded) Run(ctx context.Context) {
-	// Once the bucket was ahead, only its backup lifts the limit: an outage of the store must not.
-	suspect, known := false, false
+	known := false
 	for deadline := time.Now().Add(bucketPatience); ctx.Err() == nil; {
 		pause := retryInterval
 		switch ahead, checked := s.Ahead(); {
@@ -39,17 +40,16 @@ func (s Superseded) Run(ctx context.Context) {
 			deadline, pause = time.Now().Add(bucketPatience), pollInterval
 		case !checked && time.Now().Before(deadline):
 			pause = pollInterval
-		case !ahead && !suspect:
+		case !ahead:
 			known = false
 			s.Limit(nil)
-		case !ahead || !known: // No broker changes a bucket that is ahead, so one read suffices.
+		case !known: // No broker changes a bucket that is ahead, so one read suffices.
 			later, err := s.read(ctx)
-			suspect, known = later != nil || err != nil, err == nil
-			if err != nil {
-				s.Logger.Warn("failed to read the credentials and ACLs in the newer backup", "error", err)
-			} else {
-				s.Limit(later)
+			if known = err == nil || errors.Is(err, points.ErrNoBackup); err != nil {
+				s.Logger.Warn("failed to read the newer backup; passwords and ACLs without a User are disabled", "error", err)
+				later = metadata.Empty()
 			}
+			s.Limit(later)
 		}
 		select {
 		case <-ctx.Done():
@@ -58,13 +58,19 @@ func (s Superseded) Run(ctx context.Context) {
 	}
 }
 
-// read returns nil if the cluster continues the backup's history, as when only a broker's volume is old.
+// read returns nil if the cluster continues the newest backup's history. Every change of access starts a backup, so there
+// was none.
 func (s Superseded) read(ctx context.Context) (*metadata.Image, error) {
 	ctx, cancel := context.WithTimeout(ctx, stepTimeout)
 	defer cancel()
-	backup, err := points.LatestMetadata(ctx, s.Own)
-	if errors.Is(err, points.ErrNoBackup) || err == nil && marks.TermsOf(s.Image()).Agrees(marks.TermsOf(backup.Image)) {
+	switch backup, err := points.LatestMetadata(ctx, s.Own); {
+	case err != nil:
+		return nil, err
+	case backup.Outdated:
+		return nil, fmt.Errorf("%w: the newest one is corrupt", points.ErrNoBackup)
+	case marks.TermsOf(s.Image()).Agrees(marks.TermsOf(backup.Image)):
 		return nil, nil
+	default:
+		return backup.Image, nil
 	}
-	return backup.Image, err
 }

@@ -2,11 +2,13 @@ package restore
 
 import (
 	"log/slog"
+	"slices"
 	"sync/atomic"
 	"testing"
 	"testing/synctest"
 	"time"
 
+	"github.com/highwater-io/highwater/internal/storage/tier/objstore"
 	"github.com/highwater-io/highwater/internal/storage/tier/objstore/storetest"
 	"github.com/highwater-io/highwater/internal/storage/tier/points"
 	"github.com/highwater-io/highwater/internal/testkit/virtualtime"
@@ -50,8 +52,31 @@ func TestNewerBackupLimitsAccessUntilItIsDiscarded(t *testing.T) {
 		checked.Store(true)
 		expect(time.Minute, "limited", "with a newer backup")
 		ahead.Store(false)
-		expect(time.Minute, "limited", "after a check that failed")
-		f.must(points.UploadMetadata(t.Context(), store, own, ident.UUID{}, 2))
-		expect(time.Minute, "open", "once the backup is of the older state")
+		expect(time.Minute, "open", "once the newer state is discarded")
 	})
+}
+
+func TestNewerMetadataWithoutAReadableBackupConfirmsNoAccess(t *testing.T) {
+	for name, spoil := range map[string]func(*fixture, *storetest.Memory){
+		"no backup":          func(f *fixture, s *storetest.Memory) { f.must(points.ClearMetadata(t.Context(), s)) },
+		"the newest corrupt": func(_ *fixture, s *storetest.Memory) { s.Corrupt(slices.Max(s.Keys()), 50) },
+		"reads fail":         func(_ *fixture, s *storetest.Memory) { s.Intercept = fail(objstore.ErrDenied) },
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			f, store := &fixture{t: t}, storetest.NewMemory(time.Now)
+			own := f.image(100, 0)
+			f.must(points.UploadMetadata(t.Context(), store, own, ident.UUID{}, 1))
+			f.must(points.UploadMetadata(t.Context(), store, f.image(200, 0), ident.UUID{}, 2))
+			spoil(f, store)
+			var limit atomic.Pointer[metadata.Image]
+			go Superseded{
+				Logger: slog.New(slog.DiscardHandler), Own: store, Image: func() *metadata.Image { return own },
+				Ahead: func() (bool, bool) { return true, true }, Limit: limit.Store,
+			}.Run(t.Context())
+			virtualtime.Sleep(time.Minute)
+			if later := limit.Load(); later == nil || len(slices.Collect(later.Brokers())) > 0 {
+				t.Errorf("%s: access is not limited to that of empty metadata", name)
+			}
+		})
+	}
 }

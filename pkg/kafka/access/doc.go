@@ -12,5 +12,7 @@
 // to Describe the resource of type User whose name is the credential's ID. It reaches all brokers through the metadata
 // log, in a record that Kafka's tools can read, and permits nothing in Kafka.
 //
+// withdrawal.go defines the access that later metadata of a cluster has withdrawn, which old metadata must not revive.
+//
 // The code in scram*.go validates, derives and describes the SCRAM credentials in the cluster's metadata (KIP-554).
 package access

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"log/slog"
 	"sync"
+	"sync/atomic"
 
 	"golang.org/x/sync/singleflight"
 
@@ -42,6 +43,8 @@ type Guard struct {
 	o Options
 	// continues is set once the metadata is known to continue the bucket's, which holds for the life of the process.
 	continues bool
+	// forked is set from when the bucket is found to have newer metadata until continues is.
+	forked atomic.Bool
 
 	mu sync.Mutex
 	// unverified has the replicas of an old volume that are not known to have the bucket's records.
@@ -89,9 +92,14 @@ func (g *Guard) Check(ctx context.Context, keeper bool) error {
 			g.distrustReplicas()
 		}
 		g.continues = true
+		g.forked.Store(false)
 	}
 	return g.checkReplicas(ctx)
 }
+
+// Forked reports whether Check has found newer metadata in the bucket, which has not been discarded since. An outage of
+// the store does not change the result.
+func (g *Guard) Forked() bool { return g.forked.Load() }
 
 // Unverified reports whether the broker must leave a partition's objects alone for now.
 func (g *Guard) Unverified(id ident.TopicPartition) bool {

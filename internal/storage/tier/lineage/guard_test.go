@@ -46,8 +46,8 @@ func expectAhead(t *testing.T, g *Guard, keeper bool) (consent string) {
 	t.Helper()
 	err := g.Check(t.Context(), keeper)
 	ahead, ok := errors.AsType[*AheadError](err)
-	if !ok {
-		t.Fatalf("broker %d got %v", g.o.NodeID, err)
+	if !ok || !g.Forked() {
+		t.Fatalf("broker %d got %v; forked: %t", g.o.NodeID, err, g.Forked())
 	}
 	return ahead.consentKey
 }
@@ -63,6 +63,9 @@ func TestOneConsentReleasesAllBrokersOnceTheKeeperHasActed(t *testing.T) {
 	must(t, store.Create(ctx, expectAhead(t, other, false), nil))
 	expectAhead(t, other, false)
 	must(t, errors.Join(keeper.Check(ctx, true), keeper.Mark(ctx), other.Check(ctx, false)))
+	if keeper.Forked() || other.Forked() {
+		t.Error("the discarded metadata still counts as newer")
+	}
 
 	expectAhead(t, start(t, store, 0, 3), true)
 }

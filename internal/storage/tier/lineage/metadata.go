@@ -17,6 +17,7 @@ func (g *Guard) checkMetadata(ctx context.Context, markers []marker, keeper bool
 	if forked, err := g.hasForked(ctx, markers); !forked {
 		return err
 	}
+	g.forked.Store(true)
 	const newer = "newer metadata"
 	if !keeper {
 		return g.ahead(newer)
