@@ -314,6 +314,19 @@ var _ = Describe("A tenant's User", func() {
 		Eventually(f.aclsOf).WithArguments("User:shop.app").Should(BeEmpty())
 	})
 
+	It("keeps its denials and hosts while it has no grant, and is within the grant that returns", func(ctx SpecContext) {
+		u := eventuallyGranted(ctx, shop.user(ctx, "shop.app", reads("shop.a", "shop.denied"), func(s *hwv1alpha1.UserSpec) {
+			s.ACLs[0].Host, s.ACLs[1].Permission = "192.0.2.1", hwv1alpha1.PermissionDeny
+		}))
+		change(ctx, u, func(u *hwv1alpha1.User) { u.Spec.ACLs[0].Host, u.Spec.ACLs[1].Permission = "", "" })
+		f.grant(ctx)
+		Eventually(f.aclsOf).WithArguments("User:shop.app").Should(Equal([]string{"hwhost_2_192.0.2.1_shop.a", "shop.denied"}))
+		f.grant(ctx, shop.entry(users))
+		Eventually(f.aclsOf).WithArguments("User:shop.app").Should(Equal([]string{"grant", "shop.a", "shop.denied"}))
+		held := eventuallyUser(ctx, u, hwv1alpha1.UserAccepted, hwv1alpha1.ReasonOmissionHeld)
+		Expect(held.Status.Conditions).To(ContainElement(HaveField("Message", MatchRegexp(`host was 192.0.2.1.*permission was Deny`))))
+	})
+
 	It("gains the denials of a spec outside the grant, and reports those that cannot be enforced", func(ctx SpecContext) {
 		u := eventuallyGranted(ctx, shop.user(ctx, "shop.app", reads("shop.a")))
 		change(ctx, u, func(u *hwv1alpha1.User) {
@@ -362,7 +375,7 @@ var _ = Describe("A tenant's User", func() {
 		rejected(ctx, shop.user(ctx, "shop.root"), hwv1alpha1.ReasonOutsideGrant)
 		legacy := metadata.AccessControlEntryRecord{ResourceType: 2, ResourceName: "*", PatternType: 3, Principal: "User:shop.legacy", Host: "*", Operation: 3, PermissionType: 3}
 		Expect(f.cluster.Access().CreateACLs(ctx, []metadata.AccessControlEntryRecord{legacy})).To(Succeed())
-		Expect(rejected(ctx, shop.user(ctx, "shop.legacy"), hwv1alpha1.ReasonOutsideGrant)).To(ContainSubstring("already has ACLs"))
+		Expect(rejected(ctx, shop.user(ctx, "shop.legacy"), hwv1alpha1.ReasonOutsideGrant)).To(ContainSubstring(`existing ACL ALLOW READ on TOPIC "*"`))
 		Expect(f.aclsOf("User:shop.legacy")).To(Equal([]string{"*"}))
 		Expect(f.credentialOf("shop.legacy")).To(BeNil())
 

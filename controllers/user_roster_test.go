@@ -60,6 +60,7 @@ var _ = Describe("A cluster that starts on existing volumes", func() {
 		Eventually(files).ShouldNot(HaveKey(access.RosterFile))
 		Expect(f.credentialOf("gone")).To(BeNil())
 		Expect(f.credentialOf("kept")).NotTo(BeNil())
-		Expect(f.aclsOf("User:external")).To(Equal([]string{"denied"}), "it can still log in")
+		Expect(f.aclsOf("User:external")).To(BeEmpty(), "the deletion removes its denial, as on a running cluster")
+		Eventually(func() map[string]string { return f.getSet(ctx).Annotations }).ShouldNot(HaveKey(HavePrefix("deleted-user.")))
 	})
 })

@@ -21,12 +21,14 @@ func Denials(was []hwv1alpha1.ACLRule) (inForce []hwv1alpha1.ACLRule, held []Hel
 	return inForce, []Held{{Field: "spec.acls", Was: "a list with a Deny", Confirm: "[]", Effect: "nothing is denied to the principal"}}
 }
 
+// Hosts returns those of a principal's ACLs that have the resource and the permission of a rule, and one operation.
+type Hosts func(hwv1alpha1.ACLRule, hwv1alpha1.ACLOperation) []string
+
 // ACLs returns the rules of a User with the omitted fields that stay in force: a Deny stays one and keeps its prefix, and an
 // Allow keeps its hosts. The list is one value, so a rule that leaves it is not an omission.
 //
-// committed returns the hosts for which the principal has an ACL with the resource and the permission of a rule, and one
-// operation.
-func ACLs(rules []hwv1alpha1.ACLRule, committed func(hwv1alpha1.ACLRule, hwv1alpha1.ACLOperation) []string) (inForce []hwv1alpha1.ACLRule, held []Held) {
+// withdrawn has the Allows that were removed without a change of the list. They only narrow a rule that omits its host.
+func ACLs(rules []hwv1alpha1.ACLRule, committed, withdrawn Hosts) (inForce []hwv1alpha1.ACLRule, held []Held) {
 	// earlier returns the committed ACLs that a rule had for an operation before a field was removed from it.
 	earlier := func(index int, operation hwv1alpha1.ACLOperation) (found []hwv1alpha1.ACLRule) {
 		rule := rules[index]
@@ -40,12 +42,18 @@ func ACLs(rules []hwv1alpha1.ACLRule, committed func(hwv1alpha1.ACLRule, hwv1alp
 		}
 		for _, candidate := range forms {
 			candidate.Operations = []hwv1alpha1.ACLOperation{operation}
-			for _, host := range committed(candidate, operation) {
-				candidate.Host = host
-				narrower := candidate.Permission == hwv1alpha1.PermissionDeny || host != "*"
-				if narrower && !slices.ContainsFunc(rules, func(other hwv1alpha1.ACLRule) bool { return includes(other, candidate) }) {
-					found = append(found, candidate)
+			live := committed(candidate, operation)
+			for _, host := range slices.Concat(live, withdrawn(candidate, operation)) {
+				acl := candidate
+				acl.Host = host
+				narrower := acl.Permission == hwv1alpha1.PermissionDeny || host != "*"
+				if !narrower || slices.ContainsFunc(rules, func(other hwv1alpha1.ACLRule) bool { return includes(other, acl) }) {
+					continue
 				}
+				if !slices.Contains(live, host) { // The other names with a withdrawn prefix may have been revoked.
+					acl.Resource.PatternType = rule.Resource.PatternType
+				}
+				found = append(found, acl)
 			}
 			if len(found) > 0 {
 				break

@@ -190,7 +190,7 @@ func TestConfineRemovesEveryACLOutsideTheGrant(t *testing.T) {
 		"{type: Topic, name: shop_a}, operations: [Read]":                         "prefix",
 		"{type: Topic, name: '*'}, operations: [Describe]":                        "prefix",
 		"{type: Topic, name: __consumer_offsets}, operations: [Read]":             "prefix",
-		"{type: Topic, name: bank.a}, operations: [Read], permission: Deny":       "prefix",
+		"{type: Topic, name: bank.a}, operations: [Read], permission: Deny":       "",
 		"{type: Group, name: '*'}, operations: [Read]":                            "prefix",
 		"{type: TransactionalID, name: bank.a}, operations: [Write]":              "prefix",
 		"{type: Cluster, name: shop.a}, operations: [Describe]":                   "Cluster",

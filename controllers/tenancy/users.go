@@ -117,14 +117,15 @@ func (g Grant) Allows(resource hwv1alpha1.ACLResource, operation hwv1alpha1.ACLO
 }
 
 // checkACL applies to both pattern types: every name that either one matches starts with the rule's name, except for *,
-// which no prefix covers.
+// which no prefix covers. A Deny restricts only the User's own principal, so it may name any resource.
 func (g Grant) checkACL(rule hwv1alpha1.ACLRule, operation hwv1alpha1.ACLOperation) error {
 	switch resource := rule.Resource; {
+	case rule.Permission == hwv1alpha1.PermissionDeny:
 	case resource.Type == hwv1alpha1.ResourceCluster:
 		return errors.New("is for the Cluster, which is not granted to this namespace: remove it")
 	case !g.covers(resource.Name):
 		return fmt.Errorf("names %s %q: use a name that starts with this namespace's prefix %q", resource.Type, resource.Name, g.tenant.Prefix)
-	case resource.Type == hwv1alpha1.ResourceTopic && rule.Permission != hwv1alpha1.PermissionDeny && !g.tenant.Users.TopicAdmin && slices.Contains(adminOperations, operation):
+	case resource.Type == hwv1alpha1.ResourceTopic && !g.tenant.Users.TopicAdmin && slices.Contains(adminOperations, operation):
 		return fmt.Errorf("allows %s on topics, which requires users.topicAdmin in the ReplicaSet's spec.tenants: remove the operation, and use Topic objects", operation)
 	}
 	return nil

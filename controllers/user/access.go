@@ -30,14 +30,26 @@ func (r rule) entry(principal string) access.ACLEntry {
 	}
 }
 
+func entriesOf(principal string, rules ...[]rule) (all []access.ACLEntry) {
+	for _, r := range slices.Concat(rules...) {
+		all = append(all, r.entry(principal))
+	}
+	return all
+}
+
 // rules are the ACLs of a principal, grouped by the effect of adding one.
 type rules struct {
 	grants, allows, denies []rule
+	// notes record the hosts of withdrawn Allows; see access.HostNotes.
+	notes []rule
 }
 
 func (rs *rules) add(e *access.ACLEntry) {
 	_, isGrant := access.LoginGrantOf(e)
+	_, isNote := access.NotedAllow(e)
 	switch {
+	case isNote:
+		rs.notes = append(rs.notes, ruleOf(e))
 	case isGrant:
 		rs.grants = append(rs.grants, ruleOf(e))
 	case e.PermissionType == int8(kmsg.ACLPermissionTypeDeny):
@@ -45,6 +57,15 @@ func (rs *rules) add(e *access.ACLEntry) {
 	default:
 		rs.allows = append(rs.allows, ruleOf(e))
 	}
+}
+
+// notesFor returns the host notes that the principal needs once it has only the remaining Allows.
+func (rs *rules) notesFor(remaining []rule) (notes []rule) {
+	const anyone = "User:*" // A rule has no principal.
+	for _, note := range access.HostNotes(entriesOf(anyone, remaining), entriesOf(anyone, rs.allows, rs.notes)) {
+		notes = append(notes, ruleOf(&note))
+	}
+	return notes
 }
 
 // without returns the rules of a that are not in b, each once.

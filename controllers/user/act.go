@@ -6,9 +6,9 @@ import (
 	"time"
 
 	"k8s.io/apimachinery/pkg/util/wait"
+	"sigs.k8s.io/controller-runtime/pkg/log"
 
 	"github.com/highwater-io/highwater/controllers/cluster"
-	"github.com/highwater-io/highwater/pkg/kafka/access"
 )
 
 // awaitTimeout bounds the wait for metadata that the controller has already committed.
@@ -46,17 +46,18 @@ func (o *observed) converge(ctx context.Context, password string, planner func(s
 }
 
 func send(ctx context.Context, admin cluster.Access, principal, password string, s step) error {
-	entries := func(rules []rule) (all []access.ACLEntry) {
-		for _, r := range rules {
-			all = append(all, r.entry(principal))
-		}
-		return all
-	}
 	switch name := nameOf(principal); {
 	case len(s.create) > 0:
-		return admin.CreateACLs(ctx, entries(s.create))
+		return admin.CreateACLs(ctx, entriesOf(principal, s.create))
+	case len(s.note) > 0:
+		err := admin.CreateACLs(ctx, entriesOf(principal, s.note))
+		if _, refused := errors.AsType[*cluster.RefusedError](err); refused { // The limit on ACLs must not prevent a revocation.
+			log.FromContext(ctx).Info("failed to record the hosts of withdrawn ACLs", "error", err.Error())
+			return nil
+		}
+		return err
 	case len(s.remove) > 0:
-		return admin.DeleteACLs(ctx, entries(s.remove))
+		return admin.DeleteACLs(ctx, entriesOf(principal, s.remove))
 	case s.setCredential != 0:
 		credential, err := newCredential(name, password, s.setCredential)
 		if err != nil {

@@ -87,6 +87,7 @@ func (r *Reconciler) Reconcile(ctx context.Context, request Request) (ctrl.Resul
 		err = r.reconcile(ctx, request, o)
 		narrowErr := r.narrow(ctx, o)
 		r.reportDenials(ctx, o)
+		r.forgetDeletions(ctx, o)
 		if narrowErr != nil || err != nil && o.outdated { // The backoff after an error could leave access in force for minutes.
 			log.FromContext(ctx).Info("failed to apply a User; retrying", "error", errors.Join(err, narrowErr).Error())
 			return ctrl.Result{RequeueAfter: afterFailure}, nil
@@ -187,6 +188,9 @@ func (r *Reconciler) manage(ctx context.Context, o *observed, u *hwv1alpha1.User
 		}
 	}
 	planner := planApply
+	if u.Spec.ACLs == nil || ignored.reason != "" {
+		planner = planWithoutList
+	}
 	if violation != nil {
 		planner = func(have stored, confined *hwv1alpha1.User, verify verifier) plan {
 			return planConfine(have, u, confined, verify)

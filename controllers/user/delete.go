@@ -53,6 +53,7 @@ func (r *Reconciler) finalize(ctx context.Context, o *observed, u *hwv1alpha1.Us
 			o.recheckAfter(afterFailure)
 			return false, nil
 		}
+		r.deferDeletion(ctx, o.set, u)
 		events = []report.Event{{
 			Reason: hwv1alpha1.EventRevocationDeferred, Warning: true,
 			Message: fmt.Sprintf("ReplicaSet %s is unavailable; the operator ends the access of %s when it is back", o.set.Name, o.principal),
@@ -90,7 +91,13 @@ func (r *Reconciler) removeOrphan(ctx context.Context, o *observed) error {
 			return nil // The watch delivers it.
 		}
 	}
-	events, _ := o.revoke(ctx, subject, planRevokeMissing)
+	planner := planRevokeMissing
+	if deleted, err := r.wereDeleted(ctx, o.set, missing); err != nil {
+		return err
+	} else if deleted {
+		planner = planRevoke
+	}
+	events, _ := o.revoke(ctx, subject, planner)
 	return r.events.Write(ctx, hwv1alpha1.KindReplicaSet, o.set, events...)
 }
 

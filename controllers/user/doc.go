@@ -10,6 +10,9 @@
 // (status.go). delete.go handles deleted Users, and those that only a backup or older volumes still know. Until the
 // access in such old metadata is revoked or updated, an access.Roster of the Users' digests (digest.go) keeps it from working.
 //
+// An omitted field of an ACL stays in force (omission.go). So that a withdrawn Allow does not lose its host, only 2 plans
+// remove one without leaving a host note: that of a User's whole list, and that of its deletion.
+//
 // While a change is applied, a request is allowed only if the old or the new spec allows it, and is never denied if
 // both do. A User outside its tenant's grant gains no ACL, but still loses those that leave its spec. A successor has
 // 30 s from its first attempt to take over a deleted User's principal, not counting time without a quorum.

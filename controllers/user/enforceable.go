@@ -49,5 +49,5 @@ func planHold(have stored, u *hwv1alpha1.User, verify verifier) plan {
 	})
 	want.allows = without(have.allows, withdrawn)
 	want.denies = slices.Concat(have.denies, without(want.denies, waiting))
-	return planRules(have, want, u, verify)
+	return planPartly(have, want, u, verify)
 }

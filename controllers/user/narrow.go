@@ -34,10 +34,11 @@ func (r *Reconciler) narrow(ctx context.Context, o *observed) error {
 
 // planNarrow returns the steps that bring the stored ACLs and quotas within a grant that allows Users.
 func planNarrow(have stored, grant tenancy.Grant) (p plan) {
-	p.remove(slices.DeleteFunc(slices.Clone(have.allows), func(r rule) bool {
+	kept := slices.DeleteFunc(slices.Clone(have.allows), func(r rule) bool {
 		resource := hwv1alpha1.ACLResource{Type: keyOf(resourceTypes, kmsg.ACLResourceType(r.resourceType)), Name: r.name}
-		return grant.Allows(resource, keyOf(operations, kmsg.ACLOperation(r.operation)))
-	}))
+		return !grant.Allows(resource, keyOf(operations, kmsg.ACLOperation(r.operation)))
+	})
+	p.withdraw(have.rules, rules{allows: kept, notes: have.notesFor(kept)})
 	atLimits, _ := grant.Confine(&hwv1alpha1.User{})
 	quotas := wantedQuotas(atLimits)
 	for key, limit := range quotas {

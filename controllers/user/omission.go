@@ -1,53 +1,92 @@
 package user
 
 import (
+	"cmp"
 	"slices"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
 	"github.com/highwater-io/highwater/controllers/omission"
+	"github.com/highwater-io/highwater/pkg/kafka/access"
+	"github.com/highwater-io/highwater/pkg/metadata"
 )
 
+// ACLChange is the effect of a User's spec on the ACLs of its principal. Each rule has one operation.
+type ACLChange struct {
+	Before, After []hwv1alpha1.ACLRule
+	// Held describes the omitted fields that stay in force.
+	Held string
+}
+
+// PreviewACLs returns what the reconciler would do with the ACLs of an accepted User. Without an image, it assumes that
+// the principal has the ACLs of previous, which is nil for a new principal.
+func PreviewACLs(image *metadata.Image, previous, u *hwv1alpha1.User) ACLChange {
+	var have stored
+	if image != nil {
+		have = readStored(image, u.Principal())
+	} else if previous != nil {
+		have.rules = wantedRules(previous)
+	}
+	inForce, held := withHeldACLs(have, u)
+	want := wantedRules(inForce)
+	return ACLChange{Before: specOf(slices.Concat(have.allows, have.denies)), After: specOf(slices.Concat(want.allows, want.denies)), Held: held}
+}
+
 // withHeldACLs returns u with the omitted fields of its ACLs that stay in force, and the message that names them. It
-// compares with the principal's committed ACLs, so it also covers a new User, but not an Allow that has been removed.
+// compares with the principal's committed ACLs and host notes, so it also covers a new User.
 func withHeldACLs(have stored, u *hwv1alpha1.User) (_ *hwv1alpha1.User, held string) {
 	inForce := *u
 	var omitted []omission.Held
 	if u.Spec.ACLs == nil {
-		var denials []hwv1alpha1.ACLRule
-		for _, r := range have.denies {
-			if denial, ok := denialOf(r); ok {
-				denials = append(denials, denial)
-			}
-		}
-		inForce.Spec.ACLs, omitted = omission.Denials(denials)
+		inForce.Spec.ACLs, omitted = omission.Denials(specOf(have.denies))
 		return &inForce, omission.Message(omitted)
 	}
+	var withdrawn []rule
+	for _, note := range have.notesFor(have.allows) {
+		allow, _ := access.NotedAllow(new(note.entry("")))
+		withdrawn = append(withdrawn, ruleOf(&allow))
+	}
+	inForce.Spec.ACLs, omitted = omission.ACLs(u.Spec.ACLs, hostsIn(slices.Concat(have.allows, have.denies)), hostsIn(withdrawn))
+	return &inForce, omission.Message(omitted)
+}
+
+func hostsIn(rules []rule) omission.Hosts {
 	hosts := map[rule][]string{}
-	for _, r := range slices.Concat(have.allows, have.denies) {
+	for _, r := range rules {
 		host := r.host
 		r.host = ""
 		hosts[r] = append(hosts[r], host)
 	}
-	inForce.Spec.ACLs, omitted = omission.ACLs(u.Spec.ACLs, func(specified hwv1alpha1.ACLRule, operation hwv1alpha1.ACLOperation) []string {
+	return func(specified hwv1alpha1.ACLRule, operation hwv1alpha1.ACLOperation) []string {
 		r := ruleOf(entryOf(specified, operation))
 		r.host = ""
 		return slices.Sorted(slices.Values(hosts[r]))
-	})
-	return &inForce, omission.Message(omitted)
+	}
 }
 
-// denialOf is the inverse of entryOf for a denial. It returns false for one that no spec can express.
-func denialOf(r rule) (hwv1alpha1.ACLRule, bool) {
-	resource := keyOf(resourceTypes, kmsg.ACLResourceType(r.resourceType))
-	operation := keyOf(operations, kmsg.ACLOperation(r.operation))
-	denial := hwv1alpha1.ACLRule{
-		Resource:   hwv1alpha1.ACLResource{Type: resource, Name: r.name},
-		Operations: []hwv1alpha1.ACLOperation{operation}, Permission: hwv1alpha1.PermissionDeny, Host: r.host,
+// specOf is the inverse of entryOf. It sorts the rules, and omits those that no spec can express.
+func specOf(rules []rule) (all []hwv1alpha1.ACLRule) {
+	order := func(a, b rule) int {
+		return cmp.Or(cmp.Compare(a.resourceType, b.resourceType), cmp.Compare(a.name, b.name), cmp.Compare(a.patternType, b.patternType),
+			cmp.Compare(a.operation, b.operation), cmp.Compare(a.host, b.host))
 	}
-	if r.patternType == int8(kmsg.ACLResourcePatternTypePrefixed) {
-		denial.Resource.PatternType = hwv1alpha1.PatternPrefixed
+	for _, r := range slices.SortedFunc(slices.Values(rules), order) {
+		resource := hwv1alpha1.ACLResource{Type: keyOf(resourceTypes, kmsg.ACLResourceType(r.resourceType))}
+		operation, permission := keyOf(operations, kmsg.ACLOperation(r.operation)), hwv1alpha1.PermissionAllow
+		if resource.Type == "" || operation == "" {
+			continue
+		}
+		if resource.Type != hwv1alpha1.ResourceCluster {
+			resource.Name = r.name
+		}
+		if r.patternType == int8(kmsg.ACLResourcePatternTypePrefixed) {
+			resource.PatternType = hwv1alpha1.PatternPrefixed
+		}
+		if r.permission == int8(kmsg.ACLPermissionTypeDeny) {
+			permission = hwv1alpha1.PermissionDeny
+		}
+		all = append(all, hwv1alpha1.ACLRule{Resource: resource, Operations: []hwv1alpha1.ACLOperation{operation}, Permission: permission, Host: r.host})
 	}
-	return denial, resource != "" && operation != ""
+	return all
 }

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 	"slices"
 
 	corev1 "k8s.io/api/core/v1"
@@ -88,9 +89,8 @@ func (r *Reconciler) admit(ctx context.Context, o *observed, u *hwv1alpha1.User,
 	}
 	// A predecessor in the same namespace is being renamed: it has used the limit, and written the ACLs.
 	if !o.stored.heldIn(u.Namespace) {
-		if !o.stored.keptBy(u) {
-			return reject(hwv1alpha1.ReasonOutsideGrant, "%s already has ACLs or quotas that this User would remove or raise; "+
-				"list them in the spec, or have the ReplicaSet's administrator delete them", o.principal), nil
+		if err := o.stored.checkKeptBy(u); err != nil {
+			return reject(hwv1alpha1.ReasonOutsideGrant, "%v; list it in the spec, or have the ReplicaSet's administrator delete it", err), nil
 		}
 		if err := grant.CheckUserCount(countPrincipals(o.state.Image, u.Namespace)); err != nil {
 			o.recheckAfter(afterRejection)
@@ -113,16 +113,20 @@ func (s stored) heldIn(namespace string) bool {
 	return slices.ContainsFunc(s.holders, func(h holder) bool { return h.namespace == namespace })
 }
 
-// keptBy reports whether u has every stored ACL and no higher quota. A tenant takes over no other principal: it would
-// delete an administrator's ACLs, and could use them until then.
-func (s stored) keptBy(u *hwv1alpha1.User) bool {
-	want, quotas := wantedRules(u), wantedQuotas(u)
-	for key, value := range s.quotas {
-		if wanted, set := quotas[key]; !set || wanted > value {
-			return false
+// checkKeptBy describes a stored Allow that u lacks, or a quota that it would raise. A tenant takes over no such principal:
+// it would delete an administrator's ACLs, and could use them until then. A Deny gives it nothing.
+func (s stored) checkKeptBy(u *hwv1alpha1.User) error {
+	if unlisted := without(s.allows, wantedRules(u).allows); len(unlisted) > 0 {
+		e := unlisted[0].entry(u.Principal())
+		return fmt.Errorf("this User would remove the existing ACL %s from host %s", access.ACLSummary(&e), e.Host)
+	}
+	quotas := wantedQuotas(u)
+	for _, key := range slices.Sorted(maps.Keys(s.quotas)) {
+		if wanted, set := quotas[key]; !set || wanted > s.quotas[key] {
+			return fmt.Errorf("this User would remove or raise the existing quota %s=%.10g of %s", key, s.quotas[key], u.Principal())
 		}
 	}
-	return len(without(s.allows, want.allows))+len(without(s.denies, want.denies)) == 0
+	return nil
 }
 
 // countPrincipals counts the principals that the Users of a tenant hold.
@@ -142,12 +146,11 @@ func planConfine(have stored, u, confined *hwv1alpha1.User, verify verifier) pla
 	want := wantedRules(confined)
 	added, _ := addedDenials(have, u)
 	want.allows, want.denies = without(have.allows, without(have.allows, want.allows)), slices.Concat(have.denies, added)
-	return planRules(have, want, confined, verify)
+	return planPartly(have, want, confined, verify)
 }
 
-// addedDenials returns the new denials of a User whose spec exceeds its grant, and describes any that it leaves out. A
-// denial restricts only the User's own principal, so it may name any resource. Their number is limited, because they
-// accumulate until the spec complies.
+// addedDenials returns the new denials of a User whose spec exceeds its grant, and describes any that it leaves out.
+// Their number is limited, because they accumulate until the spec complies.
 func addedDenials(have stored, u *hwv1alpha1.User) (added []rule, omitted error) {
 	wanted := without(wantedRules(u).denies, have.denies)
 	for _, r := range wanted {
