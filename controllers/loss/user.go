@@ -9,17 +9,18 @@ import (
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
 )
 
-// User compares two specs. before is nil for a new User.
+// User compares two specs, except for their ACLs.
 func User(before, after *hwv1alpha1.User) (l List) {
-	var old []hwv1alpha1.ACLRule
-	if before != nil {
-		old = before.Spec.ACLs
-		l.add(before.SecretName() != after.SecretName(), AccessCut, "Secret %s is deleted; its clients must mount %s", before.SecretName(), after.SecretName())
-		was, is := passwordSource(before), passwordSource(after)
-		l.add(is != "" && is != was, AccessCut, "the password comes from another source; if it differs, clients with the old one are rejected")
-	}
-	l.compareGrants(aclTexts(old, false), aclTexts(after.Spec.ACLs, false), "its ACLs allow %s", "its ACLs no longer list %s")
-	l.compareGrants(aclTexts(after.Spec.ACLs, true), aclTexts(old, true), "its ACLs no longer deny %s", "its ACLs deny %s")
+	l.add(before.SecretName() != after.SecretName(), AccessCut, "Secret %s is deleted; its clients must mount %s", before.SecretName(), after.SecretName())
+	was, is := passwordSource(before), passwordSource(after)
+	l.add(is != "" && is != was, AccessCut, "the password comes from another source; if it differs, clients with the old one are rejected")
+	return l
+}
+
+// ACLs compares the rules of a principal.
+func ACLs(before, after []hwv1alpha1.ACLRule) (l List) {
+	l.compareGrants(aclTexts(before, false), aclTexts(after, false), "its ACLs allow %s", "its ACLs no longer list %s")
+	l.compareGrants(aclTexts(after, true), aclTexts(before, true), "its ACLs no longer deny %s", "its ACLs deny %s")
 	return l
 }
 

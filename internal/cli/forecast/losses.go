@@ -9,8 +9,9 @@ import (
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
 	"github.com/highwater-io/highwater/controllers/loss"
-	"github.com/highwater-io/highwater/controllers/omission"
 	"github.com/highwater-io/highwater/controllers/tenancy"
+	"github.com/highwater-io/highwater/controllers/user"
+	"github.com/highwater-io/highwater/pkg/metadata"
 	"github.com/highwater-io/highwater/pkg/topicconfig"
 )
 
@@ -54,30 +55,34 @@ func (l *losses) addAll(all loss.List) {
 }
 
 // ObjectLosses returns the losses that a Plan does not have, because only the object's spec shows them. before is nil for
-// a new object.
+// a new object. A User has UserLosses instead.
 func ObjectLosses(before, after client.Object) []Notice {
 	if after == nil {
 		return nil
 	}
 	l := losses{object: idOf(after, after.GetName())}
-	if user, isUser := after.(*hwv1alpha1.User); isUser {
-		stored, _ := before.(*hwv1alpha1.User)
-		l.object = idOf(user, tenancy.Name(user))
-		l.compareUsers(stored, user)
-	}
 	l.add(before != nil && !deletesRecords(before) && deletesRecords(after), DurabilityLowered, "deleting the object will delete the topic's records")
 	return l.all
 }
 
-// compareUsers adds the losses of a User's spec as it will be in force. before may be nil.
-func (l *losses) compareUsers(before, after *hwv1alpha1.User) {
-	if before != nil && after.Spec.ACLs == nil {
-		var held []omission.Held
-		after = new(*after)
-		after.Spec.ACLs, held = omission.Denials(before.Spec.ACLs)
-		l.add(len(held) > 0, hwv1alpha1.ReasonOmissionHeld, "%s", omission.Message(held))
+// UserLosses returns the losses of a User's spec as it will be in force. before is nil for a new User. image has the
+// committed ACLs; without it, they are taken to be those of before.
+func UserLosses(image *metadata.Image, before, after *hwv1alpha1.User) []Notice {
+	l := losses{object: idOf(after, tenancy.Name(after))}
+	acls := user.PreviewACLs(image, before, after)
+	l.add(acls.Held != "", hwv1alpha1.ReasonOmissionHeld, "%s", acls.Held)
+	if before != nil {
+		l.addAll(loss.User(before, after))
 	}
-	l.addAll(loss.User(before, after))
+	l.addAll(loss.ACLs(acls.Before, acls.After))
+	return l.all
+}
+
+// UnreadACLs is the plan for a change of Users whose cluster's metadata cannot be read.
+func UnreadACLs(key client.ObjectKey, cause error) *Plan {
+	rec := newRecorder(key.Namespace, key.Name)
+	rec.assume("the principals have the ACLs of their stored Users, and no omission is held yet: %v", cause)
+	return rec.finish(nil)
 }
 
 // Predecessor returns the stored User that a new one replaces in a rename, or nil.
@@ -94,9 +99,8 @@ func Predecessor(created *hwv1alpha1.User, stored []hwv1alpha1.User) *hwv1alpha1
 }
 
 // RenameLosses returns what changes for the clients when a new User takes over its predecessor's principal.
-func RenameLosses(predecessor, created *hwv1alpha1.User) []Notice {
-	l := losses{object: idOf(created, tenancy.Name(created))}
-	l.compareUsers(predecessor, created)
+func RenameLosses(image *metadata.Image, predecessor, created *hwv1alpha1.User) []Notice {
+	l := losses{object: idOf(created, tenancy.Name(created)), all: UserLosses(image, predecessor, created)}
 	l.add(predecessor.Spec.Authentication.Type == hwv1alpha1.UserCertificate, AccessCut, "clients must load a new certificate")
 	for i := range l.all {
 		l.all[i].Message = fmt.Sprintf("once it replaces User %s, %s", predecessor.Name, l.all[i].Message)

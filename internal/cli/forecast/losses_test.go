@@ -165,15 +165,15 @@ func TestLossesOfAUser(t *testing.T) {
 		"AccessOpened: its ACLs no longer deny Alter on Cluster",
 		"AccessCut: Secret app is deleted; its clients must mount other",
 		"AccessCut: its ACLs no longer list Write on Topic a",
-	}, lossTexts(ObjectLosses(before, after)))
-	f.equal([]Notice{}, ObjectLosses(after, after))
+	}, lossTexts(UserLosses(nil, before, after)))
+	f.equal([]Notice{}, UserLosses(nil, after, after))
 
 	withFields(f, &before.Spec, "authentication: {passwordSecretRef: {name: a}}")
 	after = before.DeepCopy()
 	after.Spec.Authentication.PasswordSecretRef.Key = "password"
-	f.equal([]Notice{}, ObjectLosses(before, after))
+	f.equal([]Notice{}, UserLosses(nil, before, after))
 	after.Spec.Authentication.PasswordSecretRef.Key = "other"
-	f.equal(1, len(ObjectLosses(before, after)))
+	f.equal(1, len(UserLosses(nil, before, after)))
 }
 
 func TestARenamedUserIsComparedWithItsPredecessor(t *testing.T) {
@@ -184,7 +184,7 @@ func TestARenamedUserIsComparedWithItsPredecessor(t *testing.T) {
 	f.equal([]string{
 		"AccessCut: once it replaces User app, Secret app is deleted; its clients must mount shop",
 		"AccessCut: once it replaces User app, its ACLs no longer list Write on Topic a",
-	}, lossTexts(RenameLosses(Predecessor(created, stored), created)))
+	}, lossTexts(RenameLosses(nil, Predecessor(created, stored), created)))
 
 	created.Spec.ReplicaSetRef.Name = "another"
 	f.equal(true, Predecessor(created, stored) == nil)

@@ -15,6 +15,7 @@ import (
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
 	"github.com/highwater-io/highwater/internal/cli/forecast"
 	"github.com/highwater-io/highwater/internal/cli/session"
+	"github.com/highwater-io/highwater/pkg/metadata"
 )
 
 // concurrentDryRuns limits the requests in flight to the API server.
@@ -64,37 +65,8 @@ func Preview(ctx context.Context, s *session.Session, format session.Format, bef
 	return printChange(ctx, s, format, []outcome{{Object: object, before: before, after: after}})
 }
 
-// objectLosses returns the losses that the objects' specs show.
-func objectLosses(ctx context.Context, s *session.Session, outcomes []outcome) ([]forecast.Notice, error) {
-	kube, err := s.Client()
-	if err != nil {
-		return nil, err
-	}
-	all, users := []forecast.Notice{}, map[string]*hwv1alpha1.UserList{}
-	for _, o := range outcomes {
-		if user, isUser := o.after.(*hwv1alpha1.User); isUser && o.before == nil {
-			if users[o.Namespace] == nil {
-				users[o.Namespace] = &hwv1alpha1.UserList{}
-				if err := kube.List(ctx, users[o.Namespace], client.InNamespace(o.Namespace)); err != nil {
-					return nil, fmt.Errorf("list the Users that User %s may replace: %w", user.Name, err)
-				}
-			}
-			if predecessor := forecast.Predecessor(user, users[o.Namespace].Items); predecessor != nil {
-				all = append(all, forecast.RenameLosses(predecessor, user)...)
-				continue
-			}
-		}
-		all = append(all, forecast.ObjectLosses(o.before, o.after)...)
-	}
-	return all, nil
-}
-
 func printChange(ctx context.Context, s *session.Session, format session.Format, outcomes []outcome) error {
-	losses, err := objectLosses(ctx, s, outcomes)
-	if err != nil {
-		return err
-	}
-	report := ChangeReport{Losses: losses, Plans: []*forecast.Plan{}}
+	report := ChangeReport{Losses: []forecast.Notice{}, Plans: []*forecast.Plan{}}
 	var sets []client.ObjectKey
 	applied := map[client.ObjectKey][]client.Object{}
 	for _, o := range outcomes {
@@ -103,6 +75,7 @@ func printChange(ctx context.Context, s *session.Session, format session.Format,
 		if _, isUser := o.after.(*hwv1alpha1.User); isUser || o.after == nil {
 			continue
 		}
+		report.Losses = append(report.Losses, forecast.ObjectLosses(o.before, o.after)...)
 		if m, isMirror := o.after.(*hwv1alpha1.Mirror); isMirror {
 			plan, err := planMirror(ctx, s, m, o.Result == Created)
 			if err != nil {
@@ -124,11 +97,17 @@ func printChange(ctx context.Context, s *session.Session, format session.Format,
 		}
 		report.add(plan)
 	}
-	if err := checkTenantUsers(ctx, s, outcomes, &report); err != nil {
-		return err
-	}
 	kube, err := s.Client()
 	if err != nil {
+		return err
+	}
+	read := func(ctx context.Context, rs *hwv1alpha1.ReplicaSet) (*metadata.Image, error) {
+		return readImage(ctx, s, rs)
+	}
+	if err := checkUsers(ctx, kube, read, outcomes, &report); err != nil {
+		return err
+	}
+	if err := checkTenantUsers(ctx, s, outcomes, &report); err != nil {
 		return err
 	}
 	if err := checkDisplacedUsers(ctx, kube, outcomes, &report); err != nil {

@@ -33,7 +33,7 @@ func TestABlockedUserLosesAccessAndGainsNone(t *testing.T) {
 		{"orders", true, []string{forecast.AccessCut}},
 	} {
 		user := tenantReaderOf(c.topic)
-		report := ChangeReport{Losses: forecast.ObjectLosses(tenantReaderOf("shop.carts"), user)}
+		report := ChangeReport{Losses: forecast.UserLosses(nil, tenantReaderOf("shop.carts"), user)}
 		if err := checkTenantUsers(t.Context(), nil, []outcome{{after: set}, {after: user}}, &report); err != nil {
 			t.Fatal(err)
 		}
