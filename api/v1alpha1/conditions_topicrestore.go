@@ -6,8 +6,8 @@ const TopicRestored = "Restored"
 
 // Reasons that concern the restore of a Topic.
 const (
-	// ReasonTopicMismatch: the new topic cannot be created as specified, or would have fewer partitions, less retention or
-	// another cleanup policy than the one in the backup. Remedy: edit the spec as the message describes.
+	// ReasonTopicMismatch: the new topic cannot be created as specified, or would have fewer partitions, less retention, another
+	// cleanup policy or fewer denials than its source. Remedy: edit the spec, or the principal's User, as the message describes.
 	ReasonTopicMismatch = "TopicMismatch"
 	// ReasonGroupsActive: a consumer group cannot get its restored offsets while it has members.
 	// Remedy: stop its members, or remove spec.restore.groups.

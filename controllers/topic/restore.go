@@ -11,8 +11,6 @@ import (
 	"github.com/highwater-io/highwater/controllers/specs"
 	"github.com/highwater-io/highwater/controllers/tenancy"
 	"github.com/highwater-io/highwater/pkg/ident"
-	"github.com/highwater-io/highwater/pkg/kafka/access"
-	"github.com/highwater-io/highwater/pkg/kafka/deletedtopic"
 	"github.com/highwater-io/highwater/pkg/kafka/marks"
 	"github.com/highwater-io/highwater/pkg/kafka/topicname"
 )
@@ -90,26 +88,6 @@ func (o observed) judgeRestore() rejection {
 			"correct spec.restore, or remove it for an empty topic", o.set.Name, source.Topic)
 	case source.Bucket != "" && bucket.Provider == hwv1alpha1.ProviderDirectory:
 		return reject(hwv1alpha1.ReasonInvalidSpec, "the nodes mount only their own PVC for the provider Directory: remove spec.restore.from.bucket, and copy the backup to another prefix there")
-	}
-	return o.judgeDenials(source)
-}
-
-// judgeDenials rejects a restore under a name that lacks a denial on the source.
-func (o observed) judgeDenials(source marks.TopicSource) rejection {
-	image, name := o.state.Image, source.Topic
-	if image == nil {
-		return rejection{}
-	}
-	if id, err := ident.ParseUUID(name); err == nil {
-		if topic, exists := image.TopicByID(id); exists && marks.MayRestore(image, source.Tenant, topic.Name) {
-			name = topic.Name
-		} else if deleted, kept := deletedtopic.Select(image, source); kept {
-			name = deleted.Name
-		}
-	}
-	if principal := access.EscapesDenial(image, name, o.t.EffectiveTopic()); principal != "" {
-		return reject(hwv1alpha1.ReasonRefused, "%s is denied reading topic %s, but not %s, which would have its records: add that denial to its User, or with Kafka's tools if it has none, or choose another spec.topic",
-			principal, name, o.t.EffectiveTopic())
 	}
 	return rejection{}
 }

@@ -1,6 +1,7 @@
 package node
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"time"
@@ -21,7 +22,8 @@ func (n *Node) startRestore(ctx context.Context) {
 		return
 	}
 	options := restore.TopicOptions{
-		Logger: n.logger, Voter: n.quorum, NowMs: n.clock.WallMillis,
+		Logger: n.logger, Voter: n.quorum, NowMs: n.clock.WallMillis, ClusterID: n.cfg.Shared.ClusterID,
+		IgnoresACLs:           cmp.Or(n.cfg.Security.Authorization, AuthorizationOff) == AuthorizationOff,
 		MaxTransactionTimeout: func() time.Duration { return n.settings.Transactions().MaxTimeout },
 	}
 	if n.bucket != nil {

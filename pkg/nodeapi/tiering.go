@@ -138,7 +138,7 @@ const (
 	Pending = "Pending"
 	// NotInBackup means that the source of a restore has no restore point for the time, or that this lacks the topic.
 	NotInBackup = "NotInBackup"
-	// TopicMismatch means that a new topic cannot be created as requested, or could not keep the restored records.
+	// TopicMismatch means that a new topic cannot be created as requested, or could not keep or protect the restored records.
 	TopicMismatch = "TopicMismatch"
 )
 

@@ -30,7 +30,7 @@ func (s *simulation) reportTopicRestores() {
 				continue
 			}
 			s.rec.step(Restore, name, describeRestore(t))
-			s.rec.assume("the backup has the source of topic %s, with at most %s, no more retention and the same cleanup policy: a plan does not read it",
+			s.rec.assume("the backup has the source of topic %s, with at most %s, no more retention, the same cleanup policy and no denial that it lacks: a plan does not read it",
 				name, Count(int(t.Spec.Partitions), "partition"))
 			if c := meta.FindStatusCondition(t.Status.Conditions, hwv1alpha1.TopicRestored); c != nil && c.Status == metav1.ConditionFalse && !apiview.RestoreAdvances(c.Reason) {
 				s.rec.plan.Warnings = append(s.rec.plan.Warnings, noticeOf(t, c))

@@ -36,8 +36,11 @@ type TopicVoter interface {
 
 // TopicOptions are the dependencies of Topics.
 type TopicOptions struct {
-	Logger *slog.Logger
-	Voter  TopicVoter
+	Logger    *slog.Logger
+	Voter     TopicVoter
+	ClusterID ident.UUID
+	// IgnoresACLs is set if authorization is off.
+	IgnoresACLs bool
 	// Open returns a location, which is only read. Empty arguments select the cluster's own. It is nil without a bucket.
 	Open func(bucket, prefix string) (objstore.Store, error)
 	// NowMs reads the wall clock.
@@ -59,6 +62,8 @@ type attempt struct {
 	waits   waits
 	backoff time.Duration
 	retryAt time.Time
+	// open is set if the attempt lacked a denial. A change of the denials ends its pause.
+	open *openCopyError
 }
 
 // NewTopics returns a value that does nothing until Run.
@@ -89,7 +94,7 @@ func (t *Topics) next() (next marks.TopicRestore, found bool) {
 		if _, exists := image.Topic(request.Name); exists || request.Begun() {
 			continue
 		}
-		if last := t.failed[request.Name]; last.request.SameRequest(request) {
+		if last := t.failed[request.Name]; last.request.SameRequest(request) && (last.open == nil || !last.open.outdated(image)) {
 			failed[request.Name] = last
 		}
 		if retryAt := failed[request.Name].retryAt; retryAt.Before(dueBefore) {
@@ -110,7 +115,8 @@ func (t *Topics) try(ctx context.Context, request marks.TopicRestore) {
 	if errors.Is(err, errWaiting) {
 		backoff = topicPollInterval
 	}
-	t.failed[request.Name] = attempt{request, last.waits, backoff, time.Now().Add(backoff)}
+	open, _ := errors.AsType[*openCopyError](err)
+	t.failed[request.Name] = attempt{request, last.waits, backoff, time.Now().Add(backoff), open}
 	if err == nil || errors.Is(err, controller.ErrRestoreOutdated) || ctx.Err() != nil {
 		return
 	}
@@ -173,6 +179,13 @@ func (t *Topics) find(ctx context.Context, image *metadata.Image, request marks.
 	case !exists:
 		return controller.TopicBackup{}, fmt.Errorf("%w: %s has no topic %s; kubectl highwater backup list shows what can be restored",
 			points.ErrNotInBackup, when, request.Topic)
+	}
+	foreign, err := t.foreignACLs(ctx, store, s, request.TopicSource)
+	if err != nil {
+		return controller.TopicBackup{}, err
+	}
+	if err := t.checkDenials(topic.Name, request.Name, foreign...); err != nil {
+		return controller.TopicBackup{}, err
 	}
 	origin := marks.Origin{
 		Requester: request.Requester, Bucket: request.Bucket, Prefix: request.Prefix, Source: s.source,

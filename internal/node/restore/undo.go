@@ -60,6 +60,9 @@ func lacksCoordinator(image *metadata.Image) bool {
 // undo restores a deleted topic from its replicas, or from a backup of the same topic if none is left. The leader of an
 // incomplete partition takes what it lacks from the bucket.
 func (t *Topics) undo(ctx context.Context, image *metadata.Image, request marks.TopicRestore, deleted deletedtopic.Topic, w *waits) error {
+	if err := t.checkDenials(deleted.Name, request.Name); err != nil {
+		return err
+	}
 	plan := deleted.Offered(image)
 	forOffers, forOutcomes := w.advance(time.Now(), image, plan)
 	if err := obstacle(plan, request, forOffers, forOutcomes < t.options.MaxTransactionTimeout()+outcomeSlack); err != nil {

@@ -23,6 +23,7 @@ func TestCopyUnderAnotherNameEscapesADenial(t *testing.T) {
 		"allow app * *, deny app * sec-":                           "",
 		"allow app * *, deny app * secret, deny * * secret2":       "",
 		"allow app * *, deny app * secret, deny bob * secret2":     "User:app",
+		"deny bob * secret, deny app * secret":                     "User:app User:bob",
 		"deny app 10.0.0.0/8 secret, deny app 10.0.0.0/24 secret2": "User:app",
 		"deny app 10.0.0.0/24 secret, deny app 10.0.0.0/8 secret2": "",
 	} {
@@ -42,7 +43,7 @@ func TestCopyUnderAnotherNameEscapesADenial(t *testing.T) {
 			}
 			image = imagetest.With(image, e)
 		}
-		if got := EscapesDenial(image, "secret", "secret2"); got != want {
+		if got := strings.Join(EscapeDenial(GuardedTopic{image, "secret"}, GuardedTopic{image, "secret2"}), " "); got != want {
 			t.Errorf("%s: got %q, want %q", rules, got, want)
 		}
 	}

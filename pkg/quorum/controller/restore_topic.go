@@ -16,7 +16,7 @@ import (
 	"github.com/highwater-io/highwater/pkg/topicconfig"
 )
 
-// ErrTopicMismatch means that RestoreTopic cannot create the requested topic, or that it could not keep the records.
+// ErrTopicMismatch means that RestoreTopic cannot create the requested topic, or that it could not keep or protect the records.
 var ErrTopicMismatch = errors.New("cannot restore the topic as specified")
 
 // TopicBackup is what a backup has for a request to restore one topic.
