@@ -43,6 +43,8 @@ type Topic struct {
 	LeaderEpoch    ident.Epoch `json:"leaderEpoch"`
 	PartitionEpoch int32       `json:"partitionEpoch"`
 	Cleanup        Cleanup     `json:"cleanup"`
+	// Safeguards has the topic's own configs for durability, which an undo keeps unless it specifies them.
+	Safeguards map[string]string `json:"safeguards,omitempty"`
 }
 
 // Cleanup has the configs that decide which records a topic keeps, and where.
@@ -64,7 +66,7 @@ type Partition struct {
 	InSync []ident.NodeID
 }
 
-// Describe returns a topic that is about to be deleted, without its Offset, DeletedAtMs and Cleanup.
+// Describe returns a topic that is about to be deleted, without its Offset, DeletedAtMs, Cleanup and Safeguards.
 func Describe(image *metadata.Image, topic *metadata.Topic) (Topic, []Partition) {
 	t := Topic{Name: topic.Name, ID: topic.ID, Partitions: int32(topic.NumPartitions())}
 	var partitions []Partition

@@ -92,7 +92,7 @@ func (t *tx) restoreTopic(b TopicBackup) (id ident.UUID, err error) {
 	}
 	create := kmsg.CreateTopicsRequestTopic{
 		Topic: request.Name, NumPartitions: mark.Partitions, ReplicationFactor: request.ReplicationFactor,
-		Configs: requestedConfigs(request),
+		Configs: t.restoredConfigs(request, safeguardsOf(b.Image, source.Name)),
 	}
 	created, why := t.createTopic(&create, &mark)
 	if why != nil {

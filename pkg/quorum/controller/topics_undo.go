@@ -3,7 +3,6 @@ package controller
 import (
 	"errors"
 	"fmt"
-	"maps"
 	"slices"
 	"strings"
 	"time"
@@ -40,6 +39,7 @@ func (t *tx) keepDeleted(topic *metadata.Topic) {
 		RetentionMs: values.RetentionMs, RetentionBytes: values.RetentionBytes,
 		DeleteRetentionMs: values.DeleteRetentionMs, MinCompactionLagMs: values.MinCompactionLagMs,
 	}
+	deleted.Safeguards = safeguardsOf(image, topic.Name)
 	t.add(deleted.Store(partitions)...)
 }
 
@@ -125,7 +125,7 @@ func (t *tx) recreate(request marks.TopicRestore, deleted deletedtopic.Topic, pl
 	if why := c.checkNewTopic(request.Name, collisions(nil).of(s.image)); why != nil {
 		return errors.New(why.message)
 	}
-	configs, set, why := t.newTopicConfigs(&kmsg.CreateTopicsRequestTopic{Topic: request.Name, Configs: requestedConfigs(request)})
+	configs, set, why := t.newTopicConfigs(&kmsg.CreateTopicsRequestTopic{Topic: request.Name, Configs: t.restoredConfigs(request, deleted.Safeguards)})
 	if why != nil {
 		return errors.New(why.message)
 	}
@@ -171,11 +171,4 @@ func (t *tx) recreate(request marks.TopicRestore, deleted deletedtopic.Topic, pl
 	}
 	t.add(partitions...)
 	return nil
-}
-
-func requestedConfigs(request marks.TopicRestore) (configs []kmsg.CreateTopicsRequestTopicConfig) {
-	for _, name := range slices.Sorted(maps.Keys(request.Configs)) {
-		configs = append(configs, kmsg.CreateTopicsRequestTopicConfig{Name: name, Value: new(request.Configs[name])})
-	}
-	return configs
 }
