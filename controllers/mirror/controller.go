@@ -119,11 +119,15 @@ func (r *Reconciler) Reconcile(ctx context.Context, request ctrl.Request) (ctrl.
 	switch err = r.Client.Get(ctx, request.NamespacedName, set); {
 	case apierrors.IsNotFound(err) || err == nil && !set.DeletionTimestamp.IsZero():
 		for _, s := range subjects {
+			s.holdOmissions(nil)
 			s.rejected = nodeapi.Problemf(hwv1alpha1.ReasonReplicaSetNotFound, "namespace %s has no ReplicaSet %s; a Mirror must be in the namespace of its ReplicaSet", s.Namespace, request.Name)
 		}
 		err = nil
 	case err == nil:
-		if err = r.distributeSources(ctx, set, subjects); err == nil {
+		if err = r.guard(ctx, set, subjects); err == nil {
+			err = r.distributeSources(ctx, set, subjects)
+		}
+		if err == nil {
 			again, err = r.follow(ctx, set, subjects)
 		}
 	}
@@ -153,9 +157,7 @@ func (r *Reconciler) subjects(ctx context.Context, set types.NamespacedName) (su
 	for i := range list.Items {
 		if m := &list.Items[i]; m.ReplicaSetKey() == set && m.DeletionTimestamp.IsZero() {
 			memories[m.UID] = cmp.Or(previous[m.UID], &memory{refusals: map[string]refusal{}})
-			inForce, held := omission.Mirror(m)
-			m.Spec = inForce.Spec
-			subjects = append(subjects, &subject{Mirror: m, memory: memories[m.UID], held: held, guarded: inForce.Status.Guarded})
+			subjects = append(subjects, &subject{Mirror: m, memory: memories[m.UID]})
 		}
 	}
 	for uid := range previous {

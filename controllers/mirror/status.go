@@ -164,7 +164,7 @@ func setCaughtUp(c *report.Conditions, s *subject, next *hwv1alpha1.MirrorStatus
 		c.SetReported(hwv1alpha1.MirrorCaughtUp, worst.Reason, worst.Message)
 	case finished:
 		c.Set(hwv1alpha1.MirrorCaughtUp, metav1.ConditionTrue, hwv1alpha1.ReasonNothingToCopy, "all topics are promoted, so the Mirror can be deleted")
-	case next.Topics == 0 && !s.listed: // The source's description has arrived after the plan.
+	case !s.listed: // The source's description has arrived after the plan.
 		c.Set(hwv1alpha1.MirrorCaughtUp, metav1.ConditionFalse, hwv1alpha1.ReasonPending, "the source's topics are being selected")
 	case next.Topics == 0:
 		c.Set(hwv1alpha1.MirrorCaughtUp, metav1.ConditionFalse, hwv1alpha1.ReasonNoMatchingTopics,

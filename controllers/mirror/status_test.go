@@ -89,6 +89,15 @@ func TestMirrorThatMatchesNoTopicIsNotCaughtUpUnlessItHasPromotedSome(t *testing
 	}
 }
 
+func TestMirrorIsNotCaughtUpBeforeAPlanHasTheSourcesTopics(t *testing.T) {
+	s := promotedSubject(t, hwv1alpha1.PromotionPlanned)
+	s.topics[0].Link.State = mirrorlink.Checking // It waits for no group offsets.
+	s.discovery.source, s.discovery.sourceAt = &nodeapi.MirrorSource{}, time.Unix(1, 0)
+	wantCondition(t, s, hwv1alpha1.MirrorCaughtUp, hwv1alpha1.ReasonPending, "being selected")
+	s.listed = true
+	wantCondition(t, s, hwv1alpha1.MirrorCaughtUp, hwv1alpha1.ReasonCaughtUp, "")
+}
+
 func TestConflictingConfigIsNotReportedAsAStop(t *testing.T) {
 	for reason, want := range map[string]int{hwv1alpha1.ReasonConflictingConfig: 0, hwv1alpha1.ReasonDiverged: 1} {
 		next := hwv1alpha1.MirrorStatus{Conditions: []metav1.Condition{{Type: hwv1alpha1.MirrorCaughtUp, Status: metav1.ConditionFalse, Reason: reason}}}
