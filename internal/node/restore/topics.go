@@ -17,6 +17,7 @@ import (
 	"github.com/highwater-io/highwater/pkg/metadata"
 	"github.com/highwater-io/highwater/pkg/nodeapi"
 	"github.com/highwater-io/highwater/pkg/quorum/controller"
+	"github.com/highwater-io/highwater/pkg/topicconfig"
 )
 
 const (
@@ -179,6 +180,13 @@ func (t *Topics) find(ctx context.Context, image *metadata.Image, request marks.
 	case !exists:
 		return controller.TopicBackup{}, fmt.Errorf("%w: %s has no topic %s; kubectl highwater backup list shows what can be restored",
 			points.ErrNotInBackup, when, request.Topic)
+	}
+	// The topic would never leave its recovery, and every later restore point would omit it.
+	if omitted, err := s.partitions.Omitted(ctx, topic); err != nil {
+		return controller.TopicBackup{}, err
+	} else if len(omitted) > 0 && !topicconfig.IsTrue(request.Configs[topicconfig.UncleanLeaderElectionEnable]) {
+		return controller.TopicBackup{}, fmt.Errorf("%w: %s omits %s of topic %s; select another with restore.at, or set uncleanLeaderElection to accept the loss",
+			points.ErrNotInBackup, when, deletedtopic.List("partition", omitted), topic.Name)
 	}
 	foreign, err := t.foreignACLs(ctx, store, s, request.TopicSource)
 	if err != nil {

@@ -1,14 +1,18 @@
 package restore
 
 import (
+	"strconv"
+	"strings"
 	"testing"
 	"time"
 
 	"github.com/highwater-io/highwater/internal/storage/tier/layout"
 	"github.com/highwater-io/highwater/internal/storage/tier/objstore/storetest"
 	"github.com/highwater-io/highwater/internal/storage/tier/points"
+	"github.com/highwater-io/highwater/internal/testkit/imagetest"
 	"github.com/highwater-io/highwater/pkg/ident"
 	"github.com/highwater-io/highwater/pkg/kafka/marks"
+	"github.com/highwater-io/highwater/pkg/topicconfig"
 )
 
 func TestWithoutATimeTheCurrentBackupPrevailsOncePointsHaveStopped(t *testing.T) {
@@ -30,6 +34,20 @@ func TestWithoutATimeTheCurrentBackupPrevailsOncePointsHaveStopped(t *testing.T)
 		s, err := stateWith(t.Context(), store, marks.TopicSource{Topic: "t0"})
 		if err != nil || (s.source.Point != "") != (keep > 0) {
 			t.Errorf("with keep %s: got %+v, %v", keep, s.source, err)
+		}
+	}
+}
+
+func TestPointThatOmitsAPartitionCreatesNoTopicUnlessTheLossIsAccepted(t *testing.T) {
+	f := &fixture{t: t}
+	store := f.backUp(ident.UUID{}, f.image(1, 2), f.image(9, 2))
+	for _, accepted := range []bool{false, true} {
+		request := marks.TopicRestore{TopicSource: marks.TopicSource{Topic: "t1", AtMs: 1 << 50}, Name: "copy"}
+		request.Configs = map[string]string{topicconfig.UncleanLeaderElectionEnable: strconv.FormatBool(accepted)}
+		v := &topicVoter{image: imagetest.With(f.image(1, 0), request.Record())}
+		f.step(v.topics(store))
+		if named := strings.Contains(v.problem.Message, "omits partition 0 of topic t1"); v.created != accepted || named == accepted {
+			t.Errorf("accepted is %t: created is %t, and the problem %+v", accepted, v.created, v.problem)
 		}
 	}
 }

@@ -168,9 +168,31 @@ func (p points) creationProblem(status *hwv1alpha1.RestorePointsStatus, availabl
 	case p.keeper.Problem != nil:
 		return failed(hwv1alpha1.ReasonRestorePointsFailing, "%s", p.keeperObstacle(available))
 	case newest != nil && newest.Omitted != "":
-		return failed(hwv1alpha1.ReasonRestorePointIncomplete, "the newest restore point omits %s", newest.Omitted)
+		return failed(hwv1alpha1.ReasonRestorePointIncomplete, "the newest restore point omits %s%s", newest.Omitted, p.restoreHint())
 	}
 	return finding{}
+}
+
+// restoreHint names the topics that restore points omit until their own restore ends. One whose Topic was deleted has no
+// other status.
+func (p points) restoreHint() string {
+	image := p.State.Image
+	if image == nil {
+		return ""
+	}
+	var names []string
+	for id := range marks.RestoreMarked(image) {
+		topic, exists := image.TopicByID(id)
+		if _, single := marks.OriginOf(image, id); exists && single {
+			names = append(names, topic.Name)
+		}
+	}
+	if len(names) == 0 {
+		return ""
+	}
+	slices.Sort(names)
+	return fmt.Sprintf("; the restore of %s has not ended, see its Topic's condition Restored. "+
+		"If you have deleted that Topic to abort the restore, delete the topic with kafka-topics --delete", nodeapi.JoinRanges(names))
 }
 
 // keeps reports whether new restore points are expected. Brokers up to 0.4.0 create none unless keep is written.

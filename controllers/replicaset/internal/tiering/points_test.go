@@ -215,6 +215,14 @@ func TestTheConditionNamesWhatIsWrongWithRestorePoints(t *testing.T) {
 
 	k.list(10_130, func(r *report) { r.Newest.Omitted = "t-0" })
 	k.expect(valid, hwv1alpha1.ReasonRestorePointIncomplete, "omits t-0")
+	stalled := ident.UUID{0: 77}
+	for _, record := range []metadata.Record{
+		&metadata.TopicRecord{Name: "copy", TopicID: stalled}, marks.Restore{}.Record(stalled), marks.Origin{}.Record(stalled),
+	} {
+		fixture.Commit(&k.Snapshot, record)
+	}
+	k.expect(valid, hwv1alpha1.ReasonRestorePointIncomplete, "the restore of copy has not ended")
+	fixture.Commit(&k.Snapshot, &metadata.RemoveTopicRecord{TopicID: stalled})
 	damage := func(r *report) {
 		r.Damaged, r.NewestDamaged = 1, &nodeapi.RestorePoint{AtMs: 1000, Damage: "t-0 offsets 0-4"}
 	}

@@ -87,6 +87,23 @@ func (s *Source) Partition(id ident.TopicPartition) objstore.Store {
 	return pinView{partitionStore(s.store, id), s, id}
 }
 
+// Omitted returns the partitions of a topic that a point lacks, and none for the current backup.
+func (s *Source) Omitted(ctx context.Context, topic *metadata.Topic) (indexes []int32, err error) {
+	if s.point == "" {
+		return nil, nil
+	}
+	for index := range topic.Partitions() {
+		key, err := s.pinKey(ctx, ident.TopicPartition{Topic: topic.ID, Index: index})
+		if err != nil {
+			return nil, err
+		}
+		if key == "" {
+			indexes = append(indexes, index)
+		}
+	}
+	return indexes, nil
+}
+
 // pinKey returns "" for a partition that the point omits.
 func (s *Source) pinKey(ctx context.Context, id ident.TopicPartition) (string, error) {
 	s.mu.Lock()
