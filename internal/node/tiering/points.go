@@ -47,6 +47,11 @@ type restorePoints struct {
 	loadAt, retryAt ident.Instant
 	collectAt       atomic.Int64 // an ident.Instant
 	collecting      atomic.Bool
+	// restoring has what the last draft lacked because of a restore, or is nil. It is next checked at restoringAt.
+	restoring   *points.Restoring
+	restoringAt ident.Instant
+	// draftAt delays the next periodic draft after one that was dropped.
+	draftAt ident.Instant
 
 	mu      sync.Mutex
 	catalog points.Catalog
@@ -94,10 +99,21 @@ func (r *restorePoints) pass(ctx context.Context, image *observedImage) error {
 	if erasing || catalog.Exists() && int64(now) >= r.collectAt.Load() && !r.collecting.Load() {
 		retireErr = r.retire(ctx, image.Image, state)
 	}
-	if keeper.Keep > 0 && (catalog.CanFulfil(state) || isDue(catalog, image.atMs, keeper.Interval)) {
+	if keeper.Keep > 0 && (catalog.CanFulfil(state) || now >= r.draftAt && isDue(catalog, image.atMs, keeper.Interval) || r.restoreEnded(ctx, image.Image)) {
 		createErr = r.create(ctx, image)
 	}
 	return errors.Join(retireErr, createErr)
+}
+
+// restoreEnded reports whether a point can now have the partitions that the last draft lacked.
+func (r *restorePoints) restoreEnded(ctx context.Context, image *metadata.Image) bool {
+	now := r.o.Clock.Now()
+	if r.restoring == nil || now < r.restoringAt {
+		return false
+	}
+	r.restoringAt = now.Add(keeperRetry)
+	ended, _ := r.restoring.Ended(ctx, image) // The next periodic draft reports a failing store.
+	return ended
 }
 
 // isDue also holds if the newest point is far ahead of the metadata, which only a wrong clock explains.
@@ -112,7 +128,8 @@ func isDue(catalog points.Catalog, imageAtMs int64, interval time.Duration) bool
 
 func (r *restorePoints) create(ctx context.Context, image *observedImage) error {
 	backup := points.MetadataBackup{Image: image.Image, ClusterID: r.o.ClusterID, AtMs: image.atMs}
-	draft, err := r.o.pointKeeper().Begin(ctx, backup)
+	keeper := r.o.pointKeeper()
+	draft, err := keeper.Begin(ctx, backup)
 	if err != nil {
 		return err
 	}
@@ -133,11 +150,12 @@ func (r *restorePoints) create(ctx context.Context, image *observedImage) error 
 		}
 	}
 	if draft.AwaitsRestore() {
-		r.retryAt = r.o.Clock.Now().Add(keeperRetry)
+		r.restoring, r.draftAt = draft.Restoring(), r.o.Clock.Now().Add(keeper.Interval)
 		return nil
 	}
 	catalog, err := draft.Commit(ctx, r.o.Clock.WallMillis())
 	if err == nil {
+		r.restoring, r.draftAt = draft.Restoring(), 0
 		r.remember(catalog)
 	}
 	return err

@@ -1,12 +1,18 @@
 package tiering
 
 import (
+	"sync/atomic"
 	"testing"
 	"testing/synctest"
 	"time"
 
+	"github.com/highwater-io/highwater/internal/storage/tier/layout"
+	"github.com/highwater-io/highwater/internal/storage/tier/objstore/storetest"
+	"github.com/highwater-io/highwater/internal/testkit/imagetest"
 	"github.com/highwater-io/highwater/internal/testkit/virtualtime"
+	"github.com/highwater-io/highwater/pkg/epoch"
 	"github.com/highwater-io/highwater/pkg/ident"
+	"github.com/highwater-io/highwater/pkg/kafka/marks"
 	"github.com/highwater-io/highwater/pkg/metadata"
 )
 
@@ -88,5 +94,63 @@ func TestKeeperWithoutTheQuorumCreatesNoPoint(t *testing.T) {
 		if report := h.points.report(image.Image); report == nil || report.Count != 1 {
 			t.Errorf("got %+v from current metadata", report)
 		}
+	})
+}
+
+func TestPointFollowsTheEndOfARestoreWithoutDraftsInBetween(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		h, store := newHarness(t), storetest.NewMemory(time.Now)
+		h.o.Config.BackupIntervalMillis, h.o.Config.BackupKeepMillis = time.Hour.Milliseconds(), 24*time.Hour.Milliseconds()
+		h.points.o.Own = store
+		h.points.collectAt.Store(int64(ident.Never)) // A collection could overtake a draft.
+		var requests atomic.Int64
+		store.Intercept = func(_ storetest.Op, _ string, do func() error) error {
+			requests.Add(1)
+			return do()
+		}
+		image := imagetest.With(metadata.Empty(), &metadata.FeatureLevelRecord{Name: metadata.FeatureMetadataVersion, FeatureLevel: int16(metadata.Pinned)})
+		restore := func(name string, id ident.UUID) {
+			image = imagetest.With(image, &metadata.TopicRecord{Name: name, TopicID: id})
+			image = imagetest.With(image, &metadata.PartitionRecord{TopicID: id, Replicas: []ident.NodeID{0}})
+			image = imagetest.With(image, marks.Restore{}.Record(id))
+		}
+		upload := func(id ident.UUID, sequence int64, borrowedBelow ident.Offset) {
+			object := layout.Extent{Name: layout.Writer{LeaderEpoch: 2, Claim: 5}.Name(0, 1, layout.Records), End: 5, Bytes: 300, IndexBytes: 82}
+			m := layout.Manifest{
+				Sweep: 1, Tiered: true, End: 5, BorrowedBelow: borrowedBelow, Epochs: []epoch.Entry{{Epoch: 2}}, Extents: []layout.Extent{object},
+			}
+			h.must(store.Create(t.Context(), layout.PartitionDir(ident.TopicPartition{Topic: id})+layout.ManifestKey(sequence), m.Encode()))
+		}
+		expect := func(after time.Duration, count int, omitted string) {
+			t.Helper()
+			virtualtime.Sleep(after)
+			h.points.maintain(t.Context(), &observedImage{Image: image, atMs: h.o.Clock.WallMillis(), at: h.o.Clock.Now()})
+			if got := h.points.current().Points; len(got) != count || count > 0 && got[count-1].Omitted != omitted {
+				t.Fatalf("got %+v, want %d points, the last of which omits %q", got, count, omitted)
+			}
+		}
+
+		a, stalled := ident.UUID{1}, ident.UUID{2}
+		restore("a", a)
+		expect(0, 0, "")
+		requests.Store(0)
+		for range 5 {
+			expect(keeperRetry, 0, "")
+		}
+		if n := requests.Load(); n > 0 {
+			t.Errorf("waiting for a marked topic took %d requests", n)
+		}
+		upload(a, 1, 5)
+		image = imagetest.With(image, marks.RestoreRemoval(a))
+		expect(keeperRetry, 0, "")
+		upload(a, 2, 0)
+		expect(keeperRetry, 1, "")
+
+		restore("stalled", stalled)
+		expect(time.Hour, 2, "stalled-0")
+		expect(keeperRetry, 2, "stalled-0")
+		image = imagetest.With(image, &metadata.RemoveTopicRecord{TopicID: stalled})
+		expect(keeperRetry, 3, "")
+		expect(keeperRetry, 3, "")
 	})
 }

@@ -142,7 +142,7 @@ func (d *Draft) pin(ctx context.Context, s *slot) error {
 	if m == nil || m.Sweep == 0 || m.Foreign {
 		return err
 	}
-	if m.BorrowedBelow > m.Start {
+	if borrows(m) {
 		s.restoring = true
 		return nil
 	}
@@ -188,7 +188,7 @@ func (d *Draft) AwaitsRestore() bool {
 	pinned := slices.ContainsFunc(d.index.Topics, func(t topic) bool {
 		return slices.ContainsFunc(t.Partitions, func(p partition) bool { return p.Pin != "" && p.End > p.Start })
 	})
-	return !pinned && slices.ContainsFunc(d.pending, func(s *slot) bool { return s.restoring }) && !d.catalog.CanFulfil(d.state)
+	return !pinned && d.Restoring() != nil && !d.catalog.CanFulfil(d.state)
 }
 
 // CanFulfil reports whether the metadata has a new request, and the recovery point that it asks for.
