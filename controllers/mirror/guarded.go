@@ -26,25 +26,29 @@ type guardRecord struct {
 	Settings string `json:"settings"`
 }
 
+func (s *subject) owns(r guardRecord) bool { return r.Mirror == s.Name }
+
 // holdOmissions puts the omitted selectors that stay in force into the spec.
 func (s *subject) holdOmissions(records []guardRecord) {
 	m := *s.Mirror
-	if i := slices.IndexFunc(records, func(r guardRecord) bool { return r.Mirror == s.Name }); i >= 0 && m.Status.Guarded == nil {
+	if i := slices.IndexFunc(records, s.owns); i >= 0 && m.Status.Guarded == nil {
 		m.Status.Guarded = &hwv1alpha1.GuardedStatus{Settings: records[i].Settings}
 	}
 	inForce, held := omission.Mirror(&m)
 	s.Spec, s.held, s.guarded = inForce.Spec, held, inForce.Status.Guarded
 }
 
-// nextRecords has the Mirrors that limit anything, and then the deleted ones, the most recent first.
+// nextRecords has the Mirrors that limit anything, and then the deleted ones, the most recent first. A Mirror that
+// has never had a topic leaves nothing to continue, and may have been deleted because its selectors were wrong.
 func nextRecords(stored []guardRecord, subjects []*subject) (next []guardRecord) {
 	for _, s := range subjects {
-		if omission.LimitsMirror(s.guarded) {
+		hadTopics := s.Status.Topics+s.Status.PromotedTopics > 0 || slices.ContainsFunc(stored, s.owns)
+		if hadTopics && omission.LimitsMirror(s.guarded) {
 			next = append(next, guardRecord{s.Name, s.guarded.Settings})
 		}
 	}
 	for _, r := range stored {
-		if !slices.ContainsFunc(subjects, func(s *subject) bool { return s.Name == r.Mirror }) {
+		if !slices.ContainsFunc(subjects, func(s *subject) bool { return s.owns(r) }) {
 			next = append(next, r)
 		}
 	}

@@ -15,11 +15,12 @@ func TestRecreatedMirrorHoldsTheExcludeOfItsPredecessor(t *testing.T) {
 	api, set := fake.NewClientBuilder().Build(), &hwv1alpha1.ReplicaSet{}
 	set.Namespace, set.Name, set.UID = "shop", "logs", "uid"
 	r := &Reconciler{Client: api, Live: api}
+	var topics int32
 	// recreate reconciles a new Mirror, and then its deletion.
 	recreate := func(name string, exclude, want patterns) {
 		t.Helper()
 		s := &subject{Mirror: &hwv1alpha1.Mirror{}}
-		s.Name, s.Spec.Topics.Exclude = name, exclude
+		s.Name, s.Spec.Topics.Exclude, s.Status.Topics = name, exclude, topics
 		for _, subjects := range [][]*subject{{s}, nil} {
 			if err := r.guard(t.Context(), set, subjects); err != nil {
 				t.Fatal(err)
@@ -31,9 +32,14 @@ func TestRecreatedMirrorHoldsTheExcludeOfItsPredecessor(t *testing.T) {
 	}
 	pii := patterns{"pii"}
 	recreate("dr", pii, pii)
+	recreate("dr", nil, nil)
+	topics = 1
+	recreate("dr", pii, pii)
 	recreate("other", nil, nil)
+	topics = 0
 	recreate("dr", nil, pii)
 	recreate("dr", nil, pii)
+	topics = 1
 	recreate("dr", patterns{}, nil)
 	recreate("dr", nil, nil)
 
