@@ -88,6 +88,8 @@ type Archiver struct {
 	// suspects are offsets whose reads have failed. suspected passes the latest one from the readers.
 	suspects  []ident.Offset
 	suspected atomic.Pointer[ident.Offset]
+	// recheckedForMs is the last Policy.CompleteByMs that recheckForPoint has handled.
+	recheckedForMs int64
 
 	schedule schedule
 	blocked  blockage
@@ -131,6 +133,7 @@ func (a *Archiver) Poll(now Time, p Policy) Work {
 		return Idle
 	}
 	a.takeSuspect(now)
+	a.recheckForPoint(now, p)
 	a.schedule.observe(now, p, s, a.readable.Load())
 	switch m := a.manifest; {
 	case now.Monotonic < a.schedule.retryAt:

@@ -35,6 +35,15 @@ func (a *Archiver) takeSuspect(now Time) {
 	a.sweepAt = now.Monotonic
 }
 
+// recheckForPoint makes a requested restore point wait for a sweep, if objects are lost that may have been put back.
+func (a *Archiver) recheckForPoint(now Time, p Policy) {
+	if p.CompleteByMs != a.recheckedForMs && len(a.schedule.missing) > 0 {
+		a.schedule.unswept = true
+		a.sweepAt = now.Monotonic
+	}
+	a.recheckedForMs = p.CompleteByMs
+}
+
 // addSuspects keeps the latest layout.MaxRanges offsets.
 func (a *Archiver) addSuspects(offsets ...ident.Offset) {
 	for _, offset := range offsets {

@@ -122,6 +122,28 @@ func TestFailedReadIsReportedUntilTheObjectIsBack(t *testing.T) {
 	l.expectMissing()
 }
 
+func TestRequestedPointFindsAnObjectThatWasPutBack(t *testing.T) {
+	l := newLeader(t, true, nil).write("abc").evict()
+	key := l.manifest.Extents[1].Key()
+	intact, err := objstore.Read(t.Context(), l.store, key, 1<<20)
+	l.must(err)
+	l.store.Corrupt(key, 30)
+	if l.readRemote(1) == nil {
+		t.Fatal("the read has succeeded")
+	}
+	l.settle(time.Second)
+	l.must(put(t.Context(), l.store, key, intact))
+	l.settle(time.Second)
+	l.expectMissing(layout.Range{From: 1, Below: 2})
+
+	l.policy.CompleteByMs = l.now.WallMillis + 1
+	l.settle(time.Second)
+	l.expectMissing()
+	if completeAt := l.Status().CompleteAtMs; completeAt < l.policy.CompleteByMs {
+		t.Errorf("the backup is complete up to %d, want %d", completeAt, l.policy.CompleteByMs)
+	}
+}
+
 func TestNewLeaderWithoutAManifestKeepsItsRecords(t *testing.T) {
 	l := newLeader(t, true, nil).write("ab").evict().write("cd")
 	l.lose(layout.ManifestsDir, 0)
