@@ -20,7 +20,7 @@ import (
 )
 
 func main() {
-	p := &devcluster.Proof{Name: "kafka-decode", Ready: kafkacluster.Fetch}
+	p := &devcluster.Proof{Name: "kafka-decode", Samples: "test/kafkadecode/live/cluster", Ready: kafkacluster.Fetch}
 	p.Run = func(ctx context.Context, p *devcluster.Proof) error {
 		seeds, err := p.Bootstrap(ctx, devcluster.SampleReplicaSet)
 		if err != nil {
