@@ -24,12 +24,12 @@ func NeedsFullRestart(notes *findings.Log, snap observed.Snapshot, releases Rele
 	for _, id := range releases.unknown(snap) {
 		broker, registered := snap.State.Image.Broker(ident.NodeID(id))
 		switch {
-		case !slices.Contains(outdated, id):
+		case !slices.Contains(outdated, id), releases.includeImageOf(snap, id): // Another node reports for this image.
 		case registered: // A broker that is down returns with the release that it registered with.
 			if runs := release.Of(broker.Features); runs != 0 && runs < release.Previous {
 				old = append(old, id)
 			}
-		case observed.IsReady(snap.Pods[id]) && !releases.includeImageOf(snap, id):
+		case observed.IsReady(snap.Pods[id]):
 			unidentified = append(unidentified, id)
 		}
 	}

@@ -21,14 +21,16 @@ func TestOneOlderNodeStopsARollingUpdate(t *testing.T) {
 		reports    release.Version
 		registered release.Format // the latest format that broker 0 supports
 		replaced   bool
+		sameImage  bool
 		want       string
 	}{
-		"a broker of 0.3.0":             {node: broker, reports: 3, registered: release.Transactions, want: hwv1alpha1.ReasonFullRestartRequired},
-		"one that is down":              {node: broker, registered: release.Transactions, want: hwv1alpha1.ReasonFullRestartRequired},
-		"one that has yet to register":  {node: broker, registered: release.Transactions, replaced: true},
-		"a broker of 0.4.0 is down":     {node: broker, registered: release.Queues},
-		"a voter of 0.3.0":              {node: voter, reports: 3, registered: release.Queues, want: hwv1alpha1.ReasonFullRestartRequired},
-		"a voter has not yet responded": {node: voter, registered: release.Queues, want: hwv1alpha1.ReasonRollBlocked},
+		"a broker of 0.3.0":                {node: broker, reports: 3, registered: release.Transactions, want: hwv1alpha1.ReasonFullRestartRequired},
+		"one that is down":                 {node: broker, registered: release.Transactions, want: hwv1alpha1.ReasonFullRestartRequired},
+		"one that has yet to register":     {node: broker, registered: release.Transactions, replaced: true},
+		"one that is pending, and resized": {node: broker, registered: release.Transactions, sameImage: true},
+		"a broker of 0.4.0 is down":        {node: broker, registered: release.Queues},
+		"a voter of 0.3.0":                 {node: voter, reports: 3, registered: release.Queues, want: hwv1alpha1.ReasonFullRestartRequired},
+		"a voter has not yet responded":    {node: voter, registered: release.Queues, want: hwv1alpha1.ReasonRollBlocked},
 	} {
 		snap, releases := fixture.Healthy(), features.Releases{}
 		snap.RS.Status.Quorum = &hwv1alpha1.QuorumStatus{}
@@ -41,6 +43,8 @@ func TestOneOlderNodeStopsARollingUpdate(t *testing.T) {
 			pod.Spec.Containers[0].Name = specs.ContainerName
 			if id != c.node {
 				releases[id], pod.Spec.Containers[0].Image = 4, "highwater:0.4.0"
+			} else if c.sameImage {
+				pod.Spec.Containers[0].Image = "highwater:0.4.0"
 			}
 			if id != c.node || !c.replaced {
 				outdated = append(outdated, id)
