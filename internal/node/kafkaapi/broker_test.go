@@ -44,7 +44,12 @@ func (unregistered) MetadataApplied(*metadata.Image, bool) {}
 
 func newTestBroker(t testing.TB, changes ...func(*BrokerOptions)) *testBroker {
 	t.Helper()
-	cfg, logger, fsys := nodetest.BrokerConfig(), slog.New(slog.DiscardHandler), vfs.NewMem()
+	return newTestBrokerOn(t, vfs.NewMem(), changes...)
+}
+
+func newTestBrokerOn(t testing.TB, fsys vfs.FS, changes ...func(*BrokerOptions)) *testBroker {
+	t.Helper()
+	cfg, logger := nodetest.BrokerConfig(), slog.New(slog.DiscardHandler)
 	if err := fsys.MkdirAll(cfg.DataDir, 0o755); err != nil {
 		t.Fatal(err)
 	}

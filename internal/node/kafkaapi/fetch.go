@@ -63,12 +63,13 @@ type fetchOp struct {
 	begun    bool
 	stopGone func() bool
 	timer    *time.Timer
-	// fetchScratch is set only during Run, so a delayed fetch holds none.
+	// fetchScratch is set only from an evaluation to its response, so a delayed fetch holds none.
 	*fetchScratch
 
-	readCommitted bool
-	remoteHeld    int64      // of the cache of remote reads, by this evaluation
-	leads         leadership // nil until an evaluation has needed it
+	readCommitted  bool
+	throttleMillis int32      // by the consumer's quota
+	remoteHeld     int64      // of the cache of remote reads, by this evaluation
+	leads          leadership // nil until an evaluation has needed it
 
 	// Guarded by the reader's mutex.
 	evaluating bool
@@ -193,24 +194,27 @@ func (op *fetchOp) wakeLocked(in *loop.Inline) {
 
 // Run evaluates the fetch once. It implements loop.Task.
 func (op *fetchOp) Run(in *loop.Inline) {
-	op.fetchScratch = fetchScratches.Get().(*fetchScratch)
-	defer op.recycle() // bound to this scratch now: after wait, another goroutine may run the fetch
+	scratch := fetchScratches.Get().(*fetchScratch)
+	op.fetchScratch = scratch
 	op.beginQueued()
 	enough := op.evaluate(in)
-	if op.needsConfirmation() {
+	switch {
+	case op.needsConfirmation():
 		op.confirmAndRepeat()
-		return
-	}
-	if enough || op.waitEnded() {
-		op.verifyRecords()
+	case enough || op.waitEnded():
+		if op.admit() && op.hasUnverifiedRecords() {
+			go loop.Run(verifyingFetch{op, enough}) // takes over the scratch
+			return
+		}
 		op.finish(enough, in)
-		return
+	default:
+		op.release()
+		op.watchPartitions()
+		if !op.wait() {
+			in.Go(op)
+		}
 	}
-	op.release()
-	op.watchPartitions()
-	if !op.wait() {
-		in.Go(op)
-	}
+	scratch.recycle() // not op's: another goroutine may be running the fetch by now
 }
 
 // waitEnded reports whether the fetch must respond even with less than minBytes.
@@ -246,6 +250,30 @@ func (op *fetchOp) wait() bool {
 	return true
 }
 
+// sessionError returns the error code of the whole response. The reader's mutex is held.
+func (op *fetchOp) sessionError() int16 {
+	switch {
+	case op.overtaken:
+		return kerr.InvalidFetchSessionEpoch.Code
+	case op.reader.closed && !op.full:
+		return kerr.FetchSessionIDNotFound.Code
+	}
+	return 0
+}
+
+// admit applies a consumer's quota, and reports whether the response can have records. It precedes finish.
+func (op *fetchOp) admit() bool {
+	op.reader.mu.Lock()
+	defer op.reader.mu.Unlock()
+	if op.sessionError() != 0 {
+		return false
+	}
+	if op.reader.consumer {
+		op.throttleMillis = op.throttleFetch()
+	}
+	return !op.withheld
+}
+
 // finish responds, and starts the reader's next request if that has arrived.
 func (op *fetchOp) finish(enough bool, in *loop.Inline) {
 	op.stopGone()
@@ -255,17 +283,9 @@ func (op *fetchOp) finish(enough bool, in *loop.Inline) {
 	r := op.reader
 	r.mu.Lock()
 	op.responded = true
-	resp := wire.FetchResult{ThrottleMillis: op.req.ThrottleMillis}
-	switch {
-	case op.overtaken:
-		resp.ErrorCode = kerr.InvalidFetchSessionEpoch.Code
-	case r.closed && !op.full:
-		resp.ErrorCode = kerr.FetchSessionIDNotFound.Code
-	case !r.closed:
+	resp := wire.FetchResult{ThrottleMillis: max(op.req.ThrottleMillis, op.throttleMillis), ErrorCode: op.sessionError()}
+	if resp.ErrorCode == 0 && !r.closed {
 		resp.SessionID = r.id
-	}
-	if resp.ErrorCode == 0 && r.consumer {
-		resp.ThrottleMillis = max(resp.ThrottleMillis, op.throttleFetch())
 	}
 	// Clients accept an empty response to a full fetch only without a session, and then repeat the full fetch.
 	abandoned := op.withheld && op.full && r.session

@@ -222,22 +222,6 @@ func (l *partitionFetchResult) fill(result exec.FetchResult) {
 	}
 }
 
-// verifyRecords replaces corrupt records with an error. It reads old records from the disk, so it runs once for a response
-// instead of in each evaluation.
-func (op *fetchOp) verifyRecords() {
-	for i, p := range op.round {
-		l := &op.results[i]
-		if l.records == nil || p.Of.watch.Verify(l.records) == nil {
-			continue
-		}
-		l.records.Release()
-		leaderLog := l.response.UnknownTags
-		*l = partitionFetchResult{key: l.key, id: l.id, request: l.request, response: wire.NewFetchPartition(l.key.Index)}
-		l.response.UnknownTags = leaderLog
-		l.reject(kerr.KafkaStorageError)
-	}
-}
-
 // segmentsOf converts a log's file ranges to segments of a response.
 func segmentsOf(chunk log.Chunk) []wire.Segment {
 	segments := make([]wire.Segment, 0, len(chunk.Ranges))

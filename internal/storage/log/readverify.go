@@ -1,9 +1,16 @@
 package log
 
 import (
+	"slices"
+
 	"github.com/highwater-io/highwater/pkg/batch"
 	"github.com/highwater-io/highwater/pkg/ident"
 )
+
+// Unverified reports whether Verify has batches to read.
+func (c *Chunk) Unverified() bool {
+	return slices.ContainsFunc(c.Ranges, func(r Range) bool { return r.unverified != nil })
+}
 
 // Verify reads and verifies the batches, for a caller that sends Ranges itself. It needs no lock, and reads nothing if the
 // batches were appended recently. Every error is a CorruptError, so the scan that Log.Suspect requests decides whether the
