@@ -194,3 +194,22 @@ func TestReadLeavesTheBatchesToVerify(t *testing.T) {
 		t.Fatalf("copied and verified the chunk with %d reads of the file: %v", reads, err)
 	}
 }
+
+func TestTimestampLookupDoesNotVerifyOlderSegments(t *testing.T) {
+	reads := 0
+	l, _ := mustOpen(t, vfs.Inject(vfs.NewMem(), func(op, _ string) error {
+		if op == vfs.OpRead {
+			reads++
+		}
+		return nil
+	}), Config{})
+	for range 4 { // With equal timestamps, the time index has only the first batch.
+		put(t, l, batch.NewBuilder(0, -1, 1000).Append(nil, make([]byte, 12*scanBytes)))
+	}
+	mustRoll(t, l)
+	put(t, l, batch.NewBuilder(0, -1, 2000).Append(nil, []byte("newer")))
+	reads = 0
+	if found, ok, err := l.OffsetForTimestamp(2000, nil); err != nil || !ok || found.Offset != 4 || reads > 12 {
+		t.Fatalf("found %v, %t with %d reads of the files: %v", found, ok, reads, err)
+	}
+}

@@ -138,7 +138,9 @@ func (s *segmentView) firstNotBefore(
 			mark := x.floorTime(ts)
 			from = x.floor(mark.rel)
 			found, pos, ok, err = s.firstNotBeforeBy(f, x, ts, v.start, job)
-			if !ok && mark.known && s.base+ident.Offset(mark.rel) == s.next-1 {
+			// The last entry of a sealed segment has its largest timestamp, wherever that batch is.
+			largest := s.base+ident.Offset(mark.rel) == s.next-1 || s != &v.active && mark == lastTime(x, s.base, s.next)
+			if !ok && mark.known && largest {
 				from = pos // The index confirms that all records are older.
 			}
 			return err
