@@ -109,13 +109,24 @@ func (p *publisher) publish() error {
 	if err := p.hand(highWatermark); err != nil {
 		return err
 	}
-	if joined && highWatermark >= p.member.quorum.endAtOpen { // A new leader has joined before its log is committed.
+	if !p.loaded.Load() && joined && highWatermark >= p.member.quorum.endAtOpen { // A new leader has joined before its log is committed.
+		// A snapshot shows no change if the feature was disabled while the node was down.
+		if err := p.markFormatVersion(p.image()); err != nil {
+			return err
+		}
 		p.loaded.Store(true)
 	}
 	if behind {
 		p.member.metrics.apply.image.Observe(time.Since(started).Seconds())
 	}
 	p.member.snapshotter.consider(p.loader)
+	return nil
+}
+
+func (p *publisher) markFormatVersion(image *metadata.Image) error {
+	if err := p.member.metadataDir.MarkFormatVersion(image); err != nil {
+		return fmt.Errorf("record the format version: %w", err)
+	}
 	return nil
 }
 
@@ -131,8 +142,8 @@ func (p *publisher) hand(highWatermark ident.Offset) error {
 	}
 	// Only a change counts: after a restart, the first images can be older than the mark.
 	if slices.Contains(delta.ChangedFeatures(), metadata.FeatureFormat) {
-		if err := m.metadataDir.MarkFormatVersion(image); err != nil {
-			return fmt.Errorf("record the format version: %w", err)
+		if err := p.markFormatVersion(image); err != nil {
+			return err
 		}
 	}
 	if m.controller != nil {

@@ -58,6 +58,10 @@ func newMember(t *testing.T, fsys vfs.FS, id ident.NodeID, dialer *wire.Dialer) 
 	if err := exec.FormatQuorum(fsys, filepath.Join("meta", log.DirName(ident.MetadataTopic, 0)), voters, 0); err != nil {
 		t.Fatal(err)
 	}
+	properties := log.MetaProperties{ClusterID: cfg.ClusterID.String(), NodeID: id, DirectoryID: cfg.DirectoryID}
+	if err := log.WriteMetaProperties(fsys, cfg.MetadataDir, properties); err != nil {
+		t.Fatal(err)
+	}
 	logger, fatal := slog.New(slog.DiscardHandler), make(chan error, 16)
 	m, err := Open(Options{
 		Config: cfg, Logger: logger, Clock: loop.NewClock(), Dir: logdir.New(fsys, cfg.MetadataDir, 0), Dialer: dialer,

@@ -5,6 +5,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/highwater-io/highwater/internal/storage/log"
 	"github.com/highwater-io/highwater/internal/storage/vfs"
 	"github.com/highwater-io/highwater/internal/testkit/virtualtime"
 	"github.com/highwater-io/highwater/pkg/metadata"
@@ -48,4 +49,30 @@ func TestCatchingUpWithTheLeaderIsReportedAsLoading(t *testing.T) {
 			}
 		}
 	})
+}
+
+// The metadata has no trace of the feature, like a snapshot from after it was disabled.
+func TestStaleFormatVersionIsClearedOnceTheMetadataIsLoaded(t *testing.T) {
+	disk := vfs.NewMem()
+	v := newSoleVoter(t, disk)
+	read := func() log.MetaProperties {
+		properties, err := log.ReadMetaProperties(disk, v.cfg.MetadataDir)
+		if err != nil {
+			t.Fatal(err)
+		}
+		return properties
+	}
+	finalized := read()
+	finalized.FormatVersion = 5
+	if err := log.WriteMetaProperties(disk, v.cfg.MetadataDir, finalized); err != nil {
+		t.Fatal(err)
+	}
+	if v.publish(); read() != finalized {
+		t.Errorf("before the node has joined the quorum: %+v", read())
+	}
+	v.quorum.do(v.quorum.exec.Start)
+	v.flush()
+	if v.publish(); read().FormatVersion != 0 {
+		t.Errorf("after loading: %+v", read())
+	}
 }
