@@ -14,9 +14,9 @@ import (
 // offer passes batches to an acquisition until it is done, and returns those that it has locked records in. It stops
 // with an error at the first corrupt batch.
 //
-// Unlike a Fetch, it verifies every checksum: a consumer rejects a corrupt batch, and a corrupt header can hide records.
-// Either would finish records that other replicas have intact. No checksum covers the base offset, so each batch must
-// also end before the next begins.
+// It verifies every checksum, even of a recent batch: a consumer rejects a corrupt batch, and a corrupt header can hide
+// records. Either would finish records that other replicas have intact. No checksum covers the base offset, so each batch
+// must also end before the next begins.
 func offer(a *share.Acquisition, read logRead, newJob func() *compression.Job) (included []wire.Segment, err error) {
 	classifier, sparse := share.NewClassifier(read.aborts), sparseBatches{newJob: newJob}
 	batches := batchReaders.Get().(*batchReader)
