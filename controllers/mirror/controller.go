@@ -85,6 +85,7 @@ type subject struct {
 // +kubebuilder:rbac:groups=replication.highwater.dev,resources=mirrors,verbs=get;list;watch
 // +kubebuilder:rbac:groups=replication.highwater.dev,resources=mirrors/status,verbs=patch
 // +kubebuilder:rbac:groups=replication.highwater.dev,resources=mirrors/finalizers,verbs=update
+// +kubebuilder:rbac:groups="",resources=persistentvolumeclaims,verbs=list;watch;patch
 
 // SetUp registers the reconciler with the manager, which may be running already.
 func (r *Reconciler) SetUp(mgr ctrl.Manager, changes <-chan event.TypedGenericEvent[cluster.Change]) error {
@@ -119,8 +120,7 @@ func (r *Reconciler) Reconcile(ctx context.Context, request ctrl.Request) (ctrl.
 	switch err = r.Client.Get(ctx, request.NamespacedName, set); {
 	case apierrors.IsNotFound(err) || err == nil && !set.DeletionTimestamp.IsZero():
 		for _, s := range subjects {
-			s.holdOmissions(nil)
-			s.rejected = nodeapi.Problemf(hwv1alpha1.ReasonReplicaSetNotFound, "namespace %s has no ReplicaSet %s; a Mirror must be in the namespace of its ReplicaSet", s.Namespace, request.Name)
+			s.awaitReplicaSet()
 		}
 		err = nil
 	case err == nil:
@@ -143,6 +143,15 @@ func (r *Reconciler) Reconcile(ctx context.Context, request ctrl.Request) (ctrl.
 		return ctrl.Result{}, err
 	}
 	return ctrl.Result{RequeueAfter: again}, nil
+}
+
+// awaitReplicaSet rejects a Mirror whose ReplicaSet is missing. A new one gets no status.guarded, so that it still inherits.
+func (s *subject) awaitReplicaSet() {
+	if s.Status.Guarded != nil {
+		s.holdOmissions(nil)
+	}
+	s.rejected = nodeapi.Problemf(hwv1alpha1.ReasonReplicaSetNotFound,
+		"namespace %s has no ReplicaSet %s; a Mirror must be in the namespace of its ReplicaSet", s.Namespace, s.Spec.ReplicaSetRef.Name)
 }
 
 // subjects returns the Mirrors of a ReplicaSet, oldest first.

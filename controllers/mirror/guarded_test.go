@@ -1,26 +1,39 @@
 package mirror
 
 import (
+	"errors"
 	"fmt"
 	"slices"
 	"testing"
 
+	corev1 "k8s.io/api/core/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"sigs.k8s.io/controller-runtime/pkg/client/fake"
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
+	"github.com/highwater-io/highwater/controllers/specs"
 )
+
+func claimOfLogs(name string) *corev1.PersistentVolumeClaim {
+	return &corev1.PersistentVolumeClaim{ObjectMeta: metav1.ObjectMeta{
+		Namespace: "shop", Name: name, Labels: map[string]string{specs.LabelReplicaSet: "logs"},
+	}}
+}
 
 func TestRecreatedMirrorHoldsTheExcludeOfItsPredecessor(t *testing.T) {
 	type patterns = []hwv1alpha1.NamePattern
-	api, set := fake.NewClientBuilder().Build(), &hwv1alpha1.ReplicaSet{}
+	first := claimOfLogs("data-logs-0")
+	api, set := fake.NewClientBuilder().WithObjects(first, claimOfLogs("data-logs-1")).Build(), &hwv1alpha1.ReplicaSet{}
 	set.Namespace, set.Name, set.UID = "shop", "logs", "uid"
 	r := &Reconciler{Client: api, Live: api}
 	var topics int32
-	// recreate reconciles a new Mirror, and then its deletion.
+	// recreate reconciles a new Mirror before its ReplicaSet exists and afterwards, and then its deletion.
 	recreate := func(name string, exclude, want patterns) {
 		t.Helper()
 		s := &subject{Mirror: &hwv1alpha1.Mirror{}}
 		s.Name, s.Spec.Topics.Exclude, s.Status.Topics = name, exclude, topics
+		s.awaitReplicaSet()
+		s.Status.Guarded = s.guarded
 		for _, subjects := range [][]*subject{{s}, nil} {
 			if err := r.guard(t.Context(), set, subjects); err != nil {
 				t.Fatal(err)
@@ -37,13 +50,18 @@ func TestRecreatedMirrorHoldsTheExcludeOfItsPredecessor(t *testing.T) {
 	recreate("dr", pii, pii)
 	recreate("other", nil, nil)
 	topics = 0
+	// The ReplicaSet is recreated, and 1 of its volumes is replaced.
+	set.UID = "next"
+	if err := errors.Join(api.Delete(t.Context(), first), api.Create(t.Context(), claimOfLogs(first.Name))); err != nil {
+		t.Fatal(err)
+	}
 	recreate("dr", nil, pii)
 	recreate("dr", nil, pii)
 	topics = 1
 	recreate("dr", patterns{}, nil)
 	recreate("dr", nil, nil)
 
-	for i := range maxGuardRecords + 1 {
+	for i := range 2*hwv1alpha1.MaxMirrors + 1 {
 		recreate(fmt.Sprint("m", i), pii, pii)
 	}
 	recreate("m0", nil, nil)

@@ -63,7 +63,4 @@ func Mirror(m *hwv1alpha1.Mirror) (inForce *hwv1alpha1.Mirror, held []Held) {
 	return inForce, held
 }
 
-// LimitsMirror reports whether a status.guarded of Mirror has any selector that could be held.
-func LimitsMirror(guarded *hwv1alpha1.GuardedStatus) bool { return guarded.Settings != "{}" }
-
 func selectsAll(include patterns) bool { return slices.Contains(include, ".*") }

@@ -17,14 +17,6 @@ func MirrorsSecret(rs *hwv1alpha1.ReplicaSet, file []byte) *corev1.Secret {
 	return &corev1.Secret{ObjectMeta: ChildMeta(rs, mirrorsSecretName(rs)), Data: map[string][]byte{MirrorsKey: file}}
 }
 
-// GuardedKey is the only key of MirrorsConfigMap.
-const GuardedKey = "guarded.json"
-
-// MirrorsConfigMap builds the ConfigMap with the selectors that stay in force if a Mirror is recreated without them.
-func MirrorsConfigMap(rs *hwv1alpha1.ReplicaSet, file []byte) *corev1.ConfigMap {
-	return &corev1.ConfigMap{ObjectMeta: ChildMeta(rs, rs.Name+"-mirrors"), Data: map[string]string{GuardedKey: string(file)}}
-}
-
 func mirrorsSecretName(rs *hwv1alpha1.ReplicaSet) string { return rs.Name + "-mirrors" }
 
 // addMirrors mounts that Secret in every broker, whether or not it exists, so that the first Mirror restarts nothing.

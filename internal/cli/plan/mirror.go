@@ -6,10 +6,14 @@ import (
 	"fmt"
 	"time"
 
+	corev1 "k8s.io/api/core/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
 	"github.com/highwater-io/highwater/controllers/mirrorplan"
+	"github.com/highwater-io/highwater/controllers/omission"
+	"github.com/highwater-io/highwater/controllers/specs"
 	"github.com/highwater-io/highwater/internal/cli/forecast"
 	"github.com/highwater-io/highwater/internal/cli/session"
 )
@@ -20,6 +24,9 @@ func planMirror(ctx context.Context, s *session.Session, m *hwv1alpha1.Mirror, i
 	defer cancel()
 	kube, err := s.Client()
 	if err != nil {
+		return nil, err
+	}
+	if m, err = withInheritedSelectors(ctx, kube, m); err != nil {
 		return nil, err
 	}
 	rs := &hwv1alpha1.ReplicaSet{}
@@ -38,4 +45,17 @@ func planMirror(ctx context.Context, s *session.Session, m *hwv1alpha1.Mirror, i
 		return nil, fmt.Errorf("read the state of Mirror %s: %w", m.Name, err)
 	}
 	return forecast.OfMirror(m, isNew, observed, time.Now()), nil
+}
+
+// withInheritedSelectors gives a new Mirror the status.guarded of a deleted one with its name, as the operator would.
+func withInheritedSelectors(ctx context.Context, kube client.Reader, m *hwv1alpha1.Mirror) (*hwv1alpha1.Mirror, error) {
+	if m.Status.Guarded != nil {
+		return m, nil
+	}
+	var claims corev1.PersistentVolumeClaimList
+	set := m.ReplicaSetKey()
+	if err := kube.List(ctx, &claims, client.InNamespace(set.Namespace), client.MatchingLabels{specs.LabelReplicaSet: set.Name}); err != nil {
+		return nil, fmt.Errorf("list the PVCs of ReplicaSet %s: %w", set, err)
+	}
+	return omission.MirrorRecordsOn(claims.Items).Inherit(m), nil
 }
