@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"slices"
+	"strings"
 
 	"github.com/highwater-io/highwater/internal/storage/tier/objstore"
 	"github.com/highwater-io/highwater/pkg/kafka/access"
@@ -16,15 +17,19 @@ import (
 // openCopyError means that the restored topic would lack a denial that its source has.
 type openCopyError struct {
 	source, copied string
-	principals     []string
+	// principals lack the denial. For a tenant, they include only its own.
+	principals []string
 	// checked has this cluster's denials on both names.
 	checked []*access.ACLEntry
 }
 
 func (e *openCopyError) Error() string {
-	return fmt.Sprintf("%v: the ACLs must deny reading topic %s to each principal that is denied its source: %s. Add that Deny to the "+
-		"principal's User, whose manifest would remove one that Kafka's tools add; use those tools only if it will have no User",
-		controller.ErrTopicMismatch, e.copied, nodeapi.JoinRanges(e.principals))
+	problem := fmt.Sprintf("%v: the ACLs must deny reading topic %s to each principal that is denied its source", controller.ErrTopicMismatch, e.copied)
+	if len(e.principals) == 0 {
+		return problem + ". The remaining ones are not this namespace's: ask the ReplicaSet's administrator to add that Deny for them"
+	}
+	return fmt.Sprintf("%s: %s. Add that Deny to the principal's User, whose manifest would remove one that Kafka's tools add; "+
+		"use those tools only if it will have no User", problem, nodeapi.JoinRanges(e.principals))
 }
 
 func (e *openCopyError) Unwrap() error { return controller.ErrTopicMismatch }
@@ -39,12 +44,12 @@ func (e *openCopyError) outdated(image *metadata.Image) bool {
 }
 
 // checkDenials keeps a copy as closed as its source. It returns an *openCopyError unless this cluster denies reading the
-// topic copied to each principal that it, or one of the foreign images, denies reading the topic source.
-func (t *Topics) checkDenials(source, copied string, foreign ...*metadata.Image) error {
+// requested topic to each principal that it, or one of the foreign images, denies reading the topic source.
+func (t *Topics) checkDenials(source string, request marks.TopicRestore, foreign ...*metadata.Image) error {
 	if t.options.IgnoresACLs { // It would accept no denial either.
 		return nil
 	}
-	own := t.options.Voter.DecidedImage()
+	own, copied := t.options.Voter.DecidedImage(), request.Name
 	var principals []string
 	for _, image := range append(foreign, own) {
 		escaping := access.EscapeDenial(access.GuardedTopic{Image: image, Name: source}, access.GuardedTopic{Image: own, Name: copied})
@@ -53,10 +58,20 @@ func (t *Topics) checkDenials(source, copied string, foreign ...*metadata.Image)
 	if len(principals) == 0 {
 		return nil
 	}
+	if request.Tenant != "" {
+		backup := marks.BackupOf(own)
+		principals = slices.DeleteFunc(principals, func(p string) bool { return !isTenants(backup, request.Tenant, p) })
+	}
 	slices.Sort(principals)
 	err := &openCopyError{source: source, copied: copied, principals: slices.Compact(principals)}
 	err.checked = err.denialsIn(own)
 	return err
+}
+
+// isTenants reports whether a principal has a tenant's prefix, or is one of its ServiceAccounts.
+func isTenants(backup marks.Backup, namespace, principal string) bool {
+	name := strings.TrimPrefix(principal, "User:")
+	return backup.Owns(namespace, strings.TrimPrefix(name, "CN=")) || strings.HasPrefix(name, "system:serviceaccount:"+namespace+":")
 }
 
 // foreignACLs returns the images whose denials apply to a topic in another cluster's backup: the selected one and the

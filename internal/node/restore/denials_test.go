@@ -151,3 +151,18 @@ func TestWithATimeAnIDSelectsNothing(t *testing.T) {
 		t.Errorf("created is %t, and the problem %+v", v.created, v.problem)
 	}
 }
+
+func TestATenantLearnsOnlyItsOwnDeniedPrincipals(t *testing.T) {
+	const own, foreign = "User:system:serviceaccount:bank:app", "User:shop.app"
+	v := &topicVoter{image: metadata.Empty()}
+	request := marks.TopicRestore{TopicSource: marks.TopicSource{Tenant: "bank"}, Name: "bank.copy"}
+	for i, c := range []struct{ principal, want string }{{foreign, "administrator"}, {own, own}} {
+		denial := readACL(byte(i), "bank.orders", kmsg.ACLPermissionTypeDeny)
+		denial.Principal = c.principal
+		v.image = imagetest.With(v.image, denial)
+		err := v.topics(nil).checkDenials("bank.orders", request)
+		if err == nil || !strings.Contains(err.Error(), c.want) || strings.Contains(err.Error(), foreign) {
+			t.Errorf("with a denial for %s: %v", c.principal, err)
+		}
+	}
+}

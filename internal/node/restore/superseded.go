@@ -58,8 +58,8 @@ func (s Superseded) Run(ctx context.Context) {
 	}
 }
 
-// read returns nil if the cluster continues the newest backup's history. Every change of access starts a backup, so there
-// was none.
+// read returns nil if the cluster continues the newest backup's history. Every change of access starts a backup, so no
+// access has changed since.
 func (s Superseded) read(ctx context.Context) (*metadata.Image, error) {
 	ctx, cancel := context.WithTimeout(ctx, stepTimeout)
 	defer cancel()

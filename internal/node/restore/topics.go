@@ -149,6 +149,9 @@ func (t *Topics) begin(ctx context.Context, request marks.TopicRestore, w *waits
 	return t.options.Voter.RestoreTopic(backup)
 }
 
+// errIncomplete is a mismatch, whose message a tenant may read: the topic is its own, and its spec has the remedy.
+var errIncomplete = fmt.Errorf("%w: the backup is incomplete", controller.ErrTopicMismatch)
+
 // find locates the topic of a request in the backup.
 func (t *Topics) find(ctx context.Context, image *metadata.Image, request marks.TopicRestore) (controller.TopicBackup, error) {
 	if !marks.MayRestore(image, request.Tenant, request.Topic) {
@@ -186,13 +189,13 @@ func (t *Topics) find(ctx context.Context, image *metadata.Image, request marks.
 		return controller.TopicBackup{}, err
 	} else if len(omitted) > 0 && !topicconfig.IsTrue(request.Configs[topicconfig.UncleanLeaderElectionEnable]) {
 		return controller.TopicBackup{}, fmt.Errorf("%w: %s omits %s of topic %s; select another with restore.at, or set uncleanLeaderElection to accept the loss",
-			points.ErrNotInBackup, when, deletedtopic.List("partition", omitted), topic.Name)
+			errIncomplete, when, deletedtopic.List("partition", omitted), topic.Name)
 	}
 	foreign, err := t.foreignACLs(ctx, store, s, request.TopicSource)
 	if err != nil {
 		return controller.TopicBackup{}, err
 	}
-	if err := t.checkDenials(topic.Name, request.Name, foreign...); err != nil {
+	if err := t.checkDenials(topic.Name, request, foreign...); err != nil {
 		return controller.TopicBackup{}, err
 	}
 	origin := marks.Origin{

@@ -12,6 +12,7 @@ import (
 	"github.com/highwater-io/highwater/internal/testkit/imagetest"
 	"github.com/highwater-io/highwater/pkg/ident"
 	"github.com/highwater-io/highwater/pkg/kafka/marks"
+	"github.com/highwater-io/highwater/pkg/nodeapi"
 	"github.com/highwater-io/highwater/pkg/topicconfig"
 )
 
@@ -46,7 +47,9 @@ func TestPointThatOmitsAPartitionCreatesNoTopicUnlessTheLossIsAccepted(t *testin
 		request.Configs = map[string]string{topicconfig.UncleanLeaderElectionEnable: strconv.FormatBool(accepted)}
 		v := &topicVoter{image: imagetest.With(f.image(1, 0), request.Record())}
 		f.step(v.topics(store))
-		if named := strings.Contains(v.problem.Message, "omits partition 0 of topic t1"); v.created != accepted || named == accepted {
+		// A tenant's status has the message of a TopicMismatch, but not of NotInBackup.
+		named := v.problem.Reason == nodeapi.TopicMismatch && strings.Contains(v.problem.Message, "omits partition 0 of topic t1")
+		if v.created != accepted || named == accepted {
 			t.Errorf("accepted is %t: created is %t, and the problem %+v", accepted, v.created, v.problem)
 		}
 	}

@@ -60,7 +60,7 @@ func lacksCoordinator(image *metadata.Image) bool {
 // undo restores a deleted topic from its replicas, or from a backup of the same topic if none is left. The leader of an
 // incomplete partition takes what it lacks from the bucket.
 func (t *Topics) undo(ctx context.Context, image *metadata.Image, request marks.TopicRestore, deleted deletedtopic.Topic, w *waits) error {
-	if err := t.checkDenials(deleted.Name, request.Name); err != nil {
+	if err := t.checkDenials(deleted.Name, request); err != nil {
 		return err
 	}
 	plan := deleted.Offered(image)
@@ -75,7 +75,7 @@ func (t *Topics) undo(ctx context.Context, image *metadata.Image, request marks.
 		case err == nil && backup.Origin.TopicID == deleted.ID:
 			backup.Request = request
 			return t.options.Voter.RestoreTopic(backup)
-		case err != nil && !errors.Is(err, points.ErrNotInBackup) && !errors.Is(err, points.ErrNoBackup):
+		case err != nil && !errors.Is(err, points.ErrNotInBackup) && !errors.Is(err, points.ErrNoBackup) && !errors.Is(err, errIncomplete):
 			return err
 		}
 	}
