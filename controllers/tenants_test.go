@@ -327,12 +327,12 @@ var _ = Describe("A tenant's User", func() {
 		Expect(held.Status.Conditions).To(ContainElement(HaveField("Message", MatchRegexp(`host was 192.0.2.1.*permission was Deny`))))
 	})
 
-	It("gains the denials of a spec outside the grant, and reports those that cannot be enforced", func(ctx SpecContext) {
+	It("gains only the denials within its prefix from a spec outside the grant, and reports those that cannot be enforced", func(ctx SpecContext) {
 		u := eventuallyGranted(ctx, shop.user(ctx, "shop.app", reads("shop.a")))
 		change(ctx, u, func(u *hwv1alpha1.User) {
 			reads("shop.a", "bank.a", "shop.denied", "shop.ranged")(&u.Spec)
 			u.Spec.ACLs[2].Permission, u.Spec.ACLs[3].Permission = hwv1alpha1.PermissionDeny, hwv1alpha1.PermissionDeny
-			u.Spec.ACLs[3].Host = "10.0.0.0/8"
+			u.Spec.ACLs[1].Permission, u.Spec.ACLs[3].Host = hwv1alpha1.PermissionDeny, "10.0.0.0/8"
 		})
 		Expect(rejected(ctx, u, hwv1alpha1.ReasonOutsideGrant)).To(MatchRegexp(`^spec.acls\[1\].*1 of its Deny ACLs cannot be enforced.*shop.ranged`))
 		Expect(f.aclsOf("User:shop.app")).To(Equal([]string{"grant", "shop.a", "shop.denied"}))

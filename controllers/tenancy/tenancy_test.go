@@ -190,7 +190,7 @@ func TestConfineRemovesEveryACLOutsideTheGrant(t *testing.T) {
 		"{type: Topic, name: shop_a}, operations: [Read]":                         "prefix",
 		"{type: Topic, name: '*'}, operations: [Describe]":                        "prefix",
 		"{type: Topic, name: __consumer_offsets}, operations: [Read]":             "prefix",
-		"{type: Topic, name: bank.a}, operations: [Read], permission: Deny":       "",
+		"{type: Topic, name: bank.a}, operations: [Read], permission: Deny":       "prefix",
 		"{type: Group, name: '*'}, operations: [Read]":                            "prefix",
 		"{type: TransactionalID, name: bank.a}, operations: [Write]":              "prefix",
 		"{type: Cluster, name: shop.a}, operations: [Describe]":                   "Cluster",
@@ -203,7 +203,7 @@ func TestConfineRemovesEveryACLOutsideTheGrant(t *testing.T) {
 			if admin && want == "topicAdmin" {
 				want = ""
 			}
-			confined, err := shop(t, fmt.Sprintf("users: {maxUsers: 9, topicAdmin: %t}", admin)).Confine(user(t, "acls: [{resource: "+rule+"}]"))
+			confined, err := shop(t, fmt.Sprintf("users: {maxUsers: 9, topicAdmin: %t}", admin)).Confine(user(t, "acls: [{resource: "+rule+"}]"), nil)
 			expect(t, rule, err, want)
 			if kept := len(confined.Spec.ACLs[0].Operations) > 0; kept != (want == "") {
 				t.Errorf("%s: kept is %t", rule, kept)
@@ -212,8 +212,26 @@ func TestConfineRemovesEveryACLOutsideTheGrant(t *testing.T) {
 	}
 	many := user(t, "acls: [{resource: {type: Topic, name: shop.a}, operations: [Read, Write]}]")
 	many.Spec.ACLs = slices.Repeat(many.Spec.ACLs, hwv1alpha1.MaxTenantACLs/2+1)
-	_, err := shop(t, "users: {maxUsers: 9}").Confine(many)
+	_, err := shop(t, "users: {maxUsers: 9}").Confine(many, nil)
 	expect(t, "many", err, "258 operations")
+}
+
+func TestAUserKeepsDenialsOutsideTheGrantButAddsNone(t *testing.T) {
+	existing := user(t, `acls: [{resource: {type: Topic, name: bank.a}, operations: [Read], permission: Deny, host: "*"},`+
+		`{resource: {type: Topic, name: bank.b}, operations: [Read]}]`).Spec.ACLs
+	for rule, want := range map[string]string{
+		"name: bank.a}, operations: [Read], permission: Deny":                        "",
+		"name: bank.a, patternType: Literal}, operations: [Read], permission: Deny":  "",
+		"name: bank.a, patternType: Prefixed}, operations: [Read], permission: Deny": "prefix",
+		"name: bank.a}, operations: [Read], permission: Deny, host: 192.0.2.1":       "prefix",
+		"name: bank.a}, operations: [All], permission: Deny":                         "prefix",
+		"name: bank.a}, operations: [Read]":                                          "prefix",
+		"name: bank.b}, operations: [Read], permission: Deny":                        "prefix",
+		"name: bank.b}, operations: [Read]":                                          "prefix",
+	} {
+		_, err := shop(t, "users: {maxUsers: 9}").Confine(user(t, "acls: [{resource: {type: Topic, "+rule+"}]"), existing)
+		expect(t, rule, err, want)
+	}
 }
 
 func TestQuotasDefaultToTheLimitAndNeverExceedIt(t *testing.T) {
@@ -227,7 +245,7 @@ func TestQuotasDefaultToTheLimitAndNeverExceedIt(t *testing.T) {
 		"producerByteRate: 2Mi": {1 << 20, "at most 1Mi"},
 		"consumerByteRate: 1Ki": {1 << 20, "not granted"},
 	} {
-		confined, err := grant.Confine(user(t, "quotas: {"+quotas+"}"))
+		confined, err := grant.Confine(user(t, "quotas: {"+quotas+"}"), nil)
 		expect(t, quotas, err, want.text)
 		if got := confined.Spec.Quotas; got.ProducerByteRate.Value() != want.producer || got.ConsumerByteRate != nil {
 			t.Errorf("%s: got %+v", quotas, got)
@@ -243,7 +261,7 @@ func TestRequestAndMutationQuotasAreConfinedLikeByteRates(t *testing.T) {
 		"requestPercentage: 2001":                             {"2000 2", "at most 2000"},
 		"controllerMutationRate: '2.5'":                       {"2000 2", "at most 2"},
 	} {
-		confined, err := grant.Confine(user(t, "quotas: {"+quotas+"}"))
+		confined, err := grant.Confine(user(t, "quotas: {"+quotas+"}"), nil)
 		expect(t, quotas, err, want.text)
 		q := confined.Spec.Quotas
 		if got := fmt.Sprint(*q.RequestPercentage, q.ControllerMutationRate); got != want.confined {
@@ -262,7 +280,7 @@ func TestOverlappingGrantsAreBothSuspendedWithoutNamingEachOther(t *testing.T) {
 				want = "the grant for namespace " + namespace + " is invalid; the administrator of ReplicaSet kafka/logs must correct spec.tenants"
 			}
 			grant, _ := For(set, namespace)
-			_, err := grant.Confine(user(t, ""))
+			_, err := grant.Confine(user(t, ""), nil)
 			expect(t, prefix, err, want)
 			expect(t, prefix, grant.CheckTopicName(own+"a"), want)
 		}

@@ -76,7 +76,10 @@ func (g Grant) externalName(u *hwv1alpha1.User) string {
 
 // Confine returns the part of a User that is within the grant, with the grant's default quotas. The error describes the
 // first thing that it removed or lowered, or an invalid grant. CheckPrincipal must have accepted u.
-func (g Grant) Confine(u *hwv1alpha1.User) (_ *hwv1alpha1.User, violation error) {
+//
+// existing has the principal's ACLs. The User may keep any Deny among them, but add none outside the grant: that would
+// block another namespace's restore, which waits until the copy has the denials of its source.
+func (g Grant) Confine(u *hwv1alpha1.User, existing []hwv1alpha1.ACLRule) (_ *hwv1alpha1.User, violation error) {
 	if g.own {
 		return u, nil
 	}
@@ -86,7 +89,7 @@ func (g Grant) Confine(u *hwv1alpha1.User) (_ *hwv1alpha1.User, violation error)
 		kept := rule
 		kept.Operations = nil
 		for _, operation := range rule.Operations {
-			if err := g.checkACL(rule, operation); err != nil {
+			if err := g.checkACL(rule, operation); err != nil && !hasDenial(existing, rule, operation) {
 				violation = cmp.Or(violation, fmt.Errorf("spec.acls[%d] %w", i, err))
 			} else {
 				kept.Operations = append(kept.Operations, operation)
@@ -111,21 +114,32 @@ func (g Grant) Confine(u *hwv1alpha1.User) (_ *hwv1alpha1.User, violation error)
 		confineQuota("controllerMutationRate", &quotas.ControllerMutationRate, mutationRate, compare))
 }
 
+// hasDenial reports whether a rule is a Deny that the existing rules have for an operation.
+func hasDenial(existing []hwv1alpha1.ACLRule, rule hwv1alpha1.ACLRule, operation hwv1alpha1.ACLOperation) bool {
+	resourceOf := func(r hwv1alpha1.ACLRule) hwv1alpha1.ACLResource {
+		r.Resource.PatternType = cmp.Or(r.Resource.PatternType, hwv1alpha1.PatternLiteral)
+		return r.Resource
+	}
+	return rule.Permission == hwv1alpha1.PermissionDeny && slices.ContainsFunc(existing, func(e hwv1alpha1.ACLRule) bool {
+		return e.Permission == rule.Permission && resourceOf(e) == resourceOf(rule) &&
+			cmp.Or(e.Host, "*") == cmp.Or(rule.Host, "*") && slices.Contains(e.Operations, operation)
+	})
+}
+
 // Allows reports whether the namespace's Users may have an ACL that allows an operation.
 func (g Grant) Allows(resource hwv1alpha1.ACLResource, operation hwv1alpha1.ACLOperation) bool {
 	return g.own || g.tenant.Users != nil && g.checkACL(hwv1alpha1.ACLRule{Resource: resource}, operation) == nil
 }
 
 // checkACL applies to both pattern types: every name that either one matches starts with the rule's name, except for *,
-// which no prefix covers. A Deny restricts only the User's own principal, so it may name any resource.
+// which no prefix covers.
 func (g Grant) checkACL(rule hwv1alpha1.ACLRule, operation hwv1alpha1.ACLOperation) error {
 	switch resource := rule.Resource; {
-	case rule.Permission == hwv1alpha1.PermissionDeny:
 	case resource.Type == hwv1alpha1.ResourceCluster:
 		return errors.New("is for the Cluster, which is not granted to this namespace: remove it")
 	case !g.covers(resource.Name):
 		return fmt.Errorf("names %s %q: use a name that starts with this namespace's prefix %q", resource.Type, resource.Name, g.tenant.Prefix)
-	case resource.Type == hwv1alpha1.ResourceTopic && !g.tenant.Users.TopicAdmin && slices.Contains(adminOperations, operation):
+	case resource.Type == hwv1alpha1.ResourceTopic && rule.Permission != hwv1alpha1.PermissionDeny && !g.tenant.Users.TopicAdmin && slices.Contains(adminOperations, operation):
 		return fmt.Errorf("allows %s on topics, which requires users.topicAdmin in the ReplicaSet's spec.tenants: remove the operation, and use Topic objects", operation)
 	}
 	return nil

@@ -166,7 +166,7 @@ func (r *Reconciler) manage(ctx context.Context, o *observed, u *hwv1alpha1.User
 		}
 	}
 	grant, _ := tenancy.For(o.set, u.Namespace)
-	confined, violation := grant.Confine(u)
+	confined, violation := o.confine(u, grant)
 	if tenancy.IsTenant(u) && o.reachable() && !o.stored.heldBy(u) {
 		unlock := r.tenantLocks.TryLock(u)
 		if unlock == nil {
@@ -192,9 +192,7 @@ func (r *Reconciler) manage(ctx context.Context, o *observed, u *hwv1alpha1.User
 		planner = planWithoutList
 	}
 	if violation != nil {
-		planner = func(have stored, confined *hwv1alpha1.User, verify verifier) plan {
-			return planConfine(have, u, confined, verify)
-		}
+		planner = planConfine
 		result.rejected = reject(hwv1alpha1.ReasonOutsideGrant, "%v", violation)
 	}
 	if o.state.AwaitsImport {
@@ -207,7 +205,7 @@ func (r *Reconciler) manage(ctx context.Context, o *observed, u *hwv1alpha1.User
 	}
 	confined, result.held = withHeldACLs(o.stored, confined)
 	if violation != nil {
-		if _, omitted := addedDenials(o.stored, u); omitted != nil {
+		if _, omitted := addedDenials(o.stored, confined); omitted != nil {
 			result.rejected = reject(hwv1alpha1.ReasonOutsideGrant, "%v; %v", violation, omitted)
 		}
 	} else if ignored.reason != "" { // Its credentials and quotas still follow the spec.

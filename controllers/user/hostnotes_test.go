@@ -53,7 +53,7 @@ func TestAWithdrawnAllowKeepsItsHost(t *testing.T) {
 		"the User is missing":   {planRevokeMissing, true},
 		"the list is omitted":   {func(have stored) plan { return planWithoutList(have, reader(), nil) }, true},
 		"the grant is narrower": {func(have stored) plan { return planNarrow(have, grant) }, true},
-		"the spec is confined":  {func(have stored) plan { return planConfine(have, reader(office), reader(), nil) }, true},
+		"the spec is confined":  {func(have stored) plan { return planConfine(have, reader(), nil) }, true},
 		"the spec is refused":   {func(have stored) plan { return planHold(have, reader(), nil) }, true},
 		"the User is deleted":   {planRevoke, false},
 		"the list is empty":     {func(have stored) plan { return planApply(have, reader(), nil) }, false},

@@ -39,7 +39,7 @@ func planNarrow(have stored, grant tenancy.Grant) (p plan) {
 		return !grant.Allows(resource, keyOf(operations, kmsg.ACLOperation(r.operation)))
 	})
 	p.withdraw(have.rules, rules{allows: kept, notes: have.notesFor(kept)})
-	atLimits, _ := grant.Confine(&hwv1alpha1.User{})
+	atLimits, _ := grant.Confine(&hwv1alpha1.User{}, nil)
 	quotas := wantedQuotas(atLimits)
 	for key, limit := range quotas {
 		if value, set := have.quotas[key]; set {

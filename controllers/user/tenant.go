@@ -41,7 +41,7 @@ func (o *observed) deny(u *hwv1alpha1.User, outranked bool) rejection {
 	}
 	err := grant.CheckPrincipal(u)
 	if err == nil && !o.stored.heldBy(u) { // A User that has access keeps the part that is within the grant.
-		_, err = grant.Confine(u)
+		_, err = o.confine(u, grant)
 	}
 	switch {
 	case err != nil:
@@ -51,6 +51,15 @@ func (o *observed) deny(u *hwv1alpha1.User, outranked bool) rejection {
 			"a User in the ReplicaSet's namespace manages the principal %s; this one takes over when the administrator deletes that", o.principal)
 	}
 	return rejection{}
+}
+
+// confine returns the part of a User that is within the grant. While the principal's ACLs are unknown, nothing is
+// applied, and any Deny may be an existing one.
+func (o *observed) confine(u *hwv1alpha1.User, grant tenancy.Grant) (_ *hwv1alpha1.User, violation error) {
+	if o.state.Image == nil || o.state.AwaitsImport {
+		return grant.Confine(u, u.Spec.ACLs)
+	}
+	return grant.Confine(u, specOf(o.stored.denies))
 }
 
 // released reports whether a tenant's namespace is being deleted along with the operator's Role in it. The client's Get
@@ -113,10 +122,11 @@ func (s stored) heldIn(namespace string) bool {
 	return slices.ContainsFunc(s.holders, func(h holder) bool { return h.namespace == namespace })
 }
 
-// checkKeptBy describes a stored Allow that u lacks, or a quota that it would raise. A tenant takes over no such principal:
-// it would delete an administrator's ACLs, and could use them until then. A Deny gives it nothing.
+// checkKeptBy describes a stored ACL that u would remove, or a quota that it would raise. A tenant takes over no such principal:
+// it would delete an administrator's ACLs, and could use them until then. Removing a Deny can expose an Allow for User:*.
 func (s stored) checkKeptBy(u *hwv1alpha1.User) error {
-	if unlisted := without(s.allows, wantedRules(u).allows); len(unlisted) > 0 {
+	inForce, _ := withHeldACLs(s, u)
+	if unlisted := slices.Concat(without(s.allows, wantedRules(u).allows), without(s.denies, wantedRules(inForce).denies)); len(unlisted) > 0 {
 		e := unlisted[0].entry(u.Principal())
 		return fmt.Errorf("this User would remove the existing ACL %s from host %s", access.ACLSummary(&e), e.Host)
 	}
@@ -142,15 +152,15 @@ func countPrincipals(image *metadata.Image, namespace string) int {
 
 // planConfine is planApply for a User whose spec exceeds its grant, given the part that does not. The principal loses the
 // permissions outside that part, gains none, and loses no denial. It gains the denials that addedDenials returns.
-func planConfine(have stored, u, confined *hwv1alpha1.User, verify verifier) plan {
+func planConfine(have stored, confined *hwv1alpha1.User, verify verifier) plan {
 	want := wantedRules(confined)
-	added, _ := addedDenials(have, u)
+	added, _ := addedDenials(have, confined)
 	want.allows, want.denies = without(have.allows, without(have.allows, want.allows)), slices.Concat(have.denies, added)
 	return planPartly(have, want, confined, verify)
 }
 
-// addedDenials returns the new denials of a User whose spec exceeds its grant, and describes any that it leaves out.
-// Their number is limited, because they accumulate until the spec complies.
+// addedDenials returns the new denials in the confined part of a User whose spec exceeds its grant, and describes any
+// that it leaves out. Their number is limited, because they accumulate until the spec complies.
 func addedDenials(have stored, u *hwv1alpha1.User) (added []rule, omitted error) {
 	wanted := without(wantedRules(u).denies, have.denies)
 	for _, r := range wanted {

@@ -18,13 +18,11 @@ func TestAUserOutsideItsGrantGainsDenialsButNoPermission(t *testing.T) {
 	b.apply(newUser(hwv1alpha1.UserExternal, "1", allowRead("shop.kept"), denyRead("shop.dropped")), "")
 	ranged := denyRead("shop.ranged")
 	ranged.Host = "10.0.0.0/8"
-	confined := newUser(hwv1alpha1.UserExternal, "1", allowRead("shop.kept"), allowRead("shop.new"), denyRead("shop.secret"), ranged)
-	u := confined.DeepCopy()
-	u.Spec.ACLs = append(u.Spec.ACLs, allowRead("bank.accounts"), denyRead("*"))
+	u := newUser(hwv1alpha1.UserExternal, "1", allowRead("shop.kept"), allowRead("shop.new"), denyRead("shop.secret"), ranged)
 
-	p := planConfine(b.stored(u), u, confined, nil)
-	g.Expect(p.String()).To(Equal("added ACLs (2)"))
-	g.Expect(p[0].create).To(Equal(wantedRules(newUser(hwv1alpha1.UserExternal, "1", denyRead("shop.secret"), denyRead("*"))).denies))
+	p := planConfine(b.stored(u), u, nil)
+	g.Expect(p.String()).To(Equal("added ACLs (1)"))
+	g.Expect(p[0].create).To(Equal(wantedRules(newUser(hwv1alpha1.UserExternal, "1", denyRead("shop.secret"))).denies))
 	_, omitted := addedDenials(b.stored(u), u)
 	g.Expect(omitted).To(MatchError(And(HavePrefix("1 of its Deny ACLs cannot be enforced"), ContainSubstring("shop.ranged"))))
 }
@@ -40,5 +38,18 @@ func TestTheDenialsOfAUserOutsideItsGrantAreLimited(t *testing.T) {
 		g.Expect(added).To(HaveLen(want))
 		g.Expect(omitted).To(MatchError(And(HavePrefix("2 of its Deny ACLs"), ContainSubstring("limit"))))
 		have.denies = append(have.denies, added...)
+	}
+}
+
+func TestATenantTakesOverNoPrincipalWhoseDenialItWouldRemove(t *testing.T) {
+	g, u := NewWithT(t), newUser(hwv1alpha1.UserExternal, "1", denyRead("shop.pay"))
+	have := stored{rules: rules{denies: wantedRules(u).denies}}
+	for _, kept := range [][]hwv1alpha1.ACLRule{nil, {denyRead("shop.pay")}, {topicRule("", "shop.pay", hwv1alpha1.OperationRead)}} {
+		u.Spec.ACLs = kept
+		g.Expect(have.checkKeptBy(u)).To(Succeed())
+	}
+	for _, dropped := range [][]hwv1alpha1.ACLRule{{}, {allowRead("shop.pub")}, {topicRule(hwv1alpha1.PermissionAllow, "shop.pay", hwv1alpha1.OperationRead)}} {
+		u.Spec.ACLs = dropped
+		g.Expect(have.checkKeptBy(u)).To(MatchError(MatchRegexp(`(?i)would remove the existing ACL .*deny.*shop\.pay`)))
 	}
 }

@@ -11,6 +11,7 @@ import (
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
 	"github.com/highwater-io/highwater/controllers/omission"
 	"github.com/highwater-io/highwater/controllers/tenancy"
+	"github.com/highwater-io/highwater/controllers/user"
 	"github.com/highwater-io/highwater/pkg/metadata"
 )
 
@@ -41,18 +42,23 @@ func WithoutReplicaSet(key client.ObjectKey, objects []client.Object) *Plan {
 	return plan
 }
 
-// OfTenantUsers is the plan for tenants' Users, which has only blockers. set is nil if the ReplicaSet does not exist.
-func OfTenantUsers(key client.ObjectKey, set *hwv1alpha1.ReplicaSet, users []*hwv1alpha1.User) *Plan {
+// A UserChange is a User before and after a change. Before is nil for a new one.
+type UserChange struct{ Before, After *hwv1alpha1.User }
+
+// OfTenantUsers is the plan for tenants' Users, which has only blockers. set is nil if the ReplicaSet does not exist, and
+// image if its metadata is unknown.
+func OfTenantUsers(key client.ObjectKey, set *hwv1alpha1.ReplicaSet, image *metadata.Image, users []UserChange) *Plan {
 	plan := newRecorder(key.Namespace, key.Name).finish(nil)
 	if set != nil {
 		set = omission.InForce(set)
 	}
-	for _, u := range users {
+	for _, change := range users {
+		u := change.After
 		notice := Notice{Object: idOf(u, tenancy.Name(u)), Reason: hwv1alpha1.ReasonReplicaSetNotFound, Message: tenancy.NotFound(u)}
 		if grant, found := tenancy.For(set, u.Namespace); found {
 			err := grant.CheckPrincipal(u)
 			if err == nil {
-				_, err = grant.Confine(u)
+				_, err = grant.Confine(u, user.PreviewACLs(image, change.Before, u).Before)
 			}
 			if err == nil {
 				continue

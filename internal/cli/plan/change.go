@@ -104,10 +104,11 @@ func printChange(ctx context.Context, s *session.Session, format session.Format,
 	read := func(ctx context.Context, rs *hwv1alpha1.ReplicaSet) (*metadata.Image, error) {
 		return readImage(ctx, s, rs)
 	}
-	if err := checkUsers(ctx, kube, read, outcomes, &report); err != nil {
+	images, err := checkUsers(ctx, kube, read, outcomes, &report)
+	if err != nil {
 		return err
 	}
-	if err := checkTenantUsers(ctx, s, outcomes, &report); err != nil {
+	if err := checkTenantUsers(ctx, s, images, outcomes, &report); err != nil {
 		return err
 	}
 	if err := checkDisplacedUsers(ctx, kube, outcomes, &report); err != nil {

@@ -14,24 +14,26 @@ import (
 	"github.com/highwater-io/highwater/controllers/tenancy"
 	"github.com/highwater-io/highwater/internal/cli/forecast"
 	"github.com/highwater-io/highwater/internal/cli/session"
+	"github.com/highwater-io/highwater/pkg/metadata"
 )
 
 // checkTenantUsers compares the tenants' Users of a change with their grants, and adds the blockers to the report.
 // A blocked User gains no access, but it still loses the ACLs and credentials that its spec no longer has.
-func checkTenantUsers(ctx context.Context, s *session.Session, outcomes []outcome, report *ChangeReport) error {
-	users, applied := map[client.ObjectKey][]*hwv1alpha1.User{}, map[client.ObjectKey]*hwv1alpha1.ReplicaSet{}
+func checkTenantUsers(ctx context.Context, s *session.Session, images clusterImages, outcomes []outcome, report *ChangeReport) error {
+	users, applied := map[client.ObjectKey][]forecast.UserChange{}, map[client.ObjectKey]*hwv1alpha1.ReplicaSet{}
 	for _, o := range outcomes {
 		switch object := o.after.(type) {
 		case *hwv1alpha1.ReplicaSet:
 			applied[client.ObjectKeyFromObject(object)] = object
 		case *hwv1alpha1.User:
 			if tenancy.IsTenant(object) {
-				users[object.ReplicaSetKey()] = append(users[object.ReplicaSetKey()], object)
+				before, _ := o.before.(*hwv1alpha1.User)
+				users[object.ReplicaSetKey()] = append(users[object.ReplicaSetKey()], forecast.UserChange{Before: before, After: object})
 			}
 		}
 	}
 	for _, key := range slices.SortedFunc(maps.Keys(users), func(a, b client.ObjectKey) int { return strings.Compare(a.String(), b.String()) }) {
-		plan, err := planTenantUsers(ctx, s, key, applied[key], users[key])
+		plan, err := planTenantUsers(ctx, s, key, applied[key], images[key], users[key])
 		if err != nil {
 			return err
 		}
@@ -47,9 +49,9 @@ func checkTenantUsers(ctx context.Context, s *session.Session, outcomes []outcom
 }
 
 // planTenantUsers reads the ReplicaSet if set is nil.
-func planTenantUsers(ctx context.Context, s *session.Session, key client.ObjectKey, set *hwv1alpha1.ReplicaSet, users []*hwv1alpha1.User) (*forecast.Plan, error) {
+func planTenantUsers(ctx context.Context, s *session.Session, key client.ObjectKey, set *hwv1alpha1.ReplicaSet, image *metadata.Image, users []forecast.UserChange) (*forecast.Plan, error) {
 	if set != nil {
-		return forecast.OfTenantUsers(key, set, users), nil
+		return forecast.OfTenantUsers(key, set, image, users), nil
 	}
 	kube, err := s.Client()
 	if err != nil {
@@ -64,7 +66,7 @@ func planTenantUsers(ctx context.Context, s *session.Session, key client.ObjectK
 	case err != nil:
 		return nil, fmt.Errorf("read ReplicaSet %s: %w", key, err)
 	}
-	return forecast.OfTenantUsers(key, set, users), nil
+	return forecast.OfTenantUsers(key, set, image, users), nil
 }
 
 // listTenantObjects returns the Topics and Partitions of the tenants that the ReplicaSet has before or after the change.

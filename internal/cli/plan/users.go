@@ -16,9 +16,13 @@ import (
 // imageReader returns the committed metadata of a cluster.
 type imageReader func(context.Context, *hwv1alpha1.ReplicaSet) (*metadata.Image, error)
 
-// checkUsers adds the losses of the Users of a change, compared with the committed ACLs of their principals.
-func checkUsers(ctx context.Context, kube client.Reader, read imageReader, outcomes []outcome, report *ChangeReport) error {
-	images, stored := map[client.ObjectKey]*metadata.Image{}, map[string]*hwv1alpha1.UserList{}
+// clusterImages has the committed metadata of each ReplicaSet, or nil if it is unknown.
+type clusterImages map[client.ObjectKey]*metadata.Image
+
+// checkUsers adds the losses of the Users of a change, compared with the committed ACLs of their principals. It returns
+// the metadata that it has read.
+func checkUsers(ctx context.Context, kube client.Reader, read imageReader, outcomes []outcome, report *ChangeReport) (clusterImages, error) {
+	images, stored := clusterImages{}, map[string]*hwv1alpha1.UserList{}
 	for _, o := range outcomes {
 		user, isUser := o.after.(*hwv1alpha1.User)
 		if !isUser {
@@ -36,7 +40,7 @@ func checkUsers(ctx context.Context, kube client.Reader, read imageReader, outco
 			if stored[user.Namespace] == nil {
 				stored[user.Namespace] = &hwv1alpha1.UserList{}
 				if err := kube.List(ctx, stored[user.Namespace], client.InNamespace(user.Namespace)); err != nil {
-					return fmt.Errorf("list the Users that User %s may replace: %w", user.Name, err)
+					return nil, fmt.Errorf("list the Users that User %s may replace: %w", user.Name, err)
 				}
 			}
 			if predecessor := forecast.Predecessor(user, stored[user.Namespace].Items); predecessor != nil {
@@ -46,7 +50,7 @@ func checkUsers(ctx context.Context, kube client.Reader, read imageReader, outco
 		}
 		report.Losses = append(report.Losses, forecast.UserLosses(images[key], before, user)...)
 	}
-	return nil
+	return images, nil
 }
 
 // imageIfCreated returns nil for a ReplicaSet that does not exist. It does so too for one that the caller may not read,

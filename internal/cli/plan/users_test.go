@@ -53,7 +53,7 @@ func TestAUserIsComparedWithTheCommittedACLs(t *testing.T) {
 		image := delta.Image(1, 1)
 		read := func(context.Context, *hwv1alpha1.ReplicaSet) (*metadata.Image, error) { return image, nil }
 		var report ChangeReport
-		if err := checkUsers(t.Context(), storedAccess{set: &hwv1alpha1.ReplicaSet{}, users: []*hwv1alpha1.User{reader}}, read, []outcome{c.change}, &report); err != nil {
+		if _, err := checkUsers(t.Context(), storedAccess{set: &hwv1alpha1.ReplicaSet{}, users: []*hwv1alpha1.User{reader}}, read, []outcome{c.change}, &report); err != nil {
 			t.Fatal(err)
 		}
 		var got []string
@@ -73,7 +73,7 @@ func TestWithoutMetadataAUserIsComparedWithItsStoredSpec(t *testing.T) {
 		return nil, session.ErrNoQuorumLeader
 	}
 	var report ChangeReport
-	err := checkUsers(t.Context(), storedAccess{set: &hwv1alpha1.ReplicaSet{}}, read, []outcome{{before: before, after: tenantReaderOf("pay")}}, &report)
+	_, err := checkUsers(t.Context(), storedAccess{set: &hwv1alpha1.ReplicaSet{}}, read, []outcome{{before: before, after: tenantReaderOf("pay")}}, &report)
 	if err != nil || len(report.Losses) != 1 || report.Losses[0].Reason != hwv1alpha1.ReasonOmissionHeld ||
 		len(report.Plans) != 1 || len(report.Plans[0].Assumptions) != 1 {
 		t.Errorf("got %+v and %v, want the held host and an assumption", report, err)
