@@ -26,7 +26,7 @@ type logPart struct {
 
 // logParts are in order: a part may use only itself and those before it. See doc.go.
 var logParts = []logPart{
-	{name: "formats", files: "checkpoint datadir epochfile errors names"},
+	{name: "formats", files: "checkpoint datadir epochfile errors names placeholder"},
 	{name: "store", shared: true, files: "badrange batchtimes check files headers index indexcheck lookup " +
 		"recordtimes segment abortchecksums closed config deletions readcheck settings store tail timestamp* view"},
 	{name: "reader", files: "read reader readverify"},

@@ -172,3 +172,19 @@ func TestRecordsWithoutTimestampsExpireByModificationTime(t *testing.T) {
 	expectStart(t, l, 10_000, 0)
 	expectStart(t, l, 10_001, 1)
 }
+
+func TestPlaceholderExpiresByModificationTime(t *testing.T) {
+	l, _, err := Open(vfs.OS(), t.TempDir(), Config{})
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer mustClose(t, l)
+	if _, err := l.AppendAsFollower(Placeholder(0, 0)); err != nil {
+		t.Fatal(err)
+	}
+	if err := os.Chtimes(l.active().path(logSuffix), time.Time{}, time.UnixMilli(9000)); err != nil {
+		t.Fatal(err)
+	}
+	expectStart(t, l, 10_000, 0)
+	expectStart(t, l, 10_001, 1)
+}

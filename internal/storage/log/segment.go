@@ -318,7 +318,7 @@ type segmentView struct {
 // errSegmentGone reports that a segment of a view has been dropped since.
 var errSegmentGone = errors.New("segment was deleted")
 
-// hasRecords reports whether any batch has records. Compaction may have emptied all of them.
+// hasRecords reports whether the segment has a record, or a Placeholder for one. Compaction may have emptied all batches.
 func (s *segment) hasRecords() (bool, error) {
 	file, err := s.acquire()
 	if err != nil {
@@ -327,7 +327,7 @@ func (s *segment) hasRecords() (bool, error) {
 	defer file.release()
 	some := false
 	err = s.eachHeader(file.file, 0, s.size, func(h batch.Header, _ int64) (bool, error) {
-		some = h.NumRecords > 0
+		some = h.NumRecords > 0 || isPlaceholder(h)
 		return !some, nil
 	})
 	return some, err

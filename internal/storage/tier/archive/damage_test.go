@@ -190,6 +190,22 @@ func TestRestoreSkipsLostRecordsOnlyWithConsentAndExposesNoAbortedOne(t *testing
 	}
 }
 
+// A later restore inherits a loss only while the manifest starts below its end.
+func TestRetentionDoesNotPassSkippedRecordsEarly(t *testing.T) {
+	source := newLeader(t, false, nil).write("a")
+	source.lose(layout.DataDir, 0)
+	l := newLeader(t, false, source)
+	l.policy.SkipInvalid = true
+	l.settle(time.Minute)
+	l.elect(11, false)
+	l.settle(time.Minute)
+	_, _, err := l.replica.Maintenance().DeleteOldSegments(0, l.now.WallMillis, log.Limits{Ms: time.Minute.Milliseconds(), Bytes: -1})
+	l.must(err)
+	if l.settle(time.Minute); l.manifest.Start != 0 || l.manifest.End != 1 {
+		t.Errorf("the manifest starts at %d and ends at %d, want 0 and 1", l.manifest.Start, l.manifest.End)
+	}
+}
+
 func TestTieredPartitionWithoutAManifestIsNotRestoredAsEmpty(t *testing.T) {
 	source := newLeader(t, true, nil).write("ab")
 	source.lose(layout.ManifestsDir, 0)

@@ -13,7 +13,6 @@ import (
 	"github.com/highwater-io/highwater/internal/storage/log"
 	"github.com/highwater-io/highwater/internal/storage/tier/layout"
 	"github.com/highwater-io/highwater/internal/storage/tier/objstore"
-	"github.com/highwater-io/highwater/pkg/batch"
 	"github.com/highwater-io/highwater/pkg/epoch"
 )
 
@@ -184,8 +183,7 @@ func (d *downloader) finish() error {
 	}
 	if end := d.source.End; l.EndOffset() < end { // The last records were skipped, and groups may have committed their offsets.
 		last, _ := entryAt(d.source.Epochs, end-1)
-		empty := batch.Header{BaseOffset: end - 1, LeaderEpoch: last.Epoch, MaxTimestamp: -1, ProducerID: -1, ProducerEpoch: -1, BaseSequence: -1}
-		if err := d.append(empty.Emptied(nil)); err != nil {
+		if err := d.append(log.Placeholder(end-1, last.Epoch)); err != nil {
 			return err
 		}
 	}
