@@ -43,8 +43,14 @@ func (i *Importer) recordLosses(ctx context.Context, backup state) error {
 func (s state) holeRemains(ctx context.Context, loss marks.Loss) (bool, error) {
 	image := s.Image
 	topic, exists := image.TopicByID(loss.Topic)
-	if loss.Kind != marks.LostOffsets || !exists ||
-		mirrorlink.Of(image, topic.Name).SeededAtMs > marks.SourceOf(image, topic.Name).AtMs {
+	if !exists {
+		return false, nil
+	}
+	seededAtMs := mirrorlink.Of(image, topic.Name).SeededAtMs
+	switch {
+	case loss.Kind == marks.LostPartition && seededAtMs == 0: // A Mirror copies an empty partition again.
+		loss.Below = 1 // It began again at offset 0, so the lost records are older than any that it has deleted since.
+	case loss.Kind != marks.LostOffsets, seededAtMs > marks.SourceOf(image, topic.Name).AtMs:
 		return false, nil
 	}
 	manifest, _, err := archive.Latest(ctx, s.partitions.Partition(ident.TopicPartition{Topic: topic.ID, Index: loss.Partition}))

@@ -43,3 +43,22 @@ func TestOnlyTheHolesThatTheSourceStillHasAreInherited(t *testing.T) {
 		t.Errorf("got %v, %v", got, err)
 	}
 }
+
+func TestALostPartitionIsInheritedUntilItsLogStartRises(t *testing.T) {
+	id := ident.UUID{1}
+	delta, source := metadata.NewDelta(metadata.Empty()), storetest.NewMemory(time.Now)
+	if err := delta.Replay(&metadata.TopicRecord{Name: "t", TopicID: id}); err != nil {
+		t.Fatal(err)
+	}
+	s := newState(source, points.MetadataBackup{Image: delta.Image(1, 1)}, points.Point{})
+	for start := range ident.Offset(2) {
+		key := layout.PartitionDir(ident.TopicPartition{Topic: id}) + layout.ManifestKey(int64(start)+1)
+		if err := source.Create(t.Context(), key, (&layout.Manifest{Start: start, End: start}).Encode()); err != nil {
+			t.Fatal(err)
+		}
+		remains, err := s.holeRemains(t.Context(), marks.Loss{Kind: marks.LostPartition, Topic: id, Name: "t"})
+		if err != nil || remains != (start == 0) {
+			t.Errorf("with the log start %d: got %t, %v", start, remains, err)
+		}
+	}
+}
