@@ -286,7 +286,6 @@ func (c *collection) missingFrom(
 			if err != nil {
 				return nil, err
 			}
-			corrupt = corrupt || slices.ContainsFunc(m.Unreadable, layout.Ranges{object.Range()}.Contains)
 			if corrupt || sizes[object.Key()] < object.Bytes+object.IndexBytes {
 				missing = append(missing, object.Range())
 			}

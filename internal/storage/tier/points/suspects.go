@@ -38,6 +38,11 @@ func (s *suspects) confirm(key string, offsets layout.Range, read func() error) 
 	if !s.reports.Has(key) {
 		return false, nil
 	}
+	return s.readOnce(key, offsets, read)
+}
+
+// readOnce reports whether read finds an object missing or corrupt, and remembers the result.
+func (s *suspects) readOnce(key string, offsets layout.Range, read func() error) (bool, error) {
 	s.mu.Lock()
 	invalid, known := s.invalid[key][offsets]
 	s.mu.Unlock()
@@ -57,13 +62,18 @@ func (s *suspects) confirm(key string, offsets layout.Range, read func() error) 
 	return invalid, nil
 }
 
-// confirmExtent is confirm for the part of an object or page that a manifest uses.
+// confirmExtent is confirm for the part of an object or page that a manifest uses. An object that the manifest records as
+// unreadable is a suspect even without a report. It is read too, because a pin does not change when it is put back.
 func (s *suspects) confirmExtent(ctx context.Context, id ident.TopicPartition, m *layout.Manifest, e layout.Extent) (bool, error) {
-	if len(s.reports) == 0 || e.End <= m.Start {
+	if len(s.reports)+len(m.Unreadable) == 0 || e.End <= m.Start {
+		return false, nil
+	}
+	key := layout.PartitionDir(id) + e.Key()
+	if !s.reports.Has(key) && !slices.ContainsFunc(m.Unreadable, layout.Ranges{e.Range()}.Contains) {
 		return false, nil
 	}
 	used := layout.Range{From: max(e.Base, m.Start), Below: e.End}
-	return s.confirm(layout.PartitionDir(id)+e.Key(), used, func() error { return verifier(s.store, id, &layout.Manifest{Start: m.Start}).Verify(ctx, e) })
+	return s.readOnce(key, used, func() error { return verifier(s.store, id, &layout.Manifest{Start: m.Start}).Verify(ctx, e) })
 }
 
 // obsolete returns the keys of the reports that have served their purpose. That of an extent which no offered point

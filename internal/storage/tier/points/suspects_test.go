@@ -5,9 +5,11 @@ import (
 	"testing"
 	"time"
 
+	"github.com/highwater-io/highwater/internal/storage/tier/archive"
 	"github.com/highwater-io/highwater/internal/storage/tier/layout"
 	"github.com/highwater-io/highwater/internal/storage/tier/objstore"
 	"github.com/highwater-io/highwater/pkg/batch"
+	"github.com/highwater-io/highwater/pkg/ident"
 	"github.com/highwater-io/highwater/pkg/kafka/marks"
 	"github.com/highwater-io/highwater/pkg/replication"
 )
@@ -51,6 +53,23 @@ func TestReportedCorruptionDamagesItsPointsUntilItIsRepaired(t *testing.T) {
 			t.Errorf("the reports %v remain", reports)
 		}
 	}
+}
+
+func TestPointThatPinsAnUnreadableObjectIsIntactOnceItIsPutBack(t *testing.T) {
+	c := newCluster(t, 7*day)
+	c.write(large)
+	key := c.keys(".records")[0]
+	repair := c.corruptAndReport(key)
+	c.must(RemoveSuspect(t.Context(), c.store, key)) // Only the pin knows of the corruption.
+	store := partitionStore(c.store, orders)
+	m, sequence, err := archive.Latest(t.Context(), store)
+	c.must(err)
+	m.Missing, m.Unreadable = layout.Ranges{{Below: 1}}, []ident.Offset{0}
+	c.must(store.Create(t.Context(), layout.ManifestKey(sequence+1), m.Encode()))
+	c.point()
+	expectDamage(t, c.collect(time.Second), "orders-0 offsets 0-0")
+	repair()
+	expectDamage(t, c.collect(time.Second), "")
 }
 
 func TestNewPointWaitsForTheRepairOfAReportedObjectOrNamesIt(t *testing.T) {
