@@ -24,7 +24,7 @@ func createCommand(s *session.Session) *cobra.Command {
 		Long: `Create a restore point that has every record acknowledged so far, by setting spec.tieredStorage.backup.requestedAt.
 Wait for it, and print its time, which is the value for restore.at. It is not thinned, and expires after backup.keep.
 
-The exit code is 4 if the point omits records.`,
+The exit code is 4 if the point omits records or is damaged.`,
 		Example: fmt.Sprintf(`  before=$(%s backup create logs)`, s.Program),
 		Args:    cobra.MaximumNArgs(1), ValidArgsFunction: s.CompleteReplicaSet(),
 		RunE: func(cmd *cobra.Command, args []string) error {

@@ -68,11 +68,18 @@ func (p points) marks(available finding) (m Marks) {
 			m.wanted.Request = marks.BackupRequest{AtMs: requestID(at), CompleteByMs: max(at.UnixMilli(), p.Now.UnixMilli())}
 		}
 	}
-	if voidsBackup(available) || p.backupGaps() != (finding{}) {
+	if voidsBackup(available) {
 		return m // The recorded recovery point is withdrawn.
 	}
 	// The reports can be newer than the metadata, which is only known to have the partitions that existed at Now.
 	was, is, completeBy := m.recorded.RecoveryPointMs, min(p.recoveryPointMs(), p.Now.UnixMilli()), m.wanted.Request.CompleteByMs
+	if p.backupGaps() != (finding{}) {
+		// It is withdrawn too, except for a request that waits only for lost objects. Its restore point names them as damage.
+		if _, pending := p.requestAge(p.RS.Status.RestorePoints); pending && completeBy <= is {
+			m.wanted.RecoveryPointMs = completeBy
+		}
+		return m
+	}
 	m.wanted.RecoveryPointMs = was
 	if is-was >= spec.BackupInterval().Milliseconds()/2 || was < completeBy && completeBy <= is {
 		m.wanted.RecoveryPointMs = is

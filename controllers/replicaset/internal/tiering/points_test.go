@@ -117,7 +117,7 @@ func TestTheRecoveryPointIsRecordedTwicePerIntervalOrForARequest(t *testing.T) {
 	quorum := k.Snapshot.Quorum
 	k.Snapshot.Quorum = nil
 	step("unconfirmed metadata", 10_030, 10_030, 10_012)
-	k.Snapshot.Quorum = quorum
+	k.Snapshot.Quorum, k.backup.RequestedAt = quorum, nil
 
 	for name, r := range map[string]nodeapi.TieringReport{
 		"a gap":         {Partitions: []nodeapi.TieredPartition{{TopicID: topicID, CompleteAtMs: 10_030_000, Missing: "t-0 offsets 0-4"}}},
@@ -129,6 +129,26 @@ func TestTheRecoveryPointIsRecordedTwicePerIntervalOrForARequest(t *testing.T) {
 			t.Errorf("%s: %d stays recorded", name, got)
 		}
 	}
+}
+
+func TestARequestDoesNotWaitForLostObjects(t *testing.T) {
+	k := newKeeping(t)
+	step := func(name string, now, uploaded, want int64) {
+		t.Helper()
+		k.Now = time.Unix(now, 0)
+		k.report(0, nodeapi.TieringReport{Checked: true, MetadataBackupAtMs: uploaded * 1000, Partitions: []nodeapi.TieredPartition{
+			{TopicID: topicID, CompleteAtMs: uploaded * 1000, Missing: "t-0 offsets 0-4"},
+		}})
+		if got := k.record().RecoveryPointMs; got != want*1000 {
+			t.Errorf("%s: recorded %d, want %d", name, got/1000, want)
+		}
+	}
+	k.backup.RequestedAt = new(metav1.Unix(7, 0))
+	step("the other records are not uploaded", 10_012, 10_011, 0)
+	step("they are uploaded", 10_013, 10_013, 10_012)
+	step("the restore point is being created", 10_030, 10_030, 10_012)
+	k.RS.Status.RestorePoints = &hwv1alpha1.RestorePointsStatus{RequestedAt: k.backup.RequestedAt}
+	step("it exists", 10_031, 10_031, 0)
 }
 
 func TestTenantsAndErasuresAreRecordedFromTheLiveSpec(t *testing.T) {
