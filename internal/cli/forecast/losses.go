@@ -131,6 +131,7 @@ func (s *simulation) losses(in Input) []Notice {
 		return l.all
 	}
 	old, image, objects := in.Observed.Image, s.kafka.controller.image, s.topicObjects()
+	l.compareDeletedTopics(old, image)
 	for before := range old.Topics() {
 		after, exists := image.Topic(before.Name)
 		if !exists {
