@@ -13,6 +13,7 @@ import (
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
 	"github.com/highwater-io/highwater/controllers/caches"
+	"github.com/highwater-io/highwater/controllers/partition"
 	"github.com/highwater-io/highwater/controllers/tenancy"
 	"github.com/highwater-io/highwater/pkg/ident"
 	"github.com/highwater-io/highwater/pkg/metadata"
@@ -25,8 +26,8 @@ const writesPerReconcile = 128
 type objects struct {
 	// claimed has the names of the Kafka topics whose Partitions are not left to a Mirror.
 	claimed map[string]bool
-	// managed has the ids of the Kafka topics whose configs an object decides.
-	managed map[string]bool
+	// configuring has the spec that configures each Kafka topic, by topic ID.
+	configuring map[string]hwv1alpha1.PartitionSpec
 	// children has the UIDs of each Mirror's Partitions, by name.
 	children map[types.UID]map[string]types.UID
 	// wanted counts the Partitions of the Mirrors that were reconciled so far.
@@ -36,7 +37,10 @@ type objects struct {
 }
 
 func newObjects() objects {
-	return objects{claimed: map[string]bool{}, managed: map[string]bool{}, children: map[types.UID]map[string]types.UID{}}
+	return objects{
+		claimed: map[string]bool{}, configuring: map[string]hwv1alpha1.PartitionSpec{},
+		children: map[types.UID]map[string]types.UID{},
+	}
 }
 
 func (r *Reconciler) listObjects(ctx context.Context, set *hwv1alpha1.ReplicaSet) (objects, error) {
@@ -59,7 +63,7 @@ func (r *Reconciler) listObjects(ctx context.Context, set *hwv1alpha1.ReplicaSet
 func (o objects) addTopic(t *hwv1alpha1.Topic) {
 	if t.Status.Origin != "" {
 		o.claimed[t.EffectiveTopic()] = true
-		o.managed[t.Status.TopicID] = true
+		o.configuring[t.Status.TopicID] = t.PartitionSpec(0)
 	}
 }
 
@@ -78,12 +82,14 @@ func (o objects) addPartition(p *hwv1alpha1.Partition) {
 	// Only index 0 configures a topic. It keeps doing so while the cluster refuses one of its requests.
 	accepted := meta.FindStatusCondition(p.Status.Conditions, hwv1alpha1.PartitionAccepted)
 	rejected := accepted != nil && accepted.Status == metav1.ConditionFalse && accepted.Reason != hwv1alpha1.ReasonRefused
-	if p.Spec.Index == 0 && !rejected {
-		o.managed[p.Status.TopicID] = true
+	if _, hasTopic := o.configuring[p.Status.TopicID]; p.Spec.Index == 0 && !rejected && !hasTopic {
+		o.configuring[p.Status.TopicID] = p.Spec
 	}
 }
 
-func (o objects) manages(topic ident.UUID) bool { return o.managed[topic.String()] }
+func (o objects) specified(topic ident.UUID) map[string]string {
+	return partition.SpecifiedConfigs(o.configuring[topic.String()])
+}
 
 // syncChildren keeps a Partition for each partition of the mirrored topics that have no other object. pending means that
 // writes remain.

@@ -10,7 +10,7 @@ import (
 )
 
 func TestOnlyAnObjectThatHasAdoptedATopicDecidesItsConfigs(t *testing.T) {
-	id := ident.UUID{1}
+	id, config := ident.UUID{1}, map[string]hwv1alpha1.ConfigValue{"segment.ms": "60000"}
 	for name, c := range map[string]struct {
 		status          hwv1alpha1.TopicStatus
 		claims, manages bool
@@ -20,8 +20,10 @@ func TestOnlyAnObjectThatHasAdoptedATopicDecidesItsConfigs(t *testing.T) {
 		"deleted elsewhere": {hwv1alpha1.TopicStatus{Origin: hwv1alpha1.OriginCreated, TopicID: ident.UUID{2}.String()}, true, false},
 	} {
 		o := newObjects()
-		o.addTopic(&hwv1alpha1.Topic{ObjectMeta: metav1.ObjectMeta{Name: "orders"}, Status: c.status})
-		if o.claimed["orders"] != c.claims || o.manages(id) != c.manages {
+		topic := &hwv1alpha1.Topic{ObjectMeta: metav1.ObjectMeta{Name: "orders"}, Status: c.status}
+		topic.Spec.Config = config
+		o.addTopic(topic)
+		if o.claimed["orders"] != c.claims || (len(o.specified(id)) == 1) != c.manages {
 			t.Errorf("%s: the objects are %+v", name, o)
 		}
 	}
@@ -35,10 +37,10 @@ func TestOnlyAnObjectThatHasAdoptedATopicDecidesItsConfigs(t *testing.T) {
 		"rejected": {0, metav1.ConditionFalse, false},
 	} {
 		o := newObjects()
-		o.addPartition(&hwv1alpha1.Partition{Spec: hwv1alpha1.PartitionSpec{Index: c.index}, Status: hwv1alpha1.PartitionStatus{
+		o.addPartition(&hwv1alpha1.Partition{Spec: hwv1alpha1.PartitionSpec{Index: c.index, Config: config}, Status: hwv1alpha1.PartitionStatus{
 			TopicID: id.String(), Conditions: []metav1.Condition{{Type: hwv1alpha1.PartitionAccepted, Status: c.accepted}},
 		}})
-		if o.manages(id) != c.manages {
+		if (len(o.specified(id)) == 1) != c.manages {
 			t.Errorf("Partition, %s: the objects are %+v", name, o)
 		}
 	}

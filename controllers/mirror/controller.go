@@ -214,7 +214,7 @@ func (r *Reconciler) follow(ctx context.Context, set *hwv1alpha1.ReplicaSet, sub
 		}
 		in := mirrorplan.Input{
 			Spec: *s.spec, Observed: observed, ReportsAt: reportsAt, Now: time.Now(), Reported: s.Status.Problems,
-			SpecAt: s.specAt, Managed: objects.manages, HasBucket: set.Spec.TieredStorage != nil,
+			SpecAt: s.specAt, Specified: objects.specified, HasBucket: set.Spec.TieredStorage != nil,
 		}
 		if s.rejected == nil {
 			in.Source, in.SourceAt, _ = s.discovery.result(s.source.config.Revision)

@@ -59,11 +59,9 @@ func (t *Topic) recordSource(link *mirrorlink.Link) {
 	}
 }
 
-// configChanges returns the configs to set, so that the topic has those of its source. The controller accepts them together.
+// configChanges returns the configs to set, so that the topic has those of its source, except where its Topic or
+// Partition specifies a value. The controller accepts them together.
 func (in Input) configChanges(t *Topic) map[string]string {
-	if t.Local != nil && in.Managed(t.Local.ID) {
-		return nil
-	}
 	current, wanted := topicconfig.In(in.Image, t.Name), map[string]string{}
 	maps.Copy(wanted, t.source.Configs)
 	if in.HasBucket && !compacts(t.source) {
@@ -76,7 +74,21 @@ func (in Input) configChanges(t *Topic) map[string]string {
 	if in.tiered(t) && compacts(t.source) { // conflict reports it.
 		delete(wanted, topicconfig.CleanupPolicy)
 	}
-	fitLocalRetention(current, wanted)
+	var specified map[string]string
+	if t.Local != nil {
+		specified = in.Specified(t.Local.ID)
+	}
+	for name := range specified {
+		delete(wanted, name)
+	}
+	fitLocalRetention(current, wanted, specified)
+	if len(specified) > 0 { // A specified value also overrides those of the source that contradict it.
+		for _, name := range slices.Sorted(maps.Keys(wanted)) {
+			if contradicts(current, wanted, name) {
+				delete(wanted, name)
+			}
+		}
+	}
 	maps.DeleteFunc(wanted, func(name, value string) bool {
 		own, set := current.Topic(name)
 		return set && own == value
@@ -84,16 +96,21 @@ func (in Input) configChanges(t *Topic) map[string]string {
 	return wanted
 }
 
-// fitLocalRetention makes a local retention follow the total one if the wanted configs would contradict it.
-func fitLocalRetention(current topicconfig.Set, wanted map[string]string) {
+// contradicts reports whether the controller would reject a config, once the topic has the wanted ones.
+func contradicts(current topicconfig.Set, wanted map[string]string, config string) bool {
 	after := topicconfig.Set{Cluster: current.Cluster, Topic: func(name string) (string, bool) {
 		if value, changed := wanted[name]; changed {
 			return value, true
 		}
 		return current.Topic(name)
 	}}
+	return topicconfig.Defaults{}.ValidateChanged(after, func(name string) bool { return name == config }) != nil
+}
+
+// fitLocalRetention makes an unspecified local retention follow the total one if the wanted configs would contradict it.
+func fitLocalRetention(current topicconfig.Set, wanted, specified map[string]string) {
 	for _, local := range []string{topicconfig.LocalRetentionBytes, topicconfig.LocalRetentionMs} {
-		if (topicconfig.Defaults{}).ValidateChanged(after, func(name string) bool { return name == local }) != nil {
+		if _, explicit := specified[local]; !explicit && contradicts(current, wanted, local) {
 			key, _ := topicconfig.Lookup(local)
 			wanted[local] = key.Default
 		}
@@ -110,26 +127,23 @@ func compacts(source *nodeapi.SourceTopic) bool {
 
 // conflict returns a problem if configs that the Mirror cannot change would delete records after a promotion.
 func (in Input) conflict(t *Topic) *nodeapi.MirrorProblem {
-	switch {
-	case in.Managed(t.Local.ID):
-		return in.checkRetention(t)
-	case in.tiered(t) && compacts(t.source):
+	if in.tiered(t) && compacts(t.source) {
 		return nodeapi.Problemf(hwv1alpha1.ReasonConflictingConfig,
 			"the source compacts the topic, but a tiered topic cannot be compacted; delete it here to copy it again")
 	}
-	return nil
+	return in.checkRetention(t)
 }
 
-// checkRetention returns a problem if a managed topic would delete records that the source keeps, or leaves its retention to a
-// default that is not the source's value.
+// checkRetention returns a problem if a config that does not follow the source would delete records that the source
+// keeps, or is left to a default that is not the source's value.
 func (in Input) checkRetention(t *Topic) *nodeapi.MirrorProblem {
 	for _, name := range []string{topicconfig.CleanupPolicy, topicconfig.RetentionMs, topicconfig.RetentionBytes} {
 		key, _ := topicconfig.Lookup(name)
 		own, from := topicconfig.Defaults{}.Value(key, topicconfig.In(in.Image, t.Name))
 		theirs, known := t.source.Configs[name]
-		if known && own != theirs && (from != kmsg.ConfigSourceDynamicTopicConfig || keepsLess(name, own, theirs)) {
+		if _, follows := t.Configs[name]; known && !follows && own != theirs && (from != kmsg.ConfigSourceDynamicTopicConfig || keepsLess(name, own, theirs)) {
 			return nodeapi.Problemf(hwv1alpha1.ReasonConflictingConfig,
-				"%s is %s here, but %s in the source; set it in the Topic or Partition that manages the topic", name, own, theirs)
+				"%s is %s here, but %s in the source; set that value in the Topic or Partition that manages the topic", name, own, theirs)
 		}
 	}
 	return nil

@@ -1,6 +1,7 @@
 package mirrorplan
 
 import (
+	"maps"
 	"strings"
 	"testing"
 
@@ -9,13 +10,47 @@ import (
 
 func compacted(w *world) { w.source.Topics[0].Configs["cleanup.policy"] = "compact" }
 func bucket(w *world)    { w.bucket = true }
-func managed(w *world)   { w.managed = true }
 
 func tieredSource(w *world) {
 	w.source.Topics[0].Tiering = map[string]string{"remote.storage.enable": "true", "local.retention.ms": "100"}
 }
 
 func own(name, value string) edit { return func(w *world) { w.configs[name] = value } }
+
+// specifies gives the topic a config that its Topic sets.
+func specifies(name, value string) edit {
+	return func(w *world) { w.configs[name], w.specified = value, map[string]string{name: value} }
+}
+
+func TestConfigsThatATopicOmitsFollowTheSource(t *testing.T) {
+	w := newWorld(checking, compacted, specifies("segment.ms", "60000"))
+	source := w.source.Topics[0].Configs
+	source["segment.ms"] = "70000"
+	w.step(t, copying)
+	source["retention.ms"] = "-1"
+	if plan := w.plan(t); plan.Problem != nil {
+		t.Errorf("a change in the source gives %v", plan.Problem)
+	}
+	w.step(t, "")
+	want := map[string]string{"cleanup.policy": "compact", "retention.ms": "-1", "segment.ms": "60000"}
+	if !maps.Equal(w.configs, want) || w.plan(t).Changes() {
+		t.Errorf("the configs are %v, followed by %v", w.configs, w.plan(t).Configs)
+	}
+}
+
+func TestSpecifiedConfigOverridesThoseThatContradictIt(t *testing.T) {
+	inSource := func(name, value string) edit { return func(w *world) { w.source.Topics[0].Configs[name] = value } }
+	for name, w := range map[string]*world{
+		"local retention": newWorld(copying, bucket, own("remote.storage.enable", "true"),
+			specifies("local.retention.ms", "900"), inSource("retention.ms", "500")),
+		"compaction lag": newWorld(copying, specifies("max.compaction.lag.ms", "10"), inSource("min.compaction.lag.ms", "20")),
+		"compaction":     newWorld(copying, bucket, tieredSource, own("local.retention.ms", "100"), specifies("cleanup.policy", "compact")),
+	} {
+		if configs := w.plan(t).Configs; len(configs) > 0 {
+			t.Errorf("%s: the plan sets %v", name, configs)
+		}
+	}
+}
 
 func TestCopyStartsTogetherWithTheConfigsOfItsSource(t *testing.T) {
 	empty := func(w *world) { w.partitions[0].Empty, w.partitions[1].Empty = true, true }
@@ -32,10 +67,10 @@ func TestCopyStartsTogetherWithTheConfigsOfItsSource(t *testing.T) {
 }
 
 func TestLinkFollowsTheCompactionOfTheSourceAlsoForAManagedTopic(t *testing.T) {
-	w := newWorld(copying, managed, compacted)
+	w := newWorld(copying, specifies("cleanup.policy", "delete"), compacted)
 	w.step(t, copying)
 	w.step(t, "")
-	if !w.link.Compaction.Enabled || w.configs["cleanup.policy"] != "" {
+	if !w.link.Compaction.Enabled || w.configs["cleanup.policy"] != "delete" {
 		t.Errorf("the link is %v, and the configs are %v", w.link, w.configs)
 	}
 }
@@ -52,7 +87,7 @@ func TestCopyOfATieredTopicIsTieredOrReported(t *testing.T) {
 		"above the total": {newWorld(copying, bucket, own("local.retention.ms", "1001")), "true", "-2", ""},
 		"turned off":      {newWorld(copying, bucket, own("remote.storage.enable", "false")), "false", "100", "spec.tiering"},
 		"no bucket":       {newWorld("", absent), "", "", "spec.tieredStorage"},
-		"managed":         {newWorld(copying, bucket, managed), "", "", "spec.tiering"},
+		"managed":         {newWorld(copying, bucket, specifies("local.retention.ms", "7")), "true", "7", ""},
 		"compacted":       {newWorld("", absent, bucket, compacted), "", "", "not compacted"},
 	} {
 		w := c.world

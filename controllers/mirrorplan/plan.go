@@ -29,8 +29,8 @@ type Input struct {
 	Reported []hwv1alpha1.MirrorFinding
 	// SpecAt is when the operator first saw this generation of the spec.
 	SpecAt time.Time
-	// Managed reports whether a Topic or Partition object has adopted a topic. That object then decides its configs.
-	Managed func(topic ident.UUID) bool
+	// Specified returns the configs that the Topic or Partition of a topic sets explicitly. The Mirror never writes those.
+	Specified func(topic ident.UUID) map[string]string
 	// HasBucket is set if the ReplicaSet has tiered storage.
 	HasBucket bool
 }

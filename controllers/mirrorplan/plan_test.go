@@ -108,7 +108,7 @@ func TestTopicFollowsOnlyTheSourceThatItCopies(t *testing.T) {
 		"partitions":        {world: newWorld(mirrorlink.Copying, grown), partitions: 5},
 		"while seeding":     {world: newWorld(mirrorlink.Seeding, notDone, grown), partitions: 5},
 		"source without id": {world: newWorld(mirrorlink.Copying, grown, func(w *world) { w.link.SourceTopic = ident.UUID{} }), partitions: 5},
-		"a Topic decides":   {world: newWorld(mirrorlink.Copying, reconfigured, func(w *world) { w.managed = true })},
+		"a Topic decides":   {world: newWorld(mirrorlink.Copying, reconfigured, func(w *world) { w.specified = w.source.Topics[0].Configs })},
 		"not compared yet":  {world: newWorld(mirrorlink.Checking, notDone, reconfigured, grown)},
 		"recreated topic":   {world: newWorld(mirrorlink.Copying, reconfigured, grown, func(w *world) { w.source.Topics[0].ID = ident.UUID{7} })},
 		"another cluster":   {world: newWorld(mirrorlink.Copying, reconfigured, grown, func(w *world) { w.source.ClusterID = "west" })},
@@ -120,20 +120,20 @@ func TestTopicFollowsOnlyTheSourceThatItCopies(t *testing.T) {
 	}
 }
 
-func TestManagedTopicMustSetARetentionThatIsNotTheDefault(t *testing.T) {
-	w := newWorld(mirrorlink.Finishing, planned, func(w *world) { w.managed, w.source.Topics[0].Configs["cleanup.policy"] = true, "compact" })
+func TestSpecifiedConflictDelaysAPlannedPromotion(t *testing.T) {
+	w := newWorld(mirrorlink.Finishing, planned, specifies("cleanup.policy", "delete"), compacted)
 	w.step(t, mirrorlink.Finishing) // The link records the source's compaction.
 	if plan := w.plan(t); plan.Changes() || reasonOf(plan) != hwv1alpha1.ReasonConflictingConfig || !strings.Contains(plan.Awaits, "cleanup.policy") {
 		t.Errorf("the plan is %+v", plan)
 	}
-	w.source.Topics[0].Configs = map[string]string{"cleanup.policy": "delete", "retention.ms": "5"} // The topic sets the latter itself.
+	w.source.Topics[0].Configs = map[string]string{"cleanup.policy": "delete", "retention.ms": "1000"}
 	w.step(t, mirrorlink.Finishing)
 	w.step(t, mirrorlink.Closing)
 }
 
 func TestManagedTopicMustNotKeepLessThanItsSource(t *testing.T) {
 	for theirs, want := range map[string]string{"999": "", "1000": "", "1001": hwv1alpha1.ReasonConflictingConfig, "-1": hwv1alpha1.ReasonConflictingConfig} {
-		w := newWorld(mirrorlink.Copying, func(w *world) { w.managed, w.source.Topics[0].Configs["retention.ms"] = true, theirs })
+		w := newWorld(mirrorlink.Copying, specifies("retention.ms", "1000"), func(w *world) { w.source.Topics[0].Configs["retention.ms"] = theirs })
 		if got := reasonOf(w.plan(t)); got != want {
 			t.Errorf("1000 ms here and %s in the source: got %q, want %q", theirs, got, want)
 		}

@@ -28,8 +28,8 @@ var (
 type world struct {
 	spec hwv1alpha1.MirrorSpec
 	// link is not set if it has no state.
-	link            mirrorlink.Link
-	absent, managed bool
+	link   mirrorlink.Link
+	absent bool
 	// silent brokers have not responded.
 	silent, outdated [2]bool
 	partitions       [2]nodeapi.MirrorPartition
@@ -42,6 +42,7 @@ type world struct {
 	restoredAlone    bool         // another topic, and not the cluster
 	bucket           bool
 	configs          map[string]string
+	specified        map[string]string // by a Topic
 }
 
 type edit = func(*world)
@@ -139,7 +140,7 @@ func (w *world) input(t *testing.T) Input {
 	observed := Observe(w.image(t), reports)
 	return Input{
 		Spec: spec, Observed: observed, ReportsAt: now.Add(-time.Second), Now: now, Source: w.source, SourceAt: now.Add(-w.sourceAge),
-		Reported: w.reported, Managed: func(ident.UUID) bool { return w.managed }, SpecAt: w.specAt, HasBucket: w.bucket,
+		Reported: w.reported, Specified: func(ident.UUID) map[string]string { return w.specified }, SpecAt: w.specAt, HasBucket: w.bucket,
 	}
 }
 

@@ -23,15 +23,22 @@ func committedConfig(image *metadata.Image, topic string) map[string]string {
 
 // manages reports whether a config follows the spec. On an adopted topic that holds only for configs that the spec has
 // set, because the others were never the manifest's to omit. The same holds for replication throttles on
-// every topic, because kafka-reassign-partitions sets and removes them.
-func manages(status *hwv1alpha1.PartitionStatus, key string) bool {
-	return status.Origin == hwv1alpha1.OriginCreated && !topicconfig.IsThrottle(key) || slices.Contains(status.ManagedConfigKeys, key)
+// every topic, because kafka-reassign-partitions sets and removes them, and for the configs that a Mirror has set.
+func manages(status *hwv1alpha1.PartitionStatus, link mirrorlink.Link, key string) bool {
+	return status.Origin == hwv1alpha1.OriginCreated && !hasOtherWriter(link, key) || slices.Contains(status.ManagedConfigKeys, key)
+}
+
+func hasOtherWriter(link mirrorlink.Link, key string) bool {
+	return topicconfig.IsThrottle(key) || link.State != "" && copiedByMirror(key)
 }
 
 // resets reports whether a committed config that the spec omits is due to return to its default. An unmanaged one is only
 // if that cannot lower durability.
-func resets(status *hwv1alpha1.PartitionStatus, image *metadata.Image, key, value string) bool {
-	if manages(status, key) {
+func resets(status *hwv1alpha1.PartitionStatus, image *metadata.Image, link mirrorlink.Link, key, value string) bool {
+	if followsSource(link, key) {
+		return false
+	}
+	if manages(status, link, key) {
 		return true
 	}
 	cluster := image.Config(metadata.ResourceBroker, metadata.ClusterDefault)
@@ -51,9 +58,9 @@ func resets(status *hwv1alpha1.PartitionStatus, image *metadata.Image, key, valu
 // omittedConfigs divides the committed configs that have left the spec into those to reset and those that stay in force.
 func (f family) omittedConfigs(status *hwv1alpha1.PartitionStatus, image *metadata.Image) (reset []string, held []omission.Held) {
 	var omitted []string
-	committed := committedConfig(image, f.topic)
+	committed, link := committedConfig(image, f.topic), mirrorlink.Of(image, f.topic)
 	for _, key := range slices.Sorted(maps.Keys(committed)) {
-		if _, wanted := f.settings.configs[key]; !wanted && resets(status, image, key, committed[key]) {
+		if _, wanted := f.settings.configs[key]; !wanted && resets(status, image, link, key, committed[key]) {
 			omitted = append(omitted, key)
 		}
 	}
@@ -85,9 +92,9 @@ func (f family) configChange(status *hwv1alpha1.PartitionStatus, image *metadata
 // ownershipRecorded reports whether the stored status permits a change. Until it has the topic id, its origin is only
 // an intent, and the topic may be another client's. A key is recorded before it is set, so that a crash in between
 // can't leave it unmanaged.
-func ownershipRecorded(status *hwv1alpha1.PartitionStatus, change *alteration) bool {
+func ownershipRecorded(status *hwv1alpha1.PartitionStatus, link mirrorlink.Link, change *alteration) bool {
 	for key := range change.set {
-		if !manages(status, key) {
+		if !manages(status, link, key) {
 			return false
 		}
 	}
@@ -126,17 +133,18 @@ func mirrorConfig(f facts, next *hwv1alpha1.PartitionStatus) {
 	if !f.verdict.accepted() || f.family.outOfStep(f.p) {
 		return
 	}
-	keys := next.ManagedConfigKeys
+	keys, link := next.ManagedConfigKeys, mirrorlink.Of(f.state.Image, f.family.topic)
 	for key := range f.family.settings.configs {
-		if next.Origin == hwv1alpha1.OriginAdopted || topicconfig.IsThrottle(key) {
+		if next.Origin == hwv1alpha1.OriginAdopted || hasOtherWriter(link, key) {
 			keys = append(keys, key)
 		}
 	}
 	slices.Sort(keys)
-	// A throttle that has left both the spec and the topic is kafka-reassign-partitions' again.
+	// A throttle that has left both the spec and the topic is kafka-reassign-partitions' again. A config that
+	// has left the spec of a mirrored topic is the Mirror's again, so the source's value outlasts the promotion.
 	next.ManagedConfigKeys = slices.DeleteFunc(slices.Compact(keys), func(key string) bool {
 		_, wanted := f.family.settings.configs[key]
 		_, set := next.Config[key]
-		return topicconfig.IsThrottle(key) && !wanted && !set
+		return !wanted && (topicconfig.IsThrottle(key) && !set || followsSource(link, key))
 	})
 }

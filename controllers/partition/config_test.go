@@ -1,6 +1,7 @@
 package partition
 
 import (
+	"maps"
 	"strings"
 	"testing"
 
@@ -8,6 +9,7 @@ import (
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
 	"github.com/highwater-io/highwater/controllers/cluster"
+	"github.com/highwater-io/highwater/pkg/kafka/mirrorlink"
 	"github.com/highwater-io/highwater/pkg/metadata"
 )
 
@@ -121,5 +123,45 @@ func TestDefaultsThatAMirrorCopiedAreNotReportedAsUnmanaged(t *testing.T) {
 		if h.warnedOfUnmanaged("retention.ms") != want || h.warnedOfUnmanaged("cleanup.policy") {
 			t.Errorf("default %s: got %q", clusterDefault, h.notes(hwv1alpha1.EventUnmanagedConfig))
 		}
+	}
+}
+
+func TestOmittedConfigsAreLeftToAMirrorAndOutlastThePromotion(t *testing.T) {
+	// An omission alone would reset the last 3.
+	source := map[string]string{"cleanup.policy": "compact", "retention.ms": "1000", "max.message.bytes": "9000000", "segment.ms": "70000"}
+	for _, adopted := range []bool{false, true} {
+		h := newHarness(t)
+		set := func(name, value string) {
+			h.cluster.Commit(&metadata.ConfigRecord{ResourceType: metadata.ResourceTopic, ResourceName: "t", Name: name, Value: &value})
+		}
+		want := maps.Clone(source)
+		check := func(stage, spec string) {
+			t.Helper()
+			h.api.edit("t-0", func(p *hwv1alpha1.Partition) { p.Spec, p.Generation = withSpec(t, 0, spec).Spec, p.Generation+1 })
+			h.settle()
+			for name, value := range want {
+				if got, _ := h.cluster.Config("t", name); got != value {
+					t.Errorf("adopted %t, %s: %s is %q, want %q", adopted, stage, name, got, value)
+				}
+			}
+		}
+		if adopted {
+			h.cluster.MakeTopic(existingTopic(nil))
+		}
+		h.api.add(withSpec(t, 0, "config: {segment.ms: '60000'}"))
+		h.settle()
+
+		set(mirrorlink.ConfigName, mirrorlink.Link{Serial: 1, Mirror: "dr", State: mirrorlink.Copying}.String())
+		for name, value := range source {
+			set(name, value)
+		}
+		check("mirrored", "config: {}")
+		set(mirrorlink.ConfigName, mirrorlink.Link{Serial: 2, Mirror: "dr", State: mirrorlink.Promoted}.String())
+		check("promoted", "config: {}")
+
+		want["segment.ms"] = "80000"
+		check("specified", "config: {segment.ms: '80000'}")
+		want["segment.ms"] = ""
+		check("omitted again", "config: {}")
 	}
 }

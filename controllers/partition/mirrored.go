@@ -10,6 +10,7 @@ import (
 	"github.com/highwater-io/highwater/controllers/report"
 	"github.com/highwater-io/highwater/pkg/kafka/mirrorlink"
 	"github.com/highwater-io/highwater/pkg/metadata"
+	"github.com/highwater-io/highwater/pkg/topicconfig"
 )
 
 // setCaughtUp shows the verdict of the Mirror reconciler. partition is nil if none is committed, or the metadata has not been
@@ -41,4 +42,15 @@ func standalone(p *hwv1alpha1.Partition) bool {
 // yields reports whether p is a Mirror's, and another object names its topic. The Mirror is then about to delete it.
 func (f family) yields(p *hwv1alpha1.Partition) bool {
 	return p.OwningMirror() != nil && slices.ContainsFunc(f.members, func(other *hwv1alpha1.Partition) bool { return other.OwningMirror() == nil })
+}
+
+// copiedByMirror reports whether a Mirror takes a config from its source.
+func copiedByMirror(key string) bool {
+	return slices.Contains(mirrorlink.FollowedConfigs(), key) || slices.Contains(mirrorlink.TieringConfigs(), key) ||
+		key == topicconfig.DeadLetterQueueEnable
+}
+
+// followsSource reports whether a Mirror decides a config that the spec omits.
+func followsSource(link mirrorlink.Link, key string) bool {
+	return link.ReadOnly() && copiedByMirror(key)
 }

@@ -54,7 +54,7 @@ func (f family) planFor(p *hwv1alpha1.Partition, image *metadata.Image, mayHold 
 		return f.planMissing(first, image)
 	case p.Spec.Index == 0:
 		if change := f.configChange(&p.Status, image); change != nil {
-			if !ownershipRecorded(&p.Status, change) {
+			if !ownershipRecorded(&p.Status, mirrorlink.Of(image, f.topic), change) {
 				return plan{unready: true}
 			}
 			return plan{alter: change}

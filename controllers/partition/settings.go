@@ -32,6 +32,11 @@ func policyOf(p *hwv1alpha1.Partition) hwv1alpha1.DeletionPolicy {
 	return *p.Spec.DeletionPolicy
 }
 
+// SpecifiedConfigs returns the Kafka topic configs that a spec sets explicitly.
+func SpecifiedConfigs(spec hwv1alpha1.PartitionSpec) map[string]string {
+	return configsOf(&hwv1alpha1.Partition{Spec: spec})
+}
+
 // configsOf converts a spec to Kafka topic configs. It omits retention fields that validateSpec rejects.
 func configsOf(p *hwv1alpha1.Partition) map[string]string {
 	configs := map[string]string{}

@@ -14,6 +14,7 @@ import (
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
 	"github.com/highwater-io/highwater/controllers/cluster"
 	"github.com/highwater-io/highwater/controllers/report"
+	"github.com/highwater-io/highwater/pkg/kafka/mirrorlink"
 )
 
 // maxReassignments bounds the requests of one reconciliation, each of which is planned over all partitions of the
@@ -52,7 +53,7 @@ func (s *StandIns) Plan(ctx context.Context, cache client.Reader, configures boo
 	r := Requests{topic: f.family.topic}
 	if change := f.family.configChange(&f.p.Status, image); configures && change != nil {
 		planned := plan{unready: true}
-		if ownershipRecorded(&f.p.Status, change) {
+		if ownershipRecorded(&f.p.Status, mirrorlink.Of(image, f.family.topic), change) {
 			planned = f.awaitDefaults(s.set, f.keepRemoteData(plan{alter: change}))
 		}
 		r.plans, r.Events = append(r.plans, planned), f.driftEvents(planned)

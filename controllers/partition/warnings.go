@@ -54,13 +54,14 @@ func specWarnings(f *facts, next *hwv1alpha1.PartitionStatus) []report.Event {
 
 // unmanagedWarning lists the configs that an adopted topic keeps, if they or the spec have changed.
 func unmanagedWarning(f *facts, next *hwv1alpha1.PartitionStatus, changed bool) []report.Event {
-	configs := unmanagedConfigs(next, f.state.Image)
-	if configs == "" || !changed && configs == unmanagedConfigs(&f.p.Status, f.state.Image) {
+	link := mirrorlink.Of(f.state.Image, f.family.topic)
+	configs := unmanagedConfigs(next, f.state.Image, link)
+	if configs == "" || !changed && configs == unmanagedConfigs(&f.p.Status, f.state.Image, link) {
 		return nil
 	}
 	return []report.Event{{
 		Reason: hwv1alpha1.EventUnmanagedConfig, Warning: true, Key: fmt.Sprintf("%d/%s", f.p.Generation, configs),
-		Message: fmt.Sprintf("adopted topic %s keeps configs that the spec does not set: %s; add them to spec.config "+
+		Message: fmt.Sprintf("topic %s keeps configs that the spec does not set: %s; add them to spec.config "+
 			"to manage them",
 			f.family.topic, configs),
 	}}
@@ -99,11 +100,12 @@ func repeatsDefault(image *metadata.Image, name, value string) bool {
 	return sameValue(value, inherited)
 }
 
-func unmanagedConfigs(status *hwv1alpha1.PartitionStatus, image *metadata.Image) string {
+func unmanagedConfigs(status *hwv1alpha1.PartitionStatus, image *metadata.Image, link mirrorlink.Link) string {
 	var configs []string
 	for _, key := range slices.Sorted(maps.Keys(status.Config)) {
 		value := status.Config[key]
-		if !topicconfig.IsThrottle(key) && !resets(status, image, key, value) && !repeatsDefault(image, key, value) {
+		if !topicconfig.IsThrottle(key) && !followsSource(link, key) &&
+			!resets(status, image, link, key, value) && !repeatsDefault(image, key, value) {
 			configs = append(configs, key+"="+value)
 		}
 	}
