@@ -153,6 +153,22 @@ func TestProduceAfterATimeoutGetsInvalidProducerEpoch(t *testing.T) {
 	})
 }
 
+func TestTimedOutTransactionDoesNotContinueAfterItsRecordsAreDeleted(t *testing.T) {
+	withEachProtocol(t, func(ctx context.Context, c *testCluster, protocol kgo.Opt) {
+		producer := c.client(protocol, kgo.TransactionalID("payments"), kgo.TransactionTimeout(wait.Scaled(2*time.Second)))
+		c.beginWith(ctx, producer, "first half")
+		c.expectStableOffset(ctx, 2)
+		var below kadm.Offsets
+		below.AddOffset("orders", 0, 2, -1)
+		deleted, err := kadm.NewClient(c.client()).DeleteRecords(ctx, below)
+		c.must(errors.Join(err, deleted.Error()))
+		err = producer.ProduceSync(ctx, &kgo.Record{Topic: "orders", Value: []byte("second half")}).FirstErr()
+		if !errors.Is(err, kerr.InvalidProducerEpoch) {
+			c.t.Fatalf("the second half of the aborted transaction: %v", err)
+		}
+	})
+}
+
 func TestOffsetsCommitAndAbortWithTheirRecords(t *testing.T) {
 	withEachProtocol(t, func(ctx context.Context, c *testCluster, protocol kgo.Opt) {
 		c.createTopic("invoices", 1, 3, nil)

@@ -237,7 +237,11 @@ func (op *produceOp) complete(index int, produced exec.Produced, in *loop.Inline
 	p := &op.partitions[index]
 	p.result.ErrorCode = int16(produced.Code)
 	p.result.BaseOffset = int64(produced.Base)
-	p.result.LogStartOffset = int64(produced.LogStart)
+	// If an error has a log start beyond its last batch, franz-go assumes that retention has removed its state, and continues
+	// with a new epoch. After a timeout has aborted its transaction, it would commit only the rest of it.
+	if produced.Code == replication.None || !op.transactional {
+		p.result.LogStartOffset = int64(produced.LogStart)
+	}
 	p.result.LogAppendTime = produced.LogAppendTime
 	if produced.Message != "" {
 		p.result.ErrorMessage = kmsg.StringPtr(produced.Message)
