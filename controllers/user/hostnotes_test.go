@@ -69,7 +69,8 @@ func TestAWithdrawnAllowKeepsItsHost(t *testing.T) {
 				g.Expect(b.stored(reader()).allows).To(BeEmpty())
 				for range 2 {
 					held, have := b.applyHeld(reader("")), b.stored(reader())
-					g.Expect(held != "").To(Equal(c.kept), held)
+					isHeld := held != ""
+					g.Expect(isHeld).To(Equal(c.kept), held)
 					g.Expect(mayRead(have.rules, "pay", elsewhere)).To(Equal(!c.kept))
 					g.Expect(mayRead(have.rules, "pay", office)).To(BeTrue())
 					g.Expect(have.notes).To(BeEmpty())
