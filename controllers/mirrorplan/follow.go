@@ -107,10 +107,13 @@ func contradicts(current topicconfig.Set, wanted map[string]string, config strin
 	return topicconfig.Defaults{}.ValidateChanged(after, func(name string) bool { return name == config }) != nil
 }
 
-// fitLocalRetention makes an unspecified local retention follow the total one if the wanted configs would contradict it.
+// fitLocalRetention makes an unspecified local retention follow the total one if the wanted or specified configs would
+// contradict it.
 func fitLocalRetention(current topicconfig.Set, wanted, specified map[string]string) {
+	all := maps.Clone(wanted)
+	maps.Copy(all, specified)
 	for _, local := range []string{topicconfig.LocalRetentionBytes, topicconfig.LocalRetentionMs} {
-		if _, explicit := specified[local]; !explicit && contradicts(current, wanted, local) {
+		if _, explicit := specified[local]; !explicit && contradicts(current, all, local) {
 			key, _ := topicconfig.Lookup(local)
 			wanted[local] = key.Default
 		}

@@ -52,6 +52,14 @@ func TestSpecifiedConfigOverridesThoseThatContradictIt(t *testing.T) {
 	}
 }
 
+func TestCopiedLocalRetentionYieldsToASpecifiedRetention(t *testing.T) {
+	w := newWorld(copying, bucket, own("remote.storage.enable", "true"), own("local.retention.ms", "900"), specifies("retention.ms", "500"))
+	delete(w.configs, "retention.ms") // The controller has rejected it.
+	if got := w.plan(t).Configs["local.retention.ms"]; got != "-2" {
+		t.Errorf("the plan sets local.retention.ms to %q, want -2", got)
+	}
+}
+
 func TestCopyStartsTogetherWithTheConfigsOfItsSource(t *testing.T) {
 	empty := func(w *world) { w.partitions[0].Empty, w.partitions[1].Empty = true, true }
 	for _, w := range []*world{newWorld(checking, compacted), newWorld(checking, compacted, empty), newWorld(discarding, compacted)} {

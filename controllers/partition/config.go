@@ -41,6 +41,10 @@ func resets(status *hwv1alpha1.PartitionStatus, image *metadata.Image, link mirr
 	if manages(status, link, key) {
 		return true
 	}
+	// A Mirror also copies its source's defaults, which must not detach a created topic from those of the ReplicaSet.
+	if status.Origin == hwv1alpha1.OriginCreated && repeatsDefault(image, key, value) {
+		return true
+	}
 	cluster := image.Config(metadata.ResourceBroker, metadata.ClusterDefault)
 	if key == topicconfig.UncleanLeaderElectionEnable {
 		byDefault, _ := cluster.Get(key)
@@ -140,11 +144,12 @@ func mirrorConfig(f facts, next *hwv1alpha1.PartitionStatus) {
 		}
 	}
 	slices.Sort(keys)
-	// A throttle that has left both the spec and the topic is kafka-reassign-partitions' again. A config that
-	// has left the spec of a mirrored topic is the Mirror's again, so the source's value outlasts the promotion.
+	// A throttle that has left both the spec and the topic is kafka-reassign-partitions' again. A config that has left
+	// the spec is the Mirror's once that has changed it, so only the source's value outlasts the promotion.
 	next.ManagedConfigKeys = slices.DeleteFunc(slices.Compact(keys), func(key string) bool {
 		_, wanted := f.family.settings.configs[key]
 		_, set := next.Config[key]
-		return !wanted && (topicconfig.IsThrottle(key) && !set || followsSource(link, key))
+		copied := followsSource(link, key) && next.Config[key] != f.p.Status.Config[key]
+		return !wanted && (topicconfig.IsThrottle(key) && !set || copied)
 	})
 }

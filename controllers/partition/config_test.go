@@ -126,6 +126,28 @@ func TestDefaultsThatAMirrorCopiedAreNotReportedAsUnmanaged(t *testing.T) {
 	}
 }
 
+func TestPromotionKeepsNeitherARemovedRetentionNorACopiedDefault(t *testing.T) {
+	h := newHarness(t)
+	set := func(name, value string) {
+		h.cluster.Commit(&metadata.ConfigRecord{ResourceType: metadata.ResourceTopic, ResourceName: "t", Name: name, Value: &value})
+		h.settle()
+	}
+	h.api.add(withSpec(t, 0, "retention: {time: 1h}"))
+	h.settle()
+	set(mirrorlink.ConfigName, mirrorlink.Link{Serial: 1, Mirror: "dr", State: mirrorlink.Copying}.String())
+	set("cleanup.policy", "delete")
+
+	// The source is down, so the Mirror does not replace the retention.
+	h.api.edit("t-0", func(p *hwv1alpha1.Partition) { p.Spec, p.Generation = withSpec(t, 0, "config: {}").Spec, p.Generation+1 })
+	h.settle()
+	set(mirrorlink.ConfigName, mirrorlink.Link{Serial: 2, Mirror: "dr", State: mirrorlink.Promoted}.String())
+	for _, name := range []string{"retention.ms", "cleanup.policy"} {
+		if got, _ := h.cluster.Config("t", name); got != "" {
+			t.Errorf("%s is still %s", name, got)
+		}
+	}
+}
+
 func TestOmittedConfigsAreLeftToAMirrorAndOutlastThePromotion(t *testing.T) {
 	// An omission alone would reset the last 3.
 	source := map[string]string{"cleanup.policy": "compact", "retention.ms": "1000", "max.message.bytes": "9000000", "segment.ms": "70000"}
