@@ -2,7 +2,6 @@ package cluster
 
 import (
 	"cmp"
-	"reflect"
 	"slices"
 
 	"k8s.io/apimachinery/pkg/types"
@@ -10,8 +9,7 @@ import (
 	"github.com/highwater-io/highwater/internal/wire/observer"
 	"github.com/highwater-io/highwater/pkg/ident"
 	"github.com/highwater-io/highwater/pkg/kafka/deletedtopic"
-	"github.com/highwater-io/highwater/pkg/kafka/marks"
-	"github.com/highwater-io/highwater/pkg/kafka/tenantlimit"
+	"github.com/highwater-io/highwater/pkg/kafka/reserved"
 	"github.com/highwater-io/highwater/pkg/metadata"
 )
 
@@ -89,8 +87,9 @@ func changeOf(replicaSet types.NamespacedName, s observer.Step) (Change, bool) {
 		switch resource.Type {
 		case metadata.ResourceTopic:
 			change.Topics = append(change.Topics, resource.Name)
-		case metadata.ResourceBroker: // what holds for topics that don't say
-			change.Everything = change.Everything || concernsPartitions(s, resource.Name)
+		case metadata.ResourceBroker:
+			own, isReserved := reserved.Lookup(resource) // Any other resource has defaults for topics.
+			change.Everything = change.Everything || !isReserved || own.AffectsTopics(s.Old, s.New)
 		}
 	}
 	change.Topics = append(change.Topics, restorableChanged(s)...)
@@ -112,17 +111,6 @@ func restorableChanged(s observer.Step) (names []string) {
 		}
 	}
 	return names
-}
-
-// concernsPartitions is false for the broker resources that change regularly, such as with each recovery point.
-func concernsPartitions(s observer.Step, resource string) bool {
-	if resource == marks.BackupResource {
-		return !reflect.DeepEqual(marks.TopicRestores(s.Old), marks.TopicRestores(s.New))
-	}
-	return !slices.Contains([]string{
-		marks.TermsResource, marks.RetainResource, deletedtopic.ResourceName, deletedtopic.NotesResourceName,
-		tenantlimit.ResourceName, tenantlimit.MarksResourceName,
-	}, resource)
 }
 
 // rejoining counts the partitions with a replica on a broker that the step unfences.

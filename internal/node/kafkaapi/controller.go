@@ -9,7 +9,7 @@ import (
 	"github.com/highwater-io/highwater/internal/storage/exec"
 	"github.com/highwater-io/highwater/internal/wire"
 	"github.com/highwater-io/highwater/pkg/kafka/mirrorlink"
-	"github.com/highwater-io/highwater/pkg/quorum/controller"
+	"github.com/highwater-io/highwater/pkg/kafka/reserved"
 )
 
 // controllerHandler responds through send rather than the request, so that it can also serve a request in an Envelope.
@@ -71,7 +71,7 @@ func (r *Router) envelope(req *wire.Request) {
 	case errors.Is(err, wire.ErrUnsupportedVersion):
 		req.Reply(&kmsg.EnvelopeResponse{ErrorCode: kerr.UnsupportedVersion.Code})
 		return
-	case err != nil, addressErr != nil, inner.forwarded == nil, controller.AltersInternalRecords(body):
+	case err != nil, addressErr != nil, inner.forwarded == nil, reserved.Altered(body):
 		req.Reply(&kmsg.EnvelopeResponse{ErrorCode: kerr.InvalidRequest.Code})
 		return
 	case (req.AuthorizationEnabled() || kmsg.Key(header.Key) == kmsg.DeleteTopics) && !r.backends.Controller.ControllerActive():

@@ -1,6 +1,5 @@
-// Package marks defines the state that Highwater stores in the metadata log. Each mark is a config of a broker resource
-// whose name is no broker id. Clients can neither describe nor alter such a resource, and every reader of Kafka's
-// metadata format can skip it.
+// Package marks encodes state that Highwater stores in the metadata log. Each mark is a config of a resource that package
+// reserved lists.
 //
 // [Backup] is what the operator records for the cluster's backup: the recovery point, the tenants, and requests to
 // create, erase and restore from restore points. Each backup of the metadata thus has the recovery point and the tenants

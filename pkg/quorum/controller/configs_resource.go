@@ -10,6 +10,7 @@ import (
 
 	"github.com/highwater-io/highwater/pkg/kafka/brokerconfig"
 	"github.com/highwater-io/highwater/pkg/kafka/mirrorlink"
+	"github.com/highwater-io/highwater/pkg/kafka/reserved"
 	"github.com/highwater-io/highwater/pkg/kafka/topicname"
 	"github.com/highwater-io/highwater/pkg/metadata"
 	"github.com/highwater-io/highwater/pkg/topicconfig"
@@ -26,8 +27,8 @@ type configTarget struct {
 // alterConfigs returns the records for a resource's changes, sorted by key.
 func (c *Controller) alterConfigs(resource *kmsg.IncrementalAlterConfigsRequestResource, replace bool) ([]metadata.Record, *refusal) {
 	image := c.appended.image
-	if records := internalChange(resource); records != nil && !replace {
-		return records(image, resource), nil
+	if r, altered := reserved.AlteredBy(resource); altered && !replace {
+		return r.Records(image, resource), nil
 	}
 	target := configTarget{
 		ConfigResource: metadata.ConfigResource{Type: int8(resource.ResourceType), Name: resource.ResourceName},

@@ -6,9 +6,7 @@ import (
 	"slices"
 
 	"github.com/highwater-io/highwater/pkg/kafka/brokerconfig"
-	"github.com/highwater-io/highwater/pkg/kafka/deletedtopic"
-	"github.com/highwater-io/highwater/pkg/kafka/marks"
-	"github.com/highwater-io/highwater/pkg/kafka/tenantlimit"
+	"github.com/highwater-io/highwater/pkg/kafka/reserved"
 	"github.com/highwater-io/highwater/pkg/metadata"
 	"github.com/highwater-io/highwater/pkg/placement"
 )
@@ -57,15 +55,8 @@ func (f footprint) after(image *metadata.Image, delta *metadata.Delta) footprint
 	return f
 }
 
-// uncounted are the broker resources with limits of their own. A backup at the limit must remain restorable, and a
-// deletion must make room.
-var uncounted = []string{
-	marks.RestoreResource, marks.TermsResource, marks.RetainResource, deletedtopic.ResourceName, deletedtopic.NotesResourceName,
-	tenantlimit.ResourceName, tenantlimit.MarksResourceName,
-}
-
 func (f *footprint) addConfig(r metadata.ConfigResource, config metadata.Config, sign int64) {
-	if r.Type == metadata.ResourceBroker && slices.Contains(uncounted, r.Name) {
+	if own, isReserved := reserved.Lookup(r); isReserved && !own.Counted {
 		return
 	}
 	if r.Type == metadata.ResourceGroup {

@@ -1,0 +1,98 @@
+// Package reserved lists the config resources in which Highwater keeps its own state in the metadata log.
+//
+// Each is a broker resource whose name is no broker id. Clients can neither describe nor alter it, and every reader of
+// Kafka's metadata format can skip it. A restore imports none of them: it derives what the new cluster needs.
+//
+// The link of a topic to its Mirror is not here. It is a config of the topic, so that it goes with the topic; see package
+// mirrorlink.
+package reserved
+
+import (
+	"reflect"
+	"slices"
+
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/highwater-io/highwater/pkg/kafka/deletedtopic"
+	"github.com/highwater-io/highwater/pkg/kafka/marks"
+	"github.com/highwater-io/highwater/pkg/kafka/tenantlimit"
+	"github.com/highwater-io/highwater/pkg/metadata"
+)
+
+// Resource is one kind of state. The package that declares its name has the encoding.
+type Resource struct {
+	Name string
+	// Records applies a part of an IncrementalAlterConfigs request from the operator or a node. It is nil if only the
+	// active controller writes the resource.
+	Records func(*metadata.Image, *kmsg.IncrementalAlterConfigsRequestResource) []metadata.Record
+	// accepts restricts the requests for Records, if it is set.
+	accepts func(*kmsg.IncrementalAlterConfigsRequestResource) bool
+	// Counted resources count against the cluster's limit on the size of configs. The others have limits of their own,
+	// because a backup at the limit must remain restorable, and a deletion must make room.
+	Counted bool
+	// affectsTopics is nil if no change of the resource alters the status of a Topic or Partition.
+	affectsTopics func(before, after *metadata.Image) bool
+}
+
+// Resources has all of them. Do not modify it.
+var Resources = []Resource{
+	{Name: marks.BackupResource, Records: marks.BackupRecords, Counted: true, affectsTopics: topicRestoresDiffer},
+	// A restore writes its own progress and origins, and carries over the pauses of retention.
+	{Name: marks.RestoreResource, Records: lossRecords, accepts: reportsLoss, affectsTopics: always},
+	{Name: marks.RetainResource, Records: marks.RetainRecords},
+	{Name: marks.TermsResource},
+	{Name: deletedtopic.ResourceName},
+	{Name: deletedtopic.NotesResourceName, Records: deletedtopic.NoteRecords},
+	{Name: tenantlimit.ResourceName, Records: tenantlimit.Records},
+	// A restore carries over the entry of each topic that it imports.
+	{Name: tenantlimit.MarksResourceName},
+}
+
+// Lookup returns the row of a config resource.
+func Lookup(resource metadata.ConfigResource) (Resource, bool) {
+	i := slices.IndexFunc(Resources, func(r Resource) bool { return r.Name == resource.Name })
+	if resource.Type != metadata.ResourceBroker || i < 0 {
+		return Resource{}, false
+	}
+	return Resources[i], true
+}
+
+// AlteredBy returns the resource whose Records applies a part of a request. The controller rejects every other request
+// for a reserved resource, because the name is no broker id.
+func AlteredBy(request *kmsg.IncrementalAlterConfigsRequestResource) (Resource, bool) {
+	r, _ := Lookup(metadata.ConfigResource{Type: int8(request.ResourceType), Name: request.ResourceName})
+	return r, r.Records != nil && (r.accepts == nil || r.accepts(request))
+}
+
+// Altered reports whether a request is one that only the operator and the nodes may send.
+func Altered(request kmsg.Request) bool {
+	alter, ok := request.(*kmsg.IncrementalAlterConfigsRequest)
+	return ok && slices.ContainsFunc(alter.Resources, func(part kmsg.IncrementalAlterConfigsRequestResource) bool {
+		_, altered := AlteredBy(&part)
+		return altered
+	})
+}
+
+// AffectsTopics reports whether the operator must reconcile all Topics and Partitions after a change of the resource.
+func (r Resource) AffectsTopics(before, after *metadata.Image) bool {
+	return r.affectsTopics != nil && r.affectsTopics(before, after)
+}
+
+func always(_, _ *metadata.Image) bool { return true }
+
+// topicRestoresDiffer ignores the recovery point, which changes regularly.
+func topicRestoresDiffer(before, after *metadata.Image) bool {
+	return !reflect.DeepEqual(marks.TopicRestores(before), marks.TopicRestores(after))
+}
+
+func reportsLoss(request *kmsg.IncrementalAlterConfigsRequestResource) bool {
+	_, isLoss := marks.RequestedLoss(request)
+	return isLoss
+}
+
+func lossRecords(image *metadata.Image, request *kmsg.IncrementalAlterConfigsRequestResource) []metadata.Record {
+	if loss, _ := marks.RequestedLoss(request); !loss.CoveredBy(image) {
+		return []metadata.Record{loss.Record()}
+	}
+	return nil
+}
