@@ -13,7 +13,6 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
-	"github.com/highwater-io/highwater/controllers/cluster"
 	"github.com/highwater-io/highwater/controllers/specs"
 	"github.com/highwater-io/highwater/pkg/ident"
 	"github.com/highwater-io/highwater/pkg/nodeapi"
@@ -60,10 +59,10 @@ func (f *fixture) denyUnless(ctx context.Context, expression string, reason meta
 
 // reportDefaults has brokers report the settings that they started with.
 func (f *fixture) reportDefaults(flush hwv1alpha1.FlushPolicy, lag time.Duration, ids ...ident.NodeID) {
-	connection := f.cluster.Open(cluster.Target{}, func(cluster.Change) {})
-	defer connection.Close()
 	for _, id := range ids {
-		connection.Facts().SetDefaults(id, nodeapi.Defaults{Flush: string(flush), ReplicaLagTimeMaxMillis: lag.Milliseconds()})
+		f.cluster.EditReport(id, func(r *nodeapi.Report) {
+			r.Defaults = nodeapi.Defaults{Flush: string(flush), ReplicaLagTimeMaxMillis: lag.Milliseconds()}
+		})
 		f.cluster.Tell(id)
 	}
 }

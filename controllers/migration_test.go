@@ -245,7 +245,7 @@ var _ = Describe("While the OIDC provider is down", func() {
 		f.cluster.SetPartitionBytes(map[cluster.PartitionRef]int64{})
 		replaced := f.replacedSince(ctx)
 		report := func(id ident.NodeID, problems ...nodeapi.OIDCProblem) {
-			f.cluster.SetOIDC(id, problems)
+			f.cluster.EditReport(id, func(r *nodeapi.Report) { r.OIDC = problems })
 			f.cluster.Tell(id, nodeapi.Fact{Kind: nodeapi.MetadataCurrent})
 		}
 		report(0, nodeapi.OIDCProblem{Listener: "CLIENT_9096", HasKeys: true, Message: "status 503"})

@@ -2,15 +2,12 @@ package cluster
 
 import (
 	"context"
-	"fmt"
-	"io"
+	"errors"
 	"net/http"
 	"net/url"
 	"strconv"
 	"sync"
 	"time"
-
-	"github.com/go-logr/logr"
 
 	"github.com/highwater-io/highwater/pkg/ident"
 )
@@ -18,18 +15,16 @@ import (
 // factAcknowledger tells one node up to which fact everything was written down. Only the newest counts, and it is tried
 // until the node has taken it, or has begun another incarnation, which tells again what is still to be told.
 type factAcknowledger struct {
-	address string
-	client  *http.Client
-	log     logr.Logger
-	kick    chan struct{}
+	node nodeClient
+	kick chan struct{}
 
 	mu          sync.Mutex
 	incarnation ident.UUID
 	upTo        int64 // 0: nothing to be said
 }
 
-func newFactAcknowledger(address string, client *http.Client, log logr.Logger) *factAcknowledger {
-	return &factAcknowledger{address: address, client: client, log: log, kick: make(chan struct{}, 1)}
+func newFactAcknowledger(node nodeClient) *factAcknowledger {
+	return &factAcknowledger{node: node, kick: make(chan struct{}, 1)}
 }
 
 // acknowledge has it said; it does not wait.
@@ -54,8 +49,7 @@ func (a *factAcknowledger) run(ctx context.Context) {
 		case <-again:
 		}
 		again = nil
-		if err := a.say(ctx); err != nil && ctx.Err() == nil {
-			a.log.V(1).Info("failed to acknowledge node events", "address", a.address, "error", err.Error())
+		if a.say(ctx) != nil {
 			again = time.After(factPause)
 		}
 	}
@@ -70,19 +64,9 @@ func (a *factAcknowledger) say(ctx context.Context) error {
 		return nil
 	}
 	query := url.Values{"incarnation": {incarnation.String()}, "upto": {strconv.FormatInt(upTo, 10)}}
-	where := url.URL{Scheme: "http", Host: a.address, Path: "/facts/acknowledged", RawQuery: query.Encode()}
-	request, err := http.NewRequestWithContext(ctx, http.MethodPost, where.String(), http.NoBody)
-	if err != nil {
+	err := a.node.send(ctx, acknowledgeRoute, query, http.NoBody, nil)
+	if status, responded := errors.AsType[statusError](err); err != nil && (!responded || status.code >= http.StatusInternalServerError) {
 		return err
-	}
-	response, err := a.client.Do(request)
-	if err != nil {
-		return err
-	}
-	defer response.Body.Close()
-	_, _ = io.Copy(io.Discard, io.LimitReader(response.Body, 1<<10))
-	if response.StatusCode >= http.StatusInternalServerError {
-		return fmt.Errorf("POST %s: %s", where.String(), response.Status)
 	}
 	a.mu.Lock()
 	defer a.mu.Unlock()

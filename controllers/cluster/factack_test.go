@@ -4,11 +4,9 @@ import (
 	"context"
 	"net/http"
 	"net/http/httptest"
-	"strings"
 	"sync"
 	"testing"
 
-	"github.com/go-logr/logr"
 	"go.uber.org/goleak"
 
 	"github.com/highwater-io/highwater/pkg/ident"
@@ -33,7 +31,7 @@ func TestAcknowledgementIsTriedUntilItIsTaken(t *testing.T) {
 				w.WriteHeader(c.answers[len(asked)-1])
 			}))
 			defer server.Close()
-			a := newFactAcknowledger(strings.TrimPrefix(server.URL, "http://"), server.Client(), logr.Discard())
+			a := newFactAcknowledger(watched(1, server).nodeClient)
 			a.acknowledge(ident.UUID{0: 1}, 5)
 			a.acknowledge(ident.UUID{0: 1}, 7)
 			for i := range c.answers {
@@ -59,7 +57,7 @@ func TestAcknowledgerSaysItByItselfAndEnds(t *testing.T) {
 		taken <- struct{}{}
 	}))
 	defer server.Close()
-	a := newFactAcknowledger(strings.TrimPrefix(server.URL, "http://"), server.Client(), logr.Discard())
+	a := newFactAcknowledger(watched(1, server).nodeClient)
 	ctx, cancel := context.WithCancel(t.Context())
 	var running sync.WaitGroup
 	running.Go(func() { a.run(ctx) })

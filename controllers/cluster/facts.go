@@ -29,16 +29,10 @@ type FactBook struct {
 	disks disks
 	// copies that come and go.
 	copies copies
-	// compaction and transactions have the compaction problems and the overdue transactions of each node.
-	compaction   nodeReports[nodeapi.CompactionProblem]
-	transactions nodeReports[nodeapi.OverdueTransaction]
-	unreported   map[ident.TopicPartition]unreportedTransaction
-	// queues has the blocked queues of each node that has responded.
-	queues nodeReports[nodeapi.BlockedQueue]
-	// full has the size limits of the full partitions of each node that has responded.
-	full nodeReports[int64]
-	// compactionReported has the nodes that have responded. The others' compaction problems were restored from statuses.
-	compactionReported map[ident.NodeID]bool
+	// reports has each node's last report.
+	reports map[ident.NodeID]nodeReport
+	// unreported has the transactions that were overdue and have left their leader's report.
+	unreported map[ident.TopicPartition]unreportedTransaction
 	// mirrored has the verdicts of the Mirror reconciler.
 	mirrored map[PartitionRef]nodeapi.MirrorProblem
 	// tiering has each node's last tiering report.
@@ -52,12 +46,6 @@ type FactBook struct {
 	startups map[ident.NodeID]*Startup
 	// opened are the directories that nodes last told to have.
 	opened map[ident.NodeID]ident.UUID
-	// defaults are the settings that nodes started with.
-	defaults map[ident.NodeID]nodeapi.Defaults
-	// throttles has the reassignment throttle of each node that reports one.
-	throttles map[ident.NodeID]int64
-	// oidc has each broker's problems with OIDC providers.
-	oidc map[ident.NodeID][]nodeapi.OIDCProblem
 	// leaderless has the replicas of leaderless partitions, by broker.
 	leaderless map[ident.NodeID]map[ident.TopicPartition]leaderlessReplica
 }
@@ -65,13 +53,17 @@ type FactBook struct {
 // NewFactBook returns an empty book.
 func NewFactBook() *FactBook {
 	return &FactBook{
-		compaction: nodeReports[nodeapi.CompactionProblem]{}, transactions: nodeReports[nodeapi.OverdueTransaction]{},
-		unreported: map[ident.TopicPartition]unreportedTransaction{}, compactionReported: map[ident.NodeID]bool{},
-		facts: map[ident.TopicPartition][]nodeapi.Fact{}, disks: newDisks(), copies: newCopies(), slow: map[ident.NodeID]nodeapi.Fact{},
-		metadata: map[ident.NodeID]*NodeMetadata{}, opened: map[ident.NodeID]ident.UUID{}, defaults: map[ident.NodeID]nodeapi.Defaults{},
-		leaderless: map[ident.NodeID]map[ident.TopicPartition]leaderlessReplica{}, startups: map[ident.NodeID]*Startup{},
-		oidc: map[ident.NodeID][]nodeapi.OIDCProblem{}, tiering: map[ident.NodeID]NodeTiering{},
-		queues: nodeReports[nodeapi.BlockedQueue]{}, full: nodeReports[int64]{}, throttles: map[ident.NodeID]int64{},
+		facts:      map[ident.TopicPartition][]nodeapi.Fact{},
+		disks:      newDisks(),
+		copies:     newCopies(),
+		reports:    map[ident.NodeID]nodeReport{},
+		unreported: map[ident.TopicPartition]unreportedTransaction{},
+		tiering:    map[ident.NodeID]NodeTiering{},
+		slow:       map[ident.NodeID]nodeapi.Fact{},
+		metadata:   map[ident.NodeID]*NodeMetadata{},
+		startups:   map[ident.NodeID]*Startup{},
+		opened:     map[ident.NodeID]ident.UUID{},
+		leaderless: map[ident.NodeID]map[ident.TopicPartition]leaderlessReplica{},
 	}
 }
 

@@ -11,8 +11,6 @@ import (
 	"sync"
 	"testing"
 
-	"github.com/go-logr/logr"
-
 	"github.com/highwater-io/highwater/pkg/ident"
 	"github.com/highwater-io/highwater/pkg/nodeapi"
 )
@@ -59,7 +57,8 @@ func TestFactReaderResumesAndBeginsAnewWithAnotherProcess(t *testing.T) {
 	defer server.Close()
 	var got []string
 	reader := &factReader{
-		address: strings.TrimPrefix(server.URL, "http://"), client: server.Client(), log: logr.Discard(),
+		node:   watched(1, server).nodeClient,
+		report: func(nodeapi.Report) {},
 		began:  func(incarnation ident.UUID) { got = append(got, "began/"+strconv.Itoa(int(incarnation[0]))) },
 		opened: func(ident.UUID) {},
 		settled: func(asOf ident.Offset, left []nodeapi.Leftover) {

@@ -5,19 +5,10 @@ import (
 	"maps"
 	"net/url"
 	"slices"
-	"time"
 
 	"github.com/highwater-io/highwater/pkg/ident"
 	"github.com/highwater-io/highwater/pkg/metadata"
 	"github.com/highwater-io/highwater/pkg/nodeapi"
-)
-
-const (
-	// leaderlessInterval is the shortest time between 2 requests to one broker. An outage of thousands of partitions is
-	// thus read in a few requests.
-	leaderlessInterval = time.Second
-	// maxLeaderlessBytes limits a response. A replica takes at most about 1.5 KiB.
-	maxLeaderlessBytes = 64 << 20
 )
 
 // leaderlessReplica is a broker's replica of a leaderless partition that a reconciler has asked for.
@@ -76,17 +67,16 @@ func (b *FactBook) AddLeaderless(broker *metadata.Broker, views []nodeapi.Replic
 }
 
 // readLeaderless reads a node's leaderless replicas if a reconciler lacks one.
-func (l *live) readLeaderless(ctx context.Context, image *metadata.Image, node ident.NodeID, address string) {
-	if !l.facts.pruneLeaderless(image, node) {
+func (l *live) readLeaderless(ctx context.Context, n *watchedNode) {
+	image := l.State().Image
+	if image == nil || !l.facts.pruneLeaderless(image, n.id) {
 		return
 	}
 	var view nodeapi.Broker
-	target := url.URL{Host: address, Path: nodeapi.ReplicasPath, RawQuery: "leaderless=true"}
-	if err := l.getJSON(ctx, target, maxLeaderlessBytes, &view); err != nil {
-		l.log.V(1).Info("failed to read leaderless replicas", "address", address, "error", err.Error())
+	if n.get(ctx, selectedReplicasRoute, url.Values{"leaderless": {"true"}}, &view) != nil {
 		return
 	}
-	broker, _ := image.Broker(node)
+	broker, _ := image.Broker(n.id)
 	if topics := l.facts.AddLeaderless(broker, view.Replicas); len(topics) > 0 {
 		l.notify(Change{ReplicaSet: l.replicaSet, Topics: topics})
 	}

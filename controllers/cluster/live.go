@@ -21,7 +21,6 @@ import (
 	"github.com/highwater-io/highwater/internal/wire/mtls"
 	"github.com/highwater-io/highwater/internal/wire/observer"
 	"github.com/highwater-io/highwater/pkg/ident"
-	"github.com/highwater-io/highwater/pkg/nodeapi"
 )
 
 // clientID is how the operator calls itself towards nodes.
@@ -49,12 +48,10 @@ func OpenLive(hosts *wire.HostTable, log logr.Logger) Opener {
 			facts:      NewFactBook(),
 			ctx:        ctx,
 			cancel:     cancel,
-			tellers:    map[ident.NodeID]*teller{},
+			nodes:      map[ident.NodeID]*watchedNode{},
 			state:      State{Leader: ident.NoNode, Epoch: ident.UnknownEpoch, Since: time.Now()},
-
-			tieringPollers: map[ident.NodeID]tieringPoller{},
 		}
-		dialer.Secure, l.factClient = l.secure, newFactClient(hosts, l.secure)
+		dialer.Secure, l.http = l.secure, newHTTPClient(hosts, l.secure)
 		l.facts.OnWrittenDown(l.writtenDown)
 		l.Retarget(target)
 		l.running.Go(func() { l.observe(ctx) })
@@ -70,7 +67,7 @@ type live struct {
 	notify     func(Change)
 	dialer     *wire.Dialer
 	pool       *wire.Pool
-	factClient *http.Client
+	http       *http.Client
 	tls        atomic.Pointer[mtls.Store]
 	timedOut   atomic.Bool // an admin request, since trackRoundTrip last checked
 	log        logr.Logger
@@ -83,17 +80,7 @@ type live struct {
 	state    State
 	leaderAt string   // address of the quorum's leader, empty when none is known
 	voters   []string // addresses, sorted
-	tellers  map[ident.NodeID]*teller
-
-	tieringPollers map[ident.NodeID]tieringPoller
-}
-
-// teller is a node whose facts are read.
-type teller struct {
-	address      string
-	acknowledger *factAcknowledger
-	certificates *certificateReader
-	stop         context.CancelFunc
+	nodes    map[ident.NodeID]*watchedNode
 }
 
 // Retarget follows nodes that came, went or moved.
@@ -102,70 +89,7 @@ func (l *live) Retarget(target Target) {
 	defer l.mu.Unlock()
 	l.tls.Store(target.TLS)
 	l.voters = slices.Sorted(maps.Values(target.Voters))
-	for node, t := range l.tellers {
-		if address, stays := target.Facts[node]; !stays || address != t.address {
-			t.stop()
-			delete(l.tellers, node)
-		}
-	}
-	for node, address := range target.Facts {
-		if l.tellers[node] == nil {
-			l.tellers[node] = l.listenTo(node, address)
-		}
-	}
-	l.retargetTiering(target)
-}
-
-// listenTo reads a node's facts until it is stopped.
-func (l *live) listenTo(node ident.NodeID, address string) *teller {
-	ctx, stop := context.WithCancel(l.ctx)
-	acknowledger := newFactAcknowledger(address, l.factClient, l.log)
-	reader := &factReader{
-		address: address, client: l.factClient, log: l.log,
-		began: func(incarnation ident.UUID) { l.facts.Began(node, incarnation) },
-		opened: func(directory ident.UUID) {
-			if l.facts.Opened(node, directory) {
-				l.notify(Change{ReplicaSet: l.replicaSet})
-			}
-		},
-		defaults: func(defaults nodeapi.Defaults) {
-			if l.facts.SetDefaults(node, defaults) {
-				l.notify(Change{ReplicaSet: l.replicaSet})
-			}
-		},
-		throttle: func(bytesPerSecond *int64) {
-			if l.facts.SetThrottle(node, bytesPerSecond) {
-				l.notify(Change{ReplicaSet: l.replicaSet})
-			}
-		},
-		compaction:   func(list []nodeapi.CompactionProblem) { l.takeCompaction(node, list) },
-		transactions: func(list []nodeapi.OverdueTransaction) { l.takeTransactions(node, list) },
-		queues:       func(list []nodeapi.BlockedQueue) { l.takeQueues(node, list) },
-		full:         func(list []nodeapi.FullPartition) { l.takeFull(node, list) },
-		oidc:         func(list []nodeapi.OIDCProblem) { l.takeOIDC(node, list) },
-		take:         func(incarnation ident.UUID, facts []nodeapi.Fact) { l.takeFacts(node, incarnation, facts) },
-		settled: func(asOf ident.Offset, left []nodeapi.Leftover) {
-			for _, partition := range l.facts.Settled(node, asOf, left) {
-				l.concerns(partition.Topic)
-			}
-		},
-	}
-	l.running.Go(func() { acknowledger.run(ctx) })
-	l.running.Go(func() { reader.run(ctx) })
-	l.running.Go(func() { l.poll(ctx, leaderlessInterval, node, address, l.readLeaderless) })
-	l.running.Go(func() { l.poll(ctx, transactionInterval, node, address, l.settleTransactions) })
-	l.running.Go(func() { l.watchStartup(ctx, node, address) })
-	return &teller{address, acknowledger, l.readCertificates(ctx, address), stop}
-}
-
-// writtenDown tells a node what it need not keep any more.
-func (l *live) writtenDown(node ident.NodeID, incarnation ident.UUID, upTo int64) {
-	l.mu.Lock()
-	t := l.tellers[node]
-	l.mu.Unlock()
-	if t != nil {
-		t.acknowledger.acknowledge(incarnation, upTo)
-	}
+	l.retargetNodes(target)
 }
 
 func (l *live) State() State {
@@ -324,29 +248,4 @@ func (f *following) stateChanged(s observer.State) {
 	l.state.Leader, l.state.Epoch = s.Leader, s.Epoch
 	l.mu.Unlock()
 	l.notify(Change{ReplicaSet: l.replicaSet, Everything: true})
-}
-
-func (l *live) takeFacts(node ident.NodeID, incarnation ident.UUID, facts []nodeapi.Fact) {
-	if !l.facts.Add(node, incarnation, facts...) {
-		return
-	}
-	for _, fact := range facts {
-		switch {
-		case fact.Kind == nodeapi.LogDirOffline:
-			l.notify(Change{ReplicaSet: l.replicaSet, Everything: true})
-		case fact.TopicID.IsZero(): // of the node alone: no Partition is concerned
-			l.notify(Change{ReplicaSet: l.replicaSet})
-		default:
-			l.concerns(fact.TopicID)
-		}
-	}
-}
-
-// concerns tells those who ask for a topic that something changed.
-func (l *live) concerns(topicID ident.UUID) {
-	if image := l.State().Image; image != nil {
-		if topic, found := image.TopicByID(topicID); found {
-			l.notify(Change{ReplicaSet: l.replicaSet, Topics: []string{topic.Name}})
-		}
-	}
 }

@@ -2,22 +2,11 @@ package cluster
 
 import (
 	"context"
-	"fmt"
 	"maps"
 	"net/url"
-	"sync"
-	"time"
 
 	"github.com/highwater-io/highwater/pkg/ident"
 	"github.com/highwater-io/highwater/pkg/nodeapi"
-)
-
-const (
-	// reportTimeout is below the shortest quiet period of a promotion, which covers the skew between the brokers' reports.
-	reportTimeout = 3 * time.Second
-	sourceTimeout = 25 * time.Second
-	// mirrorResponseBytes allows for the longest names and messages.
-	mirrorResponseBytes = 16 << 20
 )
 
 // Mirroring has the calls for Mirrors.
@@ -30,45 +19,19 @@ type Mirroring interface {
 	PublishMirrored(verdicts map[PartitionRef]nodeapi.MirrorProblem)
 }
 
-func (l *live) httpAddress(node ident.NodeID) (string, bool) {
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	if t := l.tellers[node]; t != nil {
-		return t.address, true
-	}
-	return "", false
-}
-
 func (l *live) MirrorReports(ctx context.Context) map[ident.NodeID]nodeapi.Mirrors {
-	ctx, cancel := context.WithTimeout(ctx, reportTimeout)
-	defer cancel()
-	var mu sync.Mutex
-	var requests sync.WaitGroup
-	reports := map[ident.NodeID]nodeapi.Mirrors{}
+	var brokers []int32
 	for broker := range l.State().Image.Brokers() {
-		if address, known := l.httpAddress(broker.ID); known {
-			requests.Go(func() {
-				var report nodeapi.Mirrors
-				if err := l.getJSON(ctx, url.URL{Host: address, Path: nodeapi.MirrorsPath}, mirrorResponseBytes, &report); err == nil {
-					mu.Lock()
-					defer mu.Unlock()
-					reports[broker.ID] = report
-				}
-			})
-		}
+		brokers = append(brokers, int32(broker.ID))
 	}
-	requests.Wait()
-	return reports
+	return getFromBrokers[nodeapi.Mirrors](ctx, l, brokers, mirrorsRoute)
 }
 
 func (l *live) MirrorSource(ctx context.Context, broker ident.NodeID, mirror string) (source nodeapi.MirrorSource, err error) {
-	address, known := l.httpAddress(broker)
-	if !known {
-		return source, fmt.Errorf("broker %d has no pod", broker)
+	n, err := l.node(broker)
+	if err == nil {
+		err = n.get(ctx, mirrorSourceRoute, url.Values{"name": {mirror}}, &source)
 	}
-	ctx, cancel := context.WithTimeout(ctx, sourceTimeout)
-	defer cancel()
-	err = l.getJSON(ctx, url.URL{Host: address, Path: nodeapi.MirrorSourcePath, RawQuery: url.Values{"name": {mirror}}.Encode()}, mirrorResponseBytes, &source)
 	return source, err
 }
 

@@ -4,20 +4,11 @@ import (
 	"bytes"
 	"context"
 	"encoding/json"
-	"fmt"
-	"net/http"
 	"net/url"
 	"strconv"
-	"time"
 
 	"github.com/highwater-io/highwater/pkg/ident"
 	"github.com/highwater-io/highwater/pkg/nodeapi"
-)
-
-const (
-	// restoredOffsetsTimeout allows for a broker that reads a partition of __consumer_offsets from the bucket.
-	restoredOffsetsTimeout = 2 * time.Minute
-	restoredOffsetsBytes   = 64 << 20
 )
 
 // GroupRestorer has the calls that restore the group offsets of a restored topic.
@@ -34,27 +25,16 @@ func FitsCommit(offset nodeapi.RestoredOffset) bool {
 	return err == nil && len(body) <= nodeapi.MaxRestoredCommitBytes
 }
 
-func (l *live) restoredOffsetsURL(broker ident.NodeID, query url.Values) (url.URL, error) {
-	address, known := l.httpAddress(broker)
-	if !known {
-		return url.URL{}, fmt.Errorf("broker %d has no pod", broker)
-	}
-	return url.URL{Host: address, Path: nodeapi.RestoredOffsetsPath, RawQuery: query.Encode()}, nil
-}
-
 func (l *live) RestoredOffsets(ctx context.Context, broker ident.NodeID, topic ident.UUID, index int32) (offsets nodeapi.RestoredOffsets, err error) {
-	target, err := l.restoredOffsetsURL(broker, url.Values{"topicId": {topic.String()}, "index": {strconv.Itoa(int(index))}})
-	if err != nil {
-		return offsets, err
+	n, err := l.node(broker)
+	if err == nil {
+		err = n.get(ctx, restoredOffsetsRoute, url.Values{"topicId": {topic.String()}, "index": {strconv.Itoa(int(index))}}, &offsets)
 	}
-	ctx, cancel := context.WithTimeout(ctx, restoredOffsetsTimeout)
-	defer cancel()
-	err = l.getJSON(ctx, target, restoredOffsetsBytes, &offsets)
 	return offsets, err
 }
 
 func (l *live) CommitRestored(ctx context.Context, broker ident.NodeID, topic ident.UUID, offsets []nodeapi.RestoredOffset) (result nodeapi.RestoredCommit, err error) {
-	target, err := l.restoredOffsetsURL(broker, url.Values{"topicId": {topic.String()}})
+	n, err := l.node(broker)
 	if err != nil {
 		return result, err
 	}
@@ -71,8 +51,6 @@ func (l *live) CommitRestored(ctx context.Context, broker ident.NodeID, topic id
 		result.Differs = result.Differs || first.Differs
 		return result, err
 	}
-	ctx, cancel := context.WithTimeout(ctx, AdminTimeout)
-	defer cancel()
-	err = l.requestJSON(ctx, http.MethodPost, target, bytes.NewReader(body), nodeapi.MaxRestoredCommitBytes, &result)
+	err = n.send(ctx, commitRestoredRoute, url.Values{"topicId": {topic.String()}}, bytes.NewReader(body), &result)
 	return result, err
 }

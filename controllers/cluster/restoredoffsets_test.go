@@ -23,7 +23,7 @@ func TestTheOffsetsOfALargeGroupAreCommittedInParts(t *testing.T) {
 		_ = json.NewEncoder(w).Encode(nodeapi.RestoredCommit{Differs: body.Offsets[0].Partition == 0})
 	}), nodeapi.MaxRestoredCommitBytes))
 	defer node.Close()
-	l := &live{factClient: node.Client(), tellers: map[ident.NodeID]*teller{0: {address: node.Listener.Addr().String()}}}
+	l := &live{nodes: map[ident.NodeID]*watchedNode{0: watched(0, node)}}
 	var offsets []nodeapi.RestoredOffset
 	for partition := range int32(2048) {
 		offsets = append(offsets, nodeapi.RestoredOffset{Group: "billing", Partition: partition})

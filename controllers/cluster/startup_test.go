@@ -29,14 +29,18 @@ func TestStartupIsReadFromTheNodeAndForgottenAtARestart(t *testing.T) {
 	routes := http.NewServeMux()
 	node := httptest.NewServer(routes)
 	defer node.Close()
-	l, address := &live{factClient: node.Client()}, node.Listener.Addr().String()
-	if sample := l.readStartup(t.Context(), address); sample != nil {
+	l := &live{facts: NewFactBook(), notify: func(Change) {}}
+	read := func() *Startup {
+		l.readStartup(t.Context(), watched(1, node))
+		return l.facts.Metadata(1).Startup
+	}
+	if sample := read(); sample != nil {
 		t.Errorf("got %+v from a node without the route", sample)
 	}
 	routes.HandleFunc("GET /startup", func(w http.ResponseWriter, _ *http.Request) {
 		_, _ = io.WriteString(w, `{"remainingLogs": 28, "remainingBytes": 12884901888, "newer": 1}`)
 	})
-	sample := l.readStartup(t.Context(), address)
+	sample := read()
 	if sample == nil || *sample != (Startup{RemainingLogs: 28, RemainingBytes: 12 << 30}) {
 		t.Fatalf("got %+v", sample)
 	}

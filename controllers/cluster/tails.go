@@ -16,7 +16,7 @@ func (l *live) TailBytes(ctx context.Context) map[PartitionRef]int64 {
 	if image == nil {
 		return nil
 	}
-	views := getFromBrokers[nodeapi.Broker](ctx, l, TieredLeaders(image), nodeapi.ReplicasPath)
+	views := getFromBrokers[nodeapi.Broker](ctx, l, TieredLeaders(image), allReplicasRoute)
 	return TailsOf(image, slices.Collect(maps.Values(views)))
 }
 

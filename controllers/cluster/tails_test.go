@@ -33,9 +33,7 @@ func TestTailsComeFromTheCurrentLeadersOfTieredTopics(t *testing.T) {
 	defer node.Close()
 	failing := httptest.NewServer(http.NotFoundHandler())
 	defer failing.Close()
-	l := &live{factClient: node.Client(), state: State{Image: image}, tellers: map[ident.NodeID]*teller{
-		0: {address: node.Listener.Addr().String()}, 1: {address: failing.Listener.Addr().String()},
-	}}
+	l := &live{state: State{Image: image}, nodes: map[ident.NodeID]*watchedNode{0: watched(0, node), 1: watched(1, failing)}}
 	if got := l.TailBytes(t.Context()); len(got) > 0 || requests.Load() > 0 {
 		t.Errorf("without a tiered topic, got %v after %d requests", got, requests.Load())
 	}

@@ -2,8 +2,6 @@ package cluster
 
 import (
 	"context"
-	"maps"
-	"net/url"
 	"reflect"
 	"time"
 
@@ -14,11 +12,7 @@ import (
 	"github.com/highwater-io/highwater/pkg/nodeapi"
 )
 
-const (
-	tieringInterval = 5 * time.Second
-	// tieringResponseBytes allows for 50,000 partitions with a message each.
-	tieringResponseBytes = 32 << 20
-)
+const tieringInterval = 5 * time.Second
 
 // NodeTiering is the result of the last request for a node's tiering report. Do not modify it.
 type NodeTiering struct {
@@ -96,33 +90,6 @@ func (b *FactBook) Tiering(node ident.NodeID) NodeTiering {
 	return b.tiering[node]
 }
 
-// tieringPoller requests the reports of one pod.
-type tieringPoller struct {
-	pod  types.UID
-	stop context.CancelFunc
-}
-
-// retargetTiering starts and stops the pollers. The caller holds l.mu.
-func (l *live) retargetTiering(target Target) {
-	maps.DeleteFunc(l.tieringPollers, func(node ident.NodeID, p tieringPoller) bool {
-		if target.Tiering[node] != p.pod {
-			p.stop()
-		}
-		return target.Tiering[node] != p.pod
-	})
-	for node, pod := range target.Tiering {
-		if _, running := l.tieringPollers[node]; !running {
-			ctx, stop := context.WithCancel(l.ctx)
-			l.tieringPollers[node] = tieringPoller{pod, stop}
-			l.running.Go(func() {
-				read := func() { l.readTiering(ctx, node, pod, target.Facts[node]) }
-				read()
-				every(ctx, tieringInterval, read)
-			})
-		}
-	}
-}
-
 // removeClockLead converts the times that determine the recovery point to the operator's clock, if the node's is ahead.
 // They would otherwise cover records that are not uploaded yet. A clock that is behind only delays the recovery point.
 func removeClockLead(report *nodeapi.TieringReport, received time.Time) {
@@ -134,11 +101,16 @@ func removeClockLead(report *nodeapi.TieringReport, received time.Time) {
 	}
 }
 
-func (l *live) readTiering(ctx context.Context, node ident.NodeID, pod types.UID, address string) {
-	request, cancel := context.WithTimeout(ctx, tieringInterval)
-	defer cancel()
+// readTiering skips a node without a bucket.
+func (l *live) readTiering(ctx context.Context, n *watchedNode) {
+	l.mu.Lock()
+	pod := n.tieringPod
+	l.mu.Unlock()
+	if pod == "" {
+		return
+	}
 	report := &nodeapi.TieringReport{}
-	if l.getJSON(request, url.URL{Host: address, Path: nodeapi.TieringPath}, tieringResponseBytes, report) != nil {
+	if n.get(ctx, tieringRoute, nil, report) != nil {
 		report = nil
 	} else {
 		removeClockLead(report, time.Now())
@@ -146,8 +118,8 @@ func (l *live) readTiering(ctx context.Context, node ident.NodeID, pod types.UID
 	if ctx.Err() != nil { // The pod has been replaced.
 		return
 	}
-	nodeChanged, changed := l.facts.SetTiering(node, NewNodeTiering(pod, report))
-	if refs := l.refsOf(changed); nodeChanged || len(refs) > 0 {
+	nodeChanged, changed := l.facts.SetTiering(n.id, NewNodeTiering(pod, report))
+	if refs := refsOf(l.State().Image, changed); nodeChanged || len(refs) > 0 {
 		l.notify(Change{ReplicaSet: l.replicaSet, Uploads: refs})
 	}
 }

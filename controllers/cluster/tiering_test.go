@@ -1,15 +1,11 @@
 package cluster
 
 import (
-	"context"
 	"encoding/json"
 	"net/http"
 	"net/http/httptest"
-	"slices"
 	"testing"
 	"time"
-
-	"k8s.io/apimachinery/pkg/types"
 
 	"github.com/highwater-io/highwater/pkg/ident"
 	"github.com/highwater-io/highwater/pkg/nodeapi"
@@ -52,10 +48,11 @@ func TestNodeClockDoesNotAdvanceTheRecoveryPoint(t *testing.T) {
 				NowMs: now, MetadataBackupAtMs: now - ageMs, Partitions: []nodeapi.TieredPartition{{CompleteAtMs: now - ageMs}, {Index: 1}},
 			})
 		}))
-		l := &live{facts: NewFactBook(), factClient: node.Client(), notify: func(Change) {}}
+		l, n := &live{facts: NewFactBook(), notify: func(Change) {}}, watched(1, node)
+		n.tieringPod = "pod"
 		shifted := func() int64 { return time.Now().Add(min(lead, 0)).UnixMilli() - ageMs }
 		earliest := shifted()
-		l.readTiering(t.Context(), 1, "pod", node.Listener.Addr().String())
+		l.readTiering(t.Context(), n)
 		latest, got := shifted(), l.facts.Tiering(1)
 		node.Close()
 		for _, at := range []int64{got.Report.MetadataBackupAtMs, got.Partitions[ident.TopicPartition{}].CompleteAtMs} {
@@ -66,30 +63,5 @@ func TestNodeClockDoesNotAdvanceTheRecoveryPoint(t *testing.T) {
 		if at := got.Partitions[ident.TopicPartition{Index: 1}].CompleteAtMs; at != 0 {
 			t.Errorf("with a lead of %s, an unknown time became %d", lead, at)
 		}
-	}
-}
-
-func TestEachPodWithABucketIsAskedImmediately(t *testing.T) {
-	node := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		_ = json.NewEncoder(w).Encode(nodeapi.TieringReport{Checked: r.URL.Path == nodeapi.TieringPath})
-	}))
-	defer node.Close()
-	ctx, cancel := context.WithCancel(t.Context())
-	changes := make(chan Change, 8)
-	l := &live{ctx: ctx, facts: NewFactBook(), factClient: node.Client(), tieringPollers: map[ident.NodeID]tieringPoller{}, notify: func(c Change) { changes <- c }}
-	defer l.running.Wait()
-	defer cancel()
-	addresses := map[ident.NodeID]string{0: node.Listener.Addr().String(), 1: node.Listener.Addr().String()}
-	for _, pod := range []types.UID{"first", "second"} {
-		l.retargetTiering(Target{Facts: addresses, Tiering: map[ident.NodeID]types.UID{1: pod}})
-		<-changes
-		if got := l.facts.Tiering(1); got.Pod != pod || got.Report == nil || !got.Report.Checked {
-			t.Errorf("got %+v, want the report of the %s pod", got, pod)
-		}
-	}
-	l.retargetTiering(Target{Facts: addresses})
-	l.running.Wait() // No poller is left.
-	if got := []types.UID{l.facts.Tiering(0).Pod, l.facts.Tiering(1).Pod}; !slices.Equal(got, []types.UID{"", "second"}) {
-		t.Errorf("the reports are from the pods %q", got)
 	}
 }

@@ -3,18 +3,12 @@ package cluster
 import (
 	"context"
 	"net"
-	"net/url"
 	"reflect"
 	"sync/atomic"
-	"time"
 
 	"github.com/highwater-io/highwater/internal/wire/mtls"
 	"github.com/highwater-io/highwater/pkg/ident"
-	"github.com/highwater-io/highwater/pkg/nodeapi"
 )
-
-// maxCertificateStatus bounds a node's response. It has about 120 bytes per certificate.
-const maxCertificateStatus = 1 << 20
 
 // secure performs the TLS handshake on a new connection to a node, unless the target uses plaintext.
 func (l *live) secure(ctx context.Context, conn net.Conn, address string) (net.Conn, error) {
@@ -33,51 +27,36 @@ type CertificateReports interface {
 }
 
 func (l *live) LoadedCertificates(node ident.NodeID) *mtls.Status {
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	if t := l.tellers[node]; t != nil {
-		return t.certificates.last.Load()
+	if n, err := l.node(node); err == nil {
+		return n.certificates.last.Load()
 	}
 	return nil
 }
 
 func (l *live) RefreshCertificates(node ident.NodeID) {
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	if t := l.tellers[node]; t != nil {
+	if n, err := l.node(node); err == nil {
 		select {
-		case t.certificates.requested <- struct{}{}:
+		case n.certificates.requested <- struct{}{}:
 		default:
 		}
 	}
 }
 
-// certificateReader fetches one node's report on request, at most once per factPause.
-type certificateReader struct {
+// certificateReport is what one node has loaded.
+type certificateReport struct {
 	requested chan struct{}
 	last      atomic.Pointer[mtls.Status]
 }
 
-func (l *live) readCertificates(ctx context.Context, address string) *certificateReader {
-	r := &certificateReader{requested: make(chan struct{}, 1)}
-	l.running.Go(func() {
-		for {
-			select {
-			case <-ctx.Done():
-				return
-			case <-r.requested:
-			}
-			status := &mtls.Status{}
-			if err := l.getJSON(ctx, url.URL{Host: address, Path: nodeapi.CertificatesPath}, maxCertificateStatus, status); err != nil {
-				l.log.V(1).Info("failed to read a node's certificates", "address", address, "error", err.Error())
-			} else if !reflect.DeepEqual(r.last.Swap(status), status) {
-				l.notify(Change{ReplicaSet: l.replicaSet})
-			}
-			select {
-			case <-ctx.Done():
-			case <-time.After(factPause):
-			}
-		}
-	})
-	return r
+// readCertificates waits for a call of RefreshCertificates.
+func (l *live) readCertificates(ctx context.Context, n *watchedNode) {
+	select {
+	case <-ctx.Done():
+		return
+	case <-n.certificates.requested:
+	}
+	status := &mtls.Status{}
+	if n.get(ctx, certificatesRoute, nil, status) == nil && !reflect.DeepEqual(n.certificates.last.Swap(status), status) {
+		l.notify(Change{ReplicaSet: l.replicaSet})
+	}
 }

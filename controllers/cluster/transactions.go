@@ -4,18 +4,10 @@ import (
 	"context"
 	"net/url"
 	"strconv"
-	"time"
 
 	"github.com/highwater-io/highwater/pkg/ident"
 	"github.com/highwater-io/highwater/pkg/metadata"
 	"github.com/highwater-io/highwater/pkg/nodeapi"
-)
-
-const (
-	// transactionInterval is the pause between the queries about a transaction that is no longer reported as overdue.
-	transactionInterval = 2 * time.Second
-	// maxReplicaBytes limits the response about one replica.
-	maxReplicaBytes = 1 << 20
 )
 
 // unreportedTransaction was overdue, and is missing from its leader's report. It may have ended, or the leader may be too new to
@@ -23,29 +15,6 @@ const (
 type unreportedTransaction struct {
 	first ident.Offset
 	ended bool
-}
-
-// SetTransactions replaces a node's overdue transactions, and returns the partitions whose entries changed.
-func (b *FactBook) SetTransactions(node ident.NodeID, list []nodeapi.OverdueTransaction) (changed []ident.TopicPartition) {
-	overdue := map[ident.TopicPartition]nodeapi.OverdueTransaction{}
-	b.mu.Lock()
-	defer b.mu.Unlock()
-	for _, t := range list[:min(len(list), nodeapi.MaxOverdueTransactions)] {
-		overdue[ident.TopicPartition{Topic: t.TopicID, Index: t.Index}] = t
-	}
-	changed = b.transactions.replace(node, overdue)
-	for _, partition := range changed {
-		delete(b.unreported, partition)
-	}
-	return changed
-}
-
-// Transaction returns the overdue transaction that a node last reported for a partition.
-func (b *FactBook) Transaction(partition ident.TopicPartition, node ident.NodeID) (nodeapi.OverdueTransaction, bool) {
-	b.mu.Lock()
-	defer b.mu.Unlock()
-	t, found := b.transactions[node][partition]
-	return t, found
 }
 
 // TransactionEnded reports whether a partition's leader has confirmed that the transaction from an offset no longer holds back
@@ -86,20 +55,15 @@ func (b *FactBook) unsettledTransactions(image *metadata.Image, node ident.NodeI
 	return partitions
 }
 
-// takeTransactions notifies about the partitions whose entries changed.
-func (l *live) takeTransactions(node ident.NodeID, list []nodeapi.OverdueTransaction) {
-	if refs := l.refsOf(l.facts.SetTransactions(node, list)); len(refs) > 0 {
-		l.notify(Change{ReplicaSet: l.replicaSet, Transactions: refs})
-	}
-}
-
 // settleTransactions reads the replicas that a node leads and that a reconciler has passed to TransactionEnded.
-func (l *live) settleTransactions(ctx context.Context, image *metadata.Image, node ident.NodeID, address string) {
-	for _, ref := range l.refsOf(l.facts.unsettledTransactions(image, node)) {
+func (l *live) settleTransactions(ctx context.Context, n *watchedNode) {
+	image := l.State().Image
+	if image == nil {
+		return
+	}
+	for _, ref := range refsOf(image, l.facts.unsettledTransactions(image, n.id)) {
 		var view nodeapi.Broker
-		query := url.Values{"topic": {ref.Topic}, "index": {strconv.Itoa(int(ref.Index))}}
-		if err := l.getJSON(ctx, url.URL{Host: address, Path: nodeapi.ReplicasPath, RawQuery: query.Encode()}, maxReplicaBytes, &view); err != nil {
-			l.log.V(1).Info("failed to check an overdue transaction", "address", address, "error", err.Error())
+		if n.get(ctx, selectedReplicasRoute, url.Values{"topic": {ref.Topic}, "index": {strconv.Itoa(int(ref.Index))}}, &view) != nil {
 			return
 		}
 		if len(view.Replicas) == 1 && l.facts.SettleTransaction(&view.Replicas[0]) {

@@ -33,11 +33,11 @@ func TestOnlyTheLeaderIsAskedAboutAnUnreportedTransaction(t *testing.T) {
 	defer node.Close()
 	var notified []PartitionRef
 	l := &live{
-		factClient: node.Client(), facts: NewFactBook(), state: State{Image: delta.Image(1, 1)},
+		facts: NewFactBook(), state: State{Image: delta.Image(1, 1)},
 		notify: func(c Change) { notified = append(notified, c.Transactions...) },
 	}
 	poll := func(id ident.NodeID) {
-		l.settleTransactions(t.Context(), l.state.Image, id, node.Listener.Addr().String())
+		l.settleTransactions(t.Context(), watched(id, node))
 	}
 
 	poll(1)

@@ -93,10 +93,3 @@ func (c *Cluster) StartOperator(beforeMetadata func()) {
 		c.tell(nil, false)
 	}
 }
-
-// SetOIDC replaces a broker's problems with OIDC providers. The operator notices that with the next Tell.
-func (c *Cluster) SetOIDC(node ident.NodeID, problems []nodeapi.OIDCProblem) {
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	c.facts.SetOIDC(node, problems)
-}

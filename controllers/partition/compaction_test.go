@@ -19,7 +19,7 @@ func TestCompactedFollowsTheBrokersReports(t *testing.T) {
 	f := facts{p: &p, leftAfter: -1, defaultMinISR: 1}
 	policy := func(value string) { f.state.Image = image(1, map[string]string{"cleanup.policy": value}) }
 	reports := func(node, replica ident.NodeID, reason, message string) {
-		book.SetCompaction(node, []nodeapi.CompactionProblem{{TopicID: topicID, Reason: reason, Replica: replica, Message: message}})
+		book.SetReport(node, nodeapi.Report{Compaction: []nodeapi.CompactionProblem{{TopicID: topicID, Reason: reason, Replica: replica, Message: message}}})
 	}
 	const healthy = "NoCompactionProblem: no broker reports a compaction problem"
 	long := strings.Repeat("x", 2000)
@@ -44,8 +44,8 @@ func TestCompactedFollowsTheBrokersReports(t *testing.T) {
 		{"operator restarts", func() { book, f.state.Image = cluster.NewFactBook(), nil }, truncated, false},
 		{"metadata is read", func() { policy("compact") }, truncated, false},
 		{"another broker responds", func() { reports(1, 1, nodeapi.CompactionNoRoom, "d") }, truncated, false},
-		{"the named broker responds", func() { book.SetCompaction(2, nil) }, "CompactionNoRoom: broker 1: d", true},
-		{"resolved while broker 0 is unreachable", func() { book.SetCompaction(1, nil) }, healthy, false},
+		{"the named broker responds", func() { book.SetReport(2, nodeapi.Report{}) }, "CompactionNoRoom: broker 1: d", true},
+		{"resolved while broker 0 is unreachable", func() { book.SetReport(1, nodeapi.Report{}) }, healthy, false},
 		{"no longer compacted", func() { reports(1, 1, nodeapi.CompactionNoRoom, "d"); policy("delete") }, "", false},
 	} {
 		step.do()

@@ -28,7 +28,7 @@ func TestTransactionOverdueFollowsTheLeadersReport(t *testing.T) {
 		f.state.Image = delta.Image(100, 1)
 	}
 	reports := func(node ident.NodeID, reason, message string) {
-		book.SetTransactions(node, []nodeapi.OverdueTransaction{{TopicID: topicID, Reason: reason, Message: message}})
+		book.SetReport(node, nodeapi.Report{Transactions: []nodeapi.OverdueTransaction{{TopicID: topicID, Reason: reason, Message: message}}})
 	}
 	views := func(role string, oldest *nodeapi.Transaction) {
 		book.SettleTransaction(&nodeapi.Replica{TopicID: topicID, Role: role, Transaction: oldest})
@@ -50,19 +50,19 @@ func TestTransactionOverdueFollowsTheLeadersReport(t *testing.T) {
 		{"hanging", func() { reports(0, nodeapi.TransactionHanging, "a\x1b%s") }, hanging, overdue},
 		{"the next transaction", func() { reports(0, nodeapi.TransactionHanging, message) }, next, overdue},
 		{"no leader", func() { leads(ident.NoNode) }, next, ""},
-		{"the leader restarts", func() { leads(0); book.SetTransactions(0, nil) }, next, ""},
+		{"the leader restarts", func() { leads(0); book.SetReport(0, nodeapi.Report{}) }, next, ""},
 		{"it has the transaction", func() { views(nodeapi.RoleLeader, open) }, next, ""},
 		{"operator restarts", func() { book, f.state.Image = cluster.NewFactBook(), nil }, next, ""},
 		{"another leader", func() { leads(1) }, next, ""},
 		{"it does not know yet that it leads", func() { views(nodeapi.RoleFollower, nil) }, next, ""},
 		{"it has a later transaction", func() { views(nodeapi.RoleLeader, &nodeapi.Transaction{FirstOffset: 41}) }, ended, resolved},
 		{"an unclean election revives it", func() { reports(1, nodeapi.TransactionHanging, message) }, next, overdue},
-		{"that leader restarts", func() { book.SetTransactions(1, nil) }, next, ""},
+		{"that leader restarts", func() { book.SetReport(1, nodeapi.Report{}) }, next, ""},
 		{"it has no transaction", func() { views(nodeapi.RoleLeader, nil) }, ended, resolved},
 		{"another restart", func() { book = cluster.NewFactBook() }, ended, ""},
 		{"only a follower has it", func() { reports(0, nodeapi.TransactionHanging, message) }, next, overdue},
 		{"the leader's view does not end it", func() { views(nodeapi.RoleLeader, nil) }, next, ""},
-		{"the follower gets a marker", func() { book.SetTransactions(0, nil) }, next, ""},
+		{"the follower gets a marker", func() { book.SetReport(0, nodeapi.Report{}) }, next, ""},
 		{"the leader confirms", func() { views(nodeapi.RoleLeader, nil) }, ended, resolved},
 	} {
 		step.do()

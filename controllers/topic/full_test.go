@@ -27,11 +27,11 @@ func TestFullFollowsTheLeadersReports(t *testing.T) {
 		warns, polls bool
 		change       func()
 	}{
-		{"a former leader", "", false, false, func() { o.facts.SetFull(p0.Leader, second) }},
-		{"the leader", metav1.ConditionTrue, true, false, func() { o.facts.SetFull(p1.Leader, second) }},
+		{"a former leader", "", false, false, func() { o.facts.SetReport(p0.Leader, nodeapi.Report{Full: second}) }},
+		{"the leader", metav1.ConditionTrue, true, false, func() { o.facts.SetReport(p1.Leader, nodeapi.Report{Full: second}) }},
 		{"a restart", metav1.ConditionTrue, false, true, func() { o.facts = cluster.NewFactBook() }},
-		{"one response", metav1.ConditionTrue, false, true, func() { o.facts.SetFull(p0.Leader, nil) }},
-		{"room", metav1.ConditionFalse, false, false, func() { o.facts.SetFull(p1.Leader, nil) }},
+		{"one response", metav1.ConditionTrue, false, true, func() { o.facts.SetReport(p0.Leader, nodeapi.Report{}) }},
+		{"room", metav1.ConditionFalse, false, false, func() { o.facts.SetReport(p1.Leader, nodeapi.Report{}) }},
 	} {
 		step.change()
 		c := report.NewConditions(hwv1alpha1.KindTopic, 1, o.t.Status.Conditions, metav1.Unix(1, 0))

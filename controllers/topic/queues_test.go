@@ -34,15 +34,15 @@ func TestQueueBlockedFollowsTheLeadersReports(t *testing.T) {
 		change               func()
 	}{
 		{"no report", "", "", false, func() {}},
-		{"a former leader", "", "", false, func() { o.facts.SetQueues(p1.Leader, blocked(0, nodeapi.QueueRecordHeld)) }},
-		{"an unknown reason", "", "", false, func() { o.facts.SetQueues(p0.Leader, blocked(0, "Later")) }},
-		{"held", held, began, false, func() { o.facts.SetQueues(p1.Leader, blocked(1, nodeapi.QueueRecordHeld)) }},
+		{"a former leader", "", "", false, func() { o.facts.SetReport(p1.Leader, nodeapi.Report{Queues: blocked(0, nodeapi.QueueRecordHeld)}) }},
+		{"an unknown reason", "", "", false, func() { o.facts.SetReport(p0.Leader, nodeapi.Report{Queues: blocked(0, "Later")}) }},
+		{"held", held, began, false, func() { o.facts.SetReport(p1.Leader, nodeapi.Report{Queues: blocked(1, nodeapi.QueueRecordHeld)}) }},
 		{"a restart", held, "", true, func() { o.facts = cluster.NewFactBook() }},
-		{"one response", held, "", true, func() { o.facts.SetQueues(p0.Leader, unloaded) }},
+		{"one response", held, "", true, func() { o.facts.SetReport(p0.Leader, nodeapi.Report{Queues: unloaded}) }},
 		{"all responses", `group "a\nb" is blocked in partition 0: why`, began, false, func() {
-			o.facts.SetQueues(p1.Leader, nil)
+			o.facts.SetReport(p1.Leader, nodeapi.Report{})
 		}},
-		{"resolved", noBlockedQueueText, ended, false, func() { o.facts.SetQueues(p0.Leader, nil) }},
+		{"resolved", noBlockedQueueText, ended, false, func() { o.facts.SetReport(p0.Leader, nodeapi.Report{}) }},
 		{"still resolved", noBlockedQueueText, "", false, func() {}},
 	} {
 		step.change()

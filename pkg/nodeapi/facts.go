@@ -158,32 +158,13 @@ type FactPage struct {
 	MetadataOffset ident.Offset `json:"metadataOffset,omitempty"`
 	Leftovers      []Leftover   `json:"leftovers,omitempty"`
 
-	// Compaction lists the replicas on this node whose compaction is overdue or held back now.
-	Compaction []CompactionProblem `json:"compaction,omitempty"`
-
-	// Transactions lists the replicas on this node whose last stable offset an overdue transaction holds back now.
-	Transactions []OverdueTransaction `json:"transactions,omitempty"`
-
-	// Queues lists the partitions that this node leads and in which a share group is held up now.
-	Queues []BlockedQueue `json:"queues,omitempty"`
-
-	// Full lists the partitions that this node leads and that reject writes at their tenant's size limit now.
-	Full []FullPartition `json:"full,omitempty"`
-
-	// OIDC lists the client listeners for which the last attempt to fetch the provider's keys failed, or is pending.
-	OIDC []OIDCProblem `json:"oidc,omitempty"`
-
-	// Defaults is zero if the node's version does not report it.
-	Defaults Defaults `json:"defaults,omitzero"`
-
-	// Throttle is the reassignment.maxBytesPerSecond in force, or 0 for no limit. It is nil if the node does not report it.
-	Throttle *int64 `json:"throttle,omitempty"`
+	Report
 }
 
-// ThrottleChanged reports that Page.Throttle has changed. Only the newest is kept.
+// ThrottleChanged reports that Report.Throttle has changed. Only the newest is kept.
 const ThrottleChanged = "ThrottleChanged"
 
-// OIDCChanged reports that Page.OIDC has changed. Only the newest is kept.
+// OIDCChanged reports that Report.OIDC has changed. Only the newest is kept.
 const OIDCChanged = "OIDCChanged"
 
 // OIDCProblem is why a broker cannot fetch the keys of a listener's OIDC provider.

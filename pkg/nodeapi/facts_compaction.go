@@ -2,10 +2,10 @@ package nodeapi
 
 import "github.com/highwater-io/highwater/pkg/ident"
 
-// CompactionChanged reports that Page.Compaction has changed. Only the newest is kept.
+// CompactionChanged reports that Report.Compaction has changed. Only the newest is kept.
 const CompactionChanged = "CompactionChanged"
 
-// MaxCompactionProblems is the most entries of Page.Compaction. The most severe are listed.
+// MaxCompactionProblems is the most entries of Report.Compaction. The most severe are listed.
 const MaxCompactionProblems = 1000
 
 // Reasons of a CompactionProblem, from the most to the least severe.
@@ -29,4 +29,9 @@ type CompactionProblem struct {
 	Replica ident.NodeID `json:"replica"`
 	// Message gives the cause. It does not change while the cause lasts.
 	Message string `json:"message"`
+}
+
+// Partition returns the topic id and the index.
+func (p CompactionProblem) Partition() ident.TopicPartition {
+	return ident.TopicPartition{Topic: p.TopicID, Index: p.Index}
 }

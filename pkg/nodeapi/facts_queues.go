@@ -2,10 +2,10 @@ package nodeapi
 
 import "github.com/highwater-io/highwater/pkg/ident"
 
-// QueuesChanged reports that Page.Queues has changed in more than its messages. Only the newest is kept.
+// QueuesChanged reports that Report.Queues has changed in more than its messages. Only the newest is kept.
 const QueuesChanged = "QueuesChanged"
 
-// Limits of Page.Queues: the most entries, and the bytes at which a group id and a message are cut.
+// Limits of Report.Queues: the most entries, and the bytes at which a group id and a message are cut.
 const (
 	MaxBlockedQueues     = 1000
 	MaxQueueGroupBytes   = 200
@@ -26,4 +26,9 @@ type BlockedQueue struct {
 	Message string `json:"message"`
 	// Others counts the other groups that are held up in the partition.
 	Others int `json:"others,omitempty"`
+}
+
+// Partition returns the topic id and the index.
+func (q BlockedQueue) Partition() ident.TopicPartition {
+	return ident.TopicPartition{Topic: q.TopicID, Index: q.Index}
 }

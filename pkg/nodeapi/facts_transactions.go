@@ -2,10 +2,10 @@ package nodeapi
 
 import "github.com/highwater-io/highwater/pkg/ident"
 
-// TransactionsChanged reports that Page.Transactions has changed. Only the newest is kept.
+// TransactionsChanged reports that Report.Transactions has changed. Only the newest is kept.
 const TransactionsChanged = "TransactionsChanged"
 
-// MaxOverdueTransactions is the most entries of Page.Transactions.
+// MaxOverdueTransactions is the most entries of Report.Transactions.
 const MaxOverdueTransactions = 1000
 
 // Reasons of an OverdueTransaction.
@@ -26,4 +26,9 @@ type OverdueTransaction struct {
 	Reason  string     `json:"reason"`
 	// Message names the producer, the transactional id if it is known, and the cause. It does not change while the cause lasts.
 	Message string `json:"message"`
+}
+
+// Partition returns the topic id and the index.
+func (t OverdueTransaction) Partition() ident.TopicPartition {
+	return ident.TopicPartition{Topic: t.TopicID, Index: t.Index}
 }

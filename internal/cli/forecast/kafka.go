@@ -94,7 +94,7 @@ func (k *kafka) start(rs *hwv1alpha1.ReplicaSet, node specs.Node, volume specs.I
 	k.book.Opened(id, volume.DirectoryID)
 	k.book.Add(id, volume.DirectoryID, nodeapi.Fact{Kind: nodeapi.MetadataCurrent})
 	lag, _ := hwv1alpha1.Duration(specs.ReplicaLagTimeMax(rs)).Parse() // The schema admits only valid durations.
-	k.book.SetDefaults(id, nodeapi.Defaults{Flush: string(specs.Flush(rs)), ReplicaLagTimeMaxMillis: lag.Milliseconds()})
+	k.book.SetReport(id, nodeapi.Report{Defaults: nodeapi.Defaults{Flush: string(specs.Flush(rs)), ReplicaLagTimeMaxMillis: lag.Milliseconds()}})
 	if k.controller == nil {
 		return nil
 	}

@@ -48,7 +48,9 @@ func (s *simulation) reportOIDCKeys() {
 			report.Kind = nodeapi.MetadataBehind
 		}
 		s.kafka.book.Add(broker.ID, broker.Incarnation, report)
-		s.kafka.book.SetOIDC(broker.ID, oidcProblems(failing, broker, before, s.current.Status.Replicas))
+		state := s.kafka.book.Report(broker.ID)
+		state.OIDC = oidcProblems(failing, broker, before, s.current.Status.Replicas)
+		s.kafka.book.SetReport(broker.ID, state)
 	}
 }
 

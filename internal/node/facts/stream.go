@@ -102,7 +102,8 @@ func (s *Stream) SetThrottle(bytesPerSecond int64) (changed bool) {
 // page is what is told with the facts.
 func (s *Stream) page(facts []nodeapi.Fact) nodeapi.FactPage {
 	s.mu.Lock()
-	p := nodeapi.FactPage{Incarnation: s.incarnation, DirectoryID: s.directory, Facts: facts, Defaults: s.defaults, Throttle: s.throttle}
+	p := nodeapi.FactPage{Incarnation: s.incarnation, DirectoryID: s.directory, Facts: facts}
+	p.Defaults, p.Throttle = s.defaults, s.throttle
 	leftovers, compaction, overdue, queues, full, oidc := s.leftovers, s.compaction, s.overdue, s.queues, s.full, s.oidc
 	s.mu.Unlock()
 	if leftovers != nil {

@@ -15,7 +15,7 @@ import (
 // keys at all. It is empty if there is none.
 func oidcProblem(snap observed.Snapshot, l hwv1alpha1.Listener) (message string, withoutKeys bool) {
 	for _, id := range snap.BrokerIDs() {
-		for _, p := range snap.OIDC[id] {
+		for _, p := range snap.Reports[id].OIDC {
 			if l.OIDC == nil || p.Pending || p.Listener != specs.KafkaListenerName(l.Port) || !observed.IsLive(snap.Pods[id]) {
 				continue
 			}
@@ -35,7 +35,7 @@ func oidcProblem(snap observed.Snapshot, l hwv1alpha1.Listener) (message string,
 // failingBrokers returns the brokers that cannot fetch the keys of the provider of a port, by whether they have earlier ones.
 func failingBrokers(snap observed.Snapshot, port int32) (stale, without []int32) {
 	for _, id := range snap.BrokerIDs() {
-		for _, p := range snap.OIDC[id] {
+		for _, p := range snap.Reports[id].OIDC {
 			switch {
 			case p.Pending || p.Listener != specs.KafkaListenerName(port) || !observed.IsLive(snap.Pods[id]):
 			case p.HasKeys:

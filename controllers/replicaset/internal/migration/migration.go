@@ -212,7 +212,7 @@ func (o *operation) stillNeeded(id ident.NodeID) string {
 	if obstacle := o.View.Retire(id); obstacle != "" {
 		return fmt.Sprintf("node %d must keep its volume for now: %s", id, obstacle)
 	}
-	if slices.ContainsFunc(o.Snapshot.OIDC[int32(id)], func(p nodeapi.OIDCProblem) bool { return p.HasKeys }) {
+	if slices.ContainsFunc(o.Snapshot.Reports[int32(id)].OIDC, func(p nodeapi.OIDCProblem) bool { return p.HasKeys }) {
 		return fmt.Sprintf("broker %d keeps its volume, which has the keys of an OIDC provider that it cannot reach", id)
 	}
 	return ""

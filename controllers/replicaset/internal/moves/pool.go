@@ -6,7 +6,6 @@ import (
 
 	"github.com/highwater-io/highwater/controllers/replicaset/internal/disruption"
 	"github.com/highwater-io/highwater/controllers/replicaset/internal/observed"
-	"github.com/highwater-io/highwater/pkg/ident"
 )
 
 // Pool classifies the brokers as destinations of reassignments.
@@ -35,11 +34,11 @@ func (p Pool) CanReceive(id int32) bool {
 func (p Pool) AwaitedThrottle() string {
 	snap := p.Snapshot
 	r := snap.RS.Spec.Reassignment
-	if r == nil || r.MaxBytesPerSecond == nil || r.MaxBytesPerSecond.IsZero() || snap.Book == nil {
+	if r == nil || r.MaxBytesPerSecond == nil || r.MaxBytesPerSecond.IsZero() {
 		return ""
 	}
 	for _, id := range snap.BrokerIDs() {
-		if rate, known := snap.Book.Throttle(ident.NodeID(id)); known && (rate == 0 || rate > r.MaxBytesPerSecond.Value()) && p.CanReceive(id) {
+		if rate := snap.Reports[id].Throttle; rate != nil && (*rate == 0 || *rate > r.MaxBytesPerSecond.Value()) && p.CanReceive(id) {
 			return fmt.Sprintf("waiting for broker %d to read spec.reassignment.maxBytesPerSecond from its ConfigMap", id)
 		}
 	}

@@ -22,12 +22,11 @@ type Cluster struct {
 	State cluster.State
 	// Quorum is the leader's view of the quorum. It is nil unless the leader has confirmed that State is current.
 	Quorum *cluster.QuorumState
-	// Running has the startup settings of the nodes that have responded.
-	Running map[ident.NodeID]nodeapi.Defaults
+
 	// Offline has the nodes whose data directory is offline.
 	Offline map[int32]nodeapi.Fact
-	// OIDC has each broker's problems with OIDC providers.
-	OIDC map[int32][]nodeapi.OIDCProblem
+	// Reports has each node's last report, which is zero until the node has responded.
+	Reports map[int32]nodeapi.Report
 	// Metadata is how each node follows the metadata log. Call AckNodeEvents once that is in the status.
 	Metadata map[int32]cluster.NodeMetadata
 
@@ -51,16 +50,15 @@ func (c Cluster) WithNodeEvents(nodes []specs.Node) Cluster {
 	if c.Book == nil {
 		return c
 	}
-	c.Offline, c.OIDC, c.Metadata = map[int32]nodeapi.Fact{}, map[int32][]nodeapi.OIDCProblem{}, map[int32]cluster.NodeMetadata{}
+	c.Offline, c.Reports, c.Metadata = map[int32]nodeapi.Fact{}, map[int32]nodeapi.Report{}, map[int32]cluster.NodeMetadata{}
 	for _, node := range nodes {
 		if fact, offline := c.Book.LogDirOffline(c.State.Image, ident.NodeID(node.ID)); offline {
 			c.Offline[node.ID] = fact
 		}
-		// In this order, OIDC is at least as recent as the incarnation in Metadata.
+		// In this order, the report is at least as recent as the incarnation in Metadata.
 		c.Metadata[node.ID] = c.Book.Metadata(ident.NodeID(node.ID))
-		c.OIDC[node.ID] = c.Book.OIDC(ident.NodeID(node.ID))
+		c.Reports[node.ID] = c.Book.Report(ident.NodeID(node.ID))
 	}
-	c.Running = c.Book.Defaults()
 	return c
 }
 

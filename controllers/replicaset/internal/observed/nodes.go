@@ -10,7 +10,6 @@ import (
 	"github.com/highwater-io/highwater/controllers/apiview"
 	"github.com/highwater-io/highwater/controllers/cluster"
 	"github.com/highwater-io/highwater/controllers/specs"
-	"github.com/highwater-io/highwater/pkg/ident"
 	"github.com/highwater-io/highwater/pkg/nodeapi"
 )
 
@@ -58,8 +57,8 @@ func nodeState(state cluster.State, id int32, before hwv1alpha1.NodeState) hwv1a
 
 // setRunningDefaults copies the startup settings that a broker reported. Until it responds, the previous values stay.
 func setRunningDefaults(next *hwv1alpha1.NodeStatus, snap Snapshot, before hwv1alpha1.NodeStatus) {
-	reported, responded := snap.Running[ident.NodeID(next.ID)]
-	if !responded {
+	reported := snap.Reports[next.ID].Defaults
+	if reported == (nodeapi.Defaults{}) {
 		next.Flush, next.ReplicaLagTimeMax = before.Flush, before.ReplicaLagTimeMax
 		return
 	}

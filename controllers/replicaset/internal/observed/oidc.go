@@ -11,7 +11,7 @@ import (
 
 // LacksKeys reports whether a broker is known to accept no OIDC token on a port.
 func (snap Snapshot) LacksKeys(id, port int32) bool {
-	return slices.ContainsFunc(snap.OIDC[id], func(p nodeapi.OIDCProblem) bool {
+	return slices.ContainsFunc(snap.Reports[id].OIDC, func(p nodeapi.OIDCProblem) bool {
 		return !p.HasKeys && p.Listener == specs.KafkaListenerName(port)
 	})
 }

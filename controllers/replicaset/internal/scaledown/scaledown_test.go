@@ -11,6 +11,7 @@ import (
 	"github.com/highwater-io/highwater/controllers/replicaset/internal/disruption"
 	"github.com/highwater-io/highwater/controllers/replicaset/internal/fixture"
 	"github.com/highwater-io/highwater/controllers/replicaset/internal/voters"
+	"github.com/highwater-io/highwater/pkg/nodeapi"
 )
 
 func TestABrokerWithoutARouteDeletesItsDataBeforeItStops(t *testing.T) {
@@ -26,18 +27,17 @@ func TestABrokerWithoutARouteDeletesItsDataBeforeItStops(t *testing.T) {
 
 func TestAnEvacuationWaitsForALowerThrottle(t *testing.T) {
 	snap := fixture.Healthy()
-	snap.Book = cluster.NewFactBook()
 	snap.RS.Spec.Reassignment = &hwv1alpha1.ReassignmentSpec{MaxBytesPerSecond: new(resource.MustParse("1Ki"))}
-	snap.Book.SetThrottle(2, new(int64(0))) // The departing broker receives nothing.
+	snap.Reports = map[int32]nodeapi.Report{2: {Throttle: new(int64(0))}} // The departing broker receives nothing.
 	o := operation{Input: Input{Snapshot: snap, View: disruption.NewView(snap, voters.Step{}), Plan: Plan{Removable: []int32{2}}}}
 	for _, rate := range []int64{0, 1025} {
-		snap.Book.SetThrottle(1, &rate)
+		snap.Reports[1] = nodeapi.Report{Throttle: &rate}
 		if activity := o.evacuate(t.Context(), 2); !strings.HasPrefix(activity, "waiting for broker 1 to read") {
 			t.Errorf("with a throttle of %d, got %q", rate, activity)
 		}
 	}
 	for _, rate := range []*int64{new(int64(1024)), new(int64(1)), nil} {
-		snap.Book.SetThrottle(1, rate)
+		snap.Reports[1] = nodeapi.Report{Throttle: rate}
 		if awaited := o.pool().AwaitedThrottle(); awaited != "" {
 			t.Errorf("got %q", awaited)
 		}

@@ -4,13 +4,13 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/highwater-io/highwater/pkg/ident"
 	"github.com/highwater-io/highwater/pkg/nodeapi"
 )
 
 func TestDefaultsOfAPreviousPodDoNotMakeANodeOutdated(t *testing.T) {
 	in := healthy()
-	in.Running = map[ident.NodeID]nodeapi.Defaults{0: {Flush: "Always"}, 1: {Flush: "Always"}}
+	report := nodeapi.Report{Defaults: nodeapi.Defaults{Flush: "Always"}}
+	in.Reports = map[int32]nodeapi.Report{0: report, 1: report}
 	delete(in.Pods, 0)
 	if got := staleDefaultsText(in, nodesOf(in)); !strings.HasPrefix(got, "nodes 1 run") {
 		t.Errorf("got %q, want only node 1", got)

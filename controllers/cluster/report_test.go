@@ -5,7 +5,6 @@ import (
 	"net/http"
 	"net/http/httptest"
 	"slices"
-	"strings"
 	"sync/atomic"
 	"testing"
 
@@ -32,16 +31,16 @@ func TestCompactionNotifiesOnlyAboutChangedPartitions(t *testing.T) {
 	}))
 	defer server.Close()
 	reader := &factReader{
-		address: strings.TrimPrefix(server.URL, "http://"), client: server.Client(),
+		node:  watched(1, server).nodeClient,
 		began: func(ident.UUID) {}, opened: func(ident.UUID) {}, take: func(ident.UUID, []nodeapi.Fact) {},
-		settled:    func(ident.Offset, []nodeapi.Leftover) {},
-		compaction: func(list []nodeapi.CompactionProblem) { l.takeCompaction(1, list) },
+		settled: func(ident.Offset, []nodeapi.Leftover) {},
+		report:  func(report nodeapi.Report) { l.takeReport(1, report) },
 	}
 	problem := func(index int32, message string) nodeapi.CompactionProblem {
 		return nodeapi.CompactionProblem{TopicID: topic.TopicID, Index: index, Reason: nodeapi.CompactionFailed, Replica: 1, Message: message}
 	}
 	pageOf := func(incarnation byte, list ...nodeapi.CompactionProblem) *nodeapi.FactPage {
-		return &nodeapi.FactPage{Incarnation: ident.UUID{incarnation}, Facts: []nodeapi.Fact{{Seq: 1}}, Compaction: list}
+		return &nodeapi.FactPage{Incarnation: ident.UUID{incarnation}, Facts: []nodeapi.Fact{{Seq: 1}}, Report: nodeapi.Report{Compaction: list}}
 	}
 	for _, step := range []struct {
 		name            string
@@ -83,5 +82,28 @@ func TestMergeListsEachCompactionChangeOnce(t *testing.T) {
 	c.Merge(Change{Compaction: []PartitionRef{{"a", 1}, {"a", 0}}})
 	if want := []PartitionRef{{"a", 0}, {"a", 1}, {"b", 0}}; !slices.Equal(c.Compaction, want) {
 		t.Errorf("got %v, want %v", c.Compaction, want)
+	}
+}
+
+func TestOnlyADifferentReportIsAChange(t *testing.T) {
+	book := NewFactBook()
+	problems := func() []nodeapi.OIDCProblem { return []nodeapi.OIDCProblem{{Listener: "sso"}} }
+	for _, step := range []struct {
+		name    string
+		report  nodeapi.Report
+		changed bool
+	}{
+		{"the first", nodeapi.Report{}, true},
+		{"the same", nodeapi.Report{}, false},
+		{"a throttle", nodeapi.Report{Throttle: new(int64(0))}, true},
+		{"the same throttle", nodeapi.Report{Throttle: new(int64(0))}, false},
+		{"no throttle", nodeapi.Report{}, true},
+		{"a provider fails", nodeapi.Report{OIDC: problems()}, true},
+		{"it still fails", nodeapi.Report{OIDC: problems()}, false},
+		{"other defaults", nodeapi.Report{OIDC: problems(), Defaults: nodeapi.Defaults{Flush: "Always"}}, true},
+	} {
+		if _, changed := book.SetReport(1, step.report).In(nil); changed != step.changed {
+			t.Errorf("%s: changed is %t", step.name, changed)
+		}
 	}
 }
