@@ -570,9 +570,9 @@ spec:
                 type: integer
               managedConfigKeys:
                 description: |-
-                  managedConfigKeys lists the configs of an adopted topic that this Partition has ever specified. Each returns to
-                  its default when it is removed from the spec. On any topic, it also lists the throttled-replicas configs that the
-                  spec sets.
+                  managedConfigKeys lists the configs that this Partition has specified and that may have another writer: any config of an
+                  adopted topic, those that a Mirror copies, and the throttled-replicas configs. Removing one from the spec counts as an
+                  omission; the operator leaves the others to their writer.
                 items:
                   maxLength: 128
                   type: string
