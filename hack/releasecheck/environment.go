@@ -17,7 +17,7 @@ var (
 		"CGO_ENABLED", "GODEBUG", "GOEXPERIMENT", "GOGC", "GOMEMLIMIT", "GORACE", // Go
 		"USE_EXISTING_CLUSTER", // envtest
 	}
-	// keptNames describe the machine: its speed, and where its tools and caches are. docs/releasing.md lists them.
+	// keptNames describe the machine: its speed, and where its tools and caches are.
 	keptNames = []string{
 		"HIGHWATER_TEST_SCALE", "HIGHWATER_KUBELET_CACHE", "HIGHWATER_KUBELET_STATE", "HIGHWATER_KUBELET_COREDNS", "HIGHWATER_KUBELET_OFFLINE",
 	}
