@@ -28,6 +28,9 @@ func (l *live) readStartup(ctx context.Context, n *watchedNode) {
 	if n.get(ctx, startupRoute, nil, sample) != nil {
 		sample = nil
 	}
+	if ctx.Err() != nil { // The pod has been replaced.
+		return
+	}
 	sampled := l.facts.setStartup(n.id, sample)
 	if l.facts.showWithheld(n.id) || sampled {
 		l.notify(Change{ReplicaSet: l.replicaSet})

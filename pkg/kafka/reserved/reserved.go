@@ -1,7 +1,7 @@
 // Package reserved lists the config resources in which Highwater keeps its own state in the metadata log.
 //
 // Each is a broker resource whose name is no broker id. Clients can neither describe nor alter it, and every reader of
-// Kafka's metadata format can skip it. A restore imports none of them: it derives what the new cluster needs.
+// Kafka's metadata format can skip it. A restore imports only what a row of [Resources] notes.
 //
 // The link of a topic to its Mirror is not here. It is a config of the topic, so that it goes with the topic; see package
 // mirrorlink.
@@ -27,25 +27,27 @@ type Resource struct {
 	Records func(*metadata.Image, *kmsg.IncrementalAlterConfigsRequestResource) []metadata.Record
 	// accepts restricts the requests for Records, if it is set.
 	accepts func(*kmsg.IncrementalAlterConfigsRequestResource) bool
-	// Counted resources count against the cluster's limit on the size of configs. The others have limits of their own,
-	// because a backup at the limit must remain restorable, and a deletion must make room.
-	Counted bool
+	// Uncounted resources do not count against the cluster's limit on the size of configs, and need limits of their own.
+	// A backup at that limit must remain restorable, and a deletion must make room.
+	Uncounted bool
 	// affectsTopics is nil if no change of the resource alters the status of a Topic or Partition.
 	affectsTopics func(before, after *metadata.Image) bool
 }
 
 // Resources has all of them. Do not modify it.
 var Resources = []Resource{
-	{Name: marks.BackupResource, Records: marks.BackupRecords, Counted: true, affectsTopics: topicRestoresDiffer},
-	// A restore writes its own progress and origins, and carries over the pauses of retention.
-	{Name: marks.RestoreResource, Records: lossRecords, accepts: reportsLoss, affectsTopics: always},
-	{Name: marks.RetainResource, Records: marks.RetainRecords},
-	{Name: marks.TermsResource},
-	{Name: deletedtopic.ResourceName},
-	{Name: deletedtopic.NotesResourceName, Records: deletedtopic.NoteRecords},
-	{Name: tenantlimit.ResourceName, Records: tenantlimit.Records},
-	// A restore carries over the entry of each topic that it imports.
-	{Name: tenantlimit.MarksResourceName},
+	{Name: marks.BackupResource, Records: marks.BackupRecords, affectsTopics: topicRestoresDiffer},
+	{ // A restore imports the pauses of retention and the losses of its topics.
+		Name: marks.RestoreResource, Records: lossRecords, accepts: reportsLoss, Uncounted: true, affectsTopics: always,
+	},
+	{Name: marks.RetainResource, Records: marks.RetainRecords, Uncounted: true},
+	{Name: marks.TermsResource, Uncounted: true},
+	{Name: deletedtopic.ResourceName, Uncounted: true},
+	{Name: deletedtopic.NotesResourceName, Records: deletedtopic.NoteRecords, Uncounted: true},
+	{Name: tenantlimit.ResourceName, Records: tenantlimit.Records, Uncounted: true},
+	{ // A restore imports the size limits of its topics.
+		Name: tenantlimit.MarksResourceName, Uncounted: true,
+	},
 }
 
 // Lookup returns the row of a config resource.

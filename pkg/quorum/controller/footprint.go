@@ -56,7 +56,7 @@ func (f footprint) after(image *metadata.Image, delta *metadata.Delta) footprint
 }
 
 func (f *footprint) addConfig(r metadata.ConfigResource, config metadata.Config, sign int64) {
-	if own, isReserved := reserved.Lookup(r); isReserved && !own.Counted {
+	if own, _ := reserved.Lookup(r); own.Uncounted {
 		return
 	}
 	if r.Type == metadata.ResourceGroup {
