@@ -10,9 +10,20 @@ import (
 
 	apiextensionsv1 "k8s.io/apiextensions-apiserver/pkg/apis/apiextensions/v1"
 	"sigs.k8s.io/yaml"
+
+	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
 )
 
 type schema = apiextensionsv1.JSONSchemaProps
+
+// commonFields has the fields of each kind's spec that most users set, in the order in which they meet them.
+var commonFields = map[string][]string{
+	hwv1alpha1.KindReplicaSet: {"replicas", "quorum.voters", "storage.size", "storage.storageClassName", "resources", "rack", "listeners", "tieredStorage", "config"},
+	hwv1alpha1.KindTopic:      {"replicaSetRef.name", "partitions", "replicationFactor", "retention.time", "retention.size", "config", "deletionPolicy"},
+	hwv1alpha1.KindPartition:  {"replicaSetRef.name", "topic", "index", "replicationFactor", "assignment"},
+	hwv1alpha1.KindUser:       {"replicaSetRef.name", "authentication.type", "acls", "quotas"},
+	hwv1alpha1.KindMirror:     {"replicaSetRef.name", "source.bootstrapServers", "source.tls", "source.sasl", "topics.include", "promotion"},
+}
 
 func crdPage(plural string) func(*markdown) error {
 	return func(out *markdown) error {
@@ -29,6 +40,14 @@ func crdPage(plural string) func(*markdown) error {
 			out.block(root.Description)
 			out.block(fmt.Sprintf("API version `%s/%s`, short name `%s`. See also [units](../topics.md#units) and [conditions](conditions.md).",
 				crd.Spec.Group, version.Name, strings.Join(crd.Spec.Names.ShortNames, "`, `")))
+			out.block("## Common fields")
+			out.block("Most manifests need only these fields of the spec. [spec](#spec) has all, with their nested fields.")
+			out.table("Field", "Type", "Description")
+			for _, path := range commonFields[crd.Spec.Names.Kind] {
+				if err := writePath(out, root.Properties["spec"], path); err != nil {
+					return err
+				}
+			}
 			for _, section := range []string{"spec", "status"} {
 				out.block("## " + section)
 				out.table("Field", "Type", "Description")
@@ -42,13 +61,8 @@ func crdPage(plural string) func(*markdown) error {
 // writeFields writes a row for every field below parent, depth first.
 func writeFields(out *markdown, prefix string, parent schema) {
 	for _, name := range slices.Sorted(maps.Keys(parent.Properties)) {
-		field := parent.Properties[name]
-		traits := append([]string{typeOf(field)}, constraints(field)...)
-		if slices.Contains(parent.Required, name) {
-			traits = append(traits, "required")
-		}
-		out.row(code(prefix+name), strings.Join(traits, ", "), field.Description)
-		switch {
+		writeField(out, prefix+name, parent, name)
+		switch field := parent.Properties[name]; {
 		case name == "conditions": // metav1.Condition, which Kubernetes documents
 		case field.Items != nil:
 			writeFields(out, prefix+name+"[].", *field.Items.Schema)
@@ -56,6 +70,29 @@ func writeFields(out *markdown, prefix string, parent schema) {
 			writeFields(out, prefix+name+".", field)
 		}
 	}
+}
+
+// writePath writes the row of one field below root, such as storage.size.
+func writePath(out *markdown, root schema, path string) error {
+	names := strings.Split(path, ".")
+	parent, last := root, names[len(names)-1]
+	for _, name := range names[:len(names)-1] {
+		parent = parent.Properties[name]
+	}
+	if _, exists := parent.Properties[last]; !exists {
+		return fmt.Errorf("the spec has no field %s; correct commonFields", path)
+	}
+	writeField(out, path, parent, last)
+	return nil
+}
+
+func writeField(out *markdown, path string, parent schema, name string) {
+	field := parent.Properties[name]
+	traits := append([]string{typeOf(field)}, constraints(field)...)
+	if slices.Contains(parent.Required, name) {
+		traits = append(traits, "required")
+	}
+	out.row(code(path), strings.Join(traits, ", "), field.Description)
 }
 
 func typeOf(field schema) string {

@@ -30,6 +30,19 @@ properties:
 	}
 }
 
+func TestACommonFieldMustExist(t *testing.T) {
+	spec := schema{Properties: map[string]schema{"storage": {Required: []string{"size"}, Properties: map[string]schema{"size": {XIntOrString: true}}}}}
+	var out markdown
+	for path, exists := range map[string]bool{"storage.size": true, "storage.class": false, "volume.size": false} {
+		if err := writePath(&out, spec, path); (err == nil) != exists {
+			t.Errorf("%s: got error %v", path, err)
+		}
+	}
+	if want := "| `storage.size` | quantity, required |  |\n"; out.String() != want {
+		t.Errorf("got %q, want %q", out.String(), want)
+	}
+}
+
 func TestCompareRejectsMissingAndOutdatedPages(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "reference", "page.md")
 	if compare(path, "old") == nil {
