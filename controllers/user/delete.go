@@ -72,7 +72,7 @@ func (r *Reconciler) removeOrphan(ctx context.Context, o *observed) error {
 	if !o.reachable() || o.outdated || len(missing) == 0 {
 		return nil
 	}
-	subject := "deleted User " + missing[0].String()
+	subject := "absent or deleted User " + missing[0].String() // A restored cluster may never have had it.
 	for _, h := range missing {
 		namespace := cmp.Or(h.namespace, o.set.Namespace)
 		_, granted := tenancy.For(o.set, namespace)
