@@ -3,6 +3,7 @@ package mirrorplan
 import (
 	"math"
 	"slices"
+	"strconv"
 	"strings"
 	"testing"
 	"time"
@@ -99,7 +100,7 @@ func TestPlannedPromotionWaitsUntilNothingIsMissing(t *testing.T) {
 		"early description": {func(w *world) { w.sourceAge = 11 * time.Second }, describe},
 		"no description":    {sourceDown, describe},
 		"added partition":   {func(w *world) { w.source.Topics[0].Partitions++ }, "partitions are being added"},
-		"changed config":    {func(w *world) { w.source.Topics[0].Configs["retention.ms"] = "1" }, describe},
+		"changed config":    {func(w *world) { w.source.Topics[0].Configs["segment.ms"] = "70000" }, describe},
 		"recreated source":  {func(w *world) { w.source.Topics[0].ID = ident.UUID{7} }, describe},
 	} {
 		if plan := newWorld(finishing, planned, c.edit).plan(t); plan.Next != nil || !strings.Contains(plan.Awaits, c.awaits) {
@@ -343,6 +344,12 @@ func TestLargestLinkIsValid(t *testing.T) {
 	}
 	link.Forced.MidResync = true
 	if _, err := mirrorlink.Parse(link.String()); err != nil || link.Forced.MoreHeads != 1000-mirrorlink.MaxHeads {
+		t.Errorf("%v: %v", link, err)
+	}
+	padded := strings.Repeat("0", 40) + strconv.FormatInt(most, 10)
+	link.State, link.PromotedAtMs = mirrorlink.Closing, 0
+	link.Retention = mirrorlink.RetentionOf(map[string]string{"cleanup.policy": "delete, compact", "retention.ms": padded, "retention.bytes": padded})
+	if _, err := mirrorlink.Parse(link.String()); err != nil {
 		t.Errorf("%v: %v", link, err)
 	}
 }

@@ -51,6 +51,9 @@ func (in Input) describes(t *Topic) bool {
 // recordSource sets the fields of a link that follow the source's description.
 func (t *Topic) recordSource(link *mirrorlink.Link) {
 	link.Compaction = mirrorlink.CompactionOf(t.source.Configs)
+	if link.State.Copies() { // Before that, the topic has its own records and configs.
+		link.Retention = mirrorlink.RetentionOf(t.source.Configs)
+	}
 	switch upstream := t.source.Upstream; {
 	case len(upstream) == 0:
 		link.Origin = ident.UUID{}

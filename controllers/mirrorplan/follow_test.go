@@ -31,7 +31,7 @@ func TestConfigsThatATopicOmitsFollowTheSource(t *testing.T) {
 	if plan := w.plan(t); plan.Problem != nil {
 		t.Errorf("a change in the source gives %v", plan.Problem)
 	}
-	w.step(t, "")
+	w.step(t, copying) // The link records the new retention.
 	want := map[string]string{"cleanup.policy": "compact", "retention.ms": "-1", "segment.ms": "60000"}
 	if !maps.Equal(w.configs, want) || w.plan(t).Changes() {
 		t.Errorf("the configs are %v, followed by %v", w.configs, w.plan(t).Configs)

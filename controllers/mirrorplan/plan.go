@@ -30,6 +30,7 @@ type Input struct {
 	// SpecAt is when the operator first saw this generation of the spec.
 	SpecAt time.Time
 	// Specified returns the configs that the Topic or Partition of a topic sets explicitly. The Mirror never writes those.
+	// It may be nil without a Source, and the plan then sets no configs.
 	Specified func(topic ident.UUID) map[string]string
 	// HasBucket is set if the ReplicaSet has tiered storage.
 	HasBucket bool
@@ -177,7 +178,6 @@ func (in Input) begin(t *Topic) {
 	}
 	t.Problem = nodeapi.Problemf(hwv1alpha1.ReasonPending, "the topic is being set up")
 	t.Next = &mirrorlink.Link{Serial: current.Serial + 1, Mirror: in.Name, State: mirrorlink.Checking, SourceCluster: in.Source.ClusterID, SourceTopic: t.source.ID}
-	t.recordSource(t.Next)
 	if t.Local != nil {
 		t.Next.TakenOverAtMs = in.Now.UnixMilli()
 		t.Next.SeededAtMs = current.SeededAtMs // It describes the records, which stay.
@@ -185,6 +185,7 @@ func (in Input) begin(t *Topic) {
 		t.Next.State, t.Next.SeededAtMs, t.Next.Resync = mirrorlink.Seeding, in.Now.UnixMilli(), in.usedResync(in.Now)
 		t.Create, t.Partitions, t.Configs = true, t.source.Partitions, in.configChanges(t)
 	}
+	t.recordSource(t.Next)
 }
 
 // usable returns why the description of a topic's source cannot be followed, or nil.

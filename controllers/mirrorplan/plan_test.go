@@ -17,6 +17,7 @@ func TestNewTopicIsCreatedLikeItsSourceAndPinsIt(t *testing.T) {
 	w := newWorld("", absent)
 	plan := w.plan(t)
 	want := mirrorlink.Link{Serial: 1, Mirror: "dr", State: mirrorlink.Seeding, SourceCluster: "east", SourceTopic: sourceID, SeededAtMs: now.UnixMilli()}
+	want.Retention.Ms = "1000"
 	if !plan.Create || plan.Partitions != 2 || !maps.Equal(plan.Configs, w.source.Topics[0].Configs) || plan.Next == nil || *plan.Next != want {
 		t.Errorf("the plan is %+v", plan)
 	}
@@ -95,7 +96,7 @@ func TestTopicWithoutACopyIsRememberedWhileTheSourceIsGone(t *testing.T) {
 }
 
 func TestTopicFollowsOnlyTheSourceThatItCopies(t *testing.T) {
-	changed := map[string]string{"retention.bytes": "5"}
+	changed := map[string]string{"max.message.bytes": "5000"}
 	reconfigured := func(w *world) { maps.Copy(w.source.Topics[0].Configs, changed) }
 	grown := func(w *world) { w.source.Topics[0].Partitions = 5 }
 	for name, c := range map[string]struct {

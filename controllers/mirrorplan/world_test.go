@@ -58,6 +58,9 @@ func newWorld(state mirrorlink.State, edits ...edit) *world {
 	if state != "" {
 		w.link = mirrorlink.Link{Serial: 4, Mirror: "dr", State: state, SourceCluster: "east", SourceTopic: sourceID}
 	}
+	if state.Copies() {
+		w.link.Retention.Ms = "1000"
+	}
 	for i := range int32(2) {
 		w.partitions[i] = nodeapi.MirrorPartition{Topic: "orders", TopicID: localID, Index: i, LeaderEpoch: leaderEpoch, Done: true, HighWatermark: 50, SourceEnd: 50, SettledMillis: 20_000}
 		w.groups[i] = nodeapi.MirrorReport{Name: "dr", Groups: &nodeapi.MirrorGroups{Shards: []int32{i}}}

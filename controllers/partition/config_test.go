@@ -138,7 +138,9 @@ func TestPromotionKeepsNeitherARemovedRetentionNorACopiedDefault(t *testing.T) {
 	set("cleanup.policy", "delete")
 
 	// The source is down, so the Mirror does not replace the retention.
-	h.api.edit("t-0", func(p *hwv1alpha1.Partition) { p.Spec, p.Generation = withSpec(t, 0, "config: {}").Spec, p.Generation+1 })
+	h.api.edit("t-0", func(p *hwv1alpha1.Partition) {
+		p.Spec, p.Generation = withSpec(t, 0, "config: {}").Spec, p.Generation+1
+	})
 	h.settle()
 	set(mirrorlink.ConfigName, mirrorlink.Link{Serial: 2, Mirror: "dr", State: mirrorlink.Promoted}.String())
 	for _, name := range []string{"retention.ms", "cleanup.policy"} {

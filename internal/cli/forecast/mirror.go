@@ -60,6 +60,10 @@ func OfMirror(m *hwv1alpha1.Mirror, isNew bool, observed mirrorplan.Observed, no
 		case mode == hwv1alpha1.PromotionForced:
 			rec.step(PromoteTopic, t.Name, "without waiting for the source")
 			l.add(true, RecordsLeftBehind, "topic %s: %s", t.Name, mirrorplan.DescribeLoss([]*mirrorlink.Forced{behind}))
+			for _, o := range observed.Overrides(t) {
+				l.add(true, RecordsDeleted, "topic %s loses records that its source keeps, because %s; "+
+					"first remove that setting from the Topic or Partition", t.Name, o)
+			}
 		case blocksPromotion(t) && !discards:
 			block(t.Problem.Reason, fmt.Sprintf("topic %s cannot be promoted as planned: %s; "+
 				"spec.promotion.exclude lets the others proceed", t.Name, t.Problem.Message))

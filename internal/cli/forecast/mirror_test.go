@@ -1,13 +1,17 @@
 package forecast
 
 import (
+	"fmt"
 	"slices"
 	"strings"
 	"testing"
 	"time"
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
+	"github.com/highwater-io/highwater/controllers/gate/gatetest"
 	"github.com/highwater-io/highwater/controllers/mirrorplan"
+	"github.com/highwater-io/highwater/internal/testkit/imagetest"
+	"github.com/highwater-io/highwater/pkg/kafka/mirrorlink"
 	"github.com/highwater-io/highwater/pkg/metadata"
 )
 
@@ -31,6 +35,22 @@ func TestTopicWithoutACopyBlocksAPlannedPromotionAndIsLostInAForcedOne(t *testin
 	m.Spec.Topics.Exclude = []hwv1alpha1.NamePattern{"payments"}
 	if p := plan(hwv1alpha1.PromotionPlanned); len(p.Blockers) != 0 {
 		t.Errorf("excluded: %+v", p)
+	}
+}
+
+func TestForcedPromotionNamesARetentionBelowThatOfTheSource(t *testing.T) {
+	m := &hwv1alpha1.Mirror{Spec: hwv1alpha1.MirrorSpec{
+		Topics:    hwv1alpha1.NameSelector{Include: []hwv1alpha1.NamePattern{".*"}},
+		Promotion: &hwv1alpha1.MirrorPromotion{Mode: hwv1alpha1.PromotionForced},
+	}}
+	m.Name = "dr"
+	link := mirrorlink.Link{Serial: 1, Mirror: m.Name, State: mirrorlink.Copying, Retention: mirrorlink.Retention{Ms: "2000"}}
+	image := imagetest.WithConfig(gatetest.Image(gatetest.Partition{Replicas: gatetest.IDs{0}, ISR: gatetest.IDs{0}}), "t0", mirrorlink.ConfigName, link.String())
+	for retention, loses := range map[string]bool{"1000": true, "2000": false, "-1": false} {
+		p := OfMirror(m, false, mirrorplan.Observe(imagetest.WithConfig(image, "t0", "retention.ms", retention), nil), time.Unix(1, 0))
+		if got := strings.Contains(fmt.Sprint(p.Losses), "retention.ms is "+retention+" here, but 2000 in the source"); got != loses {
+			t.Errorf("with a retention of %s, the losses are %v", retention, p.Losses)
+		}
 	}
 }
 
