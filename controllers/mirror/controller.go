@@ -124,11 +124,12 @@ func (r *Reconciler) Reconcile(ctx context.Context, request ctrl.Request) (ctrl.
 		}
 		err = nil
 	case err == nil:
-		if err = r.guard(ctx, set, subjects); err == nil {
+		var records selectorRecords
+		if records, err = r.guard(ctx, set, subjects); err == nil {
 			err = r.distributeSources(ctx, set, subjects)
 		}
 		if err == nil {
-			again, err = r.follow(ctx, set, subjects)
+			again, err = r.follow(ctx, set, subjects, records)
 		}
 	}
 	for _, s := range subjects {
@@ -187,7 +188,7 @@ func (r *Reconciler) subjects(ctx context.Context, set types.NamespacedName) (su
 }
 
 // follow does what needs the cluster, and returns when to poll again.
-func (r *Reconciler) follow(ctx context.Context, set *hwv1alpha1.ReplicaSet, subjects []*subject) (again time.Duration, err error) {
+func (r *Reconciler) follow(ctx context.Context, set *hwv1alpha1.ReplicaSet, subjects []*subject, records selectorRecords) (again time.Duration, err error) {
 	connection, _, connected := r.Clusters.Lookup(client.ObjectKeyFromObject(set), set.UID)
 	if !connected || connection.State().AfterImport(set).Image == nil || connection.State().Reach != cluster.Following {
 		return idlePoll, nil
@@ -229,6 +230,11 @@ func (r *Reconciler) follow(ctx context.Context, set *hwv1alpha1.ReplicaSet, sub
 		if s.rejected == nil {
 			urgent := s.isIn(mirrorlink.Finishing) || in.SourceAt.Before(s.specAt)
 			s.discovery.refresh(ctx, connection, observed, s.source.config, urgent)
+		}
+		if s.linksATopic() { // The Mirror may be deleted before its next reconciliation.
+			if err := r.record(ctx, records); err != nil {
+				return 0, err
+			}
 		}
 		if err := r.act(ctx, connection.Admin(), set, s); err != nil {
 			return 0, err

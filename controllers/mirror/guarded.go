@@ -10,6 +10,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
+	"github.com/highwater-io/highwater/controllers/mirrorplan"
 	"github.com/highwater-io/highwater/controllers/omission"
 	"github.com/highwater-io/highwater/controllers/specs"
 )
@@ -22,11 +23,18 @@ func (s *subject) holdOmissions(records omission.MirrorRecords) *hwv1alpha1.Mirr
 	return inForce
 }
 
-// guard holds the Mirrors' omissions, and records their selectors on the ReplicaSet's PVCs. A PVC that cannot be written
-// does not stop the copy.
-func (r *Reconciler) guard(ctx context.Context, set *hwv1alpha1.ReplicaSet, subjects []*subject) error {
+// selectorRecords are the selectors of a ReplicaSet's Mirrors, and the PVCs that store them. They are valid for one
+// reconciliation.
+type selectorRecords struct {
+	claims   []corev1.PersistentVolumeClaim
+	subjects []*subject
+	inForce  []*hwv1alpha1.Mirror
+}
+
+// guard holds the Mirrors' omissions, and records their selectors.
+func (r *Reconciler) guard(ctx context.Context, set *hwv1alpha1.ReplicaSet, subjects []*subject) (selectorRecords, error) {
 	if len(subjects) == 0 {
-		return nil
+		return selectorRecords{}, nil
 	}
 	var reader client.Reader = r.Client
 	if slices.ContainsFunc(subjects, func(s *subject) bool { return s.Status.Guarded == nil }) {
@@ -34,16 +42,28 @@ func (r *Reconciler) guard(ctx context.Context, set *hwv1alpha1.ReplicaSet, subj
 	}
 	var claims corev1.PersistentVolumeClaimList
 	if err := reader.List(ctx, &claims, client.InNamespace(set.Namespace), client.MatchingLabels{specs.LabelReplicaSet: set.Name}); err != nil {
-		return fmt.Errorf("list the PVCs of ReplicaSet %s: %w", set.Name, err)
+		return selectorRecords{}, fmt.Errorf("list the PVCs of ReplicaSet %s: %w", set.Name, err)
 	}
 	stored := omission.MirrorRecordsOn(claims.Items)
-	var inForce []*hwv1alpha1.Mirror
+	records := selectorRecords{claims: claims.Items, subjects: subjects}
 	for _, s := range subjects {
-		inForce = append(inForce, s.holdOmissions(stored))
+		records.inForce = append(records.inForce, s.holdOmissions(stored))
 	}
-	next := stored.Next(inForce).Annotation()
-	for i := range claims.Items {
-		claim := &claims.Items[i]
+	return records, r.record(ctx, records)
+}
+
+// record writes the selectors to the PVCs, also those of the Mirrors whose plan has their first topic. A PVC that cannot
+// be written does not stop the copy.
+func (r *Reconciler) record(ctx context.Context, records selectorRecords) error {
+	var starting []string
+	for _, s := range records.subjects {
+		if s.linksATopic() {
+			starting = append(starting, s.Name)
+		}
+	}
+	next := omission.MirrorRecordsOn(records.claims).Next(records.inForce, starting...).Annotation()
+	for i := range records.claims {
+		claim := &records.claims[i]
 		if claim.Annotations[omission.AnnotationMirrors] == next {
 			continue
 		}
@@ -53,11 +73,16 @@ func (r *Reconciler) guard(ctx context.Context, set *hwv1alpha1.ReplicaSet, subj
 		if err != nil {
 			return err
 		}
-		for _, s := range subjects {
+		for _, s := range records.subjects {
 			if problem != nil {
 				s.remark = "a recreated Mirror may not hold omitted selectors: " + problem.Message
 			}
 		}
 	}
 	return nil
+}
+
+// linksATopic reports whether the plan creates or takes over a topic.
+func (s *subject) linksATopic() bool {
+	return slices.ContainsFunc(s.topics, func(t mirrorplan.Topic) bool { return t.Next != nil && !t.Linked() })
 }

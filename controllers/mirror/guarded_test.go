@@ -11,7 +11,9 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client/fake"
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
+	"github.com/highwater-io/highwater/controllers/mirrorplan"
 	"github.com/highwater-io/highwater/controllers/specs"
+	"github.com/highwater-io/highwater/pkg/kafka/mirrorlink"
 )
 
 func claimOfLogs(name string) *corev1.PersistentVolumeClaim {
@@ -35,7 +37,7 @@ func TestRecreatedMirrorHoldsTheExcludeOfItsPredecessor(t *testing.T) {
 		s.awaitReplicaSet()
 		s.Status.Guarded = s.guarded
 		for _, subjects := range [][]*subject{{s}, nil} {
-			if err := r.guard(t.Context(), set, subjects); err != nil {
+			if _, err := r.guard(t.Context(), set, subjects); err != nil {
 				t.Fatal(err)
 			}
 		}
@@ -66,4 +68,23 @@ func TestRecreatedMirrorHoldsTheExcludeOfItsPredecessor(t *testing.T) {
 	}
 	recreate("m0", nil, nil)
 	recreate("m1", nil, pii)
+}
+
+func TestSelectorsAreRecordedBeforeTheFirstTopicExists(t *testing.T) {
+	api, set := fake.NewClientBuilder().WithObjects(claimOfLogs("data-logs-0")).Build(), &hwv1alpha1.ReplicaSet{}
+	set.Namespace, set.Name = "shop", "logs"
+	r := &Reconciler{Client: api, Live: api}
+	first, second := &subject{Mirror: &hwv1alpha1.Mirror{}}, &subject{Mirror: &hwv1alpha1.Mirror{}}
+	first.Name, second.Name, first.Spec.Topics.Exclude = "dr", "dr", []hwv1alpha1.NamePattern{"pii"}
+	records, err := r.guard(t.Context(), set, []*subject{first})
+	if err != nil {
+		t.Fatal(err)
+	}
+	first.topics = []mirrorplan.Topic{{Name: "orders", Create: true, Next: &mirrorlink.Link{State: mirrorlink.Seeding}}}
+	if err := r.record(t.Context(), records); err != nil {
+		t.Fatal(err)
+	}
+	if _, err := r.guard(t.Context(), set, []*subject{second}); err != nil || !slices.Equal(second.Spec.Topics.Exclude, first.Spec.Topics.Exclude) {
+		t.Errorf("the recreated Mirror excludes %v: %v", second.Spec.Topics.Exclude, err)
+	}
 }

@@ -69,15 +69,15 @@ func (records MirrorRecords) Inherit(m *hwv1alpha1.Mirror) *hwv1alpha1.Mirror {
 
 // Next returns the records of the Mirrors that limit anything, and then of the deleted ones, the most recent first, as
 // far as they fit. Mirror must have returned each of inForce. A Mirror that has never had a topic leaves nothing to
-// continue, and may have been deleted because its selectors were wrong.
-func (records MirrorRecords) Next(inForce []*hwv1alpha1.Mirror) (next MirrorRecords) {
+// continue, and may have been deleted because its selectors were wrong. starting names those that are about to get one.
+func (records MirrorRecords) Next(inForce []*hwv1alpha1.Mirror, starting ...string) (next MirrorRecords) {
 	add := func(r namedRecord) {
 		if next = append(next, r); len(next) > maxMirrorRecords || len(next.Annotation()) > maxMirrorRecordBytes {
 			next = next[:len(next)-1]
 		}
 	}
 	for _, m := range inForce {
-		hadTopics := m.Status.Topics+m.Status.PromotedTopics > 0 || records.index(m.Name) >= 0
+		hadTopics := m.Status.Topics+m.Status.PromotedTopics > 0 || records.index(m.Name) >= 0 || slices.Contains(starting, m.Name)
 		if settings := m.Status.Guarded.Settings; hadTopics && settings != "{}" {
 			add(namedRecord{m.Name, settings})
 		}
