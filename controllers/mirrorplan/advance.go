@@ -80,9 +80,6 @@ func (in Input) advance(t *Topic) {
 		}
 	}
 	in.undoRemovedOverrides(t)
-	if t.Next != nil && t.Next.State == mirrorlink.Promoted {
-		t.Next.Retention = mirrorlink.Retention{}
-	}
 	if t.inCycle() && state != mirrorlink.Closing {
 		t.Problem = nodeapi.Problemf(hwv1alpha1.ReasonMirrorCycle, "this cluster and the source copy the topic from each "+
 			"other, so neither accepts producers; set spec.promotion in the Mirror of the cluster that should")

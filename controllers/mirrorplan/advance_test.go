@@ -342,14 +342,10 @@ func TestLargestLinkIsValid(t *testing.T) {
 		Compaction: mirrorlink.Compaction{Known: true, Enabled: true, DeleteRetentionMs: most, MinLagMs: most},
 		Forced:     topic.Loss(now),
 	}
+	padded := strings.Repeat("0", 40) + strconv.FormatInt(most, 10)
+	link.Retention = mirrorlink.RetentionOf(map[string]string{"cleanup.policy": "delete, compact", "retention.ms": padded, "retention.bytes": padded})
 	link.Forced.MidResync = true
 	if _, err := mirrorlink.Parse(link.String()); err != nil || link.Forced.MoreHeads != 1000-mirrorlink.MaxHeads {
-		t.Errorf("%v: %v", link, err)
-	}
-	padded := strings.Repeat("0", 40) + strconv.FormatInt(most, 10)
-	link.State, link.PromotedAtMs = mirrorlink.Closing, 0
-	link.Retention = mirrorlink.RetentionOf(map[string]string{"cleanup.policy": "delete, compact", "retention.ms": padded, "retention.bytes": padded})
-	if _, err := mirrorlink.Parse(link.String()); err != nil {
 		t.Errorf("%v: %v", link, err)
 	}
 }

@@ -3,9 +3,6 @@ package mirrorplan
 import (
 	"cmp"
 	"maps"
-	"slices"
-	"strconv"
-	"strings"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
@@ -76,6 +73,7 @@ func (in Input) configChanges(t *Topic) map[string]string {
 	}
 	if in.tiered(t) && compacts(t.source) { // conflict reports it.
 		delete(wanted, topicconfig.CleanupPolicy)
+		maps.Copy(wanted, mirrorlink.RetentionOf(t.source.Configs).Configs(true))
 	}
 	var specified map[string]string
 	if t.Local != nil {
@@ -86,11 +84,7 @@ func (in Input) configChanges(t *Topic) map[string]string {
 	}
 	fitLocalRetention(current, wanted, specified)
 	if len(specified) > 0 { // A specified value also overrides those of the source that contradict it.
-		for _, name := range slices.Sorted(maps.Keys(wanted)) {
-			if contradicts(current, wanted, name) {
-				delete(wanted, name)
-			}
-		}
+		mirrorlink.DropContradictions(current, wanted)
 	}
 	maps.DeleteFunc(wanted, func(name, value string) bool {
 		own, set := current.Topic(name)
@@ -99,15 +93,19 @@ func (in Input) configChanges(t *Topic) map[string]string {
 	return wanted
 }
 
-// contradicts reports whether the controller would reject a config, once the topic has the wanted ones.
-func contradicts(current topicconfig.Set, wanted map[string]string, config string) bool {
-	after := topicconfig.Set{Cluster: current.Cluster, Topic: func(name string) (string, bool) {
-		if value, changed := wanted[name]; changed {
-			return value, true
-		}
-		return current.Topic(name)
-	}}
-	return topicconfig.Defaults{}.ValidateChanged(after, func(name string) bool { return name == config }) != nil
+// undoRemovedOverrides gives a topic the source's last known value for each override that its Topic or Partition no
+// longer specifies. After the promotion, the Partition controller does that.
+func (in Input) undoRemovedOverrides(t *Topic) {
+	if in.Specified == nil {
+		return
+	}
+	if len(t.Configs) > 0 || t.Partitions > 0 { // The source has responded, and its description is newer than the link.
+		return
+	}
+	t.Configs = cmp.Or(t.Next, &t.Link).UndoOverrides(topicconfig.In(in.Image, t.Name), func(name string) bool {
+		_, specified := in.Specified(t.Local.ID)[name]
+		return !specified
+	})
 }
 
 // fitLocalRetention makes an unspecified local retention follow the total one if the wanted or specified configs would
@@ -116,7 +114,7 @@ func fitLocalRetention(current topicconfig.Set, wanted, specified map[string]str
 	all := maps.Clone(wanted)
 	maps.Copy(all, specified)
 	for _, local := range []string{topicconfig.LocalRetentionBytes, topicconfig.LocalRetentionMs} {
-		if _, explicit := specified[local]; !explicit && contradicts(current, all, local) {
+		if _, explicit := specified[local]; !explicit && mirrorlink.Contradicts(current, all, local) {
 			key, _ := topicconfig.Lookup(local)
 			wanted[local] = key.Default
 		}
@@ -147,22 +145,12 @@ func (in Input) checkRetention(t *Topic) *nodeapi.MirrorProblem {
 		key, _ := topicconfig.Lookup(name)
 		own, from := topicconfig.Defaults{}.Value(key, topicconfig.In(in.Image, t.Name))
 		theirs, known := t.source.Configs[name]
-		if _, follows := t.Configs[name]; known && !follows && own != theirs && (from != kmsg.ConfigSourceDynamicTopicConfig || keepsLess(name, own, theirs)) {
+		if _, follows := t.Configs[name]; known && !follows && own != theirs && (from != kmsg.ConfigSourceDynamicTopicConfig || mirrorlink.KeepsLess(name, own, theirs)) {
 			return nodeapi.Problemf(hwv1alpha1.ReasonConflictingConfig,
 				"%s is %s here, but %s in the source; set that value in the Topic or Partition that manages the topic", name, own, theirs)
 		}
 	}
 	return nil
-}
-
-// keepsLess compares 2 values of a config. A negative retention has no limit.
-func keepsLess(name, own, theirs string) bool {
-	if name == topicconfig.CleanupPolicy {
-		return slices.ContainsFunc([]string{"compact", "delete"}, func(policy string) bool { return strings.Contains(own, policy) && !strings.Contains(theirs, policy) })
-	}
-	a, _ := strconv.ParseInt(own, 10, 64)
-	b, _ := strconv.ParseInt(theirs, 10, 64)
-	return a >= 0 && (b < 0 || a < b)
 }
 
 func (in Input) pinned(t *Topic) bool {

@@ -3,9 +3,11 @@ package mirrorplan
 import (
 	"maps"
 	"slices"
+	"strconv"
 	"testing"
 
 	"github.com/highwater-io/highwater/pkg/kafka/mirrorlink"
+	"github.com/highwater-io/highwater/pkg/topicconfig"
 )
 
 // lostSource returns a copy of a source with the configs. The source is down, and the operator has restarted since.
@@ -31,7 +33,8 @@ func TestARemovedOverrideReturnsToTheValueOfALostSource(t *testing.T) {
 		for _, steps := range [][]mirrorlink.State{{"", mirrorlink.Closing, promoted}, {mirrorlink.Closing, promoted}, {promoted}} {
 			w := lostSource(t, source)
 			specifies(name, override)(w)
-			if got, want := w.input(t).Overrides(w.plan(t)), (Override{name, override, source[name]}); !slices.Equal(got, []Override{want}) {
+			want := []mirrorlink.Override{{Name: name, Own: override, Source: source[name]}}
+			if got := w.link.Overrides(topicconfig.In(w.image(t), "orders")); !slices.Equal(got, want) {
 				t.Errorf("got the overrides %v, want %v", got, want)
 			}
 			if steps[0] == promoted {
@@ -47,9 +50,6 @@ func TestARemovedOverrideReturnsToTheValueOfALostSource(t *testing.T) {
 				if !maps.Equal(w.configs, source) {
 					t.Errorf("%s, removed before %q: the configs are %v after %q", name, steps[0], w.configs, state)
 				}
-			}
-			if w.link.Retention != (mirrorlink.Retention{}) {
-				t.Errorf("the promoted link is %v", w.link)
 			}
 		}
 	}
@@ -72,6 +72,20 @@ func TestAForcedPromotionChangesNoOtherConfig(t *testing.T) {
 		w.step(t, promoted)
 		if !maps.Equal(w.configs, before) {
 			t.Errorf("%s: the configs went from %v to %v", name, before, w.configs)
+		}
+	}
+}
+
+func TestATieredCopyOfACompactedTopicKeepsEverything(t *testing.T) {
+	for name, tieredDuringOutage := range map[string]bool{"tiered before": false, "tiered during the outage": true} {
+		w := newWorld(checking, bucket, compacted, own("remote.storage.enable", strconv.FormatBool(!tieredDuringOutage)))
+		w.step(t, copying)
+		sourceDown(w)
+		w.configs["remote.storage.enable"], w.configs["cleanup.policy"] = "true", "delete"
+		forced(w)
+		w.step(t, mirrorlink.Closing)
+		if w.configs["retention.ms"] != "-1" || w.configs["cleanup.policy"] != "delete" {
+			t.Errorf("%s: the configs are %v", name, w.configs)
 		}
 	}
 }

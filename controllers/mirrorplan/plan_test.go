@@ -140,7 +140,7 @@ func TestManagedTopicMustNotKeepLessThanItsSource(t *testing.T) {
 		}
 	}
 	for own, want := range map[string]bool{"compact": false, "delete": true, "compact,delete": true} {
-		if keepsLess("cleanup.policy", own, "compact") != want || keepsLess("cleanup.policy", own, "delete,compact") {
+		if mirrorlink.KeepsLess("cleanup.policy", own, "compact") != want || mirrorlink.KeepsLess("cleanup.policy", own, "delete,compact") {
 			t.Errorf("%s: want %t against compact, and false against both", own, want)
 		}
 	}

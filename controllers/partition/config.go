@@ -63,7 +63,11 @@ func resets(status *hwv1alpha1.PartitionStatus, image *metadata.Image, link mirr
 func (f family) omittedConfigs(status *hwv1alpha1.PartitionStatus, image *metadata.Image) (reset []string, held []omission.Held) {
 	var omitted []string
 	committed, link := committedConfig(image, f.topic), mirrorlink.Of(image, f.topic)
+	undone := f.undoneOverrides(status, image)
 	for _, key := range slices.Sorted(maps.Keys(committed)) {
+		if undone[key] != "" || manages(status, link, key) && f.hasSourceValue(image, key, committed[key]) {
+			continue
+		}
 		if _, wanted := f.settings.configs[key]; !wanted && resets(status, image, link, key, committed[key]) {
 			omitted = append(omitted, key)
 		}
@@ -86,6 +90,7 @@ func (f family) configChange(status *hwv1alpha1.PartitionStatus, image *metadata
 			change.set[key] = value
 		}
 	}
+	maps.Copy(change.set, f.undoneOverrides(status, image))
 	change.remove, _ = f.omittedConfigs(status, image)
 	if len(change.set) == 0 && len(change.remove) == 0 {
 		return nil
@@ -148,8 +153,8 @@ func mirrorConfig(f facts, next *hwv1alpha1.PartitionStatus) {
 	// the spec is the Mirror's once that has changed it, so only the source's value outlasts the promotion.
 	next.ManagedConfigKeys = slices.DeleteFunc(slices.Compact(keys), func(key string) bool {
 		_, wanted := f.family.settings.configs[key]
-		_, set := next.Config[key]
-		copied := followsSource(link, key) && next.Config[key] != f.p.Status.Config[key]
+		value, set := next.Config[key]
+		copied := followsSource(link, key) && value != f.p.Status.Config[key] || f.family.hasSourceValue(f.state.Image, key, value)
 		return !wanted && (topicconfig.IsThrottle(key) && !set || copied)
 	})
 }

@@ -4,6 +4,7 @@ import (
 	"maps"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/twmb/franz-go/pkg/kerr"
 
@@ -187,5 +188,37 @@ func TestOmittedConfigsAreLeftToAMirrorAndOutlastThePromotion(t *testing.T) {
 		check("specified", "config: {segment.ms: '80000'}")
 		want["segment.ms"] = ""
 		check("omitted again", "config: {}")
+	}
+}
+
+func TestAnOverrideThatIsRemovedWithThePromotionReturnsToTheValueOfTheSource(t *testing.T) {
+	const year = "31536000000"
+	for name, c := range map[string]struct {
+		promotedAgo time.Duration
+		want        string
+	}{
+		"before retention starts": {0, year},
+		"afterwards":              {2 * mirrorlink.RetentionDelay, ""},
+	} {
+		h := newHarness(t)
+		h.api.add(withSpec(t, 0, "retention: {time: 7d}"))
+		h.settle()
+		link := mirrorlink.Link{
+			Serial: 1, Mirror: "dr", State: mirrorlink.Promoted, PromotedAtMs: time.Now().Add(-c.promotedAgo).UnixMilli(),
+			Retention: mirrorlink.Retention{Policy: "delete", Ms: year, Bytes: "-1"},
+		}
+		h.cluster.Commit(&metadata.ConfigRecord{ResourceType: metadata.ResourceTopic, ResourceName: "t", Name: mirrorlink.ConfigName, Value: new(link.String())})
+		h.settle()
+		if got, _ := h.cluster.Config("t", "retention.ms"); got != "604800000" {
+			t.Fatalf("%s: the specified retention became %q", name, got)
+		}
+		h.api.edit("t-0", func(p *hwv1alpha1.Partition) { p.Spec.Retention, p.Generation = nil, p.Generation+1 })
+		h.settle()
+		if got, _ := h.cluster.Config("t", "retention.ms"); got != c.want {
+			t.Errorf("%s: the retention is %q, want %q", name, got, c.want)
+		}
+		if keys := h.api.latest()[0].Status.ManagedConfigKeys; c.want != "" && len(keys) > 0 {
+			t.Errorf("%s: the Partition still manages %v", name, keys)
+		}
 	}
 }

@@ -250,7 +250,7 @@ func mayHold(set *hwv1alpha1.ReplicaSet) func(ident.NodeID) bool {
 
 func (f *facts) judge(siblings []hwv1alpha1.Partition, hasSet bool) {
 	f.family = newFamily(f.p.EffectiveTopic(), siblings, f.state.Image).withOwner(f.owner)
-	f.family.set, f.family.ownerExceedsGrant = f.set, f.ownerExceedsGrant
+	f.family.set, f.family.now, f.family.ownerExceedsGrant = f.set, f.now.Time, f.ownerExceedsGrant
 	switch {
 	case !f.denied.accepted():
 		f.verdict = f.denied

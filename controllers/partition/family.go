@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
+	"time"
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/types"
@@ -26,6 +27,8 @@ type family struct {
 	settings settings
 	// set is the ReplicaSet, whose defaults apply to the configs that the topic does not set. It may be nil.
 	set *hwv1alpha1.ReplicaSet
+	// now decides whether the retention of a promoted topic has started.
+	now time.Time
 	// owner is the Topic that has claimed the Kafka topic, or nil.
 	owner *hwv1alpha1.Topic
 	// ownerExceedsGrant means that the owner's spec is outside its tenant's limits.

@@ -54,3 +54,32 @@ func copiedByMirror(key string) bool {
 func followsSource(link mirrorlink.Link, key string) bool {
 	return link.ReadOnly() && copiedByMirror(key)
 }
+
+// recallsSource reports whether a removed override still returns to the source's value. That lasts until retention starts,
+// because the operator can see a promotion before an edit that was applied with it.
+func (f family) recallsSource(link mirrorlink.Link) bool {
+	return link.ReadOnly() || f.now.UnixMilli() < link.RetentionStartsAtMs()
+}
+
+// undoneOverrides returns the source's values of the overrides that have left the spec of a promoted topic. Before the
+// promotion, the Mirror sets them.
+func (f family) undoneOverrides(status *hwv1alpha1.PartitionStatus, image *metadata.Image) map[string]string {
+	link := mirrorlink.Of(image, f.topic)
+	if link.ReadOnly() || !f.recallsSource(link) {
+		return nil
+	}
+	return link.UndoOverrides(topicconfig.In(image, f.topic), func(key string) bool {
+		_, wanted := f.settings.configs[key]
+		return !wanted && manages(status, link, key)
+	})
+}
+
+// hasSourceValue reports whether a config is the source's again, and so no longer the spec's to reset.
+func (f family) hasSourceValue(image *metadata.Image, key, value string) bool {
+	link := mirrorlink.Of(image, f.topic)
+	if !f.recallsSource(link) {
+		return false
+	}
+	source, known := link.SourceConfigs(topicconfig.In(image, f.topic))[key]
+	return known && source == value
+}

@@ -53,7 +53,7 @@ func NewStandIns(
 		unavailable: apiview.Hibernated(set),
 		family:      newFamily(t.EffectiveTopic(), first, state.Image).withOwner(t),
 	}}
-	s.first.family.set = set
+	s.first.family.set, s.first.family.now = set, now
 	s.recheck = s.first.checkAvailable(now)
 	return s
 }

@@ -9,6 +9,7 @@ import (
 	"github.com/highwater-io/highwater/controllers/omission"
 	"github.com/highwater-io/highwater/pkg/kafka/mirrorlink"
 	"github.com/highwater-io/highwater/pkg/nodeapi"
+	"github.com/highwater-io/highwater/pkg/topicconfig"
 )
 
 // OfMirror is the plan for a Mirror as a dry run returned it. isNew means that it does not exist yet. observed has no image if
@@ -60,9 +61,9 @@ func OfMirror(m *hwv1alpha1.Mirror, isNew bool, observed mirrorplan.Observed, no
 		case mode == hwv1alpha1.PromotionForced:
 			rec.step(PromoteTopic, t.Name, "without waiting for the source")
 			l.add(true, RecordsLeftBehind, "topic %s: %s", t.Name, mirrorplan.DescribeLoss([]*mirrorlink.Forced{behind}))
-			for _, o := range observed.Overrides(t) {
-				l.add(true, RecordsDeleted, "topic %s loses records that its source keeps, because %s; "+
-					"first remove that setting from the Topic or Partition", t.Name, o)
+			for _, o := range t.Link.Overrides(topicconfig.In(observed.Image, t.Name)) {
+				l.add(true, RecordsDeleted, "topic %s loses records that its source keeps, unless its Topic or Partition "+
+					"no longer sets this: %s", t.Name, o)
 			}
 		case blocksPromotion(t) && !discards:
 			block(t.Problem.Reason, fmt.Sprintf("topic %s cannot be promoted as planned: %s; "+

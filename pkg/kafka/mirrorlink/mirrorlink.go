@@ -63,8 +63,7 @@ type Link struct {
 	Origin ident.UUID `json:"origin,omitzero"`
 	// Compaction is that of the source.
 	Compaction Compaction `json:"compaction,omitzero"`
-	// Retention is that of the source when the topic last took its configs. A promoted topic has none, and release 0.4.0
-	// ignores it.
+	// Retention is that of the source when the topic last took its configs. Release 0.4.0 ignores it.
 	Retention Retention `json:"retention,omitzero"`
 	// Recopy is set by a resync or a forced promotion of a topic with holes that no comparison finds. Discarding then
 	// empties every partition.
@@ -114,7 +113,7 @@ type Forced struct {
 }
 
 // MaxHeads keeps a link within its size limit.
-const MaxHeads = 3
+const MaxHeads = 2
 
 // Head has the source's offsets before the start of a partition's copy, which is To.
 type Head struct {

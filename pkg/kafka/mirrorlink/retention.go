@@ -32,18 +32,28 @@ func RetentionOf(configs map[string]string) Retention {
 	return Retention{Policy: strings.Join(policies, ","), Ms: limit(topicconfig.RetentionMs), Bytes: limit(topicconfig.RetentionBytes)}
 }
 
-// SourceConfigs returns the configs of the source that the link remembers, all of which decide what it keeps. There are
-// none until the topic has taken the source's configs.
-func (l Link) SourceConfigs() map[string]string {
-	configs := map[string]string{
-		topicconfig.CleanupPolicy:  l.Retention.Policy,
-		topicconfig.RetentionMs:    l.Retention.Ms,
-		topicconfig.RetentionBytes: l.Retention.Bytes,
+// Configs returns those with which a copy keeps what the source keeps. A tiered copy cannot be compacted, so it keeps
+// everything if the source only compacts.
+func (r Retention) Configs(tiered bool) map[string]string {
+	if tiered && r.Policy == "compact" {
+		return map[string]string{topicconfig.RetentionMs: "-1", topicconfig.RetentionBytes: "-1"}
 	}
-	if l.Retention != (Retention{}) && l.Compaction.Enabled {
+	configs := map[string]string{topicconfig.RetentionMs: r.Ms, topicconfig.RetentionBytes: r.Bytes}
+	if !tiered {
+		configs[topicconfig.CleanupPolicy] = r.Policy
+	}
+	maps.DeleteFunc(configs, func(_, value string) bool { return value == "" })
+	return configs
+}
+
+// SourceConfigs returns Retention.Configs for a topic, with the source's settings for compaction. There are none until the
+// topic has taken the source's configs.
+func (l Link) SourceConfigs(topic topicconfig.Set) map[string]string {
+	tiered := topicconfig.Defaults{}.Tiered(topic)
+	configs := l.Retention.Configs(tiered)
+	if l.Retention != (Retention{}) && l.Compaction.Enabled && !tiered {
 		configs[topicconfig.DeleteRetentionMs] = strconv.FormatInt(l.Compaction.DeleteRetentionMs, 10)
 		configs[topicconfig.MinCompactionLagMs] = strconv.FormatInt(l.Compaction.MinLagMs, 10)
 	}
-	maps.DeleteFunc(configs, func(_, value string) bool { return value == "" })
 	return configs
 }
