@@ -73,11 +73,13 @@ func (in Input) configChanges(t *Topic) map[string]string {
 	}
 	if in.tiered(t) && compacts(t.source) { // conflict reports it.
 		delete(wanted, topicconfig.CleanupPolicy)
-		maps.Copy(wanted, mirrorlink.RetentionOf(t.source.Configs).Configs(true))
 	}
 	var specified map[string]string
 	if t.Local != nil {
 		specified = in.Specified(t.Local.ID)
+	}
+	if _, overridden := specified[topicconfig.CleanupPolicy]; overridden || in.tiered(t) {
+		maps.Copy(wanted, mirrorlink.RetentionOf(t.source.Configs).Unlimited(current))
 	}
 	for name := range specified {
 		delete(wanted, name)

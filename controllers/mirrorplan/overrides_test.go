@@ -22,11 +22,11 @@ func lostSource(t *testing.T, configs map[string]string, edits ...edit) *world {
 
 func TestARemovedOverrideReturnsToTheValueOfALostSource(t *testing.T) {
 	source := map[string]string{
-		"cleanup.policy": "compact", "retention.ms": "31536000000", "retention.bytes": "-1",
+		"cleanup.policy": "compact,delete", "retention.ms": "31536000000", "retention.bytes": "-1",
 		"delete.retention.ms": "604800000", "min.compaction.lag.ms": "60000",
 	}
 	for name, override := range map[string]string{
-		"cleanup.policy": "delete", "retention.ms": "604800000", "retention.bytes": "1024",
+		"retention.ms": "604800000", "retention.bytes": "1024",
 		"delete.retention.ms": "1000", "min.compaction.lag.ms": "0",
 	} {
 		// The override is removed before the first of these steps.
@@ -86,6 +86,24 @@ func TestATieredCopyOfACompactedTopicKeepsEverything(t *testing.T) {
 		w.step(t, mirrorlink.Closing)
 		if w.configs["retention.ms"] != "-1" || w.configs["cleanup.policy"] != "delete" {
 			t.Errorf("%s: the configs are %v", name, w.configs)
+		}
+	}
+}
+
+func TestACopyThatOverridesCompactionKeepsEverythingUntilTheOverrideGoes(t *testing.T) {
+	described := newWorld(copying, compacted, specifies("cleanup.policy", "delete"))
+	described.step(t, copying)
+	lost := lostSource(t, map[string]string{"cleanup.policy": "compact"})
+	specifies("cleanup.policy", "delete")(lost)
+	lost.step(t, "")
+	for name, w := range map[string]*world{"the source responds": described, "the source is down": lost} {
+		if w.configs["retention.ms"] != "-1" || w.plan(t).Changes() {
+			t.Errorf("%s: the configs are %v, followed by %v", name, w.configs, w.plan(t).Configs)
+		}
+		w.specified = nil
+		w.step(t, "")
+		if w.configs["cleanup.policy"] != "compact" || w.plan(t).Changes() {
+			t.Errorf("%s: without the override, the configs are %v, followed by %v", name, w.configs, w.plan(t).Configs)
 		}
 	}
 }

@@ -222,3 +222,23 @@ func TestAnOverrideThatIsRemovedWithThePromotionReturnsToTheValueOfTheSource(t *
 		}
 	}
 }
+
+func TestAPolicyThatIsRemovedAfterThePromotionStartsNoDeletion(t *testing.T) {
+	for _, c := range []struct{ own, source, want string }{
+		{"delete", "compact", ""}, {"compact", "delete", "compact"}, {"compact,delete", "compact", "compact"},
+	} {
+		h := newHarness(t)
+		h.api.add(withSpec(t, 0, "config: {cleanup.policy: '"+c.own+"'}"))
+		h.settle()
+		link := mirrorlink.Link{
+			Serial: 1, Mirror: "dr", State: mirrorlink.Promoted, PromotedAtMs: time.Now().UnixMilli(), Retention: mirrorlink.Retention{Policy: c.source},
+		}
+		h.cluster.Commit(&metadata.ConfigRecord{ResourceType: metadata.ResourceTopic, ResourceName: "t", Name: mirrorlink.ConfigName, Value: new(link.String())})
+		h.settle()
+		h.api.edit("t-0", func(p *hwv1alpha1.Partition) { p.Spec.Config, p.Generation = nil, p.Generation+1 })
+		h.settle()
+		if got, _ := h.cluster.Config("t", "cleanup.policy"); got != c.want {
+			t.Errorf("%+v: the policy is %q", c, got)
+		}
+	}
+}

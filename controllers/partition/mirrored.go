@@ -68,10 +68,29 @@ func (f family) undoneOverrides(status *hwv1alpha1.PartitionStatus, image *metad
 	if link.ReadOnly() || !f.recallsSource(link) {
 		return nil
 	}
-	return link.UndoOverrides(topicconfig.In(image, f.topic), func(key string) bool {
+	topic := f.withSpec(image)
+	own, _ := topicconfig.Defaults{}.Values(topic) // An invalid value counts as unset.
+	return link.UndoOverrides(topic, func(key string) bool {
+		// Any other change of the policy starts to compact or to expire the records that the topic has accepted since.
+		if key == topicconfig.CleanupPolicy && (!own.Compact || !own.Delete) {
+			return false
+		}
 		_, wanted := f.settings.configs[key]
 		return !wanted && manages(status, link, key)
 	})
+}
+
+// withSpec returns the topic's configs as they are once those of the spec are committed.
+func (f family) withSpec(image *metadata.Image) topicconfig.Set {
+	topic := topicconfig.In(image, f.topic)
+	committed := topic.Topic
+	topic.Topic = func(key string) (string, bool) {
+		if value, wanted := f.settings.configs[key]; wanted {
+			return value, true
+		}
+		return committed(key)
+	}
+	return topic
 }
 
 // hasSourceValue reports whether a config is the source's again, and so no longer the spec's to reset.
@@ -80,6 +99,6 @@ func (f family) hasSourceValue(image *metadata.Image, key, value string) bool {
 	if !f.recallsSource(link) {
 		return false
 	}
-	source, known := link.SourceConfigs(topicconfig.In(image, f.topic))[key]
+	source, known := link.SourceConfigs(f.withSpec(image))[key]
 	return known && source == value
 }

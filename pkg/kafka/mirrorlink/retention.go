@@ -32,28 +32,28 @@ func RetentionOf(configs map[string]string) Retention {
 	return Retention{Policy: strings.Join(policies, ","), Ms: limit(topicconfig.RetentionMs), Bytes: limit(topicconfig.RetentionBytes)}
 }
 
-// Configs returns those with which a copy keeps what the source keeps. A tiered copy cannot be compacted, so it keeps
-// everything if the source only compacts.
-func (r Retention) Configs(tiered bool) map[string]string {
-	if tiered && r.Policy == "compact" {
-		return map[string]string{topicconfig.RetentionMs: "-1", topicconfig.RetentionBytes: "-1"}
+// Unlimited returns the retention of a copy that deletes old records although its source only compacts, or nil. The source
+// ignores its own limits, so they must not apply. A tiered copy is such a case, because it cannot be compacted.
+func (r Retention) Unlimited(topic topicconfig.Set) map[string]string {
+	if values, _ := (topicconfig.Defaults{}).Values(topic); r.Policy != "compact" || !values.Delete { // An invalid value counts as unset.
+		return nil
 	}
-	configs := map[string]string{topicconfig.RetentionMs: r.Ms, topicconfig.RetentionBytes: r.Bytes}
-	if !tiered {
-		configs[topicconfig.CleanupPolicy] = r.Policy
-	}
-	maps.DeleteFunc(configs, func(_, value string) bool { return value == "" })
-	return configs
+	return map[string]string{topicconfig.RetentionMs: "-1", topicconfig.RetentionBytes: "-1"}
 }
 
-// SourceConfigs returns Retention.Configs for a topic, with the source's settings for compaction. There are none until the
-// topic has taken the source's configs.
+// SourceConfigs returns the configs with which a topic keeps what its source keeps. There are none until the topic has
+// taken the source's configs.
 func (l Link) SourceConfigs(topic topicconfig.Set) map[string]string {
-	tiered := topicconfig.Defaults{}.Tiered(topic)
-	configs := l.Retention.Configs(tiered)
-	if l.Retention != (Retention{}) && l.Compaction.Enabled && !tiered {
-		configs[topicconfig.DeleteRetentionMs] = strconv.FormatInt(l.Compaction.DeleteRetentionMs, 10)
-		configs[topicconfig.MinCompactionLagMs] = strconv.FormatInt(l.Compaction.MinLagMs, 10)
+	r := l.Retention
+	configs := map[string]string{topicconfig.RetentionMs: r.Ms, topicconfig.RetentionBytes: r.Bytes}
+	maps.Copy(configs, r.Unlimited(topic))
+	if tiered := (topicconfig.Defaults{}).Tiered(topic); !tiered && r.Policy != "" {
+		configs[topicconfig.CleanupPolicy] = r.Policy
+		if l.Compaction.Enabled {
+			configs[topicconfig.DeleteRetentionMs] = strconv.FormatInt(l.Compaction.DeleteRetentionMs, 10)
+			configs[topicconfig.MinCompactionLagMs] = strconv.FormatInt(l.Compaction.MinLagMs, 10)
+		}
 	}
+	maps.DeleteFunc(configs, func(_, value string) bool { return value == "" })
 	return configs
 }
