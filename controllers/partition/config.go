@@ -148,6 +148,7 @@ func mirrorConfig(f facts, next *hwv1alpha1.PartitionStatus) {
 			keys = append(keys, key)
 		}
 	}
+	keys = slices.AppendSeq(keys, maps.Keys(f.family.undoneOverrides(next, f.state.Image)))
 	slices.Sort(keys)
 	// A throttle that has left both the spec and the topic is kafka-reassign-partitions' again. A config that has left
 	// the spec is the Mirror's once that has changed it, so only the source's value outlasts the promotion.

@@ -224,21 +224,35 @@ func TestAnOverrideThatIsRemovedWithThePromotionReturnsToTheValueOfTheSource(t *
 }
 
 func TestAPolicyThatIsRemovedAfterThePromotionStartsNoDeletion(t *testing.T) {
-	for _, c := range []struct{ own, source, want string }{
-		{"delete", "compact", ""}, {"compact", "delete", "compact"}, {"compact,delete", "compact", "compact"},
+	const year = "31536000000"
+	for _, c := range []struct{ own, retention, source, wantPolicy, wantMs string }{
+		{"delete", "", "compact", "", "-1"},
+		{"compact", "", "delete", "", year},
+		{"compact", "1h", "delete", "compact", "3600000"},
+		{"compact,delete", "", "compact", "compact", "-1"},
 	} {
 		h := newHarness(t)
-		h.api.add(withSpec(t, 0, "config: {cleanup.policy: '"+c.own+"'}"))
+		spec := "config: {cleanup.policy: '" + c.own + "'}"
+		if c.retention != "" {
+			spec += ", retention: {time: " + c.retention + "}"
+		}
+		h.api.add(withSpec(t, 0, spec))
 		h.settle()
 		link := mirrorlink.Link{
-			Serial: 1, Mirror: "dr", State: mirrorlink.Promoted, PromotedAtMs: time.Now().UnixMilli(), Retention: mirrorlink.Retention{Policy: c.source},
+			Serial: 1, Mirror: "dr", State: mirrorlink.Promoted, PromotedAtMs: time.Now().UnixMilli(),
+			Retention: mirrorlink.Retention{Policy: c.source, Ms: year},
 		}
-		h.cluster.Commit(&metadata.ConfigRecord{ResourceType: metadata.ResourceTopic, ResourceName: "t", Name: mirrorlink.ConfigName, Value: new(link.String())})
+		records := []metadata.Record{&metadata.ConfigRecord{ResourceType: metadata.ResourceTopic, ResourceName: "t", Name: mirrorlink.ConfigName, Value: new(link.String())}}
+		if c.retention == "" { // The Mirror has copied it.
+			records = append(records, &metadata.ConfigRecord{ResourceType: metadata.ResourceTopic, ResourceName: "t", Name: "retention.ms", Value: new(year)})
+		}
+		h.cluster.Commit(records...)
 		h.settle()
 		h.api.edit("t-0", func(p *hwv1alpha1.Partition) { p.Spec.Config, p.Generation = nil, p.Generation+1 })
 		h.settle()
-		if got, _ := h.cluster.Config("t", "cleanup.policy"); got != c.want {
-			t.Errorf("%+v: the policy is %q", c, got)
+		policy, _ := h.cluster.Config("t", "cleanup.policy")
+		if ms, _ := h.cluster.Config("t", "retention.ms"); policy != c.wantPolicy || ms != c.wantMs {
+			t.Errorf("%+v: the policy is %q, and the retention %q", c, policy, ms)
 		}
 	}
 }

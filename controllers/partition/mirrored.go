@@ -68,16 +68,31 @@ func (f family) undoneOverrides(status *hwv1alpha1.PartitionStatus, image *metad
 	if link.ReadOnly() || !f.recallsSource(link) {
 		return nil
 	}
-	topic := f.withSpec(image)
-	own, _ := topicconfig.Defaults{}.Values(topic) // An invalid value counts as unset.
-	return link.UndoOverrides(topic, func(key string) bool {
-		// Any other change of the policy starts to compact or to expire the records that the topic has accepted since.
-		if key == topicconfig.CleanupPolicy && (!own.Compact || !own.Delete) {
-			return false
-		}
+	topic, committed := f.withSpec(image), committedConfig(image, f.topic)
+	omitted := func(key string) bool {
 		_, wanted := f.settings.configs[key]
-		return !wanted && manages(status, link, key)
+		return !wanted
+	}
+	policyRemoved := committed[topicconfig.CleanupPolicy] != "" && omitted(topicconfig.CleanupPolicy) && manages(status, link, topicconfig.CleanupPolicy)
+	// The retention of a source that only compacts goes with its policy.
+	unlimited := link.Retention.Unlimited(topic)
+	undone := link.UndoOverrides(topic, func(key string) bool {
+		return omitted(key) && (manages(status, link, key) || policyRemoved && unlimited[key] != "")
 	})
+	if startsToDelete(link, topic, undone) {
+		delete(undone, topicconfig.CleanupPolicy)
+	}
+	return undone
+}
+
+// startsToDelete reports whether an undone policy would newly compact the records that the topic has accepted since its
+// promotion, or expire them sooner than the source would.
+func startsToDelete(link mirrorlink.Link, topic topicconfig.Set, undone map[string]string) bool {
+	own, _ := topicconfig.Defaults{}.Values(topic) // An invalid value counts as unset.
+	staysShorter := func(o mirrorlink.Override) bool {
+		return (o.Name == topicconfig.RetentionMs || o.Name == topicconfig.RetentionBytes) && undone[o.Name] == ""
+	}
+	return !own.Compact || !own.Delete && slices.ContainsFunc(link.Overrides(topic), staysShorter)
 }
 
 // withSpec returns the topic's configs as they are once those of the spec are committed.

@@ -1,6 +1,7 @@
 package replicas
 
 import (
+	"math"
 	"slices"
 	"sync"
 	"sync/atomic"
@@ -21,6 +22,8 @@ type parsedValues struct {
 	invalid error
 	// retentionStartsAtMs is 0 unless a Mirror has promoted the topic.
 	retentionStartsAtMs int64
+	// compactionStartsAtMs is also 0 if the source compacts.
+	compactionStartsAtMs int64
 }
 
 // valuesCache spares each partition the parsing of its topic's configs, which every ISR change and retention check
@@ -55,7 +58,7 @@ func (t *topicSettings) parse(image *metadata.Image, topic string) (topicconfig.
 	entry := t.cache.get(brokerconfig.SourcesOf(image, t.env.Config.NodeID, topic), func() parsedValues {
 		values, invalid := t.env.Config.TopicDefaults.Values(t.sources(image, topic))
 		link := mirrorlink.Of(image, topic)
-		return parsedValues{link.Effective(values), invalid, link.RetentionStartsAtMs()}
+		return parsedValues{link.Effective(values), invalid, link.RetentionStartsAtMs(), link.CompactionStartsAtMs()}
 	})
 	nowMs := t.env.Clock.WallMillis()
 	// Neither a restore in progress nor the delay must let producers fill the volume. For a tiered topic, eviction
@@ -72,6 +75,9 @@ func (t *topicSettings) parse(image *metadata.Image, topic string) (topicconfig.
 	}
 	if nowMs < entry.retentionStartsAtMs && mayWait() {
 		entry.values.RetentionMs, entry.values.RetentionBytes = -1, -1
+	}
+	if nowMs < entry.compactionStartsAtMs && mayWait() {
+		entry.values.MinCompactionLagMs, entry.values.MaxCompactionLagMs = math.MaxInt64, math.MaxInt64
 	}
 	return entry.values, entry.invalid
 }

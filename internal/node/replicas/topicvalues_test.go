@@ -86,6 +86,26 @@ func TestRetentionOfACopyStartsAfterItsPromotion(t *testing.T) {
 	}
 }
 
+func TestCompactionThatTheSourceLacksStartsWithRetention(t *testing.T) {
+	b := newTestBroker(t, vfs.NewMem())
+	b.Register()
+	b.Apply(nodetest.TopicRecords("orders", nodetest.OrdersID, 1, nil)...)
+	for _, c := range []struct {
+		sourceCompacts bool
+		promotedAgo    time.Duration
+		waits          bool
+	}{{false, 0, true}, {true, 0, false}, {false, mirrorlink.RetentionDelay + time.Minute, false}} {
+		link := mirrorlink.Link{
+			Mirror: "m", State: mirrorlink.Promoted, PromotedAtMs: time.Now().Add(-c.promotedAgo).UnixMilli(),
+			Compaction: mirrorlink.Compaction{Known: true, Enabled: c.sourceCompacts},
+		}
+		b.Apply(&metadata.ConfigRecord{ResourceType: metadata.ResourceTopic, ResourceName: "orders", Name: mirrorlink.ConfigName, Value: new(link.String())})
+		if lag := b.TopicValues(b.Image(), "orders").MinCompactionLagMs; (lag > 0) != c.waits {
+			t.Errorf("%+v: min.compaction.lag.ms is %d", c, lag)
+		}
+	}
+}
+
 func TestDelayedRetentionDoesNotFillTheVolume(t *testing.T) {
 	const volume = 64 << 20
 	disk := vfs.NewMem()

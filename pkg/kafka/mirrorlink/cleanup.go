@@ -19,6 +19,15 @@ func (l Link) RetentionStartsAtMs() int64 {
 	return l.PromotedAtMs + RetentionDelay.Milliseconds()
 }
 
+// CompactionStartsAtMs is RetentionStartsAtMs if the source did not compact, and otherwise 0. Until then, an override of
+// cleanup.policy can be removed without a loss.
+func (l Link) CompactionStartsAtMs() int64 {
+	if !l.Compaction.Known || l.Compaction.Enabled {
+		return 0
+	}
+	return l.RetentionStartsAtMs()
+}
+
 // Compaction is how the source compacts a topic. The topic's own configs may be those of a Topic object instead.
 type Compaction struct {
 	// Known is false in a link that release 0.3.0 wrote.
