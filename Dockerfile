@@ -1,7 +1,7 @@
 # syntax=docker/dockerfile:1
 # One image with the node and the operator, static and without anything else in it. make dist builds the same
 # image without a container engine (hack/dist/image.go); change both together.
-ARG GO_VERSION=1.26
+ARG GO_VERSION=1.27
 # The compiler runs natively and cross-compiles, so a build for another platform needs no emulation.
 FROM --platform=$BUILDPLATFORM golang:${GO_VERSION} AS build
 WORKDIR /src

@@ -39,7 +39,7 @@ jobs:
       - uses: actions/setup-java@v5
         with:
           distribution: temurin
-          java-version: 17
+          java-version: 25
       - run: sudo apt-get update && sudo apt-get install -y kcat prometheus
       - if: ${{ matrix.suite.name == 'e2e-gateway' }}
         run: |

@@ -6,7 +6,7 @@
 set -euo pipefail
 . "$(dirname "$0")/settings.sh"
 export GOFLAGS=-trimpath CGO_ENABLED=0
-golang=docker.io/library/golang:1.26
+golang=docker.io/library/golang:1.27
 tmp=$(mktemp -d)
 trap 'rm -rf "$tmp"' EXIT
 printf 'unqualified-search-registries = ["docker.io"]\nshort-name-mode = "permissive"\n' >"$tmp/registries.conf"

@@ -10,7 +10,7 @@ VOLUMES=${HIGHWATER_KUBELET_VOLUMES:-16} # volumes of each node, made in advance
 COREDNS=${HIGHWATER_KUBELET_COREDNS:-} # a static CoreDNS binary to use instead of building one
 OFFLINE=${HIGHWATER_KUBELET_OFFLINE:-} # if set, images are built without contacting Docker Hub
 
-KUBERNETES_VERSION=v1.37.2
+KUBERNETES_VERSION=v1.37.3
 KUBE=$CACHE/kube/$KUBERNETES_VERSION-cluster
 PKI=$STATE/pki
 KUBECONFIG_ADMIN=$PKI/admin.kubeconfig

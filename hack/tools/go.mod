@@ -1,7 +1,7 @@
 // Build tools, in a module of their own so that what they need never reaches the product's go.mod.
 module github.com/highwater-io/highwater/hack/tools
 
-go 1.26.0
+go 1.27.0
 
 tool (
 	sigs.k8s.io/controller-tools/cmd/controller-gen

@@ -5,7 +5,7 @@ runs:
   steps:
     - uses: actions/setup-go@v6
       with:
-        go-version: 1.26.x
+        go-version: 1.27.x
         cache-dependency-path: "**/go.sum"
     - uses: actions/cache@v4
       with:

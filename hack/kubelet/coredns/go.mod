@@ -1,7 +1,7 @@
 // The DNS server of the test cluster, in a module of its own so that nothing of it reaches the product's go.mod.
 module github.com/highwater-io/highwater/hack/kubelet/coredns
 
-go 1.26.0
+go 1.27.0
 
 require github.com/coredns/coredns v1.15.0
 

@@ -1,7 +1,7 @@
 // fake-gcs-server, in a module of its own so that Google's SDK stays out of the product's go.mod.
 module github.com/highwater-io/highwater/hack/objstore/fakegcs
 
-go 1.26.0
+go 1.27.0
 
 tool github.com/fsouza/fake-gcs-server
 

@@ -1,7 +1,7 @@
 // krew, which make dist-test uses to install the plugin. It needs older Kubernetes libraries than the other tools.
 module github.com/highwater-io/highwater/hack/tools/krew
 
-go 1.26.0
+go 1.27.0
 
 tool sigs.k8s.io/krew/cmd/krew
 

@@ -13,7 +13,7 @@ import (
 
 // KubernetesVersion is the release that Dir looks for and builds. It is the one that the project's k8s.io
 // modules belong to.
-const KubernetesVersion = "v1.37.2"
+const KubernetesVersion = "v1.37.3"
 
 // Variable names the environment variable that, when set, is the answer of Dir; envtest reads the same one.
 const Variable = "KUBEBUILDER_ASSETS"
