@@ -57,7 +57,7 @@ func (a admin) CreateTopic(ctx context.Context, topic cluster.NewTopic) error {
 }
 
 func (a admin) GrowTopic(ctx context.Context, name string, count int32, assignments [][]int32) error {
-	before, _ := a.k.controller.image.Topic(name)
+	before, _ := a.k.controller.Image().Topic(name)
 	if err := a.Admin.GrowTopic(ctx, name, count, assignments); err != nil {
 		return err
 	}
@@ -66,7 +66,7 @@ func (a admin) GrowTopic(ctx context.Context, name string, count int32, assignme
 }
 
 func (a admin) Reassign(ctx context.Context, name string, index int32, replicas []int32) error {
-	topic, _ := a.k.controller.image.Topic(name)
+	topic, _ := a.k.controller.Image().Topic(name)
 	if err := a.Admin.Reassign(ctx, name, index, replicas); err != nil {
 		return err
 	}
@@ -76,7 +76,7 @@ func (a admin) Reassign(ctx context.Context, name string, index int32, replicas 
 }
 
 func (a admin) AlterTopicConfig(ctx context.Context, topic string, set map[string]string, remove []string) error {
-	before := a.k.controller.image.Config(metadata.ResourceTopic, topic)
+	before := a.k.controller.Image().Config(metadata.ResourceTopic, topic)
 	if err := a.Admin.AlterTopicConfig(ctx, topic, set, remove); err != nil {
 		return err
 	}
@@ -89,7 +89,7 @@ func (a admin) AlterClusterConfig(ctx context.Context, set map[string]string) er
 }
 
 func (a admin) AlterBrokerConfigs(ctx context.Context, set map[string]string, remove []string) error {
-	before := a.k.controller.image.Config(metadata.ResourceBroker, metadata.ClusterDefault)
+	before := a.k.controller.Image().Config(metadata.ResourceBroker, metadata.ClusterDefault)
 	if err := a.Admin.AlterBrokerConfigs(ctx, set, remove); err != nil {
 		return err
 	}

@@ -22,7 +22,7 @@ func (k *kafka) SupportedFeatures(context.Context, string) ([]metadata.Supported
 }
 
 func (k *kafka) UpgradeFeature(ctx context.Context, name string, level int16) error {
-	before := k.controller.image.Feature(name)
+	before := k.controller.Image().Feature(name)
 	if err := k.Requester.UpgradeFeature(ctx, name, level); err != nil {
 		return err
 	}
@@ -33,7 +33,7 @@ func (k *kafka) UpgradeFeature(ctx context.Context, name string, level int16) er
 }
 
 func (k *kafka) DisableFeature(ctx context.Context, name string) error {
-	before := k.controller.image.Feature(name)
+	before := k.controller.Image().Feature(name)
 	if err := k.Requester.DisableFeature(ctx, name); err != nil {
 		return err
 	}

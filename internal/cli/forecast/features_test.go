@@ -8,6 +8,7 @@ import (
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
 	"github.com/highwater-io/highwater/pkg/metadata"
+	"github.com/highwater-io/highwater/pkg/quorum/inmemory"
 	"github.com/highwater-io/highwater/pkg/share"
 )
 
@@ -20,12 +21,16 @@ func (f *fixture) commit(record metadata.Record) {
 	f.Helper()
 	c := f.last.kafka.controller
 	metadata.Pinned.Stamp(record)
-	delta := metadata.NewDelta(c.image)
+	delta := metadata.NewDelta(c.Image())
 	if err := delta.Replay(record); err != nil {
 		f.Fatal(err)
 	}
-	offset, epoch := c.image.Position()
-	c.image = delta.Image(offset+1, epoch)
+	offset, epoch := c.Image().Position()
+	next, err := inmemory.Activate(delta.Image(offset+1, epoch), c.Config())
+	if err != nil {
+		f.Fatal(err)
+	}
+	*c = *next
 }
 
 // withoutTransactions returns a cluster that an earlier release created.
@@ -70,7 +75,7 @@ func upgradedFrom(t *testing.T, feature string) *fixture {
 	f := newFixture(t, newReplicaSet(2))
 	f.commit(&metadata.FeatureLevelRecord{Name: metadata.FeatureFormat})
 	f.last.replicaSet().Status.Format = nil
-	broker, _ := f.last.kafka.controller.image.Broker(1)
+	broker, _ := f.last.kafka.controller.Image().Broker(1)
 	f.commit(&metadata.RegisterBrokerRecord{
 		BrokerID: 1, BrokerEpoch: broker.Epoch, LogDirs: broker.LogDirs, Features: []metadata.SupportedFeature{{Name: feature, MaxSupportedVersion: 1}},
 	})

@@ -133,7 +133,7 @@ func (f *fixture) observed() Observed {
 	if len(all[*corev1.Pod](f.last.api.store)) == 0 {
 		return Observed{}
 	}
-	o := Observed{Image: f.last.kafka.controller.image, Quorum: f.last.kafka.quorum, Sizes: map[cluster.PartitionRef]int64{}}
+	o := Observed{Image: f.last.kafka.controller.Image(), Quorum: f.last.kafka.quorum, Sizes: map[cluster.PartitionRef]int64{}}
 	o.Traffic = f.traffic
 	for topic := range o.Image.Topics() {
 		for index := range topic.Partitions() {
@@ -181,8 +181,8 @@ func (f *fixture) spec(edit func(*hwv1alpha1.ReplicaSetSpec)) *hwv1alpha1.Replic
 func (f *fixture) lag(id ident.NodeID) {
 	f.Helper()
 	c := f.last.kafka.controller
-	broker, _ := c.image.Broker(id)
-	if err := c.startBroker(id, broker.LogDirs[0], RackOf(c.image, int32(id))); err != nil {
+	broker, _ := c.Image().Broker(id)
+	if err := c.StartBroker(id, broker.LogDirs[0], RackOf(c.Image(), int32(id))); err != nil {
 		f.Fatal(err)
 	}
 }

@@ -5,12 +5,15 @@ import (
 	"slices"
 	"time"
 
+	"github.com/twmb/franz-go/pkg/kmsg"
+
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
 	"github.com/highwater-io/highwater/controllers/cluster"
 	"github.com/highwater-io/highwater/controllers/specs"
 	"github.com/highwater-io/highwater/pkg/ident"
 	"github.com/highwater-io/highwater/pkg/metadata"
 	"github.com/highwater-io/highwater/pkg/nodeapi"
+	"github.com/highwater-io/highwater/pkg/quorum/inmemory"
 )
 
 // Observed is the current state of a cluster. It is zero if the cluster has no quorum leader or does not exist yet.
@@ -34,7 +37,7 @@ type kafka struct {
 	cluster.CertificateReports
 	cluster.Mirroring
 	// controller is nil if the metadata is unknown.
-	controller *activeController
+	controller *inmemory.Controller
 	quorum     cluster.QuorumState
 	sizes      map[cluster.PartitionRef]int64
 	tails      map[cluster.PartitionRef]int64
@@ -54,7 +57,9 @@ func newKafka(observed Observed, defaultMinISR int32, rec *recorder) (k *kafka, 
 	k.quorum.Voters, k.quorum.Observers = slices.Clone(k.quorum.Voters), slices.Clone(k.quorum.Observers)
 	if observed.Image != nil {
 		k.controller, err = newController(observed.Image, defaultMinISR)
-		k.Requester = k.controller.request
+		k.Requester = func(_ context.Context, request kmsg.Request) (kmsg.Response, error) {
+			return k.controller.Request(request)
+		}
 	}
 	return k, err
 }
@@ -63,7 +68,7 @@ func (k *kafka) State() cluster.State {
 	if k.controller == nil || len(k.quorum.Voters) == 0 {
 		return cluster.State{Leader: ident.NoNode, Reach: cluster.NoLeader}
 	}
-	state := cluster.State{Image: k.controller.image, Leader: k.quorum.Leader, Reach: cluster.Following}
+	state := cluster.State{Image: k.controller.Image(), Leader: k.quorum.Leader, Reach: cluster.Following}
 	for _, v := range k.quorum.Voters {
 		state.Voters = append(state.Voters, v.Voter)
 	}
@@ -84,7 +89,7 @@ func (k *kafka) offset() ident.Offset {
 	if k.controller == nil {
 		return ident.UnknownOffset
 	}
-	return k.controller.offset()
+	return k.controller.Offset()
 }
 
 // start runs a node with the settings of rs.
@@ -112,7 +117,7 @@ func (k *kafka) start(rs *hwv1alpha1.ReplicaSet, node specs.Node, volume specs.I
 	if !node.Role.HoldsData() {
 		return nil
 	}
-	return k.controller.startBroker(id, volume.DirectoryID, rack)
+	return k.controller.StartBroker(id, volume.DirectoryID, rack)
 }
 
 // neverCaughtUp is the lag of a stopped voter.
@@ -122,7 +127,7 @@ func (k *kafka) stop(id ident.NodeID) {
 	if k.controller == nil {
 		return
 	}
-	k.controller.fence(id)
+	k.controller.Fence(id)
 	k.quorum.Observers = withoutNode(k.quorum.Observers, id)
 	for i := range k.quorum.Voters {
 		if k.quorum.Voters[i].ID == id {
@@ -150,8 +155,8 @@ func (k *kafka) replicate() {
 	if k.controller == nil {
 		return
 	}
-	k.controller.catchUp(k.started)
-	for broker := range k.controller.image.Brokers() {
+	k.controller.CatchUp(k.started)
+	for broker := range k.controller.Image().Brokers() {
 		if broker.Active() {
 			k.book.Settled(broker.ID, k.offset(), nil)
 		}
@@ -163,7 +168,7 @@ func (k *kafka) rack(id int32) string {
 	if k.controller == nil {
 		return ""
 	}
-	return RackOf(k.controller.image, id)
+	return RackOf(k.controller.Image(), id)
 }
 
 // RackOf returns a broker's rack, or "" if it has none or is not registered.

@@ -72,9 +72,9 @@ func Lose(observed Observed, defaultMinISR int32, nodes []int32) (Loss, error) {
 			return Loss{}, err
 		}
 		for _, id := range slices.Sorted(slices.Values(nodes)) {
-			c.fence(ident.NodeID(id))
+			c.Fence(ident.NodeID(id))
 		}
-		after = c.image
+		after = c.Image()
 	}
 	loss.Safe = loss.Quorum.Survives
 	for topic := range observed.Image.Topics() {

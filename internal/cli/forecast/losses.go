@@ -130,7 +130,7 @@ func (s *simulation) losses(in Input) []Notice {
 	if in.Observed.Image == nil {
 		return l.all
 	}
-	old, image, objects := in.Observed.Image, s.kafka.controller.image, s.topicObjects()
+	old, image, objects := in.Observed.Image, s.kafka.controller.Image(), s.topicObjects()
 	l.compareDeletedTopics(old, image)
 	for before := range old.Topics() {
 		after, exists := image.Topic(before.Name)

@@ -18,7 +18,7 @@ func (l *losses) compareBrokerConfigs(s *simulation, old *metadata.Image) {
 	}
 	oldConfigs, newConfigs := loss.Specified(before), loss.Specified(after)
 	if old != nil {
-		oldConfigs, newConfigs = topicconfig.In(old, "").Cluster, topicconfig.In(s.kafka.controller.image, "").Cluster
+		oldConfigs, newConfigs = topicconfig.In(old, "").Cluster, topicconfig.In(s.kafka.controller.Image(), "").Cluster
 	} else {
 		for _, found := range loss.TopicDefaults(after, oldConfigs, newConfigs) {
 			l.add(found.Config != topicconfig.FlushMessages, found.Reason, "%s", found.Message)

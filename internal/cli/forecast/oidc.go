@@ -37,7 +37,7 @@ func (s *simulation) reportOIDCKeys() {
 	if len(failing) == 0 || s.kafka.controller == nil {
 		return
 	}
-	for broker := range s.kafka.controller.image.Brokers() {
+	for broker := range s.kafka.controller.Image().Brokers() {
 		var before hwv1alpha1.NodeStatus
 		if i := slices.IndexFunc(s.current.Status.Nodes, func(n hwv1alpha1.NodeStatus) bool { return n.ID == int32(broker.ID) }); i >= 0 {
 			before = s.current.Status.Nodes[i]

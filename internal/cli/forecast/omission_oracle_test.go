@@ -56,7 +56,7 @@ func (p *protections) readConfigs(f *fixture) {
 	if node.Defaults.Flush == "Always" {
 		defaults[topicconfig.FlushMessages] = "1"
 	}
-	image := f.last.kafka.controller.image
+	image := f.last.kafka.controller.Image()
 	for topic := range image.Topics() {
 		p.Topics[topic.Name], _ = defaults.Values(topicconfig.In(image, topic.Name))
 	}

@@ -13,6 +13,7 @@ import (
 	"github.com/highwater-io/highwater/controllers/cluster"
 	"github.com/highwater-io/highwater/controllers/specs"
 	"github.com/highwater-io/highwater/pkg/ident"
+	"github.com/highwater-io/highwater/pkg/quorum/inmemory"
 )
 
 // EndpointChanged is the warning for another endpoint of a verified bucket.
@@ -22,7 +23,7 @@ func (k *kafka) TailBytes(context.Context) map[cluster.PartitionRef]int64 { retu
 
 // copiedBytes returns what a new replica copies: the tail while the topic is tiered, and otherwise the whole local log.
 func (k *kafka) copiedBytes(ref cluster.PartitionRef) (bytes int64, known bool) {
-	if tail, known := k.tails[ref]; known && apiview.Tiered(k.controller.image, ref.Topic) {
+	if tail, known := k.tails[ref]; known && apiview.Tiered(k.controller.Image(), ref.Topic) {
 		return tail, true
 	}
 	bytes, known = k.sizes[ref]
@@ -34,12 +35,12 @@ func (k *kafka) copiedBytes(ref cluster.PartitionRef) (bytes int64, known bool) 
 func (s *simulation) followLeadersBucket() error {
 	c, pod := s.kafka.controller, get[*corev1.Pod](s.api.store, specs.PodName(s.current, int32(s.kafka.quorum.Leader)))
 	_, hasBucket := specs.TieringOf(pod)
-	if c == nil || pod == nil || hasBucket == c.config.TieredStorage {
+	if c == nil || pod == nil || hasBucket == c.Config().TieredStorage {
 		return nil
 	}
-	config := c.config
+	config := c.Config()
 	config.TieredStorage = hasBucket
-	next, err := activate(c.image, config)
+	next, err := inmemory.Activate(c.Image(), config)
 	if err == nil {
 		*c = *next
 	}

@@ -16,7 +16,7 @@ func (s *simulation) reportLostTolerance(old *metadata.Image) {
 	if old == nil {
 		return
 	}
-	rs, image, objects := s.inForce(), s.kafka.controller.image, s.topicObjects()
+	rs, image, objects := s.inForce(), s.kafka.controller.Image(), s.topicObjects()
 	minISR := func(rs *hwv1alpha1.ReplicaSet, image *metadata.Image, topic string) int {
 		return minISRDefaults(specs.MinInSyncReplicas(rs)).MinISR(topicconfig.In(image, topic))
 	}

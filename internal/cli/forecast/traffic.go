@@ -42,7 +42,7 @@ func (s *simulation) reportLoads(plan *Plan, observed Observed) {
 	if spec != nil && spec.Automatic != nil {
 		s.rec.assume("automatic moves that wait for a maintenance window or for another day's budget follow later")
 	}
-	before, after := table.Loads(observed.Image), table.Loads(s.kafka.controller.image)
+	before, after := table.Loads(observed.Image), table.Loads(s.kafka.controller.Image())
 	brokers := maps.Clone(before)
 	maps.Copy(brokers, after)
 	for _, id := range slices.Sorted(maps.Keys(brokers)) {

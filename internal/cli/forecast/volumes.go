@@ -81,7 +81,7 @@ func (s *simulation) onClaimDeleted(claim *corev1.PersistentVolumeClaim) {
 	if s.kafka.sizes != nil {
 		copied.Bytes = new(int64)
 	}
-	for topic := range s.kafka.controller.image.Topics() {
+	for topic := range s.kafka.controller.Image().Topics() {
 		for index, p := range topic.Partitions() {
 			if !slices.Contains(p.Replicas, ident.NodeID(identity.NodeID)) {
 				continue
@@ -104,7 +104,7 @@ func (s *simulation) vacates(topic string, from []int32, broker int32) bool {
 	if claim == nil || rs.Spec.Storage.UpdatePolicy != hwv1alpha1.VolumesReplace {
 		return false
 	}
-	return specs.ClaimMismatches(rs, node, claim) && len(from) <= int(loss.Effective(rs, topicconfig.In(s.kafka.controller.image, topic)).MinInsyncReplicas)
+	return specs.ClaimMismatches(rs, node, claim) && len(from) <= int(loss.Effective(rs, topicconfig.In(s.kafka.controller.Image(), topic)).MinInsyncReplicas)
 }
 
 // warnOfMissingClasses cannot report a blocker, because PersistentVolumes can name a class that has no object.

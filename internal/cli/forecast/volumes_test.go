@@ -123,7 +123,7 @@ func TestAnOnlyReplicaMovesOnlyToABrokerWithRoom(t *testing.T) {
 
 // hostedBy names the first partition of a topic that a broker leads.
 func (f *fixture) hostedBy(broker int32, name string) string {
-	topic, _ := f.last.kafka.controller.image.Topic(name)
+	topic, _ := f.last.kafka.controller.Image().Topic(name)
 	for index, p := range topic.Partitions() {
 		if int32(p.Leader) == broker {
 			return name + "-" + string('0'+index)
