@@ -142,7 +142,7 @@ var _ = Describe("kstatus and Argo CD", Label("gitops"), func() {
 
 			patched(ctx, object, `{"spec":{"replicationFactor":3,"minInSyncReplicas":2}}`)
 			Eventually(health).Should(And(inProgress, HaveField("ArgoMessage", MatchRegexp("adding|being reassigned"))))
-			f.cluster.Join(topic, 0, 2)
+			Expect(f.completeMoves(topic)).To(Equal(1))
 			Eventually(health).Should(current)
 
 			f.cluster.ISR(topic, 0, 0, 0)

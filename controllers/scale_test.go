@@ -137,7 +137,11 @@ var _ = Describe("Scaling down", func() {
 		f.cluster.Settle(3)
 		f.edit(ctx, func(s *spec) { s.Replicas = 3 })
 		Eventually(func() *metav1.Time { return f.pods(ctx)["logs-3"].DeletionTimestamp }).ShouldNot(BeNil())
+		// The operator has unregistered the broker, which must register again before it can receive a replica.
+		catchUp := f.cluster.Lag()
+		f.cluster.Register(map[ident.NodeID]ident.UUID{3: directoryOf(f.claim(ctx, 3))})
 		f.topic("late", []int32{3})
+		catchUp()
 		change(ctx, &pod, func(p *corev1.Pod) { p.Finalizers = nil })
 		f.startPod(ctx, 3)
 		f.reassignUntil(ctx, "late", hwv1alpha1.ReasonSettled)

@@ -148,9 +148,10 @@ var _ = Describe("Tiered storage", func() {
 		f.start(ctx, func(rs *hwv1alpha1.ReplicaSet) {
 			rs.Spec.TieredStorage = newBucket()
 			rs.Spec.TieredStorage.Backup = &hwv1alpha1.BackupSpec{}
+			rs.Spec.Config = &map[string]hwv1alpha1.ConfigValue{"log.retention.ms": "-1"}
 		})
 		t := createTopic(ctx, f.newTopic("events", 1, func(spec *hwv1alpha1.TopicSpec) {
-			// The local time exceeds Kafka's default retention, which the cluster's may not.
+			// The local time exceeds Kafka's default retention, but not the cluster's.
 			spec.Tiering = &hwv1alpha1.Tiering{LocalRetention: &hwv1alpha1.LocalRetention{Time: ptr(hwv1alpha1.Duration("30d")), Size: ptr(resource.MustParse("1Mi"))}}
 		}))
 		first := childrenOf(ctx, t)[0]

@@ -108,7 +108,7 @@ func childrenOf(ctx context.Context, t *hwv1alpha1.Topic) []hwv1alpha1.Partition
 // repeat one that it has not seen committed yet.
 func (f *fixture) topicRequests() []string {
 	return slices.Compact(slices.DeleteFunc(f.cluster.Calls(), func(call string) bool {
-		return strings.HasPrefix(call, "alter all") || strings.HasPrefix(call, "alter backup: [tenant.")
+		return strings.HasPrefix(call, "alter brokers: set map[min.insync.replicas:") || strings.HasPrefix(call, "alter backup: [tenant.")
 	}))
 }
 

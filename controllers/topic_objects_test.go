@@ -140,6 +140,7 @@ var _ = Describe("A Topic without Partition objects", Label("topic"), func() {
 		}
 		for _, name := range []string{"orders", "twin"} {
 			f.cluster.ISR(name, 0, 0, 0, 1)
+			f.cluster.ISR(name, 1, 0, 0, 1, 2) // The controller gave the 2 topics different leaders.
 			f.cluster.Directory(name, 1, 2, ident.LostDirectory)
 			f.cluster.ISR(name, 3, -1, 0)
 		}
@@ -294,16 +295,16 @@ var _ = Describe("A Topic without Partition objects", Label("topic"), func() {
 		})
 
 	It("is watched and pinned by Partitions that come before it and outlive it", core, func(ctx SpecContext) {
-		for _, p := range []*hwv1alpha1.Partition{f.view("watch", 0), f.view("pin", 1, 2, 1), f.view("beyond", 7)} {
+		for _, p := range []*hwv1alpha1.Partition{f.view("watch", 1), f.view("pin", 0, 2, 1), f.view("beyond", 7)} {
 			Expect(api.Create(ctx, p)).To(Succeed())
 			f.eventuallyPartition(ctx, p.Name, hwv1alpha1.PartitionAccepted, no, hwv1alpha1.ReasonTopicNotFound)
 		}
 		Expect(f.topicRequests()).To(BeEmpty())
 		t := createTopic(ctx, f.newTopic("orders", 3, withoutObjects, withFactor(2), withRetention("30d")))
 		eventuallyTopic(ctx, t, hwv1alpha1.TopicReassigning, yes, hwv1alpha1.ReasonMoving)
-		f.cluster.Join("orders", 1, 2)
+		f.cluster.Join("orders", 0, 2)
 		eventuallyTopic(ctx, t, hwv1alpha1.TopicReassigning, no, hwv1alpha1.ReasonNotReassigning)
-		Expect(f.replicasOf("orders", 1)).To(Equal([]ident.NodeID{2, 1}))
+		Expect(f.replicasOf("orders", 0)).To(Equal([]ident.NodeID{2, 1}))
 		f.eventuallyPartition(ctx, "watch", hwv1alpha1.PartitionReady, yes, hwv1alpha1.ReasonLeaderElected)
 		Expect(f.getPartition(ctx, "watch")).
 			To(And(HaveField("Finalizers", BeEmpty()), HaveField("Status.Origin", hwv1alpha1.OriginAdopted)))
@@ -316,7 +317,7 @@ var _ = Describe("A Topic without Partition objects", Label("topic"), func() {
 			To(HavePrefix("Partition pin: spec.assignment has 2 brokers"))
 		f.settleTopics(ctx)
 		Expect([][]ident.NodeID{f.replicasOf("orders", 0), f.replicasOf("orders", 1)}).
-			To(HaveExactElements(HaveLen(1), Equal([]ident.NodeID{2, 1})))
+			To(HaveExactElements(Equal([]ident.NodeID{2, 1}), HaveLen(1)))
 		change(ctx, f.getPartition(ctx, "pin"), func(p *hwv1alpha1.Partition) { p.Spec.Assignment = []int32{1} })
 
 		By("taking the place of the Topic's own Partitions")

@@ -15,6 +15,7 @@ import (
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
 	"github.com/highwater-io/highwater/controllers/cluster"
+	"github.com/highwater-io/highwater/pkg/ident"
 )
 
 var _ = Describe("A Topic", Label("topic"), func() {
@@ -232,11 +233,12 @@ var _ = Describe("A Topic", Label("topic"), func() {
 		eventuallyApplied(ctx, t)
 		Expect(config("min.insync.replicas")()).To(Equal("2"))
 
+		placed := ident.Int32s(f.replicasOf("orders", 1))
 		change(ctx, t, func(t *hwv1alpha1.Topic) { t.Spec.ReplicationFactor = ptr(int32(3)) })
 		Expect(eventuallyRejected(ctx, t, hwv1alpha1.ReasonConflictingConfig)).To(HavePrefix("Partition orders-0: spec.assignment has 2 brokers"))
 		f.settleTopics(ctx)
 		Expect(f.getPartition(ctx, "orders-0")).To(And(HaveField("Spec.Assignment", []int32{2, 1}), HaveField("Status.Assignment", []int32{2, 1})))
-		Expect(f.getPartition(ctx, "orders-1").Status.Adding).To(Equal([]int32{2}))
+		Expect(append(placed, f.getPartition(ctx, "orders-1").Status.Adding...)).To(ConsistOf([]int32{0, 1, 2}))
 
 		change(ctx, t, func(t *hwv1alpha1.Topic) { t.Spec.MinInSyncReplicas = ptr(int32(3)) })
 		Expect(eventuallyRejected(ctx, t, hwv1alpha1.ReasonResourceRejected)).To(ContainSubstring("brokers in assignment"))

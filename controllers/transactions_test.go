@@ -1,15 +1,15 @@
 package controllers_test
 
 import (
-	"errors"
-
 	. "github.com/onsi/ginkgo/v2"
 	. "github.com/onsi/gomega"
+	"github.com/twmb/franz-go/pkg/kerr"
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
+	"github.com/highwater-io/highwater/controllers/cluster"
 	"github.com/highwater-io/highwater/controllers/specs"
 	"github.com/highwater-io/highwater/pkg/metadata"
 	"github.com/highwater-io/highwater/pkg/release"
@@ -63,9 +63,9 @@ var _ = Describe("Transactions", func() {
 		f.cluster.Fence(2, true)
 		f.edit(ctx, enable)
 		f.eventuallyProgress(ctx, hwv1alpha1.ReasonSpecNotApplied, "waiting for nodes 2 to run")
-		f.cluster.Refuse(errors.New("broker 7 does not support this feature"))
+		f.cluster.Refuse(&cluster.RefusedError{Code: kerr.InvalidUpdateVersion, Message: "broker 7 does not support this feature"})
 		f.cluster.Fence(2, false)
-		f.eventuallyProgress(ctx, hwv1alpha1.ReasonSpecNotApplied, "is not in force yet: broker 7 does not support this feature")
+		f.eventuallyProgress(ctx, hwv1alpha1.ReasonSpecNotApplied, "is not in force yet: UpdateFeatures: INVALID_UPDATE_VERSION: broker 7 does not support this feature")
 		f.cluster.Refuse(nil)
 		Eventually(ctx, status).Should(beAt(2))
 	})

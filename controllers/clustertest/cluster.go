@@ -14,6 +14,7 @@ import (
 	"github.com/highwater-io/highwater/controllers/cluster"
 	"github.com/highwater-io/highwater/internal/wire/mtls"
 	"github.com/highwater-io/highwater/pkg/ident"
+	"github.com/highwater-io/highwater/pkg/kafka/reserved"
 	"github.com/highwater-io/highwater/pkg/metadata"
 	"github.com/highwater-io/highwater/pkg/nodeapi"
 )
@@ -24,6 +25,7 @@ type Cluster struct {
 	state   cluster.State
 	image   *metadata.Image
 	offset  ident.Offset
+	random  counter
 	exits   cluster.ISRExitLog
 	targets []cluster.Target
 	open    map[*connection]struct{}
@@ -65,6 +67,7 @@ func New() *Cluster {
 }
 
 type connection struct {
+	cluster.Requester
 	cluster *Cluster
 	target  cluster.Target
 	notify  func(cluster.Change)
@@ -74,7 +77,7 @@ type connection struct {
 func (c *Cluster) Open(target cluster.Target, notify func(cluster.Change)) cluster.Connection {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	k := &connection{c, target, notify}
+	k := &connection{c.request, c, target, notify}
 	c.open[k] = struct{}{}
 	c.targets = append(c.targets, target)
 	return k
@@ -91,7 +94,7 @@ func (k *connection) Retarget(target cluster.Target) {
 	k.target = target
 	k.cluster.targets = append(k.cluster.targets, target)
 }
-func (k *connection) Admin() cluster.Admin { return admin{k.cluster} }
+func (k *connection) Admin() cluster.Admin { return admin{k.Requester.Admin(), k.cluster} }
 func (k *connection) Facts() *cluster.FactBook {
 	k.cluster.mu.Lock()
 	defer k.cluster.mu.Unlock()
@@ -136,21 +139,6 @@ func (c *Cluster) Targets() []cluster.Target {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	return slices.Clone(c.targets)
-}
-
-// Calls are the admin calls that were made, in order, as text.
-func (c *Cluster) Calls() []string {
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	return slices.Clone(c.calls)
-}
-
-// Refuse makes every admin call that changes something fail, until it is called with nil.
-func (c *Cluster) Refuse(err error) {
-	c.mu.Lock()
-	c.refuse = err
-	c.mu.Unlock()
-	c.tell(nil, true)
 }
 
 // Follow lets a voter lead, and the operator read the metadata.
@@ -286,12 +274,23 @@ func (c *Cluster) incarnation(id ident.NodeID) ident.UUID {
 // Commit adds records to the metadata; as with a real cluster nobody is told of those that change nothing. Records that do
 // not fit are a mistake of the test and panic.
 func (c *Cluster) Commit(records ...metadata.Record) {
+	c.commit(func() []metadata.Record { return records })
+}
+
+// commit adds the records that prepare returns, and holds the lock from before that call.
+func (c *Cluster) commit(prepare func() []metadata.Record) {
+	if change, changed := c.replay(prepare); changed {
+		c.broadcast(change)
+	}
+}
+
+func (c *Cluster) replay(prepare func() []metadata.Record) (change cluster.Change, changed bool) {
 	c.mu.Lock()
-	delta := metadata.NewDelta(c.image)
-	for _, record := range records {
+	defer c.mu.Unlock()
+	before, delta := c.image, metadata.NewDelta(c.image)
+	for _, record := range prepare() {
 		metadata.Pinned.Stamp(record)
 		if err := delta.Replay(record); err != nil {
-			c.mu.Unlock()
 			panic(err)
 		}
 		c.offset++
@@ -315,15 +314,15 @@ func (c *Cluster) Commit(records ...metadata.Record) {
 		topics = append(topics, resource.Name)
 	}
 	everything := len(delta.ChangedBrokers()) > 0 ||
-		slices.ContainsFunc(delta.ChangedConfigs(), func(r metadata.ConfigResource) bool { return r.Type == metadata.ResourceBroker })
-	c.mu.Unlock()
-	if delta.Changed() {
-		c.tell(topics, everything, delta.ChangedPrincipals()...)
-	}
+		slices.ContainsFunc(delta.ChangedConfigs(), func(r metadata.ConfigResource) bool {
+			own, isReserved := reserved.Lookup(r)
+			return r.Type == metadata.ResourceBroker && (!isReserved || own.AffectsTopics(before, c.image))
+		})
+	return cluster.Change{Topics: topics, Principals: delta.ChangedPrincipals(), Everything: everything}, delta.Changed()
 }
 
-func (c *Cluster) tell(topics []string, everything bool, principals ...string) {
-	c.broadcast(cluster.Change{Topics: topics, Principals: principals, Everything: everything})
+func (c *Cluster) tell(topics []string, everything bool) {
+	c.broadcast(cluster.Change{Topics: topics, Everything: everything})
 }
 
 // broadcast sends a change to every open connection.
@@ -435,4 +434,25 @@ func (c *Cluster) Config(topic, key string) (string, bool) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	return c.image.Config(metadata.ResourceTopic, topic).Get(key)
+}
+
+// BrokerConfigs returns the committed cluster default.
+func (c *Cluster) BrokerConfigs() metadata.Config {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	return c.image.Config(metadata.ResourceBroker, metadata.ClusterDefault)
+}
+
+// Image returns the committed metadata.
+func (c *Cluster) Image() *metadata.Image {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	return c.image
+}
+
+// broker returns the committed registration of a broker.
+func (c *Cluster) broker(id ident.NodeID) (*metadata.Broker, bool) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	return c.image.Broker(id)
 }

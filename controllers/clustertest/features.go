@@ -23,19 +23,3 @@ func (k *connection) SupportedFeatures(_ context.Context, address string) ([]met
 	}
 	return features, nil
 }
-
-func (k *connection) UpgradeFeature(_ context.Context, name string, level int16) error {
-	if err := (admin{k.cluster}).call("upgrade %s to %d", name, level); err != nil {
-		return err
-	}
-	k.cluster.Commit(&metadata.FeatureLevelRecord{Name: name, FeatureLevel: level})
-	return nil
-}
-
-func (k *connection) DisableFeature(_ context.Context, name string) error {
-	if err := (admin{k.cluster}).call("disable %s", name); err != nil {
-		return err
-	}
-	k.cluster.Commit(&metadata.FeatureLevelRecord{Name: name})
-	return nil
-}

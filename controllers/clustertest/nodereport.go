@@ -51,3 +51,17 @@ func (c *Cluster) EndTransaction(topic string, index int32) bool {
 	c.broadcast(cluster.Change{Transactions: []cluster.PartitionRef{{Topic: topic, Index: index}}})
 	return awaited
 }
+
+// Settle lets a node tell that it has looked through its disk, and what it has still to delete.
+func (c *Cluster) Settle(node ident.NodeID, left ...nodeapi.Leftover) {
+	c.mu.Lock()
+	gone := c.facts.Settled(node, max(c.offset, 1), left)
+	var topics []string
+	for _, partition := range gone {
+		if t, found := c.image.TopicByID(partition.Topic); found {
+			topics = append(topics, t.Name)
+		}
+	}
+	c.mu.Unlock()
+	c.tell(topics, false)
+}

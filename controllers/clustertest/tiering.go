@@ -1,6 +1,8 @@
 package clustertest
 
 import (
+	"k8s.io/apimachinery/pkg/types"
+
 	"github.com/highwater-io/highwater/controllers/cluster"
 	"github.com/highwater-io/highwater/pkg/ident"
 	"github.com/highwater-io/highwater/pkg/nodeapi"
@@ -10,11 +12,12 @@ import (
 // false if the operator asks that node for no report.
 func (c *Cluster) ReportTiering(node ident.NodeID, report nodeapi.TieringReport) bool {
 	c.mu.Lock()
-	if len(c.targets) == 0 || c.targets[len(c.targets)-1].Tiering[node] == "" {
+	pod := c.tieringPod(node)
+	if pod == "" {
 		c.mu.Unlock()
 		return false
 	}
-	_, changed := c.facts.SetTiering(node, cluster.NewNodeTiering(c.targets[len(c.targets)-1].Tiering[node], &report))
+	_, changed := c.facts.SetTiering(node, cluster.NewNodeTiering(pod, &report))
 	var refs []cluster.PartitionRef
 	for _, partition := range changed {
 		if topic, found := c.image.TopicByID(partition.Topic); found {
@@ -24,4 +27,12 @@ func (c *Cluster) ReportTiering(node ident.NodeID, report nodeapi.TieringReport)
 	c.mu.Unlock()
 	c.broadcast(cluster.Change{Uploads: refs})
 	return true
+}
+
+// tieringPod returns the pod that the operator last named for a node, or "" if that pod has no bucket. The lock is held.
+func (c *Cluster) tieringPod(node ident.NodeID) types.UID {
+	if len(c.targets) == 0 {
+		return ""
+	}
+	return c.targets[len(c.targets)-1].Tiering[node]
 }

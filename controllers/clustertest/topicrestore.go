@@ -1,33 +1,12 @@
 package clustertest
 
 import (
-	"context"
 	"maps"
 	"slices"
 
-	"github.com/twmb/franz-go/pkg/kerr"
-	"github.com/twmb/franz-go/pkg/kmsg"
-
-	"github.com/highwater-io/highwater/controllers/cluster"
 	"github.com/highwater-io/highwater/pkg/kafka/marks"
 	"github.com/highwater-io/highwater/pkg/metadata"
 )
-
-func (a admin) AlterBackupMarks(_ context.Context, changes marks.BackupChanges) error {
-	if err := a.call("alter backup: %v", slices.Sorted(maps.Keys(changes))); err != nil {
-		return err
-	}
-	a.mu.Lock()
-	records := marks.BackupRecords(a.image, &changes.Request().Resources[0])
-	a.mu.Unlock()
-	a.Commit(records...)
-	return nil
-}
-
-// AlterMarks responds as a controller of 0.4.0 does. Only nodes act on these marks.
-func (a admin) AlterMarks(context.Context, *kmsg.IncrementalAlterConfigsRequest) error {
-	return &cluster.RefusedError{Code: kerr.InvalidRequest}
-}
 
 // TopicRestore returns the stored request for a topic.
 func (c *Cluster) TopicRestore(name string) (marks.TopicRestore, bool) {
