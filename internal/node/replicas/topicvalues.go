@@ -1,7 +1,6 @@
 package replicas
 
 import (
-	"math"
 	"slices"
 	"sync"
 	"sync/atomic"
@@ -22,8 +21,8 @@ type parsedValues struct {
 	invalid error
 	// retentionStartsAtMs is 0 unless a Mirror has promoted the topic.
 	retentionStartsAtMs int64
-	// compactionStartsAtMs is also 0 if the source compacts.
-	compactionStartsAtMs int64
+	// sourceCompaction bounds the topic's own until then.
+	sourceCompaction mirrorlink.Compaction
 }
 
 // valuesCache spares each partition the parsing of its topic's configs, which every ISR change and retention check
@@ -58,12 +57,15 @@ func (t *topicSettings) parse(image *metadata.Image, topic string) (topicconfig.
 	entry := t.cache.get(brokerconfig.SourcesOf(image, t.env.Config.NodeID, topic), func() parsedValues {
 		values, invalid := t.env.Config.TopicDefaults.Values(t.sources(image, topic))
 		link := mirrorlink.Of(image, topic)
-		return parsedValues{link.Effective(values), invalid, link.RetentionStartsAtMs(), link.CompactionStartsAtMs()}
+		return parsedValues{link.Effective(values), invalid, link.RetentionStartsAtMs(), link.Compaction}
 	})
 	nowMs := t.env.Clock.WallMillis()
 	// Neither a restore in progress nor the delay must let producers fill the volume. For a tiered topic, eviction
 	// prevents that.
 	mayWait := func() bool { return entry.values.RemoteStorage || !underPressure(t.env.Dir) }
+	if nowMs < entry.retentionStartsAtMs && mayWait() {
+		entry.values = entry.sourceCompaction.Bound(entry.values)
+	}
 	var restoringAtMs int64
 	if _, restoring := marks.RestoreOf(image, topic); restoring && mayWait() {
 		restoringAtMs = nowMs
@@ -75,9 +77,6 @@ func (t *topicSettings) parse(image *metadata.Image, topic string) (topicconfig.
 	}
 	if nowMs < entry.retentionStartsAtMs && mayWait() {
 		entry.values.RetentionMs, entry.values.RetentionBytes = -1, -1
-	}
-	if nowMs < entry.compactionStartsAtMs && mayWait() {
-		entry.values.MinCompactionLagMs, entry.values.MaxCompactionLagMs = math.MaxInt64, math.MaxInt64
 	}
 	return entry.values, entry.invalid
 }

@@ -1,6 +1,7 @@
 package replicas
 
 import (
+	"math"
 	"strconv"
 	"strings"
 	"testing"
@@ -86,22 +87,32 @@ func TestRetentionOfACopyStartsAfterItsPromotion(t *testing.T) {
 	}
 }
 
-func TestCompactionThatTheSourceLacksStartsWithRetention(t *testing.T) {
+func TestPromotedTopicCompactsNoMoreThanItsSourceUntilRetentionStarts(t *testing.T) {
+	const day, week = 86_400_000, 7 * 86_400_000
 	b := newTestBroker(t, vfs.NewMem())
 	b.Register()
 	b.Apply(nodetest.TopicRecords("orders", nodetest.OrdersID, 1, nil)...)
+	set := func(name, value string) {
+		b.Apply(&metadata.ConfigRecord{ResourceType: metadata.ResourceTopic, ResourceName: "orders", Name: name, Value: &value})
+	}
+	set("cleanup.policy", "compact")
+	never := mirrorlink.Compaction{Known: true}
+	late := mirrorlink.Compaction{Known: true, Enabled: true, MinLagMs: week, DeleteRetentionMs: week}
 	for _, c := range []struct {
-		sourceCompacts bool
-		promotedAgo    time.Duration
-		waits          bool
-	}{{false, 0, true}, {true, 0, false}, {false, mirrorlink.RetentionDelay + time.Minute, false}} {
-		link := mirrorlink.Link{
-			Mirror: "m", State: mirrorlink.Promoted, PromotedAtMs: time.Now().Add(-c.promotedAgo).UnixMilli(),
-			Compaction: mirrorlink.Compaction{Known: true, Enabled: c.sourceCompacts},
-		}
-		b.Apply(&metadata.ConfigRecord{ResourceType: metadata.ResourceTopic, ResourceName: "orders", Name: mirrorlink.ConfigName, Value: new(link.String())})
-		if lag := b.TopicValues(b.Image(), "orders").MinCompactionLagMs; (lag > 0) != c.waits {
-			t.Errorf("%+v: min.compaction.lag.ms is %d", c, lag)
+		source                  mirrorlink.Compaction
+		promotedAgo             time.Duration
+		minLag, deleteRetention int64
+	}{
+		{never, 0, math.MaxInt64, day},
+		{late, 0, week, week},
+		{mirrorlink.Compaction{Known: true, Enabled: true}, 0, 0, day},
+		{never, mirrorlink.RetentionDelay + time.Minute, 0, day},
+		{late, mirrorlink.RetentionDelay + time.Minute, 0, day},
+	} {
+		link := mirrorlink.Link{Mirror: "m", State: mirrorlink.Promoted, PromotedAtMs: time.Now().Add(-c.promotedAgo).UnixMilli(), Compaction: c.source}
+		set(mirrorlink.ConfigName, link.String())
+		if v := b.TopicValues(b.Image(), "orders"); v.MinCompactionLagMs != c.minLag || v.DeleteRetentionMs != c.deleteRetention {
+			t.Errorf("%+v: min.compaction.lag.ms is %d, and delete.retention.ms %d", c, v.MinCompactionLagMs, v.DeleteRetentionMs)
 		}
 	}
 }

@@ -19,15 +19,6 @@ func (l Link) RetentionStartsAtMs() int64 {
 	return l.PromotedAtMs + RetentionDelay.Milliseconds()
 }
 
-// CompactionStartsAtMs is RetentionStartsAtMs if the source did not compact, and otherwise 0. Until then, an override of
-// cleanup.policy can be removed without a loss.
-func (l Link) CompactionStartsAtMs() int64 {
-	if !l.Compaction.Known || l.Compaction.Enabled {
-		return 0
-	}
-	return l.RetentionStartsAtMs()
-}
-
 // Compaction is how the source compacts a topic. The topic's own configs may be those of a Topic object instead.
 type Compaction struct {
 	// Known is false in a link that release 0.3.0 wrote.
@@ -49,6 +40,20 @@ func CompactionOf(configs map[string]string) Compaction {
 	return Compaction{Known: true, Enabled: true, DeleteRetentionMs: v.DeleteRetentionMs, MinLagMs: v.MinCompactionLagMs}
 }
 
+// Bound returns configs with which compaction removes no record that the source would keep. A promoted topic has them
+// until RetentionStartsAtMs, so that an override can still be removed without a loss.
+func (c Compaction) Bound(v topicconfig.Values) topicconfig.Values {
+	switch {
+	case c.Enabled:
+		v.DeleteRetentionMs = max(v.DeleteRetentionMs, c.DeleteRetentionMs)
+		v.MinCompactionLagMs = max(v.MinCompactionLagMs, c.MinLagMs)
+		v.MaxCompactionLagMs = max(v.MaxCompactionLagMs, v.MinCompactionLagMs)
+	case c.Known && v.Compact:
+		v.MinCompactionLagMs, v.MaxCompactionLagMs = math.MaxInt64, math.MaxInt64
+	}
+	return v
+}
+
 // Effective returns the configs on which a broker acts. A read-only topic keeps every record that its source keeps: it
 // has no retention, because it follows the source's log start, and it is compacted only as the source is. Local retention
 // still applies, because it drops only segments that are in the bucket.
@@ -63,9 +68,7 @@ func (l Link) Effective(v topicconfig.Values) topicconfig.Values {
 		v.MinCompactionLagMs, v.MaxCompactionLagMs = math.MaxInt64, math.MaxInt64
 	case source.Known:
 		v.Compact = source.Enabled && !v.RemoteStorage
-		v.DeleteRetentionMs = max(v.DeleteRetentionMs, source.DeleteRetentionMs)
-		v.MinCompactionLagMs = max(v.MinCompactionLagMs, source.MinLagMs)
-		v.MaxCompactionLagMs = max(v.MaxCompactionLagMs, v.MinCompactionLagMs)
+		v = source.Bound(v)
 	}
 	return v
 }
