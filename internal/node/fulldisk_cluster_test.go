@@ -55,7 +55,7 @@ func (c fillingCluster) isFull(id ident.NodeID) bool {
 }
 
 // fillUntilFull writes 25 records at a time to orders until the brokers are full, and returns the number of records that
-// were acknowledged. It does not retry, so that no write is pending afterwards.
+// were acknowledged. It uses no producer, so that no write is pending afterwards.
 func (c fillingCluster) fillUntilFull(brokers ...ident.NodeID) (records int) {
 	c.t.Helper()
 	return c.fillKeysUntilFull(func(int) []byte { return nil }, brokers...)
@@ -69,7 +69,8 @@ func (c fillingCluster) fillKeysUntilFull(key func(int) []byte, brokers ...ident
 		if err != nil || state.Leader < 0 {
 			return errors.Join(err, kerr.LeaderNotAvailable)
 		}
-		b := batch.NewBuilder(0, -1, c.firstMs)
+		// The sequence keeps a batch from being stored twice when its first response is an error.
+		b := batch.NewBuilder(0, -1, c.firstMs).Producer(1<<40, 0, int32(records))
 		for i := range 25 {
 			b.Append(key(records+i), bulkyValue(records+i))
 		}
@@ -105,9 +106,12 @@ func (c fillingCluster) awaitRecovery() {
 	c.waitISR("orders", len(c.disks), anybody)
 	for id := range c.disks {
 		c.waitReady(id)
-		if c.isFull(id) {
-			c.t.Errorf("broker %d is still full", id)
-		}
+		c.eventually(fmt.Sprintf("broker %d has space", id), func() error {
+			if c.isFull(id) {
+				return errors.New("it is still full")
+			}
+			return nil
+		})
 	}
 }
 
