@@ -110,14 +110,23 @@ func ownershipRecorded(status *hwv1alpha1.PartitionStatus, link mirrorlink.Link,
 	return status.TopicID != ""
 }
 
-// awaitDefaults delays a config change that would leave the topic to defaults which the ReplicaSet has yet to replace.
-func (f facts) awaitDefaults(set *hwv1alpha1.ReplicaSet, planned plan) plan {
-	if planned.alter != nil {
-		if err := omission.CheckInherited(set, topicconfig.In(f.state.Image, f.family.topic), planned.alter.set, planned.alter.remove); err != nil {
-			return plan{impossible: err}
-		}
+// planConfig plans the config change of a Topic or a standalone index 0, whose stored status is given. It is empty if
+// the configs match.
+func (f family) planConfig(status *hwv1alpha1.PartitionStatus, image *metadata.Image) plan {
+	change := f.configChange(status, image)
+	switch {
+	case change == nil:
+		return plan{}
+	case !ownershipRecorded(status, mirrorlink.Of(image, f.topic), change):
+		return plan{unready: true}
+	case f.deletesRemoteData(change, image):
+		return plan{impossible: errUntiering}
 	}
-	return planned
+	// The change must not leave the topic to defaults that the ReplicaSet has yet to replace.
+	if err := omission.CheckInherited(cmp.Or(f.set, &hwv1alpha1.ReplicaSet{}), topicconfig.In(image, f.topic), change.set, change.remove); err != nil {
+		return plan{impossible: err}
+	}
+	return plan{alter: change}
 }
 
 // planRetentionRepair removes a retention.bytes that an older operator derived from an invalid size, such as 1 from
@@ -133,15 +142,23 @@ func (f facts) planRetentionRepair() plan {
 	return plan{alter: &alteration{remove: []string{topicconfig.RetentionBytes}}}
 }
 
-// mirrorConfig records the topic's configs in the status of index 0.
-func mirrorConfig(f facts, next *hwv1alpha1.PartitionStatus) {
+// reportConfig records the topic's configs in the status of index 0.
+func reportConfig(f facts, next *hwv1alpha1.PartitionStatus) {
 	if f.p.Spec.Index != 0 || f.p.IsView() {
 		return
 	}
 	next.Config = committedConfig(f.state.Image, f.family.topic)
-	if !f.verdict.accepted() || f.family.outOfStep(f.p) {
-		return
+	switch {
+	case standalone(f.p) && f.verdict.accepted():
+		recordManagedKeys(f, next)
+	case f.family.owns(f.p) && f.family.owner.Status.PartitionObjects != "": // Until then, the Topic imports the keys.
+		// An orphan continues with them.
+		next.ManagedConfigKeys = slices.Clone(f.family.owner.Status.ManagedConfigKeys)
 	}
+}
+
+// recordManagedKeys updates the managed keys of a status that has the committed configs.
+func recordManagedKeys(f facts, next *hwv1alpha1.PartitionStatus) {
 	keys, link := next.ManagedConfigKeys, mirrorlink.Of(f.state.Image, f.family.topic)
 	for key := range f.family.settings.configs {
 		if next.Origin == hwv1alpha1.OriginAdopted || hasOtherWriter(link, key) {

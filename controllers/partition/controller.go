@@ -173,7 +173,6 @@ func (r *Reconciler) keep(ctx context.Context, p *hwv1alpha1.Partition, set *hwv
 	if connected {
 		f.state, f.told = connection.State().AfterImport(set), connection.Facts()
 	}
-	f.ownerExceedsGrant = exceedsGrant(set, f.state.Image, f.owner)
 	if f.owner != nil && f.replaced(f.owner.Status.ClusterID) {
 		// The Topic starts over first, and deletes its Partitions.
 		return ctrl.Result{RequeueAfter: afterRequest}, r.reportReplaced(ctx, f, siblings)
@@ -193,12 +192,6 @@ func (r *Reconciler) keep(ctx context.Context, p *hwv1alpha1.Partition, set *hwv
 		planned = f.planRetentionRepair()
 		if f.verdict.accepted() {
 			planned = f.family.planFor(p, f.state.Image, withVolume(ctx, r.Client, set, mayHold(set)))
-			planned = f.awaitDefaults(set, f.keepRemoteData(planned))
-		}
-		if planned.alter != nil {
-			if current, err := tenants.GrantIsCurrent(ctx, r.liveReader(), p, set); err != nil || !current {
-				return ctrl.Result{RequeueAfter: afterRequest}, err
-			}
 		}
 		// The event comes first: once the drift is reverted, nothing shows that there was any.
 		if err := r.Events.Write(ctx, hwv1alpha1.KindPartition, p, f.driftEvents(planned)...); err != nil {
@@ -250,7 +243,7 @@ func mayHold(set *hwv1alpha1.ReplicaSet) func(ident.NodeID) bool {
 
 func (f *facts) judge(siblings []hwv1alpha1.Partition, hasSet bool) {
 	f.family = newFamily(f.p.EffectiveTopic(), siblings, f.state.Image).withOwner(f.owner)
-	f.family.set, f.family.now, f.family.ownerExceedsGrant = f.set, f.now.Time, f.ownerExceedsGrant
+	f.family.set, f.family.now = f.set, f.now.Time
 	switch {
 	case !f.denied.accepted():
 		f.verdict = f.denied

@@ -4,10 +4,9 @@
 // A reconciliation validates the Partition against the others of its topic (family.go), sends at most one admin request
 // (plan.go, act.go), and derives status and events from the committed metadata (status.go, events.go). A deleted
 // Partition passes its deletion policy to its siblings (policy.go), and the last one may delete the topic
-// (deleteplan.go). A Partition that belongs to a Topic is configured, reassigned and reported in the same way, but never
-// creates or deletes anything (owner.go); one may stay until its Topic is finalized (witness.go). A view only reports
-// and pins (view.go). StandIns lets the Topic controller run the same code for partitions without an object
-// (standin.go).
+// (deleteplan.go). A Partition that belongs to a Topic (owner.go), or views one (view.go), only reports and pins;
+// one may stay until its Topic is finalized (witness.go). The Topic controller plans its configs and reassignments with
+// the same code, through StandIns (standin.go).
 //
 // Outages are reconciled first (rank.go), the events of a mass change are summarized on the ReplicaSet (summary.go), and a
 // new Partition gets its finalizer and its status in one write each (creation.go).

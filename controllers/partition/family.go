@@ -31,8 +31,6 @@ type family struct {
 	now time.Time
 	// owner is the Topic that has claimed the Kafka topic, or nil.
 	owner *hwv1alpha1.Topic
-	// ownerExceedsGrant means that the owner's spec is outside its tenant's limits.
-	ownerExceedsGrant bool
 }
 
 // verdict is what Accepted says. The zero verdict accepts.

@@ -2,6 +2,7 @@ package partition
 
 import (
 	"fmt"
+	"reflect"
 	"testing"
 	"time"
 
@@ -215,6 +216,27 @@ func TestAViewMovesNoReplicaBeforeItsAcceptanceIsStored(t *testing.T) {
 		f := newFamily("t", []hwv1alpha1.Partition{p}, cluster).withOwner(owner)
 		if got := f.planFor(&p, cluster, func(ident.NodeID) bool { return true }); (got.move != nil) != moves {
 			t.Errorf("with the topic id %q, the plan is %+v", id, got)
+		}
+	}
+}
+
+func TestATopicsPartitionRequestsOnlyItsPin(t *testing.T) {
+	owner := &hwv1alpha1.Topic{
+		ObjectMeta: metav1.ObjectMeta{UID: "owner"},
+		Spec:       hwv1alpha1.TopicSpec{Partitions: 1}, Status: hwv1alpha1.TopicStatus{TopicID: topicID.String()},
+	}
+	for _, pin := range [][]int32{nil, {2, 0}} {
+		p, cluster := member(0, nil), image(1, nil)
+		p.OwnerReferences = []metav1.OwnerReference{*metav1.NewControllerRef(owner, hwv1alpha1.GroupVersion.WithKind(hwv1alpha1.KindTopic))}
+		p.Status = hwv1alpha1.PartitionStatus{TopicID: topicID.String(), Origin: hwv1alpha1.OriginCreated}
+		p.Spec.ReplicationFactor, p.Spec.Assignment, p.Spec.Config = ptr(int32(1)), pin, map[string]hwv1alpha1.ConfigValue{"retention.ms": "1"}
+		want := plan{}
+		if pin != nil {
+			want.move = &move{replicas: pin}
+		}
+		f := newFamily("t", []hwv1alpha1.Partition{p}, cluster).withOwner(owner)
+		if got := f.planFor(&p, cluster, anyNode); !reflect.DeepEqual(got, want) {
+			t.Errorf("with the assignment %v, the plan is %+v", pin, got)
 		}
 	}
 }

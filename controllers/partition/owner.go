@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"slices"
 
-	"k8s.io/apimachinery/pkg/api/equality"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"k8s.io/apimachinery/pkg/api/meta"
 	"k8s.io/apimachinery/pkg/types"
@@ -42,7 +41,8 @@ func (r *Reconciler) WatchTopics(informers cache.Cache) error {
 		UpdateFunc: func(ctx context.Context, e event.TypedUpdateEvent[*hwv1alpha1.Topic], q queue) {
 			if before, after := e.ObjectOld, e.ObjectNew; before.UID != after.UID ||
 				before.Generation != after.Generation || !slices.Equal(before.Finalizers, after.Finalizers) ||
-				before.Status.Origin != after.Status.Origin || before.Status.TopicID != after.Status.TopicID {
+				before.Status.Origin != after.Status.Origin || before.Status.TopicID != after.Status.TopicID ||
+				!slices.Equal(before.Status.ManagedConfigKeys, after.Status.ManagedConfigKeys) {
 				members(ctx, before, q)
 				members(ctx, after, q)
 			}
@@ -119,12 +119,6 @@ func (f family) displaced(p *hwv1alpha1.Partition) bool {
 		return !f.views(p)
 	}
 	return f.owner != nil && !f.owns(p) && (f.owner.DeletionTimestamp.IsZero() || p.Status.TopicID == "")
-}
-
-// outOfStep reports whether p belongs to a Topic that does not require p's spec. Such a spec is not applied, so an edit
-// of a Topic's Partition, such as a shorter retention, has no effect before it is reverted.
-func (f family) outOfStep(p *hwv1alpha1.Partition) bool {
-	return p.OwningTopic() != nil && (!f.owns(p) || f.ownerExceedsGrant || salvage.Problem(f.owner) != nil || !equality.Semantic.DeepEqual(p.Spec, DesiredSpec(f.owner, p)))
 }
 
 // judgePin rejects an assignment that contradicts the replication factor of p's Topic.

@@ -35,29 +35,25 @@ type alteration struct {
 	remove []string
 }
 
-// planFor says what the pass over p does. Of a family, the Partition with the lowest index that is missing makes what
-// can be made, all in one request, and the one with index 0 sets the topic's keys; each moves its own partition. Nothing is
-// asked for twice.
+// planFor returns the request of a Partition. Of the standalone ones, the first that is missing creates all that it
+// can in one request, index 0 sets the configs, and each reassigns its own partition. The others can only pin.
 func (f family) planFor(p *hwv1alpha1.Partition, image *metadata.Image, mayHold func(ident.NodeID) bool) plan {
 	first := f.count()
 	switch {
-	case p.OwningMirror() != nil, f.claims[p.Spec.Index] == nil || f.claims[p.Spec.Index].UID != p.UID:
+	case f.claims[p.Spec.Index] == nil || f.claims[p.Spec.Index].UID != p.UID:
 		return plan{}
 	case p.IsView() && Pins(p) && !wasAccepted(p): // Until its status is stored, a rival of the same second can win.
 		return plan{unready: true}
-	case p.IsView(): // It can only pin.
-	case p.OwningTopic() != nil && (p.Spec.Index >= first || f.outOfStep(p)):
-		return plan{} // The Topic creates its partitions, and decides their specs.
+	case f.includes(p) && Pins(p):
+	case !standalone(p):
+		return plan{}
 	case p.Spec.Index == first && mirrorlink.Of(image, f.topic).ReadOnly():
 		return plan{impossible: mirrorlink.ErrGrowth}
 	case p.Spec.Index == first:
 		return f.planMissing(first, image)
 	case p.Spec.Index == 0:
-		if change := f.configChange(&p.Status, image); change != nil {
-			if !ownershipRecorded(&p.Status, mirrorlink.Of(image, f.topic), change) {
-				return plan{unready: true}
-			}
-			return plan{alter: change}
+		if planned := f.planConfig(&p.Status, image); planned != (plan{}) {
+			return planned
 		}
 	}
 	return f.planReassignment(p, image, mayHold)

@@ -122,7 +122,7 @@ func setReassigning(c *report.Conditions, f facts, partition *metadata.Partition
 		if !f.verdict.accepted() {
 			c.Set(condition, metav1.ConditionUnknown, hwv1alpha1.ReasonNotAccepted, "the Partition is not accepted")
 		} else {
-			c.Set(condition, metav1.ConditionUnknown, hwv1alpha1.ReasonPending, "the requested reassignment has not started; see the Accepted condition for errors")
+			c.Set(condition, metav1.ConditionUnknown, hwv1alpha1.ReasonPending, "the requested reassignment has not started; for errors, see the Accepted condition of this object or its Topic")
 		}
 		return
 	}

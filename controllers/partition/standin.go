@@ -15,10 +15,9 @@ import (
 	"github.com/highwater-io/highwater/pkg/metadata"
 )
 
-// StandIns evaluates and changes the partitions of a Topic as their Partition objects would, without those objects. It
-// is valid for one reconciliation.
+// StandIns evaluates and changes the partitions of a Topic with the code for standalone Partitions, whether or not the
+// Topic has objects. It is valid for one reconciliation.
 type StandIns struct {
-	set *hwv1alpha1.ReplicaSet
 	// first are the facts of index 0. Its Partition has no name, and its status is taken from the Topic's.
 	first   facts
 	recheck time.Duration
@@ -47,7 +46,7 @@ func NewStandIns(
 	if reports == nil {
 		reports = cluster.NewFactBook()
 	}
-	s := &StandIns{set: set, first: facts{
+	s := &StandIns{first: facts{
 		p: &first[0], state: state, told: reports, now: metav1.NewTime(now.Truncate(time.Second)), leftAfter: -1,
 		defaultMinISR: specs.MinInSyncReplicas(set), backedUp: set.Spec.TieredStorage.BackupInterval() > 0,
 		unavailable: apiview.Hibernated(set),
@@ -122,15 +121,16 @@ type ConfigStatus struct {
 	Warnings []report.Event
 }
 
-// Config returns the state of the configs. With applies, the Topic itself applies its spec, and so manages its keys.
+// Config returns the state of the configs. A spec that does not apply leaves the managed keys as they are.
 func (s *StandIns) Config(applies bool) ConfigStatus {
 	f, before := s.first, &s.first.p.Status
-	next := hwv1alpha1.PartitionStatus{Origin: before.Origin, ManagedConfigKeys: slices.Clone(before.ManagedConfigKeys)}
-	if !applies {
-		committed := committedConfig(f.state.Image, f.family.topic)
-		return ConfigStatus{Committed: committed, ManagedKeys: next.ManagedConfigKeys}
+	next := hwv1alpha1.PartitionStatus{
+		Origin: before.Origin, Config: committedConfig(f.state.Image, f.family.topic), ManagedConfigKeys: slices.Clone(before.ManagedConfigKeys),
 	}
-	mirrorConfig(f, &next)
+	if !applies {
+		return ConfigStatus{Committed: next.Config, ManagedKeys: next.ManagedConfigKeys}
+	}
+	recordManagedKeys(f, &next)
 	changed := before.ObservedGeneration != f.p.Generation
 	return ConfigStatus{
 		Committed: next.Config, ManagedKeys: next.ManagedConfigKeys,

@@ -14,7 +14,6 @@ import (
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
 	"github.com/highwater-io/highwater/controllers/cluster"
 	"github.com/highwater-io/highwater/controllers/report"
-	"github.com/highwater-io/highwater/pkg/kafka/mirrorlink"
 )
 
 // maxReassignments bounds the requests of one reconciliation, each of which is planned over all partitions of the
@@ -46,23 +45,19 @@ type Requests struct {
 // Empty reports whether the topic matches its Topic.
 func (r Requests) Empty() bool { return len(r.plans) == 0 }
 
-// Plan returns the requests for the configs, if configures is set, and for the replication factor of the indexes. The
+// Plan returns the requests for the configs, and for the replication factor of the indexes. The
 // Topic's spec must be valid and within its grant, and its status the stored one.
-func (s *StandIns) Plan(ctx context.Context, cache client.Reader, configures bool, indexes []int32) Requests {
+func (s *StandIns) Plan(ctx context.Context, cache client.Reader, indexes []int32) Requests {
 	f, image := s.first, s.first.state.Image
 	r := Requests{topic: f.family.topic}
-	if change := f.family.configChange(&f.p.Status, image); configures && change != nil {
-		planned := plan{unready: true}
-		if ownershipRecorded(&f.p.Status, mirrorlink.Of(image, f.family.topic), change) {
-			planned = f.awaitDefaults(s.set, f.keepRemoteData(plan{alter: change}))
-		}
+	if planned := f.family.planConfig(&f.p.Status, image); planned != (plan{}) {
 		r.plans, r.Events = append(r.plans, planned), f.driftEvents(planned)
 	}
 	var moved []int32
 	wanted := slices.DeleteFunc(slices.Clone(indexes),
 		func(index int32) bool { return !f.family.wantsMove(s.at(index, nil).p, image) })
 	for _, index := range nextReassignments(wanted, f.now.Unix()) {
-		planned := f.family.planReassignment(s.at(index, nil).p, image, withVolume(ctx, cache, s.set, mayHold(s.set)))
+		planned := f.family.planReassignment(s.at(index, nil).p, image, withVolume(ctx, cache, f.family.set, mayHold(f.family.set)))
 		if r.plans = append(r.plans, planned); planned.move != nil {
 			moved = append(moved, index)
 		}

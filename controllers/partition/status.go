@@ -63,9 +63,8 @@ type facts struct {
 	now              metav1.Time
 	// owner is the Topic that has claimed the Kafka topic, or nil.
 	owner *hwv1alpha1.Topic
-	// denied is the verdict of admit, and ownerExceedsGrant the result of exceedsGrant.
-	denied            verdict
-	ownerExceedsGrant bool
+	// denied is the verdict of admit.
+	denied verdict
 	// clusterSettled is report.Settled of the ReplicaSet.
 	clusterSettled bool
 }
@@ -203,11 +202,8 @@ func mirror(f facts, partition *metadata.Partition, next *hwv1alpha1.PartitionSt
 	if before.TopicID == "" {
 		next.TopicID = f.family.made.ID.String()
 		next.Origin = origin(f)
-		if f.family.owns(f.p) && f.p.Spec.Index == 0 { // The Topic has configured the topic so far.
-			next.ManagedConfigKeys = slices.Clone(f.family.owner.Status.ManagedConfigKeys)
-		}
 	}
-	mirrorConfig(f, next)
+	reportConfig(f, next)
 	next.OwnedPartitions = owned(f, next)
 	next.Replicas = nil
 	for _, id := range partition.Replicas {
@@ -355,7 +351,7 @@ func setAccepted(c *report.Conditions, f facts, partition *metadata.Partition, n
 	if f.refused != nil {
 		text = f.refused.Error()
 	}
-	configures := partition != nil && f.p.Spec.Index == 0 && !f.p.IsView()
+	configures := partition != nil && f.p.Spec.Index == 0 && standalone(f.p)
 	if configures {
 		held = f.family.heldText(next, f.state.Image)
 	}

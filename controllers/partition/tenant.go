@@ -6,7 +6,6 @@ import (
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
 	"github.com/highwater-io/highwater/controllers/internal/tenants"
 	"github.com/highwater-io/highwater/controllers/tenancy"
-	"github.com/highwater-io/highwater/pkg/metadata"
 )
 
 // admit returns p's ReplicaSet, which must not be modified. It is nil if there is none, or if the verdict denies a tenant's
@@ -28,13 +27,4 @@ func (r *Reconciler) admit(ctx context.Context, p *hwv1alpha1.Partition) (*hwv1a
 		return nil, deny(hwv1alpha1.ReasonAlreadyClaimed, "%s", tenants.OutrankedText(p.EffectiveTopic())), err
 	}
 	return set, verdict{}, nil
-}
-
-// exceedsGrant reports whether a Topic's spec must not be applied, because it is outside its tenant's limits.
-func exceedsGrant(set *hwv1alpha1.ReplicaSet, image *metadata.Image, t *hwv1alpha1.Topic) bool {
-	if t == nil || !tenancy.IsTenant(t) {
-		return false
-	}
-	grant, _ := tenancy.For(set, t.Namespace)
-	return grant.CheckTopic(image, t, configsOf(&hwv1alpha1.Partition{Spec: t.PartitionSpec(0)})) != nil
 }

@@ -58,16 +58,12 @@ func withoutInheritedLimits(configs map[string]string) map[string]string {
 var errUntiering = errors.New("the topic is tiered, and this spec would delete the records that are only in the bucket: " +
 	"set spec.tiering to {} to keep it tiered, or its mode to ReadOnly to stop uploads, or to DeleteRemoteData to delete them")
 
-// keepRemoteData rejects remote.storage.enable=false, unless the spec itself consents to the deletion. The controller would
-// also accept a consent that another client has left on the topic.
-func (f facts) keepRemoteData(planned plan) plan {
-	if planned.alter == nil || !apiview.Tiered(f.state.Image, f.family.topic) || topicconfig.IsTrue(f.family.settings.configs[topicconfig.RemoteLogDeleteOnDisable]) {
-		return planned
-	}
-	if value, sets := planned.alter.set[topicconfig.RemoteStorageEnable]; sets && !topicconfig.IsTrue(value) {
-		return plan{impossible: errUntiering}
-	}
-	return planned
+// deletesRemoteData reports whether a change sets remote.storage.enable=false without the spec's consent to the deletion.
+// The controller would also accept a consent that another client has left on the topic.
+func (f family) deletesRemoteData(change *alteration, image *metadata.Image) bool {
+	value, sets := change.set[topicconfig.RemoteStorageEnable]
+	return sets && !topicconfig.IsTrue(value) && apiview.Tiered(image, f.topic) &&
+		!topicconfig.IsTrue(f.settings.configs[topicconfig.RemoteLogDeleteOnDisable])
 }
 
 // setUploadsCurrent shows the leader's report, and keeps the previous one until a new leader has reported. Nothing is

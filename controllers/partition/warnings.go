@@ -32,7 +32,7 @@ func specWarnings(f *facts, next *hwv1alpha1.PartitionStatus) []report.Event {
 	if now := rejection(next); now.Reason != "" && (changed || now.Reason != rejection(before).Reason) {
 		warn(hwv1alpha1.EventSpecNotApplied, now.Reason, "%s: %s", now.Reason, now.Message)
 	}
-	if f.committed() == nil || !f.verdict.accepted() || f.p.IsView() {
+	if f.committed() == nil || !f.verdict.accepted() || !standalone(f.p) {
 		return warnings
 	}
 	if stallsOnOmission(next) && (changed || !stallsOnOmission(before)) {

@@ -31,7 +31,7 @@ func (o observed) applicable() bool {
 	return invalid == nil && o.outsideGrant() == nil
 }
 
-// apply sends the config change and the reassignments that are not left to a Partition.
+// apply sends the config change, and the reassignments of the partitions that are not pinned.
 func (r *Reconciler) apply(ctx context.Context, connection cluster.Connection, o observed) (partition.Result, error) {
 	standIns := o.standIns(&o.t.Status)
 	if standIns == nil || !o.reachable() || !o.applicable() {
@@ -39,11 +39,11 @@ func (r *Reconciler) apply(ctx context.Context, connection cluster.Connection, o
 	}
 	var indexes []int32
 	for index := range min(o.t.Spec.Partitions, o.count()) {
-		if o.reassigns(index) {
+		if !o.pinned(index) {
 			indexes = append(indexes, index)
 		}
 	}
-	requests := standIns.Plan(ctx, r.Client, o.configures(), indexes)
+	requests := standIns.Plan(ctx, r.Client, indexes)
 	if requests.Empty() {
 		return partition.Result{}, nil
 	}
@@ -63,8 +63,8 @@ func (r *Reconciler) apply(ctx context.Context, connection cluster.Connection, o
 	return requests.Send(ctx, connection.Admin()), nil
 }
 
-// configStatus returns the state of the configs for a status that claims a topic. standIns may be nil.
-func (o observed) configStatus(standIns *partition.StandIns, topicID string) partition.ConfigStatus {
+// configStatus returns the state of the configs. standIns may be nil.
+func (o observed) configStatus(standIns *partition.StandIns) partition.ConfigStatus {
 	stored := &o.t.Status
 	config := partition.ConfigStatus{ManagedKeys: stored.ManagedConfigKeys}
 	switch {
@@ -75,10 +75,16 @@ func (o observed) configStatus(standIns *partition.StandIns, topicID string) par
 			config.Held = c.Message
 		}
 	default:
-		config = standIns.Config(o.configures() && o.applicable())
-	}
-	if first := o.child(0); first != nil && topicID != "" && first.Status.TopicID == topicID {
-		config.ManagedKeys = first.Status.ManagedConfigKeys
+		config = standIns.Config(o.applicable())
 	}
 	return config
+}
+
+// importManagedKeys completes, in memory, a status that a release before 0.4.0 wrote. Those recorded the managed configs
+// only on index 0.
+func (o observed) importManagedKeys() {
+	stored := &o.t.Status
+	if first := o.child(0); stored.PartitionObjects == "" && first != nil && first.Status.TopicID == stored.TopicID {
+		stored.ManagedConfigKeys = first.Status.ManagedConfigKeys
+	}
 }

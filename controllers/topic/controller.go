@@ -97,6 +97,7 @@ func (r *Reconciler) reconcile(ctx context.Context, t *hwv1alpha1.Topic) (again 
 	if err != nil || o.stale() {
 		return afterRequest, err
 	}
+	o.importManagedKeys()
 	if o.clusterReplaced() {
 		if again, err := r.startOver(ctx, &o); err != nil || again > 0 {
 			return again, err
@@ -153,7 +154,7 @@ func (r *Reconciler) reconcile(ctx context.Context, t *hwv1alpha1.Topic) (again 
 	var untilUnavailable time.Duration
 	if standIns := o.standIns(&next); standIns != nil {
 		_, untilUnavailable = standIns.Unavailable()
-		warnings = o.configStatus(standIns, next.TopicID).Warnings
+		warnings = o.configStatus(standIns).Warnings
 		if err := r.reportLossyElections(ctx, o, standIns); err != nil {
 			return 0, err
 		}

@@ -2,11 +2,12 @@
 // summarizes the committed state of their partitions.
 //
 // The Topic controller sends CreateTopics and CreatePartitions itself, with the count from the spec, and creates
-// Partitions only for partitions that exist. No view of the Partitions can therefore cause an intermediate count. Topic
-// configs and reassignments are left to the Partition controller wherever there is an object (objects.go).
+// Partitions only for partitions that exist. No view of the Partitions can therefore cause an intermediate count. It
+// also sends every config change and reassignment, except that of a pinned partition. Its Partitions only report and
+// pin (objects.go).
 //
 // A reconciliation reads the related objects (observe.go), decides on at most one request that creates or grows the
-// topic (plan.go), applies the spec to the partitions without an object (apply.go), updates the Partitions
+// topic (plan.go), applies the configs and the replication factor (apply.go), updates the Partitions
 // (children.go) and writes the status (states.go, status.go). deleteplan.go decides the fate of a deleted Topic's
 // records.
 package topic

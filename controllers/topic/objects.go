@@ -1,8 +1,6 @@
 package topic
 
 import (
-	"slices"
-
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
 	"github.com/highwater-io/highwater/controllers/partition"
 	"github.com/highwater-io/highwater/controllers/salvage"
@@ -39,28 +37,19 @@ func (o observed) surplus(p *hwv1alpha1.Partition) bool {
 	return !o.wantsChild(p.Spec.Index) && !partition.Pins(p)
 }
 
-// handedOver reports whether the Topic's stored status has all that would be lost with a child.
-func (o observed) handedOver(p *hwv1alpha1.Partition) bool {
-	return !slices.ContainsFunc(p.Status.ManagedConfigKeys, func(key string) bool {
-		return !slices.Contains(o.t.Status.ManagedConfigKeys, key)
-	})
-}
-
-// delegate returns the Partition that decides the replicas of an index, or nil.
-func (o observed) delegate(index int32) *hwv1alpha1.Partition {
+// progressOf returns the Partition whose status shows how far an index has followed the spec, or nil.
+func (o observed) progressOf(index int32) *hwv1alpha1.Partition {
 	if view := o.views[index]; o.child(index) == nil && view != nil && partition.Pins(view) {
 		return view
 	}
 	return o.child(index)
 }
 
-// reassigns reports whether the Topic itself applies the replication factor to an index.
-func (o observed) reassigns(index int32) bool {
-	return o.delegate(index) == nil && !o.wantsChild(index)
+// pinned reports whether a Partition, and not the replication factor, decides the replicas of an index.
+func (o observed) pinned(index int32) bool {
+	p := o.progressOf(index)
+	return p != nil && partition.Pins(p)
 }
-
-// configures reports whether the Topic itself applies the topic configs, in place of its Partition with index 0.
-func (o observed) configures() bool { return o.child(0) == nil && !o.wantsChild(0) }
 
 // reporter returns the Partition whose status describes an index of the Kafka topic with an ID, or nil.
 func (o observed) reporter(index int32, topicID string) *hwv1alpha1.Partition {

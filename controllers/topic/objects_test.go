@@ -27,10 +27,10 @@ func fakeAPI(t *testing.T, objects ...client.Object) client.Client {
 	return fake.NewClientBuilder().WithScheme(scheme).WithObjects(objects...).Build()
 }
 
-func TestASwitchDeletesNoPartitionWithSomethingThatOnlyItHas(t *testing.T) {
+func TestASwitchKeepsAPinThatTheCacheLacks(t *testing.T) {
 	o := created(orders(3, 2, nil))
 	o.t.Spec.PartitionObjects, o.t.Spec.DeletionPolicy = hwv1alpha1.PartitionObjectsNone, nil
-	api := fakeAPI(t, newChild(o.t, 0, "manages-a-key"), newChild(o.t, 1, "just-pinned"), newChild(o.t, 2, "plain"))
+	api := fakeAPI(t, newChild(o.t, 0, "first"), newChild(o.t, 1, "just-pinned"), newChild(o.t, 2, "plain"))
 	list := func(ctx context.Context) (all []hwv1alpha1.Partition, names []string) {
 		var stored hwv1alpha1.PartitionList
 		if err := api.List(ctx, &stored); err != nil {
@@ -43,18 +43,27 @@ func TestASwitchDeletesNoPartitionWithSomethingThatOnlyItHas(t *testing.T) {
 	}
 	cached, _ := list(t.Context())
 	o.setPartitions(cached)
-	o.children[0].Status.ManagedConfigKeys = []string{"retention.ms"}
 	pinned := o.children[1].DeepCopy()
 	pinned.Spec.ReplicationFactor, pinned.Spec.Assignment = nil, []int32{1, 0}
 	if err := api.Update(t.Context(), pinned); err != nil {
 		t.Fatal(err)
 	}
-	for _, want := range [][]string{{"just-pinned", "manages-a-key"}, {"just-pinned"}} {
-		obstacle, err := (&Reconciler{Client: api}).syncChildren(t.Context(), o)
-		if _, got := list(t.Context()); err != nil || obstacle.reason != "" || !slices.Equal(got, want) {
-			t.Errorf("got %v, %+v, %v; want %v", got, obstacle, err, want)
+	obstacle, err := (&Reconciler{Client: api}).syncChildren(t.Context(), o)
+	if _, got := list(t.Context()); err != nil || obstacle.reason != "" || !slices.Equal(got, []string{"just-pinned"}) {
+		t.Errorf("got %v, %+v, %v", got, obstacle, err)
+	}
+}
+
+func TestManagedKeysOfAnEarlierReleaseComeFromIndex0(t *testing.T) {
+	for objects, want := range map[hwv1alpha1.PartitionObjects][]string{"": {"retention.ms"}, hwv1alpha1.PartitionObjectsAll: nil} {
+		o := created(orders(3, 2, nil))
+		first := newChild(o.t, 0, "first")
+		first.Status.TopicID, first.Status.ManagedConfigKeys = o.t.Status.TopicID, []string{"retention.ms"}
+		o.setPartitions([]hwv1alpha1.Partition{*first})
+		o.t.Status.PartitionObjects = objects
+		if o.importManagedKeys(); !slices.Equal(o.t.Status.ManagedConfigKeys, want) {
+			t.Errorf("with status.partitionObjects %q, got %v, want %v", objects, o.t.Status.ManagedConfigKeys, want)
 		}
-		o.t.Status.ManagedConfigKeys = []string{"retention.ms"}
 	}
 }
 

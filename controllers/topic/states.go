@@ -40,7 +40,7 @@ func (s *state) forget(conditionType string) {
 }
 
 // states derives each partition's health from the metadata and the brokers' reports, whether or not it has an object.
-// Objects contribute only how far they have applied the spec. standIns may be nil.
+// Objects contribute only whether they have seen the spec, and the result of a pin. standIns may be nil.
 func (o observed) states(standIns *partition.StandIns, topicID string, config partition.ConfigStatus) []state {
 	all := make([]state, o.t.Spec.Partitions)
 	for index := range o.t.Spec.Partitions {
@@ -82,10 +82,11 @@ func (o observed) wasReady() bool {
 		meta.IsStatusConditionTrue(stored.Conditions, hwv1alpha1.TopicReady)
 }
 
-// addProgress sets Accepted, and corrects the conditions that depend on whether a Partition has applied the spec.
+// addProgress sets Accepted, and corrects the conditions that depend on whether a Partition has seen the spec.
 func (o observed) addProgress(s *state, index int32) {
 	const accepted, reassigning = hwv1alpha1.PartitionAccepted, hwv1alpha1.PartitionReassigning
-	if o.reassigns(index) {
+	p := o.progressOf(index)
+	if p == nil && !o.wantsChild(index) {
 		stored := meta.FindStatusCondition(o.t.Status.Conditions, hwv1alpha1.TopicAccepted)
 		kept := o.state.Image == nil && stored != nil && stored.Status == metav1.ConditionTrue &&
 			stored.ObservedGeneration == o.t.Generation
@@ -94,7 +95,6 @@ func (o observed) addProgress(s *state, index int32) {
 		}
 		return
 	}
-	p := o.delegate(index)
 	if s.get(reassigning).Status != metav1.ConditionTrue {
 		s.set(o.currentCondition(p, reassigning))
 	}

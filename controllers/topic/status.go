@@ -9,6 +9,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
+	"github.com/highwater-io/highwater/controllers/partition"
 	"github.com/highwater-io/highwater/controllers/report"
 	"github.com/highwater-io/highwater/pkg/kafka/mirrorlink"
 )
@@ -32,18 +33,18 @@ func status(o observed, rejected rejection, sent outcome, obstacle rejection, no
 	}
 
 	standIns := o.standIns(&next)
-	config := o.configStatus(standIns, next.TopicID)
+	config := o.configStatus(standIns)
 	next.Config, next.ManagedConfigKeys = config.Committed, config.ManagedKeys
 	states := o.states(standIns, next.TopicID, config)
 
 	c := report.NewConditions(hwv1alpha1.KindTopic, t.Generation, before.Conditions, now)
 	children := tallyOf(states, hwv1alpha1.PartitionAccepted)
 	if own := cmp.Or(rejected, refusal(t, sent), obstacle); own.reason != "" {
-		setAccepted(c, o, children, own)
+		setAccepted(c, o, children, config, own)
 		report.StallDelay(c, own.response)
 	} else {
 		inherited, stalled := childRejection(o, children)
-		setAccepted(c, o, children, inherited)
+		setAccepted(c, o, children, config, inherited)
 		if !stalled {
 			c.Tolerate(inherited.reason)
 		}
@@ -133,11 +134,11 @@ func refusal(t *hwv1alpha1.Topic, sent outcome) rejection {
 	return rejection{}
 }
 
-// childRejection returns a rejection that only a Partition can find, preferably one that has stalled its Partition. Only
+// childRejection returns the rejection of a pin or a view, preferably one that has stalled its Partition. Only
 // such a rejection stalls the Topic: any other may end with the next manifest, or predate brokers that were just added.
 func childRejection(o observed, children tally) (rejected rejection, stalled bool) {
 	for _, index := range children.indexes[metav1.ConditionFalse] {
-		p, child := o.delegate(index), children.conditions[index]
+		p, child := o.progressOf(index), children.conditions[index]
 		if child.Reason != hwv1alpha1.ReasonConflictingConfig && child.Reason != hwv1alpha1.ReasonRefused &&
 			(child.Reason != hwv1alpha1.ReasonInvalidSpec || !p.IsView()) {
 			continue
@@ -151,7 +152,7 @@ func childRejection(o observed, children tally) (rejected rejection, stalled boo
 	return rejected, false
 }
 
-func setAccepted(c *report.Conditions, o observed, children tally, rejected rejection) {
+func setAccepted(c *report.Conditions, o observed, children tally, config partition.ConfigStatus, rejected rejection) {
 	const condition = hwv1alpha1.TopicAccepted
 	t := o.t
 	switch {
@@ -169,7 +170,7 @@ func setAccepted(c *report.Conditions, o observed, children tally, rejected reje
 		c.Set(condition, metav1.ConditionUnknown, hwv1alpha1.ReasonPending, "the topic is being created or adopted")
 	case o.count() < t.Spec.Partitions:
 		c.Set(condition, metav1.ConditionUnknown, hwv1alpha1.ReasonPending, fmt.Sprintf("the topic is growing from %d to %d partitions", o.count(), t.Spec.Partitions))
-	case o.configures() && children.conditions[0].Status != metav1.ConditionTrue && o.delegate(0) == nil:
+	case config.Pending:
 		c.Set(condition, metav1.ConditionUnknown, hwv1alpha1.ReasonPending,
 			"the topic config change is not committed yet")
 	default:
