@@ -135,7 +135,7 @@ func TestStrictRejectsOnlyWhatJavaCannotRead(t *testing.T) {
 		"LZ4 content size":    {LZ4, lz4With(t, lz4.SizeOption(1000)), true},
 		"2 LZ4 frames":        {LZ4, slices.Concat(frame, frame), false},
 		"legacy LZ4":          {LZ4, lz4With(t, lz4.LegacyOption(true)), false},
-		"S2 repeat codes":     {Snappy, s2.Encode(nil, bytes.Repeat([]byte("abcdefgh"), 40)), false},
+		"S2 repeat codes":     {Snappy, s2.Encode(nil, bytes.Repeat([]byte("abcdefgh"), 40)), false}, //nolint:staticcheck // the input is meant to be S2
 	} {
 		lenient, strict := decompressTo(io.Discard, c.codec, c.input, Options{}), decompressTo(io.Discard, c.codec, c.input, Options{Strict: true})
 		if lenient != nil || (strict == nil) != c.portable {
