@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"context"
 	"encoding/binary"
+	"errors"
 	"log/slog"
 	"net"
 	"strings"
@@ -56,6 +57,23 @@ func TestBadInputClosesTheConnectionForAReason(t *testing.T) {
 			c.expectEOF()
 			metrics.expectClosed(t, test.reason)
 		})
+	}
+}
+
+func TestStringAboveTheLimitFailsOnlyItsMessage(t *testing.T) {
+	long := strings.Repeat("x", 32768)
+	_, addr := startServer(t, ServerConfig{Listener: External, Handler: HandlerFunc(func(r *Request) {
+		r.Reply(&kmsg.MetadataResponse{ClusterID: &long})
+	})})
+	c := dialRaw(t, addr)
+	if _, err := c.Write(kmsg.NewRequestFormatter().AppendRequest(nil, &kmsg.MetadataRequest{Version: 9}, 1)); err != nil {
+		t.Fatal(err)
+	}
+	c.expectEOF()
+
+	request := &kmsg.FetchRequest{Version: 12, Rack: long}
+	if err := new(Conn).send(t.Context(), request, &call{}, time.Time{}); !errors.Is(err, ErrStringTooLong) {
+		t.Errorf("sending a long string: %v", err)
 	}
 }
 

@@ -199,7 +199,9 @@ func (c *Conn) send(ctx context.Context, req kmsg.Request, k *call, deadline tim
 	if c.clientID != "" {
 		h.ClientID = &c.clientID
 	}
-	buf.B = AppendRequest(append(buf.B, 0, 0, 0, 0), h, req)
+	if buf.B = AppendRequest(append(buf.B, 0, 0, 0, 0), h, req); buf.B == nil {
+		return ErrStringTooLong
+	}
 	binary.BigEndian.PutUint32(buf.B, uint32(len(buf.B)-4))
 
 	c.sending.Lock()

@@ -31,6 +31,8 @@ var (
 	ErrMalformed = errors.New("malformed request")
 	// ErrTooLarge is a frame above the listener's limit.
 	ErrTooLarge = errors.New("request is too large")
+	// ErrStringTooLong means that a message cannot be encoded.
+	ErrStringTooLong = errors.New("a string exceeds the protocol's limit of 32,767 bytes")
 )
 
 // flexibleResponseHeader says whether the response header of (key, version) has tagged fields. ApiVersions
@@ -100,7 +102,8 @@ func readBody(m interface{ ReadFrom([]byte) error }, b []byte) (err error) {
 }
 
 // AppendRequest appends a request without the length in front: header version 2 when the body is flexible,
-// else 1. The body's own version counts, not h.Version; a null client id is sent as such.
+// else 1. The body's own version counts, not h.Version; a null client id is sent as such. The result is nil
+// if a string of the body is too long.
 func AppendRequest(dst []byte, h Header, body kmsg.Request) []byte {
 	dst = binary.BigEndian.AppendUint16(dst, uint16(body.Key()))
 	dst = binary.BigEndian.AppendUint16(dst, uint16(body.GetVersion()))
@@ -113,6 +116,7 @@ func AppendRequest(dst []byte, h Header, body kmsg.Request) []byte {
 }
 
 // AppendResponse appends a response without the length in front, in the version of the request it answers.
+// The result is nil if a string is too long.
 func AppendResponse(dst []byte, h Header, resp kmsg.Response) []byte {
 	resp.SetVersion(h.Version)
 	dst = appendResponseHeader(dst, h.CorrelationID, flexibleResponseHeader(resp.Key(), resp.IsFlexible()))

@@ -146,9 +146,12 @@ func (r *Request) Reply(resp kmsg.Response) {
 	buf.B = append(buf.B, 0, 0, 0, 0)
 	buf.B = AppendResponse(buf.B, r.Header, resp)
 	out := outgoing{prefix: buf.B, pooled: buf}
-	if size := int64(len(buf.B)) - 4; size > math.MaxInt32 {
+	switch size := int64(len(buf.B)) - 4; {
+	case buf.B == nil:
+		out.failure = fmt.Errorf("response to %s: %w", kmsg.NameForKey(r.Key), ErrStringTooLong)
+	case size > math.MaxInt32:
 		out.failure = fmt.Errorf("response of %d bytes to %s doesn't fit a frame", size, kmsg.NameForKey(r.Key))
-	} else {
+	default:
 		binary.BigEndian.PutUint32(buf.B, uint32(size))
 	}
 	r.finish(r, out)

@@ -60,7 +60,9 @@ func (c *conn) serveSASLMessage(ctx context.Context) (done bool, err error) {
 	if step.response != nil || step.token != nil {
 		out := append(make([]byte, 4), step.token...)
 		if step.response != nil {
-			out = AppendResponse(out, header, step.response)
+			if out = AppendResponse(out, header, step.response); out == nil {
+				return false, errors.Join(step.err, ErrStringTooLong)
+			}
 		}
 		binary.BigEndian.PutUint32(out, uint32(len(out)-4))
 		if _, err := c.net.Write(out); err != nil && step.err == nil {

@@ -36,7 +36,8 @@ func encodingFor(codec Codec, level int) encoding {
 	case codec == Zstd && level == 0:
 		e.effort = int(zstd.SpeedDefault)
 	case codec == Zstd:
-		e.effort = int(zstd.EncoderLevelFromZstd(level))
+		// SpeedUltraCompression is up to 40 times slower, which would stall the requests of other clients.
+		e.effort = int(min(zstd.EncoderLevelFromZstd(level), zstd.SpeedBestCompression))
 	}
 	return e
 }

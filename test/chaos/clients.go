@@ -43,7 +43,7 @@ type clients struct {
 // options of every client: a lost connection is noticed and made anew soon.
 //
 // A broker that is killed before its first response on a connection produces an EOF. Without AlwaysRetryEOF, franz-go
-// takes that for missing SASL credentials and fails its buffered records.
+// can take that for missing SASL credentials and fail its buffered records.
 func (c *clients) options() []kgo.Opt {
 	return []kgo.Opt{
 		kgo.SeedBrokers(c.seeds...), kgo.Dialer(c.dial), kgo.MetadataMinAge(100 * time.Millisecond), kgo.MetadataMaxAge(2 * time.Second),

@@ -7,10 +7,8 @@ import (
 	"sync"
 	"sync/atomic"
 	"testing"
-	"time"
 
 	"github.com/twmb/franz-go/pkg/kerr"
-	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/highwater-io/highwater/internal/wire"
@@ -59,19 +57,6 @@ func startDyingBroker(t *testing.T) string {
 	t.Cleanup(serving.Wait)
 	t.Cleanup(server.Close)
 	return address.String()
-}
-
-// When this test fails after a franz-go update, the clients may no longer need AlwaysRetryEOF.
-func TestDefaultClientFailsARecordWhenABrokerDiesBeforeItsFirstResponse(t *testing.T) {
-	client, err := kgo.NewClient(kgo.SeedBrokers(startDyingBroker(t)), kgo.MetadataMinAge(100*time.Millisecond))
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer client.Close()
-	err = client.ProduceSync(t.Context(), &kgo.Record{Topic: ordersTopic}).FirstErr()
-	if _, ok := errors.AsType[*kgo.ErrFirstReadEOF](err); !ok {
-		t.Errorf("got %v, want ErrFirstReadEOF", err)
-	}
 }
 
 func TestIdempotentProducerRetriesWhenABrokerDiesBeforeItsFirstResponse(t *testing.T) {

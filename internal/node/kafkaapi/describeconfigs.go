@@ -161,7 +161,11 @@ func (e *configsEncoder) tail() []byte {
 
 func (e *configsEncoder) add(resource kmsg.DescribeConfigsResponseResource) {
 	e.single.Resources = append(e.single.Resources[:0], resource)
-	e.scratch = e.single.AppendTo(e.scratch[:0])
+	if e.scratch = e.single.AppendTo(e.scratch[:0]); e.scratch == nil {
+		asked := kmsg.DescribeConfigsRequestResource{ResourceType: resource.ResourceType, ResourceName: resource.ResourceName}
+		e.single.Resources[0] = rejectedResource(asked, kerr.UnknownServerError, wire.ErrStringTooLong.Error())
+		e.scratch = e.single.AppendTo(nil)
+	}
 	encoded := bytes.Clone(e.scratch[len(e.head(1)) : len(e.scratch)-len(e.tail())])
 	e.segments = append(e.segments, wire.Segment{Bytes: encoded})
 	e.sizeBytes += int64(len(encoded))

@@ -3,6 +3,7 @@ package kafkaapi
 import (
 	"cmp"
 	"errors"
+	"fmt"
 	"slices"
 
 	"github.com/twmb/franz-go/pkg/kbin"
@@ -37,7 +38,7 @@ func codeAndMessage(err error) (int16, *string) {
 		return 0, nil
 	}
 	code, _ := errors.AsType[*kerr.Error](err)
-	return cmp.Or(code, kerr.UnknownServerError).Code, new(err.Error())
+	return cmp.Or(code, kerr.UnknownServerError).Code, new(fmt.Sprintf("%.1024s", err))
 }
 
 // add takes a partition's fetch result before the outcomes of its acknowledgements.

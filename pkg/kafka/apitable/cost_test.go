@@ -1,6 +1,8 @@
 package apitable_test
 
 import (
+	"bytes"
+	"encoding/binary"
 	"math/rand/v2"
 	"reflect"
 	"runtime"
@@ -133,8 +135,11 @@ func TestNameIsChargedForEachPartitionAlsoInsideAnEnvelope(t *testing.T) {
 }
 
 func TestCompactStringAboveKafkasLimitIsMalformed(t *testing.T) {
-	estimate(t, &kmsg.FetchRequest{Version: 12, Rack: strings.Repeat("x", 32767)})
-	if _, err := apitable.EstimateRequest(encode(&kmsg.FetchRequest{Version: 12, Rack: strings.Repeat("x", 32768)})); err == nil {
+	longest := &kmsg.FetchRequest{Version: 12, Rack: strings.Repeat("x", 32767)}
+	estimate(t, longest)
+	// kmsg encodes no longer one. The prefix of a compact string is its length plus 1.
+	longer := bytes.Replace(encode(longest), append(binary.AppendUvarint(nil, 32768), 'x'), append(binary.AppendUvarint(nil, 32769), "xx"...), 1)
+	if _, err := apitable.EstimateRequest(longer); err == nil {
 		t.Error("accepted a string of 32,768 bytes")
 	}
 }

@@ -113,6 +113,9 @@ func exchange[R kmsg.Response](ctx context.Context, c *Conn, request kmsg.Reques
 func (c *Conn) roundTrip(ctx context.Context, request kmsg.Request, use func(kmsg.Response)) error {
 	c.next++
 	out := wire.AppendRequest(make([]byte, 4, 512), wire.Header{CorrelationID: c.next, ClientID: &c.client.id}, request)
+	if out == nil {
+		return wire.ErrStringTooLong
+	}
 	binary.BigEndian.PutUint32(out, uint32(len(out)-4))
 	sent := time.Now()
 	_ = c.socket.SetDeadline(sent.Add(requestTimeout)) // It fails only if the socket is closed.
