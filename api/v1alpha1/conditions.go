@@ -113,7 +113,7 @@ const (
 // Condition reasons. ConditionTable lists the condition types and statuses that use each one.
 // hack/docgen publishes these comments: the text after "Remedy:" has its own column, and paths under docs/ become links.
 const (
-	// ReasonAccepted: this object manages its partition, topic or principal, and the cluster matches the spec.
+	// ReasonAccepted: this object manages its partition, topic or principal, and the cluster matches the spec. Only a Topic shows that for its configs, not its Partitions.
 	ReasonAccepted = "Accepted"
 	// ReasonPending: the requested change is not committed yet.
 	ReasonPending = "Pending"

@@ -48,7 +48,7 @@ func (c *Cluster) decide(build func(*metadata.Image) kmsg.Request) (decision con
 	return decision, err
 }
 
-// OnCreated sets a function that is called for each topic that the operator creates, before the operator is notified.
+// OnCreated sets a function that is called for each topic that the operator creates, before it gets the response.
 func (c *Cluster) OnCreated(made func()) {
 	c.mu.Lock()
 	defer c.mu.Unlock()

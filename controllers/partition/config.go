@@ -130,7 +130,8 @@ func (f family) planConfig(status *hwv1alpha1.PartitionStatus, image *metadata.I
 }
 
 // planRetentionRepair removes a retention.bytes that an older operator derived from an invalid size, such as 1 from
-// 500m. Rejecting the spec alone would leave that limit deleting records.
+// 500m. Rejecting the spec alone would leave that limit deleting records. A Topic sends nothing for an
+// invalid spec, so its index 0 does this too.
 func (f facts) planRetentionRepair() plan {
 	r := f.p.Spec.Retention
 	if f.p.Spec.Index != 0 || f.committed() == nil || r == nil || r.Size == nil || validRetentionSize(*r.Size) {

@@ -5,6 +5,7 @@ import (
 	"fmt"
 
 	"k8s.io/apimachinery/pkg/api/meta"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
@@ -47,6 +48,12 @@ func (r *Reconciler) apply(ctx context.Context, connection cluster.Connection, o
 	if requests.Empty() {
 		return partition.Result{}, nil
 	}
+	// An orphaned Partition enforces its own spec, and would undo a change that it has not received.
+	for _, p := range o.children {
+		if p.DeletionTimestamp.IsZero() && !inStep(o.t, p) {
+			return partition.Result{Unanswered: true, Again: afterRequest}, nil
+		}
+	}
 	// Both kinds of request can delete data, so they must not follow an outdated spec or grant.
 	var latest hwv1alpha1.Topic
 	if err := r.Live.Get(ctx, client.ObjectKeyFromObject(o.t), &latest); client.IgnoreNotFound(err) != nil {
@@ -71,8 +78,10 @@ func (o observed) configStatus(standIns *partition.StandIns) partition.ConfigSta
 	case standIns == nil:
 	case o.state.Image == nil:
 		config.Committed = stored.Config
-		if c := meta.FindStatusCondition(stored.Conditions, hwv1alpha1.TopicAccepted); c != nil && c.Reason == hwv1alpha1.ReasonOmissionHeld {
-			config.Held = c.Message
+		accepted := meta.FindStatusCondition(stored.Conditions, hwv1alpha1.TopicAccepted)
+		config.Pending = accepted == nil || accepted.Status != metav1.ConditionTrue || accepted.ObservedGeneration != o.t.Generation
+		if accepted != nil && accepted.Reason == hwv1alpha1.ReasonOmissionHeld {
+			config.Held = accepted.Message
 		}
 	default:
 		config = standIns.Config(o.applicable())
@@ -80,11 +89,14 @@ func (o observed) configStatus(standIns *partition.StandIns) partition.ConfigSta
 	return config
 }
 
-// importManagedKeys completes, in memory, a status that a release before 0.4.0 wrote. Those recorded the managed configs
-// only on index 0.
+// importsManagedKeys reports whether a release before 0.4.0 wrote the status. Those recorded the managed configs only on
+// index 0.
+func (o observed) importsManagedKeys() bool { return o.t.Status.PartitionObjects == "" }
+
+// importManagedKeys completes such a status in memory.
 func (o observed) importManagedKeys() {
 	stored := &o.t.Status
-	if first := o.child(0); stored.PartitionObjects == "" && first != nil && first.Status.TopicID == stored.TopicID {
+	if first := o.child(0); o.importsManagedKeys() && first != nil && first.Status.TopicID == stored.TopicID {
 		stored.ManagedConfigKeys = first.Status.ManagedConfigKeys
 	}
 }

@@ -71,7 +71,7 @@ func (r *Reconciler) syncChildren(ctx context.Context, o observed) (obstacle rej
 	for index := int32(0); index < wantedChildren(o.t) && writes < writesPerReconcile; index++ {
 		var failed rejection
 		switch p := o.children[index]; {
-		case p != nil && p.DeletionTimestamp.IsZero() && o.surplus(p) && !o.awaitsWitness():
+		case p != nil && p.DeletionTimestamp.IsZero() && o.surplus(p) && !o.awaitsWitness() && !o.importsManagedKeys():
 			// The version guards against a pin or an orphaning that the cache does not show yet.
 			unchanged := client.Preconditions{UID: &p.UID, ResourceVersion: &p.ResourceVersion}
 			failed, err = classify(client.IgnoreNotFound(r.Client.Delete(ctx, p.DeepCopy(), unchanged)), "delete",

@@ -82,6 +82,37 @@ func TestAnOutdatedSpecIsNotApplied(t *testing.T) {
 	}
 }
 
+func TestAChangeWaitsUntilThePartitionsHaveIt(t *testing.T) {
+	o := created(orders(3, 2, map[string]string{"retention.ms": "1000"}))
+	current := newChild(o.t, 0, "first")
+	outdated := current.DeepCopy()
+	outdated.Spec.Config = map[string]hwv1alpha1.ConfigValue{"retention.ms": "1"}
+	for first, requests := range map[*hwv1alpha1.Partition]int{current: 1, outdated: 0} {
+		o.setPartitions([]hwv1alpha1.Partition{*first})
+		api, c := fakeAPI(t, o.t.DeepCopy()), clustertest.New()
+		_, err := (&Reconciler{Client: api, Live: api}).apply(t.Context(), c.Open(cluster.Target{}, func(cluster.Change) {}), o)
+		if err != nil || len(c.Calls()) != requests {
+			t.Errorf("with the config %v on index 0: sent %q, error %v", first.Spec.Config, c.Calls(), err)
+		}
+	}
+}
+
+func TestWithoutMetadataOnlyAnAcceptedSpecStaysAccepted(t *testing.T) {
+	o := created(orders(3, 2, nil))
+	o.state.Image = nil
+	for stored, pending := range map[metav1.Condition]bool{
+		{Status: metav1.ConditionTrue, ObservedGeneration: o.t.Generation}:     false,
+		{Status: metav1.ConditionTrue, ObservedGeneration: o.t.Generation - 1}: true,
+		{Status: metav1.ConditionUnknown, ObservedGeneration: o.t.Generation}:  true,
+	} {
+		stored.Type = hwv1alpha1.TopicAccepted
+		o.t.Status.Conditions = []metav1.Condition{stored}
+		if got := o.configStatus(o.standIns(&o.t.Status)).Pending; got != pending {
+			t.Errorf("after %+v, pending is %t", stored, got)
+		}
+	}
+}
+
 func TestAnUnknownDefaultChangesNothing(t *testing.T) {
 	o := created(orders(3, 2, nil))
 	o.set, o.t.Status.PartitionObjects = nil, hwv1alpha1.PartitionObjectsNone

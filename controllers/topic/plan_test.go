@@ -22,7 +22,7 @@ func created(existing *cluster.NewTopic) observed {
 	t := &hwv1alpha1.Topic{
 		ObjectMeta: metav1.ObjectMeta{Name: "orders", CreationTimestamp: metav1.Unix(100, 0)},
 		Spec:       hwv1alpha1.TopicSpec{Partitions: 3, ReplicationFactor: new(int32(2)), DeletionPolicy: new(hwv1alpha1.DeletionDelete)},
-		Status:     hwv1alpha1.TopicStatus{Origin: hwv1alpha1.OriginCreated},
+		Status:     hwv1alpha1.TopicStatus{Origin: hwv1alpha1.OriginCreated, PartitionObjects: hwv1alpha1.PartitionObjectsAll},
 	}
 	if existing != nil {
 		c.MakeTopic(*existing)

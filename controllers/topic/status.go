@@ -40,6 +40,9 @@ func status(o observed, rejected rejection, sent outcome, obstacle rejection, no
 	c := report.NewConditions(hwv1alpha1.KindTopic, t.Generation, before.Conditions, now)
 	children := tallyOf(states, hwv1alpha1.PartitionAccepted)
 	if own := cmp.Or(rejected, refusal(t, sent), obstacle); own.reason != "" {
+		if rejected.reason != "" && sent.refused != nil { // The configs apply in spite of a rejected partition count.
+			own.message += "; also, " + sent.refused.Error()
+		}
 		setAccepted(c, o, children, config, own)
 		report.StallDelay(c, own.response)
 	} else {
@@ -174,7 +177,7 @@ func setAccepted(c *report.Conditions, o observed, children tally, config partit
 		c.Set(condition, metav1.ConditionUnknown, hwv1alpha1.ReasonPending,
 			"the topic config change is not committed yet")
 	default:
-		c.Set(condition, metav1.ConditionUnknown, hwv1alpha1.ReasonPending, "the Partitions have not applied the spec yet")
+		c.Set(condition, metav1.ConditionUnknown, hwv1alpha1.ReasonPending, "the Partitions have not seen the spec yet")
 	}
 }
 

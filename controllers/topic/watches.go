@@ -111,7 +111,7 @@ func topicChanged(e event.UpdateEvent) bool {
 	return before.UID != after.UID || before.Generation != after.Generation || !slices.Equal(before.Finalizers, after.Finalizers) ||
 		before.Status.Origin != after.Status.Origin || before.Status.TopicID != after.Status.TopicID ||
 		before.Status.Partitions != after.Status.Partitions || before.Status.WitnessUID != after.Status.WitnessUID ||
-		before.Status.DeletionPolicy != after.Status.DeletionPolicy ||
+		before.Status.DeletionPolicy != after.Status.DeletionPolicy || before.Status.PartitionObjects != after.Status.PartitionObjects ||
 		!slices.Equal(before.Status.ManagedConfigKeys, after.Status.ManagedConfigKeys)
 }
 

@@ -71,7 +71,7 @@ func pending(object client.Object) bool {
 }
 
 // idle reports whether reconciling an object would do nothing. Each reconciliation reads all Partitions, so skipping
-// those of a large Topic matters. They have their own replication factor, and only index 0 configures the topic.
+// those of a large Topic matters. Only index 0 reports the configs, and the others change only with their own spec.
 func idle(object client.Object) bool {
 	p, isPartition := object.(*hwv1alpha1.Partition)
 	return isPartition && p.Spec.Index > 0 && p.OwningTopic() != nil && !pending(p)

@@ -156,6 +156,8 @@ func diagnoseObject(o *observed, r *Report) {
 	diagnoseCompaction(conditions, r)
 	if c := meta.FindStatusCondition(conditions, hwv1alpha1.PartitionAccepted); c != nil && c.Status == metav1.ConditionFalse {
 		r.add(fmt.Sprintf("Partition %s is not accepted (%s): %s", r.Object, c.Reason, c.Message), "")
+	} else if o.topic != nil {
+		diagnoseRejection(o.topic, r)
 	}
 	if c := meta.FindStatusCondition(conditions, hwv1alpha1.PartitionReassigning); c != nil && c.Status == metav1.ConditionTrue {
 		r.Notes = append(r.Notes, fmt.Sprintf("A reassignment is in progress (%s): %s", c.Reason, c.Message))
@@ -185,6 +187,10 @@ func diagnoseTopic(t *hwv1alpha1.Topic, r *Report) {
 		c.Status == metav1.ConditionFalse && !listed {
 		r.Notes = append(r.Notes, fmt.Sprintf("Topic %s has %s.", t.Name, c.Message))
 	}
+	diagnoseRejection(t, r)
+}
+
+func diagnoseRejection(t *hwv1alpha1.Topic, r *Report) {
 	if c := meta.FindStatusCondition(t.Status.Conditions, hwv1alpha1.TopicAccepted); c != nil &&
 		c.Status == metav1.ConditionFalse {
 		r.add(fmt.Sprintf("Topic %s is not accepted (%s): %s", t.Name, c.Reason, c.Message), "")

@@ -85,11 +85,9 @@ func gather(ctx context.Context, s *session.Session, arg string) (*observed, err
 	if err != nil {
 		return nil, err
 	}
-	if o.object == nil || o.object.OwningTopic() == nil {
-		topics, err := session.Topics(ctx, c.Kube, o.rs)
-		if o.topic = topicOf(topics, key, o.image); err != nil {
-			o.noteGap("Its Topic is unknown", err)
-		}
+	topics, err := session.Topics(ctx, c.Kube, o.rs)
+	if o.topic = topicOf(topics, key, o.image); err != nil {
+		o.noteGap("Its Topic is unknown", err)
 	}
 	if err := o.readState(ctx, c, key, metadataErr); err != nil {
 		return nil, err
