@@ -40,6 +40,12 @@ jobs:
         with:
           distribution: temurin
           java-version: 25
+      - uses: actions/setup-python@v6
+        with:
+          python-version: "3.15"
+      - uses: actions/setup-node@v6
+        with:
+          node-version: 26
       - run: sudo apt-get update && sudo apt-get install -y kcat prometheus
       - if: ${{ matrix.suite.name == 'e2e-gateway' }}
         run: |

@@ -6,8 +6,8 @@ cd "$(dirname "$0")"
 mermaid_version=11.17.2
 mermaid_sha256=6ad2f42c3fc26bbf9e45cbb6d11898972573ea52b33a5f4ff51952899f950ffd
 
-if ! python3 -c 'import ensurepip, sys; sys.exit(sys.version_info < (3, 11, 5))' 2>/dev/null || ! type npm &>/dev/null; then
-  echo "NOT RUN: the site needs Python 3.11.5 or newer with venv, and npm"
+if ! python3 -c 'import ensurepip, sys; sys.exit(sys.version_info < (3, 15))' 2>/dev/null || ! type npm &>/dev/null; then
+  echo "NOT RUN: the site needs Python 3.15 or newer with venv, and npm"
   exit 3
 fi
 

@@ -2,7 +2,7 @@
 # Makes pkg/metadata/testdata/kafka-<major.minor>/ anew with a real Apache Kafka: the metadata log, snapshots and
 # small files of a plain node ("single") and of two nodes with everything that has a metadata record ("features").
 #   make-golden.sh [OUT [single|features]...]   another folder, one scenario alone
-# Needs Java 17, Maven and Go; about two minutes. All processes listen on 127.0.0.1 and end with this script.
+# Needs Java 25, Maven and Go; about two minutes. All processes listen on 127.0.0.1 and end with this script.
 set -euo pipefail
 here=$(cd "$(dirname "${BASH_SOURCE[0]}")" && pwd)
 root=$(cd "$here/../.." && pwd)

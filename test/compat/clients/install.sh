@@ -97,7 +97,7 @@ keycloak)
 	dir+=/keycloak-$version
 	;;
 python)
-	need python3 "Python 3.10 or newer"
+	need python3 "Python 3.15 or newer"
 	once venv "$(python3 -V) $(cksum <python/requirements.txt)" create_venv
 	;;
 node)
