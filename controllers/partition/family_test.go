@@ -230,12 +230,12 @@ func TestATopicsPartitionRequestsOnlyItsPin(t *testing.T) {
 		p.OwnerReferences = []metav1.OwnerReference{*metav1.NewControllerRef(owner, hwv1alpha1.GroupVersion.WithKind(hwv1alpha1.KindTopic))}
 		p.Status = hwv1alpha1.PartitionStatus{TopicID: topicID.String(), Origin: hwv1alpha1.OriginCreated}
 		p.Spec.ReplicationFactor, p.Spec.Assignment, p.Spec.Config = ptr(int32(1)), pin, map[string]hwv1alpha1.ConfigValue{"retention.ms": "1"}
-		want := plan{}
+		var want *move
 		if pin != nil {
-			want.move = &move{replicas: pin}
+			want = &move{replicas: pin}
 		}
 		f := newFamily("t", []hwv1alpha1.Partition{p}, cluster).withOwner(owner)
-		if got := f.planFor(&p, cluster, anyNode); !reflect.DeepEqual(got, want) {
+		if got := f.planFor(&p, cluster, anyNode); got != (plan{move: got.move}) || !reflect.DeepEqual(got.move, want) {
 			t.Errorf("with the assignment %v, the plan is %+v", pin, got)
 		}
 	}
