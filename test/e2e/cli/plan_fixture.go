@@ -47,7 +47,7 @@ func planManifest(kind, name, spec string) string {
 
 // planReplicaSet runs one reassignment at a time, because the order in which concurrent ones finish affects later ones.
 func planReplicaSet(replicas int, more ...string) string {
-	spec := fmt.Sprintf("replicas: %d, quorum: {voters: 3}, storage: {size: 1Gi}, reassignment: {maxConcurrent: 1}, "+
+	spec := fmt.Sprintf("replicas: %d, clientAccess: Open, quorum: {voters: 3}, storage: {size: 1Gi}, reassignment: {maxConcurrent: 1}, "+
 		"rack: {topologyKey: topology.kubernetes.io/zone}, defaults: {minInSyncReplicas: 2, replicaLagTimeMax: 4s}", replicas)
 	return planManifest(hwv1alpha1.KindReplicaSet, fw.ReplicaSetName, strings.Join(append([]string{spec}, more...), ", "))
 }
