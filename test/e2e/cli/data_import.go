@@ -50,7 +50,7 @@ var _ = Describe("import", Ordered, Label("cli", "cli-data"), func() {
 		}
 		seeds := strings.Join(fw.Must(c.Local.Seeds(ctx)), ",")
 		Eventually(ctx, specs).WithArguments("import", "--bootstrap-server", seeds, "--exclude", "orders|public-.*").
-			Should(BeComparableTo(specs("import", fixture, kafkasDefaults)))
+			Should(BeComparableTo(specs("import", fixture, kafkasDefaults, "--broker-config=min.insync.replicas=2"))) // as in the ReplicaSet
 	})
 })
 
