@@ -1,0 +1,89 @@
+package activity
+
+import "time"
+
+// Counters measure the requests of some clients. Bytes are those of record batches, as they are stored.
+type Counters struct {
+	BytesIn   int64 `json:"bytesIn,omitempty"`
+	BytesOut  int64 `json:"bytesOut,omitempty"`
+	RecordsIn int64 `json:"recordsIn,omitempty"`
+	// RecordsOut counts offsets, which include transaction markers and the gaps that compaction has left.
+	RecordsOut int64 `json:"recordsOut,omitempty"`
+	Requests   int64 `json:"requests,omitempty"`
+	// Errors counts the requests whose response has an error code.
+	Errors    int64         `json:"errors,omitempty"`
+	Throttled time.Duration `json:"throttled,omitempty"`
+	// Timed counts the requests in Latency and MaxLatency. A request that waits by design, such as Fetch, is not timed.
+	Timed      int64         `json:"timed,omitempty"`
+	Latency    time.Duration `json:"latency,omitempty"`
+	MaxLatency time.Duration `json:"maxLatency,omitempty"`
+}
+
+// Add adds other to c.
+func (c *Counters) Add(other *Counters) {
+	c.BytesIn += other.BytesIn
+	c.BytesOut += other.BytesOut
+	c.RecordsIn += other.RecordsIn
+	c.RecordsOut += other.RecordsOut
+	c.Requests += other.Requests
+	c.Errors += other.Errors
+	c.Throttled += other.Throttled
+	c.Timed += other.Timed
+	c.Latency += other.Latency
+	c.MaxLatency = max(c.MaxLatency, other.MaxLatency)
+}
+
+// RequestWeight is roughly the number of bytes that cost a broker as much CPU time as one request.
+const RequestWeight = 8 << 10
+
+// Weight ranks loads, so that a flood of empty requests counts as well as large batches.
+func (c *Counters) Weight() int64 { return c.BytesIn + c.BytesOut + RequestWeight*c.Requests }
+
+// Request is one completed request.
+type Request struct {
+	Client Client
+	// Group is set if the request names one, and the client may use it.
+	Group string
+	// Topics has the existing topics whose records the request has written or read, or tried to.
+	Topics []TopicUse
+	Failed bool
+	// Waits is set if the client, rather than the broker, determines Latency.
+	Waits              bool
+	Latency, Throttled time.Duration
+}
+
+// Client identifies an application on one host, across its connections.
+type Client struct {
+	Principal string `json:"principal,omitempty"`
+	ID        string `json:"clientId,omitempty"`
+	Host      string `json:"host,omitempty"`
+}
+
+// TopicUse is one topic's part of a Request.
+type TopicUse struct {
+	Name           string
+	Bytes, Records int64
+	Write, Failed  bool
+}
+
+// counters returns the request's counters without its records.
+func (r *Request) counters(failed bool) Counters {
+	c := Counters{Requests: 1, Throttled: r.Throttled}
+	if failed {
+		c.Errors = 1
+	}
+	if !r.Waits {
+		c.Timed, c.Latency, c.MaxLatency = 1, r.Latency, r.Latency
+	}
+	return c
+}
+
+func (c *Counters) addRecords(t *TopicUse) {
+	if t.Write {
+		c.BytesIn += t.Bytes
+		c.RecordsIn += t.Records
+	} else {
+		c.BytesOut += t.Bytes
+		c.RecordsOut += t.Records
+	}
+}
