@@ -13,6 +13,7 @@ import (
 	"github.com/highwater-io/highwater/internal/node/kafkaapi"
 	"github.com/highwater-io/highwater/internal/node/lifecycle"
 	"github.com/highwater-io/highwater/internal/node/logdir"
+	"github.com/highwater-io/highwater/internal/node/meter"
 	"github.com/highwater-io/highwater/internal/node/mirrors"
 	"github.com/highwater-io/highwater/internal/node/queues"
 	"github.com/highwater-io/highwater/internal/node/replicas"
@@ -34,6 +35,7 @@ type broker struct {
 	leaders      *wire.Pool // the coordinators' connections to brokers
 	queues       *queues.Service
 	api          *kafkaapi.Broker
+	meter        *meter.Meter
 	mirrors      *mirrors.Service
 	tiering      *tiering.Service // nil without a bucket
 	// authenticator is nil unless a client listener authenticates.
@@ -74,11 +76,12 @@ func (n *Node) openBroker() (*broker, error) {
 		Notify: n.facts.Add, EachShard: b.groups.Each,
 	})
 	n.facts.SetQueues(b.queues.Blocked)
+	b.meter = meter.New(n.clock.Now)
 	b.api = kafkaapi.NewBroker(kafkaapi.BrokerOptions{
 		Config: cfg, Logger: n.logger, Clock: n.clock, Memory: n.memory, Metrics: n.metrics.api,
 		Controller: n.controllers, Replicas: manager, Followers: manager, Unreachable: unreachable, Epoch: session.Epoch,
 		Groups: b.groups, Transactions: b.transactions, Settings: n.settings, MultiTenant: n.multiTenant(), Remote: remote,
-		Queues: b.queues, LogBounds: func(req *wire.Request, g group.Summary) coordinator.BoundsFunc {
+		Meter: b.meter, Queues: b.queues, LogBounds: func(req *wire.Request, g group.Summary) coordinator.BoundsFunc {
 			return coordinator.LogBounds(req.Context(), b.leaders.Request, manager.Image(), g)
 		},
 	})
@@ -91,13 +94,13 @@ func (n *Node) openBroker() (*broker, error) {
 		},
 	})
 	n.quorum.SubscribeAccessControl(b.api.ACLsChanged)
-	n.quorum.Subscribe(b.api, b.groups, b.transactions, manager, b.mirrors)
+	n.quorum.Subscribe(b.api, b.groups, b.transactions, manager, b.mirrors, b.meter)
 	if b.tiering != nil {
 		n.quorum.Subscribe(b.tiering)
 	}
 	manager.WatchLoops(n.watchdog)
 	session.WatchLoops(n.watchdog)
-	n.metrics.registry.MustRegister(lifecycle.NewCollector(session), logdir.NewCollector(n.dataDir), b.lag, b.overdue, b.mirrors, b.queues)
+	n.metrics.registry.MustRegister(lifecycle.NewCollector(session), logdir.NewCollector(n.dataDir), b.lag, b.overdue, b.mirrors, b.queues, b.meter)
 	n.metrics.registry.MustRegister(append(manager.Collectors(), b.api.Collectors()...)...)
 	return b, nil
 }

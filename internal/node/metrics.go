@@ -18,6 +18,7 @@ import (
 	"github.com/highwater-io/highwater/internal/node/kraft"
 	"github.com/highwater-io/highwater/internal/node/lifecycle"
 	"github.com/highwater-io/highwater/internal/node/logdir"
+	"github.com/highwater-io/highwater/internal/node/meter"
 	"github.com/highwater-io/highwater/internal/node/mirrors"
 	"github.com/highwater-io/highwater/internal/node/queues"
 	"github.com/highwater-io/highwater/internal/node/replicas"
@@ -101,7 +102,7 @@ func MetricDescriptions() []*prometheus.Desc {
 	m.registry.MustRegister(lifecycle.NewCollector(nil), logdir.NewCollector(nil), logdir.NewMetadataCollector(nil), memoryCollector{}, &fdcache.Cache{}, &coordinator.LagMonitor{}, &coordinator.OverdueMonitor{})
 	m.registry.MustRegister(mirrors.New(mirrors.Options{}), &tiering.Service{})
 	m.registry.MustRegister(tiering.NewMetrics().Collectors()...)
-	m.registry.MustRegister(queues.Describer())
+	m.registry.MustRegister(queues.Describer(), &meter.Meter{})
 	m.registry.MustRegister(slices.Concat(kraft.Describers(), replicas.Describers(), kafkaapi.Describers(), auth.Describers())...)
 	out := make(chan *prometheus.Desc)
 	go func() {

@@ -42,7 +42,13 @@ type AccessAuthorizer interface {
 }
 
 // Authorize asks the listener's Authorizer whether the request's principal may perform an operation that it has requested.
-func (r *Request) Authorize(op Operation, on Resource) bool { return r.check(Require, op, on) }
+func (r *Request) Authorize(op Operation, on Resource) bool {
+	allowed := r.check(Require, op, on)
+	if allowed {
+		r.countGroup(op, on)
+	}
+	return allowed
+}
 
 // Permits is Authorize for the purpose Filter.
 func (r *Request) Permits(op Operation, on Resource) bool { return r.check(Filter, op, on) }

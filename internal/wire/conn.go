@@ -33,6 +33,8 @@ type conn struct {
 	expiry  *time.Timer // of the session; the reading goroutine's
 	sasl    *saslState  // nil on a listener without SASL; the reading goroutine's
 
+	observation observation
+
 	mutedUntil atomic.Pointer[time.Time] // see Request.Mute
 
 	// ctx ends when the connection is gone; readCtx also when the server drains.
@@ -90,6 +92,8 @@ func (c *conn) run() {
 		return
 	}
 	defer c.account.Close()
+	c.observe()
+	defer c.observation.close()
 	var writing sync.WaitGroup
 	writing.Go(func() {
 		c.writeLoop()

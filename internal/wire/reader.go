@@ -73,6 +73,7 @@ func (c *conn) readOne(in *bufio.Reader) (CloseReason, error) {
 	r.BesideRecords = c.records
 	r.exchange = &exchange{key: r.Key, version: r.Version, received: r.Received, requestBytes: int64(size) + 4}
 	r.finish = func(r *Request, out outgoing) {
+		r.completed(out.failure != nil)
 		r.conn.finish(r.exchange, out, r.held)
 		r.releaseWorkingMemory()
 	}
@@ -92,7 +93,7 @@ func (c *conn) readOne(in *bufio.Reader) (CloseReason, error) {
 		if newerAPIVersions {
 			r.Reply(unsupportedAPIVersions(cfg.Versions))
 		} else {
-			r.Reply(apiVersions(b, cfg))
+			r.Reply(c.apiVersions(b))
 		}
 		return "", nil
 	case *kmsg.FetchRequest:

@@ -14,6 +14,7 @@ import (
 
 	"github.com/highwater-io/highwater/internal/wire/admission"
 	"github.com/highwater-io/highwater/pkg/buffer"
+	"github.com/highwater-io/highwater/pkg/kafka/activity"
 )
 
 // Handler gets every request that passed framing, version and decoding checks. Handle is called in the order
@@ -63,6 +64,7 @@ type Request struct {
 	decodedStage  admission.Stage
 	decodedBytes  atomic.Int64
 	responseBytes int64
+	usage         activity.Request // for the Observer
 }
 
 // outgoing is an answer on its way: prefix holds length, header and, for messages encoded whole, the body.
@@ -142,6 +144,7 @@ func (r *Request) Reply(resp kmsg.Response) {
 	}
 	r.take()
 	r.reportThrottle(resp)
+	r.usage.Failed = r.usage.Failed || r.observer() != nil && hasErrorCode(resp)
 	buf := buffer.Get(0)
 	buf.B = append(buf.B, 0, 0, 0, 0)
 	buf.B = AppendResponse(buf.B, r.Header, resp)

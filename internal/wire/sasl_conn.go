@@ -94,7 +94,7 @@ func (c *conn) unauthenticatedRequest(ctx context.Context, frame []byte) (Header
 	case err != nil:
 		return header, saslStep{err: err}
 	case wantsVersions:
-		return header, saslStep{response: apiVersions(body.(*kmsg.ApiVersionsRequest), cfg)}
+		return header, saslStep{response: c.apiVersions(body.(*kmsg.ApiVersionsRequest))}
 	}
 	return header, c.sasl.request(ctx, time.Now(), body)
 }

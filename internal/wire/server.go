@@ -16,6 +16,7 @@ import (
 
 	"github.com/highwater-io/highwater/internal/wire/admission"
 	"github.com/highwater-io/highwater/pkg/ident"
+	"github.com/highwater-io/highwater/pkg/kafka/activity"
 	"github.com/highwater-io/highwater/pkg/membudget"
 )
 
@@ -116,6 +117,8 @@ type ServerConfig struct {
 	// OnAuthentication is called, concurrently, with the result of each authentication and re-authentication. The
 	// mechanism is empty unless the client has selected one of SASL. Anonymous connections are not reported.
 	OnAuthentication func(mechanism string, err error)
+	// Observe, if set, is called for each connection once it is admitted.
+	Observe func(activity.Connection) Observer
 	// MaxRequestBytes bounds one request, MaxPlainBytes one that carries no records (all but Produce).
 	MaxRequestBytes int32
 	MaxPlainBytes   int32

@@ -21,6 +21,7 @@ func (r *Request) Mute(d time.Duration) {
 	if c == nil {
 		return
 	}
+	r.usage.Throttled = max(r.usage.Throttled, d)
 	until := time.Now().Add(d)
 	for {
 		earlier := c.mutedUntil.Load()

@@ -12,6 +12,7 @@ import (
 	"github.com/highwater-io/highwater/internal/node/config"
 	"github.com/highwater-io/highwater/internal/node/ctrlclient"
 	"github.com/highwater-io/highwater/internal/node/loop"
+	"github.com/highwater-io/highwater/internal/node/meter"
 	"github.com/highwater-io/highwater/internal/node/queues"
 	"github.com/highwater-io/highwater/internal/node/quota"
 	"github.com/highwater-io/highwater/internal/node/replicas"
@@ -63,6 +64,7 @@ type BrokerOptions struct {
 	Queues       *queues.Service
 	LogBounds    LogBounds
 	Settings     *config.Live
+	Meter        *meter.Meter
 	// Remote is nil without a bucket.
 	Remote RemoteReader
 	// MultiTenant limits each client principal to a share of the fetch sessions and of decompression.
@@ -121,7 +123,7 @@ func NewBroker(o BrokerOptions) *Broker {
 		logs:    &logHandler{replicas: o.Replicas, clock: o.Clock, metrics: o.Metrics},
 		metadata: &metadataHandler{
 			clusterID: cfg.ClusterID, nodeID: cfg.NodeID, image: image, unreachable: o.Unreachable,
-			settings: settings, quotas: quotas, creator: newTopicCreator(o),
+			settings: settings, quotas: quotas, creator: newTopicCreator(o), queries: &queryHandler{image: image, meter: o.Meter},
 		},
 		configs:     &configHandler{image: image, cfg: cfg, settings: settings, memory: o.Memory},
 		access:      &accessHandler{image: image},

@@ -26,6 +26,7 @@
 //	offsetHandler       listoffsets.go           ListOffsets, OffsetForLeaderEpoch
 //	logHandler          deleterecords.go         DeleteRecords, DescribeProducers, the log directory APIs
 //	metadataHandler     metadata.go              Metadata, DescribeCluster, DescribeTopicPartitions
+//	queryHandler        queries.go               The plugin's queries, in DescribeCluster
 //	configHandler       describeconfigs.go       DescribeConfigs, ListConfigResources
 //	accessHandler       describeusers.go         The APIs that describe ACLs, SCRAM credentials and quotas
 //	coordinatorFinder   coordinator.go           FindCoordinator

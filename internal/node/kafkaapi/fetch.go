@@ -13,6 +13,7 @@ import (
 	"github.com/highwater-io/highwater/internal/node/quota"
 	"github.com/highwater-io/highwater/internal/wire"
 	"github.com/highwater-io/highwater/pkg/ident"
+	"github.com/highwater-io/highwater/pkg/kafka/activity"
 	"github.com/highwater-io/highwater/pkg/kafka/fetchstream"
 	"github.com/highwater-io/highwater/pkg/membudget"
 	"github.com/highwater-io/highwater/pkg/replication"
@@ -320,7 +321,9 @@ func (op *fetchOp) finish(enough bool, in *loop.Inline) {
 	}
 	r.handler.metrics.fetched(r.consumer, bytes, !enough && resp.ErrorCode == 0 && op.req.Context().Err() == nil)
 	r.handler.zones.sent(r, bytes)
-	if !r.consumer {
+	if r.consumer {
+		op.countUsage(resp.ErrorCode)
+	} else {
 		r.handler.metrics.copied(r.handler.replicas.Image(), r.replica, op.listed)
 	}
 
@@ -360,6 +363,7 @@ func (op *fetchOp) reject(code *kerr.Error) {
 		op.stopGone()
 	}
 	resp := wire.FetchResult{ThrottleMillis: op.req.ThrottleMillis, ErrorCode: code.Code}
+	op.req.CountTopic(activity.TopicUse{Failed: true})
 	op.req.ReplyRaw(wire.EncodeFetch(op.req.Version, &resp))
 }
 

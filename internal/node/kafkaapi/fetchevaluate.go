@@ -26,6 +26,8 @@ type partitionFetchResult struct {
 	result   replication.ReadResult
 	response wire.FetchPartition
 	bytes    int
+	offsets  int64  // that the records cover, from the requested one on
+	topic    string // empty unless it exists and the reader may read it
 	// records are those of the response that are in the local log, or nil.
 	records *log.Chunk
 	// through is exec.FetchResult.Through.
@@ -180,7 +182,7 @@ func (op *fetchOp) find(image *metadata.Image, p *readerPart, l *partitionFetchR
 	if code != nil {
 		return nil, code
 	}
-	l.id = ident.TopicPartition{Topic: topic.ID, Index: p.Key.Index}
+	l.id, l.topic = ident.TopicPartition{Topic: topic.ID, Index: p.Key.Index}, topic.Name
 	return r.handler.replicas.Hosted(topic, p.Key.Index)
 }
 
@@ -213,6 +215,7 @@ func (l *partitionFetchResult) fill(result exec.FetchResult) {
 	if len(result.Records.Ranges) > 0 {
 		records := result.Records // escapes, so it is copied only here
 		l.records = &records
+		l.offsets = int64(records.Next - max(records.First, result.From))
 		a.Records = segmentsOf(records)
 		a.Release = records.Release
 	}

@@ -34,7 +34,7 @@ func (op *fetchOp) readRemote(l *partitionFetchResult, slot *readerSlot) {
 	a := &l.response
 	// Waiting for fetch.min.bytes would gain nothing, because a response gets no more than the cache has.
 	l.urgent = l.urgent || records.Bytes > 0
-	l.bytes = records.Bytes
+	l.bytes, l.offsets = records.Bytes, offsetsIn(records.Batches, l.result.From)
 	a.Release = records.Release
 	for _, batches := range records.Batches {
 		a.Records = append(a.Records, wire.Segment{Bytes: batches, Lent: true})

@@ -44,7 +44,7 @@ func (op *fetchOp) verifyRecords() {
 		}
 		l.records.Release()
 		leaderLog := l.response.UnknownTags
-		*l = partitionFetchResult{key: l.key, id: l.id, request: l.request, response: wire.NewFetchPartition(l.key.Index)}
+		*l = partitionFetchResult{key: l.key, id: l.id, topic: l.topic, request: l.request, response: wire.NewFetchPartition(l.key.Index)}
 		l.response.UnknownTags = leaderLog
 		l.reject(kerr.KafkaStorageError)
 	}

@@ -17,6 +17,7 @@ import (
 
 // metadataHandler describes the cluster from the committed metadata: Metadata, DescribeCluster and DescribeTopicPartitions.
 type metadataHandler struct {
+	queries     *queryHandler
 	clusterID   ident.UUID
 	nodeID      ident.NodeID
 	image       func() *metadata.Image
@@ -213,6 +214,9 @@ func describeTopic(image *metadata.Image, topic *metadata.Topic) kmsg.MetadataRe
 
 // describeCluster serves DescribeCluster (KIP-700) for brokers. Only the CONTROLLER listener describes the controllers.
 func (h *metadataHandler) describeCluster(req *wire.Request) {
+	if h.queries.serve(req) {
+		return
+	}
 	body := req.Body.(*kmsg.DescribeClusterRequest)
 	resp := describeBrokers(h.image(), h.clusterID, req.ListenerName(), body)
 	if resp.ErrorCode == 0 {

@@ -17,6 +17,7 @@ import (
 	"github.com/highwater-io/highwater/pkg/batch"
 	"github.com/highwater-io/highwater/pkg/compression"
 	"github.com/highwater-io/highwater/pkg/ident"
+	"github.com/highwater-io/highwater/pkg/kafka/activity"
 	"github.com/highwater-io/highwater/pkg/kafka/topicname"
 	"github.com/highwater-io/highwater/pkg/metadata"
 	"github.com/highwater-io/highwater/pkg/replication"
@@ -78,6 +79,8 @@ type producePartition struct {
 	id         ident.TopicPartition
 	topicIndex int // in the response
 	result     kmsg.ProduceResponseTopicPartition
+	// usage has no name unless the client may write to the topic.
+	usage activity.TopicUse
 	// notLeader is set if the response should name the current leader (KIP-951).
 	notLeader bool
 
@@ -165,6 +168,7 @@ func newProducePartition(topicIndex int, index int32) producePartition {
 // findReplica prepares the append to a topic that the client may write, or sets the partition's error.
 func (p *producePartition) findReplica(ctx context.Context, wait leaderWait, topic *metadata.Topic, records []byte) {
 	index := p.result.Partition
+	p.usage = activity.TopicUse{Name: topic.Name, Write: true}
 	if topicname.IsInternal(topic.Name) && index >= 0 && int(index) < topic.NumPartitions() {
 		p.result.ErrorCode = kerr.InvalidTopicException.Code
 		p.result.ErrorMessage = new("cannot append to internal topic " + topic.Name)
@@ -211,6 +215,7 @@ func (op *produceOp) Run(in *loop.Inline) {
 		appended := replica.Append(op.req.Context(), &opts, valid, op, i)
 		if appended {
 			op.handler.metrics.appended(valid)
+			p.usage.Bytes, p.usage.Records = int64(len(valid.Bytes())), int64(valid.Header().NumRecords)
 			appendedBytes += len(valid.Bytes())
 		} else {
 			op.noteRejected(i, records)
@@ -263,6 +268,11 @@ func (op *produceOp) finishOne(in *loop.Inline) {
 
 func (op *produceOp) reply(in *loop.Inline) {
 	op.handler.metrics.produced(op.partitions)
+	for i := range op.partitions {
+		p := &op.partitions[i]
+		p.usage.Failed = p.result.ErrorCode != 0
+		op.req.CountTopic(p.usage)
+	}
 	if op.acks == 0 {
 		op.endWithoutResponse()
 		return

@@ -223,6 +223,13 @@ func (h *shareFetchHandler) shareResponse(
 	}
 	image := h.image()
 	resp.finish(image, req)
+	for i := range resp.partitions {
+		p, name := &resp.partitions[i], ""
+		if topic, ok := image.TopicByID(p.ID.Topic); ok && req.Permits(wire.OpRead, topicResource(topic.Name)) {
+			name = topic.Name
+		}
+		req.CountTopic(p.usage(name))
+	}
 	resp.lockMillis = int32(brokerconfig.ShareLockDuration(image, member.Group).Milliseconds())
 	return resp
 }

@@ -1,6 +1,10 @@
 package activity
 
-import "time"
+import (
+	"slices"
+	"strings"
+	"time"
+)
 
 // Counters measure the requests of some clients. Bytes are those of record batches, as they are stored.
 type Counters struct {
@@ -64,6 +68,33 @@ type TopicUse struct {
 	Name           string
 	Bytes, Records int64
 	Write, Failed  bool
+}
+
+// AddTopic adds a partition's part. A use without a name only reports a failure.
+func (r *Request) AddTopic(use TopicUse) {
+	r.Failed = r.Failed || use.Failed
+	if use.Name != "" {
+		r.Topics = appendUse(r.Topics, use)
+	}
+}
+
+// MergeTopics leaves one entry for each topic, because a fetch session can interleave their partitions.
+func (r *Request) MergeTopics() {
+	slices.SortFunc(r.Topics, func(a, b TopicUse) int { return strings.Compare(a.Name, b.Name) })
+	merged := r.Topics[:0]
+	for _, use := range r.Topics {
+		merged = appendUse(merged, use)
+	}
+	r.Topics = merged
+}
+
+func appendUse(uses []TopicUse, use TopicUse) []TopicUse {
+	if len(uses) == 0 || uses[len(uses)-1].Name != use.Name {
+		return append(uses, use)
+	}
+	last := &uses[len(uses)-1]
+	last.Bytes, last.Records, last.Failed = last.Bytes+use.Bytes, last.Records+use.Records, last.Failed || use.Failed
+	return uses
 }
 
 // counters returns the request's counters without its records.

@@ -1,0 +1,78 @@
+package kafkaapi
+
+import (
+	"fmt"
+	"slices"
+
+	"github.com/twmb/franz-go/pkg/kerr"
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/highwater-io/highwater/internal/node/meter"
+	"github.com/highwater-io/highwater/internal/wire"
+	"github.com/highwater-io/highwater/pkg/kafka/activity"
+	"github.com/highwater-io/highwater/pkg/kafka/brokerquery"
+	"github.com/highwater-io/highwater/pkg/kafka/tenantlimit"
+	"github.com/highwater-io/highwater/pkg/metadata"
+)
+
+// queryHandler serves the plugin's queries, which arrive in DescribeCluster requests.
+type queryHandler struct {
+	image func() *metadata.Image
+	meter *meter.Meter
+}
+
+// queryEntryBytes is about the memory of one entry of a result, with its encodings.
+const queryEntryBytes = 1 << 10
+
+// serve responds to the request and returns true if it has a known query.
+func (h *queryHandler) serve(req *wire.Request) bool {
+	query, _ := brokerquery.Parse(req.Body.(*kmsg.DescribeClusterRequest))
+	switch query.Kind {
+	case string(activity.LoadQuery):
+		respond(req, query, activity.LoadQuery, 2*activity.MaxEntries, h.load)
+	case string(activity.ConnectionsQuery):
+		respond(req, query, activity.ConnectionsQuery, h.meter.ConnectionCount(), h.connections)
+	default:
+		return false
+	}
+	return true
+}
+
+// respond runs a query whose result has at most the given number of entries.
+func respond[A, R any](req *wire.Request, query brokerquery.Query, kind brokerquery.Kind[A, R], entries int, run func(*wire.Request, A) (R, error)) {
+	if _, err := req.ReserveResponse(int64(entries) * queryEntryBytes); err != nil {
+		req.Fail(err)
+		return
+	}
+	req.Reply(kind.Respond(query, func(arguments A) (R, error) { return run(req, arguments) }))
+}
+
+// visiblePrincipals returns the test for the principals that a caller may see. Describe on the cluster already lists all
+// of them, in the ACLs and credentials.
+func (h *queryHandler) visiblePrincipals(req *wire.Request) func(principal string) bool {
+	all, image, caller := req.Permits(wire.OpDescribe, wire.ClusterResource), h.image(), req.Principal.String()
+	return func(principal string) bool { return all || tenantlimit.SameTenant(image, caller, principal) }
+}
+
+func (h *queryHandler) load(req *wire.Request, by activity.Dimension) (activity.Load, error) {
+	load, known := h.meter.Load(by)
+	if !known {
+		return load, fmt.Errorf("unknown dimension %.64q", by)
+	}
+	visible := h.visiblePrincipals(req)
+	load.Entries = slices.DeleteFunc(load.Entries, func(e activity.Entry) bool {
+		return (e.Principal != "" || e.Key == activity.Key{}) && !visible(e.Principal) ||
+			e.Topic != "" && !maySeeTopic(req, e.Topic) ||
+			e.Group != "" && !req.Permits(wire.OpDescribe, groupResource(e.Group))
+	})
+	return load, nil
+}
+
+func (h *queryHandler) connections(req *wire.Request, filter activity.ConnectionFilter) (activity.Connections, error) {
+	if filter.Topic != "" && !mayUseTopic(req, wire.OpDescribe, filter.Topic) {
+		return activity.Connections{}, kerr.TopicAuthorizationFailed
+	}
+	result, visible := h.meter.Connections(filter, func(topic string) bool { return maySeeTopic(req, topic) }), h.visiblePrincipals(req)
+	result.Connections = slices.DeleteFunc(result.Connections, func(c activity.Connection) bool { return !visible(c.Principal) })
+	return result, nil
+}
