@@ -44,6 +44,15 @@ func listenersOf(rs *hwv1alpha1.ReplicaSet) []listener {
 	return all
 }
 
+// ListenerNames maps the name by which the brokers know each client listener to its name in the ReplicaSet.
+func (c *Cluster) ListenerNames() map[string]string {
+	names := map[string]string{}
+	for _, l := range listenersOf(c.ReplicaSet) {
+		names[specs.KafkaListenerName(l.port)] = l.name
+	}
+	return names
+}
+
 // DescribeSecurity summarizes how clients connect to a listener, such as "TLS, ScramSHA512 or Plain". security may be nil.
 func DescribeSecurity(security *hwv1alpha1.ListenerSecurity) string {
 	transport, methods := "plaintext", []string{}

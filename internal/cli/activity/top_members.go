@@ -1,0 +1,79 @@
+package activity
+
+import (
+	"context"
+	"errors"
+	"slices"
+	"strings"
+
+	"github.com/twmb/franz-go/pkg/kadm"
+	"github.com/twmb/franz-go/pkg/kgo"
+
+	"github.com/highwater-io/highwater/pkg/kafka/activity"
+)
+
+// groupsPerRequest keeps requests far below the brokers' limit on decoded requests.
+const groupsPerRequest = 200
+
+// members finds the consumer group behind a Fetch request, which names none, by what its members are assigned.
+type members map[assignment][]member
+
+type assignment struct{ clientID, topic string }
+
+type member struct{ group, host string }
+
+func (m members) add(group, clientID, host, topic string) {
+	key := assignment{clientID, topic}
+	m[key] = append(m[key], member{group, strings.TrimPrefix(host, "/")})
+}
+
+// groupOf returns "" for a consumer without a group, and "a or b" if members of several groups look alike. The host only
+// breaks ties, because a load balancer can give a client another address at each broker.
+func (m members) groupOf(client activity.Client, topic string) string {
+	candidates := m[assignment{client.ID, topic}]
+	onHost := func(candidate member) bool { return candidate.host == client.Host }
+	anyOnHost := slices.ContainsFunc(candidates, onHost)
+	var groups []string
+	for _, candidate := range candidates {
+		if onHost(candidate) || !anyOnHost {
+			groups = append(groups, candidate.group)
+		}
+	}
+	slices.Sort(groups)
+	return strings.Join(slices.Compact(groups), " or ")
+}
+
+// describeMembers returns what it has found even if it fails.
+func describeMembers(ctx context.Context, client *kgo.Client) (members, error) {
+	admin, m := kadm.NewClient(client), members{}
+	listed, err := admin.ListGroups(ctx)
+	byType := map[string][]string{}
+	for name, group := range listed {
+		byType[group.GroupType] = append(byType[group.GroupType], name)
+	}
+	for names := range slices.Chunk(byType["classic"], groupsPerRequest) {
+		described, describeErr := admin.DescribeGroups(ctx, names...)
+		err = errors.Join(err, describeErr)
+		for name, group := range described {
+			for _, one := range group.Members {
+				if assigned, ok := one.Assigned.AsConsumer(); ok {
+					for _, topic := range assigned.Topics {
+						m.add(name, one.ClientID, one.ClientHost, topic.Topic)
+					}
+				}
+			}
+		}
+	}
+	for names := range slices.Chunk(byType["consumer"], groupsPerRequest) {
+		described, describeErr := admin.DescribeConsumerGroups(ctx, names...)
+		err = errors.Join(err, describeErr)
+		for name, group := range described {
+			for _, one := range group.Members {
+				for topic := range one.Assignment {
+					m.add(name, one.ClientID, one.ClientHost, topic)
+				}
+			}
+		}
+	}
+	return m, err
+}

@@ -1,0 +1,139 @@
+package activity
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kgo"
+
+	"github.com/highwater-io/highwater/pkg/kafka/activity"
+)
+
+// Subject is what the rows of a Top stand for.
+type Subject string
+
+// The subjects.
+const (
+	Topics  Subject = "topic"
+	Users   Subject = "user"
+	Clients Subject = "client"
+	Groups  Subject = "group"
+	Brokers Subject = "broker"
+)
+
+var dimensions = map[Subject]activity.Dimension{
+	Topics: activity.ByTopic, Users: activity.ByPrincipal, Clients: activity.ByClient, Groups: activity.ByGroup, Brokers: activity.ByPrincipal,
+}
+
+// Top is the load of the last 5 to 10 s.
+type Top struct {
+	ObservedAt time.Time `json:"observedAt"`
+	By         Subject   `json:"by"`
+	Rows       []Row     `json:"rows"`
+	// Problems has the reasons why the report is incomplete.
+	Problems []string `json:"problems,omitempty"`
+}
+
+// Name identifies a Row. Only the fields of its Subject are set.
+type Name struct {
+	activity.Key
+	Broker string `json:"broker,omitempty"`
+	// Other marks the sum of the light entries that a broker had no room for.
+	Other bool `json:"other,omitempty"`
+}
+
+// Row is the load of one topic, user, client, group or broker.
+type Row struct {
+	Name
+	BytesIn    float64 `json:"bytesInPerSecond"`
+	BytesOut   float64 `json:"bytesOutPerSecond"`
+	RecordsIn  float64 `json:"recordsInPerSecond"`
+	RecordsOut float64 `json:"recordsOutPerSecond"`
+	Requests   float64 `json:"requestsPerSecond"`
+	Errors     float64 `json:"errorsPerSecond"`
+	Throttled  float64 `json:"throttledSecondsPerSecond"`
+	// MeanLatency and MaxLatency are 0 if all requests were of the kinds that wait by design, such as Fetch.
+	MeanLatency float64 `json:"meanLatencySeconds"`
+	MaxLatency  float64 `json:"maxLatencySeconds"`
+
+	sum activity.Counters
+}
+
+// Load is what rows are sorted by, unless the user chooses a column.
+func (r *Row) Load() float64 { return r.BytesIn + r.BytesOut + activity.RequestWeight*r.Requests }
+
+func (r *Row) add(c *activity.Counters, during time.Duration) {
+	seconds := max(during, time.Second).Seconds() // A broker that has just started would report a spike.
+	r.BytesIn += float64(c.BytesIn) / seconds
+	r.BytesOut += float64(c.BytesOut) / seconds
+	r.RecordsIn += float64(c.RecordsIn) / seconds
+	r.RecordsOut += float64(c.RecordsOut) / seconds
+	r.Requests += float64(c.Requests) / seconds
+	r.Errors += float64(c.Errors) / seconds
+	r.Throttled += c.Throttled.Seconds() / seconds
+	r.sum.Add(c)
+	r.MeanLatency, r.MaxLatency = r.sum.Latency.Seconds()/float64(max(r.sum.Timed, 1)), r.sum.MaxLatency.Seconds()
+}
+
+// CollectTop returns the rows of a subject, heaviest first.
+func CollectTop(ctx context.Context, client *kgo.Client, by Subject) (*Top, error) {
+	loads, problems, err := query(ctx, client, activity.LoadQuery, dimensions[by])
+	if err != nil {
+		return nil, err
+	}
+	var members members
+	if by == Groups {
+		if members, err = describeMembers(ctx, client); err != nil {
+			problems = append(problems, fmt.Sprintf("the reads of some groups appear without their group: %v", err))
+		}
+	}
+	return &Top{ObservedAt: time.Now().UTC().Truncate(time.Second), By: by, Rows: rows(by, loads, members), Problems: problems}, nil
+}
+
+// rows adds up the brokers' entries.
+func rows(by Subject, loads map[int32]activity.Load, members members) []Row {
+	byName := map[Name]*Row{}
+	row := func(name Name) *Row {
+		if byName[name] == nil {
+			byName[name] = &Row{Name: name}
+		}
+		return byName[name]
+	}
+	for id, load := range loads {
+		broker := Name{Broker: fmt.Sprint(id)}
+		if by == Brokers {
+			row(broker) // An idle broker has no entries.
+		}
+		for _, e := range load.Entries {
+			name := Name{Key: e.Key, Other: e.Key == activity.Key{}}
+			if by == Brokers {
+				name = broker
+			} else if by == Groups && e.Topic != "" {
+				name.Key = activity.Key{Group: members.groupOf(e.Client, e.Topic)}
+			}
+			row(name).add(&e.Counters, load.Duration)
+		}
+	}
+	all := make([]Row, 0, len(byName))
+	for _, r := range byName {
+		all = append(all, *r)
+	}
+	slices.SortFunc(all, func(a, b Row) int {
+		return cmp.Or(cmp.Compare(b.Load(), a.Load()), slices.Compare(a.cells(by), b.cells(by)))
+	})
+	return all
+}
+
+// cells returns the columns that name a row.
+func (n Name) cells(by Subject) []string {
+	cells := map[Subject][]string{
+		Topics: {n.Topic}, Users: {n.Principal}, Clients: {n.ID, n.Principal, n.Host}, Groups: {cmp.Or(n.Group, "(none)")}, Brokers: {n.Broker},
+	}[by]
+	if n.Other {
+		cells[0] = "(other)"
+	}
+	return cells
+}
