@@ -44,10 +44,10 @@ func TestBrokerCountsAndListsItsClients(t *testing.T) {
 	login := n.withSASL(scram.Auth{User: "app", Pass: "secret"}.AsSha512Mechanism())
 	n.eventually("a login", func() error { return n.login(login) })
 
+	n.produce(n.client(), "orders", 0, 50)
 	var counted recordCounter
 	app := n.client(append(login, kgo.ClientID("job\n\xff"), kgo.SoftwareNameAndVersion("job", "1.2"), kgo.WithHooks(&counted),
 		kgo.ConsumeTopics("orders"), kgo.ConsumeResetOffset(kgo.NewOffset().At(30)))...)
-	n.produce(n.client(), "orders", 0, 50)
 	n.produce(app, "orders", 50, 100)
 	for read := 0; read < 70; {
 		fetches := app.PollFetches(n.patience())
