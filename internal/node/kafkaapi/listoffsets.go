@@ -47,6 +47,7 @@ func (h *offsetHandler) listOffsets(req *wire.Request) {
 	}
 	ctx, cancel := context.WithTimeout(req.Context(), timeout)
 	defer cancel()
+	var ages ageLookups
 	mentions := map[log.TopicIndex]int{}
 	for _, t := range body.Topics {
 		for _, p := range t.Partitions {
@@ -77,8 +78,8 @@ func (h *offsetHandler) listOffsets(req *wire.Request) {
 			default:
 				if r, code := wait.hosted(req.Context(), found, p.Partition); code != nil {
 					part.ErrorCode = code.Code
-				} else {
-					part.ErrorCode = listOffset(ctx, r, p, isolationOf(body), job, &part)
+				} else if part.ErrorCode = listOffset(ctx, r, p, isolationOf(body), job, &part); part.ErrorCode == 0 {
+					ages.add(r, &p, len(resp.Topics), len(topic.Partitions))
 				}
 			}
 			mentions[key] = 0
@@ -86,6 +87,7 @@ func (h *offsetHandler) listOffsets(req *wire.Request) {
 		}
 		resp.Topics = append(resp.Topics, topic)
 	}
+	ages.respond(ctx, job, resp)
 	req.Reply(resp)
 }
 

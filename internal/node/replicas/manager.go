@@ -129,6 +129,7 @@ func openServices(o Options, env *host.Env, hosted *hostedReplicas, checkpoints 
 		tiers:          newTiers(env, hosted, o.Metrics.evicted),
 		metrics:        o.Metrics,
 	}
+	s.remoteRecords = newRemoteRecords(o.Clock, bucketSearch(env, s.tiers))
 	s.flusher = openFlusher(env, hosted, s.slowLeader, &o.Metrics.logFlush)
 	s.maintenance = newMaintenance(env, hosted, s.topics, s.tiers)
 	s.fetchers = fetcher.New(fetcher.Options{
@@ -145,7 +146,7 @@ func (m *Manager) Start(ctx context.Context, running *sync.WaitGroup) {
 		func(ctx context.Context) { m.checkpointer.run(ctx, m.applier.checkFlushed) },
 		m.flusher.sealedFlushLoop, m.maintenance.retentionLoop, m.openings.recoveryLoop, m.producers.run,
 		m.cleaner.Run, m.copying.run, m.slowLeader.run, m.tiers.pressureLoop, m.flusher.journalLoop, m.custodian.Run,
-		m.full.run, func(ctx context.Context) { m.traffic.run(ctx, m.env) },
+		m.full.run, m.remoteRecords.run, func(ctx context.Context) { m.traffic.run(ctx, m.env) },
 	} {
 		running.Go(func() { loop(ctx) })
 	}

@@ -119,24 +119,26 @@ func (r *Replica) boundary(timestamp int64) log.TimestampOffset {
 func (r *Replica) Tail(floor ident.Offset) (nodeapi.Tail, bool) {
 	var l *log.Log
 	var highWatermark, stable ident.Offset
-	locked := func(f func()) {
-		r.mu.Lock()
-		defer r.mu.Unlock()
-		if !r.closed {
-			f()
-		}
-	}
-	locked(func() {
+	r.ifOpen(func() {
 		l, highWatermark, stable = r.partition.Log(), r.partition.Core().HighWatermark(), r.partition.LastStableOffset()
 	})
 	if l == nil {
 		return nodeapi.Tail{}, false
 	}
-	end, err := l.VisibleEnd(floor, stable, locked)
+	end, err := l.VisibleEnd(floor, stable, r.ifOpen)
 	if err != nil { // The result is still an upper bound.
 		r.suspect(err)
 	}
 	return nodeapi.Tail{HighWatermark: int64(highWatermark), Stable: int64(stable), VisibleEnd: int64(end)}, true
+}
+
+// ifOpen calls f with the replica locked, unless it is closed. f must only read.
+func (r *Replica) ifOpen(f func()) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	if !r.closed {
+		f()
+	}
 }
 
 // EpochEnd returns where an epoch ends in the leader's log (KIP-320). current is the leader epoch known to the caller.

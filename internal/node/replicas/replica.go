@@ -60,11 +60,12 @@ type services struct {
 	checkpointer   *checkpointer
 
 	// Reads and writes use these.
-	slowLeader *slowLeader
-	throttles  *throttle.Set
-	topics     *topicSettings
-	tiers      *tiers
-	metrics    *Metrics
+	slowLeader    *slowLeader
+	throttles     *throttle.Set
+	topics        *topicSettings
+	tiers         *tiers
+	remoteRecords *remoteRecords
+	metrics       *Metrics
 }
 
 func newReplica(env *host.Env, s *services, topic, dir string, p *exec.Partition) *Replica {

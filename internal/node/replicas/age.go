@@ -1,0 +1,65 @@
+package replicas
+
+import (
+	"errors"
+	"time"
+
+	"github.com/highwater-io/highwater/internal/storage/log"
+	"github.com/highwater-io/highwater/pkg/compression"
+	"github.com/highwater-io/highwater/pkg/ident"
+	"github.com/highwater-io/highwater/pkg/nodeapi"
+)
+
+// Age is the lag in time of an offset; see nodeapi.Ages.
+type Age struct {
+	Duration time.Duration
+	Known    bool
+	// Loading is set while the record is being read from the bucket. It is closed when it is worth asking again.
+	Loading <-chan struct{}
+}
+
+// AgeAt returns the age of the first record that a group at an offset has yet to process. Like nodeapi.Tail.Lag, it assumes
+// read_committed unless the group has passed the last stable offset. It may read the disk, but never waits for the bucket.
+func (r *Replica) AgeAt(offset ident.Offset, job *compression.Job) Age {
+	var l *log.Log
+	var epoch ident.Epoch
+	var localStart ident.Offset
+	q := log.RecordSearch{Job: job, AsOwner: r.ifOpen}
+	r.ifOpen(func() {
+		p := r.partition
+		l, epoch, localStart = p.Log(), p.Core().LeaderEpoch(), p.Log().StartOffset()
+		q.From, q.Below = max(offset, p.StartOffset()), p.LastStableOffset()
+		if q.Committed = q.From <= q.Below; !q.Committed {
+			q.Below = p.Core().HighWatermark()
+		}
+	})
+	if l == nil {
+		return Age{}
+	}
+	for q.From < min(localStart, q.Below) {
+		remote, loading := r.services.remoteRecords.find(remoteOffset{r.id, epoch, q.From})
+		switch {
+		case remote == nil:
+			return Age{Loading: loading}
+		case remote.found:
+			return r.ageOf(remote.timestamp)
+		}
+		q.From = remote.end
+	}
+	if q.From >= q.Below {
+		return Age{Known: true}
+	}
+	timestamp, found, err := l.NextTimestamp(q)
+	if _, corrupt := errors.AsType[*log.CorruptError](err); corrupt {
+		r.suspect(err)
+	}
+	if err != nil || !found {
+		return Age{Known: err == nil}
+	}
+	return r.ageOf(timestamp)
+}
+
+func (r *Replica) ageOf(timestampMs int64) Age {
+	age, known := nodeapi.RecordAge(timestampMs, r.env.Clock.WallMillis())
+	return Age{Duration: age, Known: known}
+}

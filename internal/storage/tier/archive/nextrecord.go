@@ -1,0 +1,62 @@
+package archive
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"math"
+	"slices"
+
+	"github.com/highwater-io/highwater/internal/storage/log"
+	"github.com/highwater-io/highwater/internal/storage/tier/layout"
+	"github.com/highwater-io/highwater/pkg/batch"
+	"github.com/highwater-io/highwater/pkg/compression"
+	"github.com/highwater-io/highwater/pkg/ident"
+)
+
+// maxSearchedBlocks limits the downloads of one NextTimestamp.
+const maxSearchedBlocks = 4
+
+// NextTimestamp returns the timestamp of the first record that a read_committed consumer receives from an offset on, and
+// false if there is none below h.End. It downloads an index and the block with the offset, and further blocks only while it
+// finds no such record. job may be nil.
+func (h History) NextTimestamp(ctx context.Context, from ident.Offset, job *compression.Job) (int64, bool, error) {
+	for range maxSearchedBlocks {
+		batches, next, aborts, err := h.Read(ctx, layout.Selection{From: from, Below: h.End, MaxBytes: math.MaxInt32, MinOne: true})
+		if err != nil {
+			return 0, false, err
+		}
+		timestamp, found, err := firstCommitted(batches, aborts, from, job)
+		if err != nil && !errors.Is(err, compression.ErrBusy) {
+			err = fmt.Errorf("%w: the records from offset %d: %w", layout.ErrInvalid, from, err)
+		}
+		if err != nil || found || next >= h.End {
+			return timestamp, found, err
+		}
+		from = next
+	}
+	return 0, false, log.ErrSearchLimit
+}
+
+func firstCommitted(
+	batches []byte, aborts []log.Abort, from ident.Offset, job *compression.Job,
+) (timestamp int64, found bool, err error) {
+	for len(batches) > 0 && !found && err == nil {
+		var one []byte
+		var h batch.Header
+		if one, batches, h, err = batch.Next(batches); err != nil || h.IsControl() || isAborted(h, aborts) {
+			continue
+		}
+		err = batch.ScanTimestamps(one, h, job, func(offset ident.Offset, ts int64) bool {
+			timestamp, found = ts, offset >= from
+			return !found
+		})
+	}
+	return timestamp, found, err
+}
+
+func isAborted(h batch.Header, aborts []log.Abort) bool {
+	return h.IsTransactional() && slices.ContainsFunc(aborts, func(a log.Abort) bool {
+		return a.ProducerID == h.ProducerID && a.First <= h.LastOffset() && h.BaseOffset < a.Marker
+	})
+}
