@@ -21,6 +21,7 @@ func TestMarkersAndOpenTransactionsAreNoLag(t *testing.T) {
 	c.commitOffset("billing", 0)
 
 	c.wantMetric(0, `highwater_group_lag_records{group="billing",topic="orders"}`, 1)
+	c.waitMetric(0, `highwater_group_lag_seconds{group="billing",topic="orders"}`, func(age float64) bool { return age > 0 && age < 600 })
 	c.wantMetric(0, "highwater_last_stable_offset_max_lag_records", 1)
 	c.wantMetric(0, "highwater_transactional_ids", 1)
 	c.wantMetric(0, "highwater_transactions_open", 1)

@@ -128,6 +128,14 @@ func (p Position) From(logStart int64) int64 {
 	return max(p.Offset, logStart)
 }
 
+// First returns the first offset that the group has not processed.
+func (p Position) First() int64 {
+	if p.Share != nil {
+		return int64(p.Share.Start)
+	}
+	return p.Offset
+}
+
 // Summary describes a group for monitoring.
 type Summary struct {
 	Group, State string

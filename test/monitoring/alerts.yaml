@@ -79,6 +79,24 @@ tests:
       - expr: count by (group) (ALERTS{alertname="HighwaterConsumerLagGrowing", alertstate="firing"})
         eval_time: 35m
         exp_samples: [{labels: '{group="slow"}', value: 1}]
+  - name: old records alert only in a group with members, also if their age is briefly unknown
+    interval: 1m
+    input_series:
+      - {series: 'highwater_group_lag_seconds{namespace="n", replicaset="a", pod="a-0", group="late", topic="t"}', values: 1000+0x7 stale 1000+0x11}
+      - {series: 'highwater_group_members{namespace="n", replicaset="a", pod="a-0", group="late"}', values: 1+0x20}
+      - {series: 'highwater_group_lag_seconds{namespace="n", replicaset="a", pod="a-0", group="current", topic="t"}', values: 5+0x20}
+      - {series: 'highwater_group_members{namespace="n", replicaset="a", pod="a-0", group="current"}', values: 1+0x20}
+      - {series: 'highwater_group_lag_seconds{namespace="n", replicaset="a", pod="a-0", group="recovered", topic="t"}', values: 1000+0x10 0+0x9}
+      - {series: 'highwater_group_members{namespace="n", replicaset="a", pod="a-0", group="recovered"}', values: 1+0x20}
+      - {series: 'highwater_group_lag_seconds{namespace="n", replicaset="a", pod="a-0", group="abandoned", topic="t"}', values: 1000+60x20}
+      - {series: 'highwater_group_members{namespace="n", replicaset="a", pod="a-0", group="abandoned"}', values: 0+0x20}
+    promql_expr_test:
+      - expr: count by (group) (ALERTS{alertname="HighwaterConsumerLagOld", alertstate="firing"})
+        eval_time: 14m
+        exp_samples: []
+      - expr: count by (group) (ALERTS{alertname="HighwaterConsumerLagOld", alertstate="firing"})
+        eval_time: 18m
+        exp_samples: [{labels: '{group="late"}', value: 1}]
   - name: stalls and deleted records alert only in a group with members
     interval: 1m
     input_series:

@@ -30,6 +30,7 @@ type observation struct {
 	ends      kadm.ListedOffsets
 	// tails has the partitions in which a group is behind the end.
 	tails map[string]map[int32]nodeapi.Tail
+	ages  nodeapi.Ages
 }
 
 // collect observes the named consumer groups, or all of them if names is empty.
@@ -70,28 +71,37 @@ func collect(ctx context.Context, client *kgo.Client, names []string) (*observat
 		maps.Copy(o.ends, ends)
 		return err
 	})
-	o.tails = session.Tails(ctx, client, o.behind())
+	behind := o.behind()
+	o.tails = session.Tails(ctx, client, lowestOffsets(behind))
+	o.ages = queryAges(ctx, client, behind)
 	if errors.Is(ctx.Err(), context.Canceled) {
 		return nil, ctx.Err()
 	}
 	return o, nil
 }
 
-// behind returns the lowest committed offset of each partition in which a group is behind the end.
-func (o *observation) behind() map[string]map[int32]int64 {
-	lowest := map[string]map[int32]int64{}
+// behind returns the committed offsets that are below the end of their partitions.
+func (o *observation) behind() (positions []nodeapi.Position) {
 	for _, group := range o.committed {
 		group.Fetched.Each(func(c kadm.OffsetResponse) {
-			if end, _ := o.ends.Lookup(c.Topic, c.Partition); c.Err != nil || c.At < 0 || c.At >= end.Offset {
-				return
-			}
-			if lowest[c.Topic] == nil {
-				lowest[c.Topic] = map[int32]int64{}
-			}
-			if other, found := lowest[c.Topic][c.Partition]; !found || c.At < other {
-				lowest[c.Topic][c.Partition] = c.At
+			if end, _ := o.ends.Lookup(c.Topic, c.Partition); c.Err == nil && c.At >= 0 && c.At < end.Offset {
+				positions = append(positions, nodeapi.Position{Topic: c.Topic, Partition: c.Partition, Offset: c.At})
 			}
 		})
+	}
+	return positions
+}
+
+// lowestOffsets returns the lowest offset of each partition.
+func lowestOffsets(positions []nodeapi.Position) map[string]map[int32]int64 {
+	lowest := map[string]map[int32]int64{}
+	for _, p := range positions {
+		if lowest[p.Topic] == nil {
+			lowest[p.Topic] = map[int32]int64{}
+		}
+		if other, found := lowest[p.Topic][p.Partition]; !found || p.Offset < other {
+			lowest[p.Topic][p.Partition] = p.Offset
+		}
 	}
 	return lowest
 }

@@ -18,6 +18,7 @@ func Command(s *session.Session) *cobra.Command {
 		Aliases: []string{"group"},
 		Short:   "Show consumer groups with their members and lag",
 		Long: `List the consumer groups with their state and total lag. With a name, show the group's members and the lag of each partition.
+LAG-TIME is the age of the oldest record that the group has to process next.
 
 The exit code is 4 if the report is incomplete because a coordinator or a partition leader is unavailable.`,
 		Example: fmt.Sprintf("  %[1]s groups\n  %[1]s groups billing -o json", s.Program),

@@ -21,6 +21,7 @@ type queueObservation struct {
 	described kadm.DescribedShareGroups
 	offsets   kadm.DescribedShareGroupsOffsets
 	topics    kadm.TopicDetails
+	ages      nodeapi.Ages
 	// leaders responded to the viewer, not to the client's principal. They may add only to the partitions in offsets.
 	leaders map[int32]session.NodeResult[nodeapi.QueueList]
 }
@@ -53,10 +54,27 @@ func collectQueues(
 		})
 	}
 	o.queryLeaders(ctx, c, admin, url.Values{"group": names})
+	o.ages = queryAges(ctx, client, o.behind())
 	if errors.Is(ctx.Err(), context.Canceled) {
 		return nil, ctx.Err()
 	}
 	return o, nil
+}
+
+// behind returns the start offsets that have lag.
+func (o *queueObservation) behind() (positions []nodeapi.Position) {
+	for _, group := range o.offsets {
+		for _, offset := range group.Offsets.Sorted() {
+			if offset.StartOffset >= 0 && offset.Lag > 0 {
+				positions = append(positions, startOf(offset))
+			}
+		}
+	}
+	return positions
+}
+
+func startOf(offset kadm.ShareOffset) nodeapi.Position {
+	return nodeapi.Position{Topic: offset.Topic, Partition: offset.Partition, Offset: offset.StartOffset}
 }
 
 func (o *queueObservation) queryLeaders(ctx context.Context, c *session.Cluster, admin *kadm.Client, query url.Values) {

@@ -20,7 +20,7 @@ func QueuesCommand(s *session.Session) *cobra.Command {
 		Aliases: []string{"queue"},
 		Short:   "Show share groups with their lag and locks",
 		Long: `List the share groups with their members, lag, locked records and pending dead letters, and what blocks them.
-With a name, show the group's members and each partition.
+With a name, show the group's members and each partition. LAG-TIME is the age of the oldest unfinished record.
 
 The exit code is 4 if a queue is blocked, or if a value is unknown because a broker is unavailable.`,
 		Example: fmt.Sprintf("  %[1]s queues\n  %[1]s queues workers -o json", s.Program),

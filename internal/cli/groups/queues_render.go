@@ -17,7 +17,7 @@ func renderQueues(w io.Writer, queues []Queue) {
 		fmt.Fprintln(w, "No share groups.")
 		return
 	}
-	table := session.NewTable(w, "GROUP", "STATE", "MEMBERS", "LAG", "LOCKED", "PENDING-DEAD-LETTERS", "BLOCKED", "TOPICS")
+	table := session.NewTable(w, "GROUP", "STATE", "MEMBERS", "LAG", "LAG-TIME", "LOCKED", "PENDING-DEAD-LETTERS", "BLOCKED", "TOPICS")
 	for _, q := range queues {
 		members := strconv.Itoa(len(q.Members))
 		if q.Members == nil {
@@ -27,8 +27,8 @@ func renderQueues(w io.Writer, queues []Queue) {
 		for _, p := range q.Partitions {
 			topics = append(topics, p.Topic)
 		}
-		table.Row(q.Name, q.State, members, lagText(q.Lag, q.Partitions), count(q.Locked), count(q.PendingDeadLetters),
-			blockedText(strings.Join(q.blockReasons(), ","), q.Backlog), topicsText(topics))
+		table.Row(q.Name, q.State, members, lagText(q.Lag, q.Partitions), lagTimeText(q.LagSeconds, mayHaveStarted(q.Partitions)),
+			count(q.Locked), count(q.PendingDeadLetters), blockedText(strings.Join(q.blockReasons(), ","), q.Backlog), topicsText(topics))
 	}
 	table.Flush()
 }
@@ -39,6 +39,7 @@ func renderQueue(w io.Writer, q Queue) {
 	summary.Row("State:", q.State)
 	summary.Row("Coordinator:", fmt.Sprintf("broker %d", q.Coordinator))
 	summary.Row("Lag:", lagText(q.Lag, q.Partitions))
+	summary.Row("Lag time:", lagTimeText(q.LagSeconds, mayHaveStarted(q.Partitions)))
 	summary.Flush()
 
 	if len(q.Members) > 0 {
@@ -55,7 +56,7 @@ func renderQueue(w io.Writer, q Queue) {
 	fmt.Fprintln(w)
 	var blocks []string
 	table := session.NewTable(w,
-		"TOPIC", "PARTITION", "LEADER", "START", "LAG", "LOCKED", "PENDING-DEAD-LETTERS", "BLOCKED")
+		"TOPIC", "PARTITION", "LEADER", "START", "LAG", "LAG-TIME", "LOCKED", "PENDING-DEAD-LETTERS", "BLOCKED")
 	for _, p := range q.Partitions {
 		var leader, reason string
 		if p.Leader != noLeader {
@@ -69,7 +70,7 @@ func renderQueue(w io.Writer, q Queue) {
 			reason, blocks = b.Reason, append(blocks, place+": "+b.Message)
 		}
 		table.Row(p.Topic, p.Partition, leader, optional(p.StartOffset), lagText(p.Lag, []QueuePartition{p}),
-			count(p.Locked), count(p.PendingDeadLetters), blockedText(reason, p.Backlog))
+			lagTimeText(p.LagSeconds, p.started()), count(p.Locked), count(p.PendingDeadLetters), blockedText(reason, p.Backlog))
 	}
 	table.Flush()
 	session.Section(w, "Blocked", blocks)
@@ -84,10 +85,15 @@ func count(n *int64) string {
 
 // lagText distinguishes partitions that the group has not fetched yet from an unknown lag.
 func lagText(lag *int64, partitions []QueuePartition) string {
-	if partitions != nil && !slices.ContainsFunc(partitions, QueuePartition.started) {
+	if !mayHaveStarted(partitions) {
 		return session.None
 	}
 	return count(lag)
+}
+
+// mayHaveStarted reports whether a partition has a start offset, or the partitions are unknown.
+func mayHaveStarted(partitions []QueuePartition) bool {
+	return partitions == nil || slices.ContainsFunc(partitions, QueuePartition.started)
 }
 
 // blockedText does not let a leader that has not responded pass for one that reports no block.

@@ -27,6 +27,8 @@ type Queue struct {
 	Coordinator int32  `json:"coordinator"`
 	// Backlog has the sums over the partitions.
 	Backlog
+	// LagSeconds is the largest of the partitions with a start offset. It is nil if there are none, or if one is unknown.
+	LagSeconds *float64         `json:"lagSeconds"`
 	Members    []Member         `json:"members"`
 	Partitions []QueuePartition `json:"partitions"`
 }
@@ -48,6 +50,8 @@ type QueuePartition struct {
 	// StartOffset is the first offset that is not finished. It is nil until the group's first fetch.
 	StartOffset *int64 `json:"startOffset"`
 	Backlog
+	// LagSeconds is the age of the first record that is not finished, or 0 if there is none. It is nil if that is unknown.
+	LagSeconds *float64 `json:"lagSeconds"`
 	// Blocked is nil if the partition makes progress, or if Locked is unknown.
 	Blocked *nodeapi.QueueBlock `json:"blocked,omitempty"`
 }
@@ -113,16 +117,17 @@ func (r *queueReporter) queue(listed kadm.ListedGroup) Queue {
 		return q
 	}
 	q.Partitions, q.Backlog = []QueuePartition{}, Backlog{new(int64), new(int64), new(int64)}
+	q.LagSeconds = new(float64)
 	for _, offset := range stored.Offsets.Sorted() {
 		p := r.partition(q.Name, offset)
 		q.Partitions = append(q.Partitions, p)
 		q.Locked, q.PendingDeadLetters = sum(q.Locked, p.Locked), sum(q.PendingDeadLetters, p.PendingDeadLetters)
 		if p.started() {
-			q.Lag = sum(q.Lag, p.Lag)
+			q.Lag, q.LagSeconds = sum(q.Lag, p.Lag), longer(q.LagSeconds, p.LagSeconds)
 		}
 	}
 	if !slices.ContainsFunc(q.Partitions, QueuePartition.started) {
-		q.Lag = nil
+		q.Lag, q.LagSeconds = nil, nil
 	}
 	return q
 }
@@ -142,6 +147,7 @@ func (r *queueReporter) partition(group string, offset kadm.ShareOffset) QueuePa
 		gap("the lag is unknown: no leader returned an end offset")
 	default:
 		p.StartOffset, p.Lag = &offset.StartOffset, &offset.Lag
+		p.LagSeconds = lagSeconds(r.ages, startOf(offset), p.Lag)
 	}
 	if detail, ok := r.topics[p.Topic].Partitions[p.Partition]; ok {
 		p.Leader = detail.Leader

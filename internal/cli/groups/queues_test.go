@@ -5,6 +5,7 @@ import (
 	"errors"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/google/go-cmp/cmp"
 	"github.com/twmb/franz-go/pkg/kadm"
@@ -49,6 +50,7 @@ func observedQueues(t *testing.T) *queueObservation {
 		topics: kadm.TopicDetails{
 			"orders": {Partitions: kadm.PartitionDetails{0: {Leader: 0}, 1: {Leader: 1}, 2: {Leader: 1}}},
 		},
+		ages: nodeapi.Ages{{Topic: "orders", Offset: 4}: time.Second, {Topic: "orders", Partition: 1, Offset: 7}: 5 * time.Minute},
 		leaders: map[int32]leaderResult{
 			0: response(window(workers, 1, 0, 4), window(workers, 1, 1, 100), window(workers, 2, 0, 100)),
 			1: response(failing, window("other-tenant", 1, 2, 100)),
@@ -61,20 +63,21 @@ func TestQueuesShowOnlyTheLocksOfTheClientsPartitions(t *testing.T) {
 	var out strings.Builder
 	renderQueues(&out, report.Queues)
 	renderQueue(&out, report.Queues[0])
-	want := `GROUP          STATE    MEMBERS   LAG   LOCKED   PENDING-DEAD-LETTERS   BLOCKED             TOPICS
-work\x1b\xff   Stable   1         21    5        2                      DeadLetterFailing   orders
+	want := `GROUP          STATE    MEMBERS   LAG   LAG-TIME   LOCKED   PENDING-DEAD-LETTERS   BLOCKED             TOPICS
+work\x1b\xff   Stable   1         21    5m         5        2                      DeadLetterFailing   orders
 Group:         work\x1b\xff
 State:         Stable
 Coordinator:   broker 2
 Lag:           21
+Lag time:      5m
 
 MEMBER   CLIENT   HOST        ASSIGNMENT
 m1       app      /10.0.0.1   orders:0,1
 
-TOPIC    PARTITION   LEADER   START   LAG   LOCKED   PENDING-DEAD-LETTERS   BLOCKED
-orders   0           0        4       6     4        0                      -
-orders   1           1        7       15    1        2                      DeadLetterFailing
-orders   2           1        -       -     0        0                      -
+TOPIC    PARTITION   LEADER   START   LAG   LAG-TIME   LOCKED   PENDING-DEAD-LETTERS   BLOCKED
+orders   0           0        4       6     1s         4        0                      -
+orders   1           1        7       15    5m         1        2                      DeadLetterFailing
+orders   2           1        -       -     -          0        0                      -
 
 Blocked:
   - orders/1 at offset 7: create it\x1b
@@ -89,23 +92,23 @@ func TestWhatABrokerDoesNotReportIsUnknown(t *testing.T) {
 		problem, row string
 		fail         func(*queueObservation)
 	}{
-		{"broker 1 are unknown: too old (orders:1,2)", "1 21 unknown unknown unknown orders", func(o *queueObservation) {
+		{"broker 1 are unknown: too old (orders:1,2)", "1 21 5m unknown unknown unknown orders", func(o *queueObservation) {
 			o.leaders[1] = leaderResult{Err: errors.New("too old")}
 		}},
-		{"name a group (orders:2)", "1 21 unknown unknown DeadLetterFailing orders", func(o *queueObservation) {
+		{"name a group (orders:2)", "1 21 5m unknown unknown DeadLetterFailing orders", func(o *queueObservation) {
 			o.leaders[1] = leaderResult{Value: nodeapi.QueueList{Queues: o.leaders[1].Value.Queues, Truncated: true}}
 		}},
-		{"no leader was found (orders:0,1,2)", "1 21 unknown unknown unknown orders", func(o *queueObservation) {
+		{"no leader was found (orders:0,1,2)", "1 21 5m unknown unknown unknown orders", func(o *queueObservation) {
 			o.topics = nil
 		}},
-		{"has not loaded the group's state (orders:0)", "1 21 1 unknown DeadLetterFailing orders", func(o *queueObservation) {
+		{"has not loaded the group's state (orders:0)", "1 21 5m 1 unknown DeadLetterFailing orders", func(o *queueObservation) {
 			o.leaders[0].Value.Queues[0].Start = ident.UnknownOffset
 		}},
-		{"an end offset (orders:2)", "1 unknown 5 2 DeadLetterFailing orders", func(o *queueObservation) {
+		{"an end offset (orders:2)", "1 unknown unknown 5 2 DeadLetterFailing orders", func(o *queueObservation) {
 			o.offsets[workers].Offsets["orders"][2] = kadm.ShareOffset{Topic: "orders", Partition: 2, Lag: -1}
 		}},
-		{"the members of group", "unknown 21 5 2 DeadLetterFailing orders", func(o *queueObservation) { o.described = nil }},
-		{"the offsets of group", "1 unknown unknown unknown unknown -", func(o *queueObservation) { o.offsets = nil }},
+		{"the members of group", "unknown 21 5m 5 2 DeadLetterFailing orders", func(o *queueObservation) { o.described = nil }},
+		{"the offsets of group", "1 unknown unknown unknown unknown unknown -", func(o *queueObservation) { o.offsets = nil }},
 	} {
 		o := observedQueues(t)
 		c.fail(o)

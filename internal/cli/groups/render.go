@@ -19,11 +19,15 @@ func renderList(w io.Writer, groups []Group) {
 		fmt.Fprintln(w, "No consumer groups.")
 		return
 	}
-	table := session.NewTable(w, "GROUP", "PROTOCOL", "STATE", "MEMBERS", "LAG", "TOPICS")
+	table := session.NewTable(w, "GROUP", "PROTOCOL", "STATE", "MEMBERS", "LAG", "LAG-TIME", "TOPICS")
 	for _, g := range groups {
-		table.Row(g.Name, g.Protocol, g.State, len(g.Members), optional(g.Lag), topicsOf(g))
+		table.Row(g.Name, g.Protocol, g.State, len(g.Members), optional(g.Lag), lagTimeOf(g), topicsOf(g))
 	}
 	table.Flush()
+}
+
+func lagTimeOf(g Group) string {
+	return lagTimeText(g.LagSeconds, slices.ContainsFunc(g.Partitions, Partition.committed))
 }
 
 func topicsOf(g Group) string {
@@ -50,6 +54,7 @@ func renderGroup(w io.Writer, g Group) {
 	summary.Row("Assignor:", g.Assignor)
 	summary.Row("Coordinator:", fmt.Sprintf("broker %d", g.Coordinator))
 	summary.Row("Lag:", optional(g.Lag))
+	summary.Row("Lag time:", lagTimeOf(g))
 	summary.Flush()
 
 	if len(g.Members) > 0 {
@@ -66,9 +71,10 @@ func renderGroup(w io.Writer, g Group) {
 	}
 	if len(g.Partitions) > 0 {
 		fmt.Fprintln(w)
-		partitions := session.NewTable(w, "TOPIC", "PARTITION", "COMMITTED", "END", "LAG", "MEMBER")
+		partitions := session.NewTable(w, "TOPIC", "PARTITION", "COMMITTED", "END", "LAG", "LAG-TIME", "MEMBER")
 		for _, p := range g.Partitions {
-			partitions.Row(p.Topic, p.Partition, optional(p.CommittedOffset), optional(p.EndOffset), optional(p.Lag), p.Member)
+			partitions.Row(p.Topic, p.Partition, optional(p.CommittedOffset), optional(p.EndOffset), optional(p.Lag),
+				lagTimeText(p.LagSeconds, p.committed()), p.Member)
 		}
 		partitions.Flush()
 	}

@@ -12,6 +12,7 @@ import (
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
 	"github.com/highwater-io/highwater/internal/cli/session"
+	"github.com/highwater-io/highwater/pkg/nodeapi"
 )
 
 // Report is the output of the groups command.
@@ -30,7 +31,9 @@ type Group struct {
 	Assignor    string `json:"assignor,omitempty"`
 	Coordinator int32  `json:"coordinator"`
 	// Lag is the sum over the partitions with a committed offset. It is nil if there are none, or if a term is unknown.
-	Lag        *int64      `json:"lag"`
+	Lag *int64 `json:"lag"`
+	// LagSeconds is the largest of those partitions. It is nil if there are none, or if one is unknown.
+	LagSeconds *float64    `json:"lagSeconds"`
 	Members    []Member    `json:"members"`
 	Partitions []Partition `json:"partitions"`
 }
@@ -58,9 +61,13 @@ type Partition struct {
 	LastStableOffset *int64 `json:"lastStableOffset,omitempty"`
 	// Lag ends at the last record that the group can consume; see nodeapi.Tail.Lag.
 	Lag *int64 `json:"lag"`
+	// LagSeconds is the age of the next record that the group has to process, or 0 if there is none.
+	LagSeconds *float64 `json:"lagSeconds"`
 	// Member is the ID of the member that owns the partition.
 	Member string `json:"member,omitempty"`
 }
+
+func (p Partition) committed() bool { return p.CommittedOffset != nil }
 
 const notAllowed = "no ACL allows Describe"
 
@@ -191,25 +198,29 @@ func (o *observation) addPartitions(g *Group) error {
 		} else if p.CommittedOffset != nil && p.EndOffset != nil {
 			p.Lag = new(max(*p.EndOffset-*p.CommittedOffset, 0))
 		}
+		if p.committed() {
+			p.LagSeconds = lagSeconds(o.ages, nodeapi.Position{Topic: p.Topic, Partition: p.Partition, Offset: *p.CommittedOffset}, p.Lag)
+		}
 		g.Partitions = append(g.Partitions, *p)
 	}
 	slices.SortFunc(g.Partitions, func(a, b Partition) int {
 		return cmp.Or(cmp.Compare(a.Topic, b.Topic), cmp.Compare(a.Partition, b.Partition))
 	})
 	if err == nil {
-		g.Lag = totalLag(g.Partitions)
+		g.Lag, g.LagSeconds = totalLag(g.Partitions)
 	}
 	return err
 }
 
-func totalLag(partitions []Partition) (total *int64) {
-	for _, p := range partitions {
-		if p.CommittedOffset == nil {
-			continue
-		} else if p.Lag == nil {
-			return nil
-		}
-		total = new(ptr.Deref(total, 0) + *p.Lag)
+func totalLag(partitions []Partition) (records *int64, seconds *float64) {
+	if !slices.ContainsFunc(partitions, Partition.committed) {
+		return nil, nil
 	}
-	return total
+	records, seconds = new(int64), new(float64)
+	for _, p := range partitions {
+		if p.committed() {
+			records, seconds = sum(records, p.Lag), longer(seconds, p.LagSeconds)
+		}
+	}
+	return records, seconds
 }

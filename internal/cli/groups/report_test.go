@@ -3,6 +3,7 @@ package groups
 import (
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/google/go-cmp/cmp"
 	"github.com/twmb/franz-go/pkg/kadm"
@@ -31,6 +32,7 @@ func observed() *observation {
 			"billing": {Fetched: kadm.OffsetResponses{"orders": {0: commit(0, 4), 1: commit(1, 5), 2: commit(2, -1)}}},
 		},
 		ends: kadm.ListedOffsets{"orders": {0: {Offset: 10}, 1: {Offset: 20}, 2: {Offset: 30}}},
+		ages: nodeapi.Ages{{Topic: "orders", Offset: 4}: 90 * time.Second, {Topic: "orders", Partition: 1, Offset: 5}: 4 * time.Hour},
 	}
 }
 
@@ -39,24 +41,25 @@ func TestGroupsShowMembersAndLag(t *testing.T) {
 	var out strings.Builder
 	renderList(&out, report.Groups)
 	renderGroup(&out, report.Groups[1])
-	want := `GROUP     PROTOCOL   STATE         MEMBERS   LAG   TOPICS
-audit     classic    Empty         0         0     orders
-billing   consumer   Reconciling   2         21    orders
+	want := `GROUP     PROTOCOL   STATE         MEMBERS   LAG   LAG-TIME   TOPICS
+audit     classic    Empty         0         0     0s         orders
+billing   consumer   Reconciling   2         21    4h         orders
 Group:         billing
 Protocol:      consumer
 State:         Reconciling
 Assignor:      uniform
 Coordinator:   broker 2
 Lag:           21
+Lag time:      4h
 
 MEMBER   INSTANCE   CLIENT       HOST        ASSIGNMENT
 m1       -          app\x1b[2J   /10.0.0.1   orders:0,1,2 (target: orders:0)
 m2       static     app          /10.0.0.2   -
 
-TOPIC    PARTITION   COMMITTED   END   LAG   MEMBER
-orders   0           4           10    6     m1
-orders   1           5           20    15    m1
-orders   2           -           30    -     m1
+TOPIC    PARTITION   COMMITTED   END   LAG   LAG-TIME   MEMBER
+orders   0           4           10    6     90s        m1
+orders   1           5           20    15    4h         m1
+orders   2           -           30    -     -          m1
 `
 	if diff := cmp.Diff(want, out.String()); diff != "" || len(report.Problems) > 0 {
 		t.Errorf("%s\nproblems: %q", diff, report.Problems)
@@ -65,7 +68,7 @@ orders   2           -           30    -     m1
 
 func TestMarkersAndOpenTransactionsAreNoLag(t *testing.T) {
 	o := observed()
-	if diff := cmp.Diff(map[string]map[int32]int64{"orders": {0: 4, 1: 5}}, o.behind()); diff != "" {
+	if diff := cmp.Diff(map[string]map[int32]int64{"orders": {0: 4, 1: 5}}, lowestOffsets(o.behind())); diff != "" {
 		t.Error(diff)
 	}
 	o.tails = map[string]map[int32]nodeapi.Tail{"orders": {0: {HighWatermark: 10, Stable: 10, VisibleEnd: 4}, 1: {HighWatermark: 20, Stable: 8, VisibleEnd: 7}}}
@@ -91,6 +94,18 @@ func TestAnUnknownTermMakesTheLagUnknown(t *testing.T) {
 		if r := o.report(); r.Groups[1].Lag != nil || r.Groups[0].Lag == nil || len(r.Problems) != 1 || !strings.Contains(r.Problems[0], problem) {
 			t.Errorf("want only the lag of billing to be unknown, because of %q; got %+v", problem, r)
 		}
+	}
+}
+
+func TestAnAgeThatNoLeaderReportsIsUnknown(t *testing.T) {
+	o := observed()
+	delete(o.ages, nodeapi.Position{Topic: "orders", Offset: 4})
+	r := o.report()
+	var out strings.Builder
+	renderList(&out, r.Groups)
+	g := r.Groups[1]
+	if g.LagSeconds != nil || *g.Partitions[1].LagSeconds != 4*3600 || len(r.Problems) > 0 || !strings.Contains(out.String(), "21    unknown") {
+		t.Errorf("got %+v\n%s", r, &out)
 	}
 }
 

@@ -42,6 +42,11 @@ type topicLag struct {
 	records, worst, deleted int64
 	unknown                 int
 	stalled                 time.Duration
+	// behind has the positions with lag, until setAges replaces them with the largest known age and the number of partitions
+	// without one.
+	behind      []nodeapi.Position
+	age         time.Duration
+	unknownAges int
 }
 
 type groupStatus struct {
@@ -49,7 +54,7 @@ type groupStatus struct {
 	members   int
 }
 
-// lagReport is the result of one measurement. It is immutable.
+// lagReport is the result of one measurement. It is immutable once it is published.
 type lagReport struct {
 	topics                       []topicLag
 	groups                       []groupStatus
@@ -120,7 +125,9 @@ func measureTopic(now ident.Instant, positions []group.Position, ranges rangeFun
 			lag.records += unread
 			lag.worst = max(lag.worst, unread)
 			lag.deleted += from - p.Offset
-			behind = unread > 0
+			if behind = unread > 0; behind {
+				lag.behind = append(lag.behind, nodeapi.Position{Topic: p.Topic, Partition: p.Partition, Offset: p.First()})
+			}
 		} else {
 			lag.unknown++
 		}
@@ -149,16 +156,18 @@ func (l *topicLag) urgency() int {
 	return 3
 }
 
-// truncate keeps the most urgent topics, their groups, and then the groups with the most members. Ties stay in the order
-// of their names, so that the same series are exported each time.
+// byUrgency puts the most urgent first. Ties stay in the order of their names, so that the same series are exported each time.
+func byUrgency(a, b topicLag) int {
+	if order := cmp.Or(b.urgency()-a.urgency(), cmp.Compare(b.records, a.records)); order != 0 {
+		return order
+	}
+	return cmp.Or(cmp.Compare(a.group, b.group), cmp.Compare(a.topic, b.topic))
+}
+
+// truncate keeps the most urgent topics, their groups, and then the groups with the most members.
 func (r *lagReport) truncate(limit int) {
 	if r.omittedTopics = max(len(r.topics)-limit, 0); r.omittedTopics > 0 {
-		slices.SortFunc(r.topics, func(a, b topicLag) int {
-			if order := cmp.Or(b.urgency()-a.urgency(), cmp.Compare(b.records, a.records)); order != 0 {
-				return order
-			}
-			return cmp.Or(cmp.Compare(a.group, b.group), cmp.Compare(a.topic, b.topic))
-		})
+		slices.SortFunc(r.topics, byUrgency)
 		r.topics = slices.Clone(r.topics[:limit])
 	}
 	if r.omittedGroups = max(len(r.groups)-limit, 0); r.omittedGroups > 0 {

@@ -12,8 +12,8 @@ import (
 	"github.com/highwater-io/highwater/pkg/metadata"
 )
 
-// Lag is measured once per lagInterval, and the leaders have lagTimeout to respond.
-const lagInterval, lagTimeout = 10 * time.Second, 5 * time.Second
+// Lag is measured once per lagInterval. The leaders have lagTimeout to report their ranges, and then ageTimeout for the ages.
+const lagInterval, lagTimeout, ageTimeout = 10 * time.Second, 5 * time.Second, 4 * time.Second
 
 func gaugeDesc(name, help string, labels ...string) *prometheus.Desc {
 	return prometheus.NewDesc("highwater_"+name, help, labels, nil)
@@ -22,6 +22,10 @@ func gaugeDesc(name, help string, labels ...string) *prometheus.Desc {
 var (
 	lagRecordsDesc = gaugeDesc("group_lag_records",
 		"Offsets between a group's committed offsets and the last records that it can consume, summed over a topic's partitions. Absent while the lag of a partition is unknown.", "group", "topic")
+	lagSecondsDesc = gaugeDesc("group_lag_seconds",
+		"Age of the oldest record that a group is to process next in a topic's partitions, or 0 without lag. Absent while the age in a partition is unknown.", "group", "topic")
+	lagUnknownAgeDesc = gaugeDesc("group_lag_age_unknown_partitions",
+		"Partitions in which the age of a group's next record is unknown, for example because its timestamp is absent or in the future.", "group", "topic")
 	lagWorstDesc   = gaugeDesc("group_max_partition_lag_records", "Lag of the partition in which a group is furthest behind. Absent while the lag of a partition is unknown.", "group", "topic")
 	lagDeletedDesc = gaugeDesc("group_deleted_unread_records",
 		"Records between a group's committed offsets and the log start offsets, which were deleted before the group committed them.", "group", "topic")
@@ -38,8 +42,9 @@ var (
 type LagOptions struct {
 	Clock loop.Clock
 	// Each is Groups.Each.
-	Each    func(func(*group.Shard)) (loading int)
-	Image   func() *metadata.Image
+	Each  func(func(*group.Shard)) (loading int)
+	Image func() *metadata.Image
+	// Request needs connections of its own, because a leader may delay its response while it reads a bucket.
 	Request RequestFunc
 }
 
@@ -73,17 +78,22 @@ func (m *LagMonitor) Run(ctx context.Context) {
 
 // measure reads the high watermarks after the committed offsets, so a delay in between cannot hide lag.
 func (m *LagMonitor) measure(ctx context.Context, groups []group.Summary) {
-	ctx, cancel := context.WithTimeout(ctx, lagTimeout)
+	now, image := m.options.Clock.Now(), m.options.Image()
+	rangeCtx, cancel := context.WithTimeout(ctx, lagTimeout)
 	defer cancel()
-	now := m.options.Clock.Now()
-	ranges := m.cache.refresh(ctx, now, m.options.Image(), groups)
-	m.report.Store(m.tracker.measure(now, groups, ranges, maxLagSeries))
+	report := m.tracker.measure(now, groups, m.cache.refresh(rangeCtx, now, image, groups), maxLagSeries)
+
+	ageCtx, cancel := context.WithTimeout(ctx, ageTimeout)
+	defer cancel()
+	report.setAges(queryAges(ageCtx, m.options.Request, image, report.agePositions(maxAgeLookups)))
+	m.report.Store(report)
 }
 
 // Describe implements prometheus.Collector.
 func (*LagMonitor) Describe(out chan<- *prometheus.Desc) {
 	for _, desc := range []*prometheus.Desc{
-		lagRecordsDesc, lagWorstDesc, lagDeletedDesc, lagUnknownDesc, lagStalledDesc, membersDesc, stateDesc, groupsDesc, loadingDesc, omittedDesc,
+		lagRecordsDesc, lagSecondsDesc, lagWorstDesc, lagDeletedDesc, lagUnknownDesc, lagUnknownAgeDesc, lagStalledDesc,
+		membersDesc, stateDesc, groupsDesc, loadingDesc, omittedDesc,
 	} {
 		out <- desc
 	}
@@ -114,6 +124,10 @@ func (m *LagMonitor) Collect(out chan<- prometheus.Metric) {
 		if t.unknown == 0 { // a partial sum would look like progress
 			gauge(lagRecordsDesc, float64(t.records), label, t.topic)
 			gauge(lagWorstDesc, float64(t.worst), label, t.topic)
+		}
+		gauge(lagUnknownAgeDesc, float64(t.unknownAges), label, t.topic)
+		if t.unknownAges == 0 {
+			gauge(lagSecondsDesc, t.age.Seconds(), label, t.topic)
 		}
 	}
 }

@@ -20,9 +20,11 @@ import (
 	"github.com/highwater-io/highwater/pkg/group"
 	"github.com/highwater-io/highwater/pkg/ident"
 	"github.com/highwater-io/highwater/pkg/metadata"
+	"github.com/highwater-io/highwater/pkg/nodeapi"
 )
 
 // lagFixture has topic t, whose even partitions broker 0 leads and whose odd ones broker 1 leads. Each holds offsets 10 to 99.
+// The record at offset n is 100 - n seconds old, except that 50 has no timestamp.
 type lagFixture struct {
 	*LagMonitor
 	t        *testing.T
@@ -77,6 +79,13 @@ func (f *lagFixture) respond(ctx context.Context, address string, request kmsg.R
 		} else if address == "broker:1" {
 			result.ErrorCode = f.code
 		}
+		var ages []nodeapi.OffsetAge
+		for _, offset := range nodeapi.AgesRequested(&p, nodeapi.MaxAgesPerRequest) {
+			if offset != 50 {
+				ages = append(ages, nodeapi.OffsetAge{Offset: offset, Age: time.Duration(100-max(offset, 10)) * time.Second})
+			}
+		}
+		nodeapi.SetAges(&result, ages)
 		topic.Partitions = append(topic.Partitions, result)
 	}
 	return &kmsg.ListOffsetsResponse{Topics: []kmsg.ListOffsetsResponseTopic{topic}}, nil
@@ -116,6 +125,7 @@ func TestLagSeriesAppearAndEndWithTheirGroup(t *testing.T) {
 	want := map[string]float64{
 		"group_lag_records g t": 120, "group_max_partition_lag_records g t": 90, "group_deleted_unread_records g t": 6,
 		"group_lag_unknown_partitions g t": 0, "group_stalled_seconds g t": 0, "group_members g": 3, "group_state g Stable": 1, "groups Stable": 1,
+		"group_lag_seconds g t": 90, "group_lag_age_unknown_partitions g t": 0,
 	}
 	maps.Copy(want, idle)
 	if got := f.scrapeAfter(lagGroup("g", 3, 70, 4)); !maps.Equal(got, want) {
@@ -158,12 +168,32 @@ func TestLagIsAbsentRatherThanZeroWhenALeaderFails(t *testing.T) {
 	}
 }
 
+func TestLagInTimeIsZeroOnlyWithoutLag(t *testing.T) {
+	f := newLagFixture(t, 2)
+	expect := func(when string, g group.Summary, seconds, unknown float64) {
+		t.Helper()
+		got := f.scrapeAfter(g)
+		age, present := got["group_lag_seconds g t"]
+		if got["group_lag_age_unknown_partitions g t"] != unknown || present != (unknown == 0) || age != seconds {
+			t.Errorf("%s: got %v, want %v s and %v unknown partitions", when, got, seconds, unknown)
+		}
+	}
+	if expect("caught up", lagGroup("g", 1, 100, 100), 0, 0); f.requests.Load() != 4 {
+		t.Errorf("%d requests, want none for ages", f.requests.Load())
+	}
+	expect("behind", lagGroup("g", 1, 70, 99), 30, 0)
+	expect("without a timestamp", lagGroup("g", 1, 70, 50), 0, 1)
+	expect("with an unknown range", lagGroup("g", 1, 100, 100, 0), 0, 1)
+	f.code = kerr.NotLeaderForPartition.Code
+	expect("during a failover", lagGroup("g", 1, 70, 99), 0, 1)
+}
+
 func TestLagRequestsAreBatchedAndSharedByGroups(t *testing.T) {
 	offsets := make([]int64, 2*rangesPerRequest+1)
 	f := newLagFixture(t, int32(len(offsets)))
 	got := f.scrapeAfter(lagGroup("g", 1, offsets...), lagGroup("not UTF-8: \xff", 1, offsets...))
-	// Broker 0 leads 2 batches and broker 1 leads 1. Each takes a request for either end.
-	if lag := got["group_lag_records g t"]; lag != float64(90*len(offsets)) || f.requests.Load() != 6 {
-		t.Errorf("lag %v after %d requests, want %d after 6", lag, f.requests.Load(), 90*len(offsets))
+	// Broker 0 leads 2 batches and broker 1 leads 1. Each takes a request for either end, and each broker 1 for the ages.
+	if lag := got["group_lag_records g t"]; lag != float64(90*len(offsets)) || f.requests.Load() != 8 {
+		t.Errorf("lag %v after %d requests, want %d after 8", lag, f.requests.Load(), 90*len(offsets))
 	}
 }

@@ -2,6 +2,7 @@ package coordinator
 
 import (
 	"maps"
+	"reflect"
 	"slices"
 	"strings"
 	"testing"
@@ -11,6 +12,7 @@ import (
 	"github.com/highwater-io/highwater/pkg/group"
 	"github.com/highwater-io/highwater/pkg/ident"
 	"github.com/highwater-io/highwater/pkg/nodeapi"
+	"github.com/highwater-io/highwater/pkg/share"
 )
 
 // lagGroup returns a group with an offset in each of the first partitions of topic t.
@@ -51,10 +53,27 @@ func TestLagOfATopic(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			c.want.groupTopic, c.want.active = groupTopic{"g", "t"}, true
 			got := new(lagTracker).measure(0, []group.Summary{lagGroup("g", 1, c.offsets...)}, ranges, maxLagSeries).topics
-			if !slices.Equal(got, []topicLag{c.want}) {
+			got[0].behind = nil
+			if !reflect.DeepEqual(got, []topicLag{c.want}) {
 				t.Errorf("got %+v, want %+v", got, c.want)
 			}
 		})
+	}
+}
+
+func TestAgesAreRequestedForWholeTopicsInTheOrderOfUrgency(t *testing.T) {
+	queue := lagGroup("queue", 1, 8)
+	queue.Positions[0].Share = &share.State{Start: 6, Ranges: []share.Range{{First: 7, Last: 8, Status: share.Finished}}}
+	groups := []group.Summary{lagGroup("abandoned", 0, 0), lagGroup("busy", 1, 1, 2), lagGroup("idle", 1, 10, 10), queue}
+	report := new(lagTracker).measure(0, groups, firstRanges(plain(0, 10), plain(0, 10)), maxLagSeries)
+	for limit, want := range map[int][]int64{1: {6}, 2: {1, 2}, 3: {1, 2, 6}, 9: {1, 2, 6, 0}} {
+		var got []int64
+		for _, p := range report.agePositions(limit) {
+			got = append(got, p.Offset)
+		}
+		if !slices.Equal(got, want) {
+			t.Errorf("limit %d: requested the offsets %v, want %v", limit, got, want)
+		}
 	}
 }
 

@@ -118,9 +118,11 @@ var _ = Describe("produce, consume and groups", Ordered, Label("cli", "cli-data"
 		Eventually(ctx, p.run).WithArguments("consume", "gap").WithTimeout(fw.Seconds(90)).WithPolling(time.Second).Should(Equal(result{Stdout: "kept\n"}))
 	})
 
+	lagTime := mask{`\b(\d+[ms])+\b`, "<age>"}
+
 	It("commits exactly what it prints", limit, func(ctx SpecContext) {
 		Expect(succeed(ctx, "", "consume", "keyed", "-p", "1", "--group", "audit", "--count", "1")).To(Equal("1\n"))
-		Expect(p.run(ctx, "groups", "audit")).To(matchGolden("data-group-empty", mask{`broker \d`, "broker <id>"}))
+		Expect(p.run(ctx, "groups", "audit")).To(matchGolden("data-group-empty", mask{`broker \d`, "broker <id>"}, lagTime))
 		Expect(strings.Fields(succeed(ctx, "", "consume", "keyed", "--group", "audit"))).To(ConsistOf("2", "3", "4", "null"))
 		Expect(succeed(ctx, "", "consume", "keyed", "--group", "audit")).To(BeEmpty())
 	})
@@ -151,7 +153,7 @@ var _ = Describe("produce, consume and groups", Ordered, Label("cli", "cli-data"
 		succeed(ctx, "new\n", "produce", "keyed", "--key", "a")
 		Eventually(ctx, out).WithTimeout(fw.Seconds(30)).Should(gbytes.Say("^new\n"))
 		interrupt()
-		Expect(p.run(ctx, "groups")).To(matchGolden("data-groups"))
+		Expect(p.run(ctx, "groups")).To(matchGolden("data-groups", lagTime))
 	})
 
 	It("explains a write that is rejected below min ISR", fw.NeedsLocal, limit, func(ctx SpecContext) {

@@ -123,6 +123,17 @@ groups:
           summary: "Group {{ $labels.group }} is {{ $value }} records behind on {{ $labels.topic }}, and its lag keeps growing"
           description: The consumers are slower than the producers. Add consumers, up to the number of partitions. If highwater_group_max_partition_lag_records is most of the lag, check that partition's consumer and keys instead.
           runbook_url: docs/runbooks.md#highwaterconsumerlaggrowing
+      - alert: HighwaterConsumerLagOld
+        # The range bridges a failover, during which the age is unknown.
+        expr: |
+          max by (namespace, replicaset, group, topic) (last_over_time(highwater_group_lag_seconds[2m])) > 900
+          and on (namespace, replicaset, group) highwater_group_members > 0
+        for: 15m
+        labels: {severity: warning}
+        annotations:
+          summary: "Group {{ $labels.group }} is {{ $value | humanizeDuration }} behind on {{ $labels.topic }}"
+          description: That is the age of its oldest unprocessed record. kubectl highwater groups or queues, with the group's name, shows the partition. A replay, or a producer that sets old timestamps, has the same effect.
+          runbook_url: docs/runbooks.md#highwaterconsumerlagold
       - alert: HighwaterMetricsWithheld
         expr: max by (namespace, replicaset) (highwater_metrics_withheld) == 1
         for: 15m
