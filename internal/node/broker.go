@@ -118,7 +118,12 @@ func (n *Node) openCoordinators(b *broker) {
 		},
 	}
 	b.groups = coordinator.NewGroups(coordinator.GroupOptions{Options: options, Memory: n.memory.Groups, Metrics: n.metrics.groups})
-	b.lag = coordinator.NewLagMonitor(coordinator.LagOptions{Clock: n.clock, Each: b.groups.Each, Image: b.replicas.Image, Request: b.leaders.Request})
+	b.lag = coordinator.NewLagMonitor(coordinator.LagOptions{
+		Clock: n.clock, Each: b.groups.Each, Image: b.replicas.Image,
+		Request: func(ctx context.Context, address string, request kmsg.Request) (kmsg.Response, error) {
+			return b.leaders.Peer(address, "lag").Request(ctx, request)
+		},
+	})
 	b.transactions = coordinator.NewTransactions(coordinator.TransactionOptions{
 		Options: options, Memory: n.memory.Transactions, Metrics: n.metrics.transactions, Settings: n.settings,
 		NewProducerID: func() (int64, bool) { return b.api.NewProducerID() },
