@@ -4,6 +4,7 @@ import (
 	"fmt"
 
 	"github.com/highwater-io/highwater/internal/node/auth"
+	"github.com/highwater-io/highwater/pkg/kafka/access"
 )
 
 // openAuthorizer replaces the authorizer that allows everything, if authorization is on. The quorum is open.
@@ -18,9 +19,21 @@ func (n *Node) openAuthorizer() error {
 	}
 	authorizer := auth.NewAuthorizer(auth.AuthorizerOptions{
 		Audit: mode == AuthorizationAudit, SuperUsers: n.cfg.Security.SuperUsers,
-		Committed: n.quorum.CommittedImage, Decided: n.quorum.DecidedImage, Logger: n.logger, Now: n.clock.Now,
+		Committed: n.quorum.CommittedImage, Decided: n.quorum.DecidedImage, Trail: n.trail,
 	})
 	n.metrics.registry.MustRegister(authorizer.Collectors()...)
 	n.authorizer = authorizer
 	return nil
+}
+
+// accessPolicy returns the settings of openAuthorizer, for the queries that explain its decisions.
+func (n *Node) accessPolicy() access.Policy {
+	policy := access.Policy{Mode: access.Disabled, SuperUsers: n.cfg.Security.SuperUsers}
+	switch n.cfg.Security.Authorization {
+	case AuthorizationAudit:
+		policy.Mode = access.Audit
+	case AuthorizationEnforce:
+		policy.Mode = access.Enforce
+	}
+	return policy
 }

@@ -41,6 +41,7 @@ type testNode struct {
 	cancel context.CancelFunc
 	done   chan struct{}
 	err    error
+	output *logs // of the latest start
 }
 
 // logs collects what nodes say; a failing test prints it.
@@ -162,6 +163,7 @@ func (c *testCluster) start(id ident.NodeID) {
 	ctx, cancel := context.WithCancel(context.Background())
 	n.cancel, n.done, n.err = cancel, make(chan struct{}), nil
 	output := &logs{t: c.t}
+	n.output = output
 	logger := slog.New(slog.NewTextHandler(output, &slog.HandlerOptions{Level: slog.LevelInfo}))
 	go func() {
 		defer close(n.done)

@@ -201,9 +201,9 @@ func (t *nodeTLS) secureHTTP(server *httpapi.Server) {
 	server.WithTLS(options)
 }
 
-// peerRejected reports a Kafka request that a peer rule rejected.
-func (t *nodeTLS) peerRejected(req *wire.Request, err error) {
-	t.rejected(req.Listener, rejectedRequest, fmt.Sprint(req.RemoteAddr), err)
+// peerRejected counts a Kafka request that a peer rule rejected. The audit trail has the details.
+func (t *nodeTLS) peerRejected(req *wire.Request) {
+	t.metrics.rejections.WithLabelValues(string(req.Listener), rejectedRequest).Inc()
 }
 
 func (t *nodeTLS) rejected(listener wire.Listener, reason, remote string, err error) {

@@ -142,6 +142,9 @@ type Fact struct {
 	// OwnAppendMillis and FollowersAppendMillis are how long appends took on average, of a LeaderSlow or LeaderSlowOver.
 	OwnAppendMillis       int64 `json:"ownAppendMillis,omitempty"`
 	FollowersAppendMillis int64 `json:"followersAppendMillis,omitempty"`
+
+	// Deletion is that of a ClientDeleted.
+	Deletion Deletion `json:"deletion,omitzero"`
 }
 
 // FactPage is one answer of the stream. Incarnation changes with the process: a reader that holds another

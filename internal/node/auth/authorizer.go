@@ -1,13 +1,13 @@
 package auth
 
 import (
-	"log/slog"
 	"strings"
 
+	"github.com/prometheus/client_golang/prometheus"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/highwater-io/highwater/internal/node/audit"
 	"github.com/highwater-io/highwater/internal/wire"
-	"github.com/highwater-io/highwater/pkg/ident"
 	"github.com/highwater-io/highwater/pkg/identity"
 	"github.com/highwater-io/highwater/pkg/kafka/access"
 	"github.com/highwater-io/highwater/pkg/metadata"
@@ -24,8 +24,8 @@ type AuthorizerOptions struct {
 	Committed func() *metadata.Image
 	// Decided returns the active controller's metadata, by which forwarded requests are authorized.
 	Decided func() *metadata.Image
-	Logger  *slog.Logger
-	Now     func() ident.Instant
+	// Trail records the denials.
+	Trail *audit.Trail
 }
 
 // Authorizer implements wire.AccessAuthorizer. A check that allows takes no lock.
@@ -33,12 +33,16 @@ type Authorizer struct {
 	audit              bool
 	superUsers         map[wire.Principal]bool
 	committed, decided func() *metadata.Image
-	denials            *denials
+	trail              *audit.Trail
+	denials            *prometheus.CounterVec
 }
 
 // NewAuthorizer returns an Authorizer.
 func NewAuthorizer(o AuthorizerOptions) *Authorizer {
-	a := &Authorizer{audit: o.Audit, superUsers: map[wire.Principal]bool{}, committed: o.Committed, decided: o.Decided, denials: newDenials(o)}
+	a := &Authorizer{
+		audit: o.Audit, superUsers: map[wire.Principal]bool{}, committed: o.Committed, decided: o.Decided,
+		trail: o.Trail, denials: newDenialCounter(o.Audit),
+	}
 	for _, text := range o.SuperUsers {
 		kind, name, _ := strings.Cut(text, ":")
 		a.superUsers[wire.Principal{Type: kind, Name: name}] = true
@@ -65,9 +69,18 @@ func (a *Authorizer) AuthorizeAccess(attempt wire.Access) bool {
 	}
 	waived := a.audit && client
 	if attempt.Purpose == wire.Require {
-		a.denials.report(&attempt, verdict, waived)
+		a.report(&attempt, verdict, waived)
 	}
 	return waived && attempt.Purpose != wire.Shortcut
+}
+
+func (a *Authorizer) report(attempt *wire.Access, verdict access.Verdict, waived bool) {
+	a.denials.WithLabelValues(mode(waived), kmsg.ACLResourceType(attempt.Resource.Type).String()).Inc()
+	reason := "no ACL allows it"
+	if verdict == access.Denied {
+		reason = "an ACL denies it"
+	}
+	a.trail.Denied(attempt, reason, waived)
 }
 
 func (a *Authorizer) checkACLs(attempt *wire.Access) access.Verdict {

@@ -1,7 +1,6 @@
 package auth
 
 import (
-	"fmt"
 	"log/slog"
 	"strings"
 	"testing"
@@ -9,19 +8,18 @@ import (
 	dto "github.com/prometheus/client_model/go"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/highwater-io/highwater/internal/node/audit"
 	"github.com/highwater-io/highwater/internal/wire"
-	"github.com/highwater-io/highwater/pkg/ident"
 	"github.com/highwater-io/highwater/pkg/metadata"
 )
 
 type authorizerFixture struct {
 	*Authorizer
 	log strings.Builder
-	now ident.Instant
 }
 
 // newAuthorizerFixture lets User:a read the topic "committed" by the node's metadata, and "decided" by the controller's.
-func newAuthorizerFixture(t *testing.T, audit bool) *authorizerFixture {
+func newAuthorizerFixture(t *testing.T, waive bool) *authorizerFixture {
 	allowing := func(topic string) func() *metadata.Image {
 		delta := metadata.NewDelta(metadata.Empty())
 		if err := delta.Replay(&metadata.AccessControlEntryRecord{
@@ -35,8 +33,8 @@ func newAuthorizerFixture(t *testing.T, audit bool) *authorizerFixture {
 	}
 	f := &authorizerFixture{}
 	f.Authorizer = NewAuthorizer(AuthorizerOptions{
-		Audit: audit, SuperUsers: []string{"User:CN=root:1"}, Committed: allowing("committed"), Decided: allowing("decided"),
-		Logger: slog.New(slog.NewTextHandler(&f.log, nil)), Now: func() ident.Instant { return f.now },
+		Audit: waive, SuperUsers: []string{"User:CN=root:1"}, Committed: allowing("committed"), Decided: allowing("decided"),
+		Trail: audit.New(slog.New(slog.NewTextHandler(&f.log, nil)), nil),
 	})
 	return f
 }
@@ -106,7 +104,7 @@ func TestOnlyRequiredChecksAreReportedAndShortcutsAreNeverWaived(t *testing.T) {
 			attempt.Purpose = purpose
 			allowed := f.AuthorizeAccess(attempt)
 			var sample dto.Metric
-			if err := f.denials.counter.WithLabelValues(mode(audit), "TOPIC").Write(&sample); err != nil {
+			if err := f.denials.WithLabelValues(mode(audit), "TOPIC").Write(&sample); err != nil {
 				t.Fatal(err)
 			}
 			counted := sample.GetCounter().GetValue()
@@ -114,32 +112,6 @@ func TestOnlyRequiredChecksAreReportedAndShortcutsAreNeverWaived(t *testing.T) {
 				t.Errorf("audit %t, purpose %d: allowed %t, counted %v, logged %q", audit, purpose, allowed, counted, &f.log)
 			}
 		}
-	}
-}
-
-func TestDenialLogIsBoundedAndFair(t *testing.T) {
-	f := newAuthorizerFixture(t, false)
-	flood := func(principal string) {
-		for i := range 3 * maxLinesPerPrincipal {
-			f.AuthorizeAccess(reading(principal, fmt.Sprint(i/2, "\n", strings.Repeat("x", 30_000))))
-		}
-	}
-	flood("User:noisy")
-	if f.lines() != maxLinesPerPrincipal+1 || f.log.Len() > 1000*f.lines() {
-		t.Fatalf("%d lines of %d bytes in total", f.lines(), f.log.Len())
-	}
-	for i := range 20 {
-		flood(fmt.Sprint("User:", i))
-	}
-	if f.lines() != maxLines+1 {
-		t.Fatalf("%d lines", f.lines())
-	}
-	f.log.Reset()
-	f.now = f.now.Add(logInterval)
-	f.AuthorizeAccess(reading("User:noisy", "t"))
-	f.AuthorizeAccess(reading("User:noisy", "t"))
-	if want := `operation=READ resourceType=TOPIC resource=t api=Fetch reason="no ACL allows it"`; f.lines() != 1 || !strings.Contains(f.log.String(), want) {
-		t.Errorf("logged %q in the next interval", &f.log)
 	}
 }
 

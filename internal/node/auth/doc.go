@@ -12,7 +12,7 @@
 // rather than rejected, so that the client retries.
 //
 // A SASL rejection is delayed by 100 ms, and the connection stays open for another 100 ms so that the client reads the
-// error. Each listener logs a burst of 10 rejections and then 1 per second.
+// error. Package audit logs it.
 //
 // The [Authorizer] applies the ACLs of the metadata image to clients and fixed permissions
 // to peers, and reports denials. pkg/kafka/access has the rules by which ACLs decide.

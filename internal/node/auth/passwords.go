@@ -6,6 +6,7 @@ import (
 	"crypto/rand"
 	"crypto/sha256"
 	"errors"
+	"fmt"
 	"sync"
 
 	"github.com/xdg-go/scram"
@@ -99,5 +100,5 @@ func wrongPassword(message string, c *credential, exists bool) error {
 	if !exists {
 		return reject(message, "the user has no credential for this mechanism")
 	}
-	return reject(message, "wrong password for user %q", c.Name)
+	return &wire.SASLError{Message: message, Cause: fmt.Errorf("wrong password for user %q", c.Name), Principal: user(c.Name)}
 }

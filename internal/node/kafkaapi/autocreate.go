@@ -13,9 +13,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/highwater-io/highwater/internal/node/ctrlclient"
-	"github.com/highwater-io/highwater/internal/node/quota"
 	"github.com/highwater-io/highwater/internal/wire"
-	"github.com/highwater-io/highwater/pkg/kafka/tenantlimit"
 )
 
 const (
@@ -46,27 +44,14 @@ type topicCreator struct {
 // creation is a topic that awaits automatic creation.
 type creation struct {
 	name string
-	// request is CreateTopics, or an Envelope with it.
-	request kmsg.Request
-}
-
-// autoCreate queues a topic. As in Kafka, it counts against the client's controller_mutation_rate. The controller
-// needs the client's principal for that, and to apply a tenant's limits.
-func (h *metadataHandler) autoCreate(req *wire.Request, name string) {
-	if _, limited := lookupQuota(h.quotas, req, quota.Mutation); limited || tenantlimit.Covers(h.image(), name) {
-		h.creator.request(name, req)
-	} else {
-		h.creator.request(name, nil)
-	}
+	// request has a CreateTopics request.
+	request *kmsg.EnvelopeRequest
 }
 
 // newCreation asks for the controller's default partition count and replication factor.
 func newCreation(name string, client *wire.Request) *creation {
 	request := kmsg.NewPtrCreateTopicsRequest()
 	request.Topics = []kmsg.CreateTopicsRequestTopic{{Topic: name, NumPartitions: -1, ReplicationFactor: -1}}
-	if client == nil {
-		return &creation{name, request}
-	}
 	request.Version = strictCreateTopics
 	header := wire.Header{Key: request.Key(), Version: request.Version, ClientID: client.ClientID}
 	return &creation{name, wire.NewEnvelope(header, request, client.Principal, client.RemoteAddr)}
@@ -78,8 +63,8 @@ func newTopicCreator(o BrokerOptions) *topicCreator {
 	}}
 }
 
-// request queues a topic on behalf of a client or, if that is nil, of the broker. The caller has validated the name and
-// authorized the client.
+// request queues a topic on behalf of a client, whose principal the controller needs for the audit trail, its
+// controller_mutation_rate and a tenant's limits. The caller has validated the name and authorized the client.
 func (c *topicCreator) request(name string, client *wire.Request) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -103,7 +88,7 @@ func (c *topicCreator) run(next *creation) {
 
 func (c *topicCreator) create(wanted *creation) error {
 	response, err := c.send(wanted.request)
-	if _, forwarded := response.(*kmsg.EnvelopeResponse); forwarded && err == nil {
+	if err == nil {
 		response, err = forwardedResponse(response, &kmsg.CreateTopicsRequest{}, strictCreateTopics)
 	}
 	if err != nil {

@@ -90,6 +90,7 @@ func (r *Router) envelope(req *wire.Request) {
 	if !inner.rule.admit(embedded, inner.reject) {
 		return
 	}
+	r.backends.Trail.Watch(embedded, inner.audit)
 	if setsMirrorLink(body) {
 		embedded.Reply(withErrorMessage(errorResponse(body, kerr.InvalidConfig), mirrorlink.ConfigName+" is set only by the operator; create a Mirror"))
 		return

@@ -3,7 +3,6 @@ package kafkaapi
 import (
 	"context"
 	"fmt"
-	"log/slog"
 	"math/rand/v2"
 	"net"
 	"slices"
@@ -13,11 +12,11 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/highwater-io/highwater/internal/node/audit"
 	"github.com/highwater-io/highwater/internal/node/auth"
 	"github.com/highwater-io/highwater/internal/node/nodetest"
 	"github.com/highwater-io/highwater/internal/storage/exec"
 	"github.com/highwater-io/highwater/internal/wire"
-	"github.com/highwater-io/highwater/pkg/ident"
 	"github.com/highwater-io/highwater/pkg/metadata"
 	"github.com/highwater-io/highwater/pkg/quorum/controller"
 )
@@ -71,7 +70,7 @@ func allowAlice(op wire.Operation, topic, host string) *metadata.AccessControlEn
 }
 
 func enforcing(committed, decided func() *metadata.Image) wire.Authorizer {
-	return auth.NewAuthorizer(auth.AuthorizerOptions{Committed: committed, Decided: decided, Logger: slog.New(slog.DiscardHandler), Now: func() ident.Instant { return 0 }})
+	return auth.NewAuthorizer(auth.AuthorizerOptions{Committed: committed, Decided: decided, Trail: audit.Discard()})
 }
 
 // forward sends a request of alice at 10.0.0.1 in an Envelope, and returns the Envelope's error code and the response.

@@ -41,7 +41,8 @@ func (f *forwarder) forward(req *wire.Request, reject rejecter) {
 		defer time.AfterFunc(timeout, cancel).Stop()
 		resp, err := f.forwardUntilDecided(ctx, req, envelope)
 		if err != nil {
-			f.logger.Info("forwarding to the controller failed", "api", kmsg.NameForKey(req.Key), "error", err)
+			f.logger.Info("forwarding to the controller failed", "api", kmsg.NameForKey(req.Key),
+				"principal", req.Principal.String(), "remote", req.RemoteAddr, "error", err)
 			resp = forwardingFailure(req.Body, err, reject)
 		}
 		muteAsReported(req, resp)

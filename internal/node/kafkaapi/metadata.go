@@ -8,7 +8,6 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/highwater-io/highwater/internal/node/config"
-	"github.com/highwater-io/highwater/internal/node/quota"
 	"github.com/highwater-io/highwater/internal/wire"
 	"github.com/highwater-io/highwater/pkg/ident"
 	"github.com/highwater-io/highwater/pkg/kafka/topicname"
@@ -25,7 +24,6 @@ type metadataHandler struct {
 
 	// For automatic topic creation.
 	settings *config.Live
-	quotas   *quota.Limiter
 	creator  *topicCreator
 }
 
@@ -190,7 +188,7 @@ func (h *metadataHandler) describeByName(req *wire.Request, image *metadata.Imag
 	case topicname.Check(name) != nil:
 		t.ErrorCode = kerr.InvalidTopicException.Code
 	case create && !t.IsInternal && name != ident.MetadataTopic: // a coordinator creates its topic with its own settings
-		h.autoCreate(req, name)
+		h.creator.request(name, req)
 	}
 	return t
 }

@@ -133,7 +133,11 @@ func fakeCreations(c *topicCreator, respond func(name string) (*kerr.Error, erro
 	var mu sync.Mutex
 	var names []string
 	c.send = func(request kmsg.Request) (kmsg.Response, error) {
-		topic := kmsg.CreateTopicsResponseTopic{Topic: request.(*kmsg.CreateTopicsRequest).Topics[0].Topic}
+		header, body, _, err := wire.OpenEnvelope(request.(*kmsg.EnvelopeRequest), wire.TableFor(wire.Controller))
+		if err != nil {
+			return nil, err
+		}
+		topic := kmsg.CreateTopicsResponseTopic{Topic: body.(*kmsg.CreateTopicsRequest).Topics[0].Topic}
 		mu.Lock()
 		defer mu.Unlock()
 		names = append(names, topic.Topic)
@@ -141,7 +145,8 @@ func fakeCreations(c *topicCreator, respond func(name string) (*kerr.Error, erro
 		if code != nil {
 			topic.ErrorCode = code.Code
 		}
-		return &kmsg.CreateTopicsResponse{Topics: []kmsg.CreateTopicsResponseTopic{topic}}, err
+		resp := &kmsg.CreateTopicsResponse{Version: header.Version, Topics: []kmsg.CreateTopicsResponseTopic{topic}}
+		return &kmsg.EnvelopeResponse{ResponseData: wire.AppendResponse(nil, header, resp)}, err
 	}
 	return func() []string {
 		mu.Lock()
@@ -208,7 +213,7 @@ func TestAutomaticCreationIsBounded(t *testing.T) {
 		c := newTopicCreator(BrokerOptions{Logger: logger})
 		created := fakeCreations(c, func(string) (*kerr.Error, error) { return kerr.InvalidReplicationFactor, nil })
 		for i := range 3 * maxQueuedTopics {
-			c.request(fmt.Sprint("topic-", i/2), nil)
+			c.request(fmt.Sprint("topic-", i/2), &wire.Request{})
 		}
 		expect := func(after time.Duration, want int) {
 			t.Helper()
@@ -221,12 +226,12 @@ func TestAutomaticCreationIsBounded(t *testing.T) {
 		expect(time.Minute, maxQueuedTopics)
 
 		created = fakeCreations(c, succeed)
-		c.request("topic-0", nil)
+		c.request("topic-0", &wire.Request{})
 		expect(time.Minute, 1) // a failed creation can be repeated
 
 		created = fakeCreations(c, func(string) (*kerr.Error, error) { return nil, ctrlclient.ErrNoController })
-		c.request("a", nil)
-		c.request("b", nil)
+		c.request("a", &wire.Request{})
+		c.request("b", &wire.Request{})
 		expect(time.Minute, 1) // the queue is dropped
 		if !c.idle() {
 			t.Error("topics are still queued")

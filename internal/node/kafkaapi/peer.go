@@ -69,8 +69,9 @@ func (r *Router) admitPeer(req *wire.Request, entry *route) bool {
 	if err == nil {
 		return true
 	}
+	r.backends.Trail.DeniedPeer(req, err)
 	if report := r.backends.OnPeerRejected; report != nil {
-		report(req, fmt.Errorf("%s from %s: %w", kmsg.NameForKey(req.Key), req.Principal, err))
+		report(req)
 	}
 	req.Reply(entry.reject(req.Body, kerr.ClusterAuthorizationFailed))
 	return false

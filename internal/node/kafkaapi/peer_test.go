@@ -175,7 +175,7 @@ func TestPeerRulesInEveryVersion(t *testing.T) {
 func wantPeerRejection(t *testing.T, name string, listener wire.Listener, principal wire.Principal, body kmsg.Request) {
 	t.Helper()
 	reported := 0
-	resp := roundTrip(t, Backends{OnPeerRejected: func(*wire.Request, error) { reported++ }}, listener, principal, body)
+	resp := roundTrip(t, Backends{OnPeerRejected: func(*wire.Request) { reported++ }}, listener, principal, body)
 	codeless := body.Key() == kmsg.ElectLeaders.Int16() && body.GetVersion() == 0 // unless the request names partitions
 	if reported != 1 || !codeless && !hasCode(resp, kerr.ClusterAuthorizationFailed) && !hasCode(resp, kerr.TopicAuthorizationFailed) {
 		t.Errorf("%s from %s: reported %d times, with the response %+v", name, principal, reported, resp)

@@ -9,6 +9,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/highwater-io/highwater/internal/node/audit"
 	"github.com/highwater-io/highwater/internal/node/quota"
 	"github.com/highwater-io/highwater/internal/storage/exec"
 	"github.com/highwater-io/highwater/internal/wire"
@@ -46,10 +47,12 @@ type Backends struct {
 	Quotas *quota.Limiter
 	// Authorizer checks the principals of forwarded requests. It must be the one that the listeners use.
 	Authorizer wire.Authorizer
+	// Trail records the changes that requests make. It defaults to audit.Discard.
+	Trail *audit.Trail
 	// MaxGroupConfigBytes is the controller's limit on the configs of all groups, of which each principal gets a share. Zero is no limit.
 	MaxGroupConfigBytes int64
 	// OnPeerRejected, if set, is called for each request that a peer rule rejects.
-	OnPeerRejected func(*wire.Request, error)
+	OnPeerRejected func(*wire.Request)
 }
 
 // Router is the wire.Handler of all listeners. It authorizes each request and calls its handler.
@@ -73,6 +76,7 @@ func (k routeKey) String() string { return k.key.Name() + " on " + string(k.list
 func NewRouter(backends Backends) (*Router, error) { return newRouter(backends, (*Router).table) }
 
 func newRouter(backends Backends, table func(*Router) []route) (*Router, error) {
+	backends.Trail = cmp.Or(backends.Trail, audit.Discard())
 	r := &Router{backends: backends, routes: map[routeKey]route{}, quotas: cmp.Or(backends.Quotas, &quota.Limiter{})}
 	if backends.Broker != nil {
 		r.quotas = backends.Broker.quotas
@@ -84,6 +88,7 @@ func newRouter(backends Backends, table func(*Router) []route) (*Router, error) 
 		}
 		if entry.forwarded != nil {
 			entry.handle = direct(entry.forwarded)
+			// The brokers' route has no audit, because the controller records the change.
 			errs = append(errs, r.add(route{
 				key: entry.key, on: brokers, rule: entry.rule.atForwarder(), peer: entry.peer, reject: entry.reject,
 				handle: func(req *wire.Request) { backends.Broker.forwarder.forward(req, entry.reject) },
@@ -122,6 +127,9 @@ func (r *Router) add(entry route) error {
 		}
 		r.routes[key] = entry
 	}
+	if entry.audit != nil && entry.audit.Key != entry.key {
+		return fmt.Errorf("%s is audited as %s", entry.key.Name(), entry.audit.Key.Name())
+	}
 	if !entry.rule.complete() {
 		return fmt.Errorf("%s has no authorization rule", entry.key.Name())
 	}
@@ -143,6 +151,7 @@ func (r *Router) dispatch(req *wire.Request) {
 	if entry, ok := r.routes[key]; !ok {
 		req.Fail(fmt.Errorf("%s has no route", key))
 	} else if r.admitPeer(req, &entry) && entry.rule.admit(req, entry.reject) {
+		r.backends.Trail.Watch(req, entry.audit)
 		entry.handle(req)
 	}
 }

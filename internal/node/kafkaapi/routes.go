@@ -6,6 +6,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/highwater-io/highwater/internal/node/audit"
 	"github.com/highwater-io/highwater/internal/wire"
 	"github.com/highwater-io/highwater/pkg/ident"
 )
@@ -24,6 +25,8 @@ type route struct {
 	forwarded controllerHandler
 	// reject builds the response when rule or peer rejects a request, or forwarding fails. It defaults to errorResponse.
 	reject rejecter
+	// audit is required for an API with which a principal changes something; see TestEveryRouteIsAuditedOrRoutine.
+	audit *audit.API
 }
 
 // listeners returns the listeners on which the route's own handler runs.
@@ -72,7 +75,7 @@ func (r *Router) table() []route {
 		},
 		{
 			key: kmsg.DeleteRecords, rule: perResource(wire.OpDelete), handle: b.logs.deleteRecords,
-			peer: administrator, reject: rejectWith(deniedDeleteRecords),
+			peer: administrator, reject: rejectWith(deniedDeleteRecords), audit: audit.DeleteRecords,
 		},
 		{
 			key: kmsg.InitProducerID, rule: producerIDRule, handle: b.transactions.initProducerID,
@@ -109,13 +112,13 @@ func (r *Router) table() []route {
 		{key: kmsg.Heartbeat, rule: perResource(wire.OpRead), handle: b.groups.heartbeat},
 		{key: kmsg.LeaveGroup, rule: perResource(wire.OpRead), handle: b.groups.leaveGroup},
 		{key: kmsg.ConsumerGroupHeartbeat, rule: perResource(wire.OpRead), handle: b.groups.consumerGroupHeartbeat},
-		{key: kmsg.OffsetCommit, rule: perResource(wire.OpRead), handle: b.groups.offsetCommit},
+		{key: kmsg.OffsetCommit, rule: perResource(wire.OpRead), handle: b.groups.offsetCommit, audit: audit.OffsetCommit},
 		{key: kmsg.OffsetFetch, rule: perResource(wire.OpDescribe), handle: b.groups.offsetFetch},
-		{key: kmsg.OffsetDelete, rule: perResource(wire.OpDelete), handle: b.groups.offsetDelete},
+		{key: kmsg.OffsetDelete, rule: perResource(wire.OpDelete), handle: b.groups.offsetDelete, audit: audit.OffsetDelete},
 		{key: kmsg.ListGroups, rule: perResource(wire.OpDescribe), handle: b.groups.listGroups},
 		{key: kmsg.DescribeGroups, rule: perResource(wire.OpDescribe), handle: b.groups.describeGroups},
 		{key: kmsg.ConsumerGroupDescribe, rule: perResource(wire.OpDescribe), handle: b.groups.consumerGroupDescribe},
-		{key: kmsg.DeleteGroups, rule: perResource(wire.OpDelete), handle: b.groups.deleteGroups},
+		{key: kmsg.DeleteGroups, rule: perResource(wire.OpDelete), handle: b.groups.deleteGroups, audit: audit.DeleteGroups},
 
 		// Share groups.
 		{key: kmsg.ShareGroupHeartbeat, rule: perResource(wire.OpRead), handle: b.shareGroups.shareGroupHeartbeat},
@@ -123,8 +126,14 @@ func (r *Router) table() []route {
 		{key: kmsg.ShareFetch, rule: perResource(wire.OpRead), handle: b.shareFetch.shareFetch},
 		{key: kmsg.ShareAcknowledge, rule: perResource(wire.OpRead), handle: b.shareFetch.shareAcknowledge},
 		{key: kmsg.DescribeShareGroupOffsets, rule: perResource(wire.OpDescribe), handle: b.shareGroups.describeShareGroupOffsets},
-		{key: kmsg.AlterShareGroupOffsets, rule: perResource(wire.OpRead), handle: b.shareGroups.alterShareGroupOffsets},
-		{key: kmsg.DeleteShareGroupOffsets, rule: perResource(wire.OpDelete), handle: b.shareGroups.deleteShareGroupOffsets},
+		{
+			key: kmsg.AlterShareGroupOffsets, rule: perResource(wire.OpRead), handle: b.shareGroups.alterShareGroupOffsets,
+			audit: audit.AlterShareGroupOffsets,
+		},
+		{
+			key: kmsg.DeleteShareGroupOffsets, rule: perResource(wire.OpDelete), handle: b.shareGroups.deleteShareGroupOffsets,
+			audit: audit.DeleteShareGroupOffsets,
+		},
 		{
 			key: kmsg.InitializeShareGroupState, rule: clusterAction, handle: b.shareFetch.initializeShareGroupState,
 			peer: anyNode, reject: rejectWith(rejectedShareReminder),
@@ -152,7 +161,7 @@ func (r *Router) table() []route {
 		{key: kmsg.EndTxn, rule: perResource(wire.OpWrite), handle: b.transactions.endTxn},
 		{
 			key: kmsg.WriteTxnMarkers, rule: markersRule, handle: b.markers.writeTxnMarkers,
-			peer: typed(peerMarkers), reject: rejectWith(rejectedWriteTxnMarkers),
+			peer: typed(peerMarkers), reject: rejectWith(rejectedWriteTxnMarkers), audit: audit.WriteTxnMarkers,
 		},
 		{
 			key: kmsg.DescribeTransactions, rule: perResource(wire.OpDescribe), handle: b.transactions.describeTransactions,
@@ -164,41 +173,56 @@ func (r *Router) table() []route {
 		{key: kmsg.DescribeLogDirs, rule: onCluster(wire.OpDescribe), handle: b.logs.describeLogDirs, peer: anyPeer},
 		{
 			key: kmsg.AlterReplicaLogDirs, rule: onCluster(wire.OpAlter), handle: b.logs.alterReplicaLogDirs,
-			peer: administrator, reject: rejectWith(rejectedAlterReplicaLogDirs),
+			peer: administrator, reject: rejectWith(rejectedAlterReplicaLogDirs), audit: audit.AlterReplicaLogDirs,
 		},
 		{key: kmsg.DescribeProducers, rule: perResource(wire.OpRead), handle: b.logs.describeProducers, peer: anyPeer},
 		{
 			key: kmsg.ListConfigResources, rule: onCluster(wire.OpDescribeConfigs), handle: b.configs.listConfigResources,
 			peer: anyPeer,
 		},
-		{key: kmsg.CreateTopics, rule: perResource(wire.OpCreate), forwarded: r.createTopics, peer: administrator},
-		{key: kmsg.DeleteTopics, rule: perResource(wire.OpDelete), forwarded: r.deleteTopics, peer: administrator},
+		{
+			key: kmsg.CreateTopics, rule: perResource(wire.OpCreate), forwarded: r.createTopics,
+			peer: administrator, audit: audit.CreateTopics,
+		},
+		{
+			key: kmsg.DeleteTopics, rule: perResource(wire.OpDelete), forwarded: r.deleteTopics,
+			peer: administrator, audit: audit.DeleteTopics,
+		},
 		{
 			key: kmsg.CreatePartitions, rule: perResource(wire.OpAlter), forwarded: r.createPartitions,
-			peer: administrator,
+			peer: administrator, audit: audit.CreatePartitions,
 		},
 		{
 			key: kmsg.AlterConfigs, rule: perResource(wire.OpAlterConfigs), forwarded: r.alterConfigs,
-			peer: administrator,
+			peer: administrator, audit: audit.AlterConfigs,
 		},
 		{
 			key: kmsg.IncrementalAlterConfigs, rule: perResource(wire.OpAlterConfigs), forwarded: r.incrementalAlterConfigs,
-			peer: administrator,
+			peer: administrator, audit: audit.IncrementalAlterConfigs,
 		},
 		{
 			key: kmsg.ElectLeaders, rule: onCluster(wire.OpAlter), forwarded: r.decide,
-			peer: administrator, reject: rejectWith(rejectedElections),
+			peer: administrator, reject: rejectWith(rejectedElections), audit: audit.ElectLeaders,
 		},
 		{
 			key: kmsg.AlterPartitionAssignments, rule: onCluster(wire.OpAlter), forwarded: r.decide,
-			peer: administrator, reject: rejectWith(rejectedReassignments),
+			peer: administrator, reject: rejectWith(rejectedReassignments), audit: audit.AlterPartitionAssignments,
 		},
 		{key: kmsg.ListPartitionReassignments, rule: onCluster(wire.OpDescribe), forwarded: r.decide, peer: anyPeer},
-		{key: kmsg.UpdateFeatures, rule: onCluster(wire.OpAlter), forwarded: r.decide, peer: administrator},
-		{key: kmsg.UnregisterBroker, rule: onCluster(wire.OpAlter), forwarded: r.decide, peer: administrator},
+		{
+			key: kmsg.UpdateFeatures, rule: onCluster(wire.OpAlter), forwarded: r.decide,
+			peer: administrator, audit: audit.UpdateFeatures,
+		},
+		{
+			key: kmsg.UnregisterBroker, rule: onCluster(wire.OpAlter), forwarded: r.decide,
+			peer: administrator, audit: audit.UnregisterBroker,
+		},
 		{key: kmsg.DescribeQuorum, rule: onCluster(wire.OpDescribe), forwarded: r.describeQuorum, peer: anyPeer},
-		{key: kmsg.AddRaftVoter, rule: onCluster(wire.OpAlter), forwarded: r.raft, peer: administrator},
-		{key: kmsg.RemoveRaftVoter, rule: onCluster(wire.OpAlter), forwarded: r.raft, peer: administrator},
+		{key: kmsg.AddRaftVoter, rule: onCluster(wire.OpAlter), forwarded: r.raft, peer: administrator, audit: audit.AddRaftVoter},
+		{
+			key: kmsg.RemoveRaftVoter, rule: onCluster(wire.OpAlter), forwarded: r.raft,
+			peer: administrator, audit: audit.RemoveRaftVoter,
+		},
 
 		// Quotas and SCRAM credentials.
 		{
@@ -209,7 +233,10 @@ func (r *Router) table() []route {
 			key: kmsg.DescribeClientQuotas, on: voters, rule: onCluster(wire.OpDescribeConfigs), handle: direct(r.decide),
 			peer: anyPeer,
 		},
-		{key: kmsg.AlterClientQuotas, rule: onCluster(wire.OpAlterConfigs), forwarded: r.decide, peer: administrator},
+		{
+			key: kmsg.AlterClientQuotas, rule: onCluster(wire.OpAlterConfigs), forwarded: r.decide,
+			peer: administrator, audit: audit.AlterClientQuotas,
+		},
 		{
 			key: kmsg.DescribeUserSCRAMCredentials, on: brokers, rule: onCluster(wire.OpDescribe), handle: b.access.describeScramCredentials,
 			peer: anyPeer,
@@ -218,13 +245,16 @@ func (r *Router) table() []route {
 			key: kmsg.DescribeUserSCRAMCredentials, on: voters, rule: onCluster(wire.OpDescribe), handle: direct(r.decide),
 			peer: anyPeer,
 		},
-		{key: kmsg.AlterUserSCRAMCredentials, rule: onCluster(wire.OpAlter), forwarded: r.decide, peer: administrator},
+		{
+			key: kmsg.AlterUserSCRAMCredentials, rule: onCluster(wire.OpAlter), forwarded: r.decide,
+			peer: administrator, audit: audit.AlterUserSCRAMCredentials,
+		},
 
 		// ACLs.
 		{key: kmsg.DescribeACLs, on: brokers, rule: describeACLs, handle: b.access.describeACLs, peer: anyPeer},
 		{key: kmsg.DescribeACLs, on: voters, rule: describeACLs, handle: direct(r.decide), peer: anyPeer},
-		{key: kmsg.CreateACLs, rule: alterACLs, forwarded: r.decide, peer: administrator},
-		{key: kmsg.DeleteACLs, rule: alterACLs, forwarded: r.decide, peer: administrator},
+		{key: kmsg.CreateACLs, rule: alterACLs, forwarded: r.decide, peer: administrator, audit: audit.CreateACLs},
+		{key: kmsg.DeleteACLs, rule: alterACLs, forwarded: r.decide, peer: administrator, audit: audit.DeleteACLs},
 
 		// Requests from brokers to the controller. An Envelope asserts a principal, which only a node may do.
 		{key: kmsg.Envelope, rule: clusterAction, handle: r.envelope, peer: anyNode},

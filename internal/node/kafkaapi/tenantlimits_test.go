@@ -7,8 +7,6 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"github.com/highwater-io/highwater/internal/node/config"
-	"github.com/highwater-io/highwater/internal/node/nodetest"
 	"github.com/highwater-io/highwater/internal/wire"
 	"github.com/highwater-io/highwater/pkg/kafka/tenantlimit"
 	"github.com/highwater-io/highwater/pkg/metadata"
@@ -36,22 +34,4 @@ func TestTenantLimitsApplyToClientsThatCannotAlterTheCluster(t *testing.T) {
 			t.Errorf("administrator %t: removing the limits got error %d", isAdministrator, code)
 		}
 	}
-}
-
-func TestATenantsTopicIsCreatedAutomaticallyOnBehalfOfItsClient(t *testing.T) {
-	b := newMetadataTest(t)
-	b.options.Settings.Set(config.Settings{AutoCreateTopics: true})
-	b.Apply(tenantlimit.Records(nil, &tenantlimit.Update(metadata.Empty(), map[string]tenantlimit.Limits{"shop.": {}}).Resources[0])...)
-	sent := make(chan kmsg.Key, 1)
-	b.metadata.creator.send = func(request kmsg.Request) (kmsg.Response, error) {
-		sent <- kmsg.Key(request.Key())
-		return nil, kerr.PolicyViolation
-	}
-	for topic, want := range map[string]kmsg.Key{"shop.a": kmsg.Envelope, "shopping": kmsg.CreateTopics} {
-		b.metadataFor(t, allowAll, &kmsg.MetadataRequest{Version: 12, AllowAutoTopicCreation: true, Topics: topicsNamed(topic)})
-		if got := <-sent; got != want {
-			t.Errorf("%s: sent %s, want %s", topic, got.Name(), want.Name())
-		}
-	}
-	nodetest.Eventually(t, "the queue is empty", b.metadata.creator.idle)
 }

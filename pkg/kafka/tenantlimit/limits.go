@@ -51,14 +51,6 @@ func of(image *metadata.Image, topic string) iter.Seq2[string, Limits] {
 	}
 }
 
-// Covers reports whether a topic's name has a tenant's prefix.
-func Covers(image *metadata.Image, topic string) bool {
-	for range of(image, topic) {
-		return true
-	}
-	return false
-}
-
 // UsedPartitions counts the partitions of the topics with a prefix. A requested restore counts with the most partitions
 // that it may create, unless it is for the topic except.
 func UsedPartitions(image *metadata.Image, prefix, except string) (used int) {

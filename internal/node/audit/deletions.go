@@ -1,0 +1,39 @@
+package audit
+
+import (
+	"github.com/twmb/franz-go/pkg/kerr"
+
+	"github.com/highwater-io/highwater/internal/wire"
+	"github.com/highwater-io/highwater/pkg/identity"
+	"github.com/highwater-io/highwater/pkg/nodeapi"
+)
+
+// reportDeletion reports a client's deletion to the operator, which has events of its own for what it deletes.
+//
+// Repetitions are dropped, because Kafka Streams deletes records twice a minute. Each kind of deletion has its own limit,
+// so that those cannot displace the deletion of a topic.
+func (t *Trail) reportDeletion(req *wire.Request, c *change, l line) {
+	fromClient := req.Principal.Type == identity.UserType && (req.Listener == wire.External || req.Forwarded)
+	// After any other error with an unknown outcome, the request has most likely reached the wrong broker.
+	inDoubt := c.code == kerr.RequestTimedOut.Code || c.code == kerr.NotController.Code
+	if c.deletes == "" || !fromClient || c.code != 0 && !inDoubt {
+		return
+	}
+	l.instance = c.topicID.String()
+	if t.deletions.admit(&l, subject{principal: l.principal, resourceType: string(c.deletes)}) != first {
+		return
+	}
+	l = l.bounded()
+	t.deleted(nodeapi.Deletion{Of: c.deletes, Name: l.resource, Principal: l.principal.String(), Host: l.host, InDoubt: inDoubt})
+}
+
+func (t *Trail) reportOmittedDeletions() {
+	_, omitted := t.deletions.flush()
+	for _, l := range omitted {
+		deletion := nodeapi.Deletion{Of: nodeapi.Deleted(l.resourceType), Omitted: l.count}
+		if l.principal != (wire.Principal{}) {
+			deletion.Principal = l.principal.String()
+		}
+		t.deleted(deletion)
+	}
+}
