@@ -84,6 +84,9 @@ const (
 	EventTopicKept = "TopicKept"
 	// EventTopicDeleted (Partition and Topic, Normal): the Kafka topic was deleted with its Topic or its last Partition.
 	EventTopicDeleted = "TopicDeleted"
+	// EventDeletedByClient (Topic and ReplicaSet, Normal or Warning): a Kafka client deleted a topic, records or a group; the message
+	// names its principal and address. It is a Warning for a topic.
+	EventDeletedByClient = "DeletedByClient"
 	// EventQuorumLeaderChanged (ReplicaSet, Normal): the metadata quorum elected a new leader.
 	EventQuorumLeaderChanged = "QuorumLeaderChanged"
 	// EventQuorumLeaderLost (ReplicaSet, Warning): the metadata quorum has no leader.

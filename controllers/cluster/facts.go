@@ -48,6 +48,8 @@ type FactBook struct {
 	opened map[ident.NodeID]ident.UUID
 	// leaderless has the replicas of leaderless partitions, by broker.
 	leaderless map[ident.NodeID]map[ident.TopicPartition]leaderlessReplica
+	// deletions await their Kubernetes events.
+	deletions []Deletion
 }
 
 // NewFactBook returns an empty book.
@@ -90,6 +92,8 @@ func (b *FactBook) add(node ident.NodeID, incarnation ident.UUID, f nodeapi.Fact
 		return b.addMetadata(node, incarnation, f)
 	case nodeapi.ReplicaCopying, nodeapi.ReplicaDeleted:
 		return b.copies.add(node, f)
+	case nodeapi.ClientDeleted:
+		return b.addDeletion(node, incarnation, f)
 	case nodeapi.LeaderSlow:
 		b.slow[node] = f
 		return false // it tells why leadership moves, once it does

@@ -12,6 +12,7 @@ import (
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
 	"github.com/highwater-io/highwater/controllers/caches"
 	"github.com/highwater-io/highwater/controllers/cluster"
+	"github.com/highwater-io/highwater/controllers/deletions"
 	"github.com/highwater-io/highwater/controllers/mirror"
 	"github.com/highwater-io/highwater/controllers/partition"
 	"github.com/highwater-io/highwater/controllers/replicaset"
@@ -130,7 +131,8 @@ func Controllers(ctx context.Context, mgr ctrl.Manager, open cluster.Opener, o O
 		if err := errors.Join(sets.WatchTopics(mgr.GetCache()), partitions.WatchTopics(mgr.GetCache())); err != nil {
 			return err
 		}
-		return topics.SetUp(mgr, clusters.Subscribe(ctx))
+		deleted := &deletions.Reconciler{Client: mgr.GetClient(), Clusters: clusters, Events: events}
+		return errors.Join(topics.SetUp(mgr, clusters.Subscribe(ctx)), deleted.SetUp(mgr, clusters.Subscribe(ctx)))
 	})
 }
 

@@ -215,6 +215,18 @@ var _ = Describe("Users with authorization", Ordered, ContinueOnFailure, label, 
 		Expect(watched.connects.Load()).To(Equal(connects))
 	})
 
+	It("names the principal that deleted a topic in an event", func(ctx SpecContext) {
+		topic := highwatertest.NewTopic(c.ReplicaSet(ctx), "invoices", 1, 1)
+		Expect(c.Client.Create(ctx, topic)).To(Succeed())
+		Expect(c.Local.WaitFor(ctx, topic, fw.HaveTrue(hwv1alpha1.TopicReady))).To(Succeed())
+		_, mallory := c.create(ctx, "mallory", hwv1alpha1.UserPassword, func(s *hwv1alpha1.UserSpec) {
+			s.ACLs = append(s.ACLs, allow(hwv1alpha1.ResourceTopic, "*", hwv1alpha1.OperationDelete))
+		})
+		Expect(kadm.NewClient(mallory.client(ctx)).DeleteTopic(ctx, topic.Name)).Error().NotTo(HaveOccurred())
+		Eventually(ctx, c.Events).WithArguments(hwv1alpha1.EventDeletedByClient).Should(ContainElement(And(
+			HaveField("Regarding.UID", topic.UID), HaveField("Note", MatchRegexp(`^User:mallory at \S+ deleted topic invoices`)))))
+	})
+
 	It("replaces the password when the Secret is deleted", func(ctx SpecContext) {
 		_, old := c.create(ctx, "rotated", hwv1alpha1.UserPassword)
 		Expect(c.Client.Delete(ctx, readSecret(ctx, c.Cluster, "rotated"))).To(Succeed())
