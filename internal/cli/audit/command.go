@@ -25,10 +25,13 @@ func Command(s *session.Session) *cobra.Command {
 	var o options
 	cmd := &cobra.Command{
 		Use:   "audit [REPLICASET]",
-		Short: "Compare the status of the objects and each replica's view with the committed metadata",
+		Short: "Check that the objects' status, the committed metadata and the replicas agree",
 		Long: `Check that the status of the ReplicaSet, its Topics and its Partitions matches the committed metadata, that every
 replica acts on that metadata, and that the logs of the replicas agree. A difference is reported only if it lasts, so
 the audit can run during writes, elections and reassignments. It changes nothing.
+
+This is a consistency check, not the audit trail. For who changed what, search the nodes' logs for msg=audit. For who
+may do what, use the access command.
 
 Exits with 4 if it finds a difference, and with 1 if it finds none but a broker did not respond.`,
 		Example:           "  " + s.Program + " audit\n  " + s.Program + " audit logs --settle 1m -o json",

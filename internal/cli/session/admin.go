@@ -43,8 +43,8 @@ func adminCredentials(ctx context.Context, kube client.Client, rs *hwv1alpha1.Re
 	return c, err
 }
 
-// userKey resolves the NAME or NAMESPACE/NAME of a User. The namespace defaults to the ReplicaSet's.
-func userKey(rs *hwv1alpha1.ReplicaSet, name string) client.ObjectKey {
+// UserKey resolves the NAME or NAMESPACE/NAME of a User. The namespace defaults to the ReplicaSet's.
+func UserKey(rs *hwv1alpha1.ReplicaSet, name string) client.ObjectKey {
 	if namespace, rest, qualified := strings.Cut(name, "/"); qualified {
 		return client.ObjectKey{Namespace: namespace, Name: rest}
 	}
@@ -63,7 +63,7 @@ func AwaitUser(ctx context.Context, kube client.Client, rs *hwv1alpha1.ReplicaSe
 	}
 	// The only error is the end of the wait. The requests use the caller's context, so that none fails because of that.
 	_ = wait.PollUntilContextTimeout(ctx, 200*time.Millisecond, limit, true, func(context.Context) (bool, error) {
-		readErr = kube.Get(ctx, userKey(rs, name), u)
+		readErr = kube.Get(ctx, UserKey(rs, name), u)
 		settled := meta.IsStatusConditionTrue(u.Status.Conditions, hwv1alpha1.UserReady) || meta.IsStatusConditionTrue(u.Status.Conditions, hwv1alpha1.ConditionStalled)
 		return settled || !serving || client.IgnoreNotFound(readErr) != nil, nil
 	})

@@ -53,6 +53,11 @@ func (s *Session) CompletePartition() cobra.CompletionFunc {
 	return FirstArg(s.completeNames(hwv1alpha1.GroupVersion.WithKind("PartitionList")))
 }
 
+// CompleteUsers completes the name of a User object.
+func (s *Session) CompleteUsers() cobra.CompletionFunc {
+	return s.completeNames(hwv1alpha1.GroupVersion.WithKind("UserList"))
+}
+
 func (s *Session) completeReplicaSets(cmd *cobra.Command, args []string, prefix string) ([]string, cobra.ShellCompDirective) {
 	return s.completeNames(hwv1alpha1.GroupVersion.WithKind("ReplicaSetList"))(cmd, args, prefix)
 }

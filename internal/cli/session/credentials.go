@@ -38,7 +38,7 @@ func (s *Session) BindClient(cmd *cobra.Command) *cobra.Command {
 	flags.StringVar(&s.clientFlags.commandConfig, "command-config", "", "Kafka client properties file with the TLS and SASL settings, instead of --user")
 	flags.StringVar(&s.clientFlags.listener, "listener", "", "listener to connect to (default: the first that accepts the credentials)")
 	cmd.MarkFlagsMutuallyExclusive("user", "command-config")
-	utilruntime.Must(cmd.RegisterFlagCompletionFunc("user", s.completeNames(hwv1alpha1.GroupVersion.WithKind("UserList"))))
+	utilruntime.Must(cmd.RegisterFlagCompletionFunc("user", s.CompleteUsers()))
 	utilruntime.Must(cmd.RegisterFlagCompletionFunc("listener", s.Complete(func(ctx context.Context) (names []string, err error) {
 		rs, err := s.ReplicaSet(ctx, "")
 		if err != nil {
@@ -121,7 +121,7 @@ func fileCredentials(path string) (*credentials, error) {
 }
 
 func userCredentials(ctx context.Context, kube client.Client, rs *hwv1alpha1.ReplicaSet, name string) (*credentials, error) {
-	u, key := &hwv1alpha1.User{}, userKey(rs, name)
+	u, key := &hwv1alpha1.User{}, UserKey(rs, name)
 	if err := kube.Get(ctx, key, u); apierrors.IsNotFound(err) {
 		return nil, fmt.Errorf("namespace %s has no User %q; list them with kubectl get hwu -n %[1]s. To select a kubeconfig user, pass --context", key.Namespace, key.Name)
 	} else if err != nil {

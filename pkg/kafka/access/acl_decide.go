@@ -66,19 +66,24 @@ func (r Rules) CheckAny(op kmsg.ACLOperation) Verdict {
 			if e.PermissionType != int8(kmsg.ACLPermissionTypeAllow) || allowing(op)&bit(kmsg.ACLOperation(e.Operation)) == 0 {
 				continue
 			}
-			rightsOn := metadata.ACLSet.On
-			name := e.ResourceName
-			if isPrefixed(e) {
-				rightsOn = metadata.ACLSet.OnPrefix
-			} else if name == metadata.ACLWildcard {
-				rightsOn, name = metadata.ACLSet.OnPrefix, ""
-			}
+			name, rightsOn := patternOf(e)
 			if verdict = r.check(op, name, rightsOn); verdict == Allowed {
 				return Allowed
 			}
 		}
 	}
 	return verdict
+}
+
+// patternOf returns the arguments of check for all resources that an ACL matches.
+func patternOf(e *ACLEntry) (name string, rightsOn func(metadata.ACLSet, string) metadata.ACLRights) {
+	switch {
+	case isPrefixed(e):
+		return e.ResourceName, metadata.ACLSet.OnPrefix
+	case e.ResourceName == metadata.ACLWildcard:
+		return "", metadata.ACLSet.OnPrefix
+	}
+	return e.ResourceName, metadata.ACLSet.On
 }
 
 func (r Rules) check(op kmsg.ACLOperation, name string, rightsOn func(metadata.ACLSet, string) metadata.ACLRights) Verdict {

@@ -155,6 +155,14 @@ var _ = Describe("the plugin, with the documented roles on a cluster without a p
 		Expect(t.plugin(ctx, "groups --user outsider")).To(fw.ExitWith(4, `User:CN=outsider is not allowed to Describe the Group "billing"`))
 	})
 
+	It("explains access, as far as the User may see it", limit, func(ctx SpecContext) {
+		eventually(ctx, "access topic orders --operation Write --user outsider").
+			Should(And(fw.ExitWith(0, "User:writer", "User:CN=outsider", `Allow Write on Topic "orders"`), Not(ContainSubstring("reader"))))
+		Expect(t.plugin(ctx, "access user User:writer --user outsider -o json")).To(fw.ExitWith(0, `"effect": "Allowed"`))
+		Expect(t.plugin(ctx, "access topic orders --user writer")).To(And(fw.ExitWith(0, "User:writer"), Not(ContainSubstring("outsider"))))
+		Expect(t.plugin(ctx, "access user User:CN=outsider --user writer")).To(fw.ExitWith(1, "may only see its own access"))
+	})
+
 	It("passes the chart's test, which cleans up its User", fw.NeedsLocal, limit, func(ctx SpecContext) {
 		// The local cluster has no DNS. The last value of a property counts.
 		local := "bootstrap.servers=" + fw.Must(c.Local.Address(ctx, 0, "client-9096")) + "\nssl.endpoint.identification.algorithm=\n"
