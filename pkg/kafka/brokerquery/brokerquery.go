@@ -9,6 +9,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"strings"
 
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
@@ -46,8 +47,8 @@ func (k Kind[A, R]) Request(arguments A) (*kmsg.DescribeClusterRequest, error) {
 // Result returns the result in a response, or the broker's error.
 func (k Kind[A, R]) Result(response *kmsg.DescribeClusterResponse) (result R, err error) {
 	if err := kerr.ErrorForCode(response.ErrorCode); err != nil {
-		if response.ErrorMessage != nil {
-			err = fmt.Errorf("%s: %w", *response.ErrorMessage, err)
+		if message := response.ErrorMessage; message != nil && *message != err.Error() {
+			err = fmt.Errorf("%s: %w", strings.TrimSuffix(*message, ": "+err.Error()), err)
 		}
 		return result, err
 	}

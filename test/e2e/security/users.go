@@ -217,6 +217,7 @@ var _ = Describe("Users with authorization", Ordered, ContinueOnFailure, label, 
 
 	It("names the principal that deleted a topic in an event", func(ctx SpecContext) {
 		topic := highwatertest.NewTopic(c.ReplicaSet(ctx), "invoices", 1, 1)
+		topic.Spec.DeletionPolicy = new(hwv1alpha1.DeletionDelete) // Retain would reject the request.
 		Expect(c.Client.Create(ctx, topic)).To(Succeed())
 		Expect(c.Local.WaitFor(ctx, topic, fw.HaveTrue(hwv1alpha1.TopicReady))).To(Succeed())
 		_, mallory := c.create(ctx, "mallory", hwv1alpha1.UserPassword, func(s *hwv1alpha1.UserSpec) {
