@@ -88,12 +88,12 @@ func (c *changes) failed(on resource, code int16) bool {
 }
 
 func outcomeOf(code int16) string {
-	switch kerr.ErrorForCode(code) {
-	case nil:
+	switch code {
+	case 0:
 		return outcomeApplied
 	// A handler also responds with these if it has written the change, and cannot confirm that it is committed.
-	case kerr.RequestTimedOut, kerr.NotController, kerr.NotLeaderForPartition, kerr.NotCoordinator, kerr.CoordinatorNotAvailable,
-		kerr.NotEnoughReplicasAfterAppend, kerr.KafkaStorageError, kerr.UnknownServerError:
+	case kerr.RequestTimedOut.Code, kerr.NotController.Code, kerr.NotLeaderForPartition.Code, kerr.NotCoordinator.Code, kerr.CoordinatorNotAvailable.Code,
+		kerr.NotEnoughReplicasAfterAppend.Code, kerr.KafkaStorageError.Code, kerr.UnknownServerError.Code:
 		return outcomeUnknown
 	}
 	return outcomeRejected
