@@ -6,6 +6,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/highwater-io/highwater/internal/buildinfo"
+	"github.com/highwater-io/highwater/internal/cli/access"
 	"github.com/highwater-io/highwater/internal/cli/activity"
 	"github.com/highwater-io/highwater/internal/cli/audit"
 	"github.com/highwater-io/highwater/internal/cli/backup"
@@ -48,7 +49,7 @@ func addClusterCommands(root *cobra.Command, s *session.Session) {
 		}
 		root.AddCommand(commands...)
 	}
-	group("Inspection", status.Command(s), partition.Command(s), activity.TopCommand(s), activity.ClientsCommand(s), audit.Command(s))
+	group("Inspection", status.Command(s), partition.Command(s), activity.TopCommand(s), activity.ClientsCommand(s), access.Command(s), audit.Command(s))
 	group("Operations", plan.Command(s), operate.RestartCommand(s), operate.RebalanceCommand(s), partition.ElectCommand(s), backup.Command(s))
 	group("Topics and records", groups.Command(s), groups.QueuesCommand(s), transactions.Command(s), mirror.Command(s),
 		records.ProduceCommand(s), records.ConsumeCommand(s), importer.Command(s))

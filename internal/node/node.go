@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/highwater-io/highwater/internal/buildinfo"
+	"github.com/highwater-io/highwater/internal/node/audit"
 	"github.com/highwater-io/highwater/internal/node/auth"
 	"github.com/highwater-io/highwater/internal/node/config"
 	"github.com/highwater-io/highwater/internal/node/ctrlclient"
@@ -49,6 +50,7 @@ type Node struct {
 	tls         *nodeTLS
 	metrics     *nodeMetrics
 	facts       *facts.Stream
+	trail       *audit.Trail
 	memory      *membudget.Budget
 	clientGate  *admission.Gate
 
@@ -91,6 +93,7 @@ func newNode(cfg Config, logger *slog.Logger, fsys vfs.FS, backoff *logdir.Probe
 		return nil, err
 	}
 	n.facts = facts.NewStream(n.incarnation, reportedDefaults(cfg.Shared.Defaults))
+	n.trail = n.newTrail()
 	n.watchdog, n.watchdogTicks = loop.NewWatchdog(n.logger), time.Tick(loop.WatchdogInterval)
 	n.settings = config.NewLive(cfg.Shared.settings())
 	n.clientGate = n.newClientGate()
@@ -130,7 +133,7 @@ func (n *Node) open() error {
 	n.watchdog.SuspendWhile(func() bool { return n.dataDir.Offline() != nil })
 
 	backends := kafkaapi.Backends{
-		ClusterID: n.cfg.Shared.ClusterID, Quorum: n.quorum, Controller: n.quorum, Authorizer: n.authorizer,
+		ClusterID: n.cfg.Shared.ClusterID, Quorum: n.quorum, Controller: n.quorum, Authorizer: n.authorizer, Trail: n.trail,
 		MaxGroupConfigBytes: brokerconfig.GroupBudget(n.memory.MaxConfigBytes),
 	}
 	if n.cfg.Data {
@@ -173,6 +176,7 @@ func (n *Node) serve(ctx context.Context) (err error) {
 		cancel()
 		n.closeServers() // they run among the loops
 		n.running.Wait()
+		n.trail.Flush()
 		err = errors.Join(err, n.close())
 	}()
 	started := make(chan struct{})
@@ -186,6 +190,7 @@ func (n *Node) serve(ctx context.Context) (err error) {
 		n.running.Go(func() { n.clock.FollowFile(loops, n.cfg.ClockOffsetFile, n.logger) })
 	}
 	n.running.Go(func() { n.watchdog.Run(loops, n.watchdogTicks) })
+	n.running.Go(func() { loop.Every(loops, audit.Interval, n.trail.Flush) })
 	reload := &reloader{file: n.cfg.SharedFile, logger: n.logger, live: n.settings}
 	n.running.Go(func() { reload.run(loops, n.publishThrottle) })
 	if n.broker != nil {

@@ -10,6 +10,7 @@ type Access struct {
 	Principal Principal
 	// Host is the caller's address, or the zero value if it is unknown.
 	Host     netip.Addr
+	ClientID *string
 	Listener Listener
 	// Forwarded is set for a request from an Envelope. Principal and Host are the original caller's.
 	Forwarded bool
@@ -84,7 +85,7 @@ func (r *Request) AuthorizationEnabled() bool {
 }
 
 func (r *Request) access(op Operation, on Resource) Access {
-	access := Access{Principal: r.Principal, Listener: r.Listener, Forwarded: r.Forwarded, Key: r.Key, Operation: op, Resource: on}
+	access := Access{Principal: r.Principal, ClientID: r.ClientID, Listener: r.Listener, Forwarded: r.Forwarded, Key: r.Key, Operation: op, Resource: on}
 	if tcp, ok := r.RemoteAddr.(*net.TCPAddr); ok {
 		access.Host = tcp.AddrPort().Addr().Unmap()
 	}

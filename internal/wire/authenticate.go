@@ -5,13 +5,8 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"log/slog"
 	"net"
 	"net/netip"
-	"sync/atomic"
-	"time"
-
-	"golang.org/x/time/rate"
 
 	"github.com/highwater-io/highwater/internal/wire/admission"
 )
@@ -116,20 +111,32 @@ func sourceOf(nc net.Conn) netip.Addr {
 	return netip.Addr{}
 }
 
-// rejectionLog logs the connections that a listener rejects, at a rate that strangers cannot raise.
-type rejectionLog struct {
-	limit      *rate.Limiter
-	suppressed atomic.Int64
+// Rejection is a connection that failed to authenticate or re-authenticate, or for which the listener had no room.
+type Rejection struct {
+	// Listener is ServerConfig.Name.
+	Listener   Listener
+	RemoteAddr net.Addr
+	// Principal is the zero value if it is unknown, and Mechanism is empty unless the client has selected one of SASL.
+	Principal Principal
+	Mechanism string
+	Reason    CloseReason
+	Err       error
 }
 
-func newRejectionLog() *rejectionLog {
-	return &rejectionLog{limit: rate.NewLimiter(rate.Every(time.Second), 10)}
-}
-
-func (l *rejectionLog) write(log *slog.Logger, reason CloseReason, err error) {
-	if !l.limit.Allow() {
-		l.suppressed.Add(1)
-		return
+// reportRejection returns false if the connection, which has ended, was not rejected.
+func (c *conn) reportRejection() bool {
+	cfg := &c.server.cfg
+	r := Rejection{Listener: cfg.Name, RemoteAddr: c.socket.RemoteAddr(), Mechanism: c.sasl.mechanism(), Reason: c.reason, Err: c.err}
+	if rejected := c.sasl.rejection(); rejected != nil {
+		r.Principal, r.Err = rejected.Principal, rejected
+	} else if c.err == nil || c.account != nil && c.reason != ClosedAuthentication {
+		return false
 	}
-	log.Info("connection rejected", "reason", string(reason), "error", err, "suppressed", l.suppressed.Swap(0))
+	if c.principal != Anonymous {
+		r.Principal = c.principal
+	}
+	if cfg.OnRejection != nil {
+		cfg.OnRejection(r)
+	}
+	return true
 }

@@ -194,8 +194,7 @@ func (c *conn) close(reason CloseReason, err error) {
 
 func (c *conn) ended() {
 	c.server.cfg.Metrics.ConnectionClosed(c.reason)
-	if c.account == nil && c.err != nil {
-		c.server.rejections.write(c.log, c.reason, c.err)
+	if c.reportRejection() {
 		return
 	}
 	level := slog.LevelDebug

@@ -48,6 +48,8 @@ type Request struct {
 	BesideRecords bool
 	// ThrottleMillis is the lowest throttle time that Reply reports. A caller of ReplyRaw encodes it itself.
 	ThrottleMillis int32
+	// BeforeReply, if set, gets the message that Reply is about to send, while Body is still valid.
+	BeforeReply func(kmsg.Response)
 
 	ctx        context.Context
 	authorizer Authorizer
@@ -141,6 +143,9 @@ func (r *Request) ListenerName() Listener {
 func (r *Request) Reply(resp kmsg.Response) {
 	if resp.Key() != r.Key {
 		panic(fmt.Sprintf("wire: %s answered by a %s", kmsg.NameForKey(r.Key), kmsg.NameForKey(resp.Key())))
+	}
+	if r.BeforeReply != nil {
+		r.BeforeReply(resp)
 	}
 	r.take()
 	r.reportThrottle(resp)

@@ -27,6 +27,8 @@ type SASLError struct {
 	Message string
 	// Cause is only logged. It must not contain a secret.
 	Cause error
+	// Principal is only logged. It is set if the client has named a user that exists.
+	Principal Principal
 }
 
 func (e *SASLError) Error() string { return fmt.Sprintf("SASL authentication failed: %v", e.Cause) }

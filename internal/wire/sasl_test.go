@@ -256,12 +256,17 @@ func TestFailedReauthenticationClosesTheConnection(t *testing.T) {
 		"other request": {"ONE", func(c *rawClient) { c.send(1, describeCluster()) }},
 	} {
 		t.Run(name, func(t *testing.T) {
-			withSecuredServer(t, withSASL, func(_ *testing.T, s *securedServer) {
+			cfg, rejections := withSASL, make(chan Rejection, 2)
+			cfg.OnRejection = func(r Rejection) { rejections <- r }
+			withSecuredServer(t, cfg, func(t *testing.T, s *securedServer) {
 				c := s.login("lease alice")
 				c.handshake(1, test.mechanism, nil)
 				test.play(c)
 				s.expectClosed(c, ClosedAuthentication)
 				s.expectResults("ONE succeeded", "ONE failed")
+				if synctest.Wait(); len(rejections) != 1 || (<-rejections).Principal.Name != "alice" {
+					t.Error("the failure is not reported once, with the session's principal")
+				}
 			})
 		})
 	}

@@ -119,6 +119,8 @@ type ServerConfig struct {
 	OnAuthentication func(mechanism string, err error)
 	// Observe, if set, is called for each connection once it is admitted.
 	Observe func(activity.Connection) Observer
+	// OnRejection is called, concurrently, for each Rejection, which the server does not log.
+	OnRejection func(Rejection)
 	// MaxRequestBytes bounds one request, MaxPlainBytes one that carries no records (all but Produce).
 	MaxRequestBytes int32
 	MaxPlainBytes   int32
@@ -142,9 +144,8 @@ type ServerConfig struct {
 
 // Server serves one listener.
 type Server struct {
-	cfg        ServerConfig
-	stopping   chan struct{}
-	rejections *rejectionLog
+	cfg      ServerConfig
+	stopping chan struct{}
 
 	mu        sync.Mutex
 	stopped   bool
@@ -213,7 +214,7 @@ func NewServer(cfg ServerConfig) (*Server, error) {
 		}
 	}
 	return &Server{
-		cfg: cfg, stopping: make(chan struct{}), rejections: newRejectionLog(),
+		cfg: cfg, stopping: make(chan struct{}),
 		listeners: map[net.Listener]struct{}{}, conns: map[*conn]struct{}{},
 	}, nil
 }

@@ -1,7 +1,6 @@
 package wire
 
 import (
-	"bytes"
 	"crypto/tls"
 	"errors"
 	"log/slog"
@@ -154,9 +153,9 @@ func TestConnectionEndsWhenItsSessionExpires(t *testing.T) {
 	})
 }
 
-func TestSilentTLSClientsAreClosedAtTheDeadlineAndLoggedAtABoundedRate(t *testing.T) {
-	var log bytes.Buffer
-	cfg := ServerConfig{TLS: &tls.Config{}, Log: slog.New(slog.NewTextHandler(&log, nil))}
+func TestSilentTLSClientsAreClosedAtTheDeadlineAndReported(t *testing.T) {
+	rejections := make(chan Rejection, 100)
+	cfg := ServerConfig{TLS: &tls.Config{}, OnRejection: func(r Rejection) { rejections <- r }}
 	withSecuredServer(t, cfg, func(t *testing.T, s *securedServer) {
 		s.connect().Close()
 		s.metrics.expectClosed(t, ClosedByClient)
@@ -174,8 +173,8 @@ func TestSilentTLSClientsAreClosedAtTheDeadlineAndLoggedAtABoundedRate(t *testin
 			t.Fatalf("closed after %v", waited)
 		}
 		synctest.Wait()
-		if lines := strings.Count(log.String(), "did not authenticate within 10s"); lines != 10 {
-			t.Fatalf("16 failures were logged in %d lines, want 10:\n%s", lines, &log)
+		if n, r := len(rejections), <-rejections; n != 16 || !strings.Contains(r.Err.Error(), "did not authenticate within 10s") {
+			t.Fatalf("16 failures were reported as %d rejections, such as %+v", n, r)
 		}
 	})
 }

@@ -18,6 +18,7 @@ import (
 	"github.com/highwater-io/highwater/internal/node/replicas"
 	"github.com/highwater-io/highwater/pkg/compression"
 	"github.com/highwater-io/highwater/pkg/ident"
+	"github.com/highwater-io/highwater/pkg/kafka/access"
 	"github.com/highwater-io/highwater/pkg/membudget"
 	"github.com/highwater-io/highwater/pkg/metadata"
 )
@@ -65,6 +66,7 @@ type BrokerOptions struct {
 	LogBounds    LogBounds
 	Settings     *config.Live
 	Meter        *meter.Meter
+	Access       access.Policy
 	// Remote is nil without a bucket.
 	Remote RemoteReader
 	// MultiTenant limits each client principal to a share of the fetch sessions and of decompression.
@@ -123,7 +125,7 @@ func NewBroker(o BrokerOptions) *Broker {
 		logs:    &logHandler{replicas: o.Replicas, clock: o.Clock, metrics: o.Metrics},
 		metadata: &metadataHandler{
 			clusterID: cfg.ClusterID, nodeID: cfg.NodeID, image: image, unreachable: o.Unreachable,
-			settings: settings, quotas: quotas, creator: newTopicCreator(o), queries: &queryHandler{image: image, meter: o.Meter},
+			settings: settings, creator: newTopicCreator(o), queries: &queryHandler{image: image, meter: o.Meter, policy: o.Access},
 		},
 		configs:     &configHandler{image: image, cfg: cfg, settings: settings, memory: o.Memory},
 		access:      &accessHandler{image: image},

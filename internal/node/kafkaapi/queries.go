@@ -9,6 +9,7 @@ import (
 
 	"github.com/highwater-io/highwater/internal/node/meter"
 	"github.com/highwater-io/highwater/internal/wire"
+	"github.com/highwater-io/highwater/pkg/kafka/access"
 	"github.com/highwater-io/highwater/pkg/kafka/activity"
 	"github.com/highwater-io/highwater/pkg/kafka/brokerquery"
 	"github.com/highwater-io/highwater/pkg/kafka/tenantlimit"
@@ -17,8 +18,9 @@ import (
 
 // queryHandler serves the plugin's queries, which arrive in DescribeCluster requests.
 type queryHandler struct {
-	image func() *metadata.Image
-	meter *meter.Meter
+	image  func() *metadata.Image
+	meter  *meter.Meter
+	policy access.Policy
 }
 
 // queryEntryBytes is about the memory of one entry of a result, with its encodings.
@@ -32,6 +34,8 @@ func (h *queryHandler) serve(req *wire.Request) bool {
 		respond(req, query, activity.LoadQuery, 2*activity.MaxEntries, h.load)
 	case string(activity.ConnectionsQuery):
 		respond(req, query, activity.ConnectionsQuery, h.meter.ConnectionCount(), h.connections)
+	case string(access.ExplainQuery):
+		respond(req, query, access.ExplainQuery, h.maxFindings(), h.explainAccess)
 	default:
 		return false
 	}
