@@ -3,7 +3,6 @@ package deletions
 import (
 	"cmp"
 	"fmt"
-	"strings"
 	"time"
 
 	"sigs.k8s.io/controller-runtime/pkg/client"
@@ -45,7 +44,7 @@ func notices(rs *hwv1alpha1.ReplicaSet, topics []*hwv1alpha1.Topic, d cluster.De
 		case !tenancy.Includes(rs, t), t.CreationTimestamp.After(d.Time):
 		case !tenancy.IsTenant(t):
 			all, onOwnTopic = append(all, notice{hwv1alpha1.KindTopic, t, full}), true
-		case ofTenant(rs, t.Namespace, d.Principal):
+		case tenancy.Principals(rs, t.Namespace).Includes(d.Principal):
 			all = append(all, notice{hwv1alpha1.KindTopic, t, eventFor(d, actor)})
 		default:
 			all = append(all, notice{hwv1alpha1.KindTopic, t, eventFor(d, "A principal outside this tenant")})
@@ -55,13 +54,6 @@ func notices(rs *hwv1alpha1.ReplicaSet, topics []*hwv1alpha1.Topic, d cluster.De
 		all = append(all, notice{hwv1alpha1.KindReplicaSet, rs, full})
 	}
 	return all
-}
-
-// ofTenant reports whether a principal has a tenant's prefix, or is a ServiceAccount of its namespace.
-func ofTenant(rs *hwv1alpha1.ReplicaSet, namespace, principal string) bool {
-	name := strings.TrimPrefix(principal, "User:")
-	prefix := tenancy.Prefixes(rs)[namespace]
-	return prefix != "" && strings.HasPrefix(strings.TrimPrefix(name, "CN="), prefix) || strings.HasPrefix(name, "system:serviceaccount:"+namespace+":")
 }
 
 func eventFor(d cluster.Deletion, actor string) report.Event {

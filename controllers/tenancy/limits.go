@@ -9,7 +9,7 @@ import (
 func Limits(set *hwv1alpha1.ReplicaSet) map[string]tenantlimit.Limits {
 	all := map[string]tenantlimit.Limits{}
 	for _, tenant := range Tenants(set) {
-		limits := tenantlimit.Limits{Backup: set.Spec.TieredStorage.BackupInterval() > 0}
+		limits := tenantlimit.Limits{Backup: set.Spec.TieredStorage.BackupInterval() > 0, Principals: Principals(set, tenant.Namespace)}
 		if topics := tenant.Topics; topics != nil {
 			limits.Partitions, limits.PartitionBytes = new(topics.MaxPartitions), topics.MaxRetentionSize.Bytes()
 			if topics.MaxReplicationFactor != nil {

@@ -118,11 +118,28 @@ func TestNodesGetTheLimitsOfEveryTenantIncludingSuspendedOnes(t *testing.T) {
 		{namespace: eu, prefix: shop.eu.}, {namespace: kafka, prefix: own., topics: {maxPartitions: 1}}`)
 	set.Spec.TieredStorage = &hwv1alpha1.TieredStorageSpec{Backup: &hwv1alpha1.BackupSpec{}}
 	want := map[string]tenantlimit.Limits{
-		"shop.":    {Partitions: new(int32(0)), ReplicationFactor: 2, PartitionBytes: 1 << 20, Backup: true},
+		"shop.":    {Partitions: new(int32(0)), ReplicationFactor: 2, PartitionBytes: 1 << 20, Backup: true, Principals: Principals(set, "shop")},
 		"shop.eu.": {Backup: true},
 	}
 	if got := Limits(set); !reflect.DeepEqual(got, want) {
 		t.Errorf("got %+v", got)
+	}
+}
+
+func TestEachPrincipalHasOneTenant(t *testing.T) {
+	set := replicaSet(t, `{namespace: shop, prefix: shop.}, {namespace: bank, prefix: bank.}`)
+	set.Spec.Listeners = &[]hwv1alpha1.Listener{{OIDC: &hwv1alpha1.OIDCProvider{
+		Principal: &hwv1alpha1.OIDCPrincipal{Prefix: "sso/"}, FallbackPrincipal: &hwv1alpha1.OIDCPrincipal{Prefix: "shop.sso/"},
+	}}}
+	for name, owner := range map[string]string{
+		"shop.app": "shop", "CN=bank.app": "bank", "sso/bank.app": "bank", "shop.sso/bank.app": "shop",
+		"system:serviceaccount:shop:app": "shop", "system:serviceaccount:shop-eu:app": "", "admin": "",
+	} {
+		for _, namespace := range []string{"shop", "bank", "ungranted"} {
+			if got := Principals(set, namespace).Includes("User:" + name); got != (namespace == owner) {
+				t.Errorf("%s belongs to %s: %t", name, namespace, got)
+			}
+		}
 	}
 }
 

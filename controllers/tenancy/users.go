@@ -7,10 +7,8 @@ import (
 	"errors"
 	"fmt"
 	"slices"
-	"strings"
 
 	"k8s.io/apimachinery/pkg/api/resource"
-	"k8s.io/utils/ptr"
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
 )
@@ -30,7 +28,7 @@ func (g Grant) CheckPrincipal(u *hwv1alpha1.User) error {
 	}
 	authorization, name := g.set.EffectiveAuthorization(), u.EffectiveUsername()
 	if u.Spec.Authentication.Type == hwv1alpha1.UserExternal {
-		name = g.externalName(u)
+		name = externalName(g.set, name)
 	}
 	switch account := u.Spec.Authentication.ServiceAccountRef; {
 	case authorization.Mode != hwv1alpha1.AuthorizationEnforce:
@@ -47,31 +45,6 @@ func (g Grant) CheckPrincipal(u *hwv1alpha1.User) error {
 		return fmt.Errorf("the principal %s is reserved: create a User with another name", u.Principal())
 	}
 	return nil
-}
-
-// externalName returns the part of an External User's name that must have the tenant's prefix: what follows CN=, or the
-// longest principal prefix of an OIDC listener. A name that already belongs to a tenant or a ServiceAccount is not read
-// in the second way, so that no choice of prefixes gives a principal 2 owners.
-func (g Grant) externalName(u *hwv1alpha1.User) string {
-	username := u.EffectiveUsername()
-	name := strings.TrimPrefix(username, "CN=")
-	owns := func(t hwv1alpha1.Tenant) bool { return strings.HasPrefix(name, t.Prefix) }
-	if slices.ContainsFunc(Tenants(g.set), owns) || strings.HasPrefix(username, "system:serviceaccount:") {
-		return name
-	}
-	// Clients still use a listener whose change or removal waits.
-	for _, l := range slices.Concat(g.set.Spec.DeclaredListeners(), g.set.Status.AppliedListeners()) {
-		provider := ptr.Deref(l.OIDC, hwv1alpha1.OIDCProvider{})
-		for _, p := range []*hwv1alpha1.OIDCPrincipal{provider.Principal, provider.FallbackPrincipal} {
-			if p == nil {
-				continue
-			}
-			if rest := strings.TrimPrefix(username, p.Prefix); len(rest) < len(name) {
-				name = rest
-			}
-		}
-	}
-	return name
 }
 
 // Confine returns the part of a User that is within the grant, with the grant's default quotas. The error describes the

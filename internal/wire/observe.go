@@ -93,6 +93,13 @@ func (r *Request) CountTopic(use activity.TopicUse) {
 	}
 }
 
+// countErrors searches a response for error codes. Those of Produce have already reached CountTopic.
+func (r *Request) countErrors(resp kmsg.Response) {
+	if r.observer() != nil && r.Key != int16(kmsg.Produce) && hasErrorCode(resp) {
+		r.usage.Failed = true
+	}
+}
+
 // countGroup attributes the request to a group, once it has been authorized to act as a member.
 func (r *Request) countGroup(op Operation, on Resource) {
 	if on.Type == ResourceGroup && op == OpRead && len(on.Name) <= maxObservedName {

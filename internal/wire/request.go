@@ -149,7 +149,7 @@ func (r *Request) Reply(resp kmsg.Response) {
 	}
 	r.take()
 	r.reportThrottle(resp)
-	r.usage.Failed = r.usage.Failed || r.observer() != nil && hasErrorCode(resp)
+	r.countErrors(resp)
 	buf := buffer.Get(0)
 	buf.B = append(buf.B, 0, 0, 0, 0)
 	buf.B = AppendResponse(buf.B, r.Header, resp)

@@ -51,7 +51,7 @@ func TopCommand(s *session.Session) *cobra.Command {
 
 The default order counts each request like 8 KiB of records. RECORDS-OUT counts offsets, so it includes transaction markers and the gaps of a compacted topic. LATENCY is the mean time until a response is ready, without the requests that wait by design, such as Fetch.
 
-A Fetch request names no group, so it counts for the group that has a member with its client id and topic: "a or b" if there are several, and (none) if there is none. (other) is the sum of the lightest rows, if a broker has more than it keeps.
+A Fetch request names no group, so it counts for the group that has a member with its client id, host and topic: "a or b" if there are several, "a?" if only the host differs, and (none) if there is none. (other) is the sum of the lightest rows, if a broker has more than it keeps.
 
 The exit code is 4 if a broker is missing from the report.`,
 		Example:   fmt.Sprintf("  %[1]s top\n  %[1]s top topic --watch\n  %[1]s top user --sort-by errors -o json", s.Program),
@@ -111,7 +111,8 @@ func (o *topOptions) print(w io.Writer, top *Top) error {
 	key, all := sortKeys[o.sortBy], len(top.Rows)
 	slices.SortStableFunc(top.Rows, func(a, b Row) int { return cmp.Compare(key(&b), key(&a)) })
 	top.Rows = top.Rows[:min(all, cmp.Or(o.limit, all))]
-	return o.format.Print(w, top, func(w io.Writer) { renderTop(w, top, all-len(top.Rows)) })
+	top.Omitted = all - len(top.Rows)
+	return o.format.Print(w, top, func(w io.Writer) { renderTop(w, top) })
 }
 
 // follow prints reports until ctx ends. It outlasts errors, because it is most needed while things are failing.

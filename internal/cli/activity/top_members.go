@@ -1,8 +1,8 @@
 package activity
 
 import (
+	"cmp"
 	"context"
-	"errors"
 	"slices"
 	"strings"
 
@@ -27,16 +27,18 @@ func (m members) add(group, clientID, host, topic string) {
 	m[key] = append(m[key], member{group, strings.TrimPrefix(host, "/")})
 }
 
-// groupOf returns "" for a consumer without a group, and "a or b" if members of several groups look alike. The host only
-// breaks ties, because a load balancer can give a client another address at each broker.
+// groupOf returns "" for a consumer without a group, and "a or b" if members of several groups look alike. A match on
+// another host gets a question mark: it is right only if a load balancer gives the client another address at each broker.
 func (m members) groupOf(client activity.Client, topic string) string {
 	candidates := m[assignment{client.ID, topic}]
 	onHost := func(candidate member) bool { return candidate.host == client.Host }
 	anyOnHost := slices.ContainsFunc(candidates, onHost)
 	var groups []string
 	for _, candidate := range candidates {
-		if onHost(candidate) || !anyOnHost {
+		if onHost(candidate) {
 			groups = append(groups, candidate.group)
+		} else if !anyOnHost {
+			groups = append(groups, candidate.group+"?")
 		}
 	}
 	slices.Sort(groups)
@@ -53,7 +55,7 @@ func describeMembers(ctx context.Context, client *kgo.Client) (members, error) {
 	}
 	for names := range slices.Chunk(byType["classic"], groupsPerRequest) {
 		described, describeErr := admin.DescribeGroups(ctx, names...)
-		err = errors.Join(err, describeErr)
+		err = cmp.Or(err, describeErr, described.Error())
 		for name, group := range described {
 			for _, one := range group.Members {
 				if assigned, ok := one.Assigned.AsConsumer(); ok {
@@ -66,7 +68,7 @@ func describeMembers(ctx context.Context, client *kgo.Client) (members, error) {
 	}
 	for names := range slices.Chunk(byType["consumer"], groupsPerRequest) {
 		described, describeErr := admin.DescribeConsumerGroups(ctx, names...)
-		err = errors.Join(err, describeErr)
+		err = cmp.Or(err, describeErr, described.Error())
 		for name, group := range described {
 			for _, one := range group.Members {
 				for topic := range one.Assignment {

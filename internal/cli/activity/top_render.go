@@ -12,8 +12,7 @@ var nameHeaders = map[Subject][]string{
 	Topics: {"TOPIC"}, Users: {"PRINCIPAL"}, Clients: {"CLIENT-ID", "PRINCIPAL", "HOST"}, Groups: {"GROUP"}, Brokers: {"BROKER"},
 }
 
-// renderTop prints a report from which some rows may have been omitted.
-func renderTop(w io.Writer, top *Top, omitted int) {
+func renderTop(w io.Writer, top *Top) {
 	if len(top.Rows) == 0 {
 		fmt.Fprintf(w, "No %s that you may see has had a request in the last 5 s.\n", top.By)
 		return
@@ -32,8 +31,8 @@ func renderTop(w io.Writer, top *Top, omitted int) {
 			rate(r.Requests), rate(r.Errors), seconds(r.Throttled), seconds(r.MeanLatency), seconds(r.MaxLatency))
 	}
 	table.Flush()
-	if omitted > 0 {
-		fmt.Fprintf(w, "... and %d more; --limit=0 shows all\n", omitted)
+	if top.Omitted > 0 {
+		fmt.Fprintf(w, "... and %d more; --limit=0 shows all\n", top.Omitted)
 	}
 }
 

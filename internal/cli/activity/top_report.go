@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"maps"
 	"slices"
 	"time"
 
@@ -33,6 +34,8 @@ type Top struct {
 	ObservedAt time.Time `json:"observedAt"`
 	By         Subject   `json:"by"`
 	Rows       []Row     `json:"rows"`
+	// Omitted counts the rows beyond --limit.
+	Omitted int `json:"omitted,omitempty"`
 	// Problems has the reasons why the report is incomplete.
 	Problems []string `json:"problems,omitempty"`
 }
@@ -83,6 +86,9 @@ func CollectTop(ctx context.Context, client *kgo.Client, by Subject) (*Top, erro
 	loads, problems, err := query(ctx, client, activity.LoadQuery, dimensions[by])
 	if err != nil {
 		return nil, err
+	}
+	if slices.ContainsFunc(slices.Collect(maps.Values(loads)), func(l activity.Load) bool { return l.Incomplete }) {
+		problems = append(problems, "light rows may be missing, because a broker has more than it keeps; an administrator sees their sum")
 	}
 	var members members
 	if by == Groups {

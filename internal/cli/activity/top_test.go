@@ -53,8 +53,8 @@ func TestReadsCountForTheGroupOfTheirMember(t *testing.T) {
 	for _, c := range []struct{ id, host, topic, want string }{
 		{"rdkafka", "10.0.0.1", "orders", "billing"},
 		{"rdkafka", "10.0.0.2", "orders", "search"},
-		{"rdkafka", "10.9.9.9", "orders", "billing or search"},
-		{"rdkafka", "10.9.9.9", "refunds", "audit"},
+		{"rdkafka", "10.9.9.9", "orders", "billing? or search?"},
+		{"rdkafka", "10.9.9.9", "refunds", "audit?"},
 		{"kcat", "10.0.0.1", "orders", ""},
 	} {
 		if got := m.groupOf(activity.Client{ID: c.id, Host: c.host}, c.topic); got != c.want {

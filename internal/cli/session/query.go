@@ -2,25 +2,39 @@ package session
 
 import (
 	"context"
+	"errors"
 	"fmt"
+	"maps"
+	"slices"
 
+	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/highwater-io/highwater/pkg/kafka/brokerquery"
 )
 
-// QueryBrokers sends a query to each broker that is not fenced.
+var errFenced = errors.New("it is fenced")
+
+// QueryBrokers sends a query to each registered broker. The result of a fenced one is an error.
 func QueryBrokers[A, R any](ctx context.Context, client *kgo.Client, kind brokerquery.Kind[A, R], arguments A) (map[int32]NodeResult[R], error) {
-	cluster, err := (&kmsg.MetadataRequest{Topics: []kmsg.MetadataRequestTopic{}}).RequestWith(ctx, client)
+	list := kmsg.NewPtrDescribeClusterRequest()
+	list.IncludeFencedBrokers = true
+	cluster, err := list.RequestWith(ctx, client)
+	if err == nil {
+		err = kerr.ErrorForCode(cluster.ErrorCode)
+	}
 	if err != nil {
 		return nil, fmt.Errorf("list the brokers: %w", err)
 	}
-	var ids []int32
+	fenced := map[int32]bool{}
 	for _, broker := range cluster.Brokers {
-		ids = append(ids, broker.NodeID)
+		fenced[broker.NodeID] = broker.IsFenced
 	}
-	return EachNode(ctx, ids, func(ctx context.Context, id int32) (result R, err error) {
+	return EachNode(ctx, slices.Collect(maps.Keys(fenced)), func(ctx context.Context, id int32) (result R, err error) {
+		if fenced[id] {
+			return result, errFenced
+		}
 		request, err := kind.Request(arguments)
 		if err != nil {
 			return result, err

@@ -9,6 +9,13 @@ import (
 // countUsage attributes a consumer's response to its topics.
 func (op *fetchOp) countUsage(errorCode int16) {
 	op.req.CountTopic(activity.TopicUse{Failed: errorCode != 0})
+	if op.withheld { // The throttle time counts for the topics that have records.
+		for i := range op.results {
+			if l := &op.results[i]; l.bytes > 0 {
+				op.req.CountTopic(activity.TopicUse{Name: l.topic})
+			}
+		}
+	}
 	for _, l := range op.listed {
 		op.req.CountTopic(activity.TopicUse{Name: l.topic, Bytes: int64(l.bytes), Records: l.offsets, Failed: l.response.ErrorCode != 0})
 	}

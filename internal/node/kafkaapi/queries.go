@@ -54,8 +54,9 @@ func respond[A, R any](req *wire.Request, query brokerquery.Query, kind brokerqu
 // visiblePrincipals returns the test for the principals that a caller may see. Describe on the cluster already lists all
 // of them, in the ACLs and credentials.
 func (h *queryHandler) visiblePrincipals(req *wire.Request) func(principal string) bool {
-	all, image, caller := req.Permits(wire.OpDescribe, wire.ClusterResource), h.image(), req.Principal.String()
-	return func(principal string) bool { return all || tenantlimit.SameTenant(image, caller, principal) }
+	all, caller := req.Permits(wire.OpDescribe, wire.ClusterResource), req.Principal.String()
+	peers := tenantlimit.PeersOf(h.image(), caller)
+	return func(principal string) bool { return all || principal == caller || peers.Includes(principal) }
 }
 
 func (h *queryHandler) load(req *wire.Request, by activity.Dimension) (activity.Load, error) {
@@ -64,6 +65,7 @@ func (h *queryHandler) load(req *wire.Request, by activity.Dimension) (activity.
 		return load, fmt.Errorf("unknown dimension %.64q", by)
 	}
 	visible := h.visiblePrincipals(req)
+	load.Incomplete = !visible("") && slices.ContainsFunc(load.Entries, func(e activity.Entry) bool { return e.Key == activity.Key{} })
 	load.Entries = slices.DeleteFunc(load.Entries, func(e activity.Entry) bool {
 		return (e.Principal != "" || e.Key == activity.Key{}) && !visible(e.Principal) ||
 			e.Topic != "" && !maySeeTopic(req, e.Topic) ||

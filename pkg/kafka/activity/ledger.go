@@ -61,6 +61,11 @@ func (l *Ledger) Add(now ident.Instant, r *Request) {
 		l.current.topics.add(topic.Name, &part)
 		l.topics.add(topic.Name, &part)
 		if !topic.Write && r.Group == "" {
+			if i > 0 { // The group has sent 1 request, however many topics it reads.
+				part = Counters{BytesOut: part.BytesOut, RecordsOut: part.RecordsOut}
+			} else {
+				part.Errors = whole.Errors
+			}
 			l.current.groups.add(Key{Client: r.Client, Topic: topic.Name}, &part)
 		}
 	}

@@ -59,8 +59,9 @@ func TestRequestIsSplitAmongItsTopics(t *testing.T) {
 	l.Add(at(0), &Request{Client: client, Group: "billing", Latency: time.Millisecond})
 	orders := Counters{BytesOut: 100, RecordsOut: 2, Requests: 1, Throttled: time.Millisecond}
 	commit := Counters{Requests: 1, Timed: 1, Latency: time.Millisecond, MaxLatency: time.Millisecond}
-	whole := Counters{Errors: 1}
-	whole.Add(&orders)
+	fetch := Counters{Errors: 1}
+	fetch.Add(&orders)
+	whole := fetch
 	whole.Add(&commit)
 	for _, want := range []struct {
 		by Dimension
@@ -69,7 +70,8 @@ func TestRequestIsSplitAmongItsTopics(t *testing.T) {
 		{ByTopic, Entry{Key{Topic: "orders"}, orders}},
 		{ByTopic, Entry{Key{Topic: "refunds"}, Counters{Requests: 1, Errors: 1, Throttled: time.Millisecond}}},
 		{ByClient, Entry{Key{Client: client}, whole}},
-		{ByGroup, Entry{Key{Client: client, Topic: "orders"}, orders}},
+		{ByGroup, Entry{Key{Client: client, Topic: "orders"}, fetch}},
+		{ByGroup, Entry{Key{Client: client, Topic: "refunds"}, Counters{}}},
 		{ByGroup, Entry{Key{Group: "billing"}, commit}},
 	} {
 		if got, _ := sums(t, l, time.Second, want.by); got[want.Key] != want.Counters {

@@ -44,6 +44,8 @@ type Load struct {
 	// Duration is the time that the entries cover.
 	Duration time.Duration `json:"duration"`
 	Entries  []Entry       `json:"entries"`
+	// Incomplete is set if the result omits the zero Key, which may include load of the caller.
+	Incomplete bool `json:"incomplete,omitempty"`
 }
 
 // ConnectionFilter selects connections. An empty field matches all.

@@ -28,6 +28,8 @@ type Limits struct {
 	PartitionBytes    int64  `json:"partitionBytes,omitempty"`
 	// Backup is set if the cluster has a backup, whose uploads a tenant may not stop.
 	Backup bool `json:"backup,omitempty"`
+	// Principals may see each other's load, connections and ACLs.
+	Principals Principals `json:"principals,omitempty"`
 }
 
 // of yields each prefix of a topic's name that has limits. There are several only while grants overlap.

@@ -1,25 +1,28 @@
 package tenantlimit
 
 import (
+	"encoding/json"
+	"slices"
 	"strings"
 
 	"github.com/highwater-io/highwater/pkg/metadata"
 )
 
-// SameTenant reports whether 2 principals, such as User:shop.app, are the same or have the prefix of the same tenant.
-func SameTenant(image *metadata.Image, a, b string) bool {
-	tenant := tenantOf(image, a)
-	return a == b || tenant != "" && tenant == tenantOf(image, b)
+// Principals has the prefixes of a tenant's principals, such as User:shop. and User:system:serviceaccount:shop:.
+type Principals []string
+
+// Includes reports whether a principal is the tenant's.
+func (p Principals) Includes(principal string) bool {
+	return slices.ContainsFunc(p, func(prefix string) bool { return strings.HasPrefix(principal, prefix) })
 }
 
-// tenantOf returns the longest tenant's prefix that a user name or a certificate's subject starts with.
-func tenantOf(image *metadata.Image, principal string) (longest string) {
-	name, isUser := strings.CutPrefix(principal, "User:")
-	if !isUser {
-		return ""
+// PeersOf returns the principals of the tenant that has a principal, or nil if none has it.
+func PeersOf(image *metadata.Image, principal string) Principals {
+	for _, text := range recorded(image).All() {
+		var limits Limits
+		if json.Unmarshal([]byte(text), &limits) == nil && limits.Principals.Includes(principal) {
+			return limits.Principals
+		}
 	}
-	for prefix := range of(image, strings.TrimPrefix(name, "CN=")) {
-		longest = prefix
-	}
-	return longest
+	return nil
 }

@@ -42,7 +42,7 @@ func TestTheMetadataFollowsTheGrantsOnceTheControllerSupportsThem(t *testing.T) 
 		for range 2 {
 			RecordMarks(t.Context(), &findings.Log{}, memory, snap)
 		}
-		if got := tenantlimit.SameTenant(snap.State.Image, "User:shop.a", "User:shop.b"); c.requests != requests || got != recorded {
+		if got := tenantlimit.PeersOf(snap.State.Image, "User:system:serviceaccount:shop:a").Includes("User:shop.b"); c.requests != requests || got != recorded {
 			t.Fatalf("%s: %d requests, and recorded is %t", step, c.requests, got)
 		}
 	}

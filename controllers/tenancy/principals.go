@@ -1,0 +1,62 @@
+package tenancy
+
+import (
+	"slices"
+	"strings"
+
+	"k8s.io/utils/ptr"
+
+	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
+	"github.com/highwater-io/highwater/pkg/kafka/tenantlimit"
+)
+
+const serviceAccountPrefix = "system:serviceaccount:"
+
+// Principals returns the principals that Grant.CheckPrincipal allows a namespace, or nil if its grant is missing or suspended.
+func Principals(set *hwv1alpha1.ReplicaSet, namespace string) (principals tenantlimit.Principals) {
+	prefix, granted := Prefixes(set)[namespace]
+	if !granted {
+		return nil
+	}
+	names := []string{prefix, "CN=" + prefix, serviceAccountPrefix + namespace + ":"}
+	for _, oidc := range oidcPrefixes(set) {
+		if externalName(set, oidc+prefix) == prefix {
+			names = append(names, oidc+prefix)
+		}
+	}
+	slices.Sort(names)
+	for _, name := range slices.Compact(names) {
+		principals = append(principals, "User:"+name)
+	}
+	return principals
+}
+
+// externalName returns the part of an External User's name that must have the tenant's prefix: what follows CN=, or the
+// longest principal prefix of an OIDC listener. A name that already belongs to a tenant or a ServiceAccount is not read
+// in the second way, so that no choice of prefixes gives a principal 2 owners.
+func externalName(set *hwv1alpha1.ReplicaSet, username string) string {
+	name := strings.TrimPrefix(username, "CN=")
+	owns := func(t hwv1alpha1.Tenant) bool { return strings.HasPrefix(name, t.Prefix) }
+	if slices.ContainsFunc(Tenants(set), owns) || strings.HasPrefix(username, serviceAccountPrefix) {
+		return name
+	}
+	for _, prefix := range oidcPrefixes(set) {
+		if rest := strings.TrimPrefix(username, prefix); len(rest) < len(name) {
+			name = rest
+		}
+	}
+	return name
+}
+
+// oidcPrefixes includes the listeners whose change or removal waits, because clients still use them.
+func oidcPrefixes(set *hwv1alpha1.ReplicaSet) (prefixes []string) {
+	for _, l := range slices.Concat(set.Spec.DeclaredListeners(), set.Status.AppliedListeners()) {
+		provider := ptr.Deref(l.OIDC, hwv1alpha1.OIDCProvider{})
+		for _, p := range []*hwv1alpha1.OIDCPrincipal{provider.Principal, provider.FallbackPrincipal} {
+			if p != nil {
+				prefixes = append(prefixes, p.Prefix)
+			}
+		}
+	}
+	return prefixes
+}
