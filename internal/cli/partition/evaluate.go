@@ -22,7 +22,7 @@ const stallTime = 2 * time.Second
 func evaluate(o *observed) *Report {
 	r := &Report{
 		Namespace: o.rs.Namespace, ReplicaSet: o.rs.Name, ObservedAt: o.now, State: o.state, Source: o.source, Health: o.state.Health(),
-		Timeline: append(eventTimeline(o.events), o.history.changes...), TimelineStart: o.history.start, Notes: slices.Clone(o.gaps),
+		Timeline: timeline(o), TimelineStart: o.history.start, Notes: slices.Clone(o.gaps),
 	}
 	if o.object != nil {
 		r.Object = o.object.Name

@@ -69,6 +69,7 @@ func connect(ctx context.Context, s *session.Session, arg string) (*hwv1alpha1.P
 	return object, c, err
 }
 
+// gather reads everything that the command needs for the partition that arg names.
 func gather(ctx context.Context, s *session.Session, arg string) (*observed, error) {
 	object, c, err := connect(ctx, s, arg)
 	if err != nil {
@@ -76,36 +77,63 @@ func gather(ctx context.Context, s *session.Session, arg string) (*observed, err
 	}
 	defer c.Close()
 
-	o := &observed{rs: c.ReplicaSet, object: object}
-	m, metadataErr := c.Metadata(ctx)
-	if metadataErr == nil {
-		o.image = m.Image
-	}
-	key, err := o.identify(ctx, c, arg)
+	in := session.Inventory{ReplicaSet: c.ReplicaSet}
+	in.Metadata, in.MetadataErr = c.Metadata(ctx)
+	named := &observed{rs: in.ReplicaSet, object: object, image: in.Image()}
+	key, err := named.identify(ctx, c, arg)
 	if err != nil {
 		return nil, err
 	}
-	topics, err := session.Topics(ctx, c.Kube, o.rs)
-	if o.topic = topicOf(topics, key, o.image); err != nil {
-		o.noteGap("Its Topic is unknown", err)
-	}
-	if err := o.readState(ctx, c, key, metadataErr); err != nil {
+	in.Topics, in.ObjectsErr = session.Topics(ctx, c.Kube, in.ReplicaSet)
+	in.Pods, in.PodsErr = session.Pods(ctx, c.Kube, in.ReplicaSet)
+	return NewReader(c, key).observe(ctx, &in, named.object)
+}
+
+// Reader reads one partition, once or repeatedly. Later reads scan only the new records of the metadata log. It is not
+// safe for concurrent use, but any number of Readers can share a Cluster.
+type Reader struct {
+	cluster *session.Cluster
+	key     partitionstate.Key
+	history history
+}
+
+// NewReader returns a Reader of a partition, which need not exist yet.
+func NewReader(c *session.Cluster, key partitionstate.Key) *Reader {
+	return &Reader{cluster: c, key: key}
+}
+
+// Read queries the replicas and the metadata log, and takes the rest from in.
+func (r *Reader) Read(ctx context.Context, in *session.Inventory) (*Report, error) {
+	o, err := r.observe(ctx, in, objectOf(in.Partitions, r.key))
+	if err != nil {
 		return nil, err
 	}
-	if o.pods, err = session.Pods(ctx, c.Kube, o.rs); err != nil {
-		o.noteGap("The state of the pods is unknown", err)
-	} else if o.pods == nil {
+	return evaluate(o), nil
+}
+
+func (r *Reader) observe(ctx context.Context, in *session.Inventory, object *hwv1alpha1.Partition) (*observed, error) {
+	o := &observed{rs: in.ReplicaSet, object: object, image: in.Image(), topic: topicOf(in.Topics, r.key, in.Image())}
+	if in.ObjectsErr != nil {
+		o.noteGap("Its Topic is unknown", in.ObjectsErr)
+	}
+	err := o.readState(ctx, r.cluster, r.key, in.MetadataErr)
+	if err != nil {
+		return nil, err
+	}
+	if in.PodsErr != nil {
+		o.noteGap("The state of the pods is unknown", in.PodsErr)
+	} else if o.pods = in.Pods; o.pods == nil {
 		o.pods = []corev1.Pod{}
 	}
-	if metadataErr == nil {
-		o.history, err = readHistory(ctx, c, m, key)
-	} else if o.object != nil {
-		o.events, err = readEvents(ctx, c.Kube, o.object)
+	if in.Metadata != nil {
+		err = r.history.read(ctx, r.cluster, in.Metadata, r.key)
+	} else if o.object != nil && r.history.start.IsZero() {
+		o.events, err = readEvents(ctx, r.cluster.Kube, o.object)
 	}
 	if err != nil {
 		o.noteGap("The timeline may be incomplete", err)
 	}
-	o.now = time.Now().UTC().Truncate(time.Second)
+	o.history, o.now = r.history, time.Now().UTC().Truncate(time.Second)
 	return o, nil
 }
 

@@ -24,39 +24,43 @@ const (
 	historyFetchBytes = 1 << 20
 )
 
-// readHistory scans the end of the committed metadata log. An observer would not do: it merges the changes of one fetch
-// and starts at a snapshot, although the log usually reaches further back.
-func readHistory(ctx context.Context, c *session.Cluster, m *session.Metadata, key partitionstate.Key) (history, error) {
+// read scans the end of the committed metadata log, from where the last call has stopped. An observer would not do: it
+// merges the changes of one fetch and starts at a snapshot, although the log usually reaches further back.
+func (h *history) read(ctx context.Context, c *session.Cluster, m *session.Metadata, key partitionstate.Key) error {
 	topic, _ := m.Image.Topic(key.Topic)
-	h := history{id: ident.TopicPartition{Topic: topic.ID, Index: key.Index}}
+	if id := (ident.TopicPartition{Topic: topic.ID, Index: key.Index}); h.id != id {
+		*h = history{id: id}
+	}
+	current, _ := m.Image.Partition(h.id)
+	h.assigned = current.Replicas
 	conn, err := c.Dialer.Dial(ctx, c.Address(int32(m.Leader), specs.PortController))
 	if err != nil {
-		return h, err
+		return err
 	}
 	defer conn.Close()
 	last, _ := m.Image.Position()
 	// A fetch at offset 0, which holds no metadata record, would return a snapshot.
-	for next := max(1, last-historyRecords); next <= last; {
-		response, err := fetch(ctx, conn, next, m.Epoch)
+	for h.skipTo(max(1, last-historyRecords)); h.next <= last; {
+		response, err := fetch(ctx, conn, h.next, m.Epoch)
 		if err != nil {
-			return h, err
+			return err
 		}
-		from := next
-		next = max(next, ident.Offset(response.LogStartOffset))
+		from := h.next
+		h.skipTo(ident.Offset(response.LogStartOffset))
 		for b, err := range metadata.ReadBatches(response.RecordBatches) {
 			if errors.Is(err, batch.ErrTruncated) || err == nil && b.BaseOffset > last {
 				break
 			} else if err != nil {
-				return h, err
+				return err
 			}
 			h.add(b)
-			next = b.LastOffset + 1
 		}
-		if next <= from {
-			return h, fmt.Errorf("the quorum leader returned no records at offset %d", from)
+		if h.next <= from {
+			return fmt.Errorf("the quorum leader returned no records at offset %d", from)
 		}
 	}
-	return h, nil
+	h.isr, h.replicas = current.ISR, current.Replicas // The records that set them may precede the scan.
+	return nil
 }
 
 // fetch reads the metadata log as an observer. The current epoch as the last fetched one is valid at any offset.

@@ -63,7 +63,30 @@ type Replica struct {
 // Change is an entry of the timeline.
 type Change struct {
 	Time time.Time `json:"time"`
-	// Offset is the position in the metadata log. It is unset for a change that comes from a Kubernetes event.
-	Offset int64  `json:"offset,omitempty"`
-	Text   string `json:"text"`
+	// Offset is the position in the metadata log. It is unset for a change that comes from Kubernetes.
+	Offset int64 `json:"offset,omitempty"`
+	// Kinds is empty for a Kubernetes event.
+	Kinds []Kind `json:"kinds,omitempty"`
+	Text  string `json:"text"`
+	// Leader, ISR and Replicas are the new values. Each is nil if it has not changed.
+	Leader   *int32  `json:"leader,omitempty"`
+	ISR      []int32 `json:"isr,omitzero"`
+	Replicas []int32 `json:"replicas,omitzero"`
 }
+
+// Kind classifies a part of a Change.
+type Kind string
+
+// Values of Kind.
+const (
+	Creation     Kind = "Creation"
+	Election     Kind = "Election"
+	LeaderLoss   Kind = "LeaderLoss"
+	Reassignment Kind = "Reassignment"
+	ISRShrink    Kind = "ISRShrink"
+	ISRExpansion Kind = "ISRExpansion"
+	// ISRChange replaces both if the previous ISR is unknown.
+	ISRChange       Kind = "ISRChange"
+	Corruption      Kind = "Corruption"
+	SnapshotInstall Kind = "SnapshotInstall"
+)

@@ -6,21 +6,34 @@ import (
 	"strings"
 	"time"
 
-	eventsv1 "k8s.io/api/events/v1"
-
+	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
 	"github.com/highwater-io/highwater/internal/cli/session"
 	"github.com/highwater-io/highwater/pkg/ident"
 	"github.com/highwater-io/highwater/pkg/metadata"
 )
 
+// maxHistory limits the changes that a Reader keeps.
+const maxHistory = 1000
+
 // history collects the changes of one partition from consecutive batches of the metadata log.
 type history struct {
-	id      ident.TopicPartition
+	id ident.TopicPartition
+	// assigned has the replicas at the end of the log.
+	assigned []ident.NodeID
+	// next is the offset of the next batch, and start the time since which none is missing.
+	next    ident.Offset
 	start   time.Time
 	changes []Change
 	// isr and replicas are nil until a record has set them.
 	isr, replicas []ident.NodeID
 	inactive      map[ident.NodeID]string
+}
+
+// skipTo leaves out the batches before an offset, and forgets the state that they may have changed.
+func (h *history) skipTo(offset ident.Offset) {
+	if offset > h.next {
+		h.next, h.start, h.isr, h.replicas = offset, time.Time{}, nil, nil
+	}
 }
 
 func (h *history) add(b metadata.Batch) {
@@ -33,77 +46,102 @@ func (h *history) add(b metadata.Batch) {
 		h.noteBroker(record)
 	}
 	for i, record := range b.Records {
-		text := ""
+		var change Change
 		switch r := record.(type) {
 		case *metadata.PartitionRecord:
 			if r.TopicID == h.id.Topic && r.PartitionID == h.id.Index {
-				text = fmt.Sprintf("created on brokers %s with leader %d", session.IDs(r.Replicas), r.Leader)
+				change = Change{
+					Kinds: []Kind{Creation}, Leader: new(int32(r.Leader)), ISR: ident.Int32s(r.ISR), Replicas: ident.Int32s(r.Replicas),
+					Text: fmt.Sprintf("created on brokers %s with leader %d", session.IDs(r.Replicas), r.Leader),
+				}
 				h.isr, h.replicas = r.ISR, r.Replicas
 			}
 		case *metadata.PartitionChangeRecord:
 			if r.TopicID == h.id.Topic && r.PartitionID == h.id.Index {
-				text = h.describe(r)
+				change = h.describe(r)
 			}
 		}
-		if text != "" {
-			h.changes = append(h.changes, Change{Time: at, Offset: int64(b.BaseOffset) + int64(i), Text: text})
+		if change.Text != "" {
+			change.Time, change.Offset = at, int64(b.BaseOffset)+int64(i)
+			h.changes = append(h.changes, change)
 		}
 	}
+	if excess := len(h.changes) - maxHistory; excess > 0 {
+		h.changes = h.changes[excess:]
+		h.start = h.changes[0].Time
+	}
+	h.next = b.LastOffset + 1
 }
 
-// describe returns "" for a record that changes nothing of interest, such as a directory assignment.
-func (h *history) describe(r *metadata.PartitionChangeRecord) string {
+// describe returns no text for a record that changes nothing of interest, such as a directory assignment.
+func (h *history) describe(r *metadata.PartitionChangeRecord) Change {
+	var c Change
 	var parts []string
+	add := func(kind Kind, text string) { c.Kinds, parts = append(c.Kinds, kind), append(parts, text) }
+	if r.Leader != metadata.NoLeaderChange {
+		c.Leader = new(int32(r.Leader))
+	}
 	switch {
 	case r.Leader == ident.NoNode:
-		parts = append(parts, "no leader")
+		add(LeaderLoss, "no leader")
 	case r.LeaderRecoveryState == metadata.Recovering:
-		parts = append(parts, fmt.Sprintf("leader %d by an unclean election, which may have lost records", r.Leader))
+		add(Election, fmt.Sprintf("leader %d by an unclean election, which may have lost records", r.Leader))
+	case r.ISR == nil && len(h.replicas) > 0 && r.Leader == h.replicas[0]:
+		add(Election, fmt.Sprintf("leader %d, the preferred replica", r.Leader))
 	case r.Leader != metadata.NoLeaderChange:
-		parts = append(parts, fmt.Sprintf("leader %d", r.Leader))
+		add(Election, fmt.Sprintf("leader %d", r.Leader))
 	}
 	if r.Replicas != nil {
 		text := "replicas " + session.IDs(r.Replicas)
 		if len(r.AddingReplicas)+len(r.RemovingReplicas) > 0 {
 			text += fmt.Sprintf(" (adding %s, removing %s)", session.IDs(r.AddingReplicas), session.IDs(r.RemovingReplicas))
 		}
-		parts, h.replicas = append(parts, text), r.Replicas
+		add(Reassignment, text)
+		h.replicas, c.Replicas = r.Replicas, ident.Int32s(r.Replicas)
 	} else if len(r.RemovingReplicas) > 0 {
-		parts = append(parts, "removing "+session.IDs(r.RemovingReplicas))
+		add(Reassignment, "removing "+session.IDs(r.RemovingReplicas))
 	}
 	if r.ISR != nil {
-		parts, h.isr = append(parts, h.describeISR(r)), r.ISR
+		add(h.describeISR(r))
+		h.isr, c.ISR = r.ISR, ident.Int32s(r.ISR)
 	}
 	if slices.Contains(r.Directories, ident.LostDirectory) {
-		parts = append(parts, "a replica is marked as corrupt")
+		add(Corruption, "a replica is marked as corrupt")
 	}
-	return strings.Join(parts, "; ")
+	c.Text = strings.Join(parts, "; ")
+	return c
 }
 
-func (h *history) describeISR(r *metadata.PartitionChangeRecord) string {
-	isr := r.ISR
-	text := "ISR " + session.IDs(isr)
-	if len(isr) == 0 {
+func (h *history) describeISR(r *metadata.PartitionChangeRecord) (Kind, string) {
+	kind, text := ISRChange, "ISR "+session.IDs(r.ISR)
+	if len(r.ISR) == 0 {
 		text = "ISR empty"
 	}
-	if h.isr == nil {
-		return text
-	}
 	var details []string
-	for _, id := range h.isr {
-		if !slices.Contains(isr, id) {
-			details = append(details, fmt.Sprintf("%d left, %s", id, h.exitCause(id, r)))
+	if h.isr == nil { // The previous ISR is older than the scan, so only the brokers' states can explain this one.
+		for _, id := range h.assigned {
+			if !slices.Contains(r.ISR, id) && h.inactive[id] != "" {
+				details = append(details, fmt.Sprintf("without %d, %s", id, h.inactive[id]))
+			}
 		}
 	}
-	for _, id := range isr {
-		if !slices.Contains(h.isr, id) {
+	for _, id := range h.isr {
+		if !slices.Contains(r.ISR, id) {
+			kind, details = ISRShrink, append(details, fmt.Sprintf("%d left, %s", id, h.exitCause(id, r)))
+		}
+	}
+	for _, id := range r.ISR {
+		if h.isr != nil && !slices.Contains(h.isr, id) {
 			details = append(details, fmt.Sprintf("%d joined", id))
 		}
 	}
-	if len(details) == 0 {
-		return text
+	if h.isr != nil && len(r.ISR) > len(h.isr) {
+		kind = ISRExpansion
 	}
-	return fmt.Sprintf("%s (%s)", text, strings.Join(details, "; "))
+	if len(details) > 0 {
+		text += " (" + strings.Join(details, "; ") + ")"
+	}
+	return kind, text
 }
 
 const shuttingDown = "shutting down"
@@ -140,11 +178,35 @@ func (h *history) exitCause(id ident.NodeID, r *metadata.PartitionChangeRecord) 
 	}
 }
 
-func eventTimeline(events []eventsv1.Event) []Change {
-	var changes []Change
-	for i := range events {
-		changes = append(changes, Change{Time: events[i].EventTime.UTC(), Text: events[i].Reason + ": " + events[i].Note})
+// timeline merges the metadata log or the events with the last snapshot install of each of the partition's brokers.
+func timeline(o *observed) []Change {
+	var others []Change
+	for i := range o.events {
+		others = append(others, Change{Time: o.events[i].EventTime.UTC(), Text: o.events[i].Reason + ": " + o.events[i].Note})
 	}
-	slices.SortStableFunc(changes, func(a, b Change) int { return a.Time.Compare(b.Time) })
+	for _, id := range o.state.Assignment {
+		others = append(others, snapshotInstalls(o.node(id))...)
+	}
+	// The log's order stands, because the clocks of successive quorum leaders can differ.
+	changes := slices.Clone(o.history.changes)
+	for _, other := range others {
+		at := slices.IndexFunc(changes, func(c Change) bool { return c.Time.After(other.Time) })
+		if at < 0 {
+			at = len(changes)
+		}
+		changes = slices.Insert(changes, at, other)
+	}
+	return changes
+}
+
+func snapshotInstalls(node hwv1alpha1.NodeStatus) (changes []Change) {
+	if last := node.LastSnapshotInstall; last != nil && last.Bytes > 0 {
+		changes = append(changes, Change{Time: last.EndedAt.UTC(), Kinds: []Kind{SnapshotInstall}, Text: fmt.Sprintf(
+			"broker %d installed metadata snapshot %s (%s), because the log lacked the records that it needed", node.ID, last.SnapshotID, session.Bytes(last.Bytes))})
+	}
+	if install := node.SnapshotInstall; install != nil {
+		changes = append(changes, Change{Time: install.StartedAt.UTC(), Kinds: []Kind{SnapshotInstall}, Text: fmt.Sprintf(
+			"broker %d started to install metadata snapshot %s", node.ID, install.SnapshotID)})
+	}
 	return changes
 }

@@ -5,7 +5,9 @@ import (
 	"slices"
 	"strconv"
 
+	"github.com/twmb/franz-go/pkg/kmsg"
 	"k8s.io/apimachinery/pkg/api/meta"
+	"k8s.io/utils/ptr"
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
 	"github.com/highwater-io/highwater/controllers/specs"
@@ -113,6 +115,21 @@ func OfReplica(r *nodeapi.Replica) State {
 		Leader: int32(r.Leader), LeaderEpoch: int32(r.LeaderEpoch), PartitionEpoch: r.PartitionEpoch,
 		Assignment: ident.Int32s(r.Replicas), ISR: ident.Int32s(r.ISR), MinISR: int32(r.MinISR),
 	}
+}
+
+// OfResponse returns what a Metadata response tells a client, in the response's order. MinISR and the fields after it
+// are empty, so a replica that is being added counts as out of sync.
+func OfResponse(response *kmsg.MetadataResponse) []State {
+	var states []State
+	for _, topic := range response.Topics {
+		for _, p := range topic.Partitions {
+			states = append(states, State{
+				Key: Key{ptr.Deref(topic.Topic, ""), p.Partition}, TopicID: ident.UUID(topic.TopicID).String(),
+				Leader: p.Leader, LeaderEpoch: p.LeaderEpoch, Assignment: p.Replicas, ISR: p.ISR,
+			})
+		}
+	}
+	return states
 }
 
 // OutOfSync returns the replicas outside the ISR, apart from those that a reassignment is adding.

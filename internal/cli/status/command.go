@@ -53,7 +53,7 @@ func (o *options) run(ctx context.Context, s *session.Session, name string) erro
 		return err
 	}
 	defer c.Close()
-	g := &gatherer{cluster: c}
+	reader := NewReader(c)
 	layout := layout{all: o.all, suggest: func(args ...string) string {
 		if name != "" && s.ReplicaSetFlag() == "" {
 			args = append(args, "-r", name)
@@ -61,17 +61,17 @@ func (o *options) run(ctx context.Context, s *session.Session, name string) erro
 		return s.Suggest(args...)
 	}}
 	if o.watch {
-		return o.follow(ctx, s, g, layout)
+		return o.follow(ctx, s, reader, layout)
 	}
-	observed, err := g.gather(bounded)
+	snapshot, err := reader.Read(bounded)
 	if err != nil {
 		return err
 	}
-	report := evaluate(observed)
+	report := snapshot.Report
 	if err := o.format.Print(s.Out, report, func(w io.Writer) { layout.render(w, report) }); err != nil {
 		return err
 	}
-	fmt.Fprint(s.ErrOut, session.Remedy(observed.metadataErr))
+	fmt.Fprint(s.ErrOut, session.Remedy(snapshot.MetadataErr))
 	if len(report.Problems) > 0 {
 		return session.ErrProblem
 	}

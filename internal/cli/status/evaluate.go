@@ -28,7 +28,7 @@ var stuckReasons = []string{
 // derivedReasons are the reasons of Ready=False that only repeat what the quorum and the nodes show.
 var derivedReasons = []string{hwv1alpha1.ReasonQuorumUnavailable, hwv1alpha1.ReasonReplicasUnavailable, hwv1alpha1.ReasonHibernated}
 
-func evaluate(o *observed) *Report {
+func evaluate(o *observed, states []partitionstate.State) *Report {
 	status := &o.rs.Status
 	r := &Report{
 		Namespace: o.rs.Namespace, Name: o.rs.Name, ObservedAt: o.now, Health: Healthy, Live: o.metadata != nil,
@@ -43,16 +43,20 @@ func evaluate(o *observed) *Report {
 		r.Health, r.Notes = Hibernated, []string{"All pods are stopped and the volumes are kept. Set spec.hibernate to false to start them."}
 		return r
 	}
-	states := partitionStates(o)
 	r.Counts, r.Partitions = counts(o, states), needAttention(o, states)
 	r.Nodes, r.Mirrors, r.Notes = nodes(o, states), mirrors(o), notes(o, states)
-	if r.Problems = outages(o, r); len(r.Problems) > 0 {
+	r.judge(outages(o, r), degradations(o, r))
+	return r
+}
+
+// judge sets Health and Problems.
+func (r *Report) judge(outages, degradations []string) {
+	switch r.Problems = slices.Concat(outages, degradations); {
+	case len(outages) > 0:
 		r.Health = Unavailable
-	}
-	if r.Problems = append(r.Problems, degradations(o, r)...); len(r.Problems) > 0 && r.Health == Healthy {
+	case len(degradations) > 0:
 		r.Health = Degraded
 	}
-	return r
 }
 
 // condition returns the zero value if the ReplicaSet does not have the condition.
@@ -134,12 +138,34 @@ func outages(o *observed, r *Report) []string {
 	case !slices.ContainsFunc(r.Nodes, func(n Node) bool { return n.Broker == hwv1alpha1.NodeUnfenced }):
 		problems = append(problems, "No broker is active.")
 	}
-	if n := r.Counts.Offline; n > 0 {
-		problems = append(problems, session.Count(n, "partition")+" without a leader: reads and writes fail.")
+	return slices.Concat(problems, partitionOutages(r.Counts), r.TieredStorage.outages(o))
+}
+
+func partitionOutages(c Counts) (problems []string) {
+	if c.Offline > 0 {
+		problems = append(problems, session.Count(c.Offline, "partition")+" without a leader: reads and writes fail.")
 	}
-	problems = append(problems, r.TieredStorage.outages(o)...)
-	if n := r.Counts.UnderMinISR; n > 0 {
-		problems = append(problems, session.Count(n, "partition")+" below min ISR: writes with acks=all are rejected.")
+	if c.UnderMinISR > 0 {
+		problems = append(problems, session.Count(c.UnderMinISR, "partition")+" below min ISR: writes with acks=all are rejected.")
+	}
+	return problems
+}
+
+func partitionDegradations(c Counts) (problems []string) {
+	if c.Damaged > 0 {
+		problems = append(problems, session.Count(c.Damaged, "partition")+" with a corrupt replica.")
+	}
+	if c.UnderReplicated > 0 {
+		problems = append(problems, session.Count(c.UnderReplicated, "partition")+" with a replica out of sync.")
+	}
+	return problems
+}
+
+func nodeProblems(nodes []Node) (problems []string) {
+	for _, node := range nodes {
+		if node.Problem != "" {
+			problems = append(problems, node.Problem)
+		}
 	}
 	return problems
 }
@@ -165,12 +191,7 @@ func degradations(o *observed, r *Report) []string {
 		problems = append(problems, fmt.Sprintf("A certificate needs attention (%s): %s", c.Reason, c.Message))
 	}
 	problems = append(problems, r.TieredStorage.degradations()...)
-	if n := r.Counts.Damaged; n > 0 {
-		problems = append(problems, session.Count(n, "partition")+" with a corrupt replica.")
-	}
-	if n := r.Counts.UnderReplicated; n > 0 {
-		problems = append(problems, session.Count(n, "partition")+" with a replica out of sync.")
-	}
+	problems = append(problems, partitionDegradations(r.Counts)...)
 	if problem := overdueTransactions(o); problem != "" {
 		problems = append(problems, problem)
 	}
@@ -183,12 +204,7 @@ func degradations(o *observed, r *Report) []string {
 	if n := len(r.Rejected); n > 0 {
 		problems = append(problems, session.Count(n, "object")+" with a spec that is not accepted.")
 	}
-	for _, node := range r.Nodes {
-		if node.Problem != "" {
-			problems = append(problems, node.Problem)
-		}
-	}
-	return problems
+	return append(problems, nodeProblems(r.Nodes)...)
 }
 
 func notes(o *observed, states []partitionstate.State) []string {

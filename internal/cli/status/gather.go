@@ -17,9 +17,13 @@ import (
 	"github.com/highwater-io/highwater/internal/cli/transactions"
 )
 
-// slowInterval is how long --watch reuses what is expensive to read: the Partitions and Topics, of which there can be
-// thousands, and the disk usage, uploads and overdue transactions, which take a tunnel per broker.
-const slowInterval = 15 * time.Second
+const (
+	// slowInterval is how long a Reader reuses what is expensive to read: the Partitions and Topics, of which there can
+	// be thousands, and the disk usage, uploads and overdue transactions, which take a tunnel per broker.
+	slowInterval = 15 * time.Second
+	// maxSlowAge is the age from which a Reader waits for these, instead of rereading them in the background.
+	maxSlowAge = time.Minute
+)
 
 // observed is the input of evaluate.
 type observed struct {
@@ -48,15 +52,28 @@ type slow struct {
 	overdue    transactions.Findings
 }
 
-// gatherer reads the state of a cluster, once or repeatedly.
-type gatherer struct {
+// Reader reads the state of a cluster, once or repeatedly. It is not safe for concurrent use.
+type Reader struct {
 	cluster *session.Cluster
 	slow    slow
+	// nextSlow is set while a goroutine rereads slow, so that a broker that hangs does not delay the rest.
+	nextSlow chan slow
 }
 
-// gather fails only if the ReplicaSet cannot be read. It records other errors, and evaluate works with the rest.
-func (g *gatherer) gather(ctx context.Context) (*observed, error) {
-	c := g.cluster
+// NewReader returns a Reader that updates c and reads its metadata, which nothing else may then do.
+func NewReader(c *session.Cluster) *Reader { return &Reader{cluster: c} }
+
+// Read fails only if the ReplicaSet cannot be read. Other errors become notes of the report.
+func (r *Reader) Read(ctx context.Context) (*Snapshot, error) {
+	o, err := r.gather(ctx)
+	if err != nil {
+		return nil, err
+	}
+	return snapshotOf(o), nil
+}
+
+func (r *Reader) gather(ctx context.Context) (*observed, error) {
+	c := r.cluster
 	o := &observed{rs: &hwv1alpha1.ReplicaSet{}}
 	if !session.Hibernated(c.ReplicaSet) {
 		o.metadata, o.metadataErr = c.Metadata(ctx)
@@ -68,11 +85,30 @@ func (g *gatherer) gather(ctx context.Context) (*observed, error) {
 	c.Update(o.rs)
 	o.rs = c.ReplicaSet
 	o.pods, o.podsErr = session.Pods(ctx, c.Kube, o.rs)
-	if time.Since(g.slow.readAt) >= slowInterval {
-		g.slow = readSlow(ctx, c, o)
-	}
-	o.slow, o.now = g.slow, time.Now().UTC().Truncate(time.Second)
+	r.refreshSlow(ctx, *o)
+	o.slow, o.now = r.slow, time.Now().UTC().Truncate(time.Second)
 	return o, nil
+}
+
+func (r *Reader) refreshSlow(ctx context.Context, o observed) {
+	select {
+	case r.slow = <-r.nextSlow:
+		r.nextSlow = nil
+	default:
+	}
+	switch age := time.Since(r.slow.readAt); {
+	case age < slowInterval || r.nextSlow != nil:
+	case age >= maxSlowAge:
+		r.slow = readSlow(ctx, r.cluster, &o)
+	default:
+		next := make(chan slow, 1)
+		r.nextSlow = next
+		go func() {
+			ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), session.DefaultTimeout)
+			defer cancel()
+			next <- readSlow(ctx, r.cluster, &o)
+		}()
+	}
 }
 
 func readSlow(ctx context.Context, c *session.Cluster, o *observed) slow {

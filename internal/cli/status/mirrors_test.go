@@ -24,7 +24,7 @@ func TestMirrorsAreShownAndDoNotAffectTheHealth(t *testing.T) {
 	o.mirrors = []hwv1alpha1.Mirror{
 		mirrorWith("a", metav1.ConditionTrue, hwv1alpha1.ReasonCaughtUp, ""), mirrorWith("b", metav1.ConditionFalse, hwv1alpha1.ReasonLagging, "behind"),
 	}
-	r := evaluate(o)
+	r := snapshotOf(o).Report
 	for _, want := range []string{"conditions.md", "Health:      Healthy\n", "Mirrors:     a (CaughtUp), b (Lagging)\n", "Not caught up:\n  - Mirror b (Lagging): behind\n"} {
 		if got := text(testLayout, r); !strings.Contains(got, want) {
 			t.Errorf("%q is missing from:\n%s", want, got)
@@ -41,7 +41,7 @@ func TestMirrorWithoutACurrentVerdictIsNotCaughtUp(t *testing.T) {
 	o.mirrors = []hwv1alpha1.Mirror{changed, {ObjectMeta: metav1.ObjectMeta{Name: "new"}}, rejected}
 	const unreported = "the operator has not reported on the current spec"
 	want := []Mirror{{"changed", false, hwv1alpha1.ReasonPending, unreported}, {"new", false, hwv1alpha1.ReasonPending, unreported}, {"rejected", false, hwv1alpha1.ReasonInvalidSpec, "why"}}
-	if got := evaluate(o).Mirrors; !slices.Equal(got, want) {
+	if got := snapshotOf(o).Report.Mirrors; !slices.Equal(got, want) {
 		t.Errorf("got %+v, want %+v", got, want)
 	}
 }
@@ -49,7 +49,7 @@ func TestMirrorWithoutACurrentVerdictIsNotCaughtUp(t *testing.T) {
 func TestUnreadableMirrorsAreOnlyANote(t *testing.T) {
 	o := withISR(0, 1, 2)
 	o.mirrorsErr = errors.New("list Mirrors: forbidden")
-	if r := evaluate(o); r.Health != Healthy || !slices.Equal(r.Notes, []string{"The report is incomplete: list Mirrors: forbidden."}) {
+	if r := snapshotOf(o).Report; r.Health != Healthy || !slices.Equal(r.Notes, []string{"The report is incomplete: list Mirrors: forbidden."}) {
 		t.Errorf("the health is %s, with the notes %q", r.Health, r.Notes)
 	}
 }

@@ -8,6 +8,8 @@ import (
 	"strings"
 	"time"
 
+	corev1 "k8s.io/api/core/v1"
+
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
 	"github.com/highwater-io/highwater/controllers/apiview"
 	"github.com/highwater-io/highwater/controllers/cluster"
@@ -88,9 +90,15 @@ func describeNode(o *observed, reported hwv1alpha1.NodeStatus) Node {
 		n.Restarts = new(int32)
 	}
 	if o.podsErr == nil && pod != nil {
-		n.Host = pod.Spec.NodeName
+		n.Host, n.Zone = pod.Spec.NodeName, pod.Labels[corev1.LabelTopologyZone]
+		if len(pod.Spec.Containers) > 0 {
+			n.Image = pod.Spec.Containers[0].Image
+		}
 		for _, container := range pod.Status.ContainerStatuses {
 			*n.Restarts += container.RestartCount
+			if last := container.LastTerminationState.Terminated; last != nil && last.FinishedAt.After(n.LastExit) {
+				n.LastExit = last.FinishedAt.UTC()
+			}
 		}
 	}
 	if symptoms := symptoms(o.rs, &n, reported, podDetail); len(symptoms) > 0 && (pod != nil || !reported.Removing) {

@@ -44,13 +44,27 @@ func objectNames(o *observed) map[partitionstate.Key]string {
 	return names
 }
 
-func counts(o *observed, states []partitionstate.State) Counts {
-	var c Counts
+// countStates counts everything but the unmanaged partitions.
+func countStates(states []partitionstate.State) hwv1alpha1.PartitionCounts {
+	c := hwv1alpha1.PartitionCounts{Total: int32(len(states))}
 	count := func(counter *int32, applies bool) {
 		if applies {
 			*counter++
 		}
 	}
+	for i := range states {
+		s := &states[i]
+		count(&c.Offline, s.Leader < 0)
+		count(&c.UnderMinISR, len(s.ISR) < int(s.MinISR))
+		count(&c.UnderReplicated, len(s.OutOfSync()) > 0)
+		count(&c.Damaged, len(s.Corrupt) > 0)
+		count(&c.Reassigning, s.Reassigning())
+	}
+	return c
+}
+
+func counts(o *observed, states []partitionstate.State) Counts {
+	c := Counts{PartitionCounts: countStates(states)}
 	names, ofTopics := objectNames(o), map[string]int32{}
 	for i := range o.topics {
 		if t := &o.topics[i]; t.Status.TopicID != "" {
@@ -65,15 +79,9 @@ func counts(o *observed, states []partitionstate.State) Counts {
 		}
 	}
 	for i := range states {
-		s := &states[i]
-		c.Total++
-		count(&c.Offline, s.Leader < 0)
-		count(&c.UnderMinISR, len(s.ISR) < int(s.MinISR))
-		count(&c.UnderReplicated, len(s.OutOfSync()) > 0)
-		count(&c.Damaged, len(s.Corrupt) > 0)
-		count(&c.Reassigning, s.Reassigning())
-		count(&c.Unmanaged, o.objectsErr == nil && names[s.Key] == "" && s.Index >= ofTopics[s.Topic] &&
-			!topicname.IsInternal(s.Topic))
+		if s := &states[i]; o.objectsErr == nil && names[s.Key] == "" && s.Index >= ofTopics[s.Topic] && !topicname.IsInternal(s.Topic) {
+			c.Unmanaged++
+		}
 	}
 	if o.metadata != nil {
 		c.Topics = o.metadata.Image.NumTopics()

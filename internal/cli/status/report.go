@@ -88,8 +88,13 @@ type Node struct {
 	PodState string `json:"podState,omitempty"`
 	// Restarts is nil if the pods could not be listed.
 	Restarts *int32 `json:"restarts"`
-	Host     string `json:"host,omitempty"`
-	Rack     string `json:"rack,omitempty"`
+	// LastExit is when the node's previous process ended, if its pod has been restarted.
+	LastExit time.Time `json:"lastExit,omitzero"`
+	Host     string    `json:"host,omitempty"`
+	Rack     string    `json:"rack,omitempty"`
+	// Zone and Image are those of the pod. Kubernetes labels pods with their zone from version 1.35 on.
+	Zone  string `json:"zone,omitempty"`
+	Image string `json:"image,omitempty"`
 	// Leaders, Replicas and OutOfSync count the node's partitions. They are nil unless the state of all partitions is known.
 	Leaders   *int  `json:"leaders"`
 	Replicas  *int  `json:"replicas"`

@@ -29,10 +29,10 @@ func expectText(t *testing.T, r *Report, want ...string) {
 }
 
 func TestWithoutTheMetadataAFigureIsCompleteOrAbsent(t *testing.T) {
-	complete := evaluate(withoutMetadata(&hwv1alpha1.PartitionCounts{Total: 1}))
+	complete := snapshotOf(withoutMetadata(&hwv1alpha1.PartitionCounts{Total: 1})).Report
 	expectText(t, complete, "1; all in sync", "0 Unfenced Current Ready 0 1 1/1", "1000 - Leader")
 
-	partial := evaluate(withoutMetadata(&hwv1alpha1.PartitionCounts{Total: 8}))
+	partial := snapshotOf(withoutMetadata(&hwv1alpha1.PartitionCounts{Total: 8})).Report
 	expectText(t, partial, "8; all in sync", "0 Unfenced Current Ready 0 - -", "The tables omit")
 	if n := partial.Nodes[0]; n.Leaders != nil || n.Replicas != nil || n.OutOfSync != nil {
 		t.Errorf("node 0 has counts from 1 of 8 partitions: %+v", n)
@@ -40,7 +40,7 @@ func TestWithoutTheMetadataAFigureIsCompleteOrAbsent(t *testing.T) {
 
 	uncounted := withoutMetadata(nil)
 	uncounted.pods, uncounted.podsErr = nil, errors.New("forbidden")
-	expectText(t, evaluate(uncounted), "Partitions: at least 1 Operation", "0 Unfenced Current - - - -")
+	expectText(t, snapshotOf(uncounted).Report, "Partitions: at least 1 Operation", "0 Unfenced Current - - - -")
 }
 
 func TestWithoutTheMetadataTopicsReportTheProblemsOfPartitionsWithoutAnObject(t *testing.T) {
@@ -61,7 +61,7 @@ func TestWithoutTheMetadataTopicsReportTheProblemsOfPartitionsWithoutAnObject(t 
 		o.topics = []hwv1alpha1.Topic{{ObjectMeta: metav1.ObjectMeta{Name: "t0"}, Status: hwv1alpha1.TopicStatus{
 			WorstPartitions: []hwv1alpha1.UnhealthyPartition{{Index: 0, Problems: problems}, {Index: 5, Problems: problems}},
 		}}}
-		r := evaluate(o)
+		r := snapshotOf(o).Report
 		if expectText(t, r, c.want); r.Health != c.health {
 			t.Errorf("%s: got %s, want %s", c.reason, r.Health, c.health)
 		}
@@ -73,5 +73,5 @@ func TestStatusNamesAFullTopic(t *testing.T) {
 	full := hwv1alpha1.Topic{ObjectMeta: metav1.ObjectMeta{Name: "t0"}}
 	full.Status.Conditions = []metav1.Condition{{Type: hwv1alpha1.TopicFull, Status: metav1.ConditionTrue, Message: "no room"}}
 	o.topics = []hwv1alpha1.Topic{full, full}
-	expectText(t, evaluate(o), "Topic t0 has no room (1 of 2 full Topics)")
+	expectText(t, snapshotOf(o).Report, "Topic t0 has no room (1 of 2 full Topics)")
 }

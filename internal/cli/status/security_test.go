@@ -26,13 +26,13 @@ func TestListenersAndSecurityAreShownAndOnlyCertificatesDegrade(t *testing.T) {
 	status.Conditions = append(status.Conditions,
 		metav1.Condition{Type: hwv1alpha1.ReplicaSetSecured, Status: metav1.ConditionFalse, Reason: hwv1alpha1.ReasonPlaintextListener, Message: "listener plain"})
 	o := &observed{now: clitest.Now, rs: c.ReplicaSet, pods: c.Pods, metadata: c.Metadata}
-	if r := evaluate(o); r.Health != Healthy {
+	if r := snapshotOf(o).Report; r.Health != Healthy {
 		t.Errorf("an unsecured cluster is %s: %q", r.Health, r.Problems)
 	}
 
 	status.Conditions = append(status.Conditions,
 		metav1.Condition{Type: hwv1alpha1.ReplicaSetCertificatesValid, Status: metav1.ConditionFalse, Reason: hwv1alpha1.ReasonCertificateExpiring, Message: "renew it"})
-	r := evaluate(o)
+	r := snapshotOf(o).Report
 	if r.Health != Degraded || !strings.Contains(r.Problems[0], "(CertificateExpiring): renew it") {
 		t.Errorf("with an expiring certificate, the cluster is %s: %q", r.Health, r.Problems)
 	}

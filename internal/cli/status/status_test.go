@@ -145,7 +145,7 @@ func TestVerdicts(t *testing.T) {
 	} {
 		o := withISR(c.isr...)
 		c.disturb(o)
-		r := evaluate(o)
+		r := snapshotOf(o).Report
 		out := text(testLayout, r)
 		if r.Health != c.health || !strings.Contains(strings.Join(strings.Fields(out), " "), c.says) {
 			t.Errorf("%s: want %s and %q in:\n%s", c.name, c.health, c.says, out)
@@ -186,7 +186,7 @@ func TestLargeOutageFitsOneScreenWithTheWorstFirst(t *testing.T) {
 	}
 	o := observe(clitest.New(delta.Image(1, 1), brokers, fenced...))
 	o.set(hwv1alpha1.ReplicaSetProgressing, metav1.ConditionTrue, hwv1alpha1.ReasonRollBlocked, strings.Repeat("long ", 1000))
-	r := evaluate(o)
+	r := snapshotOf(o).Report
 
 	out := text(testLayout, r)
 	lines := strings.Split(out, "\n")
@@ -210,7 +210,7 @@ func TestWatchPrintsOnlyChangesAndSurvivesErrors(t *testing.T) {
 	p := &watchPrinter{out: &out, errOut: &errOut, layout: testLayout}
 	step := func(o *observed, wantReports int) {
 		t.Helper()
-		if err := p.print(evaluate(o)); err != nil || strings.Count(out.String(), "--- ") != wantReports {
+		if err := p.print(snapshotOf(o).Report); err != nil || strings.Count(out.String(), "--- ") != wantReports {
 			t.Fatalf("error %v; want %d reports in:\n%s", err, wantReports, &out)
 		}
 	}
@@ -230,7 +230,7 @@ func TestWatchPrintsOnlyChangesAndSurvivesErrors(t *testing.T) {
 func TestWatchKeepsTheSummaryOnASmallTerminal(t *testing.T) {
 	var out strings.Builder
 	p := &watchPrinter{out: &out, layout: testLayout, height: func() int { return 10 }}
-	if err := p.print(evaluate(withISR(0))); err != nil {
+	if err := p.print(snapshotOf(withISR(0)).Report); err != nil {
 		t.Fatal(err)
 	}
 	out.Reset()

@@ -71,7 +71,7 @@ func TestTieredStorageIsShown(t *testing.T) {
 		o.rs.Status.Bucket = &hwv1alpha1.Bucket{Provider: hwv1alpha1.ProviderS3, Bucket: "acme", Prefix: "prod"}
 		o.set(hwv1alpha1.ReplicaSetBucketAvailable, metav1.ConditionTrue, hwv1alpha1.ReasonBucketVerified, "")
 		c.disturb(o)
-		r := evaluate(o)
+		r := snapshotOf(o).Report
 		got := strings.Join(strings.Fields(text(testLayout, r)), " ")
 		if r.Health != c.health || !strings.Contains(got, c.want) || strings.ContainsAny(got, "\x1b\a") || len(r.TieredStorage.UploadsBehind) != c.uploads {
 			t.Errorf("%s: want %s with %q, got %q", c.name, c.health, c.want, got)

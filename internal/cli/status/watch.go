@@ -20,7 +20,7 @@ import (
 const clearScreen = "\x1b[H\x1b[J"
 
 // follow prints reports until ctx ends. It outlasts errors, because it is most needed while things are failing.
-func (o *options) follow(ctx context.Context, s *session.Session, g *gatherer, l layout) error {
+func (o *options) follow(ctx context.Context, s *session.Session, reader *Reader, l layout) error {
 	printer := &watchPrinter{out: s.Out, errOut: s.ErrOut, format: o.format, layout: l}
 	if file, ok := s.Out.(*os.File); ok && o.format == "" && term.IsTerminal(int(file.Fd())) && os.Getenv("TERM") != "dumb" {
 		printer.height = func() int {
@@ -30,7 +30,7 @@ func (o *options) follow(ctx context.Context, s *session.Session, g *gatherer, l
 	}
 	for {
 		bounded, cancel := s.WithTimeout(ctx)
-		observed, err := g.gather(bounded)
+		snapshot, err := reader.Read(bounded)
 		cancel()
 		switch {
 		case ctx.Err() != nil:
@@ -38,7 +38,7 @@ func (o *options) follow(ctx context.Context, s *session.Session, g *gatherer, l
 		case err != nil:
 			printer.fail(err)
 		default:
-			if err := printer.print(evaluate(observed)); err != nil {
+			if err := printer.print(snapshot.Report); err != nil {
 				return err
 			}
 		}

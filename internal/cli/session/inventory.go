@@ -1,0 +1,33 @@
+package session
+
+import (
+	corev1 "k8s.io/api/core/v1"
+
+	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
+	"github.com/highwater-io/highwater/pkg/metadata"
+)
+
+// Inventory has the metadata and the objects of a cluster, or why they are missing, so that several reports can share
+// one reading of them.
+type Inventory struct {
+	ReplicaSet *hwv1alpha1.ReplicaSet
+
+	// Metadata is nil if MetadataErr is set.
+	Metadata    *Metadata
+	MetadataErr error
+
+	Pods    []corev1.Pod
+	PodsErr error
+
+	Topics     []hwv1alpha1.Topic
+	Partitions []hwv1alpha1.Partition
+	ObjectsErr error
+}
+
+// Image returns nil without the metadata.
+func (in *Inventory) Image() *metadata.Image {
+	if in.Metadata == nil {
+		return nil
+	}
+	return in.Metadata.Image
+}
