@@ -208,6 +208,11 @@ objstore-test: # Test the object store clients against SeaweedFS, Azurite and fa
 monitoring-test: # Check the chart's dashboards and alerts against a cluster under faults (needs prometheus).
 	hack/monitoring-test.sh $(MONITORING_ARGS)
 
+.PHONY: ui-test
+ui-test: build # Test the page of kubectl highwater ui on a cluster under faults, and save screenshots in out/ui (needs Chromium).
+	go build -o $(BIN)/proofs/ ./test/ui
+	$(BIN)/proofs/ui $(UI_ARGS)
+
 bench-%: build # Run one benchmark of test/bench; BENCH_ARGS=-help lists its flags.
 	go build -o $(BIN)/proofs/ ./test/bench
 	$(BIN)/proofs/bench $* $(BENCH_ARGS)

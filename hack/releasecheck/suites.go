@@ -61,6 +61,7 @@ func suites() []suite {
 		{Name: "alerts-test"},
 		{Name: "example-test"},
 		{Name: "demo"},
+		{Name: "ui-test"},
 		{Name: "test", args: []string{"test", "TEST_ARGS=-count=1"}, docs: runbooks, length: short},
 		{Name: "test-long", args: []string{"test-long", "TEST_ARGS=-count=1"}, docs: runbooks, length: long},
 		{Name: "test-race", args: []string{"test-race", "TEST_ARGS=-count=1"}, docs: runbooks},

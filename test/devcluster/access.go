@@ -17,17 +17,18 @@ import (
 	"github.com/highwater-io/highwater/pkg/identity"
 )
 
-// Login returns the options, apart from the addresses, with which a Kafka client logs in as a User.
+// Login returns the options, apart from the addresses, with which a Kafka client logs in as a User, named NAME or
+// NAMESPACE/NAME.
 func (c *Cluster) Login(ctx context.Context, rs *hwv1alpha1.ReplicaSet, user string) ([]kgo.Opt, error) {
 	u, err := session.AwaitUser(ctx, c.Client, rs, user)
 	if err != nil {
 		return nil, err
 	}
-	files, err := c.secret(ctx, rs, u.SecretName())
-	if err != nil {
+	var secret corev1.Secret
+	if err := c.Client.Get(ctx, client.ObjectKey{Namespace: u.Namespace, Name: u.SecretName()}, &secret); err != nil {
 		return nil, err
 	}
-	config, err := clientconfig.Parse(files[hwv1alpha1.UserKeyJavaConfig])
+	config, err := clientconfig.Parse(secret.Data[hwv1alpha1.UserKeyJavaConfig])
 	if err != nil {
 		return nil, fmt.Errorf("the client configuration of User %s: %w", user, err)
 	}
