@@ -4,10 +4,13 @@ import (
 	"context"
 	"fmt"
 	"regexp"
+	"syscall"
 	"time"
 
 	"github.com/chromedp/chromedp"
 	"github.com/chromedp/chromedp/kb"
+
+	"github.com/highwater-io/highwater/internal/localkube"
 )
 
 const ordersLink = "#/partitions/orders/0"
@@ -103,13 +106,12 @@ func (s *suite) kill(ctx context.Context) error {
 	var killedAt time.Time
 	return steps(ctx,
 		open(s.page.url), shows("#broker-1 .badge", "Active"),
-		func(ctx context.Context) error {
+		func(context.Context) error {
 			killedAt = time.Now()
-			if err := s.dev("kill", "logs-1")(ctx); err != nil {
-				return err
-			}
-			return showsWithin(3*time.Second-time.Since(killedAt), "#broker-1 .badge", "Fenced|Needs attention|Restarted")(ctx)
+			_, err := localkube.Signal(s.Dir, "logs-1", syscall.SIGKILL) // highwater dev kill would add its own start to the time.
+			return err
 		},
+		showsWithin(3*time.Second, "#broker-1 .badge", "Fenced|Needs attention|Restarted"),
 		func(ctx context.Context) error {
 			text, err := textOf(ctx, "#broker-1 .badge")
 			s.Say("  broker 1 showed %q after %d ms", text, time.Since(killedAt).Milliseconds())
@@ -128,7 +130,7 @@ func (s *suite) isolation(ctx context.Context) error {
 		shows("#broker-2 .badge", "Fenced"),
 		shows("#legend", `\d+ Under-replicated`),
 		shows("#attention", `clicks/\d+ . Under-replicated`),
-		shows("#broker-2", `Load 0 B/s in|Load –`),
+		shows("#broker-2", "Load –"),
 		s.capture("degraded"),
 		click(`.cell.warn[href="`+ordersLink+`"]`),
 		shows("#replica-2", `Offline Offset [\d,]+ [\d,]+ behind`),
@@ -155,7 +157,7 @@ func (s *suite) largeMap(ctx context.Context) error {
 		shows("#legend", "1 Offline . 30 Under-replicated . 50 Reassigning . 99,919 Healthy"),
 		holds(`document.querySelectorAll('.cell').length <= 1000 && document.querySelectorAll('.cell.critical').length === 1`),
 		s.capture("large"),
-		click(".cell.critical"), shows("#map .scope", "^100 of 100,000 partitions"),
+		click(".cell.critical"), shows("#map .scope", "^105 of 100,000 partitions"),
 		holds(`document.querySelector('.cell.critical').hash === '#/partitions/events-1234/17'`),
 	)
 }

@@ -9,8 +9,9 @@ import {badge, empty, mark, panel, table} from './parts.js';
 import {currentRoute, keyOf, overviewLink, partitionLink} from './route.js';
 
 const narrow = matchMedia('(width < 700px)');
-const maxCells = () => (narrow.matches ? 400 : 1000);
+const maxCells = () => (narrow.matches ? 400 : 960);
 const maxLargeCells = 200;
+const maxListed = 3;
 
 export function mapPanel(report, options) {
   const all = decode(report.map), selected = within(all, options);
@@ -21,7 +22,7 @@ export function mapPanel(report, options) {
   return panel('map', 'Partitions', [legend(selected, options), filter],
     h('div', filtered && h('p.muted.scope', `${number(shown.length)} of ${count(all.length, 'partition')}. `, showAll)),
     shown.length > 0 ? grid(shown, options) : empty(all.length > 0 ? 'No partition matches.' : 'There are no topics yet.'),
-    !filtered && attention(report.partitions ?? [], all));
+    !filtered && attention(report.partitions?.slice(0, maxListed) ?? [], all));
 }
 
 function legend(partitions, options) {
