@@ -1,7 +1,6 @@
 package audit
 
 import (
-	"fmt"
 	"slices"
 	"strconv"
 	"strings"
@@ -20,8 +19,8 @@ var (
 )
 
 func addACL(c *changes, acl kmsg.CreateACLsRequestCreation, code int16) {
-	c.add(resource{acl.ResourceType.String(), acl.ResourceName}, code,
-		fmt.Sprintf("%s %s %s from %s for %s", acl.PermissionType, acl.Operation, acl.ResourcePatternType, acl.Host, acl.Principal))
+	c.add(resource{acl.ResourceType.String(), acl.ResourceName}, code).
+		detail("%s %s %s from %s for %s", acl.PermissionType, acl.Operation, acl.ResourcePatternType, acl.Host, acl.Principal)
 }
 
 func createACLs(req *kmsg.CreateACLsRequest, resp *kmsg.CreateACLsResponse, c *changes) {
@@ -45,15 +44,14 @@ func deleteACLs(_ *kmsg.DeleteACLsRequest, resp *kmsg.DeleteACLsResponse, c *cha
 var scramMechanisms = map[int8]string{access.SHA256: "SCRAM-SHA-256", access.SHA512: "SCRAM-SHA-512"}
 
 func alterCredentials(req *kmsg.AlterUserSCRAMCredentialsRequest, resp *kmsg.AlterUserSCRAMCredentialsResponse, c *changes) {
-	details := map[string][]string{}
+	for _, result := range resp.Results {
+		c.add(resource{"USER", result.User}, result.ErrorCode)
+	}
 	for _, d := range req.Deletions {
-		details[d.Name] = append(details[d.Name], scramMechanisms[d.Mechanism]+" deleted")
+		c.of(resource{"USER", d.Name}).detail("%s deleted", scramMechanisms[d.Mechanism])
 	}
 	for _, u := range req.Upsertions {
-		details[u.Name] = append(details[u.Name], scramMechanisms[u.Mechanism]+" set")
-	}
-	for _, result := range resp.Results {
-		c.add(resource{"USER", result.User}, result.ErrorCode, details[result.User]...)
+		c.of(resource{"USER", u.Name}).detail("%s set", scramMechanisms[u.Mechanism])
 	}
 }
 
@@ -74,19 +72,17 @@ func alterQuotas(req *kmsg.AlterClientQuotasRequest, resp *kmsg.AlterClientQuota
 	if req.ValidateOnly {
 		return
 	}
-	details := map[resource][]string{}
+	for _, entry := range resp.Entries {
+		c.add(quotaEntity(entry.Entity), entry.ErrorCode)
+	}
 	for _, entry := range req.Entries {
-		on := quotaEntity(entry.Entity)
+		altered := c.of(quotaEntity(entry.Entity))
 		for _, op := range entry.Ops {
 			var value *string
 			if !op.Remove {
 				value = new(strconv.FormatFloat(op.Value, 'f', -1, 64))
 			}
-			details[on] = append(details[on], setting(op.Key, "=", value))
+			altered.setting(op.Key, "=", value)
 		}
-	}
-	for _, entry := range resp.Entries {
-		on := quotaEntity(entry.Entity)
-		c.add(on, entry.ErrorCode, details[on]...)
 	}
 }

@@ -23,7 +23,7 @@ func updateFeatures(req *kmsg.UpdateFeaturesRequest, resp *kmsg.UpdateFeaturesRe
 		codes[result.Feature] = result.ErrorCode
 	}
 	for _, update := range req.FeatureUpdates {
-		c.add(cluster, codes[update.Feature], fmt.Sprintf("%s=%d", update.Feature, update.MaxVersionLevel))
+		c.add(cluster, codes[update.Feature]).detail("%s=%d", update.Feature, update.MaxVersionLevel)
 	}
 }
 

@@ -7,6 +7,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/highwater-io/highwater/pkg/kafka/reserved"
+	"github.com/highwater-io/highwater/pkg/topicconfig"
 )
 
 // The APIs that change configs.
@@ -19,14 +20,35 @@ var (
 // unknown may not have been validated.
 var secretConfig = regexp.MustCompile(`(?i)password|secret|jaas|token|credential|\.key$`)
 
-func setting(name, operator string, value *string) string {
+// setting adds the detail of a config or a quota. A nil value is a deletion.
+func (c *change) setting(name, operator string, value *string) {
 	switch {
 	case value == nil:
-		return name + " deleted"
+		c.detail("%s deleted", name)
 	case secretConfig.MatchString(name):
-		return name + operator + "(hidden)"
+		c.detail("%s%s(hidden)", name, operator)
+	default:
+		c.detail("%s%s%s", name, operator, *value)
 	}
-	return name + operator + *value
+}
+
+// alteration is an entry of a request for a resource's configs.
+type alteration struct {
+	of             *change
+	name, operator string
+	value          *string
+}
+
+// addSettings puts last the deletions of anything but a topic config. The controller accepts any name for them, so they
+// could otherwise use up the request's details.
+func addSettings(alterations []alteration) {
+	for _, last := range []bool{false, true} {
+		for _, a := range alterations {
+			if _, known := topicconfig.Lookup(a.name); last == (a.value == nil && !known) {
+				a.of.setting(a.name, a.operator, a.value)
+			}
+		}
+	}
 }
 
 func configured(kind kmsg.ConfigResourceType, name string) resource {
@@ -43,49 +65,50 @@ func alterConfigs(req *kmsg.AlterConfigsRequest, resp *kmsg.AlterConfigsResponse
 	if req.ValidateOnly {
 		return
 	}
-	details := map[resource][]string{}
+	for _, r := range resp.Resources {
+		c.add(configured(r.ResourceType, r.ResourceName), r.ErrorCode)
+	}
+	var alterations []alteration
 	for _, r := range req.Resources {
-		on := configured(r.ResourceType, r.ResourceName)
+		altered := c.of(configured(r.ResourceType, r.ResourceName))
 		for _, config := range r.Configs {
-			details[on] = append(details[on], setting(config.Name, "=", config.Value))
+			alterations = append(alterations, alteration{altered, config.Name, "=", config.Value})
 		}
 	}
-	for _, r := range resp.Resources {
-		on := configured(r.ResourceType, r.ResourceName)
-		c.add(on, r.ErrorCode, details[on]...)
-	}
+	addSettings(alterations)
 }
 
 func incrementalAlterConfigs(req *kmsg.IncrementalAlterConfigsRequest, resp *kmsg.IncrementalAlterConfigsResponse, c *changes) {
 	if req.ValidateOnly {
 		return
 	}
-	details, internal := map[resource][]string{}, map[resource]bool{}
+	internal := map[resource]bool{} // Highwater's own state, such as a backup's progress, which no client can alter
 	for _, r := range req.Resources {
-		on := configured(r.ResourceType, r.ResourceName)
-		// No client can alter Highwater's own state, such as a backup's progress.
-		if _, internal[on] = reserved.AlteredBy(&r); internal[on] {
-			continue
-		}
-		for _, config := range r.Configs {
-			details[on] = append(details[on], alteration(config))
+		if _, altered := reserved.AlteredBy(&r); altered {
+			internal[configured(r.ResourceType, r.ResourceName)] = true
 		}
 	}
 	for _, r := range resp.Resources {
 		if on := configured(r.ResourceType, r.ResourceName); !internal[on] {
-			c.add(on, r.ErrorCode, details[on]...)
+			c.add(on, r.ErrorCode)
 		}
 	}
-}
-
-func alteration(config kmsg.IncrementalAlterConfigsRequestResourceConfig) string {
-	switch config.Op {
-	case kmsg.IncrementalAlterConfigOpDelete:
-		return setting(config.Name, "", nil)
-	case kmsg.IncrementalAlterConfigOpAppend:
-		return setting(config.Name, "+=", config.Value)
-	case kmsg.IncrementalAlterConfigOpSubtract:
-		return setting(config.Name, "-=", config.Value)
+	var alterations []alteration
+	for _, r := range req.Resources {
+		altered := c.of(configured(r.ResourceType, r.ResourceName))
+		for _, config := range r.Configs {
+			a := alteration{altered, config.Name, "=", config.Value}
+			switch config.Op {
+			case kmsg.IncrementalAlterConfigOpSet:
+			case kmsg.IncrementalAlterConfigOpDelete:
+				a.value = nil
+			case kmsg.IncrementalAlterConfigOpAppend:
+				a.operator = "+="
+			case kmsg.IncrementalAlterConfigOpSubtract:
+				a.operator = "-="
+			}
+			alterations = append(alterations, a)
+		}
 	}
-	return setting(config.Name, "=", config.Value)
+	addSettings(alterations)
 }

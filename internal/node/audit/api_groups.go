@@ -1,8 +1,6 @@
 package audit
 
 import (
-	"fmt"
-
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/highwater-io/highwater/internal/wire"
@@ -24,7 +22,11 @@ func fromMember(req *wire.Request) bool { return req.Body.(*kmsg.OffsetCommitReq
 func offsetCommit(req *kmsg.OffsetCommitRequest, resp *kmsg.OffsetCommitResponse, c *changes) {
 	for i, t := range req.Topics {
 		for j, p := range t.Partitions {
-			c.add(group(req.Group), resp.Topics[i].Partitions[j].ErrorCode, fmt.Sprintf("%s=%d", partition{t.Topic, p.Partition}, p.Offset))
+			commit := c.add(group(req.Group), resp.Topics[i].Partitions[j].ErrorCode)
+			if commit.offsets == nil {
+				commit.offsets = map[partition]int64{}
+			}
+			commit.offsets[partitionOf(t.Topic, p.Partition)] = p.Offset // The last of a partition counts.
 		}
 	}
 }
@@ -35,7 +37,7 @@ func offsetDelete(req *kmsg.OffsetDeleteRequest, resp *kmsg.OffsetDeleteResponse
 	}
 	for _, t := range resp.Topics {
 		for _, p := range t.Partitions {
-			c.add(group(req.Group), p.ErrorCode, partition{t.Topic, p.Partition}.String())
+			c.add(group(req.Group), p.ErrorCode).detail("%s", partitionOf(t.Topic, p.Partition))
 		}
 	}
 }
@@ -53,13 +55,13 @@ func alterShareGroupOffsets(req *kmsg.AlterShareGroupOffsetsRequest, resp *kmsg.
 	offsets := map[partition]int64{}
 	for _, t := range req.Topics {
 		for _, p := range t.Partitions {
-			offsets[partition{t.Topic, p.Partition}] = p.StartOffset
+			offsets[partitionOf(t.Topic, p.Partition)] = p.StartOffset
 		}
 	}
 	for _, t := range resp.Topics {
 		for _, p := range t.Partitions {
-			key := partition{t.Topic, p.Partition}
-			c.add(group(req.GroupID), p.ErrorCode, fmt.Sprintf("%s=%d", key, offsets[key]))
+			key := partitionOf(t.Topic, p.Partition)
+			c.add(group(req.GroupID), p.ErrorCode).detail("%s=%d", key, offsets[key])
 		}
 	}
 }
@@ -69,6 +71,6 @@ func deleteShareGroupOffsets(req *kmsg.DeleteShareGroupOffsetsRequest, resp *kms
 		return
 	}
 	for _, t := range resp.Topics {
-		c.add(group(req.GroupID), t.ErrorCode, t.Topic)
+		c.add(group(req.GroupID), t.ErrorCode).detail("%s", t.Topic)
 	}
 }

@@ -30,47 +30,45 @@ type partition struct {
 	index int32
 }
 
+func partitionOf(topic string, index int32) partition { return partition{clipped(topic), index} }
+
 func (p partition) String() string { return fmt.Sprintf("%s-%d", p.topic, p.index) }
 
 func createTopics(req *kmsg.CreateTopicsRequest, resp *kmsg.CreateTopicsResponse, c *changes) {
 	if req.ValidateOnly {
 		return
 	}
-	details := map[string][]string{}
+	for _, t := range resp.Topics {
+		c.add(topic(t.Topic), t.ErrorCode)
+	}
 	for _, t := range req.Topics {
-		var set []string
+		created := c.of(topic(t.Topic))
 		if t.NumPartitions > 0 {
-			set = append(set, fmt.Sprint("partitions=", t.NumPartitions))
+			created.detail("partitions=%d", t.NumPartitions)
 		}
 		if t.ReplicationFactor > 0 {
-			set = append(set, fmt.Sprint("replicationFactor=", t.ReplicationFactor))
-		}
-		for _, a := range t.ReplicaAssignment {
-			set = append(set, fmt.Sprintf("partition %d on %v", a.Partition, a.Replicas))
+			created.detail("replicationFactor=%d", t.ReplicationFactor)
 		}
 		for _, config := range t.Configs {
-			set = append(set, setting(config.Name, "=", config.Value))
+			created.setting(config.Name, "=", config.Value)
 		}
-		details[t.Topic] = set
-	}
-	for _, t := range resp.Topics {
-		c.add(topic(t.Topic), t.ErrorCode, details[t.Topic]...)
+		for _, a := range t.ReplicaAssignment {
+			created.detail("partition %d on %v", a.Partition, a.Replicas)
+		}
 	}
 }
 
 func deleteTopics(_ *kmsg.DeleteTopicsRequest, resp *kmsg.DeleteTopicsResponse, c *changes) {
 	for _, t := range resp.Topics {
-		var details []string
 		id := ident.UUID(t.TopicID)
-		if !id.IsZero() {
-			details = []string{"id=" + id.String()}
-		}
 		name := id.String() // An entry that failed can have only an id.
 		if t.Topic != nil {
 			name = *t.Topic
 		}
-		deletion := c.add(topic(name), t.ErrorCode, details...)
-		deletion.deletes, deletion.topicID = nodeapi.DeletedTopic, id
+		deletion := c.add(topic(name), t.ErrorCode)
+		if deletion.deletes = nodeapi.DeletedTopic; !id.IsZero() {
+			deletion.detail("id=%s", id)
+		}
 	}
 }
 
@@ -83,7 +81,7 @@ func createPartitions(req *kmsg.CreatePartitionsRequest, resp *kmsg.CreatePartit
 		counts[t.Topic] = t.Count
 	}
 	for _, t := range resp.Topics {
-		c.add(topic(t.Topic), t.ErrorCode, fmt.Sprint("partitions=", counts[t.Topic]))
+		c.add(topic(t.Topic), t.ErrorCode).detail("partitions=%d", counts[t.Topic])
 	}
 }
 
@@ -91,16 +89,17 @@ func deleteRecords(req *kmsg.DeleteRecordsRequest, resp *kmsg.DeleteRecordsRespo
 	offsets := map[partition]int64{}
 	for _, t := range req.Topics {
 		for _, p := range t.Partitions {
-			offsets[partition{t.Topic, p.Partition}] = p.Offset
+			offsets[partitionOf(t.Topic, p.Partition)] = p.Offset
 		}
 	}
 	for _, t := range resp.Topics {
 		for _, p := range t.Partitions {
 			before := p.LowWatermark // The request can have -1 for the high watermark.
 			if p.ErrorCode != 0 {
-				before = offsets[partition{t.Topic, p.Partition}]
+				before = offsets[partitionOf(t.Topic, p.Partition)]
 			}
-			deletion := c.add(topic(t.Topic), p.ErrorCode, fmt.Sprintf("partition %d before offset %d", p.Partition, before))
+			deletion := c.add(topic(t.Topic), p.ErrorCode)
+			deletion.detail("partition %d before offset %d", p.Partition, before)
 			if before != 0 {
 				deletion.deletes = nodeapi.DeletedRecords
 			}
@@ -119,7 +118,7 @@ func electLeaders(req *kmsg.ElectLeadersRequest, resp *kmsg.ElectLeadersResponse
 	for _, t := range resp.Topics {
 		for _, p := range t.Partitions {
 			if p.ErrorCode != kerr.ElectionNotNeeded.Code {
-				c.add(topic(t.Topic), p.ErrorCode, fmt.Sprintf("partition %d %s", p.Partition, election))
+				c.add(topic(t.Topic), p.ErrorCode).detail("partition %d %s", p.Partition, election)
 			}
 		}
 	}
@@ -132,16 +131,17 @@ func alterPartitionAssignments(req *kmsg.AlterPartitionAssignmentsRequest, resp 
 	targets := map[partition][]int32{}
 	for _, t := range req.Topics {
 		for _, p := range t.Partitions {
-			targets[partition{t.Topic, p.Partition}] = p.Replicas
+			targets[partitionOf(t.Topic, p.Partition)] = p.Replicas
 		}
 	}
 	for _, t := range resp.Topics {
 		for _, p := range t.Partitions {
-			target := "cancelled"
-			if replicas := targets[partition{t.Topic, p.Partition}]; replicas != nil {
-				target = fmt.Sprint("to ", replicas)
+			reassigned := c.add(topic(t.Topic), p.ErrorCode)
+			if replicas := targets[partitionOf(t.Topic, p.Partition)]; replicas != nil {
+				reassigned.detail("partition %d to %v", p.Partition, replicas[:min(len(replicas), maxTextBytes/2)])
+			} else {
+				reassigned.detail("partition %d cancelled", p.Partition)
 			}
-			c.add(topic(t.Topic), p.ErrorCode, fmt.Sprintf("partition %d %s", p.Partition, target))
 		}
 	}
 }
@@ -149,7 +149,7 @@ func alterPartitionAssignments(req *kmsg.AlterPartitionAssignmentsRequest, resp 
 func alterReplicaLogDirs(_ *kmsg.AlterReplicaLogDirsRequest, resp *kmsg.AlterReplicaLogDirsResponse, c *changes) {
 	for _, t := range resp.Topics {
 		for _, p := range t.Partitions {
-			c.add(topic(t.Topic), p.ErrorCode, fmt.Sprint("partition ", p.Partition))
+			c.add(topic(t.Topic), p.ErrorCode).detail("partition %d", p.Partition)
 		}
 	}
 }
@@ -167,7 +167,7 @@ func writeTxnMarkers(req *kmsg.WriteTxnMarkersRequest, resp *kmsg.WriteTxnMarker
 		}
 		for _, t := range marker.Topics {
 			for _, p := range t.Partitions {
-				c.add(topic(t.Topic), p.ErrorCode, fmt.Sprintf("partition %d %s of producer %d", p.Partition, end, marker.ProducerID))
+				c.add(topic(t.Topic), p.ErrorCode).detail("partition %d %s of producer %d", p.Partition, end, marker.ProducerID)
 			}
 		}
 	}

@@ -1,6 +1,8 @@
 package audit
 
 import (
+	"strconv"
+
 	"github.com/twmb/franz-go/pkg/kerr"
 
 	"github.com/highwater-io/highwater/internal/wire"
@@ -10,7 +12,7 @@ import (
 
 // reportDeletion reports a client's deletion to the operator, which has events of its own for what it deletes.
 //
-// Repetitions are dropped, because Kafka Streams deletes records twice a minute. Each kind of deletion has its own limit,
+// Repeated deletions of records are dropped, because Kafka Streams sends 2 a minute. Each kind of deletion has its own limit,
 // so that those cannot displace the deletion of a topic.
 func (t *Trail) reportDeletion(req *wire.Request, c *change, l line) {
 	fromClient := req.Principal.Type == identity.UserType && (req.Listener == wire.External || req.Forwarded)
@@ -19,7 +21,9 @@ func (t *Trail) reportDeletion(req *wire.Request, c *change, l line) {
 	if c.deletes == "" || !fromClient || c.code != 0 && !inDoubt {
 		return
 	}
-	l.instance = c.topicID.String()
+	if c.deletes != nodeapi.DeletedRecords {
+		l.instance = strconv.FormatUint(t.deletionCount.Add(1), 10)
+	}
 	if t.deletions.admit(&l, subject{principal: l.principal, resourceType: string(c.deletes)}) != first {
 		return
 	}

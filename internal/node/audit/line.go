@@ -34,6 +34,7 @@ const (
 	maxTextBytes = 512
 	// maxDetailsPerLine splits a long change, because log shippers truncate long lines.
 	maxDetailsPerLine = 25
+	detailSeparator   = ", "
 )
 
 // subject is the part of a line that repetitions have in common.
@@ -61,7 +62,7 @@ type line struct {
 func (l line) bounded() line {
 	l.principal.Name, l.resource = shortened(l.principal.Name, maxNameBytes), shortened(l.resource, maxNameBytes)
 	l.reason, l.details = shortened(l.reason, maxTextBytes), shortened(l.details, maxTextBytes)
-	l.clientID = shortened(l.clientID, maxNameBytes)
+	l.clientID, l.instance = shortened(l.clientID, maxNameBytes), ""
 	return l
 }
 

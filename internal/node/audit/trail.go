@@ -7,6 +7,7 @@ import (
 	"log/slog"
 	"slices"
 	"strings"
+	"sync/atomic"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kerr"
@@ -23,24 +24,24 @@ const Interval = time.Minute
 const (
 	maxPerSource = 100
 	maxSubjects  = 1000
-	// maxCommitters limits the connections whose commits are summarized. Each commit of a further one gets a line.
-	maxCommitters = 4000
 )
 
 // Trail is the audit trail of a node. It is safe for concurrent use.
 type Trail struct {
-	logger  *slog.Logger
+	handler slog.Handler
 	deleted func(nodeapi.Deletion)
 	// denials includes the rejected changes.
-	logins, denials, commits, deletions *summary
+	logins, denials, misdirected, deletions *summary
+	commits                                 *commits
+	deletionCount                           atomic.Uint64
 }
 
-// New returns a Trail that writes to logger, and passes the deletions of clients to deleted.
+// New returns a Trail that writes to logger at any level, and passes the deletions of clients to deleted.
 func New(logger *slog.Logger, deleted func(nodeapi.Deletion)) *Trail {
 	return &Trail{
-		logger: logger, deleted: deleted,
+		handler: logger.Handler(), deleted: deleted, commits: newCommits(),
 		logins: newSummary(maxPerSource, maxSubjects), denials: newSummary(maxPerSource, maxSubjects),
-		commits: newSummary(maxCommitters, maxCommitters), deletions: newSummary(maxPerSource, maxSubjects),
+		misdirected: newSummary(maxPerSource, maxSubjects), deletions: newSummary(maxPerSource, maxSubjects),
 	}
 }
 
@@ -86,17 +87,23 @@ func (t *Trail) DeniedPeer(req *wire.Request, cause error) {
 	}, cause.Error(), false)
 }
 
-// Watch records the changes of a request when its handler responds. api is nil for a request that changes nothing.
+// Watch calls Record when a request's handler responds.
 func (t *Trail) Watch(req *wire.Request, api *API) {
-	if api == nil || api.exempt != nil && api.exempt(req) {
+	if api.covers(req) {
+		req.BeforeReply = func(resp kmsg.Response) { t.Record(req, api, resp) }
+	}
+}
+
+// Record records the changes of a request, before its response is sent. api is nil for a request that changes nothing. It
+// blocks while the log does.
+func (t *Trail) Record(req *wire.Request, api *API, resp kmsg.Response) {
+	if !api.covers(req) {
 		return
 	}
-	req.BeforeReply = func(resp kmsg.Response) {
-		var all changes
-		api.describe(req.Body, resp, &all)
-		for _, c := range all.list {
-			t.changed(req, c)
-		}
+	all := newChanges()
+	api.describe(req.Body, resp, all)
+	for _, c := range all.list {
+		t.changed(req, c)
 	}
 }
 
@@ -108,32 +115,53 @@ func (t *Trail) changed(req *wire.Request, c *change) {
 	if c.code != 0 {
 		l.errorName = kerr.TypedErrorForCode(c.code).Message
 	}
+	source := subject{event: eventChange, principal: req.Principal}
 	if l.outcome == outcomeRejected {
-		t.summarize(t.denials, &l, subject{event: eventChange, principal: req.Principal})
+		t.summarize(t.denials, &l, source)
 		return
 	}
-	if commit, ok := req.Body.(*kmsg.OffsetCommitRequest); ok {
-		// A console resets one topic after another on the same connection.
-		l.instance, l.details = fmt.Sprint(req.RemoteAddr, " ", commit.Topics[0].Topic), strings.Join(c.details, ", ")
-		if t.commits.admit(&l, subject{}) == repeated {
+	if c.offsets != nil && c.code == 0 {
+		if l.instance = fmt.Sprint(req.RemoteAddr); t.commits.isProgress(&l, c.offsets) {
 			return
 		}
 	}
-	if len(c.details) == 0 {
-		t.write(&l)
+	c.detailOffsets()
+	if isMisdirected(c.code) {
+		l.details = shortened(strings.Join(c.details, detailSeparator), maxTextBytes)
+		l.instance = l.details
+		t.summarize(t.misdirected, &l, source)
+		return
 	}
-	for part := range slices.Chunk(c.details, maxDetailsPerLine) {
-		l.details = strings.Join(part, ", ")
-		t.write(&l)
-	}
+	t.writeChange(l, c)
 	t.reportDeletion(req, c, l)
+}
+
+func (t *Trail) writeChange(l line, c *change) {
+	details := c.details
+	if c.omittedDetails > 0 {
+		details = append(details, fmt.Sprintf("(%d omitted)", c.omittedDetails))
+	}
+	if len(details) == 0 {
+		t.write(&l)
+	}
+	for part := range slices.Chunk(details, maxDetailsPerLine) {
+		l.details = strings.Join(part, detailSeparator)
+		t.write(&l)
+		l.count = 0 // The sum over the lines remains right.
+	}
 }
 
 // Flush writes the summaries. Call it once in each Interval, and when the node stops.
 func (t *Trail) Flush() {
-	commits, _ := t.commits.flush() // Those beyond the limit have their own lines.
-	for _, l := range slices.Concat(slices.Concat(t.logins.flush()), slices.Concat(t.denials.flush()), commits) {
-		t.write(&l)
+	for _, s := range []*summary{t.logins, t.denials, t.misdirected} {
+		for _, l := range slices.Concat(s.flush()) {
+			t.write(&l)
+		}
+	}
+	for _, p := range t.commits.flush() {
+		c := change{offsets: p.offsets, budget: new(maxDetailBytes)}
+		c.detailOffsets()
+		t.writeChange(p.line, &c)
 	}
 	t.reportOmittedDeletions()
 }
@@ -144,6 +172,9 @@ func (t *Trail) summarize(s *summary, l *line, from subject) {
 	}
 }
 
+// write calls the handler directly, because the logger would drop the line at the levels warn and error.
 func (t *Trail) write(l *line) {
-	t.logger.LogAttrs(context.Background(), slog.LevelInfo, "audit", l.attrs()...)
+	record := slog.NewRecord(time.Now(), slog.LevelInfo, "audit", 0)
+	record.AddAttrs(l.attrs()...)
+	_ = t.handler.Handle(context.Background(), record) // The log is the only place for its own errors.
 }

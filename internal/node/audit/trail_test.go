@@ -6,6 +6,7 @@ import (
 	"log/slog"
 	"net"
 	"net/netip"
+	"runtime"
 	"slices"
 	"strings"
 	"testing"
@@ -27,7 +28,7 @@ type fixture struct {
 
 func newFixture(t *testing.T) *fixture {
 	f := &fixture{t: t}
-	f.Trail = New(slog.New(slog.NewTextHandler(&f.log, nil)), func(d nodeapi.Deletion) { f.deletions = append(f.deletions, d) })
+	f.Trail = New(slog.New(slog.NewTextHandler(&f.log, &slog.HandlerOptions{Level: slog.LevelError})), func(d nodeapi.Deletion) { f.deletions = append(f.deletions, d) })
 	return f
 }
 
@@ -139,7 +140,7 @@ func TestOutcomes(t *testing.T) {
 	f.expect("outcome=rejected principal=User:a host=10.0.0.1 api=DeleteTopics resourceType=TOPIC resource=retained error=POLICY_VIOLATION",
 		"outcome=unknown", "resource=doubtful error=NOT_CONTROLLER")
 	want := nodeapi.Deletion{Of: nodeapi.DeletedTopic, Name: "doubtful", Principal: "User:a", Host: netip.MustParseAddr("10.0.0.1"), InDoubt: true}
-	if !slices.Equal(f.deletions, []nodeapi.Deletion{want}) {
+	if !slices.Equal(f.deletions, []nodeapi.Deletion{want, want}) {
 		t.Errorf("deletions: %+v", f.deletions)
 	}
 }
@@ -163,23 +164,150 @@ func TestOnlyDeletionsOfClientsAreReportedAndRecordsDisplaceNoTopic(t *testing.T
 	}
 }
 
+// commit sends offsets such as "t-2=7" for group g, from a port.
+func (f *fixture) commit(generation int32, port int, offsets ...string) {
+	req, resp := &kmsg.OffsetCommitRequest{Group: "g", Generation: generation}, &kmsg.OffsetCommitResponse{}
+	for _, text := range offsets {
+		p := kmsg.OffsetCommitRequestTopicPartition{Metadata: new("private")}
+		if _, err := fmt.Sscanf(text[1:], "-%d=%d", &p.Partition, &p.Offset); err != nil {
+			f.t.Fatal(err)
+		}
+		req.Topics = append(req.Topics, kmsg.OffsetCommitRequestTopic{Topic: text[:1], Partitions: []kmsg.OffsetCommitRequestTopicPartition{p}})
+		resp.Topics = append(resp.Topics, kmsg.OffsetCommitResponseTopic{Partitions: make([]kmsg.OffsetCommitResponseTopicPartition, 1)})
+	}
+	f.serve(OffsetCommit, req, resp, func(req *wire.Request) { req.RemoteAddr.(*net.TCPAddr).Port = port })
+}
+
 func TestOffsetResetIsLoggedAndCommitsAreNot(t *testing.T) {
 	f := newFixture(t)
-	commit := func(generation int32, port int, offset int64) {
-		f.serve(OffsetCommit, &kmsg.OffsetCommitRequest{Group: "g", Generation: generation, Topics: []kmsg.OffsetCommitRequestTopic{
-			{Topic: "t", Partitions: []kmsg.OffsetCommitRequestTopicPartition{{Partition: 2, Offset: offset, Metadata: new("private")}}},
-		}}, &kmsg.OffsetCommitResponse{Topics: []kmsg.OffsetCommitResponseTopic{{Partitions: make([]kmsg.OffsetCommitResponseTopicPartition, 1)}}},
-			func(req *wire.Request) { req.RemoteAddr.(*net.TCPAddr).Port = port })
-	}
-	for offset := range int64(10) {
-		commit(3, 1, offset)  // a member
-		commit(-1, 2, offset) // a consumer that assigns its own partitions
+	for offset := range 10 {
+		f.commit(3, 1, fmt.Sprint("t-2=", offset))  // a member
+		f.commit(-1, 2, fmt.Sprint("t-2=", offset)) // a consumer that assigns its own partitions
 	}
 	f.expect(`api=OffsetCommit resourceType=GROUP resource=g details="t-2=0"`)
-	commit(-1, 3, 4)
+	f.commit(-1, 3, "t-2=4")
 	f.expect(`details="t-2=4"`)
 	f.Flush()
 	f.expect(`count=9 principal=User:a host=10.0.0.1 api=OffsetCommit resourceType=GROUP resource=g details="t-2=9"`)
+}
+
+func TestNoResetHidesAmongTheCommitsOfItsConnection(t *testing.T) {
+	f := newFixture(t)
+	for _, offsets := range []string{"a-0=5", "a-1=5", "a-2=5", "a-0=5, b-0=5", "a-1=4"} {
+		f.commit(-1, 1, strings.Split(offsets, ", ")...)
+		f.expect(`details="` + offsets + `"`)
+	}
+	f.commit(-1, 1, "b-0=900")
+	f.commit(-1, 1, "a-0=6", "a-2=5")
+	f.expect()
+	f.Flush()
+	f.expect(`count=2 principal=User:a host=10.0.0.1 api=OffsetCommit resourceType=GROUP resource=g details="a-0=6, b-0=900"`)
+	if f.Flush(); len(f.commits.committers) > 0 || f.commits.positions != 0 {
+		t.Errorf("%d positions remain", f.commits.positions)
+	}
+}
+
+func (f *fixture) deleteGroups(code int16, names ...string) {
+	resp := &kmsg.DeleteGroupsResponse{}
+	for _, name := range names {
+		resp.Groups = append(resp.Groups, kmsg.DeleteGroupsResponseGroup{Group: name, ErrorCode: code})
+	}
+	f.serve(DeleteGroups, &kmsg.DeleteGroupsRequest{}, resp)
+}
+
+func TestEachDeletionOfAGroupIsReported(t *testing.T) {
+	f := newFixture(t)
+	f.deleteGroups(0, "g")
+	if f.deleteGroups(0, "g"); len(f.deletions) != 2 {
+		t.Errorf("deletions: %+v", f.deletions)
+	}
+}
+
+func TestRequestsToTheWrongBrokerAreSummarized(t *testing.T) {
+	f := newFixture(t)
+	var names []string
+	for i := range 20_000 {
+		names = append(names, fmt.Sprint(i))
+	}
+	if f.deleteGroups(kerr.NotCoordinator.Code, names...); len(f.take()) != maxPerSource || len(f.deletions) > 0 {
+		t.Errorf("want %d lines and no deletion", maxPerSource)
+	}
+	f.deleteGroups(0, "g")
+	f.deny("a", "t")
+	f.Flush()
+	f.expect("outcome=applied", "event=denial", "event=change outcome=omitted count=19900 principal=User:a")
+}
+
+func TestTheCostOfARequestIsLinearInItsSize(t *testing.T) {
+	const n = 2000
+	long := strings.Repeat("x", 30_000)
+	for _, code := range []int16{kerr.InvalidRequest.Code, kerr.NotController.Code} {
+		requests := map[*API][2]any{
+			AlterConfigs: {
+				&kmsg.AlterConfigsRequest{Resources: times(n, kmsg.AlterConfigsRequestResource{Configs: make([]kmsg.AlterConfigsRequestResourceConfig, 1)})},
+				&kmsg.AlterConfigsResponse{Resources: times(n, kmsg.AlterConfigsResponseResource{ErrorCode: code})},
+			},
+			IncrementalAlterConfigs: {
+				&kmsg.IncrementalAlterConfigsRequest{Resources: times(n, kmsg.IncrementalAlterConfigsRequestResource{
+					Configs: make([]kmsg.IncrementalAlterConfigsRequestResourceConfig, 1),
+				})},
+				&kmsg.IncrementalAlterConfigsResponse{Resources: times(n, kmsg.IncrementalAlterConfigsResponseResource{ErrorCode: code})},
+			},
+			AlterClientQuotas: {
+				&kmsg.AlterClientQuotasRequest{Entries: times(n, kmsg.AlterClientQuotasRequestEntry{Ops: make([]kmsg.AlterClientQuotasRequestEntryOp, 1)})},
+				&kmsg.AlterClientQuotasResponse{Entries: times(n, kmsg.AlterClientQuotasResponseEntry{ErrorCode: code})},
+			},
+			AlterUserSCRAMCredentials: {
+				&kmsg.AlterUserSCRAMCredentialsRequest{Deletions: make([]kmsg.AlterUserSCRAMCredentialsRequestDeletion, n)},
+				&kmsg.AlterUserSCRAMCredentialsResponse{Results: times(n, kmsg.AlterUserSCRAMCredentialsResponseResult{ErrorCode: code})},
+			},
+			CreateTopics: {
+				&kmsg.CreateTopicsRequest{Topics: append(make([]kmsg.CreateTopicsRequestTopic, n),
+					kmsg.CreateTopicsRequestTopic{Configs: make([]kmsg.CreateTopicsRequestTopicConfig, n)})},
+				&kmsg.CreateTopicsResponse{Topics: times(n, kmsg.CreateTopicsResponseTopic{ErrorCode: code})},
+			},
+			OffsetCommit: {
+				&kmsg.OffsetCommitRequest{Generation: -1, Topics: []kmsg.OffsetCommitRequestTopic{{Topic: long, Partitions: make([]kmsg.OffsetCommitRequestTopicPartition, n)}}},
+				&kmsg.OffsetCommitResponse{Topics: []kmsg.OffsetCommitResponseTopic{{Partitions: times(n, kmsg.OffsetCommitResponseTopicPartition{ErrorCode: code})}}},
+			},
+			OffsetDelete: {
+				&kmsg.OffsetDeleteRequest{},
+				&kmsg.OffsetDeleteResponse{Topics: []kmsg.OffsetDeleteResponseTopic{{Topic: long, Partitions: times(n, kmsg.OffsetDeleteResponseTopicPartition{ErrorCode: code})}}},
+			},
+			AlterPartitionAssignments: {
+				&kmsg.AlterPartitionAssignmentsRequest{Topics: []kmsg.AlterPartitionAssignmentsRequestTopic{{
+					Partitions: []kmsg.AlterPartitionAssignmentsRequestTopicPartition{{Replicas: make([]int32, 10*n)}},
+				}}},
+				&kmsg.AlterPartitionAssignmentsResponse{Topics: []kmsg.AlterPartitionAssignmentsResponseTopic{{
+					Partitions: times(n, kmsg.AlterPartitionAssignmentsResponseTopicPartition{ErrorCode: code}),
+				}}},
+			},
+		}
+		for api, exchange := range requests {
+			var before, after runtime.MemStats
+			f := newFixture(t)
+			runtime.ReadMemStats(&before)
+			f.serve(api, exchange[0].(kmsg.Request), exchange[1].(kmsg.Response))
+			runtime.ReadMemStats(&after)
+			if bytes := after.TotalAlloc - before.TotalAlloc; bytes > 8<<20 || f.log.Len() == 0 || f.log.Len() > 2*maxDetailBytes {
+				t.Errorf("%s, code %d: allocated %d bytes and logged %d", api.Key.Name(), code, bytes, f.log.Len())
+			}
+		}
+	}
+}
+
+func times[T any](n int, entry T) []T { return slices.Repeat([]T{entry}, n) }
+
+func TestUnknownConfigsNeitherFloodTheLogNorHideAChange(t *testing.T) {
+	f := newFixture(t)
+	type config = kmsg.IncrementalAlterConfigsRequestResourceConfig
+	configs := append(times(10_000, config{Name: strings.Repeat("x", 500), Op: kmsg.IncrementalAlterConfigOpDelete}),
+		config{Name: "cleanup.policy", Op: kmsg.IncrementalAlterConfigOpDelete}, config{Name: "retention.ms", Value: new("1")})
+	f.serve(IncrementalAlterConfigs, &kmsg.IncrementalAlterConfigsRequest{Resources: []kmsg.IncrementalAlterConfigsRequestResource{{Configs: configs}}},
+		&kmsg.IncrementalAlterConfigsResponse{Resources: make([]kmsg.IncrementalAlterConfigsResponseResource, 1)})
+	if got := f.log.String(); len(got) > 2*maxDetailBytes || !strings.Contains(got, "cleanup.policy deleted, retention.ms=1") || !strings.Contains(got, " omitted)") {
+		t.Errorf("%d bytes: %.300s", len(got), got)
+	}
 }
 
 func TestConfigsAreLoggedWithoutSecretsOrInternalState(t *testing.T) {
@@ -200,7 +328,7 @@ func TestConfigsAreLoggedWithoutSecretsOrInternalState(t *testing.T) {
 	if strings.Contains(f.log.String(), "hunter2") {
 		t.Error("a secret is logged")
 	}
-	f.expect("resource=1 error=INVALID_CONFIG", `resourceType=BROKER resource=(default) details="a=1, b deleted, c+=2, sasl.jaas.config=(hidden)"`)
+	f.expect("resource=1 error=INVALID_CONFIG", `resourceType=BROKER resource=(default) details="a=1, c+=2, sasl.jaas.config=(hidden), b deleted"`)
 
 	padded := slices.Repeat([]config{{Name: "a", Value: new(strings.Repeat(" ", 10_000))}}, maxDetailsPerLine)
 	alter("1", 0, false, append(padded, config{Name: "last", Value: new("1")})...)

@@ -1,6 +1,8 @@
 package kafkaapi
 
 import (
+	"context"
+	"io"
 	"log/slog"
 	"slices"
 	"strings"
@@ -9,6 +11,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/highwater-io/highwater/internal/node/audit"
+	"github.com/highwater-io/highwater/internal/storage/exec"
 	"github.com/highwater-io/highwater/internal/wire"
 	"github.com/highwater-io/highwater/pkg/nodeapi"
 )
@@ -81,5 +84,41 @@ func TestEveryAuditedRouteWritesOneLine(t *testing.T) {
 		envelope := wire.NewEnvelope(wire.Header{Key: body.Key(), Version: body.GetVersion()}, body, alice, nil)
 		send(wire.Principal{Type: "Node", Name: "1"}, envelope, "principal=User:alice host=127.0.0.1")
 		send(wire.Principal{Type: "Operator", Name: "operator"}, body, "principal=Operator:operator")
+	}
+}
+
+// resignedController responds with NOT_CONTROLLER, and closes returned when its loop could continue.
+type resignedController struct {
+	*testController
+	inDoubt  bool
+	returned chan struct{}
+}
+
+func (c resignedController) HandleController(_ context.Context, request kmsg.Request, send exec.Send) {
+	send(exec.NotController(request), c.inDoubt)
+	close(c.returned)
+}
+
+// stalledLog accepts no line before open is closed.
+type stalledLog struct {
+	io.Writer
+	open <-chan struct{}
+}
+
+func (l stalledLog) Write(line []byte) (int, error) {
+	<-l.open
+	return l.Writer.Write(line)
+}
+
+func TestOnlyAChangeInDoubtIsUnknownAndTheControllerDoesNotWaitForTheLog(t *testing.T) {
+	for _, inDoubt := range []bool{false, true} {
+		var log strings.Builder
+		controller := resignedController{newTestController(t), inDoubt, make(chan struct{})}
+		trail := audit.New(slog.New(slog.NewTextHandler(stalledLog{&log, controller.returned}, nil)), func(nodeapi.Deletion) {})
+		roundTrip(t, Backends{Controller: controller, Quorum: immediateQuorum{}, Trail: trail}, wire.Controller,
+			wire.Principal{Type: "Operator", Name: "operator"}, sampleRequest(routeKey{wire.Controller, kmsg.DeleteTopics}))
+		if got := log.String(); strings.Contains(got, "outcome=unknown") != inDoubt || !inDoubt && got != "" {
+			t.Errorf("in doubt %t: logged %q", inDoubt, got)
+		}
 	}
 }

@@ -6,6 +6,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/highwater-io/highwater/internal/node/audit"
 	"github.com/highwater-io/highwater/internal/storage/exec"
 	"github.com/highwater-io/highwater/internal/wire"
 	"github.com/highwater-io/highwater/pkg/kafka/mirrorlink"
@@ -19,6 +20,26 @@ type controllerHandler func(req *wire.Request, send exec.Send)
 func direct(handle controllerHandler) func(*wire.Request) {
 	return func(req *wire.Request) {
 		handle(req, func(resp kmsg.Response, _ bool) { req.Reply(resp) })
+	}
+}
+
+// audited records the changes of a request before it responds, unless this voter has left them to the leader. It does
+// both in a goroutine, because the loops of the controller and the quorum must not wait for the log. api may be nil.
+func (r *Router) audited(api *audit.API, handle controllerHandler) controllerHandler {
+	if api == nil {
+		return handle
+	}
+	return func(req *wire.Request, send exec.Send) {
+		// The quorum does not report whether a leader that resigns has written a change of the voters.
+		votersInDoubt := (api == audit.AddRaftVoter || api == audit.RemoveRaftVoter) && r.backends.Controller.ControllerActive()
+		handle(req, func(resp kmsg.Response, inDoubt bool) {
+			go func() {
+				if inDoubt || votersInDoubt || !isNotController(resp) {
+					r.backends.Trail.Record(req, api, resp)
+				}
+				send(resp, inDoubt)
+			}()
+		})
 	}
 }
 
@@ -90,14 +111,14 @@ func (r *Router) envelope(req *wire.Request) {
 	if !inner.rule.admit(embedded, inner.reject) {
 		return
 	}
-	r.backends.Trail.Watch(embedded, inner.audit)
 	if setsMirrorLink(body) {
+		r.backends.Trail.Watch(embedded, inner.audit)
 		embedded.Reply(withErrorMessage(errorResponse(body, kerr.InvalidConfig), mirrorlink.ConfigName+" is set only by the operator; create a Mirror"))
 		return
 	}
 	// NOT_CONTROLLER on the envelope makes the broker retry at the new leader. A request that may have taken effect must not
 	// be retried: a repeated CreateTopics would report that its own topic already exists.
-	inner.forwarded(embedded, func(resp kmsg.Response, inDoubt bool) {
+	r.audited(inner.audit, inner.forwarded)(embedded, func(resp kmsg.Response, inDoubt bool) {
 		if !inDoubt && isNotController(resp) {
 			req.Reply(&kmsg.EnvelopeResponse{ErrorCode: kerr.NotController.Code})
 			return

@@ -87,7 +87,7 @@ func newRouter(backends Backends, table func(*Router) []route) (*Router, error) 
 			entry.reject = errorResponse
 		}
 		if entry.forwarded != nil {
-			entry.handle = direct(entry.forwarded)
+			entry.handle = direct(r.audited(entry.audit, entry.forwarded))
 			// The brokers' route has no audit, because the controller records the change.
 			errs = append(errs, r.add(route{
 				key: entry.key, on: brokers, rule: entry.rule.atForwarder(), peer: entry.peer, reject: entry.reject,
@@ -151,7 +151,9 @@ func (r *Router) dispatch(req *wire.Request) {
 	if entry, ok := r.routes[key]; !ok {
 		req.Fail(fmt.Errorf("%s has no route", key))
 	} else if r.admitPeer(req, &entry) && entry.rule.admit(req, entry.reject) {
-		r.backends.Trail.Watch(req, entry.audit)
+		if entry.forwarded == nil { // See audited for the others.
+			r.backends.Trail.Watch(req, entry.audit)
+		}
 		entry.handle(req)
 	}
 }
