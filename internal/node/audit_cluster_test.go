@@ -116,9 +116,10 @@ func TestControllerAuditsForwardedRequestsAndBrokerExplainsAccess(t *testing.T) 
 		}
 		return access.ExplainQuery.Result(response)
 	}
-	c.eventually("the caller sees its Allow rule, and no name that it may not describe", func() error {
+	c.eventually("the caller sees its Allow rule and its Deny rule", func() error {
 		own, err := explain(t.Context(), access.Question{})
-		if err != nil || own.Mode != access.Enforce || !own.Restricted || len(own.Findings) != 1 || own.Findings[0].ACL.Resource != "app-" {
+		if err != nil || own.Mode != access.Enforce || !own.Restricted || len(own.Findings) != 2 ||
+			!slices.ContainsFunc(own.Findings, func(f access.Finding) bool { return f.ACL.Resource == "secret-" }) {
 			return errors.Join(fmt.Errorf("got %+v", own), err)
 		}
 		return nil

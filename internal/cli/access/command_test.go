@@ -48,10 +48,11 @@ func TestReportNamesTheRulesAndTheMode(t *testing.T) {
 		`No rule allows Read on Group "g" for User:a.`: {
 			Mode: access.Enforce, Question: access.Question{ResourceType: "Group", Resource: "g", Principal: "User:a", Operation: "Read"},
 		},
-		"mode is Audit":             {Mode: access.Audit, Findings: findings},
-		"Authorization is disabled": {Mode: access.Disabled},
-		"you see only":              {Mode: access.Enforce, Restricted: true},
-		"7 more rows":               {Mode: access.Enforce, Findings: findings, Omitted: 7},
+		"mode is Audit":                   {Mode: access.Audit, Findings: findings},
+		"Authorization is disabled":       {Mode: access.Disabled},
+		"you see only":                    {Mode: access.Enforce, Restricted: true},
+		"No rule that you may see allows": {Mode: access.Enforce, Restricted: true},
+		"7 more rows":                     {Mode: access.Enforce, Findings: findings, Omitted: 7},
 	} {
 		var out strings.Builder
 		if render(&out, e); !strings.Contains(out.String(), want) {

@@ -22,9 +22,12 @@ func render(w io.Writer, e access.Explanation) {
 		fmt.Fprintln(w)
 	case access.Enforce:
 	}
-	if len(e.Findings) == 0 {
+	switch {
+	case len(e.Findings) == 0 && e.Restricted:
+		session.Wrap(w, "", "No rule that you may see allows "+subject(e.Question)+".")
+	case len(e.Findings) == 0:
 		session.Wrap(w, "", "No rule allows "+subject(e.Question)+".")
-	} else {
+	default:
 		table := session.NewTable(w, "PRINCIPAL", "EFFECT", "OPERATIONS", "RULE")
 		for _, f := range e.Findings {
 			table.Row(f.Principal, f.Effect, strings.Join(f.Operations, ","), describe(f.ACL))
@@ -89,7 +92,7 @@ func notes(e access.Explanation) (notes []string) {
 		return e.ResourceType == string(hwv1alpha1.ResourceTopic) && f.ACL != nil && f.ACL.ResourceType == string(hwv1alpha1.ResourceCluster)
 	})
 	if e.Restricted {
-		notes = append(notes, "Without Describe on the cluster, you see only your own or your tenant's users, and the resources that you may describe.")
+		notes = append(notes, "Without Describe on the cluster, you see only your own rules, and those of your tenant's users on resources that you may describe.")
 	}
 	if e.Omitted > 0 {
 		notes = append(notes, fmt.Sprintf("%d more rows are omitted; narrow the question with --for, --operation or --host.", e.Omitted))

@@ -131,9 +131,10 @@ func (v Viewer) mayAsk(in inquiry) error {
 	return nil
 }
 
-// seesACL accepts every pattern that matches the resource of a Question, because it reveals no other name.
+// seesACL accepts every pattern that matches the resource of a Question, because it reveals no other name. It also
+// accepts the viewer's own ACLs, because a Deny rule can take away the Describe that would show it.
 func (v Viewer) seesACL(e *ACLEntry, in inquiry) bool {
-	return v.sees(e.Principal) &&
+	return e.Principal == v.Principal || v.sees(e.Principal) &&
 		(in.kind != 0 || e.ResourceName == metadata.ACLWildcard || v.seesResource(kmsg.ACLResourceType(e.ResourceType), e.ResourceName))
 }
 

@@ -105,6 +105,15 @@ func TestExplanationHidesOtherPrincipalsAndResources(t *testing.T) {
 	}
 }
 
+func TestViewerSeesItsOwnRulesWithoutDescribe(t *testing.T) {
+	viewer := Viewer{
+		Principal: "User:a", SeesPrincipal: func(string) bool { return true }, SeesResource: func(kmsg.ACLResourceType, string) bool { return false },
+	}
+	image := parseACLs("Allow a Read Topic *", "Deny a All Topic secret", "Deny b All Topic secret")
+	expectFindings(t, image, Question{Operation: "Read"}, viewer, "User:a Allowed Read: * *", "User:a Denied Read: secret *")
+	expectFindings(t, image, Question{Principal: "User:b"}, viewer)
+}
+
 func TestExplanationIsLimited(t *testing.T) {
 	var entries []ACLEntry
 	for i := range MaxFindings + 2 {
