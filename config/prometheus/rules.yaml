@@ -124,9 +124,9 @@ groups:
           description: The consumers are slower than the producers. Add consumers, up to the number of partitions. If highwater_group_max_partition_lag_records is most of the lag, check that partition's consumer and keys instead.
           runbook_url: docs/runbooks.md#highwaterconsumerlaggrowing
       - alert: HighwaterConsumerLagOld
-        # The range bridges a failover, during which the age is unknown.
+        # The range bridges a failover, during which the age is unknown or only a lower bound.
         expr: |
-          max by (namespace, replicaset, group, topic) (last_over_time(highwater_group_lag_seconds[2m])) > 900
+          max by (namespace, replicaset, group, topic) (max_over_time(highwater_group_lag_seconds[2m])) > 900
           and on (namespace, replicaset, group) highwater_group_members > 0
         for: 15m
         labels: {severity: warning}

@@ -12,7 +12,7 @@ import (
 )
 
 // The expectations of expectAges that are not timestamps.
-var noRecord, unknownAge = time.Unix(1, 0), time.Unix(2, 0)
+var noRecord, unknownAge, someAge = time.Unix(1, 0), time.Unix(2, 0), time.Unix(3, 0)
 
 // expectAges waits until the leader of orders reports the ages of records with these timestamps, by offset.
 func (c *testCluster) expectAges(want map[int64]time.Time) {
@@ -34,10 +34,13 @@ func (c *testCluster) expectAges(want map[int64]time.Time) {
 			age, known := ages[p]
 			timestamp := want[p.Offset]
 			right := known && age >= before.Sub(timestamp)-time.Second && age <= time.Since(timestamp)+time.Second
-			if timestamp.Equal(noRecord) {
+			switch {
+			case timestamp.Equal(noRecord):
 				right = known && age == 0
-			} else if timestamp.Equal(unknownAge) {
+			case timestamp.Equal(unknownAge):
 				right = !known
+			case timestamp.Equal(someAge):
+				right = known && age > 0
 			}
 			if !right {
 				return fmt.Errorf("offset %d has the age %v, %v; want that of %v", p.Offset, age, known, timestamp)
@@ -89,7 +92,10 @@ func TestLagInTimeCountsOnlyRecordsThatAGroupWillReceive(t *testing.T) {
 
 func TestLagInTimeSkipsCompactedRecords(t *testing.T) {
 	t.Parallel()
-	c := &tieredCluster{testCluster: newCluster(t, 1, 1)}
+	c := &tieredCluster{testCluster: emptyCluster(t)}
+	c.prepare(1, 1)
+	c.nodes[0].config.Timing.CleanerInterval = 100 * time.Millisecond
+	c.startAll()
 	c.waitReady(1000, 0)
 	c.createTopic("orders", 1, 1, nil)
 	producer, last := c.client(), hoursAgo(1)
@@ -118,6 +124,6 @@ func TestLagInTimeOfTieredRecordsIsDownloadedOnce(t *testing.T) {
 	c.expectAges(want)
 
 	defer c.cutBucket()()
-	want[2] = unknownAge
+	want[2] = someAge // from the index
 	c.expectAges(want)
 }

@@ -3,16 +3,19 @@ package nodeapi
 import (
 	"cmp"
 	"encoding/binary"
+	"errors"
+	"maps"
 	"math"
 	"slices"
 	"time"
 
+	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
 // A ListOffsets request for a partition's latest offset can also ask for the lag in time of positions in it. In the request,
-// tagAges has the offsets. In the response, it has pairs of an offset and an age in ms, and omits the offsets whose age is
-// unknown. Apache Kafka and earlier releases ignore the tag, so all their ages are unknown. Each number is an int64.
+// tagAges has pairs of an offset and its rank. In the response, it has pairs of an offset and either an age in ms or an
+// AgeGap. Apache Kafka and earlier releases ignore the tag, so all their ages are unknown. Each number is an int64.
 const tagAges = tagVisibleEnd + 1
 
 const (
@@ -55,24 +58,30 @@ func (a Ages) Add(response *kmsg.ListOffsetsResponse) {
 	}
 }
 
-// AgeRequests returns the requests for the ages of positions, which may have duplicates. It reorders its argument.
+// AgeRequests returns the requests for the ages of positions, which may have duplicates. A broker that runs out of time
+// omits the last positions.
 func AgeRequests(positions []Position) (requests []*kmsg.ListOffsetsRequest) {
-	slices.SortFunc(positions, func(a, b Position) int {
-		return cmp.Or(cmp.Compare(a.Topic, b.Topic), cmp.Compare(a.Partition, b.Partition), cmp.Compare(a.Offset, b.Offset))
-	})
-	for rest := range slices.Chunk(slices.Compact(positions), MaxAgesPerRequest) {
+	ranks := map[Position]int64{}
+	for i, p := range slices.Backward(positions) {
+		ranks[p] = int64(i)
+	}
+	ranked := slices.SortedFunc(maps.Keys(ranks), func(a, b Position) int { return cmp.Compare(ranks[a], ranks[b]) })
+	for rest := range slices.Chunk(ranked, MaxAgesPerRequest) {
+		slices.SortStableFunc(rest, func(a, b Position) int {
+			return cmp.Or(cmp.Compare(a.Topic, b.Topic), cmp.Compare(a.Partition, b.Partition))
+		})
 		request := kmsg.NewPtrListOffsetsRequest()
 		for len(rest) > 0 {
-			first, offsets := rest[0], []int64(nil)
+			first, numbers := rest[0], []int64(nil)
 			for ; len(rest) > 0 && rest[0].Topic == first.Topic && rest[0].Partition == first.Partition; rest = rest[1:] {
-				offsets = append(offsets, rest[0].Offset)
+				numbers = append(numbers, rest[0].Offset, ranks[rest[0]])
 			}
 			if n := len(request.Topics); n == 0 || request.Topics[n-1].Topic != first.Topic {
 				request.Topics = append(request.Topics, kmsg.ListOffsetsRequestTopic{Topic: first.Topic})
 			}
 			p := kmsg.NewListOffsetsRequestTopicPartition()
 			p.Partition, p.Timestamp = first.Partition, -1 // the latest offset
-			setAgeNumbers(&p.UnknownTags, offsets)
+			setAgeNumbers(&p.UnknownTags, numbers)
 			topic := &request.Topics[len(request.Topics)-1]
 			topic.Partitions = append(topic.Partitions, p)
 		}
@@ -81,24 +90,90 @@ func AgeRequests(positions []Position) (requests []*kmsg.ListOffsetsRequest) {
 	return requests
 }
 
+// RankedOffset is an offset whose age is requested. A broker looks up those with the lowest Rank first.
+type RankedOffset struct{ Offset, Rank int64 }
+
 // AgesRequested returns at most limit of the offsets that AgeRequests added to a partition.
-func AgesRequested(p *kmsg.ListOffsetsRequestTopicPartition, limit int) []int64 {
-	return ageNumbers(&p.UnknownTags, limit)
+func AgesRequested(p *kmsg.ListOffsetsRequestTopicPartition, limit int) (offsets []RankedOffset) {
+	for numbers := ageNumbers(&p.UnknownTags, 2*limit); len(numbers) >= 2; numbers = numbers[2:] {
+		offsets = append(offsets, RankedOffset{numbers[0], numbers[1]})
+	}
+	return offsets
 }
+
+// AgeGap is a leader's reason for an unknown age. The zero value means that the age is known.
+type AgeGap int64
+
+// The values of AgeGap.
+const (
+	AgeBeyondLimit AgeGap = -1 - iota
+	AgeWithoutTimestamp
+	AgeInBucket
+	AgeUnreadable
+)
 
 // OffsetAge is the lag in time at an offset.
 type OffsetAge struct {
 	Offset int64
 	Age    time.Duration
+	Gap    AgeGap
 }
 
-// SetAges adds the known ages of a partition to a response.
+// SetAges adds the ages of a partition to a response.
 func SetAges(p *kmsg.ListOffsetsResponseTopicPartition, ages []OffsetAge) {
 	numbers := make([]int64, 0, 2*len(ages))
 	for _, a := range ages {
-		numbers = append(numbers, a.Offset, a.Age.Milliseconds())
+		numbers = append(numbers, a.Offset, cmp.Or(int64(a.Gap), a.Age.Milliseconds()))
 	}
 	setAgeNumbers(&p.UnknownTags, numbers)
+}
+
+var (
+	errAgeUnsupported = errors.New("the leader's release does not report it; upgrade the ReplicaSet")
+	errAgeUnreported  = errors.New("no leader reported it")
+	ageGapErrors      = map[AgeGap]error{
+		AgeBeyondLimit:      errors.New("the leader reached a limit on lookups; name a group, or try again"),
+		AgeWithoutTimestamp: errors.New("the record's timestamp is absent or in the future"),
+		AgeInBucket:         errors.New("the leader has not read it from the bucket yet; try again"),
+		AgeUnreadable:       errors.New("the leader failed to read the record"),
+	}
+)
+
+// AgeErrors has the reasons why ages are unknown.
+type AgeErrors map[Position]error
+
+// everyOffset is the key of an error that concerns a whole partition.
+const everyOffset = -1
+
+// Add stores the reasons in a response to one of AgeRequests.
+func (e AgeErrors) Add(response *kmsg.ListOffsetsResponse) {
+	for _, t := range response.Topics {
+		for _, p := range t.Partitions {
+			numbers := ageNumbers(&p.UnknownTags, 2*MaxAgesPerRequest)
+			if p.ErrorCode != 0 || len(numbers) == 0 {
+				e[Position{t.Topic, p.Partition, everyOffset}] = cmp.Or(kerr.ErrorForCode(p.ErrorCode), errAgeUnsupported)
+			}
+			for ; len(numbers) >= 2; numbers = numbers[2:] {
+				if err := ageGapErrors[AgeGap(numbers[1])]; err != nil {
+					e[Position{t.Topic, p.Partition, numbers[0]}] = err
+				}
+			}
+		}
+	}
+}
+
+// AddFailure stores the error of a request that has no response.
+func (e AgeErrors) AddFailure(request *kmsg.ListOffsetsRequest, err error) {
+	for _, t := range request.Topics {
+		for _, p := range t.Partitions {
+			e[Position{t.Topic, p.Partition, everyOffset}] = err
+		}
+	}
+}
+
+// Of returns the reason for a position that has no age.
+func (e AgeErrors) Of(p Position) error {
+	return cmp.Or(e[p], e[Position{p.Topic, p.Partition, everyOffset}], errAgeUnreported)
 }
 
 func setAgeNumbers(tags *kmsg.Tags, numbers []int64) {

@@ -1,11 +1,15 @@
 package nodeapi
 
 import (
+	"errors"
+	"io"
 	"maps"
 	"math"
+	"slices"
 	"testing"
 	"time"
 
+	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
@@ -37,10 +41,8 @@ func TestAgesAreRequestedOnceInBoundedRequests(t *testing.T) {
 			topic := kmsg.ListOffsetsResponseTopic{Topic: asked.Topic}
 			for _, p := range asked.Partitions {
 				var even []OffsetAge
-				for _, offset := range AgesRequested(&p, MaxAgesPerRequest) {
-					if offset%2 == 0 {
-						even = append(even, OffsetAge{offset, time.Duration(offset) * time.Second})
-					}
+				for _, o := range AgesRequested(&p, MaxAgesPerRequest) {
+					even = append(even, OffsetAge{o.Offset, time.Duration(o.Offset) * time.Second, AgeGap(-o.Offset % 2)})
 				}
 				result := kmsg.ListOffsetsResponseTopicPartition{Partition: p.Partition}
 				SetAges(&result, even)
@@ -55,6 +57,32 @@ func TestAgesAreRequestedOnceInBoundedRequests(t *testing.T) {
 	}
 	if offsets := AgesRequested(&requests[0].Topics[0].Partitions[0], 3); len(offsets) != 3 {
 		t.Errorf("got %d offsets with a limit of 3", len(offsets))
+	}
+}
+
+func TestRequestsKeepTheOrderOfUrgency(t *testing.T) {
+	positions := []Position{{"z", 0, 9}, {"z", 0, 9}}
+	for offset := range int64(MaxAgesPerRequest) {
+		positions = append(positions, Position{"a", 0, offset})
+	}
+	requests := AgeRequests(positions)
+	got := slices.Concat(AgesRequested(&requests[0].Topics[1].Partitions[0], 1), AgesRequested(&requests[0].Topics[0].Partitions[0], 1),
+		AgesRequested(&requests[1].Topics[0].Partitions[0], 2))
+	if want := []RankedOffset{{9, 0}, {0, 2}, {MaxAgesPerRequest - 1, MaxAgesPerRequest + 1}}; !slices.Equal(got, want) {
+		t.Errorf("got %v, want %v", got, want)
+	}
+}
+
+func TestEachUnknownAgeHasAReason(t *testing.T) {
+	partitions := []kmsg.ListOffsetsResponseTopicPartition{{}, {Partition: 1}, {Partition: 2, ErrorCode: kerr.NotLeaderForPartition.Code}}
+	SetAges(&partitions[0], []OffsetAge{{Offset: 5, Gap: AgeInBucket}})
+	reasons := AgeErrors{}
+	reasons.Add(&kmsg.ListOffsetsResponse{Topics: []kmsg.ListOffsetsResponseTopic{{Topic: "t", Partitions: partitions}}})
+	reasons.AddFailure(AgeRequests([]Position{{"t", 3, 5}})[0], io.EOF)
+	for partition, want := range []error{ageGapErrors[AgeInBucket], errAgeUnsupported, kerr.NotLeaderForPartition, io.EOF, errAgeUnreported} {
+		if got := reasons.Of(Position{"t", int32(partition), 5}); !errors.Is(got, want) {
+			t.Errorf("partition %d: got %v, want %v", partition, got, want)
+		}
 	}
 }
 

@@ -79,10 +79,10 @@ tests:
       - expr: count by (group) (ALERTS{alertname="HighwaterConsumerLagGrowing", alertstate="firing"})
         eval_time: 35m
         exp_samples: [{labels: '{group="slow"}', value: 1}]
-  - name: old records alert only in a group with members, also if their age is briefly unknown
+  - name: old records alert only in a group with members, also if their age is briefly unknown or a lower bound
     interval: 1m
     input_series:
-      - {series: 'highwater_group_lag_seconds{namespace="n", replicaset="a", pod="a-0", group="late", topic="t"}', values: 1000+0x7 stale 1000+0x11}
+      - {series: 'highwater_group_lag_seconds{namespace="n", replicaset="a", pod="a-0", group="late", topic="t"}', values: 1000+0x3 5 1000+0x2 stale 1000+0x11}
       - {series: 'highwater_group_members{namespace="n", replicaset="a", pod="a-0", group="late"}', values: 1+0x20}
       - {series: 'highwater_group_lag_seconds{namespace="n", replicaset="a", pod="a-0", group="current", topic="t"}', values: 5+0x20}
       - {series: 'highwater_group_members{namespace="n", replicaset="a", pod="a-0", group="current"}', values: 1+0x20}

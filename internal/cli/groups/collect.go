@@ -30,7 +30,7 @@ type observation struct {
 	ends      kadm.ListedOffsets
 	// tails has the partitions in which a group is behind the end.
 	tails map[string]map[int32]nodeapi.Tail
-	ages  nodeapi.Ages
+	ages  observedAges
 }
 
 // collect observes the named consumer groups, or all of them if names is empty.

@@ -41,5 +41,6 @@ func run(ctx context.Context, r request, client *kgo.Client) error {
 	if err := r.format.Print(r.Out, report, render); err != nil {
 		return err
 	}
+	printNotes(r.ErrOut, report.Notes)
 	return r.warn(&observed.listing, report.Problems)
 }

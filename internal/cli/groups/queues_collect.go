@@ -21,7 +21,7 @@ type queueObservation struct {
 	described kadm.DescribedShareGroups
 	offsets   kadm.DescribedShareGroupsOffsets
 	topics    kadm.TopicDetails
-	ages      nodeapi.Ages
+	ages      observedAges
 	// leaders responded to the viewer, not to the client's principal. They may add only to the partitions in offsets.
 	leaders map[int32]session.NodeResult[nodeapi.QueueList]
 }

@@ -43,6 +43,7 @@ func runQueues(ctx context.Context, r request, client *kgo.Client) error {
 	if err := r.format.Print(r.Out, report, render); err != nil {
 		return err
 	}
+	printNotes(r.ErrOut, report.Notes)
 	err = r.warn(&observed.listing, report.Problems)
 	if leaders := slices.Sorted(maps.Keys(observed.leaders)); len(leaders) > 0 {
 		fmt.Fprint(r.ErrOut, session.Remedy(observed.leaders[leaders[0]].Err)) // A missing permission fails all of them.

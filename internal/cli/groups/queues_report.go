@@ -18,6 +18,8 @@ type QueueReport struct {
 	Queues []Queue `json:"queues"`
 	// Problems has the reasons why the report is incomplete.
 	Problems []string `json:"problems,omitempty"`
+	// Notes has the reasons for unknown lag times. They can be permanent, so they do not affect the exit code.
+	Notes []string `json:"notes,omitempty"`
 }
 
 // Queue is a share group. Its lists are nil if they are unknown.
@@ -73,11 +75,12 @@ type queueReporter struct {
 	windows  map[windowKey]nodeapi.Queue
 	problems []string
 	// gaps maps a sentence about partitions with unknown values to those partitions.
-	gaps map[string]kadm.TopicsSet
+	gaps    map[string]kadm.TopicsSet
+	ageGaps ageGaps
 }
 
 func (o *queueObservation) report() QueueReport {
-	r := queueReporter{o, map[windowKey]nodeapi.Queue{}, slices.Clone(o.unlisted), map[string]kadm.TopicsSet{}}
+	r := queueReporter{o, map[windowKey]nodeapi.Queue{}, slices.Clone(o.unlisted), map[string]kadm.TopicsSet{}, ageGaps{}}
 	for leader, result := range o.leaders {
 		for _, w := range result.Value.Queues {
 			r.windows[windowKey{leader, w.Group, ident.TopicPartition{Topic: w.TopicID, Index: w.Index}}] = w
@@ -90,7 +93,7 @@ func (o *queueObservation) report() QueueReport {
 	for _, gap := range slices.Sorted(maps.Keys(r.gaps)) {
 		r.problems = append(r.problems, fmt.Sprintf("%s (%s)", gap, assignmentText(byTopic(r.gaps[gap]))))
 	}
-	return QueueReport{queues, r.problems}
+	return QueueReport{queues, r.problems, r.ageGaps.notes()}
 }
 
 func (r *queueReporter) queue(listed kadm.ListedGroup) Queue {
@@ -147,7 +150,7 @@ func (r *queueReporter) partition(group string, offset kadm.ShareOffset) QueuePa
 		gap("the lag is unknown: no leader returned an end offset")
 	default:
 		p.StartOffset, p.Lag = &offset.StartOffset, &offset.Lag
-		p.LagSeconds = lagSeconds(r.ages, startOf(offset), p.Lag)
+		p.LagSeconds = r.ages.seconds(startOf(offset), p.Lag, r.ageGaps)
 	}
 	if detail, ok := r.topics[p.Topic].Partitions[p.Partition]; ok {
 		p.Leader = detail.Leader

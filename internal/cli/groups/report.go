@@ -20,6 +20,8 @@ type Report struct {
 	Groups []Group `json:"groups"`
 	// Problems has the reasons why the report is incomplete.
 	Problems []string `json:"problems,omitempty"`
+	// Notes has the reasons for unknown lag times. They can be permanent, so they do not affect the exit code.
+	Notes []string `json:"notes,omitempty"`
 }
 
 // Group is a consumer group.
@@ -79,6 +81,7 @@ var (
 func (o *observation) report() Report {
 	r := Report{Groups: []Group{}, Problems: slices.Clone(o.unlisted)}
 	var withoutEnd kadm.TopicsSet
+	gaps := ageGaps{}
 	for _, listed := range o.listed.Sorted() {
 		g := Group{Name: listed.Group, Protocol: listed.GroupType, State: listed.State, Coordinator: listed.Coordinator, Members: []Member{}}
 		if o.isDenied(hwv1alpha1.ResourceGroup, g.Name) {
@@ -89,7 +92,7 @@ func (o *observation) report() Report {
 		if err := o.addMembers(&g); err != nil {
 			r.Problems = append(r.Problems, fmt.Sprintf("the members of group %q are unknown: %v", g.Name, err))
 		}
-		if err := o.addPartitions(&g); err != nil {
+		if err := o.addPartitions(&g, gaps); err != nil {
 			r.Problems = append(r.Problems, fmt.Sprintf("the offsets of group %q are unknown: %v", g.Name, err))
 		}
 		for _, p := range g.Partitions {
@@ -106,6 +109,7 @@ func (o *observation) report() Report {
 		}
 		r.Problems = append(r.Problems, fmt.Sprintf("the lag of %s:%s is unknown: %s", topic.Topic, session.IDs(topic.Partitions), cause))
 	}
+	r.Notes = gaps.notes()
 	return r
 }
 
@@ -152,7 +156,7 @@ func byTopic(set kadm.TopicsSet) map[string][]int32 {
 	return partitions
 }
 
-func (o *observation) addPartitions(g *Group) error {
+func (o *observation) addPartitions(g *Group, gaps ageGaps) error {
 	type key struct {
 		topic     string
 		partition int32
@@ -199,7 +203,7 @@ func (o *observation) addPartitions(g *Group) error {
 			p.Lag = new(max(*p.EndOffset-*p.CommittedOffset, 0))
 		}
 		if p.committed() {
-			p.LagSeconds = lagSeconds(o.ages, nodeapi.Position{Topic: p.Topic, Partition: p.Partition, Offset: *p.CommittedOffset}, p.Lag)
+			p.LagSeconds = o.ages.seconds(nodeapi.Position{Topic: p.Topic, Partition: p.Partition, Offset: *p.CommittedOffset}, p.Lag, gaps)
 		}
 		g.Partitions = append(g.Partitions, *p)
 	}

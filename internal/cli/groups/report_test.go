@@ -1,6 +1,7 @@
 package groups
 
 import (
+	"io"
 	"strings"
 	"testing"
 	"time"
@@ -32,7 +33,7 @@ func observed() *observation {
 			"billing": {Fetched: kadm.OffsetResponses{"orders": {0: commit(0, 4), 1: commit(1, 5), 2: commit(2, -1)}}},
 		},
 		ends: kadm.ListedOffsets{"orders": {0: {Offset: 10}, 1: {Offset: 20}, 2: {Offset: 30}}},
-		ages: nodeapi.Ages{{Topic: "orders", Offset: 4}: 90 * time.Second, {Topic: "orders", Partition: 1, Offset: 5}: 4 * time.Hour},
+		ages: observedAges{known: nodeapi.Ages{{Topic: "orders", Offset: 4}: 90 * time.Second, {Topic: "orders", Partition: 1, Offset: 5}: 4 * time.Hour}},
 	}
 }
 
@@ -99,8 +100,12 @@ func TestAnUnknownTermMakesTheLagUnknown(t *testing.T) {
 
 func TestAnAgeThatNoLeaderReportsIsUnknown(t *testing.T) {
 	o := observed()
-	delete(o.ages, nodeapi.Position{Topic: "orders", Offset: 4})
+	delete(o.ages.known, nodeapi.Position{Topic: "orders", Offset: 4})
+	o.ages.unknown = nodeapi.AgeErrors{{Topic: "orders", Offset: 4}: io.EOF}
 	r := o.report()
+	if diff := cmp.Diff([]string{"the lag time of orders:0 is unknown: EOF"}, r.Notes); diff != "" {
+		t.Error(diff)
+	}
 	var out strings.Builder
 	renderList(&out, r.Groups)
 	g := r.Groups[1]

@@ -15,13 +15,10 @@ import (
 // maxAgeLookups limits the positions whose age one measurement requests.
 const maxAgeLookups = 20_000
 
-// agePositions returns at most limit positions with lag. It prefers the most urgent topics, and takes all of a topic's
-// positions or none, because a part would not determine its age.
+// agePositions returns at most limit positions with lag, with those of the most urgent topics first.
 func (r *lagReport) agePositions(limit int) (positions []nodeapi.Position) {
 	for _, t := range slices.SortedFunc(slices.Values(r.topics), byUrgency) {
-		if t.unknown == 0 && len(positions)+len(t.behind) <= limit {
-			positions = append(positions, t.behind...)
-		}
+		positions = append(positions, t.behind[:min(len(t.behind), limit-len(positions))]...)
 	}
 	return positions
 }

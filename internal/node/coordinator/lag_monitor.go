@@ -23,7 +23,7 @@ var (
 	lagRecordsDesc = gaugeDesc("group_lag_records",
 		"Offsets between a group's committed offsets and the last records that it can consume, summed over a topic's partitions. Absent while the lag of a partition is unknown.", "group", "topic")
 	lagSecondsDesc = gaugeDesc("group_lag_seconds",
-		"Age of the oldest record that a group is to process next in a topic's partitions, or 0 without lag. Absent while the age in a partition is unknown.", "group", "topic")
+		"Age of the oldest record that a group is to process next in a topic's partitions, or 0 without lag. While the age in a partition is unknown, it is a lower bound, or absent instead of 0.", "group", "topic")
 	lagUnknownAgeDesc = gaugeDesc("group_lag_age_unknown_partitions",
 		"Partitions in which the age of a group's next record is unknown, for example because its timestamp is absent or in the future.", "group", "topic")
 	lagWorstDesc   = gaugeDesc("group_max_partition_lag_records", "Lag of the partition in which a group is furthest behind. Absent while the lag of a partition is unknown.", "group", "topic")
@@ -126,7 +126,7 @@ func (m *LagMonitor) Collect(out chan<- prometheus.Metric) {
 			gauge(lagWorstDesc, float64(t.worst), label, t.topic)
 		}
 		gauge(lagUnknownAgeDesc, float64(t.unknownAges), label, t.topic)
-		if t.unknownAges == 0 {
+		if t.unknownAges == 0 || t.age > 0 { // a lower bound keeps the alert working
 			gauge(lagSecondsDesc, t.age.Seconds(), label, t.topic)
 		}
 	}

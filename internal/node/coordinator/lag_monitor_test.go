@@ -80,8 +80,8 @@ func (f *lagFixture) respond(ctx context.Context, address string, request kmsg.R
 			result.ErrorCode = f.code
 		}
 		var ages []nodeapi.OffsetAge
-		for _, offset := range nodeapi.AgesRequested(&p, nodeapi.MaxAgesPerRequest) {
-			if offset != 50 {
+		for _, o := range nodeapi.AgesRequested(&p, nodeapi.MaxAgesPerRequest) {
+			if offset := o.Offset; offset != 50 {
 				ages = append(ages, nodeapi.OffsetAge{Offset: offset, Age: time.Duration(100-max(offset, 10)) * time.Second})
 			}
 		}
@@ -174,7 +174,7 @@ func TestLagInTimeIsZeroOnlyWithoutLag(t *testing.T) {
 		t.Helper()
 		got := f.scrapeAfter(g)
 		age, present := got["group_lag_seconds g t"]
-		if got["group_lag_age_unknown_partitions g t"] != unknown || present != (unknown == 0) || age != seconds {
+		if got["group_lag_age_unknown_partitions g t"] != unknown || present != (unknown == 0 || seconds > 0) || age != seconds {
 			t.Errorf("%s: got %v, want %v s and %v unknown partitions", when, got, seconds, unknown)
 		}
 	}
@@ -182,10 +182,12 @@ func TestLagInTimeIsZeroOnlyWithoutLag(t *testing.T) {
 		t.Errorf("%d requests, want none for ages", f.requests.Load())
 	}
 	expect("behind", lagGroup("g", 1, 70, 99), 30, 0)
-	expect("without a timestamp", lagGroup("g", 1, 70, 50), 0, 1)
+	expect("without a timestamp", lagGroup("g", 1, 100, 50), 0, 1)
+	expect("behind, and without a timestamp", lagGroup("g", 1, 70, 50), 30, 1)
+	expect("behind, and with an unknown range", lagGroup("g", 1, 70, 100, 0), 30, 1)
 	expect("with an unknown range", lagGroup("g", 1, 100, 100, 0), 0, 1)
 	f.code = kerr.NotLeaderForPartition.Code
-	expect("during a failover", lagGroup("g", 1, 70, 99), 0, 1)
+	expect("during a failover", lagGroup("g", 1, 70, 99), 30, 1)
 }
 
 func TestLagRequestsAreBatchedAndSharedByGroups(t *testing.T) {

@@ -61,12 +61,12 @@ func TestLagOfATopic(t *testing.T) {
 	}
 }
 
-func TestAgesAreRequestedForWholeTopicsInTheOrderOfUrgency(t *testing.T) {
+func TestAgesAreRequestedInTheOrderOfUrgency(t *testing.T) {
 	queue := lagGroup("queue", 1, 8)
 	queue.Positions[0].Share = &share.State{Start: 6, Ranges: []share.Range{{First: 7, Last: 8, Status: share.Finished}}}
 	groups := []group.Summary{lagGroup("abandoned", 0, 0), lagGroup("busy", 1, 1, 2), lagGroup("idle", 1, 10, 10), queue}
 	report := new(lagTracker).measure(0, groups, firstRanges(plain(0, 10), plain(0, 10)), maxLagSeries)
-	for limit, want := range map[int][]int64{1: {6}, 2: {1, 2}, 3: {1, 2, 6}, 9: {1, 2, 6, 0}} {
+	for limit, want := range map[int][]int64{1: {1}, 2: {1, 2}, 3: {1, 2, 6}, 9: {1, 2, 6, 0}} {
 		var got []int64
 		for _, p := range report.agePositions(limit) {
 			got = append(got, p.Offset)

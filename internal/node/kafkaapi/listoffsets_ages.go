@@ -1,7 +1,9 @@
 package kafkaapi
 
 import (
+	"cmp"
 	"context"
+	"slices"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
@@ -16,53 +18,51 @@ import (
 const maxAgeLookup = 750 * time.Millisecond
 
 // ageLookups collects the offsets whose lag in time a ListOffsets request asks for; see nodeapi.AgeRequests.
-type ageLookups struct {
-	partitions []partitionAges
-	count      int
+type ageLookups []ageLookup
+
+type ageLookup struct {
+	nodeapi.RankedOffset
+	replica *replicas.Replica
+	entry   responseEntry
+	age     replicas.Age
 }
 
-type partitionAges struct {
-	replica *replicas.Replica
-	// topic and partition are indexes into the response.
-	topic, partition int
-	offsets          []int64
-	ages             []replicas.Age
-}
+// responseEntry has the indexes of a partition in a response.
+type responseEntry struct{ topic, partition int }
 
 // add notes what is requested of a partition that this broker leads, and that the client may describe.
 func (l *ageLookups) add(r *replicas.Replica, asked *kmsg.ListOffsetsRequestTopicPartition, topic, partition int) {
-	if offsets := nodeapi.AgesRequested(asked, nodeapi.MaxAgesPerRequest-l.count); len(offsets) > 0 {
-		l.partitions = append(l.partitions, partitionAges{r, topic, partition, offsets, make([]replicas.Age, len(offsets))})
-		l.count += len(offsets)
+	for _, offset := range nodeapi.AgesRequested(asked, nodeapi.MaxAgesPerRequest-len(*l)) {
+		*l = append(*l, ageLookup{offset, r, responseEntry{topic, partition}, replicas.Age{Gap: nodeapi.AgeBeyondLimit}})
 	}
 }
 
-// respond starts all lookups before it waits for those in the bucket, so that a slow bucket hides no local age.
+// respond starts all lookups, in the order of their ranks, before it waits for those in the bucket, so that a slow bucket
+// hides no local age.
 func (l *ageLookups) respond(ctx context.Context, job *compression.Job, resp *kmsg.ListOffsetsResponse) {
-	if l.count == 0 {
+	lookups := *l
+	if len(lookups) == 0 {
 		return
 	}
 	ctx, cancel := context.WithTimeout(ctx, maxAgeLookup)
 	defer cancel()
-	for _, p := range l.partitions {
-		for i := 0; i < len(p.offsets) && ctx.Err() == nil; i++ {
-			p.ages[i] = p.replica.AgeAt(ident.Offset(p.offsets[i]), job)
-		}
+	slices.SortFunc(lookups, func(a, b ageLookup) int { return cmp.Compare(a.Rank, b.Rank) })
+	for i := 0; i < len(lookups) && ctx.Err() == nil; i++ {
+		lookups[i].age = lookups[i].replica.AgeAt(ident.Offset(lookups[i].Offset), job)
 	}
-	for _, p := range l.partitions {
-		var known []nodeapi.OffsetAge
-		for i, age := range p.ages {
-			if age.Loading != nil {
-				select {
-				case <-age.Loading:
-				case <-ctx.Done():
-				}
-				age = p.replica.AgeAt(ident.Offset(p.offsets[i]), job)
+	ages := map[responseEntry][]nodeapi.OffsetAge{}
+	for _, lookup := range lookups {
+		age := lookup.age
+		if age.Loading != nil {
+			select {
+			case <-age.Loading:
+			case <-ctx.Done():
 			}
-			if age.Known {
-				known = append(known, nodeapi.OffsetAge{Offset: p.offsets[i], Age: age.Duration})
-			}
+			age = lookup.replica.AgeAt(ident.Offset(lookup.Offset), job)
 		}
-		nodeapi.SetAges(&resp.Topics[p.topic].Partitions[p.partition], known)
+		ages[lookup.entry] = append(ages[lookup.entry], nodeapi.OffsetAge{Offset: lookup.Offset, Age: age.Duration, Gap: age.Gap})
+	}
+	for entry, found := range ages {
+		nodeapi.SetAges(&resp.Topics[entry.topic].Partitions[entry.partition], found)
 	}
 }

@@ -13,7 +13,8 @@ import (
 // Age is the lag in time of an offset; see nodeapi.Ages.
 type Age struct {
 	Duration time.Duration
-	Known    bool
+	// Gap is set if the age is unknown.
+	Gap nodeapi.AgeGap
 	// Loading is set while the record is being read from the bucket. It is closed when it is worth asking again.
 	Loading <-chan struct{}
 }
@@ -34,32 +35,40 @@ func (r *Replica) AgeAt(offset ident.Offset, job *compression.Job) Age {
 		}
 	})
 	if l == nil {
-		return Age{}
+		return Age{Gap: nodeapi.AgeUnreadable}
 	}
 	for q.From < min(localStart, q.Below) {
-		remote, loading := r.services.remoteRecords.find(remoteOffset{r.id, epoch, q.From})
+		remote, loading := r.services.remoteRecords.find(remoteOffset{remoteLog{r.id, epoch}, q.From})
 		switch {
 		case remote == nil:
-			return Age{Loading: loading}
+			return Age{Gap: nodeapi.AgeInBucket, Loading: loading}
 		case remote.found:
 			return r.ageOf(remote.timestamp)
 		}
 		q.From = remote.end
 	}
 	if q.From >= q.Below {
-		return Age{Known: true}
+		return Age{}
 	}
 	timestamp, found, err := l.NextTimestamp(q)
 	if _, corrupt := errors.AsType[*log.CorruptError](err); corrupt {
 		r.suspect(err)
 	}
-	if err != nil || !found {
-		return Age{Known: err == nil}
+	switch {
+	case errors.Is(err, log.ErrSearchLimit), errors.Is(err, compression.ErrBusy):
+		return Age{Gap: nodeapi.AgeBeyondLimit}
+	case err != nil:
+		return Age{Gap: nodeapi.AgeUnreadable}
+	case !found:
+		return Age{}
 	}
 	return r.ageOf(timestamp)
 }
 
 func (r *Replica) ageOf(timestampMs int64) Age {
 	age, known := nodeapi.RecordAge(timestampMs, r.env.Clock.WallMillis())
-	return Age{Duration: age, Known: known}
+	if !known {
+		return Age{Gap: nodeapi.AgeWithoutTimestamp}
+	}
+	return Age{Duration: age}
 }

@@ -1,35 +1,43 @@
 package replicas
 
 import (
+	"cmp"
 	"context"
 	"maps"
+	"slices"
 	"sync"
 	"time"
 
 	"golang.org/x/time/rate"
 
 	"github.com/highwater-io/highwater/internal/node/loop"
-	"github.com/highwater-io/highwater/internal/node/replicas/host"
-	"github.com/highwater-io/highwater/internal/storage/tier/archive"
 	"github.com/highwater-io/highwater/pkg/ident"
 )
 
 const (
-	// A broker starts at most remoteSearchRate searches per second on average, and remoteSearchBurst at a time. Each usually
-	// downloads an index and a block of 1 MiB.
-	remoteSearchRate, remoteSearchBurst = 10, 100
+	// The average number per second, and the number at a time, of the indexes and the blocks of 1 MiB that a broker reads.
+	remoteIndexRate, remoteIndexBurst = 10, 100
+	remoteBlockRate, remoteBlockBurst = 1, 20
 	// remoteSearchers leaves a part of the bucket's concurrent lookups to clients.
 	remoteSearchers = 3
-	// maxRemoteSearches limits the results that are kept, to about 5 MiB.
+	// maxRemoteSearches limits the offsets that are kept, to about 5 MiB.
 	maxRemoteSearches = 20_000
-	// remoteSearchLifetime is how long a result is kept after its last use, and a failure before the search is repeated.
+	// maxRemoteIndexes and maxIndexedBlocks limit the parts of indexes that are kept, to about 8 MiB.
+	maxRemoteIndexes, maxIndexedBlocks = 2000, 256
+	// remoteSearchLifetime is how long a result is kept after its last use, and the pause after a failure.
 	remoteSearchLifetime = 30 * time.Second
+	// stillAfter is the least time between 2 requests for an offset at which a group stands still.
+	stillAfter = time.Second
 )
 
-// remoteOffset is an offset that only the bucket has. Its record cannot change within a leader epoch.
+// remoteLog is a partition's records in the bucket. They cannot change within a leader epoch.
+type remoteLog struct {
+	id    ident.TopicPartition
+	epoch ident.Epoch
+}
+
 type remoteOffset struct {
-	id     ident.TopicPartition
-	epoch  ident.Epoch
+	remoteLog
 	offset ident.Offset
 }
 
@@ -40,100 +48,166 @@ type remoteRecord struct {
 	end       ident.Offset
 }
 
-type remoteSearch struct {
-	from remoteOffset
-	done chan struct{}
-	// Guarded by remoteRecords.mu. record is nil until the search has succeeded, and expires is zero until it has ended.
-	record  *remoteRecord
+// remoteIndex has consecutive blocks, of which the first starts at base.
+type remoteIndex struct {
+	base    ident.Offset
+	blocks  []remoteBlock
 	expires ident.Instant
 }
 
-// remoteRecords finds the timestamps of tiered records in the background, and keeps them while they are in use. A group
-// that does not move therefore costs one download, however often its lag is measured.
+type remoteBlock struct {
+	end          ident.Offset
+	maxTimestamp int64
+}
+
+// remoteReader reads the bucket. Its methods block.
+type remoteReader interface {
+	index(context.Context, remoteOffset) (*remoteIndex, error)
+	record(context.Context, remoteOffset) (remoteRecord, error)
+}
+
+// remoteSearch is what is known of an offset.
+type remoteSearch struct {
+	record *remoteRecord
+	// loading is set during a download.
+	loading                        chan struct{}
+	firstAsked, notBefore, expires ident.Instant
+}
+
+// remoteRecords finds the timestamps of tiered records in the background, and keeps them while they are in use.
+//
+// A group that moves has another offset at each measurement. It gets the largest timestamp of that offset's block, which
+// understates its lag by at most one block, and costs one index for many measurements. A group that stands still gets the
+// timestamp of its record, which costs one block however often its lag is measured.
 type remoteRecords struct {
-	clock   loop.Clock
-	search  func(context.Context, remoteOffset) (remoteRecord, error)
-	limiter *rate.Limiter
-	queued  chan *remoteSearch
+	clock                      loop.Clock
+	reader                     remoteReader
+	indexLimiter, blockLimiter *rate.Limiter
+	queued                     chan func(context.Context)
 
-	mu       sync.Mutex
-	searches map[remoteOffset]*remoteSearch
+	mu         sync.Mutex
+	searches   map[remoteOffset]*remoteSearch
+	indexes    map[remoteLog][]*remoteIndex
+	indexCount int
 }
 
-func newRemoteRecords(clock loop.Clock, search func(context.Context, remoteOffset) (remoteRecord, error)) *remoteRecords {
+func newRemoteRecords(clock loop.Clock, reader remoteReader) *remoteRecords {
 	return &remoteRecords{
-		clock: clock, search: search, limiter: rate.NewLimiter(remoteSearchRate, remoteSearchBurst),
-		queued: make(chan *remoteSearch, remoteSearchBurst), searches: map[remoteOffset]*remoteSearch{},
+		clock: clock, reader: reader, queued: make(chan func(context.Context), remoteIndexBurst+remoteBlockBurst),
+		indexLimiter: rate.NewLimiter(remoteIndexRate, remoteIndexBurst), blockLimiter: rate.NewLimiter(remoteBlockRate, remoteBlockBurst),
+		searches: map[remoteOffset]*remoteSearch{}, indexes: map[remoteLog][]*remoteIndex{},
 	}
 }
 
-// bucketSearch returns the search function of a broker's remoteRecords.
-func bucketSearch(env *host.Env, t *tiers) func(context.Context, remoteOffset) (remoteRecord, error) {
-	return func(ctx context.Context, from remoteOffset) (record remoteRecord, err error) {
-		err = t.withHistory(ctx, from.id, func(ctx context.Context, h archive.History) (err error) {
-			record.end = h.End
-			record.timestamp, record.found, err = h.NextTimestamp(ctx, from.offset, env.Decompression.BackgroundJob(ctx))
-			return err
-		})
-		if err != nil {
-			env.Logger.Debug("failed to read the timestamp of a tiered record",
-				"topicID", from.id.Topic, "index", from.id.Index, "offset", from.offset, "error", err)
-		}
-		return record, err
-	}
-}
-
-// find returns a record, or a channel that is closed when its search ends. It returns neither if the search has failed or a
+// find returns a record, or a channel that is closed when a download ends. It returns neither if that has failed or a
 // limit prevents it. It does not block.
 func (rr *remoteRecords) find(from remoteOffset) (*remoteRecord, <-chan struct{}) {
 	rr.mu.Lock()
 	defer rr.mu.Unlock()
-	s := rr.searches[from]
+	now := rr.clock.Now()
+	estimate, s := rr.estimate(now, from), rr.searches[from]
 	if s == nil {
-		if len(rr.searches) >= maxRemoteSearches || len(rr.queued) == cap(rr.queued) || !rr.limiter.Allow() {
-			return nil, nil
+		if len(rr.searches) >= maxRemoteSearches {
+			return estimate, nil
 		}
-		s = &remoteSearch{from: from, done: make(chan struct{})}
+		s = &remoteSearch{firstAsked: now, notBefore: now}
 		rr.searches[from] = s
-		rr.queued <- s
 	}
-	if s.expires == 0 {
-		return nil, s.done
+	s.expires = now.Add(remoteSearchLifetime)
+	switch {
+	case s.record != nil, s.loading != nil, now < s.notBefore:
+	case estimate == nil && rr.indexCount < maxRemoteIndexes:
+		rr.start(s, rr.indexLimiter, func(ctx context.Context) bool { return rr.loadIndex(ctx, from) })
+	case now.Sub(s.firstAsked) >= stillAfter:
+		rr.start(s, rr.blockLimiter, func(ctx context.Context) bool { return rr.loadRecord(ctx, from, s) })
 	}
-	if s.record != nil {
-		s.expires = rr.clock.Now().Add(remoteSearchLifetime)
+	if record := cmp.Or(s.record, estimate); record != nil {
+		return record, nil
 	}
-	return s.record, nil
+	return nil, s.loading
 }
 
-// run serves the searches and drops expired results until ctx ends.
+// estimate returns a record with the largest timestamp of an offset's block, or nil. The mutex is held.
+func (rr *remoteRecords) estimate(now ident.Instant, from remoteOffset) *remoteRecord {
+	for _, index := range rr.indexes[from.remoteLog] {
+		i, _ := slices.BinarySearchFunc(index.blocks, from.offset+1, func(b remoteBlock, end ident.Offset) int { return cmp.Compare(b.end, end) })
+		if from.offset >= index.base && i < len(index.blocks) {
+			index.expires = now.Add(remoteSearchLifetime)
+			return &remoteRecord{timestamp: index.blocks[i].maxTimestamp, found: true}
+		}
+	}
+	return nil
+}
+
+// start queues a download, which reports its success, if the limits allow it. The mutex is held.
+func (rr *remoteRecords) start(s *remoteSearch, limiter *rate.Limiter, download func(context.Context) bool) {
+	if len(rr.queued) == cap(rr.queued) || !limiter.Allow() {
+		return
+	}
+	s.loading = make(chan struct{})
+	rr.queued <- func(ctx context.Context) {
+		succeeded := download(ctx)
+		rr.mu.Lock()
+		defer rr.mu.Unlock()
+		if !succeeded {
+			s.notBefore = rr.clock.Now().Add(remoteSearchLifetime)
+		}
+		close(s.loading)
+		s.loading = nil
+	}
+}
+
+func (rr *remoteRecords) loadIndex(ctx context.Context, from remoteOffset) bool {
+	index, err := rr.reader.index(ctx, from)
+	rr.mu.Lock()
+	defer rr.mu.Unlock()
+	if now := rr.clock.Now(); err == nil && rr.estimate(now, from) == nil {
+		index.expires = now.Add(remoteSearchLifetime)
+		rr.indexes[from.remoteLog] = append(rr.indexes[from.remoteLog], index)
+		rr.indexCount++
+	}
+	return err == nil
+}
+
+func (rr *remoteRecords) loadRecord(ctx context.Context, from remoteOffset, s *remoteSearch) bool {
+	record, err := rr.reader.record(ctx, from)
+	rr.mu.Lock()
+	defer rr.mu.Unlock()
+	if err == nil {
+		s.record = &record
+	}
+	return err == nil
+}
+
+// run serves the downloads and drops expired results until ctx ends.
 func (rr *remoteRecords) run(ctx context.Context) {
 	var searchers sync.WaitGroup
 	defer searchers.Wait()
 	for range remoteSearchers {
-		searchers.Go(func() { rr.serve(ctx) })
+		searchers.Go(func() {
+			for {
+				select {
+				case <-ctx.Done():
+					return
+				case download := <-rr.queued:
+					download(ctx)
+				}
+			}
+		})
 	}
-	loop.Every(ctx, remoteSearchLifetime, func() {
-		rr.mu.Lock()
-		defer rr.mu.Unlock()
-		now := rr.clock.Now()
-		maps.DeleteFunc(rr.searches, func(_ remoteOffset, s *remoteSearch) bool { return s.expires != 0 && s.expires <= now })
-	})
+	loop.Every(ctx, remoteSearchLifetime, rr.expire)
 }
 
-func (rr *remoteRecords) serve(ctx context.Context) {
-	for {
-		select {
-		case <-ctx.Done():
-			return
-		case s := <-rr.queued:
-			record, err := rr.search(ctx, s.from)
-			rr.mu.Lock()
-			if s.expires = rr.clock.Now().Add(remoteSearchLifetime); err == nil {
-				s.record = &record
-			}
-			rr.mu.Unlock()
-			close(s.done)
+func (rr *remoteRecords) expire() {
+	rr.mu.Lock()
+	defer rr.mu.Unlock()
+	now := rr.clock.Now()
+	maps.DeleteFunc(rr.searches, func(_ remoteOffset, s *remoteSearch) bool { return s.loading == nil && s.expires <= now })
+	for key, indexes := range rr.indexes {
+		kept := slices.DeleteFunc(indexes, func(index *remoteIndex) bool { return index.expires <= now })
+		rr.indexCount -= len(indexes) - len(kept)
+		if rr.indexes[key] = kept; len(kept) == 0 {
+			delete(rr.indexes, key)
 		}
 	}
 }

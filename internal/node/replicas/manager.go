@@ -129,7 +129,7 @@ func openServices(o Options, env *host.Env, hosted *hostedReplicas, checkpoints 
 		tiers:          newTiers(env, hosted, o.Metrics.evicted),
 		metrics:        o.Metrics,
 	}
-	s.remoteRecords = newRemoteRecords(o.Clock, bucketSearch(env, s.tiers))
+	s.remoteRecords = newRemoteRecords(o.Clock, bucketRecords{env, s.tiers})
 	s.flusher = openFlusher(env, hosted, s.slowLeader, &o.Metrics.logFlush)
 	s.maintenance = newMaintenance(env, hosted, s.topics, s.tiers)
 	s.fetchers = fetcher.New(fetcher.Options{

@@ -17,6 +17,21 @@ import (
 // maxSearchedBlocks limits the downloads of one NextTimestamp.
 const maxSearchedBlocks = 4
 
+// BlocksFrom returns an object's blocks from the one that has an offset on, and the first offset of that one. It downloads
+// only the index.
+func (h History) BlocksFrom(ctx context.Context, offset ident.Offset) (base ident.Offset, blocks []layout.Block, err error) {
+	object, index, err := h.indexAt(ctx, offset)
+	if err != nil {
+		return 0, nil, err
+	}
+	first, last := index.Find(offset), index.Find(object.End-1)
+	if base = object.Base; first > 0 {
+		base = max(base, index.Blocks[first-1].End)
+	}
+	index.Blocks[last].End = object.End // Further offsets belong to a discarded history.
+	return base, index.Blocks[first : last+1], nil
+}
+
 // NextTimestamp returns the timestamp of the first record that a read_committed consumer receives from an offset on, and
 // false if there is none below h.End. It downloads an index and the block with the offset, and further blocks only while it
 // finds no such record. job may be nil.
