@@ -20,6 +20,7 @@ import (
 	"github.com/highwater-io/highwater/internal/cli/session"
 	"github.com/highwater-io/highwater/internal/cli/status"
 	"github.com/highwater-io/highwater/internal/cli/transactions"
+	"github.com/highwater-io/highwater/internal/cli/ui"
 )
 
 // rootCommand has the commands that need no Kubernetes cluster.
@@ -49,7 +50,7 @@ func addClusterCommands(root *cobra.Command, s *session.Session) {
 		}
 		root.AddCommand(commands...)
 	}
-	group("Inspection", status.Command(s), partition.Command(s), activity.TopCommand(s), activity.ClientsCommand(s), access.Command(s), audit.Command(s))
+	group("Inspection", status.Command(s), ui.Command(s), partition.Command(s), activity.TopCommand(s), activity.ClientsCommand(s), access.Command(s), audit.Command(s))
 	group("Operations", plan.Command(s), operate.RestartCommand(s), operate.RebalanceCommand(s), partition.ElectCommand(s), backup.Command(s))
 	group("Topics and records", groups.Command(s), groups.QueuesCommand(s), transactions.Command(s), mirror.Command(s),
 		records.ProduceCommand(s), records.ConsumeCommand(s), importer.Command(s))
