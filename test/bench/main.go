@@ -15,6 +15,7 @@ import (
 	"github.com/highwater-io/highwater/test/bench/kafka"
 	"github.com/highwater-io/highwater/test/bench/kafka/cluster"
 	"github.com/highwater-io/highwater/test/bench/operator"
+	"github.com/highwater-io/highwater/test/bench/plugin"
 	"github.com/highwater-io/highwater/test/bench/quorum"
 	"github.com/highwater-io/highwater/test/bench/tiered"
 )
@@ -26,6 +27,7 @@ var benchmarks = map[string]command{
 	"kafka":    kafka.Run,
 	"log":      runLog,
 	"operator": operator.Run,
+	"plugin":   plugin.Run,
 	"quorum":   quorum.Run,
 	"restore":  tiered.RunRestore,
 	"tiered":   tiered.Run,

@@ -37,7 +37,7 @@ type observation struct {
 func collect(ctx context.Context, client *kgo.Client, names []string) (*observation, error) {
 	admin := kadm.NewClient(client)
 	o := &observation{classic: kadm.DescribedGroups{}, consumer: kadm.DescribedConsumerGroups{}, committed: kadm.FetchOffsetsResponses{}, ends: kadm.ListedOffsets{}}
-	if err := o.list(ctx, admin, consumerGroups, names); err != nil {
+	if err := o.list(ctx, client, consumerGroups, names); err != nil {
 		return nil, err
 	}
 	// report names each group and partition that is missing from the responses, so partial failures need no handling.

@@ -7,6 +7,8 @@ import (
 	"slices"
 
 	"github.com/twmb/franz-go/pkg/kadm"
+	"github.com/twmb/franz-go/pkg/kgo"
+	"github.com/twmb/franz-go/pkg/kmsg"
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
 	"github.com/highwater-io/highwater/internal/cli/session"
@@ -50,8 +52,8 @@ func (l *listing) allowedGroups(names []string) []string {
 
 // list finds the named groups of a kind, or all of that kind if names is empty. It precedes the other requests, because
 // looking up the coordinator of an unknown group would create the offsets topic.
-func (l *listing) list(ctx context.Context, admin *kadm.Client, k kind, names []string) error {
-	if err := l.listAll(ctx, admin); err != nil {
+func (l *listing) list(ctx context.Context, client *kgo.Client, k kind, names []string) error {
+	if err := l.listAll(ctx, client); err != nil {
 		return err
 	}
 	for name, g := range l.listed {
@@ -68,22 +70,16 @@ func (l *listing) list(ctx context.Context, admin *kadm.Client, k kind, names []
 	return nil
 }
 
-func (l *listing) listAll(ctx context.Context, admin *kadm.Client) error {
-	metadata, err := admin.Metadata(ctx, coordinatortopic.Offsets)
-	if err != nil && session.DeniedResource(err) == "" { // Few principals may describe it, and it only adds a warning.
+func (l *listing) listAll(ctx context.Context, client *kgo.Client) error {
+	leaderless, err := leaderlessCoordinators(ctx, client)
+	if err != nil {
 		return fmt.Errorf("read the metadata of %s: %w", coordinatortopic.Offsets, err)
-	}
-	leaderless := 0
-	for _, p := range metadata.Topics[coordinatortopic.Offsets].Partitions {
-		if p.Leader < 0 {
-			leaderless++
-		}
 	}
 	if leaderless > 0 {
 		l.unlisted = append(l.unlisted, fmt.Sprintf("groups may be missing: no leader for %s of %s",
 			session.Count(leaderless, "partition"), coordinatortopic.Offsets))
 	}
-	if l.listed, err = admin.ListGroups(ctx); err == nil {
+	if l.listed, err = kadm.NewClient(client).ListGroups(ctx); err == nil {
 		return nil
 	}
 	shards, partial := errors.AsType[*kadm.ShardErrors](err)
@@ -96,4 +92,21 @@ func (l *listing) listAll(ctx context.Context, admin *kadm.Client) error {
 	}
 	slices.Sort(l.unlisted)
 	return nil
+}
+
+// leaderlessCoordinators counts the partitions of the offsets topic that have no leader. Few principals may describe that
+// topic, and naming it would log a denial, so the request lists the topics from that one on.
+func leaderlessCoordinators(ctx context.Context, client *kgo.Client) (leaderless int, err error) {
+	request := kmsg.NewPtrDescribeTopicPartitionsRequest()
+	request.Cursor = &kmsg.DescribeTopicPartitionsRequestCursor{Topic: coordinatortopic.Offsets}
+	response, err := request.RequestWith(ctx, client)
+	if err != nil || len(response.Topics) == 0 || *response.Topics[0].Topic != coordinatortopic.Offsets {
+		return 0, err
+	}
+	for _, p := range response.Topics[0].Partitions {
+		if p.LeaderID < 0 {
+			leaderless++
+		}
+	}
+	return leaderless, nil
 }

@@ -35,7 +35,7 @@ func collectQueues(
 	}
 	admin := kadm.NewClient(client)
 	o := &queueObservation{described: kadm.DescribedShareGroups{}, offsets: kadm.DescribedShareGroupsOffsets{}}
-	if err := o.list(ctx, admin, shareGroups, names); err != nil {
+	if err := o.list(ctx, client, shareGroups, names); err != nil {
 		return nil, err
 	}
 	for batch := range slices.Chunk(o.listed.Groups(), groupsPerRequest) {

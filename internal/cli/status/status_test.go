@@ -229,13 +229,13 @@ func TestWatchPrintsOnlyChangesAndSurvivesErrors(t *testing.T) {
 
 func TestWatchKeepsTheSummaryOnASmallTerminal(t *testing.T) {
 	var out strings.Builder
-	p := &watchPrinter{out: &out, layout: testLayout, height: func() int { return 10 }}
+	p := &watchPrinter{out: &out, layout: testLayout, screen: &session.Screen{Out: &out, Height: func() int { return 10 }}}
 	if err := p.print(snapshotOf(withISR(0)).Report); err != nil {
 		t.Fatal(err)
 	}
 	out.Reset()
 	p.fail(errors.New("connection refused"))
-	if screen := out.String(); !strings.HasPrefix(screen, clearScreen) || strings.Count(screen, "\n") != 9 ||
+	if screen := out.String(); !strings.HasPrefix(screen, session.ClearScreen) || strings.Count(screen, "\n") != 9 ||
 		!strings.Contains(screen, "Unavailable") || !strings.Contains(screen, "connection refused") {
 		t.Errorf("unexpected screen:\n%q", screen)
 	}

@@ -5,28 +5,18 @@ import (
 	"context"
 	"fmt"
 	"io"
-	"os"
 	"reflect"
 	"slices"
-	"strings"
 	"time"
-
-	"golang.org/x/term"
 
 	"github.com/highwater-io/highwater/internal/cli/session"
 )
 
-// clearScreen moves the cursor to the top left corner and erases from there.
-const clearScreen = "\x1b[H\x1b[J"
-
 // follow prints reports until ctx ends. It outlasts errors, because it is most needed while things are failing.
 func (o *options) follow(ctx context.Context, s *session.Session, reader *Reader, l layout) error {
 	printer := &watchPrinter{out: s.Out, errOut: s.ErrOut, format: o.format, layout: l}
-	if file, ok := s.Out.(*os.File); ok && o.format == "" && term.IsTerminal(int(file.Fd())) && os.Getenv("TERM") != "dumb" {
-		printer.height = func() int {
-			_, rows, _ := term.GetSize(int(file.Fd()))
-			return rows
-		}
+	if screen, ok := session.ScreenOf(s.Out); ok && o.format == "" {
+		printer.screen = &screen
 	}
 	for {
 		bounded, cancel := s.WithTimeout(ctx)
@@ -55,8 +45,7 @@ type watchPrinter struct {
 	out, errOut io.Writer
 	format      session.Format
 	layout      layout
-	// height returns the rows of the terminal, or 0 if unknown. It is nil for other output.
-	height func() int
+	screen      *session.Screen // nil for other output
 
 	last    *Report
 	lastErr string
@@ -65,7 +54,7 @@ type watchPrinter struct {
 func (p *watchPrinter) print(r *Report) error {
 	unchanged := p.last != nil && p.lastErr == "" && reflect.DeepEqual(significant(p.last), significant(r))
 	p.last, p.lastErr = r, ""
-	if p.height != nil {
+	if p.screen != nil {
 		return p.redraw()
 	}
 	if unchanged {
@@ -87,18 +76,13 @@ func (p *watchPrinter) redraw() error {
 		session.Field(&text, "Stale", p.lastErr)
 	}
 	p.layout.render(&text, p.last)
-	lines := slices.Collect(strings.Lines(text.String()))
-	if rows := p.height(); rows > 2 && len(lines) >= rows { // Scrolling would hide the summary.
-		lines = append(lines[:rows-2], "... (the terminal is too small for the rest)\n")
-	}
-	_, err := io.WriteString(p.out, clearScreen+strings.Join(lines, ""))
-	return err
+	return p.screen.Draw(text.String())
 }
 
 func (p *watchPrinter) fail(err error) {
 	repeated := p.lastErr == err.Error()
 	p.lastErr = err.Error()
-	if p.height != nil && p.last != nil {
+	if p.screen != nil && p.last != nil {
 		_ = p.redraw() // The next print reports a broken terminal.
 	} else if !repeated {
 		fmt.Fprintf(p.errOut, "Retrying after an error: %s\n", session.Text(p.lastErr))

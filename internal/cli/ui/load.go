@@ -76,5 +76,5 @@ func rankByLag(report groups.Report) ranking[groupLag] {
 	slices.SortStableFunc(rows, func(a, b groupLag) int {
 		return cmp.Or(cmp.Compare(ptr.Deref(b.LagSeconds, 0), ptr.Deref(a.LagSeconds, 0)), cmp.Compare(ptr.Deref(b.Lag, 0), ptr.Deref(a.Lag, 0)))
 	})
-	return rank(rows, maxRows, report.Problems)
+	return rank(rows, maxRows, slices.Concat(report.Problems, report.Notes))
 }

@@ -3,8 +3,11 @@ package security
 import (
 	"context"
 	"encoding/json"
+	"fmt"
+	"strconv"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	. "github.com/onsi/ginkgo/v2"
@@ -14,6 +17,7 @@ import (
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
 	"github.com/highwater-io/highwater/internal/cli/activity"
 	"github.com/highwater-io/highwater/pkg/highwatertest"
+	"github.com/highwater-io/highwater/test/devcluster"
 	fw "github.com/highwater-io/highwater/test/e2e/internal/framework"
 )
 
@@ -22,14 +26,16 @@ type steadyLoad struct {
 	tenant                 tenant
 	name                   string
 	recordsPerSecond, size int
+	// written and read are the client's own counts of records.
+	written, read atomic.Int64
 }
 
 // run lasts until ctx ends. It paces itself by the clock, so it catches up after a delay.
-func (l steadyLoad) run(ctx context.Context, login userLogin, running *sync.WaitGroup) {
+func (l *steadyLoad) run(ctx context.Context, login userLogin, running *sync.WaitGroup) {
 	kafka := login.client(ctx, kgo.ClientID(l.name), kgo.ConsumeTopics(l.name), kgo.ConsumerGroup(l.name), kgo.ProducerBatchCompression(kgo.NoCompression()))
 	running.Go(func() {
 		for ctx.Err() == nil {
-			kafka.PollFetches(ctx)
+			l.read.Add(int64(kafka.PollFetches(ctx).NumRecords()))
 		}
 	})
 	running.Go(func() {
@@ -37,15 +43,30 @@ func (l steadyLoad) run(ctx context.Context, login userLogin, running *sync.Wait
 		start, sent := time.Now(), 0
 		for ticks := time.Tick(20 * time.Millisecond); ctx.Err() == nil; <-ticks {
 			for ; float64(sent) < time.Since(start).Seconds()*float64(l.recordsPerSecond); sent++ {
-				kafka.Produce(ctx, &kgo.Record{Topic: l.name, Value: make([]byte, l.size)}, nil)
+				kafka.Produce(ctx, &kgo.Record{Topic: l.name, Value: make([]byte, l.size)}, func(_ *kgo.Record, err error) {
+					if err == nil {
+						l.written.Add(1)
+					}
+				})
 			}
 		}
 	})
 }
 
-// matchRow allows 5% for timing and for the batches' overhead.
-func (l steadyLoad) matchRow(field string, written bool) OmegaMatcher {
-	near := func(want int) OmegaMatcher { return BeNumerically("~", want, float64(want)*0.05) }
+// near allows 5% for timing and for the batches' overhead.
+func near(want int) OmegaMatcher { return BeNumerically("~", want, float64(want)*0.05) }
+
+// sumOf adds up a series in the concatenated scrapes of several brokers.
+func sumOf(scraped, series string) (sum float64) {
+	for line := range strings.Lines(scraped) {
+		if value, found := strings.CutPrefix(line, series); found {
+			sum += fw.Must(strconv.ParseFloat(strings.TrimSpace(value), 64))
+		}
+	}
+	return sum
+}
+
+func (l *steadyLoad) matchRow(field string, written bool) OmegaMatcher {
 	row := And(HaveField(field, HaveSuffix(l.name)), HaveField("RecordsOut", near(l.recordsPerSecond)), HaveField("BytesOut", near(l.recordsPerSecond*l.size)))
 	if written {
 		return And(row, HaveField("RecordsIn", near(l.recordsPerSecond)), HaveField("BytesIn", near(l.recordsPerSecond*l.size)))
@@ -57,7 +78,7 @@ var _ = Describe("top and clients", Ordered, label, Label("tenants", "activity")
 	c := newUserCluster(&hwv1alpha1.AuthorizationSpec{})
 	t := fw.NewTerminal(c.Cluster)
 	limit := fw.Limit(3 * time.Minute)
-	var loads []steadyLoad
+	var loads []*steadyLoad
 	plugin := func(ctx context.Context, args string) string {
 		GinkgoHelper()
 		out, err := t.Command(ctx, t.Plugin(), append(strings.Fields(args), "-n", c.Namespace)...).CombinedOutput()
@@ -72,7 +93,7 @@ var _ = Describe("top and clients", Ordered, label, Label("tenants", "activity")
 	}
 	var background context.Context
 	var running sync.WaitGroup
-	start := func(ctx context.Context, l steadyLoad) {
+	start := func(ctx context.Context, l *steadyLoad) {
 		GinkgoHelper()
 		topic := highwatertest.NewTopic(l.tenant.rs, l.name, 2, 3)
 		topic.Namespace, topic.Spec.ReplicaSetRef.Namespace = l.tenant.Namespace, c.Namespace
@@ -90,7 +111,11 @@ var _ = Describe("top and clients", Ordered, label, Label("tenants", "activity")
 		DeferCleanup(func() { stop(); running.Wait() })
 		shop, bank := newTenant(ctx, c.Cluster, "top-shop", "shop."), newTenant(ctx, c.Cluster, "top-bank", "bank.")
 		grantTo(ctx, c.Cluster, shop, bank)
-		loads = []steadyLoad{{shop, "shop.orders", 100, 4000}, {shop, "shop.clicks", 500, 2000}, {bank, "bank.payments", 50, 10000}}
+		loads = []*steadyLoad{
+			{tenant: shop, name: "shop.orders", recordsPerSecond: 100, size: 4000},
+			{tenant: shop, name: "shop.clicks", recordsPerSecond: 500, size: 2000},
+			{tenant: bank, name: "bank.payments", recordsPerSecond: 50, size: 10000},
+		}
 		for _, l := range loads {
 			start(ctx, l)
 		}
@@ -106,6 +131,24 @@ var _ = Describe("top and clients", Ordered, label, Label("tenants", "activity")
 			fw.Logf("%s", plugin(ctx, "top "+by))
 		}
 		Expect(top(ctx, "broker")).To(HaveLen(3))
+	})
+
+	It("agree with the metrics, which are within 5% of the clients' counts", limit, func(ctx SpecContext) {
+		Eventually(ctx, func(g Gomega) {
+			var scraped string
+			for id := range int32(3) {
+				scraped += fw.Must(c.Local.Pods.Metrics(ctx, devcluster.SamplePod(id)))
+			}
+			for _, l := range loads {
+				for direction, records := range map[string]int{"in": int(l.written.Load()), "out": int(l.read.Load())} {
+					for label, name := range map[string]string{"topic": l.name, "principal": "User:" + l.name} {
+						labels := fmt.Sprintf("{direction=%q,%s=%q}", direction, label, name)
+						g.Expect(sumOf(scraped, "highwater_"+label+"_records_total"+labels)).To(near(records), labels)
+						g.Expect(sumOf(scraped, "highwater_"+label+"_bytes_total"+labels)).To(near(records*l.size), labels)
+					}
+				}
+			}
+		}).WithPolling(time.Second).Should(Succeed())
 	})
 
 	It("show a tenant only its own", limit, func(ctx SpecContext) {
@@ -126,7 +169,7 @@ var _ = Describe("top and clients", Ordered, label, Label("tenants", "activity")
 	})
 
 	It("put a client that causes a spike first within 10 s", limit, func(ctx SpecContext) {
-		spike := steadyLoad{loads[2].tenant, "bank.spike", 200, 20000}
+		spike := &steadyLoad{tenant: loads[2].tenant, name: "bank.spike", recordsPerSecond: 200, size: 20000}
 		start(ctx, spike)
 		Eventually(ctx, top).WithArguments("--limit=1").Within(fw.Seconds(10)).WithPolling(time.Second).Should(ConsistOf(HaveField("ID", spike.name)))
 	})
