@@ -21,8 +21,6 @@ const (
 	// slowInterval is how long a Reader reuses what is expensive to read: the Partitions and Topics, of which there can
 	// be thousands, and the disk usage, uploads and overdue transactions, which take a tunnel per broker.
 	slowInterval = 15 * time.Second
-	// maxSlowAge is the age from which a Reader waits for these, instead of rereading them in the background.
-	maxSlowAge = time.Minute
 )
 
 // observed is the input of evaluate.
@@ -58,6 +56,8 @@ type Reader struct {
 	slow    slow
 	// nextSlow is set while a goroutine rereads slow, so that a broker that hangs does not delay the rest.
 	nextSlow chan slow
+	// readAt is the time of the previous Read.
+	readAt time.Time
 }
 
 // NewReader returns a Reader that updates c and reads its metadata, which nothing else may then do.
@@ -90,17 +90,19 @@ func (r *Reader) gather(ctx context.Context) (*observed, error) {
 	return o, nil
 }
 
+// refreshSlow rereads in the background only while Read is called often enough to collect the result soon.
 func (r *Reader) refreshSlow(ctx context.Context, o observed) {
+	defer func() { r.readAt = time.Now() }()
+	if time.Since(r.readAt) >= slowInterval {
+		r.slow, r.nextSlow = readSlow(ctx, r.cluster, &o), nil
+		return
+	}
 	select {
 	case r.slow = <-r.nextSlow:
 		r.nextSlow = nil
 	default:
 	}
-	switch age := time.Since(r.slow.readAt); {
-	case age < slowInterval || r.nextSlow != nil:
-	case age >= maxSlowAge:
-		r.slow = readSlow(ctx, r.cluster, &o)
-	default:
+	if time.Since(r.slow.readAt) >= slowInterval && r.nextSlow == nil {
 		next := make(chan slow, 1)
 		r.nextSlow = next
 		go func() {

@@ -8,6 +8,7 @@ import (
 
 	corev1 "k8s.io/api/core/v1"
 
+	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
 	"github.com/highwater-io/highwater/internal/cli/partitionstate"
 	"github.com/highwater-io/highwater/internal/cli/session"
 )
@@ -39,7 +40,8 @@ func snapshotOf(o *observed) *Snapshot {
 }
 
 // Restrict returns the snapshot for a Kafka principal that may describe only some partitions. It has the nodes, the
-// quorum and those partitions. It omits every message of the operator and the pods, which can name any topic or user.
+// quorum and those partitions. It omits other topics' objects, and the messages of the ReplicaSet and the pods, which
+// can name any topic or user.
 // The states in visible are used only without the metadata, because they lack the min ISR.
 func (s *Snapshot) Restrict(visible []partitionstate.State) *Snapshot {
 	topics := map[string]bool{}
@@ -51,6 +53,12 @@ func (s *Snapshot) Restrict(visible []partitionstate.State) *Snapshot {
 		restricted.States = slices.DeleteFunc(slices.Clone(s.States), func(p partitionstate.State) bool { return !topics[p.Topic] })
 	}
 	restricted.Pods = withoutMessages(s.Pods)
+	restricted.Topics = slices.DeleteFunc(slices.Clone(s.Topics), func(t hwv1alpha1.Topic) bool { return !topics[t.EffectiveTopic()] })
+	restricted.Partitions = slices.DeleteFunc(slices.Clone(s.Partitions), func(p hwv1alpha1.Partition) bool { return !topics[p.EffectiveTopic()] })
+	restricted.ReplicaSet = s.ReplicaSet.DeepCopy()
+	for i := range restricted.ReplicaSet.Status.Conditions {
+		restricted.ReplicaSet.Status.Conditions[i].Message = ""
+	}
 
 	o, states, whole := *s.observed, restricted.States, s.Report
 	o.pods = restricted.Pods

@@ -3,6 +3,7 @@ package ui
 import (
 	"cmp"
 	"context"
+	"math"
 	"slices"
 
 	"github.com/twmb/franz-go/pkg/kgo"
@@ -67,14 +68,22 @@ func readLag(ctx context.Context, client *kgo.Client) (any, error) {
 	return rankByLag(report), err
 }
 
-// rankByLag puts the oldest backlog first. Brokers of the last release report no age, so records break ties.
+// age ranks a backlog of unknown age as the oldest, so that it cannot be hidden.
+func (g groupLag) age() float64 {
+	if g.LagSeconds == nil && ptr.Deref(g.Lag, 0) > 0 {
+		return math.Inf(1)
+	}
+	return ptr.Deref(g.LagSeconds, 0)
+}
+
+// rankByLag puts the oldest backlog first. Records break ties.
 func rankByLag(report groups.Report) ranking[groupLag] {
 	var rows []groupLag
 	for _, g := range report.Groups {
 		rows = append(rows, groupLag{g.Name, g.State, len(g.Members), g.Lag, g.LagSeconds})
 	}
 	slices.SortStableFunc(rows, func(a, b groupLag) int {
-		return cmp.Or(cmp.Compare(ptr.Deref(b.LagSeconds, 0), ptr.Deref(a.LagSeconds, 0)), cmp.Compare(ptr.Deref(b.Lag, 0), ptr.Deref(a.Lag, 0)))
+		return cmp.Or(cmp.Compare(b.age(), a.age()), cmp.Compare(ptr.Deref(b.Lag, 0), ptr.Deref(a.Lag, 0)))
 	})
 	return rank(rows, maxRows, slices.Concat(report.Problems, report.Notes))
 }

@@ -58,9 +58,11 @@ func connect(ctx context.Context, s *session.Session, name, principal string) (*
 	}
 	r.kafka = newKafka(s, r.cluster.ReplicaSet.Name)
 	if principal != "" {
-		if _, err := r.kafka.login(bounded); err != nil {
+		client, err := r.kafka.acquire(bounded)
+		if err != nil {
 			return nil, err
 		}
+		client.reads.Done()
 	}
 	reader := status.NewReader(r.cluster)
 	r.status = share(r, statusMaxAge, func(ctx context.Context) (*status.Snapshot, error) { return r.readStatus(ctx, reader) })

@@ -7,9 +7,12 @@ import (
 	"slices"
 	"strings"
 	"sync"
+
+	"github.com/highwater-io/highwater/internal/wire"
+	"github.com/highwater-io/highwater/pkg/membudget"
 )
 
-// Limits of the commits that are summarized. Each further one gets a line.
+// Limits of the commits that are summarized. One principal gets a share of them. Each further commit gets a line.
 const (
 	maxCommitters = 4000
 	maxPositions  = 50_000
@@ -26,12 +29,17 @@ type commits struct {
 	mu         sync.Mutex
 	committers map[uint64]*committer
 	positions  int
+	shares     map[wire.Principal]*share
 }
+
+// share is what one principal uses of the limits.
+type share struct{ committers, positions int64 }
 
 // committer is a connection and a group. Its line counts the commits that have no line of their own.
 type committer struct {
 	line
 	positions map[partition]*position
+	share     *share
 	active    bool // since the last flush
 }
 
@@ -44,7 +52,7 @@ type progress struct {
 }
 
 func newCommits() *commits {
-	return &commits{seed: maphash.MakeSeed(), committers: map[uint64]*committer{}}
+	return &commits{seed: maphash.MakeSeed(), committers: map[uint64]*committer{}, shares: map[wire.Principal]*share{}}
 }
 
 // isProgress records a commit, and reports whether it needs no line. l.instance identifies the connection.
@@ -54,10 +62,13 @@ func (cs *commits) isProgress(l *line, offsets map[partition]int64) bool {
 	defer cs.mu.Unlock()
 	c := cs.committers[key]
 	if c == nil {
-		if len(cs.committers) >= maxCommitters {
+		used := cmp.Or(cs.shares[l.principal], &share{})
+		if len(cs.committers) >= maxCommitters || used.committers >= membudget.PrincipalShare(maxCommitters) {
 			return false
 		}
-		c = &committer{line: l.bounded(), positions: map[partition]*position{}}
+		used.committers++
+		cs.shares[l.principal] = used
+		c = &committer{line: l.bounded(), positions: map[partition]*position{}, share: used}
 		cs.committers[key] = c
 	}
 	c.active = true
@@ -65,9 +76,10 @@ func (cs *commits) isProgress(l *line, offsets map[partition]int64) bool {
 	for p, offset := range offsets {
 		known := c.positions[p]
 		advances = advances && known != nil && offset >= known.latest
-		if known == nil && cs.positions < maxPositions {
+		if known == nil && cs.positions < maxPositions && c.share.positions < membudget.PrincipalShare(maxPositions) {
 			c.positions[partition{strings.Clone(p.topic), p.index}] = &position{}
 			cs.positions++
+			c.share.positions++
 		}
 	}
 	for p, offset := range offsets {
@@ -90,6 +102,8 @@ func (cs *commits) flush() (summaries []progress) {
 	maps.DeleteFunc(cs.committers, func(_ uint64, c *committer) bool {
 		if !c.active {
 			cs.positions -= len(c.positions)
+			c.share.committers--
+			c.share.positions -= int64(len(c.positions))
 			return true
 		}
 		if c.count > 0 {
@@ -104,6 +118,7 @@ func (cs *commits) flush() (summaries []progress) {
 		c.count, c.active = 0, false
 		return false
 	})
+	maps.DeleteFunc(cs.shares, func(_ wire.Principal, used *share) bool { return used.committers == 0 })
 	return summaries
 }
 

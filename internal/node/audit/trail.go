@@ -34,6 +34,8 @@ type Trail struct {
 	logins, denials, misdirected, deletions *summary
 	commits                                 *commits
 	deletionCount                           atomic.Uint64
+	// queued is closed when the latest function of Queue has returned.
+	queued atomic.Pointer[chan struct{}]
 }
 
 // New returns a Trail that writes to logger at any level, and passes the deletions of clients to deleted.
@@ -151,8 +153,25 @@ func (t *Trail) writeChange(l line, c *change) {
 	}
 }
 
-// Flush writes the summaries. Call it once in each Interval, and when the node stops.
+// Queue calls record in another goroutine, once the functions of earlier calls have returned. It is for loops, which must
+// not wait for the log.
+func (t *Trail) Queue(record func()) {
+	done := make(chan struct{})
+	previous := t.queued.Swap(&done)
+	go func() {
+		defer close(done)
+		if previous != nil {
+			<-*previous
+		}
+		record()
+	}()
+}
+
+// Flush waits for the queue and writes the summaries. Call it once in each Interval, and when the node stops.
 func (t *Trail) Flush() {
+	if done := t.queued.Load(); done != nil {
+		<-*done
+	}
 	for _, s := range []*summary{t.logins, t.denials, t.misdirected} {
 		for _, l := range slices.Concat(s.flush()) {
 			t.write(&l)

@@ -23,8 +23,8 @@ func direct(handle controllerHandler) func(*wire.Request) {
 	}
 }
 
-// audited records the changes of a request before it responds, unless this voter has left them to the leader. It does
-// both in a goroutine, because the loops of the controller and the quorum must not wait for the log. api may be nil.
+// audited records the changes of a request before it responds, unless this voter has left them to the leader.
+// api may be nil.
 func (r *Router) audited(api *audit.API, handle controllerHandler) controllerHandler {
 	if api == nil {
 		return handle
@@ -33,12 +33,12 @@ func (r *Router) audited(api *audit.API, handle controllerHandler) controllerHan
 		// The quorum does not report whether a leader that resigns has written a change of the voters.
 		votersInDoubt := (api == audit.AddRaftVoter || api == audit.RemoveRaftVoter) && r.backends.Controller.ControllerActive()
 		handle(req, func(resp kmsg.Response, inDoubt bool) {
-			go func() {
+			r.backends.Trail.Queue(func() {
 				if inDoubt || votersInDoubt || !isNotController(resp) {
 					r.backends.Trail.Record(req, api, resp)
 				}
 				send(resp, inDoubt)
-			}()
+			})
 		})
 	}
 }

@@ -26,7 +26,7 @@ const (
 	maxRemoteIndexes, maxIndexedBlocks = 2000, 256
 	// remoteSearchLifetime is how long a result is kept after its last use, and the pause after a failure.
 	remoteSearchLifetime = 30 * time.Second
-	// stillAfter is the least time between 2 requests for an offset at which a group stands still.
+	// stillAfter is the least time between 2 requests for an offset that show a group's committed offset to be unchanged.
 	stillAfter = time.Second
 )
 
@@ -76,8 +76,8 @@ type remoteSearch struct {
 
 // remoteRecords finds the timestamps of tiered records in the background, and keeps them while they are in use.
 //
-// A group that moves has another offset at each measurement. It gets the largest timestamp of that offset's block, which
-// understates its lag by at most one block, and costs one index for many measurements. A group that stands still gets the
+// A group that advances has another offset at each measurement. It gets the largest timestamp of that offset's block, which
+// understates its lag by at most one block, and costs one index for many measurements. A group that does not gets the
 // timestamp of its record, which costs one block however often its lag is measured.
 type remoteRecords struct {
 	clock                      loop.Clock

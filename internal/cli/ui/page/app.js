@@ -13,9 +13,6 @@ import {badge, whenLoaded} from './parts.js';
 import {currentRoute, overviewLink} from './route.js';
 import {summary} from './summary.js';
 
-// The header stops claiming to be live if an update takes longer than this.
-const lateMillis = 5000;
-
 let route, feeds = {};
 
 // sourcesOf returns the path and the pause of each feed that a route needs.
@@ -71,7 +68,8 @@ function connection() {
   const show = (tone, text) => h(`span.connection.${tone}`, {id: 'connection'}, text);
   if (overview.failure?.disconnected) return show('bad', 'Disconnected');
   if (!overview.data) return show('idle', 'Connecting');
-  return overview.failure || age > lateMillis ? show('warn', `Updated ${duration(age)} ago`) : show('ok', 'Live');
+  if (overview.failure || overview.late) return show('warn', `Updated ${duration(age)} ago`);
+  return overview.data.live ? show('ok', 'Live') : show('idle', 'From the operator');
 }
 
 function disconnection() {
@@ -85,5 +83,6 @@ addEventListener('hashchange', navigate);
 addEventListener('keydown', ({key}) => {
   if (key === 'Escape' && route.partition) location.hash = overviewLink();
 });
-setInterval(() => patch(document.getElementById('connection'), connection()), 1000);
+// A read that hangs causes no update.
+setInterval(() => Object.values(feeds).some((feed) => feed.late) && render(), 1000);
 navigate();

@@ -1,5 +1,8 @@
 // A Feed polls one route while the page is visible, and keeps its last document through errors.
 
+// A document is late if its successor takes this much longer than the pause.
+const lateMillis = 5000;
+
 export class Feed {
   path;
   // data is the last document, and updatedAt when it arrived.
@@ -8,11 +11,17 @@ export class Feed {
   // failure is {error, remedy} if the last read failed, or {disconnected} if the command has stopped or has a new token.
   failure;
 
+  #pauseMillis;
   #stopped = new AbortController();
 
   constructor(path, pauseMillis, onUpdate) {
     this.path = path;
+    this.#pauseMillis = pauseMillis;
     this.#run(`api/${path}`, pauseMillis, onUpdate);
+  }
+
+  get late() {
+    return Date.now() - this.updatedAt > this.#pauseMillis + lateMillis;
   }
 
   stop() {

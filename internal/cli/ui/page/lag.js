@@ -11,8 +11,8 @@ export function lagPanel(feed) {
   return rankingPanel({
     id: 'lag', title: 'Consumer lag', feed, none: 'There are no consumer groups.', command: 'groups',
     columns: [{title: 'Group', kind: 'name'}, {title: 'Records', kind: 'figure'}, {title: 'Oldest', kind: 'figure'}],
-    row: ({name, state, members, lag, lagSeconds}, [oldest]) => [
-      [oneLine([name, h('span.muted', ` ${count(members, 'member')}`)], state), bar(lagSeconds, Math.max(oldest.lagSeconds, minScaleSeconds), 'warn')],
+    row: ({name, state, members, lag, lagSeconds}, rows) => [
+      [oneLine([name, h('span.muted', ` ${count(members, 'member')}`)], state), bar(lagSeconds, Math.max(...rows.map((row) => row.lagSeconds), minScaleSeconds), 'warn')],
       compact(lag),
       duration(lagSeconds ? 1000 * lagSeconds : undefined),
     ],

@@ -38,10 +38,11 @@ export function rankingPanel({id, title, aside, feed, columns, row, none, comman
 
 // whenLoaded renders a feed's document. After a failure, it shows the cause above the last document.
 export function whenLoaded(feed, render) {
-  const {data, failure, updatedAt} = feed;
+  const {data, failure, late, updatedAt} = feed;
   const error = failure?.error && h('div.notice.bad', {role: 'alert'},
     failure.error.split('\n').map((line, i) => h('p', i ? line : sentence(line))),
     commands(failure.remedy),
     data && h('p', `Showing the state at ${clock(updatedAt)}, and retrying.`));
-  return [h('div', error), h(failure ? 'div.stack.stale' : 'div.stack', data ? render(data) : !failure && empty('Loading…'))];
+  const waiting = late && !failure && h('p.muted', `Showing the state at ${clock(updatedAt)}, and waiting for the cluster.`);
+  return [h('div', error, waiting), h(failure || late ? 'div.stack.stale' : 'div.stack', data ? render(data) : !failure && empty('Loading…'))];
 }

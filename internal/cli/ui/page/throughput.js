@@ -7,15 +7,15 @@ import {stat} from './parts.js';
 const maxSamples = 60;
 const samples = [];
 
-export function throughputStats({data, updatedAt, failure}) {
+export function throughputStats({data, updatedAt, failure, late}) {
   const total = (field) => data.rows.reduce((sum, row) => sum + row[field], 0);
   if (data && samples.at(-1)?.updatedAt !== updatedAt) {
     samples.push({updatedAt, In: total('bytesInPerSecond'), Out: total('bytesOutPerSecond')});
     if (samples.length > maxSamples) samples.shift();
   }
   return ['In', 'Out'].map((label) => {
-    const values = data && !failure ? samples.map((sample) => sample[label]) : [];
-    return stat(label, byteRate(values.at(-1)), sparkline(values));
+    const values = data && !failure && !late ? samples.map((sample) => sample[label]) : [];
+    return stat(data?.problems ? `${label} (partial)` : label, byteRate(values.at(-1)), sparkline(values));
   });
 }
 
