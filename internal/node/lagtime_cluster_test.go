@@ -50,7 +50,7 @@ func (c *testCluster) expectAges(want map[int64]time.Time) {
 	})
 }
 
-func hoursAgo(n time.Duration) time.Time { return time.Now().Add(-n * time.Hour) }
+func hoursAgo(n int) time.Time { return time.Now().Add(-time.Duration(n) * time.Hour) }
 
 // produceAt writes one batch, with a record for each letter of keys.
 func (c *testCluster) produceAt(producer *kgo.Client, keys string, timestamps ...time.Time) {

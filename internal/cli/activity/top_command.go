@@ -143,13 +143,13 @@ func (o *topOptions) follow(ctx context.Context, s *session.Session, client *kgo
 func (o *topOptions) update(s *session.Session, top *Top) error {
 	var out bytes.Buffer
 	screen, isScreen := session.ScreenOf(s.Out)
-	switch {
-	case o.format == "":
+	switch o.format {
+	case "":
 		fmt.Fprintln(&out, "---", top.ObservedAt.Format(time.RFC3339))
 		for _, problem := range top.Problems {
 			session.Wrap(&out, "warning: ", problem)
 		}
-	case o.format == session.YAML:
+	case session.YAML:
 		fmt.Fprintln(&out, "---")
 	}
 	if err := o.print(&out, top); err != nil {
