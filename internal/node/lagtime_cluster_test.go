@@ -73,7 +73,7 @@ func TestLagInTimeCountsOnlyRecordsThatAGroupWillReceive(t *testing.T) {
 	c.produceAt(plain, "d", time.Now().Add(30*time.Minute))
 	for i, end := range []kgo.TransactionEndTry{kgo.TryAbort, kgo.TryCommit} { // offsets 4 to 7
 		c.must(transactional.BeginTransaction())
-		c.produceAt(transactional, "e", hoursAgo(time.Duration(7-i)))
+		c.produceAt(transactional, "e", hoursAgo(7-i))
 		c.must(transactional.EndTransaction(ctx, end))
 	}
 	c.must(transactional.BeginTransaction())
