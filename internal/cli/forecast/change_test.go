@@ -236,6 +236,18 @@ func TestAReplicationFactorAndConfigsApplyToTheWholeTopic(t *testing.T) {
 		"blocked Partition/orders-0 Refused: INVALID_REPLICATION_FACTOR: replication factor 4 exceeds the 3 available brokers: lower it or increase the ReplicaSet's replicas")
 }
 
+func TestAnyPinnedPartitionBlocksAnotherReplicationFactor(t *testing.T) {
+	topic := &hwv1alpha1.Topic{ObjectMeta: objectMeta("orders")}
+	topic.Spec.ReplicaSetRef.Name, topic.Spec.Partitions, topic.Spec.ReplicationFactor = "logs", 2, new(int32(2))
+	f := newFixture(t, newReplicaSet(3), topic)
+	f.apply(edited(f, "orders-1", func(p *hwv1alpha1.Partition) { p.Spec.Assignment = []int32{2, 0} }))
+	plan := f.plan(edited(f, "orders", func(t *hwv1alpha1.Topic) { t.Spec.ReplicationFactor = new(int32(3)) }))
+	f.equal([]Notice{{
+		Object: "Topic/orders", Reason: hwv1alpha1.ReasonConflictingConfig,
+		Message: "Partition orders-1: spec.assignment has 2 brokers, but the replicationFactor of Topic orders is 3: change or remove the assignment",
+	}}, plan.Blockers)
+}
+
 func TestAPlanWarnsOfAStalledRoll(t *testing.T) {
 	f := newFixture(t, newReplicaSet(3))
 	in := f.input([]client.Object{f.spec(newImage)})

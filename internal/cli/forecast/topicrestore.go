@@ -54,6 +54,9 @@ func describeRestore(t *hwv1alpha1.Topic) string {
 	if restore.Groups {
 		text += ", and its group offsets"
 	}
+	if restore.At == nil && restore.From == nil {
+		text += "; if the brokers still keep that topic as deleted, they restore it instead"
+	}
 	return text
 }
 

@@ -71,8 +71,9 @@ func pending(object client.Object) bool {
 }
 
 // idle reports whether reconciling an object would do nothing. Each reconciliation reads all Partitions, so skipping
-// those of a large Topic matters. Only index 0 reports the configs, and the others change only with their own spec.
+// those of a large Topic matters. Only index 0 reports the configs, and the others change only with their own spec,
+// unless the Topic's replication factor contradicts their assignment.
 func idle(object client.Object) bool {
 	p, isPartition := object.(*hwv1alpha1.Partition)
-	return isPartition && p.Spec.Index > 0 && p.OwningTopic() != nil && !pending(p)
+	return isPartition && p.Spec.Index > 0 && p.OwningTopic() != nil && len(p.Spec.Assignment) == 0 && !pending(p)
 }

@@ -77,7 +77,7 @@ var _ = Describe("transactions", Ordered, Label("cli", "cli-transactions"), fw.N
 		eventuallyPrints(ctx, "committed\naborted\n", "consume", topic, "--isolation-level", "read_uncommitted")
 		eventuallyPrints(ctx, "committed\n", "consume", topic, "--tail", "1")
 		eventuallyPrints(ctx, "committed\n", "consume", topic, "--group", "billing")
-		Expect(billing(ctx)).To(Equal(groups.Partition{Topic: topic, CommittedOffset: new(int64(1)), EndOffset: new(int64(4)), Lag: new(int64(0))}))
+		Expect(billing(ctx)).To(Equal(groups.Partition{Topic: topic, CommittedOffset: new(int64(1)), EndOffset: new(int64(4)), Lag: new(int64(0)), LagSeconds: new(0.0)}))
 	})
 
 	It("shows an open transaction, and refuses to abort it", limit, func(ctx SpecContext) {
