@@ -100,7 +100,7 @@ func leaderlessCoordinators(ctx context.Context, client *kgo.Client) (leaderless
 	request := kmsg.NewPtrDescribeTopicPartitionsRequest()
 	request.Cursor = &kmsg.DescribeTopicPartitionsRequestCursor{Topic: coordinatortopic.Offsets}
 	response, err := request.RequestWith(ctx, client)
-	if err != nil || len(response.Topics) == 0 || *response.Topics[0].Topic != coordinatortopic.Offsets {
+	if err != nil || len(response.Topics) == 0 || *response.Topics[0].Topic != request.Cursor.Topic {
 		return 0, err
 	}
 	for _, p := range response.Topics[0].Partitions {

@@ -142,7 +142,12 @@ func writePlan(w io.Writer, plan *forecast.Plan) {
 }
 
 func summarize(plan *forecast.Plan) string {
-	parts := []string{"restart " + session.Count(len(plan.Targets(forecast.RestartPod)), "pod")}
+	restarts := plan.Targets(forecast.RestartPod)
+	pods := len(slices.Compact(slices.Sorted(slices.Values(restarts))))
+	parts := []string{"restart " + session.Count(pods, "pod")}
+	if len(restarts) > pods {
+		parts[0] += fmt.Sprintf(" (%d restarts)", len(restarts))
+	}
 	mirrors := plan.Targets(forecast.CreateMirror)
 	if len(mirrors) > 0 { // A Mirror has its own plan, which affects no pod and no replica.
 		parts = []string{"create Mirror " + session.Text(mirrors[0])}

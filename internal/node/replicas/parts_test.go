@@ -34,7 +34,7 @@ var replicaPartHolders = map[string][]string{
 	"checkpointer":          {"services"},
 	"assigner":              {"services", "partitionCollector"},
 	"slowLeader":            {"services", "applier", "flusher"},
-	"tiers":                 {"services", "applier", "maintenance"},
+	"tiers":                 {"bucketRecords", "services", "applier", "maintenance"},
 	"topicSettings":         {"services", "applier", "maintenance", "logOpener"},
 }
 

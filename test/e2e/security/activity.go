@@ -81,6 +81,9 @@ var _ = Describe("top and clients", Ordered, label, Label("tenants", "activity")
 	var loads []*steadyLoad
 	plugin := func(ctx context.Context, args string) string {
 		GinkgoHelper()
+		if !strings.Contains(args, "--user") {
+			args += " --user admin"
+		}
 		out, err := t.Command(ctx, t.Plugin(), append(strings.Fields(args), "-n", c.Namespace)...).CombinedOutput()
 		Expect(err).NotTo(HaveOccurred(), string(out))
 		return string(out)
@@ -111,6 +114,13 @@ var _ = Describe("top and clients", Ordered, label, Label("tenants", "activity")
 		DeferCleanup(func() { stop(); running.Wait() })
 		shop, bank := newTenant(ctx, c.Cluster, "top-shop", "shop."), newTenant(ctx, c.Cluster, "top-bank", "bank.")
 		grantTo(ctx, c.Cluster, shop, bank)
+		admin := highwatertest.NewUser(shop.rs, "admin")
+		admin.Spec.ACLs = []hwv1alpha1.ACLRule{
+			allow(hwv1alpha1.ResourceCluster, "", hwv1alpha1.OperationDescribe),
+			allow(hwv1alpha1.ResourceTopic, "*", hwv1alpha1.OperationDescribe),
+			allow(hwv1alpha1.ResourceGroup, "*", hwv1alpha1.OperationDescribe),
+		}
+		tenant{Cluster: c.Cluster}.create(ctx, admin)
 		loads = []*steadyLoad{
 			{tenant: shop, name: "shop.orders", recordsPerSecond: 100, size: 4000},
 			{tenant: shop, name: "shop.clicks", recordsPerSecond: 500, size: 2000},
