@@ -93,9 +93,10 @@ func (r *Request) CountTopic(use activity.TopicUse) {
 	}
 }
 
-// countErrors searches a response for error codes. Those of Produce have already reached CountTopic.
+// countErrors searches a response for error codes. Those of Produce have already reached CountTopic, and those of
+// ApiVersions are a routine part of negotiating the version.
 func (r *Request) countErrors(resp kmsg.Response) {
-	if r.observer() != nil && r.Key != int16(kmsg.Produce) && hasErrorCode(resp) {
+	if r.observer() != nil && r.Key != int16(kmsg.Produce) && r.Key != int16(kmsg.ApiVersions) && hasErrorCode(resp) {
 		r.usage.Failed = true
 	}
 }
