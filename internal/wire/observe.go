@@ -120,7 +120,7 @@ func (r *Request) completed(failed bool) {
 		u.Client.ID = clip(*r.ClientID)
 	}
 	u.Failed = u.Failed || failed
-	u.Latency = time.Since(r.Received)
+	u.Latency = time.Since(r.read)
 	switch kmsg.Key(r.Key) {
 	case kmsg.Fetch, kmsg.ShareFetch, kmsg.JoinGroup, kmsg.SyncGroup:
 		u.Waits = true

@@ -71,6 +71,9 @@ func (c *conn) readOne(in *bufio.Reader) (CloseReason, error) {
 	}
 	c.records = c.records || r.Key == int16(kmsg.Produce) || r.Key == int16(kmsg.Fetch)
 	r.BesideRecords = c.records
+	if r.observer() != nil {
+		r.read = time.Now()
+	}
 	r.exchange = &exchange{key: r.Key, version: r.Version, received: r.Received, requestBytes: int64(size) + 4}
 	r.finish = func(r *Request, out outgoing) {
 		r.completed(out.failure != nil)

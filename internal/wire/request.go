@@ -67,6 +67,8 @@ type Request struct {
 	decodedBytes  atomic.Int64
 	responseBytes int64
 	usage         activity.Request // for the Observer
+	// read is when the last byte had arrived. A slow sender must not make the broker look slow.
+	read time.Time
 }
 
 // outgoing is an answer on its way: prefix holds length, header and, for messages encoded whole, the body.

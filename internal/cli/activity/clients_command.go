@@ -1,12 +1,14 @@
 package activity
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"io"
 	"strings"
 
 	"github.com/spf13/cobra"
+	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
 
@@ -42,6 +44,11 @@ The exit code is 4 if a broker is missing from the report.`,
 				} else if err != nil {
 					return err
 				}
+				if len(report.Connections) == 0 {
+					if err := checkNames(ctx, s, client, filter); err != nil {
+						return err
+					}
+				}
 				if err := format.Print(s.Out, report, func(w io.Writer) { renderConnections(w, report) }); err != nil {
 					return err
 				}
@@ -55,6 +62,21 @@ The exit code is 4 if a broker is missing from the report.`,
 	cmd.Flags().BoolVar(&filter.Closed, "closed", false, "also list the last connection that each client has closed")
 	format.AddFlag(cmd)
 	return s.BindClient(cmd)
+}
+
+// checkNames keeps a mistyped name from looking unused. Only a topic can be checked: a principal needs no record in the cluster.
+func checkNames(ctx context.Context, s *session.Session, client *kgo.Client, filter activity.ConnectionFilter) error {
+	if filter.Principal != "" {
+		fmt.Fprintf(s.ErrOut, "note: check the spelling of %s against kubectl get hwu, because any name is accepted\n", session.Text(filter.Principal))
+	}
+	if filter.Topic == "" {
+		return nil
+	}
+	topics, err := kadm.NewClient(client).ListTopicsWithInternal(ctx, filter.Topic)
+	if err == nil && topics[filter.Topic].Err != nil {
+		return fmt.Errorf("topic %s does not exist; list the topics with kubectl get hwt", session.Text(filter.Topic))
+	}
+	return err
 }
 
 func renderConnections(w io.Writer, r *Connections) {

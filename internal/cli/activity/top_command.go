@@ -49,7 +49,7 @@ func TopCommand(s *session.Session) *cobra.Command {
 		Short: "Show which clients, topics, users, groups or brokers have the most load",
 		Long: `Show the load of the last 5 to 10 s, heaviest first, by client unless you name something else. Replication is not included.
 
-The default order counts each request like 8 KiB of records. RECORDS-OUT counts offsets, so it includes transaction markers and the gaps of a compacted topic. LATENCY is the mean time until a response is ready, without the requests that wait by design, such as Fetch.
+The default order counts each request like 8 KiB of records. RECORDS-OUT counts offsets, so it includes transaction markers and the gaps of a compacted topic. LATENCY is the mean time from the last byte of a request until its response is ready, without the requests that wait by design, such as Fetch.
 
 A Fetch request names no group, so it counts for the group that has a member with its client id, host and topic: "a or b" if there are several, "a?" if only the host differs, and (none) if there is none. (other) is the sum of the lightest rows, if a broker has more than it keeps.
 

@@ -176,6 +176,8 @@ var _ = Describe("top and clients", Ordered, label, Label("tenants", "activity")
 		fw.Logf("%s", out)
 		Expect(out).To(And(MatchRegexp(`User:bank.payments +bank.payments +kgo .* sasl .* bank.payments\n`), Not(ContainSubstring("shop."))))
 		Expect(plugin(ctx, "clients --on-listener mutual")).To(HavePrefix("No connection"))
+		mistyped := t.Command(ctx, t.Plugin(), "clients", "--topic", "bank.paymnets", "--user", "admin", "-n", c.Namespace)
+		Expect(fw.Transcript(mistyped)).To(fw.ExitWith(1, "does not exist"))
 	})
 
 	It("put a client that causes a spike first within 10 s", limit, func(ctx SpecContext) {
