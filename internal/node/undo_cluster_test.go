@@ -41,6 +41,10 @@ func newUndoCluster(t *testing.T, brokers int) (undoCluster, *memDisks) {
 	return asUndoCluster(c), disks
 }
 
+// exhaust leaves no free space, on a volume that is large enough to have a share that should be free. A broker notices that
+// without a write that fails.
+func (d *memDisks) exhaust(id ident.NodeID, dir string) { d.mem[id].SetCapacity(dir, 1000) }
+
 func asUndoCluster(c *testCluster) undoCluster {
 	c.t.Helper()
 	c.finalizeUpgrade()
@@ -289,7 +293,7 @@ func TestFullVolumeDropsDeletedReplicasFirst(t *testing.T) {
 	c.createOn("orders", 0)
 	c.produce(c.client(), "orders", 0, 100)
 	deleted := c.delete("orders", 0)
-	disks.fill(0, c.nodes[0].config.DataDir)
+	disks.exhaust(0, c.nodes[0].config.DataDir)
 	c.waitMetric(0, "highwater_deleted_topic_dropped_bytes_total", atLeast(1000))
 	disks.makeRoom(0, c.nodes[0].config.DataDir)
 	c.eventually("the metadata has the loss", wait.True(func() bool { return deleted.Held(c.metadata.Image()).Empty() }))

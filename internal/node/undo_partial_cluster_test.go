@@ -22,7 +22,7 @@ func TestStuckRestoreDoesNotKeepReplicasOnAFullVolume(t *testing.T) {
 	c.request("short", marks.TopicSource{Topic: "orders"}, map[string]string{"retention.ms": "1"})
 	c.awaitProblem("short", "TopicMismatch")
 
-	disks.fill(0, c.nodes[0].config.DataDir)
+	disks.exhaust(0, c.nodes[0].config.DataDir)
 	c.waitMetric(0, "highwater_deleted_topic_dropped_bytes_total", atLeast(1000))
 	disks.makeRoom(0, c.nodes[0].config.DataDir)
 	c.eventually("the metadata has the loss", wait.True(func() bool { return deleted.Held(c.metadata.Image()).Empty() }))
