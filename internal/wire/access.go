@@ -85,9 +85,16 @@ func (r *Request) AuthorizationEnabled() bool {
 }
 
 func (r *Request) access(op Operation, on Resource) Access {
-	access := Access{Principal: r.Principal, ClientID: r.ClientID, Listener: r.Listener, Forwarded: r.Forwarded, Key: r.Key, Operation: op, Resource: on}
-	if tcp, ok := r.RemoteAddr.(*net.TCPAddr); ok {
-		access.Host = tcp.AddrPort().Addr().Unmap()
+	return Access{
+		Principal: r.Principal, Host: HostOf(r.RemoteAddr), ClientID: r.ClientID, Listener: r.Listener, Forwarded: r.Forwarded,
+		Key: r.Key, Operation: op, Resource: on,
 	}
-	return access
+}
+
+// HostOf returns a peer's IP address, or the zero value if it is unknown.
+func HostOf(address net.Addr) netip.Addr {
+	if tcp, ok := address.(*net.TCPAddr); ok {
+		return tcp.AddrPort().Addr().Unmap()
+	}
+	return netip.Addr{}
 }

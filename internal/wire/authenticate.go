@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"io"
 	"net"
-	"net/netip"
 
 	"github.com/highwater-io/highwater/internal/wire/admission"
 )
@@ -32,7 +31,7 @@ func (c *conn) admit() (err error) {
 // closed.
 func (c *conn) authenticateInLobby() error {
 	cfg := &c.server.cfg
-	leave, err := cfg.Gate.Lobby().Enter(c, sourceOf(c.socket))
+	leave, err := cfg.Gate.Lobby().Enter(c, HostOf(c.socket.RemoteAddr()))
 	if err != nil {
 		c.close(ClosedOverloaded, err)
 		return err
@@ -102,13 +101,6 @@ func (c *conn) reportAuthentication(err error) {
 	if report := c.server.cfg.OnAuthentication; report != nil {
 		report(c.sasl.mechanism(), err)
 	}
-}
-
-func sourceOf(nc net.Conn) netip.Addr {
-	if tcp, ok := nc.RemoteAddr().(*net.TCPAddr); ok {
-		return tcp.AddrPort().Addr().Unmap()
-	}
-	return netip.Addr{}
 }
 
 // Rejection is a connection that failed to authenticate or re-authenticate, or for which the listener had no room.

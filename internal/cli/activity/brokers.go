@@ -33,14 +33,3 @@ func query[A, R any](ctx context.Context, client *kgo.Client, kind brokerquery.K
 	}
 	return results, problems, nil
 }
-
-// warn prints the reasons why a report is incomplete.
-func warn(s *session.Session, problems []string) error {
-	for _, problem := range problems {
-		fmt.Fprintln(s.ErrOut, "warning:", session.Text(problem))
-	}
-	if len(problems) > 0 {
-		return session.ErrProblem
-	}
-	return nil
-}

@@ -52,7 +52,7 @@ The exit code is 4 if a broker is missing from the report.`,
 				if err := format.Print(s.Out, report, func(w io.Writer) { renderConnections(w, report) }); err != nil {
 					return err
 				}
-				return warn(s, report.Problems)
+				return s.Warn(report.Problems)
 			})
 		},
 	}

@@ -103,7 +103,7 @@ func (o *topOptions) run(ctx context.Context, s *session.Session) error {
 		if err := o.print(s.Out, top); err != nil {
 			return err
 		}
-		return warn(s, top.Problems)
+		return s.Warn(top.Problems)
 	})
 }
 
@@ -115,28 +115,12 @@ func (o *topOptions) print(w io.Writer, top *Top) error {
 	return o.format.Print(w, top, func(w io.Writer) { renderTop(w, top) })
 }
 
-// follow prints reports until ctx ends. It outlasts errors, because it is most needed while things are failing.
+// follow prints reports until ctx ends.
 func (o *topOptions) follow(ctx context.Context, s *session.Session, client *kgo.Client) error {
-	for {
-		bounded, cancel := s.WithTimeout(ctx)
-		top, err := CollectTop(bounded, client, o.by)
-		cancel()
-		switch {
-		case ctx.Err() != nil:
-			return nil //nolint:nilerr // An interrupt is the normal way to end.
-		case err != nil:
-			fmt.Fprintln(s.ErrOut, "Retrying after an error:", session.Text(err.Error()))
-		default:
-			if err := o.update(s, top); err != nil {
-				return err
-			}
-		}
-		select {
-		case <-ctx.Done():
-			return nil
-		case <-time.After(watchInterval):
-		}
-	}
+	return session.Watch(ctx, s, watchInterval,
+		func(ctx context.Context) (*Top, error) { return CollectTop(ctx, client, o.by) },
+		func(top *Top) error { return o.update(s, top) },
+		func(err error) { fmt.Fprintln(s.ErrOut, "Retrying after an error:", session.Text(err.Error())) })
 }
 
 // update redraws a terminal, and appends to any other output.

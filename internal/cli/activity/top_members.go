@@ -9,11 +9,9 @@ import (
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kgo"
 
+	"github.com/highwater-io/highwater/internal/cli/session"
 	"github.com/highwater-io/highwater/pkg/kafka/activity"
 )
-
-// groupsPerRequest keeps requests far below the brokers' limit on decoded requests.
-const groupsPerRequest = 200
 
 // members finds the consumer group behind a Fetch request, which names none, by what its members are assigned.
 type members map[assignment][]member
@@ -53,7 +51,7 @@ func describeMembers(ctx context.Context, client *kgo.Client) (members, error) {
 	for name, group := range listed {
 		byType[group.GroupType] = append(byType[group.GroupType], name)
 	}
-	for names := range slices.Chunk(byType["classic"], groupsPerRequest) {
+	for names := range slices.Chunk(byType["classic"], session.GroupsPerRequest) {
 		described, describeErr := admin.DescribeGroups(ctx, names...)
 		err = cmp.Or(err, describeErr, described.Error())
 		for name, group := range described {
@@ -66,7 +64,7 @@ func describeMembers(ctx context.Context, client *kgo.Client) (members, error) {
 			}
 		}
 	}
-	for names := range slices.Chunk(byType["consumer"], groupsPerRequest) {
+	for names := range slices.Chunk(byType["consumer"], session.GroupsPerRequest) {
 		described, describeErr := admin.DescribeConsumerGroups(ctx, names...)
 		err = cmp.Or(err, describeErr, described.Error())
 		for name, group := range described {

@@ -14,12 +14,8 @@ import (
 	"github.com/highwater-io/highwater/pkg/nodeapi"
 )
 
-const (
-	// consumerProtocol is the group type of KIP-848.
-	consumerProtocol = "consumer"
-	// groupsPerRequest keeps requests far below the brokers' limit on decoded requests.
-	groupsPerRequest = 200
-)
+// consumerProtocol is the group type of KIP-848.
+const consumerProtocol = "consumer"
 
 // observation holds the brokers' responses. A group or partition is missing from a map if its request failed.
 type observation struct {
@@ -41,7 +37,7 @@ func collect(ctx context.Context, client *kgo.Client, names []string) (*observat
 		return nil, err
 	}
 	// report names each group and partition that is missing from the responses, so partial failures need no handling.
-	for batch := range slices.Chunk(o.listed.Groups(), groupsPerRequest) {
+	for batch := range slices.Chunk(o.listed.Groups(), session.GroupsPerRequest) {
 		isConsumer := func(name string) bool { return o.listed[name].GroupType == consumerProtocol }
 		o.withoutDenied(hwv1alpha1.ResourceGroup, slices.DeleteFunc(slices.Clone(batch), isConsumer), func(names ...string) error {
 			described, err := admin.DescribeGroups(ctx, names...)

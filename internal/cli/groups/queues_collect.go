@@ -38,7 +38,7 @@ func collectQueues(
 	if err := o.list(ctx, client, shareGroups, names); err != nil {
 		return nil, err
 	}
-	for batch := range slices.Chunk(o.listed.Groups(), groupsPerRequest) {
+	for batch := range slices.Chunk(o.listed.Groups(), session.GroupsPerRequest) {
 		o.withoutDenied(hwv1alpha1.ResourceGroup, batch, func(names ...string) error {
 			described, err := admin.DescribeShareGroups(ctx, names...)
 			maps.Copy(o.described, described)

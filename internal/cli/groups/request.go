@@ -83,9 +83,7 @@ func (r request) notFound(l *listing) error {
 
 // warn prints what a report lacks. It returns session.ErrProblem if there are problems.
 func (r request) warn(l *listing, problems []string) error {
-	for _, problem := range problems {
-		fmt.Fprintln(r.ErrOut, "warning:", session.Text(problem))
-	}
+	incomplete := r.Warn(problems)
 	for _, resource := range l.denied {
 		missing := r.cluster.MissingACL(hwv1alpha1.OperationDescribe, resource.Type, resource.Name)
 		for line := range strings.SplitSeq(missing.Error(), "\n") {
@@ -99,8 +97,5 @@ func (r request) warn(l *listing, problems []string) error {
 		fmt.Fprintf(r.ErrOut, "For %s, run: %s\n",
 			session.Count(len(l.others), shareGroups.noun), r.Suggest(shareGroups.command))
 	}
-	if len(problems) > 0 {
-		return session.ErrProblem
-	}
-	return nil
+	return incomplete
 }

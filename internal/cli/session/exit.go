@@ -42,3 +42,14 @@ func ExitCode(err error) int {
 		return ExitError
 	}
 }
+
+// Warn prints the reasons why a report is incomplete, and returns ErrProblem if there are any.
+func (s *Session) Warn(problems []string) error {
+	for _, problem := range problems {
+		fmt.Fprintln(s.ErrOut, "warning:", Text(problem))
+	}
+	if len(problems) > 0 {
+		return ErrProblem
+	}
+	return nil
+}

@@ -20,6 +20,9 @@ import (
 	"github.com/highwater-io/highwater/controllers/specs"
 )
 
+// GroupsPerRequest keeps requests far below the brokers' limit on decoded requests.
+const GroupsPerRequest = 200
+
 // fewRetries leaves time to report on the others if a coordinator or a leader is unavailable.
 const fewRetries = 3
 

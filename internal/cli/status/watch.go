@@ -12,32 +12,14 @@ import (
 	"github.com/highwater-io/highwater/internal/cli/session"
 )
 
-// follow prints reports until ctx ends. It outlasts errors, because it is most needed while things are failing.
+// follow prints reports until ctx ends.
 func (o *options) follow(ctx context.Context, s *session.Session, reader *Reader, l layout) error {
 	printer := &watchPrinter{out: s.Out, errOut: s.ErrOut, format: o.format, layout: l}
 	if screen, ok := session.ScreenOf(s.Out); ok && o.format == "" {
 		printer.screen = &screen
 	}
-	for {
-		bounded, cancel := s.WithTimeout(ctx)
-		snapshot, err := reader.Read(bounded)
-		cancel()
-		switch {
-		case ctx.Err() != nil:
-			return nil //nolint:nilerr // An interrupt is the normal way to end.
-		case err != nil:
-			printer.fail(err)
-		default:
-			if err := printer.print(snapshot.Report); err != nil {
-				return err
-			}
-		}
-		select {
-		case <-ctx.Done():
-			return nil
-		case <-time.After(o.interval):
-		}
-	}
+	show := func(snapshot *Snapshot) error { return printer.print(snapshot.Report) }
+	return session.Watch(ctx, s, o.interval, reader.Read, show, printer.fail)
 }
 
 // watchPrinter redraws a terminal. Any other output gets a new report only when something has changed.

@@ -2,7 +2,6 @@ package transactions
 
 import (
 	"errors"
-	"fmt"
 	"io"
 
 	"github.com/spf13/cobra"
@@ -38,11 +37,5 @@ func finish(s *session.Session, format session.Format, report any, render func(i
 	if err := format.Print(s.Out, report, render); err != nil {
 		return err
 	}
-	for _, problem := range problems {
-		fmt.Fprintln(s.ErrOut, "warning:", session.Text(problem))
-	}
-	if len(problems) > 0 {
-		return session.ErrProblem
-	}
-	return nil
+	return s.Warn(problems)
 }

@@ -2,7 +2,6 @@ package audit
 
 import (
 	"log/slog"
-	"net"
 	"net/netip"
 	"strings"
 
@@ -104,13 +103,6 @@ func shortened(text string, limit int) string {
 		return strings.ToValidUTF8(text[:limit], "") + "..."
 	}
 	return strings.Clone(text)
-}
-
-func hostOf(address net.Addr) netip.Addr {
-	if tcp, ok := address.(*net.TCPAddr); ok {
-		return tcp.AddrPort().Addr().Unmap()
-	}
-	return netip.Addr{}
 }
 
 func orEmpty(text *string) string {

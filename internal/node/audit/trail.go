@@ -53,7 +53,7 @@ func Discard() *Trail { return New(slog.New(slog.DiscardHandler), func(nodeapi.D
 // Rejected records a failed login, or a connection for which a listener had no room.
 func (t *Trail) Rejected(r wire.Rejection) {
 	l := line{subject: subject{
-		event: eventLogin, outcome: outcomeRejected, principal: r.Principal, host: hostOf(r.RemoteAddr),
+		event: eventLogin, outcome: outcomeRejected, principal: r.Principal, host: wire.HostOf(r.RemoteAddr),
 		listener: string(r.Listener), mechanism: r.Mechanism,
 	}, reason: r.Err.Error()}
 	if failure, ok := errors.AsType[*wire.SASLError](r.Err); ok {
@@ -85,7 +85,7 @@ func (t *Trail) Denied(a *wire.Access, reason string, served bool) {
 // DeniedPeer records a request that a node, the operator or the viewer may never send.
 func (t *Trail) DeniedPeer(req *wire.Request, cause error) {
 	t.Denied(&wire.Access{
-		Principal: req.Principal, Host: hostOf(req.RemoteAddr), ClientID: req.ClientID, Key: req.Key, Resource: wire.ClusterResource,
+		Principal: req.Principal, Host: wire.HostOf(req.RemoteAddr), ClientID: req.ClientID, Key: req.Key, Resource: wire.ClusterResource,
 	}, cause.Error(), false)
 }
 
@@ -111,7 +111,7 @@ func (t *Trail) Record(req *wire.Request, api *API, resp kmsg.Response) {
 
 func (t *Trail) changed(req *wire.Request, c *change) {
 	l := line{subject: subject{
-		event: eventChange, outcome: outcomeOf(c.code), principal: req.Principal, host: hostOf(req.RemoteAddr),
+		event: eventChange, outcome: outcomeOf(c.code), principal: req.Principal, host: wire.HostOf(req.RemoteAddr),
 		api: kmsg.NameForKey(req.Key), resourceType: c.kind, resource: c.name,
 	}, clientID: orEmpty(req.ClientID)}
 	if c.code != 0 {

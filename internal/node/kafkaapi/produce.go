@@ -85,7 +85,6 @@ type producePartition struct {
 	notLeader bool
 
 	// These fields describe the append. replica is nil if the partition has failed, or its append has begun.
-	topicName    string
 	replica      *replicas.Replica
 	records      []byte
 	valid        batch.Validated
@@ -181,7 +180,6 @@ func (p *producePartition) findReplica(ctx context.Context, wait leaderWait, top
 		p.notLeader = code == kerr.NotLeaderForPartition
 		return
 	}
-	p.topicName = topic.Name
 	p.replica = replica
 	p.records = records
 }

@@ -66,7 +66,7 @@ func (op *produceOp) verifyTransaction(id string) {
 		p.verification = verification
 		if needed {
 			indexes = append(indexes, i)
-			partitions = append(partitions, txn.Partition{Topic: p.topicName, Index: p.id.Index})
+			partitions = append(partitions, txn.Partition{Topic: p.usage.Name, Index: p.id.Index})
 		}
 	}
 	if len(indexes) == 0 {
