@@ -50,7 +50,10 @@ func (c *testCluster) expectAges(want map[int64]time.Time) {
 	})
 }
 
-func hoursAgo(n int) time.Time { return time.Now().Add(-time.Duration(n) * time.Hour) }
+// testsBegan makes hoursAgo return the same time for a record and for the expectation of its age.
+var testsBegan = time.Now()
+
+func hoursAgo(n int) time.Time { return testsBegan.Add(-time.Duration(n) * time.Hour) }
 
 // produceAt writes one batch, with a record for each letter of keys.
 func (c *testCluster) produceAt(producer *kgo.Client, keys string, timestamps ...time.Time) {

@@ -154,8 +154,8 @@ func TestUndoReturnsEveryRecordAndOffsetWithoutABucket(t *testing.T) {
 	c.expectOffsets("readers", nil)
 	c.waitMetric(1, "highwater_deleted_topic_bytes", atLeast(1000))
 
-	// A client recreates the topic, and then every host loses its power.
-	c.createOn("orders", 0, 1, 2)
+	// A client recreates the topic, and then 2 hosts lose power. Only flushed records are certain to survive that.
+	c.createWithConfigs("orders", []int32{0, 1, 2}, "flush.messages", "1")
 	c.produce(c.client(), "orders", 0, 5)
 	c.commitOffset("readers", 3)
 	c.mustStop(0)
