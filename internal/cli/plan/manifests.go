@@ -15,6 +15,7 @@ import (
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
 	"github.com/highwater-io/highwater/internal/cli/manifestfile"
+	"github.com/highwater-io/highwater/internal/textfile"
 )
 
 // maxManifests limits the objects of one plan. Each costs 2 requests to the API server.
@@ -28,11 +29,7 @@ func readManifests(paths []string, recursive bool, stdin io.Reader) (manifests [
 		return nil, err
 	}
 	for _, file := range files {
-		text, err := manifestfile.Read(file, stdin)
-		if err == nil {
-			// Only for its errors: the values must be those of kubectl, which reads an older version of YAML.
-			_, err = manifestfile.Decode(text)
-		}
+		text, err := readForKubectl(file, stdin)
 		if err != nil {
 			return nil, fmt.Errorf("%s: %w", manifestfile.Name(file), err)
 		}
@@ -49,6 +46,20 @@ func readManifests(paths []string, recursive bool, stdin io.Reader) (manifests [
 		return nil
 	})
 	return manifests, err
+}
+
+// readForKubectl returns the text of a file, unless kubectl would misread it or reject it without naming the cause.
+func readForKubectl(file string, stdin io.Reader) ([]byte, error) {
+	text, err := manifestfile.Read(file, stdin)
+	if err != nil {
+		return nil, err
+	}
+	// The values are not used: they must be those of kubectl, which reads an older version of YAML.
+	documents, err := manifestfile.Decode(text)
+	if len(documents) > 1 && textfile.HasOnlyCR(text) {
+		return nil, fmt.Errorf("kubectl would apply only the first object, because %w", textfile.ErrOnlyCR)
+	}
+	return text, err
 }
 
 // expand replaces each directory with the manifests in it.

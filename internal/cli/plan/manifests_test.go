@@ -63,6 +63,7 @@ func TestInputWithoutASinglePlanIsRejected(t *testing.T) {
 		{topic + topic, "", "separate the objects with ---"},
 		{topic + "spec:\n  partitions: {{ .Values.n }}\n", "", "render it first"},
 		{"```yaml\n" + topic + "```\n", "", "remove the Markdown fences"},
+		{strings.ReplaceAll(topic+"---\n"+topic, "\n", "\r"), "", "kubectl would apply only the first object"},
 		{"\xff\x00", "", "save the file as UTF-8"},
 		{"replicas: 3\n", "", "'Kind' is missing"},
 		{header + "kind: Topic\n", "", "a Topic has no metadata.name"},

@@ -62,6 +62,7 @@ func lines(in io.Reader) iter.Seq2[string, error] {
 	return func(yield func(string, error) bool) {
 		scanner := bufio.NewScanner(textfile.NewReader(in))
 		scanner.Buffer(nil, maxLineBytes+len("\r\n"))
+		scanner.Split(lineSplitter())
 		for scanner.Scan() {
 			if !yield(scanner.Text(), nil) {
 				return
@@ -72,6 +73,20 @@ func lines(in io.Reader) iter.Seq2[string, error] {
 		} else if err != nil {
 			yield("", err)
 		}
+	}
+}
+
+// lineSplitter rejects input that has carriage returns but no line feed, which would become a single record. Elsewhere,
+// a carriage return within a line is data.
+func lineSplitter() bufio.SplitFunc {
+	first := true
+	return func(data []byte, atEOF bool) (int, []byte, error) {
+		if first && atEOF && textfile.HasOnlyCR(data) {
+			return 0, nil, textfile.ErrOnlyCR
+		}
+		advance, line, err := bufio.ScanLines(data, atEOF)
+		first = first && advance == 0
+		return advance, line, err
 	}
 }
 

@@ -54,7 +54,7 @@ A key selects the same partition as in the Java client. The command stops at the
 	flags := cmd.Flags()
 	flags.StringArrayVar(&o.values, "value", nil, "write this value instead of reading stdin; repeat it for several records")
 	flags.StringVarP(&o.key, "key", "k", "", "key of all records")
-	flags.StringVarP(&o.line.keySeparator, "key-separator", "K", "", "split each line into key and value at the first occurrence of this text")
+	flags.StringVarP(&o.line.keySeparator, "key-separator", "K", "", "split each line into key and value at the first occurrence of this text, and skip empty lines")
 	flags.StringVar(&o.line.nullMarker, "null-marker", "", "write a key or value that equals this text as null; a null value is a tombstone")
 	flags.StringArrayVarP(&o.headers, "header", "H", nil, "header of all records, as NAME=VALUE; can be repeated")
 	flags.VarP(newOptionalNumber(&o.partition), "partition", "p", "partition of all records (default: chosen by key)")
@@ -103,6 +103,9 @@ func (f lineFormat) parse(ctx context.Context, source iter.Seq2[string, error]) 
 		number := 0
 		for line, err := range source {
 			number++
+			if err == nil && line == "" && f.keySeparator != "" {
+				continue // It has neither a key nor a value.
+			}
 			in := input{line: number, err: err}
 			if err == nil {
 				in.record, in.err = f.record(line)

@@ -14,7 +14,7 @@ import (
 func TestLinesBecomeRecords(t *testing.T) {
 	var got [][2][]byte
 	var last input
-	for last = range (lineFormat{keySeparator: "::", nullMarker: "NULL"}).parse(t.Context(), lines(strings.NewReader("\ufeffa::1::2\r\n::\nb::NULL\nNULL::\xff\nno separator\nc::3"))) {
+	for last = range (lineFormat{keySeparator: "::", nullMarker: "NULL"}).parse(t.Context(), lines(strings.NewReader("\ufeffa::1::2\r\n::\nb::NULL\nNULL::\xff\n\r\nno separator\nc::3"))) {
 		if last.err == nil {
 			got = append(got, [2][]byte{last.record.Key, last.record.Value})
 		}
@@ -22,8 +22,8 @@ func TestLinesBecomeRecords(t *testing.T) {
 	if diff := cmp.Diff([][2][]byte{{[]byte("a"), []byte("1::2")}, {{}, {}}, {[]byte("b"), nil}, {nil, {0xff}}}, got); diff != "" {
 		t.Error(diff)
 	}
-	if last.line != 5 || last.err == nil {
-		t.Errorf("the input ended with %+v, want an error on line 5", last)
+	if last.line != 6 || last.err == nil {
+		t.Errorf("the input ended with %+v, want an error on line 6", last)
 	}
 }
 
@@ -31,6 +31,22 @@ func TestUTF16InputIsDecoded(t *testing.T) {
 	in := <-(lineFormat{}).parse(t.Context(), lines(strings.NewReader("\xff\xfe\xe4\x00\r\x00\n\x00")))
 	if in.err != nil || string(in.record.Value) != "ä" {
 		t.Errorf("got %+v, want the value ä", in)
+	}
+}
+
+func TestCarriageReturnIsDataUnlessItEndsEveryLine(t *testing.T) {
+	for text, want := range map[string][]string{"a\rb\nc\rd": {"a\rb", "c\rd"}, "a\r": {"a"}, "a\rb\r": nil} {
+		var got []string
+		for line, err := range lines(strings.NewReader(text)) {
+			if err == nil {
+				got = append(got, line)
+			} else if want != nil || !strings.Contains(err.Error(), "carriage returns") {
+				t.Errorf("%q: %v", text, err)
+			}
+		}
+		if diff := cmp.Diff(want, got); diff != "" {
+			t.Errorf("%q (-want +got):\n%s", text, diff)
+		}
 	}
 }
 
