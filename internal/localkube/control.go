@@ -89,6 +89,14 @@ func serveControl(c *Cluster) (*controlServer, error) {
 		}
 		fmt.Fprint(w, addr)
 	})
+	mux.HandleFunc("GET /services/{namespace}/{service}/{port}", func(w http.ResponseWriter, r *http.Request) {
+		addresses, err := c.kubelet.ServiceAddresses(r.Context(), r.PathValue("namespace"), r.PathValue("service"), r.PathValue("port"))
+		if err != nil {
+			http.Error(w, err.Error(), http.StatusNotFound)
+			return
+		}
+		fmt.Fprint(w, strings.Join(addresses, " "))
+	})
 	mux.HandleFunc("GET /kubectl", func(w http.ResponseWriter, _ *http.Request) { fmt.Fprint(w, c.Kubectl()) })
 	s := &controlServer{server: &http.Server{Handler: mux, ReadHeaderTimeout: 10 * time.Second}}
 	s.done.Go(func() { _ = s.server.Serve(l) })
@@ -229,6 +237,15 @@ func (r *Remote) PodAddress(ctx context.Context, namespace, pod, port string) (s
 		return "", fmt.Errorf("port %s of pod %s/%s: %w", port, namespace, pod, err)
 	}
 	return string(data), nil
+}
+
+// ServiceAddresses returns where a named port of the pods that a Service selects is reached.
+func (r *Remote) ServiceAddresses(ctx context.Context, namespace, service, port string) ([]string, error) {
+	data, err := r.do(ctx, http.MethodGet, "/services/"+namespace+"/"+service+"/"+port, nil)
+	if err != nil {
+		return nil, fmt.Errorf("port %s of Service %s/%s: %w", port, namespace, service, err)
+	}
+	return strings.Fields(string(data)), nil
 }
 
 func (r *Remote) do(ctx context.Context, method, path string, body []byte) ([]byte, error) {

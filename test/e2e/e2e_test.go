@@ -6,6 +6,7 @@ import (
 
 	_ "github.com/highwater-io/highwater/test/e2e/cli"
 	_ "github.com/highwater-io/highwater/test/e2e/copies"
+	_ "github.com/highwater-io/highwater/test/e2e/daily"
 	_ "github.com/highwater-io/highwater/test/e2e/helm"
 	fw "github.com/highwater-io/highwater/test/e2e/internal/framework"
 	_ "github.com/highwater-io/highwater/test/e2e/operations"

@@ -71,7 +71,10 @@ func kafkaListener(listeners map[string]string, name string) (string, error) {
 	if name == "" {
 		return "", nil
 	}
-	return "", session.Usagef("the ReplicaSet has no listener %q; use one of %s", name, strings.Join(slices.Sorted(maps.Values(listeners)), ", "))
+	if len(listeners) == 0 {
+		return "", session.Usagef("the names of the listeners are unknown to a tenant; omit --on-listener")
+	}
+	return "", session.Usagef("found no listener %q; use one of %s", name, strings.Join(slices.Sorted(maps.Values(listeners)), ", "))
 }
 
 // connections converts the brokers' durations to times, so that their clocks do not matter.

@@ -80,7 +80,11 @@ var (
 func connect(ctx context.Context, s *session.Session, name string) (*brokerReader, error) {
 	ctx, cancel := s.WithTimeout(ctx)
 	defer cancel()
-	c, err := s.Connect(ctx, name)
+	stored, err := s.ReplicaSet(ctx, name)
+	if err != nil {
+		return nil, err
+	}
+	c, err := s.ConnectTo(ctx, stored)
 	if err != nil {
 		return nil, err
 	}

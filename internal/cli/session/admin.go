@@ -1,6 +1,7 @@
 package session
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -43,12 +44,12 @@ func adminCredentials(ctx context.Context, kube client.Client, rs *hwv1alpha1.Re
 	return c, err
 }
 
-// UserKey resolves the NAME or NAMESPACE/NAME of a User. The namespace defaults to the ReplicaSet's.
+// UserKey resolves the NAME or NAMESPACE/NAME of a User. The namespace defaults to the ReplicaSet's, or to the tenant's.
 func UserKey(rs *hwv1alpha1.ReplicaSet, name string) client.ObjectKey {
 	if namespace, rest, qualified := strings.Cut(name, "/"); qualified {
 		return client.ObjectKey{Namespace: namespace, Name: rest}
 	}
-	return client.ObjectKey{Namespace: rs.Namespace, Name: name}
+	return client.ObjectKey{Namespace: cmp.Or(TenantOf(rs), rs.Namespace), Name: name}
 }
 
 // AwaitUser reads the User with a NAME or NAMESPACE/NAME. If the ReplicaSet is ready, it briefly waits for the User to

@@ -2,6 +2,7 @@ package session
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"io"
 	"slices"
@@ -25,7 +26,7 @@ const NodeTimeout = 8 * time.Second
 
 // Cluster is the connection to the nodes of one ReplicaSet. All options for connecting to nodes belong here.
 type Cluster struct {
-	// ReplicaSet is the object as Connect read it, or as passed to Update.
+	// ReplicaSet is the object as Connect read it, or as passed to Update. For a tenant, it is a StandIn.
 	ReplicaSet *hwv1alpha1.ReplicaSet
 	// Kube is the Session's client.
 	Kube client.WithWatch
@@ -47,10 +48,13 @@ type Cluster struct {
 	logins    loginFailures
 }
 
-// Connect reads a ReplicaSet as Session.ReplicaSet does. It contacts no node yet. The caller must call Close.
+// Connect reads a ReplicaSet as Session.ReplicaSet does, or else acts as a tenant; see Cluster.Tenant. It contacts no node
+// yet. The caller must call Close.
 func (s *Session) Connect(ctx context.Context, name string) (*Cluster, error) {
 	rs, err := s.ReplicaSet(ctx, name)
-	if err != nil {
+	if tenant, is := errors.AsType[*TenantError](err); is {
+		rs = StandIn(tenant.ReplicaSet, tenant.Namespace)
+	} else if err != nil {
 		return nil, err
 	}
 	return s.ConnectTo(ctx, rs)

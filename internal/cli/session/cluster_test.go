@@ -72,3 +72,7 @@ func TestAHibernatedClusterIsNotContacted(t *testing.T) {
 		}
 	}
 }
+
+func (runningPods) ServiceAddresses(context.Context, string, string, string) ([]string, error) {
+	return nil, errors.ErrUnsupported
+}

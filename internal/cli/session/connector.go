@@ -13,6 +13,7 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
+	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
 	"github.com/highwater-io/highwater/controllers/specs"
 	"github.com/highwater-io/highwater/internal/wire/mtls"
 )
@@ -24,6 +25,8 @@ type connector struct {
 	listener    listener
 	// tls is nil for a plaintext listener.
 	tls *tls.Config
+	// tenant is nil unless the command acts as a tenant.
+	tenant *tenantRoute
 }
 
 // newConnector reads the credentials that the flags select, and chooses the listener.
@@ -36,7 +39,12 @@ func (c *Cluster) newConnector(ctx context.Context) (*connector, error) {
 		fmt.Fprintf(c.notices, "Using %s; pass --user to act as another.\n", credentials.source)
 	}
 	k := &connector{cluster: c, credentials: credentials}
-	if k.listener, err = chooseListener(c.names, c.flags.listener, credentials); err != nil || !k.listener.TLS {
+	if c.Tenant() == "" {
+		k.listener, err = chooseListener(c.names, c.flags.listener, credentials)
+	} else if k.listener, err = tenantListener(c.names, c.flags.listener, credentials); err == nil {
+		k.tenant, err = c.newTenantRoute(ctx, k.listener, credentials)
+	}
+	if err != nil || !k.listener.TLS {
 		return k, err
 	}
 	k.tls = &tls.Config{MinVersion: tls.VersionTLS12}
@@ -51,6 +59,9 @@ func (c *Cluster) newConnector(ctx context.Context) (*connector, error) {
 // roots returns the CAs that come with the credentials, or else those that the operator publishes.
 func (k *connector) roots(ctx context.Context) (*x509.CertPool, error) {
 	c, rs, kube := k.credentials, k.cluster.names, k.cluster.Kube
+	if k.tenant != nil { // Without CAs, the system's apply, as they do for the tenant's applications.
+		return c.roots, nil
+	}
 	// A User with a token needs its Secret only for the CA of a listener's own certificate.
 	if c.user != nil && c.user.Spec.Authentication.ServiceAccountRef != nil && k.listener.ownCertificate {
 		if _, err := c.readSecret(ctx, kube); err != nil {
@@ -90,22 +101,40 @@ func (k *connector) options(seed string) []kgo.Opt {
 func (k *connector) dial(ctx context.Context, network, address string) (net.Conn, error) {
 	ctx, cancel := context.WithTimeout(ctx, k.cluster.Dialer.Timeout)
 	defer cancel()
-	target, advertised, err := k.route(ctx, address)
-	if err != nil {
-		return nil, err
-	}
-	conn, err := k.cluster.DialContext(ctx, network, target)
+	conn, serverName, err := k.open(ctx, network, address)
 	if err != nil || k.tls == nil {
 		return conn, err
 	}
 	config := k.tls.Clone()
-	config.ServerName, _, _ = net.SplitHostPort(advertised)
+	config.ServerName = serverName
 	secured := tls.Client(conn, config)
 	if err := secured.HandshakeContext(ctx); err != nil {
 		conn.Close()
 		return nil, fmt.Errorf("TLS handshake with %s: %w", address, err)
 	}
 	return secured, nil
+}
+
+// open returns a connection, and the name that the broker's certificate must have.
+func (k *connector) open(ctx context.Context, network, address string) (conn net.Conn, serverName string, err error) {
+	if k.tenant != nil {
+		return k.tenant.open(ctx, network, address)
+	}
+	target, certified, err := k.route(ctx, address)
+	if err != nil {
+		return nil, "", err
+	}
+	serverName, _, _ = net.SplitHostPort(certified)
+	conn, err = k.cluster.DialContext(ctx, network, target)
+	return conn, serverName, err
+}
+
+// seeds returns the addresses to try first.
+func (k *connector) seeds() []string {
+	if k.tenant != nil {
+		return k.tenant.seeds
+	}
+	return k.cluster.addresses(hwv1alpha1.NodeRole.HoldsData, specs.PodPort(k.listener.port))
 }
 
 // route returns the address for Cluster.DialContext, and one whose host the broker's certificate must have.

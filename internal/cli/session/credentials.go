@@ -34,7 +34,7 @@ type clientFlags struct{ user, listener, commandConfig string }
 // BindClient is Bind for a command that calls Cluster.Kafka. Its --user replaces kubectl's.
 func (s *Session) BindClient(cmd *cobra.Command) *cobra.Command {
 	flags := cmd.Flags()
-	flags.StringVar(&s.clientFlags.user, "user", "", "act as this User object (NAME, or NAMESPACE/NAME for a tenant's), with the credentials in its Secret or a token of its ServiceAccount (default: REPLICASET-admin, unless the cluster is open)")
+	flags.StringVar(&s.clientFlags.user, "user", "", "act as this User object (NAME, or NAMESPACE/NAME for a tenant's), with the credentials in its Secret or a token of its ServiceAccount (default: REPLICASET-admin unless the cluster is open, or in a tenant's namespace its only User)")
 	flags.StringVar(&s.clientFlags.commandConfig, "command-config", "", "Kafka client properties file with the TLS and SASL settings, instead of --user")
 	flags.StringVar(&s.clientFlags.listener, "listener", "", "listener to connect to (default: the first that accepts the credentials)")
 	cmd.MarkFlagsMutuallyExclusive("user", "command-config")
@@ -65,6 +65,8 @@ type credentials struct {
 	// roots verifies the brokers on the listener rootsFor, or on all if that is empty. It may be nil.
 	roots    *x509.CertPool
 	rootsFor string
+
+	endpoint endpoint
 }
 
 func (f clientFlags) load(ctx context.Context, kube client.Client, rs *hwv1alpha1.ReplicaSet) (*credentials, error) {
@@ -73,6 +75,8 @@ func (f clientFlags) load(ctx context.Context, kube client.Client, rs *hwv1alpha
 		return userCredentials(ctx, kube, rs, f.user)
 	case f.commandConfig != "":
 		return fileCredentials(f.commandConfig)
+	case TenantOf(rs) != "":
+		return tenantCredentials(ctx, kube, rs)
 	case needsLogin(rs, f.listener):
 		return adminCredentials(ctx, kube, rs)
 	}
@@ -99,13 +103,13 @@ func (c *credentials) present(certificates ...tls.Certificate) {
 	c.methods, c.certificates = []hwv1alpha1.AuthenticationMethod{hwv1alpha1.AuthenticationCertificate}, certificates
 }
 
-// fileCredentials ignores the file's bootstrap.servers, because the connections go through the API server.
+// fileCredentials reads a properties file. Only a tenant uses its bootstrap.servers.
 func fileCredentials(path string) (*credentials, error) {
 	config, err := clientconfig.Load(path)
 	if err != nil {
 		return nil, err
 	}
-	c := &credentials{source: path, abilities: abilities{tls: new(config.TLS != nil)}}
+	c := &credentials{source: path, abilities: abilities{tls: new(config.TLS != nil)}, endpoint: endpoint{bootstrap: config.BootstrapServers, tls: config.TLS != nil}}
 	if config.TLS != nil {
 		c.roots = config.TLS.RootCAs
 	}
@@ -144,16 +148,18 @@ func userCredentials(ctx context.Context, kube client.Client, rs *hwv1alpha1.Rep
 			token, err := requestToken(ctx, kube, account, specs.Scope(rs).Audience())
 			return oauth.Auth{Token: token}, err
 		}))
-		return c, nil
+		if TenantOf(rs) == "" {
+			return c, nil
+		}
 	}
 	secret, err := c.readSecret(ctx, kube)
-	if err != nil {
-		return nil, err
+	if err != nil || u.Spec.Authentication.ServiceAccountRef != nil {
+		return c, err
 	}
 	return c, c.takeFrom(secret)
 }
 
-// readSecret reads the User's Secret, and keeps the CAs in it.
+// readSecret reads the User's Secret, and keeps the CAs and the endpoint in it.
 func (c *credentials) readSecret(ctx context.Context, kube client.Client) (*corev1.Secret, error) {
 	u := c.user
 	if u.Status.SecretName == "" {
@@ -168,6 +174,10 @@ func (c *credentials) readSecret(ctx context.Context, kube client.Client) (*core
 	}
 	if roots := x509.NewCertPool(); roots.AppendCertsFromPEM(secret.Data[hwv1alpha1.UserKeyCA]) {
 		c.roots, c.rootsFor = roots, u.Status.Listener
+	}
+	c.endpoint = endpoint{
+		bootstrap: string(secret.Data[hwv1alpha1.UserKeyBootstrapServers]), mechanism: string(secret.Data[hwv1alpha1.UserKeySASLMechanism]),
+		tls: string(secret.Data[hwv1alpha1.UserKeySecurityProtocol]) != "SASL_PLAINTEXT",
 	}
 	return secret, nil
 }

@@ -20,6 +20,8 @@ type LocalFinder func(ctx context.Context, kubeconfig, server string) LocalClust
 type LocalCluster interface {
 	// PodAddress returns the loopback address of a pod's named port.
 	PodAddress(ctx context.Context, namespace, pod, port string) (string, error)
+	// ServiceAddresses returns the loopback addresses of a named port of the pods that a Service selects.
+	ServiceAddresses(ctx context.Context, namespace, service, port string) ([]string, error)
 }
 
 // portName returns the name of a port in the pod spec, or "" if the port must not be dialed.

@@ -52,6 +52,10 @@ func (l localAt) PodAddress(context.Context, string, string, string) (string, er
 	return string(l), nil
 }
 
+func (l localAt) ServiceAddresses(context.Context, string, string, string) ([]string, error) {
+	return []string{string(l)}, nil
+}
+
 func TestLoopbackIsDialedOnlyForALocalCluster(t *testing.T) {
 	listener, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {

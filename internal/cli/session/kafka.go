@@ -17,7 +17,6 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
-	"github.com/highwater-io/highwater/controllers/specs"
 )
 
 // GroupsPerRequest keeps requests far below the brokers' limit on decoded requests.
@@ -95,7 +94,7 @@ func (e rejectedError) Unwrap() error { return e.error }
 // the certificates of that broker may be behind.
 func (k *connector) findSeed(ctx context.Context) (string, error) {
 	var rejected, unreachable error
-	for address, err := range tryStaggered(ctx, k.cluster.addresses(hwv1alpha1.NodeRole.HoldsData, specs.PodPort(k.listener.port)), k.login) {
+	for address, err := range tryStaggered(ctx, k.seeds(), k.login) {
 		switch {
 		case err == nil:
 			return address, nil

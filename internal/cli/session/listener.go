@@ -44,10 +44,16 @@ func listenersOf(rs *hwv1alpha1.ReplicaSet) []listener {
 	return all
 }
 
-// ListenerNames maps the name by which the brokers know each client listener to its name in the ReplicaSet.
+// ListenerNames maps the name by which the brokers know each client listener to its name in the ReplicaSet. A tenant
+// knows at most the listener of its Kafka client.
 func (c *Cluster) ListenerNames() map[string]string {
-	names := map[string]string{}
-	for _, l := range listenersOf(c.ReplicaSet) {
+	names, known := map[string]string{}, []listener{}
+	if c.Tenant() == "" {
+		known = listenersOf(c.ReplicaSet)
+	} else if k := c.connector; k != nil && !k.listener.external {
+		known = append(known, k.listener)
+	}
+	for _, l := range known {
 		names[specs.KafkaListenerName(l.port)] = l.name
 	}
 	return names

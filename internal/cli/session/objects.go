@@ -1,7 +1,9 @@
 package session
 
 import (
+	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"slices"
 	"strings"
@@ -22,7 +24,7 @@ import (
 const pageSize = 500
 
 // ReplicaSet reads the ReplicaSet with the given name. If name is empty, it reads the one that --replicaset names, or
-// else the only one in the namespace.
+// else the only one in the namespace. In a tenant's namespace, it returns a *TenantError.
 func (s *Session) ReplicaSet(ctx context.Context, name string) (*hwv1alpha1.ReplicaSet, error) {
 	if name == "" {
 		name = s.replicaSet
@@ -37,8 +39,14 @@ func (s *Session) ReplicaSet(ctx context.Context, name string) (*hwv1alpha1.Repl
 	if err != nil {
 		return nil, err
 	}
-	return chooseReplicaSet(ctx, kube, namespace, name)
+	rs, err := chooseReplicaSet(ctx, kube, namespace, name)
+	if apierrors.IsNotFound(err) || apierrors.IsForbidden(err) || errors.Is(err, errNoReplicaSet) {
+		return nil, cmp.Or(findTenancy(ctx, kube, namespace, name, s.clientFlags.user), err)
+	}
+	return rs, err
 }
+
+var errNoReplicaSet = errors.New("has no Highwater ReplicaSet")
 
 func chooseReplicaSet(ctx context.Context, kube client.Reader, namespace, name string) (*hwv1alpha1.ReplicaSet, error) {
 	if name != "" {
@@ -57,7 +65,7 @@ func chooseReplicaSet(ctx context.Context, kube client.Reader, namespace, name s
 	}
 	switch len(list.Items) {
 	case 0:
-		return nil, fmt.Errorf("namespace %s has no Highwater ReplicaSet; list them with kubectl get hwrs -A, and pass --namespace", namespace)
+		return nil, fmt.Errorf("namespace %s %w; list them with kubectl get hwrs -A, and pass --namespace", namespace, errNoReplicaSet)
 	case 1:
 		return &list.Items[0], nil
 	}
@@ -110,6 +118,9 @@ func Partitions(ctx context.Context, kube client.Reader, rs *hwv1alpha1.ReplicaS
 
 // eachNamespace visits a ReplicaSet's namespace, and then those of its tenants that the caller may read.
 func eachNamespace(rs *hwv1alpha1.ReplicaSet, visit func(namespace string) error) error {
+	if tenant := TenantOf(rs); tenant != "" {
+		return visit(tenant)
+	}
 	if err := visit(rs.Namespace); err != nil {
 		return err
 	}

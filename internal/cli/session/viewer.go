@@ -65,6 +65,9 @@ const checkCertificates = "check that the operator runs, and the ReplicaSet's Ce
 
 // peerStore returns the certificate for the CONTROLLER, INTERNAL and HTTP ports, or nil if they are reached in plaintext.
 func (c *Cluster) peerStore(ctx context.Context) (*mtls.Store, error) {
+	if tenant := c.Tenant(); tenant != "" {
+		return nil, &TenantError{tenant, client.ObjectKeyFromObject(c.names)}
+	}
 	if !c.peerTLS.Load() {
 		return nil, nil
 	}
