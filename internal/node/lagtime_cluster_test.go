@@ -12,16 +12,21 @@ import (
 )
 
 // The expectations of expectAges that are not timestamps.
-var noRecord, unknownAge, someAge = time.Unix(1, 0), time.Unix(2, 0), time.Unix(3, 0)
+var noRecord, unknownAge = time.Unix(1, 0), time.Unix(2, 0)
 
 // expectAges waits until the leader of orders reports the ages of records with these timestamps, by offset.
 func (c *testCluster) expectAges(want map[int64]time.Time) {
+	c.t.Helper()
+	c.expectAgesWith(false, want)
+}
+
+func (c *testCluster) expectAgesWith(uncommitted bool, want map[int64]time.Time) {
 	c.t.Helper()
 	client := c.client()
 	defer client.Close()
 	var positions []nodeapi.Position
 	for offset := range want {
-		positions = append(positions, nodeapi.Position{Topic: "orders", Offset: offset})
+		positions = append(positions, nodeapi.Position{Topic: "orders", Offset: offset, Uncommitted: uncommitted})
 	}
 	c.eventually("the leader reports the ages", func() error {
 		ages, before := nodeapi.Ages{}, time.Now()
@@ -39,8 +44,6 @@ func (c *testCluster) expectAges(want map[int64]time.Time) {
 				right = known && age == 0
 			case timestamp.Equal(unknownAge):
 				right = !known
-			case timestamp.Equal(someAge):
-				right = known && age > 0
 			}
 			if !right {
 				return fmt.Errorf("offset %d has the age %v, %v; want that of %v", p.Offset, age, known, timestamp)
@@ -85,6 +88,7 @@ func TestLagInTimeCountsOnlyRecordsThatAGroupWillReceive(t *testing.T) {
 		0: hoursAgo(9), 1: hoursAgo(8), 2: unknownAge, 3: unknownAge, 4: hoursAgo(6), 5: hoursAgo(6), 6: hoursAgo(6),
 		7: noRecord, 8: noRecord, 9: hoursAgo(4), 10: noRecord, 1 << 62: noRecord,
 	})
+	c.expectAgesWith(true, map[int64]time.Time{4: hoursAgo(7), 7: hoursAgo(5), 10: noRecord})
 
 	var start kadm.Offsets
 	start.AddOffset("orders", 0, 1, -1)
@@ -124,9 +128,27 @@ func TestLagInTimeOfTieredRecordsIsDownloadedOnce(t *testing.T) {
 	c.fill(producer, "orders", 0, 300)
 	c.awaitEvicted(150, 0)
 	want := map[int64]time.Time{0: hoursAgo(8), 3: hoursAgo(7), 303: time.UnixMilli(c.firstMs + 299), 304: noRecord}
+	c.expectAgesWith(true, map[int64]time.Time{0: hoursAgo(9)})
 	c.expectAges(want)
 
 	defer c.cutBucket()()
-	want[2] = someAge // from the index
 	c.expectAges(want)
+}
+
+func TestLagOfAQueueFollowsItsIsolationLevel(t *testing.T) {
+	t.Parallel()
+	c := queueCluster(t, 1)
+	c.createTopic("orders", 1, 1, nil)
+	c.produceAt(c.client(), "a", hoursAgo(2))
+	for _, level := range []string{"read_committed", "read_uncommitted"} {
+		c.configureQueue(level, "share.isolation.level", level, "share.auto.offset.reset", "earliest")
+		consumer := c.queueConsumer(level, "orders")
+		c.takeFromQueue(consumer, 1, kgo.AckAccept)
+		consumer.Close()
+	}
+	transactional := c.client(kgo.TransactionalID("payments"))
+	c.must(transactional.BeginTransaction())
+	c.produceAt(transactional, "bc", hoursAgo(1), hoursAgo(1))
+	c.expectQueueOffset("read_committed", 1, 0)
+	c.expectQueueOffset("read_uncommitted", 1, 2)
 }

@@ -14,10 +14,8 @@ import (
 )
 
 // A ListOffsets request for a partition's latest offset can also ask for the lag in time of positions in it. In the request,
-// tagAges has pairs of an offset and its rank. In the response, it has pairs of an offset and either an age in ms or an
+// tagAges has pairs of a Cursor and its rank. In the response, it has pairs of a Cursor and either an age in ms or an
 // AgeGap. Apache Kafka and earlier releases ignore the tag, so all their ages are unknown. Each number is an int64.
-const tagAges = tagVisibleEnd + 1
-
 const (
 	// MaxAgesPerRequest limits the offsets that a broker looks up for one request.
 	MaxAgesPerRequest = 5000
@@ -26,23 +24,47 @@ const (
 	maxAgeMillis = math.MaxInt64 / int64(time.Millisecond)
 )
 
-// Position is the first offset of a partition that a group has not processed.
+// Cursor is the first offset that a group has not processed.
+type Cursor struct {
+	Offset int64
+	// Uncommitted is set if the group is known to receive the records of open and aborted transactions.
+	Uncommitted bool
+}
+
+// number encodes Uncommitted as the complement of the offset, which must not be negative.
+func (c Cursor) number() int64 {
+	if c.Uncommitted {
+		return ^c.Offset
+	}
+	return c.Offset
+}
+
+func cursorOf(number int64) Cursor { return Cursor{max(number, ^number), number < 0} }
+
+// Position is a Cursor in a partition.
 type Position struct {
 	Topic     string
 	Partition int32
-	Offset    int64
+	Cursor
 }
 
 // Ages has the lag in time of positions: the age, by the leader's clock, of the first record that a group there has yet to
 // process, or 0 if there is none. A position is missing if that is unknown.
 type Ages map[Position]time.Duration
 
-// RecordAge returns the age of a record, and false if its timestamp is absent or in the future.
+// AtEnd reports whether a group at a position is known to have no record left. Its lag is then 0, even if markers or
+// aborted records follow that Tail.Lag counts.
+func (a Ages) AtEnd(p Position) bool {
+	age, known := a[p]
+	return known && age == 0
+}
+
+// RecordAge returns the age of a record, which is never 0, and false if its timestamp is absent or in the future.
 func RecordAge(timestampMs, nowMs int64) (time.Duration, bool) {
 	if timestampMs < 0 || timestampMs > nowMs+maxClockSkew.Milliseconds() {
 		return 0, false
 	}
-	return time.Duration(max(nowMs-timestampMs, 0)) * time.Millisecond, true
+	return time.Duration(max(nowMs-timestampMs, 1)) * time.Millisecond, true
 }
 
 // Add stores the ages in a response to one of AgeRequests.
@@ -51,7 +73,7 @@ func (a Ages) Add(response *kmsg.ListOffsetsResponse) {
 		for _, p := range t.Partitions {
 			for pair := range slices.Chunk(ageNumbers(&p.UnknownTags, 2*MaxAgesPerRequest), 2) {
 				if p.ErrorCode == 0 && len(pair) == 2 && pair[1] >= 0 && pair[1] <= maxAgeMillis {
-					a[Position{t.Topic, p.Partition, pair[0]}] = time.Duration(pair[1]) * time.Millisecond
+					a[Position{t.Topic, p.Partition, cursorOf(pair[0])}] = time.Duration(pair[1]) * time.Millisecond
 				}
 			}
 		}
@@ -74,7 +96,7 @@ func AgeRequests(positions []Position) (requests []*kmsg.ListOffsetsRequest) {
 		for len(rest) > 0 {
 			first, numbers := rest[0], []int64(nil)
 			for ; len(rest) > 0 && rest[0].Topic == first.Topic && rest[0].Partition == first.Partition; rest = rest[1:] {
-				numbers = append(numbers, rest[0].Offset, ranks[rest[0]])
+				numbers = append(numbers, rest[0].number(), ranks[rest[0]])
 			}
 			if n := len(request.Topics); n == 0 || request.Topics[n-1].Topic != first.Topic {
 				request.Topics = append(request.Topics, kmsg.ListOffsetsRequestTopic{Topic: first.Topic})
@@ -91,12 +113,15 @@ func AgeRequests(positions []Position) (requests []*kmsg.ListOffsetsRequest) {
 }
 
 // RankedOffset is an offset whose age is requested. A broker looks up those with the lowest Rank first.
-type RankedOffset struct{ Offset, Rank int64 }
+type RankedOffset struct {
+	Cursor
+	Rank int64
+}
 
 // AgesRequested returns at most limit of the offsets that AgeRequests added to a partition.
 func AgesRequested(p *kmsg.ListOffsetsRequestTopicPartition, limit int) (offsets []RankedOffset) {
 	for numbers := ageNumbers(&p.UnknownTags, 2*limit); len(numbers) >= 2; numbers = numbers[2:] {
-		offsets = append(offsets, RankedOffset{numbers[0], numbers[1]})
+		offsets = append(offsets, RankedOffset{cursorOf(numbers[0]), numbers[1]})
 	}
 	return offsets
 }
@@ -114,16 +139,16 @@ const (
 
 // OffsetAge is the lag in time at an offset.
 type OffsetAge struct {
-	Offset int64
-	Age    time.Duration
-	Gap    AgeGap
+	Cursor
+	Age time.Duration
+	Gap AgeGap
 }
 
 // SetAges adds the ages of a partition to a response.
 func SetAges(p *kmsg.ListOffsetsResponseTopicPartition, ages []OffsetAge) {
 	numbers := make([]int64, 0, 2*len(ages))
 	for _, a := range ages {
-		numbers = append(numbers, a.Offset, cmp.Or(int64(a.Gap), a.Age.Milliseconds()))
+		numbers = append(numbers, a.number(), cmp.Or(int64(a.Gap), a.Age.Milliseconds()))
 	}
 	setAgeNumbers(&p.UnknownTags, numbers)
 }
@@ -134,7 +159,7 @@ var (
 	ageGapErrors      = map[AgeGap]error{
 		AgeBeyondLimit:      errors.New("the leader reached a limit on lookups; name a group, or try again"),
 		AgeWithoutTimestamp: errors.New("the record's timestamp is absent or in the future"),
-		AgeInBucket:         errors.New("the leader has not read it from the bucket yet; try again"),
+		AgeInBucket:         errors.New("the leader has not read it from the bucket yet; try again, or see in the status whether the bucket is reachable"),
 		AgeUnreadable:       errors.New("the leader failed to read the record"),
 	}
 )
@@ -143,7 +168,7 @@ var (
 type AgeErrors map[Position]error
 
 // everyOffset is the key of an error that concerns a whole partition.
-const everyOffset = -1
+var everyOffset = Cursor{Offset: -1}
 
 // Add stores the reasons in a response to one of AgeRequests.
 func (e AgeErrors) Add(response *kmsg.ListOffsetsResponse) {
@@ -155,7 +180,7 @@ func (e AgeErrors) Add(response *kmsg.ListOffsetsResponse) {
 			}
 			for ; len(numbers) >= 2; numbers = numbers[2:] {
 				if err := ageGapErrors[AgeGap(numbers[1])]; err != nil {
-					e[Position{t.Topic, p.Partition, numbers[0]}] = err
+					e[Position{t.Topic, p.Partition, cursorOf(numbers[0])}] = err
 				}
 			}
 		}

@@ -16,7 +16,7 @@ import (
 func TestARecordHasNoAgeIfItsTimestampIsAbsentOrInTheFuture(t *testing.T) {
 	const now, unknown = 100_000, -1
 	for timestamp, want := range map[int64]time.Duration{
-		40_000: time.Minute, 0: 100 * time.Second, now + 5000: 0,
+		40_000: time.Minute, 0: 100 * time.Second, now + 5000: time.Millisecond,
 		now + 5001: unknown, math.MaxInt64: unknown, -1: unknown, math.MinInt64: unknown,
 	} {
 		if got, known := RecordAge(timestamp, now); known != (want != unknown) || known && got != want {
@@ -29,7 +29,7 @@ func TestAgesAreRequestedOnceInBoundedRequests(t *testing.T) {
 	var positions []Position
 	want := Ages{}
 	for i := range int64(MaxAgesPerRequest + 1) {
-		p := Position{string(rune('a' + i%3)), int32(i % 7), i}
+		p := Position{string(rune('a' + i%3)), int32(i % 7), Cursor{i, i%4 == 0}}
 		if positions = append(positions, p, p); i%2 == 0 {
 			want[p] = time.Duration(i) * time.Second
 		}
@@ -42,7 +42,7 @@ func TestAgesAreRequestedOnceInBoundedRequests(t *testing.T) {
 			for _, p := range asked.Partitions {
 				var even []OffsetAge
 				for _, o := range AgesRequested(&p, MaxAgesPerRequest) {
-					even = append(even, OffsetAge{o.Offset, time.Duration(o.Offset) * time.Second, AgeGap(-o.Offset % 2)})
+					even = append(even, OffsetAge{o.Cursor, time.Duration(o.Offset) * time.Second, AgeGap(-o.Offset % 2)})
 				}
 				result := kmsg.ListOffsetsResponseTopicPartition{Partition: p.Partition}
 				SetAges(&result, even)
@@ -61,14 +61,14 @@ func TestAgesAreRequestedOnceInBoundedRequests(t *testing.T) {
 }
 
 func TestRequestsKeepTheOrderOfUrgency(t *testing.T) {
-	positions := []Position{{"z", 0, 9}, {"z", 0, 9}}
+	positions := []Position{{Topic: "z", Offset: 9}, {Topic: "z", Offset: 9}}
 	for offset := range int64(MaxAgesPerRequest) {
-		positions = append(positions, Position{"a", 0, offset})
+		positions = append(positions, Position{Topic: "a", Offset: offset})
 	}
 	requests := AgeRequests(positions)
 	got := slices.Concat(AgesRequested(&requests[0].Topics[1].Partitions[0], 1), AgesRequested(&requests[0].Topics[0].Partitions[0], 1),
 		AgesRequested(&requests[1].Topics[0].Partitions[0], 2))
-	if want := []RankedOffset{{9, 0}, {0, 2}, {MaxAgesPerRequest - 1, MaxAgesPerRequest + 1}}; !slices.Equal(got, want) {
+	if want := []RankedOffset{{Offset: 9}, {Rank: 2}, {Offset: MaxAgesPerRequest - 1, Rank: MaxAgesPerRequest + 1}}; !slices.Equal(got, want) {
 		t.Errorf("got %v, want %v", got, want)
 	}
 }
@@ -78,9 +78,9 @@ func TestEachUnknownAgeHasAReason(t *testing.T) {
 	SetAges(&partitions[0], []OffsetAge{{Offset: 5, Gap: AgeInBucket}})
 	reasons := AgeErrors{}
 	reasons.Add(&kmsg.ListOffsetsResponse{Topics: []kmsg.ListOffsetsResponseTopic{{Topic: "t", Partitions: partitions}}})
-	reasons.AddFailure(AgeRequests([]Position{{"t", 3, 5}})[0], io.EOF)
+	reasons.AddFailure(AgeRequests([]Position{{"t", 3, Cursor{Offset: 5}}})[0], io.EOF)
 	for partition, want := range []error{ageGapErrors[AgeInBucket], errAgeUnsupported, kerr.NotLeaderForPartition, io.EOF, errAgeUnreported} {
-		if got := reasons.Of(Position{"t", int32(partition), 5}); !errors.Is(got, want) {
+		if got := reasons.Of(Position{"t", int32(partition), Cursor{Offset: 5}}); !errors.Is(got, want) {
 			t.Errorf("partition %d: got %v, want %v", partition, got, want)
 		}
 	}

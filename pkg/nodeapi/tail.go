@@ -12,10 +12,14 @@ const (
 	tagFloor uint32 = 10_000 + iota
 	tagStable
 	tagVisibleEnd
+	tagAges
+	tagLogStart
 )
 
 // Tail describes the end of a partition for the computation of consumer lag.
 type Tail struct {
+	// LogStart is 0 if the leader's release does not report it.
+	LogStart      int64
 	HighWatermark int64
 	// Stable is the last stable offset.
 	Stable int64
@@ -23,10 +27,11 @@ type Tail struct {
 	VisibleEnd int64
 }
 
-// Lag returns the offsets that a group at an offset has yet to consume. A broker does not know a group's isolation level, so
-// it assumes read_committed unless the group has passed the last stable offset.
-func (t Tail) Lag(offset int64) int64 {
-	if offset > t.Stable {
+// Lag returns the offsets that a group at an offset has yet to consume. uncommitted is set for a queue that is
+// read_uncommitted. A broker does not know a consumer group's isolation level, so it assumes read_committed unless the group
+// has passed the last stable offset.
+func (t Tail) Lag(offset int64, uncommitted bool) int64 {
+	if offset = max(offset, t.LogStart); uncommitted || offset > t.Stable {
 		return max(t.HighWatermark-offset, 0)
 	}
 	return max(t.VisibleEnd-offset, 0)
@@ -45,15 +50,17 @@ func TailRequested(p *kmsg.ListOffsetsRequestTopicPartition) (floor int64, reque
 // SetTail adds a Tail to a response.
 func SetTail(p *kmsg.ListOffsetsResponseTopicPartition, t Tail) {
 	p.Offset = t.HighWatermark
+	setOffset(&p.UnknownTags, tagLogStart, t.LogStart)
 	setOffset(&p.UnknownTags, tagStable, t.Stable)
 	setOffset(&p.UnknownTags, tagVisibleEnd, t.VisibleEnd)
 }
 
 // TailOf returns the Tail in a response. If the broker sent none, all records up to the high watermark count as visible.
 func TailOf(p *kmsg.ListOffsetsResponseTopicPartition) Tail {
+	start, _ := offset(&p.UnknownTags, tagLogStart)
 	stable, hasStable := offset(&p.UnknownTags, tagStable)
 	if end, hasEnd := offset(&p.UnknownTags, tagVisibleEnd); hasStable && hasEnd {
-		return Tail{HighWatermark: p.Offset, Stable: stable, VisibleEnd: end}
+		return Tail{LogStart: start, HighWatermark: p.Offset, Stable: stable, VisibleEnd: end}
 	}
 	return Tail{HighWatermark: p.Offset, Stable: p.Offset, VisibleEnd: p.Offset}
 }

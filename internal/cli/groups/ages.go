@@ -38,25 +38,47 @@ func queryAges(ctx context.Context, client *kgo.Client, positions []nodeapi.Posi
 	return ages
 }
 
+// readCommittedQueues returns those of the named share groups that are read_committed. It asks for no partitions, because
+// kadm does not return the tagged field with the offsets.
+func readCommittedQueues(ctx context.Context, client *kgo.Client, names []string) map[string]bool {
+	committed := map[string]bool{}
+	for batch := range slices.Chunk(names, session.GroupsPerRequest) {
+		request := kmsg.NewPtrDescribeShareGroupOffsetsRequest()
+		for _, name := range batch {
+			request.Groups = append(request.Groups, kmsg.DescribeShareGroupOffsetsRequestGroup{
+				GroupID: name, Topics: []kmsg.DescribeShareGroupOffsetsRequestGroupTopic{},
+			})
+		}
+		for _, shard := range client.RequestSharded(ctx, request) {
+			if response, ok := shard.Resp.(*kmsg.DescribeShareGroupOffsetsResponse); ok && shard.Err == nil {
+				for _, g := range response.Groups {
+					committed[g.GroupID] = nodeapi.IsReadCommitted(&g)
+				}
+			}
+		}
+	}
+	return committed
+}
+
 // ageGaps has the partitions whose lag in time is unknown, by cause.
 type ageGaps map[string]kadm.TopicsSet
 
-// seconds returns the lag in time at a position that has the given lag in records, or nil if either is unknown. It adds
-// an unknown age to gaps.
-func (a observedAges) seconds(p nodeapi.Position, lag *int64, gaps ageGaps) *float64 {
+// lag returns the lag in records and in time at a position that is a number of offsets behind. Unknown values are nil. It
+// adds an unknown age to gaps.
+func (a observedAges) lag(p nodeapi.Position, offsets *int64, gaps ageGaps) (records *int64, seconds *float64) {
 	switch age, known := a.known[p]; {
-	case lag == nil:
-		return nil
-	case *lag == 0:
-		return new(float64)
+	case offsets == nil:
+		return nil, nil
+	case *offsets == 0, a.known.AtEnd(p):
+		return new(int64), new(float64)
 	case known:
-		return new(age.Seconds())
+		return offsets, new(age.Seconds())
 	}
 	cause := a.unknown.Of(p).Error()
 	partitions := gaps[cause]
 	partitions.Add(p.Topic, p.Partition)
 	gaps[cause] = partitions
-	return nil
+	return offsets, nil
 }
 
 func (g ageGaps) notes() (notes []string) {

@@ -22,6 +22,8 @@ type queueObservation struct {
 	offsets   kadm.DescribedShareGroupsOffsets
 	topics    kadm.TopicDetails
 	ages      observedAges
+	// readCommitted has the groups with that isolation level.
+	readCommitted map[string]bool
 	// leaders responded to the viewer, not to the client's principal. They may add only to the partitions in offsets.
 	leaders map[int32]session.NodeResult[nodeapi.QueueList]
 }
@@ -54,6 +56,7 @@ func collectQueues(
 		})
 	}
 	o.queryLeaders(ctx, c, admin, url.Values{"group": names})
+	o.readCommitted = readCommittedQueues(ctx, client, slices.Collect(maps.Keys(o.offsets)))
 	o.ages = queryAges(ctx, client, o.behind())
 	if errors.Is(ctx.Err(), context.Canceled) {
 		return nil, ctx.Err()
@@ -63,18 +66,18 @@ func collectQueues(
 
 // behind returns the start offsets that have lag.
 func (o *queueObservation) behind() (positions []nodeapi.Position) {
-	for _, group := range o.offsets {
+	for name, group := range o.offsets {
 		for _, offset := range group.Offsets.Sorted() {
 			if offset.StartOffset >= 0 && offset.Lag > 0 {
-				positions = append(positions, startOf(offset))
+				positions = append(positions, o.startOf(name, offset))
 			}
 		}
 	}
 	return positions
 }
 
-func startOf(offset kadm.ShareOffset) nodeapi.Position {
-	return nodeapi.Position{Topic: offset.Topic, Partition: offset.Partition, Offset: offset.StartOffset}
+func (o *queueObservation) startOf(group string, offset kadm.ShareOffset) nodeapi.Position {
+	return nodeapi.Position{Topic: offset.Topic, Partition: offset.Partition, Offset: offset.StartOffset, Uncommitted: !o.readCommitted[group]}
 }
 
 func (o *queueObservation) queryLeaders(ctx context.Context, c *session.Cluster, admin *kadm.Client, query url.Values) {

@@ -149,8 +149,8 @@ func (r *queueReporter) partition(group string, offset kadm.ShareOffset) QueuePa
 		p.StartOffset = &offset.StartOffset
 		gap("the lag is unknown: no leader returned an end offset")
 	default:
-		p.StartOffset, p.Lag = &offset.StartOffset, &offset.Lag
-		p.LagSeconds = r.ages.seconds(startOf(offset), p.Lag, r.ageGaps)
+		p.StartOffset = &offset.StartOffset
+		p.Lag, p.LagSeconds = r.ages.lag(r.startOf(group, offset), &offset.Lag, r.ageGaps)
 	}
 	if detail, ok := r.topics[p.Topic].Partitions[p.Partition]; ok {
 		p.Leader = detail.Leader

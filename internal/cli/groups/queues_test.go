@@ -50,7 +50,9 @@ func observedQueues(t *testing.T) *queueObservation {
 		topics: kadm.TopicDetails{
 			"orders": {Partitions: kadm.PartitionDetails{0: {Leader: 0}, 1: {Leader: 1}, 2: {Leader: 1}}},
 		},
-		ages: observedAges{known: nodeapi.Ages{{Topic: "orders", Offset: 4}: time.Second, {Topic: "orders", Partition: 1, Offset: 7}: 5 * time.Minute}},
+		ages: observedAges{known: nodeapi.Ages{
+			{Topic: "orders", Offset: 4, Uncommitted: true}: time.Second, {Topic: "orders", Partition: 1, Offset: 7, Uncommitted: true}: 5 * time.Minute,
+		}},
 		leaders: map[int32]leaderResult{
 			0: response(window(workers, 1, 0, 4), window(workers, 1, 1, 100), window(workers, 2, 0, 100)),
 			1: response(failing, window("other-tenant", 1, 2, 100)),

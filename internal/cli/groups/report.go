@@ -198,12 +198,12 @@ func (o *observation) addPartitions(g *Group, gaps ageGaps) error {
 			}
 		}
 		if p.CommittedOffset != nil && hasTail {
-			p.Lag = new(tail.Lag(*p.CommittedOffset))
+			p.Lag = new(tail.Lag(*p.CommittedOffset, false))
 		} else if p.CommittedOffset != nil && p.EndOffset != nil {
 			p.Lag = new(max(*p.EndOffset-*p.CommittedOffset, 0))
 		}
 		if p.committed() {
-			p.LagSeconds = o.ages.seconds(nodeapi.Position{Topic: p.Topic, Partition: p.Partition, Offset: *p.CommittedOffset}, p.Lag, gaps)
+			p.Lag, p.LagSeconds = o.ages.lag(nodeapi.Position{Topic: p.Topic, Partition: p.Partition, Offset: *p.CommittedOffset}, p.Lag, gaps)
 		}
 		g.Partitions = append(g.Partitions, *p)
 	}

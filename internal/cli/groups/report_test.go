@@ -80,6 +80,15 @@ func TestMarkersAndOpenTransactionsAreNoLag(t *testing.T) {
 	}
 }
 
+func TestDeletedRecordsAndTieredMarkersAreNoLag(t *testing.T) {
+	o := observed()
+	o.tails = map[string]map[int32]nodeapi.Tail{"orders": {1: {LogStart: 17, HighWatermark: 20, Stable: 20, VisibleEnd: 20}}}
+	o.ages.known[nodeapi.Position{Topic: "orders", Offset: 4}] = 0
+	if g := o.report().Groups[1]; *g.Lag != 3 {
+		t.Errorf("got a lag of %d, want 3", *g.Lag)
+	}
+}
+
 func TestAnUnknownTermMakesTheLagUnknown(t *testing.T) {
 	for problem, fail := range map[string]func(*observation){
 		"the lag of orders:1 is unknown": func(o *observation) {

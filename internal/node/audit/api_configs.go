@@ -6,6 +6,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/highwater-io/highwater/pkg/kafka/marks"
 	"github.com/highwater-io/highwater/pkg/kafka/reserved"
 	"github.com/highwater-io/highwater/pkg/topicconfig"
 )
@@ -91,6 +92,8 @@ func incrementalAlterConfigs(req *kmsg.IncrementalAlterConfigsRequest, resp *kms
 	for _, r := range resp.Resources {
 		if on := configured(r.ResourceType, r.ResourceName); !internal[on] {
 			c.add(on, r.ErrorCode)
+		} else if r.ResourceName == marks.BackupResource {
+			addRestores(req, r.ErrorCode, c)
 		}
 	}
 	var alterations []alteration
@@ -111,4 +114,16 @@ func incrementalAlterConfigs(req *kmsg.IncrementalAlterConfigsRequest, resp *kms
 		}
 	}
 	addSettings(alterations)
+}
+
+// addRestores adds the topics that the controller is to create from a deleted topic or a backup. No CreateTopics request
+// shows them.
+func addRestores(req *kmsg.IncrementalAlterConfigsRequest, code int16, c *changes) {
+	for _, r := range req.Resources {
+		if r.ResourceName == marks.BackupResource {
+			for _, restore := range marks.RestoresSetBy(r.Configs) {
+				c.add(topic(restore.Name), code).detail("restore requested from %s", restore.Topic)
+			}
+		}
+	}
 }

@@ -330,6 +330,11 @@ func TestConfigsAreLoggedWithoutSecretsOrInternalState(t *testing.T) {
 	}
 	f.expect("resource=1 error=INVALID_CONFIG", `resourceType=BROKER resource=(default) details="a=1, c+=2, sasl.jaas.config=(hidden), b deleted"`)
 
+	restore := marks.TopicRestore{Name: "earlier", Topic: "orders"}
+	alter(marks.BackupResource, 0, false, restore.Set().Request().Resources[0].Configs...)
+	alter(marks.BackupResource, 0, false, restore.Remove().Request().Resources[0].Configs...)
+	f.expect(`resourceType=TOPIC resource=earlier details="restore requested from orders"`)
+
 	padded := slices.Repeat([]config{{Name: "a", Value: new(strings.Repeat(" ", 10_000))}}, maxDetailsPerLine)
 	alter("1", 0, false, append(padded, config{Name: "last", Value: new("1")})...)
 	f.expect("...", `details="last=1"`)

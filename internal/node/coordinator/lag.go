@@ -32,6 +32,15 @@ type logRange struct {
 // rangeFunc returns the range of a partition, and false if it is unknown.
 type rangeFunc func(topic string, partition int32) (logRange, bool)
 
+// lagInputs has what is known of the partitions and the groups' isolation levels.
+type lagInputs struct {
+	ranges rangeFunc
+	// uncommitted has the queues that are read_uncommitted.
+	uncommitted map[string]bool
+	// ages may be nil.
+	ages nodeapi.Ages
+}
+
 type groupTopic struct{ group, topic string }
 
 // topicLag is a group's lag in one topic.
@@ -75,7 +84,7 @@ type lagTracker struct {
 }
 
 // measure reports on the given groups, with at most limit groups and limit pairs of group and topic. It reorders its input.
-func (t *lagTracker) measure(now ident.Instant, groups []group.Summary, ranges rangeFunc, limit int) *lagReport {
+func (t *lagTracker) measure(now ident.Instant, groups []group.Summary, in lagInputs, limit int) *lagReport {
 	// A group is in 2 shards if partitions were added to the offsets topic, and a repeated series would fail the scrape.
 	slices.SortFunc(groups, func(a, b group.Summary) int { return cmp.Or(cmp.Compare(a.Group, b.Group), b.Members-a.Members) })
 	groups = slices.CompactFunc(groups, func(a, b group.Summary) bool { return a.Group == b.Group })
@@ -87,7 +96,7 @@ func (t *lagTracker) measure(now ident.Instant, groups []group.Summary, ranges r
 		report.groups = append(report.groups, groupStatus{id: g.Group, state: g.State, members: g.Members})
 		for _, positions := range byTopic(g.Positions) {
 			key := groupTopic{g.Group, positions[0].Topic}
-			lag, stalled := measureTopic(now, positions, ranges, t.stalls[key])
+			lag, stalled := in.measureTopic(now, g.Group, positions, t.stalls[key])
 			lag.groupTopic, lag.active = key, g.Members > 0
 			if report.topics = append(report.topics, lag); len(stalled) > 0 {
 				stalls[key] = stalled
@@ -114,19 +123,23 @@ func byTopic(positions []group.Position) (topics [][]group.Position) {
 	return topics
 }
 
-func measureTopic(now ident.Instant, positions []group.Position, ranges rangeFunc, before []stall) (lag topicLag, stalls []stall) {
+func (in lagInputs) measureTopic(now ident.Instant, id string, positions []group.Position, before []stall) (lag topicLag, stalls []stall) {
 	for _, p := range positions {
 		i, unmoved := slices.BinarySearchFunc(before, p.Partition, func(s stall, partition int32) int { return cmp.Compare(s.partition, partition) })
 		unmoved = unmoved && before[i].offset == p.Offset
 		behind := unmoved // unread records do not go away while their leader is unreachable
-		if r, known := ranges(p.Topic, p.Partition); known {
+		if r, known := in.ranges(p.Topic, p.Partition); known {
+			at := nodeapi.Position{Topic: p.Topic, Partition: p.Partition, Offset: p.First(), Uncommitted: in.uncommitted[id]}
 			from := p.From(r.start)
-			unread := r.tail.Lag(from)
+			unread := r.tail.Lag(from, at.Uncommitted)
+			if in.ages.AtEnd(at) {
+				unread = 0
+			}
 			lag.records += unread
 			lag.worst = max(lag.worst, unread)
 			lag.deleted += from - p.Offset
 			if behind = unread > 0; behind {
-				lag.behind = append(lag.behind, nodeapi.Position{Topic: p.Topic, Partition: p.Partition, Offset: p.First()})
+				lag.behind = append(lag.behind, at)
 			}
 		} else {
 			lag.unknown++

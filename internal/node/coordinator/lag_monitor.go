@@ -2,6 +2,7 @@ package coordinator
 
 import (
 	"context"
+	"slices"
 	"sync/atomic"
 	"time"
 
@@ -9,6 +10,7 @@ import (
 
 	"github.com/highwater-io/highwater/internal/node/loop"
 	"github.com/highwater-io/highwater/pkg/group"
+	"github.com/highwater-io/highwater/pkg/kafka/brokerconfig"
 	"github.com/highwater-io/highwater/pkg/metadata"
 )
 
@@ -81,12 +83,27 @@ func (m *LagMonitor) measure(ctx context.Context, groups []group.Summary) {
 	now, image := m.options.Clock.Now(), m.options.Image()
 	rangeCtx, cancel := context.WithTimeout(ctx, lagTimeout)
 	defer cancel()
-	report := m.tracker.measure(now, groups, m.cache.refresh(rangeCtx, now, image, groups), maxLagSeries)
+	in := lagInputs{ranges: m.cache.refresh(rangeCtx, now, image, groups), uncommitted: uncommittedQueues(image, groups)}
+	report := m.tracker.measure(now, groups, in, maxLagSeries)
 
 	ageCtx, cancel := context.WithTimeout(ctx, ageTimeout)
 	defer cancel()
-	report.setAges(queryAges(ageCtx, m.options.Request, image, report.agePositions(maxAgeLookups)))
+	behind := report.agePositions(maxAgeLookups)
+	if in.ages = queryAges(ageCtx, m.options.Request, image, behind); slices.ContainsFunc(behind, in.ages.AtEnd) {
+		report = m.tracker.measure(now, groups, in, maxLagSeries)
+	}
+	report.setAges(in.ages)
 	m.report.Store(report)
+}
+
+func uncommittedQueues(image *metadata.Image, groups []group.Summary) map[string]bool {
+	uncommitted := map[string]bool{}
+	for _, g := range groups {
+		if slices.ContainsFunc(g.Positions, func(p group.Position) bool { return p.Share != nil }) {
+			uncommitted[g.Group] = !brokerconfig.ShareGroup(image, g.Group).ReadCommitted
+		}
+	}
+	return uncommitted
 }
 
 // Describe implements prometheus.Collector.

@@ -64,17 +64,17 @@ func (c *rangeCache) refresh(ctx context.Context, now ident.Instant, image *meta
 	}
 }
 
-// BoundsFunc returns a partition's log start offset and high watermark, or false if its leader did not respond in time.
-type BoundsFunc = func(topic string, index int32) (start, end int64, known bool)
+// BoundsFunc returns a partition's log start offset and tail, or false if its leader did not respond in time.
+type BoundsFunc = func(topic string, index int32) (start int64, tail nodeapi.Tail, known bool)
 
 // LogBounds queries the leaders of a group's partitions.
 func LogBounds(ctx context.Context, request RequestFunc, image *metadata.Image, g group.Summary) BoundsFunc {
 	ctx, cancel := context.WithTimeout(ctx, lagTimeout)
 	defer cancel()
 	ranges := (&rangeCache{request: request}).refresh(ctx, 0, image, []group.Summary{g})
-	return func(topic string, index int32) (int64, int64, bool) {
+	return func(topic string, index int32) (int64, nodeapi.Tail, bool) {
 		r, known := ranges(topic, index)
-		return r.start, r.tail.HighWatermark, known
+		return r.start, r.tail, known
 	}
 }
 

@@ -52,7 +52,7 @@ func TestLagOfATopic(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			c.want.groupTopic, c.want.active = groupTopic{"g", "t"}, true
-			got := new(lagTracker).measure(0, []group.Summary{lagGroup("g", 1, c.offsets...)}, ranges, maxLagSeries).topics
+			got := new(lagTracker).measure(0, []group.Summary{lagGroup("g", 1, c.offsets...)}, lagInputs{ranges: ranges}, maxLagSeries).topics
 			got[0].behind = nil
 			if !reflect.DeepEqual(got, []topicLag{c.want}) {
 				t.Errorf("got %+v, want %+v", got, c.want)
@@ -65,7 +65,7 @@ func TestAgesAreRequestedInTheOrderOfUrgency(t *testing.T) {
 	queue := lagGroup("queue", 1, 8)
 	queue.Positions[0].Share = &share.State{Start: 6, Ranges: []share.Range{{First: 7, Last: 8, Status: share.Finished}}}
 	groups := []group.Summary{lagGroup("abandoned", 0, 0), lagGroup("busy", 1, 1, 2), lagGroup("idle", 1, 10, 10), queue}
-	report := new(lagTracker).measure(0, groups, firstRanges(plain(0, 10), plain(0, 10)), maxLagSeries)
+	report := new(lagTracker).measure(0, groups, lagInputs{ranges: firstRanges(plain(0, 10), plain(0, 10))}, maxLagSeries)
 	for limit, want := range map[int][]int64{1: {1}, 2: {1, 2}, 3: {1, 2, 6}, 9: {1, 2, 6, 0}} {
 		var got []int64
 		for _, p := range report.agePositions(limit) {
@@ -80,7 +80,7 @@ func TestAgesAreRequestedInTheOrderOfUrgency(t *testing.T) {
 func TestLagIsSeparateForEachTopic(t *testing.T) {
 	g := lagGroup("g", 1, 1, 2)
 	g.Positions = slices.Insert(g.Positions, 1, group.Position{Topic: "u", Offset: 7})
-	got := new(lagTracker).measure(0, []group.Summary{g, g}, firstRanges(plain(0, 10), plain(0, 10)), maxLagSeries)
+	got := new(lagTracker).measure(0, []group.Summary{g, g}, lagInputs{ranges: firstRanges(plain(0, 10), plain(0, 10))}, maxLagSeries)
 	if len(got.groups) != 1 || len(got.topics) != 2 || got.topics[0].records != 17 || got.topics[1].records != 3 {
 		t.Errorf("got %+v, want 1 group with a lag of 17 in t and 3 in u", got)
 	}
@@ -104,7 +104,7 @@ func TestStallLastsWhileAnOffsetWithLagIsUnchanged(t *testing.T) {
 		{"nothing is left to read", []int64{0, 9}, []logRange{plain(9, 9), plain(0, 9)}, 0},
 	} {
 		now := ident.Instant(0).Add(time.Duration(minute) * time.Minute)
-		report := tracker.measure(now, []group.Summary{lagGroup("g", 1, step.offsets...)}, firstRanges(step.ranges...), maxLagSeries)
+		report := tracker.measure(now, []group.Summary{lagGroup("g", 1, step.offsets...)}, lagInputs{ranges: firstRanges(step.ranges...)}, maxLagSeries)
 		if got := report.topics[0].stalled; got != step.want {
 			t.Errorf("%s: stalled for %v, want %v", step.why, got, step.want)
 		}
@@ -125,8 +125,8 @@ func TestSeriesLimitKeepsTheMostUrgentGroups(t *testing.T) {
 	const groups, topics = 8, 6
 	for limit := 1; limit <= groups; limit++ {
 		var tracker lagTracker
-		tracker.measure(0, byUrgency(0), ranges, limit)
-		report := tracker.measure(ident.Instant(0).Add(stallRanksAfter), byUrgency(1), ranges, limit)
+		tracker.measure(0, byUrgency(0), lagInputs{ranges: ranges}, limit)
+		report := tracker.measure(ident.Instant(0).Add(stallRanksAfter), byUrgency(1), lagInputs{ranges: ranges}, limit)
 		for i, g := range byUrgency(0) {
 			hasGroup := slices.ContainsFunc(report.groups, func(s groupStatus) bool { return s.id == g.Group })
 			hasTopic := slices.ContainsFunc(report.topics, func(l topicLag) bool { return l.group == g.Group })
@@ -176,10 +176,27 @@ func TestLagEndsAtTheLastRecordThatAGroupCanConsume(t *testing.T) {
 	} {
 		r.update(0, step.tail)
 		for offset, want := range step.lags {
-			lag, stalls := measureTopic(0, []group.Position{{Offset: offset}}, firstRanges(r.logRange), nil)
+			lag, stalls := lagInputs{ranges: firstRanges(r.logRange)}.measureTopic(0, "g", []group.Position{{Offset: offset}}, nil)
 			if lag.records != want || (len(stalls) > 0) != (want > 0) {
 				t.Errorf("%s: lag %d and stalls %v at offset %d, want %d", step.name, lag.records, stalls, offset, want)
 			}
+		}
+	}
+}
+
+func TestLagCountsWhatTheGroupReceives(t *testing.T) {
+	in := lagInputs{
+		ranges:      firstRanges(logRange{tail: nodeapi.Tail{HighWatermark: 20, Stable: 15, VisibleEnd: 11}}),
+		uncommitted: map[string]bool{"queue": true},
+		ages:        nodeapi.Ages{{Offset: 10}: 0},
+	}
+	for _, c := range []struct {
+		group        string
+		offset, want int64
+	}{{"queue", 11, 9}, {"group", 11, 0}, {"group", 9, 2}, {"group", 10, 0}, {"queue", 10, 10}} {
+		lag, stalls := in.measureTopic(0, c.group, []group.Position{{Offset: c.offset}}, nil)
+		if lag.records != c.want || (len(stalls) > 0) != (c.want > 0) {
+			t.Errorf("%+v: got a lag of %d and the stalls %v", c, lag.records, stalls)
 		}
 	}
 }

@@ -73,8 +73,8 @@ func newTestBrokerOn(t testing.TB, fsys vfs.FS, changes ...func(*BrokerOptions))
 		}
 	})
 	o.Replicas, o.Followers, o.Transactions = manager, manager, newOneTxnShard(o.Memory)
-	o.LogBounds = func(*wire.Request, group.Summary) func(string, int32) (int64, int64, bool) {
-		return func(string, int32) (int64, int64, bool) { return 0, 0, false }
+	o.LogBounds = func(*wire.Request, group.Summary) func(string, int32) (int64, nodeapi.Tail, bool) {
+		return func(string, int32) (int64, nodeapi.Tail, bool) { return 0, nodeapi.Tail{}, false }
 	}
 	groups := &oneShard{}
 	o.Groups, o.Settings = groups, config.NewLive(config.Settings{})

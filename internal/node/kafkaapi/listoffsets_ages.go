@@ -10,7 +10,6 @@ import (
 
 	"github.com/highwater-io/highwater/internal/node/replicas"
 	"github.com/highwater-io/highwater/pkg/compression"
-	"github.com/highwater-io/highwater/pkg/ident"
 	"github.com/highwater-io/highwater/pkg/nodeapi"
 )
 
@@ -48,19 +47,20 @@ func (l *ageLookups) respond(ctx context.Context, job *compression.Job, resp *km
 	defer cancel()
 	slices.SortFunc(lookups, func(a, b ageLookup) int { return cmp.Compare(a.Rank, b.Rank) })
 	for i := 0; i < len(lookups) && ctx.Err() == nil; i++ {
-		lookups[i].age = lookups[i].replica.AgeAt(ident.Offset(lookups[i].Offset), job)
+		lookups[i].age = lookups[i].replica.AgeAt(lookups[i].Cursor, job)
 	}
 	ages := map[responseEntry][]nodeapi.OffsetAge{}
 	for _, lookup := range lookups {
 		age := lookup.age
-		if age.Loading != nil {
+		for waiting := true; waiting && age.Loading != nil; { // for an index, and then for a block
 			select {
 			case <-age.Loading:
 			case <-ctx.Done():
+				waiting = false
 			}
-			age = lookup.replica.AgeAt(ident.Offset(lookup.Offset), job)
+			age = lookup.replica.AgeAt(lookup.Cursor, job)
 		}
-		ages[lookup.entry] = append(ages[lookup.entry], nodeapi.OffsetAge{Offset: lookup.Offset, Age: age.Duration, Gap: age.Gap})
+		ages[lookup.entry] = append(ages[lookup.entry], nodeapi.OffsetAge{Cursor: lookup.Cursor, Age: age.Duration, Gap: age.Gap})
 	}
 	for entry, found := range ages {
 		nodeapi.SetAges(&resp.Topics[entry.topic].Partitions[entry.partition], found)

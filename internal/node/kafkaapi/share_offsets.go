@@ -9,10 +9,12 @@ import (
 	"github.com/highwater-io/highwater/internal/wire"
 	"github.com/highwater-io/highwater/pkg/group"
 	"github.com/highwater-io/highwater/pkg/ident"
+	"github.com/highwater-io/highwater/pkg/kafka/brokerconfig"
+	"github.com/highwater-io/highwater/pkg/nodeapi"
 )
 
 // LogBounds queries the leaders of a group's partitions, as coordinator.LogBounds does.
-type LogBounds func(req *wire.Request, g group.Summary) func(topic string, index int32) (start, end int64, known bool)
+type LogBounds func(req *wire.Request, g group.Summary) func(topic string, index int32) (start int64, tail nodeapi.Tail, known bool)
 
 type (
 	shareOffsetsTopic     = kmsg.DescribeShareGroupOffsetsResponseGroupTopic
@@ -42,10 +44,13 @@ func (h *shareGroupHandler) describeShareGroupOffsets(req *wire.Request) {
 			result.ErrorCode, result.ErrorMessage = codeAndMessage(code)
 		} else {
 			result.Topics = h.selectShareOffsets(req, asked.Topics, stored)
+			if brokerconfig.ShareGroup(h.image(), asked.GroupID).ReadCommitted {
+				nodeapi.SetReadCommitted(&result)
+			}
 		}
 		resp.Groups, positions[i] = append(resp.Groups, result), map[namedPartition]group.SharePosition{}
 		for _, p := range stored {
-			if positions[i][namedPartition{p.Topic.Name, p.Partition}] = p; p.Start >= 0 && req.Version >= 1 {
+			if positions[i][namedPartition{p.Topic.Name, p.Partition}] = p; p.Start >= 0 && req.Version >= 1 && len(result.Topics) > 0 {
 				started.Positions = append(started.Positions, group.Position{Topic: p.Topic.Name, Partition: p.Partition})
 			}
 		}
@@ -61,8 +66,8 @@ func (h *shareGroupHandler) describeShareGroupOffsets(req *wire.Request) {
 				}
 				_, epoch, _ := leaderOf(image, ident.TopicPartition{Topic: p.Topic.ID, Index: p.Partition})
 				result.StartOffset, result.LeaderEpoch = int64(p.Start), int32(epoch)
-				if start, end, known := boundsOf(t.Topic, p.Partition); known {
-					result.Lag = max(end-int64(p.Progress(ident.Offset(start))), 0)
+				if start, tail, known := boundsOf(t.Topic, p.Partition); known {
+					result.Lag = tail.Lag(int64(p.Progress(ident.Offset(start))), !nodeapi.IsReadCommitted(&g))
 				}
 			}
 		}

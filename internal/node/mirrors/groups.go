@@ -196,12 +196,12 @@ func (r *round) copyGroups(
 		var topics []kmsg.OffsetCommitRequestTopic
 		for _, o := range offsets {
 			topic, _ := r.image.Topic(o.Topic)
-			_, end, known := bounds(o.Topic, o.Partition)
+			_, tail, known := bounds(o.Topic, o.Partition)
 			switch _, exists := topic.Partition(o.Partition); {
 			case exists && known && !o.Unstable:
 				// The source's leader epochs mean nothing here.
 				partitions := []kmsg.OffsetCommitRequestTopicPartition{
-					{Partition: o.Partition, Offset: min(o.Offset, end), LeaderEpoch: -1, Metadata: &o.Metadata},
+					{Partition: o.Partition, Offset: min(o.Offset, tail.HighWatermark), LeaderEpoch: -1, Metadata: &o.Metadata},
 				}
 				topics = append(topics, kmsg.OffsetCommitRequestTopic{Topic: o.Topic, Partitions: partitions})
 			case r.links[o.Topic].State == mirrorlink.Finishing:

@@ -19,9 +19,9 @@ type Age struct {
 	Loading <-chan struct{}
 }
 
-// AgeAt returns the age of the first record that a group at an offset has yet to process. Like nodeapi.Tail.Lag, it assumes
-// read_committed unless the group has passed the last stable offset. It may read the disk, but never waits for the bucket.
-func (r *Replica) AgeAt(offset ident.Offset, job *compression.Job) Age {
+// AgeAt returns the age of the first record that a group has yet to process, with the isolation level that
+// nodeapi.Tail.Lag assumes. It may read the disk, but never waits for the bucket.
+func (r *Replica) AgeAt(at nodeapi.Cursor, job *compression.Job) Age {
 	var l *log.Log
 	var epoch ident.Epoch
 	var localStart ident.Offset
@@ -29,8 +29,8 @@ func (r *Replica) AgeAt(offset ident.Offset, job *compression.Job) Age {
 	r.ifOpen(func() {
 		p := r.partition
 		l, epoch, localStart = p.Log(), p.Core().LeaderEpoch(), p.Log().StartOffset()
-		q.From, q.Below = max(offset, p.StartOffset()), p.LastStableOffset()
-		if q.Committed = q.From <= q.Below; !q.Committed {
+		q.From, q.Below = max(ident.Offset(at.Offset), p.StartOffset()), p.LastStableOffset()
+		if q.Committed = !at.Uncommitted && q.From <= q.Below; !q.Committed {
 			q.Below = p.Core().HighWatermark()
 		}
 	})
@@ -38,7 +38,7 @@ func (r *Replica) AgeAt(offset ident.Offset, job *compression.Job) Age {
 		return Age{Gap: nodeapi.AgeUnreadable}
 	}
 	for q.From < min(localStart, q.Below) {
-		remote, loading := r.services.remoteRecords.find(remoteOffset{remoteLog{r.id, epoch}, q.From})
+		remote, loading := r.services.remoteRecords.find(remoteOffset{remoteLog{r.id, epoch}, q.From, q.Committed})
 		switch {
 		case remote == nil:
 			return Age{Gap: nodeapi.AgeInBucket, Loading: loading}

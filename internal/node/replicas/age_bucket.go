@@ -15,8 +15,8 @@ type bucketRecords struct {
 
 func (b bucketRecords) index(ctx context.Context, from remoteOffset) (index *remoteIndex, err error) {
 	err = b.read(ctx, from, func(ctx context.Context, h archive.History) error {
-		base, blocks, err := h.BlocksFrom(ctx, from.offset)
-		index = &remoteIndex{base: base, blocks: make([]remoteBlock, min(len(blocks), maxIndexedBlocks))}
+		before, blocks, err := h.BlocksFrom(ctx, from.offset)
+		index = &remoteIndex{before: remoteBlock{before.End, before.MaxTimestamp}, blocks: make([]remoteBlock, min(len(blocks), maxIndexedBlocks))}
 		for i := range index.blocks {
 			index.blocks[i] = remoteBlock{blocks[i].End, blocks[i].MaxTimestamp}
 		}
@@ -28,7 +28,7 @@ func (b bucketRecords) index(ctx context.Context, from remoteOffset) (index *rem
 func (b bucketRecords) record(ctx context.Context, from remoteOffset) (record remoteRecord, err error) {
 	err = b.read(ctx, from, func(ctx context.Context, h archive.History) (err error) {
 		record.end = h.End
-		record.timestamp, record.found, err = h.NextTimestamp(ctx, from.offset, b.env.Decompression.BackgroundJob(ctx))
+		record.timestamp, record.found, err = h.NextTimestamp(ctx, from.offset, from.committed, b.env.Decompression.BackgroundJob(ctx))
 		return err
 	})
 	return record, err

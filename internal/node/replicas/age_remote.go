@@ -28,6 +28,8 @@ const (
 	remoteSearchLifetime = 30 * time.Second
 	// stillAfter is the least time between 2 requests for an offset that show a group's committed offset to be unchanged.
 	stillAfter = time.Second
+	// maxEstimatedSpanMs is the longest time that a block may span for its largest timestamp to represent all its records.
+	maxEstimatedSpanMs = 60_000
 )
 
 // remoteLog is a partition's records in the bucket. They cannot change within a leader epoch.
@@ -39,18 +41,20 @@ type remoteLog struct {
 type remoteOffset struct {
 	remoteLog
 	offset ident.Offset
+	// committed skips aborted records.
+	committed bool
 }
 
-// remoteRecord is the first committed record from an offset on. If none was found, there is none below end.
+// remoteRecord is the first record from an offset on. If none was found, there is none below end.
 type remoteRecord struct {
 	timestamp int64
 	found     bool
 	end       ident.Offset
 }
 
-// remoteIndex has consecutive blocks, of which the first starts at base.
+// remoteIndex has consecutive blocks, and the one before them.
 type remoteIndex struct {
-	base    ident.Offset
+	before  remoteBlock
 	blocks  []remoteBlock
 	expires ident.Instant
 }
@@ -77,8 +81,8 @@ type remoteSearch struct {
 // remoteRecords finds the timestamps of tiered records in the background, and keeps them while they are in use.
 //
 // A group that advances has another offset at each measurement. It gets the largest timestamp of that offset's block, which
-// understates its lag by at most one block, and costs one index for many measurements. A group that does not gets the
-// timestamp of its record, which costs one block however often its lag is measured.
+// costs one index for many measurements, if the block spans a short time. Any other group gets the timestamp of its record,
+// which costs one block however often its lag is measured there.
 type remoteRecords struct {
 	clock                      loop.Clock
 	reader                     remoteReader
@@ -105,7 +109,8 @@ func (rr *remoteRecords) find(from remoteOffset) (*remoteRecord, <-chan struct{}
 	rr.mu.Lock()
 	defer rr.mu.Unlock()
 	now := rr.clock.Now()
-	estimate, s := rr.estimate(now, from), rr.searches[from]
+	estimate, indexed := rr.estimate(now, from)
+	s := rr.searches[from]
 	if s == nil {
 		if len(rr.searches) >= maxRemoteSearches {
 			return estimate, nil
@@ -116,9 +121,9 @@ func (rr *remoteRecords) find(from remoteOffset) (*remoteRecord, <-chan struct{}
 	s.expires = now.Add(remoteSearchLifetime)
 	switch {
 	case s.record != nil, s.loading != nil, now < s.notBefore:
-	case estimate == nil && rr.indexCount < maxRemoteIndexes:
+	case !indexed && rr.indexCount < maxRemoteIndexes:
 		rr.start(s, rr.indexLimiter, func(ctx context.Context) bool { return rr.loadIndex(ctx, from) })
-	case now.Sub(s.firstAsked) >= stillAfter:
+	case indexed && estimate == nil, now.Sub(s.firstAsked) >= stillAfter:
 		rr.start(s, rr.blockLimiter, func(ctx context.Context) bool { return rr.loadRecord(ctx, from, s) })
 	}
 	if record := cmp.Or(s.record, estimate); record != nil {
@@ -127,16 +132,25 @@ func (rr *remoteRecords) find(from remoteOffset) (*remoteRecord, <-chan struct{}
 	return nil, s.loading
 }
 
-// estimate returns a record with the largest timestamp of an offset's block, or nil. The mutex is held.
-func (rr *remoteRecords) estimate(now ident.Instant, from remoteOffset) *remoteRecord {
+// estimate returns a record with the largest timestamp of an offset's block, or nil if that may be far from its record's.
+// indexed reports whether the block is known. The mutex is held.
+func (rr *remoteRecords) estimate(now ident.Instant, from remoteOffset) (record *remoteRecord, indexed bool) {
 	for _, index := range rr.indexes[from.remoteLog] {
 		i, _ := slices.BinarySearchFunc(index.blocks, from.offset+1, func(b remoteBlock, end ident.Offset) int { return cmp.Compare(b.end, end) })
-		if from.offset >= index.base && i < len(index.blocks) {
-			index.expires = now.Add(remoteSearchLifetime)
-			return &remoteRecord{timestamp: index.blocks[i].maxTimestamp, found: true}
+		if from.offset < index.before.end || i == len(index.blocks) {
+			continue
 		}
+		index.expires = now.Add(remoteSearchLifetime)
+		earliest, latest := index.before.maxTimestamp, index.blocks[i].maxTimestamp
+		if i > 0 {
+			earliest = index.blocks[i-1].maxTimestamp
+		}
+		if earliest < 0 || latest < earliest || latest-earliest > maxEstimatedSpanMs {
+			return nil, true
+		}
+		return &remoteRecord{timestamp: latest, found: true}, true
 	}
-	return nil
+	return nil, false
 }
 
 // start queues a download, which reports its success, if the limits allow it. The mutex is held.
@@ -161,7 +175,8 @@ func (rr *remoteRecords) loadIndex(ctx context.Context, from remoteOffset) bool 
 	index, err := rr.reader.index(ctx, from)
 	rr.mu.Lock()
 	defer rr.mu.Unlock()
-	if now := rr.clock.Now(); err == nil && rr.estimate(now, from) == nil {
+	now := rr.clock.Now()
+	if _, indexed := rr.estimate(now, from); err == nil && !indexed {
 		index.expires = now.Add(remoteSearchLifetime)
 		rr.indexes[from.remoteLog] = append(rr.indexes[from.remoteLog], index)
 		rr.indexCount++

@@ -12,9 +12,15 @@ import (
 	"github.com/highwater-io/highwater/pkg/ident"
 )
 
-// countedBucket has objects of 100 blocks of 10 records, whose timestamps are their offsets. Each download takes 10 ms, and
-// those of negative offsets fail.
+// countedBucket has objects of 100 blocks of 10 records, whose timestamps are their offsets. The records from
+// slowFrom on are an hour apart. Each download takes 10 ms, and those of negative offsets fail.
 type countedBucket struct{ indexes, blocks atomic.Int64 }
+
+const slowFrom = 1_000_000
+
+func timestampAt(offset ident.Offset) int64 {
+	return int64(max(offset, 0)) + int64(max(offset-slowFrom, 0))*time.Hour.Milliseconds()
+}
 
 func countDownload(count *atomic.Int64, from remoteOffset) error {
 	count.Add(1)
@@ -25,15 +31,16 @@ func countDownload(count *atomic.Int64, from remoteOffset) error {
 }
 
 func (b *countedBucket) index(_ context.Context, from remoteOffset) (*remoteIndex, error) {
-	index := &remoteIndex{base: from.offset / 10 * 10}
-	for end := index.base + 10; end <= from.offset/1000*1000+1000; end += 10 {
-		index.blocks = append(index.blocks, remoteBlock{end, int64(end - 1)})
+	base := from.offset / 10 * 10
+	index := &remoteIndex{before: remoteBlock{base, timestampAt(base - 1)}}
+	for end := base + 10; end <= from.offset/1000*1000+1000; end += 10 {
+		index.blocks = append(index.blocks, remoteBlock{end, timestampAt(end - 1)})
 	}
 	return index, countDownload(&b.indexes, from)
 }
 
 func (b *countedBucket) record(_ context.Context, from remoteOffset) (remoteRecord, error) {
-	return remoteRecord{timestamp: int64(from.offset), found: true}, countDownload(&b.blocks, from)
+	return remoteRecord{timestamp: timestampAt(from.offset), found: true}, countDownload(&b.blocks, from)
 }
 
 func runRemoteRecords(t *testing.T) (*remoteRecords, *countedBucket) {
@@ -45,11 +52,11 @@ func runRemoteRecords(t *testing.T) (*remoteRecords, *countedBucket) {
 
 // measureRemote returns the timestamp for an offset as a request does, or -1.
 func measureRemote(rr *remoteRecords, partition int32, offset ident.Offset) int64 {
-	from := remoteOffset{remoteLog{id: ident.TopicPartition{Index: partition}}, offset}
+	from := remoteOffset{remoteLog{id: ident.TopicPartition{Index: partition}}, offset, true}
 	record, loading := rr.find(from)
-	if loading != nil {
+	for loading != nil {
 		<-loading
-		record, _ = rr.find(from)
+		record, loading = rr.find(from)
 	}
 	if record == nil {
 		return -1
@@ -88,6 +95,15 @@ func TestAGroupThatMovesHasAnAgeAndCostsNoBlock(t *testing.T) {
 		}
 		if bucket.indexes.Load() != 2*50 || bucket.blocks.Load() != 0 {
 			t.Errorf("read %d indexes and %d blocks", bucket.indexes.Load(), bucket.blocks.Load())
+		}
+	})
+}
+
+func TestABlockThatSpansHoursGivesNoEstimate(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		rr, bucket := runRemoteRecords(t)
+		if got, want := measureRemote(rr, 0, slowFrom+12), timestampAt(slowFrom+12); got != want || bucket.blocks.Load() != 1 {
+			t.Errorf("got the timestamp %d after %d blocks, want %d after 1", got, bucket.blocks.Load(), want)
 		}
 	})
 }

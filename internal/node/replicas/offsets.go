@@ -118,9 +118,10 @@ func (r *Replica) boundary(timestamp int64) log.TimestampOffset {
 // visible end.
 func (r *Replica) Tail(floor ident.Offset) (nodeapi.Tail, bool) {
 	var l *log.Log
-	var highWatermark, stable ident.Offset
+	var start, highWatermark, stable ident.Offset
 	r.ifOpen(func() {
-		l, highWatermark, stable = r.partition.Log(), r.partition.Core().HighWatermark(), r.partition.LastStableOffset()
+		p := r.partition
+		l, start, highWatermark, stable = p.Log(), p.StartOffset(), p.Core().HighWatermark(), p.LastStableOffset()
 	})
 	if l == nil {
 		return nodeapi.Tail{}, false
@@ -129,7 +130,7 @@ func (r *Replica) Tail(floor ident.Offset) (nodeapi.Tail, bool) {
 	if err != nil { // The result is still an upper bound.
 		r.suspect(err)
 	}
-	return nodeapi.Tail{HighWatermark: int64(highWatermark), Stable: int64(stable), VisibleEnd: int64(end)}, true
+	return nodeapi.Tail{LogStart: int64(start), HighWatermark: int64(highWatermark), Stable: int64(stable), VisibleEnd: int64(end)}, true
 }
 
 // ifOpen calls f with the replica locked, unless it is closed. f must only read.

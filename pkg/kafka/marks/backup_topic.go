@@ -95,6 +95,18 @@ func (r TopicRestore) Set() BackupChanges {
 	return BackupChanges{restorePrefix + r.Name: {kmsg.IncrementalAlterConfigOpSet, new(encodeBackup(r))}}
 }
 
+// RestoresSetBy returns the requests that changes of BackupResource store.
+func RestoresSetBy(configs []kmsg.IncrementalAlterConfigsRequestResourceConfig) (restores []TopicRestore) {
+	for _, c := range configs {
+		var r TopicRestore
+		isSet := c.Op == kmsg.IncrementalAlterConfigOpSet && c.Value != nil
+		if isSet && strings.HasPrefix(c.Name, restorePrefix) && json.Unmarshal([]byte(*c.Value), &r) == nil {
+			restores = append(restores, r)
+		}
+	}
+	return restores
+}
+
 // Remove returns the change that removes the stored request, if SameAttempt still holds for it. A restore that has
 // begun meanwhile thus keeps its restore point.
 func (r TopicRestore) Remove() BackupChanges {

@@ -17,29 +17,32 @@ import (
 // maxSearchedBlocks limits the downloads of one NextTimestamp.
 const maxSearchedBlocks = 4
 
-// BlocksFrom returns an object's blocks from the one that has an offset on, and the first offset of that one. It downloads
-// only the index.
-func (h History) BlocksFrom(ctx context.Context, offset ident.Offset) (base ident.Offset, blocks []layout.Block, err error) {
+// BlocksFrom returns an object's blocks from the one that has an offset on, and the block before that one. If there is none,
+// before has no timestamp and ends at the object's base. It downloads only the index.
+func (h History) BlocksFrom(ctx context.Context, offset ident.Offset) (before layout.Block, blocks []layout.Block, err error) {
 	object, index, err := h.indexAt(ctx, offset)
 	if err != nil {
-		return 0, nil, err
+		return before, nil, err
 	}
 	first, last := index.Find(offset), index.Find(object.End-1)
-	if base = object.Base; first > 0 {
-		base = max(base, index.Blocks[first-1].End)
+	if before = (layout.Block{End: object.Base, MaxTimestamp: -1}); first > 0 && index.Blocks[first-1].End >= object.Base {
+		before = index.Blocks[first-1]
 	}
 	index.Blocks[last].End = object.End // Further offsets belong to a discarded history.
-	return base, index.Blocks[first : last+1], nil
+	return before, index.Blocks[first : last+1], nil
 }
 
-// NextTimestamp returns the timestamp of the first record that a read_committed consumer receives from an offset on, and
-// false if there is none below h.End. It downloads an index and the block with the offset, and further blocks only while it
-// finds no such record. job may be nil.
-func (h History) NextTimestamp(ctx context.Context, from ident.Offset, job *compression.Job) (int64, bool, error) {
+// NextTimestamp returns the timestamp of the first record that a consumer receives from an offset on, and false if there is
+// none below h.End. committed skips aborted records. It downloads an index and the block with the offset, and further blocks
+// only while it finds no such record. job may be nil.
+func (h History) NextTimestamp(ctx context.Context, from ident.Offset, committed bool, job *compression.Job) (int64, bool, error) {
 	for range maxSearchedBlocks {
 		batches, next, aborts, err := h.Read(ctx, layout.Selection{From: from, Below: h.End, MaxBytes: math.MaxInt32, MinOne: true})
 		if err != nil {
 			return 0, false, err
+		}
+		if !committed {
+			aborts = nil
 		}
 		timestamp, found, err := firstCommitted(batches, aborts, from, job)
 		if err != nil && !errors.Is(err, compression.ErrBusy) {
