@@ -2,7 +2,6 @@ package node
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"math/rand/v2"
 	"os"
@@ -79,15 +78,7 @@ func crashCluster(t *testing.T) (*testCluster, map[ident.NodeID]*vfs.Mem) {
 	disks := map[ident.NodeID]*vfs.Mem{}
 	for _, id := range []ident.NodeID{0, 1} {
 		n := c.nodes[id]
-		mem := vfs.NewMem()
-		// The directories are there before the node is, as mounted volumes are.
-		err := errors.Join(mem.MkdirAll(n.config.DataDir, 0o755), mem.MkdirAll(n.config.MetadataDir, 0o755))
-		for dir := n.config.DataDir; dir != filepath.Dir(dir); dir = filepath.Dir(dir) {
-			err = errors.Join(err, mem.SyncDir(filepath.Dir(dir)))
-		}
-		if err != nil {
-			t.Fatal(err)
-		}
+		mem := c.mountedDisk(n.config)
 		disks[id], n.disk = mem, mem
 	}
 	c.startAll()

@@ -29,8 +29,18 @@ type memDisks struct {
 }
 
 // add makes the disk of a node.
-func (d *memDisks) add(id ident.NodeID) vfs.FS {
-	mem := vfs.NewMem()
+// mountedDisk returns a disk on which the parent of a node's directories survives a power loss, as a mount point does.
+func (c *testCluster) mountedDisk(config Config) *vfs.Mem {
+	c.t.Helper()
+	mem, volume := vfs.NewMem(), filepath.Dir(config.DataDir)
+	c.must(mem.MkdirAll(volume, 0o755))
+	for dir := volume; dir != filepath.Dir(dir); dir = filepath.Dir(dir) {
+		c.must(mem.SyncDir(filepath.Dir(dir)))
+	}
+	return mem
+}
+
+func (d *memDisks) add(id ident.NodeID, mem *vfs.Mem) vfs.FS {
 	d.mem[id] = mem
 	return vfs.Inject(mem, func(op, path string) error {
 		d.mu.Lock()
@@ -70,7 +80,7 @@ func (c *testCluster) onMemory(combined bool, nodes int, changes ...func(*Config
 		config := c.baseConfig(1000)
 		c.vote(&config)
 		c.add(config)
-		c.nodes[config.NodeID].disk = disks.add(config.NodeID)
+		c.nodes[config.NodeID].disk = disks.add(config.NodeID, c.mountedDisk(config))
 	}
 	for i := range nodes {
 		config := c.baseConfig(ident.NodeID(i))
@@ -82,7 +92,7 @@ func (c *testCluster) onMemory(combined bool, nodes int, changes ...func(*Config
 			change(&config)
 		}
 		c.add(config)
-		c.nodes[config.NodeID].disk = disks.add(config.NodeID)
+		c.nodes[config.NodeID].disk = disks.add(config.NodeID, c.mountedDisk(config))
 	}
 	c.startAll()
 	for id := range c.nodes {
