@@ -11,7 +11,6 @@ import (
 
 	"github.com/spf13/cobra"
 	"github.com/twmb/franz-go/pkg/kgo"
-	utilruntime "k8s.io/apimachinery/pkg/util/runtime"
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
 	"github.com/highwater-io/highwater/internal/cli/session"
@@ -36,6 +35,7 @@ type consumeOptions struct {
 	group, groupProtocol  string
 	queue, ack            string
 	isolation             string
+	search                search
 	printer               printer
 }
 
@@ -44,21 +44,29 @@ func ConsumeCommand(s *session.Session) *cobra.Command {
 	var o consumeOptions
 	cmd := &cobra.Command{
 		Use:   "consume TOPIC",
-		Short: "Print the records of a topic",
+		Short: "Print the records of a topic, or find some by key, header or time",
 		Long: `Print the records of a topic, one per line, from the beginning to the current end. Records are in order within a partition.
-Control characters and invalid UTF-8 are escaped unless you pass --raw. With -o json, each line is a JSON object.
+Control characters and invalid UTF-8 are escaped unless you pass --raw. With -o json, each line is a JSON object, which
+produce --input-format json reads.
+
+A search by key, header or time prints the records that meet all its conditions, and reports its progress on stderr.
+It reads every partition to the end, because producers choose partitions and timestamps. To read less, pass
+--from-timestamp, --max-lateness or --partitioner. The last checks the first keys of each partition, and still reads all
+if it finds that partitions were added or that another partitioner was used.
 
 With --queue, join a share group and print its records until none has arrived for 2 s. This takes them away from the
 group's applications.`,
 		Example: fmt.Sprintf(`  %[1]s consume orders
   %[1]s consume orders --tail 1 --show partition,offset,key
+  %[1]s consume orders --key order-17 --partitioner murmur2 -o json
+  %[1]s consume orders --header source=web --from-timestamp 2026-01-31T12:00:00Z --to-timestamp 2026-01-31T13:00:00Z
   %[1]s consume orders --follow --group billing -o json
   %[1]s consume orders --queue workers --count 1`, s.Program),
 		Args:              topicArgument,
 		ValidArgsFunction: completeTopic(s),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			isSet := cmd.Flags().Changed
-			if err := cmp.Or(o.validateQueue(isSet), o.validate(isSet("group-protocol"))); err != nil {
+			if err := cmp.Or(o.search.complete(isSet), o.validateQueue(isSet), o.validate(isSet("group-protocol"))); err != nil {
 				return err
 			}
 			return o.run(cmd.Context(), s, args[0])
@@ -78,16 +86,17 @@ group's applications.`,
 	flags.StringVar(&o.isolation, "isolation-level", readCommitted, "read_committed skips aborted records and stops at an open transaction; read_uncommitted prints both")
 	flags.StringSliceVar(&o.printer.fields, "show", nil, "fields to print before the value, separated by tabs: "+strings.Join(fieldNames, ", "))
 	flags.BoolVar(&o.printer.raw, "raw", false, "print keys, headers and values without escaping")
+	o.search.addFlags(flags)
 	o.printer.format.AddFlag(cmd)
 	cmd.MarkFlagsMutuallyExclusive("from-beginning", "offset", "tail")
+	cmd.MarkFlagsMutuallyExclusive("key", "key-base64")
 	cmd.MarkFlagsMutuallyExclusive("output", "show")
 	cmd.MarkFlagsMutuallyExclusive("output", "raw")
-	for flag, values := range map[string][]string{
+	completeValues(cmd, map[string][]string{
 		"show": fieldNames, "group-protocol": {classicProtocol, consumerProtocol},
 		"isolation-level": {readCommitted, readUncommitted}, "ack": slices.Sorted(maps.Keys(acks)),
-	} {
-		utilruntime.Must(cmd.RegisterFlagCompletionFunc(flag, cobra.FixedCompletions(values, cobra.ShellCompDirectiveNoFileComp)))
-	}
+		"partitioner": keyHashNames, "key": nil, "key-base64": nil, "header": nil, "from-timestamp": nil, "to-timestamp": nil, "max-lateness": nil,
+	})
 	return s.BindClient(cmd)
 }
 
@@ -162,7 +171,7 @@ func (o *consumeOptions) run(ctx context.Context, s *session.Session, name strin
 	if errors.Is(err, context.Canceled) && o.follow {
 		return nil // An interrupt is how --follow ends.
 	}
-	if err == nil && c.printed == 0 {
+	if err == nil && c.printed == 0 && !o.search.active() {
 		fmt.Fprintln(s.ErrOut, "No records; --follow waits for new ones.")
 	}
 	return t.explain(err, hwv1alpha1.OperationRead, o.groupID())

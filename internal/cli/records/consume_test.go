@@ -142,6 +142,23 @@ func TestInvalidFlagsFailBeforeConnecting(t *testing.T) {
 		"consume t --queue q --ack renew":       "accept, release or reject",
 		"consume t --queue q --ack release -c2": "needs --count 1",
 		"consume t --queue q --ack reject":      "needs --count,",
+
+		"consume t -k a -g g":                                 "--key cannot be combined with --group",
+		"consume t -H a=b --queue q":                          "--header cannot be combined with --group or --queue",
+		"consume t -H a":                                      "NAME=VALUE",
+		"consume t --from-timestamp 1h --to-timestamp 2h":     "must be before",
+		"consume t --from-timestamp 2026-01-31T12:00:00":      "use a time such as",
+		"consume t --from-timestamp 1769860800":               "Unix milliseconds",
+		"consume t --to-timestamp 1h -f":                      "--follow has no end",
+		"consume t --max-lateness 1m":                         "needs --to-timestamp",
+		"consume t --partitioner crc32 --key=":                "not empty",
+		"consume t --partitioner crc32 -k a -p 0":             "combined with --partition",
+		"consume t --partitioner md5 -k a":                    "crc32 (librdkafka)",
+		"produce t --input-format yaml":                       "text or json",
+		"produce t --input-format json -K :":                  "combined with --key-separator",
+		"produce t --keep partition":                          "needs --input-format json",
+		"produce t --input-format json --keep offset":         "partition and timestamp",
+		"produce t --input-format json --keep partition -p 0": "combined with --partition",
 	} {
 		s := session.New("highwater", genericiooptions.IOStreams{Out: io.Discard, ErrOut: io.Discard})
 		root := &cobra.Command{SilenceErrors: true, SilenceUsage: true}

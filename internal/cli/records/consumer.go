@@ -14,9 +14,11 @@ import (
 	"github.com/highwater-io/highwater/internal/cli/session"
 )
 
-// fetchOptions keep a fetch small enough to cross the API server within the client's request timeout.
+// fetchBytes keeps a fetch small enough to cross the API server within the client's request timeout.
+const fetchBytes = 4 << 20
+
 func (o *consumeOptions) fetchOptions() []kgo.Opt {
-	return []kgo.Opt{kgo.FetchMaxBytes(4 << 20), kgo.FetchMaxWait(time.Second), kgo.KeepRetryableFetchErrors(), kgo.FetchIsolationLevel(o.isolationLevel())}
+	return []kgo.Opt{kgo.FetchMaxBytes(fetchBytes), kgo.FetchMaxWait(time.Second), kgo.KeepRetryableFetchErrors(), kgo.FetchIsolationLevel(o.isolationLevel())}
 }
 
 func (o *consumeOptions) isolationLevel() kgo.IsolationLevel {
@@ -131,71 +133,6 @@ func (c *consumer) consumeAsMember(ctx context.Context) error {
 	commitErr := c.commitFailure(client.CommitMarkedOffsets(final))
 	_ = client.LeaveGroupContext(final) // The group removes a member that could not leave after its session timeout.
 	return cmp.Or(commitErr, err)
-}
-
-// consumeDirectly reads partitions without joining a group.
-func (c *consumer) consumeDirectly(ctx context.Context) error {
-	remaining, err := c.plan(ctx)
-	if err != nil {
-		return err
-	}
-	if c.follow {
-		remaining.unbound()
-	}
-	starts := map[int32]kgo.Offset{}
-	for partition, s := range remaining {
-		if s.next < s.end {
-			starts[partition] = kgo.NewOffset().At(s.next)
-		}
-	}
-	if len(starts) == 0 {
-		return nil
-	}
-	options := []kgo.Opt{kgo.ConsumePartitions(map[string]map[int32]kgo.Offset{c.topic.name: starts}), kgo.ConsumeResetOffset(kgo.NewOffset().AtStart())}
-	client, err := c.topic.newClient(ctx, append(options, c.fetchOptions()...)...)
-	if err != nil {
-		return err
-	}
-	defer client.Close()
-	var reached kadm.Offsets
-	for err == nil && !c.satisfied() && len(remaining.open()) > 0 {
-		var records []*kgo.Record
-		if records, err = c.next(ctx, client, remaining); err == nil {
-			records, err = c.print(records)
-			for _, record := range records {
-				reached.AddOffset(record.Topic, record.Partition, record.Offset+1, record.LeaderEpoch)
-			}
-		}
-	}
-	if c.group == "" || len(reached) == 0 {
-		return err
-	}
-	final, cancel := c.topic.session.WithTimeout(context.WithoutCancel(ctx))
-	defer cancel()
-	return cmp.Or(c.commitFailure(c.topic.admin.CommitAllOffsets(final, c.group, reached)), err)
-}
-
-// next waits for records within the remaining spans. It returns none if the spans turn out to be empty.
-func (c *consumer) next(ctx context.Context, client *kgo.Client, remaining spans) ([]*kgo.Record, error) {
-	if c.follow {
-		return c.poll(ctx, client)
-	}
-	deadline, cancel := c.topic.session.WithTimeout(ctx)
-	defer cancel()
-	for len(remaining.open()) > 0 {
-		records, err := c.poll(deadline, client)
-		if records = remaining.take(records); len(records) > 0 {
-			// Finished partitions would otherwise keep the client busy with newer records.
-			client.PauseFetchPartitions(map[string][]int32{c.topic.name: remaining.closed()})
-			return records, nil
-		} else if errors.Is(err, context.DeadlineExceeded) {
-			return nil, fmt.Errorf("no records from %s:%s: %w\n%s", c.topic.name, session.IDs(remaining.open()), err, c.topic.statusHint())
-		} else if err != nil {
-			return nil, err
-		}
-		c.skipRemoved(deadline, remaining)
-	}
-	return nil, nil
 }
 
 func (c *consumer) commitFailure(err error) error {

@@ -22,6 +22,7 @@ type lineFormat struct {
 	keySeparator string
 	nullMarker   string
 	headers      []kgo.RecordHeader
+	json         *jsonFormat // nil for text
 }
 
 func parseHeaders(flags []string) ([]kgo.RecordHeader, error) {
@@ -37,6 +38,13 @@ func parseHeaders(flags []string) ([]kgo.RecordHeader, error) {
 }
 
 func (f lineFormat) record(line string) (*kgo.Record, error) {
+	if f.json != nil {
+		record, err := f.json.record(line)
+		if err == nil {
+			record.Headers = append(record.Headers, f.headers...)
+		}
+		return record, err
+	}
 	record := &kgo.Record{Key: f.key, Headers: f.headers}
 	if f.keySeparator != "" {
 		key, value, ok := strings.Cut(line, f.keySeparator)

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"time"
 
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kerr"
@@ -61,9 +62,51 @@ func (c *consumer) plan(ctx context.Context) (spans, error) {
 		floors[p.Partition] = start.Offset
 	}
 	if c.isolation == readCommitted {
-		err = c.keepCommitted(ctx, selected, floors)
+		if err := c.keepCommitted(ctx, selected, floors); err != nil {
+			return nil, err
+		}
 	}
-	return selected, err
+	return selected, c.keepTimes(ctx, selected)
+}
+
+// keepTimes removes from the spans what precedes --from-timestamp, and what --max-lateness rules out.
+func (c *consumer) keepTimes(ctx context.Context, selected spans) error {
+	if from := c.search.from; !from.IsZero() {
+		starts, err := c.offsetsAt(ctx, from.Time, selected)
+		if err != nil {
+			return err
+		}
+		for partition, start := range starts {
+			selected.advance(partition, start)
+		}
+	}
+	if !c.search.hasLateness {
+		return nil
+	}
+	ends, err := c.offsetsAt(ctx, c.search.to.Add(c.search.lateness), selected)
+	before := selected.offsets()
+	for partition, end := range ends {
+		selected[partition] = span{selected[partition].next, end}
+	}
+	if skipped := before - selected.offsets(); skipped > 0 {
+		fmt.Fprintf(c.topic.session.ErrOut, "Skipping the last %s; omit --max-lateness if a record may be more than %s late.\n", session.Count(skipped, "offset"), c.search.lateness)
+	}
+	return err
+}
+
+// offsetsAt returns the first offset of each partition whose timestamp is not before a time, or else the end of its span.
+func (c *consumer) offsetsAt(ctx context.Context, at time.Time, selected spans) (map[int32]int64, error) {
+	t, offsets := c.topic, map[int32]int64{}
+	listed, err := t.admin.ListOffsetsAfterMilli(ctx, at.UnixMilli(), t.name)
+	for _, partition := range selected.open() {
+		found, ok := listed.Lookup(t.name, partition)
+		if !ok || found.Err != nil || found.Offset < 0 {
+			cause := cmp.Or(found.Err, err, error(kerr.OffsetNotAvailable))
+			return nil, fmt.Errorf("look up a time in %s-%d: %w\n%s", t.name, partition, cause, t.statusHint())
+		}
+		offsets[partition] = min(found.Offset, selected[partition].end)
+	}
+	return offsets, nil
 }
 
 // keepCommitted applies committedPart to each span.

@@ -2,11 +2,9 @@ package records
 
 import (
 	"bytes"
-	"encoding/json"
 	"io"
 	"strconv"
 	"strings"
-	"unicode/utf8"
 
 	"github.com/twmb/franz-go/pkg/kgo"
 
@@ -84,54 +82,4 @@ func (p *printer) text(data []byte) string {
 	text := session.Text(string(data))
 	p.escaped = p.escaped || text != string(data)
 	return text
-}
-
-// Record is the JSON and YAML form of a record. Data that is not valid UTF-8 is null, and is in the Base64 field.
-type Record struct {
-	Topic       string   `json:"topic"`
-	Partition   int32    `json:"partition"`
-	Offset      int64    `json:"offset"`
-	Timestamp   string   `json:"timestamp"`
-	Key         *string  `json:"key"`
-	KeyBase64   []byte   `json:"keyBase64,omitempty"`
-	Value       *string  `json:"value"`
-	ValueBase64 []byte   `json:"valueBase64,omitempty"`
-	Headers     []Header `json:"headers,omitempty"`
-}
-
-// Header is a header of a Record.
-type Header struct {
-	Key         string  `json:"key"`
-	Value       *string `json:"value"`
-	ValueBase64 []byte  `json:"valueBase64,omitempty"`
-}
-
-func recordOf(record *kgo.Record) Record {
-	r := Record{Topic: record.Topic, Partition: record.Partition, Offset: record.Offset, Timestamp: record.Timestamp.UTC().Format(timestampLayout)}
-	r.Key, r.KeyBase64 = textOrBinary(record.Key)
-	r.Value, r.ValueBase64 = textOrBinary(record.Value)
-	for _, header := range record.Headers {
-		h := Header{Key: header.Key}
-		h.Value, h.ValueBase64 = textOrBinary(header.Value)
-		r.Headers = append(r.Headers, h)
-	}
-	return r
-}
-
-func textOrBinary(data []byte) (*string, []byte) {
-	if data == nil || !utf8.Valid(data) {
-		return nil, data
-	}
-	return new(string(data)), nil
-}
-
-func writeJSONLine(out *bytes.Buffer, record Record) error {
-	var line bytes.Buffer
-	encoder := json.NewEncoder(&line)
-	encoder.SetEscapeHTML(false)
-	if err := encoder.Encode(record); err != nil {
-		return err
-	}
-	out.Write(session.EscapeJSON(line.Bytes()))
-	return nil
 }

@@ -45,18 +45,22 @@ type producer struct {
 	client      *kgo.Client
 	config      topicconfig.Values
 	partitioner partitioner
-	written     map[int32]Written
+	// partitionCount is the number of partitions when the command started.
+	partitionCount int32
+	dryRun         bool
+	written        map[int32]Written
 	// assumed is set if config has the built-in defaults, because the client may not read the topic's configs.
 	assumed bool
 }
 
 // newProducer checks that the topic and the partition exist. The caller must close the client.
-func newProducer(ctx context.Context, t *topic, partition int32) (*producer, error) {
-	partitions, err := t.partitions(ctx, partition)
+func newProducer(ctx context.Context, t *topic, partitioner partitioner, dryRun bool) (*producer, error) {
+	partitions, err := t.partitions(ctx, partitioner.selected)
 	if err != nil {
 		return nil, err
 	}
-	p := &producer{topic: t, partitioner: partitioner{selected: partition, sticky: rand.N(len(partitions))}, written: map[int32]Written{}}
+	partitioner.sticky = rand.N(len(partitions))
+	p := &producer{topic: t, partitioner: partitioner, partitionCount: int32(len(partitions)), dryRun: dryRun, written: map[int32]Written{}}
 	if p.config, err = t.config(ctx); errors.Is(err, kerr.TopicAuthorizationFailed) {
 		// A producer needs only Write. The leader still checks the records.
 		p.config, _ = topicconfig.Defaults{}.Values(topicconfig.Set{})
@@ -105,9 +109,7 @@ func (p *producer) nextChunk(ctx context.Context, inputs <-chan input) (chunk []
 				return chunk, false, nil
 			}
 			if in.err == nil {
-				if in.err = checkRecord(in.record, p.config); in.err != nil && p.assumed {
-					in.err = fmt.Errorf("%w by default; to use its actual value, allow DescribeConfigs on the topic", in.err)
-				}
+				in.err = p.check(in.record)
 			}
 			if in.err != nil {
 				return chunk, false, fmt.Errorf("line %d and the lines after it were not written: %w", in.line, in.err)
@@ -121,6 +123,17 @@ func (p *producer) nextChunk(ctx context.Context, inputs <-chan input) (chunk []
 	return chunk, true, nil
 }
 
+func (p *producer) check(record *kgo.Record) error {
+	if p.partitioner.keep && record.Partition >= p.partitionCount {
+		return fmt.Errorf("topic %s has no partition %d; add partitions, or omit --keep partition", p.topic.name, record.Partition)
+	}
+	err := checkRecord(record, p.config)
+	if err != nil && p.assumed {
+		return fmt.Errorf("%w by default; to use its actual value, allow DescribeConfigs on the topic", err)
+	}
+	return err
+}
+
 // send writes a chunk and waits for its acknowledgements. The client retries for as long as a partition is below min
 // ISR and does not report why, so send looks for that cause when it stalls.
 func (p *producer) send(ctx context.Context, chunk []input) error {
@@ -132,6 +145,11 @@ func (p *producer) send(ctx context.Context, chunk []input) error {
 	pending := map[int]int32{} // from line to partition
 	for _, in := range chunk {
 		in.record.Partition = p.partitioner.choose(in.record, partitions)
+		if p.dryRun {
+			in.record.Offset = unset
+			p.acknowledge(in.record)
+			continue
+		}
 		pending[in.line] = in.record.Partition
 		p.client.Produce(ctx, in.record, func(record *kgo.Record, err error) { results <- input{in.line, record, err} })
 	}
@@ -183,7 +201,7 @@ func (p *producer) acknowledge(record *kgo.Record) {
 }
 
 func (p *producer) summary() Produced {
-	summary := Produced{Topic: p.topic.name, Partitions: []Written{}}
+	summary := Produced{Topic: p.topic.name, DryRun: p.dryRun, Partitions: []Written{}}
 	for _, partition := range slices.Sorted(maps.Keys(p.written)) {
 		summary.Records += p.written[partition].Records
 		summary.Partitions = append(summary.Partitions, p.written[partition])

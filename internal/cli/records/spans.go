@@ -61,6 +61,14 @@ func (s spans) advance(partition int32, next int64) {
 	s[partition] = span{max(s[partition].next, next), s[partition].end}
 }
 
+// offsets returns the number of offsets that are left. The spans must be bounded.
+func (s spans) offsets() (sum int64) {
+	for _, remaining := range s {
+		sum += max(remaining.end-remaining.next, 0)
+	}
+	return sum
+}
+
 // open returns the partitions that have offsets left.
 func (s spans) open() []int32 {
 	return slices.DeleteFunc(slices.Sorted(maps.Keys(s)), func(p int32) bool { return s[p].next >= s[p].end })
