@@ -314,6 +314,25 @@ var _ = Describe("A tenant's User", func() {
 		Eventually(f.aclsOf).WithArguments("User:shop.app").Should(BeEmpty())
 	})
 
+	It("reads another namespace's topic exactly as long as that is shared", func(ctx SpecContext) {
+		u := shop.user(ctx, "shop.app", reads("rates", "shop.own"))
+		Expect(rejected(ctx, u, hwv1alpha1.ReasonOutsideGrant)).To(ContainSubstring("spec.readers"))
+		rates := f.newTopic("rates", 1, func(s *hwv1alpha1.TopicSpec) {
+			s.ReplicationFactor, s.Readers = ptr(int32(1)), []hwv1alpha1.TopicReader{{Namespace: shop.namespace}}
+		})
+		Expect(api.Create(ctx, rates)).To(Succeed())
+		Eventually(f.aclsOf).WithArguments("User:shop.app").Should(Equal([]string{"grant", "rates", "shop.own"}))
+		eventuallyGranted(ctx, u)
+
+		By("distrusting the stored ACLs as soon as the Topic is deleted during an outage")
+		f.cluster.Lose(cluster.Disconnected, time.Now())
+		Expect(api.Delete(ctx, rates)).To(Succeed())
+		rejected(ctx, u, hwv1alpha1.ReasonOutsideGrant)
+		Expect(u.Status.AccessDigest).To(BeEmpty())
+		f.cluster.Follow(0, 2)
+		Eventually(f.aclsOf).WithArguments("User:shop.app").Should(Equal([]string{"grant", "shop.own"}))
+	})
+
 	It("keeps its denials and hosts while it has no grant, and is within the grant that returns", func(ctx SpecContext) {
 		u := eventuallyGranted(ctx, shop.user(ctx, "shop.app", reads("shop.a", "shop.denied"), func(s *hwv1alpha1.UserSpec) {
 			s.ACLs[0].Host, s.ACLs[1].Permission = "192.0.2.1", hwv1alpha1.PermissionDeny

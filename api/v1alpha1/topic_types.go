@@ -7,6 +7,9 @@ import (
 // MaxTopicPartitions is the maximum of a Topic's spec.partitions.
 const MaxTopicPartitions = 2048
 
+// MaxTopicReaders is the maximum of a Topic's spec.readers.
+const MaxTopicReaders = 128
+
 // TopicLabel is set on the Partitions of a Topic. Its value is the name of the Topic object; a name of more than 63
 // characters is shortened and ends in a hash. The Topic's status.selector has the exact value.
 const TopicLabel = "replication.highwater.dev/topic"
@@ -72,6 +75,15 @@ type TopicSpec struct {
 	// +kubebuilder:validation:MaxProperties=64
 	Config map[string]ConfigValue `json:"config,omitempty"`
 
+	// readers shares the topic with tenants of the ReplicaSet. A User in such a namespace may then list the operations Read,
+	// Describe and DescribeConfigs on this topic in its acls. Removing a reader, the field or this object ends that access
+	// immediately, also on open connections.
+	// +optional
+	// +listType=map
+	// +listMapKey=namespace
+	// +kubebuilder:validation:MaxItems=128
+	Readers []TopicReader `json:"readers,omitempty"`
+
 	// deletionPolicy controls whether the Kafka topic and its records are deleted with this object (Delete) or kept
 	// (Retain). Defaults to Retain. An adopted topic is always kept.
 	// +optional
@@ -88,6 +100,15 @@ type TopicSpec struct {
 	// change.
 	// +optional
 	Restore *TopicRestore `json:"restore,omitempty"`
+}
+
+// TopicReader is a tenant with which a topic is shared.
+type TopicReader struct {
+	// namespace is the tenant's namespace.
+	// +required
+	// +kubebuilder:validation:MaxLength=63
+	// +kubebuilder:validation:Pattern=`^[a-z0-9]([-a-z0-9]*[a-z0-9])?$`
+	Namespace string `json:"namespace"`
 }
 
 // TopicStatus is the observed state of a topic. It summarizes the committed state of its partitions.
@@ -177,6 +198,14 @@ type TopicStatus struct {
 	// +kubebuilder:validation:MaxItems=128
 	// +kubebuilder:validation:items:MaxLength=128
 	ManagedConfigKeys []string `json:"managedConfigKeys,omitempty"`
+
+	// readers lists the namespaces of the other tenants whose Users have a committed ACL for the topic. One that is removed
+	// from spec.readers stays here until its access has ended.
+	// +optional
+	// +listType=atomic
+	// +kubebuilder:validation:MaxItems=128
+	// +kubebuilder:validation:items:MaxLength=63
+	Readers []string `json:"readers,omitempty"`
 
 	// partitionObjects is the effective value: that of the spec, or else the ReplicaSet's default.
 	// +optional

@@ -10,11 +10,13 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
+	"github.com/highwater-io/highwater/controllers/tenancy"
 )
 
 const (
 	principalField      = "principal"
 	passwordSourceField = "passwordSource"
+	topicReadField      = "topicRead"
 	controllerField     = "controller"
 )
 
@@ -26,6 +28,7 @@ func AddUserIndexes(ctx context.Context, indexer client.FieldIndexer) error {
 	for field, values := range map[string]func(*hwv1alpha1.User) []string{
 		replicaSetField: func(u *hwv1alpha1.User) []string { return []string{u.ReplicaSetKey().String()} },
 		principalField:  func(u *hwv1alpha1.User) []string { return []string{u.ReplicaSetKey().String() + "/" + u.Principal()} },
+		topicReadField:  func(u *hwv1alpha1.User) []string { return withinReplicaSet(u, tenancy.TopicsRead(u)) },
 		passwordSourceField: func(u *hwv1alpha1.User) []string {
 			if ref := u.Spec.Authentication.PasswordSecretRef; ref != nil {
 				return []string{string(ref.Name), AnyPasswordSource}
@@ -49,6 +52,14 @@ func AddUserIndexes(ctx context.Context, indexer client.FieldIndexer) error {
 	return nil
 }
 
+// withinReplicaSet turns names into index values that are unique among ReplicaSets.
+func withinReplicaSet(u *hwv1alpha1.User, names []string) (values []string) {
+	for _, name := range names {
+		values = append(values, u.ReplicaSetKey().String()+"/"+name)
+	}
+	return values
+}
+
 // UsersOf lists the Users of all namespaces that reference a ReplicaSet. Do not modify the results.
 func UsersOf(ctx context.Context, cache client.Reader, replicaSet types.NamespacedName) ([]hwv1alpha1.User, error) {
 	return listUsers(ctx, cache, metav1.NamespaceAll, replicaSetField, replicaSet.String(), client.UnsafeDisableDeepCopy)
@@ -57,6 +68,11 @@ func UsersOf(ctx context.Context, cache client.Reader, replicaSet types.Namespac
 // UsersOfPrincipal lists the Users of all namespaces that reference a ReplicaSet and have a principal.
 func UsersOfPrincipal(ctx context.Context, cache client.Reader, replicaSet types.NamespacedName, principal string) ([]hwv1alpha1.User, error) {
 	return listUsers(ctx, cache, metav1.NamespaceAll, principalField, replicaSet.String()+"/"+principal)
+}
+
+// UsersReading lists the tenants' Users that ask to read a Kafka topic by its name. Do not modify the results.
+func UsersReading(ctx context.Context, cache client.Reader, replicaSet types.NamespacedName, topic string) ([]hwv1alpha1.User, error) {
+	return listUsers(ctx, cache, metav1.NamespaceAll, topicReadField, replicaSet.String()+"/"+topic, client.UnsafeDisableDeepCopy)
 }
 
 // UsersOfPasswordSource lists the Users whose passwordSecretRef names a Secret. Do not modify the results.

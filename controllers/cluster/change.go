@@ -8,6 +8,7 @@ import (
 
 	"github.com/highwater-io/highwater/internal/wire/observer"
 	"github.com/highwater-io/highwater/pkg/ident"
+	"github.com/highwater-io/highwater/pkg/kafka/access"
 	"github.com/highwater-io/highwater/pkg/kafka/deletedtopic"
 	"github.com/highwater-io/highwater/pkg/kafka/reserved"
 	"github.com/highwater-io/highwater/pkg/metadata"
@@ -92,7 +93,7 @@ func changeOf(replicaSet types.NamespacedName, s observer.Step) (Change, bool) {
 			change.Everything = change.Everything || !isReserved || own.AffectsTopics(s.Old, s.New)
 		}
 	}
-	change.Topics = append(change.Topics, restorableChanged(s)...)
+	change.Topics = slices.Concat(change.Topics, restorableChanged(s), readersChanged(s, change.Principals))
 	return change, s.Delta.Changed() || s.VotersChanged
 }
 
@@ -109,6 +110,30 @@ func restorableChanged(s observer.Step) (names []string) {
 		}) {
 			names = append(names, t.Name)
 		}
+	}
+	return names
+}
+
+// readersChanged returns the topics for whose names a tenant's principal has gained or lost an Allow.
+func readersChanged(s observer.Step, principals []string) (names []string) {
+	if s.Old == nil {
+		return nil
+	}
+	onlyIn := func(image, other *metadata.Image, principal string) {
+		tenant := access.TenantOf(image, principal)
+		if tenant == "" {
+			return
+		}
+		handedOver := tenant != access.TenantOf(other, principal)
+		for e := range image.ACLsOfPrincipal(principal) {
+			if access.AllowsOneTopic(e) && (handedOver || !other.HasACL(*e)) {
+				names = append(names, e.ResourceName)
+			}
+		}
+	}
+	for _, principal := range principals {
+		onlyIn(s.Old, s.New, principal)
+		onlyIn(s.New, s.Old, principal)
 	}
 	return names
 }

@@ -11,11 +11,12 @@
 //     longer interval, a lower keep or deletionDelay, tiering.mode ReadOnly with a backup, or a policy that becomes Delete.
 //   - AccessOpened: ACLs, TLS or the NetworkPolicy turned off; a new listener, authentication method, OIDC issuer,
 //     audience or principal, super user or network source; a listener that becomes external; a new Allow or a removed
-//     Deny; a route's new parent.
+//     Deny; a route's new parent; a Topic's new reader.
 //   - AccessCut: ACLs or the NetworkPolicy turned on; a removed listener, bootstrapAlias, authentication method, OIDC
 //     issuer or audience, super user or network source; a listener's new tls, type, issuer, certificate or OIDC
 //     principal; hibernation; disabled queues; clientsCA.revokeAt; a removed Allow or a new Deny; a route's new address
-//     or removed parent; a User's renamed Secret or new password source; a topic that a Mirror may take over.
+//     or removed parent; a User's renamed Secret or new password source; a topic that a Mirror may take over;
+//     a Topic's removed reader.
 //
 // ACLs and network sources are compared entry by entry. Package forecast adds the losses that only the metadata shows.
 package loss

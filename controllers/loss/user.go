@@ -53,3 +53,16 @@ func aclTexts(rules []hwv1alpha1.ACLRule, deny bool) (all []string) {
 	}
 	return all
 }
+
+// Readers compares the namespaces with which a topic is shared.
+func Readers(before, after []hwv1alpha1.TopicReader) (l List) {
+	names := func(readers []hwv1alpha1.TopicReader) (all []string) {
+		for _, r := range readers {
+			all = append(all, "namespace "+r.Namespace)
+		}
+		return all
+	}
+	l.compareGrants(names(before), names(after), "the Users in %s may read the topic, if their ACLs list it",
+		"the Users in %s can no longer read the topic")
+	return l
+}

@@ -109,7 +109,11 @@ func Controllers(ctx context.Context, mgr ctrl.Manager, open cluster.Opener, o O
 		return err
 	}
 	startUsers := func() error {
-		return errors.Join(sets.WatchUsers(mgr.GetCache()), user.New(mgr, clusters, events).SetUp(ctx, mgr, clusters.Subscribe(ctx)))
+		users := user.New(mgr, clusters, events)
+		if err := errors.Join(sets.WatchUsers(mgr.GetCache()), users.SetUp(ctx, mgr, clusters.Subscribe(ctx))); err != nil {
+			return err
+		}
+		return whenServed(mgr, hwv1alpha1.KindTopic, func() error { return users.WatchTopics(mgr.GetCache()) })
 	}
 	if err := whenServed(mgr, hwv1alpha1.KindUser, startUsers); err != nil {
 		return err

@@ -66,6 +66,8 @@ type Grant struct {
 	tenant hwv1alpha1.Tenant
 	// own is set for the ReplicaSet's namespace, which may do everything.
 	own bool
+	// shared has the Kafka topics of other namespaces that it may read.
+	shared []string
 }
 
 // For returns the grant of a namespace, if it has one. set may be nil.

@@ -105,11 +105,18 @@ func (g Grant) Allows(resource hwv1alpha1.ACLResource, operation hwv1alpha1.ACLO
 }
 
 // checkACL applies to both pattern types: every name that either one matches starts with the rule's name, except for *,
-// which no prefix covers.
+// which no prefix covers. The only exception to the prefix is reading a shared topic.
 func (g Grant) checkACL(rule hwv1alpha1.ACLRule, operation hwv1alpha1.ACLOperation) error {
 	switch resource := rule.Resource; {
 	case resource.Type == hwv1alpha1.ResourceCluster:
 		return errors.New("is for the Cluster, which is not granted to this namespace: remove it")
+	case !g.covers(resource.Name) && asksToRead(rule, operation):
+		if !slices.Contains(g.shared, resource.Name) {
+			return fmt.Errorf("names Topic %q: use a name that starts with this namespace's prefix %q, "+
+				"or have the topic's owner add namespace %s to spec.readers of its Topic", resource.Name, g.tenant.Prefix, g.tenant.Namespace)
+		}
+	case resource.Type == hwv1alpha1.ResourceTopic && slices.Contains(g.shared, resource.Name):
+		return fmt.Errorf("names Topic %q, which is shared only for reading: allow just Read, Describe or DescribeConfigs, on the Literal name", resource.Name)
 	case !g.covers(resource.Name):
 		return fmt.Errorf("names %s %q: use a name that starts with this namespace's prefix %q", resource.Type, resource.Name, g.tenant.Prefix)
 	case resource.Type == hwv1alpha1.ResourceTopic && rule.Permission != hwv1alpha1.PermissionDeny && !g.tenant.Users.TopicAdmin && slices.Contains(adminOperations, operation):

@@ -21,7 +21,7 @@ func status(o observed, rejected rejection, sent outcome, obstacle rejection, no
 	next := hwv1alpha1.TopicStatus{
 		ObservedGeneration: t.Generation, Topic: t.EffectiveTopic(), Selector: selector(t),
 		ClusterID: before.ClusterID, AsOf: before.AsOf, Partitions: o.count(), DeletionPolicy: hwv1alpha1.DeletionRetain,
-		PartitionObjects: o.partitionObjects(), WitnessUID: o.witnessUID(),
+		PartitionObjects: o.partitionObjects(), WitnessUID: o.witnessUID(), Readers: o.readers(),
 	}
 	next.Origin, next.TopicID = claim(o, rejected, sent)
 	if o.state.Image != nil {

@@ -14,6 +14,7 @@ import (
 	"k8s.io/apimachinery/pkg/util/cache"
 	ctrl "sigs.k8s.io/controller-runtime"
 	"sigs.k8s.io/controller-runtime/pkg/client"
+	"sigs.k8s.io/controller-runtime/pkg/controller"
 	"sigs.k8s.io/controller-runtime/pkg/controller/controllerutil"
 	"sigs.k8s.io/controller-runtime/pkg/log"
 
@@ -54,6 +55,8 @@ type Reconciler struct {
 	events   *report.Events
 	statuses *report.Statuses
 	clusters *cluster.Registry
+	// controller is set by SetUp.
+	controller controller.TypedController[Request]
 
 	sources     *passwordSources
 	derivations derivations
@@ -165,7 +168,7 @@ func (r *Reconciler) manage(ctx context.Context, o *observed, u *hwv1alpha1.User
 			return result, err
 		}
 	}
-	grant, _ := tenancy.For(o.set, u.Namespace)
+	grant, _ := o.grantOf(u.Namespace)
 	confined, violation := o.confine(u, grant)
 	if tenancy.IsTenant(u) && o.reachable() && !o.stored.heldBy(u) {
 		unlock := r.tenantLocks.TryLock(u)

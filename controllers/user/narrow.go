@@ -21,7 +21,7 @@ func (r *Reconciler) narrow(ctx context.Context, o *observed) error {
 		return nil
 	}
 	namespace, key := accepted[i].Namespace, o.stored.position
-	grant, _ := tenancy.For(o.set, namespace)
+	grant, _ := o.grantOf(namespace)
 	sent, err := o.converge(ctx, "", func(have stored) plan { return planNarrow(have, grant) })
 	if err != nil || len(sent) == 0 {
 		return err
@@ -36,6 +36,9 @@ func (r *Reconciler) narrow(ctx context.Context, o *observed) error {
 func planNarrow(have stored, grant tenancy.Grant) (p plan) {
 	kept := slices.DeleteFunc(slices.Clone(have.allows), func(r rule) bool {
 		resource := hwv1alpha1.ACLResource{Type: keyOf(resourceTypes, kmsg.ACLResourceType(r.resourceType)), Name: r.name}
+		if r.patternType == int8(kmsg.ACLResourcePatternTypePrefixed) {
+			resource.PatternType = hwv1alpha1.PatternPrefixed
+		}
 		return !grant.Allows(resource, keyOf(operations, kmsg.ACLOperation(r.operation)))
 	})
 	p.withdraw(have.rules, rules{allows: kept, notes: have.notesFor(kept)})

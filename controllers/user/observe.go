@@ -32,6 +32,8 @@ type observed struct {
 	connection cluster.Connection
 	state      cluster.State
 	stored     stored
+	// shared has, by namespace, the topics of others that its Users ask to read, and may.
+	shared map[string][]string
 	// outdated means that a request may have changed the principal since stored was read.
 	outdated bool
 	// retrying means that the API server rejected a write that it may still admit.
@@ -56,6 +58,9 @@ func (r *Reconciler) observe(ctx context.Context, request Request) (*observed, e
 			o.connection = connection
 			o.readMetadata()
 		}
+	}
+	if err := r.observeShared(ctx, o, users); err != nil {
+		return nil, err
 	}
 	outranked := slices.ContainsFunc(users, func(u hwv1alpha1.User) bool { return !tenancy.IsTenant(&u) && u.DeletionTimestamp.IsZero() })
 	for i := range users {

@@ -35,7 +35,7 @@ func (o *observed) deny(u *hwv1alpha1.User, outranked bool) rejection {
 	if !tenancy.IsTenant(u) {
 		return rejection{}
 	}
-	grant, found := tenancy.For(o.set, u.Namespace)
+	grant, found := o.grantOf(u.Namespace)
 	if !found {
 		return reject(hwv1alpha1.ReasonReplicaSetNotFound, "%s", tenancy.NotFound(u))
 	}

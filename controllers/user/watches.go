@@ -43,7 +43,7 @@ func (r *Reconciler) SetUp(ctx context.Context, mgr ctrl.Manager, changes <-chan
 	}
 	r.sources = &passwordSources{ctx: ctx, core: core.RESTClient(), budget: caches.NewBudget(sourceBytes), watches: map[string]sourceWatch{}}
 	logger := mgr.GetLogger().WithValues("controller", "user")
-	err = builder.TypedControllerManagedBy[Request](mgr).
+	r.controller, err = builder.TypedControllerManagedBy[Request](mgr).
 		Named("user").
 		Watches(&hwv1alpha1.User{}, handler.TypedEnqueueRequestsFromMapFunc(func(_ context.Context, u client.Object) []Request {
 			return []Request{requestFor(u.(*hwv1alpha1.User))}
@@ -75,7 +75,7 @@ func (r *Reconciler) SetUp(ctx context.Context, mgr ctrl.Manager, changes <-chan
 		WithOptions(fairqueue.New(workersPerReplicaSet, func(request Request) (types.NamespacedName, fairqueue.Rank) {
 			return request.ReplicaSet, fairqueue.Changed
 		}).Options()).
-		Complete(r)
+		Build(r)
 	if err != nil {
 		return fmt.Errorf("set up the User controller: %w", err)
 	}

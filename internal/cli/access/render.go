@@ -30,7 +30,11 @@ func render(w io.Writer, e access.Explanation) {
 	default:
 		table := session.NewTable(w, "PRINCIPAL", "EFFECT", "OPERATIONS", "RULE")
 		for _, f := range e.Findings {
-			table.Row(f.Principal, f.Effect, strings.Join(f.Operations, ","), describe(f.ACL))
+			rule := describe(f.ACL)
+			if f.SharedWith != "" {
+				rule += ", shared with namespace " + f.SharedWith
+			}
+			table.Row(f.Principal, f.Effect, strings.Join(f.Operations, ","), rule)
 		}
 		table.Flush()
 	}
@@ -91,8 +95,11 @@ func notes(e access.Explanation) (notes []string) {
 	noteIf("Create or Delete on the cluster allows creating or deleting any topic, even one with a Deny rule.", func(f access.Finding) bool {
 		return e.ResourceType == string(hwv1alpha1.ResourceTopic) && f.ACL != nil && f.ACL.ResourceType == string(hwv1alpha1.ResourceCluster)
 	})
+	noteIf("A shared topic lists the namespace in spec.readers of its Topic. Removing it there ends this access.", func(f access.Finding) bool {
+		return f.SharedWith != ""
+	})
 	if e.Restricted {
-		notes = append(notes, "Without Describe on the cluster, you see only your own rules, and those of your tenant's users on resources that you may describe.")
+		notes = append(notes, "Without Describe on the cluster, you see only your own rules and, on resources that you may describe, those of your tenant's users and of its topics' readers.")
 	}
 	if e.Omitted > 0 {
 		notes = append(notes, fmt.Sprintf("%d more rows are omitted; narrow the question with --for, --operation or --host.", e.Omitted))

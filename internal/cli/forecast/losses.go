@@ -62,7 +62,15 @@ func ObjectLosses(before, after client.Object) []Notice {
 	}
 	l := losses{object: idOf(after, after.GetName())}
 	l.add(before != nil && !deletesRecords(before) && deletesRecords(after), DurabilityLowered, "deleting the object will delete the topic's records")
+	l.addAll(loss.Readers(readersOf(before), readersOf(after)))
 	return l.all
+}
+
+func readersOf(object client.Object) []hwv1alpha1.TopicReader {
+	if t, isTopic := object.(*hwv1alpha1.Topic); isTopic {
+		return t.Spec.Readers
+	}
+	return nil
 }
 
 // UserLosses returns the losses of a User's spec as it will be in force. before is nil for a new User. image has the

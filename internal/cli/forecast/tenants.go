@@ -2,6 +2,7 @@ package forecast
 
 import (
 	"cmp"
+	"fmt"
 	"maps"
 	"reflect"
 	"slices"
@@ -43,7 +44,12 @@ func WithoutReplicaSet(key client.ObjectKey, objects []client.Object) *Plan {
 }
 
 // A UserChange is a User before and after a change. Before is nil for a new one.
-type UserChange struct{ Before, After *hwv1alpha1.User }
+type UserChange struct {
+	Before, After *hwv1alpha1.User
+	// Shared has the topics of other namespaces that After asks to read, and may. Unverified has those whose Topics the
+	// caller may not read.
+	Shared, Unverified []string
+}
 
 // OfTenantUsers is the plan for tenants' Users, which has only blockers. set is nil if the ReplicaSet does not exist, and
 // image if its metadata is unknown.
@@ -56,6 +62,11 @@ func OfTenantUsers(key client.ObjectKey, set *hwv1alpha1.ReplicaSet, image *meta
 		u := change.After
 		notice := Notice{Object: idOf(u, tenancy.Name(u)), Reason: hwv1alpha1.ReasonReplicaSetNotFound, Message: tenancy.NotFound(u)}
 		if grant, found := tenancy.For(set, u.Namespace); found {
+			for _, topic := range change.Unverified {
+				plan.Assumptions = appendNew(plan.Assumptions,
+					fmt.Sprintf("the Topic of %s lists namespace %s in spec.readers: you may not read it", topic, u.Namespace))
+			}
+			grant = grant.WithShared(slices.Concat(change.Shared, change.Unverified))
 			err := grant.CheckPrincipal(u)
 			if err == nil {
 				_, err = grant.Confine(u, user.PreviewACLs(image, change.Before, u).Before)

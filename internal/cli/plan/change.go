@@ -108,7 +108,7 @@ func printChange(ctx context.Context, s *session.Session, format session.Format,
 	if err != nil {
 		return err
 	}
-	if err := checkTenantUsers(ctx, s, images, outcomes, &report); err != nil {
+	if err := checkTenantUsers(ctx, kube, images, outcomes, &report); err != nil {
 		return err
 	}
 	if err := checkDisplacedUsers(ctx, kube, outcomes, &report); err != nil {

@@ -13,13 +13,12 @@ import (
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
 	"github.com/highwater-io/highwater/controllers/tenancy"
 	"github.com/highwater-io/highwater/internal/cli/forecast"
-	"github.com/highwater-io/highwater/internal/cli/session"
 	"github.com/highwater-io/highwater/pkg/metadata"
 )
 
 // checkTenantUsers compares the tenants' Users of a change with their grants, and adds the blockers to the report.
 // A blocked User gains no access, but it still loses the ACLs and credentials that its spec no longer has.
-func checkTenantUsers(ctx context.Context, s *session.Session, images clusterImages, outcomes []outcome, report *ChangeReport) error {
+func checkTenantUsers(ctx context.Context, kube client.Reader, images clusterImages, outcomes []outcome, report *ChangeReport) error {
 	users, applied := map[client.ObjectKey][]forecast.UserChange{}, map[client.ObjectKey]*hwv1alpha1.ReplicaSet{}
 	for _, o := range outcomes {
 		switch object := o.after.(type) {
@@ -33,7 +32,7 @@ func checkTenantUsers(ctx context.Context, s *session.Session, images clusterIma
 		}
 	}
 	for _, key := range slices.SortedFunc(maps.Keys(users), func(a, b client.ObjectKey) int { return strings.Compare(a.String(), b.String()) }) {
-		plan, err := planTenantUsers(ctx, s, key, applied[key], images[key], users[key])
+		plan, err := planTenantUsers(ctx, kube, key, applied[key], images[key], outcomes, users[key])
 		if err != nil {
 			return err
 		}
@@ -49,22 +48,22 @@ func checkTenantUsers(ctx context.Context, s *session.Session, images clusterIma
 }
 
 // planTenantUsers reads the ReplicaSet if set is nil.
-func planTenantUsers(ctx context.Context, s *session.Session, key client.ObjectKey, set *hwv1alpha1.ReplicaSet, image *metadata.Image, users []forecast.UserChange) (*forecast.Plan, error) {
-	if set != nil {
-		return forecast.OfTenantUsers(key, set, image, users), nil
+func planTenantUsers(ctx context.Context, kube client.Reader, key client.ObjectKey, set *hwv1alpha1.ReplicaSet, image *metadata.Image,
+	outcomes []outcome, users []forecast.UserChange,
+) (*forecast.Plan, error) {
+	if set == nil {
+		set = &hwv1alpha1.ReplicaSet{}
+		switch err := kube.Get(ctx, key, set); {
+		case apierrors.IsForbidden(err):
+			return forecast.Unreadable(key), nil
+		case apierrors.IsNotFound(err):
+			set = nil
+		case err != nil:
+			return nil, fmt.Errorf("read ReplicaSet %s: %w", key, err)
+		}
 	}
-	kube, err := s.Client()
-	if err != nil {
+	if err := findShared(ctx, kube, set, outcomes, users); err != nil {
 		return nil, err
-	}
-	set = &hwv1alpha1.ReplicaSet{}
-	switch err := kube.Get(ctx, key, set); {
-	case apierrors.IsForbidden(err):
-		return forecast.Unreadable(key), nil
-	case apierrors.IsNotFound(err):
-		set = nil
-	case err != nil:
-		return nil, fmt.Errorf("read ReplicaSet %s: %w", key, err)
 	}
 	return forecast.OfTenantUsers(key, set, image, users), nil
 }

@@ -34,7 +34,7 @@ func TestABlockedUserLosesAccessAndGainsNone(t *testing.T) {
 	} {
 		user := tenantReaderOf(c.topic)
 		report := ChangeReport{Losses: forecast.UserLosses(nil, tenantReaderOf("shop.carts"), user)}
-		if err := checkTenantUsers(t.Context(), nil, nil, []outcome{{after: set}, {after: user}}, &report); err != nil {
+		if err := checkTenantUsers(t.Context(), storedTopics{}, nil, []outcome{{after: set}, {after: user}}, &report); err != nil {
 			t.Fatal(err)
 		}
 		var reasons []string

@@ -5,6 +5,7 @@ import (
 
 	"github.com/highwater-io/highwater/internal/wire"
 	"github.com/highwater-io/highwater/pkg/kafka/access"
+	"github.com/highwater-io/highwater/pkg/kafka/tenantlimit"
 )
 
 // maxFindings bounds the findings of an access query. An ACL has at most 2.
@@ -15,7 +16,9 @@ func (h *queryHandler) maxFindings() int {
 
 // explainAccess shows a caller the principals and resources that it can also see in listings.
 func (h *queryHandler) explainAccess(req *wire.Request, question access.Question) (access.Explanation, error) {
-	return h.policy.Explain(h.image(), question, access.Viewer{
+	image, policy := h.image(), h.policy
+	policy.PrefixOf = tenantlimit.PrefixFinder(image)
+	return policy.Explain(image, question, access.Viewer{
 		Principal: req.Principal.String(), SeesAll: req.Permits(wire.OpDescribe, wire.ClusterResource), SeesPrincipal: h.visiblePrincipals(req),
 		SeesResource: func(kind kmsg.ACLResourceType, name string) bool {
 			return req.Permits(wire.OpDescribe, wire.Resource{Type: wire.ResourceType(kind), Name: name})

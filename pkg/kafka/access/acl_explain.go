@@ -24,6 +24,8 @@ const (
 type Policy struct {
 	Mode       Mode
 	SuperUsers []string
+	// PrefixOf returns the prefix of the tenant that has a principal, or "". It may be nil.
+	PrefixOf func(principal string) string
 }
 
 // Viewer is the sender of a Question.
@@ -41,6 +43,7 @@ type inquiry struct {
 	image     *metadata.Image
 	kind      kmsg.ACLResourceType
 	operation kmsg.ACLOperation
+	prefixOf  func(principal string) string
 }
 
 // Explain returns the rules that concern a Question, each with its effect.
@@ -59,6 +62,7 @@ func (p Policy) Explain(image *metadata.Image, q Question, viewer Viewer) (Expla
 	if err != nil {
 		return Explanation{}, err
 	}
+	in.prefixOf = p.PrefixOf
 	result := Explanation{Question: in.Question, Mode: p.Mode, Findings: []Finding{}, Restricted: !viewer.SeesAll}
 	if p.Mode == Disabled {
 		return result, nil
@@ -132,8 +136,12 @@ func (v Viewer) mayAsk(in inquiry) error {
 }
 
 // seesACL accepts every pattern that matches the resource of a Question, because it reveals no other name. It also
-// accepts the viewer's own ACLs, because a Deny rule can take away the Describe that would show it.
+// accepts the viewer's own ACLs, because a Deny rule can take away the Describe that would show it. A tenant also
+// sees those with which other tenants read its topics.
 func (v Viewer) seesACL(e *ACLEntry, in inquiry) bool {
+	if in.sharedWith(e) != "" && in.owns(v.Principal, e.ResourceName) && v.seesResource(kmsg.ACLResourceTypeTopic, e.ResourceName) {
+		return true
+	}
 	return e.Principal == v.Principal || v.sees(e.Principal) &&
 		(in.kind != 0 || e.ResourceName == metadata.ACLWildcard || v.seesResource(kmsg.ACLResourceType(e.ResourceType), e.ResourceName))
 }
@@ -191,7 +199,7 @@ func (in inquiry) findings(e *ACLEntry) (findings []Finding) {
 	}
 	add := func(effect Effect, operations uint32) {
 		if operations != 0 {
-			findings = append(findings, Finding{Principal: e.Principal, Effect: effect, Operations: namesOf(operations), ACL: rule})
+			findings = append(findings, Finding{Principal: e.Principal, Effect: effect, Operations: namesOf(operations), ACL: rule, SharedWith: in.sharedWith(e)})
 		}
 	}
 	operations := in.operations(e)

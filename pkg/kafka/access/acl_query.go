@@ -65,6 +65,8 @@ type Finding struct {
 	Operations []string `json:"operations"`
 	// ACL is nil for a super user, which may do everything.
 	ACL *Rule `json:"acl,omitempty"`
+	// SharedWith is the principal's namespace if that is a tenant, and the rule is for a topic outside its prefix.
+	SharedWith string `json:"sharedWith,omitempty"`
 }
 
 // Rule is an ACL without its principal.

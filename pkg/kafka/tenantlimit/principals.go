@@ -26,3 +26,22 @@ func PeersOf(image *metadata.Image, principal string) Principals {
 	}
 	return nil
 }
+
+// PrefixFinder returns a function that finds the prefix of the tenant that has a principal, or "". It decodes the limits once.
+func PrefixFinder(image *metadata.Image) func(principal string) string {
+	tenants := map[string]Principals{}
+	for prefix, text := range recorded(image).All() {
+		var limits Limits
+		if json.Unmarshal([]byte(text), &limits) == nil {
+			tenants[prefix] = limits.Principals
+		}
+	}
+	return func(principal string) string {
+		for prefix, principals := range tenants {
+			if principals.Includes(principal) {
+				return prefix
+			}
+		}
+		return ""
+	}
+}

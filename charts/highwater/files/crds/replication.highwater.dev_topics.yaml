@@ -130,6 +130,27 @@ spec:
                 maximum: 2048
                 minimum: 1
                 type: integer
+              readers:
+                description: |-
+                  readers shares the topic with tenants of the ReplicaSet. A User in such a namespace may then list the operations Read,
+                  Describe and DescribeConfigs on this topic in its acls. Removing a reader, the field or this object ends that access
+                  immediately, also on open connections.
+                items:
+                  description: TopicReader is a tenant with which a topic is shared.
+                  properties:
+                    namespace:
+                      description: namespace is the tenant's namespace.
+                      maxLength: 63
+                      pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?$
+                      type: string
+                  required:
+                  - namespace
+                  type: object
+                maxItems: 128
+                type: array
+                x-kubernetes-list-map-keys:
+                - namespace
+                x-kubernetes-list-type: map
               replicaSetRef:
                 description: |-
                   replicaSetRef references the ReplicaSet that hosts the topic. Immutable once status.origin is set, except that a
@@ -484,6 +505,16 @@ spec:
                 maximum: 2147483647
                 minimum: -2147483648
                 type: integer
+              readers:
+                description: |-
+                  readers lists the namespaces of the other tenants whose Users have a committed ACL for the topic. One that is removed
+                  from spec.readers stays here until its access has ended.
+                items:
+                  maxLength: 63
+                  type: string
+                maxItems: 128
+                type: array
+                x-kubernetes-list-type: atomic
               readyPartitions:
                 description: readyPartitions is the number of partitions that are
                   accepted and have a leader.
