@@ -1,13 +1,24 @@
 package v1alpha1
 
-import "cmp"
+import (
+	"cmp"
+	"strings"
+)
 
 // EffectiveUsername is spec.username or its default.
 func (u *User) EffectiveUsername() string { return cmp.Or(u.Spec.Username, u.Name) }
 
-// Principal returns the User's Kafka principal, such as User:orders or User:CN=orders.
+// TokenGroup returns the name of the group in OIDC tokens that the User stands for, if it does.
+func (u *User) TokenGroup() (name string, isGroup bool) {
+	return strings.CutPrefix(u.Spec.Username, "Group:")
+}
+
+// Principal returns the User's Kafka principal, such as User:orders, User:CN=orders or Group:sso/analysts.
 func (u *User) Principal() string {
+	_, isGroup := u.TokenGroup()
 	switch auth := u.Spec.Authentication; {
+	case isGroup:
+		return u.Spec.Username
 	case auth.Type == UserCertificate:
 		return "User:CN=" + u.EffectiveUsername()
 	case auth.Type == UserServiceAccount && auth.ServiceAccountRef != nil:

@@ -28,6 +28,8 @@ const (
 // +kubebuilder:validation:XValidation:rule="!has(self.username) || self.authentication.type != 'Password' || size(self.username) <= 255",fieldPath=".username",message="a SCRAM user name has at most 255 characters"
 // +kubebuilder:validation:XValidation:rule="!has(self.secret) || self.authentication.type != 'External'",fieldPath=".secret",message="a User of type External has no Secret: remove secret"
 // +kubebuilder:validation:XValidation:rule="!has(self.secret) || !has(self.secret.tokenPath) || self.authentication.type == 'ServiceAccount'",fieldPath=".secret.tokenPath",message="tokenPath requires the authentication type ServiceAccount"
+// +kubebuilder:validation:XValidation:rule="!has(self.username) || !self.username.startsWith('Group:') || !has(self.quotas)",fieldPath=".quotas",message="quotas apply to a user, not to its groups: remove quotas"
+// +kubebuilder:validation:XValidation:rule="!has(self.username) || !self.username.startsWith('Group:') || !has(self.acls) || self.acls.all(r, !has(r.permission) || r.permission != 'Deny')",fieldPath=".acls",message="a group cannot be denied anything, because a client can request a token without its groups: remove the Deny"
 type UserSpec struct {
 	// replicaSetRef references the ReplicaSet that the User connects to. Immutable, except while that ReplicaSet is not
 	// found: a namespace can then be added, and a User without a Secret can change it freely.
@@ -35,8 +37,9 @@ type UserSpec struct {
 	ReplicaSetRef ReplicaSetReference `json:"replicaSetRef"`
 
 	// username is the name in Kafka. Defaults to the name of the User object. Set it for names that Kubernetes does not
-	// allow, such as those with capitals or underscores. For the type External, it is a SCRAM user name or a
-	// certificate's subject in RFC 2253 form. Immutable.
+	// allow, such as those with capitals or underscores. For the type External, it is a SCRAM user name, a
+	// certificate's subject in RFC 2253 form, the name from an OIDC token, or Group:NAME for all clients whose tokens have a
+	// group. Immutable.
 	// +optional
 	// +kubebuilder:validation:MinLength=1
 	// +kubebuilder:validation:MaxLength=500
@@ -44,6 +47,7 @@ type UserSpec struct {
 	// +kubebuilder:validation:XValidation:rule="self != 'ANONYMOUS' && self != '*'",message="username must not be ANONYMOUS or *, which stand for many clients; set their ACLs with kafka-acls"
 	// +kubebuilder:validation:XValidation:rule="!self.startsWith('system:serviceaccount:')",message="username must not name a ServiceAccount: use the authentication type ServiceAccount"
 	// +kubebuilder:validation:XValidation:rule="!self.matches('^(User|Node|Operator|Viewer):')",message="username must not start with a principal type such as User: remove the prefix"
+	// +kubebuilder:validation:XValidation:rule="self != 'Group:' && self != 'Group:*'",message="username must name 1 group, such as Group:sso/analysts"
 	Username string `json:"username,omitempty"`
 
 	// authentication selects the credentials.

@@ -7,6 +7,7 @@ import (
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
 	"github.com/highwater-io/highwater/controllers/pki"
+	"github.com/highwater-io/highwater/controllers/specs"
 	"github.com/highwater-io/highwater/internal/wire/mtls"
 	"github.com/highwater-io/highwater/pkg/nodeapi"
 )
@@ -24,6 +25,9 @@ func (p *planner) providerFile(l hwv1alpha1.Listener, names listenerFileNames) [
 		if principal != nil {
 			provider.Principals = append(provider.Principals, nodeapi.OIDCPrincipal(*principal))
 		}
+	}
+	if spec.Groups != nil && specs.ReadsTokenGroups(p.ReplicaSet) {
+		provider.Groups = nodeapi.OIDCPrincipal(*spec.Groups)
 	}
 	if spec.CA != nil {
 		stored, storedCAs := p.storedProvider(names)

@@ -113,6 +113,9 @@ func (l *List) compareProvider(name string, from, to *hwv1alpha1.OIDCProvider) {
 	remapped := *cmp.Or(from.Principal, bySubject) != *cmp.Or(to.Principal, bySubject) || !ptr.Equal(from.FallbackPrincipal, to.FallbackPrincipal)
 	l.add(remapped, AccessOpened, "the tokens on %s map to other principals, and gain their ACLs", name)
 	l.add(remapped, AccessCut, "the tokens on %s lose the ACLs of their current principals", name)
+	regrouped := !ptr.Equal(from.Groups, to.Groups)
+	l.add(regrouped && to.Groups != nil, AccessOpened, "the tokens on %s gain the ACLs of the groups that oidc.groups selects", name)
+	l.add(regrouped && from.Groups != nil, AccessCut, "the tokens on %s lose the ACLs of their current groups", name)
 }
 
 func audiencesOf(p *hwv1alpha1.OIDCProvider) (audiences []string) {

@@ -4,9 +4,8 @@ import (
 	"slices"
 	"strings"
 
-	"k8s.io/utils/ptr"
-
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
+	"github.com/highwater-io/highwater/pkg/kafka/access"
 	"github.com/highwater-io/highwater/pkg/kafka/tenantlimit"
 )
 
@@ -28,7 +27,34 @@ func Principals(set *hwv1alpha1.ReplicaSet, namespace string) (principals tenant
 	for _, name := range slices.Compact(names) {
 		principals = append(principals, "User:"+name)
 	}
+	for _, oidc := range GroupPrefixes(set) {
+		if groupName(set, oidc+prefix) == prefix {
+			principals = append(principals, access.GroupPrefix+oidc+prefix)
+		}
+	}
 	return principals
+}
+
+// groupName returns the part of a group in tokens that must have the tenant's prefix: what follows the longest of the
+// GroupPrefixes, or "" if none matches.
+func groupName(set *hwv1alpha1.ReplicaSet, group string) (name string) {
+	for _, prefix := range GroupPrefixes(set) { // Of 2 that match, the longer one is later.
+		if rest, found := strings.CutPrefix(group, prefix); found {
+			name = rest
+		}
+	}
+	return name
+}
+
+// GroupPrefixes returns the prefixes of the listeners' oidc.groups, in order.
+func GroupPrefixes(set *hwv1alpha1.ReplicaSet) (prefixes []string) {
+	for _, provider := range providers(set) {
+		if provider.Groups != nil {
+			prefixes = append(prefixes, provider.Groups.Prefix)
+		}
+	}
+	slices.Sort(prefixes)
+	return slices.Compact(prefixes)
 }
 
 // externalName returns the part of an External User's name that must have the tenant's prefix: what follows CN=, or the
@@ -48,10 +74,18 @@ func externalName(set *hwv1alpha1.ReplicaSet, username string) string {
 	return name
 }
 
-// oidcPrefixes includes the listeners whose change or removal waits, because clients still use them.
-func oidcPrefixes(set *hwv1alpha1.ReplicaSet) (prefixes []string) {
+// providers includes those of the listeners whose change or removal waits, because clients still use them.
+func providers(set *hwv1alpha1.ReplicaSet) (all []*hwv1alpha1.OIDCProvider) {
 	for _, l := range slices.Concat(set.Spec.DeclaredListeners(), set.Status.AppliedListeners()) {
-		provider := ptr.Deref(l.OIDC, hwv1alpha1.OIDCProvider{})
+		if l.OIDC != nil {
+			all = append(all, l.OIDC)
+		}
+	}
+	return all
+}
+
+func oidcPrefixes(set *hwv1alpha1.ReplicaSet) (prefixes []string) {
+	for _, provider := range providers(set) {
 		for _, p := range []*hwv1alpha1.OIDCPrincipal{provider.Principal, provider.FallbackPrincipal} {
 			if p != nil {
 				prefixes = append(prefixes, p.Prefix)

@@ -27,7 +27,11 @@ func (g Grant) CheckPrincipal(u *hwv1alpha1.User) error {
 		return errors.New("the ReplicaSet grants no Users to this namespace; its administrator can add users to the entry in spec.tenants")
 	}
 	authorization, name := g.set.EffectiveAuthorization(), u.EffectiveUsername()
-	if u.Spec.Authentication.Type == hwv1alpha1.UserExternal {
+	if group, isGroup := u.TokenGroup(); isGroup {
+		if name = groupName(g.set, group); !g.covers(name) {
+			return fmt.Errorf("group %s is not this namespace's: name one in which %q follows the prefix of a listener's oidc.groups", group, g.tenant.Prefix)
+		}
+	} else if u.Spec.Authentication.Type == hwv1alpha1.UserExternal {
 		name = externalName(g.set, name)
 	}
 	switch account := u.Spec.Authentication.ServiceAccountRef; {

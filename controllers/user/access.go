@@ -93,6 +93,8 @@ type stored struct {
 	credentials map[int8]*metadata.UserScramCredentialRecord
 	// hostRanges is set if the cluster enforces ACLs for CIDR ranges.
 	hostRanges bool
+	// tokenGroup is set if the principal is a group, which has neither credentials nor quotas.
+	tokenGroup bool
 }
 
 // nameOf returns the name under which Kafka stores a principal's SCRAM credentials and quotas.
@@ -110,6 +112,9 @@ func readStored(image *metadata.Image, principal string) stored {
 				s.holders = append(s.holders, h)
 			}
 		}
+	}
+	if s.tokenGroup = access.IsGroup(principal); s.tokenGroup {
+		return s
 	}
 	name := nameOf(principal)
 	for _, quota := range image.QuotasOf([]metadata.QuotaEntity{{EntityType: access.UserEntity, EntityName: &name}}) {

@@ -23,13 +23,15 @@ func unenforceable(have stored, u *hwv1alpha1.User) (found []rule, first error) 
 	return found, first
 }
 
-// checkACLsApply rejects the first ACLs of a User whose cluster ignores ACLs. One that has had ACLs since they were
+// checkACLsApply rejects the first ACLs of a User whose cluster ignores them. One that has had ACLs since they were
 // enforced, or since an earlier release, stays accepted, also if it is renamed.
 func (o *observed) checkACLsApply(u *hwv1alpha1.User) rejection {
 	held := o.stored.heldBy(u) || slices.ContainsFunc(o.deleted, o.stored.heldBy)
-	if !o.reachable() || len(u.Spec.ACLs) == 0 || held && len(o.stored.allows)+len(o.stored.denies) > 0 ||
-		o.set.EffectiveAuthorization().Mode != hwv1alpha1.AuthorizationDisabled {
+	if !o.reachable() || len(u.Spec.ACLs) == 0 || held && len(o.stored.allows)+len(o.stored.denies) > 0 {
 		return rejection{}
+	}
+	if o.set.EffectiveAuthorization().Mode != hwv1alpha1.AuthorizationDisabled {
+		return o.checkTokenGroup(u)
 	}
 	return reject(hwv1alpha1.ReasonRefused, "ReplicaSet %s ignores ACLs, so this User could do everything; "+
 		"set its spec.authorization.mode to Enforce or Audit, or remove spec.acls", o.set.Name)

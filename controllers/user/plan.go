@@ -44,6 +44,9 @@ func (p *plan) withdraw(have, want rules) {
 }
 
 func (p *plan) alterQuotas(have stored, want map[string]float64) {
+	if have.tokenGroup { // It would get its tenant's defaults.
+		return
+	}
 	s := step{setQuotas: maps.Clone(want)}
 	maps.DeleteFunc(s.setQuotas, func(key string, value float64) bool { return have.quotas[key] == value })
 	for _, key := range slices.Sorted(maps.Keys(have.quotas)) {

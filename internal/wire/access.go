@@ -8,11 +8,12 @@ import (
 // Access is one authorization check, with the circumstances of its request.
 type Access struct {
 	Principal Principal
+	Groups    []string
 	// Host is the caller's address, or the zero value if it is unknown.
 	Host     netip.Addr
 	ClientID *string
 	Listener Listener
-	// Forwarded is set for a request from an Envelope. Principal and Host are the original caller's.
+	// Forwarded is set for a request from an Envelope. Principal, Groups and Host are the original caller's.
 	Forwarded bool
 	// Key is the request's API key.
 	Key       int16
@@ -87,7 +88,7 @@ func (r *Request) AuthorizationEnabled() bool {
 func (r *Request) access(op Operation, on Resource) Access {
 	return Access{
 		Principal: r.Principal, Host: HostOf(r.RemoteAddr), ClientID: r.ClientID, Listener: r.Listener, Forwarded: r.Forwarded,
-		Key: r.Key, Operation: op, Resource: on,
+		Groups: r.Groups, Key: r.Key, Operation: op, Resource: on,
 	}
 }
 

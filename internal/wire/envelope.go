@@ -5,6 +5,7 @@ import (
 	"encoding/binary"
 	"fmt"
 	"net"
+	"strings"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
@@ -28,6 +29,29 @@ func NewEnvelope(h Header, body kmsg.Request, p Principal, clientAddr net.Addr) 
 		}
 	}
 	return env
+}
+
+// groupsTag is the tagged field of an Envelope that has the client's groups, one per line. A controller that ignores it
+// allows less, because ACLs deny nothing to a group.
+const groupsTag = 10_000
+
+// Envelope is NewEnvelope for a request that is sent on behalf of r's client.
+func (r *Request) Envelope(h Header, body kmsg.Request) *kmsg.EnvelopeRequest {
+	env := NewEnvelope(h, body, r.Principal, r.RemoteAddr)
+	if len(r.Groups) > 0 {
+		env.UnknownTags.Set(groupsTag, []byte(strings.Join(r.Groups, "\n")))
+	}
+	return env
+}
+
+// EnvelopeGroups returns the groups of the client whose request an Envelope holds.
+func EnvelopeGroups(env *kmsg.EnvelopeRequest) (groups []string) {
+	env.UnknownTags.Each(func(tag uint32, value []byte) {
+		if tag == groupsTag {
+			groups = strings.Split(string(value), "\n")
+		}
+	})
+	return groups
 }
 
 // OpenEnvelope decodes the request inside an Envelope and the principal that it was made for. table says

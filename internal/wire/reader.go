@@ -53,7 +53,7 @@ func (c *conn) readOne(in *bufio.Reader) (CloseReason, error) {
 		return ClosedShutdown, nil
 	}
 	r := &Request{
-		Listener: cfg.Listener, Principal: c.principal, RemoteAddr: c.net.RemoteAddr(), Received: time.Now(),
+		Listener: cfg.Listener, Principal: c.principal, Groups: c.groups(), RemoteAddr: c.net.RemoteAddr(), Received: time.Now(),
 		ctx: c.ctx, authorizer: cfg.Authorizer, conn: c,
 	}
 	err = c.receive(in, size, r)

@@ -37,7 +37,9 @@ type Request struct {
 	Listener   Listener
 	Principal  Principal
 	RemoteAddr net.Addr
-	// Forwarded is set for a request from an Envelope. Principal and RemoteAddr are the original caller's.
+	// Groups are those of the caller's Session. Do not modify them.
+	Groups []string
+	// Forwarded is set for a request from an Envelope. Principal, Groups and RemoteAddr are the original caller's.
 	Forwarded bool
 	// Body is valid until the request is answered or ReleaseBody is called: byte slices in it alias the
 	// connection's buffer.

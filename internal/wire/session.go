@@ -12,6 +12,8 @@ import (
 // Session is the result of authentication: a principal, and the conditions under which it keeps its connection.
 type Session struct {
 	Principal Principal
+	// Groups are the names of the groups in an OIDC token. A re-authentication replaces them. They have no line breaks.
+	Groups []string
 	// Expires is when the server closes the connection, unless the client has re-authenticated. Zero means never.
 	Expires time.Time
 	// Check returns an error once the credential is no longer valid. The server calls it when the session begins and
@@ -48,6 +50,14 @@ func (c *conn) beginSession(session Session) error {
 		c.expiry = time.AfterFunc(lifetime, func() { _ = c.expire(session) })
 	}
 	return c.revalidate()
+}
+
+// groups returns those of the current session.
+func (c *conn) groups() []string {
+	if session := c.session.Load(); session != nil {
+		return session.Groups
+	}
+	return nil
 }
 
 func (c *conn) stopExpiry() {

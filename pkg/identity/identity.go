@@ -64,6 +64,9 @@ const (
 	ViewerType   = "Viewer"
 )
 
+// GroupType is the type with which an ACL names a group in a client's OIDC token. No connection has it as its principal.
+const GroupType = "Group"
+
 // Identity is the holder of a certificate.
 type Identity struct {
 	Scope Scope

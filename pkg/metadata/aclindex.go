@@ -98,6 +98,9 @@ func (im *Image) ACL(id ident.UUID) (*AccessControlEntryRecord, bool) { return i
 // ACLSize returns the number of ACLs, and the bytes of their resource names, principals and hosts.
 func (im *Image) ACLSize() (count int, textBytes int64) { return im.acls.len(), im.aclIndex.textBytes }
 
+// Empty reports whether the set has no ACL.
+func (s ACLSet) Empty() bool { return s.literal.m == nil && s.prefixed.m == nil }
+
 // On returns the rights on one resource, from the ACLs for its name, for its prefixes and for all names.
 func (s ACLSet) On(name string) ACLRights {
 	return s.OnPrefix(name).Union(entriesOf(s.literal, name).rights(aclLiteral))
@@ -242,7 +245,7 @@ func newACLIndex() aclIndex {
 func (x aclIndex) with(acl *AccessControlEntryRecord, change int) aclIndex {
 	key := aclKeyOf(acl)
 	set, _ := x.subjects.Get(key)
-	if set = set.with(acl, change); set.literal.m == nil && set.prefixed.m == nil {
+	if set = set.with(acl, change); set.Empty() {
 		x.subjects = x.subjects.Delete(key)
 	} else {
 		x.subjects = x.subjects.Set(key, set)

@@ -23,6 +23,8 @@ type OIDCProvider struct {
 	AudienceClaim string `json:"audienceClaim,omitempty"`
 	// The first of Principals whose claim a token has determines its principal.
 	Principals []OIDCPrincipal `json:"principals"`
+	// Groups derives the names of a token's groups, unless it is zero. 0.4.0 rejects a file with the field.
+	Groups OIDCPrincipal `json:"groups,omitzero"`
 }
 
 // OIDCPrincipal derives the name of a principal from a claim.

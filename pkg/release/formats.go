@@ -54,6 +54,9 @@ var (
 	// ShareUpdates waits because 0.4.0 loads only the snapshots.
 	ShareUpdates = afterFinalizing("Incremental updates of a queue's state", 5,
 		"Until then, each acknowledgement stores the whole window.")
+	// OIDCGroups waits because 0.4.0 rejects a provider's settings that have them, and then every token.
+	OIDCGroups = afterFinalizing("Groups in OIDC tokens", 5,
+		"Until then, `oidc.groups` has no effect, and a group's User reports `Refused`.")
 	// VersionMarks exist because 0.4.0 does not check the format version, but rejects a file with a later header.
 	VersionMarks = afterFinalizing("Version 2 of `metadata/meta.properties` and of metadata backups", 5,
 		"0.4.0 does not start on such a volume, and does not read such a backup.")
@@ -75,6 +78,7 @@ var Formats = []Format{
 	DeletedTopics,
 	InheritedPauses,
 	ShareUpdates,
+	OIDCGroups,
 	VersionMarks,
 }
 

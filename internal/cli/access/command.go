@@ -42,9 +42,9 @@ func Command(s *session.Session) *cobra.Command {
 		Short: "Show who may use a topic or group, or what a user may do, and through which rule",
 		Long: `Ask a broker's authorizer which rules apply to a resource or to a user, and what each of them allows or denies.
 
-A user is the name of a User object (NAME, or NAMESPACE/NAME for a tenant's) or a principal such as User:billing. "user" without a
-name is the caller. Without Describe on the cluster, a caller sees only its tenant's users, the readers of its tenant's
-topics, and the resources that it may describe.
+A user is the name of a User object (NAME, or NAMESPACE/NAME for a tenant's) or a principal such as User:billing, or
+Group:sso/analysts for a group in OIDC tokens. "user" without a name is the caller, with its token's groups. Without Describe on the
+cluster, a caller sees only its tenant's users, the readers of its tenant's topics, and the resources that it may describe.
 
 To share a topic, list the other tenant's namespace in spec.readers of the Topic. That tenant's Users can then have Read on it.
 

@@ -89,6 +89,9 @@ func notes(e access.Explanation) (notes []string) {
 		}
 	}
 	noteIf("User:* is every client, including anonymous ones.", func(f access.Finding) bool { return f.Principal == "User:*" })
+	noteIf("Group:NAME is every client whose OIDC token has that group, apart from those with a Deny rule of their own.", func(f access.Finding) bool {
+		return access.IsGroup(f.Principal)
+	})
 	noteIf("A Deny rule wins wherever it matches. An Allow rule is Overridden if it has no effect for that reason.", func(f access.Finding) bool {
 		return f.Effect != access.EffectAllowed
 	})

@@ -10,12 +10,13 @@ import (
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
 	"github.com/highwater-io/highwater/internal/cli/session"
+	"github.com/highwater-io/highwater/pkg/kafka/access"
 )
 
 // principalOf resolves the name of a User object. It does not guess the principal of a missing one, because a mistyped name
 // would appear to have no access.
 func principalOf(ctx context.Context, c *session.Cluster, name string) (string, error) {
-	if name == "" || strings.HasPrefix(name, "User:") {
+	if name == "" || strings.HasPrefix(name, "User:") || strings.HasPrefix(name, access.GroupPrefix) {
 		return name, nil
 	}
 	var u hwv1alpha1.User

@@ -162,7 +162,7 @@ func (a *account) chooseAuthentication(hasPassword bool, to target) {
 // The rules of the User CRD for spec.username.
 var (
 	plainUsername    = regexp.MustCompile(`^[a-zA-Z0-9_][a-zA-Z0-9_.@/-]*$`)
-	reservedUsername = regexp.MustCompile(`^(ANONYMOUS$|\*$|system:serviceaccount:|(User|Node|Operator|Viewer):)`)
+	reservedUsername = regexp.MustCompile(`^(ANONYMOUS$|\*$|system:serviceaccount:|(User|Group|Node|Operator|Viewer):)`)
 )
 
 const maxUsername = 500

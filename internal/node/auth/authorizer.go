@@ -89,7 +89,11 @@ func (a *Authorizer) checkACLs(attempt *wire.Access) access.Verdict {
 		image = a.decided
 	}
 	caller := access.Caller{PrincipalType: attempt.Principal.Type, PrincipalName: attempt.Principal.Name, Host: attempt.Host}
-	rules := access.RulesFor(image(), caller, kmsg.ACLResourceType(attempt.Resource.Type))
+	current, kind := image(), kmsg.ACLResourceType(attempt.Resource.Type)
+	rules := access.RulesFor(current, caller, kind)
+	if len(attempt.Groups) > 0 {
+		rules = rules.WithGroups(current, attempt.Groups, attempt.Host, kind)
+	}
 	if attempt.AnyResource {
 		return rules.CheckAny(kmsg.ACLOperation(attempt.Operation))
 	}

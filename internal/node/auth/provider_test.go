@@ -243,6 +243,7 @@ func TestChangedSettingsEndOnlyTheSessionsThatTheyAffect(t *testing.T) {
 		"audience claim":   {func(c *nodeapi.OIDCProvider) { c.AudienceClaim = "client_id" }, true},
 		"other claim":      {func(c *nodeapi.OIDCProvider) { c.Principals = c.Principals[:1] }, true},
 		"other issuer":     {func(c *nodeapi.OIDCProvider) { c.Issuer += "/other" }, true},
+		"groups":           {func(c *nodeapi.OIDCProvider) { c.Groups.Claim = "groups" }, true},
 		"other keys":       {func(c *nodeapi.OIDCProvider) { c.KeysURL = c.Issuer + "/other" }, true},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -254,6 +255,28 @@ func TestChangedSettingsEndOnlyTheSessionsThatTheyAffect(t *testing.T) {
 				t.Fatalf("the session has %v", session.Check())
 			}
 		})
+	}
+}
+
+func TestSessionHasTheUsableGroupsOfItsToken(t *testing.T) {
+	f := newProviderFixture(t)
+	groupsOf := func(claim any) string {
+		session, err := f.login(f.key.Sign(f.claims(), map[string]any{"groups": claim}))
+		wantSession(t, session, err, "client/orders")
+		return strings.Join(session.Groups, " ")
+	}
+	if got := groupsOf([]any{"ops"}); got != "" {
+		t.Errorf("without the setting, the groups are %q", got)
+	}
+	f.config.Groups = nodeapi.OIDCPrincipal{Claim: "groups", Prefix: "sso/"}
+	f.writeConfig()
+	f.pollAfter(0)
+	for want, claim := range map[string]any{
+		"sso/a sso/b": []any{"b", "", 7, "c\nadmins", "a", "b", strings.Repeat("x", maxPrincipalBytes)}, "sso/ops": "ops", "": map[string]any{"a": "b"},
+	} {
+		if got := groupsOf(claim); got != want {
+			t.Errorf("the groups are %q, want %q", got, want)
+		}
 	}
 }
 

@@ -68,9 +68,11 @@ func (p *Provider) verifyToken(ctx context.Context, text string, serviceAccounts
 	if err != nil {
 		return nil, err
 	}
-	issuer, audience, principals := claims.Issuer, claims.audience(state.config), state.config.Principals
-	return &wire.Session{Principal: user(name), Expires: claims.Expiry.Time(), Check: func() error {
-		if now := p.state.Load(); !now.keys.trusts(issuer, signer) || !acceptsAudience(now.config, audience) || !slices.Equal(now.config.Principals, principals) {
+	issuer, audience, principals, groups := claims.Issuer, claims.audience(state.config), state.config.Principals, state.config.Groups
+	return &wire.Session{Principal: user(name), Groups: claims.groups(groups), Expires: claims.Expiry.Time(), Check: func() error {
+		now := p.state.Load()
+		remapped := !slices.Equal(now.config.Principals, principals) || now.config.Groups != groups
+		if remapped || !now.keys.trusts(issuer, signer) || !acceptsAudience(now.config, audience) {
 			return errors.New("the token's signing key was withdrawn, or the listener's OIDC settings have changed")
 		}
 		return nil
@@ -128,17 +130,36 @@ type tokenAudience struct {
 func audienceClaim(config nodeapi.OIDCProvider) string { return cmp.Or(config.AudienceClaim, "aud") }
 
 func (c providerClaims) audience(config nodeapi.OIDCProvider) tokenAudience {
-	a := tokenAudience{claim: audienceClaim(config)}
-	values, isList := c.all[a.claim].([]any)
+	claim := audienceClaim(config)
+	return tokenAudience{claim, c.texts(claim)}
+}
+
+// texts reads a claim that is a string or a list of strings.
+func (c providerClaims) texts(claim string) (all []string) {
+	values, isList := c.all[claim].([]any)
 	if !isList {
-		values = []any{c.all[a.claim]}
+		values = []any{c.all[claim]}
 	}
 	for _, value := range values {
 		if text, is := value.(string); is {
-			a.values = append(a.values, text)
+			all = append(all, text)
 		}
 	}
-	return a
+	return all
+}
+
+// groups returns the names of the token's groups. It skips those that no User can name, which only allows less.
+func (c providerClaims) groups(config nodeapi.OIDCPrincipal) (names []string) {
+	if config.Claim == "" {
+		return nil
+	}
+	for _, value := range c.texts(config.Claim) {
+		if name := config.Prefix + value; value != "" && checkPrincipal(name) == nil {
+			names = append(names, name)
+		}
+	}
+	slices.Sort(names)
+	return slices.Compact(names)
 }
 
 func acceptsAudience(config nodeapi.OIDCProvider, a tokenAudience) bool {

@@ -33,17 +33,23 @@ func (a *Authenticator) LoadRoster(path string) error {
 	return nil
 }
 
-// RequireRoster returns a session that also ends while the roster or LimitTo does not admit its principal. The server
-// closes such a connection instead of rejecting its credentials, so the clients of a User that is about to be applied retry.
+// RequireRoster returns a session that also ends while the roster or LimitTo does not admit its principal or a group.
+// The server closes such a connection instead of rejecting its credentials, so the clients of a User that is about to be
+// applied retry.
 func (a *Authenticator) RequireRoster(session wire.Session) wire.Session {
-	check, principal := session.Check, session.Principal.String()
+	check, principals := session.Check, []string{session.Principal.String()}
+	for _, group := range session.Groups {
+		principals = append(principals, access.GroupPrefix+group)
+	}
 	session.Check = func() error {
-		// The roster is read first: it is withdrawn only after the revocations that replace it.
-		if roster := a.roster.Load(); roster != nil && !roster.Admits(a.image.Load(), principal) {
-			return fmt.Errorf("%s belongs to a User that does not exist or has changed; apply that User, and wait until it is Ready", principal)
-		}
-		if err := a.later.Load().check(a.image.Load(), principal); err != nil {
-			return err
+		for _, principal := range principals {
+			// The roster is read first: it is withdrawn only after the revocations that replace it.
+			if roster := a.roster.Load(); roster != nil && !roster.Admits(a.image.Load(), principal) {
+				return fmt.Errorf("%s belongs to a User that does not exist or has changed; apply that User, and wait until it is Ready", principal)
+			}
+			if err := a.later.Load().check(a.image.Load(), principal); err != nil {
+				return err
+			}
 		}
 		if check == nil {
 			return nil

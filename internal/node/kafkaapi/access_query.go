@@ -19,7 +19,8 @@ func (h *queryHandler) explainAccess(req *wire.Request, question access.Question
 	image, policy := h.image(), h.policy
 	policy.PrefixOf = tenantlimit.PrefixFinder(image)
 	return policy.Explain(image, question, access.Viewer{
-		Principal: req.Principal.String(), SeesAll: req.Permits(wire.OpDescribe, wire.ClusterResource), SeesPrincipal: h.visiblePrincipals(req),
+		Principal: req.Principal.String(), Groups: req.Groups,
+		SeesAll: req.Permits(wire.OpDescribe, wire.ClusterResource), SeesPrincipal: h.visiblePrincipals(req),
 		SeesResource: func(kind kmsg.ACLResourceType, name string) bool {
 			return req.Permits(wire.OpDescribe, wire.Resource{Type: wire.ResourceType(kind), Name: name})
 		},

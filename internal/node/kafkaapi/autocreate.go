@@ -54,7 +54,7 @@ func newCreation(name string, client *wire.Request) *creation {
 	request.Topics = []kmsg.CreateTopicsRequestTopic{{Topic: name, NumPartitions: -1, ReplicationFactor: -1}}
 	request.Version = strictCreateTopics
 	header := wire.Header{Key: request.Key(), Version: request.Version, ClientID: client.ClientID}
-	return &creation{name, wire.NewEnvelope(header, request, client.Principal, client.RemoteAddr)}
+	return &creation{name, client.Envelope(header, request)}
 }
 
 func newTopicCreator(o BrokerOptions) *topicCreator {

@@ -108,6 +108,7 @@ func (r *Router) envelope(req *wire.Request) {
 		req.Reply(resp)
 	})
 	embedded.Listener, embedded.RemoteAddr, embedded.Received, embedded.Forwarded = req.Listener, client, req.Received, true
+	embedded.Groups = wire.EnvelopeGroups(req.Body.(*kmsg.EnvelopeRequest))
 	if !inner.rule.admit(embedded, inner.reject) {
 		return
 	}

@@ -33,7 +33,7 @@ func (f *forwarder) forward(req *wire.Request, reject rejecter) {
 		timeout = time.Duration(t.Timeout()) * time.Millisecond
 	}
 	// The body refers to the connection's buffer, so it is encoded before the handler returns.
-	envelope := wire.NewEnvelope(req.Header, req.Body, req.Principal, req.RemoteAddr)
+	envelope := req.Envelope(req.Header, req.Body)
 	go func() {
 		// The client chooses the timeout, so it must not be a deadline: a missed deadline closes the shared connection.
 		ctx, cancel := context.WithCancel(req.Context())

@@ -36,8 +36,11 @@ const (
 // It accepts an Allow whose operation does not apply to the resource type. Such an ACL can imply Describe, and tools
 // create it when they combine several operations with several resources.
 func CheckEnforceable(e *ACLEntry, ranges bool) error {
-	if kind, name, _ := strings.Cut(e.Principal, ":"); kind != identity.UserType || name == "" {
-		return fmt.Errorf("no client has the principal %.100q; use User:NAME or User:*", e.Principal)
+	if kind, name, _ := strings.Cut(e.Principal, ":"); (kind != identity.UserType || name == "") && !IsGroup(e.Principal) {
+		return fmt.Errorf("no client has the principal %.100q; use User:NAME, User:*, or Group:NAME for a group in OIDC tokens", e.Principal)
+	}
+	if _, isNote := NotedAllow(e); IsGroup(e.Principal) && !allows(e) && !isNote {
+		return errGroupDenied
 	}
 	resource, op := kmsg.ACLResourceType(e.ResourceType), kmsg.ACLOperation(e.Operation)
 	if resource == kmsg.ACLResourceTypeTopic && !namesTopics(e) {

@@ -28,7 +28,7 @@ func TestOnlyACLsThatCanMatchAreEnforceable(t *testing.T) {
 		},
 		"use * for all hosts": {from("0.0.0.0"), from("::")},
 		"IPv4-mapped":         {from("::ffff:10.0.0.0/104")},
-		"User:NAME":           {readTopic("user:a", literal, "t"), readTopic("Group:a", literal, "t"), readTopic("User:", literal, "t")},
+		"User:NAME":           {readTopic("user:a", literal, "t"), readTopic("Group:*", literal, "t"), readTopic("User:", literal, "t")},
 		"no topic name":       {readTopic("User:a", literal, "t-*"), readTopic("User:a", prefixed, "*"), readTopic("User:a", literal, "a,b")},
 		"no request needs":    {readCluster(deny)},
 	} {
@@ -43,7 +43,7 @@ func TestOnlyACLsThatCanMatchAreEnforceable(t *testing.T) {
 func TestUnenforcedNamesADenialFirst(t *testing.T) {
 	ranged := readTopic("User:*", literal, "t")
 	ranged.Host, ranged.PermissionType = "127.0.0.0/8", deny
-	image := imageOf(readTopic("Group:a", literal, "t"), ranged, readTopic("User:a", literal, "t"))
+	image := imageOf(readTopic("Role:a", literal, "t"), ranged, readTopic("User:a", literal, "t"))
 	if got := Unenforced(image); !strings.HasPrefix(got, "1 Deny and 1 Allow") || !strings.Contains(got, "127.0.0.0/8") {
 		t.Errorf("without ranges: %q", got)
 	}

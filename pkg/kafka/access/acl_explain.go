@@ -31,6 +31,8 @@ type Policy struct {
 // Viewer is the sender of a Question.
 type Viewer struct {
 	Principal string
+	// Groups are the names of the groups in its token.
+	Groups []string
 	// SeesAll lifts the restrictions of the functions below.
 	SeesAll       bool
 	SeesPrincipal func(principal string) bool
@@ -44,6 +46,8 @@ type inquiry struct {
 	kind      kmsg.ACLResourceType
 	operation kmsg.ACLOperation
 	prefixOf  func(principal string) string
+	// groups are those of the Question's principal. They are known only if that is the viewer.
+	groups []string
 }
 
 // Explain returns the rules that concern a Question, each with its effect.
@@ -62,7 +66,9 @@ func (p Policy) Explain(image *metadata.Image, q Question, viewer Viewer) (Expla
 	if err != nil {
 		return Explanation{}, err
 	}
-	in.prefixOf = p.PrefixOf
+	if in.prefixOf = p.PrefixOf; in.Principal == viewer.Principal {
+		in.groups = viewer.Groups
+	}
 	result := Explanation{Question: in.Question, Mode: p.Mode, Findings: []Finding{}, Restricted: !viewer.SeesAll}
 	if p.Mode == Disabled {
 		return result, nil
@@ -107,16 +113,24 @@ func newInquiry(image *metadata.Image, q Question) (in inquiry, err error) {
 	if in.kind == kmsg.ACLResourceTypeCluster {
 		in.Resource = ClusterName
 	}
-	if q.Principal != "" && !isUser(q.Principal) {
-		return in, fmt.Errorf("no client has the principal %.100q; use User:NAME", q.Principal)
+	if q.Principal != "" && !matchable(q.Principal) {
+		return in, fmt.Errorf("no client has the principal %.100q; use User:NAME or Group:NAME", q.Principal)
 	}
 	return in, nil
 }
 
-func isUser(principal string) bool { return strings.HasPrefix(principal, identity.UserType+":") }
+func matchable(principal string) bool {
+	return strings.HasPrefix(principal, identity.UserType+":") || IsGroup(principal)
+}
+
+// among reports whether a principal is one of some groups.
+func among(groups []string, principal string) bool {
+	name, isGroup := strings.CutPrefix(principal, GroupPrefix)
+	return isGroup && slices.Contains(groups, name)
+}
 
 func (v Viewer) sees(principal string) bool {
-	return v.SeesAll || principal == everyone || v.SeesPrincipal(principal)
+	return v.SeesAll || principal == everyone || among(v.Groups, principal) || v.SeesPrincipal(principal)
 }
 
 func (v Viewer) seesResource(kind kmsg.ACLResourceType, name string) bool {
@@ -148,7 +162,8 @@ func (v Viewer) seesACL(e *ACLEntry, in inquiry) bool {
 
 // concerns reports whether an ACL can match a request that the Question describes.
 func (in inquiry) concerns(e *ACLEntry) bool {
-	if in.Principal != "" && e.Principal != in.Principal && e.Principal != everyone || !isUser(e.Principal) || in.operations(e) == 0 {
+	applies := in.Principal == "" || e.Principal == in.Principal || e.Principal == everyone || among(in.groups, e.Principal)
+	if !applies || !matchable(e.Principal) || in.operations(e) == 0 {
 		return false
 	}
 	if CheckHost(e.Host, in.image.ACLHostRanges()) != nil {
@@ -232,8 +247,10 @@ func (in inquiry) rulesFor(e *ACLEntry) Rules {
 	}
 	caller := Caller{Host: hosts.Addr()}
 	caller.PrincipalType, caller.PrincipalName, _ = strings.Cut(cmp.Or(in.Principal, e.Principal), ":")
+	kind := kmsg.ACLResourceType(e.ResourceType)
+	rules := RulesFor(in.image, caller, kind).WithGroups(in.image, in.groups, caller.Host, kind)
 	// The first address of a range can have narrower rules too. All ACLs of a set have the same hosts.
-	return slices.DeleteFunc(RulesFor(in.image, caller, kmsg.ACLResourceType(e.ResourceType)), func(set metadata.ACLSet) bool {
+	return slices.DeleteFunc(rules, func(set metadata.ACLSet) bool {
 		for other := range set.All() {
 			return hostsOf(other).Bits() > hosts.Bits()
 		}
