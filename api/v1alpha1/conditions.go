@@ -132,7 +132,7 @@ const (
 	ReasonOutsideGrant = "OutsideGrant"
 	// ReasonAlreadyClaimed: another object manages the topic or partition: a Topic, or an older Partition with the same
 	// index. A Topic also has this reason while standalone Partitions name its Kafka topic, and a User while an older
-	// User has the same principal.
+	// User has the same principal, or other configs for the same group.
 	// Remedy: delete this object, or delete the other one to take over.
 	ReasonAlreadyClaimed = "AlreadyClaimed"
 	// ReasonTooManyPartitions: the Kafka topic has more partitions than spec.partitions, and Kafka cannot remove any.

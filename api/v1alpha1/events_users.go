@@ -4,7 +4,8 @@ package v1alpha1
 const (
 	// EventCredentialsIssued (User, Normal): the operator wrote a new password or certificate to the User's Secret.
 	EventCredentialsIssued = "CredentialsIssued"
-	// EventAccessChanged (User, Normal): the operator changed the principal's credentials, ACLs or quotas in the cluster.
+	// EventAccessChanged (User, Normal): the operator changed the principal's credentials, ACLs or quotas in the cluster, or
+	// the configs of one of the User's groups.
 	EventAccessChanged = "AccessChanged"
 	// EventPrincipalAdopted (User, Warning): the principal already had credentials, ACLs or quotas, which now follow the
 	// User's spec.

@@ -2,6 +2,7 @@ package v1alpha1
 
 import (
 	"cmp"
+	"slices"
 	"strings"
 )
 
@@ -37,4 +38,15 @@ func (u *User) SecretName() string {
 		return string(u.Spec.Secret.Name)
 	}
 	return u.Name
+}
+
+// ManagedGroups returns spec.groups, and after them an entry without configs for each group that only the status has.
+func (u *User) ManagedGroups() []UserGroup {
+	groups := slices.Clone(u.Spec.Groups)
+	for _, name := range u.Status.Groups {
+		if !slices.ContainsFunc(groups, func(g UserGroup) bool { return g.Name == name }) {
+			groups = append(groups, UserGroup{Name: name})
+		}
+	}
+	return groups
 }

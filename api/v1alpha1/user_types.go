@@ -65,6 +65,14 @@ type UserSpec struct {
 	// +optional
 	Quotas *UserQuotas `json:"quotas,omitempty"`
 
+	// groups sets the configs of consumer groups and queues, before a new User can log in. It allows nothing: acls does.
+	// Users that list the same group must agree. Deleting the User keeps the configs.
+	// +optional
+	// +listType=map
+	// +listMapKey=name
+	// +kubebuilder:validation:MaxItems=32
+	Groups []UserGroup `json:"groups,omitempty"`
+
 	// secret configures the Secret with the credentials and the client configuration.
 	// +optional
 	Secret *UserSecret `json:"secret,omitempty"`
@@ -222,6 +230,14 @@ type UserStatus struct {
 	// certificateNotAfter is the time at which the certificate in the Secret expires. The operator renews it earlier.
 	// +optional
 	CertificateNotAfter *metav1.Time `json:"certificateNotAfter,omitempty"`
+
+	// groups lists the groups whose configs this User manages. One that is removed from the spec stays here until its configs
+	// have returned to their defaults.
+	// +optional
+	// +listType=atomic
+	// +kubebuilder:validation:MaxItems=64
+	// +kubebuilder:validation:items:MaxLength=255
+	Groups []string `json:"groups,omitempty"`
 
 	// accessDigest identifies the credentials and ACLs that the operator last applied, and reveals nothing of them. Brokers
 	// that start on volumes or a backup with other ones admit the principal only after the operator has replaced those.

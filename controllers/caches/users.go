@@ -3,6 +3,7 @@ package caches
 import (
 	"context"
 	"fmt"
+	"slices"
 
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -17,6 +18,7 @@ const (
 	principalField      = "principal"
 	passwordSourceField = "passwordSource"
 	topicReadField      = "topicRead"
+	groupField          = "group"
 	controllerField     = "controller"
 )
 
@@ -29,6 +31,13 @@ func AddUserIndexes(ctx context.Context, indexer client.FieldIndexer) error {
 		replicaSetField: func(u *hwv1alpha1.User) []string { return []string{u.ReplicaSetKey().String()} },
 		principalField:  func(u *hwv1alpha1.User) []string { return []string{u.ReplicaSetKey().String() + "/" + u.Principal()} },
 		topicReadField:  func(u *hwv1alpha1.User) []string { return withinReplicaSet(u, tenancy.TopicsRead(u)) },
+		groupField: func(u *hwv1alpha1.User) []string {
+			names := slices.Clone(u.Status.Groups)
+			for _, group := range u.Spec.Groups {
+				names = append(names, group.Name)
+			}
+			return withinReplicaSet(u, names)
+		},
 		passwordSourceField: func(u *hwv1alpha1.User) []string {
 			if ref := u.Spec.Authentication.PasswordSecretRef; ref != nil {
 				return []string{string(ref.Name), AnyPasswordSource}
@@ -73,6 +82,11 @@ func UsersOfPrincipal(ctx context.Context, cache client.Reader, replicaSet types
 // UsersReading lists the tenants' Users that ask to read a Kafka topic by its name. Do not modify the results.
 func UsersReading(ctx context.Context, cache client.Reader, replicaSet types.NamespacedName, topic string) ([]hwv1alpha1.User, error) {
 	return listUsers(ctx, cache, metav1.NamespaceAll, topicReadField, replicaSet.String()+"/"+topic, client.UnsafeDisableDeepCopy)
+}
+
+// UsersOfGroup lists the Users whose spec or status has a group. Do not modify the results.
+func UsersOfGroup(ctx context.Context, cache client.Reader, replicaSet types.NamespacedName, group string) ([]hwv1alpha1.User, error) {
+	return listUsers(ctx, cache, metav1.NamespaceAll, groupField, replicaSet.String()+"/"+group, client.UnsafeDisableDeepCopy)
 }
 
 // UsersOfPasswordSource lists the Users whose passwordSecretRef names a Secret. Do not modify the results.

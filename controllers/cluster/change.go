@@ -36,6 +36,8 @@ type Change struct {
 	Uploads []PartitionRef
 	// Principals are those whose ACLs, credentials or quotas changed. The list may contain repetitions.
 	Principals []string
+	// Groups are those whose configs changed, likewise.
+	Groups []string
 	// Everything indicates that any Partition of the ReplicaSet may be affected: a broker was fenced, the quorum was lost
 	// or found, or the metadata was reloaded.
 	Everything bool
@@ -54,8 +56,9 @@ func (c *Change) Merge(later Change) {
 	c.Mirrored, c.Uploads = mergeRefs(c.Mirrored, later.Mirrored), mergeRefs(c.Uploads, later.Uploads)
 	c.Queues = mergeRefs(c.Queues, later.Queues)
 	c.Full = mergeRefs(c.Full, later.Full)
+	c.Groups = append(c.Groups, later.Groups...)
 	if c.Principals = append(c.Principals, later.Principals...); c.Everything {
-		c.Principals = nil
+		c.Principals, c.Groups = nil, nil
 	}
 }
 
@@ -88,6 +91,8 @@ func changeOf(replicaSet types.NamespacedName, s observer.Step) (Change, bool) {
 		switch resource.Type {
 		case metadata.ResourceTopic:
 			change.Topics = append(change.Topics, resource.Name)
+		case metadata.ResourceGroup:
+			change.Groups = append(change.Groups, resource.Name)
 		case metadata.ResourceBroker:
 			own, isReserved := reserved.Lookup(resource) // Any other resource has defaults for topics.
 			change.Everything = change.Everything || !isReserved || own.AffectsTopics(s.Old, s.New)

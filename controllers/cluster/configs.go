@@ -11,3 +11,7 @@ import (
 func (a controllerAdmin) AlterBrokerConfigs(ctx context.Context, set map[string]string, remove []string) error {
 	return a.alterConfig(ctx, kmsg.ConfigResourceTypeBroker, metadata.ClusterDefault, "all brokers", set, remove)
 }
+
+func (a controllerAdmin) AlterGroupConfig(ctx context.Context, group string, set map[string]string, remove []string) error {
+	return a.alterConfig(ctx, kmsg.ConfigResourceTypeGroupConfig, group, "group "+group, set, remove)
+}

@@ -12,8 +12,8 @@ import (
 	"github.com/highwater-io/highwater/pkg/metadata"
 )
 
-// Access has the admin calls for ACLs, SCRAM credentials and quotas. Like those of Admin, every request is bounded by
-// AdminTimeout and safe to repeat, and a rejection by the controller is a RefusedError.
+// Access has the admin calls for a User's ACLs, SCRAM credentials, quotas and groups. Like those of Admin, every request is
+// bounded by AdminTimeout and safe to repeat, and a rejection by the controller is a RefusedError.
 type Access interface {
 	// CreateACLs adds ACLs in the given order, ignoring their IDs. One that exists already is not an error.
 	CreateACLs(ctx context.Context, acls []metadata.AccessControlEntryRecord) error
@@ -25,6 +25,8 @@ type Access interface {
 	DeleteScramCredential(ctx context.Context, user string, mechanism int8) error
 	// AlterUserQuotas sets and removes quotas of a user.
 	AlterUserQuotas(ctx context.Context, user string, set map[string]float64, remove []string) error
+	// AlterGroupConfig makes all of the changes to a group's configs, or none.
+	AlterGroupConfig(ctx context.Context, group string, set map[string]string, remove []string) error
 }
 
 // maxACLsPerRequest keeps a request within one metadata batch, and bounds the time that the controller spends on it.

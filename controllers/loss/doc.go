@@ -8,10 +8,11 @@
 //     tiering.mode DeleteRemoteData, a Mirror's resync, or backup.erase.
 //   - RecordsLeftBehind: a forced promotion.
 //   - DurabilityLowered: fewer replicas or voters, a lower min ISR, later fsyncs, unclean elections, no rack, no backup, a
-//     longer interval, a lower keep or deletionDelay, tiering.mode ReadOnly with a backup, or a policy that becomes Delete.
+//     longer interval, a lower keep or deletionDelay, tiering.mode ReadOnly with a backup, or a policy that becomes Delete;
+//     a queue that drops or skips more records.
 //   - AccessOpened: ACLs, TLS or the NetworkPolicy turned off; a new listener, authentication method, OIDC issuer,
 //     audience or principal, super user or network source; a listener that becomes external; a new Allow or a removed
-//     Deny; a route's new parent; a Topic's new reader.
+//     Deny; a route's new parent; a Topic's new reader; a queue that receives aborted records.
 //   - AccessCut: ACLs or the NetworkPolicy turned on; a removed listener, bootstrapAlias, authentication method, OIDC
 //     issuer or audience, super user or network source; a listener's new tls, type, issuer, certificate or OIDC
 //     principal; hibernation; disabled queues; clientsCA.revokeAt; a removed Allow or a new Deny; a route's new address

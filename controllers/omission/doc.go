@@ -9,7 +9,8 @@
 // second harms nothing, so it is reset. Dropping the first would delete the records that are older than 7d, so it stays
 // until the spec has retention.time.
 //
-// What is in force comes from the cluster, never from an earlier version of the object: a topic's configs and a User's ACLs
-// from the committed metadata (topic.go, user.go), and a ReplicaSet's settings from a record in its status and on its PVCs
-// (record.go, fields.go). A Mirror has such a record for its selectors (mirror.go).
+// What is in force comes from the cluster, never from an earlier version of the object: the configs of a topic or a
+// group and a User's ACLs from the committed metadata (topic.go, group.go, user.go), and a ReplicaSet's settings from a record
+// in its status and on its PVCs (record.go, fields.go).
+// A Mirror has such a record for its selectors (mirror.go).
 package omission

@@ -218,6 +218,15 @@ func (r *Reconciler) manage(ctx context.Context, o *observed, u *hwv1alpha1.User
 	} else if _, problem := unenforceable(o.stored, confined); problem != nil {
 		planner, result.rejected = planHold, reject(hwv1alpha1.ReasonRefused, "%v", problem)
 	}
+	// The groups go first, because a queue's first fetch fixes where it starts. A failure must not delay a revocation.
+	if err := r.applyGroups(ctx, o, u, grant, &result); err != nil {
+		log.FromContext(ctx).Info("failed to configure the groups of a User; retrying", "user", u.Name, "error", err.Error())
+		result.pending = "the cluster has not confirmed the configs of the groups; if this lasts, check the operator's log"
+		if o.recheckAfter(afterFailure); !o.reachable() || !o.stored.heldBy(u) {
+			o.retrying = true
+			return result, nil
+		}
+	}
 	// A problem with the credentials must not keep a permission from being withdrawn. It does keep a User from taking
 	// over the principal, or from completing that, because its present credentials would gain the User's permissions.
 	before := o.stored

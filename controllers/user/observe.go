@@ -36,7 +36,7 @@ type observed struct {
 	shared map[string][]string
 	// outdated means that a request may have changed the principal since stored was read.
 	outdated bool
-	// retrying means that the API server rejected a write that it may still admit.
+	// retrying means that the API server or the cluster has not accepted a write that it may still accept.
 	retrying bool
 	// again is the delay before the next reconciliation, or 0 to wait for a change.
 	again time.Duration

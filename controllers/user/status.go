@@ -32,6 +32,8 @@ type outcome struct {
 	unreachable bool
 	// digest is set if the principal's credentials and ACLs are now the intended ones.
 	digest string
+	// groups is the next status.groups, or nil if the groups were not compared with the spec.
+	groups []string
 
 	secretName, listener string
 	notAfter             *metav1.Time
@@ -89,9 +91,12 @@ func status(u *hwv1alpha1.User, result outcome, now metav1.Time) hwv1alpha1.User
 		report.StallDelay(c, result.rejected.response)
 	}
 	c.SummarizeUser()
+	if result.groups == nil {
+		result.groups = u.Status.Groups
+	}
 	return hwv1alpha1.UserStatus{
 		ObservedGeneration: u.Generation, Conditions: c.Done(), Principal: u.Principal(),
 		SecretName: result.secretName, Listener: result.listener, CertificateNotAfter: result.notAfter,
-		AccessDigest: accessDigest(u, result),
+		AccessDigest: accessDigest(u, result), Groups: result.groups,
 	}
 }

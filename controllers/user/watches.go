@@ -45,8 +45,8 @@ func (r *Reconciler) SetUp(ctx context.Context, mgr ctrl.Manager, changes <-chan
 	logger := mgr.GetLogger().WithValues("controller", "user")
 	r.controller, err = builder.TypedControllerManagedBy[Request](mgr).
 		Named("user").
-		Watches(&hwv1alpha1.User{}, handler.TypedEnqueueRequestsFromMapFunc(func(_ context.Context, u client.Object) []Request {
-			return []Request{requestFor(u.(*hwv1alpha1.User))}
+		Watches(&hwv1alpha1.User{}, handler.TypedEnqueueRequestsFromMapFunc(func(ctx context.Context, u client.Object) []Request {
+			return r.withRivals(ctx, u.(*hwv1alpha1.User))
 		}), builder.WithPredicates(predicate.Funcs{UpdateFunc: userChanged, DeleteFunc: func(e event.DeleteEvent) bool {
 			r.forget(ctx, e.Object)
 			return true
@@ -109,7 +109,7 @@ func (r *Reconciler) requests(ctx context.Context, change cluster.Change) (reque
 		requests = append(requests, Request{change.ReplicaSet, principal})
 	}
 	if !change.Everything {
-		return requests
+		return append(requests, r.configuring(ctx, change.ReplicaSet, change.Groups...)...)
 	}
 	if connection, found := r.clusters.Get(change.ReplicaSet); found {
 		if image := connection.State().Image; image != nil {

@@ -263,6 +263,43 @@ spec:
                 - message: set serviceAccountRef for the type ServiceAccount, and
                     for no other type
                   rule: has(self.serviceAccountRef) == (self.type == 'ServiceAccount')
+              groups:
+                description: |-
+                  groups sets the configs of consumer groups and queues, before a new User can log in. It allows nothing: acls does.
+                  Users that list the same group must agree. Deleting the User keeps the configs.
+                items:
+                  description: UserGroup configures a consumer group or a queue (a
+                    share group). It need not exist yet.
+                  properties:
+                    config:
+                      additionalProperties:
+                        description: |-
+                          ConfigValue is the value of a topic config in Kafka's text form. A manifest may also give it as a number, a boolean
+                          or a list of strings.
+                        x-kubernetes-preserve-unknown-fields: true
+                      description: |-
+                        config holds all of the group's Kafka configs, such as share.record.lock.duration.ms, share.delivery.count.limit,
+                        share.auto.offset.reset, errors.deadletterqueue.topic.name and consumer.session.timeout.ms. A dead-letter topic's name
+                        starts with dlq., which for a tenant follows its prefix, and its Topic has the config errors.deadletterqueue.group.enable.
+                        A config that is removed returns to its default, unless the queue would then drop or skip records, or deliver
+                        aborted ones.
+                      maxProperties: 32
+                      type: object
+                    name:
+                      description: name is the group's id. A tenant's starts with
+                        its prefix.
+                      maxLength: 255
+                      minLength: 1
+                      pattern: ^[^\x00-\x1f\x7f]+$
+                      type: string
+                  required:
+                  - name
+                  type: object
+                maxItems: 32
+                type: array
+                x-kubernetes-list-map-keys:
+                - name
+                x-kubernetes-list-type: map
               quotas:
                 description: quotas limits all of the principal's clients together.
                 properties:
@@ -390,8 +427,9 @@ spec:
               username:
                 description: |-
                   username is the name in Kafka. Defaults to the name of the User object. Set it for names that Kubernetes does not
-                  allow, such as those with capitals or underscores. For the type External, it is a SCRAM user name or a
-                  certificate's subject in RFC 2253 form. Immutable.
+                  allow, such as those with capitals or underscores. For the type External, it is a SCRAM user name, a
+                  certificate's subject in RFC 2253 form, the name from an OIDC token, or Group:NAME for all clients whose tokens have a
+                  group. Immutable.
                 maxLength: 500
                 minLength: 1
                 pattern: ^[^\x00-\x20\x7f]([^\x00-\x1f\x7f]*[^\x00-\x20\x7f])?$
@@ -406,6 +444,8 @@ spec:
                 - message: 'username must not start with a principal type such as
                     User: remove the prefix'
                   rule: '!self.matches(''^(User|Node|Operator|Viewer):'')'
+                - message: username must name 1 group, such as Group:sso/analysts
+                  rule: self != 'Group:' && self != 'Group:*'
             required:
             - authentication
             - replicaSetRef
@@ -435,6 +475,16 @@ spec:
               message: tokenPath requires the authentication type ServiceAccount
               rule: '!has(self.secret) || !has(self.secret.tokenPath) || self.authentication.type
                 == ''ServiceAccount'''
+            - fieldPath: .quotas
+              message: 'quotas apply to a user, not to its groups: remove quotas'
+              rule: '!has(self.username) || !self.username.startsWith(''Group:'')
+                || !has(self.quotas)'
+            - fieldPath: .acls
+              message: 'a group cannot be denied anything, because a client can request
+                a token without its groups: remove the Deny'
+              rule: '!has(self.username) || !self.username.startsWith(''Group:'')
+                || !has(self.acls) || self.acls.all(r, !has(r.permission) || r.permission
+                != ''Deny'')'
           status:
             default:
               observedGeneration: 0
@@ -515,6 +565,16 @@ spec:
                 x-kubernetes-list-map-keys:
                 - type
                 x-kubernetes-list-type: map
+              groups:
+                description: |-
+                  groups lists the groups whose configs this User manages. One that is removed from the spec stays here until its configs
+                  have returned to their defaults.
+                items:
+                  maxLength: 255
+                  type: string
+                maxItems: 64
+                type: array
+                x-kubernetes-list-type: atomic
               listener:
                 description: listener is the name of the listener that the Secret
                   describes.

@@ -54,7 +54,7 @@ type Step struct {
 	// Stage counts from 1. The steps of one stage start together.
 	Stage  int    `json:"stage"`
 	Action Action `json:"action"`
-	// Target names a pod, PVC, ConfigMap, voter, topic, Mirror or bucket. For Reassign, it is the number of partitions.
+	// Target names a pod, PVC, ConfigMap, voter, topic, group, Mirror or bucket. For Reassign, it is the number of partitions.
 	Target string `json:"target"`
 	Detail string `json:"detail,omitempty"`
 }

@@ -71,6 +71,9 @@ func OfTenantUsers(key client.ObjectKey, set *hwv1alpha1.ReplicaSet, image *meta
 			if err == nil {
 				_, err = grant.Confine(u, user.PreviewACLs(image, change.Before, u).Before)
 			}
+			for _, group := range u.Spec.Groups {
+				err = cmp.Or(err, grant.CheckGroup(image, group))
+			}
 			if err == nil {
 				continue
 			}

@@ -111,6 +111,9 @@ func printChange(ctx context.Context, s *session.Session, format session.Format,
 	if err := checkTenantUsers(ctx, kube, images, outcomes, &report); err != nil {
 		return err
 	}
+	if err := checkGroups(ctx, kube, images, outcomes, &report); err != nil {
+		return err
+	}
 	if err := checkDisplacedUsers(ctx, kube, outcomes, &report); err != nil {
 		return err
 	}
@@ -125,12 +128,14 @@ func (r *ChangeReport) add(plan *forecast.Plan) {
 	r.Plans, r.Losses, r.Blocked = append(r.Plans, plan), append(r.Losses, plan.Losses...), r.Blocked || len(plan.Blockers) > 0
 }
 
-// merge adds a plan that has only blockers and assumptions to the one for the same ReplicaSet.
+// merge adds a plan that has no moves, and steps that do not depend on others, to the one for the same ReplicaSet.
 func (r *ChangeReport) merge(plan *forecast.Plan) {
 	if i := slices.IndexFunc(r.Plans, func(p *forecast.Plan) bool { return p.Namespace == plan.Namespace && p.ReplicaSet == plan.ReplicaSet }); i >= 0 {
 		r.Plans[i].Blockers = append(r.Plans[i].Blockers, plan.Blockers...)
 		r.Plans[i].Assumptions = append(r.Plans[i].Assumptions, plan.Assumptions...)
-	} else if len(plan.Blockers)+len(plan.Assumptions) > 0 {
+		r.Plans[i].Steps = append(r.Plans[i].Steps, plan.Steps...)
+		slices.SortStableFunc(r.Plans[i].Steps, func(a, b forecast.Step) int { return a.Stage - b.Stage })
+	} else if len(plan.Steps)+len(plan.Blockers)+len(plan.Assumptions) > 0 {
 		r.Plans = append(r.Plans, plan)
 	}
 }

@@ -173,7 +173,7 @@ func Resolve(config map[string]string) (Resolved, error) {
 	if err := (topicconfig.Defaults{}).ValidateTogether(topicconfig.Set{Cluster: get}); err != nil {
 		return r, err
 	}
-	return r, Groups{get}.Validate()
+	return r, Groups{Cluster: get}.Validate()
 }
 
 func (r Resolved) replaceAliases() {

@@ -63,11 +63,15 @@ var (
 )
 
 // Groups reads the group coordinator's settings from the cluster default.
-type Groups struct{ Cluster topicconfig.Get }
+type Groups struct {
+	Cluster topicconfig.Get
+	// image has the tenants' prefixes. It may be nil.
+	image *metadata.Image
+}
 
 // GroupsIn returns the settings in an image.
 func GroupsIn(image *metadata.Image) Groups {
-	return Groups{image.Config(metadata.ResourceBroker, metadata.ClusterDefault).Get}
+	return Groups{image.Config(metadata.ResourceBroker, metadata.ClusterDefault).Get, image}
 }
 
 // IsGroupSetting reports whether a broker config belongs to the group coordinator.

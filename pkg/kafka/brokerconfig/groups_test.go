@@ -13,7 +13,7 @@ func getFrom(configs map[string]string) topicconfig.Get {
 
 func TestOffsetRetention(t *testing.T) {
 	for value, least := range map[string]time.Duration{"43200": 30 * 24 * time.Hour, "2147483647": 290 * 365 * 24 * time.Hour, "invalid": 7 * 24 * time.Hour} {
-		if got := (Groups{getFrom(map[string]string{OffsetsRetention: value})}).Timing().OffsetRetention; got < least {
+		if got := (Groups{Cluster: getFrom(map[string]string{OffsetsRetention: value})}).Timing().OffsetRetention; got < least {
 			t.Errorf("%s: got %s, want at least %s", value, got, least)
 		}
 	}
@@ -29,7 +29,7 @@ func TestSessionOfAGroupFollowsLaterChangesOfTheCluster(t *testing.T) {
 		{nil, configs{groupSession: "300000", groupHeartbeat: "1"}, time.Minute, 5 * time.Second},
 		{configs{consumerSession: "9000", minConsumerSession: "6000"}, configs{groupHeartbeat: "15000"}, 9 * time.Second, 3 * time.Second},
 	} {
-		if timeout, heartbeat := (Groups{getFrom(c.cluster)}).Session(getFrom(c.own)); timeout != c.timeout || heartbeat != c.heartbeat {
+		if timeout, heartbeat := (Groups{Cluster: getFrom(c.cluster)}).Session(getFrom(c.own)); timeout != c.timeout || heartbeat != c.heartbeat {
 			t.Errorf("%v with %v: got %s and %s, want %s and %s", c.own, c.cluster, timeout, heartbeat, c.timeout, c.heartbeat)
 		}
 	}

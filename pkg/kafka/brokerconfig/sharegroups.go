@@ -12,6 +12,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/highwater-io/highwater/pkg/kafka/tenantlimit"
 	"github.com/highwater-io/highwater/pkg/kafka/topicname"
 	"github.com/highwater-io/highwater/pkg/metadata"
 	"github.com/highwater-io/highwater/pkg/share"
@@ -129,8 +130,8 @@ func (g Groups) checkDeadLetterTopic(name string) error {
 	switch {
 	case name == "":
 		return nil
-	case !strings.HasPrefix(name, prefix):
-		return fmt.Errorf("must start with %q, which the broker config %s sets", prefix, deadLetterPrefix)
+	case !strings.HasPrefix(name, prefix) && !strings.HasPrefix(tenantlimit.TrimPrefix(g.image, name), prefix):
+		return fmt.Errorf("must start with %q, which the broker config %s sets; a tenant's prefix may precede that", prefix, deadLetterPrefix)
 	case strings.HasPrefix(name, "__"):
 		return errors.New("must not start with __")
 	}
@@ -166,10 +167,11 @@ func (g Groups) MaxShareSessions() int { return int(g.number(shareMaxSessions)) 
 
 // ShareGroup returns the config of a share group in an image.
 func ShareGroup(image *metadata.Image, id string) share.Config {
-	return GroupsIn(image).share(image.Config(metadata.ResourceGroup, id).Get)
+	return GroupsIn(image).Share(image.Config(metadata.ResourceGroup, id).Get)
 }
 
-func (g Groups) share(own topicconfig.Get) share.Config {
+// Share returns the config of a share group with the configs own.
+func (g Groups) Share(own topicconfig.Get) share.Config {
 	value := func(name string) string { v, _ := own(name); return strings.TrimSpace(v) }
 	c := share.Config{
 		MaxMembers:      int(g.number(shareMaxSize)),

@@ -8,11 +8,11 @@ import (
 )
 
 func TestShareGroupHasKafkasDefaultsAndTheClustersBounds(t *testing.T) {
-	groups := Groups{getFrom(nil)}
-	if got := groups.share(getFrom(nil)); got != share.DefaultConfig {
+	groups := Groups{Cluster: getFrom(nil)}
+	if got := groups.Share(getFrom(nil)); got != share.DefaultConfig {
 		t.Errorf("got %+v, want %+v", got, share.DefaultConfig)
 	}
-	got := groups.share(getFrom(map[string]string{
+	got := groups.Share(getFrom(map[string]string{
 		shareWindow.name: "9000", shareReset: "BY_DURATION:P1DT0.5S", shareIsolation: "READ_COMMITTED",
 	}))
 	if got.Window != 4000 || got.Reset != share.Reset(24*time.Hour+500*time.Millisecond) || !got.ReadCommitted {
@@ -29,12 +29,12 @@ func TestInvalidShareGroupConfigsAreRejected(t *testing.T) {
 		DeadLetterTopic:      {"orders", "dlq.a b"},
 	} {
 		for _, value := range values {
-			if (Groups{getFrom(nil)}).ValidateGroupConfig(name, value) == nil {
+			if (Groups{Cluster: getFrom(nil)}).ValidateGroupConfig(name, value) == nil {
 				t.Errorf("%s=%q is accepted", name, value)
 			}
 		}
 	}
-	unprefixed := Groups{getFrom(map[string]string{deadLetterPrefix: ""})}
+	unprefixed := Groups{Cluster: getFrom(map[string]string{deadLetterPrefix: ""})}
 	if unprefixed.ValidateGroupConfig(DeadLetterTopic, "orders") != nil ||
 		unprefixed.ValidateGroupConfig(DeadLetterTopic, "__consumer_offsets") == nil {
 		t.Error("without a prefix, any topic but an internal one must be accepted")

@@ -53,6 +53,14 @@ func of(image *metadata.Image, topic string) iter.Seq2[string, Limits] {
 	}
 }
 
+// TrimPrefix returns a topic's name without the prefix of its tenant, if it has one. image may be nil.
+func TrimPrefix(image *metadata.Image, topic string) string {
+	for prefix := range of(image, topic) {
+		return topic[len(prefix):]
+	}
+	return topic
+}
+
 // UsedPartitions counts the partitions of the topics with a prefix. A requested restore counts with the most partitions
 // that it may create, unless it is for the topic except.
 func UsedPartitions(image *metadata.Image, prefix, except string) (used int) {

@@ -762,6 +762,29 @@ spec:
                           required:
                           - claim
                           type: object
+                        groups:
+                          description: |-
+                            groups selects the claim with a token's groups. A client then also has the ACLs of Group:PREFIX+VALUE for each of
+                            them, which a User of the type External with that username declares. By default groups allow nothing.
+                          properties:
+                            claim:
+                              description: claim is the name of a top-level claim
+                                whose value is a string or a list of strings, such
+                                as groups.
+                              maxLength: 256
+                              minLength: 1
+                              type: string
+                            prefix:
+                              description: prefix keeps the provider's groups apart
+                                from those of another listener's provider, such as
+                                sso/. It may be empty.
+                              maxLength: 64
+                              pattern: ^[!-~]*$
+                              type: string
+                          required:
+                          - claim
+                          - prefix
+                          type: object
                         issuer:
                           description: issuer must equal the iss claim of a token,
                             such as https://sso.example.com/realms/main.
