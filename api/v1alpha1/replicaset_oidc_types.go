@@ -54,21 +54,21 @@ type OIDCProvider struct {
 	// +optional
 	FallbackPrincipal *OIDCPrincipal `json:"fallbackPrincipal,omitempty"`
 
-	// groups selects the claim with a token's groups. A client then also has the ACLs of Group:PREFIX+VALUE for each of
-	// them, which a User of the type External with that username declares. By default groups allow nothing.
+	// groups gives a client the ACLs of Group:PREFIX+VALUE for each group in its token. Such an ACL comes from an
+	// External User with that username.
 	// +optional
 	Groups *OIDCGroups `json:"groups,omitempty"`
 }
 
 // OIDCGroups derives the groups of a client from its token.
 type OIDCGroups struct {
-	// claim is the name of a top-level claim whose value is a string or a list of strings, such as groups.
+	// claim is the top-level claim with the groups.
 	// +required
 	// +kubebuilder:validation:MinLength=1
 	// +kubebuilder:validation:MaxLength=256
 	Claim string `json:"claim"`
 
-	// prefix keeps the provider's groups apart from those of another listener's provider, such as sso/. It may be empty.
+	// prefix keeps providers apart, such as sso/.
 	// +required
 	// +kubebuilder:validation:MaxLength=64
 	// +kubebuilder:validation:Pattern=`^[!-~]*$`

@@ -764,20 +764,16 @@ spec:
                           type: object
                         groups:
                           description: |-
-                            groups selects the claim with a token's groups. A client then also has the ACLs of Group:PREFIX+VALUE for each of
-                            them, which a User of the type External with that username declares. By default groups allow nothing.
+                            groups gives a client the ACLs of Group:PREFIX+VALUE for each group in its token. Such an ACL comes from an
+                            External User with that username.
                           properties:
                             claim:
-                              description: claim is the name of a top-level claim
-                                whose value is a string or a list of strings, such
-                                as groups.
+                              description: claim is the top-level claim with the groups.
                               maxLength: 256
                               minLength: 1
                               type: string
                             prefix:
-                              description: prefix keeps the provider's groups apart
-                                from those of another listener's provider, such as
-                                sso/. It may be empty.
+                              description: prefix keeps providers apart, such as sso/.
                               maxLength: 64
                               pattern: ^[!-~]*$
                               type: string
