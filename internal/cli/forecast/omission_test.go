@@ -94,7 +94,7 @@ var unrelated = strings.Fields(`
 	listeners.issuer listeners.certificate listeners.bootstrapAlias listeners.parentRefs listeners.advertised listeners.bootstrap listeners.brokers
 	listeners.oidc.ca listeners.oidc.allowAnyAudience listeners.service.labels listeners.service.externalTrafficPolicy listeners.service.firstNodePort
 	listeners.service.allocateLoadBalancerNodePorts listeners.service.ipFamilyPolicy
-	topic.topic topic.restore topic.replicaSetRef.namespace`)
+	listeners.oidc.groups topic.readers topic.topic topic.restore topic.replicaSetRef.namespace`)
 
 func TestThePropertyTestKnowsEveryOptionalField(t *testing.T) {
 	m, set := fullManifests(t), map[string]bool{}
