@@ -29,8 +29,8 @@ type observation struct {
 	ages  observedAges
 }
 
-// collect observes the named consumer groups, or all of them if names is empty.
-func collect(ctx context.Context, client *kgo.Client, names []string) (*observation, error) {
+// describeGroups observes the members and offsets of the named consumer groups, or of all if names is empty.
+func describeGroups(ctx context.Context, client *kgo.Client, names []string) (*observation, error) {
 	admin := kadm.NewClient(client)
 	o := &observation{classic: kadm.DescribedGroups{}, consumer: kadm.DescribedConsumerGroups{}, committed: kadm.FetchOffsetsResponses{}, ends: kadm.ListedOffsets{}}
 	if err := o.list(ctx, client, consumerGroups, names); err != nil {
@@ -58,6 +58,16 @@ func collect(ctx context.Context, client *kgo.Client, names []string) (*observat
 		}
 		maps.Copy(o.committed, admin.FetchManyOffsets(ctx, batch...))
 	}
+	return o, nil
+}
+
+// collect is describeGroups with the lag.
+func collect(ctx context.Context, client *kgo.Client, names []string) (*observation, error) {
+	o, err := describeGroups(ctx, client, names)
+	if err != nil {
+		return nil, err
+	}
+	admin := kadm.NewClient(client)
 	// End offsets are read last, so that they are not behind the committed offsets.
 	partitions := o.committed.CommittedPartitions()
 	partitions.Merge(o.classic.AssignedPartitions())

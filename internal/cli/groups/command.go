@@ -16,7 +16,7 @@ func Command(s *session.Session) *cobra.Command {
 	return consumerGroups.bind(s, run, &cobra.Command{
 		Use:     "groups [NAME]",
 		Aliases: []string{"group"},
-		Short:   "Show consumer groups with their members and lag",
+		Short:   "Show, reset or delete consumer groups",
 		Long: `List the consumer groups with their state and total lag. With a name, show the group's members and the lag of each partition.
 LAG-TIME is the age of the oldest record that the group has to process next.
 

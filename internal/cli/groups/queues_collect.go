@@ -28,8 +28,8 @@ type queueObservation struct {
 	leaders map[int32]session.NodeResult[nodeapi.QueueList]
 }
 
-// collectQueues observes the share group in names, or all share groups if names is empty.
-func collectQueues(
+// describeQueues observes the members and offsets of the share group in names, or of all if names is empty.
+func describeQueues(
 	ctx context.Context, c *session.Cluster, client *kgo.Client, names []string,
 ) (*queueObservation, error) {
 	if err := c.CheckQueues(ctx, client); err != nil {
@@ -55,7 +55,18 @@ func collectQueues(
 			return err
 		})
 	}
-	o.queryLeaders(ctx, c, admin, url.Values{"group": names})
+	return o, nil
+}
+
+// collectQueues is describeQueues with the locks and the lag in time.
+func collectQueues(
+	ctx context.Context, c *session.Cluster, client *kgo.Client, names []string,
+) (*queueObservation, error) {
+	o, err := describeQueues(ctx, c, client, names)
+	if err != nil {
+		return nil, err
+	}
+	o.queryLeaders(ctx, c, kadm.NewClient(client), url.Values{"group": names})
 	o.readCommitted = readCommittedQueues(ctx, client, slices.Collect(maps.Keys(o.offsets)))
 	o.ages = queryAges(ctx, client, o.behind())
 	if errors.Is(ctx.Err(), context.Canceled) {

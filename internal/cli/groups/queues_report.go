@@ -108,11 +108,7 @@ func (r *queueReporter) queue(listed kadm.ListedGroup) Queue {
 	if described, ok := r.described[q.Name]; !ok || described.Err != nil {
 		missing("members", cmp.Or(described.Err, errNoResponse))
 	} else {
-		q.State, q.Members = described.GroupState, []Member{}
-		for _, m := range described.Members {
-			q.Members = append(q.Members,
-				Member{ID: m.MemberID, ClientID: m.ClientID, Host: m.ClientHost, Assignment: byTopic(m.Assignment)})
-		}
+		q.State, q.Members = described.GroupState, queueMembers(described)
 	}
 	stored, ok := r.offsets[q.Name]
 	if err := cmp.Or(stored.Err, stored.Offsets.Error()); !ok || err != nil {
@@ -133,6 +129,14 @@ func (r *queueReporter) queue(listed kadm.ListedGroup) Queue {
 		q.Lag, q.LagSeconds = nil, nil
 	}
 	return q
+}
+
+func queueMembers(described kadm.DescribedShareGroup) []Member {
+	members := []Member{}
+	for _, m := range described.Members {
+		members = append(members, Member{ID: m.MemberID, ClientID: m.ClientID, Host: m.ClientHost, Assignment: byTopic(m.Assignment)})
+	}
+	return members
 }
 
 func (r *queueReporter) partition(group string, offset kadm.ShareOffset) QueuePartition {

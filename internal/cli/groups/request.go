@@ -39,22 +39,15 @@ type request struct {
 	format session.Format
 }
 
-// bind adds the argument, the flags and run to cmd.
+// bind adds the argument, the flags, the subcommands and run to cmd.
 func (k kind) bind(
 	s *session.Session, run func(context.Context, request, *kgo.Client) error, cmd *cobra.Command,
 ) *cobra.Command {
 	var format session.Format
 	format.AddFlag(cmd)
 	cmd.Args = cobra.MaximumNArgs(1)
-	cmd.ValidArgsFunction = session.FirstArg(s.Complete(func(ctx context.Context) (names []string, err error) {
-		err = s.WithKafka(ctx, func(_ *session.Cluster, client *kgo.Client) error {
-			listed, err := kadm.NewClient(client).ListGroups(ctx)
-			maps.DeleteFunc(listed, func(_ string, g kadm.ListedGroup) bool { return kindOf(g) != k })
-			names = listed.Groups()
-			return err
-		})
-		return names, err
-	}))
+	cmd.ValidArgsFunction = k.completeName(s)
+	cmd.AddCommand(k.resetCommand(s), k.deleteCommand(s))
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		ctx, cancel := s.WithTimeout(cmd.Context())
 		defer cancel()
@@ -63,6 +56,18 @@ func (k kind) bind(
 		})
 	}
 	return s.BindClient(cmd)
+}
+
+func (k kind) completeName(s *session.Session) cobra.CompletionFunc {
+	return session.FirstArg(s.Complete(func(ctx context.Context) (names []string, err error) {
+		err = s.WithKafka(ctx, func(_ *session.Cluster, client *kgo.Client) error {
+			listed, err := kadm.NewClient(client).ListGroups(ctx)
+			maps.DeleteFunc(listed, func(_ string, g kadm.ListedGroup) bool { return kindOf(g) != k })
+			names = listed.Groups()
+			return err
+		})
+		return names, err
+	}))
 }
 
 // notFound explains why the named group is not in l.
