@@ -10,6 +10,7 @@ import (
 	"github.com/highwater-io/highwater/internal/cli/activity"
 	"github.com/highwater-io/highwater/internal/cli/audit"
 	"github.com/highwater-io/highwater/internal/cli/backup"
+	"github.com/highwater-io/highwater/internal/cli/deadletters"
 	"github.com/highwater-io/highwater/internal/cli/groups"
 	"github.com/highwater-io/highwater/internal/cli/importer"
 	"github.com/highwater-io/highwater/internal/cli/mirror"
@@ -52,7 +53,9 @@ func addClusterCommands(root *cobra.Command, s *session.Session) {
 	}
 	group("Inspection", status.Command(s), ui.Command(s), partition.Command(s), activity.TopCommand(s), activity.ClientsCommand(s), access.Command(s), audit.Command(s))
 	group("Operations", plan.Command(s), operate.RestartCommand(s), operate.RebalanceCommand(s), partition.ElectCommand(s), backup.Command(s))
-	group("Topics and records", groups.Command(s), groups.QueuesCommand(s), transactions.Command(s), mirror.Command(s),
+	queues := groups.QueuesCommand(s)
+	queues.AddCommand(deadletters.ListCommand(s, queues.ValidArgsFunction), deadletters.RedriveCommand(s, queues.ValidArgsFunction))
+	group("Topics and records", groups.Command(s), queues, transactions.Command(s), mirror.Command(s),
 		records.ProduceCommand(s), records.ConsumeCommand(s), importer.Command(s))
 
 	root.AddCommand(optionsCommand(s))

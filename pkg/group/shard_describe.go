@@ -50,6 +50,28 @@ func (s *Shard) ListBytes() (total int64) {
 	return total
 }
 
+// Readers yields the groups of any type that subscribe to a topic or have offsets in it, in no particular order.
+func (s *Shard) Readers(name string) iter.Seq[string] {
+	topic, _ := s.env.topics.ByName(name)
+	reads := func(g *group) bool {
+		if c, ok := protocolOf[*shareGroup](g); ok {
+			return c.states.counts[topic.ID] > 0 // A subscription creates the states.
+		}
+		if len(g.offsets.committed[name]) > 0 {
+			return true
+		}
+		subscribed, _ := g.protocol.subscribed(s.env.topics)
+		return subscribed[name]
+	}
+	return func(yield func(string) bool) {
+		for id, g := range s.groups.byID {
+			if reads(g) && !yield(id) {
+				return
+			}
+		}
+	}
+}
+
 // DescribeBytes estimates the memory of a group's description.
 func (s *Shard) DescribeBytes(id string) int64 {
 	g := s.groups.byID[id]

@@ -3,9 +3,11 @@ package share
 import (
 	"fmt"
 	"strconv"
+	"strings"
 
 	"github.com/highwater-io/highwater/pkg/batch"
 	"github.com/highwater-io/highwater/pkg/ident"
+	"github.com/highwater-io/highwater/pkg/kafka/topicname"
 )
 
 // Letter is a record that waits for its dead letter (KIP-1191).
@@ -67,14 +69,21 @@ func (o Origin) Key(l Letter) []byte {
 // CopyOmittedHeader has the reason why a dead letter lacks the copy of its record. Kafka does not have it.
 const CopyOmittedHeader = "__dlq.errors.copy.omitted"
 
-// Headers returns Kafka's headers of a dead letter. Consumers can tell the causes apart only by Kafka's messages.
+// Kafka's header names start with headerPrefix. Consumers can tell the causes apart only by Kafka's messages.
+const (
+	headerPrefix     = "__dlq.errors."
+	rejectedMessage  = "Offset rejected by client."
+	exhaustedMessage = "Offset delivery count exceeded the threshold."
+)
+
+// Headers returns Kafka's headers of a dead letter.
 func (o Origin) Headers(l Letter) []batch.RecordHeader {
-	message := "Offset rejected by client."
+	message := rejectedMessage
 	if l.Exhausted {
-		message = "Offset delivery count exceeded the threshold."
+		message = exhaustedMessage
 	}
 	header := func(name, value string) batch.RecordHeader {
-		return batch.RecordHeader{Key: "__dlq.errors." + name, Value: []byte(value)}
+		return batch.RecordHeader{Key: headerPrefix + name, Value: []byte(value)}
 	}
 	return []batch.RecordHeader{
 		header("topic", o.Topic),
@@ -84,4 +93,21 @@ func (o Origin) Headers(l Letter) []batch.RecordHeader {
 		header("delivery.count", strconv.Itoa(int(l.Deliveries))),
 		header("message", message),
 	}
+}
+
+// ParseHeaders reverses Headers. own is the number of leading headers that belong to the copied record, which may have
+// the same names. It returns false if the headers are not those of a dead letter.
+func ParseHeaders(headers []batch.RecordHeader) (o Origin, l Letter, own int, ok bool) {
+	values := map[string]string{}
+	for own = len(headers); own > 0 && values["topic"] == ""; own-- {
+		if name, found := strings.CutPrefix(headers[own-1].Key, headerPrefix); found {
+			values[name] = string(headers[own-1].Value)
+		}
+	}
+	partition, partitionErr := strconv.ParseUint(values["partition"], 10, 31)
+	offset, offsetErr := strconv.ParseUint(values["offset"], 10, 63)
+	deliveries, _ := strconv.ParseUint(values["delivery.count"], 10, 15) // Kafka may omit it.
+	o = Origin{values["group"], values["topic"], int32(partition)}
+	l = Letter{ident.Offset(offset), int16(deliveries), values["message"] == exhaustedMessage}
+	return o, l, own, partitionErr == nil && offsetErr == nil && topicname.Check(o.Topic) == nil
 }

@@ -19,3 +19,17 @@ func TestClockSkewBetweenBrokersRejectsNoDeadLetter(t *testing.T) {
 		}
 	}
 }
+
+func TestRecordsOwnHeadersDoNotChangeItsDeadLetter(t *testing.T) {
+	origin, letter := Origin{"workers", "jobs", 3}, Letter{17, 5, true}
+	copied := append(Origin{"other", "secret", 0}.Headers(Letter{Offset: 1}), batch.RecordHeader{Key: "trace"})
+	headers := append(append(copied, origin.Headers(letter)...), batch.RecordHeader{Key: CopyOmittedHeader})
+	if o, l, own, ok := ParseHeaders(headers); o != origin || l != letter || own != len(copied) || !ok {
+		t.Errorf("got %+v, %+v, %d own headers and %t", o, l, own, ok)
+	}
+	for _, other := range [][]batch.RecordHeader{nil, origin.Headers(letter)[1:], origin.Headers(Letter{Offset: -1})} {
+		if _, _, _, ok := ParseHeaders(other); ok {
+			t.Errorf("%q passes for a dead letter", other)
+		}
+	}
+}

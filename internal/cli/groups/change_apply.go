@@ -44,7 +44,7 @@ func (k kind) bindChange(s *session.Session, plan planner, cmd *cobra.Command) *
 			if flags := change.undoFlags(); len(flags) > 0 {
 				change.Undo = s.SuggestOn(k.command, "reset", change.Group, flags...)
 			}
-			if k == shareGroups && len(change.Offsets) > 0 {
+			if k == shareGroups && slices.ContainsFunc(change.Offsets, func(o OffsetChange) bool { return o.From != nil }) {
 				change.Notes = append(change.Notes, "The queue forgets the acknowledgements, delivery counts and pending dead letters "+
 					"from these start offsets on. Undoing the change restores only the offsets.")
 			}

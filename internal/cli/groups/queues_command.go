@@ -18,7 +18,7 @@ func QueuesCommand(s *session.Session) *cobra.Command {
 	return shareGroups.bind(s, runQueues, &cobra.Command{
 		Use:     "queues [GROUP]",
 		Aliases: []string{"queue"},
-		Short:   "Show, reset or delete share groups",
+		Short:   "Show, reset or delete share groups, and redrive their dead letters",
 		Long: `List the share groups with their members, lag, locked records and pending dead letters, and what blocks them.
 With a name, show the group's members and each partition. LAG-TIME is the age of the oldest unfinished record.
 

@@ -125,7 +125,8 @@ func NewBroker(o BrokerOptions) *Broker {
 		logs:    &logHandler{replicas: o.Replicas, clock: o.Clock, metrics: o.Metrics},
 		metadata: &metadataHandler{
 			clusterID: cfg.ClusterID, nodeID: cfg.NodeID, image: image, unreachable: o.Unreachable,
-			settings: settings, creator: newTopicCreator(o), queries: &queryHandler{image: image, meter: o.Meter, policy: o.Access},
+			settings: settings, creator: newTopicCreator(o),
+			queries: &queryHandler{image: image, meter: o.Meter, policy: o.Access, groups: o.Groups, topicDefaults: cfg.TopicDefaults},
 		},
 		configs:     &configHandler{image: image, cfg: cfg, settings: settings, memory: o.Memory},
 		access:      &accessHandler{image: image},

@@ -14,13 +14,17 @@ import (
 	"github.com/highwater-io/highwater/pkg/kafka/brokerquery"
 	"github.com/highwater-io/highwater/pkg/kafka/tenantlimit"
 	"github.com/highwater-io/highwater/pkg/metadata"
+	"github.com/highwater-io/highwater/pkg/share"
+	"github.com/highwater-io/highwater/pkg/topicconfig"
 )
 
 // queryHandler serves the plugin's queries, which arrive in DescribeCluster requests.
 type queryHandler struct {
-	image  func() *metadata.Image
-	meter  *meter.Meter
-	policy access.Policy
+	image         func() *metadata.Image
+	meter         *meter.Meter
+	policy        access.Policy
+	groups        Groups
+	topicDefaults topicconfig.Defaults
 }
 
 // queryEntryBytes is about the memory of one entry of a result, with its encodings.
@@ -36,6 +40,8 @@ func (h *queryHandler) serve(req *wire.Request) bool {
 		respond(req, query, activity.ConnectionsQuery, h.meter.ConnectionCount(), h.connections)
 	case string(access.ExplainQuery):
 		respond(req, query, access.ExplainQuery, h.maxFindings(), h.explainAccess)
+	case string(share.TargetQuery):
+		respond(req, query, share.TargetQuery, 2*share.MaxNamedReaders, h.redriveTarget)
 	default:
 		return false
 	}

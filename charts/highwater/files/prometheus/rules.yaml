@@ -150,7 +150,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "Group {{ $labels.group }} has not advanced in a partition of {{ $labels.topic }} for {{ $value | humanizeDuration }}"
-          description: The group has members and unread records, but its committed offset does not change. Find the partition and its consumer with `kafka-consumer-groups.sh --describe`. If the group no longer reads this topic, remove its offsets with `--delete-offsets`.
+          description: The group has members and unread records, but its committed offset does not change. Find the partition and its consumer with `kubectl highwater groups`. If the group no longer reads this topic, remove its offsets with `groups delete --topic`.
           runbook_url: docs/runbooks.md#highwaterconsumerstalled
       - alert: HighwaterConsumersGone
         # It ends after an hour, because an abandoned group keeps its offsets for 7 days.
@@ -162,7 +162,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "Group {{ $labels.group }} has lost all its members and is {{ $value }} records behind"
-          description: Check the consuming application. If it was retired, delete the group with `kafka-consumer-groups.sh --delete`.
+          description: Check the consuming application. If it was retired, delete the group with `kubectl highwater groups delete`.
           runbook_url: docs/runbooks.md#highwaterconsumersgone
       - alert: HighwaterConsumerMissedRecords
         expr: |

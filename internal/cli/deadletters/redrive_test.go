@@ -1,0 +1,96 @@
+package deadletters
+
+import (
+	"cmp"
+	"fmt"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kerr"
+	"github.com/twmb/franz-go/pkg/kgo"
+
+	"github.com/highwater-io/highwater/internal/cli/session"
+	"github.com/highwater-io/highwater/pkg/kafka/brokerquery"
+	"github.com/highwater-io/highwater/pkg/share"
+)
+
+func TestOnlyAProvenAbsenceOfOtherGroupsPasses(t *testing.T) {
+	type result = session.NodeResult[share.Target]
+	first := result{Value: share.Target{Shards: 2, Searched: []int32{0}}}
+	second := func(target share.Target) result {
+		target.Shards, target.Searched = 2, []int32{1}
+		return result{Value: target}
+	}
+	for _, c := range []struct {
+		name           string
+		results        map[int32]result
+		want, withFlag string
+	}{
+		{"no reader", map[int32]result{0: first, 1: second(share.Target{}), 2: {Err: kerr.BrokerNotAvailable}}, "<nil>", "<nil>"},
+		{"a reader", map[int32]result{0: first, 1: second(share.Target{Readers: []string{"audit"}})}, `1 other group ("audit")`, "<nil>"},
+		{"a hidden reader", map[int32]result{0: first, 1: second(share.Target{Unnamed: 1})}, "1 other group (1 not shown)", "<nil>"},
+		{"a failover", map[int32]result{0: first, 1: first}, "other groups may read", "<nil>"},
+		{"an upgrade", map[int32]result{0: first, 1: {Err: brokerquery.ErrUnsupported}}, "other groups may read", "<nil>"},
+		{"an old cluster", map[int32]result{0: {Err: brokerquery.ErrUnsupported}}, "upgrade the cluster", "upgrade the cluster"},
+		{"compaction", map[int32]result{0: first, 1: second(share.Target{Compacted: true})}, "is compacted", "is compacted"},
+	} {
+		d, err := combine("jobs", 1, c.results)
+		for allow, want := range map[bool]string{false: c.want, true: c.withFlag} {
+			if got := fmt.Sprint(cmp.Or(err, d.check(allow))); !strings.Contains(got, want) {
+				t.Errorf("%s with --allow-duplicates=%t: got %q, want %q", c.name, allow, got, want)
+			}
+		}
+	}
+}
+
+func TestLetterFromATopicOfOthersIsNeitherReadNorSentThere(t *testing.T) {
+	letters := []Letter{{Origin: Place{"jobs", 1, 0}}, {Origin: Place{"bank", 0, 0}}, {Origin: Place{"bank", 3, 0}, Copy: true}}
+	for toTopic, want := range map[string]string{"": "jobs/1 ", "retry": "retry/4 retry/4 "} {
+		r := Redrive{started: map[string][]int32{"jobs": {0, 1}, "retry": {2, 4}}, toTopic: toTopic}
+		r.admit(letters)
+		var got string
+		for _, l := range r.Letters {
+			topic, partition := r.destination(l)
+			got += fmt.Sprintf("%s/%d ", topic, partition)
+		}
+		if got != want || len(r.Letters)+len(r.Skipped) != len(letters) {
+			t.Errorf("--to-topic=%s: got %q and skipped %v, want %q", toTopic, got, r.Skipped, want)
+		}
+	}
+}
+
+func TestRebuildSendsTheRecordThatFailed(t *testing.T) {
+	now, origin, letter := time.UnixMilli(1e12), share.Origin{Group: "workers", Topic: "jobs"}, share.Letter{Offset: 7}
+	stored := func(key, value []byte, own ...kgo.RecordHeader) *kgo.Record {
+		for _, h := range origin.Headers(letter) {
+			own = append(own, kgo.RecordHeader{Key: h.Key, Value: h.Value})
+		}
+		return &kgo.Record{Key: key, Value: value, Headers: own, Timestamp: now}
+	}
+	k, v := []byte("k"), []byte("v")
+	for _, c := range []struct {
+		name             string
+		stored, original *kgo.Record
+		want             string
+	}{
+		{"a copy", stored(k, v, kgo.RecordHeader{Key: "trace"}), nil, `key="k" value="v" null=false headers=3`},
+		{"a second failure", stored(k, v, kgo.RecordHeader{Key: groupHeader}, kgo.RecordHeader{Key: originHeader}), nil, "headers=2"},
+		{"no copy", stored(nil, nil), &kgo.Record{Key: k, Value: v, Timestamp: now}, `key="k" value="v"`},
+		{"a key for compaction", stored(origin.Key(letter), v), nil, `key="" value="v"`},
+		{"a tombstone that was emptied", stored(k, []byte{}), &kgo.Record{Key: k}, `key="k" value="" null=true`},
+		{"a tombstone that retention has deleted", stored(k, nil), nil, `key="k" value="" null=true`},
+		{"nothing left", stored(origin.Key(letter), []byte{}), nil, "no longer has the record"},
+		{"a recreated topic", stored(nil, nil), &kgo.Record{Value: v, Timestamp: now.Add(time.Minute)}, "newer than the letter"},
+	} {
+		l, _, _ := parse(c.stored, origin.Group)
+		r, err := rebuild(origin.Group, l, c.stored, c.original)
+		got := fmt.Sprint(err)
+		if err == nil {
+			got = fmt.Sprintf("key=%q value=%q null=%t headers=%d", r.Key, r.Value, r.Value == nil, len(r.Headers))
+		}
+		if !strings.Contains(got, c.want) {
+			t.Errorf("%s: got %s, want %s", c.name, got, c.want)
+		}
+	}
+}
