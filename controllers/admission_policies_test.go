@@ -93,6 +93,20 @@ var _ = Describe("A pod from the operator of 0.4.0", func() {
 		})
 		Eventually(create).WithArguments(true).Should(Succeed())
 
+		By("starting the removal of a broker as each operator would, once the IDs have a gap")
+		remove := func(earlier bool) error {
+			rs := f.getSet(ctx)
+			changed := rs.DeepCopy()
+			if changed.Status.Nodes[0].Removing = true; earlier {
+				changed.Status.ClientAccess = ""
+			}
+			return api.Status().Patch(ctx, changed, client.MergeFrom(rs), client.DryRunAll)
+		}
+		Expect(remove(true)).To(Succeed())
+		change(ctx, f.getSet(ctx), func(rs *hwv1alpha1.ReplicaSet) { rs.Spec.RemovedBrokers = &[]int32{1} })
+		Eventually(remove).WithArguments(true).Should(MatchError(ContainSubstring("could remove the wrong broker")))
+		Expect(remove(false)).To(Succeed())
+
 		By("removing the label, as kubectl replace does, before and after 0.4.0 has written the status")
 		rs := first.getSet(ctx)
 		patch := func(text string) client.Patch { return client.RawPatch(types.MergePatchType, []byte(text)) }

@@ -156,8 +156,8 @@ const (
 	// enforced.
 	// Remedy: remove the cause in the message, such as too few brokers. The operator retries.
 	ReasonRefused = "Refused"
-	// ReasonOmissionHeld: the spec omits a setting whose removal would delete records, lower durability or widen access. That
-	// setting stays in force, and the rest of the spec is applied.
+	// ReasonOmissionHeld: the spec omits a setting whose removal would delete records, lower durability, widen access
+	// or remove another broker. That setting stays in force, and the rest of the spec is applied.
 	// Remedy: restore the setting, or write the value that the message names. See docs/omissions.md.
 	ReasonOmissionHeld = "OmissionHeld"
 	// ReasonMetadataUnavailable: the operator cannot read the metadata because the quorum has no leader or is
@@ -330,9 +330,9 @@ const (
 	ReasonCreating = "Creating"
 	// ReasonScalingDown: the operator is reassigning a broker's replicas in order to remove it.
 	ReasonScalingDown = "ScalingDown"
-	// ReasonScaleDownBlocked: a replication factor or an explicit assignment needs the remaining surplus brokers; the
-	// message names it.
-	// Remedy: change it, or raise spec.replicas. See docs/scaling.md#scaling-down.
+	// ReasonScaleDownBlocked: a broker cannot be removed, because a replication factor or an explicit assignment needs it,
+	// or because it is in spec.removedBrokers and would leave a single rack. The message names the cause.
+	// Remedy: change that, add a broker, or cancel the removal. See docs/scaling.md#scaling-down.
 	ReasonScaleDownBlocked = "ScaleDownBlocked"
 	// ReasonVotersChanging: the operator is adding or removing voters, one at a time.
 	ReasonVotersChanging = "VotersChanging"

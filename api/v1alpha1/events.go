@@ -115,7 +115,7 @@ const (
 	// EventOutageExpected (ReplicaSet, Warning): a node is being stopped although it is the only voter, or hosts a
 	// partition whose replication factor is not above its min ISR.
 	EventOutageExpected = "OutageExpected"
-	// EventBrokerRemoved (ReplicaSet, Normal): a scale-down removed a broker.
+	// EventBrokerRemoved (ReplicaSet, Normal): the operator removed a broker that the spec no longer has.
 	EventBrokerRemoved = "BrokerRemoved"
 	// EventRebalanceStarted (ReplicaSet, Normal): a rebalance started its first reassignments.
 	EventRebalanceStarted = "RebalanceStarted"

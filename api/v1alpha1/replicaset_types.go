@@ -8,18 +8,27 @@ import (
 // ReplicaSetSpec is the desired state of a cluster.
 //
 // +kubebuilder:validation:XValidation:rule="self.quorum.mode != 'Combined' || self.quorum.voters <= self.replicas",message="replicas must be at least quorum.voters when quorum.mode is Combined"
+// +kubebuilder:validation:XValidation:rule="!has(self.removedBrokers) || self.replicas + size(self.removedBrokers) <= 1000",message="broker IDs end at 999: lower replicas, or drop IDs from removedBrokers"
 // +kubebuilder:validation:XValidation:rule="self.?defaults.?replicationFactor.orValue(self.replicas) <= self.replicas",message="defaults.replicationFactor must not exceed replicas"
 // +kubebuilder:validation:XValidation:rule="self.?clientAccess.orValue('Authenticated') == 'Open' || !has(self.listeners) || self.listeners.all(l, l.tls && !(has(l.authentication) && 'None' in l.authentication))",message="a listener without tls or with the authentication None exposes records: secure it, or set clientAccess to Open"
 // +kubebuilder:validation:XValidation:rule="self.?clientAccess.orValue('Authenticated') == 'Open' || self.?authorization.?mode.orValue('Enforce') == 'Enforce'",message="the authorization modes Audit and Disabled let every client do everything: remove mode, or set clientAccess to Open"
 // +kubebuilder:validation:XValidation:rule="has(self.networkPolicy) || !has(self.listeners) || self.listeners.all(l, !has(l.networkPolicyPeers))",message="networkPolicyPeers of a listener require spec.networkPolicy: add networkPolicy: {} to the spec"
 // +kubebuilder:validation:XValidation:rule="!has(self.tenants) || (has(self.authorization) ? self.authorization.?mode.orValue('Enforce') == 'Enforce' : self.?clientAccess.orValue('Authenticated') != 'Open') || self.tenants.all(t, !has(t.users))",message="tenants with users require authorization in the mode Enforce, because only ACLs confine a User to its prefix: add authorization: {}, or remove users from the tenants"
 type ReplicaSetSpec struct {
-	// replicas is the number of brokers. After a decrease, the operator reassigns the replicas of the brokers with the
-	// highest IDs and removes those brokers one at a time.
+	// replicas is the number of brokers. After a decrease, the operator empties and removes those with the highest IDs.
 	// +required
 	// +kubebuilder:validation:Minimum=1
 	// +kubebuilder:validation:Maximum=1000
 	Replicas int32 `json:"replicas"`
+
+	// removedBrokers lists IDs that no broker may have. The operator empties and removes such a broker. Lower replicas
+	// in the same edit, or one with the next free ID replaces it.
+	// +optional
+	// +listType=set
+	// +kubebuilder:validation:MaxItems=999
+	// +kubebuilder:validation:items:Minimum=0
+	// +kubebuilder:validation:items:Maximum=999
+	RemovedBrokers *[]int32 `json:"removedBrokers,omitempty"`
 
 	// quorum configures the KRaft metadata quorum, which elects partition leaders and commits ISR changes.
 	// +required

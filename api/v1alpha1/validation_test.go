@@ -37,6 +37,15 @@ type row struct {
 }
 
 var rows = []row{
+	// ReplicaSet: the brokers' IDs.
+	{rule: "removed brokers", kind: "ReplicaSet", spec: replicaSet + ", removedBrokers: [0, 999]"},
+	{rule: "a dedicated voter is no broker", kind: "ReplicaSet", spec: replicaSet + ", removedBrokers: [1000]", wantError: "less than or equal to 999"},
+	{rule: "a broker is removed once", kind: "ReplicaSet", spec: replicaSet + ", removedBrokers: [1, 1]", wantError: "Duplicate value"},
+	{
+		rule: "no broker gets a voter's ID", kind: "ReplicaSet", spec: "replicas: 1000, removedBrokers: [1], quorum: {voters: 3}, storage: {size: 1Gi}",
+		wantError: "broker IDs end at 999",
+	},
+
 	// Partition: the shape of a spec.
 	{rule: "replication factor", kind: "Partition", spec: partition + "replicationFactor: 3, minInSyncReplicas: 2"},
 	{rule: "assignment", kind: "Partition", spec: partition + "assignment: [2, 0, 1]"},

@@ -80,7 +80,7 @@ func (l *List) compareRoutes(rs *hwv1alpha1.ReplicaSet, from, to hwv1alpha1.List
 	}
 	name := "listener " + to.Name
 	l.compareGrants(texts(from.ParentRefs), texts(to.ParentRefs), name+" is reachable through %s", name+" is no longer reachable through %s")
-	for id := specs.Bootstrap; id < rs.Spec.Replicas; id++ {
+	for _, id := range append([]int32{specs.Bootstrap}, rs.Spec.BrokerIDs()...) {
 		service := specs.ExternalService(rs, to, id)
 		was := specs.JoinAddress(specs.ExternalAddress(from, id, service))
 		if is := specs.JoinAddress(specs.ExternalAddress(to, id, service)); is != "" && is != was {

@@ -52,12 +52,10 @@ func (l *List) compareSources(rs *hwv1alpha1.ReplicaSet, name string, from, to h
 }
 
 // serviceIDs returns specs.Bootstrap and the brokers of rs, including those that a scale-down has yet to remove.
-func serviceIDs(rs *hwv1alpha1.ReplicaSet) (ids []int32) {
-	for id := specs.Bootstrap; id < rs.Spec.Replicas; id++ {
-		ids = append(ids, id)
-	}
+func serviceIDs(rs *hwv1alpha1.ReplicaSet) []int32 {
+	ids := append([]int32{specs.Bootstrap}, rs.Spec.BrokerIDs()...)
 	for _, node := range rs.Status.Nodes {
-		if node.ID >= rs.Spec.Replicas {
+		if !slices.Contains(ids, node.ID) {
 			ids = append(ids, node.ID)
 		}
 	}

@@ -11,6 +11,6 @@
 //
 // What is in force comes from the cluster, never from an earlier version of the object: the configs of a topic or a
 // group and a User's ACLs from the committed metadata (topic.go, group.go, user.go), and a ReplicaSet's settings from a record
-// in its status and on its PVCs (record.go, fields.go).
+// in its status and on its PVCs (record.go, fields.go). That record also keeps a removed broker from displacing another (brokers.go).
 // A Mirror has such a record for its selectors (mirror.go).
 package omission

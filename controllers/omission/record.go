@@ -20,6 +20,8 @@ type record struct {
 	Rack          *hwv1alpha1.RackSpec          `json:"rack,omitempty"`
 	Backup        *hwv1alpha1.BackupSpec        `json:"backup,omitempty"`
 	DeletionDelay *hwv1alpha1.Duration          `json:"deletionDelay,omitempty"`
+	// Brokers has the brokers' IDs if they have a gap.
+	Brokers []int32 `json:"brokers,omitempty"`
 	settings
 }
 
@@ -60,6 +62,9 @@ func (r record) next(spec *hwv1alpha1.ReplicaSetSpec) record {
 	next := record{
 		ClientAccess: spec.ClientAccess, Listeners: spec.DeclaredListeners(), Authorization: spec.Authorization,
 		NetworkPolicy: spec.NetworkPolicy, Rack: spec.Rack, settings: r.settings,
+	}
+	if spec.SkipsBrokerIDs() {
+		next.Brokers = spec.BrokerIDs()
 	}
 	if applied, valid := settingsOf(spec); valid {
 		next.settings = applied

@@ -58,6 +58,9 @@ func Hold(rs *hwv1alpha1.ReplicaSet, recorded string, committed topicconfig.Get)
 			kept, current = rest, without
 		}
 	}
+	if removed, h := holdRemovedBrokers(was.Brokers, &rs.Spec); removed != nil {
+		current.Spec.RemovedBrokers, held = &removed, append(held, h)
+	}
 	status := &hwv1alpha1.GuardedStatus{Settings: was.next(&current.Spec).encode(), Held: pathsOf(held)}
 	return Result{Spec: current.Spec, Held: held, Status: status}
 }

@@ -85,6 +85,16 @@ func TestAReplicaSetKeepsOnlyTheOmittedFieldsWhoseRemovalWouldHarmIt(t *testing.
 		{single(public), single(""), "", ""},
 		{listener("type: LoadBalancer, brokers: [{id: 3, " + internal + "}]"), listener("type: LoadBalancer"), "", ""},
 
+		{"removedBrokers: [1]", "", "removedBrokers", "removedBrokers: [1]"},
+		{"removedBrokers: [1]", "removedBrokers: []", "removedBrokers", "removedBrokers: [1]"},
+		{"removedBrokers: [1]", "replicas: 4", "", ""},
+		{"removedBrokers: [1]", "replicas: 1", "", ""},
+		{"removedBrokers: [1]", "removedBrokers: [3]", "", ""},
+		{"removedBrokers: [3]", "", "", ""},
+		{"removedBrokers: [1, 2]", "removedBrokers: [2]", "removedBrokers", "removedBrokers: [1, 2]"},
+		{"removedBrokers: [1, 2]", "replicas: 4", "removedBrokers", "replicas: 4, removedBrokers: [2]"},
+		{"replicas: 4, removedBrokers: [0]", "", "removedBrokers", "removedBrokers: [0]"},
+
 		{"rack: {topologyKey: zone}", "", "rack", "rack: {topologyKey: zone}"},
 		{"rack: {topologyKey: zone}", "rack: {enabled: false}", "", " "},
 		{bucket("backup: {keep: 30d}"), bucket(""), "tieredStorage.backup", bucket("backup: {keep: 30d}")},

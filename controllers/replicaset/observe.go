@@ -21,37 +21,42 @@ import (
 
 // observe reads the ReplicaSet's pods, PVCs, cluster and Partitions. Its only writes are those that adopt PVCs. It reads
 // the metadata after the pods, so the metadata includes the registration of every pod that it finds ready.
-func (r *Reconciler) observe(ctx context.Context, api *kube.API) (snap observed.Snapshot, err error) {
+//
+// Once the cluster is identified, snap.RS has the spec in force, and guarded is the next status.guarded.
+func (r *Reconciler) observe(ctx context.Context, api *kube.API) (snap observed.Snapshot, guarded *hwv1alpha1.GuardedStatus, err error) {
 	rs, key := api.Owner, client.ObjectKeyFromObject(api.Owner)
 	snap = observed.Snapshot{RS: rs, Now: api.Now, MinReady: r.minReady(rs)}
 	reader := client.Reader(r.Client)
 	if snap.Pods, err = observed.ListPods(ctx, reader, rs); err != nil {
-		return snap, err
+		return snap, guarded, err
 	}
 	if mayDeletePods(snap) { // That decision must not rest on the cache.
 		reader = r.Live
 		if snap.EvictionsExcluded, err = disruption.EvictionsExcluded(ctx, api, snap); err != nil {
-			return snap, err
+			return snap, guarded, err
 		}
 		if snap.Pods, err = observed.ListPods(ctx, reader, rs); err != nil {
-			return snap, err
+			return snap, guarded, err
 		}
 	}
 	if snap.Volumes, err = volumes.Find(ctx, api, reader, snap.Pods); err != nil {
-		return snap, err
+		return snap, guarded, err
 	}
 	if connection, clusterID, found := r.Clusters.Lookup(key, rs.UID); found && clusterID == snap.ClusterID.String() {
 		snap.Cluster = observed.ReadCluster(ctx, connection)
 	} else {
 		r.Clusters.Close(key) // Any connection under this name is left over from another ReplicaSet or cluster.
 	}
+	if !snap.ClusterID.IsZero() {
+		guarded = holdOmissions(api.Notes, snap)
+	}
 	snap.Nodes, snap.Surplus = snap.Members()
 	snap.Cluster = snap.WithNodeEvents(snap.Nodes)
 	if snap.Pinned, err = pinnedPartitions(ctx, r.Client, key); err != nil {
-		return snap, err
+		return snap, guarded, err
 	}
 	snap.Managed, err = r.managed.get(ctx, r.Client, key)
-	return snap, err
+	return snap, guarded, err
 }
 
 // mayDeletePods reports whether a recorded disruption or hibernation is about to delete a running pod.

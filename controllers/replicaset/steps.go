@@ -75,7 +75,7 @@ func (r *Reconciler) prepare(ctx context.Context, api *kube.API, past *history) 
 	if err := retention.Prepare(ctx, api); err != nil {
 		return none, err
 	}
-	snap, err := r.observe(ctx, api)
+	snap, guarded, err := r.observe(ctx, api)
 	if err != nil {
 		return none, err
 	}
@@ -89,7 +89,6 @@ func (r *Reconciler) prepare(ctx context.Context, api *kube.API, past *history) 
 	if snap.ClusterID.IsZero() {
 		return prepared{Input: status.Input{Snapshot: snap, Tiering: evaluateTiering(api.Notes, snap, missing)}}, nil
 	}
-	guarded := holdOmissions(api.Notes, snap)
 	for _, problem := range tenancy.Problems(snap.RS, r.WatchedNamespaces) {
 		api.Notes.Skip("%s", problem)
 	}

@@ -29,7 +29,9 @@ func RestartCauses(before *hwv1alpha1.ReplicaSet, was Node, after *hwv1alpha1.Re
 		}
 	}
 	a, b := settingsOf(before, was), settingsOf(after, is)
-	add("spec.quorum.voters", a.Role != b.Role)
+	succeedsVoter := before.Spec.Quorum.Voters == after.Spec.Quorum.Voters && RoleOf(before, is.ID) != RoleOf(after, is.ID)
+	add("spec.removedBrokers", a.Role != b.Role && succeedsVoter)
+	add("spec.quorum.voters", a.Role != b.Role && !succeedsVoter)
 	add("spec.image", a.Image != b.Image)
 	_, oldField := specifiedResources(before, was)
 	_, newField := specifiedResources(after, is)

@@ -2,6 +2,7 @@ package specs
 
 import (
 	"fmt"
+	"slices"
 	"strconv"
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
@@ -82,9 +83,9 @@ type Node struct {
 func Nodes(rs *hwv1alpha1.ReplicaSet) []Node {
 	var nodes []Node
 	combined := rs.Spec.Quorum.Mode == hwv1alpha1.QuorumCombined
-	for id := range rs.Spec.Replicas {
+	for i, id := range rs.Spec.BrokerIDs() {
 		role := hwv1alpha1.RoleData
-		if combined && id < rs.Spec.Quorum.Voters {
+		if combined && i < int(rs.Spec.Quorum.Voters) {
 			role = hwv1alpha1.RoleCombined
 		}
 		nodes = append(nodes, Node{ID: id, Role: role})
@@ -97,20 +98,12 @@ func Nodes(rs *hwv1alpha1.ReplicaSet) []Node {
 	return nodes
 }
 
-// FirstID is the id of the first voter.
-func FirstID(rs *hwv1alpha1.ReplicaSet) int32 {
-	if rs.Spec.Quorum.Mode == hwv1alpha1.QuorumCombined {
-		return 0
-	}
-	return FirstVoterID
-}
-
 // RoleOf returns the role that a node of this id has in the ReplicaSet, also when the spec no longer wants it.
 func RoleOf(rs *hwv1alpha1.ReplicaSet, id int32) hwv1alpha1.NodeRole {
 	switch {
 	case id >= FirstVoterID:
 		return hwv1alpha1.RoleVoter
-	case rs.Spec.Quorum.Mode == hwv1alpha1.QuorumCombined && id < rs.Spec.Quorum.Voters:
+	case slices.Contains(Nodes(rs), Node{ID: id, Role: hwv1alpha1.RoleCombined}):
 		return hwv1alpha1.RoleCombined
 	default:
 		return hwv1alpha1.RoleData

@@ -15,7 +15,7 @@
 //   - durability, mirror, topics, compaction, tiered, tiered-s3, backup, monitoring, kcat and user-tools.
 //   - cli (cli-inspect, cli-data, cli-plan, cli-queues, cli-transactions); cli-healthy runs on kubelets.
 //   - daily: everyday jobs as an administrator and as a tenant.
-//   - security (defaults, olddata, matrix, rotation, migration, recovery, supplied, users, plugin, strimzi, routes, omissions); external and gateway run on kubelets.
+//   - security (defaults, olddata, matrix, rotation, migration, recovery, supplied, users, plugin, strimzi, routes, omissions, removal); external and gateway run on kubelets.
 //
 // So do these, each with its guarantee:
 //

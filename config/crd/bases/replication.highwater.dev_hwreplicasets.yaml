@@ -4272,10 +4272,21 @@ spec:
                     pattern: ^[0-9]{4}-[0-9]{2}-[0-9]{2}T[0-9]{2}:[0-9]{2}:[0-9]{2}([.,][0-9]+)?(Z|[+-]([01][0-9]|2[0-3]):[0-5][0-9])$
                     type: string
                 type: object
-              replicas:
+              removedBrokers:
                 description: |-
-                  replicas is the number of brokers. After a decrease, the operator reassigns the replicas of the brokers with the
-                  highest IDs and removes those brokers one at a time.
+                  removedBrokers lists IDs that no broker may have. The operator empties and removes such a broker. Lower replicas
+                  in the same edit, or one with the next free ID replaces it.
+                items:
+                  format: int32
+                  maximum: 999
+                  minimum: 0
+                  type: integer
+                maxItems: 999
+                type: array
+                x-kubernetes-list-type: set
+              replicas:
+                description: replicas is the number of brokers. After a decrease,
+                  the operator empties and removes those with the highest IDs.
                 format: int32
                 maximum: 1000
                 minimum: 1
@@ -5160,6 +5171,9 @@ spec:
             - message: replicas must be at least quorum.voters when quorum.mode is
                 Combined
               rule: self.quorum.mode != 'Combined' || self.quorum.voters <= self.replicas
+            - message: 'broker IDs end at 999: lower replicas, or drop IDs from removedBrokers'
+              rule: '!has(self.removedBrokers) || self.replicas + size(self.removedBrokers)
+                <= 1000'
             - message: defaults.replicationFactor must not exceed replicas
               rule: self.?defaults.?replicationFactor.orValue(self.replicas) <= self.replicas
             - message: 'a listener without tls or with the authentication None exposes

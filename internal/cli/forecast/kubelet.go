@@ -104,7 +104,7 @@ func (s *simulation) rackOf(pod *corev1.Pod) string {
 		return rack
 	}
 	brokers := map[string]int{}
-	for _, node := range specs.Nodes(s.replicaSet()) {
+	for _, node := range specs.Nodes(s.inForce()) {
 		if rack := s.kafka.rack(node.ID); rack != "" {
 			brokers[rack]++
 		}

@@ -154,6 +154,7 @@ func (s *simulation) losses(in Input) []Notice {
 		l.object = idOf(owner, owner.GetName())
 		is := loss.Effective(rs, newSet)
 		l.compareTopic(topicState{before, was}, topicState{after, is}, in.Observed)
+		l.compareRacks(old, image, before, after)
 		l.add(is.RemoteCopyDisabled && !was.RemoteCopyDisabled && rs.Spec.TieredStorage.BackupInterval() > 0, DurabilityLowered,
 			"the backup omits the new records of topic %s", before.Name)
 	}

@@ -4,8 +4,11 @@ import (
 	"fmt"
 	"slices"
 
+	"k8s.io/apimachinery/pkg/util/sets"
+
 	"github.com/highwater-io/highwater/controllers/cluster"
 	"github.com/highwater-io/highwater/controllers/loss"
+	"github.com/highwater-io/highwater/pkg/ident"
 	"github.com/highwater-io/highwater/pkg/metadata"
 	"github.com/highwater-io/highwater/pkg/topicconfig"
 )
@@ -35,6 +38,26 @@ func (l *losses) compareTopic(before, after topicState, observed Observed) {
 	l.addAll(slices.DeleteFunc(all, func(found loss.Loss) bool {
 		return found.Reason == RecordsDeleted || found.Config == topicconfig.MinInsyncReplicas
 	}))
+}
+
+// compareRacks reports partitions that keep their number of replicas, but in fewer racks.
+func (l *losses) compareRacks(old, image *metadata.Image, before, after *metadata.Topic) {
+	racksOf := func(image *metadata.Image, replicas []ident.NodeID) sets.Set[string] {
+		racks := sets.New[string]()
+		for _, id := range replicas {
+			racks.Insert(RackOf(image, int32(id)))
+		}
+		return racks
+	}
+	var racks decrease
+	for index, from := range before.Partitions() {
+		if to, exists := after.Partition(index); exists && !slices.Equal(from.Replicas, to.Replicas) && len(to.Target()) >= len(from.Target()) {
+			if was, is := racksOf(old, from.Target()), racksOf(image, to.Target()); !was.Has("") && !is.Has("") {
+				racks.note(len(was), len(is))
+			}
+		}
+	}
+	l.add(racks.partitions > 0, DurabilityLowered, "the number of racks that hold topic %s falls %s", after.Name, racks)
 }
 
 // addDeletion adds the size to a loss of records. Without their timestamps and keys, only a size limit spares any.

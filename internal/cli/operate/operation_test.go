@@ -37,6 +37,10 @@ func TestTheStatusDecidesWhenWaitingEnds(t *testing.T) {
 	}{
 		"restarted, whatever else is in progress": {restart, func(*set) {}, Complete, ""},
 		"rebalanced":          {rebalance, func(*set) {}, Complete, ""},
+		"broker removed":      {removal{brokers: []int32{1}}.operation(), func(*set) {}, Complete, ""},
+		"broker is emptied":   {removal{brokers: []int32{0}}.operation(), func(*set) {}, Requested, "Why"},
+		"broker must stay":    {removal{brokers: []int32{0}}.operation(), func(rs *set) { rs.Status.Conditions[0].Reason = "ScaleDownBlocked" }, Blocked, "ScaleDownBlocked"},
+		"broker is back":      {removal{brokers: []int32{0}}.operation(), func(rs *set) { rs.Spec.Replicas = 1 }, Cancelled, ""},
 		"not observed":        {restart, func(rs *set) { rs.Status.ObservedGeneration = 1 }, Requested, ""},
 		"rolling":             {restart, func(rs *set) { rs.Status.Rollout = &hwv1alpha1.RolloutStatus{} }, Requested, "Why"},
 		"no cluster":          {restart, func(rs *set) { rs.Status.Nodes = nil }, Requested, "Why"},

@@ -16,17 +16,23 @@ import (
 	"github.com/highwater-io/highwater/internal/cli/session"
 )
 
-const pollInterval = time.Second
+const (
+	pollInterval = time.Second
+	// A command without --wait polls this often and this long to learn whether the operator rejects its request.
+	verdictInterval, verdictTimeout = 100 * time.Millisecond, 10 * time.Second
+)
 
 // State is how far an operation has come.
 type State string
 
 // The states. An operation is Cancelled if its request is removed, or its ReplicaSet is deleted or hibernated.
+// A Blocked one stays requested, and continues once the cause is gone.
 const (
 	Requested State = "Requested"
 	Complete  State = "Complete"
 	TimedOut  State = "TimedOut"
 	Cancelled State = "Cancelled"
+	Blocked   State = "Blocked"
 )
 
 // Report is the output of restart and rebalance.
@@ -39,12 +45,26 @@ type Report struct {
 	// Reason and Message say what an incomplete operation is waiting for, usually from the Progressing condition.
 	Reason  string `json:"reason,omitempty"`
 	Message string `json:"message,omitempty"`
+	// Spec has the fields that the removal of a broker has set, and Undo the values that bring the broker back.
+	Spec *BrokerSpec `json:"spec,omitempty"`
+	Undo *BrokerSpec `json:"undo,omitempty"`
 }
 
-// String returns the text output.
+func (r *Report) print(w io.Writer) {
+	fmt.Fprintln(w, r)
+	if r.Spec != nil && r.State != Cancelled {
+		fmt.Fprintln(w, "Copy these fields to the spec in your manifest:", r.Spec)
+	}
+	if r.Undo != nil && r.State != Cancelled {
+		fmt.Fprintln(w, "To undo the removal, set them to:", r.Undo)
+	}
+}
+
+// String returns the state as one line.
 func (r Report) String() string {
 	text := fmt.Sprintf("%s of ReplicaSet %s ", r.Operation, r.ReplicaSet) + map[State]string{
 		Requested: "requested", Complete: "complete", Cancelled: "cancelled", TimedOut: "not complete within --wait-timeout, and still requested",
+		Blocked: "blocked, and still requested",
 	}[r.State]
 	if r.Message != "" {
 		text += ": " + r.activity()
@@ -94,6 +114,19 @@ func (op operation) await(ctx context.Context, kube client.Reader, requested *hw
 	return nil
 }
 
+// awaitVerdict waits briefly for the operator to observe the request. That is stored by now, so a failure is no error.
+func (op operation) awaitVerdict(ctx context.Context, kube client.Reader, requested *hwv1alpha1.ReplicaSet, report *Report) {
+	report.Message = "the operator's response is unknown; check it with status"
+	_ = wait.PollUntilContextTimeout(ctx, verdictInterval, verdictTimeout, true, func(ctx context.Context) (bool, error) {
+		var rs hwv1alpha1.ReplicaSet
+		if err := kube.Get(ctx, client.ObjectKeyFromObject(requested), &rs); err != nil {
+			return false, err
+		}
+		report.State, report.Reason, report.Message = op.assess(requested, &rs)
+		return report.State != Requested || rs.Status.ObservedGeneration == rs.Generation, nil
+	})
+}
+
 // assess returns the state of the request. rs is zero if the ReplicaSet is gone.
 func (op operation) assess(requested, rs *hwv1alpha1.ReplicaSet) (state State, reason, message string) {
 	switch {
@@ -101,7 +134,7 @@ func (op operation) assess(requested, rs *hwv1alpha1.ReplicaSet) (state State, r
 		return Cancelled, "", "the ReplicaSet was deleted"
 	case obstacle(rs) != "":
 		return Cancelled, "", obstacle(rs)
-	case op.requested(rs) == nil:
+	case !op.requested(rs):
 		return Cancelled, "", "the request was removed from the spec"
 	case rs.Status.ObservedGeneration != rs.Generation:
 		return Requested, "", "waiting for the operator to observe the spec"
@@ -110,6 +143,9 @@ func (op operation) assess(requested, rs *hwv1alpha1.ReplicaSet) (state State, r
 	}
 	for _, kind := range []string{hwv1alpha1.ReplicaSetProgressing, hwv1alpha1.ReplicaSetReady} {
 		if c := meta.FindStatusCondition(rs.Status.Conditions, kind); c != nil && c.Message != "" {
+			if c.Reason == op.blockedBy {
+				return Blocked, c.Reason, c.Message
+			}
 			return Requested, c.Reason, c.Message
 		}
 	}

@@ -1,5 +1,6 @@
 # Keeps a rollback of the operator from opening a cluster. Release 0.4.0 applies TLS, logins and ACLs only where a spec
 # requests them. It tries each new pod in a dry run, so it leaves the running nodes alone and reports this message.
+# It also ignores spec.removedBrokers, so the policy keeps it from removing the brokers with the highest IDs.
 #
 # The parameter is a custom resource, because an API server does not resume its watch of a built-in kind after the
 # policy has been deleted and recreated.
@@ -17,7 +18,7 @@ spec:
     resourceRules:
     - {apiGroups: [""], apiVersions: [v1], resources: [pods], operations: [CREATE]}
     - {apiGroups: [""], apiVersions: [v1], resources: [persistentvolumeclaims], operations: [UPDATE]}
-    - {apiGroups: [replication.highwater.dev], apiVersions: ["*"], resources: [hwreplicasets], operations: [UPDATE]}
+    - {apiGroups: [replication.highwater.dev], apiVersions: ["*"], resources: [hwreplicasets, hwreplicasets/status], operations: [UPDATE]}
   variables:
   - name: set
     expression: "object.metadata.?labels[?'replication.highwater.dev/replicaset'].orValue(object.metadata.name)"
@@ -30,7 +31,7 @@ spec:
     reason: Forbidden
     messageExpression: >-
       'this operator would open ReplicaSet ' + variables.set +
-      ', which relies on the defaults of a later release; upgrade the operator again, and see Rollback in docs/upgrading.md'
+      ' or change its brokers, because it relies on a later release; upgrade the operator again, and see Rollback in docs/upgrading.md'
   # An operator that adopts a PVC changes its replicaset-uid. Only a later one changes the mark with it.
   - expression: >-
       request.resource.resource != 'persistentvolumeclaims' || variables.mark == '' ||
@@ -47,6 +48,14 @@ spec:
     reason: Forbidden
     message: >-
       the label replication.highwater.dev/secure-defaults keeps this operator from opening the ReplicaSet; use kubectl apply, which keeps it
+  # 0.4.0 reassigns nothing until the status marks a broker as being removed.
+  - expression: >-
+      request.?subResource.orValue('') != 'status' || dyn(object).?status.?clientAccess.hasValue() ||
+      !dyn(object).?status.?nodes.orValue([]).exists(node, node.?removing.orValue(false))
+    reason: Forbidden
+    messageExpression: >-
+      'this operator could remove the wrong broker of ReplicaSet ' + variables.set +
+      ', which relies on a later release; upgrade the operator again, and see Rollback in docs/upgrading.md'
 ---
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicyBinding
@@ -81,7 +90,7 @@ spec:
   validationActions: [Deny]
   matchResources:
     resourceRules:
-    - {apiGroups: ["*"], apiVersions: ["*"], resources: [persistentvolumeclaims, hwreplicasets], operations: [UPDATE]}
+    - {apiGroups: ["*"], apiVersions: ["*"], resources: [persistentvolumeclaims, hwreplicasets, hwreplicasets/status], operations: [UPDATE]}
     objectSelector:
       matchExpressions:
       - {key: replication.highwater.dev/secure-defaults, operator: Exists}

@@ -78,12 +78,13 @@ func planGrowth(pool Pool, factor int) (planned []rebalance.Move, activity strin
 		return nil, "waiting for a quorum leader"
 	}
 	// New brokers start one by one. Without this wait, the first of them would receive all the replicas.
-	for id := range snap.RS.Spec.Replicas {
+	wanted := snap.RS.Spec.BrokerIDs()
+	for _, id := range wanted {
 		if !pool.View.Available(id) && snap.Starting(id) {
 			return nil, fmt.Sprintf("waiting for broker %d to become available", id)
 		}
 	}
-	receives := func(id int32) bool { return id < snap.RS.Spec.Replicas && pool.CanReceive(id) }
+	receives := func(id int32) bool { return slices.Contains(wanted, id) && pool.CanReceive(id) }
 	planned = rebalance.Grow(PlacementInput(snap, nil, receives, func(r gate.Replica) bool {
 		return !ManagesFactor(r.Topic) || r.Reassigning() || r.UnderReplicated() || r.Leader == ident.NoNode
 	}), factor, FreeSlots(snap, AnyReplica))

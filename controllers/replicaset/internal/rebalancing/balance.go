@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"k8s.io/apimachinery/pkg/api/meta"
+	"k8s.io/apimachinery/pkg/util/sets"
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
 	"github.com/highwater-io/highwater/controllers/gate"
@@ -28,7 +29,7 @@ func (b *BalanceCheck) Imbalance(snap observed.Snapshot) string {
 	if snap.State.Image == nil {
 		return ""
 	}
-	wanted := func(id int32) bool { return id < snap.RS.Spec.Replicas }
+	wanted := sets.New(snap.RS.Spec.BrokerIDs()...).Has
 	input := moves.PlacementInput(snap, nil, wanted, func(r gate.Replica) bool {
 		return slices.ContainsFunc(moves.TargetOf(r.Partition), func(id ident.NodeID) bool { return !wanted(int32(id)) })
 	})

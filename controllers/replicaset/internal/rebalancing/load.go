@@ -63,9 +63,10 @@ func (o *operation) measureSizes(ctx context.Context) {
 // stay, because a new leader interrupts their groups and transactions.
 func (o *operation) loadInput(fixed func(gate.Replica) bool) rebalance.Cluster {
 	snap, m := o.Snapshot, &o.memory.measurement
+	wanted := snap.RS.Spec.BrokerIDs()
 	receives := func(id int32) bool {
 		_, slow := snap.Book.LeaderSlow(ident.NodeID(id))
-		return !slow && id < snap.RS.Spec.Replicas
+		return !slow && slices.Contains(wanted, id)
 	}
 	c := moves.PlacementInput(snap, m.sizes, receives, func(r gate.Replica) bool { return topicname.IsInternal(r.Topic) || fixed(r) })
 	m.traffic.Fill(snap.State.Image, c.Partitions)

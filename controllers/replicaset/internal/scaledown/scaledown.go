@@ -1,6 +1,7 @@
 package scaledown
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"slices"
@@ -78,8 +79,8 @@ func (o *operation) pool() moves.Pool {
 func (o *operation) advance(ctx context.Context) error {
 	snap := o.Snapshot
 	if len(o.Plan.obstacles) > 0 {
-		o.api.Notes.Report(hwv1alpha1.ReasonScaleDownBlocked, "ScaleDownBlocked", "%s; change that, or set replicas to %d",
-			strings.Join(o.Plan.obstacles, "; "), o.pool().Remaining())
+		o.api.Notes.Report(hwv1alpha1.ReasonScaleDownBlocked, "ScaleDownBlocked", "%s; change that, or %s",
+			strings.Join(o.Plan.obstacles, "; "), o.cancellation())
 	}
 	if !snap.Confirmed() {
 		if len(snap.Surplus) > 0 && len(o.Plan.obstacles) < len(snap.Surplus) {
@@ -118,6 +119,18 @@ func (o *operation) advance(ctx context.Context) error {
 	return err
 }
 
+// cancellation describes the edit that keeps the brokers that cannot be removed.
+func (o *operation) cancellation() string {
+	edit := fmt.Sprintf("set replicas to %d", o.pool().Remaining())
+	named := slices.DeleteFunc(slices.Clone(o.Snapshot.Surplus), func(id int32) bool {
+		return !isNamed(o.Snapshot, id) || slices.Contains(o.Plan.Removable, id)
+	})
+	if len(named) > 0 {
+		edit += fmt.Sprintf(" and drop %s from removedBrokers", findings.ListIDs(named))
+	}
+	return edit
+}
+
 func (o *operation) reportRemoval(id int32, activity string) {
 	o.api.Notes.Report(hwv1alpha1.ReasonScalingDown, fmt.Sprintf("Removing broker %d", id), "removing broker %d: %s", id, activity)
 	o.api.Notes.RecheckAfter(findings.ActivePoll)
@@ -127,7 +140,7 @@ func (o *operation) reportRemoval(id int32, activity string) {
 func (o *operation) evacuate(ctx context.Context, id int32) string {
 	snap, broker := o.Snapshot, ident.NodeID(id)
 	hosted, pool := o.View.Hosted(broker), o.pool()
-	if awaited := pool.AwaitedThrottle(); awaited != "" {
+	if awaited := cmp.Or(o.awaitedReplacement(id), pool.AwaitedThrottle()); awaited != "" {
 		return awaited
 	}
 	dropped, err := moves.LowerCoordinatorFactor(ctx, o.api.Notes, pool, broker)
@@ -150,6 +163,21 @@ func (o *operation) evacuate(ctx context.Context, id int32) string {
 		}
 	}
 	return fmt.Sprintf("waiting for the reassignment of %s", gate.Names(hosted))
+}
+
+// awaitedReplacement describes a starting broker that may replace one in spec.removedBrokers, or returns "". Without this
+// wait, the other brokers would receive its share of the replicas, and PlanOf would not have checked its rack.
+func (o *operation) awaitedReplacement(removed int32) string {
+	snap := o.Snapshot
+	if !isNamed(snap, removed) {
+		return ""
+	}
+	for _, id := range snap.RS.Spec.BrokerIDs() {
+		if _, registered := snap.State.Image.Broker(ident.NodeID(id)); !registered || !o.View.Available(id) && snap.Starting(id) {
+			return fmt.Sprintf("waiting for broker %d to become available", id)
+		}
+	}
+	return ""
 }
 
 func (o *operation) unmovable(r gate.Replica) string {

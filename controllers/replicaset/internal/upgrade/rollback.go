@@ -15,6 +15,7 @@ import (
 	"github.com/highwater-io/highwater/controllers/replicaset/internal/findings"
 	"github.com/highwater-io/highwater/controllers/replicaset/internal/kube"
 	"github.com/highwater-io/highwater/controllers/replicaset/internal/observed"
+	"github.com/highwater-io/highwater/controllers/report"
 	"github.com/highwater-io/highwater/controllers/specs"
 )
 
@@ -65,11 +66,15 @@ func findErased(ctx context.Context, api *kube.API) (erasedStatus, error) {
 func (s erasedStatus) restore(ctx context.Context, api *kube.API) error {
 	rs := api.Owner.DeepCopy()
 	rs.Status.ClientAccess, rs.Status.Guarded = s.clientAccess, &hwv1alpha1.GuardedStatus{Settings: s.guarded}
-	patch := client.MergeFromWithOptions(api.Owner, client.MergeFromWithOptimisticLock{})
-	if err := api.Client.Status().Patch(ctx, rs, patch, fieldOwner); err != nil {
-		return kube.Describe(err, "restore the status of", rs)
+	// With another field owner, the next rollback would not erase them, which is how the admission policy recognizes it.
+	if err := report.NewStatuses(hwv1alpha1.KindReplicaSet, api.Client).Apply(ctx, rs, &rs.Status); err != nil {
+		return err
 	}
-	if rs.PredatesClientAccess() {
+	var stored hwv1alpha1.ReplicaSet
+	if err := api.Live.Get(ctx, client.ObjectKeyFromObject(rs), &stored); err != nil {
+		return kube.Describe(err, "read", rs)
+	}
+	if stored.PredatesClientAccess() {
 		return fmt.Errorf("the API server dropped status.clientAccess of ReplicaSet %s/%s: apply the CRDs of this release", rs.Namespace, rs.Name)
 	}
 	return kube.ErrStale

@@ -1,6 +1,7 @@
 package volumes
 
 import (
+	"cmp"
 	"context"
 	"crypto/rand"
 	"errors"
@@ -158,17 +159,24 @@ func firstVoters(ctx context.Context, api *kube.API, rs *hwv1alpha1.ReplicaSet, 
 		return 0, fmt.Errorf("list PVCs of ReplicaSet %s: %w", client.ObjectKeyFromObject(rs), err)
 	}
 	first := rs.Spec.Quorum.Voters
+	// The voters with lower IDs have a place in the set, and so has one that has left the spec since it got its PVC.
+	placed := map[int32]bool{}
+	for _, other := range specs.Nodes(rs) {
+		if other.Role.Votes() && other.ID < node.ID {
+			placed[other.ID] = true
+		}
+	}
 	for i := range claims.Items {
 		identity, ok := specs.ClaimIdentity(rs, &claims.Items[i])
 		switch {
 		case !ok || !identity.First:
 		case identity.Formatted:
 			return 0, nil
-		case identity.FirstVoters > 0:
-			first = identity.FirstVoters
+		default:
+			first, placed[identity.NodeID] = cmp.Or(identity.FirstVoters, first), true
 		}
 	}
-	if node.ID-specs.FirstID(rs) >= first {
+	if delete(placed, node.ID); len(placed) >= int(first) {
 		return 0, nil
 	}
 	return first, nil

@@ -3,6 +3,7 @@ package voters
 import (
 	"context"
 	"errors"
+	"fmt"
 	"slices"
 
 	"sigs.k8s.io/controller-runtime/pkg/log"
@@ -36,6 +37,8 @@ func Advance(ctx context.Context, notes *findings.Log, snap observed.Snapshot) S
 	switch {
 	case step.Add != nil:
 		err = snap.Admin.AddVoter(ctx, *step.Add, observed.Address(snap.RS, int32(step.Add.ID), specs.PortController))
+	case step.Remove != nil && len(wanted) < int(snap.RS.Spec.Quorum.Voters) && !specs.RoleOf(snap.RS, int32(step.Remove.ID)).Votes():
+		return Step{Reason: hwv1alpha1.ReasonVotersChanging, Message: fmt.Sprintf("voter %d leaves the quorum when its successor has a PVC and has joined", step.Remove.ID)}
 	case step.Remove != nil:
 		err = snap.Admin.RemoveVoter(ctx, *step.Remove)
 	default:

@@ -12,6 +12,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
+	"github.com/highwater-io/highwater/controllers/omission"
 	"github.com/highwater-io/highwater/controllers/specs"
 	"github.com/highwater-io/highwater/test/e2e/cluster"
 )
@@ -116,7 +117,7 @@ func (c *Cluster) Healthy(g Gomega, ctx context.Context) { //nolint:revive // Go
 		g.Expect(p.Status.ISR).To(HaveLen(replicas), "ISR of %s", p.Name)
 	}
 
-	for _, node := range specs.Nodes(rs) {
+	for _, node := range specs.Nodes(omission.InForce(rs)) {
 		pod, err := c.Pod(ctx, PodName(node.ID))
 		g.Expect(err).NotTo(HaveOccurred())
 		g.Expect(cluster.IsReady(pod) && pod.DeletionTimestamp == nil).To(BeTrueBecause("pod %s should be Ready", pod.Name))
