@@ -7,39 +7,14 @@ import (
 	"path/filepath"
 	"regexp"
 	"strings"
-)
 
-// toolClasses maps the scripts in Kafka's bin directory to their classes.
-var toolClasses = map[string]string{
-	"kafka-acls":                      "org.apache.kafka.tools.AclCommand",
-	"kafka-broker-api-versions":       "org.apache.kafka.tools.BrokerApiVersionsCommand",
-	"kafka-cluster":                   "org.apache.kafka.tools.ClusterTool",
-	"kafka-configs":                   "org.apache.kafka.tools.ConfigCommand",
-	"kafka-console-consumer":          "org.apache.kafka.tools.consumer.ConsoleConsumer",
-	"kafka-console-producer":          "org.apache.kafka.tools.ConsoleProducer",
-	"kafka-console-share-consumer":    "org.apache.kafka.tools.consumer.ConsoleShareConsumer",
-	"kafka-consumer-groups":           "org.apache.kafka.tools.consumer.group.ConsumerGroupCommand",
-	"kafka-consumer-perf-test":        "org.apache.kafka.tools.ConsumerPerformance",
-	"kafka-delete-records":            "org.apache.kafka.tools.DeleteRecordsCommand",
-	"kafka-features":                  "org.apache.kafka.tools.FeatureCommand",
-	"kafka-get-offsets":               "org.apache.kafka.tools.GetOffsetShell",
-	"kafka-groups":                    "org.apache.kafka.tools.GroupsCommand",
-	"kafka-leader-election":           "org.apache.kafka.tools.LeaderElectionCommand",
-	"kafka-log-dirs":                  "org.apache.kafka.tools.LogDirsCommand",
-	"kafka-metadata-quorum":           "org.apache.kafka.tools.MetadataQuorumCommand",
-	"kafka-producer-perf-test":        "org.apache.kafka.tools.ProducerPerformance",
-	"kafka-reassign-partitions":       "org.apache.kafka.tools.reassign.ReassignPartitionsCommand",
-	"kafka-share-groups":              "org.apache.kafka.tools.consumer.group.ShareGroupCommand",
-	"kafka-streams-application-reset": "org.apache.kafka.tools.StreamsResetter",
-	"kafka-topics":                    "org.apache.kafka.tools.TopicCommand",
-	"kafka-transactions":              "org.apache.kafka.tools.TransactionsCommand",
-	"kafka-verifiable-consumer":       "org.apache.kafka.tools.VerifiableConsumer",
-}
+	"github.com/highwater-io/highwater/internal/testkit/kafkacluster"
+)
 
 // toolCommand expands a command line. In it, @ stands for "--bootstrap-server ADDRESSES".
 func (t *trial) toolCommand(line string) []string {
 	words := strings.Fields(strings.Replace(line, "@", "--bootstrap-server "+t.bootstrap(), 1))
-	class := toolClasses[words[0]]
+	class := kafkacluster.ToolClasses[words[0]]
 	if words[0] == "kafka-configs" && strings.HasPrefix(t.kafkaVersion(), "4.1.") {
 		class = "kafka.admin.ConfigCommand"
 	}
