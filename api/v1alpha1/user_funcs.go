@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"slices"
 	"strings"
+	"time"
 )
 
 // EffectiveUsername is spec.username or its default.
@@ -49,4 +50,20 @@ func (u *User) ManagedGroups() []UserGroup {
 		}
 	}
 	return groups
+}
+
+// PasswordOverlap returns for how long a rotation keeps the old password valid.
+func (u *User) PasswordOverlap() (overlap time.Duration) {
+	if r := u.Spec.Authentication.Rotation; r != nil {
+		overlap, _ = r.Overlap.Parse() // The CRD has validated it.
+	}
+	return overlap
+}
+
+// RotationRequest returns rotation.requestedAt in UTC, or "".
+func (u *User) RotationRequest() string {
+	if r := u.Spec.Authentication.Rotation; r != nil && r.RequestedAt != nil {
+		return r.RequestedAt.UTC().Format(time.RFC3339)
+	}
+	return ""
 }

@@ -81,6 +81,8 @@ type UserSpec struct {
 // UserAuthentication selects the credentials of a User.
 //
 // +kubebuilder:validation:XValidation:rule="!has(self.passwordSecretRef) || self.type == 'Password'",message="passwordSecretRef requires the type Password"
+// +kubebuilder:validation:XValidation:rule="!has(self.rotation) || self.type == 'Password'",message="rotation requires the type Password"
+// +kubebuilder:validation:XValidation:rule="!has(self.rotation) || !has(self.rotation.requestedAt) || !has(self.passwordSecretRef)",message="the operator generates no password for a User with passwordSecretRef: remove rotation.requestedAt, and change that Secret to rotate"
 // +kubebuilder:validation:XValidation:rule="has(self.serviceAccountRef) == (self.type == 'ServiceAccount')",message="set serviceAccountRef for the type ServiceAccount, and for no other type"
 type UserAuthentication struct {
 	// type is Password (SCRAM-SHA-512, SCRAM-SHA-256 and PLAIN), Certificate (issued by the operator), ServiceAccount
@@ -93,6 +95,10 @@ type UserAuthentication struct {
 	// replication.highwater.dev/password-source=true. Without it, the operator generates a password.
 	// +optional
 	PasswordSecretRef *PasswordSecretReference `json:"passwordSecretRef,omitempty"`
+
+	// rotation replaces the password without an outage. Without it, a new password revokes the old one immediately.
+	// +optional
+	Rotation *PasswordRotation `json:"rotation,omitempty"`
 
 	// serviceAccountRef references the ServiceAccount whose tokens are accepted. Immutable.
 	// +optional
@@ -239,6 +245,10 @@ type UserStatus struct {
 	// +kubebuilder:validation:items:MaxLength=255
 	Groups []string `json:"groups,omitempty"`
 
+	// oldPassword is set while the brokers also accept the password that a rotation has replaced.
+	// +optional
+	OldPassword *OldPasswordStatus `json:"oldPassword,omitempty"`
+
 	// accessDigest identifies the credentials and ACLs that the operator last applied, and reveals nothing of them. Brokers
 	// that start on volumes or a backup with other ones admit the principal only after the operator has replaced those.
 	// +optional
@@ -255,6 +265,7 @@ type UserStatus struct {
 // +kubebuilder:printcolumn:name="Type",type=string,JSONPath=`.spec.authentication.type`
 // +kubebuilder:printcolumn:name="Principal",type=string,JSONPath=`.status.principal`
 // +kubebuilder:printcolumn:name="Secret",type=string,JSONPath=`.status.secretName`
+// +kubebuilder:printcolumn:name="Old password until",type=string,JSONPath=`.status.oldPassword.validUntil`
 // +kubebuilder:printcolumn:name="Listener",type=string,JSONPath=`.status.listener`,priority=1
 // +kubebuilder:printcolumn:name="Expires",type=string,JSONPath=`.status.certificateNotAfter`,priority=1
 // +kubebuilder:printcolumn:name="Ready",type=string,JSONPath=`.status.conditions[?(@.type=="Ready")].status`

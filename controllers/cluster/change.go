@@ -34,7 +34,7 @@ type Change struct {
 	Mirrored []PartitionRef
 	// Uploads lists the partitions whose entries in a tiering report changed, likewise.
 	Uploads []PartitionRef
-	// Principals are those whose ACLs, credentials or quotas changed. The list may contain repetitions.
+	// Principals are those whose ACLs, credentials, quotas or uses of a previous password changed. The list may contain repetitions.
 	Principals []string
 	// Groups are those whose configs changed, likewise.
 	Groups []string

@@ -19,6 +19,7 @@ type nodeReport struct {
 	transactions byPartition[nodeapi.OverdueTransaction]
 	queues       byPartition[nodeapi.BlockedQueue]
 	full         byPartition[nodeapi.FullPartition]
+	overlaps     map[string]nodeapi.PasswordOverlap
 }
 
 // byPartition has a list of problems with replicas.
@@ -58,6 +59,7 @@ type ReportChange struct {
 	// node is set for a change that concerns no partition.
 	node                                   bool
 	compaction, transactions, queues, full []ident.TopicPartition
+	principals                             []string
 }
 
 // In returns the Change to announce, without its ReplicaSet.
@@ -68,7 +70,8 @@ func (c ReportChange) In(image *metadata.Image) (change Change, changed bool) {
 		return refs
 	}
 	change = Change{Compaction: named(c.compaction), Transactions: named(c.transactions), Queues: named(c.queues), Full: named(c.full)}
-	return change, changed || c.node
+	change.Principals = c.principals
+	return change, changed || c.node || len(c.principals) > 0
 }
 
 // refsOf names partitions. It skips a topic that is not in the image yet, because the topic's arrival causes a notification.
@@ -92,6 +95,10 @@ func (b *FactBook) SetReport(node ident.NodeID, report nodeapi.Report) ReportCha
 		transactions: indexed(report.Transactions, nodeapi.MaxOverdueTransactions),
 		queues:       indexed(report.Queues, nodeapi.MaxBlockedQueues),
 		full:         indexed(report.Full, nodeapi.MaxFullPartitions),
+		overlaps:     map[string]nodeapi.PasswordOverlap{},
+	}
+	for _, o := range report.Overlaps[:min(len(report.Overlaps), nodeapi.MaxOverlaps)] {
+		now.overlaps[o.User] = o
 	}
 	b.mu.Lock()
 	defer b.mu.Unlock()
@@ -106,6 +113,13 @@ func (b *FactBook) SetReport(node ident.NodeID, report nodeapi.Report) ReportCha
 	}
 	for _, partition := range change.transactions {
 		delete(b.unreported, partition)
+	}
+	for _, overlaps := range []map[string]nodeapi.PasswordOverlap{before.overlaps, now.overlaps} {
+		for user := range overlaps {
+			if !now.overlaps[user].Equal(before.overlaps[user]) {
+				change.principals = append(change.principals, "User:"+user)
+			}
+		}
 	}
 	return change
 }
@@ -163,4 +177,11 @@ func (b *FactBook) ReachedLimit(partition ident.TopicPartition, node ident.NodeI
 	defer b.mu.Unlock()
 	report := b.reports[node]
 	return report.full[partition].LimitBytes, report.responded
+}
+
+// Overlap returns what a node last reported for a user's previous password, which is zero if it has not.
+func (b *FactBook) Overlap(user string, node ident.NodeID) nodeapi.PasswordOverlap {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	return b.reports[node].overlaps[user]
 }

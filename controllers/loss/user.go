@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"time"
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
 )
@@ -12,8 +13,18 @@ import (
 // User compares two specs, except for their ACLs.
 func User(before, after *hwv1alpha1.User) (l List) {
 	l.add(before.SecretName() != after.SecretName(), AccessCut, "Secret %s is deleted; its clients must mount %s", before.SecretName(), after.SecretName())
+	overlap, when := after.PasswordOverlap(), ""
+	if overlap > 0 {
+		when = fmt.Sprint(" after ", after.Spec.Authentication.Rotation.Overlap)
+	}
+	rotates := after.RotationRequest() != "" && after.RotationRequest() != before.RotationRequest()
 	was, is := passwordSource(before), passwordSource(after)
-	l.add(is != "" && is != was, AccessCut, "the password comes from another source; if it differs, clients with the old one are rejected")
+	l.add(is != "" && is != was, AccessCut, "the password comes from another source; if it differs, clients with the old one are rejected%s", when)
+	l.add(rotates, AccessCut, "the password is replaced; clients with the old one are rejected%s", when)
+	if old := before.Status.OldPassword; old != nil {
+		l.add(rotates || overlap < before.PasswordOverlap(), AccessCut,
+			"the password of the last rotation expires earlier than %s (open connections: %d)", old.ValidUntil.UTC().Format(time.RFC3339), old.Connections)
+	}
 	return l
 }
 

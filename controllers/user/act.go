@@ -64,6 +64,8 @@ func send(ctx context.Context, admin cluster.Access, principal, password string,
 			return err
 		}
 		return admin.SetScramCredential(ctx, credential)
+	case s.overlap != nil:
+		return s.overlap.send(ctx, admin, password)
 	case s.removeCredential != 0:
 		return admin.DeleteScramCredential(ctx, name, s.removeCredential)
 	default:

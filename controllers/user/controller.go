@@ -234,7 +234,9 @@ func (r *Reconciler) manage(ctx context.Context, o *observed, u *hwv1alpha1.User
 		return result, nil
 	}
 	verify := r.derivations.verifier(result.password)
-	sent, err := o.converge(ctx, result.password, func(have stored) plan { return planner(have, confined, verify) })
+	sent, err := o.converge(ctx, result.password, func(have stored) plan {
+		return append(planOverlap(have, o.now, u.PasswordOverlap()), planner(have, confined, verify)...)
+	})
 	result.events = append(result.events, accessEvents(u, before, sent)...)
 	var refused *cluster.RefusedError
 	switch {
@@ -255,6 +257,7 @@ func (r *Reconciler) writeStatus(ctx context.Context, o *observed, u *hwv1alpha1
 	u.Status.Conditions = report.OwnConditions(hwv1alpha1.KindUser, u.Status.Conditions)
 	now := time.Now().Truncate(time.Second)
 	next := status(u, result, metav1.NewTime(now))
+	next.OldPassword = o.oldPassword(u)
 	if after := report.StallRecheck(next.Conditions, now); after > 0 {
 		o.recheckAfter(after)
 	}

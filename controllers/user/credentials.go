@@ -6,6 +6,7 @@ import (
 	"crypto/rand"
 	"errors"
 
+	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
@@ -21,10 +22,17 @@ type resolved struct {
 	// issued describes new credentials.
 	issued   string
 	rejected rejection
+
+	// request is the rotation.requestedAt that the password has served.
+	request string
+	// replaced is the password that stays valid for the overlap, if there is to be one.
+	replaced string
+	// waiting is why a rotation has not begun.
+	waiting string
 }
 
-// resolve is given the content of the User's Secret, which is nil if it has none.
-func (r *Reconciler) resolve(ctx context.Context, o *observed, u *hwv1alpha1.User, current map[string][]byte) (resolved, error) {
+// resolve is given the User's Secret, which is empty if it has none.
+func (r *Reconciler) resolve(ctx context.Context, o *observed, u *hwv1alpha1.User, current *corev1.Secret) (resolved, error) {
 	switch u.Spec.Authentication.Type {
 	case hwv1alpha1.UserPassword:
 		var source map[string][]byte
@@ -34,9 +42,9 @@ func (r *Reconciler) resolve(ctx context.Context, o *observed, u *hwv1alpha1.Use
 				return resolved{}, err
 			}
 		}
-		return choosePassword(u, o.stored, string(current[hwv1alpha1.UserKeyPassword]), source, r.derivations), nil
+		return o.rotate(u, choosePassword(u, o.stored, string(current.Data[hwv1alpha1.UserKeyPassword]), source, r.derivations), current), nil
 	case hwv1alpha1.UserCertificate:
-		return r.resolveCertificate(ctx, o, u, current)
+		return r.resolveCertificate(ctx, o, u, current.Data)
 	default:
 		return resolved{}, nil
 	}

@@ -10,6 +10,8 @@
 // (status.go). delete.go handles deleted Users, and those that only a backup or older volumes still know. Until the
 // access in such old metadata is revoked or updated, an access.Roster of the Users' digests (digest.go) keeps it from working.
 //
+// A rotation with an overlap (rotation.go) reverses that order: the cluster gets the new password before the Secret does.
+//
 // groups.go applies the configs of the User's groups, and shared.go finds the topics that other namespaces let it read.
 //
 // An omitted field of an ACL stays in force (omission.go). So that a withdrawn Allow does not lose its host, only 2 plans

@@ -19,6 +19,7 @@ type step struct {
 	removeQuotas []string
 	// setCredential and removeCredential are SCRAM mechanisms.
 	setCredential, removeCredential int8
+	overlap                         *overlapStep
 }
 
 type plan []step
@@ -146,6 +147,8 @@ func (p plan) String() string {
 			parts = append(parts, "set the password")
 		case s.removeCredential != 0:
 			parts = append(parts, "removed the password")
+		case s.overlap != nil:
+			parts = append(parts, s.overlap.String())
 		case len(s.setQuotas)+len(s.removeQuotas) > 0:
 			parts = append(parts, "changed the quotas")
 		}

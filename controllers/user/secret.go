@@ -46,7 +46,7 @@ func (r *Reconciler) reconcileSecret(ctx context.Context, o *observed, u *hwv1al
 			return result, nil
 		}
 	}
-	c, err := r.resolve(ctx, o, u, current.Data)
+	c, err := r.resolve(ctx, o, u, current)
 	if err != nil {
 		return result, err
 	}
@@ -64,11 +64,21 @@ func (r *Reconciler) reconcileSecret(ctx context.Context, o *observed, u *hwv1al
 	}
 	next := wantedSecret(u, name, current, secretData(u, c.credentials, e))
 	setOwners(next, u, o.users[1:])
-	switch {
-	case next.UID == "":
-		err = r.client.Create(ctx, next)
-	case !equality.Semantic.DeepEqual(current, next):
-		err = r.client.Update(ctx, next)
+	if c.request != "" {
+		next.Annotations[annotationRotation] = c.request
+	}
+	var overlap string
+	if c.replaced != "" {
+		// An outdated copy of the Secret, or a write that is not admitted, would rotate again and displace a password in use.
+		if err = writeSecret(ctx, client.NewDryRunClient(r.client), current, next.DeepCopy()); err == nil {
+			if overlap, err = r.beginOverlap(ctx, o, u, c); err != nil {
+				o.recheckAfter(afterFailure)
+				return unchanged(u, reject(hwv1alpha1.ReasonPending, "the cluster has not confirmed the rotation: %v", err)), nil
+			}
+		}
+	}
+	if err == nil {
+		err = writeSecret(ctx, r.client, current, next)
 	}
 	if err != nil {
 		rejected, err := o.writeFailed(err, "write", name)
@@ -76,9 +86,10 @@ func (r *Reconciler) reconcileSecret(ctx context.Context, o *observed, u *hwv1al
 	}
 	result.secretName, result.listener, result.noEndpoint, result.notAfter = name, e.listener, problem, c.notAfter
 	result.password, result.newPassword = c.password, c.password != "" && c.issued != ""
+	result.pending = c.waiting
 	if c.issued != "" {
 		result.events = append(result.events, report.Event{
-			Reason: hwv1alpha1.EventCredentialsIssued, Key: next.ResourceVersion, Message: fmt.Sprintf("wrote %s to Secret %s", c.issued, name),
+			Reason: hwv1alpha1.EventCredentialsIssued, Key: next.ResourceVersion, Message: fmt.Sprintf("wrote %s to Secret %s%s", c.issued, name, overlap),
 		})
 	}
 	for _, old := range owned {
@@ -91,6 +102,16 @@ func (r *Reconciler) reconcileSecret(ctx context.Context, o *observed, u *hwv1al
 		}
 	}
 	return result, nil
+}
+
+func writeSecret(ctx context.Context, writer client.Writer, current, next *corev1.Secret) error {
+	switch {
+	case next.UID == "":
+		return writer.Create(ctx, next)
+	case !equality.Semantic.DeepEqual(current, next):
+		return writer.Update(ctx, next)
+	}
+	return nil
 }
 
 // writeFailed turns a write that the API server did not admit into a rejection, and schedules the retry. A lost race

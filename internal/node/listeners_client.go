@@ -38,6 +38,7 @@ func (n *Node) listenForClients(ctx context.Context, open <-chan struct{}) error
 	n.followServiceAccountKeys(ctx)
 	n.followProviders(ctx)
 	n.running.Go(func() { n.followRoster(ctx) })
+	n.running.Go(func() { n.followOverlaps(ctx) })
 	return nil
 }
 

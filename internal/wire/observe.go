@@ -53,10 +53,14 @@ func (c *conn) observe() {
 	_, secured := c.net.(*tls.Conn)
 	o := &c.observation
 	o.client = activity.Client{Principal: c.principal.String(), Host: remote.Addr().Unmap().String()}
+	var oldPassword func() bool
+	if session := c.session.Load(); session != nil { // A session with a password does not expire, so it is never replaced.
+		oldPassword = session.OldPassword
+	}
 	o.observer = cfg.Observe(activity.Connection{
 		Client: o.client, Port: remote.Port(), Listener: string(cfg.Name), TLS: secured, Mechanism: c.sasl.mechanism(),
 		Software: o.software, Version: o.version,
-	})
+	}, oldPassword)
 }
 
 func (o *observation) close() {

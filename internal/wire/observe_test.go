@@ -16,7 +16,7 @@ func (l latencies) Completed(r *activity.Request) { l <- r.Latency }
 
 func TestObservedLatencyExcludesASlowSender(t *testing.T) {
 	observed := make(latencies, 1)
-	cfg := ServerConfig{Observe: func(activity.Connection) Observer { return observed }}
+	cfg := ServerConfig{Observe: func(activity.Connection, func() bool) Observer { return observed }}
 	withSecuredServer(t, cfg, func(t *testing.T, s *securedServer) {
 		c := s.connect()
 		frame := c.format.AppendRequest(nil, describeCluster(), 1)

@@ -117,8 +117,8 @@ type ServerConfig struct {
 	// OnAuthentication is called, concurrently, with the result of each authentication and re-authentication. The
 	// mechanism is empty unless the client has selected one of SASL. Anonymous connections are not reported.
 	OnAuthentication func(mechanism string, err error)
-	// Observe, if set, is called for each connection once it is admitted.
-	Observe func(activity.Connection) Observer
+	// Observe, if set, is called for each connection once it is admitted. oldPassword is that of its Session.
+	Observe func(c activity.Connection, oldPassword func() bool) Observer
 	// OnRejection is called, concurrently, for each Rejection, which the server does not log.
 	OnRejection func(Rejection)
 	// MaxRequestBytes bounds one request, MaxPlainBytes one that carries no records (all but Produce).

@@ -19,6 +19,9 @@ type Session struct {
 	// Check returns an error once the credential is no longer valid. The server calls it when the session begins and
 	// on each Revalidate, possibly concurrently. It must not block. Nil means that the session cannot be revoked.
 	Check func() error
+	// OldPassword reports whether the session's password has been replaced since. It is called like Check, also after the
+	// session has ended. It is nil for other credentials.
+	OldPassword func() bool
 }
 
 // Revalidate closes the connections whose Session.Check fails, and drops their pending responses. Call it after

@@ -61,7 +61,31 @@ type UserScramCredentialRecord struct {
 	StoredKey   []byte
 	ServerKey   []byte
 	Iterations  int32
+	Rotation    *ScramRotation // nil if the password was never replaced under this salt
 	UnknownTags []Tag
+}
+
+// ScramRotation is Highwater's record of the last change of a password that kept the salt. Kafka and release 0.4.0 skip
+// it, and accept only the current password.
+type ScramRotation struct {
+	// AtMs is the Unix time of the change.
+	AtMs int64
+	// The previous password has these keys, and is valid before UntilMs. All 3 are zero once it has been revoked.
+	StoredKey, ServerKey []byte
+	UntilMs              int64
+}
+
+// The number is far above Kafka's tags, which count from 0.
+var scramTags = []knownTag[UserScramCredentialRecord]{
+	{18531, 0, func(r *UserScramCredentialRecord) bool { return r.Rotation != nil }, "Rotation", func(c *coder, r *UserScramCredentialRecord) {
+		if !c.writing {
+			r.Rotation = &ScramRotation{}
+		}
+		code64(c, &r.Rotation.AtMs)
+		c.bytes(&r.Rotation.StoredKey)
+		c.bytes(&r.Rotation.ServerKey)
+		code64(c, &r.Rotation.UntilMs)
+	}},
 }
 
 // RecordType is 11.
@@ -78,7 +102,7 @@ func (r *UserScramCredentialRecord) code(c *coder) {
 	c.bytes(&r.StoredKey)
 	c.bytes(&r.ServerKey)
 	code32(c, &r.Iterations)
-	c.noTags(&r.UnknownTags)
+	tags(c, r, &r.UnknownTags, scramTags)
 }
 
 // RemoveUserScramCredentialRecord (type 22) removes a credential.

@@ -17,6 +17,9 @@ type Report struct {
 	// OIDC lists the client listeners for which the last attempt to fetch the provider's keys failed, or is pending.
 	OIDC []OIDCProblem `json:"oidc,omitempty"`
 
+	// Overlaps lists the users whose previous password this broker accepts now, by name.
+	Overlaps []PasswordOverlap `json:"overlaps,omitempty"`
+
 	// Defaults has the settings that the node started with.
 	Defaults Defaults `json:"defaults,omitzero"`
 

@@ -57,6 +57,9 @@ var (
 	// OIDCGroups waits because 0.4.0 rejects a provider's settings that have them, and then every token.
 	OIDCGroups = afterFinalizing("Groups in OIDC tokens", 5,
 		"Until then, `oidc.groups` has no effect, and a group's User reports `Refused`.")
+	// PasswordOverlaps waits because 0.4.0 accepts only the new password.
+	PasswordOverlaps = afterFinalizing("Previous passwords during a rotation", 5,
+		"Until then, a rotation with an overlap waits.")
 	// VersionMarks exist because 0.4.0 does not check the format version, but rejects a file with a later header.
 	VersionMarks = afterFinalizing("Version 2 of `metadata/meta.properties` and of metadata backups", 5,
 		"0.4.0 does not start on such a volume, and does not read such a backup.")
@@ -79,6 +82,7 @@ var Formats = []Format{
 	InheritedPauses,
 	ShareUpdates,
 	OIDCGroups,
+	PasswordOverlaps,
 	VersionMarks,
 }
 

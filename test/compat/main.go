@@ -31,6 +31,7 @@ func allSuites() []suite {
 	all := []suite{
 		{name: "tools", runtimes: []string{"java"}, run: runTools},
 		{name: "security-tools", runtimes: []string{"java"}, run: runSecurityTools, secured: true},
+		{name: "password-rotation", runtimes: []string{"java"}, run: client{driver: javaDriver}.runRotation, secured: true},
 		{name: "transaction-tools", runtimes: []string{"java"}, run: runTransactionTools},
 		{name: "quota-rates", runtimes: []string{"java", "kcat"}, run: runQuotaRates},
 		{name: "streams", runtimes: []string{"java"}, run: runStreams},

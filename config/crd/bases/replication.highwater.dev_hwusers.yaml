@@ -31,6 +31,9 @@ spec:
     - jsonPath: .status.secretName
       name: Secret
       type: string
+    - jsonPath: .status.oldPassword.validUntil
+      name: Old password until
+      type: string
     - jsonPath: .status.listener
       name: Listener
       priority: 1
@@ -217,6 +220,36 @@ spec:
                     required:
                     - name
                     type: object
+                  rotation:
+                    description: rotation replaces the password without an outage.
+                      Without it, a new password revokes the old one immediately.
+                    properties:
+                      overlap:
+                        description: |-
+                          overlap is how long the old password stays valid after requestedAt or the Secret in passwordSecretRef has changed, up
+                          to 30d. A change also applies to the overlap in progress, so 0s revokes the old password. So do the next rotation
+                          and, for a generated password, deleting the User's Secret.
+                        maxLength: 32
+                        minLength: 2
+                        type: string
+                        x-kubernetes-validations:
+                        - message: 'overlap must be between 0s and 30d: write a duration
+                            like 90m, 7d or 1d12h (whole numbers with the units s,
+                            m, h and d)'
+                          rule: 'self.matches(''^([0-9]{1,2}d)?([0-9]{1,7}(s|m|h))*$'')
+                            && duration(self.replace(''d'', ''h'')).getSeconds() +
+                            (self.contains(''d'') ? int(self.split(''d'')[0]) : 0)
+                            * 23 * 3600 <= 30 * 86400'
+                      requestedAt:
+                        description: |-
+                          requestedAt makes the operator generate a password whenever it changes: set it to the current time. With
+                          passwordSecretRef, change that Secret instead.
+                        format: date-time
+                        pattern: ^[0-9]{4}-[0-9]{2}-[0-9]{2}T[0-9]{2}:[0-9]{2}:[0-9]{2}([.,][0-9]+)?(Z|[+-]([01][0-9]|2[0-3]):[0-5][0-9])$
+                        type: string
+                    required:
+                    - overlap
+                    type: object
                   serviceAccountRef:
                     description: serviceAccountRef references the ServiceAccount whose
                       tokens are accepted. Immutable.
@@ -260,6 +293,12 @@ spec:
                 x-kubernetes-validations:
                 - message: passwordSecretRef requires the type Password
                   rule: '!has(self.passwordSecretRef) || self.type == ''Password'''
+                - message: rotation requires the type Password
+                  rule: '!has(self.rotation) || self.type == ''Password'''
+                - message: 'the operator generates no password for a User with passwordSecretRef:
+                    remove rotation.requestedAt, and change that Secret to rotate'
+                  rule: '!has(self.rotation) || !has(self.rotation.requestedAt) ||
+                    !has(self.passwordSecretRef)'
                 - message: set serviceAccountRef for the type ServiceAccount, and
                     for no other type
                   rule: has(self.serviceAccountRef) == (self.type == 'ServiceAccount')
@@ -585,6 +624,72 @@ spec:
                   status reflects.
                 format: int64
                 type: integer
+              oldPassword:
+                description: oldPassword is set while the brokers also accept the
+                  password that a rotation has replaced.
+                properties:
+                  clients:
+                    description: clients has the first 10 clients of those connections.
+                      kubectl highwater clients --old-password lists all.
+                    items:
+                      description: OldPasswordClient is a client that uses a replaced
+                        password.
+                      properties:
+                        host:
+                          description: host is its IP address.
+                          maxLength: 64
+                          type: string
+                        id:
+                          description: id is the start of its client.id.
+                          maxLength: 100
+                          type: string
+                      required:
+                      - host
+                      type: object
+                    maxItems: 10
+                    type: array
+                    x-kubernetes-list-type: atomic
+                  connections:
+                    description: connections is the number of open connections that
+                      have logged in with it.
+                    format: int32
+                    maximum: 2147483647
+                    minimum: -2147483648
+                    type: integer
+                  lastLoginAt:
+                    description: |-
+                      lastLoginAt is the last login with it since it was replaced. It reveals jobs that connect only briefly. A broker
+                      forgets its logins when it restarts.
+                    format: date-time
+                    pattern: ^[0-9]{4}-[0-9]{2}-[0-9]{2}T[0-9]{2}:[0-9]{2}:[0-9]{2}([.,][0-9]+)?(Z|[+-]([01][0-9]|2[0-3]):[0-5][0-9])$
+                    type: string
+                  replacedAt:
+                    description: replacedAt is the time of the rotation.
+                    format: date-time
+                    pattern: ^[0-9]{4}-[0-9]{2}-[0-9]{2}T[0-9]{2}:[0-9]{2}:[0-9]{2}([.,][0-9]+)?(Z|[+-]([01][0-9]|2[0-3]):[0-5][0-9])$
+                    type: string
+                  unreportedBrokers:
+                    description: unreportedBrokers are the active brokers that have
+                      not reported its use yet. Their clients are missing above.
+                    items:
+                      format: int32
+                      maximum: 2147483647
+                      minimum: -2147483648
+                      type: integer
+                    maxItems: 1000
+                    type: array
+                    x-kubernetes-list-type: atomic
+                  validUntil:
+                    description: validUntil is when the brokers reject the password
+                      and close its connections, even if the operator is down.
+                    format: date-time
+                    pattern: ^[0-9]{4}-[0-9]{2}-[0-9]{2}T[0-9]{2}:[0-9]{2}:[0-9]{2}([.,][0-9]+)?(Z|[+-]([01][0-9]|2[0-3]):[0-5][0-9])$
+                    type: string
+                required:
+                - connections
+                - replacedAt
+                - validUntil
+                type: object
               principal:
                 description: principal is the name that ACLs, superUsers and the brokers'
                   logs use, such as User:CN=orders.

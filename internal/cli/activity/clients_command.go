@@ -59,6 +59,7 @@ The exit code is 4 if a broker is missing from the report.`,
 	cmd.Flags().StringVar(&filter.Principal, "principal", "", "list only the connections of this principal, with or without User:")
 	cmd.Flags().StringVar(&filter.Listener, "on-listener", "", "list only the connections to this listener")
 	cmd.Flags().StringVar(&filter.Topic, "topic", "", "list only the connections that have written or read this topic")
+	cmd.Flags().BoolVar(&filter.OldPassword, "old-password", false, "list only the connections that logged in with a password that has since been replaced")
 	cmd.Flags().BoolVar(&filter.Closed, "closed", false, "also list the last connection that each client has closed")
 	format.AddFlag(cmd)
 	return s.BindClient(cmd)
@@ -91,6 +92,9 @@ func renderConnections(w io.Writer, r *Connections) {
 			}
 			if c.MoreTopics {
 				topics += ",..."
+			}
+			if c.OldPassword {
+				c.Principal += " (old password)"
 			}
 			table.Row(c.Principal, c.ClientID, strings.TrimSpace(c.Software+" "+c.Version), c.Address, c.Broker, c.Listener,
 				age, session.Age(c.LastActiveAt, r.ObservedAt), topics)

@@ -37,6 +37,7 @@ type Connection struct {
 	Listener     string    `json:"listener"`
 	TLS          bool      `json:"tls"`
 	Mechanism    string    `json:"mechanism,omitempty"`
+	OldPassword  bool      `json:"oldPassword,omitempty"`
 	OpenedAt     time.Time `json:"openedAt"`
 	LastActiveAt time.Time `json:"lastActiveAt"`
 	Closed       bool      `json:"closed,omitempty"`
@@ -89,7 +90,7 @@ func connections(now time.Time, results map[int32]activity.Connections, listener
 			report.Connections = append(report.Connections, Connection{
 				Principal: c.Principal, ClientID: c.ID, Software: c.Software, Version: c.Version,
 				Address: net.JoinHostPort(c.Host, strconv.Itoa(int(c.Port))), Broker: broker,
-				Listener: cmp.Or(listeners[c.Listener], c.Listener), TLS: c.TLS, Mechanism: c.Mechanism,
+				Listener: cmp.Or(listeners[c.Listener], c.Listener), TLS: c.TLS, Mechanism: c.Mechanism, OldPassword: c.OldPassword,
 				OpenedAt: ago(c.Age), LastActiveAt: ago(c.Idle), Closed: c.Closed, Topics: c.Topics, MoreTopics: c.MoreTopics,
 			})
 		}

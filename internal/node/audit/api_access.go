@@ -4,6 +4,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"time"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
@@ -51,8 +52,23 @@ func alterCredentials(req *kmsg.AlterUserSCRAMCredentialsRequest, resp *kmsg.Alt
 		c.of(resource{"USER", d.Name}).detail("%s deleted", scramMechanisms[d.Mechanism])
 	}
 	for _, u := range req.Upsertions {
-		c.of(resource{"USER", u.Name}).detail("%s set", scramMechanisms[u.Mechanism])
+		c.of(resource{"USER", u.Name}).detail("%s %s", scramMechanisms[u.Mechanism], describeUpsertion(&u))
 	}
+}
+
+func describeUpsertion(u *kmsg.AlterUserSCRAMCredentialsRequestUpsertion) string {
+	overlap, _ := access.OverlapOf(u) // The result has the error.
+	if overlap == nil {
+		return "set"
+	}
+	text := "previous password revoked"
+	if len(overlap.StoredKey) > 0 {
+		text = "previous password valid until " + time.UnixMilli(overlap.UntilMs).UTC().Format(time.RFC3339)
+	}
+	if len(u.SaltedPassword) > 0 {
+		return "set, " + text
+	}
+	return text
 }
 
 // quotaEntity returns a resource such as "client-id=(default),user=billing".

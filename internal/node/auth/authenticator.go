@@ -2,6 +2,7 @@ package auth
 
 import (
 	"fmt"
+	"sync"
 	"sync/atomic"
 	"time"
 
@@ -32,6 +33,11 @@ type Authenticator struct {
 	roster      atomic.Pointer[access.Roster] // nil admits all principals
 	later       atomic.Pointer[laterAccess]   // nil limits no principal
 	derivations *rate.Limiter
+
+	// oldLogins maps a user to the time of its last login with a previous password.
+	oldLogins sync.Map
+	// overlapsCheckedMs is the time of the last call of CheckOverlaps.
+	overlapsCheckedMs int64
 }
 
 // NewAuthenticator returns an Authenticator that knows no credential until it receives metadata.

@@ -12,6 +12,7 @@ import (
 type LoginMetrics struct {
 	results                           *prometheus.CounterVec
 	providerKeys, providerUnavailable *prometheus.GaugeVec
+	oldPasswords                      prometheus.Gauge
 }
 
 // NewLoginMetrics registers the metrics.
@@ -27,9 +28,15 @@ func NewLoginMetrics(registry prometheus.Registerer) *LoginMetrics {
 	m.providerUnavailable = prometheus.NewGaugeVec(prometheus.GaugeOpts{
 		Namespace: "highwater", Name: "oidc_provider_unavailable", Help: "1 if the last attempt to fetch the keys of the listener's OIDC provider failed.",
 	}, []string{"listener"})
-	registry.MustRegister(m.results, m.providerKeys, m.providerUnavailable)
+	m.oldPasswords = prometheus.NewGauge(prometheus.GaugeOpts{
+		Namespace: "highwater", Name: "old_password_connections", Help: "Open connections that the end of a password rotation's overlap will close.",
+	})
+	registry.MustRegister(m.results, m.providerKeys, m.providerUnavailable, m.oldPasswords)
 	return m
 }
+
+// ObserveOldPasswords exports the number of connections that have logged in with a previous password.
+func (m *LoginMetrics) ObserveOldPasswords(connections int) { m.oldPasswords.Set(float64(connections)) }
 
 // Observer returns the wire.ServerConfig.OnAuthentication of a listener that offers the given SASL mechanisms.
 func (m *LoginMetrics) Observer(listener string, mechanisms []wire.SASLMechanism) func(mechanism string, err error) {

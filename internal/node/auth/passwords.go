@@ -7,6 +7,7 @@ import (
 	"crypto/sha256"
 	"errors"
 	"fmt"
+	"slices"
 	"sync"
 
 	"github.com/xdg-go/scram"
@@ -33,17 +34,27 @@ type passwords struct {
 	image *metadata.Image
 	// models has a real credential for each mechanism that is in use. See decoy.
 	models map[int8]*credential
+	// overlapping has the credentials that have a previous password.
+	overlapping []*credential
 
-	// verified maps a user to the digest, under digestKey, of the password with which PLAIN last succeeded.
+	// verified maps a passwordID to the digest, under digestKey, of the password once PLAIN has succeeded with it.
 	verified  sync.Map
 	digestKey []byte
 }
+
+// passwordID identifies one of a user's passwords.
+type passwordID struct{ user, storedKey string }
+
+func idOf(c *credential) passwordID { return passwordID{c.Name, string(c.StoredKey)} }
 
 func newPasswords(image *metadata.Image) *passwords {
 	p := &passwords{image: image, models: map[int8]*credential{}, digestKey: []byte(rand.Text())}
 	for c := range image.ScramCredentials() {
 		if p.models[c.Mechanism] == nil {
 			p.models[c.Mechanism] = c
+		}
+		if access.Overlaps(c) {
+			p.overlapping = append(p.overlapping, c)
 		}
 	}
 	return p
@@ -81,18 +92,30 @@ func (p *passwords) mechanismFor(name string) scramMechanism {
 	return scramSHA256
 }
 
-var errPasswordChanged = errors.New("the SCRAM credential was deleted or replaced")
+var errPasswordChanged = errors.New("the SCRAM credential was deleted or replaced, or the overlap of its rotation has ended")
 
-// passwordSession returns a session that lasts while the credential is stored unchanged.
+// passwordSession returns a session that lasts while its password is valid, as the current or the previous one.
 func (a *Authenticator) passwordSession(used *credential) *wire.Session {
-	return &wire.Session{Principal: user(used.Name), Check: func() error {
-		// Loading a snapshot replaces the record with an equal one.
-		current, ok := a.image.Load().ScramCredential(used.Mechanism, used.Name)
-		if !ok || !bytes.Equal(current.StoredKey, used.StoredKey) {
-			return errPasswordChanged
-		}
-		return nil
-	}}
+	// Loading a snapshot replaces a record with an equal one.
+	isUsed := func(c *credential) bool { return bytes.Equal(c.StoredKey, used.StoredKey) }
+	session := &wire.Session{
+		Principal: user(used.Name),
+		Check: func() error {
+			current, ok := a.image.Load().ScramCredential(used.Mechanism, used.Name)
+			if !ok || !slices.ContainsFunc(access.ValidPasswords(current, a.options.Now()), isUsed) {
+				return errPasswordChanged
+			}
+			return nil
+		},
+		OldPassword: func() bool {
+			current, ok := a.image.Load().ScramCredential(used.Mechanism, used.Name)
+			return ok && !isUsed(current)
+		},
+	}
+	if session.OldPassword() {
+		a.oldLogins.Store(used.Name, a.options.Now())
+	}
+	return session
 }
 
 // wrongPassword describes a failed proof. It omits an unknown name, which could be a misplaced password.

@@ -5,6 +5,7 @@ import (
 	"crypto/hmac"
 	"crypto/sha256"
 	"fmt"
+	"slices"
 	"strings"
 
 	"github.com/highwater-io/highwater/internal/wire"
@@ -30,8 +31,11 @@ func (a *Authenticator) plain(ctx context.Context, token []byte) ([]byte, *wire.
 	mac := hmac.New(sha256.New, passwords.digestKey)
 	mac.Write([]byte(password))
 	digest := mac.Sum(nil)
-	if known, ok := passwords.verified.Load(name); ok && hmac.Equal(known.([]byte), digest) {
-		return nil, a.passwordSession(stored), nil
+	valid := access.ValidPasswords(stored, a.options.Now())
+	for _, c := range valid {
+		if known, ok := passwords.verified.Load(idOf(c)); ok && hmac.Equal(known.([]byte), digest) {
+			return nil, a.passwordSession(c), nil
+		}
 	}
 
 	if err := a.derivations.WaitN(ctx, int(stored.Iterations)); err != nil {
@@ -42,11 +46,12 @@ func (a *Authenticator) plain(ctx context.Context, token []byte) ([]byte, *wire.
 		return nil, nil, wrongPassword(invalidPassword, stored, exists)
 	}
 	derived, err := client.GetStoredCredentialsWithError(keyFactors(stored))
-	if err != nil || !hmac.Equal(derived.StoredKey, stored.StoredKey) || !exists {
+	i := slices.IndexFunc(valid, func(c *credential) bool { return hmac.Equal(derived.StoredKey, c.StoredKey) })
+	if err != nil || i < 0 || !exists {
 		return nil, nil, wrongPassword(invalidPassword, stored, exists)
 	}
-	passwords.verified.Store(name, digest)
-	return nil, a.passwordSession(stored), nil
+	passwords.verified.Store(idOf(valid[i]), digest)
+	return nil, a.passwordSession(valid[i]), nil
 }
 
 // parsePlain splits a message. The errors have Kafka's texts.

@@ -12,6 +12,7 @@ import (
 	"github.com/xdg-go/scram"
 
 	"github.com/highwater-io/highwater/internal/wire"
+	"github.com/highwater-io/highwater/pkg/kafka/access"
 )
 
 const otherAuthorizationID = "Authentication failed: Client requested an authorization id that is different from username"
@@ -43,6 +44,14 @@ func (e *scramExchange) step(_ context.Context, token []byte) ([]byte, *wire.Ses
 		return []byte(e.serverFirst), nil, nil
 	}
 	serverFinal, valid := e.final(string(token))
+	if passwords := access.ValidPasswords(e.credential, e.authenticator.options.Now()); !valid && len(passwords) > 1 {
+		// The previous password has the same salt, so a conversation for it has sent the same challenge.
+		e.credential = passwords[1]
+		if err := e.first(e.clientFirst); err != nil {
+			return nil, nil, err
+		}
+		serverFinal, valid = e.final(string(token))
+	}
 	if !valid || !e.exists {
 		return nil, nil, wrongPassword("", e.credential, e.exists)
 	}
@@ -51,7 +60,9 @@ func (e *scramExchange) step(_ context.Context, token []byte) ([]byte, *wire.Ses
 
 func (e *scramExchange) first(message string) error {
 	server, err := e.mechanism.hash.NewServer(func(name string) (scram.StoredCredentials, error) {
-		e.credential, e.exists = e.authenticator.passwords.Load().lookup(e.mechanism, name)
+		if e.credential == nil {
+			e.credential, e.exists = e.authenticator.passwords.Load().lookup(e.mechanism, name)
+		}
 		return scram.StoredCredentials{KeyFactors: keyFactors(e.credential), StoredKey: e.credential.StoredKey, ServerKey: e.credential.ServerKey}, nil
 	})
 	if err != nil {

@@ -28,6 +28,7 @@ type Stream struct {
 	full       func() []nodeapi.FullPartition            // likewise
 	oidc       func() []nodeapi.OIDCProblem              // nil until the client listeners are bound
 	throttle   *int64
+	overlaps   []nodeapi.PasswordOverlap
 	facts      []nodeapi.Fact
 	next       int64
 	grown      chan struct{}
@@ -99,11 +100,19 @@ func (s *Stream) SetThrottle(bytesPerSecond int64) (changed bool) {
 	return changed
 }
 
+// SetOverlaps publishes the use of previous passwords, and reports whether it has changed.
+func (s *Stream) SetOverlaps(overlaps []nodeapi.PasswordOverlap) (changed bool) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	changed, s.overlaps = !slices.EqualFunc(s.overlaps, overlaps, nodeapi.PasswordOverlap.Equal), overlaps
+	return changed
+}
+
 // page is what is told with the facts.
 func (s *Stream) page(facts []nodeapi.Fact) nodeapi.FactPage {
 	s.mu.Lock()
 	p := nodeapi.FactPage{Incarnation: s.incarnation, DirectoryID: s.directory, Facts: facts}
-	p.Defaults, p.Throttle = s.defaults, s.throttle
+	p.Defaults, p.Throttle, p.Overlaps = s.defaults, s.throttle, s.overlaps
 	leftovers, compaction, overdue, queues, full, oidc := s.leftovers, s.compaction, s.overdue, s.queues, s.full, s.oidc
 	s.mu.Unlock()
 	if leftovers != nil {
@@ -174,7 +183,7 @@ func supersededBy(f *nodeapi.Fact) func(old *nodeapi.Fact) bool {
 			return old.Kind == nodeapi.ReplicaCopying && old.TopicID == f.TopicID && old.Index == f.Index && old.Replica == f.Replica
 		}
 	case nodeapi.CompactionChanged, nodeapi.TransactionsChanged, nodeapi.QueuesChanged, nodeapi.FullChanged,
-		nodeapi.OIDCChanged, nodeapi.ThrottleChanged:
+		nodeapi.OIDCChanged, nodeapi.ThrottleChanged, nodeapi.OverlapsChanged:
 		return func(old *nodeapi.Fact) bool { return old.Kind == f.Kind }
 	case nodeapi.LeaderSlow, nodeapi.LeaderSlowOver:
 		return func(old *nodeapi.Fact) bool {

@@ -19,6 +19,7 @@ const (
 // connection is what is known of one connection. A copy stays valid, because topics is replaced instead of changed.
 type connection struct {
 	activity.Connection
+	oldPassword    func() bool // nil without a password
 	opened, active ident.Instant
 	used           bool     // a request has completed
 	topics         []string // sorted
@@ -46,12 +47,15 @@ func (c *connection) addTopic(name string) {
 // matches errs on the side of listing a connection, because its reader may be about to delete the topic.
 func (c *connection) matches(f activity.ConnectionFilter) bool {
 	return c.used && (f.Principal == "" || f.Principal == c.Principal) && (f.Listener == "" || f.Listener == c.Listener) &&
-		(f.Topic == "" || c.overflowed || slices.Contains(c.topics, f.Topic))
+		(f.Topic == "" || c.overflowed || slices.Contains(c.topics, f.Topic)) && (!f.OldPassword || c.hasOldPassword())
 }
+
+func (c *connection) hasOldPassword() bool { return c.oldPassword != nil && c.oldPassword() }
 
 func (c *connection) report(now ident.Instant, visible func(topic string) bool) activity.Connection {
 	r := c.Connection
 	r.Age, r.Idle, r.MoreTopics = now.Sub(c.opened), now.Sub(c.active), c.overflowed
+	r.OldPassword = c.hasOldPassword()
 	for _, topic := range c.topics {
 		if !visible(topic) {
 			continue

@@ -26,8 +26,8 @@ func New(now func() ident.Instant) *Meter {
 }
 
 // Observe fits wire.ServerConfig.Observe.
-func (m *Meter) Observe(c activity.Connection) wire.Observer {
-	o := &observer{meter: m, state: connection{Connection: c, opened: m.now()}}
+func (m *Meter) Observe(c activity.Connection, oldPassword func() bool) wire.Observer {
+	o := &observer{meter: m, state: connection{Connection: c, oldPassword: oldPassword, opened: m.now()}}
 	m.connections.add(o)
 	return o
 }

@@ -16,7 +16,7 @@ import (
 func allVisible(string) bool { return true }
 
 func use(m *Meter, client activity.Client, topics ...string) (closeConnection func()) {
-	o, r := m.Observe(activity.Connection{Client: client}), &activity.Request{Client: client}
+	o, r := m.Observe(activity.Connection{Client: client}, nil), &activity.Request{Client: client}
 	for _, topic := range topics {
 		r.AddTopic(activity.TopicUse{Name: topic, Bytes: 1, Records: 1})
 	}

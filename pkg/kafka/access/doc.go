@@ -15,4 +15,5 @@
 // withdrawal.go defines the access that later metadata of a cluster has withdrawn, which old metadata must not revive.
 //
 // The code in scram*.go validates, derives and describes the SCRAM credentials in the cluster's metadata (KIP-554).
+// scram_rotation.go adds a second password to a credential, for the time of a rotation.
 package access

@@ -114,6 +114,9 @@ func Digest(image *metadata.Image, principal string) string {
 	for _, mechanism := range []int8{SHA256, SHA512} {
 		if credential, ok := image.ScramCredential(mechanism, strings.TrimPrefix(principal, "User:")); ok {
 			parts = append(parts, fmt.Sprintf("%d %x", mechanism, credential.Salt))
+			if r := credential.Rotation; r != nil { // It has kept the salt.
+				parts = append(parts, fmt.Sprintf("%d rotated %d %d", mechanism, r.AtMs, r.UntilMs))
+			}
 		}
 	}
 	slices.Sort(parts)

@@ -12,7 +12,7 @@ import (
 type Withdrawal struct {
 	// Allows are only in the old metadata, and Denials only in the later.
 	Allows, Denials []*ACLEntry
-	// Credentials are the old ones that were deleted or replaced.
+	// Credentials are the old ones that were deleted or replaced, or whose previous password was revoked.
 	Credentials []*metadata.UserScramCredentialRecord
 }
 
@@ -32,7 +32,7 @@ func Withdrawn(old, later *metadata.Image, principal string) (w Withdrawal) {
 	for _, mechanism := range []int8{SHA256, SHA512} {
 		was, existed := old.ScramCredential(mechanism, name)
 		is, exists := later.ScramCredential(mechanism, name)
-		if isUser && existed && (!exists || !bytes.Equal(was.Salt, is.Salt) || !bytes.Equal(was.StoredKey, is.StoredKey)) {
+		if isUser && existed && (!exists || !bytes.Equal(was.Salt, is.Salt) || !bytes.Equal(was.StoredKey, is.StoredKey) || shortensOverlap(was, is)) {
 			w.Credentials = append(w.Credentials, was)
 		}
 	}

@@ -53,6 +53,8 @@ type ConnectionFilter struct {
 	Principal string `json:"principal,omitempty"`
 	Listener  string `json:"listener,omitempty"`
 	Topic     string `json:"topic,omitempty"`
+	// OldPassword selects the connections that have it set.
+	OldPassword bool `json:"oldPassword,omitempty"`
 	// Closed adds the last connection of each client that has closed one.
 	Closed bool `json:"closed,omitempty"`
 }
@@ -75,6 +77,8 @@ type Connection struct {
 	TLS      bool   `json:"tls"`
 	// Mechanism is the SASL mechanism, if any.
 	Mechanism string `json:"mechanism,omitempty"`
+	// OldPassword is set if the client has logged in with a password that is no longer its user's current one.
+	OldPassword bool `json:"oldPassword,omitempty"`
 	// Software and Version are as the client has reported them (KIP-511).
 	Software string `json:"software,omitempty"`
 	Version  string `json:"version,omitempty"`

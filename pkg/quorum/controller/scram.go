@@ -11,6 +11,7 @@ import (
 	"github.com/highwater-io/highwater/pkg/ident"
 	"github.com/highwater-io/highwater/pkg/kafka/access"
 	"github.com/highwater-io/highwater/pkg/metadata"
+	"github.com/highwater-io/highwater/pkg/release"
 )
 
 // alterScram handles AlterUserScramCredentials (51, KIP-554). As in Kafka, a request may change only one credential of each
@@ -38,7 +39,7 @@ func (c *Controller) alterScram(now ident.Instant, request *kmsg.AlterUserSCRAMC
 		changes.add(d.Name, &metadata.RemoveUserScramCredentialRecord{Name: d.Name, Mechanism: d.Mechanism}, why)
 	}
 	for i := range request.Upsertions {
-		record, err := access.DeriveCredential(&request.Upsertions[i])
+		record, err := upsertedCredential(image, &request.Upsertions[i])
 		changes.add(request.Upsertions[i].Name, record, unacceptable(err))
 	}
 
@@ -62,6 +63,19 @@ func (c *Controller) alterScram(now ident.Instant, request *kmsg.AlterUserSCRAMC
 		return c.answer(changes.response(request, refuse(code, why)))
 	}
 	return t.commit(changes.response(request, nil))
+}
+
+func upsertedCredential(image *metadata.Image, u *kmsg.AlterUserSCRAMCredentialsRequestUpsertion) (*metadata.UserScramCredentialRecord, error) {
+	switch overlap, err := access.OverlapOf(u); {
+	case err != nil:
+		return nil, err
+	case overlap == nil:
+		return access.DeriveCredential(u)
+	case !release.PasswordOverlaps.Enabled(image):
+		return nil, fmt.Errorf("an overlap of passwords needs the format version %s; finalize the upgrade", release.PasswordOverlaps.Since)
+	default:
+		return overlap.Apply(image, u)
+	}
 }
 
 func unacceptable(err error) *refusal {

@@ -141,3 +141,43 @@ func TestDescribeScramCredentials(t *testing.T) {
 		}
 	}
 }
+
+func TestOverlapKeepsOnlyAStoredPasswordForALimitedTime(t *testing.T) {
+	h := newHarness(t, testConfig())
+	h.alterScram(nil, credential("alice"))
+	old, _ := h.c.appended.image.ScramCredential(access.SHA256, "alice")
+	valid := access.Overlap{AtMs: 1000, StoredKey: old.StoredKey, UntilMs: 2000}
+	rotate := func(edit func(*upsertion, *access.Overlap)) int16 {
+		u, overlap := credential("alice"), valid
+		u.SaltedPassword = bytes.Repeat([]byte("n"), 32)
+		edit(&u, &overlap)
+		overlap.AddTo(&u)
+		return h.alterScram(nil, u)[0]
+	}
+	unedited := func(*upsertion, *access.Overlap) {}
+	if rotate(unedited) == 0 {
+		t.Error("an overlap was accepted before the upgrade was finalized")
+	}
+	h.finalizeUpgrade()
+	for name, edit := range map[string]func(*upsertion, *access.Overlap){
+		"unknown user":     func(u *upsertion, _ *access.Overlap) { u.Name = "bob" },
+		"other salt":       func(u *upsertion, _ *access.Overlap) { u.Salt = []byte("other") },
+		"other iterations": func(u *upsertion, _ *access.Overlap) { u.Iterations++ },
+		"other password":   func(_ *upsertion, o *access.Overlap) { o.StoredKey = old.ServerKey },
+		"no end":           func(_ *upsertion, o *access.Overlap) { o.UntilMs = 0 },
+		"too long":         func(_ *upsertion, o *access.Overlap) { o.UntilMs += access.MaxOverlap.Milliseconds() },
+	} {
+		if code := rotate(edit); code != kerr.UnacceptableCredential.Code {
+			t.Errorf("%s: got the code %d", name, code)
+		}
+	}
+	code := rotate(unedited)
+	rotated, _ := h.committed.ScramCredential(access.SHA256, "alice")
+	if code != 0 || !access.Overlaps(rotated) || !bytes.Equal(rotated.Rotation.ServerKey, old.ServerKey) || rotated.Rotation.UntilMs != 2000 {
+		t.Fatalf("got the code %d and %+v", code, rotated)
+	}
+	h.alterScram(nil, credential("alice"))
+	if replaced, _ := h.committed.ScramCredential(access.SHA256, "alice"); replaced.Rotation != nil {
+		t.Error("a plain upsertion has kept the previous password")
+	}
+}
