@@ -45,6 +45,7 @@ func Routes() []Route {
 		{Method: http.MethodGet, Path: MirrorsPath, Roles: []identity.Role{identity.Operator, identity.Viewer}},
 		{Method: http.MethodGet, Path: MirrorVerifyPath, Roles: []identity.Role{identity.Operator, identity.Viewer}},
 		{Method: http.MethodGet, Path: MirrorOmittedPath, Roles: []identity.Role{identity.Operator, identity.Viewer}},
+		{Method: http.MethodGet, Path: MirrorACLsPath, Roles: []identity.Role{identity.Operator, identity.Viewer}},
 		{Method: http.MethodGet, Path: MirrorSourcePath, Roles: operator},
 		{Method: http.MethodGet, Path: TieringPath, Roles: []identity.Role{identity.Operator, identity.Viewer}},
 		{Method: http.MethodGet, Path: RestorePointsPath, Roles: []identity.Role{identity.Operator, identity.Viewer}},

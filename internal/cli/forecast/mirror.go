@@ -32,8 +32,11 @@ func OfMirror(m *hwv1alpha1.Mirror, isNew bool, observed mirrorplan.Observed, no
 		rec.step(CreateMirror, m.Name, describeSelection(m.Spec))
 		rec.stageOpen = false
 	}
-	rec.assume("the topics that Mirror %s has yet to copy can be created: a plan reads neither its Secrets nor its source", m.Name)
+	rec.assume("the topics that Mirror %s has yet to copy can be created: a plan reads neither its Secrets nor its source's topics", m.Name)
 	if observed.Image == nil {
+		if m.Spec.Promotion != nil {
+			rec.plan.Clients = UncheckedClients("ReplicaSet %s is not running; plan again when it is", m.Spec.ReplicaSetRef.Name)
+		}
 		return rec.finish(nil)
 	}
 	for topic := range observed.Image.Topics() {

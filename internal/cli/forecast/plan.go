@@ -39,6 +39,8 @@ type Plan struct {
 	Loads []Load `json:"loads,omitempty"`
 	// Rereplications are the copies that fill replaced volumes.
 	Rereplications []Rereplication `json:"rereplications,omitempty"`
+	// Clients is set if the plan promotes mirrored topics.
+	Clients *ClientComparison `json:"clients,omitempty"`
 	// Losses are the records, durability and access that the change gives up. A report lists those of all plans together.
 	Losses []Notice `json:"-"`
 	// Blockers say why the operator would stop before the change is complete.

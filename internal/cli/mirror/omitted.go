@@ -2,12 +2,8 @@ package mirror
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"io"
-	"maps"
-	"net/url"
-	"slices"
 
 	"github.com/spf13/cobra"
 
@@ -62,17 +58,10 @@ func omitted(ctx context.Context, s *session.Session, format session.Format, arg
 	return session.ErrProblem
 }
 
-// listOmitted returns the response of the first broker that serves the request.
 func (m *subject) listOmitted(ctx context.Context) (o nodeapi.MirrorOmitted, err error) {
 	ctx, cancel := context.WithTimeout(ctx, stepTimeout)
 	defer cancel()
-	get := session.Getter[nodeapi.MirrorOmitted](ctx, m.cluster, nodeapi.MirrorOmittedPath, url.Values{"name": {m.Name}})
-	err = errors.New("no broker responds")
-	for _, broker := range slices.Sorted(maps.Keys(m.observed.Reports)) {
-		if o, err = get(ctx, int32(broker)); err == nil {
-			break
-		}
-	}
+	o, err = session.ListSource[nodeapi.MirrorOmitted](ctx, m.cluster, m.observed, nodeapi.MirrorOmittedPath, m.Name)
 	if o.Problem != nil {
 		return o, o.Problem
 	}

@@ -137,8 +137,25 @@ func writePlan(w io.Writer, plan *forecast.Plan) {
 	writeRows(w, plan.Loads, []any{"BROKER", "LOAD BEFORE", "LOAD AFTER"}, func(l forecast.Load) []any {
 		return []any{l.Broker, session.Bytes(l.Before) + "/s", session.Bytes(l.After) + "/s"}
 	})
+	writeClients(w, plan.Clients)
 	session.Section(w, "Blocked by", noticeTexts(plan.Blockers))
 	session.Section(w, "The plan assumes that", plan.Assumptions)
+}
+
+// writeClients omits no principal.
+func writeClients(w io.Writer, c *forecast.ClientComparison) {
+	if c == nil {
+		return
+	}
+	if !c.Failed() {
+		fmt.Fprintf(w, "\nCompared the ACLs of %s with those of the source: none would be locked out.\n", session.Count(c.Principals, "principal"))
+	}
+	var lockouts []string
+	for _, l := range c.Lockouts {
+		lockouts = append(lockouts, l.String())
+	}
+	session.Section(w, "Locked out here, but allowed in the source; first apply Users for them, which highwater import can write", lockouts)
+	session.Section(w, "NOT CHECKED whether clients would be locked out", c.Unchecked)
 }
 
 func summarize(plan *forecast.Plan) string {
@@ -181,8 +198,13 @@ func summarize(plan *forecast.Plan) string {
 	if replicas > 0 && known {
 		text += " (" + session.Bytes(bytes) + ")"
 	}
+	if c := plan.Clients; c.Failed() && len(c.Lockouts) > 0 {
+		text += ", lock out " + session.Count(len(c.Lockouts), "principal")
+	} else if c.Failed() {
+		text += ", may lock out clients"
+	}
 	switch {
-	case len(plan.Steps) == 0 && len(plan.Blockers) == 0 && len(plan.Losses) == 0:
+	case len(plan.Steps) == 0 && len(plan.Blockers) == 0 && !plan.Clients.Failed() && len(plan.Losses) == 0:
 		return "nothing to do"
 	case len(plan.Steps) == 0 && len(plan.Blockers) > 0:
 		return "blocked"

@@ -31,6 +31,10 @@ reconcilers then run against a copy of the cluster. The output starts with what 
 lower durability, and access that is opened or cut. It then lists the pods that would be restarted, added or removed, the
 replicas that would move, and what would block the change. The exit code is 4 if the change is rejected or blocked.
 
+For a Mirror with spec.promotion, a broker reads the source's ACLs. The plan names each principal that can read or write a
+promoted topic there, and could not with the ACLs and credentials that this cluster has now. The exit code is 4 if there
+is one, or if the comparison could not run.
+
 With --lose, the controller's election rules decide which partitions would go offline or below min ISR. The exit code
 is 4 if there are any, or if the metadata quorum would lose its majority.`,
 		Example: fmt.Sprintf(`  %[1]s plan -f replicaset.yaml

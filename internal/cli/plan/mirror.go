@@ -16,6 +16,7 @@ import (
 	"github.com/highwater-io/highwater/controllers/specs"
 	"github.com/highwater-io/highwater/internal/cli/forecast"
 	"github.com/highwater-io/highwater/internal/cli/session"
+	"github.com/highwater-io/highwater/pkg/nodeapi"
 )
 
 // planMirror plans a Mirror on its own, because it affects no node.
@@ -44,7 +45,11 @@ func planMirror(ctx context.Context, s *session.Session, m *hwv1alpha1.Mirror, i
 	if err != nil && (m.Spec.Promotion != nil || m.Spec.Resync != nil || !errors.Is(err, session.ErrNoQuorumLeader)) {
 		return nil, fmt.Errorf("read the state of Mirror %s: %w", m.Name, err)
 	}
-	return forecast.OfMirror(m, isNew, observed, time.Now()), nil
+	plan := forecast.OfMirror(m, isNew, observed, time.Now())
+	plan.CompareClients(omission.InForce(rs), observed.Image, m, func() (nodeapi.MirrorACLs, error) {
+		return session.ListSource[nodeapi.MirrorACLs](ctx, c, observed, nodeapi.MirrorACLsPath, m.Name)
+	})
+	return plan, nil
 }
 
 // withInheritedSelectors gives a new Mirror the status.guarded of a deleted one with its name, as the operator would.

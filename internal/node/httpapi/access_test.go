@@ -59,6 +59,7 @@ func TestEachRouteAdmitsOnlyItsRoles(t *testing.T) {
 		"GET /quorum/position": {"node"}, "GET /quorum/snapshot": {"node"}, "GET /startup": {"operator"},
 		"GET /mirrors": {"operator", "viewer"}, "GET /mirrors/verify": {"operator", "viewer"}, "GET /mirrors/source": {"operator"},
 		"GET /mirrors/omitted": {"operator", "viewer"},
+		"GET /mirrors/acls":    {"operator", "viewer"},
 		"GET /queues":          {"operator", "viewer"},
 		"GET /traffic":         {"operator", "viewer"},
 		"GET /tiering":         {"operator", "viewer"},

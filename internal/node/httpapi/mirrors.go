@@ -23,6 +23,7 @@ type Mirrors interface {
 	Report() nodeapi.Mirrors
 	Source(ctx context.Context, name string) (nodeapi.MirrorSource, bool)
 	Omitted(ctx context.Context, name string) nodeapi.MirrorOmitted
+	ACLs(ctx context.Context, name string) nodeapi.MirrorACLs
 	Verify(ctx context.Context, topic string, index int32, from ident.Offset) nodeapi.MirrorVerification
 }
 
@@ -38,11 +39,8 @@ func (s *Server) WithMirrors(mirrors Mirrors) *Server {
 			http.Error(w, "this broker has no configuration for that Mirror yet", http.StatusNotFound)
 		}
 	}))
-	s.handle("GET "+nodeapi.MirrorOmittedPath, limited(1, func(w http.ResponseWriter, r *http.Request) {
-		ctx, cancel := context.WithTimeout(r.Context(), sourceTimeout)
-		defer cancel()
-		writeJSON(w, mirrors.Omitted(ctx, r.FormValue("name")))
-	}))
+	s.handle("GET "+nodeapi.MirrorOmittedPath, listSource(mirrors.Omitted))
+	s.handle("GET "+nodeapi.MirrorACLsPath, listSource(mirrors.ACLs))
 	// One at a time, because it holds a piece of the log and the checksums of both sides.
 	s.handle("GET "+nodeapi.MirrorVerifyPath, limited(1, func(w http.ResponseWriter, r *http.Request) {
 		index, indexErr := strconv.ParseInt(r.FormValue("index"), 10, 32)
@@ -56,6 +54,15 @@ func (s *Server) WithMirrors(mirrors Mirrors) *Server {
 		writeJSON(w, mirrors.Verify(ctx, r.FormValue("topic"), int32(index), ident.Offset(from)))
 	}))
 	return s
+}
+
+// listSource serves a large listing of a Mirror's source, one request at a time.
+func listSource[T any](list func(ctx context.Context, name string) T) http.HandlerFunc {
+	return limited(1, func(w http.ResponseWriter, r *http.Request) {
+		ctx, cancel := context.WithTimeout(r.Context(), sourceTimeout)
+		defer cancel()
+		writeJSON(w, list(ctx, r.FormValue("name")))
+	})
 }
 
 // limited rejects the requests beyond a number of concurrent ones.

@@ -17,11 +17,9 @@ const maxNameBytes = 249
 
 // Omitted lists the source's topics and groups that a Mirror does not copy.
 func (s *Service) Omitted(ctx context.Context, name string) (o nodeapi.MirrorOmitted) {
-	_, workers := s.current()
-	w := workers[name]
-	if w == nil {
-		o.Problem = nodeapi.Problemf(nodeapi.MirrorPending, "the broker has no configuration for the Mirror yet")
-		return o
+	w, problem := s.workerOf(name)
+	if problem != nil {
+		return nodeapi.MirrorOmitted{Problem: problem}
 	}
 	cluster := w.client.Cluster()
 	defer cluster.Close()
@@ -31,6 +29,24 @@ func (s *Service) Omitted(ctx context.Context, name string) (o nodeapi.MirrorOmi
 		o.Groups, o.Problem = w.omittedGroups(ctx, m, nodeapi.MaxOmittedNames)
 	}
 	return o
+}
+
+// ACLs lists the ACLs of a Mirror's source, which it does not copy either.
+func (s *Service) ACLs(ctx context.Context, name string) nodeapi.MirrorACLs {
+	w, problem := s.workerOf(name)
+	if problem != nil {
+		return nodeapi.MirrorACLs{Problem: problem}
+	}
+	cluster := w.client.Cluster()
+	defer cluster.Close()
+	return cluster.ACLs(ctx)
+}
+
+func (s *Service) workerOf(name string) (*worker, *nodeapi.MirrorProblem) {
+	if _, workers := s.current(); workers[name] != nil {
+		return workers[name], nil
+	}
+	return nil, nodeapi.Problemf(nodeapi.MirrorPending, "the broker has no configuration for the Mirror yet")
 }
 
 // listTopics returns the topics that the Mirror selects or still copies, and up to limit names that it has never copied.

@@ -1,7 +1,7 @@
 // Package access has Kafka's rules for who may log in, what they may do, and how much. It is pure.
 //
 // The code in acl_*.go implements Kafka's rules for access control entries: which are valid, which a filter matches,
-// what they allow, and how to explain that. The entries and their index are part of the metadata image.
+// what they allow, and how to explain and compare that. The entries and their index are part of the metadata image.
 //
 // The code in quota_*.go validates and describes the client quotas in the cluster's metadata (KIP-546).
 //

@@ -27,6 +27,7 @@ var Responses = map[kmsg.Key]Layout{
 		entries(str.upTo(12), uuid.from(13), entries(i32, i16, i64, i64, i64, entries(i64, i64), i32, rawBytes).costing(256))),
 	kmsg.ListOffsets:     versions(4, 5).flexible(neverFlexible).of(i32, entries(str, entries(i32, i16, i64, i64, i32))),
 	kmsg.DescribeConfigs: versions(1, 2).flexible(neverFlexible).of(i32, entries(i16, str, i8, str, entries(str, str, i8, i8, i8, entries(str, str, i8)))),
+	kmsg.DescribeACLs:    versions(1, 1).flexible(neverFlexible).of(i32, i16, str, entries(i8, str, i8, entries(str, str, i8, i8))),
 	kmsg.ListGroups:      versions(1, 2).flexible(neverFlexible).of(i32, i16, entries(str, str)),
 	kmsg.OffsetFetch: versions(5, 8).flexible(6).of(i32, committedOffsets.upTo(7), i16.upTo(7),
 		entries(str, committedOffsets, i16).from(8)),

@@ -153,6 +153,7 @@ var routeRules = map[string][]standing{
 	"GET /mirrors":             {asOperator, asViewer},
 	"GET /mirrors/verify":      {asOperator, asViewer},
 	"GET /mirrors/omitted":     {asOperator, asViewer},
+	"GET /mirrors/acls":        {asOperator, asViewer},
 	"GET /mirrors/source":      {asOperator},
 	"GET /tiering":             {asOperator, asViewer},
 	"GET /backup/points":       {asOperator, asViewer},
