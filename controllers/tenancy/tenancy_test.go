@@ -118,12 +118,26 @@ func TestNodesGetTheLimitsOfEveryTenantIncludingSuspendedOnes(t *testing.T) {
 		{namespace: eu, prefix: shop.eu.}, {namespace: kafka, prefix: own., topics: {maxPartitions: 1}}`)
 	set.Spec.TieredStorage = &hwv1alpha1.TieredStorageSpec{Backup: &hwv1alpha1.BackupSpec{}}
 	want := map[string]tenantlimit.Limits{
-		"shop.":    {Partitions: new(int32(0)), ReplicationFactor: 2, PartitionBytes: 1 << 20, Backup: true, Principals: Principals(set, "shop")},
+		"shop.":    {Partitions: new(int32(0)), ReplicationFactor: 2, PartitionBytes: 1 << 20, Backup: true, Principals: Principals(set, "shop"), Spec: Limits(set)["shop."].Spec},
 		"shop.eu.": {Backup: true},
 	}
 	if got := Limits(set); !reflect.DeepEqual(got, want) {
 		t.Errorf("got %+v", got)
 	}
+}
+
+func TestATenantLearnsOnlyItsOwnPartOfTheSpec(t *testing.T) {
+	set := replicaSet(t, `{namespace: shop, prefix: shop., users: {maxUsers: 1}}, {namespace: secret, prefix: secret.}`)
+	set.Spec.Image, set.Spec.Authorization = "secret", &hwv1alpha1.AuthorizationSpec{SuperUsers: []string{"User:secret"}}
+	set.Spec.TieredStorage = decode[hwv1alpha1.TieredStorageSpec](t, "{bucket: secret, backup: {}}")
+	set.Spec.Listeners = decode[[]hwv1alpha1.Listener](t, "[{name: secret, oidc: {issuer: secret, principal: {claim: secret, prefix: sso/}}}]")
+	text := string(Limits(set)["shop."].Spec)
+	if strings.Contains(text, "secret") {
+		t.Errorf("the tenant reads %s", text)
+	}
+	grant, _ := For(decode[hwv1alpha1.ReplicaSet](t, "{spec: %s}", text), "shop")
+	external := decode[hwv1alpha1.User](t, "{spec: {username: sso/shop.app, authentication: {type: External}}}")
+	expect(t, "an OIDC principal", grant.CheckPrincipal(external), "")
 }
 
 func TestEachPrincipalHasOneTenant(t *testing.T) {

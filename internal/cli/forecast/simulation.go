@@ -42,6 +42,9 @@ type Input struct {
 	// Applied has the ReplicaSet, Topics and Partitions of the change, as a dry run returned them.
 	Applied  []client.Object
 	Observed Observed
+
+	// topicsOnly leaves the ReplicaSet unreconciled.
+	topicsOnly bool
 }
 
 type simulation struct {
@@ -50,6 +53,8 @@ type simulation struct {
 	api     *apiServer
 	kafka   *kafka
 	rec     *recorder
+	// topicsOnly is that of the Input.
+	topicsOnly bool
 
 	// reconcilers has the operator's reconcilers by kind.
 	reconcilers map[string]reconcile.Reconciler
@@ -108,7 +113,7 @@ func run(ctx context.Context, in Input) (*simulation, error) {
 
 func newSimulation(ctx context.Context, in Input) (s *simulation, err error) {
 	s = &simulation{
-		current: omission.InForce(in.ReplicaSet), rec: newRecorder(in.ReplicaSet.Namespace, in.ReplicaSet.Name),
+		current: omission.InForce(in.ReplicaSet), rec: newRecorder(in.ReplicaSet.Namespace, in.ReplicaSet.Name), topicsOnly: in.topicsOnly,
 		changed: map[string]bool{}, active: map[string]bool{}, starting: map[string]bool{}, stopped: map[string]stoppedPod{},
 	}
 	s.api = newAPIServer(in.API, s.rec, s.onWrite)
@@ -213,8 +218,10 @@ func (s *simulation) round(ctx context.Context) error {
 	s.reportOIDCKeys()
 	s.kafka.replicate()
 	s.kafka.cause = s.causeOfMove
-	if err := s.reconcile(ctx, s.current); err != nil {
-		return err
+	if !s.topicsOnly {
+		if err := s.reconcile(ctx, s.current); err != nil {
+			return err
+		}
 	}
 	objects := s.topicObjects()
 	for _, name := range slices.Sorted(maps.Keys(s.active)) {

@@ -7,6 +7,7 @@ import (
 	"reflect"
 	"slices"
 
+	"k8s.io/apimachinery/pkg/api/meta"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
@@ -15,13 +16,6 @@ import (
 	"github.com/highwater-io/highwater/controllers/user"
 	"github.com/highwater-io/highwater/pkg/metadata"
 )
-
-// Unreadable is the plan for a tenant's objects whose ReplicaSet the caller may not read.
-func Unreadable(key client.ObjectKey) *Plan {
-	rec := newRecorder(key.Namespace, key.Name)
-	rec.assume("the objects are within the grant of ReplicaSet %s, and their effects are not planned: you may not read it", key)
-	return rec.finish(nil)
-}
 
 // UnreadUsers is the plan for a change that can displace a tenant's User, if the caller may not read what shows that.
 func UnreadUsers(key client.ObjectKey, what string) *Plan {
@@ -82,6 +76,31 @@ func OfTenantUsers(key client.ObjectKey, set *hwv1alpha1.ReplicaSet, image *meta
 		plan.Blockers = append(plan.Blockers, notice)
 	}
 	return plan
+}
+
+// BeyondUserLimit returns a blocker for each of a tenant's new Users that exceeds maxUsers. stored has the tenant's
+// Users before the change, and blocked the blockers of OfTenantUsers.
+func BeyondUserLimit(set *hwv1alpha1.ReplicaSet, stored []hwv1alpha1.User, users []UserChange, blocked []Notice) (blockers []Notice) {
+	admitted := map[string]bool{}
+	for i := range stored {
+		if u := &stored[i]; u.Status.SecretName != "" || meta.IsStatusConditionTrue(u.Status.Conditions, hwv1alpha1.UserAccepted) {
+			admitted[u.Principal()] = true
+		}
+	}
+	for _, change := range users {
+		u := change.After
+		id := idOf(u, tenancy.Name(u))
+		if admitted[u.Principal()] || slices.ContainsFunc(blocked, func(n Notice) bool { return n.Object == id }) {
+			continue
+		}
+		grant, _ := tenancy.For(omission.InForce(set), u.Namespace)
+		if err := grant.CheckUserCount(len(admitted)); err != nil {
+			blockers = append(blockers, Notice{Object: id, Reason: hwv1alpha1.ReasonOutsideGrant, Message: err.Error()})
+		} else {
+			admitted[u.Principal()] = true
+		}
+	}
+	return blockers
 }
 
 // grantVersions returns each namespace's entry in spec.tenants before and after a change. A missing entry is zero.

@@ -35,7 +35,10 @@ func (k *kafka) copiedBytes(ref cluster.PartitionRef) (bytes int64, known bool) 
 func (s *simulation) followLeadersBucket() error {
 	c, pod := s.kafka.controller, get[*corev1.Pod](s.api.store, specs.PodName(s.current, int32(s.kafka.quorum.Leader)))
 	_, hasBucket := specs.TieringOf(pod)
-	if c == nil || pod == nil || hasBucket == c.Config().TieredStorage {
+	if s.topicsOnly {
+		hasBucket = s.current.Spec.TieredStorage != nil
+	}
+	if c == nil || pod == nil && !s.topicsOnly || hasBucket == c.Config().TieredStorage {
 		return nil
 	}
 	config := c.Config()

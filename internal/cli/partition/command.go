@@ -19,6 +19,8 @@ func Command(s *session.Session) *cobra.Command {
 		Long: `Explain one partition from the committed metadata and from each of its replicas. NAME is a Partition object.
 TOPIC/INDEX, or Kafka's TOPIC-INDEX, selects any partition, including one without an object.
 
+In a tenant's namespace, the User must be allowed to Describe the topic, and the timeline has the Partition's events.
+
 Exits with 4 if the partition has a problem.`,
 		Example:           "  " + s.Program + " partition orders\n  " + s.Program + " partition __consumer_offsets/7 -o json",
 		Args:              onePartition,
@@ -43,7 +45,7 @@ Exits with 4 if the partition has a problem.`,
 	}
 	format.AddFlag(cmd)
 	cmd.Flags().BoolVar(&all, "all", false, "list the whole timeline, instead of its last entries")
-	return s.Bind(cmd)
+	return s.BindTenant(cmd)
 }
 
 func onePartition(_ *cobra.Command, args []string) error {

@@ -50,7 +50,11 @@ func diagnose(o *observed, r *Report) {
 	diagnoseTransaction(o, r)
 	diagnoseUploads(o, r)
 	diagnoseObject(o, r)
+	if o.asTenant() {
+		adaptToTenant(o, r)
+	}
 	switch {
+	case r.Health == partitionstate.Offline && o.asTenant(): // It cannot request an election.
 	case r.Health == partitionstate.Offline:
 		lost := "it lacks"
 		if o.tiered() {
@@ -109,6 +113,8 @@ func brokerCause(o *observed, id int32) (cause, remedy string) {
 	case o.podDown(id):
 		return strings.TrimSuffix(fmt.Sprintf("is down: pod %s is %s: %s", pod, podState, podDetail), ": "),
 			fmt.Sprintf("Find out why the pod does not run: kubectl describe pod %s -n %s", pod, o.rs.Namespace)
+	case state != hwv1alpha1.NodeUnfenced && o.asTenant():
+		return "is " + string(state), fmt.Sprintf("Restore broker %d.", id)
 	case state != hwv1alpha1.NodeUnfenced:
 		return fmt.Sprintf("is %s, although its pod runs", cmp.Or(state, hwv1alpha1.NodeUnregistered)),
 			fmt.Sprintf("Check whether broker %d is still starting, or cannot reach the voters on port %d: kubectl logs %s -n %s",

@@ -3,12 +3,12 @@ package partition
 import (
 	"context"
 	"fmt"
-	"net/url"
 	"slices"
 	"time"
 
 	corev1 "k8s.io/api/core/v1"
 	eventsv1 "k8s.io/api/events/v1"
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"k8s.io/apimachinery/pkg/api/meta"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"sigs.k8s.io/controller-runtime/pkg/client"
@@ -17,6 +17,7 @@ import (
 	"github.com/highwater-io/highwater/controllers/tenancy"
 	"github.com/highwater-io/highwater/internal/cli/partitionstate"
 	"github.com/highwater-io/highwater/internal/cli/session"
+	"github.com/highwater-io/highwater/pkg/kafka/visible"
 	"github.com/highwater-io/highwater/pkg/metadata"
 	"github.com/highwater-io/highwater/pkg/nodeapi"
 )
@@ -59,9 +60,8 @@ func connect(ctx context.Context, s *session.Session, arg string) (*hwv1alpha1.P
 	}
 	replicaSet := ""
 	if object != nil && tenancy.IsTenant(object) {
-		key := object.ReplicaSetKey()
-		return nil, nil, session.Usagef("Partition %s belongs to ReplicaSet %s; pass %s/%d --namespace=%s --replicaset=%s",
-			object.Name, key, object.EffectiveTopic(), object.Spec.Index, key.Namespace, key.Name)
+		c, err := s.ConnectTo(ctx, session.StandIn(object.ReplicaSetKey(), object.Namespace))
+		return object, c, err
 	} else if object != nil {
 		replicaSet = object.Spec.ReplicaSetRef.Name
 	}
@@ -78,14 +78,18 @@ func gather(ctx context.Context, s *session.Session, arg string) (*observed, err
 	defer c.Close()
 
 	in := session.Inventory{ReplicaSet: c.ReplicaSet}
-	in.Metadata, in.MetadataErr = c.Metadata(ctx)
+	if c.Tenant() == "" {
+		in.Metadata, in.MetadataErr = c.Metadata(ctx)
+		in.Pods, in.PodsErr = session.Pods(ctx, c.Kube, in.ReplicaSet)
+	} else if in.Visible, err = c.Visible(ctx); err != nil {
+		return nil, err // A Partition's status alone could look healthy while writes fail.
+	}
 	named := &observed{rs: in.ReplicaSet, object: object, image: in.Image()}
 	key, err := named.identify(ctx, c, arg)
 	if err != nil {
 		return nil, err
 	}
 	in.Topics, in.ObjectsErr = session.Topics(ctx, c.Kube, in.ReplicaSet)
-	in.Pods, in.PodsErr = session.Pods(ctx, c.Kube, in.ReplicaSet)
 	return NewReader(c, key).observe(ctx, &in, named.object)
 }
 
@@ -122,7 +126,7 @@ func (r *Reader) observe(ctx context.Context, in *session.Inventory, object *hwv
 	}
 	if in.PodsErr != nil {
 		o.noteGap("The state of the pods is unknown", in.PodsErr)
-	} else if o.pods = in.Pods; o.pods == nil {
+	} else if o.pods = in.Pods; o.pods == nil && !o.asTenant() {
 		o.pods = []corev1.Pod{}
 	}
 	if in.Metadata != nil {
@@ -136,6 +140,9 @@ func (r *Reader) observe(ctx context.Context, in *session.Inventory, object *hwv
 	o.history, o.now = r.history, time.Now().UTC().Truncate(time.Second)
 	return o, nil
 }
+
+// asTenant reports whether the report is for a tenant, which knows neither the pods nor the ReplicaSet's status.
+func (o *observed) asTenant() bool { return session.TenantOf(o.rs) != "" }
 
 func (o *observed) noteGap(what string, err error) {
 	o.gaps = append(o.gaps, fmt.Sprintf("%s: %v.", what, err))
@@ -151,22 +158,24 @@ func (o *observed) identify(ctx context.Context, c *session.Cluster, arg string)
 		return key, err
 	}
 	partitions, err := session.Partitions(ctx, c.Kube, o.rs)
-	o.object = objectOf(partitions, key)
+	if o.object = objectOf(partitions, key); o.asTenant() && apierrors.IsForbidden(err) {
+		return key, nil
+	}
 	return key, err
 }
 
 // readState takes the partition's state from the best available source, and samples the replicas.
 func (o *observed) readState(ctx context.Context, c *session.Cluster, key partitionstate.Key, metadataErr error) error {
-	query := url.Values{"topic": {key.Topic}, "index": {fmt.Sprint(key.Index)}}
+	query := visible.Partition(key)
 	if metadataErr == nil {
 		topic, found := o.image.Topic(key.Topic)
 		if !found || int(key.Index) >= topic.NumPartitions() {
 			return o.notFound(key, topic)
 		}
 		o.state, o.source = partitionstate.OfTopic(o.image, topic, o.rs)[key.Index], SourceMetadata
-		o.views = c.Views(ctx, o.state.Assignment, query)
+		o.views = c.PartitionViews(ctx, o.state.Assignment, query)
 	} else {
-		o.views = c.Views(ctx, brokers(o.rs), query)
+		o.views = c.PartitionViews(ctx, brokers(o.rs), query)
 		if o.state, o.source = fallbackState(o.object, o.views); o.source == "" {
 			return fmt.Errorf("neither an object nor a broker reports partition %s, and the metadata cannot be read: %w", key, metadataErr)
 		}
@@ -186,7 +195,7 @@ func (o *observed) readState(ctx context.Context, c *session.Cluster, key partit
 	}
 	// Only the brokers that responded are sampled again, so that a hung one delays the command once.
 	o.earlier = o.views
-	o.views = c.Views(ctx, slices.DeleteFunc(slices.Clone(o.state.Assignment), func(id int32) bool { return o.earlier[id].Err != nil }), query)
+	o.views = c.PartitionViews(ctx, slices.DeleteFunc(slices.Clone(o.state.Assignment), func(id int32) bool { return o.earlier[id].Err != nil }), query)
 	for id, result := range o.earlier {
 		if result.Err != nil {
 			o.views[id] = result
@@ -199,6 +208,8 @@ func (o *observed) notFound(key partitionstate.Key, topic *metadata.Topic) error
 	problem := fmt.Sprintf("ReplicaSet %s has no topic %q", o.rs.Name, key.Topic)
 	if topic != nil {
 		problem = fmt.Sprintf("topic %s has no index %d", key.Topic, key.Index)
+	} else if o.asTenant() {
+		return fmt.Errorf("%s that your User may Describe; check its ACLs, and list the topics with kubectl get hwt", problem)
 	}
 	if o.object == nil {
 		return fmt.Errorf("%s; list the topics with kubectl get hwt,hwp", problem)

@@ -32,7 +32,7 @@ func namedObject(ctx context.Context, s *session.Session, name string) (*hwv1alp
 	}
 	p := &hwv1alpha1.Partition{}
 	switch err := kube.Get(ctx, client.ObjectKey{Namespace: namespace, Name: name}, p); {
-	case apierrors.IsNotFound(err) || meta.IsNoMatchError(err):
+	case apierrors.IsNotFound(err) || meta.IsNoMatchError(err) || apierrors.IsForbidden(err): // The name may be that of a topic.
 		return nil, nil
 	case err != nil:
 		return nil, fmt.Errorf("read Partition %s: %w", name, err)

@@ -90,12 +90,15 @@ func printChange(ctx context.Context, s *session.Session, format session.Format,
 		}
 		applied[key] = append(applied[key], o.after)
 	}
+	views := tenantViews{s, map[tenantKey]tenantView{}}
 	for _, key := range sets {
-		plan, err := planFor(ctx, s, key, applied[key])
+		plans, err := planFor(ctx, s, views, key, applied[key])
 		if err != nil {
 			return err
 		}
-		report.add(plan)
+		for _, plan := range plans {
+			report.add(plan)
+		}
 	}
 	kube, err := s.Client()
 	if err != nil {
@@ -108,7 +111,7 @@ func printChange(ctx context.Context, s *session.Session, format session.Format,
 	if err != nil {
 		return err
 	}
-	if err := checkTenantUsers(ctx, kube, images, outcomes, &report); err != nil {
+	if err := checkTenantUsers(ctx, kube, views, images, outcomes, &report); err != nil {
 		return err
 	}
 	if err := checkGroups(ctx, kube, images, outcomes, &report); err != nil {
@@ -131,7 +134,8 @@ func (r *ChangeReport) add(plan *forecast.Plan) {
 // merge adds a plan that has no moves, and steps that do not depend on others, to the one for the same ReplicaSet.
 func (r *ChangeReport) merge(plan *forecast.Plan) {
 	if i := slices.IndexFunc(r.Plans, func(p *forecast.Plan) bool { return p.Namespace == plan.Namespace && p.ReplicaSet == plan.ReplicaSet }); i >= 0 {
-		r.Plans[i].Blockers = append(r.Plans[i].Blockers, plan.Blockers...)
+		known := func(n forecast.Notice) bool { return slices.Contains(r.Plans[i].Blockers, n) }
+		r.Plans[i].Blockers = append(r.Plans[i].Blockers, slices.DeleteFunc(plan.Blockers, known)...)
 		r.Plans[i].Assumptions = append(r.Plans[i].Assumptions, plan.Assumptions...)
 		r.Plans[i].Steps = append(r.Plans[i].Steps, plan.Steps...)
 		slices.SortStableFunc(r.Plans[i].Steps, func(a, b forecast.Step) int { return a.Stage - b.Stage })
@@ -140,8 +144,8 @@ func (r *ChangeReport) merge(plan *forecast.Plan) {
 	}
 }
 
-// planFor plans the changes to one ReplicaSet and its topics.
-func planFor(ctx context.Context, s *session.Session, key client.ObjectKey, applied []client.Object) (*forecast.Plan, error) {
+// planFor plans the changes to one ReplicaSet and its topics. If the caller may not read it, each tenant has its own plan.
+func planFor(ctx context.Context, s *session.Session, views tenantViews, key client.ObjectKey, applied []client.Object) ([]*forecast.Plan, error) {
 	kube, err := s.Client()
 	if err != nil {
 		return nil, err
@@ -152,9 +156,9 @@ func planFor(ctx context.Context, s *session.Session, key client.ObjectKey, appl
 	case apierrors.IsNotFound(err) && i >= 0:
 		in.ReplicaSet = applied[i].(*hwv1alpha1.ReplicaSet)
 	case apierrors.IsNotFound(err) || err == nil && !in.ReplicaSet.DeletionTimestamp.IsZero():
-		return forecast.WithoutReplicaSet(key, applied), nil
+		return []*forecast.Plan{forecast.WithoutReplicaSet(key, applied)}, nil
 	case apierrors.IsForbidden(err) && !slices.ContainsFunc(applied, func(o client.Object) bool { return o.GetNamespace() == key.Namespace }):
-		return forecast.Unreadable(key), nil
+		return planAsTenants(ctx, kube, views, key, applied)
 	case err != nil:
 		return nil, fmt.Errorf("read ReplicaSet %s: %w", key, err)
 	}
@@ -169,5 +173,6 @@ func planFor(ctx context.Context, s *session.Session, key client.ObjectKey, appl
 	if in.Observed, err = observeIfRunning(ctx, s, in.ReplicaSet); err != nil {
 		return nil, err
 	}
-	return forecast.Change(ctx, in)
+	plan, err := forecast.Change(ctx, in)
+	return []*forecast.Plan{plan}, err
 }

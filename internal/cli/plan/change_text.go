@@ -203,13 +203,17 @@ func summarize(plan *forecast.Plan) string {
 	} else if c.Failed() {
 		text += ", may lock out clients"
 	}
+	verdict := "not checked"
+	if slices.ContainsFunc(plan.Blockers, func(n forecast.Notice) bool { return n.Reason != forecast.NotChecked }) {
+		verdict = "blocked"
+	}
 	switch {
 	case len(plan.Steps) == 0 && len(plan.Blockers) == 0 && !plan.Clients.Failed() && len(plan.Losses) == 0:
 		return "nothing to do"
 	case len(plan.Steps) == 0 && len(plan.Blockers) > 0:
-		return "blocked"
+		return verdict
 	case len(plan.Blockers) > 0:
-		return text + ", then blocked"
+		return text + ", then " + verdict
 	}
 	return text
 }

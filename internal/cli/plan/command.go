@@ -35,6 +35,9 @@ For a Mirror with spec.promotion, a broker reads the source's ACLs. The plan nam
 promoted topic there, and could not with the ACLs and credentials that this cluster has now. The exit code is 4 if there
 is one, or if the comparison could not run.
 
+A tenant needs no permission on the ReplicaSet: the brokers report its limits and topics to its User. Whatever cannot
+be checked that way blocks the plan with the reason NotChecked.
+
 With --lose, the controller's election rules decide which partitions would go offline or below min ISR. The exit code
 is 4 if there are any, or if the metadata quorum would lose its majority.`,
 		Example: fmt.Sprintf(`  %[1]s plan -f replicaset.yaml
@@ -66,7 +69,7 @@ is 4 if there are any, or if the metadata quorum would lose its majority.`,
 	o.format.AddFlag(cmd)
 	utilruntime.Must(cmd.MarkFlagFilename("filename", "yaml", "yml", "json"))
 	utilruntime.Must(cmd.RegisterFlagCompletionFunc("lose", completeTargets(s)))
-	return s.Bind(cmd)
+	return s.BindTenant(cmd)
 }
 
 func (o options) validate(cmd *cobra.Command, s *session.Session) error {

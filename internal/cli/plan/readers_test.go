@@ -21,13 +21,17 @@ type storedTopics struct {
 }
 
 func (s storedTopics) List(_ context.Context, list client.ObjectList, _ ...client.ListOption) error {
-	list.(*hwv1alpha1.TopicList).Items = s.topics
+	topics, isTopics := list.(*hwv1alpha1.TopicList)
+	if !isTopics {
+		return nil
+	}
+	topics.Items = s.topics
 	return s.err
 }
 
 func TestAUserOfASharedTopicIsPlannedWithItsReaders(t *testing.T) {
 	set := &hwv1alpha1.ReplicaSet{ObjectMeta: metav1.ObjectMeta{Namespace: "kafka", Name: "logs"}}
-	set.Spec.Tenants = &[]hwv1alpha1.Tenant{{Namespace: "shop", Prefix: "shop.", Users: &hwv1alpha1.TenantUsers{}}}
+	set.Spec.Tenants = &[]hwv1alpha1.Tenant{{Namespace: "shop", Prefix: "shop.", Users: &hwv1alpha1.TenantUsers{MaxUsers: 1}}}
 	set.Spec.Authorization = &hwv1alpha1.AuthorizationSpec{}
 	private := &hwv1alpha1.Topic{ObjectMeta: metav1.ObjectMeta{Namespace: "kafka", Name: "rates"}}
 	private.Spec.ReplicaSetRef.Name = "logs"
@@ -45,7 +49,7 @@ func TestAUserOfASharedTopicIsPlannedWithItsReaders(t *testing.T) {
 		"unreadable":            {stored: storedTopics{err: apierrors.NewForbidden(schema.GroupResource{}, "", nil)}, assumed: true},
 	} {
 		var report ChangeReport
-		err := checkTenantUsers(t.Context(), c.stored, nil, []outcome{{after: set}, {after: c.applied}, {after: tenantReaderOf("rates")}}, &report)
+		err := checkTenantUsers(t.Context(), c.stored, tenantViews{}, nil, []outcome{{after: set}, {after: c.applied}, {after: tenantReaderOf("rates")}}, &report)
 		if assumed := len(report.Plans) > 0 && len(report.Plans[0].Assumptions) > 0; err != nil || report.Blocked != c.blocked || assumed != c.assumed {
 			t.Errorf("%s: blocked %t, assumed %t, %v", name, report.Blocked, assumed, err)
 		}

@@ -14,7 +14,7 @@ import (
 
 // ChangeReport is the output of plan -f, and of the dry runs of restart and rebalance.
 type ChangeReport struct {
-	// Blocked is true if an object is rejected, a plan has a blocker, or a promotion may lock out clients.
+	// Blocked is true if an object is rejected, a plan has a blocker, a check could not run, or a promotion may lock out clients.
 	Blocked bool `json:"blocked"`
 	// Losses are the records, durability and access that the change gives up, in the order of forecast.SortLosses.
 	Losses  []forecast.Notice `json:"losses"`

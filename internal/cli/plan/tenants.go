@@ -13,13 +13,14 @@ import (
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
 	"github.com/highwater-io/highwater/controllers/tenancy"
 	"github.com/highwater-io/highwater/internal/cli/forecast"
+	"github.com/highwater-io/highwater/internal/cli/session"
 	"github.com/highwater-io/highwater/pkg/metadata"
 )
 
 // checkTenantUsers compares the tenants' Users of a change with their grants, and adds the blockers to the report.
 // A blocked User gains no access, but it still loses the ACLs and credentials that its spec no longer has.
-func checkTenantUsers(ctx context.Context, kube client.Reader, images clusterImages, outcomes []outcome, report *ChangeReport) error {
-	users, applied := map[client.ObjectKey][]forecast.UserChange{}, map[client.ObjectKey]*hwv1alpha1.ReplicaSet{}
+func checkTenantUsers(ctx context.Context, kube client.Reader, views tenantViews, images clusterImages, outcomes []outcome, report *ChangeReport) error {
+	users, applied := map[tenantKey][]forecast.UserChange{}, map[client.ObjectKey]*hwv1alpha1.ReplicaSet{}
 	for _, o := range outcomes {
 		switch object := o.after.(type) {
 		case *hwv1alpha1.ReplicaSet:
@@ -27,12 +28,13 @@ func checkTenantUsers(ctx context.Context, kube client.Reader, images clusterIma
 		case *hwv1alpha1.User:
 			if tenancy.IsTenant(object) {
 				before, _ := o.before.(*hwv1alpha1.User)
-				users[object.ReplicaSetKey()] = append(users[object.ReplicaSetKey()], forecast.UserChange{Before: before, After: object})
+				key := tenantKey{object.ReplicaSetKey(), object.Namespace}
+				users[key] = append(users[key], forecast.UserChange{Before: before, After: object})
 			}
 		}
 	}
-	for _, key := range slices.SortedFunc(maps.Keys(users), func(a, b client.ObjectKey) int { return strings.Compare(a.String(), b.String()) }) {
-		plan, err := planTenantUsers(ctx, kube, key, applied[key], images[key], outcomes, users[key])
+	for _, key := range slices.SortedFunc(maps.Keys(users), func(a, b tenantKey) int { return strings.Compare(fmt.Sprint(a), fmt.Sprint(b)) }) {
+		plan, err := planTenantUsers(ctx, kube, views, key, applied[key.replicaSet], images[key.replicaSet], outcomes, users[key])
 		if err != nil {
 			return err
 		}
@@ -48,24 +50,43 @@ func checkTenantUsers(ctx context.Context, kube client.Reader, images clusterIma
 }
 
 // planTenantUsers reads the ReplicaSet if set is nil.
-func planTenantUsers(ctx context.Context, kube client.Reader, key client.ObjectKey, set *hwv1alpha1.ReplicaSet, image *metadata.Image,
+func planTenantUsers(
+	ctx context.Context, kube client.Reader, views tenantViews, key tenantKey, set *hwv1alpha1.ReplicaSet, image *metadata.Image,
 	outcomes []outcome, users []forecast.UserChange,
 ) (*forecast.Plan, error) {
+	asTenant := false
 	if set == nil {
 		set = &hwv1alpha1.ReplicaSet{}
-		switch err := kube.Get(ctx, key, set); {
+		switch err := kube.Get(ctx, key.replicaSet, set); {
 		case apierrors.IsForbidden(err):
-			return forecast.Unreadable(key), nil
+			view := views.get(ctx, key)
+			if set = view.set; view.err != nil {
+				return forecast.Unchecked(key.replicaSet, view.err), nil
+			}
+			asTenant = true
 		case apierrors.IsNotFound(err):
-			set = nil
+			return forecast.OfTenantUsers(key.replicaSet, nil, image, users), nil
 		case err != nil:
-			return nil, fmt.Errorf("read ReplicaSet %s: %w", key, err)
+			return nil, fmt.Errorf("read ReplicaSet %s: %w", key.replicaSet, err)
 		}
 	}
 	if err := findShared(ctx, kube, set, outcomes, users); err != nil {
 		return nil, err
 	}
-	return forecast.OfTenantUsers(key, set, image, users), nil
+	plan := forecast.OfTenantUsers(key.replicaSet, set, image, users)
+	if asTenant {
+		plan.Assumptions = append(plan.Assumptions,
+			"the principals have only the ACLs of their stored Users, and the cluster's administrator has reserved none: a tenant cannot see that")
+		plan.Blockers = append(plan.Blockers, forecast.UncheckedSharing(users)...)
+	}
+	if slices.ContainsFunc(users, func(u forecast.UserChange) bool { return u.Before == nil || u.Before.Status.SecretName == "" }) {
+		stored, err := session.Users(ctx, kube, key.replicaSet, key.namespace)
+		if err != nil {
+			return nil, err
+		}
+		plan.Blockers = append(plan.Blockers, forecast.BeyondUserLimit(set, stored, users, plan.Blockers)...)
+	}
+	return plan, nil
 }
 
 // listTenantObjects returns the Topics and Partitions of the tenants that the ReplicaSet has before or after the change.

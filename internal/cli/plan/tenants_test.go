@@ -23,7 +23,7 @@ func tenantReaderOf(topic string) *hwv1alpha1.User {
 func TestABlockedUserLosesAccessAndGainsNone(t *testing.T) {
 	set := &hwv1alpha1.ReplicaSet{ObjectMeta: metav1.ObjectMeta{Namespace: "kafka", Name: "logs"}}
 	set.Spec.Authorization = &hwv1alpha1.AuthorizationSpec{}
-	set.Spec.Tenants = &[]hwv1alpha1.Tenant{{Namespace: "shop", Prefix: "shop.", Users: &hwv1alpha1.TenantUsers{}}}
+	set.Spec.Tenants = &[]hwv1alpha1.Tenant{{Namespace: "shop", Prefix: "shop.", Users: &hwv1alpha1.TenantUsers{MaxUsers: 1}}}
 	for _, c := range []struct {
 		topic   string
 		blocked bool
@@ -34,7 +34,7 @@ func TestABlockedUserLosesAccessAndGainsNone(t *testing.T) {
 	} {
 		user := tenantReaderOf(c.topic)
 		report := ChangeReport{Losses: forecast.UserLosses(nil, tenantReaderOf("shop.carts"), user)}
-		if err := checkTenantUsers(t.Context(), storedTopics{}, nil, []outcome{{after: set}, {after: user}}, &report); err != nil {
+		if err := checkTenantUsers(t.Context(), storedTopics{}, tenantViews{}, nil, []outcome{{after: set}, {after: user}}, &report); err != nil {
 			t.Fatal(err)
 		}
 		var reasons []string

@@ -46,6 +46,7 @@ type Cluster struct {
 	notices   io.Writer
 	connector *connector // set by Kafka
 	logins    loginFailures
+	queries   queryClient
 }
 
 // Connect reads a ReplicaSet as Session.ReplicaSet does, or else acts as a tenant; see Cluster.Tenant. It contacts no node
@@ -56,6 +57,8 @@ func (s *Session) Connect(ctx context.Context, name string) (*Cluster, error) {
 		rs = StandIn(tenant.ReplicaSet, tenant.Namespace)
 	} else if err != nil {
 		return nil, err
+	} else if s.clientFlags.tenantsOnly && s.clientFlags != (clientFlags{tenantsOnly: true}) {
+		return nil, Usagef("--user, --command-config and --listener apply to this command only in a tenant's namespace; omit them, or pass --namespace")
 	}
 	return s.ConnectTo(ctx, rs)
 }
@@ -115,8 +118,9 @@ func (c *Cluster) Update(rs *hwv1alpha1.ReplicaSet) {
 	}
 }
 
-// Close stops following the metadata log. Kafka clients are closed separately.
+// Close stops following the metadata log. The clients that Kafka has returned are closed separately.
 func (c *Cluster) Close() {
+	c.queries.close()
 	if c.follower != nil {
 		c.follower.stop()
 		c.follower = nil

@@ -17,6 +17,7 @@ import (
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	utilruntime "k8s.io/apimachinery/pkg/util/runtime"
+	"k8s.io/client-go/tools/clientcmd"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
@@ -29,7 +30,11 @@ import (
 const tokenSeconds = 600
 
 // clientFlags select the principal and the listener of a Kafka client.
-type clientFlags struct{ user, listener, commandConfig string }
+type clientFlags struct {
+	user, listener, commandConfig string
+	// tenantsOnly is set by BindTenant.
+	tenantsOnly bool
+}
 
 // BindClient is Bind for a command that calls Cluster.Kafka. Its --user replaces kubectl's.
 func (s *Session) BindClient(cmd *cobra.Command) *cobra.Command {
@@ -50,6 +55,37 @@ func (s *Session) BindClient(cmd *cobra.Command) *cobra.Command {
 		return names, nil
 	})))
 	return s.Bind(cmd)
+}
+
+// BindTenant is BindClient for a command that needs a Kafka client only as a tenant. Its --user is still kubectl's if the
+// kubeconfig has a user with that name.
+func (s *Session) BindTenant(cmd *cobra.Command) *cobra.Command {
+	cmd.PreRun = func(*cobra.Command, []string) {
+		s.clientFlags.tenantsOnly = true
+		if s.clientFlags.user == "" {
+			return
+		}
+		rules := clientcmd.NewDefaultClientConfigLoadingRules()
+		rules.ExplicitPath = *s.kube.KubeConfig
+		if config, err := rules.Load(); err == nil && config.AuthInfos[s.clientFlags.user] != nil {
+			*s.kube.AuthInfoName, s.clientFlags.user = s.clientFlags.user, ""
+		}
+	}
+	s.BindClient(cmd)
+	cmd.Flag("user").Usage = "in a tenant's namespace, the User object to act as (default: its only one); or a user of the kubeconfig"
+	cmd.Flag("command-config").Usage = "in a tenant's namespace, a Kafka client properties file to use instead of --user"
+	cmd.Flag("listener").Hidden = true // A tenant has no choice.
+	return cmd
+}
+
+// ClientArgs returns the flags that select the same principal as this invocation's.
+func (s *Session) ClientArgs() (args []string) {
+	for _, flag := range [][2]string{{"--user", s.clientFlags.user}, {"--command-config", s.clientFlags.commandConfig}} {
+		if flag[1] != "" {
+			args = append(args, flag[0], flag[1])
+		}
+	}
+	return args
 }
 
 // credentials are what a Kafka client presents. The zero value is an anonymous client.

@@ -12,8 +12,9 @@ import (
 type Inventory struct {
 	ReplicaSet *hwv1alpha1.ReplicaSet
 
-	// Metadata is nil if MetadataErr is set.
+	// Metadata is nil if MetadataErr is set. A tenant has Visible instead, and no Pods.
 	Metadata    *Metadata
+	Visible     *Visible
 	MetadataErr error
 
 	Pods    []corev1.Pod
@@ -26,8 +27,11 @@ type Inventory struct {
 
 // Image returns nil without the metadata.
 func (in *Inventory) Image() *metadata.Image {
-	if in.Metadata == nil {
-		return nil
+	switch {
+	case in.Metadata != nil:
+		return in.Metadata.Image
+	case in.Visible != nil:
+		return in.Visible.Image
 	}
-	return in.Metadata.Image
+	return nil
 }

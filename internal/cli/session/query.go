@@ -35,14 +35,19 @@ func QueryBrokers[A, R any](ctx context.Context, client *kgo.Client, kind broker
 		if fenced[id] {
 			return result, errFenced
 		}
-		request, err := kind.Request(arguments)
-		if err != nil {
-			return result, err
-		}
-		response, err := request.RequestWith(ctx, client.Broker(int(id)))
-		if err != nil {
-			return result, err
-		}
-		return kind.Result(response)
+		return Query(ctx, client.Broker(int(id)), kind, arguments)
 	}), nil
+}
+
+// Query sends a query to one broker, or with a client to any.
+func Query[A, R any](ctx context.Context, to kmsg.Requestor, kind brokerquery.Kind[A, R], arguments A) (result R, err error) {
+	request, err := kind.Request(arguments)
+	if err != nil {
+		return result, err
+	}
+	response, err := request.RequestWith(ctx, to)
+	if err != nil {
+		return result, err
+	}
+	return kind.Result(response)
 }

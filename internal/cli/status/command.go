@@ -29,7 +29,10 @@ func Command(s *session.Session) *cobra.Command {
 		Long: `Show the health of a ReplicaSet on one screen. The state comes from the committed metadata, so it is current even if
 the operator is down. If the quorum is unreachable, the state comes from the status of the objects, and a note says so.
 
-Exits with 4 if the ReplicaSet is Degraded or Unavailable.`,
+In a tenant's namespace, it shows that tenant's topics and objects, and how much of its partition limit is used. The
+health is Unknown if the brokers are unreachable, or if the User may not Describe all of those topics.
+
+Exits with 4 if the health is Degraded, Unavailable or Unknown.`,
 		Example:           "  " + s.Program + " status\n  " + s.Program + " status logs -n kafka --watch",
 		Args:              cobra.MaximumNArgs(1),
 		ValidArgsFunction: s.CompleteReplicaSet(),
@@ -39,7 +42,7 @@ Exits with 4 if the ReplicaSet is Degraded or Unavailable.`,
 	cmd.Flags().BoolVar(&o.all, "all", false, "list every node and every unhealthy partition, instead of fitting one screen")
 	cmd.Flags().BoolVarP(&o.watch, "watch", "w", false, "keep the output up to date until interrupted")
 	cmd.Flags().DurationVar(&o.interval, "interval", 2*time.Second, "pause between the updates of --watch")
-	return s.Bind(cmd)
+	return s.BindTenant(cmd)
 }
 
 func (o *options) run(ctx context.Context, s *session.Session, name string) error {
@@ -57,6 +60,9 @@ func (o *options) run(ctx context.Context, s *session.Session, name string) erro
 	layout := layout{all: o.all, suggest: func(args ...string) string {
 		if name != "" && s.ReplicaSetFlag() == "" {
 			args = append(args, "-r", name)
+		}
+		if c.Tenant() != "" {
+			args = append(args, s.ClientArgs()...)
 		}
 		return s.Suggest(args...)
 	}}

@@ -11,7 +11,6 @@ import (
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
 	"github.com/highwater-io/highwater/controllers/apiview"
-	"github.com/highwater-io/highwater/controllers/tenancy"
 	"github.com/highwater-io/highwater/internal/cli/partitionstate"
 	"github.com/highwater-io/highwater/internal/cli/session"
 	"github.com/highwater-io/highwater/pkg/ident"
@@ -112,12 +111,12 @@ func rejections(o *observed) []Rejection {
 	rejectedTopics := map[string]bool{}
 	for i := range o.topics {
 		t := &o.topics[i]
-		rejectedTopics[t.Namespace+"/"+t.Name] = add(hwv1alpha1.KindTopic, tenancy.Name(t), t.Status.Conditions)
+		rejectedTopics[t.Namespace+"/"+t.Name] = add(hwv1alpha1.KindTopic, objectName(o, t), t.Status.Conditions)
 	}
 	for i := range o.partitions {
 		p := &o.partitions[i]
 		if owner := p.OwningTopic(); owner == nil || !rejectedTopics[p.Namespace+"/"+owner.Name] {
-			add(hwv1alpha1.KindPartition, tenancy.Name(p), p.Status.Conditions)
+			add(hwv1alpha1.KindPartition, objectName(o, p), p.Status.Conditions)
 		}
 	}
 	return all

@@ -36,6 +36,7 @@ type observed struct {
 	metadataErr error
 
 	slow
+	tenantObserved
 }
 
 type slow struct {
@@ -74,6 +75,9 @@ func (r *Reader) Read(ctx context.Context) (*Snapshot, error) {
 
 func (r *Reader) gather(ctx context.Context) (*observed, error) {
 	c := r.cluster
+	if c.Tenant() != "" {
+		return gatherAsTenant(ctx, c)
+	}
 	o := &observed{rs: &hwv1alpha1.ReplicaSet{}}
 	if !session.Hibernated(c.ReplicaSet) {
 		o.metadata, o.metadataErr = c.Metadata(ctx)

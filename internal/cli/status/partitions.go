@@ -10,6 +10,7 @@ import (
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
 	"github.com/highwater-io/highwater/controllers/tenancy"
 	"github.com/highwater-io/highwater/internal/cli/partitionstate"
+	"github.com/highwater-io/highwater/internal/cli/session"
 	"github.com/highwater-io/highwater/pkg/kafka/mirrorlink"
 	"github.com/highwater-io/highwater/pkg/kafka/topicname"
 )
@@ -34,11 +35,19 @@ func coversAll(o *observed, states []partitionstate.State) bool {
 	return o.metadata != nil || reported != nil && int(reported.Total) == len(states)
 }
 
+// objectName qualifies a name unless the object is in the namespace in which the command runs.
+func objectName(o *observed, object tenancy.Object) string {
+	if session.TenantOf(o.rs) != "" {
+		return object.GetName()
+	}
+	return tenancy.Name(object)
+}
+
 func objectNames(o *observed) map[partitionstate.Key]string {
 	names := make(map[partitionstate.Key]string, len(o.partitions))
 	for i := range o.partitions {
 		if p := &o.partitions[i]; !partitionstate.Outbid(p) {
-			names[partitionstate.KeyOf(p)] = tenancy.Name(p)
+			names[partitionstate.KeyOf(p)] = objectName(o, p)
 		}
 	}
 	return names

@@ -40,22 +40,13 @@ func (l layout) render(w io.Writer, r *Report) {
 		session.Section(w, "Notes", r.Notes)
 		return
 	}
-	l.access(w, r)
-	session.Field(w, "Quorum", quorumSummary(r.Quorum))
-	session.Field(w, "Brokers", brokerSummary(r.Nodes))
-	session.Field(w, "Partitions", partitionSummary(r.Counts))
-	if len(r.Mirrors) > 0 {
-		session.Field(w, "Mirrors", mirrorSummary(r.Mirrors))
+	header, nodes := l.clusterHeader, l.nodes
+	if r.Tenant != nil {
+		header, nodes = tenantHeader, tenantBrokers
 	}
-	l.tieredStorage(w, r)
-	if len(r.Operations) == 0 {
-		session.Field(w, "Operation", "none")
-	}
-	for _, op := range r.Operations {
-		session.Field(w, "Operation", l.shorten(operationSummary(op, r)))
-	}
+	header(w, r)
 	session.Section(w, "Problems", l.items(r.Problems, maxProblems))
-	l.nodes(w, r.Nodes)
+	nodes(w, r.Nodes)
 	l.partitions(w, r.Partitions)
 	var rejected []string
 	for _, object := range r.Rejected {
@@ -72,6 +63,23 @@ func (l layout) render(w io.Writer, r *Report) {
 	if len(r.Partitions) > 0 {
 		first := r.Partitions[0]
 		fmt.Fprintln(w, "\nFor details:", session.Text(l.suggest("partition", cmp.Or(first.Object, first.String()))))
+	}
+}
+
+func (l layout) clusterHeader(w io.Writer, r *Report) {
+	l.access(w, r)
+	session.Field(w, "Quorum", quorumSummary(r.Quorum))
+	session.Field(w, "Brokers", brokerSummary(r.Nodes))
+	session.Field(w, "Partitions", partitionSummary(r.Counts))
+	if len(r.Mirrors) > 0 {
+		session.Field(w, "Mirrors", mirrorSummary(r.Mirrors))
+	}
+	l.tieredStorage(w, r)
+	if len(r.Operations) == 0 {
+		session.Field(w, "Operation", "none")
+	}
+	for _, op := range r.Operations {
+		session.Field(w, "Operation", l.shorten(operationSummary(op, r)))
 	}
 }
 

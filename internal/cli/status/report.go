@@ -20,6 +20,8 @@ const (
 	Degraded Health = "Degraded"
 	// Unavailable means that the quorum has no leader, no broker is active, or some partition rejects writes.
 	Unavailable Health = "Unavailable"
+	// Unknown means that a tenant's report has found no fault, but is incomplete. Report.Problems has the cause.
+	Unknown Health = "Unknown"
 	// Hibernated means that the cluster is stopped on purpose.
 	Hibernated Health = "Hibernated"
 )
@@ -30,6 +32,8 @@ type Report struct {
 	Name       string    `json:"name"`
 	ObservedAt time.Time `json:"observedAt"`
 	Health     Health    `json:"health"`
+	// Tenant is set if the report covers only a tenant. It then lacks the quorum, the pods and the ReplicaSet's status.
+	Tenant *Tenant `json:"tenant,omitempty"`
 	// Live is false if the committed metadata was unavailable, so that the report rests on the status of the objects.
 	Live      bool                        `json:"live"`
 	ClusterID string                      `json:"clusterId,omitempty"`
@@ -56,6 +60,16 @@ type Report struct {
 	Mirrors []Mirror `json:"mirrors,omitempty"`
 	// TieredStorage is nil without a bucket.
 	TieredStorage *TieredStorage `json:"tieredStorage,omitempty"`
+}
+
+// Tenant is the scope of a tenant's report. The fields after Namespace are unset if they are unknown.
+type Tenant struct {
+	Namespace string `json:"namespace"`
+	// Principal is the one whose ACLs select the topics.
+	Principal      string `json:"principal,omitempty"`
+	Prefix         string `json:"prefix,omitempty"`
+	UsedPartitions *int32 `json:"usedPartitions,omitempty"`
+	MaxPartitions  *int32 `json:"maxPartitions,omitempty"`
 }
 
 // Quorum is the state of the metadata quorum.

@@ -8,7 +8,6 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
-	"github.com/highwater-io/highwater/controllers/tenancy"
 	"github.com/highwater-io/highwater/internal/cli/partitionstate"
 )
 
@@ -26,7 +25,7 @@ func reportedProblems(o *observed, conditionType string, abnormal metav1.Conditi
 	for i := range o.partitions {
 		p := &o.partitions[i]
 		if c := meta.FindStatusCondition(p.Status.Conditions, conditionType); c != nil && c.Status == abnormal && !partitionstate.Outbid(p) {
-			all = append(all, reportedProblem{partitionstate.KeyOf(p), "the Partition " + tenancy.Name(p), c.Reason, c.Message})
+			all = append(all, reportedProblem{partitionstate.KeyOf(p), "the Partition " + objectName(o, p), c.Reason, c.Message})
 		}
 	}
 	objects := objectNames(o)

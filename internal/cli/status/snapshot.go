@@ -26,6 +26,9 @@ type Snapshot struct {
 }
 
 func snapshotOf(o *observed) *Snapshot {
+	if session.TenantOf(o.rs) != "" {
+		return tenantSnapshot(o)
+	}
 	s := &Snapshot{observed: o, Inventory: session.Inventory{
 		ReplicaSet: o.rs, Metadata: o.metadata, MetadataErr: o.metadataErr, Pods: o.pods, PodsErr: o.podsErr,
 		Topics: o.topics, Partitions: o.partitions, ObjectsErr: o.objectsErr,

@@ -102,7 +102,7 @@ func (r *reports) fromKafka(maxAge time.Duration, read func(context.Context, *kg
 // readStatus lets the brokers decide what a principal may see, and shows nothing if they cannot.
 func (r *reports) readStatus(ctx context.Context, reader *status.Reader) (*status.Snapshot, error) {
 	snapshot, err := reader.Read(ctx)
-	if err != nil || r.principal == "" {
+	if err != nil || r.principal == "" || r.cluster.Tenant() != "" {
 		return snapshot, err
 	}
 	ctx, cancel := context.WithTimeout(ctx, session.NodeTimeout)

@@ -58,5 +58,6 @@
 //     ElectLeaders, UpdateFeatures, UnregisterBroker, AddRaftVoter, RemoveRaftVoter (cluster): Alter.
 //   - DescribeClientQuotas, ListConfigResources (cluster): DescribeConfigs.
 //   - AlterClientQuotas (cluster): AlterConfigs.
-//   - ApiVersions, DescribeCluster, SaslHandshake, SaslAuthenticate: None.
+//   - ApiVersions, DescribeCluster, SaslHandshake, SaslAuthenticate: None. The plugin's queries in DescribeCluster return
+//     only what the principal may describe.
 package auth

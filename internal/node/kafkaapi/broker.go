@@ -21,6 +21,7 @@ import (
 	"github.com/highwater-io/highwater/pkg/kafka/access"
 	"github.com/highwater-io/highwater/pkg/membudget"
 	"github.com/highwater-io/highwater/pkg/metadata"
+	"github.com/highwater-io/highwater/pkg/nodeapi"
 )
 
 // Replicas gives the handlers access to the partitions on this broker.
@@ -41,6 +42,8 @@ type Replicas interface {
 	Count() int64
 	// Usage describes the data directory and the selected logs in it.
 	Usage(selected func(topic string, index int32) bool) replicas.DirUsage
+	// View describes the selected replicas.
+	View(selected func(topic string, index int32) bool) nodeapi.Broker
 }
 
 // FollowerObserver times the fetches of followers for slow leader detection.
@@ -126,7 +129,10 @@ func NewBroker(o BrokerOptions) *Broker {
 		metadata: &metadataHandler{
 			clusterID: cfg.ClusterID, nodeID: cfg.NodeID, image: image, unreachable: o.Unreachable,
 			settings: settings, creator: newTopicCreator(o),
-			queries: &queryHandler{image: image, meter: o.Meter, policy: o.Access, groups: o.Groups, topicDefaults: cfg.TopicDefaults},
+			queries: &queryHandler{
+				clusterID: cfg.ClusterID, replicas: o.Replicas, image: image, meter: o.Meter, policy: o.Access,
+				groups: o.Groups, topicDefaults: cfg.TopicDefaults,
+			},
 		},
 		configs:     &configHandler{image: image, cfg: cfg, settings: settings, memory: o.Memory},
 		access:      &accessHandler{image: image},

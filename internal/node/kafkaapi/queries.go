@@ -9,10 +9,12 @@ import (
 
 	"github.com/highwater-io/highwater/internal/node/meter"
 	"github.com/highwater-io/highwater/internal/wire"
+	"github.com/highwater-io/highwater/pkg/ident"
 	"github.com/highwater-io/highwater/pkg/kafka/access"
 	"github.com/highwater-io/highwater/pkg/kafka/activity"
 	"github.com/highwater-io/highwater/pkg/kafka/brokerquery"
 	"github.com/highwater-io/highwater/pkg/kafka/tenantlimit"
+	"github.com/highwater-io/highwater/pkg/kafka/visible"
 	"github.com/highwater-io/highwater/pkg/metadata"
 	"github.com/highwater-io/highwater/pkg/share"
 	"github.com/highwater-io/highwater/pkg/topicconfig"
@@ -20,6 +22,8 @@ import (
 
 // queryHandler serves the plugin's queries, which arrive in DescribeCluster requests.
 type queryHandler struct {
+	clusterID     ident.UUID
+	replicas      Replicas
 	image         func() *metadata.Image
 	meter         *meter.Meter
 	policy        access.Policy
@@ -42,6 +46,10 @@ func (h *queryHandler) serve(req *wire.Request) bool {
 		respond(req, query, access.ExplainQuery, h.maxFindings(), h.explainAccess)
 	case string(share.TargetQuery):
 		respond(req, query, share.TargetQuery, 2*share.MaxNamedReaders, h.redriveTarget)
+	case string(visible.MetadataQuery):
+		h.serveMetadata(req, query)
+	case string(visible.ReplicaQuery):
+		respond(req, query, visible.ReplicaQuery, replicaViewEntries, h.replica)
 	default:
 		return false
 	}
@@ -70,10 +78,10 @@ func (h *queryHandler) load(req *wire.Request, by activity.Dimension) (activity.
 	if !known {
 		return load, fmt.Errorf("unknown dimension %.64q", by)
 	}
-	visible := h.visiblePrincipals(req)
-	load.Incomplete = !visible("") && slices.ContainsFunc(load.Entries, func(e activity.Entry) bool { return e.Key == activity.Key{} })
+	mayView := h.visiblePrincipals(req)
+	load.Incomplete = !mayView("") && slices.ContainsFunc(load.Entries, func(e activity.Entry) bool { return e.Key == activity.Key{} })
 	load.Entries = slices.DeleteFunc(load.Entries, func(e activity.Entry) bool {
-		return (e.Principal != "" || e.Key == activity.Key{}) && !visible(e.Principal) ||
+		return (e.Principal != "" || e.Key == activity.Key{}) && !mayView(e.Principal) ||
 			e.Topic != "" && !maySeeTopic(req, e.Topic) ||
 			e.Group != "" && !req.Permits(wire.OpDescribe, groupResource(e.Group))
 	})
@@ -84,7 +92,7 @@ func (h *queryHandler) connections(req *wire.Request, filter activity.Connection
 	if filter.Topic != "" && !mayUseTopic(req, wire.OpDescribe, filter.Topic) {
 		return activity.Connections{}, kerr.TopicAuthorizationFailed
 	}
-	result, visible := h.meter.Connections(filter, func(topic string) bool { return maySeeTopic(req, topic) }), h.visiblePrincipals(req)
-	result.Connections = slices.DeleteFunc(result.Connections, func(c activity.Connection) bool { return !visible(c.Principal) })
+	result, mayView := h.meter.Connections(filter, func(topic string) bool { return maySeeTopic(req, topic) }), h.visiblePrincipals(req)
+	result.Connections = slices.DeleteFunc(result.Connections, func(c activity.Connection) bool { return !mayView(c.Principal) })
 	return result, nil
 }

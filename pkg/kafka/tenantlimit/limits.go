@@ -30,6 +30,8 @@ type Limits struct {
 	Backup bool `json:"backup,omitempty"`
 	// Principals may see each other's load, connections and ACLs.
 	Principals Principals `json:"principals,omitempty"`
+	// Spec is the part of the ReplicaSet's spec that those principals may read. Nodes pass it on without decoding it.
+	Spec json.RawMessage `json:"spec,omitempty"`
 }
 
 // of yields each prefix of a topic's name that has limits. There are several only while grants overlap.

@@ -18,13 +18,19 @@ func (p Principals) Includes(principal string) bool {
 
 // PeersOf returns the principals of the tenant that has a principal, or nil if none has it.
 func PeersOf(image *metadata.Image, principal string) Principals {
-	for _, text := range recorded(image).All() {
+	_, limits, _ := OfPrincipal(image, principal)
+	return limits.Principals
+}
+
+// OfPrincipal returns the prefix and the limits of the tenant that has a principal.
+func OfPrincipal(image *metadata.Image, principal string) (prefix string, _ Limits, found bool) {
+	for prefix, text := range recorded(image).All() {
 		var limits Limits
 		if json.Unmarshal([]byte(text), &limits) == nil && limits.Principals.Includes(principal) {
-			return limits.Principals
+			return prefix, limits, true
 		}
 	}
-	return nil
+	return "", Limits{}, false
 }
 
 // PrefixFinder returns a function that finds the prefix of the tenant that has a principal, or "". It decodes the limits once.

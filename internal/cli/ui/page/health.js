@@ -24,5 +24,6 @@ export const verdicts = {
   Healthy: healthy,
   Degraded: {label: 'Degraded', tone: 'warn', glyph: '−'},
   Unavailable: {label: 'Unavailable', tone: 'bad', glyph: '!'},
+  Unknown: {label: 'Unknown', tone: 'idle', glyph: '?'},
   Hibernated: {label: 'Hibernated', tone: 'idle', glyph: 'z'},
 };

@@ -20,7 +20,7 @@ export function nodesPanel(report, load) {
   const zone = ([name, members]) => h('div.zone',
     (name || zones.length > 1) && h('h3', name || 'No zone'),
     h('div.brokers', members.map((node) => broker(node, brokerState(node, report), loads.get(node.id), brokers.length <= maxDetailed || node.problem))));
-  return panel('nodes', 'Brokers', quorum(report), h('div.zones', zones.map(zone)));
+  return panel('nodes', 'Brokers', !report.tenant && quorum(report), h('div.zones', zones.map(zone)));
 }
 
 function brokerState(node, {observedAt}) {

@@ -1,0 +1,46 @@
+package kafkaapi
+
+import (
+	"github.com/twmb/franz-go/pkg/kerr"
+
+	"github.com/highwater-io/highwater/internal/wire"
+	"github.com/highwater-io/highwater/pkg/kafka/brokerquery"
+	"github.com/highwater-io/highwater/pkg/kafka/visible"
+	"github.com/highwater-io/highwater/pkg/metadata"
+	"github.com/highwater-io/highwater/pkg/nodeapi"
+)
+
+// replicaViewEntries covers the view of one replica, which takes at most about 1.5 KiB of JSON.
+const replicaViewEntries = 8
+
+// serveMetadata reserves an entry for each broker and each visible partition and config.
+func (h *queryHandler) serveMetadata(req *wire.Request, query brokerquery.Query) {
+	image := h.image()
+	topics, entries := map[string]visible.Access{}, image.NumBrokers()
+	for topic := range image.Topics() {
+		if !maySeeTopic(req, topic.Name) {
+			continue
+		}
+		topics[topic.Name] = visible.Partitions
+		if req.Permits(wire.OpDescribeConfigs, topicResource(topic.Name)) {
+			topics[topic.Name] = visible.Configs
+		}
+		entries += topic.NumPartitions()
+		for _, value := range image.Config(metadata.ResourceTopic, topic.Name).All() {
+			entries += 1 + 4*len(value)/queryEntryBytes // The snapshot has a value once, and JSON copies it.
+		}
+	}
+	respond(req, query, visible.MetadataQuery, entries, func(req *wire.Request, _ struct{}) (visible.Metadata, error) {
+		m, err := visible.Of(image, req.Principal.String(), topics)
+		m.ClusterID = h.clusterID
+		return m, err
+	})
+}
+
+func (h *queryHandler) replica(req *wire.Request, p visible.Partition) (nodeapi.Broker, error) {
+	if !mayUseTopic(req, wire.OpDescribe, p.Topic) {
+		return nodeapi.Broker{}, kerr.TopicAuthorizationFailed
+	}
+	// This view lacks the coordinators' findings, which name transactional ids.
+	return h.replicas.View(func(topic string, index int32) bool { return topic == p.Topic && index == p.Index }), nil
+}
