@@ -189,6 +189,12 @@ type NodeStatus struct {
 	// +required
 	Role NodeRole `json:"role"`
 
+	// version is that of the binary, as the node last reported it. For a node of 0.4.0 or earlier, it is the release that
+	// the node's features identify.
+	// +optional
+	// +kubebuilder:validation:MaxLength=64
+	Version string `json:"version,omitempty"`
+
 	// state is the broker's registration state in the committed metadata. It is unset for dedicated voters.
 	// +optional
 	State NodeState `json:"state,omitempty"`
@@ -439,6 +445,11 @@ type ReplicaSetStatus struct {
 	// +optional
 	Partitions *PartitionCounts `json:"partitions,omitempty"`
 
+	// version is the one that all nodes have reported. It is unset while they differ, as during an upgrade.
+	// +optional
+	// +kubebuilder:validation:MaxLength=64
+	Version string `json:"version,omitempty"`
+
 	// format shows whether the last upgrade is finalized. It is unset while the nodes run 0.3.0 or earlier.
 	// +optional
 	Format *FormatStatus `json:"format,omitempty"`
@@ -538,6 +549,7 @@ func (s *ReplicaSetStatus) AppliedListeners() (all []Listener) {
 // +kubebuilder:printcolumn:name="Quorum",type=string,JSONPath=`.status.conditions[?(@.type=="QuorumAvailable")].status`
 // +kubebuilder:printcolumn:name="Ready",type=string,JSONPath=`.status.conditions[?(@.type=="Ready")].status`
 // +kubebuilder:printcolumn:name="Progress",type=string,JSONPath=`.status.progress`
+// +kubebuilder:printcolumn:name="Version",type=string,priority=1,JSONPath=`.status.version`
 // +kubebuilder:printcolumn:name="Bootstrap",type=string,priority=1,JSONPath=`.status.listeners[0].bootstrap`
 // +kubebuilder:printcolumn:name="Recovery-Point",type=date,priority=1,JSONPath=`.status.backup.recoveryPoint`
 // +kubebuilder:printcolumn:name="Age",type=date,JSONPath=`.metadata.creationTimestamp`

@@ -26,6 +26,20 @@ func (u *upgrade) awaitFormat(ctx context.Context, version release.Version, sche
 	})
 }
 
+// awaitVersion waits until status.version shows whether all nodes run the previous release or a later build.
+func (u *upgrade) awaitVersion(ctx context.Context, upgraded bool) error {
+	return u.Eventually(ctx, waitTimeout, func(ctx context.Context) error {
+		rs, err := u.ReplicaSet(ctx, devcluster.SampleReplicaSet)
+		if err != nil {
+			return err
+		}
+		if v := rs.Status.Version; v == "" || (v != release.Previous.String()) != upgraded {
+			return fmt.Errorf("status.version is %q, want upgraded=%t", v, upgraded)
+		}
+		return nil
+	})
+}
+
 // withoutRestarts fails if a node restarts during an action.
 func (u *upgrade) withoutRestarts(ctx context.Context, action func() error) error {
 	before, err := u.restartCounts(ctx)

@@ -130,6 +130,7 @@ func (u *upgrade) checks(stage string, running *build) []step {
 	steps := slices.Concat(
 		[]step{
 			{"verify status.format", func(ctx context.Context) error { return u.awaitFormat(ctx, release.Previous, running == &u.new) }},
+			{"verify status.version", func(ctx context.Context) error { return u.awaitVersion(ctx, running == &u.new) }},
 			{"verify the archive on every broker", u.verifyArchive},
 			{"consume through the groups", u.resumeGroups},
 		},

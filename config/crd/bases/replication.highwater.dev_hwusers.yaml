@@ -695,6 +695,12 @@ spec:
                   logs use, such as User:CN=orders.
                 maxLength: 512
                 type: string
+              relayImage:
+                description: |-
+                  relayImage is set for a tenant's User. The kubectl plugin runs it in this namespace to reach an internal listener
+                  from outside Kubernetes.
+                maxLength: 1024
+                type: string
               secretName:
                 description: secretName is the name of the Secret, once the operator
                   has written it.

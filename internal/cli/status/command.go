@@ -25,9 +25,11 @@ func Command(s *session.Session) *cobra.Command {
 	var o options
 	cmd := &cobra.Command{
 		Use:   "status [REPLICASET]",
-		Short: "Show the quorum, the nodes, unhealthy partitions and the operation in progress",
+		Short: "Show the quorum, the nodes and their versions, unhealthy partitions and the operation in progress",
 		Long: `Show the health of a ReplicaSet on one screen. The state comes from the committed metadata, so it is current even if
 the operator is down. If the quorum is unreachable, the state comes from the status of the objects, and a note says so.
+
+Version has what the nodes report, the progress of a change of spec.image, and whether a rollback is still possible.
 
 In a tenant's namespace, it shows that tenant's topics and objects, and how much of its partition limit is used. The
 health is Unknown if the brokers are unreachable, or if the User may not Describe all of those topics.

@@ -44,6 +44,7 @@ func evaluate(o *observed, states []partitionstate.State) *Report {
 	}
 	r.Counts, r.Partitions = counts(o, states), needAttention(o, states)
 	r.Nodes, r.Mirrors, r.Notes = nodes(o, states), mirrors(o), notes(o, states)
+	r.Versions = versionsOf(o.rs, r.Nodes)
 	r.judge(outages(o, r), degradations(o, r))
 	return r
 }

@@ -76,7 +76,7 @@ func countByNode(states []partitionstate.State) map[int32]replicaCounts {
 
 func describeNode(o *observed, reported hwv1alpha1.NodeStatus) Node {
 	n := Node{
-		ID: reported.ID, Role: reported.Role, Broker: reported.State, Metadata: metadataState(o, reported),
+		ID: reported.ID, Role: reported.Role, Version: reported.Version, Broker: reported.State, Metadata: metadataState(o, reported),
 		Pod: reported.Pod, Rack: reported.Rack, Disk: o.disks[reported.ID].Value,
 		SnapshotInstall: reported.SnapshotInstall, MetadataLoad: reported.MetadataLoad, LogRecovery: reported.LogRecovery,
 	}

@@ -67,6 +67,7 @@ func (l layout) render(w io.Writer, r *Report) {
 }
 
 func (l layout) clusterHeader(w io.Writer, r *Report) {
+	renderVersions(w, r.Versions)
 	l.access(w, r)
 	session.Field(w, "Quorum", quorumSummary(r.Quorum))
 	session.Field(w, "Brokers", brokerSummary(r.Nodes))
@@ -150,7 +151,7 @@ func (l layout) nodes(w io.Writer, nodes []Node) {
 	shown, omitted := limit(l, nodes, maxNodes)
 	slices.SortFunc(shown, func(a, b Node) int { return cmp.Compare(a.ID, b.ID) })
 	fmt.Fprintln(w)
-	table := session.NewTable(w, "NODE", "BROKER", "METADATA", "POD", "RESTARTS", "LEADERS", "IN-SYNC", "DISK", "RACK", "HOST")
+	table := session.NewTable(w, "NODE", "BROKER", "METADATA", "POD", "VERSION", "RESTARTS", "LEADERS", "IN-SYNC", "DISK", "RACK", "HOST")
 	for _, n := range shown {
 		var restarts, leaders, inSync, disk string
 		if n.Restarts != nil {
@@ -162,7 +163,7 @@ func (l layout) nodes(w io.Writer, nodes []Node) {
 		if n.Disk != nil {
 			disk = fmt.Sprintf("%d%% of %s", n.Disk.percent(), session.Bytes(n.Disk.TotalBytes))
 		}
-		table.Row(n.ID, n.Broker, n.Metadata, n.PodState, restarts, leaders, inSync, disk, n.Rack, n.Host)
+		table.Row(n.ID, n.Broker, n.Metadata, n.PodState, n.Version, restarts, leaders, inSync, disk, n.Rack, n.Host)
 	}
 	table.Flush()
 	if len(omitted) > 0 {

@@ -42,6 +42,8 @@ type Report struct {
 	Security  Security                    `json:"security"`
 	// Transactions is from the ReplicaSet's status. It is nil if the operator has not reported it.
 	Transactions *hwv1alpha1.TransactionsStatus `json:"transactions,omitempty"`
+	// Versions is nil until a node has reported its version.
+	Versions *Versions `json:"versions,omitempty"`
 	// Format is from the ReplicaSet's status.
 	Format *hwv1alpha1.FormatStatus `json:"format,omitempty"`
 	// Problems are the reasons why the ReplicaSet is not Healthy, the most severe first.
@@ -72,6 +74,23 @@ type Tenant struct {
 	MaxPartitions  *int32 `json:"maxPartitions,omitempty"`
 }
 
+// Versions describes what the nodes run.
+type Versions struct {
+	// Nodes counts the nodes by version.
+	Nodes map[string]int `json:"nodes"`
+	// Rollback is nil if it is unknown, or if no node has been upgraded yet.
+	Rollback *Rollback `json:"rollback,omitempty"`
+	Summary  string    `json:"summary"`
+}
+
+// Rollback is whether the stored formats let the nodes return to the previous release.
+type Rollback struct {
+	Possible bool   `json:"possible"`
+	To       string `json:"to,omitempty"`
+	// Until is when the operator finalizes the upgrade. It is unset if that is not scheduled.
+	Until time.Time `json:"until,omitzero"`
+}
+
 // Quorum is the state of the metadata quorum.
 type Quorum struct {
 	// Leader is -1 if there is none, or none is known.
@@ -93,6 +112,8 @@ type Operation struct {
 type Node struct {
 	ID   int32               `json:"id"`
 	Role hwv1alpha1.NodeRole `json:"role"`
+	// Version is the one that the node last reported to the operator.
+	Version string `json:"version,omitempty"`
 	// Broker is the registration state of a broker.
 	Broker hwv1alpha1.NodeState `json:"broker,omitempty"`
 	// Metadata is Leader, Current, Behind or Installing, or empty if unknown.

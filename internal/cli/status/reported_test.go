@@ -30,10 +30,10 @@ func expectText(t *testing.T, r *Report, want ...string) {
 
 func TestWithoutTheMetadataAFigureIsCompleteOrAbsent(t *testing.T) {
 	complete := snapshotOf(withoutMetadata(&hwv1alpha1.PartitionCounts{Total: 1})).Report
-	expectText(t, complete, "1; all in sync", "0 Unfenced Current Ready 0 1 1/1", "1000 - Leader")
+	expectText(t, complete, "1; all in sync", "0 Unfenced Current Ready - 0 1 1/1", "1000 - Leader")
 
 	partial := snapshotOf(withoutMetadata(&hwv1alpha1.PartitionCounts{Total: 8})).Report
-	expectText(t, partial, "8; all in sync", "0 Unfenced Current Ready 0 - -", "The tables omit")
+	expectText(t, partial, "8; all in sync", "0 Unfenced Current Ready - 0 - -", "The tables omit")
 	if n := partial.Nodes[0]; n.Leaders != nil || n.Replicas != nil || n.OutOfSync != nil {
 		t.Errorf("node 0 has counts from 1 of 8 partitions: %+v", n)
 	}

@@ -67,7 +67,7 @@ func (s *Snapshot) Restrict(visible []partitionstate.State) *Snapshot {
 	o.pods = restricted.Pods
 	r := &Report{
 		Namespace: whole.Namespace, Name: whole.Name, ObservedAt: whole.ObservedAt, Health: Healthy, Live: whole.Live, Quorum: whole.Quorum,
-		Nodes: nodes(&o, states), Counts: Counts{PartitionCounts: countStates(states), Topics: len(topics)}, Partitions: needAttention(&o, states),
+		Versions: whole.Versions, Nodes: nodes(&o, states), Counts: Counts{PartitionCounts: countStates(states), Topics: len(topics)}, Partitions: needAttention(&o, states),
 	}
 	if s.Metadata == nil {
 		r.Notes = []string{fmt.Sprintf("The min ISR of the partitions is unknown, and the nodes' states are the operator's, because the metadata cannot be read: %v.", s.MetadataErr)}

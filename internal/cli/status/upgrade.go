@@ -1,22 +1,87 @@
 package status
 
 import (
+	"cmp"
 	"fmt"
+	"io"
+	"maps"
+	"slices"
+	"strings"
 	"time"
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
+	"github.com/highwater-io/highwater/internal/cli/session"
 	"github.com/highwater-io/highwater/pkg/release"
 )
 
-// unfinalizedUpgrade describes how long a rollback stays possible, or returns "".
+// unknownVersion counts the nodes that have never reported.
+const unknownVersion = "unknown"
+
+// versionsOf returns nil until a node has reported its version.
+func versionsOf(rs *hwv1alpha1.ReplicaSet, nodes []Node) *Versions {
+	v := &Versions{Nodes: map[string]int{}}
+	for _, n := range nodes {
+		v.Nodes[cmp.Or(n.Version, unknownVersion)]++
+	}
+	if v.Nodes[unknownVersion] == len(nodes) {
+		return nil
+	}
+	format := release.Version(rs.Status.FormatVersion())
+	switch {
+	case rs.Status.Format == nil || v.Nodes[format.String()] == len(nodes) && format < release.Current:
+	case format == 0 || format >= release.Current:
+		v.Rollback = &Rollback{}
+	default:
+		v.Rollback = &Rollback{Possible: true, To: format.String()}
+		if at := rs.Status.Format.FinalizesAt; at != nil {
+			v.Rollback.Until = at.UTC()
+		}
+	}
+	v.Summary = v.summarize(nodes, rs.Spec.Image)
+	return v
+}
+
+// summarize describes the versions, the progress towards spec.image, and the rollback.
+func (v *Versions) summarize(nodes []Node, image string) string {
+	all := slices.Sorted(maps.Keys(v.Nodes))
+	text := all[0]
+	if len(all) > 1 {
+		var counts []string
+		for _, version := range all {
+			counts = append(counts, version+" on "+session.Count(v.Nodes[version], "node"))
+		}
+		text = strings.Join(counts, ", ")
+	}
+	if image != "" && slices.ContainsFunc(nodes, func(n Node) bool { return n.Image != "" && n.Image != image }) {
+		done := slices.DeleteFunc(slices.Clone(nodes), func(n Node) bool { return n.Image != image || n.PodState != session.PodReady })
+		text += fmt.Sprintf("; %d of %d nodes are ready with image %s", len(done), len(nodes), image)
+	}
+	switch r := v.Rollback; {
+	case r == nil:
+		return text
+	case !r.Possible:
+		return text + "; no rollback to an earlier release"
+	case r.Until.IsZero():
+		return text + "; can be rolled back to " + r.To
+	default:
+		return fmt.Sprintf("%s; can be rolled back to %s until %s", text, r.To, r.Until.Format(time.RFC3339))
+	}
+}
+
+func renderVersions(w io.Writer, v *Versions) {
+	if v != nil {
+		session.Field(w, "Version", v.Summary)
+	}
+}
+
+// unfinalizedUpgrade describes the price of a possible rollback, or returns "".
 func unfinalizedUpgrade(rs *hwv1alpha1.ReplicaSet) string {
 	version := release.Version(rs.Status.FormatVersion())
 	switch {
 	case version == 0 || version >= release.Current:
 		return ""
 	case rs.Status.Format.FinalizesAt != nil:
-		return fmt.Sprintf("The nodes can be rolled back to %s until %s, when the operator finalizes the upgrade. "+
-			"Until then, deleting a topic is final.", version, rs.Status.Format.FinalizesAt.UTC().Format(time.RFC3339))
+		return "Until the operator finalizes the upgrade, deleting a topic is final."
 	case release.Version(rs.Spec.FormatVersion) == version:
 		return fmt.Sprintf("The cluster stores the formats of %s, in which deleting a topic is final. "+
 			"To let an upgrade be finalized, remove spec.formatVersion.", version)

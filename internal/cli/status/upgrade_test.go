@@ -19,13 +19,37 @@ func TestOnlyAnUnfinalizedUpgradeHasANote(t *testing.T) {
 	}{
 		{},
 		{format: &hwv1alpha1.FormatStatus{Version: 5}},
-		{format: &hwv1alpha1.FormatStatus{Version: 4, FinalizesAt: &at}, want: "rolled back to 0.4.0 until 2027-01-06T12:00:00Z"},
+		{format: &hwv1alpha1.FormatStatus{Version: 4, FinalizesAt: &at}, want: "Until the operator finalizes"},
 		{requested: 4, format: &hwv1alpha1.FormatStatus{Version: 4}, want: "remove spec.formatVersion"},
 	} {
 		rs := &hwv1alpha1.ReplicaSet{}
 		rs.Spec.FormatVersion, rs.Status.Format = c.requested, c.format
 		if got := unfinalizedUpgrade(rs); !strings.Contains(got, c.want) || (got == "") != (c.want == "") {
 			t.Errorf("%+v has the note %q, want %q", c.format, got, c.want)
+		}
+	}
+}
+
+func TestTheVersionsShowAnUpgradeAndHowLongItCanBeRolledBack(t *testing.T) {
+	at := metav1.NewTime(time.Date(2027, 1, 6, 12, 0, 0, 0, time.UTC))
+	old, upgraded := Node{Version: "0.4.0", Image: "old", PodState: "Ready"}, Node{Version: "0.5.0", Image: "new", PodState: "Ready"}
+	starting := Node{Version: "0.4.0", Image: "new", PodState: "NotReady"}
+	for _, c := range []struct {
+		nodes  []Node
+		format *hwv1alpha1.FormatStatus
+		want   string
+	}{
+		{[]Node{old, old}, &hwv1alpha1.FormatStatus{Version: 4}, "0.4.0; 0 of 2 nodes are ready with image new"},
+		{[]Node{upgraded, starting, old}, &hwv1alpha1.FormatStatus{Version: 4},
+			"0.4.0 on 2 nodes, 0.5.0 on 1 node; 1 of 3 nodes are ready with image new; can be rolled back to 0.4.0"},
+		{[]Node{upgraded}, &hwv1alpha1.FormatStatus{Version: 4, FinalizesAt: &at}, "0.5.0; can be rolled back to 0.4.0 until 2027-01-06T12:00:00Z"},
+		{[]Node{upgraded}, &hwv1alpha1.FormatStatus{Version: 5}, "0.5.0; no rollback to an earlier release"},
+		{[]Node{upgraded, {}}, nil, "0.5.0 on 1 node, unknown on 1 node"},
+	} {
+		rs := &hwv1alpha1.ReplicaSet{}
+		rs.Spec.Image, rs.Status.Format = "new", c.format
+		if got := versionsOf(rs, c.nodes).Summary; got != c.want {
+			t.Errorf("got %q, want %q", got, c.want)
 		}
 	}
 }

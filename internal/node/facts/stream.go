@@ -5,6 +5,7 @@ import (
 	"slices"
 	"sync"
 
+	"github.com/highwater-io/highwater/internal/buildinfo"
 	"github.com/highwater-io/highwater/pkg/ident"
 	"github.com/highwater-io/highwater/pkg/nodeapi"
 )
@@ -37,7 +38,7 @@ type Stream struct {
 // Incarnation identifies the run of the node that the sequence numbers belong to.
 func (s *Stream) Incarnation() ident.UUID { return s.incarnation }
 
-// NewStream returns an empty stream. Every page reports the incarnation id and the defaults.
+// NewStream returns an empty stream. Every page reports the version, the incarnation id and the defaults.
 func NewStream(incarnation ident.UUID, defaults nodeapi.Defaults) *Stream {
 	return &Stream{incarnation: incarnation, defaults: defaults, next: 1, grown: make(chan struct{})}
 }
@@ -112,7 +113,7 @@ func (s *Stream) SetOverlaps(overlaps []nodeapi.PasswordOverlap) (changed bool) 
 func (s *Stream) page(facts []nodeapi.Fact) nodeapi.FactPage {
 	s.mu.Lock()
 	p := nodeapi.FactPage{Incarnation: s.incarnation, DirectoryID: s.directory, Facts: facts}
-	p.Defaults, p.Throttle, p.Overlaps = s.defaults, s.throttle, s.overlaps
+	p.Version, p.Defaults, p.Throttle, p.Overlaps = buildinfo.Version, s.defaults, s.throttle, s.overlaps
 	leftovers, compaction, overdue, queues, full, oidc := s.leftovers, s.compaction, s.overdue, s.queues, s.full, s.oidc
 	s.mu.Unlock()
 	if leftovers != nil {

@@ -25,6 +25,8 @@ var (
 		{`leader 100\d in epoch \d+`, "leader <voter> in epoch <n>"},
 		{`(?m)^(100\d +- +)(Leader|Current)`, "${1}<current>"},
 		{`first expiry \S+ \(\S+\)`, "first expiry <time and holder>"},
+		{`(?m)^(Version: +)[^\s;]+`, "${1}<version>"},
+		{`(?m)^(\d+ +\S+ +\S+ +\S+ +)[^\s-]\S*`, "${1}<version>"},
 		{`\d+% of`, "<n>% of"},
 		{`(?m)^(\d+ .* )\S+$`, "${1}<host>"},
 	}

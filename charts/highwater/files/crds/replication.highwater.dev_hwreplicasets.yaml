@@ -46,6 +46,10 @@ spec:
     - jsonPath: .status.progress
       name: Progress
       type: string
+    - jsonPath: .status.version
+      name: Version
+      priority: 1
+      type: string
     - jsonPath: .status.listeners[0].bootstrap
       name: Bootstrap
       priority: 1
@@ -5884,6 +5888,12 @@ spec:
                       - Unfenced
                       - ShuttingDown
                       type: string
+                    version:
+                      description: |-
+                        version is that of the binary, as the node last reported it. For a node of 0.4.0 or earlier, it is the release that
+                        the node's features identify.
+                      maxLength: 64
+                      type: string
                   required:
                   - formatted
                   - id
@@ -6438,6 +6448,11 @@ spec:
                 - enabled
                 - version
                 type: object
+              version:
+                description: version is the one that all nodes have reported. It is
+                  unset while they differ, as during an upgrade.
+                maxLength: 64
+                type: string
               volumes:
                 description: volumes describes the bound volumes, which limit how
                   the storage settings can change.

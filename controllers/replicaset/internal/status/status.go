@@ -96,6 +96,7 @@ func Compute(in Input) hwv1alpha1.ReplicaSetStatus {
 		Rebalance:          in.Operations.Rebalance,
 		Volumes:            volumes.Status(in.Snapshot),
 	}
+	next.Version = setVersions(next.Nodes, in)
 	listeners.MarkHeld(in.RS, next.Listeners, in.HeldRoutes)
 	in.Routes.AddTo(in.Snapshot, next.Listeners)
 	in.Probes.AddTo(next.Listeners)

@@ -31,15 +31,12 @@ function brokerState(node, {observedAt}) {
   return sinceExit < recentMillis ? {label: `Restarted ${duration(sinceExit)} ago`, tone: 'warn', glyph: '!'} : {...healthy, label: 'Active'};
 }
 
-// version is the tag of an image, or the start of its digest.
-const version = (image) => image?.match(/:([\w.-]+)(@|$)/)?.[1].slice(0, 20) ?? image;
-
 function broker(node, state, load, detailed) {
   const {disk} = node;
   const row = (label, ...value) => [h('dt', label), h('dd', value)];
   return h(`article.broker.${state.tone}`, {id: `broker-${node.id}`},
     h('header', h('h4', `Broker ${node.id}`), badge(state)),
-    detailed && h('p.muted', {title: node.image}, [node.pod, node.host && `on ${node.host}`].filter(Boolean).join(' '), node.image && ` · version ${version(node.image)}`),
+    detailed && h('p.muted', {title: node.image}, [node.pod, node.host && `on ${node.host}`].filter(Boolean).join(' '), node.version && ` · version ${node.version}`),
     h('dl',
       row('Load', load ? `${byteRate(load.bytesInPerSecond)} in · ${byteRate(load.bytesOutPerSecond)} out` : none),
       detailed && row('Replicas', node.replicas === null ? none : [
@@ -53,7 +50,7 @@ function quorum({quorum: {leader, epoch, voters}, nodes}) {
     const node = nodes.find((n) => n.id === id);
     const role = id === leader ? 'leader' : (node?.metadata ?? 'unknown').toLowerCase();
     const state = ['leader', 'current'].includes(role) && !node?.problem ? healthy : {tone: 'warn', glyph: '!'};
-    const title = [node?.pod, zoneOf(node), version(node?.image), node?.problem].filter(Boolean).join(' · ');
+    const title = [node?.pod, zoneOf(node), node?.version, node?.problem].filter(Boolean).join(' · ');
     return h(`li.badge.${id === leader ? 'info' : 'idle'}`, {title}, mark(state), id, role !== 'current' && ` ${role}`);
   };
   return h('div.quorum', {id: 'quorum'},

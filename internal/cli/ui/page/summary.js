@@ -14,6 +14,7 @@ export function summary(report, load) {
   const problems = report.problems ?? [];
   const operations = (report.operations ?? []).map((op) =>
     `${op.reason}, for ${duration(Math.max(0, new Date(report.observedAt) - new Date(op.since)))}: ${op.message ?? ''}`);
+  const versions = report.versions ? [`Version ${report.versions.summary}.`] : [];
   const rejected = (report.rejected ?? []).map((r) => `${r.kind} ${r.name} is not accepted (${r.reason}): ${r.message}`);
   return h('section.summary', {id: 'summary', 'aria-label': 'Summary'},
     h(`div.panel.verdict.${verdict.tone}`,
@@ -21,7 +22,7 @@ export function summary(report, load) {
       report.health === 'Healthy' && h('p.muted', 'Nothing needs attention.'),
       bullets(problems.slice(0, maxProblems)),
       problems.length > maxProblems && h('p.muted', `And ${problems.length - maxProblems} more: run kubectl highwater status --all.`),
-      h('div.muted', bullets([...operations, ...rejected, ...(report.notes ?? [])]), commands(report.remedy))),
+      h('div.muted', bullets([...versions, ...operations, ...rejected, ...(report.notes ?? [])]), commands(report.remedy))),
     report.health !== 'Hibernated' && h('dl.panel.stats', figures(report), throughputStats(load)));
 }
 
