@@ -233,6 +233,12 @@ type UserStatus struct {
 	// +kubebuilder:validation:MaxLength=63
 	Listener string `json:"listener,omitempty"`
 
+	// relayImage is set for a tenant's User. The kubectl plugin runs it in this namespace to reach an internal listener
+	// from outside Kubernetes.
+	// +optional
+	// +kubebuilder:validation:MaxLength=1024
+	RelayImage string `json:"relayImage,omitempty"`
+
 	// certificateNotAfter is the time at which the certificate in the Secret expires. The operator renews it earlier.
 	// +optional
 	CertificateNotAfter *metav1.Time `json:"certificateNotAfter,omitempty"`

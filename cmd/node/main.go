@@ -43,7 +43,7 @@ func run(args []string) int {
 		SilenceUsage:  true,
 		SilenceErrors: true,
 	}
-	root.AddCommand(runCommand())
+	root.AddCommand(runCommand(), relayCommand())
 	root.SetArgs(args)
 	err := root.ExecuteContext(ctx)
 	var usage *usageError

@@ -55,6 +55,8 @@ type Reconciler struct {
 	events   *report.Events
 	statuses *report.Statuses
 	clusters *cluster.Registry
+	// image is the operator's default image for nodes.
+	image string
 	// controller is set by SetUp.
 	controller controller.TypedController[Request]
 
@@ -69,9 +71,9 @@ type Reconciler struct {
 }
 
 // New returns a Reconciler that reads and writes through mgr.
-func New(mgr ctrl.Manager, clusters *cluster.Registry, events *report.Events) *Reconciler {
+func New(mgr ctrl.Manager, clusters *cluster.Registry, events *report.Events, image string) *Reconciler {
 	return &Reconciler{
-		client: mgr.GetClient(), live: mgr.GetAPIReader(), clusters: clusters,
+		client: mgr.GetClient(), live: mgr.GetAPIReader(), clusters: clusters, image: image,
 		events: events, statuses: report.NewStatuses(hwv1alpha1.KindUser, mgr.GetClient()),
 		derivations: newDerivations(), listenerCAs: cache.NewExpiring(), started: sync.OnceValue(time.Now),
 	}
@@ -258,6 +260,9 @@ func (r *Reconciler) writeStatus(ctx context.Context, o *observed, u *hwv1alpha1
 	now := time.Now().Truncate(time.Second)
 	next := status(u, result, metav1.NewTime(now))
 	next.OldPassword = o.oldPassword(u)
+	if tenancy.IsTenant(u) && next.SecretName != "" { // The nodes may still run a release without the relay.
+		next.RelayImage = r.image
+	}
 	if after := report.StallRecheck(next.Conditions, now); after > 0 {
 		o.recheckAfter(after)
 	}

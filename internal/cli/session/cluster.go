@@ -42,11 +42,12 @@ type Cluster struct {
 	peerTLS atomic.Bool
 	viewer  viewer
 
-	flags     clientFlags
-	notices   io.Writer
-	connector *connector // set by Kafka
-	logins    loginFailures
-	queries   queryClient
+	flags      clientFlags
+	notices    io.Writer
+	completing bool
+	connector  *connector // set by Kafka
+	logins     loginFailures
+	queries    queryClient
 }
 
 // Connect reads a ReplicaSet as Session.ReplicaSet does, or else acts as a tenant; see Cluster.Tenant. It contacts no node
@@ -74,7 +75,7 @@ func (s *Session) ConnectTo(ctx context.Context, rs *hwv1alpha1.ReplicaSet) (*Cl
 		return nil, err
 	}
 	rs = omission.InForce(rs)
-	c := &Cluster{ReplicaSet: rs, Kube: kube, names: rs.DeepCopy(), config: config, flags: s.clientFlags, notices: s.ErrOut}
+	c := &Cluster{ReplicaSet: rs, Kube: kube, names: rs.DeepCopy(), config: config, flags: s.clientFlags, notices: s.ErrOut, completing: s.completing}
 	c.peerTLS.Store(peersUseTLS(rs))
 	if s.FindLocal != nil {
 		c.local = s.FindLocal(ctx, s.kubeconfigOf(config.Host), config.Host)

@@ -22,7 +22,7 @@ const completionTimeout = 5 * time.Second
 // Complete turns a function that lists candidates into a completion function. An error yields no candidates.
 func (s *Session) Complete(list func(context.Context) ([]string, error)) cobra.CompletionFunc {
 	return func(cmd *cobra.Command, _ []string, prefix string) ([]string, cobra.ShellCompDirective) {
-		s.timeout = min(s.timeout, completionTimeout)
+		s.timeout, s.completing = min(s.timeout, completionTimeout), true
 		ctx, cancel := s.WithTimeout(cmd.Context())
 		defer cancel()
 		candidates, err := list(ctx)

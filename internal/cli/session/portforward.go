@@ -128,7 +128,7 @@ func openTunnel(dialer httpstream.Dialer, port int32) (net.Conn, error) {
 	if err != nil {
 		return nil, errors.Join(err, tunnel.Close())
 	}
-	return relay(tunnel, data, failures), nil
+	return newForwardedConn(tunnel, data, failures), nil
 }
 
 // forwardedConn is one end of a pipe whose other end is relayed to a tunnel. The pipe provides the deadlines, which
@@ -138,7 +138,7 @@ type forwardedConn struct {
 	failure atomic.Pointer[string]
 }
 
-func relay(tunnel httpstream.Connection, data, failures httpstream.Stream) *forwardedConn {
+func newForwardedConn(tunnel httpstream.Connection, data, failures httpstream.Stream) *forwardedConn {
 	near, far := net.Pipe()
 	conn := &forwardedConn{Conn: near}
 	explained := make(chan struct{})

@@ -44,6 +44,8 @@ type Session struct {
 	timeout     time.Duration
 	clientFlags clientFlags
 	client      client.WithWatch
+	// completing is set during shell completion.
+	completing bool
 }
 
 // New returns a Session. It reads no file and opens no connection until a command needs one.

@@ -10,9 +10,11 @@ import (
 	"strconv"
 	"strings"
 	"syscall"
+	"time"
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
 	"github.com/highwater-io/highwater/controllers/specs"
+	"github.com/highwater-io/highwater/internal/wire/relay"
 )
 
 // endpoint is a listener as a User's Secret or a properties file describes it. That is all a tenant knows of the listeners.
@@ -59,10 +61,19 @@ type tenantRoute struct {
 }
 
 // newTenantRoute connects as the tenant's applications do: to the bootstrap address, and then to those that the brokers advertise.
+// If those are internal and this machine is outside Kubernetes, it does so through a relay.
 func (c *Cluster) newTenantRoute(ctx context.Context, l listener, credentials *credentials) (*tenantRoute, error) {
 	rs := c.names
 	r := &tenantRoute{seeds: strings.Split(strings.ReplaceAll(credentials.endpoint.bootstrap, " ", ""), ",")}
-	if c.local == nil {
+	switch u := credentials.user; {
+	case c.local == nil && !l.external && u != nil && u.Status.RelayImage != "" && !resolves(ctx, specs.BootstrapHost(rs)):
+		pod := &relayPod{kube: c.Kube, wanted: specs.RelayPod(rs, u), notices: c.notices, passive: c.completing}
+		pod.forward = func(ctx context.Context) (net.Conn, error) {
+			return forward(ctx, c.config, u.Namespace, pod.wanted.Name, relay.Port)
+		}
+		r.dial = pod.dial
+		return r, pod.start(ctx)
+	case c.local == nil:
 		r.dial = (&net.Dialer{Control: rejectThisMachine}).DialContext
 		return r, nil
 	}
@@ -73,6 +84,14 @@ func (c *Cluster) newTenantRoute(ctx context.Context, l listener, credentials *c
 	var err error
 	r.seeds, err = c.local.ServiceAddresses(ctx, rs.Namespace, specs.BootstrapServiceName(rs), specs.ListenerPortName(l.port))
 	return r, err
+}
+
+// resolves reports whether this machine knows a name, as it does in a pod or with a VPN.
+func resolves(ctx context.Context, host string) bool {
+	ctx, cancel := context.WithTimeout(ctx, 2*time.Second)
+	defer cancel()
+	_, err := net.DefaultResolver.LookupHost(ctx, host)
+	return err == nil
 }
 
 // open returns a connection, and the name that the broker's certificate must have.

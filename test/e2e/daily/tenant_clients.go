@@ -5,7 +5,10 @@ import (
 
 	. "github.com/onsi/ginkgo/v2"
 	. "github.com/onsi/gomega"
+	"sigs.k8s.io/controller-runtime/pkg/client"
 
+	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
+	"github.com/highwater-io/highwater/controllers/specs"
 	fw "github.com/highwater-io/highwater/test/e2e/internal/framework"
 )
 
@@ -47,6 +50,13 @@ var _ = Describe("The plugin's Kafka clients in a tenant's namespace", Ordered, 
 		for _, command := range []string{"audit", "restart", "backup list", "plan --lose logs-0", "transactions hanging"} {
 			Expect(bank.Plugin(ctx, command)).To(fw.ExitWith(1, "namespace bank is a tenant of ReplicaSet default/logs"))
 		}
+	})
+
+	It("have a relay that the restricted Pod Security Standard admits", func(ctx SpecContext) {
+		var user hwv1alpha1.User
+		Expect(c.Client.Get(ctx, shop.Key("shop.app"), &user)).To(Succeed())
+		Expect(user.Status.RelayImage).NotTo(BeEmpty())
+		Expect(c.Client.Create(ctx, specs.RelayPod(c.ReplicaSet(ctx), &user), client.DryRunAll)).To(Succeed())
 	})
 
 	It("let the caller choose among several Users", func(ctx SpecContext) {
