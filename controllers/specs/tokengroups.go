@@ -1,12 +1,15 @@
 package specs
 
 import (
+	"cmp"
+
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
 	"github.com/highwater-io/highwater/pkg/release"
 )
 
-// ReadsTokenGroups reports whether the brokers may be given oidc.groups. A new cluster has no format version yet.
+// ReadsTokenGroups reports whether the brokers may be given oidc.groups. Those of an earlier release would reject
+// every token. A new cluster has a status.format without a version; an existing one has none until its nodes have reported.
 func ReadsTokenGroups(rs *hwv1alpha1.ReplicaSet) bool {
-	version := rs.Status.FormatVersion()
-	return version == 0 || version >= int32(release.OIDCGroups.Since)
+	format := rs.Status.Format
+	return format != nil && cmp.Or(format.Version, rs.Spec.FormatVersion, int32(release.Current)) >= int32(release.OIDCGroups.Since)
 }

@@ -23,4 +23,10 @@ func TestTenantHasTheGroupsInWhichItsPrefixFollowsThatOfAListener(t *testing.T) 
 			t.Errorf("%s: %v; the tenant has %q", principal, err, Principals(set, "billing"))
 		}
 	}
+
+	(*set.Spec.Tenants)[1].Users.ProducerByteRate = "1Mi"
+	grant, _ = For(set, "billing")
+	u := &hwv1alpha1.User{Spec: hwv1alpha1.UserSpec{Username: "Group:sso/billing.devs"}}
+	u.Spec.Authentication.Type = hwv1alpha1.UserExternal
+	expect(t, "with quotas", grant.CheckPrincipal(u), "quotas cannot apply")
 }

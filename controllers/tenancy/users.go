@@ -31,6 +31,10 @@ func (g Grant) CheckPrincipal(u *hwv1alpha1.User) error {
 		if name = groupName(g.set, group); !g.covers(name) {
 			return fmt.Errorf("group %s is not this namespace's: name one in which %q follows the prefix of a listener's oidc.groups", group, g.tenant.Prefix)
 		}
+		if limits := g.tenant.Users; limits.ProducerByteRate != "" || limits.ConsumerByteRate != "" || limits.RequestPercentage != nil || limits.ControllerMutationRate != nil {
+			return fmt.Errorf("this namespace's quotas cannot apply to the members of group %s: create a User for each, "+
+				"or ask the administrator for the group's User", group)
+		}
 	} else if u.Spec.Authentication.Type == hwv1alpha1.UserExternal {
 		name = externalName(g.set, name)
 	}

@@ -221,7 +221,13 @@ func (r *Reconciler) manage(ctx context.Context, o *observed, u *hwv1alpha1.User
 		planner, result.rejected = planHold, reject(hwv1alpha1.ReasonRefused, "%v", problem)
 	}
 	// The groups go first, because a queue's first fetch fixes where it starts. A failure must not delay a revocation.
-	if err := r.applyGroups(ctx, o, u, grant, &result); err != nil {
+	err = r.applyGroups(ctx, o, u, grant, &result)
+	if whole := planner; len(u.Spec.Groups) > 0 && (err != nil || result.rejected.reason != "") {
+		planner = func(have stored, u *hwv1alpha1.User, verify verifier) plan {
+			return whole(have, u, verify).withoutGroupAccess()
+		}
+	}
+	if err != nil {
 		log.FromContext(ctx).Info("failed to configure the groups of a User; retrying", "user", u.Name, "error", err.Error())
 		result.pending = "the cluster has not confirmed the configs of the groups; if this lasts, check the operator's log"
 		if o.recheckAfter(afterFailure); !o.reachable() || !o.stored.heldBy(u) {

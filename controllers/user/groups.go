@@ -10,6 +10,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/twmb/franz-go/pkg/kmsg"
 	"k8s.io/apimachinery/pkg/types"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
@@ -77,6 +78,21 @@ func (r *Reconciler) applyGroups(ctx context.Context, o *observed, u *hwv1alpha1
 		result.held = strings.TrimPrefix(result.held+". "+omission.Message(held), ". ")
 	}
 	return nil
+}
+
+// withoutGroupAccess removes the new permissions on groups from a plan. They wait for the groups' configs, because a queue's
+// first fetch fixes where it starts.
+func (p plan) withoutGroupAccess() (rest plan) {
+	for _, s := range p {
+		if len(s.create) == 0 {
+			rest = append(rest, s)
+			continue
+		}
+		rest.create(slices.DeleteFunc(slices.Clone(s.create), func(r rule) bool {
+			return r.resourceType == int8(kmsg.ACLResourceTypeGroup) && r.permission == int8(kmsg.ACLPermissionTypeAllow)
+		}))
+	}
+	return rest
 }
 
 // claimantsOf returns the Users that have a group, and may configure it.

@@ -3,6 +3,7 @@ package user
 import (
 	"context"
 	"fmt"
+	"slices"
 
 	"k8s.io/apimachinery/pkg/api/meta"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -14,6 +15,7 @@ import (
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
 	"github.com/highwater-io/highwater/controllers/caches"
+	"github.com/highwater-io/highwater/controllers/internal/tenants"
 	"github.com/highwater-io/highwater/controllers/tenancy"
 )
 
@@ -30,6 +32,13 @@ func (r *Reconciler) observeShared(ctx context.Context, o *observed, users []hwv
 			topics, err := caches.CachedTopicsOf(ctx, caches.In(r.client, metav1.NamespaceAll), u.ReplicaSetKey(), name)
 			if err != nil && !meta.IsNoMatchError(err) { // The Topic CRD is optional.
 				return err
+			}
+			partitions, err := caches.PartitionsOfTopic(ctx, r.client, u.ReplicaSetKey(), name)
+			if err != nil {
+				return err
+			}
+			if tenants.AnyOutranks(partitions) {
+				topics = slices.DeleteFunc(topics, func(t *hwv1alpha1.Topic) bool { return tenancy.IsTenant(t) })
 			}
 			if tenancy.Shares(o.set, topics, u.Namespace) {
 				o.shared[u.Namespace] = append(o.shared[u.Namespace], name)
@@ -60,9 +69,17 @@ func (r *Reconciler) WatchTopics(informers cache.Cache) error {
 	return nil
 }
 
-// sharingChanged reports whether an update can change the result of tenancy.Shares.
+// sharingChanged reports whether an update can change the result of observeShared. Ready shows whether Partitions
+// outrank the Topic.
 func sharingChanged(e event.TypedUpdateEvent[*hwv1alpha1.Topic]) bool {
 	before, after := e.ObjectOld, e.ObjectNew
 	return before.UID != after.UID || before.Generation != after.Generation || before.Status.Origin != after.Status.Origin ||
-		!before.DeletionTimestamp.Equal(after.DeletionTimestamp)
+		!before.DeletionTimestamp.Equal(after.DeletionTimestamp) || readyReason(before) != readyReason(after)
+}
+
+func readyReason(t *hwv1alpha1.Topic) string {
+	if ready := meta.FindStatusCondition(t.Status.Conditions, hwv1alpha1.ConditionReady); ready != nil {
+		return ready.Reason
+	}
+	return ""
 }
