@@ -35,6 +35,11 @@ func describeQueues(
 	if err := c.CheckQueues(ctx, client); err != nil {
 		return nil, err
 	}
+	return describeShareGroups(ctx, client, names)
+}
+
+// describeShareGroups is describeQueues for a cluster that may have no queues enabled.
+func describeShareGroups(ctx context.Context, client *kgo.Client, names []string) (*queueObservation, error) {
 	admin := kadm.NewClient(client)
 	o := &queueObservation{described: kadm.DescribedShareGroups{}, offsets: kadm.DescribedShareGroupsOffsets{}}
 	if err := o.list(ctx, client, shareGroups, names); err != nil {
@@ -67,12 +72,16 @@ func collectQueues(
 		return nil, err
 	}
 	o.queryLeaders(ctx, c, kadm.NewClient(client), url.Values{"group": names})
-	o.readCommitted = readCommittedQueues(ctx, client, slices.Collect(maps.Keys(o.offsets)))
-	o.ages = queryAges(ctx, client, o.behind())
+	o.observeAges(ctx, client)
 	if errors.Is(ctx.Err(), context.Canceled) {
 		return nil, ctx.Err()
 	}
 	return o, nil
+}
+
+func (o *queueObservation) observeAges(ctx context.Context, client *kgo.Client) {
+	o.readCommitted = readCommittedQueues(ctx, client, slices.Collect(maps.Keys(o.offsets)))
+	o.ages = queryAges(ctx, client, o.behind())
 }
 
 // behind returns the start offsets that have lag.
