@@ -150,6 +150,14 @@ func (p Position) From(logStart int64) int64 {
 	return max(p.Offset, logStart)
 }
 
+// Lag counts the offsets from logStart up to end that the group has not processed.
+func (p Position) Lag(logStart, end int64) int64 {
+	if p.Share != nil {
+		return p.Share.Unfinished(ident.Offset(logStart), ident.Offset(end))
+	}
+	return max(end-p.From(logStart), 0)
+}
+
 // First returns the first offset that the group has not processed.
 func (p Position) First() int64 {
 	if p.Share != nil {

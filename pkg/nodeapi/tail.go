@@ -27,14 +27,18 @@ type Tail struct {
 	VisibleEnd int64
 }
 
-// Lag returns the offsets that a group at an offset has yet to consume. uncommitted is set for a queue that is
-// read_uncommitted. A broker does not know a consumer group's isolation level, so it assumes read_committed unless the group
-// has passed the last stable offset.
-func (t Tail) Lag(offset int64, uncommitted bool) int64 {
-	if offset = max(offset, t.LogStart); uncommitted || offset > t.Stable {
-		return max(t.HighWatermark-offset, 0)
+// End returns the offset at which a group's lag ends. A broker does not know a consumer group's isolation level, so it
+// assumes read_committed unless the group has passed the last stable offset.
+func (t Tail) End(at Cursor) int64 {
+	if at.Uncommitted || max(at.Offset, t.LogStart) > t.Stable {
+		return t.HighWatermark
 	}
-	return max(t.VisibleEnd-offset, 0)
+	return t.VisibleEnd
+}
+
+// Lag returns the offsets that a consumer group at an offset has yet to consume.
+func (t Tail) Lag(offset int64) int64 {
+	return max(t.End(Cursor{Offset: offset})-max(offset, t.LogStart), 0)
 }
 
 // RequestTail makes a request for the latest offset ask for the Tail. The leader does not search for VisibleEnd below floor.

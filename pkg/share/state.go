@@ -92,6 +92,11 @@ func (s State) Progress(logStart ident.Offset) ident.Offset {
 	return progress
 }
 
+// Unfinished counts the offsets from logStart up to end that are not finished.
+func (s State) Unfinished(logStart, end ident.Offset) int64 {
+	return max(int64(end-s.TruncatedTo(end).Progress(logStart)), 0)
+}
+
 // TruncatedTo forgets the offsets from end on. After an unclean election or a restore, they belong to other records.
 func (s State) TruncatedTo(end ident.Offset) State {
 	s.Start = min(s.Start, end)

@@ -198,7 +198,7 @@ func (o *observation) addPartitions(g *Group, gaps ageGaps) error {
 			}
 		}
 		if p.CommittedOffset != nil && hasTail {
-			p.Lag = new(tail.Lag(*p.CommittedOffset, false))
+			p.Lag = new(tail.Lag(*p.CommittedOffset))
 		} else if p.CommittedOffset != nil && p.EndOffset != nil {
 			p.Lag = new(max(*p.EndOffset-*p.CommittedOffset, 0))
 		}

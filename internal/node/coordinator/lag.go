@@ -83,10 +83,10 @@ type lagTracker struct {
 	stalls map[groupTopic][]stall // sorted by partition
 }
 
-// measure reports on the given groups, with at most limit groups and limit pairs of group and topic. It reorders its input.
+// measure reports on the given groups, with at most limit groups and limit pairs of group and topic.
 func (t *lagTracker) measure(now ident.Instant, groups []group.Summary, in lagInputs, limit int) *lagReport {
 	// A group is in 2 shards if partitions were added to the offsets topic, and a repeated series would fail the scrape.
-	slices.SortFunc(groups, func(a, b group.Summary) int { return cmp.Or(cmp.Compare(a.Group, b.Group), b.Members-a.Members) })
+	groups = slices.SortedFunc(slices.Values(groups), func(a, b group.Summary) int { return cmp.Or(cmp.Compare(a.Group, b.Group), b.Members-a.Members) })
 	groups = slices.CompactFunc(groups, func(a, b group.Summary) bool { return a.Group == b.Group })
 
 	report := &lagReport{byState: map[string]int{}}
@@ -110,7 +110,7 @@ func (t *lagTracker) measure(now ident.Instant, groups []group.Summary, in lagIn
 
 // byTopic sorts positions and splits them by topic. It drops negative offsets, which clients commit to mean "none".
 func byTopic(positions []group.Position) (topics [][]group.Position) {
-	positions = slices.DeleteFunc(positions, func(p group.Position) bool { return p.Offset < 0 })
+	positions = slices.DeleteFunc(slices.Clone(positions), func(p group.Position) bool { return p.Offset < 0 })
 	slices.SortFunc(positions, func(a, b group.Position) int {
 		return cmp.Or(cmp.Compare(a.Topic, b.Topic), cmp.Compare(a.Partition, b.Partition))
 	})
@@ -130,14 +130,13 @@ func (in lagInputs) measureTopic(now ident.Instant, id string, positions []group
 		behind := unmoved // unread records do not go away while their leader is unreachable
 		if r, known := in.ranges(p.Topic, p.Partition); known {
 			at := nodeapi.Position{Topic: p.Topic, Partition: p.Partition, Offset: p.First(), Uncommitted: in.uncommitted[id]}
-			from := p.From(r.start)
-			unread := r.tail.Lag(from, at.Uncommitted)
+			unread := p.Lag(r.start, r.tail.End(at.Cursor))
 			if in.ages.AtEnd(at) {
 				unread = 0
 			}
 			lag.records += unread
 			lag.worst = max(lag.worst, unread)
-			lag.deleted += from - p.Offset
+			lag.deleted += p.From(r.start) - p.Offset
 			if behind = unread > 0; behind {
 				lag.behind = append(lag.behind, at)
 			}

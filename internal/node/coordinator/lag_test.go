@@ -200,3 +200,22 @@ func TestLagCountsWhatTheGroupReceives(t *testing.T) {
 		}
 	}
 }
+
+func TestAFinishedMarkerDoesNotHideTheRecordBeforeIt(t *testing.T) {
+	in := lagInputs{ranges: firstRanges(logRange{tail: nodeapi.Tail{HighWatermark: 2, Stable: 2, VisibleEnd: 1}})}
+	state := &share.State{Ranges: []share.Range{{First: 1, Last: 1, Status: share.Finished}}}
+	if lag, _ := in.measureTopic(0, "queue", []group.Position{{Offset: 1, Share: state}}, nil); lag.records != 1 {
+		t.Errorf("got a lag of %d, want 1", lag.records)
+	}
+}
+
+func TestAMeasurementCanBeRepeated(t *testing.T) {
+	groups := []group.Summary{lagGroup("g", 1, -1, 5), lagGroup("g", 0, 5)}
+	in := lagInputs{ranges: firstRanges(plain(0, 10), plain(0, 10))}
+	for range 2 {
+		report := new(lagTracker).measure(0, groups, in, maxLagSeries)
+		if len(report.groups) != 1 || len(report.topics) != 1 || report.topics[0].records != 5 {
+			t.Fatalf("got %+v", report)
+		}
+	}
+}

@@ -67,7 +67,8 @@ func (h *shareGroupHandler) describeShareGroupOffsets(req *wire.Request) {
 				_, epoch, _ := leaderOf(image, ident.TopicPartition{Topic: p.Topic.ID, Index: p.Partition})
 				result.StartOffset, result.LeaderEpoch = int64(p.Start), int32(epoch)
 				if start, tail, known := boundsOf(t.Topic, p.Partition); known {
-					result.Lag = tail.Lag(int64(p.Progress(ident.Offset(start))), !nodeapi.IsReadCommitted(&g))
+					end := tail.End(nodeapi.Cursor{Offset: result.StartOffset, Uncommitted: !nodeapi.IsReadCommitted(&g)})
+					result.Lag = p.Unfinished(ident.Offset(start), ident.Offset(end))
 				}
 			}
 		}

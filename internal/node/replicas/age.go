@@ -20,7 +20,7 @@ type Age struct {
 }
 
 // AgeAt returns the age of the first record that a group has yet to process, with the isolation level that
-// nodeapi.Tail.Lag assumes. It may read the disk, but never waits for the bucket.
+// nodeapi.Tail.End assumes. It may read the disk, but never waits for the bucket.
 func (r *Replica) AgeAt(at nodeapi.Cursor, job *compression.Job) Age {
 	var l *log.Log
 	var epoch ident.Epoch
