@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -102,8 +103,8 @@ func (op operation) run(ctx context.Context, s *session.Session, name string, o 
 	return err
 }
 
-// submit patches the ReplicaSet. An edit can depend on the rest of the object, so it conflicts with any other. It is
-// strict, because the CRD of an earlier release would drop a new field and apply the others.
+// submit patches the ReplicaSet. The patch is strict, because the CRD of an earlier release would drop a new field and
+// apply the others.
 func (op operation) submit(ctx context.Context, kube client.Writer, before *hwv1alpha1.ReplicaSet, dryRun bool) (*hwv1alpha1.ReplicaSet, Report, error) {
 	rs := before.DeepCopy()
 	report := Report{Operation: op.name, Namespace: rs.Namespace, ReplicaSet: rs.Name, RequestedAt: metav1.Now(), State: Requested}
@@ -115,12 +116,21 @@ func (op operation) submit(ctx context.Context, kube client.Writer, before *hwv1
 	if why := obstacle(rs); why != "" {
 		err = errors.New(why)
 	} else if err = op.request(rs, &report); err == nil {
-		err = kube.Patch(ctx, rs, client.MergeFromWithOptions(before, client.MergeFromWithOptimisticLock{}), options...)
+		err = kube.Patch(ctx, rs, patchOf(before, rs), options...)
 	}
 	if err != nil {
 		return nil, report, fmt.Errorf("cannot %s ReplicaSet %s: %w", op.verb, rs.Name, err)
 	}
 	return rs, report, nil
+}
+
+// patchOf locks only a change of the brokers, which depends on the rest of the spec. A lock also conflicts with every write
+// of the status.
+func patchOf(before, after *hwv1alpha1.ReplicaSet) client.Patch {
+	if slices.Equal(before.Spec.BrokerIDs(), after.Spec.BrokerIDs()) {
+		return client.MergeFrom(before)
+	}
+	return client.MergeFromWithOptions(before, client.MergeFromWithOptimisticLock{})
 }
 
 // obstacle returns why the operator would not carry out a request, or "".
