@@ -4,7 +4,7 @@ import metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 // PasswordRotation configures the replacement of a User's password.
 type PasswordRotation struct {
-	// requestedAt makes the operator generate a password whenever it changes: set it to the current time. With
+	// requestedAt makes the operator generate a password whenever it increases: set it to the current time. With
 	// passwordSecretRef, change that Secret instead.
 	// +optional
 	RequestedAt *metav1.Time `json:"requestedAt,omitempty"`

@@ -32,7 +32,7 @@ func (o *observed) rotate(u *hwv1alpha1.User, c resolved, secret *corev1.Secret)
 		return c
 	}
 	held := resolved{credentials: credentials{password: current}, request: c.request}
-	if request := u.RotationRequest(); request != "" && request != c.request {
+	if request := u.RotationRequest(); isNewRequest(request, c.request, o.now) {
 		c.request, c.password, c.issued = request, rand.Text(), "a generated password"
 	}
 	switch {
@@ -53,6 +53,13 @@ func (o *observed) rotate(u *hwv1alpha1.User, c resolved, secret *corev1.Secret)
 		return c
 	}
 	return held
+}
+
+// isNewRequest compares times in RFC 3339 and UTC. A reverted manifest must not rotate again, which would revoke the password
+// that clients use. A mistyped date in the future must not prevent later rotations.
+func isNewRequest(request, served string, now time.Time) bool {
+	mistyped := served > now.Add(time.Hour).UTC().Format(time.RFC3339)
+	return request > served || mistyped && request != "" && request != served
 }
 
 // overlapStep changes a credential under its present salt.

@@ -138,3 +138,15 @@ func TestStatusNamesTheBrokersThatHaveNotReportedThisRotation(t *testing.T) {
 		t.Errorf("got %+v", got)
 	}
 }
+
+func TestARevertedRequestRotatesOnlyAfterAMistypedOne(t *testing.T) {
+	const earlier, later, future = "2029-01-01T00:00:00Z", "2029-06-01T00:00:00Z", "2099-01-01T00:00:00Z"
+	for change, want := range map[[2]string]bool{
+		{"", earlier}: true, {earlier, later}: true, {future, later}: true,
+		{later, earlier}: false, {later, ""}: false, {future, future}: false, {future, ""}: false,
+	} {
+		if got := isNewRequest(change[1], change[0], rotatedAt); got != want {
+			t.Errorf("from %q to %q: got %v", change[0], change[1], got)
+		}
+	}
+}

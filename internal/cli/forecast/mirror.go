@@ -35,7 +35,7 @@ func OfMirror(m *hwv1alpha1.Mirror, isNew bool, observed mirrorplan.Observed, no
 	rec.assume("the topics that Mirror %s has yet to copy can be created: a plan reads neither its Secrets nor its source's topics", m.Name)
 	if observed.Image == nil {
 		if m.Spec.Promotion != nil {
-			rec.plan.Clients = UncheckedClients("ReplicaSet %s is not running; plan again when it is", m.Spec.ReplicaSetRef.Name)
+			rec.plan.Clients = UncheckedClients(m, "ReplicaSet %s is not running; plan again when it is", m.Spec.ReplicaSetRef.Name)
 		}
 		return rec.finish(nil)
 	}

@@ -20,6 +20,8 @@ type ClientComparison struct {
 	Lockouts   []Lockout `json:"lockouts"`
 	// Unchecked has the reasons why further clients may be locked out.
 	Unchecked []string `json:"unchecked"`
+	// forced is set for a forced promotion, which must work while the source is down.
+	forced bool
 }
 
 // Lockout is a principal that would lose the use of a topic.
@@ -34,9 +36,16 @@ type Lockout struct {
 // Failed reports whether a client is locked out, or may be. c may be nil.
 func (c *ClientComparison) Failed() bool { return c != nil && len(c.Lockouts)+len(c.Unchecked) > 0 }
 
+// Blocks reports whether the plan must not be applied as it is. c may be nil.
+func (c *ClientComparison) Blocks() bool { return c.Failed() && (len(c.Lockouts) > 0 || !c.forced) }
+
+func isForced(m *hwv1alpha1.Mirror) bool {
+	return m.Spec.Promotion != nil && m.Spec.Promotion.Mode == hwv1alpha1.PromotionForced
+}
+
 // UncheckedClients is the comparison that could not run.
-func UncheckedClients(format string, args ...any) *ClientComparison {
-	return &ClientComparison{Lockouts: []Lockout{}, Unchecked: []string{fmt.Sprintf(format, args...)}}
+func UncheckedClients(m *hwv1alpha1.Mirror, format string, args ...any) *ClientComparison {
+	return &ClientComparison{Lockouts: []Lockout{}, Unchecked: []string{fmt.Sprintf(format, args...)}, forced: isForced(m)}
 }
 
 // CompareClients sets Clients in the plan for a Mirror, if it promotes topics. rs must have its omitted fields in force.
@@ -52,13 +61,13 @@ func (p *Plan) CompareClients(rs *hwv1alpha1.ReplicaSet, image *metadata.Image, 
 	}
 	switch {
 	case err != nil:
-		p.Clients = UncheckedClients("the ACLs of the source could not be read: %v", err)
+		p.Clients = UncheckedClients(m, "the ACLs of the source could not be read: %v", err)
 		return
 	case listed.Disabled:
-		p.Clients = UncheckedClients("the source enforces no ACLs, so its clients are unknown; give each a User, because this cluster is not open")
+		p.Clients = UncheckedClients(m, "the source enforces no ACLs, so its clients are unknown; give each a User, because this cluster is not open")
 		return
 	}
-	c := &ClientComparison{Lockouts: []Lockout{}, Unchecked: []string{}}
+	c := &ClientComparison{Lockouts: []Lockout{}, Unchecked: []string{}, forced: isForced(m)}
 	p.Clients = c
 	p.Assumptions = append(p.Assumptions, "the source enforces its ACLs, its super users need no access here, and clients keep their principals, credentials and addresses")
 	governed := map[string]bool{}
@@ -78,7 +87,12 @@ func (p *Plan) CompareClients(rs *hwv1alpha1.ReplicaSet, image *metadata.Image, 
 			lost = nil
 		}
 		c.Principals++
-		if noLogin := !target.admits(principal); noLogin || len(lost) > 0 {
+		noLogin := !target.hasCredentials(principal)
+		if noLogin && principal != anonymousPrincipal && target.offers(trustsOthers) {
+			noLogin = false
+			p.Assumptions = append(p.Assumptions, principal+" logs in through a listener's clientCA or oidc; it has no other credentials")
+		}
+		if noLogin || len(lost) > 0 {
 			c.Lockouts = append(c.Lockouts, Lockout{Principal: principal, NoLogin: noLogin, Lost: lost})
 		}
 	}
@@ -133,15 +147,20 @@ func (d destination) offers(accepts func(hwv1alpha1.Listener) bool) bool {
 
 func anonymous(l hwv1alpha1.Listener) bool { return len(l.Authentication) == 0 }
 
-// admits reports whether a principal can log in. Another CA or an OIDC provider may vouch for any name.
-func (d destination) admits(principal string) bool {
+// trustsOthers reports whether another CA or an OIDC provider may vouch for any name.
+func trustsOthers(l hwv1alpha1.Listener) bool { return l.ClientCA != nil || l.OIDC != nil }
+
+const anonymousPrincipal = "User:ANONYMOUS"
+
+// hasCredentials reports whether the cluster itself lets a principal log in.
+func (d destination) hasCredentials(principal string) bool {
 	name := strings.TrimPrefix(principal, "User:")
-	if name == "ANONYMOUS" {
+	if principal == anonymousPrincipal {
 		return d.offers(anonymous)
 	}
 	_, has256 := d.image.ScramCredential(access.SHA256, name)
 	_, has512 := d.image.ScramCredential(access.SHA512, name)
-	if name == metadata.ACLWildcard || has256 || has512 || d.offers(func(l hwv1alpha1.Listener) bool { return l.ClientCA != nil || l.OIDC != nil }) {
+	if name == metadata.ACLWildcard || has256 || has512 {
 		return true
 	}
 	for e := range d.image.ACLsOfPrincipal(principal) { // The grant of a User with a certificate or a token suffices.

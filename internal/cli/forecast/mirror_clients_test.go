@@ -97,3 +97,12 @@ func TestComparisonThatCannotRunFailsUnlessTheClusterIsOpen(t *testing.T) {
 		}
 	}
 }
+
+func TestASourceThatIsDownDoesNotBlockAForcedPromotion(t *testing.T) {
+	for mode, want := range map[hwv1alpha1.PromotionMode]bool{hwv1alpha1.PromotionPlanned: true, hwv1alpha1.PromotionForced: false} {
+		m := &hwv1alpha1.Mirror{Spec: hwv1alpha1.MirrorSpec{Promotion: &hwv1alpha1.MirrorPromotion{Mode: mode}}}
+		if c := UncheckedClients(m, "the source is down"); !c.Failed() || c.Blocks() != want {
+			t.Errorf("%s: failed %v, blocks %v", mode, c.Failed(), c.Blocks())
+		}
+	}
+}

@@ -128,7 +128,7 @@ func printChange(ctx context.Context, s *session.Session, format session.Format,
 }
 
 func (r *ChangeReport) add(plan *forecast.Plan) {
-	r.Plans, r.Losses, r.Blocked = append(r.Plans, plan), append(r.Losses, plan.Losses...), r.Blocked || len(plan.Blockers) > 0 || plan.Clients.Failed()
+	r.Plans, r.Losses, r.Blocked = append(r.Plans, plan), append(r.Losses, plan.Losses...), r.Blocked || len(plan.Blockers) > 0 || plan.Clients.Blocks()
 }
 
 // merge adds a plan that has no moves, and steps that do not depend on others, to the one for the same ReplicaSet.

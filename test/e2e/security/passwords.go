@@ -172,12 +172,13 @@ var _ = Describe("A password rotation", Ordered, label, Label("daily", "password
 
 	It("ends while the operator is down", limit, func(ctx SpecContext) {
 		u, old := c.create(ctx, "forgotten", hwv1alpha1.UserPassword)
+		open := old.client(ctx)
+		Expect(ping(ctx, open)).To(Succeed())
 		Expect(plugin(ctx, fmt.Sprint("rotate forgotten --overlap ", fw.Seconds(10).Round(time.Second)))).To(fw.ExitWith(0))
 		signal := func(s syscall.Signal) { fw.Must(localkube.Signal(c.Local.Dir(), fw.Operator, s)) }
 		signal(syscall.SIGSTOP)
 		DeferCleanup(signal, syscall.SIGCONT)
-		open, current := old.client(ctx), nextLogin(ctx, old, u.Name)
-		Expect(ping(ctx, open)).To(Succeed())
+		current := nextLogin(ctx, old, u.Name)
 		Eventually(ctx, ping).WithArguments(open).Within(fw.Seconds(60)).Should(rejected)
 		Expect(current.connects(ctx)).To(Succeed())
 		signal(syscall.SIGCONT)
