@@ -61,7 +61,15 @@ var jobs = []job{
 		args: "queues delete workers --yes", want: "Deleted group", prepare: queueAtEnd,
 		script: script{line: "kafka-share-groups --group workers --delete", want: "was successful"},
 	},
+	{
+		args: "rotate rotated", want: "has a new password", prepare: "rotate rotated --overlap 0s",
+		script: script{line: "kafka-configs --entity-type users --entity-name scripted --alter --add-config SCRAM-SHA-512=[password=benchmark]", want: "Completed"},
+	},
+	{args: "clients --old-password"},
 	{args: "status", want: "Healthy"},
+	{args: "status -n shop --as team", want: "Healthy", script: script{line: "kafka-topics --describe --topic shop.orders", want: "Leader"}},
+	{args: "partition shop.orders/1 -n shop --as team", want: "are accepted"},
+	{args: "plan -f test/bench/plugin/planned.yaml -n shop --as team", want: "CreateTopic"},
 	{
 		args: "rebalance --remove-broker 2 --replace --dry-run", want: "to empty broker 2",
 		script: script{
