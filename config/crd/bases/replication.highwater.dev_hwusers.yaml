@@ -242,7 +242,7 @@ spec:
                             * 23 * 3600 <= 30 * 86400'
                       requestedAt:
                         description: |-
-                          requestedAt makes the operator generate a password whenever it changes: set it to the current time. With
+                          requestedAt makes the operator generate a password whenever it increases: set it to the current time. With
                           passwordSecretRef, change that Secret instead.
                         format: date-time
                         pattern: ^[0-9]{4}-[0-9]{2}-[0-9]{2}T[0-9]{2}:[0-9]{2}:[0-9]{2}([.,][0-9]+)?(Z|[+-]([01][0-9]|2[0-3]):[0-5][0-9])$
@@ -429,7 +429,7 @@ spec:
                       rule: self.all(k, size(k) <= 317 && !k.startsWith('replication.highwater.dev/'))
                   labels:
                     additionalProperties:
-                      description: LabelText is the value of a label or node selector.
+                      description: LabelText is a label value.
                       maxLength: 63
                       pattern: ^(([A-Za-z0-9][-A-Za-z0-9_.]*)?[A-Za-z0-9])?$
                       type: string

@@ -370,8 +370,7 @@ spec:
                           type: string
                         labels:
                           additionalProperties:
-                            description: LabelText is the value of a label or node
-                              selector.
+                            description: LabelText is a label value.
                             maxLength: 63
                             pattern: ^(([A-Za-z0-9][-A-Za-z0-9_.]*)?[A-Za-z0-9])?$
                             type: string
@@ -436,8 +435,7 @@ spec:
                             type: integer
                           labels:
                             additionalProperties:
-                              description: LabelText is the value of a label or node
-                                selector.
+                              description: LabelText is a label value.
                               maxLength: 63
                               pattern: ^(([A-Za-z0-9][-A-Za-z0-9_.]*)?[A-Za-z0-9])?$
                               type: string
@@ -599,8 +597,7 @@ spec:
                                     values:
                                       description: values to compare with.
                                       items:
-                                        description: LabelText is the value of a label
-                                          or node selector.
+                                        description: LabelText is a label value.
                                         maxLength: 63
                                         pattern: ^(([A-Za-z0-9][-A-Za-z0-9_.]*)?[A-Za-z0-9])?$
                                         type: string
@@ -621,8 +618,7 @@ spec:
                                 x-kubernetes-list-type: atomic
                               matchLabels:
                                 additionalProperties:
-                                  description: LabelText is the value of a label or
-                                    node selector.
+                                  description: LabelText is a label value.
                                   maxLength: 63
                                   pattern: ^(([A-Za-z0-9][-A-Za-z0-9_.]*)?[A-Za-z0-9])?$
                                   type: string
@@ -658,8 +654,7 @@ spec:
                                     values:
                                       description: values to compare with.
                                       items:
-                                        description: LabelText is the value of a label
-                                          or node selector.
+                                        description: LabelText is a label value.
                                         maxLength: 63
                                         pattern: ^(([A-Za-z0-9][-A-Za-z0-9_.]*)?[A-Za-z0-9])?$
                                         type: string
@@ -680,8 +675,7 @@ spec:
                                 x-kubernetes-list-type: atomic
                               matchLabels:
                                 additionalProperties:
-                                  description: LabelText is the value of a label or
-                                    node selector.
+                                  description: LabelText is a label value.
                                   maxLength: 63
                                   pattern: ^(([A-Za-z0-9][-A-Za-z0-9_.]*)?[A-Za-z0-9])?$
                                   type: string
@@ -943,8 +937,7 @@ spec:
                           type: string
                         labels:
                           additionalProperties:
-                            description: LabelText is the value of a label or node
-                              selector.
+                            description: LabelText is a label value.
                             maxLength: 63
                             pattern: ^(([A-Za-z0-9][-A-Za-z0-9_.]*)?[A-Za-z0-9])?$
                             type: string
@@ -1131,8 +1124,7 @@ spec:
                                   values:
                                     description: values to compare with.
                                     items:
-                                      description: LabelText is the value of a label
-                                        or node selector.
+                                      description: LabelText is a label value.
                                       maxLength: 63
                                       pattern: ^(([A-Za-z0-9][-A-Za-z0-9_.]*)?[A-Za-z0-9])?$
                                       type: string
@@ -1153,8 +1145,7 @@ spec:
                               x-kubernetes-list-type: atomic
                             matchLabels:
                               additionalProperties:
-                                description: LabelText is the value of a label or
-                                  node selector.
+                                description: LabelText is a label value.
                                 maxLength: 63
                                 pattern: ^(([A-Za-z0-9][-A-Za-z0-9_.]*)?[A-Za-z0-9])?$
                                 type: string
@@ -1190,8 +1181,7 @@ spec:
                                   values:
                                     description: values to compare with.
                                     items:
-                                      description: LabelText is the value of a label
-                                        or node selector.
+                                      description: LabelText is a label value.
                                       maxLength: 63
                                       pattern: ^(([A-Za-z0-9][-A-Za-z0-9_.]*)?[A-Za-z0-9])?$
                                       type: string
@@ -1212,8 +1202,7 @@ spec:
                               x-kubernetes-list-type: atomic
                             matchLabels:
                               additionalProperties:
-                                description: LabelText is the value of a label or
-                                  node selector.
+                                description: LabelText is a label value.
                                 maxLength: 63
                                 pattern: ^(([A-Za-z0-9][-A-Za-z0-9_.]*)?[A-Za-z0-9])?$
                                 type: string
@@ -1293,8 +1282,7 @@ spec:
                                   values:
                                     description: values to compare with.
                                     items:
-                                      description: LabelText is the value of a label
-                                        or node selector.
+                                      description: LabelText is a label value.
                                       maxLength: 63
                                       pattern: ^(([A-Za-z0-9][-A-Za-z0-9_.]*)?[A-Za-z0-9])?$
                                       type: string
@@ -1315,8 +1303,7 @@ spec:
                               x-kubernetes-list-type: atomic
                             matchLabels:
                               additionalProperties:
-                                description: LabelText is the value of a label or
-                                  node selector.
+                                description: LabelText is a label value.
                                 maxLength: 63
                                 pattern: ^(([A-Za-z0-9][-A-Za-z0-9_.]*)?[A-Za-z0-9])?$
                                 type: string
@@ -1352,8 +1339,7 @@ spec:
                                   values:
                                     description: values to compare with.
                                     items:
-                                      description: LabelText is the value of a label
-                                        or node selector.
+                                      description: LabelText is a label value.
                                       maxLength: 63
                                       pattern: ^(([A-Za-z0-9][-A-Za-z0-9_.]*)?[A-Za-z0-9])?$
                                       type: string
@@ -1374,8 +1360,7 @@ spec:
                               x-kubernetes-list-type: atomic
                             matchLabels:
                               additionalProperties:
-                                description: LabelText is the value of a label or
-                                  node selector.
+                                description: LabelText is a label value.
                                 maxLength: 63
                                 pattern: ^(([A-Za-z0-9][-A-Za-z0-9_.]*)?[A-Za-z0-9])?$
                                 type: string
@@ -1449,8 +1434,7 @@ spec:
                                   values:
                                     description: values to compare with.
                                     items:
-                                      description: LabelText is the value of a label
-                                        or node selector.
+                                      description: LabelText is a label value.
                                       maxLength: 63
                                       pattern: ^(([A-Za-z0-9][-A-Za-z0-9_.]*)?[A-Za-z0-9])?$
                                       type: string
@@ -1471,8 +1455,7 @@ spec:
                               x-kubernetes-list-type: atomic
                             matchLabels:
                               additionalProperties:
-                                description: LabelText is the value of a label or
-                                  node selector.
+                                description: LabelText is a label value.
                                 maxLength: 63
                                 pattern: ^(([A-Za-z0-9][-A-Za-z0-9_.]*)?[A-Za-z0-9])?$
                                 type: string
@@ -1508,8 +1491,7 @@ spec:
                                   values:
                                     description: values to compare with.
                                     items:
-                                      description: LabelText is the value of a label
-                                        or node selector.
+                                      description: LabelText is a label value.
                                       maxLength: 63
                                       pattern: ^(([A-Za-z0-9][-A-Za-z0-9_.]*)?[A-Za-z0-9])?$
                                       type: string
@@ -1530,8 +1512,7 @@ spec:
                               x-kubernetes-list-type: atomic
                             matchLabels:
                               additionalProperties:
-                                description: LabelText is the value of a label or
-                                  node selector.
+                                description: LabelText is a label value.
                                 maxLength: 63
                                 pattern: ^(([A-Za-z0-9][-A-Za-z0-9_.]*)?[A-Za-z0-9])?$
                                 type: string
@@ -1827,8 +1808,8 @@ spec:
                                               values:
                                                 description: values to compare with.
                                                 items:
-                                                  description: LabelText is the value
-                                                    of a label or node selector.
+                                                  description: LabelText is a label
+                                                    value.
                                                   maxLength: 63
                                                   pattern: ^(([A-Za-z0-9][-A-Za-z0-9_.]*)?[A-Za-z0-9])?$
                                                   type: string
@@ -1851,8 +1832,7 @@ spec:
                                           x-kubernetes-list-type: atomic
                                         matchLabels:
                                           additionalProperties:
-                                            description: LabelText is the value of
-                                              a label or node selector.
+                                            description: LabelText is a label value.
                                             maxLength: 63
                                             pattern: ^(([A-Za-z0-9][-A-Za-z0-9_.]*)?[A-Za-z0-9])?$
                                             type: string
@@ -1908,8 +1888,8 @@ spec:
                                               values:
                                                 description: values to compare with.
                                                 items:
-                                                  description: LabelText is the value
-                                                    of a label or node selector.
+                                                  description: LabelText is a label
+                                                    value.
                                                   maxLength: 63
                                                   pattern: ^(([A-Za-z0-9][-A-Za-z0-9_.]*)?[A-Za-z0-9])?$
                                                   type: string
@@ -1932,8 +1912,7 @@ spec:
                                           x-kubernetes-list-type: atomic
                                         matchLabels:
                                           additionalProperties:
-                                            description: LabelText is the value of
-                                              a label or node selector.
+                                            description: LabelText is a label value.
                                             maxLength: 63
                                             pattern: ^(([A-Za-z0-9][-A-Za-z0-9_.]*)?[A-Za-z0-9])?$
                                             type: string
@@ -2009,8 +1988,7 @@ spec:
                                           values:
                                             description: values to compare with.
                                             items:
-                                              description: LabelText is the value
-                                                of a label or node selector.
+                                              description: LabelText is a label value.
                                               maxLength: 63
                                               pattern: ^(([A-Za-z0-9][-A-Za-z0-9_.]*)?[A-Za-z0-9])?$
                                               type: string
@@ -2032,8 +2010,7 @@ spec:
                                       x-kubernetes-list-type: atomic
                                     matchLabels:
                                       additionalProperties:
-                                        description: LabelText is the value of a label
-                                          or node selector.
+                                        description: LabelText is a label value.
                                         maxLength: 63
                                         pattern: ^(([A-Za-z0-9][-A-Za-z0-9_.]*)?[A-Za-z0-9])?$
                                         type: string
@@ -2087,8 +2064,7 @@ spec:
                                           values:
                                             description: values to compare with.
                                             items:
-                                              description: LabelText is the value
-                                                of a label or node selector.
+                                              description: LabelText is a label value.
                                               maxLength: 63
                                               pattern: ^(([A-Za-z0-9][-A-Za-z0-9_.]*)?[A-Za-z0-9])?$
                                               type: string
@@ -2110,8 +2086,7 @@ spec:
                                       x-kubernetes-list-type: atomic
                                     matchLabels:
                                       additionalProperties:
-                                        description: LabelText is the value of a label
-                                          or node selector.
+                                        description: LabelText is a label value.
                                         maxLength: 63
                                         pattern: ^(([A-Za-z0-9][-A-Za-z0-9_.]*)?[A-Za-z0-9])?$
                                         type: string
@@ -2184,8 +2159,8 @@ spec:
                                               values:
                                                 description: values to compare with.
                                                 items:
-                                                  description: LabelText is the value
-                                                    of a label or node selector.
+                                                  description: LabelText is a label
+                                                    value.
                                                   maxLength: 63
                                                   pattern: ^(([A-Za-z0-9][-A-Za-z0-9_.]*)?[A-Za-z0-9])?$
                                                   type: string
@@ -2208,8 +2183,7 @@ spec:
                                           x-kubernetes-list-type: atomic
                                         matchLabels:
                                           additionalProperties:
-                                            description: LabelText is the value of
-                                              a label or node selector.
+                                            description: LabelText is a label value.
                                             maxLength: 63
                                             pattern: ^(([A-Za-z0-9][-A-Za-z0-9_.]*)?[A-Za-z0-9])?$
                                             type: string
@@ -2265,8 +2239,8 @@ spec:
                                               values:
                                                 description: values to compare with.
                                                 items:
-                                                  description: LabelText is the value
-                                                    of a label or node selector.
+                                                  description: LabelText is a label
+                                                    value.
                                                   maxLength: 63
                                                   pattern: ^(([A-Za-z0-9][-A-Za-z0-9_.]*)?[A-Za-z0-9])?$
                                                   type: string
@@ -2289,8 +2263,7 @@ spec:
                                           x-kubernetes-list-type: atomic
                                         matchLabels:
                                           additionalProperties:
-                                            description: LabelText is the value of
-                                              a label or node selector.
+                                            description: LabelText is a label value.
                                             maxLength: 63
                                             pattern: ^(([A-Za-z0-9][-A-Za-z0-9_.]*)?[A-Za-z0-9])?$
                                             type: string
@@ -2366,8 +2339,7 @@ spec:
                                           values:
                                             description: values to compare with.
                                             items:
-                                              description: LabelText is the value
-                                                of a label or node selector.
+                                              description: LabelText is a label value.
                                               maxLength: 63
                                               pattern: ^(([A-Za-z0-9][-A-Za-z0-9_.]*)?[A-Za-z0-9])?$
                                               type: string
@@ -2389,8 +2361,7 @@ spec:
                                       x-kubernetes-list-type: atomic
                                     matchLabels:
                                       additionalProperties:
-                                        description: LabelText is the value of a label
-                                          or node selector.
+                                        description: LabelText is a label value.
                                         maxLength: 63
                                         pattern: ^(([A-Za-z0-9][-A-Za-z0-9_.]*)?[A-Za-z0-9])?$
                                         type: string
@@ -2444,8 +2415,7 @@ spec:
                                           values:
                                             description: values to compare with.
                                             items:
-                                              description: LabelText is the value
-                                                of a label or node selector.
+                                              description: LabelText is a label value.
                                               maxLength: 63
                                               pattern: ^(([A-Za-z0-9][-A-Za-z0-9_.]*)?[A-Za-z0-9])?$
                                               type: string
@@ -2467,8 +2437,7 @@ spec:
                                       x-kubernetes-list-type: atomic
                                     matchLabels:
                                       additionalProperties:
-                                        description: LabelText is the value of a label
-                                          or node selector.
+                                        description: LabelText is a label value.
                                         maxLength: 63
                                         pattern: ^(([A-Za-z0-9][-A-Za-z0-9_.]*)?[A-Za-z0-9])?$
                                         type: string
@@ -2675,7 +2644,7 @@ spec:
                     x-kubernetes-list-type: map
                   labels:
                     additionalProperties:
-                      description: LabelText is the value of a label or node selector.
+                      description: LabelText is a label value.
                       maxLength: 63
                       pattern: ^(([A-Za-z0-9][-A-Za-z0-9_.]*)?[A-Za-z0-9])?$
                       type: string
@@ -2690,7 +2659,7 @@ spec:
                         && !k.startsWith('replication.highwater.dev/') && k != 'pod-template-hash')
                   nodeSelector:
                     additionalProperties:
-                      description: LabelText is the value of a label or node selector.
+                      description: LabelText is a label value.
                       maxLength: 63
                       pattern: ^(([A-Za-z0-9][-A-Za-z0-9_.]*)?[A-Za-z0-9])?$
                       type: string
@@ -3253,8 +3222,8 @@ spec:
                                                     description: values to compare
                                                       with.
                                                     items:
-                                                      description: LabelText is the
-                                                        value of a label or node selector.
+                                                      description: LabelText is a
+                                                        label value.
                                                       maxLength: 63
                                                       pattern: ^(([A-Za-z0-9][-A-Za-z0-9_.]*)?[A-Za-z0-9])?$
                                                       type: string
@@ -3277,8 +3246,8 @@ spec:
                                               x-kubernetes-list-type: atomic
                                             matchLabels:
                                               additionalProperties:
-                                                description: LabelText is the value
-                                                  of a label or node selector.
+                                                description: LabelText is a label
+                                                  value.
                                                 maxLength: 63
                                                 pattern: ^(([A-Za-z0-9][-A-Za-z0-9_.]*)?[A-Za-z0-9])?$
                                                 type: string
@@ -3337,8 +3306,8 @@ spec:
                                                     description: values to compare
                                                       with.
                                                     items:
-                                                      description: LabelText is the
-                                                        value of a label or node selector.
+                                                      description: LabelText is a
+                                                        label value.
                                                       maxLength: 63
                                                       pattern: ^(([A-Za-z0-9][-A-Za-z0-9_.]*)?[A-Za-z0-9])?$
                                                       type: string
@@ -3361,8 +3330,8 @@ spec:
                                               x-kubernetes-list-type: atomic
                                             matchLabels:
                                               additionalProperties:
-                                                description: LabelText is the value
-                                                  of a label or node selector.
+                                                description: LabelText is a label
+                                                  value.
                                                 maxLength: 63
                                                 pattern: ^(([A-Za-z0-9][-A-Za-z0-9_.]*)?[A-Za-z0-9])?$
                                                 type: string
@@ -3440,8 +3409,8 @@ spec:
                                               values:
                                                 description: values to compare with.
                                                 items:
-                                                  description: LabelText is the value
-                                                    of a label or node selector.
+                                                  description: LabelText is a label
+                                                    value.
                                                   maxLength: 63
                                                   pattern: ^(([A-Za-z0-9][-A-Za-z0-9_.]*)?[A-Za-z0-9])?$
                                                   type: string
@@ -3464,8 +3433,7 @@ spec:
                                           x-kubernetes-list-type: atomic
                                         matchLabels:
                                           additionalProperties:
-                                            description: LabelText is the value of
-                                              a label or node selector.
+                                            description: LabelText is a label value.
                                             maxLength: 63
                                             pattern: ^(([A-Za-z0-9][-A-Za-z0-9_.]*)?[A-Za-z0-9])?$
                                             type: string
@@ -3521,8 +3489,8 @@ spec:
                                               values:
                                                 description: values to compare with.
                                                 items:
-                                                  description: LabelText is the value
-                                                    of a label or node selector.
+                                                  description: LabelText is a label
+                                                    value.
                                                   maxLength: 63
                                                   pattern: ^(([A-Za-z0-9][-A-Za-z0-9_.]*)?[A-Za-z0-9])?$
                                                   type: string
@@ -3545,8 +3513,7 @@ spec:
                                           x-kubernetes-list-type: atomic
                                         matchLabels:
                                           additionalProperties:
-                                            description: LabelText is the value of
-                                              a label or node selector.
+                                            description: LabelText is a label value.
                                             maxLength: 63
                                             pattern: ^(([A-Za-z0-9][-A-Za-z0-9_.]*)?[A-Za-z0-9])?$
                                             type: string
@@ -3622,8 +3589,8 @@ spec:
                                                     description: values to compare
                                                       with.
                                                     items:
-                                                      description: LabelText is the
-                                                        value of a label or node selector.
+                                                      description: LabelText is a
+                                                        label value.
                                                       maxLength: 63
                                                       pattern: ^(([A-Za-z0-9][-A-Za-z0-9_.]*)?[A-Za-z0-9])?$
                                                       type: string
@@ -3646,8 +3613,8 @@ spec:
                                               x-kubernetes-list-type: atomic
                                             matchLabels:
                                               additionalProperties:
-                                                description: LabelText is the value
-                                                  of a label or node selector.
+                                                description: LabelText is a label
+                                                  value.
                                                 maxLength: 63
                                                 pattern: ^(([A-Za-z0-9][-A-Za-z0-9_.]*)?[A-Za-z0-9])?$
                                                 type: string
@@ -3706,8 +3673,8 @@ spec:
                                                     description: values to compare
                                                       with.
                                                     items:
-                                                      description: LabelText is the
-                                                        value of a label or node selector.
+                                                      description: LabelText is a
+                                                        label value.
                                                       maxLength: 63
                                                       pattern: ^(([A-Za-z0-9][-A-Za-z0-9_.]*)?[A-Za-z0-9])?$
                                                       type: string
@@ -3730,8 +3697,8 @@ spec:
                                               x-kubernetes-list-type: atomic
                                             matchLabels:
                                               additionalProperties:
-                                                description: LabelText is the value
-                                                  of a label or node selector.
+                                                description: LabelText is a label
+                                                  value.
                                                 maxLength: 63
                                                 pattern: ^(([A-Za-z0-9][-A-Za-z0-9_.]*)?[A-Za-z0-9])?$
                                                 type: string
@@ -3809,8 +3776,8 @@ spec:
                                               values:
                                                 description: values to compare with.
                                                 items:
-                                                  description: LabelText is the value
-                                                    of a label or node selector.
+                                                  description: LabelText is a label
+                                                    value.
                                                   maxLength: 63
                                                   pattern: ^(([A-Za-z0-9][-A-Za-z0-9_.]*)?[A-Za-z0-9])?$
                                                   type: string
@@ -3833,8 +3800,7 @@ spec:
                                           x-kubernetes-list-type: atomic
                                         matchLabels:
                                           additionalProperties:
-                                            description: LabelText is the value of
-                                              a label or node selector.
+                                            description: LabelText is a label value.
                                             maxLength: 63
                                             pattern: ^(([A-Za-z0-9][-A-Za-z0-9_.]*)?[A-Za-z0-9])?$
                                             type: string
@@ -3890,8 +3856,8 @@ spec:
                                               values:
                                                 description: values to compare with.
                                                 items:
-                                                  description: LabelText is the value
-                                                    of a label or node selector.
+                                                  description: LabelText is a label
+                                                    value.
                                                   maxLength: 63
                                                   pattern: ^(([A-Za-z0-9][-A-Za-z0-9_.]*)?[A-Za-z0-9])?$
                                                   type: string
@@ -3914,8 +3880,7 @@ spec:
                                           x-kubernetes-list-type: atomic
                                         matchLabels:
                                           additionalProperties:
-                                            description: LabelText is the value of
-                                              a label or node selector.
+                                            description: LabelText is a label value.
                                             maxLength: 63
                                             pattern: ^(([A-Za-z0-9][-A-Za-z0-9_.]*)?[A-Za-z0-9])?$
                                             type: string
@@ -3950,7 +3915,7 @@ spec:
                         type: object
                       nodeSelector:
                         additionalProperties:
-                          description: LabelText is the value of a label or node selector.
+                          description: LabelText is a label value.
                           maxLength: 63
                           pattern: ^(([A-Za-z0-9][-A-Za-z0-9_.]*)?[A-Za-z0-9])?$
                           type: string
@@ -4387,7 +4352,7 @@ spec:
                         type: object
                       labels:
                         additionalProperties:
-                          description: LabelText is the value of a label or node selector.
+                          description: LabelText is a label value.
                           maxLength: 63
                           pattern: ^(([A-Za-z0-9][-A-Za-z0-9_.]*)?[A-Za-z0-9])?$
                           type: string
