@@ -50,7 +50,8 @@ func (s *Shard) ListBytes() (total int64) {
 	return total
 }
 
-// Readers yields the groups of any type that subscribe to a topic or have offsets in it, in no particular order.
+// Readers yields the groups of any type that subscribe to a topic or have offsets in it, in no particular order. It includes
+// consumers whose subscription is not known yet, such as with an unresolved regex.
 func (s *Shard) Readers(name string) iter.Seq[string] {
 	topic, _ := s.env.topics.ByName(name)
 	reads := func(g *group) bool {
@@ -60,8 +61,11 @@ func (s *Shard) Readers(name string) iter.Seq[string] {
 		if len(g.offsets.committed[name]) > 0 {
 			return true
 		}
-		subscribed, _ := g.protocol.subscribed(s.env.topics)
-		return subscribed[name]
+		if c, ok := protocolOf[*classicGroup](g); ok && c.protocolType != consumerProtocolType {
+			return false // Its members, such as Connect's workers, have no subscriptions.
+		}
+		subscribed, known := g.protocol.subscribed(s.env.topics)
+		return !known || subscribed[name]
 	}
 	return func(yield func(string) bool) {
 		for id, g := range s.groups.byID {

@@ -3,6 +3,7 @@ package group
 import (
 	"slices"
 	"testing"
+	"time"
 )
 
 func TestReadersIncludeGroupsWithoutOffsetsOrMembers(t *testing.T) {
@@ -24,4 +25,15 @@ func TestReadersIncludeGroupsWithoutOffsetsOrMembers(t *testing.T) {
 			}
 		})
 	}
+}
+
+func TestGroupWithAnUnresolvedRegexMayReadAnyTopic(t *testing.T) {
+	h := newHarness(t)
+	h.tenants.spend("User:a", h.now.Monotonic, int(stepBurst/stepTime))
+	a := h.regexConsumer("a", "ord.*")
+	a.heartbeat("epoch 1:")
+	expectEqual(t, "readers before the match", len(slices.Collect(h.shard.Readers(orders.Name))), 1)
+	h.advance(time.Second)
+	a.heartbeat("epoch 2: orders[0 1 2 3]")
+	expectEqual(t, "readers of another topic", len(slices.Collect(h.shard.Readers(payments.Name))), 0)
 }
