@@ -7,6 +7,8 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/twmb/franz-go/pkg/kadm"
+
 	"github.com/highwater-io/highwater/internal/cli/session"
 )
 
@@ -31,6 +33,9 @@ type Change struct {
 	// Applied is false with --dry-run, and after a failure, when any part of the change may have taken effect.
 	Applied bool     `json:"applied"`
 	Notes   []string `json:"notes,omitempty"`
+
+	// undoLimits has the log's end for each partition whose former offset is beyond it.
+	undoLimits offsets
 }
 
 // OffsetChange is the change of one partition. An offset is nil if the group has none.
@@ -61,6 +66,36 @@ func (c OffsetChange) effect() string {
 	return fmt.Sprintf("skips %d", *c.To-*c.From)
 }
 
+// limitUndo makes the undo command name the log's end instead of an offset beyond it, which reset would reject.
+func (c *Change) limitUndo(ends offsets) {
+	c.undoLimits = offsets{}
+	var limited int
+	for _, o := range c.Offsets {
+		if end := ends.get(o.Topic, o.Partition); o.From != nil && end != noOffset && *o.From > end {
+			c.undoLimits.set(o.Topic, o.Partition, end)
+			limited++
+		}
+	}
+	if limited > 0 {
+		c.Notes = append(c.Notes, fmt.Sprintf("In %s, the current offset is beyond the end of the log, so undoing the change sets that end.",
+			session.Count(limited, "partition")))
+	}
+}
+
+// noteMetadata reports the loss of the metadata that consumers have committed with their offsets, as Kafka Streams does.
+func (c *Change) noteMetadata(committed kadm.OffsetResponses) {
+	var erased int
+	for _, o := range c.Offsets {
+		if committed[o.Topic][o.Partition].Metadata != "" {
+			erased++
+		}
+	}
+	if erased > 0 {
+		c.Notes = append(c.Notes, fmt.Sprintf("The change erases the metadata that was committed with %s. Undoing it restores only the offsets.",
+			session.Count(erased, "offset")))
+	}
+}
+
 // offsetsPerArgument keeps an argument below Linux's limit of 128 KiB.
 const offsetsPerArgument = 2000
 
@@ -69,6 +104,9 @@ func (c *Change) undoFlags() (flags []string) {
 	var topics []string
 	entries := map[string][]string{}
 	for _, o := range c.Offsets {
+		if end, limited := c.undoLimits[o.Topic][o.Partition]; limited {
+			o.From = &end
+		}
 		if optional(o.From) == optional(o.To) {
 			continue
 		}

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"io"
 	"slices"
+	"time"
 
 	"github.com/spf13/cobra"
 	"github.com/twmb/franz-go/pkg/kadm"
@@ -41,17 +42,46 @@ func (k kind) bindChange(s *session.Session, plan planner, cmd *cobra.Command) *
 			if err != nil {
 				return err
 			}
-			if flags := change.undoFlags(); len(flags) > 0 {
-				change.Undo = s.SuggestOn(k.command, "reset", change.Group, flags...)
-			}
-			if k == shareGroups && slices.ContainsFunc(change.Offsets, func(o OffsetChange) bool { return o.From != nil }) {
-				change.Notes = append(change.Notes, "The queue forgets the acknowledgements, delivery counts and pending dead letters "+
-					"from these start offsets on. Undoing the change restores only the offsets.")
+			if err := r.prepareUndo(planning, client, change); err != nil {
+				return err
 			}
 			return r.confirmAndApply(cmd.Context(), client, approval, before, change)
 		})
 	}
 	return s.BindClient(cmd)
+}
+
+// endsTimeout limits the wait for an offline partition, which must not prevent a deletion.
+const endsTimeout = 5 * time.Second
+
+// prepareUndo sets the undo command, and notes what that cannot restore.
+func (r request) prepareUndo(ctx context.Context, client *kgo.Client, change *Change) error {
+	var existing kadm.TopicsSet
+	for _, o := range change.Offsets {
+		if o.From != nil {
+			existing.Add(o.Topic, o.Partition)
+		}
+	}
+	switch {
+	case len(existing) == 0:
+	case r.kind == shareGroups:
+		change.Notes = append(change.Notes, "The queue forgets the acknowledgements, delivery counts and pending dead letters "+
+			"from these start offsets on. Undoing the change restores only the offsets.")
+	default:
+		committed, err := kadm.NewClient(client).FetchOffsets(ctx, change.Group)
+		if err != nil {
+			return fmt.Errorf("read the offsets of group %q: %w\nFor the cause, run: %s", change.Group, err, r.Suggest("status"))
+		}
+		change.noteMetadata(committed)
+	}
+	ctx, cancel := context.WithTimeout(ctx, endsTimeout)
+	defer cancel()
+	ends, _ := session.ListOffsets(ctx, client, existing, session.LogEnd) // Without the ends, the offsets stay as they are.
+	change.limitUndo(ends)
+	if flags := change.undoFlags(); len(flags) > 0 {
+		change.Undo = r.SuggestOn(r.kind.command, "reset", change.Group, flags...)
+	}
+	return nil
 }
 
 // confirmAndApply prints the undo command even if the change fails, because a part of it may have taken effect.

@@ -77,6 +77,31 @@ func TestUndoRestoresEveryOffsetThatChanges(t *testing.T) {
 	}
 }
 
+func TestUndoOfAnOffsetBeyondTheEndIsAccepted(t *testing.T) {
+	change, ends := &Change{}, offsets{"orders": {0: 20, 1: 20}}
+	change.add("orders", 0, 25, 0)
+	change.add("orders", 1, 7, 0)
+	change.add("offline", 0, 9, 0)
+	change.limitUndo(ends)
+	if got := strings.Join(change.undoFlags(), " "); got != "--to-offset orders:0=20,1=7 --to-offset offline:0=9" {
+		t.Errorf("the undo command has %s", got)
+	}
+	if got := outcome(change, nil); got != "25>0 7>0 9>0 notes=1" {
+		t.Errorf("the change is %s", got)
+	}
+}
+
+func TestErasedMetadataIsNoted(t *testing.T) {
+	committed := kadm.OffsetResponses{"orders": {0: {Offset: kadm.Offset{Metadata: "state"}}, 1: {}}}
+	for partition, want := range []int{1, 0, 0} {
+		change := &Change{}
+		change.add("orders", int32(partition), 5, 5)
+		if change.noteMetadata(committed); len(change.Notes) != want {
+			t.Errorf("partition %d has the notes %q", partition, change.Notes)
+		}
+	}
+}
+
 func TestDeletionRejectsWhatTheGroupLacks(t *testing.T) {
 	current := offsets{"a": {0: 1, 1: 2}, "b": {0: 3}}
 	for flags, want := range map[string]string{
