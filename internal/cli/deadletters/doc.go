@@ -11,5 +11,6 @@
 //     can therefore repeat 1 batch, but loses nothing. The dead-letter topic is never changed.
 //   - A record goes only to a partition in which the queue has a start offset, so the queue cannot start after it.
 //   - A record goes to a topic that another group reads, or may read, only with --allow-duplicates.
-//   - Whoever can write to the dead-letter topic can forge an origin, so only the queue's own topics are read or written.
+//   - Whoever can write to the dead-letter topic can forge an origin, so only the queue's own topics are read or written, and
+//     a copy that cannot be matched with its original goes only to a topic that the user has named.
 package deadletters

@@ -77,7 +77,7 @@ type Letter struct {
 	// Redriven is as of the start of the command.
 	Redriven bool `json:"redriven"`
 
-	// settles has the letter's offset, and the adjacent ones that have no other letter to redrive.
+	// settles has the letter's offset, and the preceding ones that have no other letter to redrive.
 	settles span
 }
 

@@ -217,7 +217,9 @@ func (r *Redrive) render(w io.Writer) {
 	for _, d := range r.Destinations {
 		lines = append(lines, d.String())
 	}
-	if slices.ContainsFunc(r.Letters, func(l Letter) bool { return !l.Copy }) {
+	if r.toTopic == "" && len(r.Letters) > 0 {
+		lines = append(lines, "A letter is sent only if its topic still has the record. With --to-topic, a copy is enough.")
+	} else if slices.ContainsFunc(r.Letters, func(l Letter) bool { return !l.Copy }) {
 		lines = append(lines, "A letter without a copy is sent only if its topic still has the record.")
 	}
 	session.Section(w, "Effects", lines)

@@ -39,7 +39,12 @@ func (q *queue) scan(ctx context.Context, all bool) (letters []Letter, err error
 	if err != nil {
 		return nil, err
 	}
-	c, byPartition, reached := cursors{}, map[int32][]Letter{}, map[int32]int64{}
+	lastLetters, err := q.lookUp(ctx, q.progress.lastLetters(q.topic))
+	if err != nil {
+		return nil, err
+	}
+	q.progress.dropDiverged(lastLetters)
+	c, byPartition := cursors{}, map[int32][]Letter{}
 	for index, start := range starts {
 		if !all {
 			start = max(start, q.progress[index].first())
@@ -55,15 +60,12 @@ func (q *queue) scan(ctx context.Context, all bool) (letters []Letter, err error
 				byPartition[key.Index] = append(byPartition[key.Index], l)
 			}
 		}
-		if next != exhausted { // Only offsets that were read may be settled.
-			reached[key.Index] = min(next, ends[key.Index])
-		}
 		if c[key] = next; next >= ends[key.Index] {
 			delete(c, key)
 		}
 	})
-	for index, found := range byPartition {
-		delimit(found, reached[index])
+	for _, found := range byPartition {
+		delimit(found)
 		letters = append(letters, found...)
 	}
 	return letters, err
@@ -134,7 +136,7 @@ func (q *queue) configuredTopic(ctx context.Context) (string, error) {
 }
 
 // progressRetention replaces offsets.retention.minutes, after which redriven letters would be offered again. The offsets
-// still end with their topic.
+// still end with their topic, and lose this retention when a Mirror copies them or their deleted topic is restored.
 const progressRetention = 100 * 365 * 24 * time.Hour
 
 // withRetention limits a client to the versions of OffsetCommit that have a retention time.

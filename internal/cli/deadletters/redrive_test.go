@@ -68,23 +68,31 @@ func TestRebuildSendsTheRecordThatFailed(t *testing.T) {
 		}
 		return &kgo.Record{Key: key, Value: value, Headers: own, Timestamp: now}
 	}
-	k, v := []byte("k"), []byte("v")
+	k, v, trace := []byte("k"), []byte("v"), kgo.RecordHeader{Key: "trace"}
 	for _, c := range []struct {
-		name             string
+		name, toTopic    string
 		stored, original *kgo.Record
 		want             string
 	}{
-		{"a copy", stored(k, v, kgo.RecordHeader{Key: "trace"}), nil, `key="k" value="v" null=false headers=3`},
-		{"a second failure", stored(k, v, kgo.RecordHeader{Key: groupHeader}, kgo.RecordHeader{Key: originHeader}), nil, "headers=2"},
-		{"no copy", stored(nil, nil), &kgo.Record{Key: k, Value: v, Timestamp: now}, `key="k" value="v"`},
-		{"a key for compaction", stored(origin.Key(letter), v), nil, `key="" value="v"`},
-		{"a tombstone that was emptied", stored(k, []byte{}), &kgo.Record{Key: k}, `key="k" value="" null=true`},
-		{"a tombstone that retention has deleted", stored(k, nil), nil, `key="k" value="" null=true`},
-		{"nothing left", stored(origin.Key(letter), []byte{}), nil, "no longer has the record"},
-		{"a recreated topic", stored(nil, nil), &kgo.Record{Value: v, Timestamp: now.Add(time.Minute)}, "newer than the letter"},
+		{"a copy", "", stored(k, v, trace), &kgo.Record{Key: k, Value: v, Headers: []kgo.RecordHeader{trace}}, `key="k" value="v" null=false headers=3`},
+		{"a forged value", "", stored(k, v), &kgo.Record{Key: k, Value: k}, "differs from the record"},
+		{"a forged key", "", stored(k, nil), &kgo.Record{Key: v}, "differs from the record"},
+		{"a forged header", "", stored(k, v, trace), &kgo.Record{Key: k, Value: v}, "differs from the record"},
+		{"a copy without an original", "", stored(k, v), nil, "pass --to-topic jobs"},
+		{"a copy for a named topic", "jobs", stored(k, v, trace), nil, `key="k" value="v" null=false headers=3`},
+		{"a second failure", "retry", stored(k, v, kgo.RecordHeader{Key: groupHeader}, kgo.RecordHeader{Key: originHeader}), nil, "headers=2"},
+		{"no copy", "", stored(nil, nil), &kgo.Record{Key: k, Value: v, Timestamp: now}, `key="k" value="v"`},
+		{"a key for compaction", "", stored(origin.Key(letter), v), &kgo.Record{Value: v}, `key="" value="v"`},
+		{"a tombstone that was emptied", "", stored(k, []byte{}), &kgo.Record{Key: k}, `key="k" value="" null=true`},
+		{"a tombstone that retention has deleted", "retry", stored(k, nil), nil, `key="k" value="" null=true`},
+		{"a tombstone that was replaced", "retry", stored(k, nil), &kgo.Record{Key: v, Value: v}, `key="k" value="" null=true`},
+		{"nothing left", "", stored(origin.Key(letter), []byte{}), nil, "no longer has the record"},
+		{"a producer with a fast clock", "", stored(nil, nil), &kgo.Record{Value: v, Timestamp: now.Add(time.Hour)}, `value="v"`},
+		{"a recreated topic", "", stored(nil, nil), &kgo.Record{Value: v, Timestamp: now.Add(time.Hour + time.Second)}, "newer than the letter"},
 	} {
 		l, _, _ := parse(c.stored, origin.Group)
-		r, err := rebuild(origin.Group, l, c.stored, c.original)
+		redrive := Redrive{List: List{Queue: origin.Group}, toTopic: c.toTopic}
+		r, err := redrive.rebuild(l, c.stored, c.original)
 		got := fmt.Sprint(err)
 		if err == nil {
 			got = fmt.Sprintf("key=%q value=%q null=%t headers=%d", r.Key, r.Value, r.Value == nil, len(r.Headers))

@@ -1,6 +1,7 @@
 package deadletters
 
 import (
+	"bytes"
 	"cmp"
 	"context"
 	"errors"
@@ -26,8 +27,9 @@ const (
 	lettersPerBatch = 256
 	// kgo accepts limits on batches within these.
 	minBatchBytes, maxBatchBytes = 512, 64 << 20
-	// maxClockSkew is how far a record's timestamp may be ahead of its dead letter.
-	maxClockSkew = 5 * time.Second
+	// maxClockSkew is how far a record's timestamp may be ahead of its dead letter. It is the default of
+	// message.timestamp.after.max.ms, up to which a broker accepts a producer's clock.
+	maxClockSkew = time.Hour
 )
 
 type redriveOptions struct {
@@ -121,8 +123,9 @@ func (r *Redrive) load(ctx context.Context, q *queue, batch []Letter) (result lo
 		return result, err
 	}
 	for _, l := range batch {
-		// An empty value may also stand for a null one, in a compacted dead-letter topic.
-		if letter := stored[place(l)]; letter != nil && len(letter.Value) == 0 && r.consumes(l.Origin) {
+		// Without --to-topic, a copy is compared with its original. An empty value may also stand for a null one, in a
+		// compacted dead-letter topic.
+		if letter := stored[place(l)]; letter != nil && (r.toTopic == "" || len(letter.Value) == 0) && r.consumes(l.Origin) {
 			origins = append(origins, l.Origin)
 		}
 	}
@@ -131,7 +134,7 @@ func (r *Redrive) load(ctx context.Context, q *queue, batch []Letter) (result lo
 		return result, err
 	}
 	for _, l := range batch {
-		record, err := rebuild(r.Queue, l, stored[place(l)], originals[l.Origin])
+		record, err := r.rebuild(l, stored[place(l)], originals[l.Origin])
 		if err != nil {
 			r.skip(l, err.Error())
 			continue
@@ -144,27 +147,43 @@ func (r *Redrive) load(ctx context.Context, q *queue, batch []Letter) (result lo
 
 // rebuild returns the record to send, from the letter as it is stored and the record at its origin. Either may be nil. The
 // result gets a new timestamp, because retention could delete it immediately with the old one.
-func rebuild(queue string, l Letter, stored, original *kgo.Record) (*kgo.Record, error) {
+//
+// A copy goes to the topic that its letter names only if it matches the original. A queue needs only Read to have offsets in a
+// topic, so its owner could otherwise forge a letter, and have an administrator write it there.
+func (r *Redrive) rebuild(l Letter, stored, original *kgo.Record) (*kgo.Record, error) {
 	var content *kgo.Record
 	if stored != nil {
-		_, content, _ = parse(stored, queue)
+		_, content, _ = parse(stored, r.Queue)
 	}
 	switch {
 	case content == nil:
 		return nil, errors.New("the dead-letter topic has deleted the letter in the meantime")
-	case len(content.Value) > 0:
-	case original != nil && !original.Timestamp.After(l.Time.Add(maxClockSkew)):
+	case l.Copy && original != nil && sameContent(content, original):
 		content = original
+	case l.Copy && r.toTopic != "":
+	case l.Copy && original == nil:
+		return nil, fmt.Errorf("topic %s no longer has the record, so the letter's copy cannot be verified; "+
+			"if you trust the writers of the dead-letter topic, pass --to-topic %[1]s", l.Origin.Topic)
 	case l.Copy:
+		return nil, fmt.Errorf("the letter's copy differs from the record in topic %s, so the letter is forged or the record was replaced; "+
+			"check it with consume, and to send it anyway, pass --to-topic", l.Origin.Topic)
 	case original == nil:
 		return nil, errors.New("the letter has no copy, and its topic no longer has the record; to keep copies, set errors.deadletterqueue.copy.record.enable")
+	case original.Timestamp.After(l.Time.Add(maxClockSkew)):
+		return nil, errors.New("the letter has no copy, and the record at its origin is over 1 hour newer than the letter, as in a recreated topic; check it with consume")
 	default:
-		return nil, errors.New("the letter has no copy, and the record at its origin is newer than the letter, as in a recreated topic; check it with consume")
+		content = original
 	}
 	headers := slices.DeleteFunc(slices.Clone(content.Headers), func(h kgo.RecordHeader) bool { return h.Key == groupHeader || h.Key == originHeader })
 	return &kgo.Record{Key: content.Key, Value: content.Value, Headers: append(headers,
-		kgo.RecordHeader{Key: groupHeader, Value: []byte(queue)}, kgo.RecordHeader{Key: originHeader, Value: []byte(l.Origin.String())},
+		kgo.RecordHeader{Key: groupHeader, Value: []byte(r.Queue)}, kgo.RecordHeader{Key: originHeader, Value: []byte(l.Origin.String())},
 	)}, nil
+}
+
+// sameContent treats null and empty as equal, because a compacted dead-letter topic stores a null value as empty.
+func sameContent(a, b *kgo.Record) bool {
+	return bytes.Equal(a.Key, b.Key) && bytes.Equal(a.Value, b.Value) &&
+		slices.EqualFunc(a.Headers, b.Headers, func(a, b kgo.RecordHeader) bool { return a.Key == b.Key && bytes.Equal(a.Value, b.Value) })
 }
 
 // sendBatch records the letters that were acknowledged, even if others have failed.

@@ -166,13 +166,13 @@ var _ = Describe("Dead letters", Ordered, ContinueOnFailure, Label("daily", "dai
 		const count, batch = 20_000, 256
 		q := newFailingQueue(ctx, c, c.Admin, "many", true)
 		q.forge(ctx, q.name, count)
-		killed := q.Command(ctx, "exec kubectl-highwater queues redrive many --yes")
+		killed := q.Command(ctx, "exec kubectl-highwater queues redrive many --yes --to-topic many")
 		Expect(killed.Start()).To(Succeed())
 		Eventually(ctx, q.end).WithArguments(q.name).Within(fw.Seconds(60)).WithPolling(10 * time.Millisecond).Should(BeNumerically(">", batch))
 		_ = killed.Process.Kill() // It may have finished.
 		fw.Logf("the first redrive ended with %v after %d records", killed.Wait(), q.end(ctx, q.name))
 
-		Expect(q.redrive(ctx, "--yes")).To(fw.ExitWith(0))
+		Expect(q.redrive(ctx, "--yes --to-topic many")).To(fw.ExitWith(0)) // The copies have no originals.
 		records, values := read(ctx, q, q.name, 0), map[string]bool{}
 		for _, record := range records {
 			values[string(record.Value)] = true
