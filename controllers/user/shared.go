@@ -78,7 +78,7 @@ func sharingChanged(e event.TypedUpdateEvent[*hwv1alpha1.Topic]) bool {
 }
 
 func readyReason(t *hwv1alpha1.Topic) string {
-	if ready := meta.FindStatusCondition(t.Status.Conditions, hwv1alpha1.ConditionReady); ready != nil {
+	if ready := meta.FindStatusCondition(t.Status.Conditions, hwv1alpha1.TopicReady); ready != nil {
 		return ready.Reason
 	}
 	return ""

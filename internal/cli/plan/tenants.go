@@ -77,8 +77,8 @@ func planTenantUsers(
 	if asTenant {
 		plan.Assumptions = append(plan.Assumptions,
 			"the principals have only the ACLs of their stored Users, and the cluster's administrator has reserved none: a tenant cannot see that")
-		plan.Blockers = append(plan.Blockers, forecast.UncheckedSharing(users)...)
 	}
+	plan.Blockers = append(plan.Blockers, forecast.UncheckedSharing(users)...)
 	if slices.ContainsFunc(users, func(u forecast.UserChange) bool { return u.Before == nil || u.Before.Status.SecretName == "" }) {
 		stored, err := session.Users(ctx, kube, key.replicaSet, key.namespace)
 		if err != nil {

@@ -155,7 +155,9 @@ func uncheckedForTenant(o *observed) (unchecked []string) {
 	case len(absent) > 0:
 		unchecked = append(unchecked, fmt.Sprintf("Not checked: %s, such as %s, that the operator has not created or %s may not see. If they are Ready, %s.",
 			session.Count(len(absent), "topic"), absent[0], v.Principal, remedy))
-	case v.Tenant != nil && v.Tenant.HiddenPartitions > 0:
+	case v.Tenant == nil:
+		unchecked = append(unchecked, fmt.Sprintf("Not checked: topics that %s may not see, because the brokers know no tenant for it; %s.", v.Principal, remedy))
+	case v.Tenant.HiddenPartitions > 0:
 		unchecked = append(unchecked, fmt.Sprintf("Not checked: %s that %s may not see; %s.", session.Count(v.Tenant.HiddenPartitions, "partition"), v.Principal, remedy))
 	}
 	return unchecked

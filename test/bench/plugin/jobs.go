@@ -52,7 +52,7 @@ var jobs = []job{
 			want: "__dlq.errors.topic",
 		},
 	},
-	{args: "queues redrive workers --include-redriven --allow-duplicates --yes", want: "Redrove 100 of", prepare: queueAtEnd},
+	{args: "queues redrive workers --include-redriven --to-topic " + workTopic + " --allow-duplicates --yes", want: "Redrove 100 of", prepare: queueAtEnd},
 	{
 		args: "queues reset workers --to start --yes", want: `of group "workers"`, prepare: queueAtEnd,
 		script: script{line: "kafka-share-groups --group workers --reset-offsets --topic shop.orders --to-earliest --execute", want: "NEW-OFFSET"},
