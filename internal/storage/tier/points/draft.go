@@ -224,15 +224,21 @@ func (d *Draft) Commit(ctx context.Context, nowMs int64) (Catalog, error) {
 	return c, err
 }
 
+// pointTime returns the time of a new point. The specs have whole seconds, and each point must be selectable, so points in
+// quick succession run ahead of the clock. A previous point that is further ahead had a wrong clock.
+func pointTime(nowMs, previousMs int64) int64 {
+	const second, maxAhead = 1000, 60_000
+	atMs := (nowMs + second - 1) / second * second
+	if previousMs >= atMs && previousMs < atMs+maxAhead {
+		return previousMs + second
+	}
+	return atMs
+}
+
 func (d *Draft) summary(nowMs int64) Point {
-	const second = 1000
 	p := Point{KeepMs: d.keeper.Keep.Milliseconds()}
 	p.BeganAtMs = d.backup.AtMs
-	// The specs have whole seconds, and each point must be selectable.
-	p.AtMs = (nowMs + second - 1) / second * second
-	if p.AtMs == d.previous.Point.AtMs {
-		p.AtMs += second
-	}
+	p.AtMs = pointTime(nowMs, d.previous.Point.AtMs)
 	p.RecoveryPointMs = d.state.RecoveryPointMs
 	for _, t := range d.index.Topics {
 		if coordinatortopic.Of(t.Name).Served() {
