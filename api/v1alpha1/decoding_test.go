@@ -108,6 +108,7 @@ func withValue(s schema, existing any, path []string, value any) any {
 // companions has, for a field, the values that the object around it needs.
 var companions = map[string]map[string]any{
 	"divisor":           {"resource": "limits.cpu"},
+	"overlap":           {"overlap": "1h"},
 	"tolerationSeconds": {"operator": "Exists", "effect": "NoExecute"},
 	"users":             {"prefix": "a."},
 }
