@@ -79,8 +79,11 @@ func TenantChange(ctx context.Context, in Input, seen visible.Metadata) (*Plan, 
 	if len(plan.Moves) > 0 {
 		s.rec.assume("the other topics, which a tenant cannot see, do not lead to other brokers")
 	}
-	if seen.Tenant.HiddenPartitions > 0 && len(plan.Targets(CreateTopic)) > 0 {
-		s.rec.assume("the new topics are not among those that %s may not Describe", seen.Principal)
+	if seen.Tenant.HiddenPartitions > 0 {
+		for _, name := range plan.Targets(CreateTopic) {
+			plan.Blockers = append(plan.Blockers, Notice{Object: "topic " + name, Reason: NotChecked, Message: fmt.Sprintf(
+				"it may exist, and would then be adopted, because %s may not Describe all topics; allow that, or pass another --user", seen.Principal)})
+		}
 	}
 	return plan, nil
 }
