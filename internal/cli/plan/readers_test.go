@@ -46,7 +46,7 @@ func TestAUserOfASharedTopicIsPlannedWithItsReaders(t *testing.T) {
 		"private":               {stored: storedTopics{topics: []hwv1alpha1.Topic{*private}}, blocked: true},
 		"shared by the change":  {stored: storedTopics{topics: []hwv1alpha1.Topic{*private}}, applied: shared},
 		"revoked by the change": {stored: storedTopics{topics: []hwv1alpha1.Topic{*shared}}, applied: private, blocked: true},
-		"unreadable":            {stored: storedTopics{err: apierrors.NewForbidden(schema.GroupResource{}, "", nil)}, assumed: true},
+		"unreadable":            {stored: storedTopics{err: apierrors.NewForbidden(schema.GroupResource{}, "", nil)}, blocked: true, assumed: true},
 	} {
 		var report ChangeReport
 		err := checkTenantUsers(t.Context(), c.stored, tenantViews{}, nil, []outcome{{after: set}, {after: c.applied}, {after: tenantReaderOf("rates")}}, &report)

@@ -4,6 +4,7 @@ import (
 	"context"
 	"io"
 	"net"
+	"sync"
 	"testing"
 	"time"
 
@@ -33,9 +34,9 @@ func newRelayFixture(t *testing.T, states ...corev1.ContainerState) *relayFixtur
 	server := relay.Server{Domains: wanted.Spec.Containers[0].Command[2:], IdleTimeout: time.Hour, Dial: func(context.Context, string, string) (net.Conn, error) {
 		return net.Dial("tcp", string(f.local.(localAt)))
 	}}
-	done := make(chan error)
-	go func() { done <- server.Serve(t.Context(), listener) }()
-	t.Cleanup(func() { <-done })
+	var serving sync.WaitGroup
+	serving.Go(func() { _ = server.Serve(t.Context(), listener) })
+	t.Cleanup(serving.Wait)
 	kubelet := interceptor.Funcs{Create: func(ctx context.Context, c client.WithWatch, o client.Object, _ ...client.CreateOption) error {
 		o.(*corev1.Pod).Status.ContainerStatuses, f.states = []corev1.ContainerStatus{{Name: "relay", State: f.states[0]}}, f.states[1:]
 		return c.Create(ctx, o)
