@@ -55,10 +55,7 @@ func (s *Shard) ListBytes() (total int64) {
 func (s *Shard) Readers(name string) iter.Seq[string] {
 	topic, _ := s.env.topics.ByName(name)
 	reads := func(g *group) bool {
-		if c, ok := protocolOf[*shareGroup](g); ok {
-			return c.states.counts[topic.ID] > 0 // A subscription creates the states.
-		}
-		if len(g.offsets.committed[name]) > 0 {
+		if len(g.offsets.committed[name]) > 0 || g.hasShareStates(topic) {
 			return true
 		}
 		if c, ok := protocolOf[*classicGroup](g); ok && c.protocolType != consumerProtocolType {

@@ -111,3 +111,9 @@ func (p Positions) storeStarts(now Time, topics []kmsg.OffsetCommitRequestTopic,
 	respond(s.env, g.written, reply, &struct{}{})
 	s.groups.settle(g)
 }
+
+// hasShareStates reports whether g is a share group with a state in a topic, which a subscription creates.
+func (g *group) hasShareStates(topic Topic) bool {
+	c, ok := protocolOf[*shareGroup](g)
+	return ok && c.states.counts[topic.ID] > 0
+}
