@@ -94,8 +94,8 @@ var _ = Describe("The plan for a promotion", Ordered, Label("daily", "mirror", "
 		Eventually(ctx, plan).WithArguments(hwv1alpha1.PromotionPlanned).Should(fw.ExitWith(0, "promote 1 topic", "3 principals", "none would be locked out"))
 	})
 
-	It("fails while the source is down", fw.Limit(3*time.Minute), func(ctx SpecContext) {
+	It("reports a source that is down, without blocking a forced promotion", fw.Limit(3*time.Minute), func(ctx SpecContext) {
 		east.hibernate(ctx, true)
-		Expect(plan(ctx, hwv1alpha1.PromotionForced)).To(And(unchecked("could not be read"), ContainSubstring("promote 1 topic")))
+		Expect(plan(ctx, hwv1alpha1.PromotionForced)).To(fw.ExitWith(0, "NOT CHECKED", "could not be read", "promote 1 topic"))
 	})
 })
