@@ -29,12 +29,12 @@ type observation struct {
 	ages  observedAges
 }
 
-// describeGroups observes the members and offsets of the named consumer groups, or of all if names is empty.
-func describeGroups(ctx context.Context, client *kgo.Client, names []string) (*observation, error) {
+// describeGroups observes the members and offsets of consumer groups.
+func describeGroups(ctx context.Context, client *kgo.Client, groups listing) *observation {
 	admin := kadm.NewClient(client)
-	o := &observation{classic: kadm.DescribedGroups{}, consumer: kadm.DescribedConsumerGroups{}, committed: kadm.FetchOffsetsResponses{}, ends: kadm.ListedOffsets{}}
-	if err := o.list(ctx, client, consumerGroups, names); err != nil {
-		return nil, err
+	o := &observation{
+		listing: groups, classic: kadm.DescribedGroups{}, consumer: kadm.DescribedConsumerGroups{},
+		committed: kadm.FetchOffsetsResponses{}, ends: kadm.ListedOffsets{},
 	}
 	// report names each group and partition that is missing from the responses, so partial failures need no handling.
 	for batch := range slices.Chunk(o.listed.Groups(), session.GroupsPerRequest) {
@@ -58,16 +58,12 @@ func describeGroups(ctx context.Context, client *kgo.Client, names []string) (*o
 		}
 		maps.Copy(o.committed, admin.FetchManyOffsets(ctx, batch...))
 	}
-	return o, nil
+	return o
 }
 
 // collect is describeGroups with the lag.
-func collect(ctx context.Context, client *kgo.Client, names []string) (*observation, error) {
-	o, err := describeGroups(ctx, client, names)
-	if err != nil {
-		return nil, err
-	}
-	admin := kadm.NewClient(client)
+func collect(ctx context.Context, client *kgo.Client, groups listing) (*observation, error) {
+	o, admin := describeGroups(ctx, client, groups), kadm.NewClient(client)
 	// End offsets are read last, so that they are not behind the committed offsets.
 	partitions := o.committed.CommittedPartitions()
 	partitions.Merge(o.classic.AssignedPartitions())

@@ -26,7 +26,11 @@ The exit code is 4 if the report is incomplete because a coordinator or a partit
 }
 
 func run(ctx context.Context, r request, client *kgo.Client) error {
-	observed, err := collect(ctx, client, r.names)
+	groups, err := r.list(ctx, client)
+	if err != nil {
+		return err
+	}
+	observed, err := collect(ctx, client, groups)
 	if err != nil {
 		return err
 	}

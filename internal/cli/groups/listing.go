@@ -50,48 +50,58 @@ func (l *listing) allowedGroups(names []string) []string {
 	return slices.DeleteFunc(names, func(name string) bool { return l.isDenied(hwv1alpha1.ResourceGroup, name) })
 }
 
-// list finds the named groups of a kind, or all of that kind if names is empty. It precedes the other requests, because
-// looking up the coordinator of an unknown group would create the offsets topic.
-func (l *listing) list(ctx context.Context, client *kgo.Client, k kind, names []string) error {
-	if err := l.listAll(ctx, client); err != nil {
-		return err
-	}
-	for name, g := range l.listed {
-		if len(names) > 0 && !slices.Contains(names, name) {
-			delete(l.listed, name)
-		} else if kindOf(g) != k {
-			l.others = append(l.others, g)
-			delete(l.listed, name)
+// list finds the groups that a command reports on.
+func (r request) list(ctx context.Context, client *kgo.Client) (listing, error) {
+	if r.kind == shareGroups {
+		if err := r.cluster.CheckQueues(ctx, client); err != nil {
+			return listing{}, err
 		}
 	}
-	if len(names) > 0 && len(l.listed) == len(names) {
-		l.unlisted = nil
-	}
-	return nil
+	all, err := listAll(ctx, client)
+	return all.only(r.kind, r.names), err
 }
 
-func (l *listing) listAll(ctx context.Context, client *kgo.Client) error {
+// only returns the named groups of a kind, or all of that kind if names is empty.
+func (l *listing) only(k kind, names []string) listing {
+	selected := listing{listed: kadm.ListedGroups{}, unlisted: l.unlisted}
+	for name, g := range l.listed {
+		switch {
+		case len(names) > 0 && !slices.Contains(names, name):
+		case kindOf(g) != k:
+			selected.others = append(selected.others, g)
+		default:
+			selected.listed[name] = g
+		}
+	}
+	if len(names) > 0 && len(selected.listed) == len(names) {
+		selected.unlisted = nil
+	}
+	return selected
+}
+
+// listAll precedes the other requests, because looking up the coordinator of an unknown group would create the offsets topic.
+func listAll(ctx context.Context, client *kgo.Client) (l listing, err error) {
 	leaderless, err := leaderlessCoordinators(ctx, client)
 	if err != nil {
-		return fmt.Errorf("read the metadata of %s: %w", coordinatortopic.Offsets, err)
+		return l, fmt.Errorf("read the metadata of %s: %w", coordinatortopic.Offsets, err)
 	}
 	if leaderless > 0 {
 		l.unlisted = append(l.unlisted, fmt.Sprintf("groups may be missing: no leader for %s of %s",
 			session.Count(leaderless, "partition"), coordinatortopic.Offsets))
 	}
 	if l.listed, err = kadm.NewClient(client).ListGroups(ctx); err == nil {
-		return nil
+		return l, nil
 	}
 	shards, partial := errors.AsType[*kadm.ShardErrors](err)
 	if !partial || shards.AllFailed {
-		return fmt.Errorf("list groups: %w", err)
+		return l, fmt.Errorf("list groups: %w", err)
 	}
 	for _, shard := range shards.Errs {
 		l.unlisted = append(l.unlisted,
 			fmt.Sprintf("groups may be missing: broker %d did not list its groups: %v", shard.Broker.NodeID, shard.Err))
 	}
 	slices.Sort(l.unlisted)
-	return nil
+	return l, nil
 }
 
 // leaderlessCoordinators counts the partitions of the offsets topic that have no leader. Few principals may describe that

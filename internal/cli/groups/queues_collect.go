@@ -26,25 +26,14 @@ type queueObservation struct {
 	readCommitted map[string]bool
 	// leaders responded to the viewer, not to the client's principal. They may add only to the partitions in offsets.
 	leaders map[int32]session.NodeResult[nodeapi.QueueList]
+	// withoutLocks means that the leaders were not queried, because the report does not show locks.
+	withoutLocks bool
 }
 
-// describeQueues observes the members and offsets of the share group in names, or of all if names is empty.
-func describeQueues(
-	ctx context.Context, c *session.Cluster, client *kgo.Client, names []string,
-) (*queueObservation, error) {
-	if err := c.CheckQueues(ctx, client); err != nil {
-		return nil, err
-	}
-	return describeShareGroups(ctx, client, names)
-}
-
-// describeShareGroups is describeQueues for a cluster that may have no queues enabled.
-func describeShareGroups(ctx context.Context, client *kgo.Client, names []string) (*queueObservation, error) {
+// describeQueues observes the members and offsets of share groups.
+func describeQueues(ctx context.Context, client *kgo.Client, groups listing) *queueObservation {
 	admin := kadm.NewClient(client)
-	o := &queueObservation{described: kadm.DescribedShareGroups{}, offsets: kadm.DescribedShareGroupsOffsets{}}
-	if err := o.list(ctx, client, shareGroups, names); err != nil {
-		return nil, err
-	}
+	o := &queueObservation{listing: groups, described: kadm.DescribedShareGroups{}, offsets: kadm.DescribedShareGroupsOffsets{}}
 	for batch := range slices.Chunk(o.listed.Groups(), session.GroupsPerRequest) {
 		o.withoutDenied(hwv1alpha1.ResourceGroup, batch, func(names ...string) error {
 			described, err := admin.DescribeShareGroups(ctx, names...)
@@ -60,18 +49,17 @@ func describeShareGroups(ctx context.Context, client *kgo.Client, names []string
 			return err
 		})
 	}
-	return o, nil
+	return o
 }
 
 // collectQueues is describeQueues with the locks and the lag in time.
-func collectQueues(
-	ctx context.Context, c *session.Cluster, client *kgo.Client, names []string,
-) (*queueObservation, error) {
-	o, err := describeQueues(ctx, c, client, names)
+func (r request) collectQueues(ctx context.Context, client *kgo.Client) (*queueObservation, error) {
+	groups, err := r.list(ctx, client)
 	if err != nil {
 		return nil, err
 	}
-	o.queryLeaders(ctx, c, kadm.NewClient(client), url.Values{"group": names})
+	o := describeQueues(ctx, client, groups)
+	o.queryLeaders(ctx, r.cluster, kadm.NewClient(client), url.Values{"group": r.names})
 	o.observeAges(ctx, client)
 	if errors.Is(ctx.Err(), context.Canceled) {
 		return nil, ctx.Err()

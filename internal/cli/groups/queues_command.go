@@ -28,7 +28,7 @@ The exit code is 4 if a queue is blocked, or if a value is unknown because a bro
 }
 
 func runQueues(ctx context.Context, r request, client *kgo.Client) error {
-	observed, err := collectQueues(ctx, r.cluster, client, r.names)
+	observed, err := r.collectQueues(ctx, client)
 	if err != nil {
 		return err
 	}

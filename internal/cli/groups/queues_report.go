@@ -156,6 +156,9 @@ func (r *queueReporter) partition(group string, offset kadm.ShareOffset) QueuePa
 		p.StartOffset = &offset.StartOffset
 		p.Lag, p.LagSeconds = r.ages.lag(r.startOf(group, offset), &offset.Lag, r.ageGaps)
 	}
+	if r.withoutLocks {
+		return p
+	}
 	if detail, ok := r.topics[p.Topic].Partitions[p.Partition]; ok {
 		p.Leader = detail.Leader
 	}

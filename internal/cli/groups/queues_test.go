@@ -97,6 +97,14 @@ func TestAQueueWithoutAnAgeHasANote(t *testing.T) {
 	}
 }
 
+func TestAReportWithoutLocksHasOnlyItsOtherProblems(t *testing.T) {
+	o := observedQueues(t)
+	o.leaders, o.topics, o.described, o.withoutLocks = nil, nil, nil, true
+	if problems := o.report().Problems; len(problems) != 1 || !strings.Contains(problems[0], "the members of group") {
+		t.Errorf("got %q, want only the unknown members", problems)
+	}
+}
+
 func TestWhatABrokerDoesNotReportIsUnknown(t *testing.T) {
 	for _, c := range []struct {
 		problem, row string

@@ -61,13 +61,14 @@ func (s stored) sameOffsets(other stored) bool {
 // read fails unless it knows the group's members and offsets, or knows that the client can see no group with that name.
 func (r request) read(ctx context.Context, client *kgo.Client) (stored, error) {
 	name, result := r.names[0], stored{offsets: offsets{}}
+	groups, err := r.list(ctx, client)
+	if err != nil {
+		return result, err
+	}
 	var l *listing
 	var incomplete error
 	if r.kind == shareGroups {
-		o, err := describeQueues(ctx, r.cluster, client, r.names)
-		if err != nil {
-			return result, err
-		}
+		o := describeQueues(ctx, client, groups)
 		described, hasMembers := o.described[name]
 		starts, hasOffsets := o.offsets[name]
 		if l, incomplete = &o.listing, cmp.Or(described.Err, starts.Err, starts.Offsets.Error()); !hasMembers || !hasOffsets {
@@ -76,10 +77,7 @@ func (r request) read(ctx context.Context, client *kgo.Client) (stored, error) {
 		result.members = queueMembers(described)
 		starts.Offsets.Each(func(o kadm.ShareOffset) { result.offsets.set(o.Topic, o.Partition, o.StartOffset) })
 	} else {
-		o, err := describeGroups(ctx, client, r.names)
-		if err != nil {
-			return result, err
-		}
+		o := describeGroups(ctx, client, groups)
 		g := Group{Name: name}
 		committed, hasOffsets := o.committed[name]
 		if l, incomplete = &o.listing, cmp.Or(o.addMembers(&g), committed.Err, committed.Fetched.Error()); !hasOffsets {
