@@ -7,6 +7,7 @@ import (
 	. "github.com/onsi/gomega"
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
+	"github.com/highwater-io/highwater/pkg/kafka/marks"
 	"github.com/highwater-io/highwater/pkg/metadata"
 )
 
@@ -23,6 +24,7 @@ var _ = Describe("A User's groups", func() {
 		configs := func() map[string]string {
 			return maps.Collect(f.cluster.Image().Config(metadata.ResourceGroup, "workers").All())
 		}
+		keptByMirrors := func() map[string]string { return marks.SpecifiedConfigs(f.cluster.Image(), "workers") }
 		first := eventuallyUser(ctx, f.createUser(ctx, "a", locks("1")), hwv1alpha1.UserAccepted, hwv1alpha1.ReasonInvalidSpec)
 		Expect(f.aclsOf("User:a")).To(BeEmpty())
 		change(ctx, first, func(u *hwv1alpha1.User) { locks("20000")(&u.Spec) })
@@ -34,11 +36,13 @@ var _ = Describe("A User's groups", func() {
 		eventuallyGranted(ctx, second)
 		Expect(eventuallyGranted(ctx, first).Status.Groups).To(BeEmpty())
 		Eventually(configs).Should(Equal(map[string]string{lock: "40000"}))
+		Eventually(keptByMirrors).Should(Equal(configs()))
 
 		By("reverting another writer")
 		Expect(f.cluster.Access().AlterGroupConfig(ctx, "workers", map[string]string{lock: "15000"}, nil)).To(Succeed())
 		Eventually(configs).Should(Equal(map[string]string{lock: "40000"}))
 		change(ctx, second, func(u *hwv1alpha1.User) { u.Spec.Groups = nil })
 		Eventually(configs).Should(BeEmpty())
+		Eventually(keptByMirrors).Should(BeEmpty())
 	})
 })

@@ -1,7 +1,8 @@
 // Package groupconfig decides how an entry of a User's spec.groups changes the committed configs of its group. It is pure.
 //
-// The entry is the group's whole config, whoever has set the present one. Deleting the User changes nothing, because other
-// clients may still consume in the group.
+// The entry is the group's whole config, regardless of what has set the present one. The exception is a Mirror, which
+// copies the configs that the entry omits. Deleting the User changes nothing, because other clients may still consume in
+// the group.
 package groupconfig
 
 import (
@@ -11,11 +12,14 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/twmb/franz-go/pkg/kmsg"
+
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
 	"github.com/highwater-io/highwater/controllers/loss"
 	"github.com/highwater-io/highwater/controllers/omission"
 	"github.com/highwater-io/highwater/controllers/tenancy"
 	"github.com/highwater-io/highwater/pkg/kafka/brokerconfig"
+	"github.com/highwater-io/highwater/pkg/kafka/marks"
 	"github.com/highwater-io/highwater/pkg/kafka/mirrorlink"
 	"github.com/highwater-io/highwater/pkg/metadata"
 	"github.com/highwater-io/highwater/pkg/topicconfig"
@@ -65,6 +69,13 @@ func Plan(image *metadata.Image, group hwv1alpha1.UserGroup) (c Change) {
 		c.Invalid = fmt.Errorf("spec.groups[%s].config: %w", group.Name, invalid)
 	}
 	return c
+}
+
+// Mark returns the request that keeps Mirrors from overwriting an entry's values, or nil if it would change nothing.
+func Mark(image *metadata.Image, group hwv1alpha1.UserGroup) *kmsg.IncrementalAlterConfigsRequest {
+	specified := group.Configs()
+	maps.DeleteFunc(specified, func(name, _ string) bool { return !isCopied(name) })
+	return marks.SpecifyRequest(image, group.Name, specified)
 }
 
 func hasKey(configs map[string]string, name string) bool {

@@ -109,8 +109,8 @@ func (o *observed) alterGroup(ctx context.Context, group hwv1alpha1.UserGroup, c
 	if change.Invalid != nil {
 		return reject(hwv1alpha1.ReasonInvalidSpec, "%v", change.Invalid), nil
 	}
-	if change.Empty() {
-		return rejection{}, nil
+	if err := o.markGroup(ctx, group); err != nil || change.Empty() {
+		return rejection{}, err
 	}
 	err := o.connection.Admin().AlterGroupConfig(ctx, group.Name, change.Set, change.Remove)
 	if _, refused := errors.AsType[*cluster.RefusedError](err); refused {
@@ -129,6 +129,19 @@ func (o *observed) alterGroup(ctx context.Context, group hwv1alpha1.UserGroup, c
 		return rejection{}, errNotObserved
 	}
 	return rejection{}, nil
+}
+
+// markGroup protects an entry's values from Mirrors. A controller of 0.4.0 rejects that, and its Mirrors copy no group configs.
+func (o *observed) markGroup(ctx context.Context, group hwv1alpha1.UserGroup) error {
+	request := groupconfig.Mark(o.state.Image, group)
+	if request == nil {
+		return nil
+	}
+	err := o.connection.Admin().AlterMarks(ctx, request)
+	if _, rejected := errors.AsType[*cluster.RefusedError](err); rejected {
+		return nil
+	}
+	return err
 }
 
 // configuring returns the principals of the Users that manage the configs of some groups.

@@ -74,7 +74,7 @@ var Formats = []Format{
 	{Name: "Restore points", Since: 4},
 	ACLHostRanges,
 	Queues,
-	{Name: "Tenants' limits and marks of retained topics", Since: 5, Note: "0.4.0 keeps them, and does not enforce them."},
+	{Name: "Tenants' limits, and marks of retained topics and of Users' group configs", Since: 5, Note: "0.4.0 keeps them, and does not enforce them."},
 	{Name: "Typed losses of a restore", Since: 5, Note: "They include the text that 0.4.0 reads."},
 	{Name: "Reports of corrupt objects", Since: 5, Note: "0.4.0 ignores them."},
 	{Name: "Restored credentials that wait for their User", Since: 5, Note: "The operator revokes them on either release."},

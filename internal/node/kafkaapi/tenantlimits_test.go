@@ -8,6 +8,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/highwater-io/highwater/internal/wire"
+	"github.com/highwater-io/highwater/pkg/kafka/marks"
 	"github.com/highwater-io/highwater/pkg/kafka/tenantlimit"
 	"github.com/highwater-io/highwater/pkg/metadata"
 )
@@ -17,7 +18,7 @@ func TestTenantLimitsApplyToClientsThatCannotAlterTheCluster(t *testing.T) {
 	administrator := allowAlice(wire.OpAlter, wire.ClusterResource.Name, "*")
 	administrator.ResourceType = int8(wire.ClusterResource.Type)
 	for _, isAdministrator := range []bool{false, true} {
-		records := append(tenantlimit.Records(nil, &update.Resources[0]), allowAlice(wire.OpCreate, "shop.a", "*"))
+		records := append(marks.Records(nil, &update.Resources[0]), allowAlice(wire.OpCreate, "shop.a", "*"))
 		if isAdministrator {
 			records = append(records, administrator)
 		}

@@ -12,6 +12,7 @@ import (
 	"github.com/highwater-io/highwater/internal/node/nodetest"
 	"github.com/highwater-io/highwater/internal/storage/vfs"
 	"github.com/highwater-io/highwater/pkg/batch"
+	"github.com/highwater-io/highwater/pkg/kafka/marks"
 	"github.com/highwater-io/highwater/pkg/kafka/tenantlimit"
 	"github.com/highwater-io/highwater/pkg/metadata"
 	"github.com/highwater-io/highwater/pkg/nodeapi"
@@ -31,7 +32,7 @@ func newTenantTable(t *testing.T) tenantTable {
 
 func (b tenantTable) limit(bytes int64) {
 	update := tenantlimit.Update(b.env.Image(), map[string]tenantlimit.Limits{"shop.": {PartitionBytes: bytes}})
-	b.Apply(tenantlimit.Records(nil, &update.Resources[0])...)
+	b.Apply(marks.Records(nil, &update.Resources[0])...)
 }
 
 // mark gives the topic the quota of one that a client has created.

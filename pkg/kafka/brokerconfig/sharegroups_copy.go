@@ -6,6 +6,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/highwater-io/highwater/pkg/kafka/marks"
 	"github.com/highwater-io/highwater/pkg/metadata"
 )
 
@@ -18,11 +19,16 @@ func DeliveryConfigs() []string {
 }
 
 // DeliveryChanges returns the DeliveryConfigs to set so that a share group behaves as in another cluster, which has
-// described them. What the group only inherits there does not replace a config of its own here. The error describes the first value
-// that is invalid here; the others are still returned.
+// described them. A value that a User has specified stays, and so does any config of its own that the group only inherits
+// there. The error describes the first value that is invalid here; the others are still returned.
 func DeliveryChanges(image *metadata.Image, group string, source []Entry) (changes map[string]string, invalid error) {
 	changes = map[string]string{}
+	specified, committed := marks.SpecifiedConfigs(image, group), image.Config(metadata.ResourceGroup, group)
 	for _, own := range (Query{Names: DeliveryConfigs()}).Group(image, group) {
+		wanted, isSpecified := specified[own.Name]
+		if value, isSet := committed.Get(own.Name); isSpecified && isSet && value == wanted {
+			continue
+		}
 		for _, theirs := range source {
 			inherited := theirs.Source != kmsg.ConfigSourceGroupConfig
 			if theirs.Name != own.Name || theirs.Value == nil || inherited && own.Source == kmsg.ConfigSourceGroupConfig {

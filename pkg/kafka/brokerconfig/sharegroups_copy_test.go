@@ -7,6 +7,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/highwater-io/highwater/pkg/kafka/marks"
 	"github.com/highwater-io/highwater/pkg/metadata"
 )
 
@@ -33,5 +34,28 @@ func TestACopiedShareGroupDeliversAsInItsSource(t *testing.T) {
 	}
 	if err == nil || !strings.Contains(err.Error(), shareLock.max) {
 		t.Errorf("got %v, want an error that names the bound of the lock duration", err)
+	}
+}
+
+func TestACopyKeepsTheConfigsThatAUserHasSpecified(t *testing.T) {
+	mark := marks.SpecifyRequest(metadata.Empty(), "jobs", map[string]string{shareDeliveries.name: "8", shareLock.name: "20000"})
+	records := marks.Records(nil, &mark.Resources[0])
+	// The lock duration was changed after its User had been deleted.
+	for name, value := range map[string]string{shareDeliveries.name: "8", shareLock.name: "25000", shareReset: "earliest"} {
+		records = append(records, &metadata.ConfigRecord{ResourceType: metadata.ResourceGroup, ResourceName: "jobs", Name: name, Value: &value})
+	}
+	delta := metadata.NewDelta(metadata.Empty())
+	for _, record := range records {
+		if err := delta.Replay(record); err != nil {
+			t.Fatal(err)
+		}
+	}
+	var source []Entry
+	for name, value := range map[string]string{shareDeliveries.name: "3", shareLock.name: "40000", shareReset: "latest"} {
+		source = append(source, Entry{Name: name, Value: &value, Source: kmsg.ConfigSourceGroupConfig})
+	}
+	got, err := DeliveryChanges(delta.Image(0, 0), "jobs", source)
+	if want := map[string]string{shareLock.name: "40000", shareReset: "latest"}; err != nil || !maps.Equal(got, want) {
+		t.Errorf("got %v and %v, want %v", got, err, want)
 	}
 }

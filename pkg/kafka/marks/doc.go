@@ -11,6 +11,9 @@
 // client's request to delete one, also while the operator is down. A restore does not import the list, and releases up
 // to 0.4.0 ignore it.
 //
+// [SpecifiedConfigs] lists the configs that Users give their groups, which a Mirror does not overwrite with its source's.
+// A restore does not import the list, and releases up to 0.4.0 ignore it.
+//
 // [TermHistory] identifies the history of a metadata log by the terms of its active controllers. A quorum that starts on
 // an older copy of its volumes reuses offsets and epochs, so they cannot tell 2 histories apart. But its first record
 // begins a term of a new process, which the other history lacks for good.

@@ -112,10 +112,7 @@ func (l Loss) Record() *metadata.ConfigRecord { return restoreRecord(l.key(), ne
 
 // Request returns the request with which a node reports the loss to the controller.
 func (l Loss) Request() *kmsg.IncrementalAlterConfigsRequest {
-	return &kmsg.IncrementalAlterConfigsRequest{Resources: []kmsg.IncrementalAlterConfigsRequestResource{{
-		ResourceType: kmsg.ConfigResourceTypeBroker, ResourceName: RestoreResource,
-		Configs: []kmsg.IncrementalAlterConfigsRequestResourceConfig{{Name: l.key(), Value: new(l.String())}},
-	}}}
+	return Request(RestoreResource, kmsg.IncrementalAlterConfigsRequestResourceConfig{Name: l.key(), Value: new(l.String())})
 }
 
 // RequestedLoss is the inverse of Request, for one resource.

@@ -36,9 +36,7 @@ func RetainRequest(image *metadata.Image, wanted map[ident.UUID]string) *kmsg.In
 	if len(changes) == 0 {
 		return nil
 	}
-	return &kmsg.IncrementalAlterConfigsRequest{Resources: []kmsg.IncrementalAlterConfigsRequestResource{{
-		ResourceType: kmsg.ConfigResourceTypeBroker, ResourceName: RetainResource, Configs: changes[:min(len(changes), maxChanges)],
-	}}}
+	return Request(RetainResource, changes[:min(len(changes), maxChanges)]...)
 }
 
 // RetainRecords returns those that apply a request for the resource.

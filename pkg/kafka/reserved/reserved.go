@@ -41,10 +41,11 @@ var Resources = []Resource{
 		Name: marks.RestoreResource, Records: lossRecords, accepts: reportsLoss, Uncounted: true, affectsTopics: always,
 	},
 	{Name: marks.RetainResource, Records: marks.RetainRecords, Uncounted: true},
+	{Name: marks.GroupsResource, Records: marks.Records},
 	{Name: marks.TermsResource, Uncounted: true},
 	{Name: deletedtopic.ResourceName, Uncounted: true},
 	{Name: deletedtopic.NotesResourceName, Records: deletedtopic.NoteRecords, Uncounted: true},
-	{Name: tenantlimit.ResourceName, Records: tenantlimit.Records, Uncounted: true},
+	{Name: tenantlimit.ResourceName, Records: marks.Records, Uncounted: true},
 	{ // A restore imports the size limits of its topics.
 		Name: tenantlimit.MarksResourceName, Uncounted: true,
 	},

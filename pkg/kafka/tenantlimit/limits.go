@@ -97,21 +97,7 @@ func Update(image *metadata.Image, wanted map[string]Limits) *kmsg.IncrementalAl
 	if len(changes) == 0 {
 		return nil
 	}
-	return &kmsg.IncrementalAlterConfigsRequest{Resources: []kmsg.IncrementalAlterConfigsRequestResource{{
-		ResourceType: kmsg.ConfigResourceTypeBroker, ResourceName: ResourceName, Configs: changes,
-	}}}
-}
-
-// Records returns those that apply an Update.
-func Records(_ *metadata.Image, r *kmsg.IncrementalAlterConfigsRequestResource) (records []metadata.Record) {
-	for _, c := range r.Configs {
-		record := &metadata.ConfigRecord{ResourceType: metadata.ResourceBroker, ResourceName: ResourceName, Name: c.Name}
-		if c.Op != kmsg.IncrementalAlterConfigOpDelete {
-			record.Value = c.Value
-		}
-		records = append(records, record)
-	}
-	return records
+	return marks.Request(ResourceName, changes...)
 }
 
 func recorded(image *metadata.Image) metadata.Config {

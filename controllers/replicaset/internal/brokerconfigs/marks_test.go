@@ -12,6 +12,7 @@ import (
 	"github.com/highwater-io/highwater/controllers/replicaset/internal/findings"
 	"github.com/highwater-io/highwater/controllers/replicaset/internal/fixture"
 	"github.com/highwater-io/highwater/controllers/replicaset/internal/observed"
+	"github.com/highwater-io/highwater/pkg/kafka/marks"
 	"github.com/highwater-io/highwater/pkg/kafka/tenantlimit"
 )
 
@@ -27,7 +28,7 @@ func (c *controller) AlterMarks(_ context.Context, request *kmsg.IncrementalAlte
 	if c.requests++; c.old {
 		return &cluster.RefusedError{Code: kerr.InvalidRequest}
 	}
-	for _, record := range tenantlimit.Records(nil, &request.Resources[0]) {
+	for _, record := range marks.Records(nil, &request.Resources[0]) {
 		fixture.Commit(c.snap, record)
 	}
 	return nil
