@@ -41,8 +41,9 @@ on the group or --from-topic.`,
 		err := format.Print(s.Out, List{q.name, q.topic, selected}, func(w io.Writer) { renderLetters(w, selected, len(selected)) })
 		if len(selected) > 0 && format == "" {
 			first := selected[0].ID
+			read := []string{"consume", q.topic, "-p", fmt.Sprint(first.Partition), "--offset", fmt.Sprint(first.Offset), "-c", "1"}
 			fmt.Fprintf(s.ErrOut, "To read the first, run: %s\nTo send them back, see: %s queues redrive --help\n",
-				session.Text(s.Suggest("consume", q.topic, "-p", fmt.Sprint(first.Partition), "--offset", fmt.Sprint(first.Offset), "-c", "1")), s.Program)
+				s.Suggest(append(read, s.ClientArgs()...)...), s.Program)
 		}
 		return err
 	})
@@ -91,18 +92,16 @@ func bind(s *session.Session, cmd *cobra.Command, run func(context.Context, *que
 	flags.Func("count", "only this `number` of letters, the oldest", f.setCount)
 	flags.BoolVar(&f.redriven, "include-redriven", false, "also the letters that have been redriven")
 	topicFlag(s, cmd, &fromTopic, "from-topic", "the dead-letter `topic` (default: the one in the group's config)")
-	for flag, values := range map[string][]string{
+	session.CompleteValues(cmd, map[string][]string{
 		"cause": {string(Rejected), string(Exhausted)}, "id": nil, "from-timestamp": nil, "to-timestamp": nil, "count": nil,
-	} {
-		utilruntime.Must(cmd.RegisterFlagCompletionFunc(flag, cobra.FixedCompletions(values, cobra.ShellCompDirectiveNoFileComp)))
-	}
+	})
 	cmd.Args = session.GroupArgument
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		ctx := cmd.Context()
 		connecting, cancel := s.WithTimeout(ctx)
 		defer cancel()
 		return s.WithKafka(connecting, func(c *session.Cluster, client *kgo.Client) error {
-			q := &queue{reader: reader{s, c, client}, name: args[0], topic: fromTopic}
+			q := &queue{reader: reader{s, c, client}, name: args[0], topic: fromTopic, resumable: f.count == 0 && !f.redriven}
 			letters, err := q.scan(ctx, f.readsRedriven())
 			if err != nil {
 				return err

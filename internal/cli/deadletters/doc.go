@@ -11,6 +11,8 @@
 //     can therefore repeat 1 batch, but loses nothing. The dead-letter topic is never changed.
 //   - A record goes only to a partition in which the queue has a start offset, so the queue cannot start after it.
 //   - A record goes to a topic that another group reads, or may read, only with --allow-duplicates.
-//   - Whoever can write to the dead-letter topic can forge an origin, so only the queue's own topics are read or written, and
+//   - Any writer of the dead-letter topic can forge an origin, so only the queue's own topics are read or written, and
 //     a copy that cannot be matched with its original goes only to a topic that the user has named.
+//   - An original goes to another topic only if the queue has passed it. A queue keeps its offsets after its access to a
+//     topic is revoked, and a forged letter must not fetch later records for it.
 package deadletters

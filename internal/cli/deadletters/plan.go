@@ -27,9 +27,10 @@ type Redrive struct {
 	Sent    int       `json:"sent"`
 	Skipped []Skipped `json:"skipped"`
 
-	// started has the partitions in which the queue has a start offset, in ascending order.
-	started map[string][]int32
+	// started has the queue's start offsets, by topic and partition.
+	started map[string]map[int32]int64
 	toTopic string
+	sent    map[ID]bool
 }
 
 // Skipped is a letter that cannot be sent, and so does not count as redriven.
@@ -56,7 +57,7 @@ type Destination struct {
 func (o *redriveOptions) plan(ctx context.Context, q *queue, selected []Letter) (*Redrive, error) {
 	ctx, cancel := q.WithTimeout(ctx)
 	defer cancel()
-	started, err := q.startedPartitions(ctx)
+	started, err := q.startOffsets(ctx)
 	if err != nil {
 		return nil, err
 	}
@@ -65,7 +66,10 @@ func (o *redriveOptions) plan(ctx context.Context, q *queue, selected []Letter) 
 			"and let them poll once, or stop them and run: %s", q.name, o.toTopic,
 			q.SuggestOn("queues", "reset", q.name, "--to", "end", "--topic", o.toTopic, "--allow-new-topics"))
 	}
-	r := &Redrive{List: List{q.name, q.topic, []Letter{}}, Destinations: []Destination{}, Skipped: []Skipped{}, started: started, toTopic: o.toTopic}
+	r := &Redrive{
+		List: List{q.name, q.topic, []Letter{}}, Destinations: []Destination{}, Skipped: []Skipped{},
+		started: started, toTopic: o.toTopic, sent: map[ID]bool{},
+	}
 	counts := r.admit(selected)
 	if _, err := q.progress.after(r.Letters); err != nil {
 		return nil, err
@@ -87,7 +91,7 @@ func (o *redriveOptions) plan(ctx context.Context, q *queue, selected []Letter) 
 	return r, nil
 }
 
-func (q *queue) startedPartitions(ctx context.Context) (map[string][]int32, error) {
+func (q *queue) startOffsets(ctx context.Context) (map[string]map[int32]int64, error) {
 	described, err := kadm.NewClient(q.client).DescribeShareGroupOffsets(ctx, q.name)
 	group := described[q.name]
 	if err = cmp.Or(err, group.Err, group.Offsets.Error()); session.DeniedResource(err) == hwv1alpha1.ResourceGroup {
@@ -95,17 +99,21 @@ func (q *queue) startedPartitions(ctx context.Context) (map[string][]int32, erro
 	} else if err != nil {
 		return nil, fmt.Errorf("read the offsets of queue %q: %w\nFor the cause, run: %s", q.name, err, q.Suggest("status"))
 	}
-	started := map[string][]int32{}
+	started := map[string]map[int32]int64{}
 	for _, o := range group.Offsets.Sorted() {
-		if o.StartOffset >= 0 {
-			started[o.Topic] = append(started[o.Topic], o.Partition)
+		if o.StartOffset < 0 {
+			continue
 		}
+		if started[o.Topic] == nil {
+			started[o.Topic] = map[int32]int64{}
+		}
+		started[o.Topic][o.Partition] = o.StartOffset
 	}
 	return started, nil
 }
 
 func (r *Redrive) consumes(p Place) bool {
-	_, found := slices.BinarySearch(r.started[p.Topic], p.Partition)
+	_, found := r.started[p.Topic][p.Partition]
 	return found
 }
 
@@ -113,11 +121,15 @@ func (r *Redrive) consumes(p Place) bool {
 func (r *Redrive) admit(selected []Letter) map[string]int {
 	counts := map[string]int{}
 	for _, l := range selected {
-		if r.consumes(l.Origin) || r.toTopic != "" && l.Copy {
-			r.Letters = append(r.Letters, l)
-			counts[cmp.Or(r.toTopic, l.Origin.Topic)]++
-		} else {
+		destination := cmp.Or(r.toTopic, l.Origin.Topic)
+		switch {
+		case !r.consumes(l.Origin) && (r.toTopic == "" || !l.Copy):
 			r.skip(l, fmt.Sprintf("the queue has no offset in %s, or the client may not Describe that topic; a letter with a copy can go to --to-topic", l.Origin.key()))
+		case !l.Copy && destination != l.Origin.Topic && l.Origin.Offset >= r.started[l.Origin.Topic][l.Origin.Partition]:
+			r.skip(l, fmt.Sprintf("the letter has no copy, and the queue has not passed its record in %s; try again once it has finished the earlier records", l.Origin.key()))
+		default:
+			r.Letters = append(r.Letters, l)
+			counts[destination]++
 		}
 	}
 	return counts
@@ -130,7 +142,7 @@ func (r *Redrive) destination(l Letter) (string, int32) {
 	if r.toTopic == "" || r.toTopic == l.Origin.Topic && r.consumes(l.Origin) {
 		return l.Origin.Topic, l.Origin.Partition
 	}
-	partitions := r.started[r.toTopic]
+	partitions := slices.Sorted(maps.Keys(r.started[r.toTopic]))
 	return r.toTopic, partitions[int(l.Origin.Partition)%len(partitions)]
 }
 

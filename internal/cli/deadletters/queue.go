@@ -28,6 +28,8 @@ type queue struct {
 	// scan sets progress, and topic unless the user has.
 	topic    string
 	progress progress
+	// resumable means that the same command selects only the letters that a redrive has not sent.
+	resumable bool
 }
 
 // progressGroup starts with the queue's name, so that a tenant's prefix covers it.

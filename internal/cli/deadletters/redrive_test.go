@@ -45,9 +45,11 @@ func TestOnlyAProvenAbsenceOfOtherGroupsPasses(t *testing.T) {
 }
 
 func TestLetterFromATopicOfOthersIsNeitherReadNorSentThere(t *testing.T) {
-	letters := []Letter{{Origin: Place{"jobs", 1, 0}}, {Origin: Place{"bank", 0, 0}}, {Origin: Place{"bank", 3, 0}, Copy: true}}
-	for toTopic, want := range map[string]string{"": "jobs/1 ", "retry": "retry/4 retry/4 "} {
-		r := Redrive{started: map[string][]int32{"jobs": {0, 1}, "retry": {2, 4}}, toTopic: toTopic}
+	letters := []Letter{
+		{Origin: Place{"jobs", 1, 0}}, {Origin: Place{"jobs", 0, 5}}, {Origin: Place{"bank", 0, 0}}, {Origin: Place{"bank", 3, 0}, Copy: true},
+	}
+	for toTopic, want := range map[string]string{"": "jobs/1 jobs/0 ", "retry": "retry/4 retry/4 "} {
+		r := Redrive{started: map[string]map[int32]int64{"jobs": {0: 5, 1: 1}, "retry": {2: 0, 4: 0}}, toTopic: toTopic}
 		r.admit(letters)
 		var got string
 		for _, l := range r.Letters {
@@ -57,6 +59,13 @@ func TestLetterFromATopicOfOthersIsNeitherReadNorSentThere(t *testing.T) {
 		if got != want || len(r.Letters)+len(r.Skipped) != len(letters) {
 			t.Errorf("--to-topic=%s: got %q and skipped %v, want %q", toTopic, got, r.Skipped, want)
 		}
+	}
+}
+
+func TestInterruptedSelectionNamesTheLettersThatRemain(t *testing.T) {
+	r := Redrive{List: List{Letters: []Letter{{ID: ID{0, 1}}, {ID: ID{0, 2}}, {ID: ID{1, 7}}}}, sent: map[ID]bool{{0, 1}: true}}
+	if got := r.rest(false); got != ", and add --id 0/2,1/7" || r.rest(true) != "" {
+		t.Errorf("got %q, and %q for a command that resumes by itself", got, r.rest(true))
 	}
 }
 

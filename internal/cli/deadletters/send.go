@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"io"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kerr"
@@ -64,11 +65,25 @@ func (o *redriveOptions) run(ctx context.Context, q *queue, selected []Letter) e
 		}
 	}
 	if err = r.send(ctx, q); err != nil {
-		err = fmt.Errorf("%w\nNo dead letter is lost. To send the rest, run the command again", err)
+		err = fmt.Errorf("%w\nNo dead letter is lost. To send the rest, run the command again%s", err, r.rest(q.resumable))
 	}
 	return cmp.Or(err, o.Print(q.Out, r, func(w io.Writer) {
 		fmt.Fprintf(w, "\nRedrove %d of %s.\n", r.Sent, session.Count(len(selected), "dead letter"))
 	}), q.Warn(r.warnings()))
+}
+
+// rest returns the change of flags that selects the letters that are not sent yet, if one is needed.
+func (r *Redrive) rest(resumable bool) string {
+	var ids []string
+	for _, l := range r.Letters {
+		if !r.sent[l.ID] {
+			ids = append(ids, l.ID.String())
+		}
+	}
+	if resumable || len(ids) == 0 {
+		return ""
+	}
+	return ", and add --id " + strings.Join(ids, ",")
 }
 
 // send finishes the current batch when ctx ends, so that an interrupt repeats nothing.
@@ -202,6 +217,7 @@ func (r *Redrive) sendBatch(ctx context.Context, q *queue, producer *kgo.Client,
 		switch err := errs[record]; {
 		case err == nil:
 			sent = append(sent, batch.letters[i])
+			r.sent[batch.letters[i].ID] = true
 		case errors.Is(err, kerr.MessageTooLarge):
 			r.skip(batch.letters[i], fmt.Sprintf("the record is too large for topic %s; raise its max.message.bytes", record.Topic))
 		case failure == nil:

@@ -9,7 +9,6 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kgo"
-	utilruntime "k8s.io/apimachinery/pkg/util/runtime"
 
 	"github.com/highwater-io/highwater/internal/cli/session"
 )
@@ -65,9 +64,7 @@ With ACLs, the principal needs Read on the group and the topics.`,
 	flags.BoolVar(&o.allowNew, "allow-new-topics", false, "allow a --topic in which the group has no offsets, and create the group if necessary")
 	o.topics.addFlag(s, cmd, "reset only this topic, or its partitions with TOPIC:0,1; can be repeated")
 	cmd.MarkFlagsMutuallyExclusive("to", "to-offset", "shift-by")
-	for flag, values := range map[string][]string{"to": {"start", "end"}, "to-offset": nil, "shift-by": nil} {
-		utilruntime.Must(cmd.RegisterFlagCompletionFunc(flag, cobra.FixedCompletions(values, cobra.ShellCompDirectiveNoFileComp)))
-	}
+	session.CompleteValues(cmd, map[string][]string{"to": {"start", "end"}, "to-offset": nil, "shift-by": nil})
 	return k.bindChange(s, o.plan, cmd)
 }
 

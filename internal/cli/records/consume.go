@@ -92,7 +92,7 @@ group's applications.`,
 	cmd.MarkFlagsMutuallyExclusive("key", "key-base64")
 	cmd.MarkFlagsMutuallyExclusive("output", "show")
 	cmd.MarkFlagsMutuallyExclusive("output", "raw")
-	completeValues(cmd, map[string][]string{
+	session.CompleteValues(cmd, map[string][]string{
 		"show": fieldNames, "group-protocol": {classicProtocol, consumerProtocol},
 		"isolation-level": {readCommitted, readUncommitted}, "ack": slices.Sorted(maps.Keys(acks)),
 		"partitioner": keyHashNames, "key": nil, "key-base64": nil, "header": nil, "from-timestamp": nil, "to-timestamp": nil, "max-lateness": nil,

@@ -7,7 +7,6 @@ import (
 	"strconv"
 
 	"github.com/spf13/cobra"
-	utilruntime "k8s.io/apimachinery/pkg/util/runtime"
 
 	"github.com/highwater-io/highwater/internal/cli/session"
 	"github.com/highwater-io/highwater/pkg/kafka/topicname"
@@ -34,13 +33,6 @@ func completeTopic(s *session.Session) cobra.CompletionFunc {
 		details, err := t.admin.ListTopics(ctx)
 		return details.Names(), err
 	}))
-}
-
-// completeValues makes the shell offer these values of each flag, and no files.
-func completeValues(cmd *cobra.Command, flags map[string][]string) {
-	for flag, values := range flags {
-		utilruntime.Must(cmd.RegisterFlagCompletionFunc(flag, cobra.FixedCompletions(values, cobra.ShellCompDirectiveNoFileComp)))
-	}
 }
 
 // optionalNumber is a flag whose value is not negative, or unset.

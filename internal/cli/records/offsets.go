@@ -134,11 +134,11 @@ func (c *consumer) committedOffsets(ctx context.Context) (kadm.OffsetResponses, 
 	if c.group == "" {
 		return nil, nil
 	}
-	offsets, err := c.topic.admin.FetchOffsets(ctx, c.group)
-	// The first group of a cluster has no coordinator until a broker has created the offsets topic.
-	for kerr.IsRetriable(err) && pause(ctx) {
+	var offsets kadm.OffsetResponses
+	err := session.AwaitCoordinator(ctx, func() (err error) {
 		offsets, err = c.topic.admin.FetchOffsets(ctx, c.group)
-	}
+		return err
+	})
 	if err = cmp.Or(err, offsets.Error()); err != nil && !errors.Is(err, kerr.GroupIDNotFound) {
 		return nil, fmt.Errorf("read the offsets of group %q: %w\n%s", c.group, err, c.topic.statusHint())
 	}

@@ -81,7 +81,7 @@ unless you pass --keep; retention may delete a record with an old timestamp imme
 	cmd.MarkFlagsMutuallyExclusive("key", "key-separator")
 	cmd.MarkFlagsMutuallyExclusive("partition", "partitioner")
 	o.format.AddFlag(cmd)
-	completeValues(cmd, map[string][]string{"partitioner": keyHashNames, "input-format": {textInput, jsonInput}, "keep": keepNames})
+	session.CompleteValues(cmd, map[string][]string{"partitioner": keyHashNames, "input-format": {textInput, jsonInput}, "keep": keepNames})
 	return s.BindClient(cmd)
 }
 

@@ -3,6 +3,7 @@ package session
 import (
 	"context"
 	"errors"
+	"slices"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -38,12 +39,7 @@ func (a *Approval) Await(ctx context.Context, s *Session, question string) error
 // SuggestOn is Suggest for a subcommand with the principal and the listener of this invocation. Its argument, name, may
 // look like a flag.
 func (s *Session) SuggestOn(command, subcommand, name string, flags ...string) string {
-	f := s.clientFlags
-	for _, flag := range [][2]string{{"--user", f.user}, {"--command-config", f.commandConfig}, {"--listener", f.listener}} {
-		if flag[1] != "" {
-			flags = append(flags, flag[0], flag[1])
-		}
-	}
+	flags = slices.Concat(flags, s.ClientArgs(), givenFlags("--listener", s.clientFlags.listener))
 	if strings.HasPrefix(name, "-") {
 		return s.Suggest(append([]string{command, subcommand}, flags...)...) + " -- " + shellLine([]string{name})
 	}

@@ -11,6 +11,7 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/runtime/schema"
+	utilruntime "k8s.io/apimachinery/pkg/util/runtime"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
@@ -92,4 +93,11 @@ func (s *Session) completeNames(listKind schema.GroupVersionKind) cobra.Completi
 		}
 		return names, err
 	})
+}
+
+// CompleteValues makes the shell offer these values of each flag, and no files.
+func CompleteValues(cmd *cobra.Command, flags map[string][]string) {
+	for flag, values := range flags {
+		utilruntime.Must(cmd.RegisterFlagCompletionFunc(flag, cobra.FixedCompletions(values, cobra.ShellCompDirectiveNoFileComp)))
+	}
 }

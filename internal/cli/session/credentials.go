@@ -79,13 +79,8 @@ func (s *Session) BindTenant(cmd *cobra.Command) *cobra.Command {
 }
 
 // ClientArgs returns the flags that select the same principal as this invocation's.
-func (s *Session) ClientArgs() (args []string) {
-	for _, flag := range [][2]string{{"--user", s.clientFlags.user}, {"--command-config", s.clientFlags.commandConfig}} {
-		if flag[1] != "" {
-			args = append(args, flag[0], flag[1])
-		}
-	}
-	return args
+func (s *Session) ClientArgs() []string {
+	return givenFlags("--user", s.clientFlags.user, "--command-config", s.clientFlags.commandConfig)
 }
 
 // credentials are what a Kafka client presents. The zero value is an anonymous client.

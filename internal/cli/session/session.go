@@ -110,18 +110,29 @@ func (s *Session) ReplicaSetFlag() string { return s.replicaSet }
 // Suggest returns a command line that runs on the same cluster and namespace as this invocation. Arguments are quoted
 // for a POSIX shell where necessary.
 func (s *Session) Suggest(args ...string) string {
-	for _, flag := range [][2]string{{"-r", s.replicaSet}, {"-n", *s.kube.Namespace}, {"--context", *s.kube.Context}, {"--kubeconfig", *s.kube.KubeConfig}} {
-		if flag[1] != "" {
-			args = append(args, flag[0], flag[1])
+	return s.Program + " " + shellLine(slices.Concat(args, givenFlags(
+		"-r", s.replicaSet, "-n", *s.kube.Namespace, "--context", *s.kube.Context, "--kubeconfig", *s.kube.KubeConfig,
+		"--cluster", *s.kube.ClusterName, "--server", *s.kube.APIServer, "--as", *s.kube.Impersonate,
+	)))
+}
+
+// givenFlags returns the pairs of a flag and its value in which the value is not empty.
+func givenFlags(pairs ...string) (args []string) {
+	for pair := range slices.Chunk(pairs, 2) {
+		if pair[1] != "" {
+			args = append(args, pair...)
 		}
 	}
-	return s.Program + " " + shellLine(args)
+	return args
 }
 
 func shellLine(args []string) string {
 	words := slices.Clone(args)
 	for i, word := range words {
-		if !plainWord.MatchString(word) {
+		switch {
+		case Text(word) != word: // The output would escape it, and the shell must reverse that.
+			words[i] = "$'" + Text(strings.NewReplacer(`\`, `\\`, "'", `\'`).Replace(word)) + "'"
+		case !plainWord.MatchString(word):
 			words[i] = "'" + strings.ReplaceAll(word, "'", `'\''`) + "'"
 		}
 	}

@@ -61,4 +61,8 @@ func TestSuggestedCommandKeepsTheClusterAndQuotesArguments(t *testing.T) {
 	if got, want := s.Suggest("partition", "a/0"), `kubectl highwater partition a/0 -n kafka --context 'it'\''s prod'`; got != want {
 		t.Errorf("got %s, want %s", got, want)
 	}
+	*s.kube.Namespace, *s.kube.Context, *s.kube.ClusterName = "", "", "west"
+	if got, want := Text(s.Suggest("groups", "it's\\\r")), `kubectl highwater groups $'it\'s\\\r' --cluster west`; got != want {
+		t.Errorf("got %s, want %s", got, want)
+	}
 }
