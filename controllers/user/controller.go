@@ -1,6 +1,7 @@
 package user
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"slices"
@@ -221,10 +222,11 @@ func (r *Reconciler) manage(ctx context.Context, o *observed, u *hwv1alpha1.User
 		planner, result.rejected = planHold, reject(hwv1alpha1.ReasonRefused, "%v", problem)
 	}
 	// The groups go first, because a queue's first fetch fixes where it starts. A failure must not delay a revocation.
-	err = r.applyGroups(ctx, o, u, grant, &result)
-	if whole := planner; len(u.Spec.Groups) > 0 && (err != nil || result.rejected.reason != "") {
+	groupRejected, err := r.applyGroups(ctx, o, u, grant, &result)
+	result.rejected = cmp.Or(result.rejected, groupRejected)
+	if whole := planner; len(u.Spec.Groups) > 0 && (err != nil || groupRejected.reason != "") {
 		planner = func(have stored, u *hwv1alpha1.User, verify verifier) plan {
-			return whole(have, u, verify).withoutGroupAccess()
+			return whole(have, u, verify).withoutGroupAccess(have.allows)
 		}
 	}
 	if err != nil {
@@ -243,7 +245,7 @@ func (r *Reconciler) manage(ctx context.Context, o *observed, u *hwv1alpha1.User
 	}
 	verify := r.derivations.verifier(result.password)
 	sent, err := o.converge(ctx, result.password, func(have stored) plan {
-		return append(planOverlap(have, o.now, u.PasswordOverlap()), planner(have, confined, verify)...)
+		return append(planOverlap(have, o.now, u.PasswordOverlap(), result.endedOverlap), planner(have, confined, verify)...)
 	})
 	result.events = append(result.events, accessEvents(u, before, sent)...)
 	var refused *cluster.RefusedError

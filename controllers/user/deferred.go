@@ -66,8 +66,8 @@ func (r *Reconciler) forgetDeletions(ctx context.Context, o *observed) {
 		return
 	}
 	for grant := range access.LoginGrants(o.state.Image) {
-		uid, _ := grant.UserUID()
-		delete(done, types.UID(uid))
+		user, _ := grant.User()
+		delete(done, types.UID(user.UID))
 	}
 	if len(done) == 0 {
 		return

@@ -1,8 +1,6 @@
 package user
 
 import (
-	"strings"
-
 	"k8s.io/apimachinery/pkg/types"
 	"k8s.io/apimachinery/pkg/util/validation"
 
@@ -30,7 +28,7 @@ func holderOf(u *hwv1alpha1.User) holder {
 }
 
 func (h holder) credential() string {
-	return access.UserPrefix + string(h.kind) + "_" + h.name + "_" + string(h.uid) + ifSet(h.namespace, "_"+h.namespace)
+	return access.GrantUser{Type: string(h.kind), Name: h.name, UID: string(h.uid), Namespace: h.namespace}.Credential()
 }
 
 // String names the User in the ReplicaSet's events.
@@ -39,11 +37,10 @@ func (h holder) String() string {
 }
 
 func parseHolder(grant access.LoginGrant) (holder, bool) {
-	rest, ours := strings.CutPrefix(grant.Credential, access.UserPrefix)
-	parts := strings.Split(rest, "_")
-	if !ours || len(parts) < 3 || len(validation.IsDNS1123Subdomain(parts[1])) > 0 {
+	u, ours := grant.User()
+	if !ours || len(validation.IsDNS1123Subdomain(u.Name)) > 0 {
 		return holder{}, false
 	}
-	h := holder{kind: hwv1alpha1.UserAuthenticationType(parts[0]), name: parts[1], uid: types.UID(parts[2]), namespace: strings.Join(parts[3:], "_")}
-	return h, len(parts) == 3 || len(validation.IsDNS1123Label(h.namespace)) == 0
+	h := holder{kind: hwv1alpha1.UserAuthenticationType(u.Type), name: u.Name, uid: types.UID(u.UID), namespace: u.Namespace}
+	return h, h.namespace == "" || len(validation.IsDNS1123Label(h.namespace)) == 0
 }

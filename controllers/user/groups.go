@@ -21,22 +21,23 @@ import (
 	"github.com/highwater-io/highwater/controllers/omission"
 	"github.com/highwater-io/highwater/controllers/report"
 	"github.com/highwater-io/highwater/controllers/tenancy"
+	"github.com/highwater-io/highwater/pkg/kafka/access"
 	"github.com/highwater-io/highwater/pkg/metadata"
 )
 
 // whileMirrored is how often a User checks whether the Mirrors still copy the configs that it omits.
 const whileMirrored = time.Minute
 
-// applyGroups makes the configs of u's groups match its spec, and adds the findings to result. A rejected group does not
-// stop the others. After an error, it is unknown which configs are committed.
-func (r *Reconciler) applyGroups(ctx context.Context, o *observed, u *hwv1alpha1.User, grant tenancy.Grant, result *outcome) error {
+// applyGroups makes the configs of u's groups match its spec, adds the findings to result, and returns the first
+// rejection. That does not stop the other groups. After an error, it is unknown which configs are committed.
+func (r *Reconciler) applyGroups(ctx context.Context, o *observed, u *hwv1alpha1.User, grant tenancy.Grant, result *outcome) (first rejection, _ error) {
 	managed, held := []string{}, []omission.Held(nil)
 	for _, group := range u.ManagedGroups() {
 		_, listed := groupconfig.EntryOf(u, group.Name)
 		// A tenant can write its status, so the grant is also checked for the groups that only the status has.
 		if err := grant.CheckGroup(o.state.Image, group); err != nil {
 			if listed {
-				result.rejected = cmp.Or(result.rejected, reject(hwv1alpha1.ReasonOutsideGrant, "%v", err))
+				first = cmp.Or(first, reject(hwv1alpha1.ReasonOutsideGrant, "%v", err))
 				o.recheckAfter(afterRejection) // Another User can make room within the limit.
 			}
 			if grant.CoversGroup(group.Name) && slices.Contains(u.Status.Groups, group.Name) {
@@ -46,11 +47,11 @@ func (r *Reconciler) applyGroups(ctx context.Context, o *observed, u *hwv1alpha1
 		}
 		others, err := r.claimantsOf(ctx, o, group.Name)
 		if err != nil {
-			return err
+			return first, err
 		}
 		if rival := groupconfig.Rival(u, group.Name, others); rival != nil {
 			if err := groupconfig.CheckRival(u, rival, group.Name); err != nil {
-				result.rejected = cmp.Or(result.rejected, reject(hwv1alpha1.ReasonAlreadyClaimed, "%v", err))
+				first = cmp.Or(first, reject(hwv1alpha1.ReasonAlreadyClaimed, "%v", err))
 				continue
 			}
 			if !listed {
@@ -60,7 +61,7 @@ func (r *Reconciler) applyGroups(ctx context.Context, o *observed, u *hwv1alpha1
 		change := groupconfig.Plan(o.state.Image, group)
 		rejected, err := o.alterGroup(ctx, group, change, result)
 		if err != nil {
-			return err
+			return first, err
 		}
 		if change.Deferred {
 			o.recheckAfter(whileMirrored)
@@ -71,28 +72,45 @@ func (r *Reconciler) applyGroups(ctx context.Context, o *observed, u *hwv1alpha1
 		if listed || rejected.reason != "" || change.Deferred || len(change.Held) > 0 {
 			managed = append(managed, group.Name)
 		}
-		result.rejected, held = cmp.Or(result.rejected, rejected), append(held, change.Held...)
+		first, held = cmp.Or(first, rejected), append(held, change.Held...)
 	}
 	result.groups = managed[:min(len(managed), 2*hwv1alpha1.MaxUserGroups)]
 	if len(held) > 0 {
 		result.held = strings.TrimPrefix(result.held+". "+omission.Message(held), ". ")
 	}
-	return nil
+	return first, nil
 }
 
 // withoutGroupAccess removes the new permissions on groups from a plan. They wait for the groups' configs, because a queue's
-// first fetch fixes where it starts.
-func (p plan) withoutGroupAccess() (rest plan) {
-	for _, s := range p {
-		if len(s.create) == 0 {
+// first fetch fixes where it starts. A group that both the present and the new Allows cover stays accessible.
+func (p plan) withoutGroupAccess(present []rule) (rest plan) {
+	var withheld []rule
+	for _, s := range p { // A plan creates the Allows before it removes any.
+		switch {
+		case len(s.create) > 0:
+			rest.create(slices.DeleteFunc(slices.Clone(s.create), func(r rule) bool {
+				isNew := r.allowsGroups() && !r.withinAny(present)
+				if isNew {
+					withheld = append(withheld, r)
+				}
+				return isNew
+			}))
+		case len(s.remove) > 0:
+			rest.remove(slices.DeleteFunc(slices.Clone(s.remove), func(r rule) bool { return r.allowsGroups() && r.withinAny(withheld) }))
+		default:
 			rest = append(rest, s)
-			continue
 		}
-		rest.create(slices.DeleteFunc(slices.Clone(s.create), func(r rule) bool {
-			return r.resourceType == int8(kmsg.ACLResourceTypeGroup) && r.permission == int8(kmsg.ACLPermissionTypeAllow)
-		}))
 	}
 	return rest
+}
+
+func (r rule) allowsGroups() bool {
+	return r.resourceType == int8(kmsg.ACLResourceTypeGroup) && r.permission == int8(kmsg.ACLPermissionTypeAllow)
+}
+
+// withinAny reports whether one of others applies to all of r's resources, operations and hosts.
+func (r rule) withinAny(others []rule) bool {
+	return slices.ContainsFunc(others, func(other rule) bool { return access.Includes(new(other.entry("")), new(r.entry(""))) })
 }
 
 // claimantsOf returns the Users that have a group, and may configure it.

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"context"
 	"crypto/rand"
+	"fmt"
 	"slices"
 	"time"
 
@@ -20,8 +21,14 @@ import (
 	"github.com/highwater-io/highwater/pkg/release"
 )
 
-// annotationRotation is on a User's Secret. It has the last rotation.requestedAt that has been served.
-const annotationRotation = "replication.highwater.dev/rotation-requested-at"
+// The annotations of a User's Secret.
+const (
+	// annotationRotation has the last rotation.requestedAt that has been served.
+	annotationRotation = "replication.highwater.dev/rotation-requested-at"
+	// annotationEnded has the start of the last overlap that has ended, in Unix milliseconds. Older volumes and backups
+	// still have that overlap.
+	annotationEnded = "replication.highwater.dev/ended-overlap"
+)
 
 // rotate applies spec.authentication.rotation to the result of choosePassword. It is the only origin of an overlap, so every
 // other change of a password, such as the deletion of the Secret, revokes the old one.
@@ -107,8 +114,8 @@ func planRotation(have stored, replaced, next verifier, now time.Time, overlap t
 }
 
 // planOverlap moves the end of an overlap in progress. It removes the keys of an expired password, so that neither a longer
-// overlap nor a clock that is set back revives it.
-func planOverlap(have stored, now time.Time, overlap time.Duration) (p plan) {
+// overlap nor a clock that is set back revives it. ended is the result of endedOverlap.
+func planOverlap(have stored, now time.Time, overlap time.Duration, ended string) (p plan) {
 	for _, mechanism := range mechanisms {
 		credential := have.credentials[mechanism]
 		if !access.Overlaps(credential) {
@@ -116,7 +123,7 @@ func planOverlap(have stored, now time.Time, overlap time.Duration) (p plan) {
 		}
 		r := credential.Rotation
 		want := access.Overlap{AtMs: r.AtMs}
-		if until := r.AtMs + overlap.Milliseconds(); overlap > 0 && now.UnixMilli() < min(until, r.UntilMs) {
+		if until := r.AtMs + overlap.Milliseconds(); overlap > 0 && now.UnixMilli() < min(until, r.UntilMs) && ended != fmt.Sprint(r.AtMs) {
 			want.StoredKey, want.UntilMs = r.StoredKey, until
 		}
 		if want.UntilMs != r.UntilMs || !bytes.Equal(want.StoredKey, r.StoredKey) {
@@ -124,6 +131,16 @@ func planOverlap(have stored, now time.Time, overlap time.Duration) (p plan) {
 		}
 	}
 	return p
+}
+
+// endedOverlap returns the next value of annotationEnded, which is stored before the old password is revoked.
+func endedOverlap(have stored, now time.Time, overlap time.Duration, recorded string) string {
+	for _, s := range planOverlap(have, now, overlap, recorded) {
+		if len(s.overlap.StoredKey) == 0 {
+			return fmt.Sprint(s.overlap.AtMs)
+		}
+	}
+	return recorded
 }
 
 // beginOverlap makes the brokers accept the new password, and returns a remark for the event. It precedes the write of the

@@ -46,14 +46,14 @@ func TestRotationKeepsTheSecretsPasswordUntilTheOverlapEnds(t *testing.T) {
 		}
 	}
 	resize := func(after, overlap time.Duration) {
-		b.run(u.Principal(), "", planOverlap(b.stored(u), rotatedAt.Add(after), overlap), func() {})
+		b.run(u.Principal(), "", planOverlap(b.stored(u), rotatedAt.Add(after), overlap, ""), func() {})
 	}
 	original := b.Image()
 	b.rotate(u, "first", "lost") // The operator ends before it writes the Secret.
 	b.rotate(u, "first", "second")
 	expect(0, "first", "second")
 	expect(time.Hour, "second")
-	if p := append(b.plan(u, "second"), planOverlap(b.stored(u), rotatedAt, time.Hour)...); len(p) > 0 {
+	if p := append(b.plan(u, "second"), planOverlap(b.stored(u), rotatedAt, time.Hour, "")...); len(p) > 0 {
 		t.Errorf("the rotation does not converge: %s", p)
 	}
 
@@ -74,6 +74,23 @@ func TestRotationKeepsTheSecretsPasswordUntilTheOverlapEnds(t *testing.T) {
 	b.rotate(u, "third", "second")
 	b.apply(u, "first")
 	expect(0, "first")
+}
+
+func TestOlderVolumesDoNotReviveARevokedPassword(t *testing.T) {
+	b, u := newRotationBench(t)
+	b.rotate(u, "first", "second")
+	snapshot := b.stored(u)
+	if ended := endedOverlap(snapshot, rotatedAt, time.Hour, ""); ended != "" {
+		t.Errorf("the overlap in progress is recorded as ended: %s", ended)
+	}
+	ended := endedOverlap(snapshot, rotatedAt, 0, "")
+	// The spec has its overlap again, and the cluster starts on the snapshot.
+	b.run(u.Principal(), "", planOverlap(snapshot, rotatedAt, time.Hour, endedOverlap(snapshot, rotatedAt, time.Hour, ended)), func() {})
+	for _, credential := range b.stored(u).credentials {
+		if valid := access.ValidPasswords(credential, rotatedAt); len(valid) != 1 || !b.verifier("second")(valid[0]) {
+			t.Errorf("mechanism %d accepts %d passwords, want only the current one", credential.Mechanism, len(valid))
+		}
+	}
 }
 
 func TestOnlyARotationWithAnOverlapKeepsTheOldPassword(t *testing.T) {

@@ -67,6 +67,10 @@ func (r *Reconciler) reconcileSecret(ctx context.Context, o *observed, u *hwv1al
 	if c.request != "" {
 		next.Annotations[annotationRotation] = c.request
 	}
+	ended := endedOverlap(o.stored, o.now, u.PasswordOverlap(), current.Annotations[annotationEnded])
+	if ended != "" {
+		next.Annotations[annotationEnded] = ended
+	}
 	var overlap string
 	if c.replaced != "" {
 		// An outdated copy of the Secret, or a write that is not admitted, would rotate again and displace a password in use.
@@ -86,7 +90,7 @@ func (r *Reconciler) reconcileSecret(ctx context.Context, o *observed, u *hwv1al
 	}
 	result.secretName, result.listener, result.noEndpoint, result.notAfter = name, e.listener, problem, c.notAfter
 	result.password, result.newPassword = c.password, c.password != "" && c.issued != ""
-	result.pending = c.waiting
+	result.pending, result.endedOverlap = c.waiting, ended
 	if c.issued != "" {
 		result.events = append(result.events, report.Event{
 			Reason: hwv1alpha1.EventCredentialsIssued, Key: next.ResourceVersion, Message: fmt.Sprintf("wrote %s to Secret %s%s", c.issued, name, overlap),

@@ -42,6 +42,8 @@ type outcome struct {
 	// password is the one in the Secret. newPassword means that this reconciliation put it there.
 	password    string
 	newPassword bool
+	// endedOverlap is the Secret's annotationEnded.
+	endedOverlap string
 
 	events []report.Event
 }

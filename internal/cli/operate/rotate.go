@@ -10,13 +10,13 @@ import (
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"k8s.io/apimachinery/pkg/api/meta"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
-	utilruntime "k8s.io/apimachinery/pkg/util/runtime"
 	"k8s.io/apimachinery/pkg/util/wait"
 	"k8s.io/client-go/util/retry"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
 	"github.com/highwater-io/highwater/internal/cli/session"
+	"github.com/highwater-io/highwater/pkg/kafka/access"
 )
 
 // userPollInterval is short because the operator applies a User within milliseconds.
@@ -65,12 +65,12 @@ The exit code is 4 if the operator has not applied the change within --timeout.`
 		},
 	}
 	flags := cmd.Flags()
-	flags.StringVar((*string)(&r.overlap), "overlap", "24h", "how long the old password stays valid, from 0s to 30d")
+	flags.StringVar((*string)(&r.overlap), "overlap", "", "how long the old password stays valid, from 0s to 30d (default: the User's overlap, or 24h)")
 	flags.BoolVar(&r.finish, "finish", false, "revoke the old password of the rotation in progress, and keep the new one")
 	flags.BoolVar(&r.force, "force", false, "revoke the old password of the rotation in progress even if clients may use it")
 	flags.BoolVar(&dryRun, "dry-run", false, "print what would happen and change nothing")
 	cmd.MarkFlagsMutuallyExclusive("overlap", "finish")
-	utilruntime.Must(cmd.RegisterFlagCompletionFunc("overlap", cobra.FixedCompletions([]string{"0s", "1h", "24h", "7d"}, cobra.ShellCompDirectiveNoFileComp)))
+	session.CompleteValues(cmd, map[string][]string{"overlap": {"0s", "1h", "24h", "7d"}})
 	format.AddFlag(cmd)
 	s.Bind(cmd).Flag("namespace").Usage = "namespace of the User (default: that of the kubeconfig context)"
 	return cmd
@@ -89,9 +89,9 @@ func (r rotation) run(ctx context.Context, s *session.Session, name string, dryR
 	if dryRun {
 		writer = client.NewDryRunClient(kube)
 	}
-	var u *hwv1alpha1.User
+	var before, u *hwv1alpha1.User
 	err = retry.RetryOnConflict(retry.DefaultRetry, func() error { // The decision depends on the status.
-		before := &hwv1alpha1.User{}
+		before = &hwv1alpha1.User{}
 		if err := kube.Get(ctx, client.ObjectKey{Namespace: namespace, Name: name}, before); err != nil {
 			return err
 		}
@@ -115,7 +115,24 @@ func (r rotation) run(ctx context.Context, s *session.Session, name string, dryR
 	if report.DryRun = dryRun; dryRun {
 		return report, nil
 	}
-	return report, awaitUser(ctx, kube, u, &report)
+	if err := awaitUser(ctx, kube, u, &report); err != nil || !r.finish || report.State != Complete {
+		return report, err
+	}
+	return report, restoreOverlap(ctx, kube, u, before.Spec.Authentication.Rotation)
+}
+
+// restoreOverlap undoes the overlap of 0s with which --finish has revoked the old password. The next change of the password
+// would otherwise cut off the User's clients.
+func restoreOverlap(ctx context.Context, kube client.Writer, u *hwv1alpha1.User, previous *hwv1alpha1.PasswordRotation) error {
+	if previous == nil {
+		return nil
+	}
+	patch := client.MergeFrom(u.DeepCopy())
+	u.Spec.Authentication.Rotation.Overlap = previous.Overlap
+	if err := kube.Patch(ctx, u, patch); err != nil {
+		return fmt.Errorf("the old password of User %s is revoked, but its overlap is still 0s: %w\nSet spec.authentication.rotation.overlap to %s", u.Name, err, previous.Overlap)
+	}
+	return nil
 }
 
 // awaitUser waits until the operator has applied a User's spec, or ctx has expired.
@@ -134,6 +151,10 @@ func awaitUser(ctx context.Context, kube client.Reader, requested *hwv1alpha1.Us
 		case accepted == nil || u.Status.ObservedGeneration < requested.Generation:
 		case accepted.Status != metav1.ConditionTrue:
 			report.Message = accepted.Reason + ": " + accepted.Message
+			// The operator still applies the credentials of a User that it partly rejects, and the digest covers them.
+			if digest := u.Status.AccessDigest; digest != requested.Status.AccessDigest && digest != access.Unknown && accepted.Status == metav1.ConditionFalse {
+				report.State, report.OldPassword = Complete, u.Status.OldPassword
+			}
 		default:
 			report.State, report.Message, report.OldPassword = Complete, "", u.Status.OldPassword
 		}

@@ -19,13 +19,14 @@ var errReverted = errors.New("another client has changed spec.authentication.rot
 
 // rotation has the flags of the rotate command.
 type rotation struct {
+	// overlap is empty for the default.
 	overlap       hwv1alpha1.Duration
 	finish, force bool
 }
 
 // validate also sets the overlap of --finish.
 func (r *rotation) validate() error {
-	switch overlap, err := r.overlap.Parse(); {
+	switch overlap, err := cmp.Or(r.overlap, defaultOverlap).Parse(); {
 	case err != nil || overlap < 0 || overlap > access.MaxOverlap || strings.ContainsAny(string(r.overlap), ".+"), overlap%time.Second != 0:
 		return session.Usagef("--overlap=%q is invalid; use whole numbers from 0s to 30d, such as 90m or 7d", r.overlap)
 	case overlap == 0 || r.finish:
@@ -34,11 +35,23 @@ func (r *rotation) validate() error {
 	return nil
 }
 
-const noOverlap hwv1alpha1.Duration = "0s"
+const (
+	noOverlap      hwv1alpha1.Duration = "0s"
+	defaultOverlap hwv1alpha1.Duration = "24h"
+)
+
+// overlapFor returns the flag's overlap, or else the User's.
+func (r rotation) overlapFor(u *hwv1alpha1.User) hwv1alpha1.Duration {
+	if r.overlap == "" && u.PasswordOverlap() > 0 {
+		return u.Spec.Authentication.Rotation.Overlap
+	}
+	return cmp.Or(r.overlap, defaultOverlap)
+}
 
 // apply returns the User with the rotation in its spec, or why that would cut off clients.
 func (r rotation) apply(u *hwv1alpha1.User, now time.Time) (*hwv1alpha1.User, error) {
 	old, generated := u.Status.OldPassword, u.Spec.Authentication.PasswordSecretRef == nil
+	overlap, _ := r.overlapFor(u).Parse()
 	switch {
 	case u.Spec.Authentication.Type != hwv1alpha1.UserPassword:
 		return nil, fmt.Errorf("it has the type %s; the operator renews certificates itself, and deleting the User revokes its access", u.Spec.Authentication.Type)
@@ -54,10 +67,14 @@ func (r rotation) apply(u *hwv1alpha1.User, now time.Time) (*hwv1alpha1.User, er
 	case !r.finish && old != nil && generated:
 		return nil, fmt.Errorf("the last rotation overlaps until %s, and another would revoke its old password; run --finish first, or pass --force",
 			old.ValidUntil.UTC().Format(time.RFC3339))
+	case !r.finish && old != nil && overlap < u.PasswordOverlap():
+		return nil, fmt.Errorf("the last rotation overlaps until %s, and a shorter overlap would revoke its old password earlier; run --finish first, or pass --force",
+			old.ValidUntil.UTC().Format(time.RFC3339))
 	}
 	u = u.DeepCopy()
 	spec := cmp.Or(u.Spec.Authentication.Rotation, &hwv1alpha1.PasswordRotation{})
-	if spec.Overlap = r.overlap; generated && !r.finish {
+	spec.Overlap = r.overlapFor(u)
+	if generated && !r.finish {
 		spec.RequestedAt = new(metav1.NewTime(NextTimestamp(spec.RequestedAt, now)))
 	}
 	u.Spec.Authentication.Rotation = spec
@@ -84,20 +101,24 @@ type RotationReport struct {
 	NewPassword bool                `json:"newPassword"`
 	Overlap     hwv1alpha1.Duration `json:"overlap"`
 	DryRun      bool                `json:"dryRun,omitempty"`
-	// State is empty for a dry run. Message is the cause of TimedOut.
+	// State is empty for a dry run. Message is the cause of TimedOut, or else a problem of the User that did not prevent the rotation.
 	State       State                         `json:"state,omitempty"`
 	Message     string                        `json:"message,omitempty"`
 	OldPassword *hwv1alpha1.OldPasswordStatus `json:"oldPassword,omitempty"`
+
+	// finish is set for --finish, after which the User has its previous overlap again.
+	finish bool
 }
 
 func (r rotation) report(u *hwv1alpha1.User) RotationReport {
 	report := RotationReport{
-		Namespace: u.Namespace, User: u.Name, Principal: u.Principal(), Secret: u.SecretName(), Overlap: r.overlap, OldPassword: u.Status.OldPassword,
+		Namespace: u.Namespace, User: u.Name, Principal: u.Principal(), Secret: u.SecretName(), Overlap: u.Spec.Authentication.Rotation.Overlap,
+		OldPassword: u.Status.OldPassword,
 	}
 	if ref := u.Spec.Authentication.PasswordSecretRef; ref != nil {
 		report.Source = string(ref.Name)
 	}
-	report.NewPassword = report.Source == "" && !r.finish
+	report.NewPassword, report.finish = report.Source == "" && !r.finish, r.finish
 	return report
 }
 
@@ -107,6 +128,9 @@ func (r RotationReport) write(w io.Writer, suggest func(...string) string) {
 	case r.State == TimedOut:
 		line("The change of User %s is requested, but not confirmed: %s.", r.User, r.Message)
 		line("Assume that its old password is still valid, and check it with kubectl describe hwu %s -n %s", r.User, r.Namespace)
+		if r.finish {
+			line("Its spec.authentication.rotation.overlap stays 0s; set it again once the old password is revoked.")
+		}
 		return
 	case r.DryRun:
 		line("Dry run; nothing has changed. The result would be:")
@@ -127,8 +151,11 @@ func (r RotationReport) write(w io.Writer, suggest func(...string) string) {
 		line("  kubectl get hwu %s -n %s -o jsonpath='{.status.oldPassword}'", r.User, r.Namespace)
 		line("  %s", suggest("rotate", r.User, "--finish"))
 	}
+	if r.Message != "" {
+		line("The operator rejects another part of the User: %s", r.Message)
+	}
 	switch {
-	case r.Source == "":
+	case r.Source == "", r.finish:
 	case r.Overlap == noOverlap:
 		line("To replace the current password, change Secret %s. Each change now revokes the old one immediately.", r.Source)
 	default:

@@ -59,6 +59,15 @@ func covers(e *ACLEntry, name string) bool {
 	return e.ResourceName == name || e.ResourceName == metadata.ACLWildcard
 }
 
+// Includes reports whether an ACL applies to every resource, operation and host of another. It ignores their principals and
+// permissions, implied operations, and host ranges.
+func Includes(e, other *ACLEntry) bool {
+	return e.ResourceType == other.ResourceType && covers(e, other.ResourceName) &&
+		(!isPrefixed(other) || isPrefixed(e) || e.ResourceName == metadata.ACLWildcard) &&
+		(e.Operation == other.Operation || e.Operation == int8(kmsg.ACLOperationAll)) &&
+		(e.Host == other.Host || e.Host == metadata.ACLWildcard)
+}
+
 func nilOr(wanted *string, actual string) bool { return wanted == nil || *wanted == actual }
 
 func isPrefixed(e *ACLEntry) bool { return e.PatternType == int8(kmsg.ACLResourcePatternTypePrefixed) }

@@ -11,9 +11,8 @@ import (
 // TenantOf returns the namespace of the tenant whose User manages a principal, or "".
 func TenantOf(image *metadata.Image, principal string) (namespace string) {
 	for grant := range grantsOf(image, principal) {
-		rest, ofUser := strings.CutPrefix(grant.Credential, UserPrefix)
-		if parts := strings.Split(rest, "_"); ofUser && len(parts) == 4 {
-			return parts[3]
+		if user, _ := grant.User(); user.Namespace != "" {
+			return user.Namespace
 		}
 	}
 	return ""

@@ -10,10 +10,6 @@ import (
 	"github.com/highwater-io/highwater/pkg/metadata"
 )
 
-// UserPrefix starts the credential ID of a User's grant, which continues with TYPE_NAME_UID and, for a tenant, with
-// _NAMESPACE. No part contains an underscore.
-const UserPrefix = "hwuser_"
-
 // RosterFile is an optional file in the directory of node.yaml, with a Roster.
 const RosterFile = "users"
 
@@ -79,8 +75,8 @@ func (r Roster) Covers(image *metadata.Image) bool {
 func (r Roster) Confirm(image *metadata.Image) {
 	outdated := map[string]bool{}
 	for grant := range LoginGrants(image) {
-		if uid, _ := grant.UserUID(); !r.vouchesFor(image, grant) {
-			outdated[uid] = true
+		if user, _ := grant.User(); !r.vouchesFor(image, grant) {
+			outdated[user.UID] = true
 		}
 	}
 	for uid := range r {
@@ -91,17 +87,8 @@ func (r Roster) Confirm(image *metadata.Image) {
 }
 
 func (r Roster) vouchesFor(image *metadata.Image, grant LoginGrant) bool {
-	uid, ofUser := grant.UserUID()
-	return !ofUser || r[uid] == Current || r[uid] == Digest(image, grant.Principal)
-}
-
-// UserUID returns the UID of the User for which the operator created the grant, if it did.
-func (g LoginGrant) UserUID() (string, bool) {
-	rest, ofUser := strings.CutPrefix(g.Credential, UserPrefix)
-	if parts := strings.Split(rest, "_"); ofUser && len(parts) >= 3 {
-		return parts[2], true
-	}
-	return "", false
+	user, ofUser := grant.User()
+	return !ofUser || r[user.UID] == Current || r[user.UID] == Digest(image, grant.Principal)
 }
 
 // Digest identifies the ACLs and SCRAM credentials of a principal. It covers a credential by its random salt, which any

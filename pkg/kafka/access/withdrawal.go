@@ -45,6 +45,6 @@ func (w Withdrawal) Any() bool { return len(w.Allows)+len(w.Denials)+len(w.Crede
 // IsUserGrant reports whether an ACL is the login grant of a User.
 func IsUserGrant(e *ACLEntry) bool {
 	grant, _ := LoginGrantOf(e)
-	_, ofUser := grant.UserUID()
+	_, ofUser := grant.User()
 	return ofUser
 }

@@ -2,6 +2,8 @@ package tenantlimit
 
 import (
 	"encoding/json"
+	"iter"
+	"maps"
 	"slices"
 	"strings"
 
@@ -24,30 +26,35 @@ func PeersOf(image *metadata.Image, principal string) Principals {
 
 // OfPrincipal returns the prefix and the limits of the tenant that has a principal.
 func OfPrincipal(image *metadata.Image, principal string) (prefix string, _ Limits, found bool) {
-	for prefix, text := range recorded(image).All() {
-		var limits Limits
-		if json.Unmarshal([]byte(text), &limits) == nil && limits.Principals.Includes(principal) {
+	return find(decoded(image), principal)
+}
+
+// PrefixFinder returns a function that finds the prefix of the tenant that has a principal, or "". It decodes the limits once.
+func PrefixFinder(image *metadata.Image) func(principal string) string {
+	tenants := maps.Collect(decoded(image))
+	return func(principal string) string {
+		prefix, _, _ := find(maps.All(tenants), principal)
+		return prefix
+	}
+}
+
+func find(tenants iter.Seq2[string, Limits], principal string) (prefix string, _ Limits, found bool) {
+	for prefix, limits := range tenants {
+		if limits.Principals.Includes(principal) {
 			return prefix, limits, true
 		}
 	}
 	return "", Limits{}, false
 }
 
-// PrefixFinder returns a function that finds the prefix of the tenant that has a principal, or "". It decodes the limits once.
-func PrefixFinder(image *metadata.Image) func(principal string) string {
-	tenants := map[string]Principals{}
-	for prefix, text := range recorded(image).All() {
-		var limits Limits
-		if json.Unmarshal([]byte(text), &limits) == nil {
-			tenants[prefix] = limits.Principals
-		}
-	}
-	return func(principal string) string {
-		for prefix, principals := range tenants {
-			if principals.Includes(principal) {
-				return prefix
+// decoded yields the limits of each prefix.
+func decoded(image *metadata.Image) iter.Seq2[string, Limits] {
+	return func(yield func(string, Limits) bool) {
+		for prefix, text := range recorded(image).All() {
+			var limits Limits
+			if json.Unmarshal([]byte(text), &limits) == nil && !yield(prefix, limits) {
+				return
 			}
 		}
-		return ""
 	}
 }

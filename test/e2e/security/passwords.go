@@ -223,6 +223,13 @@ var _ = Describe("A password rotation", Ordered, label, Label("daily", "password
 		Expect(second.connects(ctx)).To(Succeed())
 		Eventually(ctx, c.Events).WithArguments(hwv1alpha1.EventCredentialsIssued).Should(ContainElement(And(
 			HaveField("Regarding.UID", u.UID), HaveField("Note", ContainSubstring("the old password stays valid until")))))
+
+		By("keeping the overlap for the next change after --finish")
+		Expect(plugin(ctx, "rotate supplied --finish --force")).To(fw.ExitWith(0))
+		Eventually(ctx, second.connects).Should(rejected)
+		third := loginFrom(ctx, c.Cluster, u.Name)
+		change(third, "fourth")
+		Expect(third.connects(ctx)).To(Succeed())
 	})
 
 	It("needs only a tenant's own namespace, and does not reach another", limit, func(ctx SpecContext) {
