@@ -10,6 +10,7 @@ import (
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
 	"github.com/highwater-io/highwater/controllers/report"
+	"github.com/highwater-io/highwater/controllers/tenancy"
 	"github.com/highwater-io/highwater/pkg/ident"
 	"github.com/highwater-io/highwater/pkg/nodeapi"
 )
@@ -22,8 +23,8 @@ var queueReasons = []string{
 
 const noBlockedQueueText = "no partition's leader reports a blocked queue"
 
-// blockedQueues returns the leaders' reports in the order of the partitions. complete is false until all leaders have
-// responded, as after a restart of the operator.
+// blockedQueues returns the leaders' reports, starting with the first for a queue of the Topic's namespace. complete is false
+// until all leaders have responded, as after a restart of the operator.
 func (o observed) blockedQueues() (blocked []nodeapi.BlockedQueue, complete bool) {
 	topic := o.kafkaTopic()
 	if topic == nil || o.facts == nil {
@@ -40,6 +41,10 @@ func (o observed) blockedQueues() (blocked []nodeapi.BlockedQueue, complete bool
 			blocked = append(blocked, q)
 		}
 	}
+	grant := o.grant()
+	if i := slices.IndexFunc(blocked, func(q nodeapi.BlockedQueue) bool { return grant.CoversGroup(q.Group) }); i > 0 {
+		blocked[0], blocked[i] = blocked[i], blocked[0]
+	}
 	return blocked, complete
 }
 
@@ -51,16 +56,20 @@ func setQueueBlocked(c *report.Conditions, o observed) {
 	case !complete && shown != nil && shown.Status == metav1.ConditionTrue:
 		c.Keep(condition)
 	case len(blocked) > 0:
-		c.Set(condition, metav1.ConditionTrue, blocked[0].Reason, describeBlocked(blocked))
+		c.Set(condition, metav1.ConditionTrue, blocked[0].Reason, describeBlocked(blocked, o.grant()))
 	case shown != nil:
 		c.Set(condition, metav1.ConditionFalse, hwv1alpha1.ReasonNoBlockedQueue, noBlockedQueueText)
 	}
 }
 
-func describeBlocked(blocked []nodeapi.BlockedQueue) string {
+// describeBlocked names only a queue of the Topic's namespace, because a shared topic also has those of other tenants.
+func describeBlocked(blocked []nodeapi.BlockedQueue, grant tenancy.Grant) string {
 	first, total := blocked[0], len(blocked)
 	for _, q := range blocked {
 		total += q.Others
+	}
+	if !grant.CoversGroup(first.Group) {
+		return fmt.Sprintf("a queue of another namespace is blocked in partition %d; its owner sees the cause with kubectl highwater queues", first.Index)
 	}
 	text := fmt.Sprintf("group %q is blocked in partition %d", first.Group, first.Index)
 	if first.Offset >= 0 {

@@ -1,6 +1,7 @@
 package topic
 
 import (
+	"strings"
 	"testing"
 
 	"k8s.io/apimachinery/pkg/api/meta"
@@ -9,6 +10,7 @@ import (
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
 	"github.com/highwater-io/highwater/controllers/cluster"
 	"github.com/highwater-io/highwater/controllers/report"
+	"github.com/highwater-io/highwater/controllers/tenancy"
 	"github.com/highwater-io/highwater/pkg/nodeapi"
 )
 
@@ -61,5 +63,17 @@ func TestQueueBlockedFollowsTheLeadersReports(t *testing.T) {
 			t.Errorf("%s: got %q, the event %q and polling %t", step.name, got.Message, event, polls)
 		}
 		o.t.Status.Conditions = next.Conditions
+	}
+}
+
+func TestTenantsTopicNamesNoQueueOfAnotherTenant(t *testing.T) {
+	set := &hwv1alpha1.ReplicaSet{ObjectMeta: metav1.ObjectMeta{Namespace: "kafka"}}
+	set.Spec.Tenants = &[]hwv1alpha1.Tenant{{Namespace: "shop", Prefix: "shop."}}
+	grant, _ := tenancy.For(set, "shop")
+	for group, named := range map[string]bool{"shop.workers": true, "billing.workers": false} {
+		got := describeBlocked([]nodeapi.BlockedQueue{{Group: group, Message: "create its.dlq"}}, grant)
+		if strings.Contains(got, group) != named || strings.Contains(got, "its.dlq") != named {
+			t.Errorf("%s: got %q", group, got)
+		}
 	}
 }
