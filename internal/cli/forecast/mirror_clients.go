@@ -94,6 +94,8 @@ func (p *Plan) CompareClients(rs *hwv1alpha1.ReplicaSet, image *metadata.Image, 
 		}
 		if noLogin || len(lost) > 0 {
 			c.Lockouts = append(c.Lockouts, Lockout{Principal: principal, NoLogin: noLogin, Lost: lost})
+		} else if principal == everyPrincipal && !target.offers(anonymous) {
+			c.Unchecked = append(c.Unchecked, "the source allows "+everyPrincipal+", so it may have clients that no ACL names; give each a User")
 		}
 	}
 	if unknown := slices.DeleteFunc(topics, func(topic string) bool { return governed[topic] }); len(unknown) > 0 {
@@ -150,7 +152,10 @@ func anonymous(l hwv1alpha1.Listener) bool { return len(l.Authentication) == 0 }
 // trustsOthers reports whether another CA or an OIDC provider may vouch for any name.
 func trustsOthers(l hwv1alpha1.Listener) bool { return l.ClientCA != nil || l.OIDC != nil }
 
-const anonymousPrincipal = "User:ANONYMOUS"
+const (
+	anonymousPrincipal = "User:ANONYMOUS"
+	everyPrincipal     = "User:" + metadata.ACLWildcard
+)
 
 // hasCredentials reports whether the cluster itself lets a principal log in.
 func (d destination) hasCredentials(principal string) bool {
@@ -160,14 +165,13 @@ func (d destination) hasCredentials(principal string) bool {
 	}
 	_, has256 := d.image.ScramCredential(access.SHA256, name)
 	_, has512 := d.image.ScramCredential(access.SHA512, name)
-	if name == metadata.ACLWildcard || has256 || has512 {
+	if principal == everyPrincipal || has256 || has512 {
 		return true
 	}
 	for e := range d.image.ACLsOfPrincipal(principal) { // The grant of a User with a certificate or a token suffices.
-		for _, kind := range []hwv1alpha1.UserAuthenticationType{hwv1alpha1.UserCertificate, hwv1alpha1.UserServiceAccount} {
-			if grant, _ := access.LoginGrantOf(e); strings.HasPrefix(grant.Credential, access.UserPrefix+string(kind)+"_") {
-				return true
-			}
+		grant, _ := access.LoginGrantOf(e)
+		if user, _ := grant.User(); user.Type == string(hwv1alpha1.UserCertificate) || user.Type == string(hwv1alpha1.UserServiceAccount) {
+			return true
 		}
 	}
 	return false
@@ -192,7 +196,7 @@ func (l Lockout) String() string {
 		parts = append(parts, part)
 	}
 	subject := l.Principal
-	if subject == "User:"+metadata.ACLWildcard {
+	if subject == everyPrincipal {
 		subject += " (every client)"
 	}
 	return subject + " " + strings.Join(parts, "; ")

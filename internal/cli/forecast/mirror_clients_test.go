@@ -73,6 +73,10 @@ func TestPromotionNamesEachPrincipalThatLosesTheUseOfATopic(t *testing.T) {
 			t.Errorf("from %q to %q: got %s and %q, want %s", test.source, test.here, got, c.Unchecked, test.want)
 		}
 	}
+	const anyone = "* allow read topic orders"
+	if c := compareClients(t, hwv1alpha1.ReplicaSetSpec{}, anyone, sourceACLs(anyone), nil); len(c.Unchecked) != 1 || !c.Blocks() {
+		t.Errorf("the clients of User:* may lack credentials, but got %+v", c)
+	}
 	super := hwv1alpha1.ReplicaSetSpec{Authorization: &hwv1alpha1.AuthorizationSpec{SuperUsers: []string{"User:app"}}}
 	if c := compareClients(t, super, "", sourceACLs(reads), nil); c.Failed() || c.Principals != 1 {
 		t.Errorf("for a super user, got %+v", c)
