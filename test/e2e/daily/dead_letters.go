@@ -85,6 +85,20 @@ func (q failingQueue) forge(ctx context.Context, topic string, count int) {
 	Expect(q.admin.ProduceSync(ctx, records...).FirstErr()).To(Succeed())
 }
 
+// throttlePlugin limits the rate at which the plugin produces as a user, until the spec ends.
+func throttlePlugin(ctx context.Context, c *fw.Tenancy, user string, bytesPerSecond float64) {
+	GinkgoHelper()
+	admin := kadm.NewClient(adminClient(ctx, c))
+	alter := func(ctx context.Context, remove bool) {
+		Expect(admin.AlterClientQuotas(ctx, []kadm.AlterClientQuotaEntry{{
+			Entity: kadm.ClientQuotaEntity{{Type: "user", Name: &user}, {Type: "client-id", Name: new("kubectl-highwater")}},
+			Ops:    []kadm.AlterClientQuotaOp{{Key: "producer_byte_rate", Value: bytesPerSecond, Remove: remove}},
+		}})).To(ConsistOf(HaveField("Err", BeNil())))
+	}
+	alter(ctx, false)
+	DeferCleanup(func(ctx SpecContext) { alter(ctx, true) })
+}
+
 var _ = Describe("Dead letters", Ordered, ContinueOnFailure, Label("daily", "daily-groups", "daily-redrive"), fw.NeedsLocal, func() {
 	c := fw.NewTenancy(func(spec *hwv1alpha1.ReplicaSetSpec) {
 		spec.Config = &map[string]hwv1alpha1.ConfigValue{brokerconfig.DeadLetterTopic + ".prefix": ""}
@@ -164,15 +178,20 @@ var _ = Describe("Dead letters", Ordered, ContinueOnFailure, Label("daily", "dai
 
 	It("all arrive although the redrive is killed", limit, func(ctx SpecContext) {
 		const count, batch = 20_000, 256
-		q := newFailingQueue(ctx, c, c.Admin, "many", true)
+		// The first redrive would take minutes. The quota precedes the topic in the metadata log, so its leader enforces it.
+		throttlePlugin(ctx, c, "bank.app", 1024)
+		q := newFailingQueue(ctx, c, c.Bank, "many", true)
 		q.forge(ctx, q.name, count)
-		killed := q.Command(ctx, "exec kubectl-highwater queues redrive many --yes --to-topic many")
+		const arguments = "queues redrive bank.many --yes --to-topic bank.many --timeout 5m" // The copies have no originals.
+		killed := q.Command(ctx, "exec kubectl-highwater "+arguments)
 		Expect(killed.Start()).To(Succeed())
-		Eventually(ctx, q.end).WithArguments(q.name).Within(fw.Seconds(60)).WithPolling(10 * time.Millisecond).Should(BeNumerically(">", batch))
-		_ = killed.Process.Kill() // It may have finished.
-		fw.Logf("the first redrive ended with %v after %d records", killed.Wait(), q.end(ctx, q.name))
+		Eventually(ctx, q.end).WithArguments(q.name).Within(fw.Seconds(90)).Should(BeNumerically(">", 2*batch))
+		Expect(killed.Process.Kill()).To(Succeed())
+		Expect(killed.Wait()).To(MatchError("signal: killed"))
+		Expect(q.end(ctx, q.name)).To(BeNumerically("<", count))
 
-		Expect(q.redrive(ctx, "--yes --to-topic many")).To(fw.ExitWith(0)) // The copies have no originals.
+		rest := fw.PluginJSON[deadletters.Redrive](ctx, c.Admin, arguments)
+		Expect(rest.Sent).To(And(BeNumerically(">", 0), BeNumerically("<=", count-2*batch)))
 		records, values := read(ctx, q, q.name, 0), map[string]bool{}
 		for _, record := range records {
 			values[string(record.Value)] = true
