@@ -9,7 +9,7 @@ type QuorumMode string
 const (
 	// QuorumDedicated runs the voters in separate pods, with node IDs starting at 1000.
 	QuorumDedicated QuorumMode = "Dedicated"
-	// QuorumCombined makes the first brokers voters too. Losing a majority of them also stops leader elections and
+	// QuorumCombined makes some brokers voters too. Losing a majority of them also stops leader elections and
 	// partition status updates.
 	QuorumCombined QuorumMode = "Combined"
 )
@@ -29,7 +29,7 @@ type QuorumSpec struct {
 	// +kubebuilder:validation:XValidation:rule="self % 2 == 1",message="quorum.voters must be odd"
 	Voters int32 `json:"voters"`
 
-	// mode is Dedicated to run the voters in separate pods, or Combined to make the first brokers voters too.
+	// mode is Dedicated to run the voters in separate pods, or Combined to make some brokers voters too.
 	// Immutable.
 	// +optional
 	// +kubebuilder:default=Dedicated

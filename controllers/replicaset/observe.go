@@ -12,8 +12,10 @@ import (
 	"github.com/highwater-io/highwater/controllers/replicaset/internal/disruption"
 	"github.com/highwater-io/highwater/controllers/replicaset/internal/kube"
 	"github.com/highwater-io/highwater/controllers/replicaset/internal/observed"
+	"github.com/highwater-io/highwater/controllers/replicaset/internal/scaledown"
 	"github.com/highwater-io/highwater/controllers/replicaset/internal/tiering"
 	"github.com/highwater-io/highwater/controllers/replicaset/internal/volumes"
+	"github.com/highwater-io/highwater/controllers/replicaset/internal/voters"
 	"github.com/highwater-io/highwater/controllers/specs"
 	"github.com/highwater-io/highwater/internal/wire/mtls"
 	"github.com/highwater-io/highwater/pkg/ident"
@@ -55,6 +57,7 @@ func (r *Reconciler) observe(ctx context.Context, api *kube.API) (snap observed.
 	if snap.Pinned, err = pinnedPartitions(ctx, r.Client, key); err != nil {
 		return snap, guarded, err
 	}
+	snap = snap.WithVoters(voters.Choose(snap, scaledown.PlanOf(snap).Staying))
 	snap.Managed, err = r.managed.get(ctx, r.Client, key)
 	return snap, guarded, err
 }
@@ -75,15 +78,15 @@ func (r *Reconciler) minReady(rs *hwv1alpha1.ReplicaSet) time.Duration {
 // connect opens the connection to the cluster once its nodes can be configured. store is nil for plaintext.
 func (r *Reconciler) connect(snap observed.Snapshot, configured bool, store *mtls.Store) (cluster.Connection, bool) {
 	key := client.ObjectKeyFromObject(snap.RS)
-	voters, _ := volumes.VoterIdentities(snap.Nodes, snap.Claims)
-	if !configured || len(voters) == 0 {
+	identities, _ := volumes.VoterIdentities(snap.Nodes, snap.Claims)
+	if !configured || len(identities) == 0 {
 		return r.Clusters.Get(key)
 	}
 	target := cluster.Target{
 		ReplicaSet: key, UID: snap.RS.UID, ClusterID: snap.ClusterID, TLS: store,
 		Voters: map[ident.NodeID]string{}, Facts: map[ident.NodeID]string{}, Tiering: tiering.Pods(snap),
 	}
-	for _, voter := range voters {
+	for _, voter := range identities {
 		target.Voters[ident.NodeID(voter.NodeID)] = observed.Address(snap.RS, voter.NodeID, specs.PortController)
 	}
 	for _, node := range snap.Nodes {

@@ -29,9 +29,15 @@ func RestartCauses(before *hwv1alpha1.ReplicaSet, was Node, after *hwv1alpha1.Re
 		}
 	}
 	a, b := settingsOf(before, was), settingsOf(after, is)
-	succeedsVoter := before.Spec.Quorum.Voters == after.Spec.Quorum.Voters && RoleOf(before, is.ID) != RoleOf(after, is.ID)
-	add("spec.removedBrokers", a.Role != b.Role && succeedsVoter)
-	add("spec.quorum.voters", a.Role != b.Role && !succeedsVoter)
+	switch {
+	case a.Role == b.Role:
+	case before.Spec.Quorum.Voters != after.Spec.Quorum.Voters:
+		fields = append(fields, "spec.quorum.voters")
+	case !slices.Equal(before.Spec.DeclaredRemovedBrokers(), after.Spec.DeclaredRemovedBrokers()):
+		fields = append(fields, "spec.removedBrokers")
+	case before.Spec.Replicas != after.Spec.Replicas:
+		fields = append(fields, "spec.replicas")
+	}
 	add("spec.image", a.Image != b.Image)
 	_, oldField := specifiedResources(before, was)
 	_, newField := specifiedResources(after, is)

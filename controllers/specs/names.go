@@ -79,7 +79,8 @@ type Node struct {
 	Role hwv1alpha1.NodeRole
 }
 
-// Nodes returns the nodes that the spec wants, in the order of their ids.
+// Nodes returns the nodes that the spec wants, in the order of their ids. In Combined mode, the roles are those of a new
+// cluster: the operator chooses later voters by their racks, and status.nodes has the result.
 func Nodes(rs *hwv1alpha1.ReplicaSet) []Node {
 	var nodes []Node
 	combined := rs.Spec.Quorum.Mode == hwv1alpha1.QuorumCombined
@@ -98,7 +99,7 @@ func Nodes(rs *hwv1alpha1.ReplicaSet) []Node {
 	return nodes
 }
 
-// RoleOf returns the role that a node of this id has in the ReplicaSet, also when the spec no longer wants it.
+// RoleOf returns the role that a node of this id has in Nodes, also when the spec no longer wants it.
 func RoleOf(rs *hwv1alpha1.ReplicaSet, id int32) hwv1alpha1.NodeRole {
 	switch {
 	case id >= FirstVoterID:

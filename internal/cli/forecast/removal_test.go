@@ -17,6 +17,19 @@ func (f *fixture) brokers(replicas int32, removed ...int32) *hwv1alpha1.ReplicaS
 	return f.spec(func(s *spec) { s.Replicas, s.RemovedBrokers = replicas, &removed })
 }
 
+// newFixtureInRacks returns a cluster with a broker in each of the racks.
+func newFixtureInRacks(t *testing.T, quorum hwv1alpha1.QuorumSpec, racks ...string) *fixture {
+	t.Helper()
+	rs := newReplicaSet(int32(len(racks)))
+	rs.Spec.Quorum, rs.Spec.Rack = quorum, &hwv1alpha1.RackSpec{TopologyKey: "zone"}
+	f := newFixture(t, rs)
+	for id, rack := range racks {
+		volume, _ := specs.ClaimIdentity(rs, get[*corev1.PersistentVolumeClaim](f.last.api.store, specs.ClaimName(rs, int32(id))))
+		f.equal(nil, f.last.kafka.start(rs, specs.Nodes(rs)[id], volume, rack))
+	}
+	return f
+}
+
 func TestAChosenBrokerIsEmptiedBeforeItIsRemoved(t *testing.T) {
 	rs := newReplicaSet(4)
 	rs.Spec.Storage.Retention = new(hwv1alpha1.VolumesDelete)
@@ -99,13 +112,7 @@ func TestARemovalThatCannotWorkGivesTheCause(t *testing.T) {
 }
 
 func TestRetiringARackIsALossAndTheLastButOneStays(t *testing.T) {
-	rs := newReplicaSet(5)
-	rs.Spec.Rack = &hwv1alpha1.RackSpec{TopologyKey: "zone"}
-	f := newFixture(t, rs)
-	for id, rack := range []string{"a", "b", "c", "a", "a"} {
-		volume, _ := specs.ClaimIdentity(rs, get[*corev1.PersistentVolumeClaim](f.last.api.store, specs.ClaimName(rs, int32(id))))
-		f.equal(nil, f.last.kafka.start(rs, specs.Nodes(rs)[id], volume, rack))
-	}
+	f := newFixtureInRacks(t, hwv1alpha1.QuorumSpec{Voters: 3, Mode: hwv1alpha1.QuorumDedicated}, "a", "b", "c", "a", "a")
 	f.apply(partitions("orders", 3, 3)...)
 	f.equal(0, len(f.plan(f.brokers(4, 0)).Losses))
 	f.equal([]Notice{{

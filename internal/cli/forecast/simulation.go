@@ -91,6 +91,7 @@ func Change(ctx context.Context, in Input) (*Plan, error) {
 	s.reportDisplacedTopics(in.Existing)
 	plan := s.rec.finish(s.kafka.copiedBytes)
 	plan.Losses = s.losses(in)
+	s.reportVoterRacks(plan, in)
 	s.reportAssumptions(plan)
 	s.reportLoads(plan, in.Observed)
 	return plan, nil

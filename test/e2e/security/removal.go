@@ -98,6 +98,7 @@ var _ = Describe("Removing a chosen broker", Ordered, label, Label("daily", "rem
 		Expect(remove(ctx, "0 --dry-run")).To(fw.ExitWith(4, hwv1alpha1.ReasonScaleDownBlocked, "Partition orders"))
 		Expect(remove(ctx, "0 --wait -o json")).To(fw.ExitWith(4, `"state": "Blocked"`, "Partition orders"))
 		Expect(c.Partition(ctx, fw.Topic).Status.Assignment).To(Equal([]int32{0, 1, 2}))
+		Expect(c.ReplicaSet(ctx).Status.Quorum.Voters).To(ConsistOf(int32(0), int32(1), int32(2)))
 	})
 
 	It("removes a leader and voter without a failed write", limit, func(ctx SpecContext) {

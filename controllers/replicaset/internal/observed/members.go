@@ -14,6 +14,8 @@ import (
 
 // Members computes Nodes and Surplus from the pods, PVCs and metadata. Besides the nodes in the spec, a voter must keep
 // running until it has left the voter set, and a broker until it has been emptied and unregistered.
+//
+// A broker has the role Combined only if it votes now. WithVoters adds those that are to vote.
 func (snap Snapshot) Members() (all []specs.Node, surplus []int32) {
 	rs, state := snap.RS, snap.State
 	voters := KnownVoters(rs, state)
@@ -64,17 +66,28 @@ func isMember(image *metadata.Image, id int32) bool {
 	return false
 }
 
-// roleWith returns the role that a node must run with. In Combined mode, a broker stays a voter until it has left the
+// WithVoters returns the snapshot with WantedVoters set, and with the role Combined for the brokers among them.
+func (snap Snapshot) WithVoters(wanted []int32) Snapshot {
+	snap.WantedVoters, snap.Nodes = wanted, slices.Clone(snap.Nodes)
+	for i, node := range snap.Nodes {
+		if node.Role.HoldsData() && slices.Contains(wanted, node.ID) {
+			snap.Nodes[i].Role = hwv1alpha1.RoleCombined
+		}
+	}
+	return snap
+}
+
+// roleWith returns the role that the current voter set requires. In Combined mode, a broker stays a voter until it has left the
 // voter set, whatever the spec requests. A ReplicaSet that adopts PVCs cannot read the voter set before a majority of
 // it runs, so until then the PVCs decide.
 func (snap Snapshot) roleWith(node specs.Node, voters []int32) hwv1alpha1.NodeRole {
-	if snap.RS.Spec.Quorum.Mode != hwv1alpha1.QuorumCombined || node.Role != hwv1alpha1.RoleData {
+	if snap.RS.Spec.Quorum.Mode != hwv1alpha1.QuorumCombined || !node.Role.HoldsData() {
 		return node.Role
 	}
 	if c := snap.Claims[node.ID]; slices.Contains(voters, node.ID) || len(voters) == 0 && c.Formatted && c.LastRanAsVoter() {
 		return hwv1alpha1.RoleCombined
 	}
-	return node.Role
+	return hwv1alpha1.RoleData
 }
 
 // KnownVoters returns the IDs of the committed voters, or else those in the stored status. It is empty if the voter set

@@ -31,6 +31,8 @@ type Snapshot struct {
 	// the latter in ascending order.
 	Nodes   []specs.Node
 	Surplus []int32
+	// WantedVoters lists the nodes that the voter set is to have, in ascending order.
+	WantedVoters []int32
 	// Pods has the ReplicaSet's pods by node ID, including terminating ones and those of nodes that are not in Nodes.
 	Pods map[int32]*corev1.Pod
 	// EvictionsExcluded means that Pods and Volumes were read from the API server while no eviction could be granted.

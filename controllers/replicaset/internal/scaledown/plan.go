@@ -8,13 +8,16 @@ import (
 
 	"github.com/highwater-io/highwater/controllers/replicaset/internal/moves"
 	"github.com/highwater-io/highwater/controllers/replicaset/internal/observed"
+	"github.com/highwater-io/highwater/pkg/ident"
 )
 
 // Plan divides the surplus brokers into those that can be removed and those that must stay.
 type Plan struct {
 	// Removable starts with the brokers in spec.removedBrokers, and is otherwise ordered by descending ID.
 	Removable []int32
-	// obstacles explains why each of the others must stay.
+	// Staying lists those that must stay, or may yet turn out to. They keep their votes.
+	Staying []int32
+	// obstacles explains why each broker that is not removable must stay.
 	obstacles []string
 }
 
@@ -22,19 +25,25 @@ type Plan struct {
 // and as many others as the highest replication factor needs. Without metadata, nothing is known to be removable.
 func PlanOf(snap observed.Snapshot) (plan Plan) {
 	if len(snap.Surplus) == 0 || snap.State.Image == nil {
-		return plan
+		return Plan{Staying: sets.List(sets.New(snap.Surplus...).Delete(snap.Removing()...))}
 	}
 	factor, widest := highestFactor(snap)
-	needed, onlyRack := pins(snap), soleRack(snap)
+	needed := pins(snap)
+	remaining, allRegistered := remainingRacks(snap)
 	var named, others []int32
+	undecided := map[int32]bool{}
 	for _, id := range snap.Surplus {
 		if !isNamed(snap, id) {
 			others = append(others, id)
 			continue
 		}
 		named = append(named, id)
-		if rack := observed.RackOf(snap.State.Image, id); needed[id] == "" && factor > 1 && onlyRack != "" && rack != "" && rack != onlyRack {
-			needed[id] = fmt.Sprintf("all remaining brokers are in rack %s (add one in another rack, or set rack.enabled to false)", onlyRack)
+		switch {
+		case needed[id] != "" || factor <= 1 || !mayLeaveOneRack(snap, id, remaining):
+		case allRegistered:
+			needed[id] = fmt.Sprintf("all remaining brokers are in rack %s (add one in another rack, or set rack.enabled to false)", sets.List(remaining)[0])
+		default:
+			undecided[id] = true // The rack of a starting broker decides. The evacuation waits for that too.
 		}
 	}
 	for _, id := range slices.Concat(others, named) {
@@ -43,6 +52,9 @@ func PlanOf(snap observed.Snapshot) (plan Plan) {
 			if isNamed(snap, id) {
 				needed[id] += " and no broker replaces it (raise replicas to add one)"
 			}
+		}
+		if needed[id] != "" || undecided[id] {
+			plan.Staying = append(plan.Staying, id)
 		}
 		if needed[id] == "" {
 			plan.Removable = slices.Insert(plan.Removable, 0, id)
@@ -74,16 +86,23 @@ func pins(snap observed.Snapshot) map[int32]string {
 	return all
 }
 
-// soleRack returns the rack of the brokers in the spec if they are known to share one, and otherwise "".
-func soleRack(snap observed.Snapshot) string {
-	racks := sets.New[string]()
+// remainingRacks returns the racks of the registered brokers in the spec, with "" for one that has none.
+func remainingRacks(snap observed.Snapshot) (racks sets.Set[string], allRegistered bool) {
+	racks, allRegistered = sets.New[string](), true
 	for _, id := range snap.RS.Spec.BrokerIDs() {
-		racks.Insert(observed.RackOf(snap.State.Image, id))
+		if _, registered := snap.State.Image.Broker(ident.NodeID(id)); registered {
+			racks.Insert(observed.RackOf(snap.State.Image, id))
+		} else {
+			allRegistered = false
+		}
 	}
-	if snap.RS.Spec.Rack == nil || len(racks) != 1 {
-		return ""
-	}
-	return racks.UnsortedList()[0]
+	return racks, allRegistered
+}
+
+// mayLeaveOneRack reports whether a broker's rack would be lost, and at most one is known to remain.
+func mayLeaveOneRack(snap observed.Snapshot, id int32, remaining sets.Set[string]) bool {
+	rack := observed.RackOf(snap.State.Image, id)
+	return snap.RS.Spec.Rack != nil && rack != "" && len(remaining) <= 1 && !remaining.HasAny(rack, "")
 }
 
 // highestFactor returns the partition with the most replicas on this ReplicaSet's brokers. It ignores the coordinators'

@@ -83,8 +83,14 @@ func (o *operation) advance(ctx context.Context) error {
 			strings.Join(o.Plan.obstacles, "; "), o.cancellation())
 	}
 	if !snap.Confirmed() {
-		if len(snap.Surplus) > 0 && len(o.Plan.obstacles) < len(snap.Surplus) {
-			o.reportRemoval(slices.Max(snap.Surplus), "waiting for a quorum leader")
+		candidates := o.Plan.Removable
+		if snap.State.Image == nil {
+			candidates = slices.Clone(snap.Surplus)
+			slices.Reverse(candidates)
+		}
+		if len(candidates) > 0 {
+			id, _ := o.next(candidates)
+			o.reportRemoval(id, "waiting for a quorum leader")
 		}
 		return nil
 	}
@@ -101,10 +107,9 @@ func (o *operation) advance(ctx context.Context) error {
 		o.api.Notes.ReportPaused("the removal of brokers " + findings.ListIDs(o.Plan.Removable))
 		return nil
 	}
-	i := slices.IndexFunc(o.Plan.Removable, func(id int32) bool { return slices.Contains(o.removing, id) })
-	id := o.Plan.Removable[max(i, 0)]
+	id, started := o.next(o.Plan.Removable)
 	switch {
-	case i < 0: // Only a removal that is in the status can be cancelled after a restart of the operator.
+	case !started: // Only a removal that is in the status can be cancelled after a restart of the operator.
 		o.removing = append(o.removing, id)
 		o.reportRemoval(id, "starting")
 		return nil
@@ -117,6 +122,12 @@ func (o *operation) advance(ctx context.Context) error {
 	activity, err := o.retire(ctx, id)
 	o.reportRemoval(id, activity)
 	return err
+}
+
+// next returns the candidate whose removal has started, or else the first.
+func (o *operation) next(candidates []int32) (id int32, started bool) {
+	i := slices.IndexFunc(candidates, func(id int32) bool { return slices.Contains(o.removing, id) })
+	return candidates[max(i, 0)], i >= 0
 }
 
 // cancellation describes the edit that keeps the brokers that cannot be removed.

@@ -9,7 +9,9 @@ import (
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
 	"github.com/highwater-io/highwater/controllers/cluster"
 	"github.com/highwater-io/highwater/controllers/replicaset/internal/disruption"
+	"github.com/highwater-io/highwater/controllers/replicaset/internal/findings"
 	"github.com/highwater-io/highwater/controllers/replicaset/internal/fixture"
+	"github.com/highwater-io/highwater/controllers/replicaset/internal/kube"
 	"github.com/highwater-io/highwater/controllers/replicaset/internal/voters"
 	"github.com/highwater-io/highwater/pkg/nodeapi"
 )
@@ -41,5 +43,16 @@ func TestAnEvacuationWaitsForALowerThrottle(t *testing.T) {
 		if awaited := o.pool().AwaitedThrottle(); awaited != "" {
 			t.Errorf("got %q", awaited)
 		}
+	}
+}
+
+func TestALostQuorumDoesNotReportABlockedBrokerAsBeingRemoved(t *testing.T) {
+	snap := fixture.Healthy()
+	snap.State.Reach, snap.Quorum, snap.Surplus = cluster.NoLeader, nil, []int32{0, 2}
+	api := &kube.API{Notes: &findings.Log{}}
+	_, err := Advance(t.Context(), api, &Memory{}, nil, Input{Snapshot: snap, Plan: Plan{Removable: []int32{0}, obstacles: []string{"broker 2 stays"}}})
+	const want = "removing broker 0: waiting for a quorum leader"
+	if progress := api.Notes.Progress; err != nil || len(progress) != 2 || progress[1].Message != want {
+		t.Errorf("got %+v and %v, want %q", progress, err, want)
 	}
 }

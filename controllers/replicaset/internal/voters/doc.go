@@ -1,2 +1,2 @@
-// Package voters changes the voter set of the metadata quorum, one voter at a time.
+// Package voters chooses the voters of the metadata quorum, and changes the voter set one voter at a time.
 package voters

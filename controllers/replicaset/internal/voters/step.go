@@ -10,7 +10,7 @@ import (
 	"github.com/highwater-io/highwater/pkg/ident"
 )
 
-// candidate is a node that the spec lists as a voter.
+// candidate is a node that is to be a voter.
 type candidate struct {
 	cluster.Voter
 	pod string

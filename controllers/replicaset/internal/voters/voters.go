@@ -23,9 +23,13 @@ func Advance(ctx context.Context, notes *findings.Log, snap observed.Snapshot) S
 		return Step{}
 	}
 	wanted := candidates(snap)
-	switch {
-	case sameVoters(wanted, snap.State.Voters):
+	if sameVoters(wanted, snap.State.Voters) {
 		return Step{}
+	}
+	if majority := racksOf(snap).Majority(snap.WantedVoters); majority != "" {
+		notes.Explain("after the voter change, " + majority)
+	}
+	switch {
 	case snap.RS.Spec.Paused:
 		notes.ReportPaused("a change of the voter set")
 		return Step{}
@@ -37,7 +41,7 @@ func Advance(ctx context.Context, notes *findings.Log, snap observed.Snapshot) S
 	switch {
 	case step.Add != nil:
 		err = snap.Admin.AddVoter(ctx, *step.Add, observed.Address(snap.RS, int32(step.Add.ID), specs.PortController))
-	case step.Remove != nil && len(wanted) < int(snap.RS.Spec.Quorum.Voters) && !specs.RoleOf(snap.RS, int32(step.Remove.ID)).Votes():
+	case step.Remove != nil && len(wanted) < len(snap.WantedVoters) && !slices.Contains(snap.WantedVoters, int32(step.Remove.ID)):
 		return Step{Reason: hwv1alpha1.ReasonVotersChanging, Message: fmt.Sprintf("voter %d leaves the quorum when its successor has a PVC and has joined", step.Remove.ID)}
 	case step.Remove != nil:
 		err = snap.Admin.RemoveVoter(ctx, *step.Remove)
@@ -75,24 +79,21 @@ func withoutStopped(snap observed.Snapshot) cluster.QuorumState {
 	return quorum
 }
 
-// candidates returns the voters in the spec. One whose PVC is gone keeps its identity in the quorum, because the PVC
+// candidates returns the wanted voters. One whose PVC is gone keeps its identity in the quorum, because the PVC
 // may be restored.
 func candidates(snap observed.Snapshot) []candidate {
 	var wanted []candidate
-	for _, node := range specs.Nodes(snap.RS) {
-		if !node.Role.Votes() {
-			continue
-		}
-		c, has := snap.Claims[node.ID]
+	for _, id := range snap.WantedVoters {
+		c, has := snap.Claims[id]
 		if !has || !c.DeletionTimestamp.IsZero() {
-			i := slices.IndexFunc(snap.State.Voters, func(v cluster.Voter) bool { return v.ID == ident.NodeID(node.ID) })
+			i := slices.IndexFunc(snap.State.Voters, func(v cluster.Voter) bool { return v.ID == ident.NodeID(id) })
 			if i >= 0 {
 				wanted = append(wanted, candidate{Voter: snap.State.Voters[i]})
 			}
 			continue
 		}
 		wanted = append(wanted, candidate{
-			Voter: observed.VoterOf(c.Identity), pod: specs.PodName(snap.RS, node.ID), formatted: c.Formatted, listens: observed.ListensAsVoter(snap.Pods[node.ID]),
+			Voter: observed.VoterOf(c.Identity), pod: specs.PodName(snap.RS, id), formatted: c.Formatted, listens: observed.ListensAsVoter(snap.Pods[id]),
 		})
 	}
 	return wanted
