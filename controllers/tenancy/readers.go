@@ -42,13 +42,21 @@ func (g Grant) WithShared(topics []string) Grant {
 	return g
 }
 
-// Shares reports whether a Kafka topic is shared with a namespace, given the Topics of all namespaces that name it.
+// AnyOutranks reports whether one of a topic's Partitions in the ReplicaSet's namespace takes precedence over a tenant's
+// Topic. Views, and those of a Mirror, manage no topic.
+func AnyOutranks(partitions []hwv1alpha1.Partition) bool {
+	return slices.ContainsFunc(partitions, func(p hwv1alpha1.Partition) bool { return p.OwningMirror() == nil && !p.IsView() })
+}
+
+// Shares reports whether a Kafka topic is shared with a namespace, given the objects that name it: the Topics of all
+// namespaces, and the Partitions of the ReplicaSet's.
 //
-// Only one of them decides, so that no duplicate can defeat a revocation: as for the topic itself, the ReplicaSet's
+// Only one Topic decides, so that no duplicate can defeat a revocation: as for the topic itself, the ReplicaSet's
 // namespace prevails, then the Topic that has claimed it, then the oldest. A Topic that is being deleted shares nothing.
-func Shares(set *hwv1alpha1.ReplicaSet, topics []*hwv1alpha1.Topic, namespace string) bool {
+func Shares(set *hwv1alpha1.ReplicaSet, topics []*hwv1alpha1.Topic, partitions []hwv1alpha1.Partition, namespace string) bool {
+	outranked := AnyOutranks(partitions)
 	owners := slices.DeleteFunc(slices.Clone(topics), func(t *hwv1alpha1.Topic) bool {
-		return !t.DeletionTimestamp.IsZero() || !Includes(set, t)
+		return !t.DeletionTimestamp.IsZero() || !Includes(set, t) || outranked && IsTenant(t)
 	})
 	if len(owners) == 0 {
 		return false

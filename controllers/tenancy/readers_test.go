@@ -49,8 +49,13 @@ func TestOnlyTheTopicThatOwnsAKafkaTopicSharesIt(t *testing.T) {
 		"a tenant that another outranks": {topics{topic("shop", 1, "billing", claimed), topic("kafka", 2, "ads")}, false},
 		"the owner, next to an impostor": {topics{topic("billing", 1, "ads", claimed), topic("shop", 2, "billing")}, true},
 	} {
-		if got := Shares(sharingSet(), c.topics, "billing"); got != c.want {
+		if got := Shares(sharingSet(), c.topics, nil, "billing"); got != c.want {
 			t.Errorf("%s: shared is %t", name, got)
+		}
+	}
+	for namespace, want := range map[string]bool{"shop": false, "kafka": true} {
+		if got := Shares(sharingSet(), topics{topic(namespace, 1, "billing")}, []hwv1alpha1.Partition{{}}, "billing"); got != want {
+			t.Errorf("a Topic in %s, and the administrator's Partition: shared is %t", namespace, got)
 		}
 	}
 }

@@ -52,7 +52,7 @@ func (r *Reconciler) observeOtherNamespace(ctx context.Context, o *observed) (er
 		return err
 	}
 	partitions, err := caches.LivePartitionsOfTopic(ctx, r.Live, key, name)
-	o.outranked = len(topics) > 0 || tenants.AnyOutranks(partitions)
+	o.outranked = len(topics) > 0 || tenancy.AnyOutranks(partitions)
 	return err
 }
 

@@ -3,7 +3,6 @@ package user
 import (
 	"context"
 	"fmt"
-	"slices"
 
 	"k8s.io/apimachinery/pkg/api/meta"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -15,7 +14,6 @@ import (
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
 	"github.com/highwater-io/highwater/controllers/caches"
-	"github.com/highwater-io/highwater/controllers/internal/tenants"
 	"github.com/highwater-io/highwater/controllers/tenancy"
 )
 
@@ -37,10 +35,7 @@ func (r *Reconciler) observeShared(ctx context.Context, o *observed, users []hwv
 			if err != nil {
 				return err
 			}
-			if tenants.AnyOutranks(partitions) {
-				topics = slices.DeleteFunc(topics, func(t *hwv1alpha1.Topic) bool { return tenancy.IsTenant(t) })
-			}
-			if tenancy.Shares(o.set, topics, u.Namespace) {
+			if tenancy.Shares(o.set, topics, partitions, u.Namespace) {
 				o.shared[u.Namespace] = append(o.shared[u.Namespace], name)
 			}
 		}

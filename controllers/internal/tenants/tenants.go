@@ -77,14 +77,7 @@ func Outranked(ctx context.Context, cache client.Reader, set types.NamespacedNam
 		return true, err
 	}
 	partitions, err := caches.PartitionsOfTopic(ctx, cache, set, topic)
-	return AnyOutranks(partitions), err
-}
-
-// AnyOutranks reports whether one of a topic's Partitions takes precedence over a tenant's Topic. Views, and those of a
-// Mirror, manage no topic.
-func AnyOutranks(partitions []hwv1alpha1.Partition) bool {
-	return slices.ContainsFunc(partitions,
-		func(p hwv1alpha1.Partition) bool { return p.OwningMirror() == nil && !p.IsView() })
+	return tenancy.AnyOutranks(partitions), err
 }
 
 // Successor returns a tenant's Topic that is waiting to take over a Kafka topic, or nil.

@@ -23,12 +23,12 @@ func findShared(ctx context.Context, kube client.Reader, set *hwv1alpha1.Replica
 			continue
 		}
 		for _, name := range grant.ForeignTopics(change.After) {
-			switch topics, err := topicsNaming(ctx, kube, set, outcomes, name); {
+			switch shared, err := sharedAfter(ctx, kube, set, outcomes, name, change.After.Namespace); {
 			case apierrors.IsForbidden(err):
 				change.Unverified = append(change.Unverified, name)
 			case err != nil:
 				return err
-			case tenancy.Shares(set, topics, change.After.Namespace):
+			case shared:
 				change.Shared = append(change.Shared, name)
 			}
 		}
@@ -36,25 +36,33 @@ func findShared(ctx context.Context, kube client.Reader, set *hwv1alpha1.Replica
 	return nil
 }
 
-// topicsNaming returns the Topics that may manage a Kafka topic once the outcomes are applied.
-func topicsNaming(ctx context.Context, kube client.Reader, set *hwv1alpha1.ReplicaSet, outcomes []outcome, name string) (topics []*hwv1alpha1.Topic, _ error) {
+// sharedAfter reports whether a Kafka topic is shared with a namespace once the outcomes are applied.
+func sharedAfter(ctx context.Context, kube client.Reader, set *hwv1alpha1.ReplicaSet, outcomes []outcome, name, reader string) (bool, error) {
 	key := client.ObjectKeyFromObject(set)
+	var topics []*hwv1alpha1.Topic
 	for _, namespace := range append(tenancy.NamespacesOf(set, name), set.Namespace) {
 		stored, err := caches.TopicsOf(ctx, caches.In(kube, namespace), key, name)
 		if err != nil {
-			return nil, err
+			return false, err
 		}
 		topics = append(topics, stored...)
 	}
+	partitions, err := caches.LivePartitionsOfTopic(ctx, kube, key, name)
+	if err != nil {
+		return false, err
+	}
 	for _, o := range outcomes {
-		applied, isTopic := o.after.(*hwv1alpha1.Topic)
-		if !isTopic {
-			continue
-		}
-		topics = slices.DeleteFunc(topics, func(t *hwv1alpha1.Topic) bool { return t.Namespace == applied.Namespace && t.Name == applied.Name })
-		if applied.ReplicaSetKey() == key && applied.EffectiveTopic() == name {
-			topics = append(topics, applied)
+		switch applied := o.after.(type) {
+		case *hwv1alpha1.Topic:
+			topics = slices.DeleteFunc(topics, func(t *hwv1alpha1.Topic) bool { return t.Namespace == applied.Namespace && t.Name == applied.Name })
+			if applied.ReplicaSetKey() == key && applied.EffectiveTopic() == name {
+				topics = append(topics, applied)
+			}
+		case *hwv1alpha1.Partition:
+			if applied.ReplicaSetKey() == key && applied.EffectiveTopic() == name && !tenancy.IsTenant(applied) {
+				partitions = append(slices.DeleteFunc(partitions, func(p hwv1alpha1.Partition) bool { return p.Name == applied.Name }), *applied)
+			}
 		}
 	}
-	return topics, nil
+	return tenancy.Shares(set, topics, partitions, reader), nil
 }

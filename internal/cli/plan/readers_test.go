@@ -13,20 +13,50 @@ import (
 	"github.com/highwater-io/highwater/internal/cli/forecast"
 )
 
-// storedTopics lists the same Topics in every namespace.
+// storedTopics lists the same Topics and Partitions in every namespace.
 type storedTopics struct {
-	client.Reader
-	topics []hwv1alpha1.Topic
-	err    error
+	topics     []hwv1alpha1.Topic
+	partitions []hwv1alpha1.Partition
+	err        error
+}
+
+func (storedTopics) Get(_ context.Context, key client.ObjectKey, _ client.Object, _ ...client.GetOption) error {
+	return apierrors.NewNotFound(schema.GroupResource{}, key.Name)
 }
 
 func (s storedTopics) List(_ context.Context, list client.ObjectList, _ ...client.ListOption) error {
-	topics, isTopics := list.(*hwv1alpha1.TopicList)
-	if !isTopics {
-		return nil
+	switch list := list.(type) {
+	case *hwv1alpha1.TopicList:
+		list.Items = s.topics
+		return s.err
+	case *hwv1alpha1.PartitionList:
+		list.Items = s.partitions
 	}
-	topics.Items = s.topics
-	return s.err
+	return nil
+}
+
+func TestAdministratorsPartitionEndsTheSharingOfATenantsTopic(t *testing.T) {
+	set := &hwv1alpha1.ReplicaSet{ObjectMeta: metav1.ObjectMeta{Namespace: "kafka", Name: "logs"}}
+	set.Spec.Tenants = &[]hwv1alpha1.Tenant{{Namespace: "bank", Prefix: "bank.", Topics: &hwv1alpha1.TenantTopics{}}}
+	topic := hwv1alpha1.Topic{ObjectMeta: metav1.ObjectMeta{Namespace: "bank", Name: "bank.rates"}}
+	topic.Spec.ReplicaSetRef = hwv1alpha1.ReplicaSetReference{Namespace: "kafka", Name: "logs"}
+	topic.Spec.Readers = []hwv1alpha1.TopicReader{{Namespace: "shop"}}
+	partition := hwv1alpha1.Partition{ObjectMeta: metav1.ObjectMeta{Namespace: "kafka", Name: "bank.rates"}}
+	partition.Spec.ReplicaSetRef.Name = "logs"
+	for name, c := range map[string]struct {
+		stored  []hwv1alpha1.Partition
+		applied client.Object
+		want    bool
+	}{
+		"none":    {want: true},
+		"stored":  {stored: []hwv1alpha1.Partition{partition}},
+		"applied": {applied: &partition},
+	} {
+		kube := storedTopics{topics: []hwv1alpha1.Topic{topic}, partitions: c.stored}
+		if got, err := sharedAfter(t.Context(), kube, set, []outcome{{after: c.applied}}, "bank.rates", "shop"); err != nil || got != c.want {
+			t.Errorf("%s: shared is %t, %v", name, got, err)
+		}
+	}
 }
 
 func TestAUserOfASharedTopicIsPlannedWithItsReaders(t *testing.T) {
