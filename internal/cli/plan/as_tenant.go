@@ -43,6 +43,15 @@ func (v tenantViews) get(ctx context.Context, key tenantKey) tenantView {
 	return v.known[key]
 }
 
+// checkFlagsUsed rejects the flags that select a tenant's User if the objects were planned with the caller's own
+// permissions. The result would look like that User's. Call it after planning.
+func (v tenantViews) checkFlagsUsed(outcomes []outcome) error {
+	if len(v.known) > 0 || !v.session.HasTenantFlags() || !slices.ContainsFunc(outcomes, func(o outcome) bool { return o.after != nil }) {
+		return nil
+	}
+	return session.Usagef("--user, --command-config and --listener apply to -f only for a tenant that may not read the ReplicaSet; omit them")
+}
+
 func (v tenantViews) read(ctx context.Context, key tenantKey) tenantView {
 	ctx, cancel := v.session.WithTimeout(ctx)
 	defer cancel()

@@ -120,6 +120,9 @@ func printChange(ctx context.Context, s *session.Session, format session.Format,
 	if err := checkDisplacedUsers(ctx, kube, outcomes, &report); err != nil {
 		return err
 	}
+	if err := views.checkFlagsUsed(outcomes); err != nil {
+		return err
+	}
 	forecast.SortLosses(report.Losses)
 	if err := format.Print(s.Out, report, func(w io.Writer) { writeChange(w, report) }); err != nil || !report.Blocked {
 		return err

@@ -58,7 +58,7 @@ func (s *Session) Connect(ctx context.Context, name string) (*Cluster, error) {
 		rs = StandIn(tenant.ReplicaSet, tenant.Namespace)
 	} else if err != nil {
 		return nil, err
-	} else if s.clientFlags.tenantsOnly && s.clientFlags != (clientFlags{tenantsOnly: true}) {
+	} else if s.HasTenantFlags() {
 		return nil, Usagef("--user, --command-config and --listener apply to this command only in a tenant's namespace; omit them, or pass --namespace")
 	}
 	return s.ConnectTo(ctx, rs)

@@ -78,6 +78,11 @@ func (s *Session) BindTenant(cmd *cobra.Command) *cobra.Command {
 	return cmd
 }
 
+// HasTenantFlags reports whether a flag of BindTenant is set. A command that does not act as a tenant must reject it.
+func (s *Session) HasTenantFlags() bool {
+	return s.clientFlags.tenantsOnly && s.clientFlags != clientFlags{tenantsOnly: true}
+}
+
 // ClientArgs returns the flags that select the same principal as this invocation's.
 func (s *Session) ClientArgs() []string {
 	return givenFlags("--user", s.clientFlags.user, "--command-config", s.clientFlags.commandConfig)

@@ -81,6 +81,7 @@ var _ = Describe("The plugin's reports in a tenant's namespace", Ordered, Label(
 
 	It("plan Users against the grant", func(ctx SpecContext) {
 		Expect(planOf(ctx, shop, "", shop.NewUser("shop.job"))).To(fw.ExitWith(0))
+		Expect(planOf(ctx, c.Admin, "--user shop.app", shop.NewUser("shop.job"))).To(fw.ExitWith(2, "only for a tenant"))
 		prying := shop.NewUser("shop.job")
 		prying.Spec.ACLs[0].Resource.Name = "bank."
 		Expect(planOf(ctx, shop, "", prying)).To(fw.ExitWith(4, "OutsideGrant"))
