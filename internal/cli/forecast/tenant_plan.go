@@ -74,7 +74,7 @@ func TenantChange(ctx context.Context, in Input, seen visible.Metadata) (*Plan, 
 	plan := s.rec.finish(s.kafka.copiedBytes)
 	plan.Losses, plan.Blockers = s.losses(in), append(plan.Blockers, unchecked...)
 	if len(plan.Steps) > 0 {
-		s.rec.assume("the metadata quorum has a leader, and no object in namespace %s manages these topics: a tenant cannot see that", in.ReplicaSet.Namespace)
+		s.rec.assume("no object in namespace %s manages these topics: a tenant cannot see that", in.ReplicaSet.Namespace)
 	}
 	if len(plan.Moves) > 0 {
 		s.rec.assume("the other topics, which a tenant cannot see, do not lead to other brokers")

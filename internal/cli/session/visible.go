@@ -3,13 +3,13 @@ package session
 import (
 	"context"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"io"
 	"net/url"
 	"sync"
 
 	"github.com/twmb/franz-go/pkg/kgo"
-	"github.com/twmb/franz-go/pkg/kmsg"
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
 	"github.com/highwater-io/highwater/pkg/kafka/visible"
@@ -33,44 +33,48 @@ func (v *Visible) Grant() (_ hwv1alpha1.Tenant, found bool) {
 	return (*v.Spec.Tenants)[0], true
 }
 
-// Visible is what a tenant has instead of Metadata. It is safe for concurrent use.
+// errUnconfirmed does not wrap ErrNoQuorumLeader, because a tenant cannot tell that from isolated brokers.
+var errUnconfirmed = errors.New("no broker reaches a leader of the metadata quorum, so their metadata may be stale; if this lasts, contact the cluster's administrator")
+
+// Visible is what a tenant has instead of Metadata. Like that, it fails without a quorum leader. It is safe for concurrent use.
 func (c *Cluster) Visible(ctx context.Context) (*Visible, error) {
 	client, err := c.queries.get(ctx, c)
 	if err != nil {
 		return nil, err
 	}
-	first, err := queryVisible(ctx, client)
+	m, err := Query(ctx, client, visible.MetadataQuery, struct{}{})
+	if errors.Is(err, visible.ErrUnconfirmed) { // That broker may be the only one that is isolated.
+		var results map[int32]NodeResult[visible.Metadata]
+		if results, err = QueryBrokers(ctx, client, visible.MetadataQuery, struct{}{}); err == nil {
+			return anyConfirmed(results)
+		}
+	}
 	if err != nil {
 		c.queries.close() // The next call logs in again, with the current credentials.
 		return nil, fmt.Errorf("query a broker: %w", err)
 	}
-	// An isolated broker does not know that it is behind, or fenced. Of 2 brokers, at least 1 is another.
-	var active []int32
-	for broker := range first.Image.Brokers() {
-		if broker.Active() && len(active) < 2 {
-			active = append(active, int32(broker.ID))
-		}
-	}
-	newest := first
-	for _, other := range EachNode(ctx, active, func(ctx context.Context, id int32) (*Visible, error) {
-		return queryVisible(ctx, client.Broker(int(id)))
-	}) {
-		if other.Err == nil && other.Value.SnapshotID.Compare(newest.SnapshotID) > 0 {
-			newest = other.Value
-		}
-	}
-	return newest, nil
+	return decodeVisible(m)
 }
 
-func queryVisible(ctx context.Context, broker kmsg.Requestor) (v *Visible, err error) {
-	v = &Visible{}
-	if v.Metadata, err = Query(ctx, broker, visible.MetadataQuery, struct{}{}); err == nil {
-		v.Image, err = v.Metadata.Image()
+func anyConfirmed(results map[int32]NodeResult[visible.Metadata]) (*Visible, error) {
+	for _, result := range results {
+		if result.Err == nil {
+			return decodeVisible(result.Value)
+		}
 	}
-	if err == nil && v.Tenant != nil && v.Tenant.Spec != nil {
-		err = json.Unmarshal(v.Tenant.Spec, &v.Spec)
+	return nil, errUnconfirmed
+}
+
+func decodeVisible(m visible.Metadata) (*Visible, error) {
+	image, err := m.Image()
+	v := &Visible{Metadata: m, Image: image}
+	if err == nil && m.Tenant != nil && m.Tenant.Spec != nil {
+		err = json.Unmarshal(m.Tenant.Spec, &v.Spec)
 	}
-	return v, err
+	if err != nil {
+		return nil, fmt.Errorf("decode a broker's metadata: %w", err)
+	}
+	return v, nil
 }
 
 // PartitionViews is Views for one partition. It also works for a tenant.

@@ -56,7 +56,20 @@ func (c *leaderConfirmer) confirm(ctx context.Context) leadership {
 // sharedCheck reports whether a check that began after the call succeeded. After a failure it does not wait for the next check,
 // so that a silent controller does not delay a consumer's other partitions in every fetch.
 func (c *leaderConfirmer) sharedCheck(ctx context.Context) bool {
+	next, failing := c.request()
+	return !failing && next.await(ctx)
+}
+
+// metadataIsCurrent is sharedCheck for a caller that can wait. An earlier failure, which may be long past, does not count.
+func (c *leaderConfirmer) metadataIsCurrent(ctx context.Context) bool {
+	next, _ := c.request()
+	return next.await(ctx)
+}
+
+// request returns a check that begins after the call, and whether the last one failed.
+func (c *leaderConfirmer) request() (next *metadataCheck, failing bool) {
 	c.mu.Lock()
+	defer c.mu.Unlock()
 	if c.next == nil {
 		c.next = &metadataCheck{done: make(chan struct{})}
 	}
@@ -64,14 +77,13 @@ func (c *leaderConfirmer) sharedCheck(ctx context.Context) bool {
 		c.running = true
 		go c.run()
 	}
-	next, failing := c.next, c.failing
-	c.mu.Unlock()
-	if failing {
-		return false
-	}
+	return c.next, c.failing
+}
+
+func (m *metadataCheck) await(ctx context.Context) bool {
 	select {
-	case <-next.done:
-		return next.current
+	case <-m.done:
+		return m.current
 	case <-ctx.Done():
 		return false
 	}

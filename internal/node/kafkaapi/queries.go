@@ -25,6 +25,7 @@ type queryHandler struct {
 	clusterID     ident.UUID
 	replicas      Replicas
 	image         func() *metadata.Image
+	confirmer     *leaderConfirmer
 	meter         *meter.Meter
 	policy        access.Policy
 	groups        Groups

@@ -15,6 +15,10 @@ const replicaViewEntries = 8
 
 // serveMetadata reserves an entry for each broker and each visible partition and config.
 func (h *queryHandler) serveMetadata(req *wire.Request, query brokerquery.Query) {
+	if !h.confirmer.metadataIsCurrent(req.Context()) {
+		req.Reply(visible.MetadataQuery.Respond(query, func(struct{}) (visible.Metadata, error) { return visible.Metadata{}, visible.ErrUnconfirmed }))
+		return
+	}
 	image := h.image()
 	topics, entries := map[string]visible.Access{}, image.NumBrokers()
 	for topic := range image.Topics() {

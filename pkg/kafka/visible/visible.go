@@ -9,6 +9,8 @@ import (
 	"fmt"
 	"strings"
 
+	"github.com/twmb/franz-go/pkg/kerr"
+
 	"github.com/highwater-io/highwater/pkg/ident"
 	"github.com/highwater-io/highwater/pkg/kafka/brokerquery"
 	"github.com/highwater-io/highwater/pkg/kafka/mirrorlink"
@@ -20,11 +22,15 @@ import (
 
 // The queries.
 const (
-	// MetadataQuery returns a broker's committed metadata.
+	// MetadataQuery returns all that was committed before the query, or fails with ErrUnconfirmed.
 	MetadataQuery brokerquery.Kind[struct{}, Metadata] = "metadata"
 	// ReplicaQuery returns a broker's view of its replica of a partition. It needs Describe on the topic.
 	ReplicaQuery brokerquery.Kind[Partition, nodeapi.Broker] = "replica"
 )
+
+// ErrUnconfirmed means that the quorum leader has not confirmed that a broker's metadata is current. Without a quorum, or
+// while it is isolated, a broker's metadata shows every partition as it was before.
+var ErrUnconfirmed = kerr.LeaderNotAvailable
 
 // Partition is the argument of ReplicaQuery.
 type Partition struct {

@@ -117,4 +117,20 @@ var _ = Describe("The plugin's reports in a tenant's namespace", Ordered, Label(
 		Expect(bank.Plugin(ctx, "status "+closed)).To(And(fw.ExitWith(4, "Not checked"), Not(ContainSubstring("Healthy"))))
 		Expect(planOf(ctx, bank, closed, bank.NewTopic("bank.carts", 50))).To(And(fw.ExitWith(4, "NotChecked"), Not(ContainSubstring("nothing to do"))))
 	})
+
+	It("do not pass without a quorum", func(ctx SpecContext) {
+		Eventually(ctx, bank.Plugin).WithArguments("status").Should(fw.ExitWith(0, "Healthy"))
+		rs := c.ReplicaSet(ctx)
+		for id := range int32(2) {
+			Expect(c.Local.Isolate(rs, id)).To(Succeed())
+		}
+		const cause = "leader of the metadata quorum"
+		Eventually(ctx, bank.Plugin).WithArguments("status").Should(fw.ExitWith(4, "Not checked", cause))
+		Eventually(ctx, bank.Plugin).WithArguments("partition bank.orders/1").Should(fw.ExitWith(1, cause))
+		Expect(planOf(ctx, bank, "", bank.NewTopic("bank.carts", 1))).To(fw.ExitWith(4, "NotChecked"))
+		for id := range int32(2) {
+			Expect(c.Local.Heal(rs, id)).To(Succeed())
+		}
+		Eventually(ctx, bank.Plugin).WithArguments("status").Should(fw.ExitWith(0, "Healthy"))
+	})
 })
