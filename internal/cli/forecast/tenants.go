@@ -46,8 +46,8 @@ type UserChange struct {
 }
 
 // OfTenantUsers is the plan for tenants' Users, which has only blockers. set is nil if the ReplicaSet does not exist, and
-// image if its metadata is unknown.
-func OfTenantUsers(key client.ObjectKey, set *hwv1alpha1.ReplicaSet, image *metadata.Image, users []UserChange) *Plan {
+// image if its metadata is unknown. groups is a KnownGroups.Image, which a tenant also has.
+func OfTenantUsers(key client.ObjectKey, set *hwv1alpha1.ReplicaSet, image, groups *metadata.Image, users []UserChange) *Plan {
 	plan := newRecorder(key.Namespace, key.Name).finish(nil)
 	if set != nil {
 		set = omission.InForce(set)
@@ -66,7 +66,7 @@ func OfTenantUsers(key client.ObjectKey, set *hwv1alpha1.ReplicaSet, image *meta
 				_, err = grant.Confine(u, user.PreviewACLs(image, change.Before, u).Before)
 			}
 			for _, group := range u.Spec.Groups {
-				err = cmp.Or(err, grant.CheckGroup(image, group))
+				err = cmp.Or(err, grant.CheckGroup(groups, group))
 			}
 			if err == nil {
 				continue

@@ -75,7 +75,7 @@ func TestATenantsUserIsBlockedOutsideItsGrant(t *testing.T) {
 		u.Namespace, u.Name = namespace, name
 		return u
 	}
-	plan := OfTenantUsers(client.ObjectKeyFromObject(rs), rs, nil, []UserChange{
+	plan := OfTenantUsers(client.ObjectKeyFromObject(rs), rs, nil, nil, []UserChange{
 		{After: user("shop", "shop.app")}, {After: user("shop", "admin")}, {After: user("bank", "shop.app")},
 	})
 	(&fixture{TB: t}).equal([]string{hwv1alpha1.ReasonOutsideGrant, hwv1alpha1.ReasonReplicaSetNotFound}, reasonsOf(plan))

@@ -25,7 +25,8 @@ type tenantKey struct {
 type tenantView struct {
 	*session.Visible
 	// set has only the spec that the operator discloses to the tenant.
-	set *hwv1alpha1.ReplicaSet
+	set    *hwv1alpha1.ReplicaSet
+	groups forecast.KnownGroups
 	// err is why the other fields are unset.
 	err error
 }
@@ -64,13 +65,19 @@ func (v tenantViews) read(ctx context.Context, key tenantKey) tenantView {
 	if err != nil {
 		return tenantView{err: err}
 	}
-	if grant, _ := visible.Grant(); grant.Namespace != key.namespace {
+	grant, _ := visible.Grant()
+	if grant.Namespace != key.namespace {
 		return tenantView{err: errors.New(visible.Principal + " has no grant for namespace " + key.namespace +
 			" that is in force; pass one of its Users with --user, or contact the cluster's administrator")}
 	}
+	// With --command-config, Topics can be planned without this permission. The Users' groups then remain hidden.
+	users, err := session.Users(ctx, c.Kube, key.replicaSet, key.namespace)
+	if err != nil && !apierrors.IsForbidden(err) {
+		return tenantView{err: err}
+	}
 	set := &hwv1alpha1.ReplicaSet{Spec: visible.Spec}
 	set.Namespace, set.Name = key.replicaSet.Namespace, key.replicaSet.Name
-	return tenantView{Visible: visible, set: set}
+	return tenantView{Visible: visible, set: set, groups: forecast.GroupsOfTenant(visible.Image, visible.Metadata, grant.Prefix, users)}
 }
 
 // planAsTenants returns a plan for each namespace of the applied objects.

@@ -114,7 +114,7 @@ func printChange(ctx context.Context, s *session.Session, format session.Format,
 	if err := checkTenantUsers(ctx, kube, views, images, outcomes, &report); err != nil {
 		return err
 	}
-	if err := checkGroups(ctx, kube, images, outcomes, &report); err != nil {
+	if err := checkGroups(ctx, kube, views, images, outcomes, &report); err != nil {
 		return err
 	}
 	if err := checkDisplacedUsers(ctx, kube, outcomes, &report); err != nil {

@@ -54,7 +54,7 @@ func planTenantUsers(
 	ctx context.Context, kube client.Reader, views tenantViews, key tenantKey, set *hwv1alpha1.ReplicaSet, image *metadata.Image,
 	outcomes []outcome, users []forecast.UserChange,
 ) (*forecast.Plan, error) {
-	asTenant := false
+	asTenant, groups := false, image
 	if set == nil {
 		set = &hwv1alpha1.ReplicaSet{}
 		switch err := kube.Get(ctx, key.replicaSet, set); {
@@ -63,9 +63,9 @@ func planTenantUsers(
 			if set = view.set; view.err != nil {
 				return forecast.Unchecked(key.replicaSet, view.err), nil
 			}
-			asTenant = true
+			asTenant, groups = true, view.groups.Image
 		case apierrors.IsNotFound(err):
-			return forecast.OfTenantUsers(key.replicaSet, nil, image, users), nil
+			return forecast.OfTenantUsers(key.replicaSet, nil, image, groups, users), nil
 		case err != nil:
 			return nil, fmt.Errorf("read ReplicaSet %s: %w", key.replicaSet, err)
 		}
@@ -73,7 +73,7 @@ func planTenantUsers(
 	if err := findShared(ctx, kube, set, outcomes, users); err != nil {
 		return nil, err
 	}
-	plan := forecast.OfTenantUsers(key.replicaSet, set, image, users)
+	plan := forecast.OfTenantUsers(key.replicaSet, set, image, groups, users)
 	if asTenant {
 		plan.Assumptions = append(plan.Assumptions,
 			"the principals have only the ACLs of their stored Users, and the cluster's administrator has reserved none: a tenant cannot see that")

@@ -11,7 +11,7 @@ func TestOneConfirmedBrokerIsEnoughForATenant(t *testing.T) {
 	results := map[int32]NodeResult[visible.Metadata]{0: {Err: visible.ErrUnconfirmed}, 1: {Err: errFenced}}
 	_, err := anyConfirmed(results)
 	wantError(t, err, "leader of the metadata quorum")
-	m, err := visible.Of(metadata.Empty(), "User:shop.app", nil)
+	m, err := visible.Of(metadata.Empty(), "User:shop.app", nil, nil)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -34,8 +34,15 @@ func (h *queryHandler) serveMetadata(req *wire.Request, query brokerquery.Query)
 			entries += 1 + 4*len(value)/queryEntryBytes // The snapshot has a value once, and JSON copies it.
 		}
 	}
+	groups := map[string]bool{}
+	for resource, config := range image.Configs() {
+		if resource.Type == metadata.ResourceGroup && req.Permits(wire.OpDescribeConfigs, groupResource(resource.Name)) {
+			groups[resource.Name] = true
+			entries += config.Len() * (1 + 4*len(resource.Name)/queryEntryBytes) // Each record repeats the name.
+		}
+	}
 	respond(req, query, visible.MetadataQuery, entries, func(req *wire.Request, _ struct{}) (visible.Metadata, error) {
-		m, err := visible.Of(image, req.Principal.String(), topics)
+		m, err := visible.Of(image, req.Principal.String(), topics, groups)
 		m.ClusterID = h.clusterID
 		return m, err
 	})

@@ -79,6 +79,12 @@ func IsGroupSetting(name string) bool {
 	return settings[name].scope == groupScope
 }
 
+// AppliesToGroups reports whether a broker config is a default or a bound of the configs of a group.
+func AppliesToGroups(name string) bool {
+	return name == deadLetterPrefix ||
+		slices.ContainsFunc(groupConfigs, func(c groupConfig) bool { return name == c.byDefault || name == c.min || name == c.max })
+}
+
 func (g Groups) number(name string) int64 { return number(name, g.Cluster) }
 
 // GroupTiming is group.Timing.

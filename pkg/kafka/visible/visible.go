@@ -12,6 +12,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 
 	"github.com/highwater-io/highwater/pkg/ident"
+	"github.com/highwater-io/highwater/pkg/kafka/brokerconfig"
 	"github.com/highwater-io/highwater/pkg/kafka/brokerquery"
 	"github.com/highwater-io/highwater/pkg/kafka/mirrorlink"
 	"github.com/highwater-io/highwater/pkg/kafka/tenantlimit"
@@ -43,7 +44,8 @@ type Metadata struct {
 	ClusterID ident.UUID `json:"clusterId"`
 	Principal string     `json:"principal"`
 	// Snapshot has the feature levels, the brokers without their addresses, the defaults of topic configs, and the topics
-	// that the principal may describe.
+	// that the principal may describe. For a tenant, it also has the defaults and bounds of group configs, and the
+	// configs of the tenant's groups on which the principal has DescribeConfigs.
 	Snapshot   []byte              `json:"snapshot"`
 	SnapshotID metadata.SnapshotID `json:"snapshotId"`
 	// WithoutConfigs has the topics on which the principal lacks DescribeConfigs. Of their configs, Snapshot has only those
@@ -59,6 +61,8 @@ type Tenant struct {
 	Spec json.RawMessage `json:"spec,omitempty"`
 	// HiddenPartitions count against the tenant's limit, but are not in the snapshot.
 	HiddenPartitions int `json:"hiddenPartitions,omitempty"`
+	// HiddenGroups counts the tenant's groups that have configs, but are not in the snapshot.
+	HiddenGroups int `json:"hiddenGroups,omitempty"`
 }
 
 // Image decodes the snapshot.
@@ -77,8 +81,9 @@ const (
 	Configs
 )
 
-// Of selects the metadata for a principal. topics has its Access to each topic. The result lacks the ClusterID.
-func Of(image *metadata.Image, principal string, topics map[string]Access) (Metadata, error) {
+// Of selects the metadata for a principal. topics has its Access to each topic, and groups those on which it has
+// DescribeConfigs. The result lacks the ClusterID.
+func Of(image *metadata.Image, principal string, topics map[string]Access, groups map[string]bool) (Metadata, error) {
 	m, records := Metadata{Principal: principal}, structure(image, topics)
 	for _, key := range topicconfig.Keys() {
 		if value, set := image.Config(metadata.ResourceBroker, metadata.ClusterDefault).Get(key.Synonym); set {
@@ -87,7 +92,9 @@ func Of(image *metadata.Image, principal string, topics map[string]Access) (Meta
 	}
 	prefix, limits, isTenant := tenantlimit.OfPrincipal(image, principal)
 	if isTenant {
-		m.Tenant = &Tenant{Spec: limits.Spec, HiddenPartitions: tenantlimit.UsedPartitions(image, prefix, "")}
+		ofGroups, hidden := groupConfigs(image, prefix, groups)
+		records = append(records, ofGroups...)
+		m.Tenant = &Tenant{Spec: limits.Spec, HiddenPartitions: tenantlimit.UsedPartitions(image, prefix, ""), HiddenGroups: hidden}
 	}
 	for topic := range image.Topics() {
 		access := topics[topic.Name]
@@ -151,4 +158,25 @@ func configs(image *metadata.Image, topic *metadata.Topic, access Access) (recor
 		add(mirrorlink.ConfigName, mirrorlink.Link{Serial: link.Serial, Mirror: link.Mirror, State: link.State}.String())
 	}
 	return records
+}
+
+// groupConfigs returns what a tenant needs to plan its groups, and counts those that are not among the allowed.
+func groupConfigs(image *metadata.Image, prefix string, allowed map[string]bool) (records []metadata.Record, hidden int) {
+	for name, value := range image.Config(metadata.ResourceBroker, metadata.ClusterDefault).All() {
+		if brokerconfig.AppliesToGroups(name) {
+			records = append(records, &metadata.ConfigRecord{ResourceType: metadata.ResourceBroker, ResourceName: metadata.ClusterDefault, Name: name, Value: &value})
+		}
+	}
+	for resource, config := range image.Configs() {
+		switch {
+		case resource.Type != metadata.ResourceGroup || !strings.HasPrefix(resource.Name, prefix):
+		case !allowed[resource.Name]:
+			hidden++
+		default:
+			for name, value := range config.All() {
+				records = append(records, &metadata.ConfigRecord{ResourceType: resource.Type, ResourceName: resource.Name, Name: name, Value: &value})
+			}
+		}
+	}
+	return records, hidden
 }

@@ -29,6 +29,11 @@ func cluster(t *testing.T) *metadata.Image {
 		config(metadata.ResourceTopic, "shop.orders", mirrorlink.ConfigName, link.String()),
 		config(metadata.ResourceBroker, metadata.ClusterDefault, "log.retention.ms", "7"),
 		config(metadata.ResourceBroker, metadata.ClusterDefault, "secret", "1"),
+		config(metadata.ResourceBroker, metadata.ClusterDefault, "group.share.max.delivery.count.limit", "20"),
+		config(metadata.ResourceGroup, "shop.jobs", "share.delivery.count.limit", "3"),
+		config(metadata.ResourceGroup, "shop.secret", "share.delivery.count.limit", "3"),
+		config(metadata.ResourceGroup, "secret.jobs", "share.delivery.count.limit", "3"),
+		config(metadata.ResourceGroup, "secret.mail", "share.delivery.count.limit", "3"),
 		config(metadata.ResourceBroker, tenantlimit.ResourceName, "secret.", `{"principals":["User:secret."],"spec":"secret"}`),
 		config(metadata.ResourceBroker, tenantlimit.ResourceName, "shop.", `{"principals":["User:shop."],"spec":"own"}`),
 		&metadata.AccessControlEntryRecord{ID: ident.UUID{9}, ResourceType: 2, PatternType: 3, ResourceName: "secret", Principal: "User:secret", Host: "*", Operation: 3, PermissionType: 3},
@@ -44,7 +49,7 @@ func cluster(t *testing.T) *metadata.Image {
 }
 
 func TestAPrincipalSeesOnlyWhatItsACLsAndItsGrantCover(t *testing.T) {
-	m, err := Of(cluster(t), "User:shop.app", map[string]Access{"shop.carts": Partitions, "shop.orders": Configs})
+	m, err := Of(cluster(t), "User:shop.app", map[string]Access{"shop.carts": Partitions, "shop.orders": Configs}, map[string]bool{"shop.jobs": true, "secret.jobs": true})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -55,13 +60,14 @@ func TestAPrincipalSeesOnlyWhatItsACLsAndItsGrantCover(t *testing.T) {
 	if bytes.Contains(m.Snapshot, []byte("secret")) || image.NumTopics() != 2 || image.NumBrokers() != 1 {
 		t.Errorf("the snapshot is %q", m.Snapshot)
 	}
-	if string(m.Tenant.Spec) != `"own"` || m.Tenant.HiddenPartitions != 2 || !slices.Equal(m.WithoutConfigs, []string{"shop.carts"}) {
+	if string(m.Tenant.Spec) != `"own"` || m.Tenant.HiddenPartitions != 2 || m.Tenant.HiddenGroups != 1 || !slices.Equal(m.WithoutConfigs, []string{"shop.carts"}) {
 		t.Errorf("got %+v, without the configs of %v", m.Tenant, m.WithoutConfigs)
 	}
 	for resource, want := range map[metadata.ConfigResource][]string{
 		{Type: metadata.ResourceTopic, Name: "shop.carts"}:             {"min.insync.replicas"},
 		{Type: metadata.ResourceTopic, Name: "shop.orders"}:            {mirrorlink.ConfigName, "min.insync.replicas", "retention.ms"},
-		{Type: metadata.ResourceBroker, Name: metadata.ClusterDefault}: {"log.retention.ms"},
+		{Type: metadata.ResourceBroker, Name: metadata.ClusterDefault}: {"group.share.max.delivery.count.limit", "log.retention.ms"},
+		{Type: metadata.ResourceGroup, Name: "shop.jobs"}:              {"share.delivery.count.limit"},
 	} {
 		if got := slices.Sorted(maps.Keys(maps.Collect(image.Config(resource.Type, resource.Name).All()))); !slices.Equal(got, want) {
 			t.Errorf("%v has the configs %v, want %v", resource, got, want)
@@ -73,7 +79,7 @@ func TestAPrincipalSeesOnlyWhatItsACLsAndItsGrantCover(t *testing.T) {
 }
 
 func TestAPrincipalOfNoTenantSeesNoGrant(t *testing.T) {
-	if m, err := Of(cluster(t), "User:billing", nil); err != nil || m.Tenant != nil || bytes.Contains(m.Snapshot, []byte("shop")) {
+	if m, err := Of(cluster(t), "User:billing", nil, nil); err != nil || m.Tenant != nil || bytes.Contains(m.Snapshot, []byte("shop")) {
 		t.Errorf("got %+v, %v", m, err)
 	}
 }

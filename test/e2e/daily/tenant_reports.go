@@ -89,6 +89,24 @@ var _ = Describe("The plugin's reports in a tenant's namespace", Ordered, Label(
 			To(fw.ExitWith(4, "shop.d: OutsideGrant"))
 	})
 
+	It("plan group configs as the administrator's does", func(ctx SpecContext) {
+		for _, change := range []struct {
+			name  string
+			value hwv1alpha1.ConfigValue
+			want  OmegaMatcher
+		}{
+			{"share.delivery.count.limit", "8", fw.ExitWith(0, "AlterConfigs", "group shop.jobs")},
+			{"share.delivery.count.limit", "99", fw.ExitWith(4, "InvalidSpec")},
+			{"errors.deadletterqueue.topic.name", "shop.dlq.jobs", fw.ExitWith(0, "AlterConfigs")},
+			{"errors.deadletterqueue.topic.name", "shop.jobs", fw.ExitWith(4, "InvalidSpec")},
+		} {
+			worker := shop.NewUser("shop.job")
+			worker.Spec.Groups = []hwv1alpha1.UserGroup{{Name: "shop.jobs", Config: map[string]hwv1alpha1.ConfigValue{change.name: change.value}}}
+			Expect(planOf(ctx, shop, "", worker)).To(change.want)
+			Expect(planOf(ctx, c.Admin, "", worker)).To(change.want)
+		}
+	})
+
 	It("do not pass what the User may not see", func(ctx SpecContext) {
 		narrow := shop.NewUser("shop.narrow")
 		narrow.Spec.ACLs[0].Resource.Name = "shop.carts"
