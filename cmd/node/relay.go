@@ -2,7 +2,6 @@ package main
 
 import (
 	"net"
-	"time"
 
 	"github.com/spf13/cobra"
 
@@ -13,7 +12,7 @@ import (
 func relayCommand() *cobra.Command {
 	return &cobra.Command{
 		Use:    "relay DOMAIN...",
-		Short:  "Relay forwarded connections to the brokers in these domains, until there has been none for 15 minutes",
+		Short:  "Relay forwarded connections to the brokers in these domains, until it is idle",
 		Hidden: true,
 		Args:   cobra.MinimumNArgs(1),
 		RunE: func(command *cobra.Command, domains []string) error {
@@ -21,7 +20,7 @@ func relayCommand() *cobra.Command {
 			if err != nil {
 				return err
 			}
-			return relay.Server{Domains: domains, Dial: new(net.Dialer).DialContext, IdleTimeout: 15 * time.Minute}.Serve(command.Context(), listener)
+			return relay.Server{Domains: domains, Dial: new(net.Dialer).DialContext, IdleTimeout: relay.IdleTimeout}.Serve(command.Context(), listener)
 		},
 	}
 }

@@ -24,6 +24,7 @@ import (
 	"github.com/highwater-io/highwater/controllers/internal/tenants"
 	"github.com/highwater-io/highwater/controllers/report"
 	"github.com/highwater-io/highwater/controllers/salvage"
+	"github.com/highwater-io/highwater/controllers/specs"
 	"github.com/highwater-io/highwater/controllers/tenancy"
 	"github.com/highwater-io/highwater/pkg/kafka/access"
 )
@@ -268,8 +269,8 @@ func (r *Reconciler) writeStatus(ctx context.Context, o *observed, u *hwv1alpha1
 	now := time.Now().Truncate(time.Second)
 	next := status(u, result, metav1.NewTime(now))
 	next.OldPassword = o.oldPassword(u)
-	if tenancy.IsTenant(u) && next.SecretName != "" { // The nodes may still run a release without the relay.
-		next.RelayImage = r.image
+	if tenancy.IsTenant(u) && next.SecretName != "" && o.set != nil {
+		next.RelayImage = specs.RelayImage(o.set, r.image)
 	}
 	if after := report.StallRecheck(next.Conditions, now); after > 0 {
 		o.recheckAfter(after)

@@ -23,6 +23,7 @@ import (
 	"github.com/highwater-io/highwater/controllers/caches"
 	"github.com/highwater-io/highwater/controllers/cluster"
 	"github.com/highwater-io/highwater/controllers/internal/fairqueue"
+	"github.com/highwater-io/highwater/controllers/omission"
 	"github.com/highwater-io/highwater/controllers/specs"
 	"github.com/highwater-io/highwater/pkg/kafka/access"
 )
@@ -90,7 +91,8 @@ func userChanged(e event.UpdateEvent) bool {
 
 func replicaSetChanged(e event.UpdateEvent) bool {
 	before, after := e.ObjectOld.(*hwv1alpha1.ReplicaSet), e.ObjectNew.(*hwv1alpha1.ReplicaSet)
-	return before.UID != after.UID || before.Generation != after.Generation || !equality.Semantic.DeepEqual(before.Status.Listeners, after.Status.Listeners)
+	return before.UID != after.UID || before.Generation != after.Generation || !equality.Semantic.DeepEqual(before.Status.Listeners, after.Status.Listeners) ||
+		specs.RelayImage(omission.InForce(before), "") != specs.RelayImage(omission.InForce(after), "")
 }
 
 // forget drops what the reconciler keeps for a deleted User.

@@ -20,6 +20,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 	authenticationv1 "k8s.io/api/authentication/v1"
+	batchv1 "k8s.io/api/batch/v1"
 	corev1 "k8s.io/api/core/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -59,7 +60,7 @@ func newSecured(t *testing.T, accepted ...hwv1alpha1.AuthenticationMethod) *secu
 	rs.Spec.Listeners = &[]hwv1alpha1.Listener{{Name: "tls", Port: clientPort, TLS: true, Authentication: accepted}}
 	s := &secured{t: t, ca: mtlstest.NewCA("cluster")}
 	scheme := runtime.NewScheme()
-	if err := errors.Join(corev1.AddToScheme(scheme), hwv1alpha1.AddToScheme(scheme)); err != nil {
+	if err := errors.Join(corev1.AddToScheme(scheme), batchv1.AddToScheme(scheme), hwv1alpha1.AddToScheme(scheme)); err != nil {
 		t.Fatal(err)
 	}
 	denied := apierrors.NewForbidden(schema.GroupResource{}, "", errors.New("no role"))

@@ -67,9 +67,9 @@ func (c *Cluster) newTenantRoute(ctx context.Context, l listener, credentials *c
 	r := &tenantRoute{seeds: strings.Split(strings.ReplaceAll(credentials.endpoint.bootstrap, " ", ""), ",")}
 	switch u := credentials.user; {
 	case c.local == nil && !l.external && u != nil && u.Status.RelayImage != "" && !resolves(ctx, specs.BootstrapHost(rs)):
-		pod := &relayPod{kube: c.Kube, wanted: specs.RelayPod(rs, u), notices: c.notices, passive: c.completing}
-		pod.forward = func(ctx context.Context) (net.Conn, error) {
-			return forward(ctx, c.config, u.Namespace, pod.wanted.Name, relay.Port)
+		pod := &relayPod{kube: c.Kube, wanted: specs.RelayJob(rs, u), notices: c.notices, passive: c.completing}
+		pod.forward = func(ctx context.Context, name string) (net.Conn, error) {
+			return forward(ctx, c.config, u.Namespace, name, relay.Port)
 		}
 		r.dial = pod.dial
 		return r, pod.start(ctx)

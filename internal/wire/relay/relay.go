@@ -20,6 +20,9 @@ import (
 // Port is the relay's port on the pod's loopback address, which only port forwarding reaches.
 const Port = 9099
 
+// IdleTimeout is how long a relay in a pod awaits the next command.
+const IdleTimeout = 2 * time.Minute
+
 const (
 	maxLineBytes = 1024
 	// setupTimeout bounds reading the target and connecting to it.

@@ -5,6 +5,7 @@ import (
 
 	. "github.com/onsi/ginkgo/v2"
 	. "github.com/onsi/gomega"
+	corev1 "k8s.io/api/core/v1"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
@@ -56,7 +57,10 @@ var _ = Describe("The plugin's Kafka clients in a tenant's namespace", Ordered, 
 		var user hwv1alpha1.User
 		Expect(c.Client.Get(ctx, shop.Key("shop.app"), &user)).To(Succeed())
 		Expect(user.Status.RelayImage).NotTo(BeEmpty())
-		Expect(c.Client.Create(ctx, specs.RelayPod(c.ReplicaSet(ctx), &user), client.DryRunAll)).To(Succeed())
+		job := specs.RelayJob(c.ReplicaSet(ctx), &user)
+		pod := &corev1.Pod{ObjectMeta: *job.ObjectMeta.DeepCopy(), Spec: *job.Spec.Template.Spec.DeepCopy()}
+		Expect(c.Client.Create(ctx, job, client.DryRunAll)).To(Succeed())
+		Expect(c.Client.Create(ctx, pod, client.DryRunAll)).To(Succeed())
 	})
 
 	It("let the caller choose among several Users", func(ctx SpecContext) {
