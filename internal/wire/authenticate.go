@@ -79,7 +79,7 @@ func (c *conn) authenticate(ctx context.Context) error {
 	case len(cfg.SASL) > 0:
 		return c.authenticateSASL(ctx)
 	case cfg.Session != nil:
-		session, err := cfg.Session(c.net)
+		session, err := cfg.Session(c.transport())
 		if err != nil {
 			return fmt.Errorf("authenticate: %w", err)
 		}

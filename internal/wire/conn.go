@@ -2,7 +2,6 @@ package wire
 
 import (
 	"context"
-	"crypto/tls"
 	"errors"
 	"fmt"
 	"io"
@@ -68,7 +67,7 @@ type exchange struct {
 
 	// Guarded by the connection's mutex.
 	out      outgoing
-	sent     int64 // bytes of out that Request.Flush has written
+	sent     int64 // bytes of out that Request.Flush has written or encrypted
 	ready    bool
 	complete func() // see Request.OnMemoryPressure
 }
@@ -173,7 +172,7 @@ func (c *conn) close(reason CloseReason, err error) {
 	c.closed, c.reason, c.err = true, reason, err
 	dropped := c.queue
 	c.queue = nil
-	secured, isTLS := c.net.(*tls.Conn)
+	secured, isTLS := c.net.(*tlsConn)
 	var ready []outgoing
 	for _, r := range dropped {
 		if r.ready {
@@ -183,9 +182,12 @@ func (c *conn) close(reason CloseReason, err error) {
 	c.mu.Unlock()
 	c.stopRead()                    // a revoked client must not be served while the alert is written
 	if isTLS && len(dropped) == 0 { // with responses pending, the alert would hide the reset of Request.ResetOnClose
-		c.notifyClose(secured)
+		_ = secured.Close()
 	}
 	c.socket.Close()
+	if isTLS {
+		secured.queue.discard()
+	}
 	c.cancel(reason.cause())
 	for i := range ready {
 		ready[i].release()

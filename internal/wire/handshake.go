@@ -2,9 +2,8 @@ package wire
 
 import (
 	"context"
-	"crypto/tls"
 	"fmt"
-	"time"
+	"net"
 
 	"github.com/highwater-io/highwater/internal/wire/mtls/tlsaccept"
 )
@@ -17,7 +16,7 @@ func (c *conn) open() error {
 			return fmt.Errorf("TLS handshake: %w", err)
 		}
 	}
-	p, err := cfg.Principal(c.net)
+	p, err := cfg.Principal(c.transport())
 	if err != nil {
 		return fmt.Errorf("authenticate: %w", err)
 	}
@@ -42,22 +41,22 @@ func (c *conn) handshake() error {
 	}
 	ctx, cancel := context.WithTimeout(c.readCtx, cfg.BodyTimeout)
 	defer cancel()
-	secured, err := tlsaccept.Handshake(ctx, stream, cfg.TLS)
+	queue := &recordQueue{Conn: stream}
+	secured, err := tlsaccept.Handshake(ctx, queue, cfg.TLS)
 	if err != nil {
 		return err
 	}
+	queue.start()
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	c.net, c.in = secured, secured
+	c.net, c.in = &tlsConn{secured, queue}, secured
 	return nil
 }
 
-// closeNotifyTimeout bounds the write of the close_notify alert, which blocks if the client has stopped reading.
-const closeNotifyTimeout = 20 * time.Millisecond
-
-// notifyClose tells a TLS client that the connection ends in order.
-func (c *conn) notifyClose(secured *tls.Conn) {
-	timer := time.AfterFunc(closeNotifyTimeout, func() { _ = c.socket.Close() })
-	defer timer.Stop()
-	_ = secured.Close()
+// transport returns the connection for the callbacks of ServerConfig, which expect a *tls.Conn.
+func (c *conn) transport() net.Conn {
+	if secured, isTLS := c.net.(*tlsConn); isTLS {
+		return secured.Conn
+	}
+	return c.net
 }

@@ -55,14 +55,14 @@ func (c *recordingConn) Write(b []byte) (int, error) {
 func TestResponsesWithoutSendfilePassThroughOneBuffer(t *testing.T) {
 	file, content := contentFile(t, 1<<20)
 	var body Response
-	for i, size := range []int64{0, 1, minStagingBytes - 5, copyStep, 3, copyStep + 1, 700_001} {
+	for i, size := range []int64{0, 1, minStagingBytes - 5, maxStagingBytes, 3, maxStagingBytes + 1, 700_001} {
 		body.Segments = append(body.Segments, Segment{File: file, Offset: int64(i), Length: size}, Segment{Bytes: content[:size]})
 	}
 	want, err := body.AppendTo([]byte("head"))
 	if err != nil {
 		t.Fatal(err)
 	}
-	for quota, size := range map[int64]int{copyStep: copyStep, copyStep - 1: minStagingBytes} {
+	for quota, size := range map[int64]int{maxStagingBytes: maxStagingBytes, maxStagingBytes - 1: minStagingBytes} {
 		conn := new(recordingConn)
 		out := newSender(conn, time.Minute)
 		out.buffers = membudget.NewQuota(quota)

@@ -1,7 +1,6 @@
 package wire
 
 import (
-	"crypto/tls"
 	"net"
 	"net/netip"
 	"strings"
@@ -50,7 +49,7 @@ func (c *conn) observe() {
 	if tcp, ok := c.net.RemoteAddr().(*net.TCPAddr); ok {
 		remote = tcp.AddrPort()
 	}
-	_, secured := c.net.(*tls.Conn)
+	_, secured := c.net.(*tlsConn)
 	o := &c.observation
 	o.client = activity.Client{Principal: c.principal.String(), Host: remote.Addr().Unmap().String()}
 	var oldPassword func() bool

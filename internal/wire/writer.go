@@ -145,7 +145,10 @@ type sender struct {
 	scratch  []*buffer.Buffer
 	reserved int64 // of buffers
 	corked   bool
-	staging  *buffer.Buffer // replaces parts and scratch when tcp is nil
+
+	// staging replaces parts and scratch when tcp is nil.
+	staging     *buffer.Buffer
+	stagingSize int
 }
 
 func newSender(nc net.Conn, timeout time.Duration) *sender {
@@ -274,7 +277,7 @@ func (s *sender) reset() {
 		s.staging = nil
 	}
 	s.buffers.Release(s.reserved)
-	s.reserved = 0
+	s.reserved, s.stagingSize = 0, 0
 }
 
 // sendfileStep is how much must be taken by the client within one write time-out.

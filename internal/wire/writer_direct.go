@@ -29,13 +29,12 @@ func (c *conn) flush() {
 		c.mu.Unlock()
 		return
 	}
-	tcp, _ := c.net.(*net.TCPConn) // a TLS write cannot be abandoned halfway
 	n, size := c.readyResponses()
 	if n == 0 {
 		c.mu.Unlock()
 		return
 	}
-	if tcp == nil || size > maxDirectBytes {
+	if !c.canWriteDirectly(size) {
 		c.mu.Unlock()
 		c.signal()
 		return
@@ -43,25 +42,37 @@ func (c *conn) flush() {
 	batch := c.takeBatch(n)
 	c.mu.Unlock()
 
-	written := c.writeWithoutWaiting(tcp, batch, size)
+	written, queued := c.writeWithoutWaiting(batch, size)
 	done := 0
-	for ; done < len(batch) && batch[done].unsent() <= written; done++ {
+	for ; done < len(batch) && batch[done].unsent() <= written && !queued; done++ {
 		written -= batch[done].unsent()
 	}
 	c.completeAll(batch[:done], true)
-	rest := batch[done:]
-	if len(rest) > 0 {
-		rest[0].sent += written
+	for _, e := range batch[done:] {
+		part := min(written, e.unsent())
+		e.sent += part
+		written -= part
 	}
-	c.returnBatch(rest)
+	c.returnBatch(batch[done:])
 }
 
-// writeWithoutWaiting returns how many of the batch's unsent bytes the socket has accepted. Errors are left to the
-// writing goroutine, which meets them again.
-func (c *conn) writeWithoutWaiting(tcp *net.TCPConn, batch []*exchange, size int64) int64 {
+// canWriteDirectly reports whether flush may write size bytes. The mutex is held.
+func (c *conn) canWriteDirectly(size int64) bool {
+	if _, isTCP := c.socket.(*net.TCPConn); !isTCP {
+		return false
+	}
+	if secured, isTLS := c.net.(*tlsConn); isTLS { // What the socket rejects stays queued, outside the listener's quota.
+		return size <= int64(plaintextBytes(minStagingBytes)) && secured.queue.isEmpty()
+	}
+	return size <= maxDirectBytes
+}
+
+// writeWithoutWaiting returns how many of the batch's unsent bytes the connection has accepted. queued means that it has
+// encrypted them, but that the socket has not accepted all. Errors are left to the writing goroutine, which meets them again.
+func (c *conn) writeWithoutWaiting(batch []*exchange, size int64) (written int64, queued bool) {
 	quota, capacity := c.server.cfg.Gate.Budget().SendBuffers, int64(buffer.Capacity(int(size)))
 	if size == 0 || !quota.TryAcquire(capacity) {
-		return 0
+		return 0, false
 	}
 	defer quota.Release(capacity)
 	buf := buffer.Get(int(size))
@@ -74,10 +85,18 @@ func (c *conn) writeWithoutWaiting(tcp *net.TCPConn, batch []*exchange, size int
 		}
 		var err error
 		if buf.B, err = body.AppendTo(buf.B); err != nil {
-			return 0
+			return 0, false
 		}
 	}
-	return int64(c.socketWriter.tryWrite(tcp, buf.B))
+	write := func(b []byte) int { return c.socketWriter.tryWrite(c.socket.(*net.TCPConn), b) }
+	secured, isTLS := c.net.(*tlsConn)
+	if !isTLS {
+		return int64(write(buf.B)), false
+	}
+	if err := secured.encrypt(buf.B); err != nil {
+		return 0, false
+	}
+	return size, !secured.queue.trySend(write)
 }
 
 // returnBatch ends a direct write and leaves the rest of its batch to the writing goroutine.
@@ -103,6 +122,9 @@ func (e *exchange) unsent() int64 { return e.out.size() - e.sent }
 
 // remainder returns the part of the response that is still to be written. The body may be nil.
 func (e *exchange) remainder() (prefix []byte, body *Response) {
+	if e.unsent() == 0 {
+		return nil, nil
+	}
 	skip := e.sent - int64(len(e.out.prefix))
 	if skip <= 0 {
 		return e.out.prefix[e.sent:], e.out.body

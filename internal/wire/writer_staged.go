@@ -2,23 +2,23 @@ package wire
 
 import "github.com/highwater-io/highwater/pkg/buffer"
 
-// A connection without writev and sendfile, such as TLS, copies its responses through one buffer, which it holds only
-// while it writes. The buffer has copyStep bytes while the listener's quota lasts, and otherwise the size of a TLS
-// record, so a client that stops reading pins little memory.
-const minStagingBytes = 16 << 10
+// A connection without writev and sendfile, such as TLS, sends its responses in steps: it fills a buffer, encrypts that into
+// another of the same size, and writes it. It holds only one of them while it waits for the disk or the client. They have
+// maxStagingBytes while the listener's quota lasts, and otherwise the size of a TLS record, so a client that stops reading
+// pins little memory.
+const (
+	minStagingBytes = 16 << 10
+	maxStagingBytes = 128 << 10 // for 7 full TLS records
+)
 
 // stage appends a segment to the staging buffer, and writes the buffer each time it is full.
 func (s *sender) stage(part Segment) error {
-	if s.staging == nil {
-		size := minStagingBytes
-		if s.reserveCopy(Segment{Length: copyStep}) {
-			size = copyStep
-		}
-		s.staging = buffer.Get(size)
-	}
 	for at := int64(0); at < part.Size(); {
-		staged := s.staging.B
-		n := min(part.Size()-at, int64(cap(staged)-len(staged)))
+		if s.staging == nil {
+			s.staging = buffer.Get(s.stagingBytes())
+		}
+		staged, full := s.staging.B, plaintextBytes(s.stagingBytes())
+		n := min(part.Size()-at, int64(full-len(staged)))
 		s.staging.B = staged[:len(staged)+int(n)]
 		room := s.staging.B[len(staged):]
 		if part.File == nil {
@@ -27,7 +27,7 @@ func (s *sender) stage(part Segment) error {
 			return err
 		}
 		at += n
-		if len(s.staging.B) == cap(staged) {
+		if len(s.staging.B) == full {
 			if err := s.writeStaged(); err != nil {
 				return err
 			}
@@ -36,12 +36,32 @@ func (s *sender) stage(part Segment) error {
 	return nil
 }
 
-func (s *sender) writeStaged() error {
-	if s.staging == nil || len(s.staging.B) == 0 {
-		return nil
+// stagingBytes returns the size of the buffers, which is the same until the next reset.
+func (s *sender) stagingBytes() int {
+	if s.stagingSize == 0 {
+		s.stagingSize = minStagingBytes
+		if s.reserveCopy(Segment{Length: maxStagingBytes}) {
+			s.stagingSize = maxStagingBytes
+		}
 	}
+	return s.stagingSize
+}
+
+// writeStaged also writes the records that a direct write has left in the queue of a TLS connection.
+func (s *sender) writeStaged() (err error) {
 	s.beginWrite()
-	_, err := s.net.Write(s.staging.B)
-	s.staging.B = s.staging.B[:0]
-	return err
+	secured, isTLS := s.net.(*tlsConn)
+	if s.staging != nil {
+		if isTLS {
+			err = secured.encrypt(s.staging.B)
+		} else {
+			_, err = s.net.Write(s.staging.B)
+		}
+		s.staging.Release()
+		s.staging = nil
+	}
+	if err != nil || !isTLS {
+		return err
+	}
+	return secured.queue.send()
 }
