@@ -87,6 +87,8 @@ type Notice struct {
 	Message string `json:"message"`
 	// Bytes estimates the most that RecordsDeleted deletes from one replica of each partition. It is nil if that is unknown.
 	Bytes *int64 `json:"bytes,omitempty"`
+	// OnlyGroups marks a User's blocker after which the operator still grants its access to topics.
+	OnlyGroups bool `json:"-"`
 }
 
 // Targets returns the targets of the steps with an action, in order.

@@ -65,6 +65,7 @@ func OfTenantUsers(key client.ObjectKey, set *hwv1alpha1.ReplicaSet, image, grou
 			if err == nil {
 				_, err = grant.Confine(u, user.PreviewACLs(image, change.Before, u).Before)
 			}
+			notice.OnlyGroups = err == nil
 			for _, group := range u.Spec.Groups {
 				err = cmp.Or(err, grant.CheckGroup(groups, group))
 			}

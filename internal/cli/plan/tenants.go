@@ -18,7 +18,7 @@ import (
 )
 
 // checkTenantUsers compares the tenants' Users of a change with their grants, and adds the blockers to the report.
-// A blocked User gains no access, but it still loses the ACLs and credentials that its spec no longer has.
+// A User whose ACLs are rejected gains no access, but it still loses the ACLs and credentials that its spec no longer has.
 func checkTenantUsers(ctx context.Context, kube client.Reader, views tenantViews, images clusterImages, outcomes []outcome, report *ChangeReport) error {
 	users, applied := map[tenantKey][]forecast.UserChange{}, map[client.ObjectKey]*hwv1alpha1.ReplicaSet{}
 	for _, o := range outcomes {
@@ -40,6 +40,9 @@ func checkTenantUsers(ctx context.Context, kube client.Reader, views tenantViews
 		}
 		report.Blocked = report.Blocked || len(plan.Blockers) > 0
 		for _, blocker := range plan.Blockers {
+			if blocker.OnlyGroups || blocker.Reason == forecast.NotChecked {
+				continue
+			}
 			report.Losses = slices.DeleteFunc(report.Losses, func(loss forecast.Notice) bool {
 				return loss.Object == blocker.Object && loss.Reason == forecast.AccessOpened
 			})

@@ -20,19 +20,21 @@ func tenantReaderOf(topic string) *hwv1alpha1.User {
 	return user
 }
 
-func TestABlockedUserLosesAccessAndGainsNone(t *testing.T) {
+func TestAUserWhoseACLsAreRejectedLosesAccessAndGainsNone(t *testing.T) {
 	set := &hwv1alpha1.ReplicaSet{ObjectMeta: metav1.ObjectMeta{Namespace: "kafka", Name: "logs"}}
 	set.Spec.Authorization = &hwv1alpha1.AuthorizationSpec{}
 	set.Spec.Tenants = &[]hwv1alpha1.Tenant{{Namespace: "shop", Prefix: "shop.", Users: &hwv1alpha1.TenantUsers{MaxUsers: 1}}}
 	for _, c := range []struct {
-		topic   string
-		blocked bool
-		losses  []string
+		topic, group string
+		blocked      bool
+		losses       []string
 	}{
-		{"shop.orders", false, []string{forecast.AccessCut, forecast.AccessOpened}},
-		{"orders", true, []string{forecast.AccessCut}},
+		{"shop.orders", "shop.app", false, []string{forecast.AccessCut, forecast.AccessOpened}},
+		{"orders", "shop.app", true, []string{forecast.AccessCut}},
+		{"shop.orders", "bank.app", true, []string{forecast.AccessCut, forecast.AccessOpened}},
 	} {
 		user := tenantReaderOf(c.topic)
+		user.Spec.Groups = []hwv1alpha1.UserGroup{{Name: c.group}}
 		report := ChangeReport{Losses: forecast.UserLosses(nil, tenantReaderOf("shop.carts"), user)}
 		if err := checkTenantUsers(t.Context(), storedTopics{}, tenantViews{}, nil, []outcome{{after: set}, {after: user}}, &report); err != nil {
 			t.Fatal(err)
