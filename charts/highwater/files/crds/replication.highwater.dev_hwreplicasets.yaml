@@ -2858,7 +2858,7 @@ spec:
                   mode:
                     default: Dedicated
                     description: |-
-                      mode is Dedicated to run the voters in separate pods, or Combined to make the first brokers voters too.
+                      mode is Dedicated to run the voters in separate pods, or Combined to make some brokers voters too.
                       Immutable.
                     enum:
                     - Dedicated
