@@ -14,6 +14,7 @@ import (
 	"github.com/highwater-io/highwater/test/bench/failover"
 	"github.com/highwater-io/highwater/test/bench/kafka"
 	"github.com/highwater-io/highwater/test/bench/kafka/cluster"
+	"github.com/highwater-io/highwater/test/bench/kafka/storm"
 	"github.com/highwater-io/highwater/test/bench/operator"
 	"github.com/highwater-io/highwater/test/bench/plugin"
 	"github.com/highwater-io/highwater/test/bench/quorum"
@@ -38,6 +39,7 @@ var children = map[string]command{
 	cluster.FloorCommand:     kafka.RunFloorNode,
 	operator.SimulateCommand: operator.SimulateBroker,
 	quorum.LoadCommand:       quorum.Load,
+	storm.Command:            storm.Main,
 }
 
 func main() {

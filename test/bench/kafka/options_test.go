@@ -109,7 +109,9 @@ func TestRowsAndWorkloadsMatch(t *testing.T) {
 }
 
 func TestARunIsIncompleteWithoutASystem(t *testing.T) {
-	omitted := map[string]report.System{"steady": report.Floor, "create": report.Kafka, "idle": report.Release}
+	omitted := map[string]report.System{
+		"plain-steady": report.Floor, "create": report.Kafka, "idle": report.Release, "queue-1": report.Release,
+	}
 	for workload, system := range omitted {
 		results := allWorkloads()
 		delete(results.Workloads[workload], system)
@@ -123,6 +125,15 @@ func TestEachWorkloadCanRunAloneOnHighwater(t *testing.T) {
 	for _, w := range load.Workloads() {
 		if _, err := parseOptions([]string{"-only=" + w.Name, "-systems=highwater", "-rounds=1"}, io.Discard); err != nil {
 			t.Errorf("%s: %v", w.Name, err)
+		}
+	}
+}
+
+func TestOnlyThePlainWorkloadsRunInPlaintextAndOnTheFloor(t *testing.T) {
+	for _, w := range load.Workloads() {
+		plain := strings.HasPrefix(w.Name, "plain-")
+		if (w.Stage == load.Plaintext) != plain || w.RunsOn(report.Floor) != plain {
+			t.Errorf("%s has the stage %d, and runs on the floor: %t", w.Name, w.Stage, w.RunsOn(report.Floor))
 		}
 	}
 }

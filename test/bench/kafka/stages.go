@@ -13,7 +13,7 @@ import (
 
 // runStages adds each selected workload to results.
 func runStages(ctx context.Context, o options, dir string, results map[string]report.Workload) error {
-	stages := []load.Stage{load.Plaintext, load.TLS, load.Crowded, load.Alone, load.Unstarted, load.Proxied}
+	stages := []load.Stage{load.Shared, load.Plaintext, load.Crowded, load.Alone, load.Unstarted, load.Proxied}
 	for _, stage := range stages {
 		if err := runStage(ctx, o, stage, filepath.Join(dir, fmt.Sprint("stage-", stage)), results); err != nil {
 			return err
@@ -40,7 +40,7 @@ func runStage(ctx context.Context, o options, stage load.Stage, dir string, resu
 			continue
 		}
 		options := cluster.Options{
-			System: system, Dir: filepath.Join(dir, string(system)), Node: o.node, TLS: stage == load.TLS,
+			System: system, Dir: filepath.Join(dir, string(system)), Node: o.node, Plaintext: stage == load.Plaintext,
 			Profiling: o.profile != "" && system == report.Highwater, Proxied: stage == load.Proxied,
 		}
 		if system == report.Release {
@@ -57,6 +57,9 @@ func runStage(ctx context.Context, o options, stage load.Stage, dir string, resu
 		}
 		clusters[system], running = c, append(running, c)
 		if err := c.Start(ctx); err != nil {
+			return err
+		}
+		if err := c.Prepare(ctx); err != nil {
 			return err
 		}
 	}

@@ -3,7 +3,6 @@ package cluster
 
 import (
 	"context"
-	"crypto/tls"
 	"errors"
 	"fmt"
 	"os"
@@ -30,8 +29,8 @@ type Options struct {
 	Dir string
 	// Node is the absolute path of highwater-node.
 	Node string
-	// TLS encrypts the connections of clients, replicas and the quorum. Nodes authenticate to each other.
-	TLS bool
+	// Plaintext turns off TLS, SCRAM-SHA-512 and ACLs for clients, and mutual TLS between nodes. The floor needs it.
+	Plaintext bool
 	// Profiling makes Highwater's nodes serve CPU profiles.
 	Profiling bool
 	// Proxied puts a delay proxy before each node's listener for replication. Clients and the quorum connect directly.
@@ -60,10 +59,10 @@ type Cluster struct {
 	Options
 	Nodes []Node
 
-	clientTLS *tls.Config
-	admin     *kgo.Client
-	topics    int
-	proxies   []*delayproxy.Proxy
+	security *security // nil with Options.Plaintext
+	admin    *kgo.Client
+	topics   int
+	proxies  []*delayproxy.Proxy
 }
 
 // New configures a cluster without starting it.
@@ -84,18 +83,40 @@ func New(ctx context.Context, options Options) (*Cluster, error) {
 	if err != nil {
 		return nil, fmt.Errorf("configure %s: %w", c.System, err)
 	}
-	c.admin, err = c.Client(Impatient()...)
+	admin := Impatient()
+	if !c.Plaintext {
+		admin = append(admin, c.security.as(c.security.admin)...)
+	}
+	c.admin, err = c.client(admin)
 	return c, err
 }
 
-// Start starts all nodes, and waits until each knows all 3 as brokers.
+// Start starts all nodes, creates the users, and waits until each node knows all 3 as brokers.
 func (c *Cluster) Start(ctx context.Context) error {
 	for _, n := range c.Nodes {
 		if err := n.Start(); err != nil {
 			return err
 		}
 	}
+	if !c.Plaintext {
+		if err := c.security.createUsers(ctx); err != nil {
+			return err
+		}
+	}
 	return c.AwaitHealthy(ctx)
+}
+
+// Prepare follows Start. It enables the features that only some workloads need, and checks that ACLs are enforced.
+func (c *Cluster) Prepare(ctx context.Context) error {
+	if c.System == report.Highwater || c.System == report.Release {
+		if err := c.enableFeatures(ctx); err != nil {
+			return err
+		}
+	}
+	if c.Plaintext {
+		return nil
+	}
+	return c.verifyEnforcement(ctx)
 }
 
 // Stop kills all nodes.
@@ -130,15 +151,19 @@ func (c *Cluster) Addresses() []string {
 	return addresses
 }
 
-// Client returns a client that by default produces with acks=all, idempotence, no linger and no compression to the
-// partition that each record names.
+// Client returns a client of the application. By default, it produces with acks=all, idempotence, no linger and no
+// compression to the partition that each record names.
 func (c *Cluster) Client(options ...kgo.Opt) (*kgo.Client, error) {
+	if !c.Plaintext {
+		options = append(c.security.as(c.security.application), options...)
+	}
+	return c.client(options)
+}
+
+func (c *Cluster) client(options []kgo.Opt) (*kgo.Client, error) {
 	defaults := []kgo.Opt{
 		kgo.SeedBrokers(c.Addresses()...), kgo.DisableClientMetrics(), kgo.RequiredAcks(kgo.AllISRAcks()), kgo.ProducerLinger(0),
 		kgo.ProducerBatchCompression(kgo.NoCompression()), kgo.RecordPartitioner(kgo.ManualPartitioner()),
-	}
-	if c.clientTLS != nil {
-		defaults = append(defaults, kgo.DialTLSConfig(c.clientTLS))
 	}
 	return kgo.NewClient(append(defaults, options...)...)
 }

@@ -1,15 +1,16 @@
 package cluster
 
 import (
-	"context"
-	"crypto/tls"
-	"errors"
 	"fmt"
 	"os"
 	"path/filepath"
 
+	"github.com/highwater-io/highwater/internal/wire/mtls/mtlstest"
 	"github.com/highwater-io/highwater/test/nodes"
 )
+
+// highwaterConfig has the defaults that the operator writes, and acknowledges from the page cache as on separate hosts.
+const highwaterConfig = "defaults: {replicaLagTimeMax: 30s, minInSyncReplicas: 2, replicationFactor: 3, flush: PageCache}\n"
 
 func (c *Cluster) configureHighwater() error {
 	if err := os.Symlink(c.Node, filepath.Join(c.Dir, "highwater-node")); err != nil {
@@ -19,14 +20,17 @@ func (c *Cluster) configureHighwater() error {
 	if err != nil {
 		return err
 	}
-	if c.TLS {
-		c.clientTLS = &tls.Config{RootCAs: combined.Secure().Pool()}
+	if !c.Plaintext {
+		if err := c.secure(combined.Secure(), mtlstest.Request{Identity: mtlstest.Operator}); err != nil {
+			return err
+		}
 	}
 	for _, n := range combined.Voters {
-		if c.TLS {
+		if !c.Plaintext {
+			c.security.peers = append(c.security.peers, n.Internal)
 			n.Extra.Flags = []string{
-				fmt.Sprintf("--client-listener=name=EXTERNAL,address=%[1]s,advertised=%[1]s,tls=true", n.External),
-				"--listener-external=", "--advertised-external=",
+				fmt.Sprintf("--client-listener=name=EXTERNAL,address=%[1]s,advertised=%[1]s,tls=true,mechanism=%s", n.External, mechanism),
+				"--listener-external=", "--advertised-external=", "--authorization=enforce",
 			}
 		}
 		if c.Proxied {
@@ -43,20 +47,5 @@ func (c *Cluster) configureHighwater() error {
 		}
 		c.Nodes = append(c.Nodes, node)
 	}
-	return combined.Configure(nodes.PageCache)
-}
-
-// ReplicaFetches returns how many fetches of followers the nodes have served. It is 0 for other systems than Highwater.
-func (c *Cluster) ReplicaFetches(ctx context.Context) (total int64, _ error) {
-	for _, n := range c.Nodes {
-		if n.Metrics == "" {
-			continue
-		}
-		served, err := nodes.Metric(ctx, n.Metrics, `highwater_request_seconds_count{api="Fetch",listener="INTERNAL"}`)
-		if err != nil && !errors.Is(err, nodes.ErrMetricAbsent) { // A node that has led nothing has no such series.
-			return 0, err
-		}
-		total += int64(served)
-	}
-	return total, nil
+	return combined.Configure(highwaterConfig)
 }

@@ -9,26 +9,11 @@ import (
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"github.com/highwater-io/highwater/pkg/share"
-	"github.com/highwater-io/highwater/test/bench/kafka/report"
 	"github.com/highwater-io/highwater/test/nodes"
 )
 
-// AddQueue enables share groups, and makes a group start at the beginning of its topics.
+// AddQueue makes a share group start at the beginning of its topics.
 func (c *Cluster) AddQueue(ctx context.Context, group string) error {
-	if c.System == report.Highwater {
-		request := kmsg.NewPtrUpdateFeaturesRequest()
-		request.FeatureUpdates = []kmsg.UpdateFeaturesRequestFeatureUpdate{
-			{Feature: share.Feature, MaxVersionLevel: share.Level, UpgradeType: 1},
-		}
-		response, err := request.RequestWith(ctx, c.admin)
-		if err == nil {
-			err = responseError(response.ErrorCode, response.ErrorMessage)
-		}
-		if err != nil {
-			return fmt.Errorf("enable share groups: %w", err)
-		}
-	}
 	return c.alterConfig(ctx, kmsg.ConfigResourceTypeGroupConfig, group,
 		kmsg.IncrementalAlterConfigsRequestResourceConfig{Name: "share.auto.offset.reset", Value: new("earliest")})
 }

@@ -15,6 +15,9 @@ import (
 	"github.com/highwater-io/highwater/test/bench/kafka/report"
 )
 
+// namePrefix starts the name of every topic. The workloads name their groups and transactional ids after a topic.
+const namePrefix = "bench"
+
 // Topic describes a topic to create.
 type Topic struct {
 	Partitions int32
@@ -41,7 +44,7 @@ func (c *Cluster) AddTopic(ctx context.Context, topic Topic) (string, error) {
 // RequestTopic is AddTopic without the wait: it returns when the controller has responded.
 func (c *Cluster) RequestTopic(ctx context.Context, topic Topic) (string, error) {
 	c.topics++
-	name := fmt.Sprintf("bench%d", c.topics)
+	name := fmt.Sprint(namePrefix, c.topics)
 	if c.System == report.Floor {
 		return name, c.eachDir(func(dir string) error { return floor.CreateTopic(dir, name, topic.Partitions) })
 	}

@@ -26,7 +26,6 @@ const maxTopicBytes = 4_500_000_000
 
 func (b bulk) open(_ context.Context, target Target) (Session, error) {
 	b.target, b.records = target, target.scaled(b.records)
-	b.keepTopic = b.keepTopic && target.System != report.Floor
 	return &b, nil
 }
 

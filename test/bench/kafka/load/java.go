@@ -31,7 +31,7 @@ func (j javaProducer) arguments(topic string) []string {
 	args := []string{
 		"--bootstrap-server", strings.Join(j.target.Addresses(), ","), "--topic", topic, "--record-size", strconv.Itoa(largeValueBytes),
 		"--num-records", strconv.Itoa(j.records), "--warmup-records", strconv.Itoa(j.records / 5),
-		"--command-property", "acks=all", "enable.idempotence=true",
+		"--command-config", j.target.JavaClientConfig(), "--command-property", "acks=all", "enable.idempotence=true",
 	}
 	if j.paced {
 		return append(args, "linger.ms=0", "--throughput", strconv.Itoa(steadyRate), "--key-distribution", "range", "--record-key-range", "10000")

@@ -13,14 +13,14 @@ import (
 // Stage is the kind of cluster that a workload needs.
 type Stage int
 
-// The stages.
+// The stages. All but Plaintext have TLS, SCRAM and ACLs.
 const (
-	Plaintext Stage = iota
-	TLS
-	Unstarted // the workload starts its own clusters
-	Crowded   // for one workload, whose partitions would take long to delete and are discarded with the clusters
-	Alone     // like Crowded, with only Highwater and its release running
-	Proxied   // brokers replicate through delay proxies
+	Shared    Stage = iota // one cluster of each system for most workloads
+	Plaintext              // the only stage in which the floor runs
+	Unstarted              // the workload starts its own clusters
+	Crowded                // for one workload, whose partitions would take long to delete and are discarded with the clusters
+	Alone                  // like Crowded, with only Highwater and its release running
+	Proxied                // brokers replicate through delay proxies
 )
 
 // Workload is one kind of load.
@@ -29,12 +29,8 @@ type Workload struct {
 	Stage Stage
 	// RoundTrip is the delay between brokers in the stage Proxied.
 	RoundTrip time.Duration
-	// Floor is set if the floor can run it.
-	Floor bool
 	// HighwaterOnly is set if only Highwater and its release run it.
 	HighwaterOnly bool
-	// Unreleased is set if the release cannot run it.
-	Unreleased bool
 	// Java is set if its client needs Kafka's jars.
 	Java bool
 	// Metered is set if its rounds measure CPU time. Such workloads are warmed up and profiled.
@@ -49,8 +45,8 @@ type Workload struct {
 
 // RunsOn reports whether a system can run the workload.
 func (w Workload) RunsOn(system report.System) bool {
-	return system == report.Highwater || system == report.Release && !w.Unreleased ||
-		system == report.Kafka && !w.HighwaterOnly || system == report.Floor && w.Floor
+	return system == report.Highwater || system == report.Release ||
+		system == report.Kafka && !w.HighwaterOnly || system == report.Floor && w.Stage == Plaintext
 }
 
 // Target is the system under test.
@@ -83,33 +79,38 @@ func Workloads() []Workload {
 	wide := bulk{partitions: 500, records: 100_000, values: randomValues, keepTopic: true}
 	small := bulk{partitions: 12, records: 1_200_000, values: textValues, lz4: true}
 	paced := steady{partitions: 12, records: 3 * steadyRate, rate: steadyRate}
+	oneAtATime := single{duration: 1500 * time.Millisecond}
+	cached := consume{records: 240_000, passes: 5}
 	// Each round fills a file of Highwater's flush journal, so that it includes the deferred syncs of the segments.
 	const journalRecords = 32_000
 	return append([]Workload{
-		{Name: "steady", Floor: true, Metered: true, Counted: true, Open: paced.open},
-		{Name: "single", Floor: true, Metered: true, Counted: true, Open: single{duration: 1500 * time.Millisecond}.open},
-		{Name: "bulk", Floor: true, Metered: true, Open: large.open},
-		{Name: "bulk-lz4", Floor: true, Metered: true, Open: small.open},
-		{Name: "bulk-500", Floor: true, Metered: true, Open: wide.open},
-		{Name: "consume", Floor: true, Metered: true, Open: consume{records: 240_000, passes: 5}.open},
+		{Name: "steady", Metered: true, Counted: true, Open: paced.open},
+		{Name: "single", Metered: true, Counted: true, Open: oneAtATime.open},
+		{Name: "bulk", Metered: true, Open: large.open},
+		{Name: "bulk-lz4", Metered: true, Open: small.open},
+		{Name: "bulk-500", Metered: true, Open: wide.open},
+		{Name: "consume", Metered: true, Open: cached.open},
 		{Name: "java-bulk", Java: true, Metered: true, Open: javaProducer{client: new(javaClient), records: 100_000}.open},
 		{Name: "java-steady", Java: true, Metered: true, Open: javaProducer{client: new(javaClient), records: 3 * steadyRate, paced: true}.open},
 		{Name: "group", Metered: true, Open: consume{records: 240_000, passes: 5, members: 3}.open},
 		{Name: "rebalance", Open: openRebalance},
-		{Name: "queue-1", Unreleased: true, Metered: true, Open: queue{records: 200_000, members: 1}.open},
-		{Name: "queue-16", Unreleased: true, Metered: true, Open: queue{records: 200_000, members: 16}.open},
-		{Name: "queue-200", Unreleased: true, Metered: true, Open: queue{records: 200_000, members: 200}.open},
+		{Name: "queue-1", Metered: true, Open: queue{records: 200_000, members: 1}.open},
+		{Name: "queue-16", Metered: true, Open: queue{records: 200_000, members: 16}.open},
+		{Name: "queue-200", Metered: true, Open: queue{records: 200_000, members: 200}.open},
 		{Name: "flush-12", Metered: true, Open: flush{partitions: 12, producers: 64, records: journalRecords}.open},
 		{Name: "flush-500", Metered: true, Open: flush{partitions: 500, producers: 64, records: journalRecords}.open},
 		{Name: "txn", Metered: true, Open: transactions{producers: 4, duration: 2 * time.Second}.open},
+		{Name: "logins", Metered: true, Open: logins{clients: 5000}.open},
 		{Name: "cold-read", Profiled: true, Open: disturbed{newDisturbance: newColdRead}.open},
 		{Name: "compaction", Profiled: true, Open: disturbed{newDisturbance: newCompaction}.open},
 		{Name: "copy", Profiled: true, Open: replicaCopy{bytes: 1e9}.open},
 		{Name: "create", Profiled: true, Open: create{partitions: 4000}.open},
 		{Name: "freeze", Open: failover{freeze: true}.open},
 		{Name: "kill", Open: failover{}.open},
-		{Name: "tls-steady", Stage: TLS, Metered: true, Open: paced.open},
-		{Name: "tls-bulk", Stage: TLS, Metered: true, Open: large.open},
+		{Name: "plain-steady", Stage: Plaintext, Metered: true, Counted: true, Open: paced.open},
+		{Name: "plain-single", Stage: Plaintext, Metered: true, Counted: true, Open: oneAtATime.open},
+		{Name: "plain-bulk", Stage: Plaintext, Metered: true, Open: large.open},
+		{Name: "plain-consume", Stage: Plaintext, Metered: true, Open: cached.open},
 		{Name: "rejoin", Stage: Crowded, Open: rejoin{partitions: 4000}.open},
 		{Name: "idle", Stage: Alone, HighwaterOnly: true, Profiled: true, Open: idle{topics: 5, partitions: 4000, duration: 30 * time.Second}.open},
 		{Name: "cold-start", Stage: Unstarted, Open: openColdStart},

@@ -32,7 +32,7 @@ func (r Results) Chart() string {
 		}
 	}
 	c := &canvas{}
-	c.text(12, 22, `font-weight="bold" font-size="15"`, "Highwater as a ratio to Apache Kafka")
+	c.text(12, 22, `font-weight="bold" font-size="15"`, "Highwater as a ratio to Apache Kafka, with TLS, SCRAM and ACLs unless marked as plaintext")
 	c.text(12, 40, "", "Dot: median of the rounds. Line: minimum to maximum. Red: a failed check.")
 	c.y = headHeight
 	c.panel("Lower is better", lower)

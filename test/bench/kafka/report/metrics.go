@@ -12,7 +12,7 @@ type metric struct {
 	value          func(Sample) float64
 	format         func(float64) string
 	higherIsBetter bool
-	// memory is set for a size, which the floor does not minimize.
+	// memory is set for a size, which is not checked for regressions.
 	memory bool
 	// relative is set if the figure compares a system with itself, so that a ratio between systems would mislead.
 	relative bool
@@ -109,6 +109,9 @@ func (s Sample) String() string {
 	}
 	if s.Requests > 0 {
 		parts = append(parts, significant(recordsPerRequest(s), 3)+" records/request")
+	}
+	if s.Retries > 0 {
+		parts = append(parts, fmt.Sprint(s.Retries, " retries"))
 	}
 	if s.CompilerCPU > 0 {
 		parts = append(parts, "JIT "+formatPercent(s.compilerShare()))

@@ -50,9 +50,10 @@ func example() Results {
 		highwater.Rounds[i].IdleCPU = time.Duration(i+1) * 10 * time.Millisecond
 	}
 	return Results{Measured: "Measured here.", Peer: "Apache Kafka 4.", Release: "0.3.0", Workloads: map[string]Workload{
-		"consume": {Highwater: highwater, Kafka: kafka, Floor: costs(20, 20, 20)},
-		"kill":    {Highwater: durations(1, 3, 3), Kafka: durations(2, 2, 2)},
-		"freeze":  {Highwater: durations(1, 1, 1), Kafka: durations(20, 20, 20), Release: durations(1, 2, 4)},
+		"consume":       {Highwater: highwater, Kafka: kafka},
+		"plain-consume": {Highwater: {Rounds: highwater.Rounds, Warmup: highwater.Warmup}, Floor: costs(20, 20, 20)},
+		"kill":          {Highwater: durations(1, 3, 3), Kafka: durations(2, 2, 2)},
+		"freeze":        {Highwater: durations(1, 1, 1), Kafka: durations(20, 20, 20), Release: durations(1, 2, 4)},
 	}}
 }
 
@@ -61,10 +62,11 @@ func TestMarkdown(t *testing.T) {
 
 | Measurement | Highwater | Kafka | Ratio (min–max) | Floor | Ratio to floor | 0.3.0 | Ratio to 0.3.0 |
 |---|---:|---:|---:|---:|---:|---:|---:|
-| CPU per record, consume | 40.0 µs | 100 µs | 0.40 (0.30–0.50) | 20.0 µs | 2.00 |  |  |
+| CPU per record, consume | 40.0 µs | 100 µs | 0.40 (0.30–0.50) |  |  |  |  |
 | Failover after kill -9 | 3.00 s | 2.00 s | 1.50 (0.50–1.50) |  |  |  |  |
 | Failover after SIGSTOP | 1.00 s | 20.0 s | 0.050 (0.050–0.050) |  |  | 2.00 s | 0.50 (0.25–1.00) |
-| Throughput, consume | 1.00k/s | 2.00k/s | 0.50 (0.50–0.50) | 1.00k/s | 1.00 |  |  |
+| Throughput, consume | 1.00k/s | 2.00k/s | 0.50 (0.50–0.50) |  |  |  |  |
+| Plaintext: CPU per record, consume | 40.0 µs |  |  | 20.0 µs | 2.00 |  |  |
 
 **Failed checks:**
 
@@ -101,6 +103,21 @@ func TestDelayedRowsAreInRoundTripsAndRelativeToNoDelay(t *testing.T) {
 | 2 ms: p50 latency, steady 1,000/s | 1.50 round trips |  |  |
 | 2 ms: p99 latency, steady 1,000/s | 2.50 round trips |  |  |
 | No delay: bulk into 1 partition | 100 MB/s |  |  |
+
+`
+	if got := r.comparisonTable(); got != want {
+		t.Errorf("got:\n%s\nwant:\n%s", got, want)
+	}
+}
+
+func TestLoginRowsTakeTheRateFromTheStorm(t *testing.T) {
+	storm := Sample{Records: 5000, Elapsed: time.Second, CPU: 2 * time.Second, ClientRate: 2500, P99: 30 * time.Millisecond}
+	r := Results{Workloads: map[string]Workload{"logins": {Highwater: thrice(storm)}}}
+	want := `| Measurement | Highwater | Kafka | Ratio (min–max) |
+|---|---:|---:|---:|
+| CPU per login, storm of 5,000 clients | 400 µs |  |  |
+| p99 latency during a storm of logins | 30.0 ms |  |  |
+| Logins per second, storm of 5,000 clients | 2.50k/s |  |  |
 
 `
 	if got := r.comparisonTable(); got != want {

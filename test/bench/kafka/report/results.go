@@ -46,16 +46,19 @@ type Series struct {
 
 // Sample is one round on one system. Server figures are sums over its 3 nodes, except PeakRSS and NodeCPU.
 type Sample struct {
+	// Records counts what a workload repeats, which may also be commits, partitions or logins.
 	Records  int64         `json:"records,omitempty"`
 	Requests int64         `json:"requests,omitempty"`
 	Elapsed  time.Duration `json:"elapsed"`
-	// ClientRate, in records per second, replaces Records/Elapsed for a client that connects during Elapsed.
+	// ClientRate, in records per second, replaces Records/Elapsed for a client that times itself.
 	ClientRate float64       `json:"clientRate,omitempty"`
 	P50        time.Duration `json:"p50,omitempty"`
 	P99        time.Duration `json:"p99,omitempty"`
 	CPU        time.Duration `json:"cpu,omitempty"`
 	// Bytes is the size of the records' values in a bulk workload.
 	Bytes int64 `json:"bytes,omitempty"`
+	// Retries counts the connections of a storm that failed before their login.
+	Retries int64 `json:"retries,omitempty"`
 	// RoundTrip is the delay that a proxy added between brokers.
 	RoundTrip time.Duration `json:"roundTrip,omitempty"`
 	// UndisturbedP99 is the P99 of the same load just before a disturbance.

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
+	"strings"
 
 	"github.com/highwater-io/highwater/internal/testkit/benchmark"
 )
@@ -72,9 +73,8 @@ var rows = []row{
 	{"CPU per record, Java producer, bulk", of("java-bulk"), cpu},
 	{"CPU per record, Java producer, steady", of("java-steady"), cpu},
 	{"p99 latency, Java producer, steady", of("java-steady"), p99},
-	{"CPU per record, TLS, bulk", of("tls-bulk"), cpu},
-	{"CPU per record, TLS, steady", of("tls-steady"), cpu},
-	{"p99 latency, TLS, steady", of("tls-steady"), p99},
+	{"CPU per login, storm of 5,000 clients", of("logins"), cpu},
+	{"p99 latency during a storm of logins", of("logins"), p99},
 	{"Time with fsync, 12 partitions", of("flush-12"), elapsed},
 	{"p99 latency during uncached reads", of("cold-read"), p99},
 	{"p99 latency during compaction", of("compaction"), p99},
@@ -92,7 +92,15 @@ var rows = []row{
 	{"Throughput, queue with 16 consumers", of("queue-16"), throughput},
 	{"Throughput, queue with 200 consumers", of("queue-200"), throughput},
 	{"Throughput, Java producer, bulk", of("java-bulk"), throughput},
-	{"Throughput, TLS, bulk", of("tls-bulk"), throughput},
+	{"Logins per second, storm of 5,000 clients", of("logins"), throughput},
+
+	{"Plaintext: CPU per record, steady 5,000/s", of("plain-steady"), cpu},
+	{"Plaintext: CPU per record, one record at a time", of("plain-single"), cpu},
+	{"Plaintext: CPU per record, bulk 1 KiB", of("plain-bulk"), cpu},
+	{"Plaintext: CPU per record, consume", of("plain-consume"), cpu},
+	{"Plaintext: p50 latency, one record at a time", of("plain-single"), p50},
+	{"Plaintext: p99 latency, steady 5,000/s", of("plain-steady"), p99},
+	{"Plaintext: throughput, bulk 1 KiB", of("plain-bulk"), throughput},
 }
 
 // comparison is a row with its results. A spread has no rounds if a system that it needs did not run.
@@ -132,9 +140,6 @@ func (r Results) comparisons() []comparison {
 
 // rounds returns a row's value in each round, or nil unless the system ran all its workloads.
 func (r Results) rounds(row row, system System) []float64 {
-	if system == Floor && row.metric.memory {
-		return nil
-	}
 	highest := benchmark.Each(r.Workloads[row.workloads[0]][system].Rounds, row.metric.value)
 	for _, name := range row.workloads[1:] {
 		values := benchmark.Each(r.Workloads[name][system].Rounds, row.metric.value)
@@ -151,11 +156,8 @@ func (r Results) rounds(row row, system System) []float64 {
 	return highest
 }
 
-// floorWorkloads are published with their ratio to the floor.
-var floorWorkloads = []string{"steady", "single", "bulk", "bulk-lz4", "bulk-500", "consume"}
-
-// isUnreleased reports whether the release lacks the feature that a row measures.
-func isUnreleased(r row) bool { return TableOf(r.workloads[0]) == QueueTable }
+// plaintextPrefix starts the names of the workloads that are published with their ratio to the floor.
+const plaintextPrefix = "plain-"
 
 // Complete returns an error unless every row has the full-length rounds of a request for minRounds, on each system that it needs.
 // It ignores a part of Split that did not run at all.
@@ -170,9 +172,9 @@ func (r Results) Complete(minRounds int) error {
 		}
 		want := Rounds(row.workloads[0], minRounds)
 		for _, system := range Systems() {
-			needed := system == Highwater || system == Release && r.Release != "" && !isUnreleased(row) ||
+			needed := system == Highwater || system == Release && r.Release != "" ||
 				system == Kafka && !row.metric.highwaterOnly ||
-				system == Floor && !row.metric.memory && slices.Contains(floorWorkloads, row.workloads[0])
+				system == Floor && strings.HasPrefix(row.workloads[0], plaintextPrefix)
 			if count := len(r.rounds(row, system)); needed && count < want {
 				return fmt.Errorf("%q has %d of %d rounds on %s", row.title, count, want, system)
 			}
