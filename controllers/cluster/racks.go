@@ -33,8 +33,8 @@ func RacksOf(spec *hwv1alpha1.ReplicaSetSpec, image *metadata.Image, pods map[in
 	return racks
 }
 
-// Majority describes the rack that has a majority of the voters, or returns "". It also returns "" if no choice of voters could
-// do better, because there is only one voter or one rack.
+// Majority describes the rack that has a majority of the voters, or returns "". It also returns "" if there is only one
+// voter or one rack, where surviving a rack's failure is not intended.
 func (r Racks) Majority(voters []int32) string {
 	names := slices.Compact(slices.Sorted(maps.Values(r)))
 	if len(voters) < 2 || len(names) < 2 {

@@ -20,6 +20,9 @@ const (
 	votingSurplus
 	// joining is a broker that was chosen before, and is not in the voter set yet or has a new volume.
 	joining
+	// missing is a broker without a PVC, before the voter set has been read. It may be a voter, and can recover the quorum
+	// only as one.
+	missing
 	notVoting
 )
 
@@ -37,11 +40,12 @@ func Choose(snap observed.Snapshot, staying []int32) (ids []int32) {
 		}
 		return ids
 	}
-	// Before the voter set has been read, a missing PVC may be a voter's. Only as a voter can that node recover the quorum.
 	unread := len(observed.KnownVoters(snap.RS, snap.State)) == 0
-	eligible := map[int32]priority{}
+	eligible, fresh := map[int32]priority{}, map[int32]bool{}
 	for _, node := range snap.Nodes {
-		switch c, hasClaim := snap.Claims[node.ID]; {
+		c, hasClaim := snap.Claims[node.ID]
+		fresh[node.ID] = !c.Formatted
+		switch {
 		case !node.Role.HoldsData():
 		case slices.Contains(snap.Surplus, node.ID):
 			if node.Role.Votes() && slices.Contains(staying, node.ID) {
@@ -49,24 +53,29 @@ func Choose(snap observed.Snapshot, staying []int32) (ids []int32) {
 			}
 		case node.Role.Votes():
 			eligible[node.ID] = voting
-		case hasClaim && c.LastRanAsVoter(), !hasClaim && unread:
+		case hasClaim && c.LastRanAsVoter():
 			eligible[node.ID] = joining
+		case !hasClaim && unread:
+			eligible[node.ID] = missing
 		default:
 			eligible[node.ID] = notVoting
 		}
 	}
-	return spread(int(snap.RS.Spec.Quorum.Voters), eligible, racksOf(snap))
+	return spread(int(snap.RS.Spec.Quorum.Voters), eligible, racksOf(snap), fresh)
 }
 
-// spread picks brokers one at a time: by priority, then from the rack with the fewest voters, then by ID.
-func spread(count int, eligible map[int32]priority, racks cluster.Racks) (chosen []int32) {
+// spread picks brokers one at a time: by priority, then from the rack with the fewest voters, then by ID. fresh has those
+// that have not started yet.
+func spread(count int, eligible map[int32]priority, racks cluster.Racks, fresh map[int32]bool) (chosen []int32) {
 	inRack := map[string]int{}
-	// An unknown rack, such as that of a new broker, ranks between those with room and those that would get a majority.
 	crowding := func(id int32) int {
-		if racks[id] == "" {
+		switch {
+		case racks[id] != "":
+			return 2 * inRack[racks[id]]
+		case fresh[id] && len(racks) > 0: // It ranks between the racks with room and those that would get a majority.
 			return max(count-2, 1)
 		}
-		return 2 * inRack[racks[id]]
+		return 2 * count // Its pod may be down.
 	}
 	left := slices.Collect(maps.Keys(eligible))
 	for len(chosen) < count && len(left) > 0 {
