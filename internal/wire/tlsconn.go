@@ -156,23 +156,32 @@ const closeNotifyTimeout = 20 * time.Millisecond
 
 // Close sends the queued records, unless the socket is busy with earlier ones, and closes it.
 func (q *recordQueue) Close() error {
-	q.mu.Lock()
-	if q.records != nil && !q.sending {
-		_ = q.SetWriteDeadline(time.Now().Add(closeNotifyTimeout))
-		_, _ = q.Conn.Write(q.records.B) // The client may be gone.
+	records, sending := q.end()
+	if records == nil {
+		return q.Conn.Close()
 	}
-	q.closed = true
-	q.mu.Unlock()
-	q.discard()
+	defer records.Release()
+	if !sending {
+		// crypto/tls has left the deadline in the past. The writing goroutine can still move it, so a timer bounds the write.
+		_ = q.SetWriteDeadline(time.Time{})
+		defer time.AfterFunc(closeNotifyTimeout, func() { _ = q.Conn.Close() }).Stop()
+		_, _ = q.Conn.Write(records.B) // The client may be gone.
+	}
 	return q.Conn.Close()
 }
 
 // discard drops the queued records, and all later ones.
 func (q *recordQueue) discard() {
+	if records, _ := q.end(); records != nil {
+		records.Release()
+	}
+}
+
+// end rejects further records, and gives the caller those that are queued, if any.
+func (q *recordQueue) end() (records *buffer.Buffer, sending bool) {
 	q.mu.Lock()
 	defer q.mu.Unlock()
-	if q.records != nil {
-		q.records.Release()
-	}
+	records = q.records
 	q.records, q.closed = nil, true
+	return records, q.sending
 }

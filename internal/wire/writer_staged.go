@@ -15,6 +15,9 @@ const (
 func (s *sender) stage(part Segment) error {
 	for at := int64(0); at < part.Size(); {
 		if s.staging == nil {
+			if err := s.sendQueued(); err != nil {
+				return err
+			}
 			s.staging = buffer.Get(s.stagingBytes())
 		}
 		staged, full := s.staging.B, plaintextBytes(s.stagingBytes())
@@ -47,21 +50,30 @@ func (s *sender) stagingBytes() int {
 	return s.stagingSize
 }
 
-// writeStaged also writes the records that a direct write has left in the queue of a TLS connection.
 func (s *sender) writeStaged() (err error) {
-	s.beginWrite()
-	secured, isTLS := s.net.(*tlsConn)
-	if s.staging != nil {
-		if isTLS {
-			err = secured.encrypt(s.staging.B)
-		} else {
-			_, err = s.net.Write(s.staging.B)
-		}
-		s.staging.Release()
-		s.staging = nil
+	if s.staging == nil {
+		return s.sendQueued()
 	}
-	if err != nil || !isTLS {
+	if secured, isTLS := s.net.(*tlsConn); isTLS {
+		err = secured.encrypt(s.staging.B)
+	} else {
+		s.beginWrite()
+		_, err = s.net.Write(s.staging.B)
+	}
+	s.staging.Release()
+	s.staging = nil
+	if err != nil {
 		return err
 	}
+	return s.sendQueued()
+}
+
+// sendQueued writes the records in the queue of a TLS connection. A direct write may have left some.
+func (s *sender) sendQueued() error {
+	secured, isTLS := s.net.(*tlsConn)
+	if !isTLS || secured.queue.isEmpty() {
+		return nil
+	}
+	s.beginWrite()
 	return secured.queue.send()
 }
