@@ -28,7 +28,7 @@ const (
 	relayDeadlineSeconds = 3600
 )
 
-// RelayImage returns the nodes' image, which the cluster is known to pull and admit, or defaultImage while a node runs a
+// RelayImage returns the nodes' image, which the cluster's registry has and its policies admit, or defaultImage while a node runs a
 // release without the relay. rs has the spec in force.
 func RelayImage(rs *hwv1alpha1.ReplicaSet, defaultImage string) string {
 	for old := range firstWithRelay {

@@ -83,7 +83,7 @@ func (r *Redrive) rest(resumable bool) string {
 	if resumable || len(ids) == 0 {
 		return ""
 	}
-	return ", and add --id " + strings.Join(ids, ",")
+	return " with --id " + strings.Join(ids, ",") + " in place of any other --id"
 }
 
 // send finishes the current batch when ctx ends, so that an interrupt repeats nothing.

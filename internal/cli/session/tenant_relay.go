@@ -167,7 +167,7 @@ func relayStateOf(job *batchv1.Job, pods []corev1.Pod) relayState {
 	case exit != nil && exit.ExitCode != 0:
 		s.failure = fmt.Errorf("it has exited with code %d; try again", exit.ExitCode)
 	case apiview.StartFailure(container) != "":
-		s.failure = s.awaited
+		s.failure = fmt.Errorf("%w; if the image is private, give the namespace's default ServiceAccount its imagePullSecrets", s.awaited)
 	}
 	s.ended = s.failure != nil || exit != nil || pod.Status.Phase == corev1.PodFailed
 	return s

@@ -115,7 +115,7 @@ var _ = Describe("The plugin's reports in a tenant's namespace", Ordered, Label(
 		Eventually(ctx, shop.Plugin).WithArguments("status " + as).Should(fw.ExitWith(4, "Unknown", "has 4 of its 10 partitions", "may not see"))
 		Expect(planOf(ctx, shop, as, orders(shop, 5, "1h"))).To(fw.ExitWith(4, "not checked", "NotChecked"))
 		Expect(planOf(ctx, shop, as, shop.NewTopic("shop.carts", 7))).To(fw.ExitWith(4, "OutsideGrant"))
-		Expect(planOf(ctx, shop, as, shop.NewTopic("shop.carts", 6))).To(fw.ExitWith(0, "CreateTopic"))
+		Expect(planOf(ctx, shop, as, shop.NewTopic("shop.carts", 6))).To(And(fw.ExitWith(4, "CreateTopic", "it may exist"), Not(ContainSubstring("OutsideGrant"))))
 		Expect(planOf(ctx, shop, "", shop.NewTopic("shop.carts", 6))).To(fw.ExitWith(4, "NotChecked"))
 	})
 
