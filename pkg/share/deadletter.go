@@ -59,6 +59,8 @@ func LetterRules(rules batch.Rules) batch.Rules {
 type Origin struct {
 	Group, Topic string
 	Partition    int32
+	// TopicID tells the topic from a later one with its name. It is zero in the letters of Kafka and of release 0.4.0.
+	TopicID ident.UUID
 }
 
 // Key identifies a record in a compacted dead-letter topic, which rejects a dead letter without a key.
@@ -76,7 +78,7 @@ const (
 	exhaustedMessage = "Offset delivery count exceeded the threshold."
 )
 
-// Headers returns Kafka's headers of a dead letter.
+// Headers returns Kafka's headers of a dead letter, and one for the topic's id.
 func (o Origin) Headers(l Letter) []batch.RecordHeader {
 	message := rejectedMessage
 	if l.Exhausted {
@@ -85,7 +87,7 @@ func (o Origin) Headers(l Letter) []batch.RecordHeader {
 	header := func(name, value string) batch.RecordHeader {
 		return batch.RecordHeader{Key: headerPrefix + name, Value: []byte(value)}
 	}
-	return []batch.RecordHeader{
+	headers := []batch.RecordHeader{
 		header("topic", o.Topic),
 		header("partition", strconv.Itoa(int(o.Partition))),
 		header("offset", strconv.FormatInt(int64(l.Offset), 10)),
@@ -93,6 +95,10 @@ func (o Origin) Headers(l Letter) []batch.RecordHeader {
 		header("delivery.count", strconv.Itoa(int(l.Deliveries))),
 		header("message", message),
 	}
+	if !o.TopicID.IsZero() {
+		headers = append(headers, header("topic.id", o.TopicID.String()))
+	}
+	return headers
 }
 
 // ParseHeaders reverses Headers. own is the number of leading headers that belong to the copied record, which may have
@@ -107,7 +113,8 @@ func ParseHeaders(headers []batch.RecordHeader) (o Origin, l Letter, own int, ok
 	partition, partitionErr := strconv.ParseUint(values["partition"], 10, 31)
 	offset, offsetErr := strconv.ParseUint(values["offset"], 10, 63)
 	deliveries, _ := strconv.ParseUint(values["delivery.count"], 10, 15) // Kafka may omit it.
-	o = Origin{values["group"], values["topic"], int32(partition)}
+	id, _ := ident.ParseUUID(values["topic.id"])
+	o = Origin{values["group"], values["topic"], int32(partition), id}
 	l = Letter{ident.Offset(offset), int16(deliveries), values["message"] == exhaustedMessage}
 	return o, l, own, partitionErr == nil && offsetErr == nil && topicname.Check(o.Topic) == nil
 }

@@ -4,6 +4,7 @@ import (
 	"testing"
 
 	"github.com/highwater-io/highwater/pkg/batch"
+	"github.com/highwater-io/highwater/pkg/ident"
 )
 
 func TestClockSkewBetweenBrokersRejectsNoDeadLetter(t *testing.T) {
@@ -21,8 +22,8 @@ func TestClockSkewBetweenBrokersRejectsNoDeadLetter(t *testing.T) {
 }
 
 func TestRecordsOwnHeadersDoNotChangeItsDeadLetter(t *testing.T) {
-	origin, letter := Origin{"workers", "jobs", 3}, Letter{17, 5, true}
-	copied := append(Origin{"other", "secret", 0}.Headers(Letter{Offset: 1}), batch.RecordHeader{Key: "trace"})
+	origin, letter := Origin{"workers", "jobs", 3, ident.UUID{7}}, Letter{17, 5, true}
+	copied := append(Origin{"other", "secret", 0, ident.UUID{8}}.Headers(Letter{Offset: 1}), batch.RecordHeader{Key: "trace"})
 	headers := append(append(copied, origin.Headers(letter)...), batch.RecordHeader{Key: CopyOmittedHeader})
 	if o, l, own, ok := ParseHeaders(headers); o != origin || l != letter || own != len(copied) || !ok {
 		t.Errorf("got %+v, %+v, %d own headers and %t", o, l, own, ok)

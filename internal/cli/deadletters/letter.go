@@ -16,6 +16,7 @@ import (
 	"github.com/highwater-io/highwater/internal/cli/partitionstate"
 	"github.com/highwater-io/highwater/internal/cli/session"
 	"github.com/highwater-io/highwater/pkg/batch"
+	"github.com/highwater-io/highwater/pkg/ident"
 	"github.com/highwater-io/highwater/pkg/share"
 )
 
@@ -77,6 +78,8 @@ type Letter struct {
 	// Redriven is as of the start of the command.
 	Redriven bool `json:"redriven"`
 
+	// topicID is that of the origin, or zero if the letter lacks it.
+	topicID ident.UUID
 	// settles has the letter's offset, and the preceding ones that have no other letter to redrive.
 	settles span
 }
@@ -97,7 +100,7 @@ func parse(r *kgo.Record, queue string) (l Letter, copied *kgo.Record, ok bool) 
 	}
 	l = Letter{
 		ID: ID{r.Partition, r.Offset}, Time: r.Timestamp.UTC(), Origin: Place{origin.Topic, origin.Partition, int64(letter.Offset)},
-		Cause: Rejected, Deliveries: letter.Deliveries, Copy: copied.Key != nil || len(r.Value) > 0 || own > 0,
+		Cause: Rejected, Deliveries: letter.Deliveries, Copy: copied.Key != nil || len(r.Value) > 0 || own > 0, topicID: origin.TopicID,
 	}
 	if letter.Exhausted {
 		l.Cause = Exhausted

@@ -15,6 +15,7 @@ import (
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
 	"github.com/highwater-io/highwater/internal/cli/session"
+	"github.com/highwater-io/highwater/pkg/ident"
 	"github.com/highwater-io/highwater/pkg/kafka/brokerquery"
 	"github.com/highwater-io/highwater/pkg/share"
 )
@@ -29,8 +30,10 @@ type Redrive struct {
 
 	// started has the queue's start offsets, by topic and partition.
 	started map[string]map[int32]int64
-	toTopic string
-	sent    map[ID]bool
+	// topicIDs has the present ids of those topics.
+	topicIDs map[string]ident.UUID
+	toTopic  string
+	sent     map[ID]bool
 }
 
 // Skipped is a letter that cannot be sent, and so does not count as redriven.
@@ -57,7 +60,7 @@ type Destination struct {
 func (o *redriveOptions) plan(ctx context.Context, q *queue, selected []Letter) (*Redrive, error) {
 	ctx, cancel := q.WithTimeout(ctx)
 	defer cancel()
-	started, err := q.startOffsets(ctx)
+	started, topicIDs, err := q.startOffsets(ctx)
 	if err != nil {
 		return nil, err
 	}
@@ -68,7 +71,7 @@ func (o *redriveOptions) plan(ctx context.Context, q *queue, selected []Letter) 
 	}
 	r := &Redrive{
 		List: List{q.name, q.topic, []Letter{}}, Destinations: []Destination{}, Skipped: []Skipped{},
-		started: started, toTopic: o.toTopic, sent: map[ID]bool{},
+		started: started, topicIDs: topicIDs, toTopic: o.toTopic, sent: map[ID]bool{},
 	}
 	counts := r.admit(selected)
 	if _, err := q.progress.after(r.Letters); err != nil {
@@ -91,25 +94,25 @@ func (o *redriveOptions) plan(ctx context.Context, q *queue, selected []Letter) 
 	return r, nil
 }
 
-func (q *queue) startOffsets(ctx context.Context) (map[string]map[int32]int64, error) {
+func (q *queue) startOffsets(ctx context.Context) (started map[string]map[int32]int64, topicIDs map[string]ident.UUID, _ error) {
 	described, err := kadm.NewClient(q.client).DescribeShareGroupOffsets(ctx, q.name)
 	group := described[q.name]
 	if err = cmp.Or(err, group.Err, group.Offsets.Error()); session.DeniedResource(err) == hwv1alpha1.ResourceGroup {
-		return nil, q.cluster.MissingACL(hwv1alpha1.OperationDescribe, hwv1alpha1.ResourceGroup, q.name)
+		return nil, nil, q.cluster.MissingACL(hwv1alpha1.OperationDescribe, hwv1alpha1.ResourceGroup, q.name)
 	} else if err != nil {
-		return nil, fmt.Errorf("read the offsets of queue %q: %w\nFor the cause, run: %s", q.name, err, q.Suggest("status"))
+		return nil, nil, fmt.Errorf("read the offsets of queue %q: %w\nFor the cause, run: %s", q.name, err, q.Suggest("status"))
 	}
-	started := map[string]map[int32]int64{}
+	started, topicIDs = map[string]map[int32]int64{}, map[string]ident.UUID{}
 	for _, o := range group.Offsets.Sorted() {
 		if o.StartOffset < 0 {
 			continue
 		}
 		if started[o.Topic] == nil {
-			started[o.Topic] = map[int32]int64{}
+			started[o.Topic], topicIDs[o.Topic] = map[int32]int64{}, ident.UUID(o.TopicID)
 		}
 		started[o.Topic][o.Partition] = o.StartOffset
 	}
-	return started, nil
+	return started, topicIDs, nil
 }
 
 func (r *Redrive) consumes(p Place) bool {

@@ -11,6 +11,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"github.com/highwater-io/highwater/internal/cli/session"
+	"github.com/highwater-io/highwater/pkg/ident"
 	"github.com/highwater-io/highwater/pkg/kafka/brokerquery"
 	"github.com/highwater-io/highwater/pkg/share"
 )
@@ -108,6 +109,26 @@ func TestRebuildSendsTheRecordThatFailed(t *testing.T) {
 		}
 		if !strings.Contains(got, c.want) {
 			t.Errorf("%s: got %s, want %s", c.name, got, c.want)
+		}
+	}
+}
+
+func TestARecreatedTopicsRecordIsNotTakenForTheOneThatFailed(t *testing.T) {
+	now := time.UnixMilli(1e12)
+	l := Letter{Time: now, Origin: Place{Topic: "jobs"}, topicID: ident.UUID{1}}
+	for _, c := range []struct {
+		name     string
+		present  ident.UUID
+		age      time.Duration
+		replaced bool
+	}{
+		{"a producer with a fast clock", l.topicID, -2 * time.Hour, false},
+		{"a recreated topic", ident.UUID{2}, -time.Millisecond, true},
+		{"a restored topic", ident.UUID{2}, time.Millisecond, false},
+	} {
+		r := Redrive{topicIDs: map[string]ident.UUID{"jobs": c.present}}
+		if got := r.isReplaced(l, &kgo.Record{Timestamp: now.Add(-c.age)}); got != c.replaced {
+			t.Errorf("%s: got %t", c.name, got)
 		}
 	}
 }

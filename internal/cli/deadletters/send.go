@@ -28,7 +28,7 @@ const (
 	lettersPerBatch = 256
 	// kgo accepts limits on batches within these.
 	minBatchBytes, maxBatchBytes = 512, 64 << 20
-	// maxClockSkew is how far a record's timestamp may be ahead of its dead letter. It is the default of
+	// maxClockSkew is how far a record's timestamp may be ahead of a dead letter without a topic id. It is the default of
 	// message.timestamp.after.max.ms, up to which a broker accepts a producer's clock.
 	maxClockSkew = time.Hour
 )
@@ -184,8 +184,8 @@ func (r *Redrive) rebuild(l Letter, stored, original *kgo.Record) (*kgo.Record, 
 			"check it with consume, and to send it anyway, pass --to-topic", l.Origin.Topic)
 	case original == nil:
 		return nil, errors.New("the letter has no copy, and its topic no longer has the record; to keep copies, set errors.deadletterqueue.copy.record.enable")
-	case original.Timestamp.After(l.Time.Add(maxClockSkew)):
-		return nil, errors.New("the letter has no copy, and the record at its origin is over 1 hour newer than the letter, as in a recreated topic; check it with consume")
+	case r.isReplaced(l, original):
+		return nil, errors.New("the letter has no copy, and the record at its origin is newer than the letter, as in a recreated topic; check it with consume")
 	default:
 		content = original
 	}
@@ -193,6 +193,18 @@ func (r *Redrive) rebuild(l Letter, stored, original *kgo.Record) (*kgo.Record, 
 	return &kgo.Record{Key: content.Key, Value: content.Value, Headers: append(headers,
 		kgo.RecordHeader{Key: groupHeader, Value: []byte(r.Queue)}, kgo.RecordHeader{Key: originHeader, Value: []byte(l.Origin.String())},
 	)}, nil
+}
+
+// isReplaced reports whether the record at a letter's origin may be another than the one that failed. A topic with another id
+// is either recreated, or a restored or mirrored copy, whose records have kept their timestamps.
+func (r *Redrive) isReplaced(l Letter, original *kgo.Record) bool {
+	switch {
+	case l.topicID.IsZero():
+		return original.Timestamp.After(l.Time.Add(maxClockSkew))
+	case l.topicID == r.topicIDs[l.Origin.Topic]:
+		return false
+	}
+	return original.Timestamp.After(l.Time)
 }
 
 // sameContent treats null and empty as equal, because a compacted dead-letter topic stores a null value as empty.

@@ -149,7 +149,7 @@ func (p *partition) destination(name string) (destination, error) {
 
 // encode compresses the batch if its records were, so that a dead letter is larger than its record only by its headers.
 func (p *partition) encode(letters []share.Letter, copied copies, to destination) (encoded []byte, err error) {
-	now, origin := p.o.Clock.WallMillis(), share.Origin{Group: p.queue.group, Topic: p.topic, Partition: p.id.Index}
+	now, origin := p.o.Clock.WallMillis(), share.Origin{Group: p.queue.group, Topic: p.topic, Partition: p.id.Index, TopicID: p.id.Topic}
 	builder := batch.NewBuilder(0, ident.UnknownEpoch, now)
 	for _, l := range letters {
 		record := copied.records[l.Offset]
