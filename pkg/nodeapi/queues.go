@@ -1,6 +1,10 @@
 package nodeapi
 
-import "github.com/highwater-io/highwater/pkg/ident"
+import (
+	"encoding/json"
+
+	"github.com/highwater-io/highwater/pkg/ident"
+)
 
 // QueuesPath is the route that returns a QueueList. The optional query parameter group selects one share group.
 const QueuesPath = "/queues"
@@ -10,6 +14,26 @@ type QueueList struct {
 	Queues []Queue `json:"queues"`
 	// Truncated is set if the rest did not fit into the response.
 	Truncated bool `json:"truncated,omitempty"`
+}
+
+// MaxQueueListBytes limits the entries of a QueueList. One with short names takes about 150 bytes.
+const MaxQueueListBytes = 4 << 20
+
+// SelectQueues returns the windows of a group, or of all if group is empty.
+func SelectQueues(all []Queue, group string) QueueList {
+	list, size := QueueList{Queues: []Queue{}}, 0
+	for _, q := range all {
+		if group != "" && q.Group != group {
+			continue
+		}
+		encoded, _ := json.Marshal(q) // Escaping can make a group's id 6 times as long.
+		if size += len(encoded) + len(","); size > MaxQueueListBytes {
+			list.Truncated = true
+			break
+		}
+		list.Queues = append(list.Queues, q)
+	}
+	return list
 }
 
 // Queue is a share group's window in a partition that the broker leads.

@@ -1,6 +1,7 @@
 package groups
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"maps"
@@ -12,6 +13,7 @@ import (
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
 	"github.com/highwater-io/highwater/internal/cli/session"
+	"github.com/highwater-io/highwater/pkg/kafka/visible"
 	"github.com/highwater-io/highwater/pkg/nodeapi"
 )
 
@@ -24,7 +26,7 @@ type queueObservation struct {
 	ages      observedAges
 	// readCommitted has the groups with that isolation level.
 	readCommitted map[string]bool
-	// leaders responded to the viewer, not to the client's principal. They may add only to the partitions in offsets.
+	// leaders may have responded to the viewer, not to the client's principal. They may add only to the partitions in offsets.
 	leaders map[int32]session.NodeResult[nodeapi.QueueList]
 	// withoutLocks means that the leaders were not queried, because the report does not show locks.
 	withoutLocks bool
@@ -59,7 +61,7 @@ func (r request) collectQueues(ctx context.Context, client *kgo.Client) (*queueO
 		return nil, err
 	}
 	o := describeQueues(ctx, client, groups)
-	o.queryLeaders(ctx, r.cluster, kadm.NewClient(client), url.Values{"group": r.names})
+	o.queryLeaders(ctx, kadm.NewClient(client), r.windowReader(ctx, client))
 	o.observeAges(ctx, client)
 	if errors.Is(ctx.Err(), context.Canceled) {
 		return nil, ctx.Err()
@@ -88,7 +90,20 @@ func (o *queueObservation) startOf(group string, offset kadm.ShareOffset) nodeap
 	return nodeapi.Position{Topic: offset.Topic, Partition: offset.Partition, Offset: offset.StartOffset, Uncommitted: !o.readCommitted[group]}
 }
 
-func (o *queueObservation) queryLeaders(ctx context.Context, c *session.Cluster, admin *kadm.Client, query url.Values) {
+// A windowReader returns the windows on a broker.
+type windowReader = func(ctx context.Context, broker int32) (nodeapi.QueueList, error)
+
+// windowReader uses the nodes' HTTP port, which every release has, unless the caller is a tenant and cannot reach that.
+func (r request) windowReader(ctx context.Context, client *kgo.Client) windowReader {
+	if r.cluster.Tenant() == "" {
+		return session.Getter[nodeapi.QueueList](ctx, r.cluster, nodeapi.QueuesPath, url.Values{"group": r.names})
+	}
+	return func(ctx context.Context, broker int32) (nodeapi.QueueList, error) {
+		return session.Query(ctx, client.Broker(int(broker)), visible.QueuesQuery, cmp.Or(r.names...))
+	}
+}
+
+func (o *queueObservation) queryLeaders(ctx context.Context, admin *kadm.Client, read windowReader) {
 	topics, leaders := map[string]bool{}, map[int32]bool{}
 	for _, group := range o.offsets {
 		for topic := range group.Offsets {
@@ -102,6 +117,5 @@ func (o *queueObservation) queryLeaders(ctx context.Context, c *session.Cluster,
 	o.topics = metadata.Topics
 	o.topics.EachPartition(func(p kadm.PartitionDetail) { leaders[p.Leader] = true })
 	delete(leaders, noLeader)
-	get := session.Getter[nodeapi.QueueList](ctx, c, nodeapi.QueuesPath, query)
-	o.leaders = session.EachNode(ctx, slices.Collect(maps.Keys(leaders)), get)
+	o.leaders = session.EachNode(ctx, slices.Collect(maps.Keys(leaders)), read)
 }

@@ -19,15 +19,11 @@ func renderQueues(w io.Writer, queues []Queue) {
 	}
 	table := session.NewTable(w, "GROUP", "STATE", "MEMBERS", "LAG", "LAG-TIME", "LOCKED", "PENDING-DEAD-LETTERS", "BLOCKED", "TOPICS")
 	for _, q := range queues {
-		members := strconv.Itoa(len(q.Members))
-		if q.Members == nil {
-			members = unknown
-		}
 		var topics []string
 		for _, p := range q.Partitions {
 			topics = append(topics, p.Topic)
 		}
-		table.Row(q.Name, q.State, members, lagText(q.Lag, q.Partitions), lagTimeText(q.LagSeconds, mayHaveStarted(q.Partitions)),
+		table.Row(q.Name, q.State, memberCount(q.Members), lagText(q.Lag, q.Partitions), lagTimeText(q.LagSeconds, mayHaveStarted(q.Partitions)),
 			count(q.Locked), count(q.PendingDeadLetters), blockedText(strings.Join(q.blockReasons(), ","), q.Backlog), topicsText(topics))
 	}
 	table.Flush()

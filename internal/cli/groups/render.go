@@ -21,9 +21,16 @@ func renderList(w io.Writer, groups []Group) {
 	}
 	table := session.NewTable(w, "GROUP", "PROTOCOL", "STATE", "MEMBERS", "LAG", "LAG-TIME", "TOPICS")
 	for _, g := range groups {
-		table.Row(g.Name, g.Protocol, g.State, len(g.Members), optional(g.Lag), lagTimeOf(g), topicsOf(g))
+		table.Row(g.Name, g.Protocol, g.State, memberCount(g.Members), optional(g.Lag), lagTimeOf(g), topicsOf(g))
 	}
 	table.Flush()
+}
+
+func memberCount(members []Member) string {
+	if members == nil {
+		return unknown
+	}
+	return strconv.Itoa(len(members))
 }
 
 func lagTimeOf(g Group) string {

@@ -35,7 +35,8 @@ type Group struct {
 	// Lag is the sum over the partitions with a committed offset. It is nil if there are none, or if a term is unknown.
 	Lag *int64 `json:"lag"`
 	// LagSeconds is the largest of those partitions. It is nil if there are none, or if one is unknown.
-	LagSeconds *float64    `json:"lagSeconds"`
+	LagSeconds *float64 `json:"lagSeconds"`
+	// Members is nil if they are unknown.
 	Members    []Member    `json:"members"`
 	Partitions []Partition `json:"partitions"`
 }
@@ -83,13 +84,15 @@ func (o *observation) report() Report {
 	var withoutEnd kadm.TopicsSet
 	gaps := ageGaps{}
 	for _, listed := range o.listed.Sorted() {
-		g := Group{Name: listed.Group, Protocol: listed.GroupType, State: listed.State, Coordinator: listed.Coordinator, Members: []Member{}}
+		g := Group{Name: listed.Group, Protocol: listed.GroupType, State: listed.State, Coordinator: listed.Coordinator}
 		if o.isDenied(hwv1alpha1.ResourceGroup, g.Name) {
 			g.Partitions = []Partition{}
 			r.Groups, r.Problems = append(r.Groups, g), append(r.Problems, fmt.Sprintf("the members and offsets of group %q are unknown: %s", g.Name, notAllowed))
 			continue
 		}
+		g.Members = []Member{}
 		if err := o.addMembers(&g); err != nil {
+			g.Members = nil
 			r.Problems = append(r.Problems, fmt.Sprintf("the members of group %q are unknown: %v", g.Name, err))
 		}
 		if err := o.addPartitions(&g, gaps); err != nil {

@@ -127,7 +127,7 @@ func TestAGroupThatWasNotDescribedIsStillListed(t *testing.T) {
 	o := observed()
 	delete(o.consumer, "billing")
 	r := o.report()
-	if g := r.Groups[1]; g.State != "Reconciling" || *g.Lag != 21 || len(r.Problems) != 1 || !strings.Contains(r.Problems[0], `members of group "billing" are unknown`) {
+	if g := r.Groups[1]; g.State != "Reconciling" || g.Members != nil || *g.Lag != 21 || len(r.Problems) != 1 || !strings.Contains(r.Problems[0], `members of group "billing" are unknown`) {
 		t.Errorf("got %+v", r)
 	}
 }

@@ -137,7 +137,7 @@ func (c *consumer) checkQueue(ctx context.Context) error {
 	}
 	if !exists {
 		fmt.Fprintf(t.session.ErrOut,
-			"Share group %q was not found. Joining creates it, and by default it receives only new records.\n", c.queue)
+			"Share group %q was not found. Joining creates it, and it receives only new records unless its share.auto.offset.reset is set.\n", c.queue)
 	} else if group.State != emptyGroup {
 		fmt.Fprintf(t.session.ErrOut, "Share group %q has members, and this command takes partitions from them.\n", c.queue)
 	}

@@ -7,6 +7,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
+	"github.com/highwater-io/highwater/controllers/tenancy"
 )
 
 // DeniedResource returns the type of the resource to which a broker denied access, or "" for any other error.
@@ -30,8 +31,12 @@ func (c *Cluster) MissingACL(operation hwv1alpha1.ACLOperation, resource hwv1alp
 	}
 	switch credentials := c.connector.credentials; {
 	case credentials.user != nil:
-		return fmt.Errorf("%s %s. Unless a Deny rule applies, add this to spec.acls of %s:\n  {resource: {%s}, operations: [%s]}",
-			credentials.user.Principal(), missing, credentials.source, target, operation)
+		var sharing string
+		if tenancy.IsTenant(credentials.user) && resource == hwv1alpha1.ResourceTopic {
+			sharing = "\nAnother namespace's topic can only be read, once its Topic lists " + credentials.user.Namespace + " in spec.readers."
+		}
+		return fmt.Errorf("%s %s. Unless a Deny rule applies, add this to spec.acls of %s:\n  {resource: {%s}, operations: [%s]}%s",
+			credentials.user.Principal(), missing, credentials.source, target, operation, sharing)
 	case len(credentials.methods) > 0:
 		return fmt.Errorf("the principal of %s %s; allow it in spec.acls of its User, or with kafka-acls", credentials.source, missing)
 	}

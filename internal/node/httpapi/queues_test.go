@@ -24,7 +24,7 @@ func TestQueuesAreLimitedInSizeAndSelectedByGroup(t *testing.T) {
 		}
 		return list, response.Body.Len()
 	}
-	if list, size := get(""); !list.Truncated || size > maxQueueBytes+64 || size < maxQueueBytes-8<<10 {
+	if list, size := get(""); !list.Truncated || size > nodeapi.MaxQueueListBytes+64 || size < nodeapi.MaxQueueListBytes-8<<10 {
 		t.Errorf("all groups: %d bytes, truncated %t", size, list.Truncated)
 	}
 	if list, _ := get(last.Group); list.Truncated || !slices.Equal(list.Queues, []nodeapi.Queue{last}) {

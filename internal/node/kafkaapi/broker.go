@@ -131,7 +131,7 @@ func NewBroker(o BrokerOptions) *Broker {
 			settings: settings, creator: newTopicCreator(o),
 			queries: &queryHandler{
 				clusterID: cfg.ClusterID, replicas: o.Replicas, image: image, meter: o.Meter, policy: o.Access,
-				groups: o.Groups, topicDefaults: cfg.TopicDefaults, confirmer: confirmer,
+				groups: o.Groups, topicDefaults: cfg.TopicDefaults, confirmer: confirmer, windows: o.Queues,
 			},
 		},
 		configs:     &configHandler{image: image, cfg: cfg, settings: settings, memory: o.Memory},

@@ -29,6 +29,7 @@ type queryHandler struct {
 	meter         *meter.Meter
 	policy        access.Policy
 	groups        Groups
+	windows       windowLister
 	topicDefaults topicconfig.Defaults
 }
 
@@ -51,6 +52,8 @@ func (h *queryHandler) serve(req *wire.Request) bool {
 		h.serveMetadata(req, query)
 	case string(visible.ReplicaQuery):
 		respond(req, query, visible.ReplicaQuery, replicaViewEntries, h.replica)
+	case string(visible.QueuesQuery):
+		h.serveQueues(req, query)
 	default:
 		return false
 	}

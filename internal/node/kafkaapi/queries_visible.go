@@ -1,6 +1,8 @@
 package kafkaapi
 
 import (
+	"slices"
+
 	"github.com/twmb/franz-go/pkg/kerr"
 
 	"github.com/highwater-io/highwater/internal/wire"
@@ -54,4 +56,23 @@ func (h *queryHandler) replica(req *wire.Request, p visible.Partition) (nodeapi.
 	}
 	// This view lacks the coordinators' findings, which name transactional ids.
 	return h.replicas.View(func(topic string, index int32) bool { return topic == p.Topic && index == p.Index }), nil
+}
+
+// windowLister returns the windows of the share groups on this broker. Its result is shared.
+type windowLister interface{ Queues() []nodeapi.Queue }
+
+func (h *queryHandler) serveQueues(req *wire.Request, query brokerquery.Query) {
+	windows := slices.DeleteFunc(slices.Clone(h.windows.Queues()), func(q nodeapi.Queue) bool {
+		return !req.Permits(wire.OpDescribe, groupResource(q.Group)) || !maySeeTopic(req, q.Topic)
+	})
+	entries := 0
+	for _, q := range windows {
+		entries += 1 + 6*len(q.Group)/queryEntryBytes // Escaping can make a group's id 6 times as long.
+		if q.Blocked != nil {
+			entries += 1 + 2*len(q.Blocked.Message)/queryEntryBytes
+		}
+	}
+	respond(req, query, visible.QueuesQuery, entries, func(_ *wire.Request, group string) (nodeapi.QueueList, error) {
+		return nodeapi.SelectQueues(windows, group), nil
+	})
 }

@@ -27,6 +27,9 @@ const (
 	MetadataQuery brokerquery.Kind[struct{}, Metadata] = "metadata"
 	// ReplicaQuery returns a broker's view of its replica of a partition. It needs Describe on the topic.
 	ReplicaQuery brokerquery.Kind[Partition, nodeapi.Broker] = "replica"
+	// QueuesQuery returns a broker's windows of the named share group, or of all for "". It omits those whose group or
+	// topic the principal may not describe.
+	QueuesQuery brokerquery.Kind[string, nodeapi.QueueList] = "queues"
 )
 
 // ErrUnconfirmed means that the quorum leader has not confirmed that a broker's metadata is current. Without a quorum, or

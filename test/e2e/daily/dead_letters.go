@@ -123,6 +123,7 @@ var _ = Describe("Dead letters", Ordered, ContinueOnFailure, Label("daily", "dai
 		}
 		Eventually(ctx, q.letters).Should(HaveLen(4))
 		Expect(q.letters(ctx)).To(HaveEach(HaveField("Copy", copies)))
+		Eventually(ctx, q.Plugin).WithArguments("queues " + q.name).Should(And(fw.ExitWith(0), Not(ContainSubstring("unknown"))))
 		Expect(q.Plugin(ctx, "queues dead-letters "+q.name)).To(MatchRegexp(`(?s)0/0 .* %[1]s/0/0 +rejected +1 .*0/3 .* %[1]s/0/3 +exhausted +2 `, q.name))
 
 		Expect(q.redrive(ctx, "--dry-run")).To(fw.ExitWith(0, "gets 4 records", "none gets a duplicate"))
