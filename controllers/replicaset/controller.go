@@ -80,6 +80,8 @@ type Reconciler struct {
 	AssumeCertificates bool
 	// AssumeRoutes skips TLSRoutes and Routes, for a simulation in which no Gateway or router would accept them.
 	AssumeRoutes bool
+	// AssumeInstantCopies empties a large broker in one batch, for a simulation in which a reassignment takes no time.
+	AssumeInstantCopies bool
 	// ProbeRoutes connects to the addresses of TLSRoutes and Routes, and reports those that lead to no broker.
 	ProbeRoutes bool
 	// OnProgress, if set, receives each reason for the Progressing condition that a step reports. The condition shows only one.

@@ -201,7 +201,7 @@ func (r *Reconciler) operate(ctx context.Context, api *kube.API, past *history, 
 	}
 	ops := operationResults{status: status.StoredOperations(snap)}
 	if !tooOld {
-		if ops, err = advanceOperations(ctx, api, past, snap, view, template, outdated, p.Releases, config, p.access.Window); err != nil {
+		if ops, err = r.advanceOperations(ctx, api, past, snap, view, template, outdated, p.Releases, config, p.access.Window); err != nil {
 			return none, err
 		}
 	}
@@ -284,7 +284,7 @@ type operationResults struct {
 // advanceOperations advances each long-running operation by one step, in order of priority. Each receives the
 // disruptions that those before it have recorded. Failed admin requests appear in the status and are retried; only
 // errors from the API server are returned.
-func advanceOperations(ctx context.Context, api *kube.API, past *history, snap observed.Snapshot, view disruption.View,
+func (r *Reconciler) advanceOperations(ctx context.Context, api *kube.API, past *history, snap observed.Snapshot, view disruption.View,
 	template pods.Template, outdated []int32, releases features.Releases, config nodeconfig.Result, window disruption.Window,
 ) (operationResults, error) {
 	// The plan comes first, so that the rolling update skips the brokers that are about to be removed.
@@ -308,7 +308,7 @@ func advanceOperations(ctx context.Context, api *kube.API, past *history, snap o
 	})
 	// Replicas move after the rolling update has chosen its next nodes, so that none moves to a broker about to stop.
 	scaled, scaleErr := scaledown.Advance(ctx, api, &past.scaleDown, &past.sizes, scaledown.Input{
-		Snapshot: snap, View: view, Plan: plan, Disruptions: rolled.Disruptions,
+		Snapshot: snap, View: view, Plan: plan, Disruptions: rolled.Disruptions, InstantCopies: r.AssumeInstantCopies,
 	})
 	disruptions = scaled.Disruptions
 	raising := moves.RaiseCoordinatorFactor(ctx, api.Notes, moves.Pool{Snapshot: afterImport(snap), View: view, Disruptions: disruptions, Removable: plan.Removable})

@@ -15,7 +15,7 @@
 //
 // # Differences from the operator
 //
-// Concurrent reassignments finish together and Partitions are reconciled one at a time, so the operator can choose
-// other brokers. A restart takes about 5 rounds, and a batch of reassignments 1. The time grows with the number of
+// Concurrent reassignments finish together, a broker with many replicas is emptied in one batch, and Partitions are reconciled
+// one at a time, so the operator can choose other brokers. A restart takes about 5 rounds, and a batch of reassignments 1. The time grows with the number of
 // changed Partitions times the number of all Partitions.
 package forecast

@@ -123,3 +123,12 @@ func TestRetiringARackIsALossAndTheLastButOneStays(t *testing.T) {
 	f.expect(f.plan(f.brokers(3, 1, 2)), "blocked ReplicaSet/logs ScaleDownBlocked: broker 2 stays because all remaining brokers are in rack a "+
 		"(add one in another rack, or set rack.enabled to false); change that, or set replicas to 4 and drop 2 from removedBrokers")
 }
+
+func TestALargeBrokersReplicasAllGoToItsReplacement(t *testing.T) {
+	f := newFixture(t, newReplicaSet(3), newTopic("events", 330, 1))
+	plan := f.plan(f.brokers(3, 2))
+	f.equal(110, len(plan.Moves))
+	for _, move := range plan.Moves {
+		f.equal([]int32{3}, move.To)
+	}
+}

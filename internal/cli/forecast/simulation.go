@@ -155,7 +155,7 @@ func newReconcilers(api client.Client, clusters *cluster.Registry, defaults spec
 		hwv1alpha1.KindReplicaSet: &replicaset.Reconciler{
 			Client: api, Live: api, Clusters: clusters, DefaultImage: defaults.Image, PlatformAssignsIDs: defaults.PlatformAssignsIDs,
 			Events: events, Statuses: report.NewStatuses(hwv1alpha1.KindReplicaSet, api), AssumeCertificates: true, OnProgress: onProgress,
-			AssumeRoutes: true,
+			AssumeRoutes: true, AssumeInstantCopies: true,
 		},
 	}
 }

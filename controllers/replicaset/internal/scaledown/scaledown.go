@@ -26,7 +26,12 @@ type Input struct {
 	Plan     Plan
 	// Disruptions must include those that the rolling update has recorded in this reconciliation.
 	Disruptions disruption.Records
+	// InstantCopies lifts the limit on concurrent reassignments for a broker with over maxSimulatedReplicas.
+	InstantCopies bool
 }
+
+// maxSimulatedReplicas bounds the batches that a simulation runs one by one, because each plans the whole cluster again.
+const maxSimulatedReplicas = 100
 
 // Result is valid even if Advance returns an error.
 type Result struct {
@@ -161,6 +166,9 @@ func (o *operation) evacuate(ctx context.Context, id int32) string {
 	// A reassignment towards this broker is redirected, so it does not occupy a slot.
 	slots := moves.FreeSlots(snap, func(r gate.Replica) bool { return !slices.Contains(r.Target(), broker) })
 	if slots > 0 {
+		if o.InstantCopies && len(hosted) > maxSimulatedReplicas {
+			slots = len(hosted)
+		}
 		sizes, _ := o.sizes.Get(ctx, snap) // Sizes only refine the choice of brokers.
 		input := moves.PlacementInput(snap, sizes, pool.CanReceive, func(r gate.Replica) bool {
 			return r.Leader == ident.NoNode || moves.CoordinatorFactorExceedsRemaining(pool, r)
