@@ -142,7 +142,7 @@ var _ = Describe("The plugin's reports in a tenant's namespace", Ordered, Label(
 		for id := range int32(2) {
 			Expect(c.Local.Isolate(rs, id)).To(Succeed())
 		}
-		const cause = "leader of the metadata quorum"
+		const cause = "no broker reaches a leader"
 		Eventually(ctx, bank.Plugin).WithArguments("status").Should(fw.ExitWith(4, "Not checked", cause))
 		Eventually(ctx, bank.Plugin).WithArguments("partition bank.orders/1").Should(fw.ExitWith(1, cause))
 		Expect(planOf(ctx, bank, "", bank.NewTopic("bank.carts", 1))).To(fw.ExitWith(4, "NotChecked"))
