@@ -13,7 +13,7 @@ import (
 var sites = []struct{ pkg, file, statement string }{
 	{"wire", "internal/wire/client.go", "_ = c.net.SetWriteDeadline(deadline)"},
 	{"wire", "internal/wire/writer.go", "if more != s.corked {"},
-	{"wire", "internal/wire/writer_direct.go", "written := c.writeWithoutWaiting(tcp, batch, size)"},
+	{"wire", "internal/wire/writer_direct.go", "written, queued := c.writeWithoutWaiting(batch, size)"},
 	{"vfs", "internal/storage/vfs/os.go", "if err := datasync(f.File); err != nil {"},
 	{"loop", "internal/node/loop/wake.go", "return true"},
 }
