@@ -114,21 +114,27 @@ func TestRebuildSendsTheRecordThatFailed(t *testing.T) {
 }
 
 func TestARecreatedTopicsRecordIsNotTakenForTheOneThatFailed(t *testing.T) {
-	now := time.UnixMilli(1e12)
-	l := Letter{Time: now, Origin: Place{Topic: "jobs"}, topicID: ident.UUID{1}}
+	now, origin := time.UnixMilli(1e12), share.Origin{Group: "workers", Topic: "jobs", TopicID: ident.UUID{1}}
+	stored := &kgo.Record{Timestamp: now}
+	for _, h := range origin.Headers(share.Letter{}) {
+		stored.Headers = append(stored.Headers, kgo.RecordHeader{Key: h.Key, Value: h.Value})
+	}
+	l, _, _ := parse(stored, origin.Group)
 	for _, c := range []struct {
-		name     string
-		present  ident.UUID
-		age      time.Duration
-		replaced bool
+		name, toTopic string
+		present       ident.UUID
+		age           time.Duration
+		want          string
 	}{
-		{"a producer with a fast clock", l.topicID, -2 * time.Hour, false},
-		{"a recreated topic", ident.UUID{2}, -time.Millisecond, true},
-		{"a restored topic", ident.UUID{2}, time.Millisecond, false},
+		{"a producer with a fast clock", "", origin.TopicID, -2 * time.Hour, "<nil>"},
+		{"a newer record", "jobs", ident.UUID{2}, -time.Millisecond, "newer than the letter"},
+		{"an older record", "", ident.UUID{2}, time.Millisecond, "pass --to-topic jobs"},
+		{"an older record for a retry topic", "retry", ident.UUID{2}, time.Millisecond, "pass --to-topic jobs"},
+		{"a confirmed copy of the topic", "jobs", ident.UUID{2}, time.Millisecond, "<nil>"},
 	} {
-		r := Redrive{topicIDs: map[string]ident.UUID{"jobs": c.present}}
-		if got := r.isReplaced(l, &kgo.Record{Timestamp: now.Add(-c.age)}); got != c.replaced {
-			t.Errorf("%s: got %t", c.name, got)
+		r := Redrive{List: List{Queue: origin.Group}, toTopic: c.toTopic, topicIDs: map[string]ident.UUID{"jobs": c.present}}
+		if _, err := r.rebuild(l, stored, &kgo.Record{Timestamp: now.Add(-c.age)}); !strings.Contains(fmt.Sprint(err), c.want) {
+			t.Errorf("%s: got %v, want %s", c.name, err, c.want)
 		}
 	}
 }

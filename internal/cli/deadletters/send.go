@@ -186,6 +186,9 @@ func (r *Redrive) rebuild(l Letter, stored, original *kgo.Record) (*kgo.Record, 
 		return nil, errors.New("the letter has no copy, and its topic no longer has the record; to keep copies, set errors.deadletterqueue.copy.record.enable")
 	case r.isReplaced(l, original):
 		return nil, errors.New("the letter has no copy, and the record at its origin is newer than the letter, as in a recreated topic; check it with consume")
+	case r.hasOtherID(l) && r.toTopic != l.Origin.Topic:
+		return nil, fmt.Errorf("the letter has no copy, and topic %s has another id than when the record failed; "+
+			"if it is a restored or mirrored copy, and not a recreated topic, pass --to-topic %[1]s", l.Origin.Topic)
 	default:
 		content = original
 	}
@@ -195,16 +198,18 @@ func (r *Redrive) rebuild(l Letter, stored, original *kgo.Record) (*kgo.Record, 
 	)}, nil
 }
 
-// isReplaced reports whether the record at a letter's origin may be another than the one that failed. A topic with another id
-// is either recreated, or a restored or mirrored copy, whose records have kept their timestamps.
+// isReplaced reports whether the record at a letter's origin is too new to be the one that failed.
 func (r *Redrive) isReplaced(l Letter, original *kgo.Record) bool {
-	switch {
-	case l.topicID.IsZero():
+	if l.topicID.IsZero() {
 		return original.Timestamp.After(l.Time.Add(maxClockSkew))
-	case l.topicID == r.topicIDs[l.Origin.Topic]:
-		return false
 	}
-	return original.Timestamp.After(l.Time)
+	return r.hasOtherID(l) && original.Timestamp.After(l.Time)
+}
+
+// hasOtherID reports whether a letter's origin was recreated, restored or mirrored since. Only the user knows which, because
+// a recreated topic can be filled with old timestamps.
+func (r *Redrive) hasOtherID(l Letter) bool {
+	return !l.topicID.IsZero() && l.topicID != r.topicIDs[l.Origin.Topic]
 }
 
 // sameContent treats null and empty as equal, because a compacted dead-letter topic stores a null value as empty.
