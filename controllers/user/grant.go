@@ -38,7 +38,7 @@ func (h holder) String() string {
 
 func parseHolder(grant access.LoginGrant) (holder, bool) {
 	u, ours := grant.User()
-	if !ours || len(validation.IsDNS1123Subdomain(u.Name)) > 0 {
+	if !ours || u.Credential() != grant.Credential || len(validation.IsDNS1123Subdomain(u.Name)) > 0 {
 		return holder{}, false
 	}
 	h := holder{kind: hwv1alpha1.UserAuthenticationType(u.Type), name: u.Name, uid: types.UID(u.UID), namespace: u.Namespace}
