@@ -23,8 +23,8 @@ var queueReasons = []string{
 
 const noBlockedQueueText = "no partition's leader reports a blocked queue"
 
-// blockedQueues returns the leaders' reports, starting with the first for a queue of the Topic's namespace. complete is false
-// until all leaders have responded, as after a restart of the operator.
+// blockedQueues returns the leaders' reports in the order of the partitions. complete is false until all leaders have
+// responded, as after a restart of the operator.
 func (o observed) blockedQueues() (blocked []nodeapi.BlockedQueue, complete bool) {
 	topic := o.kafkaTopic()
 	if topic == nil || o.facts == nil {
@@ -41,14 +41,11 @@ func (o observed) blockedQueues() (blocked []nodeapi.BlockedQueue, complete bool
 			blocked = append(blocked, q)
 		}
 	}
-	grant := o.grant()
-	if i := slices.IndexFunc(blocked, func(q nodeapi.BlockedQueue) bool { return grant.CoversGroup(q.Group) }); i > 0 {
-		blocked[0], blocked[i] = blocked[i], blocked[0]
-	}
 	return blocked, complete
 }
 
-// setQueueBlocked shows the first blocked queue. It is only for a Topic that manages its Kafka topic.
+// setQueueBlocked shows the first blocked queue, preferably one of the Topic's namespace. It is only for a Topic that manages
+// its Kafka topic.
 func setQueueBlocked(c *report.Conditions, o observed) {
 	const condition = hwv1alpha1.TopicQueueBlocked
 	shown := meta.FindStatusCondition(o.t.Status.Conditions, condition)
@@ -56,7 +53,11 @@ func setQueueBlocked(c *report.Conditions, o observed) {
 	case !complete && shown != nil && shown.Status == metav1.ConditionTrue:
 		c.Keep(condition)
 	case len(blocked) > 0:
-		c.Set(condition, metav1.ConditionTrue, blocked[0].Reason, describeBlocked(blocked, o.grant()))
+		grant := o.grant()
+		if i := slices.IndexFunc(blocked, func(q nodeapi.BlockedQueue) bool { return grant.CoversGroup(q.Group) }); i > 0 {
+			blocked[0], blocked[i] = blocked[i], blocked[0]
+		}
+		c.Set(condition, metav1.ConditionTrue, blocked[0].Reason, describeBlocked(blocked, grant))
 	case shown != nil:
 		c.Set(condition, metav1.ConditionFalse, hwv1alpha1.ReasonNoBlockedQueue, noBlockedQueueText)
 	}

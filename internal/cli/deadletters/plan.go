@@ -33,7 +33,9 @@ type Redrive struct {
 	// topicIDs has the present ids of those topics.
 	topicIDs map[string]ident.UUID
 	toTopic  string
-	sent     map[ID]bool
+	// toPartitions has the started partitions of toTopic, in ascending order. admit sets it.
+	toPartitions []int32
+	sent         map[ID]bool
 }
 
 // Skipped is a letter that cannot be sent, and so does not count as redriven.
@@ -122,6 +124,7 @@ func (r *Redrive) consumes(p Place) bool {
 
 // admit divides the letters into Letters and Skipped, and counts the former by destination.
 func (r *Redrive) admit(selected []Letter) map[string]int {
+	r.toPartitions = slices.Sorted(maps.Keys(r.started[r.toTopic]))
 	counts := map[string]int{}
 	for _, l := range selected {
 		destination := cmp.Or(r.toTopic, l.Origin.Topic)
@@ -145,8 +148,7 @@ func (r *Redrive) destination(l Letter) (string, int32) {
 	if r.toTopic == "" || r.toTopic == l.Origin.Topic && r.consumes(l.Origin) {
 		return l.Origin.Topic, l.Origin.Partition
 	}
-	partitions := slices.Sorted(maps.Keys(r.started[r.toTopic]))
-	return r.toTopic, partitions[int(l.Origin.Partition)%len(partitions)]
+	return r.toTopic, r.toPartitions[int(l.Origin.Partition)%len(r.toPartitions)]
 }
 
 // combine merges the brokers' responses. Whether all groups were searched does not depend on which brokers have failed, but on
