@@ -14,6 +14,7 @@ import (
 	"github.com/highwater-io/highwater/test/bench/failover"
 	"github.com/highwater-io/highwater/test/bench/kafka"
 	"github.com/highwater-io/highwater/test/bench/kafka/cluster"
+	"github.com/highwater-io/highwater/test/bench/kafka/load"
 	"github.com/highwater-io/highwater/test/bench/kafka/storm"
 	"github.com/highwater-io/highwater/test/bench/operator"
 	"github.com/highwater-io/highwater/test/bench/plugin"
@@ -39,7 +40,8 @@ var children = map[string]command{
 	cluster.FloorCommand:     kafka.RunFloorNode,
 	operator.SimulateCommand: operator.SimulateBroker,
 	quorum.LoadCommand:       quorum.Load,
-	storm.Command:            storm.Main,
+	storm.Program.Command:    storm.Program.Main,
+	load.ColdReader.Command:  load.ColdReader.Main,
 }
 
 func main() {

@@ -87,7 +87,7 @@ func New(ctx context.Context, options Options) (*Cluster, error) {
 	if !c.Plaintext {
 		admin = append(admin, c.security.as(c.security.admin)...)
 	}
-	c.admin, err = c.client(admin)
+	c.admin, err = newClient(c.Addresses(), admin)
 	return c, err
 }
 
@@ -157,12 +157,12 @@ func (c *Cluster) Client(options ...kgo.Opt) (*kgo.Client, error) {
 	if !c.Plaintext {
 		options = append(c.security.as(c.security.application), options...)
 	}
-	return c.client(options)
+	return newClient(c.Addresses(), options)
 }
 
-func (c *Cluster) client(options []kgo.Opt) (*kgo.Client, error) {
+func newClient(addresses []string, options []kgo.Opt) (*kgo.Client, error) {
 	defaults := []kgo.Opt{
-		kgo.SeedBrokers(c.Addresses()...), kgo.DisableClientMetrics(), kgo.RequiredAcks(kgo.AllISRAcks()), kgo.ProducerLinger(0),
+		kgo.SeedBrokers(addresses...), kgo.DisableClientMetrics(), kgo.RequiredAcks(kgo.AllISRAcks()), kgo.ProducerLinger(0),
 		kgo.ProducerBatchCompression(kgo.NoCompression()), kgo.RecordPartitioner(kgo.ManualPartitioner()),
 	}
 	return kgo.NewClient(append(defaults, options...)...)

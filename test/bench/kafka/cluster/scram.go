@@ -24,9 +24,11 @@ type user struct {
 	client         *scram.Client
 }
 
-// newUser generates a password. Its credential has the operator's number of iterations, which is also Kafka's default.
-func newUser(name string) (user, error) {
-	password, salt := rand.Text(), []byte(rand.Text())
+func newUser(name string) (user, error) { return userWith(name, rand.Text()) }
+
+// userWith returns a user whose credential has the operator's number of iterations, which is also Kafka's default.
+func userWith(name, password string) (user, error) {
+	salt := []byte(rand.Text())
 	salted, saltErr := pbkdf2.Key(sha512.New, password, salt, access.MinSCRAMIterations, sha512.Size)
 	client, clientErr := scram.SHA512.NewClient(name, password, "")
 	credential := kmsg.AlterUserSCRAMCredentialsRequestUpsertion{

@@ -10,7 +10,6 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"github.com/highwater-io/highwater/internal/wire/mtls/mtlstest"
-	"github.com/highwater-io/highwater/test/bench/kafka/storm"
 )
 
 // security has what the clients of a secure cluster need to connect.
@@ -47,15 +46,6 @@ func (c *Cluster) caFile() string { return filepath.Join(c.Dir, "ca.pem") }
 
 // JavaClientConfig is the file with which a Java client logs in to a secure cluster as the application.
 func (c *Cluster) JavaClientConfig() string { return filepath.Join(c.Dir, "client.properties") }
-
-// StormConfig returns the config of clients that log in to a secure cluster as the application.
-func (c *Cluster) StormConfig(clients int) storm.Config {
-	s := c.security
-	return storm.Config{
-		Addresses: c.Addresses(), CA: mtlstest.Bundle(s.ca),
-		User: s.application.name, Password: s.application.password, Clients: clients,
-	}
-}
 
 func (s *security) as(u user) []kgo.Opt {
 	return []kgo.Opt{kgo.DialTLSConfig(&tls.Config{RootCAs: s.ca.Pool()}), kgo.SASL(u)}

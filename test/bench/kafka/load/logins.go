@@ -52,7 +52,7 @@ func (l logins) Round(ctx context.Context, meter *Meter) (report.Sample, error) 
 }
 
 func (l logins) alone(ctx context.Context, meter *Meter) (report.Sample, error) {
-	clients, err := storm.Start(ctx, l.target.StormConfig(l.clients))
+	clients, err := storm.Program.Start(ctx, storm.Config{Login: l.target.Login(), Clients: l.clients})
 	if err != nil {
 		return report.Sample{}, err
 	}
@@ -64,7 +64,7 @@ func (l logins) alone(ctx context.Context, meter *Meter) (report.Sample, error) 
 }
 
 func (l logins) whileProducing(ctx context.Context, meter *Meter) (sample report.Sample, result storm.Result, _ error) {
-	clients, err := storm.Start(ctx, l.target.StormConfig(l.clients))
+	clients, err := storm.Program.Start(ctx, storm.Config{Login: l.target.Login(), Clients: l.clients})
 	if err != nil {
 		return sample, result, err
 	}

@@ -1,9 +1,9 @@
+// Package storm logs many clients in simultaneously, with TLS and SCRAM-SHA-512.
 package storm
 
 import (
 	"context"
 	"crypto/tls"
-	"crypto/x509"
 	"errors"
 	"fmt"
 	"sync/atomic"
@@ -15,6 +15,8 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"github.com/highwater-io/highwater/internal/wire"
+	"github.com/highwater-io/highwater/test/bench/kafka/child"
+	"github.com/highwater-io/highwater/test/bench/kafka/cluster"
 )
 
 const (
@@ -24,6 +26,22 @@ const (
 	backoff = 100 * time.Millisecond
 )
 
+// Program runs one storm.
+var Program = child.Program[Config, Result]{Command: "login-storm", Prepare: prepare}
+
+// Config describes a storm. Its clients spread evenly over the brokers.
+type Config struct {
+	cluster.Login
+	Clients int
+}
+
+// Result describes a storm in which every client has logged in.
+type Result struct {
+	Elapsed time.Duration
+	// Retries counts the connections that failed before their login was complete.
+	Retries int64
+}
+
 type clients struct {
 	Config
 	dialer wire.Dialer
@@ -32,17 +50,19 @@ type clients struct {
 	retries atomic.Int64
 }
 
-func newClients(config Config) (_ *clients, err error) {
-	roots := x509.NewCertPool()
-	if !roots.AppendCertsFromPEM(config.CA) {
-		return nil, errors.New("the config has no CA certificate")
+func prepare(ctx context.Context, config Config) (child.Work[Result], error) {
+	secure, err := config.TLS()
+	if err != nil {
+		return nil, err
 	}
 	// Go's default would give only Highwater a post-quantum key exchange, which Kafka's JVM lacks. Without a session
 	// cache, each handshake is a full one.
-	secure := &tls.Config{RootCAs: roots, CurvePreferences: []tls.CurveID{tls.X25519}}
+	secure.CurvePreferences = []tls.CurveID{tls.X25519}
 	c := &clients{Config: config, dialer: wire.Dialer{TLS: secure, Timeout: timeLimit, ClientID: "storm"}}
-	c.scram, err = scram.SHA512.NewClient(config.User, config.Password, "")
-	return c, err
+	if c.scram, err = scram.SHA512.NewClient(config.User, config.Password, ""); err != nil {
+		return nil, err
+	}
+	return c.connectAll, c.connect(ctx, config.Addresses[0]) // salts the password
 }
 
 // connectAll starts all clients simultaneously, and returns when each has logged in. The connections stay open.
