@@ -27,6 +27,8 @@ type Segment struct {
 	// file that turns out shorter breaks the connection, since the length is already promised.
 	File           io.ReaderAt
 	Offset, Length int64
+	// Background means that latency matters less than for other requests, to which the writer then yields between steps.
+	Background bool
 }
 
 // Size is the number of bytes of the segment.

@@ -84,6 +84,9 @@ func (w *socketWriter) tryWrite(conn *net.TCPConn, b []byte) int {
 	return max(w.written, 0)
 }
 
+// yieldThread offers the core to another runnable thread.
+func yieldThread() { _, _, _ = unix.Syscall(unix.SYS_SCHED_YIELD, 0, 0, 0) } // cannot fail
+
 // setCork holds back partly filled packets, or lets them go. It is a matter of speed only, so that an error
 // doesn't count.
 func setCork(conn *net.TCPConn, on bool) {

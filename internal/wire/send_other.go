@@ -26,6 +26,8 @@ func sendFileRange(conn *net.TCPConn, part Segment, offset, length int64) error 
 	return nil
 }
 
+func yieldThread() {}
+
 func setCork(*net.TCPConn, bool) {}
 
 // socketWriter leaves every write to the connection's writing goroutine.

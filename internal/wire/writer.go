@@ -139,6 +139,8 @@ type sender struct {
 	buffers *membudget.Quota
 	// progress is called before each write.
 	progress func()
+	// yield is called after each step of a Background segment.
+	yield func()
 
 	parts    net.Buffers
 	gather   int64
@@ -152,7 +154,7 @@ type sender struct {
 }
 
 func newSender(nc net.Conn, timeout time.Duration) *sender {
-	s := &sender{net: nc, timeout: timeout, buffers: membudget.NewQuota(math.MaxInt64), progress: func() {}}
+	s := &sender{net: nc, timeout: timeout, buffers: membudget.NewQuota(math.MaxInt64), progress: func() {}, yield: yieldProcessor}
 	s.tcp, _ = nc.(*net.TCPConn)
 	return s
 }
@@ -284,8 +286,12 @@ func (s *sender) reset() {
 const sendfileStep = 4 << 20
 
 func (s *sender) sendFile(part Segment) error {
+	step := int64(sendfileStep)
+	if part.Background {
+		step = backgroundStep
+	}
 	for at := int64(0); at < part.Length; {
-		n := min(part.Length-at, sendfileStep)
+		n := min(part.Length-at, step)
 		s.beginWrite()
 		if err := sendFileRange(s.tcp, part, part.Offset+at, n); err != nil {
 			if errors.Is(err, errShortFile) {
@@ -298,6 +304,9 @@ func (s *sender) sendFile(part Segment) error {
 			return fmt.Errorf("send %d bytes at %d of %s: %w", n, part.Offset+at, name, err)
 		}
 		at += n
+		if part.Background {
+			s.yield()
+		}
 	}
 	return nil
 }

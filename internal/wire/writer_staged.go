@@ -34,6 +34,9 @@ func (s *sender) stage(part Segment) error {
 			if err := s.writeStaged(); err != nil {
 				return err
 			}
+			if part.Background {
+				s.yield()
+			}
 		}
 	}
 	return nil

@@ -113,16 +113,17 @@ func NewBroker(o BrokerOptions) *Broker {
 		producerIDs = newProducerIDs(cfg.ClusterID, cfg.NodeID, o.Epoch, o.Controller)
 		zones       = newZoneTraffic(cfg.Rack)
 		confirmer   = newLeaderConfirmer(o)
+		priority    = new(producerPriority)
 	)
 	return &Broker{
 		produce: &produceHandler{
 			replicas: o.Replicas, clock: o.Clock, tenancy: tenancy, quotas: quotas, metrics: o.Metrics, zones: zones,
-			transactions: o.Transactions, producerIDs: &producerIDs.allocated, sequences: newSequenceGuard(),
+			transactions: o.Transactions, producerIDs: &producerIDs.allocated, sequences: newSequenceGuard(), priority: priority,
 		},
 		fetch: &fetchHandler{
 			replicas: o.Replicas, followers: o.Followers, remote: o.Remote, confirmer: confirmer, clock: o.Clock,
 			tenancy: tenancy, memory: o.Memory, quotas: quotas, metrics: o.Metrics, zones: zones,
-			sessions: newFetchSessions(o.Clock),
+			sessions: newFetchSessions(o.Clock), producers: priority,
 		},
 		offsets: &offsetHandler{replicas: o.Replicas, confirmer: confirmer, clock: o.Clock, tenancy: tenancy},
 		logs:    &logHandler{replicas: o.Replicas, clock: o.Clock, metrics: o.Metrics},

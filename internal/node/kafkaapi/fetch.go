@@ -42,6 +42,7 @@ type fetchHandler struct {
 	quotas    *quota.Limiter
 	metrics   *Metrics
 	zones     *zoneTraffic
+	producers *producerPriority
 
 	sessions *fetchSessions
 	// aclChanges counts the changes of ACLs. After one, a session authorizes its idle partitions again.

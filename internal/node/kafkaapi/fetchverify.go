@@ -23,6 +23,7 @@ func (v verifyingFetch) Run(in *loop.Inline) {
 	} else {
 		op.verifyRecords()
 	}
+	op.deferToProducers()
 	op.finish(v.enough, in)
 }
 

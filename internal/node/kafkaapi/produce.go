@@ -34,6 +34,7 @@ type produceHandler struct {
 	transactions transactionVerifier
 	producerIDs  *allocatedIDs
 	sequences    *sequenceGuard
+	priority     *producerPriority
 }
 
 // produceOp is one Produce request in progress. It has these stages:
@@ -110,6 +111,7 @@ func (h *produceHandler) handle(req *wire.Request) {
 	op.resp.ThrottleMillis = throttleProduce(h.quotas, req)
 	op.job = h.tenancy.decompressionJob(h.replicas, req)
 	h.metrics.produces.Inc()
+	h.priority.extend(h.clock.Now())
 	op.resolve(body)
 	op.validateAhead()
 	if op.transactional {

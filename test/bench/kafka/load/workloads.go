@@ -85,6 +85,7 @@ func Workloads() []Workload {
 	const journalRecords = 32_000
 	return append([]Workload{
 		{Name: "steady", Metered: true, Counted: true, Open: paced.open},
+		{Name: "light", Metered: true, Counted: true, Open: steady{partitions: 12, records: 3000, rate: 1000}.open},
 		{Name: "single", Metered: true, Counted: true, Open: oneAtATime.open},
 		{Name: "bulk", Metered: true, Open: large.open},
 		{Name: "bulk-lz4", Metered: true, Open: small.open},

@@ -65,6 +65,8 @@ var rows = []row{
 	{"CPU per record, bulk 100 B lz4, 12 partitions", of("bulk-lz4"), cpu},
 	{"Peak RSS, worst of steady, single, bulk and consume", of("steady", "single", "bulk", "bulk-lz4", "bulk-500", "consume"), rss},
 	{"p50 latency, steady 5,000/s", of("steady"), p50},
+	{"CPU per record, steady 1,000/s", of("light"), cpu},
+	{"p50 latency, steady 1,000/s", of("light"), p50},
 	{"CPU per record, one record at a time", of("single"), cpu},
 	{"CPU per record, consumer group", of("group"), cpu},
 	{"CPU per record, queue with 1 consumer", of("queue-1"), cpu},
