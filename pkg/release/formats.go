@@ -65,6 +65,9 @@ var (
 		"0.4.0 does not start on such a volume, and does not read such a backup.")
 )
 
+// ClientZones needs no permission. Leaders redirect by it only while every unfenced broker runs its release.
+var ClientZones = Format{Name: "Zones of clients' addresses", Since: 5, Note: "0.4.0 keeps them, and serves consumers without a rack from the leaders."}
+
 // Formats lists every stored format, in the order of the releases.
 var Formats = []Format{
 	{Name: "Partition logs and the metadata log", Since: 1},
@@ -78,6 +81,7 @@ var Formats = []Format{
 	{Name: "Typed losses of a restore", Since: 5, Note: "They include the text that 0.4.0 reads."},
 	{Name: "Reports of corrupt objects", Since: 5, Note: "0.4.0 ignores them."},
 	{Name: "Restored credentials that wait for their User", Since: 5, Note: "The operator revokes them on either release."},
+	ClientZones,
 	DeletedTopics,
 	InheritedPauses,
 	ShareUpdates,

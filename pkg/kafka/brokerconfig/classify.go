@@ -106,6 +106,8 @@ func Classify(name, value string) (class Class, reason string) {
 		}
 	case name == LeaderRate || name == FollowerRate:
 		return WithoutEffect, "kafka-reassign-partitions sets it, and the spec has reassignment.maxBytesPerSecond"
+	case name == ClientZones:
+		err = fmt.Errorf("broker config %s comes from a field; set %s instead", name, ClientZonesField)
 	case isField:
 		err = t.check(name, value)
 	case isAlias:

@@ -39,6 +39,9 @@ func Validate(name, value string) error {
 	if _, ok := dynamicWithoutEffect[name]; ok {
 		return checkWithoutEffect(name, value)
 	}
+	if name == ClientZones {
+		return checkClientZones(value)
+	}
 	if s, ok := lookupSetting(name); ok {
 		return s.check(name, value)
 	}

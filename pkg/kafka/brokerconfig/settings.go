@@ -93,6 +93,10 @@ var settings = withShareSettings(map[string]setting{
 		"How long brokers keep the replicas of a deleted topic, including those deleted earlier. 0 keeps none. " +
 			"Only the cluster's value applies.",
 	},
+	ClientZones: {
+		text, hiddenScope, 0,
+		"The zones of clients by their addresses, such as 10.0.0.0/19=us-east-1a,10.0.32.0/19=us-east-1b. Only the cluster's value applies.",
+	},
 	OffsetsRetention: {
 		intFrom(1), groupScope, 10_080,
 		"How long unused offsets are kept.",

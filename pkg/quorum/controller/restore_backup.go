@@ -115,7 +115,9 @@ func (b *Backup) addUsers(image *metadata.Image) {
 
 func (b *Backup) addConfigs(image *metadata.Image) {
 	cluster := keptConfigs(image.Config(metadata.ResourceBroker, metadata.ClusterDefault), func(name, value string) bool {
-		return name != brokerconfig.LeaderRate && name != brokerconfig.FollowerRate && brokerconfig.Validate(name, value) == nil
+		// The throttles and the zones of addresses describe the source's reassignments and network.
+		ofSource := name == brokerconfig.LeaderRate || name == brokerconfig.FollowerRate || name == brokerconfig.ClientZones
+		return !ofSource && brokerconfig.Validate(name, value) == nil
 	})
 	b.add(true, func(t *tx) { t.restoreClusterConfigs(cluster) })
 	for resource, config := range image.Configs() {

@@ -1,0 +1,62 @@
+package clientzone
+
+import (
+	"slices"
+	"testing"
+	"time"
+
+	"github.com/highwater-io/highwater/pkg/ident"
+)
+
+// stays returns for how many seconds a leader serves a consumer before each of 8 redirects. The consumer fetches every
+// second, and is absent for a while after a redirect.
+func stays(absence time.Duration) (served []int) {
+	var r Redirects
+	var now ident.Instant
+	for seconds := 0; len(served) < 8; {
+		redirect := r.Requested(now).ToFollower
+		r.Responded(now, Outcome{ToFollower: redirect})
+		if redirect {
+			served, seconds, now = append(served, seconds), 0, now.Add(absence)
+		} else {
+			seconds, now = seconds+1, now.Add(time.Second)
+		}
+	}
+	return served
+}
+
+func TestLeaderServesAConsumerBeforeEveryRedirect(t *testing.T) {
+	for _, c := range []struct {
+		name    string
+		absence time.Duration
+		want    []int
+	}{
+		{"ignores redirects", 0, []int{5, 5, 10, 20, 40, 80, 120, 120}},
+		{"cannot reach the follower", time.Minute, []int{5, 5, 10, 20, 40, 80, 120, 120}},
+		{"follows them for 5 minutes", 5 * time.Minute, []int{5, 5, 5, 5, 5, 5, 5, 5}},
+	} {
+		if got := stays(c.absence); !slices.Equal(got, c.want) {
+			t.Errorf("a consumer that %s is served for %v s, want %v", c.name, got, c.want)
+		}
+	}
+}
+
+func TestFollowerAlternatesBetweenTheErrorAndTheRedirect(t *testing.T) {
+	var r Redirects
+	var now ident.Instant
+	// Each response also serves another partition, which must not keep the consumer from getting the error.
+	expect := func(when string, want ...bool) {
+		t.Helper()
+		for i, redirect := range want {
+			if got := r.Requested(now).ToLeader; got != redirect {
+				t.Fatalf("%s: redirect %d is permitted: %t", when, i, got)
+			}
+			r.Responded(now, Outcome{ToLeader: redirect, Rejected: !redirect, FollowerRead: true})
+			r.Responded(now, Outcome{FollowerRead: true})
+		}
+	}
+	expect("on a new connection", false, true, false, true)
+	now = now.Add(settledAfter)
+	r.Responded(now, Outcome{FollowerRead: true})
+	expect("after reading from the follower", true, false, true)
+}
