@@ -46,7 +46,7 @@ func (n *Node) listenForClients(ctx context.Context, open <-chan struct{}) error
 // listener specifies.
 func (n *Node) clientServerConfig(l ClientListener, gate *admission.Gate) (wire.ServerConfig, error) {
 	cfg := n.serverConfig(wire.External, wire.Listener(l.Name), gate)
-	cfg.Observe = n.broker.meter.Observe
+	cfg.Observe = n.broker.api.Observe
 	if err := n.tls.secureClientListener(&cfg, l); err != nil {
 		return cfg, err
 	}

@@ -80,8 +80,8 @@ func (c *conn) apiVersions(req *kmsg.ApiVersionsRequest) *kmsg.ApiVersionsRespon
 	return resp
 }
 
-// observer returns nil for a request that is not counted.
-func (r *Request) observer() Observer {
+// Observer returns that of the request's connection, or nil for a request that is not counted.
+func (r *Request) Observer() Observer {
 	if r.conn == nil {
 		return nil
 	}
@@ -91,7 +91,7 @@ func (r *Request) observer() Observer {
 // CountTopic adds to the request's use of a topic, for the Observer. A use without a name only reports a failure. Calls
 // must not overlap, and must precede the response.
 func (r *Request) CountTopic(use activity.TopicUse) {
-	if r.observer() != nil {
+	if r.Observer() != nil {
 		r.usage.AddTopic(use)
 	}
 }
@@ -99,7 +99,7 @@ func (r *Request) CountTopic(use activity.TopicUse) {
 // countErrors searches a response for error codes. Those of Produce have already reached CountTopic, and those of
 // ApiVersions are a routine part of negotiating the version.
 func (r *Request) countErrors(resp kmsg.Response) {
-	if r.observer() != nil && r.Key != int16(kmsg.Produce) && r.Key != int16(kmsg.ApiVersions) && hasErrorCode(resp) {
+	if r.Observer() != nil && r.Key != int16(kmsg.Produce) && r.Key != int16(kmsg.ApiVersions) && hasErrorCode(resp) {
 		r.usage.Failed = true
 	}
 }
@@ -113,7 +113,7 @@ func (r *Request) countGroup(op Operation, on Resource) {
 
 // completed reports the request to the Observer.
 func (r *Request) completed(failed bool) {
-	observer := r.observer()
+	observer := r.Observer()
 	if observer == nil {
 		return
 	}

@@ -71,7 +71,7 @@ func (c *conn) readOne(in *bufio.Reader) (CloseReason, error) {
 	}
 	c.records = c.records || r.Key == int16(kmsg.Produce) || r.Key == int16(kmsg.Fetch)
 	r.BesideRecords = c.records
-	if r.observer() != nil {
+	if r.Observer() != nil {
 		r.read = time.Now()
 	}
 	r.exchange = &exchange{key: r.Key, version: r.Version, received: r.Received, requestBytes: int64(size) + 4}

@@ -93,6 +93,8 @@ type ReadResult struct {
 	Preferred ident.NodeID
 	// AtFollower is set if a follower served a consumer's fetch.
 	AtFollower bool
+	// LeaderOnly is set if no follower could have served a consumer's offset, whatever its rack.
+	LeaderOnly bool
 	// ReadReplica is set if the fetching follower serves consumers, and so needs each new high watermark without delay.
 	ReadReplica bool
 	// Superseded is set if the follower has fetched at a lower offset since this fetch was first evaluated. Respond

@@ -90,8 +90,10 @@ type Fetch struct {
 	LogStart         ident.Offset // the follower's
 	// Again is set when the executor evaluates a delayed fetch again. Such a fetch does not count as progress.
 	Again bool
-	// Rack is a consumer's client.rack (KIP-392). A consumer without one reads only from the leader.
+	// Rack is a consumer's client.rack (KIP-392), or the zone of its address. A consumer without one reads only from the leader.
 	Rack string
+	// SendBack makes a follower redirect the consumer to the leader, with or without a Rack.
+	SendBack bool
 	// LogStartPending is FetchPosition.LogStartPending.
 	LogStartPending ident.Offset
 	// CompactionBasis is FetchPosition.CompactionBasis.

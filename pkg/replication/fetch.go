@@ -15,7 +15,7 @@ func (r *Replica) fetch(now ident.Instant, f Fetch, out *Effects) {
 		r.leader.serveFollower(now, f, &result, out)
 	case r.role == Leader:
 		r.leader.serveConsumer(now, f, &result, out)
-	case r.role == Follower && !f.fromFollower() && f.Rack != "":
+	case r.role == Follower && !f.fromFollower() && (f.Rack != "" || f.SendBack):
 		r.follower.serveConsumer(f, &result)
 	default:
 		result.Code = NotLeaderOrFollower
@@ -34,6 +34,7 @@ func (l *leader) serveConsumer(now ident.Instant, f Fetch, result *ReadResult, o
 	if result.Diverging != NoEpochEnd {
 		return
 	}
+	result.LeaderOnly = l.servesAlone(f.Offset)
 	result.Preferred, result.Redirect = l.selectReadReplica(now, f, out)
 	if !result.Redirect {
 		result.Below = l.log.consumerEnd(f.Offset, l.log.highWatermark, f.ReadCommitted)

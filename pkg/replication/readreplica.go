@@ -8,11 +8,8 @@ import "github.com/highwater-io/highwater/pkg/ident"
 // selectReadReplica returns the follower to which a consumer should be redirected, if any. From then on, that follower
 // learns each new high watermark immediately.
 func (l *leader) selectReadReplica(now ident.Instant, f Fetch, out *Effects) (ident.NodeID, bool) {
-	if f.Rack == "" || f.Rack == rackOf(l.cluster, l.cfg.Self) {
+	if f.Rack == "" || f.Rack == rackOf(l.cluster, l.cfg.Self) || l.servesAlone(f.Offset) {
 		return ident.NoNode, false
-	}
-	if f.Offset < max(l.log.uploaded, l.log.localStart()) {
-		return ident.NoNode, false // a follower may have evicted it, and only the leader reads the bucket
 	}
 	p := l.isr.bestInRack(f.Rack, f.Offset)
 	if p == nil {
@@ -23,6 +20,11 @@ func (l *leader) selectReadReplica(now ident.Instant, f Fetch, out *Effects) (id
 		l.wakeReadReplicas(now, out)
 	}
 	return p.id, true
+}
+
+// servesAlone reports whether a follower may have evicted an offset. Only the leader reads the bucket.
+func (l *leader) servesAlone(offset ident.Offset) bool {
+	return offset < max(l.log.uploaded, l.log.localStart())
 }
 
 // bestInRack returns the most advanced follower in a rack that has an offset, or nil. It must be in the ISR, and neither
@@ -69,7 +71,7 @@ func (f *follower) visibleHighWatermark() ident.Offset {
 func (f *follower) serveConsumer(fetch Fetch, result *ReadResult) {
 	result.AtFollower = true
 	switch {
-	case !f.servesConsumers() || fetch.Offset < f.log.localStart() || fetch.Offset > f.log.EndOffset():
+	case fetch.SendBack || !f.servesConsumers() || fetch.Offset < f.log.localStart() || fetch.Offset > f.log.EndOffset():
 		result.Redirect = true
 		result.Preferred = f.partition.Leader
 	case fetch.Offset <= f.log.highWatermark: // epochs above it may not be the leader's

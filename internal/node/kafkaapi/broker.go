@@ -16,9 +16,11 @@ import (
 	"github.com/highwater-io/highwater/internal/node/queues"
 	"github.com/highwater-io/highwater/internal/node/quota"
 	"github.com/highwater-io/highwater/internal/node/replicas"
+	"github.com/highwater-io/highwater/internal/wire"
 	"github.com/highwater-io/highwater/pkg/compression"
 	"github.com/highwater-io/highwater/pkg/ident"
 	"github.com/highwater-io/highwater/pkg/kafka/access"
+	"github.com/highwater-io/highwater/pkg/kafka/activity"
 	"github.com/highwater-io/highwater/pkg/membudget"
 	"github.com/highwater-io/highwater/pkg/metadata"
 	"github.com/highwater-io/highwater/pkg/nodeapi"
@@ -99,7 +101,9 @@ type Broker struct {
 	// Several handlers use these, and MetadataChanged updates them.
 	quotas      *quota.Limiter
 	producerIDs *producerIDs
-	zones       *zoneTraffic
+	zones       *zoneDirectory
+
+	meter *meter.Meter
 }
 
 // NewBroker returns the handlers of a broker. They are served through a Router.
@@ -111,7 +115,7 @@ func NewBroker(o BrokerOptions) *Broker {
 		settings    = cmp.Or(o.Settings, config.NewLive(config.Settings{}))
 		quotas      = quota.NewLimiter(o.Clock.Now, o.Logger)
 		producerIDs = newProducerIDs(cfg.ClusterID, cfg.NodeID, o.Epoch, o.Controller)
-		zones       = newZoneTraffic(cfg.Rack)
+		zones       = newZoneDirectory(cfg.Rack, o.Clock.Now)
 		confirmer   = newLeaderConfirmer(o)
 		priority    = new(producerPriority)
 	)
@@ -123,7 +127,7 @@ func NewBroker(o BrokerOptions) *Broker {
 		fetch: &fetchHandler{
 			replicas: o.Replicas, followers: o.Followers, remote: o.Remote, confirmer: confirmer, clock: o.Clock,
 			tenancy: tenancy, memory: o.Memory, quotas: quotas, metrics: o.Metrics, zones: zones,
-			sessions: newFetchSessions(o.Clock), producers: priority,
+			unreachable: o.Unreachable, sessions: newFetchSessions(o.Clock), producers: priority,
 		},
 		offsets: &offsetHandler{replicas: o.Replicas, confirmer: confirmer, clock: o.Clock, tenancy: tenancy},
 		logs:    &logHandler{replicas: o.Replicas, clock: o.Clock, metrics: o.Metrics},
@@ -132,7 +136,7 @@ func NewBroker(o BrokerOptions) *Broker {
 			settings: settings, creator: newTopicCreator(o),
 			queries: &queryHandler{
 				clusterID: cfg.ClusterID, replicas: o.Replicas, image: image, meter: o.Meter, policy: o.Access,
-				groups: o.Groups, topicDefaults: cfg.TopicDefaults, confirmer: confirmer, windows: o.Queues,
+				groups: o.Groups, topicDefaults: cfg.TopicDefaults, confirmer: confirmer, windows: o.Queues, zones: zones,
 			},
 		},
 		configs:     &configHandler{image: image, cfg: cfg, settings: settings, memory: o.Memory},
@@ -148,8 +152,13 @@ func NewBroker(o BrokerOptions) *Broker {
 		markers:   &markerHandler{replicas: o.Replicas, groups: o.Groups, clock: o.Clock},
 		forwarder: &forwarder{controllers: o.Controller, retryBackoff: cfg.Timing.RetryBackoff, logger: o.Logger},
 
-		quotas: quotas, producerIDs: producerIDs, zones: zones,
+		quotas: quotas, producerIDs: producerIDs, zones: zones, meter: o.Meter,
 	}
+}
+
+// Observe fits wire.ServerConfig.Observe. Only the connections that it has observed have a zone by their address.
+func (b *Broker) Observe(c activity.Connection, oldPassword func() bool) wire.Observer {
+	return newClientConnection(b.meter.Observe(c, oldPassword), &c)
 }
 
 // ACLsChanged makes fetch sessions authorize their idle partitions again if the change affects ACLs. Call it once the
@@ -160,16 +169,14 @@ func (b *Broker) ACLsChanged(delta *metadata.Delta, image *metadata.Image) {
 	}
 }
 
-// MetadataChanged records the allocated producer ids, the deleted topics and the brokers' racks, and applies the client quotas.
+// MetadataChanged records the allocated producer ids, the deleted topics and the zones, and applies the client quotas.
 func (b *Broker) MetadataChanged(delta *metadata.Delta, image *metadata.Image) {
 	b.producerIDs.allocated.advance(image.NextProducerID())
 	for _, topic := range delta.DeletedTopics() {
 		b.produce.sequences.TopicDeleted(topic.Name)
 	}
 	b.quotas.Update(image)
-	if len(delta.ChangedBrokers()) > 0 {
-		b.zones.update(image)
-	}
+	b.zones.metadataChanged(delta, image)
 }
 
 // NewProducerID returns an id that no producer has had, or false if this broker must first get a block from the controller.

@@ -42,6 +42,11 @@
 // CONTRIBUTING.md has the steps for adding an API. The node does not start if the routes disagree with apitable.Served,
 // or if a route lacks a rule.
 //
+// # Zones
+//
+// The zoneDirectory (zones.go) has the zones of brokers and clients. Produce, Fetch and ShareFetch count their records
+// there (zones_traffic.go), and a fetchRoute decides from it which replica serves a consumer.
+//
 // # Produce
 //
 // The leader sets a batch's maximum timestamp from its records, and clears the LogAppendTime and delete horizon

@@ -41,8 +41,10 @@ type fetchHandler struct {
 	memory    *membudget.Budget
 	quotas    *quota.Limiter
 	metrics   *Metrics
-	zones     *zoneTraffic
+	zones     *zoneDirectory
 	producers *producerPriority
+	// unreachable has the leaders that this broker cannot fetch from.
+	unreachable *UnreachableLeaders
 
 	sessions *fetchSessions
 	// aclChanges counts the changes of ACLs. After one, a session authorizes its idle partitions again.
@@ -62,6 +64,7 @@ type fetchOp struct {
 	maxBytes int
 	deadline ident.Instant
 	window   int // see fetchstream.SetWindow
+	route    fetchRoute
 	begun    bool
 	stopGone func() bool
 	timer    *time.Timer
@@ -143,10 +146,12 @@ func (op *fetchOp) begin() {
 	}
 	op.begun = true
 	r, body := op.reader, op.req.Body.(*kmsg.FetchRequest)
-	r.lastAsked.Store(int64(r.handler.clock.Now()))
+	now := r.handler.clock.Now()
+	r.lastAsked.Store(int64(now))
+	op.route = r.handler.routeOf(r, op.req, now)
 	r.handler.metrics.fetch.Inc()
 	r.mu.Lock()
-	forgotten := r.update(body)
+	forgotten := r.update(body, op.route)
 	r.parts.Begin()
 	op.stopGone = context.AfterFunc(op.req.Context(), op.wake)
 	size := r.parts.Len()
@@ -321,10 +326,11 @@ func (op *fetchOp) finish(enough bool, in *loop.Inline) {
 		r.cancelWatches()
 	}
 	r.handler.metrics.fetched(r.consumer, bytes, !enough && resp.ErrorCode == 0 && op.req.Context().Err() == nil)
-	r.handler.zones.sent(r, bytes)
 	if r.consumer {
 		op.countUsage(resp.ErrorCode)
+		op.recordRedirects()
 	} else {
+		r.handler.zones.countReplicated(r.replica, op.listed, bytes)
 		r.handler.metrics.copied(r.handler.replicas.Image(), r.replica, op.listed)
 	}
 

@@ -100,7 +100,7 @@ func (op *fetchOp) evaluate(in *loop.Inline) bool {
 	total, enough := 0, empty || op.minBytes <= 0
 	image := r.handler.replicas.Image()
 	limit := r.handler.clock.Now().Add(evaluationLimit)
-	rack := readableRack(image, r.rack, op.req.ListenerName())
+	rack := readableRack(image, op.route.rack, op.req.ListenerName())
 	for i, p := range op.round {
 		l := &op.results[i]
 		op.readPartition(image, rack, p, l, total, in)
@@ -143,6 +143,7 @@ func (op *fetchOp) readPartition(image *metadata.Image, rack string, p *readerPa
 		l.reject(code)
 		return
 	}
+	l.request.SendBack = op.route.sendsBack(image, l.id)
 	slot := &p.Of
 	if slot.reader == nil {
 		slot.reader = r
@@ -154,7 +155,7 @@ func (op *fetchOp) readPartition(image *metadata.Image, rack string, p *readerPa
 		return r.session && l.idle()
 	})
 	l.unconfirmed = open && r.consumer && l.lacksPosition() && (op.leads == nil || !op.leads(l.id))
-	if !open || l.unconfirmed {
+	if !open || l.unconfirmed || op.route.rejects(&l.result) {
 		l.reject(kerr.NotLeaderForPartition)
 		return
 	}

@@ -35,8 +35,9 @@ type fetchReader struct {
 	mu          sync.Mutex // taken after a replica's, never before
 	parts       *replication.FetchSession[readerSlot]
 	brokerEpoch int64
-	aclChanges  uint64   // the broker's count when the last request began
-	op          *fetchOp // in progress
+	aclChanges  uint64     // the broker's count when the last request began
+	route       fetchRoute // of the last request that began
+	op          *fetchOp   // in progress
 	// queue has the later requests, oldest first: one that overtook op, or those of a pipelined follower.
 	queue  []*fetchOp
 	window int  // that the latest request specified
@@ -81,7 +82,7 @@ func newFetchReader(h *fetchHandler, req *wire.Request, body *kmsg.FetchRequest)
 func (r *fetchReader) LastRequest() ident.Instant { return ident.Instant(r.lastAsked.Load()) }
 
 // update applies a request's changes, and returns the partitions that it removes. The mutex is held.
-func (r *fetchReader) update(body *kmsg.FetchRequest) (forgotten []*readerPart) {
+func (r *fetchReader) update(body *kmsg.FetchRequest, route fetchRoute) (forgotten []*readerPart) {
 	for i := range body.ForgottenTopics {
 		t := &body.ForgottenTopics[i]
 		for _, index := range t.Partitions {
@@ -101,6 +102,10 @@ func (r *fetchReader) update(body *kmsg.FetchRequest) (forgotten []*readerPart) 
 	if changes := r.handler.aclChanges.Load(); r.consumer && changes != r.aclChanges {
 		// Idle partitions are not evaluated, so the consumer would not learn that it has lost access to them.
 		r.aclChanges = changes
+		r.parts.All(r.parts.MarkReady)
+	}
+	if route != r.route { // Idle partitions would miss a redirect.
+		r.route = route
 		r.parts.All(r.parts.MarkReady)
 	}
 	for i := range body.Topics {

@@ -16,9 +16,8 @@ func (op *fetchOp) countUsage(errorCode int16) {
 			}
 		}
 	}
-	for _, l := range op.listed {
-		op.req.CountTopic(activity.TopicUse{Name: l.topic, Bytes: int64(l.bytes), Records: l.offsets, Failed: l.response.ErrorCode != 0})
-	}
+	h := op.reader.handler
+	h.zones.countConsumed(op.req, h.replicas.Image(), op.reader.rack, op.listed)
 }
 
 // offsetsIn counts the offsets from one on in runs of batches.

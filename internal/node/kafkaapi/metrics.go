@@ -114,5 +114,5 @@ func (m *Metrics) copied(image *metadata.Image, follower ident.NodeID, listed []
 
 // Describers returns a broker's collectors in a form that supports only Describe.
 func Describers() []prometheus.Collector {
-	return []prometheus.Collector{newFetchSessions(loop.Clock{}), new(quota.Limiter), newZoneTraffic("")}
+	return []prometheus.Collector{newFetchSessions(loop.Clock{}), new(quota.Limiter), newZoneDirectory("", loop.NewClock().Now)}
 }

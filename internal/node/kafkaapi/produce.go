@@ -30,7 +30,7 @@ type produceHandler struct {
 	tenancy      tenancy
 	quotas       *quota.Limiter
 	metrics      *Metrics
-	zones        *zoneTraffic
+	zones        *zoneDirectory
 	transactions transactionVerifier
 	producerIDs  *allocatedIDs
 	sequences    *sequenceGuard
@@ -222,7 +222,6 @@ func (op *produceOp) Run(in *loop.Inline) {
 		}
 		valid.Release()
 	}
-	op.handler.zones.produced.Add(float64(appendedBytes))
 	op.req.ReleaseBody()
 	op.finishOne(in)
 	op.req.Flush() // With acks=1, the response does not wait until the followers are served.
@@ -271,7 +270,7 @@ func (op *produceOp) reply(in *loop.Inline) {
 	for i := range op.partitions {
 		p := &op.partitions[i]
 		p.usage.Failed = p.result.ErrorCode != 0
-		op.req.CountTopic(p.usage)
+		op.handler.zones.countProduced(op.req, p.usage)
 	}
 	if op.acks == 0 {
 		op.endWithoutResponse()

@@ -27,6 +27,7 @@ type queryHandler struct {
 	image         func() *metadata.Image
 	confirmer     *leaderConfirmer
 	meter         *meter.Meter
+	zones         *zoneDirectory
 	policy        access.Policy
 	groups        Groups
 	windows       windowLister
@@ -79,6 +80,9 @@ func (h *queryHandler) visiblePrincipals(req *wire.Request) func(principal strin
 
 func (h *queryHandler) load(req *wire.Request, by activity.Dimension) (activity.Load, error) {
 	load, known := h.meter.Load(by)
+	if by == activity.ByReplicatedTopic {
+		load, known = h.zones.replicationLoad(), true
+	}
 	if !known {
 		return load, fmt.Errorf("unknown dimension %.64q", by)
 	}

@@ -26,7 +26,7 @@ type shareFetchHandler struct {
 	queues  *queues.Service
 	quotas  *quota.Limiter
 	metrics *Metrics
-	zones   *zoneTraffic
+	zones   *zoneDirectory
 }
 
 // recordLimitMode is the ShareAcquireMode in which MaxRecords is strict (KIP-1206).
@@ -174,7 +174,6 @@ func (h *shareFetchHandler) shareFetch(req *wire.Request) {
 			h.quotas.Borrow(byteRate, resp.recordBytes)
 		}
 		h.metrics.consumerSent.Add(float64(resp.recordBytes))
-		h.zones.unknownConsumer.Add(float64(resp.recordBytes)) // a ShareFetch has no rack
 		resp.throttleMillis = req.ThrottleMillis
 		req.ReplyRaw(resp.encodeFetch())
 	}()
@@ -228,7 +227,7 @@ func (h *shareFetchHandler) shareResponse(
 		if topic, ok := image.TopicByID(p.ID.Topic); ok && req.Permits(wire.OpRead, topicResource(topic.Name)) {
 			name = topic.Name
 		}
-		req.CountTopic(p.usage(name))
+		h.zones.countShared(req, p.usage(name))
 	}
 	resp.lockMillis = int32(brokerconfig.ShareLockDuration(image, member.Group).Milliseconds())
 	return resp

@@ -1,6 +1,7 @@
 package activity
 
 import (
+	"cmp"
 	"slices"
 	"strings"
 	"time"
@@ -21,6 +22,11 @@ type Counters struct {
 	Timed      int64         `json:"timed,omitempty"`
 	Latency    time.Duration `json:"latency,omitempty"`
 	MaxLatency time.Duration `json:"maxLatency,omitempty"`
+	// PathsIn and PathsOut divide BytesIn and BytesOut.
+	PathsIn  Paths `json:"pathsIn,omitzero"`
+	PathsOut Paths `json:"pathsOut,omitzero"`
+	// Zone is the last known zone of a client. It is set only in the dimension ByClient.
+	Zone string `json:"zone,omitempty"`
 }
 
 // Add adds other to c.
@@ -35,6 +41,9 @@ func (c *Counters) Add(other *Counters) {
 	c.Timed += other.Timed
 	c.Latency += other.Latency
 	c.MaxLatency = max(c.MaxLatency, other.MaxLatency)
+	c.PathsIn.add(&other.PathsIn)
+	c.PathsOut.add(&other.PathsOut)
+	c.Zone = cmp.Or(other.Zone, c.Zone)
 }
 
 // RequestWeight is roughly the number of bytes that cost a broker as much CPU time as one request.
@@ -68,6 +77,9 @@ type TopicUse struct {
 	Name           string
 	Bytes, Records int64
 	Write, Failed  bool
+	// Zone is the client's, if it is known.
+	Zone  string
+	Paths Paths
 }
 
 // AddTopic adds a partition's part. A use without a name only reports a failure.
@@ -94,6 +106,8 @@ func appendUse(uses []TopicUse, use TopicUse) []TopicUse {
 	}
 	last := &uses[len(uses)-1]
 	last.Bytes, last.Records, last.Failed = last.Bytes+use.Bytes, last.Records+use.Records, last.Failed || use.Failed
+	last.Zone = cmp.Or(last.Zone, use.Zone)
+	last.Paths.add(&use.Paths)
 	return uses
 }
 
@@ -113,8 +127,10 @@ func (c *Counters) addRecords(t *TopicUse) {
 	if t.Write {
 		c.BytesIn += t.Bytes
 		c.RecordsIn += t.Records
+		c.PathsIn.add(&t.Paths)
 	} else {
 		c.BytesOut += t.Bytes
 		c.RecordsOut += t.Records
+		c.PathsOut.add(&t.Paths)
 	}
 }

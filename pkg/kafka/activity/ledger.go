@@ -1,6 +1,8 @@
 package activity
 
 import (
+	"cmp"
+	"iter"
 	"time"
 
 	"github.com/highwater-io/highwater/pkg/ident"
@@ -52,17 +54,18 @@ func (l *Ledger) advance(now ident.Instant) {
 // Add counts a request.
 func (l *Ledger) Add(now ident.Instant, r *Request) {
 	l.advance(now)
-	whole := r.counters(r.Failed)
+	whole, zone := r.counters(r.Failed), ""
 	for i := range r.Topics {
 		topic := &r.Topics[i]
 		whole.addRecords(topic)
+		zone = cmp.Or(topic.Zone, zone)
 		part := r.counters(topic.Failed)
 		part.addRecords(topic)
 		l.current.topics.add(topic.Name, &part)
 		l.topics.add(topic.Name, &part)
 		if !topic.Write && r.Group == "" {
 			if i > 0 { // The group has sent 1 request, however many topics it reads.
-				part = Counters{BytesOut: part.BytesOut, RecordsOut: part.RecordsOut}
+				part = Counters{BytesOut: part.BytesOut, RecordsOut: part.RecordsOut, PathsOut: part.PathsOut}
 			} else {
 				part.Errors = whole.Errors
 			}
@@ -71,10 +74,17 @@ func (l *Ledger) Add(now ident.Instant, r *Request) {
 	}
 	l.current.principals.add(r.Client.Principal, &whole)
 	l.principals.add(r.Client.Principal, &whole)
-	l.current.clients.add(r.Client, &whole)
 	if r.Group != "" {
 		l.current.groups.add(Key{Group: r.Group}, &whole)
 	}
+	whole.Zone = zone
+	l.current.clients.add(r.Client, &whole)
+}
+
+// AddTopic counts load that has no client. Only the dimension ByTopic has it.
+func (l *Ledger) AddTopic(now ident.Instant, name string, c *Counters) {
+	l.advance(now)
+	l.current.topics.add(name, c)
 }
 
 // Load returns the load of the last 1 to 2 windows, or false for an unknown dimension.
@@ -96,6 +106,19 @@ func (l *Ledger) Load(now ident.Instant, by Dimension) (Load, bool) {
 		}
 	}
 	return load, true
+}
+
+// Sum adds up loads that cover the same time. The result has at most MaxEntries.
+func Sum(loads iter.Seq[Load]) (sum Load) {
+	all := table[Key]{}
+	for load := range loads {
+		sum.Duration = max(sum.Duration, load.Duration)
+		for i := range load.Entries {
+			all.add(load.Entries[i].Key, &load.Entries[i].Counters)
+		}
+	}
+	sum.Entries = all.appendTo(nil, func(k Key) Key { return k })
+	return sum
 }
 
 // Totals returns the counters since the start, by name. The empty name has those beyond MaxSeries.

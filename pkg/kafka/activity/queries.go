@@ -24,6 +24,8 @@ const (
 	// ByGroup has a Key with only Group for the requests that name one. A Fetch request does not, so it has a Key with
 	// Client and Topic, which the reader can match with the groups' members.
 	ByGroup Dimension = "group"
+	// ByReplicatedTopic has the bytes that the broker has sent to followers, which no other dimension includes.
+	ByReplicatedTopic Dimension = "replicatedTopic"
 )
 
 // Key names an entry of a table. The zero Key has the sum of the entries that the table had no room for.

@@ -16,6 +16,7 @@ import (
 	"github.com/twmb/franz-go/pkg/sasl/plain"
 	"github.com/twmb/franz-go/pkg/sasl/scram"
 
+	"github.com/highwater-io/highwater/pkg/kafka/clientzone"
 	"github.com/highwater-io/highwater/pkg/membudget"
 	"github.com/highwater-io/highwater/pkg/nodeapi"
 )
@@ -32,7 +33,7 @@ type Client struct {
 
 // NewClient validates a configuration. resolve maps an address to the one that is dialed.
 func NewClient(config nodeapi.MirrorConfig, memory *membudget.Pool, resolve func(address string) string) (*Client, error) {
-	c := &Client{id: "highwater-mirror-" + config.Name, bootstrap: config.Bootstrap, memory: memory, resolve: resolve}
+	c := &Client{id: clientzone.MirrorClientIDPrefix + config.Name, bootstrap: config.Bootstrap, memory: memory, resolve: resolve}
 	if len(c.bootstrap) == 0 {
 		return nil, errors.New("it has no bootstrap server")
 	}
