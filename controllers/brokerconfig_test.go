@@ -83,6 +83,22 @@ var _ = Describe("Broker configs", func() {
 		Expect(replaced()).To(BeEmpty())
 	})
 
+	It("have the zones of clients only from the spec, without a restart", func(ctx SpecContext) {
+		const zones = "highwater.client.zones"
+		byTool("", zones, new("192.168.0.0/16=elsewhere"))
+		f.start(ctx, func(rs *hwv1alpha1.ReplicaSet) {
+			rs.Spec.Rack = &hwv1alpha1.RackSpec{TopologyKey: corev1.LabelTopologyZone}
+		})
+		Eventually(committed).ShouldNot(HaveKey(zones))
+		replaced := f.replacedSince(ctx)
+		f.edit(ctx, func(s *spec) { s.Rack.ClientZones = &[]hwv1alpha1.ClientZone{{CIDR: "10.0.0.0/8", Zone: "a"}} })
+		Eventually(committed).Should(HaveKeyWithValue(zones, "10.0.0.0/8=a"))
+		f.edit(ctx, func(s *spec) { s.Rack.ClientZones = nil })
+		Eventually(committed).ShouldNot(HaveKey(zones))
+		f.settle(ctx)
+		Expect(replaced()).To(BeEmpty())
+	})
+
 	It("change nothing while one of them is invalid", func(ctx SpecContext) {
 		byTool("", "min.insync.replicas", new("1"))
 		startWith(ctx, config{"log.retention.hours": "-1", "min.insync.replicas": "2", "replica.lag.time.max.ms": "10000"})

@@ -57,6 +57,16 @@ func TestPodSettingsAreValidated(t *testing.T) {
 		window("days: [Sun], start: '22:00', end: '04:00'"):    "Sunday",
 		window("start: '22:00', end: '24:00'"):                 "midnight is 00:00",
 
+		clientZones("{cidr: 10.0.0.0/19, zone: us-east-1a}, {cidr: '2001:db8::/56', zone: b}, {cidr: 0.0.0.0/0, zone: b}"): "",
+
+		clientZones("{cidr: 10.0.0.1, zone: a}"):                                "without host bits",
+		clientZones("{cidr: 10.0.0.1/8, zone: a}"):                              "without host bits",
+		clientZones("{cidr: '2001:DB8:0::/56', zone: a}"):                       "in its shortest form",
+		clientZones("{cidr: '::ffff:10.0.0.0/104', zone: a}"):                   "without host bits",
+		clientZones("{cidr: 10.0.0.0/8, zone: a}, {cidr: 10.0.0.0/8, zone: b}"): "Duplicate value",
+		clientZones("{cidr: 10.0.0.0/8, zone: 'a,b'}"):                          "zone must be a value of the label",
+		clientZones("{cidr: 10.0.0.0/8, zone: unknown}"):                        "reserved for metrics",
+
 		"rack: {topologyKey: topology.kubernetes.io/zone}":        "",
 		"rack: {enabled: false}":                                  "",
 		"rack: {}":                                                "topologyKey is required",
@@ -77,4 +87,8 @@ func TestPodSettingsAreValidated(t *testing.T) {
 			t.Errorf("%s: got %v, want error %q", fields, err, want)
 		}
 	}
+}
+
+func clientZones(entries string) string {
+	return "rack: {topologyKey: zone, clientZones: [" + entries + "]}"
 }

@@ -277,4 +277,30 @@ type RackSpec struct {
 	// +kubebuilder:validation:MaxLength=317
 	// +kubebuilder:validation:XValidation:rule="self.matches('^([a-z0-9]([-a-z0-9]*[a-z0-9])?([.][a-z0-9]([-a-z0-9]*[a-z0-9])?)*/)?[A-Za-z0-9]([-A-Za-z0-9_.]{0,61}[A-Za-z0-9])?$') && self.indexOf('/') <= 253",message="rack.topologyKey must be a label key, such as topology.kubernetes.io/zone"
 	TopologyKey string `json:"topologyKey,omitempty"`
+
+	// clientZones maps the addresses of clients to zones; the most specific range applies. Consumers without a client.rack
+	// then read from a replica in their zone, and kubectl highwater top --zones knows the zones of producers. A change
+	// restarts no node. Removing the field returns those consumers to the leaders.
+	// +optional
+	// +listType=map
+	// +listMapKey=cidr
+	// +kubebuilder:validation:MaxItems=256
+	ClientZones *[]ClientZone `json:"clientZones,omitempty"`
+}
+
+// ClientZone places a range of addresses in a zone.
+type ClientZone struct {
+	// cidr is an IPv4 or IPv6 range, such as 10.0.0.0/19 or 2001:db8::/56. It is compared with the source address that
+	// the broker sees.
+	// +required
+	// +kubebuilder:validation:MaxLength=43
+	// +kubebuilder:validation:XValidation:rule="isCIDR(self) && string(cidr(self).masked()) == self",message="cidr must be a range without host bits, such as 10.0.0.0/19 or 2001:db8::/56: write IPv6 in its shortest form, in lowercase"
+	CIDR string `json:"cidr"`
+
+	// zone is the rack of the brokers in the same zone, such as us-east-1a. It can also name a zone without brokers.
+	// +required
+	// +kubebuilder:validation:MaxLength=63
+	// +kubebuilder:validation:XValidation:rule="self.matches('^[A-Za-z0-9]([-A-Za-z0-9_.]*[A-Za-z0-9])?$')",message="zone must be a value of the label topologyKey, such as us-east-1a"
+	// +kubebuilder:validation:XValidation:rule="self != 'unknown' && self != 'other'",message="the zones unknown and other are reserved for metrics: use another name, or remove the range"
+	Zone string `json:"zone"`
 }

@@ -93,7 +93,8 @@ type ReplicaSetSpec struct {
 	// +optional
 	Pods *PodsSpec `json:"pods,omitempty"`
 
-	// rack enables rack-aware replica placement and fetching from followers. A change starts a rolling update.
+	// rack enables rack-aware replica placement and fetching from followers. A change starts a rolling update, except for
+	// one of clientZones.
 	// +optional
 	Rack *RackSpec `json:"rack,omitempty"`
 

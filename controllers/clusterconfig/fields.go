@@ -2,6 +2,7 @@ package clusterconfig
 
 import (
 	"cmp"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -10,6 +11,7 @@ import (
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
 	"github.com/highwater-io/highwater/pkg/kafka/brokerconfig"
+	"github.com/highwater-io/highwater/pkg/kafka/clientzone"
 	"github.com/highwater-io/highwater/pkg/topicconfig"
 )
 
@@ -30,6 +32,19 @@ func Transactions(spec *hwv1alpha1.ReplicaSetSpec) hwv1alpha1.TransactionsSpec {
 	t.MaxTimeout = cmp.Or(t.MaxTimeout, c.duration(brokerconfig.TransactionMaxTimeout))
 	t.IDExpiration = cmp.Or(t.IDExpiration, c.duration(brokerconfig.TransactionalIDExpiration))
 	return t
+}
+
+// clientZones returns the value of brokerconfig.ClientZones, which does not depend on the order of the ranges.
+func clientZones(spec *hwv1alpha1.ReplicaSetSpec) string {
+	if spec.Rack == nil {
+		return ""
+	}
+	var entries []string
+	for _, z := range ptr.Deref(spec.Rack.ClientZones, nil) {
+		entries = append(entries, clientzone.Entry(z.CIDR, z.Zone))
+	}
+	slices.Sort(entries)
+	return strings.Join(entries, ",")
 }
 
 type config map[string]hwv1alpha1.ConfigValue

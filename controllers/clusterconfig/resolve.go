@@ -20,9 +20,9 @@ const (
 	transactionMinISR = "transaction.state.log.min.isr"
 )
 
-// Resolve interprets spec.config. After an error, which names each problem and its remedy, nothing in spec.config,
-// spec.defaults or the limits of spec.transactions may be applied: a setting that has moved into a rejected spec.config
-// would otherwise return to its default.
+// Resolve interprets spec.config, and adds the config for spec.rack.clientZones. After an error, which names each problem
+// and its remedy, nothing in spec.config, spec.defaults or the limits of spec.transactions may be applied: a setting that has
+// moved into a rejected spec.config would otherwise return to its default.
 func Resolve(spec *hwv1alpha1.ReplicaSetSpec) (brokerconfig.Resolved, error) {
 	texts := make(map[string]string, len(spec.DeclaredConfig()))
 	for name, value := range spec.DeclaredConfig() {
@@ -31,6 +31,12 @@ func Resolve(spec *hwv1alpha1.ReplicaSetSpec) (brokerconfig.Resolved, error) {
 	resolved, err := brokerconfig.Resolve(texts)
 	if err != nil {
 		return resolved, err
+	}
+	if zones := clientZones(spec); zones != "" {
+		if err := brokerconfig.Validate(brokerconfig.ClientZones, zones); err != nil { // The schema has the same rules.
+			return resolved, fmt.Errorf("%s: %w", brokerconfig.ClientZonesField, err)
+		}
+		resolved.Cluster[brokerconfig.ClientZones] = zones
 	}
 	if problems := append(conflicts(spec, resolved), misfits(spec)...); len(problems) > 0 {
 		return resolved, errors.New(strings.Join(problems, "; "))

@@ -60,3 +60,15 @@ func TestResolveRejectsWhatWouldWeakenDurability(t *testing.T) {
 		}
 	}
 }
+
+func TestClientZonesComeOnlyFromTheirField(t *testing.T) {
+	resolved, err := Resolve(specOf(t, "rack: {clientZones: [{cidr: '2001:db8::/56', zone: b}, {cidr: 10.0.0.0/8, zone: a}]}"))
+	if got := resolved.Cluster["highwater.client.zones"]; err != nil || got != "10.0.0.0/8=a,2001:db8::/56=b" {
+		t.Errorf("got %q, %v", got, err)
+	}
+	for _, fields := range []string{"config: {highwater.client.zones: 10.0.0.0/8=a}", "rack: {clientZones: [{cidr: 10.0.0.1/8, zone: a}]}"} {
+		if _, err := Resolve(specOf(t, fields)); err == nil || !strings.Contains(err.Error(), "spec.rack.clientZones") {
+			t.Errorf("%s: got %v, want an error that names the field", fields, err)
+		}
+	}
+}

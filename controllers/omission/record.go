@@ -7,6 +7,7 @@ import (
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
 	"github.com/highwater-io/highwater/controllers/clusterconfig"
 	"github.com/highwater-io/highwater/controllers/loss"
+	"github.com/highwater-io/highwater/pkg/kafka/brokerconfig"
 	"github.com/highwater-io/highwater/pkg/topicconfig"
 )
 
@@ -38,6 +39,7 @@ type settings struct {
 // settingsOf returns false for an invalid spec.config, which keeps the operator from applying any of the settings.
 func settingsOf(spec *hwv1alpha1.ReplicaSetSpec) (_ settings, valid bool) {
 	resolved, err := clusterconfig.Resolve(spec)
+	delete(resolved.Cluster, brokerconfig.ClientZones) // It is never held, and can be long.
 	d := clusterconfig.Defaults(spec)
 	return settings{
 		MinInSyncReplicas: d.MinInSyncReplicas, ReplicationFactor: d.ReplicationFactor, Flush: d.Flush,
@@ -49,7 +51,7 @@ func settingsOf(spec *hwv1alpha1.ReplicaSetSpec) (_ settings, valid bool) {
 func (s *settings) addConfigs(names []string, committed topicconfig.Get) {
 	configs := map[string]string{}
 	for _, name := range names {
-		if value, set := committed(name); set {
+		if value, set := committed(name); set && name != brokerconfig.ClientZones {
 			configs[name] = value
 		}
 	}
@@ -61,7 +63,10 @@ func (s *settings) addConfigs(names []string, committed topicconfig.Get) {
 func (r record) next(spec *hwv1alpha1.ReplicaSetSpec) record {
 	next := record{
 		ClientAccess: spec.ClientAccess, Listeners: spec.DeclaredListeners(), Authorization: spec.Authorization,
-		NetworkPolicy: spec.NetworkPolicy, Rack: spec.Rack, settings: r.settings,
+		NetworkPolicy: spec.NetworkPolicy, settings: r.settings,
+	}
+	if r := spec.Rack; r != nil {
+		next.Rack = &hwv1alpha1.RackSpec{Enabled: r.Enabled, TopologyKey: r.TopologyKey}
 	}
 	if spec.SkipsBrokerIDs() {
 		next.Brokers = spec.BrokerIDs()

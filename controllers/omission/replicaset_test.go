@@ -97,6 +97,8 @@ func TestAReplicaSetKeepsOnlyTheOmittedFieldsWhoseRemovalWouldHarmIt(t *testing.
 
 		{"rack: {topologyKey: zone}", "", "rack", "rack: {topologyKey: zone}"},
 		{"rack: {topologyKey: zone}", "rack: {enabled: false}", "", " "},
+		{"rack: {topologyKey: zone, clientZones: [{cidr: 10.0.0.0/8, zone: a}]}", "rack: {topologyKey: zone}", "", "rack: {topologyKey: zone}"},
+		{"rack: {topologyKey: zone, clientZones: [{cidr: 10.0.0.0/8, zone: a}]}", "", "rack", "rack: {topologyKey: zone}"},
 		{bucket("backup: {keep: 30d}"), bucket(""), "tieredStorage.backup", bucket("backup: {keep: 30d}")},
 		{bucket("backup: {keep: 30d}"), bucket("backup: {enabled: false}"), "", bucket("")},
 		{bucket("backup: {keep: 30d, interval: 1h}"), bucket("backup: {}"), "tieredStorage.backup.keep", bucket("backup: {keep: 30d}")},

@@ -4147,9 +4147,51 @@ spec:
                     use spec.pods'
                   rule: self.mode == 'Dedicated' || !has(self.scheduling)
               rack:
-                description: rack enables rack-aware replica placement and fetching
-                  from followers. A change starts a rolling update.
+                description: |-
+                  rack enables rack-aware replica placement and fetching from followers. A change starts a rolling update, except for
+                  one of clientZones.
                 properties:
+                  clientZones:
+                    description: |-
+                      clientZones maps the addresses of clients to zones; the most specific range applies. Consumers without a client.rack
+                      then read from a replica in their zone, and kubectl highwater top --zones knows the zones of producers. A change
+                      restarts no node. Removing the field returns those consumers to the leaders.
+                    items:
+                      description: ClientZone places a range of addresses in a zone.
+                      properties:
+                        cidr:
+                          description: |-
+                            cidr is an IPv4 or IPv6 range, such as 10.0.0.0/19 or 2001:db8::/56. It is compared with the source address that
+                            the broker sees.
+                          maxLength: 43
+                          type: string
+                          x-kubernetes-validations:
+                          - message: 'cidr must be a range without host bits, such
+                              as 10.0.0.0/19 or 2001:db8::/56: write IPv6 in its shortest
+                              form, in lowercase'
+                            rule: isCIDR(self) && string(cidr(self).masked()) == self
+                        zone:
+                          description: zone is the rack of the brokers in the same
+                            zone, such as us-east-1a. It can also name a zone without
+                            brokers.
+                          maxLength: 63
+                          type: string
+                          x-kubernetes-validations:
+                          - message: zone must be a value of the label topologyKey,
+                              such as us-east-1a
+                            rule: self.matches('^[A-Za-z0-9]([-A-Za-z0-9_.]*[A-Za-z0-9])?$')
+                          - message: 'the zones unknown and other are reserved for
+                              metrics: use another name, or remove the range'
+                            rule: self != 'unknown' && self != 'other'
+                      required:
+                      - cidr
+                      - zone
+                      type: object
+                    maxItems: 256
+                    type: array
+                    x-kubernetes-list-map-keys:
+                    - cidr
+                    x-kubernetes-list-type: map
                   enabled:
                     description: enabled is false to stop using racks. Defaults to
                       true. Removing rack leaves them in use.

@@ -12,6 +12,7 @@ import (
 
 	"github.com/highwater-io/highwater/controllers/cluster"
 	"github.com/highwater-io/highwater/pkg/ident"
+	"github.com/highwater-io/highwater/pkg/kafka/brokerconfig"
 	"github.com/highwater-io/highwater/pkg/kafka/marks"
 	"github.com/highwater-io/highwater/pkg/metadata"
 )
@@ -116,6 +117,10 @@ func describeConfigs(before metadata.Config, set map[string]string, remove []str
 	var changes []string
 	for _, key := range slices.Sorted(slices.Values(slices.AppendSeq(slices.Clone(remove), maps.Keys(set)))) {
 		value, isSet := set[key]
+		if key == brokerconfig.ClientZones { // The plan has already listed the ranges, as changes of their field.
+			changes = append(changes, "the zones of clients")
+			continue
+		}
 		changes = append(changes, fmt.Sprintf("%s: %s -> %s", key, shown(before.Get(key)), shown(value, isSet)))
 	}
 	return strings.Join(changes, ", ")

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/highwater-io/highwater/pkg/kafka/brokerconfig"
 	"github.com/highwater-io/highwater/pkg/metadata"
 )
 
@@ -19,13 +20,17 @@ type change struct {
 	remove []string
 }
 
-// changeOf removes only managed configs: the others belong to whichever client has set them.
+// changeOf removes only managed configs: the others belong to whichever client has set them. The zones of clients always
+// follow the spec, because retained volumes can bring those of another network.
 func changeOf(wanted map[string]string, managed []string, committed metadata.Config) change {
 	c := change{set: map[string]string{}}
 	for name, value := range wanted {
 		if current, set := committed.Get(name); !set || current != value {
 			c.set[name] = value
 		}
+	}
+	if !slices.Contains(managed, brokerconfig.ClientZones) {
+		managed = append(slices.Clip(managed), brokerconfig.ClientZones)
 	}
 	for _, name := range managed {
 		_, set := committed.Get(name)

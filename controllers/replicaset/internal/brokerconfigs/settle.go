@@ -47,7 +47,8 @@ func Settle(ctx context.Context, api *kube.API, snap observed.Snapshot) error {
 			return err
 		}
 		if err := snap.Admin.AlterBrokerConfigs(ctx, c.set, c.remove); err != nil {
-			notes.Skip("spec.config is not in force for %s: %s", strings.Join(names, ", "), explain(err))
+			listed := strings.Replace(strings.Join(names, ", "), brokerconfig.ClientZones, brokerconfig.ClientZonesField, 1)
+			notes.Skip("spec.config is not in force for %s: %s", listed, explain(err))
 			notes.RecheckAfter(findings.BlockedPoll)
 			return nil
 		}
