@@ -36,8 +36,11 @@ func (s *suite) overview(ctx context.Context) error {
 		shows("#topics td.name", "^clicks .*payments"),
 		shows("#clients", "web-tracker"),
 		shows("#lag tbody tr:first-child", `^billing .* \d+ (s|min)$`),
+		shows("#cross-zone", `\(replication\).* Total .*local-leaders saves up to [\d.]+ KiB/s, or [\d.]+ a month`),
+		shows("#cross-zone td.name", "web-tracker .*in zone-0"),
 		s.capture("overview"),
-		click(`.tabs a[href$="user"]`), shows("#clients", "User:logs-admin.*User:shop.checkout"),
+		click(`#cross-zone .tabs a[href$="topic"]`), shows("#cross-zone td.name", "^clicks"),
+		click(`#clients .tabs a[href$="user"]`), shows("#clients", "User:logs-admin.*User:shop.checkout"),
 	)
 }
 
@@ -67,7 +70,7 @@ func (s *suite) tenant(ctx context.Context) error {
 	}
 	defer page.stop()
 	// The documents must lack what the page does not display, too.
-	const documents = `Promise.all(['overview', 'lag', 'top/topic', 'top/client', 'top/user', 'top/group'].map((name) => fetch('api/' + name).then((r) => r.text()))).then((all) => all.join())`
+	const documents = `Promise.all(['overview', 'lag', 'top/topic', 'top/client', 'top/user', 'top/group', 'zones/topic', 'zones/client'].map((name) => fetch('api/' + name).then((r) => r.text()))).then((all) => all.join())`
 	others := regexp.MustCompile(`clicks|payment|order|billing|analytics|shipping|web-tracker|logs-admin|__consumer_offsets`)
 	return steps(ctx,
 		open(page.url),

@@ -44,7 +44,7 @@ func run(ctx context.Context, p *devcluster.Proof, chromium, screenshots string)
 	}
 	defer stopLoad()
 	s := &suite{Proof: p}
-	if s.page, err = serve(p); err != nil {
+	if s.page, err = serve(p, "--price-per-gb=0.02"); err != nil {
 		return err
 	}
 	defer s.page.stop()

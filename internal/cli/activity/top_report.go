@@ -34,6 +34,9 @@ type Top struct {
 	ObservedAt time.Time `json:"observedAt"`
 	By         Subject   `json:"by"`
 	Rows       []Row     `json:"rows"`
+	// Zones and Price are set by CollectZones. Zones is the total, which includes the omitted rows.
+	Zones *ZoneLoad `json:"zones,omitempty"`
+	Price Price     `json:"pricePerGB,omitempty"`
 	// Omitted counts the rows beyond --limit.
 	Omitted int `json:"omitted,omitempty"`
 	// Problems has the reasons why the report is incomplete.
@@ -46,6 +49,8 @@ type Name struct {
 	Broker string `json:"broker,omitempty"`
 	// Other marks the sum of the light entries that a broker had no room for.
 	Other bool `json:"other,omitempty"`
+	// Followers marks the replication among the rows of clients or users.
+	Followers bool `json:"replication,omitempty"`
 }
 
 // Row is the load of one topic, user, client, group or broker.
@@ -61,15 +66,27 @@ type Row struct {
 	// MeanLatency and MaxLatency are 0 if all requests were of the kinds that wait by design, such as Fetch.
 	MeanLatency float64 `json:"meanLatencySeconds"`
 	MaxLatency  float64 `json:"maxLatencySeconds"`
+	// Zone is that of a client, if it is known and the client has written or read records.
+	Zone string `json:"zone,omitempty"`
+	// Zones is set by CollectZones.
+	Zones *ZoneLoad `json:"zones,omitempty"`
 
 	sum activity.Counters
 }
 
 // Load is what rows are sorted by, unless the user chooses a column.
-func (r *Row) Load() float64 { return r.BytesIn + r.BytesOut + activity.RequestWeight*r.Requests }
+func (r *Row) Load() float64 {
+	if r.Zones != nil {
+		return r.Zones.Weight()
+	}
+	return r.BytesIn + r.BytesOut + activity.RequestWeight*r.Requests
+}
+
+// secondsOf returns the divisor of a rate. A broker that has just started would otherwise report a spike.
+func secondsOf(during time.Duration) float64 { return max(during, time.Second).Seconds() }
 
 func (r *Row) add(c *activity.Counters, during time.Duration) {
-	seconds := max(during, time.Second).Seconds() // A broker that has just started would report a spike.
+	seconds := secondsOf(during)
 	r.BytesIn += float64(c.BytesIn) / seconds
 	r.BytesOut += float64(c.BytesOut) / seconds
 	r.RecordsIn += float64(c.RecordsIn) / seconds
@@ -79,24 +96,47 @@ func (r *Row) add(c *activity.Counters, during time.Duration) {
 	r.Throttled += c.Throttled.Seconds() / seconds
 	r.sum.Add(c)
 	r.MeanLatency, r.MaxLatency = r.sum.Latency.Seconds()/float64(max(r.sum.Timed, 1)), r.sum.MaxLatency.Seconds()
+	if !r.Other {
+		r.Zone = r.sum.Zone
+	}
 }
 
 // CollectTop returns the rows of a subject, heaviest first.
 func CollectTop(ctx context.Context, client *kgo.Client, by Subject) (*Top, error) {
-	loads, problems, err := query(ctx, client, activity.LoadQuery, dimensions[by])
+	top, from, err := collect(ctx, client, by)
+	if err == nil {
+		top.Rows = rows(by, from.loads, from.members)
+	}
+	return top, err
+}
+
+// sources are what rows are calculated from.
+type sources struct {
+	loads   map[int32]activity.Load
+	members members
+}
+
+// collect returns a report without rows.
+func collect(ctx context.Context, client *kgo.Client, by Subject) (*Top, sources, error) {
+	loads, problems, err := queryLoads(ctx, client, dimensions[by])
 	if err != nil {
-		return nil, err
+		return nil, sources{}, err
 	}
-	if slices.ContainsFunc(slices.Collect(maps.Values(loads)), func(l activity.Load) bool { return l.Incomplete }) {
-		problems = append(problems, "light rows may be missing, because a broker has more than it keeps; an administrator sees their sum")
-	}
-	var members members
+	from := sources{loads: loads}
 	if by == Groups {
-		if members, err = describeMembers(ctx, client); err != nil {
+		if from.members, err = describeMembers(ctx, client); err != nil {
 			problems = append(problems, fmt.Sprintf("the reads of some groups appear without their group: %v", err))
 		}
 	}
-	return &Top{ObservedAt: time.Now().UTC().Truncate(time.Second), By: by, Rows: rows(by, loads, members), Problems: problems}, nil
+	return &Top{ObservedAt: time.Now().UTC().Truncate(time.Second), By: by, Problems: problems}, from, nil
+}
+
+func queryLoads(ctx context.Context, client *kgo.Client, by activity.Dimension) (loads map[int32]activity.Load, problems []string, err error) {
+	loads, problems, err = query(ctx, client, activity.LoadQuery, by)
+	if slices.ContainsFunc(slices.Collect(maps.Values(loads)), func(l activity.Load) bool { return l.Incomplete }) {
+		problems = append(problems, "light rows may be missing, because a broker has more than it keeps; an administrator sees their sum")
+	}
+	return loads, problems, err
 }
 
 // rows adds up the brokers' entries.
@@ -109,20 +149,29 @@ func rows(by Subject, loads map[int32]activity.Load, members members) []Row {
 		return byName[name]
 	}
 	for id, load := range loads {
-		broker := Name{Broker: fmt.Sprint(id)}
 		if by == Brokers {
-			row(broker) // An idle broker has no entries.
+			row(nameOf(by, id, activity.Key{}, members)) // An idle broker has no entries.
 		}
 		for _, e := range load.Entries {
-			name := Name{Key: e.Key, Other: e.Key == activity.Key{}}
-			if by == Brokers {
-				name = broker
-			} else if by == Groups && e.Topic != "" {
-				name.Key = activity.Key{Group: members.groupOf(e.Client, e.Topic)}
-			}
-			row(name).add(&e.Counters, load.Duration)
+			row(nameOf(by, id, e.Key, members)).add(&e.Counters, load.Duration)
 		}
 	}
+	return sorted(by, byName)
+}
+
+// nameOf returns the row that a broker's entry counts for.
+func nameOf(by Subject, broker int32, key activity.Key, members members) Name {
+	switch {
+	case by == Brokers:
+		return Name{Broker: fmt.Sprint(broker)}
+	case by == Groups && key.Topic != "":
+		return Name{Key: activity.Key{Group: members.groupOf(key.Client, key.Topic)}}
+	}
+	return Name{Key: key, Other: key == activity.Key{}}
+}
+
+// sorted returns the heaviest row first.
+func sorted(by Subject, byName map[Name]*Row) []Row {
 	all := make([]Row, 0, len(byName))
 	for _, r := range byName {
 		all = append(all, *r)
@@ -140,6 +189,8 @@ func (n Name) cells(by Subject) []string {
 	}[by]
 	if n.Other {
 		cells[0] = "(other)"
+	} else if n.Followers {
+		cells[0] = "(replication)"
 	}
 	return cells
 }

@@ -23,13 +23,14 @@ import (
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
 	"github.com/highwater-io/highwater/controllers/salvage"
 	"github.com/highwater-io/highwater/internal/buildinfo"
+	"github.com/highwater-io/highwater/pkg/kafka/clientzone"
 )
 
 // DefaultTimeout is the default of --timeout.
 const DefaultTimeout = 30 * time.Second
 
 // clientID identifies the plugin to the API server and to nodes.
-const clientID = "kubectl-highwater"
+const clientID = clientzone.PluginClientID
 
 // Session is the state of one invocation. Its methods are not safe for concurrent use; what they return is.
 type Session struct {

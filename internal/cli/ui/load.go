@@ -37,20 +37,42 @@ type weightedRow struct {
 	Weight float64 `json:"weight"`
 }
 
+func weighted(top *activity.Top) (rows []weightedRow) {
+	for _, row := range top.Rows {
+		rows = append(rows, weightedRow{row, row.Load()})
+	}
+	return rows
+}
+
 func readTop(by activity.Subject) func(context.Context, *kgo.Client) (any, error) {
 	return func(ctx context.Context, client *kgo.Client) (any, error) {
 		top, err := activity.CollectTop(ctx, client, by)
 		if err != nil {
 			return nil, err
 		}
-		var rows []weightedRow
-		for _, row := range top.Rows {
-			rows = append(rows, weightedRow{row, row.Load()})
-		}
+		rows := weighted(top)
 		if by == activity.Brokers { // The page shows each of them.
 			return rank(rows, len(rows), top.Problems), nil
 		}
 		return rank(rows, maxRows, top.Problems), nil
+	}
+}
+
+// zoneRanking is the traffic across zones.
+type zoneRanking struct {
+	ranking[weightedRow]
+	Total  *activity.ZoneLoad `json:"total"`
+	Priced bool               `json:"priced"`
+	Advice []string           `json:"advice"`
+}
+
+func readZones(by activity.Subject, price activity.Price) func(context.Context, *kgo.Client) (any, error) {
+	return func(ctx context.Context, client *kgo.Client) (any, error) {
+		top, err := activity.CollectZones(ctx, client, by, price)
+		if err != nil {
+			return nil, err
+		}
+		return zoneRanking{rank(weighted(top), maxRows, top.Problems), top.Zones, price > 0, append([]string{}, top.Advice()...)}, nil
 	}
 }
 

@@ -85,10 +85,13 @@ func (r *reports) close() {
 	r.kafka.close()
 }
 
-func (r *reports) routes() map[string]route {
+func (r *reports) routes(price activity.Price) map[string]route {
 	routes := map[string]route{"overview": r.overview, "partitions/{topic}/{index}": r.partition, "lag": r.fromKafka(lagMaxAge, readLag)}
 	for _, by := range []activity.Subject{activity.Brokers, activity.Topics, activity.Clients, activity.Users, activity.Groups} {
 		routes["top/"+string(by)] = r.fromKafka(loadMaxAge, readTop(by))
+	}
+	for _, by := range []activity.Subject{activity.Topics, activity.Clients} {
+		routes["zones/"+string(by)] = r.fromKafka(loadMaxAge, readZones(by, price))
 	}
 	return routes
 }

@@ -162,7 +162,7 @@ var _ = Describe("top and clients", Ordered, label, Label("tenants", "activity")
 	})
 
 	It("show a tenant only its own", limit, func(ctx SpecContext) {
-		for _, command := range []string{"top topic", "top user", "top client", "top group", "clients --closed"} {
+		for _, command := range []string{"top topic", "top user", "top client", "top group", "top topic --zones", "top client --zones", "clients --closed"} {
 			out := plugin(ctx, command+" --user top-shop/shop.orders")
 			Expect(out).To(And(ContainSubstring("shop.orders"), ContainSubstring("shop.clicks")), command)
 			Expect(out).NotTo(Or(ContainSubstring("bank."), ContainSubstring("admin")), command)

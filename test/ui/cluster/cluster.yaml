@@ -6,7 +6,9 @@ spec:
   replicas: 3
   quorum: {voters: 3}
   storage: {size: 1Gi}
-  rack: {topologyKey: topology.kubernetes.io/zone}
+  rack:
+    topologyKey: topology.kubernetes.io/zone
+    clientZones: [{cidr: 127.0.0.0/8, zone: zone-0}]
   tenants:
     - {namespace: shop, prefix: shop., topics: {maxPartitions: 100}, users: {maxUsers: 10}}
 ---

@@ -12,6 +12,7 @@ import {partitionView} from './partition.js';
 import {badge, whenLoaded} from './parts.js';
 import {currentRoute, overviewLink} from './route.js';
 import {summary} from './summary.js';
+import {zonesPanel, zoneSubjectOf} from './zones.js';
 
 let route, feeds = {};
 
@@ -19,7 +20,10 @@ let route, feeds = {};
 function sourcesOf({partition, options}) {
   const overview = ['overview', 750];
   if (partition) return {overview, partition: [`partitions/${partition}`, 1200]};
-  return {overview, brokers: ['top/broker', 2000], topics: ['top/topic', 2000], clients: [`top/${subjectOf(options)}`, 2000], lag: ['lag', 5000]};
+  return {
+    overview, brokers: ['top/broker', 2000], topics: ['top/topic', 2000], clients: [`top/${subjectOf(options)}`, 2000], lag: ['lag', 5000],
+    zones: [`zones/${zoneSubjectOf(options)}`, 5000],
+  };
 }
 
 function navigate() {
@@ -46,11 +50,12 @@ function render() {
   document.title = [route.partition, report && `${report.name}: ${report.health}`, 'Highwater'].filter(Boolean).join(' · ');
 }
 
-function overviewView({overview, brokers, topics, clients, lag}, options) {
+function overviewView({overview, brokers, topics, clients, lag, zones}, options) {
   const awake = overview.data?.health !== 'Hibernated';
   return [
     whenLoaded(overview, (report) => [summary(report, brokers), awake && [nodesPanel(report, brokers), mapPanel(report, options)]]),
     awake && h('div.columns', topicsPanel(topics), clientsPanel(clients, options), lagPanel(lag)),
+    awake && overview.data?.nodes.some((node) => node.rack) && h('div.columns.single', zonesPanel(zones, options)),
   ];
 }
 

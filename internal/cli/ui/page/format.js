@@ -5,9 +5,11 @@ export const none = '–';
 const grouped = new Intl.NumberFormat('en-US', {maximumFractionDigits: 0});
 const tenths = new Intl.NumberFormat('en-US', {maximumFractionDigits: 1});
 const short = new Intl.NumberFormat('en-US', {notation: 'compact', maximumSignificantDigits: 3});
+const cents = new Intl.NumberFormat('en-US', {minimumFractionDigits: 2, maximumFractionDigits: 2});
 const orNone = (format) => (value) => (value === undefined || value === null ? none : format(value));
 
 export const number = orNone(grouped.format);
+export const money = orNone(cents.format);
 export const compact = orNone((n) => (n < 10 ? tenths : n < 1000 ? grouped : short).format(n));
 export const count = (n, noun) => `${number(n)} ${noun}${n === 1 ? '' : 's'}`;
 export const ids = (list) => (list?.length ? list.join(', ') : none);

@@ -5,8 +5,10 @@ import {byteRate, compact} from './format.js';
 import {bar, oneLine, rankingPanel} from './parts.js';
 import {overviewLink} from './route.js';
 
+export const clientName = (row) => [row.clientId ?? '(no client id)', h('span.muted', ` ${row.principal.replace(/^User:/, '')}`)];
+
 const subjects = {
-  client: {title: 'Client', name: (row) => [row.clientId ?? '(no client id)', h('span.muted', ` ${row.principal.replace(/^User:/, '')}`)]},
+  client: {title: 'Client', name: clientName},
   user: {title: 'User', name: (row) => row.principal},
   group: {title: 'Group', name: (row) => row.group ?? '(no group)'},
 };

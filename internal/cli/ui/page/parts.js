@@ -27,11 +27,12 @@ export function table(columns, rows) {
   return h('table', h('thead', h('tr', columns.map(({title, kind = ''}) => h(`th.${kind}`, {scope: 'col'}, title)))), h('tbody', rows.map(row)));
 }
 
-// rankingPanel shows a ranking of load.go. command lists all of its rows.
-export function rankingPanel({id, title, aside, feed, columns, row, none, command}) {
-  return panel(id, title, aside, whenLoaded(feed, ({rows, omitted, problems}) => [
-    rows.length > 0 ? table(columns, rows.map((entry) => row(entry, rows))) : empty(none),
+// rankingPanel shows a ranking of load.go. command lists all of its rows. total and notes are optional, and get the rest of the document.
+export function rankingPanel({id, title, aside, feed, columns, row, total, notes, none, command}) {
+  return panel(id, title, aside, whenLoaded(feed, ({rows, omitted, problems, ...rest}) => [
+    rows.length > 0 ? table(columns, [...rows.map((entry) => row(entry, rows)), ...(total ? [total(rest)] : [])]) : empty(none),
     omitted > 0 && h('p.muted', `And ${number(omitted)} more: run kubectl highwater ${command}.`),
+    rows.length > 0 && notes?.(rest),
     problems && h('div.muted', bullets(problems.map(sentence))),
   ]));
 }
