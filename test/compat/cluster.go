@@ -36,19 +36,22 @@ const highwaterConfig = `defaults: {replicationFactor: 3, minInSyncReplicas: 2, 
 transactions: {maxTimeout: 1h}
 `
 
-func startHighwater(ctx context.Context, bin, dir string, secured bool) (*cluster, error) {
+func startHighwater(ctx context.Context, bin, dir string, s suite) (*cluster, error) {
 	highwater, err := nodes.Prepare(nodes.Options{Bin: bin, Dir: dir, Voters: []int32{1, 2, 3}, Config: highwaterConfig})
 	if err != nil {
 		return nil, err
 	}
 	c := &cluster{brokers: map[int32]broker{}, addresses: highwater.Addresses, seeds: highwater.Seeds()}
-	if secured {
+	if s.secured {
 		if c.security, err = newSecurity(dir, highwater.EnforceACLs(), highwater.Host); err != nil {
 			return nil, err
 		}
 	}
 	for i, n := range highwater.Voters {
-		if secured {
+		if s.racks {
+			n.Extra.Flags = append(n.Extra.Flags, "--rack="+zoneOf(n.ID))
+		}
+		if s.secured {
 			if err := c.security.secureNode(i, n); err != nil {
 				return nil, err
 			}

@@ -25,6 +25,7 @@ type suite struct {
 	runtimes []string // arguments of clients/install.sh
 	run      func(*trial)
 	secured  bool // see security
+	racks    bool // gives each broker its own
 }
 
 func allSuites() []suite {
@@ -57,6 +58,9 @@ func allSuites() []suite {
 		all = append(all, suite{name: c.name, runtimes: []string{c.runtime}, run: c.runQuickStart})
 		if c.extra == nil { // the others repeat a client for a step about groups
 			all = append(all, suite{name: c.name + securedSuffix, runtimes: []string{c.runtime}, run: c.runSecured, secured: true})
+		}
+		if c.zones != 0 {
+			all = append(all, suite{name: c.name + zonesSuffix, runtimes: []string{c.runtime}, run: c.runZones, racks: true})
 		}
 		if c.transactional {
 			all = append(all, suite{name: c.name + transactionsSuffix, runtimes: []string{c.runtime}, run: c.runTransactions},
@@ -177,7 +181,7 @@ func runSuites(ctx context.Context, o options, suites []suite, installed map[str
 			err := errors.Join(ctx.Err(), os.Mkdir(t.dir, 0o755))
 			switch {
 			case err == nil && o.kafka == 0:
-				t.cluster, err = startHighwater(ctx, o.bin, t.dir, s.secured)
+				t.cluster, err = startHighwater(ctx, o.bin, t.dir, s)
 			case err == nil && t.cluster == nil:
 				t.cluster, err = startKafka(ctx, t.dir, o.kafka, s.secured)
 			}

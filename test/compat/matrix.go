@@ -36,7 +36,7 @@ func updateMatrix(page string, t *trial) (string, error) {
 	libraries, others := header("Client", "Version", "Steps"), header("Suite", "Version", "Passed", "Failed")
 	for _, s := range allSuites() {
 		table, format := &others, suiteRow
-		library := strings.TrimSuffix(strings.TrimSuffix(s.name, transactionsSuffix), securedSuffix)
+		library := strings.TrimSuffix(strings.TrimSuffix(strings.TrimSuffix(s.name, zonesSuffix), transactionsSuffix), securedSuffix)
 		if slices.ContainsFunc(clients, func(c client) bool { return c.name == library }) {
 			table, format = &libraries, clientRow
 		}

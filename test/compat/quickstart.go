@@ -89,13 +89,20 @@ func (q *quickStart) awaitRecords() error {
 	})
 }
 
-func (q *quickStart) create() error {
+func (q *quickStart) identify() error {
 	version, err := q.drive("version")
-	if err != nil {
+	if err == nil {
+		q.version = version[0]
+	}
+	return err
+}
+
+func (q *quickStart) create() error {
+	if err := q.identify(); err != nil {
 		return err
 	}
-	q.version = version[0]
-	if _, err = q.drive("create", q.topic, strconv.Itoa(len(q.brokers))); errors.Is(err, errNotApplicable) {
+	_, err := q.drive("create", q.topic, strconv.Itoa(len(q.brokers)))
+	if errors.Is(err, errNotApplicable) {
 		if err := q.createTopic(q.topic); err != nil {
 			return err
 		}
