@@ -24,6 +24,10 @@ spec:
       size: 1Gi
   storage:
     size: 1Gi
+  rack:
+    topologyKey: topology.kubernetes.io/zone
+    clientZones: # so that the consumers, which set no rack, read from followers
+      - {cidr: 127.0.0.0/8, zone: zone-0}
   defaults:
     flush: PageCache # as on separate hosts
     replicaLagTimeMax: 4s
