@@ -16,6 +16,7 @@ import (
 	"github.com/highwater-io/highwater/internal/node/meter"
 	"github.com/highwater-io/highwater/internal/node/mirrors"
 	"github.com/highwater-io/highwater/internal/node/queues"
+	"github.com/highwater-io/highwater/internal/node/relaying"
 	"github.com/highwater-io/highwater/internal/node/replicas"
 	"github.com/highwater-io/highwater/internal/node/tiering"
 	"github.com/highwater-io/highwater/internal/wire"
@@ -37,7 +38,8 @@ type broker struct {
 	api          *kafkaapi.Broker
 	meter        *meter.Meter
 	mirrors      *mirrors.Service
-	tiering      *tiering.Service // nil without a bucket
+	tiering      *tiering.Service  // nil without a bucket
+	relay        *relaying.Service // nil without a bucket
 	// authenticator is nil unless a client listener authenticates.
 	authenticator *auth.Authenticator
 }
@@ -53,17 +55,21 @@ func (n *Node) openBroker() (*broker, error) {
 		Config: cfg, Logger: n.logger, Dir: n.dataDir, Incarnation: n.incarnation,
 		Controller: n.controllers, Installing: n.quorum.Installing, Stop: n.stop,
 	})
+	b := &broker{session: session, leaders: &wire.Pool{Dialer: n.dialer}, authenticator: authenticator}
+	if n.bucket != nil {
+		n.openRelay(b)
+	}
 	unreachable := kafkaapi.NewUnreachableLeaders(cfg.Timing)
 	manager, err := replicas.Open(replicas.Options{
 		Config: cfg, Logger: n.logger, Clock: n.clock, Dir: n.dataDir, Incarnation: n.incarnation, Dialer: n.dialer,
 		Memory: n.memory, Settings: n.settings, Facts: n.facts, Metrics: n.metrics.replicas,
-		Controller: n.controllers, Session: session, Leaders: unreachable, Stop: n.stop,
+		Controller: n.controllers, Session: session, Leaders: unreachable, Relay: b.relay, Stop: n.stop,
 	})
 	if err != nil {
 		return nil, err
 	}
 	session.Attach(manager)
-	b := &broker{session: session, replicas: manager, leaders: &wire.Pool{Dialer: n.dialer}, authenticator: authenticator}
+	b.replicas = manager
 	n.openCoordinators(b)
 	var remote kafkaapi.RemoteReader
 	if n.bucket != nil {
@@ -81,7 +87,7 @@ func (n *Node) openBroker() (*broker, error) {
 		Config: cfg, Logger: n.logger, Clock: n.clock, Memory: n.memory, Metrics: n.metrics.api,
 		Controller: n.controllers, Replicas: manager, Followers: manager, Unreachable: unreachable, Epoch: session.Epoch,
 		Groups: b.groups, Transactions: b.transactions, Settings: n.settings, MultiTenant: n.multiTenant(), Remote: remote,
-		Meter: b.meter, Access: n.accessPolicy(), Queues: b.queues, LogBounds: func(req *wire.Request, g group.Summary) coordinator.BoundsFunc {
+		Relay: b.relay, Meter: b.meter, Access: n.accessPolicy(), Queues: b.queues, LogBounds: func(req *wire.Request, g group.Summary) coordinator.BoundsFunc {
 			return coordinator.LogBounds(req.Context(), b.leaders.Request, manager.Image(), g)
 		},
 	})

@@ -21,6 +21,7 @@ import (
 	"github.com/highwater-io/highwater/internal/node/meter"
 	"github.com/highwater-io/highwater/internal/node/mirrors"
 	"github.com/highwater-io/highwater/internal/node/queues"
+	"github.com/highwater-io/highwater/internal/node/relaying"
 	"github.com/highwater-io/highwater/internal/node/replicas"
 	"github.com/highwater-io/highwater/internal/node/tiering"
 	"github.com/highwater-io/highwater/internal/wire"
@@ -102,6 +103,7 @@ func MetricDescriptions() []*prometheus.Desc {
 	m.registry.MustRegister(lifecycle.NewCollector(nil), logdir.NewCollector(nil), logdir.NewMetadataCollector(nil), memoryCollector{}, &fdcache.Cache{}, &coordinator.LagMonitor{}, &coordinator.OverdueMonitor{})
 	m.registry.MustRegister(mirrors.New(mirrors.Options{}), &tiering.Service{})
 	m.registry.MustRegister(tiering.NewMetrics().Collectors()...)
+	m.registry.MustRegister(relaying.Describers()...)
 	m.registry.MustRegister(queues.Describer(), &meter.Meter{})
 	m.registry.MustRegister(slices.Concat(kraft.Describers(), replicas.Describers(), kafkaapi.Describers(), auth.Describers())...)
 	out := make(chan *prometheus.Desc)

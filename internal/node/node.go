@@ -202,6 +202,7 @@ func (n *Node) serve(ctx context.Context) (err error) {
 		n.running.Go(func() { n.broker.mirrors.Run(loops) })
 		if n.broker.tiering != nil {
 			n.running.Go(func() { n.broker.tiering.Run(loops) })
+			n.running.Go(func() { n.broker.relay.Run(loops) })
 		}
 		n.running.Go(func() { n.closeRevokedSessions(loops) })
 		n.running.Go(func() { n.watchDataDir(loops) })

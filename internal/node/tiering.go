@@ -8,6 +8,7 @@ import (
 	"sync"
 
 	"github.com/highwater-io/highwater/internal/node/httpapi"
+	"github.com/highwater-io/highwater/internal/node/relaying"
 	"github.com/highwater-io/highwater/internal/node/tiering"
 	"github.com/highwater-io/highwater/internal/storage/log"
 	"github.com/highwater-io/highwater/internal/storage/tier/lineage"
@@ -105,6 +106,16 @@ func (n *Node) openTiering(b *broker) {
 	n.metrics.registry.MustRegister(b.tiering)
 }
 
+// openRelay precedes openTiering. The relay uses b.tiering only once it runs.
+func (n *Node) openRelay(b *broker) {
+	b.relay = relaying.New(relaying.Options{
+		NodeID: n.cfg.NodeID, Logger: n.logger, Clock: n.clock, Store: n.bucket.own, MemoryBytes: n.memory.PipelinedBytes,
+		Owned:    func() bool { return b.tiering.Owned() },
+		Deletion: func(ctx context.Context) (nodeapi.BucketDeletion, error) { return b.tiering.Deletion(ctx) },
+	})
+	n.metrics.registry.MustRegister(b.relay.Collectors()...)
+}
+
 // tieringReport backs nodeapi.TieringPath.
 func (n *Node) tieringReport() (report nodeapi.TieringReport, hasBucket bool) {
 	if n.bucket == nil {
@@ -112,6 +123,7 @@ func (n *Node) tieringReport() (report nodeapi.TieringReport, hasBucket bool) {
 	}
 	if n.broker != nil {
 		report = n.broker.tiering.Report()
+		report.RelayProblem = n.broker.relay.Problem()
 	}
 	report.Restore = n.restoreProblem()
 	return report, true

@@ -65,16 +65,20 @@ func (s Segment) osFile() fileLender {
 	return nil
 }
 
-// readInto fills b, which has the segment's size, from a file range.
-func (s Segment) readInto(b []byte) error {
-	n, err := s.File.ReadAt(b, s.Offset)
+// ReadPart fills b with the segment's bytes from a position on. They must not extend beyond it.
+func (s Segment) ReadPart(b []byte, at int64) error {
+	if s.File == nil {
+		copy(b, s.Bytes[at:])
+		return nil
+	}
+	n, err := s.File.ReadAt(b, s.Offset+at)
 	if n == len(b) {
 		return nil
 	}
 	if err == nil || errors.Is(err, io.EOF) {
 		err = io.ErrUnexpectedEOF
 	}
-	return fmt.Errorf("read %d bytes at %d for a response: %w", len(b), s.Offset, err)
+	return fmt.Errorf("read %d bytes at %d for a response: %w", len(b), s.Offset+at, err)
 }
 
 // Response is the body of an answer as parts to be written one after the other, without header and length.
@@ -103,7 +107,7 @@ func (r *Response) AppendTo(dst []byte) ([]byte, error) {
 		}
 		at := len(dst)
 		dst = append(dst, make([]byte, s.Length)...)
-		if err := s.readInto(dst[at:]); err != nil {
+		if err := s.ReadPart(dst[at:], 0); err != nil {
 			return dst[:at], err
 		}
 	}

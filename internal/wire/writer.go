@@ -229,7 +229,7 @@ func (s *sender) fileBytes(part Segment) error {
 		buf := buffer.Get(int(n))
 		s.scratch = append(s.scratch, buf)
 		buf.B = buf.B[:n]
-		if err := (Segment{File: part.File, Offset: part.Offset + at, Length: n}).readInto(buf.B); err != nil {
+		if err := part.ReadPart(buf.B, at); err != nil {
 			return err
 		}
 		if err := s.bytes(buf.B); err != nil {

@@ -23,10 +23,7 @@ func (s *sender) stage(part Segment) error {
 		staged, full := s.staging.B, plaintextBytes(s.stagingBytes())
 		n := min(part.Size()-at, int64(full-len(staged)))
 		s.staging.B = staged[:len(staged)+int(n)]
-		room := s.staging.B[len(staged):]
-		if part.File == nil {
-			copy(room, part.Bytes[at:])
-		} else if err := (Segment{File: part.File, Offset: part.Offset + at, Length: n}).readInto(room); err != nil {
+		if err := part.ReadPart(s.staging.B[len(staged):], at); err != nil {
 			return err
 		}
 		at += n

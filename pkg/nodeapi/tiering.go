@@ -159,6 +159,8 @@ type TieringReport struct {
 	Bucket  *TieringProblem `json:"bucket,omitempty"`
 	// DeletionsRejected is set if the store has denied a deletion in the last 2 hours.
 	DeletionsRejected bool `json:"deletionsRejected,omitempty"`
+	// RelayProblem is why the store keeps the broker from relaying the records of a topic that asks for it.
+	RelayProblem string `json:"relayProblem,omitempty"`
 	// MetadataBackupAtMs is the time of the last metadata that this node has uploaded, and MetadataBackup why it has failed since.
 	MetadataBackupAtMs int64           `json:"metadataBackupAtMs,omitempty"`
 	MetadataBackup     *TieringProblem `json:"metadataBackup,omitempty"`

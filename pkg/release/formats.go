@@ -60,6 +60,9 @@ var (
 	// PasswordOverlaps waits because 0.4.0 accepts only the new password.
 	PasswordOverlaps = afterFinalizing("Previous passwords during a rotation", 5,
 		"Until then, a rotation with an overlap waits.")
+	// RelayedObjects wait because 0.4.0 would never delete them.
+	RelayedObjects = afterFinalizing("Relayed records in the bucket", 5,
+		"Until then, topics with `highwater.relay.enable` replicate directly.")
 	// VersionMarks exist because 0.4.0 does not check the format version, but rejects a file with a later header.
 	VersionMarks = afterFinalizing("Version 2 of `metadata/meta.properties` and of metadata backups", 5,
 		"0.4.0 does not start on such a volume, and does not read such a backup.")
@@ -87,6 +90,7 @@ var Formats = []Format{
 	ShareUpdates,
 	OIDCGroups,
 	PasswordOverlaps,
+	RelayedObjects,
 	VersionMarks,
 }
 

@@ -90,6 +90,8 @@ type Fetch struct {
 	LogStart         ident.Offset // the follower's
 	// Again is set when the executor evaluates a delayed fetch again. Such a fetch does not count as progress.
 	Again bool
+	// Relayed is set if the follower's records travel through the bucket, in rounds that are independent of its fetches.
+	Relayed bool
 	// Rack is a consumer's client.rack (KIP-392), or the zone of its address. A consumer without one reads only from the leader.
 	Rack string
 	// SendBack makes a follower redirect the consumer to the leader, with or without a Rack.

@@ -74,8 +74,8 @@ func (p *progress) recordFetch(now ident.Instant, fetch Fetch, leaderEnd ident.O
 	p.session = sessionFetch{}
 
 	// A pipelined follower fetches several times before it can acknowledge its target, so the target stays while the
-	// records up to it are in flight.
-	if fetch.Offset < p.target && p.target <= fetch.Sent.End {
+	// records up to it are in flight. A relayed follower's records also wait for a round, so its target always stays.
+	if fetch.Offset < p.target && (p.target <= fetch.Sent.End || fetch.Relayed) {
 		return
 	}
 	p.target = max(p.target, leaderEnd)

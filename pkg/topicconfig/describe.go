@@ -24,6 +24,9 @@ func (d Defaults) Describe(set Set, names []string, synonyms, documentation bool
 			continue
 		}
 		value, source := d.Value(key, set)
+		if key.hidden(source) {
+			continue
+		}
 		value = key.canonical(value)
 		entry := kmsg.NewDescribeConfigsResponseResourceConfig()
 		entry.Name, entry.Value, entry.Source, entry.ConfigType = key.Name, &value, source, key.Type
@@ -37,6 +40,11 @@ func (d Defaults) Describe(set Set, names []string, synonyms, documentation bool
 		out = append(out, entry)
 	}
 	return out
+}
+
+// hidden keeps an unused config that Kafka lacks from the tools that copy all of a topic's configs to another cluster.
+func (k Key) hidden(source kmsg.ConfigSource) bool {
+	return k.Name == RelayEnable && source == kmsg.ConfigSourceDefaultConfig
 }
 
 // canonical spells a value as Kafka reports it: parsed and printed again. A value that can't be parsed is unchanged.
@@ -86,6 +94,9 @@ func (d Defaults) Created(set Set) []kmsg.CreateTopicsResponseTopicConfig {
 	out := make([]kmsg.CreateTopicsResponseTopicConfig, 0, len(table))
 	for _, key := range table {
 		value, source := d.Value(key, set)
+		if key.hidden(source) {
+			continue
+		}
 		value = key.canonical(value)
 		entry := kmsg.NewCreateTopicsResponseTopicConfig()
 		entry.Name, entry.Value, entry.Source = key.Name, &value, int8(source)

@@ -49,6 +49,9 @@ const (
 	UncleanLeaderElectionEnable = "unclean.leader.election.enable"
 )
 
+// RelayEnable is the only key that Kafka lacks.
+const RelayEnable = "highwater.relay.enable"
+
 // The values of message.timestamp.type.
 const (
 	createTime    = "CreateTime"
@@ -128,6 +131,10 @@ var table = []Key{
 	{
 		Name: FollowerThrottledReplicas, Type: kmsg.ConfigTypeList, rule: throttledReplicaList,
 		Doc: "Replicas that fetch at no more than follower.replication.throttled.rate while out of sync: a list of partition:broker pairs, or * for all.",
+	},
+	{
+		Name: RelayEnable, Type: kmsg.ConfigTypeBoolean, Default: "false",
+		Doc: "Sends records to followers in other zones through the cluster's bucket, which avoids the charge for traffic between zones and adds about 300 ms to acks=all. Needs spec.tieredStorage and spec.rack in the ReplicaSet. Kafka lacks this config, so it is described only where it is set.",
 	},
 	{
 		Name: IndexIntervalBytes, Type: kmsg.ConfigTypeInt, Default: "4096", Synonym: "log.index.interval.bytes", min: 0, max: math.MaxInt32,

@@ -182,6 +182,8 @@ type Values struct {
 	MaxDecompressedMessageBytes int32
 	// DeadLetterQueue is set if share groups may write dead letters to the topic.
 	DeadLetterQueue bool
+	// Relay is set if the topic prefers replication through the bucket.
+	Relay bool
 }
 
 // codecs has the values of compression.type that name a codec.
@@ -253,6 +255,7 @@ func (d Defaults) Values(set Set) (Values, error) {
 		TimestampBeforeMaxMs:  number(MessageTimestampBeforeMaxMs),
 		Compression:           compression,
 		RemoteStorage:         IsTrue(text(RemoteStorageEnable)),
+		Relay:                 IsTrue(text(RelayEnable)),
 		DeadLetterQueue:       IsTrue(text(DeadLetterQueueEnable)),
 
 		MaxDecompressedMessageBytes: small(MaxDecompressedMessageBytes),

@@ -15,6 +15,7 @@ import (
 	"github.com/highwater-io/highwater/internal/node/meter"
 	"github.com/highwater-io/highwater/internal/node/queues"
 	"github.com/highwater-io/highwater/internal/node/quota"
+	"github.com/highwater-io/highwater/internal/node/relaying"
 	"github.com/highwater-io/highwater/internal/node/replicas"
 	"github.com/highwater-io/highwater/internal/wire"
 	"github.com/highwater-io/highwater/pkg/compression"
@@ -56,6 +57,8 @@ type FollowerObserver interface {
 
 // BrokerOptions are the dependencies of a Broker.
 type BrokerOptions struct {
+	// Relay is nil without a bucket.
+	Relay        *relaying.Service
 	Config       config.Config
 	Logger       *slog.Logger
 	Clock        loop.Clock
@@ -127,7 +130,7 @@ func NewBroker(o BrokerOptions) *Broker {
 		fetch: &fetchHandler{
 			replicas: o.Replicas, followers: o.Followers, remote: o.Remote, confirmer: confirmer, clock: o.Clock,
 			tenancy: tenancy, memory: o.Memory, quotas: quotas, metrics: o.Metrics, zones: zones,
-			unreachable: o.Unreachable, sessions: newFetchSessions(o.Clock), producers: priority,
+			unreachable: o.Unreachable, sessions: newFetchSessions(o.Clock), producers: priority, relay: o.Relay,
 		},
 		offsets: &offsetHandler{replicas: o.Replicas, confirmer: confirmer, clock: o.Clock, tenancy: tenancy},
 		logs:    &logHandler{replicas: o.Replicas, clock: o.Clock, metrics: o.Metrics},

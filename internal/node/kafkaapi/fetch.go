@@ -11,6 +11,7 @@ import (
 
 	"github.com/highwater-io/highwater/internal/node/loop"
 	"github.com/highwater-io/highwater/internal/node/quota"
+	"github.com/highwater-io/highwater/internal/node/relaying"
 	"github.com/highwater-io/highwater/internal/wire"
 	"github.com/highwater-io/highwater/pkg/ident"
 	"github.com/highwater-io/highwater/pkg/kafka/activity"
@@ -43,6 +44,7 @@ type fetchHandler struct {
 	metrics   *Metrics
 	zones     *zoneDirectory
 	producers *producerPriority
+	relay     *relaying.Service // nil without a bucket
 	// unreachable has the leaders that this broker cannot fetch from.
 	unreachable *UnreachableLeaders
 
@@ -65,6 +67,7 @@ type fetchOp struct {
 	deadline ident.Instant
 	window   int // see fetchstream.SetWindow
 	route    fetchRoute
+	relay    relayedFetch
 	begun    bool
 	stopGone func() bool
 	timer    *time.Timer
@@ -108,6 +111,7 @@ func (h *fetchHandler) handle(req *wire.Request) {
 		h.awaitFetchLeaders(req, body)
 	} else {
 		op.window = fetchstream.Window(&body.UnknownTags)
+		op.relay.paced = h.relays(body, op.window)
 	}
 	if limit, ok := lookupQuota(h.quotas, req, quota.Fetch); ok && follower < 0 {
 		op.maxBytes = limit.CapBytes(op.maxBytes)
@@ -203,14 +207,15 @@ func (op *fetchOp) wakeLocked(in *loop.Inline) {
 func (op *fetchOp) Run(in *loop.Inline) {
 	scratch := fetchScratches.Get().(*fetchScratch)
 	op.fetchScratch = scratch
+	round := op.joinRound()
 	op.beginQueued()
 	enough := op.evaluate(in)
 	switch {
 	case op.needsConfirmation():
 		op.confirmAndRepeat()
-	case enough || op.waitEnded():
+	case !op.betweenRounds() && (enough || op.waitEnded()):
 		if op.admit() && op.hasUnverifiedRecords() {
-			go loop.Run(verifyingFetch{op, enough}) // takes over the scratch
+			go loop.Run(verifyingFetch{op, enough}) // takes over the scratch and the round
 			return
 		}
 		op.finish(enough, in)
@@ -221,6 +226,7 @@ func (op *fetchOp) Run(in *loop.Inline) {
 			in.Go(op)
 		}
 	}
+	round.Leave()
 	scratch.recycle() // not op's: another goroutine may be running the fetch by now
 }
 
@@ -246,6 +252,7 @@ func (op *fetchOp) wait() bool {
 	defer r.mu.Unlock()
 	r.parts.Return(op.round, op.verdict)
 	op.fetchScratch = nil
+	op.awaitRound()
 	if op.again {
 		op.again = false
 		return false
@@ -330,16 +337,14 @@ func (op *fetchOp) finish(enough bool, in *loop.Inline) {
 		op.countUsage(resp.ErrorCode)
 		op.recordRedirects()
 	} else {
-		r.handler.zones.countReplicated(r.replica, op.listed, bytes)
 		r.handler.metrics.copied(r.handler.replicas.Image(), r.replica, op.listed)
 	}
 
-	op.req.HoldResponse()
 	if resp.ErrorCode != 0 || op.withheld {
 		op.release()
-		op.req.ReplyRaw(wire.EncodeFetch(op.req.Version, &resp))
 	} else {
-		if !r.consumer && r.byID && op.req.Context().Err() == nil {
+		// The time until a relayed acknowledgement is the store's, and says nothing about the follower's disk.
+		if !r.consumer && r.byID && !op.relay.paced && op.req.Context().Err() == nil {
 			for _, l := range op.listed {
 				if l.bytes > 0 {
 					r.handler.followers.FollowerServed(r.replica, l.id, l.result.From, l.result.From > l.request.Offset)
@@ -352,9 +357,16 @@ func (op *fetchOp) finish(enough bool, in *loop.Inline) {
 		if op.pipelined() && op.leavesRecords() {
 			fetchstream.SetBacklog(&resp.UnknownTags)
 		}
-		op.reply(&resp)
+		op.listPartitions(&resp)
 	}
-	op.req.Flush()
+	if !op.relay.paced || !op.passToRound(resp, bytes) {
+		if !r.consumer {
+			r.handler.zones.countReplicated(r.replica, op.listed, bytes)
+		}
+		op.req.HoldResponse()
+		op.req.ReplyRaw(wire.EncodeFetch(op.req.Version, &resp))
+		op.req.Flush()
+	}
 	for _, later := range unserved {
 		later.reject(kerr.FetchSessionIDNotFound)
 	}
@@ -377,8 +389,8 @@ func (op *fetchOp) reject(code *kerr.Error) {
 // noAbortedTransactions is encoded as an empty list, where nil is encoded as null.
 var noAbortedTransactions = []kmsg.FetchResponseTopicPartitionAbortedTransaction{}
 
-// reply sends the response. Consecutive partitions of a topic share its entry.
-func (op *fetchOp) reply(resp *wire.FetchResult) {
+// listPartitions completes the response. Consecutive partitions of a topic share its entry.
+func (op *fetchOp) listPartitions(resp *wire.FetchResult) {
 	h := op.reader.handler
 	image := h.replicas.Image()
 	hinted := map[ident.NodeID]bool{}
@@ -421,7 +433,6 @@ func (op *fetchOp) reply(resp *wire.FetchResult) {
 			resp.Brokers = append(resp.Brokers, broker)
 		}
 	}
-	op.req.ReplyRaw(wire.EncodeFetch(op.req.Version, resp))
 }
 
 // fetchKey identifies a requested partition within a session.

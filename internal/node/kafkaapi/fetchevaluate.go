@@ -135,6 +135,9 @@ func (op *fetchOp) readPartition(image *metadata.Image, rack string, p *readerPa
 	*l = partitionFetchResult{key: p.Key, response: wire.NewFetchPartition(p.Key.Index)}
 	l.request = exec.Fetch{Fetch: p.NextFetch(), MaxBytes: max(0, min(p.MaxBytes, op.maxBytes-total))}
 	l.request.MinOne = total == 0 && !op.probes()
+	if l.request.Relayed = op.relay.paced; op.betweenRounds() {
+		l.request.MaxBytes, l.request.MinOne = 0, false
+	}
 	l.request.Rack = rack
 	l.request.ReadCommitted = op.readCommitted && r.consumer
 	l.request.Sent = p.Of.stream.Sent()

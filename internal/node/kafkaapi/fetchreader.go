@@ -12,6 +12,7 @@ import (
 	"github.com/highwater-io/highwater/internal/wire"
 	"github.com/highwater-io/highwater/pkg/ident"
 	"github.com/highwater-io/highwater/pkg/kafka/fetchstream"
+	"github.com/highwater-io/highwater/pkg/relay"
 	"github.com/highwater-io/highwater/pkg/replication"
 )
 
@@ -31,6 +32,7 @@ type fetchReader struct {
 	cached    *replication.CachedSession[*fetchReader]
 	memory    sessionMemory // guarded by the mutex of fetchSessions
 	lastAsked atomic.Int64
+	backlog   relay.Backlog // used by the goroutine that evaluates its request
 
 	mu          sync.Mutex // taken after a replica's, never before
 	parts       *replication.FetchSession[readerSlot]
@@ -167,7 +169,7 @@ func (r *fetchReader) partitionChanged(p *readerPart, wake bool, in *loop.Inline
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	r.parts.MarkReady(p)
-	if wake && r.op != nil {
+	if wake && r.op != nil && !r.op.relay.paced {
 		r.op.wakeLocked(in)
 	}
 }

@@ -18,6 +18,7 @@ type verifyingFetch struct {
 func (v verifyingFetch) Run(in *loop.Inline) {
 	op := v.op
 	defer op.recycle()
+	defer op.relay.round.Leave()
 	if op.reader.consumer {
 		deferredMeter(op.reader.handler.quotas, op.req)(op.verifyRecords)
 	} else {

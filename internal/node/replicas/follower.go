@@ -17,6 +17,9 @@ func (r *Replica) route() fetcher.Route {
 		return fetcher.Route{Leader: ident.NoNode}
 	}
 	route := fetcher.Route{Leader: core.CurrentLeader(), Lane: fetcher.LaneInSync, Flushed: core.FlushAlways()}
+	if r.relayed {
+		route.Lane = fetcher.LaneRelayed
+	}
 	self := r.env.Config.NodeID
 	if !slices.Contains(core.Metadata().ISR, self) {
 		route.Lane = fetcher.LaneCatchUp

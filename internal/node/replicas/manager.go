@@ -100,7 +100,7 @@ func Open(o Options) (*Manager, error) {
 		checkpoints: checkpoints, removals: m.removals, session: o.Session, leaders: o.Leaders,
 		slowLeader: m.slowLeader, copying: m.copying, cleaner: m.cleaner, keptEpoch: m.keptEpoch,
 		settings: o.Settings, flushPageCache: o.Settings.Current().FlushPageCache,
-		keeping: make(chan struct{}, smallLogWorkers),
+		keeping: make(chan struct{}, smallLogWorkers), hasRelay: o.Relay != nil,
 	}
 	m.openings = newOpenings(env, m.opener, m.applier.opened)
 	m.applier.openings = m.openings
@@ -134,7 +134,7 @@ func openServices(o Options, env *host.Env, hosted *hostedReplicas, checkpoints 
 	s.maintenance = newMaintenance(env, hosted, s.topics, s.tiers)
 	s.fetchers = fetcher.New(fetcher.Options{
 		Env: env, Pool: &wire.Pool{Dialer: o.Dialer}, Lookup: hosted.follower, BrokerEpoch: fetchEpoch,
-		Leaders: o.Leaders, Throttles: s.throttles, Metrics: o.Metrics.fetcher,
+		Leaders: o.Leaders, Throttles: s.throttles, Metrics: o.Metrics.fetcher, Relay: o.Relay,
 	})
 	return s
 }

@@ -10,6 +10,7 @@ import (
 	"github.com/highwater-io/highwater/internal/node/facts"
 	"github.com/highwater-io/highwater/internal/node/logdir"
 	"github.com/highwater-io/highwater/internal/node/loop"
+	"github.com/highwater-io/highwater/internal/node/relaying"
 	"github.com/highwater-io/highwater/internal/node/replicas/fetcher"
 	"github.com/highwater-io/highwater/internal/wire"
 	"github.com/highwater-io/highwater/pkg/ident"
@@ -54,6 +55,8 @@ type Options struct {
 	Controller  Controller
 	Session     Session
 	Leaders     LeaderObserver
+	// Relay is nil without a bucket.
+	Relay *relaying.Service
 	// Stop shuts the node down after a fatal error, or restarts it for logdir.ErrReopen.
 	Stop func(error)
 }

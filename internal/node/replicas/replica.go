@@ -34,6 +34,7 @@ type Replica struct {
 	nextToken replication.Token
 	seen      isrSeen
 	throttled throttle.Listed
+	relayed   bool // as an in-sync follower
 	quota     sizeQuota
 	produces  map[replication.Token]produceWaiter
 	deletes   map[replication.Token]func(replication.Deletion)

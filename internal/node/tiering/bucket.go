@@ -97,6 +97,9 @@ func (s *Service) logWins(image *metadata.Image, topic *metadata.Topic, state *m
 	return tiered || policy.Backup
 }
 
+// Owned reports whether the prefix is known to be this cluster's. An outage does not change that.
+func (s *Service) Owned() bool { return s.owned.Load() }
+
 // pause returns false if the service has ended.
 func (s *Service) pause(d time.Duration) bool {
 	select {

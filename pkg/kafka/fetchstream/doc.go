@@ -9,7 +9,7 @@
 // [RoundTrip] decides how many requests a follower keeps in flight.
 //
 // The code in tags*.go encodes what Highwater adds to a replica's Fetch request and response. The values are tagged
-// fields (KIP-482), which Apache Kafka and earlier versions of Highwater ignore. Each is a non-negative int64, and is
+// fields (KIP-482), which Apache Kafka and earlier versions of Highwater ignore. Each but an object's key is a non-negative int64, and is
 // omitted while it has nothing to report, as it is for an intact, untiered partition whose replicas are in sync and
 // nearby.
 package fetchstream

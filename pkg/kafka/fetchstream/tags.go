@@ -26,6 +26,11 @@ const (
 	spanFrom
 	spanNext
 	backlog
+	relayed
+	objectKey
+	objectChecksum
+	objectAt
+	objectBytes
 )
 
 // SetLogStartPending adds replication.FetchPosition.LogStartPending to a request.

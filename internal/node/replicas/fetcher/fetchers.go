@@ -6,6 +6,7 @@ import (
 	"sync/atomic"
 
 	"github.com/highwater-io/highwater/internal/node/loop"
+	"github.com/highwater-io/highwater/internal/node/relaying"
 	"github.com/highwater-io/highwater/internal/node/replicas/host"
 	"github.com/highwater-io/highwater/internal/node/replicas/throttle"
 	"github.com/highwater-io/highwater/internal/storage/exec"
@@ -42,6 +43,8 @@ type Options struct {
 	Leaders     LeaderObserver
 	Throttles   *throttle.Set
 	Metrics     Metrics
+	// Relay may be nil if no route has LaneRelayed.
+	Relay *relaying.Service
 }
 
 // Fetchers assigns each follower replica to the loop of its Route. It is safe for concurrent use.
@@ -99,6 +102,7 @@ type Lane string
 // The fetcher classes.
 const (
 	LaneInSync  Lane = "in-sync"  // acks=all waits for these
+	LaneRelayed Lane = "relayed"  // in sync, and its records come through the bucket
 	LaneCatchUp Lane = "catch-up" // not in the ISR: large responses, cold data
 	LaneCopy    Lane = "copy"     // added by a reassignment and not caught up: throttled
 )

@@ -9,6 +9,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/highwater-io/highwater/internal/node/loop"
+	"github.com/highwater-io/highwater/internal/node/relaying"
 	"github.com/highwater-io/highwater/internal/node/replicas/throttle"
 	"github.com/highwater-io/highwater/internal/wire"
 	"github.com/highwater-io/highwater/pkg/kafka/fetchstream"
@@ -46,7 +47,8 @@ const (
 type fetchLoop struct {
 	owner       *Fetchers
 	route       Route
-	connections [2]string // the names of its 2 connections in the pool
+	connections [2]string          // the names of its 2 connections in the pool
+	inboxes     [2]*relaying.Inbox // of the connections, on LaneRelayed
 	kick        chan struct{}
 	// throttles all limit the route.
 	throttles []*throttle.Throttle
@@ -88,7 +90,7 @@ func newFetchLoop(f *Fetchers, route Route) *fetchLoop {
 		owner: f, route: route, throttles: route.Throttles(f.Throttles), kick: make(chan struct{}, 1),
 		isChanged: map[Replica]bool{},
 		session:   replication.NewReaderSession[Replica](), flushing: map[Replica]bool{},
-		connections: [2]string{name + "/0", name + "/1"},
+		connections: [2]string{name + "/0", name + "/1"}, inboxes: newInboxes(f.Relay, route),
 	}
 }
 
@@ -262,7 +264,8 @@ func (l *fetchLoop) send(ctx context.Context, now time.Time, connection, maxByte
 		l.handle(flight, nil, err)
 		return
 	}
-	peer.Start(ctx, l.message(flight, maxBytes), l.timeout(), func(resp kmsg.Response, err error) {
+	timeout, handler := l.throughInbox(connection, l.timeout(), func(resp kmsg.Response, err error) {
 		l.completed(ctx, flight, resp, err)
 	})
+	peer.Start(ctx, l.message(flight, maxBytes), timeout, handler)
 }

@@ -6,6 +6,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/highwater-io/highwater/pkg/kafka/fetchstream"
+	"github.com/highwater-io/highwater/pkg/relay"
 	"github.com/highwater-io/highwater/pkg/replication"
 )
 
@@ -87,6 +88,9 @@ func (l *fetchLoop) measures(now time.Time) bool {
 func (l *fetchLoop) beginSession(asked []replication.RequestedPartition[Replica]) {
 	p := &l.pipeline
 	p.window, p.streams = p.roundTrip.Window(), nil
+	if l.relayed() {
+		p.window = fetchstream.MaxWindow
+	}
 	if !p.on() {
 		return
 	}
@@ -101,7 +105,7 @@ func (l *fetchLoop) updatePipeline() {
 	if l.session.Len() == 0 {
 		l.pipeline.roundTrip = fetchstream.RoundTrip{} // no request would notice if the leader moved
 	}
-	counts := l.pipeline.on() && l.session.Len() > 0
+	counts := l.pipeline.on() && l.session.Len() > 0 && !l.relayed()
 	switch {
 	case counts && !l.pipeline.counted:
 		l.owner.pipelined.Add(1)
@@ -138,7 +142,10 @@ func (l *fetchLoop) streamPosition(
 // may have as much in flight as a loop that is not pipelined.
 func (l *fetchLoop) responseBytes() int {
 	p := &l.pipeline
-	if !p.on() {
+	switch {
+	case l.relayed():
+		return relay.MaxResponseBytes
+	case !p.on():
 		return replicaFetchResponseMaxBytes
 	}
 	loops := max(l.owner.pipelined.Load(), 1)

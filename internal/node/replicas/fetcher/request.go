@@ -11,6 +11,7 @@ import (
 	"github.com/highwater-io/highwater/internal/wire"
 	"github.com/highwater-io/highwater/pkg/ident"
 	"github.com/highwater-io/highwater/pkg/kafka/fetchstream"
+	"github.com/highwater-io/highwater/pkg/relay"
 )
 
 // timeout is short while responses are quick, so that a dead connection delays acks=all only for seconds. It grows with
@@ -49,6 +50,13 @@ func (l *fetchLoop) message(flight *fetchFlight, maxBytes int) *kmsg.FetchReques
 	if flight.measured || r.Full() {
 		fetchstream.SetWindow(&req.UnknownTags, l.pipeline.window)
 	}
+	partitionMaxBytes := int32(replicaFetchMaxBytes)
+	if l.relayed() {
+		partitionMaxBytes = relay.MaxResponseBytes // Rounds are too rare for the usual limit.
+		if l.owner.Relay.Downloads() {
+			fetchstream.SetRelayed(&req.UnknownTags)
+		}
+	}
 	topics := map[ident.UUID]int{}
 	for _, q := range r.Partitions {
 		id := q.Key.ID()
@@ -66,7 +74,7 @@ func (l *fetchLoop) message(flight *fetchFlight, maxBytes int) *kmsg.FetchReques
 		part.FetchOffset = int64(q.Position.Offset)
 		part.LastFetchedEpoch = int32(q.Position.LastFetchedEpoch)
 		part.LogStartOffset = int64(q.Position.LogStart)
-		part.PartitionMaxBytes = replicaFetchMaxBytes
+		part.PartitionMaxBytes = partitionMaxBytes
 		fetchstream.SetLogStartPending(&part.UnknownTags, q.Position.LogStartPending)
 		fetchstream.SetCompactionBasis(&part.UnknownTags, q.Position.CompactionBasis)
 		if stream := l.pipeline.streams[q.Key]; stream != nil {

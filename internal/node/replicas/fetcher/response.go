@@ -11,6 +11,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/highwater-io/highwater/internal/node/relaying"
 	"github.com/highwater-io/highwater/internal/storage/exec"
 	"github.com/highwater-io/highwater/pkg/ident"
 	"github.com/highwater-io/highwater/pkg/kafka/fetchstream"
@@ -26,6 +27,12 @@ func (l *fetchLoop) handle(flight *fetchFlight, response kmsg.Response, err erro
 	if current {
 		l.pending = slices.Delete(l.pending, i, i+1)
 		l.patience = min(max(2*took, l.patience/2), replicaFetchPatience)
+	}
+	if errors.Is(err, relaying.ErrDownload) {
+		if current {
+			l.endSession() // The next one requests the records again, and directly.
+		}
+		return
 	}
 	if err != nil {
 		l.owner.Leaders.FetchFailed(l.route.Leader, err)
@@ -66,7 +73,11 @@ func (l *fetchLoop) handle(flight *fetchFlight, response kmsg.Response, err erro
 		t.Record(l.owner.Env.Clock.Now(), bytes)
 	}
 	l.linger = time.Now().Add(flushLinger)
-	if current && flight.measured && !l.pipeline.observe(flight, resp, took, bytes) {
+	switch {
+	case !current:
+	case l.relayed():
+		l.pipeline.lastBytes = bytes
+	case flight.measured && !l.pipeline.observe(flight, resp, took, bytes):
 		l.endSession()
 	}
 }

@@ -1,0 +1,45 @@
+package relaying
+
+import (
+	"bytes"
+	"iter"
+
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/highwater-io/highwater/pkg/buffer"
+)
+
+func partitionsOf(response *kmsg.FetchResponse) iter.Seq[*kmsg.FetchResponseTopicPartition] {
+	return func(yield func(*kmsg.FetchResponseTopicPartition) bool) {
+		for _, topic := range response.Topics {
+			for i := range topic.Partitions {
+				if !yield(&topic.Partitions[i]) {
+					return
+				}
+			}
+		}
+	}
+}
+
+func recordBytes(response *kmsg.FetchResponse) (n int64) {
+	for p := range partitionsOf(response) {
+		n += int64(len(p.RecordBatches))
+	}
+	return n
+}
+
+// detach copies what a response has in its connection's buffer, which is reused once the handler returns. The records go to into.
+func detach(response *kmsg.FetchResponse, into *buffer.Buffer) {
+	response.UnknownTags = cloneTags(&response.UnknownTags)
+	for p := range partitionsOf(response) {
+		p.UnknownTags = cloneTags(&p.UnknownTags)
+		at := len(into.B)
+		into.B = append(into.B, p.RecordBatches...)
+		p.RecordBatches = into.B[at:len(into.B):len(into.B)]
+	}
+}
+
+func cloneTags(tags *kmsg.Tags) (clone kmsg.Tags) {
+	tags.Each(func(tag uint32, value []byte) { clone.Set(tag, bytes.Clone(value)) })
+	return clone
+}

@@ -1,0 +1,185 @@
+// Package relaying carries the records of replica fetches through the cluster's bucket, by the rules of package relay. A broker
+// has one [Service], which uploads for the partitions that it leads and downloads for those that it follows.
+package relaying
+
+import (
+	"context"
+	"fmt"
+	"log/slog"
+	"strings"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"golang.org/x/sync/semaphore"
+
+	"github.com/highwater-io/highwater/internal/node/loop"
+	"github.com/highwater-io/highwater/internal/storage/tier/objstore"
+	"github.com/highwater-io/highwater/pkg/ident"
+	"github.com/highwater-io/highwater/pkg/nodeapi"
+	"github.com/highwater-io/highwater/pkg/relay"
+)
+
+// Options are the dependencies of a Service.
+type Options struct {
+	NodeID ident.NodeID
+	Logger *slog.Logger
+	Clock  loop.Clock
+	// Store has the cluster's prefix as its root.
+	Store objstore.Store
+	// Owned reports whether the prefix is known to be this cluster's.
+	Owned func() bool
+	// Deletion finds out what the store does with a deleted object.
+	Deletion func(context.Context) (nodeapi.BucketDeletion, error)
+	// MemoryBytes limits the responses that wait for their download or their turn.
+	MemoryBytes int64
+}
+
+// Service is safe for concurrent use.
+type Service struct {
+	o       Options
+	metrics metrics
+	// ctx ends with Run, and with it every request to the store.
+	ctx    context.Context
+	cancel context.CancelFunc
+	// uploading has the uploads in progress, which must end before the last sweep.
+	uploading loop.Group
+
+	uploads, downloads direction
+	rounds             rounds
+	memory             *semaphore.Weighted
+	sequence           atomic.Uint64
+	// wanted is set by each relayed fetch, and uploaded by each upload. The loops clear them.
+	wanted, uploaded atomic.Bool
+	// verdict is that of the last check of the store, or nil if no fetch has wanted the relay since that has expired.
+	verdict atomic.Pointer[verdict]
+}
+
+// verdict has the reason why the store must not get objects, or nil.
+type verdict struct {
+	problem   error
+	expiresAt ident.Instant
+}
+
+// New returns a service that uploads nothing until Run has checked the store.
+func New(o Options) *Service {
+	s := &Service{o: o, metrics: newMetrics(), memory: semaphore.NewWeighted(o.MemoryBytes)}
+	s.ctx, s.cancel = context.WithCancel(context.Background())
+	s.uploads.operation, s.downloads.operation = "upload", "download"
+	return s
+}
+
+// Run checks the store and deletes old objects. It returns once ctx has ended and the broker's own objects are deleted.
+func (s *Service) Run(ctx context.Context) {
+	var loops sync.WaitGroup
+	loops.Go(func() { loop.Every(ctx, checkPoll, func() { s.checkStore(ctx) }) })
+	loops.Go(func() { s.sweepLoop(ctx) })
+	loops.Wait()
+	s.cancel()
+	s.uploading.Stop()
+	s.sweepOwn(context.WithoutCancel(ctx))
+}
+
+const (
+	checkPoll = 250 * time.Millisecond
+	// A verdict holds for checkInterval, or for recheckInterval if the check itself has failed.
+	checkInterval, recheckInterval = time.Minute, 2 * time.Second
+)
+
+// checkStore keeps objects out of a store that would retain them. Invariant ShortLived.
+func (s *Service) checkStore(ctx context.Context) {
+	if last := s.verdict.Load(); last != nil && s.o.Clock.Now() < last.expiresAt {
+		return
+	}
+	if !s.wanted.Swap(false) {
+		s.verdict.Store(nil)
+		return
+	}
+	deletion, err := s.o.Deletion(ctx)
+	next := verdict{err, s.o.Clock.Now().Add(recheckInterval)}
+	if err == nil {
+		next.expiresAt = s.o.Clock.Now().Add(checkInterval)
+	}
+	if len(deletion.KeptBy) > 0 {
+		next.problem = fmt.Errorf("the store would keep every relayed record because of %s; turn that off for the bucket",
+			strings.Join(deletion.KeptBy, " and "))
+	}
+	s.verdict.Store(&next)
+}
+
+// Uploads reports whether a leader answers a relayed fetch in a round. Otherwise it answers like any other.
+func (s *Service) Uploads() bool {
+	s.wanted.Store(true)
+	v := s.verdict.Load()
+	return v != nil && v.problem == nil && s.o.Owned() && s.uploads.allows(s.o.Clock.Now())
+}
+
+// Downloads reports whether a follower marks its next request as relayed.
+func (s *Service) Downloads() bool { return s.downloads.allows(s.o.Clock.Now()) }
+
+// Problem returns why this broker replicates relayed topics directly, or "".
+func (s *Service) Problem() string {
+	if v := s.verdict.Load(); v != nil && v.problem != nil {
+		return v.problem.Error()
+	}
+	for _, d := range []*direction{&s.uploads, &s.downloads} {
+		if err := d.persistentError(s.o.Clock.Now()); err != nil {
+			return fmt.Sprintf("%ss fail: %v", d.operation, err)
+		}
+	}
+	return ""
+}
+
+// direction is the health of either uploads or downloads.
+type direction struct {
+	operation string
+
+	mu        sync.Mutex
+	breaker   relay.Breaker
+	lastError error
+}
+
+func (d *direction) allows(now ident.Instant) bool {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	return d.breaker.Allows(now)
+}
+
+func (d *direction) persistentError(now ident.Instant) error {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	if d.breaker.Persistent(now) {
+		return d.lastError
+	}
+	return nil
+}
+
+var errTimeout = fmt.Errorf("the store took longer than %v", relay.Timeout)
+
+// request runs an upload or a download within relay.Timeout, and records its outcome.
+func (s *Service) request(d *direction, transfer func(context.Context) error) error {
+	began := s.o.Clock.Now()
+	ctx, cancel := context.WithTimeoutCause(s.ctx, relay.Timeout, errTimeout)
+	defer cancel()
+	err := transfer(ctx)
+	now := s.o.Clock.Now()
+	if err == nil {
+		s.metrics.seconds.WithLabelValues(d.operation).Observe(now.Sub(began).Seconds())
+	}
+	if err == nil || s.ctx.Err() != nil {
+		return err
+	}
+	if ctx.Err() != nil {
+		err = context.Cause(ctx)
+	}
+	s.metrics.failures.WithLabelValues(d.operation).Inc()
+	d.mu.Lock()
+	first := d.breaker.Allows(began)
+	d.breaker.Failed(began, now)
+	d.lastError = err
+	d.mu.Unlock()
+	if first {
+		s.o.Logger.Warn("the relay failed; replicating directly for a while", "operation", d.operation, "error", err)
+	}
+	return err
+}
