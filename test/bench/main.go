@@ -20,6 +20,7 @@ import (
 	"github.com/highwater-io/highwater/test/bench/plugin"
 	"github.com/highwater-io/highwater/test/bench/quorum"
 	"github.com/highwater-io/highwater/test/bench/tiered"
+	"github.com/highwater-io/highwater/test/bench/zones"
 )
 
 type command func(ctx context.Context, args []string) error
@@ -33,6 +34,7 @@ var benchmarks = map[string]command{
 	"quorum":   quorum.Run,
 	"restore":  tiered.RunRestore,
 	"tiered":   tiered.Run,
+	"zones":    zones.Run,
 }
 
 // children are the processes that benchmarks start by running this program again.

@@ -35,6 +35,7 @@ type chunk struct {
 type direction struct {
 	from, to *net.TCPConn
 	oneWay   *atomic.Int64
+	bytes    *atomic.Int64
 	queue    chan chunk
 	blocks   chan struct{} // has an element for each full block in queue
 }
@@ -43,6 +44,7 @@ func (d *direction) receive(ctx context.Context) {
 	current, used := blockPool.Get().(*block), 0
 	for {
 		n, err := d.from.Read(current[used:])
+		d.bytes.Add(int64(n))
 		c := chunk{data: current[used : used+n], err: err, due: time.Now().Add(time.Duration(d.oneWay.Load()))}
 		if used += n; blockBytes-used < minReadBytes {
 			if !send(ctx, d.blocks, struct{}{}) {

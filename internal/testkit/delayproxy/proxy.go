@@ -17,6 +17,7 @@ type Proxy struct {
 	listener net.Listener
 	target   string
 	oneWay   atomic.Int64 // a time.Duration
+	bytes    atomic.Int64
 	cancel   context.CancelFunc
 	running  sync.WaitGroup
 }
@@ -49,6 +50,9 @@ func (p *Proxy) Addr() string { return p.listener.Addr().String() }
 // SetRoundTrip changes the delay of the bytes that arrive from now on, on all connections. Bytes keep their order.
 func (p *Proxy) SetRoundTrip(roundTrip time.Duration) { p.oneWay.Store(int64(roundTrip / 2)) }
 
+// Bytes returns how many bytes have arrived, in both directions.
+func (p *Proxy) Bytes() int64 { return p.bytes.Load() }
+
 // Close ends the listener and all connections, discards the bytes in flight, and waits for the proxy's goroutines.
 func (p *Proxy) Close() {
 	p.listener.Close()
@@ -72,7 +76,7 @@ func (p *Proxy) serve(ctx context.Context, client *net.TCPConn) {
 	var directions sync.WaitGroup
 	for _, ends := range [][2]*net.TCPConn{{client, server}, {server, client}} {
 		d := &direction{
-			from: ends[0], to: ends[1], oneWay: &p.oneWay,
+			from: ends[0], to: ends[1], oneWay: &p.oneWay, bytes: &p.bytes,
 			queue: make(chan chunk, maxChunks), blocks: make(chan struct{}, maxBlocks),
 		}
 		directions.Go(func() { d.receive(ctx) })

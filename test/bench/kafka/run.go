@@ -90,6 +90,9 @@ func measure(ctx context.Context, o options) (report.Results, error) {
 	return results, errors.Join(err, writeResults(o.json, results))
 }
 
+// Fetch is fetchKafka for the default version.
+func Fetch(ctx context.Context) (string, error) { return fetchKafka(ctx, kafkaVersion) }
+
 // fetchKafka selects a version of Kafka for the scripts in hack/kafka, downloads it, and names it and the JVM.
 func fetchKafka(ctx context.Context, version string) (string, error) {
 	if err := os.Setenv("KAFKA_VERSION", version); err != nil {

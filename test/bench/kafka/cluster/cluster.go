@@ -12,6 +12,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"github.com/highwater-io/highwater/internal/testkit/delayproxy"
+	"github.com/highwater-io/highwater/pkg/nodeapi"
 	"github.com/highwater-io/highwater/test/bench/kafka/report"
 	"github.com/highwater-io/highwater/test/nodes"
 )
@@ -35,6 +36,10 @@ type Options struct {
 	Profiling bool
 	// Proxied puts a delay proxy before each node's listener for replication. Clients and the quorum connect directly.
 	Proxied bool
+	// Zoned puts each node into a zone of its own, whose consumers it serves as a follower. It needs a secure cluster.
+	Zoned bool
+	// Bucket, if set, is Highwater's.
+	Bucket *nodeapi.Bucket
 }
 
 // Process controls a node's process.
@@ -110,6 +115,11 @@ func (c *Cluster) Start(ctx context.Context) error {
 func (c *Cluster) Prepare(ctx context.Context) error {
 	if c.System == report.Highwater || c.System == report.Release {
 		if err := c.enableFeatures(ctx); err != nil {
+			return err
+		}
+	}
+	if c.Zoned && c.System == report.Highwater {
+		if err := c.mapZones(ctx); err != nil {
 			return err
 		}
 	}

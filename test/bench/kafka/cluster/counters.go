@@ -3,6 +3,7 @@ package cluster
 import (
 	"context"
 	"fmt"
+	"slices"
 	"strconv"
 	"strings"
 
@@ -19,8 +20,8 @@ func (c *Cluster) ISRShrinks(ctx context.Context) (int64, error) {
 	return c.sum(ctx, "highwater_isr_shrinks_total{")
 }
 
-// sum adds up the series that start with prefix, over all nodes.
-func (c *Cluster) sum(ctx context.Context, prefix string) (total int64, _ error) {
+// sum adds up the series that start with a prefix, over all nodes.
+func (c *Cluster) sum(ctx context.Context, prefixes ...string) (total int64, _ error) {
 	for _, n := range c.Nodes {
 		if n.Metrics == "" {
 			continue
@@ -30,7 +31,7 @@ func (c *Cluster) sum(ctx context.Context, prefix string) (total int64, _ error)
 			return 0, err
 		}
 		for line := range strings.Lines(text) {
-			if !strings.HasPrefix(line, prefix) {
+			if !slices.ContainsFunc(prefixes, func(prefix string) bool { return strings.HasPrefix(line, prefix) }) {
 				continue
 			}
 			fields := strings.Fields(line)

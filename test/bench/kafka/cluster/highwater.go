@@ -1,11 +1,13 @@
 package cluster
 
 import (
+	"encoding/json"
 	"fmt"
 	"os"
 	"path/filepath"
 
 	"github.com/highwater-io/highwater/internal/wire/mtls/mtlstest"
+	"github.com/highwater-io/highwater/pkg/nodeapi"
 	"github.com/highwater-io/highwater/test/nodes"
 )
 
@@ -37,6 +39,16 @@ func (c *Cluster) configureHighwater() error {
 			if n.BindInternal, err = c.proxy(n.Internal, combined.Free); err != nil {
 				return err
 			}
+		}
+		if c.Zoned {
+			n.Extra.Flags = append(n.Extra.Flags, "--rack="+Zone(n.ID))
+		}
+		if c.Bucket != nil {
+			tiering, err := json.Marshal(nodeapi.Tiering{Bucket: *c.Bucket})
+			if err != nil {
+				return err
+			}
+			n.Extra.Flags = append(n.Extra.Flags, "--tiered-storage="+string(tiering))
 		}
 		node := Node{Process: n, ID: n.ID, Address: n.External, Metrics: n.HTTP}
 		if c.Profiling {

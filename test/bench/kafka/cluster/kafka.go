@@ -67,6 +67,9 @@ func (c *Cluster) configureKafka(ctx context.Context) error {
 			n.Properties += fmt.Sprintf("listeners=CONTROLLER://%s,INTERNAL://%s,EXTERNAL://%s\n",
 				n.Addresses["CONTROLLER"], bind, n.Addresses["EXTERNAL"])
 		}
+		if c.Zoned {
+			n.Properties += "replica.selector.class=org.apache.kafka.common.replica.RackAwareReplicaSelector\nbroker.rack=" + Zone(int32(i+1)) + "\n"
+		}
 		c.Nodes = append(c.Nodes, Node{Process: n, ID: int32(i + 1), Address: n.Addresses["EXTERNAL"]})
 	}
 	return combined.Format(ctx, nodes.ClusterID.String())

@@ -21,7 +21,7 @@ const namePrefix = "bench"
 // Topic describes a topic to create.
 type Topic struct {
 	Partitions int32
-	// Replicas, if given, are the nodes of the topic's only partition. The first leads it.
+	// Replicas, if given, are the nodes of every partition. The first leads them.
 	Replicas []int32
 	// Configs are added to min.insync.replicas=2, or replace it.
 	Configs map[string]string
@@ -56,7 +56,10 @@ func (c *Cluster) RequestTopic(ctx context.Context, topic Topic) (string, error)
 	}
 	if topic.Replicas != nil {
 		wanted.NumPartitions, wanted.ReplicationFactor = -1, -1
-		wanted.ReplicaAssignment = []kmsg.CreateTopicsRequestTopicReplicaAssignment{{Replicas: topic.Replicas}}
+		for index := range max(topic.Partitions, 1) {
+			assignment := kmsg.CreateTopicsRequestTopicReplicaAssignment{Partition: index, Replicas: topic.Replicas}
+			wanted.ReplicaAssignment = append(wanted.ReplicaAssignment, assignment)
+		}
 	}
 	request := kmsg.NewPtrCreateTopicsRequest()
 	request.Topics = append(request.Topics, wanted)
