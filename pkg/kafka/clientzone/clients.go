@@ -28,15 +28,24 @@ var firstSafeVersion = map[string][]int{
 	"kgo":               {1, 22, 4},
 	"librdkafka":        {2, 16, 0},
 	"sarama":            {1, 61, 1},
+	// These bindings report librdkafka's version.
+	"confluent-kafka-dotnet": {2, 16, 0},
+	"confluent-kafka-go":     {2, 16, 0},
 }
+
+// firstSafePlatform is the Confluent Platform of Kafka 3.4. Its Java clients report that number, with a suffix.
+var firstSafePlatform = []int{7, 4, 0}
 
 // LeavesCrashedFollower reports whether it is safe to redirect the software that a client has reported (KIP-511). No
 // broker can call a consumer back from a follower that no longer responds.
 func LeavesCrashedFollower(software, version string) bool {
-	if _, core, isBinding := strings.Cut(version, "-rdkafka-"); isBinding {
+	if _, core, isBinding := strings.Cut(version, "rdkafka-"); isBinding {
 		software, version = "librdkafka", core
 	}
 	first, known := firstSafeVersion[software]
+	if strings.HasSuffix(version, "-ccs") || strings.HasSuffix(version, "-ce") {
+		first = firstSafePlatform
+	}
 	parts := make([]int, 3)
 	_, err := fmt.Sscanf(strings.TrimPrefix(version, "v"), "%d.%d.%d", &parts[0], &parts[1], &parts[2])
 	return known && err == nil && slices.Compare(parts, first) >= 0

@@ -12,6 +12,8 @@ func TestOnlyKnownReleasesAreRedirected(t *testing.T) {
 		"sarama v1.62.0": true, "sarama dev": false,
 		"librdkafka 2.16.0": true, "librdkafka 2.0.2": false,
 		"confluent-kafka-python 2.16.2-rdkafka-2.16.2": true, "confluent-kafka-python 2.16.2-rdkafka-2.0.2": false,
+		"apache-kafka-java 6.2.0-ccs": false, "apache-kafka-java 7.3.1-ce": false, "confluent-kafka-go 2.16.0": true,
+		"confluent-kafka-javascript 1.9.0-librdkafka-2.16.0": true, "confluent-kafka-dotnet 2.3.0": false,
 		"another 9.9.9": false, " ": false,
 	} {
 		if name, version, _ := strings.Cut(software, " "); LeavesCrashedFollower(name, version) != want {

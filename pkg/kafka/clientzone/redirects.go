@@ -1,6 +1,7 @@
 package clientzone
 
 import (
+	"slices"
 	"time"
 
 	"github.com/highwater-io/highwater/pkg/ident"
@@ -21,8 +22,10 @@ type Redirects struct {
 	// staying is set from the first request after a redirect to a follower, which arrived at stayStart.
 	staying   bool
 	stayStart ident.Instant
-	// stay doubles with each redirect that comes before settledAt.
+	// stay doubles each time that the partition sampled is redirected again before settledAt. Clients keep a follower for each
+	// partition, so the redirect of another one does not mean that they have returned early.
 	stay      time.Duration
+	sampled   ident.TopicPartition
 	settledAt ident.Instant
 
 	toLeader bool
@@ -40,7 +43,9 @@ type Permit struct {
 
 // Outcome is what a response had for any of its partitions.
 type Outcome struct {
-	ToFollower, ToLeader bool
+	// ToFollower lists the partitions that a leader has redirected.
+	ToFollower []ident.TopicPartition
+	ToLeader   bool
 	// Rejected stands for NOT_LEADER_OR_FOLLOWER.
 	Rejected bool
 	// FollowerRead is set if a follower has served a partition, with or without records.
@@ -57,12 +62,13 @@ func (r *Redirects) Requested(now ident.Instant) Permit {
 
 // Responded records a response.
 func (r *Redirects) Responded(now ident.Instant, o Outcome) {
-	if o.ToFollower {
-		r.stay = min(2*r.stay, maxStay)
+	if len(o.ToFollower) > 0 {
+		r.staying = false
 		if now >= r.settledAt {
-			r.stay = MinStay
+			r.stay, r.sampled, r.settledAt = MinStay, o.ToFollower[0], now.Add(settledAfter)
+		} else if slices.Contains(o.ToFollower, r.sampled) {
+			r.stay, r.settledAt = min(2*r.stay, maxStay), now.Add(settledAfter)
 		}
-		r.staying, r.settledAt = false, now.Add(settledAfter)
 	}
 	// Invariant FollowerAlternates. A consumer that reads from a follower gets the redirect first, because it backs off
 	// after the error.
