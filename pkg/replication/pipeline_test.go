@@ -67,3 +67,27 @@ func TestSlowLeaderMeasuresAFollowerThatIsAlwaysSentAhead(t *testing.T) {
 		t.Errorf("the follower's latency is %s, want 3 s", got)
 	}
 }
+
+// The store's delay keeps a busy leader's latest records unsent at every fetch, although the follower keeps up.
+func TestRelayedFollowerStaysInSyncWhileRecordsWaitForARound(t *testing.T) {
+	const unsent, inFlight = 3, 8
+	b := newBench(Config{})
+	b.lead(1, 1, 2, 3)
+	for i := range ident.Offset(1000) {
+		b.produce(Token(i), 1, 1)
+		downloaded := max(i-unsent-inFlight, 0)
+		for n, offset := range []ident.Offset{downloaded, min(downloaded, 100)} { // Broker 3 stops appending.
+			id := 2 + n
+			b.step(Fetch{
+				Replica: ident.NodeID(id), BrokerEpoch: 100 + int64(id), LeaderEpoch: b.r.LeaderEpoch(), Offset: offset, LastFetchedEpoch: -1,
+				Sent: EpochEnd{Epoch: 5, End: max(i-unsent, 0)}, Relayed: true,
+			})
+		}
+		if b.wait(100 * time.Millisecond); b.r.Pending() {
+			b.commit()
+		}
+	}
+	if isr := b.r.Metadata().ISR; len(isr) != 2 || isr[1] != 2 {
+		t.Errorf("the ISR is %v, want 1 and 2", isr)
+	}
+}

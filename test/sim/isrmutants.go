@@ -170,6 +170,15 @@ var isrMutants = []overlay{
 		file: "pkg/replication/progress.go", from: "p.logEnd = fetch.Offset", to: "p.logEnd = max(fetch.Offset, fetch.Sent.End)",
 	},
 	{
+		name: "uploaded-is-replicated", mistake: "a relayed record counts as replicated when the leader has uploaded it", within: 1000,
+		file: "pkg/replication/progress.go", from: "p.logEnd = fetch.Offset",
+		to: "if p.logEnd = fetch.Offset; fetch.Relayed { p.logEnd = max(fetch.Offset, fetch.Sent.End) }",
+	},
+	{
+		name: "download-unchecked", mistake: "a follower relies on the batches' own checksums for a relayed object", within: 1000,
+		file: "pkg/relay/reference.go", from: "if sum != r.Checksum {", to: "if false {",
+	},
+	{
 		name: "stream-gap", mistake: "a follower appends a response that does not start at its log end", within: 300,
 		file: "pkg/kafka/fetchstream/stream.go", from: "case span.From != r.next:", to: "case false:",
 	},

@@ -117,6 +117,7 @@ type isrSim struct {
 	flush      isrFlush
 	ambush     isrAmbush
 	lastStream fetchstream.ID
+	storeDice  Dice // of the relay
 	// txns is set if transactional producers replace the producers, and the consumers are read_committed.
 	txns        *txnSim
 	shardCounts shardCounts
@@ -142,7 +143,7 @@ func newCluster(o ISROptions, topics []isrTopic) *isrSim {
 	w := NewWorld(o.Seed)
 	w.Verbose = o.Verbose
 	s := &isrSim{opts: o, plan: newISRPlan(o), w: w, topics: topics, image: metadata.Empty()}
-	s.check = newClusterChecker(s)
+	s.check, s.storeDice = newClusterChecker(s), NewDice(o.Seed, relayStream)
 	below := s.plan.quorumBelow(NewDice(o.Seed, planStream+2))
 	s.q = newQuorumIn(w, QuorumOptions{Seed: o.Seed}, below, s)
 	s.net, s.control = NewNetwork(w, Calm), NewNetwork(w, Calm)

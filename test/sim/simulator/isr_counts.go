@@ -16,6 +16,7 @@ type ISRCounts struct {
 	Pauses, Cuts, Slow, Ghosts, Ambushes                     int
 	Standing                                                 int // fetches of a session that say nothing new
 	SentAhead, StreamRestarts                                int // responses with records beyond the fetch offset; that did not continue a log
+	Relayed, FailedDownloads                                 int // responses whose records came through the store; that it lost or corrupted
 	Truncations, Resets                                      int // of followers' logs: the end cut off; begun anew at the leader's start
 	Retentions, MinISRs, Switches, Features                  int
 	Rots, Damages, Quarantines, Refills                      int // bits flipped; found; logs cut for it; made whole again

@@ -2,8 +2,10 @@ package simulator
 
 import (
 	"slices"
+	"time"
 
 	"github.com/highwater-io/highwater/internal/storage/exec"
+	"github.com/highwater-io/highwater/pkg/ident"
 	"github.com/highwater-io/highwater/pkg/kafka/fetchstream"
 	"github.com/highwater-io/highwater/pkg/replication"
 )
@@ -45,9 +47,17 @@ func (r *isrReplica) requestStream(responses int) {
 	n, id, life := r.n, r.stream.ID(), r.n.life
 	position := r.stream.Position()
 	leader, fetch := r.fetchOf(position)
-	fetch.MaxBytes = isrStreamBytes
-	respond := func(span fetchstream.Span, resp exec.FetchResponse) {
-		n.s.net.Send(leader.id, n.id, func() { r.deliver(life, func() { r.receive(span, resp) }) })
+	fetch.MaxBytes, fetch.Relayed = isrStreamBytes, r.relays()
+	respond := func(span fetchstream.Span, resp exec.FetchResponse, object *isrObject) {
+		n.s.net.Send(leader.id, n.id, func() {
+			r.deliver(life, func() {
+				if fetch.Relayed || object != nil {
+					r.download(span, resp, object)
+				} else {
+					r.receive(span, resp)
+				}
+			})
+		})
 	}
 	n.s.net.Send(n.id, leader.id, func() {
 		leader.deliver(leader.life, func() { leader.serveStream(r.p.index, id, fetch, responses, respond) })
@@ -94,13 +104,16 @@ type isrSender struct {
 	id        fetchstream.ID
 	fetch     exec.Fetch // the latest
 	responses int        // that may be sent
-	respond   func(fetchstream.Span, exec.FetchResponse)
+	respond   isrResponder
+	// uploadedAt is when the latest relayed response leaves.
+	uploadedAt ident.Instant
 }
 
+// isrResponder sends a response, whose records are in object unless that is nil.
+type isrResponder func(span fetchstream.Span, resp exec.FetchResponse, object *isrObject)
+
 // serveStream handles a pipelined request. Its fetch offset counts immediately, whichever request carries records next.
-func (n *isrNode) serveStream(
-	index int, id fetchstream.ID, f exec.Fetch, responses int, respond func(fetchstream.Span, exec.FetchResponse),
-) {
+func (n *isrNode) serveStream(index int, id fetchstream.ID, f exec.Fetch, responses int, respond isrResponder) {
 	key := isrSenderKey{readerOf(f), index}
 	s := n.senders[key]
 	if s == nil {
@@ -131,8 +144,14 @@ func (n *isrNode) sendNext(index int, s *isrSender, again bool) {
 			n.s.counts.SentAhead++
 		}
 		s.responses--
-		s.respond(span, responseOf(res, records))
-		n.after(0, func() {
+		var pause time.Duration
+		if f.Relayed {
+			pause = isrRound
+			n.upload(s, span, responseOf(res, records))
+		} else {
+			s.respond(span, responseOf(res, records), nil)
+		}
+		n.after(pause, func() {
 			if s.responses > 0 {
 				n.sendNext(index, s, true)
 			}

@@ -18,14 +18,15 @@ const (
 	traitELR      = "elr"      // eligible leader replicas are kept: any machine may lose its memory as long as only one has
 	traitGhosts   = "ghosts"   // what earlier lives of a node have sent arrives late, again and again
 	traitPipeline = "pipeline" // most followers are pipelined
+	traitRelay    = "relay"    // their records travel through a store
 )
 
 var isrTraitNames = []string{
 	traitNoise, traitSlowDisk, traitLate, traitPolicy, traitUnclean, traitCompact, traitDeletes, traitReassign, traitClocks, traitRot, traitGhosts, traitSnapshot, traitELR,
-	traitPipeline,
+	traitPipeline, traitRelay,
 }
 
-// isrTraitChances are per thousand schedules. traitPipeline is drawn last, so that skipping it replays older seeds.
+// isrTraitChances are per thousand schedules. traitPipeline and traitRelay are drawn last, so that skipping them replays older seeds.
 var isrTraitChances = []int{800, 300, 500, 500, 300, 250, 400, 750, 300, 400, 300, 300, 750}
 
 // allTraits are those of both kinds of schedule.
@@ -96,6 +97,7 @@ func newISRPlan(opts ISROptions) *isrPlan {
 	p.proposals = drawEvents(opts.Seed, 'p', d, d.Between(0, time.Second), p.faultTime, 50*time.Millisecond, proposalGap)
 	if d.Chance(500) && !opts.Skip[traitPipeline] {
 		p.traits[traitPipeline] = true
+		p.traits[traitRelay] = d.Chance(400) && !opts.Skip[traitRelay]
 	}
 	return p
 }

@@ -27,6 +27,7 @@ type isrReplica struct {
 
 	stream         *fetchstream.Receiver // of a pipelined follower
 	streamRequests int
+	isrDownloads
 
 	token    replication.Token
 	produces map[replication.Token]func(exec.Produced)
