@@ -17,6 +17,10 @@ const (
 	ReplicaSetRestorePointsValid = "RestorePointsValid"
 )
 
+// ReplicaSetRelaying indicates whether the topics with the config highwater.relay.enable can replicate through the bucket. It
+// is present only while there is such a topic, and does not affect readiness.
+const ReplicaSetRelaying = "Relaying"
+
 // PartitionUploadsCurrent indicates whether the leader's uploads to the bucket keep up. It is present only if the
 // partition is tiered or backed up, and does not affect readiness. Without a leader it is absent until the next one
 // reports, unless it was False.
@@ -50,6 +54,15 @@ const (
 	// ReasonConditionalWritesIgnored: the object store overwrites an object despite create-if-absent, so it cannot fence a
 	// deposed leader. Remedy: upgrade the store, or use another.
 	ReasonConditionalWritesIgnored = "ConditionalWritesIgnored"
+
+	// ReasonRelayReady: nothing keeps those topics from the relay. Below about 1.6 MB/s, a leader still sends directly.
+	ReasonRelayReady = "RelayReady"
+	// ReasonNotEligible: a topic asks for the relay, but the cluster lacks what the message names. It replicates directly.
+	// Remedy: follow the message, or remove the config.
+	ReasonNotEligible = "NotEligible"
+	// ReasonStoreFailing: the store is slow or down, loses objects or keeps deleted ones, so a broker replicates directly.
+	// Remedy: check the store. The broker retries by itself.
+	ReasonStoreFailing = "StoreFailing"
 
 	// ReasonUpToDate: no upload is overdue.
 	ReasonUpToDate = "UpToDate"
@@ -151,6 +164,10 @@ func tieredRows() (rows []ConditionRow) {
 	add(KindReplicaSet, ReplicaSetRestorePointsValid, no,
 		ReasonRestorePointsOverdue, ReasonRequestDelayed, ReasonRestorePointsFailing, ReasonRestorePointIncomplete, ReasonRestorePointDamaged)
 	add(KindReplicaSet, ReplicaSetRestorePointsValid, unknown, ReasonPending, ReasonHibernated)
+
+	add(KindReplicaSet, ReplicaSetRelaying, yes, ReasonRelayReady)
+	add(KindReplicaSet, ReplicaSetRelaying, no, ReasonNotEligible, ReasonStoreFailing)
+	add(KindReplicaSet, ReplicaSetRelaying, unknown, ReasonHibernated)
 
 	add(KindPartition, PartitionUploadsCurrent, yes, ReasonUpToDate)
 	add(KindPartition, PartitionUploadsCurrent, no, uploads...)

@@ -394,7 +394,7 @@ type ReplicaSetStatus struct {
 
 	// conditions has the types Ready, QuorumAvailable, ReplicasAvailable, PartitionsInSync, Progressing,
 	// SnapshotInstalling, Balanced, Secured, CertificatesValid, Reconciling and Stalled. Tiered storage adds
-	// BucketAvailable, BackupCurrent and Restored.
+	// BucketAvailable, BackupCurrent, RestorePointsValid and Restored, and a relayed topic adds Relaying.
 	// +optional
 	// +listType=map
 	// +listMapKey=type

@@ -9,6 +9,8 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"github.com/highwater-io/highwater/pkg/kafka/activity"
+	"github.com/highwater-io/highwater/pkg/relay"
+	"github.com/highwater-io/highwater/pkg/topicconfig"
 )
 
 // Change is something that a user can do to keep bytes within a zone.
@@ -20,6 +22,7 @@ const (
 	LocalLeaders  Change = "local-leaders"
 	AddReplica    Change = "add-replica"
 	MoveClient    Change = "move-client"
+	Relay         Change = "relay"
 )
 
 var remedies = map[Change]string{
@@ -29,6 +32,8 @@ var remedies = map[Change]string{
 	AddReplica: "The consumers' zone has no in-sync replica. Rebalance, or raise the replication factor; " +
 		"a further replica adds the topic's write rate to the replication.",
 	MoveClient: "The clients' zone has no broker. Move them to one that has, or correct its name in spec.rack.clientZones.",
+	Relay: "Leaders send records to followers in other zones. Set the topic config " + topicconfig.RelayEnable + "=true to send them " +
+		"through the bucket, which adds about 300 ms to acks=all. The saving assumes that all these topics do.",
 }
 
 // Saving is the most that a Change saves.
@@ -46,7 +51,8 @@ type ZoneLoad struct {
 	Produce     float64 `json:"produceBytesPerSecond"`
 	Replication float64 `json:"replicationBytesPerSecond"`
 	Consume     float64 `json:"consumeBytesPerSecond"`
-	Local       float64 `json:"localBytesPerSecond"`
+	// Local has the bytes that stay in a zone, or are relayed through the bucket.
+	Local float64 `json:"localBytesPerSecond"`
 	// Unknown has the bytes of clients and brokers without a known zone. No cost or saving includes them.
 	Unknown float64 `json:"unknownBytesPerSecond"`
 	// Cost is that of 30 days at these rates.
@@ -71,8 +77,8 @@ func (z *ZoneLoad) add(c *activity.Counters, seconds float64, replication bool) 
 	} else {
 		z.Consume += rate(out.Crossed())
 	}
-	z.Local += rate(in.Local + out.Local)
-	z.Unknown += rate(c.BytesIn - in.Crossed() - in.Local + c.BytesOut - out.Crossed() - out.Local)
+	z.Local += rate(in.Local + out.Local + out.Relayed)
+	z.Unknown += rate(c.BytesIn - in.Crossed() - in.Local + c.BytesOut - out.Crossed() - out.Local - out.Relayed)
 	z.save(FollowerReads, rate(out.Avoidable))
 	z.save(LocalLeaders, rate(in.Avoidable))
 	z.save(AddReplica, rate(out.NoReplica))
@@ -114,6 +120,17 @@ func CollectZones(ctx context.Context, client *kgo.Client, by Subject, price Pri
 	return top, nil
 }
 
+// relayShare returns the part of a leader's direct replication that the relay would save. Its requests cost about as much as the
+// rate at which it starts.
+func relayShare(load *activity.Load) float64 {
+	var bytes int64
+	for _, e := range load.Entries {
+		bytes += e.Counters.PathsOut.Crossed() + e.Counters.PathsOut.Relayed
+	}
+	breakEven := relay.MinRoundBytes / relay.Interval.Seconds() * secondsOf(load.Duration)
+	return 1 - breakEven/max(float64(bytes), breakEven)
+}
+
 // addZones sets the rows and the total.
 func (top *Top) addZones(clients sources, replicated map[int32]activity.Load, price Price) {
 	top.Zones, top.Price = &ZoneLoad{}, price
@@ -138,12 +155,17 @@ func (top *Top) addZones(clients sources, replicated map[int32]activity.Load, pr
 		}
 	}
 	for id, load := range replicated {
+		share := relayShare(&load)
 		for _, e := range load.Entries {
 			name := Name{Followers: true} // No client sends these bytes.
 			if top.By == Topics || top.By == Brokers {
 				name = nameOf(top.By, id, e.Key, nil)
 			}
 			add(name, &load, &e.Counters, true)
+			if saved := share * float64(e.Counters.PathsOut.Crossed()) / secondsOf(load.Duration); saved > 0 {
+				byName[name].Zones.save(Relay, saved)
+				top.Zones.save(Relay, saved)
+			}
 		}
 	}
 	top.Zones.finish(price)

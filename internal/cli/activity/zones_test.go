@@ -48,18 +48,18 @@ func TestZonesByClientArePricedAndNameTheirChange(t *testing.T) {
 		client("admin", activity.Counters{Requests: 100}))
 	expectInOrder(t, got,
 		"HOST ZONE PRODUCE/S REPLICATION/S CONSUME/S UNKNOWN/S LOCAL/S COST/MONTH SAVES/MONTH CHANGE",
-		"(replication) - - - - 5.7 MiB - - 976.6 KiB 311.04 - -",
+		"(replication) - - - - 5.7 MiB - - 976.6 KiB 311.04 141.17 relay",
 		"reader User:app h b - - 4.8 MiB - - 259.20 207.36 follower-reads,add-replica",
 		"outside User:app h unknown - - - 3.8 MiB - - - -",
 		"writer User:app h a 1.9 MiB - - - 976.6 KiB 103.68 103.68 local-leaders (total)",
-		"1.9 MiB 5.7 MiB 4.8 MiB 3.8 MiB 1.9 MiB 673.92 311.04",
-		"follower-reads saves up to 2.9 MiB/s, or 155.52 a month", "local-leaders saves", "add-replica saves", "3.8 MiB/s have an unknown zone")
+		"1.9 MiB 5.7 MiB 4.8 MiB 3.8 MiB 1.9 MiB 673.92 452.21",
+		"follower-reads saves up to 2.9 MiB/s, or 155.52 a month", "relay saves", "local-leaders saves", "add-replica saves", "3.8 MiB/s have an unknown zone")
 }
 
 func TestZonesByTopicIncludeReplicationAndHaveNoCostWithoutAPrice(t *testing.T) {
 	got := printedZones(t, Topics, 0,
 		activity.Entry{Key: activity.Key{Topic: "orders"}, Counters: activity.Counters{BytesIn: mb, PathsIn: activity.Paths{NoBroker: mb}}})
-	expectInOrder(t, got, "TOPIC PRODUCE/S REPLICATION/S CONSUME/S UNKNOWN/S LOCAL/S SAVES/S CHANGE orders 976.6 KiB 5.7 MiB - - 976.6 KiB 976.6 KiB move-client (total)",
+	expectInOrder(t, got, "TOPIC PRODUCE/S REPLICATION/S CONSUME/S UNKNOWN/S LOCAL/S SAVES/S CHANGE orders 976.6 KiB 5.7 MiB - - 976.6 KiB 3.6 MiB relay,move-client (total)",
 		"move-client saves up to 976.6 KiB/s. The")
 }
 
@@ -72,5 +72,14 @@ func TestPriceMustBeAPositiveNumber(t *testing.T) {
 	}
 	if err := price.Set("0.02"); err != nil || price != 0.02 {
 		t.Errorf("got %v, %v", price, err)
+	}
+}
+
+func TestTheRelaySavesNothingBelowItsBreakEven(t *testing.T) {
+	for bytes, want := range map[activity.Paths]float64{{Required: 3_000_000}: 0, {Required: 32_768_000}: 0.9, {Required: 768_000, Relayed: 32_000_000}: 0.9} {
+		load := activity.Load{Duration: time.Second, Entries: []activity.Entry{{Counters: activity.Counters{PathsOut: bytes}}}}
+		if got := relayShare(&load); got != want {
+			t.Errorf("%+v: the relay saves %v, want %v", bytes, got, want)
+		}
 	}
 }

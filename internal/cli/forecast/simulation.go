@@ -82,6 +82,7 @@ func Change(ctx context.Context, in Input) (*Plan, error) {
 	s.reportBlockers(in.Applied)
 	s.warnOfMissingClasses(ctx)
 	s.reportBucket()
+	s.reportRelay()
 	s.reportRoutes()
 	s.reportRestore()
 	s.reportRestorePoints()

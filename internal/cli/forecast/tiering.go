@@ -85,6 +85,16 @@ func (s *simulation) reportBucket() {
 	}
 }
 
+// reportRelay warns of a change after which a topic that asks for the relay cannot use it.
+func (s *simulation) reportRelay() {
+	rs := s.replicaSet()
+	before := meta.FindStatusCondition(s.current.Status.Conditions, hwv1alpha1.ReplicaSetRelaying)
+	after := meta.FindStatusCondition(rs.Status.Conditions, hwv1alpha1.ReplicaSetRelaying)
+	if after != nil && after.Reason == hwv1alpha1.ReasonNotEligible && (before == nil || before.Message != after.Message) {
+		s.rec.plan.Warnings = append(s.rec.plan.Warnings, noticeOf(rs, after))
+	}
+}
+
 // reportRestore adds a step for a restore that is not complete. The nodes carry it out, from a backup that a plan cannot read.
 func (s *simulation) reportRestore() {
 	rs := s.inForce()

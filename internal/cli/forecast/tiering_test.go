@@ -11,6 +11,7 @@ import (
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
 	"github.com/highwater-io/highwater/controllers/cluster"
 	"github.com/highwater-io/highwater/pkg/nodeapi"
+	"github.com/highwater-io/highwater/pkg/topicconfig"
 )
 
 const tailBytes = 100
@@ -196,4 +197,14 @@ func TestChangesOfRestorePoints(t *testing.T) {
 	f.expect(f.plan(edit(erase(4))))
 	f.expectText(lossTexts(f.plan(edit(keep("1h"))).Losses), "DurabilityLowered: new restore points are kept for 1h instead of 7d")
 	f.expectText(lossTexts(f.plan(edit(keep(hwv1alpha1.KeepNone))).Losses), "DurabilityLowered: no new restore point")
+}
+
+func TestAPlanWarnsOfARelayedTopicThatStaysDirect(t *testing.T) {
+	f := newFixture(t, newReplicaSet(3), pinned("orders", 0, 1, 2))
+	plan := f.plan(edited(f, "orders", func(p *hwv1alpha1.Partition) {
+		p.Spec.Config = map[string]hwv1alpha1.ConfigValue{topicconfig.RelayEnable: "true"}
+	}))
+	if !slices.ContainsFunc(plan.Warnings, func(n Notice) bool { return strings.Contains(n.Message, "topic orders replicates directly") }) {
+		t.Errorf("the warnings are %+v", plan.Warnings)
+	}
 }

@@ -195,6 +195,7 @@ type TieredStorage struct {
 
 	RestorePoints      *hwv1alpha1.RestorePointsStatus `json:"restorePoints,omitempty"`
 	RestorePointsValid metav1.Condition                `json:"restorePointsValid,omitzero"`
+	Relaying           metav1.Condition                `json:"relaying,omitzero"`
 	// UploadsBehind is ordered by topic and index, with internal topics last.
 	UploadsBehind []UploadProblem `json:"uploadsBehind,omitempty"`
 }

@@ -29,6 +29,7 @@ func tieredStorage(o *observed) *TieredStorage {
 		Backup: o.rs.Status.Backup, BackupCurrent: condition(o.rs, hwv1alpha1.ReplicaSetBackupCurrent),
 		Restore: o.rs.Status.Restore, Restored: condition(o.rs, hwv1alpha1.ReplicaSetRestored), UploadsBehind: uploadsBehind(o),
 		RestorePoints: o.rs.Status.RestorePoints, RestorePointsValid: condition(o.rs, hwv1alpha1.ReplicaSetRestorePointsValid),
+		Relaying: condition(o.rs, hwv1alpha1.ReplicaSetRelaying),
 	}
 }
 
@@ -100,6 +101,7 @@ func (t *TieredStorage) degradations() (problems []string) {
 	}
 	add("The backup is behind", t.BackupCurrent)
 	add("The restore points need attention", t.RestorePointsValid)
+	add("The relay is bypassed", t.Relaying)
 	return problems
 }
 

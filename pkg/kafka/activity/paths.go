@@ -12,6 +12,8 @@ type Paths struct {
 	NoBroker int64 `json:"noBroker,omitempty"`
 	// Required bytes can come only from the leader: those for followers, share groups and Mirrors, and uploaded records.
 	Required int64 `json:"required,omitempty"`
+	// Relayed bytes went to a follower through the bucket, so they did not cross.
+	Relayed int64 `json:"relayed,omitempty"`
 }
 
 // Crossed returns the bytes that crossed zones.
@@ -23,4 +25,5 @@ func (p *Paths) add(other *Paths) {
 	p.NoReplica += other.NoReplica
 	p.NoBroker += other.NoBroker
 	p.Required += other.Required
+	p.Relayed += other.Relayed
 }

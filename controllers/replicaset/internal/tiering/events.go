@@ -39,6 +39,7 @@ func Events(before, after *hwv1alpha1.ReplicaSetStatus) (events []report.Event) 
 	transition(hwv1alpha1.ReplicaSetBucketAvailable, hwv1alpha1.EventBucketAvailable, hwv1alpha1.EventBucketUnavailable, true)
 	transition(hwv1alpha1.ReplicaSetBackupCurrent, hwv1alpha1.EventBackupCurrent, hwv1alpha1.EventBackupBehind, false)
 	transition(hwv1alpha1.ReplicaSetRestorePointsValid, hwv1alpha1.EventRestorePointsValid, hwv1alpha1.EventRestorePointsInvalid, true)
+	transition(hwv1alpha1.ReplicaSetRelaying, hwv1alpha1.EventRelayReady, hwv1alpha1.EventRelayBypassed, true)
 	events = append(events, requestEvents(before.RestorePoints, after)...)
 	if is := after.Restore; is != nil && is.BackupTime != nil && (before.Restore == nil || before.Restore.BackupTime == nil) {
 		events = append(events, report.Event{

@@ -45,7 +45,7 @@ type Result struct {
 	// Recheck is when to evaluate again, or 0 without a bucket and during hibernation.
 	Recheck time.Duration
 
-	available, current, restored, valid, ready finding
+	available, current, restored, valid, relaying, ready finding
 }
 
 // finding is the value of a condition. The zero value omits it.
@@ -109,9 +109,10 @@ func Evaluate(in Input) (r Result) {
 	r.Bucket = in.ownedBucket()
 	staged.Status.Bucket = r.Bucket
 	if specs.Bucket(in.RS) == nil && len(Pods(in.Snapshot)) == 0 {
-		return Result{Marks: in.points().marks(finding{})} // The undo of a deletion needs them without a bucket too.
+		// The undo of a deletion needs the marks without a bucket too.
+		return Result{Marks: in.points().marks(finding{}), relaying: in.relaying()}
 	}
-	r.Held, r.available = in.heldBucket(), in.availability()
+	r.Held, r.available, r.relaying = in.heldBucket(), in.availability(), in.relaying()
 	r.Restore, r.restored = in.restore()
 	staged.Status.Restore = r.Restore
 	r.Backup, r.current = in.backup(r.available)
@@ -140,11 +141,11 @@ func (r Result) Apply(rs *hwv1alpha1.ReplicaSet) *hwv1alpha1.ReplicaSet {
 // NotReady returns why the bucket keeps a new cluster from being ready. The reason is "" if it does not.
 func (r Result) NotReady() (reason, message string) { return r.ready.reason, r.ready.message }
 
-// SetConditions sets or omits the 4 conditions.
+// SetConditions sets or omits the 5 conditions.
 func (r Result) SetConditions(c *report.Conditions, hibernated bool) {
 	for condition, f := range map[string]finding{
 		hwv1alpha1.ReplicaSetBucketAvailable: r.available, hwv1alpha1.ReplicaSetBackupCurrent: r.current, hwv1alpha1.ReplicaSetRestored: r.restored,
-		hwv1alpha1.ReplicaSetRestorePointsValid: r.valid,
+		hwv1alpha1.ReplicaSetRestorePointsValid: r.valid, hwv1alpha1.ReplicaSetRelaying: r.relaying,
 	} {
 		switch {
 		case f == finding{}:
