@@ -38,6 +38,7 @@ type Budget struct {
 	// Transactions covers the transactional ids that a broker coordinates, and their open transactions.
 	Transactions *Quota
 	// PipelinedBytes bounds the records in flight to pipelined followers. They occupy socket buffers, not the heap.
+	// The downloads of relayed records may take as much again, on the heap.
 	PipelinedBytes int64
 	// CleanerMapBytes bounds the key map of log compaction, and IndexCacheBytes the cached indexes of sealed segments.
 	CleanerMapBytes, IndexCacheBytes int64

@@ -159,7 +159,7 @@ type TieringReport struct {
 	Bucket  *TieringProblem `json:"bucket,omitempty"`
 	// DeletionsRejected is set if the store has denied a deletion in the last 2 hours.
 	DeletionsRejected bool `json:"deletionsRejected,omitempty"`
-	// RelayProblem is why the store keeps the broker from relaying the records of a topic that asks for it.
+	// RelayProblem is why the store keeps the broker from relaying the records of a relayed topic.
 	RelayProblem string `json:"relayProblem,omitempty"`
 	// MetadataBackupAtMs is the time of the last metadata that this node has uploaded, and MetadataBackup why it has failed since.
 	MetadataBackupAtMs int64           `json:"metadataBackupAtMs,omitempty"`

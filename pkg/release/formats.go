@@ -62,7 +62,7 @@ var (
 		"Until then, a rotation with an overlap waits.")
 	// RelayedObjects wait because 0.4.0 would never delete them.
 	RelayedObjects = afterFinalizing("Relayed records in the bucket", 5,
-		"Until then, topics with `highwater.relay.enable` replicate directly.")
+		"Until then, topics with `highwater.relay.enable` replicate directly. Remove that config before a rollback: 0.4.0's operator rejects a spec with it.")
 	// VersionMarks exist because 0.4.0 does not check the format version, but rejects a file with a later header.
 	VersionMarks = afterFinalizing("Version 2 of `metadata/meta.properties` and of metadata backups", 5,
 		"0.4.0 does not start on such a volume, and does not read such a backup.")

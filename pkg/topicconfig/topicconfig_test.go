@@ -183,7 +183,7 @@ func TestDescribeNamesSourceAndSynonyms(t *testing.T) {
 	node := Defaults{MinInsyncReplicas: "2"}
 	topic := Set{Topic: func(name string) (string, bool) { return "3", name == MinInsyncReplicas }}
 	all := node.Describe(topic, nil, false, false)
-	if len(all) != len(table) || all[0].ConfigSynonyms != nil || all[0].Documentation != nil {
+	if len(all) != len(table)-1 || all[0].ConfigSynonyms != nil || all[0].Documentation != nil {
 		t.Fatalf("got %d configs, first %+v", len(all), all[0])
 	}
 	some := node.Describe(topic, []string{MinInsyncReplicas, "no.such.key"}, true, true)
@@ -255,9 +255,17 @@ func TestTheClusterSetsTheMinISR(t *testing.T) {
 	}
 }
 
+func TestTheConfigThatKafkaLacksIsDescribedOnlyWhereItIsSet(t *testing.T) {
+	for want, configs := range []map[string]string{nil, {RelayEnable: "false"}} {
+		if got := Defaults(nil).Describe(Set{Topic: From(configs)}, []string{RelayEnable}, false, false); len(got) != want {
+			t.Errorf("%v is described as %+v", configs, got)
+		}
+	}
+}
+
 func TestCreatedAnswersEveryKey(t *testing.T) {
 	got := Defaults(nil).Created(Set{})
-	if len(got) != len(table) || got[0].Name != CleanupPolicy || *got[0].Value != "delete" || got[0].Source != int8(kmsg.ConfigSourceDefaultConfig) {
+	if len(got) != len(table)-1 || got[0].Name != CleanupPolicy || *got[0].Value != "delete" || got[0].Source != int8(kmsg.ConfigSourceDefaultConfig) {
 		t.Errorf("got %+v", got)
 	}
 }

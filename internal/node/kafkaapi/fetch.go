@@ -111,7 +111,7 @@ func (h *fetchHandler) handle(req *wire.Request) {
 		h.awaitFetchLeaders(req, body)
 	} else {
 		op.window = fetchstream.Window(&body.UnknownTags)
-		op.relay.paced = h.relays(body, op.window)
+		op.relay.inRounds = h.relays(body, op.window)
 	}
 	if limit, ok := lookupQuota(h.quotas, req, quota.Fetch); ok && follower < 0 {
 		op.maxBytes = limit.CapBytes(op.maxBytes)
@@ -343,8 +343,8 @@ func (op *fetchOp) finish(enough bool, in *loop.Inline) {
 	if resp.ErrorCode != 0 || op.withheld {
 		op.release()
 	} else {
-		// The time until a relayed acknowledgement is the store's, and says nothing about the follower's disk.
-		if !r.consumer && r.byID && !op.relay.paced && op.req.Context().Err() == nil {
+		// The time until a relayed acknowledgement is the store's, not that of the follower's disk.
+		if !r.consumer && r.byID && !op.relay.inRounds && op.req.Context().Err() == nil {
 			for _, l := range op.listed {
 				if l.bytes > 0 {
 					r.handler.followers.FollowerServed(r.replica, l.id, l.result.From, l.result.From > l.request.Offset)
@@ -359,9 +359,9 @@ func (op *fetchOp) finish(enough bool, in *loop.Inline) {
 		}
 		op.listPartitions(&resp)
 	}
-	if !op.relay.paced || !op.passToRound(resp, bytes) {
+	if !op.relay.inRounds || !op.passToRound(resp, bytes) {
 		if !r.consumer {
-			r.handler.zones.countReplicated(r.replica, op.listed, bytes)
+			r.handler.zones.countReplicated(r.replica, op.listed, bytes, false)
 		}
 		op.req.HoldResponse()
 		op.req.ReplyRaw(wire.EncodeFetch(op.req.Version, &resp))

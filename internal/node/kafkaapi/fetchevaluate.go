@@ -135,7 +135,8 @@ func (op *fetchOp) readPartition(image *metadata.Image, rack string, p *readerPa
 	*l = partitionFetchResult{key: p.Key, response: wire.NewFetchPartition(p.Key.Index)}
 	l.request = exec.Fetch{Fetch: p.NextFetch(), MaxBytes: max(0, min(p.MaxBytes, op.maxBytes-total))}
 	l.request.MinOne = total == 0 && !op.probes()
-	if l.request.Relayed = op.relay.paced; op.betweenRounds() {
+	l.request.Relayed = op.relay.inRounds
+	if op.betweenRounds() {
 		l.request.MaxBytes, l.request.MinOne = 0, false
 	}
 	l.request.Rack = rack
@@ -146,7 +147,7 @@ func (op *fetchOp) readPartition(image *metadata.Image, rack string, p *readerPa
 		l.reject(code)
 		return
 	}
-	l.request.SendBack = op.route.sendsBack(image, l.id)
+	l.request.SendBack = op.route.sendsBack(image, rack, l.id)
 	slot := &p.Of
 	if slot.reader == nil {
 		slot.reader = r

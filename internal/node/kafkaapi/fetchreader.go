@@ -32,7 +32,6 @@ type fetchReader struct {
 	cached    *replication.CachedSession[*fetchReader]
 	memory    sessionMemory // guarded by the mutex of fetchSessions
 	lastAsked atomic.Int64
-	backlog   relay.Backlog // used by the goroutine that evaluates its request
 
 	mu          sync.Mutex // taken after a replica's, never before
 	parts       *replication.FetchSession[readerSlot]
@@ -41,9 +40,10 @@ type fetchReader struct {
 	route       fetchRoute // of the last request that began
 	op          *fetchOp   // in progress
 	// queue has the later requests, oldest first: one that overtook op, or those of a pipelined follower.
-	queue  []*fetchOp
-	window int  // that the latest request specified
-	closed bool // the session has ended
+	queue   []*fetchOp
+	window  int  // that the latest request specified
+	closed  bool // the session has ended
+	backlog relay.Backlog
 	// early, if set, is closed when the session epoch advances. See awaitPredecessor.
 	early chan struct{}
 }
@@ -169,7 +169,7 @@ func (r *fetchReader) partitionChanged(p *readerPart, wake bool, in *loop.Inline
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	r.parts.MarkReady(p)
-	if wake && r.op != nil && !r.op.relay.paced {
+	if wake && r.op != nil && !r.op.relay.inRounds {
 		r.op.wakeLocked(in)
 	}
 }

@@ -53,12 +53,12 @@ func (h *fetchHandler) routeOf(r *fetchReader, req *wire.Request, now ident.Inst
 }
 
 // sendsBack reports whether a follower must not serve a partition. A follower that is isolated does not learn that it has
-// left the ISR, and would keep its consumers without records.
-func (route *fetchRoute) sendsBack(image *metadata.Image, id ident.TopicPartition) bool {
+// left the ISR, and would keep its consumers without records. rack is the route's, unless the consumer's listener cannot reach that.
+func (route *fetchRoute) sendsBack(image *metadata.Image, rack string, id ident.TopicPartition) bool {
 	switch {
 	case route.connection == nil:
 		return false
-	case !route.local:
+	case !route.local, rack == "":
 		return true
 	case route.unreachable == nil:
 		return false
@@ -83,7 +83,9 @@ func (op *fetchOp) recordRedirects() {
 		o.FollowerRead = o.FollowerRead || op.results[i].result.AtFollower
 	}
 	for _, l := range op.listed {
-		o.ToFollower = o.ToFollower || l.result.Redirect && !l.result.AtFollower
+		if l.result.Redirect && !l.result.AtFollower {
+			o.ToFollower = append(o.ToFollower, l.id)
+		}
 		o.ToLeader = o.ToLeader || l.result.Redirect && l.result.AtFollower
 		o.Rejected = o.Rejected || l.result.Code == replication.NotLeaderOrFollower
 	}

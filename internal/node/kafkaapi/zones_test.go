@@ -51,7 +51,7 @@ func (b *testBroker) expectZoneSeries(want map[string]float64) {
 func TestZoneSeriesAreLimitedToRegisteredRacks(t *testing.T) {
 	b := zonedBroker(t, new("b"), new("b"), nil, new("c\xff"), new(clientzone.Other), new(clientzone.Unknown))
 	for id, bytes := range map[ident.NodeID]int{1: 1, 2: 2, 3: 4, 4: 8, 99: 16} {
-		b.zones.countReplicated(id, nil, bytes)
+		b.zones.countReplicated(id, nil, bytes, false)
 	}
 	for rack, bytes := range map[string]int{"b": 1, "": 2, "elsewhere": 4, "\xff": 8} {
 		b.zones.countConsumed(&wire.Request{}, b.Committed, rack, []*partitionFetchResult{{bytes: bytes}})
@@ -135,7 +135,7 @@ func TestIsolatedFollowerSendsBackOnlyTheConsumersOfThatLeader(t *testing.T) {
 	expect := func(when string, want bool) {
 		t.Helper()
 		route := fetchRoute{connection: &clientConnection{}, local: true, unreachable: leaders.ids.Load()}
-		if got := route.sendsBack(b.Committed, ident.TopicPartition{Topic: nodetest.OrdersID}); got != want {
+		if got := route.sendsBack(b.Committed, route.rack, ident.TopicPartition{Topic: nodetest.OrdersID}); got != want {
 			t.Errorf("%s, the follower sends the consumer back: %t", when, got)
 		}
 	}
@@ -172,8 +172,8 @@ func TestCountingZoneTrafficDoesNotAllocate(t *testing.T) {
 	b.zones.now = func() ident.Instant { return b.zones.started } // A new window allocates its tables.
 	req, listed := &wire.Request{}, []*partitionFetchResult{{topic: "orders", bytes: 1}}
 	if n := testing.AllocsPerRun(100, func() {
-		b.zones.countReplicated(1, listed, 1)
-		b.zones.countReplicated(99, listed, 1)
+		b.zones.countReplicated(1, listed, 1, false)
+		b.zones.countReplicated(99, listed, 1, false)
 		b.zones.countProduced(req, activity.TopicUse{Bytes: 1})
 		for _, rack := range []string{"", "b", "elsewhere"} {
 			b.zones.countConsumed(req, b.Committed, rack, listed)

@@ -77,7 +77,7 @@ type followerLoad struct {
 }
 
 // countReplicated counts the partitions of a response to a follower, which have the given bytes in all.
-func (d *zoneDirectory) countReplicated(follower ident.NodeID, listed []*partitionFetchResult, bytes int) {
+func (d *zoneDirectory) countReplicated(follower ident.NodeID, listed []*partitionFetchResult, bytes int, relayed bool) {
 	if bytes == 0 {
 		return
 	}
@@ -87,13 +87,19 @@ func (d *zoneDirectory) countReplicated(follower ident.NodeID, listed []*partiti
 		t.unknown.replicated.Add(float64(bytes))
 		return
 	}
-	to.zone.replicated.Add(float64(bytes))
+	if !relayed { // The relay has a metric of its own.
+		to.zone.replicated.Add(float64(bytes))
+	}
 	now := d.now()
 	to.sent.mu.Lock()
 	defer to.sent.mu.Unlock()
 	for _, l := range listed {
 		if bytes := int64(l.bytes); bytes > 0 {
-			to.sent.ledger.AddTopic(now, l.topic, &activity.Counters{BytesOut: bytes, PathsOut: d.paths(to.zone, bytes, true)})
+			paths := activity.Paths{Relayed: bytes}
+			if !relayed {
+				paths = d.paths(to.zone, bytes, true)
+			}
+			to.sent.ledger.AddTopic(now, l.topic, &activity.Counters{BytesOut: bytes, PathsOut: paths})
 		}
 	}
 }

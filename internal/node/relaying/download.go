@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"sync/atomic"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
@@ -15,78 +14,50 @@ import (
 	"github.com/highwater-io/highwater/pkg/relay"
 )
 
-// ErrDownload is wrapped by the error of a response whose records the store did not return. The leader is not at fault.
-var ErrDownload = errors.New("download of relayed records failed")
+var errPaused = errors.New("an earlier download has failed")
 
-// Inbox downloads the records of one connection's responses concurrently, and delivers the responses in their order.
-type Inbox struct {
-	service *Service
-	// last is closed once the latest response is delivered.
-	last atomic.Pointer[chan struct{}]
+// download fetches the records of one response.
+type download struct {
+	request
+	reference relay.Reference
+	memory    int64
+	bytes     *buffer.Buffer
 }
 
-// NewInbox returns an empty inbox.
-func (s *Service) NewInbox() *Inbox {
-	return &Inbox{service: s}
+// reserve waits for the memory of a download, which counts towards its timeout. The caller calls release.
+func (s *Service) reserve(reference relay.Reference) (*download, error) {
+	size := reference.Download.Bytes
+	switch _, _, relayed := relay.Parse(reference.Key); {
+	case !s.Downloads():
+		return nil, errPaused
+	case !relayed || size > wire.DefaultMaxResponseBytes:
+		request := s.newRequest(&s.downloads)
+		defer request.cancel()
+		return nil, request.failed(fmt.Errorf("the leader refers to %d bytes of %.100q, which is no relayed object", size, reference.Key))
+	}
+	d := &download{request: s.newRequest(&s.downloads), reference: reference, memory: min(int64(buffer.Capacity(int(size))), s.o.MemoryBytes)}
+	if err := s.memory.Acquire(d.ctx, d.memory); err != nil {
+		defer d.cancel()
+		return nil, d.failed(err)
+	}
+	if !s.Downloads() { // The download that has freed the memory has failed.
+		d.cancel()
+		s.memory.Release(d.memory)
+		return nil, errPaused
+	}
+	d.bytes = buffer.Get(int(size))
+	return d, nil
 }
 
-// Before returns the handler for a Fetch request whose complete response goes to deliver.
-func (in *Inbox) Before(deliver wire.ResponseHandler) wire.ResponseHandler {
-	return func(response kmsg.Response, err error) {
-		if err == nil {
-			err = in.receive(response.(*kmsg.FetchResponse), deliver)
-		}
-		if err != nil {
-			deliver(nil, err)
-		}
-	}
+// release ends the use of the records.
+func (d *download) release() {
+	d.cancel()
+	d.bytes.Release()
+	d.service.memory.Release(d.memory)
 }
 
-// receive calls deliver later, unless it returns an error. While memory is short, it blocks the connection. Responses get their
-// memory in the order of their delivery, so none waits for a later one.
-func (in *Inbox) receive(response *kmsg.FetchResponse, deliver wire.ResponseHandler) error {
-	s := in.service
-	reference, relayed := fetchstream.ReferenceOf(&response.UnknownTags)
-	bytes := recordBytes(response)
-	if relayed {
-		bytes = reference.Download.Bytes
-	}
-	if bytes > wire.DefaultMaxResponseBytes {
-		return fmt.Errorf("the leader's response refers to %d bytes, but at most %d are allowed", bytes, wire.DefaultMaxResponseBytes)
-	}
-	held := min(int64(buffer.Capacity(int(bytes))), s.o.MemoryBytes)
-	if err := s.memory.Acquire(s.ctx, held); err != nil {
-		return err
-	}
-	records := buffer.Get(int(bytes))
-	detach(response, records)
-
-	delivered := make(chan struct{})
-	previous := in.last.Swap(&delivered)
-	go func() {
-		defer close(delivered)
-		defer s.memory.Release(held)
-		defer records.Release()
-		var err error
-		if relayed {
-			err = s.download(response, reference, records.B[:bytes])
-		} else {
-			s.metrics.direct.Add(float64(bytes))
-		}
-		if previous != nil {
-			<-*previous
-		}
-		if err != nil {
-			deliver(nil, fmt.Errorf("%w: %w", ErrDownload, err))
-			return
-		}
-		deliver(response, nil)
-	}()
-	return nil
-}
-
-// download fills in the records of a response, as parts of into.
-func (s *Service) download(response *kmsg.FetchResponse, reference relay.Reference, into []byte) error {
+// fill puts the records into their response.
+func (d *download) fill(response *kmsg.FetchResponse) error {
 	var partitions []*kmsg.FetchResponseTopicPartition
 	var places []relay.Range
 	for p := range partitionsOf(response) {
@@ -94,26 +65,37 @@ func (s *Service) download(response *kmsg.FetchResponse, reference relay.Referen
 			partitions, places = append(partitions, p), append(places, place)
 		}
 	}
-	return s.request(&s.downloads, func(ctx context.Context) error {
-		if _, _, ok := relay.Parse(reference.Key); !ok {
-			return fmt.Errorf("%.100q is no relayed object", reference.Key)
-		}
-		body, err := s.o.Store.Get(ctx, reference.Key, reference.Download.At, reference.Download.Bytes)
-		if err != nil {
-			return err
-		}
-		defer body.Close()
-		if _, err := io.ReadFull(body, into); err != nil {
-			return fmt.Errorf("reading %q: %w", reference.Key, err)
-		}
-		records, err := reference.Split(into, places)
-		if err != nil {
-			return fmt.Errorf("%q is corrupt: %w", reference.Key, err)
-		}
-		for i, p := range partitions {
-			p.RecordBatches = records[i]
-		}
-		s.metrics.relayed.Add(float64(recordBytes(response)))
-		return nil
+	var records [][]byte
+	d.bytes.Retain() // The transfer can outlive its timeout.
+	err := d.run(func(ctx context.Context) (err error) {
+		defer d.bytes.Release()
+		records, err = d.transfer(ctx, places)
+		return err
 	})
+	if err != nil {
+		return err
+	}
+	for i, p := range partitions {
+		p.RecordBatches = records[i]
+	}
+	d.service.metrics.relayed.Add(float64(recordBytes(response)))
+	return nil
+}
+
+func (d *download) transfer(ctx context.Context, places []relay.Range) ([][]byte, error) {
+	key, part := d.reference.Key, d.reference.Download
+	body, err := d.service.o.Store.Get(ctx, key, part.At, part.Bytes)
+	if err != nil {
+		return nil, err
+	}
+	defer body.Close()
+	downloaded := d.bytes.B[:part.Bytes]
+	if _, err := io.ReadFull(body, downloaded); err != nil {
+		return nil, fmt.Errorf("reading %q: %w", key, err)
+	}
+	records, err := d.reference.Split(downloaded, places)
+	if err != nil {
+		return nil, fmt.Errorf("%q is corrupt: %w", key, err)
+	}
+	return records, nil
 }

@@ -5,8 +5,6 @@ import (
 	"iter"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
-
-	"github.com/highwater-io/highwater/pkg/buffer"
 )
 
 func partitionsOf(response *kmsg.FetchResponse) iter.Seq[*kmsg.FetchResponseTopicPartition] {
@@ -28,14 +26,11 @@ func recordBytes(response *kmsg.FetchResponse) (n int64) {
 	return n
 }
 
-// detach copies what a response has in its connection's buffer, which is reused once the handler returns. The records go to into.
-func detach(response *kmsg.FetchResponse, into *buffer.Buffer) {
+// detach copies what a response without records has in its connection's buffer, which is reused once the handler returns.
+func detach(response *kmsg.FetchResponse) {
 	response.UnknownTags = cloneTags(&response.UnknownTags)
 	for p := range partitionsOf(response) {
-		p.UnknownTags = cloneTags(&p.UnknownTags)
-		at := len(into.B)
-		into.B = append(into.B, p.RecordBatches...)
-		p.RecordBatches = into.B[at:len(into.B):len(into.B)]
+		p.UnknownTags, p.RecordBatches = cloneTags(&p.UnknownTags), nil
 	}
 }
 

@@ -28,8 +28,8 @@ func (s *Service) AwaitRound(join func(*Round)) {
 	}
 }
 
-// Hurry begins the next round early, after a size limit has kept records out of a response.
-func (s *Service) Hurry() {
+// StartRoundEarly begins the next round early, after a size limit has kept records out of a response.
+func (s *Service) StartRoundEarly() {
 	r := &s.rounds
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -110,7 +110,9 @@ func (s *Service) upload(responses []Response) bool {
 		}
 	}
 	s.uploaded.Store(true)
-	err := s.request(&s.uploads, func(ctx context.Context) error { return s.o.Store.Put(ctx, o.key, &o.content, o.layout.Size()) })
+	request := s.newRequest(&s.uploads)
+	defer request.cancel()
+	err := request.run(func(ctx context.Context) error { return s.o.Store.Put(ctx, o.key, &o.content, o.layout.Size()) })
 	if err == nil {
 		o.replaceRecords()
 	}

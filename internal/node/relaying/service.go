@@ -17,7 +17,6 @@ import (
 	"github.com/highwater-io/highwater/internal/storage/tier/objstore"
 	"github.com/highwater-io/highwater/pkg/ident"
 	"github.com/highwater-io/highwater/pkg/nodeapi"
-	"github.com/highwater-io/highwater/pkg/relay"
 )
 
 // Options are the dependencies of a Service.
@@ -53,6 +52,8 @@ type Service struct {
 	wanted, uploaded atomic.Bool
 	// verdict is that of the last check of the store, or nil if no fetch has wanted the relay since that has expired.
 	verdict atomic.Pointer[verdict]
+	// sweepError is set while sweeps have failed for relay.OrphanLifetime.
+	sweepError atomic.Pointer[error]
 }
 
 // verdict has the reason why the store must not get objects, or nil.
@@ -111,7 +112,7 @@ func (s *Service) checkStore(ctx context.Context) {
 func (s *Service) Uploads() bool {
 	s.wanted.Store(true)
 	v := s.verdict.Load()
-	return v != nil && v.problem == nil && s.o.Owned() && s.uploads.allows(s.o.Clock.Now())
+	return v != nil && v.problem == nil && s.sweepError.Load() == nil && s.o.Owned() && s.uploads.allows(s.o.Clock.Now())
 }
 
 // Downloads reports whether a follower marks its next request as relayed.
@@ -122,64 +123,13 @@ func (s *Service) Problem() string {
 	if v := s.verdict.Load(); v != nil && v.problem != nil {
 		return v.problem.Error()
 	}
+	if err := s.sweepError.Load(); err != nil {
+		return fmt.Sprintf("relayed records stay in the bucket; allow listing and deleting them: %v", *err)
+	}
 	for _, d := range []*direction{&s.uploads, &s.downloads} {
 		if err := d.persistentError(s.o.Clock.Now()); err != nil {
 			return fmt.Sprintf("%ss fail: %v", d.operation, err)
 		}
 	}
 	return ""
-}
-
-// direction is the health of either uploads or downloads.
-type direction struct {
-	operation string
-
-	mu        sync.Mutex
-	breaker   relay.Breaker
-	lastError error
-}
-
-func (d *direction) allows(now ident.Instant) bool {
-	d.mu.Lock()
-	defer d.mu.Unlock()
-	return d.breaker.Allows(now)
-}
-
-func (d *direction) persistentError(now ident.Instant) error {
-	d.mu.Lock()
-	defer d.mu.Unlock()
-	if d.breaker.Persistent(now) {
-		return d.lastError
-	}
-	return nil
-}
-
-var errTimeout = fmt.Errorf("the store took longer than %v", relay.Timeout)
-
-// request runs an upload or a download within relay.Timeout, and records its outcome.
-func (s *Service) request(d *direction, transfer func(context.Context) error) error {
-	began := s.o.Clock.Now()
-	ctx, cancel := context.WithTimeoutCause(s.ctx, relay.Timeout, errTimeout)
-	defer cancel()
-	err := transfer(ctx)
-	now := s.o.Clock.Now()
-	if err == nil {
-		s.metrics.seconds.WithLabelValues(d.operation).Observe(now.Sub(began).Seconds())
-	}
-	if err == nil || s.ctx.Err() != nil {
-		return err
-	}
-	if ctx.Err() != nil {
-		err = context.Cause(ctx)
-	}
-	s.metrics.failures.WithLabelValues(d.operation).Inc()
-	d.mu.Lock()
-	first := d.breaker.Allows(began)
-	d.breaker.Failed(began, now)
-	d.lastError = err
-	d.mu.Unlock()
-	if first {
-		s.o.Logger.Warn("the relay failed; replicating directly for a while", "operation", d.operation, "error", err)
-	}
-	return err
 }

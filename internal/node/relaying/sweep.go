@@ -22,19 +22,27 @@ const (
 	maxDeletions = 16
 )
 
-// sweepLoop deletes the expired objects of all brokers. Invariant ShortLived.
+// sweepLoop deletes the expired objects of all brokers, and stops the uploads while it cannot. Invariant ShortLived.
 func (s *Service) sweepLoop(ctx context.Context) {
-	idleUntil := s.o.Clock.Now()
+	idleUntil, succeededAt := s.o.Clock.Now(), s.o.Clock.Now()
 	loop.Every(ctx, relay.Lifetime, func() {
 		if !s.o.Owned() || !s.uploaded.Swap(false) && s.o.Clock.Now() < idleUntil {
+			succeededAt = s.o.Clock.Now()
 			return
 		}
 		found, err := s.sweep(ctx, func(key string) bool { return relay.Expired(key, s.o.NodeID, s.o.Clock.WallMillis()) })
-		if err != nil && found && ctx.Err() == nil {
-			s.o.Logger.Warn("failed to delete relayed objects; retrying", "error", err)
+		now := s.o.Clock.Now()
+		idleUntil = now
+		switch {
+		case err == nil:
+			succeededAt = now
+			s.sweepError.Store(nil)
+		case now.Sub(succeededAt) >= relay.OrphanLifetime && ctx.Err() == nil:
+			s.sweepError.Store(&err)
 		}
-		if idleUntil = s.o.Clock.Now(); !found {
-			idleUntil = idleUntil.Add(idleSweepInterval)
+		// A broker that has never uploaded does not retry early, so it adds nothing to the load of a failing store.
+		if !found && (err == nil || s.sequence.Load() == 0) {
+			idleUntil = now.Add(idleSweepInterval)
 		}
 	})
 }
@@ -61,7 +69,8 @@ func (s *Service) sweep(ctx context.Context, selected func(key string) bool) (fo
 	deletions.SetLimit(maxDeletions)
 	err := s.o.Store.List(ctx, relay.Prefix, func(o objstore.Object) bool {
 		_, _, relayed := relay.Parse(o.Key)
-		if found = found || relayed; selected(o.Key) {
+		found = found || relayed
+		if selected(o.Key) {
 			deletions.Go(func() error { return s.o.Store.Delete(ctx, o.Key) })
 		}
 		return ctx.Err() == nil

@@ -1,0 +1,89 @@
+package relaying
+
+import (
+	"errors"
+	"fmt"
+	"sync/atomic"
+
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/highwater-io/highwater/internal/wire"
+	"github.com/highwater-io/highwater/pkg/kafka/fetchstream"
+)
+
+// ErrDownload is wrapped by the error of a response whose records the store did not return. The leader is not at fault.
+var ErrDownload = errors.New("download of relayed records failed")
+
+// Inbox downloads the records of one connection's responses concurrently, and delivers the responses in their order.
+type Inbox struct {
+	service *Service
+	// last is closed once the latest response is delivered.
+	last atomic.Pointer[chan struct{}]
+}
+
+// NewInbox returns an empty inbox.
+func (s *Service) NewInbox() *Inbox { return &Inbox{service: s} }
+
+// Before returns the handler for a Fetch request whose complete response goes to deliver. An error is not ordered, because
+// it ends the session.
+func (in *Inbox) Before(deliver wire.ResponseHandler) wire.ResponseHandler {
+	return func(response kmsg.Response, err error) {
+		if err != nil {
+			deliver(nil, err)
+			return
+		}
+		in.receive(response.(*kmsg.FetchResponse), deliver)
+	}
+}
+
+// receive runs on the connection's goroutine. Responses therefore get their memory in the order of their delivery, and none
+// waits for a later one. Records that came directly stay in the connection's buffer, and need no memory of the relay.
+func (in *Inbox) receive(response *kmsg.FetchResponse, deliver wire.ResponseHandler) {
+	reference, relayed := fetchstream.ReferenceOf(&response.UnknownTags)
+	if !relayed {
+		awaitTurn, endTurn := in.nextTurn()
+		deliverInTurn := func() {
+			defer endTurn()
+			awaitTurn()
+			deliver(response, nil)
+		}
+		if bytes := recordBytes(response); bytes > 0 {
+			in.service.metrics.direct.Add(float64(bytes))
+			deliverInTurn()
+		} else { // It must not delay the next download.
+			detach(response)
+			go deliverInTurn()
+		}
+		return
+	}
+	d, err := in.service.reserve(reference)
+	if err != nil {
+		deliver(nil, fmt.Errorf("%w: %w", ErrDownload, err))
+		return
+	}
+	detach(response)
+	awaitTurn, endTurn := in.nextTurn()
+	go func() {
+		defer endTurn()
+		defer d.release()
+		err := d.fill(response)
+		awaitTurn()
+		if err != nil {
+			deliver(nil, fmt.Errorf("%w: %w", ErrDownload, err))
+			return
+		}
+		deliver(response, nil)
+	}()
+}
+
+// nextTurn takes the next place in the order of delivery.
+func (in *Inbox) nextTurn() (await, end func()) {
+	delivered := make(chan struct{})
+	previous := in.last.Swap(&delivered)
+	await = func() {
+		if previous != nil {
+			<-*previous
+		}
+	}
+	return await, func() { close(delivered) }
+}
