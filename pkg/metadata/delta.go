@@ -27,6 +27,10 @@ type Delta struct {
 	exits        []ISRExit
 	batchExits   int // index in exits at which the Loader's current batch began
 
+	// unshared is the topic that was changed last, until an image has it. The records of a mass change are sorted by
+	// topic, so most of them need no copy of the map of topics.
+	unshared *Topic
+
 	// filling: the delta loads a snapshot, and says nothing of what changed; see loading.
 	filling bool
 }
@@ -63,9 +67,6 @@ func (d *Delta) freeze() {
 		return
 	}
 	d.filling = false
-	for t := range d.next.topics.values() {
-		t.partitions = t.partitions.frozen()
-	}
 	d.next.topics, d.next.topicIDs, d.next.configs = d.next.topics.frozen(), d.next.topicIDs.frozen(), d.next.configs.frozen()
 }
 
@@ -83,6 +84,7 @@ func (d *Delta) Base() *Image { return d.base }
 // Image returns the image with all replayed records, as of the given position. The delta may go on after it.
 func (d *Delta) Image(lastOffset ident.Offset, lastEpoch ident.Epoch) *Image {
 	d.freeze()
+	d.unshared = nil
 	next := d.next
 	next.offset, next.epoch = lastOffset, lastEpoch
 	return &next

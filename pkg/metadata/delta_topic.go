@@ -1,7 +1,6 @@
 package metadata
 
 import (
-	"cmp"
 	"slices"
 
 	"github.com/highwater-io/highwater/pkg/ident"
@@ -15,13 +14,7 @@ func (d *Delta) createTopic(r *TopicRecord) error {
 		return misfit("cannot create topic %q: id %s is in use by topic %q", r.Name, r.TopicID, t.Name)
 	}
 	d.next.topicIDs = d.next.topicIDs.set(r.Name, r.TopicID)
-	t := &Topic{Name: r.Name, ID: r.TopicID}
-	if d.filling {
-		t.partitions = toFill[int32, *Partition](cmp.Compare[int32])
-	} else {
-		t.partitions = ordered[int32, *Partition]()
-	}
-	d.putTopic(t)
+	d.putTopic(&Topic{Name: r.Name, ID: r.TopicID})
 	return nil
 }
 
@@ -29,7 +22,7 @@ func (d *Delta) putTopic(t *Topic) {
 	if !d.filling {
 		d.topics[t.ID] = struct{}{}
 	}
-	d.next.topics = d.next.topics.set(t.ID, t)
+	d.next.topics, d.unshared = d.next.topics.set(t.ID, t), t
 }
 
 func (d *Delta) putPartition(t *Topic, index int32, p *Partition) {
@@ -38,7 +31,11 @@ func (d *Delta) putPartition(t *Topic, index int32, p *Partition) {
 		return
 	}
 	d.partitions[ident.TopicPartition{Topic: t.ID, Index: index}] = struct{}{}
-	d.putTopic(t.with(index, p))
+	if t != d.unshared {
+		t = new(*t)
+		d.putTopic(t)
+	}
+	t.partitions = t.partitions.with(index, p)
 }
 
 func (d *Delta) setPartition(r *PartitionRecord) error {

@@ -125,6 +125,19 @@ func (im *Image) Partition(p ident.TopicPartition) (*Partition, bool) {
 	return t.Partition(p.Index)
 }
 
+// Partitions iterates over all partitions, by topic ID and then index.
+func (im *Image) Partitions() iter.Seq2[ident.TopicPartition, *Partition] {
+	return func(yield func(ident.TopicPartition, *Partition) bool) {
+		for t := range im.topics.values() {
+			for index, p := range t.Partitions() {
+				if !yield(ident.TopicPartition{Topic: t.ID, Index: index}, p) {
+					return
+				}
+			}
+		}
+	}
+}
+
 // Config returns what is set for a resource; of a resource for which nothing is set, an empty Config.
 func (im *Image) Config(resourceType int8, name string) Config {
 	c, _ := im.configs.get(ConfigResource{resourceType, name})

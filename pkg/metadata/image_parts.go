@@ -58,21 +58,17 @@ func findEndpoint(endpoints []Endpoint, name string) (Endpoint, bool) {
 type Topic struct {
 	Name       string
 	ID         ident.UUID
-	partitions sorted[int32, *Partition]
+	partitions partitionTable
 }
 
 // Partition returns the partition of that index.
 func (t *Topic) Partition(index int32) (*Partition, bool) { return t.partitions.get(index) }
 
 // NumPartitions returns how many partitions there are.
-func (t *Topic) NumPartitions() int { return t.partitions.len() }
+func (t *Topic) NumPartitions() int { return t.partitions.count }
 
 // Partitions goes through the partitions by index.
 func (t *Topic) Partitions() iter.Seq2[int32, *Partition] { return t.partitions.all() }
-
-func (t *Topic) with(index int32, p *Partition) *Topic {
-	return &Topic{Name: t.Name, ID: t.ID, partitions: t.partitions.set(index, p)}
-}
 
 // Partition is what the quorum says of a partition. Empty lists are nil.
 type Partition struct {

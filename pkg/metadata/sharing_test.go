@@ -116,6 +116,26 @@ func TestUntouchedPartsAreShared(t *testing.T) {
 	}
 }
 
+func TestImageDoesNotChangeWhenItsDeltaContinues(t *testing.T) {
+	d := metadata.NewDelta(imageOf(t, imagetest.Shape{Topics: 2, Partitions: 10, Brokers: 3}))
+	var images []*metadata.Image
+	for range 3 {
+		r := metadata.NewPartitionChange(1)
+		r.TopicID, r.PartitionID = imagetest.TopicID(1), 7
+		if err := d.Replay(r); err != nil {
+			t.Fatal(err)
+		}
+		images = append(images, d.Image(0, 0))
+	}
+	id := ident.TopicPartition{Topic: imagetest.TopicID(1), Index: 7}
+	base, _ := d.Base().Partition(id)
+	for i, image := range images {
+		if p, _ := image.Partition(id); int(p.PartitionEpoch-base.PartitionEpoch) != i+1 {
+			t.Errorf("image %d has partition epoch %d, and the base %d", i, p.PartitionEpoch, base.PartitionEpoch)
+		}
+	}
+}
+
 func TestCompareSkipsWhatIsShared(t *testing.T) {
 	before := imageOf(t, imagetest.Shape{Topics: 10, Partitions: 10, Brokers: 3})
 	after := shrink(t, before, 5)

@@ -6,7 +6,6 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"github.com/highwater-io/highwater/internal/testkit/imagetest"
 	"github.com/highwater-io/highwater/pkg/ident"
 )
 
@@ -51,21 +50,6 @@ func BenchmarkBecomeLeader(b *testing.B) {
 			b.Fatal(err)
 		}
 		h.c.Tick(h.now)
-	}
-}
-
-func BenchmarkNewIndex(b *testing.B) {
-	for _, s := range imagetest.Shapes {
-		image, err := s.Image()
-		if err != nil {
-			b.Fatal(err)
-		}
-		b.Run(s.String(), func(b *testing.B) {
-			b.ReportAllocs()
-			for b.Loop() {
-				newIndex(image)
-			}
-		})
 	}
 }
 

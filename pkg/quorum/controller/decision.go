@@ -39,6 +39,8 @@ type tx struct {
 	bytes   int
 	err     error // the first record that can't be encoded: a string of the request is too long
 	mutated int   // partitions, see mutate
+	// split, if set, commits the records so far, so that leave can continue in another decision without a new search.
+	split func()
 }
 
 func (c *Controller) begin() *tx { return &tx{c: c, view: c.appended} }

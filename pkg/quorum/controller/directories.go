@@ -111,7 +111,7 @@ func (t *tx) forgetDamage(b *metadata.Broker) {
 		return
 	}
 	s := t.state()
-	for _, tp := range s.index.all(b.ID) {
+	for _, tp := range s.electableOn(b.ID) {
 		_, p := s.partition(tp)
 		if !damagedIn(p, b.ID) {
 			continue

@@ -136,7 +136,7 @@ func (c *Controller) PrepareElections(now ident.Instant, request *kmsg.ElectLead
 	s := &c.appended
 	var partitions []ident.TopicPartition
 	if request.Topics == nil {
-		partitions = s.index.of(ident.NoNode)
+		partitions = s.leaderless()
 	}
 	for _, wanted := range request.Topics {
 		if topic, ok := s.image.Topic(wanted.Topic); ok {

@@ -186,11 +186,11 @@ func TestBalancingIsPaced(t *testing.T) {
 		}
 		h.take(d)
 	}
-	if !h.c.appended.index.leads(2) {
+	if !h.c.appended.leadsAny(2) {
 		t.Error("all moved at once")
 	}
 	h.run(5*time.Second, 1, 2)
-	if h.c.appended.index.leads(2) {
+	if h.c.appended.leadsAny(2) {
 		t.Error("some never moved")
 	}
 }

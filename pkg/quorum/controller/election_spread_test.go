@@ -99,7 +99,7 @@ func BenchmarkHeirs(b *testing.B) {
 			b.Fatal(err)
 		}
 		s := newHarness(b, testConfig()).c.begun(image)
-		partitions := s.index.of(imagetest.BrokerID(0))
+		partitions := s.inSyncOn(imagetest.BrokerID(0))
 		b.Run(shape.String(), func(b *testing.B) {
 			for b.Loop() {
 				s.heirs(imagetest.BrokerID(0), partitions)

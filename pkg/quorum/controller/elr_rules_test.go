@@ -61,11 +61,11 @@ func TestUnregisteredBrokerIsEligibleForNothingInAnyBatch(t *testing.T) {
 	r := kmsg.NewPtrUnregisterBrokerRequest()
 	r.BrokerID = 2
 	h.take(h.c.UnregisterBroker(h.now, r))
-	if left := len(h.c.appended.index.all(2)); left == 0 {
+	if left := len(h.c.appended.electableOn(2)); left == 0 {
 		t.Fatal("one batch had room for all of it")
 	}
 	h.tick()
-	if left := h.c.appended.index.all(2); len(left) != 0 {
+	if left := h.c.appended.electableOn(2); len(left) != 0 {
 		t.Errorf("it is in sync, or eligible, for %d partitions still", len(left))
 	}
 }

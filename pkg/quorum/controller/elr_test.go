@@ -284,7 +284,7 @@ func TestReturnedBrokerIsRegisteredWhenItHasLeftAllELRs(t *testing.T) {
 			t.Fatalf("try %d: %s", tries, name(code))
 		}
 	}
-	if left := h.c.appended.index.all(2); len(left) != 0 || tries < 2 {
+	if left := h.c.appended.electableOn(2); len(left) != 0 || tries < 2 {
 		t.Errorf("after %d tries it is in %d ELRs", tries, len(left))
 	}
 }
@@ -434,18 +434,5 @@ func TestElectionOfTheOnlyTargetCompletesAReassignment(t *testing.T) {
 	h.unfence(1)
 	if p := h.partition("a", 0); p.Leader != 1 || len(p.Replicas) != 1 || p.Reassigning() || len(p.ELR) > 0 {
 		t.Error(show(p))
-	}
-}
-
-func TestIndexEndsAtTheLargestBrokerID(t *testing.T) {
-	const largest = 1<<31 - 1
-	h := newHarness(t, testConfig())
-	h.start(largest)
-	h.create("a", []int32{largest})
-	seen := 0
-	for id := range h.c.appended.index.nodes() {
-		if seen++; seen > 1 || id != largest {
-			t.Fatalf("broker %d is number %d", id, seen)
-		}
 	}
 }

@@ -22,7 +22,9 @@ func (t *tx) leave(id ident.NodeID, partitions []ident.TopicPartition, how depar
 	s := t.state()
 	heirs := s.heirs(id, partitions)
 	for _, tp := range partitions {
-		if !t.room() {
+		if !t.room() && t.split != nil {
+			t.split()
+		} else if !t.room() {
 			t.c.unsettled = true
 			return false
 		}
@@ -45,9 +47,9 @@ func (t *tx) leave(id ident.NodeID, partitions []ident.TopicPartition, how depar
 func (t *tx) leaveAll(id ident.NodeID, how departure) (done bool) {
 	s := t.state()
 	if how == uncleanDeparture {
-		return t.leave(id, s.index.all(id), how)
+		return t.leave(id, s.electableOn(id), how)
 	}
-	return t.leave(id, s.index.of(id), how)
+	return t.leave(id, s.inSyncOn(id), how)
 }
 
 // fence writes that the broker is fenced, and before it what follows for its partitions.
@@ -66,42 +68,45 @@ func (t *tx) unfence(b *metadata.Broker) {
 
 // electLeaderless elects leaders for the partitions without one, as far as they can be. What finds no room in this
 // decision is left to settle.
-func (t *tx) electLeaderless() (done bool) { return t.reconsider(t.state().index.of(ident.NoNode)) }
+func (t *tx) electLeaderless() { t.reconsider(t.state().leaderless()) }
 
 // settle finishes what one decision could not hold, and what a leader before this one left unfinished: brokers that
 // may not be in sync leave, partitions without a leader get one. It takes as many decisions as it needs.
-func (c *Controller) settle() []Decision {
-	var decisions []Decision
-	for c.unsettled {
-		c.unsettled = false
-		t := c.begin()
-		if t.leaveInactive() {
-			t.electLeaderless()
-		}
-		if len(t.records) > 0 {
-			d := t.commit(nil)
-			d.Reason = fmt.Sprintf("updating %d partitions after broker state changes", len(d.Records))
-			decisions = append(decisions, d)
-		}
+func (c *Controller) settle() (decisions []Decision) {
+	if !c.unsettled {
+		return nil
+	}
+	c.unsettled = false
+	t := c.begin()
+	t.split = func() {
+		d := t.commit(nil)
+		d.Reason = fmt.Sprintf("updating %d partitions after broker state changes", len(d.Records))
+		decisions = append(decisions, d)
+		t.records, t.applied, t.bytes = nil, 0, 0
+	}
+	t.leaveInactive()
+	t.electLeaderless()
+	if len(t.records) > 0 {
+		t.split()
 	}
 	return decisions
 }
 
-// leaveInactive takes the inactive brokers first. They can need many decisions, and each would otherwise search the
-// active brokers' partitions again.
-func (t *tx) leaveInactive() (done bool) {
+// leaveInactive removes the inactive brokers from all partitions, and then the active ones from those in their
+// offline directories.
+func (t *tx) leaveInactive() {
 	s := *t.state()
-	for id := range s.index.nodes() {
-		if !s.active(id) && !t.leaveAll(id, s.departureOf(id)) {
-			return false
-		}
+	active := map[ident.NodeID]bool{}
+	for b := range s.image.Brokers() {
+		active[b.ID] = b.Active()
 	}
-	for id := range s.index.nodes() {
-		if s.active(id) && !t.leaveOffline(id) {
-			return false
-		}
+	for _, id := range s.electableBrokers(func(id ident.NodeID, _ *metadata.Partition) bool { return !active[id] }) {
+		t.leaveAll(id, s.departureOf(id))
 	}
-	return true
+	offline := func(id ident.NodeID, p *metadata.Partition) bool { return active[id] && !s.directoryOnline(id, p) }
+	for _, id := range s.electableBrokers(offline) {
+		t.leaveOffline(id)
+	}
 }
 
 // departureOf is how a broker leaves that is not active. One that is not even registered any more may come back with
@@ -110,10 +115,10 @@ func (s *state) departureOf(id ident.NodeID) departure { return departure(s.brok
 
 // leaveOffline is leave of what is in directories that the broker has not. What is damaged there leaves too, unless
 // nobody else is in sync.
-func (t *tx) leaveOffline(id ident.NodeID) (done bool) {
+func (t *tx) leaveOffline(id ident.NodeID) {
 	s := t.state()
 	var offline, damaged []ident.TopicPartition
-	for _, tp := range s.index.of(id) {
+	for _, tp := range s.inSyncOn(id) {
 		switch _, p := s.partition(tp); {
 		case damagedIn(p, id):
 			damaged = append(damaged, tp)
@@ -121,12 +126,14 @@ func (t *tx) leaveOffline(id ident.NodeID) (done bool) {
 			offline = append(offline, tp)
 		}
 	}
-	return t.leave(id, offline, wholeDeparture) && t.reconsider(damaged)
+	if t.leave(id, offline, wholeDeparture) {
+		t.reconsider(damaged)
+	}
 }
 
 // reconsider writes what the rules make of the partitions as they are: leave, by nobody.
-func (t *tx) reconsider(partitions []ident.TopicPartition) (done bool) {
-	return t.leave(ident.NoNode, partitions, wholeDeparture)
+func (t *tx) reconsider(partitions []ident.TopicPartition) {
+	t.leave(ident.NoNode, partitions, wholeDeparture)
 }
 
 // expire fences the brokers whose session has ended. Each is decided on what the ones before it left behind

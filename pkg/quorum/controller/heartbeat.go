@@ -121,7 +121,7 @@ func stateOf(b *metadata.Broker) brokerState {
 
 // nextBrokerState is KIP-631's state machine.
 func (c *Controller) nextBrokerState(current brokerState, b *metadata.Broker, s *session, request *kmsg.BrokerHeartbeatRequest, caughtUp bool) brokerState {
-	leads := func() bool { return c.appended.index.leads(b.ID) }
+	leads := func() bool { return c.appended.leadsAny(b.ID) }
 	switch current {
 	case fenced:
 		switch {
@@ -167,7 +167,7 @@ func (t *tx) dirsOffline(b *metadata.Broker, offline [][16]byte) {
 	}
 	s := t.state()
 	var affected []ident.TopicPartition
-	for _, tp := range s.index.all(b.ID) {
+	for _, tp := range s.electableOn(b.ID) {
 		_, p := s.partition(tp)
 		dir, ok := p.Directory(b.ID)
 		if ok && (slices.Contains(lost, dir) || dir == ident.LostDirectory && len(left) == 0) {

@@ -47,16 +47,16 @@ func TestBrokerWithMorePartitionsThanABatchHoldsIsFencedInSteps(t *testing.T) {
 		h.heartbeat(2, shutdown)
 		h.tick()
 	}
-	if n := len(h.c.appended.index.of(ident.NoNode)); n != 90 {
+	if n := len(h.c.appended.leaderless()); n != 90 {
 		t.Fatalf("%d partitions without a leader", n)
 	}
 	h.register(h.restarted(2, 2))
 	h.heartbeat(2, nil)
-	if n := len(h.c.appended.index.of(ident.NoNode)); n == 0 || h.c.NextDeadline() != h.now {
+	if n := len(h.c.appended.leaderless()); n == 0 || h.c.NextDeadline() != h.now {
 		t.Errorf("%d partitions without a leader are left, and the next deadline is in %s", n, h.c.NextDeadline().Sub(h.now))
 	}
 	h.tick()
-	if n := len(h.c.appended.index.of(ident.NoNode)); n != 0 {
+	if n := len(h.c.appended.leaderless()); n != 0 {
 		t.Errorf("%d partitions without a leader", n)
 	}
 }
@@ -72,12 +72,12 @@ func TestUnregisteringAndRegisteringGoInStepsToo(t *testing.T) {
 	r := kmsg.NewPtrUnregisterBrokerRequest()
 	r.BrokerID = 2
 	h.take(h.c.UnregisterBroker(h.now, r))
-	if _, ok := h.committed.Broker(2); ok || len(h.c.appended.index.of(2)) == 0 {
+	if _, ok := h.committed.Broker(2); ok || len(h.c.appended.inSyncOn(2)) == 0 {
 		t.Fatal("want 2 unregistered and in some ISRs")
 	}
 	h.tick()
 	h.want("b", 29, "leader 1 le 0 pe 1 isr [1]")
-	if left := h.c.appended.index.of(2); len(left) != 0 {
+	if left := h.c.appended.inSyncOn(2); len(left) != 0 {
 		t.Errorf("2 is still in %d ISRs", len(left))
 	}
 	h.now = h.now.Add(3 * time.Second)

@@ -77,7 +77,6 @@ func (m *model) check() {
 			}
 		}
 	}
-	sameIndex(m.t, s.index, newIndex(s.image))
 	if want := newFootprint(s.image); !reflect.DeepEqual(s.footprint.load, want.load) || s.footprint.configBytes != want.configBytes ||
 		s.footprint.groupConfigBytes != want.groupConfigBytes {
 		m.t.Fatalf("footprint is %+v, a recount gives %+v", s.footprint, want)
@@ -92,7 +91,7 @@ func (m *model) checkRestart(before *metadata.Broker, r *kmsg.BrokerRegistration
 	if b == nil || b.Incarnation != ident.UUID(r.IncarnationID) || before != nil && (before.Incarnation == b.Incarnation || r.PreviousBrokerEpoch == before.Epoch) {
 		return
 	}
-	for _, tp := range s.index.all(b.ID) {
+	for _, tp := range s.electableOn(b.ID) {
 		_, p := s.partition(tp)
 		if s.image.ELR() && (slices.Contains(p.ISR, b.ID) || slices.Contains(p.ELR, b.ID)) {
 			m.t.Fatalf("%s: broker %d is back with less than it had, and counts: %s", tp, b.ID, show(p))

@@ -6,6 +6,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/highwater-io/highwater/pkg/ident"
+	"github.com/highwater-io/highwater/pkg/metadata"
 )
 
 // slowTag is the tagged field of a BrokerHeartbeat (63) by which a broker says that its disk is slow. It has no content.
@@ -36,9 +37,8 @@ func (c *Controller) slow(id ident.NodeID) bool {
 func (t *tx) relieve(id ident.NodeID) (moved int) {
 	s := t.state()
 	// This runs for each heartbeat, so partitions that cannot move must not cost an election.
-	led := slices.DeleteFunc(s.index.filter(id, func(r role) bool { return r == leading }), func(tp ident.TopicPartition) bool {
-		_, p := s.partition(tp)
-		return !slices.ContainsFunc(p.ISR, func(other ident.NodeID) bool { return other != id && !t.c.slow(other) })
+	led := s.partitionsWhere(func(p *metadata.Partition) bool {
+		return p.Leader == id && slices.ContainsFunc(p.ISR, func(other ident.NodeID) bool { return other != id && !t.c.slow(other) })
 	})
 	heirs := s.heirs(id, led)
 	for _, tp := range led {

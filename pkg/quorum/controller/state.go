@@ -12,7 +12,6 @@ import (
 // A state is an image and what is derived from it. It is a value: steps of a decision work on a copy.
 type state struct {
 	image     *metadata.Image
-	index     index
 	footprint footprint
 	defaults  topicconfig.Defaults
 	// controller has what unclean elections need and no record holds: sessions and surveys.
@@ -20,7 +19,7 @@ type state struct {
 }
 
 func newState(image *metadata.Image, defaults topicconfig.Defaults) state {
-	return state{image: image, index: newIndex(image), footprint: newFootprint(image), defaults: defaults}
+	return state{image: image, footprint: newFootprint(image), defaults: defaults}
 }
 
 // begun is the state that a controller begins with, or goes back to.
@@ -43,7 +42,7 @@ func (s state) with(records []metadata.Record, last ident.Offset, epoch ident.Ep
 		}
 	}
 	image := delta.Image(last, epoch)
-	s.image, s.index, s.footprint = image, s.index.after(image, delta), s.footprint.after(image, delta)
+	s.image, s.footprint = image, s.footprint.after(image, delta)
 	return s
 }
 

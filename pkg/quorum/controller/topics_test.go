@@ -321,8 +321,8 @@ func TestDeleteTopics(t *testing.T) {
 	if !slices.Equal(got, want) {
 		t.Errorf("got %v, want %v", got, want)
 	}
-	if h.committed.NumTopics() != 3 || h.committed.Config(metadata.ResourceTopic, "a").Len() != 0 || len(h.c.appended.index.of(1)) != 6 {
-		t.Errorf("%d topics, %d configs, %d partitions in the index", h.committed.NumTopics(), h.committed.Config(metadata.ResourceTopic, "a").Len(), len(h.c.appended.index.of(1)))
+	if h.committed.NumTopics() != 3 || h.committed.Config(metadata.ResourceTopic, "a").Len() != 0 || len(h.c.appended.inSyncOn(1)) != 6 {
+		t.Errorf("%d topics, %d configs, %d partitions on broker 1", h.committed.NumTopics(), h.committed.Config(metadata.ResourceTopic, "a").Len(), len(h.c.appended.inSyncOn(1)))
 	}
 	old := kmsg.NewPtrDeleteTopicsRequest()
 	old.Version, old.TopicNames = 3, []string{"e", "a"}

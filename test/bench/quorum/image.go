@@ -23,10 +23,10 @@ import (
 
 // inMemory runs the Go benchmarks of an image of 100,000 partitions.
 func (b *bench) inMemory(ctx context.Context) error {
-	program.Logf("an image of 100,000 partitions in memory: a change, a snapshot, its load, a new leader's index")
+	program.Logf("an image of 100,000 partitions in memory: a change, a snapshot and its load")
 	table, err := benchmark.GoBench{
-		Pattern:   "^Benchmark(OnePartitionsChange|Snapshot|Replay|NewIndex)$",
-		Packages:  []string{"./pkg/metadata", "./pkg/quorum/controller"},
+		Pattern:   "^Benchmark(OnePartitionsChange|Snapshot|Replay)$",
+		Packages:  []string{"./pkg/metadata"},
 		Benchtime: "500ms",
 		Units:     []string{"ns/op", "MB/s", "B/op", "allocs/op"},
 	}.Run(ctx)

@@ -3,8 +3,8 @@
 // updates docs/benchmarks.md.
 //
 // In memory. OnePartitionsChange applies one ISR change to a metadata image. Snapshot writes and loads an image, and
-// compares 2 unrelated images as after an install. Replay loads the initial log, and NewIndex is the startup work of a
-// new active controller. Tests bound the allocations: with 100 times the partitions, a change may take 6 more and a
+// compares 2 unrelated images as after an install. Replay loads the initial log.
+// Tests bound the allocations: with 100 times the partitions, a change may take 6 more and a
 // controller decision 10 more, each with twice the bytes. Writing a snapshot allocates nothing per partition, and
 // loading allocates only the image and one record.
 //
