@@ -41,10 +41,13 @@ type Change struct {
 	// Everything indicates that any Partition of the ReplicaSet may be affected: a broker was fenced, the quorum was lost
 	// or found, or the metadata was reloaded.
 	Everything bool
+	// Routine means that only metadata has changed, and no broker, voter or existing partition. Examples are new topics and ACLs.
+	Routine bool
 }
 
 // Merge adds a later change of the same ReplicaSet. c must be zero or come from Subscribe, whose Topics are sorted.
 func (c *Change) Merge(later Change) {
+	c.Routine = later.Routine && (c.Routine || c.ReplicaSet == types.NamespacedName{})
 	c.ReplicaSet, c.Everything = later.ReplicaSet, c.Everything || later.Everything
 	c.Partitions += later.Partitions
 	for _, topic := range slices.Sorted(slices.Values(later.Topics)) { // so that a long list is appended, not inserted
@@ -75,8 +78,9 @@ func mergeRefs(refs, later []PartitionRef) []PartitionRef {
 
 // changeOf tells which topics a step concerns. Most steps concern nothing: they are the quorum's sign of life.
 func changeOf(replicaSet types.NamespacedName, s observer.Step) (Change, bool) {
+	partitions := s.Delta.ChangedPartitions()
 	change := Change{
-		ReplicaSet: replicaSet, Partitions: len(s.Delta.ChangedPartitions()) + rejoining(s), Principals: s.Delta.ChangedPrincipals(),
+		ReplicaSet: replicaSet, Partitions: len(partitions) + rejoining(s), Principals: s.Delta.ChangedPrincipals(),
 		Everything: len(s.Delta.ChangedBrokers()) > 0 || slices.Contains(s.Delta.ChangedFeatures(), metadata.FeatureACL),
 	}
 	for _, id := range s.Delta.ChangedTopics() {
@@ -99,6 +103,10 @@ func changeOf(replicaSet types.NamespacedName, s observer.Step) (Change, bool) {
 		}
 	}
 	change.Topics = slices.Concat(change.Topics, restorableChanged(s), readersChanged(s, change.Principals))
+	change.Routine = !change.Everything && !s.VotersChanged && !slices.ContainsFunc(partitions, func(p ident.TopicPartition) bool {
+		_, existed := s.Delta.Base().Partition(p)
+		return existed
+	})
 	return change, s.Delta.Changed() || s.VotersChanged
 }
 

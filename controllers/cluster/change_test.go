@@ -72,3 +72,31 @@ func TestARecoveryPointConcernsNoPartition(t *testing.T) {
 		}
 	}
 }
+
+func TestChangeOfAnExistingPartitionIsNeverRoutine(t *testing.T) {
+	set, topic, image := types.NamespacedName{Name: "logs"}, ident.UUID{1}, metadata.Empty()
+	commit := func(records ...metadata.Record) Change {
+		old, delta := image, metadata.NewDelta(image)
+		for _, r := range records {
+			if err := delta.Replay(r); err != nil {
+				t.Fatal(err)
+			}
+		}
+		image = delta.Image(1, 1)
+		change, _ := changeOf(set, observer.Step{Old: old, New: image, Delta: delta})
+		return change
+	}
+	shrink := metadata.NewPartitionChange(1)
+	shrink.TopicID, shrink.ISR = topic, []ident.NodeID{1}
+	created := commit(&metadata.TopicRecord{Name: "t", TopicID: topic}, &metadata.PartitionRecord{TopicID: topic, Replicas: []ident.NodeID{1, 2}})
+	shrunk := commit(shrink)
+	var merged Change
+	for i, step := range []struct {
+		change  Change
+		routine bool
+	}{{created, true}, {created, true}, {shrunk, false}, {created, false}} {
+		if merged.Merge(step.change); merged.Routine != step.routine {
+			t.Errorf("after change %d, routine is %t", i, merged.Routine)
+		}
+	}
+}

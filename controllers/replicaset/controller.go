@@ -94,6 +94,7 @@ type Reconciler struct {
 	rings     tls.Keyrings
 	histories histories
 	paces     paces
+	bursts    bursts
 	managed   managedCache
 
 	controller controller.Controller
@@ -127,8 +128,12 @@ func (r *Reconciler) SetUp(mgr ctrl.Manager, changes <-chan event.TypedGenericEv
 		Named("replicaset").
 		For(&hwv1alpha1.ReplicaSet{}, builder.WithPredicates(predicate.Funcs{UpdateFunc: func(e event.UpdateEvent) bool { return !recounted(e) }})).
 		Watches(&hwv1alpha1.ReplicaSet{}, handler.Funcs{UpdateFunc: func(_ context.Context, e event.UpdateEvent, q queue) {
-			if recounted(e) {
-				q.AddAfter(reconcile.Request{NamespacedName: client.ObjectKeyFromObject(e.ObjectNew)}, partitionDelay)
+			switch set := client.ObjectKeyFromObject(e.ObjectNew); {
+			case !recounted(e):
+			case trendOf(e.ObjectOld.(*hwv1alpha1.ReplicaSet).Status.Partitions, e.ObjectNew.(*hwv1alpha1.ReplicaSet).Status.Partitions) == noTrend:
+				r.enqueueRoutine(set, q)
+			default:
+				q.AddAfter(reconcile.Request{NamespacedName: set}, partitionDelay)
 			}
 		}}).
 		Owns(&corev1.Pod{}).
@@ -139,10 +144,10 @@ func (r *Reconciler) SetUp(mgr ctrl.Manager, changes <-chan event.TypedGenericEv
 		Owns(&policyv1.PodDisruptionBudget{}).
 		Watches(&corev1.PersistentVolumeClaim{}, byLabel).
 		Watches(&corev1.Secret{}, byLabel).
-		Watches(&hwv1alpha1.Partition{}, r.managed.watch()).
+		Watches(&hwv1alpha1.Partition{}, r.managed.watch(r.enqueueRoutine)).
 		WatchesRawSource(source.TypedChannel(changes, handler.TypedFuncs[cluster.Change, reconcile.Request]{
 			GenericFunc: func(_ context.Context, e event.TypedGenericEvent[cluster.Change], q queue) {
-				q.AddAfter(reconcile.Request{NamespacedName: e.Object.ReplicaSet}, batchingDelay(e.Object))
+				q.AddAfter(reconcile.Request{NamespacedName: e.Object.ReplicaSet}, r.changeDelay(e.Object, time.Now()))
 			},
 		})).
 		WithOptions(controller.Options{MaxConcurrentReconciles: workers, ReconciliationTimeout: time.Minute}).
@@ -167,6 +172,18 @@ func (r *Reconciler) WatchUsers(informers cache.Cache) error {
 	}))
 }
 
+// enqueueRoutine is for a change that does not concern the health of the cluster.
+func (r *Reconciler) enqueueRoutine(set types.NamespacedName, q queue) {
+	q.AddAfter(reconcile.Request{NamespacedName: set}, r.bursts.delay(set, partitionDelay, time.Now()))
+}
+
+func (r *Reconciler) changeDelay(change cluster.Change, now time.Time) time.Duration {
+	if change.Routine {
+		return r.bursts.delay(change.ReplicaSet, batchingDelay(change), now)
+	}
+	return batchingDelay(change)
+}
+
 // batchingDelay returns how long a change can wait for more. Only a few partitions at a time are worth batching.
 func batchingDelay(change cluster.Change) time.Duration {
 	if change.Everything || len(change.Topics) == 0 || change.Partitions > report.MassChange {
@@ -189,6 +206,7 @@ func (r *Reconciler) Reconcile(ctx context.Context, request ctrl.Request) (ctrl.
 		if apierrors.IsNotFound(err) {
 			r.Clusters.Close(request.NamespacedName)
 			r.paces.forget(request.NamespacedName)
+			r.bursts.forget(request.NamespacedName)
 			r.managed.forget(request.NamespacedName)
 			r.histories.forget(request.NamespacedName)
 			r.rings.Forget(request.NamespacedName)

@@ -129,7 +129,7 @@ func (r *Reconciler) WatchTopics(informers cache.Cache) error {
 	changed := func(t *hwv1alpha1.Topic, q queue) {
 		if managedBy(t) > 0 {
 			r.managed.forget(t.ReplicaSetKey())
-			q.AddAfter(reconcile.Request{NamespacedName: t.ReplicaSetKey()}, partitionDelay)
+			r.enqueueRoutine(t.ReplicaSetKey(), q)
 		}
 	}
 	r.managed.topicsServed.Store(true)
@@ -176,12 +176,12 @@ func (c *managedCache) forget(set types.NamespacedName) {
 }
 
 // watch returns the handler of Partition events, which also enqueues the ReplicaSet. Call it before the first get.
-func (c *managedCache) watch() handler.EventHandler {
+func (c *managedCache) watch(enqueue func(types.NamespacedName, queue)) handler.EventHandler {
 	c.all = map[types.NamespacedName]*managedEntry{}
 	changed := func(p client.Object, q queue) {
 		set := p.(*hwv1alpha1.Partition).ReplicaSetKey()
 		c.forget(set)
-		q.AddAfter(reconcile.Request{NamespacedName: set}, partitionDelay)
+		enqueue(set, q)
 	}
 	return handler.Funcs{
 		CreateFunc: func(_ context.Context, e event.CreateEvent, q queue) { changed(e.Object, q) },

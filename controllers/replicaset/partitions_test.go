@@ -43,7 +43,7 @@ func TestPartitionsAreReadAgainOnlyAfterASpecChange(t *testing.T) {
 	expect("without a watch", true, nothing)
 	expect("still without a watch", true, nothing)
 
-	watch, q := cache.watch(), workqueue.NewTypedRateLimitingQueue(workqueue.DefaultTypedControllerRateLimiter[reconcile.Request]())
+	watch, q := cache.watch((&Reconciler{}).enqueueRoutine), workqueue.NewTypedRateLimitingQueue(workqueue.DefaultTypedControllerRateLimiter[reconcile.Request]())
 	defer q.ShutDown()
 	partition := func(set string, uid types.UID, generation int64) *hwv1alpha1.Partition {
 		p := &hwv1alpha1.Partition{ObjectMeta: metav1.ObjectMeta{UID: uid, Generation: generation}}
