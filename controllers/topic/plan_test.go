@@ -1,6 +1,7 @@
 package topic
 
 import (
+	"reflect"
 	"strings"
 	"testing"
 	"time"
@@ -170,5 +171,14 @@ func TestNamesAreValidAndDistinct(t *testing.T) {
 				seen[child] = true
 			}
 		}
+	}
+}
+
+func TestNoStatusIsWrittenBetweenTheTopicIDAndThePartitions(t *testing.T) {
+	o, now := created(orders(3, 2, nil)), metav1.Unix(200, 0)
+	o.t.Spec.DeletionPolicy, o.t.Status.TopicID = nil, ""
+	o.t.Status = status(o, rejection{}, outcome{created: true}, rejection{}, now)
+	if next := status(o, rejection{}, outcome{}, rejection{}, now); next.TopicID == "" || !reflect.DeepEqual(next, o.t.Status) {
+		t.Errorf("the status changes from\n%+v\nto\n%+v", o.t.Status, next)
 	}
 }

@@ -43,11 +43,11 @@ func status(o observed, rejected rejection, sent outcome, obstacle rejection, no
 		if rejected.reason != "" && sent.refused != nil { // The configs apply in spite of a rejected partition count.
 			own.message += "; also, " + sent.refused.Error()
 		}
-		setAccepted(c, o, children, config, own)
+		setAccepted(c, o, next.TopicID, children, config, own)
 		report.StallDelay(c, own.response)
 	} else {
 		inherited, stalled := childRejection(o, children)
-		setAccepted(c, o, children, config, inherited)
+		setAccepted(c, o, next.TopicID, children, config, inherited)
 		if !stalled {
 			c.Tolerate(inherited.reason)
 		}
@@ -155,7 +155,7 @@ func childRejection(o observed, children tally) (rejected rejection, stalled boo
 	return rejected, false
 }
 
-func setAccepted(c *report.Conditions, o observed, children tally, config partition.ConfigStatus, rejected rejection) {
+func setAccepted(c *report.Conditions, o observed, topicID string, children tally, config partition.ConfigStatus, rejected rejection) {
 	const condition = hwv1alpha1.TopicAccepted
 	t := o.t
 	switch {
@@ -169,7 +169,7 @@ func setAccepted(c *report.Conditions, o observed, children tally, config partit
 		c.Set(condition, metav1.ConditionUnknown, hwv1alpha1.ReasonMetadataUnavailable, o.state.UnreadText())
 	case o.wantsRestore(), o.restoring() && o.count() < t.Spec.Partitions:
 		c.Set(condition, metav1.ConditionUnknown, hwv1alpha1.ReasonPending, "the topic is being restored; see the Restored condition")
-	case t.Status.TopicID == "":
+	case topicID == "":
 		c.Set(condition, metav1.ConditionUnknown, hwv1alpha1.ReasonPending, "the topic is being created or adopted")
 	case o.count() < t.Spec.Partitions:
 		c.Set(condition, metav1.ConditionUnknown, hwv1alpha1.ReasonPending, fmt.Sprintf("the topic is growing from %d to %d partitions", o.count(), t.Spec.Partitions))

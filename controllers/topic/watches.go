@@ -56,7 +56,7 @@ func (r *Reconciler) SetUp(mgr ctrl.Manager, changes <-chan event.TypedGenericEv
 		}), builder.WithPredicates(predicate.NewPredicateFuncs(r.noteOrphaning), predicate.Funcs{UpdateFunc: topicChanged, DeleteFunc: r.forget})).
 		Watches(&hwv1alpha1.Partition{}, handler.Funcs{
 			CreateFunc: func(ctx context.Context, e event.CreateEvent, q queue) { r.partitionChanged(ctx, e.Object, q) },
-			UpdateFunc: func(ctx context.Context, e event.UpdateEvent, q queue) { r.partitionChanged(ctx, e.ObjectNew, q) },
+			UpdateFunc: r.partitionUpdated,
 			DeleteFunc: func(ctx context.Context, e event.DeleteEvent, q queue) { r.partitionChanged(ctx, e.Object, q) },
 		}).
 		Watches(&hwv1alpha1.ReplicaSet{}, handler.EnqueueRequestsFromMapFunc(func(ctx context.Context, set client.Object) []reconcile.Request {
@@ -136,6 +136,32 @@ func (r *Reconciler) forget(e event.DeleteEvent) bool {
 	r.orphaned.Delete(e.Object.GetUID())
 	r.lossyElections.Delete(e.Object.GetUID())
 	r.forgetGroups(e.Object)
+	return true
+}
+
+// partitionUpdated does not batch the first status of a Topic's last Partition, which makes the Topic ready.
+func (r *Reconciler) partitionUpdated(ctx context.Context, e event.UpdateEvent, q queue) {
+	before, after := e.ObjectOld.(*hwv1alpha1.Partition), e.ObjectNew.(*hwv1alpha1.Partition)
+	if owner := after.OwningTopic(); owner != nil && before.Status.TopicID == "" && after.Status.TopicID != "" {
+		if key := (types.NamespacedName{Namespace: after.Namespace, Name: owner.Name}); r.allPartitionsReport(ctx, key) {
+			q.Add(reconcile.Request{NamespacedName: key})
+		}
+	}
+	r.partitionChanged(ctx, after, q)
+}
+
+// allPartitionsReport starts at the last index, which is created last, so it usually reads only that.
+func (r *Reconciler) allPartitionsReport(ctx context.Context, key types.NamespacedName) bool {
+	var t hwv1alpha1.Topic
+	if r.Client.Get(ctx, key, &t, client.UnsafeDisableDeepCopy) != nil {
+		return false
+	}
+	for index := t.Spec.Partitions - 1; index >= 0; index-- {
+		found, _ := caches.PartitionsAt(ctx, caches.In(r.Client, t.Namespace), t.ReplicaSetKey(), t.EffectiveTopic(), index) // An error counts as none.
+		if !slices.ContainsFunc(found, func(p hwv1alpha1.Partition) bool { return p.Status.TopicID != "" }) {
+			return false
+		}
+	}
 	return true
 }
 

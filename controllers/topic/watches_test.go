@@ -1,6 +1,9 @@
 package topic
 
 import (
+	"context"
+	"errors"
+	"fmt"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -15,6 +18,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/reconcile"
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
+	"github.com/highwater-io/highwater/controllers/caches"
 	"github.com/highwater-io/highwater/controllers/cluster"
 	"github.com/highwater-io/highwater/controllers/report"
 )
@@ -71,6 +75,44 @@ func TestChangesOfReportsAreDelayed(t *testing.T) {
 		r.clusterChanged(t.Context(), event.TypedGenericEvent[cluster.Change]{Object: change}, work)
 		if work.Get(); time.Since(began) != childDelay {
 			t.Errorf("the Topic was enqueued after %s, want %s", time.Since(began), childDelay)
+		}
+	})
+}
+
+// indexer adds indexes to a fake client.
+type indexer struct{ *fake.ClientBuilder }
+
+func (x indexer) IndexField(_ context.Context, object client.Object, field string, extract client.IndexerFunc) error {
+	x.WithIndex(object, field, extract)
+	return nil
+}
+
+func TestOnlyTheFirstStatusOfTheLastPartitionIsNotBatched(t *testing.T) {
+	scheme := runtime.NewScheme()
+	orders := &hwv1alpha1.Topic{ObjectMeta: metav1.ObjectMeta{Namespace: "shop", Name: "orders"}, Spec: hwv1alpha1.TopicSpec{Partitions: 3}}
+	builder := fake.NewClientBuilder().WithScheme(scheme).WithObjects(orders)
+	if err := errors.Join(hwv1alpha1.AddToScheme(scheme), caches.AddPartitionIndexes(t.Context(), indexer{builder})); err != nil {
+		t.Fatal(err)
+	}
+	r := &Reconciler{Client: builder.Build()}
+	synctest.Test(t, func(t *testing.T) {
+		work := workqueue.NewTypedRateLimitingQueue(workqueue.DefaultTypedControllerRateLimiter[reconcile.Request]())
+		defer work.ShutDown()
+		for reported, index := range []int32{2, 0, 1} {
+			before := newChild(orders, index, fmt.Sprint("orders-", index))
+			after := before.DeepCopy()
+			after.Status.TopicID = "id"
+			if err := r.Client.Create(t.Context(), after); err != nil {
+				t.Fatal(err)
+			}
+			r.partitionUpdated(t.Context(), event.UpdateEvent{ObjectOld: after, ObjectNew: after}, work)
+			if work.Len() > 0 {
+				t.Fatal("a later status is not batched")
+			}
+			r.partitionUpdated(t.Context(), event.UpdateEvent{ObjectOld: before, ObjectNew: after}, work)
+			if enqueued := work.Len() > 0; enqueued != (reported == 2) {
+				t.Fatalf("after %d first statuses, the Topic is enqueued: %t", reported+1, enqueued)
+			}
 		}
 	})
 }
