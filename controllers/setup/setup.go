@@ -109,7 +109,7 @@ func Controllers(ctx context.Context, mgr ctrl.Manager, open cluster.Opener, o O
 		return err
 	}
 	startUsers := func() error {
-		users := user.New(mgr, clusters, events, o.NodeImage)
+		users := user.New(mgr, clusters, events, report.NewStatuses(hwv1alpha1.KindUser, statuses), o.NodeImage)
 		if err := errors.Join(sets.WatchUsers(mgr.GetCache()), users.SetUp(ctx, mgr, clusters.Subscribe(ctx))); err != nil {
 			return err
 		}

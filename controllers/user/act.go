@@ -26,7 +26,7 @@ func (o *observed) converge(ctx context.Context, password string, planner func(s
 		return nil, nil
 	}
 	for i, s := range sent {
-		if err := send(ctx, o.connection.Admin(), o.principal, password, s); err != nil {
+		if err := send(ctx, o.connection.Admin(), o.derivations, o.principal, password, s); err != nil {
 			var refused *cluster.RefusedError
 			o.outdated = i > 0 || !errors.As(err, &refused)
 			return nil, err
@@ -45,7 +45,7 @@ func (o *observed) converge(ctx context.Context, password string, planner func(s
 	return sent, nil
 }
 
-func send(ctx context.Context, admin cluster.Access, principal, password string, s step) error {
+func send(ctx context.Context, admin cluster.Access, d derivations, principal, password string, s step) error {
 	switch name := nameOf(principal); {
 	case len(s.create) > 0:
 		return admin.CreateACLs(ctx, entriesOf(principal, s.create))
@@ -59,7 +59,7 @@ func send(ctx context.Context, admin cluster.Access, principal, password string,
 	case len(s.remove) > 0:
 		return admin.DeleteACLs(ctx, entriesOf(principal, s.remove))
 	case s.setCredential != 0:
-		credential, err := newCredential(name, password, s.setCredential)
+		credential, err := d.newCredential(name, password, s.setCredential)
 		if err != nil {
 			return err
 		}

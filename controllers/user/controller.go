@@ -73,10 +73,10 @@ type Reconciler struct {
 }
 
 // New returns a Reconciler that reads and writes through mgr.
-func New(mgr ctrl.Manager, clusters *cluster.Registry, events *report.Events, image string) *Reconciler {
+func New(mgr ctrl.Manager, clusters *cluster.Registry, events *report.Events, statuses *report.Statuses, image string) *Reconciler {
 	return &Reconciler{
 		client: mgr.GetClient(), live: mgr.GetAPIReader(), clusters: clusters, image: image,
-		events: events, statuses: report.NewStatuses(hwv1alpha1.KindUser, mgr.GetClient()),
+		events: events, statuses: statuses,
 		derivations: newDerivations(), listenerCAs: cache.NewExpiring(), started: sync.OnceValue(time.Now),
 	}
 }

@@ -51,3 +51,17 @@ func TestChoosePassword(t *testing.T) {
 		}
 	}
 }
+
+func TestNewCredentialIsNotDerivedAgainToVerifyIt(t *testing.T) {
+	b, u := newBench(t), newUser(hwv1alpha1.UserPassword, "a")
+	b.run(u.Principal(), "s3cret", b.plan(u, "s3cret"), func() {})
+	for _, mechanism := range mechanisms {
+		credential := b.stored(u).credentials[mechanism]
+		if _, known := b.matches.Get(matchKey(credential, "s3cret")); !known {
+			t.Errorf("the stored credential of mechanism %d is unknown", mechanism)
+		}
+		if b.verifier("other")(credential) {
+			t.Errorf("another password matches the credential of mechanism %d", mechanism)
+		}
+	}
+}

@@ -116,7 +116,7 @@ func TestTheLimitOnACLsPreventsNoRevocation(t *testing.T) {
 	g, b, u := NewWithT(t), newBench(t), reader(office)
 	b.apply(u, "")
 	for _, s := range planRevokeMissing(b.stored(u)) {
-		g.Expect(send(t.Context(), atACLLimit{b.Access()}, u.Principal(), "", s)).To(Succeed())
+		g.Expect(send(t.Context(), atACLLimit{b.Access()}, b.derivations, u.Principal(), "", s)).To(Succeed())
 	}
 	g.Expect(b.stored(u).rules).To(BeZero())
 }

@@ -23,6 +23,8 @@ import (
 type observed struct {
 	principal string
 	now       time.Time
+	// derivations are the Reconciler's.
+	derivations derivations
 	// users starts with the User that manages the principal. deleted are the Users that are being deleted.
 	users, deleted []*hwv1alpha1.User
 	// denied are the tenants' Users that may not have the principal. They are in neither of the lists above.
@@ -47,7 +49,7 @@ func (r *Reconciler) observe(ctx context.Context, request Request) (*observed, e
 	if err != nil {
 		return nil, err
 	}
-	o := &observed{principal: request.Principal, now: time.Now()}
+	o := &observed{principal: request.Principal, now: time.Now(), derivations: r.derivations}
 	set := &hwv1alpha1.ReplicaSet{}
 	switch err := r.client.Get(ctx, request.ReplicaSet, set, client.UnsafeDisableDeepCopy); {
 	case client.IgnoreNotFound(err) != nil:

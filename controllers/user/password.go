@@ -52,15 +52,24 @@ func salted(name, password string, mechanism int8, salt []byte, iterations int32
 	return kmsg.AlterUserSCRAMCredentialsRequestUpsertion{Name: name, Mechanism: mechanism, Iterations: iterations, Salt: salt, SaltedPassword: key}, err
 }
 
-func newCredential(name, password string, mechanism int8) (kmsg.AlterUserSCRAMCredentialsRequestUpsertion, error) {
-	return salted(name, password, mechanism, []byte(rand.Text()), access.MinSCRAMIterations)
-}
-
 // derivations remembers which passwords match which credentials, because a comparison takes milliseconds. It is safe for
 // concurrent use.
 type derivations struct{ matches *lru.Cache }
 
 func newDerivations() derivations { return derivations{lru.New(4 * access.MaxCredentials)} }
+
+func matchKey(credential *metadata.UserScramCredentialRecord, password string) [sha256.Size]byte {
+	return sha256.Sum256(append(metadata.Encode(nil, credential), password...))
+}
+
+// newCredential remembers that its result matches the password, so that verifying the stored one needs no second derivation.
+func (d derivations) newCredential(name, password string, mechanism int8) (kmsg.AlterUserSCRAMCredentialsRequestUpsertion, error) {
+	upsertion, err := salted(name, password, mechanism, []byte(rand.Text()), access.MinSCRAMIterations)
+	if credential, invalid := access.DeriveCredential(&upsertion); invalid == nil { // The controller reports the cause.
+		d.matches.Add(matchKey(credential, password), true)
+	}
+	return upsertion, err
+}
 
 // verifier compares with the stored salt and iteration count, so a credential that kafka-configs derived from the same
 // password matches. It returns nil for an unknown password.
@@ -69,7 +78,7 @@ func (d derivations) verifier(password string) verifier {
 		return nil
 	}
 	return func(have *metadata.UserScramCredentialRecord) bool {
-		key := sha256.Sum256(append(metadata.Encode(nil, have), password...))
+		key := matchKey(have, password)
 		if match, known := d.matches.Get(key); known {
 			return match.(bool)
 		}

@@ -52,7 +52,7 @@ func (b bench) stored(u *hwv1alpha1.User) stored { return readStored(b.Image(), 
 // run sends the steps, and calls check after each.
 func (b bench) run(principal, password string, p plan, check func()) string {
 	for _, s := range p {
-		if err := send(b.t.Context(), b.Access(), principal, password, s); err != nil {
+		if err := send(b.t.Context(), b.Access(), b.derivations, principal, password, s); err != nil {
 			b.t.Fatal(err)
 		}
 		check()

@@ -44,8 +44,8 @@ func (q *Limiter) Update(image *metadata.Image) {
 	if q.image = image; image.SameQuotas(previous) {
 		return
 	}
-	for kind := range kinds {
-		if r := newRules(image, kind); len(r) > 0 {
+	for kind, r := range newRules(image) {
+		if r != nil {
 			q.rules[kind].Store(&r)
 		} else {
 			q.rules[kind].Store(nil)

@@ -1,6 +1,8 @@
 package quota
 
 import (
+	"slices"
+
 	"github.com/highwater-io/highwater/pkg/kafka/access"
 	"github.com/highwater-io/highwater/pkg/metadata"
 )
@@ -53,14 +55,18 @@ type entity struct {
 type rules map[entity]float64
 
 // newRules skips quotas that are not enforced. Metadata that Kafka wrote may have them.
-func newRules(image *metadata.Image, kind Kind) rules {
-	r := rules{}
+// newRules has nil for a kind without quotas. It reads the image once, because every new User's quota causes a call.
+func newRules(image *metadata.Image) (all [kinds]rules) {
 	for parts, quota := range image.Quotas() {
-		if e, ok := entityOf(parts); ok && quota.Key == keys[kind] && quota.Value > 0 {
-			r[e] = quota.Value
+		kind := slices.Index(keys[:], quota.Key)
+		if e, ok := entityOf(parts); ok && kind >= 0 && quota.Value > 0 {
+			if all[kind] == nil {
+				all[kind] = rules{}
+			}
+			all[kind][e] = quota.Value
 		}
 	}
-	return r
+	return all
 }
 
 func entityOf(parts []metadata.QuotaEntity) (e entity, ok bool) {
