@@ -36,7 +36,7 @@ var polls = []struct {
 }{
 	// Each sample that differs is a write of the status.
 	{10 * time.Second, (*live).readStartup},
-	{tieringInterval, (*live).readTiering},
+	{requestInterval, (*live).pollTiering},
 	// The others send a request only if a reconciler has asked for the result.
 	{time.Second, (*live).readCertificates},
 	// An outage of thousands of partitions is thus read in a few requests.

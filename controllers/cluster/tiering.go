@@ -6,13 +6,21 @@ import (
 	"time"
 
 	"k8s.io/apimachinery/pkg/types"
+	"k8s.io/apimachinery/pkg/util/wait"
 
 	"github.com/highwater-io/highwater/pkg/ident"
+	"github.com/highwater-io/highwater/pkg/kafka/marks"
 	"github.com/highwater-io/highwater/pkg/metadata"
 	"github.com/highwater-io/highwater/pkg/nodeapi"
 )
 
-const tieringInterval = 5 * time.Second
+const (
+	tieringInterval = 5 * time.Second
+	// requestInterval replaces it for up to requestPatience while a requested restore point is pending. That takes 2 rounds
+	// of reports: one that confirms the uploads, and one that has the point.
+	requestInterval = 200 * time.Millisecond
+	requestPatience = 15 * time.Second
+)
 
 // NodeTiering is the result of the last request for a node's tiering report. Do not modify it.
 type NodeTiering struct {
@@ -101,6 +109,39 @@ func removeClockLead(report *nodeapi.TieringReport, received time.Time) {
 	}
 }
 
+// pollTiering reads a node's report, and returns requestInterval before the next one is due.
+func (l *live) pollTiering(ctx context.Context, n *watchedNode) {
+	l.readTiering(ctx, n)
+	// The only error is the timeout.
+	_ = wait.PollUntilContextTimeout(ctx, requestInterval, tieringInterval-requestInterval, true, func(context.Context) (bool, error) {
+		return l.awaitsRestorePoint(time.Now()), nil
+	})
+}
+
+// awaitsRestorePoint reports whether the metadata has a recent request for a restore point that no node has reported yet.
+func (l *live) awaitsRestorePoint(now time.Time) bool {
+	image := l.State().Image
+	if image == nil {
+		return false
+	}
+	request := marks.BackupRequestOf(image)
+	age := now.Sub(time.UnixMilli(request.CompleteByMs))
+	return age >= 0 && age < requestPatience && !l.facts.hasRequestedPoint(request.AtMs)
+}
+
+func (b *FactBook) hasRequestedPoint(requestedAtMs int64) bool {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	for _, t := range b.tiering {
+		if t.Report != nil && t.Report.RestorePoints != nil {
+			if point := t.Report.RestorePoints.Requested; point != nil && point.RequestedAtMs == requestedAtMs {
+				return true
+			}
+		}
+	}
+	return false
+}
+
 // readTiering skips a node without a bucket.
 func (l *live) readTiering(ctx context.Context, n *watchedNode) {
 	l.mu.Lock()
@@ -119,7 +160,7 @@ func (l *live) readTiering(ctx context.Context, n *watchedNode) {
 		return
 	}
 	nodeChanged, changed := l.facts.SetTiering(n.id, NewNodeTiering(pod, report))
-	if refs := refsOf(l.State().Image, changed); nodeChanged || len(refs) > 0 {
+	if refs := refsOf(l.State().Image, changed); nodeChanged || len(refs) > 0 || l.awaitsRestorePoint(time.Now()) {
 		l.notify(Change{ReplicaSet: l.replicaSet, Uploads: refs})
 	}
 }

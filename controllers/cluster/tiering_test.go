@@ -8,6 +8,8 @@ import (
 	"time"
 
 	"github.com/highwater-io/highwater/pkg/ident"
+	"github.com/highwater-io/highwater/pkg/kafka/marks"
+	"github.com/highwater-io/highwater/pkg/metadata"
 	"github.com/highwater-io/highwater/pkg/nodeapi"
 )
 
@@ -64,4 +66,33 @@ func TestNodeClockDoesNotAdvanceTheRecoveryPoint(t *testing.T) {
 			t.Errorf("with a lead of %s, an unknown time became %d", lead, at)
 		}
 	}
+}
+
+func TestReportsAreReadOftenOnlyWhileARequestedPointIsPending(t *testing.T) {
+	requestedAt := time.UnixMilli(1_800_000_000_000)
+	request := marks.BackupRequest{AtMs: requestedAt.UnixMilli(), CompleteByMs: requestedAt.UnixMilli()}
+	delta := metadata.NewDelta(metadata.Empty())
+	changes := marks.Backup{Request: request}.ChangesFrom(marks.Backup{})
+	if err := delta.Replay(marks.BackupRecords(metadata.Empty(), &changes.Request().Resources[0])[0]); err != nil {
+		t.Fatal(err)
+	}
+	l := &live{facts: NewFactBook(), state: State{Image: metadata.Empty()}}
+	expect := func(step string, age time.Duration, want bool) {
+		t.Helper()
+		if got := l.awaitsRestorePoint(requestedAt.Add(age)); got != want {
+			t.Errorf("%s: pending is %t", step, got)
+		}
+	}
+	report := func(requestedAtMs int64) {
+		points := &nodeapi.RestorePointReport{Requested: &nodeapi.RestorePoint{RequestedAtMs: requestedAtMs}}
+		l.facts.SetTiering(1, NewNodeTiering("pod", &nodeapi.TieringReport{RestorePoints: points}))
+	}
+	expect("without a request", 0, false)
+	l.state.Image = delta.Image(1, 1)
+	report(request.AtMs - 1000)
+	expect("with the point of an earlier request", 0, true)
+	expect("before the request is due", -time.Second, false)
+	expect("when the request is stuck", requestPatience, false)
+	report(request.AtMs)
+	expect("with the point", 0, false)
 }
