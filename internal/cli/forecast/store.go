@@ -19,22 +19,42 @@ import (
 // store holds objects by Go type, in name order. It replaces a stored object instead of modifying it. Only Topics and
 // Partitions can be in several namespaces.
 type store struct {
-	objects map[reflect.Type][]client.Object
-	indexes map[index]client.IndexerFunc
+	objects map[reflect.Type]sortedObjects
+	// indexes are by type and field. The reconcilers query them for every object, so a scan would be quadratic.
+	indexes map[reflect.Type]map[string]index
 }
 
 type index struct {
-	kind  reflect.Type
-	field string
+	extract client.IndexerFunc
+	byValue map[string]sortedObjects
+}
+
+func (x index) put(object client.Object) {
+	for _, value := range x.extract(object) {
+		x.byValue[value] = x.byValue[value].put(object)
+	}
+}
+
+func (x index) remove(object client.Object) {
+	for _, value := range x.extract(object) {
+		x.byValue[value] = x.byValue[value].remove(object)
+	}
 }
 
 func newStore() *store {
-	return &store{objects: map[reflect.Type][]client.Object{}, indexes: map[index]client.IndexerFunc{}}
+	return &store{objects: map[reflect.Type]sortedObjects{}, indexes: map[reflect.Type]map[string]index{}}
 }
 
 // IndexField implements client.FieldIndexer.
 func (s *store) IndexField(_ context.Context, object client.Object, field string, extract client.IndexerFunc) error {
-	s.indexes[index{reflect.TypeOf(object), field}] = extract
+	kind, x := reflect.TypeOf(object), index{extract, map[string]sortedObjects{}}
+	for _, stored := range s.objects[kind] {
+		x.put(stored)
+	}
+	if s.indexes[kind] == nil {
+		s.indexes[kind] = map[string]index{}
+	}
+	s.indexes[kind][field] = x
 	return nil
 }
 
@@ -46,53 +66,78 @@ func compareNamespace(o client.Object, namespace string) int {
 	return strings.Compare(o.GetNamespace(), namespace)
 }
 
-func (s *store) search(kind reflect.Type, key client.ObjectKey) (int, bool) {
-	return slices.BinarySearchFunc(s.objects[kind], key, func(o client.Object, key client.ObjectKey) int {
+type sortedObjects []client.Object
+
+func (s sortedObjects) search(key client.ObjectKey) (int, bool) {
+	return slices.BinarySearchFunc(s, key, func(o client.Object, key client.ObjectKey) int {
 		return cmp.Or(strings.Compare(o.GetName(), key.Name), compareNamespace(o, key.Namespace))
 	})
 }
 
+func (s sortedObjects) put(object client.Object) sortedObjects {
+	i, found := s.search(client.ObjectKeyFromObject(object))
+	if !found {
+		return slices.Insert(s, i, object)
+	}
+	s[i] = object
+	return s
+}
+
+func (s sortedObjects) remove(object client.Object) sortedObjects {
+	if i, found := s.search(client.ObjectKeyFromObject(object)); found {
+		return slices.Delete(s, i, i+1)
+	}
+	return s
+}
+
 // find returns the object with the type of like and the given key, or nil.
 func (s *store) find(like client.Object, key client.ObjectKey) client.Object {
-	kind := reflect.TypeOf(like)
-	if i, found := s.search(kind, key); found {
-		return s.objects[kind][i]
+	objects := s.objects[reflect.TypeOf(like)]
+	if i, found := objects.search(key); found {
+		return objects[i]
 	}
 	return nil
 }
 
 func (s *store) put(object client.Object) {
 	kind := reflect.TypeOf(object)
-	if i, found := s.search(kind, client.ObjectKeyFromObject(object)); found {
-		s.objects[kind][i] = object
-	} else {
-		s.objects[kind] = slices.Insert(s.objects[kind], i, object)
+	s.unindex(object)
+	s.objects[kind] = s.objects[kind].put(object)
+	for _, x := range s.indexes[kind] {
+		x.put(object)
 	}
 }
 
 func (s *store) remove(object client.Object) {
 	kind := reflect.TypeOf(object)
-	if i, found := s.search(kind, client.ObjectKeyFromObject(object)); found {
-		s.objects[kind] = slices.Delete(s.objects[kind], i, i+1)
+	s.unindex(object)
+	s.objects[kind] = s.objects[kind].remove(object)
+}
+
+// unindex removes the stored version of an object from the indexes.
+func (s *store) unindex(object client.Object) {
+	if stored := s.find(object, client.ObjectKeyFromObject(object)); stored != nil {
+		for _, x := range s.indexes[reflect.TypeOf(object)] {
+			x.remove(stored)
+		}
 	}
 }
 
-// list fills a list with the objects that match the namespace, the label selector and the indexed fields.
+// list fills a list with the objects that match the namespace, the label selector and an indexed field.
 func (s *store) list(list client.ObjectList, options *client.ListOptions) error {
 	kind := reflect.PointerTo(field(list, "Items").Type().Elem())
-	matches := slices.DeleteFunc(slices.Clone(s.objects[kind]), func(o client.Object) bool { return compareNamespace(o, options.Namespace) != 0 })
-	if selector := options.LabelSelector; selector != nil {
-		matches = slices.DeleteFunc(matches, func(o client.Object) bool { return !selector.Matches(labels.Set(o.GetLabels())) })
-	}
-	if options.FieldSelector != nil {
-		for _, required := range options.FieldSelector.Requirements() {
-			extract := s.indexes[index{kind, required.Field}]
-			if extract == nil {
-				return fmt.Errorf("list %s: no index for %s", kind, required.Field)
-			}
-			matches = slices.DeleteFunc(matches, func(o client.Object) bool { return !slices.Contains(extract(o), required.Value) })
+	candidates := s.objects[kind]
+	if selector := options.FieldSelector; selector != nil && !selector.Empty() {
+		required := selector.Requirements()
+		x, indexed := s.indexes[kind][required[0].Field]
+		if !indexed || len(required) > 1 {
+			return fmt.Errorf("list %s: no index for %s", kind, selector)
 		}
+		candidates = x.byValue[required[0].Value]
 	}
+	matches := slices.DeleteFunc(slices.Clone(candidates), func(o client.Object) bool {
+		return compareNamespace(o, options.Namespace) != 0 || options.LabelSelector != nil && !options.LabelSelector.Matches(labels.Set(o.GetLabels()))
+	})
 	items := make([]runtime.Object, len(matches))
 	for i, object := range matches {
 		if items[i] = object; options.UnsafeDisableDeepCopy == nil || !*options.UnsafeDisableDeepCopy {

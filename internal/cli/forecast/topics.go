@@ -70,8 +70,8 @@ func pending(object client.Object) bool {
 		reassigning != nil && reassigning.Status != metav1.ConditionFalse
 }
 
-// idle reports whether reconciling an object would do nothing. Each reconciliation reads all Partitions, so skipping
-// those of a large Topic matters. Only index 0 reports the configs, and the others change only with their own spec,
+// idle reports whether reconciling an object would do nothing. Skipping the Partitions of a large Topic
+// saves most of its reconciliations. Only index 0 reports the configs, and the others change only with their own spec,
 // unless the Topic's replication factor contradicts their assignment.
 func idle(object client.Object) bool {
 	p, isPartition := object.(*hwv1alpha1.Partition)
