@@ -108,6 +108,9 @@ var _ = Describe("Other writers", func() {
 		f.eventuallyPartition(ctx, "orders", hwv1alpha1.PartitionInSync, metav1.ConditionFalse, hwv1alpha1.ReasonNodeFenced)
 		Expect(meta.FindStatusCondition(f.getSet(ctx).Status.Conditions, "example.com/Audited")).NotTo(BeNil())
 		Expect(meta.FindStatusCondition(f.getPartition(ctx, "orders").Status.Conditions, "example.com/Audited")).NotTo(BeNil())
+		for _, entry := range f.getPartition(ctx, "orders").ManagedFields {
+			Expect(string(entry.FieldsV1.GetRawBytes())).NotTo(ContainSubstring("f:lastTransitionTime"), "a condition is one field")
+		}
 	})
 })
 

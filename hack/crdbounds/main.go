@@ -1,4 +1,5 @@
-// Command crdbounds narrows generated CRDs to the values that Go can decode. It edits the named files in place.
+// Command crdbounds narrows generated CRDs to the values that Go can decode, and makes their conditions atomic. It edits
+// the named files in place.
 //
 // The API server's date-time format admits more than RFC 3339, and older releases ignore the int32 format. Markers could
 // not close these gaps in imported types such as metav1.Condition, and would be forgotten on new fields.
@@ -21,7 +22,7 @@ func main() {
 	for _, file := range os.Args[1:] {
 		text, err := os.ReadFile(file) //nolint:gosec // the caller names the files
 		if err == nil {
-			err = os.WriteFile(file, []byte(narrow(string(text))), 0o644) //nolint:gosec // a source file
+			err = os.WriteFile(file, []byte(atomicConditions(narrow(string(text)))), 0o644) //nolint:gosec // a source file
 		}
 		if err != nil {
 			fmt.Fprintln(os.Stderr, "crdbounds:", err)

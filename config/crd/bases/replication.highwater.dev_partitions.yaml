@@ -433,6 +433,7 @@ spec:
                   A partition of a compacted topic also has Compacted, and one of a mirrored topic has CaughtUp. TransactionOverdue is
                   absent until it first becomes True. A partition that is tiered or backed up has UploadsCurrent once its leader reports.
                 items:
+                  x-kubernetes-map-type: atomic
                   description: Condition contains details for one aspect of the current
                     state of this API Resource.
                   properties:

@@ -5338,6 +5338,7 @@ spec:
                   SnapshotInstalling, Balanced, Secured, CertificatesValid, Reconciling and Stalled. Tiered storage adds
                   BucketAvailable, BackupCurrent and Restored.
                 items:
+                  x-kubernetes-map-type: atomic
                   description: Condition contains details for one aspect of the current
                     state of this API Resource.
                   properties:

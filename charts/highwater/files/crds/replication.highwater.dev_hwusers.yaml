@@ -545,6 +545,7 @@ spec:
                 description: conditions has the types Accepted, Ready, Reconciling
                   and Stalled.
                 items:
+                  x-kubernetes-map-type: atomic
                   description: Condition contains details for one aspect of the current
                     state of this API Resource.
                   properties:

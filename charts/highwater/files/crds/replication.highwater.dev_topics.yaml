@@ -382,6 +382,7 @@ spec:
                   A compacted topic also has Compacted, and one that is tiered or backed up has UploadsCurrent once a leader reports.
                   One with a restore has Restored. QueueBlocked and Full are absent until they first become True.
                 items:
+                  x-kubernetes-map-type: atomic
                   description: Condition contains details for one aspect of the current
                     state of this API Resource.
                   properties:
