@@ -150,7 +150,7 @@ compat: ## Test against Apache Kafka and its clients; ONLY="kcat decode data imp
 compat: $(if $(ONLY),$(foreach part,$(ONLY),$(or $(filter %-$(part),$(COMPAT)),compat-$(part))),$(COMPAT))
 
 .PHONY: bench
-bench: ## Run the benchmarks in ONLY="kafka log quorum failover"; there are also mirror, tiered, restore, operator and plugin.
+bench: ## Run the benchmarks in ONLY="kafka log quorum failover"; there are also mirror, tiered, restore, operator, plugin and features.
 	$(MAKE) -k -j1 $(addprefix bench-,$(or $(ONLY),kafka log quorum failover))
 
 ##@ Release

@@ -12,6 +12,7 @@ import (
 
 	"github.com/highwater-io/highwater/internal/testkit/program"
 	"github.com/highwater-io/highwater/test/bench/failover"
+	"github.com/highwater-io/highwater/test/bench/features"
 	"github.com/highwater-io/highwater/test/bench/kafka"
 	"github.com/highwater-io/highwater/test/bench/kafka/cluster"
 	"github.com/highwater-io/highwater/test/bench/kafka/load"
@@ -27,6 +28,7 @@ type command func(ctx context.Context, args []string) error
 
 var benchmarks = map[string]command{
 	"failover": failover.Run,
+	"features": features.Run,
 	"kafka":    kafka.Run,
 	"log":      runLog,
 	"operator": operator.Run,

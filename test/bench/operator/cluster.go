@@ -35,6 +35,9 @@ type bench struct {
 	operator       *localkube.Child
 	metricsAddress string
 
+	// partitionsPerTopic is for the cluster without Partition objects.
+	partitionsPerTopic int32
+
 	// watched are the kinds that statuses records besides Partitions and ReplicaSets.
 	watched  []client.Object
 	statuses *statuses

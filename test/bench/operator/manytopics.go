@@ -21,7 +21,6 @@ import (
 )
 
 const (
-	partitionsPerTopic = 20
 	// manyTopicsSpec gives the voter enough memory for 50,000 replicas on each broker.
 	manyTopicsSpec = `{replicas: 6, quorum: {voters: 1, resources: {limits: {memory: 8Gi}}}, storage: {size: 10Gi}, ` +
 		`defaults: {minInSyncReplicas: 2, partitionObjects: None}}`
@@ -78,7 +77,7 @@ func (b *bench) startSimulatedSet(ctx context.Context) (err error) {
 func (b *bench) createTopics(ctx context.Context, topics int, r *topicResults) error {
 	objects := make([]client.Object, topics)
 	for i := range objects {
-		objects[i] = newTopic(i, partitionsPerTopic)
+		objects[i] = newTopic(i, b.partitionsPerTopic)
 	}
 	began := time.Now()
 	if err := b.create(ctx, objects...); err != nil {
@@ -91,7 +90,7 @@ func (b *bench) createTopics(ctx context.Context, topics int, r *topicResults) e
 	r.creation = b.statuses.lastTopicWrite().Sub(began).Seconds()
 	err := await(ctx, "the ReplicaSet's counts", func() bool {
 		c := b.statuses.latest(large).Status.Partitions
-		return c != nil && int(c.Total) >= topics*partitionsPerTopic && c.Unmanaged == 0
+		return c != nil && int(c.Total) >= topics*int(b.partitionsPerTopic) && c.Unmanaged == 0
 	})
 	if err != nil {
 		return err
@@ -128,7 +127,7 @@ func topicAgrees(image *metadata.Image, t *hwv1alpha1.Topic) bool {
 	}
 	s := &t.Status
 	return s.InSyncPartitions == inSync && s.ReadyPartitions == online && s.UnderMinISRPartitions == rejecting &&
-		len(s.WorstPartitions) == min(hwv1alpha1.MaxWorstPartitions, partitionsPerTopic-int(inSync))
+		len(s.WorstPartitions) == min(hwv1alpha1.MaxWorstPartitions, int(t.Spec.Partitions-inSync))
 }
 
 func (b *bench) restartWithTopics(ctx context.Context, topics int, r *topicResults) error {
@@ -179,7 +178,7 @@ func (b *bench) killWithTopics(ctx context.Context, topics int, r *topicResults)
 }
 
 // tabulateTopics returns the table, and the figures above their bounds.
-func tabulateTopics(topics int, r topicResults, peakMB float64) (table benchmark.Table, failures benchmark.Failures) {
+func tabulateTopics(topics, partitionsPerTopic int, r topicResults, peakMB float64) (table benchmark.Table, failures benchmark.Failures) {
 	table.Columns = []string{fmt.Sprintf("Topics of %d partitions", partitionsPerTopic), fmt.Sprint(topics)}
 	for _, row := range []struct {
 		name, format string

@@ -53,6 +53,7 @@ import (
 	"k8s.io/klog/v2"
 	ctrllog "sigs.k8s.io/controller-runtime/pkg/log"
 
+	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
 	"github.com/highwater-io/highwater/internal/testkit/benchmark"
 	"github.com/highwater-io/highwater/internal/testkit/program"
 )
@@ -72,6 +73,7 @@ func Run(ctx context.Context, args []string) error {
 	}
 	partitions := flags.String("partitions", "1000,10000", "comma-separated numbers of Partitions; each gets a new cluster")
 	topics := flags.Int("topics", 5000, "number of Topics in the cluster without Partition objects; 0 omits it")
+	perTopic := flags.Int("topic-size", 20, "partitions of each of those Topics; fewer and larger Topics are created sooner")
 	bin := flags.String("bin", "bin", "directory with highwater-node and highwater-operator")
 	write := flags.Bool("write", false, "put the table into "+benchmark.Page)
 	if err := flags.Parse(args); err != nil {
@@ -84,10 +86,13 @@ func Run(ctx context.Context, args []string) error {
 	if *topics != 0 && (*topics < minTopics || *topics > maxTopics) {
 		return fmt.Errorf("-topics: %d is invalid; use 0, or %d to %d", *topics, minTopics, maxTopics)
 	}
+	if *perTopic < 1 || *perTopic > hwv1alpha1.MaxTopicPartitions {
+		return fmt.Errorf("-topic-size: %d is invalid; use 1 to %d", *perTopic, hwv1alpha1.MaxTopicPartitions)
+	}
 	ctrllog.SetLogger(logr.Discard())
 	klog.SetLogger(logr.Discard())
 
-	return errors.Join(withPartitions(ctx, *bin, sizes, *write), withoutPartitions(ctx, *bin, *topics, *write))
+	return errors.Join(withPartitions(ctx, *bin, sizes, *write), withoutPartitions(ctx, *bin, *topics, *perTopic, *write))
 }
 
 func withPartitions(ctx context.Context, bin string, sizes []int, write bool) error {
@@ -110,15 +115,16 @@ func withPartitions(ctx context.Context, bin string, sizes []int, write bool) er
 	return benchmark.Report("bench-operator", write, table.String(), failures)
 }
 
-func withoutPartitions(ctx context.Context, bin string, topics int, write bool) error {
+func withoutPartitions(ctx context.Context, bin string, topics, perTopic int, write bool) error {
 	if topics == 0 {
 		return nil
 	}
 	var table benchmark.Table
 	var failures benchmark.Failures
 	err := measure(ctx, bin, true, func(ctx context.Context, b *bench) error {
+		b.partitionsPerTopic = int32(perTopic) //nolint:gosec // Run has checked it.
 		r, err := b.runTopicPhases(ctx, topics)
-		table, failures = tabulateTopics(topics, r, b.results.peakMB)
+		table, failures = tabulateTopics(topics, perTopic, r, b.results.peakMB)
 		return err
 	})
 	if err != nil {
