@@ -5336,7 +5336,7 @@ spec:
                 description: |-
                   conditions has the types Ready, QuorumAvailable, ReplicasAvailable, PartitionsInSync, Progressing,
                   SnapshotInstalling, Balanced, Secured, CertificatesValid, Reconciling and Stalled. Tiered storage adds
-                  BucketAvailable, BackupCurrent and Restored.
+                  BucketAvailable, BackupCurrent, RestorePointsValid and Restored, and a relayed topic adds Relaying.
                 items:
                   x-kubernetes-map-type: atomic
                   description: Condition contains details for one aspect of the current
