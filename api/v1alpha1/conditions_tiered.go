@@ -57,7 +57,7 @@ const (
 
 	// ReasonRelayReady: nothing keeps those topics from the relay. Below about 1.6 MB/s, a leader still sends directly.
 	ReasonRelayReady = "RelayReady"
-	// ReasonNotEligible: a topic asks for the relay, but the cluster lacks what the message names. It replicates directly.
+	// ReasonNotEligible: a topic requests the relay, but the cluster lacks what the message names. It replicates directly.
 	// Remedy: follow the message, or remove the config.
 	ReasonNotEligible = "NotEligible"
 	// ReasonStoreFailing: the store is slow or down, loses objects or keeps deleted ones, so a broker replicates directly.

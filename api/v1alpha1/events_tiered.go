@@ -30,7 +30,7 @@ const (
 	EventRestorePointCreated = "RestorePointCreated"
 	// EventTopicErased (ReplicaSet, Normal): the restore points that an entry of backup.erase selects no longer offer its topic.
 	EventTopicErased = "TopicErased"
-	// EventRelayReady (ReplicaSet, Normal): the topics that ask for the relay can use it, for the first time or again.
+	// EventRelayReady (ReplicaSet, Normal): the topics that request the relay can use it, for the first time or again.
 	EventRelayReady = "RelayReady"
 	// EventRelayBypassed (ReplicaSet, Warning): the condition Relaying became False or changed its reason.
 	EventRelayBypassed = "RelayBypassed"

@@ -20,6 +20,8 @@ const (
 	// of reports: one that confirms the uploads, and one that has the point.
 	requestInterval = 200 * time.Millisecond
 	requestPatience = 15 * time.Second
+	// The interval grows to 1/requestBackoff of the request's age, because each report causes a reconciliation.
+	requestBackoff = 4
 )
 
 // NodeTiering is the result of the last request for a node's tiering report. Do not modify it.
@@ -112,9 +114,11 @@ func removeClockLead(report *nodeapi.TieringReport, received time.Time) {
 // pollTiering reads a node's report, and returns requestInterval before the next one is due.
 func (l *live) pollTiering(ctx context.Context, n *watchedNode) {
 	l.readTiering(ctx, n)
+	read := time.Now()
 	// The only error is the timeout.
 	_ = wait.PollUntilContextTimeout(ctx, requestInterval, tieringInterval-requestInterval, true, func(context.Context) (bool, error) {
-		return l.awaitsRestorePoint(time.Now()), nil
+		now := time.Now()
+		return l.awaitsRestorePoint(now) && now.Sub(read)+requestInterval >= requestAge(l.State().Image, now)/requestBackoff, nil
 	})
 }
 
@@ -124,9 +128,16 @@ func (l *live) awaitsRestorePoint(now time.Time) bool {
 	if image == nil {
 		return false
 	}
-	request := marks.BackupRequestOf(image)
-	age := now.Sub(time.UnixMilli(request.CompleteByMs))
-	return age >= 0 && age < requestPatience && !l.facts.hasRequestedPoint(request.AtMs)
+	age := requestAge(image, now)
+	return age >= 0 && age < requestPatience && !l.facts.hasRequestedPoint(marks.BackupRequestOf(image).AtMs)
+}
+
+// requestAge returns the time since the last request for a restore point, or 0 without an image.
+func requestAge(image *metadata.Image, now time.Time) time.Duration {
+	if image == nil {
+		return 0
+	}
+	return now.Sub(time.UnixMilli(marks.BackupRequestOf(image).CompleteByMs))
 }
 
 func (b *FactBook) hasRequestedPoint(requestedAtMs int64) bool {

@@ -17,8 +17,8 @@ const (
 )
 
 // bursts detects that many Topics or Users of a ReplicaSet are being applied. Each reconciliation reads all topics, writes
-// new totals and pauses the Topics' workers, so one for every few objects would slow the burst down. Changes of health do
-// not pass through it, and are never delayed. It is safe for concurrent use.
+// new totals and pauses the Topics' workers, so one for every few objects would slow the burst down. Changes of leaders, ISRs
+// and brokers do not pass through it, but those of a topic's configs do. It is safe for concurrent use.
 type bursts struct {
 	mu  sync.Mutex
 	all map[types.NamespacedName]burst

@@ -85,7 +85,7 @@ func (s *simulation) reportBucket() {
 	}
 }
 
-// reportRelay warns of a change after which a topic that asks for the relay cannot use it.
+// reportRelay warns of a change after which a topic that requests the relay cannot use it.
 func (s *simulation) reportRelay() {
 	rs := s.replicaSet()
 	before := meta.FindStatusCondition(s.current.Status.Conditions, hwv1alpha1.ReplicaSetRelaying)

@@ -54,8 +54,8 @@ type entity struct {
 // rules holds the value of each entity that has a quota of one kind.
 type rules map[entity]float64
 
-// newRules skips quotas that are not enforced. Metadata that Kafka wrote may have them.
-// newRules has nil for a kind without quotas. It reads the image once, because every new User's quota causes a call.
+// newRules skips quotas that are not enforced. Metadata that Kafka wrote may have them. A kind without quotas gets nil.
+// It reads the image once, because every new User's quota causes a call.
 func newRules(image *metadata.Image) (all [kinds]rules) {
 	for parts, quota := range image.Quotas() {
 		kind := slices.Index(keys[:], quota.Key)

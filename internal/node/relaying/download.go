@@ -14,7 +14,10 @@ import (
 	"github.com/highwater-io/highwater/pkg/relay"
 )
 
-var errPaused = errors.New("an earlier download has failed")
+var (
+	errPaused   = errors.New("an earlier download has failed")
+	errNoMemory = fmt.Errorf("earlier responses held the memory for %v; the store or this broker's disk is slow, or its memory limit is low", relay.Timeout)
+)
 
 // download fetches the records of one response.
 type download struct {
@@ -36,9 +39,9 @@ func (s *Service) reserve(reference relay.Reference) (*download, error) {
 		return nil, request.failed(fmt.Errorf("the leader refers to %d bytes of %.100q, which is no relayed object", size, reference.Key))
 	}
 	d := &download{request: s.newRequest(&s.downloads), reference: reference, memory: min(int64(buffer.Capacity(int(size))), s.o.MemoryBytes)}
-	if err := s.memory.Acquire(d.ctx, d.memory); err != nil {
+	if s.memory.Acquire(d.ctx, d.memory) != nil {
 		defer d.cancel()
-		return nil, d.failed(err)
+		return nil, d.failed(errNoMemory)
 	}
 	if !s.Downloads() { // The download that has freed the memory has failed.
 		d.cancel()

@@ -1,6 +1,7 @@
 package relaying
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"sync"
@@ -74,21 +75,18 @@ func (r request) run(transfer func(context.Context) error) (err error) {
 		}()
 	}
 	if err != nil {
-		return r.failed(err)
+		return r.failed(cmp.Or(context.Cause(r.ctx), err))
 	}
 	s := r.service
 	s.metrics.seconds.WithLabelValues(r.direction.operation).Observe(s.o.Clock.Now().Sub(r.began).Seconds())
 	return nil
 }
 
-// failed records an error, and returns it or the timeout that has caused it.
+// failed records an error, and returns it.
 func (r request) failed(err error) error {
 	s, d := r.service, r.direction
 	if s.ctx.Err() != nil {
 		return err
-	}
-	if r.ctx.Err() != nil {
-		err = context.Cause(r.ctx)
 	}
 	s.metrics.failures.WithLabelValues(d.operation).Inc()
 	d.mu.Lock()

@@ -8,8 +8,8 @@ import (
 	"github.com/highwater-io/highwater/pkg/metadata"
 )
 
-// This file finds a broker's partitions by reading all of them. Only a broker that changes its state or is slow needs
-// that. It affects a large share of the partitions, for which an index would cost more to update than a search does.
+// This file finds a broker's partitions by reading all of them. That is needed for a broker that changes its state or is slow,
+// and for balancing leaders. Each affects a large share of the partitions, for which an index would cost more to update than a search does.
 
 // isInSync reports whether a broker leads a partition or is in its ISR. ident.NoNode leads those without a leader.
 func isInSync(p *metadata.Partition, id ident.NodeID) bool {

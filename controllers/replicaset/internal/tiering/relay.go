@@ -45,7 +45,7 @@ func (in Input) relaying() finding {
 	return finding{metav1.ConditionTrue, hwv1alpha1.ReasonRelayReady, message}
 }
 
-// relayedTopics returns those that ask for the relay, sorted by name.
+// relayedTopics returns those that request the relay, sorted by name.
 func relayedTopics(image *metadata.Image) (topics []*metadata.Topic) {
 	for topic := range image.Topics() {
 		if value, _ := image.Config(metadata.ResourceTopic, topic.Name).Get(topicconfig.RelayEnable); topicconfig.IsTrue(value) {
