@@ -44,6 +44,8 @@ type Behaviour struct {
 	// Write and Read are the least times until a response begins. Read also applies to listings and deletions.
 	Write, Read Delay
 	Fault       Fault
+	// WholeBucket extends the behaviour to the requests outside the proxy's scope.
+	WholeBucket bool
 }
 
 // S3 has the delays that vendors report for S3 Standard, with objects of a few MB.
@@ -65,6 +67,9 @@ type Proxy struct {
 	behaviour Behaviour
 	random    *rand.Rand
 	requests  map[string]int64
+	hits      int
+	// replaced is closed when the behaviour changes.
+	replaced chan struct{}
 }
 
 // Start forwards to an endpoint. Delays and faults apply to the requests whose path contains scope.
@@ -73,7 +78,7 @@ func Start(endpoint, scope string, seed uint64) (*Proxy, error) {
 	if err != nil {
 		return nil, err
 	}
-	p := &Proxy{scope: scope, random: rand.New(rand.NewPCG(seed, 0)), requests: map[string]int64{}}
+	p := &Proxy{scope: scope, random: rand.New(rand.NewPCG(seed, 0)), requests: map[string]int64{}, replaced: make(chan struct{})}
 	p.forward = &httputil.ReverseProxy{
 		Rewrite: func(r *httputil.ProxyRequest) {
 			r.SetURL(target)
@@ -96,11 +101,19 @@ func (p *Proxy) Close() {
 	p.forward.Transport.(*http.Transport).CloseIdleConnections()
 }
 
-// Set changes the behaviour for the requests that arrive from now on.
+// Set changes the behaviour for the requests that arrive from now on, and fails those that hang.
 func (p *Proxy) Set(behaviour Behaviour) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	p.behaviour = behaviour
+	close(p.replaced)
+	p.behaviour, p.hits, p.replaced = behaviour, 0, make(chan struct{})
+}
+
+// Hits returns how many uploads and downloads in the scope have met the current fault, or without one the current delays.
+func (p *Proxy) Hits() int {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	return p.hits
 }
 
 // Requests returns the number of requests so far, by kind.
@@ -110,8 +123,8 @@ func (p *Proxy) Requests() map[string]int64 {
 	return maps.Clone(p.requests)
 }
 
-// admit counts a request, and returns its delay and fault.
-func (p *Proxy) admit(r *http.Request) (time.Duration, Fault) {
+// admit counts a request, and returns its delay, its fault and a channel that is closed when the fault ends.
+func (p *Proxy) admit(r *http.Request) (time.Duration, Fault, <-chan struct{}) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	kind, b := r.Method, p.behaviour
@@ -119,23 +132,31 @@ func (p *Proxy) admit(r *http.Request) (time.Duration, Fault) {
 		kind = List
 	}
 	p.requests[kind]++
-	if !strings.Contains(r.URL.Path, p.scope) {
-		return 0, Healthy
+	inScope := strings.Contains(r.URL.Path, p.scope)
+	if !inScope && !b.WholeBucket {
+		return 0, Healthy, nil
 	}
 	if kind != http.MethodGet && b.Fault != Hangs {
 		b.Fault = Healthy
 	}
-	if kind == http.MethodPut {
-		return b.Write.draw(p.random), b.Fault
+	if inScope && b.Fault == p.behaviour.Fault && (kind == http.MethodPut || kind == http.MethodGet) {
+		p.hits++
 	}
-	return b.Read.draw(p.random), b.Fault
+	if kind == http.MethodPut {
+		return b.Write.draw(p.random), b.Fault, p.replaced
+	}
+	return b.Read.draw(p.random), b.Fault, p.replaced
 }
 
 func (p *Proxy) serve(w http.ResponseWriter, r *http.Request) {
-	delay, fault := p.admit(r)
+	delay, fault, ended := p.admit(r)
 	if fault == Hangs || fault == HangsOnReads {
 		_, _ = io.Copy(io.Discard, r.Body) // The server notices a client's departure only afterwards.
-		<-r.Context().Done()
+		select {
+		case <-r.Context().Done():
+		case <-ended:
+			w.WriteHeader(http.StatusServiceUnavailable)
+		}
 		return
 	}
 	out := &responseWriter{ResponseWriter: w, due: time.Now().Add(delay), corrupt: fault == CorruptsReads}
