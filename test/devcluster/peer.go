@@ -33,6 +33,10 @@ func (c *Cluster) Peer(ctx context.Context, replicaSet string, holder identity.I
 	if err != nil {
 		return nil, err
 	}
+	return c.peerOf(ctx, rs, holder)
+}
+
+func (c *Cluster) peerOf(ctx context.Context, rs *hwv1alpha1.ReplicaSet, holder identity.Identity) (*Peer, error) {
 	store, err := c.certificate(ctx, rs, holder)
 	return &Peer{Store: store, rs: rs, remote: localkube.Connect(c.Dir)}, err
 }

@@ -13,6 +13,7 @@ import (
 	"github.com/highwater-io/highwater/controllers/specs"
 	"github.com/highwater-io/highwater/internal/localkube"
 	"github.com/highwater-io/highwater/pkg/ident"
+	"github.com/highwater-io/highwater/pkg/identity"
 	"github.com/highwater-io/highwater/test/nodes"
 )
 
@@ -93,22 +94,40 @@ func (c *Cluster) MetadataDir(ctx context.Context, pod string) (string, error) {
 
 // Metrics returns all of a node's metrics (nodes.Scrape). It presents the viewer's certificate if the node has TLS.
 func (c *Cluster) Metrics(ctx context.Context, name string) (string, error) {
-	pod, err := c.Pod(ctx, name)
-	if err != nil {
+	return c.MetricsIn(ctx, Namespace, name)
+}
+
+// MetricsIn is Metrics for a pod of any namespace.
+func (c *Cluster) MetricsIn(ctx context.Context, namespace, name string) (string, error) {
+	pod, rs := &corev1.Pod{}, &hwv1alpha1.ReplicaSet{}
+	if err := c.Client.Get(ctx, client.ObjectKey{Namespace: namespace, Name: name}, pod); err != nil {
 		return "", err
 	}
 	if specs.StageOf(pod) == hwv1alpha1.TLSOff {
-		address, err := localkube.Connect(c.Dir).PodAddress(ctx, Namespace, name, "http")
+		address, err := localkube.Connect(c.Dir).PodAddress(ctx, namespace, name, "http")
 		if err != nil {
 			return "", err
 		}
 		return nodes.Scrape(ctx, address)
 	}
-	viewer, err := c.Viewer(ctx, pod.Labels[specs.LabelReplicaSet])
+	if err := c.Client.Get(ctx, client.ObjectKey{Namespace: namespace, Name: pod.Labels[specs.LabelReplicaSet]}, rs); err != nil {
+		return "", err
+	}
+	viewer, err := c.peerOf(ctx, rs, identity.Identity{Role: identity.Viewer})
 	if err != nil {
 		return "", err
 	}
 	return nodes.ScrapeWith(ctx, viewer.HTTP(), "https://"+viewer.Address(name, specs.PortHTTP))
+}
+
+// RelayedBytes returns how many bytes a broker's process has received through the bucket.
+func (c *Cluster) RelayedBytes(ctx context.Context, namespace, pod string) (int64, error) {
+	text, err := c.MetricsIn(ctx, namespace, pod)
+	if err != nil {
+		return 0, err
+	}
+	bytes, err := nodes.FindMetric(text, `highwater_relay_received_bytes_total{path="bucket"}`)
+	return int64(bytes), err
 }
 
 // Metric returns one of a node's metrics (nodes.Metric).
