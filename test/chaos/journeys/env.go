@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"sync/atomic"
 	"time"
 
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
@@ -65,6 +66,8 @@ type env struct {
 	namespace string
 	patience  time.Duration
 	newBin    string // the binaries of the step upgrade
+	// relayedTotal is shared by all journeys, and counts the bytes that were shown to go through the bucket.
+	relayedTotal *atomic.Int64
 }
 
 func (e *env) say(format string, args ...any) { e.Say(e.namespace+": "+format, args...) }

@@ -53,6 +53,7 @@ func (j *journey) run(route iter.Seq[step], requested bool) error {
 			j.say("step %d: %s", len(j.taken), s.name)
 			s.take(j)
 			j.check(j.primary) // before new commits replace the group offsets
+			j.applyRelay()
 			j.write()
 			if len(j.taken)%stepsPerPoint == 0 {
 				j.rememberDuring(j.checkAll)
@@ -80,15 +81,16 @@ func (j *journey) begin() {
 	j.primary = j.newSite(nil)
 	j.primary.awaitReady()
 	for _, t := range []topic{
-		{name: "plain"},
-		{name: "compacted", compacted: true},
+		{name: "plain", relayed: true},
+		{name: "compacted", compacted: true, relayed: true},
 		{name: "tiered", tiered: true},
 		{name: "txn", transactional: true},
 		{name: "compactedtxn", compacted: true, transactional: true},
-		{name: "tieredtxn", tiered: true, transactional: true},
+		{name: "tieredtxn", tiered: true, transactional: true, relayed: true},
 	} {
 		j.addTopic(t, nil)
 	}
+	j.applyRelay()
 	j.write()
 	j.checkAll()
 	if !j.primary.open {

@@ -190,6 +190,7 @@ func (j *journey) rewind() {
 	selected := s.set.Status.Restore.RestorePoint
 	must(expect(selected.Equal(&from.at), "the status names the restore point %v", selected))
 	j.awaitTopics()
+	j.checkRelayRestored()
 }
 
 // awaitTopics waits until the primary has the model's topics and partitions, and no others.

@@ -43,6 +43,7 @@ func (j *journey) finishRestore(s *site) {
 // resumeOnRestored points the Mirror at the restored primary, whose new cluster id needs a resync.
 func (j *journey) resumeOnRestored() {
 	j.finishRestore(j.primary)
+	j.checkRelayRestored()
 	j.mayDiverge = true
 	if len(j.copies()) > 1 {
 		j.patch(j.standby.mirror, `{"spec":{"source":%s}}`, value(json.Marshal(j.primary.asSource(j.unique("login")))))

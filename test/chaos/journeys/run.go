@@ -13,6 +13,7 @@ import (
 	"strconv"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/highwater-io/highwater/internal/storage/vfs"
@@ -104,6 +105,7 @@ func (o *options) run(ctx context.Context, p *devcluster.Proof) error {
 	}
 	failures := make([]error, len(o.seeds)*len(scripts))
 	var running sync.WaitGroup
+	var relayed atomic.Int64
 	for i := range failures {
 		seed, script := o.seeds[i/len(scripts)], scripts[i%len(scripts)]
 		if seed == 0 {
@@ -114,11 +116,17 @@ func (o *options) run(ctx context.Context, p *devcluster.Proof) error {
 			end := time.Now().Add(o.duration)
 			route = randomSteps(seed, func() bool { return time.Now().Before(end) })
 		}
-		e := &env{Proof: p, ctx: ctx, namespace: fmt.Sprintf("journey%d", i+1), patience: o.patience, newBin: o.newBin}
+		e := &env{
+			Proof: p, ctx: ctx, namespace: fmt.Sprintf("journey%d", i+1), patience: o.patience, newBin: o.newBin, relayedTotal: &relayed,
+		}
 		j := &journey{env: e, seed: seed, oldRelease: o.earlier || o.newBin != ""}
 		running.Go(func() { failures[i] = j.run(route, script != nil) })
 	}
 	running.Wait()
+	p.Say("at least %d bytes were relayed through the bucket", relayed.Load())
+	if relayed.Load() == 0 && !o.earlier && o.newBin == "" {
+		failures = append(failures, errors.New("no site has relayed a record through the bucket"))
+	}
 	// A failure must not get the exit code of a step that was not run.
 	if failed := slices.DeleteFunc(slices.Clone(failures), isNotRun); errors.Join(failed...) != nil {
 		return errors.Join(failed...)

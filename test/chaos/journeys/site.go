@@ -8,6 +8,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kgo"
+	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/api/meta"
 	"k8s.io/apimachinery/pkg/api/resource"
 
@@ -29,6 +30,8 @@ type site struct {
 	keep time.Duration
 	// lostObjects is set once a step has deleted or corrupted an object of the site's backup.
 	lostObjects bool
+	// relayShown is set once records have gone through the bucket with the present topic configs.
+	relayShown bool
 	// ahead is the offset of the brokers' wall clocks.
 	ahead  time.Duration
 	mirror *hwv1alpha1.Mirror // into this site, or nil
@@ -37,7 +40,7 @@ type site struct {
 	views  map[*partition]oracle.View // from the last check
 }
 
-// newSite gives 3 of 4 sites restore points, 1 of them by default. Access and durability have their defaults.
+// newSite gives 3 of 4 sites restore points, 1 of them by default. Access has its defaults.
 func (j *journey) newSite(restore *hwv1alpha1.RestoreSpec) *site {
 	chosen := pick(j.random, []*hwv1alpha1.Duration{new(hwv1alpha1.KeepNone), nil, new(shortKeep), new(shortKeep)})
 	if j.oldRelease {
@@ -66,6 +69,11 @@ func (j *journey) newSiteKeeping(keep *hwv1alpha1.Duration, restore *hwv1alpha1.
 			Restore:       restore,
 		},
 	}}
+	// The first site and half of the others can relay. The rest keep the default durability, which fsyncs on a single host.
+	if j.hasRelay() && (j.primary == nil || j.random.IntN(2) == 0) {
+		set.Spec.Rack = &hwv1alpha1.RackSpec{TopologyKey: corev1.LabelTopologyZone}
+		set.Spec.Defaults = &hwv1alpha1.Defaults{Flush: new(hwv1alpha1.FlushPageCache)}
+	}
 	// The local cluster of an earlier release does not add its addresses to certificates, so a Mirror could not use TLS.
 	open := j.oldRelease || j.newBin != ""
 	if open && !j.oldRelease {

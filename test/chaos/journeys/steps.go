@@ -62,6 +62,7 @@ var steps = []step{
 	{name: "size-retention", weight: 1, take: (*journey).sizeRetention},
 	{name: "short-retention", weight: 1, take: (*journey).shortRetention},
 	{name: "tier-compacted", weight: 1, take: (*journey).tierCompacted},
+	{name: "switch-relay", weight: 2, take: (*journey).switchRelay},
 	{name: "heat", weight: 1, take: (*journey).heat},
 
 	{name: "upgrade", weight: 0, take: (*journey).upgrade},

@@ -19,6 +19,7 @@ import (
 type topic struct {
 	name                             string
 	compacted, tiered, transactional bool
+	relayed                          bool // applyRelay sets the config
 }
 
 type partition struct {
