@@ -125,7 +125,7 @@ fuzz: ## Run every fuzz target; FUZZTIME=30s each.
 
 DURATION ?= 5m
 .PHONY: chaos
-chaos: build ## Check client histories under process, network and disk faults; DURATION=5m SEED=n.
+chaos: build ## Check client histories under process, network and disk faults; DURATION=5m SEED=n CHAOS_ARGS=-relay.
 	go build -o $(BIN)/proofs/ ./test/chaos
 	$(BIN)/proofs/chaos -duration $(DURATION) -seed $(SEED) $(CHAOS_ARGS)
 

@@ -77,6 +77,7 @@ type audit struct {
 	// recording keeps what finishAudit compares, which grows with the length of the run.
 	recording bool
 	causes    oracle.Causes
+	shrinks   oracle.Shrinks
 
 	mu         sync.Mutex
 	seen       []position         // of the committed metadata
@@ -186,6 +187,7 @@ func (a *audit) step(s observer.Step) {
 	if !a.recording {
 		return
 	}
+	a.judgeExits(s)
 	offset, _ := s.New.Position()
 	a.mu.Lock()
 	defer a.mu.Unlock()
@@ -265,7 +267,7 @@ func (a *audit) current() (*metadata.Image, error) {
 }
 
 // createdTopics are the lasting topics that no manifest declares.
-var createdTopics = append([]string{coordinatortopic.Offsets, coordinatortopic.Transactions, jobsTopic, deadJobsTopic},
+var createdTopics = append([]string{coordinatortopic.Offsets, coordinatortopic.Transactions, jobsTopic, deadJobsTopic, ballastTopic},
 	pipelineTopics...)
 
 // watchedTopics returns the topics whose data must survive the faults.

@@ -13,6 +13,7 @@ import (
 
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
+	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
 	"github.com/highwater-io/highwater/internal/storage/tier/layout"
 	"github.com/highwater-io/highwater/pkg/ident"
 	"github.com/highwater-io/highwater/pkg/nodeapi"
@@ -27,10 +28,10 @@ type bucket struct {
 	outages int // in progress; they can overlap
 }
 
-// openBucket returns nil if the ReplicaSet has none.
+// openBucket returns nil unless the ReplicaSet has a directory as its bucket.
 func (c *chaos) openBucket(ctx context.Context) (*bucket, error) {
 	rs, err := c.ReplicaSet(ctx, devcluster.SampleReplicaSet)
-	if err != nil || rs.Spec.TieredStorage == nil {
+	if err != nil || rs.Spec.TieredStorage == nil || rs.Spec.TieredStorage.Provider != hwv1alpha1.ProviderDirectory {
 		return nil, err
 	}
 	spec := rs.Spec.TieredStorage.Bucket

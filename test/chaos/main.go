@@ -8,7 +8,8 @@
 // decides. chaos -check DIR checks the histories again that a run has left in a directory.
 //
 // With -soak it runs workloads that shorten their logs, for as long as requested, and also requires the use of resources
-// to level off; see soak.go. chaos journeys runs package journeys instead.
+// to level off; see soak.go. With -relay, the topics replicate through a bucket that fails; see relay.go. chaos journeys
+// runs package journeys instead.
 package main
 
 import (
@@ -54,12 +55,15 @@ func main() {
 	faults := flag.String("faults", "", "the kinds of faults, with commas; all when empty")
 	flag.BoolVar(&c.unsafe, "unsafe", false, "have a single replica of each partition and set its disk back: the losses must be found")
 	soaking := flag.Bool("soak", false, "run the soak test: retention, compaction, rolling updates and a check for leaks")
+	relaying := flag.Bool("relay", false, "relay replication through SeaweedFS, which hangs, is slow, and loses and corrupts objects")
 	mutants := flag.Bool("mutants", false, "with -soak: check that the status checker catches an operator with deliberate bugs")
 	p := &devcluster.Proof{Name: "chaos", Samples: "test/chaos/cluster", Options: devcluster.Options{MaxBackoff: 2 * time.Second}}
 	p.Ready = func(context.Context) (err error) {
 		switch {
 		case c.unsafe && *soaking:
 			return errors.New("-unsafe and -soak are different tests: pass only one")
+		case *relaying && (c.unsafe || *soaking):
+			return errors.New("-relay, -unsafe and -soak are different tests: pass only one")
 		case *mutants && !*soaking:
 			return errors.New("-mutants tests the soak test's status checker: add -soak")
 		case *mutants:
@@ -70,6 +74,11 @@ func main() {
 			p.Name, p.Samples, c.maxAhead = "soak", "test/chaos/soak", soakMaxAhead
 			c.chosen, err = choose(slices.Concat(kinds, soakKinds), *faults)
 			return err
+		case *relaying:
+			// A clock that is far ahead would let retention delete the queue's records.
+			p.Name, p.NoSamples, c.maxAhead = "chaos-relay", true, soakMaxAhead
+			c.chosen, err = choose(relayKinds(), *faults)
+			return err
 		case c.unsafe:
 			p.Samples, c.chosen = "test/chaos/unsafe", []kind{{name: "old-disk", loss: true, play: (*player).onlyCopies}}
 			return nil
@@ -79,6 +88,17 @@ func main() {
 	}
 	p.Run = func(ctx context.Context, p *devcluster.Proof) error {
 		c.Proof = p
+		if *relaying {
+			store, err := startStore(ctx, filepath.Join(filepath.Dir(c.Dir), "store"))
+			if err != nil {
+				return err
+			}
+			defer store.stop()
+			c.relay = &relayRun{chaos: &c, store: store}
+			if err := c.relay.createCluster(ctx); err != nil {
+				return err
+			}
+		}
 		err := c.prepare(ctx)
 		switch {
 		case err != nil:
@@ -113,7 +133,8 @@ type chaos struct {
 	background          *background
 	pipelines           *pipelines // nil with -unsafe and -soak
 	disks               *disks
-	bucket              *bucket // nil with -unsafe
+	bucket              *bucket   // nil with -unsafe and -relay
+	relay               *relayRun // nil without -relay
 	// tap is set while a fault controls the download of a metadata snapshot.
 	tap atomic.Pointer[snapshottap.Tap]
 
@@ -177,15 +198,26 @@ func (c *chaos) run(ctx context.Context) error {
 		err = c.keepAll(ctx)
 	}
 	stopChanges := c.background.start(ctx)
+	until := time.Now().Add(c.duration)
+	if err == nil && c.relay != nil {
+		err = c.relay.failStoreAlone(ctx)
+	}
 	if err == nil {
-		err = c.play(ctx, newSchedule(c.seed, c.chosen), c.duration)
+		err = c.play(ctx, newSchedule(c.seed, c.chosen), time.Until(until))
 	}
 	stopChanges()
 	if err == nil {
 		err = c.recovers(ctx)
 	}
+	if err == nil && c.relay != nil {
+		err = c.relay.settle(ctx)
+	}
 	if err == nil && !c.unsafe { // The final reads begin at offset 0, so they then span both tiers.
 		err = c.settleTiers(ctx, append(partitionsOf(ordersTopic, ordersPartitions), topicPartition{smallTopic, 0}), 0)
+	}
+	if c.relay != nil {
+		c.relay.stop()
+		return errors.Join(err, c.finish(ctx), c.relay.judge(ctx))
 	}
 	return errors.Join(err, c.finish(ctx))
 }
@@ -229,6 +261,9 @@ func (c *chaos) start(ctx context.Context) error {
 		return err
 	}
 	c.pipelines.start()
+	if c.relay != nil {
+		return c.relay.start(ctx)
+	}
 	return nil
 }
 
