@@ -52,6 +52,8 @@ func suites() []suite {
 	withNode := func(program string) []string { return []string{program, "cmd/node"} }
 	// From 1,000 schedules on, the simulator requires every rare event to occur.
 	const fewSchedules = "-quorum=900 -isr=500 -groups=200 -transactions=200 -queues=200 -mirrors=200 -tier=200"
+	// The suite chaos has the other faults.
+	const fewRelayFaults = "store-hangs,store-hangs-on-reads,store-slow,store-loses,store-corrupts,kill-leader,cut-node,resets"
 	list := []suite{
 		{Name: "lint"},
 		{Name: "lint-workflows"},
@@ -122,6 +124,8 @@ func suites() []suite {
 		suite{Name: "journeys", args: []string{"journeys", "DURATION=20m", "SEED=0,0,0"}, length: long},
 		suite{Name: "chaos-unsafe", args: []string{"chaos", "DURATION=30s", "CHAOS_ARGS=-unsafe"}},
 		suite{Name: "chaos", Root: true},
+		suite{Name: "chaos-relay-short", args: []string{"chaos", "DURATION=3m", "CHAOS_ARGS=-relay -faults=" + fewRelayFaults}, length: short},
+		suite{Name: "chaos-relay", args: []string{"chaos", "DURATION=10m", "CHAOS_ARGS=-relay"}, Root: true, length: long},
 		suite{Name: "soak-mutants", args: []string{"soak", "MUTANTS=1"}, length: long},
 		suite{Name: "soak", Root: true, length: long},
 	)
