@@ -58,7 +58,7 @@ type WeightedNodeSelectorTerm struct {
 
 // NodeSelectorTerm selects the Kubernetes nodes that meet all of its requirements.
 type NodeSelectorTerm struct {
-	// matchExpressions lists requirements on labels.
+	// matchExpressions tests labels.
 	// +optional
 	// +listType=atomic
 	// +kubebuilder:validation:MaxItems=16
@@ -71,7 +71,7 @@ type NodeSelectorTerm struct {
 	MatchFields []NodeSelectorRequirement `json:"matchFields,omitempty"`
 }
 
-// NodeSelectorRequirement compares a label or field of a Kubernetes node with values.
+// NodeSelectorRequirement tests a label or field of a Kubernetes node.
 //
 // +kubebuilder:validation:XValidation:rule="(has(self.values) && size(self.values) > 0) != (self.operator in ['Exists', 'DoesNotExist'])",message="operators Exists and DoesNotExist take no values, and the others require values"
 type NodeSelectorRequirement struct {
@@ -124,7 +124,7 @@ type WeightedPodAffinityTerm struct {
 
 // PodAffinityTerm selects the topology domains that run certain pods.
 type PodAffinityTerm struct {
-	// topologyKey is the Kubernetes node label whose values define the topology domains.
+	// topologyKey is the Kubernetes node label that defines the domains.
 	// +required
 	// +kubebuilder:validation:MinLength=1
 	// +kubebuilder:validation:MaxLength=317
@@ -167,14 +167,14 @@ type LabelSelector struct {
 	// +kubebuilder:validation:MaxProperties=32
 	MatchLabels map[string]LabelText `json:"matchLabels,omitempty"`
 
-	// matchExpressions lists requirements on labels.
+	// matchExpressions tests labels.
 	// +optional
 	// +listType=atomic
 	// +kubebuilder:validation:MaxItems=16
 	MatchExpressions []LabelSelectorRequirement `json:"matchExpressions,omitempty"`
 }
 
-// LabelSelectorRequirement compares a label with values.
+// LabelSelectorRequirement tests a label.
 //
 // +kubebuilder:validation:XValidation:rule="(has(self.values) && size(self.values) > 0) != (self.operator in ['Exists', 'DoesNotExist'])",message="operators Exists and DoesNotExist take no values, and the others require values"
 type LabelSelectorRequirement struct {

@@ -243,7 +243,7 @@ type Toleration struct {
 
 // TopologySpread spreads pods across topology domains.
 type TopologySpread struct {
-	// topologyKey is the Kubernetes node label whose values define the topology domains.
+	// topologyKey is the Kubernetes node label that defines the domains.
 	// +required
 	// +kubebuilder:validation:MinLength=1
 	// +kubebuilder:validation:MaxLength=317
@@ -279,8 +279,7 @@ type RackSpec struct {
 	TopologyKey string `json:"topologyKey,omitempty"`
 
 	// clientZones maps the addresses of clients to zones; the most specific range applies. Consumers without a client.rack
-	// then read from a replica in their zone, and kubectl highwater top --zones knows the zones of producers. A change
-	// restarts no node. Removing the field returns those consumers to the leaders.
+	// then read from their zone. A change restarts no node.
 	// +optional
 	// +listType=map
 	// +listMapKey=cidr
@@ -290,8 +289,7 @@ type RackSpec struct {
 
 // ClientZone places a range of addresses in a zone.
 type ClientZone struct {
-	// cidr is an IPv4 or IPv6 range, such as 10.0.0.0/19 or 2001:db8::/56. It is compared with the source address that
-	// the broker sees.
+	// cidr is an IPv4 or IPv6 range, such as 10.0.0.0/19 or 2001:db8::/56.
 	// +required
 	// +kubebuilder:validation:MaxLength=43
 	// +kubebuilder:validation:XValidation:rule="isCIDR(self) && string(cidr(self).masked()) == self",message="cidr must be a range without host bits, such as 10.0.0.0/19 or 2001:db8::/56: write IPv6 in its shortest form, in lowercase"

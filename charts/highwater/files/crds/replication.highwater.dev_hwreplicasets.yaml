@@ -574,11 +574,9 @@ spec:
                               empty selector selects all.
                             properties:
                               matchExpressions:
-                                description: matchExpressions lists requirements on
-                                  labels.
+                                description: matchExpressions tests labels.
                                 items:
-                                  description: LabelSelectorRequirement compares a
-                                    label with values.
+                                  description: LabelSelectorRequirement tests a label.
                                   properties:
                                     key:
                                       description: key is the label.
@@ -631,11 +629,9 @@ spec:
                               namespace, or in the namespaces of namespaceSelector.
                             properties:
                               matchExpressions:
-                                description: matchExpressions lists requirements on
-                                  labels.
+                                description: matchExpressions tests labels.
                                 items:
-                                  description: LabelSelectorRequirement compares a
-                                    label with values.
+                                  description: LabelSelectorRequirement tests a label.
                                   properties:
                                     key:
                                       description: key is the label.
@@ -1101,11 +1097,9 @@ spec:
                             selector selects all.
                           properties:
                             matchExpressions:
-                              description: matchExpressions lists requirements on
-                                labels.
+                              description: matchExpressions tests labels.
                               items:
-                                description: LabelSelectorRequirement compares a label
-                                  with values.
+                                description: LabelSelectorRequirement tests a label.
                                 properties:
                                   key:
                                     description: key is the label.
@@ -1158,11 +1152,9 @@ spec:
                             namespace, or in the namespaces of namespaceSelector.
                           properties:
                             matchExpressions:
-                              description: matchExpressions lists requirements on
-                                labels.
+                              description: matchExpressions tests labels.
                               items:
-                                description: LabelSelectorRequirement compares a label
-                                  with values.
+                                description: LabelSelectorRequirement tests a label.
                                 properties:
                                   key:
                                     description: key is the label.
@@ -1259,11 +1251,9 @@ spec:
                             selector selects all.
                           properties:
                             matchExpressions:
-                              description: matchExpressions lists requirements on
-                                labels.
+                              description: matchExpressions tests labels.
                               items:
-                                description: LabelSelectorRequirement compares a label
-                                  with values.
+                                description: LabelSelectorRequirement tests a label.
                                 properties:
                                   key:
                                     description: key is the label.
@@ -1316,11 +1306,9 @@ spec:
                             namespace, or in the namespaces of namespaceSelector.
                           properties:
                             matchExpressions:
-                              description: matchExpressions lists requirements on
-                                labels.
+                              description: matchExpressions tests labels.
                               items:
-                                description: LabelSelectorRequirement compares a label
-                                  with values.
+                                description: LabelSelectorRequirement tests a label.
                                 properties:
                                   key:
                                     description: key is the label.
@@ -1411,11 +1399,9 @@ spec:
                             selector selects all.
                           properties:
                             matchExpressions:
-                              description: matchExpressions lists requirements on
-                                labels.
+                              description: matchExpressions tests labels.
                               items:
-                                description: LabelSelectorRequirement compares a label
-                                  with values.
+                                description: LabelSelectorRequirement tests a label.
                                 properties:
                                   key:
                                     description: key is the label.
@@ -1468,11 +1454,9 @@ spec:
                             namespace, or in the namespaces of namespaceSelector.
                           properties:
                             matchExpressions:
-                              description: matchExpressions lists requirements on
-                                labels.
+                              description: matchExpressions tests labels.
                               items:
-                                description: LabelSelectorRequirement compares a label
-                                  with values.
+                                description: LabelSelectorRequirement tests a label.
                                 properties:
                                   key:
                                     description: key is the label.
@@ -1555,12 +1539,10 @@ spec:
                                   description: preference selects the preferred nodes.
                                   properties:
                                     matchExpressions:
-                                      description: matchExpressions lists requirements
-                                        on labels.
+                                      description: matchExpressions tests labels.
                                       items:
-                                        description: NodeSelectorRequirement compares
-                                          a label or field of a Kubernetes node with
-                                          values.
+                                        description: NodeSelectorRequirement tests
+                                          a label or field of a Kubernetes node.
                                         properties:
                                           key:
                                             description: key is the label or field.
@@ -1603,9 +1585,8 @@ spec:
                                       description: matchFields lists requirements
                                         on metadata.name.
                                       items:
-                                        description: NodeSelectorRequirement compares
-                                          a label or field of a Kubernetes node with
-                                          values.
+                                        description: NodeSelectorRequirement tests
+                                          a label or field of a Kubernetes node.
                                         properties:
                                           key:
                                             description: key is the label or field.
@@ -1669,12 +1650,10 @@ spec:
                                     nodes that meet all of its requirements.
                                   properties:
                                     matchExpressions:
-                                      description: matchExpressions lists requirements
-                                        on labels.
+                                      description: matchExpressions tests labels.
                                       items:
-                                        description: NodeSelectorRequirement compares
-                                          a label or field of a Kubernetes node with
-                                          values.
+                                        description: NodeSelectorRequirement tests
+                                          a label or field of a Kubernetes node.
                                         properties:
                                           key:
                                             description: key is the label or field.
@@ -1717,9 +1696,8 @@ spec:
                                       description: matchFields lists requirements
                                         on metadata.name.
                                       items:
-                                        description: NodeSelectorRequirement compares
-                                          a label or field of a Kubernetes node with
-                                          values.
+                                        description: NodeSelectorRequirement tests
+                                          a label or field of a Kubernetes node.
                                         properties:
                                           key:
                                             description: key is the label or field.
@@ -1785,11 +1763,10 @@ spec:
                                         Without it, no pod matches.
                                       properties:
                                         matchExpressions:
-                                          description: matchExpressions lists requirements
-                                            on labels.
+                                          description: matchExpressions tests labels.
                                           items:
                                             description: LabelSelectorRequirement
-                                              compares a label with values.
+                                              tests a label.
                                             properties:
                                               key:
                                                 description: key is the label.
@@ -1865,11 +1842,10 @@ spec:
                                         namespaces. An empty selector matches all.
                                       properties:
                                         matchExpressions:
-                                          description: matchExpressions lists requirements
-                                            on labels.
+                                          description: matchExpressions tests labels.
                                           items:
                                             description: LabelSelectorRequirement
-                                              compares a label with values.
+                                              tests a label.
                                             properties:
                                               key:
                                                 description: key is the label.
@@ -1933,7 +1909,7 @@ spec:
                                       x-kubernetes-list-type: atomic
                                     topologyKey:
                                       description: topologyKey is the Kubernetes node
-                                        label whose values define the topology domains.
+                                        label that defines the domains.
                                       maxLength: 317
                                       minLength: 1
                                       type: string
@@ -1965,11 +1941,10 @@ spec:
                                     it, no pod matches.
                                   properties:
                                     matchExpressions:
-                                      description: matchExpressions lists requirements
-                                        on labels.
+                                      description: matchExpressions tests labels.
                                       items:
-                                        description: LabelSelectorRequirement compares
-                                          a label with values.
+                                        description: LabelSelectorRequirement tests
+                                          a label.
                                         properties:
                                           key:
                                             description: key is the label.
@@ -2041,11 +2016,10 @@ spec:
                                     An empty selector matches all.
                                   properties:
                                     matchExpressions:
-                                      description: matchExpressions lists requirements
-                                        on labels.
+                                      description: matchExpressions tests labels.
                                       items:
-                                        description: LabelSelectorRequirement compares
-                                          a label with values.
+                                        description: LabelSelectorRequirement tests
+                                          a label.
                                         properties:
                                           key:
                                             description: key is the label.
@@ -2106,7 +2080,7 @@ spec:
                                   x-kubernetes-list-type: atomic
                                 topologyKey:
                                   description: topologyKey is the Kubernetes node
-                                    label whose values define the topology domains.
+                                    label that defines the domains.
                                   maxLength: 317
                                   minLength: 1
                                   type: string
@@ -2136,11 +2110,10 @@ spec:
                                         Without it, no pod matches.
                                       properties:
                                         matchExpressions:
-                                          description: matchExpressions lists requirements
-                                            on labels.
+                                          description: matchExpressions tests labels.
                                           items:
                                             description: LabelSelectorRequirement
-                                              compares a label with values.
+                                              tests a label.
                                             properties:
                                               key:
                                                 description: key is the label.
@@ -2216,11 +2189,10 @@ spec:
                                         namespaces. An empty selector matches all.
                                       properties:
                                         matchExpressions:
-                                          description: matchExpressions lists requirements
-                                            on labels.
+                                          description: matchExpressions tests labels.
                                           items:
                                             description: LabelSelectorRequirement
-                                              compares a label with values.
+                                              tests a label.
                                             properties:
                                               key:
                                                 description: key is the label.
@@ -2284,7 +2256,7 @@ spec:
                                       x-kubernetes-list-type: atomic
                                     topologyKey:
                                       description: topologyKey is the Kubernetes node
-                                        label whose values define the topology domains.
+                                        label that defines the domains.
                                       maxLength: 317
                                       minLength: 1
                                       type: string
@@ -2316,11 +2288,10 @@ spec:
                                     it, no pod matches.
                                   properties:
                                     matchExpressions:
-                                      description: matchExpressions lists requirements
-                                        on labels.
+                                      description: matchExpressions tests labels.
                                       items:
-                                        description: LabelSelectorRequirement compares
-                                          a label with values.
+                                        description: LabelSelectorRequirement tests
+                                          a label.
                                         properties:
                                           key:
                                             description: key is the label.
@@ -2392,11 +2363,10 @@ spec:
                                     An empty selector matches all.
                                   properties:
                                     matchExpressions:
-                                      description: matchExpressions lists requirements
-                                        on labels.
+                                      description: matchExpressions tests labels.
                                       items:
-                                        description: LabelSelectorRequirement compares
-                                          a label with values.
+                                        description: LabelSelectorRequirement tests
+                                          a label.
                                         properties:
                                           key:
                                             description: key is the label.
@@ -2457,7 +2427,7 @@ spec:
                                   x-kubernetes-list-type: atomic
                                 topologyKey:
                                   description: topologyKey is the Kubernetes node
-                                    label whose values define the topology domains.
+                                    label that defines the domains.
                                   maxLength: 317
                                   minLength: 1
                                   type: string
@@ -2817,8 +2787,8 @@ spec:
                           minimum: 1
                           type: integer
                         topologyKey:
-                          description: topologyKey is the Kubernetes node label whose
-                            values define the topology domains.
+                          description: topologyKey is the Kubernetes node label that
+                            defines the domains.
                           maxLength: 317
                           minLength: 1
                           type: string
@@ -2963,12 +2933,10 @@ spec:
                                         nodes.
                                       properties:
                                         matchExpressions:
-                                          description: matchExpressions lists requirements
-                                            on labels.
+                                          description: matchExpressions tests labels.
                                           items:
-                                            description: NodeSelectorRequirement compares
-                                              a label or field of a Kubernetes node
-                                              with values.
+                                            description: NodeSelectorRequirement tests
+                                              a label or field of a Kubernetes node.
                                             properties:
                                               key:
                                                 description: key is the label or field.
@@ -3012,9 +2980,8 @@ spec:
                                           description: matchFields lists requirements
                                             on metadata.name.
                                           items:
-                                            description: NodeSelectorRequirement compares
-                                              a label or field of a Kubernetes node
-                                              with values.
+                                            description: NodeSelectorRequirement tests
+                                              a label or field of a Kubernetes node.
                                             properties:
                                               key:
                                                 description: key is the label or field.
@@ -3079,12 +3046,10 @@ spec:
                                         nodes that meet all of its requirements.
                                       properties:
                                         matchExpressions:
-                                          description: matchExpressions lists requirements
-                                            on labels.
+                                          description: matchExpressions tests labels.
                                           items:
-                                            description: NodeSelectorRequirement compares
-                                              a label or field of a Kubernetes node
-                                              with values.
+                                            description: NodeSelectorRequirement tests
+                                              a label or field of a Kubernetes node.
                                             properties:
                                               key:
                                                 description: key is the label or field.
@@ -3128,9 +3093,8 @@ spec:
                                           description: matchFields lists requirements
                                             on metadata.name.
                                           items:
-                                            description: NodeSelectorRequirement compares
-                                              a label or field of a Kubernetes node
-                                              with values.
+                                            description: NodeSelectorRequirement tests
+                                              a label or field of a Kubernetes node.
                                             properties:
                                               key:
                                                 description: key is the label or field.
@@ -3198,11 +3162,11 @@ spec:
                                             Without it, no pod matches.
                                           properties:
                                             matchExpressions:
-                                              description: matchExpressions lists
-                                                requirements on labels.
+                                              description: matchExpressions tests
+                                                labels.
                                               items:
                                                 description: LabelSelectorRequirement
-                                                  compares a label with values.
+                                                  tests a label.
                                                 properties:
                                                   key:
                                                     description: key is the label.
@@ -3282,11 +3246,11 @@ spec:
                                             all.
                                           properties:
                                             matchExpressions:
-                                              description: matchExpressions lists
-                                                requirements on labels.
+                                              description: matchExpressions tests
+                                                labels.
                                               items:
                                                 description: LabelSelectorRequirement
-                                                  compares a label with values.
+                                                  tests a label.
                                                 properties:
                                                   key:
                                                     description: key is the label.
@@ -3352,8 +3316,7 @@ spec:
                                           x-kubernetes-list-type: atomic
                                         topologyKey:
                                           description: topologyKey is the Kubernetes
-                                            node label whose values define the topology
-                                            domains.
+                                            node label that defines the domains.
                                           maxLength: 317
                                           minLength: 1
                                           type: string
@@ -3386,11 +3349,10 @@ spec:
                                         Without it, no pod matches.
                                       properties:
                                         matchExpressions:
-                                          description: matchExpressions lists requirements
-                                            on labels.
+                                          description: matchExpressions tests labels.
                                           items:
                                             description: LabelSelectorRequirement
-                                              compares a label with values.
+                                              tests a label.
                                             properties:
                                               key:
                                                 description: key is the label.
@@ -3466,11 +3428,10 @@ spec:
                                         namespaces. An empty selector matches all.
                                       properties:
                                         matchExpressions:
-                                          description: matchExpressions lists requirements
-                                            on labels.
+                                          description: matchExpressions tests labels.
                                           items:
                                             description: LabelSelectorRequirement
-                                              compares a label with values.
+                                              tests a label.
                                             properties:
                                               key:
                                                 description: key is the label.
@@ -3534,7 +3495,7 @@ spec:
                                       x-kubernetes-list-type: atomic
                                     topologyKey:
                                       description: topologyKey is the Kubernetes node
-                                        label whose values define the topology domains.
+                                        label that defines the domains.
                                       maxLength: 317
                                       minLength: 1
                                       type: string
@@ -3565,11 +3526,11 @@ spec:
                                             Without it, no pod matches.
                                           properties:
                                             matchExpressions:
-                                              description: matchExpressions lists
-                                                requirements on labels.
+                                              description: matchExpressions tests
+                                                labels.
                                               items:
                                                 description: LabelSelectorRequirement
-                                                  compares a label with values.
+                                                  tests a label.
                                                 properties:
                                                   key:
                                                     description: key is the label.
@@ -3649,11 +3610,11 @@ spec:
                                             all.
                                           properties:
                                             matchExpressions:
-                                              description: matchExpressions lists
-                                                requirements on labels.
+                                              description: matchExpressions tests
+                                                labels.
                                               items:
                                                 description: LabelSelectorRequirement
-                                                  compares a label with values.
+                                                  tests a label.
                                                 properties:
                                                   key:
                                                     description: key is the label.
@@ -3719,8 +3680,7 @@ spec:
                                           x-kubernetes-list-type: atomic
                                         topologyKey:
                                           description: topologyKey is the Kubernetes
-                                            node label whose values define the topology
-                                            domains.
+                                            node label that defines the domains.
                                           maxLength: 317
                                           minLength: 1
                                           type: string
@@ -3753,11 +3713,10 @@ spec:
                                         Without it, no pod matches.
                                       properties:
                                         matchExpressions:
-                                          description: matchExpressions lists requirements
-                                            on labels.
+                                          description: matchExpressions tests labels.
                                           items:
                                             description: LabelSelectorRequirement
-                                              compares a label with values.
+                                              tests a label.
                                             properties:
                                               key:
                                                 description: key is the label.
@@ -3833,11 +3792,10 @@ spec:
                                         namespaces. An empty selector matches all.
                                       properties:
                                         matchExpressions:
-                                          description: matchExpressions lists requirements
-                                            on labels.
+                                          description: matchExpressions tests labels.
                                           items:
                                             description: LabelSelectorRequirement
-                                              compares a label with values.
+                                              tests a label.
                                             properties:
                                               key:
                                                 description: key is the label.
@@ -3901,7 +3859,7 @@ spec:
                                       x-kubernetes-list-type: atomic
                                     topologyKey:
                                       description: topologyKey is the Kubernetes node
-                                        label whose values define the topology domains.
+                                        label that defines the domains.
                                       maxLength: 317
                                       minLength: 1
                                       type: string
@@ -3996,7 +3954,7 @@ spec:
                               type: integer
                             topologyKey:
                               description: topologyKey is the Kubernetes node label
-                                whose values define the topology domains.
+                                that defines the domains.
                               maxLength: 317
                               minLength: 1
                               type: string
@@ -4154,15 +4112,13 @@ spec:
                   clientZones:
                     description: |-
                       clientZones maps the addresses of clients to zones; the most specific range applies. Consumers without a client.rack
-                      then read from a replica in their zone, and kubectl highwater top --zones knows the zones of producers. A change
-                      restarts no node. Removing the field returns those consumers to the leaders.
+                      then read from their zone. A change restarts no node.
                     items:
                       description: ClientZone places a range of addresses in a zone.
                       properties:
                         cidr:
-                          description: |-
-                            cidr is an IPv4 or IPv6 range, such as 10.0.0.0/19 or 2001:db8::/56. It is compared with the source address that
-                            the broker sees.
+                          description: cidr is an IPv4 or IPv6 range, such as 10.0.0.0/19
+                            or 2001:db8::/56.
                           maxLength: 43
                           type: string
                           x-kubernetes-validations:
