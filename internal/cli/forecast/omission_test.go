@@ -86,7 +86,7 @@ var requiredBySchema = []string{"tieredStorage", "quorum.mode", "rack.topologyKe
 // unrelated has the optional fields that the manifests need not set, because their removal costs no record or copy, and
 // admits no client.
 var unrelated = strings.Fields(`
-	image formatVersion resources pods updateStrategy restartedAt rebalance paused hibernate adopt reassignment queues tenants tls removedBrokers
+	image formatVersion resources pods updateStrategy restartedAt rebalance paused hibernate adopt reassignment queues tenants tls removedBrokers rack.clientZones
 	quorum.storage quorum.resources quorum.scheduling quorum.snapshots storage.storageClassName storage.updatePolicy storage.metadata
 	defaults.replicaLagTimeMax defaults.slowLeaderDetection transactions.version authorization.hostRanges
 	tieredStorage.account tieredStorage.endpoint tieredStorage.region tieredStorage.pathStyle tieredStorage.credentialsSecretRef

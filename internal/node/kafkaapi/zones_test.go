@@ -131,11 +131,11 @@ func TestIsolatedFollowerSendsBackOnlyTheConsumersOfThatLeader(t *testing.T) {
 	b.Apply(nodetest.TopicRecords("orders", nodetest.OrdersID, 1, func(p *metadata.PartitionRecord) {
 		p.Replicas, p.ISR, p.Leader = []ident.NodeID{1}, []ident.NodeID{1}, 1
 	})...)
-	leaders := b.options.Unreachable
+	leaders, rack := b.options.Unreachable, "b"
 	expect := func(when string, want bool) {
 		t.Helper()
 		route := fetchRoute{connection: &clientConnection{}, local: true, unreachable: leaders.ids.Load()}
-		if got := route.sendsBack(b.Committed, route.rack, ident.TopicPartition{Topic: nodetest.OrdersID}); got != want {
+		if got := route.sendsBack(b.Committed, rack, ident.TopicPartition{Topic: nodetest.OrdersID}); got != want {
 			t.Errorf("%s, the follower sends the consumer back: %t", when, got)
 		}
 	}
@@ -145,6 +145,8 @@ func TestIsolatedFollowerSendsBackOnlyTheConsumersOfThatLeader(t *testing.T) {
 	expect("while the leader is unreachable", true)
 	leaders.FetchSucceeded(1)
 	expect("once it responds", false)
+	rack = ""
+	expect("if its listener does not reach the zone", true)
 }
 
 func TestCrossingReadsAreClassifiedByWhatWouldAvoidThem(t *testing.T) {
