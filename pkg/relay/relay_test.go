@@ -97,8 +97,8 @@ func TestBreakerPausesLongerUntilTheStoreRecovers(t *testing.T) {
 			t.Fatalf("%+v at %v, want a pause of %v, persistent: %t", b, now, wantPause, persistent)
 		}
 	}
-	for i, millis := range []time.Duration{500, 1000, 2000, 4000, 8000, 16_000, 32_000, 32_000} {
-		fail(millis*time.Millisecond, i >= 2)
+	for i, millis := range []int{500, 1000, 2000, 4000, 8000, 16_000, 32_000, 32_000} {
+		fail(time.Duration(millis)*time.Millisecond, i >= 2)
 	}
 	if now = now.Add(forgetAfter + 1); b.Persistent(now) {
 		t.Error("the failures persist after the recovery")
@@ -109,10 +109,10 @@ func TestBreakerPausesLongerUntilTheStoreRecovers(t *testing.T) {
 func TestBacklogGoesDirectUntilItIsDrained(t *testing.T) {
 	var b Backlog
 	for _, step := range []struct {
-		millis                 time.Duration
+		millis                 int
 		leavesRecords, keepsUp bool
 	}{{5000, true, true}, {6000, true, true}, {6001, true, false}, {9000, true, false}, {9010, false, true}, {20_000, true, true}} {
-		if got := b.Responded(ident.Instant(step.millis*time.Millisecond), step.leavesRecords); got != step.keepsUp {
+		if got := b.Responded(ident.Instant(time.Duration(step.millis)*time.Millisecond), step.leavesRecords); got != step.keepsUp {
 			t.Errorf("at %d ms, keeps up: %t", step.millis, got)
 		}
 	}

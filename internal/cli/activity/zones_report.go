@@ -125,7 +125,7 @@ func CollectZones(ctx context.Context, client *kgo.Client, by Subject, price Pri
 func relayShare(load *activity.Load) float64 {
 	var bytes int64
 	for _, e := range load.Entries {
-		bytes += e.Counters.PathsOut.Crossed() + e.Counters.PathsOut.Relayed
+		bytes += e.PathsOut.Crossed() + e.PathsOut.Relayed
 	}
 	breakEven := relay.MinRoundBytes / relay.Interval.Seconds() * secondsOf(load.Duration)
 	return 1 - breakEven/max(float64(bytes), breakEven)
@@ -162,7 +162,7 @@ func (top *Top) addZones(clients sources, replicated map[int32]activity.Load, pr
 				name = nameOf(top.By, id, e.Key, nil)
 			}
 			add(name, &load, &e.Counters, true)
-			if saved := share * float64(e.Counters.PathsOut.Crossed()) / secondsOf(load.Duration); saved > 0 {
+			if saved := share * float64(e.PathsOut.Crossed()) / secondsOf(load.Duration); saved > 0 {
 				byName[name].Zones.save(Relay, saved)
 				top.Zones.save(Relay, saved)
 			}

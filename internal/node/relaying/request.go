@@ -62,10 +62,15 @@ func (s *Service) newRequest(d *direction) request {
 
 // run calls transfer and records the outcome. After a timeout, transfer may still be running.
 func (r request) run(transfer func(context.Context) error) (err error) {
-	done := make(chan error, 1)
-	go func() { done <- transfer(r.ctx) }()
+	var result error
+	done := make(chan struct{})
+	go func() {
+		defer close(done)
+		result = transfer(r.ctx)
+	}()
 	select {
-	case err = <-done:
+	case <-done:
+		err = result
 	case <-r.ctx.Done():
 		err = r.ctx.Err()
 		r.direction.countAbandoned(1)
