@@ -8,6 +8,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/highwater-io/highwater/internal/wire"
+	"github.com/highwater-io/highwater/pkg/buffer"
 	"github.com/highwater-io/highwater/pkg/kafka/fetchstream"
 )
 
@@ -37,23 +38,11 @@ func (in *Inbox) Before(deliver wire.ResponseHandler) wire.ResponseHandler {
 }
 
 // receive runs on the connection's goroutine. Responses therefore get their memory in the order of their delivery, and none
-// waits for a later one. Records that came directly stay in the connection's buffer, and need no memory of the relay.
+// waits for a later one.
 func (in *Inbox) receive(response *kmsg.FetchResponse, deliver wire.ResponseHandler) {
 	reference, relayed := fetchstream.ReferenceOf(&response.UnknownTags)
 	if !relayed {
-		awaitTurn, endTurn := in.nextTurn()
-		deliverInTurn := func() {
-			defer endTurn()
-			awaitTurn()
-			deliver(response, nil)
-		}
-		if bytes := recordBytes(response); bytes > 0 {
-			in.service.metrics.direct.Add(float64(bytes))
-			deliverInTurn()
-		} else { // It must not delay the next download.
-			detach(response)
-			go deliverInTurn()
-		}
+		in.receiveDirect(response, deliver)
 		return
 	}
 	d, err := in.service.reserve(reference)
@@ -61,7 +50,7 @@ func (in *Inbox) receive(response *kmsg.FetchResponse, deliver wire.ResponseHand
 		deliver(nil, fmt.Errorf("%w: %w", ErrDownload, err))
 		return
 	}
-	detach(response)
+	detach(response, nil)
 	awaitTurn, endTurn := in.nextTurn()
 	go func() {
 		defer endTurn()
@@ -73,6 +62,31 @@ func (in *Inbox) receive(response *kmsg.FetchResponse, deliver wire.ResponseHand
 			return
 		}
 		deliver(response, nil)
+	}()
+}
+
+// receiveDirect copies a response that has its records, so that it does not delay the next download. It never waits for memory,
+// which hanging downloads may hold: without any, the response waits for its turn in the connection's buffer.
+func (in *Inbox) receiveDirect(response *kmsg.FetchResponse, deliver wire.ResponseHandler) {
+	s, size := in.service, int(recordBytes(response))
+	s.metrics.direct.Add(float64(size))
+	awaitTurn, endTurn := in.nextTurn()
+	deliverInTurn := func() {
+		defer endTurn()
+		awaitTurn()
+		deliver(response, nil)
+	}
+	memory := int64(buffer.Capacity(size))
+	if !s.memory.TryAcquire(memory) {
+		deliverInTurn()
+		return
+	}
+	records := buffer.Get(size)
+	detach(response, records.B)
+	go func() {
+		defer s.memory.Release(memory)
+		defer records.Release()
+		deliverInTurn()
 	}()
 }
 

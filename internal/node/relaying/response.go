@@ -26,11 +26,13 @@ func recordBytes(response *kmsg.FetchResponse) (n int64) {
 	return n
 }
 
-// detach copies what a response without records has in its connection's buffer, which is reused once the handler returns.
-func detach(response *kmsg.FetchResponse) {
+// detach copies what a response has in its connection's buffer, which is reused once the handler returns. It appends the records to into.
+func detach(response *kmsg.FetchResponse, into []byte) {
 	response.UnknownTags = cloneTags(&response.UnknownTags)
 	for p := range partitionsOf(response) {
-		p.UnknownTags, p.RecordBatches = cloneTags(&p.UnknownTags), nil
+		at := len(into)
+		into = append(into, p.RecordBatches...)
+		p.UnknownTags, p.RecordBatches = cloneTags(&p.UnknownTags), into[at:len(into):len(into)]
 	}
 }
 

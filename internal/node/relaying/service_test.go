@@ -54,7 +54,7 @@ func inRig(t *testing.T, test func(*rig)) {
 			return do()
 		}
 		r.Service = New(Options{
-			NodeID: 1, Logger: slog.New(slog.DiscardHandler), Clock: loop.NewClock(), Store: slowStore{r.store, r}, MemoryBytes: 1 << 20,
+			NodeID: 1, Logger: slog.New(slog.DiscardHandler), Clock: loop.NewClock(), Store: slowStore{r.store, r}, MemoryBytes: 2 << 20,
 			Owned: func() bool { return true },
 			Deletion: func(context.Context) (nodeapi.BucketDeletion, error) {
 				r.mu.Lock()
@@ -150,7 +150,7 @@ func TestFollowersShareOneObject(t *testing.T) {
 	})
 }
 
-// The third download starts once the direct response before it is delivered.
+// A direct response delays no download.
 func TestDownloadsOverlapAndKeepTheirOrder(t *testing.T) {
 	inRig(t, func(r *rig) {
 		want := [][]byte{value("a", relay.MinRoundBytes), value("b", relay.MinRoundBytes), []byte("too small to relay"), value("d", relay.MinRoundBytes)}
@@ -161,7 +161,7 @@ func TestDownloadsOverlapAndKeepTheirOrder(t *testing.T) {
 		r.delay(storetest.OpGet, 300*time.Millisecond, 300*time.Millisecond, 100*time.Millisecond)
 		began := time.Now()
 		records, errs := r.receive(responses...)
-		if took := time.Since(began); !slices.EqualFunc(records, want, bytes.Equal) || took != 400*time.Millisecond || r.store.Requests(storetest.OpGet) != 3 {
+		if took := time.Since(began); !slices.EqualFunc(records, want, bytes.Equal) || took != 300*time.Millisecond || r.store.Requests(storetest.OpGet) != 3 {
 			r.t.Errorf("took %v with %d downloads, or the records differ; errors: %v", took, r.store.Requests(storetest.OpGet), errs)
 		}
 	})
@@ -205,7 +205,7 @@ func TestAFailedDownloadDeliversNoRecords(t *testing.T) {
 	}
 }
 
-// The memory has room for 2 downloads, so waiting for each in turn would take 6 s.
+// The memory has room for 4 downloads, so waiting for each in turn would take 3 s.
 func TestHangingDownloadsFailTogether(t *testing.T) {
 	inRig(t, func(r *rig) {
 		var responses []*kmsg.FetchResponse

@@ -12,12 +12,13 @@ import (
 	"github.com/highwater-io/highwater/internal/procs"
 	"github.com/highwater-io/highwater/internal/testkit/benchmark"
 	"github.com/highwater-io/highwater/internal/testkit/storeproxy"
+	"github.com/highwater-io/highwater/pkg/topicconfig"
 	"github.com/highwater-io/highwater/test/bench/kafka/cluster"
 	"github.com/highwater-io/highwater/test/bench/kafka/report"
 )
 
 // warmup lets consumers find their followers, and the brokers check the store.
-const warmup = 6 * time.Second
+const warmup, maxWarmups = 4 * time.Second, 12
 
 // counters are totals, or the differences between 2 readings.
 type counters struct {
@@ -36,8 +37,6 @@ type sample struct {
 	counters
 	timings
 	elapsed time.Duration
-	// otherRate is the records per second of a producer that writes one at a time to a topic that is not relayed.
-	otherRate float64
 }
 
 func (b *bench) read(ctx context.Context, l *load) (c counters, _ error) {
@@ -75,7 +74,6 @@ func (b *bench) observe(ctx context.Context, l *load, duration time.Duration) (s
 	return s, err
 }
 
-// measure runs the load alone, and then concurrently with the other topic's producer.
 func (b *bench) measure(ctx context.Context, c *cluster.Cluster, relayed bool) (s sample, err error) {
 	fmt.Printf("Measuring %s, relayed: %t\n", c.System, relayed)
 	l, err := startLoad(ctx, c, b.rate, relayed)
@@ -84,14 +82,41 @@ func (b *bench) measure(ctx context.Context, c *cluster.Cluster, relayed bool) (
 	}
 	defer func() { err = errors.Join(err, l.stop(ctx)) }()
 	pause(ctx, warmup)
-	if s, err = b.observe(ctx, l, b.duration); err != nil {
-		return s, err
+	for range maxWarmups { // A cold JVM falls behind, and would then be charged for its backlog.
+		if s, err = b.observe(ctx, l, warmup); err != nil {
+			return s, err
+		}
+		if benchmark.Quantile(s.acks, 0.5) < time.Second {
+			break
+		}
 	}
-	s.otherRate, err = otherTopicRate(ctx, c, b.duration/2)
-	return s, err
+	return b.observe(ctx, l, b.duration)
 }
 
-func otherTopicRate(ctx context.Context, c *cluster.Cluster, duration time.Duration) (float64, error) {
+// compareOtherTopic returns, for each round, the rate of another topic's producer while the load is relayed, divided by that
+// while it is not. The load switches between them, because the machine's speed drifts.
+func (b *bench) compareOtherTopic(ctx context.Context, c *cluster.Cluster) (_ []float64, err error) {
+	const rounds, settling, turn = 7, 1500 * time.Millisecond, 2 * time.Second
+	l, err := startLoad(ctx, c, b.rate, true)
+	if err != nil {
+		return nil, err
+	}
+	defer func() { err = errors.Join(err, l.stop(ctx)) }()
+	pause(ctx, warmup)
+	rates, err := benchmark.InTurns(rounds, []string{"true", "false"}, func(_ int, relayed string) (float64, error) {
+		if err := c.SetTopicConfig(ctx, l.topic, topicconfig.RelayEnable, relayed); err != nil {
+			return 0, err
+		}
+		return otherTopicRate(ctx, c, settling, turn)
+	})
+	if err != nil {
+		return nil, err
+	}
+	return benchmark.Ratios(rates[0], rates[1]), nil
+}
+
+// otherTopicRate returns the records per second of a producer that writes one at a time to a topic that is not relayed.
+func otherTopicRate(ctx context.Context, c *cluster.Cluster, settling, duration time.Duration) (float64, error) {
 	topic, err := c.CreateTopic(ctx, 1, 1, 2, 3)
 	if err != nil {
 		return 0, err
@@ -102,7 +127,7 @@ func otherTopicRate(ctx context.Context, c *cluster.Cluster, duration time.Durat
 	}
 	defer client.Close()
 	value := make([]byte, 1024)
-	result, err := benchmark.RunLoad(ctx, benchmark.Load{Clients: 1, Warmup: time.Second, For: duration}, func(ctx context.Context, _, _ int) error {
+	result, err := benchmark.RunLoad(ctx, benchmark.Load{Clients: 1, Warmup: settling, For: duration}, func(ctx context.Context, _, _ int) error {
 		return client.ProduceSync(ctx, kgo.SliceRecord(value)).FirstErr()
 	})
 	return result.PerSecond(), errors.Join(err, c.DeleteTopic(ctx, topic))

@@ -22,6 +22,7 @@ type results struct {
 	peer                   string
 	kafka, direct, relayed sample
 	faults                 []faultSample
+	otherTopic             []float64 // see compareOtherTopic
 }
 
 func (s sample) monthly(dollars float64) float64 {
@@ -50,7 +51,7 @@ func (r results) tables() string {
 	costs := benchmark.Table{Columns: []string{
 		"Measurement", "Between zones: producing", "Between zones: replication", "Between zones: consuming",
 		"The brokers' own count, relative to those", "Uploads and listings, downloads", "Replication for a month", "Total for a month",
-		"Produce request: p50, p99", "Until a record is acknowledged: p50, p99", "Until a consumer has it: p50, p99", "CPU of 3 brokers", "Another topic, one record at a time",
+		"Produce request: p50, p99", "Until a record is acknowledged: p50, p99", "Until a consumer has it: p50, p99", "CPU of 3 brokers",
 	}}
 	for _, column := range []struct {
 		name string
@@ -66,9 +67,11 @@ func (r results) tables() string {
 		costs.Add(column.name, s.megabytes(s.produced), s.megabytes(s.replicated), s.megabytes(s.consumed), reported,
 			fmt.Sprintf("%.1f, %.1f/s", s.perSecond(s.writes), s.perSecond(s.reads)),
 			fmt.Sprintf("$%.0f", s.replicationCost()), fmt.Sprintf("$%.0f", s.cost()), quantiles(s.requests), quantiles(s.acks), quantiles(s.endToEnd),
-			fmt.Sprintf("%.2f cores", s.cpu.Seconds()/s.elapsed.Seconds()), fmt.Sprintf("%.0f/s", s.otherRate))
+			fmt.Sprintf("%.2f cores", s.cpu.Seconds()/s.elapsed.Seconds()))
 	}
-	text := costs.Turned().String()
+	other := benchmark.SpreadOf(r.otherTopic)
+	text := costs.Turned().String() + fmt.Sprintf("With the relay, a producer that writes one record at a time to another topic has %.2f times (%.2f–%.2f) its rate.\n\n",
+		other.Median, other.Min, other.Max)
 	if r.peer != "" {
 		text = r.peer + "\n\n" + text
 	}
@@ -91,7 +94,7 @@ func (r results) failures() (f benchmark.Failures) {
 	}
 	p99 := benchmark.Quantile(r.relayed.acks, 0.99)
 	f.Check(p99 <= time.Second, "the relayed p99 of acks=all is %v, over 1s", p99)
-	loss := 1 - r.relayed.otherRate/r.direct.otherRate
+	loss := 1 - benchmark.Median(r.otherTopic)
 	f.Check(loss < 0.05, "the relay costs another topic %.0f%% of its throughput", 100*loss)
 	for _, s := range []sample{r.direct, r.relayed} {
 		deviation := float64(s.reported)/float64(s.crossed()) - 1

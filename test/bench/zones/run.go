@@ -91,7 +91,10 @@ func (b *bench) measureHighwater(ctx context.Context) error {
 		if b.results.direct, err = b.measure(ctx, c, false); err != nil {
 			return err
 		}
-		if b.results.relayed, err = b.measure(ctx, c, true); err != nil || !b.faults {
+		if b.results.relayed, err = b.measure(ctx, c, true); err != nil {
+			return err
+		}
+		if b.results.otherTopic, err = b.compareOtherTopic(ctx, c); err != nil || !b.faults {
 			return err
 		}
 		b.results.faults, err = b.failStore(ctx, c)
