@@ -29,16 +29,15 @@ type download struct {
 
 // reserve waits for the memory of a download, which counts towards its timeout. The caller calls release.
 func (s *Service) reserve(reference relay.Reference) (*download, error) {
-	size := reference.Download.Bytes
-	switch _, _, relayed := relay.Parse(reference.Key); {
-	case !s.Downloads():
+	if !s.Downloads() {
 		return nil, errPaused
-	case !relayed || size > wire.DefaultMaxResponseBytes:
-		request := s.newRequest(&s.downloads)
-		defer request.cancel()
-		return nil, request.failed(fmt.Errorf("the leader refers to %d bytes of %.100q, which is no relayed object", size, reference.Key))
 	}
-	d := &download{request: s.newRequest(&s.downloads), reference: reference, memory: min(int64(buffer.Capacity(int(size))), s.o.MemoryBytes)}
+	d, size := &download{request: s.newRequest(&s.downloads), reference: reference}, reference.Download.Bytes
+	if _, _, relayed := relay.Parse(reference.Key); !relayed || size > wire.DefaultMaxResponseBytes {
+		defer d.cancel()
+		return nil, d.failed(fmt.Errorf("the leader refers to %d bytes of %.100q, which is no relayed object", size, reference.Key))
+	}
+	d.memory = min(int64(buffer.Capacity(int(size))), s.o.MemoryBytes)
 	if s.memory.Acquire(d.ctx, d.memory) != nil {
 		defer d.cancel()
 		return nil, d.failed(errNoMemory)

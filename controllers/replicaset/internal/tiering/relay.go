@@ -9,8 +9,8 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
+	"github.com/highwater-io/highwater/controllers/replicaset/internal/observed"
 	"github.com/highwater-io/highwater/controllers/specs"
-	"github.com/highwater-io/highwater/pkg/ident"
 	"github.com/highwater-io/highwater/pkg/metadata"
 	"github.com/highwater-io/highwater/pkg/relay"
 	"github.com/highwater-io/highwater/pkg/release"
@@ -68,7 +68,8 @@ func (in Input) relayObstacle(topic *metadata.Topic) string {
 	follower := relay.Follower{HasBucket: specs.Bucket(in.RS) != nil, Finalized: release.RelayedObjects.Enabled(image), LagTimeMax: lagTimeMax}
 	for _, p := range topic.Partitions() {
 		for _, id := range p.Replicas {
-			if rack, registered := rackOf(image, id); registered {
+			if _, registered := image.Broker(id); registered {
+				rack := observed.RackOf(image, int32(id))
 				follower.Rack, follower.LeaderRack = rack, rack // Each replica has its turn, so that covers the leader.
 				follower.Flushes = values.FlushMessages == 1 ||
 					flush != hwv1alpha1.FlushPageCache && autoflush.Needed(image, p, int(values.MinInsyncReplicas), id)
@@ -79,12 +80,4 @@ func (in Input) relayObstacle(topic *metadata.Topic) string {
 		}
 	}
 	return ""
-}
-
-func rackOf(image *metadata.Image, id ident.NodeID) (rack string, registered bool) {
-	broker, registered := image.Broker(id)
-	if registered && broker.Rack != nil {
-		rack = *broker.Rack
-	}
-	return rack, registered
 }
