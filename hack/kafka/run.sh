@@ -15,5 +15,6 @@ client) jvm=(-Xmx512M "${tuned[@]}") ;;
 *) echo "KAFKA_JVM=$KAFKA_JVM is unknown; use small, server or client" >&2; exit 2 ;;
 esac
 lib=$("$here/fetch.sh")
-exec java "${jvm[@]}" -Djava.awt.headless=true ${KAFKA_JVM_ARGS:-} \
+# Kafka looks up the name of a loopback address for every SASL login. The hosts file keeps those queries from a DNS server.
+exec java "${jvm[@]}" -Djava.awt.headless=true -Djdk.net.hosts.file=/etc/hosts ${KAFKA_JVM_ARGS:-} \
 	-Dlog4j2.configurationFile="file:$here/log4j2.properties" -cp "$lib/*" "$@"
