@@ -11,7 +11,8 @@ const (
 	firstPause, maxDoublings = 500 * time.Millisecond, 6
 	// forgetAfter a pause without another failure, the next one counts as the first.
 	forgetAfter = 10 * time.Second
-	// persistentFailures in a row take at least 1.5 s, and distinguish an outage from a slow request.
+	// persistentFailures, each within forgetAfter of the previous pause, take at least 1.5 s. They distinguish an outage
+	// from a slow request.
 	persistentFailures = 3
 )
 

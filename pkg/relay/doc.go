@@ -6,7 +6,7 @@
 // the follower applies the same response, and its next fetch offset remains the only acknowledgement.
 //
 //  1. A follower fetches its relayed partitions in a session of their own, and marks the requests.
-//  2. The leader answers such requests in rounds, one every [Interval]. It uploads the records of all responses of a round
+//  2. The leader responds to such requests in rounds, one every [Interval]. It uploads the records of all responses of a round
 //     as one object, and sends each with a [Reference] in place of its records.
 //  3. The follower downloads several responses concurrently, verifies their checksums, and applies them in order.
 //

@@ -20,9 +20,7 @@ import (
 // The checked records are too small to be relayed on their own, so they share the objects of a ballast topic, which has a
 // partition for each broker.
 const (
-	ballastTopic = "ballast"
-	// ballastBytes for 2 followers fill a round.
-	ballastBytes    = relay.MinRoundBytes * 6 / 10
+	ballastTopic    = "ballast"
 	ballastInterval = 5 * relay.Interval
 )
 
@@ -50,7 +48,7 @@ func (r *relayRun) writeBallast(ctx context.Context) {
 		return
 	}
 	defer client.Close()
-	value := make([]byte, ballastBytes)
+	value := make([]byte, relay.MinRoundBytes(2)*6/10) // Its copies for 2 followers fill a round.
 	for n := int32(0); rest(ctx, ballastInterval/dataNodes); n++ {
 		client.TryProduce(ctx, &kgo.Record{Topic: ballastTopic, Partition: n % dataNodes, Value: value}, nil)
 	}

@@ -33,7 +33,8 @@ var remedies = map[Change]string{
 		"a further replica adds the topic's write rate to the replication.",
 	MoveClient: "The clients' zone has no broker. Move them to one that has, or correct its name in spec.rack.clientZones.",
 	Relay: "Leaders send records to followers in other zones. Set the topic config " + topicconfig.RelayEnable + "=true to send them " +
-		"through the bucket, which adds about 300 ms to acks=all. The saving assumes that all these topics do.",
+		"through the bucket, which adds about 300 ms to acks=all. The saving assumes that all these topics do. " +
+		"If the config is set, check the ReplicaSet's Relaying condition.",
 }
 
 // Saving is the most that a Change saves.
@@ -121,13 +122,13 @@ func CollectZones(ctx context.Context, client *kgo.Client, by Subject, price Pri
 }
 
 // relayShare returns the part of a leader's direct replication that the relay would save. Its requests cost about as much as the
-// rate at which it starts.
+// rate at which it starts with 2 followers.
 func relayShare(load *activity.Load) float64 {
 	var bytes int64
 	for _, e := range load.Entries {
 		bytes += e.PathsOut.Crossed() + e.PathsOut.Relayed
 	}
-	breakEven := relay.MinRoundBytes / relay.Interval.Seconds() * secondsOf(load.Duration)
+	breakEven := float64(relay.MinRoundBytes(2)) / relay.Interval.Seconds() * secondsOf(load.Duration)
 	return 1 - breakEven/max(float64(bytes), breakEven)
 }
 

@@ -25,8 +25,8 @@ type Inbox struct {
 // NewInbox returns an empty inbox.
 func (s *Service) NewInbox() *Inbox { return &Inbox{service: s} }
 
-// Before returns the handler for a Fetch request whose complete response goes to deliver. An error is not ordered, because
-// it ends the session.
+// Before returns the handler for a Fetch request whose complete response goes to deliver. An error of the connection is
+// not ordered, because it ends the session.
 func (in *Inbox) Before(deliver wire.ResponseHandler) wire.ResponseHandler {
 	return func(response kmsg.Response, err error) {
 		if err != nil {
@@ -75,6 +75,11 @@ func (in *Inbox) receiveDirect(response *kmsg.FetchResponse, deliver wire.Respon
 		defer endTurn()
 		awaitTurn()
 		deliver(response, nil)
+	}
+	if size == 0 {
+		detach(response, nil)
+		go deliverInTurn()
+		return
 	}
 	memory := int64(buffer.Capacity(size))
 	if !s.memory.TryAcquire(memory) {

@@ -90,7 +90,7 @@ func (s *Service) runRound() {
 	for _, response := range round.responses {
 		bytes += response.Bytes
 	}
-	if bytes < relay.MinRoundBytes || !s.Uploads() || !s.uploading.Go(func() { round.send(s.upload(round.responses)) }) {
+	if bytes < relay.MinRoundBytes(len(round.responses)) || !s.Uploads() || !s.uploading.Go(func() { round.send(s.upload(round.responses)) }) {
 		round.send(false)
 	}
 }
@@ -109,7 +109,7 @@ func (s *Service) upload(responses []Response) bool {
 			return false // The log is truncated or its disk fails, which the direct response handles.
 		}
 	}
-	s.uploaded.Store(true)
+	defer s.uploaded.Store(true) // A sweep during the upload can miss the object.
 	request := s.newRequest(&s.uploads)
 	defer request.cancel()
 	err := request.run(func(ctx context.Context) error { return s.o.Store.Put(ctx, o.key, &o.content, o.layout.Size()) })

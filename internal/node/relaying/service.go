@@ -108,7 +108,7 @@ func (s *Service) checkStore(ctx context.Context) {
 	s.verdict.Store(&next)
 }
 
-// Uploads reports whether a leader answers a relayed fetch in a round. Otherwise it answers like any other.
+// Uploads reports whether a leader responds to a relayed fetch in a round. Each call keeps the checks of the store running.
 func (s *Service) Uploads() bool {
 	s.wanted.Store(true)
 	v := s.verdict.Load()

@@ -25,6 +25,9 @@ import (
 
 const fetchVersion = 17
 
+// roundBytes fill a round of 1 or 2 responses.
+var roundBytes = relay.MinRoundBytes(2)
+
 // rig is a broker that follows itself, in virtual time.
 type rig struct {
 	*Service
@@ -125,7 +128,13 @@ func (r *rig) receive(responses ...*kmsg.FetchResponse) (records [][]byte, errs 
 		}
 	})
 	for _, response := range responses {
-		handler(response, nil)
+		// Like a connection, reuse the buffer as soon as the handler returns.
+		encoded, decoded := response.AppendTo(nil), &kmsg.FetchResponse{Version: fetchVersion}
+		if err := decoded.ReadFrom(encoded); err != nil {
+			r.t.Fatal(err)
+		}
+		handler(decoded, nil)
+		clear(encoded)
 	}
 	delivered.Wait()
 	return records, errs
@@ -135,7 +144,7 @@ func value(text string, size int) []byte { return bytes.Repeat([]byte(text), siz
 
 func TestFollowersShareOneObject(t *testing.T) {
 	inRig(t, func(r *rig) {
-		want := value("abcdefg", relay.MinRoundBytes*2/3)
+		want := value("abcdefg", roundBytes*2/3)
 		responses := r.round(want, want)
 		if direct := recordBytes(responses[0]) + recordBytes(responses[1]); direct != 0 || r.store.Requests(storetest.OpPut) != 1 {
 			r.t.Fatalf("%d bytes went directly, with %d uploads", direct, r.store.Requests(storetest.OpPut))
@@ -153,7 +162,7 @@ func TestFollowersShareOneObject(t *testing.T) {
 // A direct response delays no download.
 func TestDownloadsOverlapAndKeepTheirOrder(t *testing.T) {
 	inRig(t, func(r *rig) {
-		want := [][]byte{value("a", relay.MinRoundBytes), value("b", relay.MinRoundBytes), []byte("too small to relay"), value("d", relay.MinRoundBytes)}
+		want := [][]byte{value("a", roundBytes), value("b", roundBytes), []byte("too small to relay"), value("d", roundBytes)}
 		var responses []*kmsg.FetchResponse
 		for _, v := range want {
 			responses = append(responses, r.round(v)...)
@@ -167,10 +176,38 @@ func TestDownloadsOverlapAndKeepTheirOrder(t *testing.T) {
 	})
 }
 
+// The downloads of another connection hold all the memory.
+func TestAnEmptyResponseDoesNotWaitForMemory(t *testing.T) {
+	inRig(t, func(r *rig) {
+		relayed := r.round(value("a", roundBytes))[0]
+		r.delay(storetest.OpGet, 300*time.Millisecond)
+		handler := r.NewInbox().Before(func(kmsg.Response, error) {})
+		handler(relayed, nil)
+		for r.memory.TryAcquire(1 << 10) {
+			defer r.memory.Release(1 << 10)
+		}
+		began := time.Now()
+		if handler(&kmsg.FetchResponse{}, nil); time.Since(began) > 0 {
+			r.t.Errorf("the connection was blocked for %v", time.Since(began))
+		}
+		virtualtime.Sleep(relay.Timeout)
+	})
+}
+
+func TestARoundIsDirectIfItsDownloadsWouldCostMore(t *testing.T) {
+	inRig(t, func(r *rig) {
+		const followers = 20
+		r.round(slices.Repeat([][]byte{value("a", 500_000/followers)}, followers)...)
+		if uploads := r.store.Requests(storetest.OpPut); uploads > 0 {
+			r.t.Errorf("%d uploads", uploads)
+		}
+	})
+}
+
 func TestALeaderSendsDirectlyWhileUploadsHang(t *testing.T) {
 	inRig(t, func(r *rig) {
 		r.delay(storetest.OpPut, time.Hour, time.Hour, time.Hour)
-		want := value("a", relay.MinRoundBytes)
+		want := value("a", roundBytes)
 		for r.Problem() == "" {
 			began := time.Now()
 			if got := recordBytes(r.round(want)[0]); got != int64(len(want)) || time.Since(began) > relay.Timeout+relay.Interval {
@@ -195,7 +232,7 @@ func TestAFailedDownloadDeliversNoRecords(t *testing.T) {
 		"hanging": func(r *rig, _ string) { r.delay(storetest.OpGet, time.Hour) },
 	} {
 		inRig(t, func(r *rig) {
-			responses := r.round(value("a", relay.MinRoundBytes))
+			responses := r.round(value("a", roundBytes))
 			fault(r, r.store.Keys()[0])
 			began := time.Now()
 			if _, errs := r.receive(responses...); !errors.Is(errs[0], ErrDownload) || r.Downloads() || time.Since(began) > relay.Timeout {
@@ -210,7 +247,7 @@ func TestHangingDownloadsFailTogether(t *testing.T) {
 	inRig(t, func(r *rig) {
 		var responses []*kmsg.FetchResponse
 		for range 12 {
-			responses = append(responses, r.round(value("a", relay.MinRoundBytes))...)
+			responses = append(responses, r.round(value("a", roundBytes))...)
 		}
 		r.delay(storetest.OpGet, slices.Repeat([]time.Duration{time.Hour}, len(responses))...)
 		began := time.Now()
@@ -231,7 +268,7 @@ func TestARequestThatIgnoresItsTimeoutIsAbandonedAndNotRepeated(t *testing.T) {
 			return nil
 		})
 		began := time.Now()
-		if recordBytes(r.round(value("a", relay.MinRoundBytes))[0]) == 0 || time.Since(began) > relay.Timeout+relay.Interval {
+		if recordBytes(r.round(value("a", roundBytes))[0]) == 0 || time.Since(began) > relay.Timeout+relay.Interval {
 			r.t.Errorf("no direct response after %v", time.Since(began))
 		}
 		if virtualtime.Sleep(20 * time.Second); r.Uploads() || r.Problem() == "" {
@@ -253,7 +290,7 @@ func TestUploadsStopWhileObjectsCannotBeDeleted(t *testing.T) {
 				}
 				return nil
 			})
-			r.round(value("a", relay.MinRoundBytes))
+			r.round(value("a", roundBytes))
 			if virtualtime.Sleep(relay.OrphanLifetime + 2*relay.Lifetime); r.Uploads() || !strings.Contains(r.Problem(), "stay in the bucket") {
 				r.t.Errorf("without %s, uploads: %t, and the problem is %q", denied, r.Uploads(), r.Problem())
 			}
@@ -272,7 +309,7 @@ func TestAStoreThatKeepsDeletedObjectsGetsNone(t *testing.T) {
 		r.mu.Unlock()
 		r.Uploads()
 		virtualtime.Sleep(checkInterval + checkPoll)
-		if recordBytes(r.round(value("a", relay.MinRoundBytes))[0]) == 0 || !strings.Contains(r.Problem(), "versioning") {
+		if recordBytes(r.round(value("a", roundBytes))[0]) == 0 || !strings.Contains(r.Problem(), "versioning") {
 			r.t.Errorf("the store has %v, and the problem is %q", r.store.Keys(), r.Problem())
 		}
 		if virtualtime.Sleep(3 * checkInterval); r.Problem() != "" {
@@ -281,9 +318,23 @@ func TestAStoreThatKeepsDeletedObjectsGetsNone(t *testing.T) {
 	})
 }
 
+func TestAnObjectThatASweepHasMissedIsDeletedSoon(t *testing.T) {
+	inRig(t, func(r *rig) {
+		virtualtime.Sleep(relay.Lifetime - 2*checkPoll - relay.Timeout/2)
+		r.delay(storetest.OpPut, relay.Timeout*9/10)
+		r.round(value("a", roundBytes))
+		if len(r.store.Keys()) != 1 {
+			r.t.Fatalf("the store has %v", r.store.Keys())
+		}
+		if virtualtime.Sleep(3 * relay.Lifetime); len(r.store.Keys()) > 0 {
+			r.t.Errorf("the broker has kept %v", r.store.Keys())
+		}
+	})
+}
+
 func TestObjectsAreDeletedAlsoThoseOfADeadBroker(t *testing.T) {
 	inRig(t, func(r *rig) {
-		r.round(value("a", relay.MinRoundBytes))
+		r.round(value("a", roundBytes))
 		if virtualtime.Sleep(2 * relay.Lifetime); len(r.store.Keys()) > 0 {
 			r.t.Errorf("the broker has kept %v", r.store.Keys())
 		}
