@@ -82,9 +82,8 @@ func (s *site) canRelay() bool {
 	}
 	zones := map[string]bool{}
 	for _, b := range value(s.admin.ListBrokers(s.ctx)) {
-		if b.Rack != nil {
-			zones[*b.Rack] = true
-		}
+		must(expect(b.Rack != nil, "broker %d of %s has no rack", b.NodeID, s.set.Name))
+		zones[*b.Rack] = true
 	}
 	return len(zones) == brokers
 }

@@ -9,6 +9,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
+	"github.com/highwater-io/highwater/controllers/loss"
 	"github.com/highwater-io/highwater/controllers/replicaset/internal/observed"
 	"github.com/highwater-io/highwater/controllers/specs"
 	"github.com/highwater-io/highwater/pkg/metadata"
@@ -59,11 +60,7 @@ func relayedTopics(image *metadata.Image) (topics []*metadata.Topic) {
 // relayObstacle returns the first reason why a replica of a topic would not use the relay as a follower, or "".
 func (in Input) relayObstacle(topic *metadata.Topic) string {
 	image, flush := in.State.Image, specs.Flush(in.RS)
-	defaults := topicconfig.Defaults{}
-	if flush == hwv1alpha1.FlushAlways {
-		defaults[topicconfig.FlushMessages] = "1"
-	}
-	values, _ := defaults.Values(topicconfig.In(image, topic.Name))              // An invalid config has its default.
+	values := loss.Effective(in.RS, topicconfig.In(image, topic.Name))
 	lagTimeMax, _ := hwv1alpha1.Duration(specs.ReplicaLagTimeMax(in.RS)).Parse() // The schema has validated it.
 	follower := relay.Follower{HasBucket: specs.Bucket(in.RS) != nil, Finalized: release.RelayedObjects.Enabled(image), LagTimeMax: lagTimeMax}
 	for _, p := range topic.Partitions() {
@@ -71,8 +68,8 @@ func (in Input) relayObstacle(topic *metadata.Topic) string {
 			if _, registered := image.Broker(id); registered {
 				rack := observed.RackOf(image, int32(id))
 				follower.Rack, follower.LeaderRack = rack, rack // Each replica has its turn, so that covers the leader.
-				follower.Flushes = values.FlushMessages == 1 ||
-					flush != hwv1alpha1.FlushPageCache && autoflush.Needed(image, p, int(values.MinInsyncReplicas), id)
+				follower.Flushes = id != p.Leader && (values.FlushMessages == 1 ||
+					flush != hwv1alpha1.FlushPageCache && autoflush.Needed(image, p, int(values.MinInsyncReplicas), id))
 				if obstacle := follower.Obstacle(); obstacle != "" {
 					return obstacle
 				}
