@@ -57,45 +57,62 @@ func Install(ctx context.Context, cluster *Cluster, o InstallOptions) (ChildSpec
 	if err != nil {
 		return ChildSpec{}, err
 	}
-	manifests, deployment, err := splitDeployment([]byte(rendered))
+	parts, err := splitInstallation([]byte(rendered))
 	if err != nil {
 		return ChildSpec{}, fmt.Errorf("read the manifests in %s: %w", dir, err)
 	}
-	if deployment == nil {
-		return ChildSpec{}, fmt.Errorf("the manifests in %s contain no Deployment for the operator", dir)
+	if parts.deployment == nil || len(parts.crds) == 0 {
+		return ChildSpec{}, fmt.Errorf("the manifests in %s must contain the CRDs and a Deployment for the operator", dir)
 	}
-	if _, err := Kubectl(ctx, cluster, manifests, "apply", "--server-side", "--force-conflicts", "-f", "-"); err != nil {
+	if err := parts.apply(ctx, cluster); err != nil {
 		return ChildSpec{}, err
 	}
-	if _, err := Kubectl(ctx, cluster, nil, "wait", "--for=condition=Established", "--timeout=60s", "crd", "--all"); err != nil {
-		return ChildSpec{}, err
-	}
-	return operatorSpec(deployment, o, cluster.Host())
+	return operatorSpec(parts.deployment, o, cluster.Host())
 }
 
-// splitDeployment takes the Deployment out of a stream of objects.
-func splitDeployment(stream []byte) (rest []byte, deployment *appsv1.Deployment, err error) {
+// installation has the objects of a kustomization. crds and rest are YAML streams.
+type installation struct {
+	crds, rest []byte
+	deployment *appsv1.Deployment
+}
+
+// apply establishes the CRDs first. An admission policy whose parameter has an unknown kind stays broken for up to 30 s.
+func (in installation) apply(ctx context.Context, cluster *Cluster) error {
+	apply := []string{"apply", "--server-side", "--force-conflicts", "-f", "-"}
+	if _, err := Kubectl(ctx, cluster, in.crds, apply...); err != nil {
+		return err
+	}
+	if _, err := Kubectl(ctx, cluster, nil, "wait", "--for=condition=Established", "--timeout=60s", "crd", "--all"); err != nil {
+		return err
+	}
+	_, err := Kubectl(ctx, cluster, in.rest, apply...)
+	return err
+}
+
+func splitInstallation(stream []byte) (in installation, _ error) {
 	documents := yaml.NewYAMLReader(bufio.NewReader(bytes.NewReader(stream)))
-	var kept bytes.Buffer
 	for {
 		document, err := documents.Read()
 		if errors.Is(err, io.EOF) {
-			return kept.Bytes(), deployment, nil
+			return in, nil
 		}
 		if err != nil {
-			return nil, nil, err
+			return in, err
 		}
 		var object unstructured.Unstructured
 		if err := sigsyaml.Unmarshal(document, &object.Object); err != nil {
-			return nil, nil, err
+			return in, err
 		}
-		if object.GroupVersionKind() != appsv1.SchemeGroupVersion.WithKind("Deployment") {
-			fmt.Fprintf(&kept, "---\n%s", document)
-			continue
-		}
-		deployment = &appsv1.Deployment{}
-		if err := runtime.DefaultUnstructuredConverter.FromUnstructured(object.Object, deployment); err != nil {
-			return nil, nil, err
+		switch object.GetKind() {
+		case "CustomResourceDefinition":
+			in.crds = fmt.Appendf(in.crds, "---\n%s", document)
+		case "Deployment":
+			in.deployment = &appsv1.Deployment{}
+			if err := runtime.DefaultUnstructuredConverter.FromUnstructured(object.Object, in.deployment); err != nil {
+				return in, err
+			}
+		default:
+			in.rest = fmt.Appendf(in.rest, "---\n%s", document)
 		}
 	}
 }

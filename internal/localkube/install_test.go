@@ -17,14 +17,15 @@ func deployment(t *testing.T) *appsv1.Deployment {
 	if err != nil {
 		t.Fatal(err)
 	}
-	rest, d, err := splitDeployment([]byte("kind: A\napiVersion: v1\n---\n" + string(manifest) + "---\nkind: B\napiVersion: v1\n"))
-	if err != nil || d == nil {
-		t.Fatalf("%v, %v", d, err)
+	const crd = "---\nkind: CustomResourceDefinition\n"
+	parts, err := splitInstallation([]byte("kind: A\napiVersion: v1\n---\n" + string(manifest) + crd + "---\nkind: B\napiVersion: v1\n"))
+	if err != nil || parts.deployment == nil || string(parts.crds) != crd {
+		t.Fatalf("%+v, %v", parts, err)
 	}
-	if got := string(rest); strings.Contains(got, "Deployment") || !strings.Contains(got, "kind: A") || !strings.Contains(got, "kind: B") {
+	if got := string(parts.rest); strings.Contains(got, "Deployment") || !strings.Contains(got, "kind: A") || !strings.Contains(got, "kind: B") {
 		t.Errorf("the rest is %q", got)
 	}
-	return d
+	return parts.deployment
 }
 
 func TestOperatorRunsAsItsDeploymentSays(t *testing.T) {
