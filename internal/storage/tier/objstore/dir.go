@@ -3,7 +3,6 @@ package objstore
 import (
 	"bytes"
 	"context"
-	"crypto/rand"
 	"errors"
 	"fmt"
 	"io"
@@ -13,14 +12,7 @@ import (
 	"path/filepath"
 	"strings"
 	"syscall"
-	"time"
 )
-
-// tempPrefix starts the names of incomplete files. No valid key has a backslash, so listings skip them.
-const tempPrefix = `.incomplete\`
-
-// abandonedAfter is the age at which an incomplete file counts as left by a killed process. Removing a live one only fails its write.
-const abandonedAfter = time.Hour
 
 // publishAttempts bounds the race with a Delete that removes the empty directory in which a write is about to publish.
 const publishAttempts = 100
@@ -84,12 +76,11 @@ func (d dirStore) write(
 		return err
 	}
 	defer root.Close()
-	temp := tempPrefix + rand.Text()
+	temp := tempName()
 	defer func() { _ = root.Remove(temp) }()
 	if err := writeSynced(root, temp, contextReader{ctx, io.NewSectionReader(body, 0, size)}, size); err != nil {
 		return fileError("writing "+key, err)
 	}
-	removeAbandoned(root, temp)
 	for range publishAttempts {
 		if err = root.MkdirAll(path.Dir(key), 0o750); err == nil {
 			err = publish(root, temp, key)
@@ -102,24 +93,6 @@ func (d dirStore) write(
 		err = syncParents(root, key)
 	}
 	return fileError("writing "+key, err)
-}
-
-// removeAbandoned takes the time from a file that has just been written, because a network file system has its own clock.
-// After an error, the next write tries again.
-func removeAbandoned(root *os.Root, fresh string) {
-	now, err := root.Stat(fresh)
-	if err != nil {
-		return
-	}
-	entries, _ := fs.ReadDir(root.FS(), ".")
-	for _, entry := range entries {
-		if !strings.HasPrefix(entry.Name(), tempPrefix) {
-			continue
-		}
-		if info, err := entry.Info(); err == nil && now.ModTime().Sub(info.ModTime()) > abandonedAfter {
-			_ = root.Remove(entry.Name())
-		}
-	}
 }
 
 func writeSynced(root *os.Root, name string, body io.Reader, size int64) error {

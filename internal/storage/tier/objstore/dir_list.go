@@ -18,6 +18,7 @@ func (d dirStore) List(ctx context.Context, prefix string, visit func(Object) bo
 		return err
 	}
 	defer root.Close()
+	removeAbandoned(root)
 	_, err = walk(ctx, root, prefix, visit)
 	return fileError("listing "+prefix, err)
 }

@@ -39,18 +39,19 @@ func (f readerAtFunc) ReadAt(p []byte, offset int64) (int, error) { return f(p, 
 
 func TestDirRemovesOnlyIncompleteFilesThatAreAbandoned(t *testing.T) {
 	path := t.TempDir()
-	for name, age := range map[string]time.Duration{`.incomplete\abandoned`: 2 * time.Hour, `.incomplete\live`: time.Minute, "old": 2 * time.Hour} {
+	for name, age := range map[string]time.Duration{`.incomplete\abandoned`: 4 * time.Minute, `.incomplete\live`: time.Minute, "old": 2 * time.Hour} {
 		must(t, os.WriteFile(filepath.Join(path, name), nil, 0o600))
 		must(t, os.Chtimes(filepath.Join(path, name), time.Time{}, time.Now().Add(-age)))
 	}
-	must(t, newDir(t, path).Create(t.Context(), "new", nil))
+	_, err := objstore.Keys(t.Context(), newDir(t, path), "other/")
+	must(t, err)
 	entries, err := os.ReadDir(path)
 	must(t, err)
 	var names []string
 	for _, entry := range entries {
 		names = append(names, entry.Name())
 	}
-	if want := []string{`.incomplete\live`, "new", "old"}; !slices.Equal(names, want) {
+	if want := []string{`.incomplete\live`, "old"}; !slices.Equal(names, want) {
 		t.Errorf("got %q, want %q", names, want)
 	}
 }
