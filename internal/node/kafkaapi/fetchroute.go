@@ -84,7 +84,7 @@ func (op *fetchOp) recordRedirects() {
 	}
 	for _, l := range op.listed {
 		if l.result.Redirect && !l.result.AtFollower {
-			o.ToFollower = append(o.ToFollower, l.id)
+			o.ToFollower = append(o.ToFollower, clientzone.Redirect{Partition: l.id, Follower: l.result.Preferred})
 		}
 		o.ToLeader = o.ToLeader || l.result.Redirect && l.result.AtFollower
 		o.Rejected = o.Rejected || l.result.Code == replication.NotLeaderOrFollower

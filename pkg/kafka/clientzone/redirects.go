@@ -10,8 +10,8 @@ import (
 const (
 	// MinStay is how long a leader serves a connection before it redirects it.
 	MinStay = 5 * time.Second
-	// maxStay exceeds the time that clients wait for a follower that they cannot reach.
-	maxStay = 2 * time.Minute
+	// longStay follows the second early return from a follower. A client that cannot reach it stalls for up to 30 s each time.
+	longStay = 30 * time.Minute
 	// settledAfter is the time after which a redirect counts as followed. Clients that follow one return to the leader
 	// after 5 minutes or more, to be redirected again.
 	settledAfter = 4 * time.Minute
@@ -22,10 +22,10 @@ type Redirects struct {
 	// staying is set from the first request after a redirect to a follower, which arrived at stayStart.
 	staying   bool
 	stayStart ident.Instant
-	// stay doubles each time that the partition sampled is redirected again before settledAt. Clients keep a follower for each
+	// stay grows each time that the redirect sampled is repeated before settledAt. Clients keep a follower for each
 	// partition, so the redirect of another one does not mean that they have returned early.
 	stay      time.Duration
-	sampled   ident.TopicPartition
+	sampled   Redirect
 	settledAt ident.Instant
 
 	toLeader bool
@@ -41,10 +41,16 @@ type Permit struct {
 	ToLeader bool
 }
 
+// Redirect sends the consumer of a partition to a follower.
+type Redirect struct {
+	Partition ident.TopicPartition
+	Follower  ident.NodeID
+}
+
 // Outcome is what a response had for any of its partitions.
 type Outcome struct {
-	// ToFollower lists the partitions that a leader has redirected.
-	ToFollower []ident.TopicPartition
+	// ToFollower lists a leader's redirects.
+	ToFollower []Redirect
 	ToLeader   bool
 	// Rejected stands for NOT_LEADER_OR_FOLLOWER.
 	Rejected bool
@@ -64,11 +70,7 @@ func (r *Redirects) Requested(now ident.Instant) Permit {
 func (r *Redirects) Responded(now ident.Instant, o Outcome) {
 	if len(o.ToFollower) > 0 {
 		r.staying = false
-		if now >= r.settledAt {
-			r.stay, r.sampled, r.settledAt = MinStay, o.ToFollower[0], now.Add(settledAfter)
-		} else if slices.Contains(o.ToFollower, r.sampled) {
-			r.stay, r.settledAt = min(2*r.stay, maxStay), now.Add(settledAfter)
-		}
+		r.setStay(now, o.ToFollower)
 	}
 	// Invariant FollowerAlternates. A consumer that reads from a follower gets the redirect first, because it backs off
 	// after the error.
@@ -78,4 +80,20 @@ func (r *Redirects) Responded(now ident.Instant, o Outcome) {
 	case o.Rejected, o.FollowerRead && now >= r.returnedUntil:
 		r.toLeader = true
 	}
+}
+
+// setStay decides how long the leader serves the consumer after these redirects.
+func (r *Redirects) setStay(now ident.Instant, redirects []Redirect) {
+	i := slices.IndexFunc(redirects, func(d Redirect) bool { return d.Partition == r.sampled.Partition })
+	switch {
+	case now >= r.settledAt, i >= 0 && redirects[i].Follower != r.sampled.Follower:
+		r.stay, r.sampled = MinStay, redirects[0]
+	case i < 0:
+		return
+	case r.stay == MinStay:
+		r.stay = 2 * MinStay
+	default:
+		r.stay = longStay
+	}
+	r.settledAt = now.Add(settledAfter)
 }
