@@ -29,7 +29,7 @@ func (f Follower) Obstacle() string {
 	case f.LagTimeMax < MinLagTime:
 		return fmt.Sprintf("a slow store could shrink an ISR; raise spec.defaults.replicaLagTimeMax to at least %v", MinLagTime)
 	case f.Flushes:
-		return "its replicas fsync each record; use the flush policy PageCache"
+		return "its followers fsync each record; remove its flush.messages=1 or spec.defaults.flush: Always, and run its replicas on separate Nodes"
 	}
 	return ""
 }

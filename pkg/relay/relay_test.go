@@ -141,7 +141,7 @@ func TestOnlyAnEligibleFollowerInAnotherZoneRelays(t *testing.T) {
 		"spec.rack":          func(f *Follower) { f.LeaderRack = "" },
 		"finalized":          func(f *Follower) { f.Finalized = false },
 		"replicaLagTimeMax":  func(f *Follower) { f.LagTimeMax-- },
-		"PageCache":          func(f *Follower) { f.Flushes = true },
+		"flush.messages":     func(f *Follower) { f.Flushes = true },
 		"":                   func(f *Follower) { f.Rack = f.LeaderRack },
 	} {
 		f := eligible

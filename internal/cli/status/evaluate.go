@@ -43,7 +43,7 @@ func evaluate(o *observed, states []partitionstate.State) *Report {
 		return r
 	}
 	r.Counts, r.Partitions = counts(o, states), needAttention(o, states)
-	r.Nodes, r.Mirrors, r.Notes = nodes(o, states), mirrors(o), notes(o, states)
+	r.Nodes, r.Mirrors, r.Notes = nodes(o, states), mirrors(o), append(notes(o, states), relayNotes(o)...)
 	r.Versions = versionsOf(o.rs, r.Nodes)
 	r.judge(outages(o, r), degradations(o, r))
 	return r

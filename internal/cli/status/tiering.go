@@ -101,8 +101,18 @@ func (t *TieredStorage) degradations() (problems []string) {
 	}
 	add("The backup is behind", t.BackupCurrent)
 	add("The restore points need attention", t.RestorePointsValid)
-	add("The relay is bypassed", t.Relaying)
+	if t.Relaying.Reason != hwv1alpha1.ReasonNotEligible {
+		add("The relay is bypassed", t.Relaying)
+	}
 	return problems
+}
+
+// relayNotes reports a topic that cannot use the relay. That is no fault of the cluster, and any tenant can cause it.
+func relayNotes(o *observed) []string {
+	if c := condition(o.rs, hwv1alpha1.ReplicaSetRelaying); c.Reason == hwv1alpha1.ReasonNotEligible {
+		return []string{fmt.Sprintf("The relay is bypassed (%s): %s", c.Reason, c.Message)}
+	}
+	return nil
 }
 
 func (l layout) tieredStorage(w io.Writer, r *Report) {

@@ -52,6 +52,12 @@ func TestTieredStorageIsShown(t *testing.T) {
 			o.set(hwv1alpha1.ReplicaSetBucketAvailable, no, hwv1alpha1.ReasonAccessDenied, "403\x1b[2J")
 		},
 			Degraded, `The bucket is unavailable (AccessDenied): 403\x1b[2J`, 0},
+		{"a topic cannot use the relay", func(o *observed) {
+			o.set(hwv1alpha1.ReplicaSetRelaying, no, hwv1alpha1.ReasonNotEligible, "topic t")
+		}, Healthy, "The relay is bypassed (NotEligible): topic t", 0},
+		{"the relay's store fails", func(o *observed) {
+			o.set(hwv1alpha1.ReplicaSetRelaying, no, hwv1alpha1.ReasonStoreFailing, "timeout")
+		}, Degraded, "The relay is bypassed (StoreFailing): timeout", 0},
 		{"a restore without a backup", restoring(false, hwv1alpha1.ReasonBackupInvalid, "empty"), Unavailable, "The restore is blocked (BackupInvalid): empty", 0},
 		{"a restore that copies", restoring(true, hwv1alpha1.ReasonCopying, "30%"), Healthy, "Restore: from GCS:old (Copying): 30%", 0},
 		{"a complete restore", func(o *observed) {
