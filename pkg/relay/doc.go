@@ -12,6 +12,7 @@
 //
 // Either side can end a wait on its own. After a failed upload, the leader sends the records in the responses. After a
 // failed download, the follower begins a new session without the mark. A [Breaker] then keeps that side direct for a while.
+// [Payoff] does the same for a leader whose rounds are too small.
 //
 // # Invariants
 //

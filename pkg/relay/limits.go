@@ -16,7 +16,3 @@ const (
 	// MaxResponseBytes limits the records of a response, so that its download fits a buffer of 4 MiB.
 	MaxResponseBytes = 3584 << 10
 )
-
-// MinRoundBytes returns the total size from which a round's responses are relayed. At AWS's list prices, the upload costs as
-// much as 250 KB between zones, and the download of each response as much as 20 KB.
-func MinRoundBytes(responses int) int { return (280 + 20*responses) << 10 }

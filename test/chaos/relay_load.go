@@ -24,6 +24,9 @@ const (
 	ballastInterval = 5 * relay.Interval
 )
 
+// ballastBytes for 2 followers fill a round.
+var ballastBytes = relay.MinRoundBytes(2) * 6 / 10
+
 // checkedTopics switch the relay on and off.
 var checkedTopics = append([]string{ordersTopic, smallTopic, jobsTopic, deadJobsTopic}, pipelineTopics...)
 
@@ -48,7 +51,7 @@ func (r *relayRun) writeBallast(ctx context.Context) {
 		return
 	}
 	defer client.Close()
-	value := make([]byte, relay.MinRoundBytes(2)*6/10) // Its copies for 2 followers fill a round.
+	value := make([]byte, ballastBytes)
 	for n := int32(0); rest(ctx, ballastInterval/dataNodes); n++ {
 		client.TryProduce(ctx, &kgo.Record{Topic: ballastTopic, Partition: n % dataNodes, Value: value}, nil)
 	}

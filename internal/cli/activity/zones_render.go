@@ -75,7 +75,7 @@ func (top *Top) Advice() (items []string) {
 		items = append(items, "Replication keeps records through the loss of a zone. Compression in the producers shrinks it, and the other traffic too.")
 	}
 	if top.Zones.Unknown > 0 {
-		items = append(items, fmt.Sprintf("%s/s have an unknown zone, and count towards no cost. Set spec.rack, and add the clients' addresses to its clientZones.",
+		items = append(items, fmt.Sprintf("%s/s have an unknown zone, and count towards no cost. Add the clients' addresses to spec.rack.clientZones.",
 			byteRate(top.Zones.Unknown)))
 	}
 	return items

@@ -9,6 +9,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"github.com/highwater-io/highwater/pkg/kafka/activity"
+	"github.com/highwater-io/highwater/pkg/kafka/topicname"
 	"github.com/highwater-io/highwater/pkg/relay"
 	"github.com/highwater-io/highwater/pkg/topicconfig"
 )
@@ -33,8 +34,8 @@ var remedies = map[Change]string{
 		"a further replica adds the topic's write rate to the replication.",
 	MoveClient: "The clients' zone has no broker. Move them to one that has, or correct its name in spec.rack.clientZones.",
 	Relay: "Leaders send records to followers in other zones. Set the topic config " + topicconfig.RelayEnable + "=true to send them " +
-		"through the bucket, which adds about 300 ms to acks=all. The saving assumes that all these topics do. " +
-		"If the config is set, check the ReplicaSet's Relaying condition.",
+		"through the bucket, which adds about 300 ms to acks=all. Their producers then need linger.ms=100 and a batch.size to match. " +
+		"The saving assumes that all these topics do. If the config is set, check those and the Relaying condition.",
 }
 
 // Saving is the most that a Change saves.
@@ -163,7 +164,7 @@ func (top *Top) addZones(clients sources, replicated map[int32]activity.Load, pr
 				name = nameOf(top.By, id, e.Key, nil)
 			}
 			add(name, &load, &e.Counters, true)
-			if saved := share * float64(e.PathsOut.Crossed()) / secondsOf(load.Duration); saved > 0 {
+			if saved := share * float64(e.PathsOut.Crossed()) / secondsOf(load.Duration); saved > 0 && !topicname.IsInternal(e.Topic) {
 				byName[name].Zones.save(Relay, saved)
 				top.Zones.save(Relay, saved)
 			}

@@ -56,6 +56,7 @@ type request struct {
 
 // newRequest starts the timeout. The caller calls cancel.
 func (s *Service) newRequest(d *direction) request {
+	s.used.Store(true)
 	ctx, cancel := context.WithTimeoutCause(s.ctx, relay.Timeout, errTimeout)
 	return request{s, d, s.o.Clock.Now(), ctx, cancel}
 }

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/highwater-io/highwater/internal/wire"
+	"github.com/highwater-io/highwater/pkg/ident"
 	"github.com/highwater-io/highwater/pkg/relay"
 )
 
@@ -15,6 +16,24 @@ type rounds struct {
 	waiting []func(*Round)
 	timer   *time.Timer
 	next    time.Time // the earliest start of the next round
+	payoff  relay.Payoff
+}
+
+func (r *rounds) allowed(now ident.Instant) bool {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	return r.payoff.Allows(now)
+}
+
+// pays records a complete round, and reports whether to relay it.
+func (r *rounds) pays(now ident.Instant, responses []Response) bool {
+	bytes := 0
+	for _, response := range responses {
+		bytes += response.Bytes
+	}
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	return r.payoff.Round(now, bytes, len(responses))
 }
 
 // AwaitRound calls join once, when the next round begins. join must not block, and must have Round.Leave called.
@@ -86,11 +105,8 @@ func (s *Service) runRound() {
 		join(round)
 	}
 	round.members.Wait()
-	bytes := 0
-	for _, response := range round.responses {
-		bytes += response.Bytes
-	}
-	if bytes < relay.MinRoundBytes(len(round.responses)) || !s.Uploads() || !s.uploading.Go(func() { round.send(s.upload(round.responses)) }) {
+	relayed := s.rounds.pays(s.o.Clock.Now(), round.responses) && s.Uploads()
+	if !relayed || !s.uploading.Go(func() { round.send(s.upload(round.responses)) }) {
 		round.send(false)
 	}
 }

@@ -48,6 +48,8 @@ type Service struct {
 	rounds             rounds
 	memory             *semaphore.Weighted
 	sequence           atomic.Uint64
+	// used is set by the first upload or download.
+	used atomic.Bool
 	// wanted is set by each relayed fetch, and uploaded by each upload. The loops clear them.
 	wanted, uploaded atomic.Bool
 	// verdict is that of the last check of the store, or nil if no fetch has wanted the relay since that has expired.
@@ -78,7 +80,7 @@ func (s *Service) Run(ctx context.Context) {
 	loops.Wait()
 	s.cancel()
 	s.uploading.Stop()
-	s.sweepOwn(context.WithoutCancel(ctx))
+	s.lastSweep(context.WithoutCancel(ctx))
 }
 
 const (
@@ -111,8 +113,8 @@ func (s *Service) checkStore(ctx context.Context) {
 // Uploads reports whether a leader responds to a relayed fetch in a round. Each call keeps the checks of the store running.
 func (s *Service) Uploads() bool {
 	s.wanted.Store(true)
-	v := s.verdict.Load()
-	return v != nil && v.problem == nil && s.sweepError.Load() == nil && s.o.Owned() && s.uploads.allows(s.o.Clock.Now())
+	v, now := s.verdict.Load(), s.o.Clock.Now()
+	return v != nil && v.problem == nil && s.sweepError.Load() == nil && s.o.Owned() && s.uploads.allows(now) && s.rounds.allowed(now)
 }
 
 // Downloads reports whether a follower marks its next request as relayed.

@@ -194,12 +194,15 @@ func TestAnEmptyResponseDoesNotWaitForMemory(t *testing.T) {
 	})
 }
 
-func TestARoundIsDirectIfItsDownloadsWouldCostMore(t *testing.T) {
+func TestSmallRoundsStopDelayingResponses(t *testing.T) {
 	inRig(t, func(r *rig) {
-		const followers = 20
-		r.round(slices.Repeat([][]byte{value("a", 500_000/followers)}, followers)...)
-		if uploads := r.store.Requests(storetest.OpPut); uploads > 0 {
-			r.t.Errorf("%d uploads", uploads)
+		for began := time.Now(); r.Uploads(); r.round(value("a", 80<<10)) {
+			if time.Since(began) > time.Second {
+				r.t.Fatal("the leader still responds in rounds")
+			}
+		}
+		if virtualtime.Sleep(time.Second); r.Problem() != "" || !r.Uploads() || r.store.Requests(storetest.OpPut) > 0 {
+			r.t.Errorf("tries again: %t, and the problem is %q", r.Uploads(), r.Problem())
 		}
 	})
 }
@@ -346,6 +349,20 @@ func TestObjectsAreDeletedAlsoThoseOfADeadBroker(t *testing.T) {
 		}
 		if virtualtime.Sleep(idleSweepInterval + relay.Lifetime); !slices.Equal(r.store.Keys(), []string{"relay/notes.txt"}) {
 			r.t.Errorf("an idle broker has left %v", r.store.Keys())
+		}
+	})
+}
+
+func TestAStoppingBrokerDeletesWhatADeadOneHasLeft(t *testing.T) {
+	inRig(t, func(r *rig) {
+		r.round(value("a", roundBytes))
+		now := r.o.Clock.WallMillis()
+		dead, live := relay.Key(2, now-2*relay.Lifetime.Milliseconds(), 1), relay.Key(3, now, 1)
+		if err := errors.Join(r.store.Create(r.t.Context(), dead, nil), r.store.Create(r.t.Context(), live, nil)); err != nil {
+			r.t.Fatal(err)
+		}
+		if r.stop(); !slices.Equal(r.store.Keys(), []string{live}) {
+			r.t.Errorf("the store has %v, want only %s", r.store.Keys(), live)
 		}
 	})
 }

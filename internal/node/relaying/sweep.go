@@ -47,16 +47,16 @@ func (s *Service) sweepLoop(ctx context.Context) {
 	})
 }
 
-// sweepOwn deletes all objects of a broker that stops, because it may be the last one.
-func (s *Service) sweepOwn(ctx context.Context) {
-	if s.sequence.Load() == 0 || !s.o.Owned() {
+// lastSweep runs when a broker stops, because it may be the last one. It spares only the objects that other brokers may still need.
+func (s *Service) lastSweep(ctx context.Context) {
+	if !s.used.Load() || !s.o.Owned() {
 		return
 	}
 	ctx, cancel := context.WithTimeout(ctx, lastSweepTimeout)
 	defer cancel()
 	_, err := s.sweep(ctx, func(key string) bool {
 		broker, _, ok := relay.Parse(key)
-		return ok && broker == s.o.NodeID
+		return ok && (broker == s.o.NodeID || relay.Expired(key, broker, s.o.Clock.WallMillis()))
 	})
 	if err != nil {
 		s.o.Logger.Warn("failed to delete relayed objects before stopping; the next running broker deletes them", "error", err)
