@@ -29,6 +29,8 @@ type classicGroup struct {
 	deadline ident.Instant
 	// initial is set during the first rebalance of an empty group, which waits for further members.
 	initial *initialDelay
+	// handoverEnd is when members without partitions stop waiting for the next rebalance, or 0.
+	handoverEnd ident.Instant
 }
 
 type classicMember struct {

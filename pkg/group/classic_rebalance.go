@@ -120,6 +120,7 @@ func (c *classicGroup) tick(g *group) {
 		c.deadline = ident.Never
 	}
 	for _, m := range c.sorted() {
+		c.sendAssignment(g, m)
 		switch {
 		case syncOver && m.mustSync:
 			c.expire(g, m, "did not send SyncGroup within the rebalance timeout")

@@ -44,9 +44,7 @@ func (c *classicGroup) sync(g *group, req *kmsg.SyncGroupRequest, reply Reply[km
 	}
 	m.failWaiting(g, kerr.RebalanceInProgress) // the client has abandoned an earlier request
 	m.sync, m.mustSync = reply, false
-	if c.state == stateStable {
-		c.sendAssignment(g, m)
-	}
+	c.sendAssignment(g, m)
 	return nil
 }
 
@@ -72,15 +70,18 @@ func (c *classicGroup) assign(g *group, list []kmsg.SyncGroupRequestGroupAssignm
 	c.setState(g, stateStable)
 	c.store(g)
 	g.observe(Rebalanced, "generation %d has %d members", c.generation, len(c.members))
+	c.beginHandover(g)
 	for _, m := range c.sorted() {
-		if m.sync != nil {
-			c.sendAssignment(g, m)
-		}
+		c.sendAssignment(g, m)
 	}
 	return nil
 }
 
+// sendAssignment responds to a member's SyncGroup, if it has one that is due.
 func (c *classicGroup) sendAssignment(g *group, m *classicMember) {
+	if m.sync == nil || c.state != stateStable || c.awaitsHandover(g, m) {
+		return
+	}
 	respond(g.env, g.written, m.sync, syncResponse(c.protocolType, c.protocol, m.assignment))
 	m.sync = nil
 	m.keepAlive(g)
