@@ -8,9 +8,11 @@ import (
 )
 
 // A cooperative rebalance moves a partition in 2 generations: the first revokes it, and its owner then starts the second
-// (KIP-429). A new member would learn of the second only from its next heartbeat, and until then nobody reads the partition.
-// Its SyncGroup therefore waits, and fails with REBALANCE_IN_PROGRESS when the second begins. A member with partitions never
-// waits, because some assignors take them away from one that has skipped a generation.
+// (KIP-429). A new member would learn of the second only from its next heartbeat, and until then no member reads the partition.
+// Its SyncGroup therefore waits, and fails with REBALANCE_IN_PROGRESS when the second begins.
+//
+// Only an empty assignment is skipped that way. Some assignors take the partitions from a member that has missed a generation,
+// and Kafka Streams sends standby tasks and errors as user data.
 
 // maxHandoverWait is the clients' default heartbeat interval, so the wait delays them no more than a heartbeat would.
 const maxHandoverWait = 3 * time.Second
@@ -21,11 +23,13 @@ func (c *classicGroup) beginHandover(g *group) {
 	if c.protocolType != consumerProtocolType {
 		return
 	}
+	wait, revokes := maxHandoverWait, false
 	for _, m := range c.members {
-		if revokesPartitions(m.subscription(c.protocol), m.assignment) {
-			c.handoverEnd = g.wakeAt(g.env.now.Monotonic.Add(maxHandoverWait))
-			return
-		}
+		wait = min(wait, time.Duration(m.rebalanceTimeoutMillis)*time.Millisecond/2) // franz-go's SyncGroup has that timeout.
+		revokes = revokes || revokesPartitions(m.subscription(c.protocol), m.assignment)
+	}
+	if revokes && wait > 0 {
+		c.handoverEnd = g.wakeAt(g.env.now.Monotonic.Add(wait))
 	}
 }
 
@@ -36,5 +40,5 @@ func (c *classicGroup) awaitsHandover(g *group, m *classicMember) bool {
 	}
 	assignment, err := decodeAssignment(m.assignment)
 	gets := slices.ContainsFunc(assignment.Topics, func(t kmsg.ConsumerMemberAssignmentTopic) bool { return len(t.Partitions) > 0 })
-	return err == nil && !gets && !revokesPartitions(m.subscription(c.protocol), m.assignment)
+	return err == nil && !gets && len(assignment.UserData) == 0 && !revokesPartitions(m.subscription(c.protocol), m.assignment)
 }

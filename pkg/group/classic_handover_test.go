@@ -9,7 +9,7 @@ import (
 )
 
 // cooperativeJoin adds a third member, and gives it nothing yet. The leader keeps the partitions kept, and the other member its own.
-func cooperativeJoin(h *harness, kept ...int32) (leader *classicClient, newcomer *call[kmsg.SyncGroupResponse]) {
+func cooperativeJoin(h *harness, userData []byte, kept ...int32) (leader *classicClient, newcomer *call[kmsg.SyncGroupResponse]) {
 	a, b := h.stableClassic()
 	c := h.classic()
 	a.owned, b.owned = []int32{0, 1}, []int32{2, 3}
@@ -17,15 +17,16 @@ func cooperativeJoin(h *harness, kept ...int32) (leader *classicClient, newcomer
 	a.join()
 	b.join().ok()
 	newcomer = c.sync(nil)
-	a.sync(map[*classicClient][]byte{a: classicAssignment(kept...), b: classicAssignment(2, 3), c: classicAssignment()}).ok()
+	empty := kmsg.ConsumerMemberAssignment{UserData: userData}
+	a.sync(map[*classicClient][]byte{a: classicAssignment(kept...), b: classicAssignment(2, 3), c: empty.AppendTo(nil)}).ok()
 	b.expectAssignment(2, 3)
 	a.owned = kept
 	return a, newcomer
 }
 
-func TestANewMemberLearnsOfTheSecondCooperativeRebalanceAtOnce(t *testing.T) {
+func TestANewMemberLearnsOfTheSecondCooperativeRebalanceImmediately(t *testing.T) {
 	for _, kept := range [][]int32{{0}, nil} {
-		leader, newcomer := cooperativeJoin(newHarness(t), kept...)
+		leader, newcomer := cooperativeJoin(newHarness(t), nil, kept...)
 		newcomer.waits()
 		leader.join()
 		newcomer.expect(kerr.RebalanceInProgress)
@@ -34,7 +35,7 @@ func TestANewMemberLearnsOfTheSecondCooperativeRebalanceAtOnce(t *testing.T) {
 
 func TestANewMemberGetsItsAssignmentIfTheRevocationIsSlow(t *testing.T) {
 	h := newHarness(t)
-	_, newcomer := cooperativeJoin(h, 0)
+	_, newcomer := cooperativeJoin(h, nil, 0)
 	h.advance(maxHandoverWait - time.Millisecond)
 	newcomer.waits()
 	h.advance(time.Millisecond)
@@ -42,6 +43,11 @@ func TestANewMemberGetsItsAssignmentIfTheRevocationIsSlow(t *testing.T) {
 }
 
 func TestANewMemberDoesNotWaitIfNothingIsRevoked(t *testing.T) {
-	_, newcomer := cooperativeJoin(newHarness(t), 0, 1)
+	_, newcomer := cooperativeJoin(newHarness(t), nil, 0, 1)
+	newcomer.ok()
+}
+
+func TestANewMemberDoesNotMissUserData(t *testing.T) {
+	_, newcomer := cooperativeJoin(newHarness(t), []byte("standby tasks"), 0)
 	newcomer.ok()
 }
