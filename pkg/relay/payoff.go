@@ -2,8 +2,12 @@ package relay
 
 import "github.com/highwater-io/highwater/pkg/ident"
 
-// maxSmallRounds in succession take at least 1 s.
-const maxSmallRounds = 10
+const (
+	// maxSmallRounds in succession take at least 1 s, and begin a pause.
+	maxSmallRounds = 10
+	// graceRounds after a round that pays do not count, so that the gaps between bursts begin no pause.
+	graceRounds = 90
+)
 
 // MinRoundBytes returns the total size from which a round's responses are relayed. At AWS's list prices, the upload costs as
 // much as 250 KB between zones, and the download of each response as much as 20 KB.
@@ -25,7 +29,7 @@ func (p *Payoff) Allows(now ident.Instant) bool { return p.breaker.Allows(now) }
 func (p *Payoff) Round(now ident.Instant, bytes, responses int) (pays bool) {
 	switch {
 	case bytes >= MinRoundBytes(responses):
-		p.small = 0
+		*p = Payoff{small: -graceRounds}
 		return true
 	case responses > 0:
 		if p.small++; p.small == maxSmallRounds {

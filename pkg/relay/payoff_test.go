@@ -17,7 +17,7 @@ func TestOnlyRoundsThatPayKeepDelayingProducers(t *testing.T) {
 		least, most int
 	}{
 		{"large batches", 2, func(int) int { return MinRoundBytes(2) }, 100, 100},
-		{"1 large batch a second among small ones", 2, func(round int) int { return 100 + MinRoundBytes(2)*max(0, 1-round%10) }, 100, 100},
+		{"a burst every 10 s among small batches", 2, func(round int) int { return 100 + MinRoundBytes(2)*max(0, 1-round%100) }, 100, 100},
 		{"idle", 0, func(int) int { return 0 }, 100, 100},
 		{"5 batches of 16 KiB in flight", 2, func(int) int { return 2 * 5 * 16 << 10 }, 1, 4},
 		{"too little for 20 downloads", 20, func(int) int { return 500_000 }, 1, 4},
