@@ -78,13 +78,13 @@ func (op *fetchOp) recordRedirects() {
 	if c == nil {
 		return
 	}
-	var o clientzone.Outcome
+	o := clientzone.Outcome{Zone: op.route.rack}
 	for i := range op.results { // An idle partition is not listed.
 		o.FollowerRead = o.FollowerRead || op.results[i].result.AtFollower
 	}
 	for _, l := range op.listed {
 		if l.result.Redirect && !l.result.AtFollower {
-			o.ToFollower = append(o.ToFollower, clientzone.Redirect{Partition: l.id, Follower: l.result.Preferred})
+			o.ToFollower = append(o.ToFollower, l.id)
 		}
 		o.ToLeader = o.ToLeader || l.result.Redirect && l.result.AtFollower
 		o.Rejected = o.Rejected || l.result.Code == replication.NotLeaderOrFollower

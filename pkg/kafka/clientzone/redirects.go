@@ -10,7 +10,9 @@ import (
 const (
 	// MinStay is how long a leader serves a connection before it redirects it.
 	MinStay = 5 * time.Second
-	// longStay follows the second early return from a follower. A client that cannot reach it stalls for up to 30 s each time.
+	// earlyWithin exceeds the time that clients wait for a follower that they cannot reach, plus a short stay.
+	earlyWithin = 90 * time.Second
+	// longStay follows the second early return, because the client may have stalled each time.
 	longStay = 30 * time.Minute
 	// settledAfter is the time after which a redirect counts as followed. Clients that follow one return to the leader
 	// after 5 minutes or more, to be redirected again.
@@ -22,11 +24,12 @@ type Redirects struct {
 	// staying is set from the first request after a redirect to a follower, which arrived at stayStart.
 	staying   bool
 	stayStart ident.Instant
-	// stay grows each time that the redirect sampled is repeated before settledAt. Clients keep a follower for each
-	// partition, so the redirect of another one does not mean that they have returned early.
-	stay      time.Duration
-	sampled   Redirect
-	settledAt ident.Instant
+	// stay grows each time that the partition sampled is redirected to zone again before earlyUntil. Clients keep a follower
+	// for each partition, so the redirect of another one does not mean that they have returned early.
+	stay       time.Duration
+	sampled    ident.TopicPartition
+	zone       string
+	earlyUntil ident.Instant
 
 	toLeader bool
 	// returnedUntil is the time until which the consumer may have ignored its last redirect to a leader.
@@ -41,16 +44,11 @@ type Permit struct {
 	ToLeader bool
 }
 
-// Redirect sends the consumer of a partition to a follower.
-type Redirect struct {
-	Partition ident.TopicPartition
-	Follower  ident.NodeID
-}
-
 // Outcome is what a response had for any of its partitions.
 type Outcome struct {
-	// ToFollower lists a leader's redirects.
-	ToFollower []Redirect
+	// ToFollower lists the partitions that a leader has redirected to Zone.
+	ToFollower []ident.TopicPartition
+	Zone       string
 	ToLeader   bool
 	// Rejected stands for NOT_LEADER_OR_FOLLOWER.
 	Rejected bool
@@ -70,7 +68,7 @@ func (r *Redirects) Requested(now ident.Instant) Permit {
 func (r *Redirects) Responded(now ident.Instant, o Outcome) {
 	if len(o.ToFollower) > 0 {
 		r.staying = false
-		r.setStay(now, o.ToFollower)
+		r.setStay(now, o)
 	}
 	// Invariant FollowerAlternates. A consumer that reads from a follower gets the redirect first, because it backs off
 	// after the error.
@@ -82,18 +80,17 @@ func (r *Redirects) Responded(now ident.Instant, o Outcome) {
 	}
 }
 
-// setStay decides how long the leader serves the consumer after these redirects.
-func (r *Redirects) setStay(now ident.Instant, redirects []Redirect) {
-	i := slices.IndexFunc(redirects, func(d Redirect) bool { return d.Partition == r.sampled.Partition })
+// setStay decides how long the leader serves the consumer after the redirects of a response.
+func (r *Redirects) setStay(now ident.Instant, o Outcome) {
 	switch {
-	case now >= r.settledAt, i >= 0 && redirects[i].Follower != r.sampled.Follower:
-		r.stay, r.sampled = MinStay, redirects[0]
-	case i < 0:
+	case now >= r.earlyUntil, o.Zone != r.zone:
+		r.stay, r.sampled, r.zone = MinStay, o.ToFollower[0], o.Zone
+	case !slices.Contains(o.ToFollower, r.sampled):
 		return
 	case r.stay == MinStay:
 		r.stay = 2 * MinStay
 	default:
 		r.stay = longStay
 	}
-	r.settledAt = now.Add(settledAfter)
+	r.earlyUntil = now.Add(earlyWithin)
 }

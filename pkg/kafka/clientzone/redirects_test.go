@@ -2,6 +2,7 @@ package clientzone
 
 import (
 	"slices"
+	"strconv"
 	"testing"
 	"time"
 
@@ -9,14 +10,14 @@ import (
 )
 
 // stays returns for how many seconds a leader serves a consumer before each of 8 redirects. The consumer fetches every
-// second, and is absent for a while after a redirect. The redirects are for its partitions and followers in turn.
-func stays(absence time.Duration, partitions, followers int) (served []int) {
+// second, and is absent for a while after a redirect. The redirects are for its partitions and zones in turn.
+func stays(absence time.Duration, partitions, zones int) (served []int) {
 	var r Redirects
 	var now ident.Instant
 	for seconds := 0; len(served) < 8; {
 		if r.Requested(now).ToFollower {
-			redirect := Redirect{ident.TopicPartition{Index: int32(len(served) % partitions)}, ident.NodeID(len(served) % followers)}
-			r.Responded(now, Outcome{ToFollower: []Redirect{redirect}})
+			redirected := []ident.TopicPartition{{Index: int32(len(served) % partitions)}}
+			r.Responded(now, Outcome{ToFollower: redirected, Zone: strconv.Itoa(len(served) % zones)})
 			served, seconds, now = append(served, seconds), 0, now.Add(absence)
 		} else {
 			seconds, now = seconds+1, now.Add(time.Second)
@@ -30,16 +31,16 @@ func TestLeaderServesAConsumerBeforeEveryRedirect(t *testing.T) {
 		name       string
 		absence    time.Duration
 		partitions int
-		followers  int
+		zones      int
 		want       []int
 	}{
 		{"ignores redirects", 0, 1, 1, []int{5, 5, 10, 1800, 5, 10, 1800, 5}},
 		{"cannot reach the follower", time.Minute, 1, 1, []int{5, 5, 10, 1800, 5, 10, 1800, 5}},
-		{"follows them for 5 minutes", 5 * time.Minute, 1, 1, []int{5, 5, 5, 5, 5, 5, 5, 5}},
-		{"follows them for 2 partitions at different times", 150 * time.Second, 2, 1, []int{5, 5, 5, 5, 5, 5, 5, 5}},
-		{"gets another follower each time", time.Minute, 1, 2, []int{5, 5, 5, 5, 5, 5, 5, 5}},
+		{"follows them for 3 minutes", 3 * time.Minute, 1, 1, []int{5, 5, 5, 5, 5, 5, 5, 5}},
+		{"follows them for 2 partitions at different times", time.Minute, 2, 1, []int{5, 5, 5, 5, 5, 5, 5, 5}},
+		{"is mapped to another zone each time", time.Minute, 1, 2, []int{5, 5, 5, 5, 5, 5, 5, 5}},
 	} {
-		if got := stays(c.absence, c.partitions, c.followers); !slices.Equal(got, c.want) {
+		if got := stays(c.absence, c.partitions, c.zones); !slices.Equal(got, c.want) {
 			t.Errorf("a consumer that %s is served for %v s, want %v", c.name, got, c.want)
 		}
 	}
