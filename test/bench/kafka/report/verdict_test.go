@@ -52,25 +52,27 @@ func TestVerdict(t *testing.T) {
 }
 
 // The published minimum, median and maximum ratios to Kafka serve as 3 rounds, which the release has in another order.
-func TestPublishedResultsPassAndASlowdownOfThemFails(t *testing.T) {
+func TestEveryRowIsPublishedAndASlowdownOfItFails(t *testing.T) {
 	page, err := os.ReadFile("../../../../" + benchmark.Page)
 	if err != nil {
 		t.Fatal(err)
 	}
-	var published int
-	for _, row := range rows {
+	for _, row := range slices.Concat(rows, delayedRows) {
 		_, cells, found := strings.Cut(string(page), "\n| "+row.title+" | ")
-		if !found || row.metric.relative || row.metric.highwaterOnly { // a new row is published by the next full run
+		if !found {
+			t.Errorf("%s is not published; run make bench-kafka BENCH_ARGS=-write", row.title)
+		}
+		if !found || row.metric.relative || row.metric.highwaterOnly {
 			continue
 		}
-		published++
 		var median, low, high float64
 		if _, err := fmt.Sscanf(strings.Split(cells, " | ")[2], "%f (%f–%f)", &median, &low, &high); err != nil {
 			t.Fatalf("%s: %v", row.title, err)
 		}
 		rounds := map[System][]float64{Highwater: {median, high, low}, Release: {low, median, high}, Kafka: {1, 1, 1}}
-		if c := row.compare(rounds); c.kafkaWins() || c.regressed() {
-			t.Errorf("%s: the published result fails", row.title)
+		listed := strings.Contains(string(page), "\n- "+row.title+": Kafka wins")
+		if c := row.compare(rounds); c.kafkaWins() != listed || c.regressed() {
+			t.Errorf("%s: Kafka wins: %t, the page says so: %t, regressed: %t", row.title, c.kafkaWins(), listed, c.regressed())
 		}
 		worse := high * 1.1
 		if row.metric.higherIsBetter {
@@ -80,8 +82,5 @@ func TestPublishedResultsPassAndASlowdownOfThemFails(t *testing.T) {
 		if !row.metric.memory && !row.compare(rounds).regressed() {
 			t.Errorf("%s: 10%% beyond the worst round passes", row.title)
 		}
-	}
-	if published < len(rows)/2 {
-		t.Errorf("only %d of %d rows are published", published, len(rows))
 	}
 }
