@@ -10,7 +10,7 @@ import (
 // The chart's layout in pixels, and the range of its logarithmic axis. A ratio outside the range is drawn at the edge.
 const (
 	chartWidth, rowHeight, headHeight = 860, 20, 56
-	plotLeft, plotRight               = 310.0, 790.0
+	plotLeft, plotRight               = 330.0, 790.0
 	lowestRatio, highestRatio         = 0.005, 10.0
 )
 
