@@ -252,8 +252,10 @@ func (c *testCluster) client(opts ...kgo.Opt) *kgo.Client {
 			seeds = append(seeds, n.config.AdvertisedExternal)
 		}
 	}
-	// By default a client waits 5 s between metadata refreshes, and so after most leader changes.
-	client, err := kgo.NewClient(append([]kgo.Opt{kgo.SeedBrokers(seeds...), kgo.MetadataMinAge(250 * time.Millisecond)}, opts...)...)
+	// By default a client waits 5 s between metadata refreshes, and so after most leader changes. A new one also
+	// fails its records if a restarting broker closes its first connection.
+	defaults := []kgo.Opt{kgo.SeedBrokers(seeds...), kgo.MetadataMinAge(250 * time.Millisecond), kgo.AlwaysRetryEOF()}
+	client, err := kgo.NewClient(append(defaults, opts...)...)
 	if err != nil {
 		c.t.Fatal(err)
 	}
