@@ -18,8 +18,8 @@ func MinRoundBytes(responses int) int { return (280 + 20*responses) << 10 }
 // The direct rate cannot tell when to resume: a producer with small batches is fast until it has to wait for rounds. The
 // leader therefore tries rounds again after each pause of a [Breaker]. The zero value allows rounds.
 type Payoff struct {
-	small   int
-	breaker Breaker
+	grace, small int
+	breaker      Breaker
 }
 
 // Allows reports whether to respond in rounds.
@@ -29,9 +29,12 @@ func (p *Payoff) Allows(now ident.Instant) bool { return p.breaker.Allows(now) }
 func (p *Payoff) Round(now ident.Instant, bytes, responses int) (pays bool) {
 	switch {
 	case bytes >= MinRoundBytes(responses):
-		*p = Payoff{small: -graceRounds}
+		*p = Payoff{grace: graceRounds}
 		return true
-	case responses > 0:
+	case responses == 0:
+	case p.grace > 0:
+		p.grace--
+	default:
 		if p.small++; p.small == maxSmallRounds {
 			p.small = 0
 			p.breaker.Failed(now, now)
