@@ -112,7 +112,7 @@ func suites() []suite {
 	return append(list,
 		// The complements select every remaining spec, so a spec with a new label needs no entry.
 		suite{Name: "e2e-other", args: []string{"e2e", "LABEL=" + otherLabels(list)}, lane: e2eLane},
-		suite{Name: "e2e-kubelet-short", args: []string{"e2e", "BACKEND=kubelet", "LABEL=smoke"}, Root: true, length: short},
+		// helm-test and e2e-gateway also run on kubelets, and test runs the smoke specs.
 		suite{Name: "e2e-kubelet", args: []string{"e2e", "BACKEND=kubelet", "LABEL=lifecycle || smoke"}, Root: true, length: long},
 		suite{Name: "e2e-gateway", args: []string{"e2e", "BACKEND=kubelet", "LABEL=gateway"}, Root: true},
 		suite{
@@ -122,7 +122,7 @@ func suites() []suite {
 
 		suite{Name: "journeys-short", args: []string{"journeys", "DURATION=4m"}, lane: peerLane, length: short},
 		suite{Name: "journeys", args: []string{"journeys", "DURATION=20m", "SEED=0,0,0"}, length: long},
-		suite{Name: "chaos-unsafe", args: []string{"chaos", "DURATION=30s", "CHAOS_ARGS=-unsafe"}},
+		suite{Name: "chaos-unsafe", args: []string{"chaos", "DURATION=30s", "CHAOS_ARGS=-unsafe"}, length: long},
 		suite{Name: "chaos", Root: true},
 		suite{Name: "chaos-relay-short", args: []string{"chaos", "DURATION=3m", "CHAOS_ARGS=-relay -faults=" + fewRelayFaults}, length: short},
 		suite{Name: "chaos-relay", args: []string{"chaos", "DURATION=10m", "CHAOS_ARGS=-relay"}, Root: true, length: long},
