@@ -29,7 +29,8 @@ func (f Follower) Obstacle() string {
 	case f.LagTimeMax < MinLagTime:
 		return fmt.Sprintf("a slow store could shrink an ISR; raise spec.defaults.replicaLagTimeMax to at least %v", MinLagTime)
 	case f.Flushes:
-		return "its followers fsync each record; remove its flush.messages=1 or spec.defaults.flush: Always, and run its replicas on separate Nodes"
+		return "its followers fsync each record; set its flush.messages to 9223372036854775807, and spec.defaults.flush to Auto " +
+			"with its replicas on separate Nodes"
 	}
 	return ""
 }

@@ -3,23 +3,27 @@ package relay
 import "github.com/highwater-io/highwater/pkg/ident"
 
 const (
-	// maxSmallRounds in succession take at least 1 s, and begin a pause.
+	// maxSmallRounds take at least 1 s, and begin a pause.
 	maxSmallRounds = 10
-	// graceRounds after a round that pays do not count, so that the gaps between bursts begin no pause.
-	graceRounds = 90
+	// maxCreditBytes last for about 3 s of a producer that the rounds throttle.
+	maxCreditBytes = 4 << 20
 )
 
 // MinRoundBytes returns the total size from which a round's responses are relayed. At AWS's list prices, the upload costs as
 // much as 250 KB between zones, and the download of each response as much as 20 KB.
 func MinRoundBytes(responses int) int { return (280 + 20*responses) << 10 }
 
-// Payoff pauses a leader's rounds while they are too small to be relayed, because they would only delay its producers.
+// Payoff pauses a leader's rounds while most of their bytes are in rounds too small to be relayed, because those only delay
+// its producers.
 //
 // The direct rate cannot tell when to resume: a producer with small batches is fast until it has to wait for rounds. The
 // leader therefore tries rounds again after each pause of a [Breaker]. The zero value allows rounds.
 type Payoff struct {
-	grace, small int
-	breaker      Breaker
+	// credit is what relayed rounds have carried beyond the small ones. It covers the gaps between bursts.
+	credit int
+	// small counts the small rounds that no credit has covered.
+	small   int
+	breaker Breaker
 }
 
 // Allows reports whether to respond in rounds.
@@ -29,16 +33,15 @@ func (p *Payoff) Allows(now ident.Instant) bool { return p.breaker.Allows(now) }
 func (p *Payoff) Round(now ident.Instant, bytes, responses int) (pays bool) {
 	switch {
 	case bytes >= MinRoundBytes(responses):
-		*p = Payoff{grace: graceRounds}
+		p.credit = min(p.credit+bytes, maxCreditBytes)
 		return true
-	case responses == 0:
-	case p.grace > 0:
-		p.grace--
+	case bytes <= p.credit:
+		p.credit -= bytes
+	case p.small+1 < maxSmallRounds:
+		p.small++
 	default:
-		if p.small++; p.small == maxSmallRounds {
-			p.small = 0
-			p.breaker.Failed(now, now)
-		}
+		p.credit, p.small = 0, 0
+		p.breaker.Failed(now, now)
 	}
 	return false
 }

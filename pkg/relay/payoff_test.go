@@ -20,6 +20,8 @@ func TestOnlyRoundsThatPayKeepDelayingProducers(t *testing.T) {
 		{"a burst every 10 s among small batches", 2, func(round int) int { return 100 + MinRoundBytes(2)*max(0, 1-round%100) }, 100, 100},
 		{"idle", 0, func(int) int { return 0 }, 100, 100},
 		{"5 batches of 16 KiB in flight", 2, func(int) int { return 2 * 5 * 16 << 10 }, 1, 4},
+		{"those, and a large record every 8 s", 2, func(round int) int { return 2*5*16<<10 + 400_000*max(0, 1-round%80) }, 1, 5},
+		{"those, after 1 minute of large batches", 2, func(round int) int { return 2*5*16<<10 + 4<<20*max(0, 1-round/600) }, 10, 15},
 		{"too little for 20 downloads", 20, func(int) int { return 500_000 }, 1, 4},
 	} {
 		var p Payoff
