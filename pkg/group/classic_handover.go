@@ -14,7 +14,7 @@ import (
 // Only an empty assignment is skipped that way. Some assignors take the partitions from a member that has missed a generation,
 // and Kafka Streams sends standby tasks and errors as user data.
 
-// maxHandoverWait is the clients' default heartbeat interval, so the wait delays them no more than a heartbeat would.
+// maxHandoverWait is the clients' default heartbeat interval. A wait that expires delays a member's first heartbeat by that much.
 const maxHandoverWait = 3 * time.Second
 
 // beginHandover starts the wait if the new assignment revokes a partition.
