@@ -23,7 +23,7 @@ func same(ours reflect.Value, theirs map[string]any) error {
 	}
 	for i := range ours.NumField() {
 		name := ours.Type().Field(i).Name
-		if name == "Version" || name == "UnknownTags" {
+		if name == "Version" || name == "UnknownTags" || isOwnTag(ours.Field(i)) {
 			continue
 		}
 		v, ok := left[strings.ToLower(name)]
@@ -42,6 +42,11 @@ func same(ours reflect.Value, theirs map[string]any) error {
 		return fmt.Errorf("Kafka sees a field %q that we don't have", k)
 	}
 	return nil
+}
+
+// isOwnTag reports whether a field is a tag of Highwater's, which Kafka skips.
+func isOwnTag(field reflect.Value) bool {
+	return field.Type() == reflect.TypeFor[*metadata.ScramRotation]()
 }
 
 // isDefault says whether a tagged field has the value that is not written.
