@@ -88,7 +88,7 @@ var _ = Describe("A running cluster that gets an S3 bucket", Ordered, Label("tie
 			return starts[events][0].Offset, errors.Join(err, starts.Error())
 		}
 		setTiering(nil)
-		s.await(ctx, topic, fw.HaveFalse(hwv1alpha1.TopicAccepted).WithReason(hwv1alpha1.ReasonRefused))
+		s.await(ctx, topic, fw.HaveTrue(hwv1alpha1.TopicAccepted).WithReason(hwv1alpha1.ReasonOmissionHeld))
 		setTiering(&hwv1alpha1.Tiering{Mode: hwv1alpha1.TieringReadOnly})
 		s.await(ctx, topic, fw.HaveTrue(hwv1alpha1.TopicAccepted))
 		Expect(start()).To(BeZero())
