@@ -155,7 +155,7 @@ func TestSlowWritesToManyPartitionsAreNoticed(t *testing.T) {
 	connect(c.nodes[0].config.InternalListener)
 	c.eventually("node 0 asks to lead nothing", func() error {
 		if got, err := c.metric(0, "highwater_slow_leader"); err != nil || got != 1 {
-			return fmt.Errorf("highwater_slow_leader is %v: %w", got, err)
+			return errors.Join(fmt.Errorf("highwater_slow_leader is %v", got), err)
 		}
 		return nil
 	})

@@ -48,6 +48,7 @@ type SlowLeader struct {
 	own        [diskWorks]meanWindow
 	followers  map[ident.NodeID]*meanWindow
 	sent       map[sentTo]sentRecords
+	restarted  map[ident.NodeID]ident.Instant // when each follower's latest full fetch request arrived
 
 	lastCheck ident.Instant
 
@@ -79,7 +80,10 @@ type sentRecords struct {
 
 // NewSlowLeader creates a detector without measurements.
 func NewSlowLeader() *SlowLeader {
-	s := &SlowLeader{working: map[DiskTicket]diskWork{}, followers: map[ident.NodeID]*meanWindow{}, sent: map[sentTo]sentRecords{}}
+	s := &SlowLeader{
+		working: map[DiskTicket]diskWork{}, followers: map[ident.NodeID]*meanWindow{},
+		sent: map[sentTo]sentRecords{}, restarted: map[ident.NodeID]ident.Instant{},
+	}
 	for i := range s.own {
 		s.own[i] = newMeanWindow(slowLeaderWindow)
 	}
@@ -145,6 +149,19 @@ func (s *SlowLeader) Fetched(now ident.Instant, follower ident.NodeID, id ident.
 		s.followers[follower] = w
 	}
 	w.add(now, now.Sub(sent.at))
+}
+
+// Restarted is Fetched for a full fetch request. The follower discards the responses that are still on their way, and
+// the wait for their repetition is the leader's.
+func (s *SlowLeader) Restarted(now ident.Instant, follower ident.NodeID, id ident.TopicPartition, at ident.Offset) {
+	s.Fetched(now, follower, id, at)
+	delete(s.sent, sentTo{follower, id})
+	s.restarted[follower] = now
+}
+
+// Superseded reports whether a follower may have abandoned a request, whose response must then not be measured.
+func (s *SlowLeader) Superseded(follower ident.NodeID, arrived ident.Instant) bool {
+	return arrived < s.restarted[follower]
 }
 
 // SlowLeaderVerdict is the result of Check. Own and Followers are mean append latencies.

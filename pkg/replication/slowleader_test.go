@@ -206,6 +206,10 @@ func TestUnacknowledgedRecordsDoNotHideASlowLeader(t *testing.T) {
 			w.s.Sent(w.now, 2, slowPartition, w.next)
 			w.s.Fetched(w.now, 2, slowPartition, w.next)
 		},
+		"the follower has begun another session": func(w *slowWorld) {
+			w.s.SentAhead(w.now, 2, slowPartition, w.next+5)
+			w.s.Restarted(w.now, 2, slowPartition, w.next)
+		},
 		"the follower has left the ISR": func(w *slowWorld) { w.s.Sent(w.now, outOfSync, slowPartition, w.next) },
 	} {
 		w := newSlowWorld()

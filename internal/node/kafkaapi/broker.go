@@ -51,8 +51,8 @@ type Replicas interface {
 
 // FollowerObserver times the fetches of followers for slow leader detection.
 type FollowerObserver interface {
-	FollowerRequested(follower ident.NodeID, request *kmsg.FetchRequest)
-	FollowerServed(follower ident.NodeID, id ident.TopicPartition, from ident.Offset, ahead bool)
+	FollowerRequested(follower ident.NodeID, arrived ident.Instant, request *kmsg.FetchRequest)
+	FollowerServed(follower ident.NodeID, arrived ident.Instant, id ident.TopicPartition, from ident.Offset, ahead bool)
 }
 
 // BrokerOptions are the dependencies of a Broker.

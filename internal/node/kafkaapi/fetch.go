@@ -64,6 +64,7 @@ type fetchOp struct {
 	full     bool // the response lists every partition
 	minBytes int
 	maxBytes int
+	arrived  ident.Instant
 	deadline ident.Instant
 	window   int // see fetchstream.SetWindow
 	route    fetchRoute
@@ -98,14 +99,15 @@ func (h *fetchHandler) handle(req *wire.Request) {
 		return
 	}
 	follower, _ := wire.FetchReplica(body)
+	now := h.clock.Now()
 	if follower >= 0 && body.Version >= 13 {
-		h.followers.FollowerRequested(ident.NodeID(follower), body)
+		h.followers.FollowerRequested(ident.NodeID(follower), now, body)
 	}
 	op := &fetchOp{
 		evaluating: true, // from the start, see begin
 		req:        req, minBytes: int(body.MinBytes), maxBytes: min(max(int(body.MaxBytes), 0), fetchMaxBytes),
 		readCommitted: body.IsolationLevel == readCommitted,
-		deadline:      h.clock.Now().Add(time.Duration(body.MaxWaitMillis) * time.Millisecond),
+		arrived:       now, deadline: now.Add(time.Duration(body.MaxWaitMillis) * time.Millisecond),
 	}
 	if follower < 0 {
 		h.awaitFetchLeaders(req, body)
@@ -329,7 +331,9 @@ func (op *fetchOp) finish(enough bool, in *loop.Inline) {
 	if abandoned {
 		r.handler.sessions.abandon(r)
 	}
-	if ended {
+	if ended && r.session {
+		go r.cancelWatches()
+	} else if ended {
 		r.cancelWatches()
 	}
 	r.handler.metrics.fetched(r.consumer, bytes, !enough && resp.ErrorCode == 0 && op.req.Context().Err() == nil)
@@ -347,7 +351,7 @@ func (op *fetchOp) finish(enough bool, in *loop.Inline) {
 		if !r.consumer && r.byID && !op.relay.inRounds && op.req.Context().Err() == nil {
 			for _, l := range op.listed {
 				if l.bytes > 0 {
-					r.handler.followers.FollowerServed(r.replica, l.id, l.result.From, l.result.From > l.request.Offset)
+					r.handler.followers.FollowerServed(r.replica, op.arrived, l.id, l.result.From, l.result.From > l.request.Offset)
 				}
 			}
 		}

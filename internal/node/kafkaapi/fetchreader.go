@@ -184,11 +184,12 @@ func (r *fetchReader) close() {
 	}
 	r.mu.Unlock()
 	if !busy {
-		go r.cancelWatches() // it waits for each replica's write, which must not delay the session that replaces this one
+		go r.cancelWatches()
 	}
 }
 
-// cancelWatches is called after the reader's last request has ended.
+// cancelWatches is called after the reader's last request has ended. It waits for each replica's write, so a session
+// runs it in the background, where it delays neither the connection nor the session that replaces this one.
 func (r *fetchReader) cancelWatches() {
 	r.parts.All(func(p *readerPart) { p.Of.watch.Cancel() })
 }

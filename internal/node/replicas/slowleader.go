@@ -68,33 +68,39 @@ func (s *slowLeader) inSync(id ident.TopicPartition, follower ident.NodeID) bool
 }
 
 // served and requested together measure how long followers take to append.
-func (s *slowLeader) served(follower ident.NodeID, id ident.TopicPartition, from ident.Offset, ahead bool) {
+func (s *slowLeader) served(follower ident.NodeID, arrived ident.Instant, id ident.TopicPartition, from ident.Offset, ahead bool) {
 	if !s.on() || !s.inSync(id, follower) {
 		return
 	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if ahead {
+	switch {
+	case s.core.Superseded(follower, arrived):
+	case ahead:
 		s.core.SentAhead(s.env.Clock.Now(), follower, id, from)
-	} else {
+	default:
 		s.core.Sent(s.env.Clock.Now(), follower, id, from)
 	}
 }
 
 // requested records a follower's fetch offsets.
-func (s *slowLeader) requested(follower ident.NodeID, body *kmsg.FetchRequest) {
+func (s *slowLeader) requested(follower ident.NodeID, arrived ident.Instant, body *kmsg.FetchRequest) {
 	if !s.on() {
 		return
 	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	now := s.env.Clock.Now()
+	full := body.SessionEpoch == replication.InitialSessionEpoch || body.SessionEpoch == replication.FinalSessionEpoch
 	for i := range body.Topics {
 		t := &body.Topics[i]
 		for j := range t.Partitions {
 			p := &t.Partitions[j]
 			id := ident.TopicPartition{Topic: t.TopicID, Index: p.Partition}
-			s.core.Fetched(now, follower, id, ident.Offset(p.FetchOffset))
+			if full {
+				s.core.Restarted(arrived, follower, id, ident.Offset(p.FetchOffset))
+			} else {
+				s.core.Fetched(arrived, follower, id, ident.Offset(p.FetchOffset))
+			}
 		}
 	}
 }
@@ -159,14 +165,14 @@ func (s *slowLeader) metadataChanged(delta *metadata.Delta, image *metadata.Imag
 	}
 }
 
-// FollowerServed records that a follower is about to receive the records from an offset on. ahead means that the
-// offset is beyond its fetch offset.
-func (m *Manager) FollowerServed(follower ident.NodeID, id ident.TopicPartition, from ident.Offset, ahead bool) {
-	m.slowLeader.served(follower, id, from, ahead)
+// FollowerServed records that a follower's request is about to receive the records from an offset on. ahead means that
+// the offset is beyond its fetch offset.
+func (m *Manager) FollowerServed(follower ident.NodeID, arrived ident.Instant, id ident.TopicPartition, from ident.Offset, ahead bool) {
+	m.slowLeader.served(follower, arrived, id, from, ahead)
 }
 
 // FollowerRequested records a follower's fetch offsets. It must be called on arrival, before the request can be delayed
 // by this node's disk.
-func (m *Manager) FollowerRequested(follower ident.NodeID, body *kmsg.FetchRequest) {
-	m.slowLeader.requested(follower, body)
+func (m *Manager) FollowerRequested(follower ident.NodeID, arrived ident.Instant, body *kmsg.FetchRequest) {
+	m.slowLeader.requested(follower, arrived, body)
 }

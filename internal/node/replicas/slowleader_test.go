@@ -6,6 +6,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/twmb/franz-go/pkg/kmsg"
+
 	"github.com/highwater-io/highwater/internal/node/config"
 	"github.com/highwater-io/highwater/pkg/ident"
 	"github.com/highwater-io/highwater/pkg/metadata"
@@ -101,5 +103,28 @@ func TestNothingIsNotedWhileSlowLeaderDetectionIsOff(t *testing.T) {
 	m.slowLeader.end(work, true)
 	if m.slowLeader.check(); m.slowLeader.core == nil {
 		t.Fatal("it can't be switched on again")
+	}
+}
+
+// A slow disk can delay a response until the follower has replaced its session. It then never acknowledges the records.
+func TestResponseToAnAbandonedRequestDoesNotHideASlowLeader(t *testing.T) {
+	for _, abandoned := range []bool{true, false} {
+		m := newMeasured(t, []ident.NodeID{0, 1, 2}, []ident.NodeID{0, 1, 2}, "1")
+		arrived := m.env.Clock.Now()
+		m.later(time.Second)
+		next := &kmsg.FetchRequest{SessionEpoch: 7, Topics: []kmsg.FetchRequestTopic{
+			{TopicID: m.topic, Partitions: []kmsg.FetchRequestTopicPartition{{}}},
+		}}
+		if abandoned {
+			next.SessionEpoch = replication.InitialSessionEpoch
+		}
+		m.FollowerRequested(2, m.env.Clock.Now(), next)
+		m.FollowerServed(2, arrived, ident.TopicPartition{Topic: m.topic}, 0, false)
+		for n := range 15 {
+			m.slowSecond(n)
+		}
+		if got := m.SlowDisk(); got != abandoned {
+			t.Errorf("request abandoned: %v, but the leader counts as slow: %v", abandoned, got)
+		}
 	}
 }
