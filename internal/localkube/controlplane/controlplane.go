@@ -84,11 +84,13 @@ func Start(ctx context.Context, o Options) (*ControlPlane, error) {
 }
 
 func (c *ControlPlane) startEtcd(ctx context.Context, o Options, cert Pair) (url string, err error) {
-	client, err := pickPort(filepath.Join(o.Dir, "etcd.port"))
+	var ports procs.Reservation
+	defer ports.Release()
+	client, err := reservePort(&ports, filepath.Join(o.Dir, "etcd.port"))
 	if err != nil {
 		return "", err
 	}
-	peer, err := pickPort(filepath.Join(o.Dir, "etcd-peer.port"))
+	peer, err := reservePort(&ports, filepath.Join(o.Dir, "etcd-peer.port"))
 	if err != nil {
 		return "", err
 	}
@@ -109,7 +111,9 @@ func (c *ControlPlane) startEtcd(ctx context.Context, o Options, cert Pair) (url
 }
 
 func (c *ControlPlane) startAPIServer(ctx context.Context, o Options, cert Pair, etcdURL string) error {
-	port, err := pickPort(filepath.Join(o.Dir, "apiserver.port"))
+	var ports procs.Reservation
+	defer ports.Release()
+	port, err := reservePort(&ports, filepath.Join(o.Dir, "apiserver.port"))
 	if err != nil {
 		return err
 	}

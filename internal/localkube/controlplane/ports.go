@@ -1,38 +1,25 @@
 package controlplane
 
 import (
-	"fmt"
-	"net"
 	"os"
-	"path/filepath"
 	"strconv"
 	"strings"
 
 	"github.com/highwater-io/highwater/internal/procs"
 )
 
-// pickPort returns a port of 127.0.0.1 that is free now: the one in file when it still is, else a random one,
-// which is then written to file.
-func pickPort(file string) (int, error) {
+// reservePort reserves the port that file names, so that a restarted server keeps its address. If that port is not
+// available, it reserves another and writes it to file.
+func reservePort(ports *procs.Reservation, file string) (int, error) {
+	const host = "127.0.0.1"
 	if data, err := os.ReadFile(file); err == nil {
-		if port, err := strconv.Atoi(strings.TrimSpace(string(data))); err == nil && free(port) {
+		if port, err := strconv.Atoi(strings.TrimSpace(string(data))); err == nil && ports.Take(host, port) == nil {
 			return port, nil
 		}
 	}
-	for range 100 {
-		port := procs.ControlPlanePorts.Draw()
-		if free(port) {
-			return port, os.WriteFile(file, []byte(strconv.Itoa(port)+"\n"), 0o644)
-		}
-	}
-	return 0, fmt.Errorf("no free port on 127.0.0.1 between %d and %d for %s", procs.ControlPlanePorts.First, procs.ControlPlanePorts.Last, filepath.Base(file))
-}
-
-func free(port int) bool {
-	l, err := net.Listen("tcp", net.JoinHostPort("127.0.0.1", strconv.Itoa(port)))
+	port, err := ports.TakeAny(host, procs.ServerPorts)
 	if err != nil {
-		return false
+		return 0, err
 	}
-	l.Close()
-	return true
+	return port, os.WriteFile(file, []byte(strconv.Itoa(port)+"\n"), 0o644)
 }

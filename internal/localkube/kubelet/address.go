@@ -36,15 +36,14 @@ type Network struct {
 	prefix   string // "127.x.y."
 	listener net.Listener
 
-	mu    sync.Mutex
-	last  int // last octet given out
-	used  map[string]bool
-	ports map[int]bool
+	mu   sync.Mutex
+	last int // last octet given out
+	used map[string]bool
 }
 
 // NewNetwork claims a network for a cluster.
 func NewNetwork(mode AddressMode) (*Network, error) {
-	n := &Network{mode: mode, used: map[string]bool{}, ports: map[int]bool{}, last: 9}
+	n := &Network{mode: mode, used: map[string]bool{}, last: 9}
 	switch mode {
 	case AddressAuto, AddressOwn, AddressShared:
 	default:
@@ -100,6 +99,8 @@ func (n *Network) Close() { n.listener.Close() }
 type podAddress struct {
 	ip    string
 	ports map[int32]int // declared port -> port to bind; nil when they are the same
+	// reserved keeps the ports to bind while the pod's process is not listening.
+	reserved *procs.Reservation
 }
 
 // at returns the address of one of the pod's ports.
@@ -117,12 +118,12 @@ func (n *Network) allocate(pod *corev1.Pod) (podAddress, error) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	if n.mode == AddressShared {
-		a := podAddress{ip: n.Host(), ports: map[int32]int{}}
+		a := podAddress{ip: n.Host(), ports: map[int32]int{}, reserved: &procs.Reservation{}}
 		for _, c := range pod.Spec.Containers {
 			for _, p := range c.Ports {
-				port, err := n.freePort()
+				port, err := a.reserved.TakeAny(a.ip, procs.PodPorts)
 				if err != nil {
-					n.freeLocked(a)
+					a.reserved.Release()
 					return podAddress{}, err
 				}
 				a.ports[p.ContainerPort] = port
@@ -144,32 +145,11 @@ func (n *Network) allocate(pod *corev1.Pod) (podAddress, error) {
 	return podAddress{}, errors.New("no free pod address: a local cluster has 245")
 }
 
-func (n *Network) freePort() (int, error) {
-	for range 200 {
-		port := procs.PodPorts.Draw()
-		if n.ports[port] {
-			continue
-		}
-		l, err := net.Listen("tcp", net.JoinHostPort(n.Host(), strconv.Itoa(port)))
-		if err != nil {
-			continue
-		}
-		l.Close()
-		n.ports[port] = true
-		return port, nil
-	}
-	return 0, fmt.Errorf("no free port on %s between %d and %d", n.Host(), procs.PodPorts.First, procs.PodPorts.Last)
-}
-
 func (n *Network) free(a podAddress) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
-	n.freeLocked(a)
-}
-
-func (n *Network) freeLocked(a podAddress) {
 	delete(n.used, a.ip)
-	for _, port := range a.ports {
-		delete(n.ports, port)
+	if a.reserved != nil {
+		a.reserved.Release()
 	}
 }

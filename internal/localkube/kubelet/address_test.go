@@ -7,7 +7,7 @@ import (
 )
 
 func TestAddressesAreNotReusedSoon(t *testing.T) {
-	n := &Network{mode: AddressOwn, prefix: "127.9.9.", used: map[string]bool{}, ports: map[int]bool{}, last: 9}
+	n := &Network{mode: AddressOwn, prefix: "127.9.9.", used: map[string]bool{}, last: 9}
 	pod := &corev1.Pod{}
 	first, err := n.allocate(pod)
 	if err != nil || first.ip != "127.9.9.10" || first.at(80) != "127.9.9.10:80" {
@@ -41,6 +41,7 @@ func TestSharedAddressGivesEachDeclaredPortAFreeOne(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
+		defer n.free(a)
 		for _, port := range []int32{1, 2} {
 			if seen[a.at(port)] {
 				t.Fatalf("%s was given twice", a.at(port))

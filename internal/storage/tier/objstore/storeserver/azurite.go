@@ -9,11 +9,12 @@ import (
 	"github.com/Azure/azure-sdk-for-go/sdk/azcore/policy"
 	"github.com/Azure/azure-sdk-for-go/sdk/storage/azblob/container"
 
+	"github.com/highwater-io/highwater/internal/procs"
 	"github.com/highwater-io/highwater/internal/storage/tier/objstore/cloud"
 )
 
-func azurite(data string) (launch, error) {
-	ports, err := freePorts(1)
+func azurite(data string, reserved *procs.Reservation) (launch, error) {
+	ports, err := reservePorts(reserved, 1)
 	if err != nil {
 		return launch{}, err
 	}

@@ -11,12 +11,13 @@ import (
 	"net/http"
 	"strings"
 
+	"github.com/highwater-io/highwater/internal/procs"
 	"github.com/highwater-io/highwater/internal/storage/tier/objstore/cloud"
 )
 
 // fakeGCS keeps its objects in memory, and accepts any credentials.
-func fakeGCS(string) (launch, error) {
-	ports, err := freePorts(1)
+func fakeGCS(_ string, reserved *procs.Reservation) (launch, error) {
+	ports, err := reservePorts(reserved, 1)
 	if err != nil {
 		return launch{}, err
 	}

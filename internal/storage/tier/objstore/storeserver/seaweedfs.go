@@ -9,12 +9,13 @@ import (
 	"github.com/aws/aws-sdk-go-v2/credentials"
 	"github.com/aws/aws-sdk-go-v2/service/s3"
 
+	"github.com/highwater-io/highwater/internal/procs"
 	"github.com/highwater-io/highwater/internal/storage/tier/objstore/cloud"
 )
 
-func seaweedFS(data string) (launch, error) {
+func seaweedFS(data string, reserved *procs.Reservation) (launch, error) {
 	listeners := []string{"s3.port", "s3.port.grpc", "master.port", "master.port.grpc", "volume.port", "volume.port.grpc", "filer.port", "filer.port.grpc"}
-	ports, err := freePorts(len(listeners))
+	ports, err := reservePorts(reserved, len(listeners))
 	if err != nil {
 		return launch{}, err
 	}

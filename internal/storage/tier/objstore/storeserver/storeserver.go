@@ -7,7 +7,6 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"net"
 	"net/http"
 	"os"
 	"os/exec"
@@ -66,7 +65,9 @@ type launch struct {
 
 // Start installs a server if needed, and returns once it accepts writes. Its data, credentials and log are kept in dir.
 func Start(ctx context.Context, kind Kind, dir string) (*Server, error) {
-	prepare, ok := map[Kind]func(data string) (launch, error){SeaweedFS: seaweedFS, Azurite: azurite, FakeGCS: fakeGCS}[kind]
+	prepare, ok := map[Kind]func(data string, reserved *procs.Reservation) (launch, error){
+		SeaweedFS: seaweedFS, Azurite: azurite, FakeGCS: fakeGCS,
+	}[kind]
 	if !ok {
 		return nil, fmt.Errorf("unknown object store server %q", kind)
 	}
@@ -81,7 +82,9 @@ func Start(ctx context.Context, kind Kind, dir string) (*Server, error) {
 	if err := errors.Join(os.MkdirAll(data, 0o700), os.MkdirAll(credentials, 0o700)); err != nil {
 		return nil, err
 	}
-	l, err := prepare(data)
+	var reserved procs.Reservation
+	defer reserved.Release()
+	l, err := prepare(data, &reserved)
 	if err != nil {
 		return nil, err
 	}
@@ -163,16 +166,14 @@ func install(ctx context.Context, kind Kind) (string, error) {
 	return strings.TrimSpace(string(path)), nil
 }
 
-// freePorts keeps its listeners open until it returns, so the ports are distinct.
-func freePorts(count int) ([]string, error) {
+func reservePorts(reserved *procs.Reservation, count int) ([]string, error) {
 	var ports []string
 	for range count {
-		listener, err := net.Listen("tcp", host+":0")
+		port, err := reserved.TakeAny(host, procs.ServerPorts)
 		if err != nil {
 			return nil, err
 		}
-		defer listener.Close()
-		ports = append(ports, strconv.Itoa(listener.Addr().(*net.TCPAddr).Port))
+		ports = append(ports, strconv.Itoa(port))
 	}
 	return ports, nil
 }
