@@ -19,6 +19,9 @@ const (
 	FinalSessionEpoch int32 = -1
 )
 
+// FullFetch reports whether a request with this session epoch lists all partitions. Any other request is incremental.
+func FullFetch(epoch int32) bool { return epoch == InitialSessionEpoch || epoch == FinalSessionEpoch }
+
 // NextSessionEpoch returns the epoch that follows e. It wraps around to 1.
 func NextSessionEpoch(e int32) int32 {
 	if e < 0 {

@@ -120,7 +120,7 @@ func (h *fetchHandler) handle(req *wire.Request) {
 	}
 	// As in Kafka, the fetch does not wait for more than the response can hold.
 	op.minBytes = min(op.minBytes, op.maxBytes)
-	if body.SessionEpoch != replication.InitialSessionEpoch && body.SessionEpoch != replication.FinalSessionEpoch {
+	if !replication.FullFetch(body.SessionEpoch) {
 		h.sessions.resume(op, body)
 		return
 	}

@@ -90,7 +90,7 @@ func (s *slowLeader) requested(follower ident.NodeID, arrived ident.Instant, bod
 	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	full := body.SessionEpoch == replication.InitialSessionEpoch || body.SessionEpoch == replication.FinalSessionEpoch
+	full := replication.FullFetch(body.SessionEpoch)
 	for i := range body.Topics {
 		t := &body.Topics[i]
 		for j := range t.Partitions {
