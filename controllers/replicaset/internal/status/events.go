@@ -128,6 +128,8 @@ func nodeEvents(in Input, before, after *hwv1alpha1.ReplicaSetStatus, at string)
 				why = "its data directory is offline"
 			} else if planned {
 				why = "it shut down"
+			} else if node.Rack != "" { // Brokers with a rack serve consumers as followers, and no other broker can call those back.
+				why += "; if its host hangs, consumers that read from it in rack " + node.Rack + " stall until their request timeout"
 			}
 			all = append(all, report.Event{
 				Reason: hwv1alpha1.EventNodeFenced, Warning: !planned, Key: key,

@@ -141,3 +141,24 @@ func TestOnlyUnplannedFencingIsAWarning(t *testing.T) {
 		}
 	}
 }
+
+func TestUnplannedFencingInARackReportsWaitingConsumers(t *testing.T) {
+	const stopped = "it stopped or missed its heartbeats"
+	for name, c := range map[string]struct {
+		rack     *string
+		shutdown int8
+		want     string
+	}{
+		"no rack":  {nil, metadata.NoShutdownChange, stopped},
+		"rack":     {new("b"), metadata.NoShutdownChange, stopped + "; if its host hangs, consumers that read from it in rack b stall until their request timeout"},
+		"shutdown": {new("b"), metadata.ControlledShutdown, "it shut down"},
+	} {
+		in := healthy()
+		fixture.Commit(&in.Snapshot, &metadata.RegisterBrokerRecord{BrokerID: 1, BrokerEpoch: 2, Rack: c.rack})
+		in.RS.Status = Compute(in)
+		fixture.Commit(&in.Snapshot, &metadata.BrokerRegistrationChangeRecord{BrokerID: 1, BrokerEpoch: 2, Fenced: metadata.Fence, InControlledShutdown: c.shutdown})
+		if got := Events(in, new(Compute(in))); len(got) != 1 || !strings.HasSuffix(got[0].Message, c.want) {
+			t.Errorf("%s: got %+v, want 1 event that ends with %q", name, got, c.want)
+		}
+	}
+}
