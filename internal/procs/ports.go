@@ -7,63 +7,63 @@ import (
 	"strconv"
 )
 
-// PortRange is the ports from First to Last. The ranges lie below the ports of outgoing connections, which start at 32768
-// on Linux, so the kernel assigns none of them by itself.
-type PortRange struct{ First, Last int }
+// Linux assigns ports from 32768 to outgoing connections, so none of those can take a reserved port.
+const firstPort, lastPort = 20000, 32767
 
-var (
-	// PodPorts is for pods that share an address.
-	PodPorts = PortRange{20000, 23999}
-	// ProxyPorts is for listeners in this process. They need no Reservation, so no other range may overlap this one.
-	ProxyPorts = PortRange{24000, 29999}
-	// ServerPorts is for etcd, kube-apiserver and object stores.
-	ServerPorts = PortRange{30000, 32767}
-)
-
-// Draw returns a random port of the range.
-func (r PortRange) Draw() int { return r.First + rand.IntN(r.size()) }
-
-func (r PortRange) size() int { return r.Last - r.First + 1 }
-
-// Reservation keeps TCP ports for child processes that do not listen yet. No other Reservation on the machine gets them.
+// Reservation keeps TCP ports for their servers while those are not listening.
 //
-// It binds the UDP port of the same number. That excludes other processes, leaves the TCP port to the child, and ends if
-// this process is killed.
+// It binds the UDP port of the same number. That excludes other Reservations on the address, in any process, but not
+// unrelated programs. The kernel releases the ports when this process exits.
 //
 // The zero value holds no port. A Reservation is not safe for concurrent use.
 type Reservation struct{ sockets []net.PacketConn }
 
-// Take reserves a port of host. It fails if the port is reserved or has a listener.
+// Listen reserves a free port of host and listens on it. The port stays reserved after the listener is closed.
+func (r *Reservation) Listen(host string) (listener net.Listener, err error) {
+	const count = lastPort - firstPort + 1
+	start := rand.IntN(count)
+	for i := range count {
+		if listener, err = r.listenOn(host, firstPort+(start+i)%count); err == nil {
+			return listener, nil
+		}
+	}
+	return nil, fmt.Errorf("no free port on %s between %d and %d: %w", host, firstPort, lastPort, err)
+}
+
+// TakeAny reserves a free port of host for a child process.
+func (r *Reservation) TakeAny(host string) (int, error) {
+	listener, err := r.Listen(host)
+	if err != nil {
+		return 0, err
+	}
+	return listener.Addr().(*net.TCPAddr).Port, listener.Close()
+}
+
+// Take reserves the given port for a child process. It fails if the port is reserved or has a listener.
 func (r *Reservation) Take(host string, port int) error {
+	listener, err := r.listenOn(host, port)
+	if err != nil {
+		return err
+	}
+	return listener.Close()
+}
+
+func (r *Reservation) listenOn(host string, port int) (net.Listener, error) {
 	address := net.JoinHostPort(host, strconv.Itoa(port))
 	socket, err := net.ListenPacket("udp", address)
 	if err != nil {
-		return err
+		return nil, err
 	}
 	listener, err := net.Listen("tcp", address)
 	if err != nil {
 		socket.Close()
-		return err
+		return nil, err
 	}
-	listener.Close()
 	r.sockets = append(r.sockets, socket)
-	return nil
+	return listener, nil
 }
 
-// TakeAny reserves a free port of the range.
-func (r *Reservation) TakeAny(host string, ports PortRange) (int, error) {
-	var err error
-	start := rand.IntN(ports.size())
-	for i := range ports.size() {
-		port := ports.First + (start+i)%ports.size()
-		if err = r.Take(host, port); err == nil {
-			return port, nil
-		}
-	}
-	return 0, fmt.Errorf("no free port on %s between %d and %d: %w", host, ports.First, ports.Last, err)
-}
-
-// Release gives up all ports. Those on which a child listens stay unavailable.
+// Release ends the reservation. A port cannot be reserved again while its server listens.
 func (r *Reservation) Release() {
 	for _, socket := range r.sockets {
 		socket.Close()

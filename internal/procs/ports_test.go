@@ -8,37 +8,18 @@ import (
 	"testing"
 )
 
-func TestNoPortIsInTwoRanges(t *testing.T) {
-	ranges := []PortRange{PodPorts, ProxyPorts, ServerPorts}
-	for i, r := range ranges {
-		if r.First > r.Last || r.Last >= 32768 {
-			t.Errorf("range %v: want ports in order, below those of outgoing connections", r)
-		}
-		for _, other := range ranges[i+1:] {
-			if r.First <= other.Last && other.First <= r.Last {
-				t.Errorf("ranges %v and %v overlap", r, other)
-			}
-		}
-		for range 1000 {
-			if p := r.Draw(); p < r.First || p > r.Last {
-				t.Fatalf("range %v gave %d", r, p)
-			}
-		}
-	}
-}
-
 func TestReservedPortGoesOnlyToItsServer(t *testing.T) {
 	const host = "127.0.0.1"
 	var owner, other Reservation
 	defer owner.Release()
 	defer other.Release()
-	port, err := owner.TakeAny(host, ServerPorts)
+	port, err := owner.TakeAny(host)
 	if err != nil {
 		t.Fatal(err)
 	}
 	wantRefused := func(r *Reservation, when string) {
 		t.Helper()
-		if _, err := r.TakeAny(host, PortRange{port, port}); !errors.Is(err, syscall.EADDRINUSE) {
+		if err := r.Take(host, port); !errors.Is(err, syscall.EADDRINUSE) {
 			t.Fatalf("%s: error %v, want %v", when, err, syscall.EADDRINUSE)
 		}
 	}

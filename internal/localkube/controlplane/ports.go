@@ -17,7 +17,7 @@ func reservePort(ports *procs.Reservation, file string) (int, error) {
 			return port, nil
 		}
 	}
-	port, err := ports.TakeAny(host, procs.ServerPorts)
+	port, err := ports.TakeAny(host)
 	if err != nil {
 		return 0, err
 	}

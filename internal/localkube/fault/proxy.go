@@ -7,6 +7,8 @@ import (
 	"net"
 	"sync"
 	"time"
+
+	"github.com/highwater-io/highwater/internal/procs"
 )
 
 const (
@@ -24,7 +26,8 @@ type proxy struct {
 	addr  string
 	wg    sync.WaitGroup
 
-	// The table's lock guards these two.
+	// The table's lock guards these fields.
+	port      procs.Reservation
 	listener  net.Listener // nil while the target is down
 	accepting bool
 
@@ -73,6 +76,7 @@ func (p *proxy) close() {
 		p.listener.Close()
 		p.listener, p.accepting = nil, false
 	}
+	p.port.Release()
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	p.ended = true

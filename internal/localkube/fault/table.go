@@ -3,12 +3,9 @@ package fault
 import (
 	"fmt"
 	"net"
-	"strconv"
 	"strings"
 	"sync"
 	"time"
-
-	"github.com/highwater-io/highwater/internal/procs"
 )
 
 // Table holds all proxies of a cluster and the rules for them. Participants are names; a pod's is its own.
@@ -81,9 +78,11 @@ func (t *Table) Address(from, to, listener string) (string, error) {
 	p := t.proxies[link]
 	if p == nil {
 		p = &proxy{table: t, link: link, conns: map[net.Conn]struct{}{}}
-		if err := t.bind(p); err != nil {
-			return "", err
+		l, err := p.port.Listen(t.host)
+		if err != nil {
+			return "", fmt.Errorf("start the proxy from %s to %s %s: %w", link.From, link.To, link.Listener, err)
 		}
+		p.addr, p.listener = l.Addr().String(), l
 		t.proxies[link] = p
 		t.listen(p)
 	}
@@ -129,32 +128,6 @@ func (t *Table) target(link Direction) (string, bool) {
 		}
 	}
 	return addr, ok
-}
-
-// bind finds a port for a proxy. The caller holds the lock.
-func (t *Table) bind(p *proxy) error {
-	for range 200 {
-		addr := net.JoinHostPort(t.host, strconv.Itoa(procs.ProxyPorts.Draw()))
-		if t.taken(addr) {
-			continue
-		}
-		l, err := net.Listen("tcp", addr)
-		if err == nil {
-			p.addr, p.listener = addr, l
-			return nil
-		}
-	}
-	return fmt.Errorf("no free port on %s for the proxy from %s to %s %s", t.host, p.link.From, p.link.To, p.link.Listener)
-}
-
-// taken tells whether a proxy, perhaps one that does not listen now, has the address.
-func (t *Table) taken(addr string) bool {
-	for _, p := range t.proxies {
-		if p.addr == addr {
-			return true
-		}
-	}
-	return false
 }
 
 // listen opens or closes a proxy's listener by whether its target runs. The caller holds the lock.

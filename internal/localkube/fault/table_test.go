@@ -1,10 +1,14 @@
 package fault
 
 import (
+	"errors"
 	"net"
+	"net/netip"
+	"syscall"
 	"testing"
 	"time"
 
+	"github.com/highwater-io/highwater/internal/procs"
 	"github.com/highwater-io/highwater/internal/testkit/wait"
 )
 
@@ -33,4 +37,18 @@ func TestProxyListensOnceItsPortIsFreeAgain(t *testing.T) {
 		}
 		return err
 	})
+}
+
+func TestProxyKeepsItsPortWhileTheTargetIsDown(t *testing.T) {
+	table := NewTable("127.0.0.1")
+	defer table.Close()
+	addr, err := table.Address("a", "b", "L")
+	if err != nil {
+		t.Fatal(err)
+	}
+	var other procs.Reservation
+	defer other.Release()
+	if err := other.Take("127.0.0.1", int(netip.MustParseAddrPort(addr).Port())); !errors.Is(err, syscall.EADDRINUSE) {
+		t.Errorf("reserving %s: error %v, want %v", addr, err, syscall.EADDRINUSE)
+	}
 }

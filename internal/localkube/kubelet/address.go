@@ -99,7 +99,7 @@ func (n *Network) Close() { n.listener.Close() }
 type podAddress struct {
 	ip    string
 	ports map[int32]int // declared port -> port to bind; nil when they are the same
-	// reserved keeps the ports to bind while the pod's process is not listening.
+	// reserved keeps the ports to bind while the pod's process is not listening. It is nil unless the address is shared.
 	reserved *procs.Reservation
 }
 
@@ -121,7 +121,7 @@ func (n *Network) allocate(pod *corev1.Pod) (podAddress, error) {
 		a := podAddress{ip: n.Host(), ports: map[int32]int{}, reserved: &procs.Reservation{}}
 		for _, c := range pod.Spec.Containers {
 			for _, p := range c.Ports {
-				port, err := a.reserved.TakeAny(a.ip, procs.PodPorts)
+				port, err := a.reserved.TakeAny(a.ip)
 				if err != nil {
 					a.reserved.Release()
 					return podAddress{}, err

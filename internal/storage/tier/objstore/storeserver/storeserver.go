@@ -169,7 +169,7 @@ func install(ctx context.Context, kind Kind) (string, error) {
 func reservePorts(reserved *procs.Reservation, count int) ([]string, error) {
 	var ports []string
 	for range count {
-		port, err := reserved.TakeAny(host, procs.ServerPorts)
+		port, err := reserved.TakeAny(host)
 		if err != nil {
 			return nil, err
 		}
