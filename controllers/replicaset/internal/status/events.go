@@ -128,8 +128,9 @@ func nodeEvents(in Input, before, after *hwv1alpha1.ReplicaSetStatus, at string)
 				why = "its data directory is offline"
 			} else if planned {
 				why = "it shut down"
-			} else if node.Rack != "" { // Brokers with a rack serve consumers as followers, and no other broker can call those back.
-				why += "; if its host hangs, consumers that read from it in rack " + node.Rack + " stall until their request timeout"
+			} else if node.Rack != "" {
+				// A broker with a rack serves consumers as a follower. If it hangs, no other broker can redirect them.
+				why += "; if its host hangs, consumers in rack " + node.Rack + " that read from it as a follower wait for their request timeout"
 			}
 			all = append(all, report.Event{
 				Reason: hwv1alpha1.EventNodeFenced, Warning: !planned, Key: key,

@@ -150,7 +150,7 @@ func TestUnplannedFencingInARackReportsWaitingConsumers(t *testing.T) {
 		want     string
 	}{
 		"no rack":  {nil, metadata.NoShutdownChange, stopped},
-		"rack":     {new("b"), metadata.NoShutdownChange, stopped + "; if its host hangs, consumers that read from it in rack b stall until their request timeout"},
+		"rack":     {new("b"), metadata.NoShutdownChange, stopped + "; if its host hangs, consumers in rack b that read from it as a follower wait for their request timeout"},
 		"shutdown": {new("b"), metadata.ControlledShutdown, "it shut down"},
 	} {
 		in := healthy()
