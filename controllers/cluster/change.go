@@ -76,8 +76,8 @@ func mergeRefs(refs, later []PartitionRef) []PartitionRef {
 	return slices.Compact(all)
 }
 
-// changeOf tells which topics a step concerns. Most steps concern nothing: they are the quorum's sign of life.
-func changeOf(replicaSet types.NamespacedName, s observer.Step) (Change, bool) {
+// ChangeOf returns what a step of the metadata log affects. It reports false for a step that only shows that the quorum is alive.
+func ChangeOf(replicaSet types.NamespacedName, s observer.Step) (Change, bool) {
 	partitions := s.Delta.ChangedPartitions()
 	change := Change{
 		ReplicaSet: replicaSet, Partitions: len(partitions) + rejoining(s), Principals: s.Delta.ChangedPrincipals(),

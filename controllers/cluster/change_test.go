@@ -44,7 +44,7 @@ func TestChangeCountsChangedAndRejoiningPartitions(t *testing.T) {
 			}
 		}
 		step := observer.Step{Old: image, New: delta.Image(ident.Offset(offset), 1), Delta: delta}
-		change, _ := changeOf(types.NamespacedName{Name: "logs"}, step)
+		change, _ := ChangeOf(types.NamespacedName{Name: "logs"}, step)
 		if change.Partitions != c.want {
 			t.Errorf("%s: %d partitions, want %d", c.name, change.Partitions, c.want)
 		}
@@ -66,7 +66,7 @@ func TestARecoveryPointConcernsNoPartition(t *testing.T) {
 		if err := delta.Replay(marks.BackupRecords(old, &changes.Request().Resources[0])[0]); err != nil {
 			t.Fatal(err)
 		}
-		change, _ := changeOf(types.NamespacedName{}, observer.Step{Old: old, New: delta.Image(1, 1), Delta: delta})
+		change, _ := ChangeOf(types.NamespacedName{}, observer.Step{Old: old, New: delta.Image(1, 1), Delta: delta})
 		if change.Everything != everything {
 			t.Errorf("%v: got %+v", changes, change)
 		}
@@ -83,7 +83,7 @@ func TestChangeOfAnExistingPartitionIsNeverRoutine(t *testing.T) {
 			}
 		}
 		image = delta.Image(1, 1)
-		change, _ := changeOf(set, observer.Step{Old: old, New: image, Delta: delta})
+		change, _ := ChangeOf(set, observer.Step{Old: old, New: image, Delta: delta})
 		return change
 	}
 	shrink := metadata.NewPartitionChange(1)

@@ -207,7 +207,7 @@ func (f *following) step(s observer.Step) {
 		f.live.state.Voters = voterSet(s.Voters)
 	}
 	f.live.mu.Unlock()
-	if change, changed := changeOf(f.live.replicaSet, s); changed {
+	if change, changed := ChangeOf(f.live.replicaSet, s); changed {
 		f.live.notify(change)
 	}
 }

@@ -13,8 +13,8 @@ import (
 
 	"github.com/highwater-io/highwater/controllers/cluster"
 	"github.com/highwater-io/highwater/internal/wire/mtls"
+	"github.com/highwater-io/highwater/internal/wire/observer"
 	"github.com/highwater-io/highwater/pkg/ident"
-	"github.com/highwater-io/highwater/pkg/kafka/reserved"
 	"github.com/highwater-io/highwater/pkg/metadata"
 	"github.com/highwater-io/highwater/pkg/nodeapi"
 )
@@ -301,24 +301,7 @@ func (c *Cluster) replay(prepare func() []metadata.Record) (change cluster.Chang
 		c.state = c.state.WithElections(delta)
 		c.state.Image = c.image
 	}
-	var topics []string
-	for _, id := range delta.ChangedTopics() {
-		if t, found := c.image.TopicByID(id); found {
-			topics = append(topics, t.Name)
-		}
-	}
-	for _, t := range delta.DeletedTopics() {
-		topics = append(topics, t.Name)
-	}
-	for _, resource := range delta.ChangedConfigs() {
-		topics = append(topics, resource.Name)
-	}
-	everything := len(delta.ChangedBrokers()) > 0 ||
-		slices.ContainsFunc(delta.ChangedConfigs(), func(r metadata.ConfigResource) bool {
-			own, isReserved := reserved.Lookup(r)
-			return r.Type == metadata.ResourceBroker && (!isReserved || own.AffectsTopics(before, c.image))
-		})
-	return cluster.Change{Topics: topics, Principals: delta.ChangedPrincipals(), Everything: everything}, delta.Changed()
+	return cluster.ChangeOf(types.NamespacedName{}, observer.Step{Old: before, New: c.image, Delta: delta})
 }
 
 func (c *Cluster) tell(topics []string, everything bool) {
