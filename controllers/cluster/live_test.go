@@ -1,7 +1,6 @@
 package cluster_test
 
 import (
-	"net"
 	"testing"
 	"time"
 
@@ -9,6 +8,7 @@ import (
 	"go.uber.org/goleak"
 
 	"github.com/highwater-io/highwater/controllers/cluster"
+	"github.com/highwater-io/highwater/internal/procs"
 	"github.com/highwater-io/highwater/internal/testkit/wait"
 	"github.com/highwater-io/highwater/pkg/ident"
 )
@@ -16,7 +16,9 @@ import (
 // closedAddress is one where nobody listens.
 func closedAddress(t *testing.T) string {
 	t.Helper()
-	listener, err := net.Listen("tcp", "127.0.0.1:0")
+	var port procs.Reservation
+	t.Cleanup(port.Release)
+	listener, err := port.Listen("127.0.0.1")
 	if err != nil {
 		t.Fatal(err)
 	}

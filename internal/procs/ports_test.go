@@ -17,6 +17,9 @@ func TestReservedPortGoesOnlyToItsServer(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
+	if lastPort >= 32768 || port < firstPort || port > lastPort {
+		t.Errorf("port %d of %d to %d: want one in that range, below the ports of outgoing connections", port, firstPort, lastPort)
+	}
 	wantRefused := func(r *Reservation, when string) {
 		t.Helper()
 		if err := r.Take(host, port); !errors.Is(err, syscall.EADDRINUSE) {
