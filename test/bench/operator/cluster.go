@@ -7,6 +7,7 @@ import (
 	"net"
 	"os"
 	"path/filepath"
+	"strconv"
 	"time"
 
 	"k8s.io/apimachinery/pkg/util/wait"
@@ -34,6 +35,7 @@ type bench struct {
 	operatorEnv    []string
 	operator       *localkube.Child
 	metricsAddress string
+	ports          procs.Reservation
 
 	// partitionsPerTopic is for the cluster without Partition objects.
 	partitionsPerTopic int32
@@ -79,6 +81,7 @@ func measure(ctx context.Context, bin string, simulated bool, phases func(contex
 	if err != nil {
 		return err
 	}
+	defer b.ports.Release()
 	defer b.Stop()
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
@@ -99,14 +102,11 @@ func (b *bench) install(ctx context.Context, bin string) error {
 	if b.client, err = client.New(config, client.Options{Scheme: scheme}); err != nil {
 		return err
 	}
-	listener, err := (&net.ListenConfig{}).Listen(ctx, "tcp", net.JoinHostPort(b.Host(), "0"))
+	port, err := b.ports.TakeAny(b.Host())
 	if err != nil {
 		return err
 	}
-	b.metricsAddress = listener.Addr().String()
-	if err := listener.Close(); err != nil {
-		return err
-	}
+	b.metricsAddress = net.JoinHostPort(b.Host(), strconv.Itoa(port))
 	b.operatorSpec, err = localkube.Install(ctx, b.Cluster, localkube.InstallOptions{BinDir: bin, OperatorArgs: []string{"--metrics-bind-address=" + b.metricsAddress}})
 	if err != nil {
 		return err
