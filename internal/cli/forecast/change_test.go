@@ -71,11 +71,7 @@ func TestARollByRackRestartsARacksBrokersInOneStage(t *testing.T) {
 	rs := newReplicaSet(4)
 	rs.Spec.Rack, rs.Spec.UpdateStrategy = &hwv1alpha1.RackSpec{TopologyKey: "zone"}, &hwv1alpha1.UpdateStrategy{Type: hwv1alpha1.UpdateByRack}
 	f := newFixture(t, rs, pinned("orders", 0, 1, 2), pinned("events", 3, 1, 2))
-	for id, rack := range []string{"a", "b", "c", "a"} {
-		volume, _ := specs.ClaimIdentity(rs, get[*corev1.PersistentVolumeClaim](f.last.api.store, specs.ClaimName(rs, int32(id))))
-		f.equal(nil, f.last.kafka.start(rs, specs.Nodes(rs)[id], volume, rack))
-		f.last.kafka.replicate()
-	}
+	f.startInRacks("a", "b", "c", "a")
 	f.expect(f.plan(f.spec(func(s *spec) { s.Defaults.Flush = new(hwv1alpha1.FlushAlways) })),
 		"1 UpdateConfigMap logs-nodes: the nodes' configuration",
 		"2 RestartPod logs-0: spec.defaults.flush changed",

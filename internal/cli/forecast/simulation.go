@@ -83,6 +83,7 @@ func Change(ctx context.Context, in Input) (*Plan, error) {
 	s.warnOfMissingClasses(ctx)
 	s.reportBucket()
 	s.reportRelay()
+	s.reportClientZones(in.Observed.Image)
 	s.reportRoutes()
 	s.reportRestore()
 	s.reportRestorePoints()
