@@ -217,12 +217,12 @@ func (p *proof) turn(ctx context.Context, whose string, before content, topics [
 	}
 	program.Logf("%s has written on and is %s: %s", who, end, grown)
 	if who == "kafka" {
-		found, err := complaints(p.kafka.Log(), p.crashed)
-		if err == nil && len(found) > 0 {
-			err = fmt.Errorf("kafka complains: %q", found)
-		}
+		log, err := os.ReadFile(p.kafka.Log())
 		if err != nil {
 			return nil, err
+		}
+		if found := complaints(string(log), p.crashed); len(found) > 0 {
+			return nil, fmt.Errorf("kafka complains: %q", found)
 		}
 	}
 	return grown, nil

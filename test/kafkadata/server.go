@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
-	"regexp"
 	"strings"
 	"syscall"
 	"time"
@@ -133,37 +132,4 @@ func (p *proof) format(ctx context.Context, level int) error {
 	return p.kafka.Format(ctx, nodes.ClusterID.String(), "--release-version", "4.1-IV1",
 		"--initial-controllers", fmt.Sprintf("%d@%s:%s", nodeID, p.highwater.Controller, nodes.Directory(nodeID)),
 		"--feature", "eligible.leader.replicas.version=0", "--feature", fmt.Sprint("transaction.version=", level))
-}
-
-// earlyRegistration is the error, with its stack trace, that Kafka logs if its controller registers before it is active.
-// Kafka retries, and no file is involved.
-var earlyRegistration = regexp.MustCompile(`(?m)^.*apiKey=CONTROLLER_REGISTRATION.*\n.*NotControllerException.*\n(\t.*\n|Caused by: .*NotControllerException.*\n)*`)
-
-// pauseRace is an error about the in-memory state of Kafka's cleaner, which a frequent retention check can hit while Kafka starts.
-var pauseRace = regexp.MustCompile(`(?m)^.*scheduled task 'kafka-log-retention'\n.*cannot be resumed since it is not paused.*\n(\t.*\n)*`)
-
-// crashRecovery matches what Kafka logs after our node was killed. A small active segment has no index file yet, and Kafka's
-// coordinators stop loading when it registers again.
-var crashRecovery = regexp.MustCompile(`Could not find offset index file|Stopped loading records from \S+ because the partition is not online`)
-
-// complaints are what Kafka's log says of files that it could not take as they are.
-func complaints(log string, crashed bool) ([]string, error) {
-	raw, err := os.ReadFile(log)
-	if err != nil {
-		return nil, err
-	}
-	var found []string
-	raw = pauseRace.ReplaceAll(earlyRegistration.ReplaceAll(raw, nil), nil)
-	for line := range strings.Lines(string(raw)) {
-		if crashed && crashRecovery.MatchString(line) {
-			continue
-		}
-		for _, word := range []string{" ERROR ", " FATAL ", "orrupt", "ebuilding", "Could not find", "unknown file", "Exception"} {
-			if strings.Contains(line, word) {
-				found = append(found, strings.TrimSpace(line))
-				break
-			}
-		}
-	}
-	return found, nil
 }
