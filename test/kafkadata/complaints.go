@@ -9,7 +9,7 @@ import (
 var ownRaces = []*regexp.Regexp{
 	// Its controller registers before it is active, and retries.
 	regexp.MustCompile(`(?m)^.*apiKey=CONTROLLER_REGISTRATION.*\n.*NotControllerException.*\n(\t.*\n|Caused by: .*NotControllerException.*\n)*`),
-	// A frequent retention check meets the in-memory state of its cleaner while it starts.
+	// A frequent retention check races with its cleaner at startup.
 	regexp.MustCompile(`(?m)^.*scheduled task 'kafka-log-retention'\n.*cannot be resumed since it is not paused.*\n(\t.*\n)*`),
 	// Its cleaner renames an open index before the flush that follows a roll.
 	regexp.MustCompile(`(?m)^.* WARN .*Failed to flush file .*index\n.*NoSuchFileException.*\n(\t.*\n)*`),

@@ -15,38 +15,55 @@ import (
 // ZoneWithoutBrokers is the warning for a zone of rack.clientZones that is no broker's rack.
 const ZoneWithoutBrokers = "ZoneWithoutBrokers"
 
-// reportClientZones warns of zones that may be mistyped. They are no blocker, because clients can run where no broker does.
+// reportClientZones warns if the change maps a range to a zone without brokers, or removes the last broker of a mapped
+// zone. That blocks nothing, because clients can run where no broker does. image is the metadata before the change: the
+// simulation only guesses the racks of new brokers.
 func (s *simulation) reportClientZones(image *metadata.Image) {
-	before, after := s.current.Spec.Rack, s.inForce().Spec.Rack
-	// With another topologyKey, the brokers' future racks are unknown.
-	if image == nil || before == nil || after == nil || before.TopologyKey != after.TopologyKey {
+	before, after := &s.current.Spec, &s.inForce().Spec
+	oldRack, newRack := ptr.Deref(before.Rack, hwv1alpha1.RackSpec{}), ptr.Deref(after.Rack, hwv1alpha1.RackSpec{})
+	ranges := ptr.Deref(newRack.ClientZones, nil)
+	if len(ranges) == 0 {
 		return
 	}
-	racks := sets.New[string]()
-	for broker := range image.Brokers() {
-		if rack := ptr.Deref(broker.Rack, ""); rack != "" {
-			racks.Insert(rack)
+	kept, removed := brokerRacks(image, after.BrokerIDs())
+	if len(kept) == 0 || oldRack.TopologyKey != newRack.TopologyKey {
+		s.rec.assume("the zones of spec.rack.clientZones match the brokers' values of the label %s, which are unknown", newRack.TopologyKey)
+		return
+	}
+	unmatched := sets.New[string]()
+	for _, r := range ranges {
+		affected := removed.Has(r.Zone) || !slices.Contains(ptr.Deref(oldRack.ClientZones, nil), r)
+		if affected && !kept.Has(r.Zone) {
+			unmatched.Insert(r.Zone)
 		}
 	}
-	unmatched := addedZones(before, after).Difference(racks)
-	if len(racks) == 0 || len(unmatched) == 0 {
-		return
+	effect := "all traffic of its clients crosses zones"
+	if !sets.New(before.BrokerIDs()...).HasAll(after.BrokerIDs()...) {
+		effect += " unless a new broker runs there"
 	}
-	s.rec.plan.Warnings = append(s.rec.plan.Warnings, Notice{
-		Object: idOf(s.current, s.current.Name), Reason: ZoneWithoutBrokers,
-		Message: fmt.Sprintf("no broker runs in %s, so all traffic of the clients there crosses zones; "+
-			"compare spec.rack.clientZones with the brokers' racks: %s",
-			strings.Join(sets.List(unmatched), " or "), strings.Join(sets.List(racks), ", ")),
-	})
+	for _, zone := range sets.List(unmatched) {
+		s.rec.plan.Warnings = append(s.rec.plan.Warnings, Notice{
+			Object: idOf(s.current, s.current.Name), Reason: ZoneWithoutBrokers,
+			Message: fmt.Sprintf("zone %q of spec.rack.clientZones is none of the brokers' racks (%s), so %s",
+				zone, strings.Join(sets.List(kept), ", "), effect),
+		})
+	}
 }
 
-// addedZones returns the zones of the ranges that a change adds or edits.
-func addedZones(before, after *hwv1alpha1.RackSpec) sets.Set[string] {
-	zones := sets.New[string]()
-	for _, entry := range ptr.Deref(after.ClientZones, nil) {
-		if !slices.Contains(ptr.Deref(before.ClientZones, nil), entry) {
-			zones.Insert(entry.Zone)
+// brokerRacks returns the racks of the registered brokers that are among ids, and those of the others.
+func brokerRacks(image *metadata.Image, ids []int32) (kept, removed sets.Set[string]) {
+	kept, removed = sets.New[string](), sets.New[string]()
+	if image == nil {
+		return kept, removed
+	}
+	for broker := range image.Brokers() {
+		switch rack := ptr.Deref(broker.Rack, ""); {
+		case rack == "":
+		case slices.Contains(ids, int32(broker.ID)):
+			kept.Insert(rack)
+		default:
+			removed.Insert(rack)
 		}
 	}
-	return zones
+	return kept, removed
 }
