@@ -3,8 +3,8 @@ name: highwater
 description: Kubernetes operator for Kafka-compatible replicated logs
 type: application
 # In a checkout, both are a prerelease of the next release. make dist replaces them with VERSION.
-version: 0.5.0-dev
-appVersion: "0.5.0-dev"
+version: 0.6.0-dev
+appVersion: "0.6.0-dev"
 kubeVersion: ">=1.31.0-0"
 home: https://github.com/highwater-io/highwater
 sources:

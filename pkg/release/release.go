@@ -27,7 +27,7 @@ type Version int16
 
 // A rolling upgrade or rollback is possible only between these releases.
 const (
-	Current  Version = 5
+	Current  Version = 6
 	Previous         = Current - 1
 )
 
