@@ -11,5 +11,5 @@ import (
 // every token. A new cluster has a status.format without a version; an existing one has none until its nodes have reported.
 func ReadsTokenGroups(rs *hwv1alpha1.ReplicaSet) bool {
 	format := rs.Status.Format
-	return format != nil && cmp.Or(format.Version, rs.Spec.FormatVersion, int32(release.Current)) >= int32(release.OIDCGroups.Since)
+	return format != nil && cmp.Or(format.Version, rs.Spec.FormatVersion, int32(release.Current)) >= 5
 }

@@ -12,10 +12,11 @@ import (
 	"github.com/highwater-io/highwater/internal/storage/log"
 	"github.com/highwater-io/highwater/internal/storage/vfs"
 	"github.com/highwater-io/highwater/pkg/metadata"
+	"github.com/highwater-io/highwater/pkg/release"
 )
 
-// Release 0.4.0 opens a volume only if its meta.properties has version 1.
-func TestOnlyAFinalizedVolumeRejectsThePreviousRelease(t *testing.T) {
+// Apache Kafka opens a volume only if its meta.properties has version 1.
+func TestAVolumeHasTheFormatVersionOfItsCluster(t *testing.T) {
 	t.Parallel()
 	c, disks := newMemCluster(t, false, 1)
 	await := func(line string) {
@@ -36,7 +37,7 @@ func TestOnlyAFinalizedVolumeRejectsThePreviousRelease(t *testing.T) {
 	c.must(c.stop(0))
 	c.start(0)
 	c.waitReady(0)
-	await("highwater.format.version=5")
+	await(fmt.Sprintf("highwater.format.version=%d", release.Current))
 
 	const unsafeDowngrade = 3
 	request := kmsg.NewPtrUpdateFeaturesRequest()

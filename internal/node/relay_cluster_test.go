@@ -44,9 +44,6 @@ func TestFollowersInOtherZonesReplicateThroughTheBucket(t *testing.T) {
 			return err
 		})
 	}
-	write()
-	c.wantMetric(2, `highwater_relay_received_bytes_total{path="direct"}`, 0) // 0.4.0 would not delete the objects.
-	c.finalizeUpgrade()
 	writeUntil(2, relayedBytes, true)
 	c.wantMetric(1, relayedBytes, 0)
 

@@ -29,7 +29,6 @@ const queueGroup = "billing:eu"
 
 func (c *testCluster) enableQueues() {
 	c.t.Helper()
-	c.finalizeUpgrade()
 	c.raiseFeature(share.Feature, share.Level)
 }
 

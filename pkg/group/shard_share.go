@@ -137,7 +137,7 @@ func (g *group) writeShareState(topic ident.UUID, entry share.WriteEntry) *kerr.
 	}
 	c := g.protocol.(*shareGroup)
 	previous := c.states.byPartition[id]
-	successor := previous.followedBy(next, g.env)
+	successor := previous.followedBy(next)
 	if successor.update != nil && !g.topicsWouldFit(successor.bytes()-previous.bytes()) {
 		successor = storedState{State: next} // A snapshot needs less memory.
 	}

@@ -3,7 +3,6 @@ package group
 import (
 	"github.com/highwater-io/highwater/pkg/group/internal/record"
 	"github.com/highwater-io/highwater/pkg/ident"
-	"github.com/highwater-io/highwater/pkg/release"
 	"github.com/highwater-io/highwater/pkg/share"
 )
 
@@ -35,9 +34,9 @@ func (s storedState) bytes() int64 {
 }
 
 // followedBy decides how the successor of s is stored.
-func (s storedState) followedBy(next share.State, e *env) storedState {
+func (s storedState) followedBy(next share.State) storedState {
 	snapshot := storedState{State: next}
-	if len(next.Ranges) < minUpdatedRanges || !release.ShareUpdates.Enabled(e.image()) {
+	if len(next.Ranges) < minUpdatedRanges {
 		return snapshot
 	}
 	update, ok := s.UpdateTo(next)

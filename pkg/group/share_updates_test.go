@@ -7,12 +7,9 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kerr"
 
-	"github.com/highwater-io/highwater/internal/testkit/imagetest"
 	"github.com/highwater-io/highwater/pkg/batch"
 	"github.com/highwater-io/highwater/pkg/group/internal/record"
 	"github.com/highwater-io/highwater/pkg/ident"
-	"github.com/highwater-io/highwater/pkg/metadata"
-	"github.com/highwater-io/highwater/pkg/release"
 	"github.com/highwater-io/highwater/pkg/share"
 )
 
@@ -28,7 +25,6 @@ func (h *harness) acceptOddOffset(s share.State) share.State {
 // fragmentedQueue returns a state whose last write was an update.
 func fragmentedQueue(t *testing.T) (*harness, share.State) {
 	h := newHarness(t)
-	h.image = imagetest.With(metadata.Empty(), &metadata.FeatureLevelRecord{Name: metadata.FeatureFormat, FeatureLevel: release.ShareUpdates.Level})
 	h.resetShare(0).ok()
 	s := h.readShare(0)
 	for len(s.Ranges) < 50 || h.snapshot().Version == s.Version {
@@ -45,7 +41,7 @@ func (h *harness) shareRecords() []batch.Record {
 	})
 }
 
-// snapshot returns what 0.4.0 would load.
+// snapshot returns the stored state without its update.
 func (h *harness) snapshot() share.State {
 	for _, r := range h.shareRecords() {
 		if key, _ := record.DecodeKey(r.Key); key.Type == record.ShareState {
@@ -107,15 +103,6 @@ func TestFullCoordinatorStoresAShareStateThatShrinks(t *testing.T) {
 	s = successor(s, s.LeaderEpoch, 2, s.Ranges[1:]...)
 	h.writeShare(s).ok()
 	expectEqual(t, "the version of the snapshot", h.snapshot().Version, s.Version)
-}
-
-func TestSnapshotsAreCompleteUntilTheUpgradeIsFinalized(t *testing.T) {
-	h := newHarness(t)
-	h.resetShare(0).ok()
-	for s := h.readShare(0); len(s.Ranges) < 50; {
-		s = h.acceptOddOffset(s)
-		expectEqual(t, "the snapshot", fmt.Sprint(h.snapshot()), fmt.Sprint(s))
-	}
 }
 
 func TestRestoreClampsTheStartOffsetOfAnUpdate(t *testing.T) {

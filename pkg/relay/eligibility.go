@@ -8,9 +8,7 @@ import (
 // Follower is what decides whether an in-sync follower of a relayed topic uses the relay. The operator explains the result with the
 // same rule.
 type Follower struct {
-	HasBucket bool
-	// Finalized is set once the cluster may store release.RelayedObjects.
-	Finalized  bool
+	HasBucket  bool
 	LagTimeMax time.Duration
 	// Flushes is set if the follower fsyncs before it acknowledges, which excludes pipelining.
 	Flushes          bool
@@ -24,8 +22,6 @@ func (f Follower) Obstacle() string {
 		return "the brokers have no bucket; set spec.tieredStorage"
 	case f.Rack == "" || f.LeaderRack == "":
 		return "the brokers' zones are unknown; set spec.rack"
-	case !f.Finalized:
-		return "the upgrade is not finalized"
 	case f.LagTimeMax < MinLagTime:
 		return fmt.Sprintf("a slow store could shrink an ISR; raise spec.defaults.replicaLagTimeMax to at least %v", MinLagTime)
 	case f.Flushes:

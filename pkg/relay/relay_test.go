@@ -132,14 +132,13 @@ func TestObjectsExpire(t *testing.T) {
 }
 
 func TestOnlyAnEligibleFollowerInAnotherZoneRelays(t *testing.T) {
-	eligible := Follower{HasBucket: true, Finalized: true, LagTimeMax: MinLagTime, Rack: "a", LeaderRack: "b"}
+	eligible := Follower{HasBucket: true, LagTimeMax: MinLagTime, Rack: "a", LeaderRack: "b"}
 	if !eligible.Relays() {
 		t.Fatal(eligible.Obstacle())
 	}
 	for remedy, change := range map[string]func(*Follower){
 		"spec.tieredStorage": func(f *Follower) { f.HasBucket = false },
 		"spec.rack":          func(f *Follower) { f.LeaderRack = "" },
-		"finalized":          func(f *Follower) { f.Finalized = false },
 		"replicaLagTimeMax":  func(f *Follower) { f.LagTimeMax-- },
 		"flush.messages":     func(f *Follower) { f.Flushes = true },
 		"":                   func(f *Follower) { f.Rack = f.LeaderRack },

@@ -43,33 +43,18 @@ var (
 	}
 )
 
-// The formats that finalizing an upgrade enables.
+// The formats that Apache Kafka would misread. Its nodes can only join a cluster that stays Unversioned.
 var (
-	// DeletedTopics waits because 0.4.0 deletes the kept replicas and their groups' offsets.
+	// DeletedTopics waits because Kafka deletes the kept replicas and their groups' offsets.
 	DeletedTopics = afterFinalizing("Deleted topics in their grace period", 5,
 		"Until then, a deletion cannot be undone from the brokers' replicas.")
-	// InheritedPauses waits because 0.4.0 extends a topic's retention only by its last restore.
-	InheritedPauses = afterFinalizing("Retention across a chain of restores", 5,
-		"Until then, restoring a recently restored topic reports `TopicMismatch`.")
-	// ShareUpdates waits because 0.4.0 loads only the snapshots.
-	ShareUpdates = afterFinalizing("Incremental updates of a queue's state", 5,
-		"Until then, each acknowledgement stores the whole window.")
-	// OIDCGroups waits because 0.4.0 rejects a provider's settings that have them, and then every token.
-	OIDCGroups = afterFinalizing("Groups in OIDC tokens", 5,
-		"Until then, `oidc.groups` has no effect, and a group's User reports `Refused`.")
-	// PasswordOverlaps waits because 0.4.0 accepts only the new password.
+	// PasswordOverlaps waits because Kafka accepts only the new password.
 	PasswordOverlaps = afterFinalizing("Previous passwords during a rotation", 5,
 		"Until then, a rotation with an overlap waits.")
-	// RelayedObjects wait because 0.4.0 would never delete them.
-	RelayedObjects = afterFinalizing("Relayed records in the bucket", 5,
-		"Until then, topics with `highwater.relay.enable` replicate directly. Remove that config before a rollback: 0.4.0's operator rejects a spec with it.")
-	// VersionMarks exist because 0.4.0 does not check the format version, but rejects a file with a later header.
-	VersionMarks = afterFinalizing("Version 2 of `metadata/meta.properties` and of metadata backups", 5,
-		"0.4.0 does not start on such a volume, and does not read such a backup.")
+	// VersionMarks keep a release that is older than the format version from starting on a volume.
+	VersionMarks = afterFinalizing("Version 2 of `metadata/meta.properties`", 5,
+		"Apache Kafka does not start on such a volume.")
 )
-
-// ClientZones needs no permission. Leaders redirect by it only while every unfenced broker runs its release.
-var ClientZones = Format{Name: "Zones of clients' addresses", Since: 5, Note: "0.4.0 keeps them, and serves consumers without a rack from the leaders."}
 
 // Formats lists every stored format, in the order of the releases.
 var Formats = []Format{
@@ -80,17 +65,14 @@ var Formats = []Format{
 	{Name: "Restore points", Since: 4},
 	ACLHostRanges,
 	Queues,
-	{Name: "Tenants' limits, and marks of retained topics and of Users' group configs", Since: 5, Note: "0.4.0 keeps them, and does not enforce them."},
-	{Name: "Typed losses of a restore", Since: 5, Note: "They include the text that 0.4.0 reads."},
-	{Name: "Reports of corrupt objects", Since: 5, Note: "0.4.0 ignores them."},
-	{Name: "Restored credentials that wait for their User", Since: 5, Note: "The operator revokes them on either release."},
-	ClientZones,
+	{Name: "Tenants' limits, and marks of retained topics and of Users' group configs", Since: 5},
+	{Name: "Typed losses of a restore, and retention across a chain of restores", Since: 5},
+	{Name: "Reports of corrupt objects, relayed records, and version 2 of metadata backups", Since: 5},
+	{Name: "Restored credentials that wait for their User, and groups in OIDC tokens", Since: 5},
+	{Name: "Zones of clients' addresses", Since: 5},
+	{Name: "Incremental updates of a queue's state", Since: 5},
 	DeletedTopics,
-	InheritedPauses,
-	ShareUpdates,
-	OIDCGroups,
 	PasswordOverlaps,
-	RelayedObjects,
 	VersionMarks,
 }
 

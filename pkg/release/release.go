@@ -10,8 +10,9 @@
 //     Nodes now write the Current formats. Each marks its volume and its backups so that an older binary rejects
 //     them (VersionMarks), and the controller rejects the registration of an older broker.
 //
-// For example, 0.4.0 skips the updates of a queue's state, and would deliver acknowledged records again. A coordinator
-// of 0.5.0 therefore writes whole snapshots until ShareUpdates.Enabled is true.
+// A cluster starts without a level, and the operator raises it to Previous as soon as every node runs at least that release.
+// A cluster stays Unversioned only on request, so that Apache Kafka's nodes can join it. Even then, its nodes cannot return to
+// a release before Previous.
 //
 // Every release reads the formats of all earlier ones, whatever the format version is.
 package release
@@ -31,11 +32,14 @@ const (
 	Previous         = Current - 1
 )
 
+// Unversioned is the format version of a cluster whose level is 0. Releases up to 0.4.0 and Apache Kafka support no other.
+const Unversioned Version = 4
+
 func (v Version) String() string { return fmt.Sprintf("0.%d.0", int16(v)) }
 
-// Finalized returns a cluster's format version. Releases up to 0.4.0 stored none.
+// Finalized returns a cluster's format version.
 func Finalized(image *metadata.Image) Version {
-	return max(Version(image.Feature(metadata.FeatureFormat)), Previous)
+	return max(Version(image.Feature(metadata.FeatureFormat)), Unversioned)
 }
 
 // Of returns the release of a node that reports these features, or 0 if it reports none. Releases up to 0.4.0 do not

@@ -7,7 +7,7 @@ import (
 )
 
 // Suspension requests that a broker deliver nothing to a member, because a leader has a last attempt for it. It travels as
-// an InitializeShareGroupState request without topics, which a broker of 0.4.0 accepts and ignores.
+// an InitializeShareGroupState request without topics.
 type Suspension struct {
 	Group, Member string
 	// Token identifies the last attempt. A broker grants 1 token for a member at a time.

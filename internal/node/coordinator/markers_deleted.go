@@ -37,7 +37,7 @@ func (d *delivery) unrecordedOutcomes(image *metadata.Image, partitions []txn.Pa
 	return notes
 }
 
-// recordOutcomes continues an attempt once the controller has committed the notes. A controller of release 0.4.0
+// recordOutcomes continues an attempt once the controller has committed the notes. An Apache Kafka controller
 // rejects them, which must not block the transaction: an undo then reports the outcome as unknown.
 func (d *delivery) recordOutcomes(image *metadata.Image, a attempt, notes []deletedtopic.Note) {
 	ctx, cancel := context.WithTimeout(d.ctx, outcomeTimeout)

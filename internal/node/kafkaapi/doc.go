@@ -59,7 +59,7 @@
 //   - Batch outside of a transaction from a producer that has one open in the partition: INVALID_TXN_STATE.
 //
 // Each cluster allocates ids upwards from a start above 2^62 that follows from its cluster id. A cluster that an
-// earlier release created skips there once all live brokers are upgraded, and keeps accepting its lower ids. A producer
+// earlier release created skips there, and keeps accepting its lower ids. A producer
 // that got its id from a previous cluster at the same address can therefore continue. Only the 2^40 ids that the
 // cluster would allocate next are rejected:
 //

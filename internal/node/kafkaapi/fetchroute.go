@@ -46,7 +46,7 @@ func (h *fetchHandler) routeOf(r *fetchReader, req *wire.Request, now ident.Inst
 		connection: c, local: at.zone.name != "" && at.zone.name == h.zones.rack,
 		toLeader: permit.ToLeader, unreachable: h.unreachable.ids.Load(),
 	}
-	if route.local || permit.ToFollower && !at.table.oldBroker {
+	if route.local || permit.ToFollower {
 		route.rack = at.zone.name
 	}
 	return route

@@ -22,8 +22,8 @@ const (
 // allocatedIDs tracks which producer ids the controller can still allocate. State kept for such an id would later be
 // inherited by a real producer, whose first batches could then be dropped as duplicates. Any other id is safe to accept.
 type allocatedIDs struct {
-	// first is the start of the cluster's range. While end is lower, a node may run an earlier release, and the
-	// controller may still count from 0.
+	// first is the start of the cluster's range. end is lower if Kafka or an early release has counted from 0, and a
+	// Kafka controller continues to.
 	first int64
 	// skipBlock asks the controller for a block in the background, and advances end. It must not block.
 	skipBlock func()
@@ -70,7 +70,7 @@ func (a *allocatedIDs) check(ctx context.Context, id int64, mayWait bool) error 
 	}
 	switch end := a.end.Load(); {
 	case end < a.first:
-		// Once all brokers are upgraded, the next allocation moves the controller to the cluster's range, which releases all
+		// The next allocation moves the controller to the cluster's range, which releases all
 		// lower ids. Nothing else would cause one if all producers got their ids from an earlier cluster.
 		a.skipBlock()
 	case id-end >= maxUnseenProducerIDs:

@@ -15,7 +15,6 @@ import (
 	"github.com/highwater-io/highwater/pkg/kafka/brokerconfig"
 	"github.com/highwater-io/highwater/pkg/kafka/clientzone"
 	"github.com/highwater-io/highwater/pkg/metadata"
-	"github.com/highwater-io/highwater/pkg/release"
 )
 
 // zoneDirectory knows the zones of brokers and clients, and has the counters of the traffic with each. Only the metadata
@@ -33,8 +32,6 @@ type zoneTable struct {
 	addresses clientzone.Map
 	// hadAddresses stays set when the map is removed, because consumers then still have to leave the followers.
 	hadAddresses bool
-	// oldBroker is set while an unfenced broker runs a release whose followers reject consumers without a rack.
-	oldBroker bool
 
 	named   map[string]*zone
 	brokers map[ident.NodeID]*peerBroker
@@ -111,7 +108,6 @@ func (d *zoneDirectory) update(image *metadata.Image) {
 			peer.sent = &followerLoad{ledger: activity.NewLedger(d.started)} // The windows of all followers then coincide.
 		}
 		t.brokers[broker.ID] = peer
-		t.oldBroker = t.oldBroker || !broker.Fenced && release.Of(broker.Features) < release.ClientZones.Since
 	}
 	d.table.Store(t)
 	for labels := range previous.series {

@@ -14,7 +14,6 @@ import (
 	"github.com/highwater-io/highwater/pkg/kafka/brokerconfig"
 	"github.com/highwater-io/highwater/pkg/kafka/clientzone"
 	"github.com/highwater-io/highwater/pkg/metadata"
-	"github.com/highwater-io/highwater/pkg/release"
 )
 
 // zonedBroker returns a broker in zone a, with brokers 1, 2, ... registered in the given racks.
@@ -109,21 +108,6 @@ func TestZoneSeriesFollowTheMapOfAddresses(t *testing.T) {
 	b.expectZoneSeries(with)
 	b.setClientZones("")
 	b.expectZoneSeries(without)
-}
-
-func TestRedirectsWaitForEveryUnfencedBrokerToBeUpgraded(t *testing.T) {
-	b := zonedBroker(t)
-	register := func(version release.Version, fenced bool) {
-		record := b.Registrations(1)[1].(*metadata.RegisterBrokerRecord)
-		record.Fenced, record.Features = fenced, []metadata.SupportedFeature{{Name: metadata.FeatureFormat, MaxSupportedVersion: int16(version)}}
-		b.Apply(record)
-		if want := version < release.ClientZones.Since && !fenced; b.zones.table.Load().oldBroker != want {
-			t.Errorf("a broker of %s, fenced %t: redirects wait: %t", version, fenced, !want)
-		}
-	}
-	register(release.ClientZones.Since-1, false)
-	register(release.ClientZones.Since-1, true)
-	register(release.ClientZones.Since, false)
 }
 
 func TestIsolatedFollowerSendsBackOnlyTheConsumersOfThatLeader(t *testing.T) {

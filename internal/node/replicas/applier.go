@@ -21,7 +21,6 @@ import (
 	"github.com/highwater-io/highwater/pkg/kafka/mirrorlink"
 	"github.com/highwater-io/highwater/pkg/kafka/tenantlimit"
 	"github.com/highwater-io/highwater/pkg/metadata"
-	"github.com/highwater-io/highwater/pkg/release"
 	"github.com/highwater-io/highwater/pkg/replication"
 )
 
@@ -77,8 +76,7 @@ func (a *applier) apply(delta *metadata.Delta, image *metadata.Image) {
 	switch registered, ok := image.Broker(a.env.Config.NodeID); {
 	case a.following:
 		a.applyDelta(delta, image)
-		finalized := release.RelayedObjects.Enabled(image) != release.RelayedObjects.Enabled(before)
-		if finalized || hostChanged(before, image, delta.ChangedBrokers()) {
+		if hostChanged(before, image, delta.ChangedBrokers()) {
 			a.applyHosted(image)
 		}
 	case ok && registered.Incarnation == a.incarnation:
@@ -186,7 +184,7 @@ func (a *applier) applyPartition(image *metadata.Image, id ident.TopicPartition)
 	throttled := a.throttled.Lookup(set.Topic, a.env.Config.NodeID, id.Index)
 	link, tiering := mirrorlink.Of(image, topic.Name), a.tiers.policy(image, topic.Name, values)
 	undo, undone := deletedtopic.UndoOf(image, id.Topic)
-	relayed := values.Relay && a.mayRelay(image, state, flush.Always)
+	relayed := values.Relay && a.mayRelay(state, flush.Always)
 	quota := sizeQuota(tenantlimit.QuotaOf(image, topic, values))
 	r.do(func(now ident.Instant, p *exec.Partition) {
 		p.Mirror().SetState(link.State)

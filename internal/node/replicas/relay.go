@@ -3,14 +3,13 @@ package replicas
 import (
 	"github.com/highwater-io/highwater/pkg/metadata"
 	"github.com/highwater-io/highwater/pkg/relay"
-	"github.com/highwater-io/highwater/pkg/release"
 )
 
 // mayRelay reports whether this broker fetches a partition of a relayed topic through the bucket while it is in sync.
-func (a *applier) mayRelay(image *metadata.Image, state *metadata.Partition, flushes bool) bool {
+func (a *applier) mayRelay(state *metadata.Partition, flushes bool) bool {
 	leader, _ := a.env.Broker(state.Leader)
 	return relay.Follower{
-		HasBucket: a.hasRelay, Finalized: release.RelayedObjects.Enabled(image), LagTimeMax: a.env.Config.ReplicaLagTimeMax,
+		HasBucket: a.hasRelay, LagTimeMax: a.env.Config.ReplicaLagTimeMax,
 		Flushes: flushes, Rack: a.env.Config.Rack, LeaderRack: leader.Rack,
 	}.Relays()
 }

@@ -17,7 +17,7 @@ import (
 )
 
 const (
-	// offerPatience is how long an undo waits for unfenced brokers that it does not need. One of release 0.4.0 never
+	// offerPatience is how long an undo waits for unfenced brokers that it does not need. One whose volume is offline never
 	// offers its replicas.
 	offerPatience = 10 * time.Second
 	// outcomeSlack is added to the longest timeout of a transaction, by when its coordinator has ended it.
@@ -94,7 +94,7 @@ func obstacle(plan deletedtopic.Plan, request marks.TopicRestore, waited time.Du
 		return fmt.Errorf("%w for the brokers to offer the replicas of the deleted topic", errWaiting)
 	case topicconfig.IsTrue(request.Configs[topicconfig.UncleanLeaderElectionEnable]):
 	case len(plan.Needed) > 0:
-		return fmt.Errorf("%w for %s, which may have the only complete replicas of %s: start them with the current release, or %s",
+		return fmt.Errorf("%w for %s, which may have the only complete replicas of %s: start them, or %s",
 			errWaiting, deletedtopic.List("broker", plan.Needed), deletedtopic.List("partition", plan.Incomplete), remedy)
 	case len(plan.Undecided) > 0 && outcomesDue:
 		return fmt.Errorf("%w for the transactions that were open at the deletion to end or time out; %s", errWaiting, remedy)

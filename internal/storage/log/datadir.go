@@ -41,7 +41,7 @@ type MetaProperties struct {
 	NodeID      ident.NodeID
 	DirectoryID ident.UUID
 	// FormatVersion is the cluster's format version, or 0. The file has Kafka's version 1 without it, and version 2 with it,
-	// which Kafka and release 0.4.0 reject.
+	// which Kafka and releases up to 0.4.0 reject.
 	FormatVersion int16
 }
 

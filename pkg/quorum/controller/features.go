@@ -147,7 +147,7 @@ func (t *tx) updateFeature(update *kmsg.UpdateFeaturesRequestFeatureUpdate, vers
 	case name == metadata.FeatureMetadataVersion && level < current:
 		return invalid("Downgrades of metadata.version are not supported.")
 	case name == metadata.FeatureFormat && level < current && kind != unsafeDowngrade:
-		return invalid("An earlier release would drop deleted topics and recent acknowledgements of queues. Use an unsafe downgrade to accept that.")
+		return invalid("An earlier release or Apache Kafka could misread what the nodes have stored. Use an unsafe downgrade to accept that.")
 	case name == metadata.FeatureACL && level == 0 && hasRangeACLs(t.state().image):
 		return invalid("ACLs whose host is a CIDR range would lose their effect. Delete them first.")
 	case name == metadata.FeatureTransaction && level == 0 && kind != unsafeDowngrade && t.state().hasTransactions():

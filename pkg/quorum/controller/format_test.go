@@ -64,41 +64,19 @@ func TestDeletedTopicsAreKeptOnlyOnceTheUpgradeIsFinalized(t *testing.T) {
 	}
 }
 
-func TestRestoreOfARestoredTopicWaitsForFinalizing(t *testing.T) {
-	h := newRestoreHarness(t, func(cfg *Config) { cfg.WallMillis = func() int64 { return 40 } })
-	backup, err := NewBackup(sourceImage(t, sourceTopic("a", 1)...), sourceClusterID, 10)
-	if err != nil {
-		t.Fatal(err)
-	}
-	h.restore(backup.WithSource(marks.RestoreSource{AtMs: 10, StartedAtMs: 20}))
-	h.setFormat(0, unsafeDowngrade)
-	request, source := h.requestRestore("b", "a", nil), marks.RestoreSource{AtMs: 30, StartedAtMs: 40}
-	if err := h.restoreTopic(request, h.committed, source); err == nil || !strings.Contains(err.Error(), "spec.formatVersion to 5") {
-		t.Fatalf("before finalizing: %v", err)
-	}
-	h.finalizeUpgrade()
-	if err := h.restoreTopic(request, h.committed, source); err != nil {
-		t.Fatal(err)
-	}
-}
-
 func formatRecord(version release.Version) metadata.Record {
 	return &metadata.FeatureLevelRecord{Name: metadata.FeatureFormat, FeatureLevel: int16(version)}
 }
 
 func TestARestoredClusterHasTheFormatThatItsBackupNeeds(t *testing.T) {
-	const day, now = 24 * 3600 * 1000, 100 * 24 * 3600 * 1000
-	pausedUntil := func(ms int64) []metadata.Record {
-		return marks.Pauses{{FromMs: ms - day, ToMs: ms}}.Records(sourceTopicID("a"))
-	}
+	const now = 100
 	for name, c := range map[string]struct {
 		source []metadata.Record
 		want   release.Version
 	}{
-		"not finalized":     {nil, release.Previous},
+		"without a version": {nil, release.Unversioned},
+		"not finalized":     {[]metadata.Record{formatRecord(release.Previous)}, release.Previous},
 		"finalized":         {[]metadata.Record{formatRecord(release.Current)}, release.Current},
-		"recently restored": {pausedUntil(now - day), release.Current},
-		"restored long ago": {pausedUntil(now - 30*day), release.Previous},
 	} {
 		h := newRestoreHarness(t, nil)
 		h.setFormat(0, unsafeDowngrade)

@@ -47,16 +47,7 @@ func (c *Controller) AllocateProducerIDs(now ident.Instant, request *kmsg.Alloca
 	return t.commit(response)
 }
 
-// nextProducerID skips to the cluster's range, but not during a rolling update from a release without ranges. A broker
-// of such a release rejects an id far above its metadata, and would then append the producer's next batch.
+// nextProducerID skips to the cluster's range if Kafka or an early release has counted from 0.
 func (c *Controller) nextProducerID() int64 {
-	next := max(c.appended.image.NextProducerID(), 0)
-	for b := range c.appended.image.Brokers() {
-		// A broker without a heartbeat counts as old, unless no id was ever allocated: a new cluster must not start at 0,
-		// where its ids would collide with foreign ones.
-		if s := c.sessions[b.ID]; !b.Fenced && s != nil && (s.neverReports || next > 0 && s.metadataOffset < 0) {
-			return next
-		}
-	}
-	return max(next, ident.FirstProducerID(c.cfg.ClusterID))
+	return max(c.appended.image.NextProducerID(), ident.FirstProducerID(c.cfg.ClusterID))
 }

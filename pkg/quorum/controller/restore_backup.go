@@ -33,8 +33,6 @@ type Backup struct {
 	hostRanges bool
 	// format is the source's format version, which applies to its records too.
 	format release.Version
-	// paused has the topics that the source had itself restored or undeleted.
-	paused []pausedTopic
 }
 
 // A restoreItem adds the records for one entry of a backup, unless the cluster has its own. A topic continues at the partition
@@ -157,9 +155,6 @@ func (b *Backup) addTopic(image *metadata.Image, topic *metadata.Topic) error {
 		return name == mirrorlink.ConfigName || topicconfig.Validate(name, value) == nil
 	})}
 	restored.pauses = marks.PausesOf(image, topic.Name, b.source.AtMs)
-	if len(restored.pauses) > 0 {
-		b.paused = append(b.paused, pausedTopic{restored.pauses, topicconfig.In(image, topic.Name)})
-	}
 	restored.quota = tenantlimit.CopyMark(image, topic.ID)
 	var err error
 	if restored.mark, err = markFor(topic); err != nil {

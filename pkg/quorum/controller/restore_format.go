@@ -3,10 +3,8 @@ package controller
 import (
 	"fmt"
 
-	"github.com/highwater-io/highwater/pkg/kafka/marks"
 	"github.com/highwater-io/highwater/pkg/metadata"
 	"github.com/highwater-io/highwater/pkg/release"
-	"github.com/highwater-io/highwater/pkg/topicconfig"
 )
 
 // checkSourceFormat rejects the backup of a cluster that a later release has finalized.
@@ -17,27 +15,10 @@ func checkSourceFormat(source *metadata.Image) error {
 	return nil
 }
 
-// pausedTopic is a topic of a backup whose data did not age for some time.
-type pausedTopic struct {
-	pauses  marks.Pauses
-	configs topicconfig.Set
-}
-
-// extendRetention reports whether pauses still keep records at a time, which release 0.4.0 would expire.
-func extendRetention(pauses marks.Pauses, values topicconfig.Values, atMs int64) bool {
-	return values.Delete && pauses.Extend(values.RetentionMs, atMs) > values.RetentionMs
-}
-
-// adoptFormat finalizes the upgrade if the previous release would misread what a backup brings. The cluster is new, so it
+// adoptFormat raises the format version to that of a backup, which an older release could misread. The cluster is new, so it
 // loses no rollback of its own data.
 func (t *tx) adoptFormat(b *Backup) error {
 	needed := b.format
-	for _, topic := range b.paused {
-		values, _ := t.c.cfg.TopicDefaults.Values(topic.configs) // An invalid value counts as unset.
-		if extendRetention(topic.pauses, values, b.source.AtMs) {
-			needed = max(needed, release.InheritedPauses.Since)
-		}
-	}
 	if needed <= release.Finalized(t.state().image) {
 		return nil
 	}

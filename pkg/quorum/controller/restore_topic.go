@@ -12,7 +12,6 @@ import (
 	"github.com/highwater-io/highwater/pkg/kafka/marks"
 	"github.com/highwater-io/highwater/pkg/kafka/topicname"
 	"github.com/highwater-io/highwater/pkg/metadata"
-	"github.com/highwater-io/highwater/pkg/release"
 	"github.com/highwater-io/highwater/pkg/topicconfig"
 )
 
@@ -105,10 +104,6 @@ func (t *tx) restoreTopic(b TopicBackup) (id ident.UUID, err error) {
 		return id, lossyConfigs(changes)
 	}
 	pauses := marks.PausesOf(b.Image, source.Name, b.Origin.Source.AtMs)
-	if extendRetention(pauses, gets, b.Origin.Source.AtMs) && !release.InheritedPauses.Enabled(image) {
-		return id, fmt.Errorf("it was itself restored, and a rollback would expire its records; "+
-			"finalize the upgrade by setting the ReplicaSet's spec.formatVersion to %d", release.InheritedPauses.Since)
-	}
 	id = created.TopicID
 	t.add(mark.Record(id), b.Origin.Record(id))
 	t.add(pauses.Records(id)...)

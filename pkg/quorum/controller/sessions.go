@@ -17,7 +17,7 @@ type session struct {
 	metadataOffset int64         // the highest metadata offset that it said it had applied; -1 when not known
 	stopping       bool          // it has said that it wants to stop, which no process takes back: a heartbeat from before may come late, by another connection
 	starting       bool          // it has registered with this controller and has not been unfenced since
-	neverReports   bool          // its heartbeats lack the field for log positions: it runs an earlier release, or Kafka
+	neverReports   bool          // its heartbeats lack the field for log positions: it runs Kafka
 	slowUntil      ident.Instant // until when it counts as one whose disk is slow; see slowleader.go
 	newUntil       ident.Instant // until when balancing skips it because it has just registered
 	shutdownOffset ident.Offset  // what the others must have applied before it may stop; unknown when it does not want to

@@ -213,7 +213,7 @@ func creationConfigs(image *metadata.Image, topic *kmsg.CreateTopicsRequestTopic
 		}
 		out = append(out, metadata.ConfigRecord{ResourceType: metadata.ResourceTopic, ResourceName: topic.Topic, Name: config.Name, Value: config.Value})
 	}
-	// Brokers of an earlier release act only on stored configs, also if an administrator creates a coordinator's topic.
+	// Kafka's brokers act only on stored configs, also if an administrator creates a coordinator's topic.
 	for name, value := range coordinatortopic.Of(topic.Topic).Configs {
 		if !slices.ContainsFunc(out, func(r metadata.ConfigRecord) bool { return r.Name == name }) {
 			out = append(out, metadata.ConfigRecord{

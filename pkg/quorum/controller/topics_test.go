@@ -360,12 +360,6 @@ func TestProducerIDBlocksNeverOverlap(t *testing.T) {
 		h.take(d)
 		return d.Response.(*kmsg.AllocateProducerIDsResponse)
 	}
-	for i, upgraded := range []ident.NodeID{1, 2} {
-		if got := ask(1, h.broker(1).Epoch); got.ProducerIDStart != int64(i)*1000 {
-			t.Errorf("got %+v while a broker runs an earlier release", got)
-		}
-		h.queried(upgraded)
-	}
 	for i := range int64(3) {
 		for j, id := range []ident.NodeID{1, 2} {
 			got := ask(id, h.broker(id).Epoch)

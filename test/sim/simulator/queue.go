@@ -7,11 +7,9 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"github.com/highwater-io/highwater/internal/testkit/imagetest"
 	"github.com/highwater-io/highwater/pkg/group"
 	"github.com/highwater-io/highwater/pkg/ident"
 	"github.com/highwater-io/highwater/pkg/metadata"
-	"github.com/highwater-io/highwater/pkg/release"
 	"github.com/highwater-io/highwater/pkg/share"
 )
 
@@ -107,15 +105,7 @@ func (s *queueSim) newMachine(c *shard) shardMachine {
 			s.fail("Coordinator: node %d: %s", c.n.id, e.Message)
 		}
 	})
-	// The coordinator stores updates, as in a cluster whose upgrade is finalized.
-	var latest, finalized *metadata.Image
-	m.ConfigureShareGroups(func(string) share.Config { return s.config }, func() *metadata.Image {
-		if latest != c.n.image {
-			latest = c.n.image
-			finalized = imagetest.With(latest, &metadata.FeatureLevelRecord{Name: metadata.FeatureFormat, FeatureLevel: int16(release.Current)})
-		}
-		return finalized
-	})
+	m.ConfigureShareGroups(func(string) share.Config { return s.config }, func() *metadata.Image { return c.n.image })
 	return m
 }
 

@@ -14,7 +14,6 @@ import (
 	"github.com/highwater-io/highwater/controllers/specs"
 	"github.com/highwater-io/highwater/pkg/metadata"
 	"github.com/highwater-io/highwater/pkg/relay"
-	"github.com/highwater-io/highwater/pkg/release"
 	"github.com/highwater-io/highwater/pkg/replication/autoflush"
 	"github.com/highwater-io/highwater/pkg/topicconfig"
 )
@@ -62,7 +61,7 @@ func (in Input) relayObstacle(topic *metadata.Topic) string {
 	image, flush := in.State.Image, specs.Flush(in.RS)
 	values := loss.Effective(in.RS, topicconfig.In(image, topic.Name))
 	lagTimeMax, _ := hwv1alpha1.Duration(specs.ReplicaLagTimeMax(in.RS)).Parse() // The schema has validated it.
-	follower := relay.Follower{HasBucket: specs.Bucket(in.RS) != nil, Finalized: release.RelayedObjects.Enabled(image), LagTimeMax: lagTimeMax}
+	follower := relay.Follower{HasBucket: specs.Bucket(in.RS) != nil, LagTimeMax: lagTimeMax}
 	for _, p := range topic.Partitions() {
 		for _, id := range p.Replicas {
 			if _, registered := image.Broker(id); registered {

@@ -8,7 +8,6 @@ import (
 	"github.com/highwater-io/highwater/pkg/ident"
 	"github.com/highwater-io/highwater/pkg/metadata"
 	"github.com/highwater-io/highwater/pkg/nodeapi"
-	"github.com/highwater-io/highwater/pkg/release"
 	"github.com/highwater-io/highwater/pkg/topicconfig"
 )
 
@@ -25,8 +24,6 @@ func TestRelayingNamesWhatKeepsATopicDirect(t *testing.T) {
 	for id, rack := range []string{"a", "b", "c"} {
 		fixture.Commit(&w.Snapshot, &metadata.RegisterBrokerRecord{BrokerID: ident.NodeID(id), BrokerEpoch: 2, IncarnationID: ident.UUID{2}, Rack: &rack})
 	}
-	w.expect(relaying, notEligible, "not finalized")
-	fixture.Commit(&w.Snapshot, &metadata.FeatureLevelRecord{Name: metadata.FeatureFormat, FeatureLevel: release.RelayedObjects.Level})
 	w.expect(relaying, notEligible, "replicaLagTimeMax")
 	w.RS.Spec.Defaults.ReplicaLagTimeMax = nil
 	w.expect(relaying, hwv1alpha1.ReasonRelayReady, "")

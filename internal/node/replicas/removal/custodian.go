@@ -22,8 +22,6 @@ const (
 	custodyInterval = 250 * time.Millisecond
 	// reportTimeout also limits how long an unreachable controller delays the dropping of replicas.
 	reportTimeout = time.Second
-	// rejectionPause is for a controller of release 0.4.0, which rejects every report.
-	rejectionPause = 5 * time.Second
 	// maxNotes keeps a request within one batch of the metadata log.
 	maxNotes = 100
 
@@ -53,7 +51,6 @@ type Custodian struct {
 
 	// reported is the input of the last pass that found nothing to report.
 	reported reportInput
-	reportAt time.Time
 	// withdrawn has the deletions, by their offset, whose replicas are reported as absent so that they can be dropped.
 	withdrawn map[ident.Offset]bool
 }
@@ -199,7 +196,7 @@ func (c *Custodian) report(ctx context.Context, applied Applied) {
 		deletedtopic.Records(image), deletedtopic.Notes(image), image.Config(metadata.ResourceBroker, marks.BackupResource), changes,
 	}
 	self, registered := image.Broker(env.Config.NodeID)
-	if input == c.reported || !registered || time.Now().Before(c.reportAt) {
+	if input == c.reported || !registered {
 		return
 	}
 	var notes []deletedtopic.Note
@@ -237,9 +234,7 @@ func (c *Custodian) send(ctx context.Context, notes []deletedtopic.Note) {
 	response, err := c.Request(ctx, deletedtopic.Request(notes...))
 	if err == nil {
 		for _, r := range response.(*kmsg.IncrementalAlterConfigsResponse).Resources {
-			if err = kerr.ErrorForCode(r.ErrorCode); r.ErrorCode == kerr.InvalidRequest.Code {
-				c.reportAt = time.Now().Add(rejectionPause)
-			}
+			err = kerr.ErrorForCode(r.ErrorCode)
 		}
 	}
 	if err != nil {

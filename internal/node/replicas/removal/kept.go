@@ -14,7 +14,7 @@ import (
 )
 
 // KeptFile is in the directory of a deleted topic's replica once its log is flushed and closed. The directory has the
-// name of a stray, so that a release without this file deletes it after a rollback.
+// name of a stray.
 const KeptFile = "deleted-replica.json"
 
 // Kept is the content of KeptFile.

@@ -17,7 +17,7 @@
 // An object is a header, a KRaft snapshot, and the CRC-32C of both. All integers are big-endian:
 //
 //	magic        4 bytes, "HWMB"
-//	version      uint16, 1, or 2 with the same layout once the upgrade is finalized
+//	version      uint16, 2; version 1 has the same layout
 //	cluster id   16 bytes
 //	time         int64, in ms since 1970
 //	end offset   int64, of the snapshot

@@ -10,7 +10,6 @@ import (
 	"github.com/highwater-io/highwater/pkg/batch"
 	"github.com/highwater-io/highwater/pkg/ident"
 	"github.com/highwater-io/highwater/pkg/metadata"
-	"github.com/highwater-io/highwater/pkg/release"
 )
 
 const (
@@ -22,10 +21,10 @@ const (
 	maxBatchBytes = 8 << 20
 )
 
-// Both versions have the same layout. The second keeps release 0.4.0 from restoring a cluster whose upgrade is finalized.
+// Both versions have the same layout. Releases up to 0.5.0 wrote the first.
 const (
-	firstVersion     = 1
-	finalizedVersion = 2
+	firstVersion   = 1
+	currentVersion = 2
 )
 
 // errInvalid distinguishes an object that will never be readable from a failure of the store.
@@ -52,10 +51,7 @@ type header struct {
 }
 
 func (b MetadataBackup) encode() ([]byte, error) {
-	h := header{[len(magic)]byte([]byte(magic)), firstVersion, b.ClusterID, b.AtMs, b.Image.SnapshotID()}
-	if release.VersionMarks.Enabled(b.Image) {
-		h.Version = finalizedVersion
-	}
+	h := header{[len(magic)]byte([]byte(magic)), currentVersion, b.ClusterID, b.AtMs, b.Image.SnapshotID()}
 	if h.Snapshot.EndOffset <= 0 || b.AtMs < 0 {
 		return nil, errors.New("a metadata backup needs committed records and a time")
 	}
@@ -86,8 +82,8 @@ func decode(r io.Reader, size int64) (MetadataBackup, error) {
 	switch {
 	case string(h.Magic[:]) != magic || h.Snapshot.EndOffset <= 0 || h.AtMs < 0:
 		return MetadataBackup{}, fmt.Errorf("%w: its header is corrupt", errInvalid)
-	case h.Version < firstVersion || h.Version > finalizedVersion:
-		return MetadataBackup{}, fmt.Errorf("%w: its format version is %d, but this release reads up to %d", errInvalid, h.Version, finalizedVersion)
+	case h.Version < firstVersion || h.Version > currentVersion:
+		return MetadataBackup{}, fmt.Errorf("%w: its format version is %d, but this release reads up to %d", errInvalid, h.Version, currentVersion)
 	}
 	snapshot := metadata.NewSnapshotReader(h.Snapshot)
 	for remaining > 0 {

@@ -12,10 +12,8 @@ import (
 
 	"github.com/highwater-io/highwater/internal/storage/tier/objstore"
 	"github.com/highwater-io/highwater/internal/storage/tier/objstore/storetest"
-	"github.com/highwater-io/highwater/internal/testkit/imagetest"
 	"github.com/highwater-io/highwater/pkg/ident"
 	"github.com/highwater-io/highwater/pkg/metadata"
-	"github.com/highwater-io/highwater/pkg/release"
 )
 
 var backedUpCluster = ident.UUID{0: 7}
@@ -139,21 +137,17 @@ func TestEveryChangedOrMissingByteIsDetected(t *testing.T) {
 	}
 }
 
-// Release 0.4.0 reads only version 1.
-func TestOnlyAFinalizedClustersBackupRejectsThePreviousRelease(t *testing.T) {
-	before := imageAt(t, 10)
-	finalized := imagetest.With(before, &metadata.FeatureLevelRecord{Name: metadata.FeatureFormat, FeatureLevel: int16(release.Current)})
-	for want, image := range map[uint16]*metadata.Image{1: before, 2: finalized} {
-		data, err := MetadataBackup{Image: image, ClusterID: backedUpCluster, AtMs: 1}.encode()
-		if err != nil {
-			t.Fatal(err)
-		}
-		if got := binary.BigEndian.Uint16(data[len(magic):]); got != want {
-			t.Errorf("the version is %d, want %d", got, want)
-		}
-		if b, err := decode(bytes.NewReader(data), int64(len(data))); err != nil || !b.Image.Equal(image) {
-			t.Errorf("version %d reads differently: %v", want, err)
-		}
+func TestABackupOfTheFirstVersionIsRead(t *testing.T) {
+	image := imageAt(t, 10)
+	data, err := MetadataBackup{Image: image, ClusterID: backedUpCluster, AtMs: 1}.encode()
+	if err != nil {
+		t.Fatal(err)
+	}
+	data = data[:len(data)-checksumBytes]
+	binary.BigEndian.PutUint16(data[len(magic):], firstVersion)
+	data = binary.BigEndian.AppendUint32(data, crc32.Checksum(data, castagnoli))
+	if b, err := decode(bytes.NewReader(data), int64(len(data))); err != nil || !b.Image.Equal(image) {
+		t.Errorf("it reads differently: %v", err)
 	}
 }
 

@@ -21,7 +21,7 @@ import (
 //  2. The keeper of the restore points reads it again at every check, and marks the points that use it as damaged.
 //  3. The keeper removes the report once the object is intact, or gone and no longer needed.
 //
-// Every store has the cluster's prefix as its root. Releases up to 0.4.0 ignore the reports.
+// Every store has the cluster's prefix as its root.
 
 const dir = "suspects/"
 

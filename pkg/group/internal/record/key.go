@@ -26,7 +26,7 @@ const (
 	ShareMember       Type = 10
 	ShareGroup        Type = 11
 	Regex             Type = 16
-	// ShareState and ShareUpdate are Highwater's own. Kafka skips both, and 0.4.0 the second.
+	// ShareState and ShareUpdate are Highwater's own. Kafka skips both.
 	ShareState  Type = 10_000
 	ShareUpdate Type = 10_001
 )
