@@ -55,7 +55,7 @@ It reads every partition to the end, because producers choose partitions and tim
 if it finds that partitions were added or that another partitioner was used.
 
 With --queue, join a share group and print its records until none has arrived for 2 s. This takes them away from the
-group's applications.`,
+group's applications, so it needs --count or --ack accept.`,
 		Example: fmt.Sprintf(`  %[1]s consume orders
   %[1]s consume orders --tail 1 --show partition,offset,key
   %[1]s consume orders --key order-17 --partitioner murmur2 -o json
@@ -142,6 +142,9 @@ func (o *consumeOptions) validateQueue(isSet func(flag string) bool) error {
 		return session.Usagef("--ack release needs --count 1, because the record would return until it has no attempts left")
 	case acks[o.ack].status == kgo.AckReject && o.count == unset:
 		return session.Usagef("--ack reject needs --count, so that it does not reject the whole queue by accident")
+	case !isSet("ack") && o.count == unset:
+		return session.Usagef("--queue needs --count or --ack accept, because the group's applications lose every printed record, " +
+			"even one that a pipe discards")
 	}
 	return nil
 }

@@ -141,6 +141,8 @@ func TestInvalidFlagsFailBeforeConnecting(t *testing.T) {
 		"consume t --queue q --tail 1":          "combined with --tail",
 		"consume t --queue q --ack renew":       "accept, release or reject",
 		"consume t --queue q --ack release -c2": "needs --count 1",
+		"consume t --queue q":                   "needs --count or --ack accept",
+		"consume t --queue q -f":                "needs --count or --ack accept",
 		"consume t --queue q --ack reject":      "needs --count,",
 
 		"consume t -k a -g g":                                 "--key cannot be combined with --group",

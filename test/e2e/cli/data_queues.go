@@ -69,7 +69,7 @@ var _ = Describe("queues and consume --queue", Ordered, Label("cli", "cli-queues
 		setQueues(ctx, false)
 		Eventually(ctx, p.run).WithArguments("queues").WithTimeout(fw.Seconds(60)).WithPolling(time.Second).
 			Should(exits(session.ExitError, "spec.queues.enabled"))
-		Expect(p.run(ctx, "consume", topic, "--queue", group)).To(exits(session.ExitError, "spec.queues.enabled"))
+		Expect(p.run(ctx, "consume", topic, "--queue", group, "--ack=accept")).To(exits(session.ExitError, "spec.queues.enabled"))
 		setQueues(ctx, true)
 		Eventually(ctx, p.run).WithArguments("queues").WithTimeout(fw.Seconds(60)).WithPolling(time.Second).
 			Should(Equal(result{Stdout: "No share groups.\n"}))
@@ -102,15 +102,15 @@ var _ = Describe("queues and consume --queue", Ordered, Label("cli", "cli-queues
 		Expect(member.PollFetches(ctx).Records()).To(HaveLen(1))
 		awaitBacklog(ctx, 1, 1, 0)
 		fw.Logf("%s", p.run(ctx, "queues", group))
-		Expect(p.run(ctx, "consume", topic, "--queue", group)).
+		Expect(p.run(ctx, "consume", topic, "--queue", group, "--ack=accept")).
 			To(And(HaveField("Stdout", ""), exits(session.ExitOK, "a lag of 1")))
 		member.Close()
-		Expect(consume(ctx)).To(ConsistOf("held"))
+		Expect(consume(ctx, "--ack=accept")).To(ConsistOf("held"))
 		Expect(backlog(ctx).Lag).To(HaveValue(BeZero()))
 	})
 
 	It("acknowledges what it has printed when it is interrupted", limit, func(ctx SpecContext) {
-		out, cmd := gbytes.NewBuffer(), p.command(ctx, "consume", topic, "--queue", group, "--follow")
+		out, cmd := gbytes.NewBuffer(), p.command(ctx, "consume", topic, "--queue", group, "--ack=accept", "--follow")
 		cmd.Stdout, cmd.Stderr = out, GinkgoWriter
 		Expect(cmd.Start()).To(Succeed())
 		produce(ctx, 1, "new")
@@ -128,10 +128,10 @@ var _ = Describe("queues and consume --queue", Ordered, Label("cli", "cli-queues
 		Expect(p.run(ctx, "consume", topic, "--group", group)).To(exits(session.ExitError, "use --queue"))
 		Expect(p.run(ctx, "consume", topic, "--group", group, "--follow")).To(exits(session.ExitError, "use --queue"))
 		Expect(p.run(ctx, "consume", topic, "--group", "billing").Code).To(Equal(session.ExitOK))
-		Expect(p.run(ctx, "consume", topic, "--queue", "billing")).To(exits(session.ExitError, "use --group"))
+		Expect(p.run(ctx, "consume", topic, "--queue", "billing", "--ack=accept")).To(exits(session.ExitError, "use --group"))
 		Expect(p.run(ctx, "queues", "billing")).To(exits(session.ExitError, "groups billing"))
 		Expect(p.run(ctx, "queues").Stdout).NotTo(ContainSubstring("billing"))
-		Expect(p.run(ctx, "consume", topic, "--queue", strings.Repeat("x", 2000))).To(exits(session.ExitError, "join "))
+		Expect(p.run(ctx, "consume", topic, "--queue", strings.Repeat("x", 2000), "--ack=accept")).To(exits(session.ExitError, "join "))
 	})
 
 	It("names the record whose dead letter cannot be stored", limit, func(ctx SpecContext) {
