@@ -33,7 +33,7 @@
 //   - Topic name in a KIP-848 subscription, or match of a regular expression: 48 bytes plus the name. Members with the
 //     same subscription share it.
 //   - Partition to which a KIP-848 group subscribes: 136 bytes.
-//   - Partition of a share group: 192 bytes, plus 24 for each range of its state.
+//   - Partition of a share group: 192 bytes, plus 24 for each range of its state and 256 for each run of archived records.
 //   - Offset in an open transaction: 384 bytes plus its metadata; without room, the commit gets the retriable
 //     COORDINATOR_NOT_AVAILABLE.
 //   - Offset: 128 bytes plus its metadata, and 512 bytes for each topic.

@@ -22,6 +22,10 @@ func (g *group) topicsWouldFit(growth int64) bool {
 	return g.account.AdmitTopics(g.footprint(), growth) == nil
 }
 
+func (g *group) archiveFits(growth int64) bool {
+	return g.admitted(g.account.AdmitArchive(g.footprint(), growth))
+}
+
 func (g *group) matchesFit(growth int64) bool {
 	return g.withinChangeLimit(growth) && g.topicsFit(growth)
 }

@@ -143,6 +143,7 @@ func (l *loader) finish() {
 		if err := restore(g, l.stored[g.id]); err != nil {
 			g.observe(RecordSkipped, "the members must rejoin because a record is malformed: %v", err)
 		}
+		restoreArchives(g, l.stored[g.id])
 		g.deleteOrphanedOffsets()
 		g.offsets.adoptTopicIDs(g.env.topics)
 	})

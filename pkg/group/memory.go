@@ -24,6 +24,7 @@ const (
 	producerOverhead     = 128
 	shareStateOverhead   = 192 // a partition of a share group
 	shareRangeBytes      = 24
+	shareRunBytes        = 256 // a run of archived records, while its record is loaded
 	partitionOverhead    = 136 // a partition in a target assignment, a current assignment and the map of owners
 )
 

@@ -141,6 +141,8 @@ type Position struct {
 	Offset    int64
 	// Share is set for a share group, whose Offset is its progress if no record has been deleted.
 	Share *share.State
+	// Archive may include records that the log has deleted.
+	Archive share.Archive
 }
 
 // From returns the offset from which the lag counts in a log that begins at logStart.
@@ -181,7 +183,7 @@ func (s *Shard) Summaries() []Summary {
 	for _, g := range s.groups.byID {
 		positions := g.offsets.positions(visibleOffset)
 		for _, p := range s.SharePositions(g.id) {
-			positions = append(positions, Position{p.Topic.Name, p.Partition, int64(p.Progress(ident.UnknownOffset)), &p.State})
+			positions = append(positions, Position{p.Topic.Name, p.Partition, int64(p.Progress(ident.UnknownOffset)), &p.State, p.Archive})
 		}
 		all = append(all, Summary{
 			Group: g.id, State: g.protocol.listing().GroupState, Members: g.protocol.size(), Positions: positions,

@@ -124,10 +124,11 @@ func (g *group) shareState(id ident.TopicPartition) (share.State, bool) {
 
 func (g *group) writeShareState(topic ident.UUID, entry share.WriteEntry) *kerr.Error {
 	id := ident.TopicPartition{Topic: topic, Index: entry.Partition}
-	next, err := share.Written(entry)
+	write, err := share.ParseWrite(entry)
 	if err != nil {
 		return kerr.InvalidRequest
 	}
+	next := write.State
 	stored, exists := g.shareState(id)
 	switch store, err := stored.Admit(next, g.env.leaderEpoch(id)); {
 	case !exists || err != nil:
@@ -137,9 +138,12 @@ func (g *group) writeShareState(topic ident.UUID, entry share.WriteEntry) *kerr.
 	}
 	c := g.protocol.(*shareGroup)
 	previous := c.states.byPartition[id]
+	// The offsets from next.End on belong to other records, if the log has been truncated or restored.
+	archive := previous.archive.With(write.Archived, g.env.now.WallMillis).Within(write.LogStart, next.End())
 	successor := previous.followedBy(next)
+	successor.archive = g.fitArchive(previous.archive, archive)
 	if successor.update != nil && !g.topicsWouldFit(successor.bytes()-previous.bytes()) {
-		successor = storedState{State: next} // A snapshot needs less memory.
+		successor = storedState{State: next, archive: successor.archive} // A snapshot needs less memory.
 	}
 	if !g.topicsFit(successor.bytes() - previous.bytes()) {
 		return kerr.GroupMaxSizeReached

@@ -1,6 +1,7 @@
 package group
 
 import (
+	"maps"
 	"slices"
 
 	"github.com/twmb/franz-go/pkg/kerr"
@@ -16,6 +17,8 @@ type SharePosition struct {
 	Partition int32
 	// State must not be modified.
 	share.State
+	// Archive may include records that the log has deleted.
+	Archive share.Archive
 }
 
 // SharePositions returns the positions of a share group, sorted by topic id and partition. They may not be committed yet.
@@ -29,7 +32,7 @@ func (s *Shard) SharePositions(id string) (positions []SharePosition) {
 		for index := range topic.Partitions {
 			// A partition that was added while the group had no members has no state yet, and will start at 0.
 			state := c.states.byPartition[ident.TopicPartition{Topic: topic.ID, Index: index}]
-			positions = append(positions, SharePosition{topic, index, state.State})
+			positions = append(positions, SharePosition{topic, index, state.State, state.archive})
 		}
 	}
 	return positions
@@ -101,6 +104,35 @@ func (s *Shard) AlterShareOffsets(
 	}
 	respond(s.env, g.written, reply, resp)
 	s.groups.settle(g)
+}
+
+// RemoveRedriven removes records from a share group's archives, and replies once that is committed.
+func (s *Shard) RemoveRedriven(now Time, id string, records []share.Archived, reply Reply[kmsg.AlterShareGroupOffsetsResponse]) {
+	s.env.now = now
+	g := s.groups.find(id)
+	c, ok := protocolOf[*shareGroup](g)
+	switch {
+	case !ok:
+		reject(s.env, reply, kerr.GroupIDNotFound)
+		return
+	case s.env.busy():
+		reject(s.env, reply, kerr.CoordinatorNotAvailable)
+		return
+	}
+	offsets := map[ident.TopicPartition][]ident.Offset{}
+	for _, r := range records {
+		offsets[r.TopicPartition] = append(offsets[r.TopicPartition], r.Offset)
+	}
+	for _, id := range slices.SortedFunc(maps.Keys(offsets), ident.TopicPartition.Compare) {
+		if state, exists := c.states.byPartition[id]; exists {
+			previous := state.archive
+			state.archive = g.fitArchive(previous, previous.Without(offsets[id]))
+			g.journalArchive(id, previous, state.archive)
+			c.states.set(id, state)
+			g.settle()
+		}
+	}
+	respond(s.env, g.offsetsWritten, reply, kmsg.NewPtrAlterShareGroupOffsetsResponse())
 }
 
 // DeleteShareOffsets makes a share group without members forget topics.

@@ -71,15 +71,21 @@ func (c *shareGroup) cover(g *group, topics []Topic, first ident.Offset) {
 }
 
 // reset chooses a random version, which no write in flight continues, not even one for a deleted group of the same id.
+// The archived records from start on are delivered again, and so leave the archive.
 func (c *shareGroup) reset(g *group, id ident.TopicPartition, start ident.Offset) {
 	random := g.env.newID()
 	version := int32(binary.BigEndian.Uint32(random[:4]) ^ binary.BigEndian.Uint32(random[12:]))
-	c.storeState(g, id, storedState{State: share.State{Version: version, LeaderEpoch: ident.UnknownEpoch, Start: start}})
+	archive := c.states.byPartition[id].archive
+	if start != ident.UnknownOffset {
+		archive = archive.Within(0, start)
+	}
+	c.storeState(g, id, storedState{State: share.State{Version: version, LeaderEpoch: ident.UnknownEpoch, Start: start}, archive: archive})
 	g.written = g.offsetsWritten
 }
 
 func (c *shareGroup) storeState(g *group, id ident.TopicPartition, s storedState) {
 	s.atMillis = g.env.now.WallMillis
+	g.journalArchive(id, c.states.byPartition[id].archive, s.archive)
 	c.states.set(id, s)
 	kind, value := record.ShareState, &s.State
 	if s.update != nil {
@@ -92,6 +98,7 @@ func (c *shareGroup) storeState(g *group, id ident.TopicPartition, s storedState
 func (c *shareGroup) deleteStates(g *group, match func(topic ident.UUID) bool) (deleted int) {
 	for _, id := range c.states.sorted() {
 		if match(id.Topic) {
+			g.journalArchive(id, c.states.byPartition[id].archive, nil)
 			c.states.unset(id)
 			g.journalState(record.ShareState, id, nil)
 			g.journalState(record.ShareUpdate, id, nil)

@@ -37,6 +37,10 @@ func (h *harness) readShare(index int32) share.State {
 
 // writeShare writes partition 0 of orders.
 func (h *harness) writeShare(s share.State) *call[kmsg.WriteShareGroupStateResponse] {
+	return h.sendWrite(share.Write{State: s})
+}
+
+func (h *harness) sendWrite(s share.Write) *call[kmsg.WriteShareGroupStateResponse] {
 	req := &kmsg.WriteShareGroupStateRequest{GroupID: testGroup, Topics: []kmsg.WriteShareGroupStateRequestTopic{{
 		TopicID: orders.ID, Partitions: []share.WriteEntry{s.WriteEntry(0)},
 	}}}

@@ -22,7 +22,8 @@ type storedState struct {
 	// update has the changes since the snapshot, and is nil if there are none.
 	update *share.State
 	// spent counts the ranges of all updates since the snapshot, and 1 for each.
-	spent int
+	spent   int
+	archive share.Archive
 }
 
 func (s storedState) bytes() int64 {
@@ -30,7 +31,7 @@ func (s storedState) bytes() int64 {
 	if s.update != nil {
 		ranges += 3 + len(s.update.Ranges) // its other fields take as much as 3 ranges
 	}
-	return shareStateOverhead + shareRangeBytes*int64(ranges)
+	return shareStateOverhead + shareRangeBytes*int64(ranges) + shareRunBytes*int64(len(s.archive))
 }
 
 // followedBy decides how the successor of s is stored.

@@ -74,6 +74,7 @@ var Formats = []Format{
 	DeletedTopics,
 	PasswordOverlaps,
 	VersionMarks,
+	{Name: "Archived records of queues", Since: 6, Note: "0.5.0 keeps them, but neither lists them nor adds to them."},
 }
 
 func afterFinalizing(name string, since Version, note string) Format {

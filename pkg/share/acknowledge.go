@@ -98,10 +98,6 @@ func (p *Partition) unlock(s *slot) {
 // abandon ends the deliveries of a record that no member has accepted.
 func (p *Partition) abandon(s *slot) {
 	p.Abandoned++
-	if p.Config.DeadLetterTopic == "" {
-		p.finish(s)
-		return
-	}
 	*s = slot{status: Archiving, deliveries: s.deliveries}
 	p.archiving++
 	p.changes++

@@ -49,7 +49,7 @@ type Acquisition struct {
 // Acquire begins an acquisition. logStart is the partition's log start offset.
 func (p *Partition) Acquire(now ident.Instant, d Demand, logStart ident.Offset) Acquisition {
 	a := Acquisition{p: p, demand: d, deadline: now.Add(p.Config.LockDuration), Next: p.start}
-	p.window = d.Window
+	p.window, p.logStart = d.Window, logStart
 	if a.Done = !p.IsStored(p.pausedUntil) || d.Records <= 0; a.Done {
 		return a
 	}

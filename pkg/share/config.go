@@ -37,7 +37,7 @@ type Config struct {
 	// Reset is where a partition without a start offset begins.
 	Reset Reset
 
-	// DeadLetterTopic is empty if rejected and exhausted records are dropped.
+	// DeadLetterTopic is empty if rejected and exhausted records go to the Archive instead.
 	DeadLetterTopic string
 	// CopyRecord adds the key and value of a record to its dead letter.
 	CopyRecord bool

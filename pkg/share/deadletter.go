@@ -18,8 +18,11 @@ type Letter struct {
 	Exhausted bool
 }
 
-// HasLetters reports whether Letters would return any.
-func (p *Partition) HasLetters() bool { return p.archiving > 0 }
+// HasLetters reports whether Letters has any for the dead-letter topic.
+func (p *Partition) HasLetters() bool { return p.archiving > 0 && p.Config.DeadLetterTopic != "" }
+
+// hasLettersToArchive reports whether Letters has any for the next write, because the group has no dead-letter topic.
+func (p *Partition) hasLettersToArchive() bool { return p.archiving > 0 && !p.HasLetters() }
 
 // Letters returns the first records that wait for their dead letters, at most limit.
 func (p *Partition) Letters(limit int) (letters []Letter) {
@@ -32,11 +35,14 @@ func (p *Partition) Letters(limit int) (letters []Letter) {
 	return letters
 }
 
-// Archive finishes records from Letters, once their dead letters are stored or the group has no dead-letter topic any more.
+// Archive finishes records from Letters, once their dead letters are stored. A write may have finished them meanwhile, if the
+// group has lost its dead-letter topic.
 func (p *Partition) Archive(letters []Letter) {
 	for _, l := range letters {
-		p.finish(p.slot(l.Offset))
-		p.archiving--
+		if l.Offset >= p.start && p.slot(l.Offset).status == Archiving {
+			p.finish(p.slot(l.Offset))
+			p.archiving--
+		}
 	}
 	p.advance()
 }

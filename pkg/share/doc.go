@@ -5,11 +5,13 @@
 // last that was delivered. The window is independent of record batches. The group's coordinator stores its State as a
 // snapshot and an update, and internal/node/queues connects the two.
 //
+// A record that a member rejects, or that reaches the delivery limit, gets a dead letter. Without a dead-letter topic, the
+// coordinator lists its offset in an Archive instead, until it is redriven, a reset offers it again, or the log deletes it.
+//
 // # Invariants
 //
-//   - A record is finished only if a member has accepted or rejected it, it has reached the delivery limit, the log no
-//     longer has it, or consumers must not see it. With a dead-letter topic, a rejected or exhausted record is finished
-//     only after its dead letter is stored.
+//   - NoLoss: a record is finished only if a member has accepted it, its dead letter is stored, the same write adds it to
+//     the Archive, the log no longer has it, or consumers must not see it. A full Archive still counts the record.
 //   - A delivery counts towards the limit only if the member released the record, let its lock expire, or ended its
 //     session. One that a broker ends, by a leader change or by closing the connection, does not.
 //   - A record on its last attempt is delivered alone, to a member that has no other record. The caller establishes that

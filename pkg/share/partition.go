@@ -32,14 +32,17 @@ type Partition struct {
 	slots []slot
 	// expiry is no later than the earliest deadline of a lock.
 	expiry ident.Instant
-	// window is that of the latest Demand.
-	window int
+	// window and logStart are those of the latest acquisition.
+	window   int
+	logStart ident.Offset
 	// archiving counts the slots with that status.
 	archiving int
+	// archived has the records that are finished without dead letters, until a write has stored them.
+	archived []Letter
 
 	epoch    ident.Epoch
 	version  int32  // of the stored state
-	write    *State // in flight, or nil
+	write    *Write // in flight, or nil
 	attempts int    // of that write
 	// The write in flight includes the changes up to writing. Nothing is delivered until pausedUntil is stored.
 	changes, writing, stored, pausedUntil Sequence
@@ -93,12 +96,18 @@ func (p *Partition) Pause() {
 func (p *Partition) IsStored(s Sequence) bool { return s <= p.stored }
 
 // HasWrites reports whether NextWrite has a state to store.
-func (p *Partition) HasWrites() bool { return p.stored < p.changes }
+func (p *Partition) HasWrites() bool { return p.stored < p.changes || p.hasLettersToArchive() }
 
 // NextWrite returns the state to store. It returns the same one until Stored is called, and requires HasWrites.
-func (p *Partition) NextWrite() State {
+func (p *Partition) NextWrite() Write {
 	if p.write == nil {
-		p.write = &State{Version: p.version + 1, LeaderEpoch: p.epoch, Start: p.start, Ranges: p.ranges()}
+		if p.hasLettersToArchive() { // NoLoss: the write that finishes these records also lists them.
+			letters := p.Letters(p.archiving)
+			p.Archive(letters)
+			p.archived = append(p.archived, letters...)
+		}
+		state := State{Version: p.version + 1, LeaderEpoch: p.epoch, Start: p.start, Ranges: p.ranges()}
+		p.write = &Write{State: state, Archived: p.archived, LogStart: p.logStart}
 		p.writing, p.attempts = p.changes, 0
 	}
 	p.attempts++
@@ -107,7 +116,7 @@ func (p *Partition) NextWrite() State {
 
 // Stored reports that the coordinator has committed the state from NextWrite.
 func (p *Partition) Stored() {
-	p.version, p.stored, p.write = p.write.Version, p.writing, nil
+	p.version, p.stored, p.write, p.archived = p.write.Version, p.writing, nil, nil
 }
 
 // Refused reports that the coordinator has no room for the state from NextWrite. The next attempt may have a later one,
@@ -119,7 +128,7 @@ func (p *Partition) Refused() {
 }
 
 // Discard frees the window. Only IsStored and the methods that describe the Partition may follow.
-func (p *Partition) Discard() { p.slots, p.write, p.archiving = nil, nil, 0 }
+func (p *Partition) Discard() { p.slots, p.write, p.archived, p.archiving = nil, nil, nil, 0 }
 
 // ranges omits the current deliveries, so that a leader change does not use up the attempts of a record.
 func (p *Partition) ranges() (ranges []Range) {

@@ -23,6 +23,7 @@ type leader struct {
 	log      []Batch
 	logStart ident.Offset
 	state    State
+	archive  Archive
 	expired  int64
 }
 
@@ -45,11 +46,12 @@ func (l *leader) load(config Config) {
 func (l *leader) store() {
 	l.t.Helper()
 	for l.HasWrites() {
-		next, err := Written(l.NextWrite().WriteEntry(0))
+		write, err := ParseWrite(l.NextWrite().WriteEntry(0))
+		next := write.State
 		if store, fenced := l.state.Admit(next, ident.UnknownEpoch); !store || err != nil || next.Start < l.state.Start {
 			l.t.Fatalf("%+v does not continue %+v: %v, %v", next, l.state, err, fenced)
 		}
-		l.state = next
+		l.state, l.archive = next, l.archive.With(write.Archived, 0).Within(write.LogStart, next.End())
 		l.Stored()
 	}
 }
@@ -288,7 +290,7 @@ func TestNothingIsDeliveredBeforeTheFirstWriteOrDuringAPause(t *testing.T) {
 	if again := l.NextWrite(); again.Version != first.Version {
 		t.Fatalf("the write in flight changed from %+v to %+v", first, again)
 	}
-	l.state = first
+	l.state = first.State
 	l.Stored()
 	l.expect(all(alice), "")
 	l.store()

@@ -18,7 +18,7 @@ const (
 	acquired
 	// Finished covers Kafka's Acknowledged and Archived, which no client can tell apart.
 	Finished
-	// Archiving records wait for their dead letters.
+	// Archiving records wait for their dead letters. Without a dead-letter topic, they wait for the next write.
 	Archiving
 )
 
@@ -59,6 +59,9 @@ func (s State) Validate() error {
 	}
 	return nil
 }
+
+// End returns the offset after the last one that has been delivered or finished.
+func (s State) End() ident.Offset { return s.Start + ident.Offset(s.extent(s.Start)) }
 
 // ErrFenced rejects a write that does not continue the stored state. The writer must discard its Partition.
 var ErrFenced = errors.New("the state was reset, or written by another leader")

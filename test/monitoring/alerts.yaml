@@ -412,6 +412,25 @@ tests:
       - expr: count by (reason) (ALERTS{alertname="HighwaterQueueBlocked", alertstate="firing"})
         eval_time: 11m
         exp_samples: []
+  - name: newly archived records alert for 1 hour or until they are redriven, and not again after a failover
+    interval: 1m
+    input_series:
+      - {series: 'highwater_group_archived_records{namespace="n", replicaset="a", pod="a-0", group="failing", topic="t"}', values: 0+0x69 1+0x90}
+      - {series: 'highwater_group_archived_records{namespace="n", replicaset="a", pod="a-0", group="redriven", topic="t"}', values: 0+0x69 3+0x9 0+0x80}
+      - {series: 'highwater_group_archived_records{namespace="n", replicaset="a", pod="a-0", group="new", topic="t"}', values: _x70 2+0x90}
+      - {series: 'highwater_group_archived_records{namespace="n", replicaset="a", pod="a-0", group="moved", topic="t"}', values: 4+0x69 stale}
+      - {series: 'highwater_group_archived_records{namespace="n", replicaset="a", pod="a-1", group="moved", topic="t"}', values: _x71 4+0x90}
+      - {series: 'highwater_group_archived_records{namespace="n", replicaset="a", pod="a-0", group="healthy", topic="t"}', values: 0+0x160}
+    promql_expr_test:
+      - expr: count by (group) (ALERTS{alertname="HighwaterQueueRecordsArchived", alertstate="firing"})
+        eval_time: 75m
+        exp_samples: [{labels: '{group="failing"}', value: 1}, {labels: '{group="new"}', value: 1}, {labels: '{group="redriven"}', value: 1}]
+      - expr: count by (group) (ALERTS{alertname="HighwaterQueueRecordsArchived", alertstate="firing"})
+        eval_time: 85m
+        exp_samples: [{labels: '{group="failing"}', value: 1}, {labels: '{group="new"}', value: 1}]
+      - expr: count by (group) (ALERTS{alertname="HighwaterQueueRecordsArchived", alertstate="firing"})
+        eval_time: 135m
+        exp_samples: []
   - name: records that expire in a queue alert for 15 minutes
     interval: 1m
     input_series:

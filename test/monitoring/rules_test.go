@@ -67,7 +67,7 @@ func checkExpression(metrics map[string][]string, expression string) (problems [
 		labels = append(labels, own...)
 		isCounter := strings.HasSuffix(use[1], "_total") || name != use[1]
 		overTime := strings.Contains(expression, "predict_linear("+use[0]+",") ||
-			strings.Contains(expression, "max_over_time("+use[0]+")")
+			strings.Contains(expression, "_over_time("+use[0]+")") || strings.Contains(expression, "_over_time("+use[0]+" offset ")
 		if (isCounter || overTime) != (use[3] != "") {
 			problems = append(problems, use[1]+": a counter is used with a range, anything else is not")
 		}

@@ -10,6 +10,14 @@ var queueMutants = []overlay{
 		to:   "if s.status == Archiving { s.status = Finished }; if s.status != Available || s.deliveries > 0 {",
 	},
 	{
+		name: "archive-omits-record", mistake: "a write finishes a record without listing it in the archive", within: 100,
+		file: "pkg/share/partition.go", from: "append(p.archived, letters...)", to: "append(p.archived, letters[1:]...)",
+	},
+	{
+		name: "archive-not-loaded", mistake: "a new coordinator forgets the archive", within: 100,
+		file: "pkg/group/share_archive.go", from: "g.shareState(id); !exists {", to: "g.shareState(id); exists {",
+	},
+	{
 		name: "any-state-version", mistake: "the coordinator stores a state of any version", within: 100,
 		file: "pkg/share/state.go", from: "next.Version == s.Version+1 &&", to: "next.Version != s.Version &&",
 	},

@@ -1,6 +1,7 @@
 package deadletters
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"io"
@@ -15,9 +16,12 @@ import (
 
 // List is the output of dead-letters.
 type List struct {
-	Queue           string   `json:"queue"`
+	Queue string `json:"queue"`
+	// DeadLetterTopic is empty if the queue has none.
 	DeadLetterTopic string   `json:"deadLetterTopic"`
 	Letters         []Letter `json:"letters"`
+	// Unlisted is as of the start of the command, and ignores the filters.
+	Unlisted []Unlisted `json:"unlisted,omitempty"`
 }
 
 // ListCommand returns the dead-letters command. completeQueue completes its argument.
@@ -31,21 +35,25 @@ func ListCommand(s *session.Session, completeQueue cobra.CompletionFunc) *cobra.
 dead-letter topic, and ORIGIN the topic, partition and offset of the record. CAUSE is rejected if a consumer rejected the
 record, and exhausted if it reached the delivery limit. COPY shows whether the letter has the record's content.
 
-With ACLs, the principal needs Read on the dead-letter topic, Describe on the group GROUP.redrive, and either DescribeConfigs
-on the group or --from-topic.`,
+A group without a dead-letter topic archives such records where they are. They are listed too, with their origin as the ID,
+until they are redriven or their topic deletes them. The exit code is 4 if more were archived than can be listed.
+
+With ACLs, the principal needs either DescribeConfigs on the group or --from-topic. Archived records need Describe on the
+group and their topic. A dead-letter topic needs Read, and Describe on the group GROUP.redrive.`,
 		Example:           fmt.Sprintf("  %[1]s queues dead-letters workers\n  %[1]s queues dead-letters workers --cause exhausted --from-timestamp 2h -o json", s.Program),
 		ValidArgsFunction: completeQueue,
 	}
 	format.AddFlag(cmd)
 	return bind(s, cmd, func(_ context.Context, q *queue, selected []Letter) error {
-		err := format.Print(s.Out, List{q.name, q.topic, selected}, func(w io.Writer) { renderLetters(w, selected, len(selected)) })
+		list := List{q.name, q.topic, selected, q.unlisted}
+		err := format.Print(s.Out, list, func(w io.Writer) { renderLetters(w, selected, len(selected)) })
 		if len(selected) > 0 && format == "" {
 			first := selected[0].ID
-			read := []string{"consume", q.topic, "-p", fmt.Sprint(first.Partition), "--offset", fmt.Sprint(first.Offset), "-c", "1"}
+			read := []string{"consume", cmp.Or(first.Topic, q.topic), "-p", fmt.Sprint(first.Partition), "--offset", fmt.Sprint(first.Offset), "-c", "1"}
 			fmt.Fprintf(s.ErrOut, "To read the first, run: %s\nTo send them back, see: %s queues redrive --help\n",
 				s.Suggest(append(read, s.ClientArgs()...)...), s.Program)
 		}
-		return err
+		return cmp.Or(err, s.Warn(list.warnings()))
 	})
 }
 
@@ -62,12 +70,13 @@ Every group on a topic receives what is written to it, so the command stops if a
 group a duplicate, create a retry topic, subscribe only this queue's consumers to it, and pass --to-topic. A compacted topic is
 never a destination. Each record gets the headers ` + groupHeader + ` and ` + originHeader + `.
 
-The dead letters stay in their topic, and the consumer group GROUP.redrive records which are redriven. Repeating the command
-sends only the rest. An interruption loses none, but a crash can send up to ` + fmt.Sprint(lettersPerBatch) + ` twice. The exit code is 4 if
+The dead letters stay in their topic, and the consumer group GROUP.redrive records which are redriven. An archived record
+leaves the list instead. Repeating the command sends only the rest.
+An interruption loses none, but a crash can send up to ` + fmt.Sprint(lettersPerBatch) + ` twice. The exit code is 4 if
 letters were skipped, for example because retention has deleted a record that has no copy.
 
-With ACLs, the principal needs those of dead-letters, Describe on the group, Read on the group GROUP.redrive and on the
-queue's topics, and Write on the destination.`,
+With ACLs, the principal needs those of dead-letters, Describe on the group, Read on the queue's topics, and Write on the
+destination. It also needs Read on the group GROUP.redrive for a dead-letter topic, and on the group for archived records.`,
 		Example: fmt.Sprintf(`  %[1]s queues redrive workers --dry-run
   %[1]s queues redrive workers --id 0/17 --id 0/21
   %[1]s queues redrive workers --cause exhausted --to-topic jobs.retry --yes`, s.Program),
@@ -84,14 +93,14 @@ func bind(s *session.Session, cmd *cobra.Command, run func(context.Context, *que
 	var f filter
 	var fromTopic string
 	flags := cmd.Flags()
-	flags.Func("id", "only the letter with this `PARTITION/OFFSET`; can be repeated", f.addID)
+	flags.Func("id", "only the letter with this `ID`; can be repeated", f.addID)
 	flags.Func("cause", "only the letters with this `cause`: rejected or exhausted", f.setCause)
 	topicFlag(s, cmd, &f.topic, "topic", "only the letters whose origin is this `topic`")
 	flags.Var(&f.from, "from-timestamp", "only the letters from this time on: "+session.TimeForms)
 	flags.Var(&f.to, "to-timestamp", "only the letters before this time")
 	flags.Func("count", "only this `number` of letters, the oldest", f.setCount)
 	flags.BoolVar(&f.redriven, "include-redriven", false, "also the letters that have been redriven")
-	topicFlag(s, cmd, &fromTopic, "from-topic", "the dead-letter `topic` (default: the one in the group's config)")
+	topicFlag(s, cmd, &fromTopic, "from-topic", "read only this dead-letter `topic` (default: the one in the group's config, and the archived records)")
 	session.CompleteValues(cmd, map[string][]string{
 		"cause": {string(Rejected), string(Exhausted)}, "id": nil, "from-timestamp": nil, "to-timestamp": nil, "count": nil,
 	})

@@ -5,6 +5,9 @@
 // A redrive chooses and checks their destinations (plan.go), and then sends them in batches (send.go). It stores which
 // letters it has sent as offsets of the consumer group QUEUE.redrive (progress.go).
 //
+// The records that a queue has archived for lack of a dead-letter topic join the scan as letters without a copy. The group's
+// coordinator lists them, and removes those that a redrive has sent (archive.go).
+//
 // # Invariants
 //
 //   - A letter counts as redriven only after all in-sync replicas of its destination have its record. An interruption

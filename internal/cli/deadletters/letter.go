@@ -29,26 +29,40 @@ const (
 	Exhausted Cause = "exhausted"
 )
 
-// ID is the place of a letter in the dead-letter topic. Its text is PARTITION/OFFSET.
+func causeOf(exhausted bool) Cause {
+	if exhausted {
+		return Exhausted
+	}
+	return Rejected
+}
+
+// ID is the place of a letter in the dead-letter topic, with the text PARTITION/OFFSET. That of an archived record is its origin,
+// with the text TOPIC/PARTITION/OFFSET.
 type ID struct {
+	// Topic is set only for an archived record.
+	Topic     string
 	Partition int32
 	Offset    int64
 }
 
-func (id ID) String() string { return fmt.Sprintf("%d/%d", id.Partition, id.Offset) }
+func (id ID) String() string { return strings.TrimPrefix(Place(id).String(), "/") }
 
 // MarshalText implements encoding.TextMarshaler.
 func (id ID) MarshalText() ([]byte, error) { return []byte(id.String()), nil }
 
 // UnmarshalText implements encoding.TextUnmarshaler.
 func (id *ID) UnmarshalText(text []byte) error {
-	index, number, _ := strings.Cut(string(text), "/")
+	topic, rest := "", string(text)
+	if strings.Count(rest, "/") == 2 {
+		topic, rest, _ = strings.Cut(rest, "/")
+	}
+	index, number, _ := strings.Cut(rest, "/")
 	partition, partitionErr := strconv.ParseUint(index, 10, 31)
 	offset, offsetErr := strconv.ParseUint(number, 10, 63)
 	if partitionErr != nil || offsetErr != nil {
-		return errors.New("use an ID that dead-letters lists, such as 0/17")
+		return errors.New("use an ID that dead-letters lists, such as 0/17 or orders/0/17")
 	}
-	*id = ID{int32(partition), int64(offset)}
+	*id = ID{topic, int32(partition), int64(offset)}
 	return nil
 }
 
@@ -65,7 +79,7 @@ func (p Place) key() partitionstate.Key {
 	return partitionstate.Key{Topic: p.Topic, Index: p.Partition}
 }
 
-// Letter describes a dead letter.
+// Letter describes a dead letter or an archived record.
 type Letter struct {
 	ID ID `json:"id"`
 	// Time is when the letter was written.
@@ -84,6 +98,8 @@ type Letter struct {
 	settles span
 }
 
+func (l Letter) isArchived() bool { return l.ID.Topic != "" }
+
 // parse returns a dead letter of the queue with its copy of the record, or false for any other record.
 func parse(r *kgo.Record, queue string) (l Letter, copied *kgo.Record, ok bool) {
 	headers := make([]batch.RecordHeader, len(r.Headers))
@@ -99,11 +115,8 @@ func parse(r *kgo.Record, queue string) (l Letter, copied *kgo.Record, ok bool) 
 		copied.Key = nil
 	}
 	l = Letter{
-		ID: ID{r.Partition, r.Offset}, Time: r.Timestamp.UTC(), Origin: Place{origin.Topic, origin.Partition, int64(letter.Offset)},
-		Cause: Rejected, Deliveries: letter.Deliveries, Copy: copied.Key != nil || len(r.Value) > 0 || own > 0, topicID: origin.TopicID,
-	}
-	if letter.Exhausted {
-		l.Cause = Exhausted
+		ID: ID{"", r.Partition, r.Offset}, Time: r.Timestamp.UTC(), Origin: Place{origin.Topic, origin.Partition, int64(letter.Offset)},
+		Cause: causeOf(letter.Exhausted), Deliveries: letter.Deliveries, Copy: copied.Key != nil || len(r.Value) > 0 || own > 0, topicID: origin.TopicID,
 	}
 	return l, copied, true
 }
@@ -170,7 +183,8 @@ func (f *filter) apply(all []Letter) ([]Letter, error) {
 		}
 	}
 	slices.SortFunc(selected, func(a, b Letter) int {
-		return cmp.Or(a.Time.Compare(b.Time), cmp.Compare(a.ID.Partition, b.ID.Partition), cmp.Compare(a.ID.Offset, b.ID.Offset))
+		return cmp.Or(a.Time.Compare(b.Time), cmp.Compare(a.ID.Topic, b.ID.Topic),
+			cmp.Compare(a.ID.Partition, b.ID.Partition), cmp.Compare(a.ID.Offset, b.ID.Offset))
 	})
 	if f.count > 0 {
 		selected = selected[:min(f.count, len(selected))]

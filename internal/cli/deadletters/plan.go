@@ -72,7 +72,7 @@ func (o *redriveOptions) plan(ctx context.Context, q *queue, selected []Letter) 
 			q.SuggestOn("queues", "reset", q.name, "--to", "end", "--topic", o.toTopic, "--allow-new-topics"))
 	}
 	r := &Redrive{
-		List: List{q.name, q.topic, []Letter{}}, Destinations: []Destination{}, Skipped: []Skipped{},
+		List: List{q.name, q.topic, []Letter{}, q.unlisted}, Destinations: []Destination{}, Skipped: []Skipped{},
 		started: started, topicIDs: topicIDs, toTopic: o.toTopic, sent: map[ID]bool{},
 	}
 	counts := r.admit(selected)
@@ -131,7 +131,7 @@ func (r *Redrive) admit(selected []Letter) map[string]int {
 		switch {
 		case !r.consumes(l.Origin) && (r.toTopic == "" || !l.Copy):
 			r.skip(l, fmt.Sprintf("the queue has no offset in %s, or the client may not Describe that topic; a letter with a copy can go to --to-topic", l.Origin.key()))
-		case !l.Copy && destination != l.Origin.Topic && l.Origin.Offset >= r.started[l.Origin.Topic][l.Origin.Partition]:
+		case !l.Copy && !l.isArchived() && destination != l.Origin.Topic && l.Origin.Offset >= r.started[l.Origin.Topic][l.Origin.Partition]:
 			r.skip(l, fmt.Sprintf("the letter has no copy, and the queue has not passed its record in %s; try again once it has finished the earlier records", l.Origin.key()))
 		default:
 			r.Letters = append(r.Letters, l)
@@ -242,8 +242,9 @@ func (r *Redrive) render(w io.Writer) {
 	session.Section(w, "Effects", lines)
 }
 
-// warnings summarizes Skipped by reason.
-func (r *Redrive) warnings() (lines []string) {
+// warnings describes Unlisted, and summarizes Skipped by reason.
+func (r *Redrive) warnings() []string {
+	lines := r.List.warnings()
 	byReason := map[string][]ID{}
 	for _, s := range r.Skipped {
 		byReason[s.Reason] = append(byReason[s.Reason], s.ID)

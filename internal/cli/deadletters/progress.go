@@ -158,6 +158,9 @@ var errScattered = errors.New("the selected letters are too scattered among the 
 func (p progress) after(letters []Letter) (progress, error) {
 	changed := progress{}
 	for _, l := range letters {
+		if l.isArchived() {
+			continue
+		}
 		s, copied := changed[l.ID.Partition]
 		if !copied {
 			s = slices.Clone(p[l.ID.Partition])

@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 	"time"
 
@@ -21,13 +22,14 @@ import (
 	"github.com/highwater-io/highwater/pkg/kafka/brokerconfig"
 )
 
-// queue is a share group with its dead-letter topic.
+// queue is a share group with its dead-letter topic and its archives.
 type queue struct {
 	reader
 	name string
-	// scan sets progress, and topic unless the user has.
+	// scan sets progress and unlisted, and topic unless the user has. topic stays empty if the queue has none.
 	topic    string
 	progress progress
+	unlisted []Unlisted
 	// resumable means that the same command selects only the letters that a redrive has not sent.
 	resumable bool
 }
@@ -35,8 +37,23 @@ type queue struct {
 // progressGroup starts with the queue's name, so that a tenant's prefix covers it.
 func (q *queue) progressGroup() string { return q.name + ".redrive" }
 
-// scan returns the queue's letters up to the current end of its topic. It may omit redriven ones unless all is set.
-func (q *queue) scan(ctx context.Context, all bool) (letters []Letter, err error) {
+// scan returns the queue's archived records and dead letters, or only the latter if the user has named a topic. It may omit
+// redriven ones unless all is set.
+func (q *queue) scan(ctx context.Context, all bool) (archived []Letter, err error) {
+	if q.topic == "" {
+		if q.topic, err = q.configuredTopic(ctx); err != nil {
+			return nil, err
+		}
+		if archived, err = q.scanArchives(ctx); err != nil || q.topic == "" {
+			return archived, err
+		}
+	}
+	letters, err := q.scanTopic(ctx, all)
+	return append(letters, archived...), err
+}
+
+// scanTopic returns the letters up to the current end of the dead-letter topic.
+func (q *queue) scanTopic(ctx context.Context, all bool) (letters []Letter, err error) {
 	starts, ends, err := q.open(ctx)
 	if err != nil {
 		return nil, err
@@ -73,15 +90,10 @@ func (q *queue) scan(ctx context.Context, all bool) (letters []Letter, err error
 	return letters, err
 }
 
-// open finds the dead-letter topic, loads the progress, and returns the bounds of the partitions.
+// open loads the progress, and returns the bounds of the dead-letter topic's partitions.
 func (q *queue) open(ctx context.Context) (starts, ends map[int32]int64, err error) {
 	ctx, cancel := q.WithTimeout(ctx)
 	defer cancel()
-	if q.topic == "" {
-		if q.topic, err = q.configuredTopic(ctx); err != nil {
-			return nil, nil, err
-		}
-	}
 	admin := kadm.NewClient(q.client)
 	metadata, err := admin.Metadata(ctx, q.topic)
 	switch err = cmp.Or(err, metadata.Topics.Error()); {
@@ -112,7 +124,10 @@ func (q *queue) open(ctx context.Context) (starts, ends map[int32]int64, err err
 	return first[q.topic], last[q.topic], nil
 }
 
+// configuredTopic returns "" if the group has no dead-letter topic.
 func (q *queue) configuredTopic(ctx context.Context) (string, error) {
+	ctx, cancel := q.WithTimeout(ctx)
+	defer cancel()
 	request := kmsg.DescribeConfigsRequest{Resources: []kmsg.DescribeConfigsRequestResource{{
 		ResourceType: kmsg.ConfigResourceTypeGroupConfig, ResourceName: q.name, ConfigNames: []string{brokerconfig.DeadLetterTopic},
 	}}}
@@ -130,9 +145,6 @@ func (q *queue) configuredTopic(ctx context.Context) (string, error) {
 			q.cluster.MissingACL(hwv1alpha1.OperationDescribeConfigs, hwv1alpha1.ResourceGroup, q.name))
 	case err != nil:
 		return "", fmt.Errorf("read the configs of group %q: %w", q.name, err)
-	case topic == "":
-		return "", fmt.Errorf("group %q has no dead-letter topic; check its name and its config %s, or pass a former topic with --from-topic",
-			q.name, brokerconfig.DeadLetterTopic)
 	}
 	return topic, nil
 }
@@ -146,6 +158,31 @@ func withRetention() kgo.Opt {
 	versions := kversion.Stable()
 	versions.SetMaxKeyVersion(kmsg.OffsetCommit.Int16(), 4)
 	return kgo.MaxVersions(versions)
+}
+
+// markRedriven stores that letters have been sent. The client needs withRetention.
+func (q *queue) markRedriven(ctx context.Context, client *kgo.Client, sent []Letter) error {
+	changed, err := q.progress.after(sent)
+	if err == nil {
+		err = q.commit(ctx, client, changed)
+	}
+	archived := slices.DeleteFunc(slices.Clone(sent), func(l Letter) bool { return !l.isArchived() })
+	if len(archived) > 0 {
+		err = errors.Join(err, q.removeRedriven(ctx, archived))
+	}
+	return err
+}
+
+// checkMarking changes nothing, but fails if the client may not mark the letters as redriven.
+func (q *queue) checkMarking(ctx context.Context, client *kgo.Client, letters []Letter) (err error) {
+	if i := slices.IndexFunc(letters, func(l Letter) bool { return !l.isArchived() }); i >= 0 {
+		index := letters[i].ID.Partition
+		err = q.commit(ctx, client, progress{index: q.progress[index]})
+	}
+	if err == nil && slices.ContainsFunc(letters, Letter.isArchived) {
+		err = q.removeRedriven(ctx, nil)
+	}
+	return err
 }
 
 // commit stores some partitions of the progress. The client needs withRetention.

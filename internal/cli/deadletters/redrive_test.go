@@ -64,8 +64,8 @@ func TestLetterFromATopicOfOthersIsNeitherReadNorSentThere(t *testing.T) {
 }
 
 func TestInterruptedSelectionNamesTheLettersThatRemain(t *testing.T) {
-	r := Redrive{List: List{Letters: []Letter{{ID: ID{0, 1}}, {ID: ID{0, 2}}, {ID: ID{1, 7}}}}, sent: map[ID]bool{{0, 1}: true}}
-	if got := r.rest(false); got != " with --id 0/2,1/7 in place of any other --id" || r.rest(true) != "" {
+	r := Redrive{List: List{Letters: []Letter{{ID: ID{"", 0, 1}}, {ID: ID{"", 0, 2}}, {ID: ID{"jobs", 1, 7}}}}, sent: map[ID]bool{{"", 0, 1}: true}}
+	if got := r.rest(false); got != " with --id 0/2,jobs/1/7 in place of any other --id" || r.rest(true) != "" {
 		t.Errorf("got %q, and %q for a command that resumes by itself", got, r.rest(true))
 	}
 }

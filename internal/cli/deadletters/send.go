@@ -101,9 +101,7 @@ func (r *Redrive) send(ctx context.Context, q *queue) error {
 		return err
 	}
 	defer producer.Close()
-	// This changes nothing, but fails before any record is sent that could not be recorded.
-	first := r.Letters[0].ID.Partition
-	if err := q.commit(ctx, producer, progress{first: q.progress[first]}); err != nil {
+	if err := q.checkMarking(ctx, producer, r.Letters); err != nil {
 		return err
 	}
 	for batch := range slices.Chunk(r.Letters, lettersPerBatch) {
@@ -131,7 +129,9 @@ func (r *Redrive) load(ctx context.Context, q *queue, batch []Letter) (result lo
 	place := func(l Letter) Place { return Place{q.topic, l.ID.Partition, l.ID.Offset} }
 	var places, origins []Place
 	for _, l := range batch {
-		places = append(places, place(l))
+		if !l.isArchived() {
+			places = append(places, place(l))
+		}
 	}
 	stored, err := q.lookUp(ctx, places)
 	if err != nil {
@@ -140,7 +140,8 @@ func (r *Redrive) load(ctx context.Context, q *queue, batch []Letter) (result lo
 	for _, l := range batch {
 		// Without --to-topic, a copy is compared with its original. An empty value may also stand for a null one, in a
 		// compacted dead-letter topic.
-		if letter := stored[place(l)]; letter != nil && (r.toTopic == "" || len(letter.Value) == 0) && r.consumes(l.Origin) {
+		letter := stored[place(l)]
+		if l.isArchived() || letter != nil && (r.toTopic == "" || len(letter.Value) == 0) && r.consumes(l.Origin) {
 			origins = append(origins, l.Origin)
 		}
 	}
@@ -171,6 +172,10 @@ func (r *Redrive) rebuild(l Letter, stored, original *kgo.Record) (*kgo.Record, 
 		_, content, _ = parse(stored, r.Queue)
 	}
 	switch {
+	case l.isArchived() && (original == nil || r.hasOtherID(l)):
+		return nil, errors.New("the topic no longer has the archived record")
+	case l.isArchived():
+		content = original
 	case content == nil:
 		return nil, errors.New("the dead-letter topic has deleted the letter in the meantime")
 	case l.Copy && original != nil && sameContent(content, original):
@@ -242,10 +247,7 @@ func (r *Redrive) sendBatch(ctx context.Context, q *queue, producer *kgo.Client,
 		}
 	}
 	r.Sent += len(sent)
-	changed, err := q.progress.after(sent)
-	if err == nil {
-		err = q.commit(ctx, producer, changed)
-	}
+	err := q.markRedriven(ctx, producer, sent)
 	if err != nil {
 		err = fmt.Errorf("%w\nThe next redrive may repeat the last %s", err, session.Count(len(sent), "record"))
 	}

@@ -7,6 +7,7 @@ import (
 	"maps"
 	"net/url"
 	"slices"
+	"sync"
 
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kgo"
@@ -15,6 +16,7 @@ import (
 	"github.com/highwater-io/highwater/internal/cli/session"
 	"github.com/highwater-io/highwater/pkg/kafka/visible"
 	"github.com/highwater-io/highwater/pkg/nodeapi"
+	"github.com/highwater-io/highwater/pkg/share"
 )
 
 // queueObservation holds the brokers' responses. A group or topic is missing from a map if its request failed.
@@ -26,6 +28,7 @@ type queueObservation struct {
 	ages      observedAges
 	// readCommitted has the groups with that isolation level.
 	readCommitted map[string]bool
+	archives      map[session.GroupPartition]share.Archive
 	// leaders may have responded to the viewer, not to the client's principal. They may add only to the partitions in offsets.
 	leaders map[int32]session.NodeResult[nodeapi.QueueList]
 	// withoutLocks means that the leaders were not queried, because the report does not show locks.
@@ -54,15 +57,18 @@ func describeQueues(ctx context.Context, client *kgo.Client, groups listing) *qu
 	return o
 }
 
-// collectQueues is describeQueues with the locks and the lag in time.
+// collectQueues is describeQueues with the locks, the archives and the lag in time.
 func (r request) collectQueues(ctx context.Context, client *kgo.Client) (*queueObservation, error) {
 	groups, err := r.list(ctx, client)
 	if err != nil {
 		return nil, err
 	}
 	o := describeQueues(ctx, client, groups)
+	var archives sync.WaitGroup // It waits for the same leaders as the other requests. The report shows what is missing.
+	archives.Go(func() { o.archives, _ = session.Archives(ctx, client, slices.Collect(maps.Keys(o.offsets))...) })
 	o.queryLeaders(ctx, kadm.NewClient(client), r.windowReader(ctx, client))
 	o.observeAges(ctx, client)
+	archives.Wait()
 	if errors.Is(ctx.Err(), context.Canceled) {
 		return nil, ctx.Err()
 	}

@@ -21,6 +21,7 @@ func QueuesCommand(s *session.Session) *cobra.Command {
 		Short:   "Show, reset or delete share groups, and redrive their dead letters",
 		Long: `List the share groups with their members, lag, locked records and pending dead letters, and what blocks them.
 With a name, show the group's members and each partition. LAG-TIME is the age of the oldest unfinished record.
+ARCHIVED counts the records that have failed in a group without a dead-letter topic. dead-letters lists them.
 
 The exit code is 4 if a queue is blocked, or if a value is unknown because a broker is unavailable.`,
 		Example: fmt.Sprintf("  %[1]s queues\n  %[1]s queues workers -o json", s.Program),
@@ -44,6 +45,10 @@ func runQueues(ctx context.Context, r request, client *kgo.Client) error {
 		return err
 	}
 	printNotes(r.ErrOut, report.Notes)
+	failed := slices.IndexFunc(report.Queues, func(q Queue) bool { return q.Archived != nil && *q.Archived > 0 })
+	if failed >= 0 && r.format == "" {
+		fmt.Fprintln(r.ErrOut, "To list the archived records, run:", session.Text(r.Suggest("queues", "dead-letters", report.Queues[failed].Name)))
+	}
 	err = r.warn(&observed.listing, report.Problems)
 	if leaders := slices.Sorted(maps.Keys(observed.leaders)); len(leaders) > 0 {
 		fmt.Fprint(r.ErrOut, session.Remedy(observed.leaders[leaders[0]].Err)) // A missing permission fails all of them.

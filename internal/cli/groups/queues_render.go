@@ -17,14 +17,15 @@ func renderQueues(w io.Writer, queues []Queue) {
 		fmt.Fprintln(w, "No share groups.")
 		return
 	}
-	table := session.NewTable(w, "GROUP", "STATE", "MEMBERS", "LAG", "LAG-TIME", "LOCKED", "PENDING-DEAD-LETTERS", "BLOCKED", "TOPICS")
+	table := session.NewTable(w, "GROUP", "STATE", "MEMBERS", "LAG", "LAG-TIME", "LOCKED", "PENDING-DEAD-LETTERS", "ARCHIVED", "BLOCKED", "TOPICS")
 	for _, q := range queues {
 		var topics []string
 		for _, p := range q.Partitions {
 			topics = append(topics, p.Topic)
 		}
 		table.Row(q.Name, q.State, memberCount(q.Members), lagText(q.Lag, q.Partitions), lagTimeText(q.LagSeconds, mayHaveStarted(q.Partitions)),
-			count(q.Locked), count(q.PendingDeadLetters), blockedText(strings.Join(q.blockReasons(), ","), q.Backlog), topicsText(topics))
+			count(q.Locked), count(q.PendingDeadLetters), count(q.Archived),
+			blockedText(strings.Join(q.blockReasons(), ","), q.Backlog), topicsText(topics))
 	}
 	table.Flush()
 }
@@ -52,7 +53,7 @@ func renderQueue(w io.Writer, q Queue) {
 	fmt.Fprintln(w)
 	var blocks []string
 	table := session.NewTable(w,
-		"TOPIC", "PARTITION", "LEADER", "START", "LAG", "LAG-TIME", "LOCKED", "PENDING-DEAD-LETTERS", "BLOCKED")
+		"TOPIC", "PARTITION", "LEADER", "START", "LAG", "LAG-TIME", "LOCKED", "PENDING-DEAD-LETTERS", "ARCHIVED", "BLOCKED")
 	for _, p := range q.Partitions {
 		var leader, reason string
 		if p.Leader != noLeader {
@@ -66,7 +67,8 @@ func renderQueue(w io.Writer, q Queue) {
 			reason, blocks = b.Reason, append(blocks, place+": "+b.Message)
 		}
 		table.Row(p.Topic, p.Partition, leader, optional(p.StartOffset), lagText(p.Lag, []QueuePartition{p}),
-			lagTimeText(p.LagSeconds, p.started()), count(p.Locked), count(p.PendingDeadLetters), blockedText(reason, p.Backlog))
+			lagTimeText(p.LagSeconds, p.started()), count(p.Locked), count(p.PendingDeadLetters), count(p.Archived),
+			blockedText(reason, p.Backlog))
 	}
 	table.Flush()
 	session.Section(w, "Blocked", blocks)

@@ -9,6 +9,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kadm"
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
+	"github.com/highwater-io/highwater/internal/cli/session"
 	"github.com/highwater-io/highwater/pkg/ident"
 	"github.com/highwater-io/highwater/pkg/nodeapi"
 )
@@ -29,6 +30,8 @@ type Queue struct {
 	Coordinator int32  `json:"coordinator"`
 	// Backlog has the sums over the partitions.
 	Backlog
+	// Archived is the sum over the partitions, or nil if that is unknown.
+	Archived *int64 `json:"archived"`
 	// LagSeconds is the largest of the partitions with a start offset. It is nil if there are none, or if one is unknown.
 	LagSeconds *float64         `json:"lagSeconds"`
 	Members    []Member         `json:"members"`
@@ -52,6 +55,8 @@ type QueuePartition struct {
 	// StartOffset is the first offset that is not finished. It is nil until the group's first fetch.
 	StartOffset *int64 `json:"startOffset"`
 	Backlog
+	// Archived counts the records that have failed without a dead-letter topic, and can be redriven. It is nil if that is unknown.
+	Archived *int64 `json:"archived"`
 	// LagSeconds is the age of the first record that is not finished, or 0 if there is none. It is nil if that is unknown.
 	LagSeconds *float64 `json:"lagSeconds"`
 	// Blocked is nil if the partition makes progress, or if Locked is unknown.
@@ -116,11 +121,12 @@ func (r *queueReporter) queue(listed kadm.ListedGroup) Queue {
 		return q
 	}
 	q.Partitions, q.Backlog = []QueuePartition{}, Backlog{new(int64), new(int64), new(int64)}
-	q.LagSeconds = new(float64)
+	q.LagSeconds, q.Archived = new(float64), new(int64)
 	for _, offset := range stored.Offsets.Sorted() {
 		p := r.partition(q.Name, offset)
 		q.Partitions = append(q.Partitions, p)
 		q.Locked, q.PendingDeadLetters = sum(q.Locked, p.Locked), sum(q.PendingDeadLetters, p.PendingDeadLetters)
+		q.Archived = sum(q.Archived, p.Archived)
 		if p.started() {
 			q.Lag, q.LagSeconds = sum(q.Lag, p.Lag), longer(q.LagSeconds, p.LagSeconds)
 		}
@@ -156,6 +162,10 @@ func (r *queueReporter) partition(group string, offset kadm.ShareOffset) QueuePa
 		p.StartOffset = &offset.StartOffset
 		p.Lag, p.LagSeconds = r.ages.lag(r.startOf(group, offset), &offset.Lag, r.ageGaps)
 	}
+	id := ident.TopicPartition{Topic: ident.UUID(offset.TopicID), Index: p.Partition}
+	if archive, known := r.archives[session.GroupPartition{Group: group, Topic: p.Topic, ID: id}]; known {
+		p.Archived = new(archive.Count())
+	}
 	if r.withoutLocks {
 		return p
 	}
@@ -163,7 +173,6 @@ func (r *queueReporter) partition(group string, offset kadm.ShareOffset) QueuePa
 		p.Leader = detail.Leader
 	}
 	// JSON has replaced each invalid byte of the group's id, as the conversion to runes does.
-	id := ident.TopicPartition{Topic: ident.UUID(offset.TopicID), Index: p.Partition}
 	window, loaded := r.windows[windowKey{p.Leader, string([]rune(group)), id}]
 	switch leader := r.leaders[p.Leader]; {
 	case p.Leader == noLeader:

@@ -13,6 +13,7 @@ import (
 	"github.com/highwater-io/highwater/internal/cli/session"
 	"github.com/highwater-io/highwater/pkg/ident"
 	"github.com/highwater-io/highwater/pkg/nodeapi"
+	"github.com/highwater-io/highwater/pkg/share"
 )
 
 type leaderResult = session.NodeResult[nodeapi.QueueList]
@@ -36,6 +37,9 @@ func observedQueues(t *testing.T) *queueObservation {
 	offset := func(partition int32, start, lag int64) kadm.ShareOffset {
 		return kadm.ShareOffset{Topic: "orders", TopicID: kadm.TopicID{1}, Partition: partition, StartOffset: start, Lag: lag}
 	}
+	archiveOf := func(index int32) session.GroupPartition {
+		return session.GroupPartition{Group: workers, Topic: "orders", ID: ident.TopicPartition{Topic: ident.UUID{1}, Index: index}}
+	}
 	failing := window(workers, 1, 1, 1)
 	failing.Archiving = 2
 	failing.Blocked = &nodeapi.QueueBlock{Reason: nodeapi.QueueDeadLetterFailing, Offset: 7, Message: "create it\x1b"}
@@ -47,6 +51,9 @@ func observedQueues(t *testing.T) *queueObservation {
 		offsets: kadm.DescribedShareGroupsOffsets{workers: {Offsets: kadm.ShareOffsets{
 			"orders": {0: offset(0, 4, 6), 1: offset(1, 7, 15), 2: offset(2, -1, -1)},
 		}}},
+		archives: map[session.GroupPartition]share.Archive{
+			archiveOf(0): {{First: 1, Last: 2}}, archiveOf(1): {{First: 0, Last: 5, Unlisted: 1}}, archiveOf(2): nil,
+		},
 		topics: kadm.TopicDetails{
 			"orders": {Partitions: kadm.PartitionDetails{0: {Leader: 0}, 1: {Leader: 1}, 2: {Leader: 1}}},
 		},
@@ -65,8 +72,8 @@ func TestQueuesShowOnlyTheLocksOfTheClientsPartitions(t *testing.T) {
 	var out strings.Builder
 	renderQueues(&out, report.Queues)
 	renderQueue(&out, report.Queues[0])
-	want := `GROUP          STATE    MEMBERS   LAG   LAG-TIME   LOCKED   PENDING-DEAD-LETTERS   BLOCKED             TOPICS
-work\x1b\xff   Stable   1         21    5m         5        2                      DeadLetterFailing   orders
+	want := `GROUP          STATE    MEMBERS   LAG   LAG-TIME   LOCKED   PENDING-DEAD-LETTERS   ARCHIVED   BLOCKED             TOPICS
+work\x1b\xff   Stable   1         21    5m         5        2                      3          DeadLetterFailing   orders
 Group:         work\x1b\xff
 State:         Stable
 Coordinator:   broker 2
@@ -76,10 +83,10 @@ Lag time:      5m
 MEMBER   CLIENT   HOST        ASSIGNMENT
 m1       app      /10.0.0.1   orders:0,1
 
-TOPIC    PARTITION   LEADER   START   LAG   LAG-TIME   LOCKED   PENDING-DEAD-LETTERS   BLOCKED
-orders   0           0        4       6     1s         4        0                      -
-orders   1           1        7       15    5m         1        2                      DeadLetterFailing
-orders   2           1        -       -     -          0        0                      -
+TOPIC    PARTITION   LEADER   START   LAG   LAG-TIME   LOCKED   PENDING-DEAD-LETTERS   ARCHIVED   BLOCKED
+orders   0           0        4       6     1s         4        0                      2          -
+orders   1           1        7       15    5m         1        2                      1          DeadLetterFailing
+orders   2           1        -       -     -          0        0                      0          -
 
 Blocked:
   - orders/1 at offset 7: create it\x1b
@@ -110,23 +117,23 @@ func TestWhatABrokerDoesNotReportIsUnknown(t *testing.T) {
 		problem, row string
 		fail         func(*queueObservation)
 	}{
-		{"broker 1 are unknown: too old (orders:1,2)", "1 21 5m unknown unknown unknown orders", func(o *queueObservation) {
+		{"broker 1 are unknown: too old (orders:1,2)", "1 21 5m unknown unknown 3 unknown orders", func(o *queueObservation) {
 			o.leaders[1] = leaderResult{Err: errors.New("too old")}
 		}},
-		{"name a group (orders:2)", "1 21 5m unknown unknown DeadLetterFailing orders", func(o *queueObservation) {
+		{"name a group (orders:2)", "1 21 5m unknown unknown 3 DeadLetterFailing orders", func(o *queueObservation) {
 			o.leaders[1] = leaderResult{Value: nodeapi.QueueList{Queues: o.leaders[1].Value.Queues, Truncated: true}}
 		}},
-		{"no leader was found (orders:0,1,2)", "1 21 5m unknown unknown unknown orders", func(o *queueObservation) {
+		{"no leader was found (orders:0,1,2)", "1 21 5m unknown unknown 3 unknown orders", func(o *queueObservation) {
 			o.topics = nil
 		}},
-		{"has not loaded the group's state (orders:0)", "1 21 5m 1 unknown DeadLetterFailing orders", func(o *queueObservation) {
+		{"has not loaded the group's state (orders:0)", "1 21 5m 1 unknown 3 DeadLetterFailing orders", func(o *queueObservation) {
 			o.leaders[0].Value.Queues[0].Start = ident.UnknownOffset
 		}},
-		{"an end offset (orders:2)", "1 unknown unknown 5 2 DeadLetterFailing orders", func(o *queueObservation) {
+		{"an end offset (orders:2)", "1 unknown unknown 5 2 unknown DeadLetterFailing orders", func(o *queueObservation) {
 			o.offsets[workers].Offsets["orders"][2] = kadm.ShareOffset{Topic: "orders", Partition: 2, Lag: -1}
 		}},
-		{"the members of group", "unknown 21 5m 5 2 DeadLetterFailing orders", func(o *queueObservation) { o.described = nil }},
-		{"the offsets of group", "1 unknown unknown unknown unknown unknown -", func(o *queueObservation) { o.offsets = nil }},
+		{"the members of group", "unknown 21 5m 5 2 3 DeadLetterFailing orders", func(o *queueObservation) { o.described = nil }},
+		{"the offsets of group", "1 unknown unknown unknown unknown unknown unknown -", func(o *queueObservation) { o.offsets = nil }},
 	} {
 		o := observedQueues(t)
 		c.fail(o)

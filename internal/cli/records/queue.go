@@ -18,7 +18,7 @@ import (
 	"github.com/highwater-io/highwater/internal/cli/session"
 )
 
-// acceptAck is the default of --ack.
+// acceptAck is the default of --ack, with --count.
 const acceptAck = "accept"
 
 // acks has the values of --ack.
@@ -28,7 +28,7 @@ var acks = map[string]struct {
 }{
 	acceptAck: {kgo.AckAccept, "Printed records are accepted: the group's applications will not receive them."},
 	"release": {kgo.AckRelease, "The printed record is released: it stays in the queue, unless it has no attempt left."},
-	"reject":  {kgo.AckReject, "Printed records are rejected: they go to the dead-letter topic, if any."},
+	"reject":  {kgo.AckReject, "Printed records are rejected: the queue lists them as dead letters."},
 }
 
 const (

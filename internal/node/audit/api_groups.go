@@ -5,6 +5,7 @@ import (
 
 	"github.com/highwater-io/highwater/internal/wire"
 	"github.com/highwater-io/highwater/pkg/nodeapi"
+	sharegroup "github.com/highwater-io/highwater/pkg/share"
 )
 
 // The APIs that change groups and their offsets.
@@ -51,6 +52,9 @@ func deleteGroups(_ *kmsg.DeleteGroupsRequest, resp *kmsg.DeleteGroupsResponse, 
 func alterShareGroupOffsets(req *kmsg.AlterShareGroupOffsetsRequest, resp *kmsg.AlterShareGroupOffsetsResponse, c *changes) {
 	if c.failed(group(req.GroupID), resp.ErrorCode) {
 		return
+	}
+	if records, _ := sharegroup.ParseRedriven(req); len(records) > 0 {
+		c.add(group(req.GroupID), 0).detail("redriven=%d", len(records))
 	}
 	offsets := map[partition]int64{}
 	for _, t := range req.Topics {

@@ -47,10 +47,11 @@ type groupTopic struct{ group, topic string }
 type topicLag struct {
 	groupTopic
 	active bool // the group has members
-	// records, worst and deleted cover only the partitions whose range is known.
-	records, worst, deleted int64
-	unknown                 int
-	stalled                 time.Duration
+	queue  bool // it is a share group
+	// records, worst, deleted and archived cover only the partitions whose range is known.
+	records, worst, deleted, archived int64
+	unknown                           int
+	stalled                           time.Duration
 	// behind has the positions with lag, until setAges replaces them with the largest known age and the number of partitions
 	// without one.
 	behind      []nodeapi.Position
@@ -97,7 +98,7 @@ func (t *lagTracker) measure(now ident.Instant, groups []group.Summary, in lagIn
 		for _, positions := range byTopic(g.Positions) {
 			key := groupTopic{g.Group, positions[0].Topic}
 			lag, stalled := in.measureTopic(now, g.Group, positions, t.stalls[key])
-			lag.groupTopic, lag.active = key, g.Members > 0
+			lag.groupTopic, lag.active, lag.queue = key, g.Members > 0, positions[0].Share != nil
 			if report.topics = append(report.topics, lag); len(stalled) > 0 {
 				stalls[key] = stalled
 			}
@@ -137,6 +138,7 @@ func (in lagInputs) measureTopic(now ident.Instant, id string, positions []group
 			lag.records += unread
 			lag.worst = max(lag.worst, unread)
 			lag.deleted += p.From(r.start) - p.Offset
+			lag.archived += p.Archive.From(ident.Offset(r.start)).Count()
 			if behind = unread > 0; behind {
 				lag.behind = append(lag.behind, at)
 			}
@@ -158,7 +160,7 @@ func (in lagInputs) measureTopic(now ident.Instant, id string, positions []group
 // urgency ranks running groups above empty ones, because the lag of an abandoned group grows until its offsets expire.
 func (l *topicLag) urgency() int {
 	switch {
-	case l.records == 0 && l.deleted == 0 && l.unknown == 0:
+	case l.records == 0 && l.deleted == 0 && l.archived == 0 && l.unknown == 0:
 		return 0
 	case !l.active:
 		return 1

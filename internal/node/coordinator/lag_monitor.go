@@ -31,6 +31,8 @@ var (
 	lagWorstDesc   = gaugeDesc("group_max_partition_lag_records", "Lag of the partition in which a group is furthest behind. Absent while the lag of a partition is unknown.", "group", "topic")
 	lagDeletedDesc = gaugeDesc("group_deleted_unread_records",
 		"Records between a group's committed offsets and the log start offsets, which were deleted before the group committed them.", "group", "topic")
+	archivedDesc = gaugeDesc("group_archived_records",
+		"Records that a share group without a dead-letter topic has rejected or failed too often, that the log still has, and that have not been redriven. Absent while the lag of a partition is unknown.", "group", "topic")
 	lagUnknownDesc = gaugeDesc("group_lag_unknown_partitions", "Partitions with a committed offset whose leader has not reported a high watermark in the last minute.", "group", "topic")
 	lagStalledDesc = gaugeDesc("group_stalled_seconds", "Longest time for which a partition has had lag without a change of the group's committed offset.", "group", "topic")
 	membersDesc    = gaugeDesc("group_members", "Members of a group.", "group")
@@ -110,7 +112,7 @@ func uncommittedQueues(image *metadata.Image, groups []group.Summary) map[string
 func (*LagMonitor) Describe(out chan<- *prometheus.Desc) {
 	for _, desc := range []*prometheus.Desc{
 		lagRecordsDesc, lagSecondsDesc, lagWorstDesc, lagDeletedDesc, lagUnknownDesc, lagUnknownAgeDesc, lagStalledDesc,
-		membersDesc, stateDesc, groupsDesc, loadingDesc, omittedDesc,
+		archivedDesc, membersDesc, stateDesc, groupsDesc, loadingDesc, omittedDesc,
 	} {
 		out <- desc
 	}
@@ -141,6 +143,9 @@ func (m *LagMonitor) Collect(out chan<- prometheus.Metric) {
 		if t.unknown == 0 { // a partial sum would look like progress
 			gauge(lagRecordsDesc, float64(t.records), label, t.topic)
 			gauge(lagWorstDesc, float64(t.worst), label, t.topic)
+		}
+		if t.queue && t.unknown == 0 {
+			gauge(archivedDesc, float64(t.archived), label, t.topic)
 		}
 		gauge(lagUnknownAgeDesc, float64(t.unknownAges), label, t.topic)
 		if t.unknownAges == 0 || t.age > 0 { // a lower bound keeps the alert working

@@ -12,6 +12,7 @@ import (
 	"github.com/highwater-io/highwater/internal/node/nodetest"
 	"github.com/highwater-io/highwater/internal/wire"
 	"github.com/highwater-io/highwater/pkg/metadata"
+	"github.com/highwater-io/highwater/pkg/share"
 )
 
 // askAs routes a request under the broker's ACLs.
@@ -40,6 +41,18 @@ func TestDenialDoesNotRevealWhetherATopicExists(t *testing.T) {
 		if !hasCode(exists, kerr.TopicAuthorizationFailed) || !reflect.DeepEqual(exists, missing) {
 			t.Errorf("%s: %+v for a topic that exists, %+v otherwise", key.Name(), exists, missing)
 		}
+	}
+}
+
+func TestRemovingArchivedRecordsNeedsReadOnTheirTopicAndGroup(t *testing.T) {
+	b := newFetchTest(t)
+	request := share.RedrivenRequest("g", []share.Archived{{Topic: nodetest.OrdersID}})
+	if response := b.askAs(t, alice, request); !hasCode(response, kerr.TopicAuthorizationFailed) {
+		t.Errorf("without ACLs: %+v", response)
+	}
+	b.Apply(allowAlice(wire.OpRead, "orders", "*"))
+	if response := b.askAs(t, alice, request); !hasCode(response, kerr.GroupAuthorizationFailed) {
+		t.Errorf("with Read on the topic: %+v", response)
 	}
 }
 

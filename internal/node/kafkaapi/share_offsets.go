@@ -1,6 +1,7 @@
 package kafkaapi
 
 import (
+	"fmt"
 	"slices"
 
 	"github.com/twmb/franz-go/pkg/kerr"
@@ -11,6 +12,7 @@ import (
 	"github.com/highwater-io/highwater/pkg/ident"
 	"github.com/highwater-io/highwater/pkg/kafka/brokerconfig"
 	"github.com/highwater-io/highwater/pkg/nodeapi"
+	"github.com/highwater-io/highwater/pkg/share"
 )
 
 // LogBounds queries the leaders of a group's partitions, as coordinator.LogBounds does.
@@ -61,12 +63,17 @@ func (h *shareGroupHandler) describeShareGroupOffsets(req *wire.Request) {
 			for j := range t.Partitions {
 				result := &t.Partitions[j]
 				p, stored := positions[i][namedPartition{t.Topic, result.Partition}]
-				if !stored || p.Start < 0 || result.ErrorCode != 0 {
+				if !stored || result.ErrorCode != 0 {
+					continue
+				}
+				start, tail, known := boundsOf(t.Topic, p.Partition)
+				p.Archive.From(ident.Offset(start)).Describe(result)
+				if p.Start < 0 {
 					continue
 				}
 				_, epoch, _ := leaderOf(image, ident.TopicPartition{Topic: p.Topic.ID, Index: p.Partition})
 				result.StartOffset, result.LeaderEpoch = int64(p.Start), int32(epoch)
-				if start, tail, known := boundsOf(t.Topic, p.Partition); known {
+				if known {
 					end := tail.End(nodeapi.Cursor{Offset: result.StartOffset, Uncommitted: !nodeapi.IsReadCommitted(&g)})
 					result.Lag = p.Unfinished(ident.Offset(start), ident.Offset(end))
 				}
@@ -114,6 +121,10 @@ func (h *shareGroupHandler) selectShareOffsets(
 
 func (h *shareGroupHandler) alterShareGroupOffsets(req *wire.Request) {
 	body := req.Body.(*kmsg.AlterShareGroupOffsetsRequest)
+	if records, redriven := share.ParseRedriven(body); redriven {
+		h.removeRedriven(req, body.GroupID, records)
+		return
+	}
 	var denied []kmsg.AlterShareGroupOffsetsResponseTopic
 	body.Topics = slices.DeleteFunc(body.Topics, func(t kmsg.AlterShareGroupOffsetsRequestTopic) bool {
 		if mayUseTopic(req, wire.OpRead, t.Topic) {
@@ -144,6 +155,32 @@ func (h *shareGroupHandler) alterShareGroupOffsets(req *wire.Request) {
 		})
 	}); err != nil {
 		fail(err)
+	}
+}
+
+// removeRedriven needs the same ACLs as accepting the records.
+func (h *shareGroupHandler) removeRedriven(req *wire.Request, id string, records []share.Archived) {
+	var err error
+	denied := func(r share.Archived) bool {
+		topic, exists := h.image().TopicByID(r.Topic)
+		return !exists || !mayUseTopic(req, wire.OpRead, topic.Name)
+	}
+	switch {
+	case len(records) > share.MaxRedriven:
+		err = fmt.Errorf("%w: remove at most %d archived records at a time", kerr.InvalidRequest, share.MaxRedriven)
+	case slices.ContainsFunc(records, denied):
+		err = kerr.TopicAuthorizationFailed
+	default:
+		err = h.withShareGroup(req, wire.OpRead, id, func(s *group.Shard, now group.Time) {
+			s.RemoveRedriven(now, id, records, replyOr(req, func(code int16) *kmsg.AlterShareGroupOffsetsResponse {
+				return &kmsg.AlterShareGroupOffsetsResponse{ErrorCode: code}
+			}))
+		})
+	}
+	if err != nil {
+		resp := kmsg.NewPtrAlterShareGroupOffsetsResponse()
+		resp.ErrorCode, resp.ErrorMessage = codeAndMessage(err)
+		req.Reply(resp)
 	}
 }
 

@@ -73,12 +73,12 @@ func (p *partition) sendLetters() {
 	}
 }
 
-// send stores the dead letters of some leading letters, and returns those. Without a dead-letter topic, it drops all.
+// send stores the dead letters of some leading letters, and returns those. Without a dead-letter topic, it returns none.
 // omitted, if set, is the reason to copy no record.
 func (p *partition) send(letters []share.Letter, logStart ident.Offset, omitted error) ([]share.Letter, error) {
 	config := p.queue.config()
 	if config.DeadLetterTopic == "" {
-		return letters, nil
+		return nil, nil
 	}
 	to, err := p.destination(config.DeadLetterTopic)
 	if err != nil {

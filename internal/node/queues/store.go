@@ -109,7 +109,7 @@ func (q *queue) run() {
 				q.schedule(p)
 			default:
 				state := p.core.NextWrite()
-				writes, ranges = append(writes, p), ranges+len(state.Ranges)
+				writes, ranges = append(writes, p), ranges+len(state.Ranges)+len(state.Archived)
 				request.Topics = append(request.Topics, kmsg.WriteShareGroupStateRequestTopic{
 					TopicID: p.id.Topic, Partitions: []share.WriteEntry{state.WriteEntry(p.id.Index)},
 				})

@@ -12,6 +12,7 @@ import (
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
 	"github.com/highwater-io/highwater/internal/cli/deadletters"
+	"github.com/highwater-io/highwater/internal/cli/groups"
 	"github.com/highwater-io/highwater/pkg/kafka/brokerconfig"
 	"github.com/highwater-io/highwater/pkg/share"
 	"github.com/highwater-io/highwater/pkg/topicconfig"
@@ -150,6 +151,30 @@ var _ = Describe("Dead letters", Ordered, ContinueOnFailure, Label("daily", "dai
 		Entry("from their copies, by an administrator", limit, c.Admin, "logs-admin", true),
 		Entry("from their origins, by a tenant", limit, c.Shop, "shop.app", false),
 	)
+
+	It("are archived without a dead-letter topic, and closed to another tenant", limit, func(ctx SpecContext) {
+		q := failingQueue{Team: c.Bank, name: "bank.plain", admin: adminClient(ctx, c)}
+		archived := func(ctx context.Context) *int64 {
+			return fw.PluginJSON[groups.QueueReport](ctx, q.Team, "queues "+q.name).Queues[0].Archived
+		}
+		q.subscribe(ctx, q.name)
+		q.reject(ctx, "a", "b")
+		Expect(q.Plugin(ctx, "produce bank.plain <<< c")).To(fw.ExitWith(0))
+		Expect(q.Plugin(ctx, "consume bank.plain --queue bank.plain")).To(fw.ExitWith(2, "needs --count or --ack accept"))
+		for range share.DefaultConfig.DeliveryLimit {
+			Expect(q.Plugin(ctx, "consume bank.plain --queue bank.plain --ack release --count 1")).To(fw.ExitWith(0, "\nc\n"))
+		}
+		Eventually(ctx, archived).Should(HaveValue(BeEquivalentTo(3)))
+		Expect(q.Plugin(ctx, "queues dead-letters bank.plain")).To(MatchRegexp(`(?s)bank.plain/0/0 .* rejected +1 .*bank.plain/0/2 .* exhausted +5 `))
+
+		Expect(c.Shop.Plugin(ctx, "queues dead-letters bank.plain")).To(fw.ExitWith(1, "User:shop.app is not allowed to"))
+		Expect(q.redrive(ctx, "--id bank.plain/0/1 --yes")).To(fw.ExitWith(0, "Redrove 1 of 1"))
+		Expect(q.redrive(ctx, "--yes")).To(fw.ExitWith(0, "Redrove 2 of 2"))
+		Expect(q.letters(ctx)).To(BeEmpty())
+		Expect(archived(ctx)).To(HaveValue(BeZero()))
+		Expect(q.Plugin(ctx, "consume bank.plain --queue bank.plain --ack accept")).To(fw.ExitWith(0, "\nb\na\nc\n"))
+		expectAudited(ctx, c, "bank.app", "AlterShareGroupOffsets", q.name)
+	})
 
 	It("reach another group only on request, even one that the tenant cannot see", limit, func(ctx SpecContext) {
 		q := newFailingQueue(ctx, c, c.Shop, "shared", true)

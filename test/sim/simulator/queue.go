@@ -31,7 +31,7 @@ type QueueReport struct {
 type QueueCounts struct {
 	Deliveries, LastAttempts, DeposedDeliveries, Renewals int // of records
 	Returned                                              int // deliveries that a broker ended
-	Accepted, DeadLettered, Dropped, Deleted              int // why records were finished
+	Accepted, DeadLettered, Archived, Deleted             int // why records were finished
 	Poisonings, LocksLost, FailedLetters                  int // consumers; acknowledgements; batches
 	Loads, RepeatedWrites, FencedWrites, Resets           int // of the stored state
 	CoordinatorLoads, Elections                           int

@@ -16,7 +16,8 @@ import (
 // queueLedger compares the committed logs, which it decodes without the cores, with what the leaders told consumers:
 //
 //	NoLoss           a record is finished only if its holder accepted it, the log deleted it, or it was rejected or
-//	                 reached the delivery limit and its dead letter is committed
+//	                 reached the delivery limit and its dead letter is committed. Without a dead-letter topic, the
+//	                 archive lists it instead, until the log deletes it or a reset offers it again
 //	OwnFault         only the deliveries that a consumer failed count towards that limit, never one that a leader
 //	                 change or a dropped connection ended
 //	AckStays         a confirmed acknowledgement is committed; no later state undoes it, and only a deposed leader
@@ -35,6 +36,9 @@ type queueLedger struct {
 	eras     map[int32]*queueEra // by each committed version
 	current  *queueEra
 	snapshot queueState // the latest one, to which an update refers
+	// runs has the last offset of each run of the archive, by its first. archived has the records that must be in one.
+	runs     map[ident.Offset]ident.Offset
+	archived map[ident.Offset]bool
 	members  map[string]bool
 	joined   map[string]int // the offset of each member's first record
 	// requested has the offsets of the resets. A new group starts at the unknown one.
@@ -70,8 +74,8 @@ type queueState struct {
 
 // The key types and statuses of share groups in __consumer_offsets.
 const (
-	shareMemberKey, shareStateKey, shareUpdateKey = 10, 10_000, 10_001
-	storedFinished, storedArchiving               = 2, 3
+	shareMemberKey, shareStateKey, shareUpdateKey, shareRunKey = 10, 10_000, 10_001, 10_002
+	storedFinished, storedArchiving                            = 2, 3
 )
 
 func (q queueState) finished(o ident.Offset) bool {
@@ -87,6 +91,7 @@ func newQueueLedger(s *queueSim) queueLedger {
 	return queueLedger{
 		s: s, eras: map[int32]*queueEra{}, members: map[string]bool{}, joined: map[string]int{},
 		requested: map[ident.Offset]bool{ident.UnknownOffset: true},
+		runs:      map[ident.Offset]ident.Offset{}, archived: map[ident.Offset]bool{},
 	}
 }
 
@@ -102,6 +107,32 @@ func (l *queueLedger) committed() {
 			l.members[name], l.joined[name] = true, cmp.Or(l.joined[name], l.applied)
 		case kind == shareStateKey || kind == shareUpdateKey:
 			l.applyState(&kbin.Reader{Src: value}, kind == shareUpdateKey)
+			l.checkArchive()
+		case kind == shareRunKey:
+			_, first := k.Int32(), ident.Offset(k.Int64())
+			delete(l.runs, first)
+			if len(value) > 0 {
+				v := kbin.Reader{Src: value}
+				_, _, l.runs[first] = v.Int16(), v.Int64(), ident.Offset(v.Int64())
+			}
+		}
+	}
+}
+
+// checkArchive follows a state, which is the last record of its change.
+func (l *queueLedger) checkArchive() {
+	listed, stored := map[ident.Offset]bool{}, l.current.stored
+	for first, last := range l.runs {
+		for o := first; o <= last; o++ {
+			listed[o] = true
+		}
+	}
+	for _, o := range slices.Sorted(maps.Keys(l.archived)) {
+		switch {
+		case o < l.s.source.check.logStart, stored.start != ident.UnknownOffset && !stored.finished(o):
+			delete(l.archived, o)
+		case !listed[o]:
+			l.s.fail("NoLoss: offset %d is neither accepted, pending, dead-lettered nor listed in the archive", o)
 		}
 	}
 }
@@ -178,7 +209,8 @@ func (e *queueEra) finish(o ident.Offset) {
 	case abandoned && !e.rejected[o] && e.failures[o] < s.config.DeliveryLimit && !deleted:
 		s.fail("OwnFault: offset %d is abandoned after %d deliveries, of which %d failed", o, e.attempts[o], e.failures[o])
 	case abandoned && s.config.DeadLetterTopic == "":
-		s.tally.Dropped++
+		s.tally.Archived++
+		s.ledger.archived[o] = true
 	case abandoned && slices.ContainsFunc(s.dlq.check.truth, func(r isrEntry) bool { return r.value == letter }):
 		s.tally.DeadLettered++
 	case deleted:

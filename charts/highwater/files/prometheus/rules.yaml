@@ -209,6 +209,19 @@ groups:
           summary: "A queue of {{ $labels.replicaset }} is blocked: {{ $labels.reason }}"
           description: The condition QueueBlocked of its Topic names the group, the partition, the offset and the remedy.
           runbook_url: docs/runbooks.md#highwaterqueueblocked
+      - alert: HighwaterQueueRecordsArchived
+        # The count has risen within 1 hour, or its series is new. Without the pod, a failover is not a new series.
+        expr: |
+          max by (namespace, replicaset, group, topic) (highwater_group_archived_records)
+            > min by (namespace, replicaset, group, topic) (min_over_time(highwater_group_archived_records[1h]))
+          or
+          max by (namespace, replicaset, group, topic) (highwater_group_archived_records) > 0
+            unless on (namespace, replicaset, group, topic) max_over_time(highwater_group_archived_records[1h] offset 1h)
+        labels: {severity: warning}
+        annotations:
+          summary: "Share group {{ $labels.group }} of {{ $labels.replicaset }} has failed to process records of {{ $labels.topic }}"
+          description: "{{ $value }} records are archived until retention deletes them. List them with kubectl highwater queues dead-letters, and redrive them."
+          runbook_url: docs/runbooks.md#highwaterqueuerecordsarchived
       - alert: HighwaterQueueRecordsExpired
         expr: sum by (namespace, replicaset) (increase(highwater_queue_expired_records_total[15m])) > 0
         labels: {severity: warning}

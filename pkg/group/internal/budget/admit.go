@@ -21,7 +21,7 @@ type tier struct {
 }
 
 var (
-	// bulk is for more than smallOffsetsBytes of offsets in a group that has no members or no offsets yet.
+	// bulk is for more than smallOffsetsBytes of offsets in a group that has no members or no offsets yet, and for archives.
 	bulk = tier{own: 3, unowned: 15}
 	// starting is for the first member of a group without offsets, and for the first few offsets of a group.
 	starting = tier{own: 7, unowned: 31}
@@ -73,6 +73,9 @@ func (a *Account) AdmitTopics(g Group, growth int64) error {
 	}
 	return a.checkShare(g, growth, running)
 }
+
+// AdmitArchive checks more archived records of a share group, which can do without the memory.
+func (a *Account) AdmitArchive(g Group, growth int64) error { return a.checkShare(g, growth, bulk) }
 
 // AdmitOffsets checks a commit. adds is set if it has new partitions.
 func (a *Account) AdmitOffsets(g Group, growth int64, adds bool) error {

@@ -7,6 +7,8 @@ import (
 	"errors"
 
 	"github.com/twmb/franz-go/pkg/kbin"
+
+	"github.com/highwater-io/highwater/pkg/ident"
 )
 
 // Type is the first field of a key.
@@ -29,6 +31,8 @@ const (
 	// ShareState and ShareUpdate are Highwater's own. Kafka skips both.
 	ShareState  Type = 10_000
 	ShareUpdate Type = 10_001
+	// ShareRun is Highwater's own too. Kafka and 0.5.0 skip it.
+	ShareRun Type = 10_002
 )
 
 // ErrOtherType reports a key of another type, such as those of Kafka's streams groups.
@@ -42,6 +46,8 @@ type Key struct {
 	// expression.
 	Name      string
 	Partition int32
+	// Offset is the first one of a ShareRun.
+	Offset ident.Offset
 }
 
 func (t Type) hasName() bool {
@@ -50,12 +56,12 @@ func (t Type) hasName() bool {
 }
 
 func (t Type) hasPartition() bool {
-	return t == LegacyOffset || t == Offset || t == ShareState || t == ShareUpdate
+	return t == LegacyOffset || t == Offset || t == ShareState || t == ShareUpdate || t == ShareRun
 }
 
 func (t Type) known() bool {
 	return t >= LegacyOffset && t <= CurrentAssignment || t == Regex || t == ShareMember || t == ShareGroup ||
-		t == ShareState || t == ShareUpdate
+		t == ShareState || t == ShareUpdate || t == ShareRun
 }
 
 // Encode returns the key's bytes.
@@ -67,6 +73,9 @@ func (k Key) Encode() []byte {
 	}
 	if k.Type.hasPartition() {
 		b = kbin.AppendInt32(b, k.Partition)
+	}
+	if k.Type == ShareRun {
+		b = kbin.AppendInt64(b, int64(k.Offset))
 	}
 	return b
 }
@@ -84,6 +93,9 @@ func DecodeKey(b []byte) (Key, error) {
 	}
 	if k.Type.hasPartition() {
 		k.Partition = r.Int32()
+	}
+	if k.Type == ShareRun {
+		k.Offset = ident.Offset(r.Int64())
 	}
 	return k, r.Complete()
 }

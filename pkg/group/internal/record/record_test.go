@@ -12,15 +12,16 @@ import (
 
 func TestKeysHaveKafkasBytes(t *testing.T) {
 	for want, key := range map[string]Key{
-		"000100016700017400000003": {Offset, "g", "t", 3},
-		"0002000167":               {ClassicGroup, "g", "", 0},
-		"0003000167":               {GroupEpoch, "g", "", 0},
-		"0004000167":               {PartitionMetadata, "g", "", 0},
-		"000500016700016d":         {Member, "g", "m", 0},
-		"0006000167":               {AssignmentEpoch, "g", "", 0},
-		"000700016700016d":         {TargetAssignment, "g", "m", 0},
-		"000800016700016d":         {CurrentAssignment, "g", "m", 0},
-		"00100001670003742e2a":     {Regex, "g", "t.*", 0},
+		"000100016700017400000003":                 {Offset, "g", "t", 3, 0},
+		"2712000167000174000000030000000000000009": {ShareRun, "g", "t", 3, 9}, // Highwater's own
+		"0002000167":           {ClassicGroup, "g", "", 0, 0},
+		"0003000167":           {GroupEpoch, "g", "", 0, 0},
+		"0004000167":           {PartitionMetadata, "g", "", 0, 0},
+		"000500016700016d":     {Member, "g", "m", 0, 0},
+		"0006000167":           {AssignmentEpoch, "g", "", 0, 0},
+		"000700016700016d":     {TargetAssignment, "g", "m", 0, 0},
+		"000800016700016d":     {CurrentAssignment, "g", "m", 0, 0},
+		"00100001670003742e2a": {Regex, "g", "t.*", 0, 0},
 	} {
 		if got := hex.EncodeToString(key.Encode()); got != want {
 			t.Errorf("%+v: got %s, want %s", key, got, want)

@@ -70,3 +70,19 @@ func (v *ShareStateValue) readFrom(r *kbin.Reader) {
 	})
 	readTags(r, nil)
 }
+
+// ShareRunValue is a run of a group's archived records in one partition.
+type ShareRunValue share.Run
+
+func (v *ShareRunValue) appendTo(b []byte) []byte {
+	b = kbin.AppendInt64(kbin.AppendInt64(kbin.AppendInt64(b, int64(v.First)), int64(v.Last)), v.AtMillis)
+	return appendNoTags(kbin.AppendInt64(kbin.AppendBool(kbin.AppendInt16(b, v.Deliveries), v.Exhausted), v.Unlisted))
+}
+
+func (v *ShareRunValue) readFrom(r *kbin.Reader) {
+	*v = ShareRunValue{
+		First: ident.Offset(r.Int64()), Last: ident.Offset(r.Int64()), AtMillis: r.Int64(),
+		Deliveries: r.Int16(), Exhausted: r.Bool(), Unlisted: r.Int64(),
+	}
+	readTags(r, nil)
+}
