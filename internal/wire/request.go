@@ -253,8 +253,15 @@ func (r *Request) OnMemoryPressure(complete func()) {
 	}
 }
 
+// Abort closes the connection without waiting, while the handler is blocked. The handler must still end the request.
+func (r *Request) Abort(cause error) {
+	if c := r.conn; c != nil {
+		go c.close(ClosedByHandler, cause)
+	}
+}
+
 // CloseAfterReply makes this the last request of its connection: pipelined requests are not read, and the connection
-// closes once all responses are written. Call it before Handle returns.
+// closes once all responses are written. After Handle has returned, later requests may already have been read.
 func (r *Request) CloseAfterReply(cause error) {
 	if c := r.conn; c != nil {
 		c.mu.Lock()

@@ -94,8 +94,6 @@ type Fetch struct {
 	Relayed bool
 	// Rack is a consumer's client.rack (KIP-392), or the zone of its address. A consumer without one reads only from the leader.
 	Rack string
-	// SendBack makes a follower redirect the consumer to the leader, with or without a Rack.
-	SendBack bool
 	// LogStartPending is FetchPosition.LogStartPending.
 	LogStartPending ident.Offset
 	// CompactionBasis is FetchPosition.CompactionBasis.

@@ -15,7 +15,7 @@ func (r *Replica) fetch(now ident.Instant, f Fetch, out *Effects) {
 		r.leader.serveFollower(now, f, &result, out)
 	case r.role == Leader:
 		r.leader.serveConsumer(now, f, &result, out)
-	case r.role == Follower && !f.fromFollower() && (f.Rack != "" || f.SendBack):
+	case r.role == Follower && !f.fromFollower() && f.Rack != "":
 		r.follower.serveConsumer(f, &result)
 	default:
 		result.Code = NotLeaderOrFollower

@@ -3,7 +3,8 @@ package replication
 import "github.com/highwater-io/highwater/pkg/ident"
 
 // A consumer with a client.rack can read from a follower in that rack (KIP-392). The leader selects the follower, and
-// the follower redirects the consumer back to the leader whenever it cannot serve it.
+// the follower redirects the consumer back to the leader whenever it cannot serve it. The executor does that too, once the
+// follower's ReadLease has ended.
 
 // selectReadReplica returns the follower to which a consumer should be redirected, if any. From then on, that follower
 // learns each new high watermark immediately.
@@ -11,7 +12,7 @@ func (l *leader) selectReadReplica(now ident.Instant, f Fetch, out *Effects) (id
 	if f.Rack == "" || f.Rack == rackOf(l.cluster, l.cfg.Self) || l.servesAlone(f.Offset) {
 		return ident.NoNode, false
 	}
-	p := l.isr.bestInRack(f.Rack, f.Offset)
+	p := l.isr.bestInRack(now, f.Rack, f.Offset)
 	if p == nil {
 		return ident.NoNode, false
 	}
@@ -27,15 +28,15 @@ func (l *leader) servesAlone(offset ident.Offset) bool {
 	return offset < max(l.log.uploaded, l.log.localStart())
 }
 
-// bestInRack returns the most advanced follower in a rack that has an offset, or nil. It must be in the ISR, and neither
-// fenced nor shutting down (KAFKA-14372, KAFKA-15390).
-func (t *isrTracker) bestInRack(rack string, offset ident.Offset) *progress {
+// bestInRack returns the most advanced follower in a rack that has an offset, or nil. It must be in the ISR, neither
+// fenced nor shutting down (KAFKA-14372, KAFKA-15390), and current.
+func (t *isrTracker) bestInRack(now ident.Instant, rack string, offset ident.Offset) *progress {
 	var best *progress
 	for i := range t.followers {
 		p := &t.followers[i]
 		suitable := t.partition.inISR(p.id) && t.eligible(p) && rackOf(t.cluster, p.id) == rack
 		hasOffset := p.logStart >= 0 && p.logStart <= offset && offset <= p.logEnd
-		if suitable && hasOffset && (best == nil || p.logEnd > best.logEnd) {
+		if suitable && hasOffset && p.holdsLease(now, t.log.EndOffset()) && (best == nil || p.logEnd > best.logEnd) {
 			best = p
 		}
 	}
@@ -57,8 +58,11 @@ func (l *leader) wakeReadReplicas(now ident.Instant, out *Effects) {
 }
 
 // servesConsumers reports whether consumers may read from this follower. The leader must have verified its log, which an
-// unclean election may have invalidated. It must also be in the ISR, or its consumers would fall behind with it.
-func (f *follower) servesConsumers() bool { return f.verified && f.partition.inISR(f.cfg.Self) }
+// unclean election may have invalidated. It must also be in the ISR, or its consumers would fall behind with it. Its
+// metadata can be stale, but a high watermark beyond its log shows that the leader no longer waits for it.
+func (f *follower) servesConsumers() bool {
+	return f.verified && f.partition.inISR(f.cfg.Self) && f.leaderHighWatermark <= f.log.EndOffset()
+}
 
 // visibleHighWatermark returns the high watermark for consumers. The follower's own may predate an unclean election, and
 // cover records that the new leader has not committed again.
@@ -71,7 +75,7 @@ func (f *follower) visibleHighWatermark() ident.Offset {
 func (f *follower) serveConsumer(fetch Fetch, result *ReadResult) {
 	result.AtFollower = true
 	switch {
-	case fetch.SendBack || !f.servesConsumers() || fetch.Offset < f.log.localStart() || fetch.Offset > f.log.EndOffset():
+	case !f.servesConsumers() || fetch.Offset < f.log.localStart() || fetch.Offset > f.log.EndOffset():
 		result.Redirect = true
 		result.Preferred = f.partition.Leader
 	case fetch.Offset <= f.log.highWatermark: // epochs above it may not be the leader's
@@ -89,14 +93,14 @@ func (f *follower) serveConsumer(fetch Fetch, result *ReadResult) {
 
 func (f *follower) tryDelayFetch(ev DelayFetch) bool {
 	d := newDelayedFetch(ev)
-	if d.fromFollower() || !f.servesConsumers() || f.readableChanged(d) {
+	if d.fromFollower() || f.readableChanged(d) {
 		return false
 	}
 	f.consumers = append(f.consumers, d)
 	return true
 }
 
-// readableChanged reports whether the end of what a delayed consumer may read has moved.
+// readableChanged reports whether the end of what a delayed consumer may read has moved, or it must be redirected.
 func (f *follower) readableChanged(d delayedFetch) bool {
-	return f.log.consumerEnd(d.offset, f.visibleHighWatermark(), d.readCommitted) != d.seen
+	return !f.servesConsumers() || f.log.consumerEnd(d.offset, f.visibleHighWatermark(), d.readCommitted) != d.seen
 }

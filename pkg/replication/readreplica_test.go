@@ -115,12 +115,6 @@ func TestFollowerServesConsumersBelowItsHighWatermark(t *testing.T) {
 	if a := b.consume(5, 3, ""); a.Code != NotLeaderOrFollower {
 		t.Errorf("a consumer without a rack: %+v", a)
 	}
-	for _, rack := range []string{"", "b"} {
-		b.step(Fetch{Replica: -1, LeaderEpoch: 5, Offset: 3, LastFetchedEpoch: -1, Rack: rack, SendBack: true})
-		if a := b.out.ReadResults[0]; a.Code != None || !a.Redirect || a.Preferred != 2 || a.Below != a.From {
-			t.Errorf("a consumer in rack %q that must be sent back: %+v", rack, a)
-		}
-	}
 	if b.step(Fetch{Replica: 3, BrokerEpoch: 103, LeaderEpoch: 5, Offset: 3, LastFetchedEpoch: -1, Rack: "b"}); b.out.ReadResults[0].Code != NotLeaderOrFollower {
 		t.Errorf("a follower reads from a follower: %+v", b.out.ReadResults[0])
 	}

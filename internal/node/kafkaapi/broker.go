@@ -130,7 +130,7 @@ func NewBroker(o BrokerOptions) *Broker {
 		fetch: &fetchHandler{
 			replicas: o.Replicas, followers: o.Followers, remote: o.Remote, confirmer: confirmer, clock: o.Clock,
 			tenancy: tenancy, memory: o.Memory, quotas: quotas, metrics: o.Metrics, zones: zones,
-			unreachable: o.Unreachable, sessions: newFetchSessions(o.Clock), producers: priority, relay: o.Relay,
+			self: cfg.NodeID, sessions: newFetchSessions(o.Clock), producers: priority, relay: o.Relay,
 		},
 		offsets: &offsetHandler{replicas: o.Replicas, confirmer: confirmer, clock: o.Clock, tenancy: tenancy},
 		logs:    &logHandler{replicas: o.Replicas, clock: o.Clock, metrics: o.Metrics},

@@ -33,6 +33,7 @@ func validIsolation(level int8) bool { return level == readUncommitted || level 
 
 // fetchHandler serves Fetch for consumers and followers, and owns their fetch sessions (KIP-227).
 type fetchHandler struct {
+	self      ident.NodeID
 	replicas  Replicas
 	followers FollowerObserver
 	remote    RemoteReader // nil without a bucket
@@ -45,8 +46,6 @@ type fetchHandler struct {
 	zones     *zoneDirectory
 	producers *producerPriority
 	relay     *relaying.Service // nil without a bucket
-	// unreachable has the leaders that this broker cannot fetch from.
-	unreachable *UnreachableLeaders
 
 	sessions *fetchSessions
 	// aclChanges counts the changes of ACLs. After one, a session authorizes its idle partitions again.
@@ -87,6 +86,8 @@ type fetchOp struct {
 	expired    bool // before its deadline, to free memory
 	overtaken  bool // by the reader's next request
 	withheld   bool // the response is empty, because its records exceed the consumer's quota
+	// stalledChecks counts the calls of checkLeases since the fetch was last delayed.
+	stalledChecks int
 	// stopConfirming ends the wait for leads, if there is one.
 	stopConfirming context.CancelFunc
 }
@@ -253,7 +254,7 @@ func (op *fetchOp) wait() bool {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	r.parts.Return(op.round, op.verdict)
-	op.fetchScratch = nil
+	op.fetchScratch, op.stalledChecks = nil, 0
 	op.awaitRound()
 	if op.again {
 		op.again = false
@@ -326,12 +327,13 @@ func (op *fetchOp) finish(enough bool, in *loop.Inline) {
 	}
 	r.parts.Return(op.round, op.verdict)
 	ended := r.closed || !r.session
+	mayBlock := r.session || r.leaseTimer != nil
 	next, unserved := r.advanceQueue(ended)
 	r.mu.Unlock()
 	if abandoned {
 		r.handler.sessions.abandon(r)
 	}
-	if ended && r.session {
+	if ended && mayBlock {
 		go r.cancelWatches()
 	} else if ended {
 		r.cancelWatches()

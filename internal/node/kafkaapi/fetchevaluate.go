@@ -147,7 +147,9 @@ func (op *fetchOp) readPartition(image *metadata.Image, rack string, p *readerPa
 		l.reject(code)
 		return
 	}
-	l.request.SendBack = op.route.sendsBack(image, rack, l.id)
+	if r.consumer && op.sendBack(image, rack, replica, p, l) {
+		return
+	}
 	slot := &p.Of
 	if slot.reader == nil {
 		slot.reader = r

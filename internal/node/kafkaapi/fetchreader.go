@@ -46,6 +46,8 @@ type fetchReader struct {
 	backlog relay.Backlog
 	// early, if set, is closed when the session epoch advances. See awaitPredecessor.
 	early chan struct{}
+	// leaseTimer is set once the consumer has read from a follower. See checkLeases.
+	leaseTimer *time.Timer
 }
 
 type readerPart = replication.SessionPartition[readerSlot]
@@ -58,6 +60,8 @@ type readerSlot struct {
 	// reader and part are set before the first fetch and never change.
 	reader *fetchReader
 	part   *replication.SessionPartition[readerSlot]
+	// follower is the replica if a consumer reads it as a follower. It is guarded by the reader's mutex.
+	follower *replicas.Replica
 }
 
 // Changed implements replicas.Watcher.

@@ -1,12 +1,9 @@
 package kafkaapi
 
 import (
-	"slices"
-
 	"github.com/highwater-io/highwater/internal/wire"
 	"github.com/highwater-io/highwater/pkg/ident"
 	"github.com/highwater-io/highwater/pkg/kafka/clientzone"
-	"github.com/highwater-io/highwater/pkg/metadata"
 	"github.com/highwater-io/highwater/pkg/replication"
 )
 
@@ -21,8 +18,6 @@ type fetchRoute struct {
 	// local is set if the map places the consumer in this broker's zone.
 	local    bool
 	toLeader bool
-	// unreachable has the leaders that this broker cannot fetch from, or is nil.
-	unreachable *[]ident.NodeID
 }
 
 func isLeaderOnly(req *wire.Request) bool {
@@ -42,29 +37,16 @@ func (h *fetchHandler) routeOf(r *fetchReader, req *wire.Request, now ident.Inst
 	permit := c.redirects.Requested(now)
 	c.mu.Unlock()
 	at := h.zones.locate(req, "")
-	route := fetchRoute{
-		connection: c, local: at.zone.name != "" && at.zone.name == h.zones.rack,
-		toLeader: permit.ToLeader, unreachable: h.unreachable.ids.Load(),
-	}
+	route := fetchRoute{connection: c, local: at.zone.name != "" && at.zone.name == h.zones.rack, toLeader: permit.ToLeader}
 	if route.local || permit.ToFollower {
 		route.rack = at.zone.name
 	}
 	return route
 }
 
-// sendsBack reports whether a follower must not serve a partition. A follower that is isolated does not learn that it has
-// left the ISR, and would keep its consumers without records. rack is the route's, unless the consumer's listener cannot reach that.
-func (route *fetchRoute) sendsBack(image *metadata.Image, rack string, id ident.TopicPartition) bool {
-	switch {
-	case route.connection == nil:
-		return false
-	case !route.local, rack == "":
-		return true
-	case route.unreachable == nil:
-		return false
-	}
-	leader, _, _ := leaderOf(image, id)
-	return slices.Contains(*route.unreachable, leader)
+// excludesFollowers reports whether the map places the consumer outside this broker's zone, or its listener cannot reach that.
+func (route *fetchRoute) excludesFollowers(rack string) bool {
+	return route.connection != nil && (!route.local || rack == "")
 }
 
 // rejects reports whether NOT_LEADER_OR_FOLLOWER must replace a follower's redirect.

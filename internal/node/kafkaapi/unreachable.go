@@ -3,10 +3,7 @@ package kafkaapi
 import (
 	"context"
 	"errors"
-	"maps"
-	"slices"
 	"sync"
-	"sync/atomic"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
@@ -26,8 +23,6 @@ type UnreachableLeaders struct {
 	mu      sync.Mutex
 	since   map[ident.NodeID]time.Time
 	changed chan struct{} // closed at the next change that can end a delay
-	// ids has the keys of since, for readers without the mutex. It is nil if there are none.
-	ids atomic.Pointer[[]ident.NodeID]
 }
 
 // NewUnreachableLeaders returns a tracker in which all leaders are reachable.
@@ -44,7 +39,6 @@ func (m *UnreachableLeaders) FetchFailed(leader ident.NodeID, err error) {
 	defer m.mu.Unlock()
 	if _, known := m.since[leader]; !known {
 		m.since[leader] = time.Now()
-		m.publish()
 	}
 }
 
@@ -54,7 +48,6 @@ func (m *UnreachableLeaders) FetchSucceeded(leader ident.NodeID) {
 	defer m.mu.Unlock()
 	if _, known := m.since[leader]; known {
 		delete(m.since, leader)
-		m.publish()
 		m.notify()
 	}
 }
@@ -69,18 +62,9 @@ func (m *UnreachableLeaders) MetadataChanged(image *metadata.Image) {
 	for id := range m.since {
 		if b, ok := image.Broker(id); !ok || b.Fenced {
 			delete(m.since, id)
-			m.publish()
 		}
 	}
 	m.notify()
-}
-
-func (m *UnreachableLeaders) publish() {
-	if len(m.since) == 0 {
-		m.ids.Store(nil)
-	} else {
-		m.ids.Store(new(slices.Collect(maps.Keys(m.since))))
-	}
 }
 
 func (m *UnreachableLeaders) notify() {

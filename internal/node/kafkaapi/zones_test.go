@@ -1,7 +1,6 @@
 package kafkaapi
 
 import (
-	"io"
 	"maps"
 	"testing"
 
@@ -108,29 +107,6 @@ func TestZoneSeriesFollowTheMapOfAddresses(t *testing.T) {
 	b.expectZoneSeries(with)
 	b.setClientZones("")
 	b.expectZoneSeries(without)
-}
-
-func TestIsolatedFollowerSendsBackOnlyTheConsumersOfThatLeader(t *testing.T) {
-	b := zonedBroker(t, new("b"))
-	b.Apply(nodetest.TopicRecords("orders", nodetest.OrdersID, 1, func(p *metadata.PartitionRecord) {
-		p.Replicas, p.ISR, p.Leader = []ident.NodeID{1}, []ident.NodeID{1}, 1
-	})...)
-	leaders, rack := b.options.Unreachable, "b"
-	expect := func(when string, want bool) {
-		t.Helper()
-		route := fetchRoute{connection: &clientConnection{}, local: true, unreachable: leaders.ids.Load()}
-		if got := route.sendsBack(b.Committed, rack, ident.TopicPartition{Topic: nodetest.OrdersID}); got != want {
-			t.Errorf("%s, the follower sends the consumer back: %t", when, got)
-		}
-	}
-	leaders.FetchFailed(2, io.EOF)
-	expect("while another broker is unreachable", false)
-	leaders.FetchFailed(1, io.EOF)
-	expect("while the leader is unreachable", true)
-	leaders.FetchSucceeded(1)
-	expect("once it responds", false)
-	rack = ""
-	expect("if its listener does not reach the zone", true)
 }
 
 func TestCrossingReadsAreClassifiedByWhatWouldAvoidThem(t *testing.T) {

@@ -31,6 +31,9 @@ func (r *Replica) route() fetcher.Route {
 	return route
 }
 
+// Lease returns the lease under which the replica serves consumers as a follower. It does not take the mutex.
+func (r *Replica) Lease() *fetcher.Lease { return &r.lease }
+
 // followerReplica is a Replica as a fetcher.Replica. It has a single pointer, so the conversion does not allocate.
 type followerReplica struct{ *Replica }
 

@@ -26,6 +26,7 @@ type Replica struct {
 	// hasOldSegments lets sealedFlushLoop skip most idle replicas without their mutexes.
 	hasOldSegments atomic.Bool
 	traffic        trafficCounters
+	lease          fetcher.Lease
 
 	mu        sync.Mutex
 	partition *exec.Partition

@@ -25,6 +25,8 @@ type Replica interface {
 	NextFetch(leader ident.NodeID) (position replication.FetchPosition, ok, flushing bool)
 	// HandleResponse applies a partition's response before it returns.
 	HandleResponse(exec.FetchResponse)
+	// Lease must not block.
+	Lease() *Lease
 }
 
 // LeaderObserver learns which leaders are reachable.
@@ -192,6 +194,7 @@ func (l *fetchLoop) changes() (changed, left []Replica) {
 	for _, r := range l.changed {
 		if f.of[r] == l {
 			changed = append(changed, r)
+			r.Lease().join(l) // under the mutex, so that the loop of an earlier route cannot take it back
 		} else {
 			left = append(left, r)
 		}

@@ -4,6 +4,7 @@ import (
 	"context"
 	"slices"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
@@ -52,6 +53,7 @@ type fetchLoop struct {
 	kick        chan struct{}
 	// throttles all limit the route.
 	throttles []*throttle.Throttle
+	confirmed atomic.Int64 // see LastConfirmed
 
 	// Guarded by the owner's mutex: the replicas whose fetch positions the loop must read again.
 	changed   []Replica
@@ -162,6 +164,7 @@ func (l *fetchLoop) want(r Replica, position replication.FetchPosition) {
 
 // drop stops fetching a replica.
 func (l *fetchLoop) drop(r Replica) {
+	r.Lease().leave(l)
 	l.session.Drop(r)
 	delete(l.pipeline.streams, r)
 }

@@ -22,6 +22,7 @@ import (
 func (l *fetchLoop) handle(flight *fetchFlight, response kmsg.Response, err error) {
 	l.flights[flight.connection]--
 	took := time.Since(flight.sent)
+	sent := l.owner.Env.Clock.Now().Add(-took)
 	i := slices.Index(l.pending, flight)
 	current := i >= 0 // otherwise it was overtaken or its session has ended, and it does not affect the session
 	if current {
@@ -68,6 +69,7 @@ func (l *fetchLoop) handle(flight *fetchFlight, response kmsg.Response, err erro
 			bytes += len(part.RecordBatches)
 		}
 	}
+	l.confirmed.Store(int64(max(l.LastConfirmed(), sent)))
 	l.owner.Metrics.received.Add(float64(bytes))
 	for _, t := range l.throttles {
 		t.Record(l.owner.Env.Clock.Now(), bytes)
@@ -136,6 +138,7 @@ func (l *fetchLoop) take(flight *fetchFlight, id ident.TopicPartition, part *kms
 		return
 	}
 	if part.ErrorCode != 0 {
+		r.Lease().leave(l)
 		l.owner.failed(l, r, part.ErrorCode)
 	} else {
 		l.owner.succeeded(l, r)
