@@ -53,7 +53,7 @@ func suites() []suite {
 	// From 1,000 schedules on, the simulator requires every rare event to occur.
 	const fewSchedules = "-quorum=900 -isr=500 -groups=200 -transactions=200 -queues=200 -mirrors=200 -tier=200"
 	// The suite chaos has the other faults.
-	const fewRelayFaults = "store-hangs,store-hangs-on-reads,store-slow,store-loses,store-corrupts,kill-leader,cut-node,resets"
+	const fewRelayFaults = "store-hangs,store-hangs-on-reads,store-slow,store-steadily-slow,store-loses,store-corrupts,kill-leader,cut-node,resets"
 	list := []suite{
 		{Name: "lint"},
 		{Name: "lint-workflows"},

@@ -16,8 +16,8 @@ const (
 	persistentFailures = 3
 )
 
-// Breaker pauses the relay after a failure, for twice as long each time and at most 32 s. The requests after a pause probe the
-// store. The zero value allows relaying.
+// Breaker pauses the relay after a failure, for twice as long each time and at most 32 s. The zero value allows
+// relaying.
 type Breaker struct {
 	failures int
 	until    ident.Instant

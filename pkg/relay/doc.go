@@ -11,14 +11,16 @@
 //  3. The follower downloads several responses concurrently, verifies their checksums, and applies them in order.
 //
 // Either side can end a wait on its own. After a failed upload, the leader sends the records in the responses. After a
-// failed download, the follower begins a new session without the mark. A [Breaker] then keeps that side direct for a while.
-// [Payoff] does the same for a leader whose rounds are too small.
+// failed download, the follower begins a new session without the mark. A [Governor] then keeps that side direct for a
+// moment. If the failures persist, or the relay delays acks=all by more than [MaxDelay] on average, it does so until probes
+// show that the store has recovered. [Payoff] pauses a leader whose rounds are too small.
 //
 // # Invariants
 //
 //   - UploadIsNoCopy: an upload commits nothing, and no replica recovers from an object. Any object may be lost.
 //   - SameBytes: a follower appends exactly what the leader has read for that response, or nothing.
 //   - BoundedWait: no response waits for the store longer than [Timeout] on each side.
+//   - ProbesAreFree: no record waits for a request that tests whether a slow or failing store has recovered.
 //   - ShortLived: every broker deletes the [Expired] objects, including those of other brokers.
 //
 // # Example

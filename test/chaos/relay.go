@@ -19,7 +19,7 @@ var relayManifest string
 const (
 	// minRelayedRate, in bytes per second of the requested duration, is about 1/8 of what followers download without faults.
 	minRelayedRate = 500_000
-	// resumeWithin exceeds the longest pause of a relay.Breaker.
+	// resumeWithin exceeds the time that a relay.Governor takes to return to a store that has recovered.
 	resumeWithin = 45 * time.Second
 	// sweptWithin covers relay.OrphanLifetime and the interval of an idle broker's sweeps.
 	sweptWithin = 200 * time.Second
@@ -35,6 +35,8 @@ type relayRun struct {
 	load, ballast *tasks
 	traffic       relayTraffic
 	switches      atomic.Int64
+	// storeFailsAlone is set during failStoreAlone.
+	storeFailsAlone atomic.Bool
 }
 
 // createCluster applies the manifests, which depend on the store's address and keys.

@@ -16,11 +16,15 @@ import (
 // slowStore lets most requests end just within relay.Timeout, and some after it.
 var slowStore = storeproxy.Delay{Median: 800 * time.Millisecond, P99: 1200 * time.Millisecond}
 
+// steadilySlowStore lets no request fail, so only the delay of the records reveals it.
+var steadilySlowStore = storeproxy.Delay{Median: 850 * time.Millisecond, P99: 850 * time.Millisecond}
+
 // storeKinds justify no exit from an ISR. Only relayed objects are lost or corrupted, because a tiered record has no other copy.
 var storeKinds = []kind{
 	storeKind("store-hangs", storeproxy.Behaviour{Fault: storeproxy.Hangs, WholeBucket: true}),
 	storeKind("store-hangs-on-reads", storeproxy.Behaviour{Fault: storeproxy.HangsOnReads, WholeBucket: true}),
 	storeKind("store-slow", storeproxy.Behaviour{Write: slowStore, Read: slowStore, WholeBucket: true}),
+	storeKind("store-steadily-slow", storeproxy.Behaviour{Write: steadilySlowStore, Read: steadilySlowStore, WholeBucket: true}),
 	storeKind("store-loses", storeproxy.Behaviour{Fault: storeproxy.LosesObjects}),
 	storeKind("store-corrupts", storeproxy.Behaviour{Fault: storeproxy.CorruptsReads}),
 }
@@ -58,14 +62,29 @@ func (p *player) failStore(behaviour storeproxy.Behaviour) error {
 	}
 	err = p.hold()
 	p.note("hit %d uploads and downloads of relayed objects", s.proxy.Hits())
+	if err == nil && p.relay.storeFailsAlone.Load() {
+		err = p.relay.requireDirect(p.ctx)
+	}
 	return err
+}
+
+// requireDirect fails if producers still wait for the store. A broker that another fault restarts would try the relay again.
+func (r *relayRun) requireDirect(ctx context.Context) error {
+	before := r.traffic.bytes.Load()
+	rest(ctx, 2*trafficInterval)
+	if relayed := r.traffic.bytes.Load() - before; relayed > 0 {
+		return fmt.Errorf("%d more bytes went through the faulty store", relayed)
+	}
+	return nil
 }
 
 // failStoreAlone plays each fault of the store before any other fault can explain an exit from an ISR. Each lasts longer than a
 // leader needs to remove a follower that has stopped.
 func (r *relayRun) failStoreAlone(ctx context.Context) error {
 	const hold = relay.MinLagTime*3/2 + time.Second
-	r.Say("faults of the store alone, which must shrink no ISR")
+	r.Say("faults of the store alone, which must suspend the relay and shrink no ISR")
+	r.storeFailsAlone.Store(true)
+	defer r.storeFailsAlone.Store(false)
 	for i, k := range storeKinds {
 		if !slices.ContainsFunc(r.chosen, func(chosen kind) bool { return chosen.name == k.name }) {
 			continue

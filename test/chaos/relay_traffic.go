@@ -62,6 +62,9 @@ func (t *relayTraffic) countBatches(object []byte) {
 	const lengthAt, lengthEnd, flagsAt, transactionalFlag = 8, 12, 22, 0x10
 	for len(object) > flagsAt {
 		size := lengthEnd + int(binary.BigEndian.Uint32(object[lengthAt:]))
+		if size == lengthEnd {
+			return // A probe has only zeros.
+		}
 		if size < ballastBytes {
 			t.checked.Add(1)
 		}

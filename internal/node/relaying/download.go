@@ -10,6 +10,7 @@ import (
 
 	"github.com/highwater-io/highwater/internal/wire"
 	"github.com/highwater-io/highwater/pkg/buffer"
+	"github.com/highwater-io/highwater/pkg/ident"
 	"github.com/highwater-io/highwater/pkg/kafka/fetchstream"
 	"github.com/highwater-io/highwater/pkg/relay"
 )
@@ -23,6 +24,7 @@ var (
 type download struct {
 	request
 	reference relay.Reference
+	leader    ident.NodeID
 	memory    int64
 	bytes     *buffer.Buffer
 }
@@ -32,8 +34,10 @@ func (s *Service) reserve(reference relay.Reference) (*download, error) {
 	if !s.Downloads() {
 		return nil, errPaused
 	}
-	d, size := &download{request: s.newRequest(&s.downloads), reference: reference}, reference.Download.Bytes
-	if _, _, relayed := relay.Parse(reference.Key); !relayed || size > wire.DefaultMaxResponseBytes {
+	leader, _, relayed := relay.Parse(reference.Key)
+	size := reference.Download.Bytes
+	d := &download{request: s.newRequest(&s.downloads, size), reference: reference, leader: leader}
+	if !relayed || size > wire.DefaultMaxResponseBytes {
 		defer d.cancel()
 		return nil, d.failed(fmt.Errorf("the leader refers to %d bytes of %.100q, which is no relayed object", size, reference.Key))
 	}

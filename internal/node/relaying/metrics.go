@@ -2,6 +2,8 @@ package relaying
 
 import (
 	"github.com/prometheus/client_golang/prometheus"
+
+	"github.com/highwater-io/highwater/pkg/relay"
 )
 
 type metrics struct {
@@ -9,6 +11,7 @@ type metrics struct {
 	relayed, direct prometheus.Counter
 	failures        *prometheus.CounterVec
 	seconds         *prometheus.HistogramVec
+	suspended       *prometheus.GaugeVec
 }
 
 func newMetrics() metrics {
@@ -26,11 +29,18 @@ func newMetrics() metrics {
 			Help:    "Duration of the successful uploads and downloads of relayed records.",
 			Buckets: []float64{0.025, 0.05, 0.1, 0.2, 0.4, 0.7, 1},
 		}, []string{"operation"}),
+		suspended: prometheus.NewGaugeVec(prometheus.GaugeOpts{
+			Name: "highwater_relay_suspended",
+			Help: "1 while this broker replicates directly until the store recovers. The cause is slow if the relay delayed acks=all " +
+				"by over 750 ms on average, and failing after repeated failures.",
+		}, []string{"operation", "cause"}),
 	}
 	m.relayed, m.direct = m.bytes.WithLabelValues("bucket"), m.bytes.WithLabelValues("direct")
 	for _, operation := range []string{"upload", "download"} {
 		m.failures.WithLabelValues(operation)
 		m.seconds.WithLabelValues(operation)
+		m.suspended.WithLabelValues(operation, string(relay.Slow))
+		m.suspended.WithLabelValues(operation, string(relay.Failing))
 	}
 	return m
 }
@@ -42,5 +52,5 @@ func (s *Service) Collectors() []prometheus.Collector { return s.metrics.collect
 func Describers() []prometheus.Collector { return newMetrics().collectors() }
 
 func (m metrics) collectors() []prometheus.Collector {
-	return []prometheus.Collector{m.bytes, m.failures, m.seconds}
+	return []prometheus.Collector{m.bytes, m.failures, m.seconds, m.suspended}
 }

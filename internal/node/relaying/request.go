@@ -17,7 +17,7 @@ type direction struct {
 	operation string
 
 	mu        sync.Mutex
-	breaker   relay.Breaker
+	governor  relay.Governor
 	lastError error
 	// abandoned counts the requests that have not returned after their timeout, as on a hanging file system. Each holds a thread,
 	// so none is added meanwhile.
@@ -27,16 +27,43 @@ type direction struct {
 func (d *direction) allows(now ident.Instant) bool {
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	return d.abandoned == 0 && d.breaker.Allows(now)
+	return d.abandoned == 0 && d.governor.Allows(now)
 }
 
-func (d *direction) persistentError(now ident.Instant) error {
+func (d *direction) suspended() bool {
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	if d.breaker.Persistent(now) || d.abandoned > 0 && d.breaker.Allows(now) {
-		return d.lastError
+	return d.governor.Suspended() != ""
+}
+
+// problem returns why the direction is unused for more than a brief pause, or "".
+func (d *direction) problem(now ident.Instant) string {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	switch cause := d.governor.Suspended(); {
+	case cause == relay.Slow:
+		return fmt.Sprintf("the store is slow: it delayed acks=all by more than %v on average", relay.MaxDelay)
+	case cause == relay.Failing, d.abandoned > 0 && d.governor.Allows(now):
+		return fmt.Sprintf("%ss fail: %v", d.operation, d.lastError)
 	}
-	return nil
+	return ""
+}
+
+// govern calls record with the direction's mutex held, and reports the beginning or end of a suspension.
+func (s *Service) govern(d *direction, record func(*relay.Governor)) {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	before := d.governor.Suspended()
+	record(&d.governor)
+	switch cause := d.governor.Suspended(); cause {
+	case before:
+	case "":
+		s.metrics.suspended.WithLabelValues(d.operation, string(before)).Set(0)
+		s.o.Logger.Info("resumed the relay", "operation", d.operation)
+	default:
+		s.metrics.suspended.WithLabelValues(d.operation, string(cause)).Set(1)
+		s.o.Logger.Warn("suspended the relay; replicating directly until the store recovers", "operation", d.operation, "cause", cause)
+	}
 }
 
 func (d *direction) countAbandoned(change int) {
@@ -55,8 +82,8 @@ type request struct {
 }
 
 // newRequest starts the timeout. The caller calls cancel.
-func (s *Service) newRequest(d *direction) request {
-	s.used.Store(true)
+func (s *Service) newRequest(d *direction, bytes int64) request {
+	s.lastBytes.Store(bytes)
 	ctx, cancel := context.WithTimeoutCause(s.ctx, relay.Timeout, errTimeout)
 	return request{s, d, s.o.Clock.Now(), ctx, cancel}
 }
@@ -95,13 +122,12 @@ func (r request) failed(err error) error {
 		return err
 	}
 	s.metrics.failures.WithLabelValues(d.operation).Inc()
-	d.mu.Lock()
-	first := d.breaker.Allows(r.began)
-	d.breaker.Failed(r.began, s.o.Clock.Now())
-	d.lastError = err
-	d.mu.Unlock()
-	if first {
-		s.o.Logger.Warn("the relay failed; replicating directly for a while", "operation", d.operation, "error", err)
-	}
+	s.govern(d, func(g *relay.Governor) {
+		if g.Allows(r.began) {
+			s.o.Logger.Warn("the relay failed; replicating directly for a while", "operation", d.operation, "error", err)
+		}
+		g.Failed(r.began, s.o.Clock.Now())
+		d.lastError = err
+	})
 	return err
 }

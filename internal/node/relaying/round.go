@@ -117,20 +117,26 @@ func (r *Round) send(relayed bool) {
 	}
 }
 
+func (s *Service) nextKey() string {
+	return relay.Key(s.o.NodeID, s.o.Clock.WallMillis(), s.sequence.Add(1))
+}
+
 // upload replaces the records of responses with references to a new object. If it returns false, they are unchanged.
 func (s *Service) upload(responses []Response) bool {
-	o := object{key: relay.Key(s.o.NodeID, s.o.Clock.WallMillis(), s.sequence.Add(1))}
+	o := object{key: s.nextKey()}
 	for _, response := range responses {
 		if o.add(response.Result) != nil {
 			return false // The log is truncated or its disk fails, which the direct response handles.
 		}
 	}
 	defer s.uploaded.Store(true) // A sweep during the upload can miss the object.
-	request := s.newRequest(&s.uploads)
+	request := s.newRequest(&s.uploads, o.layout.Size())
 	defer request.cancel()
 	err := request.run(func(ctx context.Context) error { return s.o.Store.Put(ctx, o.key, &o.content, o.layout.Size()) })
 	if err == nil {
 		o.replaceRecords()
+		// Followers measure the whole delay, but their probes would not show that only this broker's uploads are slow.
+		s.govern(&s.uploads, func(g *relay.Governor) { g.Delivered(s.o.NodeID, request.began, s.o.Clock.Now()) })
 	}
 	return err == nil
 }

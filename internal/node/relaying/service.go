@@ -17,6 +17,7 @@ import (
 	"github.com/highwater-io/highwater/internal/storage/tier/objstore"
 	"github.com/highwater-io/highwater/pkg/ident"
 	"github.com/highwater-io/highwater/pkg/nodeapi"
+	"github.com/highwater-io/highwater/pkg/relay"
 )
 
 // Options are the dependencies of a Service.
@@ -48,8 +49,8 @@ type Service struct {
 	rounds             rounds
 	memory             *semaphore.Weighted
 	sequence           atomic.Uint64
-	// used is set by the first upload or download.
-	used atomic.Bool
+	// lastBytes is the size of the latest upload or download, or 0 before the first.
+	lastBytes atomic.Int64
 	// wanted is set by each relayed fetch, and uploaded by each upload. The loops clear them.
 	wanted, uploaded atomic.Bool
 	// verdict is that of the last check of the store, or nil if no fetch has wanted the relay since that has expired.
@@ -72,10 +73,11 @@ func New(o Options) *Service {
 	return s
 }
 
-// Run checks the store and deletes old objects. It returns once ctx has ended and the broker's own objects are deleted.
+// Run checks and probes the store, and deletes old objects. It returns once ctx has ended and the broker's own objects are deleted.
 func (s *Service) Run(ctx context.Context) {
 	var loops sync.WaitGroup
 	loops.Go(func() { loop.Every(ctx, checkPoll, func() { s.checkStore(ctx) }) })
+	loops.Go(func() { loop.Every(ctx, relay.ProbeInterval, func() { s.probe(ctx) }) })
 	loops.Go(func() { s.sweepLoop(ctx) })
 	loops.Wait()
 	s.cancel()
@@ -129,8 +131,8 @@ func (s *Service) Problem() string {
 		return fmt.Sprintf("relayed records stay in the bucket; allow listing and deleting them: %v", *err)
 	}
 	for _, d := range []*direction{&s.uploads, &s.downloads} {
-		if err := d.persistentError(s.o.Clock.Now()); err != nil {
-			return fmt.Sprintf("%ss fail: %v", d.operation, err)
+		if problem := d.problem(s.o.Clock.Now()); problem != "" {
+			return problem
 		}
 	}
 	return ""

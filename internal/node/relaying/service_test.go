@@ -220,9 +220,39 @@ func TestALeaderSendsDirectlyWhileUploadsHang(t *testing.T) {
 		if !strings.Contains(r.Problem(), "uploads fail: the store took longer than 1s") || !r.Downloads() {
 			r.t.Errorf("the problem is %q, downloads: %t", r.Problem(), r.Downloads())
 		}
-		virtualtime.Sleep(15 * time.Second)
+		virtualtime.Sleep(30 * time.Second)
 		if direct := recordBytes(r.round(want)[0]); direct != 0 || r.Problem() != "" {
 			r.t.Errorf("after the recovery, %d bytes went directly, and the problem is %q", direct, r.Problem())
+		}
+	})
+}
+
+func TestProbesOfTheSameSizeEndASuspension(t *testing.T) {
+	inRig(t, func(r *rig) {
+		r.delay(storetest.OpPut, slices.Repeat([]time.Duration{850 * time.Millisecond}, 60)...)
+		for r.Uploads() {
+			r.round(value("a", roundBytes))
+		}
+		rounds := r.store.Requests(storetest.OpPut)
+		for range 100 {
+			virtualtime.Sleep(time.Second)
+			if r.Uploads() || !strings.Contains(r.Problem(), "the store is slow") {
+				r.t.Fatalf("uploads: %t, and the problem is %q", r.Uploads(), r.Problem())
+			}
+		}
+		keys := r.store.Keys()
+		probe, err := objstore.Read(r.t.Context(), r.store, keys[0], relay.MaxResponseBytes)
+		if rounds > 10 || len(keys) > 6 || !bytes.Equal(probe, make([]byte, roundBytes)) {
+			r.t.Errorf("after %d rounds, the store has %v, the first with %d bytes: %v", rounds, keys, len(probe), err)
+		}
+		r.delay(storetest.OpPut)
+		virtualtime.Sleep(25 * time.Second)
+		if r.Problem() != "" {
+			r.t.Errorf("after the recovery, the problem is %q", r.Problem())
+		}
+		virtualtime.Sleep(2 * relay.Lifetime)
+		if keys := r.store.Keys(); len(keys) > 0 {
+			r.t.Errorf("the broker still probes, or has kept %v", keys)
 		}
 	})
 }

@@ -49,7 +49,7 @@ func (s *Service) sweepLoop(ctx context.Context) {
 
 // lastSweep runs when a broker stops, because it may be the last one. It spares only the objects that other brokers may still need.
 func (s *Service) lastSweep(ctx context.Context) {
-	if !s.used.Load() || !s.o.Owned() {
+	if s.lastBytes.Load() == 0 || !s.o.Owned() {
 		return
 	}
 	ctx, cancel := context.WithTimeout(ctx, lastSweepTimeout)
