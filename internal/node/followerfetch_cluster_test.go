@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -22,6 +23,15 @@ import (
 type fetchedFrom struct {
 	mu    sync.Mutex
 	bytes map[int32]int
+	// lastRequested is the node that got the latest Fetch request.
+	lastRequested atomic.Int32
+}
+
+// OnBrokerWrite implements kgo.HookBrokerWrite.
+func (f *fetchedFrom) OnBrokerWrite(meta kgo.BrokerMetadata, key int16, _ int, _, _ time.Duration, _ error) {
+	if key == 1 {
+		f.lastRequested.Store(meta.NodeID)
+	}
 }
 
 // OnBrokerRead is kgo.HookBrokerRead's.
