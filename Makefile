@@ -88,7 +88,7 @@ manifests: ## CRDs and RBAC from the markers in the code, and the chart's copies
 	$(TOOL) controller-gen rbac:roleName=highwater-operator paths=./controllers/... output:rbac:artifacts:config=config/rbac
 	cp config/crd/bases/*.yaml charts/highwater/files/crds/
 	cp config/rbac/role.yaml config/rbac/leader_election_role.yaml charts/highwater/files/rbac/
-	cp config/prerequisites/{retained_volumes,secure_defaults}.yaml charts/highwater/files/policy/
+	cp config/prerequisites/retained_volumes.yaml charts/highwater/files/policy/
 	cp config/prometheus/rules.yaml charts/highwater/files/prometheus/
 	rm -f charts/highwater/files/grafana/*.json
 	cp config/grafana/*.json charts/highwater/files/grafana/
@@ -141,7 +141,7 @@ journeys: build ## Check every record through random backups, restores, mirrors,
 	$(BIN)/proofs/chaos journeys -duration $(DURATION) -seed '$(SEED)' $(JOURNEYS_ARGS)
 
 .PHONY: upgrade-test
-upgrade-test: build ## Upgrade a cluster from each release, and roll back to the last; BASELINE=0.4.0 and ONLY=rolling select checks.
+upgrade-test: build ## Upgrade a cluster from each release, and roll back to the last; BASELINE=0.5.0 and ONLY=rolling select checks.
 	hack/upgrade-test.sh $(UPGRADE_ARGS)
 
 COMPAT := compat-kcat kafka-decode kafka-data kafka-import kafka-mirror kafka-peer kafka-diff compat-clients

@@ -11,7 +11,6 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
-	"k8s.io/apimachinery/pkg/types"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 	"sigs.k8s.io/yaml"
 
@@ -50,77 +49,6 @@ func reinstallPolicies(ctx context.Context, objects []*unstructured.Unstructured
 		Expect(api.Create(ctx, object.DeepCopy())).To(Succeed())
 	}
 }
-
-var _ = Describe("A pod from the operator of 0.4.0", func() {
-	It("is rejected until the spec itself secures the cluster", func(ctx SpecContext) {
-		f := newFixture(ctx)
-		later := newFixture(ctx)
-		policies := installPolicies(ctx, "secure_defaults.yaml", f.namespace, later.namespace)
-		f.start(ctx, nil)
-		create := func(earlier bool) error {
-			pod := new(f.pods(ctx)[specs.PodName(f.getSet(ctx), 0)])
-			pod.Name, pod.ResourceVersion = "replacement", ""
-			if earlier {
-				delete(pod.Annotations, specs.AnnotationSecureDefaults)
-			}
-			return api.Create(ctx, pod, client.DryRunAll)
-		}
-		Eventually(create).WithArguments(true).Should(MatchError(ContainSubstring("this operator would open ReplicaSet")))
-		Expect(create(false)).To(Succeed())
-
-		By("reinstalling the policy before a ReplicaSet is created")
-		reinstallPolicies(ctx, policies, func() error { return create(true) })
-		first := f
-		f = later
-		f.start(ctx, nil)
-		Eventually(create).WithArguments(true).Should(MatchError(ContainSubstring("this operator would open ReplicaSet")))
-
-		By("adopting a PVC as each operator would")
-		var claims corev1.PersistentVolumeClaimList
-		Expect(api.List(ctx, &claims, client.InNamespace(f.namespace))).To(Succeed())
-		adopt := func(labels ...string) error {
-			claim := claims.Items[0].DeepCopy()
-			for _, label := range labels {
-				claim.Labels[label] = "successor"
-			}
-			return api.Patch(ctx, claim, client.MergeFrom(&claims.Items[0]), client.DryRunAll)
-		}
-		Eventually(adopt).WithArguments(specs.LabelReplicaSetUID).Should(MatchError(ContainSubstring("would open the volumes")))
-		Expect(adopt(specs.LabelReplicaSetUID, specs.LabelSecureDefaults)).To(Succeed())
-
-		change(ctx, f.getSet(ctx), func(rs *hwv1alpha1.ReplicaSet) {
-			rs.Spec.TLS, rs.Spec.Authorization, rs.Spec.Listeners = &hwv1alpha1.TLSSpec{}, &hwv1alpha1.AuthorizationSpec{}, new(rs.EffectiveListeners())
-		})
-		Eventually(create).WithArguments(true).Should(Succeed())
-
-		By("starting the removal of a broker as each operator would, once the IDs have a gap")
-		remove := func(earlier bool) error {
-			rs := f.getSet(ctx)
-			changed := rs.DeepCopy()
-			if changed.Status.Nodes[0].Removing = true; earlier {
-				changed.Status.ClientAccess = ""
-			}
-			return api.Status().Patch(ctx, changed, client.MergeFrom(rs), client.DryRunAll)
-		}
-		Expect(remove(true)).To(Succeed())
-		change(ctx, f.getSet(ctx), func(rs *hwv1alpha1.ReplicaSet) { rs.Spec.RemovedBrokers = &[]int32{1} })
-		Eventually(remove).WithArguments(true).Should(MatchError(ContainSubstring("could remove the wrong broker")))
-		Expect(remove(false)).To(Succeed())
-
-		By("removing the label, as kubectl replace does, before and after 0.4.0 has written the status")
-		rs := first.getSet(ctx)
-		patch := func(text string) client.Patch { return client.RawPatch(types.MergePatchType, []byte(text)) }
-		unlabel := func() error {
-			return api.Patch(ctx, rs.DeepCopy(), patch(`{"metadata":{"labels":null}}`), client.DryRunAll)
-		}
-		Expect(unlabel()).To(Succeed())
-		probe := &corev1.ConfigMap{ObjectMeta: metav1.ObjectMeta{Namespace: first.namespace, Name: "probe"}}
-		allow := first.denyUnless(ctx, "object.metadata.name != 'probe' && !object.?status.?clientAccess.hasValue()", metav1.StatusReasonInvalid, "*/*", probe)
-		defer allow()
-		Expect(api.Status().Patch(ctx, rs, patch(`{"status":{"clientAccess":null}}`))).To(Succeed())
-		Expect(unlabel()).To(MatchError(ContainSubstring("use kubectl apply")))
-	})
-})
 
 var _ = Describe("The deletion of a namespace", func() {
 	It("is rejected while it would delete retained volumes", func(ctx SpecContext) {

@@ -100,7 +100,11 @@ var _ = Describe("The client access of a ReplicaSet", func() {
 		Eventually(ctx, f.getSet).Should(held)
 		replaced := f.replacedSince(ctx)
 
-		By("writing the status as 0.4.0 does")
+		By("labeling the PVCs as 0.5.0 does, and writing the status as 0.4.0 does")
+		for _, node := range specs.Nodes(rs) {
+			label := `{"metadata": {"labels": {"` + specs.LabelSecureDefaults + `": "` + string(rs.UID) + `"}}}`
+			Expect(api.Patch(ctx, f.claim(ctx, node.ID), client.RawPatch(types.MergePatchType, []byte(label)))).To(Succeed())
+		}
 		erase := `{"status": {"clientAccess": null, "guarded": null, "conditions": null}}`
 		Expect(api.Status().Patch(ctx, rs, client.RawPatch(types.MergePatchType, []byte(erase)))).To(Succeed())
 		f.eventuallySet(ctx, hwv1alpha1.ReplicaSetSecured, metav1.ConditionTrue, hwv1alpha1.ReasonFullySecured)
@@ -125,6 +129,6 @@ var _ = Describe("The client access of a ReplicaSet", func() {
 
 		f.cluster.Upgrade(0, metadata.SupportedFeature{Name: metadata.FeatureFormat, MaxSupportedVersion: int16(release.Current)})
 		Eventually(ctx, f.stages).Should(ConsistOf(hwv1alpha1.TLSOff, hwv1alpha1.TLSAccept))
-		Expect(f.getSet(ctx).Spec.TLS).NotTo(BeNil(), "a rollback of the operator must keep TLS")
+		Expect(f.getSet(ctx).Spec.TLS).NotTo(BeNil())
 	})
 })

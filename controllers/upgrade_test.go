@@ -25,10 +25,11 @@ var allNodes = []int32{0, 1, 2, 1000, 1001, 1002}
 // runs sets the release that nodes report. The operator queries a voter again only for another container or spec.
 func (f *fixture) runs(ctx SpecContext, version release.Version, ids ...int32) {
 	var features []metadata.SupportedFeature
-	for _, format := range release.Formats {
-		if format.Feature != "" && format.Since <= version {
-			features = append(features, metadata.SupportedFeature{Name: format.Feature, MaxSupportedVersion: format.Level})
-		}
+	for _, format := range release.Optional() {
+		features = append(features, metadata.SupportedFeature{Name: format.Feature, MaxSupportedVersion: format.Level})
+	}
+	if version > release.Unversioned {
+		features = append(features, metadata.SupportedFeature{Name: metadata.FeatureFormat, MaxSupportedVersion: int16(version)})
 	}
 	for _, id := range ids {
 		if id >= 1000 {
@@ -44,6 +45,9 @@ func (f *fixture) runs(ctx SpecContext, version release.Version, ids ...int32) {
 // startRelease starts a cluster without optional features whose nodes report a release.
 func (f *fixture) startRelease(ctx SpecContext, version release.Version) {
 	f.cluster.Commit(&metadata.FeatureLevelRecord{Name: metadata.FeatureMetadataVersion, FeatureLevel: int16(metadata.Pinned)})
+	if version > release.Unversioned {
+		f.cluster.Commit(&metadata.FeatureLevelRecord{Name: metadata.FeatureFormat, FeatureLevel: int16(release.Previous)})
+	}
 	f.start(ctx, nil)
 	f.switchRelease(ctx, version)
 }
@@ -104,11 +108,25 @@ var _ = Describe("An upgrade", func() {
 		f.eventuallyProgress(ctx, hwv1alpha1.ReasonSpecNotApplied, "cannot be reverted")
 	})
 
+	It("that was never finalized gets the previous format unless the spec holds it, and admits no older image", func(ctx SpecContext) {
+		f.startRelease(ctx, release.Unversioned)
+		f.edit(ctx, func(s *spec) { s.FormatVersion = int32(release.Unversioned) })
+		f.switchRelease(ctx, release.Previous)
+		Eventually(ctx, format).Should(HaveField("Version", int32(release.Unversioned)))
+		f.edit(ctx, func(s *spec) { s.Image = "highwater:old" })
+		endProbe(ctx, "highwater:old", specs.ExitBadFlags)
+		f.eventuallyProgress(ctx, hwv1alpha1.ReasonRollbackRefused, "image highwater:old has a release before 0.5.0")
+		Expect(f.calls("upgrade")).To(BeEmpty())
+
+		f.edit(ctx, func(s *spec) { s.Image, s.FormatVersion = "", 0 })
+		Eventually(ctx, format).Should(Equal(&hwv1alpha1.FormatStatus{Version: int32(release.Previous)}))
+	})
+
 	It("is finalized on request, once every node runs the release", func(ctx SpecContext) {
 		f.startRelease(ctx, release.Previous)
 		f.runs(ctx, release.Current, 0, 1, 2, 1000, 1001)
 		f.edit(ctx, func(s *spec) { s.FormatVersion = int32(release.Current) })
-		f.eventuallyProgress(ctx, hwv1alpha1.ReasonSpecNotApplied, "nodes 1002 run a release before 0.5.0")
+		f.eventuallyProgress(ctx, hwv1alpha1.ReasonSpecNotApplied, "nodes 1002 run a release before 0.6.0")
 		f.switchRelease(ctx, release.Current)
 		Eventually(ctx, format).Should(finalized)
 	})
@@ -119,11 +137,11 @@ var _ = Describe("An upgrade", func() {
 		image, replaced := f.pods(ctx)["logs-0"].Spec.Containers[0].Image, f.replacedSince(ctx)
 		f.edit(ctx, func(s *spec) { s.Image = "highwater:old" })
 		endProbe(ctx, "highwater:old", specs.ExitBadFlags)
-		f.eventuallyProgress(ctx, hwv1alpha1.ReasonRollbackRefused, "image highwater:old has a release before 0.5.0")
+		f.eventuallyProgress(ctx, hwv1alpha1.ReasonRollbackRefused, "image highwater:old has a release before 0.6.0")
 		f.eventuallySet(ctx, hwv1alpha1.ConditionStalled, metav1.ConditionTrue, hwv1alpha1.ReasonActionRequired)
 		f.settle(ctx)
 		Expect(replaced()).To(BeEmpty())
-		Expect(loseBroker(ctx)).To(And(HaveField("Image", image), HaveField("Command", ContainElement("--format-version=5"))))
+		Expect(loseBroker(ctx)).To(And(HaveField("Image", image), HaveField("Command", ContainElement("--format-version=6"))))
 		f.startPod(ctx, 0)
 
 		f.edit(ctx, func(s *spec) { s.Image = "highwater:next" })
@@ -148,10 +166,11 @@ var _ = Describe("An upgrade", func() {
 		f.startRelease(ctx, release.Previous)
 		replaced := f.replacedSince(ctx)
 		f.edit(ctx, newImage)
+		endProbe(ctx, f.getSet(ctx).Spec.Image, 0) // The tag moves afterwards.
 		f.awaitNewPod(ctx, 1001)
 		f.runs(ctx, release.Previous-1, 1001)
 		f.startPod(ctx, 1001)
-		f.eventuallyProgress(ctx, hwv1alpha1.ReasonRollStalled, "pod logs-1001 runs a release before 0.4.0")
+		f.eventuallyProgress(ctx, hwv1alpha1.ReasonRollStalled, "pod logs-1001 runs a release before 0.5.0")
 		f.settle(ctx)
 		Expect(replaced()).To(ConsistOf("logs-1001"))
 

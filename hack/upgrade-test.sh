@@ -33,17 +33,22 @@ for baseline in "${baselines[@]}"; do
   flags=(-old-bin "$baseline_bin" -old-config "$work/src/config")
   # Transactions came with 0.3.0.
   [[ ! -d $work/src/internal/txn && ! -d $work/src/pkg/txn ]] || flags+=(-transactional)
+  # Queues came with 0.4.0.
+  [[ ! -d $work/src/internal/share && ! -d $work/src/pkg/share ]] || flags+=(-queues)
   # 0.1.0 has no TLS, Users, Topics or groups.
   secured=()
   [[ ! -d $work/src/config/samples/secured ]] || secured=(-secured -samples test/upgrade/secured)
   if git merge-base --is-ancestor "$(commit_of "${releases[${#releases[@]} - 1]}")" "$(commit_of "$baseline")"; then
     flags+=(-previous)
-    check "$baseline, rolling, anonymous clients" upgrade "${flags[@]}" -rolling -samples test/upgrade/open "$@"
+    check "$baseline, rolling, anonymous clients, never finalized" upgrade "${flags[@]}" -rolling -unfinalized -samples test/upgrade/open "$@"
     check "$baseline, rolling, secured" upgrade "${flags[@]}" -rolling ${secured[@]+"${secured[@]}"} "$@"
   fi
   check "$baseline, stop and start" upgrade "${flags[@]}" ${secured[@]+"${secured[@]}"} "$@"
   if [[ -d $work/src/internal/tier || -d $work/src/internal/storage/tier ]]; then
-    check "$baseline, buckets and Mirrors" "chaos journeys" -new-bin bin -seed 1 -steps mirror,evict,upgrade,restore,promote,restore-topic
+    journey=(-new-bin bin -seed 1)
+    # Secure defaults and format versions came with 0.5.0.
+    [[ -d $work/src/pkg/release ]] || journey+=(-earlier-release)
+    check "$baseline, buckets and Mirrors" "chaos journeys" "${journey[@]}" -steps mirror,evict,upgrade,restore,promote,restore-topic
   fi
 done
 ((${#results[@]})) || { echo "upgrade-test: no check has \"$ONLY\" in its name" >&2; exit 2; }

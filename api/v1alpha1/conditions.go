@@ -367,7 +367,7 @@ const (
 	// too old for the cluster, so no other pod is restarted.
 	// Remedy: check the pod's events, and correct or revert the spec. The operator replaces that pod first.
 	ReasonRollStalled = "RollStalled"
-	// ReasonRollbackRefused: spec.image has an older release than status.format.version or a volume allows. No data is modified.
+	// ReasonRollbackRefused: spec.image has a release that is too old for the cluster or a volume. No data is modified.
 	// Remedy: restore spec.image.
 	ReasonRollbackRefused = "RollbackRefused"
 	// ReasonFullRestartRequired: the nodes run a release that is too old for a rolling update, so no pod is restarted.

@@ -110,7 +110,7 @@ const (
 	// EventRollCompleted (ReplicaSet, Normal): all nodes run the current spec and have rejoined the cluster; the message
 	// gives the duration.
 	EventRollCompleted = "RollCompleted"
-	// EventUpgradeFinalized (ReplicaSet, Normal): the format version was raised, so the nodes can no longer be rolled back.
+	// EventUpgradeFinalized (ReplicaSet, Normal): the format version was raised, so the nodes can no longer be rolled back to an earlier release.
 	EventUpgradeFinalized = "UpgradeFinalized"
 	// EventOutageExpected (ReplicaSet, Warning): a node is being stopped although it is the only voter, or hosts a
 	// partition whose replication factor is not above its min ISR.

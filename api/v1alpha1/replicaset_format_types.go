@@ -5,7 +5,8 @@ import metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 // FormatStatus describes the formats that the cluster stores, and so how far its nodes can be rolled back.
 // +structType=atomic
 type FormatStatus struct {
-	// version is the oldest release that can run the cluster: 4 is release 0.4.0. It is unset while a new cluster starts.
+	// version is 6 once the upgrade to 0.6.0 is finalized. At 5 or 4, the nodes can be rolled back to 0.5.0. It is unset
+	// while a new cluster starts.
 	// +optional
 	Version int32 `json:"version,omitempty"`
 

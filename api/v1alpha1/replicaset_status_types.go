@@ -189,8 +189,7 @@ type NodeStatus struct {
 	// +required
 	Role NodeRole `json:"role"`
 
-	// version is that of the binary, as the node last reported it. For a node of 0.4.0 or earlier, it is the release that
-	// the node's features identify.
+	// version is that of the binary, as the node last reported it. Nodes of 0.4.0 or earlier report none.
 	// +optional
 	// +kubebuilder:validation:MaxLength=64
 	Version string `json:"version,omitempty"`
@@ -450,7 +449,7 @@ type ReplicaSetStatus struct {
 	// +kubebuilder:validation:MaxLength=64
 	Version string `json:"version,omitempty"`
 
-	// format shows whether the last upgrade is finalized. It is unset while the nodes run 0.3.0 or earlier.
+	// format shows whether the last upgrade is finalized. It is unset while a node runs 0.4.0 or earlier.
 	// +optional
 	Format *FormatStatus `json:"format,omitempty"`
 

@@ -42,9 +42,9 @@ type ReplicaSetSpec struct {
 	// +kubebuilder:validation:Pattern=`^\S+$`
 	Image string `json:"image,omitempty"`
 
-	// formatVersion is the oldest release that must be able to run the cluster: 4 is release 0.4.0. 4 keeps a rollback
-	// possible, and 5 finalizes the upgrade as soon as every node runs 0.5.0. If it is unset, the operator finalizes 24
-	// hours after that, and a new cluster immediately. A finalized upgrade cannot be reverted.
+	// formatVersion selects the stored formats: 5 keeps a rollback to 0.5.0 possible, and 6 finalizes the upgrade as soon
+	// as every node runs 0.6.0. If it is unset, the operator finalizes 24 hours after that, and a new cluster immediately.
+	// A finalized upgrade cannot be reverted. 4 is like 5, and also lets Apache Kafka brokers join.
 	// +optional
 	// +kubebuilder:validation:Minimum=4
 	// +kubebuilder:validation:Maximum=1000

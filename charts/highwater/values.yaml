@@ -38,7 +38,7 @@ replicaSet:
 
 crds:
   # Install and upgrade the CRDs with this release, and the admission policies that keep the deletion of a namespace from
-  # deleting retained volumes, and a rollback from opening a cluster.
+  # deleting retained volumes.
   enabled: true
   # Keep the CRDs, and with them every ReplicaSet, Topic and Partition, when the release is uninstalled.
   keep: true

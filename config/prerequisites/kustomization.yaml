@@ -6,4 +6,3 @@ resources:
 - ../crd
 - namespace.yaml
 - retained_volumes.yaml
-- secure_defaults.yaml

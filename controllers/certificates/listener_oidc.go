@@ -7,7 +7,6 @@ import (
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
 	"github.com/highwater-io/highwater/controllers/pki"
-	"github.com/highwater-io/highwater/controllers/specs"
 	"github.com/highwater-io/highwater/internal/wire/mtls"
 	"github.com/highwater-io/highwater/pkg/nodeapi"
 )
@@ -17,16 +16,16 @@ import (
 // there are none, the brokers keep the file that they have, if any: the image's public CAs are no substitute.
 func (p *planner) providerFile(l hwv1alpha1.Listener, names listenerFileNames) []byte {
 	spec := l.OIDC
-	provider := nodeapi.OIDCProvider{Issuer: spec.Issuer, KeysURL: spec.KeysURL, Audiences: spec.Audiences, AllowAnyAudience: spec.AllowAnyAudience}
-	if spec.AudienceClaim != "aud" {
-		provider.AudienceClaim = spec.AudienceClaim
+	provider := nodeapi.OIDCProvider{
+		Issuer: spec.Issuer, KeysURL: spec.KeysURL,
+		Audiences: spec.Audiences, AllowAnyAudience: spec.AllowAnyAudience, AudienceClaim: spec.AudienceClaim,
 	}
 	for _, principal := range []*hwv1alpha1.OIDCPrincipal{cmp.Or(spec.Principal, &hwv1alpha1.OIDCPrincipal{Claim: hwv1alpha1.DefaultOIDCClaim}), spec.FallbackPrincipal} {
 		if principal != nil {
 			provider.Principals = append(provider.Principals, nodeapi.OIDCPrincipal(*principal))
 		}
 	}
-	if spec.Groups != nil && specs.ReadsTokenGroups(p.ReplicaSet) {
+	if spec.Groups != nil {
 		provider.Groups = nodeapi.OIDCPrincipal(*spec.Groups)
 	}
 	if spec.CA != nil {

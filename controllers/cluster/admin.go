@@ -68,7 +68,7 @@ type Admin interface {
 	AlterBrokerConfigs(ctx context.Context, set map[string]string, remove []string) error
 	// AlterBackupMarks makes all of the changes, or none.
 	AlterBackupMarks(ctx context.Context, changes marks.BackupChanges) error
-	// AlterMarks sends a request of package marks or tenantlimit. A controller of 0.4.0 returns a RefusedError.
+	// AlterMarks sends a request of package marks or tenantlimit. An Apache Kafka controller returns a RefusedError.
 	AlterMarks(ctx context.Context, request *kmsg.IncrementalAlterConfigsRequest) error
 	// DeleteTopic deletes a topic by id. That it is gone already is no error.
 	DeleteTopic(ctx context.Context, id ident.UUID) error

@@ -42,7 +42,6 @@ type history struct {
 	releases    features.Memory
 	image       upgrade.Memory
 	tiering     tiering.Memory
-	marks       brokerconfigs.MarkMemory
 	// sizes is shared by volume replacements, scale-downs and rebalances.
 	sizes moves.Sizes
 }

@@ -68,9 +68,6 @@ func (r *Reconciler) prepare(ctx context.Context, api *kube.API, past *history) 
 	if err := upgrade.RecordDefaults(ctx, api); err != nil {
 		return none, err
 	}
-	if err := upgrade.GuardRollback(ctx, api); err != nil {
-		return none, err
-	}
 	// The finalizer must exist before the first PVC that it is to delete.
 	if err := retention.Prepare(ctx, api); err != nil {
 		return none, err
@@ -166,7 +163,7 @@ func (r *Reconciler) prepareCluster(ctx context.Context, api *kube.API, past *hi
 			return err
 		}
 	}
-	brokerconfigs.RecordMarks(ctx, api.Notes, &past.marks, p.Snapshot)
+	brokerconfigs.RecordMarks(ctx, api.Notes, p.Snapshot)
 	return brokerconfigs.Settle(ctx, api, afterImport(p.Snapshot))
 }
 

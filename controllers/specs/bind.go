@@ -32,7 +32,9 @@ func BindClaim(rs *hwv1alpha1.ReplicaSet, claim *corev1.PersistentVolumeClaim) {
 	if mayGoWithNamespace(rs) {
 		meta.Annotations[annotationRetention] = string(hwv1alpha1.VolumesDelete)
 	}
-	MarkSecureDefaults(rs, meta)
+	if meta.Labels[LabelSecureDefaults] != "" {
+		meta.Labels[LabelSecureDefaults] = string(rs.UID)
+	}
 	PreventPruning(meta)
 }
 

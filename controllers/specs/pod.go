@@ -66,7 +66,7 @@ func (d Defaults) Pod(rs *hwv1alpha1.ReplicaSet, node Node, identity Identity) (
 	if pod.Annotations[AnnotationRevision], err = revision(rs, node); err != nil {
 		return nil, err
 	}
-	pod.Annotations[AnnotationSecureDefaults] = "true"
+	pod.Annotations[annotationSecureDefaults] = "true"
 	if at := restartedAt(rs); at != "" {
 		pod.Annotations[AnnotationRestartedAt] = at
 	}
@@ -217,7 +217,7 @@ func flags(rs *hwv1alpha1.ReplicaSet, node Node, identity Identity) []string {
 		"--termination-log=" + terminationIn,
 		fmt.Sprintf("--listener-http=0.0.0.0:%d", PortHTTP),
 	}
-	if version := release.Version(rs.Status.FormatVersion()); version > release.Previous {
+	if version := release.Version(rs.Status.FormatVersion()); version >= release.Previous {
 		args = append(args, formatFlag(version))
 	}
 	listener := func(name string, port int32) {

@@ -1,10 +1,8 @@
 package specs
 
 import (
-	"cmp"
 	"crypto/sha256"
 	"fmt"
-	"slices"
 
 	batchv1 "k8s.io/api/batch/v1"
 	corev1 "k8s.io/api/core/v1"
@@ -12,32 +10,18 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
-	"github.com/highwater-io/highwater/pkg/release"
 )
 
 // LabelRelay is on a RelayJob and its pod, with the name of the ReplicaSet.
 const LabelRelay = labelPrefix + "relay"
 
 const (
-	// firstWithRelay is the first release whose image has the relay.
-	firstWithRelay release.Version = 5
 	// relayTTLSeconds lets a waiting plugin read why a relay has failed.
 	relayTTLSeconds = 10
 	// relayDeadlineSeconds ends a pod that never starts, or that a service mesh's container keeps running. A command that
 	// still needs the relay starts another.
 	relayDeadlineSeconds = 3600
 )
-
-// RelayImage returns the nodes' image, which the cluster's registry has and its policies admit, or defaultImage while a node runs a
-// release without the relay. rs has the spec in force.
-func RelayImage(rs *hwv1alpha1.ReplicaSet, defaultImage string) string {
-	for old := range firstWithRelay {
-		if slices.ContainsFunc(rs.Status.Nodes, func(n hwv1alpha1.NodeStatus) bool { return n.Version == old.String() }) {
-			return defaultImage
-		}
-	}
-	return cmp.Or(rs.Spec.Image, defaultImage)
-}
 
 // RelayJob builds the Job through whose pod a tenant's plugin reaches the brokers. Kubernetes deletes both once the relay
 // has exited for being idle, even if the plugin was killed, and with the User, whose status has the image. It sets no user

@@ -24,7 +24,7 @@ type PodTiering struct {
 	Brokers int32              `json:"brokers,omitempty"`
 	// AtMs selects a restore point of Source.
 	AtMs int64 `json:"atMs,omitempty"`
-	// KeepMillis is 0 unless backup.keep was a duration in the spec.
+	// KeepMillis is 0 without restore points. Release 0.5.0 also recorded 0 for the default.
 	KeepMillis int64 `json:"keepMillis,omitempty"`
 }
 
@@ -140,10 +140,10 @@ func addTiering(rs *hwv1alpha1.ReplicaSet, pod *corev1.Pod) error {
 	if s == nil {
 		return nil
 	}
-	record := PodTiering{Bucket: s.Bucket, Source: RestoreSource(rs), KeepMillis: s.BackupKeepMillis}
+	record := PodTiering{Bucket: s.Bucket, Source: RestoreSource(rs), KeepMillis: rs.Spec.TieredStorage.BackupKeep().Milliseconds()}
 	flag := nodeapi.Tiering{
 		Bucket:               mountBucket(&pod.Spec, s.Bucket, "bucket", false),
-		BackupIntervalMillis: s.BackupIntervalMillis, BackupKeepMillis: s.BackupKeepMillis,
+		BackupIntervalMillis: s.BackupIntervalMillis, BackupKeepMillis: record.KeepMillis,
 		DeletionDelayMillis: s.DeletionDelayMillis,
 	}
 	if from := record.Source; from != nil {
@@ -162,10 +162,6 @@ func addTiering(rs *hwv1alpha1.ReplicaSet, pod *corev1.Pod) error {
 	}
 	c := &pod.Spec.Containers[0]
 	c.Command = append(c.Command, "--tiered-storage="+string(value))
-	if s.BackupIntervalMillis > 0 && s.BackupKeepMillis == 0 && !s.NoRestorePoints {
-		// A lost pod of 0.3.0 must still start before its cluster's full restart, and would reject the flag's field.
-		c.Env = append(c.Env, corev1.EnvVar{Name: "HIGHWATER_DEFAULT_BACKUP_KEEP", Value: hwv1alpha1.DefaultBackupKeep.String()})
-	}
 	pod.Annotations[annotationTiering] = string(annotation)
 	return nil
 }

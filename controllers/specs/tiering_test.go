@@ -2,7 +2,6 @@ package specs
 
 import (
 	"reflect"
-	"slices"
 	"strings"
 	"testing"
 
@@ -42,7 +41,8 @@ func TestAPodMountsWhatItsBucketsNeed(t *testing.T) {
 	}))
 	want := nodeapi.Tiering{
 		Bucket: nodeapi.Bucket{Provider: nodeapi.ProviderDirectory, Bucket: "/var/lib/highwater-bucket", Prefix: "new"}, BackupIntervalMillis: 300_000,
-		Restore: &nodeapi.Restore{Brokers: 3, From: nodeapi.Bucket{Provider: nodeapi.ProviderS3, Bucket: "acme", Prefix: "new", Region: "eu", CredentialsDir: "/etc/highwater-source"}},
+		BackupKeepMillis: hwv1alpha1.DefaultBackupKeep.Milliseconds(),
+		Restore:          &nodeapi.Restore{Brokers: 3, From: nodeapi.Bucket{Provider: nodeapi.ProviderS3, Bucket: "acme", Prefix: "new", Region: "eu", CredentialsDir: "/etc/highwater-source"}},
 	}
 	if !reflect.DeepEqual(flag, want) {
 		t.Errorf("got %+v, want %+v", flag, want)
@@ -129,12 +129,11 @@ func TestAPodGetsKeepAndTheTimeOfItsRestore(t *testing.T) {
 	}
 }
 
-func TestDefaultKeepRestartsNoPodAndLeavesTheFlagToOldReleases(t *testing.T) {
+func TestDefaultKeepRestartsNoPod(t *testing.T) {
 	rs := restoringSet(hwv1alpha1.Bucket{Provider: hwv1alpha1.ProviderGCS, Bucket: "acme"}, hwv1alpha1.RestoreSource{Prefix: "old"})
-	variable := corev1.EnvVar{Name: "HIGHWATER_DEFAULT_BACKUP_KEEP", Value: "168h0m0s"}
 	pod, flag := tieredPod(t, rs)
-	if flag.BackupKeepMillis != 0 || !slices.Contains(pod.Spec.Containers[0].Env, variable) {
-		t.Errorf("got the flag %+v and the environment %v", flag, pod.Spec.Containers[0].Env)
+	if flag.BackupKeepMillis != hwv1alpha1.DefaultBackupKeep.Milliseconds() {
+		t.Errorf("got the flag %+v", flag)
 	}
 	if got, as040 := *tieringSettingsOf(rs), (tieringSettings{Bucket: rs.Spec.TieredStorage.Bucket, BackupIntervalMillis: 300_000}); got != as040 {
 		t.Errorf("the revision covers %+v, want %+v", got, as040)
@@ -143,7 +142,7 @@ func TestDefaultKeepRestartsNoPodAndLeavesTheFlagToOldReleases(t *testing.T) {
 	if UpToDate(rs, tieredVoter, pod) {
 		t.Error("None restarts no pod")
 	}
-	if pod, flag = tieredPod(t, rs); flag.BackupKeepMillis != 0 || slices.Contains(pod.Spec.Containers[0].Env, variable) {
-		t.Errorf("with None, got the flag %+v and the environment %v", flag, pod.Spec.Containers[0].Env)
+	if _, flag = tieredPod(t, rs); flag.BackupKeepMillis != 0 {
+		t.Errorf("with None, got the flag %+v", flag)
 	}
 }

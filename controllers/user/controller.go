@@ -24,7 +24,6 @@ import (
 	"github.com/highwater-io/highwater/controllers/internal/tenants"
 	"github.com/highwater-io/highwater/controllers/report"
 	"github.com/highwater-io/highwater/controllers/salvage"
-	"github.com/highwater-io/highwater/controllers/specs"
 	"github.com/highwater-io/highwater/controllers/tenancy"
 	"github.com/highwater-io/highwater/pkg/kafka/access"
 )
@@ -270,7 +269,7 @@ func (r *Reconciler) writeStatus(ctx context.Context, o *observed, u *hwv1alpha1
 	next := status(u, result, metav1.NewTime(now))
 	next.OldPassword = o.oldPassword(u)
 	if tenancy.IsTenant(u) && next.SecretName != "" && o.set != nil {
-		next.RelayImage = specs.RelayImage(o.set, r.image)
+		next.RelayImage = cmp.Or(o.set.Spec.Image, r.image) // The cluster's registry has the nodes' image, and its policies admit it.
 	}
 	if after := report.StallRecheck(next.Conditions, now); after > 0 {
 		o.recheckAfter(after)

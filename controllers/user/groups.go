@@ -149,7 +149,7 @@ func (o *observed) alterGroup(ctx context.Context, group hwv1alpha1.UserGroup, c
 	return rejection{}, nil
 }
 
-// markGroup protects an entry's values from Mirrors. A controller of 0.4.0 rejects that, and its Mirrors copy no group configs.
+// markGroup protects an entry's values from Mirrors. An Apache Kafka controller rejects that.
 func (o *observed) markGroup(ctx context.Context, group hwv1alpha1.UserGroup) error {
 	request := groupconfig.Mark(o.state.Image, group)
 	if request == nil {

@@ -53,7 +53,7 @@ func (o *observed) rotate(u *hwv1alpha1.User, c resolved, secret *corev1.Secret)
 		}
 		held.waiting = "the rotation waits until the User manages its principal"
 	case !release.PasswordOverlaps.Enabled(o.state.Image):
-		held.waiting = "the rotation waits until the ReplicaSet's upgrade is finalized; set rotation.overlap to 0s to revoke the old password instead"
+		held.waiting = "the rotation waits until the ReplicaSet has format version 5 or later; raise or remove its spec.formatVersion, or set rotation.overlap to 0s to revoke the old password instead"
 		o.recheckAfter(afterRejection)
 	default:
 		c.replaced = current

@@ -5,22 +5,15 @@ import (
 	"strings"
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
-	"github.com/highwater-io/highwater/controllers/specs"
 	"github.com/highwater-io/highwater/controllers/tenancy"
 )
 
 // checkTokenGroup rejects the User of a group that no token can have.
 func (o *observed) checkTokenGroup(u *hwv1alpha1.User) rejection {
 	name, isGroup := u.TokenGroup()
-	switch {
-	case !isGroup:
-	case !slices.ContainsFunc(tenancy.GroupPrefixes(o.set), func(prefix string) bool { return strings.HasPrefix(name, prefix) }):
+	if isGroup && !slices.ContainsFunc(tenancy.GroupPrefixes(o.set), func(prefix string) bool { return strings.HasPrefix(name, prefix) }) {
 		return reject(hwv1alpha1.ReasonRefused, "no token can have the group %s; set oidc.groups on a listener of ReplicaSet %s, "+
 			"and start the group's name with its prefix", name, o.set.Name)
-	case !specs.ReadsTokenGroups(o.set):
-		o.recheckAfter(afterRejection)
-		return reject(hwv1alpha1.ReasonRefused, "the brokers ignore the groups in tokens until the upgrade of ReplicaSet %s is finalized; "+
-			"wait for that, or raise its spec.formatVersion", o.set.Name)
 	}
 	return rejection{}
 }

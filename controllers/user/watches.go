@@ -92,7 +92,7 @@ func userChanged(e event.UpdateEvent) bool {
 func replicaSetChanged(e event.UpdateEvent) bool {
 	before, after := e.ObjectOld.(*hwv1alpha1.ReplicaSet), e.ObjectNew.(*hwv1alpha1.ReplicaSet)
 	return before.UID != after.UID || before.Generation != after.Generation || !equality.Semantic.DeepEqual(before.Status.Listeners, after.Status.Listeners) ||
-		specs.RelayImage(omission.InForce(before), "") != specs.RelayImage(omission.InForce(after), "")
+		omission.InForce(before).Spec.Image != omission.InForce(after).Spec.Image
 }
 
 // forget drops what the reconciler keeps for a deleted User.

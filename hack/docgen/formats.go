@@ -1,6 +1,10 @@
 package main
 
-import "github.com/highwater-io/highwater/pkg/release"
+import (
+	"fmt"
+
+	"github.com/highwater-io/highwater/pkg/release"
+)
 
 func writeFormats(out *markdown) error {
 	out.block("Every release reads all earlier formats. Nodes write nothing that the previous release would misread until the upgrade " +
@@ -12,7 +16,7 @@ func writeFormats(out *markdown) error {
 		if f.Field != "" {
 			written = "With " + code(f.Field)
 		} else if f.Feature != "" {
-			written = "Once finalized"
+			written = fmt.Sprintf("From format version %d", f.Level)
 		}
 		out.row(f.Name, f.Since.String(), written, f.Note)
 	}

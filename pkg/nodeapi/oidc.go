@@ -19,11 +19,11 @@ type OIDCProvider struct {
 	// A token must have one of Audiences, unless AllowAnyAudience is set.
 	Audiences        []string `json:"audiences,omitempty"`
 	AllowAnyAudience bool     `json:"allowAnyAudience,omitempty"`
-	// AudienceClaim has the audiences of a token. It is empty for aud, because 0.3.0 rejects a file with the field.
+	// AudienceClaim has the audiences of a token. It defaults to aud.
 	AudienceClaim string `json:"audienceClaim,omitempty"`
 	// The first of Principals whose claim a token has determines its principal.
 	Principals []OIDCPrincipal `json:"principals"`
-	// Groups derives the names of a token's groups, unless it is zero. 0.4.0 rejects a file with the field.
+	// Groups derives the names of a token's groups, unless it is zero.
 	Groups OIDCPrincipal `json:"groups,omitzero"`
 }
 

@@ -2,7 +2,7 @@ package nodeapi
 
 // Report is the current state of a node. Each FactPage has all of it, so the operator keeps only the last.
 type Report struct {
-	// Version is that of the node's binary. Releases up to 0.4.0 do not report it.
+	// Version is that of the node's binary.
 	Version string `json:"version,omitempty"`
 
 	// Compaction lists the replicas on this node whose compaction is overdue or held back now.

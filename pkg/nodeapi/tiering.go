@@ -20,8 +20,7 @@ type Tiering struct {
 	Bucket Bucket `json:"bucket"`
 	// BackupIntervalMillis is how often all topics and the metadata are uploaded. 0 uploads only tiered topics.
 	BackupIntervalMillis int64 `json:"backupIntervalMillis,omitempty"`
-	// BackupKeepMillis is how long restore points are kept. 0 creates none. Release 0.3.0, which would delete their
-	// objects, rejects the field.
+	// BackupKeepMillis is how long restore points are kept. 0 creates none.
 	BackupKeepMillis int64 `json:"backupKeepMillis,omitempty"`
 	// DeletionDelayMillis is how long the objects of a deleted topic are kept. 0 is 1 hour.
 	DeletionDelayMillis int64    `json:"deletionDelayMillis,omitempty"`
@@ -84,7 +83,7 @@ func ParseTiering(value string) (t Tiering, err error) {
 }
 
 // WithDefaultKeep returns the value of the flag with keep for a backup that specifies none. It leaves an invalid value
-// as it is.
+// as it is. The operator of 0.5.0 passes its default in this way.
 func WithDefaultKeep(value string, keep time.Duration) string {
 	t, err := ParseTiering(value)
 	if err != nil || keep == 0 || t.BackupIntervalMillis == 0 || t.BackupKeepMillis != 0 {

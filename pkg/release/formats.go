@@ -85,11 +85,3 @@ func afterFinalizing(name string, since Version, note string) Format {
 func Optional() []Format {
 	return slices.DeleteFunc(slices.Clone(Formats), func(f Format) bool { return f.Field == "" })
 }
-
-// ByFeature returns the format among Optional that has a feature, or the zero value.
-func ByFeature(name string) Format {
-	if i := slices.IndexFunc(Formats, func(f Format) bool { return f.Field != "" && f.Feature == name }); i >= 0 {
-		return Formats[i]
-	}
-	return Format{}
-}

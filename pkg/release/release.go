@@ -42,14 +42,17 @@ func Finalized(image *metadata.Image) Version {
 	return max(Version(image.Feature(metadata.FeatureFormat)), Unversioned)
 }
 
-// Of returns the release of a node that reports these features, or 0 if it reports none. Releases up to 0.4.0 do not
-// report theirs, so the result is the latest one that has introduced any of the features, and at least 0.1.0.
+// Of returns the release of a node that reports these features, or 0 if it reports none. All releases up to 0.4.0 count as
+// Unversioned.
 func Of(supported []metadata.SupportedFeature) (v Version) {
 	for _, s := range supported {
 		if s.Name == metadata.FeatureFormat {
 			return Version(s.MaxSupportedVersion)
 		}
-		v = max(v, 1, ByFeature(s.Name).Since)
+		v = Unversioned
 	}
 	return v
 }
+
+// Oldest returns the oldest release to which the nodes of a cluster with this format version can be rolled back.
+func (v Version) Oldest() Version { return max(v, Previous) }

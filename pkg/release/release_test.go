@@ -20,11 +20,9 @@ func TestFeaturesIdentifyARelease(t *testing.T) {
 		return supported
 	}
 	for want, supported := range map[release.Version][]metadata.SupportedFeature{
-		0:               nil,
-		1:               features(metadata.FeatureELR, metadata.FeatureMetadataVersion),
-		3:               features(metadata.FeatureMetadataVersion, metadata.FeatureTransaction),
-		4:               features(metadata.FeatureACL, share.Feature, metadata.FeatureTransaction),
-		release.Current: controller.SupportedFeatures(),
+		0:                   nil,
+		release.Unversioned: features(metadata.FeatureACL, share.Feature, metadata.FeatureTransaction),
+		release.Current:     controller.SupportedFeatures(),
 	} {
 		if got := release.Of(supported); got != want {
 			t.Errorf("%v identify release %s, want %s", supported, got, want)

@@ -26,15 +26,34 @@ func (u *upgrade) awaitFormat(ctx context.Context, version release.Version, sche
 	})
 }
 
-// awaitVersion waits until status.version shows whether all nodes run the previous release or a later build.
-func (u *upgrade) awaitVersion(ctx context.Context, upgraded bool) error {
+// verifyFormat checks status.format while all nodes run a build and the upgrade is not finalized.
+func (u *upgrade) verifyFormat(ctx context.Context, running *build) error {
+	if u.unfinalized {
+		return u.awaitFormat(ctx, release.Unversioned, false)
+	}
+	return u.awaitFormat(ctx, release.Previous, running == &u.new)
+}
+
+// finalizePrevious stops holding the format version, which the operator must then raise without a delay.
+func (u *upgrade) finalizePrevious(ctx context.Context) error {
+	u.unfinalized = false
+	return u.withoutRestarts(ctx, func() error {
+		if err := u.patchSpec(ctx, replicaSet, `{"formatVersion":null}`); err != nil {
+			return err
+		}
+		return errors.Join(u.awaitFormat(ctx, release.Previous, false), u.awaitSettled(ctx))
+	})
+}
+
+// awaitVersion waits until status.version shows that all nodes run a build.
+func (u *upgrade) awaitVersion(ctx context.Context, running *build) error {
 	return u.Eventually(ctx, waitTimeout, func(ctx context.Context) error {
 		rs, err := u.ReplicaSet(ctx, devcluster.SampleReplicaSet)
 		if err != nil {
 			return err
 		}
-		if v := rs.Status.Version; v == "" || (v != release.Previous.String()) != upgraded {
-			return fmt.Errorf("status.version is %q, want upgraded=%t", v, upgraded)
+		if v := rs.Status.Version; v != running.version {
+			return fmt.Errorf("status.version is %q, want %q", v, running.version)
 		}
 		return nil
 	})

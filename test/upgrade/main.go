@@ -14,7 +14,6 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/highwater-io/highwater/internal/testkit/wait"
-	"github.com/highwater-io/highwater/pkg/release"
 	"github.com/highwater-io/highwater/test/devcluster"
 	"github.com/highwater-io/highwater/test/workload"
 )
@@ -35,6 +34,8 @@ type upgrade struct {
 	old, new         build
 	secured, rolling bool
 	transactional    bool // the old build creates clusters with transactions enabled
+	queues           bool // the old build has queues
+	unfinalized      bool // the baseline has spec.formatVersion: 4
 	previous         bool // the old build can run together with the new one
 
 	// fractional is set if the baseline has stored a Partition that later releases reject.
@@ -59,6 +60,8 @@ func main() {
 	flag.BoolVar(&u.previous, "previous", false, "the old build is the previous release, or later")
 	flag.BoolVar(&u.rolling, "rolling", false, "upgrade and roll back without a stop; requires -previous")
 	flag.BoolVar(&u.transactional, "transactional", false, "use transactions from the start")
+	flag.BoolVar(&u.queues, "queues", false, "use a queue from the start")
+	flag.BoolVar(&u.unfinalized, "unfinalized", false, "the samples have spec.formatVersion: 4; requires -rolling")
 	u.Proof = &devcluster.Proof{Name: "upgrade", Samples: "test/upgrade/cluster", Ready: u.readVersions, Run: u.run}
 	u.Main()
 }
@@ -83,7 +86,7 @@ func (u *upgrade) steps() []step {
 		[]step{{"write the archive", u.writeArchive}, {"start the producer and the consumer", u.startClients}},
 		only(u.secured, step{"start the groups", u.resumeGroups}, step{"write the compacted Topic", u.writeCompacted}),
 		only(u.transactional, step{"write transactions", u.enableTransactions}),
-		only(u.previous, step{"use a queue", u.resumeQueue}),
+		only(u.queues, step{"use a queue", u.resumeQueue}),
 		[]step{u.operatorStep("upgrade the operator", &u.new, "6s")},
 		only(u.rolling, u.rollingSteps()...),
 		only(!u.previous, step{"attempt a rolling update", u.attemptRoll}),
@@ -109,6 +112,7 @@ func (u *upgrade) rollingSteps() []step {
 		u.checks("before the rollback", &u.new),
 		[]step{u.nodesStep("roll the nodes back", &u.old)},
 		u.checks("rolled back", &u.old),
+		only(u.unfinalized, step{"finalize the previous upgrade", u.finalizePrevious}),
 		[]step{
 			u.operatorStep("roll the operator back", &u.old, "5s"),
 			u.operatorStep("upgrade the operator again", &u.new, "6s"),
@@ -129,12 +133,12 @@ func (u *upgrade) nodesStep(name string, to *build) step {
 func (u *upgrade) checks(stage string, running *build) []step {
 	steps := slices.Concat(
 		[]step{
-			{"verify status.format", func(ctx context.Context) error { return u.awaitFormat(ctx, release.Previous, running == &u.new) }},
-			{"verify status.version", func(ctx context.Context) error { return u.awaitVersion(ctx, running == &u.new) }},
+			{"verify status.format", func(ctx context.Context) error { return u.verifyFormat(ctx, running) }},
+			{"verify status.version", func(ctx context.Context) error { return u.awaitVersion(ctx, running) }},
 			{"verify the archive on every broker", u.verifyArchive},
 			{"consume through the groups", u.resumeGroups},
 		},
-		only(u.previous, step{"consume through the queue", u.resumeQueue}),
+		only(u.queues, step{"consume through the queue", u.resumeQueue}),
 		only(u.transactional, step{"write and verify transactions", u.extendLedger}),
 		only(u.secured, step{"verify the Users' access", u.verifyAccess}, step{"verify and write the compacted Topic", u.writeCompacted}),
 	)

@@ -241,9 +241,9 @@ spec:
                 type: object
               formatVersion:
                 description: |-
-                  formatVersion is the oldest release that must be able to run the cluster: 4 is release 0.4.0. 4 keeps a rollback
-                  possible, and 5 finalizes the upgrade as soon as every node runs 0.5.0. If it is unset, the operator finalizes 24
-                  hours after that, and a new cluster immediately. A finalized upgrade cannot be reverted.
+                  formatVersion selects the stored formats: 5 keeps a rollback to 0.5.0 possible, and 6 finalizes the upgrade as soon
+                  as every node runs 0.6.0. If it is unset, the operator finalizes 24 hours after that, and a new cluster immediately.
+                  A finalized upgrade cannot be reverted. 4 is like 5, and also lets Apache Kafka brokers join.
                 format: int32
                 maximum: 1000
                 minimum: 4
@@ -5431,7 +5431,7 @@ spec:
                 x-kubernetes-list-type: map
               format:
                 description: format shows whether the last upgrade is finalized. It
-                  is unset while the nodes run 0.3.0 or earlier.
+                  is unset while a node runs 0.4.0 or earlier.
                 properties:
                   finalizesAt:
                     description: |-
@@ -5441,8 +5441,9 @@ spec:
                     pattern: ^[0-9]{4}-[0-9]{2}-[0-9]{2}T[0-9]{2}:[0-9]{2}:[0-9]{2}([.,][0-9]+)?(Z|[+-]([01][0-9]|2[0-3]):[0-5][0-9])$
                     type: string
                   version:
-                    description: 'version is the oldest release that can run the cluster:
-                      4 is release 0.4.0. It is unset while a new cluster starts.'
+                    description: |-
+                      version is 6 once the upgrade to 0.6.0 is finalized. At 5 or 4, the nodes can be rolled back to 0.5.0. It is unset
+                      while a new cluster starts.
                     format: int32
                     maximum: 2147483647
                     minimum: -2147483648
@@ -5853,9 +5854,8 @@ spec:
                       - ShuttingDown
                       type: string
                     version:
-                      description: |-
-                        version is that of the binary, as the node last reported it. For a node of 0.4.0 or earlier, it is the release that
-                        the node's features identify.
+                      description: version is that of the binary, as the node last
+                        reported it. Nodes of 0.4.0 or earlier report none.
                       maxLength: 64
                       type: string
                   required:

@@ -19,7 +19,6 @@ metadata:
     replication.highwater.dev/replicaset: logs
     replication.highwater.dev/replicaset-uid: 0b7b7d2c-5a8e-4d3c-9a55-1f0de4f3c001
     replication.highwater.dev/role: voter
-    replication.highwater.dev/secure-defaults: 0b7b7d2c-5a8e-4d3c-9a55-1f0de4f3c001
   name: data-logs-1000
   namespace: team
 spec:

@@ -54,11 +54,11 @@ func initialFeatures(rs *hwv1alpha1.ReplicaSet) (names []string) {
 
 func (r *recorder) changeFeature(name string, from, to int16) {
 	if name == metadata.FeatureFormat {
-		from = max(from, int16(release.Previous))
+		from = max(from, int16(release.Unversioned))
 		r.assume("the voters and all new pods run release %s", release.Version(to))
 		r.plan.Warnings = append(r.plan.Warnings, Notice{
 			Object: hwv1alpha1.KindReplicaSet + "/" + r.plan.ReplicaSet, Reason: RollbackPrevented,
-			Message: fmt.Sprintf("this finalizes the upgrade, so the nodes cannot return to release %s", release.Version(from)),
+			Message: fmt.Sprintf("this finalizes the upgrade, so the nodes cannot return to release %s", release.Version(to-1)),
 		})
 	}
 	r.step(UpdateFeatures, name, fmt.Sprintf("from %d to %d", from, to))
@@ -67,11 +67,11 @@ func (r *recorder) changeFeature(name string, from, to int16) {
 // assumeRelease describes what the operator does about the release of a new image.
 func (s *simulation) assumeRelease() {
 	before, rs := release.Version(s.current.Status.FormatVersion()), s.replicaSet()
-	switch {
-	case rs.Spec.Image == s.current.Spec.Image:
-	case before > release.Previous:
-		s.rec.assume("the new image has release %s or later; the operator checks that before it restarts a pod", before)
-	case rs.Status.Format != nil && rs.Status.Format.FinalizesAt != nil:
+	if rs.Spec.Image == s.current.Spec.Image || before == 0 {
+		return
+	}
+	s.rec.assume("the new image has release %s or later; the operator checks that before it restarts a pod", before.Oldest())
+	if rs.Status.Format != nil && rs.Status.Format.FinalizesAt != nil {
 		s.rec.assume("the new image has release %s, so the operator later finalizes the upgrade, unless spec.formatVersion is %d; "+
 			"an image of %[3]s is a rollback, and cancels that", release.Current, release.Previous, release.Previous)
 	}
@@ -94,11 +94,12 @@ func (s *simulation) upgradeWithoutMetadata() bool {
 			return true
 		}
 	}
-	if release.Version(rs.Spec.FormatVersion) != release.Current || rs.Status.FormatVersion() >= rs.Spec.FormatVersion {
+	requested := release.Version(rs.Spec.FormatVersion)
+	if requested < release.Previous || requested > release.Current || rs.Status.FormatVersion() >= rs.Spec.FormatVersion {
 		return false
 	}
 	changed.Status.Format = &hwv1alpha1.FormatStatus{Version: rs.Spec.FormatVersion}
-	s.rec.changeFeature(metadata.FeatureFormat, 0, int16(release.Current))
+	s.rec.changeFeature(metadata.FeatureFormat, int16(rs.Status.FormatVersion()), int16(requested))
 	s.api.write(rs, changed)
 	return true
 }

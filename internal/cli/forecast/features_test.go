@@ -70,39 +70,54 @@ func TestAHibernatedClusterEnablesTransactionsWhenItWakes(t *testing.T) {
 	}
 }
 
-// upgradedFrom returns a cluster that is not finalized, and whose broker 1 reports only one feature.
-func upgradedFrom(t *testing.T, feature string) *fixture {
+// upgradedFrom returns a cluster at a level of the format, whose broker 1 reports only one feature.
+func upgradedFrom(t *testing.T, level int16, feature metadata.SupportedFeature) *fixture {
 	f := newFixture(t, newReplicaSet(2))
-	f.commit(&metadata.FeatureLevelRecord{Name: metadata.FeatureFormat})
-	f.last.replicaSet().Status.Format = nil
+	f.commit(&metadata.FeatureLevelRecord{Name: metadata.FeatureFormat, FeatureLevel: level})
+	f.last.replicaSet().Status.Format = &hwv1alpha1.FormatStatus{Version: int32(max(level, 4))}
 	broker, _ := f.last.kafka.controller.Image().Broker(1)
 	f.commit(&metadata.RegisterBrokerRecord{
-		BrokerID: 1, BrokerEpoch: broker.Epoch, LogDirs: broker.LogDirs, Features: []metadata.SupportedFeature{{Name: feature, MaxSupportedVersion: 1}},
+		BrokerID: 1, BrokerEpoch: broker.Epoch, LogDirs: broker.LogDirs, Features: []metadata.SupportedFeature{feature},
 	})
 	return f
 }
 
-func TestFinalizingFollowsTheRollingUpdateAndPreventsARollback(t *testing.T) {
-	f := upgradedFrom(t, share.Feature)
-	f.equal(0, len(f.plan(f.spec(newImage)).Targets(UpdateFeatures)))
-	f.expect(f.plan(f.spec(func(s *spec) { s.FormatVersion = 5 })), "blocked ReplicaSet/logs SpecNotApplied: spec.formatVersion is not in force yet: "+
-		"nodes 1 run a release before 0.5.0; upgrade spec.image, or remove the field")
+var previousRelease = metadata.SupportedFeature{Name: metadata.FeatureFormat, MaxSupportedVersion: 5}
 
-	plan := f.plan(f.spec(func(s *spec) { s.FormatVersion = 5; newImage(s) }))
+func finalizing(prevented string) []Notice {
+	return []Notice{{
+		Object: "ReplicaSet/logs", Reason: RollbackPrevented, Message: "this finalizes the upgrade, so the nodes cannot return to release " + prevented,
+	}}
+}
+
+func TestFinalizingFollowsTheRollingUpdateAndPreventsARollback(t *testing.T) {
+	f := upgradedFrom(t, 5, previousRelease)
+	f.equal(0, len(f.plan(f.spec(newImage)).Targets(UpdateFeatures)))
+	f.expect(f.plan(f.spec(func(s *spec) { s.FormatVersion = 6 })), "blocked ReplicaSet/logs SpecNotApplied: spec.formatVersion is not in force yet: "+
+		"nodes 1 run a release before 0.6.0; upgrade spec.image, or remove the field")
+
+	plan := f.plan(f.spec(func(s *spec) { s.FormatVersion = 6; newImage(s) }))
 	f.equal(UpdateFeatures, plan.Steps[len(plan.Steps)-1].Action)
-	f.equal([]Notice{{
-		Object: "ReplicaSet/logs", Reason: RollbackPrevented, Message: "this finalizes the upgrade, so the nodes cannot return to release 0.4.0",
-	}}, plan.Warnings)
+	f.equal(finalizing("0.5.0"), plan.Warnings)
+}
+
+func TestAnUpgradeThatWasNeverFinalizedCannotBeRolledBackAfterTheNext(t *testing.T) {
+	f := upgradedFrom(t, 0, previousRelease)
+	f.equal(finalizing("0.4.0"), f.plan(f.spec(newImage)).Warnings)
+
+	held := f.plan(f.spec(func(s *spec) { s.FormatVersion = 4; newImage(s) }))
+	f.equal(0, len(held.Targets(UpdateFeatures)))
+	f.equal(true, slices.Contains(held.Assumptions, "the new image has release 0.5.0 or later; the operator checks that before it restarts a pod"))
 }
 
 func TestAFinalizedClusterChecksANewImage(t *testing.T) {
 	f := newFixture(t, newReplicaSet(2))
 	f.equal(true, slices.Contains(f.plan(f.spec(newImage)).Assumptions,
-		"the new image has release 0.5.0 or later; the operator checks that before it restarts a pod"))
+		"the new image has release 0.6.0 or later; the operator checks that before it restarts a pod"))
 }
 
 func TestAnOlderClusterIsNotRolled(t *testing.T) {
-	f := upgradedFrom(t, metadata.FeatureTransaction)
+	f := upgradedFrom(t, 0, metadata.SupportedFeature{Name: share.Feature, MaxSupportedVersion: 1})
 	plan := f.plan(f.spec(newImage))
 	f.equal(0, len(plan.Steps))
 	f.equal(hwv1alpha1.ReasonFullRestartRequired, plan.Blockers[0].Reason)

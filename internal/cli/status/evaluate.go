@@ -223,7 +223,7 @@ func notes(o *observed, states []partitionstate.State) []string {
 			all = append(all, fmt.Sprintf("The report is incomplete: %v.", err))
 		}
 	}
-	if note := unfinalizedUpgrade(o.rs); note != "" {
+	if note := unversionedNote(o.rs); note != "" {
 		all = append(all, note)
 	}
 	if note := unresponsiveBrokers(o); note != "" {

@@ -28,17 +28,25 @@ func versionsOf(rs *hwv1alpha1.ReplicaSet, nodes []Node) *Versions {
 	}
 	format := release.Version(rs.Status.FormatVersion())
 	switch {
-	case rs.Status.Format == nil || v.Nodes[format.String()] == len(nodes) && format < release.Current:
+	case rs.Status.Format == nil || format != 0 && format < release.Current && !slices.ContainsFunc(nodes, mayRunCurrent):
 	case format == 0 || format >= release.Current:
 		v.Rollback = &Rollback{}
 	default:
-		v.Rollback = &Rollback{Possible: true, To: format.String()}
+		v.Rollback = &Rollback{Possible: true, To: format.Oldest().String()}
 		if at := rs.Status.Format.FinalizesAt; at != nil {
 			v.Rollback.Until = at.UTC()
 		}
 	}
 	v.Summary = v.summarize(nodes, rs.Spec.Image)
 	return v
+}
+
+// mayRunCurrent is false for a node that has not reported, or whose version is exactly that of an earlier release. A
+// version with a suffix, such as v0.5.0-3-g1a2b3c4, is a later commit.
+func mayRunCurrent(n Node) bool {
+	var runs release.Version
+	_, err := fmt.Sscanf(strings.TrimPrefix(n.Version, "v"), "0.%d.", &runs)
+	return n.Version != "" && (err != nil || runs >= release.Current || strings.Contains(n.Version, "-"))
 }
 
 // summarize describes the versions, the progress towards spec.image, and the rollback.
@@ -74,17 +82,10 @@ func renderVersions(w io.Writer, v *Versions) {
 	}
 }
 
-// unfinalizedUpgrade describes the price of a possible rollback, or returns "".
-func unfinalizedUpgrade(rs *hwv1alpha1.ReplicaSet) string {
-	version := release.Version(rs.Status.FormatVersion())
-	switch {
-	case version == 0 || version >= release.Current:
+// unversionedNote describes the price of a cluster that Apache Kafka can join, or returns "".
+func unversionedNote(rs *hwv1alpha1.ReplicaSet) string {
+	if version := rs.Status.FormatVersion(); release.Version(version) != release.Unversioned || rs.Spec.FormatVersion != version {
 		return ""
-	case rs.Status.Format.FinalizesAt != nil:
-		return "Until the operator finalizes the upgrade, deleting a topic is final."
-	case release.Version(rs.Spec.FormatVersion) == version:
-		return fmt.Sprintf("The cluster stores the formats of %s, in which deleting a topic is final. "+
-			"To let an upgrade be finalized, remove spec.formatVersion.", version)
 	}
-	return ""
+	return fmt.Sprintf("At format version %d, deleting a topic is final. To get a grace period, raise or remove spec.formatVersion.", release.Unversioned)
 }

@@ -66,6 +66,7 @@ type env struct {
 	namespace string
 	patience  time.Duration
 	newBin    string // the binaries of the step upgrade
+	earlier   bool   // the journey begins on a release up to 0.4.0
 	// relayedTotal is shared by all journeys, and counts the bytes that were shown to go through the bucket.
 	relayedTotal *atomic.Int64
 }

@@ -33,7 +33,7 @@ type journey struct {
 	dismissed sasl.Mechanism
 	// mayDiverge is set while a step justifies a resync. At any other time, a Mirror that needs one fails the journey.
 	mayDiverge bool
-	// oldRelease is set while an earlier release runs. Its sites start without restore points, which 0.3.0 lacks.
+	// oldRelease is set while a release up to 0.4.0 runs. Its sites start without restore points, which 0.3.0 lacks.
 	oldRelease bool
 }
 
@@ -182,7 +182,7 @@ func (j *journey) replay() string {
 	if j.newBin != "" {
 		args = "-bin COPY_OF_OLD_BINARIES -new-bin " + j.newBin
 	}
-	if j.oldRelease && j.newBin == "" {
+	if j.earlier {
 		args += " -earlier-release"
 	}
 	if len(j.taken) > 0 {

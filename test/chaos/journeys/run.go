@@ -39,7 +39,7 @@ func Main() {
 	flag.DurationVar(&o.duration, "duration", 5*time.Minute, "time after which a random journey starts no step")
 	flag.DurationVar(&o.patience, "patience", 4*time.Minute, "limit of each wait")
 	flag.StringVar(&o.newBin, "new-bin", "", "binaries with which the step upgrade OVERWRITES those in -bin")
-	flag.BoolVar(&o.earlier, "earlier-release", false, "-bin has a release up to 0.4.0; -new-bin implies it")
+	flag.BoolVar(&o.earlier, "earlier-release", false, "-bin has a release up to 0.4.0")
 	proof := devcluster.Proof{
 		Name: "journeys", NoSamples: true, Ready: o.validate, Run: o.run,
 		Options: devcluster.Options{DirectPeers: true, MaxBackoff: 5 * time.Second},
@@ -117,9 +117,9 @@ func (o *options) run(ctx context.Context, p *devcluster.Proof) error {
 			route = randomSteps(seed, func() bool { return time.Now().Before(end) })
 		}
 		e := &env{
-			Proof: p, ctx: ctx, namespace: fmt.Sprintf("journey%d", i+1), patience: o.patience, newBin: o.newBin, relayedTotal: &relayed,
+			Proof: p, ctx: ctx, namespace: fmt.Sprintf("journey%d", i+1), patience: o.patience, newBin: o.newBin, earlier: o.earlier, relayedTotal: &relayed,
 		}
-		j := &journey{env: e, seed: seed, oldRelease: o.earlier || o.newBin != ""}
+		j := &journey{env: e, seed: seed, oldRelease: o.earlier}
 		running.Go(func() { failures[i] = j.run(route, script != nil) })
 	}
 	running.Wait()

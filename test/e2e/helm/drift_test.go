@@ -18,7 +18,6 @@ func TestChartFilesAreThoseOfConfig(t *testing.T) {
 		files + "/rbac/role.yaml":                 config + "/rbac/role.yaml",
 		files + "/rbac/leader_election_role.yaml": config + "/rbac/leader_election_role.yaml",
 		files + "/policy/retained_volumes.yaml":   config + "/prerequisites/retained_volumes.yaml",
-		files + "/policy/secure_defaults.yaml":    config + "/prerequisites/secure_defaults.yaml",
 	}
 	for _, crd := range crds {
 		want[filepath.Join(files, "crds", filepath.Base(crd))] = crd

@@ -1,9 +1,11 @@
-# The shortest manifest of 0.4.0, which admits anonymous clients.
+# A cluster that came from 0.4.0: it admits anonymous clients, and that upgrade was never finalized.
 apiVersion: replication.highwater.dev/v1alpha1
 kind: ReplicaSet
 metadata:
   name: logs
 spec:
+  clientAccess: Open
+  formatVersion: 4
   replicas: 3
   quorum:
     voters: 3

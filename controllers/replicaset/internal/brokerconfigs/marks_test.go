@@ -4,7 +4,6 @@ import (
 	"context"
 	"testing"
 
-	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
@@ -16,32 +15,29 @@ import (
 	"github.com/highwater-io/highwater/pkg/kafka/tenantlimit"
 )
 
-// controller commits tenants' limits to a snapshot, unless it is of a release that rejects them.
+// controller commits tenants' limits to a snapshot.
 type controller struct {
 	cluster.Admin
 	snap     *observed.Snapshot
-	old      bool
 	requests int
 }
 
 func (c *controller) AlterMarks(_ context.Context, request *kmsg.IncrementalAlterConfigsRequest) error {
-	if c.requests++; c.old {
-		return &cluster.RefusedError{Code: kerr.InvalidRequest}
-	}
+	c.requests++
 	for _, record := range marks.Records(nil, &request.Resources[0]) {
 		fixture.Commit(c.snap, record)
 	}
 	return nil
 }
 
-func TestTheMetadataFollowsTheGrantsOnceTheControllerSupportsThem(t *testing.T) {
-	snap, memory := fixture.Healthy(), &MarkMemory{}
-	c := &controller{snap: &snap, old: true}
+func TestTheMetadataFollowsTheGrants(t *testing.T) {
+	snap := fixture.Healthy()
+	c := &controller{snap: &snap}
 	snap.Admin = c
 	expect := func(step string, requests int, recorded bool) {
 		t.Helper()
 		for range 2 {
-			RecordMarks(t.Context(), &findings.Log{}, memory, snap)
+			RecordMarks(t.Context(), &findings.Log{}, snap)
 		}
 		if got := tenantlimit.PeersOf(snap.State.Image, "User:system:serviceaccount:shop:a").Includes("User:shop.b"); c.requests != requests || got != recorded {
 			t.Fatalf("%s: %d requests, and recorded is %t", step, c.requests, got)
@@ -49,11 +45,9 @@ func TestTheMetadataFollowsTheGrantsOnceTheControllerSupportsThem(t *testing.T) 
 	}
 	expect("no tenants", 0, false)
 	snap.RS.Spec.Tenants = &[]hwv1alpha1.Tenant{{Namespace: "shop", Prefix: "shop.", Topics: &hwv1alpha1.TenantTopics{MaxPartitions: 4}}}
-	expect("an old controller", 1, false)
-	c.old, snap.State.Epoch = false, snap.State.Epoch+1
-	expect("a new controller", 2, true)
+	expect("a tenant", 1, true)
 	(*snap.RS.Spec.Tenants)[0].Topics.MaxPartitions = 8
-	expect("a higher limit", 3, true)
+	expect("a higher limit", 2, true)
 	snap.RS.Spec.Tenants = &[]hwv1alpha1.Tenant{}
-	expect("a withdrawal", 4, false)
+	expect("a withdrawal", 3, false)
 }

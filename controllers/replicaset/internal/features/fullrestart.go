@@ -15,8 +15,8 @@ import (
 // NeedsFullRestart reports a cluster that is too old for a rolling update, or may be. The caller must then stop no pod.
 // outdated lists the nodes that a rolling update would restart.
 func NeedsFullRestart(notes *findings.Log, snap observed.Snapshot, releases Releases, outdated []int32) bool {
-	// Once the cluster has a format version, only an update can have brought in an old release, and it can be reverted.
-	if snap.FormatVersion() != 0 || len(releases) == 0 {
+	// Once the cluster has the previous release's format, only an update can have brought in an old release, and it can be reverted.
+	if snap.FormatVersion() >= release.Previous || len(releases) == 0 {
 		return false
 	}
 	old := releases.Before(release.Previous)

@@ -13,7 +13,7 @@ import (
 	"github.com/highwater-io/highwater/pkg/release"
 )
 
-// One node has another image than the others, which run 0.4.0. An earlier reconciliation has seen only those.
+// One node has another image than the others, which run 0.5.0. An earlier reconciliation has seen only those.
 func TestOneOlderNodeStopsARollingUpdate(t *testing.T) {
 	const broker, voter = 0, 1002
 	for name, c := range map[string]struct {
@@ -24,13 +24,13 @@ func TestOneOlderNodeStopsARollingUpdate(t *testing.T) {
 		sameImage  bool
 		want       string
 	}{
-		"a broker of 0.3.0":                {node: broker, reports: 3, registered: release.Transactions, want: hwv1alpha1.ReasonFullRestartRequired},
-		"one that is down":                 {node: broker, registered: release.Transactions, want: hwv1alpha1.ReasonFullRestartRequired},
-		"one that has yet to register":     {node: broker, registered: release.Transactions, replaced: true},
-		"one that is pending, and resized": {node: broker, registered: release.Transactions, sameImage: true},
-		"a broker of 0.4.0 is down":        {node: broker, registered: release.Queues},
-		"a voter of 0.3.0":                 {node: voter, reports: 3, registered: release.Queues, want: hwv1alpha1.ReasonFullRestartRequired},
-		"a voter has not yet responded":    {node: voter, registered: release.Queues, want: hwv1alpha1.ReasonRollBlocked},
+		"a broker of 0.4.0":                {node: broker, reports: 4, registered: release.Queues, want: hwv1alpha1.ReasonFullRestartRequired},
+		"one that is down":                 {node: broker, registered: release.Queues, want: hwv1alpha1.ReasonFullRestartRequired},
+		"one that has yet to register":     {node: broker, registered: release.Queues, replaced: true},
+		"one that is pending, and resized": {node: broker, registered: release.Queues, sameImage: true},
+		"a broker of 0.5.0 is down":        {node: broker, registered: release.VersionMarks},
+		"a voter of 0.4.0":                 {node: voter, reports: 4, registered: release.VersionMarks, want: hwv1alpha1.ReasonFullRestartRequired},
+		"a voter has not yet responded":    {node: voter, registered: release.VersionMarks, want: hwv1alpha1.ReasonRollBlocked},
 	} {
 		snap, releases := fixture.Healthy(), features.Releases{}
 		snap.RS.Status.Quorum = &hwv1alpha1.QuorumStatus{}
@@ -42,9 +42,9 @@ func TestOneOlderNodeStopsARollingUpdate(t *testing.T) {
 		for id, pod := range snap.Pods {
 			pod.Spec.Containers[0].Name = specs.ContainerName
 			if id != c.node {
-				releases[id], pod.Spec.Containers[0].Image = 4, "highwater:0.4.0"
+				releases[id], pod.Spec.Containers[0].Image = 5, "highwater:0.5.0"
 			} else if c.sameImage {
-				pod.Spec.Containers[0].Image = "highwater:0.4.0"
+				pod.Spec.Containers[0].Image = "highwater:0.5.0"
 			}
 			if id != c.node || !c.replaced {
 				outdated = append(outdated, id)

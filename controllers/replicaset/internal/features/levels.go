@@ -35,7 +35,7 @@ func pendingChanges(snap observed.Snapshot, releases Releases) (pending []change
 		}
 		c.to = to
 		if c.to > c.from {
-			c.needs = f.Since
+			c.needs = max(f.Since, release.Previous)
 		}
 		if requested && (c.to > c.from || c.to < c.from && f.Lowerable) {
 			pending = append(pending, c)

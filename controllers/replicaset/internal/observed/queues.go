@@ -2,8 +2,6 @@ package observed
 
 import (
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
-	"github.com/highwater-io/highwater/pkg/metadata"
-	"github.com/highwater-io/highwater/pkg/release"
 	"github.com/highwater-io/highwater/pkg/share"
 )
 
@@ -18,18 +16,6 @@ func (snap Snapshot) Queues() (q hwv1alpha1.QueuesStatus) {
 	if snap.KnowsFeatures() {
 		q.Enabled = share.Enabled(snap.State.Image)
 	}
-	q.Pending = (q.Pending || snap.IsNew()) && !q.Enabled && rs.Spec.Queues == nil && !hasBrokerWithoutQueues(snap.State.Image)
+	q.Pending = (q.Pending || snap.IsNew()) && !q.Enabled && rs.Spec.Queues == nil
 	return q
-}
-
-func hasBrokerWithoutQueues(image *metadata.Image) bool {
-	if image == nil {
-		return false
-	}
-	for broker := range image.Brokers() {
-		if release.Of(broker.Features) < release.Queues.Since {
-			return true
-		}
-	}
-	return false
 }

@@ -37,20 +37,21 @@ func (snap Snapshot) IsNew() bool {
 	return snap.RS.Status.Quorum == nil && snap.ClusterID == specs.ClusterID(snap.RS.UID)
 }
 
-// FormatVersion returns the oldest release that can run the cluster, according to the metadata or else the stored status.
-// It is 0 until the upgrade is finalized or the status has a version.
+// FormatVersion returns the cluster's format version, according to the metadata or else the stored status. It is 0 until
+// the metadata has a level or the status has a version.
 func (snap Snapshot) FormatVersion() release.Version {
 	stored := release.Version(snap.RS.Status.FormatVersion())
 	if !snap.KnowsFeatures() {
 		return stored
 	}
 	switch version := release.Finalized(snap.State.Image); {
-	case version > release.Previous:
-		return version
+	case version == release.Unversioned && stored == 0:
+		return 0
 	case snap.Confirmed():
-		return min(stored, version)
+		return version
+	default: // The metadata may be older than the status.
+		return max(stored, version)
 	}
-	return stored // The metadata may be older than the status.
 }
 
 // FeatureLevel returns the level of one of release.Optional, according to the metadata or else the stored status.

@@ -104,7 +104,7 @@ func (o *operation) failedStart(plan gate.Roll) (problem, remedy string) {
 		case beingPlaced(pod) && claim.NeverProvisioned():
 			return fmt.Sprintf("pod %s does not start (%s), and PVC %s has no volume", pod.Name, cmp.Or(cause, "Pending"), claim.Name),
 				"check their events and correct the spec; if that changes the size or storage class, delete both"
-		case rejectedFlags(container) && o.Snapshot.FormatVersion() > release.Previous:
+		case rejectedFlags(container) && o.Snapshot.FormatVersion() >= release.Previous:
 			return fmt.Sprintf("pod %s rejects its flags or configuration", pod.Name),
 				fmt.Sprintf("if its log names --format-version, set spec.image to release %s or later, and otherwise correct or revert the spec", o.Snapshot.FormatVersion())
 		case cause == "" && beingPlaced(pod):

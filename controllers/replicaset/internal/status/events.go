@@ -166,7 +166,7 @@ func operationEvents(in Input, after *hwv1alpha1.ReplicaSetStatus) (all []report
 		add(hwv1alpha1.EventRollCompleted, "", "completed the rolling update after %s", in.Timestamp().Sub(before.Rollout.StartedAt.Time))
 	}
 	if was, is := before.FormatVersion(), after.FormatVersion(); was > 0 && is > was {
-		add(hwv1alpha1.EventUpgradeFinalized, "", "finalized the upgrade to %s; the nodes can no longer be rolled back", release.Version(is))
+		add(hwv1alpha1.EventUpgradeFinalized, "", "finalized the upgrade to %s; the nodes can no longer be rolled back to an earlier release", release.Version(is))
 	}
 	for _, node := range before.Nodes {
 		if _, stays := in.Node(node.ID); node.Removing && !stays && !in.ClusterID.IsZero() {

@@ -30,9 +30,6 @@ func TestOnlyANewClusterWaitsForQueues(t *testing.T) {
 		"lowered by a client":    {started(&queues{Enabled: true}), queues{}},
 		"adopted":                {func(s *observed.Snapshot) { s.ClusterID = ident.UUID{9} }, queues{}},
 		"opted out":              {func(s *observed.Snapshot) { s.RS.Spec.Queues = &hwv1alpha1.QueuesSpec{} }, queues{}},
-		"with an earlier image": {func(s *observed.Snapshot) {
-			fixture.Commit(s, &metadata.RegisterBrokerRecord{BrokerID: 1, BrokerEpoch: 2})
-		}, queues{}},
 		"enabled": {func(s *observed.Snapshot) {
 			fixture.Commit(s, &metadata.FeatureLevelRecord{Name: share.Feature, FeatureLevel: share.Level})
 		}, queues{Enabled: true}},
@@ -45,9 +42,6 @@ func TestOnlyANewClusterWaitsForQueues(t *testing.T) {
 		snap.ClusterID, snap.State.Image = specs.ClusterID(snap.RS.UID), metadata.Empty()
 		fixture.Commit(&snap, &metadata.FeatureLevelRecord{
 			Name: metadata.FeatureMetadataVersion, FeatureLevel: int16(metadata.Pinned),
-		})
-		fixture.Commit(&snap, &metadata.RegisterBrokerRecord{
-			BrokerEpoch: 1, Features: []metadata.SupportedFeature{{Name: share.Feature, MaxSupportedVersion: 1}},
 		})
 		c.change(&snap)
 		if got := *Compute(Input{Snapshot: snap}).Queues; got != c.want {

@@ -1,14 +1,11 @@
 package status
 
 import (
+	"cmp"
 	"slices"
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
-	"github.com/highwater-io/highwater/pkg/release"
 )
-
-// firstToReportVersion is the first release whose nodes report their version.
-const firstToReportVersion release.Version = 5
 
 // maxVersionLength is the schema's limit. A longer value would have the whole status rejected.
 const maxVersionLength = 64
@@ -22,14 +19,8 @@ func setVersions(nodes []hwv1alpha1.NodeStatus, in Input) (common string) {
 	}
 	for i := range nodes {
 		node := &nodes[i]
-		switch runs, reported := in.Releases[node.ID], in.Reports[node.ID].Version; {
-		case reported != "":
-			node.Version = reported[:min(len(reported), maxVersionLength)]
-		case runs != 0 && runs < firstToReportVersion:
-			node.Version = runs.String()
-		default:
-			node.Version = stored[node.ID]
-		}
+		reported := in.Reports[node.ID].Version
+		node.Version = cmp.Or(reported[:min(len(reported), maxVersionLength)], stored[node.ID])
 		common = node.Version
 	}
 	if slices.ContainsFunc(nodes, func(node hwv1alpha1.NodeStatus) bool { return node.Version != common }) {

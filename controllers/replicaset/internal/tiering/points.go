@@ -142,7 +142,7 @@ func (p points) validity(status *hwv1alpha1.RestorePointsStatus, available findi
 		return pending
 	case !keeps:
 		return finding{metav1.ConditionTrue, hwv1alpha1.ReasonRestorePointsIntact,
-			"no restore point is known to lack an object; no new one is created, because backup.keep is None or the brokers are too old for its default"}
+			"no restore point is known to lack an object; no new one is created, because backup.keep is None"}
 	}
 	return finding{metav1.ConditionTrue, hwv1alpha1.ReasonRestorePointsIntact,
 		fmt.Sprintf("no restore point is known to lack an object, and the newest is at most %s old", p.ageLimit())}
@@ -195,11 +195,8 @@ func (p points) restoreHint() string {
 		"If you have deleted that Topic to abort the restore, delete the topic with kafka-topics --delete", nodeapi.JoinRanges(names))
 }
 
-// keeps reports whether new restore points are expected. Brokers up to 0.4.0 create none unless keep is written.
-func (p points) keeps() bool {
-	spec := p.RS.Spec.TieredStorage
-	return spec.BackupKeep() > 0 && (spec.Backup.Keep != nil || slices.ContainsFunc(p.BrokerIDs(), p.createsPoints))
-}
+// keeps reports whether new restore points are expected.
+func (p points) keeps() bool { return p.RS.Spec.TieredStorage.BackupKeep() > 0 }
 
 func (p points) createsPoints(broker int32) bool {
 	given, _ := specs.TieringOf(p.Pods[broker])
@@ -235,7 +232,7 @@ func (p points) keeperObstacle(available finding) string {
 func (p points) requestObstacle(available finding, allKeep bool) string {
 	switch {
 	case !allKeep:
-		return "not all brokers create restore points yet; those of releases up to 0.4.0 need an explicit backup.keep"
+		return "not all brokers create restore points yet"
 	case p.recorded.RecoveryPointMs >= p.recorded.Request.CompleteByMs:
 		return p.keeperObstacle(available)
 	}

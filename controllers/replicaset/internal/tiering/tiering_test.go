@@ -209,6 +209,7 @@ func (w *world) upload(node ident.NodeID, epoch ident.Epoch, metadataAt, complet
 
 func TestTheRecoveryPointIsTheOldestUploadOfCurrentLeaders(t *testing.T) {
 	w := backupWorld(t)
+	w.RS.Spec.TieredStorage.Backup.Keep = new(hwv1alpha1.KeepNone)
 	fixture.Commit(&w.Snapshot, &metadata.TopicRecord{Name: "__transaction_state", TopicID: ident.UUID{6}})
 	fixture.Commit(&w.Snapshot, &metadata.PartitionRecord{TopicID: ident.UUID{6}, Replicas: []ident.NodeID{0}, ISR: []ident.NodeID{0}, Directories: make([]ident.UUID, 1)})
 	w.expect(current, hwv1alpha1.ReasonPending, "first backup")

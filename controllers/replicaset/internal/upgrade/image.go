@@ -18,7 +18,6 @@ import (
 	"github.com/highwater-io/highwater/controllers/replicaset/internal/observed"
 	"github.com/highwater-io/highwater/controllers/report"
 	"github.com/highwater-io/highwater/controllers/specs"
-	"github.com/highwater-io/highwater/pkg/release"
 )
 
 // probeDelay is how long a probe may take to pull its image and start.
@@ -61,15 +60,15 @@ func RunningImage(snap observed.Snapshot) (image string) {
 	return image
 }
 
-// CheckImage decides whether pods may get spec.image. Once an upgrade is finalized, a new image must first show in a
-// probe pod that it supports the format version.
+// CheckImage decides whether pods may get spec.image. Once the cluster has a format version, a new image must first
+// show in a probe pod that its release can run the cluster.
 //
 // A probe that the namespace does not admit, or that fits on no host, must not prevent upgrades, so the image is then
 // admitted unchecked. If it is too old, it rejects the flag of the first replaced pod before it opens the volume, and the
 // rolling update stalls. An admitted image gets no further probe, which would take the room of that pod.
 func CheckImage(ctx context.Context, api *kube.API, memory *Memory, snap observed.Snapshot, defaults specs.Defaults, outdated []int32) (Verdict, error) {
 	rs, version := snap.RS, snap.FormatVersion()
-	needed := !memory.admitted && rs.Spec.Image != "" && version > release.Previous && slices.ContainsFunc(outdated, func(id int32) bool {
+	needed := !memory.admitted && rs.Spec.Image != "" && version != 0 && slices.ContainsFunc(outdated, func(id int32) bool {
 		return apiview.ContainerImage(snap.Pods[id], specs.ContainerName) != rs.Spec.Image
 	})
 	probe := &corev1.Pod{}
@@ -85,7 +84,7 @@ func CheckImage(ctx context.Context, api *kube.API, memory *Memory, snap observe
 		return Admitted, nil
 	}
 	node, _ := snap.Node(outdated[0])
-	wanted, err := defaults.ImageProbe(rs, node, version)
+	wanted, err := defaults.ImageProbe(rs, node, version.Oldest())
 	var verdict Verdict
 	switch {
 	case err != nil:
@@ -150,8 +149,8 @@ func judge(notes *findings.Log, snap observed.Snapshot, probe *corev1.Pod) Verdi
 	case exit != nil && exit.ExitCode == 0:
 		return Admitted
 	case exit != nil && exit.ExitCode == specs.ExitBadFlags:
-		notes.Report(hwv1alpha1.ReasonRollbackRefused, "Refused", "image %s has a release before %s, and the cluster is finalized at that format, "+
-			"so no pod is restarted; restore spec.image", snap.RS.Spec.Image, snap.FormatVersion())
+		notes.Report(hwv1alpha1.ReasonRollbackRefused, "Refused", "image %s has a release before %s, the oldest that can run this cluster, "+
+			"so no pod is restarted; restore spec.image", snap.RS.Spec.Image, snap.FormatVersion().Oldest())
 		return Rejected
 	case exit != nil:
 		cause = fmt.Sprintf("exit code %d", exit.ExitCode)

@@ -3,7 +3,6 @@ package upgrade
 import (
 	"context"
 	"fmt"
-	"maps"
 	"slices"
 	"strings"
 
@@ -12,30 +11,13 @@ import (
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
 	"github.com/highwater-io/highwater/controllers/omission"
-	"github.com/highwater-io/highwater/controllers/replicaset/internal/findings"
 	"github.com/highwater-io/highwater/controllers/replicaset/internal/kube"
 	"github.com/highwater-io/highwater/controllers/replicaset/internal/observed"
 	"github.com/highwater-io/highwater/controllers/report"
 	"github.com/highwater-io/highwater/controllers/specs"
 )
 
-// GuardRollback maintains specs.LabelSecureDefaults on the ReplicaSet, and updates api.Owner. Call it before any pod is created.
-func GuardRollback(ctx context.Context, api *kube.API) error {
-	rs := api.Owner
-	changed := rs.DeepCopy()
-	if specs.MarkSecureDefaults(rs, &changed.ObjectMeta); maps.Equal(rs.Labels, changed.Labels) {
-		return nil
-	}
-	done, err := api.Attempt(findings.Update, rs, func() error {
-		return api.Client.Patch(ctx, changed, client.MergeFromWithOptions(rs, client.MergeFromWithOptimisticLock{}), fieldOwner)
-	})
-	if done {
-		rs.ObjectMeta = changed.ObjectMeta
-	}
-	return err
-}
-
-// erasedStatus has the fields that a rollback to 0.4.0 removes from the status. Without them, a cluster that relies on
+// erasedStatus has the fields that a rollback from 0.5.0 to 0.4.0 has removed from the status. Without them, a cluster that relies on
 // the secure defaults is indistinguishable from an open one of 0.4.0.
 type erasedStatus struct {
 	clientAccess hwv1alpha1.ClientAccess
@@ -66,7 +48,6 @@ func findErased(ctx context.Context, api *kube.API) (erasedStatus, error) {
 func (s erasedStatus) restore(ctx context.Context, api *kube.API) error {
 	rs := api.Owner.DeepCopy()
 	rs.Status.ClientAccess, rs.Status.Guarded = s.clientAccess, &hwv1alpha1.GuardedStatus{Settings: s.guarded}
-	// With another field owner, the next rollback would not erase them, which is how the admission policy recognizes it.
 	if err := report.NewStatuses(hwv1alpha1.KindReplicaSet, api.Client).Apply(ctx, rs, &rs.Status); err != nil {
 		return err
 	}

@@ -1,5 +1,4 @@
 // Package upgrade brings the ReplicaSet of an earlier release to this one's defaults without disconnecting its clients.
-// It writes to the spec, which the earlier release then still understands after a rollback.
 package upgrade
 
 import (

@@ -28,8 +28,7 @@ var CRDs = []string{
 var Prerequisites = append([]string{
 	"validatingadmissionpolicy/highwater-retained-volumes", "validatingadmissionpolicybinding/highwater-retained-volumes",
 	"validatingadmissionpolicy/highwater-retained-replicasets", "validatingadmissionpolicybinding/highwater-retained-replicasets",
-	"validatingadmissionpolicy/highwater-secure-defaults", "validatingadmissionpolicybinding/highwater-secure-defaults",
-	"validatingadmissionpolicybinding/highwater-retained-claims", "validatingadmissionpolicybinding/highwater-secure-defaults-marks",
+	"validatingadmissionpolicybinding/highwater-retained-claims",
 }, CRDs...)
 
 // keptInstallation is set once this run has installed Highwater with -keep.
