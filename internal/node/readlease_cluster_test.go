@@ -262,3 +262,20 @@ func TestIsolatedFollowerReportsNoLogEndAndDisconnects(t *testing.T) {
 		t.Errorf("got %v, want the end of the connection", err)
 	}
 }
+
+// The follower redirects its consumers to a broker that has stopped, and its metadata still names that as the leader.
+func TestConsumersOfAnIsolatedFollowerFindANewLeader(t *testing.T) {
+	if testing.Short() {
+		t.Skip("takes 15 s")
+	}
+	t.Parallel()
+	c := newCuttableCluster(t)
+	consumers := c.consumersAtFollower()
+	producer := c.client(kgo.SeedBrokers(c.nodes[2].config.AdvertisedExternal))
+	c.network.Cut("1", fault.Any, fault.Any, false)
+	began := time.Now()
+	c.writeRecord(producer) // It is committed once the follower is fenced.
+	c.mustStop(0)
+	c.awaitRecord(consumers, c.writeRecord(producer), began.Add(wait.Scaled(10*time.Second)))
+	t.Logf("took %v", time.Since(began).Round(100*time.Millisecond))
+}
