@@ -121,6 +121,8 @@ const (
 	EventRebalanceStarted = "RebalanceStarted"
 	// EventRebalanceCompleted (ReplicaSet, Normal): a rebalance has nothing left to move; the message gives the duration.
 	EventRebalanceCompleted = "RebalanceCompleted"
+	// EventClockSkewed (ReplicaSet, Warning): a node's clock differs from the cluster's time, or no other node confirms it.
+	EventClockSkewed = "ClockSkewed"
 	// EventBrokerOverloaded (ReplicaSet, Warning): the traffic or the volume of a broker is well above the others.
 	EventBrokerOverloaded = "BrokerOverloaded"
 	// EventRouteUnreachable (ReplicaSet, Warning): the operator reaches no broker at an address of a TLSRoute or Route.

@@ -484,6 +484,14 @@ groups:
           summary: "{{ $value }} voters of the metadata quorum are down"
           description: Metadata cannot change once a majority is down. Restore these voters before restarting another one.
           runbook_url: docs/runbooks.md#highwatervotersmissing
+      - alert: HighwaterClockSkewed
+        expr: max by (namespace, replicaset, pod) (highwater_clock_error_seconds) > 4
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: "The clock of {{ $labels.pod }} is wrong or unconfirmed"
+          description: Retention may be delayed. Check the time synchronization of the hosts, and that the other nodes run.
+          runbook_url: docs/runbooks.md#highwaterclockskewed
       - alert: HighwaterMetadataStale
         expr: max by (namespace, replicaset, pod) (highwater_metadata_applied_age_seconds) > 30
         for: 1m

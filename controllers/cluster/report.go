@@ -105,7 +105,8 @@ func (b *FactBook) SetReport(node ident.NodeID, report nodeapi.Report) ReportCha
 	before := b.reports[node]
 	b.reports[node] = now
 	change := ReportChange{
-		node:         !before.responded || now.Version != before.Version || now.Defaults != before.Defaults || !ptr.Equal(now.Throttle, before.Throttle) || !slices.Equal(now.OIDC, before.OIDC),
+		node: !before.responded || now.Version != before.Version || now.Defaults != before.Defaults || now.Clock != before.Clock ||
+			!ptr.Equal(now.Throttle, before.Throttle) || !slices.Equal(now.OIDC, before.OIDC),
 		compaction:   now.compaction.changedSince(before.compaction),
 		transactions: now.transactions.changedSince(before.transactions),
 		queues:       now.queues.changedSince(before.queues),

@@ -92,7 +92,7 @@ func (n *Node) listen(ctx context.Context, started <-chan struct{}) error {
 func (n *Node) serverConfig(listener, name wire.Listener, gate *admission.Gate) wire.ServerConfig {
 	return wire.ServerConfig{
 		Listener: listener, Name: name, Handler: n.router, Authorizer: n.authorizer, Features: n.quorum.Features, Log: n.logger,
-		ClusterID: n.cfg.Shared.ClusterID, NodeID: n.cfg.NodeID, OnRejection: n.trail.Rejected,
+		ClusterID: n.cfg.Shared.ClusterID, NodeID: n.cfg.NodeID, OnRejection: n.trail.Rejected, Wall: n.clock.Wall,
 		Metrics: listenerMetrics{n.metrics, string(name)},
 		Gate:    gate, MaxRequestBytes: int32(min(wire.DefaultMaxRequestBytes, gate.Budget().Bodies.Largest())),
 	}

@@ -40,6 +40,7 @@ type nodeMetrics struct {
 	requests     *prometheus.HistogramVec
 	connections  *prometheus.GaugeVec
 	closed       *prometheus.CounterVec
+	clockError   prometheus.Gauge
 
 	authentications *auth.LoginMetrics
 }
@@ -64,6 +65,10 @@ func newMetrics() *nodeMetrics {
 		closed: prometheus.NewCounterVec(prometheus.CounterOpts{
 			Namespace: "highwater", Name: "connections_closed_total", Help: "Closed connections, by reason.",
 		}, []string{"listener", "reason"}),
+		clockError: prometheus.NewGauge(prometheus.GaugeOpts{
+			Namespace: "highwater", Name: "clock_error_seconds",
+			Help: "How far the node's clock may be from the cluster's time: 0 within 2 s, and +Inf until another node confirms it.",
+		}),
 	}
 	m.authentications = auth.NewLoginMetrics(registry)
 	build := prometheus.NewGauge(prometheus.GaugeOpts{
@@ -71,7 +76,7 @@ func newMetrics() *nodeMetrics {
 		ConstLabels: prometheus.Labels{"version": buildinfo.Version},
 	})
 	build.Set(1)
-	m.registry.MustRegister(m.requests, m.connections, m.closed, build, collectors.NewGoCollector(),
+	m.registry.MustRegister(m.requests, m.connections, m.closed, m.clockError, build, collectors.NewGoCollector(),
 		collectors.NewProcessCollector(collectors.ProcessCollectorOpts{}))
 	return m
 }

@@ -79,7 +79,7 @@ type Node struct {
 // newNode returns a node that has opened nothing yet.
 func newNode(cfg Config, logger *slog.Logger, fsys vfs.FS, backoff *logdir.Prober) (*Node, error) {
 	n := &Node{
-		cfg: cfg, logger: logger.With("node", cfg.NodeID), clock: loop.NewClock(), authorizer: wire.AllowAll{}, backoff: backoff,
+		cfg: cfg, logger: logger.With("node", cfg.NodeID), clock: loop.NewNodeClock(), authorizer: wire.AllowAll{}, backoff: backoff,
 		metrics: newMetrics(), memory: membudget.New(cfg.MemoryLimitBytes), fatal: make(chan error, 1),
 		revalidate: make(chan struct{}, 1),
 	}
@@ -189,6 +189,7 @@ func (n *Node) serve(ctx context.Context) (err error) {
 	if n.cfg.ClockOffsetFile != "" {
 		n.running.Go(func() { n.clock.FollowFile(loops, n.cfg.ClockOffsetFile, n.logger) })
 	}
+	n.running.Go(func() { n.followClocks(loops) })
 	n.running.Go(func() { n.watchdog.Run(loops, n.watchdogTicks) })
 	n.running.Go(func() { loop.Every(loops, audit.Interval, n.trail.Flush) })
 	reload := &reloader{file: n.cfg.SharedFile, logger: n.logger, live: n.settings}

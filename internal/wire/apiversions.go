@@ -1,6 +1,8 @@
 package wire
 
 import (
+	"context"
+	"encoding/binary"
 	"regexp"
 
 	"github.com/twmb/franz-go/pkg/kerr"
@@ -21,6 +23,26 @@ type Features struct {
 	Finalized []Feature
 	// FinalizedEpoch is the metadata offset that Finalized was read at, -1 when nothing is known.
 	FinalizedEpoch int64
+}
+
+// wallTag is the tagged field of an ApiVersions response that has the node's wall clock, in ms since 1970.
+const wallTag = 10_000
+
+// WallMillis reads the wall clock of the other node, in ms since 1970. It returns 0 if that does not report it.
+func (c *Conn) WallMillis(ctx context.Context) (ms int64, _ error) {
+	req := kmsg.NewPtrApiVersionsRequest()
+	req.ClientSoftwareName, req.ClientSoftwareVersion = "highwater-clock", "1"
+	resp, err := c.RequestMax(ctx, req, apiVersionsMax)
+	if err != nil {
+		return 0, err
+	}
+	versions := resp.(*kmsg.ApiVersionsResponse)
+	versions.UnknownTags.Each(func(tag uint32, value []byte) {
+		if tag == wallTag && len(value) == 8 {
+			ms = int64(binary.BigEndian.Uint64(value))
+		}
+	})
+	return ms, kerr.ErrorForCode(versions.ErrorCode)
 }
 
 // clientSoftware is the form that KIP-511 asks of a client's name and version.
@@ -51,6 +73,9 @@ func apiVersions(req *kmsg.ApiVersionsRequest, cfg *ServerConfig) *kmsg.ApiVersi
 	if code := checkAPIVersions(req, cfg); code != nil {
 		resp.ErrorCode = code.Code
 		return resp
+	}
+	if cfg.Wall != nil && cfg.Listener != External {
+		resp.UnknownTags.Set(wallTag, binary.BigEndian.AppendUint64(nil, uint64(cfg.Wall().UnixMilli())))
 	}
 	f := cfg.Features()
 	for _, row := range cfg.Versions {

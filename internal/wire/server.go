@@ -94,6 +94,8 @@ type ServerConfig struct {
 	Versions VersionTable
 	// Features is asked for each ApiVersions request; nil: no features.
 	Features func() Features
+	// Wall, unless nil, reads the host's clock for Conn.WallMillis. An External listener does not report it.
+	Wall func() time.Time
 	// ClusterID and NodeID identify the node. A client that expects another one in its ApiVersions request is told to
 	// bootstrap again (KIP-1242). A zero ClusterID turns the check off.
 	ClusterID ident.UUID

@@ -23,9 +23,21 @@ type Report struct {
 	// Overlaps lists the users whose previous password this broker accepts now, by name.
 	Overlaps []PasswordOverlap `json:"overlaps,omitempty"`
 
+	// Clock is zero while the cluster's time confirms this node's clock.
+	Clock ClockProblem `json:"clock,omitzero"`
+
 	// Defaults has the settings that the node started with.
 	Defaults Defaults `json:"defaults,omitzero"`
 
 	// Throttle is the reassignment.maxBytesPerSecond in force, or 0 for no limit. It is nil if the node does not report it.
 	Throttle *int64 `json:"throttle,omitempty"`
+}
+
+// ClockChanged reports that Report.Clock has changed. Only the newest is kept.
+const ClockChanged = "ClockChanged"
+
+// ClockProblem describes a wall clock that is wrong or unconfirmed, as it was at SinceMs.
+type ClockProblem struct {
+	SinceMs int64  `json:"sinceMs"`
+	Message string `json:"message"`
 }

@@ -170,15 +170,15 @@ var table = []Key{
 	},
 	{
 		Name: MessageTimestampAfterMaxMs, Type: kmsg.ConfigTypeLong, Default: "3600000", Synonym: "log.message.timestamp.after.max.ms", min: 0, max: math.MaxInt64,
-		Doc: "Maximum time in milliseconds that a record's timestamp can be ahead of the leader's clock. Ignored if message.timestamp.type is LogAppendTime.",
+		Doc: "Maximum time in milliseconds that a record's timestamp can be ahead of the cluster's time. Ignored if message.timestamp.type is LogAppendTime.",
 	},
 	{
 		Name: MessageTimestampBeforeMaxMs, Type: kmsg.ConfigTypeLong, Default: "9223372036854775807", Synonym: "log.message.timestamp.before.max.ms", min: 0, max: math.MaxInt64,
-		Doc: "Maximum time in milliseconds that a record's timestamp can be behind the leader's clock. Ignored if message.timestamp.type is LogAppendTime.",
+		Doc: "Maximum time in milliseconds that a record's timestamp can be behind the cluster's time. Ignored if message.timestamp.type is LogAppendTime.",
 	},
 	{
 		Name: MessageTimestampType, Type: kmsg.ConfigTypeString, Default: createTime, Synonym: "log.message.timestamp.type", only: []string{createTime, logAppendTime},
-		Doc: "Source of record timestamps: the producer (\"CreateTime\") or the leader's clock at append (\"LogAppendTime\").",
+		Doc: "Source of record timestamps: the producer (\"CreateTime\") or the cluster's time at append (\"LogAppendTime\").",
 	},
 	{
 		Name: MinCleanableDirtyRatio, Type: kmsg.ConfigTypeDouble, Default: "0.5", Synonym: "log.cleaner.min.cleanable.ratio", maxRatio: 1,

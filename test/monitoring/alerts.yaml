@@ -314,6 +314,16 @@ tests:
       - expr: count by (replicaset) (ALERTS{alertname="HighwaterBackupBehind", alertstate="firing"})
         eval_time: 6m
         exp_samples: [{labels: '{replicaset="a"}', value: 1}]
+  - name: a wrong or unconfirmed clock alerts unless that ends soon
+    interval: 1m
+    input_series:
+      - {series: 'highwater_clock_error_seconds{namespace="n", replicaset="a", pod="a-0"}', values: 90000+0x12}
+      - {series: 'highwater_clock_error_seconds{namespace="n", replicaset="a", pod="a-1"}', values: Inf Inf Inf Inf Inf Inf Inf Inf Inf Inf Inf Inf}
+      - {series: 'highwater_clock_error_seconds{namespace="n", replicaset="a", pod="a-2"}', values: Inf 0+0x11}
+    promql_expr_test:
+      - expr: count by (pod) (ALERTS{alertname="HighwaterClockSkewed", alertstate="firing"})
+        eval_time: 11m
+        exp_samples: [{labels: '{pod="a-0"}', value: 1}, {labels: '{pod="a-1"}', value: 1}]
   - name: an overloaded broker alerts whatever the reason, unless it is relieved
     interval: 1m
     input_series:

@@ -30,6 +30,7 @@ type Stream struct {
 	oidc       func() []nodeapi.OIDCProblem              // nil until the client listeners are bound
 	throttle   *int64
 	overlaps   []nodeapi.PasswordOverlap
+	clock      nodeapi.ClockProblem
 	facts      []nodeapi.Fact
 	next       int64
 	grown      chan struct{}
@@ -109,11 +110,18 @@ func (s *Stream) SetOverlaps(overlaps []nodeapi.PasswordOverlap) (changed bool) 
 	return changed
 }
 
+// SetClock publishes the problem of the node's clock, or the zero value.
+func (s *Stream) SetClock(problem nodeapi.ClockProblem) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.clock = problem
+}
+
 // page is what is told with the facts.
 func (s *Stream) page(facts []nodeapi.Fact) nodeapi.FactPage {
 	s.mu.Lock()
 	p := nodeapi.FactPage{Incarnation: s.incarnation, DirectoryID: s.directory, Facts: facts}
-	p.Version, p.Defaults, p.Throttle, p.Overlaps = buildinfo.Version, s.defaults, s.throttle, s.overlaps
+	p.Version, p.Defaults, p.Throttle, p.Overlaps, p.Clock = buildinfo.Version, s.defaults, s.throttle, s.overlaps, s.clock
 	leftovers, compaction, overdue, queues, full, oidc := s.leftovers, s.compaction, s.overdue, s.queues, s.full, s.oidc
 	s.mu.Unlock()
 	if leftovers != nil {
@@ -184,7 +192,7 @@ func supersededBy(f *nodeapi.Fact) func(old *nodeapi.Fact) bool {
 			return old.Kind == nodeapi.ReplicaCopying && old.TopicID == f.TopicID && old.Index == f.Index && old.Replica == f.Replica
 		}
 	case nodeapi.CompactionChanged, nodeapi.TransactionsChanged, nodeapi.QueuesChanged, nodeapi.FullChanged,
-		nodeapi.OIDCChanged, nodeapi.ThrottleChanged, nodeapi.OverlapsChanged:
+		nodeapi.OIDCChanged, nodeapi.ThrottleChanged, nodeapi.OverlapsChanged, nodeapi.ClockChanged:
 		return func(old *nodeapi.Fact) bool { return old.Kind == f.Kind }
 	case nodeapi.LeaderSlow, nodeapi.LeaderSlowOver:
 		return func(old *nodeapi.Fact) bool {

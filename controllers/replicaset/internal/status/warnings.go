@@ -2,9 +2,12 @@ package status
 
 import (
 	"fmt"
+	"maps"
+	"slices"
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
 	"github.com/highwater-io/highwater/controllers/replicaset/internal/listeners"
+	"github.com/highwater-io/highwater/controllers/replicaset/internal/observed"
 	"github.com/highwater-io/highwater/controllers/report"
 )
 
@@ -44,6 +47,13 @@ func Warnings(in Input) []report.Event {
 	}
 	if in.Voters.Reason == hwv1alpha1.ReasonVoterChangeBlocked {
 		notApplied(in.Voters.Reason, "", in.Voters.Message)
+	}
+	for _, id := range slices.Sorted(maps.Keys(in.Reports)) {
+		if clock := in.Reports[id].Clock; clock.Message != "" && observed.IsLive(in.Pods[id]) {
+			all = append(all, report.Event{
+				Reason: hwv1alpha1.EventClockSkewed, Warning: true, Key: fmt.Sprint(id, "/", clock.SinceMs), Message: clock.Message,
+			})
+		}
 	}
 	return append(all, listeners.Warnings(in.Snapshot)...)
 }

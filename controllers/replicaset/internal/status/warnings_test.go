@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
+	"github.com/highwater-io/highwater/pkg/nodeapi"
 )
 
 func TestSkippedWorkIsAWarningEvenIfAnotherReasonHasTheCondition(t *testing.T) {
@@ -25,5 +26,21 @@ func TestSkippedWorkIsAWarningEvenIfAnotherReasonHasTheCondition(t *testing.T) {
 	}
 	if want := []string{"ScaleDownBlocked", "RollStalled", "VoterChangeBlocked"}; !slices.Equal(got, want) {
 		t.Errorf("got %v, want %v", got, want)
+	}
+}
+
+func TestEachProblemOfAClockIsAWarning(t *testing.T) {
+	in := healthy()
+	keys := map[string]bool{}
+	for _, sinceMs := range []int64{1, 1, 2} {
+		in.Reports = map[int32]nodeapi.Report{0: {Clock: nodeapi.ClockProblem{SinceMs: sinceMs, Message: "wrong"}}, 1: {}}
+		got := Warnings(in)
+		if len(got) != 1 || got[0].Reason != hwv1alpha1.EventClockSkewed || got[0].Message != "wrong" || !got[0].Warning {
+			t.Fatalf("got %+v", got)
+		}
+		keys[got[0].Key] = true
+	}
+	if len(keys) != 2 {
+		t.Errorf("2 problems have the keys %v", keys)
 	}
 }
