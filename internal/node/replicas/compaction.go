@@ -26,7 +26,7 @@ func (r compactedReplica) FlushSealed() { r.services.flusher.flushSealed(r.Repli
 // the sealed segments, and reads the timestamps for min.compaction.lag.ms. It returns false for a log that is not
 // compacted.
 func (r compactedReplica) Prepare(ctx context.Context) bool {
-	nowMs := r.env.Clock.WallMillis()
+	nowMs := r.env.Clock.PassedMillis()
 	r.mu.Lock()
 	settings, dirtyFrom := r.partition.Log().Settings().Compaction, r.partition.Log().CleanOffset()
 	r.mu.Unlock()
@@ -48,7 +48,7 @@ func (r compactedReplica) Observe() (cleanscheduler.Observation, error) {
 	var err error
 	r.do(func(now ident.Instant, p *exec.Partition) {
 		l := p.Log()
-		o.CleanState, _, err = p.Compactor().Dirtiness(now, r.env.Clock.WallMillis())
+		o.CleanState, _, err = p.Compactor().Dirtiness(now, r.env.Clock.PassedMillis())
 		o.Start = l.StartOffset()
 		o.DirtyFrom = max(l.CleanOffset(), l.StartOffset())
 		minLagMs := min(l.Settings().Compaction.MinLagMs, int64(math.MaxInt64/time.Millisecond))
@@ -64,7 +64,9 @@ func (r compactedReplica) Observe() (cleanscheduler.Observation, error) {
 func (r compactedReplica) Compact(options log.CleanOptions) (stats *log.CleanStats, done bool, err error) {
 	var run *log.Clean
 	r.do(func(now ident.Instant, p *exec.Partition) {
-		run, err = p.Compactor().BeginClean(now, r.env.Clock.WallMillis(), options)
+		wall := r.env.Clock.Time()
+		options.UncertainMs = wall.UncertainMs
+		run, err = p.Compactor().BeginClean(now, wall.PassedMs(), options)
 	})
 	if run == nil {
 		return nil, false, err

@@ -62,12 +62,13 @@ func (l *logOpener) openReplica(o *opening, progress func(bytes int64) error) (*
 	partition, recovery, err := exec.OpenPartition(exec.PartitionConfig{
 		FS: l.env.Dir, Dir: o.dir, Topic: o.topic, ID: o.id,
 		Log: log.Config{
-			Settings:      logSettings(values),
-			WallMillis:    l.env.Clock.WallMillis,
-			Files:         l.files,
-			StartOffset:   start,
-			RecoveryPoint: recoveryPoint,
-			CleanOffset:   l.checkpoints.CleanOffset(o.topic, o.id.Index),
+			Settings:       logSettings(values),
+			WallMillis:     l.env.Clock.WallMillis,
+			HostClockError: l.env.Clock.Error,
+			Files:          l.files,
+			StartOffset:    start,
+			RecoveryPoint:  recoveryPoint,
+			CleanOffset:    l.checkpoints.CleanOffset(o.topic, o.id.Index),
 			// A clean shutdown checkpoints the recovery point of every open log. The state of a log without one is
 			// unknown, as is that of a log whose directory had to be claimed.
 			CleanShutdown: l.cleanStart && known && !claimed,

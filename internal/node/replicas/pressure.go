@@ -76,7 +76,7 @@ func (t *tiers) relieve() {
 		candidates[i].do(func(now ident.Instant, p *exec.Partition) {
 			keep := p.Log().Footprint().SizeAfterFreeing(missing)
 			// This waits for no confirmation, because it must also work while the store is down.
-			freed := p.Tiers().Evict(now, t.env.Clock.WallMillis(), log.Limits{Ms: -1, Bytes: keep})
+			freed := p.Tiers().Evict(now, t.env.Clock.PassedMillis(), log.Limits{Ms: -1, Bytes: keep})
 			t.evicted.WithLabelValues("pressure").Add(float64(freed))
 			missing -= freed
 		})

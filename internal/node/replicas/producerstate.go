@@ -45,7 +45,7 @@ func (e *producerExpirer) run(ctx context.Context) {
 		case <-ctx.Done():
 			return
 		case <-ticker.C:
-			e.expire(e.env.Clock.WallMillis())
+			e.expire(e.env.Clock.PassedMillis())
 		case <-e.full:
 			e.evict()
 		}
@@ -88,7 +88,7 @@ func (e *producerExpirer) evict() {
 		return // requested during the previous eviction
 	}
 	var counts []int
-	idleBefore := e.env.Clock.WallMillis() - producerRetryWindow.Milliseconds()
+	idleBefore := e.env.Clock.PassedMillis() - producerRetryWindow.Milliseconds()
 	e.hosted.each(func(r *Replica) {
 		r.do(func(_ ident.Instant, p *exec.Partition) {
 			p.Log().Producers().ExpireBefore(idleBefore)

@@ -4,6 +4,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/highwater-io/highwater/internal/node/loop"
 	"github.com/highwater-io/highwater/internal/node/nodetest"
 	"github.com/highwater-io/highwater/internal/storage/exec"
 	"github.com/highwater-io/highwater/internal/storage/log"
@@ -40,6 +41,27 @@ func TestRetentionIgnoresWrongHeaders(t *testing.T) {
 			}
 		}
 	}
+}
+
+func TestRetentionWaitsForASecondClock(t *testing.T) {
+	const ahead = 8 * 24 * time.Hour
+	b := newValidatingBroker(t)
+	b.env.Clock = loop.NewNodeClock()
+	b.WriteBatch("orders", 0, nodetest.OrdersID, nodetest.BatchHiding(time.Now()))
+	r := b.hostedReplica(nodetest.OrdersID, 0)
+	expectStart := func(when string, want ident.Offset) {
+		t.Helper()
+		b.maintenance.retain(t.Context(), r)
+		if got := r.partition.Log().StartOffset(); got != want {
+			t.Fatalf("%s: the log starts at %d, want %d", when, got, want)
+		}
+	}
+	b.env.Clock.SetWallOffset(ahead)
+	expectStart("without another clock", 0)
+	b.env.Clock.Observe(7, b.env.Clock.Now(), time.Now().UnixMilli())
+	expectStart("with a right clock", 0)
+	b.env.Clock.Observe(7, b.env.Clock.Now(), time.Now().Add(ahead).UnixMilli())
+	expectStart("with a clock that agrees", 2)
 }
 
 func TestProducerEvictionSparesOtherPartitions(t *testing.T) {

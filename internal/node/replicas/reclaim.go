@@ -22,7 +22,7 @@ func reclaim(ctx context.Context, r *Replica, values topicconfig.Values) bool {
 	var err error
 	withPlan := func(do func(*log.Log)) {
 		r.do(func(_ ident.Instant, p *exec.Partition) {
-			plan.NowMs, plan.HighWatermark, plan.Uploaded = r.env.Clock.WallMillis(), p.Core().HighWatermark(), p.Core().Uploaded()
+			plan.NowMs, plan.HighWatermark, plan.Uploaded = r.env.Clock.PassedMillis(), p.Core().HighWatermark(), p.Core().Uploaded()
 			do(p.Log())
 		})
 	}

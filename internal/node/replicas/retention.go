@@ -47,7 +47,7 @@ func (m *maintenance) retain(ctx context.Context, r *Replica) (unfinished bool) 
 		ms = values.LocalRetentionMs
 	}
 	if values.Delete && ms >= 0 {
-		unfinished = r.verifyTimestamps(ctx, 0, m.env.Clock.WallMillis()-ms)
+		unfinished = r.verifyTimestamps(ctx, 0, m.env.Clock.PassedMillis()-ms)
 	}
 	m.applyRetention(r, true)
 	if m.env.Dir.Full() != nil {
@@ -81,7 +81,7 @@ func (m *maintenance) applyRetention(r *Replica, byTime bool) {
 		if full && p.StartOffset() == p.Log().EndOffset() {
 			limits.Bytes = 0 // DeleteRecords leaves the active segment for the next append to roll, and there is none.
 		}
-		segments, bytes, err := p.Maintenance().DeleteOldSegments(now, m.env.Clock.WallMillis(), limits)
+		segments, bytes, err := p.Maintenance().DeleteOldSegments(now, m.env.Clock.PassedMillis(), limits)
 		if err == nil && segments > 0 {
 			m.env.Logger.Info("deleted segments past retention",
 				"topic", r.topic, "index", r.id.Index, "segments", segments, "bytes", bytes,

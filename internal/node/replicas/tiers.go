@@ -155,6 +155,6 @@ func (r *Replica) searchRemote(
 
 // evict applies the local retention. The replica's mutex is held.
 func (t *tiers) evict(now ident.Instant, p *exec.Partition, limits log.Limits) {
-	bytes := p.Tiers().EvictConfirmed(now, t.env.Clock.WallMillis(), limits)
+	bytes := p.Tiers().EvictConfirmed(now, t.env.Clock.PassedMillis(), limits)
 	t.evicted.WithLabelValues("retention").Add(float64(bytes))
 }

@@ -59,7 +59,8 @@ func (t *topicSettings) parse(image *metadata.Image, topic string) (topicconfig.
 		link := mirrorlink.Of(image, topic)
 		return parsedValues{link.Effective(values), invalid, link.RetentionStartsAtMs(), link.Compaction}
 	})
-	nowMs := t.env.Clock.WallMillis()
+	now := t.env.Clock.Time()
+	nowMs := now.PassedMs()
 	// Neither a restore in progress nor the delay must let producers fill the volume. For a tiered topic, eviction
 	// prevents that.
 	mayWait := func() bool { return entry.values.RemoteStorage || !underPressure(t.env.Dir) }
@@ -68,7 +69,7 @@ func (t *topicSettings) parse(image *metadata.Image, topic string) (topicconfig.
 	}
 	var restoringAtMs int64
 	if _, restoring := marks.RestoreOf(image, topic); restoring && mayWait() {
-		restoringAtMs = nowMs
+		restoringAtMs = now.Ms
 	}
 	entry.values = extendAges(entry.values, marks.PausesOf(image, topic, restoringAtMs), nowMs)
 	if source := marks.SourceOf(image, topic); source.StartedAtMs > 0 && marks.WasRestored(image, topic) {

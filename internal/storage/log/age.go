@@ -46,13 +46,16 @@ func (rt *retention) isExpired(i int, nowMs, ms int64) (bool, error) {
 	return modified >= 0 && modified <= cutoffMs && (!corrupt || !truncated), nil
 }
 
-// modifiedMs returns when a segment's file was last modified, or -1 if that is unknown.
+// modifiedMs returns the latest time at which a segment's file may have been modified, or -1 if that is unknown.
 func (rt *retention) modifiedMs(s *segment) (int64, error) {
 	switch info, err := rt.fsys.Stat(s.path(logSuffix)); {
 	case errors.Is(err, fs.ErrNotExist):
 	case err != nil:
 		return -1, s.readError(err)
-	case !info.ModTime().IsZero():
+	case info.ModTime().IsZero():
+	case rt.cfg.HostClockError != nil:
+		return info.ModTime().Add(rt.cfg.HostClockError()).UnixMilli(), nil
+	default:
 		return info.ModTime().UnixMilli(), nil
 	}
 	return -1, nil

@@ -35,6 +35,8 @@ type CleanOptions struct {
 	Writing *atomic.Int64
 	// Job limits the memory and CPU of decompression; nil means no limit.
 	Job *compression.Job
+	// UncertainMs is how much later it may be than the run's time. New delete horizons count from then.
+	UncertainMs int64
 }
 
 // CleanStats describe a compaction run.

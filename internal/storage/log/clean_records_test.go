@@ -161,6 +161,15 @@ func TestPartlyDecodableBatchReplacesNoRecord(t *testing.T) {
 	}
 }
 
+func TestHorizonCountsFromTheLatestTimeThatItMayBe(t *testing.T) {
+	l, _ := newLog(t, Config{Settings: cleanSettings(500)})
+	options := CleanOptions{Map: NewOffsetMap(0), UncertainMs: 7000}
+	f := newCleanFilter(10_000, l.Settings().Compaction, options, &CleanStats{}, nil, l.compactor.producers)
+	if f.expiredMs != 10_000 || f.horizonMs != 17_500 {
+		t.Errorf("horizons up to %d have passed, and new ones are %d", f.expiredMs, f.horizonMs)
+	}
+}
+
 func TestTombstoneStaysWhileItsHorizonIsDelayed(t *testing.T) {
 	settings := cleanSettings(500)
 	settings.Compaction.HorizonDelayMs = 7000

@@ -55,8 +55,9 @@ func newCleanFilter(
 	epochs []epoch.Entry, producers *producerstate.State,
 ) cleanFilter {
 	options.Map.reset()
+	latestMs := nowMs + options.UncertainMs
 	f := cleanFilter{
-		expiredMs: nowMs - settings.HorizonDelayMs, horizonMs: nowMs + min(settings.DeleteRetentionMs, math.MaxInt64-nowMs),
+		expiredMs: nowMs - settings.HorizonDelayMs, horizonMs: latestMs + min(settings.DeleteRetentionMs, math.MaxInt64-latestMs),
 		stats: stats, keys: options.Map, rewriter: batch.Rewriter{Job: options.Job}, holdFrom: maxOffset,
 		epochStarts: map[ident.Offset]bool{}, producers: producers.Retention(stats.From),
 	}

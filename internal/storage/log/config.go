@@ -1,6 +1,8 @@
 package log
 
 import (
+	"time"
+
 	"fmt"
 
 	"github.com/highwater-io/highwater/pkg/ident"
@@ -17,6 +19,8 @@ type Config struct {
 	// WallMillis returns the wall clock in ms since 1970, for decisions that cannot use record timestamps. It may be
 	// nil.
 	WallMillis func() int64
+	// HostClockError, unless nil, returns how wrong the clock may be that dates the files.
+	HostClockError func() time.Duration
 
 	// Files caches the open files of sealed segments, and can be shared by logs. If it is nil, the log gets its own.
 	Files *Files

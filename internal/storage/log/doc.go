@@ -111,7 +111,7 @@
 //
 // # Producer state
 //
-// State expires by the node's clock, not by record timestamps, and a restart or truncation restarts the period. A
+// State expires by Config.WallMillis, not by record timestamps, and a restart or truncation restarts the period. A
 // snapshot is synced before the segments or snapshots below it are removed.
 //
 // A replica that restarts or copies the log rebuilds this state. Compaction keeps the headers of each known producer's

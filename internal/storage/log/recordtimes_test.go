@@ -173,6 +173,20 @@ func TestRecordsWithoutTimestampsExpireByModificationTime(t *testing.T) {
 	expectStart(t, l, 10_001, 1)
 }
 
+func TestModificationTimeAllowsForTheHostsClock(t *testing.T) {
+	l, _, err := Open(vfs.OS(), t.TempDir(), Config{HostClockError: func() time.Duration { return 5 * time.Second }})
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer mustClose(t, l)
+	appendUnvalidated(t, l, -1, -1)
+	if err := os.Chtimes(l.active().path(logSuffix), time.Time{}, time.UnixMilli(4000)); err != nil {
+		t.Fatal(err)
+	}
+	expectStart(t, l, 10_000, 0)
+	expectStart(t, l, 10_001, 1)
+}
+
 func TestPlaceholderExpiresByModificationTime(t *testing.T) {
 	l, _, err := Open(vfs.OS(), t.TempDir(), Config{})
 	if err != nil {
