@@ -102,7 +102,12 @@ type Event struct {
 type Time struct {
 	Monotonic  ident.Instant
 	WallMillis int64
+	// UncertainMillis is how much earlier than WallMillis it may be; see package clustertime.
+	UncertainMillis int64
 }
+
+// passedMillis is the time for expiry.
+func (t Time) passedMillis() int64 { return t.WallMillis - t.UncertainMillis }
 
 // Client identifies the sender of a request.
 type Client struct {

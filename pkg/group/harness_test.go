@@ -168,7 +168,7 @@ func (h *harness) drain() {
 func (h *harness) advance(d time.Duration) {
 	for end := h.now.Monotonic.Add(d); h.now.Monotonic < end || h.shard.NextDeadline() <= end; {
 		next := max(min(h.shard.NextDeadline(), end), h.now.Monotonic)
-		h.now = Time{next, h.now.WallMillis + next.Sub(h.now.Monotonic).Milliseconds()}
+		h.now = Time{next, h.now.WallMillis + next.Sub(h.now.Monotonic).Milliseconds(), h.now.UncertainMillis}
 		if h.shard.NextDeadline() <= next {
 			h.shard.Tick(h.now)
 			h.drain()

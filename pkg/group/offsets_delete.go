@@ -96,7 +96,7 @@ func (g *group) expireOffsets() (unused bool) {
 		pending[name.topic] = true
 	}
 	deleted := g.deleteOffsets(func(topic string, o committedOffset) bool {
-		now, since, expires := g.env.now.WallMillis, o.commitMillis, o.expireMillis
+		now, since, expires := g.env.now.passedMillis(), o.commitMillis, o.expireMillis
 		if expires < 0 {
 			since = max(since, changed)
 			expires = since + g.env.timing.OffsetRetention.Milliseconds()

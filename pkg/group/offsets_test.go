@@ -180,6 +180,16 @@ func TestOffsetsExpireAWeekAfterTheirLastUse(t *testing.T) {
 	}
 }
 
+func TestOffsetsExpireOnlyByTimeThatHasCertainlyPassed(t *testing.T) {
+	h := newHarness(t)
+	h.commit("", -1, 1).ok()
+	h.now.UncertainMillis = week.Milliseconds()
+	h.jump(2*week - time.Hour)
+	h.expectOffset(orders.Name, 1)
+	h.jump(time.Hour)
+	h.expectState("absent")
+}
+
 func TestAbandonedClassicJoinDoesNotShortenRetention(t *testing.T) {
 	h := newHarness(t)
 	c := h.consumer("c")

@@ -27,7 +27,12 @@ const (
 type Time struct {
 	Monotonic  ident.Instant
 	WallMillis int64
+	// UncertainMillis is how much earlier than WallMillis it may be; see package clustertime.
+	UncertainMillis int64
 }
+
+// passedMillis is the time for expiry.
+func (t Time) passedMillis() int64 { return t.WallMillis - t.UncertainMillis }
 
 // Reply receives the outcome of a request, exactly once: a response or an error.
 type Reply[T any] = func(*T, *kerr.Error)

@@ -49,7 +49,7 @@ func (s *Shard) Activate(now Time, settings Settings) {
 	s.shrink()
 	for _, e := range s.ongoing {
 		// The previous coordinator's clock may have been ahead, so at most 1 timeout remains (KAFKA-8803).
-		elapsedMillis := min(max(now.WallMillis-e.startMillis, 0), int64(e.timeoutMillis))
+		elapsedMillis := min(max(now.passedMillis()-e.startMillis, 0), int64(e.timeoutMillis))
 		e.open.deadline = now.Monotonic.Add(e.timeout() - time.Duration(elapsedMillis)*time.Millisecond)
 		s.nextTimeout = min(s.nextTimeout, e.open.deadline)
 	}

@@ -51,7 +51,7 @@ func (s *Shard) expireIDs() {
 	if s.journal.Stalled(s.now.Monotonic) {
 		return
 	}
-	oldest := s.now.WallMillis - s.settings.IDExpiration.Milliseconds()
+	oldest := s.now.passedMillis() - s.settings.IDExpiration.Milliseconds()
 	expired := func(e *entry) bool { return e.open == nil && e.updateMillis <= oldest }
 	if len(s.expiring) == 0 {
 		s.expiring = matching(s.entries, expired)

@@ -95,6 +95,18 @@ func TestManyIDsExpireInSmallBatches(t *testing.T) {
 	h.wantState(prepareCommit)
 }
 
+func TestIDsExpireOnlyByTimeThatHasCertainlyPassed(t *testing.T) {
+	h := newHarness(t)
+	h.init(NoProducer).ok()
+	h.now.UncertainMillis = h.settings.IDExpiration.Milliseconds()
+	h.now.WallMillis += h.now.UncertainMillis
+	h.advance(2 * expiryInterval)
+	equal(t, len(h.shard.entries), 1)
+	h.now.UncertainMillis = 0
+	h.advance(2 * expiryInterval)
+	equal(t, len(h.shard.entries), 0)
+}
+
 func TestAnExpiredIDStartsAgainWithANewProducerID(t *testing.T) {
 	h := newHarness(t)
 	old := h.init(NoProducer).ok()

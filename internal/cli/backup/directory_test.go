@@ -12,6 +12,7 @@ import (
 	"github.com/highwater-io/highwater/internal/storage/tier/objstore"
 	"github.com/highwater-io/highwater/internal/storage/tier/points"
 	"github.com/highwater-io/highwater/internal/testkit/imagetest"
+	"github.com/highwater-io/highwater/pkg/clustertime"
 	"github.com/highwater-io/highwater/pkg/epoch"
 	"github.com/highwater-io/highwater/pkg/ident"
 	"github.com/highwater-io/highwater/pkg/metadata"
@@ -48,7 +49,7 @@ func directoryBackup(t *testing.T) string {
 	must(err)
 	_, err = draft.Pin(ctx)
 	must(err)
-	_, err = draft.Commit(ctx, nowMs)
+	_, err = draft.Commit(ctx, clustertime.Time{Ms: nowMs})
 	must(err)
 	return dir
 }

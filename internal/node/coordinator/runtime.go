@@ -88,7 +88,8 @@ func newRuntime[M machine](o Options, topic string, loaded func(time.Duration)) 
 }
 
 func (r *runtime[M]) now() group.Time {
-	return group.Time{Monotonic: r.clock.Now(), WallMillis: r.clock.WallMillis()}
+	wall := r.clock.Time()
+	return group.Time{Monotonic: r.clock.Now(), WallMillis: wall.Ms, UncertainMillis: wall.UncertainMs}
 }
 
 // metadataChanged starts and stops machines as leadership moves, and publishes the change to the others. It runs on

@@ -81,7 +81,7 @@ func newControllerLoop(cfg config.Config, logger *slog.Logger, c loop.Clock, log
 		MaxACLBytes:              budget.MaxACLBytes,
 		TopicDefaults:            cfg.TopicDefaults,
 		TieredStorage:            cfg.TieredStorage,
-		WallMillis:               c.WallMillis,
+		Time:                     c.Time,
 		StartedAtMs:              c.WallMillis(),
 		RestoreBrokers:           cfg.RestoreBrokers,
 	}})

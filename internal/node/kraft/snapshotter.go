@@ -78,7 +78,7 @@ func (s *snapshotter) take(state exec.State) {
 	q.do(func(now ident.Instant) error {
 		return q.exec.EndSnapshot(now, pending, err, exec.SnapshotLimits{
 			Bytes:    limits.RetentionBytes,
-			OldestMs: s.member.clock.Wall().Add(-limits.RetentionAge).UnixMilli(),
+			OldestMs: s.member.clock.PassedMillis() - limits.RetentionAge.Milliseconds(),
 		})
 	})
 	if err != nil {

@@ -55,6 +55,8 @@ type restorePoints struct {
 
 	mu      sync.Mutex
 	catalog points.Catalog
+	// settledMs is a time before which no further point begins.
+	settledMs int64
 	// problem is that of the last pass, and collectProblem that of the last collection.
 	problem, collectProblem *nodeapi.TieringProblem
 }
@@ -92,10 +94,11 @@ func (r *restorePoints) pass(ctx context.Context, image *observedImage) error {
 			r.loadAt = now.Add(keeper.Period())
 		}
 	}
-	catalog, state := r.current(), marks.BackupOf(image.Image)
+	settledMs := image.atMs - image.uncertainMs // A point begins at the time of its image, and no draft is in progress.
+	catalog, state := r.settle(settledMs), marks.BackupOf(image.Image)
 	// Each is attempted even if the other fails, so that neither starves.
 	var retireErr, createErr error
-	erasing := slices.ContainsFunc(state.Erasures, func(e marks.Erasure) bool { return !catalog.HasApplied(e) })
+	erasing := slices.ContainsFunc(state.Erasures, func(e marks.Erasure) bool { return e.Due(settledMs) && !catalog.HasApplied(e) })
 	if erasing || catalog.Exists() && int64(now) >= r.collectAt.Load() && !r.collecting.Load() {
 		retireErr = r.retire(ctx, image.Image, state)
 	}
@@ -153,7 +156,7 @@ func (r *restorePoints) create(ctx context.Context, image *observedImage) error 
 		r.restoring, r.draftAt = draft.Restoring(), r.o.Clock.Now().Add(keeper.Interval)
 		return nil
 	}
-	catalog, err := draft.Commit(ctx, r.o.Clock.WallMillis())
+	catalog, err := draft.Commit(ctx, r.o.Clock.Time())
 	if err == nil {
 		r.restoring, r.draftAt = draft.Restoring(), 0
 		r.remember(catalog)
@@ -171,7 +174,7 @@ func (r *restorePoints) retire(ctx context.Context, image *metadata.Image, state
 		}
 	}
 	keeper := r.o.pointKeeper()
-	catalog, err := keeper.Retire(ctx, r.o.Clock.WallMillis(), state.Erasures, held)
+	catalog, err := keeper.Retire(ctx, r.o.Clock.Time(), state.Erasures, held)
 	if err != nil {
 		return err
 	}
@@ -220,21 +223,23 @@ func (r *restorePoints) remember(catalog points.Catalog) {
 	r.catalog = catalog
 }
 
-func (r *restorePoints) current() points.Catalog {
+// settle sets settledMs, and returns the catalog.
+func (r *restorePoints) settle(ms int64) points.Catalog {
 	r.mu.Lock()
 	defer r.mu.Unlock()
+	r.settledMs = ms
 	return r.catalog
 }
 
 // report returns nil until the catalog or a problem is known, and for a cluster that has never had restore points.
 func (r *restorePoints) report(image *metadata.Image) *nodeapi.RestorePointReport {
 	r.mu.Lock()
-	catalog, problem := r.catalog, cmp.Or(r.problem, r.collectProblem)
+	catalog, settledMs, problem := r.catalog, r.settledMs, cmp.Or(r.problem, r.collectProblem)
 	r.mu.Unlock()
 	if !catalog.Exists() && (problem == nil || r.o.Config.BackupKeepMillis == 0) {
 		return nil
 	}
-	report := catalog.Report(marks.BackupOf(image).Erasures)
+	report := catalog.Report(slices.DeleteFunc(marks.BackupOf(image).Erasures, func(e marks.Erasure) bool { return !e.Due(settledMs) }))
 	report.Problem = problem
 	return &report
 }

@@ -125,7 +125,7 @@ func TestPointFollowsTheEndOfARestoreWithoutDraftsInBetween(t *testing.T) {
 			t.Helper()
 			virtualtime.Sleep(after)
 			h.points.maintain(t.Context(), &observedImage{Image: image, atMs: h.o.Clock.WallMillis(), at: h.o.Clock.Now()})
-			if got := h.points.current().Points; len(got) != count || count > 0 && got[count-1].Omitted != omitted {
+			if got := h.points.catalog.Points; len(got) != count || count > 0 && got[count-1].Omitted != omitted {
 				t.Fatalf("got %+v, want %d points, the last of which omits %q", got, count, omitted)
 			}
 		}
@@ -152,5 +152,36 @@ func TestPointFollowsTheEndOfARestoreWithoutDraftsInBetween(t *testing.T) {
 		image = imagetest.With(image, &metadata.RemoveTopicRecord{TopicID: stalled})
 		expect(keeperRetry, 3, "")
 		expect(keeperRetry, 3, "")
+	})
+}
+
+func TestErasureIsNeitherAppliedNorConfirmedBeforeItsTime(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		h := newHarness(t)
+		h.o.Config.BackupIntervalMillis, h.o.Config.BackupKeepMillis = time.Minute.Milliseconds(), 24*time.Hour.Milliseconds()
+		h.points.o.Own = storetest.NewMemory(time.Now)
+		h.points.collectAt.Store(int64(ident.Never)) // A collection could overtake a draft.
+		erasure := marks.Erasure{Topic: "t", BeforeMs: time.Now().Add(4 * time.Minute).UnixMilli()}
+		entry := marks.Backup{Erasures: []marks.Erasure{erasure}}.ChangesFrom(marks.Backup{}).Request().Resources[0]
+		image := imagetest.With(metadata.Empty(), &metadata.FeatureLevelRecord{Name: metadata.FeatureMetadataVersion, FeatureLevel: int16(metadata.Pinned)})
+		image = imagetest.With(image, &metadata.ConfigRecord{
+			ResourceType: metadata.ResourceBroker, ResourceName: entry.ResourceName, Name: entry.Configs[0].Name, Value: entry.Configs[0].Value,
+		})
+
+		for range 10 {
+			nowMs := h.o.Clock.WallMillis()
+			h.points.maintain(t.Context(), &observedImage{Image: image, atMs: nowMs, at: h.o.Clock.Now()})
+			synctest.Wait()
+			_, confirmed := h.points.report(image).Erased["t"]
+			if confirmed != (nowMs > erasure.BeforeMs) {
+				t.Fatalf("%d ms after the erasure's time, confirmed is %t", nowMs-erasure.BeforeMs, confirmed)
+			}
+			for _, p := range h.points.catalog.Points {
+				if erased := h.points.catalog.Erases(p, "t"); erased != (confirmed && p.BeganAtMs <= erasure.BeforeMs) {
+					t.Fatalf("confirmed is %t, and erased is %t for %+v", confirmed, erased, p)
+				}
+			}
+			virtualtime.Sleep(30 * time.Second)
+		}
 	})
 }

@@ -108,6 +108,8 @@ type observedImage struct {
 	offset ident.Offset
 	atMs   int64
 	at     ident.Instant
+	// uncertainMs is how much earlier than atMs it may have been.
+	uncertainMs int64
 }
 
 // New returns a service that has made no request yet.
@@ -134,7 +136,8 @@ func New(o Options) *Service {
 // MetadataChanged must follow that of the replicas.
 func (s *Service) MetadataChanged(delta *metadata.Delta, image *metadata.Image) {
 	offset, _ := image.Position()
-	s.image.Store(&observedImage{Image: image, offset: offset, atMs: s.o.Clock.WallMillis(), at: s.o.Clock.Now()})
+	wall := s.o.Clock.Time()
+	s.image.Store(&observedImage{Image: image, offset: offset, atMs: wall.Ms, uncertainMs: wall.UncertainMs, at: s.o.Clock.Now()})
 	for _, topic := range delta.DeletedTopics() {
 		s.sources.forget(topic.ID)
 	}
@@ -186,7 +189,8 @@ func (s *Service) Run(ctx context.Context) {
 }
 
 func (s *Service) now() archive.Time {
-	return archive.Time{Monotonic: s.o.Clock.Now(), WallMillis: s.o.Clock.WallMillis()}
+	wall := s.o.Clock.Time()
+	return archive.Time{Monotonic: s.o.Clock.Now(), WallMillis: wall.Ms, UncertainMillis: wall.UncertainMs}
 }
 
 func (s *Service) partition(id ident.TopicPartition) *partition {

@@ -21,12 +21,12 @@ type Expiry struct {
 	Cause string
 }
 
-// Expired returns the topics to remove. One that a request is about to restore is removed only by an erasure.
+// Expired returns the topics to remove, once nowMs has passed. One that a request is about to restore is removed only by an erasure.
 func Expired(image *metadata.Image, nowMs int64, grace time.Duration) (expired []Expiry) {
 	erasures, requested := marks.BackupOf(image).Erasures, Requested(image)
 	var remaining []Topic
 	for _, t := range All(image) {
-		erased := func(e marks.Erasure) bool { return e.Topic == t.Name && t.DeletedAtMs <= e.BeforeMs }
+		erased := func(e marks.Erasure) bool { return e.Topic == t.Name && t.DeletedAtMs <= e.BeforeMs && e.Due(nowMs) }
 		switch {
 		case slices.ContainsFunc(erasures, erased):
 			expired = append(expired, Expiry{t, "it is erased"})

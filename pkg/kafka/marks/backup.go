@@ -37,6 +37,10 @@ type Erasure struct {
 	BeforeMs int64  `json:"beforeMs"`
 }
 
+// Due reports whether the erasure's time is over. It is neither applied nor confirmed earlier, because more restore points
+// and deletions can still fall within it.
+func (e Erasure) Due(passedMs int64) bool { return e.BeforeMs < passedMs }
+
 // Backup is what the ReplicaSet's reconciler records. Times are in ms since 1970.
 type Backup struct {
 	// RecoveryPointMs is a time up to which the bucket has all acknowledged records, or 0.

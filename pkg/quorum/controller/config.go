@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"time"
 
+	"github.com/highwater-io/highwater/pkg/clustertime"
 	"github.com/highwater-io/highwater/pkg/topicconfig"
 )
 
@@ -44,8 +45,8 @@ type Config struct {
 	// StartedAtMs is when this process started, in ms since 1970. If it is set in a cluster with a bucket, the
 	// controller records each of its terms under it.
 	StartedAtMs int64
-	// WallMillis reads the wall clock, in ms since 1970. Without it, no deletion of a topic can be undone.
-	WallMillis func() int64
+	// Time reads the cluster's time. Without it, no deletion of a topic can be undone.
+	Time func() clustertime.Time
 	// RestoreBrokers, if positive, reserves a cluster without topics for Restore, which waits for that many unfenced brokers.
 	RestoreBrokers int
 }

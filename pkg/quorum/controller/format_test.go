@@ -7,6 +7,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/highwater-io/highwater/pkg/clustertime"
 	"github.com/highwater-io/highwater/pkg/kafka/deletedtopic"
 	"github.com/highwater-io/highwater/pkg/kafka/marks"
 	"github.com/highwater-io/highwater/pkg/metadata"
@@ -51,7 +52,7 @@ func TestFinalizingAndThePreviousReleaseExcludeEachOther(t *testing.T) {
 
 func TestDeletedTopicsAreKeptOnlyOnceTheUpgradeIsFinalized(t *testing.T) {
 	cfg := testConfig()
-	cfg.WallMillis = func() int64 { return 1 }
+	cfg.Time = func() clustertime.Time { return clustertime.Time{Ms: 1} }
 	h := newHarness(t, cfg)
 	h.start(0)
 	for want, topic := range []string{"before", "after"} {

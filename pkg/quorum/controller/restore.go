@@ -137,8 +137,8 @@ func (c *Controller) unmark() []Decision {
 	t, image := c.begin(), c.appended.image
 	for id := range marks.RestoreMarked(image) {
 		if topic, exists := image.TopicByID(id); t.room() && (!exists || isRestored(image, topic)) {
-			if exists && c.cfg.WallMillis != nil { // The topic's data starts to age again.
-				t.add(marks.PausesOf(image, topic.Name, c.cfg.WallMillis()).Records(id)...)
+			if exists && c.cfg.Time != nil { // The topic's data starts to age again.
+				t.add(marks.PausesOf(image, topic.Name, c.cfg.Time().Ms).Records(id)...)
 			}
 			t.add(marks.RestoreRemoval(id))
 		} else {

@@ -9,6 +9,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/highwater-io/highwater/pkg/clustertime"
 	"github.com/highwater-io/highwater/pkg/kafka/brokerconfig"
 	"github.com/highwater-io/highwater/pkg/kafka/deletedtopic"
 	"github.com/highwater-io/highwater/pkg/kafka/marks"
@@ -35,7 +36,7 @@ func TestPausesAccumulateThroughAChainOfRestores(t *testing.T) {
 	var nowMs int64
 	restoreCluster := func(image *metadata.Image, source marks.RestoreSource) *harness {
 		t.Helper()
-		h := newRestoreHarness(t, func(cfg *Config) { cfg.WallMillis = func() int64 { return nowMs } })
+		h := newRestoreHarness(t, func(cfg *Config) { cfg.Time = func() clustertime.Time { return clustertime.Time{Ms: nowMs} } })
 		backup, err := NewBackup(image, sourceClusterID, source.AtMs)
 		if err != nil {
 			t.Fatal(err)

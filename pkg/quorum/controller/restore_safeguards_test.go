@@ -6,6 +6,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/highwater-io/highwater/pkg/clustertime"
 	"github.com/highwater-io/highwater/pkg/kafka/deletedtopic"
 	"github.com/highwater-io/highwater/pkg/kafka/marks"
 	"github.com/highwater-io/highwater/pkg/metadata"
@@ -25,7 +26,7 @@ func TestRestoreAndUndoKeepTheDurabilityThatTheyOmit(t *testing.T) {
 		"beyond the replicas":       {had: configs{"min.insync.replicas": "2"}, replicas: 1},
 	} {
 		t.Run(name, func(t *testing.T) {
-			h := newRestoreHarness(t, func(cfg *Config) { cfg.WallMillis = func() int64 { return 1 } })
+			h := newRestoreHarness(t, func(cfg *Config) { cfg.Time = func() clustertime.Time { return clustertime.Time{Ms: 1} } })
 			records := sourceTopic("a", 1)
 			for name, value := range c.had {
 				records = append(records, sourceConfig(metadata.ResourceTopic, "a", name, value))

@@ -6,6 +6,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/highwater-io/highwater/pkg/clustertime"
 	"github.com/highwater-io/highwater/pkg/kafka/deletedtopic"
 	"github.com/highwater-io/highwater/pkg/kafka/marks"
 	"github.com/highwater-io/highwater/pkg/kafka/tenantlimit"
@@ -150,7 +151,9 @@ func TestOnlyATableOrAClientsChangeGivesAnExistingTopicAQuota(t *testing.T) {
 }
 
 func TestATenantsRestoredTopicGetsAQuota(t *testing.T) {
-	h := newRestoreHarness(t, func(cfg *Config) { cfg.RestoreBrokers, cfg.WallMillis = 0, func() int64 { return 1 } })
+	h := newRestoreHarness(t, func(cfg *Config) {
+		cfg.RestoreBrokers, cfg.Time = 0, func() clustertime.Time { return clustertime.Time{Ms: 1} }
+	})
 	h.limitShop(tenantBytes)
 	h.alterConfigs(marks.Backup{Tenants: map[string]string{"shop": "shop."}}.ChangesFrom(marks.Backup{}).Request())
 	request := func(name, tenant string) marks.TopicRestore {

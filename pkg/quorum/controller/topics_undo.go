@@ -27,13 +27,13 @@ const forgetInterval = time.Second
 func (t *tx) keepDeleted(topic *metadata.Topic) {
 	cfg, image := &t.c.cfg, t.c.appended.image
 	_, restoring := marks.RestoreOf(image, topic.Name)
-	if cfg.WallMillis == nil || !release.DeletedTopics.Enabled(image) || brokerconfig.DeletionGraceOf(image) == 0 ||
+	if cfg.Time == nil || !release.DeletedTopics.Enabled(image) || brokerconfig.DeletionGraceOf(image) == 0 ||
 		topicname.IsInternal(topic.Name) || restoring || topic.NumPartitions() > cfg.MaxRecords-cfg.MaxRecords/100 {
 		return
 	}
 	deleted, partitions := deletedtopic.Describe(image, topic)
 	values, _ := cfg.TopicDefaults.Values(topicconfig.In(image, topic.Name)) // An invalid value counts as unset.
-	deleted.Offset, deleted.DeletedAtMs = t.nextOffset(), cfg.WallMillis()
+	deleted.Offset, deleted.DeletedAtMs = t.nextOffset(), cfg.Time().Ms
 	deleted.Cleanup = deletedtopic.Cleanup{
 		Compact: values.Compact, Delete: values.Delete, Tiered: values.RemoteStorage,
 		RetentionMs: values.RetentionMs, RetentionBytes: values.RetentionBytes,
@@ -46,13 +46,13 @@ func (t *tx) keepDeleted(topic *metadata.Topic) {
 // forgetDeleted removes the deleted topics that have expired, after which the brokers delete their replicas.
 func (c *Controller) forgetDeleted() []Decision {
 	image := c.appended.image
-	if c.now < c.nextForget || c.cfg.WallMillis == nil || deletedtopic.Records(image).Len()+deletedtopic.Notes(image).Len() == 0 {
+	if c.now < c.nextForget || c.cfg.Time == nil || deletedtopic.Records(image).Len()+deletedtopic.Notes(image).Len() == 0 {
 		return nil
 	}
 	c.nextForget = c.now.Add(forgetInterval)
 	t := c.begin()
 	var reasons []string
-	for _, e := range deletedtopic.Expired(image, c.cfg.WallMillis(), brokerconfig.DeletionGraceOf(image)) {
+	for _, e := range deletedtopic.Expired(image, c.cfg.Time().PassedMs(), brokerconfig.DeletionGraceOf(image)) {
 		if t.room() {
 			t.add(e.Removal(image)...)
 			reasons = append(reasons, fmt.Sprintf("the deletion of topic %s can no longer be undone, because %s", e.Name, e.Cause))
@@ -75,7 +75,7 @@ func (c *Controller) forgetDeleted() []Decision {
 // UndoDeletion recreates a deleted topic under its old id, with the replicas that brokers have offered. The caller has
 // decided to accept the given losses. It returns ErrRestoreOutdated if the request, its source or the losses differ.
 func (c *Controller) UndoDeletion(now ident.Instant, request marks.TopicRestore, id ident.UUID, losses []string) (Decision, error) {
-	if !c.active || c.cfg.WallMillis == nil {
+	if !c.active || c.cfg.Time == nil {
 		return Decision{}, ErrRestoreOutdated
 	}
 	c.enter(now)
@@ -96,7 +96,7 @@ func (c *Controller) UndoDeletion(now ident.Instant, request marks.TopicRestore,
 	request.TopicID, request.Problem = id, marks.RestoreProblem{}
 	undo := deletedtopic.Undo{
 		Requester: request.Requester, Name: deleted.Name, Offset: deleted.Offset, DeletedAtMs: deleted.DeletedAtMs,
-		AtMs: c.cfg.WallMillis(), FirstEpoch: deleted.LeaderEpoch + 1, Losses: losses,
+		AtMs: c.cfg.Time().Ms, FirstEpoch: deleted.LeaderEpoch + 1, Losses: losses,
 	}
 	t.add(marks.StoredPauses(image, id).With(undo.DeletedAtMs, undo.AtMs).Records(id)...)
 	t.add(deleted.Removal(image)...)

@@ -11,6 +11,7 @@ import (
 	"github.com/highwater-io/highwater/internal/storage/tier/layout"
 	"github.com/highwater-io/highwater/internal/storage/tier/objstore"
 	"github.com/highwater-io/highwater/internal/storage/tier/points"
+	"github.com/highwater-io/highwater/pkg/clustertime"
 	"github.com/highwater-io/highwater/pkg/ident"
 	"github.com/highwater-io/highwater/pkg/kafka/marks"
 	"github.com/highwater-io/highwater/pkg/metadata"
@@ -95,7 +96,7 @@ func (p *tierPoints) create(ctx context.Context) error {
 		pending, err = draft.Pin(ctx)
 	}
 	if err == nil {
-		_, err = draft.Commit(ctx, p.s.wallMillis())
+		_, err = draft.Commit(ctx, clustertime.Time{Ms: p.s.wallMillis()})
 	}
 	return err
 }
@@ -105,7 +106,7 @@ func (p *tierPoints) collect(ctx context.Context) error {
 	if r := p.s.restore; r != nil && r.point != nil {
 		held = append(held, r.point.id)
 	}
-	catalog, err := p.keeper.Retire(ctx, p.s.wallMillis(), p.erasures, held)
+	catalog, err := p.keeper.Retire(ctx, clustertime.Time{Ms: p.s.wallMillis()}, p.erasures, held)
 	if err == nil {
 		_, err = p.keeper.Collect(ctx, catalog)
 	}

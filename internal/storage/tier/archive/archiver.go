@@ -23,7 +23,12 @@ const DefaultObjectBytes = 128 << 20
 type Time struct {
 	Monotonic  ident.Instant
 	WallMillis int64
+	// UncertainMillis is how much earlier than WallMillis it may be; see package clustertime.
+	UncertainMillis int64
 }
+
+// passedMillis is the time for expiry.
+func (t Time) passedMillis() int64 { return t.WallMillis - t.UncertainMillis }
 
 // Options are fixed for an Archiver.
 type Options struct {
@@ -229,7 +234,7 @@ func (a *Archiver) commit(ctx context.Context, now Time, next *layout.Manifest, 
 		return nil
 	}
 	for _, e := range dropped {
-		if !previous.Borrows(e) && !next.Keeps(e, now.WallMillis) && a.o.Stores.Own.Delete(ctx, e.Key()) != nil {
+		if !previous.Borrows(e) && !next.Keeps(e, now.passedMillis()) && a.o.Stores.Own.Delete(ctx, e.Key()) != nil {
 			a.sweepSoon(now)
 			break
 		}

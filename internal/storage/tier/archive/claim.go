@@ -155,7 +155,7 @@ func (a *Archiver) reconcile(ctx context.Context, now Time, p Policy, found *lay
 		a.o.Warn(fmt.Sprintf("dropping the offsets from %d to %d from the manifest, because the leader's log has lost or replaced them; "+
 			"they can be restored for 7 days with %s%s", common, found.End-1, layout.DataDir, next.Superseded))
 	}
-	next.DeletedByForeign = found.RecentlyDeletedByForeign(now.WallMillis)
+	next.DeletedByForeign = found.RecentlyDeletedByForeign(now.passedMillis())
 	if start > s.Start {
 		next.DeletedByForeign = layout.Ranges{{From: s.Start, Below: start}}
 		next.KeepUntilMs = now.WallMillis + keepDiscarded.Milliseconds()

@@ -6,9 +6,11 @@ import (
 	"testing"
 	"time"
 
+	"github.com/highwater-io/highwater/internal/storage/log"
 	"github.com/highwater-io/highwater/internal/storage/tier/layout"
 	"github.com/highwater-io/highwater/internal/storage/tier/objstore"
 	"github.com/highwater-io/highwater/internal/storage/tier/objstore/storetest"
+	"github.com/highwater-io/highwater/pkg/ident"
 )
 
 // afterLoss returns a partition that has backed up "abcd", lost all but the surviving records, and received "x" and "y" from 2 leaders.
@@ -79,5 +81,25 @@ func TestSupersededManifestExpiresWithItsObjects(t *testing.T) {
 	l.settle(keepDiscarded)
 	if keys := l.store.Keys(); !slices.Equal(keys, current) {
 		t.Errorf("the bucket has %q, want %q", keys, current)
+	}
+}
+
+func TestSupersededManifestOutlastsAnUncertainTime(t *testing.T) {
+	l := afterLoss(t, "ab")
+	kept := l.store.Keys()
+	l.now.UncertainMillis = time.Hour.Milliseconds()
+	l.settle(keepDiscarded)
+	if keys := l.store.Keys(); !slices.Equal(keys, kept) {
+		t.Errorf("the bucket has %q, want %q", keys, kept)
+	}
+}
+
+func TestUploadedRecordsExpireOnlyByTimeThatHasCertainlyPassed(t *testing.T) {
+	m := &layout.Manifest{End: 5, Extents: []layout.Extent{{End: 5, MaxTimestamp: 1000}}}
+	p := Policy{Retention: log.Limits{Ms: 500, Bytes: -1}}
+	for uncertainMs, want := range map[int64]ident.Offset{499: 5, 500: 0, 2000: 0} {
+		if got := retainedFrom(Time{WallMillis: 2000, UncertainMillis: uncertainMs}, p, m, 0, nil); got != want {
+			t.Errorf("uncertain by %d ms: the log starts at %d, want %d", uncertainMs, got, want)
+		}
 	}
 }

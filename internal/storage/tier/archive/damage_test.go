@@ -80,7 +80,7 @@ func (l *leader) elect(epoch ident.Epoch, recovering bool) {
 
 // settle lets some time pass, and works until the archiver is idle or backs off.
 func (l *leader) settle(after time.Duration) {
-	l.now = Time{l.now.Monotonic.Add(after), l.now.WallMillis + after.Milliseconds()}
+	l.now = Time{l.now.Monotonic.Add(after), l.now.WallMillis + after.Milliseconds(), l.now.UncertainMillis}
 	for range 500 {
 		work := l.Poll(l.now, l.policy)
 		if work == Idle {

@@ -38,7 +38,7 @@ func retainedFrom(now Time, p Policy, m *layout.Manifest, start ident.Offset, l 
 		if newest < 0 {
 			newest = e.UploadedMs
 		}
-		expired := p.Retention.Ms >= 0 && newest > 0 && now.WallMillis-newest > p.Retention.Ms
+		expired := p.Retention.Ms >= 0 && newest > 0 && now.passedMillis()-newest > p.Retention.Ms
 		if size -= e.Bytes; e.End > start && !expired && (p.Retention.Bytes < 0 || size < p.Retention.Bytes) {
 			break
 		}

@@ -117,7 +117,7 @@ func (a *Archiver) compare(ctx context.Context, now Time, pins *pinned) (garbage
 			delete(unseen, name)
 		}
 		writer, ours := layout.ParseName(name)
-		needed := referenced || pins.has(o.Key) || isHeld(m, name, now.WallMillis)
+		needed := referenced || pins.has(o.Key) || isHeld(m, name, now.passedMillis())
 		if ours && !writer.After(a.writer) && !needed && mayDelete && len(garbage) < maxSwept {
 			garbage = append(garbage, o.Key)
 		}

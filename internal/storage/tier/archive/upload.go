@@ -92,7 +92,7 @@ func (a *Archiver) uploadRound(ctx context.Context, now Time, p Policy, planned 
 		a.sweepSoon(now)
 	}
 	if r.replacement && m.Tiered { // A running restore may have borrowed the old objects.
-		m.DeletedByForeign = m.RecentlyDeletedByForeign(now.WallMillis)
+		m.DeletedByForeign = m.RecentlyDeletedByForeign(now.passedMillis())
 		m.KeepUntilMs = max(m.KeepUntilMs, now.WallMillis+sweepInterval.Milliseconds())
 		replaced = nil
 	}

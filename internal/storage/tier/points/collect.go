@@ -14,6 +14,7 @@ import (
 	"github.com/highwater-io/highwater/internal/storage/tier/archive"
 	"github.com/highwater-io/highwater/internal/storage/tier/layout"
 	"github.com/highwater-io/highwater/internal/storage/tier/objstore"
+	"github.com/highwater-io/highwater/pkg/clustertime"
 	"github.com/highwater-io/highwater/pkg/ident"
 	"github.com/highwater-io/highwater/pkg/kafka/marks"
 	"github.com/highwater-io/highwater/pkg/nodeapi"
@@ -24,14 +25,14 @@ const maxFaults = 100
 
 // Retire applies the erasures, thins and expires the points, and drops those that have been retired for a period. The
 // points whose ids are held stay whole. It returns the new catalog, for Collect.
-func (k Keeper) Retire(ctx context.Context, nowMs int64, erasures []marks.Erasure, held []string) (Catalog, error) {
+func (k Keeper) Retire(ctx context.Context, now clustertime.Time, erasures []marks.Erasure, held []string) (Catalog, error) {
 	c, err := Load(ctx, k.Store)
 	if err != nil || len(c.Points) == 0 {
 		return c, err
 	}
-	k.update(&c, nowMs, erasures)
+	k.update(&c, now, erasures)
 	c.Points = slices.DeleteFunc(c.Points, func(p Point) bool {
-		return p.RetiredAtMs != 0 && nowMs-p.RetiredAtMs >= k.Period().Milliseconds() && !slices.Contains(held, p.ID)
+		return p.RetiredAtMs != 0 && now.PassedMs()-p.RetiredAtMs >= k.Period().Milliseconds() && !slices.Contains(held, p.ID)
 	})
 	// Even an unchanged catalog is written. Its number makes abandoned drafts garbage, and its time confirms the clock.
 	err = c.commit(ctx, k.Store)

@@ -10,6 +10,7 @@ import (
 	"github.com/highwater-io/highwater/internal/storage/tier/archive"
 	"github.com/highwater-io/highwater/internal/storage/tier/layout"
 	"github.com/highwater-io/highwater/internal/storage/tier/objstore"
+	"github.com/highwater-io/highwater/pkg/clustertime"
 	"github.com/highwater-io/highwater/pkg/ident"
 	"github.com/highwater-io/highwater/pkg/kafka/coordinatortopic"
 	"github.com/highwater-io/highwater/pkg/kafka/marks"
@@ -197,12 +198,12 @@ func (c Catalog) CanFulfil(state marks.Backup) bool {
 	return r != marks.BackupRequest{} && r != c.Fulfilled && state.RecoveryPointMs >= r.CompleteByMs
 }
 
-// Commit adds the point, without the partitions that have no pin, and returns the new catalog. nowMs must follow the
+// Commit adds the point, without the partitions that have no pin, and returns the new catalog. now must follow the
 // last call of Pin.
-func (d *Draft) Commit(ctx context.Context, nowMs int64) (Catalog, error) {
+func (d *Draft) Commit(ctx context.Context, now clustertime.Time) (Catalog, error) {
 	c, store := d.catalog, d.keeper.Store
 	number := c.head.Sequence + 1
-	d.index.Point = d.summary(nowMs)
+	d.index.Point = d.summary(now.Ms)
 	if c.CanFulfil(d.state) {
 		c.Fulfilled, d.index.Point.RequestedAtMs = d.state.Request, d.state.Request.AtMs
 	}
@@ -219,7 +220,7 @@ func (d *Draft) Commit(ctx context.Context, nowMs int64) (Catalog, error) {
 	}
 	c.Points, c.Repin = append(slices.Clone(c.Points), point), false
 	markLoss(c.Points, d.previous, &d.index)
-	d.keeper.update(&c, nowMs, d.state.Erasures)
+	d.keeper.update(&c, now, d.state.Erasures)
 	err := c.commit(ctx, store)
 	return c, err
 }

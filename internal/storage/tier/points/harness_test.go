@@ -13,6 +13,7 @@ import (
 	"github.com/highwater-io/highwater/internal/storage/tier/objstore/storetest"
 	"github.com/highwater-io/highwater/internal/storage/vfs"
 	"github.com/highwater-io/highwater/pkg/batch"
+	"github.com/highwater-io/highwater/pkg/clustertime"
 	"github.com/highwater-io/highwater/pkg/ident"
 	"github.com/highwater-io/highwater/pkg/kafka/marks"
 	"github.com/highwater-io/highwater/pkg/metadata"
@@ -118,7 +119,7 @@ func (c *cluster) point() Point {
 	c.must(err)
 	_, err = draft.Pin(context.Background())
 	c.must(err)
-	catalog, err := draft.Commit(context.Background(), c.now.UnixMilli())
+	catalog, err := draft.Commit(context.Background(), clustertime.Time{Ms: c.now.UnixMilli()})
 	c.must(err)
 	return catalog.Points[len(catalog.Points)-1]
 }
@@ -127,7 +128,7 @@ func (c *cluster) point() Point {
 func (c *cluster) collect(after time.Duration, held ...string) Catalog {
 	c.tb.Helper()
 	c.now = c.now.Add(after)
-	catalog, err := c.keeper.Retire(context.Background(), c.now.UnixMilli(), marks.BackupOf(c.image).Erasures, held)
+	catalog, err := c.keeper.Retire(context.Background(), clustertime.Time{Ms: c.now.UnixMilli()}, marks.BackupOf(c.image).Erasures, held)
 	c.must(err)
 	catalog, err = c.keeper.Collect(context.Background(), catalog)
 	c.must(err)

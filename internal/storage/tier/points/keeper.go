@@ -11,6 +11,7 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"github.com/highwater-io/highwater/internal/storage/tier/objstore"
+	"github.com/highwater-io/highwater/pkg/clustertime"
 	"github.com/highwater-io/highwater/pkg/kafka/marks"
 )
 
@@ -72,8 +73,7 @@ func (k Keeper) each(ctx context.Context, n int, f func(i int) error) error {
 const (
 	// newestKept points are never thinned, and neither are the newest maxExempt of each special kind.
 	newestKept, maxExempt = 12, 100
-	// maxClockLead limits how far a broker's clock counts beyond the time at which the store expects the next
-	// catalog. A wrong clock must not expire the whole history.
+	// maxClockLead is how much later than the store expects it the next catalog may be written.
 	maxClockLead = time.Hour
 )
 
@@ -91,23 +91,23 @@ func spacing(age time.Duration) time.Duration {
 	return 24 * time.Hour
 }
 
-// update applies the erasures, and retires the points that have expired or are thinned.
-func (k Keeper) update(c *Catalog, nowMs int64, erasures []marks.Erasure) {
+// update applies the erasures that are due, and retires the points that have expired or are thinned.
+func (k Keeper) update(c *Catalog, now clustertime.Time, erasures []marks.Erasure) {
 	c.Stopped = k.Keep == 0
 	c.Points = slices.Clone(c.Points)
-	c.correctFutureTimes(nowMs)
-	c.erase(erasures)
-	wanted := k.wanted(c.Points, k.trustedNow(*c, nowMs))
+	c.correctFutureTimes(now.Ms)
+	c.erase(slices.DeleteFunc(slices.Clone(erasures), func(e marks.Erasure) bool { return !e.Due(now.PassedMs()) }))
+	wanted := k.wanted(c.Points, k.passedMs(*c, now))
 	for i := range c.Points {
 		if p := &c.Points[i]; wanted[i] {
 			p.RetiredAtMs = 0
 		} else if p.RetiredAtMs == 0 {
-			p.RetiredAtMs = nowMs
+			p.RetiredAtMs = now.Ms
 		}
 	}
 }
 
-// correctFutureTimes lets an erasure select the points that a clock has dated ahead. Both this broker's clock and the
+// correctFutureTimes lets an erasure select the points that a clock has dated ahead. Both the cluster's time and the
 // store's must contradict a time, because a single slow clock would expose later points to an earlier erasure.
 func (c *Catalog) correctFutureTimes(nowMs int64) {
 	if c.head.Modified.IsZero() {
@@ -119,11 +119,15 @@ func (c *Catalog) correctFutureTimes(nowMs int64) {
 	}
 }
 
-func (k Keeper) trustedNow(c Catalog, nowMs int64) int64 {
+// passedMs returns the time by which points age. In a cluster of 1 node, the store has the second clock.
+func (k Keeper) passedMs(c Catalog, now clustertime.Time) int64 {
+	if now.Shared {
+		return now.PassedMs()
+	}
 	if c.head.Modified.IsZero() { // The catalog was lost. No point has an age until it is written again.
 		return 0
 	}
-	return min(nowMs, c.head.Modified.Add(k.Period()+maxClockLead).UnixMilli())
+	return min(now.PassedMs(), c.head.Modified.Add(k.Period()+maxClockLead).UnixMilli())
 }
 
 // wanted returns which of the points to keep.

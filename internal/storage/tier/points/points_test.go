@@ -11,6 +11,7 @@ import (
 	"github.com/highwater-io/highwater/internal/storage/tier/layout"
 	"github.com/highwater-io/highwater/internal/storage/tier/objstore"
 	"github.com/highwater-io/highwater/internal/storage/tier/objstore/storetest"
+	"github.com/highwater-io/highwater/pkg/clustertime"
 	"github.com/highwater-io/highwater/pkg/kafka/marks"
 	"github.com/highwater-io/highwater/pkg/metadata"
 )
@@ -68,7 +69,7 @@ func TestOldPointsAreThinnedTo2AndThen1PerDay(t *testing.T) {
 		var p Point
 		p.AtMs = at.Milliseconds()
 		c.Points = append(c.Offered(), p)
-		k.update(&c, p.AtMs, nil)
+		k.update(&c, clustertime.Time{Ms: p.AtMs}, nil)
 	}
 	perDay := map[int64]int{}
 	for _, p := range c.Offered() {
@@ -105,14 +106,30 @@ func TestPointOutlivesRetentionAndAShorterKeepUntilItExpires(t *testing.T) {
 	}
 }
 
-func TestWrongClockExpiresNoPoint(t *testing.T) {
+func TestWrongClockOfTheOnlyNodeExpiresNoPoint(t *testing.T) {
 	c := newCluster(t, 7*day)
 	p := c.point()
 	c.point()
 	for _, ahead := range []time.Duration{365 * day, 366 * day} {
-		catalog, err := c.keeper.Retire(t.Context(), c.now.Add(ahead).UnixMilli(), nil, nil)
+		catalog, err := c.keeper.Retire(t.Context(), clustertime.Time{Ms: c.now.Add(ahead).UnixMilli()}, nil, nil)
 		if err != nil || !offers(catalog, p) {
 			t.Fatalf("got %+v, %v", catalog, err)
+		}
+	}
+}
+
+func TestPointsAgeByTheClustersTime(t *testing.T) {
+	c := newCluster(t, 7*day)
+	p := c.point()
+	c.point()
+	for _, step := range []struct {
+		uncertain time.Duration
+		offered   bool
+	}{{8 * day, true}, {2 * day, true}, {0, false}} {
+		now := clustertime.Time{Ms: c.now.Add(8 * day).UnixMilli(), UncertainMs: step.uncertain.Milliseconds(), Shared: true}
+		catalog, err := c.keeper.Retire(t.Context(), now, nil, nil)
+		if err != nil || offers(catalog, p) != step.offered {
+			t.Fatalf("uncertain by %s: got %+v, %v", step.uncertain, catalog, err)
 		}
 	}
 }

@@ -9,6 +9,7 @@ import (
 	"github.com/highwater-io/highwater/internal/storage/tier/layout"
 	"github.com/highwater-io/highwater/internal/storage/tier/objstore"
 	"github.com/highwater-io/highwater/pkg/batch"
+	"github.com/highwater-io/highwater/pkg/clustertime"
 	"github.com/highwater-io/highwater/pkg/ident"
 	"github.com/highwater-io/highwater/pkg/kafka/marks"
 	"github.com/highwater-io/highwater/pkg/replication"
@@ -92,7 +93,7 @@ func TestNewPointWaitsForTheRepairOfAReportedObjectOrNamesIt(t *testing.T) {
 		}
 		pending, err := draft.Pin(t.Context())
 		c.must(err)
-		catalog, err := draft.Commit(t.Context(), c.now.UnixMilli())
+		catalog, err := draft.Commit(t.Context(), clustertime.Time{Ms: c.now.UnixMilli()})
 		c.must(err)
 		if expectDamage(t, catalog, want); pending == repaired || (len(c.verify(catalog.Points[0])) == 0) != repaired {
 			t.Errorf("repaired is %t, pending is %t, and a verification finds %v", repaired, pending, c.verify(catalog.Points[0]))
@@ -110,7 +111,7 @@ func TestOutdatedReportNeitherDelaysNorDamagesANewPoint(t *testing.T) {
 	if pending, err := draft.Pin(t.Context()); pending || err != nil {
 		t.Errorf("pending is %t: %v", pending, err)
 	}
-	catalog, err := draft.Commit(t.Context(), c.now.UnixMilli())
+	catalog, err := draft.Commit(t.Context(), clustertime.Time{Ms: c.now.UnixMilli()})
 	c.must(err)
 	expectDamage(t, catalog, "")
 }
@@ -145,7 +146,7 @@ func (c *cluster) pointAt(skew time.Duration) {
 	c.must(err)
 	_, err = draft.Pin(c.tb.Context())
 	c.must(err)
-	_, err = draft.Commit(c.tb.Context(), nowMs)
+	_, err = draft.Commit(c.tb.Context(), clustertime.Time{Ms: nowMs})
 	c.must(err)
 }
 
