@@ -6,6 +6,7 @@ import (
 	"io"
 	"net/http"
 	"net/http/httptest"
+	"reflect"
 	"strings"
 	"testing"
 	"time"
@@ -72,7 +73,7 @@ func TestHTTP(t *testing.T) {
 	if err := json.Unmarshal([]byte(text), &page); err != nil {
 		t.Fatal(err)
 	}
-	if page.Incarnation != nodetest.UUID(1, 1) || len(page.Facts) != 1 || page.Facts[0] != nodetest.Facts(facts).Facts[0] {
+	if page.Incarnation != nodetest.UUID(1, 1) || len(page.Facts) != 1 || !reflect.DeepEqual(page.Facts[0], nodetest.Facts(facts).Facts[0]) {
 		t.Fatalf("%+v", page)
 	}
 }

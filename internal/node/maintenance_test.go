@@ -62,7 +62,7 @@ func TestSegmentsAreSealedUnlinkedAndClosedInTheBackground(t *testing.T) {
 		t.Fatal(err)
 	}
 	c.eventually("the dropped segments are unlinked", func() error {
-		if logs, waiting := files(".log"), files(".deleted"); logs != records-20 || waiting != 0 {
+		if logs, waiting := files(".log"), files(".log.deleted"); logs != records-20 || waiting != 0 {
 			return fmt.Errorf("%d segments, %d files to be unlinked", logs, waiting)
 		}
 		return nil

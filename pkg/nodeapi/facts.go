@@ -32,10 +32,10 @@ const (
 	// of the constants below, Message the error that was met. A node that comes back to the directory does so
 	// in another incarnation.
 	LogDirOffline = "LogDirOffline"
-	// ReplicaDamaged tells that the log of this node's replica is damaged in the offsets from From up to, but not
-	// including, To. Message is what was found, where.
+	// ReplicaDamaged reports that this node's replica has corrupt records from From up to, but not including, To. Message
+	// describes the finding. A leader emits it again whenever Lost changes.
 	ReplicaDamaged = "ReplicaDamaged"
-	// ReplicaRefilled tells that this node's replica has again what was damaged, from its leader.
+	// ReplicaRefilled reports that this node's replica is intact again.
 	ReplicaRefilled = "ReplicaRefilled"
 
 	// LeaderSlow tells that this node's disk is alive, and so slow beside its followers' that it asks to lead nothing that
@@ -125,6 +125,8 @@ type Fact struct {
 	From    ident.Offset `json:"from,omitempty"`
 	To      ident.Offset `json:"to,omitempty"`
 	Message string       `json:"message,omitempty"`
+	// Lost has the offsets of a ReplicaDamaged that no other replica and no bucket has either; see LimitRanges.
+	Lost []OffsetRange `json:"lost,omitempty"`
 	// Percent of the leader's log, by offsets, that a replica of a ReplicaCopying has.
 	Percent int `json:"percent,omitempty"`
 

@@ -140,15 +140,6 @@ type MirrorGroups struct {
 // MaxActiveIDs limits MirrorGroups.ActiveIDs and DisabledIDs.
 const MaxActiveIDs = 20
 
-// OffsetRange has the offsets from From up to, but not including, To.
-type OffsetRange struct {
-	From ident.Offset `json:"from"`
-	To   ident.Offset `json:"to"`
-}
-
-// String names the first and the last offset.
-func (r OffsetRange) String() string { return fmt.Sprintf("from %d to %d", r.From, r.To-1) }
-
 // MirrorPartition is the progress of a partition in one leader epoch.
 type MirrorPartition struct {
 	Mirror      string      `json:"mirror"`

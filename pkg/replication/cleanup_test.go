@@ -100,11 +100,11 @@ func TestCorruptFollowerKeepsItsLogWhileTheLeaderCannotRefillIt(t *testing.T) {
 	b := newBench(Config{})
 	b.log.appendTo(4, 30)
 	b.log.damagedFrom = 10
-	b.step(CorruptionChanged{Corrupt: true, QuarantineFrom: 10})
+	b.step(CorruptionChanged{Corrupt: true, Discardable: true, DiscardFrom: 10})
 	b.step(MetadataChanged{Leader: 2, LeaderEpoch: 5, PartitionEpoch: 20, Replicas: []ident.NodeID{1, 2}, ISR: []ident.NodeID{2}, Lost: []ident.NodeID{1, 2}})
 	for _, corruptBelow := range []ident.Offset{25, 10} {
 		if b.log.end != 30 {
-			t.Fatalf("quarantined before the leader reported corruption below %d", corruptBelow)
+			t.Fatalf("discarded before the leader reported corruption below %d", corruptBelow)
 		}
 		r := b.respond(t)
 		r.Code, r.LeaderLog = KafkaStorageError, LeaderLog{CorruptBelow: corruptBelow, ReportsCorruption: true}

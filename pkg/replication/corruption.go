@@ -6,15 +6,19 @@ import (
 	"github.com/highwater-io/highwater/pkg/ident"
 )
 
-// A replica repairs corrupt records in 4 steps:
+// A replica repairs corrupt records in 3 steps:
 //
 //  1. It assigns itself to the LOST directory (KIP-858). The controller removes it from the ISR and, if it leads, elects
-//     another member. Until then it keeps replicating, and serves only its intact records.
-//  2. Once it follows a live leader and cannot be elected, it quarantines its log from the first corrupt record on.
-//  3. It re-replicates the quarantined offsets.
-//  4. It assigns itself to its own directory again. Only then may it rejoin the ISR.
+//     another member. The last member stays. The replica keeps replicating, and serves only its intact records.
+//  2. It copies the corrupt offsets, and only those, from any replica that has them, or from the bucket (CopySearch). This
+//     waits for no election and no intact leader: a leader copies from a follower, and 2 corrupt replicas from each other.
+//  3. It assigns itself to its own directory again. Only then may it rejoin the ISR.
 //
-// A leader never quarantines: the last in-sync replica continues with its intact records.
+// Invariant LastCopy: step 2 removes no intact record, so every record that is intact on any replica returns to all.
+//
+// In 2 cases, a follower discards the end of its log and replicates it as usual: if nothing intact follows the corrupt
+// offsets, or if no copy fits because the replicas have compacted too differently. It does so only once it cannot be
+// elected, and a live leader has those records intact.
 
 // DirectoryAssignment is the AssignReplicasToDirs request that a replica needs.
 type DirectoryAssignment uint8
@@ -34,12 +38,12 @@ type repair struct {
 	self      ident.NodeID
 	partition *partitionState
 
-	log          CorruptionChanged // the executor's last report
-	quarantining bool              // the executor is quarantining the log
-	finished     bool              // Effects.Refilled was emitted for the current quarantine
+	log        CorruptionChanged // the executor's last report
+	discarding bool              // the executor is discarding records
+	finished   bool              // Effects.Refilled was emitted for the last discard
 
 	assignment DirectoryAssignment
-	// requestedOnline is set from step 4 until the metadata no longer marks the replica as lost. Meanwhile, the replica
+	// requestedOnline is set from step 3 until the metadata no longer marks the replica as lost. Meanwhile, the replica
 	// may already be back in the ISR without knowing it.
 	requestedOnline bool
 }
@@ -51,7 +55,7 @@ func (r *repair) setCorruption(report CorruptionChanged) {
 	}
 }
 
-// updateAssignment performs steps 1 and 4. It runs after every event.
+// updateAssignment performs steps 1 and 3. It runs after every event.
 func (r *repair) updateAssignment(role Role, out *Effects) {
 	assignment := NoAssignment
 	if role != Failed && role != Gone && r.partition.assigned(r.self) {
@@ -88,16 +92,16 @@ func (r *repair) withdrawn() bool {
 	return r.partition.markedLost(r.self) && !r.requestedOnline && !r.partition.inISR(r.self) && !r.partition.inELR(r.self)
 }
 
-func (r *repair) needsQuarantine() bool { return r.log.Corrupt && !r.quarantining }
+func (r *repair) needsDiscard() bool { return r.log.Discardable && !r.discarding }
 
-func (r *repair) beginQuarantine(out *Effects) {
-	r.quarantining = true
-	out.Quarantine = true
+func (r *repair) beginDiscard(out *Effects) {
+	r.discarding = true
+	out.Discard = true
 }
 
-func (r *repair) quarantineDone() { r.quarantining = false }
+func (r *repair) discardDone() { r.discarding = false }
 
-// maybeFinish ends step 3 once the log has reached its former end, or the leader has no more records.
+// maybeFinish ends the replication that follows a discard, once the log has reached its former end, or the leader has no more records.
 func (r *repair) maybeFinish(logEnd ident.Offset, atLeaderEnd bool, out *Effects) {
 	inProgress := r.log.Refilling && !r.log.Corrupt && !r.finished
 	if inProgress && (logEnd >= r.log.RefillTo || atLeaderEnd) {
@@ -106,25 +110,25 @@ func (r *repair) maybeFinish(logEnd ident.Offset, atLeaderEnd bool, out *Effects
 	}
 }
 
-// maybeQuarantine performs step 2.
-func (f *follower) maybeQuarantine(out *Effects) {
+// maybeDiscard requests a discard as soon as that is safe.
+func (f *follower) maybeDiscard(out *Effects) {
 	logBusy := f.state == appending || f.state == truncating
-	if f.repair.needsQuarantine() && !logBusy && f.mayQuarantine() {
-		f.repair.beginQuarantine(out)
+	if f.repair.needsDiscard() && !logBusy && f.mayDiscard() {
+		f.repair.beginDiscard(out)
 		f.setState(truncating, out)
 	}
 }
 
-// mayQuarantine reports whether the replica can give up the records from its first corrupt one on.
+// mayDiscard reports whether the replica can do without the records from CorruptionChanged.DiscardFrom on.
 //
 // Invariant LastCopy: the replica must not be electable without them, and a live leader must have them intact.
-func (f *follower) mayQuarantine() bool {
+func (f *follower) mayDiscard() bool {
 	broker, registered := f.cluster.Broker(f.partition.Leader)
-	leaderIntact := f.leaderCorruptBelow(f.leaderLog) <= f.repair.log.QuarantineFrom
+	leaderIntact := f.leaderCorruptBelow(f.leaderLog) <= f.repair.log.DiscardFrom
 	return f.repair.withdrawn() && registered && !broker.Fenced && leaderIntact
 }
 
-// maybeFinishRepair ends step 3 only if the log has every record that the leader has committed.
+// maybeFinishRepair calls maybeFinish only if the log has every record that the leader has committed.
 func (f *follower) maybeFinishRepair(atLeaderEnd bool, out *Effects) {
 	if end := f.log.EndOffset(); end >= f.leaderHighWatermark {
 		f.repair.maybeFinish(end, atLeaderEnd, out)
@@ -149,7 +153,8 @@ func (f *follower) mayHaveLastCopy(t Truncation, ev *FetchResponse) bool {
 	return removesRecords && t.To < f.leaderCorruptBelow(ev.LeaderLog)
 }
 
-// postponeTruncation backs off instead of truncating, until the leader is repaired or replaced.
+// postponeTruncation backs off instead of truncating, until the leader is repaired or replaced. The leader
+// copies from this log too.
 func (f *follower) postponeTruncation(now ident.Instant, t Truncation, out *Effects) {
 	if !f.reportedCorruptLeader {
 		f.reportedCorruptLeader = true

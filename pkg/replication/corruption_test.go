@@ -14,7 +14,7 @@ func damaged(t *testing.T) *bench {
 	b.log.damagedFrom = 20
 	b.r.log.highWatermark = 40
 	b.meta(1, []ident.NodeID{1, 2, 3})
-	b.step(CorruptionChanged{Corrupt: true})
+	b.step(CorruptionChanged{Corrupt: true, Discardable: true})
 	return b
 }
 
@@ -37,9 +37,9 @@ func (b *bench) leaderResponds(end, hw ident.Offset) {
 	b.step(ev)
 }
 
-func TestCorruptFollowerLeavesQuarantinesRefillsAndRejoins(t *testing.T) {
+func TestCorruptFollowerLeavesDiscardsRefillsAndRejoins(t *testing.T) {
 	b := damaged(t)
-	if !b.out.Directory || b.r.DirectoryAssignment() != AssignLost || b.out.Quarantine {
+	if !b.out.Directory || b.r.DirectoryAssignment() != AssignLost || b.out.Discard {
 		t.Fatalf("damaged in the ISR: %+v, wish %s", b.out, b.r.DirectoryAssignment())
 	}
 	b.leaderResponds(50, 40) // it keeps replicating
@@ -47,17 +47,17 @@ func TestCorruptFollowerLeavesQuarantinesRefillsAndRejoins(t *testing.T) {
 		t.Fatalf("ends at %d", b.log.end)
 	}
 	b.meta(2, []ident.NodeID{2, 3}) // removed for another reason: the controller does not know of the corruption
-	if b.out.Quarantine {
+	if b.out.Discard {
 		t.Fatal("cut before its damage is known")
 	}
 	b.cluster[2] = Broker{Epoch: 102, Fenced: true}
 	b.meta(3, []ident.NodeID{2, 3}, 1)
-	if b.out.Quarantine {
+	if b.out.Discard {
 		t.Fatal("cut with nobody to fetch from")
 	}
 	b.cluster[2] = Broker{Epoch: 102}
 	b.step(Tick{})
-	if !b.out.Quarantine || b.log.end != 20 || b.r.HighWatermark() != 20 || b.r.DirectoryAssignment() != NoAssignment {
+	if !b.out.Discard || b.log.end != 20 || b.r.HighWatermark() != 20 || b.r.DirectoryAssignment() != NoAssignment {
 		t.Fatalf("ends at %d, high watermark %d, wish %s, %+v", b.log.end, b.r.HighWatermark(), b.r.DirectoryAssignment(), b.out)
 	}
 	for b.log.end < 50 {
@@ -76,9 +76,9 @@ func TestCorruptFollowerLeavesQuarantinesRefillsAndRejoins(t *testing.T) {
 	}
 }
 
-// A replica that has reported its repair may be back in the ISR before it knows. It must not quarantine new corruption
+// A replica that has reported its repair may be back in the ISR before it knows. It must not discard new corruption
 // until the controller knows of that too.
-func TestReplicaThatMayHaveRejoinedDoesNotQuarantine(t *testing.T) {
+func TestReplicaThatMayHaveRejoinedDoesNotDiscard(t *testing.T) {
 	b := damaged(t)
 	b.meta(2, []ident.NodeID{2, 3}, 1)
 	for range 10 {
@@ -89,16 +89,16 @@ func TestReplicaThatMayHaveRejoinedDoesNotQuarantine(t *testing.T) {
 	}
 	// The controller commits it, and the replica rejoins the ISR, but that metadata has not arrived yet.
 	b.log.damagedFrom = 10
-	b.step(CorruptionChanged{Corrupt: true})
-	if b.out.Quarantine || b.log.end != 40 || b.r.DirectoryAssignment() != AssignOnline {
+	b.step(CorruptionChanged{Corrupt: true, Discardable: true})
+	if b.out.Discard || b.log.end != 40 || b.r.DirectoryAssignment() != AssignOnline {
 		t.Fatalf("ends at %d, wish %s", b.log.end, b.r.DirectoryAssignment())
 	}
 	b.meta(4, []ident.NodeID{2, 3, 1})
-	if b.out.Quarantine || b.r.DirectoryAssignment() != AssignLost {
+	if b.out.Discard || b.r.DirectoryAssignment() != AssignLost {
 		t.Fatalf("ends at %d, wish %s", b.log.end, b.r.DirectoryAssignment())
 	}
 	b.meta(5, []ident.NodeID{2, 3}, 1)
-	if !b.out.Quarantine || b.log.end != 10 {
+	if !b.out.Discard || b.log.end != 10 {
 		t.Fatalf("ends at %d, wish %s", b.log.end, b.r.DirectoryAssignment())
 	}
 }
@@ -116,12 +116,12 @@ func TestRefillEndsWhereTheLeadersLogDoes(t *testing.T) {
 	}
 }
 
-func TestCorruptLeaderNeverQuarantines(t *testing.T) {
+func TestCorruptLeaderNeverDiscards(t *testing.T) {
 	b := newBench(Config{HighWatermark: 40})
 	b.log.append(5, 40)
-	b.step(CorruptionChanged{Corrupt: true}) // found when the log was opened
+	b.step(CorruptionChanged{Corrupt: true, Discardable: true}) // found when the log was opened
 	b.step(MetadataChanged{Leader: 1, LeaderEpoch: 5, PartitionEpoch: 20, Replicas: []ident.NodeID{1, 2}, ISR: []ident.NodeID{1}, Lost: []ident.NodeID{1}, MinISR: 1})
-	if b.out.Quarantine || b.r.Role() != Leader || b.r.DirectoryAssignment() != NoAssignment {
+	if b.out.Discard || b.r.Role() != Leader || b.r.DirectoryAssignment() != NoAssignment {
 		t.Fatalf("%+v, %s", b.out, b.r.DirectoryAssignment())
 	}
 	b.produce(1, 1, 1)
@@ -155,14 +155,14 @@ func TestFollowerThatReportedCorruptionIsNotProposed(t *testing.T) {
 }
 
 // A replica in the ELR can be elected, so it must keep its committed records.
-func TestCorruptFollowerInTheELRDoesNotQuarantine(t *testing.T) {
+func TestCorruptFollowerInTheELRDoesNotDiscard(t *testing.T) {
 	b := damaged(t)
 	m := MetadataChanged{Leader: 2, LeaderEpoch: 5, PartitionEpoch: 2, Replicas: []ident.NodeID{1, 2, 3}, ISR: []ident.NodeID{2}, ELR: []ident.NodeID{1}, Lost: []ident.NodeID{1}, MinISR: 2}
-	if b.step(m); b.out.Quarantine {
+	if b.step(m); b.out.Discard {
 		t.Fatal("cut while it is eligible")
 	}
 	m.PartitionEpoch, m.ELR = 3, nil
-	if b.step(m); !b.out.Quarantine {
+	if b.step(m); !b.out.Discard {
 		t.Error("not cut when it is eligible no more")
 	}
 }

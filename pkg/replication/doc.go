@@ -57,7 +57,8 @@
 //   - MonotonicHighWatermark: only a truncation or an unclean election lowers a running replica's high watermark, and
 //     no clean election lowers the latest offset that clients see (KIP-207).
 //   - DurableDeletion: no clean election brings back records whose deletion was acknowledged.
-//   - LastCopy: a replica does not discard records of which it may have the last intact copy.
+//   - LastCopy: a replica does not discard records of which it may have the last intact copy, and a record that is intact
+//     on any replica returns to all of them.
 //
 // # Example: why a removed replica cannot rejoin the ISR
 //

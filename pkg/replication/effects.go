@@ -23,10 +23,10 @@ type Effects struct {
 	Seed bool
 	// RaiseLogStart is a new log start, from DeleteRecords or from the leader. Report LogStartRaised.
 	RaiseLogStart *ident.Offset
-	// Quarantine requests that the log end before its first corrupt record. Report CorruptionChanged and then
-	// QuarantineDone; the replica does not fetch until then.
-	Quarantine bool
-	// Refilled indicates that the quarantined records are re-replicated and can be deleted. Report CorruptionChanged.
+	// Discard requests that the log end at CorruptionChanged.DiscardFrom. Report CorruptionChanged and then DiscardDone;
+	// the replica does not fetch until then.
+	Discard bool
+	// Refilled indicates that the discarded records are replicated again. Report CorruptionChanged.
 	Refilled bool
 	// Directory indicates that Replica.DirectoryAssignment has changed.
 	Directory bool

@@ -221,15 +221,16 @@ type TruncateRejected struct{}
 type CorruptionChanged struct {
 	// Corrupt is set while the log has corrupt records.
 	Corrupt bool
-	// Refilling is set from a quarantine until Effects.Refilled. RefillTo is the log end before the quarantine.
+	// Refilling is set from a discard until Effects.Refilled. RefillTo is the log end before the discard.
 	Refilling bool
 	RefillTo  ident.Offset
-	// QuarantineFrom is where Effects.Quarantine would end the log.
-	QuarantineFrom ident.Offset
+	// Discardable is set if a follower should replicate its log again from DiscardFrom on, instead of repairing it by range.
+	Discardable bool
+	DiscardFrom ident.Offset
 }
 
-// QuarantineDone reports that Effects.Quarantine was applied. A CorruptionChanged precedes it.
-type QuarantineDone struct{}
+// DiscardDone reports that Effects.Discard was applied. A CorruptionChanged precedes it.
+type DiscardDone struct{}
 
 // DirFailed reports that a write or flush failed, so the log can no longer be trusted. From then on, the replica responds
 // to every request with KafkaStorageError.
@@ -259,6 +260,6 @@ func (FetchedRejected) event()      {}
 func (TruncateDone) event()         {}
 func (TruncateRejected) event()     {}
 func (CorruptionChanged) event()    {}
-func (QuarantineDone) event()       {}
+func (DiscardDone) event()          {}
 func (DirFailed) event()            {}
 func (Removed) event()              {}

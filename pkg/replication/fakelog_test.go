@@ -11,7 +11,7 @@ import (
 // fakeLog is a log without records. It has only offsets and epochs.
 type fakeLog struct {
 	start, end, flushed ident.Offset
-	damagedFrom         ident.Offset // where a quarantine ends the log
+	damagedFrom         ident.Offset // where a discard ends the log
 	epochs              epoch.Table
 }
 
@@ -99,10 +99,10 @@ func (b *bench) perform(ev Event, e *Effects) (done []Event) {
 		b.log.truncate(*e.Truncate)
 		done = append(done, TruncateDone{})
 	}
-	if e.Quarantine {
+	if e.Discard {
 		was := b.log.end
 		b.log.truncate(Truncation{To: b.log.damagedFrom})
-		done = append(done, CorruptionChanged{Refilling: true, RefillTo: was}, QuarantineDone{})
+		done = append(done, CorruptionChanged{Refilling: true, RefillTo: was}, DiscardDone{})
 	}
 	if e.Refilled {
 		done = append(done, CorruptionChanged{})
@@ -124,7 +124,7 @@ func merge(into, e *Effects) {
 	into.HighWatermark = into.HighWatermark || e.HighWatermark
 	into.Fetcher = into.Fetcher || e.Fetcher
 	into.Flush = into.Flush || e.Flush
-	into.Quarantine = into.Quarantine || e.Quarantine
+	into.Discard = into.Discard || e.Discard
 	into.Refilled = into.Refilled || e.Refilled
 	into.Directory = into.Directory || e.Directory
 	into.AppendFetched += e.AppendFetched

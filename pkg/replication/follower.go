@@ -6,14 +6,14 @@ import (
 	"github.com/highwater-io/highwater/pkg/ident"
 )
 
-// fetchState is a follower's place in its fetch loop. It leaves fetching because of a response or a quarantine, and
+// fetchState is a follower's place in its fetch loop. It leaves fetching because of a response or a discard, and
 // returns to it when the resulting work or backoff ends.
 type fetchState uint8
 
 const (
 	fetching   fetchState = iota // NextFetch returns a request, and the follower accepts its response
 	appending                    // the executor is appending the fetched batches
-	truncating                   // the executor is truncating or quarantining the log
+	truncating                   // the executor is truncating the log
 	backingOff                   // an error delays the next fetch
 	fenced                       // the leader has a later epoch, so the follower waits for metadata
 )
@@ -107,12 +107,12 @@ func (f *follower) partitionChanged(out *Effects) {
 	}
 }
 
-// tick ends a backoff that is over, and quarantines corrupt records as soon as that is safe.
+// tick ends a backoff that is over, and discards corrupt records as soon as that is safe.
 func (f *follower) tick(now ident.Instant, out *Effects) {
 	if f.state == backingOff && now >= f.retryAt {
 		f.setState(fetching, out)
 	}
-	f.maybeQuarantine(out)
+	f.maybeDiscard(out)
 }
 
 func (f *follower) nextDeadline() ident.Instant {

@@ -119,8 +119,8 @@ func (r *Replica) handle(now ident.Instant, event Event, out *Effects) {
 	// The executor can report a change to the log after the role that requested it has ended.
 	case TruncateDone:
 		r.truncated(now, out)
-	case QuarantineDone:
-		r.repair.quarantineDone()
+	case DiscardDone:
+		r.repair.discardDone()
 		r.truncated(now, out)
 	case CorruptionChanged:
 		r.repair.setCorruption(ev)

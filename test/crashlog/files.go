@@ -9,6 +9,7 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/highwater-io/highwater/internal/storage/log"
 	"github.com/highwater-io/highwater/internal/storage/vfs"
 	"github.com/highwater-io/highwater/pkg/batch"
 	"github.com/highwater-io/highwater/pkg/ident"
@@ -26,6 +27,9 @@ func checkFiles(fsys vfs.FS, dir string, h *history, expired bool) error {
 		stem, suffix, _ := strings.Cut(e.Name(), ".")
 		n, err := strconv.ParseInt(stem, 10, 64)
 		if err != nil {
+			continue
+		}
+		if log.IsMark(e.Name()) {
 			continue
 		}
 		switch suffix {

@@ -119,8 +119,28 @@ var isrMutants = []overlay{
 
 	// Corruption.
 	{
-		name: "quarantine-in-isr", mistake: "a replica quarantines corrupt records while it is in the ISR", within: 3000,
-		file: "pkg/replication/corruption.go", from: " && f.mayQuarantine()", to: "",
+		name: "undecided-start", mistake: "a log whose oldest segment is missing starts at the next one", within: 300,
+		file: "internal/storage/log/recovermissing.go", from: "first <= start || r.cfg.StopOnCorruption", to: "true",
+	},
+	{
+		name: "start-not-recorded", mistake: "a log removes segments before it records its new start", within: 3000,
+		file: "internal/storage/log/store.go", from: "st.cfg.StopOnCorruption || start == st.decided.offset", to: "true",
+	},
+	{
+		name: "lost-segment-as-gap", mistake: "a missing segment of a compacted log counts as a compaction gap", within: 3000,
+		file: "internal/storage/log/gaps.go", from: "gapsBelow = g.contiguous.offset", to: "",
+	},
+	{
+		name: "repair-from-leader-only", mistake: "corrupt records are copied only from the leader", within: 3000,
+		file: "pkg/replication/copysearch.go", from: "if id != r.cfg.Self &&", to: "if id == r.partition.Leader && id != r.cfg.Self &&",
+	},
+	{
+		name: "discard-intact", mistake: "a follower discards the intact records after its corrupt ones", within: 300,
+		file: "internal/storage/exec/partition_repair.go", from: "return d.To == r.log.EndOffset() })", to: "return true })",
+	},
+	{
+		name: "discard-in-isr", mistake: "a replica discards corrupt records while it is in the ISR", within: 3000,
+		file: "pkg/replication/corruption.go", from: " && f.mayDiscard()", to: "",
 	},
 	{
 		name: "rejoin-damaged", mistake: "a corrupt replica reports that it is intact", within: 3000,
@@ -154,9 +174,9 @@ var isrMutants = []overlay{
 		file: "pkg/replication/corruption.go", from: "t.To < f.leaderCorruptBelow(ev.LeaderLog)", to: "false",
 		also: []sourceoverlay.Edit{{
 			File: "pkg/replication/fetch.go", From: "case r.role == Leader && f.fromFollower():",
-			To: `case r.role == Leader && f.fromFollower() && r.repair.log.Corrupt && f.Offset > r.repair.log.QuarantineFrom:
+			To: `case r.role == Leader && f.fromFollower() && r.repair.log.Corrupt && f.Offset > r.log.StartOffset()+1:
 				epoch, _, _ := r.log.EpochEndOffset(f.LastFetchedEpoch)
-				result.Diverging = EpochEnd{epoch, r.repair.log.QuarantineFrom}
+				result.Diverging = EpochEnd{epoch, r.log.StartOffset() + 1}
 				result.LogStart, result.HighWatermark = r.log.StartOffset(), r.log.highWatermark
 			case r.role == Leader && f.fromFollower():`,
 		}},

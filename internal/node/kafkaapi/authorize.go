@@ -53,7 +53,7 @@ func lacksTransactionalID(req *wire.Request) bool {
 func isReplicaFetch(req *wire.Request) bool {
 	body := req.Body.(*kmsg.FetchRequest)
 	id, _ := wire.FetchReplica(body)
-	return id >= 0 || req.Listener == wire.Internal && fetchesMetadataLog(body)
+	return id >= 0 || requestsCopy(req) || req.Listener == wire.Internal && fetchesMetadataLog(body)
 }
 
 // complete reports whether the rule covers every request.

@@ -296,6 +296,10 @@ func (r *Router) internalFetch(req *wire.Request) {
 		direct(r.raft)(req)
 		return
 	}
+	if requestsCopy(req) {
+		go r.backends.Broker.fetch.serveCopy(req)
+		return
+	}
 	r.backends.Broker.fetch.handle(req)
 }
 

@@ -1,51 +1,101 @@
 package replicas
 
 import (
+	"errors"
 	"fmt"
+	"slices"
+	"sync"
 
 	"github.com/highwater-io/highwater/internal/storage/exec"
 	"github.com/highwater-io/highwater/internal/storage/log"
 	"github.com/highwater-io/highwater/pkg/ident"
 	"github.com/highwater-io/highwater/pkg/nodeapi"
+	"github.com/highwater-io/highwater/pkg/replication"
 )
 
 // corruptionUpdate has the changes to a replica's corrupt records that drain has collected.
 type corruptionUpdate struct {
-	ranges       []log.Damage
-	quarantined  *log.Quarantined
-	reReplicated *exec.Refilled
+	ranges    []log.Damage
+	discarded *log.Refill
+	repaired  bool
+}
+
+// corruptionReport is what a replica has reported since it was last intact.
+type corruptionReport struct {
+	mu sync.Mutex // never held with the replica's
+	// all covers every corrupt range. Its To is 0 if there was none.
+	all       replication.Range
+	lost      []nodeapi.OffsetRange
+	lastError string
 }
 
 // reportCorruption logs the detection and repair of corrupt records, and emits node events for them.
 func (r *Replica) reportCorruption(update corruptionUpdate) {
-	fact := func(kind string, from, to ident.Offset, message string) {
-		r.env.Facts.Add(nodeapi.Fact{
-			Kind: kind, Time: r.env.Clock.Wall().UTC(), TopicID: r.id.Topic, Topic: r.topic, Index: r.id.Index,
-			Replica: r.env.Config.NodeID, From: from, To: to, Message: message,
-		})
-	}
-	if len(update.ranges) == 0 && update.quarantined == nil && update.reReplicated == nil {
+	if len(update.ranges) == 0 && update.discarded == nil && !update.repaired {
 		return
 	}
+	report := &r.corruption
+	report.mu.Lock()
+	defer report.mu.Unlock()
 	logger := r.env.Logger.With("topic", r.topic, "index", r.id.Index, "dir", r.dir)
 	for _, d := range update.ranges {
-		logger.Error("found corrupt records, which will not be served; "+
-			"the replica leaves the ISR and re-replicates them, "+
-			"or serves its intact records if no other replica is in sync",
+		logger.Error("found corrupt records, which will not be served; the replica copies them from another replica or the bucket",
 			"from", d.From, "to", d.To, "error", d.Err)
-		fact(nodeapi.ReplicaDamaged, d.From, d.To, d.String())
+		if report.all.To == 0 {
+			report.all.From = d.From
+		}
+		report.all = replication.Range{From: min(report.all.From, d.From), To: max(report.all.To, d.To)}
+		r.emitCorruption(nodeapi.ReplicaDamaged, replication.Range{From: d.From, To: d.To}, d.String())
 	}
-	if q := update.quarantined; q != nil {
-		logger.Warn("renamed the corrupt segments and all later ones to *.quarantine; "+
-			"they will be deleted after re-replication from the leader",
-			"from", q.From, "to", q.To, "segments", len(q.Segments), "bytes", q.Bytes)
+	if d := update.discarded; d != nil {
+		logger.Warn("truncated the corrupt log, to replicate it again from the leader", "from", d.From, "to", d.To)
 	}
-	if q := update.reReplicated; q != nil {
-		logger.Info("re-replicated the corrupt records and deleted the quarantined segments",
-			"from", q.From, "to", q.To, "bytes", q.Bytes)
-		message := fmt.Sprintf("re-replicated offsets %d to %d from the leader", q.From, q.To-1)
-		fact(nodeapi.ReplicaRefilled, q.From, q.To, message)
+	if update.repaired {
+		logger.Info("the replica is intact again")
+		report.lost, report.lastError = nil, ""
+		r.emitCorruption(nodeapi.ReplicaRefilled, report.all, "the replica is intact again")
+		report.all = replication.Range{}
 	}
+}
+
+// reportRepair logs an attempt, and emits a node event if it has changed which offsets are known to be lost.
+func (r *Replica) reportRepair(outcome exec.RepairOutcome, source string) {
+	report := &r.corruption
+	report.mu.Lock()
+	defer report.mu.Unlock()
+	logger := r.env.Logger.With("topic", r.topic, "index", r.id.Index, "dir", r.dir)
+	if outcome.Bytes > 0 {
+		logger.Info("replaced corrupt records with a copy", "from", outcome.Replaced.From, "to", outcome.Replaced.To,
+			"bytes", outcome.Bytes, "source", source)
+	}
+	if err := outcome.Err; err != nil && !errors.Is(err, log.ErrRepairMustWait) && err.Error() != report.lastError {
+		report.lastError = err.Error()
+		logger.Warn("failed to use a copy of corrupt records; retrying", "error", err)
+	}
+	if !outcome.LostKnown && outcome.Bytes == 0 || report.all.To == 0 {
+		return
+	}
+	var lost []nodeapi.OffsetRange
+	for _, l := range outcome.Lost {
+		lost = append(lost, nodeapi.OffsetRange(l))
+	}
+	lost = nodeapi.LimitRanges(lost)
+	if slices.Equal(lost, report.lost) {
+		return
+	}
+	report.lost = lost
+	if len(lost) > 0 {
+		logger.Error("no replica and no bucket has these corrupt records; restore a copy, or delete them with DeleteRecords", "offsets", lost)
+	}
+	r.emitCorruption(nodeapi.ReplicaDamaged, report.all, fmt.Sprintf("lost offsets: %v", lost))
+}
+
+// emitCorruption emits a node event. The report's mutex is held.
+func (r *Replica) emitCorruption(kind string, offsets replication.Range, message string) {
+	r.env.Facts.Add(nodeapi.Fact{
+		Kind: kind, Time: r.env.Clock.Wall().UTC(), TopicID: r.id.Topic, Topic: r.topic, Index: r.id.Index,
+		Replica: r.env.Config.NodeID, From: offsets.From, To: offsets.To, Lost: r.corruption.lost, Message: message,
+	})
 }
 
 // suspect queues a check of the segment that an error names. It is for lookups that run outside the mutex.

@@ -22,6 +22,7 @@
 //	tiers                  the Bucket, eviction           hosted
 //	fullDisk               fencing while the disk is full hosted, Session
 //	scrubber               checksum scans                 hosted
+//	repairer               the queue of corrupt replicas  topicSettings, tiers
 //	producerExpirer        expiry of producer state       hosted
 //	copying                reassignment progress          hosted
 //	trafficMeter           the window of traffic          hosted

@@ -132,8 +132,12 @@ func openServices(o Options, env *host.Env, hosted *hostedReplicas, checkpoints 
 	s.remoteRecords = newRemoteRecords(o.Clock, bucketRecords{env, s.tiers})
 	s.flusher = openFlusher(env, hosted, s.slowLeader, &o.Metrics.logFlush)
 	s.maintenance = newMaintenance(env, hosted, s.topics, s.tiers)
+	pool := &wire.Pool{Dialer: o.Dialer}
+	s.repairer = &repairer{
+		env: env, pool: pool, topics: s.topics, tiers: s.tiers, repaired: o.Metrics.repaired, kick: make(chan struct{}, 1),
+	}
 	s.fetchers = fetcher.New(fetcher.Options{
-		Env: env, Pool: &wire.Pool{Dialer: o.Dialer}, Lookup: hosted.follower, BrokerEpoch: fetchEpoch,
+		Env: env, Pool: pool, Lookup: hosted.follower, BrokerEpoch: fetchEpoch,
 		Leaders: o.Leaders, Throttles: s.throttles, Metrics: o.Metrics.fetcher, Relay: o.Relay,
 	})
 	return s
@@ -149,6 +153,9 @@ func (m *Manager) Start(ctx context.Context, running *sync.WaitGroup) {
 		m.full.run, m.remoteRecords.run, func(ctx context.Context) { m.traffic.run(ctx, m.env) },
 	} {
 		running.Go(func() { loop(ctx) })
+	}
+	for range repairWorkers {
+		running.Go(func() { m.repairer.run(ctx) })
 	}
 	m.fetchers.Start(ctx, running)
 }

@@ -16,6 +16,7 @@ type Metrics struct {
 	logMaintenance   maintenanceMetrics
 	fetcher          fetcher.Metrics
 	evicted          *prometheus.CounterVec
+	repaired         *prometheus.CounterVec
 	scrubbed         prometheus.Counter
 	producersEvicted prometheus.Counter
 	deletedDropped   prometheus.Counter
@@ -27,7 +28,7 @@ func NewMetrics(registry prometheus.Registerer) *Metrics {
 		isr: newISRMetrics(), logFlush: newFlushMetrics(), logMaintenance: newMaintenanceMetrics(),
 		fetcher: fetcher.NewMetrics(registry),
 		scrubbed: metric.NewCounter("log_scrubbed_bytes_total",
-			"Bytes of sealed segments read to verify checksums."),
+			"Bytes of segments read to verify checksums."),
 		producersEvicted: metric.NewCounter("producer_state_evictions_total",
 			"Entries of idempotent producer state that were dropped before they expired, "+
 				"to stay within the memory budget."),
@@ -38,8 +39,12 @@ func NewMetrics(registry prometheus.Registerer) *Metrics {
 			Help: "Bytes of uploaded segments that were dropped from the volume, " +
 				"because of local retention or disk pressure.",
 		}, []string{"cause"}),
+		repaired: prometheus.NewCounterVec(prometheus.CounterOpts{
+			Name: "highwater_log_repaired_bytes_total",
+			Help: "Bytes that were copied to replace corrupt records, from another replica or the bucket.",
+		}, []string{"source"}),
 	}
-	registry.MustRegister(m.evicted, m.scrubbed, m.producersEvicted, m.deletedDropped)
+	registry.MustRegister(m.evicted, m.repaired, m.scrubbed, m.producersEvicted, m.deletedDropped)
 	registry.MustRegister(m.logMaintenance.runs, m.logMaintenance.failures)
 	registry.MustRegister(m.logFlush.seconds, m.logFlush.records, m.logFlush.bytes, m.logFlush.shared)
 	registry.MustRegister(m.isr.collectors()...)

@@ -7,9 +7,9 @@ type corruptionCollector struct{ hosted *hostedReplicas }
 
 var (
 	corruptReplicasDesc = prometheus.NewDesc("highwater_log_damaged_replicas",
-		"Replicas on this node with corrupt records, including those being re-replicated.", nil, nil)
+		"Replicas on this node with corrupt records, including those being repaired.", nil, nil)
 	quarantinedDesc = prometheus.NewDesc("highwater_log_quarantined_bytes",
-		"Bytes of segments quarantined until re-replication completes.", nil, nil)
+		"Bytes of outdated segments that are kept until their replicas are repaired.", nil, nil)
 )
 
 // Describe implements prometheus.Collector.
@@ -28,13 +28,12 @@ func (c corruptionCollector) Collect(ch chan<- prometheus.Metric) {
 			return
 		}
 		state := r.partition.Core().Corruption()
-		if state.Corrupt || state.Refilling {
-			corrupt++
+		if !state.Corrupt && !state.Refilling {
+			return
 		}
-		if state.Refilling {
-			if n, err := r.partition.Log().QuarantinedBytes(); err == nil {
-				bytes += n
-			}
+		corrupt++
+		if n, err := r.partition.Log().QuarantinedBytes(); err == nil {
+			bytes += n
 		}
 	})
 	ch <- prometheus.MustNewConstMetric(corruptReplicasDesc, prometheus.GaugeValue, float64(corrupt))

@@ -75,6 +75,10 @@ func (l *logOpener) openReplica(o *opening, progress func(bytes int64) error) (*
 			LowerCheckpoints: func(recoveryPoint, logStart ident.Offset) error {
 				return l.checkpoints.Lower(o.topic, o.id.Index, recoveryPoint, logStart)
 			},
+			LowerCleanOffset: func(clean ident.Offset) error {
+				l.checkpoints.SetCleanOffset(o.topic, o.id.Index, clean)
+				return l.checkpoints.WriteFile(log.CleanerCheckpointFile)
+			},
 			CoordinatorLog:        coordinatortopic.Of(o.topic).Markers == coordinatortopic.MarkersToCoordinator,
 			IndexAborts:           coordinatortopic.TransactionsFromKafka(l.env.Image()),
 			Progress:              progress,

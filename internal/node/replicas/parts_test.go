@@ -29,13 +29,14 @@ var replicaPartHolders = map[string][]string{
 	"timers":                {"services"},
 	"alterPartitionManager": {"services"},
 	"scrubber":              {"services"},
+	"repairer":              {"services"},
 	"flusher":               {"services"},
 	"maintenance":           {"services"},
 	"checkpointer":          {"services"},
 	"assigner":              {"services", "partitionCollector"},
 	"slowLeader":            {"services", "applier", "flusher"},
-	"tiers":                 {"bucketRecords", "services", "applier", "maintenance"},
-	"topicSettings":         {"services", "applier", "maintenance", "logOpener"},
+	"tiers":                 {"bucketRecords", "services", "applier", "maintenance", "repairer"},
+	"topicSettings":         {"services", "applier", "maintenance", "logOpener", "repairer"},
 }
 
 func TestPartsOfReplicasHoldOnlyWhatTheyNeed(t *testing.T) {

@@ -27,6 +27,7 @@ type Replica struct {
 	hasOldSegments atomic.Bool
 	traffic        trafficCounters
 	lease          fetcher.Lease
+	corruption     corruptionReport
 
 	mu        sync.Mutex
 	partition *exec.Partition
@@ -57,6 +58,7 @@ type services struct {
 	alterPartition *alterPartitionManager
 	assigner       *assigner
 	scrubber       *scrubber
+	repairer       *repairer
 	flusher        *flusher
 	maintenance    *maintenance
 	checkpointer   *checkpointer
@@ -173,7 +175,10 @@ func (r *Replica) drain(now ident.Instant) *deferredEffects {
 	if out.Scrub {
 		r.services.scrubber.want(r)
 	}
-	after.corruption = corruptionUpdate{ranges: out.Damage, quarantined: out.Quarantined, reReplicated: out.Refilled}
+	if len(out.Damage) > 0 {
+		r.services.repairer.want(r)
+	}
+	after.corruption = corruptionUpdate{ranges: out.Damage, discarded: out.Discarded, repaired: out.Repaired}
 	if out.SharedFlush {
 		r.services.flusher.shared.Add(r)
 	} else if out.Flush {

@@ -15,7 +15,7 @@ import (
 	"github.com/highwater-io/highwater/pkg/ident"
 )
 
-// scrubber verifies the checksums of all replicas' sealed segments, to find corruption in records that no client
+// scrubber verifies the checksums of all replicas' segments, to find corruption in records that no client
 // reads. A full scan takes one --scrub-interval. Segments in which a read has found an error are checked immediately.
 type scrubber struct {
 	env      *host.Env
@@ -116,7 +116,7 @@ func (s *scrubber) pass(ctx context.Context, interval time.Duration) {
 			}
 		}
 	}
-	s.env.Logger.Info("verified the checksums of all sealed segments",
+	s.env.Logger.Info("verified the checksums of all segments",
 		"replicas", len(replicas), "bytes", read, "took", time.Since(began).Round(time.Second))
 }
 

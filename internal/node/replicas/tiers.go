@@ -102,6 +102,11 @@ func (t *tiers) policy(image *metadata.Image, topic string, values topicconfig.V
 	return exec.Tiering{Enabled: values.RemoteStorage, HoldRecovering: restoring || inBucket}
 }
 
+// uploads reports whether the bucket gets the records of a topic.
+func (t *tiers) uploads(values topicconfig.Values) bool {
+	return t.bucket != nil && (values.RemoteStorage || t.bucket.BacksUp())
+}
+
 func (t *tiers) withHistory(
 	ctx context.Context, id ident.TopicPartition, f func(context.Context, archive.History) error,
 ) error {

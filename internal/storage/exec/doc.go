@@ -17,13 +17,14 @@
 // # Parts of a Partition
 //
 // A Partition handles produces, fetches and metadata. The rest belongs to its parts, which own their state and share
-// the log, the core, its event queue and the partition's health. Only Maintenance calls another part, Tiers:
+// the log, the core, its event queue and the partition's health. A part calls only those above it:
 //
 //	Flusher      when the log is flushed
 //	Tiers        the records in the bucket, and the eviction of local segments
 //	MirrorLink   the rules of a mirrored topic
 //	Compactor    compaction, and the tombstones that followers still need
-//	Scrubber     finding and replacing corrupt records
+//	Repairer     replacing corrupt records with copies
+//	Scrubber     finding corrupt records
 //	Maintenance  retention, and deferred file operations
 //
 // A leader's archiver changes the log through an Archive, and its mirror through a MirrorLog. Both are valid for one

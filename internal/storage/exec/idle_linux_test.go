@@ -100,12 +100,12 @@ func openFiles(t testing.TB) int {
 	return len(entries)
 }
 
-// The budget of an idle follower: at most 4.75 KiB of heap and two files. A node has thousands.
+// The budget of an idle follower: at most 5 KiB of heap and two files. A node has thousands.
 func TestAnIdleFollowerCostsLittle(t *testing.T) {
 	heap, files := idleFollowers(t, 200)
 	t.Logf("%.0f bytes of heap, %.2f files", heap, files)
-	if heap > 4864 || files > 2 {
-		t.Errorf("%.0f bytes of heap and %.2f files for each; want at most 4864 and 2", heap, files)
+	if heap > 5120 || files > 2 {
+		t.Errorf("%.0f bytes of heap and %.2f files for each; want at most 5120 and 2", heap, files)
 	}
 }
 

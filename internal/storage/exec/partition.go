@@ -65,6 +65,7 @@ type Partition struct {
 	mirror      MirrorLink
 	compactor   Compactor
 	scrubber    Scrubber
+	repairer    Repairer
 	maintenance Maintenance
 
 	// todo has the events of the step in progress, and eff the effects of its current event.
@@ -128,7 +129,8 @@ func newPartition(cfg PartitionConfig, l *log.Log, tiers *tierlog.Log) *Partitio
 	p.tiers = Tiers{both: tiers, local: l, core: core, health: &p.health, events: p}
 	p.mirror = MirrorLink{log: l, core: core, health: &p.health, events: p}
 	p.compactor = Compactor{log: l, core: core, health: &p.health, minPatience: cmp.Or(cfg.TombstonePatience, MinTombstonePatience)}
-	p.scrubber = Scrubber{log: l, core: core, health: &p.health, events: p, apart: cfg.ScrubApart}
+	p.repairer = Repairer{log: l, core: core, health: &p.health, flusher: &p.flusher}
+	p.scrubber = Scrubber{log: l, core: core, health: &p.health, events: p, repairer: &p.repairer, apart: cfg.ScrubApart}
 	p.maintenance = Maintenance{log: l, tiers: &p.tiers, core: core, health: &p.health, events: p, apart: cfg.ChoresApart}
 	return p
 }
@@ -156,6 +158,9 @@ func (p *Partition) Compactor() *Compactor { return &p.compactor }
 
 // Scrubber returns the part that finds corrupt records.
 func (p *Partition) Scrubber() *Scrubber { return &p.scrubber }
+
+// Repairer returns the part that replaces corrupt records.
+func (p *Partition) Repairer() *Repairer { return &p.repairer }
 
 // Maintenance returns the part that applies retention.
 func (p *Partition) Maintenance() *Maintenance { return &p.maintenance }

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"os"
+	"slices"
 	"testing"
 	"time"
 
@@ -69,39 +70,92 @@ func newRotRigs(t *testing.T) (leader, follower *rig, segments []ident.Offset) {
 	return leader, follower, segments
 }
 
-func TestRottenFollowerIsQuarantinedAndRefilled(t *testing.T) {
-	leader, follower, segments := newRotRigs(t)
-	follower.rot(fmt.Sprintf("%020d.log", segments[1]), 70)
-	out := follower.scrub()
-	if len(out.Damage) != 1 || out.Damage[0].From != segments[1] || !out.Directory || out.Failed != nil || out.Quarantined != nil {
-		t.Fatalf("%+v", out)
-	}
-	if follower.Core().DirectoryAssignment() != replication.AssignLost || follower.Log().EndOffset() != 20 {
-		t.Fatalf("wish %s, ends at %d", follower.Core().DirectoryAssignment(), follower.Log().EndOffset())
-	}
-	follower.cfg.Log.RecoveryPoint = 20
-	follower.open() // a restart knows of it
-	follower.meta(3, 4, []ident.NodeID{1}, 2)
-	if q := follower.out.Quarantined; q == nil || q.From != segments[1] || q.To != 20 || follower.Log().EndOffset() != segments[1] {
-		t.Fatalf("quarantined %+v, ends at %d", q, follower.Log().EndOffset())
-	}
-	follower.open() // and that it lacks what it had
-	follower.meta(3, 4, []ident.NodeID{1}, 2)
-	if follower.Core().DirectoryAssignment() != replication.NoAssignment {
-		t.Fatalf("wish %s before it is refilled", follower.Core().DirectoryAssignment())
-	}
-	var refilled *Refilled
-	for range 30 {
-		pull(follower, leader)
-		if follower.out.Refilled != nil {
-			refilled = follower.out.Refilled
+// repairFrom runs attempts until one replaces nothing, and returns the bytes that the source has sent. The source's id is
+// the other one of 1 and 2.
+func (r *rig) repairFrom(source *rig) (sent int, last RepairOutcome) {
+	r.t.Helper()
+	for {
+		for request, ok := r.Repairer().Begin(false, log.CleanOptions{}); ok; request, ok = r.Repairer().Next() {
+			response, from := source.Copy(source.now, request, 100)
+			var err error
+			if response.Batches, err = from.Records.AppendTo(nil); err != nil {
+				r.t.Fatal(err)
+			}
+			from.Records.Release()
+			sent += len(response.Batches)
+			if repair := r.Repairer().Receive(r.now, response); repair != nil {
+				r.Repairer().Written(r.now, repair.Write())
+			}
+		}
+		last = r.Repairer().End()
+		if r.drain(); last.Bytes == 0 && !errors.Is(last.Err, log.ErrRepairMustWait) {
+			return sent, last
 		}
 	}
-	if refilled == nil || refilled.Bytes == 0 || follower.Core().DirectoryAssignment() != replication.AssignOnline || follower.Log().Damaged() {
-		t.Fatalf("refilled %+v, wish %s", refilled, follower.Core().DirectoryAssignment())
+}
+
+func TestCorruptReplicasRepairEachOtherWithoutLosingARecord(t *testing.T) {
+	leader, follower, segments := newRotRigs(t)
+	want := leader.bytes(0)
+	leader.rot(fmt.Sprintf("%020d.log", segments[1]), 70)
+	follower.rot(fmt.Sprintf("%020d.log", segments[2]), 70)
+	for _, r := range []*rig{leader, follower} {
+		if out := r.scrub(); len(out.Damage) != 1 || r.Core().DirectoryAssignment() != replication.AssignLost {
+			t.Fatalf("%+v, assignment %s", out, r.Core().DirectoryAssignment())
+		}
+		r.meta(3, 4, []ident.NodeID{1}, 1, 2)
 	}
-	if !bytes.Equal(leader.bytes(0), follower.bytes(0)) {
-		t.Fatal("the logs differ")
+	for _, pair := range [][2]*rig{{leader, follower}, {follower, leader}} {
+		r := pair[0]
+		sent, _ := r.repairFrom(pair[1])
+		if r.Core().DirectoryAssignment() != replication.AssignOnline || !bytes.Equal(r.bytes(0), want) || sent > 2*len(want)/20+10 {
+			t.Fatalf("assignment %s after %d bytes, corrupt %v", r.Core().DirectoryAssignment(), sent, r.Log().Damage())
+		}
+	}
+}
+
+func TestLeaderNamesOnlyTheOffsetsThatEveryReplicaLacks(t *testing.T) {
+	leader, follower, segments := newRotRigs(t)
+	name := fmt.Sprintf("%020d.log", segments[1])
+	if err := errors.Join(leader.Close(leader.now), leader.mem.Remove(leader.cfg.Dir+"/"+name)); err != nil {
+		t.Fatal(err)
+	}
+	leader.cfg.Log.RecoveryPoint = 20
+	leader.open()
+	leader.meta(4, 5, []ident.NodeID{1}, 1, 2)
+	follower.rot(name, 150) // in the second batch
+	follower.scrub()
+	_, outcome := leader.repairFrom(follower)
+	if want := []replication.Range{{From: segments[1] + 1, To: segments[1] + 2}}; !outcome.LostKnown || !slices.Equal(outcome.Lost, want) {
+		t.Fatalf("%+v, want %v to be lost; corrupt %v", outcome, want, leader.Log().Damage())
+	}
+	follower.FailDir(follower.now, errors.New("input/output error"))
+	if _, outcome = leader.repairFrom(follower); outcome.LostKnown {
+		t.Errorf("offsets count as lost although a replica has not responded: %+v", outcome)
+	}
+}
+
+func TestFollowerReplicatesACorruptEndAgain(t *testing.T) {
+	leader, follower, segments := newRotRigs(t)
+	last := segments[len(segments)-1]
+	if err := errors.Join(follower.Close(follower.now), follower.mem.Remove(fmt.Sprintf("%s/%020d.log", follower.cfg.Dir, last))); err != nil {
+		t.Fatal(err)
+	}
+	follower.cfg.Log.RecoveryPoint = 20
+	follower.open()
+	follower.meta(3, 4, []ident.NodeID{1}, 2)
+	if d := follower.out.Discarded; d == nil || *d != (log.Refill{From: last, To: 20}) || follower.Log().EndOffset() != last {
+		t.Fatalf("discarded %+v, ends at %d", d, follower.Log().EndOffset())
+	}
+	follower.cfg.Log.RecoveryPoint = last
+	follower.open() // A restart knows that it lacks what it had.
+	follower.meta(3, 4, []ident.NodeID{1}, 2)
+	if follower.Core().DirectoryAssignment() != replication.NoAssignment {
+		t.Fatalf("assignment %s before it has the records again", follower.Core().DirectoryAssignment())
+	}
+	pull(follower, leader)
+	if !follower.out.Repaired || follower.Core().DirectoryAssignment() != replication.AssignOnline || !bytes.Equal(leader.bytes(0), follower.bytes(0)) {
+		t.Fatalf("%+v, assignment %s", follower.out, follower.Core().DirectoryAssignment())
 	}
 }
 
@@ -193,6 +247,8 @@ func TestISRFollowerDefersATruncationThatWouldCutCorruptRecords(t *testing.T) {
 			leader.meta(5, 11, []ident.NodeID{1}, 2)
 			follower.meta(5, 11, []ident.NodeID{1}, 2)
 			for range 30 {
+				follower.now += ident.Instant(time.Second)
+				follower.Tick(follower.now)
 				pull(follower, leader)
 			}
 			if follower.Core().DirectoryAssignment() != replication.AssignOnline || !bytes.Equal(leader.bytes(0), follower.bytes(0)) {
@@ -256,6 +312,13 @@ func TestFollowerKeepsARecordWhoseEpochTheLeaderHasDropped(t *testing.T) {
 	}
 	if end := follower.Log().EndOffset(); end != 21 {
 		t.Errorf("the follower ends at %d, want 21", end)
+	}
+	leader.repairFrom(follower)
+	follower.now += ident.Instant(time.Second)
+	follower.Tick(follower.now)
+	pull(follower, leader)
+	if leader.Log().Damaged() || !bytes.Equal(leader.bytes(0), follower.bytes(0)) {
+		t.Errorf("after the leader has copied the record, it has %v and the epochs %v", leader.Log().Damage(), leader.Log().Epochs())
 	}
 }
 

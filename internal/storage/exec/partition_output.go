@@ -35,11 +35,12 @@ type Output struct {
 
 	// Refused is the reason why fetched records were not appended: the leader or the network has corrupted them.
 	Refused error
-	// Damage has the corrupt ranges that were found since the last Drain.
+	// Damage has the corrupt ranges that were found since the last Drain. They request Repairer.Begin.
 	Damage []log.Damage
-	// Quarantined describes the records that were removed to be replicated again, and Refilled those that have been.
-	Quarantined *log.Quarantined
-	Refilled    *Refilled
+	// Discarded has the offsets that were removed to be replicated again.
+	Discarded *log.Refill
+	// Repaired is set if the log has become intact again.
+	Repaired bool
 	// Failed is the disk error that takes the log directory offline. It is reported once.
 	Failed error
 }

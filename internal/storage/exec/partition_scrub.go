@@ -12,20 +12,22 @@ import (
 // scrubStepBytes is how much of a suspect segment Drain checks in one scrub.
 const scrubStepBytes = 64 << 20
 
-// Scrubber is the part of a Partition that finds corrupt records, and sets them aside to be replicated again. Corrupt
-// records concern only this replica, whereas an error to read them takes the directory offline.
+// Scrubber is the part of a Partition that finds corrupt records. Those concern only this replica, whereas an error to
+// read them takes the directory offline.
 //
 // After each Drain, the core knows the log's current corruption, and the caller has been told of each range once.
 type Scrubber struct {
-	log    *log.Log
-	core   *replication.Replica
-	health *health
-	events eventQueue
+	log      *log.Log
+	core     *replication.Replica
+	health   *health
+	events   eventQueue
+	repairer *Repairer
 	// apart is PartitionConfig.ScrubApart.
 	apart bool
 
 	// reported are the corrupt ranges that an Output has had.
-	reported []log.Damage
+	reported   []log.Damage
+	wasCorrupt bool
 }
 
 // suspect reports whether the error of a lookup means that records are corrupt. It then schedules a check of their segment.
@@ -77,6 +79,10 @@ func (s *Scrubber) report(now ident.Instant, out *Output) {
 	if state := s.state(); state != s.core.Corruption() {
 		s.events.step(now, state)
 	}
+	state := s.core.Corruption()
+	intact := !state.Corrupt && !state.Refilling
+	out.Repaired = out.Repaired || intact && s.wasCorrupt
+	s.wasCorrupt = !intact
 	known := s.reported
 	s.reported = s.log.Damage()
 	for _, d := range s.reported {
@@ -88,34 +94,23 @@ func (s *Scrubber) report(now ident.Instant, out *Output) {
 
 func (s *Scrubber) state() replication.CorruptionChanged {
 	refill, refilling := s.log.Refilling()
-	return replication.CorruptionChanged{Corrupt: s.log.Damaged(), Refilling: refilling, RefillTo: refill.To, QuarantineFrom: s.log.QuarantineOffset()}
+	from, discardable := s.repairer.discardable()
+	return replication.CorruptionChanged{
+		Corrupt: s.log.Damaged(), Refilling: refilling, RefillTo: refill.To, Discardable: discardable, DiscardFrom: from,
+	}
 }
 
-// Refilled describes the records that a replica has replicated again.
-type Refilled struct {
-	log.Refill
-	// Bytes were kept in quarantine until now.
-	Bytes int64
-}
-
-// quarantine performs replication.Effects.Quarantine, and returns the log's new state.
-func (s *Scrubber) quarantine(out *Output) replication.Event {
-	q, err := s.log.Quarantine()
-	s.health.check("quarantine", err)
-	if err == nil && len(q.Segments) > 0 {
-		out.Quarantined = &q
+// discard performs replication.Effects.Discard, and returns the log's new state.
+func (s *Scrubber) discard(out *Output) replication.Event {
+	if from, discardable := s.repairer.discardable(); discardable && from >= s.core.Corruption().DiscardFrom {
+		out.Discarded = &log.Refill{From: from, To: s.log.EndOffset()}
+		s.health.check("discard corrupt records", s.log.Discard(from))
 	}
 	return s.state()
 }
 
 // endRefill performs replication.Effects.Refilled, and returns the log's new state.
-func (s *Scrubber) endRefill(out *Output) replication.Event {
-	refill, _ := s.log.Refilling()
-	bytes, err := s.log.EndRefill()
-	s.health.check("finish re-replication", err)
-	if err == nil {
-		refill.To = min(refill.To, s.log.EndOffset())
-		out.Refilled = &Refilled{refill, bytes}
-	}
+func (s *Scrubber) endRefill() replication.Event {
+	s.health.check("finish re-replication", s.log.EndRefill())
 	return s.state()
 }

@@ -47,12 +47,12 @@ func (p *Partition) perform() {
 			p.enqueue(replication.TruncateRejected{})
 		}
 	}
-	if e.Quarantine {
-		p.enqueue(p.scrubber.quarantine(&p.outputs))
-		p.enqueue(replication.QuarantineDone{})
+	if e.Discard {
+		p.enqueue(p.scrubber.discard(&p.outputs))
+		p.enqueue(replication.DiscardDone{})
 	}
 	if e.Refilled {
-		p.enqueue(p.scrubber.endRefill(&p.outputs))
+		p.enqueue(p.scrubber.endRefill())
 	}
 	if e.RaiseLogStart != nil {
 		p.enqueue(p.tiers.raiseStart(*e.RaiseLogStart))

@@ -5,36 +5,47 @@ import (
 	"errors"
 	"io/fs"
 	"path/filepath"
+	"slices"
 
 	"github.com/highwater-io/highwater/internal/storage/vfs"
 )
 
-// AbortChecksumsFile has a line "<base offset> <CRC-32>" for each abort index that had entries at the last clean
-// shutdown, because Kafka's format has no checksum. A wrong line only causes a rebuild. Its suffix makes Apache Kafka
-// and earlier releases, which would not update it, remove it as a leftover.
+// AbortChecksumsFile has a line "<base offset> <CRC-32>" for each abort index with entries, because Kafka's format has no
+// checksum, and a missing index would mean that nothing was aborted. Close writes it, and so does the flush of a sealed
+// segment. A wrong line only causes a rebuild. Its suffix makes Apache Kafka and earlier releases, which would not update
+// it, remove it as a leftover.
 const AbortChecksumsFile = "abort-checksums" + deletedSuffix
 
 func (st *store) abortChecksumsPath() string { return filepath.Join(st.dir, AbortChecksumsFile) }
 
-func (st *store) readAbortChecksumsFile() ([]byte, error) {
-	if !st.abortChecksums {
-		return nil, nil
-	}
-	data, err := vfs.ReadFile(st.fsys, st.abortChecksumsPath())
+func (st *store) loadAbortChecksums() (err error) {
+	st.abortChecksums, err = vfs.ReadFile(st.fsys, st.abortChecksumsPath())
 	if errors.Is(err, fs.ErrNotExist) {
-		return nil, nil
+		return nil
 	}
-	return data, err
+	return err
 }
 
-// writeAbortChecksums records the checksums for the next start. The caller syncs the directory.
+// updateAbortChecksums returns the content that the file needs for the segments from one index up to another, and counts
+// it as written. It keeps the lines of the earlier segments. changed is false if the file has that content already. The
+// caller writes it, and syncs the directory.
+func (st *store) updateAbortChecksums(from, to int) (content []byte, changed bool) {
+	if from > 0 {
+		content = slices.Clip(st.abortChecksums)
+	}
+	for _, s := range st.segments[from:to] {
+		content = s.aborts.AppendChecksum(content)
+	}
+	changed = !bytes.Equal(st.abortChecksums, content)
+	st.abortChecksums = content
+	return content, changed
+}
+
+// writeAbortChecksums records the checksums of all segments for the next start.
 func (st *store) writeAbortChecksums() error {
-	var now []byte
-	for _, s := range st.segments {
-		now = s.aborts.AppendChecksum(now)
+	content, changed := st.updateAbortChecksums(0, len(st.segments))
+	if !changed {
+		return nil
 	}
-	if old, err := st.readAbortChecksumsFile(); err != nil || bytes.Equal(old, now) {
-		return err
-	}
-	return vfs.WriteFile(st.fsys, st.abortChecksumsPath(), now, true)
+	return vfs.WriteFile(st.fsys, st.abortChecksumsPath(), content, true)
 }

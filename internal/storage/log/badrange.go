@@ -122,6 +122,24 @@ func mergeBad(a, b []bad) []bad {
 	return merged
 }
 
+// badBelow returns the parts of the ranges that lie below an offset.
+func badBelow(list []bad, end ident.Offset) (below []bad) {
+	for _, b := range list {
+		if b.from < end {
+			b.to = min(b.to, end)
+			below = append(below, b)
+		}
+	}
+	return below
+}
+
+// sameBad compares 2 lists, apart from the causes.
+func sameBad(x, y []bad) bool {
+	return slices.EqualFunc(x, y, func(a, b bad) bool {
+		return a.pos == b.pos && a.end == b.end && a.from == b.from && a.to == b.to
+	})
+}
+
 // skipBad returns the first position at or after pos that is not corrupt.
 func skipBad(list []bad, pos int64) int64 {
 	for _, b := range list { // in order, and one may begin where another ends

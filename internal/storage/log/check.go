@@ -18,6 +18,8 @@ type checker struct {
 	size int64        // bytes from here on are not part of the log
 	// limit is the next segment's base. For the last segment, it is the offset at which it was closed, or noOffset.
 	limit ident.Offset
+	// flushedAt is an offset at which a batch of the last segment ends, or 0. No gap can span it.
+	flushedAt ident.Offset
 	// Compaction leaves gaps between batches. noGaps is set if this log can have none, and gaps if it is known to have
 	// some. If neither is set, a gap is accepted only when the next batch confirms it.
 	noGaps, gaps bool
@@ -112,10 +114,10 @@ func (c *checker) checkJump(pos int64, h batch.Header, expected ident.Offset) (w
 			right = next.BaseOffset == h.NextOffset() || next.BaseOffset > h.NextOffset() && !c.noGaps
 		}
 	}
-	if right {
+	if right && (expected >= c.flushedAt || h.NextOffset() <= c.flushedAt) {
 		return nil, nil
 	}
-	return fmt.Errorf("%w: base offset is %d, expected %d, and the next batch does not continue from it",
+	return fmt.Errorf("%w: base offset is %d, expected %d, and nothing confirms the gap",
 		batch.ErrCorrupt, h.BaseOffset, expected), nil
 }
 

@@ -263,11 +263,11 @@ func TestFailedExchangeLosesNothing(t *testing.T) {
 		}
 		mustRoll(t, l)
 		mustFlush(t, l)
-		armed = true
 		c, err := l.BeginClean(2000, l.EndOffset(), CleanOptions{Map: NewOffsetMap(0)})
 		if err != nil {
 			t.Fatal(err)
 		}
+		armed = true
 		done, err := l.EndClean(c, c.Run())
 		armed = false
 		if left >= 0 {

@@ -35,6 +35,8 @@ type cleanedGroup struct {
 	tombstonesBelow ident.Offset
 	// settled is set if the sources had batches of transactions.
 	settled bool
+	// unindexed is set by omitIndex.
+	unindexed bool
 }
 
 // newGroup returns the segment with a base offset that receives the batches of n of the run's segments.
@@ -150,6 +152,9 @@ func (g *cleanedGroup) flush() error {
 	return g.clean.pace(n, false)
 }
 
+// omitIndex leaves out the offset index, so that a start after a crash rebuilds the abort index.
+func (g *cleanedGroup) omitIndex() { g.unindexed = true }
+
 // finish makes the files durable under their temporary names.
 func (g *cleanedGroup) finish() error {
 	if g.file == nil {
@@ -175,8 +180,10 @@ func (g *cleanedGroup) finish() error {
 	}
 	g.extent.noteMaxTimestamp(g.indexes)
 	offsets, times := g.indexes.encodeOffsets(), g.indexes.encodeTimes()
-	if err := vfs.WriteFile(g.clean.fsys, g.path(indexSuffix+cleanedSuffix), offsets, true); err != nil {
-		return err
+	if !g.unindexed {
+		if err := vfs.WriteFile(g.clean.fsys, g.path(indexSuffix+cleanedSuffix), offsets, true); err != nil {
+			return err
+		}
 	}
 	if err := vfs.WriteFile(g.clean.fsys, g.path(timeIndexSuffix+cleanedSuffix), times, true); err != nil {
 		return err

@@ -7,9 +7,11 @@ import (
 	"hash/crc32"
 	"io/fs"
 	"path/filepath"
+	"slices"
 
 	"github.com/highwater-io/highwater/internal/storage/vfs"
 	"github.com/highwater-io/highwater/pkg/epoch"
+	"github.com/highwater-io/highwater/pkg/ident"
 )
 
 // SegmentCheckpointFile describes a log at its last clean shutdown, in the format of Kafka's checkpoints: "0", the
@@ -41,6 +43,25 @@ func (st *store) readSegments() ([]byte, error) {
 		return nil, nil
 	}
 	return data, err
+}
+
+// closedSizes returns the sizes of the sealed segments in the file, or nil unless it lists exactly those of the log.
+func (st *store) closedSizes() ([]int64, error) {
+	data, err := st.readSegments()
+	var bases []ident.Offset
+	var sizes []int64
+	malformed := parseCheckpoint(data, func(fields []string) error {
+		if n, err := parseInts(fields, 63, 63); err == nil {
+			bases = append(bases, ident.Offset(n[0]))
+			sizes = append(sizes, n[1])
+		}
+		return nil
+	})
+	sealed := st.segments[:len(st.segments)-1]
+	if malformed != nil || !slices.EqualFunc(sealed, bases, func(s *segment, base ident.Offset) bool { return s.base == base }) {
+		return nil, err
+	}
+	return sizes, nil
 }
 
 // writeSegments durably describes the log for the next start.

@@ -24,6 +24,7 @@ import "github.com/highwater-io/highwater/pkg/ident"
 //	cleanroom.go          how much a run may write
 //	swap.go               replacing segments; recoverswap.go completes that after a crash
 //	tombstones.go         the tombstones that a follower may have missed
+//	cleansplice.go        when a range of another replica fits into this log
 
 // CleanOffset is the offset below which the log is compacted: the first dirty one, for cleaner-offset-checkpoint.
 func (l *Log) CleanOffset() ident.Offset { return l.compactor.clean }
@@ -44,6 +45,11 @@ func (l *Log) CompactionAwaitsFlush() bool {
 // BeginClean prepares a compaction of what lies below upTo, the high watermark, and below the last stable offset. It
 // returns nil if nothing is dirty, whatever the ratio, or if a run is in progress. nowMs is in ms since 1970.
 func (l *Log) BeginClean(nowMs int64, upTo ident.Offset, options CleanOptions) (*Clean, error) {
+	if l.err == nil && l.Compacted() {
+		if err := l.gaps.markContiguous(); err != nil {
+			return nil, err
+		}
+	}
 	return l.compactor.begin(nowMs, upTo, options, l.abortFinder.between)
 }
 
@@ -119,3 +125,6 @@ func (l *Log) CompactionBasis() CompactionBasis { return l.compactor.basis() }
 func (l *Log) FollowCompaction(leaderRemoved ident.Offset, leaderBasis CompactionBasis) error {
 	return l.compactor.follow(leaderRemoved, leaderBasis)
 }
+
+// CompactionState describes the log for a replica that copies from it. It belongs to the owner.
+func (l *Log) CompactionState() CompactionState { return l.compactor.describe() }

@@ -20,8 +20,8 @@ type compactor struct {
 	// below it. That is what makes a tombstone below it safe to remove. It advances with each committed group.
 	clean ident.Offset
 	// repeat is how far below clean the dirty section starts, after a run has found unsettled transactions there. clean
-	// itself must not fall, because it is checkpointed, and recovery accepts the gaps between Kafka's segments only
-	// below it.
+	// itself stays, because it is checkpointed, and a start without a contiguousMark accepts the gaps between
+	// Kafka's segments only below it.
 	repeat ident.Offset
 	// run is set between BeginClean and EndClean.
 	run *Clean
@@ -55,6 +55,22 @@ func (k *compactor) restart(dirtyFrom, clean ident.Offset) {
 
 // advance records that the log is compacted below an offset.
 func (k *compactor) advance(to ident.Offset) { k.restart(max(k.dirtyFrom(), to), max(k.clean, to)) }
+
+// soil durably makes the log dirty from an offset on, before it gains records there that may not be compacted.
+func (k *compactor) soil(from ident.Offset) error {
+	if from >= max(k.clean, k.cfg.CleanOffset) {
+		return nil
+	}
+	k.restart(min(k.dirtyFrom(), from), min(k.clean, from))
+	k.cfg.CleanOffset = min(k.cfg.CleanOffset, from)
+	if k.cfg.LowerCleanOffset == nil {
+		return nil
+	}
+	if err := k.cfg.LowerCleanOffset(from); err != nil {
+		return k.poison("write the checkpoints", err)
+	}
+	return nil
+}
 
 // emptied records that the log restarts at an offset, without records.
 func (k *compactor) emptied(start ident.Offset) {

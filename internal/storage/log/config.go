@@ -33,8 +33,7 @@ type Config struct {
 	VerifyTimestampsApart bool
 
 	// StartOffset is the last known log start: the DurableStartOffset in log-start-offset-checkpoint. The log begins
-	// there or at its first segment, whichever is later, unless the files contradict it. An empty directory begins
-	// there.
+	// there unless its files contradict that or record a later start. An empty directory begins there.
 	StartOffset ident.Offset
 	// RecoveryPoint is the offset up to which the log was flushed, from recovery-point-offset-checkpoint. Segments
 	// entirely below it are not scanned after a crash.
@@ -47,6 +46,9 @@ type Config struct {
 	// a truncation. After a crash, a higher recovery point would make a torn write of the next records look like
 	// corruption, a higher start would hide them, and a higher clean offset would count them as compacted.
 	LowerCheckpoints func(recoveryPoint, logStart ident.Offset) error
+	// LowerCleanOffset, unless nil, durably lowers this log's checkpointed clean offset. The log calls it before it gains
+	// records below that offset which may not be compacted.
+	LowerCleanOffset func(ident.Offset) error
 	// CleanShutdown specifies that the data directory had a clean shutdown marker, so nothing is scanned.
 	CleanShutdown bool
 	// CoordinatorLog specifies that the log's producers have no sequence numbers, so that compaction removes them from

@@ -17,8 +17,8 @@ import (
 // ignores it.
 const DamageCheckpointFile = "damage-checkpoint"
 
-// Refill is the range that a log lacks since Quarantine, or since a truncation that removed corrupt records. To is
-// beyond every offset if it is unknown.
+// Refill is the range that a log lacks since Discard, or since a truncation that removed corrupt records. To is beyond
+// every offset if it is unknown.
 type Refill struct{ From, To ident.Offset }
 
 // corruption finds corrupt ranges and tracks their repair. It owns DamageCheckpointFile, the quarantined files and the
@@ -32,6 +32,7 @@ type corruption struct {
 
 	toReplicate  *Refill // the range that must be replicated again, or nil
 	checkpointed string  // the content of DamageCheckpointFile, empty if there is none
+	guessed      offsetMark
 	scrub        scrubState
 }
 
@@ -60,9 +61,7 @@ func (cr *corruption) save() error {
 	name := filepath.Join(cr.dir, DamageCheckpointFile)
 	var err error
 	if content == "" {
-		if err = logfile.RemoveIfThere(cr.fsys, name); err == nil {
-			err = cr.fsys.SyncDir(cr.dir)
-		}
+		err = errors.Join(cr.removeQuarantined(), cr.guessed.clear(), logfile.RemoveIfThere(cr.fsys, name), cr.fsys.SyncDir(cr.dir))
 	} else {
 		err = vfs.WriteFileAtomic(cr.fsys, name, []byte(content))
 	}
@@ -96,12 +95,30 @@ func (cr *corruption) load(rec *Recovery) ([]Damage, error) {
 	return ranges, nil
 }
 
+// guessEpochs records that the leader epochs were rebuilt from the batches, so that corrupt ranges merely continue the
+// previous epoch. It must precede the write of those epochs.
+func (cr *corruption) guessEpochs() error {
+	if ranges := cr.corruptRanges(); len(ranges) > 0 {
+		return cr.guessed.set(ranges[0].From)
+	}
+	return nil
+}
+
 // beginReReplication durably records a range that is about to be removed and must be replicated again.
 func (cr *corruption) beginReReplication(r Refill) error {
 	if cr.toReplicate != nil {
 		r = Refill{min(r.From, cr.toReplicate.From), max(r.To, cr.toReplicate.To)}
 	}
 	cr.toReplicate = &r
+	return cr.save()
+}
+
+// endReReplication records that the log has the removed range again.
+func (cr *corruption) endReReplication() error {
+	if cr.err != nil {
+		return cr.err
+	}
+	cr.toReplicate = nil
 	return cr.save()
 }
 

@@ -2,6 +2,7 @@ package log
 
 import (
 	"fmt"
+	"slices"
 
 	"github.com/highwater-io/highwater/pkg/epoch"
 	"github.com/highwater-io/highwater/pkg/ident"
@@ -95,4 +96,26 @@ func (le *leaderEpochs) acceptLower(epoch ident.Epoch) error {
 		return le.AssignEpoch(epoch)
 	}
 	return nil
+}
+
+// replaceBetween durably makes the table list other entries for the offsets from one up to another.
+func (le *leaderEpochs) replaceBetween(from, below ident.Offset, entries []epoch.Entry) error {
+	old := le.epochs.Entries()
+	table, _ := epoch.New(old) // the entries of a table are valid
+	table.TruncateFromEnd(max(from, le.start))
+	for _, e := range entries {
+		table.Assign(e.Epoch, max(e.Start, le.start))
+	}
+	for i, e := range old {
+		continues := e.Start >= below || below < le.active().next && (i+1 == len(old) || old[i+1].Start > below)
+		if latest, _ := table.Latest(); continues && e.Epoch > latest {
+			table.Assign(e.Epoch, max(e.Start, below))
+		}
+	}
+	if slices.Equal(old, table.Entries()) {
+		return nil
+	}
+	le.epochs = table
+	le.epochsChanged()
+	return le.checkpoint()
 }

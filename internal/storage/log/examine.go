@@ -93,10 +93,7 @@ func (cr *corruption) checked(s *segment, size int64, next ident.Offset, ranges 
 	known := s.damage()
 	ranges = mergeBad(known, ranges)
 	s.setDamage(ranges)
-	same := slices.EqualFunc(known, ranges, func(a, b bad) bool {
-		return a.pos == b.pos && a.end == b.end && a.from == b.from && a.to == b.to
-	})
-	return !same, cr.save()
+	return !sameBad(known, ranges), cr.save()
 }
 
 // checkerOf returns a checker for a segment's present content. The caller sets its file.

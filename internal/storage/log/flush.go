@@ -72,6 +72,9 @@ type PendingFlush struct {
 	syncs       *syncs
 	journal     Journal // has the unsynced bytes of the files, or is nil
 	ticket      uint64
+
+	abortChecksums  []byte // content of AbortChecksumsFile
+	writesChecksums bool
 }
 
 // syncs is the state that a log's flushes share, because the owner may have to flush while another flush runs.
@@ -124,6 +127,10 @@ func (fl *flusher) BeginFlush() (*PendingFlush, error) {
 			f.indexes = append(f.indexes, s.path(abortsSuffix))
 			s.aborts.MarkSyncing()
 		}
+	}
+	if sealed := len(fl.segments) - 1; fl.synced < sealed {
+		f.abortChecksums, f.writesChecksums = fl.updateAbortChecksums(fl.synced, sealed)
+		f.syncDir = f.syncDir || f.writesChecksums
 	}
 	fl.synced = len(fl.segments) - 1
 	f.indexes = fl.producers.TakeUnsynced(f.indexes)
@@ -185,6 +192,11 @@ func (f *PendingFlush) sync() error {
 	}
 	for _, name := range f.indexes {
 		if err := syncFile(f.fsys, name); err != nil {
+			return err
+		}
+	}
+	if f.writesChecksums {
+		if err := vfs.WriteFile(f.fsys, filepath.Join(f.dir, AbortChecksumsFile), f.abortChecksums, true); err != nil {
 			return err
 		}
 	}

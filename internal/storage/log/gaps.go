@@ -16,14 +16,19 @@ import (
 // that batch's base offset. Apache Kafka ignores it.
 const GapsFile = "gaps"
 
-// gapRules decides whether missing offsets are the result of compaction or a loss. It owns GapsFile, and the owner's
-// lock guards it. The caller must call record before it writes a gap.
+// gapRules decides whether missing offsets are the result of compaction or a loss. It owns GapsFile and the mark of
+// contiguous segments, and the owner's lock guards it. The caller must call record before it writes a gap, and
+// markContiguous before the clean offset advances.
 type gapRules struct {
 	*store
 	compactor *compactor
 
 	seen     bool // the log has had a gap between 2 batches
 	recorded bool // GapsFile exists
+
+	contiguous offsetMark
+	// foreignBelow is the highest base offset that was found to follow a gap between 2 segments.
+	foreignBelow ident.Offset
 }
 
 // observe records whether a scan has found gaps.
@@ -76,11 +81,38 @@ func (g *gapRules) mayFollow(base, end ident.Offset) bool {
 	return base == end || base > end && !g.cfg.StopOnCorruption
 }
 
-// mayBegin reports whether a segment may begin at base after one that ends at end. This package leaves no gap between
-// segments, even compacted ones, so that a missing or truncated file is detected. Kafka's cleaner can drop the end of a
-// segment below its clean offset.
+// This package leaves no gap between segments, even compacted ones, so that a missing or truncated file is detected.
+// Kafka's cleaner can drop the end of a segment below its clean offset. The first start on a directory therefore surveys
+// such gaps, and marks where they end. Any later gap above that mark is a loss.
+
+// surveyed reports whether the gaps between segments are known.
+func (g *gapRules) surveyed() bool { return g.contiguous.exists || g.cfg.CleanOffset == 0 }
+
+// endSurvey follows a recovery, which has checked the end of every segment unless the log was surveyed.
+func (g *gapRules) endSurvey() error {
+	if g.surveyed() || g.cfg.StopOnCorruption {
+		return nil
+	}
+	return g.markContiguous()
+}
+
+func (g *gapRules) markContiguous() error {
+	if g.contiguous.exists {
+		return nil
+	}
+	if err := errors.Join(g.contiguous.set(g.foreignBelow), g.fsys.SyncDir(g.dir)); err != nil {
+		return g.poison("mark the segments as contiguous", err)
+	}
+	return nil
+}
+
+// mayBegin reports whether a segment may begin at base after one that ends at end.
 func (g *gapRules) mayBegin(base, end ident.Offset) bool {
-	return base == end || base > end && !g.cfg.StopOnCorruption && base <= max(g.cfg.CleanOffset, g.compactor.clean)
+	gapsBelow := g.cfg.CleanOffset
+	if g.contiguous.exists {
+		gapsBelow = g.contiguous.offset
+	}
+	return base == end || base > end && !g.cfg.StopOnCorruption && base <= gapsBelow
 }
 
 // mayEnd is mayBegin that also checks the earlier segment's time index. If Kafka's cleaner dropped the end, the index
@@ -89,10 +121,19 @@ func (g *gapRules) mayEnd(s *segment, base, end ident.Offset) bool {
 	if base == end || !g.mayBegin(base, end) {
 		return base == end
 	}
+	if indexesTimeFrom(s, end) {
+		return false
+	}
+	g.foreignBelow = max(g.foreignBelow, base)
+	return true
+}
+
+// indexesTimeFrom reports whether a segment has a readable time index with an entry at or above an offset.
+func indexesTimeFrom(s *segment, o ident.Offset) bool {
 	raw, err := vfs.ReadFile(s.fsys, s.path(timeIndexSuffix))
 	if err != nil {
-		return true
+		return false
 	}
 	times, err := decodeTimes(raw)
-	return err != nil || len(times) == 0 || s.base+ident.Offset(times[len(times)-1].rel) < end
+	return err == nil && len(times) > 0 && s.base+ident.Offset(times[len(times)-1].rel) >= o
 }

@@ -10,7 +10,7 @@ import (
 
 // Log is one partition's log. It consists of parts that own their fields; the package comment describes them and has the
 // rules for concurrent use. Log itself orders the operations that span many parts: recovery, replication, truncation,
-// compaction, quarantine and shutdown.
+// compaction, repair and shutdown.
 type Log struct {
 	store
 
@@ -35,12 +35,14 @@ type Log struct {
 func assemble(fsys vfs.FS, dir string, cfg Config) *Log {
 	l := &Log{store: store{fsys: fsys, dir: dir, cfg: cfg}}
 	st := &l.store
+	mark := func(kind markKind) offsetMark { return offsetMark{log: st, kind: kind} }
+	st.decided = mark(startMark)
 	st.producers = producerstate.New(fsys, dir, cfg.WallMillis, (*producerstate.Budget)(cfg.ProducerBudget))
 	l.reader = reader{name: dir, wallMillis: cfg.WallMillis, published: &st.view}
 	l.compactor = compactor{store: st}
-	l.gaps = gapRules{store: st, compactor: &l.compactor}
-	l.replayer = replayer{store: st, compactor: &l.compactor, gaps: &l.gaps}
-	l.corruption = corruption{store: st, gaps: &l.gaps}
+	l.gaps = gapRules{store: st, compactor: &l.compactor, contiguous: mark(contiguousMark)}
+	l.replayer = replayer{store: st, compactor: &l.compactor, gaps: &l.gaps, skipped: mark(skippedMark)}
+	l.corruption = corruption{store: st, gaps: &l.gaps, guessed: mark(guessedMark)}
 	l.seals = sealQueue{store: st}
 	l.flusher = flusher{store: st, seals: &l.seals}
 	l.maintainer = maintainer{store: st, seals: &l.seals}

@@ -9,6 +9,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/highwater-io/highwater/internal/storage/log/internal/logfile"
 	"github.com/highwater-io/highwater/internal/storage/vfs"
 	"github.com/highwater-io/highwater/pkg/ident"
 )
@@ -102,6 +103,10 @@ func TestRetentionOnlyRenamesAndMaintenanceUnlinks(t *testing.T) {
 	if n, _, err := l.DeleteOldSegments(0, Limits{Ms: -1, Bytes: 2000}, l.EndOffset()); err != nil || n != 5 {
 		t.Fatalf("%d segments, %v", n, err)
 	}
+	if want := "create " + logfile.Name(5, markSuffixes[startMark]); rec.ops[0] != want {
+		t.Errorf("the first was %s, want %s", rec.ops[0], want)
+	}
+	rec.ops = slices.DeleteFunc(rec.ops, IsMark)
 	for _, op := range rec.ops {
 		if !strings.HasPrefix(op, "rename ") && !strings.HasSuffix(op, ".snapshot") {
 			t.Errorf("retention did %s", op)
@@ -112,7 +117,7 @@ func TestRetentionOnlyRenamesAndMaintenanceUnlinks(t *testing.T) {
 	}
 	deleted := func() (n int) {
 		for _, name := range names(t, mem) {
-			if strings.HasSuffix(name, deletedSuffix) {
+			if strings.HasSuffix(name, deletedSuffix) && !IsMark(name) {
 				n++
 			}
 		}

@@ -12,8 +12,8 @@ import (
 
 // Open opens or creates the log in dir. Without Config.CleanShutdown, it recovers the log: it verifies the segments
 // from the recovery point on, truncates a torn write at the end, rebuilds the indexes, leader epochs and producer
-// state, and syncs the result. Other corruption, and records that are missing below the recovery point, are recorded
-// but not repaired: see Damage. Recovery lists the findings.
+// state, and syncs the result. Other corruption, and records that are missing below the recovery point, are recorded:
+// see Damage and Repair. Recovery lists the findings.
 //
 // An error wraps ErrCorrupt if the cause is the log's content rather than the disk.
 func Open(fsys vfs.FS, dir string, cfg Config) (*Log, Recovery, error) {
@@ -55,6 +55,9 @@ func (l *Log) open(exchanged ident.Offset, discarded *epoch.Table, rec *Recovery
 	if err == nil {
 		err = r.markIndexed()
 	}
+	if err == nil {
+		err = l.resumeDeletion()
+	}
 	if err != nil {
 		for _, s := range l.segments {
 			s.drop()
@@ -62,6 +65,14 @@ func (l *Log) open(exchanged ident.Offset, discarded *epoch.Table, rec *Recovery
 		l.producers.ReleaseBudget()
 	}
 	return r.exchanged, err
+}
+
+// resumeDeletion applies a log start that was decided but not checkpointed. A crash can have taken the records up to it.
+func (l *Log) resumeDeletion() error {
+	if err := l.SetStartOffset(min(l.decided.offset, l.EndOffset())); err != nil {
+		return err
+	}
+	return l.decideStart(l.start)
 }
 
 func (l *Log) perform(step finalStep) (err error) {

@@ -28,7 +28,7 @@ type logPart struct {
 var logParts = []logPart{
 	{name: "formats", files: "checkpoint datadir epochfile errors names placeholder"},
 	{name: "store", shared: true, files: "badrange batchtimes check files headers index indexcheck lookup " +
-		"recordtimes segment abortchecksums closed config deletions readcheck settings store tail timestamp* view"},
+		"recordtimes segment abortchecksums closed config deletions offsetmark readcheck settings store tail timestamp* view"},
 	{name: "reader", files: "read reader readverify"},
 	{name: "compactor", files: "clean* compactor offsetmap swap tombstones"},
 	{name: "gapRules", files: "gaps"},

@@ -11,17 +11,91 @@ import (
 	"github.com/highwater-io/highwater/pkg/ident"
 )
 
-// replayer derives producer state and abort indexes from the stored batches, and is their producerstate.History. It has
-// no state of its own. The caller holds the owner's lock, and examines the segment that a CorruptError names.
+// replayer derives producer state and abort indexes from the stored batches, and is their producerstate.History. The
+// caller holds the owner's lock, and examines the segment that a CorruptError names.
+//
+// A replay skips corrupt records, so all that is derived from then on can be wrong: a transaction that began among them
+// gets no abort entry. The replayer marks the first such offset, and derives everything again once it is repaired.
 type replayer struct {
 	*store
 	compactor *compactor
 	gaps      *gapRules
+
+	skipped offsetMark
 }
 
 // rebuild derives the producers' state from a snapshot and the batches after it. On the way, it rebuilds the abort
 // indexes that are stale.
 func (rp *replayer) rebuild(rec *Recovery) error {
+	if rp.outdated() {
+		return rp.rebuildRepaired(rec)
+	}
+	return rp.replayFromSnapshot(rec, false)
+}
+
+// rebuildRepaired is rebuild for a log that has regained records.
+func (rp *replayer) rebuildRepaired(rec *Recovery) error {
+	if !rp.outdated() {
+		return rp.replayFromSnapshot(rec, true)
+	}
+	repaired := rp.skipped.offset
+	if repaired >= rp.start { // otherwise the records are deleted
+		if err := rp.discardFrom(repaired); err != nil {
+			return err
+		}
+	}
+	if err := rp.replayFromSnapshot(rec, true); err != nil || rp.skipped.offset < repaired {
+		return err
+	}
+	if next, corrupt := rp.firstCorrupt(repaired, maxOffset); corrupt {
+		return rp.skipped.set(next)
+	}
+	return rp.skipped.clear()
+}
+
+// outdated reports whether the first record that a replay has skipped is no longer corrupt.
+func (rp *replayer) outdated() bool {
+	_, corrupt := rp.firstCorrupt(rp.skipped.offset, rp.skipped.offset+1)
+	return rp.skipped.exists && !corrupt
+}
+
+// discardFrom drops the snapshots and abort entries that depend on the records from an offset on. A corrupt segment
+// keeps its entries, which are all that remains of its corrupt markers.
+func (rp *replayer) discardFrom(o ident.Offset) error {
+	for _, s := range rp.segments[rp.indexHolding(o):] {
+		if len(s.damage()) == 0 {
+			s.aborts.Invalidate()
+		} else {
+			s.aborts.MarkStale()
+		}
+	}
+	return rp.producers.RemoveSnapshotsAbove(o)
+}
+
+// noteSkipped precedes a replay of the offsets from one up to another.
+func (rp *replayer) noteSkipped(from, below ident.Offset) error {
+	first, corrupt := rp.firstCorrupt(from, below)
+	if !corrupt || rp.skipped.exists && rp.skipped.offset <= first {
+		return nil
+	}
+	rp.dirDirty = true
+	return rp.skipped.set(first)
+}
+
+// saveSnapshot writes the state after a sealed segment if there is no snapshot yet, so that the next replay can begin there.
+func (rp *replayer) saveSnapshot(s *segment) error {
+	// The replay has already ended the transactions whose markers are missing after the segment.
+	ahead := s.aborts.LowestFirst(s.next) < maxOffset
+	saved := slices.Contains(rp.producers.Snapshots(), s.next)
+	if ahead || saved || s == rp.active() || s.size == 0 || s.next < rp.compactor.compactedBelow() {
+		return nil
+	}
+	rp.dirDirty = true
+	return rp.producers.InsertSnapshot(s.next, rp.producers.Encode())
+}
+
+// replayFromSnapshot calls saveSnapshot for each stale segment if save is set.
+func (rp *replayer) replayFromSnapshot(rec *Recovery, save bool) error {
 	rp.producers.BeginReplay(rp.active().next)
 	latest := maxOffset
 	if i := slices.IndexFunc(rp.segments, hasStaleAborts); i >= 0 {
@@ -35,15 +109,23 @@ func (rp *replayer) rebuild(rec *Recovery) error {
 	incomplete := from > 0 && !slices.Contains(rp.producers.Snapshots(), from)
 	for i, s := range rp.segments {
 		wasStale := s.aborts.Stale()
+		if err := rp.noteSkipped(from, s.next); err != nil {
+			return err
+		}
 		if err := rp.replay(s, from); err != nil {
 			return s.readError(err)
 		}
+		if wasStale && save {
+			if err := rp.saveSnapshot(s); err != nil {
+				return err
+			}
+		}
 		if incomplete && s.next >= rp.compactor.compactedBelow() && slices.Contains(rp.producers.Snapshots(), s.next) {
-			return rp.rebuild(rec)
+			return rp.replayFromSnapshot(rec, save)
 		}
 		// One broken index in a large log must not cost a replay of all later segments.
 		if wasStale && s.next < rp.producers.NewestSnapshot() && !slices.ContainsFunc(rp.segments[i:], hasStaleAborts) {
-			return rp.rebuild(rec)
+			return rp.replayFromSnapshot(rec, save)
 		}
 	}
 	rp.producers.EndReplay()

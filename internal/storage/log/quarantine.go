@@ -8,11 +8,10 @@ import (
 	"strings"
 
 	"github.com/highwater-io/highwater/internal/storage/log/internal/logfile"
-	"github.com/highwater-io/highwater/pkg/ident"
 )
 
-// quarantineSuffix marks the segments that were removed from a corrupt log, and are kept until it is re-replicated.
-// Apache Kafka ignores such files.
+// quarantineSuffix marks a segment that is no longer part of the log, and is kept until the log is intact. Apache Kafka
+// ignores such files.
 const quarantineSuffix = ".quarantine"
 
 // quarantine renames the segment's file, with a number if the name is taken. It removes the indexes, which can be
@@ -38,47 +37,8 @@ func (s *segment) quarantine() error {
 	return nil
 }
 
-// endReReplication deletes the quarantined files, and returns their size.
-func (cr *corruption) endReReplication() (bytes int64, err error) {
-	if cr.err != nil {
-		return 0, cr.err
-	}
-	if cr.toReplicate == nil {
-		return 0, nil
-	}
-	bytes, err = cr.removeQuarantined()
-	if err != nil {
-		return bytes, cr.poison("remove quarantined segment", err)
-	}
-	cr.toReplicate = nil
-	return bytes, cr.save()
-}
-
-// intactPrefix returns the number of segments before the first corrupt one, and where they end.
-func (cr *corruption) intactPrefix() (keep int, end ident.Offset) {
-	ranges := cr.corruptRanges()
-	for keep < len(cr.segments) && cr.segments[keep].next <= ranges[0].From && !cr.segments[keep].hasCorruptBytes() {
-		keep++
-	}
-	for keep > 0 && cr.segments[keep-1].size == 0 {
-		keep-- // that segment has no records
-	}
-	if keep == 0 || cr.segments[keep-1].next < cr.start {
-		return 0, cr.start
-	}
-	return keep, cr.segments[keep-1].next
-}
-
-func (cr *corruption) removeQuarantined() (int64, error) {
-	total := int64(0)
-	err := cr.eachQuarantined(func(name string, bytes int64) error {
-		total += bytes
-		return logfile.RemoveIfThere(cr.fsys, name)
-	})
-	if err == nil {
-		err = cr.fsys.SyncDir(cr.dir)
-	}
-	return total, err
+func (cr *corruption) removeQuarantined() error {
+	return cr.eachQuarantined(func(name string, _ int64) error { return logfile.RemoveIfThere(cr.fsys, name) })
 }
 
 func (cr *corruption) eachQuarantined(visit func(name string, bytes int64) error) error {

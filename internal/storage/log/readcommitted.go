@@ -84,10 +84,15 @@ func (af *abortFinder) search(from, below ident.Offset, limit int) ([]abortindex
 // repair rebuilds an index that has become unreadable while the log was open. An error poisons the log.
 func (af *abortFinder) repair(index *abortindex.Index) error {
 	index.Invalidate()
-	af.replayer.compactor.overtake() // it may have copied the broken entries
+	return af.replay(af.replayer.rebuild)
+}
+
+// replay rebuilds the stale indexes of an open log, and its producer state. An error poisons the log.
+func (af *abortFinder) replay(rebuild func(*Recovery) error) error {
+	af.replayer.compactor.overtake() // it may have copied the stale entries
 	err := af.seals.complete(af.active().base)
 	if err == nil {
-		err = af.corruption.examineAnd(func() error { return af.replayer.rebuild(nil) })
+		err = af.corruption.examineAnd(func() error { return rebuild(nil) })
 	}
 	if err == nil {
 		err = af.fsys.SyncDir(af.dir)

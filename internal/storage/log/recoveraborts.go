@@ -19,15 +19,11 @@ func (r *recovery) loadAbortIndexes(clean bool) (err error) {
 	if err != nil {
 		return err
 	}
-	var checksums abortindex.Checksums
-	if clean { // after a crash, the file describes an earlier state
-		data, err := r.readAbortChecksumsFile()
-		if err != nil {
-			return err
+	checksums := abortindex.ParseChecksums(r.abortChecksums)
+	for i, s := range r.segments {
+		if !clean && s.next >= r.scanPoint {
+			delete(checksums, s.base) // The segment was scanned, and may have grown since.
 		}
-		checksums = abortindex.ParseChecksums(data)
-	}
-	for _, s := range r.segments {
 		switch {
 		case r.unindexed[s] && (clean || s.next < r.scanPoint): // the others were scanned
 			// As in Kafka, deleting the offset index has the abort index rebuilt too, whose own absence means nothing.
@@ -36,7 +32,7 @@ func (r *recovery) loadAbortIndexes(clean bool) (err error) {
 		case r.indexAll:
 			s.aborts.MarkStale()
 		default:
-			fault, err := s.aborts.Load(s.next, len(s.damage()) > 0, checksums)
+			fault, err := s.aborts.Load(r.endOf(i), len(s.damage()) > 0, checksums)
 			if err != nil {
 				return err
 			}

@@ -43,7 +43,16 @@ func (r *recovery) list() (unused bool, err error) {
 	if names, err = r.finishSwaps(names); err != nil {
 		return false, err
 	}
-	r.abortChecksums = slices.Contains(names, AbortChecksumsFile)
+	if slices.Contains(names, AbortChecksumsFile) {
+		if err := r.loadAbortChecksums(); err != nil {
+			return false, err
+		}
+	}
+	for _, mark := range []*offsetMark{&r.decided, &r.gaps.contiguous, &r.replayer.skipped, &r.corruption.guessed} {
+		if err := mark.load(names); err != nil {
+			return false, err
+		}
+	}
 	var bases []ident.Offset
 	for _, name := range names {
 		if base, ok := parseFileName(name, logSuffix); ok {
@@ -55,7 +64,7 @@ func (r *recovery) list() (unused bool, err error) {
 	for _, name := range names {
 		base, ofSegment := segmentFile(name)
 		_, hasLog := slices.BinarySearch(bases, base)
-		if isLeftover(name) && name != AbortsIndexedFile && name != AbortChecksumsFile || ofSegment && !hasLog {
+		if isLeftover(name) || ofSegment && !hasLog {
 			if err := r.fsys.Remove(filepath.Join(r.dir, name)); err != nil {
 				return false, err
 			}
@@ -87,6 +96,9 @@ func (r *recovery) list() (unused bool, err error) {
 
 // isLeftover reports whether a start removes a file.
 func isLeftover(name string) bool {
+	if name == AbortsIndexedFile || name == AbortChecksumsFile || IsMark(name) {
+		return false
+	}
 	return strings.HasSuffix(name, deletedSuffix) || strings.HasSuffix(name, cleanedSuffix) ||
 		strings.HasSuffix(name, swapSuffix) || strings.HasSuffix(name, swapSuffix+tempSuffix) ||
 		name == TombstoneCheckpointFile+tempSuffix || name == EpochCheckpointFile+tempSuffix ||

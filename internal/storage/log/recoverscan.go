@@ -57,7 +57,20 @@ func (r *recovery) recover(from int, table *epoch.Table) error {
 			s.unpin()
 		}
 	}
+	r.keepEpochs(table, r.active().next, r.reached)
 	return r.sealCorruptTail()
+}
+
+// keepEpochs takes the epochs of corrupt offsets from the stored table, which may be nil. A copy must match them.
+func (r *recovery) keepEpochs(table *epoch.Table, from, below ident.Offset) {
+	if table == nil {
+		return
+	}
+	for _, e := range table.Entries() {
+		if latest, _ := r.epochs.Latest(); e.Start >= from && e.Start < below && e.Epoch > latest {
+			r.epochs.Assign(e.Epoch, e.Start)
+		}
+	}
 }
 
 // scan checks all batches of a pinned segment, and sets its extent to the valid and the corrupt ones. It returns the
@@ -78,6 +91,7 @@ func (r *recovery) scan(i int, x *indexes, files *indexCheck, table *epoch.Table
 		c.limit = r.segments[i+1].base
 	} else {
 		c.limit = r.closedAt
+		c.flushedAt = r.scanPoint
 	}
 	epochs := epochCheck{corruption: r.corruption, table: table, flushed: r.scanPoint, start: r.start}
 	if table != nil && !r.cfg.StopOnCorruption {
@@ -107,13 +121,7 @@ func (r *recovery) scan(i int, x *indexes, files *indexCheck, table *epoch.Table
 		s.next = b.to
 		s.sinceIndex = r.cfg.IndexIntervalBytes + 1
 		ranges = append(ranges, b)
-		if table != nil {
-			for _, e := range table.Entries() {
-				if latest, _ := r.epochs.Latest(); e.Start >= b.from && e.Start < b.to && e.Epoch > latest {
-					r.epochs.Assign(e.Epoch, e.Start)
-				}
-			}
-		}
+		r.keepEpochs(table, b.from, b.to)
 		return false, nil
 	}
 	for c.pos < size {

@@ -7,12 +7,13 @@ import (
 	"slices"
 
 	"github.com/highwater-io/highwater/internal/storage/log/internal/logfile"
+	"github.com/highwater-io/highwater/internal/storage/vfs"
 	"github.com/highwater-io/highwater/pkg/ident"
 )
 
 // finishSwaps completes the swaps of compacted segments that a crash has interrupted, including those of Kafka's
-// cleaner, which also splits segments that way. It takes the directory's file names and returns the new ones. swap.go
-// and split.go describe the steps.
+// cleaner, which also splits segments that way. It takes the directory's file names and returns the new ones. swap.go,
+// split.go and repairswap.go describe the steps.
 func (r *recovery) finishSwaps(names []string) ([]string, error) {
 	firstCleaned := ident.Offset(-1)
 	var swaps []ident.Offset
@@ -129,16 +130,12 @@ func (r *recovery) verifySwap(base ident.Offset) (end ident.Offset, wrong, err e
 		return 0, nil, err
 	}
 	defer f.release()
-	size, err := f.file.Size()
+	c, err := r.looseChecker(f.file, base)
 	if err != nil {
 		return 0, nil, err
 	}
-	c := checker{
-		f: f.file, base: base, size: size, limit: noOffset, gaps: true, following: ident.UnknownEpoch,
-		start: r.cfg.StartOffset, next: base, epoch: ident.UnknownEpoch,
-	}
 	end = base
-	for c.pos < size {
+	for c.pos < c.size {
 		h, corrupt, err := c.step()
 		switch {
 		case err != nil:
@@ -150,4 +147,13 @@ func (r *recovery) verifySwap(base ident.Offset) (end ident.Offset, wrong, err e
 		}
 	}
 	return end, wrong, nil
+}
+
+// looseChecker returns a checker for a segment whose neighbours and leader epochs are not known yet.
+func (r *recovery) looseChecker(f vfs.File, base ident.Offset) (checker, error) {
+	size, err := f.Size()
+	return checker{
+		f: f, base: base, size: size, limit: noOffset, gaps: true, following: ident.UnknownEpoch,
+		start: r.cfg.StartOffset, next: base, epoch: ident.UnknownEpoch,
+	}, err
 }

@@ -60,7 +60,7 @@ func (r *recovery) run(discarded *epoch.Table) error {
 	if err := r.gaps.load(); err != nil {
 		return err
 	}
-	if err := r.compactor.readTombstoneMarks(r.report); err != nil {
+	if err := r.compactor.readTombstoneMarks(r.gaps.recorded, r.report); err != nil {
 		return err
 	}
 	known, err := r.corruption.load(r.report)
@@ -76,6 +76,12 @@ func (r *recovery) run(discarded *epoch.Table) error {
 		table, err = nil, nil
 	}
 	if err != nil {
+		return err
+	}
+	if err := r.setOlderCopiesAside(); err != nil {
+		return err
+	}
+	if err := r.noteMissingHead(table); err != nil {
 		return err
 	}
 	r.start = r.cfg.StartOffset // for the checks of the batches; finish verifies it
@@ -99,7 +105,7 @@ func (r *recovery) run(discarded *epoch.Table) error {
 		return err
 	}
 	r.epochs = &epoch.Table{}
-	if err := r.checkUnscanned(known, scanFrom, since != changeUnknown); err != nil {
+	if err := r.checkUnscanned(known, scanFrom, since != changeUnknown && r.gaps.surveyed()); err != nil {
 		return err
 	}
 	// While a batch is in dispute, Close may have written the checksum of a wrong table.
@@ -124,7 +130,10 @@ func (r *recovery) run(discarded *epoch.Table) error {
 	if err != nil {
 		return err
 	}
-	return r.finish(clean, cmp.Or(table, discarded))
+	if err := r.finish(clean, cmp.Or(table, discarded)); err != nil || table != nil {
+		return err
+	}
+	return r.corruption.guessEpochs()
 }
 
 // create begins a log that has never had a record. The segment's name must be durable, or a crash would look like its
@@ -170,6 +179,9 @@ func (r *recovery) openEmpty() error {
 	}
 	r.flushed.Store(int64(r.active().next))
 	r.publish(true)
+	if err := errors.Join(r.corruption.guessEpochs(), r.replayer.noteSkipped(r.start, r.active().next)); err != nil {
+		return err
+	}
 	// The file may describe a log that was truncated away.
 	if _, err := r.fsys.Stat(filepath.Join(r.dir, EpochCheckpointFile)); err == nil {
 		r.report.note("leader epochs without a log were removed")
@@ -192,6 +204,9 @@ func (r *recovery) finish(clean bool, table *epoch.Table) error {
 		}
 	}
 	r.publish(true)
+	if err := r.gaps.endSurvey(); err != nil {
+		return err
+	}
 	if r.gaps.seen {
 		if err := r.gaps.record(); err != nil { // Apache Kafka does not create the file
 			return err

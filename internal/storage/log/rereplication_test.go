@@ -2,7 +2,6 @@ package log
 
 import (
 	"bytes"
-	"strings"
 	"testing"
 
 	"github.com/highwater-io/highwater/internal/storage/log/internal/logfile"
@@ -27,7 +26,7 @@ func TestTruncationIntoAMissingSegmentIsCorruption(t *testing.T) {
 		l, _ = mustOpen(t, m, Config{Settings: small.Settings, RecoveryPoint: segments[1]})
 	}
 	refill(t, l, leader)
-	if _, err := l.EndRefill(); err != nil {
+	if err := l.EndRefill(); err != nil {
 		t.Fatal(err)
 	}
 	if got, want := readAll(t, l, 1<<20), readAll(t, leader, 1<<20); !bytes.Equal(got, want) {
@@ -65,43 +64,6 @@ func TestUnreadableDamageCheckpointRequiresReReplication(t *testing.T) {
 		l, rec := mustOpen(t, m, flushedSmall())
 		if r, ok := l.Refilling(); !ok || r.To < 90 || l.Damaged() {
 			t.Fatalf("refilling %v, %v; damaged %v; %v", r, ok, l.Damage(), rec.Repairs)
-		}
-	}
-}
-
-func TestSecondQuarantineKeepsTheFirst(t *testing.T) {
-	m, segments := filled(t)
-	cfg, w := flushedSmall(), lowered{40, 0}
-	cfg.LowerCheckpoints = w.lower
-	leader, _ := mustOpen(t, m.CrashClone(nil, 100), small)
-	l, _ := mustOpen(t, m, cfg)
-	want := int64(0)
-	for range 3 {
-		patch(t, m, logfile.Name(segments[1], logSuffix), flipAt(100))
-		scrubAll(t, l)
-		q, err := l.Quarantine()
-		if err != nil || q.From != segments[1] || q.To != 40 {
-			t.Fatalf("%+v, %v", q, err)
-		}
-		want += q.Bytes
-		if got, err := l.QuarantinedBytes(); err != nil || got != want {
-			t.Fatalf("%d bytes are kept, %d were taken out: %v", got, want, err)
-		}
-		refill(t, l, leader)
-		if err := l.Roll(); err != nil {
-			t.Fatal(err)
-		}
-	}
-	if got, err := l.EndRefill(); err != nil || got != want {
-		t.Fatalf("%d bytes are gone, %v", got, err)
-	}
-	entries, err := m.ReadDir("/data/t-0")
-	if err != nil {
-		t.Fatal(err)
-	}
-	for _, e := range entries {
-		if strings.HasSuffix(e.Name(), quarantineSuffix) {
-			t.Errorf("%s is left", e.Name())
 		}
 	}
 }

@@ -15,7 +15,8 @@ type Limits struct {
 
 // retention advances the log start offset and removes the segments below it. The owner's lock guards it.
 //
-// Invariant: segments are removed from the oldest on, and only after the producer snapshot that follows them is durable.
+// Invariant: segments are removed from the oldest on, and only after the new start is recorded and the producer
+// snapshot that follows them is durable.
 type retention struct {
 	*store
 	corruption *corruption
@@ -132,6 +133,9 @@ func (rt *retention) dropFirst(n int, start ident.Offset) error {
 		if err := rt.flusher.secureSnapshot(rt.segments[n].base); err != nil {
 			return err
 		}
+	}
+	if err := rt.decideStart(start); err != nil {
+		return err
 	}
 	rt.start = start
 	if rt.epochs.TruncateFromStart(start) {

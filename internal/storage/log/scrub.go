@@ -93,6 +93,13 @@ func (cr *corruption) suspect(err error) bool {
 	return false
 }
 
+// shortened discards the check in progress of a segment whose last offsets have moved to another.
+func (cr *corruption) shortened(s *segment) {
+	if c := cr.scrub.current; c != nil && c.segment == s {
+		c.truncations = -1
+	}
+}
+
 // hasSuspects reports whether a segment is queued.
 func (cr *corruption) hasSuspects() bool { return len(cr.scrub.suspects) > 0 }
 
@@ -126,7 +133,7 @@ func (cr *corruption) nextToScrub() *segment {
 	if len(st.suspects) > 0 {
 		return st.suspects[0]
 	}
-	for _, s := range cr.segments[:len(cr.segments)-1] {
+	for _, s := range cr.segments {
 		if s.base >= st.after && s.size > 0 && !s.lost(s.size) {
 			return s
 		}

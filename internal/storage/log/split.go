@@ -188,7 +188,7 @@ func (sp *Split) commit() (*segment, error) {
 			return nil, err
 		}
 	}
-	head, err := sp.openHead()
+	head, err := l.openHead(old, sp.cut, g.extent.base)
 	if err != nil {
 		return nil, err
 	}
@@ -199,33 +199,25 @@ func (sp *Split) commit() (*segment, error) {
 	}
 	// Update the view first, so that readers cannot find the batches in the old file.
 	l.replaceSegments(old, 1, head, piece)
-	if err := head.cutFile(sp.cut); err != nil {
+	if err := head.cutToSize(); err != nil {
 		return nil, err
 	}
-	if err := head.aborts.Truncate(head.next); err != nil {
-		return nil, err
-	}
-	if err := head.writeIndexes(); err != nil {
-		return nil, err
-	}
-	head.unpinIndex()
-	head.unpin()
 	return head, l.compactor.finishSwap(g, piece)
 }
 
-// openHead returns the segment of the batches before the cut.
-func (sp *Split) openHead() (*segment, error) {
-	old := sp.run.segments[0].segment
+// openHead returns the segment of the bytes before a position in an old one, which have the offsets below end.
+func (l *Log) openHead(old *segment, cut int64, end ident.Offset) (*segment, error) {
 	x, err := old.index(old.size)
 	if err != nil {
 		return nil, err
 	}
-	head := sp.log.newSegment(old.base)
-	head.size = sp.cut
+	head := l.newSegment(old.base)
+	head.size = cut
 	head.openedMs = old.openedMs
 	head.aborts = old.aborts
+	head.setDamage(badBelow(old.damage(), end))
 	x = newIndexes(*x.offsets.Load(), *x.times.Load())
-	x.truncate(relative(old.base, sp.piece.extent.base), uint32(sp.cut))
+	x.truncate(relative(old.base, end), uint32(cut))
 	head.loaded.Store(x)
 	if err := head.pin(); err != nil {
 		return nil, err
@@ -234,5 +226,22 @@ func (sp *Split) openHead() (*segment, error) {
 		head.drop()
 		return nil, err
 	}
+	head.next = end
 	return head, nil
+}
+
+// cutToSize is step 2 for the result of openHead.
+func (s *segment) cutToSize() error {
+	if err := s.cutFile(s.size); err != nil {
+		return err
+	}
+	if err := s.aborts.Truncate(s.next); err != nil {
+		return err
+	}
+	if err := s.writeIndexes(); err != nil {
+		return err
+	}
+	s.unpinIndex()
+	s.unpin()
+	return nil
 }

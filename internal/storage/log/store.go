@@ -27,6 +27,7 @@ type store struct {
 	segments  []*segment // in offset order; the last is the active one; never empty
 	deletions deletions
 	start     ident.Offset
+	decided   offsetMark   // see decideStart
 	durable   ident.Offset // DurableStartOffset
 	flushed   atomic.Int64
 	epochs    *epoch.Table
@@ -37,10 +38,11 @@ type store struct {
 	// segment gets unsynced writes, and publish resets this when an older one can become active again.
 	synced int
 
-	epochsDirty    bool // the table differs from its file
-	epochsStale    bool // the table differs from the view's copy
-	dirDirty       bool // files were created since the directory was synced
-	abortChecksums bool // Open found an AbortChecksumsFile
+	epochsDirty bool // the table differs from its file
+	epochsStale bool // the table differs from the view's copy
+	dirDirty    bool // files were created since the directory was synced
+
+	abortChecksums []byte // the content of AbortChecksumsFile
 
 	tail tail
 	view atomic.Pointer[view]
@@ -125,6 +127,18 @@ func (st *store) poison(what string, err error) error {
 		st.err = fmt.Errorf("log %s: %s: %w", st.dir, what, err)
 	}
 	return st.err
+}
+
+// decideStart records a log start. It must precede the removal of any segment below it (invariant 7).
+func (st *store) decideStart(start ident.Offset) error {
+	if st.cfg.StopOnCorruption || start == st.decided.offset { // A snapshot decides the start of a metadata log.
+		return nil
+	}
+	if err := st.decided.set(start); err != nil {
+		return st.poison("record the log start", err)
+	}
+	st.dirDirty = true
+	return nil
 }
 
 // lower has the owner durably lower the checkpointed recovery point and log start.

@@ -54,6 +54,9 @@ func (k *compactor) renameGroup(g *cleanedGroup, from, to string) error {
 		}
 	}
 	for _, suffix := range segmentSuffixes {
+		if suffix == indexSuffix && g.unindexed {
+			continue
+		}
 		if err := k.fsys.Rename(g.path(suffix+from), g.path(suffix+to)); err != nil {
 			return err
 		}

@@ -133,11 +133,15 @@ func (k *compactor) setTombstoneMarks(m tombstoneMarks) error {
 	return nil
 }
 
-// readTombstoneMarks replaces a corrupt file's marks with the clean offset, below which this replica may have removed
-// tombstones. A higher guess could make an in-sync follower empty its log.
-func (k *compactor) readTombstoneMarks(rec *Recovery) error {
+// readTombstoneMarks assumes that tombstones were removed up to the clean offset if the file is corrupt, or missing
+// although the log has gaps. A higher guess could make an in-sync follower empty its log.
+func (k *compactor) readTombstoneMarks(hasGaps bool, rec *Recovery) error {
+	assumed := tombstoneMarks{removedBelow: k.cfg.CleanOffset, basis: CompactionBasis{End: k.cfg.CleanOffset}}
 	data, err := vfs.ReadFile(k.fsys, filepath.Join(k.dir, TombstoneCheckpointFile))
 	if errors.Is(err, fs.ErrNotExist) {
+		if hasGaps {
+			k.tombstones = assumed
+		}
 		return nil
 	}
 	if err != nil {
@@ -146,7 +150,7 @@ func (k *compactor) readTombstoneMarks(rec *Recovery) error {
 	k.tombstones, err = decodeTombstoneMarks(data)
 	if err != nil {
 		rec.note("ignoring corrupt %s: %v", TombstoneCheckpointFile, err)
-		k.tombstones = tombstoneMarks{removedBelow: k.cfg.CleanOffset, basis: CompactionBasis{End: k.cfg.CleanOffset}}
+		k.tombstones = assumed
 	}
 	return nil
 }

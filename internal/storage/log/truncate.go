@@ -1,6 +1,7 @@
 package log
 
 import (
+	"errors"
 	"fmt"
 	"slices"
 
@@ -169,8 +170,11 @@ func (l *Log) TruncateFully(start ident.Offset) error {
 	if err := l.removeSegments(gone); err != nil {
 		return err
 	}
-	if err := l.producers.RemoveSnapshotsAbove(-1); err != nil {
+	if err := errors.Join(l.producers.RemoveSnapshotsAbove(-1), l.replayer.skipped.clear()); err != nil {
 		return l.poison("truncate", err)
+	}
+	if err := l.decideStart(start); err != nil {
+		return err
 	}
 	if err := next.create(); err != nil {
 		return l.poison("create segment", err)

@@ -153,3 +153,13 @@ func (v *view) size() int64 { return v.sealedBytes + v.active.size }
 
 // corruptRanges returns the corrupt ranges that were last published.
 func (st *store) corruptRanges() []Damage { return st.view.Load().corrupt }
+
+// firstCorrupt returns the first of the offsets from one up to another that was last published as corrupt.
+func (st *store) firstCorrupt(from, below ident.Offset) (ident.Offset, bool) {
+	for _, d := range st.corruptRanges() {
+		if first := max(from, d.From); first < min(below, d.To) {
+			return first, true
+		}
+	}
+	return 0, false
+}

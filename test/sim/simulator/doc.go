@@ -12,7 +12,7 @@
 //
 // The faults are kills, pauses, power loss with torn writes, failed syncs, slow and wiped disks, corrupt snapshots,
 // clock jumps and drift, network partitions, and lost, delayed, duplicated or reordered messages. Cluster schedules add
-// corrupt segments, delayed metadata, stale requests and controller failover.
+// corrupt, truncated and missing segments on up to all replicas, delayed metadata, stale requests and controller failover.
 //
 // # Groups and transactions
 //

@@ -79,7 +79,7 @@ type isrPartition struct {
 	id      ident.TopicPartition // once it is created
 	unclean bool
 	check   *isrChecker
-	rotten  *isrRot // nil: all records are whole
+	rots    []*isrRot
 	// forgot are the nodes that have lost records and have not joined the ISR again, with the life that had them.
 	forgot map[ident.NodeID]ident.UUID
 	// tracked says that ISR and ELR name all who hold what is committed. Who left before there was an ELR is in neither.

@@ -28,7 +28,7 @@ import (
 //	ReplicationQuorumSuperset  the maximal ISR of a leader that is not stale contains the controller's ISR
 //	ValidISR, ValidLeader, ValidEpochs, UncleanExclusion  of what is committed of it: isr_check_metadata.go
 //	LongestLog           an unclean election passes over no live replica that reported a longer log: isr_positions.go
-//	Deletions, Compaction, Damage, Truncation  of what is deleted, compacted, and not whole: isr_check_cleanup.go
+//	Deletions, Compaction, Damage, Survival, Truncation  of what is deleted, compacted, and not whole: isr_check_cleanup.go
 //
 // An unclean election, which must say so, decides anew what is committed: what the first leader from then on has of it.
 // What leaders of earlier epochs say and do does not count any more.
@@ -59,6 +59,8 @@ type isrChecker struct {
 	ackedStart ident.Offset
 	startFloor ident.Epoch
 
+	// decidedStart is the highest log start that retention or a DeleteRecords has chosen.
+	decidedStart ident.Offset
 	// logStart is the highest log start that any log had.
 	logStart    ident.Offset
 	latest      ident.Offset // answered to ListOffsets
@@ -132,6 +134,7 @@ func (c *isrChecker) stepped(r *isrReplica) {
 	l := c.logs[n.id]
 	core := r.part.Core()
 	c.intact(r)
+	c.startsAsDecided(r)
 	if !c.follow(r, l) {
 		return // it is about to find out that it is damaged
 	}
@@ -230,7 +233,7 @@ func (c *isrChecker) parse(r *isrReplica, l *isrLog, data []byte) bool {
 	n := r.n
 	for len(data) > 0 {
 		one, rest, h, err := batch.Next(data)
-		if err == nil && c.p.rotten != nil && c.p.rotten.node == n && batch.VerifyCRC(one, h) != nil {
+		if err == nil && c.p.rotOf(n) != nil && batch.VerifyCRC(one, h) != nil {
 			return false
 		}
 		if err != nil {
@@ -443,7 +446,7 @@ func (c *isrChecker) read(n *isrNode, from ident.Offset, records []byte) {
 			c.s.fail("ConsistentRead: node %d: consumer's batch: %v", n.id, err)
 			return
 		}
-		if rot := c.p.rotten; rot != nil && rot.node == n && batch.VerifyCRC(one, h) != nil {
+		if c.p.rotOf(n) != nil && batch.VerifyCRC(one, h) != nil {
 			if slices.ContainsFunc(r.part.Log().Damage(), func(d log.Damage) bool { return h.BaseOffset >= d.From && h.BaseOffset < d.To }) {
 				c.s.fail("Damage: node %d serves offset %d, which it knows to be damaged", n.id, h.BaseOffset)
 			}

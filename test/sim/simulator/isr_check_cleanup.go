@@ -14,7 +14,9 @@ import (
 //
 //	Deletions    an acknowledged log start holds on every replica that can be elected, also after a restart
 //	Compaction   only replaced records and tombstones are removed, no deleted key returns, and all replicas give one table
-//	Damage       a log is corrupt only where a bit was flipped, and no follower truncates below its leader's corruption
+//	Damage       a log is corrupt only after a fault, and no follower truncates below its leader's corruption
+//	Survival     a committed record that is intact on any replica returns to all: no log start passes it without a decision,
+//	             no repair discards it, and no corruption remains once the faults end
 
 // unknownEntry stands for a record that a log has deleted, in a partition with unclean elections. It may belong to any
 // history, so it matches every record.
@@ -65,6 +67,22 @@ func (c *isrChecker) keepsDeletions(r *isrReplica) {
 func (c *isrChecker) intact(r *isrReplica) {
 	if damage := r.part.Log().Damage(); len(damage) > 0 && c.s.counts.Rots == 0 {
 		c.s.fail("Damage: node %d reports corruption in partition %d, but no bit was flipped: %v", r.n.id, c.p.index, damage)
+	}
+}
+
+func (c *isrChecker) decide(start ident.Offset) { c.decidedStart = max(c.decidedStart, start) }
+
+func (c *isrChecker) startsAsDecided(r *isrReplica) {
+	if start := r.part.Log().StartOffset(); start > c.decidedStart {
+		c.s.fail("Survival: node %d starts partition %d at %d, but only the records below %d were deleted", r.n.id, c.p.index, start, c.decidedStart)
+	}
+}
+
+// discarded checks that a repair has removed no intact record, unless compaction has left it no choice.
+func (c *isrChecker) discarded(r *isrReplica, offsets log.Refill) {
+	rot := c.p.rotOf(r.n)
+	if rot != nil && !c.s.compact(c.p) && offsets.To > rot.offsets.To {
+		c.s.fail("Survival: node %d discards offsets %d to %d, of which only %v are corrupt", r.n.id, offsets.From, offsets.To-1, rot.offsets)
 	}
 }
 

@@ -19,7 +19,8 @@ type ISRCounts struct {
 	Relayed, FailedDownloads                                 int // responses whose records came through the store; that it lost or corrupted
 	Truncations, Resets                                      int // of followers' logs: the end cut off; begun anew at the leader's start
 	Retentions, MinISRs, Switches, Features                  int
-	Rots, Damages, Quarantines, Refills                      int // bits flipped; found; logs cut for it; made whole again
+	Rots, SegmentsLost, Damages                              int // corruptions; those of whole files; ranges found
+	Repairs, LeaderRepairs, CorruptSources, Discards         int // ranges copied; by a leader; from a corrupt replica; logs cut instead
 	Compactions, Gone, Deletions                             int // of logs; records found gone by it; DeleteRecords that succeeded
 	TombstonesHeld, TombstoneResets                          int // kept for a follower; logs emptied because they had missed one
 }

@@ -168,6 +168,7 @@ func (s *isrSim) retention(d Dice, n *isrNode) {
 		return
 	}
 	segments, _, err := r.part.Maintenance().DeleteOldSegments(n.now(), 1, log.Limits{Ms: -1, Bytes: 1024})
+	p.check.decide(r.part.Log().StartOffset())
 	if err == nil && segments > 0 {
 		s.counts.Retentions++
 		s.w.Trace("node %d drops %d segments of partition %d, its log starts at %d", n.id, segments, p.index, r.part.Log().StartOffset())
@@ -187,7 +188,7 @@ func (s *isrSim) breakDisk(n *isrNode) {
 
 // lose has a machine lose what was not flushed, or its disks.
 func (s *isrSim) lose(d Dice, n *isrNode) {
-	wipe := d.Chance(300) && !slices.ContainsFunc(s.parts, func(p *isrPartition) bool { return p.rotten != nil })
+	wipe := d.Chance(300) && !slices.ContainsFunc(s.parts, func(p *isrPartition) bool { return len(p.rots) > 0 })
 	switch {
 	case s.plan.disk != MachineLoss && !wipe:
 	case s.plan.disk == MachineLoss && s.image.ELR() && s.mayFail():
@@ -218,7 +219,7 @@ func (s *isrSim) mayForget(n *isrNode) bool {
 		if s.image.ELR() && !p.tracked {
 			return false
 		}
-		if p.rotten != nil && p.rotten.node != n {
+		if slices.ContainsFunc(p.rots, func(rot *isrRot) bool { return rot.node != n }) {
 			return false // a damaged copy is one less, too
 		}
 		for _, id := range state.Replicas {

@@ -80,8 +80,8 @@ func (s *isrSim) lackingOf(p *isrPartition) string {
 		return "it is being reassigned"
 	case len(state.ISR) != len(state.Replicas):
 		return "not all are in sync"
-	case p.rotten != nil || slices.Contains(state.Directories, ident.LostDirectory):
-		return "records are damaged"
+	case len(p.rots) > 0 || slices.Contains(state.Directories, ident.LostDirectory):
+		return "Survival: corrupt records have not returned, although another replica has them"
 	}
 	leader := s.leaderOf(p)
 	if leader == nil {
@@ -140,7 +140,7 @@ func (s *isrSim) leaderOf(p *isrPartition) *isrNode {
 func (s *isrSim) allWell() bool {
 	for _, p := range s.parts {
 		state, n := s.partition(p), s.leaderOf(p)
-		if n == nil || len(state.ISR) != len(state.Replicas) || state.Reassigning() || p.rotten != nil {
+		if n == nil || len(state.ISR) != len(state.Replicas) || state.Reassigning() || len(p.rots) > 0 {
 			return false
 		}
 		leader := n.replicas[p.index].part.Core()
@@ -174,8 +174,8 @@ func (s *isrSim) describe() string {
 		}
 		text += fmt.Sprintf("; partition %d: leader %d le %d pe %d replicas %v ISR %v adding %v removing %v", p.index,
 			state.Leader, state.LeaderEpoch, state.PartitionEpoch, state.Replicas, state.ISR, state.Adding, state.Removing)
-		if p.rotten != nil {
-			text += fmt.Sprintf(", node %d is rotten, known %v", p.rotten.node.id, p.rotten.known)
+		for _, rot := range p.rots {
+			text += fmt.Sprintf(", node %d is corrupt in %v, known %v", rot.node.id, rot.offsets, rot.known)
 		}
 		for _, n := range s.nodes {
 			if r := n.replicas[p.index]; r != nil {

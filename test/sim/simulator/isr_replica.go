@@ -40,6 +40,7 @@ type isrReplica struct {
 	passes    int  // scrubs of the whole log
 	assigning bool // a directory is being told to the controller
 	saidWhole bool // since it last said that records are damaged
+	repairing bool // an attempt is in progress or scheduled
 	examining bool // a suspect segment will be looked at
 	// leaving: metadata has removed the replica, and its log may still be at work.
 	leaving *log.Abandoning
@@ -58,7 +59,8 @@ func (n *isrNode) open(p *isrPartition) *isrReplica {
 		FS: vfs.Inject(n.fs, n.fault), Dir: p.dir(), Topic: p.topic, ID: p.id,
 		Log: log.Config{
 			RecoveryPoint: points.recoveryPoint, StartOffset: points.logStart, CleanOffset: points.clean, LowerCheckpoints: r.lower,
-			Settings: n.s.logSettings(p), CoordinatorLog: p.newMachine != nil,
+			LowerCleanOffset: func(clean ident.Offset) error { n.points[p.index].clean = clean; return nil },
+			Settings:         n.s.logSettings(p), CoordinatorLog: p.newMachine != nil,
 		},
 		FlushApart: n.s.plan.flushApart, CheckpointApart: true, TombstonePatience: 500 * time.Millisecond,
 		Flush: n.flushPolicy(p),
@@ -227,14 +229,12 @@ func (r *isrReplica) act() bool {
 		n.s.counts.Damages++
 		n.s.w.Trace("node %d: %s", n.id, d.String())
 	}
-	if q := r.out.Quarantined; q != nil {
-		n.s.counts.Quarantines++
-		n.s.w.Trace("node %d quarantines %d to %d", n.id, q.From, q.To)
+	if d := r.out.Discarded; d != nil {
+		n.s.counts.Discards++
+		n.s.w.Trace("node %d discards %d to %d", n.id, d.From, d.To)
+		r.p.check.discarded(r, *d)
 	}
-	if q := r.out.Refilled; q != nil {
-		n.s.counts.Refills++
-		n.s.w.Trace("node %d is refilled: %d to %d", n.id, q.From, q.To)
-	}
+	r.repair()
 	r.assign()
 	n.s.rotOver(r.p)
 	if r.out.Proposal != nil {

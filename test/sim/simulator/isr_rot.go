@@ -4,124 +4,197 @@ import (
 	"bytes"
 	"errors"
 	"fmt"
-	"os"
+	"path/filepath"
 	"slices"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/highwater-io/highwater/internal/storage/log"
+	"github.com/highwater-io/highwater/internal/storage/vfs"
 	"github.com/highwater-io/highwater/pkg/batch"
 	"github.com/highwater-io/highwater/pkg/ident"
 	"github.com/highwater-io/highwater/pkg/metadata"
 	"github.com/highwater-io/highwater/pkg/replication"
 )
 
-// isrRot is a flipped bit in a sealed segment of one node: at most one at a time, and of a record that the other nodes
-// hold whole. What all in-sync replicas have lost nobody can give back.
+// isrRot is corruption in one node's log of a partition. A node has at most one. Those of a partition cover different
+// offsets, which every other replica holds, so each record keeps an intact copy.
 type isrRot struct {
-	node   *isrNode
-	passes int  // full scrubs of the node when it happened
-	known  bool // the node has noticed
+	node    *isrNode
+	offsets replication.Range
+	passes  int  // full scrubs of the node when it happened
+	known   bool // the node has noticed
 }
 
-// rot flips a bit of a committed batch that lies in a sealed, flushed segment of the node and whole in all other
-// replicas.
+// rotOf returns a node's corruption, or nil.
+func (p *isrPartition) rotOf(n *isrNode) *isrRot {
+	if i := slices.IndexFunc(p.rots, func(rot *isrRot) bool { return rot.node == n }); i >= 0 {
+		return p.rots[i]
+	}
+	return nil
+}
+
+// rot corrupts a node's log, and often those of the other replicas too.
 func (s *isrSim) rot(d Dice, p *isrPartition, n *isrNode) {
-	victim := n.replica(p)
-	state := s.partition(p)
-	if p.rotten != nil || victim == nil || s.compact(p) || p.unclean || state.Reassigning() || s.askedLately(p) { // what another one holds whole can't be told where each compacts its own
+	for _, node := range s.nodes { // Only flushed records are corrupted.
+		if r := node.replica(p); r != nil && !node.broken {
+			if _, err := r.part.Log().Flush(); err != nil {
+				s.fail("Disk: node %d: %v", node.id, err)
+			}
+			r.settle()
+		}
+	}
+	victims := []*isrNode{n}
+	if d.Chance(600) {
+		victims = s.nodes
+	}
+	for range 4 { // Many offsets may not be corrupted.
+		for _, victim := range victims {
+			s.corrupt(d, p, victim)
+		}
+	}
+}
+
+// corrupt flips a bit of one batch, or stops the node and removes, empties or truncates one segment.
+func (s *isrSim) corrupt(d Dice, p *isrPartition, n *isrNode) {
+	victim, state := n.replica(p), s.partition(p)
+	// Replicas that compact independently may have no copy that fits, and then need an intact leader.
+	crowded := p.rotOf(n) != nil || s.compact(p) && len(p.rots) > 0
+	if victim == nil || n.broken || crowded || p.unclean || state.Reassigning() || s.askedLately(p) {
 		return
 	}
 	l := victim.part.Log()
-	segments := l.Segments()
-	from, upTo := l.StartOffset(), min(ident.Offset(len(p.check.truth)), n.points[p.index].recoveryPoint, segments[len(segments)-1])
-	var others []*isrReplica
-	for _, id := range state.Replicas {
-		other := s.nodes[id-1].replicas[p.index]
-		if other == nil || other.leaving != nil {
-			return
-		}
-		if other != victim {
-			others = append(others, other)
-			upTo = min(upTo, other.end(), other.part.Log().FlushedOffset())
-		}
-		from = max(from, other.part.Log().StartOffset())
-	}
-	if from >= upTo || len(others) < 2 {
+	if l.StartOffset() == l.EndOffset() {
 		return
 	}
-	o := from + ident.Offset(d.IntN(int(upTo-from)))
+	rot := &isrRot{node: n, passes: victim.passes}
+	if d.Chance(750) {
+		s.flipBit(d, victim, rot)
+	} else {
+		s.loseSegment(d, victim, rot)
+	}
+}
+
+// mayCorrupt reports whether offsets are committed, and flushed and intact on every replica.
+func (s *isrSim) mayCorrupt(victim *isrReplica, offsets replication.Range) bool {
+	p, state := victim.p, s.partition(victim.p)
+	overlaps := func(rot *isrRot) bool { return rot.offsets.From < offsets.To && offsets.From < rot.offsets.To }
+	if offsets.From >= offsets.To || int(offsets.To) > len(p.check.truth) || offsets.To > victim.n.points[p.index].recoveryPoint ||
+		len(state.Replicas) < 2 || !slices.Contains(state.Replicas, victim.n.id) || slices.ContainsFunc(p.rots, overlaps) {
+		return false
+	}
+	for _, id := range state.Replicas {
+		r := s.nodes[id-1].replicas[p.index]
+		if r == nil || r.leaving != nil || r.n.broken {
+			return false
+		}
+		l := r.part.Log()
+		epoch, known := l.EpochAt(offsets.To - 1) // A replica may have other records there, which it has yet to truncate.
+		if l.FlushedOffset() < offsets.To || l.StartOffset() > offsets.From || !known || epoch != p.check.truth[offsets.To-1].epoch {
+			return false
+		}
+	}
+	return true
+}
+
+func (s *isrSim) flipBit(d Dice, victim *isrReplica, rot *isrRot) {
+	l, n := victim.part.Log(), victim.n
+	o := l.StartOffset() + ident.Offset(d.IntN(int(l.EndOffset()-l.StartOffset())))
 	chunk, err := l.Read(o, 1, l.EndOffset(), true)
 	if err != nil || chunk.Bytes == 0 {
-		s.fail("Disk: node %d: no batch at %d to be damaged: %v", n.id, o, err)
+		s.fail("Disk: node %d: no batch at %d to be corrupted: %v", n.id, o, err)
 		return
 	}
 	defer chunk.Release()
-	if chunk.Next > upTo || chunk.First < from {
+	// The gap that compaction has left around a batch becomes corrupt with it, and the active segment's batches count as verified.
+	rot.offsets = replication.Range{From: chunk.First, To: chunk.Next}
+	if chunk.Next > l.ActiveBase() || !s.mayCorrupt(victim, rot.offsets) {
 		return
 	}
-	// The others may hold something else there that is still to be cut off.
-	epoch, _ := l.EpochAt(chunk.Next - 1)
-	for _, other := range others {
-		if theirs, ok := other.part.Log().EpochAt(chunk.Next - 1); !ok || theirs != epoch {
-			return
-		}
-	}
 	r := chunk.Ranges[0]
-	at := r.Pos + batch.CRCStart + int64(d.IntN(r.Len-batch.CRCStart)) // what is outside of the checksum is internal/storage/log's matter
-	f, err := n.fs.OpenFile(r.File.Name(), os.O_RDWR, 0)
-	b := make([]byte, 1)
+	at := r.Pos + batch.CRCStart + int64(d.IntN(r.Len-batch.CRCStart)) // internal/storage/log tests the bytes outside the checksum
+	name := filepath.Join(victim.p.dir(), fmt.Sprintf("%020d.log", segmentHolding(l, chunk.First)))
+	s.changeFile(n, name, func(data []byte) []byte {
+		data[at] ^= 1 << d.IntN(8)
+		return data
+	})
+	s.counts.Rots++
+	victim.p.rots = append(victim.p.rots, rot)
+	s.w.Trace("a bit of node %d flips in offsets %d to %d of partition %d, position %d of %s", n.id, chunk.First, chunk.Next-1, victim.p.index, at, name)
+}
+
+func segmentHolding(l *log.Log, o ident.Offset) ident.Offset {
+	segments := l.Segments()
+	i, found := slices.BinarySearch(segments, o)
+	if !found {
+		i--
+	}
+	return segments[max(i, 0)]
+}
+
+// loseSegment prefers the oldest and the newest segment, whose loss resembles retention and a crash.
+func (s *isrSim) loseSegment(d Dice, victim *isrReplica, rot *isrRot) {
+	l, n := victim.part.Log(), victim.n
+	bounds := slices.Compact(append(l.Segments(), l.EndOffset()))
+	i := []int{0, len(bounds) - 2, d.IntN(len(bounds) - 1)}[d.IntN(3)]
+	rot.offsets = replication.Range{From: max(bounds[i], l.StartOffset()), To: bounds[i+1]}
+	if !s.mayCorrupt(victim, rot.offsets) {
+		return
+	}
+	s.counts.Kills++
+	n.kill()
+	n.restartAfter(d.Between(10*time.Millisecond, 2*time.Second))
+	name := filepath.Join(victim.p.dir(), fmt.Sprintf("%020d.log", bounds[i]))
+	if kept := d.IntN(4) - 2; kept >= 0 {
+		s.changeFile(n, name, func(data []byte) []byte { return data[:kept*d.IntN(len(data))] })
+	} else if err := errors.Join(n.fs.Remove(name), n.fs.SyncDir(victim.p.dir())); err != nil {
+		s.fail("Disk: node %d: %v", n.id, err)
+	}
+	s.counts.Rots++
+	s.counts.SegmentsLost++
+	rot.passes = -2 // The next life of the node counts its scrubs from 0, and notices the loss when it starts.
+	victim.p.rots = append(victim.p.rots, rot)
+	s.w.Trace("node %d loses all or the end of %s, with offsets %d to %d", n.id, name, rot.offsets.From, rot.offsets.To-1)
+}
+
+// changeFile durably changes a file in place, so that open handles see the change.
+func (s *isrSim) changeFile(n *isrNode, name string, change func([]byte) []byte) {
+	data, err := vfs.ReadFile(n.fs, name)
 	if err == nil {
-		_, err = f.ReadAt(b, at)
-		b[0] ^= 1 << d.IntN(8)
-		if _, e := f.WriteAt(b, at); err == nil {
-			err = e
-		}
-		err = errors.Join(err, f.Sync(), f.Close())
+		err = vfs.WriteFile(n.fs, name, change(data), true)
 	}
 	if err != nil {
 		s.fail("Disk: node %d: %v", n.id, err)
-		return
 	}
-	s.counts.Rots++
-	p.rotten = &isrRot{node: n, passes: victim.passes}
-	s.w.Trace("a bit of node %d rots in offsets %d to %d of partition %d, position %d of %s", n.id, chunk.First, chunk.Next-1, p.index, at, r.File.Name())
 }
 
-// rotten reports whether a flipped bit explains the error of a read.
+// rotten reports whether corruption explains the error of a read.
 func (r *isrReplica) rotten(err error) bool {
-	return r.p.rotten != nil && r.p.rotten.node == r.n && errors.Is(err, log.ErrCorrupt)
+	return r.p.rotOf(r.n) != nil && errors.Is(err, log.ErrCorrupt)
 }
 
-// rotOver forgets a rot that is made good, or has gone with the records before anybody noticed.
+// rotOver forgets the corruption that is repaired, or was deleted with its records before a node noticed it.
 func (s *isrSim) rotOver(p *isrPartition) {
-	rot := p.rotten
-	if rot == nil {
-		return
-	}
-	n := rot.node
+	p.rots = slices.DeleteFunc(p.rots, func(rot *isrRot) bool { return s.isOver(p, rot) })
+}
+
+func (s *isrSim) isOver(p *isrPartition, rot *isrRot) bool {
+	n, state := rot.node, s.partition(p)
 	r := n.replicas[p.index]
-	state := s.partition(p)
-	if !slices.Contains(state.Replicas, n.id) && (r == nil || r.leaving != nil) && n.following {
-		p.rotten = nil // the replica is gone
-		return
-	}
 	if r == nil || r.leaving != nil {
-		return
+		return !slices.Contains(state.Replicas, n.id) && n.up && n.following // the replica is gone
 	}
 	rot.known = rot.known || r.part.Log().Damaged()
 	if r.part.Core().Corruption() != (replication.CorruptionChanged{}) || lostIn(state, n.id) {
-		return
+		return false
 	}
-	// A start that recovery found, such as the base of the first segment, needs no checkpoint.
+	// Deleted records, corrupt or not, can return after a crash until the start is checkpointed or recovery has found it.
 	if max(n.points[p.index].logStart, r.openedStart) < r.part.Log().StartOffset() {
-		return // what is deleted, damaged or not, is there again after a crash until the checkpoint says so
+		return false
 	}
-	// A copy that was damaged counts again when it has joined the ISR.
-	if rot.known && slices.Contains(state.ISR, n.id) || !rot.known && r.passes > rot.passes+1 {
-		p.rotten = nil
-	}
+	// A repaired copy counts again when it has joined the ISR.
+	return rot.known && slices.Contains(state.ISR, n.id) || !rot.known && r.passes > rot.passes+1
 }
 
 func lostIn(p *metadata.Partition, id ident.NodeID) bool {
@@ -186,12 +259,7 @@ func (c *isrChecker) damage(r *isrReplica, l *isrLog) (filled bool) {
 			return true
 		}
 	}
-	segments := r.part.Log().Segments()
-	i, found := slices.BinarySearch(segments, ident.Offset(len(l.entries)))
-	if !found {
-		i--
-	}
-	r.part.Scrubber().Suspect(&log.CorruptError{Segment: segments[max(i, 0)], Err: batch.ErrCorrupt})
+	r.part.Log().SuspectOffset(ident.Offset(len(l.entries)))
 	if !r.examining {
 		r.examining = true
 		r.after(0, func() {

@@ -43,7 +43,7 @@ func playISR(t *testing.T, seeds int, disk DiskMode) (sum ISRCounts) {
 func TestISRHolds(t *testing.T) {
 	sum := playISR(t, *isrSeeds, "")
 	if sum.Acked == 0 || sum.Elections == 0 || sum.Expands == 0 || sum.Fences == 0 || sum.Reassigned == 0 || sum.Kills == 0 || sum.ReadAtFollowers == 0 || sum.Controllers == 0 ||
-		sum.SentAhead == 0 || sum.StreamRestarts == 0 || sum.Relayed == 0 || sum.FailedDownloads == 0 {
+		sum.SentAhead == 0 || sum.StreamRestarts == 0 || sum.Relayed == 0 || sum.FailedDownloads == 0 || sum.Repairs == 0 || sum.SegmentsLost == 0 {
 		t.Fatalf("the schedules prove nothing: %+v", sum)
 	}
 }

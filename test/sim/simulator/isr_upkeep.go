@@ -188,6 +188,7 @@ func (s *isrSim) deleteRecords(p *isrPartition, all bool) {
 	}
 	r.token++
 	r.deletes[r.token] = before
+	p.check.decide(before)
 	s.w.Trace("node %d is asked to delete what is below %d of partition %d", r.n.id, before, p.index)
 	r.part.DeleteRecords(r.n.now(), replication.DeleteRecords{Token: r.token, Before: before, Timeout: 700 * time.Millisecond})
 	r.settle()

@@ -55,6 +55,15 @@ func (e *objectError) Error() string {
 
 func (e *objectError) Unwrap() error { return e.err }
 
+// InvalidBelow returns the end of the offsets that an error of a read has found missing or corrupt.
+func InvalidBelow(err error) (end ident.Offset, invalid bool) {
+	failure, ok := errors.AsType[*objectError](err)
+	if !ok || !errors.Is(err, layout.ErrInvalid) || errors.Is(err, errTooLarge) {
+		return 0, false
+	}
+	return failure.offset + 1, true
+}
+
 // about names the object in an error.
 func about(e layout.Extent, err error) error { return aboutBlock(e, e.End, err) }
 

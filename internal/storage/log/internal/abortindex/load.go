@@ -28,7 +28,7 @@ func (x *Index) Load(end ident.Offset, corrupt bool, checksums Checksums) (fault
 	if want, known := checksums[x.base]; known && want != checksum {
 		x.blocks = nil
 		x.stale = true
-		return "has changed since the shutdown", nil
+		return "differs from its checksum", nil
 	}
 	if !complete && !x.stale {
 		x.stale = true
@@ -78,7 +78,7 @@ func (x *Index) AppendChecksum(dst []byte) []byte {
 	return fmt.Appendf(dst, "%d %d\n", x.base, x.blocks.last().checksum)
 }
 
-// ParseChecksums reads the lines of AppendChecksum, and skips those that are malformed.
+// ParseChecksums reads the lines of AppendChecksum, and skips those that are malformed. The last line of a segment counts.
 func ParseChecksums(data []byte) Checksums {
 	checksums := Checksums{}
 	for line := range strings.Lines(string(data)) {

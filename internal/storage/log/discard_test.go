@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"math/rand/v2"
-	"slices"
 	"strings"
 	"testing"
 
@@ -13,40 +12,40 @@ import (
 	"github.com/highwater-io/highwater/internal/storage/vfs"
 )
 
-func TestQuarantinedLogIsReReplicatedByteForByte(t *testing.T) {
-	whole, _ := filled(t)
-	leader, _ := mustOpen(t, whole, small)
-	want := readAll(t, leader, 1<<20)
-	m := whole.CrashClone(nil, 100)
-	segments := leader.Segments()
-	patch(t, m, logfile.Name(segments[2], logSuffix), flipAt(100))
-	w := lowered{40, 0}
-	cfg := flushedSmall()
-	cfg.LowerCheckpoints = w.lower
-	l, _ := mustOpen(t, m, cfg)
-	scrubAll(t, l)
-	q, err := l.Quarantine()
-	if w.point != q.From {
-		t.Fatalf("the recovery point is %d, the log ends at %d", w.point, q.From)
+// discardCorrupt discards a log from its first corrupt record on, if it has one.
+func discardCorrupt(l *Log) error {
+	if !l.Damaged() {
+		return nil
 	}
-	cfg.RecoveryPoint = w.point
-	if err != nil || q.From != segments[2] || q.To != 40 || !slices.Equal(q.Segments, segments[2:]) || l.EndOffset() != segments[2] || l.Damaged() {
-		t.Fatalf("%+v, %v; ends at %d, %v", q, err, l.EndOffset(), l.Damage())
+	return l.Discard(l.Damage()[0].From)
+}
+
+// Release 0.5.0 renamed the segments that it was replicating again.
+func TestQuarantinedSegmentsAreKeptUntilTheLogIsIntact(t *testing.T) {
+	m, segments := filled(t)
+	leader, _ := mustOpen(t, m.CrashClone(nil, 100), small)
+	for _, base := range segments[2:] {
+		name := "/data/t-0/" + logfile.Name(base, logSuffix)
+		if err := m.Rename(name, name+quarantineSuffix); err != nil {
+			t.Fatal(err)
+		}
 	}
-	check(t, l)
-	if bytes, err := l.QuarantinedBytes(); err != nil || bytes != q.Bytes || bytes == 0 {
-		t.Fatalf("%d bytes aside, quarantined %d, %v", bytes, q.Bytes, err)
+	if err := vfs.WriteFileAtomic(m, "/data/t-0/"+DamageCheckpointFile, fmt.Appendf(nil, "0\n1\nrefilling %d 40\n", segments[2])); err != nil {
+		t.Fatal(err)
 	}
-	l, _ = mustOpen(t, m, cfg)
-	if r, ok := l.Refilling(); !ok || r != q.Refill {
-		t.Fatalf("a restart knows %v of the refill: %v", r, ok)
+	l, _ := mustOpen(t, m, Config{Settings: small.Settings, RecoveryPoint: segments[2]})
+	if kept, err := l.QuarantinedBytes(); err != nil || kept == 0 {
+		t.Fatalf("%d bytes are kept: %v", kept, err)
+	}
+	if r, ok := l.Refilling(); !ok || r != (Refill{segments[2], 40}) {
+		t.Fatalf("refilling %v, %v", r, ok)
 	}
 	refill(t, l, leader)
-	if bytes, err := l.EndRefill(); err != nil || bytes != q.Bytes {
-		t.Fatalf("%d bytes deleted, %v", bytes, err)
+	if err := l.EndRefill(); err != nil {
+		t.Fatal(err)
 	}
-	if got := readAll(t, l, 1<<20); !bytes.Equal(got, want) {
-		t.Fatal("refilled log differs")
+	if !bytes.Equal(readAll(t, l, 1<<20), readAll(t, leader, 1<<20)) {
+		t.Fatal("the refilled log differs")
 	}
 	entries, err := m.ReadDir("/data/t-0")
 	if err != nil {
@@ -77,7 +76,7 @@ func refill(t tb, l, leader *Log) {
 	}
 }
 
-func TestCrashAtEachStepOfAQuarantineLeavesItKnownAndRepairable(t *testing.T) {
+func TestCrashAtEachStepOfADiscardLeavesItKnownAndRepairable(t *testing.T) {
 	whole, segments := filled(t)
 	leader, _ := mustOpen(t, whole, small)
 	want := readAll(t, leader, 1<<20)
@@ -104,7 +103,7 @@ func TestCrashAtEachStepOfAQuarantineLeavesItKnownAndRepairable(t *testing.T) {
 			}
 			scrubAll(t, l)
 			left = step
-			_, err = l.Quarantine()
+			err = discardCorrupt(l)
 			done := err == nil
 			if !done && !errors.Is(err, power) {
 				t.Fatal(err)
@@ -120,11 +119,11 @@ func TestCrashAtEachStepOfAQuarantineLeavesItKnownAndRepairable(t *testing.T) {
 				cfg.RecoveryPoint = w.point
 			}
 			l, _ = mustOpen(t, m, cfg)
-			if _, err := l.Quarantine(); err != nil {
+			if err := discardCorrupt(l); err != nil {
 				t.Fatal(err)
 			}
 			refill(t, l, leader)
-			if _, err := l.EndRefill(); err != nil {
+			if err := l.EndRefill(); err != nil {
 				t.Fatal(err)
 			}
 			if got := readAll(t, l, 1<<20); !bytes.Equal(got, want) {
@@ -137,7 +136,7 @@ func TestCrashAtEachStepOfAQuarantineLeavesItKnownAndRepairable(t *testing.T) {
 	}
 }
 
-func TestQuarantineNeverEndsTheLogBelowItsStart(t *testing.T) {
+func TestDiscardNeverEndsTheLogBelowItsStart(t *testing.T) {
 	m, segments := filled(t)
 	patch(t, m, logfile.Name(segments[2], logSuffix), flipAt(100))
 	l, _ := mustOpen(t, m, flushedSmall())
@@ -146,7 +145,7 @@ func TestQuarantineNeverEndsTheLogBelowItsStart(t *testing.T) {
 		t.Fatal(err)
 	}
 	scrubAll(t, l)
-	if _, err := l.Quarantine(); err != nil {
+	if err := discardCorrupt(l); err != nil {
 		t.Fatal(err)
 	}
 	if l.EndOffset() < l.StartOffset() || l.StartOffset() != start {
@@ -180,8 +179,8 @@ func TestEveryKindOfCorruptionIsGoneAfterReReplication(t *testing.T) {
 				if err := errors.Join(l.SetStartOffset(start), leader.SetStartOffset(start)); err != nil {
 					t.Fatal(err)
 				}
-				if _, err := l.Quarantine(); err != nil || l.StartOffset() != start || l.EndOffset() < start {
-					t.Fatalf("holds %d to %d after the quarantine: %v", l.StartOffset(), l.EndOffset(), err)
+				if err := discardCorrupt(l); err != nil || l.StartOffset() != start || l.EndOffset() < start {
+					t.Fatalf("holds %d to %d after the discard: %v", l.StartOffset(), l.EndOffset(), err)
 				}
 				refill(t, l, leader)
 				if scrubAll(t, l); l.Damaged() || !bytes.Equal(readAll(t, l, 1<<20), readAll(t, leader, 1<<20)) {
