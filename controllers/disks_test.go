@@ -143,7 +143,7 @@ var _ = Describe("A disk that fails", func() {
 
 		It("is told of with the offsets and what goes on, and so is the refill", func(ctx SpecContext) {
 			damage(2, 0, 1)
-			const text = "the replica on broker 2 is corrupt (offsets 120 to 479): re-replicating from leader 0"
+			const text = "the replica on broker 2 is corrupt (offsets 120 to 479): copying the records from another replica or the bucket"
 			Expect(f.eventuallyPartition(ctx, "orders", hwv1alpha1.PartitionIntact, metav1.ConditionFalse, hwv1alpha1.ReasonReplicaDamaged).Message).To(Equal(text))
 			Expect(ofPartition(ctx, hwv1alpha1.EventReplicaDamaged)()).To(ConsistOf(text))
 			f.eventuallyPartition(ctx, "orders", hwv1alpha1.PartitionInSync, metav1.ConditionFalse, hwv1alpha1.ReasonReplicaDamaged)
@@ -160,6 +160,19 @@ var _ = Describe("A disk that fails", func() {
 			Expect(ofPartition(ctx, hwv1alpha1.EventReplicaRefilled)()).To(ConsistOf("the replica on broker 2 is repaired: its corrupt records were re-replicated"))
 			Expect(ofPartition(ctx, hwv1alpha1.EventReplicaDamaged)()).To(HaveLen(1))
 			Eventually(counted(ctx)).Should(BeZero())
+		})
+
+		It("names the offsets that every replica has lost", func(ctx SpecContext) {
+			f.cluster.Directory("orders", 0, 0, ident.LostDirectory)
+			f.cluster.Fact(0, "orders", nodeapi.Fact{Kind: nodeapi.ReplicaDamaged, From: 100, To: 900})
+			f.eventuallyPartition(ctx, "orders", hwv1alpha1.PartitionIntact, metav1.ConditionFalse, hwv1alpha1.ReasonReplicaDamaged)
+			f.cluster.Fact(0, "orders", nodeapi.Fact{
+				Kind: nodeapi.ReplicaDamaged, From: 100, To: 900, Lost: []nodeapi.OffsetRange{{From: 120, To: 130}, {From: 700, To: 701}},
+			})
+			Eventually(ofPartition(ctx, hwv1alpha1.EventReplicaDamaged)).Should(ContainElement(HavePrefix("offsets 120 to 129, 700 to 700 are lost: ")))
+			condition := f.eventuallyPartition(ctx, "orders", hwv1alpha1.PartitionIntact, metav1.ConditionFalse, hwv1alpha1.ReasonReplicaDamaged)
+			Expect(condition.Message).To(And(HavePrefix("offsets 120 to 129, 700 to 700 are lost: "), ContainSubstring("below offset 701")))
+			Expect(replica(ctx, 0)().Damage.Lost).To(HaveLen(2))
 		})
 
 		It("is told of without offsets when the node can't tell them, and with them when it can", func(ctx SpecContext) {

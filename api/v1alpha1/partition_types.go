@@ -214,7 +214,7 @@ type ReplicaStatus struct {
 	// +optional
 	LagMillis *int64 `json:"lagMillis,omitempty"`
 
-	// damage is set from when the broker reports corrupt records in this replica until they are re-replicated.
+	// damage is set from when the broker reports corrupt records in this replica until they are repaired.
 	// +optional
 	Damage *ReplicaDamage `json:"damage,omitempty"`
 
@@ -285,6 +285,24 @@ type ReplicaDamage struct {
 	// toOffset is the exclusive end of the corrupt range. The range may also contain readable records.
 	// +optional
 	ToOffset *int64 `json:"toOffset,omitempty"`
+
+	// lost lists the corrupt offsets that no other replica and no bucket has either. Only the leader reports them, once
+	// all have responded. If there are more than 32 ranges, the last one covers the rest.
+	// +optional
+	// +listType=atomic
+	// +kubebuilder:validation:MaxItems=32
+	Lost []OffsetRange `json:"lost,omitempty"`
+}
+
+// OffsetRange is a range of a partition's offsets.
+type OffsetRange struct {
+	// fromOffset is the first offset.
+	// +required
+	FromOffset int64 `json:"fromOffset"`
+
+	// toOffset is the exclusive end.
+	// +required
+	ToOffset int64 `json:"toOffset"`
 }
 
 // DeletionStatus identifies a removed replica whose data may still be on the broker's disk.

@@ -11,6 +11,7 @@ import (
 	"github.com/highwater-io/highwater/controllers/report"
 	"github.com/highwater-io/highwater/pkg/ident"
 	"github.com/highwater-io/highwater/pkg/metadata"
+	"github.com/highwater-io/highwater/pkg/nodeapi"
 )
 
 // isDamaged says what is committed: a node names the reserved LOST directory for a replica whose log is damaged.
@@ -32,6 +33,13 @@ func damageOf(f facts, partition *metadata.Partition, id ident.NodeID, before *h
 	if fact, told := f.told.Damage(f.key(), id); told && fact.To > fact.From {
 		from, to := int64(fact.From), int64(fact.To)
 		damage.FromOffset, damage.ToOffset = &from, &to
+		damage.Lost = nil
+		for _, lost := range nodeapi.LimitRanges(fact.Lost) {
+			damage.Lost = append(damage.Lost, hwv1alpha1.OffsetRange{FromOffset: int64(lost.From), ToOffset: int64(lost.To)})
+		}
+	}
+	if partition.Leader != id { // Another leader may have found a copy.
+		damage.Lost = nil
 	}
 	return damage
 }
@@ -51,21 +59,27 @@ func setIntact(c *report.Conditions, replicas []hwv1alpha1.ReplicaStatus, leader
 	c.Set(hwv1alpha1.PartitionIntact, metav1.ConditionFalse, hwv1alpha1.ReasonReplicaDamaged, strings.Join(texts, "; "))
 }
 
-// damageText says what is damaged and what goes on.
+// damageText describes a corrupt replica and its repair.
 func damageText(replica *hwv1alpha1.ReplicaStatus, leader int32) string {
+	d := replica.Damage
+	if len(d.Lost) > 0 {
+		var ranges []string
+		for _, lost := range d.Lost {
+			ranges = append(ranges, fmt.Sprintf("%d to %d", lost.FromOffset, lost.ToOffset-1))
+		}
+		return fmt.Sprintf("offsets %s are lost: they are corrupt on leader %d, and no other replica or bucket has them; "+
+			"the other records are readable; delete the records below offset %d with DeleteRecords, or wait for retention",
+			strings.Join(ranges, ", "), replica.ID, d.Lost[len(d.Lost)-1].ToOffset)
+	}
 	text := fmt.Sprintf("the replica on broker %d is corrupt", replica.ID)
-	if d := replica.Damage; d.FromOffset != nil && d.ToOffset != nil {
+	if d.FromOffset != nil && d.ToOffset != nil {
 		text += fmt.Sprintf(" (offsets %d to %d)", *d.FromOffset, *d.ToOffset-1)
 	}
-	switch {
-	case leader == replica.ID:
-		// The controller leaves it in the ISR only while no whole replica is in it.
-		return text + ": no intact replica is in sync, so it remains leader and serves its intact records; restore another replica's broker to repair it"
-	case leader < 0:
-		return text + ": waiting for a leader to re-replicate from"
-	default:
-		return text + fmt.Sprintf(": re-replicating from leader %d", leader)
+	text += ": copying the records from another replica or the bucket"
+	if leader == replica.ID { // The controller leaves it in the ISR only while no intact replica is in it.
+		text += "; it remains leader because no intact replica is in sync, so restore any replica's broker that is down"
 	}
+	return text
 }
 
 // damageEvents tell of replicas that were found damaged, and of those that are whole again.
@@ -80,6 +94,8 @@ func damageEvents(before, after *hwv1alpha1.PartitionStatus, refilled func(id in
 		switch {
 		case is.Damage != nil && was == nil:
 			add(hwv1alpha1.EventReplicaDamaged, true, key, "%s", damageText(is, *after.Leader))
+		case is.Damage != nil && len(is.Damage.Lost) > 0 && len(was.Lost) == 0:
+			add(hwv1alpha1.EventReplicaDamaged, true, key+"/lost", "%s", damageText(is, *after.Leader))
 		case is.Damage == nil && was != nil && refilled(is.ID):
 			add(hwv1alpha1.EventReplicaRefilled, false, key, "the replica on broker %d is repaired: its corrupt records were re-replicated", is.ID)
 		}

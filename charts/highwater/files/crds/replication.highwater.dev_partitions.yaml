@@ -684,7 +684,7 @@ spec:
                   properties:
                     damage:
                       description: damage is set from when the broker reports corrupt
-                        records in this replica until they are re-replicated.
+                        records in this replica until they are repaired.
                       properties:
                         fromOffset:
                           description: fromOffset is the first unreadable offset.
@@ -692,6 +692,28 @@ spec:
                             report.
                           format: int64
                           type: integer
+                        lost:
+                          description: |-
+                            lost lists the corrupt offsets that no other replica and no bucket has either. Only the leader reports them, once
+                            all have responded. If there are more than 32 ranges, the last one covers the rest.
+                          items:
+                            description: OffsetRange is a range of a partition's offsets.
+                            properties:
+                              fromOffset:
+                                description: fromOffset is the first offset.
+                                format: int64
+                                type: integer
+                              toOffset:
+                                description: toOffset is the exclusive end.
+                                format: int64
+                                type: integer
+                            required:
+                            - fromOffset
+                            - toOffset
+                            type: object
+                          maxItems: 32
+                          type: array
+                          x-kubernetes-list-type: atomic
                         since:
                           description: since is when the operator observed the corruption.
                           format: date-time
