@@ -86,7 +86,8 @@ func (n *Node) openBroker() (*broker, error) {
 	b.api = kafkaapi.NewBroker(kafkaapi.BrokerOptions{
 		Config: cfg, Logger: n.logger, Clock: n.clock, Memory: n.memory, Metrics: n.metrics.api,
 		Controller: n.controllers, Replicas: manager, Followers: manager, Unreachable: unreachable, Epoch: session.Epoch,
-		Groups: b.groups, Transactions: b.transactions, Settings: n.settings, MultiTenant: n.multiTenant(), Remote: remote,
+		ReachesQuorum: session.ReachesQuorum,
+		Groups:        b.groups, Transactions: b.transactions, Settings: n.settings, MultiTenant: n.multiTenant(), Remote: remote,
 		Relay: b.relay, Meter: b.meter, Access: n.accessPolicy(), Queues: b.queues, LogBounds: func(req *wire.Request, g group.Summary) coordinator.BoundsFunc {
 			return coordinator.LogBounds(req.Context(), b.leaders.Request, manager.Image(), g)
 		},

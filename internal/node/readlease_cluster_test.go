@@ -7,6 +7,7 @@ import (
 	"io"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -82,6 +83,8 @@ type watchedConsumer struct {
 
 // consumersAtFollower returns consumers of each kind that read from broker 1.
 func (c *cuttableCluster) consumersAtFollower() (consumers []watchedConsumer) {
+	// franz-go's default interval between refreshes. With this seed, its retries cannot miss the healthy broker.
+	common := []kgo.Opt{kgo.MetadataMinAge(5 * time.Second), kgo.SeedBrokers(c.nodes[2].config.AdvertisedExternal), kgo.ConsumeTopics("orders")}
 	for name, opts := range map[string][]kgo.Opt{
 		"client.rack":       {kgo.Rack("rack-1"), kgo.FetchMaxWait(time.Minute)},
 		"without a session": {kgo.Rack("rack-1"), kgo.FetchMaxWait(500 * time.Millisecond), kgo.DisableFetchSessions()},
@@ -90,7 +93,7 @@ func (c *cuttableCluster) consumersAtFollower() (consumers []watchedConsumer) {
 		},
 	} {
 		w := watchedConsumer{name, &fetchedFrom{bytes: map[int32]int{}}, make(chan int64, 1<<16)}
-		client := c.client(append(opts, kgo.ConsumeTopics("orders"), kgo.WithHooks(w.from))...)
+		client := c.client(slices.Concat(common, opts, []kgo.Opt{kgo.WithHooks(w.from)})...)
 		go func() {
 			for ctx := c.t.Context(); ctx.Err() == nil; {
 				client.PollFetches(ctx).EachRecord(func(r *kgo.Record) { w.offsets <- r.Offset })

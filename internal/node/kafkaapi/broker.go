@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"log/slog"
+	"sync/atomic"
 
 	"github.com/prometheus/client_golang/prometheus"
 	"github.com/twmb/franz-go/pkg/kerr"
@@ -81,6 +82,8 @@ type BrokerOptions struct {
 	MultiTenant bool
 	// Epoch returns the broker epoch, or -1 before registration.
 	Epoch func() int64
+	// ReachesQuorum reports whether the broker's last heartbeat succeeded.
+	ReachesQuorum func() bool
 }
 
 // Broker connects the handlers of the INTERNAL and EXTERNAL listeners to the node. It serves no request itself, and no
@@ -112,15 +115,16 @@ type Broker struct {
 // NewBroker returns the handlers of a broker. They are served through a Router.
 func NewBroker(o BrokerOptions) *Broker {
 	var (
-		cfg         = o.Config
-		image       = o.Replicas.Image
-		tenancy     = tenancy{multiTenant: o.MultiTenant}
-		settings    = cmp.Or(o.Settings, config.NewLive(config.Settings{}))
-		quotas      = quota.NewLimiter(o.Clock.Now, o.Logger)
-		producerIDs = newProducerIDs(cfg.ClusterID, cfg.NodeID, o.Epoch, o.Controller)
-		zones       = newZoneDirectory(cfg.Rack, o.Clock.Now)
-		confirmer   = newLeaderConfirmer(o)
-		priority    = new(producerPriority)
+		cfg            = o.Config
+		image          = o.Replicas.Image
+		tenancy        = tenancy{multiTenant: o.MultiTenant}
+		settings       = cmp.Or(o.Settings, config.NewLive(config.Settings{}))
+		quotas         = quota.NewLimiter(o.Clock.Now, o.Logger)
+		producerIDs    = newProducerIDs(cfg.ClusterID, cfg.NodeID, o.Epoch, o.Controller)
+		zones          = newZoneDirectory(cfg.Rack, o.Clock.Now)
+		confirmer      = newLeaderConfirmer(o)
+		priority       = new(producerPriority)
+		readAsFollower = new(atomic.Bool)
 	)
 	return &Broker{
 		produce: &produceHandler{
@@ -130,13 +134,13 @@ func NewBroker(o BrokerOptions) *Broker {
 		fetch: &fetchHandler{
 			replicas: o.Replicas, followers: o.Followers, remote: o.Remote, confirmer: confirmer, clock: o.Clock,
 			tenancy: tenancy, memory: o.Memory, quotas: quotas, metrics: o.Metrics, zones: zones,
-			self: cfg.NodeID, sessions: newFetchSessions(o.Clock), producers: priority, relay: o.Relay,
+			self: cfg.NodeID, sessions: newFetchSessions(o.Clock), producers: priority, relay: o.Relay, readAsFollower: readAsFollower,
 		},
 		offsets: &offsetHandler{replicas: o.Replicas, confirmer: confirmer, clock: o.Clock, tenancy: tenancy},
 		logs:    &logHandler{replicas: o.Replicas, clock: o.Clock, metrics: o.Metrics},
 		metadata: &metadataHandler{
-			clusterID: cfg.ClusterID, nodeID: cfg.NodeID, image: image, unreachable: o.Unreachable,
-			settings: settings, creator: newTopicCreator(o),
+			clusterID: cfg.ClusterID, nodeID: cfg.NodeID, image: image, unreachable: o.Unreachable, reachesQuorum: o.ReachesQuorum,
+			readAsFollower: readAsFollower, settings: settings, creator: newTopicCreator(o),
 			queries: &queryHandler{
 				clusterID: cfg.ClusterID, replicas: o.Replicas, image: image, meter: o.Meter, policy: o.Access,
 				groups: o.Groups, topicDefaults: cfg.TopicDefaults, confirmer: confirmer, windows: o.Queues, zones: zones,

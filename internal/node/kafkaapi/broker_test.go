@@ -57,6 +57,7 @@ func newTestBrokerOn(t testing.TB, fsys vfs.FS, changes ...func(*BrokerOptions))
 	o := BrokerOptions{
 		Config: cfg, Logger: logger, Clock: loop.NewClock(), Memory: membudget.New(0), Metrics: NewMetrics(registry),
 		Controller: ctrlclient.New(ctrlclient.NewPool(dialer), cfg.Timing.RequestTimeout), Unreachable: NewUnreachableLeaders(cfg.Timing), Epoch: unregistered{}.Epoch,
+		ReachesQuorum: func() bool { return true },
 	}
 	manager, err := replicas.Open(replicas.Options{
 		Config: cfg, Logger: logger, Clock: o.Clock, Dir: dir, Incarnation: nodetest.Incarnation, Dialer: dialer,

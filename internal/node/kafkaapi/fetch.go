@@ -51,7 +51,7 @@ type fetchHandler struct {
 	// aclChanges counts the changes of ACLs. After one, a session authorizes its idle partitions again.
 	aclChanges atomic.Uint64
 	// readAsFollower is set once a consumer has read from a follower replica (KIP-392).
-	readAsFollower atomic.Bool
+	readAsFollower *atomic.Bool
 }
 
 // fetchOp is one Fetch request of a follower or a consumer. An evaluation reads the partitions that have changed. If

@@ -3,6 +3,7 @@ package kafkaapi
 import (
 	"cmp"
 	"slices"
+	"sync/atomic"
 
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
@@ -16,11 +17,13 @@ import (
 
 // metadataHandler describes the cluster from the committed metadata: Metadata, DescribeCluster and DescribeTopicPartitions.
 type metadataHandler struct {
-	queries     *queryHandler
-	clusterID   ident.UUID
-	nodeID      ident.NodeID
-	image       func() *metadata.Image
-	unreachable *UnreachableLeaders
+	queries        *queryHandler
+	clusterID      ident.UUID
+	nodeID         ident.NodeID
+	image          func() *metadata.Image
+	unreachable    *UnreachableLeaders
+	reachesQuorum  func() bool
+	readAsFollower *atomic.Bool // see fetchHandler
 
 	// For automatic topic creation.
 	settings *config.Live

@@ -12,6 +12,7 @@ import (
 	"github.com/highwater-io/highwater/internal/wire"
 	"github.com/highwater-io/highwater/pkg/ident"
 	"github.com/highwater-io/highwater/pkg/metadata"
+	"github.com/highwater-io/highwater/pkg/replication"
 )
 
 // UnreachableLeaders tracks the leaders that this broker's replica fetchers cannot reach. A Metadata response that
@@ -72,8 +73,9 @@ func (m *UnreachableLeaders) notify() {
 	m.changed = make(chan struct{})
 }
 
-// wait returns the longest delay of a response from this image, or 0, and a channel that is closed if that may change.
-func (m *UnreachableLeaders) wait(image *metadata.Image, body *kmsg.MetadataRequest) (atMost time.Duration, changed <-chan struct{}) {
+// wait returns the time until every unreachable leader in a response from this image has been so for limit, or 0, and a channel
+// that is closed if that may change.
+func (m *UnreachableLeaders) wait(image *metadata.Image, body *kmsg.MetadataRequest, limit time.Duration) (atMost time.Duration, changed <-chan struct{}) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	if len(m.since) == 0 {
@@ -86,34 +88,51 @@ func (m *UnreachableLeaders) wait(image *metadata.Image, body *kmsg.MetadataRequ
 		}
 		for _, p := range topic.Partitions() {
 			if since, missed := m.since[p.Leader]; missed {
-				atMost = max(atMost, m.limit-time.Since(since))
+				atMost = max(atMost, limit-time.Since(since))
 			}
 		}
 	}
 	return atMost, m.changed
 }
 
+// doubtFor covers the time in which the consumers that a follower has sent back look for the leader. It is limited, because an
+// isolated broker cannot tell whether the quorum is lost, and clients must then get their metadata from it.
+const doubtFor = 2 * replication.ReadLeaseDuration
+
+var errDoubtfulMetadata = errors.New("this broker reaches neither a requested partition's leader nor the quorum; the client will query another broker")
+
 // handle serves Metadata. It delays the response while a requested partition's leader is unreachable.
 func (h *metadataHandler) handle(req *wire.Request) {
 	body := req.Body.(*kmsg.MetadataRequest)
 	body.Topics = distinctTopics(body.Topics)
 	// Responses are sent in order, and records of healthy partitions must not wait behind this one.
-	if atMost, _ := h.unreachable.wait(h.image(), body); atMost <= 0 || req.BesideRecords {
+	if atMost, _ := h.unreachable.wait(h.image(), body, h.unreachable.limit); atMost <= 0 && !h.doubts(body) || req.BesideRecords {
 		h.describeTopics(req)
 		return
 	}
 	restore := req.ResetOnClose()
 	go func() {
 		h.awaitLeaders(req.Context(), body)
+		if h.doubts(body) {
+			req.Fail(errDoubtfulMetadata)
+			return
+		}
 		restore()
 		h.describeTopics(req)
 	}()
 }
 
+// doubts reports whether a response may name a former leader to the consumers that this broker has just sent back. franz-go would
+// keep that for 5 s, whereas it repeats a failed request at another broker immediately.
+func (h *metadataHandler) doubts(body *kmsg.MetadataRequest) bool {
+	remaining, _ := h.unreachable.wait(h.image(), body, doubtFor)
+	return remaining > 0 && h.readAsFollower.Load() && !h.reachesQuorum()
+}
+
 // awaitLeaders blocks until a Metadata response need no longer be delayed, or ctx ends.
 func (h *metadataHandler) awaitLeaders(ctx context.Context, body *kmsg.MetadataRequest) {
 	for ctx.Err() == nil {
-		atMost, changed := h.unreachable.wait(h.image(), body)
+		atMost, changed := h.unreachable.wait(h.image(), body, h.unreachable.limit)
 		if atMost <= 0 {
 			return
 		}

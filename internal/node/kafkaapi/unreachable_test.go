@@ -119,6 +119,29 @@ func TestMetadataDoesNotWaitWhereRecordsWouldWaitBehindIt(t *testing.T) {
 	})
 }
 
+func TestAnIsolatedFollowerWithholdsMetadataOnlyWhileItsConsumersLookForTheLeader(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		b := heldBroker(t)
+		expect := func(when, topic string, want bool) {
+			t.Helper()
+			if got := b.metadata.doubts(&kmsg.MetadataRequest{Topics: []kmsg.MetadataRequestTopic{{Topic: &topic}}}); got != want {
+				t.Errorf("%s, it withholds topic %s: %t", when, topic, got)
+			}
+		}
+		b.options.Unreachable.FetchFailed(2, io.EOF)
+		b.fetch.readAsFollower.Store(true)
+		expect("with the quorum", "theirs", false)
+		b.metadata.reachesQuorum = func() bool { return false }
+		expect("isolated", "theirs", true)
+		expect("isolated", "own", false)
+		b.fetch.readAsFollower.Store(false)
+		expect("without follower reads", "theirs", false)
+		b.fetch.readAsFollower.Store(true)
+		virtualtime.Sleep(doubtFor)
+		expect("later", "theirs", false)
+	})
+}
+
 func TestMetadataDescribesATopicOnceHoweverOftenItIsNamed(t *testing.T) {
 	b := heldBroker(t)
 	req := &kmsg.MetadataRequest{Version: 12}

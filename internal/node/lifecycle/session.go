@@ -121,6 +121,13 @@ func (l *Session) Fenced() bool {
 	return l.fenced
 }
 
+// ReachesQuorum reports whether the last heartbeat or registration succeeded.
+func (l *Session) ReachesQuorum() bool {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	return l.lastError == nil
+}
+
 // Epoch returns the broker epoch, or -1 while the broker is not registered.
 func (l *Session) Epoch() int64 {
 	l.mu.Lock()
