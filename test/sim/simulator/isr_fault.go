@@ -169,6 +169,9 @@ func (s *isrSim) retention(d Dice, n *isrNode) {
 	}
 	segments, _, err := r.part.Maintenance().DeleteOldSegments(n.now(), 1, log.Limits{Ms: -1, Bytes: 1024})
 	p.check.decide(r.part.Log().StartOffset())
+	if err != nil { // The disk may hold a decision that the log in memory has not applied.
+		p.check.decide(r.part.HighWatermark())
+	}
 	if err == nil && segments > 0 {
 		s.counts.Retentions++
 		s.w.Trace("node %d drops %d segments of partition %d, its log starts at %d", n.id, segments, p.index, r.part.Log().StartOffset())
