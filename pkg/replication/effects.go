@@ -97,7 +97,7 @@ type ReadResult struct {
 	LeaderOnly bool
 	// ReadReplica is set if the fetching follower serves consumers, and so needs each new high watermark without delay.
 	ReadReplica bool
-	// Superseded is set if the follower has fetched at a lower offset since this fetch was first evaluated. Respond
+	// Superseded is set if an older fetch of the follower has arrived since this one was first evaluated. Respond
 	// without delay, so that the follower reports its position again.
 	Superseded bool
 	// Uploaded is Replica.Uploaded, for a follower.

@@ -62,7 +62,7 @@ func (l *leader) serveFollower(now ident.Instant, f Fetch, result *ReadResult, o
 		return
 	case f.Again:
 		result.From, result.Below = l.log.unsentRange(f)
-		result.Superseded = p.logEnd < f.Offset
+		result.Superseded = p.olderThan(f)
 	default:
 		result.From, result.Below = l.log.unsentRange(f)
 		l.recordProgress(now, f, p, out)
@@ -96,9 +96,10 @@ func (l *leader) checkFollower(f Fetch, p *progress) Code {
 
 // recordProgress applies a follower's acknowledgement, which can expand the ISR and commit records.
 func (l *leader) recordProgress(now ident.Instant, f Fetch, p *progress, out *Effects) {
-	// If the follower has a delayed fetch at a higher offset, it has either truncated or sent this fetch earlier, in
-	// another session. Completing the delayed fetch makes it report its position again.
-	l.wake(now, out, func(d delayedFetch) bool { return d.replica == f.Replica && d.offset > f.Offset })
+	// If the follower has a delayed fetch that is ahead of this one, it has either truncated or sent this fetch earlier,
+	// in another session. Completing the delayed fetch makes it report its position again.
+	late := p.newerThan(f)
+	l.wake(now, out, func(d delayedFetch) bool { return d.replica == f.Replica && (late || d.offset > f.Offset) })
 
 	p.recordFetch(now, f, l.log.EndOffset())
 	l.completeDeletions(now, out)

@@ -70,7 +70,7 @@ func (p *progress) recordFetch(now ident.Instant, fetch Fetch, leaderEnd ident.O
 	}
 	p.brokerEpoch = fetch.BrokerEpoch
 	p.logEnd = fetch.Offset
-	p.logStart = fetch.LogStart - max(fetch.LogStartPending, 0)
+	p.logStart = fetch.durableLogStart()
 	p.session = sessionFetch{}
 
 	// A pipelined follower fetches several times before it can acknowledge its target, so the target stays while the
@@ -81,6 +81,17 @@ func (p *progress) recordFetch(now ident.Instant, fetch Fetch, leaderEnd ident.O
 	p.target = max(p.target, leaderEnd)
 	p.targetTime = now
 }
+
+// olderThan reports whether a fetch is ahead of the last recorded one in any respect, and newerThan whether it is behind.
+func (p *progress) olderThan(f Fetch) bool {
+	return p.logEnd < f.Offset || p.logStart < f.durableLogStart() || p.brokerEpoch < f.BrokerEpoch
+}
+
+func (p *progress) newerThan(f Fetch) bool {
+	return p.logEnd > f.Offset || p.logStart > f.durableLogStart() || p.brokerEpoch > f.BrokerEpoch
+}
+
+func (f Fetch) durableLogStart() ident.Offset { return f.LogStart - max(f.LogStartPending, 0) }
 
 // caughtUp reports whether the follower was caught up within lagTimeMax. A follower at the leader's log end is caught
 // up however long ago it fetched (KAFKA-7152).

@@ -431,6 +431,33 @@ func TestStaleDelayedFetchIsNotRepeatedImplicitly(t *testing.T) {
 	}
 }
 
+// Otherwise the leader keeps the old values for as long as the partition is idle, and the follower cannot join the ISR.
+func TestOvertakenFetchMakesTheFollowerReportAgain(t *testing.T) {
+	current := Fetch{Token: 9, Replica: 2, LeaderEpoch: 5, LastFetchedEpoch: -1, Offset: 5, LogStart: 2, BrokerEpoch: 102}
+	for what, age := range map[string]func(*Fetch){
+		"offset":       func(f *Fetch) { f.Offset-- },
+		"log start":    func(f *Fetch) { f.LogStart-- },
+		"broker epoch": func(f *Fetch) { f.BrokerEpoch = unknownBrokerEpoch },
+	} {
+		b := newBench(Config{})
+		b.lead(1, 1, 2)
+		b.produce(1, 1, 5)
+		b.step(current)
+		b.step(DelayFetch{Fetch: current, Seen: 5, Reader: &sessionBench{}})
+		overtaken := current
+		overtaken.Token++
+		age(&overtaken)
+		if b.step(overtaken); !slices.Contains(b.out.Wake, current.Token) {
+			t.Errorf("an older %s leaves the current fetch delayed", what)
+		}
+		again := current
+		again.Again = true
+		if b.step(again); !b.out.ReadResults[0].Superseded {
+			t.Errorf("an older %s does not supersede the current fetch", what)
+		}
+	}
+}
+
 func TestSessionEpochsWrapAround(t *testing.T) {
 	for e, want := range map[int32]int32{-1: -1, 0: 1, 1: 2, 1<<31 - 1: 1} {
 		if got := NextSessionEpoch(e); got != want {

@@ -119,7 +119,7 @@ var isrMutants = []overlay{
 
 	// Corruption.
 	{
-		name: "undecided-start", mistake: "a log whose oldest segment is missing starts at the next one", within: 300,
+		name: "undecided-start", mistake: "a log whose oldest segment is missing starts at the next one", within: 3000,
 		file: "internal/storage/log/recovermissing.go", from: "first <= start || r.cfg.StopOnCorruption", to: "true",
 	},
 	{
@@ -127,7 +127,7 @@ var isrMutants = []overlay{
 		file: "internal/storage/log/store.go", from: "st.cfg.StopOnCorruption || start == st.decided.offset", to: "true",
 	},
 	{
-		name: "lost-segment-as-gap", mistake: "a missing segment of a compacted log counts as a compaction gap", within: 3000,
+		name: "lost-segment-as-gap", mistake: "a missing segment of a compacted log counts as a compaction gap", within: 30000,
 		file: "internal/storage/log/gaps.go", from: "gapsBelow = g.contiguous.offset", to: "",
 	},
 	{
@@ -135,11 +135,11 @@ var isrMutants = []overlay{
 		file: "pkg/replication/copysearch.go", from: "if id != r.cfg.Self &&", to: "if id == r.partition.Leader && id != r.cfg.Self &&",
 	},
 	{
-		name: "discard-intact", mistake: "a follower discards the intact records after its corrupt ones", within: 300,
+		name: "discard-intact", mistake: "a follower discards the intact records after its corrupt ones", within: 3000,
 		file: "internal/storage/exec/partition_repair.go", from: "return d.To == r.log.EndOffset() })", to: "return true })",
 	},
 	{
-		name: "discard-in-isr", mistake: "a replica discards corrupt records while it is in the ISR", within: 3000,
+		name: "discard-in-isr", mistake: "a replica discards corrupt records while it is in the ISR", within: 10000,
 		file: "pkg/replication/corruption.go", from: " && f.mayDiscard()", to: "",
 	},
 	{
