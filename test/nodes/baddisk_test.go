@@ -231,6 +231,11 @@ func TestPartitionDirectoryOfALaterVersionIsRefusedAndNotTouched(t *testing.T) {
 	n.createTopic("orders", nil)
 	n.produce("orders", 0, 5)
 	n.kill()
+	// A directory that this release has opened has the id in a file name too, which would show the version to be corrupt.
+	marks, _ := filepath.Glob(n.path("data/orders-0/topic-*"))
+	if err := os.Remove(marks[0]); err != nil {
+		t.Fatal(err)
+	}
 	n.edit(n.path("data/orders-0/partition.metadata"), func(b []byte) []byte {
 		return bytes.Replace(b, []byte("version: 0"), []byte("version: 1"), 1)
 	})

@@ -96,6 +96,8 @@ func (l *logOpener) openReplica(o *opening, progress func(bytes int64) error) (*
 	if err != nil {
 		return nil, err
 	}
+	// This follows the opening, which is faster in an empty directory. A failure takes the data directory offline.
+	_ = logdir.MarkTopic(l.env.Dir, o.dir, o.id.Topic)
 	if recovery.Repaired() {
 		for _, repair := range recovery.Repairs {
 			l.env.Logger.Warn("log recovery made a repair", "topic", o.topic, "index", o.id.Index, "repair", repair)
@@ -122,16 +124,20 @@ func (l *logOpener) restartUnclean(finding string, attributes ...any) {
 	l.stop(logdir.ErrReopen)
 }
 
-// claimDirectory ensures that a partition's directory belongs to this topic, and reports whether it had to write
-// partition.metadata. It drops the checkpoints of an earlier topic with the same name, which may have been deleted
+// claimDirectory ensures that a partition's directory belongs to this topic, and reports whether it had to create,
+// attach or adopt it. It drops the checkpoints of an earlier topic with the same name, which may have been deleted
 // while the broker was down. If the directory is missing although the checkpoints show records, the log counts as
 // corrupt up to there, because an empty one would count as intact. After an undone deletion, it attaches the kept directory.
 func (l *logOpener) claimDirectory(o *opening) (claimed bool, err error) {
 	dir := o.dir
-	found, err := log.ReadPartitionMetadata(l.env.Dir, dir)
+	found, err := logdir.TopicOf(l.env.Dir, dir)
 	switch {
 	case err == nil && found == o.id.Topic:
-		return false, nil
+		if stored, err := log.ReadPartitionMetadata(l.env.Dir, dir); err == nil && stored == found {
+			return false, nil
+		}
+		l.env.Logger.Warn("rewriting a missing or corrupt "+log.PartitionMetadataFile, "topic", o.topic, "index", o.id.Index, "dir", dir)
+		return false, log.WritePartitionMetadata(l.env.Dir, dir, found)
 	case err == nil:
 		l.checkpoints.Remove(o.topic, o.id.Index)
 		if err := l.checkpoints.SyncRemoval(o.topic, o.id.Index); err != nil {
@@ -169,7 +175,7 @@ func (l *logOpener) claimDirectory(o *opening) (claimed bool, err error) {
 	return true, l.dataDir.do(func() error { return l.env.Dir.SyncDir(l.env.Config.DataDir) })
 }
 
-// noteMissingDirectory handles a directory that is missing or has no valid partition.metadata. Removing a replica drops
+// noteMissingDirectory handles a directory that is missing or has no topic id. Removing a replica drops
 // its checkpoints, so any that remain belong to this one. The raised recovery point must be durable before a new
 // directory hides the loss.
 func (l *logOpener) noteMissingDirectory(o *opening) error {

@@ -175,9 +175,7 @@ func TestLogThatWasNotOpenAtTheCleanStopIsRecovered(t *testing.T) {
 	}
 	// The partition is no longer assigned to the node when it returns. Its log is neither opened nor deleted, because
 	// its directory does not identify its topic.
-	if err := fsys.Remove(filepath.Join(nodetest.DataDir, "orders-0", log.PartitionMetadataFile)); err != nil {
-		t.Fatal(err)
-	}
+	removeTopicID(t, fsys)
 	b := newTestBroker(t, fsys)
 	b.Register()
 	stop(b)

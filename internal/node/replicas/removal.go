@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"path/filepath"
 
+	"github.com/highwater-io/highwater/internal/node/logdir"
 	"github.com/highwater-io/highwater/internal/node/replicas/removal"
 	"github.com/highwater-io/highwater/internal/storage/log"
 	"github.com/highwater-io/highwater/internal/storage/vfs"
@@ -75,7 +76,7 @@ func (a *applier) removeUnopened(image *metadata.Image, topic string, id ident.T
 	if _, exists := image.TopicByID(id.Topic); exists {
 		reason = removal.Reassigned
 	}
-	if found, err := log.ReadPartitionMetadata(a.env.Dir, dir); err != nil || found != id.Topic {
+	if found, err := logdir.TopicOf(a.env.Dir, dir); err != nil || found != id.Topic {
 		return // it was never here
 	}
 	a.checkpoints.Remove(topic, id.Index)

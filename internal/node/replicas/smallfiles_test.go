@@ -20,7 +20,9 @@ func TestCorruptSmallFileCostsNoRecordAndNoOtherPartition(t *testing.T) {
 		log.TombstoneCheckpointFile, log.GapsFile, log.AbortChecksumsFile, log.AbortsIndexedFile, tierlog.CheckpointFile,
 		segment + ".index", segment + ".timeindex", segment + ".txnindex", "00000000000000000001.snapshot",
 	} {
-		for _, content := range []string{"", "\x00\x00\x00\x00\x00\x00\x00\x00", "version: 0\ntopic_id: AA"} {
+		for _, content := range []string{
+			"", "\x00\x00\x00\x00\x00\x00\x00\x00", "version: 0\ntopic_id: AA", "version: 1", "version: 0\ntopic_id: " + nodetest.UUID(3, 2).String(),
+		} {
 			t.Run(fmt.Sprintf("%s with %d bytes", name, len(content)), func(t *testing.T) {
 				fsys := whileDown(t)
 				if err := vfs.WriteFile(fsys, filepath.Join(nodetest.DataDir, "orders-0", name), []byte(content), true); err != nil {

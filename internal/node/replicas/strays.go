@@ -4,6 +4,7 @@ import (
 	"io/fs"
 	"path/filepath"
 
+	"github.com/highwater-io/highwater/internal/node/logdir"
 	"github.com/highwater-io/highwater/internal/node/replicas/removal"
 	"github.com/highwater-io/highwater/internal/storage/log"
 	"github.com/highwater-io/highwater/internal/storage/vfs"
@@ -14,8 +15,7 @@ import (
 
 // clearStrays finds the directories of partitions that left this broker while it was down (KAFKA-16209), once the
 // initial logs are open. It deletes those of reassigned partitions. Those of unknown topics are renamed and deleted
-// after a delay, which gives an administrator time to notice wrong metadata. A directory without a valid
-// partition.metadata is kept.
+// after a delay, which gives an administrator time to notice wrong metadata. A directory without a topic id is kept.
 func (a *applier) clearStrays(image *metadata.Image) {
 	if failure := a.env.Dir.Offline(); failure != nil && !failure.Allows(vfs.OpRename) {
 		return // on a disk that is only full, this is what makes room
@@ -71,7 +71,7 @@ func (a *applier) forgetAbsent(entries []fs.DirEntry) {
 
 // clearStray handles the directory of a partition that is not open here. It returns it if it is to be deleted later.
 func (a *applier) clearStray(image *metadata.Image, dir, topic string, index int32) (stray removal.Dir, ok bool) {
-	found, err := log.ReadPartitionMetadata(a.env.Dir, dir)
+	found, err := logdir.TopicOf(a.env.Dir, dir)
 	id := ident.TopicPartition{Topic: found, Index: index}
 	current, exists := image.TopicByID(found) // An undone deletion can have given it another name.
 	if err != nil || a.env.Assigned(image, id) && current.Name == topic {

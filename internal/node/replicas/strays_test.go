@@ -110,11 +110,19 @@ func TestReplicaWhoseTopicIsUnknownIsMovedAsideAndDeletedLater(t *testing.T) {
 	}
 }
 
+// removeTopicID removes both files that have the topic id of orders-0.
+func removeTopicID(t *testing.T, fsys vfs.FS) {
+	t.Helper()
+	for _, name := range []string{log.PartitionMetadataFile, "topic-" + nodetest.OrdersID.String()} {
+		if err := fsys.Remove(filepath.Join(nodetest.DataDir, "orders-0", name)); err != nil {
+			t.Fatal(err)
+		}
+	}
+}
+
 func TestDirectoryWithoutATopicIDIsKept(t *testing.T) {
 	fsys := whileDown(t)
-	if err := fsys.Remove(filepath.Join(nodetest.DataDir, "orders-0", log.PartitionMetadataFile)); err != nil {
-		t.Fatal(err)
-	}
+	removeTopicID(t, fsys)
 	b := newTestBroker(t, fsys)
 	b.env.Config.Timing.StrayDelay = time.Nanosecond
 	b.Register()
