@@ -31,7 +31,7 @@ func originOfUndo(undo deletedtopic.Undo) marks.Origin {
 	return origin
 }
 
-// undoWork returns the zero value once every partition of an undone deletion serves clients.
+// undoWork returns the zero value once every partition of an undone deletion serves all its records.
 func (o observed) undoWork() report.RestoreFinding {
 	topic := o.kafkaTopic()
 	topics := report.RestoredTopics{
@@ -43,6 +43,10 @@ func (o observed) undoWork() report.RestoreFinding {
 				return found
 			}
 			return report.RestoreFindingf(hwv1alpha1.ReasonRecovering, "waiting for the leader of partition %s-%d", topic.Name, index)
+		}
+		if dir, _ := p.Directory(p.Leader); dir == ident.LostDirectory {
+			return report.RestoreFindingf(hwv1alpha1.ReasonRecovering, "the kept replicas of partition %s-%d have corrupt records and are repairing each other; "+
+				"the condition Intact names any offsets that none of them has", topic.Name, index)
 		}
 	}
 	return report.RestoreFinding{}

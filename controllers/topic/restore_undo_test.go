@@ -9,6 +9,7 @@ import (
 	"github.com/highwater-io/highwater/pkg/ident"
 	"github.com/highwater-io/highwater/pkg/kafka/deletedtopic"
 	"github.com/highwater-io/highwater/pkg/kafka/marks"
+	"github.com/highwater-io/highwater/pkg/metadata"
 )
 
 func TestRestoreWithoutABucketNeedsADeletedTopicOfItsOwn(t *testing.T) {
@@ -33,6 +34,17 @@ func TestUndoIsCompleteOnlyWithoutALoss(t *testing.T) {
 		c.expect(reason, "undid the deletion of topic shop.orders at 1970-01-01T00:01:00Z", false)
 		c.expect(reason, strings.Join(losses, ""), false)
 	}
+}
+
+func TestUndoIsIncompleteWhileALeaderIsCorrupt(t *testing.T) {
+	c := newRestoreCase(t)
+	c.cluster.MakeTopic(cluster.NewTopic{Name: "shop.orders", Partitions: 1, ReplicationFactor: 2})
+	id := c.observe().kafkaTopic().ID
+	corrupt := metadata.NewPartitionChange(0)
+	corrupt.TopicID, corrupt.Directories = id, []ident.UUID{ident.LostDirectory, ident.LostDirectory}
+	c.cluster.Commit(deletedtopic.Undo{Requester: "own", Name: "shop.orders"}.Record(id), corrupt)
+	c.topic.Status.TopicID = id.String()
+	c.expect(hwv1alpha1.ReasonRecovering, "partition shop.orders-0 have corrupt records", false)
 }
 
 func TestDeletedTopicFromTheBackupIsRestoredWithLoss(t *testing.T) {

@@ -75,6 +75,7 @@ var Formats = []Format{
 	PasswordOverlaps,
 	VersionMarks,
 	{Name: "Archived records of queues", Since: 6, Note: "0.5.0 keeps them, but neither lists them nor adds to them."},
+	{Name: "Topic ids in file names, and checksums of kept replicas", Since: 6, Note: "0.5.0 ignores them, and counts a kept replica that is reported as corrupt as absent."},
 }
 
 func afterFinalizing(name string, since Version, note string) Format {

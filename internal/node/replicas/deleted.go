@@ -6,6 +6,7 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus"
 
+	"github.com/highwater-io/highwater/internal/node/logdir"
 	"github.com/highwater-io/highwater/internal/node/replicas/removal"
 	"github.com/highwater-io/highwater/internal/storage/exec"
 	"github.com/highwater-io/highwater/internal/storage/log"
@@ -60,6 +61,9 @@ func (r *Replica) closeStopped() (removal.Kept, error) {
 // verifies them, and opened then passes them to keepReplica. It must precede the openings of existing topics, which may
 // want the same directories. applier.mu is held.
 func (a *applier) openDeleted(image *metadata.Image) {
+	if err := a.removals.KeepStrays(image); err != nil {
+		a.env.Logger.Error("failed to search the data directory for replicas of deleted topics", "error", err)
+	}
 	for _, t := range deletedtopic.All(image) {
 		if !slices.Contains(t.Brokers, a.env.Config.NodeID) || a.env.Dir.Offline() != nil {
 			continue
@@ -67,7 +71,7 @@ func (a *applier) openDeleted(image *metadata.Image) {
 		for index := range t.Partitions {
 			a.activity.Advance()
 			dir := filepath.Join(a.env.Config.DataDir, log.DirName(t.Name, index))
-			if found, err := log.ReadPartitionMetadata(a.env.Dir, dir); err == nil && found == t.ID {
+			if found, err := logdir.TopicOf(a.env.Dir, dir); err == nil && found == t.ID {
 				a.openings.open(t.Name, ident.TopicPartition{Topic: t.ID, Index: index})
 			}
 		}

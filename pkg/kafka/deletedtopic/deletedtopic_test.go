@@ -54,6 +54,9 @@ func TestOnlyAnOfferedIntactReplicaThatWasInSyncIsComplete(t *testing.T) {
 	}{
 		"the former leader leads":    {holdings{1: offer("i"), 2: offer("i"), 3: offer("i")}, ids{2, 1}, nil, true},
 		"one is enough":              {holdings{1: offer("i")}, ids{1}, nil, true},
+		"intact before corrupt":      {holdings{1: offer("i"), 2: offer("c")}, ids{1}, nil, true},
+		"corrupt before suspect":     {holdings{1: offer("c"), 2: offer("s"), 3: offer("i")}, ids{1}, nil, true},
+		"corrupt and out of sync":    {holdings{1: offer("-"), 2: offer("-"), 3: offer("c")}, ids{3}, nil, false},
 		"a report is no offer":       {holdings{1: {Replicas: "i"}, 2: offer("-"), 3: offer("i")}, ids{3}, ids{1}, false},
 		"an offer of an old process": {holdings{1: {Replicas: "i", OfferedIn: epoch - 1}, 2: offer("-"), 3: offer("i")}, ids{3}, ids{1}, false},
 		"suspect before out of sync": {holdings{1: offer("s"), 2: offer("-")}, ids{1}, nil, false},
@@ -79,7 +82,7 @@ func TestRemovedBrokerIsNeitherAwaitedNorAssigned(t *testing.T) {
 	topic := numbered(1, "orders", "")
 	image := with(t, metadata.Empty(), append(topic.Store(onePartition), &metadata.RegisterBrokerRecord{BrokerID: 3, BrokerEpoch: 1})...)
 	image = withNotes(t, image, topic.HoldingNote(3, Holding{Replicas: "i", OfferedIn: 1}), topic.HoldingNote(2, Holding{Replicas: "i", OfferedIn: 1}))
-	if plan := topic.Offered(image); !reflect.DeepEqual(plan, Plan{Partitions: []Source{{ids{3}, ids{3}}}, Incomplete: []int32{0}}) {
+	if plan := topic.Offered(image); !reflect.DeepEqual(plan, Plan{Partitions: []Source{{Replicas: ids{3}, ISR: ids{3}}}, Incomplete: []int32{0}}) {
 		t.Errorf("got %+v", plan)
 	}
 }

@@ -15,7 +15,8 @@
 // Without step 4, the controller removes the Topic after the grace period, and the brokers delete the directories.
 //
 // The invariant is that a partition is restored as complete only from a replica that was in sync at the deletion, and
-// that its broker has offered as intact in its current broker epoch. For example, if brokers 1 and 2 were in sync and
+// that its broker has offered in its current broker epoch: as Intact, or as Corrupt and then repaired.
+// For example, if brokers 1 and 2 were in sync and
 // broker 3 was not, the undo waits for broker 1 or 2. If both report that they have dropped their replicas, broker 3
 // leads, takes what it lacks from the backup if there is one, and the Undo names the partition as incomplete. The other
 // partitions are not affected.

@@ -29,7 +29,11 @@ const (
 const (
 	// Intact has every record that the replica has ever acknowledged.
 	Intact = 'i'
-	// Suspect has corrupt records, or its host crashed before it was flushed.
+	// Corrupt was intact when it was kept, and has lost segments or parts of them since. It knows which offsets it should
+	// have, so it repairs them like any corrupt replica. Release 0.5.0 treats it as Absent.
+	Corrupt = 'c'
+	// Suspect may lack records without knowing: it had corrupt records, its host crashed before it was flushed, or its
+	// note is lost.
 	Suspect = 's'
 	Absent  = '-'
 )

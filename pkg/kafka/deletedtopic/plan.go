@@ -14,7 +14,7 @@ const maxNamed = 50
 // Plan is what the brokers' reports allow an undo to restore.
 type Plan struct {
 	Partitions []Source
-	// Incomplete has the partitions without an intact replica that was in sync, as far as brokers have reported.
+	// Incomplete has the partitions without an Intact or Corrupt replica that was in sync, as far as brokers have reported.
 	Incomplete []int32
 	// Needed have not reported, and may have a better replica of an incomplete partition.
 	Needed []ident.NodeID
@@ -32,6 +32,8 @@ type Source struct {
 	Replicas []ident.NodeID
 	// ISR begins with the leader. It is empty if no broker has a replica.
 	ISR []ident.NodeID
+	// Corrupt is set if the members of the ISR have yet to repair each other.
+	Corrupt bool
 }
 
 // Offered returns the plan for an undo. Only the unfenced brokers that have offered their replicas count as reported.
@@ -77,7 +79,13 @@ func (t Topic) plan(image *metadata.Image, counts func(*metadata.Broker, Holding
 				source.Replicas = append(source.Replicas, id)
 			}
 		}
-		source.ISR = slices.DeleteFunc(slices.Clone(p.InSync), func(id ident.NodeID) bool { return states[id] != Intact })
+		inSync := func(state byte) []ident.NodeID {
+			return slices.DeleteFunc(slices.Clone(p.InSync), func(id ident.NodeID) bool { return states[id] != state })
+		}
+		source.ISR = inSync(Intact)
+		if corrupt := inSync(Corrupt); len(source.ISR) == 0 && len(corrupt) > 0 {
+			source.ISR, source.Corrupt = corrupt, true
+		}
 		if len(source.ISR) == 0 {
 			var needed []ident.NodeID
 			source.ISR, needed = bestRemaining(p, states, silent)
@@ -109,7 +117,7 @@ func bestRemaining(p Partition, states map[ident.NodeID]byte, silent map[ident.N
 		for _, id := range candidates {
 			if silent[id] {
 				needed = append(needed, id)
-			} else if isr == nil && (states[id] == Intact || states[id] == Suspect) {
+			} else if isr == nil && (states[id] == Intact || states[id] == Corrupt || states[id] == Suspect) {
 				isr = []ident.NodeID{id}
 			}
 		}

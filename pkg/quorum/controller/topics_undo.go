@@ -157,6 +157,11 @@ func (t *tx) recreate(request marks.TopicRestore, deleted deletedtopic.Topic, pl
 		if len(source.ISR) > 0 {
 			r.ISR = source.ISR
 		}
+		for i, id := range r.Replicas {
+			if source.Corrupt && slices.Contains(r.ISR, id) { // The restore is complete only once one of them is repaired.
+				r.Directories[i] = ident.LostDirectory
+			}
+		}
 		if slices.Contains(plan.Incomplete, int32(index)) { // As after an unclean election, the bucket may have more.
 			r.ISR = r.ISR[:1]
 			r.LeaderRecoveryState = metadata.Recovering

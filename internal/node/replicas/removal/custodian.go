@@ -212,6 +212,11 @@ func (c *Custodian) report(ctx context.Context, applied Applied) {
 		available := kept
 		if c.withdrawn[t.Offset] {
 			available = nil
+		} else if requested[t.ID] { // An undo relies on the offer.
+			dirs, _ := keptOf(t, kept)
+			for _, k := range dirs {
+				kept[k.id] = c.Remover.verify(k)
+			}
 		}
 		h := holdingOf(t, t.Assignment(image), self.ID, available)
 		if requested[t.ID] && env.Dir.Offline() == nil {
@@ -256,6 +261,8 @@ func holdingOf(t deletedtopic.Topic, partitions []deletedtopic.Partition, self i
 			continue
 		case k.Suspect:
 			states = append(states, deletedtopic.Suspect)
+		case k.changed:
+			states = append(states, deletedtopic.Corrupt)
 		default:
 			states = append(states, deletedtopic.Intact)
 		}

@@ -1,7 +1,6 @@
 package removal
 
 import (
-	"encoding/json"
 	"errors"
 	"fmt"
 	"io/fs"
@@ -9,42 +8,28 @@ import (
 	"path/filepath"
 
 	"github.com/highwater-io/highwater/internal/storage/log"
-	"github.com/highwater-io/highwater/internal/storage/vfs"
 	"github.com/highwater-io/highwater/pkg/ident"
+	"github.com/highwater-io/highwater/pkg/kafka/deletedtopic"
+	"github.com/highwater-io/highwater/pkg/metadata"
 )
-
-// KeptFile is in the directory of a deleted topic's replica once its log is flushed and closed. The directory has the
-// name of a stray.
-const KeptFile = "deleted-replica.json"
-
-// Kept is the content of KeptFile.
-type Kept struct {
-	// The offsets replace those in the checkpoint files, which belong to the next topic with the same name.
-	HighWatermark ident.Offset `json:"highWatermark"`
-	RecoveryPoint ident.Offset `json:"recoveryPoint"`
-	LogStart      ident.Offset `json:"logStart"`
-	CleanOffset   ident.Offset `json:"cleanOffset,omitempty"`
-
-	Bytes int64 `json:"bytes"`
-	// Suspect is set if the log may lack records that it has acknowledged.
-	Suspect bool `json:"suspect,omitempty"`
-	// Open has the ids of the producers with an open transaction.
-	Open []int64 `json:"open,omitempty"`
-}
 
 // keptDir is immutable.
 type keptDir struct {
 	Dir
 	Kept
+	// changed is set if the segments differ from those that were kept.
+	changed bool
 }
 
 // Keep renames the directory of a deleted topic's replica, whose log must be closed. It waits for the disk.
 func (q *Remover) Keep(topic string, id ident.TopicPartition, kept Kept) error {
-	data, err := json.Marshal(kept)
+	dir := q.path(log.DirName(topic, id.Index))
+	segments, err := listSegments(q.env.Dir, dir)
 	if err != nil {
 		return err
 	}
-	if err := vfs.WriteFileAtomic(q.env.Dir, q.path(log.DirName(topic, id.Index), KeptFile), data); err != nil {
+	kept.Checksum = kept.checksum(segments)
+	if err := writeNote(q.env.Dir, dir, kept); err != nil {
 		return err
 	}
 	name, err := q.mark(topic, id, straySuffix)
@@ -56,12 +41,12 @@ func (q *Remover) Keep(topic string, id ident.TopicPartition, kept Kept) error {
 		return err
 	}
 	q.checkpoints.Remove(topic, id.Index)
-	q.addKept(&keptDir{Dir{name: name, topic: topic, id: id, reason: TopicDeleted, epoch: -1}, kept})
+	q.addKept(&keptDir{Dir{name: name, topic: topic, id: id, reason: TopicDeleted, epoch: -1}, kept, false})
 	return nil
 }
 
 // Attach moves the kept directory of a partition, if there is one, to where its log is opened. A directory that is
-// there must have no valid partition.metadata, and becomes a stray.
+// there must have no topic id, and becomes a stray.
 func (q *Remover) Attach(topic string, id ident.TopicPartition) (attached bool, err error) {
 	q.mu.Lock()
 	k := q.kept[id]
@@ -82,38 +67,69 @@ func (q *Remover) Attach(topic string, id ident.TopicPartition) (attached bool, 
 	if err := q.checkpoints.Write(); err != nil {
 		return false, fmt.Errorf("write the checkpoints: %w", err)
 	}
+	if _, err := q.env.Dir.Stat(q.path(k.name)); errors.Is(err, fs.ErrNotExist) {
+		return false, nil // The checkpoints now show the loss, as for any missing directory.
+	}
 	if err := q.env.Dir.Rename(q.path(k.name), q.path(name)); err != nil {
 		return false, err
 	}
-	// The file must outlast the old name, or a crash would leave an ordinary stray.
+	// The note must outlast the old name, or a crash would leave a suspect replica.
 	if err := q.env.Dir.SyncDir(q.env.Config.DataDir); err != nil {
 		return false, err
 	}
 	q.env.Logger.Info("attached the replica of a deleted topic", "topic", topic, "index", id.Index, "dir", k.name)
-	return true, q.env.Dir.Remove(q.path(name, KeptFile))
+	return true, removeNote(q.env.Dir, q.path(name))
 }
 
 // IsKept reports whether a stray directory is a kept one, which DeleteLater must not get.
 func (q *Remover) IsKept(stray Dir) bool {
-	_, err := q.env.Dir.Stat(q.path(stray.name, KeptFile))
-	return err == nil
+	return q.keptAs(stray.id).name == stray.name || hasNote(q.env.Dir, q.path(stray.name))
 }
 
-// loadKept registers a stray directory that has a KeptFile. If that is unreadable, the log is scanned and suspect.
+// keptAs returns the kept directory of a partition, or the zero value.
+func (q *Remover) keptAs(id ident.TopicPartition) Dir {
+	q.mu.Lock()
+	defer q.mu.Unlock()
+	if k := q.kept[id]; k != nil {
+		return k.Dir
+	}
+	return Dir{}
+}
+
+// KeepStrays keeps the directories that have lost their note. The metadata decides whether a replica is still needed,
+// and a missing file does not. It must precede the opening of logs.
+func (q *Remover) KeepStrays(image *metadata.Image) error {
+	entries, err := q.env.Dir.ReadDir(q.env.Config.DataDir)
+	for _, entry := range entries {
+		stray, isStray := ParseStray(entry.Name())
+		if !isStray || !entry.IsDir() || q.keptAs(stray.id) != (Dir{}) {
+			continue
+		}
+		_, undone := deletedtopic.UndoOf(image, stray.id.Topic)
+		if deletedtopic.Has(image, stray.id.Topic) || undone && q.env.Assigned(image, stray.id) {
+			q.loadKept(stray)
+		}
+	}
+	return err
+}
+
+// loadKept registers a kept directory. Without a usable note, the replica is suspect and its log is scanned.
 func (q *Remover) loadKept(stray Dir) {
-	data, err := vfs.ReadFile(q.env.Dir, q.path(stray.name, KeptFile))
-	if errors.Is(err, fs.ErrNotExist) {
-		return
-	}
-	var kept Kept
-	if err == nil {
-		err = json.Unmarshal(data, &kept)
-	}
+	kept, changed, err := readNote(q.env.Dir, q.path(stray.name))
 	if err != nil {
 		q.env.Logger.Warn("failed to read the state of a deleted topic's replica", "dir", stray.name, "error", err)
 		kept = Kept{Suspect: true}
 	}
-	q.addKept(&keptDir{stray, kept})
+	q.addKept(&keptDir{stray, kept, changed})
+}
+
+// verify compares a kept directory with its note. It returns nil if the directory is gone.
+func (q *Remover) verify(k *keptDir) *keptDir {
+	segments, err := listSegments(q.env.Dir, q.path(k.name))
+	if err != nil {
+		return nil
+	}
+	return &keptDir{k.Dir, k.Kept, !k.describes(segments)}
 }
 
 func (q *Remover) addKept(k *keptDir) {

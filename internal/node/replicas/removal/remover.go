@@ -273,7 +273,7 @@ func (q *Remover) Resume() error {
 			q.checkpoints.Remove(fullName, id.Index)
 			topic = fullName
 		}
-		if isStray && entry.IsDir() {
+		if isStray && entry.IsDir() && hasNote(q.env.Dir, q.path(entry.Name())) {
 			q.loadKept(Dir{name: entry.Name(), topic: topic, id: id, reason: TopicDeleted, epoch: -1})
 		}
 		if !ok || !entry.IsDir() {
