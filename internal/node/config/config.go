@@ -3,6 +3,7 @@ package config
 import (
 	"fmt"
 	"net"
+	"slices"
 	"strconv"
 	"time"
 
@@ -43,6 +44,11 @@ type Config struct {
 	// TieredStorage means that the node has a bucket. RestoreBrokers is nodeapi.Restore's Brokers, or 0 without a restore.
 	TieredStorage  bool
 	RestoreBrokers int
+}
+
+// MayVote reports whether the quorum may count on this node: it has the voter role, or is still listed as a voter.
+func (c *Config) MayVote() bool {
+	return c.Voter || slices.ContainsFunc(c.Voters, func(v Voter) bool { return v.ID == c.NodeID })
 }
 
 // Voter is node.VoterConfig.

@@ -86,7 +86,7 @@ func openQuorum(m *Member) (*quorum, error) {
 	q.peers = newQuorumPeers(q)
 	opened, recovery, err := exec.OpenQuorum(exec.QuorumConfig{
 		FS: m.metadataDir, Dir: dir, Raft: config, Voters: voters, ChoresApart: true,
-		WallMillis: m.clock.WallMillis,
+		WallMillis: m.clock.WallMillis, Observer: !m.cfg.MayVote(),
 	})
 	if err != nil {
 		return nil, err

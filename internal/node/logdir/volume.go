@@ -53,6 +53,8 @@ func openVolume(fsys vfs.FS, dir string, cfg *config.Config) error {
 		return checkIdentity(dir, found, cfg)
 	case errors.Is(err, log.ErrLaterVersion):
 		return &VolumeError{VolumeUnreadable, fmt.Sprintf("%v; run the version that wrote it, or a newer one; no data was modified", err)}
+	case inheritsIdentity(fsys, dir, cfg):
+		return writeIdentity(fsys, dir, cfg)
 	case !errors.Is(err, fs.ErrNotExist):
 		return &VolumeError{VolumeUnreadable, fmt.Sprintf("%v: the volume is corrupt; restore it; %s", err, volumeReplacementLoss)}
 	}
@@ -70,9 +72,32 @@ func openVolume(fsys vfs.FS, dir string, cfg *config.Config) error {
 	case permitted != cfg.DirectoryID:
 		return &VolumeError{VolumeLost, fmt.Sprintf("%s is empty although directory %s of node %d is in use: mount or restore the original volume; %s", dir, cfg.DirectoryID, cfg.NodeID, volumeReplacementLoss)}
 	}
+	return writeIdentity(fsys, dir, cfg)
+}
+
+func writeIdentity(fsys vfs.FS, dir string, cfg *config.Config) error {
 	return log.WriteMetaProperties(fsys, dir, log.MetaProperties{
 		ClusterID: cfg.ClusterID.String(), NodeID: cfg.NodeID, DirectoryID: cfg.DirectoryID,
 	})
+}
+
+// inheritsIdentity reports whether a directory whose meta.properties is lost or corrupt may copy that of the node's other
+// directory. It must hold a node's files. It may be empty only if the node has acknowledged nothing in it.
+func inheritsIdentity(fsys vfs.FS, dir string, cfg *config.Config) bool {
+	other, witness, expendable := cfg.MetadataDir, log.HighWatermarkCheckpointFile, !cfg.Data
+	if dir == cfg.MetadataDir {
+		other, witness, expendable = cfg.DataDir, log.DirName(ident.MetadataTopic, 0), !cfg.MayVote()
+	}
+	if found, err := log.ReadMetaProperties(fsys, other); err != nil || checkIdentity(other, found, cfg) != nil {
+		return false
+	}
+	entries, err := fsys.ReadDir(dir)
+	has := func(matches func(name string) bool) bool {
+		return slices.ContainsFunc(entries, func(e fs.DirEntry) bool { return matches(e.Name()) })
+	}
+	used := has(func(name string) bool { return name == witness || name == ballastFile })
+	empty := !has(func(name string) bool { return !harmless(name) && name != log.MetaPropertiesFile })
+	return err == nil && (used || empty && expendable)
 }
 
 // MarkFormatVersion durably records the format version of an image, so that an older release does not start on the volume,

@@ -92,6 +92,45 @@ func TestOpenVolumeTakesOnlyItsOwn(t *testing.T) {
 	}
 }
 
+func TestDirectoryCopiesALostIdentityOnlyIfItHasLostNothingElse(t *testing.T) {
+	const data, meta, metadataLog = "/data", "/metadata", "__cluster_metadata-0"
+	for name, c := range map[string]struct {
+		dir, holds      string
+		voter, broker   bool
+		listed, foreign bool // as a voter; the other directory
+		want            string
+	}{
+		"records":                       {dir: data, holds: log.HighWatermarkCheckpointFile, broker: true},
+		"records beside a foreign log":  {dir: data, holds: log.HighWatermarkCheckpointFile, broker: true, foreign: true, want: VolumeForeign},
+		"a broker's empty directory":    {dir: data, broker: true, want: VolumeLost},
+		"a database":                    {dir: data, holds: "pgdata", broker: true, want: VolumeForeign},
+		"a voter's unused directory":    {dir: data, voter: true},
+		"a voter's log":                 {dir: meta, holds: metadataLog, voter: true},
+		"a voter's empty directory":     {dir: meta, voter: true, broker: true, want: VolumeLost},
+		"empty, and listed as a voter":  {dir: meta, broker: true, listed: true, want: VolumeLost},
+		"an observer's empty directory": {dir: meta, broker: true},
+		"empty, beside foreign records": {dir: meta, broker: true, foreign: true, want: VolumeLost},
+		"a database on an observer's":   {dir: meta, holds: "pgdata", broker: true, want: VolumeForeign},
+	} {
+		fsys := vfs.NewMem()
+		cfg := config.Config{NodeID: 4, DirectoryID: nodetest.UUID(9, 4), DataDir: data, MetadataDir: meta, Voter: c.voter, Data: c.broker}
+		if c.listed {
+			cfg.Voters = []config.Voter{{ID: 4}}
+		}
+		other, owner := map[string]string{data: meta, meta: data}[c.dir], cfg
+		if c.foreign {
+			owner.DirectoryID = nodetest.UUID(9, 5)
+		}
+		if err := errors.Join(fsys.MkdirAll(other, 0o755), fsys.MkdirAll(filepath.Join(c.dir, c.holds), 0o755), writeIdentity(fsys, other, &owner)); err != nil {
+			t.Fatal(err)
+		}
+		err := openVolume(fsys, c.dir, &cfg)
+		if rejected, _ := errors.AsType[*VolumeError](err); c.want == "" && err != nil || c.want != "" && (rejected == nil || rejected.Reason != c.want) {
+			t.Errorf("%s: got %v, want %q", name, err, c.want)
+		}
+	}
+}
+
 func TestRefusedVolumeIsReportedInOneLine(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "termination-log")
 	WriteTerminationLog(path, &VolumeError{VolumeLost, "it is empty"})

@@ -24,6 +24,8 @@ type QuorumConfig struct {
 	// voters has them in its 0-0 checkpoint (FormatQuorum). They never make this node itself a voter; only a checkpoint
 	// or the log does.
 	Voters raft.VoterSet
+	// Observer is set if the node does not vote, so that its directory is only a copy: see openCopy.
+	Observer bool
 	// ChoresApart leaves the log's chores to the caller (BeginChores); else EndFlush does them.
 	ChoresApart bool
 	// WallMillis is the time that control records carry, in ms since 1970.
@@ -81,8 +83,15 @@ type QuorumOutput struct {
 }
 
 // OpenQuorum opens or makes the log, reads the vote and finds the voters. A torn tail is cut off and told in
-// Recovery; damage elsewhere, or below what is known to have been flushed, is an error.
+// Recovery; damage elsewhere, or below what is known to have been flushed, is an error for a voter.
 func OpenQuorum(cfg QuorumConfig) (*Quorum, log.Recovery, error) {
+	if cfg.Observer {
+		return openCopy(cfg)
+	}
+	return openQuorum(cfg)
+}
+
+func openQuorum(cfg QuorumConfig) (*Quorum, log.Recovery, error) {
 	point, note, err := readFlushedPoint(cfg.FS, cfg.Dir)
 	if err != nil {
 		return nil, log.Recovery{}, fmt.Errorf("open the metadata log: %w", err)
@@ -119,6 +128,9 @@ func (q *Quorum) load(recovery *log.Recovery) error {
 	vote, err := loadVote(q.cfg.FS, q.cfg.Dir, q.log.EndOffset() == 0)
 	if err != nil {
 		return err
+	}
+	if q.cfg.Observer && vote.Voted == raft.NoReplica {
+		vote = q.confirmedByLog(vote)
 	}
 	bootstrap, err := readBootstrap(q.cfg.FS, q.cfg.Dir)
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
