@@ -73,6 +73,7 @@ var _ = Describe("Transactions", func() {
 	It("wait for a rolling update, whose image may be older", func(ctx SpecContext) {
 		startUpgraded(ctx)
 		f.edit(ctx, func(s *spec) { enable(s); newImage(s) })
+		f.endProbe(ctx, f.getSet(ctx).Spec.Image, 0)
 		f.awaitNewPod(ctx, 1001)
 		f.settle(ctx)
 		Expect(f.calls("upgrade")).To(BeEmpty())
@@ -137,6 +138,7 @@ var _ = Describe("Transactions", func() {
 			Eventually(ctx, queues).Should(HaveField("Enabled", true))
 
 			f.edit(ctx, newImage)
+			f.endProbe(ctx, f.getSet(ctx).Spec.Image, 0)
 			f.awaitNewPod(ctx, 1001)
 			f.edit(ctx, set(false))
 			Eventually(ctx, queues).Should(BeZero())

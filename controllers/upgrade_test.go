@@ -48,7 +48,8 @@ func (f *fixture) startRelease(ctx SpecContext, version release.Version) {
 	if version > release.Unversioned {
 		f.cluster.Commit(&metadata.FeatureLevelRecord{Name: metadata.FeatureFormat, FeatureLevel: int16(release.Previous)})
 	}
-	f.start(ctx, nil)
+	f.start(ctx, func(rs *hwv1alpha1.ReplicaSet) { rs.Spec.Queues = &hwv1alpha1.QueuesSpec{} }) // A new cluster would enable them.
+	f.edit(ctx, func(s *spec) { s.Queues = nil })
 	f.switchRelease(ctx, version)
 }
 
@@ -63,23 +64,26 @@ func (f *fixture) switchRelease(ctx SpecContext, version release.Version) {
 	f.settle(ctx)
 }
 
+func (f *fixture) imageProbe(ctx SpecContext) (*corev1.Pod, error) {
+	pod := &corev1.Pod{}
+	return pod, api.Get(ctx, client.ObjectKey{Namespace: f.namespace, Name: "logs-image-probe"}, pod)
+}
+
+// endProbe waits for the probe of an image, and lets it exit.
+func (f *fixture) endProbe(ctx SpecContext, image string, exitCode int32) {
+	Eventually(ctx, f.imageProbe).Should(HaveField("Spec.Containers", ConsistOf(HaveField("Image", image))))
+	pod, err := f.imageProbe(ctx)
+	Expect(err).NotTo(HaveOccurred())
+	f.podStatus(ctx, *pod, corev1.PodStatus{ContainerStatuses: []corev1.ContainerStatus{{
+		Name: specs.ContainerName, State: corev1.ContainerState{Terminated: &corev1.ContainerStateTerminated{ExitCode: exitCode}},
+	}}})
+}
+
 var _ = Describe("An upgrade", func() {
 	var f *fixture
 	BeforeEach(func(ctx SpecContext) { f = newFixture(ctx) })
 	format := func(ctx SpecContext) *hwv1alpha1.FormatStatus { return f.getSet(ctx).Status.Format }
 	finalized := HaveField("Version", int32(release.Current))
-	probe := func(ctx SpecContext) (*corev1.Pod, error) {
-		pod := &corev1.Pod{}
-		return pod, api.Get(ctx, client.ObjectKey{Namespace: f.namespace, Name: "logs-image-probe"}, pod)
-	}
-	endProbe := func(ctx SpecContext, image string, exitCode int32) {
-		Eventually(ctx, probe).Should(HaveField("Spec.Containers", ConsistOf(HaveField("Image", image))))
-		pod, err := probe(ctx)
-		Expect(err).NotTo(HaveOccurred())
-		f.podStatus(ctx, *pod, corev1.PodStatus{ContainerStatuses: []corev1.ContainerStatus{{
-			Name: specs.ContainerName, State: corev1.ContainerState{Terminated: &corev1.ContainerStateTerminated{ExitCode: exitCode}},
-		}}})
-	}
 	// loseBroker deletes the pod of broker 0, and returns the container of its replacement.
 	loseBroker := func(ctx SpecContext) corev1.Container {
 		lost := f.pods(ctx)["logs-0"]
@@ -114,7 +118,7 @@ var _ = Describe("An upgrade", func() {
 		f.switchRelease(ctx, release.Previous)
 		Eventually(ctx, format).Should(HaveField("Version", int32(release.Unversioned)))
 		f.edit(ctx, func(s *spec) { s.Image = "highwater:old" })
-		endProbe(ctx, "highwater:old", specs.ExitBadFlags)
+		f.endProbe(ctx, "highwater:old", specs.ExitBadFlags)
 		f.eventuallyProgress(ctx, hwv1alpha1.ReasonRollbackRefused, "image highwater:old has a release before 0.5.0")
 		Expect(f.calls("upgrade")).To(BeEmpty())
 
@@ -136,7 +140,7 @@ var _ = Describe("An upgrade", func() {
 		Eventually(ctx, format).Should(finalized)
 		image, replaced := f.pods(ctx)["logs-0"].Spec.Containers[0].Image, f.replacedSince(ctx)
 		f.edit(ctx, func(s *spec) { s.Image = "highwater:old" })
-		endProbe(ctx, "highwater:old", specs.ExitBadFlags)
+		f.endProbe(ctx, "highwater:old", specs.ExitBadFlags)
 		f.eventuallyProgress(ctx, hwv1alpha1.ReasonRollbackRefused, "image highwater:old has a release before 0.6.0")
 		f.eventuallySet(ctx, hwv1alpha1.ConditionStalled, metav1.ConditionTrue, hwv1alpha1.ReasonActionRequired)
 		f.settle(ctx)
@@ -145,9 +149,9 @@ var _ = Describe("An upgrade", func() {
 		f.startPod(ctx, 0)
 
 		f.edit(ctx, func(s *spec) { s.Image = "highwater:next" })
-		endProbe(ctx, "highwater:next", 0)
+		f.endProbe(ctx, "highwater:next", 0)
 		Expect(f.finishRoll(ctx)).To(ConsistOf(allNodes))
-		Eventually(ctx, func(ctx SpecContext) error { _, err := probe(ctx); return err }).Should(MatchError(apierrors.IsNotFound, "IsNotFound"))
+		Eventually(ctx, func(ctx SpecContext) error { _, err := f.imageProbe(ctx); return err }).Should(MatchError(apierrors.IsNotFound, "IsNotFound"))
 	})
 
 	It("proceeds without the probe if a quota has no room for it", func(ctx SpecContext) {
@@ -166,7 +170,7 @@ var _ = Describe("An upgrade", func() {
 		f.startRelease(ctx, release.Previous)
 		replaced := f.replacedSince(ctx)
 		f.edit(ctx, newImage)
-		endProbe(ctx, f.getSet(ctx).Spec.Image, 0) // The tag moves afterwards.
+		f.endProbe(ctx, f.getSet(ctx).Spec.Image, 0) // The tag moves afterwards.
 		f.awaitNewPod(ctx, 1001)
 		f.runs(ctx, release.Previous-1, 1001)
 		f.startPod(ctx, 1001)
