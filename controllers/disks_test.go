@@ -157,7 +157,7 @@ var _ = Describe("A disk that fails", func() {
 			f.cluster.Directory("orders", 0, 2, directoryOf(f.claim(ctx, 2)))
 			f.eventuallyPartition(ctx, "orders", hwv1alpha1.PartitionIntact, metav1.ConditionTrue, hwv1alpha1.ReasonAllReplicasIntact)
 			Expect(replica(ctx, 2)().Damage).To(BeNil())
-			Expect(ofPartition(ctx, hwv1alpha1.EventReplicaRefilled)()).To(ConsistOf("the replica on broker 2 is repaired: its corrupt records were re-replicated"))
+			Expect(ofPartition(ctx, hwv1alpha1.EventReplicaRefilled)()).To(ConsistOf("the replica on broker 2 is repaired: it has copied the records that were corrupt"))
 			Expect(ofPartition(ctx, hwv1alpha1.EventReplicaDamaged)()).To(HaveLen(1))
 			Eventually(counted(ctx)).Should(BeZero())
 		})

@@ -46,7 +46,7 @@ const (
 	// EventReplicaDamaged (Partition and Topic, Warning): a replica has corrupt records; the message gives the offsets and the
 	// recovery state.
 	EventReplicaDamaged = "ReplicaDamaged"
-	// EventReplicaRefilled (Partition, Normal): a corrupt replica was repaired by re-replicating its records.
+	// EventReplicaRefilled (Partition, Normal): a corrupt replica was repaired with a copy from another replica or the bucket.
 	EventReplicaRefilled = "ReplicaRefilled"
 	// EventCompactionProblem (Partition and Topic, Warning): the condition Compacted became False or changed its reason; the
 	// message gives the reason, the broker and the cause.

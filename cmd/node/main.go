@@ -142,7 +142,7 @@ func runCommand() *cobra.Command {
 	s.StringSliceVar(&f.RecoverQuorumFrom, "recover-quorum-from", nil, "host:port of the HTTP listener of every other node that still has its volume; a voter that formats an empty volume starts a new quorum from their metadata")
 	s.StringVar(&f.TerminationLog, "termination-log", "", "file to which the reason is written if the volume is rejected")
 	s.IntVar(&f.RecoveryThreads, "recovery-threads", 2, "number of logs to open or recover concurrently, except new and small ones")
-	s.DurationVar(&f.ScrubInterval, "scrub-interval", 24*time.Hour, "interval between the starts of rate-limited checksum scans of all sealed segments; 0 disables periodic scans")
+	s.DurationVar(&f.ScrubInterval, "scrub-interval", 24*time.Hour, "interval between the starts of rate-limited checksum scans of all segments; 0 disables periodic scans")
 	s.Int64Var(&f.CleanerIOBytes, "cleaner-io-bytes-per-second", node.DefaultCleanerIOBytes, "I/O rate limit of log compaction; 0 means unlimited")
 	s.Int64Var(&f.CleanerMapBytes, "cleaner-dedupe-buffer-bytes", 0, "size of log compaction's key map, 32 bytes per key; 0 uses 1/32 of the memory limit, at most 128 MiB")
 	s.Int64Var(&f.MemoryLimitBytes, "memory-limit-bytes", 0, "memory from which the node derives its limits on requests, connections and caches; 0 uses the container's limit, or a quarter of the host's memory without one")

@@ -91,7 +91,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "{{ $value }} replicas on {{ $labels.pod }} have corrupt records"
-          description: Check the disk. The broker re-replicates the records if another replica has them. See the Intact condition of the Partitions for the offsets.
+          description: Check the disk. The broker copies the records if another replica or the bucket has them. See the Intact condition of the Partitions for the offsets.
           runbook_url: docs/runbooks.md#highwaterdamagedreplicas
       - alert: HighwaterLeadersImbalanced
         expr: max by (namespace, replicaset) (highwater_controller_preferred_replica_imbalance) > 0

@@ -97,7 +97,7 @@ func damageEvents(before, after *hwv1alpha1.PartitionStatus, refilled func(id in
 		case is.Damage != nil && len(is.Damage.Lost) > 0 && len(was.Lost) == 0:
 			add(hwv1alpha1.EventReplicaDamaged, true, key+"/lost", "%s", damageText(is, *after.Leader))
 		case is.Damage == nil && was != nil && refilled(is.ID):
-			add(hwv1alpha1.EventReplicaRefilled, false, key, "the replica on broker %d is repaired: its corrupt records were re-replicated", is.ID)
+			add(hwv1alpha1.EventReplicaRefilled, false, key, "the replica on broker %d is repaired: it has copied the records that were corrupt", is.ID)
 		}
 	}
 }

@@ -53,7 +53,7 @@ type Config struct {
 	TerminationLog    string
 	// RecoveryThreads is how many logs are opened at a time (num.recovery.threads.per.data.dir), except new and small ones; 0 is 1.
 	RecoveryThreads int
-	// ScrubInterval is the interval between the starts of checksum scans of all sealed segments. 0 disables periodic
+	// ScrubInterval is the interval between the starts of checksum scans of all segments. 0 disables periodic
 	// scans; segments in which a lookup found corruption are still scanned.
 	ScrubInterval time.Duration
 	// CleanerIOBytes limits compaction I/O per second (log.cleaner.io.max.bytes.per.second); 0 means unlimited.

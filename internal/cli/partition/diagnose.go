@@ -29,7 +29,7 @@ func diagnose(o *observed, r *Report) {
 		switch cause, remedy := brokerCause(o, id); {
 		case slices.Contains(r.Corrupt, id):
 			r.add(fmt.Sprintf("The replica on broker %d has corrupt records.", id),
-				fmt.Sprintf("Check the disk of broker %d. It re-replicates the records if another replica is intact.", id))
+				fmt.Sprintf("Check the disk of broker %d. It copies the records from any replica or bucket that has them.", id))
 		case cause != "":
 			r.add(fmt.Sprintf("Broker %d %s.", id, strings.TrimSuffix(cause, ".")), remedy)
 		case o.awaitsBucket(): // The followers have nothing to fetch yet.

@@ -1,11 +1,12 @@
 // Package log stores one partition, or the metadata log, in a directory in Apache Kafka's format: segments, offset and
 // time indexes, aborted transactions, leader epochs, producer state and checkpoints. It also implements recovery,
-// retention, compaction and checksum scans.
+// retention, compaction, checksum scans and repairs.
 //
 // The owner of a [Log] serializes writes with its own lock. Reads use an immutable view that each change replaces, and
 // need no lock. Slow work has 3 steps, of which the second runs outside the lock: BeginFlush, Sync and EndFlush, and
-// likewise background maintenance ([Chores]), compaction ([Clean]), splits ([Split]) and checksum scans ([Scrub]). All
-// I/O uses explicit positions, without mmap. Sealed segments are opened on demand, within the limits of [Files].
+// likewise background maintenance ([Chores]), compaction ([Clean]), splits ([Split]), checksum scans ([Scrub]) and
+// repairs ([Repair]). All I/O uses explicit positions, without mmap. Sealed segments are opened on demand, within the
+// limits of [Files].
 //
 // # States
 //
@@ -28,6 +29,8 @@
 //  4. A change is published to readers before any file is removed or truncated.
 //  5. A checkpoint never claims more than the disk holds: it is lowered before a truncation, and raised after a flush.
 //  6. A read returns the right batches or [ErrCorrupt]. [Chunk.Verify] completes it outside the lock (readcheck.go).
+//  7. The log start moves only by a decision that is recorded before any segment is removed (offsetmark.go). Offsets
+//     above it that no segment has are corrupt, not deleted.
 //
 // # Example
 //
@@ -55,9 +58,9 @@
 //	store                   the base of all later parts               segments, offsets, leader epochs, the view
 //	reader                  fetches and lookups without the lock      nothing; it sees only the view
 //	compactor               compaction                                clean offset, the run, tombstone-checkpoint
-//	gapRules                tells compaction from lost records        the file "gaps"
-//	replayer                rebuilds producer state, abort indexes    nothing
-//	corruption              scans and quarantines segments            scan progress, damage-checkpoint
+//	gapRules                tells compaction from lost records        the file "gaps", N.contiguous.deleted
+//	replayer                rebuilds producer state, abort indexes    N.skipped.deleted
+//	corruption              scans segments, tracks corrupt ranges     scan progress, damage-checkpoint
 //	recovery                repairs a directory during Open           what it learns until Open returns
 //	sealQueue               completes sealed segments                 their unwritten indexes and snapshots
 //	flusher                 durability                                flushes in progress, the journal's guard
@@ -80,7 +83,8 @@
 //
 // Recovery treats its findings as follows:
 //
-//   - Records are missing below the recovery point, or a checkpointed replica's directory is missing: Corruption.
+//   - Records are missing between the log start and the recovery point, or a checkpointed replica's directory is
+//     missing: Corruption.
 //   - After a crash, a checkpointed replica has no segment: The broker also reports a host crash, because the log may
 //     have grown since the checkpoint. A replica that was created after the last checkpoint, in the last 5 s, is not
 //     detected.
@@ -105,9 +109,9 @@
 // An abort marker adds an entry to N.txnindex, which is flushed, truncated and swapped together with its segment.
 // Recovery rebuilds the file for the segments that it scans. Kafka's format has no checksum, so the log keeps one in
 // memory for every 512 entries, together with their offsets (32 bytes in all). Fetches, compaction and the scrubber
-// verify what they read, and a start after a clean shutdown compares the files with abort-checksums.deleted. An index
-// that differs or is missing is rebuilt from the batches, as is one whose N.index was deleted while the node was
-// stopped. A start after a crash detects only malformed entries in the segments that it does not scan.
+// verify what they read, and a start compares the files with abort-checksums.deleted, which a flush or a clean shutdown
+// writes. An index that differs or is missing is rebuilt from the batches, as is one whose N.index was deleted while the
+// node was stopped.
 //
 // # Producer state
 //
