@@ -337,7 +337,29 @@ func (p *player) holdsNothing(pod string) error {
 }
 
 // emptiedLogs takes the directories of all partitions from a node's disk; its metadata and its identity stay.
-func (p *player) emptiedLogs() error {
+func (p *player) emptiedLogs() error { return p.damageLogs(os.RemoveAll) }
+
+// lostSegments removes or truncates one segment in each of a node's logs.
+func (p *player) lostSegments() error {
+	return p.damageLogs(func(dir string) error {
+		segments, err := filepath.Glob(filepath.Join(dir, "*.log"))
+		if len(segments) == 0 {
+			return err
+		}
+		segment := segments[p.random.IntN(len(segments))]
+		info, err := os.Stat(segment)
+		if err != nil {
+			return err
+		}
+		if p.random.IntN(2) == 0 {
+			return os.Truncate(segment, info.Size()/2)
+		}
+		return os.Remove(segment)
+	})
+}
+
+// damageLogs applies damage to the directory of each partition on a node, and kills that.
+func (p *player) damageLogs(damage func(dir string) error) error {
 	pod := p.victim()
 	if err := p.remember(pod); err != nil {
 		return err
@@ -354,7 +376,7 @@ func (p *player) emptiedLogs() error {
 			return nil
 		}
 		taken++
-		if err := os.RemoveAll(path); err != nil {
+		if err := damage(path); err != nil {
 			return err
 		}
 		return filepath.SkipDir

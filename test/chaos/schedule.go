@@ -47,6 +47,7 @@ var kinds = []kind{
 	{name: "disk-full", alone: true, announced: true, needs: (*chaos).canFill, play: (*player).diskFull},
 	{name: "wiped-disk", loss: true, play: (*player).wipedDisk},
 	{name: "emptied-logs", loss: true, play: (*player).emptiedLogs},
+	{name: "lost-segments", loss: true, play: (*player).lostSegments},
 	{name: "old-disk", loss: true, play: (*player).oldDisk},
 }
 

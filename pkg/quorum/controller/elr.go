@@ -37,7 +37,7 @@ func (ch *change) eligible() []ident.NodeID {
 }
 
 // settleELR updates the ELR after the election. It excludes the members of the ISR, and is empty if the leader can commit.
-// While there is a leader, it also excludes corrupt replicas, which truncate their logs to re-replicate. Without a leader,
+// While there is a leader, it also excludes corrupt replicas, which may discard a corrupt tail. Without a leader,
 // they may have the only copies.
 func (ch *change) settleELR(leader ident.NodeID) {
 	ch.lastKnown = ch.lastKnownLeader(leader)
