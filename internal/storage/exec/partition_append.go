@@ -15,8 +15,11 @@ type offer struct {
 	write   func(leaderEpoch ident.Epoch) (log.AppendInfo, error)
 }
 
-// errDiskFull rejects an append without failing the partition.
-var errDiskFull = errors.New("the broker's disk is full; expand its volume, or delete records")
+// These reject an append without failing the partition.
+var (
+	errDiskFull       = errors.New("the broker's disk is full; expand its volume, or delete records")
+	errAwaitingRepair = errors.New("the producer's last batches may be among corrupt records; retry after their repair")
+)
 
 func (p *Partition) admits(records []byte) bool { return p.admit == nil || p.admit(len(records)) }
 
@@ -28,6 +31,8 @@ func (p *Partition) appendOffer() (log.AppendInfo, error) {
 		return log.AppendInfo{}, errReadOnly
 	case !p.admits(o.records.Bytes()):
 		return log.AppendInfo{}, errDiskFull
+	case p.repairer.mayRestoreProducers() && o.records.Header().HasProducer():
+		return log.AppendInfo{}, errAwaitingRepair
 	default:
 		return p.log.AppendValidated(o.records, epoch)
 	}
@@ -46,7 +51,7 @@ func (p *Partition) append(token replication.Token) replication.Event {
 		return replication.AppendDone{Token: token, Base: info.First, End: info.End()}
 	}
 	code := appendCode(err)
-	if code == replication.KafkaStorageError && !errors.Is(err, errDiskFull) {
+	if code == replication.KafkaStorageError && !errors.Is(err, errDiskFull) && !errors.Is(err, errAwaitingRepair) {
 		p.health.check("append", err)
 	}
 	p.appendErr = err.Error()

@@ -30,6 +30,8 @@ type Repairer struct {
 	attempt *repairAttempt // from Begin to End
 	// mustCopyAgain is set if the last attempt found no copy but the leader's, which does not fit into this log.
 	mustCopyAgain bool
+	// foundNoCopy is set from when an attempt has found the corrupt offsets to be lost until the log is intact.
+	foundNoCopy bool
 }
 
 // repairAttempt is the state of one attempt. search is nil once it needs no more responses, and repair until it has a copy.
@@ -200,14 +202,20 @@ func (r *Repairer) End() RepairOutcome {
 	a.outcome.Lost = lost
 	a.outcome.LostKnown = a.outcome.LostKnown && known
 	r.mustCopyAgain = a.rejectedLeader
+	r.foundNoCopy = r.foundNoCopy || a.outcome.LostKnown && len(lost) > 0
 	return a.outcome
 }
+
+// mayRestoreProducers reports whether a repair can still complete the producer state. Until then, that state would
+// reject a producer's next batch as out of order, or accept a retry as new.
+func (r *Repairer) mayRestoreProducers() bool { return r.log.LacksProducerState() && !r.foundNoCopy }
 
 // discardable returns the offset from which a follower should fetch its log again instead of repairing it. That loses no
 // intact record if only the end of the log is corrupt. Otherwise it is the last resort.
 func (r *Repairer) discardable() (from ident.Offset, ok bool) {
 	damage := r.log.Damage()
 	r.mustCopyAgain = r.mustCopyAgain && len(damage) > 0
+	r.foundNoCopy = r.foundNoCopy && len(damage) > 0
 	if r.mustCopyAgain {
 		return r.log.StartOffset(), true
 	}

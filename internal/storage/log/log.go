@@ -127,3 +127,6 @@ func (l *Log) SetSettings(s Settings) error {
 	}
 	return err
 }
+
+// LacksProducerState reports whether the producer state was derived without records that are still corrupt.
+func (l *Log) LacksProducerState() bool { return l.replayer.skipped.exists && l.Damaged() }
