@@ -337,3 +337,36 @@ func TestFollowerFetchesARecordOfADisputedEpochAgain(t *testing.T) {
 		t.Errorf("ends at %d with wish %s, want the leader's log", follower.Log().EndOffset(), follower.Core().DirectoryAssignment())
 	}
 }
+
+func TestLeaderDefersIdempotentWritesUntilItKnowsWhatItsProducersWrote(t *testing.T) {
+	sent := func(sequence int32) []byte { return records("payment").Producer(9, 0, sequence).Build() }
+	for _, copyExists := range []bool{true, false} {
+		leader, follower, _ := newRotRigs(t)
+		if err := leader.Log().Roll(); err != nil {
+			t.Fatal(err)
+		}
+		first := leader.produce(1, sent(0))
+		if copyExists {
+			pull(follower, leader)
+			pull(follower, leader)
+		}
+		if err := leader.Close(leader.now); err != nil {
+			t.Fatal(err)
+		}
+		for _, name := range []string{"00000000000000000020.log", "00000000000000000021.snapshot"} {
+			if err := leader.mem.Remove(leader.cfg.Dir + "/" + name); err != nil {
+				t.Fatal(err)
+			}
+		}
+		leader.cfg.Log.RecoveryPoint = 21
+		leader.open()
+		leader.meta(4, 5, []ident.NodeID{1}, 1, 2)
+		if early := leader.produce(1, sent(0)); early.Code != replication.KafkaStorageError {
+			t.Fatalf("a retry before the repair: %+v", early)
+		}
+		leader.repairFrom(follower)
+		if retry := leader.produce(1, sent(0)); retry.Code != replication.None || (retry.Base == first.Base) != copyExists {
+			t.Errorf("with a copy: %v; the batch was at offset %d, and its retry got %+v", copyExists, first.Base, retry)
+		}
+	}
+}
