@@ -1,11 +1,9 @@
 package log
 
 import (
-	"bytes"
 	"errors"
 	"io/fs"
 	"path/filepath"
-	"slices"
 
 	"github.com/highwater-io/highwater/internal/storage/vfs"
 )
@@ -18,8 +16,9 @@ const AbortChecksumsFile = "abort-checksums" + deletedSuffix
 
 func (st *store) abortChecksumsPath() string { return filepath.Join(st.dir, AbortChecksumsFile) }
 
-func (st *store) loadAbortChecksums() (err error) {
-	st.abortChecksums, err = vfs.ReadFile(st.fsys, st.abortChecksumsPath())
+func (st *store) loadAbortChecksums() error {
+	content, err := vfs.ReadFile(st.fsys, st.abortChecksumsPath())
+	st.abortChecksums = string(content)
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil
 	}
@@ -31,13 +30,13 @@ func (st *store) loadAbortChecksums() (err error) {
 // caller writes it, and syncs the directory.
 func (st *store) updateAbortChecksums(from, to int) (content []byte, changed bool) {
 	if from > 0 {
-		content = slices.Clip(st.abortChecksums)
+		content = []byte(st.abortChecksums)
 	}
 	for _, s := range st.segments[from:to] {
 		content = s.aborts.AppendChecksum(content)
 	}
-	changed = !bytes.Equal(st.abortChecksums, content)
-	st.abortChecksums = content
+	changed = st.abortChecksums != string(content)
+	st.abortChecksums = string(content)
 	return content, changed
 }
 

@@ -19,7 +19,7 @@ func (r *recovery) loadAbortIndexes(clean bool) (err error) {
 	if err != nil {
 		return err
 	}
-	checksums := abortindex.ParseChecksums(r.abortChecksums)
+	checksums := abortindex.ParseChecksums([]byte(r.abortChecksums))
 	for i, s := range r.segments {
 		if !clean && s.next >= r.scanPoint {
 			delete(checksums, s.base) // The segment was scanned, and may have grown since.

@@ -42,7 +42,7 @@ type store struct {
 	epochsStale bool // the table differs from the view's copy
 	dirDirty    bool // files were created since the directory was synced
 
-	abortChecksums []byte // the content of AbortChecksumsFile
+	abortChecksums string // the content of AbortChecksumsFile
 
 	tail tail
 	view atomic.Pointer[view]
