@@ -87,7 +87,11 @@ func (k *compactor) hasHistory(basis CompactionBasis) bool {
 // beforeSplice updates the marks before a copy joins the log at an offset. A follower may have moved them meanwhile.
 func (k *compactor) beforeSplice(s splice, from ident.Offset) error {
 	now := k.tombstones
-	marks := tombstoneMarks{max(s.marks.removedBelow, now.removedBelow), s.marks.purgedBelow, now.basis.extended(s.marks.basis)}
+	marks := tombstoneMarks{
+		removedBelow: max(s.marks.removedBelow, now.removedBelow),
+		purgedBelow:  min(s.marks.purgedBelow, k.purgedBelow()),
+		basis:        now.basis.extended(s.marks.basis),
+	}
 	if err := k.setTombstoneMarks(marks); err != nil {
 		return err
 	}

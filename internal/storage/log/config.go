@@ -1,9 +1,8 @@
 package log
 
 import (
-	"time"
-
 	"fmt"
+	"time"
 
 	"github.com/highwater-io/highwater/pkg/ident"
 	"github.com/highwater-io/highwater/pkg/membudget"

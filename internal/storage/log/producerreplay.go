@@ -15,7 +15,8 @@ import (
 // caller holds the owner's lock, and examines the segment that a CorruptError names.
 //
 // A replay skips corrupt records, so all that is derived from then on can be wrong: a transaction that began among them
-// gets no abort entry. The replayer marks the first such offset, and derives everything again once it is repaired.
+// gets no abort entry. The replayer marks the first such offset. After a repair of that offset or of any later one, it
+// derives all that follows again.
 type replayer struct {
 	*store
 	compactor *compactor
@@ -31,6 +32,22 @@ func (rp *replayer) rebuild(rec *Recovery) error {
 		return rp.rebuildRepaired(rec)
 	}
 	return rp.replayFromSnapshot(rec, false)
+}
+
+// skippedBelow reports whether a replay may have skipped records below an offset.
+func (rp *replayer) skippedBelow(o ident.Offset) bool {
+	return rp.skipped.exists && rp.skipped.offset < o
+}
+
+// rebuildSpliced is rebuild after a copy of the offsets from one up to another has joined the log. The mark alone does not
+// show that a replay has skipped them, because its own offset may still be corrupt, or deleted.
+func (rp *replayer) rebuildSpliced(from, below ident.Offset) error {
+	if rp.skippedBelow(below) {
+		if err := rp.discardFrom(from); err != nil {
+			return err
+		}
+	}
+	return rp.rebuildRepaired(nil)
 }
 
 // rebuildRepaired is rebuild for a log that has regained records.

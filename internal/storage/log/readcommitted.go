@@ -84,15 +84,15 @@ func (af *abortFinder) search(from, below ident.Offset, limit int) ([]abortindex
 // repair rebuilds an index that has become unreadable while the log was open. An error poisons the log.
 func (af *abortFinder) repair(index *abortindex.Index) error {
 	index.Invalidate()
-	return af.replay(af.replayer.rebuild)
+	return af.replay(func() error { return af.replayer.rebuild(nil) })
 }
 
 // replay rebuilds the stale indexes of an open log, and its producer state. An error poisons the log.
-func (af *abortFinder) replay(rebuild func(*Recovery) error) error {
+func (af *abortFinder) replay(rebuild func() error) error {
 	af.replayer.compactor.overtake() // it may have copied the stale entries
 	err := af.seals.complete(af.active().base)
 	if err == nil {
-		err = af.corruption.examineAnd(func() error { return rebuild(nil) })
+		err = af.corruption.examineAnd(rebuild)
 	}
 	if err == nil {
 		err = af.fsys.SyncDir(af.dir)

@@ -186,7 +186,7 @@ func (r *Repair) mayBeginAt(o ident.Offset) bool {
 }
 
 // fillerAfter returns the header of verifiedCopy.filler. Compaction keeps the first batch of each leader epoch, so the
-// filler continues the previous one. Its timestamp lets retention treat it like any emptied batch.
+// filler continues the previous one. Its timestamp is 0, so it never delays retention.
 func (r *Repair) fillerAfter(previous ident.Epoch) batch.Header {
 	last := r.hole.to - 1
 	if listed, known := r.log.EpochAt(last); known && previous == ident.UnknownEpoch {

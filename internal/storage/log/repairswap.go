@@ -49,6 +49,7 @@ func (r *Repair) Write() error {
 		}
 		rest = after
 	}
+	// End with a partial copy, rather than fail on a next one for which there may be no room.
 	r.complete = r.complete || r.bytes+2*int64(len(r.accepted)) > copied.limit
 	r.accepted = nil
 	if !r.complete {
@@ -63,10 +64,15 @@ func (r *Repair) Write() error {
 	return r.finishPieces()
 }
 
+// addPiece begins a piece that gets at least so many bytes. It fails before any is written if they cannot fit, because
+// every later attempt would write them again.
 func (r *Repair) addPiece(base, end ident.Offset, bytes int64) error {
 	g := r.run.newGroup(base, 0, 1)
 	r.pieces = append(r.pieces, repairPiece{g, end})
-	return g.create(bytes)
+	if err := g.create(bytes); err != nil {
+		return err
+	}
+	return g.fits(bytes)
 }
 
 // writeRest copies each run of intact batches after the hole to a piece of its own.
@@ -245,10 +251,11 @@ func (r *Repair) deriveAborts(copied *segment) error {
 	if r.transactional {
 		copied.aborts.MarkStale()
 	}
-	if !l.replayer.outdated() && !slices.ContainsFunc(l.segments, hasStaleAborts) {
+	if !l.replayer.skippedBelow(r.next) && !slices.ContainsFunc(l.segments, hasStaleAborts) {
 		return nil
 	}
-	if err := l.abortFinder.replay(l.replayer.rebuildRepaired); err != nil || !r.transactional {
+	err := l.abortFinder.replay(func() error { return l.replayer.rebuildSpliced(r.base, r.next) })
+	if err != nil || !r.transactional {
 		return err
 	}
 	copied.indexDirty = true

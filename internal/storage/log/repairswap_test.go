@@ -1,0 +1,126 @@
+package log
+
+import (
+	"errors"
+	"strings"
+	"testing"
+
+	"github.com/highwater-io/highwater/internal/storage/log/internal/logfile"
+	"github.com/highwater-io/highwater/internal/storage/vfs"
+	"github.com/highwater-io/highwater/pkg/batch"
+	"github.com/highwater-io/highwater/pkg/ident"
+)
+
+// copyFrom returns the batches of a log's segment from an offset on.
+func copyFrom(t *testing.T, source *Log, from ident.Offset) Copy {
+	t.Helper()
+	chunk, err := source.Read(from, 1<<20, source.EndOffset(), true)
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer chunk.Release()
+	batches, err := chunk.AppendTo(nil)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return Copy{Batches: batches, Compaction: new(source.CompactionState())}
+}
+
+// accepting returns a repair that has accepted one copy, and takes no more.
+func accepting(t *testing.T, l *Log, from ident.Offset, c Copy) *Repair {
+	t.Helper()
+	mustFlush(t, l)
+	r, err := l.BeginRepair(from, CleanOptions{})
+	if err == nil {
+		err = r.Accept(c)
+	}
+	if err != nil {
+		t.Fatal(err)
+	}
+	r.Stop()
+	return r
+}
+
+func TestRepairedRecordsOfAnAbortedTransactionStayHiddenAlthoughEarlierOnesAreLost(t *testing.T) {
+	for _, deleteFirst := range []bool{false, true} {
+		source, m := newLog(t, Config{})
+		for _, b := range []*batch.Builder{outside("lost", "0"), outside("a", "1"), inTransaction(1, 0, 0, "aborted", "2"), outside("b", "3")} {
+			put(t, source, b)
+			mustRoll(t, source)
+		}
+		mustFlush(t, source)
+		m = m.CrashClone(nil, 100)
+		removeSegment(t, m, 0)
+		removeSegment(t, m, 2)
+		for _, base := range []ident.Offset{1, 3, 4} {
+			if err := m.Remove("/data/t-0/" + logfile.Name(base, snapshotSuffix)); err != nil {
+				t.Fatal(err)
+			}
+		}
+		l, _ := mustOpen(t, m, Config{RecoveryPoint: 4})
+		mustMark(t, l, batch.Marker{ProducerID: 1})
+		deleteLost := func() {
+			if err := l.SetStartOffset(1); err != nil {
+				t.Fatal(err)
+			}
+		}
+		if deleteFirst {
+			deleteLost()
+		}
+		r := accepting(t, l, 2, copyFrom(t, source, 2))
+		if done, err := r.End(r.Write()); !done {
+			t.Fatal(err)
+		}
+		deleteLost()
+		expectCommitted(t, l, "a=1", "b=3")
+	}
+}
+
+func TestRepairDoesNotBeginToCopyASegmentThatCannotFit(t *testing.T) {
+	source, m := newLog(t, Config{})
+	for range 40 {
+		put(t, source, outside("k", strings.Repeat("v", 100<<10)))
+	}
+	mustRoll(t, source)
+	mustFlush(t, source)
+	m = m.CrashClone(nil, 100)
+	name := "/data/t-0/" + logfile.Name(0, logSuffix)
+	data, err := vfs.ReadFile(m, name)
+	if err == nil {
+		data[100] ^= 1
+		err = vfs.WriteFile(m, name, data, true)
+	}
+	if err != nil {
+		t.Fatal(err)
+	}
+	l, _ := mustOpen(t, m, Config{RecoveryPoint: 40})
+	scrubAll(t, l)
+	m.SetCapacity("/data", 7<<20)
+	r := accepting(t, l, 0, copyFrom(t, source, 0))
+	if _, err := r.End(r.Write()); !errors.Is(err, ErrNoRoom) || r.run.Stats.BytesWritten > 1<<20 {
+		t.Fatalf("the attempt has written %d bytes: %v", r.run.Stats.BytesWritten, err)
+	}
+}
+
+func TestRepairKeepsATombstoneMarkThatANewLeaderHasLowered(t *testing.T) {
+	m, segments := filled(t)
+	source, _ := mustOpen(t, m.CrashClone(nil, 100), small)
+	removeSegment(t, m, segments[1])
+	cfg := flushedSmall()
+	cfg.Compaction = cleanSettings(10).Compaction
+	l, _ := mustOpen(t, m, cfg)
+	// The log is copying that of a leader which has removed tombstones up to offset 100.
+	l.compactor.tombstones = tombstoneMarks{removedBelow: 100, purgedBelow: 100}
+	c := copyFrom(t, source, segments[1])
+	c.Compaction.PurgedBelow = 100
+	r := accepting(t, l, segments[1], c)
+	if err := l.FollowCompaction(0, CompactionBasis{}); err != nil {
+		t.Fatal(err)
+	}
+	if done, err := r.End(r.Write()); !done {
+		t.Fatal(err)
+	}
+	if !l.compactor.missesTombstones(100) {
+		t.Fatalf("the marks %+v hide that the new leader's values can outlast their tombstones", l.compactor.tombstones)
+	}
+}
