@@ -22,14 +22,16 @@ type Range struct{ From, To ident.Offset }
 // For example, a replica lacks 0 to 99. Broker 2 lacks 0 to 19, and broker 3 lacks 0 to 9. The search finds that 0 to 9
 // are lost, and then gets a copy from 10 on from broker 3.
 //
-// The caller queries the source of Next. It ends the search at the first copy that it can use, and otherwise calls Lacks or
-// Silent.
+// The caller queries the source of Next. It ends the search at the first copy that it can use, and otherwise calls Lacks,
+// Unusable or Silent.
 type CopySearch struct {
 	ranges  []Range // still to be searched
 	sources []ident.NodeID
 	// The first queried sources lack ranges[0].From, and none of them has an offset below resume.
 	queried int
 	resume  ident.Offset
+	// unusable is set if one of them does have that offset, in a copy that does not fit.
+	unusable bool
 
 	missing []Range
 	silent  bool
@@ -57,6 +59,13 @@ func (s *CopySearch) Lacks(below ident.Offset) {
 	s.skipMissing()
 }
 
+// Unusable records that the source has the requested offset, but that its copy does not fit into the log. The offset is
+// then not lost, and the source can still have a usable copy of a later range.
+func (s *CopySearch) Unusable() {
+	s.unusable = true
+	s.Lacks(NoMoreOffsets)
+}
+
 // Silent records that it is unknown what the source has. The search does not query it again.
 func (s *CopySearch) Silent() {
 	s.silent = true
@@ -64,14 +73,16 @@ func (s *CopySearch) Silent() {
 	s.skipMissing()
 }
 
-// skipMissing passes the offsets that every source lacks.
+// skipMissing passes the offsets of which no source has a usable copy.
 func (s *CopySearch) skipMissing() {
 	for len(s.ranges) > 0 && s.queried == len(s.sources) {
 		current := &s.ranges[0]
 		missing := Range{current.From, min(s.resume, current.To)}
-		if n := len(s.missing); n > 0 && s.missing[n-1].To == missing.From {
+		switch n := len(s.missing); {
+		case s.unusable:
+		case n > 0 && s.missing[n-1].To == missing.From:
 			s.missing[n-1].To = missing.To
-		} else {
+		default:
 			s.missing = append(s.missing, missing)
 		}
 		current.From = missing.To
@@ -80,6 +91,7 @@ func (s *CopySearch) skipMissing() {
 		}
 		s.queried = 0
 		s.resume = NoMoreOffsets
+		s.unusable = false
 	}
 }
 

@@ -16,9 +16,9 @@ import (
 //
 // Invariant LastCopy: step 2 removes no intact record, so every record that is intact on any replica returns to all.
 //
-// In 2 cases, a follower discards the end of its log and replicates it as usual: if nothing intact follows the corrupt
-// offsets, or if no copy fits because the replicas have compacted too differently. It does so only once it cannot be
-// elected, and a live leader has those records intact.
+// In 2 cases, a follower discards records and replicates them as usual. It discards the corrupt offsets if nothing intact
+// follows them, and its whole log if no copy fits, as when the replicas have compacted too differently. It does so only
+// once it cannot be elected, and a live leader has those records intact.
 
 // DirectoryAssignment is the AssignReplicasToDirs request that a replica needs.
 type DirectoryAssignment uint8
@@ -101,7 +101,8 @@ func (r *repair) beginDiscard(out *Effects) {
 
 func (r *repair) discardDone() { r.discarding = false }
 
-// maybeFinish ends the replication that follows a discard, once the log has reached its former end, or the leader has no more records.
+// maybeFinish ends the replication that follows a discard, once the log has reached its former end, or the leader has no
+// more records.
 func (r *repair) maybeFinish(logEnd ident.Offset, atLeaderEnd bool, out *Effects) {
 	inProgress := r.log.Refilling && !r.log.Corrupt && !r.finished
 	if inProgress && (logEnd >= r.log.RefillTo || atLeaderEnd) {

@@ -74,9 +74,14 @@ func newRotRigs(t *testing.T) (leader, follower *rig, segments []ident.Offset) {
 // the other one of 1 and 2.
 func (r *rig) repairFrom(source *rig) (sent int, last RepairOutcome) {
 	r.t.Helper()
+	return r.repairWith(func(request CopyRequest) (CopyResponse, CopySource) { return source.Copy(source.now, request, 100) })
+}
+
+func (r *rig) repairWith(serve func(CopyRequest) (CopyResponse, CopySource)) (sent int, last RepairOutcome) {
+	r.t.Helper()
 	for {
 		for request, ok := r.Repairer().Begin(false, log.CleanOptions{}); ok; request, ok = r.Repairer().Next() {
-			response, from := source.Copy(source.now, request, 100)
+			response, from := serve(request)
 			var err error
 			if response.Batches, err = from.Records.AppendTo(nil); err != nil {
 				r.t.Fatal(err)
@@ -367,6 +372,56 @@ func TestLeaderDefersIdempotentWritesUntilItKnowsWhatItsProducersWrote(t *testin
 		leader.repairFrom(follower)
 		if retry := leader.produce(1, sent(0)); retry.Code != replication.None || (retry.Base == first.Base) != copyExists {
 			t.Errorf("with a copy: %v; the batch was at offset %d, and its retry got %+v", copyExists, first.Base, retry)
+		}
+	}
+}
+
+func TestCopyThatIsCompactedTooDifferentlyDelaysNeitherLaterRangesNorWrites(t *testing.T) {
+	for _, lose := range []bool{false, true} {
+		leader, follower, segments := newRotRigs(t)
+		unusable, usable, last := segments[1], segments[2], segments[3]
+		if err := leader.Close(leader.now); err != nil {
+			t.Fatal(err)
+		}
+		for _, base := range []ident.Offset{unusable, usable, last} {
+			leader.rot(fmt.Sprintf("%020d.log", base), 70)
+		}
+		var wantLost []replication.Range
+		if lose {
+			follower.rot(fmt.Sprintf("%020d.log", last), 70)
+			follower.scrub()
+			wantLost = []replication.Range{{From: last, To: last + 1}}
+		}
+		for _, o := range append(segments[1:], 20) {
+			if err := leader.mem.Remove(fmt.Sprintf("%s/%020d.snapshot", leader.cfg.Dir, o)); err != nil {
+				t.Fatal(err)
+			}
+		}
+		leader.cfg.Log.RecoveryPoint = 20
+		leader.open()
+		leader.scrub()
+		if err := leader.Log().Truncate(19); err != nil || !leader.Log().LacksProducerState() {
+			t.Fatalf("the replay has not skipped %v: %v", leader.Log().Damage(), err)
+		}
+		leader.meta(4, 5, []ident.NodeID{1}, 1, 2)
+		serve := func(request CopyRequest) (CopyResponse, CopySource) {
+			if request.From != unusable {
+				return follower.Copy(follower.now, request, 100)
+			}
+			request.From++ // as if the record had been a tombstone
+			response, source := follower.Copy(follower.now, request, 100)
+			response.Compaction.RemovedBelow = request.From
+			return response, source
+		}
+		_, outcome := leader.repairWith(serve)
+		if d := leader.Log().Damage(); len(d) != 1+len(wantLost) || d[0].From != unusable {
+			t.Errorf("corrupt: %v, want offset %d and %v", d, unusable, wantLost)
+		}
+		if !outcome.LostKnown || !slices.Equal(outcome.Lost, wantLost) {
+			t.Errorf("%+v, want %v to be lost", outcome, wantLost)
+		}
+		if p := leader.produce(1, records("payment").Producer(9, 0, 0).Build()); p.Code != replication.None {
+			t.Errorf("an idempotent write: %+v", p)
 		}
 	}
 }

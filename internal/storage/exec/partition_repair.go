@@ -30,7 +30,7 @@ type Repairer struct {
 	attempt *repairAttempt // from Begin to End
 	// mustCopyAgain is set if the last attempt found no copy but the leader's, which does not fit into this log.
 	mustCopyAgain bool
-	// foundNoCopy is set from when an attempt has found the corrupt offsets to be lost until the log is intact.
+	// foundNoCopy is set from when every source has responded without a usable copy until the log is intact.
 	foundNoCopy bool
 }
 
@@ -140,13 +140,16 @@ func (r *Repairer) beginRepair(now ident.Instant, c log.Copy) {
 	a.repair.Abandon()
 	a.repair = nil
 	a.outcome.Err = err
-	otherHistory := errors.Is(err, log.ErrOtherHistory)
-	a.rejectedLeader = a.rejectedLeader || c.Matched && (otherHistory || errors.Is(err, log.ErrOtherCompaction))
-	if otherHistory {
+	switch {
+	case errors.Is(err, log.ErrOtherHistory):
 		a.search.Lacks(replication.NoMoreOffsets)
-	} else {
+	case errors.Is(err, log.ErrOtherCompaction):
+		a.search.Unusable()
+	default: // The copy itself is corrupt.
 		a.search.Silent()
+		return
 	}
+	a.rejectedLeader = a.rejectedLeader || c.Matched
 }
 
 // Written takes the result of Write.
@@ -202,7 +205,8 @@ func (r *Repairer) End() RepairOutcome {
 	a.outcome.Lost = lost
 	a.outcome.LostKnown = a.outcome.LostKnown && known
 	r.mustCopyAgain = a.rejectedLeader
-	r.foundNoCopy = r.foundNoCopy || a.outcome.LostKnown && len(lost) > 0
+	rejectedCopy := a.outcome.Err != nil
+	r.foundNoCopy = r.foundNoCopy || a.outcome.LostKnown && (len(lost) > 0 || rejectedCopy)
 	return a.outcome
 }
 
