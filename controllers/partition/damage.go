@@ -68,7 +68,8 @@ func damageText(replica *hwv1alpha1.ReplicaStatus, leader int32) string {
 			ranges = append(ranges, fmt.Sprintf("%d to %d", lost.FromOffset, lost.ToOffset-1))
 		}
 		return fmt.Sprintf("offsets %s are lost: they are corrupt on leader %d, and no other replica or bucket has them; "+
-			"the other records are readable; delete the records below offset %d with DeleteRecords, or wait for retention",
+			"the other records are readable; delete the records below offset %d with DeleteRecords, or wait for retention; "+
+			"both need \"delete\" in cleanup.policy",
 			strings.Join(ranges, ", "), replica.ID, d.Lost[len(d.Lost)-1].ToOffset)
 	}
 	text := fmt.Sprintf("the replica on broker %d is corrupt", replica.ID)
