@@ -187,13 +187,14 @@ func TestBaseOffsetThatRoseAtTheEndIsNoGap(t *testing.T) {
 			}
 			cfg.Compaction.Enabled = compact
 			patch(t, m, logfile.Name(segments[len(segments)-1], logSuffix), raise)
-			l, _ := mustOpen(t, m, cfg)
-			if compact && !clean {
-				if l.EndOffset() != 40+256 || l.Damaged() {
+			if compact && !clean { // Only the recovery point shows where the batch ended.
+				unflushed := cfg
+				unflushed.RecoveryPoint = 38
+				if l, _ := mustOpen(t, m.CrashClone(nil, 100), unflushed); l.EndOffset() != 40+256 || l.Damaged() {
 					t.Errorf("a gap in a compacted log: ends at %d, damaged %v", l.EndOffset(), l.Damage())
 				}
-				continue
 			}
+			l, _ := mustOpen(t, m, cfg)
 			wantLost(t, fmt.Sprintf("clean %v, compact %v", clean, compact), l, 38, 40)
 		}
 	}
