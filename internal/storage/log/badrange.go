@@ -92,11 +92,6 @@ func (s *segment) setDamage(list []bad) {
 	s.bad.Store(&list)
 }
 
-// hasCorruptBytes reports whether bytes of the segment are corrupt, as opposed to records missing after it.
-func (s *segment) hasCorruptBytes() bool {
-	return slices.ContainsFunc(s.damage(), func(b bad) bool { return b.pos < s.size })
-}
-
 func (s *segment) corruptBetween(from, to ident.Offset) bool {
 	return slices.ContainsFunc(s.damage(), func(b bad) bool { return b.from < to && b.to > from })
 }
