@@ -96,8 +96,8 @@ func TestReplicaThatRejoinedAndLeftAgainHasTheNewReason(t *testing.T) {
 func TestCorruptReplicaThatIsTheOnlyOneInSyncHasARemedy(t *testing.T) {
 	h, g := withPartition(t, "minInSyncReplicas: 2")
 	g.Expect(h.corrupt(0, 0).Message).To(Equal("the replica on broker 0 is corrupt (offsets 120 to 479): " +
-		"no intact replica is in sync, so it remains leader and serves its intact records; " +
-		"restore another replica's broker to repair it"))
+		"copying the records from another replica or the bucket; " +
+		"it remains leader because no intact replica is in sync, so restore any replica's broker that is down"))
 	h.expectReady()
 }
 
