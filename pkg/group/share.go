@@ -139,7 +139,11 @@ func (c *shareGroup) retention() retention {
 
 func (c *shareGroup) bytes(string) (members, derived int64) { return c.memberBytes, c.states.bytes }
 
-func (c *shareGroup) describeBytes(u usage) int64 { return 2*u.members + u.derived }
+// describeBytes counts a run at half its charge, which covers its copies in a response. At the full charge, a group could
+// archive more than a response may describe.
+func (c *shareGroup) describeBytes(u usage) int64 {
+	return 2*u.members + u.derived - int64(c.states.runs)*shareRunBytes/2
+}
 
 func (c *shareGroup) shrink() {
 	c.members, c.subscribers = rebuilt(c.members), rebuilt(c.subscribers)

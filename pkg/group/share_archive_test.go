@@ -1,6 +1,7 @@
 package group
 
 import (
+	"encoding/binary"
 	"fmt"
 	"slices"
 	"strings"
@@ -121,4 +122,16 @@ func TestArchiveSurvivesARollbackUnlessItsGroupIsDeleted(t *testing.T) {
 	h.advance(DefaultTiming().RetentionCheckInterval)
 	expectEqual(t, "records that compaction keeps", len(h.compacted()), 0)
 	expectEqual(t, "groups", len(h.shard.Summaries()), 0)
+}
+
+// Archives can fill 3/4 of the groups' memory, which is 24/512 of the node's, and a description may take 13/512.
+func TestGroupWithFullArchivesCanStillBeDescribed(t *testing.T) {
+	h := newHarness(t)
+	h.resetShare(0).ok()
+	used, described := h.memory.Used(), h.shard.DescribeBytes(testGroup)
+	h.sendWrite(h.archiveWrite(evenOffsets(0, share.MaxRuns)...)).ok()
+	used, described = h.memory.Used()-used, h.shard.DescribeBytes(testGroup)-described
+	if encoded := int64(binary.Size(h.archive())); described*24 > used*13 || described < 3*encoded {
+		t.Errorf("an archive of %d bytes, or %d encoded, reserves %d bytes for its description", used, encoded, described)
+	}
 }

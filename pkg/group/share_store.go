@@ -17,6 +17,7 @@ type shareStates struct {
 	byPartition map[ident.TopicPartition]storedState
 	counts      map[ident.UUID]int32 // by topic
 	bytes       int64
+	runs        int // in all archives
 }
 
 func newShareStates() shareStates {
@@ -26,15 +27,18 @@ func newShareStates() shareStates {
 func (t *shareStates) set(id ident.TopicPartition, s storedState) {
 	if previous, exists := t.byPartition[id]; exists {
 		t.bytes -= previous.bytes()
+		t.runs -= len(previous.archive)
 	} else {
 		t.counts[id.Topic]++
 	}
 	t.byPartition[id] = s
 	t.bytes += s.bytes()
+	t.runs += len(s.archive)
 }
 
 func (t *shareStates) unset(id ident.TopicPartition) {
 	t.bytes -= t.byPartition[id].bytes()
+	t.runs -= len(t.byPartition[id].archive)
 	delete(t.byPartition, id)
 	if t.counts[id.Topic]--; t.counts[id.Topic] == 0 {
 		delete(t.counts, id.Topic)
