@@ -15,6 +15,7 @@ import (
 	"github.com/highwater-io/highwater/pkg/ident"
 	"github.com/highwater-io/highwater/pkg/membudget"
 	"github.com/highwater-io/highwater/pkg/metadata"
+	"github.com/highwater-io/highwater/pkg/share"
 )
 
 // oneShard coordinates every group in one shard whose writes commit immediately, or fails with unavailable.
@@ -70,7 +71,9 @@ func newGroupsTest(t *testing.T) *groupsTest {
 	b.Register(1)
 	b.Apply(nodetest.TopicRecords("orders", nodetest.OrdersID, 1, nodetest.WithNode1)...)
 	b.Apply(nodetest.TopicRecords("secret", ident.UUID{9, 9}, 1, nodetest.WithNode1)...)
-	b.shard = group.NewShard(group.Config{Timing: group.DefaultTiming(), Memory: membudget.NewQuota(1 << 20)})
+	b.shard = group.NewShard(group.Config{
+		Timing: group.DefaultTiming(), Memory: membudget.NewQuota(1 << 20), NewID: func() ident.UUID { return ident.UUID{1} },
+	})
 	b.shard.Activate(group.Time{}, group.TopicsOf(b.Committed))
 	for _, id := range []string{"g", "secret"} {
 		b.send(wire.AllowAll{}, commitToBoth(id, 7))
@@ -217,5 +220,33 @@ func TestGroupsCountTowardsTheRequestsPrincipal(t *testing.T) {
 	}
 	if rejected("b", 0) {
 		t.Error("one principal's groups keep another from committing")
+	}
+}
+
+func TestShareGroupsArchiveIsDescribedOnceHoweverOftenItsPartitionIsNamed(t *testing.T) {
+	b := newGroupsTest(t)
+	reset := &kmsg.AlterShareGroupOffsetsRequest{GroupID: "queue", Topics: []kmsg.AlterShareGroupOffsetsRequestTopic{
+		{Topic: "orders", Partitions: []kmsg.AlterShareGroupOffsetsRequestTopicPartition{{StartOffset: 7}}},
+	}}
+	b.Do(reset.GroupID, func(s *group.Shard, now group.Time) {
+		s.AlterShareOffsets(now, group.Client{}, reset, func(*kmsg.AlterShareGroupOffsetsResponse, *kerr.Error) {})
+	})
+	topic := kmsg.DescribeShareGroupOffsetsRequestGroupTopic{Topic: "orders", Partitions: make([]int32, 10)}
+	response := b.send(wire.AllowAll{}, &kmsg.DescribeShareGroupOffsetsRequest{Groups: []kmsg.DescribeShareGroupOffsetsRequestGroup{
+		{GroupID: reset.GroupID, Topics: []kmsg.DescribeShareGroupOffsetsRequestGroupTopic{topic, topic}},
+	}}).(*kmsg.DescribeShareGroupOffsetsResponse)
+	var offsets, archives int
+	for _, topic := range response.Groups[0].Topics {
+		for _, p := range topic.Partitions {
+			if p.StartOffset == 7 {
+				offsets++
+			}
+			if _, reported := share.DescribedArchive(&p); reported {
+				archives++
+			}
+		}
+	}
+	if offsets != 20 || archives != 1 {
+		t.Errorf("got %d start offsets and %d archives, want 20 and 1", offsets, archives)
 	}
 }

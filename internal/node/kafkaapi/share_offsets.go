@@ -59,15 +59,21 @@ func (h *shareGroupHandler) describeShareGroupOffsets(req *wire.Request) {
 	}
 	boundsOf, image := h.logBounds(req, started), h.image()
 	for i, g := range resp.Groups {
+		// The reservation covers each archive once, but a request can repeat a partition for 4 bytes.
+		described := map[namedPartition]bool{}
 		for _, t := range g.Topics {
 			for j := range t.Partitions {
 				result := &t.Partitions[j]
-				p, stored := positions[i][namedPartition{t.Topic, result.Partition}]
+				id := namedPartition{t.Topic, result.Partition}
+				p, stored := positions[i][id]
 				if !stored || result.ErrorCode != 0 {
 					continue
 				}
 				start, tail, known := boundsOf(t.Topic, p.Partition)
-				p.Archive.From(ident.Offset(start)).Describe(result)
+				if !described[id] {
+					described[id] = true
+					p.Archive.From(ident.Offset(start)).Describe(result)
+				}
 				if p.Start < 0 {
 					continue
 				}
