@@ -11,9 +11,6 @@ const (
 	firstPause, maxDoublings = 500 * time.Millisecond, 6
 	// forgetAfter a pause without another failure, the next one counts as the first.
 	forgetAfter = 10 * time.Second
-	// persistentFailures, each within forgetAfter of the previous pause, take at least 1.5 s. They distinguish an outage
-	// from a slow request.
-	persistentFailures = 3
 )
 
 // Breaker pauses the relay after a failure, for twice as long each time and at most 32 s. The zero value allows
@@ -32,16 +29,9 @@ func (b *Breaker) Failed(began, now ident.Instant) {
 	if !b.Allows(began) {
 		return
 	}
-	if b.forgotten(now) {
+	if now.Sub(b.until) > forgetAfter {
 		b.failures = 0
 	}
 	b.until = now.Add(firstPause << min(b.failures, maxDoublings))
 	b.failures++
 }
-
-// Persistent reports whether the store keeps failing.
-func (b *Breaker) Persistent(now ident.Instant) bool {
-	return b.failures >= persistentFailures && !b.forgotten(now)
-}
-
-func (b *Breaker) forgotten(now ident.Instant) bool { return now.Sub(b.until) > forgetAfter }

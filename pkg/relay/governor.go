@@ -14,6 +14,9 @@ const (
 	resumeDelay = 500 * time.Millisecond
 	// ProbeInterval is the time between probes while the relay is suspended.
 	ProbeInterval = 2 * time.Second
+	// persistentFailures, each within forgetAfter of the previous pause, take at least 1.5 s. They distinguish an outage
+	// from a slow request.
+	persistentFailures = 3
 
 	// An average covers about averageSpan of rounds. One delay stands for at most maxSampleSpan of it.
 	averageSpan, maxSampleSpan = 2 * time.Second, 500 * time.Millisecond
@@ -92,7 +95,7 @@ func (g *Governor) Failed(began, now ident.Instant) {
 		return
 	}
 	g.breaker.Failed(began, now)
-	if g.breaker.Persistent(now) {
+	if g.breaker.failures >= persistentFailures {
 		g.suspend(Failing, now)
 	}
 }

@@ -86,24 +86,22 @@ func TestSplitRejectsWhatTheLeaderDidNotSend(t *testing.T) {
 func TestBreakerPausesLongerUntilTheStoreRecovers(t *testing.T) {
 	var b Breaker
 	var now ident.Instant
-	fail := func(wantPause time.Duration, persistent bool) {
+	fail := func(wantPause time.Duration) {
 		t.Helper()
 		began := now
 		now = now.Add(Timeout)
 		b.Failed(began, now)
 		b.Failed(began.Add(Interval), now.Add(Interval)) // was in flight too
 		now = now.Add(wantPause)
-		if b.Allows(now-1) || !b.Allows(now) || b.Persistent(now) != persistent {
-			t.Fatalf("%+v at %v, want a pause of %v, persistent: %t", b, now, wantPause, persistent)
+		if b.Allows(now-1) || !b.Allows(now) {
+			t.Fatalf("%+v at %v, want a pause of %v", b, now, wantPause)
 		}
 	}
-	for i, millis := range []int{500, 1000, 2000, 4000, 8000, 16_000, 32_000, 32_000} {
-		fail(time.Duration(millis)*time.Millisecond, i >= 2)
+	for _, millis := range []int{500, 1000, 2000, 4000, 8000, 16_000, 32_000, 32_000} {
+		fail(time.Duration(millis) * time.Millisecond)
 	}
-	if now = now.Add(forgetAfter + 1); b.Persistent(now) {
-		t.Error("the failures persist after the recovery")
-	}
-	fail(firstPause, false)
+	now = now.Add(forgetAfter + 1)
+	fail(firstPause)
 }
 
 func TestBacklogGoesDirectUntilItIsDrained(t *testing.T) {
