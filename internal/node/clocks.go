@@ -18,7 +18,7 @@ import (
 )
 
 const (
-	// clockInterval is the pause between readings of the other clocks, and firstClockInterval that before the first.
+	// clockInterval is the pause between readings of the other clocks. It is firstClockInterval until the time is confirmed.
 	clockInterval, firstClockInterval = time.Second, 100 * time.Millisecond
 	// maxClocks limits the other nodes whose clocks a node reads.
 	maxClocks = 6
@@ -45,7 +45,8 @@ func (n *Node) followClocks(ctx context.Context) {
 	}
 }
 
-// readClocks applies each reading as it arrives, so that a node that is down delays no other.
+// readClocks applies each reading as it arrives. An unreachable node delays only the next call, by up to its dial timeout, and
+// the earlier readings stay valid meanwhile.
 func (n *Node) readClocks(ctx context.Context, pool *wire.Pool) {
 	addresses, complete := n.clockAddresses()
 	var reading sync.WaitGroup
@@ -76,8 +77,8 @@ func (n *Node) readClocks(ctx context.Context, pool *wire.Pool) {
 	}
 }
 
-// clockAddresses selects the voters, then the unfenced brokers, then the fenced ones. Until the metadata has this
-// process's registration, it may be of any age, and the result is not complete.
+// clockAddresses selects the voters, then the unfenced brokers, then the fenced ones. The result is complete only if the metadata
+// has this process's registration, because it may otherwise be of any age. A node without the broker role has none.
 func (n *Node) clockAddresses() (addresses map[ident.NodeID]string, complete bool) {
 	addresses = map[ident.NodeID]string{}
 	add := func(id ident.NodeID, host string, port uint16) {

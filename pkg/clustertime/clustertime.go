@@ -10,7 +10,8 @@
 // For example, clocks that show 12:00, 12:00 and 13:00 give all 3 nodes the time 12:00. With only the last 2, a topic is
 // deleted at 13:00, and its grace period is measured against 12:00. It lasts an hour longer, whichever clock is right.
 //
-// The only node of a cluster compares its clock with what that showed earlier, so a step counts after Memory.
+// The only node of a cluster uses an earlier reading of its own clock as the second clock. If its clock is set, data expires
+// by the new time only once that has lasted for Memory.
 package clustertime
 
 import (
@@ -24,7 +25,7 @@ import (
 const (
 	// Tolerance is the difference up to which a node uses its own clock, which has none of the readings' jitter.
 	Tolerance = 2 * time.Second
-	// Memory is how long a reading counts beside newer ones. The last readings count until there is another.
+	// Memory is how much older than the newest reading another may be. A node that reaches no other keeps its last readings.
 	Memory = 10 * time.Minute
 )
 
