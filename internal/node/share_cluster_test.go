@@ -53,18 +53,20 @@ func (c *testCluster) configureQueue(id string, configs ...string) {
 	resp, err := req.RequestWith(c.t.Context(), client)
 	c.must(err)
 	c.must(kerr.ErrorForCode(resp.Resources[0].ErrorCode))
-	describe := &kmsg.DescribeConfigsRequest{Resources: []kmsg.DescribeConfigsRequestResource{{
-		ResourceType: resource.ResourceType, ResourceName: id, ConfigNames: configs[:1],
-	}}}
-	// The seeds are all brokers. A client that has only sent this request has discovered none.
-	for _, broker := range client.SeedBrokers() {
-		c.eventually("a broker has the group's configs", func() error {
-			resp, err := describe.RequestWith(c.t.Context(), broker)
-			if err == nil && *resp.Resources[0].Configs[0].Value != configs[1] {
-				err = errors.New("not yet")
-			}
-			return err
-		})
+	for pair := range slices.Chunk(configs, 2) { // A config that is set to its default does not show that the others have arrived.
+		describe := &kmsg.DescribeConfigsRequest{Resources: []kmsg.DescribeConfigsRequestResource{{
+			ResourceType: resource.ResourceType, ResourceName: id, ConfigNames: pair[:1],
+		}}}
+		// The seeds are all brokers. A client that has only sent this request has discovered none.
+		for _, broker := range client.SeedBrokers() {
+			c.eventually("a broker has the group's "+pair[0], func() error {
+				resp, err := describe.RequestWith(c.t.Context(), broker)
+				if err == nil && *resp.Resources[0].Configs[0].Value != pair[1] {
+					err = errors.New("not yet")
+				}
+				return err
+			})
+		}
 	}
 }
 
