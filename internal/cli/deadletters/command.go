@@ -44,17 +44,19 @@ group and their topic. A dead-letter topic needs Read, and Describe on the group
 		ValidArgsFunction: completeQueue,
 	}
 	format.AddFlag(cmd)
-	return bind(s, cmd, func(_ context.Context, q *queue, selected []Letter) error {
-		list := List{q.name, q.topic, selected, q.unlisted}
-		err := format.Print(s.Out, list, func(w io.Writer) { renderLetters(w, selected, len(selected)) })
-		if len(selected) > 0 && format == "" {
-			first := selected[0].ID
-			read := []string{"consume", cmp.Or(first.Topic, q.topic), "-p", fmt.Sprint(first.Partition), "--offset", fmt.Sprint(first.Offset), "-c", "1"}
-			fmt.Fprintf(s.ErrOut, "To read the first, run: %s\nTo send them back, see: %s queues redrive --help\n",
-				s.Suggest(append(read, s.ClientArgs()...)...), s.Program)
-		}
-		return cmp.Or(err, s.Warn(list.warnings()))
-	})
+	return bind(s, cmd, func(_ context.Context, q *queue, selected []Letter) error { return q.printLetters(format, selected) })
+}
+
+func (q *queue) printLetters(format session.Format, selected []Letter) error {
+	list := List{q.name, q.topic, selected, q.unlisted}
+	err := format.Print(q.Out, list, func(w io.Writer) { renderLetters(w, selected, len(selected)) })
+	if len(selected) > 0 && format == "" {
+		first := selected[0].ID
+		read := []string{"consume", cmp.Or(first.Topic, q.topic), "-p", fmt.Sprint(first.Partition), "--offset", fmt.Sprint(first.Offset), "-c", "1"}
+		fmt.Fprintf(q.ErrOut, "To read the first, run: %s\nTo send them back, see: %s queues redrive --help\n",
+			q.Suggest(append(read, q.ClientArgs()...)...), q.Program)
+	}
+	return cmp.Or(err, q.Warn(list.warnings()))
 }
 
 // RedriveCommand returns the redrive command. completeQueue completes its argument.

@@ -19,7 +19,7 @@ import (
 // MockSource is a source on loopback. Its zero value serves ApiVersions with the versions that the client knows.
 type MockSource struct {
 	TLS *tls.Config
-	// Highest overrides the highest version of an API.
+	// Highest overrides the highest version of an API, or adds the API.
 	Highest map[kmsg.Key]int16
 	// Respond handles the other requests. If it returns nil, the mock closes the connection.
 	Respond func(kmsg.Request) kmsg.Response
@@ -55,10 +55,11 @@ func (m MockSource) serve(socket net.Conn) {
 	var rows []wire.KeyVersions
 	versions := kmsg.NewPtrApiVersionsResponse()
 	for key := range kmsg.Key(kmsg.MaxKey + 1) {
-		if _, highest, known := apitable.ResponseVersions(key); known {
-			if version, set := m.Highest[key]; set {
-				highest = version
-			}
+		_, highest, known := apitable.ResponseVersions(key)
+		if version, set := m.Highest[key]; set {
+			highest, known = version, true
+		}
+		if known {
 			rows = append(rows, wire.KeyVersions{Key: int16(key), Max: highest})
 			versions.ApiKeys = append(versions.ApiKeys, kmsg.ApiVersionsResponseApiKey{ApiKey: int16(key), MaxVersion: highest})
 		}
