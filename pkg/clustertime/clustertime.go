@@ -35,8 +35,6 @@ type Time struct {
 	Ms int64
 	// UncertainMs is how much earlier it may be. It is 0 while a majority of the clocks agrees.
 	UncertainMs int64
-	// Shared reports that the clock of another node has contributed.
-	Shared bool
 }
 
 // PassedMs returns the time for expiry, which has certainly passed. It is 0 until a clock is confirmed.
@@ -102,7 +100,7 @@ func (c Clocks) Time(now ident.Instant, ownMs int64) Time {
 	}
 	own := newReading(ident.NoNode, now, ownMs)
 	earlier, later := c.ranked(others/2, own), c.ranked((others+1)/2, own)
-	return Time{Ms: ownMs + later - own.offsetMs, UncertainMs: later - earlier, Shared: c.readings[0].node != ident.NoNode}
+	return Time{Ms: ownMs + later - own.offsetMs, UncertainMs: later - earlier}
 }
 
 // ranked returns the offset that has index i when own is sorted into the readings, or that of own if the 2 agree.

@@ -101,7 +101,7 @@ func TestOneWrongClockMakesNothingExpireEarly(t *testing.T) {
 				if lead := now.PassedMs() - c.trueMs(); lead > slackMs {
 					t.Fatalf("node %d expires %d ms early", i, lead)
 				}
-				if lag := c.trueMs() - now.Ms; now.Shared && lag > slackMs {
+				if lag := c.trueMs() - now.Ms; len(c.nodes[i].clocks.readings) > 0 && lag > slackMs {
 					t.Fatalf("node %d stamps %d ms early", i, lag)
 				}
 			}
@@ -114,7 +114,7 @@ func TestMajorityOutvotesAWrongClockAndNamesIt(t *testing.T) {
 		c := play(t, rapid.IntRange(3, 7).Draw(t, "nodes"), func(*cluster) {})
 		c.readAll()
 		for i := 1; i < len(c.nodes); i++ {
-			if now := c.time(i); now != (Time{Ms: c.wallMs(i), Shared: true}) || now.Error(c.wallMs(i)) != 0 {
+			if now := c.time(i); now != (Time{Ms: c.wallMs(i)}) || now.Error(c.wallMs(i)) != 0 {
 				t.Fatalf("node %d has the right clock %d, and got %+v", i, c.wallMs(i), now)
 			}
 		}
@@ -132,7 +132,7 @@ func TestTwoClocksDelayExpiryByTheirDifferenceAndBothReportIt(t *testing.T) {
 	for _, wrong := range []time.Duration{-day, day} {
 		c := &cluster{nodes: []node{{errorMs: wrong.Milliseconds()}, {}}}
 		c.readAll()
-		want := Time{Ms: max(c.wallMs(0), c.wallMs(1)), UncertainMs: day.Milliseconds(), Shared: true}
+		want := Time{Ms: max(c.wallMs(0), c.wallMs(1)), UncertainMs: day.Milliseconds()}
 		for i := range c.nodes {
 			if now := c.time(i); now != want || now.Error(c.wallMs(i)) != day {
 				t.Errorf("%s: node %d got %+v, want %+v", wrong, i, now, want)

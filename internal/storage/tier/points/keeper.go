@@ -119,11 +119,9 @@ func (c *Catalog) correctFutureTimes(nowMs int64) {
 	}
 }
 
-// passedMs returns the time by which points age. In a cluster of 1 node, the store has the second clock.
+// passedMs returns the time by which points age. The store's clock must agree, because the points have to outlast
+// a fault of the whole cluster, whose nodes may all share one host.
 func (k Keeper) passedMs(c Catalog, now clustertime.Time) int64 {
-	if now.Shared {
-		return now.PassedMs()
-	}
 	if c.head.Modified.IsZero() { // The catalog was lost. No point has an age until it is written again.
 		return 0
 	}

@@ -121,12 +121,13 @@ func TestWrongClockOfTheOnlyNodeExpiresNoPoint(t *testing.T) {
 func TestPointsAgeByTheClustersTime(t *testing.T) {
 	c := newCluster(t, 7*day)
 	p := c.point()
+	c.now = c.now.Add(8 * day)
 	c.point()
 	for _, step := range []struct {
 		uncertain time.Duration
 		offered   bool
 	}{{8 * day, true}, {2 * day, true}, {0, false}} {
-		now := clustertime.Time{Ms: c.now.Add(8 * day).UnixMilli(), UncertainMs: step.uncertain.Milliseconds(), Shared: true}
+		now := clustertime.Time{Ms: c.now.UnixMilli(), UncertainMs: step.uncertain.Milliseconds()}
 		catalog, err := c.keeper.Retire(t.Context(), now, nil, nil)
 		if err != nil || offers(catalog, p) != step.offered {
 			t.Fatalf("uncertain by %s: got %+v, %v", step.uncertain, catalog, err)
