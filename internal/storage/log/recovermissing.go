@@ -13,10 +13,14 @@ import (
 // leave no mark, so the checkpoint counts as a record, and so does the first leader epoch, which moves with the start.
 func (r *recovery) noteMissingHead(table *epoch.Table) error {
 	start := max(r.decided.offset, r.cfg.StartOffset)
-	if table != nil && len(table.Entries()) > 0 {
-		start = max(start, table.Entries()[0].Start)
-	}
 	first := r.segments[0].base
+	switch {
+	case table == nil:
+	case len(table.Entries()) > 0:
+		start = max(start, table.Entries()[0].Start)
+	case r.segments[0].size == 0: // The log has had no record since it was emptied.
+		start = first
+	}
 	if first <= start || r.cfg.StopOnCorruption {
 		return nil
 	}

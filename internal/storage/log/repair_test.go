@@ -60,6 +60,24 @@ func TestMissingOldestSegmentIsCorruptionWhicheverRecordOfTheStartRemains(t *tes
 	}
 }
 
+// Apache Kafka does not checkpoint a log start that equals the first segment's.
+func TestLogThatKafkaHasEmptiedIsNoCorruption(t *testing.T) {
+	l, m := newLog(t, Config{})
+	mustClose(t, l)
+	removeSegment(t, m, 0)
+	for name, content := range map[string]string{logfile.Name(500, ".log"): "", EpochCheckpointFile: "0\n0\n"} {
+		if err := vfs.WriteFile(m, "/data/t-0/"+name, []byte(content), true); err != nil {
+			t.Fatal(err)
+		}
+	}
+	for range 2 {
+		if l, _ = mustOpen(t, m, Config{RecoveryPoint: 500}); l.StartOffset() != 500 || l.Damaged() {
+			t.Fatalf("the log starts at %d, want 500; corrupt: %v", l.StartOffset(), l.Damage())
+		}
+		mustClose(t, l)
+	}
+}
+
 func TestDeletionThatWasNotCheckpointedIsNoCorruption(t *testing.T) {
 	m, segments := filled(t)
 	l, _ := mustOpen(t, m, flushedSmall())
