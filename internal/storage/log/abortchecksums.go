@@ -46,5 +46,8 @@ func (st *store) writeAbortChecksums() error {
 	if !changed {
 		return nil
 	}
-	return vfs.WriteFile(st.fsys, st.abortChecksumsPath(), content, true)
+	if err := vfs.WriteFile(st.fsys, st.abortChecksumsPath(), content, true); err != nil {
+		return err
+	}
+	return st.fsys.SyncDir(st.dir)
 }

@@ -100,17 +100,19 @@ func (l *Log) closeCleanly() error {
 	if err := l.writeSegments(); err != nil {
 		return l.poison("write "+SegmentCheckpointFile, err)
 	}
-	if err := l.writeAbortChecksums(); err != nil {
-		return l.poison("write "+AbortChecksumsFile, err)
-	}
 	if err := l.producers.WriteSnapshot(a.next); err != nil {
 		return l.poison("write producer snapshot", err)
 	}
 	if err := l.maintainer.finish(); err != nil {
 		return l.poison("unlink dropped segments", err)
 	}
-	_, err := l.Flush()
-	return err
+	if _, err := l.Flush(); err != nil {
+		return err
+	}
+	if err := l.writeAbortChecksums(); err != nil { // It comes last, because a flush omits the active segment.
+		return l.poison("write "+AbortChecksumsFile, err)
+	}
+	return nil
 }
 
 // Settings returns the current settings. It belongs to the owner.

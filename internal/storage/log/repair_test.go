@@ -170,6 +170,20 @@ func TestAbortIndexOfAFlushedSegmentIsVerifiedAfterACrash(t *testing.T) {
 	expectCommitted(t, l, "a=1")
 }
 
+func TestAbortIndexOfTheActiveSegmentIsVerifiedIfCloseDidTheFirstFlush(t *testing.T) {
+	l, m := newLog(t, Config{})
+	put(t, l, outside("a", "1"))
+	mustRoll(t, l)
+	put(t, l, inTransaction(1, 0, 0, "aborted", "0"))
+	mustMark(t, l, batch.Marker{ProducerID: 1})
+	mustClose(t, l)
+	if err := m.Remove("/data/t-0/" + logfile.Name(1, abortsSuffix)); err != nil {
+		t.Fatal(err)
+	}
+	l, _ = mustOpen(t, m, Config{RecoveryPoint: 3, CleanShutdown: true})
+	expectCommitted(t, l, "a=1")
+}
+
 // mustRepair replaces the first corrupt range with a copy that begins there.
 func mustRepair(t *testing.T, l *Log, c Copy) {
 	t.Helper()
