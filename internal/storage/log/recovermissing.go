@@ -3,6 +3,7 @@ package log
 import (
 	"slices"
 
+	"github.com/highwater-io/highwater/pkg/batch"
 	"github.com/highwater-io/highwater/pkg/epoch"
 )
 
@@ -55,6 +56,47 @@ func (r *recovery) setOlderCopiesAside() error {
 		}
 		if err != nil {
 			return err
+		}
+	}
+	return nil
+}
+
+// setUnmergedCopiesAside handles the copies from before compaction merged a segment with its successors. Such a copy is
+// too short, but its batches must not be served or kept either, if it can hold values whose tombstones are gone. It ends
+// with a whole batch, unlike a truncated file, and before its own time index does, unlike the predecessor of a missing file.
+func (r *recovery) setUnmergedCopiesAside() error {
+	removedBelow := r.compactor.tombstones.removedBelow
+	if removedBelow == 0 || !r.gaps.contiguous.exists {
+		return nil
+	}
+	closed, err := r.closedSizes()
+	if err != nil {
+		return err
+	}
+	for i, s := range r.segments[:len(r.segments)-1] {
+		if s.base >= removedBelow || s.size == 0 || r.cfg.CleanShutdown && i < len(closed) && closed[i] == s.size {
+			continue
+		}
+		ends, err := r.endsWhereTheNextBegins(s)
+		if err != nil {
+			return err
+		}
+		if ends {
+			continue
+		}
+		end, bytes := s.base, int64(0)
+		err = s.visitHeaders(func(h batch.Header, pos int64) bool {
+			end, bytes = h.NextOffset(), pos+int64(h.Size())
+			return true
+		})
+		if err != nil && !isCorrupt(err) {
+			return err
+		}
+		if bytes == s.size && end < s.next && indexesTimeFrom(s, end) {
+			r.report.note("segment %d ends at offset %d, and may be a copy from before a compaction", s.base, end)
+			if err := r.replaceWithEmpty(i); err != nil {
+				return err
+			}
 		}
 	}
 	return nil

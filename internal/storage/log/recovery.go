@@ -81,6 +81,9 @@ func (r *recovery) run(discarded *epoch.Table) error {
 	if err := r.setOlderCopiesAside(); err != nil {
 		return err
 	}
+	if err := r.setUnmergedCopiesAside(); err != nil {
+		return err
+	}
 	if err := r.noteMissingHead(table); err != nil {
 		return err
 	}
