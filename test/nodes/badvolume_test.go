@@ -99,6 +99,7 @@ func TestVolumeOfALaterVersionIsRefusedAndNotTouched(t *testing.T) {
 	n.kill()
 	var was []byte
 	n.edit(n.path("data/meta.properties"), func(b []byte) []byte {
+		_, b, _ = bytes.Cut(b, []byte("\n")) // With the old checksum, the file would be corrupt.
 		was = bytes.Replace(b, []byte("version=1"), []byte("version=3"), 1)
 		return was
 	})

@@ -50,7 +50,11 @@ func openVolume(fsys vfs.FS, dir string, cfg *config.Config) error {
 	}
 	switch {
 	case err == nil:
-		return checkIdentity(dir, found, cfg)
+		if err := checkIdentity(dir, found, cfg); err != nil {
+			return err
+		}
+		_ = log.AddMetaPropertiesChecksum(fsys, dir, found) // A full volume must still start.
+		return nil
 	case errors.Is(err, log.ErrLaterVersion):
 		return &VolumeError{VolumeUnreadable, fmt.Sprintf("%v; run the version that wrote it, or a newer one; no data was modified", err)}
 	case inheritsIdentity(fsys, dir, cfg):

@@ -2,8 +2,10 @@ package logdir
 
 import (
 	"errors"
+	"fmt"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 
@@ -127,6 +129,26 @@ func TestDirectoryCopiesALostIdentityOnlyIfItHasLostNothingElse(t *testing.T) {
 		err := openVolume(fsys, c.dir, &cfg)
 		if rejected, _ := errors.AsType[*VolumeError](err); c.want == "" && err != nil || c.want != "" && (rejected == nil || rejected.Reason != c.want) {
 			t.Errorf("%s: got %v, want %q", name, err, c.want)
+		}
+	}
+}
+
+func TestNoFlippedBitOfMetaPropertiesStopsANode(t *testing.T) {
+	fsys := vfs.NewMem()
+	cfg := config.Config{NodeID: 4, DirectoryID: nodetest.UUID(9, 4), DataDir: "/data", MetadataDir: "/metadata", Voter: true}
+	path := filepath.Join(cfg.MetadataDir, log.MetaPropertiesFile)
+	unchecked := fmt.Appendf(nil, "#\nnode.id=4\ndirectory.id=%s\nversion=2\nhighwater.format.version=5\ncluster.id=%s\n", cfg.DirectoryID, cfg.ClusterID)
+	err := errors.Join(fsys.MkdirAll("/data", 0o755), fsys.MkdirAll("/metadata/__cluster_metadata-0", 0o755), writeIdentity(fsys, "/data", &cfg),
+		vfs.WriteFile(fsys, path, unchecked, true), openVolume(fsys, cfg.MetadataDir, &cfg))
+	intact, readErr := vfs.ReadFile(fsys, path)
+	if err := errors.Join(err, readErr); err != nil {
+		t.Fatal(err)
+	}
+	for bit := range 8 * len(intact) {
+		flipped := slices.Clone(intact)
+		flipped[bit/8] ^= 1 << (bit % 8)
+		if err := errors.Join(vfs.WriteFile(fsys, path, flipped, true), openVolume(fsys, cfg.MetadataDir, &cfg)); err != nil {
+			t.Errorf("%q: %v", flipped, err)
 		}
 	}
 }

@@ -4,6 +4,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"hash/crc32"
 	"io/fs"
 	"path/filepath"
 	"strconv"
@@ -60,7 +61,19 @@ func ReadMetaProperties(fsys vfs.FS, dataDir string) (MetaProperties, error) {
 	return m, nil
 }
 
+// checksumComment begins the first line of meta.properties, and the CRC-32 of the other lines follows it. It tells a flipped
+// bit from another node's id or a later version. Kafka and release 0.5.0 ignore the comment, and drop it when they write.
+const checksumComment = "#crc32="
+
+func checksumLine(rest string) string {
+	return fmt.Sprintf("%s%08x", checksumComment, crc32.ChecksumIEEE([]byte(rest)))
+}
+
 func decodeMetaProperties(data []byte) (MetaProperties, error) {
+	first, rest, _ := strings.Cut(string(data), "\n")
+	if strings.HasPrefix(first, checksumComment) && first != checksumLine(rest) {
+		return MetaProperties{}, errors.New("the content does not match its checksum")
+	}
 	values := map[string]string{}
 	for _, line := range strings.Split(string(data), "\n") {
 		line = strings.TrimSpace(line)
@@ -110,8 +123,17 @@ func WriteMetaProperties(fsys vfs.FS, dataDir string, m MetaProperties) error {
 	if m.FormatVersion > 0 {
 		version = fmt.Sprintf("version=2\n%s=%d", formatVersionKey, m.FormatVersion)
 	}
-	text := fmt.Sprintf("#\nnode.id=%d\ndirectory.id=%s\n%s\ncluster.id=%s\n", m.NodeID, m.DirectoryID, version, m.ClusterID)
-	return vfs.WriteFileAtomic(fsys, filepath.Join(dataDir, MetaPropertiesFile), []byte(text))
+	text := fmt.Sprintf("node.id=%d\ndirectory.id=%s\n%s\ncluster.id=%s\n", m.NodeID, m.DirectoryID, version, m.ClusterID)
+	return vfs.WriteFileAtomic(fsys, filepath.Join(dataDir, MetaPropertiesFile), []byte(checksumLine(text)+"\n"+text))
+}
+
+// AddMetaPropertiesChecksum rewrites a file that has no checksum, and whose content is m.
+func AddMetaPropertiesChecksum(fsys vfs.FS, dataDir string, m MetaProperties) error {
+	data, err := vfs.ReadFile(fsys, filepath.Join(dataDir, MetaPropertiesFile))
+	if err != nil || strings.HasPrefix(string(data), checksumComment) {
+		return err
+	}
+	return WriteMetaProperties(fsys, dataDir, m)
 }
 
 // CleanShutdown is the marker that all logs of a data directory were closed. BrokerEpoch is the node's last broker
