@@ -57,6 +57,8 @@ func openVolume(fsys vfs.FS, dir string, cfg *config.Config) error {
 		return nil
 	case errors.Is(err, log.ErrLaterVersion):
 		return &VolumeError{VolumeUnreadable, fmt.Sprintf("%v; run the version that wrote it, or a newer one; no data was modified", err)}
+	case errors.Is(err, log.ErrZooKeeperVersion):
+		return &VolumeError{VolumeForeign, fmt.Sprintf("%v, so it is not this node's volume and was not modified; mount the right volume", err)}
 	case inheritsIdentity(fsys, dir, cfg):
 		return writeIdentity(fsys, dir, cfg)
 	case !errors.Is(err, fs.ErrNotExist):
@@ -86,22 +88,24 @@ func writeIdentity(fsys vfs.FS, dir string, cfg *config.Config) error {
 }
 
 // inheritsIdentity reports whether a directory whose meta.properties is lost or corrupt may copy that of the node's other
-// directory. It must hold a node's files. It may be empty only if the node has acknowledged nothing in it.
+// directory. It may be empty only if the node has acknowledged nothing in it. Otherwise it needs the file from which the
+// node detects any further loss. The hidden files are not enough: "rm -r *" leaves them, and they claim a clean shutdown.
 func inheritsIdentity(fsys vfs.FS, dir string, cfg *config.Config) bool {
-	other, witness, expendable := cfg.MetadataDir, log.HighWatermarkCheckpointFile, !cfg.Data
+	metadataLog := filepath.Join(cfg.MetadataDir, log.DirName(ident.MetadataTopic, 0))
+	other, witness, expendable := cfg.MetadataDir, filepath.Join(dir, log.HighWatermarkCheckpointFile), !cfg.Data
 	if dir == cfg.MetadataDir {
-		other, witness, expendable = cfg.DataDir, log.DirName(ident.MetadataTopic, 0), !cfg.MayVote()
+		other, witness, expendable = cfg.DataDir, metadataLog, !cfg.MayVote()
 	}
 	if found, err := log.ReadMetaProperties(fsys, other); err != nil || checkIdentity(other, found, cfg) != nil {
 		return false
 	}
-	entries, err := fsys.ReadDir(dir)
-	has := func(matches func(name string) bool) bool {
-		return slices.ContainsFunc(entries, func(e fs.DirEntry) bool { return matches(e.Name()) })
+	if _, err := fsys.Stat(witness); err == nil {
+		_, err = fsys.Stat(metadataLog) // A node that has never run cannot have written the files.
+		return err == nil
 	}
-	used := has(func(name string) bool { return name == witness || name == ballastFile })
-	empty := !has(func(name string) bool { return !harmless(name) && name != log.MetaPropertiesFile })
-	return err == nil && (used || empty && expendable)
+	entries, err := fsys.ReadDir(dir)
+	used := slices.ContainsFunc(entries, func(e fs.DirEntry) bool { return !harmless(e.Name()) && e.Name() != log.MetaPropertiesFile })
+	return err == nil && !used && expendable
 }
 
 // MarkFormatVersion durably records the format version of an image, so that an older release does not start on the volume,

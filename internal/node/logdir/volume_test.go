@@ -100,11 +100,16 @@ func TestDirectoryCopiesALostIdentityOnlyIfItHasLostNothingElse(t *testing.T) {
 		dir, holds      string
 		voter, broker   bool
 		listed, foreign bool // as a voter; the other directory
+		isNew           bool // The metadata directory was formatted just now.
+		properties      string
 		want            string
 	}{
 		"records":                       {dir: data, holds: log.HighWatermarkCheckpointFile, broker: true},
 		"records beside a foreign log":  {dir: data, holds: log.HighWatermarkCheckpointFile, broker: true, foreign: true, want: VolumeForeign},
 		"a broker's empty directory":    {dir: data, broker: true, want: VolumeLost},
+		"only hidden files":             {dir: data, holds: ballastFile, broker: true, want: VolumeForeign},
+		"records on a new node":         {dir: data, holds: log.HighWatermarkCheckpointFile, broker: true, isNew: true, want: VolumeForeign},
+		"records of a ZooKeeper broker": {dir: data, holds: log.HighWatermarkCheckpointFile, broker: true, properties: "version=0\nbroker.id=4\n", want: VolumeForeign},
 		"a database":                    {dir: data, holds: "pgdata", broker: true, want: VolumeForeign},
 		"a voter's unused directory":    {dir: data, voter: true},
 		"a voter's log":                 {dir: meta, holds: metadataLog, voter: true},
@@ -126,7 +131,17 @@ func TestDirectoryCopiesALostIdentityOnlyIfItHasLostNothingElse(t *testing.T) {
 		if err := errors.Join(fsys.MkdirAll(other, 0o755), fsys.MkdirAll(filepath.Join(c.dir, c.holds), 0o755), writeIdentity(fsys, other, &owner)); err != nil {
 			t.Fatal(err)
 		}
-		err := openVolume(fsys, c.dir, &cfg)
+		var err error
+		if c.dir == data && !c.isNew {
+			err = fsys.MkdirAll(filepath.Join(meta, metadataLog), 0o755)
+		}
+		if c.properties != "" {
+			err = errors.Join(err, vfs.WriteFile(fsys, filepath.Join(c.dir, log.MetaPropertiesFile), []byte(c.properties), true))
+		}
+		if err != nil {
+			t.Fatal(err)
+		}
+		err = openVolume(fsys, c.dir, &cfg)
 		if rejected, _ := errors.AsType[*VolumeError](err); c.want == "" && err != nil || c.want != "" && (rejected == nil || rejected.Reason != c.want) {
 			t.Errorf("%s: got %v, want %q", name, err, c.want)
 		}

@@ -24,6 +24,9 @@ const (
 // ErrLaterVersion reports that a file is not corrupt, but has the format of a later version of Highwater or Kafka.
 var ErrLaterVersion = errors.New("written by a newer version")
 
+// ErrZooKeeperVersion reports that meta.properties is not corrupt, but has version 0, which only Kafka writes.
+var ErrZooKeeperVersion = errors.New("written by a Kafka broker that uses ZooKeeper")
+
 // knownVersion checks a file's version against the latest one that is known.
 func knownVersion(found, known string) error {
 	if found == known {
@@ -61,8 +64,8 @@ func ReadMetaProperties(fsys vfs.FS, dataDir string) (MetaProperties, error) {
 	return m, nil
 }
 
-// checksumComment begins the first line of meta.properties, and the CRC-32 of the other lines follows it. It tells a flipped
-// bit from another node's id or a later version. Kafka and release 0.5.0 ignore the comment, and drop it when they write.
+// checksumComment begins the first line of meta.properties, and the CRC-32 of the other lines follows it. It distinguishes a
+// flipped bit from another node's id or a later version. Kafka and release 0.5.0 ignore the comment, and drop it when they write.
 const checksumComment = "#crc32="
 
 func checksumLine(rest string) string {
@@ -89,6 +92,9 @@ func decodeMetaProperties(data []byte) (MetaProperties, error) {
 		values[strings.TrimSpace(key)] = value
 	}
 	m := MetaProperties{ClusterID: values["cluster.id"]}
+	if values["version"] == "0" {
+		return m, ErrZooKeeperVersion
+	}
 	if values["version"] != "1" {
 		if err := knownVersion(values["version"], "2"); err != nil {
 			return m, err
