@@ -70,8 +70,8 @@ func (a *allocatedIDs) check(ctx context.Context, id int64, mayWait bool) error 
 	}
 	switch end := a.end.Load(); {
 	case end < a.first:
-		// The next allocation moves the controller to the cluster's range, which releases all
-		// lower ids. Nothing else would cause one if all producers got their ids from an earlier cluster.
+		// The next allocation moves the controller to the cluster's range, which releases all lower ids.
+		// Nothing else would cause one if all producers got their ids from an earlier cluster.
 		a.skipBlock()
 	case id-end >= maxUnseenProducerIDs:
 		return &produceError{kerr.UnknownProducerID, fmt.Sprintf("producer id %d was never allocated; get one with InitProducerId", id)}

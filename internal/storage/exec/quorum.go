@@ -82,8 +82,8 @@ type QuorumOutput struct {
 	Damaged []DamagedSnapshot
 }
 
-// OpenQuorum opens or makes the log, reads the vote and finds the voters. A torn tail is cut off and told in
-// Recovery; damage elsewhere, or below what is known to have been flushed, is an error for a voter.
+// OpenQuorum opens or makes the log, reads the vote and finds the voters. A torn tail is truncated and reported in
+// Recovery; corruption elsewhere, or below what is known to have been flushed, is an error for a voter.
 func OpenQuorum(cfg QuorumConfig) (*Quorum, log.Recovery, error) {
 	if cfg.Observer {
 		return openCopy(cfg)

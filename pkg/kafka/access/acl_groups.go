@@ -14,8 +14,8 @@ import (
 // GroupPrefix starts the principal of a group in an OIDC token.
 const GroupPrefix = identity.GroupType + ":"
 
-// errGroupDenied keeps groups from restricting anything. A token that lacks some, and a node of 0.4.0 that ignores them
-// all, can therefore only allow less.
+// errGroupDenied keeps groups from restricting anything. A token that lacks some
+// can therefore only allow less.
 var errGroupDenied = errors.New("a group cannot be denied anything, because a client can request a token without its groups; " +
 	"deny the operation to User:NAME, or allow the group less")
 

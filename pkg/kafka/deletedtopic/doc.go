@@ -16,11 +16,11 @@
 //
 // The invariant is that a partition is restored as complete only from a replica that was in sync at the deletion, and
 // that its broker has offered in its current broker epoch: as Intact, or as Corrupt and then repaired.
-// For example, if brokers 1 and 2 were in sync and
-// broker 3 was not, the undo waits for broker 1 or 2. If both report that they have dropped their replicas, broker 3
-// leads, takes what it lacks from the backup if there is one, and the Undo names the partition as incomplete. The other
-// partitions are not affected.
+//
+// For example, if brokers 1 and 2 were in sync and broker 3 was not, the undo waits for broker 1 or 2. If both report
+// that they have dropped their replicas, broker 3 leads, takes what it lacks from the backup if there is one, and the
+// Undo names the partition as incomplete. The other partitions are not affected.
 //
 // The records are configs of 2 broker resources whose names are no broker ids. Clients can neither describe nor alter
-// them, a restore does not import them, and releases up to 0.4.0 ignore them.
+// them, and a restore does not import them.
 package deletedtopic

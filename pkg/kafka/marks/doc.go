@@ -8,11 +8,10 @@
 // [RestoreProgress], [Origin] and [Loss] record a restore from the backup of another cluster.
 //
 // [Retained] lists the topics that an object with the deletion policy Retain names. The active controller rejects a
-// client's request to delete one, also while the operator is down. A restore does not import the list, and releases up
-// to 0.4.0 ignore it.
+// client's request to delete one, also while the operator is down. A restore does not import the list.
 //
 // [SpecifiedConfigs] lists the configs that Users give their groups, which a Mirror does not overwrite with its source's.
-// A restore does not import the list, and releases up to 0.4.0 ignore it.
+// A restore does not import the list.
 //
 // [TermHistory] identifies the history of a metadata log by the terms of its active controllers. A quorum that starts on
 // an older copy of its volumes reuses offsets and epochs, so they cannot tell 2 histories apart. But its first record

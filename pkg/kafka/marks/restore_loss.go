@@ -41,7 +41,7 @@ const (
 // that it leaves in a log cannot be distinguished from compaction.
 //
 // The key of its config is "loss.", the topic id, a dot, and the other fields as JSON. A loss that is reported twice thus
-// has 1 entry. The value is its String, for people and for release 0.4.0.
+// has 1 entry. The value is its String, for people.
 type Loss struct {
 	Kind LossKind `json:"kind"`
 	// Topic is zero for an ErasedTopic and for LostMetadata. Name is the topic's name at the restore.

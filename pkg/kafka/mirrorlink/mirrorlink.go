@@ -63,7 +63,7 @@ type Link struct {
 	Origin ident.UUID `json:"origin,omitzero"`
 	// Compaction is that of the source.
 	Compaction Compaction `json:"compaction,omitzero"`
-	// Retention is that of the source when the topic last took its configs. Release 0.4.0 ignores it.
+	// Retention is that of the source when the topic last took its configs.
 	Retention Retention `json:"retention,omitzero"`
 	// Recopy is set by a resync or a forced promotion of a topic with holes that no comparison finds. Discarding then
 	// empties every partition.

@@ -12,5 +12,5 @@
 // keeps its size if the limit is lowered, so no change of a grant stops a producer.
 //
 // The records are configs of broker resources whose names are no broker ids. Clients can neither describe nor alter
-// them, and releases up to 0.4.0 ignore them. A restored cluster has the marks of its backup and the limits of its spec.
+// them. A restored cluster has the marks of its backup and the limits of its spec.
 package tenantlimit

@@ -123,7 +123,7 @@ func (q *Remover) loadKept(stray Dir) {
 	q.addKept(&keptDir{stray, kept, changed})
 }
 
-// verify compares a kept directory with its note. It returns nil if the directory is gone.
+// verify compares a kept directory with its note. It returns nil if the directory is gone or unreadable.
 func (q *Remover) verify(k *keptDir) *keptDir {
 	segments, err := listSegments(q.env.Dir, q.path(k.name))
 	if err != nil {
