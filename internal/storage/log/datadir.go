@@ -25,7 +25,7 @@ const (
 var ErrLaterVersion = errors.New("written by a newer version")
 
 // ErrZooKeeperVersion reports that meta.properties is not corrupt, but has version 0, which only Kafka writes.
-var ErrZooKeeperVersion = errors.New("written by a Kafka broker that uses ZooKeeper")
+var ErrZooKeeperVersion = errors.New("version 0 is that of a Kafka broker with ZooKeeper")
 
 // knownVersion checks a file's version against the latest one that is known.
 func knownVersion(found, known string) error {
