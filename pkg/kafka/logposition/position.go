@@ -67,9 +67,10 @@ type Candidate struct {
 	Position
 }
 
-// Rank sorts candidates from best to worst: by last leader epoch, then by log end offset less the corrupt offsets
-// (KIP-966). A replica of unknown position ranks below every log that was ever written, and above an empty one. Equal
-// candidates keep their order.
+// Rank sorts candidates from best to worst: by last leader epoch, then by log end offset (KIP-966). Corrupt offsets only
+// break a tie: a leader copies those from the other replicas, whereas they truncate whatever lies beyond its end.
+// A replica of unknown position ranks below every log that was ever written, and above an empty one. Equal candidates
+// keep their order.
 func Rank(candidates []Candidate) {
 	// A log whose records have all been deleted has no epoch, but is ahead of the logs that end below its start.
 	epochs := make(map[ident.NodeID]ident.Epoch, len(candidates))
@@ -85,7 +86,7 @@ func Rank(candidates []Candidate) {
 	slices.SortStableFunc(candidates, func(a, b Candidate) int {
 		return cmp.Or(
 			cmp.Compare(epochs[b.ID], epochs[a.ID]),
-			cmp.Compare(b.intactEnd(), a.intactEnd()),
+			cmp.Compare(b.End, a.End),
 			cmp.Compare(a.Corrupt, b.Corrupt),
 			falseFirst(a.Known, b.Known),
 		)
