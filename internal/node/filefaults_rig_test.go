@@ -156,7 +156,8 @@ func (r *faultRig) each(what string, check func(*subject) error) {
 func (r *faultRig) await(pending []*subject, what string, check func(*subject) error) {
 	r.t.Helper()
 	errs := map[*subject]error{}
-	_ = wait.Poll{Within: 40 * time.Second, Every: 50 * time.Millisecond}.Until(r.t.Context(), func(context.Context) error {
+	// Hundreds of partitions share a bucket on the real disk, and followers drop uploaded segments only every 30 s.
+	_ = wait.Poll{Within: 3 * time.Minute, Every: 100 * time.Millisecond}.Until(r.t.Context(), func(context.Context) error {
 		pending = slices.DeleteFunc(pending, func(s *subject) bool {
 			errs[s] = check(s)
 			return errs[s] == nil
@@ -330,7 +331,7 @@ func (r *faultRig) stored(id ident.NodeID, s *subject) (map[int64]string, error)
 				break
 			}
 			for record, err := range batch.Records(raw) {
-				stored[int64(record.Offset)] = fmt.Sprint(h.LeaderEpoch, record.Key, record.Value, err)
+				stored[int64(record.Offset)] = fmt.Sprintf("%d %q %q %v", h.LeaderEpoch, record.Key, record.Value, err)
 			}
 		}
 		if err != nil {
