@@ -124,7 +124,7 @@ var isrMutants = []overlay{
 	},
 	{
 		name: "start-not-recorded", mistake: "a log removes segments before it records its new start", within: 3000,
-		file: "internal/storage/log/store.go", from: "st.cfg.StopOnCorruption || start == st.decided.offset", to: "true",
+		file: "internal/storage/log/store.go", from: "st.cfg.StopOnCorruption && !st.decided.exists || start == st.decided.offset", to: "true",
 	},
 	{
 		name: "lost-segment-as-gap", mistake: "a missing segment of a compacted log counts as a compaction gap", within: 30000,

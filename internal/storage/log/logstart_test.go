@@ -74,3 +74,24 @@ func TestLogStartSurvivesEveryCrashWhileAnEmptyLogFollowsAnotherHistory(t *testi
 		})
 	}
 }
+
+// A log that does not create a start mark must still move one that it finds, or a later Open would delete records.
+func TestStartMarkFollowsATruncationOfTheMetadataLog(t *testing.T) {
+	l, mem := newLog(t, Config{})
+	if err := l.TruncateFully(1); err != nil {
+		t.Fatal(err)
+	}
+	mustClose(t, l)
+	l, _ = mustOpen(t, mem, Config{StartOffset: 1, StopOnCorruption: true})
+	if err := l.TruncateFully(0); err != nil {
+		t.Fatal(err)
+	}
+	mustAppend(t, l, 0, 1, 1)
+	mustClose(t, l)
+	for _, stop := range []bool{false, true} {
+		l, _ = mustOpen(t, mem.CrashClone(nil, 100), Config{StopOnCorruption: stop})
+		if l.StartOffset() != 0 || l.EndOffset() != 1 {
+			t.Errorf("StopOnCorruption %v: the log has offsets %d to %d, want 0 to 1", stop, l.StartOffset(), l.EndOffset())
+		}
+	}
+}

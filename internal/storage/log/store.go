@@ -131,7 +131,8 @@ func (st *store) poison(what string, err error) error {
 
 // decideStart records a log start. It must precede the removal of any segment below it (invariant 7).
 func (st *store) decideStart(start ident.Offset) error {
-	if st.cfg.StopOnCorruption || start == st.decided.offset { // A snapshot decides the start of a metadata log.
+	// A snapshot decides the start of a metadata log, so it needs no mark. One that exists must not become outdated.
+	if st.cfg.StopOnCorruption && !st.decided.exists || start == st.decided.offset {
 		return nil
 	}
 	if err := st.decided.set(start); err != nil {
