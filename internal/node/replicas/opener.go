@@ -71,7 +71,8 @@ func (l *logOpener) openReplica(o *opening, progress func(bytes int64) error) (*
 			CleanOffset:    l.checkpoints.CleanOffset(o.topic, o.id.Index),
 			// A clean shutdown checkpoints the recovery point of every open log. The state of a log without one is
 			// unknown, as is that of a log whose directory had to be claimed.
-			CleanShutdown: l.cleanStart && known && !claimed,
+			CleanShutdown:     l.cleanStart && known && !claimed,
+			KeepIntactRecords: l.cleanStart || l.keptEpoch.sameBoot || !known,
 			LowerCheckpoints: func(recoveryPoint, logStart ident.Offset) error {
 				return l.checkpoints.Lower(o.topic, o.id.Index, recoveryPoint, logStart)
 			},

@@ -50,6 +50,10 @@ type Config struct {
 	LowerCleanOffset func(ident.Offset) error
 	// CleanShutdown specifies that the data directory had a clean shutdown marker, so nothing is scanned.
 	CleanShutdown bool
+	// KeepIntactRecords specifies that only the end of the log can be torn, so that recovery records any earlier fault as
+	// corruption, even above RecoveryPoint. Set it unless the host may have crashed and the recovery point is known.
+	// CleanShutdown implies it.
+	KeepIntactRecords bool
 	// CoordinatorLog specifies that the log's producers have no sequence numbers, so that compaction removes them from
 	// the batches of finished transactions. Kafka's group coordinator would take any offset with a producer id for a
 	// pending one.

@@ -85,6 +85,9 @@
 //
 //   - Records are missing between the log start and the recovery point, or a checkpointed replica's directory is
 //     missing: Corruption.
+//   - Above the recovery point, a gap or an invalid batch precedes intact records or another segment: Only a host crash
+//     can tear the middle of a log, so only then, and only if the recovery point is known, is the log truncated there.
+//     Otherwise it is corruption ([Config.KeepIntactRecords]).
 //   - After a crash, a checkpointed replica has no segment: The broker also reports a host crash, because the log may
 //     have grown since the checkpoint. A replica that was created after the last checkpoint, in the last 5 s, is not
 //     detected.

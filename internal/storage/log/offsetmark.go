@@ -22,7 +22,8 @@ const (
 	contiguousMark
 	// skippedMark has the first corrupt offset that the producer state and the abort indexes were derived without.
 	skippedMark
-	// guessedMark has the offset from which the leader epochs of corrupt records are unknown, because their file was lost.
+	// guessedMark has the offset from which the leader epochs of corrupt records are unknown, because their file was
+	// lost or outdated.
 	guessedMark
 )
 

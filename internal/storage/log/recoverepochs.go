@@ -86,6 +86,16 @@ func (r *recovery) epochsOf(
 	return table, suspects, err
 }
 
+// mayLackEpochs reports whether a leader epoch that the stored table lacks may begin within a corrupt range. Only a
+// flush writes the table, so it is complete up to the recovery point, and up to any later record whose epoch it has.
+func (r *recovery) mayLackEpochs(table *epoch.Table) bool {
+	return r.cfg.KeepIntactRecords && slices.ContainsFunc(r.corruptRanges(), func(d Damage) bool {
+		stored, _ := table.EpochAt(d.To)
+		found, _ := r.epochs.EpochAt(d.To)
+		return d.To > r.cfg.RecoveryPoint && (stored != found || d.To == r.active().next)
+	})
+}
+
 // epochsStored reports whether the file already has the table, as it does for most logs after a crash. The file is
 // synced before it gets its name, so only its directory can still need a sync.
 func (r *recovery) epochsStored() bool {

@@ -254,6 +254,11 @@ func (r *recovery) isTorn(s *segment, d bad, size int64) (bool, error) {
 	if d.from < max(r.cfg.RecoveryPoint, r.exchanged) {
 		return false, nil // it had been flushed
 	}
+	if (r.cfg.KeepIntactRecords || r.cfg.CleanShutdown) && (s != r.active() || d.end < size) {
+		// The log continues after it. A killed process cannot leave that: it writes in order, truncates from the end,
+		// and writes nothing after a failed write.
+		return false, nil
+	}
 	if d.pos == size {
 		return true, nil
 	}

@@ -133,7 +133,7 @@ func (r *recovery) run(discarded *epoch.Table) error {
 	if err != nil {
 		return err
 	}
-	if err := r.finish(clean, cmp.Or(table, discarded)); err != nil || table != nil {
+	if err := r.finish(clean, cmp.Or(table, discarded)); err != nil || table != nil && !r.mayLackEpochs(table) {
 		return err
 	}
 	return r.corruption.guessEpochs()
