@@ -86,14 +86,20 @@ func Open(o Options) (*Manager, error) {
 	} else {
 		previous = m.keptEpoch.read()
 	}
+	ends, err := logdir.OpenLogEnds(dir, cfg.DataDir, m.keptEpoch.bootID, !clean && previous >= 0)
+	if err != nil && dir.Offline() == nil {
+		return nil, fmt.Errorf("open %s: %w", logdir.LogEndsFile, err)
+	}
 	m.cleaner = cleanscheduler.New(env, hosted.eachForCleaner)
 	m.full = newFullPartitions(env, hosted)
 	files := log.NewFiles(min(openSegmentFiles, o.Memory.MaxFileDescriptors/4),
 		min(segmentIndexBytes, o.Memory.IndexCacheBytes))
 	m.opener = &logOpener{
-		env: env, topics: m.topics, checkpoints: checkpoints, removals: m.removals, keptEpoch: m.keptEpoch,
+		env: env, topics: m.topics, checkpoints: checkpoints, removals: m.removals, keptEpoch: m.keptEpoch, ends: ends,
 		producers: m.producers, stop: o.Stop, files: files, cleanStart: clean, previousEpoch: previous, wasFlushed: m.keptEpoch.flushed,
-		newReplica: func(topic, dir string, p *exec.Partition) *Replica { return newReplica(env, s, topic, dir, p) },
+		newReplica: func(topic, dir string, p *exec.Partition, end *logdir.LogEnd) *Replica {
+			return newReplica(env, s, topic, dir, p, end)
+		},
 	}
 	m.applier = &applier{
 		env: env, incarnation: o.Incarnation, hosted: hosted, topics: m.topics, tiers: m.tiers,
@@ -215,6 +221,7 @@ func (m *Manager) DecompressionJob(ctx context.Context) *compression.Job {
 // Close closes the logs and writes the clean shutdown marker, so that the next start skips recovery and reports no
 // loss. The loops must have ended.
 func (m *Manager) Close() error {
+	defer m.opener.ends.Close()
 	m.fetchers.Pool.Close()
 	m.openings.stop()
 	m.removals.Stop()

@@ -25,8 +25,9 @@ type logOpener struct {
 	checkpoints *logdir.Checkpoints
 	removals    *removal.Remover
 	keptEpoch   *keptEpoch
+	ends        *logdir.LogEnds
 	producers   *producerExpirer
-	newReplica  func(topic, dir string, p *exec.Partition) *Replica
+	newReplica  func(topic, dir string, p *exec.Partition, end *logdir.LogEnd) *Replica
 	stop        func(error) // Options.Stop
 
 	files   *log.Files
@@ -42,6 +43,31 @@ type logOpener struct {
 // openReplica opens the partition's log, or creates it. A directory of the same name that belongs to another topic
 // (one that was deleted while this node was down) is moved aside first.
 func (l *logOpener) openReplica(o *opening, progress func(bytes int64) error) (*Replica, error) {
+	end := l.ends.Slot(o.id)
+	reached := end.Offset()
+	partition, err := l.openPartition(o, end, progress)
+	if err == nil && o.first && partition.Log().EndOffset() < reached && !l.keptEpoch.lost.Load() {
+		if err = l.noteMissingEnd(o, partition, reached); err == nil {
+			partition, err = l.openPartition(o, end, progress)
+		}
+	}
+	if err != nil {
+		return nil, err
+	}
+	return l.newReplica(o.topic, o.dir, partition, end), nil
+}
+
+// noteMissingEnd closes a log that has lost unflushed records although the host has not crashed. That flushes the rest, so
+// the recovery point can rise, and the next opening finds the missing offsets to be corrupt.
+func (l *logOpener) noteMissingEnd(o *opening, p *exec.Partition, reached ident.Offset) error {
+	if err := p.Close(l.env.Clock.Now()); err != nil {
+		return err
+	}
+	l.checkpoints.Set(o.topic, o.id.Index, l.checkpoints.HighWatermark(o.topic, o.id.Index), reached, p.Log().DurableStartOffset())
+	return l.checkpoints.WriteFile(log.RecoveryPointCheckpointFile)
+}
+
+func (l *logOpener) openPartition(o *opening, end *logdir.LogEnd, progress func(bytes int64) error) (*exec.Partition, error) {
 	claimed, err := l.claimDirectory(o)
 	if err != nil {
 		return nil, err
@@ -74,6 +100,9 @@ func (l *logOpener) openReplica(o *opening, progress func(bytes int64) error) (*
 			CleanShutdown:     l.cleanStart && known && !claimed,
 			KeepIntactRecords: l.cleanStart || l.keptEpoch.sameBoot || !known,
 			LowerCheckpoints: func(recoveryPoint, logStart ident.Offset) error {
+				if err := end.Set(min(end.Offset(), recoveryPoint)); err != nil {
+					return err
+				}
 				return l.checkpoints.Lower(o.topic, o.id.Index, recoveryPoint, logStart)
 			},
 			LowerCleanOffset: func(clean ident.Offset) error {
@@ -115,7 +144,7 @@ func (l *logOpener) openReplica(o *opening, progress func(bytes int64) error) (*
 		l.restartUnclean("a log ends below its high watermark", "topic", o.topic, "index", o.id.Index, "end", end,
 			"highWatermark", committed)
 	}
-	return l.newReplica(o.topic, o.dir, partition), nil
+	return partition, nil
 }
 
 // restartUnclean withdraws the registration's claim that no records were lost, which takes the broker out of every ELR.
@@ -189,7 +218,7 @@ func (l *logOpener) noteMissingDirectory(o *opening) error {
 	}
 	l.env.Logger.Error("a replica's directory or its "+log.PartitionMetadataFile+" is missing or corrupt; "+
 		"absent records below this offset count as corrupt, "+
-		"so the replica leaves the ISR and re-replicates them from the leader",
+		"so the replica leaves the ISR and copies them from another one",
 		"topic", o.topic, "index", o.id.Index, "dir", o.dir, "offset", reached)
 	return l.checkpoints.WriteFile(log.RecoveryPointCheckpointFile)
 }

@@ -4,6 +4,7 @@ import (
 	"sync"
 	"sync/atomic"
 
+	"github.com/highwater-io/highwater/internal/node/logdir"
 	"github.com/highwater-io/highwater/internal/node/loop"
 	"github.com/highwater-io/highwater/internal/node/replicas/fetcher"
 	"github.com/highwater-io/highwater/internal/node/replicas/host"
@@ -31,6 +32,7 @@ type Replica struct {
 
 	mu        sync.Mutex
 	partition *exec.Partition
+	logEnd    *logdir.LogEnd
 	output    exec.Output
 	closed    bool
 	nextToken replication.Token
@@ -72,9 +74,9 @@ type services struct {
 	metrics       *Metrics
 }
 
-func newReplica(env *host.Env, s *services, topic, dir string, p *exec.Partition) *Replica {
+func newReplica(env *host.Env, s *services, topic, dir string, p *exec.Partition, end *logdir.LogEnd) *Replica {
 	return &Replica{
-		id: p.ID(), topic: topic, dir: dir, env: env, services: s, partition: p,
+		id: p.ID(), topic: topic, dir: dir, env: env, services: s, partition: p, logEnd: end,
 		seen:     isrSeen{partitionEpoch: -1, leaderEpoch: -1},
 		produces: map[replication.Token]produceWaiter{},
 		deletes:  map[replication.Token]func(replication.Deletion){},
@@ -153,6 +155,8 @@ func (r *Replica) doEvenIfClosed(f func(now ident.Instant, p *exec.Partition)) {
 // drain collects the executor's output, and passes on the updates whose order matters. The mutex is held.
 func (r *Replica) drain(now ident.Instant) *deferredEffects {
 	r.partition.Drain(now, &r.output)
+	// This precedes any acknowledgement of the records. A failure takes the data directory offline.
+	_ = r.logEnd.Set(r.partition.Log().EndOffset())
 	out := &r.output
 	after := deferredEffectsPool.Get().(*deferredEffects)
 	after.rejected, after.failed = out.Refused, out.Failed
@@ -299,6 +303,7 @@ func (r *Replica) end(how func(now ident.Instant, p *exec.Partition)) {
 	now := r.env.Clock.Now()
 	how(now, r.partition)
 	after := r.drain(now)
+	_ = r.logEnd.Release() // as in drain
 	r.services.fetchers.Follow(followerReplica{r}, r.route())
 	r.mu.Unlock()
 	r.act(after, nil)
