@@ -15,7 +15,7 @@ func init() {
 			Config: o.Config, Logger: o.Logger, Clock: o.Clock, Memory: o.Memory, Metrics: kafkaapi.NewMetrics(registry),
 			Replicas: m, Followers: m, Unreachable: kafkaapi.NewUnreachableLeaders(o.Config.Timing), Epoch: o.Session.Epoch,
 			ReachesQuorum: func() bool { return true },
-			Controller: ctrlclient.New(nil, 0), // It knows no controller.
+			Controller:    ctrlclient.New(nil, 0), // It knows no controller.
 		})
 		router, err := kafkaapi.NewRouter(kafkaapi.Backends{Broker: broker})
 		if err != nil {
