@@ -13,6 +13,7 @@ import (
 	"github.com/highwater-io/highwater/internal/storage/tier/objstore"
 	"github.com/highwater-io/highwater/internal/storage/tier/objstore/storetest"
 	"github.com/highwater-io/highwater/internal/storage/tier/points"
+	"github.com/highwater-io/highwater/pkg/clustertime"
 	"github.com/highwater-io/highwater/pkg/ident"
 	"github.com/highwater-io/highwater/pkg/kafka/access"
 	"github.com/highwater-io/highwater/pkg/kafka/marks"
@@ -80,7 +81,7 @@ func TestRestorePointReturnsNoAccessThatWasWithdrawnLater(t *testing.T) {
 					f.must(err)
 					_, err = draft.Pin(t.Context())
 					f.must(err)
-					_, err = draft.Commit(t.Context(), b.AtMs)
+					_, err = draft.Commit(t.Context(), clustertime.Time{Ms: b.AtMs})
 					f.must(err)
 				}
 				var losses []marks.Loss

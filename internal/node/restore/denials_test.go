@@ -14,6 +14,7 @@ import (
 	"github.com/highwater-io/highwater/internal/storage/tier/objstore/storetest"
 	"github.com/highwater-io/highwater/internal/storage/tier/points"
 	"github.com/highwater-io/highwater/internal/testkit/imagetest"
+	"github.com/highwater-io/highwater/pkg/clustertime"
 	"github.com/highwater-io/highwater/pkg/ident"
 	"github.com/highwater-io/highwater/pkg/kafka/deletedtopic"
 	"github.com/highwater-io/highwater/pkg/kafka/marks"
@@ -76,7 +77,7 @@ func (f *fixture) backUp(cluster ident.UUID, atPoint, current *metadata.Image) o
 	f.must(err)
 	_, err = draft.Pin(ctx)
 	f.must(err)
-	_, err = draft.Commit(ctx, now)
+	_, err = draft.Commit(ctx, clustertime.Time{Ms: now})
 	f.must(err)
 	f.must(points.UploadMetadata(ctx, store, current, cluster, now+5000))
 	return store

@@ -10,6 +10,7 @@ import (
 	"github.com/highwater-io/highwater/internal/storage/tier/objstore/storetest"
 	"github.com/highwater-io/highwater/internal/storage/tier/points"
 	"github.com/highwater-io/highwater/internal/testkit/imagetest"
+	"github.com/highwater-io/highwater/pkg/clustertime"
 	"github.com/highwater-io/highwater/pkg/ident"
 	"github.com/highwater-io/highwater/pkg/kafka/marks"
 	"github.com/highwater-io/highwater/pkg/nodeapi"
@@ -25,12 +26,12 @@ func TestWithoutATimeTheCurrentBackupPrevailsOncePointsHaveStopped(t *testing.T)
 	f.must(err)
 	_, err = draft.Pin(t.Context())
 	f.must(err)
-	_, err = draft.Commit(t.Context(), now)
+	_, err = draft.Commit(t.Context(), clustertime.Time{Ms: now})
 	f.must(err)
 	f.must(points.UploadMetadata(t.Context(), store, f.image(2, 1), ident.UUID{}, now+5000))
 	for _, keep := range []time.Duration{time.Hour, 0} {
 		keeper.Keep = keep
-		_, err = keeper.Retire(t.Context(), now+5000, nil, nil)
+		_, err = keeper.Retire(t.Context(), clustertime.Time{Ms: now + 5000}, nil, nil)
 		f.must(err)
 		s, err := stateWith(t.Context(), store, marks.TopicSource{Topic: "t0"})
 		if err != nil || (s.source.Point != "") != (keep > 0) {
