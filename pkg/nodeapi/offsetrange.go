@@ -2,6 +2,7 @@ package nodeapi
 
 import (
 	"fmt"
+	"strings"
 
 	"github.com/highwater-io/highwater/pkg/ident"
 )
@@ -25,4 +26,14 @@ func LimitRanges(ranges []OffsetRange) []OffsetRange {
 	}
 	rest := OffsetRange{ranges[MaxRanges-1].From, ranges[len(ranges)-1].To}
 	return append(ranges[:MaxRanges-1:MaxRanges-1], rest)
+}
+
+// FormatRanges lists the first and the last offset of each range, as in "120 to 129, 700 to 700". A request to accept a loss
+// carries this text, so it must not change.
+func FormatRanges(ranges []OffsetRange) string {
+	texts := make([]string, len(ranges))
+	for i, r := range ranges {
+		texts[i] = fmt.Sprintf("%d to %d", r.From, r.To-1)
+	}
+	return strings.Join(texts, ", ")
 }

@@ -48,6 +48,8 @@ type Replica struct {
 	// CorruptTail counts the unreadable offsets at the end of the log, and CorruptOffsets the other ones.
 	CorruptTail    int64 `json:"corruptTail,omitempty"`
 	CorruptOffsets int64 `json:"corruptOffsets,omitempty"`
+	// Lost has the corrupt offsets that no replica or bucket had in a leader's last search, as LimitRanges returns them.
+	Lost []OffsetRange `json:"lost,omitempty"`
 	// Epochs has the last MaxEpochs leader epochs of the log, oldest first.
 	Epochs []EpochStart `json:"epochs,omitempty"`
 

@@ -10,6 +10,9 @@ import (
 // Bucket stands for the bucket among the sources of a copy.
 const Bucket ident.NodeID = -2
 
+// AcceptedLoss is the source of the empty batches that replace lost offsets, once an administrator has accepted their loss.
+const AcceptedLoss ident.NodeID = -3
+
 // NoMoreOffsets is where a source resumes that has no later record either.
 const NoMoreOffsets ident.Offset = math.MaxInt64
 

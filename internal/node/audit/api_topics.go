@@ -9,6 +9,7 @@ import (
 	"github.com/highwater-io/highwater/internal/wire"
 	"github.com/highwater-io/highwater/pkg/ident"
 	"github.com/highwater-io/highwater/pkg/identity"
+	"github.com/highwater-io/highwater/pkg/kafka/logposition"
 	"github.com/highwater-io/highwater/pkg/nodeapi"
 )
 
@@ -86,17 +87,22 @@ func createPartitions(req *kmsg.CreatePartitionsRequest, resp *kmsg.CreatePartit
 }
 
 func deleteRecords(req *kmsg.DeleteRecordsRequest, resp *kmsg.DeleteRecordsResponse, c *changes) {
-	offsets := map[partition]int64{}
+	asked := map[partition]kmsg.DeleteRecordsRequestTopicPartition{}
 	for _, t := range req.Topics {
 		for _, p := range t.Partitions {
-			offsets[partitionOf(t.Topic, p.Partition)] = p.Offset
+			asked[partitionOf(t.Topic, p.Partition)] = p
 		}
 	}
 	for _, t := range resp.Topics {
 		for _, p := range t.Partitions {
+			entry := asked[partitionOf(t.Topic, p.Partition)]
+			if offsets, loss := logposition.AcceptedLoss(&entry); loss {
+				c.add(topic(t.Topic), p.ErrorCode).detail("partition %d: accept the loss of offsets %.400s", p.Partition, offsets)
+				continue
+			}
 			before := p.LowWatermark // The request can have -1 for the high watermark.
 			if p.ErrorCode != 0 {
-				before = offsets[partitionOf(t.Topic, p.Partition)]
+				before = entry.Offset
 			}
 			deletion := c.add(topic(t.Topic), p.ErrorCode)
 			deletion.detail("partition %d before offset %d", p.Partition, before)

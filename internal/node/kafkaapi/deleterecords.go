@@ -13,6 +13,7 @@ import (
 	"github.com/highwater-io/highwater/internal/storage/log"
 	"github.com/highwater-io/highwater/internal/wire"
 	"github.com/highwater-io/highwater/pkg/ident"
+	"github.com/highwater-io/highwater/pkg/kafka/logposition"
 	"github.com/highwater-io/highwater/pkg/kafka/topicname"
 	"github.com/highwater-io/highwater/pkg/replication"
 )
@@ -44,6 +45,8 @@ type deletePart struct {
 // deleteRecords advances the log start offsets of partitions that this broker leads. A partition completes once its live
 // and electable replicas have stored the offset, or after the timeout. The broker writes log-start-offset-checkpoint before it
 // reports success. Kafka writes it periodically, so a crash there can bring deleted records back.
+//
+// A partition with logposition.AcceptedLoss deletes nothing, so every kind of topic allows it.
 func (h *logHandler) deleteRecords(req *wire.Request) {
 	body := req.Body.(*kmsg.DeleteRecordsRequest)
 	op := &deleteOp{handler: h, req: req, resp: kmsg.NewPtrDeleteRecordsResponse(), remaining: 1}
@@ -52,14 +55,14 @@ func (h *logHandler) deleteRecords(req *wire.Request) {
 	type work struct {
 		replica *replicas.Replica
 		index   int
-		before  ident.Offset
+		asked   kmsg.DeleteRecordsRequestTopicPartition
 	}
 	var todo []work
 	// As in Kafka, the last offset for a partition counts.
-	offsets := map[log.TopicIndex]ident.Offset{}
+	last := map[log.TopicIndex]kmsg.DeleteRecordsRequestTopicPartition{}
 	for _, t := range body.Topics {
 		for _, p := range t.Partitions {
-			offsets[log.TopicIndex{Topic: t.Topic, Index: p.Partition}] = ident.Offset(p.Offset)
+			last[log.TopicIndex{Topic: t.Topic, Index: p.Partition}] = p
 		}
 	}
 	for t := range body.Topics {
@@ -68,26 +71,26 @@ func (h *logHandler) deleteRecords(req *wire.Request) {
 		answer.Topic = asked.Topic
 		op.resp.Topics = append(op.resp.Topics, answer)
 		topic, code := authorizedTopic(req, wire.OpDelete, image, false, asked.Topic, [16]byte{})
-		if code == nil && topicname.IsInternal(asked.Topic) {
-			code = kerr.InvalidTopicException
-		}
 		for _, p := range asked.Partitions {
 			key := log.TopicIndex{Topic: asked.Topic, Index: p.Partition}
-			before, pending := offsets[key]
+			entry, pending := last[key]
 			if !pending {
 				continue
 			}
-			delete(offsets, key)
+			delete(last, key)
 			part := kmsg.NewDeleteRecordsResponseTopicPartition()
 			part.Partition, part.LowWatermark = p.Partition, -1
 			r, failure := (*replicas.Replica)(nil), code
+			if _, loss := logposition.AcceptedLoss(&entry); failure == nil && !loss && topicname.IsInternal(asked.Topic) {
+				failure = kerr.InvalidTopicException
+			}
 			if failure == nil {
 				r, failure = wait.hosted(req.Context(), topic, p.Partition)
 			}
 			if failure != nil {
 				part.ErrorCode = failure.Code
 			} else {
-				todo = append(todo, work{r, len(op.parts), before})
+				todo = append(todo, work{r, len(op.parts), entry})
 			}
 			op.parts = append(op.parts, deletePart{topic: t, part: part})
 		}
@@ -95,9 +98,18 @@ func (h *logHandler) deleteRecords(req *wire.Request) {
 	h.metrics.deletes.Inc()
 	op.remaining += len(todo)
 	for _, w := range todo {
-		w.replica.DeleteRecords(w.before, timeout, func(result replication.Deletion) { op.done(w.index, result) })
+		op.start(w.replica, w.index, &w.asked, timeout)
 	}
 	op.finishOne()
+}
+
+// start hands one partition to its replica.
+func (op *deleteOp) start(r *replicas.Replica, index int, asked *kmsg.DeleteRecordsRequestTopicPartition, timeout time.Duration) {
+	if offsets, loss := logposition.AcceptedLoss(asked); loss {
+		op.done(index, replication.Deletion{Code: r.AcceptLoss(offsets), LowWatermark: ident.UnknownOffset})
+		return
+	}
+	r.DeleteRecords(ident.Offset(asked.Offset), timeout, func(result replication.Deletion) { op.done(index, result) })
 }
 
 // done records one partition's result; it may be called from any goroutine, without locks of a replica.

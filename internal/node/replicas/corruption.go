@@ -64,7 +64,10 @@ func (r *Replica) reportRepair(outcome exec.RepairOutcome, source string) {
 	report.mu.Lock()
 	defer report.mu.Unlock()
 	logger := r.env.Logger.With("topic", r.topic, "index", r.id.Index, "dir", r.dir)
-	if outcome.Bytes > 0 {
+	if outcome.Source == replication.AcceptedLoss {
+		logger.Warn("replaced lost records with empty batches, because an administrator accepted the loss",
+			"from", outcome.Replaced.From, "to", outcome.Replaced.To)
+	} else if outcome.Bytes > 0 {
 		logger.Info("replaced corrupt records with a copy", "from", outcome.Replaced.From, "to", outcome.Replaced.To,
 			"bytes", outcome.Bytes, "source", source)
 	}
@@ -75,19 +78,41 @@ func (r *Replica) reportRepair(outcome exec.RepairOutcome, source string) {
 	if !outcome.LostKnown && outcome.Bytes == 0 || report.all.To == 0 {
 		return
 	}
-	var lost []nodeapi.OffsetRange
-	for _, l := range outcome.Lost {
-		lost = append(lost, nodeapi.OffsetRange(l))
-	}
-	lost = nodeapi.LimitRanges(lost)
+	lost := reportedRanges(outcome.Lost)
 	if slices.Equal(lost, report.lost) {
 		return
 	}
 	report.lost = lost
 	if len(lost) > 0 {
-		logger.Error("no replica and no bucket has these corrupt records; restore a copy, or delete them with DeleteRecords", "offsets", lost)
+		logger.Error("no replica and no bucket has these corrupt records, which can block writes with acks=all; "+
+			"restore a copy, or run kubectl highwater accept-loss TOPIC/INDEX", "offsets", lost)
 	}
 	r.emitCorruption(nodeapi.ReplicaDamaged, report.all, fmt.Sprintf("lost offsets: %v", lost))
+}
+
+func reportedRanges(ranges []replication.Range) (reported []nodeapi.OffsetRange) {
+	for _, r := range ranges {
+		reported = append(reported, nodeapi.OffsetRange(r))
+	}
+	return nodeapi.LimitRanges(reported)
+}
+
+// AcceptLoss starts to replace the lost offsets with empty batches, provided that they are still those that an administrator
+// has confirmed, in the form of nodeapi.FormatRanges.
+func (r *Replica) AcceptLoss(confirmed string) replication.Code {
+	code := replication.NotLeaderOrFollower
+	r.do(func(_ ident.Instant, p *exec.Partition) {
+		switch lost := reportedRanges(p.Repairer().Lost()); {
+		case p.Core().Role() != replication.Leader:
+		case len(lost) == 0 || nodeapi.FormatRanges(lost) != confirmed:
+			code = replication.OffsetOutOfRange
+		default:
+			code = replication.None
+			p.Repairer().AcceptLoss()
+			r.services.repairer.want(r)
+		}
+	})
+	return code
 }
 
 // emitCorruption emits a node event. The report's mutex is held.

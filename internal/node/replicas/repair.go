@@ -157,7 +157,9 @@ func (rp *repairer) attempt(ctx context.Context, r *Replica) bool {
 	if outcome.Source == replication.Bucket {
 		source = "bucket"
 	}
-	rp.repaired.WithLabelValues(source).Add(float64(outcome.Bytes))
+	if outcome.Source != replication.AcceptedLoss {
+		rp.repaired.WithLabelValues(source).Add(float64(outcome.Bytes))
+	}
 	r.reportRepair(outcome, source)
 	return outcome.Bytes > 0
 }

@@ -36,6 +36,9 @@ func (rp *repairer) fetchCopy(ctx context.Context, r *Replica, request exec.Copy
 	if request.Source == replication.Bucket {
 		return rp.tiers.copy(ctx, r.id, request.From)
 	}
+	if request.Source == replication.AcceptedLoss {
+		return exec.CopyResponse{}
+	}
 	conn, err := rp.connect(ctx, request.Source)
 	if err != nil {
 		return unanswered

@@ -72,6 +72,7 @@ func (r *Replica) view() nodeapi.Replica {
 	if view.Corrupt {
 		position := r.partition.Position()
 		view.CorruptTail, view.CorruptOffsets = int64(view.LogEndOffset-position.End), position.Corrupt
+		view.Lost = reportedRanges(r.partition.Repairer().Lost())
 	}
 	epochs := r.partition.Epochs()
 	for _, entry := range epochs[max(0, len(epochs)-nodeapi.MaxEpochs):] {

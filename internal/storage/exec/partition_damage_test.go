@@ -11,6 +11,7 @@ import (
 
 	"github.com/highwater-io/highwater/internal/storage/log"
 	"github.com/highwater-io/highwater/internal/storage/vfs"
+	"github.com/highwater-io/highwater/pkg/batch"
 	"github.com/highwater-io/highwater/pkg/ident"
 	"github.com/highwater-io/highwater/pkg/replication"
 )
@@ -423,5 +424,98 @@ func TestCopyThatIsCompactedTooDifferentlyDelaysNeitherLaterRangesNorWrites(t *t
 		if p := leader.produce(1, records("payment").Producer(9, 0, 0).Build()); p.Code != replication.None {
 			t.Errorf("an idempotent write: %+v", p)
 		}
+	}
+}
+
+// newLossRigs returns replicas that both have a corrupt batch at an offset.
+func newLossRigs(t *testing.T, offset func(segments []ident.Offset) ident.Offset) (leader, follower *rig, lost ident.Offset) {
+	leader, follower, segments := newRotRigs(t)
+	lost = offset(segments)
+	for _, r := range []*rig{leader, follower} {
+		r.rot(fmt.Sprintf("%020d.log", lost), 70)
+		r.scrub()
+		r.meta(3, 4, []ident.NodeID{1}, 1, 2)
+	}
+	leader.repairFrom(follower)
+	if got := leader.Repairer().Lost(); !slices.Equal(got, []replication.Range{{From: lost, To: lost + 1}}) {
+		t.Fatalf("lost %v, want offset %d", got, lost)
+	}
+	return leader, follower, lost
+}
+
+func TestAcceptedLossRepairsEveryReplica(t *testing.T) {
+	for i := range 3 {
+		leader, follower, lost := newLossRigs(t, func(s []ident.Offset) ident.Offset { return s[i*(len(s)-1)/2] })
+		later := leader.bytes(lost + 1)
+		leader.Repairer().AcceptLoss()
+		leader.repairFrom(follower)
+		follower.repairFrom(leader)
+		for _, r := range []*rig{leader, follower} {
+			if r.Log().Damaged() || r.Log().StartOffset() != 0 || !bytes.Equal(r.bytes(lost+1), later) {
+				t.Fatalf("offset %d: corrupt %v, starts at %d", lost, r.Log().Damage(), r.Log().StartOffset())
+			}
+		}
+		leader.cfg.Log.RecoveryPoint = 20
+		leader.open()
+		if leader.scrub(); leader.Log().Damaged() || !bytes.Equal(leader.bytes(0), follower.bytes(0)) {
+			t.Errorf("offset %d: after a restart, the logs differ; corrupt %v", lost, leader.Log().Damage())
+		}
+	}
+}
+
+func TestAcceptedLossCoversOnlyWhatIsStillKnownToBeLost(t *testing.T) {
+	second := func(s []ident.Offset) ident.Offset { return s[1] }
+	for name, change := range map[string]func(leader, follower *rig){
+		"a silent source": func(leader, _ *rig) {
+			leader.repairWith(func(CopyRequest) (CopyResponse, CopySource) {
+				return CopyResponse{Code: replication.NetworkException}, CopySource{}
+			})
+		},
+		"a new leader epoch": func(leader, _ *rig) { leader.meta(4, 5, []ident.NodeID{1}, 1, 2) },
+	} {
+		leader, follower, _ := newLossRigs(t, second)
+		leader.Repairer().AcceptLoss()
+		change(leader, follower)
+		leader.repairFrom(follower)
+		if leader.repairFrom(follower); !leader.Log().Damaged() {
+			t.Errorf("the acceptance has outlasted %s", name)
+		}
+	}
+
+	leader, follower, _ := newLossRigs(t, second)
+	leader.Repairer().AcceptLoss()
+	for _, r := range []*rig{leader, follower} {
+		r.rot(fmt.Sprintf("%020d.log", 0), 70)
+		r.scrub()
+	}
+	if _, outcome := leader.repairFrom(follower); !slices.Equal(outcome.Lost, []replication.Range{{From: 0, To: 1}}) {
+		t.Errorf("%+v, want only the later loss to remain", outcome)
+	}
+
+	leader, _, lost := newLossRigs(t, second)
+	restored, _, _ := newRotRigs(t)
+	leader.Repairer().AcceptLoss()
+	if leader.repairFrom(restored); !bytes.Equal(leader.bytes(lost), restored.bytes(lost)) {
+		t.Error("the leader has not used a copy that appeared after the acceptance")
+	}
+}
+
+func TestAcceptedLossKeepsTheLeaderEpochs(t *testing.T) {
+	r := newRig(t, 1, false)
+	r.open()
+	for e := range ident.Epoch(3) {
+		r.meta(e+1, int32(e+1), []ident.NodeID{1}, 1)
+		r.produce(1, records("a", "b").Build())
+	}
+	want := r.Epochs()
+	for i := range int64(3) {
+		r.rot(fmt.Sprintf("%020d.log", 0), i*r.Log().Size()/3+70)
+	}
+	r.scrub()
+	r.repairFrom(r)
+	r.Repairer().AcceptLoss()
+	r.repairFrom(r)
+	if r.Log().Damaged() || r.Log().EndOffset() != 6 || !slices.Equal(r.Epochs(), want) || len(r.bytes(0)) != 3*batch.HeaderSize {
+		t.Errorf("corrupt %v, epochs %v, want %v; %d bytes", r.Log().Damage(), r.Epochs(), want, len(r.bytes(0)))
 	}
 }

@@ -20,7 +20,8 @@ import (
 //	}
 //	outcome := r.End()
 //
-// An attempt ends once it has replaced one run of offsets, or has queried every source for every corrupt offset.
+// An attempt ends once it has replaced one run of offsets, or has queried every source for every corrupt offset. After
+// AcceptLoss, a search that ends without a copy has one more request, for replication.AcceptedLoss. Its response is ignored.
 type Repairer struct {
 	log     *log.Log
 	core    *replication.Replica
@@ -32,17 +33,24 @@ type Repairer struct {
 	mustCopyAgain bool
 	// foundNoCopy is set from when every source has responded without a usable copy until the log is intact.
 	foundNoCopy bool
+	// lost has what the last attempt found lost, and accepted what an administrator has agreed to lose. Both apply only
+	// to lostEpoch, the leader epoch in which that attempt began.
+	lost, accepted []replication.Range
+	lostEpoch      ident.Epoch
 }
 
 // repairAttempt is the state of one attempt. search is nil once it needs no more responses, and repair until it has a copy.
 type repairAttempt struct {
 	options log.CleanOptions
+	epoch   ident.Epoch
 	search  *replication.CopySearch
 	request CopyRequest
 	repair  *log.Repair
 	outcome RepairOutcome
 	// rejectedLeader is set if the leader has a copy that does not fit into this log.
 	rejectedLeader bool
+	// accepted is taken from the Repairer, so that only a search that began after the acceptance uses it.
+	accepted []replication.Range
 }
 
 // RepairOutcome describes an attempt.
@@ -61,8 +69,8 @@ type RepairOutcome struct {
 
 // Begin starts an attempt and returns its first request, if there is one. inBucket specifies that the partition is uploaded.
 func (r *Repairer) Begin(inBucket bool, options log.CleanOptions) (CopyRequest, bool) {
-	a := &repairAttempt{options: options}
-	r.attempt = a
+	a := &repairAttempt{options: options, epoch: r.core.LeaderEpoch(), accepted: r.accepted}
+	r.attempt, r.accepted = a, nil
 	if m := r.core.Metadata(); !r.health.usable() || len(m.Replicas) == 0 || m.Held {
 		return CopyRequest{}, false
 	}
@@ -91,6 +99,8 @@ func (r *Repairer) Next() (CopyRequest, bool) {
 	source, from, ok := a.search.Next()
 	if a.repair != nil {
 		from = a.repair.Next()
+	} else if lost := r.acceptedRange(); !ok && lost.From < lost.To {
+		source, from, ok = replication.AcceptedLoss, lost.From, true
 	}
 	a.request = CopyRequest{Source: source, From: from, LeaderEpoch: ident.UnknownEpoch}
 	if source == r.core.CurrentLeader() && r.core.MatchesLeader() {
@@ -107,6 +117,8 @@ func (r *Repairer) Receive(now ident.Instant, response CopyResponse) *log.Repair
 	switch {
 	case !r.health.usable():
 		r.finish(now, log.ErrClosed)
+	case a.request.Source == replication.AcceptedLoss:
+		r.replaceLost(now)
 	case a.repair != nil:
 		if !offered || a.repair.Accept(response.Copy) != nil {
 			a.repair.Stop()
@@ -121,8 +133,53 @@ func (r *Repairer) Receive(now ident.Instant, response CopyResponse) *log.Repair
 	return a.repair
 }
 
-// beginRepair starts to use the first copy of an attempt.
-func (r *Repairer) beginRepair(now ident.Instant, c log.Copy) {
+// Lost returns the offsets that this leader's last attempt found no source to have.
+func (r *Repairer) Lost() []replication.Range {
+	if !r.leadsIn(r.lostEpoch) || !r.log.Damaged() {
+		return nil
+	}
+	return r.lost
+}
+
+// AcceptLoss lets the next attempts replace the offsets of Lost with empty batches. Each of them first queries every source
+// again. The acceptance ends if a source is silent, or with the leader epoch.
+func (r *Repairer) AcceptLoss() { r.accepted = r.Lost() }
+
+func (r *Repairer) leadsIn(e ident.Epoch) bool {
+	return r.core.Role() == replication.Leader && r.core.LeaderEpoch() == e
+}
+
+// acceptedRange returns the first offsets that are accepted and that the current search has found lost, or an empty range.
+func (r *Repairer) acceptedRange() replication.Range {
+	lost, known := r.attempt.search.Lost()
+	if !known || !r.leadsIn(r.lostEpoch) {
+		return replication.Range{}
+	}
+	for _, l := range lost {
+		for _, accepted := range r.attempt.accepted {
+			if both := (replication.Range{From: max(l.From, accepted.From), To: min(l.To, accepted.To)}); both.From < both.To {
+				return both
+			}
+		}
+	}
+	return replication.Range{}
+}
+
+// replaceLost starts a repair that has empty batches instead of a copy.
+func (r *Repairer) replaceLost(now ident.Instant) {
+	a, lost := r.attempt, r.acceptedRange()
+	if lost.From == lost.To {
+		r.finish(now, nil)
+	} else if r.openRepair(now) {
+		if err := a.repair.AcceptLoss(lost.To); err != nil {
+			a.repair.Abandon()
+			a.search, a.repair, a.outcome.Err = nil, nil, err
+		}
+	}
+}
+
+// openRepair begins a repair at the requested offset, or else ends the search.
+func (r *Repairer) openRepair(now ident.Instant) bool {
 	a := r.attempt
 	var err error
 	a.repair, err = r.log.BeginRepair(a.request.From, a.options)
@@ -131,9 +188,17 @@ func (r *Repairer) beginRepair(now ident.Instant, c log.Copy) {
 			r.flusher.request()
 		}
 		r.finish(now, err)
+	}
+	return a.repair != nil
+}
+
+// beginRepair starts to use the first copy of an attempt.
+func (r *Repairer) beginRepair(now ident.Instant, c log.Copy) {
+	a := r.attempt
+	if !r.openRepair(now) {
 		return
 	}
-	err = a.repair.Accept(c)
+	err := a.repair.Accept(c)
 	if err == nil {
 		return
 	}
@@ -196,7 +261,10 @@ func (r *Repairer) replaced(repair *log.Repair) {
 // End follows the last request of an attempt.
 func (r *Repairer) End() RepairOutcome {
 	a := r.attempt
-	r.attempt = nil
+	r.attempt, r.lost = nil, nil
+	if a.search == nil && r.accepted == nil && r.log.Damaged() { // The next attempt continues with the rest.
+		r.accepted = a.accepted
+	}
 	if a.search == nil {
 		a.outcome.LostKnown = false
 		return a.outcome
@@ -204,6 +272,9 @@ func (r *Repairer) End() RepairOutcome {
 	lost, known := a.search.Lost()
 	a.outcome.Lost = lost
 	a.outcome.LostKnown = a.outcome.LostKnown && known
+	if a.outcome.LostKnown {
+		r.lost, r.lostEpoch = lost, a.epoch
+	}
 	r.mustCopyAgain = a.rejectedLeader
 	rejectedCopy := a.outcome.Err != nil
 	r.foundNoCopy = r.foundNoCopy || a.outcome.LostKnown && (len(lost) > 0 || rejectedCopy)

@@ -129,6 +129,27 @@ func (r *Repair) Accept(c Copy) error {
 	return nil
 }
 
+// AcceptLoss completes a repair with empty batches up to an offset, or to the end of the corrupt range, instead of a copy.
+// There is one for each leader epoch, so the log keeps its history. Their timestamp is 0, so they never delay retention.
+func (r *Repair) AcceptLoss(to ident.Offset) error {
+	to = min(to, r.hole.to, r.next+math.MaxInt32)
+	c := Copy{HighWatermark: to, Compaction: &CompactionState{PurgedBelow: maxOffset}} // It has no value and removes no tombstone.
+	from, current := r.next, max(r.lastEpoch, 0)
+	for _, e := range append(r.log.epochs.Entries(), epoch.Entry{Start: to}) {
+		if end := min(e.Start, to); end > from {
+			h := batch.Header{
+				BaseOffset: from, LastOffsetDelta: int32(end - from - 1), LeaderEpoch: current,
+				ProducerID: -1, ProducerEpoch: -1, BaseSequence: -1,
+			}
+			c.Batches, from = append(c.Batches, h.Emptied(nil)...), end
+		}
+		current = e.Epoch
+	}
+	err := r.Accept(c)
+	r.Stop()
+	return err
+}
+
 // verifiedCopy describes the leading batches of a Copy that a Repair can use.
 type verifiedCopy struct {
 	base, next    ident.Offset // of the repair with these batches
