@@ -171,7 +171,7 @@ var _ = Describe("A disk that fails", func() {
 			})
 			Eventually(ofPartition(ctx, hwv1alpha1.EventReplicaDamaged)).Should(ContainElement(HavePrefix("offsets 120 to 129, 700 to 700 are lost: ")))
 			condition := f.eventuallyPartition(ctx, "orders", hwv1alpha1.PartitionIntact, metav1.ConditionFalse, hwv1alpha1.ReasonReplicaDamaged)
-			Expect(condition.Message).To(And(HavePrefix("offsets 120 to 129, 700 to 700 are lost: "), ContainSubstring("below offset 701")))
+			Expect(condition.Message).To(And(HavePrefix("offsets 120 to 129, 700 to 700 are lost: "), ContainSubstring("highwater accept-loss")))
 			Expect(replica(ctx, 0)().Damage.Lost).To(HaveLen(2))
 		})
 

@@ -52,7 +52,8 @@ func addClusterCommands(root *cobra.Command, s *session.Session) {
 		root.AddCommand(commands...)
 	}
 	group("Inspection", status.Command(s), ui.Command(s), partition.Command(s), activity.TopCommand(s), activity.ClientsCommand(s), access.Command(s), audit.Command(s))
-	group("Operations", plan.Command(s), operate.RestartCommand(s), operate.RebalanceCommand(s), operate.RotateCommand(s), partition.ElectCommand(s), backup.Command(s))
+	group("Operations", plan.Command(s), operate.RestartCommand(s), operate.RebalanceCommand(s), operate.RotateCommand(s),
+		partition.ElectCommand(s), partition.AcceptLossCommand(s), backup.Command(s))
 	queues := groups.QueuesCommand(s)
 	queues.AddCommand(deadletters.ListCommand(s, queues.ValidArgsFunction), deadletters.RedriveCommand(s, queues.ValidArgsFunction))
 	group("Topics and records", groups.Command(s), queues, transactions.Command(s), mirror.Command(s),

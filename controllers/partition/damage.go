@@ -68,9 +68,9 @@ func damageText(replica *hwv1alpha1.ReplicaStatus, leader int32) string {
 			ranges = append(ranges, fmt.Sprintf("%d to %d", lost.FromOffset, lost.ToOffset-1))
 		}
 		return fmt.Sprintf("offsets %s are lost: they are corrupt on leader %d, and no other replica or bucket has them; "+
-			"the other records are readable; delete the records below offset %d with DeleteRecords, or wait for retention; "+
-			"both need \"delete\" in cleanup.policy",
-			strings.Join(ranges, ", "), replica.ID, d.Lost[len(d.Lost)-1].ToOffset)
+			"the other records are readable, but writes with acks=all can be blocked until you restore a copy, "+
+			"or skip these offsets with kubectl highwater accept-loss",
+			strings.Join(ranges, ", "), replica.ID)
 	}
 	text := fmt.Sprintf("the replica on broker %d is corrupt", replica.ID)
 	if d.FromOffset != nil && d.ToOffset != nil {

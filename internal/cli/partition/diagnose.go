@@ -23,10 +23,13 @@ func diagnose(o *observed, r *Report) {
 	if r.Leader < 0 {
 		r.add("The partition has no leader.", awaitedLeader(&r.State))
 	}
+	lostOffsets := diagnoseLoss(o, r)
 	stalled, reachable := stalledFollowers(r), slices.ContainsFunc(r.Replicas, func(r Replica) bool { return r.View != nil })
 	for _, replica := range r.Replicas {
 		id := replica.Broker
 		switch cause, remedy := brokerCause(o, id); {
+		case slices.Contains(r.Corrupt, id) && lostOffsets:
+			r.add(fmt.Sprintf("The replica on broker %d has corrupt records.", id), "")
 		case slices.Contains(r.Corrupt, id):
 			r.add(fmt.Sprintf("The replica on broker %d has corrupt records.", id),
 				fmt.Sprintf("Check the disk of broker %d. It copies the records from any replica or bucket that has them.", id))
@@ -62,7 +65,7 @@ func diagnose(o *observed, r *Report) {
 		}
 		r.add("", fmt.Sprintf("As a last resort, elect another replica and lose the records that %s: kubectl highwater elect %s/%d -r %s -n %s",
 			lost, r.Topic, r.Index, o.rs.Name, o.rs.Namespace))
-	case r.Health == partitionstate.UnderMinISR && !o.awaitsBucket():
+	case r.Health == partitionstate.UnderMinISR && !o.awaitsBucket() && !lostOffsets:
 		r.add("", fmt.Sprintf("As a last resort, %s. Writes then resume with fewer copies, so a further failure can lose them.",
 			minISRSetting(o, r, len(r.ISR))))
 	}
@@ -73,6 +76,17 @@ func diagnose(o *observed, r *Report) {
 		from := map[string]string{SourceStatus: "what the operator last reported", SourceReplicas: "the newest that a replica knows"}
 		r.Notes = append(r.Notes, "The leader and the ISR are "+from[r.Source]+".")
 	}
+}
+
+// diagnoseLoss reports whether the partition has lost offsets.
+func diagnoseLoss(o *observed, r *Report) bool {
+	lost := o.lostOffsets()
+	if lost != "" {
+		r.add(fmt.Sprintf("Offsets %s are lost: no replica or bucket has them. The followers that lack them stay out of the ISR.", lost),
+			fmt.Sprintf("Check the disks. Unless you can restore a copy, skip these offsets and keep all other records: "+
+				"kubectl highwater accept-loss %s/%d -r %s -n %s", r.Topic, r.Index, o.rs.Name, o.rs.Namespace))
+	}
+	return lost != ""
 }
 
 func (r *Report) add(problem, remedy string) {

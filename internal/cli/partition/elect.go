@@ -16,6 +16,7 @@ import (
 	"github.com/highwater-io/highwater/internal/cli/session"
 	"github.com/highwater-io/highwater/pkg/ident"
 	"github.com/highwater-io/highwater/pkg/kafka/logposition"
+	"github.com/highwater-io/highwater/pkg/metadata"
 )
 
 type electOptions struct {
@@ -101,8 +102,8 @@ func elect(ctx context.Context, s *session.Session, arg string, o electOptions) 
 	})
 }
 
-// prepareElection compares the replicas. The request is valid only for the metadata that the comparison used.
-func prepareElection(ctx context.Context, c *session.Cluster, object *hwv1alpha1.Partition, arg string, broker *int32) (*ElectionReport, *kmsg.ElectLeadersRequest, error) {
+// locate reads the committed state of the partition that arg names.
+func locate(ctx context.Context, c *session.Cluster, object *hwv1alpha1.Partition, arg string) (*observed, *metadata.Topic, error) {
 	m, err := c.Metadata(ctx)
 	if err != nil {
 		return nil, nil, err
@@ -117,6 +118,16 @@ func prepareElection(ctx context.Context, c *session.Cluster, object *hwv1alpha1
 		return nil, nil, o.notFound(key, topic)
 	}
 	o.state = partitionstate.OfTopic(o.image, topic, o.rs)[key.Index]
+	return o, topic, nil
+}
+
+// prepareElection compares the replicas. The request is valid only for the metadata that the comparison used.
+func prepareElection(ctx context.Context, c *session.Cluster, object *hwv1alpha1.Partition, arg string, broker *int32) (*ElectionReport, *kmsg.ElectLeadersRequest, error) {
+	o, topic, err := locate(ctx, c, object, arg)
+	if err != nil {
+		return nil, nil, err
+	}
+	key := o.state.Key
 	if o.state.Leader >= 0 {
 		return nil, nil, fmt.Errorf("partition %s needs no election: broker %d is its leader", key, o.state.Leader)
 	}

@@ -58,6 +58,9 @@ func TestDiagnosis(t *testing.T) {
 			o.rs.Status.Nodes[2].LogDir, o.rs.Status.Nodes[2].LogDirReason = hwv1alpha1.LogDirOffline, nodeapi.DiskFull
 		}, 1, []string{"full disk", "spec.storage.size"}},
 		{"corrupt", observe(gatetest.Partition{ISR: ids{0, 1}, Corrupt: ids{2}}), unchanged, 1, []string{"Health: Corrupt", "corrupt records"}},
+		{"lost offsets", observe(gatetest.Partition{ISR: ids{0}, Corrupt: ids{0, 1, 2}}), func(o *observed) {
+			viewOf(o.views, 0).Lost = []nodeapi.OffsetRange{{From: 10, To: 20}}
+		}, 4, []string{"Offsets 10 to 19 are lost", "accept-loss t0/0 -r logs"}},
 		{"below min ISR", observe(one), unchanged, 2, []string{"NOT_ENOUGH_REPLICAS", "spec.minInSyncReplicas to 1 in Partition t0"}},
 		{"below min ISR in a Topic", observe(one), func(o *observed) {
 			o.object.OwnerReferences = []metav1.OwnerReference{{
