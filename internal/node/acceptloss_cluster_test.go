@@ -50,7 +50,7 @@ func (r *faultRig) commit(partition int32) error {
 
 func TestAcceptedLossRestoresEveryKindOfTopic(t *testing.T) {
 	t.Parallel()
-	r := newFaultRig(t, false, 2, []string{plainTopic, compactedTopic})
+	r := newFaultRig(t, false, 2, []string{plainTopic, compactedTopic, transactionalTopic, tieredTopic})
 	for partition := range int32(2) {
 		r.eventually("the group commits", func() error { return r.commit(partition) })
 	}
@@ -69,8 +69,11 @@ func TestAcceptedLossRestoresEveryKindOfTopic(t *testing.T) {
 	lost := map[*subject]string{offsets: r.corruptEverywhere(offsets, 0)}
 	for _, s := range r.subjects {
 		index := len(r.batches(0, s)) - 2 // in the active segment
-		if s.index == 0 {
+		switch {
+		case s.index == 0 && s.topic != tieredTopic: // whose bucket has the sealed segments
 			index = 6
+		case s.topic == transactionalTopic: // the first committed batch of that segment
+			index -= 4
 		}
 		lost[s] = r.corruptEverywhere(s, index)
 	}
