@@ -48,6 +48,14 @@ func (c *testCluster) digest(id ident.NodeID, topic string) (string, error) {
 	return fmt.Sprintf("%x", hash.Sum(nil)), nil
 }
 
+func (c *testCluster) hasDigest(id ident.NodeID, topic, want string) error {
+	got, err := c.digest(id, topic)
+	if err == nil && got != want {
+		err = fmt.Errorf("broker %d has %s, want %s", id, got, want)
+	}
+	return err
+}
+
 // countBytesBetweenBrokers puts a proxy before the internal listeners of prepared brokers. The result reads their total.
 func (c *testCluster) countBytesBetweenBrokers(ids ...ident.NodeID) func() int64 {
 	var proxies []*delayproxy.Proxy
@@ -133,10 +141,7 @@ func TestRepairOfOneBatchCopiesLittleAndFailsNoWrite(t *testing.T) {
 		if err != nil {
 			return err
 		}
-		if got, err := c.digest(follower, "orders"); got != want {
-			return fmt.Errorf("the follower has %s, the leader %s: %v", got, want, err)
-		}
-		return nil
+		return c.hasDigest(follower, "orders", want)
 	})
 }
 
@@ -161,10 +166,5 @@ func TestOnlyReplicaIsRepairedFromTheBucket(t *testing.T) {
 
 	c.expect("orders", 0, 350)
 	c.waitMetric(0, `highwater_log_repaired_bytes_total{source="bucket"}`, atLeast(700_000))
-	c.eventually("the replica is whole again", func() error {
-		if got, err := c.digest(0, "orders"); got != want {
-			return fmt.Errorf("it has %s, want %s: %v", got, want, err)
-		}
-		return nil
-	})
+	c.eventually("the replica is whole again", func() error { return c.hasDigest(0, "orders", want) })
 }

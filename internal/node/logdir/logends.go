@@ -47,23 +47,25 @@ type LogEnd struct {
 }
 
 // OpenLogEnds opens or creates the file of a data directory. It keeps the slots from this boot if crashed is set.
-// After an error, the result can only be closed.
+// After an error, the result has no slots, and Slot must not be called.
 func OpenLogEnds(fsys vfs.FS, dir, bootID string, crashed bool) (*LogEnds, error) {
 	e := &LogEnds{seed: crc32.ChecksumIEEE([]byte(bootID)), previous: map[ident.TopicPartition]*LogEnd{}}
 	path, flags := filepath.Join(dir, LogEndsFile), os.O_RDWR|os.O_CREATE|os.O_TRUNC
+	var content []byte
 	if crashed {
-		content, err := vfs.ReadFile(fsys, path)
-		if err != nil && !errors.Is(err, fs.ErrNotExist) {
+		var err error
+		if content, err = vfs.ReadFile(fsys, path); err != nil && !errors.Is(err, fs.ErrNotExist) {
 			return e, err
 		}
-		e.load(content)
 		flags &^= os.O_TRUNC
 	}
 	file, err := fsys.OpenFile(path, flags, 0o644)
-	if err == nil {
-		e.file = file
+	if err != nil {
+		return e, err
 	}
-	return e, err
+	e.file = file
+	e.load(content)
+	return e, nil
 }
 
 func (e *LogEnds) load(content []byte) {
@@ -97,6 +99,18 @@ func (e *LogEnds) Slot(id ident.TopicPartition) *LogEnd {
 	copy(l.slot[:], id.Topic[:])
 	binary.BigEndian.PutUint32(l.slot[slotIndexAt:], uint32(id.Index))
 	return l
+}
+
+// ReleaseUnclaimed frees the slots of the previous process whose replicas have left this broker. They would otherwise apply
+// to new replicas of those partitions after another crash.
+func (e *LogEnds) ReleaseUnclaimed() {
+	e.mu.Lock()
+	unclaimed := e.previous
+	e.previous = nil
+	e.mu.Unlock()
+	for _, l := range unclaimed {
+		_ = l.Release() // A failure takes the data directory offline.
+	}
 }
 
 // Close closes the file.

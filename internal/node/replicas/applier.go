@@ -98,6 +98,7 @@ func (a *applier) applyAll(image *metadata.Image) {
 	a.openings.startFirst()
 	if a.openings.firstDone() { // there are none
 		a.clearStrays(image)
+		a.openings.opener.ends.ReleaseUnclaimed()
 	}
 }
 
@@ -264,6 +265,7 @@ func (a *applier) firstOpened(image *metadata.Image) {
 		a.env.Logger.Info("log recovery completed", "logs", logs, "bytes", bytes, "took", took.Round(time.Millisecond))
 	}
 	a.clearStrays(image)
+	a.openings.opener.ends.ReleaseUnclaimed()
 	a.session.MetadataApplied(image, true)
 }
 

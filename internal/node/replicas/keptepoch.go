@@ -31,9 +31,6 @@ type keptEpoch struct {
 	bootID string // empty if unknown, in which case no epoch is stored
 	logger *slog.Logger
 
-	// sameBoot is set by read, before any log is opened, if the page cache has survived the previous process.
-	sameBoot bool
-
 	// lost is set once this process may have lost records: see forget.
 	lost atomic.Bool
 
@@ -112,7 +109,6 @@ func (k *keptEpoch) read() int64 {
 	k.mu.Lock()
 	defer k.mu.Unlock()
 	k.epoch, k.flushed = kept.BrokerEpoch, kept.Flushed
-	k.sameBoot = kept.BootID == k.bootID
 	return kept.BrokerEpoch
 }
 

@@ -97,8 +97,9 @@ func (l *logOpener) openPartition(o *opening, end *logdir.LogEnd, progress func(
 			CleanOffset:    l.checkpoints.CleanOffset(o.topic, o.id.Index),
 			// A clean shutdown checkpoints the recovery point of every open log. The state of a log without one is
 			// unknown, as is that of a log whose directory had to be claimed.
-			CleanShutdown:     l.cleanStart && known && !claimed,
-			KeepIntactRecords: l.cleanStart || l.keptEpoch.sameBoot || !known,
+			CleanShutdown: l.cleanStart && known && !claimed,
+			// A log has a recorded end only if it was open in this boot of the host, and so has no torn write but its last.
+			KeepIntactRecords: l.cleanStart || end.Offset() > 0 || !known,
 			LowerCheckpoints: func(recoveryPoint, logStart ident.Offset) error {
 				if err := end.Set(min(end.Offset(), recoveryPoint)); err != nil {
 					return err

@@ -73,6 +73,31 @@ func TestFaultBeforeIntactRecordsIsRepairableCorruptionUnlessTheHostCrashed(t *t
 	}
 }
 
+func TestMissingEndIsRepairedAlthoughALeaderEpochBeganInIt(t *testing.T) {
+	source, m := newLog(t, small)
+	mustAppend(t, source, 0, 2, 50)
+	mustFlush(t, source)
+	m = m.CrashClone(nil, 100)
+	mustAppend(t, source, 1, 2, 50)
+	cfg := keepingIntact()
+	cfg.RecoveryPoint = source.EndOffset()
+	l, _ := mustOpen(t, m, cfg)
+	chunk, err := source.Read(2, 1<<20, cfg.RecoveryPoint, true)
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer chunk.Release()
+	batches, err := chunk.AppendTo(nil)
+	if err != nil {
+		t.Fatal(err)
+	}
+	mustFlush(t, l)
+	mustRepair(t, l, Copy{Batches: batches, HighWatermark: cfg.RecoveryPoint})
+	if l.Damaged() || !bytes.Equal(readAll(t, l, 1<<20), readAll(t, source, 1<<20)) {
+		t.Fatalf("the repaired log differs from its source; corrupt: %v", l.Damage())
+	}
+}
+
 func TestTornEndIsTruncatedWhileIntactRecordsAreKept(t *testing.T) {
 	m, segments := filled(t)
 	removeSegment(t, m, segments[1])

@@ -87,12 +87,13 @@ func (r *recovery) epochsOf(
 }
 
 // mayLackEpochs reports whether a leader epoch that the stored table lacks may begin within a corrupt range. Only a
-// flush writes the table, so it is complete up to the recovery point, and up to any later record whose epoch it has.
+// flush writes the table, so it is complete up to the recovery point, and up to any later record whose epoch it has. A missing
+// end is in doubt after any crash, because the owner raises the recovery point to report one that was not flushed.
 func (r *recovery) mayLackEpochs(table *epoch.Table) bool {
 	return r.cfg.KeepIntactRecords && slices.ContainsFunc(r.corruptRanges(), func(d Damage) bool {
 		stored, _ := table.EpochAt(d.To)
 		found, _ := r.epochs.EpochAt(d.To)
-		return d.To > r.cfg.RecoveryPoint && (stored != found || d.To == r.active().next)
+		return d.To > r.cfg.RecoveryPoint && stored != found || d.To == r.active().next && !r.cfg.CleanShutdown
 	})
 }
 
