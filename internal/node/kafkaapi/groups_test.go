@@ -228,9 +228,11 @@ func TestShareGroupsArchiveIsDescribedOnceHoweverOftenItsPartitionIsNamed(t *tes
 	reset := &kmsg.AlterShareGroupOffsetsRequest{GroupID: "queue", Topics: []kmsg.AlterShareGroupOffsetsRequestTopic{
 		{Topic: "orders", Partitions: []kmsg.AlterShareGroupOffsetsRequestTopicPartition{{StartOffset: 7}}},
 	}}
-	b.Do(reset.GroupID, func(s *group.Shard, now group.Time) {
+	if err := b.Do(reset.GroupID, func(s *group.Shard, now group.Time) {
 		s.AlterShareOffsets(now, group.Client{}, reset, func(*kmsg.AlterShareGroupOffsetsResponse, *kerr.Error) {})
-	})
+	}); err != nil {
+		t.Fatal(err)
+	}
 	topic := kmsg.DescribeShareGroupOffsetsRequestGroupTopic{Topic: "orders", Partitions: make([]int32, 10)}
 	response := b.send(wire.AllowAll{}, &kmsg.DescribeShareGroupOffsetsRequest{Groups: []kmsg.DescribeShareGroupOffsetsRequestGroup{
 		{GroupID: reset.GroupID, Topics: []kmsg.DescribeShareGroupOffsetsRequestGroupTopic{topic, topic}},
