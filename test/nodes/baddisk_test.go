@@ -35,15 +35,15 @@ func (n *node) edit(file string, change func([]byte) []byte) {
 	}
 }
 
-// What a crash tore had not been flushed, and is cut off.
+// A write that a kill has torn was never acknowledged, and is truncated.
 func TestTruncatedSegmentIsRepairedWithALineInTheLogAndTheRestIsServed(t *testing.T) {
 	n := newNode(t)
 	n.start()
 	n.createTopic("orders", nil)
-	n.produce("orders", 0, 20)
+	n.produce("orders", 0, 19)
 	n.kill()
 	segments := n.segments("data/orders-0")
-	n.edit(segments[len(segments)-1], func(b []byte) []byte { return b[:len(b)-10] })
+	n.edit(segments[len(segments)-1], func(b []byte) []byte { return append(b, b[:40]...) })
 	n.start()
 	n.says("log recovery", "topic=orders", "truncated ", "bytes at offset 19 ")
 	if got := n.consume("orders"); !slices.Equal(got, numbers(19)) {
