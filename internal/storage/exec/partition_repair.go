@@ -39,7 +39,7 @@ type Repairer struct {
 	lostEpoch      ident.Epoch
 }
 
-// repairAttempt is the state of one attempt. search is nil once it needs no more responses, and repair until it has a copy.
+// repairAttempt is the state of one attempt. search is nil once it needs no further response, and repair until it has a copy.
 type repairAttempt struct {
 	options log.CleanOptions
 	epoch   ident.Epoch

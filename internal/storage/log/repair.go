@@ -97,7 +97,7 @@ func (l *Log) BeginRepair(from ident.Offset, options CleanOptions) (*Repair, err
 // Next returns the offset from which the repair needs a copy.
 func (r *Repair) Next() ident.Offset { return r.next }
 
-// Complete reports whether the repair takes no more copies. The next Write is then the last.
+// Complete reports whether the repair takes no further copy. The next Write is then the last.
 func (r *Repair) Complete() bool { return r.complete }
 
 // Stop completes the repair with what it has accepted.

@@ -26,7 +26,7 @@ func copyFrom(t *testing.T, source *Log, from ident.Offset) Copy {
 	return Copy{Batches: batches, Compaction: new(source.CompactionState())}
 }
 
-// accepting returns a repair that has accepted one copy, and takes no more.
+// accepting returns a repair that has accepted one copy, and is complete.
 func accepting(t *testing.T, l *Log, from ident.Offset, c Copy) *Repair {
 	t.Helper()
 	mustFlush(t, l)
