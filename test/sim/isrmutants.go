@@ -183,7 +183,7 @@ var isrMutants = []overlay{
 	},
 	{
 		name: "start-not-durable", mistake: "DeleteRecords does not wait for the followers' checkpoints", within: 3000,
-		file: "pkg/replication/progress.go", from: " - max(fetch.LogStartPending, 0)", to: "",
+		file: "pkg/replication/progress.go", from: " - max(f.LogStartPending, 0)", to: "",
 	},
 	{
 		name: "sent-is-replicated", mistake: "a record counts as replicated when the leader has sent it", within: 300,
