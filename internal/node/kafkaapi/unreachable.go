@@ -125,8 +125,11 @@ func (h *metadataHandler) handle(req *wire.Request) {
 // doubts reports whether a response may name a former leader to the consumers that this broker has just sent back. franz-go would
 // keep that for 5 s, whereas it repeats a failed request at another broker immediately.
 func (h *metadataHandler) doubts(body *kmsg.MetadataRequest) bool {
+	if !h.readAsFollower.Load() || h.reachesQuorum() {
+		return false
+	}
 	remaining, _ := h.unreachable.wait(h.image(), body, doubtFor)
-	return remaining > 0 && h.readAsFollower.Load() && !h.reachesQuorum()
+	return remaining > 0
 }
 
 // awaitLeaders blocks until a Metadata response need no longer be delayed, or ctx ends.

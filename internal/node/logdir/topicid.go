@@ -23,7 +23,10 @@ func TopicOf(fsys vfs.FS, dir string) (ident.UUID, error) {
 	}
 	for _, entry := range entries {
 		text, marks := strings.CutPrefix(entry.Name(), topicIDPrefix)
-		if id, err := ident.ParseUUID(text); marks && err == nil {
+		if !marks {
+			continue
+		}
+		if id, err := ident.ParseUUID(text); err == nil {
 			return id, nil
 		}
 	}

@@ -97,8 +97,7 @@ func (a *applier) applyAll(image *metadata.Image) {
 	}
 	a.openings.startFirst()
 	if a.openings.firstDone() { // there are none
-		a.clearStrays(image)
-		a.openings.opener.ends.ReleaseUnclaimed()
+		a.clearUnclaimed(image)
 	}
 }
 
@@ -264,9 +263,14 @@ func (a *applier) firstOpened(image *metadata.Image) {
 	if logs, bytes, took := a.openings.progress.end(); bytes > 0 && a.env.Dir.Offline() == nil {
 		a.env.Logger.Info("log recovery completed", "logs", logs, "bytes", bytes, "took", took.Round(time.Millisecond))
 	}
+	a.clearUnclaimed(image)
+	a.session.MetadataApplied(image, true)
+}
+
+// clearUnclaimed removes what the previous process has left, and no initial log has taken over. applier.mu is held.
+func (a *applier) clearUnclaimed(image *metadata.Image) {
 	a.clearStrays(image)
 	a.openings.opener.ends.ReleaseUnclaimed()
-	a.session.MetadataApplied(image, true)
 }
 
 // lostReplicas returns the replicas that have reported corrupt records.
