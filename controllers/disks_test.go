@@ -170,9 +170,9 @@ var _ = Describe("A disk that fails", func() {
 				Kind: nodeapi.ReplicaDamaged, From: 100, To: 900, Lost: []nodeapi.OffsetRange{{From: 120, To: 130}, {From: 700, To: 701}},
 			})
 			Eventually(ofPartition(ctx, hwv1alpha1.EventReplicaDamaged)).Should(ContainElement(HavePrefix("offsets 120 to 129, 700 to 700 are lost: ")))
+			Eventually(func() []hwv1alpha1.OffsetRange { return replica(ctx, 0)().Damage.Lost }).Should(HaveLen(2))
 			condition := f.eventuallyPartition(ctx, "orders", hwv1alpha1.PartitionIntact, metav1.ConditionFalse, hwv1alpha1.ReasonReplicaDamaged)
 			Expect(condition.Message).To(And(HavePrefix("offsets 120 to 129, 700 to 700 are lost: "), ContainSubstring("highwater accept-loss")))
-			Expect(replica(ctx, 0)().Damage.Lost).To(HaveLen(2))
 		})
 
 		It("is told of without offsets when the node can't tell them, and with them when it can", func(ctx SpecContext) {
