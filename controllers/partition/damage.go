@@ -44,8 +44,13 @@ func damageOf(f facts, partition *metadata.Partition, id ident.NodeID, before *h
 	return damage
 }
 
-// setIntact derives Intact from what is mirrored.
+// setIntact derives Intact from the replicas' statuses. Lost offsets are named alone, because the followers have them corrupt
+// too, and cannot copy them.
 func setIntact(c *report.Conditions, replicas []hwv1alpha1.ReplicaStatus, leader int32) {
+	if r := replicaOf(replicas, leader); r != nil && r.Damage != nil && len(r.Damage.Lost) > 0 {
+		c.Set(hwv1alpha1.PartitionIntact, metav1.ConditionFalse, hwv1alpha1.ReasonReplicaDamaged, damageText(r, leader))
+		return
+	}
 	var texts []string
 	for i := range replicas {
 		if replicas[i].Damage != nil {

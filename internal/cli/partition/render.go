@@ -21,7 +21,7 @@ func render(w io.Writer, r *Report, all bool) {
 	} else {
 		session.Field(w, "Leader", fmt.Sprintf("broker %d in epoch %d", r.Leader, r.LeaderEpoch))
 	}
-	isr := fmt.Sprintf("%s of replicas %s; min ISR %d", session.IDs(r.ISR), session.IDs(r.Assignment), r.MinISR)
+	isr := fmt.Sprintf("%s (replicas %s); min ISR %d", session.IDs(r.ISR), session.IDs(r.Assignment), r.MinISR)
 	if len(r.ELR) > 0 {
 		isr += "; eligible leaders " + session.IDs(r.ELR)
 	}

@@ -191,6 +191,7 @@ func degradations(o *observed, r *Report) []string {
 		problems = append(problems, fmt.Sprintf("A certificate needs attention (%s): %s", c.Reason, c.Message))
 	}
 	problems = append(problems, r.TieredStorage.degradations()...)
+	problems = append(problems, lostOffsets(o)...)
 	problems = append(problems, partitionDegradations(r.Counts)...)
 	if problem := overdueTransactions(o); problem != "" {
 		problems = append(problems, problem)

@@ -123,6 +123,21 @@ func flapping(o *observed) (count int, first string) {
 	return count, first
 }
 
+// lostOffsets describes the Partitions whose leader has corrupt records that no other replica has.
+func lostOffsets(o *observed) []string {
+	hasLost := func(r hwv1alpha1.ReplicaStatus) bool { return r.Damage != nil && len(r.Damage.Lost) > 0 }
+	var names []string
+	for i := range o.partitions {
+		if p := &o.partitions[i]; slices.ContainsFunc(p.Status.Replicas, hasLost) {
+			names = append(names, objectName(o, p))
+		}
+	}
+	if len(names) == 0 {
+		return nil
+	}
+	return []string{session.Count(len(names), "partition") + " with lost offsets that no replica has, including " + names[0] + "."}
+}
+
 // needAttention puts the most severe problems first, and within them the user's topics before internal ones.
 func needAttention(o *observed, states []partitionstate.State) []Partition {
 	var list []Partition

@@ -105,6 +105,10 @@ func TestVerdicts(t *testing.T) {
 			o.metadata, o.rs.Status.Nodes[1].State, o.rs.Status.Nodes[1].LogRecovery = nil, hwv1alpha1.NodeFenced, &hwv1alpha1.LogRecoveryStatus{RemainingLogs: 7}
 		}, Degraded, "it has 7 logs left to recover"},
 		{"flapping", ids{0, 1, 2}, flappedAgo(time.Minute), Degraded, "1 partition with a replica that keeps leaving the ISR, including t0."},
+		{"lost offsets", ids{0, 1, 2}, func(o *observed) {
+			lost := []hwv1alpha1.OffsetRange{{FromOffset: 5, ToOffset: 9}}
+			o.partitions[0].Status.Replicas = []hwv1alpha1.ReplicaStatus{{ID: 0, Damage: &hwv1alpha1.ReplicaDamage{Lost: lost}}}
+		}, Degraded, "1 partition with lost offsets that no replica has, including t0."},
 		{"no longer flapping", ids{0, 1, 2}, flappedAgo(flappingWindow), Healthy, "all in sync"},
 		{"roll in progress", ids{0, 1, 2}, func(o *observed) {
 			o.set(hwv1alpha1.ReplicaSetProgressing, metav1.ConditionTrue, hwv1alpha1.ReasonPodsOutdated, "waiting")
