@@ -29,6 +29,9 @@ func (c *Cluster) request(_ context.Context, request kmsg.Request) (kmsg.Respons
 		return nil, err
 	}
 	decision, err := c.decide(func(*metadata.Image) kmsg.Request { return request })
+	if request.Key() == kmsg.AlterPartitionAssignments.Int16() {
+		c.finishVerifications()
+	}
 	c.mu.Lock()
 	made := c.made
 	c.mu.Unlock()
@@ -46,6 +49,18 @@ func (c *Cluster) decide(build func(*metadata.Image) kmsg.Request) (decision con
 		return decision.Records
 	})
 	return decision, err
+}
+
+// finishVerifications completes the reassignments that only wait for a replica to verify its log.
+func (c *Cluster) finishVerifications() {
+	c.mu.Lock()
+	image := c.image
+	c.mu.Unlock()
+	for _, request := range inmemory.FinishVerifications(image) {
+		if _, err := c.decide(func(*metadata.Image) kmsg.Request { return request }); err != nil {
+			panic(fmt.Sprintf("broker %d cannot report a verified log: %v", request.BrokerID, err))
+		}
+	}
 }
 
 // OnCreated sets a function that is called for each topic that the operator creates, before it gets the response.
@@ -73,4 +88,5 @@ func (c *Cluster) Join(topic string, index int32, id ident.NodeID) {
 	if err != nil {
 		panic(fmt.Sprintf("broker %d cannot join the ISR of %s-%d: %v", id, topic, index, err))
 	}
+	c.finishVerifications()
 }

@@ -111,6 +111,9 @@ func setReassigning(c *report.Conditions, f facts, partition *metadata.Partition
 		if len(partition.Removing) > 0 {
 			text += ", removing " + list(partition.Removing)
 		}
+		if verifier := partition.Verifier(); verifier != ident.NoNode {
+			text += fmt.Sprintf(" once broker %d has verified its records", verifier)
+		}
 		if held := heldUp(f, partition); held != "" {
 			c.Set(condition, metav1.ConditionTrue, hwv1alpha1.ReasonBlocked, text+"; blocked: "+held)
 			return

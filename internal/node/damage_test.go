@@ -182,6 +182,15 @@ func TestConsumerReceivesABatchThatIsCorruptOnTheLeaderFromAnotherReplica(t *tes
 	c.waitForEventAt(leader, nodeapi.ReplicaRefilled, 1)
 }
 
+func TestLoweringTheReplicationFactorKeepsTheOnlyIntactCopy(t *testing.T) {
+	t.Parallel()
+	c, leader := corruptOnLeader(t, 2)
+	c.must(c.reassign(c.client(), "orders", int32(leader)))
+	c.moved("orders", int32(leader))
+	c.gone(1-leader, "orders")
+	c.consumePadded("orders", 12)
+}
+
 func TestOnlyReplicaServesTheRecordsAroundACorruptBatch(t *testing.T) {
 	t.Parallel()
 	c, leader := corruptOnLeader(t, 1)

@@ -96,6 +96,18 @@ func (p *Partition) Directory(replica ident.NodeID) (ident.UUID, bool) {
 // Reassigning says whether replicas are being added or removed.
 func (p *Partition) Reassigning() bool { return len(p.Adding) > 0 || len(p.Removing) > 0 }
 
+// Verifier returns the replica that must verify its log before a reassignment completes, or ident.NoNode. Only a
+// reassignment that adds no replica needs one, because a new replica verifies the records that it copies.
+func (p *Partition) Verifier() ident.NodeID {
+	if len(p.Adding) > 0 || len(p.Removing) == 0 {
+		return ident.NoNode
+	}
+	if target := p.Target(); len(target) > 0 {
+		return target[0]
+	}
+	return ident.NoNode
+}
+
 // Target returns a copy of the replicas that the partition has once its reassignment, if any, completes.
 func (p *Partition) Target() []ident.NodeID {
 	return slices.DeleteFunc(slices.Clone(p.Replicas), func(id ident.NodeID) bool { return slices.Contains(p.Removing, id) })

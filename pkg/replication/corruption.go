@@ -27,7 +27,7 @@ type DirectoryAssignment uint8
 const (
 	NoAssignment DirectoryAssignment = iota // the metadata is up to date
 	AssignLost                              // records are corrupt, or not yet re-replicated
-	AssignOnline                            // the replica is intact again, in its own directory
+	AssignOnline                            // the replica is intact again or verified, in its own directory
 )
 
 // String returns the name of the assignment.
@@ -41,6 +41,8 @@ type repair struct {
 	log        CorruptionChanged // the executor's last report
 	discarding bool              // the executor is discarding records
 	finished   bool              // Effects.Refilled was emitted for the last discard
+
+	verification verification
 
 	assignment DirectoryAssignment
 	// requestedOnline is set from step 3 until the metadata no longer marks the replica as lost. Meanwhile, the replica
@@ -59,7 +61,11 @@ func (r *repair) setCorruption(report CorruptionChanged) {
 func (r *repair) updateAssignment(role Role, out *Effects) {
 	assignment := NoAssignment
 	if role != Failed && role != Gone && r.partition.assigned(r.self) {
+		r.verification.update(r.partition, out)
 		assignment = r.nextAssignment()
+		if assignment == NoAssignment && r.intact() && r.verification.report(r.partition, r.self, out) {
+			assignment = AssignOnline
+		}
 	}
 	if assignment != r.assignment {
 		r.assignment = assignment
@@ -67,8 +73,10 @@ func (r *repair) updateAssignment(role Role, out *Effects) {
 	}
 }
 
+func (r *repair) intact() bool { return !r.log.Corrupt && !r.log.Refilling }
+
 func (r *repair) nextAssignment() DirectoryAssignment {
-	intact := !r.log.Corrupt && !r.log.Refilling
+	intact := r.intact()
 	if !r.partition.markedLost(r.self) {
 		r.requestedOnline = false
 		if intact {

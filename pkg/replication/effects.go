@@ -28,7 +28,9 @@ type Effects struct {
 	Discard bool
 	// Refilled indicates that the discarded records are replicated again. Report CorruptionChanged.
 	Refilled bool
-	// Directory indicates that Replica.DirectoryAssignment has changed.
+	// Verify requests a check of the whole log, which replaces one in progress. Report VerifyDone.
+	Verify bool
+	// Directory indicates that Replica.DirectoryAssignment has changed, or must be sent again.
 	Directory bool
 	// Flush requests a flush of the log. Report FlushDone.
 	Flush bool

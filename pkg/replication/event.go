@@ -29,6 +29,8 @@ type MetadataChanged struct {
 	Recovering     bool           // the leader was elected uncleanly, and has not yet reported its recovery (KIP-704)
 	Lost           []ident.NodeID // replicas that reported corrupt records, and so are in the LOST directory (KIP-858)
 	MinISR         int            // min.insync.replicas, at most len(Replicas)
+	// Verify is set if a reassignment waits for this replica to verify its log, before it removes other replicas.
+	Verify bool
 	// Held keeps the leader Idle until the same state arrives without it. Meanwhile, the executor may replace the log,
 	// and then reports TruncateDone.
 	Held bool
@@ -232,6 +234,9 @@ type CorruptionChanged struct {
 // DiscardDone reports that Effects.Discard was applied. A CorruptionChanged precedes it.
 type DiscardDone struct{}
 
+// VerifyDone reports that Effects.Verify is complete. If it found corruption, a CorruptionChanged precedes it.
+type VerifyDone struct{}
+
 // DirFailed reports that a write or flush failed, so the log can no longer be trusted. From then on, the replica responds
 // to every request with KafkaStorageError.
 type DirFailed struct{}
@@ -261,5 +266,6 @@ func (TruncateDone) event()         {}
 func (TruncateRejected) event()     {}
 func (CorruptionChanged) event()    {}
 func (DiscardDone) event()          {}
+func (VerifyDone) event()           {}
 func (DirFailed) event()            {}
 func (Removed) event()              {}

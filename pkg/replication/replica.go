@@ -124,6 +124,8 @@ func (r *Replica) handle(now ident.Instant, event Event, out *Effects) {
 		r.truncated(now, out)
 	case CorruptionChanged:
 		r.repair.setCorruption(ev)
+	case VerifyDone:
+		r.repair.verification.finish()
 	case FlushPolicyChanged:
 		r.setFlushPolicy(now, ev.Always, out)
 	case LogStartCheckpointed:

@@ -44,6 +44,10 @@ var controllerMutants = []overlay{
 		file: "pkg/quorum/controller/change.go", from: "|| missing {", to: "|| missing && !slices.ContainsFunc(target, inSync) {",
 	},
 	{
+		name: "remove-unverified", mistake: "a reassignment removes replicas before one that stays has verified its log", within: 10000,
+		file: "pkg/quorum/controller/change.go", from: "&& !ch.verified {", to: "&& len(ch.removing) == 0 {",
+	},
+	{
 		name: "give-up-thin", mistake: "a cancellation leaves fewer than min ISR replicas with the acknowledged records", within: 3000,
 		file: "pkg/quorum/controller/reassign.go", from: "ch.dropsBelowMinISR()", to: "false", disk: simulator.MachineLoss,
 	},

@@ -205,6 +205,7 @@ func (a *applier) applyPartition(image *metadata.Image, id ident.TopicPartition)
 			Leader: state.Leader, LeaderEpoch: state.LeaderEpoch, PartitionEpoch: state.PartitionEpoch,
 			Replicas: state.Replicas, ISR: state.ISR, ELR: state.ELR,
 			Recovering: state.RecoveryState == metadata.Recovering, Lost: a.lostReplicas(state),
+			Verify: state.Verifier() == a.env.Config.NodeID,
 			MinISR: state.EffectiveMinISR(int(values.MinInsyncReplicas)),
 		})
 		if undone {

@@ -61,11 +61,13 @@ func (s *scrubber) nextSuspect() *Replica {
 	return r
 }
 
-// suspectLoop checks the suspect segments, without a rate limit.
+// suspectLoop checks the suspect segments, without a rate limit. A replica that has more of them queues itself again after
+// each step, so the verification of a large log does not delay the repair of another.
 func (s *scrubber) suspectLoop(ctx context.Context) {
 	for {
 		for r := s.nextSuspect(); r != nil && ctx.Err() == nil; r = s.nextSuspect() {
-			for ctx.Err() == nil && r.suspects() && s.step(r) > 0 {
+			if r.suspects() {
+				s.step(r)
 			}
 		}
 		if !loop.Wait(ctx, s.kick) {

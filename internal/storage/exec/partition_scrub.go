@@ -28,6 +28,8 @@ type Scrubber struct {
 	// reported are the corrupt ranges that an Output has had.
 	reported   []log.Damage
 	wasCorrupt bool
+	// verifying is set from replication.Effects.Verify until no segment is suspect.
+	verifying bool
 }
 
 // suspect reports whether the error of a lookup means that records are corrupt. It then schedules a check of their segment.
@@ -79,6 +81,10 @@ func (s *Scrubber) report(now ident.Instant, out *Output) {
 	if state := s.state(); state != s.core.Corruption() {
 		s.events.step(now, state)
 	}
+	if s.verifying && !s.log.Suspects() {
+		s.verifying = false
+		s.events.step(now, replication.VerifyDone{})
+	}
 	state := s.core.Corruption()
 	intact := !state.Corrupt && !state.Refilling
 	out.Repaired = out.Repaired || intact && s.wasCorrupt
@@ -98,6 +104,12 @@ func (s *Scrubber) state() replication.CorruptionChanged {
 	return replication.CorruptionChanged{
 		Corrupt: s.log.Damaged(), Refilling: refilling, RefillTo: refill.To, Discardable: discardable, DiscardFrom: from,
 	}
+}
+
+// verify performs replication.Effects.Verify.
+func (s *Scrubber) verify() {
+	s.verifying = true
+	s.log.SuspectAll()
 }
 
 // discard performs replication.Effects.Discard, and returns the log's new state.

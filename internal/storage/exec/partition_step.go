@@ -54,6 +54,9 @@ func (p *Partition) perform() {
 	if e.Refilled {
 		p.enqueue(p.scrubber.endRefill())
 	}
+	if e.Verify {
+		p.scrubber.verify()
+	}
 	if e.RaiseLogStart != nil {
 		p.enqueue(p.tiers.raiseStart(*e.RaiseLogStart))
 	}

@@ -13,6 +13,9 @@ func (l *Log) SuspectOffset(o ident.Offset) {
 	}
 }
 
+// SuspectAll has every segment checked from its beginning, as a suspect.
+func (l *Log) SuspectAll() { l.corruption.suspectAll() }
+
 // Suspects reports whether a segment waits to be checked before all others.
 func (l *Log) Suspects() bool { return l.corruption.hasSuspects() }
 

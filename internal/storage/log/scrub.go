@@ -93,6 +93,18 @@ func (cr *corruption) suspect(err error) bool {
 	return false
 }
 
+// suspectAll queues every segment that has records, and discards the check in progress.
+func (cr *corruption) suspectAll() {
+	if c := cr.scrub.current; c != nil {
+		c.truncations = -1
+	}
+	for _, s := range cr.segments {
+		if s.size > 0 && !s.lost(s.size) && !slices.Contains(cr.scrub.suspects, s) {
+			cr.scrub.suspects = append(cr.scrub.suspects, s)
+		}
+	}
+}
+
 // shortened discards the check in progress of a segment whose last offsets have moved to another.
 func (cr *corruption) shortened(s *segment) {
 	if c := cr.scrub.current; c != nil && c.segment == s {

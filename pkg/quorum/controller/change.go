@@ -29,6 +29,8 @@ type change struct {
 	designated ident.NodeID
 	// heir is the replica that should lead if the leader cannot, or NoNode; see heirs.
 	heir ident.NodeID
+	// verified is set if the partition's Verifier reports that its whole log is intact.
+	verified bool
 
 	keepsELR bool         // eligible.leader.replicas.version 1
 	minISR   int          // as configured; see effectiveMinISR
@@ -184,9 +186,12 @@ func (ch *change) dropDamaged() {
 
 // completeReassignment completes a reassignment if every target replica is intact and in the ISR. It shrinks the replica
 // set and the ISR together (RemovalFences), so there is no state in which a replica has left the ISR but could still be
-// proposed for it. While a target replica has corrupt records, the old replicas may have the only intact copies.
+// proposed for it.
+//
+// Invariant LastCopy: the old replicas may have the only intact copy of a record, so a target replica must have verified
+// all of them. A new replica has done so by copying them. Without one, the partition's Verifier must report it.
 func (ch *change) completeReassignment() {
-	if len(ch.adding) == 0 && len(ch.removing) == 0 {
+	if len(ch.adding) == 0 && !ch.verified {
 		return
 	}
 	target, isr := without(ch.replicas, ch.removing), without(ch.isr, ch.removing)

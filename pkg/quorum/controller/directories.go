@@ -17,6 +17,8 @@ import (
 // with what is not. Until the broker assigns a real directory again, which says that the replica is refilled, it
 // can't join the ISR and leads only when nobody else can.
 //
+// A partition's Verifier repeats its current directory to report that its log is intact; see completeReassignment.
+//
 // For the whole request: NOT_CONTROLLER, STALE_BROKER_EPOCH. Per partition: UNKNOWN_TOPIC_ID,
 // UNKNOWN_TOPIC_OR_PARTITION, NOT_LEADER_OR_FOLLOWER when the broker has no replica, REQUEST_TIMED_OUT when the
 // decision is full: the broker asks again. A directory that the broker has not registered is noted all the same, as
@@ -93,6 +95,8 @@ func (t *tx) assign(sender ident.NodeID, dir ident.UUID, tp ident.TopicPartition
 	}
 	ch := s.change(tp, p, excluded)
 	ch.election = s.automatic(topic)
+	current, _ := p.Directory(sender)
+	ch.verified = sender == p.Verifier() && dir == current && !offline
 	ch.setDirectory(sender, dir)
 	if offline {
 		ch.isr = without(p.ISR, []ident.NodeID{sender})

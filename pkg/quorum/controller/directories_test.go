@@ -42,6 +42,13 @@ func (h *harness) assign(id ident.NodeID, dir ident.UUID, tp ident.TopicPartitio
 	return name(answer.Directories[0].Topics[0].Partitions[0].ErrorCode)
 }
 
+// verify has the partition's verifier report its log as intact.
+func (h *harness) verify(topic string, index int32) {
+	h.t.Helper()
+	id := h.partition(topic, index).Verifier()
+	h.assign(id, dirOf(id), h.tp(topic, index))
+}
+
 func (h *harness) damaged(topic string, index int32) (ids []ident.NodeID) {
 	p := h.partition(topic, index)
 	for _, id := range p.Replicas {
@@ -179,6 +186,10 @@ func TestReassignmentKeepsTheOtherCopiesOfADamagedTarget(t *testing.T) {
 		t.Fatalf("the copy on 2 is given up: %s", show(p))
 	}
 	h.assign(1, dirOf(1), tp)
+	if p := h.partition("t", 0); !p.Reassigning() {
+		t.Fatalf("a repair counts as a verification: %s", show(p))
+	}
+	h.verify("t", 0)
 	if p := h.partition("t", 0); p.Reassigning() || len(p.Replicas) != 1 {
 		t.Fatalf("it does not go on: %s", show(p))
 	}

@@ -92,6 +92,7 @@ func TestTheEffectiveMinISRIsThePartitionsOwn(t *testing.T) {
 	h.start(1, 2, 3)
 	h.createTopics(createRequest(manualWith("a", "min.insync.replicas", "2", []int32{1, 2}, []int32{2, 1})))
 	h.take(h.c.AlterPartitionReassignments(h.now, reassignRequest("a", 1, []int32{2})))
+	h.verify("a", 1)
 	if got := h.partition("a", 1).Replicas; len(got) != 1 {
 		t.Fatalf("replicas %v", got)
 	}
@@ -326,6 +327,7 @@ func TestCancelWaitsForThoseThatStay(t *testing.T) {
 		t.Fatal(name(code))
 	}
 	h.take(h.c.AlterPartitionReassignments(h.now, reassignRequest("a", 0, []int32{1, 2})))
+	h.verify("a", 0)
 	h.start(4)
 	h.take(h.c.AlterPartitionReassignments(h.now, reassignRequest("a", 0, []int32{1, 2, 4})))
 	h.alter(h.proposal(1, id, 0, 1, 4))
@@ -426,12 +428,13 @@ func TestDamagedEligibleReplicaLeadsOnlyWhenNoWholeOneCanComeBack(t *testing.T) 
 	}
 }
 
-func TestElectionOfTheOnlyTargetCompletesAReassignment(t *testing.T) {
+func TestReassignmentToAnOfflineReplicaCompletesAfterItsElection(t *testing.T) {
 	h := newHarness(t, testConfig())
 	h.trio("2")
 	h.fence(3, 2, 1)
 	h.reassign(reassignRequest("a", 0, []int32{1}))
 	h.unfence(1)
+	h.verify("a", 0)
 	if p := h.partition("a", 0); p.Leader != 1 || len(p.Replicas) != 1 || p.Reassigning() || len(p.ELR) > 0 {
 		t.Error(show(p))
 	}

@@ -14,7 +14,8 @@ import (
 //
 // It adds the new replicas and only marks the old ones for removal (AddBeforeRemove). The reassignment then needs no
 // further request and no state outside the partition's record, so it survives a controller failover: whichever change
-// puts the last target replica into the ISR also completes it. See completeReassignment.
+// puts the last target replica into the ISR also completes it. One that only removes replicas waits for a replica that
+// stays to verify its log. See completeReassignment.
 //
 // A partition can fail with UNKNOWN_TOPIC_OR_PARTITION, NO_REASSIGNMENT_IN_PROGRESS, INVALID_REPLICA_ASSIGNMENT, or
 // INVALID_REPLICATION_FACTOR if the request forbids a change of the factor (KIP-860).

@@ -109,10 +109,13 @@ func TestSwapOfAllReplicas(t *testing.T) {
 	h.want("a", 0, "leader 3 le 1 pe 3 isr [3 4]")
 }
 
-func TestFewerReplicasTakeOneRecord(t *testing.T) {
+func TestReplicasAreRemovedOnceOneThatStaysHasVerifiedItsLog(t *testing.T) {
 	h, _ := start5(t)
 	h.reassign(reassignRequest("a", 0, []int32{1}))
-	h.want("a", 0, "leader 1 le 1 pe 1 isr [1]") // the epoch rises though the leader stays: 2 may still propose itself
+	h.assign(2, dirOf(2), h.tp("a", 0))
+	h.want("a", 0, "leader 1 le 0 pe 1 isr [1 2] replicas [1 2] adding [] removing [2]")
+	h.verify("a", 0)
+	h.want("a", 0, "leader 1 le 1 pe 2 isr [1]") // the epoch rises though the leader stays: 2 may still propose itself
 	if p := h.partition("a", 0); !slices.Equal(p.Replicas, []ident.NodeID{1}) {
 		t.Errorf("replicas %v", p.Replicas)
 	}
@@ -171,6 +174,7 @@ func TestReassignmentIsNotGivenUpWhileTooFewWouldHoldWhatIsAcknowledged(t *testi
 		if code, _ := h.reassign(reassignRequest("a", 0, []int32{1, 2})); code != "NONE" {
 			t.Errorf("%v: %s", instead, code)
 		}
+		h.verify("a", 0)
 		if p := h.partition("a", 0); !slices.Equal(p.ISR, []ident.NodeID{1, 2}) || p.Reassigning() {
 			t.Errorf("%v: %s", instead, show(p))
 		}

@@ -11,7 +11,7 @@ import (
 )
 
 // CatchUp has each leader add to its ISRs the replicas that are being added, and those on the brokers that have started.
-// Any other replica is out of sync for an unknown reason, and stays so.
+// Any other replica is out of sync for an unknown reason, and stays so. Then the verifications of logs finish.
 func (c *Controller) CatchUp(started map[ident.NodeID]bool) {
 	proposals := map[ident.NodeID][]kmsg.AlterPartitionRequestTopic{}
 	for topic := range c.image.Topics() {
@@ -30,6 +30,32 @@ func (c *Controller) CatchUp(started map[ident.NodeID]bool) {
 	for _, id := range slices.Sorted(maps.Keys(proposals)) {
 		c.commit(c.core.AlterPartition(instant, alterPartition(c.image, id, proposals[id]...)))
 	}
+	for _, request := range FinishVerifications(c.image) {
+		c.commit(c.core.AssignReplicasToDirs(instant, request))
+	}
+}
+
+// FinishVerifications returns the requests with which active brokers report the logs that reassignments wait for as intact.
+func FinishVerifications(image *metadata.Image) (requests []*kmsg.AssignReplicasToDirsRequest) {
+	for topic := range image.Topics() {
+		for index, p := range topic.Partitions() {
+			broker, registered := image.Broker(p.Verifier())
+			if !registered || !broker.Active() {
+				continue
+			}
+			directory, _ := p.Directory(broker.ID)
+			request := kmsg.NewPtrAssignReplicasToDirsRequest()
+			request.BrokerID, request.BrokerEpoch = int32(broker.ID), broker.Epoch
+			request.Directories = []kmsg.AssignReplicasToDirsRequestDirectory{{
+				ID: directory,
+				Topics: []kmsg.AssignReplicasToDirsRequestDirectoryTopic{{
+					TopicID: topic.ID, Partitions: []kmsg.AssignReplicasToDirsRequestDirectoryTopicPartition{{Partition: index}},
+				}},
+			}}
+			requests = append(requests, request)
+		}
+	}
+	return requests
 }
 
 // ExpandISR returns the request with which the leader of an existing partition adds a replica to its ISR.

@@ -198,7 +198,7 @@ func (s *isrSim) describe() string {
 }
 
 // metadataOf turns a committed state into the event of the core.
-func metadataOf(p *metadata.Partition, minISR int) replication.MetadataChanged {
+func metadataOf(p *metadata.Partition, self ident.NodeID, minISR int) replication.MetadataChanged {
 	var lost []ident.NodeID
 	for _, id := range p.Replicas {
 		if lostIn(p, id) {
@@ -208,6 +208,7 @@ func metadataOf(p *metadata.Partition, minISR int) replication.MetadataChanged {
 	return replication.MetadataChanged{
 		Leader: p.Leader, LeaderEpoch: p.LeaderEpoch, PartitionEpoch: p.PartitionEpoch,
 		Replicas: p.Replicas, ISR: p.ISR, ELR: p.ELR, Recovering: p.RecoveryState == metadata.Recovering, Lost: lost, MinISR: minISR,
+		Verify: p.Verifier() == self,
 	}
 }
 

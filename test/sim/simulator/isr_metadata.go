@@ -136,7 +136,7 @@ func (n *isrNode) applyPartition(p *isrPartition) {
 	r.part.Flusher().SetPolicy(n.now(), n.flushPolicy(p))
 	r.settle() // the checker looks at what the old leadership has committed by it
 	r.minISR = isrMinISR(n.image, p)
-	r.part.ApplyMetadata(n.now(), metadataOf(state, state.EffectiveMinISR(r.minISR)))
+	r.part.ApplyMetadata(n.now(), metadataOf(state, n.id, state.EffectiveMinISR(r.minISR)))
 	r.settle()
 }
 

@@ -171,9 +171,6 @@ func (s *isrSim) setFeature(d Dice, name string, level int16) {
 
 // reassign gives a partition other replicas: adds, removes, swaps, or puts another one first.
 func (s *isrSim) reassign(d Dice, p *isrPartition) {
-	if len(p.rots) > 0 { // what is damaged has to stay where it can be made good
-		return
-	}
 	size := []int{3, 3, 3, 2, 4, 1}[d.IntN(6)]
 	if size == 1 && s.plan.disk == MachineLoss {
 		size = 3

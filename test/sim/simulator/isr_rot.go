@@ -274,7 +274,7 @@ func (c *isrChecker) damage(r *isrReplica, l *isrLog) (filled bool) {
 func (c *isrChecker) returns(before, p *metadata.Partition) {
 	for _, r := range c.replicas() {
 		n := r.n
-		if !lostIn(before, n.id) || lostIn(p, n.id) {
+		if !lostIn(before, n.id) || lostIn(p, n.id) || !slices.Contains(p.Replicas, n.id) {
 			continue
 		}
 		if _, refilling := r.part.Log().Refilling(); (r.part.Log().Damaged() || refilling) && !r.saidWhole {
