@@ -98,6 +98,8 @@ func TestStop(t *testing.T) {
 		{"deleted only copy", single, []edit{deleted(0)}, ids{0}, "only available in-sync copy of partition t0-0"},
 		{"deleted volume that is about to get the only copy", partition{Replicas: ids{0, 1}, ISR: ids{1}, Adding: ids{0}, Removing: ids{1}},
 			[]edit{deleted(0)}, ids{0}, "only available"},
+		{"deleted volume that is about to keep the only copy", partition{Replicas: ids{0, 1}, ISR: ids{0, 1}, Removing: ids{1}},
+			[]edit{deleted(0)}, ids{0}, "only available"},
 		{"deleted volume of a broken reassignment target", partition{Replicas: ids{0, 1}, ISR: ids{1}, Adding: ids{0}, Removing: ids{1}},
 			[]edit{deleted(0), health(0, gate.Broken)}, ids{0}, ""},
 		{"deleted only copy, broken", single, []edit{deleted(0), health(0, gate.Broken)}, ids{0}, "only available"},

@@ -104,7 +104,7 @@ func (g *Gate) OnlyCopies(broker ident.NodeID, stopped ...ident.NodeID) []Replic
 	for _, r := range g.Hosted(broker) {
 		mayLead := slices.Contains(r.ISR, broker) || slices.Contains(r.ELR, broker) || slices.Contains(r.LastKnownELR, broker)
 		// A running broker can complete a reassignment before it stops, and the other brokers then delete their copies.
-		takesOver := running && slices.Contains(r.Adding, broker) && len(without(r.Target(), stopped)) == 0
+		takesOver := running && r.Reassigning() && slices.Contains(r.Target(), broker) && len(without(r.Target(), stopped)) == 0
 		if takesOver || (mayLead || len(r.Replicas) == 1) && g.inSync(r, stopped) == 0 {
 			only = append(only, r)
 		}

@@ -112,7 +112,7 @@ func setReassigning(c *report.Conditions, f facts, partition *metadata.Partition
 			text += ", removing " + list(partition.Removing)
 		}
 		if verifier := partition.Verifier(); verifier != ident.NoNode {
-			text += fmt.Sprintf(" once broker %d has verified its records", verifier)
+			text = fmt.Sprintf("removing %s once broker %d has verified its records", list(partition.Removing), verifier)
 		}
 		if held := heldUp(f, partition); held != "" {
 			c.Set(condition, metav1.ConditionTrue, hwv1alpha1.ReasonBlocked, text+"; blocked: "+held)
@@ -143,9 +143,6 @@ func setReassigning(c *report.Conditions, f facts, partition *metadata.Partition
 
 // addingText names the replicas that come, and how far they are.
 func addingText(f facts, partition *metadata.Partition) string {
-	if len(partition.Adding) == 0 {
-		return "none"
-	}
 	var texts []string
 	for _, id := range partition.Adding {
 		text := fmt.Sprint(int32(id))

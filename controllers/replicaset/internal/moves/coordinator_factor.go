@@ -99,8 +99,8 @@ func CoordinatorFactorExceedsRemaining(pool Pool, r gate.Replica) bool {
 	return ManagesFactor(r.Topic) && OwnFactor(r.Partition, pool.Snapshot.Brokers()) > pool.Remaining()
 }
 
-// planShrink returns the reassignments that drop a surplus broker's replicas of the topics. They take effect
-// immediately, so every other replica must have all committed records and must not be about to lose them.
+// planShrink returns the reassignments that drop a surplus broker's replicas of the topics. They add no
+// replica, so every other replica must have all committed records and must not be about to lose them.
 func planShrink(pool Pool, broker ident.NodeID) []rebalance.Move {
 	if !slices.ContainsFunc(pool.View.Hosted(broker), func(r gate.Replica) bool { return CoordinatorFactorExceedsRemaining(pool, r) }) {
 		return nil
