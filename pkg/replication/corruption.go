@@ -84,7 +84,8 @@ func (r *repair) nextAssignment() DirectoryAssignment {
 		}
 		return AssignLost
 	}
-	if intact {
+	// During a verification, the controller would take a repeated request for its result.
+	if intact && r.verification.state != verifying {
 		r.requestedOnline = true
 	}
 	// The request stands even if there is new corruption, because the controller may already have committed it. Once

@@ -126,6 +126,7 @@ func merge(into, e *Effects) {
 	into.Flush = into.Flush || e.Flush
 	into.Discard = into.Discard || e.Discard
 	into.Refilled = into.Refilled || e.Refilled
+	into.Verify = into.Verify || e.Verify
 	into.Directory = into.Directory || e.Directory
 	into.AppendFetched += e.AppendFetched
 	if e.AssignEpoch != nil {

@@ -196,6 +196,7 @@ func (r *Repair) swap() (*segment, error) {
 			s.setDamage([]bad{{s.size, s.size, end, p.end, missing(s.base, end, p.end)}})
 		}
 	}
+	l.corruption.inheritSuspicion(old, append([]*segment{head}, pieces...)...)
 	// Update the view first, so that readers cannot find the batches in the old file.
 	switch head {
 	case nil:

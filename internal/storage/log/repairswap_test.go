@@ -76,6 +76,32 @@ func TestRepairedRecordsOfAnAbortedTransactionStayHiddenAlthoughEarlierOnesAreLo
 	}
 }
 
+func TestRepairDuringAVerificationLeavesNoBatchUnchecked(t *testing.T) {
+	source, m := newLog(t, Config{})
+	for _, key := range []string{"a", "b", "c"} {
+		put(t, source, outside(key, "value"))
+	}
+	mustRoll(t, source)
+	mustFlush(t, source)
+	m = m.CrashClone(nil, 100)
+	l, _ := mustOpen(t, m, Config{RecoveryPoint: 3})
+	patch(t, m, logfile.Name(0, logSuffix), flipAt(-1))
+	scrubAll(t, l)
+	patch(t, m, logfile.Name(0, logSuffix), flipAt(batch.CRCStart))
+
+	l.SuspectAll()
+	mustRepair(t, l, copyFrom(t, source, 2))
+	for l.Suspects() {
+		scrub := l.BeginScrub(1 << 20)
+		if _, err := l.EndScrub(scrub, scrub.Run()); err != nil {
+			t.Fatal(err)
+		}
+	}
+	if damage := l.Damage(); len(damage) != 1 || damage[0].From != 0 || damage[0].To != 1 {
+		t.Errorf("the verification found %v, want offset 0", damage)
+	}
+}
+
 func TestRepairDoesNotBeginToCopyASegmentThatCannotFit(t *testing.T) {
 	source, m := newLog(t, Config{})
 	for range 40 {

@@ -105,6 +105,18 @@ func (cr *corruption) suspectAll() {
 	}
 }
 
+// inheritSuspicion queues the segments that take over the bytes of an old one, if that is queued. Nil ones are ignored.
+func (cr *corruption) inheritSuspicion(old *segment, heirs ...*segment) {
+	if !slices.Contains(cr.scrub.suspects, old) {
+		return
+	}
+	for _, s := range heirs {
+		if s != nil && s != old {
+			cr.scrub.suspects = append(cr.scrub.suspects, s)
+		}
+	}
+}
+
 // shortened discards the check in progress of a segment whose last offsets have moved to another.
 func (cr *corruption) shortened(s *segment) {
 	if c := cr.scrub.current; c != nil && c.segment == s {
@@ -141,7 +153,9 @@ func (cr *corruption) beginScrub(limitBytes int64) *Scrub {
 
 func (cr *corruption) nextToScrub() *segment {
 	st := &cr.scrub
-	st.suspects = slices.DeleteFunc(st.suspects, func(s *segment) bool { return !slices.Contains(cr.segments, s) })
+	for len(st.suspects) > 0 && !slices.Contains(cr.segments, st.suspects[0]) {
+		st.suspects = st.suspects[1:]
+	}
 	if len(st.suspects) > 0 {
 		return st.suspects[0]
 	}

@@ -197,6 +197,7 @@ func (sp *Split) commit() (*segment, error) {
 		head.drop()
 		return nil, err
 	}
+	l.corruption.inheritSuspicion(old, head, piece)
 	// Update the view first, so that readers cannot find the batches in the old file.
 	l.replaceSegments(old, 1, head, piece)
 	if err := head.cutToSize(); err != nil {
