@@ -88,9 +88,15 @@ func (l *leader) lacksLogStart(d delayedFetch) bool {
 	return d.fromFollower() && d.logStart >= 0 && d.logStart < l.log.StartOffset()
 }
 
-func (l *leader) cancelFetch(now ident.Instant, token Token) {
+func (l *leader) cancelFetch(now ident.Instant, token Token, out *Effects) {
 	l.fetches.cancel(token)
-	l.isr.endSessionFetch(now, token)
+	for i := range l.isr.followers {
+		if p := &l.isr.followers[i]; p.waitsInSession() && p.session.token == token {
+			p.endSessionFetch(now, token)
+			// An abandoned session may have displaced the current one, whose fetch is noted when it is delayed again.
+			l.wake(now, out, func(d delayedFetch) bool { return d.replica == p.id })
+		}
+	}
 }
 
 // wake wakes the delayed fetches that match, and credits followers with the time that they waited in their sessions.

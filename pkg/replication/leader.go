@@ -69,7 +69,7 @@ func (l *leader) handle(now ident.Instant, event Event, out *Effects) {
 	case FlushDone:
 		l.commitAndAcknowledge(now, out)
 	case CancelFetch:
-		l.cancelFetch(now, ev.Token)
+		l.cancelFetch(now, ev.Token, out)
 	case LogStartRaised:
 		// A deletion waits for the followers, so they must learn the new log start immediately.
 		l.wake(now, out, l.lacksLogStart)

@@ -68,10 +68,13 @@ func (p *progress) recordFetch(now ident.Instant, fetch Fetch, leaderEnd ident.O
 	case fetch.Offset >= p.target:
 		p.lastCaughtUp = max(p.lastCaughtUp, p.targetTime)
 	}
+	// A fetch that changes nothing may come from an abandoned session, while the current one still waits.
+	if p.olderThan(fetch) || p.newerThan(fetch) {
+		p.session = sessionFetch{}
+	}
 	p.brokerEpoch = fetch.BrokerEpoch
 	p.logEnd = fetch.Offset
 	p.logStart = fetch.durableLogStart()
-	p.session = sessionFetch{}
 
 	// A pipelined follower fetches several times before it can acknowledge its target, so the target stays while the
 	// records up to it are in flight. A relayed follower's records also wait for a round, so its target always stays.
@@ -152,4 +155,5 @@ func (p *progress) endSessionFetch(now ident.Instant, token Token) {
 	repeated := Fetch{BrokerEpoch: p.brokerEpoch, Offset: p.logEnd, LogStart: p.logStart}
 	repeated.Sent.End = p.session.leaderEnd // otherwise the fetch would not have been delayed
 	p.recordFetch(at, repeated, p.session.leaderEnd)
+	p.session = sessionFetch{}
 }

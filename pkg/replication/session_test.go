@@ -458,6 +458,34 @@ func TestOvertakenFetchMakesTheFollowerReportAgain(t *testing.T) {
 	}
 }
 
+// A follower of an idle partition sends no further Fetch event, so the leader must keep track of its current session.
+func TestIdleFollowerJoinsTheISRWhateverAnAbandonedSessionDoes(t *testing.T) {
+	current := Fetch{Token: 9, Replica: 2, LeaderEpoch: 5, LastFetchedEpoch: -1, BrokerEpoch: 102}
+	abandoned := current
+	abandoned.Token++
+	delay := func(f Fetch) Event { return DelayFetch{Fetch: f, Reader: &sessionBench{asked: 100 * second}} }
+	for what, events := range map[string][]Event{
+		"fetches":                 {abandoned},
+		"fetches, waits and ends": {abandoned, delay(abandoned), CancelFetch{Token: abandoned.Token}},
+		"waits again and ends":    {delay(abandoned), CancelFetch{Token: abandoned.Token}},
+	} {
+		t.Run(what, func(t *testing.T) {
+			b := newBench(Config{})
+			b.step(MetadataChanged{Leader: 1, LeaderEpoch: 5, PartitionEpoch: 20, Replicas: []ident.NodeID{1, 2}, ISR: []ident.NodeID{1}, Recovering: true})
+			b.step(current)
+			b.step(delay(current))
+			for _, event := range events {
+				b.step(event)
+				if slices.Contains(b.out.Wake, current.Token) {
+					b.step(delay(current))
+				}
+			}
+			b.step(AlterPartitionDone{LeaderEpoch: 5, PartitionEpoch: 20, NowLeader: 1, NowLeaderEpoch: 5, NowPartitionEpoch: 21, NowISR: []ident.NodeID{1}})
+			b.wantProposal(t, 1, 2)
+		})
+	}
+}
+
 func TestSessionEpochsWrapAround(t *testing.T) {
 	for e, want := range map[int32]int32{-1: -1, 0: 1, 1: 2, 1<<31 - 1: 1} {
 		if got := NextSessionEpoch(e); got != want {
