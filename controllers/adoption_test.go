@@ -14,6 +14,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
+	"github.com/highwater-io/highwater/controllers/omission"
 	"github.com/highwater-io/highwater/controllers/specs"
 )
 
@@ -81,7 +82,7 @@ var _ = Describe("Retained volumes", func() {
 	}
 	expectSameCluster := func(ctx SpecContext) {
 		GinkgoHelper()
-		f.eventuallyPods(ctx, specs.Nodes(former))
+		f.eventuallyPods(ctx, specs.Nodes(omission.InForce(former)))
 		f.eventuallySet(ctx, hwv1alpha1.ReplicaSetReady, metav1.ConditionTrue, hwv1alpha1.ReasonAllServing)
 		f.settle(ctx)
 		rs := f.getSet(ctx)
@@ -143,7 +144,7 @@ var _ = Describe("Retained volumes", func() {
 			for _, id := range []int32{1, 2, 1001, 1002} {
 				Expect(api.Create(ctx, backup[id])).To(Succeed())
 			}
-			f.eventuallyPods(ctx, specs.Nodes(former))
+			f.eventuallyPods(ctx, specs.Nodes(omission.InForce(former)))
 		})
 		expectSameCluster(ctx)
 	})
@@ -162,7 +163,7 @@ var _ = Describe("Retained volumes", func() {
 	It("of two clusters are untouched until spec.adopt selects one", func(ctx SpecContext) {
 		f.deleteSet(ctx)
 		f.collectGarbage(ctx)
-		other := specs.Claim(former, specs.Node{ID: 7, Role: hwv1alpha1.RoleData}, specs.ClusterID("other"), specs.ClusterID("directory"), 0)
+		other := specs.Claim(omission.InForce(former), specs.Node{ID: 7, Role: hwv1alpha1.RoleData}, specs.ClusterID("other"), specs.ClusterID("directory"), 0)
 		Expect(api.Create(ctx, other)).To(Succeed())
 		f.settle(ctx)
 		Expect(api.Create(ctx, f.set(nil))).To(Succeed())
@@ -212,13 +213,13 @@ var _ = DescribeTable("Retained volumes of a Combined cluster start their voters
 		f := newFixture(ctx)
 		change(ctx, f.start(ctx, voters(initial)), voters(last))
 		former := f.getSet(ctx)
-		role := specs.RoleOf(former, 2)
+		role := specs.RoleOf(omission.InForce(former), 2)
 		Eventually(func() hwv1alpha1.NodeRole { return f.getSet(ctx).Status.Nodes[2].Role }).Should(Equal(role))
 		f.deleteSet(ctx)
 		f.collectGarbage(ctx)
 		f.cluster.StartOperator(func() { // The quorum has no leader until this returns.
 			Expect(api.Create(ctx, f.set(voters(1)))).To(Succeed())
-			f.eventuallyPods(ctx, specs.Nodes(former))
+			f.eventuallyPods(ctx, specs.Nodes(omission.InForce(former)))
 			for _, name := range []string{"logs-1", "logs-2"} {
 				Expect(f.pods(ctx)[name].Labels).To(HaveKeyWithValue(specs.LabelRole, strings.ToLower(string(role))))
 			}

@@ -12,6 +12,7 @@ import (
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
 	"github.com/highwater-io/highwater/controllers/cluster"
+	"github.com/highwater-io/highwater/controllers/omission"
 	"github.com/highwater-io/highwater/controllers/specs"
 	"github.com/highwater-io/highwater/pkg/metadata"
 )
@@ -128,7 +129,7 @@ var _ = Describe("Broker configs", func() {
 		f.settle(ctx)
 		Expect(f.pods(ctx)).To(BeEmpty())
 		edit(ctx, config{"log.retention.hours": "720"})
-		f.eventuallyPods(ctx, specs.Nodes(rs))
+		f.eventuallyPods(ctx, specs.Nodes(omission.InForce(rs)))
 	})
 
 	It("stay managed through a rejection and a hibernation", func(ctx SpecContext) {

@@ -14,6 +14,7 @@ import (
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
 	"github.com/highwater-io/highwater/controllers/certificates"
+	"github.com/highwater-io/highwater/controllers/omission"
 	"github.com/highwater-io/highwater/controllers/pki"
 	"github.com/highwater-io/highwater/controllers/specs"
 	"github.com/highwater-io/highwater/internal/wire/mtls"
@@ -48,7 +49,7 @@ var _ = Describe("The certificates of a ReplicaSet", func() {
 		f.eventuallySet(ctx, hwv1alpha1.ReplicaSetCertificatesValid, metav1.ConditionTrue, hwv1alpha1.ReasonCertificatesCurrent)
 		Expect(rs.Status.TLS.Stage).To(Equal(hwv1alpha1.TLSRequire))
 		Expect(f.cluster.Targets()).To(HaveEach(HaveField("TLS", Not(BeNil()))))
-		original, err := certificates.BrokerCAs(ctx, api, rs)
+		original, err := certificates.BrokerCAs(ctx, api, omission.InForce(rs))
 		Expect(err).NotTo(HaveOccurred())
 		replaced := f.replacedSince(ctx)
 
@@ -56,7 +57,7 @@ var _ = Describe("The certificates of a ReplicaSet", func() {
 			Expect(api.Delete(ctx, &corev1.Secret{ObjectMeta: metav1.ObjectMeta{Namespace: f.namespace, Name: name}})).To(Succeed())
 		}
 		Eventually(func(g Gomega) {
-			current, err := certificates.BrokerCAs(ctx, api, rs)
+			current, err := certificates.BrokerCAs(ctx, api, omission.InForce(rs))
 			g.Expect(err).NotTo(HaveOccurred())
 			g.Expect(current.Has(original[0])).To(BeFalse())
 			node, err := secret(ctx, "logs-0-tls")

@@ -12,6 +12,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
+	"github.com/highwater-io/highwater/controllers/omission"
 	"github.com/highwater-io/highwater/controllers/specs"
 	"github.com/highwater-io/highwater/pkg/metadata"
 	"github.com/highwater-io/highwater/pkg/release"
@@ -29,7 +30,7 @@ func (f *fixture) startEarlierRelease(ctx context.Context) *hwv1alpha1.ReplicaSe
 	f.settle(ctx)
 	Expect(api.DeleteAllOf(ctx, &corev1.Secret{}, client.InNamespace(f.namespace))).To(Succeed())
 	f.edit(ctx, func(s *spec) { s.Hibernate = false })
-	f.eventuallyPods(ctx, specs.Nodes(rs))
+	f.eventuallyPods(ctx, specs.Nodes(omission.InForce(rs)))
 	f.ready(ctx)
 	f.register(ctx, rs)
 	f.eventuallySet(ctx, hwv1alpha1.ReplicaSetProgressing, metav1.ConditionFalse, hwv1alpha1.ReasonSettled)
@@ -85,7 +86,7 @@ var _ = Describe("The client access of a ReplicaSet", func() {
 		rs := f.set(shortest)
 		rs.Spec.Listeners = &[]hwv1alpha1.Listener{{Name: "outside", Port: 9097, Type: hwv1alpha1.ListenerLoadBalancer, TLS: true}}
 		Expect(api.Create(ctx, rs)).To(Succeed())
-		f.eventuallyPods(ctx, specs.Nodes(rs))
+		f.eventuallyPods(ctx, specs.Nodes(omission.InForce(rs)))
 		broker := f.pods(ctx)["logs-0"]
 		Expect(specs.ServedListeners(&broker)).To(ConsistOf(specs.ServedListener{Port: 9097, External: true, TLS: true, Authentication: scram}))
 	})
@@ -101,7 +102,7 @@ var _ = Describe("The client access of a ReplicaSet", func() {
 		replaced := f.replacedSince(ctx)
 
 		By("labeling the PVCs as 0.5.0 does, and writing the status as 0.4.0 does")
-		for _, node := range specs.Nodes(rs) {
+		for _, node := range specs.Nodes(omission.InForce(rs)) {
 			label := `{"metadata": {"labels": {"` + specs.LabelSecureDefaults + `": "` + string(rs.UID) + `"}}}`
 			Expect(api.Patch(ctx, f.claim(ctx, node.ID), client.RawPatch(types.MergePatchType, []byte(label)))).To(Succeed())
 		}

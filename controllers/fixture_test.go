@@ -17,6 +17,7 @@ import (
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
 	"github.com/highwater-io/highwater/controllers/cluster"
 	"github.com/highwater-io/highwater/controllers/clustertest"
+	"github.com/highwater-io/highwater/controllers/omission"
 	"github.com/highwater-io/highwater/controllers/report"
 	"github.com/highwater-io/highwater/controllers/specs"
 	"github.com/highwater-io/highwater/pkg/ident"
@@ -74,7 +75,7 @@ func (f *fixture) start(ctx context.Context, change func(*hwv1alpha1.ReplicaSet)
 	GinkgoHelper()
 	rs := f.set(change)
 	Expect(api.Create(ctx, rs)).To(Succeed())
-	f.eventuallyPods(ctx, specs.Nodes(rs))
+	f.eventuallyPods(ctx, specs.Nodes(omission.InForce(rs)))
 	f.ready(ctx)
 	f.register(ctx, rs)
 	f.eventuallySet(ctx, hwv1alpha1.ReplicaSetReady, metav1.ConditionTrue, hwv1alpha1.ReasonAllServing)
@@ -88,7 +89,7 @@ func (f *fixture) register(ctx context.Context, rs *hwv1alpha1.ReplicaSet) {
 	GinkgoHelper()
 	directories := map[ident.NodeID]ident.UUID{}
 	var voters []cluster.ReplicaState
-	for _, node := range specs.Nodes(rs) {
+	for _, node := range specs.Nodes(omission.InForce(rs)) {
 		directory, err := ident.ParseUUID(f.claim(ctx, node.ID).Annotations[specs.AnnotationDirectoryID])
 		Expect(err).NotTo(HaveOccurred())
 		if node.Role.HoldsData() {

@@ -13,6 +13,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
+	"github.com/highwater-io/highwater/controllers/omission"
 	"github.com/highwater-io/highwater/controllers/specs"
 	"github.com/highwater-io/highwater/pkg/ident"
 	"github.com/highwater-io/highwater/pkg/nodeapi"
@@ -72,13 +73,13 @@ var _ = Describe("The status of a ReplicaSet", func() {
 	BeforeEach(func(ctx SpecContext) { f = newFixture(ctx) })
 	child := func(resource string) client.Object {
 		rs, node := f.set(func(rs *hwv1alpha1.ReplicaSet) { rs.UID = "probe" }), specs.Node{Role: hwv1alpha1.RoleData}
-		pod, err := specs.Pod(rs, node, specs.Identity{}, operatorImage)
+		pod, err := specs.Pod(omission.InForce(rs), node, specs.Identity{}, operatorImage)
 		Expect(err).NotTo(HaveOccurred())
-		config, err := specs.ConfigMap(rs, ident.UUID{}, nil)
+		config, err := specs.ConfigMap(omission.InForce(rs), ident.UUID{}, nil)
 		Expect(err).NotTo(HaveOccurred())
 		return map[string]client.Object{
-			"pods": pod, "configmaps": config, "services": specs.BootstrapService(rs), "poddisruptionbudgets": specs.Budget(rs, 6, false),
-			"persistentvolumeclaims": specs.Claim(rs, node, ident.UUID{}, ident.UUID{}, 0),
+			"pods": pod, "configmaps": config, "services": specs.BootstrapService(omission.InForce(rs)), "poddisruptionbudgets": specs.Budget(omission.InForce(rs), 6, false),
+			"persistentvolumeclaims": specs.Claim(omission.InForce(rs), node, ident.UUID{}, ident.UUID{}, 0),
 		}[resource]
 	}
 
@@ -111,7 +112,7 @@ var _ = Describe("The status of a ReplicaSet", func() {
 		f.removePod(ctx, "logs-1")
 		f.cluster.Fence(1, true)
 		f.eventuallySet(ctx, hwv1alpha1.ReplicaSetReplicasAvailable, metav1.ConditionFalse, hwv1alpha1.ReasonNodesFenced)
-		f.eventuallyPods(ctx, specs.Nodes(rs))
+		f.eventuallyPods(ctx, specs.Nodes(omission.InForce(rs)))
 		Expect(f.events(ctx, kindSet, "logs", hwv1alpha1.EventNodeStopping)).To(BeEmpty(), "a restarted node would read the old configuration")
 		allow()
 		f.finishRoll(ctx)

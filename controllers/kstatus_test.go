@@ -14,6 +14,7 @@ import (
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
 	"github.com/highwater-io/highwater/controllers/cluster"
+	"github.com/highwater-io/highwater/controllers/omission"
 	"github.com/highwater-io/highwater/controllers/specs"
 	"github.com/highwater-io/highwater/pkg/ident"
 )
@@ -56,7 +57,7 @@ var _ = Describe("kstatus and Argo CD", Label("gitops"), func() {
 
 		By("waiting for brokers that the cluster still lacks")
 		f.cluster.Refuse(&cluster.RefusedError{Code: kerr.InvalidReplicationFactor})
-		f.eventuallyPods(ctx, specs.Nodes(rs))
+		f.eventuallyPods(ctx, specs.Nodes(omission.InForce(rs)))
 		f.cluster.Follow(1000, 1)
 		f.cluster.Register(map[ident.NodeID]ident.UUID{0: directoryOf(f.claim(ctx, 0))})
 		eventuallyRejected(ctx, t, hwv1alpha1.ReasonRefused)

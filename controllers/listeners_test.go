@@ -13,6 +13,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
+	"github.com/highwater-io/highwater/controllers/omission"
 	"github.com/highwater-io/highwater/controllers/specs"
 	"github.com/highwater-io/highwater/pkg/nodeapi"
 )
@@ -56,7 +57,7 @@ var _ = Describe("An external listener", func() {
 		rs := f.set(withFields("listeners: [" + plain + ", {name: outside, port: 9097, type: LoadBalancer, tls: false, " +
 			"service: {externalTrafficPolicy: Local, loadBalancerSourceRanges: [192.0.2.0/24]}}]"))
 		Expect(api.Create(ctx, rs)).To(Succeed())
-		f.eventuallyPods(ctx, specs.Nodes(rs))
+		f.eventuallyPods(ctx, specs.Nodes(omission.InForce(rs)))
 		f.ready(ctx)
 		f.register(ctx, rs)
 		replaced := f.replacedSince(ctx)

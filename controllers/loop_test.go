@@ -17,6 +17,7 @@ import (
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
 	"github.com/highwater-io/highwater/controllers/cluster"
+	"github.com/highwater-io/highwater/controllers/omission"
 	"github.com/highwater-io/highwater/controllers/replicaset"
 	"github.com/highwater-io/highwater/controllers/report"
 	"github.com/highwater-io/highwater/controllers/setup"
@@ -62,7 +63,7 @@ var _ = Describe("The reconcile loop", func() {
 	It("changes no child and warns of nothing while its cache lacks the children that it created", func(ctx SpecContext) {
 		rs := f.set(nil)
 		Expect(api.Create(ctx, rs)).To(Succeed())
-		f.eventuallyPods(ctx, specs.Nodes(rs))
+		f.eventuallyPods(ctx, specs.Nodes(omission.InForce(rs)))
 		reconcileOnce := f.reconciler(ctx, testCache{Client: api, stale: true})
 		f.silent(ctx, func() {
 			for range 3 {

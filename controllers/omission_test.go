@@ -9,6 +9,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
+	"github.com/highwater-io/highwater/controllers/omission"
 	"github.com/highwater-io/highwater/controllers/specs"
 )
 
@@ -74,7 +75,7 @@ var _ = Describe("An omission", Label("omission"), func() {
 		f.collectGarbage(ctx)
 		Expect(api.Delete(ctx, &networkingv1.NetworkPolicy{ObjectMeta: metav1.ObjectMeta{Namespace: f.namespace, Name: "logs-nodes"}})).To(Succeed())
 		Expect(api.Create(ctx, shortest)).To(Succeed())
-		f.eventuallyPods(ctx, specs.Nodes(former))
+		f.eventuallyPods(ctx, specs.Nodes(omission.InForce(former)))
 		f.ready(ctx)
 		f.cluster.Follow(1000, 2)
 		expectHeld()

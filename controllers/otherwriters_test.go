@@ -14,6 +14,7 @@ import (
 	"sigs.k8s.io/yaml"
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
+	"github.com/highwater-io/highwater/controllers/omission"
 	"github.com/highwater-io/highwater/controllers/specs"
 	"github.com/highwater-io/highwater/pkg/metadata"
 )
@@ -76,7 +77,7 @@ var _ = Describe("Other writers", func() {
 	It("remain the only managers of the spec", func(ctx SpecContext) {
 		f.applyYAML(ctx, "user", kindSet, "logs", "spec: {replicas: 3, quorum: {voters: 3}, storage: {size: 1Gi, retention: Delete}}")
 		f.applyYAML(ctx, "user", kindPartition, "orders", "spec: {replicaSetRef: {name: logs}, replicationFactor: 3}")
-		f.eventuallyPods(ctx, specs.Nodes(f.getSet(ctx)))
+		f.eventuallyPods(ctx, specs.Nodes(omission.InForce(f.getSet(ctx))))
 		f.ready(ctx)
 		f.register(ctx, f.getSet(ctx))
 		f.eventuallySet(ctx, hwv1alpha1.ReplicaSetProgressing, metav1.ConditionFalse, hwv1alpha1.ReasonSettled)

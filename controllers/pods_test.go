@@ -14,6 +14,7 @@ import (
 	"sigs.k8s.io/yaml"
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
+	"github.com/highwater-io/highwater/controllers/omission"
 	"github.com/highwater-io/highwater/controllers/specs"
 )
 
@@ -75,7 +76,7 @@ var _ = Describe("The pods of a ReplicaSet", func() {
 
 	It("meet the restricted profile without fixed IDs", func(ctx SpecContext) {
 		rs := f.set(func(rs *hwv1alpha1.ReplicaSet) { rs.UID = "probe" })
-		pod, err := specs.Defaults{Image: operatorImage, PlatformAssignsIDs: true}.Pod(rs, specs.Nodes(rs)[0], specs.Identity{})
+		pod, err := specs.Defaults{Image: operatorImage, PlatformAssignsIDs: true}.Pod(omission.InForce(rs), specs.Nodes(omission.InForce(rs))[0], specs.Identity{})
 		Expect(err).NotTo(HaveOccurred())
 		Expect(api.Create(ctx, pod, client.DryRunAll)).To(Succeed())
 	})
@@ -83,12 +84,12 @@ var _ = Describe("The pods of a ReplicaSet", func() {
 	DescribeTable("are rejected at a path that maps to the spec", func(ctx SpecContext, fields, want string) {
 		rs := f.set(withFields(fields))
 		rs.UID = "probe"
-		node := specs.Nodes(rs)[0]
-		pod, err := specs.Pod(rs, node, specs.Identity{}, operatorImage)
+		node := specs.Nodes(omission.InForce(rs))[0]
+		pod, err := specs.Pod(omission.InForce(rs), node, specs.Identity{}, operatorImage)
 		Expect(err).NotTo(HaveOccurred())
 		var rejection *apierrors.StatusError
 		Expect(errors.As(api.Create(ctx, pod, client.DryRunAll), &rejection)).To(BeTrue())
-		Expect(specs.SpecField(rs, node, rejection.ErrStatus.Details.Causes[0].Field)).To(HavePrefix(want))
+		Expect(specs.SpecField(omission.InForce(rs), node, rejection.ErrStatus.Details.Causes[0].Field)).To(HavePrefix(want))
 	},
 		Entry(nil, "resources: {requests: {cpu: 2}, limits: {cpu: 1}}", "spec.resources.requests"),
 		Entry(nil, "pods: {labels: {'a b': c}}", "spec.pods.labels"),

@@ -15,6 +15,7 @@ import (
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
 	"github.com/highwater-io/highwater/controllers/cluster"
+	"github.com/highwater-io/highwater/controllers/omission"
 	"github.com/highwater-io/highwater/controllers/specs"
 	"github.com/highwater-io/highwater/pkg/ident"
 	"github.com/highwater-io/highwater/pkg/metadata"
@@ -151,7 +152,7 @@ var _ = Describe("Deleting a PVC", func() {
 		f.formatted(ctx, 1001)
 		f.cluster.SetVoters(f.follower(ctx, 1001, 0))
 		f.cluster.Follow(1001, 1<<20)
-		f.eventuallyPods(ctx, specs.Nodes(f.getSet(ctx)))
+		f.eventuallyPods(ctx, specs.Nodes(omission.InForce(f.getSet(ctx))))
 		Expect(f.pods(ctx)["logs-1002"].Spec.Containers[0].Command).NotTo(ContainElement(HavePrefix("--recover")))
 		Expect(f.events(ctx, kindSet, "logs", hwv1alpha1.EventQuorumRecoveryStarted)).To(HaveLen(1))
 	})

@@ -9,6 +9,7 @@ import (
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
 	"github.com/highwater-io/highwater/controllers/cluster"
+	"github.com/highwater-io/highwater/controllers/omission"
 	"github.com/highwater-io/highwater/controllers/specs"
 )
 
@@ -46,7 +47,7 @@ var _ = Describe("A ReplicaSet that is recreated without its volumes", Label("to
 		By("forgetting nothing while the cluster is unreachable")
 		rs := f.set(nil)
 		Expect(api.Create(ctx, rs)).To(Succeed())
-		f.eventuallyPods(ctx, specs.Nodes(rs))
+		f.eventuallyPods(ctx, specs.Nodes(omission.InForce(rs)))
 		Eventually(f.cluster.Connections).Should(Equal(1))
 		f.settleTopics(ctx)
 		Expect(f.topics(ctx, api)).To(HaveEach(HaveField("Status.ClusterID", former.Status.ClusterID)))

@@ -13,6 +13,7 @@ import (
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
 	"github.com/highwater-io/highwater/controllers/cluster"
+	"github.com/highwater-io/highwater/controllers/omission"
 	"github.com/highwater-io/highwater/controllers/specs"
 	"github.com/highwater-io/highwater/pkg/ident"
 	"github.com/highwater-io/highwater/pkg/metadata"
@@ -35,7 +36,7 @@ var _ = Describe("A ReplicaSet", func() {
 	It("gets claims with an identity, pods with a permit, and Services, all at once", func(ctx SpecContext) {
 		rs := f.set(nil)
 		Expect(api.Create(ctx, rs)).To(Succeed())
-		f.eventuallyPods(ctx, specs.Nodes(rs))
+		f.eventuallyPods(ctx, specs.Nodes(omission.InForce(rs)))
 
 		var config corev1.ConfigMap
 		Expect(api.Get(ctx, client.ObjectKey{Namespace: f.namespace, Name: "logs-nodes"}, &config)).To(Succeed())
@@ -70,7 +71,7 @@ var _ = Describe("A ReplicaSet", func() {
 	It("lets no probe restart a node that is only not ready, and has one started again that ends", func(ctx SpecContext) {
 		rs := f.set(nil)
 		Expect(api.Create(ctx, rs)).To(Succeed())
-		f.eventuallyPods(ctx, specs.Nodes(rs))
+		f.eventuallyPods(ctx, specs.Nodes(omission.InForce(rs)))
 		for name, pod := range f.pods(ctx) {
 			Expect(pod.Spec.RestartPolicy).To(Equal(corev1.RestartPolicyAlways), name)
 			container := pod.Spec.Containers[0]
@@ -112,7 +113,7 @@ var _ = Describe("A ReplicaSet", func() {
 		told := func() int64 { return f.getSet(ctx).Status.ObservedGeneration }
 		f.settle(ctx)
 		Expect(told()).To(Equal(rs.Status.ObservedGeneration))
-		f.eventuallyPods(ctx, specs.Nodes(f.getSet(ctx)))
+		f.eventuallyPods(ctx, specs.Nodes(omission.InForce(f.getSet(ctx))))
 		for range 3 {
 			f.cluster.Commit(&metadata.NoOpRecord{})
 		}
@@ -122,7 +123,7 @@ var _ = Describe("A ReplicaSet", func() {
 	It("keeps the permit of a voter that is in the voter set without a log of its own", func(ctx SpecContext) {
 		rs := f.set(nil)
 		Expect(api.Create(ctx, rs)).To(Succeed())
-		f.eventuallyPods(ctx, specs.Nodes(rs))
+		f.eventuallyPods(ctx, specs.Nodes(omission.InForce(rs)))
 		voters := func(logEndOffset int64) []cluster.ReplicaState {
 			var all []cluster.ReplicaState
 			for _, id := range []int32{1000, 1001, 1002} {
@@ -145,7 +146,7 @@ var _ = Describe("A ReplicaSet", func() {
 		for name := range f.pods(ctx) {
 			f.removePod(ctx, name)
 		}
-		f.eventuallyPods(ctx, specs.Nodes(rs))
+		f.eventuallyPods(ctx, specs.Nodes(omission.InForce(rs)))
 		for name, pod := range f.pods(ctx) {
 			Expect(pod.Annotations).NotTo(HaveKey(specs.AnnotationFormatPermit), name)
 		}
@@ -184,7 +185,7 @@ var _ = Describe("A ReplicaSet", func() {
 		ended := f.pods(ctx)["logs-1"]
 		f.podStatus(ctx, ended, corev1.PodStatus{Phase: corev1.PodFailed, Reason: "Evicted"})
 		Eventually(func() bool { return f.pods(ctx)["logs-1"].UID != ended.UID }).Should(BeTrue())
-		f.eventuallyPods(ctx, specs.Nodes(rs))
+		f.eventuallyPods(ctx, specs.Nodes(omission.InForce(rs)))
 		Eventually(func() []string { return f.events(ctx, kindSet, "logs", hwv1alpha1.EventPodReplaced) }).
 			Should(ConsistOf("pod logs-1 terminated (Failed Evicted) and is being recreated"))
 	})
@@ -192,7 +193,7 @@ var _ = Describe("A ReplicaSet", func() {
 	It("waits for a claim that is being deleted", func(ctx SpecContext) {
 		rs := f.set(nil)
 		Expect(api.Create(ctx, rs)).To(Succeed())
-		f.eventuallyPods(ctx, specs.Nodes(rs))
+		f.eventuallyPods(ctx, specs.Nodes(omission.InForce(rs)))
 		held := f.claim(ctx, 2)
 		change(ctx, held, func(c *corev1.PersistentVolumeClaim) { c.Finalizers = []string{"example.com/hold"} })
 		Expect(api.Delete(ctx, held)).To(Succeed())
@@ -200,20 +201,20 @@ var _ = Describe("A ReplicaSet", func() {
 		f.settle(ctx)
 		Expect(f.pods(ctx)).NotTo(HaveKey("logs-2"))
 		change(ctx, held, func(c *corev1.PersistentVolumeClaim) { c.Finalizers = nil })
-		f.eventuallyPods(ctx, specs.Nodes(rs))
+		f.eventuallyPods(ctx, specs.Nodes(omission.InForce(rs)))
 		Expect(f.claim(ctx, 2).UID).NotTo(Equal(held.UID))
 	})
 
 	It("takes no claim and no pod that is not its own", func(ctx SpecContext) {
 		rs := f.set(nil)
-		foreign := specs.Claim(f.set(func(rs *hwv1alpha1.ReplicaSet) { rs.UID = "another" }),
+		foreign := specs.Claim(omission.InForce(f.set(func(rs *hwv1alpha1.ReplicaSet) { rs.UID = "another" })),
 			specs.Node{ID: 0, Role: hwv1alpha1.RoleData}, specs.ClusterID("another"), specs.ClusterID("directory"), 0)
 		foreign.Labels, foreign.Annotations = nil, nil
 		Expect(api.Create(ctx, foreign)).To(Succeed())
 		Expect(api.Create(ctx, rs)).To(Succeed())
 		condition := f.eventuallySet(ctx, hwv1alpha1.ReplicaSetReady, metav1.ConditionFalse, hwv1alpha1.ReasonVolumeIdentityMismatch)
 		Expect(condition.Message).To(ContainSubstring("data-logs-0"))
-		f.eventuallyPods(ctx, specs.Nodes(rs)[1:])
+		f.eventuallyPods(ctx, specs.Nodes(omission.InForce(rs))[1:])
 		f.settle(ctx)
 		Expect(f.pods(ctx)).NotTo(HaveKey("logs-0"))
 	})
@@ -231,7 +232,7 @@ var _ = Describe("A ReplicaSet", func() {
 		}
 		Expect(api.Create(ctx, other)).To(Succeed())
 		rs := f.start(ctx, nil)
-		pod, err := specs.Pod(rs, specs.Node{ID: 7, Role: hwv1alpha1.RoleData}, specs.Identity{NodeID: 7}, operatorImage)
+		pod, err := specs.Pod(omission.InForce(rs), specs.Node{ID: 7, Role: hwv1alpha1.RoleData}, specs.Identity{NodeID: 7}, operatorImage)
 		Expect(err).NotTo(HaveOccurred())
 		pod.OwnerReferences = []metav1.OwnerReference{*metav1.NewControllerRef(other, appsv1.SchemeGroupVersion.WithKind("ReplicaSet"))}
 		Expect(api.Create(ctx, pod)).To(Succeed())
@@ -247,7 +248,7 @@ var _ = Describe("A ReplicaSet", func() {
 		rs := f.start(ctx, nil)
 		before := f.pods(ctx)
 		change(ctx, rs, func(rs *hwv1alpha1.ReplicaSet) { rs.Spec.Replicas = 5 })
-		f.eventuallyPods(ctx, specs.Nodes(rs))
+		f.eventuallyPods(ctx, specs.Nodes(omission.InForce(rs)))
 		after := f.pods(ctx)
 		for name, pod := range before {
 			Expect(after[name].UID).To(Equal(pod.UID), name)

@@ -14,6 +14,7 @@ import (
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
 	"github.com/highwater-io/highwater/controllers/cluster"
+	"github.com/highwater-io/highwater/controllers/omission"
 	"github.com/highwater-io/highwater/controllers/specs"
 	"github.com/highwater-io/highwater/pkg/metadata"
 )
@@ -148,7 +149,7 @@ var _ = Describe("A rolling update", func() {
 			rs.Spec.Pods = &hwv1alpha1.PodsSpec{NodeSelector: map[string]hwv1alpha1.LabelText{"pool": "typo"}}
 		})
 		Expect(api.Create(ctx, rs)).To(Succeed())
-		f.eventuallyPods(ctx, specs.Nodes(rs))
+		f.eventuallyPods(ctx, specs.Nodes(omission.InForce(rs)))
 		f.edit(ctx, func(s *spec) { s.Pods = nil })
 		Eventually(func() map[string]corev1.Pod { return f.pods(ctx) }).Should(And(HaveLen(6), HaveEach(HaveField("Spec.NodeSelector", BeEmpty()))))
 	})
@@ -156,7 +157,7 @@ var _ = Describe("A rolling update", func() {
 	It("repairs a new ReplicaSet that has stalled on its image", func(ctx SpecContext) {
 		rs := f.set(func(rs *hwv1alpha1.ReplicaSet) { rs.Spec.Image = "registry.example/Typo" })
 		Expect(api.Create(ctx, rs)).To(Succeed())
-		f.eventuallyPods(ctx, specs.Nodes(rs))
+		f.eventuallyPods(ctx, specs.Nodes(omission.InForce(rs)))
 		f.podStatus(ctx, f.pods(ctx)["logs-1000"], corev1.PodStatus{Phase: corev1.PodPending, ContainerStatuses: []corev1.ContainerStatus{{
 			Name: specs.ContainerName, State: corev1.ContainerState{Waiting: &corev1.ContainerStateWaiting{Reason: "InvalidImageName"}},
 		}}})
@@ -296,7 +297,7 @@ var _ = Describe("Hibernation", func() {
 		f.silent(ctx, func() {})
 
 		f.edit(ctx, func(s *spec) { s.Hibernate = false })
-		f.eventuallyPods(ctx, specs.Nodes(rs))
+		f.eventuallyPods(ctx, specs.Nodes(omission.InForce(rs)))
 		f.ready(ctx)
 		f.cluster.Follow(1000, 2)
 		f.eventuallySet(ctx, hwv1alpha1.ReplicaSetReady, metav1.ConditionTrue, hwv1alpha1.ReasonAllServing)

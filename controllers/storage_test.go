@@ -13,6 +13,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
+	"github.com/highwater-io/highwater/controllers/omission"
 	"github.com/highwater-io/highwater/controllers/specs"
 )
 
@@ -191,7 +192,7 @@ var _ = Describe("The volumes of a ReplicaSet", func() {
 	It("can get another class before they exist, and the operator names the PVCs to delete", func(ctx SpecContext) {
 		rs := f.set(func(rs *hwv1alpha1.ReplicaSet) { rs.Spec.Storage.StorageClassName = ptr("misspelled") })
 		Expect(api.Create(ctx, rs)).To(Succeed())
-		f.eventuallyPods(ctx, specs.Nodes(rs))
+		f.eventuallyPods(ctx, specs.Nodes(omission.InForce(rs)))
 		change(ctx, f.claim(ctx, 0), func(c *corev1.PersistentVolumeClaim) { c.Spec.VolumeName = "restored" })
 		Eventually(func() *hwv1alpha1.VolumesStatus { return f.getSet(ctx).Status.Volumes }).Should(Equal(&hwv1alpha1.VolumesStatus{BrokerSize: "1Gi"}))
 		change(ctx, rs, func(rs *hwv1alpha1.ReplicaSet) {

@@ -14,6 +14,7 @@ import (
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
 	"github.com/highwater-io/highwater/controllers/cluster"
+	"github.com/highwater-io/highwater/controllers/omission"
 	"github.com/highwater-io/highwater/controllers/specs"
 	"github.com/highwater-io/highwater/pkg/ident"
 	"github.com/highwater-io/highwater/pkg/kafka/access"
@@ -95,7 +96,7 @@ var _ = Describe("Tiered storage", func() {
 		f.settle(ctx)
 		Expect(replaced()).To(BeEmpty())
 		f.removePod(ctx, "logs-0")
-		f.eventuallyPods(ctx, specs.Nodes(former))
+		f.eventuallyPods(ctx, specs.Nodes(omission.InForce(former)))
 		given, _ := specs.TieringOf(new(f.pods(ctx)["logs-0"]))
 		Expect(given.Bucket.Location()).To(Equal("S3:acme/logs"))
 		f.reportTiering(ctx, nodeapi.TieringReport{Checked: true})
@@ -113,7 +114,7 @@ var _ = Describe("Tiered storage", func() {
 		f.settle(ctx)
 		Expect(f.pods(ctx)).To(BeEmpty())
 		f.edit(ctx, func(spec *hwv1alpha1.ReplicaSetSpec) { spec.TieredStorage = newBucket() })
-		f.eventuallyPods(ctx, specs.Nodes(former))
+		f.eventuallyPods(ctx, specs.Nodes(omission.InForce(former)))
 		f.eventuallySet(ctx, hwv1alpha1.ReplicaSetReady, metav1.ConditionTrue, hwv1alpha1.ReasonAllServing)
 		f.settle(ctx)
 		Expect(f.getSet(ctx).Status).To(And(HaveField("ClusterID", former.Status.ClusterID), HaveField("Bucket", Not(BeNil()))))

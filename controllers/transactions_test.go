@@ -10,6 +10,7 @@ import (
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
 	"github.com/highwater-io/highwater/controllers/cluster"
+	"github.com/highwater-io/highwater/controllers/omission"
 	"github.com/highwater-io/highwater/controllers/specs"
 	"github.com/highwater-io/highwater/pkg/metadata"
 	"github.com/highwater-io/highwater/pkg/release"
@@ -88,7 +89,7 @@ var _ = Describe("Transactions", func() {
 	create := func(ctx SpecContext, change func(*spec)) {
 		rs := f.set(func(rs *hwv1alpha1.ReplicaSet) { change(&rs.Spec) })
 		Expect(api.Create(ctx, rs)).To(Succeed())
-		f.eventuallyPods(ctx, specs.Nodes(rs))
+		f.eventuallyPods(ctx, specs.Nodes(omission.InForce(rs)))
 	}
 
 	It("return to the level in the spec after a client has lowered it", func(ctx SpecContext) {

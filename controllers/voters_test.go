@@ -18,6 +18,7 @@ import (
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
 	"github.com/highwater-io/highwater/controllers/cluster"
+	"github.com/highwater-io/highwater/controllers/omission"
 	"github.com/highwater-io/highwater/controllers/specs"
 	"github.com/highwater-io/highwater/pkg/ident"
 )
@@ -82,7 +83,7 @@ var _ = Describe("The voters of a ReplicaSet", func() {
 		f.start(ctx, one)
 		before := f.uids(ctx)
 		rs := f.voters(ctx, 3)
-		f.eventuallyPods(ctx, specs.Nodes(rs))
+		f.eventuallyPods(ctx, specs.Nodes(omission.InForce(rs)))
 		for _, id := range []int32{1001, 1002} {
 			claim := f.claim(ctx, id)
 			Expect(claim.Annotations).To(HaveKeyWithValue(specs.AnnotationJoins, "true"))
@@ -136,9 +137,9 @@ var _ = Describe("The voters of a ReplicaSet", func() {
 
 	It("that are wanted before the first ones have formed a quorum join it all the same", func(ctx SpecContext) {
 		Expect(api.Create(ctx, f.set(one))).To(Succeed())
-		f.eventuallyPods(ctx, specs.Nodes(f.set(one)))
+		f.eventuallyPods(ctx, specs.Nodes(omission.InForce(f.set(one))))
 		rs := f.voters(ctx, 3)
-		f.eventuallyPods(ctx, specs.Nodes(rs))
+		f.eventuallyPods(ctx, specs.Nodes(omission.InForce(rs)))
 		Expect(f.claim(ctx, 1001).Annotations).To(HaveKeyWithValue(specs.AnnotationJoins, "true"))
 		Expect(f.claim(ctx, 1000).Annotations).To(HaveKeyWithValue(specs.AnnotationFirstVoters, "1"))
 	})
@@ -160,7 +161,7 @@ var _ = Describe("The voters of a ReplicaSet", func() {
 		Expect(directoryOf(f.claim(ctx, 1001))).To(Equal(directory), "under Retain the volume stays")
 
 		rs := f.voters(ctx, 3)
-		f.eventuallyPods(ctx, specs.Nodes(rs))
+		f.eventuallyPods(ctx, specs.Nodes(omission.InForce(rs)))
 		Expect(f.pods(ctx)["logs-1001"].Annotations).NotTo(HaveKey(specs.AnnotationFormatPermit))
 		Expect(directoryOf(f.claim(ctx, 1001))).To(Equal(directory))
 		f.ready(ctx)
@@ -173,7 +174,7 @@ var _ = Describe("The voters of a ReplicaSet", func() {
 			rs.Spec.Quorum.Voters, rs.Spec.Storage.Retention = 1, ptr(hwv1alpha1.VolumesDelete)
 		})
 		rs := f.voters(ctx, 3)
-		f.eventuallyPods(ctx, specs.Nodes(rs))
+		f.eventuallyPods(ctx, specs.Nodes(omission.InForce(rs)))
 		f.ready(ctx)
 		first, second := f.follower(ctx, 1000, 0), f.follower(ctx, 1001, 0)
 		f.cluster.AppendVoters(first, second)
@@ -204,7 +205,7 @@ var _ = Describe("The voters of a ReplicaSet", func() {
 		}
 		f.settle(ctx)
 		rs := f.voters(ctx, 3)
-		f.eventuallyPods(ctx, specs.Nodes(rs))
+		f.eventuallyPods(ctx, specs.Nodes(omission.InForce(rs)))
 		Expect(directoryOf(f.claim(ctx, 1002))).NotTo(Equal(before))
 		Expect(f.claim(ctx, 1002).Annotations).To(HaveKeyWithValue(specs.AnnotationJoins, "true"))
 	})
@@ -237,7 +238,7 @@ var _ = Describe("The voters of a ReplicaSet", func() {
 	It("wait for a leader that says no, with its words, and come in the end", func(ctx SpecContext) {
 		f.start(ctx, one)
 		rs := f.voters(ctx, 3)
-		f.eventuallyPods(ctx, specs.Nodes(rs))
+		f.eventuallyPods(ctx, specs.Nodes(omission.InForce(rs)))
 		f.ready(ctx)
 		f.formatted(ctx, 1001, 1002)
 		f.cluster.HoldVoters(errors.New("the new voter does not answer"))
@@ -268,7 +269,7 @@ var _ = Describe("The voters of a ReplicaSet", func() {
 		Eventually(func() []string { return f.changes() }).Should(Equal([]string{"remove 1001"}))
 		Expect(f.cluster.Calls()).To(ContainElement("remove voter 1001 " + old.String()))
 		f.eventuallyVoters(ctx, 1000, 1002)
-		f.eventuallyPods(ctx, specs.Nodes(f.getSet(ctx)))
+		f.eventuallyPods(ctx, specs.Nodes(omission.InForce(f.getSet(ctx))))
 		claim := f.claim(ctx, 1001)
 		Expect(directoryOf(claim)).NotTo(Equal(old))
 		Expect(claim.Annotations).To(HaveKeyWithValue(specs.AnnotationJoins, "true"))

@@ -3,8 +3,6 @@ package v1alpha1
 import (
 	"cmp"
 	"slices"
-
-	"k8s.io/apimachinery/pkg/api/meta"
 )
 
 // ClientAccess selects whether clients must be authenticated and authorized.
@@ -35,67 +33,16 @@ func (rs *ReplicaSet) PredatesClientAccess() bool {
 	return rs.Status.ClusterID != "" && rs.Status.ClientAccess == ""
 }
 
-// EffectiveClientAccess is spec.clientAccess, or else the value that is in force.
-func (rs *ReplicaSet) EffectiveClientAccess() ClientAccess {
-	secured := rs.Spec.SecuresClients() || meta.IsStatusConditionTrue(rs.Status.Conditions, ReplicaSetSecured)
-	if rs.Spec.ClientAccess == "" && rs.PredatesClientAccess() && !secured {
-		return ClientAccessOpen
-	}
-	return cmp.Or(rs.Spec.ClientAccess, rs.Status.ClientAccess, ClientAccessAuthenticated)
-}
-
 // SecuresClients reports whether the spec itself requests everything that ClientAccessAuthenticated implies, so that
 // clientAccess makes no difference to clients.
 func (s *ReplicaSetSpec) SecuresClients() bool {
-	exposed := func(l Listener) bool { return !l.TLS || len(l.methods()) == 0 }
+	exposed := func(l Listener) bool { return !l.TLS || l.IsAnonymous() }
 	listeners := s.DeclaredListeners()
 	return len(listeners) > 0 && !slices.ContainsFunc(listeners, exposed) &&
 		s.Authorization != nil && cmp.Or(s.Authorization.Mode, AuthorizationEnforce) == AuthorizationEnforce
 }
 
-// EffectiveListeners returns the client listeners with defaults applied. An anonymous one has no authentication methods.
-func (rs *ReplicaSet) EffectiveListeners() []Listener {
-	open := rs.EffectiveClientAccess() == ClientAccessOpen
-	listeners := slices.Clone(rs.Spec.DeclaredListeners())
-	switch {
-	case len(listeners) > 0:
-	case open:
-		listeners = []Listener{{Name: "internal", Port: DefaultOpenPort}}
-	default:
-		listeners = []Listener{{Name: "tls", Port: DefaultPort}}
-	}
-	for i := range listeners {
-		l := &listeners[i]
-		l.Type = cmp.Or(l.Type, ListenerInternal)
-		l.Authentication = l.methods()
-		if open {
-			continue
-		}
-		l.TLS = true // The schema rejects false, but not in an object that was stored before that rule.
-		if len(l.Authentication) == 0 {
-			l.Authentication = []AuthenticationMethod{AuthenticationScramSHA512}
-		}
-	}
-	return listeners
-}
-
-func (l Listener) methods() []AuthenticationMethod {
-	if slices.Contains(l.Authentication, AuthenticationNone) {
-		return nil
-	}
-	return l.Authentication
-}
-
-// EffectiveAuthorization returns spec.authorization with defaults applied. Its mode is never empty.
-func (rs *ReplicaSet) EffectiveAuthorization() AuthorizationSpec {
-	a := *cmp.Or(rs.Spec.Authorization, &AuthorizationSpec{Mode: AuthorizationDisabled})
-	if a.Mode == "" || rs.EffectiveClientAccess() != ClientAccessOpen {
-		a.Mode = AuthorizationEnforce
-	}
-	return a
-}
-
-// EnforcesACLs reports whether the brokers are to reject the requests that no ACL allows.
-func (rs *ReplicaSet) EnforcesACLs() bool {
-	return rs.EffectiveAuthorization().Mode == AuthorizationEnforce
+// IsAnonymous reports whether the listener specifies no way to log in.
+func (l Listener) IsAnonymous() bool {
+	return len(l.Authentication) == 0 || slices.Contains(l.Authentication, AuthenticationNone)
 }

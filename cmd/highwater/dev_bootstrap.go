@@ -17,6 +17,7 @@ import (
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
 	"github.com/highwater-io/highwater/controllers/omission"
+	"github.com/highwater-io/highwater/controllers/resolved"
 	"github.com/highwater-io/highwater/controllers/specs"
 	"github.com/highwater-io/highwater/internal/cli/session"
 	"github.com/highwater-io/highwater/internal/localkube"
@@ -65,11 +66,11 @@ func (o bootstrapOptions) run(cmd *cobra.Command, dir, name string) error {
 	if err != nil {
 		return err
 	}
-	rs := &hwv1alpha1.ReplicaSet{}
-	if err := k.Get(ctx, client.ObjectKey{Namespace: namespace, Name: name}, rs); err != nil {
+	var stored hwv1alpha1.ReplicaSet
+	if err := k.Get(ctx, client.ObjectKey{Namespace: namespace, Name: name}, &stored); err != nil {
 		return err
 	}
-	rs = omission.InForce(rs)
+	rs := omission.InForce(&stored)
 	l, userFiles, err := o.selectListener(ctx, k, rs)
 	if err != nil {
 		return err
@@ -92,7 +93,7 @@ func (o bootstrapOptions) run(cmd *cobra.Command, dir, name string) error {
 }
 
 // selectListener also returns the files of the User, if --config needs one for the listener.
-func (o bootstrapOptions) selectListener(ctx context.Context, k client.Client, rs *hwv1alpha1.ReplicaSet) (hwv1alpha1.Listener, clientFiles, error) {
+func (o bootstrapOptions) selectListener(ctx context.Context, k client.Client, rs *resolved.ReplicaSet) (hwv1alpha1.Listener, clientFiles, error) {
 	l, err := listenerNamed(rs, o.listener)
 	if err != nil || o.configDir == "" || o.user == "" && !l.TLS && len(l.Authentication) == 0 {
 		return l, nil, err
@@ -126,7 +127,7 @@ func loadContext(path, namespace string) (*rest.Config, string, error) {
 	return config, namespace, err
 }
 
-func listenerNamed(rs *hwv1alpha1.ReplicaSet, name string) (hwv1alpha1.Listener, error) {
+func listenerNamed(rs *resolved.ReplicaSet, name string) (hwv1alpha1.Listener, error) {
 	var names []string
 	for _, l := range rs.EffectiveListeners() {
 		if name == "" || l.Name == name {
@@ -146,7 +147,7 @@ func describeSecurity(l specs.ServedListener) string {
 }
 
 // bootstrapOf returns the local addresses of the brokers that serve a listener.
-func bootstrapOf(ctx context.Context, k client.Client, local session.LocalCluster, rs *hwv1alpha1.ReplicaSet, port int32) ([]string, error) {
+func bootstrapOf(ctx context.Context, k client.Client, local session.LocalCluster, rs *resolved.ReplicaSet, port int32) ([]string, error) {
 	pods, err := session.Pods(ctx, k, rs)
 	if err != nil {
 		return nil, err

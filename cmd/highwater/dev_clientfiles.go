@@ -14,6 +14,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
+	"github.com/highwater-io/highwater/controllers/resolved"
 	"github.com/highwater-io/highwater/internal/cli/session"
 )
 
@@ -27,13 +28,13 @@ func anonymousFiles(bootstrap string) clientFiles {
 }
 
 // readUserFiles returns the content of a User's Secret, and the name of the listener that it describes.
-func readUserFiles(ctx context.Context, k client.Client, rs *hwv1alpha1.ReplicaSet, name string) (clientFiles, string, error) {
+func readUserFiles(ctx context.Context, k client.Client, rs *resolved.ReplicaSet, name string) (clientFiles, string, error) {
 	u, err := session.AwaitUser(ctx, k, rs, name)
 	switch {
 	case err != nil:
 		return nil, "", fmt.Errorf("%w; pass --user with a NAME or NAMESPACE/NAME from kubectl get hwu -A", err)
-	case u.ReplicaSetKey() != client.ObjectKeyFromObject(rs):
-		return nil, "", session.Usagef("--user=%s belongs to ReplicaSet %s, not to %s", name, u.ReplicaSetKey(), client.ObjectKeyFromObject(rs))
+	case u.ReplicaSetKey() != rs.Key():
+		return nil, "", session.Usagef("--user=%s belongs to ReplicaSet %s, not to %s", name, u.ReplicaSetKey(), rs.Key())
 	case u.Status.SecretName == "" || u.Status.Listener == "":
 		return nil, "", fmt.Errorf("the Secret of User %s has no client configuration; see kubectl describe hwu %[1]s -n %s", u.Name, u.Namespace)
 	}

@@ -12,13 +12,14 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client/fake"
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
+	"github.com/highwater-io/highwater/controllers/resolved"
 )
 
 func TestClientFilesOfATenantsUser(t *testing.T) {
 	g, scheme := NewWithT(t), runtime.NewScheme()
 	g.Expect(corev1.AddToScheme(scheme)).To(Succeed())
 	g.Expect(hwv1alpha1.AddToScheme(scheme)).To(Succeed())
-	rs := &hwv1alpha1.ReplicaSet{ObjectMeta: metav1.ObjectMeta{Namespace: "kafka", Name: "logs"}}
+	rs := &resolved.ReplicaSet{ObjectMeta: metav1.ObjectMeta{Namespace: "kafka", Name: "logs"}}
 	name := metav1.ObjectMeta{Namespace: "shop", Name: "app"}
 	u := &hwv1alpha1.User{ObjectMeta: name, Status: hwv1alpha1.UserStatus{SecretName: "app", Listener: "tls"}}
 	u.Spec.ReplicaSetRef.Namespace, u.Spec.ReplicaSetRef.Name = "kafka", "logs"

@@ -9,6 +9,7 @@ import (
 	"k8s.io/apimachinery/pkg/runtime"
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
+	"github.com/highwater-io/highwater/controllers/resolved"
 	"github.com/highwater-io/highwater/pkg/ident"
 	"github.com/highwater-io/highwater/pkg/metadata"
 	"github.com/highwater-io/highwater/pkg/topicconfig"
@@ -43,7 +44,7 @@ func BrokerState(image *metadata.Image, id int32) hwv1alpha1.NodeState {
 
 // Hibernated reports whether a ReplicaSet's status shows that hibernation has stopped all pods. It stays true after
 // spec.hibernate is unset, until the operator has seen that.
-func Hibernated(rs *hwv1alpha1.ReplicaSet) bool {
+func Hibernated(rs *resolved.ReplicaSet) bool {
 	ready := meta.FindStatusCondition(rs.Status.Conditions, hwv1alpha1.ReplicaSetReady)
 	return ready != nil && ready.Reason == hwv1alpha1.ReasonHibernated
 }

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
+	"github.com/highwater-io/highwater/controllers/resolved"
 	"github.com/highwater-io/highwater/pkg/kafka/marks"
 	"github.com/highwater-io/highwater/pkg/metadata"
 )
@@ -15,7 +16,7 @@ const MaxRequestLead = 5 * time.Minute
 
 // AwaitsImport reports whether a restore has yet to import all of its source's metadata. Unlike a node, the operator may have no
 // image or an outdated one, and then goes by the ReplicaSet.
-func AwaitsImport(rs *hwv1alpha1.ReplicaSet, image *metadata.Image) bool {
+func AwaitsImport(rs *resolved.ReplicaSet, image *metadata.Image) bool {
 	if image != nil {
 		if progress, started := marks.RestoreStarted(image); started {
 			return !progress.Done

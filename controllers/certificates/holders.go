@@ -9,6 +9,7 @@ import (
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
 	"github.com/highwater-io/highwater/controllers/pki"
+	"github.com/highwater-io/highwater/controllers/resolved"
 	"github.com/highwater-io/highwater/controllers/specs"
 	"github.com/highwater-io/highwater/internal/wire/mtls"
 	"github.com/highwater-io/highwater/pkg/ident"
@@ -57,7 +58,7 @@ func (h Holder) role() identity.Role { return h.request.Identity.Role }
 func (h Holder) nodeID() int32       { return int32(h.request.Identity.NodeID) }
 
 // Holders returns the operator, the viewer and the nodes.
-func Holders(rs *hwv1alpha1.ReplicaSet, nodes []Node) []Holder {
+func Holders(rs *resolved.ReplicaSet, nodes []Node) []Holder {
 	newHolder := func(role identity.Role, secret string) Holder {
 		return Holder{Secret: secret, request: pki.Request{
 			Identity: identity.Identity{Scope: specs.Scope(rs), Role: role}, CommonName: string(role), Lifetime: specs.CertificateLifetime(rs),
@@ -84,7 +85,7 @@ func Holders(rs *hwv1alpha1.ReplicaSet, nodes []Node) []Holder {
 	return all
 }
 
-func (h *Holder) addListeners(rs *hwv1alpha1.ReplicaSet, node Node) {
+func (h *Holder) addListeners(rs *resolved.ReplicaSet, node Node) {
 	h.listenerHosts, h.issuedHosts = map[int32][]string{}, map[int32][]string{}
 	h.request.Hosts = append(h.request.Hosts, node.ClientHosts...)
 	for _, l := range rs.EffectiveListeners() {
@@ -120,7 +121,7 @@ func (h Holder) hasLoaded(pair *pki.KeyPair, cas pki.Bundle) bool {
 
 // hostsForIssuer returns the names in a broker's certificate for a listener. An external one gets none of the pod's names,
 // because its CA may be constrained to the organization's domain. While the listener's type changes, it needs both kinds.
-func hostsForIssuer(rs *hwv1alpha1.ReplicaSet, node Node, l hwv1alpha1.Listener) []string {
+func hostsForIssuer(rs *resolved.ReplicaSet, node Node, l hwv1alpha1.Listener) []string {
 	hosts := slices.Concat(node.ClientHostsByPort[l.Port], specs.AliasHosts(rs, l))
 	isInternal := func(s specs.ServedListener) bool { return s.Port == l.Port && s.TLS && !s.External }
 	if isInternal(specs.Served(l)) || slices.ContainsFunc(specs.ServedListeners(node.Pod), isInternal) {

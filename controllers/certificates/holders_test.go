@@ -7,11 +7,12 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
+	"github.com/highwater-io/highwater/controllers/resolved"
 	"github.com/highwater-io/highwater/controllers/specs"
 )
 
 func TestAnIssuersCertificateKeepsTheServedNamesWhileTheTypeChanges(t *testing.T) {
-	rs := &hwv1alpha1.ReplicaSet{ObjectMeta: metav1.ObjectMeta{Namespace: "shop", Name: "logs"}}
+	rs := &resolved.ReplicaSet{ObjectMeta: metav1.ObjectMeta{Namespace: "shop", Name: "logs"}}
 	internal := hwv1alpha1.Listener{Port: 9096, TLS: true, Type: hwv1alpha1.ListenerInternal}
 	external := hwv1alpha1.Listener{Port: 9096, TLS: true, Type: hwv1alpha1.ListenerLoadBalancer}
 	for _, c := range []struct {

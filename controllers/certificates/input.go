@@ -11,12 +11,13 @@ import (
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
 	"github.com/highwater-io/highwater/controllers/pki"
+	"github.com/highwater-io/highwater/controllers/resolved"
 	"github.com/highwater-io/highwater/controllers/specs"
 )
 
 // Input is everything that Next depends on.
 type Input struct {
-	ReplicaSet *hwv1alpha1.ReplicaSet
+	ReplicaSet *resolved.ReplicaSet
 	Now        time.Time
 	Holders    []Holder
 	// Secrets has the Secrets under the operator's names, and Supplied those that the spec names.

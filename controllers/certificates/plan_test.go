@@ -12,6 +12,7 @@ import (
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
 	"github.com/highwater-io/highwater/controllers/pki"
+	"github.com/highwater-io/highwater/controllers/resolved"
 	"github.com/highwater-io/highwater/controllers/specs"
 	"github.com/highwater-io/highwater/internal/wire/mtls"
 )
@@ -28,7 +29,7 @@ type fixture struct {
 func newFixture(t *testing.T) *fixture {
 	return &fixture{WithT: NewWithT(t), pods: map[int32]*corev1.Pod{}, Input: Input{
 		Now: time.Date(2030, 1, 1, 0, 0, 0, 0, time.UTC), Secrets: map[string]*corev1.Secret{}, Supplied: map[string]*corev1.Secret{},
-		ReplicaSet: &hwv1alpha1.ReplicaSet{
+		ReplicaSet: &resolved.ReplicaSet{
 			ObjectMeta: metav1.ObjectMeta{Namespace: "shop", Name: "logs", UID: "uid"},
 			Spec:       hwv1alpha1.ReplicaSetSpec{ClientAccess: hwv1alpha1.ClientAccessOpen, Replicas: 1, Quorum: hwv1alpha1.QuorumSpec{Voters: 1}, TLS: &hwv1alpha1.TLSSpec{}},
 		},

@@ -14,6 +14,7 @@ import (
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
 	"github.com/highwater-io/highwater/controllers/pki"
 	"github.com/highwater-io/highwater/controllers/report"
+	"github.com/highwater-io/highwater/controllers/resolved"
 	"github.com/highwater-io/highwater/controllers/specs"
 )
 
@@ -121,7 +122,7 @@ func (r *Report) PollInterval() time.Duration {
 }
 
 // NextCheck returns when the passing of time may next require an action.
-func (r *Report) NextCheck(rs *hwv1alpha1.ReplicaSet, now time.Time) time.Time {
+func (r *Report) NextCheck(rs *resolved.ReplicaSet, now time.Time) time.Time {
 	next := now.Add(r.PollInterval())
 	for _, ca := range []*hwv1alpha1.CertificateAuthority{specs.TLS(rs).ClusterCA, specs.TLS(rs).ClientsCA} {
 		schedule := scheduleOf(ca)

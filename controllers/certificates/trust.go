@@ -8,8 +8,8 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
-	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
 	"github.com/highwater-io/highwater/controllers/pki"
+	"github.com/highwater-io/highwater/controllers/resolved"
 	"github.com/highwater-io/highwater/controllers/specs"
 	"github.com/highwater-io/highwater/internal/wire/mtls"
 	"github.com/highwater-io/highwater/pkg/identity"
@@ -22,7 +22,7 @@ import (
 var ErrCAUnavailable = errors.New("the CA is not available")
 
 // ClientsCA loads the CA that issues the Users' certificates.
-func ClientsCA(ctx context.Context, reader client.Reader, rs *hwv1alpha1.ReplicaSet) (*pki.Authority, error) {
+func ClientsCA(ctx context.Context, reader client.Reader, rs *resolved.ReplicaSet) (*pki.Authority, error) {
 	key, secret := client.ObjectKey{Namespace: rs.Namespace, Name: specs.ClientsCASecretName(rs)}, &corev1.Secret{}
 	if err := reader.Get(ctx, key, secret); client.IgnoreNotFound(err) != nil {
 		return nil, fmt.Errorf("read Secret %s: %w", key, err)
@@ -38,7 +38,7 @@ func ClientsCA(ctx context.Context, reader client.Reader, rs *hwv1alpha1.Replica
 }
 
 // UserRequest describes the certificate of the principal User:CN=username. credential is the ID of its login grant.
-func UserRequest(rs *hwv1alpha1.ReplicaSet, username, credential string) pki.Request {
+func UserRequest(rs *resolved.ReplicaSet, username, credential string) pki.Request {
 	return pki.Request{
 		Identity:   identity.Identity{Scope: specs.Scope(rs), Role: identity.User, Credential: credential},
 		CommonName: username, Lifetime: specs.UserCertificateLifetime(rs),
@@ -46,7 +46,7 @@ func UserRequest(rs *hwv1alpha1.ReplicaSet, username, credential string) pki.Req
 }
 
 // BrokerCAs loads the CAs with which clients verify the brokers.
-func BrokerCAs(ctx context.Context, reader client.Reader, rs *hwv1alpha1.ReplicaSet) (pki.Bundle, error) {
+func BrokerCAs(ctx context.Context, reader client.Reader, rs *resolved.ReplicaSet) (pki.Bundle, error) {
 	key, configMap := client.ObjectKey{Namespace: rs.Namespace, Name: specs.CAConfigMapName(rs)}, &corev1.ConfigMap{}
 	if err := reader.Get(ctx, key, configMap); client.IgnoreNotFound(err) != nil {
 		return nil, fmt.Errorf("read ConfigMap %s: %w", key, err)

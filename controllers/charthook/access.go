@@ -14,6 +14,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
+	"github.com/highwater-io/highwater/controllers/resolved"
 	"github.com/highwater-io/highwater/controllers/specs"
 	"github.com/highwater-io/highwater/internal/wire/clientconfig"
 	"github.com/highwater-io/highwater/internal/wire/mtls"
@@ -21,7 +22,7 @@ import (
 
 // testListener returns the listener for the round trip. It prefers internal ones, because a pod may not reach the
 // addresses of the others, and then those with authentication, because they exercise more.
-func testListener(set *hwv1alpha1.ReplicaSet) (hwv1alpha1.ListenerStatus, error) {
+func testListener(set *resolved.ReplicaSet) (hwv1alpha1.ListenerStatus, error) {
 	enforced := set.EnforcesACLs()
 	usable := slices.DeleteFunc(slices.Clone(set.Status.Listeners), func(l hwv1alpha1.ListenerStatus) bool {
 		return cmp.Or(l.State, hwv1alpha1.ListenerReady) != hwv1alpha1.ListenerReady || (enforced || authenticates(l)) && userType(l) == ""
@@ -96,7 +97,7 @@ func (t SmokeTest) userConfig(ctx context.Context, u *hwv1alpha1.User) (clientco
 }
 
 // anonymousConfig trusts the cluster's CAs, and the system's for a listener with its own certificate.
-func (t SmokeTest) anonymousConfig(ctx context.Context, set *hwv1alpha1.ReplicaSet, l hwv1alpha1.ListenerStatus) (clientconfig.Config, error) {
+func (t SmokeTest) anonymousConfig(ctx context.Context, set *resolved.ReplicaSet, l hwv1alpha1.ListenerStatus) (clientconfig.Config, error) {
 	config := clientconfig.Config{BootstrapServers: l.Bootstrap}
 	if l.Security == nil || !l.Security.TLS {
 		return config, nil

@@ -7,6 +7,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
+	"github.com/highwater-io/highwater/controllers/omission"
 )
 
 func secured(name string, methods ...hwv1alpha1.AuthenticationMethod) hwv1alpha1.ListenerStatus {
@@ -19,15 +20,15 @@ func TestTheRoundTripUsesAListenerThatThePodCanUse(t *testing.T) {
 	outside.Type, pending.State = hwv1alpha1.ListenerNodePort, hwv1alpha1.ListenerPending
 	set := &hwv1alpha1.ReplicaSet{Spec: hwv1alpha1.ReplicaSetSpec{ClientAccess: hwv1alpha1.ClientAccessOpen}}
 	set.Status.Listeners = []hwv1alpha1.ListenerStatus{pending, outside, plain, secured("tls", "Plain")}
-	g.Expect(testListener(set)).To(HaveField("Name", "tls"))
+	g.Expect(testListener(omission.InForce(set))).To(HaveField("Name", "tls"))
 	set.Status.Listeners = set.Status.Listeners[:3]
-	g.Expect(testListener(set)).To(Equal(plain))
+	g.Expect(testListener(omission.InForce(set))).To(Equal(plain))
 	set.Spec.Authorization = &hwv1alpha1.AuthorizationSpec{}
-	g.Expect(testListener(set)).To(Equal(outside))
+	g.Expect(testListener(omission.InForce(set))).To(Equal(outside))
 	set.Status.Listeners = []hwv1alpha1.ListenerStatus{plain}
-	g.Expect(testListener(set)).Error().To(MatchError(ContainSubstring("none is Ready and accepts a User")))
+	g.Expect(testListener(omission.InForce(set))).Error().To(MatchError(ContainSubstring("none is Ready and accepts a User")))
 	set.Spec.Authorization, set.Status.Listeners = nil, []hwv1alpha1.ListenerStatus{secured("sso", "OIDC"), plain}
-	g.Expect(testListener(set)).To(Equal(plain), "the test has no token from a provider")
+	g.Expect(testListener(omission.InForce(set))).To(Equal(plain), "the test has no token from a provider")
 }
 
 func TestTheAPIServerAcceptsTheUserForEachKindOfListener(t *testing.T) {

@@ -15,6 +15,7 @@ import (
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
 	"github.com/highwater-io/highwater/controllers/omission"
+	"github.com/highwater-io/highwater/controllers/resolved"
 	"github.com/highwater-io/highwater/internal/wire/clientconfig"
 )
 
@@ -79,14 +80,15 @@ func (t SmokeTest) Run(ctx context.Context) (err error) {
 	}); err != nil || t.ReplicaSet == "" {
 		return err
 	}
-	return t.checkTraffic(ctx, &set, p.EffectiveTopic())
+	return t.checkTraffic(ctx, omission.InForce(&set), p.EffectiveTopic())
 }
 
-func (t SmokeTest) checkTraffic(ctx context.Context, set *hwv1alpha1.ReplicaSet, topic string) (err error) {
+func (t SmokeTest) checkTraffic(ctx context.Context, set *resolved.ReplicaSet, topic string) (err error) {
 	var listener hwv1alpha1.ListenerStatus
 	if err := t.check(ctx, "a listener is usable", func(ctx context.Context) (err error) {
-		if err = t.Client.Get(ctx, client.ObjectKeyFromObject(set), set); err == nil {
-			set = omission.InForce(set)
+		var stored hwv1alpha1.ReplicaSet
+		if err = t.Client.Get(ctx, set.Key(), &stored); err == nil {
+			set = omission.InForce(&stored)
 			listener, err = testListener(set)
 		}
 		return err

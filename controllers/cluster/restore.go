@@ -3,8 +3,8 @@ package cluster
 import (
 	"time"
 
-	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
 	"github.com/highwater-io/highwater/controllers/apiview"
+	"github.com/highwater-io/highwater/controllers/resolved"
 	"github.com/highwater-io/highwater/pkg/ident"
 	"github.com/highwater-io/highwater/pkg/kafka/marks"
 	"github.com/highwater-io/highwater/pkg/metadata"
@@ -15,7 +15,7 @@ const ImportRecheck = 10 * time.Second
 
 // AfterImport hides the metadata until a restore has imported the source's. A reconciler would otherwise create what is
 // about to arrive, and then take the restored topic for one that it may delete.
-func (s State) AfterImport(set *hwv1alpha1.ReplicaSet) State {
+func (s State) AfterImport(set *resolved.ReplicaSet) State {
 	if s.AwaitsImport = apiview.AwaitsImport(set, s.Image); s.AwaitsImport {
 		s.Image = nil
 	}

@@ -10,6 +10,7 @@ import (
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
 	"github.com/highwater-io/highwater/controllers/cluster"
 	"github.com/highwater-io/highwater/controllers/report"
+	"github.com/highwater-io/highwater/controllers/resolved"
 	"github.com/highwater-io/highwater/controllers/specs"
 	"github.com/highwater-io/highwater/controllers/tenancy"
 	"github.com/highwater-io/highwater/pkg/nodeapi"
@@ -28,7 +29,7 @@ type notice struct {
 
 // notices returns the events for a deletion. topics are the objects that name its topic. The ReplicaSet gets the event
 // unless a Topic in its own namespace does.
-func notices(rs *hwv1alpha1.ReplicaSet, topics []*hwv1alpha1.Topic, d cluster.Deletion, now time.Time) (all []notice) {
+func notices(rs *resolved.ReplicaSet, topics []*hwv1alpha1.Topic, d cluster.Deletion, now time.Time) (all []notice) {
 	if now.Sub(d.Time) >= eventLifetime {
 		return nil
 	}
@@ -51,7 +52,7 @@ func notices(rs *hwv1alpha1.ReplicaSet, topics []*hwv1alpha1.Topic, d cluster.De
 		}
 	}
 	if !onOwnTopic {
-		all = append(all, notice{hwv1alpha1.KindReplicaSet, rs, full})
+		all = append(all, notice{hwv1alpha1.KindReplicaSet, rs.Object(), full})
 	}
 	return all
 }

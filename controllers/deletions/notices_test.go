@@ -11,12 +11,13 @@ import (
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
 	"github.com/highwater-io/highwater/controllers/cluster"
+	"github.com/highwater-io/highwater/controllers/resolved"
 	"github.com/highwater-io/highwater/pkg/nodeapi"
 )
 
 var (
 	noon = time.Date(2027, 1, 7, 12, 0, 0, 0, time.UTC)
-	logs = &hwv1alpha1.ReplicaSet{ObjectMeta: metav1.ObjectMeta{Namespace: "kafka", Name: "logs"}, Spec: hwv1alpha1.ReplicaSetSpec{
+	logs = &resolved.ReplicaSet{ObjectMeta: metav1.ObjectMeta{Namespace: "kafka", Name: "logs"}, Spec: hwv1alpha1.ReplicaSetSpec{
 		Tenants: &[]hwv1alpha1.Tenant{{Namespace: "shop", Prefix: "shop.", Topics: &hwv1alpha1.TenantTopics{MaxPartitions: 4}}},
 	}}
 )

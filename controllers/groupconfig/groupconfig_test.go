@@ -10,6 +10,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
+	"github.com/highwater-io/highwater/controllers/resolved"
 	"github.com/highwater-io/highwater/controllers/tenancy"
 	"github.com/highwater-io/highwater/pkg/ident"
 	"github.com/highwater-io/highwater/pkg/kafka/mirrorlink"
@@ -109,7 +110,7 @@ func TestOmittedConfigsStayWhileAMirrorCopies(t *testing.T) {
 }
 
 func TestTenantConfiguresOnlyItsOwnGroupsWithItsOwnTopics(t *testing.T) {
-	set := &hwv1alpha1.ReplicaSet{ObjectMeta: metav1.ObjectMeta{Namespace: "kafka"}}
+	set := &resolved.ReplicaSet{ObjectMeta: metav1.ObjectMeta{Namespace: "kafka"}}
 	set.Spec.Tenants = &[]hwv1alpha1.Tenant{{Namespace: "shop", Prefix: "shop."}}
 	grant, _ := tenancy.For(set, "shop")
 	committed := []hwv1alpha1.UserGroup{entry("shop.old", "dlq=dlq.old")}

@@ -9,10 +9,11 @@ import (
 	"k8s.io/utils/ptr"
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
+	"github.com/highwater-io/highwater/controllers/resolved"
 	"github.com/highwater-io/highwater/controllers/specs"
 )
 
-func (l *List) compareAccess(before, after *hwv1alpha1.ReplicaSet) {
+func (l *List) compareAccess(before, after *resolved.ReplicaSet) {
 	was, is := before.Spec, after.Spec
 	l.add(is.Hibernate && !was.Hibernate, AccessCut, "hibernation disconnects all clients")
 	l.add(is.Queues != nil && !is.Queues.Enabled && before.Status.Queues != nil && before.Status.Queues.Enabled, AccessCut, "all share consumers are rejected")
@@ -57,7 +58,7 @@ func (l *List) compareAccess(before, after *hwv1alpha1.ReplicaSet) {
 	}
 }
 
-func (l *List) compareListener(rs *hwv1alpha1.ReplicaSet, from, to hwv1alpha1.Listener) {
+func (l *List) compareListener(rs *resolved.ReplicaSet, from, to hwv1alpha1.Listener) {
 	name := "listener " + to.Name
 	l.add(from.TLS && !to.TLS, AccessOpened, "%s is no longer encrypted", name)
 	l.add(from.TLS != to.TLS, AccessCut, "the clients of %s must change their security protocol", name)
@@ -74,7 +75,7 @@ func (l *List) compareListener(rs *hwv1alpha1.ReplicaSet, from, to hwv1alpha1.Li
 }
 
 // compareRoutes reports changed parents, and the first address that a listener's routes lose.
-func (l *List) compareRoutes(rs *hwv1alpha1.ReplicaSet, from, to hwv1alpha1.Listener) {
+func (l *List) compareRoutes(rs *resolved.ReplicaSet, from, to hwv1alpha1.Listener) {
 	if from.Type != to.Type || !to.Type.Routed() {
 		return
 	}

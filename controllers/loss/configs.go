@@ -7,13 +7,14 @@ import (
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
 	"github.com/highwater-io/highwater/controllers/clusterconfig"
+	"github.com/highwater-io/highwater/controllers/resolved"
 	"github.com/highwater-io/highwater/controllers/specs"
 	"github.com/highwater-io/highwater/pkg/kafka/brokerconfig"
 	"github.com/highwater-io/highwater/pkg/topicconfig"
 )
 
 // NodeDefaults returns the topic defaults that the nodes of rs have in their configuration.
-func NodeDefaults(rs *hwv1alpha1.ReplicaSet) topicconfig.Defaults {
+func NodeDefaults(rs *resolved.ReplicaSet) topicconfig.Defaults {
 	defaults := topicconfig.Defaults{topicconfig.MinInsyncReplicas: strconv.Itoa(int(specs.MinInSyncReplicas(rs)))}
 	if specs.Flush(rs) == hwv1alpha1.FlushAlways {
 		defaults[topicconfig.FlushMessages] = "1"
@@ -22,13 +23,13 @@ func NodeDefaults(rs *hwv1alpha1.ReplicaSet) topicconfig.Defaults {
 }
 
 // Effective completes a topic's configs with the defaults of rs.
-func Effective(rs *hwv1alpha1.ReplicaSet, set topicconfig.Set) topicconfig.Values {
+func Effective(rs *resolved.ReplicaSet, set topicconfig.Set) topicconfig.Values {
 	values, _ := NodeDefaults(rs).Values(set) // Brokers also ignore an invalid value.
 	return values
 }
 
 // Specified returns the cluster-wide broker configs in the spec of rs. Of an invalid spec, it has the valid entries.
-func Specified(rs *hwv1alpha1.ReplicaSet) topicconfig.Get {
+func Specified(rs *resolved.ReplicaSet) topicconfig.Get {
 	resolved, _ := clusterconfig.Resolve(&rs.Spec)
 	return topicconfig.From(resolved.Cluster)
 }
@@ -83,7 +84,7 @@ var overrides = []map[string]string{
 }
 
 // TopicDefaults compares the cluster-wide broker configs by their effect on any topic that rs can have.
-func TopicDefaults(rs *hwv1alpha1.ReplicaSet, was, is topicconfig.Get) (l List) {
+func TopicDefaults(rs *resolved.ReplicaSet, was, is topicconfig.Get) (l List) {
 	for _, own := range overrides {
 		from := Effective(rs, topicconfig.Set{Topic: topicconfig.From(own), Cluster: was})
 		to := Effective(rs, topicconfig.Set{Topic: topicconfig.From(own), Cluster: is})

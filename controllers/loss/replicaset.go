@@ -7,12 +7,13 @@ import (
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
 	"github.com/highwater-io/highwater/controllers/clusterconfig"
+	"github.com/highwater-io/highwater/controllers/resolved"
 	"github.com/highwater-io/highwater/controllers/specs"
 	"github.com/highwater-io/highwater/pkg/kafka/brokerconfig"
 )
 
 // ReplicaSet compares two specs, except for the broker configs, which TopicDefaults and Expirations compare.
-func ReplicaSet(before, after *hwv1alpha1.ReplicaSet) (l List) {
+func ReplicaSet(before, after *resolved.ReplicaSet) (l List) {
 	l.compareDefaults(before, after)
 	l.compareLayout(&before.Spec, &after.Spec)
 	l.compareBackup(before.Spec.TieredStorage, after.Spec.TieredStorage)
@@ -20,7 +21,7 @@ func ReplicaSet(before, after *hwv1alpha1.ReplicaSet) (l List) {
 	return l
 }
 
-func (l *List) compareDefaults(before, after *hwv1alpha1.ReplicaSet) {
+func (l *List) compareDefaults(before, after *resolved.ReplicaSet) {
 	was, is := specs.MinInSyncReplicas(before), specs.MinInSyncReplicas(after)
 	l.add(is < was, DurabilityLowered, "the default min ISR falls from %d to %d", was, is)
 	was, is = min(specs.ReplicationFactor(before), after.Spec.Replicas), specs.ReplicationFactor(after)
@@ -36,7 +37,7 @@ func (l *List) compareDefaults(before, after *hwv1alpha1.ReplicaSet) {
 	l.add(idle < idExpiration(before), RecordsDeleted, "transactional ids expire after %s", Period(idle.Milliseconds()))
 }
 
-func idExpiration(rs *hwv1alpha1.ReplicaSet) time.Duration {
+func idExpiration(rs *resolved.ReplicaSet) time.Duration {
 	return durationOr(clusterconfig.Transactions(&rs.Spec).IDExpiration, brokerconfig.DefaultTransactionalIDExpiration)
 }
 

@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
+	"github.com/highwater-io/highwater/controllers/resolved"
 	"github.com/highwater-io/highwater/controllers/specs"
 )
 
@@ -31,7 +32,7 @@ func PublicValue(annotation string) string { return publicValues[annotation] }
 type annotations = map[string]hwv1alpha1.AnnotationText
 
 // compareSources compares the network sources that a listener admits. name is its name in the messages.
-func (l *List) compareSources(rs *hwv1alpha1.ReplicaSet, name string, from, to hwv1alpha1.Listener) {
+func (l *List) compareSources(rs *resolved.ReplicaSet, name string, from, to hwv1alpha1.Listener) {
 	l.compareAllowLists(peers(from), peers(to), name+" admits %s", name+" no longer admits %s")
 	if !isPublic(from) || !isPublic(to) {
 		return
@@ -52,7 +53,7 @@ func (l *List) compareSources(rs *hwv1alpha1.ReplicaSet, name string, from, to h
 }
 
 // serviceIDs returns specs.Bootstrap and the brokers of rs, including those that a scale-down has yet to remove.
-func serviceIDs(rs *hwv1alpha1.ReplicaSet) []int32 {
+func serviceIDs(rs *resolved.ReplicaSet) []int32 {
 	ids := append([]int32{specs.Bootstrap}, rs.Spec.BrokerIDs()...)
 	for _, node := range rs.Status.Nodes {
 		if !slices.Contains(ids, node.ID) {

@@ -16,6 +16,7 @@ import (
 	"github.com/highwater-io/highwater/controllers/cluster"
 	"github.com/highwater-io/highwater/controllers/mirrorplan"
 	"github.com/highwater-io/highwater/controllers/report"
+	"github.com/highwater-io/highwater/controllers/resolved"
 	"github.com/highwater-io/highwater/pkg/kafka/mirrorlink"
 	"github.com/highwater-io/highwater/pkg/nodeapi"
 )
@@ -34,7 +35,7 @@ type refusal struct {
 }
 
 // act sends the planned requests. A rejection becomes the topic's problem.
-func (r *Reconciler) act(ctx context.Context, admin cluster.Admin, set *hwv1alpha1.ReplicaSet, s *subject) error {
+func (r *Reconciler) act(ctx context.Context, admin cluster.Admin, set *resolved.ReplicaSet, s *subject) error {
 	maps.DeleteFunc(s.refusals, func(_ string, r refusal) bool {
 		return r.generation != s.Generation || time.Since(r.at) > refusalInterval
 	})

@@ -14,6 +14,7 @@ import (
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
 	"github.com/highwater-io/highwater/controllers/caches"
 	"github.com/highwater-io/highwater/controllers/partition"
+	"github.com/highwater-io/highwater/controllers/resolved"
 	"github.com/highwater-io/highwater/controllers/tenancy"
 	"github.com/highwater-io/highwater/pkg/ident"
 	"github.com/highwater-io/highwater/pkg/metadata"
@@ -43,10 +44,10 @@ func newObjects() objects {
 	}
 }
 
-func (r *Reconciler) listObjects(ctx context.Context, set *hwv1alpha1.ReplicaSet) (objects, error) {
+func (r *Reconciler) listObjects(ctx context.Context, set *resolved.ReplicaSet) (objects, error) {
 	o := newObjects()
 	o.none = set.Spec.DefaultPartitionObjects() == hwv1alpha1.PartitionObjectsNone
-	everywhere, key := caches.In(r.Client, metav1.NamespaceAll), client.ObjectKeyFromObject(set)
+	everywhere, key := caches.In(r.Client, metav1.NamespaceAll), set.Key()
 	topics, err := caches.TopicsOf(ctx, everywhere, key, "")
 	if err != nil && !meta.IsNoMatchError(err) {
 		return o, err

@@ -25,6 +25,7 @@ import (
 	"github.com/highwater-io/highwater/controllers/omission"
 	"github.com/highwater-io/highwater/controllers/partition"
 	"github.com/highwater-io/highwater/controllers/report"
+	"github.com/highwater-io/highwater/controllers/resolved"
 	"github.com/highwater-io/highwater/pkg/kafka/mirrorlink"
 	"github.com/highwater-io/highwater/pkg/nodeapi"
 )
@@ -116,14 +117,15 @@ func (r *Reconciler) Reconcile(ctx context.Context, request ctrl.Request) (ctrl.
 	if err != nil {
 		return ctrl.Result{}, err
 	}
-	set, again := &hwv1alpha1.ReplicaSet{}, idlePoll
-	switch err = r.Client.Get(ctx, request.NamespacedName, set); {
-	case apierrors.IsNotFound(err) || err == nil && !set.DeletionTimestamp.IsZero():
+	stored, again := &hwv1alpha1.ReplicaSet{}, idlePoll
+	switch err = r.Client.Get(ctx, request.NamespacedName, stored); {
+	case apierrors.IsNotFound(err) || err == nil && !stored.DeletionTimestamp.IsZero():
 		for _, s := range subjects {
 			s.awaitReplicaSet()
 		}
 		err = nil
 	case err == nil:
+		set := omission.InForce(stored)
 		var records selectorRecords
 		if records, err = r.guard(ctx, set, subjects); err == nil {
 			err = r.distributeSources(ctx, set, subjects)
@@ -188,8 +190,8 @@ func (r *Reconciler) subjects(ctx context.Context, set types.NamespacedName) (su
 }
 
 // follow does what needs the cluster, and returns when to poll again.
-func (r *Reconciler) follow(ctx context.Context, set *hwv1alpha1.ReplicaSet, subjects []*subject, records selectorRecords) (again time.Duration, err error) {
-	connection, _, connected := r.Clusters.Lookup(client.ObjectKeyFromObject(set), set.UID)
+func (r *Reconciler) follow(ctx context.Context, set *resolved.ReplicaSet, subjects []*subject, records selectorRecords) (again time.Duration, err error) {
+	connection, _, connected := r.Clusters.Lookup(set.Key(), set.UID)
 	if !connected || connection.State().AfterImport(set).Image == nil || connection.State().Reach != cluster.Following {
 		return idlePoll, nil
 	}

@@ -12,6 +12,7 @@ import (
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
 	"github.com/highwater-io/highwater/controllers/mirrorplan"
 	"github.com/highwater-io/highwater/controllers/omission"
+	"github.com/highwater-io/highwater/controllers/resolved"
 	"github.com/highwater-io/highwater/controllers/specs"
 )
 
@@ -32,7 +33,7 @@ type selectorRecords struct {
 }
 
 // guard holds the Mirrors' omissions, and records their selectors.
-func (r *Reconciler) guard(ctx context.Context, set *hwv1alpha1.ReplicaSet, subjects []*subject) (selectorRecords, error) {
+func (r *Reconciler) guard(ctx context.Context, set *resolved.ReplicaSet, subjects []*subject) (selectorRecords, error) {
 	if len(subjects) == 0 {
 		return selectorRecords{}, nil
 	}

@@ -12,6 +12,7 @@ import (
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
 	"github.com/highwater-io/highwater/controllers/mirrorplan"
+	"github.com/highwater-io/highwater/controllers/resolved"
 	"github.com/highwater-io/highwater/controllers/specs"
 	"github.com/highwater-io/highwater/pkg/kafka/mirrorlink"
 )
@@ -25,7 +26,7 @@ func claimOfLogs(name string) *corev1.PersistentVolumeClaim {
 func TestRecreatedMirrorHoldsTheExcludeOfItsPredecessor(t *testing.T) {
 	type patterns = []hwv1alpha1.NamePattern
 	first := claimOfLogs("data-logs-0")
-	api, set := fake.NewClientBuilder().WithObjects(first, claimOfLogs("data-logs-1")).Build(), &hwv1alpha1.ReplicaSet{}
+	api, set := fake.NewClientBuilder().WithObjects(first, claimOfLogs("data-logs-1")).Build(), &resolved.ReplicaSet{}
 	set.Namespace, set.Name, set.UID = "shop", "logs", "uid"
 	r := &Reconciler{Client: api, Live: api}
 	var topics int32
@@ -71,7 +72,7 @@ func TestRecreatedMirrorHoldsTheExcludeOfItsPredecessor(t *testing.T) {
 }
 
 func TestSelectorsAreRecordedBeforeTheFirstTopicExists(t *testing.T) {
-	api, set := fake.NewClientBuilder().WithObjects(claimOfLogs("data-logs-0")).Build(), &hwv1alpha1.ReplicaSet{}
+	api, set := fake.NewClientBuilder().WithObjects(claimOfLogs("data-logs-0")).Build(), &resolved.ReplicaSet{}
 	set.Namespace, set.Name = "shop", "logs"
 	r := &Reconciler{Client: api, Live: api}
 	first, second := &subject{Mirror: &hwv1alpha1.Mirror{}}, &subject{Mirror: &hwv1alpha1.Mirror{}}

@@ -18,6 +18,7 @@ import (
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
 	"github.com/highwater-io/highwater/controllers/mirrorplan"
 	"github.com/highwater-io/highwater/controllers/report"
+	"github.com/highwater-io/highwater/controllers/resolved"
 	"github.com/highwater-io/highwater/controllers/salvage"
 	"github.com/highwater-io/highwater/controllers/specs"
 	"github.com/highwater-io/highwater/pkg/nodeapi"
@@ -40,7 +41,7 @@ type resolvedSource struct {
 }
 
 // distributeSources validates the Mirrors, and writes those that are accepted to the brokers' Secret.
-func (r *Reconciler) distributeSources(ctx context.Context, set *hwv1alpha1.ReplicaSet, subjects []*subject) error {
+func (r *Reconciler) distributeSources(ctx context.Context, set *resolved.ReplicaSet, subjects []*subject) error {
 	var configs []nodeapi.MirrorConfig
 	for i, s := range subjects {
 		spec, err := mirrorplan.Parse(s.Mirror)
@@ -140,7 +141,7 @@ func unavailable(field, format string, args ...any) error {
 }
 
 // writeSecret deletes the Secret if there are no configs.
-func (r *Reconciler) writeSecret(ctx context.Context, set *hwv1alpha1.ReplicaSet, configs []nodeapi.MirrorConfig) (*nodeapi.MirrorProblem, error) {
+func (r *Reconciler) writeSecret(ctx context.Context, set *resolved.ReplicaSet, configs []nodeapi.MirrorConfig) (*nodeapi.MirrorProblem, error) {
 	file, err := json.Marshal(configs)
 	if err != nil {
 		return nil, fmt.Errorf("encode the sources: %w", err)

@@ -12,6 +12,7 @@ import (
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
 	"github.com/highwater-io/highwater/controllers/loss"
+	"github.com/highwater-io/highwater/controllers/resolved"
 	"github.com/highwater-io/highwater/controllers/specs"
 	"github.com/highwater-io/highwater/pkg/kafka/brokerconfig"
 	"github.com/highwater-io/highwater/pkg/topicconfig"
@@ -86,7 +87,7 @@ func (fs *fields) addBackup(was record, is *hwv1alpha1.TieredStorageSpec) {
 }
 
 func (fs *fields) addSettings(was, is settings, specified *spec) {
-	rs := &hwv1alpha1.ReplicaSet{Spec: *specified}
+	rs := &resolved.ReplicaSet{Spec: *specified}
 	fs.add(was.MinInSyncReplicas != nil && is.MinInSyncReplicas == nil, minISRField, ptr.Deref(was.MinInSyncReplicas, 0), specs.MinInSyncReplicas(rs),
 		func(s *spec) { allocate(&s.Defaults).MinInSyncReplicas = was.MinInSyncReplicas })
 	factor := min(ptr.Deref(was.ReplicationFactor, 0), specified.Replicas)
@@ -124,7 +125,7 @@ const minISRField = "spec.defaults.minInSyncReplicas"
 
 // DefaultMinISR holds a committed default that is higher than the one that rs gets by omission. The record does not have
 // a value that a restore, a Kafka client or the volumes of an earlier release have brought. rs is the result of InForce.
-func DefaultMinISR(rs *hwv1alpha1.ReplicaSet, committed int32) (_ Held, held bool) {
+func DefaultMinISR(rs *resolved.ReplicaSet, committed int32) (_ Held, held bool) {
 	if specified, _ := settingsOf(&rs.Spec); specified.MinInSyncReplicas != nil {
 		return Held{}, false
 	}

@@ -4,10 +4,12 @@ import (
 	"cmp"
 	"slices"
 
+	"k8s.io/apimachinery/pkg/api/meta"
 	"k8s.io/utils/ptr"
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
 	"github.com/highwater-io/highwater/controllers/loss"
+	"github.com/highwater-io/highwater/controllers/resolved"
 	"github.com/highwater-io/highwater/pkg/topicconfig"
 )
 
@@ -20,25 +22,34 @@ type Result struct {
 	Status *hwv1alpha1.GuardedStatus
 }
 
-// InForce returns rs with the spec that the operator applies. Everything that acts on a guarded field must read it from
-// the result, and must not write its spec back. rs is not modified, and shares memory with the result.
-func InForce(rs *hwv1alpha1.ReplicaSet) *hwv1alpha1.ReplicaSet {
-	inForce := *rs
+// InForce returns rs with the spec that the operator applies. rs is not modified, and shares memory with the result.
+func InForce(rs *hwv1alpha1.ReplicaSet) *resolved.ReplicaSet {
+	inForce := resolved.ReplicaSet(*rs)
 	if stored := rs.Status.Guarded; stored == nil || rs.Status.ObservedGeneration == rs.Generation && len(stored.Held) == 0 {
+		inForce.Spec.ClientAccess = clientAccess(rs)
 		dropDisabled(&inForce.Spec)
 		return &inForce
 	}
-	result := Hold(rs, rs.Status.Guarded.Settings, nil)
-	inForce.Spec, inForce.Status.Guarded = result.Spec, result.Status
+	inForce.Spec = Hold(rs, rs.Status.Guarded.Settings, nil).Spec
 	return &inForce
+}
+
+// clientAccess is spec.clientAccess, or else the value that the status shows to be in force.
+func clientAccess(rs *hwv1alpha1.ReplicaSet) hwv1alpha1.ClientAccess {
+	secured := rs.Spec.SecuresClients() || meta.IsStatusConditionTrue(rs.Status.Conditions, hwv1alpha1.ReplicaSetSecured)
+	if rs.Spec.ClientAccess == "" && rs.PredatesClientAccess() && !secured {
+		return hwv1alpha1.ClientAccessOpen
+	}
+	return cmp.Or(rs.Spec.ClientAccess, rs.Status.ClientAccess, hwv1alpha1.ClientAccessAuthenticated)
 }
 
 // Hold compares the spec of rs with the recorded settings, which are empty if the operator has recorded none. committed has
 // the cluster-wide configs in the metadata, or is nil. They cover a spec that was edited while the operator was upgraded.
-func Hold(rs *hwv1alpha1.ReplicaSet, recorded string, committed topicconfig.Get) Result {
+func Hold(stored *hwv1alpha1.ReplicaSet, recorded string, committed topicconfig.Get) Result {
+	rs := (*resolved.ReplicaSet)(stored)
 	was, known := decode(recorded)
 	if !known { // An earlier release has recorded only its listeners.
-		was = record{ClientAccess: rs.EffectiveClientAccess(), Listeners: rs.Spec.DeclaredListeners()}
+		was = record{ClientAccess: clientAccess(stored), Listeners: rs.Spec.DeclaredListeners()}
 		if len(was.Listeners) == 0 {
 			was.Listeners = rs.Status.AppliedListeners()
 		}
@@ -66,7 +77,7 @@ func Hold(rs *hwv1alpha1.ReplicaSet, recorded string, committed topicconfig.Get)
 }
 
 // restored returns rs with some omitted fields put back.
-func restored(rs *hwv1alpha1.ReplicaSet, fields []field) *hwv1alpha1.ReplicaSet {
+func restored(rs *resolved.ReplicaSet, fields []field) *resolved.ReplicaSet {
 	with := *rs
 	with.Spec = *rs.Spec.DeepCopy()
 	dropDisabled(&with.Spec)
@@ -77,7 +88,7 @@ func restored(rs *hwv1alpha1.ReplicaSet, fields []field) *hwv1alpha1.ReplicaSet 
 	return &with
 }
 
-func compare(before, after *hwv1alpha1.ReplicaSet) loss.List {
+func compare(before, after *resolved.ReplicaSet) loss.List {
 	was, is := loss.Specified(before), loss.Specified(after)
 	return slices.Concat(loss.ReplicaSet(before, after), loss.TopicDefaults(after, was, is), loss.Expirations(was, is))
 }

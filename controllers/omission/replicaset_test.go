@@ -132,10 +132,10 @@ func TestAReplicaSetKeepsOnlyTheOmittedFieldsWhoseRemovalWouldHarmIt(t *testing.
 			for _, rs := range []*hwv1alpha1.ReplicaSet{applied(t, c.before, c.after), applied(t, c.before, c.after, c.after)} {
 				original := rs.DeepCopy()
 				got := InForce(rs)
-				if held := strings.ReplaceAll(strings.Join(got.Status.Guarded.Held, " "), "spec.", ""); held != c.held {
+				if held := strings.ReplaceAll(strings.Join(Hold(rs, rs.Status.Guarded.Settings, nil).Status.Held, " "), "spec.", ""); held != c.held {
 					t.Errorf("holds %q, want %q", held, c.held)
 				}
-				if diff := cmp.Diff(want, &got.Spec) + cmp.Diff(got.Spec, InForce(got).Spec) + cmp.Diff(original, rs); diff != "" {
+				if diff := cmp.Diff(want, &got.Spec) + cmp.Diff(original, rs); diff != "" {
 					t.Errorf("(-want +got):\n%s", diff)
 				}
 			}
@@ -154,7 +154,7 @@ func TestAnEarlierReleasesClusterStaysOpenWithoutARecord(t *testing.T) {
 	rs := &hwv1alpha1.ReplicaSet{Spec: *specOf(t, "listeners: [{name: a, port: 9097, tls: false}]")}
 	rs.Status.ClusterID = "q1Sh-9_ISia_zwGINzRvyQ"
 	rs.Spec = Hold(rs, "", nil).Spec
-	if l := rs.EffectiveListeners()[0]; l.TLS || len(l.Authentication) > 0 || rs.EnforcesACLs() {
+	if l := InForce(rs).EffectiveListeners()[0]; l.TLS || len(l.Authentication) > 0 || InForce(rs).EnforcesACLs() {
 		t.Errorf("got %+v", rs.Spec)
 	}
 }
@@ -162,8 +162,8 @@ func TestAnEarlierReleasesClusterStaysOpenWithoutARecord(t *testing.T) {
 func TestAHigherCommittedMinISRIsHeldUnlessTheSpecHasAValue(t *testing.T) {
 	for fields, want := range map[string]bool{"": true, "defaults: {minInSyncReplicas: 2}": false, "config: {min.insync.replicas: 1}": false} {
 		rs := &hwv1alpha1.ReplicaSet{Spec: *specOf(t, fields)}
-		_, lower := DefaultMinISR(rs, 1)
-		if _, higher := DefaultMinISR(rs, 3); higher != want || lower {
+		_, lower := DefaultMinISR(InForce(rs), 1)
+		if _, higher := DefaultMinISR(InForce(rs), 3); higher != want || lower {
 			t.Errorf("%q: holds 3: %t, holds 1: %t", fields, higher, lower)
 		}
 	}

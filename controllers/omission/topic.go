@@ -13,6 +13,7 @@ import (
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
 	"github.com/highwater-io/highwater/controllers/clusterconfig"
 	"github.com/highwater-io/highwater/controllers/loss"
+	"github.com/highwater-io/highwater/controllers/resolved"
 	"github.com/highwater-io/highwater/controllers/specs"
 	"github.com/highwater-io/highwater/pkg/topicconfig"
 )
@@ -27,7 +28,7 @@ var tieringDetails = []string{
 //
 // It goes by the defaults that rs specifies, so that one commit can move a setting from the topics to the ReplicaSet.
 // CheckInherited delays the reset until those are in force.
-func TopicConfigs(rs *hwv1alpha1.ReplicaSet, committed topicconfig.Set, specified map[string]string, omitted []string) (reset []string, held []Held) {
+func TopicConfigs(rs *resolved.ReplicaSet, committed topicconfig.Set, specified map[string]string, omitted []string) (reset []string, held []Held) {
 	if len(omitted) == 0 {
 		return nil, nil
 	}
@@ -96,12 +97,12 @@ func overlay(base topicconfig.Get, set map[string]string, remove []string) topic
 	}
 }
 
-func managedDefaults(rs *hwv1alpha1.ReplicaSet) []string {
+func managedDefaults(rs *resolved.ReplicaSet) []string {
 	return ptr.Deref(rs.Status.Config, hwv1alpha1.ConfigStatus{}).ManagedKeys
 }
 
 // specifiedDefaults returns the cluster-wide configs as they are once the spec of rs is applied.
-func specifiedDefaults(rs *hwv1alpha1.ReplicaSet, committed topicconfig.Get) topicconfig.Get {
+func specifiedDefaults(rs *resolved.ReplicaSet, committed topicconfig.Get) topicconfig.Get {
 	resolved, err := clusterconfig.Resolve(&rs.Spec)
 	if err != nil {
 		return committed
@@ -115,7 +116,7 @@ var errDefaultsPending = errors.New("the new configs wait until the ReplicaSet's
 
 // CheckInherited fails if a change of a topic's configs would cause a loss under committed defaults that the spec of rs is
 // about to replace or reset.
-func CheckInherited(rs *hwv1alpha1.ReplicaSet, committed topicconfig.Set, set map[string]string, remove []string) error {
+func CheckInherited(rs *resolved.ReplicaSet, committed topicconfig.Set, set map[string]string, remove []string) error {
 	if defaultsInForce(rs, committed.Cluster) {
 		return nil
 	}
@@ -134,7 +135,7 @@ func CheckInherited(rs *hwv1alpha1.ReplicaSet, committed topicconfig.Set, set ma
 }
 
 // defaultsInForce reports whether the cluster has the configs of the spec, and none that the operator has yet to reset.
-func defaultsInForce(rs *hwv1alpha1.ReplicaSet, committed topicconfig.Get) bool {
+func defaultsInForce(rs *resolved.ReplicaSet, committed topicconfig.Get) bool {
 	resolved, err := clusterconfig.Resolve(&rs.Spec)
 	for _, name := range slices.AppendSeq(slices.Clone(managedDefaults(rs)), maps.Keys(resolved.Cluster)) {
 		wanted, specified := resolved.Cluster[name]

@@ -9,6 +9,7 @@ import (
 	"sigs.k8s.io/yaml"
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
+	"github.com/highwater-io/highwater/controllers/resolved"
 	"github.com/highwater-io/highwater/pkg/topicconfig"
 )
 
@@ -66,7 +67,7 @@ func TestATopicKeepsOnlyTheOmittedConfigsWhoseResetWouldHarmIt(t *testing.T) {
 		committed, specified := configsOf(c.committed), configsOf(c.specified)
 		omitted := slices.DeleteFunc(slices.Sorted(maps.Keys(committed)), func(name string) bool { return specified[name] != "" })
 		set := topicconfig.Set{Topic: topicconfig.From(committed), Cluster: topicconfig.From(nil)}
-		reset, held := TopicConfigs(&hwv1alpha1.ReplicaSet{Spec: *specOf(t, c.replicaSet)}, set, specified, omitted)
+		reset, held := TopicConfigs(&resolved.ReplicaSet{Spec: *specOf(t, c.replicaSet)}, set, specified, omitted)
 		if message := Message(held); strings.Join(reset, " ") != c.reset || !strings.Contains(message, c.message) || (message == "") != (c.message == "") {
 			t.Errorf("%+v: resets %v, with the message %q", c, reset, message)
 		}
@@ -74,7 +75,7 @@ func TestATopicKeepsOnlyTheOmittedConfigsWhoseResetWouldHarmIt(t *testing.T) {
 }
 
 func TestATopicKeepsItsMinISRUntilTheHigherDefaultIsCommitted(t *testing.T) {
-	rs := &hwv1alpha1.ReplicaSet{Spec: *specOf(t, "defaults: {minInSyncReplicas: 3}")}
+	rs := &resolved.ReplicaSet{Spec: *specOf(t, "defaults: {minInSyncReplicas: 3}")}
 	for committed, waits := range map[string]bool{"2": true, "3": false} {
 		set := topicconfig.Set{Topic: topicconfig.From(configsOf("min.insync.replicas=3")), Cluster: topicconfig.From(configsOf("min.insync.replicas=" + committed))}
 		if err := CheckInherited(rs, set, nil, []string{topicconfig.MinInsyncReplicas}); (err != nil) != waits {
@@ -107,7 +108,7 @@ func TestResetOfATopicConfigWaitsOnlyIfItDeletesRecordsUnderOutdatedDefaults(t *
 	} {
 		key, _, _ := strings.Cut(c.topic, "=")
 		// The operator has set log.retention.ms, and a tool any other config.
-		rs := &hwv1alpha1.ReplicaSet{Spec: *specOf(t, c.fields)}
+		rs := &resolved.ReplicaSet{Spec: *specOf(t, c.fields)}
 		rs.Status.Config = &hwv1alpha1.ConfigStatus{ManagedKeys: []string{"log.retention.ms"}}
 		if err := CheckInherited(rs, topicconfig.Set{Topic: only(c.topic), Cluster: only(c.cluster)}, nil, []string{key}); (err != nil) != c.waits {
 			t.Errorf("%+v: got %v", c, err)
@@ -120,7 +121,7 @@ func TestATopicStartsToDeleteOnlyUnderTheRetentionOfTheSpec(t *testing.T) {
 	get := func(c configs) topicconfig.Get {
 		return func(name string) (string, bool) { value, set := c[name]; return value, set }
 	}
-	rs := &hwv1alpha1.ReplicaSet{Spec: *specOf(t, "config: {log.retention.ms: -1}")}
+	rs := &resolved.ReplicaSet{Spec: *specOf(t, "config: {log.retention.ms: -1}")}
 	for _, c := range []struct {
 		topic, set, cluster configs
 		remove              []string

@@ -9,6 +9,7 @@ import (
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
 	"github.com/highwater-io/highwater/controllers/omission"
+	"github.com/highwater-io/highwater/controllers/resolved"
 	"github.com/highwater-io/highwater/pkg/kafka/mirrorlink"
 	"github.com/highwater-io/highwater/pkg/metadata"
 	"github.com/highwater-io/highwater/pkg/topicconfig"
@@ -72,7 +73,7 @@ func (f family) omittedConfigs(status *hwv1alpha1.PartitionStatus, image *metada
 			omitted = append(omitted, key)
 		}
 	}
-	return omission.TopicConfigs(cmp.Or(f.set, &hwv1alpha1.ReplicaSet{}), topicconfig.In(image, f.topic), f.settings.configs, omitted)
+	return omission.TopicConfigs(cmp.Or(f.set, &resolved.ReplicaSet{}), topicconfig.In(image, f.topic), f.settings.configs, omitted)
 }
 
 // heldText describes the omitted configs that stay in force, or is empty.
@@ -123,7 +124,7 @@ func (f family) planConfig(status *hwv1alpha1.PartitionStatus, image *metadata.I
 		return plan{impossible: errUntiering}
 	}
 	// The change must not leave the topic to defaults that the ReplicaSet has yet to replace.
-	if err := omission.CheckInherited(cmp.Or(f.set, &hwv1alpha1.ReplicaSet{}), topicconfig.In(image, f.topic), change.set, change.remove); err != nil {
+	if err := omission.CheckInherited(cmp.Or(f.set, &resolved.ReplicaSet{}), topicconfig.In(image, f.topic), change.set, change.remove); err != nil {
 		return plan{impossible: err}
 	}
 	return plan{alter: change}

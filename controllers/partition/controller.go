@@ -26,6 +26,7 @@ import (
 	"github.com/highwater-io/highwater/controllers/internal/finalizers"
 	"github.com/highwater-io/highwater/controllers/internal/tenants"
 	"github.com/highwater-io/highwater/controllers/report"
+	"github.com/highwater-io/highwater/controllers/resolved"
 	"github.com/highwater-io/highwater/controllers/specs"
 	"github.com/highwater-io/highwater/controllers/tenancy"
 	"github.com/highwater-io/highwater/pkg/ident"
@@ -154,7 +155,7 @@ func (r *Reconciler) siblings(ctx context.Context, p *hwv1alpha1.Partition) (all
 }
 
 // keep judges, asks, and tells.
-func (r *Reconciler) keep(ctx context.Context, p *hwv1alpha1.Partition, set *hwv1alpha1.ReplicaSet, denied verdict, siblings []hwv1alpha1.Partition) (ctrl.Result, error) {
+func (r *Reconciler) keep(ctx context.Context, p *hwv1alpha1.Partition, set *resolved.ReplicaSet, denied verdict, siblings []hwv1alpha1.Partition) (ctrl.Result, error) {
 	f := facts{p: p, set: set, denied: denied, leftAfter: -1, defaultMinISR: 1, now: metav1.NewTime(time.Now().Truncate(time.Second)), told: cluster.NewFactBook(), flapping: r.Flapping}
 	var err error
 	if f.owner, err = r.claimingTopic(ctx, p); err != nil {
@@ -168,7 +169,7 @@ func (r *Reconciler) keep(ctx context.Context, p *hwv1alpha1.Partition, set *hwv
 		f.nodes, f.restarting, f.unavailable = set.Status.Nodes, r.restarting(ctx, set, p), apiview.Hibernated(set)
 		f.clusterSettled, f.disruptions = report.Settled(set), set.Status.Disruptions
 		f.backedUp = set.Spec.TieredStorage.BackupInterval() > 0
-		connection, f.clusterID, connected = r.Clusters.Lookup(client.ObjectKeyFromObject(set), set.UID)
+		connection, f.clusterID, connected = r.Clusters.Lookup(set.Key(), set.UID)
 	}
 	if connected {
 		f.state, f.told = connection.State().AfterImport(set), connection.Facts()
@@ -233,7 +234,7 @@ func (f *facts) stale() bool {
 }
 
 // mayHold says which nodes new replicas may be given to: those that the set is to keep.
-func mayHold(set *hwv1alpha1.ReplicaSet) func(ident.NodeID) bool {
+func mayHold(set *resolved.ReplicaSet) func(ident.NodeID) bool {
 	kept := map[ident.NodeID]bool{}
 	for _, node := range specs.Nodes(set) {
 		kept[ident.NodeID(node.ID)] = node.Role.HoldsData()

@@ -17,6 +17,7 @@ import (
 	"github.com/highwater-io/highwater/controllers/cluster"
 	"github.com/highwater-io/highwater/controllers/internal/finalizers"
 	"github.com/highwater-io/highwater/controllers/internal/tenants"
+	"github.com/highwater-io/highwater/controllers/resolved"
 	"github.com/highwater-io/highwater/controllers/tenancy"
 )
 
@@ -28,7 +29,7 @@ const finalizer = "replication.highwater.dev/topic"
 const deletePatience = time.Minute
 
 // finish finalizes a deleted Partition, and deletes the topic if it is the last Partition and the policies allow it.
-func (r *Reconciler) finish(ctx context.Context, cached *hwv1alpha1.Partition, set *hwv1alpha1.ReplicaSet, siblings []hwv1alpha1.Partition) (ctrl.Result, error) {
+func (r *Reconciler) finish(ctx context.Context, cached *hwv1alpha1.Partition, set *resolved.ReplicaSet, siblings []hwv1alpha1.Partition) (ctrl.Result, error) {
 	r.shrinks.drop(cached.UID)
 	r.Statuses.Forget(cached.UID)
 	p := &hwv1alpha1.Partition{}
@@ -90,13 +91,13 @@ func (r *Reconciler) handOverPolicy(ctx context.Context, p *hwv1alpha1.Partition
 }
 
 // deleteTopic carries out the deletion plan. Cached members are enough to keep a topic; deleting it takes the live ones.
-func (r *Reconciler) deleteTopic(ctx context.Context, p *hwv1alpha1.Partition, set *hwv1alpha1.ReplicaSet, members topicMembers) (deletionPlan, error) {
+func (r *Reconciler) deleteTopic(ctx context.Context, p *hwv1alpha1.Partition, set *resolved.ReplicaSet, members topicMembers) (deletionPlan, error) {
 	now := time.Now()
 	started, _ := r.deletionStarts.LoadOrStore(p.UID, now)
 	d := deletion{p: p, members: members, hasSet: set != nil, now: now, timedOut: now.Sub(started.(time.Time)) > deletePatience}
 	var connection cluster.Connection
 	if set != nil {
-		connection, d.clusterID, _ = r.Clusters.Lookup(client.ObjectKeyFromObject(set), set.UID)
+		connection, d.clusterID, _ = r.Clusters.Lookup(set.Key(), set.UID)
 	}
 	if connection != nil {
 		d.state = connection.State()

@@ -15,13 +15,14 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
+	"github.com/highwater-io/highwater/controllers/resolved"
 )
 
 // fakeAPI stores every revision of a namespace's Partitions, so that a test controls how stale the cache is.
 type fakeAPI struct {
 	revisions [][]hwv1alpha1.Partition
 	cached    int // index into revisions
-	set       *hwv1alpha1.ReplicaSet
+	set       *resolved.ReplicaSet
 	events    []*eventsv1.Event
 	// beforeRequest runs before each request that bypasses the cache; an error fails the request.
 	beforeRequest func() error
@@ -92,7 +93,7 @@ func (c fakeClient) read() ([]hwv1alpha1.Partition, error) {
 
 func (c fakeClient) Get(_ context.Context, key client.ObjectKey, into client.Object, _ ...client.GetOption) error {
 	if set, ok := into.(*hwv1alpha1.ReplicaSet); ok && c.api.set != nil {
-		c.api.set.DeepCopyInto(set)
+		*set = hwv1alpha1.ReplicaSet(*c.api.set.DeepCopy())
 		return nil
 	}
 	if _, ok := into.(*corev1.PersistentVolumeClaim); ok {

@@ -10,6 +10,7 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
+	"github.com/highwater-io/highwater/controllers/resolved"
 	"github.com/highwater-io/highwater/pkg/metadata"
 )
 
@@ -26,7 +27,7 @@ type family struct {
 	// settings of the topic.
 	settings settings
 	// set is the ReplicaSet, whose defaults apply to the configs that the topic does not set. It may be nil.
-	set *hwv1alpha1.ReplicaSet
+	set *resolved.ReplicaSet
 	// now decides whether the retention of a promoted topic has started.
 	now time.Time
 	// owner is the Topic that has claimed the Kafka topic, or nil.

@@ -13,6 +13,7 @@ import (
 	"github.com/highwater-io/highwater/controllers/cluster"
 	"github.com/highwater-io/highwater/controllers/clustertest"
 	"github.com/highwater-io/highwater/controllers/report"
+	"github.com/highwater-io/highwater/controllers/resolved"
 	"github.com/highwater-io/highwater/pkg/ident"
 )
 
@@ -29,7 +30,7 @@ type harness struct {
 func newHarness(t *testing.T) *harness {
 	h := &harness{t: t, cluster: clustertest.New(), api: &fakeAPI{
 		revisions: [][]hwv1alpha1.Partition{nil},
-		set: &hwv1alpha1.ReplicaSet{
+		set: &resolved.ReplicaSet{
 			ObjectMeta: metav1.ObjectMeta{Namespace: "n", Name: "logs", UID: "set"},
 			Spec:       hwv1alpha1.ReplicaSetSpec{Replicas: 3, Quorum: hwv1alpha1.QuorumSpec{Voters: 1}},
 		},
@@ -50,7 +51,7 @@ func (h *harness) restart() {
 		Events: report.NewEvents(cached), Statuses: report.NewStatuses(hwv1alpha1.KindPartition, cached),
 		Clusters: cluster.NewRegistry(h.cluster.Open),
 	}
-	h.reconciler.Clusters.Ensure(cluster.Target{ReplicaSet: client.ObjectKeyFromObject(h.api.set), UID: h.api.set.UID})
+	h.reconciler.Clusters.Ensure(cluster.Target{ReplicaSet: h.api.set.Key(), UID: h.api.set.UID})
 }
 
 func (h *harness) reconcile(name string) {

@@ -16,6 +16,7 @@ import (
 	"github.com/highwater-io/highwater/controllers/caches"
 	"github.com/highwater-io/highwater/controllers/cluster"
 	"github.com/highwater-io/highwater/controllers/internal/tenants"
+	"github.com/highwater-io/highwater/controllers/omission"
 	"github.com/highwater-io/highwater/controllers/tenancy"
 )
 
@@ -63,7 +64,7 @@ func (c FlappingCollector) countBySet(ctx context.Context) (flappingCounts, erro
 	}
 	counts := flappingCounts{}
 	for i := range sets.Items {
-		if err := tenants.EachGrantedPartition(ctx, c.Cache, &sets.Items[i], counts.add); err != nil {
+		if err := tenants.EachGrantedPartition(ctx, c.Cache, omission.InForce(&sets.Items[i]), counts.add); err != nil {
 			return nil, err
 		}
 		if err := c.countWithoutObject(ctx, client.ObjectKeyFromObject(&sets.Items[i]), counts); err != nil {

@@ -16,6 +16,7 @@ import (
 	"github.com/highwater-io/highwater/controllers/caches"
 	"github.com/highwater-io/highwater/controllers/cluster"
 	"github.com/highwater-io/highwater/controllers/clustertest"
+	"github.com/highwater-io/highwater/controllers/resolved"
 	"github.com/highwater-io/highwater/pkg/nodeapi"
 )
 
@@ -69,17 +70,17 @@ func TestLagCountsAsFlappingOnPartitionsWithoutAnObject(t *testing.T) {
 	if err := hwv1alpha1.AddToScheme(scheme); err != nil {
 		t.Fatal(err)
 	}
-	set, withObject := &hwv1alpha1.ReplicaSet{ObjectMeta: metav1.ObjectMeta{Namespace: "n", Name: "logs"}}, member(0,
+	set, withObject := &resolved.ReplicaSet{ObjectMeta: metav1.ObjectMeta{Namespace: "n", Name: "logs"}}, member(0,
 		nil)
 	topic := &hwv1alpha1.Topic{ObjectMeta: metav1.ObjectMeta{Namespace: "n", Name: "t"}}
 	topic.Spec.ReplicaSetRef.Name, topic.Spec.Partitions, topic.Status.TopicID = "logs", 3, "id"
-	builder := fake.NewClientBuilder().WithScheme(scheme).WithObjects(set, &withObject, topic)
+	builder := fake.NewClientBuilder().WithScheme(scheme).WithObjects(set.Object(), &withObject, topic)
 	if err := caches.AddPartitionIndexes(t.Context(), builderIndexer{builder}); err != nil {
 		t.Fatal(err)
 	}
 	c := clustertest.New()
 	clusters := cluster.NewRegistry(c.Open)
-	clusters.Ensure(cluster.Target{ReplicaSet: client.ObjectKeyFromObject(set)})
+	clusters.Ensure(cluster.Target{ReplicaSet: set.Key()})
 	c.Follow(1000, 1)
 	for _, name := range []string{"t", "__consumer_offsets"} {
 		c.MakeTopic(cluster.NewTopic{Name: name, Partitions: 3, ReplicationFactor: 3})

@@ -7,6 +7,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
+	"github.com/highwater-io/highwater/controllers/resolved"
 	"github.com/highwater-io/highwater/controllers/specs"
 	"github.com/highwater-io/highwater/pkg/ident"
 )
@@ -15,7 +16,7 @@ import (
 
 // restarting returns the brokers whose pods are being replaced on purpose. An eviction can shrink the ISR before the
 // ReplicaSet's status records it, so the pods of the in-sync replicas are checked as well.
-func (r *Reconciler) restarting(ctx context.Context, set *hwv1alpha1.ReplicaSet, p *hwv1alpha1.Partition) (ids []int32) {
+func (r *Reconciler) restarting(ctx context.Context, set *resolved.ReplicaSet, p *hwv1alpha1.Partition) (ids []int32) {
 	for _, d := range set.Status.Disruptions {
 		ids = append(ids, d.NodeID)
 	}
@@ -31,7 +32,7 @@ func (r *Reconciler) restarting(ctx context.Context, set *hwv1alpha1.ReplicaSet,
 
 // withVolume narrows a choice of brokers to those whose PVC exists and is not being deleted.
 func withVolume(
-	ctx context.Context, cache client.Reader, set *hwv1alpha1.ReplicaSet, eligible func(ident.NodeID) bool,
+	ctx context.Context, cache client.Reader, set *resolved.ReplicaSet, eligible func(ident.NodeID) bool,
 ) func(ident.NodeID) bool {
 	return func(id ident.NodeID) bool {
 		var claim corev1.PersistentVolumeClaim

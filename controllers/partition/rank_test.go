@@ -108,7 +108,7 @@ func TestReplicaSetHandlerDoesNotWaitForTheQueue(t *testing.T) {
 		h.settle()
 		r, q := h.reconciler, slowQueue{added: make(chan reconcile.Request)}
 		r.requests = r.newQueue()
-		r.ofReplicaSet().Create(t.Context(), event.CreateEvent{Object: h.api.set}, q)
+		r.ofReplicaSet().Create(t.Context(), event.CreateEvent{Object: h.api.set.Object()}, q)
 		if got := <-q.added; got != requestFor(&p) {
 			t.Errorf("enqueued %v, want %v", got, requestFor(&p))
 		}

@@ -11,6 +11,7 @@ import (
 	"github.com/highwater-io/highwater/controllers/apiview"
 	"github.com/highwater-io/highwater/controllers/cluster"
 	"github.com/highwater-io/highwater/controllers/report"
+	"github.com/highwater-io/highwater/controllers/resolved"
 	"github.com/highwater-io/highwater/controllers/specs"
 	"github.com/highwater-io/highwater/pkg/metadata"
 )
@@ -28,7 +29,7 @@ type StandIns struct {
 // NewStandIns returns the stand-ins of a Topic whose status has a topic ID. All methods except Unavailable require that
 // state has that topic.
 func NewStandIns(
-	t *hwv1alpha1.Topic, set *hwv1alpha1.ReplicaSet, state cluster.State, reports *cluster.FactBook, now time.Time,
+	t *hwv1alpha1.Topic, set *resolved.ReplicaSet, state cluster.State, reports *cluster.FactBook, now time.Time,
 ) *StandIns {
 	owner := metav1.NewControllerRef(t, hwv1alpha1.GroupVersion.WithKind(hwv1alpha1.KindTopic))
 	first := []hwv1alpha1.Partition{{

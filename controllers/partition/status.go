@@ -12,6 +12,7 @@ import (
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
 	"github.com/highwater-io/highwater/controllers/cluster"
 	"github.com/highwater-io/highwater/controllers/report"
+	"github.com/highwater-io/highwater/controllers/resolved"
 	"github.com/highwater-io/highwater/pkg/ident"
 	"github.com/highwater-io/highwater/pkg/metadata"
 	"github.com/highwater-io/highwater/pkg/nodeapi"
@@ -38,7 +39,7 @@ type facts struct {
 	foreign bool
 	state   cluster.State
 	// set is the ReplicaSet, or nil.
-	set *hwv1alpha1.ReplicaSet
+	set *resolved.ReplicaSet
 	// clusterID is that of the ReplicaSet, empty when there is none.
 	clusterID string
 	// nodes is the node status of the ReplicaSet.

@@ -5,12 +5,13 @@ import (
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
 	"github.com/highwater-io/highwater/controllers/internal/tenants"
+	"github.com/highwater-io/highwater/controllers/resolved"
 	"github.com/highwater-io/highwater/controllers/tenancy"
 )
 
 // admit returns p's ReplicaSet, which must not be modified. It is nil if there is none, or if the verdict denies a tenant's
 // Partition; nothing of the cluster is then read or changed for p.
-func (r *Reconciler) admit(ctx context.Context, p *hwv1alpha1.Partition) (*hwv1alpha1.ReplicaSet, verdict, error) {
+func (r *Reconciler) admit(ctx context.Context, p *hwv1alpha1.Partition) (*resolved.ReplicaSet, verdict, error) {
 	set, err := tenants.ReplicaSet(ctx, r.Client, p)
 	if set == nil || !tenancy.IsTenant(p) {
 		return set, verdict{}, err

@@ -21,6 +21,7 @@ import (
 	"github.com/highwater-io/highwater/controllers/caches"
 	"github.com/highwater-io/highwater/controllers/cluster"
 	"github.com/highwater-io/highwater/controllers/internal/tenants"
+	"github.com/highwater-io/highwater/controllers/omission"
 	"github.com/highwater-io/highwater/controllers/tenancy"
 )
 
@@ -116,7 +117,7 @@ func (r *Reconciler) ofReplicaSet() handler.EventHandler {
 		DeleteFunc: func(ctx context.Context, e event.DeleteEvent, q queue) { all(ctx, e.Object, q) },
 		UpdateFunc: func(ctx context.Context, e event.UpdateEvent, q queue) {
 			if e.ObjectOld.GetGeneration() != e.ObjectNew.GetGeneration() || runningFlushChanged(e.ObjectOld, e.ObjectNew) ||
-				apiview.Hibernated(e.ObjectOld.(*hwv1alpha1.ReplicaSet)) != apiview.Hibernated(e.ObjectNew.(*hwv1alpha1.ReplicaSet)) ||
+				apiview.Hibernated(omission.InForce(e.ObjectOld.(*hwv1alpha1.ReplicaSet))) != apiview.Hibernated(omission.InForce(e.ObjectNew.(*hwv1alpha1.ReplicaSet))) ||
 				!equality.Semantic.DeepEqual(e.ObjectOld.GetDeletionTimestamp(), e.ObjectNew.GetDeletionTimestamp()) {
 				all(ctx, e.ObjectNew, q)
 			}

@@ -26,6 +26,7 @@ import (
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
 	"github.com/highwater-io/highwater/controllers/cluster"
+	"github.com/highwater-io/highwater/controllers/omission"
 	"github.com/highwater-io/highwater/controllers/replicaset/internal/findings"
 	"github.com/highwater-io/highwater/controllers/replicaset/internal/kube"
 	"github.com/highwater-io/highwater/controllers/replicaset/internal/listeners"
@@ -229,20 +230,21 @@ func (r *Reconciler) Reconcile(ctx context.Context, request ctrl.Request) (ctrl.
 }
 
 // reconcile returns when to run again at the latest, or 0 to wait for a change.
-func (r *Reconciler) reconcile(ctx context.Context, rs *hwv1alpha1.ReplicaSet) (again time.Duration, err error) {
+func (r *Reconciler) reconcile(ctx context.Context, stored *hwv1alpha1.ReplicaSet) (again time.Duration, err error) {
+	rs := omission.InForce(stored)
 	deleted := !rs.DeletionTimestamp.IsZero()
-	if problem := salvage.Problem(rs); problem != nil && !deleted {
+	if problem := salvage.Problem(stored); problem != nil && !deleted {
 		return 0, r.reportUnreadable(ctx, rs, problem)
 	}
 	now, past := time.Now(), r.histories.of(rs)
 	api := &kube.API{Client: r.Client, Live: r.Live, Events: r.Events, Owner: rs, Notes: &findings.Log{}, Now: now, Backoff: past.backoff}
 	results := status.Input{Snapshot: observed.Snapshot{RS: rs}}
 	if deleted {
-		r.Clusters.Close(client.ObjectKeyFromObject(rs))
+		r.Clusters.Close(rs.Key())
 		r.Statuses.Forget(rs.UID)
 		err = retention.Finalize(ctx, api)
 	} else {
-		results, err = r.runSteps(ctx, api, past)
+		results, err = r.runSteps(ctx, api, stored, past)
 	}
 	if err != nil {
 		return 0, err
@@ -260,7 +262,7 @@ func (r *Reconciler) reconcile(ctx context.Context, rs *hwv1alpha1.ReplicaSet) (
 		return again, warnErr
 	}
 	// Precedence starts here, because pausing other work does not shorten a wait for the cluster.
-	defer r.Precedence.Take(ctx, client.ObjectKeyFromObject(rs))()
+	defer r.Precedence.Take(ctx, rs.Key())()
 	results.Imbalance = past.balance.Imbalance(results.Snapshot)
 	later, err := r.writeStatus(ctx, results)
 	return findings.Earliest(again, later), errors.Join(err, warnErr)
@@ -276,7 +278,7 @@ func (r *Reconciler) writeStatus(ctx context.Context, in status.Input) (later ti
 	next := status.Compute(in)
 	same := equality.Semantic.DeepEqual(*before, next)
 	if !same {
-		later = r.paces.delay(client.ObjectKeyFromObject(in.RS), before, &next, r.Pace, time.Now())
+		later = r.paces.delay(in.RS.Key(), before, &next, r.Pace, time.Now())
 	}
 	if same || later > 0 {
 		in.AckNodeEvents()
@@ -286,10 +288,10 @@ func (r *Reconciler) writeStatus(ctx context.Context, in status.Input) (later ti
 		offset, epoch := in.State.Image.Position()
 		next.AsOf = &hwv1alpha1.MetadataPosition{Epoch: int32(epoch), Offset: int64(offset)}
 	}
-	if err := r.Events.Write(ctx, hwv1alpha1.KindReplicaSet, in.RS, status.Events(in, &next)...); err != nil {
+	if err := r.Events.Write(ctx, hwv1alpha1.KindReplicaSet, in.RS.Object(), status.Events(in, &next)...); err != nil {
 		return 0, err
 	}
-	if err := r.Statuses.Apply(ctx, in.RS, &next); err != nil {
+	if err := r.Statuses.Apply(ctx, in.RS.Object(), &next); err != nil {
 		return 0, err
 	}
 	in.AckNodeEvents()
@@ -301,7 +303,7 @@ func (r *Reconciler) writeWarnings(ctx context.Context, in status.Input, h *hist
 	warned := map[string]bool{}
 	for _, event := range append(status.Warnings(in), in.Notes.Events...) {
 		if !h.warned[event.Key] {
-			if err := r.Events.Write(ctx, hwv1alpha1.KindReplicaSet, in.RS, event); err != nil {
+			if err := r.Events.Write(ctx, hwv1alpha1.KindReplicaSet, in.RS.Object(), event); err != nil {
 				return err
 			}
 		}

@@ -4,9 +4,7 @@ import (
 	"sync"
 
 	"k8s.io/apimachinery/pkg/types"
-	"sigs.k8s.io/controller-runtime/pkg/client"
 
-	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
 	"github.com/highwater-io/highwater/controllers/replicaset/internal/brokerconfigs"
 	"github.com/highwater-io/highwater/controllers/replicaset/internal/disruption"
 	"github.com/highwater-io/highwater/controllers/replicaset/internal/features"
@@ -19,6 +17,7 @@ import (
 	"github.com/highwater-io/highwater/controllers/replicaset/internal/scaledown"
 	"github.com/highwater-io/highwater/controllers/replicaset/internal/tiering"
 	"github.com/highwater-io/highwater/controllers/replicaset/internal/upgrade"
+	"github.com/highwater-io/highwater/controllers/resolved"
 )
 
 // history is what one reconciliation passes to the next for the same spec. Losing it costs only repeated requests and
@@ -53,13 +52,13 @@ type histories struct {
 }
 
 // of returns the history of rs, which restarts when the spec changes. Only the reconciliation of rs may use it.
-func (h *histories) of(rs *hwv1alpha1.ReplicaSet) *history {
+func (h *histories) of(rs *resolved.ReplicaSet) *history {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	if h.all == nil {
 		h.all = map[types.NamespacedName]*history{}
 	}
-	key := client.ObjectKeyFromObject(rs)
+	key := rs.Key()
 	if last := h.all[key]; last == nil || last.uid != rs.UID || last.generation != rs.Generation {
 		h.all[key] = &history{uid: rs.UID, generation: rs.Generation}
 		if last != nil && last.uid == rs.UID {

@@ -16,6 +16,7 @@ import (
 	"github.com/highwater-io/highwater/controllers/replicaset/internal/tiering"
 	"github.com/highwater-io/highwater/controllers/replicaset/internal/volumes"
 	"github.com/highwater-io/highwater/controllers/replicaset/internal/voters"
+	"github.com/highwater-io/highwater/controllers/resolved"
 	"github.com/highwater-io/highwater/controllers/specs"
 	"github.com/highwater-io/highwater/internal/wire/mtls"
 	"github.com/highwater-io/highwater/pkg/ident"
@@ -25,8 +26,8 @@ import (
 // the metadata after the pods, so the metadata includes the registration of every pod that it finds ready.
 //
 // Once the cluster is identified, snap.RS has the spec in force, and guarded is the next status.guarded.
-func (r *Reconciler) observe(ctx context.Context, api *kube.API) (snap observed.Snapshot, guarded *hwv1alpha1.GuardedStatus, err error) {
-	rs, key := api.Owner, client.ObjectKeyFromObject(api.Owner)
+func (r *Reconciler) observe(ctx context.Context, api *kube.API, stored *hwv1alpha1.ReplicaSet) (snap observed.Snapshot, guarded *hwv1alpha1.GuardedStatus, err error) {
+	rs, key := api.Owner, api.Owner.Key()
 	snap = observed.Snapshot{RS: rs, Now: api.Now, MinReady: r.minReady(rs)}
 	reader := client.Reader(r.Client)
 	if snap.Pods, err = observed.ListPods(ctx, reader, rs); err != nil {
@@ -50,7 +51,7 @@ func (r *Reconciler) observe(ctx context.Context, api *kube.API) (snap observed.
 		r.Clusters.Close(key) // Any connection under this name is left over from another ReplicaSet or cluster.
 	}
 	if !snap.ClusterID.IsZero() {
-		guarded = holdOmissions(api.Notes, snap)
+		guarded = holdOmissions(api.Notes, stored, snap)
 	}
 	snap.Nodes, snap.Surplus = snap.Members()
 	snap.Cluster = snap.WithNodeEvents(snap.Nodes)
@@ -68,7 +69,7 @@ func mayDeletePods(snap observed.Snapshot) bool {
 	return pending || snap.RS.Spec.Hibernate && len(snap.Pods) > 0
 }
 
-func (r *Reconciler) minReady(rs *hwv1alpha1.ReplicaSet) time.Duration {
+func (r *Reconciler) minReady(rs *resolved.ReplicaSet) time.Duration {
 	if s := rs.Spec.UpdateStrategy; s != nil && s.MinReadySeconds != nil {
 		return time.Duration(*s.MinReadySeconds) * time.Second
 	}
@@ -77,7 +78,7 @@ func (r *Reconciler) minReady(rs *hwv1alpha1.ReplicaSet) time.Duration {
 
 // connect opens the connection to the cluster once its nodes can be configured. store is nil for plaintext.
 func (r *Reconciler) connect(snap observed.Snapshot, configured bool, store *mtls.Store) (cluster.Connection, bool) {
-	key := client.ObjectKeyFromObject(snap.RS)
+	key := snap.RS.Key()
 	identities, _ := volumes.VoterIdentities(snap.Nodes, snap.Claims)
 	if !configured || len(identities) == 0 {
 		return r.Clusters.Get(key)

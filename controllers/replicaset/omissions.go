@@ -14,12 +14,12 @@ import (
 
 // holdOmissions replaces the spec of snap.RS, in memory, with the one in force, and returns the next status.guarded. It must precede
 // every step that reads a guarded field, and follow every write of the ReplicaSet.
-func holdOmissions(notes *findings.Log, snap observed.Snapshot) *hwv1alpha1.GuardedStatus {
+func holdOmissions(notes *findings.Log, stored *hwv1alpha1.ReplicaSet, snap observed.Snapshot) *hwv1alpha1.GuardedStatus {
 	var committed topicconfig.Get
 	if image := snap.State.Image; image != nil {
 		committed = image.Config(metadata.ResourceBroker, metadata.ClusterDefault).Get
 	}
-	result := omission.Hold(snap.RS, recorded(snap), committed)
+	result := omission.Hold(stored, recorded(snap), committed)
 	snap.RS.Spec = result.Spec
 	for _, held := range result.Held {
 		notes.Report(hwv1alpha1.ReasonOmissionHeld, "", "%s", held)

@@ -18,8 +18,10 @@ import (
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
 	"github.com/highwater-io/highwater/controllers/caches"
 	"github.com/highwater-io/highwater/controllers/internal/tenants"
+	"github.com/highwater-io/highwater/controllers/omission"
 	"github.com/highwater-io/highwater/controllers/partition"
 	"github.com/highwater-io/highwater/controllers/replicaset/internal/observed"
+	"github.com/highwater-io/highwater/controllers/resolved"
 	"github.com/highwater-io/highwater/controllers/tenancy"
 	"github.com/highwater-io/highwater/pkg/ident"
 )
@@ -65,7 +67,7 @@ func (c *managedCache) get(ctx context.Context, reader client.Reader, set types.
 		return nil, fmt.Errorf("read ReplicaSet %s: %w", set, err)
 	}
 	if entry.partitions == nil || entry.generation != rs.Generation {
-		partitions, err := c.read(ctx, reader, rs)
+		partitions, err := c.read(ctx, reader, omission.InForce(rs))
 		if err != nil {
 			return nil, err
 		}
@@ -74,7 +76,7 @@ func (c *managedCache) get(ctx context.Context, reader client.Reader, set types.
 	return entry.partitions, nil
 }
 
-func (c *managedCache) read(ctx context.Context, reader client.Reader, rs *hwv1alpha1.ReplicaSet) (*observed.Managed,
+func (c *managedCache) read(ctx context.Context, reader client.Reader, rs *resolved.ReplicaSet) (*observed.Managed,
 	error) {
 	m := &observed.Managed{Partitions: map[observed.TopicIndex]bool{}, Topics: map[string]int32{}, Retained: map[ident.UUID]string{}}
 	retain := func(topicID, kind string, object client.Object) {
@@ -97,7 +99,7 @@ func (c *managedCache) read(ctx context.Context, reader client.Reader, rs *hwv1a
 		return m, err
 	}
 	topics, err := caches.AllCachedTopicsOf(ctx, caches.In(reader, metav1.NamespaceAll),
-		client.ObjectKeyFromObject(rs))
+		rs.Key())
 	for _, t := range topics {
 		if n := managedBy(t); n > 0 && tenancy.Includes(rs, t) {
 			m.Topics[t.EffectiveTopic()] = n

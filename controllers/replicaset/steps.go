@@ -4,8 +4,6 @@ import (
 	"context"
 	"errors"
 
-	"sigs.k8s.io/controller-runtime/pkg/client"
-
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
 	"github.com/highwater-io/highwater/controllers/cluster"
 	"github.com/highwater-io/highwater/controllers/replicaset/internal/access"
@@ -39,8 +37,8 @@ import (
 //
 // A step that has to wait, or whose write is rejected, reports that in api.Notes and the others continue. An error ends
 // the reconciliation without a status; steps whose errors are joined all run first.
-func (r *Reconciler) runSteps(ctx context.Context, api *kube.API, past *history) (status.Input, error) {
-	p, err := r.prepare(ctx, api, past)
+func (r *Reconciler) runSteps(ctx context.Context, api *kube.API, stored *hwv1alpha1.ReplicaSet, past *history) (status.Input, error) {
+	p, err := r.prepare(ctx, api, stored, past)
 	switch {
 	case err != nil:
 		return status.Input{}, err
@@ -64,15 +62,15 @@ type prepared struct {
 
 // prepare provides what pods depend on: Services, certificates, PVCs and the configuration. It is the only function
 // that changes the snapshot. It ends early without a cluster ID, and during hibernation.
-func (r *Reconciler) prepare(ctx context.Context, api *kube.API, past *history) (none prepared, err error) {
-	if err := upgrade.RecordDefaults(ctx, api); err != nil {
+func (r *Reconciler) prepare(ctx context.Context, api *kube.API, stored *hwv1alpha1.ReplicaSet, past *history) (none prepared, err error) {
+	if err := upgrade.RecordDefaults(ctx, api, stored); err != nil {
 		return none, err
 	}
 	// The finalizer must exist before the first PVC that it is to delete.
 	if err := retention.Prepare(ctx, api); err != nil {
 		return none, err
 	}
-	snap, guarded, err := r.observe(ctx, api)
+	snap, guarded, err := r.observe(ctx, api, stored)
 	if err != nil {
 		return none, err
 	}
@@ -243,7 +241,7 @@ func afterImport(snap observed.Snapshot) observed.Snapshot {
 // scale-down or rebalance resumes afterwards.
 func (r *Reconciler) stayHibernated(ctx context.Context, api *kube.API, snap observed.Snapshot) (status.Operations, error) {
 	if len(snap.Pods) == 0 {
-		r.Clusters.Close(client.ObjectKeyFromObject(snap.RS))
+		r.Clusters.Close(snap.RS.Key())
 	}
 	ops := status.StoredOperations(snap)
 	ops.Disruptions, ops.Rollout = nil, nil

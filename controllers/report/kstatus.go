@@ -9,6 +9,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
+	"github.com/highwater-io/highwater/controllers/resolved"
 )
 
 // stallingReasons need an action from a user. Flux fails a deployment as soon as an object is stalled, so a reason that
@@ -171,7 +172,7 @@ func (c *Conditions) summarize(stalled, reconciling *metav1.Condition) {
 }
 
 // Settled reports whether a ReplicaSet is ready and matches its current spec.
-func Settled(set *hwv1alpha1.ReplicaSet) bool {
+func Settled(set *resolved.ReplicaSet) bool {
 	return set.Status.ObservedGeneration == set.Generation &&
 		meta.IsStatusConditionTrue(set.Status.Conditions, hwv1alpha1.ReplicaSetReady) &&
 		meta.IsStatusConditionFalse(set.Status.Conditions, hwv1alpha1.ReplicaSetProgressing)

@@ -7,6 +7,7 @@ import (
 	corev1 "k8s.io/api/core/v1"
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
+	"github.com/highwater-io/highwater/controllers/resolved"
 )
 
 func (l ServedListener) needsSpec() bool { return l.External || l.TLS }
@@ -24,7 +25,7 @@ func (l ServedListener) Covers(other ServedListener) bool {
 
 // ListenersOf returns listeners that a new pod would serve in the same way as pod. They come from the spec of rs if it
 // still has them, or else from its status. complete is false if one is unknown, because the status has no record of it.
-func ListenersOf(rs *hwv1alpha1.ReplicaSet, pod *corev1.Pod) (all []hwv1alpha1.Listener, complete bool) {
+func ListenersOf(rs *resolved.ReplicaSet, pod *corev1.Pod) (all []hwv1alpha1.Listener, complete bool) {
 	known, served := append(rs.EffectiveListeners(), rs.Status.AppliedListeners()...), ServedListeners(pod)
 	for _, s := range served {
 		if i := slices.IndexFunc(known, func(l hwv1alpha1.Listener) bool { return Served(l).Equal(s) }); i >= 0 {

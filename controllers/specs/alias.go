@@ -7,9 +7,11 @@ import (
 	"strings"
 
 	corev1 "k8s.io/api/core/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/util/intstr"
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
+	"github.com/highwater-io/highwater/controllers/resolved"
 )
 
 // LabelBootstrapAlias marks the Service of a listener's bootstrapAlias.
@@ -19,13 +21,13 @@ const LabelBootstrapAlias = labelPrefix + "bootstrap-alias"
 var reservedServiceSuffix = regexp.MustCompile(`^-(nodes|bootstrap|\d+(-\d+)?)$`)
 
 // IsReservedServiceName reports whether a ReplicaSet uses a Service name, or would with another listener or broker.
-func IsReservedServiceName(rs *hwv1alpha1.ReplicaSet, name string) bool {
-	suffix, ok := strings.CutPrefix(name, rs.Name)
+func IsReservedServiceName(rs metav1.Object, name string) bool {
+	suffix, ok := strings.CutPrefix(name, rs.GetName())
 	return ok && reservedServiceSuffix.MatchString(suffix)
 }
 
 // AliasServices builds a Service for each bootstrapAlias that is not reserved, ordered by name.
-func AliasServices(rs *hwv1alpha1.ReplicaSet) (services []*corev1.Service) {
+func AliasServices(rs *resolved.ReplicaSet) (services []*corev1.Service) {
 	ports := map[string][]int32{}
 	for _, l := range rs.EffectiveListeners() {
 		if l.BootstrapAlias != "" && !IsReservedServiceName(rs, l.BootstrapAlias) {
@@ -45,7 +47,7 @@ func AliasServices(rs *hwv1alpha1.ReplicaSet) (services []*corev1.Service) {
 }
 
 // AliasHosts returns the names under which clients reach a listener's bootstrapAlias, starting with the shortest.
-func AliasHosts(rs *hwv1alpha1.ReplicaSet, l hwv1alpha1.Listener) []string {
+func AliasHosts(rs metav1.Object, l hwv1alpha1.Listener) []string {
 	if l.BootstrapAlias == "" {
 		return nil
 	}

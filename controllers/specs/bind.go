@@ -10,6 +10,7 @@ import (
 	"k8s.io/utils/ptr"
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
+	"github.com/highwater-io/highwater/controllers/resolved"
 )
 
 // The admission policy in config/prerequisites reads these annotations.
@@ -22,7 +23,7 @@ const (
 
 // BindClaim labels a PVC as belonging to rs and protects it from automatic deletion: it removes the owner reference to
 // rs, records what the admission policies read, and calls PreventPruning.
-func BindClaim(rs *hwv1alpha1.ReplicaSet, claim *corev1.PersistentVolumeClaim) {
+func BindClaim(rs *resolved.ReplicaSet, claim *corev1.PersistentVolumeClaim) {
 	meta := &claim.ObjectMeta
 	metav1.SetMetaDataLabel(meta, LabelReplicaSetUID, string(rs.UID))
 	metav1.SetMetaDataLabel(meta, labelManagedBy, ManagedBy)
@@ -40,7 +41,7 @@ func BindClaim(rs *hwv1alpha1.ReplicaSet, claim *corev1.PersistentVolumeClaim) {
 
 // mayGoWithNamespace is false for a PVC that outlives its ReplicaSet, as with --cascade=orphan, and while the namespace
 // also has the PVC of a bucket.
-func mayGoWithNamespace(rs *hwv1alpha1.ReplicaSet) bool {
+func mayGoWithNamespace(rs *resolved.ReplicaSet) bool {
 	bucket := Bucket(rs)
 	return ptr.Deref(rs.Spec.Storage.Retention, "") == hwv1alpha1.VolumesDelete && rs.DeletionTimestamp.IsZero() &&
 		(bucket == nil || bucket.Provider != hwv1alpha1.ProviderDirectory)
@@ -72,7 +73,7 @@ func addOptions(meta *metav1.ObjectMeta, key string, options ...string) {
 }
 
 // CreatedFor reports whether the operator created the object for a ReplicaSet with the name of rs.
-func CreatedFor(rs *hwv1alpha1.ReplicaSet, object metav1.Object) bool {
+func CreatedFor(rs metav1.Object, object metav1.Object) bool {
 	labels := object.GetLabels()
-	return labels[labelManagedBy] == ManagedBy && labels[LabelReplicaSet] == rs.Name
+	return labels[labelManagedBy] == ManagedBy && labels[LabelReplicaSet] == rs.GetName()
 }

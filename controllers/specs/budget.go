@@ -5,7 +5,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/util/intstr"
 
-	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
+	"github.com/highwater-io/highwater/controllers/resolved"
 )
 
 // Budget builds the PodDisruptionBudget over all nodes. It allows one eviction if canSpareOne is true, and none
@@ -14,7 +14,7 @@ import (
 // It uses minAvailable because Kubernetes derives maxUnavailable from the owner's scale, which counts only brokers. The
 // selector includes the ReplicaSet's UID, so that few other pods match, and the label that the operator's cache selects,
 // so that the operator sees those that do.
-func Budget(rs *hwv1alpha1.ReplicaSet, nodes int, canSpareOne bool) *policyv1.PodDisruptionBudget {
+func Budget(rs *resolved.ReplicaSet, nodes int, canSpareOne bool) *policyv1.PodDisruptionBudget {
 	available := nodes
 	if canSpareOne {
 		available--

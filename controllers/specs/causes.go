@@ -8,10 +8,11 @@ import (
 	corev1 "k8s.io/api/core/v1"
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
+	"github.com/highwater-io/highwater/controllers/resolved"
 )
 
 // NodeOf returns the node that a pod of rs was created for, with the role that it runs.
-func NodeOf(rs *hwv1alpha1.ReplicaSet, id int32, pod *corev1.Pod) Node {
+func NodeOf(rs *resolved.ReplicaSet, id int32, pod *corev1.Pod) Node {
 	for _, role := range []hwv1alpha1.NodeRole{hwv1alpha1.RoleData, hwv1alpha1.RoleVoter, hwv1alpha1.RoleCombined} {
 		if pod.Labels[LabelRole] == component(role) {
 			return Node{ID: id, Role: role}
@@ -22,7 +23,7 @@ func NodeOf(rs *hwv1alpha1.ReplicaSet, id int32, pod *corev1.Pod) Node {
 
 // RestartCauses returns the fields that differ between two specs in a way that restarts a node, which runs as was under
 // the first and as is under the second.
-func RestartCauses(before *hwv1alpha1.ReplicaSet, was Node, after *hwv1alpha1.ReplicaSet, is Node) (fields []string) {
+func RestartCauses(before *resolved.ReplicaSet, was Node, after *resolved.ReplicaSet, is Node) (fields []string) {
 	add := func(field string, differs bool) {
 		if differs {
 			fields = append(fields, field)

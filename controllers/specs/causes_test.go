@@ -10,6 +10,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
+	"github.com/highwater-io/highwater/controllers/resolved"
 )
 
 func TestRestartCausesNameWhatMakesAPodOutdated(t *testing.T) {
@@ -32,7 +33,7 @@ func TestRestartCausesNameWhatMakesAPodOutdated(t *testing.T) {
 		{voter, func(s *spec) { s.Defaults = &hwv1alpha1.Defaults{Flush: new(hwv1alpha1.FlushAlways)} }, nil},
 		{voter, func(s *spec) { s.RestartedAt = new(metav1.NewTime(time.Unix(1e9, 0))) }, []string{"spec.restartedAt"}},
 	} {
-		before, after := &hwv1alpha1.ReplicaSet{}, &hwv1alpha1.ReplicaSet{}
+		before, after := &resolved.ReplicaSet{}, &resolved.ReplicaSet{}
 		test.edit(&after.Spec)
 		pod, err := Pod(before, test.node, Identity{}, "image")
 		if err != nil {

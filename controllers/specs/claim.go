@@ -9,6 +9,7 @@ import (
 	"k8s.io/utils/ptr"
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
+	"github.com/highwater-io/highwater/controllers/resolved"
 	"github.com/highwater-io/highwater/pkg/ident"
 )
 
@@ -34,7 +35,7 @@ type Identity struct {
 
 // Claim builds a node's PersistentVolumeClaim. It carries the node's identity, and the metadata of
 // BindClaim. firstVoters is of how many first voters a voter is one; 0 when it joins.
-func Claim(rs *hwv1alpha1.ReplicaSet, node Node, clusterID, directoryID ident.UUID, firstVoters int32) *corev1.PersistentVolumeClaim {
+func Claim(rs *resolved.ReplicaSet, node Node, clusterID, directoryID ident.UUID, firstVoters int32) *corev1.PersistentVolumeClaim {
 	claim := &corev1.PersistentVolumeClaim{
 		ObjectMeta: metav1.ObjectMeta{
 			Name:      ClaimName(rs, node.ID),
@@ -61,7 +62,7 @@ func Claim(rs *hwv1alpha1.ReplicaSet, node Node, clusterID, directoryID ident.UU
 	return claim
 }
 
-func claimSpec(rs *hwv1alpha1.ReplicaSet, node Node) corev1.PersistentVolumeClaimSpec {
+func claimSpec(rs *resolved.ReplicaSet, node Node) corev1.PersistentVolumeClaimSpec {
 	return corev1.PersistentVolumeClaimSpec{
 		AccessModes:      []corev1.PersistentVolumeAccessMode{corev1.ReadWriteOnce},
 		StorageClassName: claimClass(rs, node),
@@ -70,7 +71,7 @@ func claimSpec(rs *hwv1alpha1.ReplicaSet, node Node) corev1.PersistentVolumeClai
 }
 
 // DescribeVolume names the size and the storage class that the spec requests for a node.
-func DescribeVolume(rs *hwv1alpha1.ReplicaSet, node Node) string {
+func DescribeVolume(rs *resolved.ReplicaSet, node Node) string {
 	size := ClaimSize(rs, node)
 	if class := claimClass(rs, node); class != nil {
 		return size.String() + " in storage class " + *class
@@ -79,7 +80,7 @@ func DescribeVolume(rs *hwv1alpha1.ReplicaSet, node Node) string {
 }
 
 // claimClass returns nil for the default StorageClass.
-func claimClass(rs *hwv1alpha1.ReplicaSet, node Node) *string {
+func claimClass(rs *resolved.ReplicaSet, node Node) *string {
 	if own := rs.Spec.Quorum.Storage; node.Role == hwv1alpha1.RoleVoter && own != nil && own.StorageClassName != nil {
 		return own.StorageClassName
 	}
@@ -87,7 +88,7 @@ func claimClass(rs *hwv1alpha1.ReplicaSet, node Node) *string {
 }
 
 // ClaimHasClass reports whether a node's PVC has the StorageClass that the spec selects.
-func ClaimHasClass(rs *hwv1alpha1.ReplicaSet, node Node, claim *corev1.PersistentVolumeClaim) bool {
+func ClaimHasClass(rs *resolved.ReplicaSet, node Node, claim *corev1.PersistentVolumeClaim) bool {
 	if class := claimClass(rs, node); class != nil {
 		return ptr.Equal(class, claim.Spec.StorageClassName)
 	}
@@ -95,7 +96,7 @@ func ClaimHasClass(rs *hwv1alpha1.ReplicaSet, node Node, claim *corev1.Persisten
 }
 
 // ClaimSize is how large the spec wants a node's volume.
-func ClaimSize(rs *hwv1alpha1.ReplicaSet, node Node) resource.Quantity {
+func ClaimSize(rs *resolved.ReplicaSet, node Node) resource.Quantity {
 	switch {
 	case node.Role != hwv1alpha1.RoleVoter:
 		return rs.Spec.Storage.Size
@@ -116,22 +117,22 @@ func ClaimCapacity(claim *corev1.PersistentVolumeClaim) resource.Quantity {
 }
 
 // ClaimMismatches reports whether only a new PVC can give the node the storage class and size of the spec.
-func ClaimMismatches(rs *hwv1alpha1.ReplicaSet, node Node, claim *corev1.PersistentVolumeClaim) bool {
+func ClaimMismatches(rs *resolved.ReplicaSet, node Node, claim *corev1.PersistentVolumeClaim) bool {
 	wanted := ClaimSize(rs, node)
 	return wanted.Cmp(ClaimCapacity(claim)) < 0 || !ClaimHasClass(rs, node, claim)
 }
 
 // ClaimIdentity reads what Claim wrote. It is false for a claim that is not of this ReplicaSet, or whose identity
 // can't be read.
-func ClaimIdentity(rs *hwv1alpha1.ReplicaSet, claim *corev1.PersistentVolumeClaim) (Identity, bool) {
-	if claim.Labels[LabelReplicaSetUID] != string(rs.UID) {
+func ClaimIdentity(rs metav1.Object, claim *corev1.PersistentVolumeClaim) (Identity, bool) {
+	if claim.Labels[LabelReplicaSetUID] != string(rs.GetUID()) {
 		return Identity{}, false
 	}
 	return RetainedClaimIdentity(rs, claim)
 }
 
 // RetainedClaimIdentity is like ClaimIdentity, but also accepts a PVC of an earlier ReplicaSet with the same name.
-func RetainedClaimIdentity(rs *hwv1alpha1.ReplicaSet, claim *corev1.PersistentVolumeClaim) (Identity, bool) {
+func RetainedClaimIdentity(rs metav1.Object, claim *corev1.PersistentVolumeClaim) (Identity, bool) {
 	id, err := strconv.ParseInt(claim.Labels[LabelNodeID], 10, 32)
 	if err != nil || claim.Name != ClaimName(rs, int32(id)) {
 		return Identity{}, false

@@ -11,6 +11,7 @@ import (
 	"k8s.io/apimachinery/pkg/util/validation"
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
+	"github.com/highwater-io/highwater/controllers/resolved"
 )
 
 // These annotations list the keys that came from spec.storage.metadata, so that those of other writers are never removed.
@@ -23,7 +24,7 @@ const (
 var reservedPrefixes = []string{labelPrefix, "pv.kubernetes.io/", "volume.kubernetes.io/", "volume.beta.kubernetes.io/"}
 
 // SetClaimMetadata applies spec.storage.metadata to a PVC, and removes the keys that an earlier spec has set.
-func SetClaimMetadata(rs *hwv1alpha1.ReplicaSet, meta *metav1.ObjectMeta) {
+func SetClaimMetadata(rs *resolved.ReplicaSet, meta *metav1.ObjectMeta) {
 	custom := cmp.Or(rs.Spec.Storage.Metadata, &hwv1alpha1.VolumeMetadata{})
 	meta.Labels, meta.Annotations = stringMap(meta.Labels), stringMap(meta.Annotations)
 	apply := func(target, wanted map[string]string, record string) {
@@ -43,7 +44,7 @@ func SetClaimMetadata(rs *hwv1alpha1.ReplicaSet, meta *metav1.ObjectMeta) {
 }
 
 // SkippedClaimMetadata describes each key of spec.storage.metadata that SetClaimMetadata leaves out.
-func SkippedClaimMetadata(rs *hwv1alpha1.ReplicaSet) (messages []string) {
+func SkippedClaimMetadata(rs *resolved.ReplicaSet) (messages []string) {
 	custom := cmp.Or(rs.Spec.Storage.Metadata, &hwv1alpha1.VolumeMetadata{})
 	check := func(field string, entries map[string]string) {
 		for _, key := range slices.Sorted(maps.Keys(entries)) {
@@ -57,7 +58,7 @@ func SkippedClaimMetadata(rs *hwv1alpha1.ReplicaSet) (messages []string) {
 	return messages
 }
 
-func keyProblem(rs *hwv1alpha1.ReplicaSet, key string) string {
+func keyProblem(rs *resolved.ReplicaSet, key string) string {
 	_, isOwn := nodeLabels(rs, Node{})[key]
 	switch {
 	case isOwn || slices.ContainsFunc(reservedPrefixes, func(prefix string) bool { return strings.HasPrefix(key, prefix) }):

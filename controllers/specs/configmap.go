@@ -9,6 +9,7 @@ import (
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
 	"github.com/highwater-io/highwater/controllers/clusterconfig"
+	"github.com/highwater-io/highwater/controllers/resolved"
 	"github.com/highwater-io/highwater/pkg/ident"
 	"github.com/highwater-io/highwater/pkg/nodeapi"
 )
@@ -45,7 +46,7 @@ func KeepSettings(wanted, existing *corev1.ConfigMap) {
 
 // ConfigMap builds the file that all nodes share. voters are the identities of the nodes that vote, in the order of
 // their ids.
-func ConfigMap(rs *hwv1alpha1.ReplicaSet, clusterID ident.UUID, voters []Identity) (*corev1.ConfigMap, error) {
+func ConfigMap(rs *resolved.ReplicaSet, clusterID ident.UUID, voters []Identity) (*corev1.ConfigMap, error) {
 	content := nodeConfig{
 		ClusterID: clusterID,
 		// The min ISR and the replication factor are always written, because a node's own defaults can be lower.
@@ -84,11 +85,11 @@ func ConfigMap(rs *hwv1alpha1.ReplicaSet, clusterID ident.UUID, voters []Identit
 }
 
 // ReplicationFactor is that of topics that clients create without specifying one.
-func ReplicationFactor(rs *hwv1alpha1.ReplicaSet) int32 {
+func ReplicationFactor(rs *resolved.ReplicaSet) int32 {
 	return ptr.Deref(clusterconfig.Defaults(&rs.Spec).ReplicationFactor, min(3, rs.Spec.Replicas))
 }
 
-func (n *nodeDefaults) setTopicCreation(rs *hwv1alpha1.ReplicaSet) {
+func (n *nodeDefaults) setTopicCreation(rs *resolved.ReplicaSet) {
 	d := clusterconfig.Defaults(&rs.Spec)
 	n.AutoCreateTopics = d.AutoCreateTopics
 	if d.Partitions != nil {
@@ -119,17 +120,17 @@ func snapshots(s *hwv1alpha1.SnapshotsSpec) *nodeSnapshots {
 }
 
 // ReplicaLagTimeMax is the effective default of the set.
-func ReplicaLagTimeMax(rs *hwv1alpha1.ReplicaSet) string {
+func ReplicaLagTimeMax(rs *resolved.ReplicaSet) string {
 	return string(ptr.Deref(clusterconfig.Defaults(&rs.Spec).ReplicaLagTimeMax, "30s"))
 }
 
 // MinInSyncReplicas is the effective default of the set.
-func MinInSyncReplicas(rs *hwv1alpha1.ReplicaSet) int32 {
+func MinInSyncReplicas(rs *resolved.ReplicaSet) int32 {
 	return ptr.Deref(clusterconfig.Defaults(&rs.Spec).MinInSyncReplicas, nodeapi.DefaultMinInSyncReplicas)
 }
 
 // Flush is the effective default of the set.
-func Flush(rs *hwv1alpha1.ReplicaSet) hwv1alpha1.FlushPolicy {
+func Flush(rs *resolved.ReplicaSet) hwv1alpha1.FlushPolicy {
 	if d := rs.Spec.Defaults; d != nil && d.Flush != nil {
 		return *d.Flush
 	}

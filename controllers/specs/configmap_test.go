@@ -5,7 +5,7 @@ import (
 
 	"sigs.k8s.io/yaml"
 
-	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
+	"github.com/highwater-io/highwater/controllers/resolved"
 	"github.com/highwater-io/highwater/pkg/ident"
 )
 
@@ -21,7 +21,7 @@ func TestTopicCreationDefaultsFitTheReplicaSet(t *testing.T) {
 		"{replicas: 5, defaults: {autoCreateTopics: true, replicationFactor: 2}}": {AutoCreateTopics: true, ReplicationFactor: 2},
 		"{replicas: 5, defaults: {partitions: 6, replicationFactor: 4}}":          {Partitions: 6, ReplicationFactor: 4},
 	} {
-		var rs hwv1alpha1.ReplicaSet
+		var rs resolved.ReplicaSet
 		if err := yaml.UnmarshalStrict([]byte(spec), &rs.Spec); err != nil {
 			t.Fatal(err)
 		}

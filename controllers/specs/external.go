@@ -10,8 +10,10 @@ import (
 	"strings"
 
 	corev1 "k8s.io/api/core/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
+	"github.com/highwater-io/highwater/controllers/resolved"
 )
 
 // Labels of the Services of an external listener. A broker's Service also has LabelNodeID.
@@ -30,11 +32,11 @@ const routedPort = 443
 
 // ExternalServiceName is the name of a broker's Service for an external listener, or of its Bootstrap Service. It has the
 // port rather than the listener's name: that fits into 63 characters, and a renamed listener keeps its load balancers.
-func ExternalServiceName(rs *hwv1alpha1.ReplicaSet, port, id int32) string {
+func ExternalServiceName(rs metav1.Object, port, id int32) string {
 	if id == Bootstrap {
-		return fmt.Sprintf("%s-%d", rs.Name, port)
+		return fmt.Sprintf("%s-%d", rs.GetName(), port)
 	}
-	return fmt.Sprintf("%s-%d-%d", rs.Name, port, id)
+	return fmt.Sprintf("%s-%d-%d", rs.GetName(), port, id)
 }
 
 // overrideOf merges the listener's settings for all Services with those for one.
@@ -83,7 +85,7 @@ func serviceType(l hwv1alpha1.Listener) corev1.ServiceType {
 }
 
 // ExternalService builds a broker's Service for an external listener, or its Bootstrap Service.
-func ExternalService(rs *hwv1alpha1.ReplicaSet, l hwv1alpha1.Listener, id int32) *corev1.Service {
+func ExternalService(rs *resolved.ReplicaSet, l hwv1alpha1.Listener, id int32) *corev1.Service {
 	shared, own := cmp.Or(l.Service, &hwv1alpha1.ListenerService{}), overrideOf(l, id)
 	service := &corev1.Service{ObjectMeta: ChildMeta(rs, ExternalServiceName(rs, l.Port, id)), Spec: corev1.ServiceSpec{
 		Type:                          serviceType(l),
@@ -129,7 +131,7 @@ func ExternalService(rs *hwv1alpha1.ReplicaSet, l hwv1alpha1.Listener, id int32)
 }
 
 // ExternalServiceOf returns the port and broker ID of a Service that ExternalService built.
-func ExternalServiceOf(rs *hwv1alpha1.ReplicaSet, service *corev1.Service) (port, id int32, ok bool) {
+func ExternalServiceOf(rs metav1.Object, service *corev1.Service) (port, id int32, ok bool) {
 	// A label that fails to parse does not match the name.
 	p, _ := strconv.ParseInt(service.Labels[LabelListenerPort], 10, 32)
 	i, _ := strconv.ParseInt(cmp.Or(service.Labels[LabelNodeID], strconv.Itoa(int(Bootstrap))), 10, 32)
@@ -186,6 +188,6 @@ func NodeAddress(l hwv1alpha1.Listener, addresses []corev1.NodeAddress) string {
 }
 
 // ListenerBootstrapAddress is where clients in the Kubernetes cluster connect to an Internal listener.
-func ListenerBootstrapAddress(rs *hwv1alpha1.ReplicaSet, port int32) string {
-	return JoinAddress(fmt.Sprintf("%s.%s.svc", BootstrapServiceName(rs), rs.Namespace), port)
+func ListenerBootstrapAddress(rs metav1.Object, port int32) string {
+	return JoinAddress(fmt.Sprintf("%s.%s.svc", BootstrapServiceName(rs), rs.GetNamespace()), port)
 }

@@ -4,12 +4,12 @@ import (
 	"fmt"
 	"strings"
 
-	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
+	"github.com/highwater-io/highwater/controllers/resolved"
 )
 
 // SpecField maps a field path in a validation error of the node's pod to the ReplicaSet field that it comes from. It
 // returns "" for a field that the spec does not set.
-func SpecField(rs *hwv1alpha1.ReplicaSet, node Node, podField string) string {
+func SpecField(rs *resolved.ReplicaSet, node Node, podField string) string {
 	p, own := podSettings(rs, node), hasOwnScheduling(rs, node)
 	_, resources := specifiedResources(rs, node)
 	preferred := 0

@@ -10,6 +10,7 @@ import (
 	corev1 "k8s.io/api/core/v1"
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
+	"github.com/highwater-io/highwater/controllers/resolved"
 	"github.com/highwater-io/highwater/pkg/nodeapi"
 )
 
@@ -113,7 +114,7 @@ func parseListenerFlag(flag string) ServedListener {
 
 // customListeners returns the listeners of a new pod, ordered by port. It returns nil for a voter and for the default
 // listener, whatever its name, so that spelling out the default restarts nothing.
-func customListeners(rs *hwv1alpha1.ReplicaSet, node Node) []ServedListener {
+func customListeners(rs *resolved.ReplicaSet, node Node) []ServedListener {
 	var served []ServedListener
 	for _, l := range rs.EffectiveListeners() {
 		served = append(served, Served(l))
@@ -145,7 +146,7 @@ var saslMechanisms = map[hwv1alpha1.AuthenticationMethod]string{
 
 // listenerFlags returns a broker's flags for its client listeners. An image that does not know --client-listener fails
 // instead of serving clients without protection.
-func listenerFlags(rs *hwv1alpha1.ReplicaSet, node Node) []string {
+func listenerFlags(rs *resolved.ReplicaSet, node Node) []string {
 	served := customListeners(rs, node)
 	if served == nil {
 		return []string{
@@ -180,7 +181,7 @@ func listenerFlags(rs *hwv1alpha1.ReplicaSet, node Node) []string {
 }
 
 // listenerPorts returns the ports of the spec's listeners and the further ones, in ascending order.
-func listenerPorts(rs *hwv1alpha1.ReplicaSet, further ...int32) []int32 {
+func listenerPorts(rs *resolved.ReplicaSet, further ...int32) []int32 {
 	ports := slices.Clone(further)
 	for _, l := range rs.EffectiveListeners() {
 		ports = append(ports, l.Port)
@@ -189,7 +190,7 @@ func listenerPorts(rs *hwv1alpha1.ReplicaSet, further ...int32) []int32 {
 	return slices.Compact(ports)
 }
 
-func listenerContainerPorts(rs *hwv1alpha1.ReplicaSet) (ports []corev1.ContainerPort) {
+func listenerContainerPorts(rs *resolved.ReplicaSet) (ports []corev1.ContainerPort) {
 	for _, port := range listenerPorts(rs) {
 		ports = append(ports, corev1.ContainerPort{Name: ListenerPortName(port), ContainerPort: PodPort(port), Protocol: corev1.ProtocolTCP})
 	}
@@ -197,7 +198,7 @@ func listenerContainerPorts(rs *hwv1alpha1.ReplicaSet) (ports []corev1.Container
 }
 
 // advertisedFiles passes the addresses of external listeners to a broker.
-func advertisedFiles(rs *hwv1alpha1.ReplicaSet, node Node) (files []corev1.DownwardAPIVolumeFile) {
+func advertisedFiles(rs *resolved.ReplicaSet, node Node) (files []corev1.DownwardAPIVolumeFile) {
 	for _, l := range customListeners(rs, node) {
 		if l.External {
 			files = append(files, annotationFile(advertisedFile(l.Port), AdvertisedAnnotation(l.Port)))

@@ -2,8 +2,9 @@ package specs
 
 import (
 	corev1 "k8s.io/api/core/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
-	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
+	"github.com/highwater-io/highwater/controllers/resolved"
 )
 
 const (
@@ -13,14 +14,14 @@ const (
 )
 
 // MirrorsSecret builds the Secret with the sources of a ReplicaSet's Mirrors.
-func MirrorsSecret(rs *hwv1alpha1.ReplicaSet, file []byte) *corev1.Secret {
+func MirrorsSecret(rs *resolved.ReplicaSet, file []byte) *corev1.Secret {
 	return &corev1.Secret{ObjectMeta: ChildMeta(rs, mirrorsSecretName(rs)), Data: map[string][]byte{MirrorsKey: file}}
 }
 
-func mirrorsSecretName(rs *hwv1alpha1.ReplicaSet) string { return rs.Name + "-mirrors" }
+func mirrorsSecretName(rs metav1.Object) string { return rs.GetName() + "-mirrors" }
 
 // addMirrors mounts that Secret in every broker, whether or not it exists, so that the first Mirror restarts nothing.
-func addMirrors(rs *hwv1alpha1.ReplicaSet, node Node, spec *corev1.PodSpec) {
+func addMirrors(rs *resolved.ReplicaSet, node Node, spec *corev1.PodSpec) {
 	if !node.Role.HoldsData() {
 		return
 	}

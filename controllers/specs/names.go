@@ -5,7 +5,10 @@ import (
 	"slices"
 	"strconv"
 
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
+	"github.com/highwater-io/highwater/controllers/resolved"
 )
 
 // Labels of what belongs to a ReplicaSet.
@@ -81,7 +84,7 @@ type Node struct {
 
 // Nodes returns the nodes that the spec wants, in the order of their ids. In Combined mode, the roles are those of a new
 // cluster: the operator chooses later voters by their racks, and status.nodes has the result.
-func Nodes(rs *hwv1alpha1.ReplicaSet) []Node {
+func Nodes(rs *resolved.ReplicaSet) []Node {
 	var nodes []Node
 	combined := rs.Spec.Quorum.Mode == hwv1alpha1.QuorumCombined
 	for i, id := range rs.Spec.BrokerIDs() {
@@ -100,7 +103,7 @@ func Nodes(rs *hwv1alpha1.ReplicaSet) []Node {
 }
 
 // RoleOf returns the role that a node of this id has in Nodes, also when the spec no longer wants it.
-func RoleOf(rs *hwv1alpha1.ReplicaSet, id int32) hwv1alpha1.NodeRole {
+func RoleOf(rs *resolved.ReplicaSet, id int32) hwv1alpha1.NodeRole {
 	switch {
 	case id >= FirstVoterID:
 		return hwv1alpha1.RoleVoter
@@ -112,34 +115,34 @@ func RoleOf(rs *hwv1alpha1.ReplicaSet, id int32) hwv1alpha1.NodeRole {
 }
 
 // PodName is the name of a node's pod.
-func PodName(rs *hwv1alpha1.ReplicaSet, id int32) string { return fmt.Sprintf("%s-%d", rs.Name, id) }
+func PodName(rs metav1.Object, id int32) string { return fmt.Sprintf("%s-%d", rs.GetName(), id) }
 
 // ClaimName is the name of a node's PersistentVolumeClaim.
-func ClaimName(rs *hwv1alpha1.ReplicaSet, id int32) string {
-	return fmt.Sprintf("data-%s-%d", rs.Name, id)
+func ClaimName(rs metav1.Object, id int32) string {
+	return fmt.Sprintf("data-%s-%d", rs.GetName(), id)
 }
 
 // NodesServiceName is the name of the headless Service that gives each pod its DNS name.
-func NodesServiceName(rs *hwv1alpha1.ReplicaSet) string { return rs.Name + "-nodes" }
+func NodesServiceName(rs metav1.Object) string { return rs.GetName() + "-nodes" }
 
 // BootstrapServiceName is the name of the Service that clients connect to first.
-func BootstrapServiceName(rs *hwv1alpha1.ReplicaSet) string { return rs.Name + "-bootstrap" }
+func BootstrapServiceName(rs metav1.Object) string { return rs.GetName() + "-bootstrap" }
 
 // ConfigMapName is the name of the ConfigMap that all nodes share.
-func ConfigMapName(rs *hwv1alpha1.ReplicaSet) string { return rs.Name + "-nodes" }
+func ConfigMapName(rs metav1.Object) string { return rs.GetName() + "-nodes" }
 
 // BudgetName is the name of the PodDisruptionBudget.
-func BudgetName(rs *hwv1alpha1.ReplicaSet) string { return rs.Name + "-nodes" }
+func BudgetName(rs metav1.Object) string { return rs.GetName() + "-nodes" }
 
 // Host is the DNS name of a node's pod. It stays when the pod's address changes, which is why it may stand in the
 // metadata log.
-func Host(rs *hwv1alpha1.ReplicaSet, id int32) string {
-	return fmt.Sprintf("%s.%s.%s.svc", PodName(rs, id), NodesServiceName(rs), rs.Namespace)
+func Host(rs metav1.Object, id int32) string {
+	return fmt.Sprintf("%s.%s.%s.svc", PodName(rs, id), NodesServiceName(rs), rs.GetNamespace())
 }
 
 // BootstrapAddress is where clients of the same Kubernetes cluster connect.
-func BootstrapAddress(rs *hwv1alpha1.ReplicaSet) string {
-	return fmt.Sprintf("%s.%s.svc:%d", BootstrapServiceName(rs), rs.Namespace, PortExternal)
+func BootstrapAddress(rs metav1.Object) string {
+	return fmt.Sprintf("%s.%s.svc:%d", BootstrapServiceName(rs), rs.GetNamespace(), PortExternal)
 }
 
 // component is the role as it stands in labels.
@@ -155,17 +158,17 @@ func component(role hwv1alpha1.NodeRole) string {
 }
 
 // setLabels are on every object of a ReplicaSet.
-func setLabels(rs *hwv1alpha1.ReplicaSet) map[string]string {
+func setLabels(rs metav1.Object) map[string]string {
 	return map[string]string{
 		"app.kubernetes.io/name":     "highwater",
-		"app.kubernetes.io/instance": rs.Name,
+		"app.kubernetes.io/instance": rs.GetName(),
 		labelManagedBy:               ManagedBy,
-		LabelReplicaSet:              rs.Name,
+		LabelReplicaSet:              rs.GetName(),
 	}
 }
 
 // nodeLabels are on the pod and the claim of a node.
-func nodeLabels(rs *hwv1alpha1.ReplicaSet, node Node) map[string]string {
+func nodeLabels(rs metav1.Object, node Node) map[string]string {
 	labels := setLabels(rs)
 	labels[labelComponent] = component(node.Role)
 	labels[LabelNodeID] = strconv.Itoa(int(node.ID))
@@ -174,11 +177,11 @@ func nodeLabels(rs *hwv1alpha1.ReplicaSet, node Node) map[string]string {
 }
 
 // AllNodesSelector finds the pods of every node.
-func AllNodesSelector(rs *hwv1alpha1.ReplicaSet) map[string]string {
-	return map[string]string{"app.kubernetes.io/name": "highwater", LabelReplicaSet: rs.Name}
+func AllNodesSelector(rs metav1.Object) map[string]string {
+	return map[string]string{"app.kubernetes.io/name": "highwater", LabelReplicaSet: rs.GetName()}
 }
 
 // DataNodesSelector finds the data nodes' pods; it is the selector of the scale subresource.
-func DataNodesSelector(rs *hwv1alpha1.ReplicaSet) string {
-	return fmt.Sprintf("%s=%s,%s in (data,combined)", LabelReplicaSet, rs.Name, LabelRole)
+func DataNodesSelector(rs metav1.Object) string {
+	return fmt.Sprintf("%s=%s,%s in (data,combined)", LabelReplicaSet, rs.GetName(), LabelRole)
 }

@@ -11,6 +11,7 @@ import (
 	"k8s.io/apimachinery/pkg/util/intstr"
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
+	"github.com/highwater-io/highwater/controllers/resolved"
 )
 
 // portMeshTunnel receives the connections to all ports of a pod in Istio's ambient mode (HBONE). A source that may use
@@ -24,11 +25,11 @@ type OperatorPods struct {
 }
 
 // NetworkPolicyName is the name of the nodes' NetworkPolicy.
-func NetworkPolicyName(rs *hwv1alpha1.ReplicaSet) string { return rs.Name + "-nodes" }
+func NetworkPolicyName(rs metav1.Object) string { return rs.GetName() + "-nodes" }
 
 // NetworkPolicy builds the policy of a ReplicaSet with spec.networkPolicy. operator is nil if it runs outside the
 // Kubernetes cluster.
-func NetworkPolicy(rs *hwv1alpha1.ReplicaSet, operator *OperatorPods) (*networkingv1.NetworkPolicy, error) {
+func NetworkPolicy(rs *resolved.ReplicaSet, operator *OperatorPods) (*networkingv1.NetworkPolicy, error) {
 	nodes := metav1.LabelSelector{MatchLabels: AllNodesSelector(rs)}
 	trusted := []networkingv1.NetworkPolicyPeer{{PodSelector: &nodes}}
 	if operator != nil {

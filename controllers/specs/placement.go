@@ -9,6 +9,7 @@ import (
 	"k8s.io/utils/ptr"
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
+	"github.com/highwater-io/highwater/controllers/resolved"
 )
 
 // Weights of the default anti-affinity. The scheduler normalizes the sum, so only their ratio matters: in Combined mode,
@@ -19,7 +20,7 @@ const (
 )
 
 // peers selects the pods among which a node is spread: all brokers, or the dedicated voters.
-func peers(rs *hwv1alpha1.ReplicaSet, node Node) *metav1.LabelSelector {
+func peers(rs *resolved.ReplicaSet, node Node) *metav1.LabelSelector {
 	if !node.Role.HoldsData() {
 		return sameRole(rs, node)
 	}
@@ -28,7 +29,7 @@ func peers(rs *hwv1alpha1.ReplicaSet, node Node) *metav1.LabelSelector {
 	return &metav1.LabelSelector{MatchLabels: labels}
 }
 
-func sameRole(rs *hwv1alpha1.ReplicaSet, node Node) *metav1.LabelSelector {
+func sameRole(rs *resolved.ReplicaSet, node Node) *metav1.LabelSelector {
 	labels := AllNodesSelector(rs)
 	labels[LabelRole] = component(node.Role)
 	return &metav1.LabelSelector{MatchLabels: labels}
@@ -39,7 +40,7 @@ func spreadsOver(p hwv1alpha1.PodsSpec, key string) bool {
 }
 
 // topologySpread returns the constraints of the spec, followed by the default one for hosts.
-func topologySpread(rs *hwv1alpha1.ReplicaSet, node Node) []corev1.TopologySpreadConstraint {
+func topologySpread(rs *resolved.ReplicaSet, node Node) []corev1.TopologySpreadConstraint {
 	p := podSettings(rs, node)
 	if !spreadsOver(p, corev1.LabelHostname) {
 		p.TopologySpread = append(p.TopologySpread, hwv1alpha1.TopologySpread{TopologyKey: corev1.LabelHostname})
@@ -59,7 +60,7 @@ func topologySpread(rs *hwv1alpha1.ReplicaSet, node Node) []corev1.TopologySprea
 // affinity returns the affinity of the spec, followed by the default terms for zones and racks. Those are not spread
 // constraints because the scheduler skips a Node that lacks the key of any constraint, which would turn off host
 // spreading in a cluster without zones. An anti-affinity term has no effect on a Node without its key.
-func affinity(rs *hwv1alpha1.ReplicaSet, node Node) (*corev1.Affinity, error) {
+func affinity(rs *resolved.ReplicaSet, node Node) (*corev1.Affinity, error) {
 	p := podSettings(rs, node)
 	a, err := convert[corev1.Affinity](p.Affinity)
 	if err != nil {

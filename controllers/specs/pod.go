@@ -7,8 +7,10 @@ import (
 	"slices"
 
 	corev1 "k8s.io/api/core/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
+	"github.com/highwater-io/highwater/controllers/resolved"
 	"github.com/highwater-io/highwater/pkg/release"
 )
 
@@ -45,13 +47,13 @@ type Defaults struct {
 }
 
 // Pod is Defaults.Pod with defaultImage as the only setting.
-func Pod(rs *hwv1alpha1.ReplicaSet, node Node, identity Identity, defaultImage string) (*corev1.Pod, error) {
+func Pod(rs *resolved.ReplicaSet, node Node, identity Identity, defaultImage string) (*corev1.Pod, error) {
 	return Defaults{Image: defaultImage}.Pod(rs, node, identity)
 }
 
 // Pod builds a node's pod for the volume with the given identity. The pod may format the volume only if the cluster has
 // not seen it yet, and only with its own directory id.
-func (d Defaults) Pod(rs *hwv1alpha1.ReplicaSet, node Node, identity Identity) (*corev1.Pod, error) {
+func (d Defaults) Pod(rs *resolved.ReplicaSet, node Node, identity Identity) (*corev1.Pod, error) {
 	p := podSettings(rs, node)
 	pod := &corev1.Pod{ObjectMeta: ChildMeta(rs, PodName(rs, node.ID))}
 	pod.Labels, pod.Annotations = stringMap(p.Labels), stringMap(p.Annotations)
@@ -84,7 +86,7 @@ func (d Defaults) Pod(rs *hwv1alpha1.ReplicaSet, node Node, identity Identity) (
 }
 
 // podSettings returns a copy of spec.pods, with spec.quorum.scheduling for a dedicated voter.
-func podSettings(rs *hwv1alpha1.ReplicaSet, node Node) hwv1alpha1.PodsSpec {
+func podSettings(rs *resolved.ReplicaSet, node Node) hwv1alpha1.PodsSpec {
 	p := *cmp.Or(rs.Spec.Pods.DeepCopy(), &hwv1alpha1.PodsSpec{})
 	if hasOwnScheduling(rs, node) {
 		own := rs.Spec.Quorum.Scheduling.DeepCopy()
@@ -94,7 +96,7 @@ func podSettings(rs *hwv1alpha1.ReplicaSet, node Node) hwv1alpha1.PodsSpec {
 	return p
 }
 
-func hasOwnScheduling(rs *hwv1alpha1.ReplicaSet, node Node) bool {
+func hasOwnScheduling(rs *resolved.ReplicaSet, node Node) bool {
 	return node.Role == hwv1alpha1.RoleVoter && rs.Spec.Quorum.Scheduling != nil
 }
 
@@ -106,14 +108,14 @@ func podsField(ownScheduling bool, name string) string {
 	return "spec.pods." + name
 }
 
-func rackKey(rs *hwv1alpha1.ReplicaSet) string {
+func rackKey(rs *resolved.ReplicaSet) string {
 	if rs.Spec.Rack == nil {
 		return ""
 	}
 	return rs.Spec.Rack.TopologyKey
 }
 
-func hasRack(rs *hwv1alpha1.ReplicaSet, node Node) bool {
+func hasRack(rs *resolved.ReplicaSet, node Node) bool {
 	return rs.Spec.Rack != nil && node.Role.HoldsData()
 }
 
@@ -125,16 +127,16 @@ func stringMap[T ~string](from map[string]T) map[string]string {
 	return to
 }
 
-func operatorLabels(rs *hwv1alpha1.ReplicaSet, node Node) map[string]string {
+func operatorLabels(rs metav1.Object, node Node) map[string]string {
 	labels := nodeLabels(rs, node)
-	labels[LabelReplicaSetUID] = string(rs.UID)
+	labels[LabelReplicaSetUID] = string(rs.GetUID())
 	if node.Role.HoldsData() {
 		labels[LabelServes] = "clients"
 	}
 	return labels
 }
 
-func (d Defaults) podSpec(rs *hwv1alpha1.ReplicaSet, node Node, identity Identity) (corev1.PodSpec, error) {
+func (d Defaults) podSpec(rs *resolved.ReplicaSet, node Node, identity Identity) (corev1.PodSpec, error) {
 	p := podSettings(rs, node)
 	c, err := d.container(rs, node, identity)
 	if err != nil {
@@ -169,7 +171,7 @@ func (d Defaults) podSpec(rs *hwv1alpha1.ReplicaSet, node Node, identity Identit
 	return spec, err
 }
 
-func (d Defaults) container(rs *hwv1alpha1.ReplicaSet, node Node, identity Identity) (corev1.Container, error) {
+func (d Defaults) container(rs *resolved.ReplicaSet, node Node, identity Identity) (corev1.Container, error) {
 	p := podSettings(rs, node)
 	env, err := convert[[]corev1.EnvVar](p.Env)
 	if err != nil {
@@ -202,7 +204,7 @@ func (d Defaults) container(rs *hwv1alpha1.ReplicaSet, node Node, identity Ident
 }
 
 // flags of highwater-node run. A node has only the listeners that its role needs.
-func flags(rs *hwv1alpha1.ReplicaSet, node Node, identity Identity) []string {
+func flags(rs *resolved.ReplicaSet, node Node, identity Identity) []string {
 	roles := map[hwv1alpha1.NodeRole]string{
 		hwv1alpha1.RoleData: "data", hwv1alpha1.RoleVoter: "voter", hwv1alpha1.RoleCombined: "voter,data",
 	}[node.Role]
@@ -240,7 +242,7 @@ func flags(rs *hwv1alpha1.ReplicaSet, node Node, identity Identity) []string {
 // formatFlag makes an older release exit with ExitBadFlags before it opens the volume.
 func formatFlag(version release.Version) string { return fmt.Sprintf("--format-version=%d", version) }
 
-func containerPorts(rs *hwv1alpha1.ReplicaSet, node Node) []corev1.ContainerPort {
+func containerPorts(rs *resolved.ReplicaSet, node Node) []corev1.ContainerPort {
 	ports := []corev1.ContainerPort{{Name: "http", ContainerPort: PortHTTP, Protocol: corev1.ProtocolTCP}}
 	if node.Role.Votes() {
 		ports = append(ports, corev1.ContainerPort{Name: "controller", ContainerPort: PortController, Protocol: corev1.ProtocolTCP})
@@ -252,7 +254,7 @@ func containerPorts(rs *hwv1alpha1.ReplicaSet, node Node) []corev1.ContainerPort
 	return ports
 }
 
-func volumes(rs *hwv1alpha1.ReplicaSet, node Node) []corev1.Volume {
+func volumes(rs *resolved.ReplicaSet, node Node) []corev1.Volume {
 	podInfo := []corev1.DownwardAPIVolumeFile{annotationFile(formatPermit, AnnotationFormatPermit)}
 	if hasRack(rs, node) {
 		podInfo = append(podInfo, annotationFile(rackFile, AnnotationRack))

@@ -8,7 +8,7 @@ import (
 	"k8s.io/apimachinery/pkg/api/resource"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
-	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
+	"github.com/highwater-io/highwater/controllers/resolved"
 	"github.com/highwater-io/highwater/pkg/release"
 )
 
@@ -16,14 +16,14 @@ import (
 const AnnotationProbeFor = labelPrefix + "probe-for"
 
 // VolumeProbeName is the name of both objects of VolumeProbe.
-func VolumeProbeName(rs *hwv1alpha1.ReplicaSet) string { return rs.Name + "-volume-probe" }
+func VolumeProbeName(rs metav1.Object) string { return rs.GetName() + "-volume-probe" }
 
 // ImageProbeName is the name of the pod of ImageProbe.
-func ImageProbeName(rs *hwv1alpha1.ReplicaSet) string { return rs.Name + "-image-probe" }
+func ImageProbeName(rs metav1.Object) string { return rs.GetName() + "-image-probe" }
 
 // VolumeProbe builds a PVC like the one that the node would get, and a pod that mounts it and exits. A class with
 // WaitForFirstConsumer provisions nothing without a pod.
-func (d Defaults) VolumeProbe(rs *hwv1alpha1.ReplicaSet, node Node) (*corev1.PersistentVolumeClaim, *corev1.Pod, error) {
+func (d Defaults) VolumeProbe(rs *resolved.ReplicaSet, node Node) (*corev1.PersistentVolumeClaim, *corev1.Pod, error) {
 	name, subject := VolumeProbeName(rs), DescribeVolume(rs, node)
 	claim := &corev1.PersistentVolumeClaim{ObjectMeta: probeMeta(rs, name, subject, map[string]string{}), Spec: claimSpec(rs, node)}
 	SetClaimMetadata(rs, &claim.ObjectMeta)
@@ -40,11 +40,11 @@ func (d Defaults) VolumeProbe(rs *hwv1alpha1.ReplicaSet, node Node) (*corev1.Per
 
 // ImageProbe builds a pod without volumes that exits with 0 if the spec's image supports a format version, and otherwise
 // with ExitBadFlags.
-func (d Defaults) ImageProbe(rs *hwv1alpha1.ReplicaSet, node Node, version release.Version) (*corev1.Pod, error) {
+func (d Defaults) ImageProbe(rs *resolved.ReplicaSet, node Node, version release.Version) (*corev1.Pod, error) {
 	return d.probePod(rs, node, ImageProbeName(rs), formatFlag(version), "run", formatFlag(version), "--help")
 }
 
-func probeMeta(rs *hwv1alpha1.ReplicaSet, name, subject string, annotations map[string]string) metav1.ObjectMeta {
+func probeMeta(rs *resolved.ReplicaSet, name, subject string, annotations map[string]string) metav1.ObjectMeta {
 	meta := ChildMeta(rs, name)
 	meta.Labels, meta.Annotations = map[string]string{labelManagedBy: ManagedBy}, annotations
 	meta.Annotations[AnnotationProbeFor] = fmt.Sprintf("generation %d: %s", rs.Generation, subject)
@@ -53,7 +53,7 @@ func probeMeta(rs *hwv1alpha1.ReplicaSet, name, subject string, annotations map[
 
 // probePod builds a pod that runs the node's binary once. It may run wherever the node may. It has none of the nodes'
 // labels, so that no Service, PodDisruptionBudget or anti-affinity term selects it.
-func (d Defaults) probePod(rs *hwv1alpha1.ReplicaSet, node Node, name, subject string, args ...string) (*corev1.Pod, error) {
+func (d Defaults) probePod(rs *resolved.ReplicaSet, node Node, name, subject string, args ...string) (*corev1.Pod, error) {
 	like, err := d.podSpec(rs, node, Identity{})
 	if err != nil {
 		return nil, fmt.Errorf("build pod %s: %w", name, err)

@@ -10,6 +10,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
+	"github.com/highwater-io/highwater/controllers/resolved"
 )
 
 // LabelRelay is on a RelayJob and its pod, with the name of the ReplicaSet.
@@ -26,7 +27,7 @@ const (
 // RelayJob builds the Job through whose pod a tenant's plugin reaches the brokers. Kubernetes deletes both once the relay
 // has exited for being idle, even if the plugin was killed, and with the User, whose status has the image. It sets no user
 // id, because the image has one and a platform may assign another.
-func RelayJob(rs *hwv1alpha1.ReplicaSet, u *hwv1alpha1.User) *batchv1.Job {
+func RelayJob(rs *resolved.ReplicaSet, u *hwv1alpha1.User) *batchv1.Job {
 	owner := metav1.OwnerReference{APIVersion: hwv1alpha1.GroupVersion.String(), Kind: hwv1alpha1.KindUser, Name: u.Name, UID: u.UID}
 	// A Job's name has at most 63 characters.
 	name := fmt.Sprintf("highwater-relay-%.5x", sha256.Sum256([]byte(rs.Namespace+"/"+rs.Name)))

@@ -7,10 +7,11 @@ import (
 	"k8s.io/apimachinery/pkg/api/resource"
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
+	"github.com/highwater-io/highwater/controllers/resolved"
 )
 
 // specifiedResources returns a copy of the resources that the spec sets for the node, and the field that sets them.
-func specifiedResources(rs *hwv1alpha1.ReplicaSet, node Node) (resources hwv1alpha1.Resources, field string) {
+func specifiedResources(rs *resolved.ReplicaSet, node Node) (resources hwv1alpha1.Resources, field string) {
 	if own := rs.Spec.Quorum.Resources; node.Role == hwv1alpha1.RoleVoter && own != nil && len(own.Requests)+len(own.Limits) > 0 {
 		return *own.DeepCopy(), "spec.quorum.resources"
 	}
@@ -22,7 +23,7 @@ func specifiedResources(rs *hwv1alpha1.ReplicaSet, node Node) (resources hwv1alp
 
 // defaultRequests returns small requests that keep the pod out of the BestEffort class, which is evicted first. It
 // leaves out a resource with a request or a limit: Kubernetes defaults the request to the limit.
-func defaultRequests(rs *hwv1alpha1.ReplicaSet, node Node) corev1.ResourceList {
+func defaultRequests(rs *resolved.ReplicaSet, node Node) corev1.ResourceList {
 	requests := corev1.ResourceList{corev1.ResourceCPU: resource.MustParse("50m"), corev1.ResourceMemory: resource.MustParse("128Mi")}
 	if node.Role.HoldsData() {
 		requests[corev1.ResourceMemory] = resource.MustParse("256Mi")
@@ -36,7 +37,7 @@ func defaultRequests(rs *hwv1alpha1.ReplicaSet, node Node) corev1.ResourceList {
 	return requests
 }
 
-func containerResources(rs *hwv1alpha1.ReplicaSet, node Node) corev1.ResourceRequirements {
+func containerResources(rs *resolved.ReplicaSet, node Node) corev1.ResourceRequirements {
 	specified, _ := specifiedResources(rs, node)
 	requests := defaultRequests(rs, node)
 	maps.Copy(requests, specified.Requests)
@@ -45,7 +46,7 @@ func containerResources(rs *hwv1alpha1.ReplicaSet, node Node) corev1.ResourceReq
 
 // DropDefaultRequests removes the operator's default requests from a pod that Pod built, and reports whether it had any.
 // A LimitRange can reject them, and supplies its own defaults to a pod without them.
-func DropDefaultRequests(rs *hwv1alpha1.ReplicaSet, node Node, pod *corev1.Pod) (changed bool) {
+func DropDefaultRequests(rs *resolved.ReplicaSet, node Node, pod *corev1.Pod) (changed bool) {
 	defaults := defaultRequests(rs, node)
 	for name := range defaults {
 		delete(pod.Spec.Containers[0].Resources.Requests, name)

@@ -16,6 +16,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
+	"github.com/highwater-io/highwater/controllers/resolved"
 )
 
 // revisionPrefix is part of the revisions that existing pods have.
@@ -23,7 +24,7 @@ const revisionPrefix = "v2-"
 
 // UpToDate reports whether the pod was created from the current spec and has had the requested restart. It compares
 // annotations, so neither the operator's defaults nor changes made by admission affect the result.
-func UpToDate(rs *hwv1alpha1.ReplicaSet, node Node, pod *corev1.Pod) bool {
+func UpToDate(rs *resolved.ReplicaSet, node Node, pod *corev1.Pod) bool {
 	if RestartRequested(rs, pod) || !restoreUpToDate(rs, pod) {
 		return false
 	}
@@ -32,13 +33,13 @@ func UpToDate(rs *hwv1alpha1.ReplicaSet, node Node, pod *corev1.Pod) bool {
 }
 
 // RestartRequested reports whether the pod has yet to be restarted for spec.restartedAt.
-func RestartRequested(rs *hwv1alpha1.ReplicaSet, pod *corev1.Pod) bool {
+func RestartRequested(rs *resolved.ReplicaSet, pod *corev1.Pod) bool {
 	at := restartedAt(rs)
 	return at != "" && at != pod.Annotations[AnnotationRestartedAt]
 }
 
 // Repair restores the operator's labels on a pod of rs. It keeps the role label, which describes the running process.
-func Repair(rs *hwv1alpha1.ReplicaSet, node Node, pod *corev1.Pod) (changed bool) {
+func Repair(rs *resolved.ReplicaSet, node Node, pod *corev1.Pod) (changed bool) {
 	labels := operatorLabels(rs, node)
 	maps.Copy(labels, listenerLabels(pod))
 	delete(labels, LabelRole)
@@ -52,7 +53,7 @@ func Repair(rs *hwv1alpha1.ReplicaSet, node Node, pod *corev1.Pod) (changed bool
 	return changed
 }
 
-func restartedAt(rs *hwv1alpha1.ReplicaSet) string {
+func restartedAt(rs *resolved.ReplicaSet) string {
 	if rs.Spec.RestartedAt.IsZero() {
 		return ""
 	}
@@ -76,7 +77,7 @@ type nodeSettings struct {
 	tlsSettings
 }
 
-func revision(rs *hwv1alpha1.ReplicaSet, node Node) (string, error) {
+func revision(rs *resolved.ReplicaSet, node Node) (string, error) {
 	// Maps are encoded in key order, so the order of struct fields does not matter.
 	sorted, err := convert[map[string]any](settingsOf(rs, node))
 	if err != nil {
@@ -93,7 +94,7 @@ func revision(rs *hwv1alpha1.ReplicaSet, node Node) (string, error) {
 	return revisionPrefix + hex.EncodeToString(sum[:8]), nil
 }
 
-func settingsOf(rs *hwv1alpha1.ReplicaSet, node Node) nodeSettings {
+func settingsOf(rs *resolved.ReplicaSet, node Node) nodeSettings {
 	resources, _ := specifiedResources(rs, node)
 	s := nodeSettings{
 		Role: node.Role, Image: rs.Spec.Image, Pods: canonicalPods(rs, node), RackKey: rackKey(rs), tlsSettings: tlsSettingsOf(rs),
@@ -128,7 +129,7 @@ func canonicalQuantities(list corev1.ResourceList) map[corev1.ResourceName]strin
 
 // canonicalPods returns podSettings without default values. It cannot drop every zero value: tolerationSeconds 0, an
 // empty label value and an empty selector all differ from absent ones.
-func canonicalPods(rs *hwv1alpha1.ReplicaSet, node Node) hwv1alpha1.PodsSpec {
+func canonicalPods(rs *resolved.ReplicaSet, node Node) hwv1alpha1.PodsSpec {
 	p := podSettings(rs, node)
 	dropDefault(&p.ImagePullPolicy, corev1.PullIfNotPresent)
 	dropDefault(&p.ServiceAccountName, "default")

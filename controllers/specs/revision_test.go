@@ -9,12 +9,12 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	"sigs.k8s.io/yaml"
 
-	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
+	"github.com/highwater-io/highwater/controllers/resolved"
 	"github.com/highwater-io/highwater/controllers/specs"
 )
 
 // with merges YAML fields into the spec.
-func with(t *testing.T, rs *hwv1alpha1.ReplicaSet, fields string) *hwv1alpha1.ReplicaSet {
+func with(t *testing.T, rs *resolved.ReplicaSet, fields string) *resolved.ReplicaSet {
 	t.Helper()
 	rs = rs.DeepCopy()
 	if err := yaml.UnmarshalStrict([]byte("{"+fields+"}"), &rs.Spec); err != nil {
@@ -23,15 +23,15 @@ func with(t *testing.T, rs *hwv1alpha1.ReplicaSet, fields string) *hwv1alpha1.Re
 	return rs
 }
 
-func nodeOf(rs *hwv1alpha1.ReplicaSet, id int32) specs.Node {
+func nodeOf(rs *resolved.ReplicaSet, id int32) specs.Node {
 	return specs.Node{ID: id, Role: specs.RoleOf(rs, id)}
 }
 
-func upToDate(rs *hwv1alpha1.ReplicaSet, id int32, p *corev1.Pod) bool {
+func upToDate(rs *resolved.ReplicaSet, id int32, p *corev1.Pod) bool {
 	return specs.UpToDate(rs, nodeOf(rs, id), p)
 }
 
-func repair(rs *hwv1alpha1.ReplicaSet, id int32, p *corev1.Pod) bool {
+func repair(rs *resolved.ReplicaSet, id int32, p *corev1.Pod) bool {
 	return specs.Repair(rs, nodeOf(rs, id), p)
 }
 

@@ -7,27 +7,27 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/util/intstr"
 
-	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
+	"github.com/highwater-io/highwater/controllers/resolved"
 )
 
 // NodesService builds the headless Service under which each pod has a DNS name. Pods that are not ready have one
 // too: a node becomes ready by talking to others.
-func NodesService(rs *hwv1alpha1.ReplicaSet) *corev1.Service {
+func NodesService(rs *resolved.ReplicaSet) *corev1.Service {
 	return nodesService(rs, listenerPorts(rs))
 }
 
 // BootstrapService builds the Service that clients are given. It leads to any data node that is ready.
-func BootstrapService(rs *hwv1alpha1.ReplicaSet) *corev1.Service {
+func BootstrapService(rs *resolved.ReplicaSet) *corev1.Service {
 	return bootstrapService(rs, listenerPorts(rs))
 }
 
 // SharedServices builds NodesService and BootstrapService. They keep the ports that existing pods still serve.
-func SharedServices(rs *hwv1alpha1.ReplicaSet, served []int32) []*corev1.Service {
+func SharedServices(rs *resolved.ReplicaSet, served []int32) []*corev1.Service {
 	ports := listenerPorts(rs, served...)
 	return []*corev1.Service{nodesService(rs, ports), bootstrapService(rs, ports)}
 }
 
-func nodesService(rs *hwv1alpha1.ReplicaSet, clientPorts []int32) *corev1.Service {
+func nodesService(rs *resolved.ReplicaSet, clientPorts []int32) *corev1.Service {
 	ports := []corev1.ServicePort{servicePort("controller", PortController), servicePort("internal", PortInternal)}
 	for _, port := range clientPorts {
 		// While a listener changes between 9093 and 9293, for example, both have the same port on the pods.
@@ -49,7 +49,7 @@ func nodesService(rs *hwv1alpha1.ReplicaSet, clientPorts []int32) *corev1.Servic
 	}
 }
 
-func bootstrapService(rs *hwv1alpha1.ReplicaSet, clientPorts []int32) *corev1.Service {
+func bootstrapService(rs *resolved.ReplicaSet, clientPorts []int32) *corev1.Service {
 	selector := AllNodesSelector(rs)
 	// A Service selects by equality only, so the nodes that hold data carry a label of their own.
 	selector[LabelServes] = "clients"
@@ -82,7 +82,7 @@ func listenerServicePort(name string, port int32) corev1.ServicePort {
 }
 
 // ChildMeta returns the metadata of an object that belongs to rs and is deleted with it.
-func ChildMeta(rs *hwv1alpha1.ReplicaSet, name string) metav1.ObjectMeta {
+func ChildMeta(rs *resolved.ReplicaSet, name string) metav1.ObjectMeta {
 	return metav1.ObjectMeta{
 		Name:            name,
 		Namespace:       rs.Namespace,

@@ -16,6 +16,7 @@ import (
 	"sigs.k8s.io/yaml"
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
+	"github.com/highwater-io/highwater/controllers/resolved"
 	"github.com/highwater-io/highwater/controllers/specs"
 	"github.com/highwater-io/highwater/pkg/ident"
 )
@@ -25,8 +26,8 @@ var update = flag.Bool("update", false, "write the golden files anew")
 const image = "example.com/highwater:v1"
 
 // set returns an open cluster that an earlier release created, whose pods must not change.
-func set(change func(*hwv1alpha1.ReplicaSet)) *hwv1alpha1.ReplicaSet {
-	rs := &hwv1alpha1.ReplicaSet{
+func set(change func(*resolved.ReplicaSet)) *resolved.ReplicaSet {
+	rs := &resolved.ReplicaSet{
 		ObjectMeta: metav1.ObjectMeta{Name: "logs", Namespace: "team", UID: "0b7b7d2c-5a8e-4d3c-9a55-1f0de4f3c001"},
 		Spec: hwv1alpha1.ReplicaSetSpec{
 			ClientAccess: hwv1alpha1.ClientAccessOpen,
@@ -48,7 +49,7 @@ func identity(id int32, formatted bool) specs.Identity {
 	return specs.Identity{ClusterID: ident.UUID{0: 0xc1}, DirectoryID: directory(id), NodeID: id, Formatted: formatted, First: true}
 }
 
-func full(rs *hwv1alpha1.ReplicaSet) {
+func full(rs *resolved.ReplicaSet) {
 	rs.Spec.Image = "example.com/own:v2"
 	rs.Spec.Storage.StorageClassName = new("fast")
 	rs.Spec.Storage.Retention = new(hwv1alpha1.VolumesDelete)
@@ -72,11 +73,11 @@ func full(rs *hwv1alpha1.ReplicaSet) {
 	}
 }
 
-func shortest(rs *hwv1alpha1.ReplicaSet) { rs.Spec.ClientAccess, rs.Status.TLS = "", nil }
+func shortest(rs *resolved.ReplicaSet) { rs.Spec.ClientAccess, rs.Status.TLS = "", nil }
 
-func combined(rs *hwv1alpha1.ReplicaSet) { rs.Spec.Quorum.Mode = hwv1alpha1.QuorumCombined }
+func combined(rs *resolved.ReplicaSet) { rs.Spec.Quorum.Mode = hwv1alpha1.QuorumCombined }
 
-func pod(t *testing.T, rs *hwv1alpha1.ReplicaSet, id int32, formatted bool) *corev1.Pod {
+func pod(t *testing.T, rs *resolved.ReplicaSet, id int32, formatted bool) *corev1.Pod {
 	t.Helper()
 	built, err := specs.Pod(rs, specs.Node{ID: id, Role: specs.RoleOf(rs, id)}, identity(id, formatted), image)
 	if err != nil {
@@ -85,7 +86,7 @@ func pod(t *testing.T, rs *hwv1alpha1.ReplicaSet, id int32, formatted bool) *cor
 	return built
 }
 
-func configMap(t *testing.T, rs *hwv1alpha1.ReplicaSet, voters ...int32) *corev1.ConfigMap {
+func configMap(t *testing.T, rs *resolved.ReplicaSet, voters ...int32) *corev1.ConfigMap {
 	t.Helper()
 	var identities []specs.Identity
 	for _, id := range voters {
@@ -99,7 +100,7 @@ func configMap(t *testing.T, rs *hwv1alpha1.ReplicaSet, voters ...int32) *corev1
 }
 
 func TestGolden(t *testing.T) {
-	claim := func(rs *hwv1alpha1.ReplicaSet, id int32) any {
+	claim := func(rs *resolved.ReplicaSet, id int32) any {
 		return specs.Claim(rs, specs.Node{ID: id, Role: specs.RoleOf(rs, id)}, ident.UUID{0: 0xc1}, directory(id), 3)
 	}
 	for name, object := range map[string]any{
@@ -174,7 +175,7 @@ func TestPermitGoesWithTheFirstRegistrationAndLeavesTheRevision(t *testing.T) {
 }
 
 func TestScalingDoesNotChangeTheRevisionOfOtherNodes(t *testing.T) {
-	more := set(func(rs *hwv1alpha1.ReplicaSet) { rs.Spec.Replicas = 5; rs.Generation = 7 })
+	more := set(func(rs *resolved.ReplicaSet) { rs.Spec.Replicas = 5; rs.Generation = 7 })
 	if pod(t, set(nil), 0, true).Annotations[specs.AnnotationRevision] != pod(t, more, 0, true).Annotations[specs.AnnotationRevision] {
 		t.Error("node 0 has another revision because replicas rose")
 	}

@@ -10,6 +10,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
+	"github.com/highwater-io/highwater/controllers/resolved"
 	"github.com/highwater-io/highwater/pkg/nodeapi"
 )
 
@@ -38,7 +39,7 @@ func TieringOf(pod *corev1.Pod) (t PodTiering, found bool) {
 
 // Bucket returns the bucket that new pods get, or nil. That in the status prevails over another location in the spec,
 // which validation admits until the status is written.
-func Bucket(rs *hwv1alpha1.ReplicaSet) *hwv1alpha1.Bucket {
+func Bucket(rs *resolved.ReplicaSet) *hwv1alpha1.Bucket {
 	spec, owned := rs.Spec.TieredStorage, rs.Status.Bucket
 	if spec == nil || owned != nil && owned.Location() != spec.Location() {
 		return owned
@@ -48,7 +49,7 @@ func Bucket(rs *hwv1alpha1.ReplicaSet) *hwv1alpha1.Bucket {
 
 // RestoreSource returns the source that new pods get, or nil. Once its metadata is imported, the restore needs that same
 // source until it is complete, whatever the spec has.
-func RestoreSource(rs *hwv1alpha1.ReplicaSet) *hwv1alpha1.Bucket {
+func RestoreSource(rs *resolved.ReplicaSet) *hwv1alpha1.Bucket {
 	wanted, restore := rs.Spec.TieredStorage.Source(), rs.Status.Restore
 	switch {
 	case restore == nil || restore.BackupTime == nil:
@@ -63,7 +64,7 @@ func RestoreSource(rs *hwv1alpha1.ReplicaSet) *hwv1alpha1.Bucket {
 
 // RestoreAtMs returns the time that new pods get with a RestoreSource, or 0 for its current backup. Once the import has
 // begun, it is that of the imported restore point, whatever the spec has.
-func RestoreAtMs(rs *hwv1alpha1.ReplicaSet) int64 {
+func RestoreAtMs(rs *resolved.ReplicaSet) int64 {
 	var at *metav1.Time
 	if restore := rs.Status.Restore; restore != nil && restore.BackupTime != nil {
 		at = restore.RestorePoint
@@ -86,7 +87,7 @@ type tieringSettings struct {
 	DeletionDelayMillis int64 `json:"deletionDelayMillis,omitempty"`
 }
 
-func tieringSettingsOf(rs *hwv1alpha1.ReplicaSet) *tieringSettings {
+func tieringSettingsOf(rs *resolved.ReplicaSet) *tieringSettings {
 	bucket, spec := Bucket(rs), rs.Spec.TieredStorage
 	if bucket == nil {
 		return nil
@@ -115,7 +116,7 @@ type restoreSettings struct {
 	atMs    int64
 }
 
-func restoreSettingsOf(rs *hwv1alpha1.ReplicaSet) restoreSettings {
+func restoreSettingsOf(rs *resolved.ReplicaSet) restoreSettings {
 	s := restoreSettings{source: RestoreSource(rs)}
 	if s.source != nil && (rs.Status.Restore == nil || rs.Status.Restore.BackupTime == nil) {
 		s.brokers, s.atMs = rs.Spec.Replicas, RestoreAtMs(rs)
@@ -124,7 +125,7 @@ func restoreSettingsOf(rs *hwv1alpha1.ReplicaSet) restoreSettings {
 }
 
 // restoreUpToDate reports whether a pod has what the restore still needs, and no restore that was cancelled.
-func restoreUpToDate(rs *hwv1alpha1.ReplicaSet, pod *corev1.Pod) bool {
+func restoreUpToDate(rs *resolved.ReplicaSet, pod *corev1.Pod) bool {
 	if restore := rs.Status.Restore; restore != nil && restore.CompletedAt != nil {
 		return true
 	}
@@ -135,7 +136,7 @@ func restoreUpToDate(rs *hwv1alpha1.ReplicaSet, pod *corev1.Pod) bool {
 }
 
 // addTiering applies to voters too: the active controller admits tiered topics and imports the metadata of a restore.
-func addTiering(rs *hwv1alpha1.ReplicaSet, pod *corev1.Pod) error {
+func addTiering(rs *resolved.ReplicaSet, pod *corev1.Pod) error {
 	s := tieringSettingsOf(rs)
 	if s == nil {
 		return nil

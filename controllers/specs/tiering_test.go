@@ -9,18 +9,19 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
+	"github.com/highwater-io/highwater/controllers/resolved"
 	"github.com/highwater-io/highwater/pkg/nodeapi"
 )
 
 var tieredVoter = Node{ID: FirstVoterID, Role: hwv1alpha1.RoleVoter}
 
-func restoringSet(own hwv1alpha1.Bucket, from hwv1alpha1.RestoreSource) *hwv1alpha1.ReplicaSet {
-	return &hwv1alpha1.ReplicaSet{Spec: hwv1alpha1.ReplicaSetSpec{Replicas: 3, TieredStorage: &hwv1alpha1.TieredStorageSpec{
+func restoringSet(own hwv1alpha1.Bucket, from hwv1alpha1.RestoreSource) *resolved.ReplicaSet {
+	return &resolved.ReplicaSet{Spec: hwv1alpha1.ReplicaSetSpec{Replicas: 3, TieredStorage: &hwv1alpha1.TieredStorageSpec{
 		Bucket: own, Backup: &hwv1alpha1.BackupSpec{}, Restore: &hwv1alpha1.RestoreSpec{From: from},
 	}}}
 }
 
-func tieredPod(t *testing.T, rs *hwv1alpha1.ReplicaSet) (*corev1.Pod, nodeapi.Tiering) {
+func tieredPod(t *testing.T, rs *resolved.ReplicaSet) (*corev1.Pod, nodeapi.Tiering) {
 	t.Helper()
 	pod, err := Pod(rs, tieredVoter, Identity{}, "image")
 	if err != nil {
@@ -62,7 +63,7 @@ func TestAPodMountsWhatItsBucketsNeed(t *testing.T) {
 }
 
 func TestARestoreRestartsPodsOnlyWhileTheyCanActOnIt(t *testing.T) {
-	type set = hwv1alpha1.ReplicaSet
+	type set = resolved.ReplicaSet
 	imported := func(rs *set) {
 		rs.Status.Restore = &hwv1alpha1.RestoreStatus{From: *rs.Spec.TieredStorage.Source(), BackupTime: new(metav1.Unix(1, 0))}
 	}

@@ -8,6 +8,7 @@ import (
 	corev1 "k8s.io/api/core/v1"
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
+	"github.com/highwater-io/highwater/controllers/resolved"
 )
 
 const (
@@ -22,14 +23,14 @@ var stages = []hwv1alpha1.TLSStage{hwv1alpha1.TLSOff, hwv1alpha1.TLSAccept, hwv1
 
 // AwaitsTLS reports whether a cluster of an earlier release runs without TLS among its nodes and needs none for its spec.
 // It stays that way until its nodes are upgraded, so that upgrading the operator restarts nothing.
-func AwaitsTLS(rs *hwv1alpha1.ReplicaSet) bool {
+func AwaitsTLS(rs *resolved.ReplicaSet) bool {
 	usesTLS := func(l hwv1alpha1.Listener) bool { return l.TLS }
 	return rs.Status.ClusterID != "" && rs.Status.TLS == nil && rs.Spec.TLS == nil &&
 		Authorization(rs).Mode == "" && !slices.ContainsFunc(rs.EffectiveListeners(), usesTLS)
 }
 
 // Stage is the stage of new pods.
-func Stage(rs *hwv1alpha1.ReplicaSet) hwv1alpha1.TLSStage {
+func Stage(rs *resolved.ReplicaSet) hwv1alpha1.TLSStage {
 	switch {
 	case rs.Status.TLS != nil:
 		return rs.Status.TLS.Stage
@@ -70,7 +71,7 @@ func enumFlag[T ~string](pod *corev1.Pod, flag string, values ...T) T {
 }
 
 // Authorization returns the authorization of new pods, in the form of AuthorizationOf and SuperUsersOf.
-func Authorization(rs *hwv1alpha1.ReplicaSet) hwv1alpha1.AuthorizationSpec {
+func Authorization(rs *resolved.ReplicaSet) hwv1alpha1.AuthorizationSpec {
 	a := rs.EffectiveAuthorization()
 	if a.Mode == hwv1alpha1.AuthorizationDisabled {
 		return hwv1alpha1.AuthorizationSpec{}
@@ -85,7 +86,7 @@ type tlsSettings struct {
 	SuperUsers    []string                     `json:"superUsers,omitempty"`
 }
 
-func tlsSettingsOf(rs *hwv1alpha1.ReplicaSet) tlsSettings {
+func tlsSettingsOf(rs *resolved.ReplicaSet) tlsSettings {
 	s := tlsSettings{Stage: Stage(rs)}
 	if s.Stage == hwv1alpha1.TLSRequire { // Before that, a client could bypass the ACLs by posing as a node.
 		a := Authorization(rs)
@@ -97,7 +98,7 @@ func tlsSettingsOf(rs *hwv1alpha1.ReplicaSet) tlsSettings {
 
 // addTLS gives a new pod its Secret and the flags for mutual TLS and authorization. An image that does not know the
 // flags fails instead of running without protection.
-func addTLS(rs *hwv1alpha1.ReplicaSet, node Node, spec *corev1.PodSpec) {
+func addTLS(rs *resolved.ReplicaSet, node Node, spec *corev1.PodSpec) {
 	s := tlsSettingsOf(rs)
 	if s.Stage == "" {
 		return

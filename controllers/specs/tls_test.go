@@ -9,6 +9,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
+	"github.com/highwater-io/highwater/controllers/resolved"
 )
 
 func TestTheNextStageIsAdjacentToEveryPod(t *testing.T) {
@@ -34,7 +35,7 @@ func TestTheNextStageIsAdjacentToEveryPod(t *testing.T) {
 }
 
 func TestPodsGetTheFlagsOfTheirStage(t *testing.T) {
-	rs := &hwv1alpha1.ReplicaSet{ObjectMeta: metav1.ObjectMeta{Namespace: "shop", Name: "logs"}, Spec: hwv1alpha1.ReplicaSetSpec{Replicas: 1}}
+	rs := &resolved.ReplicaSet{ObjectMeta: metav1.ObjectMeta{Namespace: "shop", Name: "logs"}, Spec: hwv1alpha1.ReplicaSetSpec{Replicas: 1}}
 	node := Node{Role: hwv1alpha1.RoleData}
 	build := func(d Defaults) *corev1.Pod {
 		pod, err := d.Pod(rs, node, Identity{})

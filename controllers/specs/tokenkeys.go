@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
+	"github.com/highwater-io/highwater/controllers/resolved"
 )
 
 // ServiceAccountKeysFile is the key of the nodes' ConfigMap that holds the issuer and the keys of ServiceAccount tokens.
@@ -14,7 +15,7 @@ func (l ServedListener) AcceptsServiceAccounts() bool {
 	return slices.Contains(l.Authentication, hwv1alpha1.AuthenticationServiceAccount)
 }
 
-func serviceAccountFlags(rs *hwv1alpha1.ReplicaSet, node Node) []string {
+func serviceAccountFlags(rs *resolved.ReplicaSet, node Node) []string {
 	if !slices.ContainsFunc(customListeners(rs, node), ServedListener.AcceptsServiceAccounts) {
 		return nil
 	}

@@ -8,6 +8,7 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
+	"github.com/highwater-io/highwater/controllers/resolved"
 )
 
 // Object is a Topic, Partition or User.
@@ -38,12 +39,12 @@ func NotFound(object Object) string {
 }
 
 // Tenants returns the entries of spec.tenants that have an effect. The ReplicaSet's own namespace needs no grant.
-func Tenants(set *hwv1alpha1.ReplicaSet) []hwv1alpha1.Tenant {
+func Tenants(set *resolved.ReplicaSet) []hwv1alpha1.Tenant {
 	return slices.DeleteFunc(slices.Clone(declared(set)), func(t hwv1alpha1.Tenant) bool { return t.Namespace == set.Namespace })
 }
 
 // Prefixes returns the prefix of each of the Tenants whose grant is not suspended, by namespace.
-func Prefixes(set *hwv1alpha1.ReplicaSet) map[string]string {
+func Prefixes(set *resolved.ReplicaSet) map[string]string {
 	prefixes := map[string]string{}
 	for _, tenant := range Tenants(set) {
 		if _, suspended := (Grant{set: set, tenant: tenant}).overlap(); !suspended {
@@ -53,7 +54,7 @@ func Prefixes(set *hwv1alpha1.ReplicaSet) map[string]string {
 	return prefixes
 }
 
-func declared(set *hwv1alpha1.ReplicaSet) []hwv1alpha1.Tenant {
+func declared(set *resolved.ReplicaSet) []hwv1alpha1.Tenant {
 	if set == nil || set.Spec.Tenants == nil {
 		return nil
 	}
@@ -62,7 +63,7 @@ func declared(set *hwv1alpha1.ReplicaSet) []hwv1alpha1.Tenant {
 
 // Grant is what one namespace may do with a ReplicaSet. The zero value allows nothing.
 type Grant struct {
-	set    *hwv1alpha1.ReplicaSet
+	set    *resolved.ReplicaSet
 	tenant hwv1alpha1.Tenant
 	// own is set for the ReplicaSet's namespace, which may do everything.
 	own bool
@@ -71,7 +72,7 @@ type Grant struct {
 }
 
 // For returns the grant of a namespace, if it has one. set may be nil.
-func For(set *hwv1alpha1.ReplicaSet, namespace string) (_ Grant, found bool) {
+func For(set *resolved.ReplicaSet, namespace string) (_ Grant, found bool) {
 	switch {
 	case set == nil:
 		return Grant{}, false
@@ -117,7 +118,7 @@ func (g Grant) checkOverlap() error {
 
 // Problems describes the invalid entries of spec.tenants, for the ReplicaSet's administrator. watched has the namespaces
 // that the operator watches, or is empty for all.
-func Problems(set *hwv1alpha1.ReplicaSet, watched []string) (problems []string) {
+func Problems(set *resolved.ReplicaSet, watched []string) (problems []string) {
 	for _, tenant := range declared(set) {
 		field := fmt.Sprintf("spec.tenants[%s]", tenant.Namespace)
 		switch other, overlapping := (Grant{set: set, tenant: tenant}).overlap(); {

@@ -5,12 +5,13 @@ import (
 	"slices"
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
+	"github.com/highwater-io/highwater/controllers/resolved"
 	"github.com/highwater-io/highwater/pkg/kafka/tenantlimit"
 	"github.com/highwater-io/highwater/pkg/topicconfig"
 )
 
 // Limits returns what the nodes enforce for each tenant's prefix. That includes suspended grants, whose Users keep their access.
-func Limits(set *hwv1alpha1.ReplicaSet) map[string]tenantlimit.Limits {
+func Limits(set *resolved.ReplicaSet) map[string]tenantlimit.Limits {
 	all := map[string]tenantlimit.Limits{}
 	for _, tenant := range Tenants(set) {
 		limits := tenantlimit.Limits{Backup: set.Spec.TieredStorage.BackupInterval() > 0, Principals: Principals(set, tenant.Namespace)}
@@ -30,7 +31,7 @@ func Limits(set *hwv1alpha1.ReplicaSet) map[string]tenantlimit.Limits {
 
 // disclosedSpec returns the part of a spec with which a tenant's plugin judges its objects as the operator does. It
 // names no other tenant, no super user, no identity provider and no bucket.
-func disclosedSpec(set *hwv1alpha1.ReplicaSet, tenant hwv1alpha1.Tenant) hwv1alpha1.ReplicaSetSpec {
+func disclosedSpec(set *resolved.ReplicaSet, tenant hwv1alpha1.Tenant) hwv1alpha1.ReplicaSetSpec {
 	spec := hwv1alpha1.ReplicaSetSpec{
 		Tenants: &[]hwv1alpha1.Tenant{tenant}, Defaults: set.Spec.Defaults,
 		ClientAccess: hwv1alpha1.ClientAccessOpen, Authorization: &hwv1alpha1.AuthorizationSpec{Mode: set.EffectiveAuthorization().Mode},

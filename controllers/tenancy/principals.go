@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
+	"github.com/highwater-io/highwater/controllers/resolved"
 	"github.com/highwater-io/highwater/pkg/kafka/access"
 	"github.com/highwater-io/highwater/pkg/kafka/tenantlimit"
 )
@@ -12,7 +13,7 @@ import (
 const serviceAccountPrefix = "system:serviceaccount:"
 
 // Principals returns the principals that Grant.CheckPrincipal allows a namespace, or nil if its grant is missing or suspended.
-func Principals(set *hwv1alpha1.ReplicaSet, namespace string) (principals tenantlimit.Principals) {
+func Principals(set *resolved.ReplicaSet, namespace string) (principals tenantlimit.Principals) {
 	prefix, granted := Prefixes(set)[namespace]
 	if !granted {
 		return nil
@@ -37,7 +38,7 @@ func Principals(set *hwv1alpha1.ReplicaSet, namespace string) (principals tenant
 
 // groupName returns the part of a group in tokens that must have the tenant's prefix: what follows the longest of the
 // GroupPrefixes, or "" if none matches.
-func groupName(set *hwv1alpha1.ReplicaSet, group string) (name string) {
+func groupName(set *resolved.ReplicaSet, group string) (name string) {
 	for _, prefix := range GroupPrefixes(set) { // Of 2 that match, the longer one is later.
 		if rest, found := strings.CutPrefix(group, prefix); found {
 			name = rest
@@ -47,7 +48,7 @@ func groupName(set *hwv1alpha1.ReplicaSet, group string) (name string) {
 }
 
 // GroupPrefixes returns the prefixes of the listeners' oidc.groups, in order.
-func GroupPrefixes(set *hwv1alpha1.ReplicaSet) (prefixes []string) {
+func GroupPrefixes(set *resolved.ReplicaSet) (prefixes []string) {
 	for _, provider := range providers(set) {
 		if provider.Groups != nil {
 			prefixes = append(prefixes, provider.Groups.Prefix)
@@ -60,7 +61,7 @@ func GroupPrefixes(set *hwv1alpha1.ReplicaSet) (prefixes []string) {
 // externalName returns the part of an External User's name that must have the tenant's prefix: what follows CN=, or the
 // longest principal prefix of an OIDC listener. A name that already belongs to a tenant or a ServiceAccount is not read
 // in the second way, so that no choice of prefixes gives a principal 2 owners.
-func externalName(set *hwv1alpha1.ReplicaSet, username string) string {
+func externalName(set *resolved.ReplicaSet, username string) string {
 	name := strings.TrimPrefix(username, "CN=")
 	owns := func(t hwv1alpha1.Tenant) bool { return strings.HasPrefix(name, t.Prefix) }
 	if slices.ContainsFunc(Tenants(set), owns) || strings.HasPrefix(username, serviceAccountPrefix) {
@@ -75,7 +76,7 @@ func externalName(set *hwv1alpha1.ReplicaSet, username string) string {
 }
 
 // providers includes those of the listeners whose change or removal waits, because clients still use them.
-func providers(set *hwv1alpha1.ReplicaSet) (all []*hwv1alpha1.OIDCProvider) {
+func providers(set *resolved.ReplicaSet) (all []*hwv1alpha1.OIDCProvider) {
 	for _, l := range slices.Concat(set.Spec.DeclaredListeners(), set.Status.AppliedListeners()) {
 		if l.OIDC != nil {
 			all = append(all, l.OIDC)
@@ -84,7 +85,7 @@ func providers(set *hwv1alpha1.ReplicaSet) (all []*hwv1alpha1.OIDCProvider) {
 	return all
 }
 
-func oidcPrefixes(set *hwv1alpha1.ReplicaSet) (prefixes []string) {
+func oidcPrefixes(set *resolved.ReplicaSet) (prefixes []string) {
 	for _, provider := range providers(set) {
 		for _, p := range []*hwv1alpha1.OIDCPrincipal{provider.Principal, provider.FallbackPrincipal} {
 			if p != nil {

@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
+	"github.com/highwater-io/highwater/controllers/resolved"
 )
 
 // readOperations are those that a shared topic allows.
@@ -53,7 +54,7 @@ func AnyOutranks(partitions []hwv1alpha1.Partition) bool {
 //
 // Only one Topic decides, so that no duplicate can defeat a revocation: as for the topic itself, the ReplicaSet's
 // namespace prevails, then the Topic that has claimed it, then the oldest. A Topic that is being deleted shares nothing.
-func Shares(set *hwv1alpha1.ReplicaSet, topics []*hwv1alpha1.Topic, partitions []hwv1alpha1.Partition, namespace string) bool {
+func Shares(set *resolved.ReplicaSet, topics []*hwv1alpha1.Topic, partitions []hwv1alpha1.Partition, namespace string) bool {
 	outranked := AnyOutranks(partitions)
 	owners := slices.DeleteFunc(slices.Clone(topics), func(t *hwv1alpha1.Topic) bool {
 		return !t.DeletionTimestamp.IsZero() || !Includes(set, t) || outranked && IsTenant(t)

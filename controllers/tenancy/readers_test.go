@@ -8,10 +8,11 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
+	"github.com/highwater-io/highwater/controllers/resolved"
 )
 
-func sharingSet() *hwv1alpha1.ReplicaSet {
-	set := &hwv1alpha1.ReplicaSet{ObjectMeta: metav1.ObjectMeta{Namespace: "kafka", Name: "logs"}}
+func sharingSet() *resolved.ReplicaSet {
+	set := &resolved.ReplicaSet{ObjectMeta: metav1.ObjectMeta{Namespace: "kafka", Name: "logs"}}
 	set.Spec.Tenants = &[]hwv1alpha1.Tenant{
 		{Namespace: "shop", Prefix: "shop.", Topics: &hwv1alpha1.TenantTopics{}},
 		{Namespace: "billing", Prefix: "billing.", Topics: &hwv1alpha1.TenantTopics{}, Users: &hwv1alpha1.TenantUsers{TopicAdmin: true}},

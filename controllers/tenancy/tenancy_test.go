@@ -10,6 +10,7 @@ import (
 	"sigs.k8s.io/yaml"
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
+	"github.com/highwater-io/highwater/controllers/resolved"
 	"github.com/highwater-io/highwater/pkg/ident"
 	"github.com/highwater-io/highwater/pkg/kafka/tenantlimit"
 	"github.com/highwater-io/highwater/pkg/metadata"
@@ -24,9 +25,9 @@ func decode[T any](t *testing.T, format string, args ...any) *T {
 	return object
 }
 
-func replicaSet(t *testing.T, tenants string) *hwv1alpha1.ReplicaSet {
+func replicaSet(t *testing.T, tenants string) *resolved.ReplicaSet {
 	t.Helper()
-	return decode[hwv1alpha1.ReplicaSet](t, `{metadata: {namespace: kafka, name: logs}, spec: {tenants: [%s],
+	return decode[resolved.ReplicaSet](t, `{metadata: {namespace: kafka, name: logs}, spec: {tenants: [%s],
 		authorization: {superUsers: ["User:shop.root", "User:system:serviceaccount:shop:root"]}}}`, tenants)
 }
 
@@ -135,7 +136,7 @@ func TestATenantLearnsOnlyItsOwnPartOfTheSpec(t *testing.T) {
 	if strings.Contains(text, "secret") {
 		t.Errorf("the tenant reads %s", text)
 	}
-	grant, _ := For(decode[hwv1alpha1.ReplicaSet](t, "{spec: %s}", text), "shop")
+	grant, _ := For(decode[resolved.ReplicaSet](t, "{spec: %s}", text), "shop")
 	external := decode[hwv1alpha1.User](t, "{spec: {username: sso/shop.app, authentication: {type: External}}}")
 	expect(t, "an OIDC principal", grant.CheckPrincipal(external), "")
 }

@@ -9,6 +9,7 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
+	"github.com/highwater-io/highwater/controllers/resolved"
 	"github.com/highwater-io/highwater/pkg/kafka/tenantlimit"
 	"github.com/highwater-io/highwater/pkg/metadata"
 	"github.com/highwater-io/highwater/pkg/topicconfig"
@@ -114,7 +115,7 @@ func (g Grant) CheckRestore(restore *hwv1alpha1.TopicRestore) error {
 func (g Grant) CoversGroup(id string) bool { return g.own || g.tenant.Prefix != "" && g.covers(id) }
 
 // NamespacesOf returns the tenants whose prefixes cover a Kafka topic: at most 1, unless they overlap. set may be nil.
-func NamespacesOf(set *hwv1alpha1.ReplicaSet, topic string) (namespaces []string) {
+func NamespacesOf(set *resolved.ReplicaSet, topic string) (namespaces []string) {
 	for _, tenant := range declared(set) {
 		if tenant.Namespace != set.Namespace && strings.HasPrefix(topic, tenant.Prefix) {
 			namespaces = append(namespaces, tenant.Namespace)
@@ -130,7 +131,7 @@ type TopicObject interface {
 }
 
 // Includes reports whether an object references a ReplicaSet, and may describe its Kafka topic there.
-func Includes(set *hwv1alpha1.ReplicaSet, object TopicObject) bool {
+func Includes(set *resolved.ReplicaSet, object TopicObject) bool {
 	if p, isPartition := object.(*hwv1alpha1.Partition); isPartition && IsTenant(p) && p.OwningTopic() == nil &&
 		!p.IsView() {
 		return false

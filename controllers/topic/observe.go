@@ -13,6 +13,7 @@ import (
 	"github.com/highwater-io/highwater/controllers/cluster"
 	"github.com/highwater-io/highwater/controllers/internal/tenants"
 	"github.com/highwater-io/highwater/controllers/partition"
+	"github.com/highwater-io/highwater/controllers/resolved"
 	"github.com/highwater-io/highwater/controllers/tenancy"
 	"github.com/highwater-io/highwater/pkg/metadata"
 )
@@ -21,7 +22,7 @@ import (
 type observed struct {
 	t *hwv1alpha1.Topic
 	// set is nil if the ReplicaSet does not exist, is being deleted or grants nothing to t's namespace.
-	set       *hwv1alpha1.ReplicaSet
+	set       *resolved.ReplicaSet
 	clusterID string
 	state     cluster.State
 	now       time.Time

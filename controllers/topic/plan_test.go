@@ -12,6 +12,7 @@ import (
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
 	"github.com/highwater-io/highwater/controllers/cluster"
 	"github.com/highwater-io/highwater/controllers/clustertest"
+	"github.com/highwater-io/highwater/controllers/resolved"
 )
 
 // created returns a Topic with 3 partitions and deletionPolicy Delete that has recorded the Kafka topic existing, if
@@ -29,7 +30,7 @@ func created(existing *cluster.NewTopic) observed {
 		c.MakeTopic(*existing)
 		t.Status.TopicID, t.Status.Partitions = c.TopicID("orders").String(), existing.Partitions
 	}
-	return observed{t: t, set: &hwv1alpha1.ReplicaSet{}, state: c.Open(cluster.Target{}, func(cluster.Change) {}).State()}
+	return observed{t: t, set: &resolved.ReplicaSet{}, state: c.Open(cluster.Target{}, func(cluster.Change) {}).State()}
 }
 
 func orders(partitions, factor int32, configs map[string]string) *cluster.NewTopic {

@@ -10,6 +10,7 @@ import (
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
 	"github.com/highwater-io/highwater/controllers/cluster"
 	"github.com/highwater-io/highwater/controllers/report"
+	"github.com/highwater-io/highwater/controllers/resolved"
 	"github.com/highwater-io/highwater/controllers/tenancy"
 	"github.com/highwater-io/highwater/pkg/nodeapi"
 )
@@ -67,7 +68,7 @@ func TestQueueBlockedFollowsTheLeadersReports(t *testing.T) {
 }
 
 func TestTenantsTopicNamesNoQueueOfAnotherTenant(t *testing.T) {
-	set := &hwv1alpha1.ReplicaSet{ObjectMeta: metav1.ObjectMeta{Namespace: "kafka"}}
+	set := &resolved.ReplicaSet{ObjectMeta: metav1.ObjectMeta{Namespace: "kafka"}}
 	set.Spec.Tenants = &[]hwv1alpha1.Tenant{{Namespace: "shop", Prefix: "shop."}}
 	grant, _ := tenancy.For(set, "shop")
 	for group, named := range map[string]bool{"shop.workers": true, "billing.workers": false} {

@@ -12,6 +12,7 @@ import (
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
 	"github.com/highwater-io/highwater/controllers/cluster"
 	"github.com/highwater-io/highwater/controllers/clustertest"
+	"github.com/highwater-io/highwater/controllers/resolved"
 	"github.com/highwater-io/highwater/pkg/ident"
 	"github.com/highwater-io/highwater/pkg/kafka/marks"
 	"github.com/highwater-io/highwater/pkg/nodeapi"
@@ -22,7 +23,7 @@ type restoreCase struct {
 	*testing.T
 	cluster *clustertest.Cluster
 	topic   *hwv1alpha1.Topic
-	set     *hwv1alpha1.ReplicaSet
+	set     *resolved.ReplicaSet
 	facts   *cluster.FactBook
 	groups  groupsProgress
 }
@@ -30,7 +31,7 @@ type restoreCase struct {
 func newRestoreCase(t *testing.T) *restoreCase {
 	c := &restoreCase{T: t, cluster: clustertest.New(), facts: cluster.NewFactBook()}
 	c.cluster.Follow(1000, 1)
-	c.set = &hwv1alpha1.ReplicaSet{ObjectMeta: metav1.ObjectMeta{Namespace: "kafka", Name: "logs"}}
+	c.set = &resolved.ReplicaSet{ObjectMeta: metav1.ObjectMeta{Namespace: "kafka", Name: "logs"}}
 	c.set.Spec.TieredStorage = &hwv1alpha1.TieredStorageSpec{Bucket: hwv1alpha1.Bucket{Provider: hwv1alpha1.ProviderS3, Bucket: "acme", Prefix: "prod"}}
 	c.set.Spec.Tenants = &[]hwv1alpha1.Tenant{{Namespace: "shop", Prefix: "shop.", Topics: &hwv1alpha1.TenantTopics{MaxPartitions: 5}}}
 	c.topic = &hwv1alpha1.Topic{

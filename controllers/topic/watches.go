@@ -27,6 +27,7 @@ import (
 	"github.com/highwater-io/highwater/controllers/cluster"
 	"github.com/highwater-io/highwater/controllers/internal/fairqueue"
 	"github.com/highwater-io/highwater/controllers/internal/tenants"
+	"github.com/highwater-io/highwater/controllers/omission"
 	"github.com/highwater-io/highwater/controllers/report"
 	"github.com/highwater-io/highwater/controllers/specs"
 	"github.com/highwater-io/highwater/controllers/tenancy"
@@ -116,7 +117,7 @@ func topicChanged(e event.UpdateEvent) bool {
 }
 
 func replicaSetChanged(e event.UpdateEvent) bool {
-	before, after := e.ObjectOld.(*hwv1alpha1.ReplicaSet), e.ObjectNew.(*hwv1alpha1.ReplicaSet)
+	before, after := omission.InForce(e.ObjectOld.(*hwv1alpha1.ReplicaSet)), omission.InForce(e.ObjectNew.(*hwv1alpha1.ReplicaSet))
 	return before.UID != after.UID || !before.DeletionTimestamp.Equal(after.DeletionTimestamp) || report.Settled(before) != report.Settled(after) ||
 		before.Generation != after.Generation || apiview.Hibernated(before) != apiview.Hibernated(after)
 }

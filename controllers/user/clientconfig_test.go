@@ -10,6 +10,7 @@ import (
 	"github.com/magiconair/properties"
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
+	"github.com/highwater-io/highwater/controllers/resolved"
 )
 
 func TestSecretHasTheKeysOfItsType(t *testing.T) {
@@ -63,7 +64,7 @@ func TestConfigurationsPreserveEveryCharacter(t *testing.T) {
 }
 
 func TestSelectListener(t *testing.T) {
-	set := &hwv1alpha1.ReplicaSet{Spec: hwv1alpha1.ReplicaSetSpec{ClientAccess: hwv1alpha1.ClientAccessOpen}}
+	set := &resolved.ReplicaSet{Spec: hwv1alpha1.ReplicaSetSpec{ClientAccess: hwv1alpha1.ClientAccessOpen}}
 	add := func(name, bootstrap string, methods ...hwv1alpha1.AuthenticationMethod) {
 		set.Spec.Listeners = new(append(set.Spec.DeclaredListeners(), hwv1alpha1.Listener{Name: name, TLS: true, Authentication: methods}))
 		set.Status.Listeners = append(set.Status.Listeners, hwv1alpha1.ListenerStatus{
@@ -97,7 +98,7 @@ func TestSelectListener(t *testing.T) {
 }
 
 func TestASecretKeepsItsEndpointUntilTheListenerIsRemoved(t *testing.T) {
-	set, u := &hwv1alpha1.ReplicaSet{Spec: hwv1alpha1.ReplicaSetSpec{ClientAccess: hwv1alpha1.ClientAccessOpen}}, newUser(hwv1alpha1.UserPassword, "1")
+	set, u := &resolved.ReplicaSet{Spec: hwv1alpha1.ReplicaSetSpec{ClientAccess: hwv1alpha1.ClientAccessOpen}}, newUser(hwv1alpha1.UserPassword, "1")
 	set.Status.Listeners = []hwv1alpha1.ListenerStatus{
 		{Name: "port-9096", State: hwv1alpha1.ListenerRemoving, Applied: `{"name":"a","authentication":["ScramSHA512"]}`},
 	}

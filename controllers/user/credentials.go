@@ -15,8 +15,8 @@ import (
 	"github.com/highwater-io/highwater/internal/secretdata"
 )
 
-// resolved are the credentials that a User's Secret should have. With a rejection, they are the present ones, if any.
-type resolved struct {
+// chosenCredentials are the credentials that a User's Secret should have. With a rejection, they are the present ones, if any.
+type chosenCredentials struct {
 	credentials
 	notAfter *metav1.Time
 	// issued describes new credentials.
@@ -32,27 +32,27 @@ type resolved struct {
 }
 
 // resolve is given the User's Secret, which is empty if it has none.
-func (r *Reconciler) resolve(ctx context.Context, o *observed, u *hwv1alpha1.User, current *corev1.Secret) (resolved, error) {
+func (r *Reconciler) resolve(ctx context.Context, o *observed, u *hwv1alpha1.User, current *corev1.Secret) (chosenCredentials, error) {
 	switch u.Spec.Authentication.Type {
 	case hwv1alpha1.UserPassword:
 		var source map[string][]byte
 		if ref := u.Spec.Authentication.PasswordSecretRef; ref != nil {
 			var err error
 			if source, err = r.sources.read(ctx, u.Namespace, string(ref.Name)); err != nil {
-				return resolved{}, err
+				return chosenCredentials{}, err
 			}
 		}
 		return o.rotate(u, choosePassword(u, o.stored, string(current.Data[hwv1alpha1.UserKeyPassword]), source, r.derivations), current), nil
 	case hwv1alpha1.UserCertificate:
 		return r.resolveCertificate(ctx, o, u, current.Data)
 	default:
-		return resolved{}, nil
+		return chosenCredentials{}, nil
 	}
 }
 
 // choosePassword is given the password in the User's Secret, and the content of the Secret in passwordSecretRef, which is
 // nil if the operator may not read it.
-func choosePassword(u *hwv1alpha1.User, have stored, current string, source map[string][]byte, d derivations) (c resolved) {
+func choosePassword(u *hwv1alpha1.User, have stored, current string, source map[string][]byte, d derivations) (c chosenCredentials) {
 	if checkPassword(current) == nil {
 		c.password = current
 	}
@@ -85,7 +85,7 @@ func choosePassword(u *hwv1alpha1.User, have stored, current string, source map[
 	return c
 }
 
-func (r *Reconciler) resolveCertificate(ctx context.Context, o *observed, u *hwv1alpha1.User, current map[string][]byte) (c resolved, err error) {
+func (r *Reconciler) resolveCertificate(ctx context.Context, o *observed, u *hwv1alpha1.User, current map[string][]byte) (c chosenCredentials, err error) {
 	pair, _ := pki.ParseKeyPair(current) // An unusable pair is replaced.
 	switch ca, err := certificates.ClientsCA(ctx, r.client, o.set); {
 	case errors.Is(err, certificates.ErrCAUnavailable):

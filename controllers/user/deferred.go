@@ -12,6 +12,8 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/log"
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
+	"github.com/highwater-io/highwater/controllers/omission"
+	"github.com/highwater-io/highwater/controllers/resolved"
 	"github.com/highwater-io/highwater/pkg/kafka/access"
 )
 
@@ -23,7 +25,7 @@ const deferredPrefix = "deleted-user.replication.highwater.dev/"
 const maxDeferred = 1000
 
 // deferredDeletions returns the UIDs in a ReplicaSet's annotations.
-func deferredDeletions(set *hwv1alpha1.ReplicaSet) map[types.UID]bool {
+func deferredDeletions(set *resolved.ReplicaSet) map[types.UID]bool {
 	uids := map[types.UID]bool{}
 	for key := range set.Annotations {
 		if uid, found := strings.CutPrefix(key, deferredPrefix); found {
@@ -36,7 +38,7 @@ func deferredDeletions(set *hwv1alpha1.ReplicaSet) map[types.UID]bool {
 // +kubebuilder:rbac:groups=replication.highwater.dev,resources=hwreplicasets,verbs=get;patch
 
 // deferDeletion records a deletion. A failure does not delay it, because the principal then only keeps its restrictions.
-func (r *Reconciler) deferDeletion(ctx context.Context, set *hwv1alpha1.ReplicaSet, u *hwv1alpha1.User) {
+func (r *Reconciler) deferDeletion(ctx context.Context, set *resolved.ReplicaSet, u *hwv1alpha1.User) {
 	if len(deferredDeletions(set)) >= maxDeferred {
 		return
 	}
@@ -46,12 +48,12 @@ func (r *Reconciler) deferDeletion(ctx context.Context, set *hwv1alpha1.ReplicaS
 }
 
 // wereDeleted reports whether the deletion of every holder is recorded. The cache may not show the last annotation yet.
-func (r *Reconciler) wereDeleted(ctx context.Context, set *hwv1alpha1.ReplicaSet, holders []holder) (bool, error) {
+func (r *Reconciler) wereDeleted(ctx context.Context, set *resolved.ReplicaSet, holders []holder) (bool, error) {
 	var latest hwv1alpha1.ReplicaSet
-	if err := r.live.Get(ctx, client.ObjectKeyFromObject(set), &latest); client.IgnoreNotFound(err) != nil {
+	if err := r.live.Get(ctx, set.Key(), &latest); client.IgnoreNotFound(err) != nil {
 		return false, fmt.Errorf("read ReplicaSet %s: %w", set.Name, err)
 	}
-	deleted := deferredDeletions(&latest)
+	deleted := deferredDeletions(omission.InForce(&latest))
 	return !slices.ContainsFunc(holders, func(h holder) bool { return !deleted[h.uid] }), nil
 }
 
@@ -83,7 +85,7 @@ func (r *Reconciler) forgetDeletions(ctx context.Context, o *observed) {
 
 // annotate sets some annotations, and removes those that are nil. client.MergeFrom would remove all of them with the last
 // that the cache shows.
-func (r *Reconciler) annotate(ctx context.Context, set *hwv1alpha1.ReplicaSet, annotations map[string]*string) error {
+func (r *Reconciler) annotate(ctx context.Context, set *resolved.ReplicaSet, annotations map[string]*string) error {
 	patch, _ := json.Marshal(map[string]any{"metadata": map[string]any{"annotations": annotations}}) // Strings always encode.
-	return r.client.Patch(ctx, set.DeepCopy(), client.RawPatch(types.MergePatchType, patch))
+	return r.client.Patch(ctx, set.DeepCopy().Object(), client.RawPatch(types.MergePatchType, patch))
 }

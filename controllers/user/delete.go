@@ -87,7 +87,7 @@ func (r *Reconciler) removeOrphan(ctx context.Context, o *observed) error {
 		if client.IgnoreNotFound(err) != nil && (h.namespace == "" || !apierrors.IsForbidden(err)) {
 			return fmt.Errorf("read User %s: %w", h, err)
 		}
-		if u.UID == h.uid && u.DeletionTimestamp.IsZero() && requestFor(u) == (Request{client.ObjectKeyFromObject(o.set), o.principal}) {
+		if u.UID == h.uid && u.DeletionTimestamp.IsZero() && requestFor(u) == (Request{o.set.Key(), o.principal}) {
 			return nil // The watch delivers it.
 		}
 	}
@@ -98,7 +98,7 @@ func (r *Reconciler) removeOrphan(ctx context.Context, o *observed) error {
 		planner = planRevoke
 	}
 	events, _ := o.revoke(ctx, subject, planner)
-	return r.events.Write(ctx, hwv1alpha1.KindReplicaSet, o.set, events...)
+	return r.events.Write(ctx, hwv1alpha1.KindReplicaSet, o.set.Object(), events...)
 }
 
 // revoke ends the access of the described User. It schedules a retry if it fails.

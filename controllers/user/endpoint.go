@@ -13,6 +13,7 @@ import (
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
 	"github.com/highwater-io/highwater/controllers/certificates"
 	"github.com/highwater-io/highwater/controllers/pki"
+	"github.com/highwater-io/highwater/controllers/resolved"
 )
 
 const (
@@ -55,7 +56,7 @@ func suits(l hwv1alpha1.Listener, u *hwv1alpha1.User) bool {
 
 // selectListener returns the listener that the User's Secret describes, or nil if the ReplicaSet has none for it. The
 // endpoint has no CA, and is zero while the brokers do not serve the listener.
-func selectListener(set *hwv1alpha1.ReplicaSet, u *hwv1alpha1.User) (*hwv1alpha1.Listener, endpoint) {
+func selectListener(set *resolved.ReplicaSet, u *hwv1alpha1.User) (*hwv1alpha1.Listener, endpoint) {
 	listeners := set.EffectiveListeners()
 	i := slices.IndexFunc(listeners, func(l hwv1alpha1.Listener) bool { return suits(l, u) })
 	if i < 0 {

@@ -12,7 +12,6 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 	"k8s.io/apimachinery/pkg/types"
-	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
 	"github.com/highwater-io/highwater/controllers/caches"
@@ -115,7 +114,7 @@ func (r rule) withinAny(others []rule) bool {
 
 // claimantsOf returns the Users that have a group, and may configure it.
 func (r *Reconciler) claimantsOf(ctx context.Context, o *observed, group string) ([]hwv1alpha1.User, error) {
-	users, err := caches.UsersOfGroup(ctx, r.client, client.ObjectKeyFromObject(o.set), group)
+	users, err := caches.UsersOfGroup(ctx, r.client, o.set.Key(), group)
 	return slices.DeleteFunc(users, func(u hwv1alpha1.User) bool {
 		grant, _ := tenancy.For(o.set, u.Namespace)
 		return !grant.CoversGroup(group) || grant.CheckPrincipal(&u) != nil

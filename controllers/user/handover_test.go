@@ -16,6 +16,7 @@ import (
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
 	"github.com/highwater-io/highwater/controllers/cluster"
 	"github.com/highwater-io/highwater/controllers/report"
+	"github.com/highwater-io/highwater/controllers/resolved"
 	"github.com/highwater-io/highwater/pkg/metadata"
 )
 
@@ -81,7 +82,7 @@ func TestMissingUserLosesItsAccessAlthoughTheSuccessorKeepsTimingOut(t *testing.
 		g.Expect(server.Get(t.Context(), client.ObjectKeyFromObject(successor), successor)).To(Succeed())
 		o := &observed{
 			principal: gone.Principal(), now: now, users: []*hwv1alpha1.User{successor},
-			set:        &hwv1alpha1.ReplicaSet{ObjectMeta: metav1.ObjectMeta{Namespace: gone.Namespace, Name: "logs"}},
+			set:        &resolved.ReplicaSet{ObjectMeta: metav1.ObjectMeta{Namespace: gone.Namespace, Name: "logs"}},
 			connection: cannotCreateACLs{b.Open(cluster.Target{}, func(cluster.Change) {})},
 		}
 		o.readMetadata()

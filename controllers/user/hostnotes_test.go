@@ -9,6 +9,7 @@ import (
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
 	"github.com/highwater-io/highwater/controllers/cluster"
+	"github.com/highwater-io/highwater/controllers/resolved"
 	"github.com/highwater-io/highwater/controllers/tenancy"
 	"github.com/highwater-io/highwater/pkg/metadata"
 )
@@ -43,7 +44,7 @@ func (b bench) applyHeld(u *hwv1alpha1.User) (held string) {
 }
 
 func TestAWithdrawnAllowKeepsItsHost(t *testing.T) {
-	set, tenant := &hwv1alpha1.ReplicaSet{}, []hwv1alpha1.Tenant{{Namespace: "shop", Prefix: "shop.", Users: &hwv1alpha1.TenantUsers{}}}
+	set, tenant := &resolved.ReplicaSet{}, []hwv1alpha1.Tenant{{Namespace: "shop", Prefix: "shop.", Users: &hwv1alpha1.TenantUsers{}}}
 	set.Namespace, set.Spec.Tenants = "kafka", &tenant
 	grant, _ := tenancy.For(set, "shop")
 	for name, c := range map[string]struct {

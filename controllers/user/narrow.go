@@ -26,7 +26,7 @@ func (r *Reconciler) narrow(ctx context.Context, o *observed) error {
 	if err != nil || len(sent) == 0 {
 		return err
 	}
-	return r.events.Write(ctx, hwv1alpha1.KindReplicaSet, o.set, report.Event{
+	return r.events.Write(ctx, hwv1alpha1.KindReplicaSet, o.set.Object(), report.Event{
 		Reason: hwv1alpha1.EventAccessRevoked, Key: key,
 		Message: fmt.Sprintf("ended the access of %s beyond the grant of namespace %s: %s", o.principal, namespace, sent),
 	})

@@ -16,6 +16,7 @@ import (
 	"github.com/highwater-io/highwater/controllers/cluster"
 	"github.com/highwater-io/highwater/controllers/internal/finalizers"
 	"github.com/highwater-io/highwater/controllers/omission"
+	"github.com/highwater-io/highwater/controllers/resolved"
 	"github.com/highwater-io/highwater/controllers/tenancy"
 )
 
@@ -30,7 +31,7 @@ type observed struct {
 	// denied are the tenants' Users that may not have the principal. They are in neither of the lists above.
 	denied []denial
 	// set is nil if the ReplicaSet is absent or being deleted, and connection also while the operator has not opened one.
-	set        *hwv1alpha1.ReplicaSet
+	set        *resolved.ReplicaSet
 	connection cluster.Connection
 	state      cluster.State
 	stored     stored
@@ -83,7 +84,7 @@ func (r *Reconciler) observe(ctx context.Context, request Request) (*observed, e
 		o.recheckAfter(cluster.ImportRecheck)
 	}
 	if o.reachable() && len(o.predecessors()) > 0 { // Their access is about to end.
-		departing, err := finalizers.DepartureBegun(ctx, r.live, set)
+		departing, err := finalizers.DepartureBegun(ctx, r.live, o.set)
 		if err != nil {
 			return nil, err
 		}

@@ -32,13 +32,13 @@ const (
 
 // rotate applies spec.authentication.rotation to the result of choosePassword. It is the only origin of an overlap, so every
 // other change of a password, such as the deletion of the Secret, revokes the old one.
-func (o *observed) rotate(u *hwv1alpha1.User, c resolved, secret *corev1.Secret) resolved {
+func (o *observed) rotate(u *hwv1alpha1.User, c chosenCredentials, secret *corev1.Secret) chosenCredentials {
 	current := string(secret.Data[hwv1alpha1.UserKeyPassword])
 	c.request = secret.Annotations[annotationRotation]
 	if c.rejected.reason != "" {
 		return c
 	}
-	held := resolved{credentials: credentials{password: current}, request: c.request}
+	held := chosenCredentials{credentials: credentials{password: current}, request: c.request}
 	if request := u.RotationRequest(); isNewRequest(request, c.request, o.now) {
 		c.request, c.password, c.issued = request, rand.Text(), "a generated password"
 	}
@@ -145,7 +145,7 @@ func endedOverlap(have stored, now time.Time, overlap time.Duration, recorded st
 
 // beginOverlap makes the brokers accept the new password, and returns a remark for the event. It precedes the write of the
 // Secret, so that no client reads a password that the cluster does not have.
-func (r *Reconciler) beginOverlap(ctx context.Context, o *observed, u *hwv1alpha1.User, c resolved) (string, error) {
+func (r *Reconciler) beginOverlap(ctx context.Context, o *observed, u *hwv1alpha1.User, c chosenCredentials) (string, error) {
 	replaced, next := r.derivations.verifier(c.replaced), r.derivations.verifier(c.password)
 	sent, err := o.converge(ctx, c.password, func(have stored) plan { return planRotation(have, replaced, next, o.now, u.PasswordOverlap()) })
 	return ifSet(sent.String(), "; "+sent.String()), err

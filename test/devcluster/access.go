@@ -10,6 +10,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
+	"github.com/highwater-io/highwater/controllers/omission"
 	"github.com/highwater-io/highwater/controllers/specs"
 	"github.com/highwater-io/highwater/internal/cli/session"
 	"github.com/highwater-io/highwater/internal/wire/clientconfig"
@@ -20,7 +21,7 @@ import (
 // Login returns the options, apart from the addresses, with which a Kafka client logs in as a User, named NAME or
 // NAMESPACE/NAME.
 func (c *Cluster) Login(ctx context.Context, rs *hwv1alpha1.ReplicaSet, user string) ([]kgo.Opt, error) {
-	u, err := session.AwaitUser(ctx, c.Client, rs, user)
+	u, err := session.AwaitUser(ctx, c.Client, omission.InForce(rs), user)
 	if err != nil {
 		return nil, err
 	}

@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
+	"github.com/highwater-io/highwater/controllers/omission"
 	"github.com/highwater-io/highwater/controllers/specs"
 	"github.com/highwater-io/highwater/internal/localkube"
 	"github.com/highwater-io/highwater/internal/wire"
@@ -80,7 +81,7 @@ func (p *Peer) HTTP() *http.Client {
 // Observer returns the settings with which an observer reaches the voters.
 func (p *Peer) Observer() observer.Config {
 	var voters []string
-	for _, node := range specs.Nodes(p.rs) {
+	for _, node := range specs.Nodes(omission.InForce(p.rs)) {
 		if node.Role.Votes() {
 			voters = append(voters, p.Address(specs.PodName(p.rs, node.ID), specs.PortController))
 		}

@@ -9,6 +9,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
+	"github.com/highwater-io/highwater/controllers/resolved"
 	"github.com/highwater-io/highwater/controllers/specs"
 )
 
@@ -22,12 +23,12 @@ const DepartureCause = "its ReplicaSet or that namespace is being deleted, and t
 
 // DepartureBegun reports whether a ReplicaSet with a bucket, or its namespace, is being deleted. live must not be a cache: the
 // caller may have seen the deletion of its own object first.
-func DepartureBegun(ctx context.Context, live client.Reader, set *hwv1alpha1.ReplicaSet) (bool, error) {
+func DepartureBegun(ctx context.Context, live client.Reader, set *resolved.ReplicaSet) (bool, error) {
 	if specs.Bucket(set) == nil {
 		return false, nil
 	}
 	var latest hwv1alpha1.ReplicaSet
-	if err := live.Get(ctx, client.ObjectKeyFromObject(set), &latest); client.IgnoreNotFound(err) != nil {
+	if err := live.Get(ctx, set.Key(), &latest); client.IgnoreNotFound(err) != nil {
 		return false, fmt.Errorf("read ReplicaSet %s: %w", set.Name, err)
 	}
 	if latest.UID != set.UID || !latest.DeletionTimestamp.IsZero() {

@@ -17,27 +17,29 @@ import (
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
 	"github.com/highwater-io/highwater/controllers/caches"
 	"github.com/highwater-io/highwater/controllers/omission"
+	"github.com/highwater-io/highwater/controllers/resolved"
 	"github.com/highwater-io/highwater/controllers/tenancy"
 )
 
 // ReplicaSet returns the ReplicaSet of an object with the spec in force, or nil if it does not exist, is being deleted or
 // grants nothing to the object's namespace. Do not modify the result.
-func ReplicaSet(ctx context.Context, reader client.Reader, object tenancy.Object) (*hwv1alpha1.ReplicaSet, error) {
-	set := &hwv1alpha1.ReplicaSet{}
-	if err := reader.Get(ctx, object.ReplicaSetKey(), set, client.UnsafeDisableDeepCopy); apierrors.IsNotFound(err) {
+func ReplicaSet(ctx context.Context, reader client.Reader, object tenancy.Object) (*resolved.ReplicaSet, error) {
+	stored := &hwv1alpha1.ReplicaSet{}
+	if err := reader.Get(ctx, object.ReplicaSetKey(), stored, client.UnsafeDisableDeepCopy); apierrors.IsNotFound(err) {
 		return nil, nil
 	} else if err != nil {
 		return nil, fmt.Errorf("read ReplicaSet %s: %w", object.ReplicaSetKey(), err)
 	}
+	set := omission.InForce(stored)
 	if _, granted := tenancy.For(set, object.GetNamespace()); !granted || !set.DeletionTimestamp.IsZero() {
 		return nil, nil
 	}
-	return omission.InForce(set), nil
+	return set, nil
 }
 
 // GrantIsCurrent reports whether the API server still has the cached ReplicaSet that allows a tenant's request. Call it
 // before a request that can delete records.
-func GrantIsCurrent(ctx context.Context, live client.Reader, object tenancy.Object, cached *hwv1alpha1.ReplicaSet) (bool, error) {
+func GrantIsCurrent(ctx context.Context, live client.Reader, object tenancy.Object, cached *resolved.ReplicaSet) (bool, error) {
 	if !tenancy.IsTenant(object) {
 		return true, nil
 	}
@@ -81,9 +83,9 @@ func Outranked(ctx context.Context, cache client.Reader, set types.NamespacedNam
 }
 
 // Successor returns a tenant's Topic that is waiting to take over a Kafka topic, or nil.
-func Successor(ctx context.Context, live client.Reader, set *hwv1alpha1.ReplicaSet, topic string) (*hwv1alpha1.Topic, error) {
+func Successor(ctx context.Context, live client.Reader, set *resolved.ReplicaSet, topic string) (*hwv1alpha1.Topic, error) {
 	for _, namespace := range tenancy.NamespacesOf(set, topic) {
-		topics, err := caches.TopicsOf(ctx, caches.In(live, namespace), client.ObjectKeyFromObject(set), topic)
+		topics, err := caches.TopicsOf(ctx, caches.In(live, namespace), set.Key(), topic)
 		// The operator's Role is deleted with the tenant's namespace, and the Topic CRD is optional.
 		if err != nil && !apierrors.IsForbidden(err) && !apierrors.IsNotFound(err) && !meta.IsNoMatchError(err) {
 			return nil, err
@@ -97,8 +99,8 @@ func Successor(ctx context.Context, live client.Reader, set *hwv1alpha1.ReplicaS
 
 // EachGrantedPartition visits the cached Partitions of a ReplicaSet, including those of its tenants' Topics. Do not modify
 // them.
-func EachGrantedPartition(ctx context.Context, cache client.Reader, set *hwv1alpha1.ReplicaSet, visit func(*hwv1alpha1.Partition)) error {
-	return caches.EachPartitionOf(ctx, caches.In(cache, metav1.NamespaceAll), client.ObjectKeyFromObject(set), func(p *hwv1alpha1.Partition) {
+func EachGrantedPartition(ctx context.Context, cache client.Reader, set *resolved.ReplicaSet, visit func(*hwv1alpha1.Partition)) error {
+	return caches.EachPartitionOf(ctx, caches.In(cache, metav1.NamespaceAll), set.Key(), func(p *hwv1alpha1.Partition) {
 		if tenancy.Includes(set, p) {
 			visit(p)
 		}

@@ -6,7 +6,6 @@ import (
 	"strings"
 
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
-	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
 	"github.com/highwater-io/highwater/internal/cli/session"
@@ -26,7 +25,7 @@ func principalOf(ctx context.Context, c *session.Cluster, name string) (string, 
 		return "", fmt.Errorf("namespace %s has no User %q; list them with kubectl get hwu -n %[1]s, or pass a principal such as User:NAME", key.Namespace, key.Name)
 	case err != nil:
 		return "", fmt.Errorf("read User %q: %w; pass its principal instead, such as User:NAME", name, err)
-	case u.ReplicaSetKey() != client.ObjectKeyFromObject(c.ReplicaSet):
+	case u.ReplicaSetKey() != c.ReplicaSet.Key():
 		return "", session.Usagef("User %s belongs to ReplicaSet %s, not to %s", name, u.ReplicaSetKey(), c.ReplicaSet.Name)
 	}
 	return u.Principal(), nil

@@ -4,17 +4,16 @@ import (
 	"context"
 	"fmt"
 
-	"sigs.k8s.io/controller-runtime/pkg/client"
-
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
 	"github.com/highwater-io/highwater/controllers/omission"
+	"github.com/highwater-io/highwater/controllers/resolved"
 	"github.com/highwater-io/highwater/internal/cli/session"
 )
 
 // sample is one reading of the three sources.
 type sample struct {
 	metadata   *session.Metadata
-	rs         *hwv1alpha1.ReplicaSet
+	rs         *resolved.ReplicaSet
 	topics     []hwv1alpha1.Topic
 	partitions []hwv1alpha1.Partition
 	// views has an entry for each registered broker.
@@ -27,11 +26,11 @@ func gather(ctx context.Context, c *session.Cluster) (*sample, error) {
 	if err != nil {
 		return nil, fmt.Errorf("the audit needs the committed metadata: %w", err)
 	}
-	s := &sample{metadata: m, rs: &hwv1alpha1.ReplicaSet{}}
-	if err := c.Kube.Get(ctx, client.ObjectKeyFromObject(c.ReplicaSet), s.rs); err != nil {
+	var stored hwv1alpha1.ReplicaSet
+	if err := c.Kube.Get(ctx, c.ReplicaSet.Key(), &stored); err != nil {
 		return nil, fmt.Errorf("read ReplicaSet %s: %w", c.ReplicaSet.Name, err)
 	}
-	s.rs = omission.InForce(s.rs)
+	s := &sample{metadata: m, rs: omission.InForce(&stored)}
 	if s.topics, err = session.Topics(ctx, c.Kube, s.rs); err != nil {
 		return nil, err
 	}

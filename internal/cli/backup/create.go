@@ -12,6 +12,7 @@ import (
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
 	"github.com/highwater-io/highwater/controllers/apiview"
+	"github.com/highwater-io/highwater/controllers/resolved"
 	"github.com/highwater-io/highwater/internal/cli/operate"
 	"github.com/highwater-io/highwater/internal/cli/session"
 )
@@ -51,7 +52,7 @@ func (r *request) create(ctx context.Context, now time.Time) error {
 		return err
 	}
 	var at *metav1.Time
-	if err := r.await(ctx, "the restore point", func(_ context.Context, rs *hwv1alpha1.ReplicaSet) (_ bool, err error) {
+	if err := r.await(ctx, "the restore point", func(_ context.Context, rs *resolved.ReplicaSet) (_ bool, err error) {
 		at, err = createdFor(rs, requestedAt)
 		return at != nil, err
 	}); err != nil {
@@ -77,7 +78,7 @@ func keepsNone(spec *hwv1alpha1.BackupSpec) bool {
 
 // createdFor returns the time of the point that satisfies a request, or nil. A later request replaces this one, and
 // its point has all the records too.
-func createdFor(rs *hwv1alpha1.ReplicaSet, requestedAt metav1.Time) (*metav1.Time, error) {
+func createdFor(rs *resolved.ReplicaSet, requestedAt metav1.Time) (*metav1.Time, error) {
 	spec, status := rs.Spec.TieredStorage.Backup, rs.Status.RestorePoints
 	switch {
 	case status != nil && status.RequestedAt.Equal(&requestedAt):

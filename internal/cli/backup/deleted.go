@@ -8,7 +8,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
+	"github.com/highwater-io/highwater/controllers/resolved"
 	"github.com/highwater-io/highwater/internal/cli/session"
 	"github.com/highwater-io/highwater/pkg/ident"
 	"github.com/highwater-io/highwater/pkg/kafka/brokerconfig"
@@ -57,7 +57,7 @@ a Topic with spec.restore. If several topics had the same name, set restore.topi
 	return s.Bind(cmd)
 }
 
-func readImage(ctx context.Context, s *session.Session, rs *hwv1alpha1.ReplicaSet) (*metadata.Image, error) {
+func readImage(ctx context.Context, s *session.Session, rs *resolved.ReplicaSet) (*metadata.Image, error) {
 	ctx, cancel := s.WithTimeout(ctx)
 	defer cancel()
 	c, err := s.ConnectTo(ctx, rs)

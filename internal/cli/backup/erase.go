@@ -15,6 +15,7 @@ import (
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
 	"github.com/highwater-io/highwater/controllers/apiview"
+	"github.com/highwater-io/highwater/controllers/resolved"
 	"github.com/highwater-io/highwater/internal/cli/session"
 	"github.com/highwater-io/highwater/pkg/kafka/brokerconfig"
 	"github.com/highwater-io/highwater/pkg/kafka/deletedtopic"
@@ -115,7 +116,7 @@ func (r *request) erase(ctx context.Context, o eraseOptions, now time.Time) erro
 	if err := r.change(ctx, func(spec *hwv1alpha1.BackupSpec) error { return addErasure(spec, e) }); err != nil {
 		return err
 	}
-	if err := r.await(ctx, "the erasure", func(ctx context.Context, rs *hwv1alpha1.ReplicaSet) (bool, error) {
+	if err := r.await(ctx, "the erasure", func(ctx context.Context, rs *resolved.ReplicaSet) (bool, error) {
 		if len(affected) > 0 {
 			if done, err := r.erased(ctx, rs, e, affected[len(affected)-1]); !done || e.Deleted == 0 {
 				return done, err
@@ -310,7 +311,7 @@ func addErasure(spec *hwv1alpha1.BackupSpec, e Erasure) error {
 }
 
 // erased also reads the newest affected point, so that success does not rest on the status alone.
-func (r *request) erased(ctx context.Context, rs *hwv1alpha1.ReplicaSet, e Erasure, newest nodeapi.RestorePoint) (bool, error) {
+func (r *request) erased(ctx context.Context, rs *resolved.ReplicaSet, e Erasure, newest nodeapi.RestorePoint) (bool, error) {
 	entries, status := rs.Spec.TieredStorage.Backup.Erase, rs.Status.RestorePoints
 	switch {
 	case entries == nil || !slices.ContainsFunc(*entries, func(entry hwv1alpha1.Erasure) bool {

@@ -13,6 +13,7 @@ import (
 	"k8s.io/apimachinery/pkg/util/wait"
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
+	"github.com/highwater-io/highwater/controllers/resolved"
 	"github.com/highwater-io/highwater/controllers/specs"
 	"github.com/highwater-io/highwater/internal/cli/session"
 	"github.com/highwater-io/highwater/internal/storage/tier/objstore"
@@ -98,7 +99,7 @@ func connect(ctx context.Context, s *session.Session, name string) (*brokerReade
 }
 
 // brokersOf returns the ready brokers first.
-func brokersOf(rs *hwv1alpha1.ReplicaSet) []int32 {
+func brokersOf(rs *resolved.ReplicaSet) []int32 {
 	var ready, others []int32
 	for _, node := range specs.Nodes(rs) {
 		switch {

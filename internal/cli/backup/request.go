@@ -17,6 +17,7 @@ import (
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
 	"github.com/highwater-io/highwater/controllers/omission"
+	"github.com/highwater-io/highwater/controllers/resolved"
 	"github.com/highwater-io/highwater/internal/cli/session"
 	"github.com/highwater-io/highwater/pkg/nodeapi"
 )
@@ -33,7 +34,7 @@ type request struct {
 	timeout time.Duration
 
 	kube   client.Client
-	rs     *hwv1alpha1.ReplicaSet
+	rs     *resolved.ReplicaSet
 	backup reader
 	// deletion has a broker find out what the store does with a deleted object.
 	deletion func(context.Context) (nodeapi.BucketDeletion, error)
@@ -60,13 +61,13 @@ func (r *request) run(ctx context.Context, s *session.Session, name string, do f
 }
 
 // obstacle returns why a later state of the ReplicaSet would carry out no request.
-func (r *request) obstacle(rs *hwv1alpha1.ReplicaSet) error {
+func (r *request) obstacle(rs *resolved.ReplicaSet) error {
 	switch {
 	case rs.UID != r.rs.UID || !rs.DeletionTimestamp.IsZero():
 		return fmt.Errorf("ReplicaSet %s was deleted", r.rs.Name)
 	case rs.Spec.Hibernate:
 		return fmt.Errorf("ReplicaSet %s is hibernated; set spec.hibernate to false", rs.Name)
-	case omission.InForce(rs).Spec.TieredStorage.BackupInterval() == 0:
+	case rs.Spec.TieredStorage.BackupInterval() == 0:
 		return fmt.Errorf("ReplicaSet %s %w", rs.Name, errBackupUnset)
 	}
 	return nil
@@ -76,10 +77,10 @@ func (r *request) obstacle(rs *hwv1alpha1.ReplicaSet) error {
 func (r *request) change(ctx context.Context, edit func(*hwv1alpha1.BackupSpec) error) error {
 	return retry.RetryOnConflict(retry.DefaultRetry, func() error {
 		var rs hwv1alpha1.ReplicaSet
-		if err := r.kube.Get(ctx, client.ObjectKeyFromObject(r.rs), &rs); err != nil {
+		if err := r.kube.Get(ctx, r.rs.Key(), &rs); err != nil {
 			return fmt.Errorf("read ReplicaSet %s: %w", r.rs.Name, err)
 		}
-		if err := r.obstacle(&rs); err != nil {
+		if err := r.obstacle(omission.InForce(&rs)); err != nil {
 			return err
 		}
 		patch := client.MergeFromWithOptions(rs.DeepCopy(), client.MergeFromWithOptimisticLock{})
@@ -97,12 +98,12 @@ func (r *request) change(ctx context.Context, edit func(*hwv1alpha1.BackupSpec) 
 }
 
 // await polls the ReplicaSet until done reports true or an error. It outlasts failures of the API server.
-func (r *request) await(ctx context.Context, what string, done func(context.Context, *hwv1alpha1.ReplicaSet) (bool, error)) error {
+func (r *request) await(ctx context.Context, what string, done func(context.Context, *resolved.ReplicaSet) (bool, error)) error {
 	var delay string
 	err := wait.PollUntilContextTimeout(ctx, pollInterval, r.timeout, true, func(ctx context.Context) (bool, error) {
 		var rs hwv1alpha1.ReplicaSet
 		previous := delay
-		switch err := r.kube.Get(ctx, client.ObjectKeyFromObject(r.rs), &rs); {
+		switch err := r.kube.Get(ctx, r.rs.Key(), &rs); {
 		case ctx.Err() != nil:
 			return false, ctx.Err()
 		case apierrors.IsForbidden(err) || apierrors.IsUnauthorized(err) || apierrors.IsNotFound(err):
@@ -110,13 +111,13 @@ func (r *request) await(ctx context.Context, what string, done func(context.Cont
 		case err != nil:
 			delay = "cannot read the ReplicaSet: " + err.Error()
 		default:
-			if err := r.obstacle(&rs); err != nil {
+			if err := r.obstacle(omission.InForce(&rs)); err != nil {
 				return false, err
 			}
 			if finished, err := done(ctx, omission.InForce(&rs)); finished || err != nil {
 				return finished, err
 			}
-			delay = delayOf(&rs)
+			delay = delayOf(omission.InForce(&rs))
 		}
 		if delay != previous && delay != "" {
 			session.Wrap(r.ErrOut, "Waiting: ", delay)
@@ -139,7 +140,7 @@ func (r *request) await(ctx context.Context, what string, done func(context.Cont
 }
 
 // delayOf returns what the status reports that may delay a request, or "".
-func delayOf(rs *hwv1alpha1.ReplicaSet) string {
+func delayOf(rs *resolved.ReplicaSet) string {
 	if rs.Status.ObservedGeneration != rs.Generation {
 		return "the operator has not observed the request"
 	}

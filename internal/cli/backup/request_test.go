@@ -41,7 +41,7 @@ func newFixture(t *testing.T, spec hwv1alpha1.BackupSpec, typed string) *fixture
 	if err := hwv1alpha1.AddToScheme(scheme); err != nil {
 		t.Fatal(err)
 	}
-	kube := fake.NewClientBuilder().WithScheme(scheme).WithObjects(rs).WithInterceptorFuncs(interceptor.Funcs{
+	kube := fake.NewClientBuilder().WithScheme(scheme).WithObjects(rs.Object()).WithInterceptorFuncs(interceptor.Funcs{
 		Patch: func(ctx context.Context, kube client.WithWatch, object client.Object, patch client.Patch, _ ...client.PatchOption) error {
 			if err := kube.Patch(ctx, object, patch); err != nil {
 				return err

@@ -11,6 +11,7 @@ import (
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
 	"github.com/highwater-io/highwater/controllers/apiview"
 	"github.com/highwater-io/highwater/controllers/cluster"
+	"github.com/highwater-io/highwater/controllers/resolved"
 	"github.com/highwater-io/highwater/controllers/specs"
 	"github.com/highwater-io/highwater/internal/cli/partitionstate"
 	"github.com/highwater-io/highwater/internal/cli/session"
@@ -27,14 +28,14 @@ const LogEnd = 100
 
 // Cluster is a consistent state, which tests then disturb.
 type Cluster struct {
-	ReplicaSet *hwv1alpha1.ReplicaSet
+	ReplicaSet *resolved.ReplicaSet
 	Pods       []corev1.Pod
 	Metadata   *session.Metadata
 }
 
 // New returns the ReplicaSet default/logs with 3 voters, ready pods and the topics of image. It registers the brokers.
 func New(image *metadata.Image, brokers int32, fenced ...int32) Cluster {
-	rs := &hwv1alpha1.ReplicaSet{ObjectMeta: metav1.ObjectMeta{Namespace: "default", Name: "logs"}}
+	rs := &resolved.ReplicaSet{ObjectMeta: metav1.ObjectMeta{Namespace: "default", Name: "logs"}}
 	rs.Spec.Replicas, rs.Spec.Quorum.Voters = brokers, 3
 	rs.Spec.Storage.Size = resource.MustParse("1Gi")
 	rs.Status.Quorum = &hwv1alpha1.QuorumStatus{LeaderID: specs.FirstVoterID, Epoch: 1}

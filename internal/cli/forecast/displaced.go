@@ -7,20 +7,20 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
-	"github.com/highwater-io/highwater/controllers/omission"
+	"github.com/highwater-io/highwater/controllers/resolved"
 	"github.com/highwater-io/highwater/controllers/tenancy"
 )
 
 // Access is a ReplicaSet with its Users and those of its tenants, before or after a change.
 type Access struct {
-	ReplicaSet *hwv1alpha1.ReplicaSet
+	ReplicaSet *resolved.ReplicaSet
 	Users      []*hwv1alpha1.User
 }
 
 // Displaced returns the losses of the tenants' Users that may have their principal before a change, but not after it. It
 // omits the namespaces whose Users lose their grant or prefix, which compareTenants reports as a whole.
 func Displaced(before, after Access) (all []Notice) {
-	was, is := omission.InForce(before.ReplicaSet), omission.InForce(after.ReplicaSet).DeepCopy()
+	was, is := before.ReplicaSet, after.ReplicaSet.DeepCopy()
 	is.Status.Listeners = nil // The brokers serve a removed listener only until they restart.
 	grants, managedBefore, managedAfter := grantVersions(was, is), before.managers(), after.managers()
 	for _, u := range before.Users {
@@ -58,7 +58,7 @@ func (a Access) managers() map[string]*hwv1alpha1.User {
 func (s *simulation) reportDisplacedTopics(existing []client.Object) {
 	managed := map[string]bool{}
 	for _, object := range existing {
-		if set, name, _ := topicOf(object); set == client.ObjectKeyFromObject(s.current) && isOwnTopic(object) {
+		if set, name, _ := topicOf(object); set == s.current.Key() && isOwnTopic(object) {
 			managed[name] = true
 		}
 	}

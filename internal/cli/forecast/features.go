@@ -7,6 +7,7 @@ import (
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
 	"github.com/highwater-io/highwater/controllers/clusterconfig"
+	"github.com/highwater-io/highwater/controllers/resolved"
 	"github.com/highwater-io/highwater/pkg/metadata"
 	"github.com/highwater-io/highwater/pkg/quorum/controller"
 	"github.com/highwater-io/highwater/pkg/release"
@@ -42,7 +43,7 @@ func (k *kafka) DisableFeature(ctx context.Context, name string) error {
 }
 
 // initialFeatures returns the features that the operator raises as part of creating a cluster, which is not a step.
-func initialFeatures(rs *hwv1alpha1.ReplicaSet) (names []string) {
+func initialFeatures(rs *resolved.ReplicaSet) (names []string) {
 	if rs.Spec.Queues == nil {
 		names = append(names, release.Queues.Feature)
 	}
@@ -66,7 +67,7 @@ func (r *recorder) changeFeature(name string, from, to int16) {
 
 // assumeRelease describes what the operator does about the release of a new image.
 func (s *simulation) assumeRelease() {
-	before, rs := release.Version(s.current.Status.FormatVersion()), s.replicaSet()
+	before, rs := release.Version(s.current.Status.FormatVersion()), s.inForce()
 	if rs.Spec.Image == s.current.Spec.Image || before == 0 {
 		return
 	}
@@ -81,7 +82,7 @@ func (s *simulation) assumeRelease() {
 // without the metadata. It reports whether it has changed one.
 func (s *simulation) upgradeWithoutMetadata() bool {
 	rs := s.replicaSet()
-	if blocker, _ := replicaSetBlocker(rs); s.kafka.controller != nil || blocker.Reason != hwv1alpha1.ReasonSpecNotApplied || s.lostQuorum() {
+	if blocker, _ := replicaSetBlocker(s.inForce()); s.kafka.controller != nil || blocker.Reason != hwv1alpha1.ReasonSpecNotApplied || s.lostQuorum() {
 		return false
 	}
 	changed := rs.DeepCopy()

@@ -10,12 +10,13 @@ import (
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
 	"github.com/highwater-io/highwater/controllers/apiview"
+	"github.com/highwater-io/highwater/controllers/resolved"
 )
 
 // reportBlockers copies the conditions with which the reconcilers have come to rest. Those of the ReplicaSet are only
 // warnings if the change does not include it.
 func (s *simulation) reportBlockers(applied []client.Object) {
-	plan, rs := &s.rec.plan, s.replicaSet()
+	plan, rs := &s.rec.plan, s.inForce()
 	if notice, stuck := replicaSetBlocker(rs); stuck {
 		if slices.ContainsFunc(applied, func(o client.Object) bool { return apiview.Kind(o) == hwv1alpha1.KindReplicaSet }) {
 			plan.Blockers = append(plan.Blockers, notice)
@@ -61,12 +62,12 @@ func hasNewTopicSpec(object client.Object) bool {
 // needsAdministrator has the reasons of Ready=False that keep the operator from creating a node.
 var needsAdministrator = []string{hwv1alpha1.ReasonNameTaken, hwv1alpha1.ReasonVolumeIdentityMismatch, hwv1alpha1.ReasonVolumeLost}
 
-func replicaSetBlocker(rs *hwv1alpha1.ReplicaSet) (Notice, bool) {
+func replicaSetBlocker(rs *resolved.ReplicaSet) (Notice, bool) {
 	if c := meta.FindStatusCondition(rs.Status.Conditions, hwv1alpha1.ReplicaSetReady); c != nil && slices.Contains(needsAdministrator, c.Reason) {
-		return noticeOf(rs, c), true
+		return noticeOf(rs.Object(), c), true
 	}
 	if c := meta.FindStatusCondition(rs.Status.Conditions, hwv1alpha1.ReplicaSetProgressing); c != nil && c.Status == metav1.ConditionTrue {
-		return noticeOf(rs, c), true
+		return noticeOf(rs.Object(), c), true
 	}
 	return Notice{}, false
 }
@@ -89,7 +90,7 @@ func noticeOf(object client.Object, c *metav1.Condition) Notice {
 
 // reportAssumptions adds what the steps of a finished plan depend on.
 func (s *simulation) reportAssumptions(plan *Plan) {
-	rs, assume := s.replicaSet(), s.rec.assume
+	rs, assume := s.inForce(), s.rec.assume
 	restarts := len(plan.Targets(RestartPod))
 	if restarts+len(plan.Targets(AddPod)) > 0 {
 		assume("each new pod is scheduled, pulls its image, becomes ready and catches up")

@@ -9,6 +9,7 @@ import (
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
 	"github.com/highwater-io/highwater/controllers/cluster"
+	"github.com/highwater-io/highwater/controllers/resolved"
 	"github.com/highwater-io/highwater/controllers/specs"
 	"github.com/highwater-io/highwater/pkg/ident"
 	"github.com/highwater-io/highwater/pkg/metadata"
@@ -93,7 +94,7 @@ func (k *kafka) offset() ident.Offset {
 }
 
 // start runs a node with the settings of rs.
-func (k *kafka) start(rs *hwv1alpha1.ReplicaSet, node specs.Node, volume specs.Identity, rack string) error {
+func (k *kafka) start(rs *resolved.ReplicaSet, node specs.Node, volume specs.Identity, rack string) error {
 	id := ident.NodeID(node.ID)
 	k.started[id] = true
 	k.book.Opened(id, volume.DirectoryID)

@@ -130,7 +130,7 @@ func deletesRecords(object client.Object) bool {
 // losses compares the state in which the simulation has ended with the one before the change.
 func (s *simulation) losses(in Input) []Notice {
 	rs := s.inForce()
-	l := losses{object: idOf(rs, rs.Name)}
+	l := losses{object: idOf(rs.Object(), rs.Name)}
 	l.addAll(loss.ReplicaSet(s.current, rs))
 	l.compareErasures(s.current, rs)
 	l.compareTenants(s.current, rs, in.Observed.Image)
@@ -150,7 +150,7 @@ func (s *simulation) losses(in Input) []Notice {
 		// A lower default is reported once, so the topic's own loss starts from it.
 		lowered := loss.Effective(rs, topicconfig.Set{Topic: oldSet.Topic, Cluster: newSet.Cluster})
 		was.MinInsyncReplicas, was.FlushMessages = min(was.MinInsyncReplicas, lowered.MinInsyncReplicas), max(was.FlushMessages, lowered.FlushMessages)
-		owner := append(objects[before.Name], rs)[0]
+		owner := append(objects[before.Name], rs.Object())[0]
 		l.object = idOf(owner, owner.GetName())
 		is := loss.Effective(rs, newSet)
 		l.compareTopic(topicState{before, was}, topicState{after, is}, in.Observed)

@@ -8,6 +8,7 @@ import (
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
 	"github.com/highwater-io/highwater/controllers/loss"
+	"github.com/highwater-io/highwater/controllers/omission"
 )
 
 // withFields sets fields, which are in YAML's flow style.
@@ -149,7 +150,7 @@ func TestLossesOfAReplicaSet(t *testing.T) {
 		withFields(f, &before.Spec, c.before)
 		withFields(f, &after.Spec, c.after)
 		var l losses
-		l.addAll(loss.ReplicaSet(&before, &after))
+		l.addAll(loss.ReplicaSet(omission.InForce(&before), omission.InForce(&after)))
 		f.equal(c.want, lossTexts(l.all))
 	}
 }

@@ -8,6 +8,7 @@ import (
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
 	"github.com/highwater-io/highwater/controllers/mirrorplan"
+	"github.com/highwater-io/highwater/controllers/resolved"
 	"github.com/highwater-io/highwater/pkg/kafka/access"
 	"github.com/highwater-io/highwater/pkg/metadata"
 	"github.com/highwater-io/highwater/pkg/nodeapi"
@@ -49,7 +50,7 @@ func UncheckedClients(m *hwv1alpha1.Mirror, format string, args ...any) *ClientC
 }
 
 // CompareClients sets Clients in the plan for a Mirror, if it promotes topics. rs must have its omitted fields in force.
-func (p *Plan) CompareClients(rs *hwv1alpha1.ReplicaSet, image *metadata.Image, m *hwv1alpha1.Mirror, readSource func() (nodeapi.MirrorACLs, error)) {
+func (p *Plan) CompareClients(rs *resolved.ReplicaSet, image *metadata.Image, m *hwv1alpha1.Mirror, readSource func() (nodeapi.MirrorACLs, error)) {
 	topics, target := p.Targets(PromoteTopic), destination{rs.EffectiveListeners(), rs.EffectiveAuthorization(), image}
 	if len(topics) == 0 || !target.enforces() && target.offers(anonymous) { // An open cluster locks nobody out.
 		return

@@ -9,6 +9,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
+	"github.com/highwater-io/highwater/controllers/omission"
 	"github.com/highwater-io/highwater/internal/testkit/imagetest"
 	"github.com/highwater-io/highwater/pkg/kafka/access"
 	"github.com/highwater-io/highwater/pkg/metadata"
@@ -43,7 +44,7 @@ func compareClients(t *testing.T, spec hwv1alpha1.ReplicaSetSpec, here string, s
 	m := &hwv1alpha1.Mirror{}
 	m.Spec.Source.SASL = &hwv1alpha1.MirrorSASL{Username: "mirror"}
 	p := &Plan{Steps: []Step{{Action: PromoteTopic, Target: "orders"}}}
-	p.CompareClients(&hwv1alpha1.ReplicaSet{Spec: spec}, imagetest.With(image, &metadata.UserScramCredentialRecord{Name: "app", Mechanism: access.SHA512}), m,
+	p.CompareClients(omission.InForce(&hwv1alpha1.ReplicaSet{Spec: spec}), imagetest.With(image, &metadata.UserScramCredentialRecord{Name: "app", Mechanism: access.SHA512}), m,
 		func() (nodeapi.MirrorACLs, error) { return source, readErr })
 	return p.Clients
 }

@@ -22,7 +22,7 @@ func (s *simulation) reportPartitionObjects(existing []client.Object) {
 			stored[client.ObjectKeyFromObject(t)] = t
 		}
 	}
-	rs := s.replicaSet()
+	rs := s.inForce()
 	topics, partitions := map[hwv1alpha1.PartitionObjects]int{}, map[hwv1alpha1.PartitionObjects]int{}
 	for _, t := range all[*hwv1alpha1.Topic](s.api.store) {
 		before, to := stored[client.ObjectKeyFromObject(t)], cmp.Or(t.Spec.PartitionObjects,
@@ -41,7 +41,7 @@ func (s *simulation) reportPartitionObjects(existing []client.Object) {
 	} {
 		if topics[change.to] > 0 {
 			s.rec.plan.Warnings = append(s.rec.plan.Warnings, Notice{
-				Object: idOf(rs, rs.Name), Reason: reasonPartitionObjects,
+				Object: idOf(rs.Object(), rs.Name), Reason: reasonPartitionObjects,
 				Message: fmt.Sprintf(change.text, Count(topics[change.to], "Topic"),
 					Count(partitions[change.to], "partition")) +
 					"; that moves and deletes no records",

@@ -7,6 +7,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
+	"github.com/highwater-io/highwater/controllers/resolved"
 )
 
 // reportRestorePoints adds the steps that the brokers carry out for backup.requestedAt and backup.erase.
@@ -26,7 +27,7 @@ func (s *simulation) reportRestorePoints() {
 }
 
 // newErasures returns the entries of backup.erase that select more restore points than before.
-func newErasures(before, after *hwv1alpha1.ReplicaSet) []hwv1alpha1.Erasure {
+func newErasures(before, after *resolved.ReplicaSet) []hwv1alpha1.Erasure {
 	return slices.DeleteFunc(slices.Clone(after.Spec.TieredStorage.Erasures()), func(e hwv1alpha1.Erasure) bool {
 		return slices.ContainsFunc(before.Spec.TieredStorage.Erasures(), func(old hwv1alpha1.Erasure) bool {
 			return old.Topic == e.Topic && !old.Before.Before(&e.Before)
@@ -34,14 +35,14 @@ func newErasures(before, after *hwv1alpha1.ReplicaSet) []hwv1alpha1.Erasure {
 	})
 }
 
-func (l *losses) compareErasures(before, after *hwv1alpha1.ReplicaSet) {
+func (l *losses) compareErasures(before, after *resolved.ReplicaSet) {
 	for _, e := range newErasures(before, after) {
 		l.add(true, RecordsDeleted, "topic %s is erased from the restore points up to %s, which cannot be undone", e.Topic, timeText(e.Before))
 	}
 }
 
 // warnOfUnprotectedRestore goes by the spec alone, because a plan cannot read whether the source had ACLs or passwords.
-func (s *simulation) warnOfUnprotectedRestore(rs *hwv1alpha1.ReplicaSet) {
+func (s *simulation) warnOfUnprotectedRestore(rs *resolved.ReplicaSet) {
 	var gap string
 	switch {
 	case !rs.EnforcesACLs():
@@ -52,7 +53,7 @@ func (s *simulation) warnOfUnprotectedRestore(rs *hwv1alpha1.ReplicaSet) {
 		return
 	}
 	s.rec.plan.Warnings = append(s.rec.plan.Warnings, Notice{
-		Object: idOf(rs, rs.Name), Reason: hwv1alpha1.ReasonRestoredUnprotected,
+		Object: idOf(rs.Object(), rs.Name), Reason: hwv1alpha1.ReasonRestoredUnprotected,
 		Message: "this cluster " + gap + ": if the source was protected, set spec.clientAccess to Authenticated",
 	})
 }

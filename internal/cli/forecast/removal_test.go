@@ -10,6 +10,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
+	"github.com/highwater-io/highwater/controllers/omission"
 	"github.com/highwater-io/highwater/controllers/specs"
 )
 
@@ -25,7 +26,7 @@ func newFixtureInRacks(t *testing.T, quorum hwv1alpha1.QuorumSpec, racks ...stri
 	f := newFixture(t, rs)
 	for id, rack := range racks {
 		volume, _ := specs.ClaimIdentity(rs, get[*corev1.PersistentVolumeClaim](f.last.api.store, specs.ClaimName(rs, int32(id))))
-		f.equal(nil, f.last.kafka.start(rs, specs.Nodes(rs)[id], volume, rack))
+		f.equal(nil, f.last.kafka.start(omission.InForce(rs), specs.Nodes(omission.InForce(rs))[id], volume, rack))
 	}
 	return f
 }

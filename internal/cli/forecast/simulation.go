@@ -22,6 +22,7 @@ import (
 	"github.com/highwater-io/highwater/controllers/partition"
 	"github.com/highwater-io/highwater/controllers/replicaset"
 	"github.com/highwater-io/highwater/controllers/report"
+	"github.com/highwater-io/highwater/controllers/resolved"
 	"github.com/highwater-io/highwater/controllers/specs"
 	"github.com/highwater-io/highwater/controllers/topic"
 	"github.com/highwater-io/highwater/pkg/ident"
@@ -49,7 +50,7 @@ type Input struct {
 
 type simulation struct {
 	// current is the ReplicaSet before the change, with the spec in force.
-	current *hwv1alpha1.ReplicaSet
+	current *resolved.ReplicaSet
 	api     *apiServer
 	kafka   *kafka
 	rec     *recorder
@@ -124,7 +125,7 @@ func newSimulation(ctx context.Context, in Input) (s *simulation, err error) {
 	for _, object := range slices.Concat([]client.Object{in.ReplicaSet}, in.Existing, in.Applied) {
 		s.api.load(prepare(object))
 	}
-	s.regranted = changedGrants(s.current, s.replicaSet())
+	s.regranted = changedGrants(s.current, s.inForce())
 	s.selectTopics(in.Applied)
 	s.resumeStarts()
 	if in.Observed.Image == nil && !s.hasData() {
@@ -133,10 +134,10 @@ func newSimulation(ctx context.Context, in Input) (s *simulation, err error) {
 	if s.kafka, err = newKafka(in.Observed, specs.MinInSyncReplicas(s.current), s.rec); err != nil {
 		return nil, err
 	}
-	s.kafka.initialFeatures = initialFeatures(s.replicaSet())
+	s.kafka.initialFeatures = initialFeatures(s.inForce())
 	clusters := cluster.NewRegistry(func(cluster.Target, func(cluster.Change)) cluster.Connection { return s.kafka })
 	if id, err := ident.ParseUUID(in.ReplicaSet.Status.ClusterID); err == nil {
-		clusters.Ensure(cluster.Target{ReplicaSet: client.ObjectKeyFromObject(in.ReplicaSet), UID: in.ReplicaSet.UID, ClusterID: id})
+		clusters.Ensure(cluster.Target{ReplicaSet: s.current.Key(), UID: in.ReplicaSet.UID, ClusterID: id})
 	}
 	s.reconcilers = newReconcilers(s.api, clusters, s.podDefaults(), s.onProgress)
 	return s, errors.Join(caches.AddPartitionIndexes(ctx, s.api), caches.AddTopicIndexes(ctx, s.api))
@@ -198,8 +199,8 @@ func (s *simulation) podDefaults() specs.Defaults {
 	return specs.Defaults{Image: "highwater", PlatformAssignsIDs: true}
 }
 
-// inForce returns the ReplicaSet with its held omissions. It must not be written back.
-func (s *simulation) inForce() *hwv1alpha1.ReplicaSet { return omission.InForce(s.replicaSet()) }
+// inForce returns the ReplicaSet with its held omissions.
+func (s *simulation) inForce() *resolved.ReplicaSet { return omission.InForce(s.replicaSet()) }
 
 func (s *simulation) replicaSet() *hwv1alpha1.ReplicaSet {
 	return get[*hwv1alpha1.ReplicaSet](s.api.store, s.current.Name)
@@ -222,7 +223,7 @@ func (s *simulation) round(ctx context.Context) error {
 	s.kafka.replicate()
 	s.kafka.cause = s.causeOfMove
 	if !s.topicsOnly {
-		if err := s.reconcile(ctx, s.current); err != nil {
+		if err := s.reconcile(ctx, s.current.Object()); err != nil {
 			return err
 		}
 	}

@@ -111,7 +111,7 @@ var roleNames = map[hwv1alpha1.NodeRole]string{
 
 // causeOfMove names the operation of the ReplicaSet reconciler that a reassignment belongs to.
 func (s *simulation) causeOfMove(topic string, from, to []int32) string {
-	for _, node := range s.replicaSet().Status.Nodes {
+	for _, node := range s.inForce().Status.Nodes {
 		switch {
 		case !slices.Contains(from, node.ID) || slices.Contains(to, node.ID):
 		case node.Removing:

@@ -12,6 +12,7 @@ import (
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
 	"github.com/highwater-io/highwater/controllers/cluster"
+	"github.com/highwater-io/highwater/controllers/omission"
 	"github.com/highwater-io/highwater/controllers/specs"
 	"github.com/highwater-io/highwater/controllers/tenancy"
 	"github.com/highwater-io/highwater/pkg/ident"
@@ -91,7 +92,7 @@ func TenantChange(ctx context.Context, in Input, seen visible.Metadata) (*Plan, 
 // obstacleToPlan returns why the visible metadata is not enough to plan a Topic or Partition, or "".
 func obstacleToPlan(in Input, seen visible.Metadata, object client.Object) string {
 	_, name, _ := topicOf(object)
-	if grant, _ := tenancy.For(in.ReplicaSet, object.GetNamespace()); grant.CheckTopicName(name) != nil {
+	if grant, _ := tenancy.For(omission.InForce(in.ReplicaSet), object.GetNamespace()); grant.CheckTopicName(name) != nil {
 		return "" // The reconciler rejects it by its name.
 	}
 	_, isVisible := in.Observed.Image.Topic(name)
@@ -141,7 +142,7 @@ func withStandIns(in Input, seen visible.Metadata) (Input, error) {
 		}
 	}
 	if n := seen.Tenant.HiddenPartitions; n > 0 {
-		hidden, on := &metadata.TopicRecord{Name: tenancy.Tenants(rs)[0].Prefix + "(hidden)", TopicID: ident.UUID{15: 0xff}}, []ident.NodeID{anyBroker}
+		hidden, on := &metadata.TopicRecord{Name: tenancy.Tenants(omission.InForce(rs))[0].Prefix + "(hidden)", TopicID: ident.UUID{15: 0xff}}, []ident.NodeID{anyBroker}
 		records = append(records, hidden)
 		for index := range int32(n) {
 			records = append(records, &metadata.PartitionRecord{TopicID: hidden.TopicID, PartitionID: index, Replicas: on, ISR: on, Leader: anyBroker})

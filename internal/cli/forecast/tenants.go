@@ -11,7 +11,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
-	"github.com/highwater-io/highwater/controllers/omission"
+	"github.com/highwater-io/highwater/controllers/resolved"
 	"github.com/highwater-io/highwater/controllers/tenancy"
 	"github.com/highwater-io/highwater/controllers/user"
 	"github.com/highwater-io/highwater/pkg/metadata"
@@ -47,11 +47,8 @@ type UserChange struct {
 
 // OfTenantUsers is the plan for tenants' Users, which has only blockers. set is nil if the ReplicaSet does not exist, and
 // image if its metadata is unknown. groups is a KnownGroups.Image, which a tenant also has.
-func OfTenantUsers(key client.ObjectKey, set *hwv1alpha1.ReplicaSet, image, groups *metadata.Image, users []UserChange) *Plan {
+func OfTenantUsers(key client.ObjectKey, set *resolved.ReplicaSet, image, groups *metadata.Image, users []UserChange) *Plan {
 	plan := newRecorder(key.Namespace, key.Name).finish(nil)
-	if set != nil {
-		set = omission.InForce(set)
-	}
 	for _, change := range users {
 		u := change.After
 		notice := Notice{Object: idOf(u, tenancy.Name(u)), Reason: hwv1alpha1.ReasonReplicaSetNotFound, Message: tenancy.NotFound(u)}
@@ -81,7 +78,7 @@ func OfTenantUsers(key client.ObjectKey, set *hwv1alpha1.ReplicaSet, image, grou
 
 // BeyondUserLimit returns a blocker for each of a tenant's new Users that exceeds maxUsers. stored has the tenant's
 // Users before the change, and blocked the blockers of OfTenantUsers.
-func BeyondUserLimit(set *hwv1alpha1.ReplicaSet, stored []hwv1alpha1.User, users []UserChange, blocked []Notice) (blockers []Notice) {
+func BeyondUserLimit(set *resolved.ReplicaSet, stored []hwv1alpha1.User, users []UserChange, blocked []Notice) (blockers []Notice) {
 	admitted := map[string]bool{}
 	for i := range stored {
 		if u := &stored[i]; u.Status.SecretName != "" || meta.IsStatusConditionTrue(u.Status.Conditions, hwv1alpha1.UserAccepted) {
@@ -94,7 +91,7 @@ func BeyondUserLimit(set *hwv1alpha1.ReplicaSet, stored []hwv1alpha1.User, users
 		if admitted[u.Principal()] || slices.ContainsFunc(blocked, func(n Notice) bool { return n.Object == id }) {
 			continue
 		}
-		grant, _ := tenancy.For(omission.InForce(set), u.Namespace)
+		grant, _ := tenancy.For(set, u.Namespace)
 		if err := grant.CheckUserCount(len(admitted)); err != nil {
 			blockers = append(blockers, Notice{Object: id, Reason: hwv1alpha1.ReasonOutsideGrant, Message: err.Error()})
 		} else {
@@ -105,9 +102,9 @@ func BeyondUserLimit(set *hwv1alpha1.ReplicaSet, stored []hwv1alpha1.User, users
 }
 
 // grantVersions returns each namespace's entry in spec.tenants before and after a change. A missing entry is zero.
-func grantVersions(before, after *hwv1alpha1.ReplicaSet) map[string][2]hwv1alpha1.Tenant {
+func grantVersions(before, after *resolved.ReplicaSet) map[string][2]hwv1alpha1.Tenant {
 	versions := map[string][2]hwv1alpha1.Tenant{}
-	for i, set := range []*hwv1alpha1.ReplicaSet{before, after} {
+	for i, set := range []*resolved.ReplicaSet{before, after} {
 		for _, tenant := range tenancy.Tenants(set) {
 			pair := versions[tenant.Namespace]
 			pair[i] = tenant
@@ -118,7 +115,7 @@ func grantVersions(before, after *hwv1alpha1.ReplicaSet) map[string][2]hwv1alpha
 }
 
 // changedGrants returns the namespaces whose entry in spec.tenants a change adds, edits or removes.
-func changedGrants(before, after *hwv1alpha1.ReplicaSet) map[string]bool {
+func changedGrants(before, after *resolved.ReplicaSet) map[string]bool {
 	changed := map[string]bool{}
 	for namespace, pair := range grantVersions(before, after) {
 		changed[namespace] = namespace != before.Namespace && !reflect.DeepEqual(pair[0], pair[1])
@@ -139,7 +136,7 @@ func (s *simulation) reportOutsideGrant(objects map[string][]client.Object) {
 }
 
 // compareTenants reports the access that a change of spec.tenants opens or cuts. image may be nil.
-func (l *losses) compareTenants(before, after *hwv1alpha1.ReplicaSet, image *metadata.Image) {
+func (l *losses) compareTenants(before, after *resolved.ReplicaSet, image *metadata.Image) {
 	versions := grantVersions(before, after)
 	for _, namespace := range slices.Sorted(maps.Keys(versions)) {
 		was, is := versions[namespace][0], versions[namespace][1]
@@ -158,7 +155,7 @@ func (l *losses) compareTenants(before, after *hwv1alpha1.ReplicaSet, image *met
 	}
 }
 
-func existingTopics(set *hwv1alpha1.ReplicaSet, namespace string, image *metadata.Image) string {
+func existingTopics(set *resolved.ReplicaSet, namespace string, image *metadata.Image) string {
 	count := 0
 	for topic := range cmp.Or(image, metadata.Empty()).Topics() {
 		if slices.Contains(tenancy.NamespacesOf(set, topic.Name), namespace) {

@@ -7,6 +7,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
+	"github.com/highwater-io/highwater/controllers/omission"
 )
 
 func grant(namespace, prefix string) hwv1alpha1.Tenant {
@@ -75,7 +76,7 @@ func TestATenantsUserIsBlockedOutsideItsGrant(t *testing.T) {
 		u.Namespace, u.Name = namespace, name
 		return u
 	}
-	plan := OfTenantUsers(client.ObjectKeyFromObject(rs), rs, nil, nil, []UserChange{
+	plan := OfTenantUsers(client.ObjectKeyFromObject(rs), omission.InForce(rs), nil, nil, []UserChange{
 		{After: user("shop", "shop.app")}, {After: user("shop", "admin")}, {After: user("bank", "shop.app")},
 	})
 	(&fixture{TB: t}).equal([]string{hwv1alpha1.ReasonOutsideGrant, hwv1alpha1.ReasonReplicaSetNotFound}, reasonsOf(plan))

@@ -72,14 +72,14 @@ func (s *simulation) reportBucket() {
 	s.rec.assume("%s exists, belongs to no other cluster and accepts the credentials: a plan does not connect to it", after.Location())
 	if owned := s.current.Status.Bucket; owned != nil && owned.Endpoint != after.Endpoint {
 		s.rec.plan.Warnings = append(s.rec.plan.Warnings, Notice{
-			Object: idOf(rs, rs.Name), Reason: EndpointChanged,
+			Object: idOf(rs.Object(), rs.Name), Reason: EndpointChanged,
 			Message: "the new endpoint must lead to the same objects: the brokers would claim an empty " + after.Location() +
 				" in another store without an error, and could not read the uploaded records",
 		})
 	}
 	if before == nil && s.current.Status.Quorum != nil {
 		s.rec.plan.Warnings = append(s.rec.plan.Warnings, Notice{
-			Object: idOf(rs, rs.Name), Reason: RollbackPrevented,
+			Object: idOf(rs.Object(), rs.Name), Reason: RollbackPrevented,
 			Message: "once a broker has verified the bucket, its location cannot change and spec.tieredStorage cannot be removed",
 		})
 	}
@@ -87,11 +87,11 @@ func (s *simulation) reportBucket() {
 
 // reportRelay warns of a change after which a topic that requests the relay cannot use it.
 func (s *simulation) reportRelay() {
-	rs := s.replicaSet()
+	rs := s.inForce()
 	before := meta.FindStatusCondition(s.current.Status.Conditions, hwv1alpha1.ReplicaSetRelaying)
 	after := meta.FindStatusCondition(rs.Status.Conditions, hwv1alpha1.ReplicaSetRelaying)
 	if after != nil && after.Reason == hwv1alpha1.ReasonNotEligible && (before == nil || before.Message != after.Message) {
-		s.rec.plan.Warnings = append(s.rec.plan.Warnings, noticeOf(rs, after))
+		s.rec.plan.Warnings = append(s.rec.plan.Warnings, noticeOf(rs.Object(), after))
 	}
 }
 
@@ -104,7 +104,7 @@ func (s *simulation) reportRestore() {
 	}
 	restored := meta.FindStatusCondition(s.current.Status.Conditions, hwv1alpha1.ReplicaSetRestored)
 	if restored != nil && restored.Status == metav1.ConditionFalse && !apiview.RestoreAdvances(restored.Reason) {
-		notice := noticeOf(rs, restored)
+		notice := noticeOf(rs.Object(), restored)
 		notice.Message = "the restore stays blocked unless this change removes the cause: " + notice.Message
 		s.rec.plan.Warnings = append(s.rec.plan.Warnings, notice)
 	}

@@ -5,6 +5,7 @@ import (
 	"math"
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
+	"github.com/highwater-io/highwater/controllers/resolved"
 	"github.com/highwater-io/highwater/controllers/specs"
 	"github.com/highwater-io/highwater/pkg/metadata"
 	"github.com/highwater-io/highwater/pkg/topicconfig"
@@ -17,7 +18,7 @@ func (s *simulation) reportLostTolerance(old *metadata.Image) {
 		return
 	}
 	rs, image, objects := s.inForce(), s.kafka.controller.Image(), s.topicObjects()
-	minISR := func(rs *hwv1alpha1.ReplicaSet, image *metadata.Image, topic string) int {
+	minISR := func(rs *resolved.ReplicaSet, image *metadata.Image, topic string) int {
 		return minISRDefaults(specs.MinInSyncReplicas(rs)).MinISR(topicconfig.In(image, topic))
 	}
 	for before := range old.Topics() {
@@ -29,7 +30,7 @@ func (s *simulation) reportLostTolerance(old *metadata.Image) {
 		if replicas == 1 || replicas > minISR(rs, image, after.Name) {
 			continue
 		}
-		owner, field := append(objects[after.Name], rs)[0], "spec.minInSyncReplicas"
+		owner, field := append(objects[after.Name], rs.Object())[0], "spec.minInSyncReplicas"
 		if len(objects[after.Name]) == 0 {
 			field = "spec.defaults.minInSyncReplicas"
 		}

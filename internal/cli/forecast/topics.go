@@ -48,7 +48,7 @@ func (s *simulation) selectTopics(applied []client.Object) {
 func (s *simulation) topicObjects() map[string][]client.Object {
 	objects := map[string][]client.Object{}
 	add := func(object client.Object) {
-		if set, name, _ := topicOf(object); set == client.ObjectKeyFromObject(s.current) && object.GetDeletionTimestamp().IsZero() {
+		if set, name, _ := topicOf(object); set == s.current.Key() && object.GetDeletionTimestamp().IsZero() {
 			objects[name] = append(objects[name], object)
 		}
 	}

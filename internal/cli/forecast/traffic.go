@@ -30,7 +30,7 @@ func (k *kafka) TrafficReports(context.Context, []int32) rebalance.TrafficReport
 
 // reportLoads adds the loads to a plan that moves partitions or changes spec.rebalance.
 func (s *simulation) reportLoads(plan *Plan, observed Observed) {
-	spec := s.replicaSet().Spec.Rebalance
+	spec := s.inForce().Spec.Rebalance
 	if observed.Traffic == nil || len(plan.Moves) == 0 && equality.Semantic.DeepEqual(spec, s.current.Spec.Rebalance) {
 		return
 	}

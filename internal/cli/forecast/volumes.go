@@ -15,6 +15,7 @@ import (
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
 	"github.com/highwater-io/highwater/controllers/cluster"
 	"github.com/highwater-io/highwater/controllers/loss"
+	"github.com/highwater-io/highwater/controllers/resolved"
 	"github.com/highwater-io/highwater/controllers/specs"
 	"github.com/highwater-io/highwater/pkg/ident"
 	"github.com/highwater-io/highwater/pkg/topicconfig"
@@ -55,7 +56,7 @@ func (s *simulation) runProbe(pod *corev1.Pod) {
 	}
 }
 
-func progressReason(rs *hwv1alpha1.ReplicaSet) string {
+func progressReason(rs *resolved.ReplicaSet) string {
 	if c := meta.FindStatusCondition(rs.Status.Conditions, hwv1alpha1.ReplicaSetProgressing); c != nil {
 		return c.Reason
 	}
@@ -113,7 +114,7 @@ func (s *simulation) warnOfMissingClasses(ctx context.Context) {
 		class := claim.Spec.StorageClassName
 		if class != nil && apierrors.IsNotFound(s.api.Client.Get(ctx, client.ObjectKey{Name: *class}, &storagev1.StorageClass{})) {
 			s.rec.plan.Warnings = appendNew(s.rec.plan.Warnings, Notice{
-				Object: idOf(s.current, s.current.Name), Reason: StorageClassMissing,
+				Object: idOf(s.current.Object(), s.current.Name), Reason: StorageClassMissing,
 				Message: fmt.Sprintf("StorageClass %s does not exist; unless PersistentVolumes name it, its test fails and the operator keeps the old volumes", *class),
 			})
 		}

@@ -26,7 +26,7 @@ func (s *simulation) reportVoterRacks(plan *Plan, in Input) {
 	rs := s.inForce()
 	racks := cluster.RacksOf(&rs.Spec, in.Observed.Image, pods)
 	maps.Copy(racks, cluster.RacksOf(&rs.Spec, s.kafka.controller.Image(), pods))
-	notice := Notice{Object: idOf(rs, rs.Name), Reason: DurabilityLowered, Message: racks.Majority(is)}
+	notice := Notice{Object: idOf(rs.Object(), rs.Name), Reason: DurabilityLowered, Message: racks.Majority(is)}
 	switch {
 	case notice.Message == "":
 	case len(was) > 1 && racks.Majority(was) == "":

@@ -43,7 +43,7 @@ func (s *simulation) reportClientZones(image *metadata.Image) {
 	}
 	for _, zone := range sets.List(unmatched) {
 		s.rec.plan.Warnings = append(s.rec.plan.Warnings, Notice{
-			Object: idOf(s.current, s.current.Name), Reason: ZoneWithoutBrokers,
+			Object: idOf(s.current.Object(), s.current.Name), Reason: ZoneWithoutBrokers,
 			Message: fmt.Sprintf("zone %q of spec.rack.clientZones is none of the brokers' racks (%s), so %s",
 				zone, strings.Join(sets.List(kept), ", "), effect),
 		})

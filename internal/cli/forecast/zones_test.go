@@ -8,6 +8,7 @@ import (
 	corev1 "k8s.io/api/core/v1"
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
+	"github.com/highwater-io/highwater/controllers/omission"
 	"github.com/highwater-io/highwater/controllers/specs"
 )
 
@@ -26,7 +27,7 @@ func (f *fixture) startInRacks(racks ...string) {
 	rs := f.last.replicaSet()
 	for id, rack := range racks {
 		volume, _ := specs.ClaimIdentity(rs, get[*corev1.PersistentVolumeClaim](f.last.api.store, specs.ClaimName(rs, int32(id))))
-		f.equal(nil, f.last.kafka.start(rs, specs.Nodes(rs)[id], volume, rack))
+		f.equal(nil, f.last.kafka.start(omission.InForce(rs), specs.Nodes(omission.InForce(rs))[id], volume, rack))
 		f.last.kafka.replicate()
 	}
 }

@@ -75,7 +75,7 @@ func (op operation) run(ctx context.Context, s *session.Session, name string, o 
 	var before, rs *hwv1alpha1.ReplicaSet
 	var report Report
 	if err := retry.RetryOnConflict(conflictBackoff, func() (err error) {
-		if before, err = s.ReplicaSet(ctx, name); err == nil {
+		if before, err = s.StoredReplicaSet(ctx, name); err == nil {
 			rs, report, err = op.submit(ctx, kube, before, o.dryRun)
 		}
 		return err

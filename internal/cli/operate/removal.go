@@ -85,7 +85,7 @@ func completeBrokers(s *session.Session) cobra.CompletionFunc {
 			if err != nil {
 				return nil, err
 			}
-			for _, id := range omission.InForce(rs).Spec.BrokerIDs() {
+			for _, id := range rs.Spec.BrokerIDs() {
 				ids = append(ids, strconv.Itoa(int(id)))
 			}
 			return ids, nil

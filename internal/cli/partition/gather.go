@@ -14,6 +14,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
+	"github.com/highwater-io/highwater/controllers/resolved"
 	"github.com/highwater-io/highwater/controllers/tenancy"
 	"github.com/highwater-io/highwater/internal/cli/partitionstate"
 	"github.com/highwater-io/highwater/internal/cli/session"
@@ -28,7 +29,7 @@ const sampleInterval = time.Second
 // observed is the input of evaluate.
 type observed struct {
 	now time.Time
-	rs  *hwv1alpha1.ReplicaSet
+	rs  *resolved.ReplicaSet
 	// object is nil if the partition has none.
 	object *hwv1alpha1.Partition
 	// topic is the Topic that manages the partition. It is read only if object does not belong to one.
@@ -221,7 +222,7 @@ func (o *observed) notFound(key partitionstate.Key, topic *metadata.Topic) error
 	return fmt.Errorf("%s, because Partition %s is not accepted (%s): %s", problem, o.object.Name, accepted.Reason, accepted.Message)
 }
 
-func brokers(rs *hwv1alpha1.ReplicaSet) []int32 {
+func brokers(rs *resolved.ReplicaSet) []int32 {
 	var ids []int32
 	for _, node := range rs.Status.Nodes {
 		if node.Role.HoldsData() {

@@ -10,6 +10,7 @@ import (
 	"k8s.io/utils/ptr"
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
+	"github.com/highwater-io/highwater/controllers/resolved"
 	"github.com/highwater-io/highwater/controllers/specs"
 	"github.com/highwater-io/highwater/pkg/ident"
 	"github.com/highwater-io/highwater/pkg/metadata"
@@ -49,7 +50,7 @@ type State struct {
 }
 
 // OfTopic returns the committed state of a topic's partitions, in index order.
-func OfTopic(image *metadata.Image, topic *metadata.Topic, rs *hwv1alpha1.ReplicaSet) []State {
+func OfTopic(image *metadata.Image, topic *metadata.Topic, rs *resolved.ReplicaSet) []State {
 	defaults := topicconfig.Defaults{topicconfig.MinInsyncReplicas: strconv.Itoa(int(specs.MinInSyncReplicas(rs)))}
 	minISR, topicID := defaults.MinISR(topicconfig.In(image, topic.Name)), topic.ID.String()
 	states := make([]State, 0, topic.NumPartitions())
@@ -74,7 +75,7 @@ func OfTopic(image *metadata.Image, topic *metadata.Topic, rs *hwv1alpha1.Replic
 }
 
 // OfImage returns the committed state of all partitions, ordered by topic and index.
-func OfImage(image *metadata.Image, rs *hwv1alpha1.ReplicaSet) []State {
+func OfImage(image *metadata.Image, rs *resolved.ReplicaSet) []State {
 	var states []State
 	for topic := range image.Topics() {
 		states = append(states, OfTopic(image, topic, rs)...)

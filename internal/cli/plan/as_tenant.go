@@ -11,6 +11,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
+	"github.com/highwater-io/highwater/controllers/resolved"
 	"github.com/highwater-io/highwater/internal/cli/forecast"
 	"github.com/highwater-io/highwater/internal/cli/session"
 )
@@ -25,7 +26,7 @@ type tenantKey struct {
 type tenantView struct {
 	*session.Visible
 	// set has only the spec that the operator discloses to the tenant.
-	set    *hwv1alpha1.ReplicaSet
+	set    *resolved.ReplicaSet
 	groups forecast.KnownGroups
 	// err is why the other fields are unset.
 	err error
@@ -75,7 +76,7 @@ func (v tenantViews) read(ctx context.Context, key tenantKey) tenantView {
 	if err != nil && !apierrors.IsForbidden(err) {
 		return tenantView{err: err}
 	}
-	set := &hwv1alpha1.ReplicaSet{Spec: visible.Spec}
+	set := &resolved.ReplicaSet{Spec: visible.Spec}
 	set.Namespace, set.Name = key.replicaSet.Namespace, key.replicaSet.Name
 	return tenantView{Visible: visible, set: set, groups: forecast.GroupsOfTenant(visible.Image, visible.Metadata, grant.Prefix, users)}
 }
@@ -102,7 +103,7 @@ func planAsTenant(ctx context.Context, kube client.Client, key tenantKey, view t
 	if view.err != nil {
 		return forecast.Unchecked(key.replicaSet, view.err), nil
 	}
-	in := forecast.Input{API: kube, ReplicaSet: view.set, Applied: applied, Observed: forecast.Observed{Image: view.Image}}
+	in := forecast.Input{API: kube, ReplicaSet: (*hwv1alpha1.ReplicaSet)(view.set), Applied: applied, Observed: forecast.Observed{Image: view.Image}}
 	for _, list := range []client.ObjectList{&hwv1alpha1.TopicList{}, &hwv1alpha1.PartitionList{}} {
 		found, err := listObjects(ctx, kube, list, client.InNamespace(key.namespace))
 		// A tenant's Partitions only repeat its Topics, and the simulation recreates them.

@@ -13,6 +13,8 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
+	"github.com/highwater-io/highwater/controllers/omission"
+	"github.com/highwater-io/highwater/controllers/resolved"
 	"github.com/highwater-io/highwater/internal/cli/forecast"
 	"github.com/highwater-io/highwater/internal/cli/session"
 	"github.com/highwater-io/highwater/pkg/metadata"
@@ -104,7 +106,7 @@ func printChange(ctx context.Context, s *session.Session, format session.Format,
 	if err != nil {
 		return err
 	}
-	read := func(ctx context.Context, rs *hwv1alpha1.ReplicaSet) (*metadata.Image, error) {
+	read := func(ctx context.Context, rs *resolved.ReplicaSet) (*metadata.Image, error) {
 		return readImage(ctx, s, rs)
 	}
 	images, err := checkUsers(ctx, kube, read, outcomes, &report)
@@ -165,7 +167,7 @@ func planFor(ctx context.Context, s *session.Session, views tenantViews, key cli
 	case err != nil:
 		return nil, fmt.Errorf("read ReplicaSet %s: %w", key, err)
 	}
-	if in.Existing, err = listExisting(ctx, kube, in.ReplicaSet); err != nil {
+	if in.Existing, err = listExisting(ctx, kube, omission.InForce(in.ReplicaSet)); err != nil {
 		return nil, err
 	}
 	ofTenants, err := listTenantObjects(ctx, kube, in)
@@ -173,7 +175,7 @@ func planFor(ctx context.Context, s *session.Session, views tenantViews, key cli
 		return nil, err
 	}
 	in.Existing = append(in.Existing, ofTenants...)
-	if in.Observed, err = observeIfRunning(ctx, s, in.ReplicaSet); err != nil {
+	if in.Observed, err = observeIfRunning(ctx, s, omission.InForce(in.ReplicaSet)); err != nil {
 		return nil, err
 	}
 	plan, err := forecast.Change(ctx, in)

@@ -10,6 +10,7 @@ import (
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
 	"github.com/highwater-io/highwater/controllers/omission"
+	"github.com/highwater-io/highwater/controllers/resolved"
 	"github.com/highwater-io/highwater/controllers/tenancy"
 	"github.com/highwater-io/highwater/internal/cli/forecast"
 )
@@ -18,13 +19,13 @@ import (
 // namespace. It adds an assumption for each that it may not read.
 func checkDisplacedUsers(ctx context.Context, kube client.Reader, outcomes []outcome, report *ChangeReport) error {
 	var keys []client.ObjectKey
-	sets, users := map[client.ObjectKey]*hwv1alpha1.ReplicaSet{}, map[client.ObjectKey][]*hwv1alpha1.User{}
+	sets, users := map[client.ObjectKey]*resolved.ReplicaSet{}, map[client.ObjectKey][]*hwv1alpha1.User{}
 	for _, o := range outcomes {
 		var key client.ObjectKey
 		switch object := o.after.(type) {
 		case *hwv1alpha1.ReplicaSet:
 			key = client.ObjectKeyFromObject(object)
-			sets[key] = object
+			sets[key] = omission.InForce(object)
 		case *hwv1alpha1.User:
 			if tenancy.IsTenant(object) {
 				continue
@@ -71,9 +72,9 @@ func readAccess(ctx context.Context, kube client.Reader, key client.ObjectKey) (
 	case err != nil:
 		return access, nil, fmt.Errorf("read ReplicaSet %s: %w", key, err)
 	}
-	access.ReplicaSet = set
+	access.ReplicaSet = omission.InForce(set)
 	var namespaces []string
-	for _, tenant := range tenancy.Tenants(omission.InForce(set)) {
+	for _, tenant := range tenancy.Tenants(access.ReplicaSet) {
 		if tenant.Users != nil {
 			namespaces = append(namespaces, tenant.Namespace)
 		}

@@ -14,7 +14,7 @@ import (
 	"k8s.io/apimachinery/pkg/util/validation"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
-	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
+	"github.com/highwater-io/highwater/controllers/resolved"
 	"github.com/highwater-io/highwater/internal/cli/forecast"
 	"github.com/highwater-io/highwater/internal/cli/session"
 	"github.com/highwater-io/highwater/pkg/metadata"
@@ -29,7 +29,7 @@ type layout struct {
 }
 
 // readLayout locates the nodes in the status, and the registered brokers that the ReplicaSet does not manage.
-func readLayout(ctx context.Context, kube client.Reader, rs *hwv1alpha1.ReplicaSet, image *metadata.Image) (layout, error) {
+func readLayout(ctx context.Context, kube client.Reader, rs *resolved.ReplicaSet, image *metadata.Image) (layout, error) {
 	pods, err := session.Pods(ctx, kube, rs)
 	if err != nil {
 		return layout{}, err
@@ -57,7 +57,7 @@ func readLayout(ctx context.Context, kube client.Reader, rs *hwv1alpha1.ReplicaS
 }
 
 // locate sets the node's host and that host's zone and rack.
-func (n *Node) locate(ctx context.Context, kube client.Reader, rs *hwv1alpha1.ReplicaSet, pod *corev1.Pod) error {
+func (n *Node) locate(ctx context.Context, kube client.Reader, rs *resolved.ReplicaSet, pod *corev1.Pod) error {
 	n.Host = pod.Spec.NodeName
 	var host corev1.Node
 	err := kube.Get(ctx, client.ObjectKey{Name: n.Host}, &host)

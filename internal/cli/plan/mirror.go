@@ -31,12 +31,12 @@ func planMirror(ctx context.Context, s *session.Session, m *hwv1alpha1.Mirror, i
 		return nil, err
 	}
 	rs := &hwv1alpha1.ReplicaSet{}
-	if err := kube.Get(ctx, m.ReplicaSetKey(), rs); apierrors.IsNotFound(err) || err == nil && (rs.Status.Quorum == nil || session.Hibernated(rs)) {
+	if err := kube.Get(ctx, m.ReplicaSetKey(), rs); apierrors.IsNotFound(err) || err == nil && (rs.Status.Quorum == nil || session.Hibernated(omission.InForce(rs))) {
 		return forecast.OfMirror(m, isNew, mirrorplan.Observed{}, time.Now()), nil
 	} else if err != nil {
 		return nil, fmt.Errorf("read ReplicaSet %s: %w", m.ReplicaSetKey(), err)
 	}
-	c, err := s.ConnectTo(ctx, rs)
+	c, err := s.ConnectTo(ctx, omission.InForce(rs))
 	if err != nil {
 		return nil, err
 	}
@@ -46,7 +46,7 @@ func planMirror(ctx context.Context, s *session.Session, m *hwv1alpha1.Mirror, i
 		return nil, fmt.Errorf("read the state of Mirror %s: %w", m.Name, err)
 	}
 	plan := forecast.OfMirror(m, isNew, observed, time.Now())
-	plan.CompareClients(omission.InForce(rs), observed.Image, m, func() (nodeapi.MirrorACLs, error) {
+	plan.CompareClients(c.ReplicaSet, observed.Image, m, func() (nodeapi.MirrorACLs, error) {
 		return session.ListSource[nodeapi.MirrorACLs](ctx, c, observed, nodeapi.MirrorACLsPath, m.Name)
 	})
 	return plan, nil

@@ -12,6 +12,7 @@ import (
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
 	"github.com/highwater-io/highwater/controllers/cluster"
+	"github.com/highwater-io/highwater/controllers/resolved"
 	"github.com/highwater-io/highwater/controllers/specs"
 	"github.com/highwater-io/highwater/internal/cli/forecast"
 	"github.com/highwater-io/highwater/internal/cli/session"
@@ -21,7 +22,7 @@ import (
 )
 
 // listExisting returns the objects of forecast.Input.Existing.
-func listExisting(ctx context.Context, kube client.Reader, rs *hwv1alpha1.ReplicaSet) (objects []client.Object, err error) {
+func listExisting(ctx context.Context, kube client.Reader, rs *resolved.ReplicaSet) (objects []client.Object, err error) {
 	for _, query := range []struct {
 		what   string
 		list   client.ObjectList
@@ -53,7 +54,7 @@ func listObjects(ctx context.Context, kube client.Reader, list client.ObjectList
 }
 
 // observeIfRunning reads the metadata and the partition sizes. It returns nothing if the operator has no quorum either.
-func observeIfRunning(ctx context.Context, s *session.Session, rs *hwv1alpha1.ReplicaSet) (forecast.Observed, error) {
+func observeIfRunning(ctx context.Context, s *session.Session, rs *resolved.ReplicaSet) (forecast.Observed, error) {
 	if rs.Status.Quorum == nil || rs.Status.Progress == hwv1alpha1.ReasonHibernated {
 		return forecast.Observed{}, nil
 	}

@@ -9,13 +9,14 @@ import (
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
 	"github.com/highwater-io/highwater/controllers/caches"
+	"github.com/highwater-io/highwater/controllers/resolved"
 	"github.com/highwater-io/highwater/controllers/tenancy"
 	"github.com/highwater-io/highwater/internal/cli/forecast"
 )
 
 // findShared completes the changes of tenants' Users with the topics that others share with them, once the outcomes are
 // applied.
-func findShared(ctx context.Context, kube client.Reader, set *hwv1alpha1.ReplicaSet, outcomes []outcome, users []forecast.UserChange) error {
+func findShared(ctx context.Context, kube client.Reader, set *resolved.ReplicaSet, outcomes []outcome, users []forecast.UserChange) error {
 	for i := range users {
 		change := &users[i]
 		grant, found := tenancy.For(set, change.After.Namespace)
@@ -37,8 +38,8 @@ func findShared(ctx context.Context, kube client.Reader, set *hwv1alpha1.Replica
 }
 
 // sharedAfter reports whether a Kafka topic is shared with a namespace once the outcomes are applied.
-func sharedAfter(ctx context.Context, kube client.Reader, set *hwv1alpha1.ReplicaSet, outcomes []outcome, name, reader string) (bool, error) {
-	key := client.ObjectKeyFromObject(set)
+func sharedAfter(ctx context.Context, kube client.Reader, set *resolved.ReplicaSet, outcomes []outcome, name, reader string) (bool, error) {
+	key := set.Key()
 	var topics []*hwv1alpha1.Topic
 	for _, namespace := range append(tenancy.NamespacesOf(set, name), set.Namespace) {
 		stored, err := caches.TopicsOf(ctx, caches.In(kube, namespace), key, name)

@@ -10,6 +10,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
+	"github.com/highwater-io/highwater/controllers/omission"
 	"github.com/highwater-io/highwater/internal/cli/forecast"
 )
 
@@ -53,7 +54,7 @@ func TestAdministratorsPartitionEndsTheSharingOfATenantsTopic(t *testing.T) {
 		"applied": {applied: &partition},
 	} {
 		kube := storedTopics{topics: []hwv1alpha1.Topic{topic}, partitions: c.stored}
-		if got, err := sharedAfter(t.Context(), kube, set, []outcome{{after: c.applied}}, "bank.rates", "shop"); err != nil || got != c.want {
+		if got, err := sharedAfter(t.Context(), kube, omission.InForce(set), []outcome{{after: c.applied}}, "bank.rates", "shop"); err != nil || got != c.want {
 			t.Errorf("%s: shared is %t, %v", name, got, err)
 		}
 	}

@@ -11,6 +11,8 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
+	"github.com/highwater-io/highwater/controllers/omission"
+	"github.com/highwater-io/highwater/controllers/resolved"
 	"github.com/highwater-io/highwater/controllers/tenancy"
 	"github.com/highwater-io/highwater/internal/cli/forecast"
 	"github.com/highwater-io/highwater/internal/cli/session"
@@ -20,11 +22,11 @@ import (
 // checkTenantUsers compares the tenants' Users of a change with their grants, and adds the blockers to the report.
 // A User whose ACLs are rejected gains no access, but it still loses the ACLs and credentials that its spec no longer has.
 func checkTenantUsers(ctx context.Context, kube client.Reader, views tenantViews, images clusterImages, outcomes []outcome, report *ChangeReport) error {
-	users, applied := map[tenantKey][]forecast.UserChange{}, map[client.ObjectKey]*hwv1alpha1.ReplicaSet{}
+	users, applied := map[tenantKey][]forecast.UserChange{}, map[client.ObjectKey]*resolved.ReplicaSet{}
 	for _, o := range outcomes {
 		switch object := o.after.(type) {
 		case *hwv1alpha1.ReplicaSet:
-			applied[client.ObjectKeyFromObject(object)] = object
+			applied[client.ObjectKeyFromObject(object)] = omission.InForce(object)
 		case *hwv1alpha1.User:
 			if tenancy.IsTenant(object) {
 				before, _ := o.before.(*hwv1alpha1.User)
@@ -54,13 +56,15 @@ func checkTenantUsers(ctx context.Context, kube client.Reader, views tenantViews
 
 // planTenantUsers reads the ReplicaSet if set is nil.
 func planTenantUsers(
-	ctx context.Context, kube client.Reader, views tenantViews, key tenantKey, set *hwv1alpha1.ReplicaSet, image *metadata.Image,
+	ctx context.Context, kube client.Reader, views tenantViews, key tenantKey, set *resolved.ReplicaSet, image *metadata.Image,
 	outcomes []outcome, users []forecast.UserChange,
 ) (*forecast.Plan, error) {
 	asTenant, groups := false, image
 	if set == nil {
-		set = &hwv1alpha1.ReplicaSet{}
-		switch err := kube.Get(ctx, key.replicaSet, set); {
+		var stored hwv1alpha1.ReplicaSet
+		switch err := kube.Get(ctx, key.replicaSet, &stored); {
+		case err == nil:
+			set = omission.InForce(&stored)
 		case apierrors.IsForbidden(err):
 			view := views.get(ctx, key)
 			if set = view.set; view.err != nil {
@@ -69,7 +73,7 @@ func planTenantUsers(
 			asTenant, groups = true, view.groups.Image
 		case apierrors.IsNotFound(err):
 			return forecast.OfTenantUsers(key.replicaSet, nil, image, groups, users), nil
-		case err != nil:
+		default:
 			return nil, fmt.Errorf("read ReplicaSet %s: %w", key.replicaSet, err)
 		}
 	}
@@ -97,7 +101,7 @@ func listTenantObjects(ctx context.Context, kube client.Reader, in forecast.Inpu
 	namespaces := map[string]bool{}
 	for _, object := range append([]client.Object{in.ReplicaSet}, in.Applied...) {
 		if set, is := object.(*hwv1alpha1.ReplicaSet); is {
-			for _, tenant := range tenancy.Tenants(set) {
+			for _, tenant := range tenancy.Tenants(omission.InForce(set)) {
 				namespaces[tenant.Namespace] = true
 			}
 		}

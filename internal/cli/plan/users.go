@@ -8,13 +8,15 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
+	"github.com/highwater-io/highwater/controllers/omission"
+	"github.com/highwater-io/highwater/controllers/resolved"
 	"github.com/highwater-io/highwater/internal/cli/forecast"
 	"github.com/highwater-io/highwater/internal/cli/session"
 	"github.com/highwater-io/highwater/pkg/metadata"
 )
 
 // imageReader returns the committed metadata of a cluster.
-type imageReader func(context.Context, *hwv1alpha1.ReplicaSet) (*metadata.Image, error)
+type imageReader func(context.Context, *resolved.ReplicaSet) (*metadata.Image, error)
 
 // clusterImages has the committed metadata of each ReplicaSet, or nil if it is unknown.
 type clusterImages map[client.ObjectKey]*metadata.Image
@@ -63,10 +65,10 @@ func imageIfCreated(ctx context.Context, kube client.Reader, read imageReader, k
 	case err != nil:
 		return nil, fmt.Errorf("read ReplicaSet %s: %w", key, err)
 	}
-	return read(ctx, &rs)
+	return read(ctx, omission.InForce(&rs))
 }
 
-func readImage(ctx context.Context, s *session.Session, rs *hwv1alpha1.ReplicaSet) (*metadata.Image, error) {
+func readImage(ctx context.Context, s *session.Session, rs *resolved.ReplicaSet) (*metadata.Image, error) {
 	if rs.Status.Quorum == nil {
 		return nil, session.ErrNoQuorumLeader
 	}

@@ -9,6 +9,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
+	"github.com/highwater-io/highwater/controllers/resolved"
 	"github.com/highwater-io/highwater/internal/cli/session"
 	"github.com/highwater-io/highwater/pkg/ident"
 	"github.com/highwater-io/highwater/pkg/kafka/access"
@@ -51,7 +52,7 @@ func TestAUserIsComparedWithTheCommittedACLs(t *testing.T) {
 			}
 		}
 		image := delta.Image(1, 1)
-		read := func(context.Context, *hwv1alpha1.ReplicaSet) (*metadata.Image, error) { return image, nil }
+		read := func(context.Context, *resolved.ReplicaSet) (*metadata.Image, error) { return image, nil }
 		var report ChangeReport
 		if _, err := checkUsers(t.Context(), storedAccess{set: &hwv1alpha1.ReplicaSet{}, users: []*hwv1alpha1.User{reader}}, read, []outcome{c.change}, &report); err != nil {
 			t.Fatal(err)
@@ -69,7 +70,7 @@ func TestAUserIsComparedWithTheCommittedACLs(t *testing.T) {
 func TestWithoutMetadataAUserIsComparedWithItsStoredSpec(t *testing.T) {
 	before := tenantReaderOf("pay")
 	before.Spec.ACLs[0].Host = "192.0.2.1"
-	read := func(context.Context, *hwv1alpha1.ReplicaSet) (*metadata.Image, error) {
+	read := func(context.Context, *resolved.ReplicaSet) (*metadata.Image, error) {
 		return nil, session.ErrNoQuorumLeader
 	}
 	var report ChangeReport

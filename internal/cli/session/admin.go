@@ -15,6 +15,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
+	"github.com/highwater-io/highwater/controllers/resolved"
 )
 
 // userWait is how long a User can take to become ready after its ReplicaSet has.
@@ -22,13 +23,13 @@ const userWait = 10 * time.Second
 
 // needsLogin reports whether a command without credentials must act as the admin User to use a listener, or any if name
 // is empty. An open cluster has no such User.
-func needsLogin(rs *hwv1alpha1.ReplicaSet, name string) bool {
+func needsLogin(rs *resolved.ReplicaSet, name string) bool {
 	anonymous := func(l listener) bool { return len(l.Authentication) == 0 && (name == "" || l.name == name) }
-	return rs.EffectiveClientAccess() != hwv1alpha1.ClientAccessOpen && !slices.ContainsFunc(listenersOf(rs), anonymous)
+	return !rs.IsOpen() && !slices.ContainsFunc(listenersOf(rs), anonymous)
 }
 
 // adminCredentials reads the credentials of the admin User, which the caller's RBAC permissions must allow.
-func adminCredentials(ctx context.Context, kube client.Client, rs *hwv1alpha1.ReplicaSet) (*credentials, error) {
+func adminCredentials(ctx context.Context, kube client.Client, rs *resolved.ReplicaSet) (*credentials, error) {
 	const remedy = "pass --user with a name from kubectl get hwu -n %s, or --command-config"
 	var c *credentials
 	_, err := AwaitUser(ctx, kube, rs, rs.AdminUserName())
@@ -45,7 +46,7 @@ func adminCredentials(ctx context.Context, kube client.Client, rs *hwv1alpha1.Re
 }
 
 // UserKey resolves the NAME or NAMESPACE/NAME of a User. The namespace defaults to the ReplicaSet's, or to the tenant's.
-func UserKey(rs *hwv1alpha1.ReplicaSet, name string) client.ObjectKey {
+func UserKey(rs *resolved.ReplicaSet, name string) client.ObjectKey {
 	if namespace, rest, qualified := strings.Cut(name, "/"); qualified {
 		return client.ObjectKey{Namespace: namespace, Name: rest}
 	}
@@ -54,7 +55,7 @@ func UserKey(rs *hwv1alpha1.ReplicaSet, name string) client.ObjectKey {
 
 // AwaitUser reads the User with a NAME or NAMESPACE/NAME. If the ReplicaSet is ready, it briefly waits for the User to
 // exist and be ready too. It returns one that does not become ready, because its credentials can still work.
-func AwaitUser(ctx context.Context, kube client.Client, rs *hwv1alpha1.ReplicaSet, name string) (*hwv1alpha1.User, error) {
+func AwaitUser(ctx context.Context, kube client.Client, rs *resolved.ReplicaSet, name string) (*hwv1alpha1.User, error) {
 	u := &hwv1alpha1.User{}
 	var readErr error
 	serving := meta.IsStatusConditionTrue(rs.Status.Conditions, hwv1alpha1.ReplicaSetReady)

@@ -14,7 +14,7 @@ import (
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
 	"github.com/highwater-io/highwater/controllers/apiview"
-	"github.com/highwater-io/highwater/controllers/omission"
+	"github.com/highwater-io/highwater/controllers/resolved"
 	"github.com/highwater-io/highwater/controllers/specs"
 	"github.com/highwater-io/highwater/internal/buildinfo"
 	"github.com/highwater-io/highwater/internal/wire"
@@ -27,14 +27,14 @@ const NodeTimeout = 8 * time.Second
 // Cluster is the connection to the nodes of one ReplicaSet. All options for connecting to nodes belong here.
 type Cluster struct {
 	// ReplicaSet is the object as Connect read it, or as passed to Update. For a tenant, it is a StandIn.
-	ReplicaSet *hwv1alpha1.ReplicaSet
+	ReplicaSet *resolved.ReplicaSet
 	// Kube is the Session's client.
 	Kube client.WithWatch
 	// Dialer opens Kafka protocol connections to the CONTROLLER and INTERNAL listeners, as the viewer.
 	Dialer *wire.Dialer
 
 	// names provides the name and namespace to connections, which run concurrently with Update.
-	names    *hwv1alpha1.ReplicaSet
+	names    *resolved.ReplicaSet
 	config   *rest.Config
 	local    LocalCluster
 	follower *follower
@@ -65,7 +65,7 @@ func (s *Session) Connect(ctx context.Context, name string) (*Cluster, error) {
 }
 
 // ConnectTo is Connect for a ReplicaSet that the caller has read, in any namespace.
-func (s *Session) ConnectTo(ctx context.Context, rs *hwv1alpha1.ReplicaSet) (*Cluster, error) {
+func (s *Session) ConnectTo(ctx context.Context, rs *resolved.ReplicaSet) (*Cluster, error) {
 	kube, err := s.Client()
 	if err != nil {
 		return nil, err
@@ -74,7 +74,6 @@ func (s *Session) ConnectTo(ctx context.Context, rs *hwv1alpha1.ReplicaSet) (*Cl
 	if err != nil {
 		return nil, err
 	}
-	rs = omission.InForce(rs)
 	c := &Cluster{ReplicaSet: rs, Kube: kube, names: rs.DeepCopy(), config: config, flags: s.clientFlags, notices: s.ErrOut, completing: s.completing}
 	c.peerTLS.Store(peersUseTLS(rs))
 	if s.FindLocal != nil {
@@ -88,7 +87,7 @@ func (s *Session) ConnectTo(ctx context.Context, rs *hwv1alpha1.ReplicaSet) (*Cl
 }
 
 // Hibernated reports whether a cluster has stopped on request, and has not been asked to wake.
-func Hibernated(rs *hwv1alpha1.ReplicaSet) bool { return rs.Spec.Hibernate && apiview.Hibernated(rs) }
+func Hibernated(rs *resolved.ReplicaSet) bool { return rs.Spec.Hibernate && apiview.Hibernated(rs) }
 
 // checkAwake explains why no node of a hibernated cluster would respond.
 func (c *Cluster) checkAwake() error {
@@ -110,9 +109,9 @@ func (s *Session) kubeconfigOf(server string) string {
 }
 
 // Update replaces ReplicaSet with a later state of the object, for a command that runs for a long time.
-func (c *Cluster) Update(rs *hwv1alpha1.ReplicaSet) {
+func (c *Cluster) Update(rs *resolved.ReplicaSet) {
 	old := c.ReplicaSet
-	c.ReplicaSet = omission.InForce(rs)
+	c.ReplicaSet = rs
 	useTLS := peersUseTLS(rs)
 	if c.peerTLS.Swap(useTLS) != useTLS || rs.Status.ClusterID != old.Status.ClusterID || rs.Spec.Quorum.Voters != old.Spec.Quorum.Voters {
 		c.Close() // The next call of Metadata starts over.

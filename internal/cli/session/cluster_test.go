@@ -13,6 +13,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
+	"github.com/highwater-io/highwater/controllers/resolved"
 	"github.com/highwater-io/highwater/controllers/specs"
 	"github.com/highwater-io/highwater/internal/wire"
 )
@@ -60,7 +61,7 @@ func TestOnlyABrokerThatRespondsIsASeed(t *testing.T) {
 }
 
 func TestAHibernatedClusterIsNotContacted(t *testing.T) {
-	c := &Cluster{ReplicaSet: &hwv1alpha1.ReplicaSet{
+	c := &Cluster{ReplicaSet: &resolved.ReplicaSet{
 		Spec:   hwv1alpha1.ReplicaSetSpec{Hibernate: true},
 		Status: hwv1alpha1.ReplicaSetStatus{Conditions: []metav1.Condition{{Type: hwv1alpha1.ReplicaSetReady, Reason: hwv1alpha1.ReasonHibernated}}},
 	}}

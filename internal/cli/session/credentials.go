@@ -21,7 +21,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
-	"github.com/highwater-io/highwater/controllers/omission"
+	"github.com/highwater-io/highwater/controllers/resolved"
 	"github.com/highwater-io/highwater/controllers/specs"
 	"github.com/highwater-io/highwater/internal/wire/clientconfig"
 )
@@ -49,7 +49,7 @@ func (s *Session) BindClient(cmd *cobra.Command) *cobra.Command {
 		if err != nil {
 			return nil, err
 		}
-		for _, l := range listenersOf(omission.InForce(rs)) {
+		for _, l := range listenersOf(rs) {
 			names = append(names, l.name)
 		}
 		return names, nil
@@ -105,7 +105,7 @@ type credentials struct {
 	endpoint endpoint
 }
 
-func (f clientFlags) load(ctx context.Context, kube client.Client, rs *hwv1alpha1.ReplicaSet) (*credentials, error) {
+func (f clientFlags) load(ctx context.Context, kube client.Client, rs *resolved.ReplicaSet) (*credentials, error) {
 	switch {
 	case f.user != "":
 		return userCredentials(ctx, kube, rs, f.user)
@@ -160,7 +160,7 @@ func fileCredentials(path string) (*credentials, error) {
 	return c, nil
 }
 
-func userCredentials(ctx context.Context, kube client.Client, rs *hwv1alpha1.ReplicaSet, name string) (*credentials, error) {
+func userCredentials(ctx context.Context, kube client.Client, rs *resolved.ReplicaSet, name string) (*credentials, error) {
 	u, key := &hwv1alpha1.User{}, UserKey(rs, name)
 	if err := kube.Get(ctx, key, u); apierrors.IsNotFound(err) {
 		return nil, fmt.Errorf("namespace %s has no User %q; list them with kubectl get hwu -n %[1]s. To select a kubeconfig user, pass --context", key.Namespace, key.Name)

@@ -8,7 +8,7 @@ import (
 	"strconv"
 	"strings"
 
-	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
+	"github.com/highwater-io/highwater/controllers/resolved"
 	"github.com/highwater-io/highwater/controllers/specs"
 )
 
@@ -25,7 +25,7 @@ type LocalCluster interface {
 }
 
 // portName returns the name of a port in the pod spec, or "" if the port must not be dialed.
-func portName(rs *hwv1alpha1.ReplicaSet, port int32) string {
+func portName(rs *resolved.ReplicaSet, port int32) string {
 	for _, l := range listenersOf(rs) {
 		if specs.PodPort(l.port) == port {
 			return specs.ListenerPortName(l.port)
@@ -61,7 +61,7 @@ func (c *Cluster) DialContext(ctx context.Context, _, address string) (net.Conn,
 }
 
 // podOf is the inverse of Cluster.Address.
-func podOf(rs *hwv1alpha1.ReplicaSet, address string) (pod string, port int32, found bool) {
+func podOf(rs *resolved.ReplicaSet, address string) (pod string, port int32, found bool) {
 	host, portText, err := net.SplitHostPort(address)
 	if err != nil {
 		return "", 0, false

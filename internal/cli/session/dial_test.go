@@ -20,11 +20,12 @@ import (
 	"k8s.io/streaming/pkg/httpstream/spdy"
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
+	"github.com/highwater-io/highwater/controllers/resolved"
 	"github.com/highwater-io/highwater/controllers/specs"
 )
 
-func replicaSet(name string) *hwv1alpha1.ReplicaSet {
-	return &hwv1alpha1.ReplicaSet{ObjectMeta: metav1.ObjectMeta{Namespace: "kafka", Name: name}, Spec: hwv1alpha1.ReplicaSetSpec{ClientAccess: hwv1alpha1.ClientAccessOpen}}
+func replicaSet(name string) *resolved.ReplicaSet {
+	return &resolved.ReplicaSet{ObjectMeta: metav1.ObjectMeta{Namespace: "kafka", Name: name}, Spec: hwv1alpha1.ReplicaSetSpec{ClientAccess: hwv1alpha1.ClientAccessOpen}}
 }
 
 func TestOnlyNodeAddressesMapToPods(t *testing.T) {

@@ -4,13 +4,14 @@ import (
 	corev1 "k8s.io/api/core/v1"
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
+	"github.com/highwater-io/highwater/controllers/resolved"
 	"github.com/highwater-io/highwater/pkg/metadata"
 )
 
 // Inventory has the metadata and the objects of a cluster, or why they are missing, so that several reports can share
 // one reading of them.
 type Inventory struct {
-	ReplicaSet *hwv1alpha1.ReplicaSet
+	ReplicaSet *resolved.ReplicaSet
 
 	// Metadata is nil if MetadataErr is set. A tenant has Visible instead, and no Pods.
 	Metadata    *Metadata

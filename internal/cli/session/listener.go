@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
+	"github.com/highwater-io/highwater/controllers/resolved"
 	"github.com/highwater-io/highwater/controllers/specs"
 )
 
@@ -23,7 +24,7 @@ type listener struct {
 }
 
 // listenersOf returns the listeners in the status, or those in the spec until the operator has reported any.
-func listenersOf(rs *hwv1alpha1.ReplicaSet) []listener {
+func listenersOf(rs *resolved.ReplicaSet) []listener {
 	specified, reported := rs.EffectiveListeners(), rs.Status.Listeners
 	if len(reported) == 0 {
 		for _, l := range specified {
@@ -98,7 +99,7 @@ func (a abilities) method(l listener) (method hwv1alpha1.AuthenticationMethod, f
 var statePreference = []hwv1alpha1.ListenerState{hwv1alpha1.ListenerReady, hwv1alpha1.ListenerChanging, hwv1alpha1.ListenerRemoving, hwv1alpha1.ListenerPending}
 
 // chooseListener returns the listener with a name, or else the first that fits the credentials.
-func chooseListener(rs *hwv1alpha1.ReplicaSet, name string, credentials *credentials) (listener, error) {
+func chooseListener(rs *resolved.ReplicaSet, name string, credentials *credentials) (listener, error) {
 	all := listenersOf(rs)
 	var described []string
 	for _, l := range all {

@@ -16,6 +16,8 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
+	"github.com/highwater-io/highwater/controllers/omission"
+	"github.com/highwater-io/highwater/controllers/resolved"
 	"github.com/highwater-io/highwater/controllers/specs"
 	"github.com/highwater-io/highwater/controllers/tenancy"
 )
@@ -23,9 +25,18 @@ import (
 // pageSize is the number of objects in one list response, as in kubectl.
 const pageSize = 500
 
-// ReplicaSet reads the ReplicaSet with the given name. If name is empty, it reads the one that --replicaset names, or
+// ReplicaSet is StoredReplicaSet with the spec in force.
+func (s *Session) ReplicaSet(ctx context.Context, name string) (*resolved.ReplicaSet, error) {
+	stored, err := s.StoredReplicaSet(ctx, name)
+	if err != nil {
+		return nil, err
+	}
+	return omission.InForce(stored), nil
+}
+
+// StoredReplicaSet reads the ReplicaSet with the given name. If name is empty, it reads the one that --replicaset names, or
 // else the only one in the namespace. In a tenant's namespace, it returns a *TenantError.
-func (s *Session) ReplicaSet(ctx context.Context, name string) (*hwv1alpha1.ReplicaSet, error) {
+func (s *Session) StoredReplicaSet(ctx context.Context, name string) (*hwv1alpha1.ReplicaSet, error) {
 	if name == "" {
 		name = s.replicaSet
 	} else if s.replicaSet != "" && s.replicaSet != name {
@@ -103,7 +114,7 @@ func List(ctx context.Context, kube client.Reader, list client.ObjectList, optio
 }
 
 // Partitions lists the Partition objects of a ReplicaSet, in name order, and then those of its tenants.
-func Partitions(ctx context.Context, kube client.Reader, rs *hwv1alpha1.ReplicaSet) (all []hwv1alpha1.Partition, _ error) {
+func Partitions(ctx context.Context, kube client.Reader, rs *resolved.ReplicaSet) (all []hwv1alpha1.Partition, _ error) {
 	err := eachNamespace(rs, func(namespace string) error {
 		var list hwv1alpha1.PartitionList
 		err := List(ctx, kube, &list, client.InNamespace(namespace))
@@ -117,7 +128,7 @@ func Partitions(ctx context.Context, kube client.Reader, rs *hwv1alpha1.ReplicaS
 }
 
 // eachNamespace visits a ReplicaSet's namespace, and then those of its tenants that the caller may read.
-func eachNamespace(rs *hwv1alpha1.ReplicaSet, visit func(namespace string) error) error {
+func eachNamespace(rs *resolved.ReplicaSet, visit func(namespace string) error) error {
 	if tenant := TenantOf(rs); tenant != "" {
 		return visit(tenant)
 	}
@@ -133,7 +144,7 @@ func eachNamespace(rs *hwv1alpha1.ReplicaSet, visit func(namespace string) error
 }
 
 // Pods lists the pods of a ReplicaSet's nodes, in name order.
-func Pods(ctx context.Context, kube client.Reader, rs *hwv1alpha1.ReplicaSet) ([]corev1.Pod, error) {
+func Pods(ctx context.Context, kube client.Reader, rs *resolved.ReplicaSet) ([]corev1.Pod, error) {
 	var list corev1.PodList
 	if err := List(ctx, kube, &list, client.InNamespace(rs.Namespace), client.MatchingLabels(specs.AllNodesSelector(rs))); err != nil {
 		return nil, fmt.Errorf("list pods: %w", err)
@@ -142,7 +153,7 @@ func Pods(ctx context.Context, kube client.Reader, rs *hwv1alpha1.ReplicaSet) ([
 }
 
 // Topics is like Partitions for Topic objects. An installation without the CRD has none.
-func Topics(ctx context.Context, kube client.Reader, rs *hwv1alpha1.ReplicaSet) (all []hwv1alpha1.Topic, _ error) {
+func Topics(ctx context.Context, kube client.Reader, rs *resolved.ReplicaSet) (all []hwv1alpha1.Topic, _ error) {
 	err := eachNamespace(rs, func(namespace string) error {
 		var list hwv1alpha1.TopicList
 		err := List(ctx, kube, &list, client.InNamespace(namespace))
@@ -156,7 +167,7 @@ func Topics(ctx context.Context, kube client.Reader, rs *hwv1alpha1.ReplicaSet) 
 }
 
 // Mirrors lists the Mirrors of a ReplicaSet, in name order. An installation without the CRD has none.
-func Mirrors(ctx context.Context, kube client.Reader, rs *hwv1alpha1.ReplicaSet) ([]hwv1alpha1.Mirror, error) {
+func Mirrors(ctx context.Context, kube client.Reader, rs *resolved.ReplicaSet) ([]hwv1alpha1.Mirror, error) {
 	var list hwv1alpha1.MirrorList
 	// The error is NotFound if the CRD was removed after the client had discovered it.
 	if err := List(ctx, kube, &list, client.InNamespace(rs.Namespace)); err != nil && !meta.IsNoMatchError(err) && !apierrors.IsNotFound(err) {

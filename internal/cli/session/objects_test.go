@@ -30,7 +30,7 @@ func (names onePerPage) Get(_ context.Context, key client.ObjectKey, object clie
 func (names onePerPage) List(_ context.Context, list client.ObjectList, options ...client.ListOption) error {
 	i, _ := strconv.Atoi(new(client.ListOptions).ApplyOptions(options).Continue)
 	if i < len(names) {
-		list.(*hwv1alpha1.ReplicaSetList).Items = []hwv1alpha1.ReplicaSet{*replicaSet(names[i])}
+		list.(*hwv1alpha1.ReplicaSetList).Items = []hwv1alpha1.ReplicaSet{hwv1alpha1.ReplicaSet(*replicaSet(names[i]))}
 	}
 	if i+1 < len(names) {
 		list.SetContinue(fmt.Sprint(i + 1))

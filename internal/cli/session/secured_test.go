@@ -33,6 +33,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client/interceptor"
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
+	"github.com/highwater-io/highwater/controllers/resolved"
 	"github.com/highwater-io/highwater/controllers/specs"
 	"github.com/highwater-io/highwater/internal/wire"
 	"github.com/highwater-io/highwater/internal/wire/mtls/mtlstest"
@@ -55,7 +56,7 @@ type secured struct {
 }
 
 func newSecured(t *testing.T, accepted ...hwv1alpha1.AuthenticationMethod) *secured {
-	rs := &hwv1alpha1.ReplicaSet{ObjectMeta: metav1.ObjectMeta{Namespace: mtlstest.Scope.Namespace, Name: mtlstest.Scope.Name, UID: "set"}}
+	rs := &resolved.ReplicaSet{ObjectMeta: metav1.ObjectMeta{Namespace: mtlstest.Scope.Namespace, Name: mtlstest.Scope.Name, UID: "set"}}
 	rs.Spec.Replicas, rs.Status.TLS = 1, &hwv1alpha1.TLSStatus{Stage: hwv1alpha1.TLSRequire}
 	rs.Spec.Listeners = &[]hwv1alpha1.Listener{{Name: "tls", Port: clientPort, TLS: true, Authentication: accepted}}
 	s := &secured{t: t, ca: mtlstest.NewCA("cluster")}

@@ -11,6 +11,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
+	"github.com/highwater-io/highwater/controllers/resolved"
 	"github.com/highwater-io/highwater/controllers/tenancy"
 )
 
@@ -65,8 +66,8 @@ const standInKind = "TenantStandIn"
 
 // StandIn replaces a ReplicaSet that a tenant cannot read. It has only the name, and a grant that covers all of the
 // tenant's objects. ConnectTo, Topics, Partitions and UserKey then stay within the tenant's namespace.
-func StandIn(key client.ObjectKey, tenant string) *hwv1alpha1.ReplicaSet {
-	return &hwv1alpha1.ReplicaSet{
+func StandIn(key client.ObjectKey, tenant string) *resolved.ReplicaSet {
+	return &resolved.ReplicaSet{
 		TypeMeta:   metav1.TypeMeta{Kind: standInKind},
 		ObjectMeta: metav1.ObjectMeta{Namespace: key.Namespace, Name: key.Name},
 		Spec:       hwv1alpha1.ReplicaSetSpec{Tenants: &[]hwv1alpha1.Tenant{{Namespace: tenant, Topics: &hwv1alpha1.TenantTopics{}}}},
@@ -74,7 +75,7 @@ func StandIn(key client.ObjectKey, tenant string) *hwv1alpha1.ReplicaSet {
 }
 
 // TenantOf returns the tenant's namespace if rs is a StandIn, and otherwise "".
-func TenantOf(rs *hwv1alpha1.ReplicaSet) string {
+func TenantOf(rs *resolved.ReplicaSet) string {
 	if rs.Kind != standInKind {
 		return ""
 	}
@@ -96,8 +97,8 @@ func Users(ctx context.Context, kube client.Reader, replicaSet client.ObjectKey,
 
 // tenantCredentials returns those of a tenant's only User. It does not choose among several, because the User decides
 // what a report shows, and appears in the audit trail.
-func tenantCredentials(ctx context.Context, kube client.Client, rs *hwv1alpha1.ReplicaSet) (*credentials, error) {
-	namespace, key := TenantOf(rs), client.ObjectKeyFromObject(rs)
+func tenantCredentials(ctx context.Context, kube client.Client, rs *resolved.ReplicaSet) (*credentials, error) {
+	namespace, key := TenantOf(rs), rs.Key()
 	users, err := Users(ctx, kube, key, namespace)
 	if err != nil {
 		return nil, err

@@ -13,6 +13,7 @@ import (
 	"time"
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
+	"github.com/highwater-io/highwater/controllers/resolved"
 	"github.com/highwater-io/highwater/controllers/specs"
 	"github.com/highwater-io/highwater/internal/wire/relay"
 )
@@ -27,7 +28,7 @@ type endpoint struct {
 }
 
 // tenantListener returns the listener that a tenant's credentials describe. name is the value of --listener.
-func tenantListener(rs *hwv1alpha1.ReplicaSet, name string, c *credentials) (listener, error) {
+func tenantListener(rs *resolved.ReplicaSet, name string, c *credentials) (listener, error) {
 	l := listener{
 		ListenerSecurity: hwv1alpha1.ListenerSecurity{TLS: c.endpoint.tls, Authentication: c.methods},
 		name:             c.endpoint.bootstrap, state: hwv1alpha1.ListenerReady, external: true,

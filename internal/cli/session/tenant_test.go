@@ -6,7 +6,6 @@ import (
 	"testing"
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
-	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
 	"github.com/highwater-io/highwater/controllers/specs"
@@ -42,7 +41,7 @@ func newTenant(t *testing.T, kind hwv1alpha1.UserAuthenticationType, method hwv1
 	s.create(secret)
 
 	s.forbidden = specs.CAConfigMapName(s.names)
-	rs := StandIn(client.ObjectKeyFromObject(s.names), tenantNamespace)
+	rs := StandIn(s.names.Key(), tenantNamespace)
 	s.Cluster = &Cluster{ReplicaSet: rs, names: rs, Kube: s.Kube, local: s.local, notices: io.Discard, Dialer: &wire.Dialer{Timeout: s.Dialer.Timeout}}
 	return s
 }

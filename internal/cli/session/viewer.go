@@ -11,6 +11,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
+	"github.com/highwater-io/highwater/controllers/resolved"
 	"github.com/highwater-io/highwater/controllers/specs"
 	"github.com/highwater-io/highwater/internal/wire/mtls"
 	"github.com/highwater-io/highwater/pkg/identity"
@@ -22,7 +23,7 @@ const viewerMaxAge = 10 * time.Second
 
 // peersUseTLS reports whether every node accepts TLS on the ports of its peers. Pods are at most one stage away from the
 // stage in the status, so all of them accept plaintext otherwise.
-func peersUseTLS(rs *hwv1alpha1.ReplicaSet) bool {
+func peersUseTLS(rs *resolved.ReplicaSet) bool {
 	if status := rs.Status.TLS; status != nil {
 		return status.Stage == hwv1alpha1.TLSPrefer || status.Stage == hwv1alpha1.TLSRequire
 	}
@@ -37,7 +38,7 @@ type viewer struct {
 }
 
 // load returns a Store with a valid certificate.
-func (v *viewer) load(ctx context.Context, kube client.Client, rs *hwv1alpha1.ReplicaSet) (*mtls.Store, error) {
+func (v *viewer) load(ctx context.Context, kube client.Client, rs *resolved.ReplicaSet) (*mtls.Store, error) {
 	v.mu.Lock()
 	defer v.mu.Unlock()
 	if v.store != nil && time.Since(v.readAt) < viewerMaxAge {
@@ -66,7 +67,7 @@ const checkCertificates = "check that the operator runs, and the ReplicaSet's Ce
 // peerStore returns the certificate for the CONTROLLER, INTERNAL and HTTP ports, or nil if they are reached in plaintext.
 func (c *Cluster) peerStore(ctx context.Context) (*mtls.Store, error) {
 	if tenant := c.Tenant(); tenant != "" {
-		return nil, &TenantError{tenant, client.ObjectKeyFromObject(c.names)}
+		return nil, &TenantError{tenant, c.names.Key()}
 	}
 	if !c.peerTLS.Load() {
 		return nil, nil

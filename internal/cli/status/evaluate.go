@@ -11,6 +11,7 @@ import (
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
 	"github.com/highwater-io/highwater/controllers/apiview"
+	"github.com/highwater-io/highwater/controllers/resolved"
 	"github.com/highwater-io/highwater/internal/cli/partitionstate"
 	"github.com/highwater-io/highwater/internal/cli/session"
 	"github.com/highwater-io/highwater/pkg/ident"
@@ -60,7 +61,7 @@ func (r *Report) judge(outages, degradations []string) {
 }
 
 // condition returns the zero value if the ReplicaSet does not have the condition.
-func condition(rs *hwv1alpha1.ReplicaSet, conditionType string) metav1.Condition {
+func condition(rs *resolved.ReplicaSet, conditionType string) metav1.Condition {
 	if found := meta.FindStatusCondition(rs.Status.Conditions, conditionType); found != nil {
 		return *found
 	}
@@ -87,7 +88,7 @@ func quorum(o *observed) Quorum {
 	return q
 }
 
-func operations(rs *hwv1alpha1.ReplicaSet) []Operation {
+func operations(rs *resolved.ReplicaSet) []Operation {
 	var all []Operation
 	if c := condition(rs, hwv1alpha1.ReplicaSetProgressing); c.Status == metav1.ConditionTrue {
 		all = append(all, Operation{c.Reason, c.Message, c.LastTransitionTime.UTC(), rs.Status.Rollout})

@@ -9,9 +9,10 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 	corev1 "k8s.io/api/core/v1"
-	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
+	"github.com/highwater-io/highwater/controllers/omission"
+	"github.com/highwater-io/highwater/controllers/resolved"
 	"github.com/highwater-io/highwater/controllers/specs"
 	"github.com/highwater-io/highwater/internal/cli/session"
 	"github.com/highwater-io/highwater/internal/cli/transactions"
@@ -26,7 +27,7 @@ const (
 // observed is the input of evaluate.
 type observed struct {
 	now time.Time
-	rs  *hwv1alpha1.ReplicaSet
+	rs  *resolved.ReplicaSet
 
 	pods    []corev1.Pod
 	podsErr error
@@ -78,15 +79,16 @@ func (r *Reader) gather(ctx context.Context) (*observed, error) {
 	if c.Tenant() != "" {
 		return gatherAsTenant(ctx, c)
 	}
-	o := &observed{rs: &hwv1alpha1.ReplicaSet{}}
+	o := &observed{}
 	if !session.Hibernated(c.ReplicaSet) {
 		o.metadata, o.metadataErr = c.Metadata(ctx)
 	}
 	// The ReplicaSet is read after the metadata, which gives the operator time to report the same state.
-	if err := c.Kube.Get(ctx, client.ObjectKeyFromObject(c.ReplicaSet), o.rs); err != nil {
+	var stored hwv1alpha1.ReplicaSet
+	if err := c.Kube.Get(ctx, c.ReplicaSet.Key(), &stored); err != nil {
 		return nil, fmt.Errorf("read ReplicaSet %s: %w", c.ReplicaSet.Name, err)
 	}
-	c.Update(o.rs)
+	c.Update(omission.InForce(&stored))
 	o.rs = c.ReplicaSet
 	o.pods, o.podsErr = session.Pods(ctx, c.Kube, o.rs)
 	r.refreshSlow(ctx, *o)

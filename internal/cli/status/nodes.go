@@ -13,6 +13,7 @@ import (
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
 	"github.com/highwater-io/highwater/controllers/apiview"
 	"github.com/highwater-io/highwater/controllers/cluster"
+	"github.com/highwater-io/highwater/controllers/resolved"
 	"github.com/highwater-io/highwater/controllers/specs"
 	"github.com/highwater-io/highwater/internal/cli/partitionstate"
 	"github.com/highwater-io/highwater/internal/cli/session"
@@ -133,7 +134,7 @@ func metadataState(o *observed, reported hwv1alpha1.NodeStatus) string {
 	}
 }
 
-func symptoms(rs *hwv1alpha1.ReplicaSet, n *Node, reported hwv1alpha1.NodeStatus, podDetail string) []string {
+func symptoms(rs *resolved.ReplicaSet, n *Node, reported hwv1alpha1.NodeStatus, podDetail string) []string {
 	var all []string
 	if n.Role.HoldsData() && n.Broker != hwv1alpha1.NodeUnfenced {
 		all = append(all, "the broker is "+string(cmp.Or(n.Broker, hwv1alpha1.NodeUnregistered)))

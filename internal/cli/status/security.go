@@ -10,6 +10,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
+	"github.com/highwater-io/highwater/controllers/resolved"
 	"github.com/highwater-io/highwater/internal/cli/session"
 )
 
@@ -21,7 +22,7 @@ type Security struct {
 	FirstToExpire *hwv1alpha1.CertificateStatus `json:"firstToExpire,omitempty"`
 }
 
-func security(rs *hwv1alpha1.ReplicaSet) Security {
+func security(rs *resolved.ReplicaSet) Security {
 	s := Security{Secured: condition(rs, hwv1alpha1.ReplicaSetSecured), CertificatesValid: condition(rs, hwv1alpha1.ReplicaSetCertificatesValid)}
 	if tls := rs.Status.TLS; tls != nil && len(tls.Certificates) > 0 {
 		s.FirstToExpire = new(slices.MinFunc(tls.Certificates, func(a, b hwv1alpha1.CertificateStatus) int { return a.NotAfter.Compare(b.NotAfter.Time) }))

@@ -13,7 +13,6 @@ import (
 	"k8s.io/apimachinery/pkg/api/meta"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/utils/ptr"
-	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
 	"github.com/highwater-io/highwater/controllers/apiview"
@@ -35,7 +34,7 @@ func gatherAsTenant(ctx context.Context, c *session.Cluster) (*observed, error) 
 	o := &observed{rs: c.ReplicaSet}
 	var topicsErr, usersErr, partitionsErr error
 	o.topics, topicsErr = session.Topics(ctx, c.Kube, o.rs)
-	o.users, usersErr = session.Users(ctx, c.Kube, client.ObjectKeyFromObject(o.rs), c.Tenant())
+	o.users, usersErr = session.Users(ctx, c.Kube, o.rs.Key(), c.Tenant())
 	// The Partitions only add detail, and a Role for Topics and Users is enough for a tenant.
 	if o.partitions, partitionsErr = session.Partitions(ctx, c.Kube, o.rs); apierrors.IsForbidden(partitionsErr) {
 		partitionsErr = nil

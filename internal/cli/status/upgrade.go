@@ -9,7 +9,7 @@ import (
 	"strings"
 	"time"
 
-	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
+	"github.com/highwater-io/highwater/controllers/resolved"
 	"github.com/highwater-io/highwater/internal/cli/session"
 	"github.com/highwater-io/highwater/pkg/release"
 )
@@ -18,7 +18,7 @@ import (
 const unknownVersion = "unknown"
 
 // versionsOf returns nil until a node has reported its version.
-func versionsOf(rs *hwv1alpha1.ReplicaSet, nodes []Node) *Versions {
+func versionsOf(rs *resolved.ReplicaSet, nodes []Node) *Versions {
 	v := &Versions{Nodes: map[string]int{}}
 	for _, n := range nodes {
 		v.Nodes[cmp.Or(n.Version, unknownVersion)]++
@@ -83,7 +83,7 @@ func renderVersions(w io.Writer, v *Versions) {
 }
 
 // unversionedNote describes the price of a cluster that Apache Kafka can join, or returns "".
-func unversionedNote(rs *hwv1alpha1.ReplicaSet) string {
+func unversionedNote(rs *resolved.ReplicaSet) string {
 	if version := rs.Status.FormatVersion(); release.Version(version) != release.Unversioned || rs.Spec.FormatVersion != version {
 		return ""
 	}

@@ -8,6 +8,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
+	"github.com/highwater-io/highwater/controllers/resolved"
 )
 
 func TestOnlyAnUnversionedClusterHasANote(t *testing.T) {
@@ -23,7 +24,7 @@ func TestOnlyAnUnversionedClusterHasANote(t *testing.T) {
 		{requested: 4, format: &hwv1alpha1.FormatStatus{Version: 5}},
 		{requested: 4, format: &hwv1alpha1.FormatStatus{Version: 4}, want: "remove spec.formatVersion"},
 	} {
-		rs := &hwv1alpha1.ReplicaSet{}
+		rs := &resolved.ReplicaSet{}
 		rs.Spec.FormatVersion, rs.Status.Format = c.requested, c.format
 		if got := unversionedNote(rs); !strings.Contains(got, c.want) || (got == "") != (c.want == "") {
 			t.Errorf("%+v has the note %q, want %q", c.format, got, c.want)
@@ -51,7 +52,7 @@ func TestTheVersionsShowAnUpgradeAndHowLongItCanBeRolledBack(t *testing.T) {
 		{[]Node{{Version: "dev"}}, &hwv1alpha1.FormatStatus{Version: 5}, "dev; can be rolled back to 0.5.0"},
 		{[]Node{upgraded, {}}, nil, "0.6.0 on 1 node, unknown on 1 node"},
 	} {
-		rs := &hwv1alpha1.ReplicaSet{}
+		rs := &resolved.ReplicaSet{}
 		rs.Spec.Image, rs.Status.Format = "new", c.format
 		if got := versionsOf(rs, c.nodes).Summary; got != c.want {
 			t.Errorf("got %q, want %q", got, c.want)

@@ -13,6 +13,7 @@ import (
 	"sigs.k8s.io/yaml"
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
+	"github.com/highwater-io/highwater/controllers/omission"
 	"github.com/highwater-io/highwater/controllers/report"
 	"github.com/highwater-io/highwater/internal/procs"
 	"github.com/highwater-io/highwater/internal/testkit/benchmark"
@@ -61,7 +62,7 @@ func (b *bench) startSimulatedSet(ctx context.Context) (err error) {
 		return err
 	}
 	if err := await(ctx, "the ReplicaSet",
-		func() bool { return report.Settled(b.statuses.latest(large)) }); err != nil {
+		func() bool { return report.Settled(omission.InForce(b.statuses.latest(large))) }); err != nil {
 		return err
 	}
 	if b.metadata, err = b.observe(ctx, large); err != nil {

@@ -14,6 +14,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
+	"github.com/highwater-io/highwater/controllers/omission"
 	"github.com/highwater-io/highwater/controllers/report"
 	"github.com/highwater-io/highwater/internal/localkube"
 	"github.com/highwater-io/highwater/pkg/ident"
@@ -64,7 +65,7 @@ func (b *bench) startReplicaSets(ctx context.Context) (err error) {
 		}
 	}
 	for name := range replicaSetSpecs {
-		if err := await(ctx, "ReplicaSet "+name, func() bool { return report.Settled(b.statuses.latest(name)) }); err != nil {
+		if err := await(ctx, "ReplicaSet "+name, func() bool { return report.Settled(omission.InForce(b.statuses.latest(name))) }); err != nil {
 			return err
 		}
 	}
@@ -84,7 +85,7 @@ func (b *bench) startReplicaSets(ctx context.Context) (err error) {
 // spendRestart kills a broker and waits for its return, so that it stays down the next time.
 func (b *bench) spendRestart(ctx context.Context, broker int) error {
 	epoch := func() int64 {
-		if registered, found := b.metadata.Image().Broker(ident.NodeID(broker)); found && !registered.Fenced && report.Settled(b.statuses.latest(large)) {
+		if registered, found := b.metadata.Image().Broker(ident.NodeID(broker)); found && !registered.Fenced && report.Settled(omission.InForce(b.statuses.latest(large))) {
 			return registered.Epoch
 		}
 		return -1

@@ -10,6 +10,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
+	"github.com/highwater-io/highwater/controllers/omission"
 	"github.com/highwater-io/highwater/controllers/specs"
 )
 
@@ -41,7 +42,7 @@ func (c *Cluster) Healthy(ctx context.Context, namespace, replicaSet, partition 
 			return err
 		}
 	}
-	for _, node := range specs.Nodes(rs) {
+	for _, node := range specs.Nodes(omission.InForce(rs)) {
 		var pod corev1.Pod
 		if err := c.Get(ctx, client.ObjectKey{Namespace: namespace, Name: specs.PodName(rs, node.ID)}, &pod); err != nil {
 			return err

@@ -9,6 +9,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
+	"github.com/highwater-io/highwater/controllers/omission"
 	"github.com/highwater-io/highwater/controllers/specs"
 	fw "github.com/highwater-io/highwater/test/e2e/internal/framework"
 )
@@ -57,7 +58,7 @@ var _ = Describe("The plugin's Kafka clients in a tenant's namespace", Ordered, 
 		var user hwv1alpha1.User
 		Expect(c.Client.Get(ctx, shop.Key("shop.app"), &user)).To(Succeed())
 		Expect(user.Status.RelayImage).NotTo(BeEmpty())
-		job := specs.RelayJob(c.ReplicaSet(ctx), &user)
+		job := specs.RelayJob(omission.InForce(c.ReplicaSet(ctx)), &user)
 		pod := &corev1.Pod{ObjectMeta: *job.ObjectMeta.DeepCopy(), Spec: *job.Spec.Template.Spec.DeepCopy()}
 		Expect(c.Client.Create(ctx, job, client.DryRunAll)).To(Succeed())
 		Expect(c.Client.Create(ctx, pod, client.DryRunAll)).To(Succeed())

@@ -16,6 +16,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
+	"github.com/highwater-io/highwater/controllers/omission"
 	"github.com/highwater-io/highwater/controllers/specs"
 	fw "github.com/highwater-io/highwater/test/e2e/internal/framework"
 	"github.com/highwater-io/highwater/test/workload"
@@ -84,7 +85,7 @@ func (f *fixture) startWith(ctx context.Context, customize func(*hwv1alpha1.Repl
 }
 
 func voterIDs(rs *hwv1alpha1.ReplicaSet) (ids []int32) {
-	for _, node := range specs.Nodes(rs) {
+	for _, node := range specs.Nodes(omission.InForce(rs)) {
 		if node.Role.Votes() {
 			ids = append(ids, node.ID)
 		}
@@ -107,7 +108,7 @@ func (f *fixture) startMonitorPod(ctx context.Context, rs *hwv1alpha1.ReplicaSet
 		voters = append(voters, fmt.Sprintf("%s:%d", specs.Host(rs, id), specs.PortController))
 	}
 	bootstrap := specs.BootstrapAddress(rs)
-	for _, l := range rs.EffectiveListeners() {
+	for _, l := range omission.InForce(rs).EffectiveListeners() {
 		if l.BootstrapAlias != "" {
 			bootstrap = fmt.Sprintf("%s:%d", l.BootstrapAlias, l.Port)
 		}

@@ -12,6 +12,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
+	"github.com/highwater-io/highwater/controllers/omission"
 	"github.com/highwater-io/highwater/controllers/specs"
 	fw "github.com/highwater-io/highwater/test/e2e/internal/framework"
 )
@@ -19,7 +20,7 @@ import (
 // directories returns the directory ID of every node's PVC.
 func (f *fixture) directories(ctx context.Context) map[int32]string {
 	directories := map[int32]string{}
-	for _, node := range specs.Nodes(f.ReplicaSet(ctx)) {
+	for _, node := range specs.Nodes(omission.InForce(f.ReplicaSet(ctx))) {
 		directories[node.ID] = fw.Must(f.Claim(ctx, node.ID)).Annotations[specs.AnnotationDirectoryID]
 	}
 	return directories

@@ -20,6 +20,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
+	"github.com/highwater-io/highwater/controllers/omission"
 	"github.com/highwater-io/highwater/controllers/specs"
 	fw "github.com/highwater-io/highwater/test/e2e/internal/framework"
 )
@@ -102,8 +103,8 @@ func (m *matrix) expectPodsWithoutCredentials(ctx context.Context) {
 			}
 		}
 		want := []string{own}
-		if specs.RoleOf(rs, id).HoldsData() {
-			want = append(want, specs.MirrorsSecret(rs, nil).Name)
+		if specs.RoleOf(omission.InForce(rs), id).HoldsData() {
+			want = append(want, specs.MirrorsSecret(omission.InForce(rs), nil).Name)
 		}
 		Expect(mounted).To(ConsistOf(want), pod.Name)
 		// The node's Secret has one private key, which belongs to the node's certificate.

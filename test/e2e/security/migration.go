@@ -11,6 +11,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
+	"github.com/highwater-io/highwater/controllers/omission"
 	"github.com/highwater-io/highwater/controllers/specs"
 	fw "github.com/highwater-io/highwater/test/e2e/internal/framework"
 )
@@ -36,7 +37,7 @@ var _ = Describe("Mutual TLS in a running cluster, under a producer", Ordered, l
 				killed = c.KillOperator(ctx) == nil
 			}
 			return found
-		}).Within(fw.Seconds(600)).Should(And(HaveLen(len(specs.Nodes(c.ReplicaSet(ctx)))), HaveEach(hwv1alpha1.TLSRequire)))
+		}).Within(fw.Seconds(600)).Should(And(HaveLen(len(specs.Nodes(omission.InForce(c.ReplicaSet(ctx))))), HaveEach(hwv1alpha1.TLSRequire)))
 		Expect(killed).To(BeTrue())
 		Eventually(ctx, c.ReplicaSet).Within(fw.Seconds(120)).Should(fw.HaveFalse(hwv1alpha1.ReplicaSetProgressing))
 		expectOperatorConnected(ctx, c)

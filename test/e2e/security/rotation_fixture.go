@@ -14,6 +14,7 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
+	"github.com/highwater-io/highwater/controllers/omission"
 	"github.com/highwater-io/highwater/controllers/pki"
 	"github.com/highwater-io/highwater/controllers/specs"
 	"github.com/highwater-io/highwater/internal/localkube"
@@ -115,7 +116,7 @@ func awaitOnly(ctx context.Context, c *fw.Cluster, ca *pki.Authority) {
 
 func holderSecrets(rs *hwv1alpha1.ReplicaSet) []string {
 	names := []string{specs.OperatorSecretName(rs), specs.ViewerSecretName(rs)}
-	for _, node := range specs.Nodes(rs) {
+	for _, node := range specs.Nodes(omission.InForce(rs)) {
 		names = append(names, specs.NodeSecretName(rs, node.ID))
 	}
 	return names

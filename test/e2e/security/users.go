@@ -21,6 +21,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
+	"github.com/highwater-io/highwater/controllers/omission"
 	"github.com/highwater-io/highwater/controllers/specs"
 	"github.com/highwater-io/highwater/pkg/highwatertest"
 	fw "github.com/highwater-io/highwater/test/e2e/internal/framework"
@@ -58,7 +59,7 @@ func (c userCluster) create(ctx context.Context, name string, kind hwv1alpha1.Us
 	groups := allow(hwv1alpha1.ResourceGroup, "app-", hwv1alpha1.OperationRead)
 	groups.Resource.PatternType = hwv1alpha1.PatternPrefixed
 	u.Spec.ACLs = []hwv1alpha1.ACLRule{allow(hwv1alpha1.ResourceTopic, fw.Topic, hwv1alpha1.OperationRead, hwv1alpha1.OperationWrite), groups}
-	if c.ReplicaSet(ctx).EffectiveAuthorization().Mode == hwv1alpha1.AuthorizationDisabled {
+	if omission.InForce(c.ReplicaSet(ctx)).EffectiveAuthorization().Mode == hwv1alpha1.AuthorizationDisabled {
 		u.Spec.ACLs = []hwv1alpha1.ACLRule{}
 	}
 	if u.Spec.Authentication.Type = kind; kind == hwv1alpha1.UserServiceAccount {

@@ -13,6 +13,7 @@ import (
 	"github.com/highwater-io/highwater/controllers/replicaset/internal/listeners"
 	"github.com/highwater-io/highwater/controllers/replicaset/internal/observed"
 	"github.com/highwater-io/highwater/controllers/report"
+	"github.com/highwater-io/highwater/controllers/resolved"
 	"github.com/highwater-io/highwater/controllers/specs"
 )
 
@@ -89,7 +90,7 @@ func Decide(notes *findings.Log, snap observed.Snapshot) Plan {
 }
 
 // warnOfEarlyChange reports the listeners whose change cannot wait, because no pod with their settings is left.
-func warnOfEarlyChange(notes *findings.Log, rs *hwv1alpha1.ReplicaSet) {
+func warnOfEarlyChange(notes *findings.Log, rs *resolved.ReplicaSet) {
 	for _, l := range rs.Status.Listeners {
 		if l.State == hwv1alpha1.ListenerChanging || l.State == hwv1alpha1.ListenerRemoving {
 			notes.Emit(report.Event{
@@ -137,14 +138,14 @@ func sameListeners(a, b *corev1.Pod) bool {
 	return slices.EqualFunc(specs.ServedListeners(a), specs.ServedListeners(b), specs.ServedListener.Equal)
 }
 
-func servesSpec(rs *hwv1alpha1.ReplicaSet, pod *corev1.Pod) bool {
+func servesSpec(rs *resolved.ReplicaSet, pod *corev1.Pod) bool {
 	served, wanted := specs.ServedListeners(pod), rs.EffectiveListeners()
 	lacks := func(l hwv1alpha1.Listener) bool { return !slices.ContainsFunc(served, specs.Served(l).Equal) }
 	return len(served) == len(wanted) && !slices.ContainsFunc(wanted, lacks)
 }
 
 // ForPods returns a copy of a pod template's ReplicaSet with the settings that are held.
-func (p Plan) ForPods(template *hwv1alpha1.ReplicaSet) *hwv1alpha1.ReplicaSet {
+func (p Plan) ForPods(template *resolved.ReplicaSet) *resolved.ReplicaSet {
 	if p.listeners == nil && p.authorization == nil {
 		return template
 	}
@@ -160,7 +161,7 @@ func (p Plan) ForPods(template *hwv1alpha1.ReplicaSet) *hwv1alpha1.ReplicaSet {
 
 // withExactly returns a copy of rs to whose listeners and authorization no defaults apply. Held settings can be more open
 // than spec.clientAccess allows.
-func withExactly(rs *hwv1alpha1.ReplicaSet, listeners []hwv1alpha1.Listener, authorization hwv1alpha1.AuthorizationSpec) *hwv1alpha1.ReplicaSet {
+func withExactly(rs *resolved.ReplicaSet, listeners []hwv1alpha1.Listener, authorization hwv1alpha1.AuthorizationSpec) *resolved.ReplicaSet {
 	exact := *rs
 	exact.Spec.ClientAccess = hwv1alpha1.ClientAccessOpen
 	exact.Spec.Listeners = &listeners

@@ -15,6 +15,7 @@ import (
 	"github.com/highwater-io/highwater/controllers/replicaset/internal/fixture"
 	"github.com/highwater-io/highwater/controllers/replicaset/internal/listeners"
 	"github.com/highwater-io/highwater/controllers/replicaset/internal/observed"
+	"github.com/highwater-io/highwater/controllers/resolved"
 	"github.com/highwater-io/highwater/controllers/specs"
 	"github.com/highwater-io/highwater/pkg/ident"
 	"github.com/highwater-io/highwater/pkg/metadata"
@@ -31,7 +32,7 @@ const (
 // changing returns a cluster with the fields in spec. Its first broker was created with first, the other nodes with rest.
 func changing(g *WithT, spec, first, rest string) observed.Snapshot {
 	snap := fixture.Healthy()
-	with := func(fields string) *hwv1alpha1.ReplicaSet {
+	with := func(fields string) *resolved.ReplicaSet {
 		rs := snap.RS.DeepCopy()
 		g.Expect(yaml.UnmarshalStrict([]byte("{"+fields+"}"), &rs.Spec)).To(Succeed())
 		return rs

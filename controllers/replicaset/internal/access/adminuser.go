@@ -14,6 +14,7 @@ import (
 	"github.com/highwater-io/highwater/controllers/replicaset/internal/findings"
 	"github.com/highwater-io/highwater/controllers/replicaset/internal/kube"
 	"github.com/highwater-io/highwater/controllers/replicaset/internal/observed"
+	"github.com/highwater-io/highwater/controllers/resolved"
 	"github.com/highwater-io/highwater/controllers/specs"
 	"github.com/highwater-io/highwater/pkg/kafka/access"
 )
@@ -76,10 +77,10 @@ func mayClaim(snap observed.Snapshot, principal string) bool {
 // AdminUser returns the admin User, or nil if the cluster is open, accepts no credentials that the operator can issue, or
 // would let an OIDC token name that User.
 // ACLs give it its permissions, because a change of the super users would restart the nodes.
-func AdminUser(rs *hwv1alpha1.ReplicaSet) *hwv1alpha1.User {
+func AdminUser(rs *resolved.ReplicaSet) *hwv1alpha1.User {
 	listeners := rs.EffectiveListeners()
 	kind := credentialsFor(listeners)
-	if kind == "" || rs.EffectiveClientAccess() == hwv1alpha1.ClientAccessOpen || tokenCanName(listeners, rs.AdminUserName()) {
+	if kind == "" || rs.IsOpen() || tokenCanName(listeners, rs.AdminUserName()) {
 		return nil
 	}
 	u := &hwv1alpha1.User{ObjectMeta: specs.ChildMeta(rs, rs.AdminUserName()), Spec: hwv1alpha1.UserSpec{

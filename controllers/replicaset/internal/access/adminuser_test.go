@@ -7,6 +7,7 @@ import (
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
 	"github.com/highwater-io/highwater/controllers/replicaset/internal/fixture"
+	"github.com/highwater-io/highwater/controllers/resolved"
 	"github.com/highwater-io/highwater/pkg/ident"
 	"github.com/highwater-io/highwater/pkg/kafka/access"
 	"github.com/highwater-io/highwater/pkg/metadata"
@@ -50,7 +51,7 @@ func TestTheAdminUserTakesOverNoUnmanagedACLs(t *testing.T) {
 
 func TestNoAdminUserIsCreatedThatATokenCouldName(t *testing.T) {
 	for prefix, want := range map[string]bool{"": false, "logs-": false, "sso/": true} {
-		rs := &hwv1alpha1.ReplicaSet{}
+		rs := &resolved.ReplicaSet{}
 		rs.Name = "logs"
 		rs.Spec.Listeners = &[]hwv1alpha1.Listener{{
 			Authentication: []hwv1alpha1.AuthenticationMethod{hwv1alpha1.AuthenticationScramSHA512, hwv1alpha1.AuthenticationOIDC},
@@ -63,7 +64,7 @@ func TestNoAdminUserIsCreatedThatATokenCouldName(t *testing.T) {
 }
 
 func TestTheAdminUserPrefersAnInternalListener(t *testing.T) {
-	rs := &hwv1alpha1.ReplicaSet{}
+	rs := &resolved.ReplicaSet{}
 	rs.Spec.Listeners = &[]hwv1alpha1.Listener{{Name: "outside", Type: hwv1alpha1.ListenerLoadBalancer}, {Name: "inside"}}
 	if secret := AdminUser(rs).Spec.Secret; secret == nil || secret.Listener != "inside" {
 		t.Errorf("spec.secret is %+v, want the listener inside", secret)

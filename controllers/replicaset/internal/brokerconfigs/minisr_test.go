@@ -12,6 +12,7 @@ import (
 	"github.com/highwater-io/highwater/controllers/replicaset/internal/findings"
 	"github.com/highwater-io/highwater/controllers/replicaset/internal/observed"
 	"github.com/highwater-io/highwater/controllers/replicaset/internal/status"
+	"github.com/highwater-io/highwater/controllers/resolved"
 	"github.com/highwater-io/highwater/pkg/metadata"
 )
 
@@ -52,7 +53,7 @@ func TestMinISRDefaultIsBroughtToWhatTheSpecSays(t *testing.T) {
 				t.Fatal(err)
 			}
 		}
-		rs := &hwv1alpha1.ReplicaSet{Spec: hwv1alpha1.ReplicaSetSpec{Defaults: &hwv1alpha1.Defaults{MinInSyncReplicas: &two}}}
+		rs := &resolved.ReplicaSet{Spec: hwv1alpha1.ReplicaSetSpec{Defaults: &hwv1alpha1.Defaults{MinInSyncReplicas: &two}}}
 		admin := &configAdmin{err: c.err}
 		var notes findings.Log
 		snap := observed.Snapshot{RS: rs, Cluster: observed.Cluster{Admin: admin, State: cluster.State{Image: delta.Image(1, 1), Reach: c.reach}}}
@@ -67,7 +68,7 @@ func TestMinISRDefaultIsBroughtToWhatTheSpecSays(t *testing.T) {
 }
 
 func TestRevertingTheDefaultMinISRIsReportedButApplyingItIsNot(t *testing.T) {
-	rs := &hwv1alpha1.ReplicaSet{Spec: hwv1alpha1.ReplicaSetSpec{Defaults: &hwv1alpha1.Defaults{MinInSyncReplicas: new(int32(2))}}}
+	rs := &resolved.ReplicaSet{Spec: hwv1alpha1.ReplicaSetSpec{Defaults: &hwv1alpha1.Defaults{MinInSyncReplicas: new(int32(2))}}}
 	var past brokerconfigs.MinISRMemory
 	for i, step := range []struct {
 		committed string

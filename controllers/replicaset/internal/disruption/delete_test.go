@@ -14,6 +14,7 @@ import (
 	"github.com/highwater-io/highwater/controllers/replicaset/internal/fixture"
 	"github.com/highwater-io/highwater/controllers/replicaset/internal/kube"
 	"github.com/highwater-io/highwater/controllers/replicaset/internal/voters"
+	"github.com/highwater-io/highwater/controllers/resolved"
 )
 
 // deletionRecorder accepts events and records the options of each deletion.
@@ -37,7 +38,7 @@ func TestLateDeletionCannotHitAnotherPodOrIgnoreANewSpec(t *testing.T) {
 	pod := snap.Pods[0]
 	pod.UID = "checked"
 	verdict := NewView(snap, voters.Step{}).Stop(0)
-	try := func(live *hwv1alpha1.ReplicaSet, verdict gate.Verdict, pod *corev1.Pod) ([]*client.DeleteOptions, error) {
+	try := func(live *resolved.ReplicaSet, verdict gate.Verdict, pod *corev1.Pod) ([]*client.DeleteOptions, error) {
 		server := &deletionRecorder{}
 		api := fixture.API(snap.RS, server, &fixture.LiveObjects{RS: live})
 		err := DeleteLivingPod(t.Context(), api, verdict, pod, hwv1alpha1.EventNodeStopping, "it is outdated")

@@ -11,12 +11,13 @@ import (
 	"github.com/highwater-io/highwater/controllers/replicaset/internal/fixture"
 	"github.com/highwater-io/highwater/controllers/replicaset/internal/observed"
 	"github.com/highwater-io/highwater/controllers/replicaset/internal/voters"
+	"github.com/highwater-io/highwater/controllers/resolved"
 	"github.com/highwater-io/highwater/controllers/specs"
 	"github.com/highwater-io/highwater/pkg/ident"
 )
 
 func TestAPodThatDisappearedUnobservedIsADisruption(t *testing.T) {
-	snap := observed.Snapshot{RS: &hwv1alpha1.ReplicaSet{}, Nodes: []specs.Node{{ID: 0}, {ID: 1}, {ID: 2}, {ID: 3}}}
+	snap := observed.Snapshot{RS: &resolved.ReplicaSet{}, Nodes: []specs.Node{{ID: 0}, {ID: 1}, {ID: 2}, {ID: 3}}}
 	// Node 1 has lost a ready pod. Node 2 is waking from hibernation, and node 3 is new.
 	snap.RS.Status.Nodes = []hwv1alpha1.NodeStatus{{ID: 0, PodReady: true}, {ID: 1, PodReady: true}, {ID: 2}}
 	snap.Pods = map[int32]*corev1.Pod{0: {}}

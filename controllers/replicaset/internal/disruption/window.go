@@ -8,6 +8,7 @@ import (
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
 	"github.com/highwater-io/highwater/controllers/replicaset/internal/findings"
+	"github.com/highwater-io/highwater/controllers/resolved"
 )
 
 // Window is the state of the schedule at one instant. The zero value is open.
@@ -19,7 +20,7 @@ type Window struct {
 }
 
 // WindowAt evaluates the schedule of rs. An invalid one is reported, and stays closed.
-func WindowAt(notes *findings.Log, rs *hwv1alpha1.ReplicaSet, now time.Time) Window {
+func WindowAt(notes *findings.Log, rs *resolved.ReplicaSet, now time.Time) Window {
 	strategy := rs.Spec.UpdateStrategy
 	if strategy == nil || strategy.Maintenance == nil {
 		return Window{}

@@ -7,12 +7,13 @@ import (
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
 	"github.com/highwater-io/highwater/controllers/replicaset/internal/findings"
+	"github.com/highwater-io/highwater/controllers/resolved"
 )
 
 type windows = []hwv1alpha1.MaintenanceWindow
 
-func scheduled(zone string, all windows) *hwv1alpha1.ReplicaSet {
-	return &hwv1alpha1.ReplicaSet{Spec: hwv1alpha1.ReplicaSetSpec{UpdateStrategy: &hwv1alpha1.UpdateStrategy{
+func scheduled(zone string, all windows) *resolved.ReplicaSet {
+	return &resolved.ReplicaSet{Spec: hwv1alpha1.ReplicaSetSpec{UpdateStrategy: &hwv1alpha1.UpdateStrategy{
 		Maintenance: &hwv1alpha1.MaintenanceSpec{TimeZone: zone, Windows: all},
 	}}}
 }

@@ -9,6 +9,7 @@ import (
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
 	"github.com/highwater-io/highwater/controllers/replicaset/internal/observed"
+	"github.com/highwater-io/highwater/controllers/resolved"
 	"github.com/highwater-io/highwater/controllers/specs"
 	"github.com/highwater-io/highwater/internal/testkit/imagetest"
 	"github.com/highwater-io/highwater/pkg/metadata"
@@ -67,7 +68,7 @@ func TestWhenAnUpgradeIsFinalized(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			g := NewWithT(t)
-			rs := &hwv1alpha1.ReplicaSet{Spec: c.spec, Status: hwv1alpha1.ReplicaSetStatus{Format: c.stored, Quorum: &hwv1alpha1.QuorumStatus{}}}
+			rs := &resolved.ReplicaSet{Spec: c.spec, Status: hwv1alpha1.ReplicaSetStatus{Format: c.stored, Quorum: &hwv1alpha1.QuorumStatus{}}}
 			snap := observed.Snapshot{RS: rs, Now: now, Nodes: []specs.Node{{ID: 0}, {ID: 1}}}
 			if c.level != 0 {
 				started := imagetest.With(metadata.Empty(), &metadata.FeatureLevelRecord{Name: metadata.FeatureMetadataVersion, FeatureLevel: int16(metadata.Pinned)})

@@ -13,6 +13,7 @@ import (
 	"github.com/highwater-io/highwater/controllers/apiview"
 	"github.com/highwater-io/highwater/controllers/replicaset/internal/findings"
 	"github.com/highwater-io/highwater/controllers/report"
+	"github.com/highwater-io/highwater/controllers/resolved"
 )
 
 // API is one reconciliation's access to the API server. It is not safe for concurrent use.
@@ -24,8 +25,8 @@ type API struct {
 	Client client.Client
 	Live   client.Reader
 	Events *report.Events
-	// Owner is the cached ReplicaSet that is being reconciled.
-	Owner *hwv1alpha1.ReplicaSet
+	// Owner is the ReplicaSet that is being reconciled.
+	Owner *resolved.ReplicaSet
 	// Notes receives rejected writes, and whatever else the steps report.
 	Notes *findings.Log
 	// Now is when the reconciliation started.
@@ -35,7 +36,7 @@ type API struct {
 
 // Record writes events about the ReplicaSet immediately.
 func (api *API) Record(ctx context.Context, events ...report.Event) error {
-	return api.Events.Write(ctx, hwv1alpha1.KindReplicaSet, api.Owner, events...)
+	return api.Events.Write(ctx, hwv1alpha1.KindReplicaSet, api.Owner.Object(), events...)
 }
 
 // ErrStale ends a reconciliation whose cached ReplicaSet has since been edited, deleted or replaced.
@@ -46,8 +47,8 @@ var ErrStale = errors.New("the cached ReplicaSet is out of date")
 func (api *API) CheckCurrent(ctx context.Context) error {
 	rs := api.Owner
 	var live hwv1alpha1.ReplicaSet
-	if err := api.Live.Get(ctx, client.ObjectKeyFromObject(rs), &live); client.IgnoreNotFound(err) != nil {
-		return Describe(err, "read", rs)
+	if err := api.Live.Get(ctx, rs.Key(), &live); client.IgnoreNotFound(err) != nil {
+		return Describe(err, "read", rs.Object())
 	}
 	if live.UID != rs.UID || live.Generation != rs.Generation || !live.DeletionTimestamp.Equal(rs.DeletionTimestamp) ||
 		!maps.Equal(live.Annotations, rs.Annotations) {

@@ -74,7 +74,7 @@ func Reconcile(ctx context.Context, api *kube.API, cache *NodeCache, snap, provi
 	}
 	var existing corev1.ServiceList
 	if err := api.Client.List(ctx, &existing, client.InNamespace(snap.RS.Namespace), client.MatchingLabels{specs.LabelReplicaSet: snap.RS.Name}); err != nil {
-		return nil, fmt.Errorf("list Services of ReplicaSet %s: %w", client.ObjectKeyFromObject(snap.RS), err)
+		return nil, fmt.Errorf("list Services of ReplicaSet %s: %w", snap.RS.Key(), err)
 	}
 	return assigned, errors.Join(deleteUnusedServices(ctx, api, snap, assigned, existing.Items), reconcileAliases(ctx, api, snap, existing.Items))
 }

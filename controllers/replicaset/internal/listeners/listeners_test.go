@@ -19,14 +19,15 @@ import (
 	"github.com/highwater-io/highwater/controllers/replicaset/internal/findings"
 	"github.com/highwater-io/highwater/controllers/replicaset/internal/fixture"
 	"github.com/highwater-io/highwater/controllers/replicaset/internal/observed"
+	"github.com/highwater-io/highwater/controllers/resolved"
 	"github.com/highwater-io/highwater/controllers/specs"
 )
 
 // snapshotWith has the listeners of spec, and one broker for each of pods, which was created with those listeners.
 func snapshotWith(t *testing.T, spec string, pods ...string) observed.Snapshot {
 	t.Helper()
-	build := func(listeners string) *hwv1alpha1.ReplicaSet {
-		rs := &hwv1alpha1.ReplicaSet{ObjectMeta: metav1.ObjectMeta{Name: "logs", Namespace: "team", UID: "uid"}}
+	build := func(listeners string) *resolved.ReplicaSet {
+		rs := &resolved.ReplicaSet{ObjectMeta: metav1.ObjectMeta{Name: "logs", Namespace: "team", UID: "uid"}}
 		rs.Spec.ClientAccess = hwv1alpha1.ClientAccessOpen
 		if err := yaml.UnmarshalStrict([]byte("["+listeners+"]"), &rs.Spec.Listeners); err != nil {
 			t.Fatal(err)

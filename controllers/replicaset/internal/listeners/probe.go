@@ -13,6 +13,7 @@ import (
 	"github.com/highwater-io/highwater/controllers/certificates"
 	"github.com/highwater-io/highwater/controllers/pki"
 	"github.com/highwater-io/highwater/controllers/replicaset/internal/observed"
+	"github.com/highwater-io/highwater/controllers/resolved"
 	"github.com/highwater-io/highwater/controllers/specs"
 )
 
@@ -69,7 +70,7 @@ func AdvanceProbes(ctx context.Context, m *ProbeMemory, snap observed.Snapshot, 
 }
 
 // clientsCA returns the certificates of which a broker names at least one when it requests a client certificate.
-func clientsCA(rs *hwv1alpha1.ReplicaSet, issued *certificates.Report) pki.Bundle {
+func clientsCA(rs *resolved.ReplicaSet, issued *certificates.Report) pki.Bundle {
 	if issued != nil {
 		if ca := issued.Authorities[specs.ClientsCASecretName(rs)]; ca != nil {
 			return ca.Trusted()

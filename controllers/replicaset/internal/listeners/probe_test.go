@@ -17,6 +17,7 @@ import (
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
 	"github.com/highwater-io/highwater/controllers/pki"
 	"github.com/highwater-io/highwater/controllers/replicaset/internal/observed"
+	"github.com/highwater-io/highwater/controllers/resolved"
 	"github.com/highwater-io/highwater/controllers/specs"
 	"github.com/highwater-io/highwater/internal/testkit/testaddr"
 	"github.com/highwater-io/highwater/internal/wire"
@@ -120,7 +121,7 @@ func TestAProblemStartsAndEndsWith2EqualResults(t *testing.T) {
 
 func TestRoundsCoverTheReadyBrokersOfPublishedRoutes(t *testing.T) {
 	g, up, down := NewWithT(t), broker(t, nil), testaddr.Free(t)
-	snap := observed.Snapshot{RS: &hwv1alpha1.ReplicaSet{}, Pods: map[int32]*corev1.Pod{}, Now: time.Unix(1, 0)}
+	snap := observed.Snapshot{RS: &resolved.ReplicaSet{}, Pods: map[int32]*corev1.Pod{}, Now: time.Unix(1, 0)}
 	for id, address := range []string{up, down, nodeapi.AddressPending, testaddr.Free(t)} {
 		snap.Nodes = append(snap.Nodes, specs.Node{ID: int32(id), Role: hwv1alpha1.RoleData})
 		snap.Pods[int32(id)] = &corev1.Pod{

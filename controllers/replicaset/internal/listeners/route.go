@@ -10,6 +10,7 @@ import (
 	"k8s.io/apimachinery/pkg/runtime/schema"
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
+	"github.com/highwater-io/highwater/controllers/resolved"
 	"github.com/highwater-io/highwater/controllers/specs"
 )
 
@@ -34,7 +35,7 @@ type Route struct {
 }
 
 // NewRoute returns the route of a broker, or of specs.Bootstrap.
-func NewRoute(rs *hwv1alpha1.ReplicaSet, l hwv1alpha1.Listener, id int32) Route {
+func NewRoute(rs *resolved.ReplicaSet, l hwv1alpha1.Listener, id int32) Route {
 	r := Route{Port: l.Port, ID: id, kind: l.Type, service: specs.ExternalService(rs, l, id)}
 	r.host, _ = specs.ExternalAddress(l, id, r.service)
 	for _, parent := range l.ParentRefs {

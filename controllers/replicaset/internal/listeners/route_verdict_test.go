@@ -10,6 +10,7 @@ import (
 	"k8s.io/apimachinery/pkg/util/yaml"
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
+	"github.com/highwater-io/highwater/controllers/resolved"
 )
 
 const (
@@ -28,7 +29,7 @@ func parse[T any](t *testing.T, fields string) (value T) {
 
 func routeOf(t *testing.T, listener string, id int32) Route {
 	t.Helper()
-	rs := &hwv1alpha1.ReplicaSet{ObjectMeta: metav1.ObjectMeta{Name: "logs", Namespace: "team"}}
+	rs := &resolved.ReplicaSet{ObjectMeta: metav1.ObjectMeta{Name: "logs", Namespace: "team"}}
 	return NewRoute(rs, parse[hwv1alpha1.Listener](t, "port: 9097, "+listener), id)
 }
 

@@ -14,6 +14,7 @@ import (
 	"github.com/highwater-io/highwater/controllers/replicaset/internal/kube"
 	"github.com/highwater-io/highwater/controllers/replicaset/internal/observed"
 	"github.com/highwater-io/highwater/controllers/report"
+	"github.com/highwater-io/highwater/controllers/resolved"
 	"github.com/highwater-io/highwater/controllers/specs"
 )
 
@@ -113,7 +114,7 @@ func wantedRoutes(snap observed.Snapshot, assigned Addresses) (all []Route) {
 	return all
 }
 
-func routeWarning(rs *hwv1alpha1.ReplicaSet, problem string) report.Event {
+func routeWarning(rs *resolved.ReplicaSet, problem string) report.Event {
 	return report.Event{
 		Reason: hwv1alpha1.EventSpecNotApplied, Warning: true, Key: fmt.Sprintf("%d/%s", rs.Generation, problem),
 		Message: hwv1alpha1.ReasonRouteNotAccepted + ": " + problem,

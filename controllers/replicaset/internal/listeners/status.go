@@ -10,6 +10,7 @@ import (
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
 	"github.com/highwater-io/highwater/controllers/replicaset/internal/findings"
 	"github.com/highwater-io/highwater/controllers/replicaset/internal/observed"
+	"github.com/highwater-io/highwater/controllers/resolved"
 	"github.com/highwater-io/highwater/controllers/specs"
 )
 
@@ -85,7 +86,7 @@ func outdatedListener(snap observed.Snapshot, port int32) (specs.ServedListener,
 
 // outdatedStatus describes a listener that only the pods and the previous status know. It keeps Applied, which is the only
 // record of the listener's other settings.
-func outdatedStatus(rs *hwv1alpha1.ReplicaSet, served specs.ServedListener, state hwv1alpha1.ListenerState) hwv1alpha1.ListenerStatus {
+func outdatedStatus(rs *resolved.ReplicaSet, served specs.ServedListener, state hwv1alpha1.ListenerState) hwv1alpha1.ListenerStatus {
 	s := previousListener(rs, served.Port)
 	s.Port, s.Security, s.State = served.Port, securityOf(served), state
 	if !served.External {
@@ -95,7 +96,7 @@ func outdatedStatus(rs *hwv1alpha1.ReplicaSet, served specs.ServedListener, stat
 }
 
 // MarkHeld makes the statuses of ports keep the earlier settings, which have no other record.
-func MarkHeld(rs *hwv1alpha1.ReplicaSet, statuses []hwv1alpha1.ListenerStatus, ports []int32) {
+func MarkHeld(rs *resolved.ReplicaSet, statuses []hwv1alpha1.ListenerStatus, ports []int32) {
 	for i := range statuses {
 		if s := &statuses[i]; slices.Contains(ports, s.Port) {
 			previous := previousListener(rs, s.Port)
@@ -105,7 +106,7 @@ func MarkHeld(rs *hwv1alpha1.ReplicaSet, statuses []hwv1alpha1.ListenerStatus, p
 }
 
 // previousListener returns the stored status of a port, which is zero for a new listener.
-func previousListener(rs *hwv1alpha1.ReplicaSet, port int32) hwv1alpha1.ListenerStatus {
+func previousListener(rs *resolved.ReplicaSet, port int32) hwv1alpha1.ListenerStatus {
 	for _, s := range rs.Status.Listeners {
 		if cmp.Or(s.Port, specs.PortExternal) == port {
 			return s

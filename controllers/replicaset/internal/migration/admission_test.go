@@ -27,7 +27,7 @@ func withForcedClass(g *WithT) *operation {
 	snap.RS.Spec.Storage = hwv1alpha1.StorageSpec{UpdatePolicy: hwv1alpha1.VolumesReplace, StorageClassName: new("wanted")}
 	g.Expect(clientgoscheme.AddToScheme(scheme)).To(Succeed())
 	g.Expect(hwv1alpha1.AddToScheme(scheme)).To(Succeed())
-	server := fake.NewClientBuilder().WithScheme(scheme).WithObjects(snap.RS).WithInterceptorFuncs(interceptor.Funcs{
+	server := fake.NewClientBuilder().WithScheme(scheme).WithObjects(snap.RS.Object()).WithInterceptorFuncs(interceptor.Funcs{
 		Create: func(ctx context.Context, c client.WithWatch, object client.Object, options ...client.CreateOption) error {
 			if claim, ok := object.(*corev1.PersistentVolumeClaim); ok {
 				claim.UID, claim.Spec.StorageClassName = uuid.NewUUID(), new("forced")

@@ -12,6 +12,7 @@ import (
 	"github.com/highwater-io/highwater/controllers/gate"
 	"github.com/highwater-io/highwater/controllers/replicaset/internal/findings"
 	"github.com/highwater-io/highwater/controllers/report"
+	"github.com/highwater-io/highwater/controllers/resolved"
 	"github.com/highwater-io/highwater/pkg/ident"
 	"github.com/highwater-io/highwater/pkg/kafka/coordinatortopic"
 	"github.com/highwater-io/highwater/pkg/metadata"
@@ -130,7 +131,7 @@ func topicsOf(planned []rebalance.Move) []string {
 	})
 }
 
-func announceFactor(notes *findings.Log, rs *hwv1alpha1.ReplicaSet, planned []rebalance.Move, action string, factor int) {
+func announceFactor(notes *findings.Log, rs *resolved.ReplicaSet, planned []rebalance.Move, action string, factor int) {
 	for _, topic := range topicsOf(planned) {
 		notes.Emit(report.Event{
 			Reason: hwv1alpha1.EventOffsetsFactorChanging, Key: fmt.Sprintf("%d/%s/%s/%d", rs.Generation, topic, action, factor),

@@ -6,12 +6,12 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
-	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
 	"github.com/highwater-io/highwater/controllers/clusterconfig"
 	"github.com/highwater-io/highwater/controllers/replicaset/internal/findings"
 	"github.com/highwater-io/highwater/controllers/replicaset/internal/kube"
 	"github.com/highwater-io/highwater/controllers/replicaset/internal/observed"
 	"github.com/highwater-io/highwater/controllers/replicaset/internal/volumes"
+	"github.com/highwater-io/highwater/controllers/resolved"
 	"github.com/highwater-io/highwater/controllers/specs"
 	"github.com/highwater-io/highwater/controllers/tokenkeys"
 )
@@ -58,7 +58,7 @@ func Ensure(ctx context.Context, api *kube.API, keys *tokenkeys.Source, snap obs
 }
 
 // ownConfigMap returns the nodes' ConfigMap, or nil if there is none.
-func ownConfigMap(ctx context.Context, api *kube.API, rs *hwv1alpha1.ReplicaSet) (*corev1.ConfigMap, error) {
+func ownConfigMap(ctx context.Context, api *kube.API, rs *resolved.ReplicaSet) (*corev1.ConfigMap, error) {
 	key := client.ObjectKey{Namespace: rs.Namespace, Name: specs.ConfigMapName(rs)}
 	var existing corev1.ConfigMap
 	if err := api.Client.Get(ctx, key, &existing); err != nil || !specs.IsOwner(rs, &existing) {

@@ -16,6 +16,7 @@ import (
 	"github.com/highwater-io/highwater/controllers/replicaset/internal/findings"
 	"github.com/highwater-io/highwater/controllers/replicaset/internal/kube"
 	"github.com/highwater-io/highwater/controllers/replicaset/internal/observed"
+	"github.com/highwater-io/highwater/controllers/resolved"
 	"github.com/highwater-io/highwater/controllers/specs"
 	"github.com/highwater-io/highwater/controllers/tenancy"
 	"github.com/highwater-io/highwater/pkg/kafka/access"
@@ -65,8 +66,8 @@ func mayStartOutdated(snap observed.Snapshot) bool {
 	return authenticates && (cold || snap.State.AfterImport(snap.RS).AwaitsImport)
 }
 
-func readRoster(ctx context.Context, cache client.Reader, rs *hwv1alpha1.ReplicaSet) (access.Roster, error) {
-	users, err := caches.UsersOf(ctx, cache, client.ObjectKeyFromObject(rs))
+func readRoster(ctx context.Context, cache client.Reader, rs *resolved.ReplicaSet) (access.Roster, error) {
+	users, err := caches.UsersOf(ctx, cache, rs.Key())
 	roster := access.Roster{}
 	for i := range users {
 		u := &users[i]

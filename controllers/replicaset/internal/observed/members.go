@@ -7,6 +7,7 @@ import (
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
 	"github.com/highwater-io/highwater/controllers/cluster"
 	"github.com/highwater-io/highwater/controllers/replicaset/internal/findings"
+	"github.com/highwater-io/highwater/controllers/resolved"
 	"github.com/highwater-io/highwater/controllers/specs"
 	"github.com/highwater-io/highwater/pkg/ident"
 	"github.com/highwater-io/highwater/pkg/metadata"
@@ -92,7 +93,7 @@ func (snap Snapshot) roleWith(node specs.Node, voters []int32) hwv1alpha1.NodeRo
 
 // KnownVoters returns the IDs of the committed voters, or else those in the stored status. It is empty if the voter set
 // has never been read.
-func KnownVoters(rs *hwv1alpha1.ReplicaSet, state cluster.State) []int32 {
+func KnownVoters(rs *resolved.ReplicaSet, state cluster.State) []int32 {
 	ids := VoterIDs(state.Voters)
 	if len(ids) == 0 && rs.Status.Quorum != nil {
 		ids = slices.Clone(rs.Status.Quorum.Voters)

@@ -10,8 +10,8 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
-	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
 	"github.com/highwater-io/highwater/controllers/apiview"
+	"github.com/highwater-io/highwater/controllers/resolved"
 	"github.com/highwater-io/highwater/controllers/specs"
 )
 
@@ -96,10 +96,10 @@ func (snap Snapshot) WarmingFor(id int32) time.Duration {
 }
 
 // ListPods returns the pods that rs owns, by node id.
-func ListPods(ctx context.Context, reader client.Reader, rs *hwv1alpha1.ReplicaSet) (map[int32]*corev1.Pod, error) {
+func ListPods(ctx context.Context, reader client.Reader, rs *resolved.ReplicaSet) (map[int32]*corev1.Pod, error) {
 	var list corev1.PodList
 	if err := reader.List(ctx, &list, client.InNamespace(rs.Namespace), client.MatchingLabels(specs.AllNodesSelector(rs))); err != nil {
-		return nil, fmt.Errorf("list pods of ReplicaSet %s: %w", client.ObjectKeyFromObject(rs), err)
+		return nil, fmt.Errorf("list pods of ReplicaSet %s: %w", rs.Key(), err)
 	}
 	pods := map[int32]*corev1.Pod{}
 	for i := range list.Items {

@@ -11,6 +11,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
+	"github.com/highwater-io/highwater/controllers/resolved"
 	"github.com/highwater-io/highwater/controllers/specs"
 	"github.com/highwater-io/highwater/pkg/ident"
 )
@@ -21,7 +22,7 @@ import (
 // Pods is never updated: a pod that a step creates, patches or deletes appears that way in the next reconciliation.
 type Snapshot struct {
 	// RS is the cached ReplicaSet. Its status is the stored one, which is all that survives a restart of the operator.
-	RS *hwv1alpha1.ReplicaSet
+	RS *resolved.ReplicaSet
 	// Now is when the reconciliation started. All steps use it, so that they agree on deadlines.
 	Now time.Time
 	// MinReady is how long a pod must have been ready to count as available.
@@ -105,6 +106,6 @@ func (snap Snapshot) BrokerIDs() (ids []int32) {
 }
 
 // Address returns the host and port at which the operator and the nodes reach a node.
-func Address(rs *hwv1alpha1.ReplicaSet, id, port int32) string {
+func Address(rs *resolved.ReplicaSet, id, port int32) string {
 	return net.JoinHostPort(specs.Host(rs, id), strconv.Itoa(int(port)))
 }

@@ -10,6 +10,7 @@ import (
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
 	"github.com/highwater-io/highwater/controllers/cluster"
+	"github.com/highwater-io/highwater/controllers/resolved"
 	"github.com/highwater-io/highwater/controllers/specs"
 	"github.com/highwater-io/highwater/pkg/ident"
 )
@@ -57,7 +58,7 @@ type Claim struct {
 }
 
 // BoundTo reports whether rs has created or adopted the PVC.
-func (c Claim) BoundTo(rs *hwv1alpha1.ReplicaSet) bool {
+func (c Claim) BoundTo(rs *resolved.ReplicaSet) bool {
 	return c.Labels[specs.LabelReplicaSetUID] == string(rs.UID)
 }
 

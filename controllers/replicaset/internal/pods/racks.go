@@ -9,10 +9,10 @@ import (
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
-	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
 	"github.com/highwater-io/highwater/controllers/replicaset/internal/findings"
 	"github.com/highwater-io/highwater/controllers/replicaset/internal/kube"
 	"github.com/highwater-io/highwater/controllers/replicaset/internal/observed"
+	"github.com/highwater-io/highwater/controllers/resolved"
 	"github.com/highwater-io/highwater/controllers/specs"
 	"github.com/highwater-io/highwater/pkg/nodeapi"
 )
@@ -79,7 +79,7 @@ func assignRack(ctx context.Context, api *kube.API, snap observed.Snapshot, pod 
 }
 
 // copiedLabel returns the Node's label if the PodTopologyLabels admission plugin copied it to the pod.
-func copiedLabel(rs *hwv1alpha1.ReplicaSet, pod *corev1.Pod, key string) string {
+func copiedLabel(rs *resolved.ReplicaSet, pod *corev1.Pod, key string) string {
 	copied := key == corev1.LabelTopologyZone || key == corev1.LabelTopologyRegion
 	if !copied || rs.Spec.Pods != nil && rs.Spec.Pods.Labels[key] != "" {
 		return ""

@@ -15,13 +15,14 @@ import (
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
 	"github.com/highwater-io/highwater/controllers/replicaset/internal/fixture"
 	"github.com/highwater-io/highwater/controllers/replicaset/internal/observed"
+	"github.com/highwater-io/highwater/controllers/resolved"
 	"github.com/highwater-io/highwater/controllers/specs"
 	"github.com/highwater-io/highwater/pkg/nodeapi"
 )
 
-func rackedBroker(t *testing.T, key string) (*hwv1alpha1.ReplicaSet, *corev1.Pod) {
+func rackedBroker(t *testing.T, key string) (*resolved.ReplicaSet, *corev1.Pod) {
 	t.Helper()
-	rs := &hwv1alpha1.ReplicaSet{ObjectMeta: metav1.ObjectMeta{Name: "logs", Namespace: "team"}}
+	rs := &resolved.ReplicaSet{ObjectMeta: metav1.ObjectMeta{Name: "logs", Namespace: "team"}}
 	rs.Spec.Rack = &hwv1alpha1.RackSpec{TopologyKey: key}
 	pod, err := specs.Pod(rs, specs.Node{Role: hwv1alpha1.RoleData}, specs.Identity{}, "image")
 	if err != nil {
@@ -38,7 +39,7 @@ func TestRackIsAssignedOnceAndItsAbsenceStaysReported(t *testing.T) {
 	for name, c := range map[string]struct {
 		key, podLabel string
 		node          fixture.OneNode
-		edit          func(*hwv1alpha1.ReplicaSet, *corev1.Pod)
+		edit          func(*resolved.ReplicaSet, *corev1.Pod)
 		rack, problem string
 	}{
 		"from the Node":            {key: zone, node: fixture.OneNode{Labels: labelled}, rack: "node-zone"},
@@ -47,12 +48,12 @@ func TestRackIsAssignedOnceAndItsAbsenceStaysReported(t *testing.T) {
 		"label missing":            {key: zone, rack: nodeapi.RackLabelMissing, problem: "add the label"},
 		"Node unreadable":          {key: "row", node: fixture.OneNode{Err: forbidden}, rack: nodeapi.RackNodeUnreadable, problem: "grant it get on nodes"},
 		"Node missing":             {key: zone, node: fixture.OneNode{Err: apierrors.NewNotFound(corev1.Resource("nodes"), "host")}},
-		"label from the spec": {key: zone, podLabel: "spec", node: fixture.OneNode{Labels: labelled}, rack: "node-zone", edit: func(rs *hwv1alpha1.ReplicaSet, _ *corev1.Pod) {
+		"label from the spec": {key: zone, podLabel: "spec", node: fixture.OneNode{Labels: labelled}, rack: "node-zone", edit: func(rs *resolved.ReplicaSet, _ *corev1.Pod) {
 			rs.Spec.Pods = &hwv1alpha1.PodsSpec{Labels: map[string]hwv1alpha1.LabelText{zone: "spec"}}
 		}},
-		"not scheduled": {key: zone, node: fixture.OneNode{Labels: labelled}, edit: func(_ *hwv1alpha1.ReplicaSet, pod *corev1.Pod) { pod.Spec.NodeName = "" }},
-		"field removed": {key: zone, rack: nodeapi.RackLabelMissing, edit: func(rs *hwv1alpha1.ReplicaSet, _ *corev1.Pod) { rs.Spec.Rack = nil }},
-		"key changed": {key: "row", node: fixture.OneNode{Labels: labelled}, rack: "node-row", edit: func(rs *hwv1alpha1.ReplicaSet, _ *corev1.Pod) {
+		"not scheduled": {key: zone, node: fixture.OneNode{Labels: labelled}, edit: func(_ *resolved.ReplicaSet, pod *corev1.Pod) { pod.Spec.NodeName = "" }},
+		"field removed": {key: zone, rack: nodeapi.RackLabelMissing, edit: func(rs *resolved.ReplicaSet, _ *corev1.Pod) { rs.Spec.Rack = nil }},
+		"key changed": {key: "row", node: fixture.OneNode{Labels: labelled}, rack: "node-row", edit: func(rs *resolved.ReplicaSet, _ *corev1.Pod) {
 			rs.Spec.Rack.TopologyKey = zone
 		}},
 	} {

@@ -11,6 +11,7 @@ import (
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
 	"github.com/highwater-io/highwater/controllers/replicaset/internal/kube"
+	"github.com/highwater-io/highwater/controllers/resolved"
 	"github.com/highwater-io/highwater/controllers/specs"
 )
 
@@ -40,7 +41,7 @@ func TestRejectedDefaultRequestsAreDropped(t *testing.T) {
 		"quota is full":                {quota, forbid("must specify requests.cpu"), quota},
 		"not a rejection":              {unavailable, nil, unavailable},
 	} {
-		rs, node := &hwv1alpha1.ReplicaSet{}, specs.Node{Role: hwv1alpha1.RoleData}
+		rs, node := &resolved.ReplicaSet{}, specs.Node{Role: hwv1alpha1.RoleData}
 		pod, err := specs.Pod(rs, node, specs.Identity{}, "image")
 		if err != nil {
 			t.Fatal(err)

@@ -7,19 +7,20 @@ import (
 	"github.com/highwater-io/highwater/controllers/replicaset/internal/observed"
 	"github.com/highwater-io/highwater/controllers/replicaset/internal/tls"
 	"github.com/highwater-io/highwater/controllers/replicaset/internal/volumes"
+	"github.com/highwater-io/highwater/controllers/resolved"
 	"github.com/highwater-io/highwater/controllers/specs"
 )
 
 // Template builds the pods that the spec requests.
 type Template struct {
 	// RS is the ReplicaSet with TLS.Stage in its status, where package specs reads the stage of new pods.
-	RS       *hwv1alpha1.ReplicaSet
+	RS       *resolved.ReplicaSet
 	Defaults specs.Defaults
 	TLS      tls.State
 }
 
 // NewTemplate returns the template for rs in the chosen TLS stage. It does not modify rs.
-func NewTemplate(rs *hwv1alpha1.ReplicaSet, defaults specs.Defaults, state tls.State) Template {
+func NewTemplate(rs *resolved.ReplicaSet, defaults specs.Defaults, state tls.State) Template {
 	staged := *rs
 	staged.Status.TLS = &hwv1alpha1.TLSStatus{Stage: state.Stage}
 	return Template{RS: &staged, Defaults: defaults, TLS: state}

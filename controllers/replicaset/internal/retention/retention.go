@@ -14,6 +14,7 @@ import (
 	"github.com/highwater-io/highwater/controllers/replicaset/internal/observed"
 	"github.com/highwater-io/highwater/controllers/replicaset/internal/tls"
 	"github.com/highwater-io/highwater/controllers/replicaset/internal/volumes"
+	"github.com/highwater-io/highwater/controllers/resolved"
 	"github.com/highwater-io/highwater/controllers/specs"
 )
 
@@ -22,7 +23,7 @@ import (
 const volumesFinalizer = "replication.highwater.dev/volumes"
 
 // DeletesVolumes reports whether storage.retention is Delete.
-func DeletesVolumes(rs *hwv1alpha1.ReplicaSet) bool {
+func DeletesVolumes(rs *resolved.ReplicaSet) bool {
 	retention := rs.Spec.Storage.Retention
 	return retention != nil && *retention == hwv1alpha1.VolumesDelete
 }
@@ -44,15 +45,15 @@ func setFinalizer(ctx context.Context, api *kube.API, present bool) error {
 	if present {
 		edit = controllerutil.AddFinalizer
 	}
-	changed := rs.DeepCopy()
+	changed := rs.DeepCopy().Object()
 	if !edit(changed, volumesFinalizer) {
 		return nil
 	}
-	done, err := api.Attempt(findings.Update, rs, func() error {
-		return api.Client.Patch(ctx, changed, client.MergeFromWithOptions(rs, client.MergeFromWithOptimisticLock{}))
+	done, err := api.Attempt(findings.Update, rs.Object(), func() error {
+		return api.Client.Patch(ctx, changed, client.MergeFromWithOptions(rs.Object(), client.MergeFromWithOptimisticLock{}))
 	})
 	if done {
-		*rs = *changed
+		rs.Finalizers, rs.ResourceVersion = changed.GetFinalizers(), changed.GetResourceVersion()
 	}
 	return err
 }
@@ -61,7 +62,7 @@ func setFinalizer(ctx context.Context, api *kube.API, present bool) error {
 // and does not block the ReplicaSet's deletion.
 func Finalize(ctx context.Context, api *kube.API) error {
 	rs := api.Owner
-	if !controllerutil.ContainsFinalizer(rs, volumesFinalizer) {
+	if !controllerutil.ContainsFinalizer(rs.Object(), volumesFinalizer) {
 		return nil
 	}
 	orphaned, err := orphansChildren(ctx, api, rs)
@@ -97,8 +98,8 @@ func Finalize(ctx context.Context, api *kube.API) error {
 
 // orphansChildren reports whether rs was deleted with --cascade=orphan. The garbage collector may already have removed
 // its finalizer, in which case it has also removed the ConfigMap's owner reference.
-func orphansChildren(ctx context.Context, api *kube.API, rs *hwv1alpha1.ReplicaSet) (bool, error) {
-	if controllerutil.ContainsFinalizer(rs, metav1.FinalizerOrphanDependents) {
+func orphansChildren(ctx context.Context, api *kube.API, rs *resolved.ReplicaSet) (bool, error) {
+	if controllerutil.ContainsFinalizer(rs.Object(), metav1.FinalizerOrphanDependents) {
 		return true, nil
 	}
 	config := &corev1.ConfigMap{ObjectMeta: metav1.ObjectMeta{Namespace: rs.Namespace, Name: specs.ConfigMapName(rs)}}

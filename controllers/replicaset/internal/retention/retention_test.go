@@ -7,13 +7,14 @@ import (
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
 	"github.com/highwater-io/highwater/controllers/replicaset/internal/fixture"
 	"github.com/highwater-io/highwater/controllers/replicaset/internal/kube"
+	"github.com/highwater-io/highwater/controllers/resolved"
 	"github.com/highwater-io/highwater/controllers/specs"
 )
 
 func TestVolumesAreDeletedOnlyByTheLiveSpec(t *testing.T) {
 	retain, remove := hwv1alpha1.VolumesRetain, hwv1alpha1.VolumesDelete
 	edits := []*hwv1alpha1.VolumeRetention{&remove, &retain, &remove, nil}
-	version := func(i int) *hwv1alpha1.ReplicaSet {
+	version := func(i int) *resolved.ReplicaSet {
 		rs := fixture.Healthy().RS
 		rs.Generation, rs.Spec.Storage.Retention, rs.Finalizers = int64(i), edits[i], []string{volumesFinalizer}
 		return rs

@@ -10,9 +10,9 @@ import (
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
-	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
 	"github.com/highwater-io/highwater/controllers/gate"
 	"github.com/highwater-io/highwater/controllers/replicaset/internal/findings"
+	"github.com/highwater-io/highwater/controllers/resolved"
 	"github.com/highwater-io/highwater/controllers/specs"
 )
 
@@ -47,7 +47,7 @@ func (o *operation) admitReplacements(ctx context.Context, plan gate.Roll) (admi
 }
 
 // nameSpecFields prefixes a pod's validation error with the fields of the ReplicaSet that caused it.
-func nameSpecFields(rs *hwv1alpha1.ReplicaSet, node specs.Node, err error) error {
+func nameSpecFields(rs *resolved.ReplicaSet, node specs.Node, err error) error {
 	var podFields, fields []string
 	if status := apierrors.APIStatus(nil); errors.As(err, &status) && status.Status().Details != nil {
 		for _, cause := range status.Status().Details.Causes {

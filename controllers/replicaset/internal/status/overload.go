@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
+	"github.com/highwater-io/highwater/controllers/resolved"
 )
 
 // overloadReason replaces a reason that a later release has stored.
@@ -16,7 +17,7 @@ func overloadReason(o *hwv1alpha1.OverloadStatus) string {
 }
 
 // overloadText describes an overload and its remedy.
-func overloadText(rs *hwv1alpha1.ReplicaSet, o *hwv1alpha1.OverloadStatus) string {
+func overloadText(rs *resolved.ReplicaSet, o *hwv1alpha1.OverloadStatus) string {
 	format := "broker %d has about %d%% of the mean load (hottest partitions: %s); %s"
 	if o.Volume {
 		format = "the volume of broker %d is filling up, with about %d%% of the mean bytes (largest partitions: %s); %s"

@@ -11,6 +11,7 @@ import (
 	"github.com/highwater-io/highwater/controllers/clustertest"
 	"github.com/highwater-io/highwater/controllers/replicaset/internal/observed"
 	"github.com/highwater-io/highwater/controllers/report"
+	"github.com/highwater-io/highwater/controllers/resolved"
 	"github.com/highwater-io/highwater/controllers/specs"
 	"github.com/highwater-io/highwater/pkg/metadata"
 )
@@ -25,7 +26,7 @@ func TestSecuredIsTrueOnlyWhenEveryProtectionIsInForce(t *testing.T) {
 	var state cluster.State
 	var stored []metav1.Condition
 	check := func(pods, wanted func(*spec), reason string) {
-		rs := &hwv1alpha1.ReplicaSet{Spec: spec{ClientAccess: hwv1alpha1.ClientAccessOpen}}
+		rs := &resolved.ReplicaSet{Spec: spec{ClientAccess: hwv1alpha1.ClientAccessOpen}}
 		rs.Status.ClusterID = "earlier" // Only such a cluster can be without TLS.
 		rs.Status.Conditions = stored
 		secure(&rs.Spec)
@@ -88,7 +89,7 @@ func TestARestoreWithoutItsSourcesProtectionIsReported(t *testing.T) {
 	} {
 		source := clustertest.New()
 		source.Commit(c.imported)
-		in := Input{Snapshot: observed.Snapshot{RS: &hwv1alpha1.ReplicaSet{Spec: hwv1alpha1.ReplicaSetSpec{ClientAccess: hwv1alpha1.ClientAccessOpen}}, Cluster: observed.Cluster{State: cluster.State{Image: source.Image()}}}}
+		in := Input{Snapshot: observed.Snapshot{RS: &resolved.ReplicaSet{Spec: hwv1alpha1.ReplicaSetSpec{ClientAccess: hwv1alpha1.ClientAccessOpen}}, Cluster: observed.Cluster{State: cluster.State{Image: source.Image()}}}}
 		if got := restoreExposure(in, c.modes, c.anonymous); got != "" {
 			t.Errorf("%s: without a restore, got %q", name, got)
 		}

@@ -73,7 +73,7 @@ func Compute(in Input) hwv1alpha1.ReplicaSetStatus {
 	before := &in.RS.Status
 	next := hwv1alpha1.ReplicaSetStatus{
 		ObservedGeneration: in.RS.Generation,
-		ClientAccess:       in.RS.EffectiveClientAccess(),
+		ClientAccess:       in.RS.Spec.ClientAccess,
 		Selector:           specs.DataNodesSelector(in.RS),
 		Listeners:          listeners.Statuses(in.Snapshot, in.Addresses),
 		TLS:                in.TLS.Status(in.RS.Status.TLS),

@@ -7,11 +7,12 @@ import (
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
 	"github.com/highwater-io/highwater/controllers/replicaset/internal/observed"
+	"github.com/highwater-io/highwater/controllers/resolved"
 	"github.com/highwater-io/highwater/pkg/nodeapi"
 )
 
 func TestVersionsFollowAnUpgradeAndItsRollback(t *testing.T) {
-	rs, long := &hwv1alpha1.ReplicaSet{}, strings.Repeat("9", maxVersionLength)
+	rs, long := &resolved.ReplicaSet{}, strings.Repeat("9", maxVersionLength)
 	for _, step := range []struct {
 		name    string
 		reports [2]string

@@ -11,7 +11,6 @@ import (
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"k8s.io/apimachinery/pkg/api/meta"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
-	"sigs.k8s.io/controller-runtime/pkg/client"
 	"sigs.k8s.io/controller-runtime/pkg/log"
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
@@ -22,6 +21,7 @@ import (
 	"github.com/highwater-io/highwater/controllers/replicaset/internal/kube"
 	"github.com/highwater-io/highwater/controllers/replicaset/internal/observed"
 	"github.com/highwater-io/highwater/controllers/report"
+	"github.com/highwater-io/highwater/controllers/resolved"
 	"github.com/highwater-io/highwater/controllers/tenancy"
 	"github.com/highwater-io/highwater/pkg/ident"
 	"github.com/highwater-io/highwater/pkg/kafka/marks"
@@ -102,7 +102,7 @@ func (p points) idleRestores() []marks.TopicRestore {
 }
 
 // backupSpec is zero without a backup.
-func backupSpec(rs *hwv1alpha1.ReplicaSet) hwv1alpha1.BackupSpec {
+func backupSpec(rs *resolved.ReplicaSet) hwv1alpha1.BackupSpec {
 	if spec := rs.Spec.TieredStorage; spec != nil && spec.Backup != nil {
 		return *spec.Backup
 	}
@@ -112,7 +112,7 @@ func backupSpec(rs *hwv1alpha1.ReplicaSet) hwv1alpha1.BackupSpec {
 // requestID is never 0, which means that there is no request.
 func requestID(requestedAt *metav1.Time) int64 { return max(requestedAt.UnixMilli(), 1) }
 
-func erasures(rs *hwv1alpha1.ReplicaSet) (all []marks.Erasure) {
+func erasures(rs *resolved.ReplicaSet) (all []marks.Erasure) {
 	for _, e := range rs.Spec.TieredStorage.Erasures() {
 		all = append(all, marks.Erasure{Topic: e.Topic, BeforeMs: e.Before.UnixMilli()})
 	}
@@ -185,7 +185,7 @@ func orphans(ctx context.Context, api *kube.API, requests []marks.TopicRestore) 
 		}
 		_, granted := tenancy.For(api.Owner, namespace)
 		if _, read := topics[namespace]; granted && !read {
-			found, err := caches.TopicsOf(ctx, caches.In(api.Live, namespace), client.ObjectKeyFromObject(api.Owner), "")
+			found, err := caches.TopicsOf(ctx, caches.In(api.Live, namespace), api.Owner.Key(), "")
 			if err != nil && !apierrors.IsNotFound(err) && !meta.IsNoMatchError(err) { // The Topic CRD is optional.
 				log.FromContext(ctx).V(1).Info("failed to check a request to restore a topic", "topic", r.Name, "error", err.Error())
 				continue

@@ -16,6 +16,7 @@ import (
 	"github.com/highwater-io/highwater/controllers/replicaset/internal/findings"
 	"github.com/highwater-io/highwater/controllers/replicaset/internal/observed"
 	"github.com/highwater-io/highwater/controllers/report"
+	"github.com/highwater-io/highwater/controllers/resolved"
 	"github.com/highwater-io/highwater/controllers/specs"
 	"github.com/highwater-io/highwater/pkg/ident"
 	"github.com/highwater-io/highwater/pkg/kafka/marks"
@@ -132,7 +133,7 @@ func Evaluate(in Input) (r Result) {
 }
 
 // Apply returns rs with the fields from which package specs decides what pods get. It does not modify rs.
-func (r Result) Apply(rs *hwv1alpha1.ReplicaSet) *hwv1alpha1.ReplicaSet {
+func (r Result) Apply(rs *resolved.ReplicaSet) *resolved.ReplicaSet {
 	staged := *rs
 	staged.Status.Bucket, staged.Status.Restore = r.Bucket, r.Restore
 	return &staged

@@ -11,7 +11,6 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/types"
-	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
 	"github.com/highwater-io/highwater/controllers/certificates"
@@ -20,6 +19,7 @@ import (
 	"github.com/highwater-io/highwater/controllers/replicaset/internal/kube"
 	"github.com/highwater-io/highwater/controllers/replicaset/internal/listeners"
 	"github.com/highwater-io/highwater/controllers/replicaset/internal/observed"
+	"github.com/highwater-io/highwater/controllers/resolved"
 	"github.com/highwater-io/highwater/controllers/specs"
 	"github.com/highwater-io/highwater/internal/wire/mtls"
 	"github.com/highwater-io/highwater/pkg/ident"
@@ -48,8 +48,8 @@ type keyring struct {
 type Keyrings struct{ all sync.Map }
 
 // of returns the keyring of rs. Only the reconciliation of rs may use it.
-func (k *Keyrings) of(rs *hwv1alpha1.ReplicaSet) *keyring {
-	key := client.ObjectKeyFromObject(rs)
+func (k *Keyrings) of(rs *resolved.ReplicaSet) *keyring {
+	key := rs.Key()
 	if last, found := k.all.Load(key); found && last.(*keyring).uid == rs.UID {
 		return last.(*keyring)
 	}

@@ -14,6 +14,7 @@ import (
 	"github.com/highwater-io/highwater/controllers/pki"
 	"github.com/highwater-io/highwater/controllers/replicaset/internal/findings"
 	"github.com/highwater-io/highwater/controllers/replicaset/internal/observed"
+	"github.com/highwater-io/highwater/controllers/resolved"
 	"github.com/highwater-io/highwater/controllers/specs"
 )
 
@@ -34,7 +35,7 @@ func TestPodsWithoutSecretsReportTheCauseOnce(t *testing.T) {
 
 func TestAnExternalListenersIssuerNamesOnlyThatListenersHosts(t *testing.T) {
 	g := NewWithT(t)
-	snap := observed.Snapshot{RS: &hwv1alpha1.ReplicaSet{ObjectMeta: metav1.ObjectMeta{Namespace: "shop", Name: "logs", UID: "uid"}}}
+	snap := observed.Snapshot{RS: &resolved.ReplicaSet{ObjectMeta: metav1.ObjectMeta{Namespace: "shop", Name: "logs", UID: "uid"}}}
 	g.Expect(yaml.UnmarshalStrict([]byte(`{replicas: 1, quorum: {voters: 1}, tls: {}, listeners: [
 		{name: a, port: 9096, type: LoadBalancer, tls: true, bootstrap: {alternativeNames: [kafka.corp.example]}, issuer: {secret: {name: ca}}},
 		{name: b, port: 9097, type: LoadBalancer, tls: true, bootstrap: {alternativeNames: [kafka.partner.example]}}]}`), &snap.RS.Spec)).To(Succeed())

@@ -15,26 +15,26 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
-	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
 	"github.com/highwater-io/highwater/controllers/certificates"
 	"github.com/highwater-io/highwater/controllers/replicaset/internal/findings"
 	"github.com/highwater-io/highwater/controllers/replicaset/internal/kube"
 	"github.com/highwater-io/highwater/controllers/replicaset/internal/observed"
 	"github.com/highwater-io/highwater/controllers/report"
+	"github.com/highwater-io/highwater/controllers/resolved"
 	"github.com/highwater-io/highwater/controllers/specs"
 )
 
 // +kubebuilder:rbac:groups="",resources=secrets,verbs=get;list;watch;create;update;delete
 
-func caSecretNames(rs *hwv1alpha1.ReplicaSet) []string {
+func caSecretNames(rs *resolved.ReplicaSet) []string {
 	return []string{specs.ClusterCASecretName(rs), specs.ClientsCASecretName(rs)}
 }
 
 // listSecrets returns the Secrets with the labels of rs, by name.
-func listSecrets(ctx context.Context, reader client.Reader, rs *hwv1alpha1.ReplicaSet) (map[string]*corev1.Secret, error) {
+func listSecrets(ctx context.Context, reader client.Reader, rs *resolved.ReplicaSet) (map[string]*corev1.Secret, error) {
 	var list corev1.SecretList
 	if err := reader.List(ctx, &list, client.InNamespace(rs.Namespace), client.MatchingLabels(specs.AllNodesSelector(rs))); err != nil {
-		return nil, fmt.Errorf("list Secrets of ReplicaSet %s: %w", client.ObjectKeyFromObject(rs), err)
+		return nil, fmt.Errorf("list Secrets of ReplicaSet %s: %w", rs.Key(), err)
 	}
 	secrets := map[string]*corev1.Secret{}
 	for i := range list.Items {
@@ -44,7 +44,7 @@ func listSecrets(ctx context.Context, reader client.Reader, rs *hwv1alpha1.Repli
 }
 
 // getSecret returns nil if the Secret does not exist.
-func getSecret(ctx context.Context, reader client.Reader, rs *hwv1alpha1.ReplicaSet, name string) (*corev1.Secret, error) {
+func getSecret(ctx context.Context, reader client.Reader, rs *resolved.ReplicaSet, name string) (*corev1.Secret, error) {
 	secret := &corev1.Secret{ObjectMeta: metav1.ObjectMeta{Namespace: rs.Namespace, Name: name}}
 	if err := reader.Get(ctx, client.ObjectKeyFromObject(secret), secret); err != nil {
 		return nil, kube.Describe(client.IgnoreNotFound(err), "read", secret)

@@ -74,7 +74,7 @@ func CheckImage(ctx context.Context, api *kube.API, memory *Memory, snap observe
 	probe := &corev1.Pod{}
 	err := api.Client.Get(ctx, client.ObjectKey{Namespace: rs.Namespace, Name: specs.ImageProbeName(rs)}, probe)
 	if client.IgnoreNotFound(err) != nil {
-		return Rejected, kube.Describe(err, "read the image probe of", rs)
+		return Rejected, kube.Describe(err, "read the image probe of", rs.Object())
 	}
 	exists := err == nil && probe.Annotations[specs.AnnotationProbeFor] != "" // An earlier ReplicaSet may have orphaned it.
 	if !needed {

@@ -31,7 +31,7 @@ func findErased(ctx context.Context, api *kube.API) (erasedStatus, error) {
 	var claims corev1.PersistentVolumeClaimList
 	protected := client.MatchingLabels{specs.LabelReplicaSetUID: string(rs.UID), specs.LabelSecureDefaults: string(rs.UID)}
 	if err := api.Live.List(ctx, &claims, client.InNamespace(rs.Namespace), protected); err != nil {
-		return erasedStatus{}, kube.Describe(err, "list the PVCs of", rs)
+		return erasedStatus{}, kube.Describe(err, "list the PVCs of", rs.Object())
 	}
 	slices.SortFunc(claims.Items, func(a, b corev1.PersistentVolumeClaim) int { return strings.Compare(a.Name, b.Name) })
 	for i := range claims.Items {
@@ -48,12 +48,12 @@ func findErased(ctx context.Context, api *kube.API) (erasedStatus, error) {
 func (s erasedStatus) restore(ctx context.Context, api *kube.API) error {
 	rs := api.Owner.DeepCopy()
 	rs.Status.ClientAccess, rs.Status.Guarded = s.clientAccess, &hwv1alpha1.GuardedStatus{Settings: s.guarded}
-	if err := report.NewStatuses(hwv1alpha1.KindReplicaSet, api.Client).Apply(ctx, rs, &rs.Status); err != nil {
+	if err := report.NewStatuses(hwv1alpha1.KindReplicaSet, api.Client).Apply(ctx, rs.Object(), &rs.Status); err != nil {
 		return err
 	}
 	var stored hwv1alpha1.ReplicaSet
-	if err := api.Live.Get(ctx, client.ObjectKeyFromObject(rs), &stored); err != nil {
-		return kube.Describe(err, "read", rs)
+	if err := api.Live.Get(ctx, rs.Key(), &stored); err != nil {
+		return kube.Describe(err, "read", rs.Object())
 	}
 	if stored.PredatesClientAccess() {
 		return fmt.Errorf("the API server dropped status.clientAccess of ReplicaSet %s/%s: apply the CRDs of this release", rs.Namespace, rs.Name)

@@ -11,6 +11,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
+	"github.com/highwater-io/highwater/controllers/omission"
 	"github.com/highwater-io/highwater/controllers/replicaset/internal/findings"
 	"github.com/highwater-io/highwater/controllers/replicaset/internal/kube"
 	"github.com/highwater-io/highwater/controllers/replicaset/internal/observed"
@@ -26,15 +27,15 @@ const fieldOwner = client.FieldOwner(report.FieldOwner + "-upgrade")
 // rejects the patch, the status still keeps the cluster open. A cluster that was closed before a rollback stays closed.
 //
 // It returns kube.ErrStale if it has changed the ReplicaSet.
-func RecordDefaults(ctx context.Context, api *kube.API) error {
-	if !api.Owner.PredatesClientAccess() {
+func RecordDefaults(ctx context.Context, api *kube.API, stored *hwv1alpha1.ReplicaSet) error {
+	if !stored.PredatesClientAccess() {
 		return nil
 	}
 	erased, err := findErased(ctx, api)
 	if err != nil {
 		return err
 	}
-	if err := apply(ctx, api, earlierDefaults(api.Owner, erased.clientAccess)); err != nil || erased.clientAccess == "" {
+	if err := apply(ctx, api, earlierDefaults(stored, erased.clientAccess)); err != nil || erased.clientAccess == "" {
 		return err
 	}
 	return erased.restore(ctx, api)
@@ -66,7 +67,7 @@ func earlierDefaults(rs *hwv1alpha1.ReplicaSet, beforeRollback hwv1alpha1.Client
 	if !rs.PredatesClientAccess() {
 		return nil
 	}
-	if rs.Spec.ClientAccess == "" && cmp.Or(beforeRollback, rs.EffectiveClientAccess()) == hwv1alpha1.ClientAccessOpen {
+	if rs.Spec.ClientAccess == "" && cmp.Or(beforeRollback, omission.InForce(rs).Spec.ClientAccess) == hwv1alpha1.ClientAccessOpen {
 		patch = append(patch, add("/spec/clientAccess", hwv1alpha1.ClientAccessOpen))
 	}
 	for i, l := range rs.Spec.DeclaredListeners() {
@@ -94,8 +95,8 @@ func apply(ctx context.Context, api *kube.API, operations []operation) error {
 		return fmt.Errorf("encode the patch of ReplicaSet %s: %w", rs.Name, err)
 	}
 	patched := rs.DeepCopy()
-	_, err = api.Attempt(findings.Update, rs, func() error {
-		return api.Client.Patch(ctx, patched, client.RawPatch(types.JSONPatchType, patch), fieldOwner)
+	_, err = api.Attempt(findings.Update, rs.Object(), func() error {
+		return api.Client.Patch(ctx, patched.Object(), client.RawPatch(types.JSONPatchType, patch), fieldOwner)
 	})
 	if err == nil && patched.Generation != rs.Generation {
 		return kube.ErrStale

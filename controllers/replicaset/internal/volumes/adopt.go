@@ -16,6 +16,7 @@ import (
 	"github.com/highwater-io/highwater/controllers/replicaset/internal/kube"
 	"github.com/highwater-io/highwater/controllers/replicaset/internal/observed"
 	"github.com/highwater-io/highwater/controllers/report"
+	"github.com/highwater-io/highwater/controllers/resolved"
 	"github.com/highwater-io/highwater/controllers/specs"
 )
 
@@ -87,10 +88,10 @@ func Bind(ctx context.Context, api *kube.API, c observed.Claim) (observed.Claim,
 }
 
 // List returns the PVCs of rs and of earlier ReplicaSets with its name, ordered by node id.
-func List(ctx context.Context, reader client.Reader, rs *hwv1alpha1.ReplicaSet) ([]observed.Claim, error) {
+func List(ctx context.Context, reader client.Reader, rs *resolved.ReplicaSet) ([]observed.Claim, error) {
 	var list corev1.PersistentVolumeClaimList
 	if err := reader.List(ctx, &list, client.InNamespace(rs.Namespace), client.MatchingLabels{specs.LabelReplicaSet: rs.Name}); err != nil {
-		return nil, fmt.Errorf("list PVCs of ReplicaSet %s: %w", client.ObjectKeyFromObject(rs), err)
+		return nil, fmt.Errorf("list PVCs of ReplicaSet %s: %w", rs.Key(), err)
 	}
 	var claims []observed.Claim
 	for i := range list.Items {

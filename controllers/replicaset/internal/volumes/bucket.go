@@ -9,6 +9,7 @@ import (
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
 	"github.com/highwater-io/highwater/controllers/replicaset/internal/kube"
 	"github.com/highwater-io/highwater/controllers/replicaset/internal/observed"
+	"github.com/highwater-io/highwater/controllers/resolved"
 )
 
 // RecordBucket copies to the PVCs the locations that their records depend on, because the status is deleted with the
@@ -47,7 +48,7 @@ func setLocations(annotations map[string]string, bucket *hwv1alpha1.Bucket, rest
 }
 
 // checkLocations returns an error unless the nodes of rs get the bucket and the source that a volume depends on.
-func checkLocations(rs *hwv1alpha1.ReplicaSet, c observed.Claim) error {
+func checkLocations(rs *resolved.ReplicaSet, c observed.Claim) error {
 	spec := rs.Spec.TieredStorage
 	if owned := c.Annotations[observed.AnnotationBucket]; owned != "" && (spec == nil || spec.Location() != owned) {
 		return fmt.Errorf("PVC %s belongs to a cluster whose bucket is %s: to continue that cluster, set spec.tieredStorage to that location, "+

@@ -17,6 +17,7 @@ import (
 	"github.com/highwater-io/highwater/controllers/replicaset/internal/findings"
 	"github.com/highwater-io/highwater/controllers/replicaset/internal/kube"
 	"github.com/highwater-io/highwater/controllers/replicaset/internal/observed"
+	"github.com/highwater-io/highwater/controllers/resolved"
 	"github.com/highwater-io/highwater/controllers/specs"
 	"github.com/highwater-io/highwater/pkg/ident"
 )
@@ -148,7 +149,7 @@ func createClaim(ctx context.Context, api *kube.API, snap observed.Snapshot, nod
 // firstVoters returns the size of the initial voter set if the node belongs to it, and otherwise 0. The first PVCs fix
 // that set: a voter that is added later must not start with a voter set that includes itself. Until one of those PVCs
 // is marked as formatted, no voter participates, so there is no quorum that another could join.
-func firstVoters(ctx context.Context, api *kube.API, rs *hwv1alpha1.ReplicaSet, node specs.Node) (int32, error) {
+func firstVoters(ctx context.Context, api *kube.API, rs *resolved.ReplicaSet, node specs.Node) (int32, error) {
 	if !node.Role.Votes() || rs.Status.Quorum != nil {
 		return 0, nil
 	}
@@ -156,7 +157,7 @@ func firstVoters(ctx context.Context, api *kube.API, rs *hwv1alpha1.ReplicaSet, 
 	var claims corev1.PersistentVolumeClaimList
 	selector := client.MatchingLabels{specs.LabelReplicaSetUID: string(rs.UID)}
 	if err := api.Live.List(ctx, &claims, client.InNamespace(rs.Namespace), selector); err != nil {
-		return 0, fmt.Errorf("list PVCs of ReplicaSet %s: %w", client.ObjectKeyFromObject(rs), err)
+		return 0, fmt.Errorf("list PVCs of ReplicaSet %s: %w", rs.Key(), err)
 	}
 	first := rs.Spec.Quorum.Voters
 	// The voters with lower IDs have a place in the set, and so has one that has left the spec since it got its PVC.

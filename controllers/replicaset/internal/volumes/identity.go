@@ -9,12 +9,13 @@ import (
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
 	"github.com/highwater-io/highwater/controllers/replicaset/internal/observed"
+	"github.com/highwater-io/highwater/controllers/resolved"
 	"github.com/highwater-io/highwater/controllers/specs"
 	"github.com/highwater-io/highwater/pkg/ident"
 )
 
 // startedClusterID returns the id of the cluster that rs has started. From then on the id never changes.
-func startedClusterID(rs *hwv1alpha1.ReplicaSet) (ident.UUID, bool) {
+func startedClusterID(rs *resolved.ReplicaSet) (ident.UUID, bool) {
 	formatted := slices.ContainsFunc(rs.Status.Nodes, func(n hwv1alpha1.NodeStatus) bool { return n.Formatted })
 	id, err := ident.ParseUUID(rs.Status.ClusterID)
 	return id, err == nil && (formatted || rs.Status.Quorum != nil)
@@ -22,7 +23,7 @@ func startedClusterID(rs *hwv1alpha1.ReplicaSet) (ident.UUID, bool) {
 
 // chooseClusterID decides which cluster rs runs, given the PVCs that carry its name. The error is a message for the
 // administrator.
-func chooseClusterID(rs *hwv1alpha1.ReplicaSet, claims []observed.Claim) (ident.UUID, error) {
+func chooseClusterID(rs *resolved.ReplicaSet, claims []observed.Claim) (ident.UUID, error) {
 	if id, started := startedClusterID(rs); started {
 		return id, nil
 	}
@@ -56,7 +57,7 @@ func chooseClusterID(rs *hwv1alpha1.ReplicaSet, claims []observed.Claim) (ident.
 }
 
 // checkCompatible returns why the nodes of rs cannot run on a volume.
-func checkCompatible(rs *hwv1alpha1.ReplicaSet, c observed.Claim) error {
+func checkCompatible(rs *resolved.ReplicaSet, c observed.Claim) error {
 	if namespace := c.Annotations[specs.AnnotationNamespace]; namespace != "" && namespace != rs.Namespace {
 		return fmt.Errorf("PVC %s comes from namespace %s, and its node would connect to the voters there: restore into a namespace of that name",
 			c.Name, namespace)

@@ -10,6 +10,7 @@ import (
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
 	"github.com/highwater-io/highwater/controllers/replicaset/internal/fixture"
 	"github.com/highwater-io/highwater/controllers/replicaset/internal/observed"
+	"github.com/highwater-io/highwater/controllers/resolved"
 	"github.com/highwater-io/highwater/controllers/specs"
 	"github.com/highwater-io/highwater/pkg/ident"
 )
@@ -26,11 +27,11 @@ func TestChooseClusterID(t *testing.T) {
 	broker, voter, other := retained(0, hwv1alpha1.RoleData, a), retained(1000, hwv1alpha1.RoleVoter, a), retained(1, hwv1alpha1.RoleData, b)
 	terminating := retained(1, hwv1alpha1.RoleData, b)
 	terminating.DeletionTimestamp = &metav1.Time{Time: time.Unix(1, 0)}
-	adoptB := func(rs *hwv1alpha1.ReplicaSet) { rs.Spec.Adopt = &hwv1alpha1.AdoptSpec{ClusterID: b.String()} }
+	adoptB := func(rs *resolved.ReplicaSet) { rs.Spec.Adopt = &hwv1alpha1.AdoptSpec{ClusterID: b.String()} }
 
 	for name, c := range map[string]struct {
 		claims  []observed.Claim
-		edit    func(*hwv1alpha1.ReplicaSet)
+		edit    func(*resolved.ReplicaSet)
 		want    ident.UUID
 		wantErr string
 	}{
@@ -43,19 +44,19 @@ func TestChooseClusterID(t *testing.T) {
 		"was Combined":         {claims: []observed.Claim{retained(0, hwv1alpha1.RoleCombined, a)}, wantErr: "quorum.mode Combined"},
 		"was Dedicated": {
 			claims: []observed.Claim{voter}, wantErr: "quorum.mode Dedicated",
-			edit: func(rs *hwv1alpha1.ReplicaSet) { rs.Spec.Quorum.Mode = hwv1alpha1.QuorumCombined },
+			edit: func(rs *resolved.ReplicaSet) { rs.Spec.Quorum.Mode = hwv1alpha1.QuorumCombined },
 		},
 		"other namespace": {
 			claims: []observed.Claim{voter}, wantErr: "from namespace n",
-			edit: func(rs *hwv1alpha1.ReplicaSet) { rs.Namespace = "clone" },
+			edit: func(rs *resolved.ReplicaSet) { rs.Namespace = "clone" },
 		},
 		"status has the id of a cluster that never started": {
 			claims: []observed.Claim{voter}, want: a,
-			edit: func(rs *hwv1alpha1.ReplicaSet) { rs.Status.ClusterID = fresh.String() },
+			edit: func(rs *resolved.ReplicaSet) { rs.Status.ClusterID = fresh.String() },
 		},
 		"started cluster keeps its id": {
 			claims: []observed.Claim{other}, want: a,
-			edit: func(rs *hwv1alpha1.ReplicaSet) {
+			edit: func(rs *resolved.ReplicaSet) {
 				adoptB(rs)
 				rs.Status.ClusterID, rs.Status.Quorum = a.String(), &hwv1alpha1.QuorumStatus{}
 			},

@@ -12,11 +12,12 @@ import (
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
 	"github.com/highwater-io/highwater/controllers/cluster"
 	"github.com/highwater-io/highwater/controllers/replicaset/internal/observed"
+	"github.com/highwater-io/highwater/controllers/resolved"
 	"github.com/highwater-io/highwater/controllers/specs"
 )
 
 func TestAdoptedVolumesTakeTheMissingOnesForVoters(t *testing.T) {
-	rs := &hwv1alpha1.ReplicaSet{Spec: hwv1alpha1.ReplicaSetSpec{Replicas: 5, Quorum: hwv1alpha1.QuorumSpec{Voters: 3, Mode: hwv1alpha1.QuorumCombined}}}
+	rs := &resolved.ReplicaSet{Spec: hwv1alpha1.ReplicaSetSpec{Replicas: 5, Quorum: hwv1alpha1.QuorumSpec{Voters: 3, Mode: hwv1alpha1.QuorumCombined}}}
 	snap := observed.Snapshot{RS: rs, Pods: map[int32]*corev1.Pod{}, Volumes: observed.Volumes{Claims: map[int32]observed.Claim{}}}
 	for id, zone := range map[int32]string{0: "a", 2: "b", 3: "c"} {
 		snap.Pods[id] = &corev1.Pod{ObjectMeta: metav1.ObjectMeta{Labels: map[string]string{corev1.LabelTopologyZone: zone}}}
@@ -29,7 +30,7 @@ func TestAdoptedVolumesTakeTheMissingOnesForVoters(t *testing.T) {
 }
 
 func TestFirstVotersStayWhenBrokersAreAddedBeforeTheQuorumForms(t *testing.T) {
-	rs := &hwv1alpha1.ReplicaSet{Spec: hwv1alpha1.ReplicaSetSpec{Replicas: 5, Quorum: hwv1alpha1.QuorumSpec{Voters: 3, Mode: hwv1alpha1.QuorumCombined}}}
+	rs := &resolved.ReplicaSet{Spec: hwv1alpha1.ReplicaSetSpec{Replicas: 5, Quorum: hwv1alpha1.QuorumSpec{Voters: 3, Mode: hwv1alpha1.QuorumCombined}}}
 	snap := observed.Snapshot{RS: rs, Pods: map[int32]*corev1.Pod{}, Volumes: observed.Volumes{Claims: map[int32]observed.Claim{}}}
 	for id := range int32(3) {
 		snap.Pods[id] = &corev1.Pod{ObjectMeta: metav1.ObjectMeta{Labels: map[string]string{corev1.LabelTopologyZone: "a"}}}

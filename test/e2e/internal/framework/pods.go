@@ -9,6 +9,7 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
+	"github.com/highwater-io/highwater/controllers/omission"
 	"github.com/highwater-io/highwater/controllers/specs"
 	"github.com/highwater-io/highwater/test/devcluster"
 )
@@ -26,7 +27,7 @@ func (c *Cluster) Pod(ctx context.Context, name string) (*corev1.Pod, error) {
 func (c *Cluster) NodePods(ctx context.Context) map[int32]*corev1.Pod {
 	GinkgoHelper()
 	pods := map[int32]*corev1.Pod{}
-	for _, node := range specs.Nodes(c.ReplicaSet(ctx)) {
+	for _, node := range specs.Nodes(omission.InForce(c.ReplicaSet(ctx))) {
 		pods[node.ID] = Must(c.Pod(ctx, PodName(node.ID)))
 	}
 	return pods
