@@ -40,7 +40,8 @@ crds:
   # Install and upgrade the CRDs with this release, and the admission policies that keep the deletion of a namespace from
   # deleting retained volumes.
   enabled: true
-  # Keep the CRDs, and with them every ReplicaSet, Topic and Partition, when the release is uninstalled.
+  # Keep the policies and the CRDs, and with them every ReplicaSet, Topic and Partition, when the release is uninstalled or
+  # rolled back, or when Argo CD or Flux prunes it.
   keep: true
 
 # Namespaces to watch, with a Role in each. If empty, the operator watches all namespaces with a ClusterRole.

@@ -6,3 +6,8 @@ resources:
 - bases/replication.highwater.dev_topics.yaml
 - bases/replication.highwater.dev_hwusers.yaml
 - bases/replication.highwater.dev_mirrors.yaml
+# Pruning a CRD would delete every object of its kind.
+commonAnnotations:
+  argocd.argoproj.io/compare-options: IgnoreExtraneous
+  argocd.argoproj.io/sync-options: Prune=false,Delete=false
+  kustomize.toolkit.fluxcd.io/prune: disabled

@@ -6,3 +6,8 @@ resources:
 - ../crd
 - namespace.yaml
 - retained_volumes.yaml
+# Argo CD and Flux must not prune these objects, whether a revert drops one or the whole application is deleted.
+commonAnnotations:
+  argocd.argoproj.io/compare-options: IgnoreExtraneous
+  argocd.argoproj.io/sync-options: Prune=false,Delete=false
+  kustomize.toolkit.fluxcd.io/prune: disabled

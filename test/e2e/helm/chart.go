@@ -14,7 +14,13 @@ import (
 	fw "github.com/highwater-io/highwater/test/e2e/internal/framework"
 )
 
-const resourcePolicy = "helm.sh/resource-policy"
+// keepAnnotations opt an object out of deletion by Helm, Argo CD and Flux.
+var keepAnnotations = map[string]string{
+	"helm.sh/resource-policy":            "keep",
+	"argocd.argoproj.io/sync-options":    "Prune=false,Delete=false",
+	"argocd.argoproj.io/compare-options": "IgnoreExtraneous",
+	"kustomize.toolkit.fluxcd.io/prune":  "disabled",
+}
 
 var _ = Describe("The Helm chart", Label("helm", "chart"), func() {
 	limit := fw.Limit(2 * time.Minute)
@@ -73,7 +79,9 @@ var _ = Describe("The Helm chart", Label("helm", "chart"), func() {
 		Expect(slices.Sorted(maps.Keys(got))).To(Equal(slices.Sorted(maps.Keys(want))))
 		for key := range want {
 			if strings.HasPrefix(key, "CustomResourceDefinition/") || strings.HasPrefix(key, "ValidatingAdmissionPolicy") {
-				Expect(annotations(got[key])).To(HaveKeyWithValue(resourcePolicy, "keep"), key)
+				for name, value := range keepAnnotations {
+					Expect(annotations(got[key])).To(HaveKeyWithValue(name, value), key)
+				}
 			}
 			Expect(withoutMetadata(got[key])).To(BeComparableTo(withoutMetadata(want[key])), key)
 		}
@@ -116,7 +124,9 @@ var _ = Describe("The Helm chart", Label("helm", "chart"), func() {
 
 	It("drops the keep policy and warns with crds.keep=false", limit, func(ctx SpecContext) {
 		for key, o := range render(ctx, "--set", "crds.keep=false") {
-			Expect(annotations(o)).NotTo(HaveKey(resourcePolicy), key)
+			for name := range keepAnnotations {
+				Expect(annotations(o)).NotTo(HaveKey(name), key)
+			}
 		}
 		Expect(helm(ctx, "install", release, chart(), "--dry-run=client", "--set", "crds.keep=false")).To(ContainSubstring("WARNING: crds.keep=false"))
 	})
