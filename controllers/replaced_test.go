@@ -59,7 +59,7 @@ var _ = Describe("A ReplicaSet that is recreated without its volumes", Label("to
 		Eventually(f.topicRequests).Should(ContainElements(HavePrefix("create orders: 2 partitions"), HavePrefix("create audit: 2 partitions")))
 		f.settleTopics(ctx)
 		eventuallyApplied(ctx, orders)
-		eventuallyApplied(ctx, restored)
+		eventuallyTopic(ctx, restored, hwv1alpha1.TopicAccepted, metav1.ConditionTrue, hwv1alpha1.ReasonOmissionHeld) // for its Delete
 		standalone(hwv1alpha1.PartitionReady, metav1.ConditionTrue, hwv1alpha1.ReasonLeaderElected)
 		Expect(f.topicRequests()).To(HaveEach(HavePrefix("create")))
 		Expect(orders.Status).To(And(HaveField("Origin", hwv1alpha1.OriginCreated), HaveField("ClusterID", f.getSet(ctx).Status.ClusterID)))

@@ -245,7 +245,7 @@ var _ = Describe("Tiered storage", func() {
 
 		f.cluster.Commit(marks.RestoreProgress{Source: source, Done: true}.Record())
 		f.eventuallySet(ctx, restored, metav1.ConditionFalse, hwv1alpha1.ReasonRecovering)
-		eventuallyTopic(ctx, t, hwv1alpha1.TopicAccepted, metav1.ConditionTrue, hwv1alpha1.ReasonAccepted)
+		eventuallyTopic(ctx, t, hwv1alpha1.TopicAccepted, metav1.ConditionTrue, hwv1alpha1.ReasonOmissionHeld) // for the unlimited retention
 		Expect(t.Status.Origin).To(Equal(hwv1alpha1.OriginAdopted))
 		f.eventuallyPartition(ctx, "audit", hwv1alpha1.PartitionReady, metav1.ConditionTrue, hwv1alpha1.ReasonLeaderElected)
 		eventuallyGranted(ctx, u)

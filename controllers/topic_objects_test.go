@@ -242,9 +242,8 @@ var _ = Describe("A Topic without Partition objects", Label("topic"), func() {
 
 	It("switches both ways without a request, and keeps pins and the configs that it manages", core,
 		func(ctx SpecContext) {
-			f.cluster.MakeTopic(cluster.NewTopic{Name: "orders", Partitions: 3, ReplicationFactor: 3,
-				Configs: map[string]string{"retention.ms": "-1"}})
-			t := createTopic(ctx, f.newTopic("orders", 3, deletes, func(s *hwv1alpha1.TopicSpec) {
+			f.cluster.MakeTopic(cluster.NewTopic{Name: "orders", Partitions: 3, ReplicationFactor: 3})
+			t := createTopic(ctx, f.newTopic("orders", 3, func(s *hwv1alpha1.TopicSpec) {
 				s.Config = map[string]hwv1alpha1.ConfigValue{"segment.bytes": "1048576", "segment.ms": "60000"}
 			}))
 			change(ctx, f.getPartition(ctx, "orders-2"),
@@ -270,14 +269,11 @@ var _ = Describe("A Topic without Partition objects", Label("topic"), func() {
 			edit(ctx, t, func(s *hwv1alpha1.TopicSpec) { delete(s.Config, "segment.ms") })
 			eventuallyApplied(ctx, t)
 			Expect([]string{config("max.message.bytes"), config("segment.ms")}).To(Equal([]string{"2000", ""}))
-			Expect(events(ctx, hwv1alpha1.EventUnmanagedConfig)).
-				To(And(Not(BeEmpty()), HaveEach(ContainSubstring(": retention.ms=-1;"))))
 
 			requests = f.topicRequests()
 			switchTo(hwv1alpha1.PartitionObjectsAll, 0, 1, 2)
 			Expect(f.getPartition(ctx, "orders-0").Status.ManagedConfigKeys).
-				To(Equal([]string{"max.message.bytes", "segment.bytes", "segment.ms"}))
-			Expect(config("retention.ms")).To(Equal("-1"))
+				To(Equal([]string{"*"}))
 			switchTo(hwv1alpha1.PartitionObjectsNone, 2)
 			change(ctx, f.getPartition(ctx, "orders-2"),
 				func(p *hwv1alpha1.Partition) { p.Spec.ReplicationFactor, p.Spec.Assignment = ptr(int32(3)), nil })

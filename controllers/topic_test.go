@@ -269,16 +269,18 @@ var _ = Describe("A Topic", Label("topic"), func() {
 
 	Describe("that finds an existing Kafka topic", func() {
 		BeforeEach(func(ctx SpecContext) {
-			f.cluster.MakeTopic(cluster.NewTopic{Name: "orders", Partitions: 4, ReplicationFactor: 3, Configs: map[string]string{"retention.ms": "-1"}})
+			f.cluster.MakeTopic(cluster.NewTopic{Name: "orders", Partitions: 4, ReplicationFactor: 3})
 		})
 
-		It("adopts it with its configs, and never deletes it", core, func(ctx SpecContext) {
-			t := createTopic(ctx, f.newTopic("orders", 4, deletes))
+		It("adopts it, and does not delete it without a confirmation", core, func(ctx SpecContext) {
+			t := f.newTopic("orders", 4, deletes)
+			Expect(api.Create(ctx, t)).To(Succeed())
+			eventuallyTopic(ctx, t, hwv1alpha1.ConditionStalled, metav1.ConditionTrue, hwv1alpha1.ReasonActionRequired)
 			Expect(t.Status).To(And(HaveField("Origin", hwv1alpha1.OriginAdopted), HaveField("DeletionPolicy", hwv1alpha1.DeletionRetain)))
-			Expect(topicEvents(ctx, "orders", hwv1alpha1.EventSpecNotApplied)).To(ConsistOf(ContainSubstring("Delete has no effect")))
+			Expect(topicEvents(ctx, "orders", hwv1alpha1.EventSpecNotApplied)).To(ConsistOf(ContainSubstring("Retain stays in force")))
 			deleteAndWait(ctx, t)
 			Expect(f.topicRequests()).To(BeEmpty())
-			Expect(topicEvents(ctx, "orders", hwv1alpha1.EventTopicKept)).To(ConsistOf(ContainSubstring("adopted topics are never deleted")))
+			Expect(topicEvents(ctx, "orders", hwv1alpha1.EventTopicKept)).To(ConsistOf(ContainSubstring("its deletion was not confirmed")))
 		})
 
 		It("grows it in one request and reassigns it to the replication factor", func(ctx SpecContext) {

@@ -65,7 +65,7 @@ const (
 	// EventSpecNotApplied (Partition and ReplicaSet and Topic, Warning): the spec was rejected, or part of it has no effect; the message gives the cause.
 	// On a ReplicaSet, the message starts with the condition reason, such as ScaleDownBlocked or RollStalled.
 	EventSpecNotApplied = "SpecNotApplied"
-	// EventUnmanagedConfig (Partition and Topic, Warning): an adopted topic has configs that the spec does not set; they stay in force.
+	// EventUnmanagedConfig (Partition and Topic, Warning): a promoted topic has configs from its source that the spec does not set; they stay in force.
 	EventUnmanagedConfig = "UnmanagedConfig"
 	// EventDriftReverted (Partition and ReplicaSet and Topic, Warning): another client changed a topic config, a broker config or the replicas
 	// in a way that contradicts the spec, and the operator reverts the change; the message names the values.

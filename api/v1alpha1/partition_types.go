@@ -72,7 +72,7 @@ type PartitionSpec struct {
 	Assignment []int32 `json:"assignment,omitempty"`
 
 	// minInSyncReplicas is the minimum ISR size for writes with acks=all (min.insync.replicas). Defaults to the
-	// ReplicaSet's defaults.minInSyncReplicas, but an adopted topic keeps a higher value that it already has.
+	// ReplicaSet's defaults.minInSyncReplicas.
 	// +optional
 	// +kubebuilder:validation:Minimum=1
 	// +kubebuilder:validation:Maximum=32
@@ -102,7 +102,8 @@ type PartitionSpec struct {
 
 	// deletionPolicy controls whether the topic and its records are deleted with the topic's last Partition (Delete) or
 	// kept (Retain). Defaults to Retain on index 0; other indexes inherit it. Retain on any Partition of the topic
-	// keeps the topic, in any order of deletion.
+	// keeps the topic, in any order of deletion. For an adopted topic, Delete stalls index 0 until its annotation
+	// replication.highwater.dev/confirm-delete has the status.topicId.
 	// +optional
 	DeletionPolicy *DeletionPolicy `json:"deletionPolicy,omitempty"`
 }
@@ -165,7 +166,7 @@ type Origin string
 const (
 	// OriginCreated means that the operator created the partition for this Partition.
 	OriginCreated Origin = "Created"
-	// OriginAdopted means that the partition already existed. The operator never deletes its topic.
+	// OriginAdopted means that the partition already existed. Deleting its topic needs a confirmation.
 	OriginAdopted Origin = "Adopted"
 )
 
@@ -429,7 +430,7 @@ type PartitionStatus struct {
 	// +optional
 	Flush FlushPolicy `json:"flush,omitempty"`
 
-	// deletionPolicy is the effective policy of the topic: Retain if any of its Partitions retains or adopted it. It is
+	// deletionPolicy is the effective policy of the topic: Retain if any of its Partitions retains it, or Delete is not confirmed. It is
 	// Retain on the Partitions of a Topic, because deleting them never deletes records.
 	// +optional
 	DeletionPolicy DeletionPolicy `json:"deletionPolicy,omitempty"`
@@ -444,17 +445,17 @@ type PartitionStatus struct {
 	// +optional
 	Config map[string]string `json:"config,omitempty"`
 
-	// managedConfigKeys lists the configs that this Partition has specified and that may have another writer: any config of an
-	// adopted topic, those that a Mirror copies, and the throttled-replicas configs. Removing one from the spec counts as an
-	// omission; the operator leaves the others to their writer.
+	// managedConfigKeys lists the configs that this Partition has set and that may have another writer: those that a Mirror
+	// copies, and the throttled-replicas configs. Removing one from the spec counts as an omission; the operator leaves the
+	// others to their writer. On an adopted topic, * stands for all configs without another writer.
 	// +optional
 	// +listType=atomic
 	// +kubebuilder:validation:MaxItems=128
 	// +kubebuilder:validation:items:MaxLength=128
 	ManagedConfigKeys []string `json:"managedConfigKeys,omitempty"`
 
-	// ownedPartitions is the topic's partition count when the operator last verified that it had created all of them.
-	// The operator deletes a topic only if it still has this count.
+	// ownedPartitions is the topic's partition count when the operator last verified that it had created all of them, or
+	// that their deletion is confirmed. The operator deletes a topic only if it still has this count.
 	// +optional
 	OwnedPartitions *int32 `json:"ownedPartitions,omitempty"`
 

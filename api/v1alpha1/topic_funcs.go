@@ -13,6 +13,14 @@ func (t *Topic) EffectiveTopic() string {
 	return t.Name
 }
 
+// EffectiveReplicationFactor returns the factor of the spec, or else the one that the operator has resolved, or 0.
+func (t *Topic) EffectiveReplicationFactor() int32 {
+	if t.Spec.ReplicationFactor != nil {
+		return *t.Spec.ReplicationFactor
+	}
+	return t.Status.ReplicationFactor
+}
+
 // PartitionSpec returns the spec of t's Partition with an index. Every Partition has the replication factor, and
 // index 0 has the topic configs. None has a deletion policy, because only deleting the Topic can delete records.
 func (t *Topic) PartitionSpec(index int32) PartitionSpec {

@@ -14,9 +14,13 @@ const MaxTopicReaders = 128
 // characters is shortened and ends in a hash. The Topic's status.selector has the exact value.
 const TopicLabel = "replication.highwater.dev/topic"
 
+// ConfirmDeleteAnnotation lets deletionPolicy Delete apply to a topic that the object did not create. It is set on a
+// Topic, or on the standalone Partition with index 0. Its value is the ID of the topic, so it applies to no other.
+const ConfirmDeleteAnnotation = "replication.highwater.dev/confirm-delete"
+
 // TopicSpec is the desired state of a Kafka topic.
 //
-// +kubebuilder:validation:XValidation:rule="!has(self.minInSyncReplicas) || self.minInSyncReplicas <= self.replicationFactor",message="minInSyncReplicas must not exceed replicationFactor"
+// +kubebuilder:validation:XValidation:rule="!has(self.minInSyncReplicas) || !has(self.replicationFactor) || self.minInSyncReplicas <= self.replicationFactor",message="minInSyncReplicas must not exceed replicationFactor"
 type TopicSpec struct {
 	// replicaSetRef references the ReplicaSet that hosts the topic. Immutable once status.origin is set, except that a
 	// namespace can be added while the ReplicaSet is not found.
@@ -40,14 +44,15 @@ type TopicSpec struct {
 	// +kubebuilder:validation:Maximum=2048
 	Partitions int32 `json:"partitions"`
 
-	// replicationFactor is the number of replicas of each partition. Changing it starts a reassignment.
-	// +required
+	// replicationFactor is the number of replicas of each partition. Changing it starts a reassignment. Defaults to the
+	// ReplicaSet's defaults.replicationFactor: 3, or its replicas if that is less. The default never removes a replica.
+	// +optional
 	// +kubebuilder:validation:Minimum=1
 	// +kubebuilder:validation:Maximum=32
 	ReplicationFactor *int32 `json:"replicationFactor,omitempty"`
 
 	// minInSyncReplicas is the minimum ISR size for writes with acks=all (min.insync.replicas). Defaults to the
-	// ReplicaSet's defaults.minInSyncReplicas, but an adopted topic keeps a higher value that it already has.
+	// ReplicaSet's defaults.minInSyncReplicas.
 	// +optional
 	// +kubebuilder:validation:Minimum=1
 	// +kubebuilder:validation:Maximum=32
@@ -85,7 +90,8 @@ type TopicSpec struct {
 	Readers []TopicReader `json:"readers,omitempty"`
 
 	// deletionPolicy controls whether the Kafka topic and its records are deleted with this object (Delete) or kept
-	// (Retain). Defaults to Retain. An adopted topic is always kept.
+	// (Retain). Defaults to Retain. For an adopted topic, Delete stalls the Topic until the annotation
+	// replication.highwater.dev/confirm-delete has its status.topicId.
 	// +optional
 	DeletionPolicy *DeletionPolicy `json:"deletionPolicy,omitempty"`
 
@@ -145,7 +151,8 @@ type TopicStatus struct {
 	// +optional
 	Origin Origin `json:"origin,omitempty"`
 
-	// deletionPolicy is the effective policy: Retain if the topic is adopted or has no Partition, otherwise the spec's.
+	// deletionPolicy is the effective policy: that of the spec, but Retain while Delete awaits its confirmation or the
+	// Topic has no Partition.
 	// +optional
 	DeletionPolicy DeletionPolicy `json:"deletionPolicy,omitempty"`
 
@@ -158,6 +165,10 @@ type TopicStatus struct {
 	// partitions is the number of partitions that the Kafka topic has.
 	// +optional
 	Partitions int32 `json:"partitions"`
+
+	// replicationFactor is the effective value: that of the spec, or else the default, or the higher one that is held.
+	// +optional
+	ReplicationFactor int32 `json:"replicationFactor,omitempty"`
 
 	// readyPartitions is the number of partitions that are accepted and have a leader.
 	// +optional
@@ -190,9 +201,9 @@ type TopicStatus struct {
 	// +optional
 	Config map[string]string `json:"config,omitempty"`
 
-	// managedConfigKeys lists the configs that this Topic has specified and that may have another writer: any config of an
-	// adopted topic, those that a Mirror copies, and the throttled-replicas configs. Removing one from the spec counts as an
-	// omission; the operator leaves the others to their writer.
+	// managedConfigKeys lists the configs that this Topic has set and that may have another writer: those that a Mirror
+	// copies, and the throttled-replicas configs. Removing one from the spec counts as an omission; the operator leaves the
+	// others to their writer. On an adopted topic, * stands for all configs without another writer.
 	// +optional
 	// +listType=atomic
 	// +kubebuilder:validation:MaxItems=128
@@ -234,7 +245,7 @@ type TopicStatus struct {
 // +kubebuilder:printcolumn:name="Topic",type=string,JSONPath=`.status.topic`,priority=1
 // +kubebuilder:printcolumn:name="Cluster",type=string,JSONPath=`.spec.replicaSetRef.name`
 // +kubebuilder:printcolumn:name="Partitions",type=integer,JSONPath=`.spec.partitions`
-// +kubebuilder:printcolumn:name="Replicas",type=integer,JSONPath=`.spec.replicationFactor`
+// +kubebuilder:printcolumn:name="Replicas",type=integer,JSONPath=`.status.replicationFactor`
 // +kubebuilder:printcolumn:name="Online",type=integer,JSONPath=`.status.onlinePartitions`
 // +kubebuilder:printcolumn:name="In-Sync",type=integer,JSONPath=`.status.inSyncPartitions`
 // +kubebuilder:printcolumn:name="Under-Min-ISR",type=integer,JSONPath=`.status.underMinISRPartitions`

@@ -112,7 +112,7 @@ var rows = []row{
 	{rule: "partitions at least 1", kind: "Topic", spec: topic + "partitions: 0", wantError: "spec.partitions"},
 	{rule: "maximum of partitions", kind: "Topic", spec: topic + fmt.Sprint("partitions: ", hwv1alpha1.MaxTopicPartitions)},
 	{rule: "above the maximum", kind: "Topic", spec: topic + fmt.Sprint("partitions: ", hwv1alpha1.MaxTopicPartitions+1), wantError: "spec.partitions"},
-	{rule: "replication factor is required", kind: "Topic", spec: partition + "partitions: 1", wantError: "replicationFactor: Required"},
+	{rule: "replication factor is optional", kind: "Topic", spec: partition + "partitions: 1, minInSyncReplicas: 2"},
 	{rule: "min ISR not above factor", kind: "Topic", spec: topic + "partitions: 1, minInSyncReplicas: 4", wantError: "not exceed replicationFactor"},
 	{rule: "transaction state", kind: "Topic", spec: topic + "partitions: 1, topic: __transaction_state", wantError: "reserved for internal topics"},
 	{rule: "internal topic", kind: "Topic", spec: topic + "partitions: 1, topic: __consumer_offsets", wantError: "reserved for internal topics"},

@@ -23,14 +23,29 @@ var tieringDetails = []string{
 	topicconfig.LocalRetentionBytes, topicconfig.LocalRetentionMs, topicconfig.RemoteLogCopyDisable, topicconfig.RemoteLogDeleteOnDisable,
 }
 
+// suspended is the value, 100 years in milliseconds, by which a hold suspends compaction. No manifest is expected to have it.
+const suspended = "3153600000000"
+
+// compactionDelays are the configs that suspend compaction.
+var compactionDelays = []string{topicconfig.MaxCompactionLagMs, topicconfig.MinCompactionLagMs}
+
+// TopicChange is what becomes of a topic's omitted configs.
+type TopicChange struct {
+	// Reset are the configs that return to their defaults.
+	Reset []string
+	// Set has the values that keep a hold from deleting records. They take precedence over the spec.
+	Set  map[string]string
+	Held []Held
+}
+
 // TopicConfigs decides which of a topic's omitted configs can be reset. specified are the configs of its spec, and rs is
 // the result of InForce.
 //
 // It goes by the defaults that rs specifies, so that one commit can move a setting from the topics to the ReplicaSet.
 // CheckInherited delays the reset until those are in force.
-func TopicConfigs(rs *resolved.ReplicaSet, committed topicconfig.Set, specified map[string]string, omitted []string) (reset []string, held []Held) {
+func TopicConfigs(rs *resolved.ReplicaSet, committed topicconfig.Set, specified map[string]string, omitted []string) (change TopicChange) {
 	if len(omitted) == 0 {
-		return nil, nil
+		return change
 	}
 	next := topicconfig.Set{Cluster: specifiedDefaults(rs, committed.Cluster)}
 	next.Topic = overlay(committed.Topic, specified, nil)
@@ -39,20 +54,52 @@ func TopicConfigs(rs *resolved.ReplicaSet, committed topicconfig.Set, specified 
 		if keepsTiering && slices.Contains(tieringDetails, name) {
 			continue
 		}
+		was, _ := committed.Topic(name)
 		without := topicconfig.Set{Cluster: next.Cluster, Topic: overlay(next.Topic, nil, []string{name})}
-		effect := firstOf(loss.Topic("the topic", loss.Effective(rs, next), loss.Effective(rs, without)), harms)
-		if effect == "" {
-			reset = append(reset, name)
+		effect := harm(rs, next, without)
+		if effect == "" || was == suspended && slices.Contains(compactionDelays, name) {
+			change.Reset = append(change.Reset, name)
 			next = without
 			continue
 		}
 		key, _ := topicconfig.Lookup(name)
-		was, _ := committed.Topic(name)
 		inherited, _ := loss.NodeDefaults(rs).Value(key, without)
-		held = append(held, heldConfig(name, strings.TrimSpace(was), inherited, effect))
+		change.Held = append(change.Held, heldConfig(name, strings.TrimSpace(was), inherited, effect))
 		keepsTiering = keepsTiering || name == topicconfig.RemoteStorageEnable
+		if name == topicconfig.CleanupPolicy && harm(rs, without, next) != "" {
+			change.Set = suspendCleanup(rs, next, specified)
+		}
 	}
-	return reset, held
+	change.Reset = slices.DeleteFunc(change.Reset, func(name string) bool { return change.Set[name] != "" })
+	return change
+}
+
+// harm describes how a change of a topic's configs would delete records or lower durability, or is empty.
+func harm(rs *resolved.ReplicaSet, from, to topicconfig.Set) string {
+	return firstOf(loss.Topic("the topic", loss.Effective(rs, from), loss.Effective(rs, to)), harms)
+}
+
+// suspendCleanup returns the configs under which a topic neither compacts nor expires. Unlike the other configs,
+// cleanup.policy has no safer side: compact and delete each remove records that the other keeps.
+//
+// The result is the policy delete without limits, which also accepts records without a key. Those limits are then held
+// like any omitted ones. If the spec has a limit, the topic stays compacted instead, with delays that never pass.
+func suspendCleanup(rs *resolved.ReplicaSet, held topicconfig.Set, specified map[string]string) map[string]string {
+	values := loss.Effective(rs, held)
+	set := map[string]string{topicconfig.CleanupPolicy: "delete"}
+	for name, limit := range map[string]int64{topicconfig.RetentionMs: values.RetentionMs, topicconfig.RetentionBytes: values.RetentionBytes} {
+		if _, explicit := specified[name]; !explicit && limit >= 0 {
+			set[name] = "-1"
+		}
+	}
+	if harm(rs, held, topicconfig.Set{Cluster: held.Cluster, Topic: overlay(held.Topic, set, nil)}) == "" {
+		return set
+	}
+	clear(set)
+	for _, name := range compactionDelays {
+		set[name] = suspended
+	}
+	return set
 }
 
 // byDependency puts remote.storage.enable before its details. It puts cleanup.policy last, so that a compacted topic
@@ -68,6 +115,9 @@ func heldConfig(name, was, inherited, effect string) Held {
 	switch name {
 	case topicconfig.RetentionMs:
 		h.Field, h.Was, h.Confirm = "spec.retention.time", retentionTime(was), retentionTime(inherited)
+		if was == "-1" { // See suspendCleanup.
+			h.Effect += "; if the topic was compacted, restore cleanup.policy instead"
+		}
 	case topicconfig.RetentionBytes:
 		h.Field = "spec.retention.size"
 	case topicconfig.MinInsyncReplicas:
@@ -78,6 +128,16 @@ func heldConfig(name, was, inherited, effect string) Held {
 		h.Field, h.Was, h.Confirm = "spec.tiering", "", "{mode: DeleteRemoteData}"
 	}
 	return h
+}
+
+// TopicFactor resolves the replication factor of a Topic that omits it. existing is the lowest one of its partitions, or 0.
+func TopicFactor(byDefault, existing int32) (factor int32, held []Held) {
+	if existing <= byDefault {
+		return byDefault, nil
+	}
+	return existing, []Held{{
+		Field: "spec.replicationFactor", Was: strconv.Itoa(int(existing)), Confirm: strconv.Itoa(int(byDefault)), Effect: "the other replicas are deleted",
+	}}
 }
 
 func retentionTime(value string) string {

@@ -45,7 +45,7 @@ func TestATopicKeepsOnlyTheOmittedConfigsWhoseResetWouldHarmIt(t *testing.T) {
 		{committed: "retention.ms=86400000", replicaSet: "config: {log.retention.hours: 1}", message: "write 1h"},
 		{committed: "retention.bytes=-1", replicaSet: "config: {log.retention.bytes: 5000}", message: "spec.retention.size was -1"},
 		{committed: "cleanup.policy=compact", message: "spec.config[cleanup.policy] was compact and stays in force; restore it, or write delete"},
-		{committed: "cleanup.policy=compact retention.ms=-1", reset: "retention.ms", message: "cleanup.policy"},
+		{committed: "cleanup.policy=compact retention.ms=-1", message: "cleanup.policy"},
 		{committed: "cleanup.policy=compact retention.ms=-1", specified: "cleanup.policy=delete", message: "spec.retention.time"},
 		{committed: "cleanup.policy=compact,delete", reset: "cleanup.policy"},
 		{committed: "cleanup.policy=delete", replicaSet: "config: {log.cleanup.policy: compact}", message: "all records but the latest"},
@@ -67,9 +67,44 @@ func TestATopicKeepsOnlyTheOmittedConfigsWhoseResetWouldHarmIt(t *testing.T) {
 		committed, specified := configsOf(c.committed), configsOf(c.specified)
 		omitted := slices.DeleteFunc(slices.Sorted(maps.Keys(committed)), func(name string) bool { return specified[name] != "" })
 		set := topicconfig.Set{Topic: topicconfig.From(committed), Cluster: topicconfig.From(nil)}
-		reset, held := TopicConfigs(&resolved.ReplicaSet{Spec: *specOf(t, c.replicaSet)}, set, specified, omitted)
+		change := TopicConfigs(&resolved.ReplicaSet{Spec: *specOf(t, c.replicaSet)}, set, specified, omitted)
+		reset, held := change.Reset, change.Held
 		if message := Message(held); strings.Join(reset, " ") != c.reset || !strings.Contains(message, c.message) || (message == "") != (c.message == "") {
 			t.Errorf("%+v: resets %v, with the message %q", c, reset, message)
+		}
+	}
+}
+
+func TestAHeldPolicyDeletesOnlyWhatBothPoliciesWould(t *testing.T) {
+	const delays = "max.compaction.lag.ms=" + suspended + " min.compaction.lag.ms=" + suspended
+	for _, c := range []struct {
+		replicaSet, committed, specified, want string
+		held                                   bool
+	}{
+		{"", "cleanup.policy=compact", "", "retention.ms=-1", true},
+		{"", "cleanup.policy=compact retention.ms=5000 min.compaction.lag.ms=1", "", "retention.ms=-1", true},
+		{"config: {log.retention.bytes: 5000}", "cleanup.policy=compact", "", "retention.ms=-1 retention.bytes=-1", true},
+		{"", "cleanup.policy=compact", "retention.ms=-1", "retention.ms=-1", false},
+		{"", "cleanup.policy=compact", "retention.ms=5000 max.compaction.lag.ms=1", "cleanup.policy=compact retention.ms=5000 " + delays, true},
+		{"config: {log.cleanup.policy: compact}", "cleanup.policy=delete", "", "cleanup.policy=delete retention.ms=-1", true},
+		{"config: {log.cleanup.policy: 'compact,delete'}", "cleanup.policy=compact", "", "cleanup.policy=compact", true},
+		// Either choice ends the hold, and leaves nothing behind.
+		{"", "retention.ms=-1", "cleanup.policy=compact", "cleanup.policy=compact", false},
+		{"", "cleanup.policy=compact " + delays, "cleanup.policy=compact", "cleanup.policy=compact", false},
+		{"", "cleanup.policy=compact " + delays, "cleanup.policy=delete", "cleanup.policy=delete", false},
+	} {
+		rs := &resolved.ReplicaSet{Spec: *specOf(t, c.replicaSet)}
+		configs, specified := configsOf(c.committed), configsOf(c.specified)
+		var change TopicChange
+		for range 3 {
+			omitted := slices.DeleteFunc(slices.Sorted(maps.Keys(configs)), func(name string) bool { return specified[name] != "" })
+			change = TopicConfigs(rs, topicconfig.Set{Topic: topicconfig.From(configs), Cluster: topicconfig.From(nil)}, specified, omitted)
+			maps.Copy(configs, specified)
+			maps.Copy(configs, change.Set)
+			maps.DeleteFunc(configs, func(name, _ string) bool { return slices.Contains(change.Reset, name) })
+		}
+		if !maps.Equal(configs, configsOf(c.want)) || (len(change.Held) > 0) != c.held || len(change.Reset) > 0 {
+			t.Errorf("%+v: ends with %v and %+v", c, configs, change)
 		}
 	}
 }

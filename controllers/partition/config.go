@@ -2,6 +2,7 @@ package partition
 
 import (
 	"cmp"
+	"fmt"
 	"maps"
 	"slices"
 	"strconv"
@@ -22,77 +23,90 @@ func committedConfig(image *metadata.Image, topic string) map[string]string {
 	return configs
 }
 
-// manages reports whether a config follows the spec. On an adopted topic that holds only for configs that the spec has
-// set, because the others were never the manifest's to omit. The same holds for replication throttles on
-// every topic, because kafka-reassign-partitions sets and removes them, and for the configs that a Mirror has set.
+// allConfigs in status.managedConfigKeys means that an adopted topic follows its spec as a created one does. Releases up to
+// 0.5.0 left the omitted configs of an adopted topic alone, and clients may rely on them. So an object that they have
+// adopted lacks this entry, and stalls on those configs, until its spec changes.
+const allConfigs = "*"
+
+// ManagedKeys returns the stored keys of an object. fresh means that it has just adopted its topic, or has a new spec.
+func ManagedKeys(stored []string, origin hwv1alpha1.Origin, fresh bool) []string {
+	if origin != hwv1alpha1.OriginAdopted || !fresh || slices.Contains(stored, allConfigs) {
+		return stored
+	}
+	return append([]string{allConfigs}, stored...)
+}
+
+// manages reports whether a config follows the spec. One with another writer does only if the spec has set it:
+// kafka-reassign-partitions sets and removes the replication throttles, and a Mirror copies the configs of its source.
 func manages(status *hwv1alpha1.PartitionStatus, link mirrorlink.Link, key string) bool {
-	return status.Origin == hwv1alpha1.OriginCreated && !hasOtherWriter(link, key) || slices.Contains(status.ManagedConfigKeys, key)
+	all := status.Origin == hwv1alpha1.OriginCreated || slices.Contains(status.ManagedConfigKeys, allConfigs)
+	return all && !hasOtherWriter(link, key) || slices.Contains(status.ManagedConfigKeys, key)
 }
 
 func hasOtherWriter(link mirrorlink.Link, key string) bool {
 	return topicconfig.IsThrottle(key) || link.State != "" && copiedByMirror(key)
 }
 
-// resets reports whether a committed config that the spec omits is due to return to its default. An unmanaged one is only
-// if that cannot lower durability.
-func resets(status *hwv1alpha1.PartitionStatus, image *metadata.Image, link mirrorlink.Link, key, value string) bool {
-	if followsSource(link, key) {
-		return false
-	}
-	if manages(status, link, key) {
-		return true
-	}
-	// A Mirror also copies its source's defaults, which must not detach a created topic from those of the ReplicaSet.
-	if status.Origin == hwv1alpha1.OriginCreated && repeatsDefault(image, key, value) {
-		return true
-	}
-	cluster := image.Config(metadata.ResourceBroker, metadata.ClusterDefault)
-	if key == topicconfig.UncleanLeaderElectionEnable {
-		byDefault, _ := cluster.Get(key)
-		return topicconfig.IsTrue(value) || !topicconfig.IsTrue(byDefault)
-	}
-	if key != topicconfig.MinInsyncReplicas {
-		return false
-	}
-	// A value equal to the cluster default stays, because a restored ReplicaSet may be about to lower the default.
-	clusterDefault := topicconfig.Defaults{}.MinISR(topicconfig.Set{Cluster: cluster.Get})
-	minISR, err := strconv.Atoi(strings.TrimSpace(value))
-	return err == nil && (minISR == 1 || minISR < clusterDefault)
+// omissions are the committed configs that the spec omits.
+type omissions struct {
+	omission.TopicChange
+	// copied have stayed since a promotion, and undecided since an adoption; see allConfigs. Both are key=value.
+	copied, undecided []string
 }
 
-// omittedConfigs divides the committed configs that have left the spec into those to reset and those that stay in force.
-func (f family) omittedConfigs(status *hwv1alpha1.PartitionStatus, image *metadata.Image) (reset []string, held []omission.Held) {
+// omittedConfigs decides what becomes of the committed configs that the spec omits.
+func (f family) omittedConfigs(status *hwv1alpha1.PartitionStatus, image *metadata.Image) (o omissions) {
 	var omitted []string
 	committed, link := committedConfig(image, f.topic), mirrorlink.Of(image, f.topic)
 	undone := f.undoneOverrides(status, image)
 	for _, key := range slices.Sorted(maps.Keys(committed)) {
-		if undone[key] != "" || manages(status, link, key) && f.hasSourceValue(image, key, committed[key]) {
-			continue
-		}
-		if _, wanted := f.settings.configs[key]; !wanted && resets(status, image, link, key, committed[key]) {
+		value := committed[key]
+		_, specified := f.settings.configs[key]
+		switch managed := manages(status, link, key); {
+		case specified, followsSource(link, key), undone[key] != "", managed && f.hasSourceValue(image, key, value):
+		// A Mirror also copies its source's defaults, which must not detach the topic from those of the ReplicaSet.
+		case managed, repeatsDefault(image, key, value), f.departsFromSource(image, key, value):
 			omitted = append(omitted, key)
+		case topicconfig.IsThrottle(key):
+		case hasOtherWriter(link, key):
+			o.copied = append(o.copied, key+"="+value)
+		default:
+			o.undecided = append(o.undecided, key+"="+value)
 		}
 	}
-	return omission.TopicConfigs(cmp.Or(f.set, &resolved.ReplicaSet{}), topicconfig.In(image, f.topic), f.settings.configs, omitted)
+	o.TopicChange = omission.TopicConfigs(cmp.Or(f.set, &resolved.ReplicaSet{}), topicconfig.In(image, f.topic), f.settings.configs, omitted)
+	return o
 }
 
 // heldText describes the omitted configs that stay in force, or is empty.
 func (f family) heldText(status *hwv1alpha1.PartitionStatus, image *metadata.Image) string {
-	_, held := f.omittedConfigs(status, image)
-	return omission.Message(held)
+	o := f.omittedConfigs(status, image)
+	if len(o.undecided) == 0 {
+		return omission.Message(o.Held)
+	}
+	return Sentences(omission.Message(o.Held), "the topic has kept "+strings.Join(o.undecided, ", ")+
+		" since its adoption; add the configs that it needs to the spec, whose next change resets the others")
+}
+
+// Sentences joins the texts that are not empty.
+func Sentences(texts ...string) string {
+	return strings.Join(slices.DeleteFunc(texts, func(text string) bool { return text == "" }), ". ")
+}
+
+// UnconfirmedText explains how to confirm the deletionPolicy of an object whose topic is adopted.
+func UnconfirmedText(resource, namespace, name, topicID string) string {
+	return fmt.Sprintf("spec.deletionPolicy is Delete, but Retain stays in force because this object did not create the whole topic; "+
+		"write Retain, or confirm with: kubectl annotate --overwrite %s %s -n %s %s=%s", resource, name, namespace, hwv1alpha1.ConfirmDeleteAnnotation, topicID)
 }
 
 // configChange returns the request that brings the topic's configs in line with index 0, or nil if they are.
 func (f family) configChange(status *hwv1alpha1.PartitionStatus, image *metadata.Image) *alteration {
-	change := alteration{set: map[string]string{}}
-	committed := committedConfig(image, f.topic)
-	for key, value := range f.settings.configs {
-		if committed[key] != value {
-			change.set[key] = value
-		}
-	}
+	omitted, committed := f.omittedConfigs(status, image), committedConfig(image, f.topic)
+	change := alteration{set: map[string]string{}, remove: omitted.Reset}
+	maps.Copy(change.set, f.settings.configs)
+	maps.Copy(change.set, omitted.Set)
+	maps.DeleteFunc(change.set, func(key, value string) bool { return committed[key] == value })
 	maps.Copy(change.set, f.undoneOverrides(status, image))
-	change.remove, _ = f.omittedConfigs(status, image)
 	if len(change.set) == 0 && len(change.remove) == 0 {
 		return nil
 	}
@@ -162,8 +176,9 @@ func reportConfig(f facts, next *hwv1alpha1.PartitionStatus) {
 // recordManagedKeys updates the managed keys of a status that has the committed configs.
 func recordManagedKeys(f facts, next *hwv1alpha1.PartitionStatus) {
 	keys, link := next.ManagedConfigKeys, mirrorlink.Of(f.state.Image, f.family.topic)
-	for key := range f.family.settings.configs {
-		if next.Origin == hwv1alpha1.OriginAdopted || hasOtherWriter(link, key) {
+	held := f.family.omittedConfigs(next, f.state.Image).Set
+	for _, key := range slices.AppendSeq(slices.Collect(maps.Keys(held)), maps.Keys(f.family.settings.configs)) {
+		if !manages(next, link, key) {
 			keys = append(keys, key)
 		}
 	}

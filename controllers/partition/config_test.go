@@ -2,11 +2,12 @@ package partition
 
 import (
 	"maps"
-	"strings"
 	"testing"
 	"time"
 
+	. "github.com/onsi/gomega"
 	"github.com/twmb/franz-go/pkg/kerr"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
 	"github.com/highwater-io/highwater/controllers/cluster"
@@ -62,69 +63,49 @@ func TestCrashDoesNotLeaveARemovedConfigInForce(t *testing.T) {
 	}
 }
 
-func (h *harness) warnedOfUnmanaged(config string) bool {
-	for _, event := range h.api.events {
-		if event.Reason == hwv1alpha1.EventUnmanagedConfig && strings.Contains(event.Note, config) {
-			return true
-		}
-	}
-	return false
-}
-
 func TestAdoptionNeverLowersMinISR(t *testing.T) {
 	const key = "min.insync.replicas"
 	for _, c := range []struct{ topic, clusterDefault, want string }{
-		{"2", "1", "2"}, {"3", "2", "3"}, {"2", "2", "2"}, {"1", "2", ""}, {"2", "3", ""},
+		{"2", "1", "2"}, {"3", "2", "3"}, {"2", "2", ""}, {"1", "2", ""}, {"2", "3", ""},
 	} {
-		for _, upgraded := range []bool{false, true} {
-			h := newHarness(t)
-			h.cluster.Commit(&metadata.ConfigRecord{ResourceType: metadata.ResourceBroker, ResourceName: metadata.ClusterDefault, Name: key, Value: &c.clusterDefault})
-			h.api.set.Spec.Config = &map[string]hwv1alpha1.ConfigValue{key: hwv1alpha1.ConfigValue(c.clusterDefault)}
-			h.cluster.MakeTopic(existingTopic(map[string]string{key: c.topic}))
-			h.api.add(member(0, nil))
-			if upgraded { // An earlier operator version adopted the topic and recorded no managed keys.
-				h.api.edit("t-0", func(p *hwv1alpha1.Partition) {
-					p.Status = hwv1alpha1.PartitionStatus{
-						Origin: hwv1alpha1.OriginAdopted, TopicID: h.cluster.TopicID("t").String(), Assignment: []int32{0, 1, 2}, ISR: []int32{0, 1, 2},
-						Leader: new(int32), LeaderEpoch: new(int32), PartitionEpoch: new(int32),
-					}
-				})
-			}
-			h.settle()
-			got, kept := h.cluster.Config("t", key)
-			if warned := h.warnedOfUnmanaged(key); got != c.want || warned != kept {
-				t.Errorf("%+v, upgraded %t: got %q, warned %t", c, upgraded, got, warned)
-			}
-		}
-	}
-}
-
-func TestUnmanagedConfigIsReportedOnceTheSpecIsCorrected(t *testing.T) {
-	h := newHarness(t)
-	h.cluster.MakeTopic(existingTopic(map[string]string{"retention.ms": "-1"}))
-	h.api.add(withSpec(t, 0, "config: {segment.ms: 1h}"))
-	h.settle()
-	h.api.edit("t-0", func(p *hwv1alpha1.Partition) { p.Spec.Config, p.Generation = nil, p.Generation+1 })
-	h.settle()
-	if !h.warnedOfUnmanaged("retention.ms=-1") {
-		t.Error("no UnmanagedConfig event")
-	}
-}
-
-func TestDefaultsThatAMirrorCopiedAreNotReportedAsUnmanaged(t *testing.T) {
-	for clusterDefault, want := range map[string]bool{"604800000": false, "-1": true} {
 		h := newHarness(t)
-		h.cluster.Commit(&metadata.ConfigRecord{
-			ResourceType: metadata.ResourceBroker, ResourceName: metadata.ClusterDefault,
-			Name: "log.retention.ms", Value: &clusterDefault,
-		})
-		h.cluster.MakeTopic(existingTopic(map[string]string{"retention.ms": "604800000", "cleanup.policy": "delete"}))
-		h.api.add(member(0, nil))
-		h.settle()
-		if h.warnedOfUnmanaged("retention.ms") != want || h.warnedOfUnmanaged("cleanup.policy") {
-			t.Errorf("default %s: got %q", clusterDefault, h.notes(hwv1alpha1.EventUnmanagedConfig))
+		h.cluster.Commit(&metadata.ConfigRecord{ResourceType: metadata.ResourceBroker, ResourceName: metadata.ClusterDefault, Name: key, Value: &c.clusterDefault})
+		h.api.set.Spec.Config = &map[string]hwv1alpha1.ConfigValue{key: hwv1alpha1.ConfigValue(c.clusterDefault)}
+		h.cluster.MakeTopic(existingTopic(map[string]string{key: c.topic}))
+		h.apply(0, "")
+		if got := h.status().Config[key]; got != c.want {
+			t.Errorf("%+v: got %q", c, got)
 		}
 	}
+}
+
+func TestAnUpgradeKeepsTheConfigsOfAnAdoptedTopicUntilItsSpecChanges(t *testing.T) {
+	h, g := newHarness(t), NewWithT(t)
+	h.cluster.MakeTopic(existingTopic(nil))
+	h.apply(0, "")
+	h.api.edit("t-0", func(p *hwv1alpha1.Partition) { p.Status.ManagedConfigKeys = nil }) // as release 0.5.0 wrote it
+	kept := map[string]string{"max.message.bytes": "9000000", "segment.ms": "1000"}
+	for name, value := range kept {
+		h.cluster.Commit(&metadata.ConfigRecord{ResourceType: metadata.ResourceTopic, ResourceName: "t", Name: name, Value: &value})
+	}
+	held := h.expectCondition(hwv1alpha1.PartitionAccepted, metav1.ConditionTrue, hwv1alpha1.ReasonOmissionHeld)
+	g.Expect(held.Message).To(HavePrefix("the topic has kept max.message.bytes=9000000, segment.ms=1000 since its adoption"))
+	g.Expect(h.status().Config).To(Equal(kept))
+	h.changeSpec("config: {max.message.bytes: 9000000}")
+	g.Expect(h.expectReady().Config).To(Equal(map[string]string{"max.message.bytes": "9000000"}))
+}
+
+func TestAPromotedTopicKeepsOnlyTheOmittedConfigsOfItsSource(t *testing.T) {
+	h, g := newHarness(t), NewWithT(t)
+	link := mirrorlink.Link{
+		Serial: 1, Mirror: "dr", State: mirrorlink.Promoted, PromotedAtMs: 1,
+		Retention: mirrorlink.Retention{Policy: "delete", Ms: "604800000", Bytes: "1048576"},
+	}
+	h.cluster.MakeTopic(existingTopic(map[string]string{"retention.ms": "5000", "retention.bytes": "1048576", "cleanup.policy": "delete"}))
+	h.cluster.Commit(&metadata.ConfigRecord{ResourceType: metadata.ResourceTopic, ResourceName: "t", Name: mirrorlink.ConfigName, Value: new(link.String())})
+	h.apply(0, "")
+	g.Expect(h.expectReady().Config).To(Equal(map[string]string{"retention.bytes": "1048576"}))
+	g.Expect(h.notes(hwv1alpha1.EventUnmanagedConfig)).To(ConsistOf(ContainSubstring(": retention.bytes=1048576;")))
 }
 
 func TestPromotionKeepsNeitherARemovedRetentionNorACopiedDefault(t *testing.T) {

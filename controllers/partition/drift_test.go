@@ -104,7 +104,7 @@ func TestThrottlesAreLeftAloneUnlessTheSpecSetsThem(t *testing.T) {
 		h.expectConfig(leader, "0:1")
 		h.expectConfig(follower, "0:2")
 		h.expectDrift(leader + ` from the default to "*"`)
-		if h.warnedOfUnmanaged("throttled") {
+		if len(h.notes(hwv1alpha1.EventUnmanagedConfig)) > 0 {
 			t.Errorf("adopted %t: a throttle was reported as unmanaged", adopted)
 		}
 	}

@@ -32,7 +32,7 @@ func events(before, after *hwv1alpha1.PartitionStatus, partition *metadata.Parti
 		case after.Origin == hwv1alpha1.OriginCreated:
 			add(hwv1alpha1.EventPartitionCreated, false, "", "created the partition on brokers %s", list(after.Assignment))
 		default:
-			add(hwv1alpha1.EventPartitionAdopted, false, "", "adopted the existing partition on brokers %s; the operator never deletes an adopted topic", list(after.Assignment))
+			add(hwv1alpha1.EventPartitionAdopted, false, "", "adopted the existing partition on brokers %s", list(after.Assignment))
 		}
 	} else {
 		moveStartEvents(before, after, partition, f.now.Time, add)

@@ -108,6 +108,17 @@ func (f family) withSpec(image *metadata.Image) topicconfig.Set {
 	return topic
 }
 
+// departsFromSource reports whether a config of a promoted topic is known not to be the one that its Mirror has copied.
+// An object that is gone may have set it.
+func (f family) departsFromSource(image *metadata.Image, key, value string) bool {
+	link := mirrorlink.Of(image, f.topic)
+	if link.State == "" || f.recallsSource(link) {
+		return false
+	}
+	source, known := link.SourceConfigs(f.withSpec(image))[key]
+	return known && source != value
+}
+
 // hasSourceValue reports whether a config is the source's again, and so no longer the spec's to reset.
 func (f family) hasSourceValue(image *metadata.Image, key, value string) bool {
 	link := mirrorlink.Of(image, f.topic)

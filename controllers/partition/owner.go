@@ -42,6 +42,7 @@ func (r *Reconciler) WatchTopics(informers cache.Cache) error {
 			if before, after := e.ObjectOld, e.ObjectNew; before.UID != after.UID ||
 				before.Generation != after.Generation || !slices.Equal(before.Finalizers, after.Finalizers) ||
 				before.Status.Origin != after.Status.Origin || before.Status.TopicID != after.Status.TopicID ||
+				before.Status.ReplicationFactor != after.Status.ReplicationFactor ||
 				!slices.Equal(before.Status.ManagedConfigKeys, after.Status.ManagedConfigKeys) {
 				members(ctx, before, q)
 				members(ctx, after, q)
@@ -123,9 +124,9 @@ func (f family) displaced(p *hwv1alpha1.Partition) bool {
 
 // judgePin rejects an assignment that contradicts the replication factor of p's Topic.
 func (f family) judgePin(p *hwv1alpha1.Partition) verdict {
-	if n := len(p.Spec.Assignment); n > 0 && f.includes(p) && n != int(*f.owner.Spec.ReplicationFactor) {
+	if n := len(p.Spec.Assignment); n > 0 && f.includes(p) && n != int(f.owner.EffectiveReplicationFactor()) {
 		return deny(hwv1alpha1.ReasonConflictingConfig, "spec.assignment has %d brokers, but the replicationFactor of Topic %s is %d: change or remove the assignment",
-			n, f.owner.Name, *f.owner.Spec.ReplicationFactor)
+			n, f.owner.Name, f.owner.EffectiveReplicationFactor())
 	}
 	return verdict{}
 }

@@ -76,8 +76,8 @@ func (members topicMembers) retainReason() string {
 			return fmt.Sprintf("deletionPolicy is Retain on Partition %s", m.Name)
 		case m.Status.InheritedDeletionPolicy == hwv1alpha1.DeletionRetain:
 			return "deletionPolicy was Retain on a Partition that was deleted earlier"
-		case m.Status.Origin == hwv1alpha1.OriginAdopted:
-			return fmt.Sprintf("Partition %s adopted it, and adopted topics are never deleted", m.Name)
+		case m.Status.Origin == hwv1alpha1.OriginAdopted && m.Status.OwnedPartitions == nil && !members.confirm(m.Status.TopicID):
+			return fmt.Sprintf("Partition %s adopted it, and its deletion was not confirmed", m.Name)
 		}
 		authorized = authorized || bindingPolicy(m) == hwv1alpha1.DeletionDelete
 	}
@@ -85,6 +85,18 @@ func (members topicMembers) retainReason() string {
 		return "no Partition with index 0 authorized its deletion"
 	}
 	return ""
+}
+
+// confirm reports whether index 0 confirms the deletion of the topic with an ID.
+func (members topicMembers) confirm(topicID string) bool {
+	return topicID != "" && slices.ContainsFunc(members, func(m *hwv1alpha1.Partition) bool {
+		return m.Spec.Index == 0 && m.Annotations[hwv1alpha1.ConfirmDeleteAnnotation] == topicID
+	})
+}
+
+// awaitsConfirmation reports whether p, with the status next, requests the deletion of a topic that is not all its Partitions' own.
+func (f facts) awaitsConfirmation(next *hwv1alpha1.PartitionStatus) bool {
+	return f.p.Spec.Index == 0 && specifiedPolicy(f.p) == hwv1alpha1.DeletionDelete && next.OwnedPartitions == nil
 }
 
 // deletionRequested reports whether any member specifies or inherited Delete.

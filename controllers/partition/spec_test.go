@@ -90,16 +90,15 @@ func TestRemovedSettingsReturnToTheirDefaultsAfterReadoption(t *testing.T) {
 	g.Expect(h.expectReady().Config).To(BeEmpty())
 }
 
-func TestAdoptionKeepsAndReportsConfigsUnlessTheyWeakenDurability(t *testing.T) {
+func TestAdoptionTreatsOmittedConfigsAsAnUpdateDoes(t *testing.T) {
 	h, g := newHarness(t), NewWithT(t)
 	h.cluster.MakeTopic(existingTopic(map[string]string{
-		"retention.ms": "-1", "unclean.leader.election.enable": "true", "min.insync.replicas": "1",
+		"retention.ms": "-1", "retention.bytes": "5000", "unclean.leader.election.enable": "true", "min.insync.replicas": "1",
 	}))
-	h.apply(0, "deletionPolicy: Delete, config: {segment.ms: 1000}")
-	g.Expect(h.expectReady().Config).To(Equal(map[string]string{"retention.ms": "-1", "segment.ms": "1000"}))
-	g.Expect(h.status().DeletionPolicy).To(Equal(hwv1alpha1.DeletionRetain))
-	g.Expect(h.notes(hwv1alpha1.EventUnmanagedConfig)).To(ConsistOf(ContainSubstring(": retention.ms=-1;")))
-	g.Expect(h.notes(hwv1alpha1.EventSpecNotApplied)).To(ConsistOf(ContainSubstring("Delete has no effect")))
+	h.apply(0, "config: {segment.ms: 1000}")
+	held := h.expectCondition(hwv1alpha1.PartitionAccepted, metav1.ConditionTrue, hwv1alpha1.ReasonOmissionHeld)
+	g.Expect(held.Message).To(HavePrefix("spec.retention.time was unlimited"))
+	g.Expect(h.status().Config).To(Equal(map[string]string{"retention.ms": "-1", "segment.ms": "1000"}))
 }
 
 func TestSettingsAreReportedAsSkippedWithoutIndexZero(t *testing.T) {
@@ -129,16 +128,29 @@ func TestDeletionKeepsTheTopicByDefault(t *testing.T) {
 	g.Expect(h.topicExists()).To(BeTrue())
 }
 
-func TestDeletionKeepsAnAdoptedTopic(t *testing.T) {
-	h, g := newHarness(t), NewWithT(t)
-	h.cluster.MakeTopic(existingTopic(map[string]string{"segment.bytes": "2000000"}))
-	h.apply(0, "deletionPolicy: Delete")
-	g.Expect(h.expectReady().Origin).To(Equal(hwv1alpha1.OriginAdopted))
-	g.Expect(h.notes(hwv1alpha1.EventPartitionAdopted)).To(HaveLen(1))
-	h.remove("t-0")
-	h.settle()
-	g.Expect(h.api.latest()).To(BeEmpty())
-	g.Expect(h.cluster.Calls()).To(BeEmpty())
+func TestAnAdoptedTopicIsDeletedOnlyWithAConfirmationOfItsID(t *testing.T) {
+	for _, confirmed := range []bool{false, true} {
+		h, g := newHarness(t), NewWithT(t)
+		h.cluster.MakeTopic(cluster.NewTopic{Name: "t", Partitions: 2, ReplicationFactor: 3})
+		h.apply(1, "")
+		h.apply(0, "deletionPolicy: Delete")
+		id := h.cluster.TopicID("t").String()
+		held := h.expectCondition(hwv1alpha1.PartitionAccepted, metav1.ConditionTrue, hwv1alpha1.ReasonOmissionHeld)
+		g.Expect(held.Message).To(HaveSuffix("hwp t-0 -n n " + hwv1alpha1.ConfirmDeleteAnnotation + "=" + id))
+		if !confirmed {
+			id = "another"
+		}
+		h.api.edit("t-0", func(p *hwv1alpha1.Partition) {
+			metav1.SetMetaDataAnnotation(&p.ObjectMeta, hwv1alpha1.ConfirmDeleteAnnotation, id)
+		})
+		g.Expect(h.status().DeletionPolicy == hwv1alpha1.DeletionDelete).To(Equal(confirmed))
+		for _, name := range []string{"t-0", "t-1"} {
+			h.remove(name)
+			h.settle()
+		}
+		g.Expect(h.api.latest()).To(BeEmpty())
+		g.Expect(h.topicExists()).To(Equal(!confirmed))
+	}
 }
 
 func TestDeletionKeepsATopicThatAnotherClientHasGrown(t *testing.T) {

@@ -132,11 +132,10 @@ func (s *StandIns) Config(applies bool) ConfigStatus {
 		return ConfigStatus{Committed: next.Config, ManagedKeys: next.ManagedConfigKeys}
 	}
 	recordManagedKeys(f, &next)
-	changed := before.ObservedGeneration != f.p.Generation
 	return ConfigStatus{
 		Committed: next.Config, ManagedKeys: next.ManagedConfigKeys,
 		Held:    f.family.heldText(&next, f.state.Image),
-		Pending: f.family.configChange(&next, f.state.Image) != nil, Warnings: unmanagedWarning(&f, &next, changed),
+		Pending: f.family.configChange(&next, f.state.Image) != nil, Warnings: unmanagedWarning(&f, &next),
 	}
 }
 

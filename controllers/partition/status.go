@@ -141,6 +141,9 @@ func status(f facts) hwv1alpha1.PartitionStatus {
 	default:
 		setAll(conditions, f)
 	}
+	if f.p.Spec.Index == 0 && standalone(f.p) {
+		next.ManagedConfigKeys = ManagedKeys(next.ManagedConfigKeys, next.Origin, before.TopicID == "" || before.ObservedGeneration != f.p.Generation)
+	}
 	if f.unavailable {
 		doubtISR(conditions)
 	}
@@ -252,6 +255,9 @@ func owned(f facts, next *hwv1alpha1.PartitionStatus) *int32 {
 		return nil
 	}
 	n := f.family.count()
+	if before := f.p.Status.OwnedPartitions; f.family.members.confirm(next.TopicID) || f.family.claims[0] == nil && before != nil && *before == n {
+		return &n
+	}
 	whole := true
 	for index := range n {
 		claim := f.family.claims[index]
@@ -355,6 +361,9 @@ func setAccepted(c *report.Conditions, f facts, partition *metadata.Partition, n
 	configures := partition != nil && f.p.Spec.Index == 0 && standalone(f.p)
 	if configures {
 		held = f.family.heldText(next, f.state.Image)
+		if f.awaitsConfirmation(next) {
+			held = Sentences(held, UnconfirmedText("hwp", f.p.Namespace, f.p.Name, next.TopicID))
+		}
 	}
 	switch {
 	case !f.verdict.accepted():

@@ -1,6 +1,8 @@
 package partition
 
 import (
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
 	"github.com/highwater-io/highwater/controllers/tenancy"
 )
@@ -41,9 +43,14 @@ func (f family) judgeView(p *hwv1alpha1.Partition) verdict {
 	return verdict{}
 }
 
-// forgetOtherTopic clears, in memory, a view's status of a Kafka topic that its Topic no longer manages.
+// forgetOtherTopic clears, in memory, the status of a Kafka topic that p's Topic does not manage: a view outlasts its Topic,
+// and a Topic takes back the Partitions of its predecessor.
 func (f *facts) forgetOtherTopic() {
-	if id := f.p.Status.TopicID; f.p.IsView() && id != "" && (f.owner == nil || f.owner.Status.TopicID != id) {
+	managed, id := "", f.p.Status.TopicID
+	if f.owner != nil {
+		managed = f.owner.Status.TopicID
+	}
+	if id != "" && id != managed && (f.p.IsView() || managed != "" && metav1.IsControlledBy(f.p, f.owner)) {
 		f.p.Status = hwv1alpha1.PartitionStatus{ObservedGeneration: f.p.Status.ObservedGeneration}
 	}
 }

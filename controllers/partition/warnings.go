@@ -39,7 +39,7 @@ func specWarnings(f *facts, next *hwv1alpha1.PartitionStatus) []report.Event {
 		stalled := meta.FindStatusCondition(next.Conditions, hwv1alpha1.ConditionStalled)
 		warn(hwv1alpha1.EventSpecNotApplied, hwv1alpha1.ReasonOmissionHeld, "%s", stalled.Message)
 	}
-	if specifiedPolicy(f.p) == hwv1alpha1.DeletionDelete && next.DeletionPolicy != hwv1alpha1.DeletionDelete &&
+	if specifiedPolicy(f.p) == hwv1alpha1.DeletionDelete && next.DeletionPolicy != hwv1alpha1.DeletionDelete && !f.awaitsConfirmation(next) &&
 		(changed || before.DeletionPolicy != next.DeletionPolicy) {
 		warn(hwv1alpha1.EventSpecNotApplied, "deletionPolicy", "deletionPolicy Delete has no effect on topic %s: %s", next.Topic, f.retainReason(next))
 	}
@@ -49,21 +49,18 @@ func specWarnings(f *facts, next *hwv1alpha1.PartitionStatus) []report.Event {
 				strings.Join(keys, ", "), next.Topic)
 		}
 	}
-	return append(warnings, unmanagedWarning(f, next, changed)...)
+	return append(warnings, unmanagedWarning(f, next)...)
 }
 
-// unmanagedWarning lists the configs that an adopted topic keeps, if they or the spec have changed.
-func unmanagedWarning(f *facts, next *hwv1alpha1.PartitionStatus, changed bool) []report.Event {
-	link := mirrorlink.Of(f.state.Image, f.family.topic)
-	configs := unmanagedConfigs(next, f.state.Image, link)
-	if configs == "" || !changed && configs == unmanagedConfigs(&f.p.Status, f.state.Image, link) {
+// unmanagedWarning lists the configs that a promoted topic keeps from its source, if its configs or the spec have changed.
+func unmanagedWarning(f *facts, next *hwv1alpha1.PartitionStatus) []report.Event {
+	configs := strings.Join(f.family.omittedConfigs(next, f.state.Image).copied, ", ")
+	if configs == "" || f.p.Spec.Index != 0 || f.p.Status.ObservedGeneration == f.p.Generation && maps.Equal(f.p.Status.Config, next.Config) {
 		return nil
 	}
 	return []report.Event{{
 		Reason: hwv1alpha1.EventUnmanagedConfig, Warning: true, Key: fmt.Sprintf("%d/%s", f.p.Generation, configs),
-		Message: fmt.Sprintf("topic %s keeps configs that the spec does not set: %s; add them to spec.config "+
-			"to manage them",
-			f.family.topic, configs),
+		Message: fmt.Sprintf("topic %s keeps configs that the spec does not set: %s; add them to spec.config to manage them", f.family.topic, configs),
 	}}
 }
 
@@ -95,19 +92,7 @@ func repeatsDefault(image *metadata.Image, name, value string) bool {
 		return false
 	}
 	key, _ := topicconfig.Lookup(name)
-	cluster := image.Config(metadata.ResourceBroker, metadata.ClusterDefault)
-	inherited, _ := topicconfig.Defaults{}.Value(key, topicconfig.Set{Cluster: cluster.Get})
+	defaults := image.Config(metadata.ResourceBroker, metadata.ClusterDefault)
+	inherited, _ := topicconfig.Defaults{}.Value(key, topicconfig.Set{Cluster: defaults.Get})
 	return sameValue(value, inherited)
-}
-
-func unmanagedConfigs(status *hwv1alpha1.PartitionStatus, image *metadata.Image, link mirrorlink.Link) string {
-	var configs []string
-	for _, key := range slices.Sorted(maps.Keys(status.Config)) {
-		value := status.Config[key]
-		if !topicconfig.IsThrottle(key) && !followsSource(link, key) &&
-			!resets(status, image, link, key, value) && !repeatsDefault(image, key, value) {
-			configs = append(configs, key+"="+value)
-		}
-	}
-	return strings.Join(configs, ", ")
 }

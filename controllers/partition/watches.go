@@ -74,10 +74,11 @@ type judged struct {
 	standalone bool
 	origin     hwv1alpha1.Origin
 	topicID    string
+	confirmed  string
 }
 
 func judgedBy(p *hwv1alpha1.Partition) judged {
-	return judged{p.Generation, !p.DeletionTimestamp.IsZero(), standalone(p), p.Status.Origin, p.Status.TopicID}
+	return judged{p.Generation, !p.DeletionTimestamp.IsZero(), standalone(p), p.Status.Origin, p.Status.TopicID, p.Annotations[hwv1alpha1.ConfirmDeleteAnnotation]}
 }
 
 func (r *Reconciler) enqueueSiblings(ctx context.Context, p *hwv1alpha1.Partition, q queue) {

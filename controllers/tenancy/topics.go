@@ -63,6 +63,14 @@ func (g Grant) CheckTopic(image *metadata.Image, t *hwv1alpha1.Topic, configs ma
 	return nil
 }
 
+// DefaultReplicationFactor lowers the ReplicaSet's default to the tenant's limit.
+func (g Grant) DefaultReplicationFactor(ofReplicaSet int32) int32 {
+	if g.own || g.tenant.Topics == nil || g.tenant.Topics.MaxReplicationFactor == nil {
+		return ofReplicaSet
+	}
+	return min(ofReplicaSet, *g.tenant.Topics.MaxReplicationFactor)
+}
+
 // restoredWithQuota reports whether t's Kafka topic has, or is about to get, a tenantlimit.Quota from its restore. Such a
 // Topic needs no size: a client may have created its source without one, and a size would delete restored records.
 func restoredWithQuota(image *metadata.Image, t *hwv1alpha1.Topic) bool {

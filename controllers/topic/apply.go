@@ -1,6 +1,7 @@
 package topic
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 
@@ -11,7 +12,9 @@ import (
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
 	"github.com/highwater-io/highwater/controllers/cluster"
 	"github.com/highwater-io/highwater/controllers/internal/tenants"
+	"github.com/highwater-io/highwater/controllers/omission"
 	"github.com/highwater-io/highwater/controllers/partition"
+	"github.com/highwater-io/highwater/controllers/specs"
 )
 
 // standIns returns those of the Kafka topic that a status claims. It is nil if there is no such topic, or the Topic may
@@ -23,7 +26,34 @@ func (o observed) standIns(claim *hwv1alpha1.TopicStatus) *partition.StandIns {
 	}
 	t := *o.t
 	t.Status.Origin, t.Status.TopicID = claim.Origin, claim.TopicID
+	t.Status.ManagedConfigKeys = o.managedKeys(claim.Origin)
 	return partition.NewStandIns(&t, o.set, o.state, o.facts, o.now)
+}
+
+func (o observed) managedKeys(origin hwv1alpha1.Origin) []string {
+	stored := &o.t.Status
+	return partition.ManagedKeys(stored.ManagedConfigKeys, origin, stored.TopicID == "" || stored.ObservedGeneration != o.t.Generation)
+}
+
+// resolveFactor sets an omitted replication factor in memory. While the default or the partitions are unknown, the stored
+// one stays.
+func (o *observed) resolveFactor() {
+	t := o.t
+	if t.Spec.ReplicationFactor != nil {
+		return
+	}
+	t.Spec.ReplicationFactor = new(t.Status.ReplicationFactor)
+	if o.set == nil || o.state.Image == nil && t.Status.ReplicationFactor > 0 {
+		return
+	}
+	byDefault, existing := o.grant().DefaultReplicationFactor(specs.ReplicationFactor(o.set)), int32(0)
+	if topic := o.kafkaTopic(); topic != nil && !o.vanished() {
+		for _, p := range topic.Partitions() {
+			replicas := int32(len(p.Target()))
+			existing = min(cmp.Or(existing, replicas), replicas)
+		}
+	}
+	*t.Spec.ReplicationFactor, o.heldFactor = omission.TopicFactor(byDefault, existing)
 }
 
 // applicable reports whether the settings of the spec apply. A rejected partition count does not affect them.
@@ -71,9 +101,9 @@ func (r *Reconciler) apply(ctx context.Context, connection cluster.Connection, o
 }
 
 // configStatus returns the state of the configs. standIns may be nil.
-func (o observed) configStatus(standIns *partition.StandIns) partition.ConfigStatus {
+func (o observed) configStatus(standIns *partition.StandIns, origin hwv1alpha1.Origin) partition.ConfigStatus {
 	stored := &o.t.Status
-	config := partition.ConfigStatus{ManagedKeys: stored.ManagedConfigKeys}
+	config := partition.ConfigStatus{ManagedKeys: o.managedKeys(stored.Origin)}
 	switch {
 	case standIns == nil:
 	case o.state.Image == nil:
@@ -85,6 +115,10 @@ func (o observed) configStatus(standIns *partition.StandIns) partition.ConfigSta
 		}
 	default:
 		config = standIns.Config(o.applicable())
+		config.Held = partition.Sentences(omission.Message(o.heldFactor), config.Held)
+		if id := o.kafkaTopic().ID.String(); deletionRequested(o.t) && !mayDelete(o.t, origin, id) {
+			config.Held = partition.Sentences(config.Held, partition.UnconfirmedText("hwt", o.t.Namespace, o.t.Name, id))
+		}
 	}
 	return config
 }

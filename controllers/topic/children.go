@@ -39,10 +39,14 @@ func newChild(t *hwv1alpha1.Topic, index int32, name string) *hwv1alpha1.Partiti
 	return &hwv1alpha1.Partition{
 		ObjectMeta: metav1.ObjectMeta{
 			Namespace: t.Namespace, Name: name, Labels: map[string]string{hwv1alpha1.TopicLabel: labelValue(t)},
-			OwnerReferences: []metav1.OwnerReference{*metav1.NewControllerRef(t, hwv1alpha1.GroupVersion.WithKind(hwv1alpha1.KindTopic))},
+			OwnerReferences: []metav1.OwnerReference{controllerRef(t)},
 		},
 		Spec: t.PartitionSpec(index),
 	}
+}
+
+func controllerRef(t *hwv1alpha1.Topic) metav1.OwnerReference {
+	return *metav1.NewControllerRef(t, hwv1alpha1.GroupVersion.WithKind(hwv1alpha1.KindTopic))
 }
 
 func inStep(t *hwv1alpha1.Topic, p *hwv1alpha1.Partition) bool {

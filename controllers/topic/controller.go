@@ -104,6 +104,9 @@ func (r *Reconciler) reconcile(ctx context.Context, t *hwv1alpha1.Topic) (again 
 		}
 	}
 	rejected := o.judge()
+	if rejected.reason == "" && len(o.strays) > 0 {
+		return afterRace, r.takeBack(ctx, o)
+	}
 	if o.requestObsolete(rejected) {
 		if !withdrawObsolete(ctx, connection, &o) {
 			again = afterRequest
@@ -154,7 +157,7 @@ func (r *Reconciler) reconcile(ctx context.Context, t *hwv1alpha1.Topic) (again 
 	var untilUnavailable time.Duration
 	if standIns := o.standIns(&next); standIns != nil {
 		_, untilUnavailable = standIns.Unavailable()
-		warnings = o.configStatus(standIns).Warnings
+		warnings = o.configStatus(standIns, next.Origin).Warnings
 		if err := r.reportLossyElections(ctx, o, standIns); err != nil {
 			return 0, err
 		}

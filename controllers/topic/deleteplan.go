@@ -21,7 +21,7 @@ const (
 	// createGracePeriod is how long a deleted Topic waits for a CreateTopics request that may be in flight.
 	createGracePeriod = cluster.AdminTimeout + 2*time.Second
 
-	adoptedText  = "it was adopted, and adopted topics are never deleted"
+	adoptedText  = "it was adopted, and its deletion was not confirmed"
 	orphanedText = "the Topic was deleted with --cascade=orphan"
 )
 
@@ -44,6 +44,11 @@ type deletionPlan struct {
 
 func deletionRequested(t *hwv1alpha1.Topic) bool {
 	return t.Spec.DeletionPolicy != nil && *t.Spec.DeletionPolicy == hwv1alpha1.DeletionDelete
+}
+
+// mayDelete reports whether t has created the topic with an ID, or confirms its deletion.
+func mayDelete(t *hwv1alpha1.Topic, origin hwv1alpha1.Origin, topicID string) bool {
+	return origin == hwv1alpha1.OriginCreated || topicID != "" && t.Annotations[hwv1alpha1.ConfirmDeleteAnnotation] == topicID
 }
 
 // orphaning reports whether t was deleted with --cascade=orphan. The garbage collector may have removed this
@@ -87,7 +92,7 @@ func (d deletion) retainCause() string {
 	switch {
 	case !deletionRequested(d.t):
 		return "deletionPolicy is Retain"
-	case d.t.Status.Origin != hwv1alpha1.OriginCreated:
+	case !mayDelete(d.t, d.t.Status.Origin, d.t.Status.TopicID):
 		return adoptedText
 	case orphaning(d.t) && !d.hasChild() && len(d.foreign) == 0:
 		return orphanedText

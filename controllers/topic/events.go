@@ -28,7 +28,7 @@ func events(t *hwv1alpha1.Topic, next *hwv1alpha1.TopicStatus) (all []report.Eve
 		add(hwv1alpha1.EventTopicCreated, false, next.TopicID, "created topic %s (partitions: %d)", next.Topic, next.Partitions)
 	case before.TopicID == "":
 		add(hwv1alpha1.EventTopicAdopted, false, next.TopicID,
-			"adopted the existing topic %s (partitions: %d); it keeps the configs that the spec does not set, and the operator never deletes it", next.Topic, next.Partitions)
+			"adopted the existing topic %s (partitions: %d)", next.Topic, next.Partitions)
 	case next.Partitions > before.Partitions && before.Partitions > 0:
 		add(hwv1alpha1.EventPartitionsAdded, false, next.Partitions,
 			"topic %s grew from %d to %d partitions; keys can map to other partitions from now on", next.Topic, before.Partitions, next.Partitions)
@@ -38,9 +38,6 @@ func events(t *hwv1alpha1.Topic, next *hwv1alpha1.TopicStatus) (all []report.Eve
 	if reason := meta.FindStatusCondition(next.Conditions, hwv1alpha1.TopicAccepted).Reason; strings.HasPrefix(stalled.Message, reason+": ") &&
 		(edited || reason != acceptedReason(t) || !meta.IsStatusConditionTrue(before.Conditions, hwv1alpha1.ConditionStalled)) {
 		add(hwv1alpha1.EventSpecNotApplied, true, fmt.Sprint(t.Generation, reason), "%s", stalled.Message)
-	}
-	if deletionRequested(t) && next.TopicID != "" && next.Origin == hwv1alpha1.OriginAdopted && (edited || before.TopicID == "") {
-		add(hwv1alpha1.EventSpecNotApplied, true, fmt.Sprint(t.Generation, "deletionPolicy"), "deletionPolicy Delete has no effect on topic %s: %s", next.Topic, adoptedText)
 	}
 	return slices.Concat(all, restoreEvents(t, next), queueEvents(t, next), fullEvents(t, next))
 }

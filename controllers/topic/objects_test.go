@@ -107,7 +107,7 @@ func TestWithoutMetadataOnlyAnAcceptedSpecStaysAccepted(t *testing.T) {
 	} {
 		stored.Type = hwv1alpha1.TopicAccepted
 		o.t.Status.Conditions = []metav1.Condition{stored}
-		if got := o.configStatus(o.standIns(&o.t.Status)).Pending; got != pending {
+		if got := o.configStatus(o.standIns(&o.t.Status), o.t.Status.Origin).Pending; got != pending {
 			t.Errorf("after %+v, pending is %t", stored, got)
 		}
 	}

@@ -12,6 +12,7 @@ import (
 	"github.com/highwater-io/highwater/controllers/caches"
 	"github.com/highwater-io/highwater/controllers/cluster"
 	"github.com/highwater-io/highwater/controllers/internal/tenants"
+	"github.com/highwater-io/highwater/controllers/omission"
 	"github.com/highwater-io/highwater/controllers/partition"
 	"github.com/highwater-io/highwater/controllers/resolved"
 	"github.com/highwater-io/highwater/controllers/tenancy"
@@ -29,6 +30,8 @@ type observed struct {
 	// children are t's Partitions by index. duplicates are the younger ones for an index that has several.
 	children   map[int32]*hwv1alpha1.Partition
 	duplicates []*hwv1alpha1.Partition
+	// strays are the Partitions that have lost their owner reference to t, or to a Topic of its name.
+	strays []*hwv1alpha1.Partition
 	// views are the Partitions with managedBy that are not being deleted, the oldest for each index.
 	views map[int32]*hwv1alpha1.Partition
 	// foreign are the names of the other Partitions, and rivals the other Topics, that name the same Kafka topic
@@ -44,6 +47,8 @@ type observed struct {
 	// facts is nil without a connection.
 	facts  *cluster.FactBook
 	groups groupsProgress
+	// heldFactor is set while an omitted replication factor stays above the default.
+	heldFactor []omission.Held
 }
 
 // observe reads the cache. The connection is nil if the operator has none to t's cluster, or t's namespace may
@@ -64,6 +69,7 @@ func (r *Reconciler) observe(ctx context.Context, t *hwv1alpha1.Topic) (o observ
 	if connection != nil {
 		o.state, o.facts = connection.State().AfterImport(o.set), connection.Facts()
 	}
+	o.resolveFactor()
 	partitions, err := caches.PartitionsOfTopic(ctx, caches.In(r.Client, t.Namespace), t.ReplicaSetKey(), t.EffectiveTopic())
 	if err != nil {
 		return o, nil, err
@@ -95,9 +101,9 @@ func (o *observed) setRivals(topics []*hwv1alpha1.Topic) {
 	slices.SortFunc(o.rivals, func(a, b *hwv1alpha1.Topic) int { return strings.Compare(a.Name, b.Name) })
 }
 
-// setPartitions sorts the Partitions of o.t's Kafka topic into children, duplicates, views and foreign.
+// setPartitions sorts the Partitions of o.t's Kafka topic into children, duplicates, strays, views and foreign.
 func (o *observed) setPartitions(all []hwv1alpha1.Partition) {
-	o.children, o.duplicates, o.foreign = map[int32]*hwv1alpha1.Partition{}, nil, nil
+	o.children, o.duplicates, o.strays, o.foreign = map[int32]*hwv1alpha1.Partition{}, nil, nil, nil
 	o.views = map[int32]*hwv1alpha1.Partition{}
 	for i := range all {
 		p := &all[i]
@@ -110,6 +116,8 @@ func (o *observed) setPartitions(all []hwv1alpha1.Partition) {
 				(oldest == nil || partition.Precedes(p, oldest)) {
 				o.views[p.Spec.Index] = p
 			}
+		case isStray(o.t, p):
+			o.strays = append(o.strays, p)
 		case !metav1.IsControlledBy(p, o.t):
 			if p.OwningTopic() == nil || p.DeletionTimestamp.IsZero() { // A witness outlasts its Topic briefly.
 				o.foreign = append(o.foreign, p.Name)

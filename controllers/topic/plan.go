@@ -44,6 +44,9 @@ func (o observed) judge() rejection {
 	if _, err := partition.TopicConfigs(t); err != nil {
 		return reject(hwv1alpha1.ReasonInvalidSpec, "%v", err)
 	}
+	if minISR, factor := t.Spec.MinInSyncReplicas, t.EffectiveReplicationFactor(); minISR != nil && *minISR > factor {
+		return reject(hwv1alpha1.ReasonInvalidSpec, "spec.minInSyncReplicas exceeds the default replication factor of %d: lower it, or set spec.replicationFactor", factor)
+	}
 	if o.vanished() || o.state.Image == nil && acceptedReason(t) == hwv1alpha1.ReasonTopicDeletedElsewhere {
 		return o.deletedElsewhere()
 	}

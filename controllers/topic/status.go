@@ -21,19 +21,19 @@ func status(o observed, rejected rejection, sent outcome, obstacle rejection, no
 	next := hwv1alpha1.TopicStatus{
 		ObservedGeneration: t.Generation, Topic: t.EffectiveTopic(), Selector: selector(t),
 		ClusterID: before.ClusterID, AsOf: before.AsOf, Partitions: o.count(), DeletionPolicy: hwv1alpha1.DeletionRetain,
-		PartitionObjects: o.partitionObjects(), WitnessUID: o.witnessUID(), Readers: o.readers(),
+		PartitionObjects: o.partitionObjects(), WitnessUID: o.witnessUID(), Readers: o.readers(), ReplicationFactor: t.EffectiveReplicationFactor(),
 	}
 	next.Origin, next.TopicID = claim(o, rejected, sent)
 	if o.state.Image != nil {
 		next.ClusterID = o.clusterID
 	}
-	if deletionRequested(t) && next.Origin == hwv1alpha1.OriginCreated && !o.outranked && o.outsideGrant() == nil &&
+	if deletionRequested(t) && mayDelete(t, next.Origin, next.TopicID) && !o.outranked && o.outsideGrant() == nil &&
 		next.WitnessUID != "" {
 		next.DeletionPolicy = hwv1alpha1.DeletionDelete
 	}
 
 	standIns := o.standIns(&next)
-	config := o.configStatus(standIns)
+	config := o.configStatus(standIns, next.Origin)
 	next.Config, next.ManagedConfigKeys = config.Committed, config.ManagedKeys
 	states := o.states(standIns, next.TopicID, config)
 

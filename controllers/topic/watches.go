@@ -113,6 +113,7 @@ func topicChanged(e event.UpdateEvent) bool {
 		before.Status.Origin != after.Status.Origin || before.Status.TopicID != after.Status.TopicID ||
 		before.Status.Partitions != after.Status.Partitions || before.Status.WitnessUID != after.Status.WitnessUID ||
 		before.Status.DeletionPolicy != after.Status.DeletionPolicy || before.Status.PartitionObjects != after.Status.PartitionObjects ||
+		before.Annotations[hwv1alpha1.ConfirmDeleteAnnotation] != after.Annotations[hwv1alpha1.ConfirmDeleteAnnotation] ||
 		!slices.Equal(before.Status.ManagedConfigKeys, after.Status.ManagedConfigKeys)
 }
 

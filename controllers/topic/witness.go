@@ -23,7 +23,7 @@ const noWitness = -1
 func (o observed) witness() int32 {
 	stored := &o.t.Status
 	if stored.DeletionPolicy != hwv1alpha1.DeletionDelete &&
-		(!deletionRequested(o.t) || stored.Origin != hwv1alpha1.OriginCreated) {
+		(!deletionRequested(o.t) || !mayDelete(o.t, stored.Origin, stored.TopicID)) {
 		return noWitness
 	}
 	unpinned := int32(noWitness)

@@ -222,7 +222,7 @@ spec:
                         >= duration('500ms') && duration(self) <= duration('1h')
                   replicationFactor:
                     description: |-
-                      replicationFactor is that of topics that Kafka clients create without specifying one
+                      replicationFactor is that of Topics that omit it, and of topics that Kafka clients create without specifying one
                       (default.replication.factor). It does not apply to Partition objects. Defaults to 3, or to replicas if that is
                       less. A change applies within about 2 minutes, without a restart.
                     format: int32

@@ -111,7 +111,8 @@ spec:
                 description: |-
                   deletionPolicy controls whether the topic and its records are deleted with the topic's last Partition (Delete) or
                   kept (Retain). Defaults to Retain on index 0; other indexes inherit it. Retain on any Partition of the topic
-                  keeps the topic, in any order of deletion.
+                  keeps the topic, in any order of deletion. For an adopted topic, Delete stalls index 0 until its annotation
+                  replication.highwater.dev/confirm-delete has the status.topicId.
                 enum:
                 - Retain
                 - Delete
@@ -140,7 +141,7 @@ spec:
               minInSyncReplicas:
                 description: |-
                   minInSyncReplicas is the minimum ISR size for writes with acks=all (min.insync.replicas). Defaults to the
-                  ReplicaSet's defaults.minInSyncReplicas, but an adopted topic keeps a higher value that it already has.
+                  ReplicaSet's defaults.minInSyncReplicas.
                 format: int32
                 maximum: 32
                 minimum: 1
@@ -502,7 +503,7 @@ spec:
                 type: object
               deletionPolicy:
                 description: |-
-                  deletionPolicy is the effective policy of the topic: Retain if any of its Partitions retains or adopted it. It is
+                  deletionPolicy is the effective policy of the topic: Retain if any of its Partitions retains it, or Delete is not confirmed. It is
                   Retain on the Partitions of a Topic, because deleting them never deletes records.
                 enum:
                 - Retain
@@ -571,9 +572,9 @@ spec:
                 type: integer
               managedConfigKeys:
                 description: |-
-                  managedConfigKeys lists the configs that this Partition has specified and that may have another writer: any config of an
-                  adopted topic, those that a Mirror copies, and the throttled-replicas configs. Removing one from the spec counts as an
-                  omission; the operator leaves the others to their writer.
+                  managedConfigKeys lists the configs that this Partition has set and that may have another writer: those that a Mirror
+                  copies, and the throttled-replicas configs. Removing one from the spec counts as an omission; the operator leaves the
+                  others to their writer. On an adopted topic, * stands for all configs without another writer.
                 items:
                   maxLength: 128
                   type: string
@@ -602,8 +603,8 @@ spec:
                 type: string
               ownedPartitions:
                 description: |-
-                  ownedPartitions is the topic's partition count when the operator last verified that it had created all of them.
-                  The operator deletes a topic only if it still has this count.
+                  ownedPartitions is the topic's partition count when the operator last verified that it had created all of them, or
+                  that their deletion is confirmed. The operator deletes a topic only if it still has this count.
                 format: int32
                 maximum: 2147483647
                 minimum: -2147483648

@@ -29,7 +29,7 @@ spec:
     - jsonPath: .spec.partitions
       name: Partitions
       type: integer
-    - jsonPath: .spec.replicationFactor
+    - jsonPath: .status.replicationFactor
       name: Replicas
       type: integer
     - jsonPath: .status.onlinePartitions
@@ -100,7 +100,8 @@ spec:
               deletionPolicy:
                 description: |-
                   deletionPolicy controls whether the Kafka topic and its records are deleted with this object (Delete) or kept
-                  (Retain). Defaults to Retain. An adopted topic is always kept.
+                  (Retain). Defaults to Retain. For an adopted topic, Delete stalls the Topic until the annotation
+                  replication.highwater.dev/confirm-delete has its status.topicId.
                 enum:
                 - Retain
                 - Delete
@@ -108,7 +109,7 @@ spec:
               minInSyncReplicas:
                 description: |-
                   minInSyncReplicas is the minimum ISR size for writes with acks=all (min.insync.replicas). Defaults to the
-                  ReplicaSet's defaults.minInSyncReplicas, but an adopted topic keeps a higher value that it already has.
+                  ReplicaSet's defaults.minInSyncReplicas.
                 format: int32
                 maximum: 32
                 minimum: 1
@@ -172,8 +173,9 @@ spec:
                 - name
                 type: object
               replicationFactor:
-                description: replicationFactor is the number of replicas of each partition.
-                  Changing it starts a reassignment.
+                description: |-
+                  replicationFactor is the number of replicas of each partition. Changing it starts a reassignment. Defaults to the
+                  ReplicaSet's defaults.replicationFactor: 3, or its replicas if that is less. The default never removes a replica.
                 format: int32
                 maximum: 32
                 minimum: 1
@@ -342,11 +344,11 @@ spec:
             required:
             - partitions
             - replicaSetRef
-            - replicationFactor
             type: object
             x-kubernetes-validations:
             - message: minInSyncReplicas must not exceed replicationFactor
-              rule: '!has(self.minInSyncReplicas) || self.minInSyncReplicas <= self.replicationFactor'
+              rule: '!has(self.minInSyncReplicas) || !has(self.replicationFactor)
+                || self.minInSyncReplicas <= self.replicationFactor'
           status:
             default:
               observedGeneration: 0
@@ -449,8 +451,9 @@ spec:
                   the topic; all others have their defaults.
                 type: object
               deletionPolicy:
-                description: 'deletionPolicy is the effective policy: Retain if the
-                  topic is adopted or has no Partition, otherwise the spec''s.'
+                description: |-
+                  deletionPolicy is the effective policy: that of the spec, but Retain while Delete awaits its confirmation or the
+                  Topic has no Partition.
                 enum:
                 - Retain
                 - Delete
@@ -464,9 +467,9 @@ spec:
                 type: integer
               managedConfigKeys:
                 description: |-
-                  managedConfigKeys lists the configs that this Topic has specified and that may have another writer: any config of an
-                  adopted topic, those that a Mirror copies, and the throttled-replicas configs. Removing one from the spec counts as an
-                  omission; the operator leaves the others to their writer.
+                  managedConfigKeys lists the configs that this Topic has set and that may have another writer: those that a Mirror
+                  copies, and the throttled-replicas configs. Removing one from the spec counts as an omission; the operator leaves the
+                  others to their writer. On an adopted topic, * stands for all configs without another writer.
                 items:
                   maxLength: 128
                   type: string
@@ -526,6 +529,13 @@ spec:
               reassigningPartitions:
                 description: reassigningPartitions is the number of partitions with
                   a reassignment in progress.
+                format: int32
+                maximum: 2147483647
+                minimum: -2147483648
+                type: integer
+              replicationFactor:
+                description: 'replicationFactor is the effective value: that of the
+                  spec, or else the default, or the higher one that is held.'
                 format: int32
                 maximum: 2147483647
                 minimum: -2147483648

@@ -116,13 +116,16 @@ func RenameLosses(image *metadata.Image, predecessor, created *hwv1alpha1.User) 
 	return l.all
 }
 
-// deletesRecords reports whether a deletion policy of Delete is in force. The operator never deletes an adopted topic.
+// deletesRecords reports whether a deletion policy of Delete is in force. For an adopted topic, that takes a confirmation.
 func deletesRecords(object client.Object) bool {
+	mayDelete := func(origin hwv1alpha1.Origin, topicID string) bool {
+		return origin != hwv1alpha1.OriginAdopted || topicID != "" && object.GetAnnotations()[hwv1alpha1.ConfirmDeleteAnnotation] == topicID
+	}
 	switch object := object.(type) {
 	case *hwv1alpha1.Topic:
-		return isSet(object.Spec.DeletionPolicy, hwv1alpha1.DeletionDelete) && object.Status.Origin != hwv1alpha1.OriginAdopted
+		return isSet(object.Spec.DeletionPolicy, hwv1alpha1.DeletionDelete) && mayDelete(object.Status.Origin, object.Status.TopicID)
 	case *hwv1alpha1.Partition:
-		return isSet(object.Spec.DeletionPolicy, hwv1alpha1.DeletionDelete) && object.Status.Origin != hwv1alpha1.OriginAdopted
+		return isSet(object.Spec.DeletionPolicy, hwv1alpha1.DeletionDelete) && mayDelete(object.Status.Origin, object.Status.TopicID)
 	}
 	return false
 }

@@ -112,9 +112,8 @@ var _ = Describe("A Topic", Ordered, Label("topics"), fw.NeedsLocal, func() {
 		Eventually(ctx, c.Partition).WithArguments("ledger-0").Should(HaveField("Status.DeletionPolicy", hwv1alpha1.DeletionDelete))
 
 		create(ctx, "ledger", 3)
-		Eventually(ctx, topic).WithArguments("ledger").Should(fw.HaveFalse(hwv1alpha1.TopicAccepted).WithReason(hwv1alpha1.ReasonAlreadyClaimed))
-		fw.Must(kubectl(ctx, "delete", "hwp", "ledger-0", "ledger-1", "ledger-2", "--wait=false"))
 		Expect(awaitApplied(ctx, "ledger").Status).To(And(HaveField("TopicID", before.Status.TopicID), HaveField("Origin", hwv1alpha1.OriginAdopted)))
+		Expect(partitionsOf(ctx, "ledger")).To(And(HaveLen(3), HaveEach(HaveField("OwnerReferences", HaveLen(1)))))
 		Expect(placement()).To(Equal(placed))
 		producer.verify(ctx, c, "ledger")
 	}, fw.Limit(5*time.Minute))
