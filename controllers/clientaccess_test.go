@@ -82,6 +82,25 @@ var _ = Describe("The client access of a ReplicaSet", func() {
 		Eventually(ctx, admin).Should(And(HaveField("UID", Not(Equal(u.UID))), HaveField("Spec.ACLs", HaveLen(4))))
 	})
 
+	It("closes again when the commit that opened it is reverted", core, func(ctx SpecContext) {
+		f.start(ctx, shortest)
+		// Hibernation replaces the only broker without a rolling update.
+		restartWith := func(access hwv1alpha1.ClientAccess) *corev1.Pod {
+			f.edit(ctx, func(s *spec) { s.ClientAccess, s.Hibernate = access, true })
+			Eventually(ctx, f.pods).Should(BeEmpty())
+			f.edit(ctx, func(s *spec) { s.Hibernate = false })
+			Eventually(ctx, f.pods).Should(HaveKey("logs-0"))
+			return new(f.pods(ctx)["logs-0"])
+		}
+		Expect(specs.ServedListeners(restartWith(hwv1alpha1.ClientAccessOpen))).To(ConsistOf(specs.ServedListener{Port: 9092}))
+
+		broker := restartWith("")
+		Expect(specs.ServedListeners(broker)).To(ConsistOf(specs.ServedListener{Port: 9096, TLS: true, Authentication: scram}))
+		Expect(specs.AuthorizationOf(broker)).To(Equal(hwv1alpha1.AuthorizationEnforce))
+		Eventually(ctx, f.getSet).Should(And(
+			HaveField("Status.ClientAccess", hwv1alpha1.ClientAccessAuthenticated), HaveField("Status.Guarded.Held", BeEmpty())))
+	})
+
 	It("requires a login on a listener that names no authentication", func(ctx SpecContext) {
 		rs := f.set(shortest)
 		rs.Spec.Listeners = &[]hwv1alpha1.Listener{{Name: "outside", Port: 9097, Type: hwv1alpha1.ListenerLoadBalancer, TLS: true}}
@@ -131,5 +150,10 @@ var _ = Describe("The client access of a ReplicaSet", func() {
 		f.cluster.Upgrade(0, metadata.SupportedFeature{Name: metadata.FeatureFormat, MaxSupportedVersion: int16(release.Current)})
 		Eventually(ctx, f.stages).Should(ConsistOf(hwv1alpha1.TLSOff, hwv1alpha1.TLSAccept))
 		Expect(f.getSet(ctx).Spec.TLS).NotTo(BeNil())
+
+		By("replacing the spec with the manifest, which never had the Open")
+		f.edit(ctx, func(s *spec) { s.ClientAccess = "" })
+		Eventually(ctx, f.getSet).Should(And(
+			HaveField("Status.ClientAccess", hwv1alpha1.ClientAccessOpen), HaveField("Status.Guarded.Held", ConsistOf("spec.clientAccess"))))
 	})
 })

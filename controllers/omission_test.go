@@ -1,6 +1,8 @@
 package controllers_test
 
 import (
+	"maps"
+
 	. "github.com/onsi/ginkgo/v2"
 	. "github.com/onsi/gomega"
 	networkingv1 "k8s.io/api/networking/v1"
@@ -45,7 +47,7 @@ var _ = Describe("An omission", Label("omission"), func() {
 	It("in a ReplicaSet is held through a replacement, a restart of the operator and an adoption", core, func(ctx SpecContext) {
 		former := f.start(ctx, withFields(`networkPolicy: {}, authorization: {}, defaults: {flush: Always}, config: {log.retention.hours: 720},
 			listeners: [{name: scram, port: 9092, tls: false, authentication: [ScramSHA512], networkPolicyPeers: [{podSelector: {}}]}]`))
-		shortest := f.set(func(rs *hwv1alpha1.ReplicaSet) { rs.Spec.ClientAccess = "" })
+		shortest := f.set(nil)
 		policy := func() networkingv1.NetworkPolicySpec {
 			var stored networkingv1.NetworkPolicy
 			Expect(api.Get(ctx, client.ObjectKey{Namespace: f.namespace, Name: "logs-nodes"}, &stored)).To(Succeed())
@@ -55,10 +57,10 @@ var _ = Describe("An omission", Label("omission"), func() {
 		expectHeld := func() {
 			GinkgoHelper()
 			Expect(f.eventuallySet(ctx, hwv1alpha1.ConditionStalled, yes, hwv1alpha1.ReasonActionRequired).Message).
-				To(HavePrefix("OmissionHeld: spec.clientAccess was Open and stays in force; restore it, or write Authenticated"))
+				To(HavePrefix("OmissionHeld: spec.defaults.flush was Always and stays in force; restore it, or write "))
 			f.settle(ctx)
 			Expect(f.getSet(ctx).Status.Guarded.Held).To(Equal([]string{
-				"spec.clientAccess", "spec.authorization", "spec.networkPolicy", "spec.listeners", "spec.defaults.flush", "spec.config[log.retention.ms]",
+				"spec.defaults.flush", "spec.config[log.retention.ms]", "spec.authorization", "spec.networkPolicy", "spec.listeners",
 			}))
 			Expect(f.pods(ctx)["logs-0"].Spec.Containers[0].Command).To(Equal(command))
 			Expect(policy()).To(Equal(rules))
@@ -83,5 +85,34 @@ var _ = Describe("An omission", Label("omission"), func() {
 		f.edit(ctx, func(s *spec) { s.NetworkPolicy = &hwv1alpha1.NetworkPolicySpec{Enabled: new(false)} })
 		Eventually(api.Get).WithArguments(ctx, client.ObjectKey{Namespace: f.namespace, Name: "logs-nodes"}, &networkingv1.NetworkPolicy{}).
 			Should(MatchError(apierrors.IsNotFound, "IsNotFound"))
+	})
+
+	It("in a ReplicaSet returns to its default after an adoption, as after an update", func(ctx SpecContext) {
+		former := f.start(ctx, withFields(`config: {log.retention.ms: 5000}`))
+		committed := func() map[string]string { return maps.Collect(f.cluster.BrokerConfigs().All()) }
+		Eventually(committed).Should(HaveKey("log.retention.ms"))
+		f.settle(ctx)
+
+		f.deleteSet(ctx)
+		f.collectGarbage(ctx)
+		Expect(api.Create(ctx, f.set(nil))).To(Succeed())
+		f.eventuallyPods(ctx, specs.Nodes(omission.InForce(former)))
+		f.ready(ctx)
+		f.cluster.Follow(1000, 2)
+		Eventually(committed).ShouldNot(HaveKey("log.retention.ms"))
+	})
+
+	It("suspends compaction if it is a default cleanup.policy, until a value is chosen", func(ctx SpecContext) {
+		const policy, lag = "log.cleanup.policy", "log.cleaner.min.compaction.lag.ms"
+		f.start(ctx, withFields(`config: {log.cleanup.policy: compact}`))
+		committed := func() map[string]string { return maps.Collect(f.cluster.BrokerConfigs().All()) }
+		Eventually(committed).Should(HaveKeyWithValue(policy, "compact"))
+
+		f.edit(ctx, func(s *spec) { s.Config = nil })
+		f.eventuallyProgress(ctx, hwv1alpha1.ReasonOmissionHeld, "compaction is suspended")
+		Eventually(committed).Should(And(HaveKeyWithValue(policy, "compact"), HaveKeyWithValue(lag, "3153600000000")))
+
+		f.edit(ctx, func(s *spec) { s.Config = &config{policy: "compact"} })
+		Eventually(committed).Should(And(HaveKeyWithValue(policy, "compact"), Not(HaveKey(lag))))
 	})
 })

@@ -45,19 +45,20 @@ func (c Change) Empty() bool { return len(c.Set)+len(c.Remove) == 0 }
 // ranges may have narrowed since the others were set.
 func Plan(image *metadata.Image, group hwv1alpha1.UserGroup) (c Change) {
 	committed, specified := image.Config(metadata.ResourceGroup, group.Name), group.Configs()
-	next := maps.Collect(committed.All())
-	omitted := slices.DeleteFunc(slices.Collect(maps.Keys(next)), func(name string) bool { return hasKey(specified, name) })
-	if c.Deferred = slices.ContainsFunc(omitted, isCopied) && mirrors(image); c.Deferred {
-		omitted = slices.DeleteFunc(omitted, isCopied)
+	was, wanted := maps.Collect(committed.All()), map[string]string{}
+	for name, value := range was {
+		if !hasKey(specified, name) && isCopied(name) && mirrors(image) {
+			wanted[name], c.Deferred = value, true
+		}
 	}
-	c.Remove, c.Held = omission.GroupConfigs(image, group.Name, specified, omitted)
-	c.Set = maps.Clone(specified)
-	maps.DeleteFunc(c.Set, func(name, value string) bool { return hasKey(next, name) && next[name] == value })
+	maps.Copy(wanted, specified)
+	next, held := omission.GroupConfigs(image, group.Name, wanted)
+	c.Set, c.Held = maps.Clone(specified), held
+	maps.DeleteFunc(c.Set, func(name, value string) bool { return hasKey(was, name) && was[name] == value })
+	c.Remove = slices.DeleteFunc(slices.Sorted(maps.Keys(was)), func(name string) bool { return hasKey(next, name) })
 	if c.Empty() {
 		return c
 	}
-	maps.Copy(next, c.Set)
-	maps.DeleteFunc(next, func(name, _ string) bool { return slices.Contains(c.Remove, name) })
 
 	groups := brokerconfig.GroupsIn(image)
 	c.Losses = loss.Queue("queue "+group.Name, groups.Share(committed.Get), groups.Share(topicconfig.From(next)))

@@ -13,15 +13,21 @@ import (
 	"github.com/highwater-io/highwater/controllers/specs"
 )
 
-func (l *List) compareAccess(before, after *resolved.ReplicaSet) {
-	was, is := before.Spec, after.Spec
-	l.add(is.Hibernate && !was.Hibernate, AccessCut, "hibernation disconnects all clients")
-	l.add(is.Queues != nil && !is.Queues.Enabled && before.Status.Queues != nil && before.Status.Queues.Enabled, AccessCut, "all share consumers are rejected")
-	if ca := specs.TLS(after).ClientsCA; ca != nil && ca.RevokeAt != nil {
-		previous := cmp.Or(specs.TLS(before).ClientsCA, &hwv1alpha1.CertificateAuthority{})
-		l.add(!ca.RevokeAt.Equal(previous.RevokeAt), AccessCut, "client certificates from a revoked clients CA are rejected")
-	}
+// Queues compares spec.queues with the state of the cluster.
+func Queues(before, after *resolved.ReplicaSet) List {
+	was, is := before.Status.Queues, after.Spec.Queues
+	return If(is != nil && !is.Enabled && was != nil && was.Enabled, AccessCut, "all share consumers are rejected")
+}
 
+// Revocation compares the requests to revoke the clients CA.
+func Revocation(before, after *resolved.ReplicaSet) List {
+	none := &hwv1alpha1.CertificateAuthority{}
+	was, is := cmp.Or(specs.TLS(before).ClientsCA, none).RevokeAt, cmp.Or(specs.TLS(after).ClientsCA, none).RevokeAt
+	return If(is != nil && !is.Equal(was), AccessCut, "client certificates from a revoked clients CA are rejected")
+}
+
+// Authorization compares whether and how ACLs apply.
+func Authorization(before, after *resolved.ReplicaSet) (l List) {
 	switch enforced, enforces := before.EnforcesACLs(), after.EnforcesACLs(); {
 	case enforced && enforces:
 		l.compareGrants(before.EffectiveAuthorization().SuperUsers, after.EffectiveAuthorization().SuperUsers, "ACLs no longer restrict %s", "ACLs now restrict %s")
@@ -32,8 +38,12 @@ func (l *List) compareAccess(before, after *resolved.ReplicaSet) {
 	hostRanges := after.EffectiveAuthorization().HostRanges && !before.EffectiveAuthorization().HostRanges && !before.Status.ACLHostRanges
 	l.add(hostRanges, AccessOpened, "any stored Allow ACL for a CIDR range takes effect")
 	l.add(hostRanges, AccessCut, "any stored Deny ACL for a CIDR range takes effect")
+	return l
+}
 
-	if from, to := was.NetworkPolicy, is.NetworkPolicy; from != nil && to != nil {
+// NetworkPolicy compares the sources that may connect to the ports that are not listeners.
+func NetworkPolicy(before, after *resolved.ReplicaSet) (l List) {
+	if from, to := before.Spec.NetworkPolicy, after.Spec.NetworkPolicy; from != nil && to != nil {
 		l.compareGrants(texts(from.AdminPeers), texts(to.AdminPeers), "the admin ports admit %s", "the admin ports no longer admit %s")
 		l.compareGrants(texts(from.MeshPeers), texts(to.MeshPeers), "the mesh tunnel to all ports admits %s", "the mesh tunnel no longer admits %s")
 		l.compareGrants(texts(from.MetricsPeers), texts(to.MetricsPeers), "the metrics port admits %s", "the metrics port no longer admits %s")
@@ -41,8 +51,11 @@ func (l *List) compareAccess(before, after *resolved.ReplicaSet) {
 		l.add(from != nil, AccessOpened, "the NetworkPolicy is deleted, so every source may connect to every port")
 		l.add(to != nil, AccessCut, "the new NetworkPolicy blocks the sources that it does not list")
 	}
+	return l
+}
 
-	// Clients know a listener by its port, whatever its name.
+// Listeners compares the listeners by their ports, as clients know them, whatever their names.
+func Listeners(before, after *resolved.ReplicaSet) (l List) {
 	old := before.EffectiveListeners()
 	for _, to := range after.EffectiveListeners() {
 		if i := slices.IndexFunc(old, func(from hwv1alpha1.Listener) bool { return from.Port == to.Port }); i >= 0 {
@@ -56,6 +69,7 @@ func (l *List) compareAccess(before, after *resolved.ReplicaSet) {
 	for _, from := range old {
 		l.add(true, AccessCut, "listener %s on port %d is removed", from.Name, from.Port)
 	}
+	return l
 }
 
 func (l *List) compareListener(rs *resolved.ReplicaSet, from, to hwv1alpha1.Listener) {

@@ -1,5 +1,5 @@
 // Package loss classifies what a change of settings costs in records, durability and access. The plugin's plan reports
-// these losses, and package omission keeps a removed field from causing them. It is pure.
+// these losses, and package omission, whose tables assign them to fields, keeps a removed field from causing them. It is pure.
 //
 // These changes are losses:
 //

@@ -26,6 +26,12 @@ type Loss struct {
 // List collects losses.
 type List []Loss
 
+// If returns a list with one loss, or an empty one.
+func If(applies bool, reason, format string, args ...any) (l List) {
+	l.add(applies, reason, format, args...)
+	return l
+}
+
 func (l *List) add(applies bool, reason, format string, args ...any) {
 	l.addConfig(applies, reason, "", format, args...)
 }

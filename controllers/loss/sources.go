@@ -47,7 +47,7 @@ func (l *List) compareSources(rs *resolved.ReplicaSet, name string, from, to hwv
 	// A Service without annotations of its own counts too, because a scale-up can add one.
 	opened := opens(nil, nil) || to.Type == hwv1alpha1.ListenerLoadBalancer && was.LoadBalancerClass != "" && is.LoadBalancerClass == ""
 	for _, id := range serviceIDs(rs) {
-		opened = opened || opens(OwnAnnotations(from, id), OwnAnnotations(to, id))
+		opened = opened || opens(ownAnnotations(from, id), ownAnnotations(to, id))
 	}
 	l.add(opened, AccessOpened, "the load balancers of %s can become public", name)
 }
@@ -63,8 +63,8 @@ func serviceIDs(rs *resolved.ReplicaSet) []int32 {
 	return ids
 }
 
-// OwnAnnotations returns those that a listener specifies only for the Service of one broker, or of specs.Bootstrap.
-func OwnAnnotations(l hwv1alpha1.Listener, id int32) map[string]hwv1alpha1.AnnotationText {
+// ownAnnotations returns those that a listener specifies only for the Service of one broker, or of specs.Bootstrap.
+func ownAnnotations(l hwv1alpha1.Listener, id int32) map[string]hwv1alpha1.AnnotationText {
 	if id == specs.Bootstrap && l.Bootstrap != nil {
 		return l.Bootstrap.Annotations
 	}

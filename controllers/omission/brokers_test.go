@@ -6,6 +6,8 @@ import (
 	"testing"
 
 	"k8s.io/apimachinery/pkg/util/sets"
+
+	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
 )
 
 // allBrokerSpecs has up to 4 brokers, with each subset of the IDs 0 to 4 removed.
@@ -20,7 +22,7 @@ func allBrokerSpecs() (all []spec) {
 func TestNoManifestSwapsABrokerThatItDoesNotName(t *testing.T) {
 	for _, before := range allBrokerSpecs() {
 		for _, after := range allBrokerSpecs() {
-			recorded, inForce := record{}.next(&before).Brokers, after
+			recorded, inForce := record{}.next(&hwv1alpha1.ReplicaSet{}, before).brokers, after
 			removed, held := holdRemovedBrokers(recorded, &after)
 			if removed != nil {
 				inForce.RemovedBrokers = &removed

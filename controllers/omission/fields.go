@@ -1,9 +1,7 @@
 package omission
 
 import (
-	"cmp"
 	"fmt"
-	"maps"
 	"slices"
 	"strings"
 	"time"
@@ -11,6 +9,7 @@ import (
 	"k8s.io/utils/ptr"
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
+	"github.com/highwater-io/highwater/controllers/clusterconfig"
 	"github.com/highwater-io/highwater/controllers/loss"
 	"github.com/highwater-io/highwater/controllers/resolved"
 	"github.com/highwater-io/highwater/controllers/specs"
@@ -18,27 +17,150 @@ import (
 	"github.com/highwater-io/highwater/pkg/topicconfig"
 )
 
-type spec = hwv1alpha1.ReplicaSetSpec
-
-// field is a setting of a ReplicaSet that the record has and the spec omits.
-type field struct {
-	Held
-	// restore puts it back into a deep copy of the spec.
-	restore func(*spec)
-}
-
-const (
-	clientAccessField = "spec.clientAccess"
-	disabled          = "{enabled: false}"
-	flushMessages     = "log.flush.interval.messages"
+type (
+	spec       = hwv1alpha1.ReplicaSetSpec
+	replicaSet = *resolved.ReplicaSet
 )
 
-// effect describes why the field is held, or returns "". Open is the one setting that protects clients by admitting them,
-// and closing a cluster cuts them off in several ways.
-func (f field) effect(losses loss.List) string {
-	if f.Field != clientAccessField {
-		return firstOf(losses, harms)
+const (
+	disabled      = "{enabled: false}"
+	flushMessages = "log.flush.interval.messages"
+)
+
+// replicaSetFields is the table of a ReplicaSet. To guard a field, add a row here, and its path to docs/held-fields.md.
+var replicaSetFields = slices.Concat(table[replicaSet]{
+	{
+		name: "defaults.minInSyncReplicas", key: "minInSyncReplicas", byDefault: valueOf(specs.MinInSyncReplicas),
+		losses: func(before, after replicaSet) loss.List {
+			was, is := specs.MinInSyncReplicas(before), specs.MinInSyncReplicas(after)
+			return loss.If(is < was, loss.DurabilityLowered, "the default min ISR falls from %d to %d", was, is)
+		},
+	}, {
+		name: "defaults.replicationFactor", key: "replicationFactor", byDefault: valueOf(specs.ReplicationFactor),
+		losses: func(before, after replicaSet) loss.List {
+			was, is := min(specs.ReplicationFactor(before), after.Spec.Replicas), specs.ReplicationFactor(after)
+			return loss.If(is < was, loss.DurabilityLowered, "the default replication factor falls from %d to %d", was, is)
+		},
+	}, {
+		name: "defaults.flush", key: "flush", byDefault: valueOf(specs.Flush),
+		losses: func(before, after replicaSet) loss.List {
+			const early = "by default, replicas acknowledge records before fsync"
+			was, is := specs.Flush(before), specs.Flush(after)
+			if was == hwv1alpha1.FlushAlways {
+				return loss.If(is != was, loss.DurabilityLowered, early)
+			}
+			return loss.If(is != was && is == hwv1alpha1.FlushPageCache, loss.DurabilityLowered, early+" even if one host has every copy")
+		},
+	}, {
+		name: "transactions.idExpiration", key: "idExpiration", confirm: period(brokerconfig.DefaultTransactionalIDExpiration),
+		losses: func(before, after replicaSet) loss.List {
+			is := idExpiration(after)
+			return loss.If(is < idExpiration(before), loss.RecordsDeleted, "transactional ids expire after %s", period(is))
+		},
+	}, {
+		name: "config[]", key: "config", byDefault: configDefault,
+		losses: func(before, after replicaSet) loss.List {
+			return configLosses(after, loss.Specified(before), loss.Specified(after))
+		},
+	}, {
+		name: "quorum.voters",
+		losses: func(before, after replicaSet) loss.List {
+			was, is, voters := before.Spec.Quorum.Voters, after.Spec.Quorum.Voters, "voters"
+			if is == 1 {
+				voters = "voter"
+			}
+			return loss.If(is < was, loss.DurabilityLowered, "the metadata quorum shrinks from %d to %d %s", was, is, voters)
+		},
+	}, {
+		name: "rack", key: "rack", confirm: disabled,
+		losses: when(func(rs replicaSet) bool { return rs.Spec.Rack == nil }, loss.DurabilityLowered, "new replicas are no longer spread over racks"),
+	}, {
+		name: "storage.retention",
+		losses: when(func(rs replicaSet) bool { return ptr.Deref(rs.Spec.Storage.Retention, "") == hwv1alpha1.VolumesDelete },
+			loss.DurabilityLowered, "deleting the ReplicaSet will delete its volumes"),
+	}, {
+		in: "tieredStorage", name: "backup", key: "backup", confirm: disabled,
+		losses: when(func(rs replicaSet) bool { return backupInterval(rs) == 0 }, loss.DurabilityLowered, "the cluster is no longer backed up"),
+	}, {
+		in: "tieredStorage.backup", name: "interval", byDefault: periodOf(backupInterval),
+		losses: func(before, after replicaSet) loss.List {
+			was, is := backupInterval(before), backupInterval(after)
+			return loss.If(was > 0 && is > was, loss.DurabilityLowered, "the backup interval rises from %s to %s", period(was), period(is))
+		},
+	}, {
+		in: "tieredStorage.backup", name: "keep", byDefault: periodOf(backupKeep),
+		losses: func(before, after replicaSet) loss.List {
+			was, is := backupKeep(before), backupKeep(after)
+			if is == 0 {
+				return loss.If(was > 0 && backupInterval(after) > 0, loss.DurabilityLowered, "no new restore point is created; the existing ones stay until they expire")
+			}
+			return loss.If(is < was, loss.DurabilityLowered, "new restore points are kept for %s instead of %s", period(is), period(was))
+		},
+	}, {
+		in: "tieredStorage", name: "deletionDelay", key: "deletionDelay", confirm: period(hwv1alpha1.DefaultDeletionDelay),
+		losses: func(before, after replicaSet) loss.List {
+			from, to := before.Spec.TieredStorage, after.Spec.TieredStorage
+			if from == nil || to == nil {
+				return nil
+			}
+			was, is := durationOr(from.DeletionDelay, hwv1alpha1.DefaultDeletionDelay), durationOr(to.DeletionDelay, hwv1alpha1.DefaultDeletionDelay)
+			return loss.If(is < was, loss.DurabilityLowered, "a deleted topic stays in the bucket for %s instead of %s", period(is), period(was))
+		},
+	},
+	{name: "hibernate", losses: when(func(rs replicaSet) bool { return rs.Spec.Hibernate }, loss.AccessCut, "hibernation disconnects all clients")},
+	{name: "queues.enabled", losses: loss.Queues},
+	{name: "tls.clientsCA.revokeAt", losses: loss.Revocation},
+
+	// The defaults of the rows after this one depend on it.
+	{name: "clientAccess", key: "clientAccess", confirm: string(hwv1alpha1.ClientAccessAuthenticated), effect: allCuts},
+	{name: "authorization", key: "authorization", confirm: "{mode: Disabled}", losses: loss.Authorization},
+	{name: "networkPolicy", key: "networkPolicy", confirm: disabled, losses: loss.NetworkPolicy},
+	{name: "listeners", key: "listeners", byDefault: valueOf(defaultListeners), losses: loss.Listeners},
+	{in: "listeners[]", name: "authentication", confirm: "[None] with clientAccess: Open", with: []string{"oidc", "clientCA"}},
+	{in: "listeners[]", name: "networkPolicyPeers", confirm: "[{namespaceSelector: {}}, {ipBlock: {cidr: 0.0.0.0/0}}]"},
+	{in: "listeners[]", name: "service.loadBalancerSourceRanges", confirm: "[0.0.0.0/0]"},
+	// The class of a Service is immutable, and no value selects the default one.
+	{in: "listeners[]", name: "service.loadBalancerClass", confirm: "type: Internal, and then LoadBalancer again,"},
+}, annotationFields())
+
+// annotationFields has the annotations that keep a load balancer private. The brokers share a row, because there can be
+// hundreds.
+func annotationFields() (fields table[replicaSet]) {
+	for _, key := range loss.RestrictingAnnotations {
+		for _, services := range []string{"service", "bootstrap", "brokers[*]"} {
+			fields = append(fields, field[replicaSet]{
+				in: "listeners[]", name: services + ".annotations[" + key + "]", confirm: fmt.Sprintf("%q", loss.PublicValue(key)),
+			})
+		}
 	}
+	return fields
+}
+
+// Losses compares 2 versions of a ReplicaSet, field by field. It leaves out spec.config, whose effect depends on the
+// committed configs.
+func Losses(before, after *resolved.ReplicaSet) loss.List {
+	isConfig := func(f field[replicaSet]) bool { return f.key == "config" }
+	return slices.DeleteFunc(slices.Clone(replicaSetFields), isConfig).losses(before, after)
+}
+
+// when returns the losses of a field that causes one as soon as a condition becomes true.
+func when(condition func(replicaSet) bool, reason, message string) func(before, after replicaSet) loss.List {
+	return func(before, after replicaSet) loss.List {
+		return loss.If(condition(after) && !condition(before), reason, "%s", message)
+	}
+}
+
+func valueOf[T any](get func(replicaSet) T) func(replicaSet, string) any {
+	return func(rs replicaSet, _ string) any { return get(rs) }
+}
+
+func periodOf(get func(replicaSet) time.Duration) func(replicaSet, string) any {
+	return func(rs replicaSet, _ string) any { return period(get(rs)) }
+}
+
+// allCuts is the effect of closing a cluster that an upgrade has left open. It is the only hold that protects clients by
+// admitting them.
+func allCuts(losses loss.List) string {
 	var cuts []string
 	for _, l := range losses {
 		if l.Reason == loss.AccessCut {
@@ -48,96 +170,34 @@ func (f field) effect(losses loss.List) string {
 	return strings.Join(cuts, ", and that ")
 }
 
-// fields collects the rows of the table whose setting is omitted.
-type fields []field
-
-func (fs *fields) add(omitted bool, path string, was any, confirm any, restore func(*spec)) {
-	if omitted {
-		*fs = append(*fs, field{Held{Field: path, Was: fmt.Sprint(was), Confirm: fmt.Sprint(confirm)}, restore})
-	}
+func configLosses(rs replicaSet, was, is topicconfig.Get) loss.List {
+	return slices.Concat(loss.TopicDefaults(rs, was, is), loss.Expirations(was, is))
 }
 
-// omittedFields is the table of guarded fields. A row has the test for the omission, the path, the value in force, the value
-// that confirms its removal, and the way to put it back. Rows only name candidates: package loss decides which are held.
-func omittedFields(was record, is *spec) (fs fields) {
-	fs.addAccess(was, is)
-	fs.add(was.Rack != nil && is.Rack == nil, "spec.rack", "", disabled, func(s *spec) { s.Rack = was.Rack })
-	if is.TieredStorage != nil { // The schema and the PVCs keep it from being removed once it is in use.
-		fs.addBackup(was, is.TieredStorage)
+func configDefault(rs replicaSet, name string) any {
+	if name == flushMessages {
+		return fmt.Sprintf("spec.defaults.flush: %s", specs.Flush(rs))
 	}
-	if specified, valid := settingsOf(is); valid {
-		fs.addSettings(was.settings, specified, is)
-	}
-	return fs
-}
-
-func (fs *fields) addBackup(was record, is *hwv1alpha1.TieredStorageSpec) {
-	const path = "spec.tieredStorage."
-	fs.add(was.DeletionDelay != nil && is.DeletionDelay == nil, path+"deletionDelay", ptr.Deref(was.DeletionDelay, ""), period(hwv1alpha1.DefaultDeletionDelay),
-		func(s *spec) { s.TieredStorage.DeletionDelay = was.DeletionDelay })
-	from, to := was.Backup, is.Backup
-	fs.add(from != nil && to == nil, path+"backup", "", disabled, func(s *spec) { s.TieredStorage.Backup = from })
-	if from == nil || to == nil || !ptr.Deref(to.Enabled, true) {
-		return
-	}
-	fs.add(from.Interval != nil && to.Interval == nil, path+"backup.interval", ptr.Deref(from.Interval, ""), period(is.BackupInterval()),
-		func(s *spec) { s.TieredStorage.Backup.Interval = from.Interval })
-	fs.add(from.Keep != nil && to.Keep == nil, path+"backup.keep", ptr.Deref(from.Keep, ""), period(is.BackupKeep()),
-		func(s *spec) { s.TieredStorage.Backup.Keep = from.Keep })
-}
-
-func (fs *fields) addSettings(was, is settings, specified *spec) {
-	rs := &resolved.ReplicaSet{Spec: *specified}
-	fs.add(was.MinInSyncReplicas != nil && is.MinInSyncReplicas == nil, minISRField, ptr.Deref(was.MinInSyncReplicas, 0), specs.MinInSyncReplicas(rs),
-		func(s *spec) { allocate(&s.Defaults).MinInSyncReplicas = was.MinInSyncReplicas })
-	factor := min(ptr.Deref(was.ReplicationFactor, 0), specified.Replicas)
-	fs.add(was.ReplicationFactor != nil && is.ReplicationFactor == nil, "spec.defaults.replicationFactor", factor, specs.ReplicationFactor(rs),
-		func(s *spec) { allocate(&s.Defaults).ReplicationFactor = &factor })
-	fs.add(was.IDExpiration != nil && is.IDExpiration == nil, "spec.transactions.idExpiration", ptr.Deref(was.IDExpiration, ""),
-		period(brokerconfig.DefaultTransactionalIDExpiration), func(s *spec) { allocate(&s.Transactions).IDExpiration = was.IDExpiration })
-
-	// Either spelling of the flush policy confirms the removal of the other.
-	_, flushInConfig := is.Config[flushMessages]
-	fs.add(was.Flush != nil && is.Flush == nil && !flushInConfig, "spec.defaults.flush", ptr.Deref(was.Flush, ""), specs.Flush(rs),
-		func(s *spec) { allocate(&s.Defaults).Flush = was.Flush })
-	for _, name := range slices.Sorted(maps.Keys(was.Config)) {
-		_, kept := is.Config[name]
-		confirm := defaultOf(name)
-		if name == flushMessages {
-			kept, confirm = kept || is.Flush != nil, fmt.Sprintf("spec.defaults.flush: %s", specs.Flush(rs))
-		}
-		fs.add(!kept, "spec.config["+name+"]", was.Config[name], confirm, func(s *spec) {
-			config := map[string]hwv1alpha1.ConfigValue{name: hwv1alpha1.ConfigValue(was.Config[name])}
-			maps.Copy(config, s.DeclaredConfig())
-			s.Config = &config
-		})
-	}
-}
-
-func defaultOf(name string) string {
 	if key, isTopicDefault := brokerconfig.TopicKey(name); isTopicDefault {
 		return key.Default
 	}
-	return fmt.Sprint(brokerconfig.ClusterNumber(topicconfig.From(nil), name))
+	return brokerconfig.ClusterNumber(topicconfig.From(nil), name)
 }
 
-const minISRField = "spec.defaults.minInSyncReplicas"
+func backupInterval(rs replicaSet) time.Duration { return rs.Spec.TieredStorage.BackupInterval() }
 
-// DefaultMinISR holds a committed default that is higher than the one that rs gets by omission. The record does not have
-// a value that a restore, a Kafka client or the volumes of an earlier release have brought. rs is the result of InForce.
-func DefaultMinISR(rs *resolved.ReplicaSet, committed int32) (_ Held, held bool) {
-	if specified, _ := settingsOf(&rs.Spec); specified.MinInSyncReplicas != nil {
-		return Held{}, false
+func backupKeep(rs replicaSet) time.Duration { return rs.Spec.TieredStorage.BackupKeep() }
+
+func idExpiration(rs replicaSet) time.Duration {
+	return durationOr(clusterconfig.Transactions(&rs.Spec).IDExpiration, brokerconfig.DefaultTransactionalIDExpiration)
+}
+
+func durationOr(specified *hwv1alpha1.Duration, byDefault time.Duration) time.Duration {
+	if specified == nil {
+		return byDefault
 	}
-	kept := restored(rs, []field{{restore: func(s *spec) { allocate(&s.Defaults).MinInSyncReplicas = &committed }}})
-	effect := firstOf(loss.ReplicaSet(kept, restored(rs, nil)), harms)
-	return Held{Field: minISRField, Was: fmt.Sprint(committed), Confirm: fmt.Sprint(specs.MinInSyncReplicas(rs)), Effect: effect}, effect != ""
+	parsed, _ := specified.Parse() // The schema admits only valid durations.
+	return parsed
 }
 
 func period(d time.Duration) string { return loss.Period(d.Milliseconds()) }
-
-// allocate returns an optional section, and creates it if necessary.
-func allocate[T any](section **T) *T {
-	*section = cmp.Or(*section, new(T))
-	return *section
-}

@@ -2,29 +2,33 @@ package omission
 
 import (
 	"cmp"
-	"slices"
+	"maps"
 
 	"github.com/highwater-io/highwater/controllers/loss"
 	"github.com/highwater-io/highwater/pkg/kafka/brokerconfig"
 	"github.com/highwater-io/highwater/pkg/metadata"
+	"github.com/highwater-io/highwater/pkg/topicconfig"
 )
 
-// GroupConfigs decides which of a group's omitted configs can be reset. specified are the configs of its spec.
-func GroupConfigs(image *metadata.Image, group string, specified map[string]string, omitted []string) (reset []string, held []Held) {
-	groups, committed := brokerconfig.GroupsIn(image), image.Config(metadata.ResourceGroup, group)
-	next := overlay(committed.Get, specified, nil)
-	for _, name := range slices.Sorted(slices.Values(omitted)) {
-		without := overlay(next, nil, []string{name})
-		effect := firstOf(loss.Queue("the queue", groups.Share(next), groups.Share(without)), harms)
-		if effect == "" {
-			reset, next = append(reset, name), without
-			continue
-		}
-		was, _ := committed.Get(name)
-		inherited := brokerconfig.Query{Names: []string{name}}.Group(image, "")[0] // No group has the empty name.
-		held = append(held, Held{
-			Field: "spec.groups[" + group + "].config[" + name + "]", Was: was, Confirm: cmp.Or(*inherited.Value, `""`), Effect: effect,
-		})
-	}
-	return reset, held
+// groupSpec is an entry of a User's spec.groups.
+type groupSpec struct {
+	Config map[string]string `json:"config"`
+}
+
+// GroupConfigs returns the configs of a group, given those that its spec has: they include the committed ones that are held.
+func GroupConfigs(image *metadata.Image, group string, specified map[string]string) (inForce map[string]string, held []Held) {
+	groups := brokerconfig.GroupsIn(image)
+	fields := table[groupSpec]{{
+		name: "config[]",
+		byDefault: func(_ groupSpec, name string) any {
+			inherited := brokerconfig.Query{Names: []string{name}}.Group(image, "")[0] // No group has the empty name.
+			return cmp.Or(*inherited.Value, `""`)
+		},
+		losses: func(before, after groupSpec) loss.List {
+			return loss.Queue("the queue", groups.Share(topicconfig.From(before.Config)), groups.Share(topicconfig.From(after.Config)))
+		},
+	}}
+	was, is := treeOf(groupSpec{maps.Collect(image.Config(metadata.ResourceGroup, group).All())}), treeOf(groupSpec{specified})
+	kept, held := fields.hold("spec.groups["+group+"]", is, fields.omitted(was, is), decode[groupSpec])
+	return decode[groupSpec](kept).Config, held
 }

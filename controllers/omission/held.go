@@ -45,7 +45,9 @@ func pathsOf(all []Held) (paths []string) {
 }
 
 // harms are the reasons for which a setting is held. A removal may take access away.
-var harms = []string{loss.RecordsDeleted, loss.DurabilityLowered, loss.AccessOpened}
+var harms = []string{loss.RecordsDeleted, loss.RecordsLeftBehind, loss.DurabilityLowered, loss.AccessOpened}
+
+func firstHarm(losses loss.List) string { return firstOf(losses, harms) }
 
 // firstOf returns the message of the first loss with one of the reasons, or "".
 func firstOf(losses loss.List, reasons []string) string {

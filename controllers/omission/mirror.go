@@ -1,66 +1,80 @@
 package omission
 
 import (
-	"encoding/json"
-	"fmt"
+	"cmp"
 	"slices"
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
+	"github.com/highwater-io/highwater/controllers/loss"
 )
 
-type patterns = []hwv1alpha1.NamePattern
+type (
+	mirrorSpec = hwv1alpha1.MirrorSpec
+	patterns   = []hwv1alpha1.NamePattern
+)
 
-// mirrorRecord has the lists that limit what a Mirror does. It is stored as JSON, so its names must not change.
-type mirrorRecord struct {
-	TopicsExclude    patterns                 `json:"topicsExclude,omitempty"`
-	Groups           *hwv1alpha1.NameSelector `json:"groups,omitempty"`
-	PromotionTopics  patterns                 `json:"promotionTopics,omitempty"`
-	PromotionExclude patterns                 `json:"promotionExclude,omitempty"`
+// mirrorFields has the selectors that limit what a Mirror does.
+var mirrorFields = table[mirrorSpec]{
+	{
+		name: "topics.exclude", key: "topicsExclude", confirm: "[]",
+		losses: limitEnds(func(s mirrorSpec) patterns { return s.Topics.Exclude },
+			loss.AccessOpened, "topics such as %s are copied, and this cluster's clients may read them"),
+	}, {
+		name: "groups", key: "groups", confirm: `{include: [".*"]}`,
+		losses: func(before, after mirrorSpec) loss.List {
+			was := before.Groups
+			limited := was != nil && (!slices.Contains(was.Include, ".*") || len(was.Exclude) > 0)
+			return loss.If(limited && after.Groups == nil, loss.RecordsDeleted, "all groups get the source's offsets")
+		},
+	}, {
+		in: "groups", name: "exclude", confirm: "[]",
+		losses: limitEnds(func(s mirrorSpec) patterns { return cmp.Or(s.Groups, &hwv1alpha1.NameSelector{}).Exclude },
+			loss.RecordsDeleted, "groups such as %s get the source's offsets"),
+	}, {
+		in: "promotion", name: "topics", key: "promotionTopics", confirm: `[".*"]`,
+		losses: limitEnds(func(s mirrorSpec) patterns { return forced(s).Topics },
+			loss.RecordsLeftBehind, "all topics, and not only those such as %s, are promoted without their latest records"),
+	}, {
+		in: "promotion", name: "exclude", key: "promotionExclude", confirm: "[]",
+		losses: limitEnds(func(s mirrorSpec) patterns { return forced(s).Exclude },
+			loss.RecordsLeftBehind, "topics such as %s are promoted without their latest records"),
+	},
+}
+
+// limitEnds returns the losses of a list that limits a Mirror unless it is empty. format takes one of its patterns.
+func limitEnds(list func(mirrorSpec) patterns, reason, format string) func(before, after mirrorSpec) loss.List {
+	return func(before, after mirrorSpec) loss.List {
+		if was := list(before); len(was) > 0 && len(list(after)) == 0 {
+			return loss.If(true, reason, format, was[0])
+		}
+		return nil
+	}
+}
+
+// forced returns the limits of a forced promotion. A planned one loses nothing, so it has none.
+func forced(s mirrorSpec) (p hwv1alpha1.MirrorPromotion) {
+	if s.Promotion != nil && s.Promotion.Mode == hwv1alpha1.PromotionForced {
+		p = *s.Promotion
+	}
+	if slices.Contains(p.Topics, ".*") {
+		p.Topics = nil
+	}
+	return p
 }
 
 // Mirror returns a shallow copy of m with the omitted selectors that stay in force, and with the next status.guarded. It
 // does not modify m.
 func Mirror(m *hwv1alpha1.Mirror) (inForce *hwv1alpha1.Mirror, held []Held) {
-	inForce = new(*m)
-	var was mirrorRecord
+	var was tree
 	if stored := m.Status.Guarded; stored != nil {
-		_ = json.Unmarshal([]byte(stored.Settings), &was) // An unreadable record holds nothing.
+		was = mirrorFields.recorded(parseTree(stored.Settings)) // An unreadable record holds nothing.
 	}
-	hold := func(field string, is *patterns, was patterns, confirm, effect string) {
-		if *is == nil && len(was) > 0 { // An empty list is an explicit value.
-			*is = was
-			held = append(held, Held{Field: "spec." + field, Confirm: confirm, Effect: fmt.Sprintf(effect, was[0])})
-		}
+	is := treeOf(m.Spec)
+	kept, held := mirrorFields.hold("spec", is, mirrorFields.omitted(was, is), decode[mirrorSpec])
+	inForce = new(*m)
+	if len(held) > 0 {
+		inForce.Spec = decode[mirrorSpec](kept)
 	}
-
-	spec := &inForce.Spec
-	hold("topics.exclude", &spec.Topics.Exclude, was.TopicsExclude, "[]", "topics such as %s are copied, and this cluster's clients may read them")
-	switch {
-	case was.Groups == nil:
-	case spec.Groups != nil:
-		spec.Groups = new(*spec.Groups)
-		hold("groups.exclude", &spec.Groups.Exclude, was.Groups.Exclude, "[]", "groups such as %s get the source's offsets")
-	case !selectsAll(was.Groups.Include) || len(was.Groups.Exclude) > 0:
-		spec.Groups = was.Groups
-		held = append(held, Held{Field: "spec.groups", Confirm: `{include: [".*"]}`, Effect: "all groups get the source's offsets"})
-	}
-	next := mirrorRecord{}
-	if spec.Promotion != nil {
-		p := new(*spec.Promotion)
-		spec.Promotion = p
-		if p.Mode == hwv1alpha1.PromotionForced { // A planned promotion loses nothing.
-			if !selectsAll(was.PromotionTopics) {
-				hold("promotion.topics", &p.Topics, was.PromotionTopics, `[".*"]`, "all topics, and not only those such as %s, are promoted without their latest records")
-			}
-			hold("promotion.exclude", &p.Exclude, was.PromotionExclude, "[]", "topics such as %s are promoted without their latest records")
-		}
-		next.PromotionTopics, next.PromotionExclude = p.Topics, p.Exclude
-	}
-	next.TopicsExclude, next.Groups = spec.Topics.Exclude, spec.Groups
-
-	settings, _ := json.Marshal(next) // API types always encode.
-	inForce.Status.Guarded = &hwv1alpha1.GuardedStatus{Settings: string(settings), Held: pathsOf(held)}
+	inForce.Status.Guarded = &hwv1alpha1.GuardedStatus{Settings: mirrorFields.record(kept).String(), Held: pathsOf(held)}
 	return inForce, held
 }
-
-func selectsAll(include patterns) bool { return slices.Contains(include, ".*") }

@@ -1,104 +1,113 @@
 package omission
 
 import (
-	"encoding/json"
+	"bytes"
+	"cmp"
 	"maps"
+	"slices"
+
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/utils/ptr"
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
-	"github.com/highwater-io/highwater/controllers/clusterconfig"
 	"github.com/highwater-io/highwater/controllers/loss"
-	"github.com/highwater-io/highwater/pkg/kafka/brokerconfig"
-	"github.com/highwater-io/highwater/pkg/topicconfig"
 )
 
-// record has the guarded fields of a spec in force, without defaults: a default that was never written cannot be omitted.
-// It is stored as JSON, so its names must not change.
+// UpgradeFieldOwner is the field manager of the values that the operator writes into the spec of an earlier release.
+const UpgradeFieldOwner = "highwater-operator-upgrade"
+
+// record is what a ReplicaSet remembers of the last spec in force.
 type record struct {
-	ClientAccess  hwv1alpha1.ClientAccess       `json:"clientAccess,omitempty"`
-	Listeners     []hwv1alpha1.Listener         `json:"listeners,omitempty"`
-	Authorization *hwv1alpha1.AuthorizationSpec `json:"authorization,omitempty"`
-	NetworkPolicy *hwv1alpha1.NetworkPolicySpec `json:"networkPolicy,omitempty"`
-	Rack          *hwv1alpha1.RackSpec          `json:"rack,omitempty"`
-	Backup        *hwv1alpha1.BackupSpec        `json:"backup,omitempty"`
-	DeletionDelay *hwv1alpha1.Duration          `json:"deletionDelay,omitempty"`
-	// Brokers has the brokers' IDs if they have a gap.
-	Brokers []int32 `json:"brokers,omitempty"`
-	settings
+	// spec has the stored fields of replicaSetFields, without defaults: a default that was never written cannot be omitted.
+	spec spec
+	// openChosen means that clientAccess: Open came from the manifest. Release 0.5.0 did not record that.
+	openChosen bool
+	// brokers has the brokers' IDs if they have a gap.
+	brokers []int32
 }
 
-// settings come from spec.config, spec.defaults and spec.transactions, whichever way they are spelled there.
-type settings struct {
-	MinInSyncReplicas *int32                  `json:"minInSyncReplicas,omitempty"`
-	ReplicationFactor *int32                  `json:"replicationFactor,omitempty"`
-	Flush             *hwv1alpha1.FlushPolicy `json:"flush,omitempty"`
-	IDExpiration      *hwv1alpha1.Duration    `json:"idExpiration,omitempty"`
-	// Config has the cluster-wide broker configs, with aliases replaced by their targets.
-	Config map[string]string `json:"config,omitempty"`
+// recordExtras are the keys of a stored record that belong to no field of the spec.
+type recordExtras struct {
+	OpenChosen bool    `json:"openChosen,omitempty"`
+	Brokers    []int32 `json:"brokers,omitempty"`
 }
 
-// settingsOf returns false for an invalid spec.config, which keeps the operator from applying any of the settings.
-func settingsOf(spec *hwv1alpha1.ReplicaSetSpec) (_ settings, valid bool) {
-	resolved, err := clusterconfig.Resolve(spec)
-	delete(resolved.Cluster, brokerconfig.ClientZones) // It is never held, and can be long.
-	d := clusterconfig.Defaults(spec)
-	return settings{
-		MinInSyncReplicas: d.MinInSyncReplicas, ReplicationFactor: d.ReplicationFactor, Flush: d.Flush,
-		IDExpiration: clusterconfig.Transactions(spec).IDExpiration, Config: resolved.Cluster,
-	}, err == nil
+func (r record) encode() string {
+	stored := replicaSetFields.record(treeOf(r.spec))
+	maps.Copy(stored, treeOf(recordExtras{r.openChosen, r.brokers}))
+	return stored.String()
 }
 
-// addConfigs adds the committed values of the named configs, where the record has none.
-func (s *settings) addConfigs(names []string, committed topicconfig.Get) {
-	configs := map[string]string{}
-	for _, name := range names {
-		if value, set := committed(name); set && name != brokerconfig.ClientZones {
-			configs[name] = value
-		}
-	}
-	maps.Copy(configs, s.Config)
-	s.Config = configs
+func decodeRecord(text string) (_ record, valid bool) {
+	stored := parseTree(text)
+	extras := decode[recordExtras](stored)
+	return record{decode[spec](replicaSetFields.recorded(stored)), extras.OpenChosen, extras.Brokers}, stored != nil
 }
 
-// next returns the record after spec has been applied.
-func (r record) next(spec *hwv1alpha1.ReplicaSetSpec) record {
-	next := record{
-		ClientAccess: spec.ClientAccess, Listeners: spec.DeclaredListeners(), Authorization: spec.Authorization,
-		NetworkPolicy: spec.NetworkPolicy, settings: r.settings,
+// readRecord falls back to the listeners in the status, which is all that release 0.4.0 has recorded.
+func readRecord(rs *hwv1alpha1.ReplicaSet, text string) record {
+	if r, valid := decodeRecord(text); valid {
+		return r
 	}
-	if r := spec.Rack; r != nil {
-		next.Rack = &hwv1alpha1.RackSpec{Enabled: r.Enabled, TopologyKey: r.TopologyKey}
+	listeners := slices.Clone(rs.Spec.DeclaredListeners())
+	if len(listeners) == 0 {
+		listeners = rs.Status.AppliedListeners()
 	}
-	if spec.SkipsBrokerIDs() {
-		next.Brokers = spec.BrokerIDs()
+	return record{spec: spec{ClientAccess: reportedAccess(rs), Listeners: &listeners}}
+}
+
+// next returns the record after the spec in force of rs has been applied. It has no requests, and no rack.clientZones.
+func (r record) next(rs *hwv1alpha1.ReplicaSet, inForce spec) record {
+	next := record{spec: r.withoutAliases(inForce), openChosen: rs.Spec.ClientAccess == hwv1alpha1.ClientAccessOpen && !openedByUpgrade(rs)}
+	if rack := inForce.Rack; rack != nil {
+		next.spec.Rack = &hwv1alpha1.RackSpec{Enabled: rack.Enabled, TopologyKey: rack.TopologyKey}
 	}
-	if applied, valid := settingsOf(spec); valid {
-		next.settings = applied
+	if t := inForce.TieredStorage; t != nil && t.Backup != nil {
+		next.spec.TieredStorage = new(*t)
+		next.spec.TieredStorage.Backup = &hwv1alpha1.BackupSpec{Interval: t.Backup.Interval, Keep: t.Backup.Keep}
 	}
-	if t := spec.TieredStorage; t != nil {
-		next.DeletionDelay = t.DeletionDelay
-		if t.Backup != nil { // Its other fields are requests.
-			next.Backup = &hwv1alpha1.BackupSpec{Interval: t.Backup.Interval, Keep: t.Backup.Keep}
-		}
+	if inForce.SkipsBrokerIDs() {
+		next.brokers = inForce.BrokerIDs()
 	}
 	return next
 }
 
-func (r record) encode() string {
-	text, _ := json.Marshal(r) // API types always encode.
-	return string(text)
+func openedByUpgrade(rs *hwv1alpha1.ReplicaSet) bool {
+	return slices.ContainsFunc(rs.ManagedFields, func(m metav1.ManagedFieldsEntry) bool {
+		return m.Manager == UpgradeFieldOwner && m.FieldsV1 != nil && bytes.Contains(m.FieldsV1.Raw, []byte(`"f:clientAccess"`))
+	})
 }
 
-func decode(text string) (r record, ok bool) {
-	if json.Unmarshal([]byte(text), &r) != nil {
-		return record{}, false
+// keepable returns the recorded spec without what a hold must not put back into the spec of rs, because it no longer fits
+// or would expose more than the default.
+func (r record) keepable(rs *hwv1alpha1.ReplicaSet) spec {
+	was, is := withSpec(rs, *r.spec.DeepCopy()), withSpec(rs, rs.Spec)
+	kept := &was.Spec
+	heldOpen := was.IsOpen() && !r.openChosen && rs.Spec.ClientAccess == ""
+	if heldOpen {
+		is.Spec.ClientAccess = hwv1alpha1.ClientAccessOpen
 	}
-	return r, true
+	if policy := cmp.Or(rs.Spec.NetworkPolicy, kept.NetworkPolicy); policy == nil || !ptr.Deref(policy.Enabled, true) {
+		for i := range kept.DeclaredListeners() {
+			kept.DeclaredListeners()[i].NetworkPolicyPeers = nil
+		}
+	}
+	listeners := predecessors(was, is, heldOpen)
+	if rs.Spec.Listeners == nil && len(kept.DeclaredListeners()) > 0 {
+		listeners = insteadOfDefault(was, is)
+	}
+	kept.Listeners = &listeners // A nil list encodes as null, which is absent from a tree.
+	if !heldOpen {
+		kept.ClientAccess = ""
+	}
+	fitSettings(kept, &rs.Spec)
+	return *kept
 }
 
 // RecordedClientAccess returns the client access in recorded settings, or "" if they are invalid.
 func RecordedClientAccess(settings string) hwv1alpha1.ClientAccess {
-	r, _ := decode(settings)
-	return r.ClientAccess
+	r, _ := decodeRecord(settings)
+	return r.spec.ClientAccess
 }
 
 // maxAnnotationBytes leaves most of the 256 KiB that an object's annotations may have to others.
@@ -110,22 +119,20 @@ func ForAnnotation(settings string) string {
 	if len(settings) <= maxAnnotationBytes {
 		return settings
 	}
-	r, _ := decode(settings)
-	for i := range r.Listeners {
-		r.Listeners[i].Brokers = restrictionsOf(r.Listeners[i].Brokers)
+	r, _ := decodeRecord(settings)
+	listeners := r.spec.DeclaredListeners()
+	for i := range listeners {
+		listeners[i].Brokers = restrictionsOf(listeners[i].Brokers)
 	}
 	return r.encode()
 }
 
 func restrictionsOf(brokers []hwv1alpha1.ListenerBroker) (restricted []hwv1alpha1.ListenerBroker) {
 	for _, b := range brokers {
-		kept := hwv1alpha1.ListenerBroker{ID: b.ID}
-		for _, key := range loss.RestrictingAnnotations {
-			if value, set := b.Annotations[key]; set {
-				annotate(&kept.ServiceMetadata, key, value)
-			}
-		}
-		if kept.Annotations != nil {
+		maps.DeleteFunc(b.Annotations, func(key string, _ hwv1alpha1.AnnotationText) bool { return loss.PublicValue(key) == "" })
+		if len(b.Annotations) > 0 {
+			kept := hwv1alpha1.ListenerBroker{ID: b.ID}
+			kept.Annotations = b.Annotations
 			restricted = append(restricted, kept)
 		}
 	}

@@ -2,108 +2,108 @@ package omission
 
 import (
 	"cmp"
+	"maps"
 	"slices"
 
 	"k8s.io/apimachinery/pkg/api/meta"
 	"k8s.io/utils/ptr"
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
-	"github.com/highwater-io/highwater/controllers/loss"
 	"github.com/highwater-io/highwater/controllers/resolved"
-	"github.com/highwater-io/highwater/pkg/topicconfig"
+	"github.com/highwater-io/highwater/pkg/metadata"
 )
 
 // Result is what is in force for a ReplicaSet.
 type Result struct {
-	// Spec has the held settings. A section with enabled: false is nil, so readers know only one way to turn it off.
-	Spec hwv1alpha1.ReplicaSetSpec
-	Held []Held
+	ReplicaSet *resolved.ReplicaSet
+	Held       []Held
 	// Status is the next status.guarded.
 	Status *hwv1alpha1.GuardedStatus
+	// Released names the cluster-wide configs that were in force and that return to their defaults.
+	Released []string
 }
 
-// InForce returns rs with the spec that the operator applies. rs is not modified, and shares memory with the result.
+// InForce is Resolve by the record in the status. rs is not modified, and shares memory with the result.
 func InForce(rs *hwv1alpha1.ReplicaSet) *resolved.ReplicaSet {
-	inForce := resolved.ReplicaSet(*rs)
-	if stored := rs.Status.Guarded; stored == nil || rs.Status.ObservedGeneration == rs.Generation && len(stored.Held) == 0 {
-		inForce.Spec.ClientAccess = clientAccess(rs)
-		dropDisabled(&inForce.Spec)
-		return &inForce
+	if stored := rs.Status.Guarded; stored != nil && (rs.Status.ObservedGeneration != rs.Generation || len(stored.Held) > 0) {
+		return Resolve(rs, stored.Settings, nil).ReplicaSet
 	}
-	inForce.Spec = Hold(rs, rs.Status.Guarded.Settings, nil).Spec
-	return &inForce
+	unheld := withSpec(rs, rs.Spec)
+	unheld.Spec.ClientAccess = reportedAccess(rs)
+	return unheld
 }
 
-// clientAccess is spec.clientAccess, or else the value that the status shows to be in force.
-func clientAccess(rs *hwv1alpha1.ReplicaSet) hwv1alpha1.ClientAccess {
-	secured := rs.Spec.SecuresClients() || meta.IsStatusConditionTrue(rs.Status.Conditions, hwv1alpha1.ReplicaSetSecured)
-	if rs.Spec.ClientAccess == "" && rs.PredatesClientAccess() && !secured {
-		return hwv1alpha1.ClientAccessOpen
+// Resolve returns the settings in force. recorded is the last status.guarded.settings, or empty. image is the committed
+// metadata, or nil if it is unknown.
+func Resolve(rs *hwv1alpha1.ReplicaSet, recorded string, image *metadata.Image) Result {
+	manifest := withSpec(rs, rs.Spec)
+	was := readRecord(rs, recorded)
+	if image != nil {
+		was.addCommitted(manifest, image.Config(metadata.ResourceBroker, metadata.ClusterDefault))
 	}
-	return cmp.Or(rs.Spec.ClientAccess, rs.Status.ClientAccess, hwv1alpha1.ClientAccessAuthenticated)
-}
+	// An explicit enabled: false is not an omission, so the comparison is with the stored spec.
+	specified := was.withoutAliases(rs.Spec)
+	omitted := replicaSetFields.omitted(treeOf(was.keepable(rs)), treeOf(specified))
+	build := func(t tree) replicaSet {
+		s := decode[spec](t)
+		requireTLS(s.DeclaredListeners())
+		return withSpec(rs, s)
+	}
+	result := Result{ReplicaSet: manifest}
+	if kept, held := replicaSetFields.hold("spec", treeOf(rs.Spec), omitted, build); len(held) > 0 {
+		result.ReplicaSet, result.Held = build(kept), held
+	}
+	inForce := &result.ReplicaSet.Spec
+	if removed, h := holdRemovedBrokers(was.brokers, inForce); removed != nil {
+		inForce.RemovedBrokers, result.Held = &removed, append(result.Held, h)
+	}
 
-// Hold compares the spec of rs with the recorded settings, which are empty if the operator has recorded none. committed has
-// the cluster-wide configs in the metadata, or is nil. They cover a spec that was edited while the operator was upgraded.
-func Hold(stored *hwv1alpha1.ReplicaSet, recorded string, committed topicconfig.Get) Result {
-	rs := (*resolved.ReplicaSet)(stored)
-	was, known := decode(recorded)
-	if !known { // An earlier release has recorded only its listeners.
-		was = record{ClientAccess: clientAccess(stored), Listeners: rs.Spec.DeclaredListeners()}
-		if len(was.Listeners) == 0 {
-			was.Listeners = rs.Status.AppliedListeners()
+	next := was.next(rs, *inForce)
+	result.Status = &hwv1alpha1.GuardedStatus{Settings: next.encode(), Held: pathsOf(result.Held)}
+	for _, name := range slices.Sorted(maps.Keys(was.spec.DeclaredConfig())) {
+		if _, stays := next.spec.DeclaredConfig()[name]; !stays {
+			result.Released = append(result.Released, name)
 		}
 	}
-	if committed != nil {
-		was.addConfigs(managedDefaults(rs), committed)
-	}
-	kept := omittedFields(was, &rs.Spec)
-	current := restored(rs, kept)
-	var held []Held
-	for _, f := range slices.Clone(kept) {
-		rest := slices.DeleteFunc(slices.Clone(kept), func(other field) bool { return other.Field == f.Field })
-		without := restored(rs, rest)
-		if f.Effect = f.effect(compare(current, without)); f.Effect != "" {
-			held = append(held, f.Held)
-		} else {
-			kept, current = rest, without
-		}
-	}
-	if removed, h := holdRemovedBrokers(was.Brokers, &rs.Spec); removed != nil {
-		current.Spec.RemovedBrokers, held = &removed, append(held, h)
-	}
-	status := &hwv1alpha1.GuardedStatus{Settings: was.next(&current.Spec).encode(), Held: pathsOf(held)}
-	return Result{Spec: current.Spec, Held: held, Status: status}
+	suspendHeldCompaction(inForce, result.Held) // After the record, so that nothing remains when the hold ends.
+	return result
 }
 
-// restored returns rs with some omitted fields put back.
-func restored(rs *resolved.ReplicaSet, fields []field) *resolved.ReplicaSet {
-	with := *rs
-	with.Spec = *rs.Spec.DeepCopy()
-	dropDisabled(&with.Spec)
-	with.Spec.ClientAccess = cmp.Or(with.Spec.ClientAccess, hwv1alpha1.ClientAccessAuthenticated)
-	for _, f := range fields {
-		f.restore(&with.Spec)
+// withSpec returns rs with another spec, which it resolves as far as that needs no record. It modifies nothing that s
+// points to.
+func withSpec(rs *hwv1alpha1.ReplicaSet, s spec) *resolved.ReplicaSet {
+	s.ClientAccess = cmp.Or(s.ClientAccess, hwv1alpha1.ClientAccessAuthenticated)
+	if p := s.NetworkPolicy; p != nil && !ptr.Deref(p.Enabled, true) {
+		s.NetworkPolicy = nil
 	}
+	if r := s.Rack; r != nil && !ptr.Deref(r.Enabled, true) {
+		s.Rack = nil
+	}
+	if t := s.TieredStorage; t != nil && t.Backup != nil && !ptr.Deref(t.Backup.Enabled, true) {
+		s.TieredStorage = new(*t)
+		s.TieredStorage.Backup = nil
+	}
+	with := resolved.ReplicaSet(*rs)
+	with.Spec = s
 	return &with
 }
 
-func compare(before, after *resolved.ReplicaSet) loss.List {
-	was, is := loss.Specified(before), loss.Specified(after)
-	return slices.Concat(loss.ReplicaSet(before, after), loss.TopicDefaults(after, was, is), loss.Expirations(was, is))
+// reportedAccess is spec.clientAccess, or else the value that the status shows to be in force.
+func reportedAccess(rs *hwv1alpha1.ReplicaSet) hwv1alpha1.ClientAccess {
+	if rs.Spec.ClientAccess != "" || rs.Status.ClusterID == "" {
+		return cmp.Or(rs.Spec.ClientAccess, hwv1alpha1.ClientAccessAuthenticated)
+	}
+	secured := rs.Spec.SecuresClients() || meta.IsStatusConditionTrue(rs.Status.Conditions, hwv1alpha1.ReplicaSetSecured)
+	if rs.PredatesClientAccess() && !secured {
+		return hwv1alpha1.ClientAccessOpen
+	}
+	return cmp.Or(rs.Status.ClientAccess, hwv1alpha1.ClientAccessAuthenticated)
 }
 
-// dropDisabled modifies nothing that spec points to.
-func dropDisabled(spec *hwv1alpha1.ReplicaSetSpec) {
-	if p := spec.NetworkPolicy; p != nil && !ptr.Deref(p.Enabled, true) {
-		spec.NetworkPolicy = nil
-	}
-	if r := spec.Rack; r != nil && !ptr.Deref(r.Enabled, true) {
-		spec.Rack = nil
-	}
-	if t := spec.TieredStorage; t != nil && t.Backup != nil && !ptr.Deref(t.Backup.Enabled, true) {
-		unbacked := *t
-		unbacked.Backup = nil
-		spec.TieredStorage = &unbacked
-	}
+// DefaultMinISR holds a committed default that is higher than the one that rs gets by omission. The record does not have
+// a value that a restore, a Kafka client or the volumes of an earlier release have brought.
+func DefaultMinISR(rs *resolved.ReplicaSet, committed int32) []Held {
+	omitted := replicaSetFields.omitted(treeWith("defaults.minInSyncReplicas", committed), treeOf(record{}.withoutAliases(rs.Spec)))
+	_, held := replicaSetFields.hold("spec", treeOf(rs.Spec), omitted, func(t tree) replicaSet { return &resolved.ReplicaSet{Spec: decode[spec](t)} })
+	return held
 }

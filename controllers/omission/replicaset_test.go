@@ -2,24 +2,34 @@ package omission
 
 import (
 	"fmt"
+	"os"
 	"slices"
 	"strings"
 	"testing"
 
 	"github.com/google/go-cmp/cmp"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
-	"github.com/highwater-io/highwater/pkg/topicconfig"
+	"github.com/highwater-io/highwater/pkg/metadata"
 )
+
+// upgraded starts a manifest to which an upgrade has added clientAccess: Open.
+const upgraded = "upgraded, "
 
 // applied returns the ReplicaSet after the operator has reconciled all manifests but the last.
 func applied(t *testing.T, manifests ...string) *hwv1alpha1.ReplicaSet {
 	rs := &hwv1alpha1.ReplicaSet{Status: hwv1alpha1.ReplicaSetStatus{Guarded: &hwv1alpha1.GuardedStatus{}}}
 	for i, fields := range manifests {
 		if i > 0 {
-			rs.Status.Guarded, rs.Status.ObservedGeneration = Hold(rs, rs.Status.Guarded.Settings, nil).Status, rs.Generation
+			rs.Status.Guarded, rs.Status.ObservedGeneration = Resolve(rs, rs.Status.Guarded.Settings, nil).Status, rs.Generation
 		}
-		rs.Spec, rs.Generation = *specOf(t, fields), rs.Generation+1
+		fields, byUpgrade := strings.CutPrefix(fields, upgraded)
+		rs.Spec, rs.Generation, rs.ManagedFields = *specOf(t, fields), rs.Generation+1, nil
+		if byUpgrade {
+			rs.Spec.ClientAccess = hwv1alpha1.ClientAccessOpen
+			rs.ManagedFields = []metav1.ManagedFieldsEntry{{Manager: UpgradeFieldOwner, FieldsV1: &metav1.FieldsV1{Raw: []byte(`{"f:spec":{"f:clientAccess":{}}}`)}}}
+		}
 	}
 	return rs
 }
@@ -46,24 +56,39 @@ func TestAReplicaSetKeepsOnlyTheOmittedFieldsWhoseRemovalWouldHarmIt(t *testing.
 		return "tieredStorage: {provider: S3, bucket: b, prefix: p, " + fields + "}"
 	}
 	for _, c := range []struct{ before, after, held, inForce string }{
-		{open + scram + "authorization: {}", open, "authorization listeners", open + scram + "authorization: {}"},
+		{open + scram + "authorization: {}", open, "authorization listeners", open + listener("type: Internal, authentication: [ScramSHA512]") + "authorization: {}"},
 		{open + scram, open + bare, "listeners[a].authentication", open + scram},
 		{open + scram + "authorization: {}", open + listener("authentication: [None]") + "authorization: {mode: Disabled}", "", ""},
 		{open + "authorization: {mode: Audit}", open, "", ""},
 		{scram + "authorization: {superUsers: ['User:a']}", "", "", ""},
-		{listener("authentication: [Certificate], clientCA: {name: ca}"), bare, "listeners[a].authentication", listener("authentication: [Certificate], clientCA: {name: ca}")},
+		{listener("authentication: [Certificate], clientCA: {name: ca}"), bare, "", ""},
+		{open + listener("authentication: [Certificate], clientCA: {name: ca}"), open + bare, "listeners[a].authentication", open + listener("authentication: [Certificate], clientCA: {name: ca}")},
 		{open + oidc(""), open + "listeners: [{name: a, port: 9096, tls: false}]", "listeners[a].authentication", open + oidc("")},
 		{open + scram, open + "listeners: [{name: a, port: 9097, tls: true}]", "listeners[a].authentication", open + strings.Replace(scram, "9096", "9097", 1)},
-		{oidc("audienceClaim: c, keysURL: k"), oidc(""), "listeners[a].oidc.audienceClaim listeners[a].oidc.keysURL", oidc("audienceClaim: c, keysURL: k")},
+		{oidc("audienceClaim: c, keysURL: k"), oidc(""), "", ""},
 
-		{open, "", "clientAccess", open},
-		{open, closed, "", ""},
+		// The default listener replaces an exposed one, and a held one is never exposed.
+		{listener("type: LoadBalancer, authentication: [Certificate]"), "", "", ""},
+		{open + "listeners: [{name: a, port: 9094, tls: false, type: LoadBalancer}]", open, "", ""},
+		{open + listener("type: LoadBalancer, authentication: [ScramSHA512]"), open, "listeners", open + scram},
+		{bare, open, "listeners", open + listener("type: Internal, authentication: [ScramSHA512]")},
+		{
+			open + "networkPolicy: {}, listeners: [{name: a, port: 9094, tls: false, " + peers + "}, {name: b, port: 9096, tls: true, authentication: [Plain]}]",
+			open + "networkPolicy: {}", "listeners", open + "networkPolicy: {}, listeners: [{name: internal, port: 9092, tls: false, type: Internal, " + peers + "}]",
+		},
+
+		{open, "", "", ""},
+		{open + "listeners: [{name: a, port: 9094, tls: false, type: LoadBalancer}]", "", "", ""},
+		{upgraded, "", "clientAccess", open},
+		{upgraded, closed, "", ""},
+		{upgraded + scram + "authorization: {}", scram + "authorization: {}", "", ""},
 		{open + scram + "authorization: {}", scram + "authorization: {}", "", ""},
 		{open + scram + "authorization: {}", "", "", ""},
-		{open, bare, "clientAccess listeners[a].authentication", open + scram},
+		{upgraded, bare, "clientAccess listeners[a].authentication", open + scram},
 
 		{"networkPolicy: {}, " + listener(peers), bare, "networkPolicy listeners[a].networkPolicyPeers", "networkPolicy: {}, " + listener(peers)},
-		{"networkPolicy: {}, " + listener(peers), "networkPolicy: {}", "listeners", "networkPolicy: {}, " + listener(peers)},
+		{"networkPolicy: {}, " + listener(peers), "networkPolicy: {}", "listeners",
+			"networkPolicy: {}, listeners: [{name: tls, port: 9096, tls: true, type: Internal, authentication: [ScramSHA512], " + peers + "}]"},
 		{"networkPolicy: {}, " + listener(peers), bare + "networkPolicy: {enabled: false}", "", bare},
 		{"networkPolicy: {enabled: false}", "", "", ""},
 		{"networkPolicy: {}, " + listener("networkPolicyPeers: [{namespaceSelector: {}}, {ipBlock: {cidr: 0.0.0.0/0}}]"), bare + "networkPolicy: {}", "", ""},
@@ -102,7 +127,7 @@ func TestAReplicaSetKeepsOnlyTheOmittedFieldsWhoseRemovalWouldHarmIt(t *testing.
 		{bucket("backup: {keep: 30d}"), bucket(""), "tieredStorage.backup", bucket("backup: {keep: 30d}")},
 		{bucket("backup: {keep: 30d}"), bucket("backup: {enabled: false}"), "", bucket("")},
 		{bucket("backup: {keep: 30d, interval: 1h}"), bucket("backup: {}"), "tieredStorage.backup.keep", bucket("backup: {keep: 30d}")},
-		{bucket("deletionDelay: 1d, backup: {interval: 1m}"), bucket("backup: {}"), "tieredStorage.deletionDelay tieredStorage.backup.interval", bucket("deletionDelay: 1d, backup: {interval: 1m}")},
+		{bucket("deletionDelay: 1d, backup: {interval: 1m}"), bucket("backup: {}"), "tieredStorage.backup.interval tieredStorage.deletionDelay", bucket("deletionDelay: 1d, backup: {interval: 1m}")},
 
 		{"config: {min.insync.replicas: 3}", "", "defaults.minInSyncReplicas", "defaults: {minInSyncReplicas: 3}"},
 		{"config: {min.insync.replicas: 3}", "defaults: {minInSyncReplicas: 1}", "", ""},
@@ -115,7 +140,9 @@ func TestAReplicaSetKeepsOnlyTheOmittedFieldsWhoseRemovalWouldHarmIt(t *testing.
 		{"config: {log.retention.hours: 720, message.max.bytes: 5}", "", "config[log.retention.ms]", "config: {log.retention.ms: 2592000000}"},
 		{"config: {log.retention.hours: 720}", "config: {log.retention.minutes: 1}", "", ""},
 		{"config: {log.retention.ms: -1, log.cleanup.policy: compact}", "config: {log.cleanup.policy: compact}", "config[log.retention.ms]", "config: {log.retention.ms: -1, log.cleanup.policy: compact}"},
-		{"config: {log.retention.ms: -1, log.cleanup.policy: compact}", "config: {log.retention.ms: -1}", "config[log.cleanup.policy]", "config: {log.retention.ms: -1, log.cleanup.policy: compact}"},
+		{"config: {log.retention.ms: -1, log.cleanup.policy: compact}", "config: {log.retention.ms: -1}", "config[log.cleanup.policy]",
+			"config: {log.retention.ms: -1, log.cleanup.policy: compact, log.cleaner.min.compaction.lag.ms: " + suspended + ", log.cleaner.max.compaction.lag.ms: " + suspended + "}"},
+		{"config: {log.cleanup.policy: 'compact,delete', log.retention.ms: 5000}", "", "", ""},
 		{"config: {highwater.topic.deletion.grace.ms: 259200000}", "", "config[highwater.topic.deletion.grace.ms]", "config: {highwater.topic.deletion.grace.ms: 259200000}"},
 		{"config: {highwater.topic.deletion.grace.ms: 0}", "", "", ""},
 		{"config: {offsets.retention.minutes: 43200}", "", "config[offsets.retention.minutes]", "config: {offsets.retention.minutes: 43200}"},
@@ -132,7 +159,7 @@ func TestAReplicaSetKeepsOnlyTheOmittedFieldsWhoseRemovalWouldHarmIt(t *testing.
 			for _, rs := range []*hwv1alpha1.ReplicaSet{applied(t, c.before, c.after), applied(t, c.before, c.after, c.after)} {
 				original := rs.DeepCopy()
 				got := InForce(rs)
-				if held := strings.ReplaceAll(strings.Join(Hold(rs, rs.Status.Guarded.Settings, nil).Status.Held, " "), "spec.", ""); held != c.held {
+				if held := strings.ReplaceAll(strings.Join(Resolve(rs, rs.Status.Guarded.Settings, nil).Status.Held, " "), "spec.", ""); held != c.held {
 					t.Errorf("holds %q, want %q", held, c.held)
 				}
 				if diff := cmp.Diff(want, &got.Spec) + cmp.Diff(original, rs); diff != "" {
@@ -153,30 +180,30 @@ func TestAnInvalidConfigDoesNotEraseTheRecord(t *testing.T) {
 func TestAnEarlierReleasesClusterStaysOpenWithoutARecord(t *testing.T) {
 	rs := &hwv1alpha1.ReplicaSet{Spec: *specOf(t, "listeners: [{name: a, port: 9097, tls: false}]")}
 	rs.Status.ClusterID = "q1Sh-9_ISia_zwGINzRvyQ"
-	rs.Spec = Hold(rs, "", nil).Spec
-	if l := InForce(rs).EffectiveListeners()[0]; l.TLS || len(l.Authentication) > 0 || InForce(rs).EnforcesACLs() {
-		t.Errorf("got %+v", rs.Spec)
+	got := Resolve(rs, "", nil).ReplicaSet
+	if l := got.EffectiveListeners()[0]; l.TLS || len(l.Authentication) > 0 || got.EnforcesACLs() {
+		t.Errorf("got %+v", got.Spec)
 	}
 }
 
 func TestAHigherCommittedMinISRIsHeldUnlessTheSpecHasAValue(t *testing.T) {
 	for fields, want := range map[string]bool{"": true, "defaults: {minInSyncReplicas: 2}": false, "config: {min.insync.replicas: 1}": false} {
 		rs := &hwv1alpha1.ReplicaSet{Spec: *specOf(t, fields)}
-		_, lower := DefaultMinISR(InForce(rs), 1)
-		if _, higher := DefaultMinISR(InForce(rs), 3); higher != want || lower {
+		lower := len(DefaultMinISR(InForce(rs), 1)) > 0
+		if higher := len(DefaultMinISR(InForce(rs), 3)) > 0; higher != want || lower {
 			t.Errorf("%q: holds 3: %t, holds 1: %t", fields, higher, lower)
 		}
 	}
 }
 
 func TestTheRecordOfManyBrokersFitsAnAnnotation(t *testing.T) {
-	rs := applied(t, "listeners: [{name: a, port: 9096, tls: true, authentication: [Certificate]}]")
+	rs := applied(t, "listeners: [{name: a, port: 9096, tls: true, authentication: [Certificate]}], clientAccess: Open")
 	for id := range int32(256) {
 		override := hwv1alpha1.ServiceOverride{Host: hwv1alpha1.HostText(strings.Repeat("h", 200))}
 		rs.Spec.DeclaredListeners()[0].Brokers = append(rs.Spec.DeclaredListeners()[0].Brokers, hwv1alpha1.ListenerBroker{ID: id, ServiceOverride: override})
 	}
-	annotation := ForAnnotation(Hold(rs, "", nil).Status.Settings)
-	if held := Hold(applied(t, ""), annotation, nil).Status.Held; len(annotation) > maxAnnotationBytes || len(held) != 1 {
+	annotation := ForAnnotation(Resolve(rs, "", nil).Status.Settings)
+	if held := Resolve(applied(t, "clientAccess: Open"), annotation, nil).Status.Held; len(annotation) > maxAnnotationBytes || len(held) != 1 {
 		t.Errorf("%d bytes hold %v", len(annotation), held)
 	}
 }
@@ -184,8 +211,8 @@ func TestTheRecordOfManyBrokersFitsAnAnnotation(t *testing.T) {
 func TestALargeRecordKeepsTheBrokersLoadBalancersInternal(t *testing.T) {
 	const key, balanced = "networking.gke.io/load-balancer-type", "listeners: [{name: a, port: 9096, tls: true, type: LoadBalancer"
 	rs := applied(t, balanced+", brokers: [{id: 2, annotations: {"+key+": Internal, note: "+strings.Repeat("n", maxAnnotationBytes)+"}}]}]")
-	annotation := ForAnnotation(Hold(rs, "", nil).Status.Settings)
-	adopted := (*Hold(applied(t, balanced+"}]"), annotation, nil).Spec.Listeners)[0]
+	annotation := ForAnnotation(Resolve(rs, "", nil).Status.Settings)
+	adopted := (*Resolve(applied(t, balanced+"}]"), annotation, nil).ReplicaSet.Spec.Listeners)[0]
 	if len(annotation) > maxAnnotationBytes || len(adopted.Brokers) != 1 || adopted.Brokers[0].Annotations[key] != "Internal" {
 		t.Errorf("%d bytes restore %+v", len(annotation), adopted.Brokers)
 	}
@@ -197,10 +224,80 @@ func TestFieldsRemovedDuringTheOperatorsUpgradeAreHeld(t *testing.T) {
 		Config:    &hwv1alpha1.ConfigStatus{ManagedKeys: []string{"log.retention.ms", "message.max.bytes"}},
 		Listeners: []hwv1alpha1.ListenerStatus{{Applied: `{"name":"a","port":9096,"tls":true,"authentication":["ScramSHA512"]}`}},
 	}}
-	committed := topicconfig.From(configsOf("log.retention.ms=-1 message.max.bytes=5000000"))
-	first := Hold(rs, "", nil) // The operator reads the metadata only later.
-	got := Hold(rs, first.Status.Settings, committed).Status.Held
-	if want := []string{"spec.listeners", "spec.config[log.retention.ms]"}; !slices.Equal(got, want) {
+	committed := imageWith("log.retention.ms=-1 message.max.bytes=5000000")
+	first := Resolve(rs, "", nil) // The operator reads the metadata only later.
+	got := Resolve(rs, first.Status.Settings, committed).Status.Held
+	if want := []string{"spec.config[log.retention.ms]", "spec.listeners"}; !slices.Equal(got, want) {
 		t.Errorf("held %q, want %q", got, want)
 	}
+}
+
+// imageWith returns metadata with cluster-wide configs.
+func imageWith(configs string) *metadata.Image {
+	delta := metadata.NewDelta(metadata.Empty())
+	for name, value := range configsOf(configs) {
+		if err := delta.Replay(&metadata.ConfigRecord{ResourceType: metadata.ResourceBroker, ResourceName: metadata.ClusterDefault, Name: name, Value: &value}); err != nil {
+			panic(err)
+		}
+	}
+	return delta.Image(1, 1)
+}
+
+func TestTheEndOfAHeldCleanupPolicyResumesCompaction(t *testing.T) {
+	const compact, lag = "config: {log.cleanup.policy: compact}", "log.cleaner.min.compaction.lag.ms"
+	rs := applied(t, compact, "", compact)
+	rs.Status.Config = &hwv1alpha1.ConfigStatus{ManagedKeys: []string{lag}}
+	got := Resolve(rs, rs.Status.Guarded.Settings, imageWith(lag+"="+suspended))
+	if configs := got.ReplicaSet.Spec.DeclaredConfig(); len(got.Held) > 0 || len(configs) != 1 {
+		t.Errorf("holds %v with the configs %v", got.Held, configs)
+	}
+}
+
+func TestAnAdoptionAndARestoreResolveConfigsLikeAnUpdate(t *testing.T) {
+	const restore = "tieredStorage: {provider: S3, bucket: b, prefix: p, restore: {from: {prefix: old}}}"
+	predecessor := applied(t, "config: {log.retention.ms: 5000, offsets.retention.minutes: 43200}", "")
+	committed := imageWith("log.retention.ms=5000 offsets.retention.minutes=43200 message.max.bytes=5000000")
+	for route, got := range map[string]Result{
+		"update":   Resolve(predecessor, predecessor.Status.Guarded.Settings, committed),
+		"adoption": Resolve(applied(t, ""), ForAnnotation(predecessor.Status.Guarded.Settings), committed),
+		"restore":  Resolve(applied(t, restore), "", committed),
+	} {
+		if !slices.Equal(got.Released, []string{"log.retention.ms"}) || !slices.Equal(got.Status.Held, []string{"spec.config[offsets.retention.minutes]"}) {
+			t.Errorf("%s: releases %q and holds %q", route, got.Released, got.Status.Held)
+		}
+	}
+}
+
+// Release 0.5.0 must also read the record after a rollback, so it is written with the same keys.
+func TestTheRecordOfAnEarlierReleaseKeepsItsKeysAndItsOpen(t *testing.T) {
+	const stored = `{"clientAccess":"Open","authorization":{"mode":"Enforce"},"networkPolicy":{},"rack":{"topologyKey":"zone"},"backup":{"keep":"30d"},` +
+		`"deletionDelay":"1d","brokers":[0,2,3],"minInSyncReplicas":3,"flush":"Always","idExpiration":"30d","config":{"log.retention.ms":"-1"}}`
+	got := Resolve(applied(t, "tieredStorage: {provider: S3, bucket: b, prefix: p}"), stored, nil)
+	if diff := cmp.Diff(parseTree(stored), parseTree(got.Status.Settings)); diff != "" || len(got.Held) != 11 {
+		t.Errorf("holds %q (-want +got):\n%s", got.Status.Held, diff)
+	}
+}
+
+func TestTheManualListsEveryFieldThatCanBeHeld(t *testing.T) {
+	page, err := os.ReadFile("../../docs/held-fields.md")
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, path := range slices.Concat(holdable(replicaSetFields), holdable(mirrorFields)) {
+		if _, annotation, found := strings.Cut(path, "annotations["); found {
+			path = strings.TrimSuffix(annotation, "]")
+		}
+		if !strings.Contains(string(page), "`"+strings.TrimSuffix(path, "[]")+"`") {
+			t.Errorf("add %s to docs/held-fields.md", path)
+		}
+	}
+}
+
+func holdable[S any](fields table[S]) (paths []string) {
+	for _, f := range fields {
+		if f.confirm != "" || f.byDefault != nil {
+			paths = append(paths, f.path())
+		}
+	}
+	return paths
 }

@@ -25,7 +25,7 @@ import (
 // observe reads the ReplicaSet's pods, PVCs, cluster and Partitions. Its only writes are those that adopt PVCs. It reads
 // the metadata after the pods, so the metadata includes the registration of every pod that it finds ready.
 //
-// Once the cluster is identified, snap.RS has the spec in force, and guarded is the next status.guarded.
+// Once the cluster is identified, guarded is the next status.guarded.
 func (r *Reconciler) observe(ctx context.Context, api *kube.API, stored *hwv1alpha1.ReplicaSet) (snap observed.Snapshot, guarded *hwv1alpha1.GuardedStatus, err error) {
 	rs, key := api.Owner, api.Owner.Key()
 	snap = observed.Snapshot{RS: rs, Now: api.Now, MinReady: r.minReady(rs)}
@@ -51,7 +51,7 @@ func (r *Reconciler) observe(ctx context.Context, api *kube.API, stored *hwv1alp
 		r.Clusters.Close(key) // Any connection under this name is left over from another ReplicaSet or cluster.
 	}
 	if !snap.ClusterID.IsZero() {
-		guarded = holdOmissions(api.Notes, stored, snap)
+		guarded = resolve(api.Notes, stored, &snap)
 	}
 	snap.Nodes, snap.Surplus = snap.Members()
 	snap.Cluster = snap.WithNodeEvents(snap.Nodes)

@@ -8,19 +8,13 @@ import (
 	"github.com/highwater-io/highwater/controllers/omission"
 	"github.com/highwater-io/highwater/controllers/replicaset/internal/findings"
 	"github.com/highwater-io/highwater/controllers/replicaset/internal/observed"
-	"github.com/highwater-io/highwater/pkg/metadata"
-	"github.com/highwater-io/highwater/pkg/topicconfig"
 )
 
-// holdOmissions replaces the spec of snap.RS, in memory, with the one in force, and returns the next status.guarded. It must precede
-// every step that reads a guarded field, and follow every write of the ReplicaSet.
-func holdOmissions(notes *findings.Log, stored *hwv1alpha1.ReplicaSet, snap observed.Snapshot) *hwv1alpha1.GuardedStatus {
-	var committed topicconfig.Get
-	if image := snap.State.Image; image != nil {
-		committed = image.Config(metadata.ResourceBroker, metadata.ClusterDefault).Get
-	}
-	result := omission.Hold(stored, recorded(snap), committed)
-	snap.RS.Spec = result.Spec
+// resolve replaces the spec of snap.RS with the one that also follows from the PVCs and the metadata, and returns the next
+// status.guarded.
+func resolve(notes *findings.Log, stored *hwv1alpha1.ReplicaSet, snap *observed.Snapshot) *hwv1alpha1.GuardedStatus {
+	result := omission.Resolve(stored, recorded(*snap), snap.State.Image)
+	snap.RS.Spec, snap.ReleasedConfigs = result.ReplicaSet.Spec, result.Released
 	for _, held := range result.Held {
 		notes.Report(hwv1alpha1.ReasonOmissionHeld, "", "%s", held)
 	}

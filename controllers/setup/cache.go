@@ -57,7 +57,7 @@ func (m completingManager) GetAPIReader() client.Reader {
 func CacheOptions(namespaces []string) cache.Options {
 	ours := cache.ByObject{Label: labels.SelectorFromSet(managedLabels())}
 	options := cache.Options{
-		DefaultTransform: cache.TransformStripManagedFields(),
+		DefaultTransform: stripManagedFields,
 		ByObject: map[client.Object]cache.ByObject{
 			&corev1.Pod{}:                   ours,
 			&corev1.PersistentVolumeClaim{}: ours,
@@ -76,4 +76,12 @@ func CacheOptions(namespaces []string) cache.Options {
 		}
 	}
 	return options
+}
+
+// stripManagedFields keeps those of a ReplicaSet, which show the values that an upgrade has written.
+func stripManagedFields(object any) (any, error) {
+	if _, isReplicaSet := object.(*hwv1alpha1.ReplicaSet); isReplicaSet {
+		return object, nil
+	}
+	return cache.TransformStripManagedFields()(object)
 }

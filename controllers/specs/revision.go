@@ -32,10 +32,12 @@ func UpToDate(rs *resolved.ReplicaSet, node Node, pod *corev1.Pod) bool {
 	return err == nil && pod.Annotations[AnnotationRevision] == wanted
 }
 
-// RestartRequested reports whether the pod has yet to be restarted for spec.restartedAt.
+// RestartRequested reports whether the pod has yet to be restarted for spec.restartedAt. A revert to an earlier
+// request restarts nothing, unless the later one was in the future.
 func RestartRequested(rs *resolved.ReplicaSet, pod *corev1.Pod) bool {
-	at := restartedAt(rs)
-	return at != "" && at != pod.Annotations[AnnotationRestartedAt]
+	at, last := restartedAt(rs), pod.Annotations[AnnotationRestartedAt]
+	superseded := at < last && last <= pod.CreationTimestamp.UTC().Format(time.RFC3339) // This format sorts by time.
+	return at != "" && at != last && !superseded
 }
 
 // Repair restores the operator's labels on a pod of rs. It keeps the role label, which describes the running process.

@@ -4,11 +4,14 @@ import (
 	"maps"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/google/go-cmp/cmp"
 	corev1 "k8s.io/api/core/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"sigs.k8s.io/yaml"
 
+	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
 	"github.com/highwater-io/highwater/controllers/resolved"
 	"github.com/highwater-io/highwater/controllers/specs"
 )
@@ -160,5 +163,20 @@ func TestRepairRestoresLabelsButKeepsTheRunningRole(t *testing.T) {
 	}
 	if diff := cmp.Diff(want, p.Labels); diff != "" {
 		t.Error(diff)
+	}
+}
+
+func TestARevertToAnEarlierRestartRequestRestartsNothing(t *testing.T) {
+	at := func(hour int) metav1.Time { return metav1.Date(2026, 1, 31, hour, 0, 0, 0, time.UTC) }
+	pod := &corev1.Pod{ObjectMeta: metav1.ObjectMeta{CreationTimestamp: at(12)}}
+	for _, c := range []struct {
+		last, requested int
+		want            bool
+	}{{11, 10, false}, {11, 11, false}, {10, 11, true}, {20, 13, true}} {
+		pod.Annotations = map[string]string{specs.AnnotationRestartedAt: at(c.last).Format(time.RFC3339)}
+		rs := &resolved.ReplicaSet{Spec: hwv1alpha1.ReplicaSetSpec{RestartedAt: new(at(c.requested))}}
+		if got := specs.RestartRequested(rs, pod); got != c.want {
+			t.Errorf("%+v: got %t", c, got)
+		}
 	}
 }

@@ -9,6 +9,7 @@ import (
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
 	"github.com/highwater-io/highwater/controllers/loss"
+	"github.com/highwater-io/highwater/controllers/omission"
 	"github.com/highwater-io/highwater/controllers/tenancy"
 	"github.com/highwater-io/highwater/controllers/user"
 	"github.com/highwater-io/highwater/pkg/metadata"
@@ -134,7 +135,7 @@ func deletesRecords(object client.Object) bool {
 func (s *simulation) losses(in Input) []Notice {
 	rs := s.inForce()
 	l := losses{object: idOf(rs.Object(), rs.Name)}
-	l.addAll(loss.ReplicaSet(s.current, rs))
+	l.addAll(omission.Losses(s.current, rs))
 	l.compareErasures(s.current, rs)
 	l.compareTenants(s.current, rs, in.Observed.Image)
 	l.compareBrokerConfigs(s, in.Observed.Image)

@@ -7,7 +7,6 @@ import (
 	"sigs.k8s.io/yaml"
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
-	"github.com/highwater-io/highwater/controllers/loss"
 	"github.com/highwater-io/highwater/controllers/omission"
 )
 
@@ -150,7 +149,7 @@ func TestLossesOfAReplicaSet(t *testing.T) {
 		withFields(f, &before.Spec, c.before)
 		withFields(f, &after.Spec, c.after)
 		var l losses
-		l.addAll(loss.ReplicaSet(omission.InForce(&before), omission.InForce(&after)))
+		l.addAll(omission.Losses(omission.InForce(&before), omission.InForce(&after)))
 		f.equal(c.want, lossTexts(l.all))
 	}
 }

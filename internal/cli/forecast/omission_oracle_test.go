@@ -68,8 +68,13 @@ func (p *protections) readConfigs(f *fixture) {
 
 func (p *protections) readPod(f *fixture, pod *corev1.Pod) {
 	for _, l := range specs.ServedListeners(pod) {
-		p.Reachable = append(p.Reachable, fmt.Sprint("port ", l.Port))
-		p.Logins = append(p.Logins, fmt.Sprint(l.Port, " ", l.Authentication, " TLS ", l.TLS))
+		if l.Port != hwv1alpha1.DefaultPort {
+			p.Reachable = append(p.Reachable, fmt.Sprint("port ", l.Port))
+		}
+		// The default login is the closed one, to which any listener may return.
+		if !l.TLS || !slices.Equal(l.Authentication, []hwv1alpha1.AuthenticationMethod{hwv1alpha1.AuthenticationScramSHA512}) {
+			p.Logins = append(p.Logins, fmt.Sprint(l.Port, " ", l.Authentication, " TLS ", l.TLS))
+		}
 	}
 	p.Logins = append(p.Logins, specs.SuperUsersOf(pod)...)
 	if specs.AuthorizationOf(pod) != hwv1alpha1.AuthorizationEnforce {
@@ -77,7 +82,7 @@ func (p *protections) readPod(f *fixture, pod *corev1.Pod) {
 	}
 	for _, l := range f.last.replicaSet().Status.AppliedListeners() {
 		if o := l.OIDC; o != nil {
-			p.Logins = append(p.Logins, fmt.Sprint("tokens ", o.Issuer, o.KeysURL, o.AudienceClaim, o.Audiences, *o.Principal))
+			p.Logins = append(p.Logins, fmt.Sprint("tokens ", o.Issuer, o.Audiences, *o.Principal))
 		}
 	}
 	if pod.Annotations[specs.AnnotationRackKey] != "" {

@@ -125,3 +125,38 @@ var _ = Describe("Manifests that lose fields", Ordered, label, Label("omissions"
 		expectProtected(ctx)
 	})
 })
+
+var _ = Describe("A revert of clientAccess: Open", Ordered, label, Label("omissions"), fw.NeedsLocal, func() {
+	const records, topic = 100, "orders"
+	c := fw.NewCluster(fw.Setup{})
+	awaitAccess := func(ctx context.Context, access hwv1alpha1.ClientAccess) {
+		GinkgoHelper()
+		Eventually(ctx, c.ReplicaSet).Within(fw.Seconds(180)).Should(And(
+			HaveField("Status.ClientAccess", access), fw.HaveTrue(hwv1alpha1.ReplicaSetReady), fw.HaveFalse(hwv1alpha1.ReplicaSetProgressing)))
+	}
+
+	It("closes the cluster to anonymous clients", func(ctx SpecContext) {
+		rs := highwatertest.NewReplicaSet(c.Namespace, fw.ReplicaSetName, 1)
+		rs.Spec.ClientAccess, rs.Spec.Quorum = "", hwv1alpha1.QuorumSpec{Voters: 1, Mode: hwv1alpha1.QuorumCombined}
+		Expect(c.Client.Create(ctx, rs)).To(Succeed())
+		Expect(c.Client.Create(ctx, highwatertest.NewTopic(rs, topic, 1, 1))).To(Succeed())
+		awaitAccess(ctx, hwv1alpha1.ClientAccessAuthenticated)
+
+		editReplicaSet(ctx, c, func(s *hwv1alpha1.ReplicaSetSpec) { s.ClientAccess = hwv1alpha1.ClientAccessOpen })
+		awaitAccess(ctx, hwv1alpha1.ClientAccessOpen)
+		seed := kgo.SeedBrokers(fw.Must(c.Local.Address(ctx, 0, "external")))
+		producer := fw.Must(kgo.NewClient(seed, kgo.DefaultProduceTopic(topic)))
+		defer producer.Close()
+		for range records {
+			Expect(producer.ProduceSync(ctx, kgo.StringRecord("record")).FirstErr()).To(Succeed())
+		}
+		Expect(workload.ReadPartition(ctx, topic, 0, seed)).To(HaveLen(records))
+
+		editReplicaSet(ctx, c, func(s *hwv1alpha1.ReplicaSetSpec) { s.ClientAccess = "" })
+		awaitAccess(ctx, hwv1alpha1.ClientAccessAuthenticated)
+		Expect(c.ReplicaSet(ctx)).To(fw.HaveTrue(hwv1alpha1.ReplicaSetSecured))
+		anonymous := fw.Must(kgo.NewClient(seed, kgo.RequestRetries(0)))
+		defer anonymous.Close()
+		Expect(anonymous.SeedBrokers()[0].Request(ctx, kmsg.NewPtrMetadataRequest())).Error().To(HaveOccurred())
+	})
+})

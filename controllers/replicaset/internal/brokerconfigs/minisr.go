@@ -44,8 +44,8 @@ func SettleMinISR(ctx context.Context, notes *findings.Log, memory *MinISRMemory
 		return false
 	}
 	if n, err := strconv.ParseInt(committed, 10, 32); err == nil {
-		if held, holds := omission.DefaultMinISR(snap.RS, int32(n)); holds {
-			notes.Report(hwv1alpha1.ReasonOmissionHeld, "", "%s", held)
+		if held := omission.DefaultMinISR(snap.RS, int32(n)); len(held) > 0 {
+			notes.Report(hwv1alpha1.ReasonOmissionHeld, "", "%s", omission.Message(held))
 			return false
 		}
 	}

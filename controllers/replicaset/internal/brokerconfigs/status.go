@@ -25,9 +25,9 @@ func Status(snap observed.Snapshot) *hwv1alpha1.ConfigStatus {
 	}
 	stored, managed := storedStatus(snap), maps.Clone(resolved.Cluster)
 	next := hwv1alpha1.ConfigStatus{AppliedGeneration: stored.AppliedGeneration, WithoutEffect: slices.Sorted(maps.Keys(withoutEffect(snap, resolved)))}
-	resetting := stored.ManagedKeys // Only current metadata shows that a removed key has been reset.
+	resetting := slices.Concat(stored.ManagedKeys, snap.ReleasedConfigs) // Only current metadata shows that a removed key has been reset.
 	if snap.Confirmed() {
-		pending := changeOf(resolved.Cluster, stored.ManagedKeys, clusterDefault(snap.State.Image))
+		pending := changeOf(resolved.Cluster, resetting, clusterDefault(snap.State.Image))
 		if resetting = pending.remove; len(pending.names()) == 0 {
 			next.AppliedGeneration = snap.RS.Generation
 		}

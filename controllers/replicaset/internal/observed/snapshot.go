@@ -23,6 +23,9 @@ import (
 type Snapshot struct {
 	// RS is the cached ReplicaSet. Its status is the stored one, which is all that survives a restart of the operator.
 	RS *resolved.ReplicaSet
+	// ReleasedConfigs names the cluster-wide configs that an earlier spec had, possibly that of another ReplicaSet, and that
+	// return to their defaults.
+	ReleasedConfigs []string
 	// Now is when the reconciliation started. All steps use it, so that they agree on deadlines.
 	Now time.Time
 	// MinReady is how long a pod must have been ready to count as available.

@@ -86,7 +86,9 @@ func (o *operation) advance(ctx context.Context) {
 		return
 	}
 	status.Brokers = min(status.Brokers, snap.RS.Spec.Replicas) // Cancelling a scale-down counts as a scale-up.
-	requested := spec.RequestedAt != nil && !spec.RequestedAt.Equal(status.LastRequest)
+	// A revert to an earlier request starts nothing, unless the later one was in the future.
+	superseded := spec.RequestedAt.Before(status.LastRequest) && status.LastRequest.Time.Before(snap.Now)
+	requested := spec.RequestedAt != nil && !spec.RequestedAt.Equal(status.LastRequest) && !superseded
 	due := requested || spec.AfterScaleUp && status.Brokers != snap.RS.Spec.Replicas
 	if !due {
 		o.automatic = spec.Automatic

@@ -15,12 +15,11 @@ import (
 	"github.com/highwater-io/highwater/controllers/replicaset/internal/findings"
 	"github.com/highwater-io/highwater/controllers/replicaset/internal/kube"
 	"github.com/highwater-io/highwater/controllers/replicaset/internal/observed"
-	"github.com/highwater-io/highwater/controllers/report"
 	"github.com/highwater-io/highwater/controllers/specs"
 )
 
 // fieldOwner differs from that of the other writes, so that the values survive kubectl apply, also server-side.
-const fieldOwner = client.FieldOwner(report.FieldOwner + "-upgrade")
+const fieldOwner = client.FieldOwner(omission.UpgradeFieldOwner)
 
 // RecordDefaults spells out the earlier defaults whose replacements would lock clients out. It must precede the first
 // write of status.clientAccess, which marks the ReplicaSet as upgraded and survives kubectl replace. If the API server

@@ -13,7 +13,12 @@ import (
 
 // RecordGuarded copies the guarded settings to the PVCs, because the status is deleted with the ReplicaSet. It returns the
 // PVCs as they are afterwards.
+//
+// It waits for the first status.guarded, so that an interrupted adoption finds the predecessor's record again.
 func RecordGuarded(ctx context.Context, api *kube.API, snap observed.Snapshot, guarded *hwv1alpha1.GuardedStatus) (map[int32]observed.Claim, error) {
+	if snap.RS.Status.Guarded == nil {
+		return snap.Claims, nil
+	}
 	settings := omission.ForAnnotation(guarded.Settings)
 	snap.Claims = maps.Clone(snap.Claims)
 	for _, id := range slices.Sorted(maps.Keys(snap.Claims)) {
