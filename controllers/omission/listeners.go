@@ -62,8 +62,8 @@ func insteadOfDefault(was, is replicaSet) []listener {
 		for i, l := range earlier {
 			if l.Type != hwv1alpha1.ListenerInternal {
 				earlier[i] = listener{
-					Name: l.Name, Port: l.Port, TLS: l.TLS, Authentication: l.Authentication, OIDC: l.OIDC, ClientCA: l.ClientCA,
-					NetworkPolicyPeers: l.NetworkPolicyPeers,
+					Name: l.Name, Port: l.Port, Type: hwv1alpha1.ListenerInternal, TLS: l.TLS,
+					Authentication: l.Authentication, OIDC: l.OIDC, ClientCA: l.ClientCA, NetworkPolicyPeers: l.NetworkPolicyPeers,
 				}
 			}
 		}

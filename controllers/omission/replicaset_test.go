@@ -70,7 +70,7 @@ func TestAReplicaSetKeepsOnlyTheOmittedFieldsWhoseRemovalWouldHarmIt(t *testing.
 		// The default listener replaces an exposed one, and a held one is never exposed.
 		{listener("type: LoadBalancer, authentication: [Certificate]"), "", "", ""},
 		{open + "listeners: [{name: a, port: 9094, tls: false, type: LoadBalancer}]", open, "", ""},
-		{open + listener("type: LoadBalancer, authentication: [ScramSHA512]"), open, "listeners", open + scram},
+		{open + listener("type: LoadBalancer, authentication: [ScramSHA512]"), open, "listeners", open + listener("type: Internal, authentication: [ScramSHA512]")},
 		{bare, open, "listeners", open + listener("type: Internal, authentication: [ScramSHA512]")},
 		{
 			open + "networkPolicy: {}, listeners: [{name: a, port: 9094, tls: false, " + peers + "}, {name: b, port: 9096, tls: true, authentication: [Plain]}]",

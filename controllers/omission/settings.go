@@ -59,7 +59,7 @@ func affectsRecords(rs replicaSet, name, value string) bool {
 	return name != topicconfig.MinInsyncReplicas && len(configLosses(rs, set, unset))+len(configLosses(rs, unset, set)) > 0
 }
 
-// fitSettings modifies the recorded settings so that they cannot make the spec is invalid.
+// fitSettings modifies the recorded settings so that putting them back leaves is valid.
 func fitSettings(was, is *spec) {
 	// Either spelling of the flush policy confirms the removal of the other.
 	if is.Defaults != nil && is.Defaults.Flush != nil {
