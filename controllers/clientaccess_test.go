@@ -137,6 +137,11 @@ var _ = Describe("The client access of a ReplicaSet", func() {
 	It("stays open after an upgrade, and secures the nodes once they run this release", core, func(ctx SpecContext) {
 		rs := f.startEarlierRelease(ctx)
 		replaced := f.replacedSince(ctx)
+
+		By("removing the field and its status, as in an object of 0.4.0; a hold keeps the cluster open in between")
+		open := `{"apiVersion": "replication.highwater.dev/v1alpha1", "kind": "ReplicaSet", "metadata": {"name": "logs"}, "spec": {"clientAccess": "Open"}}`
+		Expect(api.Patch(ctx, rs, client.RawPatch(types.ApplyPatchType, []byte(open)), client.FieldOwner(omission.UpgradeFieldOwner))).To(Succeed())
+		Eventually(ctx, f.getSet).Should(HaveField("Status.Guarded.Settings", Not(ContainSubstring("openChosen"))))
 		f.edit(ctx, func(s *spec) { s.ClientAccess = "" })
 		Expect(api.Status().Patch(ctx, rs, client.RawPatch(types.MergePatchType, []byte(`{"status": {"clientAccess": null}}`)))).To(Succeed())
 		Eventually(ctx, f.getSet).Should(And(
