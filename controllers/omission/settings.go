@@ -87,6 +87,3 @@ func suspendHeldCompaction(s *spec, held []Held) {
 	setConfig(s, "log.cleaner.min.compaction.lag.ms", suspended)
 	setConfig(s, "log.cleaner.max.compaction.lag.ms", suspended)
 }
-
-// suspended is the value, 100 years in milliseconds, by which a hold suspends compaction. No manifest is expected to have it.
-const suspended = "3153600000000"

@@ -76,7 +76,7 @@ func TopicConfigs(rs *resolved.ReplicaSet, committed topicconfig.Set, specified 
 
 // harm describes how a change of a topic's configs would delete records or lower durability, or is empty.
 func harm(rs *resolved.ReplicaSet, from, to topicconfig.Set) string {
-	return firstOf(loss.Topic("the topic", loss.Effective(rs, from), loss.Effective(rs, to)), harms)
+	return firstHarm(loss.Topic("the topic", loss.Effective(rs, from), loss.Effective(rs, to)))
 }
 
 // suspendCleanup returns the configs under which a topic neither compacts nor expires. Unlike the other configs,
