@@ -2,7 +2,6 @@ package omission
 
 import (
 	"fmt"
-	"slices"
 	"strings"
 
 	"github.com/highwater-io/highwater/controllers/loss"
@@ -44,15 +43,10 @@ func pathsOf(all []Held) (paths []string) {
 	return paths
 }
 
-// harms are the reasons for which a setting is held. A removal may take access away.
-var harms = []string{loss.RecordsDeleted, loss.RecordsLeftBehind, loss.DurabilityLowered, loss.AccessOpened}
-
-func firstHarm(losses loss.List) string { return firstOf(losses, harms) }
-
-// firstOf returns the message of the first loss with one of the reasons, or "".
-func firstOf(losses loss.List, reasons []string) string {
+// firstHarm returns the message of the first loss that justifies a hold, or "". A removal may take access away.
+func firstHarm(losses loss.List) string {
 	for _, l := range losses {
-		if slices.Contains(reasons, l.Reason) {
+		if l.Reason != loss.AccessCut {
 			return l.Message
 		}
 	}
