@@ -1,10 +1,10 @@
 package omission
 
 import (
-	"bytes"
 	"cmp"
 	"maps"
 	"slices"
+	"strings"
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/utils/ptr"
@@ -74,7 +74,7 @@ func (r record) next(rs *hwv1alpha1.ReplicaSet, inForce spec) record {
 
 func openedByUpgrade(rs *hwv1alpha1.ReplicaSet) bool {
 	return slices.ContainsFunc(rs.ManagedFields, func(m metav1.ManagedFieldsEntry) bool {
-		return m.Manager == UpgradeFieldOwner && m.FieldsV1 != nil && bytes.Contains(m.FieldsV1.Raw, []byte(`"f:clientAccess"`))
+		return m.Manager == UpgradeFieldOwner && m.FieldsV1 != nil && strings.Contains(m.FieldsV1.GetRawString(), `"f:clientAccess"`)
 	})
 }
 

@@ -28,7 +28,7 @@ func applied(t *testing.T, manifests ...string) *hwv1alpha1.ReplicaSet {
 		rs.Spec, rs.Generation, rs.ManagedFields = *specOf(t, fields), rs.Generation+1, nil
 		if byUpgrade {
 			rs.Spec.ClientAccess = hwv1alpha1.ClientAccessOpen
-			rs.ManagedFields = []metav1.ManagedFieldsEntry{{Manager: UpgradeFieldOwner, FieldsV1: &metav1.FieldsV1{Raw: []byte(`{"f:spec":{"f:clientAccess":{}}}`)}}}
+			rs.ManagedFields = []metav1.ManagedFieldsEntry{{Manager: UpgradeFieldOwner, FieldsV1: metav1.NewFieldsV1(`{"f:spec":{"f:clientAccess":{}}}`)}}
 		}
 	}
 	return rs
