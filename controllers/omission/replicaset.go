@@ -65,6 +65,9 @@ func Resolve(rs *hwv1alpha1.ReplicaSet, recorded string, image *metadata.Image) 
 			result.Released = append(result.Released, name)
 		}
 	}
+	if image != nil {
+		result.Released = append(result.Released, suspendedDelays(image.Config(metadata.ResourceBroker, metadata.ClusterDefault))...)
+	}
 	suspendHeldCompaction(inForce, result.Held) // After the record, so that nothing remains when the hold ends.
 	return result
 }

@@ -84,6 +84,18 @@ func suspendHeldCompaction(s *spec, held []Held) {
 		return
 	}
 	held[i].Effect += "; compaction is suspended until then"
-	setConfig(s, "log.cleaner.min.compaction.lag.ms", suspended)
-	setConfig(s, "log.cleaner.max.compaction.lag.ms", suspended)
+	for _, name := range defaultCompactionDelays {
+		setConfig(s, name, suspended)
+	}
+}
+
+var defaultCompactionDelays = []string{"log.cleaner.max.compaction.lag.ms", "log.cleaner.min.compaction.lag.ms"}
+
+// suspendedDelays names the committed configs by which a hold has suspended compaction. The record lacks them, and the hold
+// may have been that of a deleted ReplicaSet.
+func suspendedDelays(committed metadata.Config) []string {
+	return slices.DeleteFunc(slices.Clone(defaultCompactionDelays), func(name string) bool {
+		value, _ := committed.Get(name)
+		return value != suspended
+	})
 }
