@@ -1,6 +1,7 @@
 package mirror
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -14,10 +15,13 @@ import (
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
 	"github.com/highwater-io/highwater/controllers/cluster"
+	"github.com/highwater-io/highwater/controllers/internal/topicadmin"
 	"github.com/highwater-io/highwater/controllers/mirrorplan"
 	"github.com/highwater-io/highwater/controllers/report"
 	"github.com/highwater-io/highwater/controllers/resolved"
+	"github.com/highwater-io/highwater/controllers/topicplan"
 	"github.com/highwater-io/highwater/pkg/kafka/mirrorlink"
+	"github.com/highwater-io/highwater/pkg/metadata"
 	"github.com/highwater-io/highwater/pkg/nodeapi"
 )
 
@@ -34,8 +38,8 @@ type refusal struct {
 	at         time.Time
 }
 
-// act sends the planned requests. A rejection becomes the topic's problem.
-func (r *Reconciler) act(ctx context.Context, admin cluster.Admin, set *resolved.ReplicaSet, s *subject) error {
+// act sends the planned requests. A rejection becomes the topic's problem. image must be the one of the Mirror's plan.
+func (r *Reconciler) act(ctx context.Context, admin cluster.Admin, set *resolved.ReplicaSet, image *metadata.Image, s *subject) error {
 	maps.DeleteFunc(s.refusals, func(_ string, r refusal) bool {
 		return r.generation != s.Generation || time.Since(r.at) > refusalInterval
 	})
@@ -50,7 +54,8 @@ func (r *Reconciler) act(ctx context.Context, admin cluster.Admin, set *resolved
 	}
 	var changed []mirrorplan.Topic
 	for _, t := range due {
-		err := send(ctx, admin, *t, ptr.Deref(s.Spec.ReplicationFactor, min(set.Spec.Replicas, 3)))
+		d := desired(*t, ptr.Deref(s.Spec.ReplicationFactor, min(set.Spec.Replicas, 3)))
+		err := topicadmin.Do(ctx, admin, t.Name, cmp.Or(topicplan.Plan(d, image, nil)...))
 		if refused, is := errors.AsType[*cluster.RefusedError](err); err == nil {
 			changed = append(changed, *t)
 		} else if !is {
@@ -81,18 +86,14 @@ func lostRace(refused *cluster.RefusedError) bool {
 	return refused.Code == kerr.TopicAlreadyExists || refused.Code == kerr.InvalidPartitions || mirrorlink.IsStale(refused.Message)
 }
 
-func send(ctx context.Context, admin cluster.Admin, t mirrorplan.Topic, replicationFactor int32) error {
+// desired returns the next state of a copy. Its link is one of its configs.
+func desired(t mirrorplan.Topic, replicationFactor int32) topicplan.Desired {
 	configs := map[string]string{}
-	if maps.Copy(configs, t.Configs); t.Next != nil {
+	maps.Copy(configs, t.Configs)
+	if t.Next != nil {
 		configs[mirrorlink.ConfigName] = t.Next.String()
 	}
-	switch {
-	case t.Create:
-		return admin.CreateTopic(ctx, cluster.NewTopic{Name: t.Name, Partitions: t.Partitions, ReplicationFactor: replicationFactor, Configs: configs})
-	case t.Partitions > 0:
-		return admin.GrowTopic(ctx, t.Name, t.Partitions, nil)
-	}
-	return admin.AlterTopicConfig(ctx, t.Name, configs, nil)
+	return topicplan.Desired{Name: t.Name, Partitions: t.Partitions, Factor: replicationFactor, Configs: configs, Copy: true}
 }
 
 // linkEvents returns one event for each kind of change.

@@ -13,9 +13,9 @@ import (
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
 	"github.com/highwater-io/highwater/controllers/caches"
-	"github.com/highwater-io/highwater/controllers/partition"
 	"github.com/highwater-io/highwater/controllers/resolved"
 	"github.com/highwater-io/highwater/controllers/tenancy"
+	"github.com/highwater-io/highwater/controllers/topicplan"
 	"github.com/highwater-io/highwater/pkg/ident"
 	"github.com/highwater-io/highwater/pkg/metadata"
 )
@@ -89,7 +89,7 @@ func (o objects) addPartition(p *hwv1alpha1.Partition) {
 }
 
 func (o objects) specified(topic ident.UUID) map[string]string {
-	return partition.SpecifiedConfigs(o.configuring[topic.String()])
+	return topicplan.Configs(new(o.configuring[topic.String()]))
 }
 
 // syncChildren keeps a Partition for each partition of the mirrored topics that have no other object. pending means that

@@ -21,9 +21,9 @@ import (
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
 	"github.com/highwater-io/highwater/controllers/cluster"
+	"github.com/highwater-io/highwater/controllers/internal/ownership"
 	"github.com/highwater-io/highwater/controllers/mirrorplan"
 	"github.com/highwater-io/highwater/controllers/omission"
-	"github.com/highwater-io/highwater/controllers/partition"
 	"github.com/highwater-io/highwater/controllers/report"
 	"github.com/highwater-io/highwater/controllers/resolved"
 	"github.com/highwater-io/highwater/pkg/kafka/mirrorlink"
@@ -181,7 +181,7 @@ func (r *Reconciler) subjects(ctx context.Context, set types.NamespacedName) (su
 		r.memories.Store(set, memories)
 	}
 	slices.SortFunc(subjects, func(a, b *subject) int {
-		if partition.Older(a, b) {
+		if ownership.Older(a, b) {
 			return -1
 		}
 		return 1
@@ -238,7 +238,7 @@ func (r *Reconciler) follow(ctx context.Context, set *resolved.ReplicaSet, subje
 				return 0, err
 			}
 		}
-		if err := r.act(ctx, connection.Admin(), set, s); err != nil {
+		if err := r.act(ctx, connection.Admin(), set, observed.Image, s); err != nil {
 			return 0, err
 		}
 		pending, err := r.syncChildren(ctx, s, &objects)

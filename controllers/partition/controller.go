@@ -3,7 +3,6 @@ package partition
 import (
 	"context"
 	"fmt"
-	"hash/fnv"
 	"slices"
 	"sync"
 	"sync/atomic"
@@ -19,17 +18,17 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/manager"
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
-	"github.com/highwater-io/highwater/controllers/apiview"
 	"github.com/highwater-io/highwater/controllers/caches"
 	"github.com/highwater-io/highwater/controllers/cluster"
 	"github.com/highwater-io/highwater/controllers/internal/fairqueue"
 	"github.com/highwater-io/highwater/controllers/internal/finalizers"
 	"github.com/highwater-io/highwater/controllers/internal/tenants"
+	"github.com/highwater-io/highwater/controllers/internal/topicadmin"
 	"github.com/highwater-io/highwater/controllers/report"
 	"github.com/highwater-io/highwater/controllers/resolved"
 	"github.com/highwater-io/highwater/controllers/specs"
 	"github.com/highwater-io/highwater/controllers/tenancy"
-	"github.com/highwater-io/highwater/pkg/ident"
+	"github.com/highwater-io/highwater/controllers/topicplan"
 )
 
 // Reconciler brings Partitions to their clusters and what is committed back.
@@ -161,12 +160,12 @@ func (r *Reconciler) keep(ctx context.Context, p *hwv1alpha1.Partition, set *res
 	if f.owner, err = r.claimingTopic(ctx, p); err != nil {
 		return ctrl.Result{}, err
 	}
-	var planned plan
-	var asked outcome
+	var planned topicplan.Request
+	var asked topicadmin.Outcome
 	connection, connected := cluster.Connection(nil), false
 	if set != nil {
 		f.defaultMinISR, f.defaultFlush = specs.MinInSyncReplicas(set), specs.Flush(set)
-		f.nodes, f.restarting, f.unavailable = set.Status.Nodes, r.restarting(ctx, set, p), apiview.Hibernated(set)
+		f.nodes, f.restarting = set.Status.Nodes, r.restarting(ctx, set, p)
 		f.clusterSettled, f.disruptions = report.Settled(set), set.Status.Disruptions
 		f.backedUp = set.Spec.TieredStorage.BackupInterval() > 0
 		connection, f.clusterID, connected = r.Clusters.Lookup(set.Key(), set.UID)
@@ -174,9 +173,11 @@ func (r *Reconciler) keep(ctx context.Context, p *hwv1alpha1.Partition, set *res
 	if connected {
 		f.state, f.told = connection.State().AfterImport(set), connection.Facts()
 	}
+	var recheck time.Duration
+	f.unavailable, recheck = topicplan.QuorumLost(set, f.state, p.UID, time.Now())
 	if f.owner != nil && f.replaced(f.owner.Status.ClusterID) {
 		// The Topic starts over first, and deletes its Partitions.
-		return ctrl.Result{RequeueAfter: afterRequest}, r.reportReplaced(ctx, f, siblings)
+		return ctrl.Result{RequeueAfter: topicadmin.AfterRequest}, r.reportReplaced(ctx, f, siblings)
 	}
 	if err := r.Events.Write(ctx, hwv1alpha1.KindPartition, p, f.forgetReplacedCluster(siblings)...); err != nil {
 		return ctrl.Result{}, err
@@ -192,22 +193,22 @@ func (r *Reconciler) keep(ctx context.Context, p *hwv1alpha1.Partition, set *res
 	if f.following() {
 		planned = f.planRetentionRepair()
 		if f.verdict.accepted() {
-			planned = f.family.planFor(p, f.state.Image, withVolume(ctx, r.Client, set, mayHold(set)))
+			planned = f.family.planFor(p, f.state.Image, topicadmin.MayHold(ctx, r.Client, set))
 		}
 		// The event comes first: once the drift is reverted, nothing shows that there was any.
 		if err := r.Events.Write(ctx, hwv1alpha1.KindPartition, p, f.driftEvents(planned)...); err != nil {
 			return ctrl.Result{}, err
 		}
-		asked = carryOut(ctx, connection.Admin(), f.family.topic, planned)
-		f.refused, f.asked, f.foreign, f.unasked = asked.refused, asked.made, asked.exists, asked.unanswered
-		if asked.made || asked.exists {
+		asked = topicadmin.Send(ctx, connection.Admin(), f.family.topic, planned)
+		f.refused, f.asked, f.foreign, f.unasked = asked.Refused, asked.Added, asked.Exists, asked.Unknown
+		if asked.Added || asked.Exists {
 			f.state = cluster.AwaitPartition(ctx, connection, f.family.topic, p.Spec.Index)
 			f.judge(siblings, true)
 		}
 	} else {
 		f.unasked = true
 	}
-	again := earliest(asked.again, f.checkAvailable(time.Now()))
+	again := earliest(asked.Again, recheck)
 	if f.state.AwaitsImport {
 		again = earliest(again, cluster.ImportRecheck)
 	}
@@ -233,15 +234,6 @@ func (f *facts) stale() bool {
 	return told != nil && !f.otherCluster() && f.state.Lags(told.Offset, f.now.Time)
 }
 
-// mayHold says which nodes new replicas may be given to: those that the set is to keep.
-func mayHold(set *resolved.ReplicaSet) func(ident.NodeID) bool {
-	kept := map[ident.NodeID]bool{}
-	for _, node := range specs.Nodes(set) {
-		kept[ident.NodeID(node.ID)] = node.Role.HoldsData()
-	}
-	return func(id ident.NodeID) bool { return kept[id] }
-}
-
 func (f *facts) judge(siblings []hwv1alpha1.Partition, hasSet bool) {
 	f.family = newFamily(f.p.EffectiveTopic(), siblings, f.state.Image).withOwner(f.owner)
 	f.family.set, f.family.now = f.set, f.now.Time
@@ -255,22 +247,6 @@ func (f *facts) judge(siblings []hwv1alpha1.Partition, hasSet bool) {
 	default:
 		f.verdict = f.family.judge(f.p, f.state.Image)
 	}
-}
-
-// checkAvailable says when the quorum will have been away for so long that the Partition says so, and notes when that
-// is now. Thousands of Partitions do so within two seconds, not at once.
-func (f *facts) checkAvailable(now time.Time) time.Duration {
-	if f.state.Reach == cluster.Following || f.state.Since.IsZero() {
-		return 0
-	}
-	hash := fnv.New32a()
-	_, _ = hash.Write([]byte(f.p.UID)) // never fails
-	due := f.state.Since.Add(unavailableAfter + time.Duration(hash.Sum32()%2000)*time.Millisecond)
-	f.unavailable = !now.Before(due)
-	if f.unavailable {
-		return 0
-	}
-	return due.Sub(now)
 }
 
 // tell writes events and then the status, when something changed. The status never waits; the event of a shrunk ISR

@@ -11,42 +11,23 @@ import (
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
 	"github.com/highwater-io/highwater/controllers/cluster"
+	"github.com/highwater-io/highwater/controllers/internal/ownership"
 	"github.com/highwater-io/highwater/controllers/tenancy"
+	"github.com/highwater-io/highwater/controllers/topicplan"
 )
 
-// intentAnnotation records, in the same write as the finalizer, that the partition did not exist and is to be created for
-// the Partition. Its value is the Partition's UID, so it has no effect on a copy or a restored object. The first status
-// supersedes it.
-const intentAnnotation = "replication.highwater.dev/create-for"
+// forSiblings is how long new Partitions wait for the next one of their topic.
+const forSiblings = 200 * time.Millisecond
 
 // firstStatusPatience bounds how long a new Partition stays without a status while it waits for its siblings.
 const firstStatusPatience = 2 * time.Minute
-
-// intends reports whether it is on record that the partition is to be created for p. Without that record, an operator
-// that crashed after the request would treat the partition as adopted.
-func intends(p *hwv1alpha1.Partition) bool {
-	if unreported(p) {
-		return hasIntentAnnotation(p)
-	}
-	return p.Status.Origin == hwv1alpha1.OriginCreated && p.Status.TopicID == ""
-}
-
-func hasIntentAnnotation(p *hwv1alpha1.Partition) bool {
-	uid, annotated := p.Annotations[intentAnnotation]
-	return annotated && uid == string(p.UID)
-}
-
-// unreported reports whether p has no status yet.
-func unreported(p *hwv1alpha1.Partition) bool {
-	return p.Status.ObservedGeneration == 0 && p.Status.Origin == "" && p.Status.TopicID == ""
-}
 
 // addFinalizer also records the intent to create a missing partition. The watch delivers the changed object.
 func (r *Reconciler) addFinalizer(ctx context.Context, f *facts) error {
 	changed := f.p.DeepCopy()
 	controllerutil.AddFinalizer(changed, finalizer)
-	if unreported(f.p) && f.following() && f.verdict.accepted() && f.committed() == nil {
-		metav1.SetMetaDataAnnotation(&changed.ObjectMeta, intentAnnotation, string(f.p.UID))
+	if ownership.Unreported(f.p) && f.following() && f.verdict.accepted() && f.committed() == nil {
+		metav1.SetMetaDataAnnotation(&changed.ObjectMeta, ownership.IntentAnnotation, string(f.p.UID))
 	}
 	return r.patch(ctx, f.p, changed)
 }
@@ -55,11 +36,11 @@ func (r *Reconciler) addFinalizer(ctx context.Context, f *facts) error {
 // Partition. Otherwise, clearing the status would make another client's topic count as created, and deletable.
 func (r *Reconciler) withdrawIntent(ctx context.Context, f *facts) error {
 	foreign := f.p.Status.Origin == hwv1alpha1.OriginAdopted || f.family.vanished(f.p, f.state.Image)
-	if !foreign || !hasIntentAnnotation(f.p) {
+	if !foreign || !ownership.HasIntentAnnotation(f.p) {
 		return nil
 	}
 	changed := f.p.DeepCopy()
-	delete(changed.Annotations, intentAnnotation)
+	delete(changed.Annotations, ownership.IntentAnnotation)
 	return r.patch(ctx, f.p, changed)
 }
 
@@ -67,8 +48,8 @@ func (f *facts) following() bool { return f.state.Image != nil && f.state.Reach 
 
 // deferFirstStatus returns how long the first status may wait because a creation in progress would replace it, or 0.
 // It waits until the Partition that sends the request has reported the result.
-func (f *facts) deferFirstStatus(planned plan) time.Duration {
-	if !unreported(f.p) || !intends(f.p) || !f.following() || !f.verdict.accepted() {
+func (f *facts) deferFirstStatus(planned topicplan.Request) time.Duration {
+	if !ownership.Unreported(f.p) || !ownership.Intends(f.p) || !f.following() || !f.verdict.accepted() {
 		return 0
 	}
 	requester, exists := f.family.claims[0], f.committed() != nil
@@ -76,9 +57,9 @@ func (f *facts) deferFirstStatus(planned plan) time.Duration {
 		requester = f.family.claims[f.family.count()]
 	}
 	switch {
-	case requester == nil || !unreported(requester):
+	case requester == nil || !ownership.Unreported(requester):
 		return 0
-	case requester.UID == f.p.UID && (exists || !planned.unready):
+	case requester.UID == f.p.UID && (exists || !planned.Wait):
 		return 0
 	}
 	return max(0, f.p.CreationTimestamp.Add(firstStatusPatience).Sub(f.now.Time))

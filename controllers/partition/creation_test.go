@@ -11,6 +11,7 @@ import (
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
 	"github.com/highwater-io/highwater/controllers/cluster"
+	"github.com/highwater-io/highwater/controllers/internal/ownership"
 )
 
 // addNew adds Partitions whose firstStatusPatience cannot expire during the test.
@@ -60,7 +61,7 @@ func TestIntentSurvivesACrashAfterTheRequest(t *testing.T) {
 	h.step("t-0", "t-1")
 	h.api.beforeRequest = func() error { return errCrash }
 	h.step("t-0")
-	if !h.topicExists() || !unreported(&h.api.latest()[0]) {
+	if !h.topicExists() || !ownership.Unreported(&h.api.latest()[0]) {
 		t.Fatal("want a topic that no status records")
 	}
 	h.api.beforeRequest = func() error { return nil }
@@ -73,7 +74,7 @@ func TestCopiedIntentAdopts(t *testing.T) {
 	h := newHarness(t)
 	h.cluster.MakeTopic(cluster.NewTopic{Name: "t", Partitions: 1, ReplicationFactor: 3})
 	h.api.add(member(0, func(p *hwv1alpha1.Partition) {
-		p.Annotations, p.Finalizers = map[string]string{intentAnnotation: "uid-of-the-original"}, []string{finalizer}
+		p.Annotations, p.Finalizers = map[string]string{ownership.IntentAnnotation: "uid-of-the-original"}, []string{finalizer}
 	}))
 	h.settle()
 	h.expectOrigin(hwv1alpha1.OriginAdopted)
@@ -115,7 +116,7 @@ func TestFailedCreationIsReportedOnEveryPartition(t *testing.T) {
 		h.cluster.Refuse(err)
 		h.addNew(1, 0)
 		h.settle()
-		if slices.ContainsFunc(h.api.latest(), func(p hwv1alpha1.Partition) bool { return unreported(&p) }) {
+		if slices.ContainsFunc(h.api.latest(), func(p hwv1alpha1.Partition) bool { return ownership.Unreported(&p) }) {
 			t.Errorf("%v: a Partition has no status", err)
 		}
 	}
@@ -125,11 +126,11 @@ func TestFirstStatusWaitsOnlyForALimitedTime(t *testing.T) {
 	h := newHarness(t)
 	h.addNew(0, 1)
 	h.step("t-0", "t-0") // t-1 never records its intent.
-	if !unreported(&h.api.latest()[0]) {
+	if !ownership.Unreported(&h.api.latest()[0]) {
 		t.Fatal("the status did not wait")
 	}
 	h.api.edit("t-0", func(p *hwv1alpha1.Partition) { p.CreationTimestamp.Time = time.Now().Add(-2 * firstStatusPatience) })
-	if h.step("t-0"); unreported(&h.api.latest()[0]) {
+	if h.step("t-0"); ownership.Unreported(&h.api.latest()[0]) {
 		t.Error("the status still waits")
 	}
 }

@@ -2,7 +2,6 @@ package partition
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"slices"
 	"time"
@@ -10,23 +9,20 @@ import (
 	ctrl "sigs.k8s.io/controller-runtime"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 	"sigs.k8s.io/controller-runtime/pkg/controller/controllerutil"
-	"sigs.k8s.io/controller-runtime/pkg/log"
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
 	"github.com/highwater-io/highwater/controllers/caches"
 	"github.com/highwater-io/highwater/controllers/cluster"
 	"github.com/highwater-io/highwater/controllers/internal/finalizers"
 	"github.com/highwater-io/highwater/controllers/internal/tenants"
+	"github.com/highwater-io/highwater/controllers/internal/topicadmin"
 	"github.com/highwater-io/highwater/controllers/resolved"
 	"github.com/highwater-io/highwater/controllers/tenancy"
+	"github.com/highwater-io/highwater/controllers/topicplan"
 )
 
 // finalizer lets the operator delete the topic with its last Partition. A Topic adds it to its witness.
 const finalizer = "replication.highwater.dev/topic"
-
-// deletePatience bounds how long an unreachable cluster delays the removal of the finalizer. It counts from this
-// process's first attempt, so that operator downtime does not use it up.
-const deletePatience = time.Minute
 
 // finish finalizes a deleted Partition, and deletes the topic if it is the last Partition and the policies allow it.
 func (r *Reconciler) finish(ctx context.Context, cached *hwv1alpha1.Partition, set *resolved.ReplicaSet, siblings []hwv1alpha1.Partition) (ctrl.Result, error) {
@@ -52,10 +48,10 @@ func (r *Reconciler) finish(ctx context.Context, cached *hwv1alpha1.Partition, s
 		return ctrl.Result{}, err
 	}
 	result, err := r.deleteTopic(ctx, p, set, members)
-	if err != nil || result.retryAfter > 0 {
-		return ctrl.Result{RequeueAfter: result.retryAfter}, err
+	if err != nil || result.RetryAfter > 0 {
+		return ctrl.Result{RequeueAfter: result.RetryAfter}, err
 	}
-	if err := r.Events.Write(ctx, hwv1alpha1.KindPartition, p, result.events...); err != nil {
+	if err := r.Events.Write(ctx, hwv1alpha1.KindPartition, p, result.Events...); err != nil {
 		return ctrl.Result{}, err
 	}
 	// The optimistic lock repeats the handover if the policy was edited meanwhile.
@@ -90,11 +86,10 @@ func (r *Reconciler) handOverPolicy(ctx context.Context, p *hwv1alpha1.Partition
 	return nil
 }
 
-// deleteTopic carries out the deletion plan. Cached members are enough to keep a topic; deleting it takes the live ones.
-func (r *Reconciler) deleteTopic(ctx context.Context, p *hwv1alpha1.Partition, set *resolved.ReplicaSet, members topicMembers) (deletionPlan, error) {
-	now := time.Now()
-	started, _ := r.deletionStarts.LoadOrStore(p.UID, now)
-	d := deletion{p: p, members: members, hasSet: set != nil, now: now, timedOut: now.Sub(started.(time.Time)) > deletePatience}
+// deleteTopic applies the deletion rule. Cached objects are enough to keep a topic; deleting it takes the live ones.
+func (r *Reconciler) deleteTopic(ctx context.Context, p *hwv1alpha1.Partition, set *resolved.ReplicaSet, members topicMembers) (_ topicplan.Verdict, err error) {
+	started, _ := r.deletionStarts.LoadOrStore(p.UID, time.Now())
+	d := deletion{p: p, members: members, set: set, waited: time.Since(started.(time.Time))}
 	var connection cluster.Connection
 	if set != nil {
 		connection, d.clusterID, _ = r.Clusters.Lookup(set.Key(), set.UID)
@@ -102,46 +97,37 @@ func (r *Reconciler) deleteTopic(ctx context.Context, p *hwv1alpha1.Partition, s
 	if connection != nil {
 		d.state = connection.State()
 	}
-	if planned := d.plan(); planned.topic == nil {
-		return planned, nil
-	}
-	switch departing, err := finalizers.DepartureBegun(ctx, r.liveReader(), set); {
-	case err != nil:
-		return deletionPlan{}, err
-	case departing:
-		return d.keep(finalizers.DepartureCause), nil
+	if verdict := d.decide(); verdict.Delete == nil {
+		return verdict, nil
 	}
 	// One snapshot: between two reads, a sibling could hand over Retain and disappear.
 	live, err := caches.ScanPartitionsOfTopic(ctx, r.liveReader(), p.ReplicaSetKey(), p.EffectiveTopic())
 	if err != nil {
-		return deletionPlan{}, err
+		return topicplan.Verdict{}, err
 	}
 	d.members = membersOf(p, live)
-	planned := d.plan()
-	if planned.topic == nil {
-		return planned, nil
+	if d.successor, err = r.successor(ctx, p, set); err != nil {
+		return topicplan.Verdict{}, err
 	}
+	verdict := d.decide()
+	if verdict.Delete == nil {
+		return verdict, nil
+	}
+	return topicadmin.Delete(ctx, connection.Admin(), r.liveReader(), d.rule(), verdict.Delete.ID)
+}
+
+// successor returns the name of a Topic on the API server that names p's topic, or "".
+func (r *Reconciler) successor(ctx context.Context, p *hwv1alpha1.Partition, set *resolved.ReplicaSet) (string, error) {
 	topics, err := r.topicsNaming(ctx, caches.TopicsOf, r.liveReader(), p)
 	if err != nil {
-		return deletionPlan{}, err
+		return "", err
 	}
 	if i := slices.IndexFunc(topics, func(t *hwv1alpha1.Topic) bool { return t.DeletionTimestamp.IsZero() }); i >= 0 {
-		return d.keep(fmt.Sprintf("Topic %s names it and adopts it", topics[i].Name)), nil
+		return topics[i].Name, nil
 	}
-	switch successor, err := tenants.Successor(ctx, r.liveReader(), set, p.EffectiveTopic()); {
-	case err != nil:
-		return deletionPlan{}, err
-	case successor != nil:
-		return d.keep(fmt.Sprintf("Topic %s names it and adopts it", tenancy.Name(successor))), nil
+	ofTenant, err := tenants.Successor(ctx, r.liveReader(), set, p.EffectiveTopic())
+	if ofTenant == nil {
+		return "", err
 	}
-	err = connection.Admin().DeleteTopic(ctx, planned.topic.ID)
-	var refused *cluster.RefusedError
-	switch {
-	case errors.As(err, &refused):
-		return d.keep(fmt.Sprintf("the cluster rejected its deletion: %v", refused)), nil
-	case err != nil:
-		log.FromContext(ctx).Info("failed to delete the topic", "topic", p.EffectiveTopic(), "error", err.Error())
-		return d.retry(), nil
-	}
-	return d.deleted(), nil
+	return tenancy.Name(ofTenant), err
 }

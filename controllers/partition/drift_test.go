@@ -7,6 +7,7 @@ import (
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
 	"github.com/highwater-io/highwater/controllers/cluster"
+	"github.com/highwater-io/highwater/controllers/internal/brokerlist"
 	"github.com/highwater-io/highwater/pkg/metadata"
 	"github.com/highwater-io/highwater/pkg/topicconfig"
 )
@@ -127,7 +128,7 @@ func TestReassignmentByAnotherClientIsRevertedOnlyIfItContradictsTheSpec(t *test
 			t.Fatal(err)
 		}
 		h.settle()
-		if got, _ := h.cluster.Partition("t", 0); !slices.Equal(toInts(got.Target()), c.want) {
+		if got, _ := h.cluster.Partition("t", 0); !slices.Equal(brokerlist.Of(got.Target()), c.want) {
 			t.Errorf("%s, reassigned to %v: the target is %v, want %v", c.spec, c.to, got.Target(), c.want)
 		}
 		h.changeSpec("replicationFactor: null, assignment: [2, 0]")

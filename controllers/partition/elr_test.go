@@ -10,6 +10,7 @@ import (
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
 	"github.com/highwater-io/highwater/controllers/cluster"
+	"github.com/highwater-io/highwater/controllers/internal/brokerlist"
 	"github.com/highwater-io/highwater/pkg/ident"
 	"github.com/highwater-io/highwater/pkg/metadata"
 )
@@ -89,7 +90,7 @@ func TestReadySaysWhomALeaderlessPartitionWaitsFor(t *testing.T) {
 			t.Errorf("Ready says %q, told is %q, want %q", w.ready(), told, want)
 		}
 		s := w.p.Status
-		if !slices.Equal(s.ELR, toInts(c.elr)) || (s.LastKnownLeader == nil) != (len(c.last) == 0) || len(s.ISR) != 0 {
+		if !slices.Equal(s.ELR, brokerlist.Of(c.elr)) || (s.LastKnownLeader == nil) != (len(c.last) == 0) || len(s.ISR) != 0 {
 			t.Errorf("status has ISR %v, ELR %v, last leader %v", s.ISR, s.ELR, s.LastKnownLeader)
 		}
 	}

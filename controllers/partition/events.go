@@ -10,7 +10,9 @@ import (
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
 	"github.com/highwater-io/highwater/controllers/cluster"
+	"github.com/highwater-io/highwater/controllers/internal/brokerlist"
 	"github.com/highwater-io/highwater/controllers/report"
+	"github.com/highwater-io/highwater/controllers/topicplan"
 	"github.com/highwater-io/highwater/pkg/ident"
 	"github.com/highwater-io/highwater/pkg/metadata"
 )
@@ -30,15 +32,15 @@ func events(before, after *hwv1alpha1.PartitionStatus, partition *metadata.Parti
 		switch {
 		case !standalone(f.p): // Its owner reports creation and adoption once.
 		case after.Origin == hwv1alpha1.OriginCreated:
-			add(hwv1alpha1.EventPartitionCreated, false, "", "created the partition on brokers %s", list(after.Assignment))
+			add(hwv1alpha1.EventPartitionCreated, false, "", "created the partition on brokers %s", brokerlist.Text(after.Assignment))
 		default:
-			add(hwv1alpha1.EventPartitionAdopted, false, "", "adopted the existing partition on brokers %s", list(after.Assignment))
+			add(hwv1alpha1.EventPartitionAdopted, false, "", "adopted the existing partition on brokers %s", brokerlist.Text(after.Assignment))
 		}
 	} else {
 		moveStartEvents(before, after, partition, f.now.Time, add)
-		stayed := without(before.ISR, undoneShrinkEvents(before, after, f, add))
-		if joined := withoutFlapping(without(after.ISR, stayed), after.Replicas); len(joined) > 0 {
-			add(hwv1alpha1.EventISRExpanded, false, epoch, "ISR is [%s]: %s joined", list(after.ISR), brokerList(joined))
+		stayed := brokerlist.Without(before.ISR, undoneShrinkEvents(before, after, f, add))
+		if joined := withoutFlapping(brokerlist.Without(after.ISR, stayed), after.Replicas); len(joined) > 0 {
+			add(hwv1alpha1.EventISRExpanded, false, epoch, "ISR is [%s]: %s joined", brokerlist.Text(after.ISR), brokerlist.Named(joined))
 		}
 		undoneViolationEvents(before, after, f, add)
 		slowLeaderEvent(before, after, f, add)
@@ -58,7 +60,7 @@ func events(before, after *hwv1alpha1.PartitionStatus, partition *metadata.Parti
 	transactionEvents(before, after, f.p.ResourceVersion, add)
 	switch was, is := underMinISR(before), underMinISR(after); {
 	case is && !was:
-		add(hwv1alpha1.EventUnderMinISR, true, epoch, "ISR is [%s] and minInSyncReplicas is %d: writes with acks=all are rejected", list(after.ISR), *after.MinInSyncReplicas)
+		add(hwv1alpha1.EventUnderMinISR, true, epoch, "ISR is [%s] and minInSyncReplicas is %d: writes with acks=all are rejected", brokerlist.Text(after.ISR), *after.MinInSyncReplicas)
 	case was && !is:
 		minISRRestoredEvent(after, add)
 	}
@@ -67,7 +69,7 @@ func events(before, after *hwv1alpha1.PartitionStatus, partition *metadata.Parti
 
 func minISRRestoredEvent(after *hwv1alpha1.PartitionStatus, add eventAdder) {
 	add(hwv1alpha1.EventMinISRRestored, false, fmt.Sprint(*after.PartitionEpoch),
-		"ISR is [%s] and minInSyncReplicas is %d: writes with acks=all are accepted again", list(after.ISR), *after.MinInSyncReplicas)
+		"ISR is [%s] and minInSyncReplicas is %d: writes with acks=all are accepted again", brokerlist.Text(after.ISR), *after.MinInSyncReplicas)
 }
 
 // underMinISR uses the last known ISR, because MinISRSatisfied is Unknown while the quorum is unavailable.
@@ -122,9 +124,9 @@ func leaderEvents(before, after *hwv1alpha1.PartitionStatus, partition *metadata
 	epoch := fmt.Sprint(*after.LeaderEpoch)
 	switch {
 	case sameLeader(before, after):
-	case is == was && len(without(before.Assignment, after.Assignment)) > 0: // the epoch rose to fence who left
+	case is == was && len(brokerlist.Without(before.Assignment, after.Assignment)) > 0: // the epoch rose to fence who left
 	case is < 0 && was >= 0:
-		add(hwv1alpha1.EventLeaderLost, true, epoch, "broker %d is no longer the leader: %s", was, awaited(partition))
+		add(hwv1alpha1.EventLeaderLost, true, epoch, "broker %d is no longer the leader: %s", was, topicplan.Awaited(partition))
 	case is >= 0:
 		add(hwv1alpha1.EventLeaderElected, false, epoch, "broker %d is the leader in epoch %d", is, *after.LeaderEpoch)
 	}
@@ -151,14 +153,14 @@ func shrinkEvent(topicID string, s shrink, replicas []hwv1alpha1.ReplicaStatus) 
 	var texts []string
 	for _, id := range s.left {
 		text := fmt.Sprintf("broker %d left", id)
-		if replica := replicaOf(replicas, id); replica != nil {
+		if replica := topicplan.ReplicaOf(replicas, id); replica != nil {
 			text += why(*replica)
 		}
 		texts = append(texts, text)
 	}
 	return report.Event{
 		Reason: hwv1alpha1.EventISRShrunk, Warning: true, Key: fmt.Sprintf("%s/%d", topicID, s.until),
-		Message: fmt.Sprintf("ISR is [%s]: %s", list(s.isr), strings.Join(texts, "; ")),
+		Message: fmt.Sprintf("ISR is [%s]: %s", brokerlist.Text(s.isr), strings.Join(texts, "; ")),
 	}
 }
 
@@ -168,20 +170,12 @@ func why(r hwv1alpha1.ReplicaStatus) string {
 		return ", " + hwv1alpha1.ReasonOutOfSync
 	case r.LagMillis != nil && r.LagOffsets != nil:
 		lag := time.Duration(*r.LagMillis) * time.Millisecond
-		return fmt.Sprintf(", %s: %s and %s behind", r.Reason, lag, counted(*r.LagOffsets, "record"))
+		return fmt.Sprintf(", %s: %s and %s behind", r.Reason, lag, topicplan.Counted(*r.LagOffsets, "record"))
 	case r.LagOffsets != nil:
-		return fmt.Sprintf(", %s: %s behind", r.Reason, counted(*r.LagOffsets, "record"))
+		return fmt.Sprintf(", %s: %s behind", r.Reason, topicplan.Counted(*r.LagOffsets, "record"))
 	default:
 		return ", " + r.Reason
 	}
-}
-
-// counted returns a number with its noun, such as "1 record" or "2 records".
-func counted[T int | int64](n T, noun string) string {
-	if n == 1 {
-		return "1 " + noun
-	}
-	return fmt.Sprintf("%d %ss", n, noun)
 }
 
 func conditionStatus(s *hwv1alpha1.PartitionStatus, conditionType string) metav1.ConditionStatus {

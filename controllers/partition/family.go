@@ -6,11 +6,12 @@ import (
 	"slices"
 	"time"
 
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/types"
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
 	"github.com/highwater-io/highwater/controllers/resolved"
+	"github.com/highwater-io/highwater/controllers/salvage"
+	"github.com/highwater-io/highwater/controllers/topicplan"
 	"github.com/highwater-io/highwater/pkg/metadata"
 )
 
@@ -82,22 +83,6 @@ func (f *family) resolveClaims() {
 	}
 }
 
-// Older orders competing objects by creation time, and by name within the same second.
-func Older(a, b metav1.Object) bool {
-	return cmp.Or(a.GetCreationTimestamp().Compare(b.GetCreationTimestamp().Time), cmp.Compare(a.GetName(), b.GetName())) < 0
-}
-
-// Precedes orders competing Partitions. Within the same second, the one that has been accepted keeps its partition.
-func Precedes(a, b *hwv1alpha1.Partition) bool {
-	if a.CreationTimestamp.Equal(&b.CreationTimestamp) && wasAccepted(a) != wasAccepted(b) {
-		return wasAccepted(a)
-	}
-	return Older(a, b)
-}
-
-// wasAccepted reports whether p has held its index. Unlike the Accepted condition, that outlasts an invalid edit.
-func wasAccepted(p *hwv1alpha1.Partition) bool { return p.Status.TopicID != "" || intends(p) }
-
 // offline judges what can be judged without the cluster's metadata.
 func (f family) offline(p *hwv1alpha1.Partition) verdict {
 	if p.IsView() {
@@ -115,7 +100,7 @@ func (f family) offline(p *hwv1alpha1.Partition) verdict {
 			"Partition %s already manages index %d of topic %s: delete one of the two objects",
 			holder.Name, p.Spec.Index, f.topic)
 	}
-	if err := validateSpec(p); err != nil {
+	if err := cmp.Or(salvage.Problem(p), topicplan.Validate(&p.Spec)); err != nil {
 		return deny(hwv1alpha1.ReasonInvalidSpec, "%v", err)
 	}
 	if p.OwningTopic() != nil || p.IsView() {

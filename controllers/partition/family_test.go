@@ -12,6 +12,7 @@ import (
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
 	"github.com/highwater-io/highwater/controllers/cluster"
+	"github.com/highwater-io/highwater/controllers/topicplan"
 	"github.com/highwater-io/highwater/pkg/ident"
 	"github.com/highwater-io/highwater/pkg/metadata"
 )
@@ -69,83 +70,79 @@ func TestPlansOfAFamily(t *testing.T) {
 	}
 	noIntent := func(p *hwv1alpha1.Partition) { p.Status.Origin = "" }
 	made := func(p *hwv1alpha1.Partition) { p.Status.TopicID = topicID.String() }
-	topic := func(n int32, assignments ...[]int32) plan {
-		return plan{create: &cluster.NewTopic{Name: "t", Partitions: n, ReplicationFactor: 3, Assignments: assignments, Configs: map[string]string{}}}
+	topic := func(n int32, assignments ...[]int32) topicplan.Request {
+		return topicplan.Request{Create: &cluster.NewTopic{Name: "t", Partitions: n, ReplicationFactor: 3, Assignments: assignments, Configs: map[string]string{}}}
 	}
 	for name, c := range map[string]struct {
 		members []hwv1alpha1.Partition
 		exist   int32
 		configs map[string]string
-		want    map[int32]plan // by index, of those that have one
+		want    map[int32]topicplan.Request // by index, of those that have one
 	}{
 		"all in one request, by the first": {
-			[]hwv1alpha1.Partition{member(0, nil), member(1, nil), member(2, nil)}, 0, nil, map[int32]plan{0: topic(3)},
+			[]hwv1alpha1.Partition{member(0, nil), member(1, nil), member(2, nil)}, 0, nil, map[int32]topicplan.Request{0: topic(3)},
 		},
 		"a gap ends it": {
-			[]hwv1alpha1.Partition{member(0, nil), member(2, nil)}, 0, nil, map[int32]plan{0: topic(1)},
+			[]hwv1alpha1.Partition{member(0, nil), member(2, nil)}, 0, nil, map[int32]topicplan.Request{0: topic(1)},
 		},
 		"index 0 is missing": {
-			[]hwv1alpha1.Partition{member(1, nil)}, 0, nil, map[int32]plan{},
+			[]hwv1alpha1.Partition{member(1, nil)}, 0, nil, map[int32]topicplan.Request{},
 		},
 		"an intent is missing": {
-			[]hwv1alpha1.Partition{member(0, nil), member(1, noIntent)}, 0, nil, map[int32]plan{0: {unready: true}},
+			[]hwv1alpha1.Partition{member(0, nil), member(1, noIntent)}, 0, nil, map[int32]topicplan.Request{0: {Wait: true}},
 		},
 		"one that is not accepted ends it": {
 			[]hwv1alpha1.Partition{member(0, nil), member(1, func(p *hwv1alpha1.Partition) { p.Spec.DeletionPolicy = ptr(hwv1alpha1.DeletionDelete) }), member(2, nil)},
-			0, nil, map[int32]plan{0: topic(1)},
+			0, nil, map[int32]topicplan.Request{0: topic(1)},
 		},
 		"assignments": {
 			[]hwv1alpha1.Partition{member(0, assigned(1, 2, 0)), member(1, assigned(2, 0, 1)), member(2, nil)},
-			0, nil, map[int32]plan{0: topic(2, []int32{1, 2, 0}, []int32{2, 0, 1})},
+			0, nil, map[int32]topicplan.Request{0: topic(2, []int32{1, 2, 0}, []int32{2, 0, 1})},
 		},
 		"growth": {
-			[]hwv1alpha1.Partition{member(0, made), member(1, nil), member(2, nil)}, 1, nil, map[int32]plan{1: {grow: &growth{count: 3}}},
+			[]hwv1alpha1.Partition{member(0, made), member(1, nil), member(2, nil)}, 1, nil, map[int32]topicplan.Request{1: {Grow: &topicplan.Growth{Count: 3}}},
 		},
 		"growth by assignment": {
 			[]hwv1alpha1.Partition{member(0, made), member(1, assigned(2, 1, 0)), member(2, nil)},
-			1, nil, map[int32]plan{1: {grow: &growth{count: 2, assignments: [][]int32{{2, 1, 0}}}}},
+			1, nil, map[int32]topicplan.Request{1: {Grow: &topicplan.Growth{Count: 2, Assignments: [][]int32{{2, 1, 0}}}}},
 		},
 		"growth of a topic whose index 0 has no Partition": {
-			[]hwv1alpha1.Partition{member(1, nil)}, 1, nil, map[int32]plan{1: {grow: &growth{count: 2}}},
+			[]hwv1alpha1.Partition{member(1, nil)}, 1, nil, map[int32]topicplan.Request{1: {Grow: &topicplan.Growth{Count: 2}}},
 		},
 		"keys are set and removed": {
 			[]hwv1alpha1.Partition{member(0, func(p *hwv1alpha1.Partition) { made(p); p.Spec.MinInSyncReplicas = ptr(int32(2)) }), member(1, made)},
 			2, map[string]string{"segment.bytes": "1"},
-			map[int32]plan{0: {alter: &alteration{set: map[string]string{"min.insync.replicas": "2"}, remove: []string{"segment.bytes"}}}},
-		},
-		"keys of an adopted topic are left alone": {
-			[]hwv1alpha1.Partition{member(0, func(p *hwv1alpha1.Partition) { made(p); p.Status.Origin = hwv1alpha1.OriginAdopted })},
-			1, map[string]string{"segment.bytes": "1"}, map[int32]plan{},
+			map[int32]topicplan.Request{0: {Alter: &topicplan.ConfigChange{Set: map[string]string{"min.insync.replicas": "2"}, Remove: []string{"segment.bytes"}}}},
 		},
 		"another assignment": {
 			[]hwv1alpha1.Partition{member(0, func(p *hwv1alpha1.Partition) { made(p); assigned(2, 1, 0)(p) }), member(1, made)},
-			2, nil, map[int32]plan{0: {move: &move{0, []int32{2, 1, 0}}}},
+			2, nil, map[int32]topicplan.Request{0: {Move: &topicplan.Move{Index: 0, Replicas: []int32{2, 1, 0}}}},
 		},
 		"fewer replicas, of the siblings too": {
 			[]hwv1alpha1.Partition{member(0, func(p *hwv1alpha1.Partition) { made(p); p.Spec.ReplicationFactor = ptr(int32(1)) }), member(1, made)},
-			2, nil, map[int32]plan{0: {move: &move{0, []int32{0}}}, 1: {move: &move{1, []int32{0}}}},
+			2, nil, map[int32]topicplan.Request{0: {Move: &topicplan.Move{Index: 0, Replicas: []int32{0}}}, 1: {Move: &topicplan.Move{Index: 1, Replicas: []int32{0}}}},
 		},
 		"keys go first": {
 			[]hwv1alpha1.Partition{member(0, func(p *hwv1alpha1.Partition) {
 				made(p)
 				p.Spec.ReplicationFactor, p.Spec.MinInSyncReplicas = ptr(int32(1)), ptr(int32(1))
 			})},
-			1, nil, map[int32]plan{0: {alter: &alteration{set: map[string]string{"min.insync.replicas": "1"}}}},
+			1, nil, map[int32]topicplan.Request{0: {Alter: &topicplan.ConfigChange{Set: map[string]string{"min.insync.replicas": "1"}}}},
 		},
 		"nothing to do": {
-			[]hwv1alpha1.Partition{member(0, made), member(1, made)}, 2, nil, map[int32]plan{},
+			[]hwv1alpha1.Partition{member(0, made), member(1, made)}, 2, nil, map[int32]topicplan.Request{},
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
 			im := image(c.exist, c.configs)
 			f := newFamily("t", c.members, im)
-			got := map[int32]plan{}
+			got := map[int32]topicplan.Request{}
 			for i := range c.members {
-				if p := f.planFor(&c.members[i], im, anyNode); p != (plan{}) {
+				if p := f.planFor(&c.members[i], im, anyNode); p != (topicplan.Request{}) {
 					got[c.members[i].Spec.Index] = p
 				}
 			}
-			if diff := cmp.Diff(c.want, got, cmp.AllowUnexported(plan{}, growth{}, alteration{}, move{})); diff != "" {
+			if diff := cmp.Diff(c.want, got); diff != "" {
 				t.Error(diff)
 			}
 		})
@@ -214,7 +211,7 @@ func TestAViewMovesNoReplicaBeforeItsAcceptanceIsStored(t *testing.T) {
 		p.Spec.ManagedBy, p.Spec.Assignment = hwv1alpha1.ManagedByTopic, []int32{2, 0}
 		p.Annotations, p.Status = nil, hwv1alpha1.PartitionStatus{TopicID: id}
 		f := newFamily("t", []hwv1alpha1.Partition{p}, cluster).withOwner(owner)
-		if got := f.planFor(&p, cluster, func(ident.NodeID) bool { return true }); (got.move != nil) != moves {
+		if got := f.planFor(&p, cluster, func(ident.NodeID) bool { return true }); (got.Move != nil) != moves {
 			t.Errorf("with the topic id %q, the plan is %+v", id, got)
 		}
 	}
@@ -230,12 +227,12 @@ func TestATopicsPartitionRequestsOnlyItsPin(t *testing.T) {
 		p.OwnerReferences = []metav1.OwnerReference{*metav1.NewControllerRef(owner, hwv1alpha1.GroupVersion.WithKind(hwv1alpha1.KindTopic))}
 		p.Status = hwv1alpha1.PartitionStatus{TopicID: topicID.String(), Origin: hwv1alpha1.OriginCreated}
 		p.Spec.ReplicationFactor, p.Spec.Assignment, p.Spec.Config = ptr(int32(1)), pin, map[string]hwv1alpha1.ConfigValue{"retention.ms": "1"}
-		var want *move
+		var want *topicplan.Move
 		if pin != nil {
-			want = &move{replicas: pin}
+			want = &topicplan.Move{Replicas: pin}
 		}
 		f := newFamily("t", []hwv1alpha1.Partition{p}, cluster).withOwner(owner)
-		if got := f.planFor(&p, cluster, anyNode); got != (plan{move: got.move}) || !reflect.DeepEqual(got.move, want) {
+		if got := f.planFor(&p, cluster, anyNode); got != (topicplan.Request{Move: got.Move}) || !reflect.DeepEqual(got.Move, want) {
 			t.Errorf("with the assignment %v, the plan is %+v", pin, got)
 		}
 	}
@@ -252,7 +249,7 @@ func TestFieldsBecomeTopicKeys(t *testing.T) {
 		"min.insync.replicas": "2", "unclean.leader.election.enable": "false", "retention.ms": "5400000",
 		"retention.bytes": "1073741824", "segment.bytes": "7",
 	}
-	if diff := cmp.Diff(want, configsOf(&p)); diff != "" {
+	if diff := cmp.Diff(want, topicplan.Configs(&p.Spec)); diff != "" {
 		t.Error(diff)
 	}
 }

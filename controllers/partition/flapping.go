@@ -10,6 +10,8 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
+	"github.com/highwater-io/highwater/controllers/internal/brokerlist"
+	"github.com/highwater-io/highwater/controllers/topicplan"
 	"github.com/highwater-io/highwater/pkg/ident"
 	"github.com/highwater-io/highwater/pkg/metadata"
 )
@@ -41,7 +43,7 @@ func countExits(f facts, partition *metadata.Partition, next *hwv1alpha1.Partiti
 	after := *before.PartitionEpoch
 	for i := range next.Replicas {
 		is := &next.Replicas[i]
-		was := replicaOf(before.Replicas, is.ID)
+		was := topicplan.ReplicaOf(before.Replicas, is.ID)
 		if was == nil {
 			continue
 		}
@@ -50,7 +52,7 @@ func countExits(f facts, partition *metadata.Partition, next *hwv1alpha1.Partiti
 		for _, fact := range f.told.Exits(f.key(), ident.NodeID(is.ID), after, partition.PartitionEpoch) {
 			exits = append(exits, hwv1alpha1.ISRExit{Time: f.now, PartitionEpoch: fact.PartitionEpoch, Reason: fact.Reason})
 		}
-		if len(exits) == 0 && inSync(was.State) && !inSync(is.State) && !slices.Contains(f.restarting, is.ID) {
+		if len(exits) == 0 && topicplan.InSync(was.State) && !topicplan.InSync(is.State) && !slices.Contains(f.restarting, is.ID) {
 			exits = append(exits, hwv1alpha1.ISRExit{Time: f.now, PartitionEpoch: partition.PartitionEpoch, Reason: is.Reason})
 		}
 		switch {
@@ -59,10 +61,10 @@ func countExits(f facts, partition *metadata.Partition, next *hwv1alpha1.Partiti
 		case partition.PartitionEpoch != after:
 			n := int32(len(exits))
 			if *before.LeaderEpoch == int32(partition.LeaderEpoch) && alone(before, next, is.ID) {
-				n = max(n, exitsWithin(partition.PartitionEpoch-after, inSync(was.State), inSync(is.State)))
+				n = max(n, exitsWithin(partition.PartitionEpoch-after, topicplan.InSync(was.State), topicplan.InSync(is.State)))
 			}
 			is.Flapping.Exits += n
-			if n > 0 || inSync(was.State) != inSync(is.State) { // The restart of another broker must not prolong the episode.
+			if n > 0 || topicplan.InSync(was.State) != topicplan.InSync(is.State) { // The restart of another broker must not prolong the episode.
 				is.Flapping.LastChange = f.now
 			}
 			if len(exits) > 0 && exits[len(exits)-1].Reason != "" {
@@ -71,7 +73,7 @@ func countExits(f facts, partition *metadata.Partition, next *hwv1alpha1.Partiti
 		case f.now.Sub(is.Flapping.LastChange.Time) >= f.flapping.Calm:
 			is.Flapping = nil
 		}
-		noteReason(is, f.lastExit(partition, is.ID).PartitionEpoch)
+		noteReason(is, f.observed(partition).LastExit(is.ID).PartitionEpoch)
 	}
 }
 
@@ -96,7 +98,7 @@ func (rule FlappingRule) add(is *hwv1alpha1.ReplicaStatus, exits []hwv1alpha1.IS
 
 // noteReason is for a reason that came after the exit. exitEpoch is the partition epoch of that exit, or 0 if it is unknown.
 func noteReason(is *hwv1alpha1.ReplicaStatus, exitEpoch int32) {
-	if inSync(is.State) || is.Reason == "" {
+	if topicplan.InSync(is.State) || is.Reason == "" {
 		return
 	}
 	if n := len(is.Exits); n > 0 {
@@ -116,8 +118,8 @@ func noteReason(is *hwv1alpha1.ReplicaStatus, exitEpoch int32) {
 // alone says that no other replica flaps, or stands otherwise than before: each change was one of this replica.
 func alone(before, next *hwv1alpha1.PartitionStatus, id int32) bool {
 	for _, is := range next.Replicas {
-		was := replicaOf(before.Replicas, is.ID)
-		if is.ID != id && (was == nil || was.Flapping != nil || inSync(was.State) != inSync(is.State)) {
+		was := topicplan.ReplicaOf(before.Replicas, is.ID)
+		if is.ID != id && (was == nil || was.Flapping != nil || topicplan.InSync(was.State) != topicplan.InSync(is.State)) {
 			return false
 		}
 	}
@@ -141,7 +143,7 @@ func (rule FlappingRule) hold(before, next *hwv1alpha1.PartitionStatus, now time
 	var last time.Time
 	for i := range before.Replicas {
 		was := &before.Replicas[i]
-		is := replicaOf(next.Replicas, was.ID)
+		is := topicplan.ReplicaOf(next.Replicas, was.ID)
 		if is == nil || (was.Flapping == nil) != (is.Flapping == nil) {
 			return 0
 		}
@@ -162,7 +164,7 @@ func withoutISR(s, before *hwv1alpha1.PartitionStatus) *hwv1alpha1.PartitionStat
 	rest.ISR, rest.ELR, rest.PartitionEpoch, rest.AsOf = nil, nil, nil, nil
 	for i := range rest.Replicas {
 		r := &rest.Replicas[i]
-		if was := replicaOf(before.Replicas, r.ID); was != nil && was.Flapping != nil {
+		if was := topicplan.ReplicaOf(before.Replicas, r.ID); was != nil && was.Flapping != nil {
 			urgent := hwv1alpha1.ReplicaStatus{ID: r.ID, Damage: r.Damage}
 			// This cause is known only until the node reopens its directory. After a pause, the exit would appear as NodeFenced.
 			if r.Reason == hwv1alpha1.ReasonLogDirOffline {
@@ -196,7 +198,7 @@ func (rule FlappingRule) settles(replicas []hwv1alpha1.ReplicaStatus, now time.T
 func flappingEvents(before, after *hwv1alpha1.PartitionStatus, add eventAdder) {
 	for i := range after.Replicas {
 		is := &after.Replicas[i]
-		was := replicaOf(before.Replicas, is.ID)
+		was := topicplan.ReplicaOf(before.Replicas, is.ID)
 		switch {
 		case was == nil:
 		case is.Flapping != nil && was.Flapping == nil:
@@ -209,12 +211,12 @@ func flappingEvents(before, after *hwv1alpha1.PartitionStatus, add eventAdder) {
 				is.ID, is.Flapping.Exits, is.Flapping.LastChange.Sub(is.Flapping.Since.Time), reason)
 		case is.Flapping == nil && was.Flapping != nil:
 			stands := "in sync"
-			if !inSync(is.State) {
+			if !topicplan.InSync(is.State) {
 				stands = "out of sync" + why(*is)
 			}
 			add(hwv1alpha1.EventISRSettled, false, flappingKey(is.ID, was.Flapping),
 				"ISR is [%s]: since %s, replica %d has been %s, after leaving it %d times in %s",
-				list(after.ISR), was.Flapping.LastChange.UTC().Format(time.RFC3339), is.ID, stands, was.Flapping.Exits, was.Flapping.LastChange.Sub(was.Flapping.Since.Time))
+				brokerlist.Text(after.ISR), was.Flapping.LastChange.UTC().Format(time.RFC3339), is.ID, stands, was.Flapping.Exits, was.Flapping.LastChange.Sub(was.Flapping.Since.Time))
 		}
 	}
 }
@@ -223,20 +225,10 @@ func flappingKey(id int32, f *hwv1alpha1.ReplicaFlapping) string {
 	return fmt.Sprintf("%d/%d", f.PartitionEpoch, id)
 }
 
-// flappingText is what conditions add of replicas that flap.
-func flappingText(replicas []hwv1alpha1.ReplicaStatus) (text string) {
-	for i := range replicas {
-		if f := replicas[i].Flapping; f != nil {
-			text += fmt.Sprintf("; %d is flapping: it has left the ISR %d times since %s", replicas[i].ID, f.Exits, f.Since.UTC().Format(time.RFC3339))
-		}
-	}
-	return text
-}
-
 // withoutFlapping leaves out the replicas whose exits and returns have no events of their own.
 func withoutFlapping(ids []int32, replicas []hwv1alpha1.ReplicaStatus) []int32 {
 	return slices.DeleteFunc(ids, func(id int32) bool {
-		r := replicaOf(replicas, id)
+		r := topicplan.ReplicaOf(replicas, id)
 		return r != nil && r.Flapping != nil
 	})
 }

@@ -17,6 +17,7 @@ import (
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
 	"github.com/highwater-io/highwater/controllers/cluster"
+	"github.com/highwater-io/highwater/controllers/topicplan"
 	"github.com/highwater-io/highwater/pkg/ident"
 	"github.com/highwater-io/highwater/pkg/metadata"
 	"github.com/highwater-io/highwater/pkg/nodeapi"
@@ -129,7 +130,7 @@ func (w *watched) want(reason string, n int) {
 }
 
 func (w *watched) replica(id int32) *hwv1alpha1.ReplicaStatus {
-	return replicaOf(w.p.Status.Replicas, id)
+	return topicplan.ReplicaOf(w.p.Status.Replicas, id)
 }
 
 func TestTheRestartOfAnotherBrokerDoesNotProlongAnEpisode(t *testing.T) {

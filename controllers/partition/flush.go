@@ -7,6 +7,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
+	"github.com/highwater-io/highwater/controllers/topicplan"
 	"github.com/highwater-io/highwater/pkg/ident"
 	"github.com/highwater-io/highwater/pkg/metadata"
 	"github.com/highwater-io/highwater/pkg/replication/autoflush"
@@ -43,7 +44,7 @@ func autoFlushes(f facts, partition *metadata.Partition) bool {
 	if f.defaultFlush != hwv1alpha1.FlushAuto {
 		return false
 	}
-	minISR := int(effectiveMinISR(image, f.family.topic, f.defaultMinISR, partition))
+	minISR := int(topicplan.MinISR(image, f.family.topic, f.defaultMinISR, partition))
 	return !slices.ContainsFunc(partition.Replicas, func(id ident.NodeID) bool {
 		_, supported := autoflush.HostOf(image, id)
 		return !supported || !autoflush.Needed(image, partition, minISR, id)

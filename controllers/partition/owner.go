@@ -1,7 +1,6 @@
 package partition
 
 import (
-	"cmp"
 	"context"
 	"fmt"
 	"slices"
@@ -19,8 +18,6 @@ import (
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
 	"github.com/highwater-io/highwater/controllers/caches"
 	"github.com/highwater-io/highwater/controllers/internal/tenants"
-	"github.com/highwater-io/highwater/controllers/salvage"
-	"github.com/highwater-io/highwater/controllers/tenancy"
 )
 
 // +kubebuilder:rbac:groups=replication.highwater.dev,resources=topics,verbs=get;list;watch
@@ -79,22 +76,6 @@ func (r *Reconciler) claimingTopic(ctx context.Context, p *hwv1alpha1.Partition)
 		}
 	}
 	return owner, err
-}
-
-// DesiredSpec returns the spec that t requires of its Partition p. Only an assignment is p's own; it replaces the
-// replication factor. A tenant's Partition has none, because it could block a scale-down.
-func DesiredSpec(t *hwv1alpha1.Topic, p *hwv1alpha1.Partition) hwv1alpha1.PartitionSpec {
-	spec := t.PartitionSpec(p.Spec.Index)
-	if len(p.Spec.Assignment) > 0 && !tenancy.IsTenant(t) {
-		spec.ReplicationFactor, spec.Assignment = nil, slices.Clone(p.Spec.Assignment)
-	}
-	return spec
-}
-
-// TopicConfigs validates the settings of t and converts them to Kafka topic configs.
-func TopicConfigs(t *hwv1alpha1.Topic) (map[string]string, error) {
-	first := &hwv1alpha1.Partition{Spec: t.PartitionSpec(0)}
-	return configsOf(first), cmp.Or(salvage.Problem(t), validateSpec(first))
 }
 
 // withOwner returns the family of a Kafka topic that owner has claimed. owner may be nil.

@@ -1,100 +1,70 @@
 package partition
 
 import (
+	"cmp"
+
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
-	"github.com/highwater-io/highwater/controllers/cluster"
+	"github.com/highwater-io/highwater/controllers/internal/ownership"
+	"github.com/highwater-io/highwater/controllers/topicplan"
 	"github.com/highwater-io/highwater/pkg/ident"
-	"github.com/highwater-io/highwater/pkg/kafka/mirrorlink"
 	"github.com/highwater-io/highwater/pkg/metadata"
 )
 
-// plan is what one pass asks of the cluster. At most one field is set.
-type plan struct {
-	create *cluster.NewTopic
-	grow   *growth
-	alter  *alteration
-	move   *move
-	// impossible is what the controller would say.
-	impossible error
-	// unready means that the request must wait until a Partition has recorded its intent.
-	unready bool
-}
-
-type growth struct {
-	count       int32
-	assignments [][]int32
-}
-
-type move struct {
-	index    int32
-	replicas []int32
-}
-
-type alteration struct {
-	set    map[string]string
-	remove []string
-}
-
 // planFor returns the request of a Partition. Of the standalone ones, the first that is missing creates all that it
 // can in one request, index 0 sets the configs, and each reassigns its own partition. The others can only pin.
-func (f family) planFor(p *hwv1alpha1.Partition, image *metadata.Image, mayHold func(ident.NodeID) bool) plan {
-	first := f.count()
+func (f family) planFor(p *hwv1alpha1.Partition, image *metadata.Image, mayHold func(ident.NodeID) bool) topicplan.Request {
 	switch {
 	case f.claims[p.Spec.Index] == nil || f.claims[p.Spec.Index].UID != p.UID:
-		return plan{}
-	case p.IsView() && Pins(p) && !wasAccepted(p): // Until its status is stored, a rival of the same second can win.
-		return plan{unready: true}
-	case f.includes(p) && Pins(p):
+		return topicplan.Request{}
+	case p.IsView() && ownership.Pins(p) && !ownership.WasAccepted(p): // Until its status is stored, a rival of the same second can win.
+		return topicplan.Request{Wait: true}
+	case f.includes(p) && ownership.Pins(p):
 	case !standalone(p):
-		return plan{}
-	case p.Spec.Index == first && mirrorlink.Of(image, f.topic).ReadOnly():
-		return plan{impossible: mirrorlink.ErrGrowth}
-	case p.Spec.Index == first:
-		return f.planMissing(first, image)
-	case p.Spec.Index == 0:
-		if planned := f.planConfig(&p.Status, image); planned != (plan{}) {
-			return planned
-		}
+		return topicplan.Request{}
+	case p.Spec.Index == f.count():
+		return f.planMissing(image)
 	}
-	return f.planReassignment(p, image, mayHold)
+	return cmp.Or(topicplan.Plan(f.desired(p, image), image, mayHold)...)
 }
 
-func (f family) planReassignment(p *hwv1alpha1.Partition, image *metadata.Image, mayHold func(ident.NodeID) bool) plan {
-	switch replicas, tooFew := f.planMove(p, image, mayHold); {
-	case tooFew != nil:
-		return plan{impossible: tooFew}
-	case replicas != nil:
-		return plan{move: &move{p.Spec.Index, replicas}}
+// desired returns what p requires of an existing topic.
+func (f family) desired(p *hwv1alpha1.Partition, image *metadata.Image) topicplan.Desired {
+	index, stored := p.Spec.Index, &p.Status
+	d := topicplan.Desired{
+		Name: f.topic, Set: f.set, Now: f.now,
+		Factor: f.wantedFactor(p, image), Indexes: []int32{index}, Assignments: map[int32][]int32{index: p.Spec.Assignment},
 	}
-	return plan{}
+	if index == 0 && standalone(p) {
+		d.Configs = f.settings.configs
+		d.Owner = topicplan.Owner{TopicID: stored.TopicID, Origin: stored.Origin, ManagedKeys: stored.ManagedConfigKeys, Config: stored.Config}
+	}
+	return d
 }
 
-// planMissing takes the Partitions that follow each other from the first that is missing. Kafka takes either all
-// assignments in a request or none.
-func (f family) planMissing(first int32, image *metadata.Image) plan {
-	var assignments [][]int32
-	explicit := len(f.claims[first].Spec.Assignment) > 0
-	end := first
-	for ; ; end++ {
-		claim := f.claims[end]
-		if claim == nil || (len(claim.Spec.Assignment) > 0) != explicit || !f.offline(claim).accepted() || f.vanished(claim, image) {
-			break
-		}
-		if !intends(claim) {
-			return plan{unready: true}
-		}
-		if explicit {
-			assignments = append(assignments, claim.Spec.Assignment)
-		}
+// wantedFactor returns the number of replicas for p, or 0 to leave them. It is inherited only from an index 0 that is accepted
+// and specifies a factor: an assignment is about its own partition, and must not delete the replicas of others.
+func (f family) wantedFactor(p *hwv1alpha1.Partition, image *metadata.Image) int32 {
+	own, first := p.WantedReplicationFactor(), f.claims[0]
+	if own != 0 || p.IsView() || first == nil || first.Spec.ReplicationFactor == nil || !f.judge(first, image).accepted() {
+		return own
 	}
-	if end == first {
-		return plan{}
+	return *first.Spec.ReplicationFactor
+}
+
+// planMissing creates the consecutive partitions from the first that is missing, as long as all or none of them are pinned.
+func (f family) planMissing(image *metadata.Image) topicplan.Request {
+	d := topicplan.Desired{
+		Name: f.topic, Partitions: f.count(), Factor: f.settings.replicationFactor, Configs: f.settings.configs, Assignments: map[int32][]int32{},
 	}
-	if first > 0 {
-		return plan{grow: &growth{count: end, assignments: assignments}}
+	pinned := len(f.claims[d.Partitions].Spec.Assignment) > 0
+	for ; ; d.Partitions++ {
+		p := f.claims[d.Partitions]
+		if p == nil || (len(p.Spec.Assignment) > 0) != pinned || !f.offline(p).accepted() || f.vanished(p, image) {
+			return topicplan.PlanSize(d, image)
+		}
+		if !ownership.Intends(p) {
+			return topicplan.Request{Wait: true}
+		}
+		d.Assignments[d.Partitions] = p.Spec.Assignment
 	}
-	return plan{create: &cluster.NewTopic{
-		Name: f.topic, Partitions: end, ReplicationFactor: f.settings.replicationFactor,
-		Assignments: assignments, Configs: f.settings.configs,
-	}}
 }

@@ -9,7 +9,6 @@ import (
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
 	"github.com/highwater-io/highwater/controllers/resolved"
 	"github.com/highwater-io/highwater/controllers/specs"
-	"github.com/highwater-io/highwater/pkg/ident"
 )
 
 // +kubebuilder:rbac:groups="",resources=pods;persistentvolumeclaims,verbs=get;list;watch
@@ -28,16 +27,4 @@ func (r *Reconciler) restarting(ctx context.Context, set *resolved.ReplicaSet, p
 		}
 	}
 	return ids
-}
-
-// withVolume narrows a choice of brokers to those whose PVC exists and is not being deleted.
-func withVolume(
-	ctx context.Context, cache client.Reader, set *resolved.ReplicaSet, eligible func(ident.NodeID) bool,
-) func(ident.NodeID) bool {
-	return func(id ident.NodeID) bool {
-		var claim corev1.PersistentVolumeClaim
-		key := client.ObjectKey{Namespace: set.Namespace, Name: specs.ClaimName(set, int32(id))}
-		return eligible(id) && cache.Get(ctx, key, &claim, client.UnsafeDisableDeepCopy) == nil &&
-			claim.DeletionTimestamp.IsZero()
-	}
 }

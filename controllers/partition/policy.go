@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
+	"github.com/highwater-io/highwater/controllers/topicplan"
 )
 
 // topicMembers are all Partitions that name one topic, including those that are terminating or not accepted.
@@ -89,8 +90,8 @@ func (members topicMembers) retainReason() string {
 
 // confirm reports whether index 0 confirms the deletion of the topic with an ID.
 func (members topicMembers) confirm(topicID string) bool {
-	return topicID != "" && slices.ContainsFunc(members, func(m *hwv1alpha1.Partition) bool {
-		return m.Spec.Index == 0 && m.Annotations[hwv1alpha1.ConfirmDeleteAnnotation] == topicID
+	return slices.ContainsFunc(members, func(m *hwv1alpha1.Partition) bool {
+		return m.Spec.Index == 0 && topicplan.Confirms(m.Annotations, topicID)
 	})
 }
 

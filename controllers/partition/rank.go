@@ -11,7 +11,9 @@ import (
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
 	"github.com/highwater-io/highwater/controllers/internal/fairqueue"
+	"github.com/highwater-io/highwater/controllers/internal/ownership"
 	"github.com/highwater-io/highwater/controllers/internal/tenants"
+	"github.com/highwater-io/highwater/controllers/topicplan"
 	"github.com/highwater-io/highwater/pkg/metadata"
 )
 
@@ -45,7 +47,7 @@ func (r *Reconciler) image(set types.NamespacedName) *metadata.Image {
 // queueRank estimates how urgently p needs a reconciliation. It affects only the order. image may be nil.
 func queueRank(p *hwv1alpha1.Partition, image *metadata.Image) fairqueue.Rank {
 	rank := fairqueue.Recheck
-	if p.Status.ObservedGeneration != p.Generation || !p.DeletionTimestamp.IsZero() || intends(p) {
+	if p.Status.ObservedGeneration != p.Generation || !p.DeletionTimestamp.IsZero() || ownership.Intends(p) {
 		rank = fairqueue.Changed
 	}
 	shown := &p.Status
@@ -60,7 +62,7 @@ func queueRank(p *hwv1alpha1.Partition, image *metadata.Image) fairqueue.Rank {
 	if !found {
 		return rank
 	}
-	minISR := effectiveMinISR(image, topic.Name, *shown.MinInSyncReplicas, committed)
+	minISR := topicplan.MinISR(image, topic.Name, *shown.MinInSyncReplicas, committed)
 	switch {
 	case committed.PartitionEpoch == *shown.PartitionEpoch && minISR == *shown.MinInSyncReplicas:
 		return rank

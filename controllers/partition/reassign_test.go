@@ -1,6 +1,7 @@
 package partition
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -11,6 +12,8 @@ import (
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
 	"github.com/highwater-io/highwater/controllers/cluster"
+	"github.com/highwater-io/highwater/controllers/internal/brokerlist"
+	"github.com/highwater-io/highwater/controllers/topicplan"
 	"github.com/highwater-io/highwater/pkg/ident"
 	"github.com/highwater-io/highwater/pkg/metadata"
 	"github.com/highwater-io/highwater/pkg/nodeapi"
@@ -24,7 +27,7 @@ func observed(t *testing.T, book *cluster.FactBook, states ...metadata.Partition
 	t.Helper()
 	p := member(0, nil)
 	for i, state := range states {
-		p.Spec.ReplicationFactor, p.Spec.Assignment = nil, toInts(state.Target())
+		p.Spec.ReplicationFactor, p.Spec.Assignment = nil, brokerlist.Of(state.Target())
 		delta := metadata.NewDelta(image(1, nil))
 		change := &metadata.PartitionChangeRecord{
 			TopicID: topicID, Replicas: state.Replicas, ISR: state.ISR, AddingReplicas: state.Adding, RemovingReplicas: state.Removing,
@@ -383,7 +386,7 @@ func TestOnlyTheFactorOfAnAcceptedIndexZeroMovesOthers(t *testing.T) {
 	} {
 		all := []hwv1alpha1.Partition{member(0, func(p *hwv1alpha1.Partition) { p.Spec.ReplicationFactor = ptr(int32(1)); c.edit(p) }), member(1, nil)}
 		im := image(2, nil)
-		if got := newFamily("t", all, im).planFor(&all[1], im, anyNode).move; (got != nil) != c.moves {
+		if got := newFamily("t", all, im).planFor(&all[1], im, anyNode).Move; (got != nil) != c.moves {
 			t.Errorf("%s: index 1 plans %+v", name, got)
 		}
 	}
@@ -416,4 +419,14 @@ func TestProgressOfACopyEndsWithIt(t *testing.T) {
 	if percent, known := book.Copied(ident.TopicPartition{Topic: topicID}, 2); known {
 		t.Errorf("%d%% of a deleted copy", percent)
 	}
+}
+
+func (f family) planMove(p *hwv1alpha1.Partition, image *metadata.Image, mayHold func(ident.NodeID) bool) (replicas []int32, impossible error) {
+	d := f.desired(p, image)
+	d.Configs = nil
+	planned := cmp.Or(topicplan.Plan(d, image, mayHold)...)
+	if planned.Move == nil {
+		return nil, planned.Impossible
+	}
+	return planned.Move.Replicas, nil
 }

@@ -6,17 +6,9 @@ import (
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
 	"github.com/highwater-io/highwater/controllers/cluster"
+	"github.com/highwater-io/highwater/controllers/internal/ownership"
 	"github.com/highwater-io/highwater/controllers/report"
 )
-
-// ClusterReplacedEvent reports that a topic's ReplicaSet has changed from one cluster to another.
-func ClusterReplacedEvent(set, topic, from, to string) report.Event {
-	return report.Event{
-		Reason: hwv1alpha1.EventClusterReplaced, Warning: true, Key: from + "/" + to,
-		Message: fmt.Sprintf("ReplicaSet %s now runs cluster %s, so the records of topic %s in cluster %s are gone unless its volumes were kept; "+
-			"the operator creates the topic empty, or adopts it if it exists", set, to, topic, from),
-	}
-}
 
 // replaced reports whether a status describes another cluster than the one whose metadata has been read. A new cluster
 // id alone proves nothing: it can change back until the ReplicaSet has started, if the PVCs are restored.
@@ -42,7 +34,7 @@ func (r *Reconciler) reportReplaced(ctx context.Context, f facts, siblings []hwv
 // then create or adopt the topic as new Partitions do, in one request. A Retain that they inherited stays.
 func (f *facts) forgetReplacedCluster(siblings []hwv1alpha1.Partition) (events []report.Event) {
 	if before := &f.p.Status; before.TopicID != "" && f.p.OwningTopic() == nil && f.replaced(before.ClusterID) {
-		events = append(events, ClusterReplacedEvent(f.p.Spec.ReplicaSetRef.Name, f.p.EffectiveTopic(), before.ClusterID, f.clusterID))
+		events = append(events, ownership.ClusterReplacedEvent(f.p.Spec.ReplicaSetRef.Name, f.p.EffectiveTopic(), before.ClusterID, f.clusterID))
 	}
 	if f.state.Image == nil && f.p.Status.Origin != "" && f.otherCluster() {
 		f.clusterID = f.p.Status.ClusterID // The status must keep it until replaced can compare it.

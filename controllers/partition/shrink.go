@@ -7,6 +7,8 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
+	"github.com/highwater-io/highwater/controllers/internal/brokerlist"
+	"github.com/highwater-io/highwater/controllers/topicplan"
 )
 
 // factPatience is how long the event of a shrunk ISR waits for the leader's reason. The status does not wait.
@@ -56,16 +58,16 @@ func newShrink(before, after *hwv1alpha1.PartitionStatus, now time.Time) (shrink
 		return shrink{}, false
 	}
 	// Who has no replica any more, or is being added anew, left with it: the events of the reassignment tell of that.
-	stays := without(after.Assignment, without(after.Adding, before.Adding))
-	left := without(before.ISR, after.ISR)
-	left = withoutFlapping(without(left, without(left, stays)), after.Replicas)
+	stays := brokerlist.Without(after.Assignment, brokerlist.Without(after.Adding, before.Adding))
+	left := brokerlist.Without(before.ISR, after.ISR)
+	left = withoutFlapping(brokerlist.Without(left, brokerlist.Without(left, stays)), after.Replicas)
 	return shrink{left: left, isr: after.ISR, after: *before.PartitionEpoch, until: *after.PartitionEpoch, since: now}, len(left) > 0
 }
 
 // explained says whether the reason of every replica that left is known.
 func (s shrink) explained(replicas []hwv1alpha1.ReplicaStatus) bool {
 	for _, id := range s.left {
-		if replica := replicaOf(replicas, id); replica != nil && !inSync(replica.State) && replica.Reason == "" {
+		if replica := topicplan.ReplicaOf(replicas, id); replica != nil && !topicplan.InSync(replica.State) && replica.Reason == "" {
 			return false
 		}
 	}

@@ -7,6 +7,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
+	"github.com/highwater-io/highwater/controllers/topicplan"
 	"github.com/highwater-io/highwater/pkg/topicconfig"
 )
 
@@ -28,7 +29,7 @@ func TestInvalidEditDuringAReconciliationIsNotApplied(t *testing.T) {
 	})
 	h.reconciler.Client = advancingCache{fakeClient{api: h.api}}
 	h.reconcile(p.Name)
-	if got := committedConfig(h.reconciler.image(p.ReplicaSetKey()), "t")[topicconfig.MinInsyncReplicas]; got != "2" {
+	if got := topicplan.CommittedConfigs(h.reconciler.image(p.ReplicaSetKey()), "t")[topicconfig.MinInsyncReplicas]; got != "2" {
 		t.Errorf("min.insync.replicas is %q, want 2", got)
 	}
 }

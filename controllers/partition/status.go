@@ -2,27 +2,24 @@ package partition
 
 import (
 	"fmt"
-	"slices"
-	"strings"
-	"time"
 
 	"k8s.io/apimachinery/pkg/api/meta"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
 	"github.com/highwater-io/highwater/controllers/cluster"
+	"github.com/highwater-io/highwater/controllers/internal/brokerlist"
+	"github.com/highwater-io/highwater/controllers/internal/ownership"
 	"github.com/highwater-io/highwater/controllers/report"
 	"github.com/highwater-io/highwater/controllers/resolved"
+	"github.com/highwater-io/highwater/controllers/tenancy"
+	"github.com/highwater-io/highwater/controllers/topicplan"
 	"github.com/highwater-io/highwater/pkg/ident"
 	"github.com/highwater-io/highwater/pkg/metadata"
 	"github.com/highwater-io/highwater/pkg/nodeapi"
 )
 
-// unavailableAfter is how long the quorum may be away before Partitions say so: an election takes a second or two and
-// is nothing that thousands of objects should tell of.
-const unavailableAfter = 15 * time.Second
-
-const unavailableText = "the metadata quorum has no leader or is unreachable (see the ReplicaSet)"
+const notAcceptedText = "the Partition is not accepted"
 
 // facts are all that a Partition's status is made from.
 type facts struct {
@@ -72,30 +69,13 @@ type facts struct {
 
 // nodeFacts is cluster.FactBook.
 type nodeFacts interface {
-	// Shrink finds the leader's reason why a replica left.
-	Shrink(partition ident.TopicPartition, replica ident.NodeID, after, until int32) (nodeapi.Fact, bool)
+	topicplan.Reports
 	// Exits finds all facts that tell of a replica that left.
 	Exits(partition ident.TopicPartition, replica ident.NodeID, after, until int32) []nodeapi.Fact
-	// LogDirOffline tells of a node that can't use its data directory.
-	LogDirOffline(image *metadata.Image, node ident.NodeID) (nodeapi.Fact, bool)
-	// Damage tells what of a replica is damaged.
-	Damage(partition ident.TopicPartition, node ident.NodeID) (nodeapi.Fact, bool)
-	// Compaction returns a broker's compaction problem with its replica.
-	Compaction(partition ident.TopicPartition, node ident.NodeID) (nodeapi.CompactionProblem, bool)
-	// RestoreCompaction keeps a problem from a status until its broker has responded.
-	RestoreCompaction(node ident.NodeID, problem nodeapi.CompactionProblem)
-	// Transaction returns the overdue transaction of a broker's replica.
-	Transaction(partition ident.TopicPartition, node ident.NodeID) (nodeapi.OverdueTransaction, bool)
-	// TransactionEnded reports whether the leader has confirmed the end of the transaction that begins at an offset.
-	TransactionEnded(partition ident.TopicPartition, first ident.Offset) bool
 	// Mirrored returns why a mirrored partition is not caught up.
 	Mirrored(partition cluster.PartitionRef) (nodeapi.MirrorProblem, bool)
-	// Tiering returns a node's last tiering report.
-	Tiering(node ident.NodeID) cluster.NodeTiering
 	// LeaderSlow tells of a node whose disk is too slow to lead.
 	LeaderSlow(node ident.NodeID) (nodeapi.Fact, bool)
-	// Copied tells how much a replica has that is being added.
-	Copied(partition ident.TopicPartition, replica ident.NodeID) (percent int, known bool)
 	// Deleted tells whether a node's copy is gone from its disk.
 	Deleted(partition ident.TopicPartition, node ident.NodeID, lastEpoch int32, asOf ident.Offset) bool
 	// LeaderlessReplica returns a broker's view of a replica that has no leader, or nil.
@@ -108,7 +88,7 @@ func status(f facts) hwv1alpha1.PartitionStatus {
 	next := *before.DeepCopy()
 	next.ObservedGeneration = f.p.Generation
 	next.Topic = f.family.topic
-	if intends(f.p) {
+	if ownership.Intends(f.p) {
 		next.Origin = hwv1alpha1.OriginCreated
 	}
 	conditions := report.NewConditions(hwv1alpha1.KindPartition, f.p.Generation, before.Conditions, f.now)
@@ -124,9 +104,12 @@ func status(f facts) hwv1alpha1.PartitionStatus {
 	switch {
 	case partition != nil:
 		mirror(f, partition, &next)
-		setISRConditions(conditions, next.Replicas, next.ISR, *next.MinInSyncReplicas)
-		setIntact(conditions, next.Replicas, *next.Leader)
-		setReassigning(conditions, f, partition)
+		observed := f.observed(partition)
+		observed.Reassigns = f.family.desired(f.p, f.state.Image).Reassigns(f.state.Image, f.p.Spec.Index)
+		topicplan.Health(conditions, observed, next.Replicas)
+		if observed.Reassigns && !partition.Reassigning() && !f.verdict.accepted() {
+			conditions.Set(hwv1alpha1.PartitionReassigning, metav1.ConditionUnknown, hwv1alpha1.ReasonNotAccepted, notAcceptedText)
+		}
 	case f.state.Image != nil && before.TopicID == "":
 		next.Origin = ""
 		if f.verdict.accepted() && !f.foreign && standalone(f.p) {
@@ -142,19 +125,13 @@ func status(f facts) hwv1alpha1.PartitionStatus {
 		setAll(conditions, f)
 	}
 	if f.p.Spec.Index == 0 && standalone(f.p) {
-		next.ManagedConfigKeys = ManagedKeys(next.ManagedConfigKeys, next.Origin, before.TopicID == "" || before.ObservedGeneration != f.p.Generation)
-	}
-	if f.unavailable {
-		doubtISR(conditions)
+		next.ManagedConfigKeys = topicplan.ManagedKeys(next.ManagedConfigKeys, next.Origin, before.TopicID == "" || before.ObservedGeneration != f.p.Generation)
 	}
 	next.DeletionPolicy = hwv1alpha1.DeletionRetain
 	if f.retainReason(&next) == "" {
 		next.DeletionPolicy = hwv1alpha1.DeletionDelete
 	}
-	setCompacted(conditions, f, partition)
-	setTransactionOverdue(conditions, f, partition)
 	setCaughtUp(conditions, f, partition)
-	setUploadsCurrent(conditions, f, partition)
 	setAccepted(conditions, f, partition, &next)
 	setReady(conditions, f, partition)
 	report.StallDelay(conditions, nil)
@@ -186,21 +163,34 @@ func (f facts) key() ident.TopicPartition {
 	return ident.TopicPartition{Topic: f.family.made.ID, Index: f.p.Spec.Index}
 }
 
+// observed returns what is known of p's committed partition.
+func (f facts) observed(partition *metadata.Partition) topicplan.Observed {
+	o := topicplan.Observed{
+		Topic: f.family.made, Index: f.p.Spec.Index, Partition: partition, State: f.state, Reports: f.told, Previous: &f.p.Status, Now: f.now,
+		DefaultMinISR: f.defaultMinISR, BackedUp: f.backedUp, Unavailable: f.unavailable, Tenant: tenancy.IsTenant(f.p),
+		Restarting: f.restarting, Disruptions: f.disruptions, LeftAfter: f.leftAfter,
+	}
+	if partition.Leader < 0 {
+		o.Election = fmt.Sprintf("To elect one of status.candidates now and lose the records that it lacks, run: kubectl highwater elect %s -n %s", f.p.Name, f.p.Namespace)
+	}
+	return o
+}
+
 // mirror copies what is committed.
 func mirror(f facts, partition *metadata.Partition, next *hwv1alpha1.PartitionStatus) {
 	before := &f.p.Status
 	leader, leaderEpoch := int32(partition.Leader), int32(partition.LeaderEpoch)
 	next.Leader, next.LeaderEpoch, next.PartitionEpoch = &leader, &leaderEpoch, &partition.PartitionEpoch
-	next.Assignment, next.ISR, next.ELR = toInts(partition.Replicas), toInts(partition.ISR), toInts(partition.ELR)
+	next.Assignment, next.ISR, next.ELR = brokerlist.Of(partition.Replicas), brokerlist.Of(partition.ISR), brokerlist.Of(partition.ELR)
 	next.LastKnownLeader = nil
 	if len(partition.LastKnownELR) == 1 {
 		last := int32(partition.LastKnownELR[0])
 		next.LastKnownLeader = &last
 	}
 	next.Candidates = candidates(f, partition)
-	next.Adding, next.Removing = toInts(partition.Adding), toInts(partition.Removing)
+	next.Adding, next.Removing = brokerlist.Of(partition.Adding), brokerlist.Of(partition.Removing)
 	next.PendingDeletion = pendingDeletions(f, partition)
-	minISR := effectiveMinISR(f.state.Image, f.family.topic, f.defaultMinISR, partition)
+	minISR := topicplan.MinISR(f.state.Image, f.family.topic, f.defaultMinISR, partition)
 	next.MinInSyncReplicas = &minISR
 	next.Flush = runningFlush(f, partition)
 	if before.TopicID == "" {
@@ -209,10 +199,7 @@ func mirror(f facts, partition *metadata.Partition, next *hwv1alpha1.PartitionSt
 	}
 	reportConfig(f, next)
 	next.OwnedPartitions = owned(f, next)
-	next.Replicas = nil
-	for _, id := range partition.Replicas {
-		next.Replicas = append(next.Replicas, replicaStatus(f, partition, id))
-	}
+	next.Replicas = f.observed(partition).Replicas()
 	countExits(f, partition, next)
 }
 
@@ -230,7 +217,7 @@ func origin(f facts) hwv1alpha1.Origin {
 	case f.asked:
 		return hwv1alpha1.OriginCreated
 	}
-	if intends(f.p) && !refusedLast(f.p) {
+	if ownership.Intends(f.p) && !refusedLast(f.p) {
 		return hwv1alpha1.OriginCreated
 	}
 	return hwv1alpha1.OriginAdopted
@@ -272,7 +259,7 @@ func owned(f facts, next *hwv1alpha1.PartitionStatus) *int32 {
 			return nil
 		case claim.Status.TopicID == "":
 			// origin will report Created for a sibling with the intent. Only index 0 can learn that the topic is another client's.
-			whole = whole && index > 0 && intends(claim) && !refusedLast(claim)
+			whole = whole && index > 0 && ownership.Intends(claim) && !refusedLast(claim)
 		}
 	}
 	if before := f.p.Status.OwnedPartitions; whole || before != nil && *before == n {
@@ -281,62 +268,12 @@ func owned(f facts, next *hwv1alpha1.PartitionStatus) *int32 {
 	return nil
 }
 
-// setISRConditions derives InSync and MinISRSatisfied from what is mirrored.
-func setISRConditions(c *report.Conditions, replicas []hwv1alpha1.ReplicaStatus, isr []int32, minISR int32) {
-	reason := ""
-	var out []string
-	for _, replica := range replicas {
-		if inSync(replica.State) || replica.State == hwv1alpha1.ReplicaAdding {
-			continue // who is being added is not missed before it has come, as Kafka counts
-		}
-		why := replica.Reason
-		if why == "" {
-			why = hwv1alpha1.ReasonOutOfSync
-		}
-		out = append(out, fmt.Sprintf("broker %d (%s)", replica.ID, why))
-		if reason == "" || rank(why) < rank(reason) {
-			reason = why
-		}
-	}
-	flapping := flappingText(replicas)
-	if reason == "" {
-		c.Set(hwv1alpha1.PartitionInSync, metav1.ConditionTrue, hwv1alpha1.ReasonAllInSync, fmt.Sprintf("replicas %s are in sync", list(isr))+flapping)
-	} else {
-		c.Set(hwv1alpha1.PartitionInSync, metav1.ConditionFalse, reason, "replicas out of sync: "+strings.Join(out, ", ")+flapping)
-	}
-	if len(isr) < int(minISR) {
-		c.Set(hwv1alpha1.PartitionMinISRSatisfied, metav1.ConditionFalse, hwv1alpha1.ReasonNotEnoughInSync, fmt.Sprintf(
-			"the ISR has %s (%s) and minInSyncReplicas is %d: writes with acks=all are rejected",
-			counted(len(isr), "replica"), list(isr), minISR))
-		return
-	}
-	c.Set(hwv1alpha1.PartitionMinISRSatisfied, metav1.ConditionTrue, hwv1alpha1.ReasonEnoughInSync,
-		fmt.Sprintf("the ISR has %s and minInSyncReplicas is %d", counted(len(isr), "replica"), minISR))
-}
-
-// doubtISR withdraws the conditions that describe the ISR. Without a quorum, a failed replica stays in the ISR and blocks
-// writes with acks=all, so the last known ISR says nothing about them.
-func doubtISR(c *report.Conditions) {
-	for _, condition := range []string{hwv1alpha1.PartitionInSync, hwv1alpha1.PartitionMinISRSatisfied} {
-		if c.Get(condition).Status != metav1.ConditionUnknown {
-			c.Set(condition, metav1.ConditionUnknown, hwv1alpha1.ReasonMetadataUnavailable, unavailableText)
-		}
-	}
-}
-
-// rank orders the reasons of replicas for the one that the condition shows.
-func rank(reason string) int {
-	return slices.Index([]string{
-		hwv1alpha1.ReasonLogDirOffline, hwv1alpha1.ReasonReplicaDamaged, hwv1alpha1.ReasonLagTimeExceeded, hwv1alpha1.ReasonNodeFenced, hwv1alpha1.ReasonNodeShuttingDown, hwv1alpha1.ReasonOutOfSync,
-	}, reason)
-}
-
 // setAll is for a partition that can't be mirrored: what was known stays, and what was not is said to be unknown.
 func setAll(c *report.Conditions, f facts) {
 	reason, message := hwv1alpha1.ReasonPending, "the partition does not exist yet"
 	switch {
 	case !f.verdict.accepted():
-		reason, message = hwv1alpha1.ReasonNotAccepted, "the Partition is not accepted"
+		reason, message = hwv1alpha1.ReasonNotAccepted, notAcceptedText
 	case f.awaitsRecreation != "":
 		message = f.awaitsRecreation
 	case f.state.Image == nil:
@@ -350,19 +287,24 @@ func setAll(c *report.Conditions, f facts) {
 		}
 		c.Set(condition, metav1.ConditionUnknown, reason, message)
 	}
+	for _, condition := range []string{hwv1alpha1.PartitionCompacted, hwv1alpha1.PartitionTransactionOverdue, hwv1alpha1.PartitionUploadsCurrent} {
+		c.Omit(condition)
+		if f.state.Image == nil && f.verdict.reason != hwv1alpha1.ReasonReplicaSetNotFound {
+			c.Keep(condition)
+		}
+	}
+	if f.unavailable {
+		topicplan.Doubt(c)
+	}
 }
 
 func setAccepted(c *report.Conditions, f facts, partition *metadata.Partition, next *hwv1alpha1.PartitionStatus) {
 	const condition = hwv1alpha1.PartitionAccepted
-	var text, held string
-	if f.refused != nil {
-		text = f.refused.Error()
-	}
-	configures := partition != nil && f.p.Spec.Index == 0 && standalone(f.p)
-	if configures {
-		held = f.family.heldText(next, f.state.Image)
+	var config topicplan.ConfigState
+	if partition != nil && f.p.Spec.Index == 0 && standalone(f.p) {
+		config = f.configured(next).ConfigState(f.state.Image)
 		if f.awaitsConfirmation(next) {
-			held = Sentences(held, UnconfirmedText("hwp", f.p.Namespace, f.p.Name, next.TopicID))
+			config.Held = topicplan.Sentences(config.Held, topicplan.UnconfirmedText("hwp", f.p.Namespace, f.p.Name, next.TopicID))
 		}
 	}
 	switch {
@@ -374,39 +316,21 @@ func setAccepted(c *report.Conditions, f facts, partition *metadata.Partition, n
 			c.Set(condition, metav1.ConditionUnknown, hwv1alpha1.ReasonMetadataUnavailable, f.state.UnreadText())
 		}
 	case f.refused != nil:
-		c.Set(condition, metav1.ConditionFalse, hwv1alpha1.ReasonRefused, strings.TrimSuffix(text+". "+held, ". "))
+		c.Set(condition, metav1.ConditionFalse, hwv1alpha1.ReasonRefused, topicplan.Sentences(f.refused.Error(), config.Held))
 	case partition == nil:
 		c.Set(condition, metav1.ConditionUnknown, hwv1alpha1.ReasonPending, "the partition is being created")
 	case f.unasked && refusedThis(f.p) && c.Keep(condition):
 		// It is not known to be otherwise.
-	case configures && f.family.configChange(next, f.state.Image) != nil:
+	case config.Pending:
 		c.Set(condition, metav1.ConditionUnknown, hwv1alpha1.ReasonPending, "the topic config change is not committed yet")
-	case held != "":
-		c.Set(condition, metav1.ConditionTrue, hwv1alpha1.ReasonOmissionHeld, held)
+	case config.Held != "":
+		c.Set(condition, metav1.ConditionTrue, hwv1alpha1.ReasonOmissionHeld, config.Held)
 	default:
 		c.Set(condition, metav1.ConditionTrue, hwv1alpha1.ReasonAccepted, "")
 	}
 }
 
-// awaited says whom a partition without a leader waits for: somebody at night must know which node to bring back.
-func awaited(partition *metadata.Partition) string {
-	whole := slices.DeleteFunc(slices.Clone(partition.ELR), func(id ident.NodeID) bool { return isDamaged(partition, id) })
-	switch {
-	case len(partition.ISR) > 0:
-		return fmt.Sprintf("none of the last in-sync replicas (%s) is available", list(partition.ISR))
-	case len(whole) == 1:
-		return fmt.Sprintf("ISR is empty; broker %s becomes leader without data loss when it returns", list(whole))
-	case len(whole) > 1:
-		return fmt.Sprintf("ISR is empty; the first of brokers %s to return becomes leader without data loss", list(whole))
-	case len(partition.ELR) > 0:
-		return fmt.Sprintf("ISR is empty and all eligible leader replicas (%s) have corrupt records; the first to return becomes leader and serves its intact records", list(partition.ELR))
-	case len(partition.LastKnownELR) > 0:
-		return fmt.Sprintf("ISR and ELR are empty; the previous leader, broker %s, is elected when it returns, unless another replica has a longer log, and records may be lost", list(partition.LastKnownELR))
-	}
-	return "ISR and ELR are empty and the previous leader is unknown: only an unclean election can elect a leader, and it permanently loses the acknowledged records that the new leader lacks"
-}
-
-// setReady is set last: it sums up.
+// setReady is set last. Of an accepted partition that exists, it leaves the result of topicplan.Health.
 func setReady(c *report.Conditions, f facts, partition *metadata.Partition) {
 	const condition = hwv1alpha1.PartitionReady
 	accepted := c.Get(hwv1alpha1.PartitionAccepted)
@@ -416,22 +340,11 @@ func setReady(c *report.Conditions, f facts, partition *metadata.Partition) {
 	case f.awaitsRecreation != "":
 		c.Set(condition, metav1.ConditionUnknown, hwv1alpha1.ReasonPending, f.awaitsRecreation)
 	case f.unavailable:
-		c.Set(condition, metav1.ConditionUnknown, hwv1alpha1.ReasonMetadataUnavailable, unavailableText+"; this status shows the last known state")
 	case f.state.Image == nil:
 		if !c.Keep(condition) {
 			c.Set(condition, metav1.ConditionUnknown, hwv1alpha1.ReasonMetadataUnavailable, accepted.Message)
 		}
 	case partition == nil:
 		c.Set(condition, metav1.ConditionUnknown, hwv1alpha1.ReasonPending, accepted.Message)
-	case partition.Leader < 0:
-		c.Set(condition, metav1.ConditionFalse, hwv1alpha1.ReasonNoLeader, "no leader: "+awaited(partition)+electionRemedy(f, partition))
-	case cluster.AwaitsRestore(f.state.Image, f.key()):
-		c.Set(condition, metav1.ConditionUnknown, hwv1alpha1.ReasonPending, fmt.Sprintf("broker %d is restoring the partition, and serves no clients yet", partition.Leader))
-	default:
-		message := fmt.Sprintf("broker %d is the leader", partition.Leader)
-		if fact, offline := f.told.LogDirOffline(f.state.Image, partition.Leader); offline && fact.Reason == nodeapi.DiskFull {
-			message += ", but rejects writes because its disk is full"
-		}
-		c.Set(condition, metav1.ConditionTrue, hwv1alpha1.ReasonLeaderElected, message)
 	}
 }

@@ -6,6 +6,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
+	"github.com/highwater-io/highwater/controllers/topicplan"
 	"github.com/highwater-io/highwater/pkg/metadata"
 )
 
@@ -42,7 +43,7 @@ func TestAShutdownIsNotReportedAsFencingHoweverLateItIsRead(t *testing.T) {
 			f.restarting, f.disruptions = []int32{2}, []hwv1alpha1.Disruption{{NodeID: 2, StartedAt: metav1.Unix(w.now.Unix()+c.podDeleted, 0)}}
 		}
 		f.judge([]hwv1alpha1.Partition{w.p}, true)
-		if got := replicaOf(status(f).Replicas, 2).Reason; got != c.want {
+		if got := topicplan.ReplicaOf(status(f).Replicas, 2).Reason; got != c.want {
 			t.Errorf("%s: reason %q, want %s", name, got, c.want)
 		}
 	}

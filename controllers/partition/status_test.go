@@ -14,6 +14,7 @@ import (
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
 	"github.com/highwater-io/highwater/controllers/cluster"
 	"github.com/highwater-io/highwater/controllers/report"
+	"github.com/highwater-io/highwater/controllers/topicplan"
 	"github.com/highwater-io/highwater/pkg/ident"
 	"github.com/highwater-io/highwater/pkg/metadata"
 	"github.com/highwater-io/highwater/pkg/nodeapi"
@@ -215,11 +216,11 @@ func TestStatusSaysWhatIsCommitted(t *testing.T) {
 			for _, id := range committed.ISR {
 				inISR = inISR || int32(id) == replica.ID
 			}
-			damaged := isDamaged(committed, ident.NodeID(replica.ID))
+			damaged := topicplan.IsDamaged(committed, ident.NodeID(replica.ID))
 			if damaged != (replica.Damage != nil) || damaged && (replica.Damage.FromOffset != nil) != (f.told.(told).damage.To > 0) {
 				t.Fatalf("replica %+v, directories %v", replica, committed.Directories)
 			}
-			if inISR != inSync(replica.State) || inISR && replica.Reason != "" {
+			if inISR != topicplan.InSync(replica.State) || inISR && replica.Reason != "" {
 				t.Fatalf("replica %+v, ISR %v", replica, committed.ISR)
 			}
 		}

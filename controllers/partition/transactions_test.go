@@ -9,6 +9,7 @@ import (
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
 	"github.com/highwater-io/highwater/controllers/cluster"
+	"github.com/highwater-io/highwater/controllers/topicplan"
 	"github.com/highwater-io/highwater/pkg/ident"
 	"github.com/highwater-io/highwater/pkg/metadata"
 	"github.com/highwater-io/highwater/pkg/nodeapi"
@@ -35,7 +36,7 @@ func TestTransactionOverdueFollowsTheLeadersReport(t *testing.T) {
 	}
 	open := &nodeapi.Transaction{ProducerID: 7, FirstOffset: 40}
 	message := nodeapi.OverdueMessage(open, " holds back the last stable offset since offset 41: ", "it hangs")
-	next, ended := "TransactionHanging: "+message, "NoOverdueTransaction: "+noOverdueText
+	next, ended := "TransactionHanging: "+message, "NoOverdueTransaction: "+topicplan.NoOverdueText
 	const overdue, resolved = hwv1alpha1.EventTransactionOverdue, hwv1alpha1.EventTransactionResolved
 	const hanging = `TransactionHanging: a\x1b%s`
 	for _, step := range []struct {

@@ -7,6 +7,7 @@ import (
 	"sigs.k8s.io/yaml"
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
+	"github.com/highwater-io/highwater/controllers/topicplan"
 )
 
 func withSpec(t *testing.T, index int32, fields string) hwv1alpha1.Partition {
@@ -40,7 +41,7 @@ func TestValidateSpec(t *testing.T) {
 		{"config: {retention.ms: '" + strings.Repeat("0", 1025) + "'}", "the limit is 1024"},
 	} {
 		p := withSpec(t, 0, c.fields)
-		err := validateSpec(&p)
+		err := topicplan.Validate(&p.Spec)
 		if (err == nil) != (c.wantError == "") || err != nil && !strings.Contains(err.Error(), c.wantError) {
 			t.Errorf("%s: got %v, want %q", c.fields, err, c.wantError)
 		}

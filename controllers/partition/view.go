@@ -4,12 +4,8 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
-	"github.com/highwater-io/highwater/controllers/tenancy"
+	"github.com/highwater-io/highwater/controllers/internal/ownership"
 )
-
-// Pins reports whether p's assignment, and not its Topic's replication factor, decides the replicas. A tenant cannot
-// pin, because that could block a scale-down.
-func Pins(p *hwv1alpha1.Partition) bool { return len(p.Spec.Assignment) > 0 && !tenancy.IsTenant(p) }
 
 // views reports whether p is a view of a partition that the owner manages.
 func (f family) views(p *hwv1alpha1.Partition) bool {
@@ -21,7 +17,7 @@ func outbids(a, b *hwv1alpha1.Partition) bool {
 	if a.IsView() != b.IsView() {
 		return b.IsView()
 	}
-	return Precedes(a, b)
+	return ownership.Precedes(a, b)
 }
 
 // judgeView rejects a view with configs or without a Topic, and a tenant's pin.
@@ -37,7 +33,7 @@ func (f family) judgeView(p *hwv1alpha1.Partition) verdict {
 		return deny(hwv1alpha1.ReasonTopicNotFound,
 			"Topic %s has no index %d: raise its partitions, or delete this Partition",
 			f.owner.Name, p.Spec.Index)
-	case len(p.Spec.Assignment) > 0 && !Pins(p):
+	case len(p.Spec.Assignment) > 0 && !ownership.Pins(p):
 		return deny(hwv1alpha1.ReasonOutsideGrant, "a tenant cannot pin a partition: remove spec.assignment")
 	}
 	return verdict{}

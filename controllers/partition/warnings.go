@@ -11,9 +11,7 @@ import (
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
 	"github.com/highwater-io/highwater/controllers/report"
-	"github.com/highwater-io/highwater/pkg/kafka/mirrorlink"
-	"github.com/highwater-io/highwater/pkg/metadata"
-	"github.com/highwater-io/highwater/pkg/topicconfig"
+	"github.com/highwater-io/highwater/controllers/topicplan"
 )
 
 // specWarnings reports where the topic differs from what the spec requests, once per generation and cause.
@@ -44,24 +42,16 @@ func specWarnings(f *facts, next *hwv1alpha1.PartitionStatus) []report.Event {
 		warn(hwv1alpha1.EventSpecNotApplied, "deletionPolicy", "deletionPolicy Delete has no effect on topic %s: %s", next.Topic, f.retainReason(next))
 	}
 	if changed && f.family.claims[0] == nil {
-		if keys := differingKeys(configsOf(f.p), committedConfig(f.state.Image, next.Topic)); len(keys) > 0 {
+		if keys := differingKeys(topicplan.Configs(&f.p.Spec), topicplan.CommittedConfigs(f.state.Image, next.Topic)); len(keys) > 0 {
 			warn(hwv1alpha1.EventSpecNotApplied, "config", "%s not applied: only index 0 configures topic %s; create a Partition with index 0",
 				strings.Join(keys, ", "), next.Topic)
 		}
 	}
-	return append(warnings, unmanagedWarning(f, next)...)
-}
-
-// unmanagedWarning lists the configs that a promoted topic keeps from its source, if its configs or the spec have changed.
-func unmanagedWarning(f *facts, next *hwv1alpha1.PartitionStatus) []report.Event {
-	configs := strings.Join(f.family.omittedConfigs(next, f.state.Image).copied, ", ")
-	if configs == "" || f.p.Spec.Index != 0 || f.p.Status.ObservedGeneration == f.p.Generation && maps.Equal(f.p.Status.Config, next.Config) {
-		return nil
+	if f.p.Spec.Index == 0 {
+		d := f.configured(next)
+		warnings = append(warnings, d.Warnings(d.ConfigState(f.state.Image), f.p.Generation, changed)...)
 	}
-	return []report.Event{{
-		Reason: hwv1alpha1.EventUnmanagedConfig, Warning: true, Key: fmt.Sprintf("%d/%s", f.p.Generation, configs),
-		Message: fmt.Sprintf("topic %s keeps configs that the spec does not set: %s; add them to spec.config to manage them", f.family.topic, configs),
-	}}
+	return warnings
 }
 
 // rejection returns the Accepted condition if the spec was rejected. Waiting for another object is not a rejection: it
@@ -82,17 +72,5 @@ func stallsOnOmission(status *hwv1alpha1.PartitionStatus) bool {
 }
 
 func differingKeys(wanted, committed map[string]string) []string {
-	return slices.DeleteFunc(slices.Sorted(maps.Keys(wanted)), func(key string) bool { return sameValue(wanted[key], committed[key]) })
-}
-
-// repeatsDefault reports whether a topic would inherit the same value, for the configs that a Mirror sets on every topic.
-// The defaults of some others depend on the node, which the image does not show.
-func repeatsDefault(image *metadata.Image, name, value string) bool {
-	if !slices.Contains(mirrorlink.FollowedConfigs(), name) {
-		return false
-	}
-	key, _ := topicconfig.Lookup(name)
-	defaults := image.Config(metadata.ResourceBroker, metadata.ClusterDefault)
-	inherited, _ := topicconfig.Defaults{}.Value(key, topicconfig.Set{Cluster: defaults.Get})
-	return sameValue(value, inherited)
+	return slices.DeleteFunc(slices.Sorted(maps.Keys(wanted)), func(key string) bool { return topicplan.SameValue(wanted[key], committed[key]) })
 }

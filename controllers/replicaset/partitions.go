@@ -17,6 +17,7 @@ import (
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
 	"github.com/highwater-io/highwater/controllers/caches"
+	"github.com/highwater-io/highwater/controllers/internal/ownership"
 	"github.com/highwater-io/highwater/controllers/internal/tenants"
 	"github.com/highwater-io/highwater/controllers/omission"
 	"github.com/highwater-io/highwater/controllers/partition"
@@ -34,7 +35,7 @@ func pinnedPartitions(ctx context.Context, reader client.Reader, set types.Names
 	for i := range all {
 		p := &all[i]
 		index := observed.TopicIndex{Topic: p.EffectiveTopic(), Index: p.Spec.Index}
-		if pinned[index] == nil || partition.Precedes(p, pinned[index]) {
+		if pinned[index] == nil || ownership.Precedes(p, pinned[index]) {
 			pinned[index] = p
 		}
 	}

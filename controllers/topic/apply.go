@@ -1,7 +1,6 @@
 package topic
 
 import (
-	"cmp"
 	"context"
 	"fmt"
 
@@ -11,101 +10,81 @@ import (
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
 	"github.com/highwater-io/highwater/controllers/cluster"
+	"github.com/highwater-io/highwater/controllers/internal/brokerlist"
 	"github.com/highwater-io/highwater/controllers/internal/tenants"
+	"github.com/highwater-io/highwater/controllers/internal/topicadmin"
 	"github.com/highwater-io/highwater/controllers/omission"
-	"github.com/highwater-io/highwater/controllers/partition"
-	"github.com/highwater-io/highwater/controllers/specs"
+	"github.com/highwater-io/highwater/controllers/report"
+	"github.com/highwater-io/highwater/controllers/topicplan"
 )
 
-// standIns returns those of the Kafka topic that a status claims. It is nil if there is no such topic, or the Topic may
-// not report its state.
-func (o observed) standIns(claim *hwv1alpha1.TopicStatus) *partition.StandIns {
-	if claim.TopicID == "" || o.set == nil || o.outranked || o.blocked || o.vanished() ||
-		o.grant().CheckTopicName(o.t.EffectiveTopic()) != nil {
-		return nil
-	}
-	t := *o.t
-	t.Status.Origin, t.Status.TopicID = claim.Origin, claim.TopicID
-	t.Status.ManagedConfigKeys = o.managedKeys(claim.Origin)
-	return partition.NewStandIns(&t, o.set, o.state, o.facts, o.now)
-}
-
-func (o observed) managedKeys(origin hwv1alpha1.Origin) []string {
-	stored := &o.t.Status
-	return partition.ManagedKeys(stored.ManagedConfigKeys, origin, stored.TopicID == "" || stored.ObservedGeneration != o.t.Generation)
-}
-
-// resolveFactor sets an omitted replication factor in memory. While the default or the partitions are unknown, the stored
-// one stays.
-func (o *observed) resolveFactor() {
-	t := o.t
-	if t.Spec.ReplicationFactor != nil {
-		return
-	}
-	t.Spec.ReplicationFactor = new(t.Status.ReplicationFactor)
-	if o.set == nil || o.state.Image == nil && t.Status.ReplicationFactor > 0 {
-		return
-	}
-	byDefault, existing := o.grant().DefaultReplicationFactor(specs.ReplicationFactor(o.set)), int32(0)
-	if topic := o.kafkaTopic(); topic != nil && !o.vanished() {
-		for _, p := range topic.Partitions() {
-			replicas := int32(len(p.Target()))
-			existing = min(cmp.Or(existing, replicas), replicas)
-		}
-	}
-	*t.Spec.ReplicationFactor, o.heldFactor = omission.TopicFactor(byDefault, existing)
-}
-
-// applicable reports whether the settings of the spec apply. A rejected partition count does not affect them.
-func (o observed) applicable() bool {
-	_, invalid := partition.TopicConfigs(o.t)
-	return invalid == nil && o.outsideGrant() == nil
-}
-
 // apply sends the config change, and the reassignments of the partitions that are not pinned.
-func (r *Reconciler) apply(ctx context.Context, connection cluster.Connection, o observed) (partition.Result, error) {
-	standIns := o.standIns(&o.t.Status)
-	if standIns == nil || !o.reachable() || !o.applicable() {
-		return partition.Result{}, nil
+func (r *Reconciler) apply(ctx context.Context, connection cluster.Connection, o observed) (topicadmin.Outcome, error) {
+	if !o.manages(o.t.Status.TopicID) || !o.reachable() || !o.applicable() {
+		return topicadmin.Outcome{}, nil
 	}
-	var indexes []int32
-	for index := range min(o.t.Spec.Partitions, o.count()) {
+	d := o.desired()
+	for index := range min(d.Partitions, o.count()) {
 		if !o.pinned(index) {
-			indexes = append(indexes, index)
+			d.Indexes = append(d.Indexes, index)
 		}
 	}
-	requests := standIns.Plan(ctx, r.Client, indexes)
-	if requests.Empty() {
-		return partition.Result{}, nil
+	d.Partitions = 0 // The count is applied separately, because it can be rejected on its own.
+	requests := topicplan.Plan(d, o.state.Image, topicadmin.MayHold(ctx, r.Client, o.set))
+	if len(requests) == 0 {
+		return topicadmin.Outcome{}, nil
 	}
 	// An orphaned Partition enforces its own spec, and would undo a change that it has not received.
 	for _, p := range o.children {
 		if p.DeletionTimestamp.IsZero() && !inStep(o.t, p) {
-			return partition.Result{Unanswered: true, Again: afterRequest}, nil
+			return topicadmin.Outcome{Unknown: true, Again: afterRequest}, nil
 		}
 	}
 	// Both kinds of request can delete data, so they must not follow an outdated spec or grant.
 	var latest hwv1alpha1.Topic
 	if err := r.Live.Get(ctx, client.ObjectKeyFromObject(o.t), &latest); client.IgnoreNotFound(err) != nil {
-		return partition.Result{}, fmt.Errorf("read Topic %s: %w", o.t.Name, err)
+		return topicadmin.Outcome{}, fmt.Errorf("read Topic %s: %w", o.t.Name, err)
 	}
 	current, err := tenants.GrantIsCurrent(ctx, r.Live, o.t, o.set)
 	if err != nil || !current || latest.UID != o.t.UID || latest.Generation != o.t.Generation {
-		return partition.Result{Unanswered: true, Again: afterRequest}, err
+		return topicadmin.Outcome{Unknown: true, Again: afterRequest}, err
 	}
 	// The events come first: once the drift is reverted, nothing shows that there was any.
-	if err := r.Events.Write(ctx, hwv1alpha1.KindTopic, o.t, requests.Events...); err != nil {
-		return partition.Result{}, err
+	if err := r.Events.Write(ctx, hwv1alpha1.KindTopic, o.t, o.driftEvents(requests)...); err != nil {
+		return topicadmin.Outcome{}, err
 	}
-	return requests.Send(ctx, connection.Admin()), nil
+	return topicadmin.Send(ctx, connection.Admin(), d.Name, requests...), nil
 }
 
-// configStatus returns the state of the configs. standIns may be nil.
-func (o observed) configStatus(standIns *partition.StandIns, origin hwv1alpha1.Origin) partition.ConfigStatus {
+// driftEvents reports the requests that revert another client's change: the stored status shows that the spec was in force.
+func (o observed) driftEvents(requests []topicplan.Request) (events []report.Event) {
 	stored := &o.t.Status
-	config := partition.ConfigStatus{ManagedKeys: o.managedKeys(stored.Origin)}
+	if stored.AsOf == nil || stored.ObservedGeneration != o.t.Generation || !meta.IsStatusConditionTrue(stored.Conditions, hwv1alpha1.TopicAccepted) {
+		return nil
+	}
+	var moved []int32
+	for _, request := range requests {
+		if request.Move != nil {
+			moved = append(moved, request.Move.Index)
+		} else if request.Alter != nil {
+			if text := topicplan.ConfigDrift(stored.Config, topicplan.CommittedConfigs(o.state.Image, o.t.EffectiveTopic()), request.Alter); text != "" {
+				events = append(events, topicplan.DriftEvent(stored.TopicID, stored.AsOf, text))
+			}
+		}
+	}
+	if len(moved) > 0 && stored.ReplicationFactor == o.t.EffectiveReplicationFactor() && meta.IsStatusConditionFalse(stored.Conditions, hwv1alpha1.TopicReassigning) {
+		events = append(events, topicplan.DriftEvent(stored.TopicID, stored.AsOf,
+			fmt.Sprintf("reassigning partitions whose number of replicas contradicts the spec: %s; change replicationFactor instead", brokerlist.Text(moved))))
+	}
+	return events
+}
+
+// configState returns the state of the configs and the holds, for a status with the origin and the topic ID of claim.
+func (o observed) configState(claim *hwv1alpha1.TopicStatus) topicplan.ConfigState {
+	stored, d := &o.t.Status, o.desired()
+	config := topicplan.ConfigState{ManagedKeys: d.Owner.ManagedKeys}
 	switch {
-	case standIns == nil:
+	case !o.manages(claim.TopicID):
 	case o.state.Image == nil:
 		config.Committed = stored.Config
 		accepted := meta.FindStatusCondition(stored.Conditions, hwv1alpha1.TopicAccepted)
@@ -113,11 +92,14 @@ func (o observed) configStatus(standIns *partition.StandIns, origin hwv1alpha1.O
 		if accepted != nil && accepted.Reason == hwv1alpha1.ReasonOmissionHeld {
 			config.Held = accepted.Message
 		}
+	case !o.applicable():
+		config.Committed = topicplan.CommittedConfigs(o.state.Image, d.Name)
 	default:
-		config = standIns.Config(o.applicable())
-		config.Held = partition.Sentences(omission.Message(o.heldFactor), config.Held)
-		if id := o.kafkaTopic().ID.String(); deletionRequested(o.t) && !mayDelete(o.t, origin, id) {
-			config.Held = partition.Sentences(config.Held, partition.UnconfirmedText("hwt", o.t.Namespace, o.t.Name, id))
+		d.Owner.Origin, d.Owner.ManagedKeys = claim.Origin, topicplan.ManagedKeys(d.Owner.ManagedKeys, claim.Origin, stored.TopicID == "")
+		config = d.ConfigState(o.state.Image)
+		config.Held = topicplan.Sentences(omission.Message(o.heldFactor), config.Held)
+		if deletionRequested(o.t) && !mayDelete(o.t, claim.Origin, claim.TopicID) {
+			config.Held = topicplan.Sentences(config.Held, topicplan.UnconfirmedText("hwt", o.t.Namespace, o.t.Name, claim.TopicID))
 		}
 	}
 	return config

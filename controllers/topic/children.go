@@ -6,6 +6,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"reflect"
+	"slices"
 
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/api/equality"
@@ -15,9 +16,9 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
-	"github.com/highwater-io/highwater/controllers/partition"
 	"github.com/highwater-io/highwater/controllers/report"
 	"github.com/highwater-io/highwater/controllers/salvage"
+	"github.com/highwater-io/highwater/controllers/tenancy"
 )
 
 // writesPerReconcile bounds the writes to Partitions in one reconciliation, so that a large Topic neither times out nor
@@ -49,8 +50,18 @@ func controllerRef(t *hwv1alpha1.Topic) metav1.OwnerReference {
 	return *metav1.NewControllerRef(t, hwv1alpha1.GroupVersion.WithKind(hwv1alpha1.KindTopic))
 }
 
+// childSpec returns the spec that t requires of its Partition p. Only an assignment is p's own; it replaces the
+// replication factor. A tenant's Partition has none, because it could block a scale-down.
+func childSpec(t *hwv1alpha1.Topic, p *hwv1alpha1.Partition) hwv1alpha1.PartitionSpec {
+	spec := t.PartitionSpec(p.Spec.Index)
+	if len(p.Spec.Assignment) > 0 && !tenancy.IsTenant(t) {
+		spec.ReplicationFactor, spec.Assignment = nil, slices.Clone(p.Spec.Assignment)
+	}
+	return spec
+}
+
 func inStep(t *hwv1alpha1.Topic, p *hwv1alpha1.Partition) bool {
-	desired := partition.DesiredSpec(t, p)
+	desired := childSpec(t, p)
 	// The strict comparison is several times faster, and usually suffices.
 	return salvage.Problem(p) == nil && p.Labels[hwv1alpha1.TopicLabel] == labelValue(t) &&
 		(reflect.DeepEqual(p.Spec, desired) || equality.Semantic.DeepEqual(p.Spec, desired))
@@ -70,7 +81,7 @@ func (r *Reconciler) syncChildren(ctx context.Context, o observed) (obstacle rej
 			return rejection{}, err
 		}
 	}
-	_, invalid := partition.TopicConfigs(o.t)
+	invalid := o.validate()
 	writes, mayCreate := 0, salvage.Problem(o.t) == nil // A new Partition would store an incomplete spec.
 	for index := int32(0); index < wantedChildren(o.t) && writes < writesPerReconcile; index++ {
 		var failed rejection
@@ -126,7 +137,7 @@ func (r *Reconciler) createChild(ctx context.Context, o observed, index int32) (
 
 func (r *Reconciler) updateChild(ctx context.Context, t *hwv1alpha1.Topic, p *hwv1alpha1.Partition) (rejection, error) {
 	changed := p.DeepCopy()
-	changed.Spec = partition.DesiredSpec(t, p)
+	changed.Spec = childSpec(t, p)
 	metav1.SetMetaDataLabel(&changed.ObjectMeta, hwv1alpha1.TopicLabel, labelValue(t))
 	patch := client.MergeFromWithOptions(p.DeepCopy(), client.MergeFromWithOptimisticLock{})
 	if salvage.Problem(p) != nil { // A merge patch would not remove the value that p lost in decoding.

@@ -17,8 +17,10 @@ import (
 	"github.com/highwater-io/highwater/controllers/cluster"
 	"github.com/highwater-io/highwater/controllers/internal/finalizers"
 	"github.com/highwater-io/highwater/controllers/internal/tenants"
+	"github.com/highwater-io/highwater/controllers/internal/topicadmin"
 	"github.com/highwater-io/highwater/controllers/report"
 	"github.com/highwater-io/highwater/controllers/tenancy"
+	"github.com/highwater-io/highwater/controllers/topicplan"
 )
 
 // finalizer lets the operator apply the deletion policy. The Topic's witness has it too.
@@ -27,8 +29,8 @@ const finalizer = "replication.highwater.dev/topic"
 // Delays before the next reconciliation, unless a watch triggers it earlier.
 const (
 	afterRace      = 50 * time.Millisecond
-	afterRequest   = 2 * time.Second
-	afterRejection = 10 * time.Second
+	afterRequest   = topicadmin.AfterRequest
+	afterRejection = topicadmin.AfterRejection
 )
 
 // Reconciler reconciles Topics.
@@ -129,7 +131,7 @@ func (r *Reconciler) reconcile(ctx context.Context, t *hwv1alpha1.Topic) (again 
 		}
 		rejected = o.judge()
 	}
-	var sent outcome
+	var sent topicadmin.Outcome
 	if rejected.reason == "" {
 		planned := o.plan()
 		if sent = send(ctx, connection, &o, planned); planned != (request{}) {
@@ -140,14 +142,14 @@ func (r *Reconciler) reconcile(ctx context.Context, t *hwv1alpha1.Topic) (again 
 	if err != nil {
 		return 0, err
 	}
-	sent.refused, sent.unknown = cmp.Or(sent.refused, applied.Refused), sent.unknown || applied.Unanswered
+	sent.Refused, sent.Unknown = cmp.Or(sent.Refused, applied.Refused), sent.Unknown || applied.Unknown
 	o.groups = r.restoreGroups(ctx, connection, o)
 	// The status is written even if a Partition cannot be, so that a recorded claim or count is not delayed.
 	obstacle, syncErr := r.syncChildren(ctx, o)
 	now := time.Now().Truncate(time.Second)
 	next := status(o, rejected, sent, obstacle, metav1.NewTime(now))
 	// The deletion of another topic can make room within the tenant's limit.
-	if sent.refused != nil || rejected.reason == hwv1alpha1.ReasonRefused || obstacle.reason != "" || rejected.reason == hwv1alpha1.ReasonOutsideGrant && connection != nil {
+	if sent.Refused != nil || rejected.reason == hwv1alpha1.ReasonRefused || obstacle.reason != "" || rejected.reason == hwv1alpha1.ReasonOutsideGrant && connection != nil {
 		again = afterRejection
 	}
 	if o.state.AwaitsImport {
@@ -155,10 +157,10 @@ func (r *Reconciler) reconcile(ctx context.Context, t *hwv1alpha1.Topic) (again 
 	}
 	var warnings []report.Event
 	var untilUnavailable time.Duration
-	if standIns := o.standIns(&next); standIns != nil {
-		_, untilUnavailable = standIns.Unavailable()
-		warnings = o.configStatus(standIns, next.Origin).Warnings
-		if err := r.reportLossyElections(ctx, o, standIns); err != nil {
+	if o.manages(next.TopicID) {
+		_, untilUnavailable = topicplan.QuorumLost(o.set, o.state, t.UID, o.now)
+		warnings = o.desired().Warnings(o.configState(&next), t.Generation, t.Status.ObservedGeneration != t.Generation)
+		if err := r.reportLossyElections(ctx, o); err != nil {
 			return 0, err
 		}
 	}

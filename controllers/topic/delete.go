@@ -2,19 +2,19 @@ package topic
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"time"
 
 	"sigs.k8s.io/controller-runtime/pkg/client"
 	"sigs.k8s.io/controller-runtime/pkg/controller/controllerutil"
-	"sigs.k8s.io/controller-runtime/pkg/log"
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
 	"github.com/highwater-io/highwater/controllers/cluster"
 	"github.com/highwater-io/highwater/controllers/internal/finalizers"
 	"github.com/highwater-io/highwater/controllers/internal/tenants"
+	"github.com/highwater-io/highwater/controllers/internal/topicadmin"
 	"github.com/highwater-io/highwater/controllers/report"
+	"github.com/highwater-io/highwater/controllers/topicplan"
 	"github.com/highwater-io/highwater/pkg/ident"
 )
 
@@ -50,52 +50,37 @@ func (r *Reconciler) finalize(ctx context.Context, cached *hwv1alpha1.Topic) (ag
 	d := deletion{observed: o, waited: time.Since(started.(time.Time))}
 	_, d.orphanedEarlier = r.orphaned.Load(t.UID)
 	r.forgetGroups(t)
-	// After deletePatience, the request is left to the ReplicaSet's reconciler.
-	if connection != nil && d.mayHaveRequest() && d.waited <= deletePatience && (!d.reachable() || !withdrawObsolete(ctx, connection, &d.observed)) {
+	// After topicplan.DeleteTimeout, the request is left to the ReplicaSet's reconciler.
+	if connection != nil && d.mayHaveRequest() && d.waited <= topicplan.DeleteTimeout && (!d.reachable() || !withdrawObsolete(ctx, connection, &d.observed)) {
 		return time.Second, nil
 	}
-	planned := d.plan()
-	if planned.topic != nil {
-		if planned, err = r.deleteKafkaTopic(ctx, connection.Admin(), d, planned.topic.ID); err != nil {
+	planned := d.rule().Decide()
+	if planned.Delete != nil {
+		if planned, err = r.deleteKafkaTopic(ctx, connection.Admin(), d, planned.Delete.ID); err != nil {
 			return 0, err
 		}
 	}
-	if planned.retry {
-		return time.Second, nil
+	if planned.RetryAfter > 0 {
+		return planned.RetryAfter, nil
 	}
-	if err := r.Events.Write(ctx, hwv1alpha1.KindTopic, t, planned.events...); err != nil {
+	if err := r.Events.Write(ctx, hwv1alpha1.KindTopic, t, planned.Events...); err != nil {
 		return 0, err
 	}
 	_, err = finalizers.Remove(ctx, r.Client, t, finalizer)
 	return 0, err
 }
 
-func (r *Reconciler) deleteKafkaTopic(ctx context.Context, admin cluster.Admin, d deletion, id ident.UUID) (deletionPlan, error) {
+func (r *Reconciler) deleteKafkaTopic(ctx context.Context, admin cluster.Admin, d deletion, id ident.UUID) (topicplan.Verdict, error) {
 	// Deleting the Partitions can take seconds, in which a user may have changed the policy or the cascade.
 	var latest hwv1alpha1.Topic
 	if err := r.Live.Get(ctx, client.ObjectKeyFromObject(d.t), &latest); client.IgnoreNotFound(err) != nil {
-		return deletionPlan{}, fmt.Errorf("read Topic %s: %w", d.t.Name, err)
+		return topicplan.Verdict{}, fmt.Errorf("read Topic %s: %w", d.t.Name, err)
 	}
 	if latest.ResourceVersion != d.t.ResourceVersion {
-		return deletionPlan{retry: true}, nil
+		return topicplan.Verdict{RetryAfter: time.Second}, nil
 	}
 	if current, err := tenants.GrantIsCurrent(ctx, r.Live, d.t, d.set); err != nil || !current {
-		return deletionPlan{retry: true}, err
+		return topicplan.Verdict{RetryAfter: time.Second}, err
 	}
-	switch departing, err := finalizers.DepartureBegun(ctx, r.Live, d.set); {
-	case err != nil:
-		return deletionPlan{}, err
-	case departing:
-		return d.keep(finalizers.DepartureCause), nil
-	}
-	var refused *cluster.RefusedError
-	switch err := admin.DeleteTopic(ctx, id); {
-	case err == nil:
-		return d.report(hwv1alpha1.EventTopicDeleted, false, "and its records are deleted"), nil
-	case errors.As(err, &refused):
-		return d.keep(fmt.Sprintf("the cluster rejected its deletion: %v", refused)), nil
-	default:
-		log.FromContext(ctx).Info("failed to delete the topic", "topic", d.t.EffectiveTopic(), "error", err.Error())
-		return d.retry(), nil
-	}
+	return topicadmin.Delete(ctx, admin, r.Live, d.rule(), id)
 }

@@ -8,19 +8,11 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
-	"github.com/highwater-io/highwater/controllers/cluster"
-	"github.com/highwater-io/highwater/controllers/report"
 	"github.com/highwater-io/highwater/controllers/tenancy"
-	"github.com/highwater-io/highwater/pkg/metadata"
+	"github.com/highwater-io/highwater/controllers/topicplan"
 )
 
 const (
-	// deletePatience bounds how long an unreachable cluster delays the removal of the finalizer. It counts from this
-	// process's first attempt, so that operator downtime does not use it up.
-	deletePatience = time.Minute
-	// createGracePeriod is how long a deleted Topic waits for a CreateTopics request that may be in flight.
-	createGracePeriod = cluster.AdminTimeout + 2*time.Second
-
 	adoptedText  = "it was adopted, and its deletion was not confirmed"
 	orphanedText = "the Topic was deleted with --cascade=orphan"
 )
@@ -35,20 +27,13 @@ type deletion struct {
 	orphanedEarlier bool
 }
 
-// deletionPlan has at most one field set. Without topic and retry, the finalizer can be removed.
-type deletionPlan struct {
-	topic  *metadata.Topic // to delete
-	retry  bool
-	events []report.Event
-}
-
 func deletionRequested(t *hwv1alpha1.Topic) bool {
 	return t.Spec.DeletionPolicy != nil && *t.Spec.DeletionPolicy == hwv1alpha1.DeletionDelete
 }
 
 // mayDelete reports whether t has created the topic with an ID, or confirms its deletion.
 func mayDelete(t *hwv1alpha1.Topic, origin hwv1alpha1.Origin, topicID string) bool {
-	return origin == hwv1alpha1.OriginCreated || topicID != "" && t.Annotations[hwv1alpha1.ConfirmDeleteAnnotation] == topicID
+	return origin == hwv1alpha1.OriginCreated || topicplan.Confirms(t.Annotations, topicID)
 }
 
 // orphaning reports whether t was deleted with --cascade=orphan. The garbage collector may have removed this
@@ -57,33 +42,27 @@ func orphaning(t *hwv1alpha1.Topic) bool {
 	return slices.Contains(t.Finalizers, metav1.FinalizerOrphanDependents)
 }
 
-func (d deletion) plan() deletionPlan {
+// rule returns the input of the deletion rule.
+func (d deletion) rule() topicplan.Deletion {
 	t := d.t
-	recorded := t.Status.TopicID != ""
-	if !recorded && (t.Status.Origin != hwv1alpha1.OriginCreated || !deletionRequested(t) || acceptedReason(t) == hwv1alpha1.ReasonRefused) {
-		return deletionPlan{}
+	rule := topicplan.Deletion{
+		Name: t.EffectiveTopic(), TopicID: t.Status.TopicID,
+		Creating:  t.Status.Origin == hwv1alpha1.OriginCreated && acceptedReason(t) != hwv1alpha1.ReasonRefused,
+		Requested: deletionRequested(t), Retained: d.retainCause(), Partitions: t.Spec.Partitions,
+		Set: d.set, Waited: d.waited, Idle: d.waited,
 	}
-	if cause := d.retainCause(); cause != "" {
-		return d.keep(cause)
+	if d.reachable() {
+		rule.Image = d.state.Image
 	}
-	switch topic := d.kafkaTopic(); {
-	case !d.reachable():
-		return d.retry()
-	case d.vanished():
-		return d.report(hwv1alpha1.EventTopicDeleted, false, fmt.Sprintf("with id %s no longer exists in this cluster", t.Status.TopicID))
-	case topic == nil:
-		return deletionPlan{retry: d.waited < createGracePeriod}
-	case !recorded:
-		return d.keep("the Topic was deleted before the operator could confirm that it created it")
-	case d.count() > t.Spec.Partitions:
-		return d.keep(fmt.Sprintf("another client has grown it to %d partitions", d.count()))
+	switch {
+	case t.Status.TopicID == "":
+		rule.Doubt = "the Topic was deleted before the operator could confirm that it created it"
 	case d.recordedWitness() == nil:
-		return d.keep("the Topic owns no Partition that status.witnessUid names, so --cascade=orphan cannot be ruled out")
+		rule.Doubt = "the Topic owns no Partition that status.witnessUid names, so --cascade=orphan cannot be ruled out"
 	case d.orphanedEarlier:
-		return d.keep(orphanedText)
-	default:
-		return deletionPlan{topic: topic}
+		rule.Doubt = orphanedText
 	}
+	return rule
 }
 
 // retainCause explains why the Kubernetes objects rule out deleting the topic, or returns "".
@@ -108,31 +87,10 @@ func (d deletion) retainCause() string {
 		return fmt.Sprintf("Topic %s names it and adopts it", tenancy.Name(d.successor))
 	case d.set == nil && tenancy.IsTenant(d.t):
 		return tenancy.NotFound(d.t)
-	case d.set == nil:
-		return "its ReplicaSet is deleted, so the records stay on any retained volumes"
 	case d.outranked:
 		return "an object in the ReplicaSet's namespace names it"
 	case d.outsideGrant() != nil:
 		return "the Topic is outside its namespace's grant"
 	}
 	return ""
-}
-
-func (d deletion) retry() deletionPlan {
-	if d.waited > deletePatience {
-		return d.keep(fmt.Sprintf("its cluster could not be reached for %s", deletePatience))
-	}
-	return deletionPlan{retry: true}
-}
-
-// keep reports that the Kafka topic outlives the object, as a Warning if its deletion was requested.
-func (d deletion) keep(cause string) deletionPlan {
-	if deletionRequested(d.t) {
-		cause += ". To delete the topic and all its records, use kafka-topics --delete"
-	}
-	return d.report(hwv1alpha1.EventTopicKept, deletionRequested(d.t), "is kept: "+cause)
-}
-
-func (d deletion) report(reason string, warning bool, text string) deletionPlan {
-	return deletionPlan{events: []report.Event{{Reason: reason, Warning: warning, Message: fmt.Sprintf("topic %s %s", d.t.EffectiveTopic(), text)}}}
 }

@@ -6,8 +6,8 @@
 // also sends every config change and reassignment, except that of a pinned partition. Its Partitions only report and
 // pin (objects.go).
 //
-// A reconciliation reads the related objects (observe.go), decides on at most one request that creates or grows the
-// topic (plan.go), applies the configs and the replication factor (apply.go), updates the Partitions
-// (children.go) and writes the status (states.go, status.go). deleteplan.go decides the fate of a deleted Topic's
-// records.
+// A reconciliation reads the related objects (observe.go), and converts the spec for package topicplan (desired.go). It
+// sends at most one request that creates or grows the topic (plan.go), applies the configs and the replication factor
+// (apply.go), updates the Partitions (strays.go, children.go) and writes the status (states.go, status.go).
+// deleteplan.go collects what the deletion rule needs to know of a deleted Topic.
 package topic

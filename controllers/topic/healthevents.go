@@ -10,9 +10,10 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
-	"github.com/highwater-io/highwater/controllers/partition"
+	"github.com/highwater-io/highwater/controllers/cluster"
 	"github.com/highwater-io/highwater/controllers/report"
 	"github.com/highwater-io/highwater/pkg/ident"
+	"github.com/highwater-io/highwater/pkg/metadata"
 )
 
 // summarized are the reasons that a broker's failure or a large apply causes on many Topics. Possible data loss,
@@ -117,7 +118,7 @@ type reportedElections map[ident.TopicPartition]ident.Epoch
 
 // reportLossyElections warns of the elections that may have lost records, unless a Partition does. They leave no trace
 // in a status, so the event does not depend on a change of it.
-func (r *Reconciler) reportLossyElections(ctx context.Context, o observed, standIns *partition.StandIns) error {
+func (r *Reconciler) reportLossyElections(ctx context.Context, o observed) error {
 	topic := o.kafkaTopic()
 	if topic == nil {
 		return nil
@@ -125,9 +126,9 @@ func (r *Reconciler) reportLossyElections(ctx context.Context, o observed, stand
 	stored, _ := r.lossyElections.Load(o.t.UID)
 	reported, _ := stored.(reportedElections)
 	fresh, texts, key := reportedElections{}, []string{}, topic.ID.String()
-	for index := range o.count() {
+	for index, committed := range topic.Partitions() {
 		id := ident.TopicPartition{Topic: topic.ID, Index: index}
-		election, found := standIns.LossyElection(index)
+		election, found := o.lossyElection(id, committed)
 		if last, known := reported[id]; !found || known && last >= election.LeaderEpoch {
 			continue
 		}
@@ -156,4 +157,14 @@ func (r *Reconciler) reportLossyElections(ctx context.Context, o observed, stand
 		r.lossyElections.Store(o.t.UID, all)
 	}
 	return nil
+}
+
+// lossyElection returns the last election of a partition that may have lost records.
+func (o observed) lossyElection(id ident.TopicPartition, p *metadata.Partition) (election metadata.Election, found bool) {
+	if seen := o.state.LossyElection(id); seen.Kind.Lossy() {
+		return seen, true
+	}
+	// The mark outlasts an operator that was away, as long as the leader has not recovered.
+	return metadata.Election{Leader: p.Leader, LeaderEpoch: p.LeaderEpoch, Kind: metadata.ElectedUnclean},
+		p.RecoveryState == metadata.Recovering && p.Leader >= 0 && !cluster.AwaitsRestore(o.state.Image, id)
 }

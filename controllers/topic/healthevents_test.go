@@ -8,6 +8,7 @@ import (
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
 	"github.com/highwater-io/highwater/controllers/cluster"
 	"github.com/highwater-io/highwater/controllers/clustertest"
+	"github.com/highwater-io/highwater/controllers/internal/topicadmin"
 	"github.com/highwater-io/highwater/pkg/ident"
 )
 
@@ -23,7 +24,7 @@ func watchHealth(t *testing.T, rejected rejection) (*clustertest.Cluster, func(r
 	return c, func(reason string, want int) {
 		t.Helper()
 		o.state = connection.State()
-		next := status(o, rejected, outcome{}, rejection{}, metav1.Unix(200, 0))
+		next := status(o, rejected, topicadmin.Outcome{}, rejection{}, metav1.Unix(200, 0))
 		all, got := healthEvents(o.t, &next), 0
 		for _, event := range all {
 			if event.Reason == reason {

@@ -2,7 +2,7 @@ package topic
 
 import (
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
-	"github.com/highwater-io/highwater/controllers/partition"
+	"github.com/highwater-io/highwater/controllers/internal/ownership"
 	"github.com/highwater-io/highwater/controllers/salvage"
 )
 
@@ -34,12 +34,12 @@ func (o observed) child(index int32) *hwv1alpha1.Partition {
 
 // surplus reports whether a child is to be deleted. A pinned one stays, because the pin exists nowhere else.
 func (o observed) surplus(p *hwv1alpha1.Partition) bool {
-	return !o.wantsChild(p.Spec.Index) && !partition.Pins(p)
+	return !o.wantsChild(p.Spec.Index) && !ownership.Pins(p)
 }
 
 // progressOf returns the Partition whose status shows how far an index has followed the spec, or nil.
 func (o observed) progressOf(index int32) *hwv1alpha1.Partition {
-	if view := o.views[index]; o.child(index) == nil && view != nil && partition.Pins(view) {
+	if view := o.views[index]; o.child(index) == nil && view != nil && ownership.Pins(view) {
 		return view
 	}
 	return o.child(index)
@@ -48,7 +48,7 @@ func (o observed) progressOf(index int32) *hwv1alpha1.Partition {
 // pinned reports whether a Partition, and not the replication factor, decides the replicas of an index.
 func (o observed) pinned(index int32) bool {
 	p := o.progressOf(index)
-	return p != nil && partition.Pins(p)
+	return p != nil && ownership.Pins(p)
 }
 
 // reporter returns the Partition whose status describes an index of the Kafka topic with an ID, or nil.

@@ -15,6 +15,7 @@ import (
 	"github.com/highwater-io/highwater/controllers/cluster"
 	"github.com/highwater-io/highwater/controllers/clustertest"
 	"github.com/highwater-io/highwater/controllers/internal/fairqueue"
+	"github.com/highwater-io/highwater/controllers/internal/topicadmin"
 	"github.com/highwater-io/highwater/pkg/metadata"
 )
 
@@ -107,7 +108,7 @@ func TestWithoutMetadataOnlyAnAcceptedSpecStaysAccepted(t *testing.T) {
 	} {
 		stored.Type = hwv1alpha1.TopicAccepted
 		o.t.Status.Conditions = []metav1.Condition{stored}
-		if got := o.configStatus(o.standIns(&o.t.Status), o.t.Status.Origin).Pending; got != pending {
+		if got := o.configState(&o.t.Status).Pending; got != pending {
 			t.Errorf("after %+v, pending is %t", stored, got)
 		}
 	}
@@ -173,7 +174,7 @@ func TestAnInvalidPinStallsItsTopic(t *testing.T) {
 		{Type: hwv1alpha1.ConditionStalled, Status: metav1.ConditionTrue},
 	}
 	o.views = map[int32]*hwv1alpha1.Partition{1: pin}
-	next := status(o, rejection{}, outcome{}, rejection{}, metav1.Unix(200, 0))
+	next := status(o, rejection{}, topicadmin.Outcome{}, rejection{}, metav1.Unix(200, 0))
 	c := meta.FindStatusCondition(next.Conditions, hwv1alpha1.TopicAccepted)
 	if c.Reason != hwv1alpha1.ReasonInvalidSpec || c.Message != "Partition view: move spec.config" ||
 		!meta.IsStatusConditionTrue(next.Conditions, hwv1alpha1.ConditionStalled) {

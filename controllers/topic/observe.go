@@ -11,9 +11,9 @@ import (
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
 	"github.com/highwater-io/highwater/controllers/caches"
 	"github.com/highwater-io/highwater/controllers/cluster"
+	"github.com/highwater-io/highwater/controllers/internal/ownership"
 	"github.com/highwater-io/highwater/controllers/internal/tenants"
 	"github.com/highwater-io/highwater/controllers/omission"
-	"github.com/highwater-io/highwater/controllers/partition"
 	"github.com/highwater-io/highwater/controllers/resolved"
 	"github.com/highwater-io/highwater/controllers/tenancy"
 	"github.com/highwater-io/highwater/pkg/metadata"
@@ -113,7 +113,7 @@ func (o *observed) setPartitions(all []hwv1alpha1.Partition) {
 		switch other := o.children[p.Spec.Index]; {
 		case p.IsView():
 			if oldest := o.views[p.Spec.Index]; p.DeletionTimestamp.IsZero() &&
-				(oldest == nil || partition.Precedes(p, oldest)) {
+				(oldest == nil || ownership.Precedes(p, oldest)) {
 				o.views[p.Spec.Index] = p
 			}
 		case isStray(o.t, p):
@@ -124,7 +124,7 @@ func (o *observed) setPartitions(all []hwv1alpha1.Partition) {
 			}
 		case other == nil:
 			o.children[p.Spec.Index] = p
-		case partition.Precedes(p, other):
+		case ownership.Precedes(p, other):
 			o.children[p.Spec.Index], o.duplicates = p, append(o.duplicates, other)
 		default:
 			o.duplicates = append(o.duplicates, p)

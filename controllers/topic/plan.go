@@ -2,15 +2,14 @@ package topic
 
 import (
 	"fmt"
-	"maps"
 
 	"k8s.io/apimachinery/pkg/api/meta"
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
-	"github.com/highwater-io/highwater/controllers/cluster"
+	"github.com/highwater-io/highwater/controllers/internal/ownership"
 	"github.com/highwater-io/highwater/controllers/internal/tenants"
-	"github.com/highwater-io/highwater/controllers/partition"
 	"github.com/highwater-io/highwater/controllers/tenancy"
+	"github.com/highwater-io/highwater/controllers/topicplan"
 	"github.com/highwater-io/highwater/pkg/kafka/marks"
 	"github.com/highwater-io/highwater/pkg/metadata"
 )
@@ -41,11 +40,8 @@ func (o observed) judge() rejection {
 	if conflict := o.conflict(); conflict.reason != "" {
 		return conflict
 	}
-	if _, err := partition.TopicConfigs(t); err != nil {
+	if err := o.validate(); err != nil {
 		return reject(hwv1alpha1.ReasonInvalidSpec, "%v", err)
-	}
-	if minISR, factor := t.Spec.MinInSyncReplicas, t.EffectiveReplicationFactor(); minISR != nil && *minISR > factor {
-		return reject(hwv1alpha1.ReasonInvalidSpec, "spec.minInSyncReplicas exceeds the default replication factor of %d: lower it, or set spec.replicationFactor", factor)
 	}
 	if o.vanished() || o.state.Image == nil && acceptedReason(t) == hwv1alpha1.ReasonTopicDeletedElsewhere {
 		return o.deletedElsewhere()
@@ -72,7 +68,7 @@ func (o observed) conflict() rejection {
 	}
 	for _, rival := range o.rivals {
 		// Two Topics that see each other's claim both withdraw, and the older one then claims again.
-		if rival.Status.Origin != "" || t.Status.Origin == "" && rival.DeletionTimestamp.IsZero() && partition.Older(rival, t) {
+		if rival.Status.Origin != "" || t.Status.Origin == "" && rival.DeletionTimestamp.IsZero() && ownership.Older(rival, t) {
 			return reject(hwv1alpha1.ReasonAlreadyClaimed, "Topic %s already names topic %s: delete one of the two objects", rival.Name, t.EffectiveTopic())
 		}
 	}
@@ -89,9 +85,8 @@ func (o observed) claimPending() bool { return o.t.Status.Origin != "" && o.t.St
 
 // request is an admin request. At most one field is set.
 type request struct {
-	create  *cluster.NewTopic
+	topicplan.Request
 	restore *marks.TopicRestore
-	growTo  int32
 }
 
 // plan returns the request that an accepted spec needs. The count always comes from the spec.
@@ -103,31 +98,25 @@ func (o observed) plan() request {
 		if t.Spec.Restore != nil {
 			return o.planRestore()
 		}
-		configs, _ := partition.TopicConfigs(t) // validated by judge
-		return request{create: &cluster.NewTopic{
-			Name: t.EffectiveTopic(), Partitions: t.Spec.Partitions, ReplicationFactor: *t.Spec.ReplicationFactor, Configs: configs,
-		}}
+		return request{Request: topicplan.PlanSize(o.desired(), o.state.Image)}
 	case t.Status.TopicID != "" && o.count() < t.Spec.Partitions && !o.restoring():
-		return request{growTo: t.Spec.Partitions}
+		return request{Request: topicplan.PlanSize(o.desired(), o.state.Image)}
 	}
 	return request{}
 }
 
 // createdEarlier reports whether a topic whose ID was never recorded is the result of t's own request: t recorded the
-// intent in this cluster, and the topic is exactly what t requests. In doubt it is not, because an adopted topic is never
-// deleted.
+// intent in this cluster, and the topic is exactly what t requests. In doubt it is not, because deleting an adopted topic
+// takes a confirmation.
 func (o observed) createdEarlier(topic *metadata.Topic) bool {
 	t := o.t
 	if restored := o.restoredForTopic(); restored || t.Spec.Restore != nil {
 		return restored
 	}
-	first, found := topic.Partition(0)
-	if !found || t.Status.Origin != hwv1alpha1.OriginCreated || o.clusterReplaced() || acceptedReason(t) == hwv1alpha1.ReasonRefused {
+	if t.Status.Origin != hwv1alpha1.OriginCreated || o.clusterReplaced() || acceptedReason(t) == hwv1alpha1.ReasonRefused {
 		return false
 	}
-	configs, err := partition.TopicConfigs(t)
-	return err == nil && topic.NumPartitions() == int(t.Spec.Partitions) && len(first.Replicas) == int(*t.Spec.ReplicationFactor) &&
-		maps.Equal(configs, maps.Collect(o.state.Image.Config(metadata.ResourceTopic, topic.Name).All()))
+	return o.validate() == nil && topic.NumPartitions() == int(t.Spec.Partitions) && o.desired().Matches(o.state.Image, topic)
 }
 
 // acceptedReason is the reason of the stored Accepted condition, or "".

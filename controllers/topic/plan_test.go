@@ -12,7 +12,9 @@ import (
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
 	"github.com/highwater-io/highwater/controllers/cluster"
 	"github.com/highwater-io/highwater/controllers/clustertest"
+	"github.com/highwater-io/highwater/controllers/internal/topicadmin"
 	"github.com/highwater-io/highwater/controllers/resolved"
+	"github.com/highwater-io/highwater/controllers/topicplan"
 )
 
 // created returns a Topic with 3 partitions and deletionPolicy Delete that has recorded the Kafka topic existing, if
@@ -47,16 +49,16 @@ func TestAnUnrecordedTopicCountsAsCreatedOnlyIfItIsExactlyTheRequestedOne(t *tes
 	for name, c := range map[string]struct {
 		existing *cluster.NewTopic
 		edit     func(*observed)
-		sent     outcome
+		sent     topicadmin.Outcome
 		want     hwv1alpha1.Origin
 	}{
-		"as requested":           {orders(3, 2, nil), unrecorded, outcome{}, hwv1alpha1.OriginCreated},
-		"auto-created":           {orders(1, 2, nil), unrecorded, outcome{}, hwv1alpha1.OriginAdopted},
-		"other factor":           {orders(3, 3, nil), unrecorded, outcome{}, hwv1alpha1.OriginAdopted},
-		"other configs":          {orders(3, 2, map[string]string{"retention.ms": "-1"}), unrecorded, outcome{}, hwv1alpha1.OriginAdopted},
-		"reported as existing":   {orders(3, 2, nil), unrecorded, outcome{exists: true}, hwv1alpha1.OriginAdopted},
-		"after a rejection":      {orders(3, 2, nil), refusedBefore, outcome{}, hwv1alpha1.OriginAdopted},
-		"retry that was created": {orders(3, 2, nil), refusedBefore, outcome{created: true}, hwv1alpha1.OriginCreated},
+		"as requested":           {orders(3, 2, nil), unrecorded, topicadmin.Outcome{}, hwv1alpha1.OriginCreated},
+		"auto-created":           {orders(1, 2, nil), unrecorded, topicadmin.Outcome{}, hwv1alpha1.OriginAdopted},
+		"other factor":           {orders(3, 3, nil), unrecorded, topicadmin.Outcome{}, hwv1alpha1.OriginAdopted},
+		"other configs":          {orders(3, 2, map[string]string{"retention.ms": "-1"}), unrecorded, topicadmin.Outcome{}, hwv1alpha1.OriginAdopted},
+		"reported as existing":   {orders(3, 2, nil), unrecorded, topicadmin.Outcome{Exists: true}, hwv1alpha1.OriginAdopted},
+		"after a rejection":      {orders(3, 2, nil), refusedBefore, topicadmin.Outcome{}, hwv1alpha1.OriginAdopted},
+		"retry that was created": {orders(3, 2, nil), refusedBefore, topicadmin.Outcome{Added: true}, hwv1alpha1.OriginCreated},
 	} {
 		o := created(c.existing)
 		c.edit(&o)
@@ -67,7 +69,7 @@ func TestAnUnrecordedTopicCountsAsCreatedOnlyIfItIsExactlyTheRequestedOne(t *tes
 }
 
 func TestNothingIsRequestedBeforeTheClaimIsStoredOrFromOldMetadata(t *testing.T) {
-	if planned := created(nil).plan(); planned.create == nil || planned.create.Partitions != 3 {
+	if planned := created(nil).plan(); planned.Create == nil || planned.Create.Partitions != 3 {
 		t.Fatalf("a stored claim plans %+v, want the creation of 3 partitions", planned)
 	}
 	for name, edit := range map[string]func(*observed){
@@ -121,13 +123,13 @@ func TestDeletionPlan(t *testing.T) {
 		"recreated elsewhere":     {existing: orders(3, 2, nil), edit: func(o *observed) { o.t.Status.TopicID = "other" }, want: "no longer exists"},
 		"named by a Partition":    {existing: orders(3, 2, nil), edit: func(o *observed) { o.foreign = []string{"p"} }, want: "Partitions name it: p"},
 		"unreachable":             {existing: orders(3, 2, nil), edit: unreachable, want: "retry"},
-		"unreachable for long":    {existing: orders(3, 2, nil), edit: unreachable, waited: deletePatience + 1, want: "could not be reached"},
+		"unreachable for long":    {existing: orders(3, 2, nil), edit: unreachable, waited: topicplan.DeleteTimeout + 1, want: "could not be reached"},
 		"unrecorded, its own":     {existing: orders(3, 2, nil), edit: unrecorded, want: "could confirm"},
 		"unrecorded, another's":   {existing: orders(1, 2, nil), edit: unrecorded, want: "could confirm"},
 		"unrecorded, restored":    {existing: orders(3, 2, nil), edit: restored, want: "could confirm"},
 		"rejected, another's":     {existing: orders(3, 2, nil), edit: refusedBefore, want: "release"},
 		"request in flight":       {want: "retry"},
-		"never created":           {waited: createGracePeriod, want: "release"},
+		"never created":           {waited: topicplan.CreateGracePeriod, want: "release"},
 	} {
 		d := deletion{observed: created(c.existing), waited: c.waited}
 		d.t.DeletionTimestamp = new(metav1.Unix(200, 0))
@@ -137,18 +139,18 @@ func TestDeletionPlan(t *testing.T) {
 			c.edit(&d.observed)
 		}
 		var matches bool
-		switch planned := d.plan(); {
-		case planned.topic != nil:
+		switch planned := d.rule().Decide(); {
+		case planned.Delete != nil:
 			matches = c.want == "delete"
-		case planned.retry:
+		case planned.RetryAfter > 0:
 			matches = c.want == "retry"
-		case len(planned.events) == 0:
+		case len(planned.Events) == 0:
 			matches = c.want == "release"
 		default:
-			matches = strings.Contains(c.want, " ") && strings.Contains(planned.events[0].Message, c.want)
+			matches = strings.Contains(c.want, " ") && strings.Contains(planned.Events[0].Message, c.want)
 		}
 		if !matches {
-			t.Errorf("%s: got %+v, want %q", name, d.plan(), c.want)
+			t.Errorf("%s: got %+v, want %q", name, d.rule().Decide(), c.want)
 		}
 	}
 }
@@ -178,8 +180,8 @@ func TestNamesAreValidAndDistinct(t *testing.T) {
 func TestNoStatusIsWrittenBetweenTheTopicIDAndThePartitions(t *testing.T) {
 	o, now := created(orders(3, 2, nil)), metav1.Unix(200, 0)
 	o.t.Spec.DeletionPolicy, o.t.Status.TopicID = nil, ""
-	o.t.Status = status(o, rejection{}, outcome{created: true}, rejection{}, now)
-	if next := status(o, rejection{}, outcome{}, rejection{}, now); next.TopicID == "" || !reflect.DeepEqual(next, o.t.Status) {
+	o.t.Status = status(o, rejection{}, topicadmin.Outcome{Added: true}, rejection{}, now)
+	if next := status(o, rejection{}, topicadmin.Outcome{}, rejection{}, now); next.TopicID == "" || !reflect.DeepEqual(next, o.t.Status) {
 		t.Errorf("the status changes from\n%+v\nto\n%+v", o.t.Status, next)
 	}
 }

@@ -5,7 +5,7 @@ import (
 	"time"
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
-	"github.com/highwater-io/highwater/controllers/partition"
+	"github.com/highwater-io/highwater/controllers/internal/ownership"
 )
 
 // clusterReplaced reports whether t has claimed its topic in another cluster than the one whose metadata has been read. A
@@ -23,7 +23,7 @@ func (r *Reconciler) startOver(ctx context.Context, o *observed) (again time.Dur
 	}
 	t := o.t
 	if t.Status.TopicID != "" {
-		event := partition.ClusterReplacedEvent(o.set.Name, t.EffectiveTopic(), t.Status.ClusterID, o.clusterID)
+		event := ownership.ClusterReplacedEvent(o.set.Name, t.EffectiveTopic(), t.Status.ClusterID, o.clusterID)
 		if err := r.Events.Write(ctx, hwv1alpha1.KindTopic, t, event); err != nil {
 			return 0, err
 		}

@@ -7,7 +7,6 @@ import (
 	"k8s.io/apimachinery/pkg/api/meta"
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
-	"github.com/highwater-io/highwater/controllers/partition"
 	"github.com/highwater-io/highwater/controllers/specs"
 	"github.com/highwater-io/highwater/controllers/tenancy"
 	"github.com/highwater-io/highwater/pkg/ident"
@@ -121,11 +120,10 @@ func (o observed) restoreSource() marks.TopicSource {
 
 // restoreRequest is the request for an accepted spec.
 func (o observed) restoreRequest() marks.TopicRestore {
-	t := o.t
-	configs, _ := partition.TopicConfigs(t) // validated by judge
+	d := o.desired()
 	return marks.TopicRestore{
-		TopicSource: o.restoreSource(), Name: t.EffectiveTopic(), MaxPartitions: t.Spec.Partitions,
-		ReplicationFactor: int16(*t.Spec.ReplicationFactor), Configs: configs, //nolint:gosec // the schema allows 32
+		TopicSource: o.restoreSource(), Name: d.Name, MaxPartitions: d.Partitions,
+		ReplicationFactor: int16(d.Factor), Configs: d.Configs, //nolint:gosec // the schema allows 32
 	}
 }
 

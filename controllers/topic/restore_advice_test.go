@@ -10,6 +10,7 @@ import (
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
 	"github.com/highwater-io/highwater/controllers/cluster"
+	"github.com/highwater-io/highwater/controllers/internal/topicadmin"
 	"github.com/highwater-io/highwater/pkg/ident"
 	"github.com/highwater-io/highwater/pkg/kafka/deletedtopic"
 	"github.com/highwater-io/highwater/pkg/kafka/mirrorlink"
@@ -93,7 +94,7 @@ func TestReadyReportsAReadOnlyCopy(t *testing.T) {
 		})
 		c.topic.Status.Partitions = 3
 		c.topic.Status.Conditions = []metav1.Condition{{Type: hwv1alpha1.TopicReady, Status: metav1.ConditionTrue}}
-		next := status(c.observe(), rejection{}, outcome{}, rejection{}, metav1.NewTime(time.Unix(9000, 0)))
+		next := status(c.observe(), rejection{}, topicadmin.Outcome{}, rejection{}, metav1.NewTime(time.Unix(9000, 0)))
 		got := meta.FindStatusCondition(next.Conditions, hwv1alpha1.TopicReady)
 		if got.Status != metav1.ConditionTrue || got.Reason != want || strings.Contains(got.Message, "from-east") != state.ReadOnly() {
 			t.Errorf("in %s: got %+v", state, got)

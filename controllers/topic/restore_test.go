@@ -12,6 +12,7 @@ import (
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
 	"github.com/highwater-io/highwater/controllers/cluster"
 	"github.com/highwater-io/highwater/controllers/clustertest"
+	"github.com/highwater-io/highwater/controllers/internal/topicadmin"
 	"github.com/highwater-io/highwater/controllers/resolved"
 	"github.com/highwater-io/highwater/pkg/ident"
 	"github.com/highwater-io/highwater/pkg/kafka/marks"
@@ -76,7 +77,7 @@ func (c *restoreCase) finish() { c.cluster.FinishTopicRestore("shop.orders") }
 func (c *restoreCase) expect(reason, text string, stalled bool) {
 	c.Helper()
 	o := c.observe()
-	c.topic.Status = status(o, o.judge(), outcome{}, rejection{}, metav1.NewTime(time.Unix(9000, 0)))
+	c.topic.Status = status(o, o.judge(), topicadmin.Outcome{}, rejection{}, metav1.NewTime(time.Unix(9000, 0)))
 	conditions := c.topic.Status.Conditions
 	got := meta.FindStatusCondition(conditions, hwv1alpha1.TopicRestored)
 	if got == nil || got.Reason != reason || !strings.Contains(got.Message, text) || meta.IsStatusConditionTrue(conditions, hwv1alpha1.ConditionStalled) != stalled {
@@ -140,7 +141,7 @@ func TestTheRequestFollowsTheSpecUntilItBegins(t *testing.T) {
 		TopicSource: marks.TopicSource{Requester: "own", Tenant: "shop", Topic: "shop.orders", AtMs: 60_000},
 		Name:        "shop.orders", MaxPartitions: 3, ReplicationFactor: 2, Configs: map[string]string{"min.insync.replicas": "2"},
 	}
-	if got := c.observe().plan(); got.create != nil || got.restore == nil || !got.restore.SameRequest(want) {
+	if got := c.observe().plan(); got.Create != nil || got.restore == nil || !got.restore.SameRequest(want) {
 		t.Fatalf("planned %+v, want %+v", got, want)
 	}
 	c.store(marks.RestoreProblem{Reason: nodeapi.NotInBackup, Message: "it belonged to namespace bank"})
@@ -158,7 +159,7 @@ func TestTheRequestFollowsTheSpecUntilItBegins(t *testing.T) {
 	c.expect(hwv1alpha1.ReasonAccessDenied, "ask the administrator", false)
 
 	c.topic.Spec.Restore = nil
-	if o := c.observe(); !o.requestObsolete(rejection{}) || o.plan().create == nil {
+	if o := c.observe(); !o.requestObsolete(rejection{}) || o.plan().Create == nil {
 		t.Error("without spec.restore, the request stays or the topic is not created")
 	}
 }
@@ -201,7 +202,7 @@ func TestARestoreIsCompleteOnlyWithItsRecordsAndGroups(t *testing.T) {
 	c.finish()
 	report(nodeapi.TieredPartition{Tiered: true, Restoring: true})
 	c.expect(hwv1alpha1.ReasonCopying, "50% no longer need the source", false)
-	if got := c.observe().plan(); got.growTo != 3 {
+	if got := c.observe().plan(); got.Grow == nil || got.Grow.Count != 3 {
 		t.Errorf("without the mark, planned %+v", got)
 	}
 	report(nodeapi.TieredPartition{Tiered: true})
@@ -276,14 +277,14 @@ func TestADeletedTopicKeepsAnUnrecordedRestoreThatHasBegun(t *testing.T) {
 		t.Error("a request that the metadata does not show yet would stay")
 	}
 	c.begin()
-	if (deletion{observed: c.observe()}).plan().topic != nil {
+	if (deletion{observed: c.observe()}).rule().Decide().Delete != nil {
 		t.Error("the topic is deleted, although no Partition rules out an orphaning")
 	}
 	if c.observe().mayHaveRequest() {
 		t.Error("a retained topic would lose its restore point during the restore")
 	}
 	c.topic.UID = "other"
-	if d := (deletion{observed: c.observe()}); d.plan().topic != nil || d.mayHaveRequest() {
+	if d := (deletion{observed: c.observe()}); d.rule().Decide().Delete != nil || d.mayHaveRequest() {
 		t.Error("another object's topic or request is deleted")
 	}
 }
@@ -328,7 +329,7 @@ func TestReadyWaitsForTheGroupsWhileTheMetadataIsUnknown(t *testing.T) {
 		ready := &hwv1alpha1.Partition{}
 		ready.Status.Conditions = []metav1.Condition{{Type: hwv1alpha1.PartitionReady, Status: metav1.ConditionTrue}}
 		o := observed{t: c.topic, set: c.set, children: map[int32]*hwv1alpha1.Partition{0: ready}}
-		got := status(o, rejection{}, outcome{}, rejection{}, metav1.Now()).Conditions
+		got := status(o, rejection{}, topicadmin.Outcome{}, rejection{}, metav1.Now()).Conditions
 		if !meta.IsStatusConditionPresentAndEqual(got, hwv1alpha1.TopicReady, stored) {
 			t.Errorf("after Ready=%s: %+v", stored, got)
 		}

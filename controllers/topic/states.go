@@ -1,13 +1,19 @@
 package topic
 
 import (
+	"fmt"
 	"slices"
+	"time"
 
 	"k8s.io/apimachinery/pkg/api/meta"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
-	"github.com/highwater-io/highwater/controllers/partition"
+	"github.com/highwater-io/highwater/controllers/cluster"
+	"github.com/highwater-io/highwater/controllers/report"
+	"github.com/highwater-io/highwater/controllers/specs"
+	"github.com/highwater-io/highwater/controllers/tenancy"
+	"github.com/highwater-io/highwater/controllers/topicplan"
 	"github.com/highwater-io/highwater/pkg/ident"
 	"github.com/highwater-io/highwater/pkg/metadata"
 )
@@ -40,16 +46,17 @@ func (s *state) forget(conditionType string) {
 }
 
 // states derives each partition's health from the metadata and the brokers' reports, whether or not it has an object.
-// Objects contribute only whether they have seen the spec, and the result of a pin. standIns may be nil.
-func (o observed) states(standIns *partition.StandIns, topicID string, config partition.ConfigStatus) []state {
+// Objects contribute only whether they have seen the spec, and the result of a pin.
+func (o observed) states(topicID string, config topicplan.ConfigState) []state {
 	all := make([]state, o.t.Spec.Partitions)
+	known, d := o.manages(topicID) && o.state.Image != nil, o.desired()
 	for index := range o.t.Spec.Partitions {
 		s := &all[index]
-		if standIns != nil && o.state.Image != nil && index < o.count() {
+		if known && index < o.count() {
 			reporter := o.reporter(index, topicID)
 			s.committed, _ = o.kafkaTopic().Partition(index)
 			s.isr, s.conditions = ident.Int32s(s.committed.ISR), make([]metav1.Condition, 0, len(problems)+1)
-			c := standIns.Conditions(index, o.previous(index, reporter))
+			c := o.health(d, index, s.committed, o.previous(index, reporter))
 			for _, kind := range problems {
 				if own := c.Get(kind.conditionType); own.Type != "" {
 					s.conditions = append(s.conditions, own)
@@ -73,6 +80,27 @@ func (o observed) states(standIns *partition.StandIns, topicID string, config pa
 		all[0].set(first)
 	}
 	return all
+}
+
+// health returns the conditions of an existing partition, given its last known ones.
+func (o observed) health(d topicplan.Desired, index int32, committed *metadata.Partition, previous []metav1.Condition) *report.Conditions {
+	p := topicplan.Observed{
+		Topic: o.kafkaTopic(), Index: index, Partition: committed, State: o.state, Reports: o.facts,
+		Previous: &hwv1alpha1.PartitionStatus{Conditions: previous}, Now: metav1.NewTime(o.now.Truncate(time.Second)),
+		DefaultMinISR: specs.MinInSyncReplicas(o.set), BackedUp: o.set.Spec.TieredStorage.BackupInterval() > 0,
+		Reassigns: d.Reassigns(o.state.Image, index), Tenant: tenancy.IsTenant(o.t), LeftAfter: -1,
+	}
+	if o.facts == nil {
+		p.Reports = cluster.NewFactBook()
+	}
+	p.Unavailable, _ = topicplan.QuorumLost(o.set, o.state, o.t.UID, o.now)
+	if committed.Leader < 0 {
+		p.Election = fmt.Sprintf("To compare the replicas that an unclean election can choose, run: kubectl highwater partition %s/%d -n %s -r %s",
+			d.Name, index, o.t.ReplicaSetKey().Namespace, o.t.Spec.ReplicaSetRef.Name)
+	}
+	c := report.NewConditions(hwv1alpha1.KindPartition, o.t.Generation, previous, p.Now)
+	topicplan.Health(c, p, p.Replicas())
+	return c
 }
 
 // wasReady reports whether the stored status shows all partitions of the spec as ready.

@@ -9,14 +9,15 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
-	"github.com/highwater-io/highwater/controllers/partition"
+	"github.com/highwater-io/highwater/controllers/internal/topicadmin"
 	"github.com/highwater-io/highwater/controllers/report"
+	"github.com/highwater-io/highwater/controllers/topicplan"
 	"github.com/highwater-io/highwater/pkg/kafka/mirrorlink"
 )
 
 // status is a pure function of the observed state, the result of judge, the outcome of the request and the obstacle
 // of syncChildren. It keeps what is unknown while the metadata has not been read, so a restart writes nothing.
-func status(o observed, rejected rejection, sent outcome, obstacle rejection, now metav1.Time) hwv1alpha1.TopicStatus {
+func status(o observed, rejected rejection, sent topicadmin.Outcome, obstacle rejection, now metav1.Time) hwv1alpha1.TopicStatus {
 	t, before := o.t, &o.t.Status
 	next := hwv1alpha1.TopicStatus{
 		ObservedGeneration: t.Generation, Topic: t.EffectiveTopic(), Selector: selector(t),
@@ -32,16 +33,15 @@ func status(o observed, rejected rejection, sent outcome, obstacle rejection, no
 		next.DeletionPolicy = hwv1alpha1.DeletionDelete
 	}
 
-	standIns := o.standIns(&next)
-	config := o.configStatus(standIns, next.Origin)
+	config := o.configState(&next)
 	next.Config, next.ManagedConfigKeys = config.Committed, config.ManagedKeys
-	states := o.states(standIns, next.TopicID, config)
+	states := o.states(next.TopicID, config)
 
 	c := report.NewConditions(hwv1alpha1.KindTopic, t.Generation, before.Conditions, now)
 	children := tallyOf(states, hwv1alpha1.PartitionAccepted)
 	if own := cmp.Or(rejected, refusal(t, sent), obstacle); own.reason != "" {
-		if rejected.reason != "" && sent.refused != nil { // The configs apply in spite of a rejected partition count.
-			own.message += "; also, " + sent.refused.Error()
+		if rejected.reason != "" && sent.Refused != nil { // The configs apply in spite of a rejected partition count.
+			own.message += "; also, " + sent.Refused.Error()
 		}
 		setAccepted(c, o, next.TopicID, children, config, own)
 		report.StallDelay(c, own.response)
@@ -59,10 +59,10 @@ func status(o observed, rejected rejection, sent outcome, obstacle rejection, no
 	c.Omit(hwv1alpha1.TopicQueueBlocked)
 	c.Omit(hwv1alpha1.TopicFull)
 	switch {
-	case standIns == nil:
+	case !o.manages(next.TopicID):
 		setHealth(c, o, &next, states)
 	case o.state.Image == nil:
-		unavailable, _ := standIns.Unavailable()
+		unavailable, _ := topicplan.QuorumLost(o.set, o.state, t.UID, o.now)
 		keepHealth(c, o, &next, unavailable)
 		c.Keep(hwv1alpha1.TopicQueueBlocked)
 		c.Keep(hwv1alpha1.TopicFull)
@@ -97,12 +97,12 @@ func setHealth(c *report.Conditions, o observed, next *hwv1alpha1.TopicStatus, s
 // blockedStatus reports that the Partitions cannot be deleted. It keeps the claim, which may be that of a replaced cluster.
 func blockedStatus(o observed, obstacle rejection, now metav1.Time) hwv1alpha1.TopicStatus {
 	o.state.Image, o.blocked = nil, true
-	return status(o, obstacle, outcome{}, rejection{}, now)
+	return status(o, obstacle, topicadmin.Outcome{}, rejection{}, now)
 }
 
 // claim returns the origin and the topic ID. The origin is stored first, on its own: it claims the topic against other
 // objects, and Created records the intent to create it in case the operator stops before it can store the ID.
-func claim(o observed, rejected rejection, sent outcome) (origin hwv1alpha1.Origin, topicID string) {
+func claim(o observed, rejected rejection, sent topicadmin.Outcome) (origin hwv1alpha1.Origin, topicID string) {
 	before, topic := &o.t.Status, o.kafkaTopic()
 	switch {
 	case before.TopicID != "":
@@ -113,11 +113,11 @@ func claim(o observed, rejected rejection, sent outcome) (origin hwv1alpha1.Orig
 		return hwv1alpha1.OriginCreated, ""
 	case o.restoredForTopic():
 		return hwv1alpha1.OriginCreated, topic.ID.String()
-	case topic != nil && before.Origin != "" && (sent.created || !sent.exists && o.createdEarlier(topic)):
+	case topic != nil && before.Origin != "" && (sent.Added || !sent.Exists && o.createdEarlier(topic)):
 		return hwv1alpha1.OriginCreated, topic.ID.String()
 	case topic != nil && before.Origin != "":
 		return hwv1alpha1.OriginAdopted, topic.ID.String()
-	case topic != nil || sent.exists:
+	case topic != nil || sent.Exists:
 		return hwv1alpha1.OriginAdopted, ""
 	case o.state.Image == nil:
 		return before.Origin, ""
@@ -126,12 +126,12 @@ func claim(o observed, rejected rejection, sent outcome) (origin hwv1alpha1.Orig
 }
 
 // refusal is the controller's rejection of the current spec. It stays until another response replaces it.
-func refusal(t *hwv1alpha1.Topic, sent outcome) rejection {
+func refusal(t *hwv1alpha1.Topic, sent topicadmin.Outcome) rejection {
 	before := meta.FindStatusCondition(t.Status.Conditions, hwv1alpha1.TopicAccepted)
 	switch {
-	case sent.refused != nil:
-		return reject(hwv1alpha1.ReasonRefused, "%v", sent.refused)
-	case sent.unknown && before != nil && before.Reason == hwv1alpha1.ReasonRefused && before.ObservedGeneration == t.Generation:
+	case sent.Refused != nil:
+		return reject(hwv1alpha1.ReasonRefused, "%v", sent.Refused)
+	case sent.Unknown && before != nil && before.Reason == hwv1alpha1.ReasonRefused && before.ObservedGeneration == t.Generation:
 		return rejection{reason: before.Reason, message: before.Message}
 	}
 	return rejection{}
@@ -155,7 +155,7 @@ func childRejection(o observed, children tally) (rejected rejection, stalled boo
 	return rejected, false
 }
 
-func setAccepted(c *report.Conditions, o observed, topicID string, children tally, config partition.ConfigStatus, rejected rejection) {
+func setAccepted(c *report.Conditions, o observed, topicID string, children tally, config topicplan.ConfigState, rejected rejection) {
 	const condition = hwv1alpha1.TopicAccepted
 	t := o.t
 	switch {

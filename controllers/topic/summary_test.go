@@ -7,6 +7,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
+	"github.com/highwater-io/highwater/controllers/internal/topicadmin"
 	"github.com/highwater-io/highwater/controllers/report"
 	"github.com/highwater-io/highwater/pkg/ident"
 	"github.com/highwater-io/highwater/pkg/metadata"
@@ -79,7 +80,7 @@ func TestARejectedPartitionStallsItsTopicOnlyOnceItHasStalledItself(t *testing.T
 	for first, second := range map[string]string{refused: conflict, conflict: refused} {
 		for stalled, want := range map[metav1.ConditionStatus]string{metav1.ConditionFalse: first, metav1.ConditionTrue: second} {
 			o.children = map[int32]*hwv1alpha1.Partition{0: child(0, first, metav1.ConditionFalse), 1: child(1, second, stalled)}
-			got := status(o, rejection{}, outcome{}, rejection{}, metav1.Unix(1, 0)).Conditions
+			got := status(o, rejection{}, topicadmin.Outcome{}, rejection{}, metav1.Unix(1, 0)).Conditions
 			if meta.FindStatusCondition(got, hwv1alpha1.TopicAccepted).Reason != want || !meta.IsStatusConditionPresentAndEqual(got, hwv1alpha1.ConditionStalled, stalled) {
 				t.Errorf("%s, then %s with Stalled=%s: got %+v", first, second, stalled, got)
 			}

@@ -6,7 +6,6 @@ import (
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
 	"github.com/highwater-io/highwater/controllers/caches"
 	"github.com/highwater-io/highwater/controllers/internal/tenants"
-	"github.com/highwater-io/highwater/controllers/partition"
 	"github.com/highwater-io/highwater/controllers/tenancy"
 )
 
@@ -20,8 +19,7 @@ func (o observed) outsideGrant() error {
 	if !tenancy.IsTenant(o.t) {
 		return nil
 	}
-	configs, _ := partition.TopicConfigs(o.t)
-	return o.grant().CheckTopic(o.state.Image, o.t, configs)
+	return o.grant().CheckTopic(o.state.Image, o.t, o.desired().Configs)
 }
 
 // judgeLimits rejects a valid spec that exceeds its tenant's limits.

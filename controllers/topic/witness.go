@@ -9,7 +9,7 @@ import (
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
 	"github.com/highwater-io/highwater/controllers/internal/finalizers"
-	"github.com/highwater-io/highwater/controllers/partition"
+	"github.com/highwater-io/highwater/controllers/internal/ownership"
 	"github.com/highwater-io/highwater/controllers/report"
 )
 
@@ -31,7 +31,7 @@ func (o observed) witness() int32 {
 		switch view := o.views[index]; {
 		case view == nil:
 			return index
-		case unpinned == noWitness && !partition.Pins(view):
+		case unpinned == noWitness && !ownership.Pins(view):
 			unpinned = index
 		}
 	}

@@ -10,6 +10,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
+	"github.com/highwater-io/highwater/controllers/internal/topicadmin"
 )
 
 func view(assignment ...int32) *hwv1alpha1.Partition {
@@ -84,7 +85,7 @@ func childAt(t *hwv1alpha1.Topic, index int32, second int64) *hwv1alpha1.Partiti
 }
 
 func (o observed) storeStatus() {
-	o.t.Status = status(o, rejection{}, outcome{}, rejection{}, metav1.Unix(200, 0))
+	o.t.Status = status(o, rejection{}, topicadmin.Outcome{}, rejection{}, metav1.Unix(200, 0))
 }
 
 func TestAPartitionThatRacesWithAnOrphaningDeletionKeepsTheRecords(t *testing.T) {
@@ -99,7 +100,7 @@ func TestAPartitionThatRacesWithAnOrphaningDeletionKeepsTheRecords(t *testing.T)
 			o.t.DeletionTimestamp = new(metav1.Unix(200, 0))
 			o.children = map[int32]*hwv1alpha1.Partition{0: childAt(o.t, 0, createdAt)}
 			o.t.Status = blockedStatus(o, rejection{}, metav1.Unix(201, 0))
-			if planned := (deletion{observed: o}).plan(); planned.topic != nil {
+			if planned := (deletion{observed: o}).rule().Decide(); planned.Delete != nil {
 				t.Errorf("%s, created at %d: got %+v", mode, createdAt, planned)
 			}
 		}
@@ -125,7 +126,7 @@ func TestARecordedPartitionOfTheSameSecondIsHeldAndDeletesTheRecords(t *testing.
 				delete(o.children, index)
 			}
 		}
-		if planned := (deletion{observed: o}).plan(); planned.topic == nil {
+		if planned := (deletion{observed: o}).rule().Decide(); planned.Delete == nil {
 			t.Errorf("after %s: got %+v", policy, planned)
 		}
 	}

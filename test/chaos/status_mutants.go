@@ -33,7 +33,7 @@ var statusMutants = []struct {
 		From: "placementDelay = 15 * time.Minute", To: "placementDelay = 0",
 	}},
 	{"shutdown-as-fencing", `ISR cause is wrong .* NodeFenced, .*\[NodeShuttingDown\]`, overlay.Edit{
-		File: "controllers/partition/replica.go",
+		File: "controllers/topicplan/replica.go",
 		From: "case known:",
 		To:   "case registered && broker.Fenced: next.Reason = hwv1alpha1.ReasonNodeFenced; case known:",
 	}},

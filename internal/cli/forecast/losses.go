@@ -11,6 +11,7 @@ import (
 	"github.com/highwater-io/highwater/controllers/loss"
 	"github.com/highwater-io/highwater/controllers/omission"
 	"github.com/highwater-io/highwater/controllers/tenancy"
+	"github.com/highwater-io/highwater/controllers/topicplan"
 	"github.com/highwater-io/highwater/controllers/user"
 	"github.com/highwater-io/highwater/pkg/metadata"
 	"github.com/highwater-io/highwater/pkg/topicconfig"
@@ -120,7 +121,7 @@ func RenameLosses(image *metadata.Image, predecessor, created *hwv1alpha1.User) 
 // deletesRecords reports whether a deletion policy of Delete is in force. For an adopted topic, that takes a confirmation.
 func deletesRecords(object client.Object) bool {
 	mayDelete := func(origin hwv1alpha1.Origin, topicID string) bool {
-		return origin != hwv1alpha1.OriginAdopted || topicID != "" && object.GetAnnotations()[hwv1alpha1.ConfirmDeleteAnnotation] == topicID
+		return origin != hwv1alpha1.OriginAdopted || topicplan.Confirms(object.GetAnnotations(), topicID)
 	}
 	switch object := object.(type) {
 	case *hwv1alpha1.Topic:
