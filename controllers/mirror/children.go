@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"maps"
 	"strings"
 
 	"k8s.io/apimachinery/pkg/api/meta"
@@ -31,16 +32,20 @@ type objects struct {
 	configuring map[string]hwv1alpha1.PartitionSpec
 	// children has the UIDs of each Mirror's Partitions, by name.
 	children map[types.UID]map[string]types.UID
+	// strays has the UIDs, by name, of the Partitions that have lost their owner reference, as after a restore of the namespace.
+	strays map[mirroredTopic]map[string]types.UID
 	// wanted counts the Partitions of the Mirrors that were reconciled so far.
 	wanted int
 	// none means that the ReplicaSet goes without Partition objects.
 	none bool
 }
 
+type mirroredTopic struct{ mirror, topic string }
+
 func newObjects() objects {
 	return objects{
 		claimed: map[string]bool{}, configuring: map[string]hwv1alpha1.PartitionSpec{},
-		children: map[types.UID]map[string]types.UID{},
+		children: map[types.UID]map[string]types.UID{}, strays: map[mirroredTopic]map[string]types.UID{},
 	}
 }
 
@@ -80,6 +85,12 @@ func (o objects) addPartition(p *hwv1alpha1.Partition) {
 		return
 	}
 	o.claimed[p.EffectiveTopic()] = true
+	if key := (mirroredTopic{p.Labels[hwv1alpha1.MirrorLabel], p.EffectiveTopic()}); key.mirror != "" && metav1.GetControllerOfNoCopy(p) == nil {
+		if o.strays[key] == nil {
+			o.strays[key] = map[string]types.UID{}
+		}
+		o.strays[key][p.Name] = p.UID
+	}
 	// Only index 0 configures a topic. It keeps doing so while the cluster refuses one of its requests.
 	accepted := meta.FindStatusCondition(p.Status.Conditions, hwv1alpha1.PartitionAccepted)
 	rejected := accepted != nil && accepted.Status == metav1.ConditionFalse && accepted.Reason != hwv1alpha1.ReasonRefused
@@ -95,8 +106,12 @@ func (o objects) specified(topic ident.UUID) map[string]string {
 // syncChildren keeps a Partition for each partition of the mirrored topics that have no other object. pending means that
 // writes remain.
 func (r *Reconciler) syncChildren(ctx context.Context, s *subject, o *objects) (pending bool, err error) {
-	existing, writes := o.children[s.UID], 0
+	existing, writes := map[string]types.UID{}, 0
+	maps.Copy(existing, o.children[s.UID])
 	for _, t := range s.topics {
+		if t.Link.ReadOnly() { // Strays claim their topic, so they are deleted below, and then recreated.
+			maps.Copy(existing, o.strays[mirroredTopic{s.Name, t.Name}])
+		}
 		if !t.Link.ReadOnly() || o.claimed[t.Name] || o.none {
 			continue
 		}

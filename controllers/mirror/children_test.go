@@ -4,9 +4,15 @@ import (
 	"testing"
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/runtime"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+	"sigs.k8s.io/controller-runtime/pkg/client/fake"
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
+	"github.com/highwater-io/highwater/controllers/mirrorplan"
 	"github.com/highwater-io/highwater/pkg/ident"
+	"github.com/highwater-io/highwater/pkg/kafka/mirrorlink"
+	"github.com/highwater-io/highwater/pkg/metadata"
 )
 
 func TestOnlyAnObjectThatHasAdoptedATopicDecidesItsConfigs(t *testing.T) {
@@ -42,6 +48,28 @@ func TestOnlyAnObjectThatHasAdoptedATopicDecidesItsConfigs(t *testing.T) {
 		}})
 		if (len(o.specified(id)) == 1) != c.manages {
 			t.Errorf("Partition, %s: the objects are %+v", name, o)
+		}
+	}
+}
+
+func TestRestoredPartitionsOfAMirrorAreReplaced(t *testing.T) {
+	scheme := runtime.NewScheme()
+	if err := hwv1alpha1.AddToScheme(scheme); err != nil {
+		t.Fatal(err)
+	}
+	m := &hwv1alpha1.Mirror{ObjectMeta: metav1.ObjectMeta{Name: "dr"}}
+	for state, remains := range map[mirrorlink.State]bool{mirrorlink.Copying: false, mirrorlink.Promoted: true} {
+		restored := newChild(m, "dr-orders-0", "orders", 0, &metadata.Partition{})
+		restored.OwnerReferences = nil
+		r, o := &Reconciler{Client: fake.NewClientBuilder().WithScheme(scheme).WithObjects(restored).Build()}, newObjects()
+		o.addPartition(restored)
+		s := &subject{Mirror: m, memory: &memory{}}
+		s.topics = []mirrorplan.Topic{{Name: "orders", Link: mirrorlink.Link{State: state}}}
+		if _, err := r.syncChildren(t.Context(), s, &o); err != nil {
+			t.Fatal(err)
+		}
+		if err := r.Client.Get(t.Context(), client.ObjectKeyFromObject(restored), restored); (err == nil) != remains {
+			t.Errorf("%s: got %v", state, err)
 		}
 	}
 }
