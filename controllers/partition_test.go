@@ -102,7 +102,7 @@ var _ = Describe("A Partition", func() {
 				ready(ctx, fmt.Sprint("t-", index))
 			}
 			Expect(calls()).To(ConsistOf(HavePrefix("create t: 3 partitions")))
-			Eventually(func() *int32 { return f.getPartition(ctx, "t-1").Status.OwnedPartitions }).Should(HaveValue(BeEquivalentTo(3)))
+			Eventually(func() *int32 { return f.getPartition(ctx, "t-0").Status.OwnedPartitions }).Should(HaveValue(BeEquivalentTo(3)))
 		})
 
 		It("is asked for once, and is its own, when the answer comes before the metadata", func(ctx SpecContext) {
@@ -179,8 +179,8 @@ var _ = Describe("A Partition", func() {
 			create(ctx, "t-1", func(p *hwv1alpha1.Partition) { ofTopic(1)(p) })
 			ready(ctx, "t-0")
 			ready(ctx, "t-1")
-			Eventually(func() *int32 { return f.getPartition(ctx, "t-1").Status.OwnedPartitions }).Should(HaveValue(BeEquivalentTo(2)))
-			Expect(f.getPartition(ctx, "t-1").Status.DeletionPolicy).To(Equal(hwv1alpha1.DeletionDelete))
+			Eventually(func() *int32 { return f.getPartition(ctx, "t-0").Status.OwnedPartitions }).Should(HaveValue(BeEquivalentTo(2)))
+			Eventually(func() hwv1alpha1.DeletionPolicy { return f.getPartition(ctx, "t-1").Status.DeletionPolicy }).Should(Equal(hwv1alpha1.DeletionDelete))
 			id := f.cluster.TopicID("t")
 			remove(ctx, "t-0")
 			gone(ctx, "t-0")

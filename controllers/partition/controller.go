@@ -3,7 +3,6 @@ package partition
 import (
 	"context"
 	"fmt"
-	"slices"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -18,7 +17,6 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/manager"
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
-	"github.com/highwater-io/highwater/controllers/caches"
 	"github.com/highwater-io/highwater/controllers/cluster"
 	"github.com/highwater-io/highwater/controllers/internal/fairqueue"
 	"github.com/highwater-io/highwater/controllers/internal/finalizers"
@@ -58,7 +56,9 @@ type Reconciler struct {
 	summaries report.Summaries
 	// deletionStarts maps the UID of a terminating Partition to the time of the first attempt to finalize it.
 	deletionStarts sync.Map
-	controller     controller.Controller
+	// survivors maps a topicKey to the index of a Partition that was last seen to outlast a deleted sibling.
+	survivors  sync.Map
+	controller controller.Controller
 }
 
 // +kubebuilder:rbac:groups=replication.highwater.dev,resources=hwreplicasets,verbs=get;list;watch
@@ -102,28 +102,18 @@ func (r *Reconciler) Reconcile(ctx context.Context, request ctrl.Request) (ctrl.
 		_, err := finalizers.Remove(ctx, r.Client, &p, finalizer)
 		return retryConflict(ctrl.Result{}, err)
 	}
-	if needsFinalizer(&p) {
-		if wait := r.arrivals.wait(&p, time.Now()); wait > 0 {
-			return ctrl.Result{RequeueAfter: wait}, nil
-		}
+	if needsFinalizer(&p) && r.arrivals.pending(&p) {
+		return ctrl.Result{}, nil
 	}
 	p.Status.Conditions = report.OwnConditions(hwv1alpha1.KindPartition, p.Status.Conditions)
 	set, denied, err := r.admit(ctx, &p)
 	if err != nil {
 		return ctrl.Result{}, err
 	}
-	siblings, err := r.siblings(ctx, &p)
-	if err != nil {
-		return ctrl.Result{}, err
-	}
-	// The cache may have changed since p was read. A newer spec must not be applied on the strength of p's validation.
-	if i := slices.IndexFunc(siblings, func(s hwv1alpha1.Partition) bool { return s.UID == p.UID }); i >= 0 {
-		siblings[i] = p
-	}
 	if p.DeletionTimestamp.IsZero() {
-		return retryConflict(r.keep(ctx, &p, set, denied, siblings))
+		return retryConflict(r.keep(ctx, &p, set, denied))
 	}
-	return retryConflict(r.finish(ctx, &p, set, siblings))
+	return retryConflict(r.finish(ctx, &p, set))
 }
 
 func retryConflict(result ctrl.Result, err error) (ctrl.Result, error) {
@@ -133,28 +123,8 @@ func retryConflict(result ctrl.Result, err error) (ctrl.Result, error) {
 	return result, err
 }
 
-// siblings returns the cached Partitions that p's reconciliation depends on, including p. They are in p's namespace.
-// For a Topic's Partition, they are only index 0 and its own index, so the cost does not grow with the Topic. A view
-// depends only on its own index, and no other Partition depends on a view.
-func (r *Reconciler) siblings(ctx context.Context, p *hwv1alpha1.Partition) (all []hwv1alpha1.Partition, err error) {
-	set, topic, cache := p.ReplicaSetKey(), p.EffectiveTopic(), caches.In(r.Client, p.Namespace)
-	switch {
-	case p.IsView():
-		return caches.PartitionsAt(ctx, cache, set, topic, p.Spec.Index)
-	case standalone(p) || !p.DeletionTimestamp.IsZero():
-		all, err = caches.PartitionsOfTopic(ctx, cache, set, topic)
-	default:
-		if all, err = caches.PartitionsAt(ctx, cache, set, topic, 0); err == nil && p.Spec.Index > 0 {
-			var own []hwv1alpha1.Partition
-			own, err = caches.PartitionsAt(ctx, cache, set, topic, p.Spec.Index)
-			all = append(all, own...)
-		}
-	}
-	return slices.DeleteFunc(all, func(other hwv1alpha1.Partition) bool { return other.IsView() }), err
-}
-
 // keep judges, asks, and tells.
-func (r *Reconciler) keep(ctx context.Context, p *hwv1alpha1.Partition, set *resolved.ReplicaSet, denied verdict, siblings []hwv1alpha1.Partition) (ctrl.Result, error) {
+func (r *Reconciler) keep(ctx context.Context, p *hwv1alpha1.Partition, set *resolved.ReplicaSet, denied verdict) (ctrl.Result, error) {
 	f := facts{p: p, set: set, denied: denied, leftAfter: -1, defaultMinISR: 1, now: metav1.NewTime(time.Now().Truncate(time.Second)), told: cluster.NewFactBook(), flapping: r.Flapping}
 	var err error
 	if f.owner, err = r.claimingTopic(ctx, p); err != nil {
@@ -172,6 +142,10 @@ func (r *Reconciler) keep(ctx context.Context, p *hwv1alpha1.Partition, set *res
 	}
 	if connected {
 		f.state, f.told = connection.State().AfterImport(set), connection.Facts()
+	}
+	siblings, err := r.siblings(ctx, p, f.state.Image)
+	if err != nil {
+		return ctrl.Result{}, err
 	}
 	var recheck time.Duration
 	f.unavailable, recheck = topicplan.QuorumLost(set, f.state, p.UID, time.Now())
@@ -201,6 +175,9 @@ func (r *Reconciler) keep(ctx context.Context, p *hwv1alpha1.Partition, set *res
 		}
 		asked = topicadmin.Send(ctx, connection.Admin(), f.family.topic, planned)
 		f.refused, f.asked, f.foreign, f.unasked = asked.Refused, asked.Added, asked.Exists, asked.Unknown
+		if planned.Wait {
+			asked.Again = listDelay(len(siblings))
+		}
 		if asked.Added || asked.Exists {
 			f.state = cluster.AwaitPartition(ctx, connection, f.family.topic, p.Spec.Index)
 			f.judge(siblings, true)

@@ -65,11 +65,11 @@ func (f *facts) deferFirstStatus(planned topicplan.Request) time.Duration {
 	return max(0, f.p.CreationTimestamp.Add(firstStatusPatience).Sub(f.now.Time))
 }
 
-// arrivals has, for each topic, when a new standalone Partition last appeared. Partitions that are applied together are
-// then created by one request: growing a topic step by step would rewrite every sibling's status at each step.
+// arrivals has a timer for each topic to which standalone Partitions are being added. Those that are applied together wait
+// for it, and are then created by one request.
 type arrivals struct {
-	mu   sync.Mutex
-	last map[topicKey]time.Time
+	mu     sync.Mutex
+	timers map[topicKey]*time.Timer
 }
 
 type topicKey struct {
@@ -85,28 +85,29 @@ func needsFinalizer(p *hwv1alpha1.Partition) bool {
 	return p.DeletionTimestamp.IsZero() && standalone(p) && !tenancy.IsTenant(p) && !controllerutil.ContainsFinalizer(p, finalizer)
 }
 
-func (a *arrivals) note(p *hwv1alpha1.Partition, now time.Time) {
+// note restarts the timer of p's topic. settled runs once no further Partition has arrived for forSiblings.
+func (a *arrivals) note(p *hwv1alpha1.Partition, settled func()) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
-	if a.last == nil {
-		a.last = map[topicKey]time.Time{}
+	key := topicKeyOf(p)
+	if timer := a.timers[key]; timer != nil {
+		timer.Reset(forSiblings)
+		return
 	}
-	a.last[topicKeyOf(p)] = now
+	if a.timers == nil {
+		a.timers = map[topicKey]*time.Timer{}
+	}
+	a.timers[key] = time.AfterFunc(forSiblings, func() {
+		a.mu.Lock()
+		delete(a.timers, key)
+		a.mu.Unlock()
+		settled()
+	})
 }
 
-// wait returns how much longer more siblings of p are expected, or 0.
-func (a *arrivals) wait(p *hwv1alpha1.Partition, now time.Time) time.Duration {
+// pending reports whether more siblings of p are expected.
+func (a *arrivals) pending(p *hwv1alpha1.Partition) bool {
 	a.mu.Lock()
 	defer a.mu.Unlock()
-	if last, found := a.last[topicKeyOf(p)]; found && now.Sub(last) < forSiblings {
-		return forSiblings - now.Sub(last)
-	}
-	delete(a.last, topicKeyOf(p))
-	return 0
-}
-
-func (a *arrivals) forget(p *hwv1alpha1.Partition) {
-	a.mu.Lock()
-	defer a.mu.Unlock()
-	delete(a.last, topicKeyOf(p))
+	return a.timers[topicKeyOf(p)] != nil
 }

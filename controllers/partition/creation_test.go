@@ -4,6 +4,7 @@ import (
 	"errors"
 	"slices"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kerr"
@@ -48,7 +49,7 @@ func TestCreationTakesTwoWritesAndOneEventInAnyOrder(t *testing.T) {
 		}
 		h.expectOrigin(hwv1alpha1.OriginCreated)
 		for _, p := range h.api.latest() {
-			if owned := p.Status.OwnedPartitions; owned == nil || int(*owned) != len(order) {
+			if owned := p.Status.OwnedPartitions; p.Spec.Index == 0 && (owned == nil || int(*owned) != len(order)) {
 				t.Errorf("order %v: %s has ownedPartitions %v", order, p.Name, owned)
 			}
 		}
@@ -136,16 +137,20 @@ func TestFirstStatusWaitsOnlyForALimitedTime(t *testing.T) {
 }
 
 func TestEachArrivalExtendsTheWaitOfItsTopic(t *testing.T) {
-	var a arrivals
-	first, second, start := member(0, nil), member(1, nil), time.Unix(1000, 0)
-	other := member(0, func(p *hwv1alpha1.Partition) { p.Spec.Topic = "other" })
-	a.note(&first, start)
-	a.note(&second, start.Add(forSiblings/2))
-	now := start.Add(forSiblings)
-	if own, unrelated := a.wait(&first, now), a.wait(&other, now); own != forSiblings/2 || unrelated != 0 {
-		t.Errorf("the topic waits %s, another one %s", own, unrelated)
-	}
-	if wait := a.wait(&first, now.Add(forSiblings/2)); wait != 0 || len(a.last) > 0 {
-		t.Errorf("after the wait: %s, %d entries", wait, len(a.last))
-	}
+	synctest.Test(t, func(t *testing.T) {
+		var a arrivals
+		first, second, settled := member(0, nil), member(1, nil), 0
+		other := member(0, func(p *hwv1alpha1.Partition) { p.Spec.Topic = "other" })
+		for _, p := range []*hwv1alpha1.Partition{&first, &second} {
+			a.note(p, func() { settled++ })
+			synctest.Sleep(forSiblings * 3 / 4)
+		}
+		if !a.pending(&first) || a.pending(&other) {
+			t.Errorf("the topic waits: %t, another one: %t", a.pending(&first), a.pending(&other))
+		}
+		synctest.Sleep(forSiblings / 2)
+		if len(a.timers) > 0 || settled != 1 {
+			t.Errorf("after the wait: %d timers, settled %d times", len(a.timers), settled)
+		}
+	})
 }

@@ -3,9 +3,11 @@ package partition
 import (
 	"context"
 	"fmt"
+	"reflect"
 	"slices"
 	"time"
 
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	ctrl "sigs.k8s.io/controller-runtime"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 	"sigs.k8s.io/controller-runtime/pkg/controller/controllerutil"
@@ -25,9 +27,15 @@ import (
 const finalizer = "replication.highwater.dev/topic"
 
 // finish finalizes a deleted Partition, and deletes the topic if it is the last Partition and the policies allow it.
-func (r *Reconciler) finish(ctx context.Context, cached *hwv1alpha1.Partition, set *resolved.ReplicaSet, siblings []hwv1alpha1.Partition) (ctrl.Result, error) {
+func (r *Reconciler) finish(ctx context.Context, cached *hwv1alpha1.Partition, set *resolved.ReplicaSet) (ctrl.Result, error) {
 	r.shrinks.drop(cached.UID)
 	r.Statuses.Forget(cached.UID)
+	survivor, _ := r.survivors.Load(topicKeyOf(cached))
+	index, _ := survivor.(int32)
+	siblings, err := r.partitionsAt(ctx, cached, 0, index)
+	if err != nil {
+		return ctrl.Result{}, err
+	}
 	p := &hwv1alpha1.Partition{}
 	if err := r.liveReader().Get(ctx, client.ObjectKeyFromObject(cached), p); client.IgnoreNotFound(err) != nil {
 		return ctrl.Result{}, fmt.Errorf("read Partition %s: %w", cached.Name, err)
@@ -39,14 +47,16 @@ func (r *Reconciler) finish(ctx context.Context, cached *hwv1alpha1.Partition, s
 	if p.OwningTopic() != nil {
 		return r.finishWitness(ctx, p)
 	}
-	// The cache has seen p's deletion, so it has also seen every sibling created before that.
+	if handsOver(p) {
+		// The cache has seen p's deletion, so it has also seen every sibling created before that.
+		if siblings, err = r.partitionsOfTopic(ctx, p); err != nil {
+			return ctrl.Result{}, err
+		}
+		if err := r.handOver(ctx, p, membersOf(p, siblings).with(p)[1:]); err != nil {
+			return ctrl.Result{}, err
+		}
+	}
 	members := membersOf(p, siblings).with(p)
-	if p.IsView() { // It has the finalizer from an earlier release, and no policy to hand over.
-		members = members[:1]
-	}
-	if err := r.handOverPolicy(ctx, p, members[1:]); err != nil {
-		return ctrl.Result{}, err
-	}
 	result, err := r.deleteTopic(ctx, p, set, members)
 	if err != nil || result.RetryAfter > 0 {
 		return ctrl.Result{RequeueAfter: result.RetryAfter}, err
@@ -70,23 +80,44 @@ func (r *Reconciler) liveReader() client.Reader {
 	return r.Client
 }
 
-// handOverPolicy records p's final policy on its siblings, where it outlives p. A stale sibling causes a conflict.
-func (r *Reconciler) handOverPolicy(ctx context.Context, p *hwv1alpha1.Partition, siblings topicMembers) error {
+// handOver records p's final policy on its siblings, where it outlives p, and from index 0 also the size of the topic that it
+// may delete. A stale sibling causes a conflict, but only after the others have been written.
+func (r *Reconciler) handOver(ctx context.Context, p *hwv1alpha1.Partition, siblings topicMembers) (conflict error) {
 	for _, sibling := range siblings {
 		next := sibling.Status
 		next.InheritedDeletionPolicy = inheritedPolicy(p, sibling)
-		if next.InheritedDeletionPolicy == sibling.Status.InheritedDeletionPolicy || sibling.OwningTopic() != nil {
+		if p.Spec.Index == 0 && p.Status.TopicID != "" && p.Status.TopicID == next.TopicID && next.InheritedDeletionPolicy == hwv1alpha1.DeletionDelete {
+			next.OwnedPartitions = p.Status.OwnedPartitions
+		}
+		if reflect.DeepEqual(next, sibling.Status) || sibling.OwningTopic() != nil {
 			continue
 		}
-		if err := r.Statuses.Apply(ctx, sibling, &next); err != nil {
+		if err := r.Statuses.Apply(ctx, sibling, &next); apierrors.IsConflict(err) {
+			conflict = err
+		} else if err != nil {
 			return err
 		}
 		r.Statuses.Forget(sibling.UID) // A terminating sibling may never be reconciled again.
 	}
-	return nil
+	return conflict
 }
 
-// deleteTopic applies the deletion rule. Cached objects are enough to keep a topic; deleting it takes the live ones.
+// noteSurvivor remembers a member that is not being deleted, so that the next deleted ones need not read all members to
+// find one. The median outlasts half of the others on average, in any order of deletion.
+func (r *Reconciler) noteSurvivor(members topicMembers) {
+	var indexes []int32
+	for _, m := range members {
+		if m.DeletionTimestamp.IsZero() {
+			indexes = append(indexes, m.Spec.Index)
+		}
+	}
+	if slices.Sort(indexes); len(indexes) > 0 {
+		r.survivors.Store(topicKeyOf(members[0]), indexes[len(indexes)/2])
+	}
+}
+
+// deleteTopic applies the deletion rule, first to the few members that it is given, then to all in the cache, and then to
+// the live ones. Each step can keep the topic, but only the last can delete it.
 func (r *Reconciler) deleteTopic(ctx context.Context, p *hwv1alpha1.Partition, set *resolved.ReplicaSet, members topicMembers) (_ topicplan.Verdict, err error) {
 	started, _ := r.deletionStarts.LoadOrStore(p.UID, time.Now())
 	d := deletion{p: p, members: members, set: set, waited: time.Since(started.(time.Time))}
@@ -97,6 +128,19 @@ func (r *Reconciler) deleteTopic(ctx context.Context, p *hwv1alpha1.Partition, s
 	if connection != nil {
 		d.state = connection.State()
 	}
+	if d.successor, err = r.successor(ctx, caches.CachedTopicsOf, r.Client, p); err != nil {
+		return topicplan.Verdict{}, err
+	}
+	// Without a recorded ID, it takes all members to tell whether the topic is theirs.
+	if verdict := d.decide(); verdict.Delete == nil && verdict.RetryAfter == 0 && (p.Status.TopicID != "" || verdict.Events == nil) {
+		return verdict, nil
+	}
+	cached, err := r.partitionsOfTopic(ctx, p)
+	if err != nil {
+		return topicplan.Verdict{}, err
+	}
+	d.members = membersOf(p, cached).with(p)
+	r.noteSurvivor(d.members)
 	if verdict := d.decide(); verdict.Delete == nil {
 		return verdict, nil
 	}
@@ -106,8 +150,14 @@ func (r *Reconciler) deleteTopic(ctx context.Context, p *hwv1alpha1.Partition, s
 		return topicplan.Verdict{}, err
 	}
 	d.members = membersOf(p, live)
-	if d.successor, err = r.successor(ctx, p, set); err != nil {
+	if d.successor, err = r.successor(ctx, caches.TopicsOf, r.liveReader(), p); err != nil {
 		return topicplan.Verdict{}, err
+	}
+	switch ofTenant, err := tenants.Successor(ctx, r.liveReader(), set, p.EffectiveTopic()); {
+	case err != nil:
+		return topicplan.Verdict{}, err
+	case ofTenant != nil:
+		d.successor = tenancy.Name(ofTenant)
 	}
 	verdict := d.decide()
 	if verdict.Delete == nil {
@@ -116,18 +166,11 @@ func (r *Reconciler) deleteTopic(ctx context.Context, p *hwv1alpha1.Partition, s
 	return topicadmin.Delete(ctx, connection.Admin(), r.liveReader(), d.rule(), verdict.Delete.ID)
 }
 
-// successor returns the name of a Topic on the API server that names p's topic, or "".
-func (r *Reconciler) successor(ctx context.Context, p *hwv1alpha1.Partition, set *resolved.ReplicaSet) (string, error) {
-	topics, err := r.topicsNaming(ctx, caches.TopicsOf, r.liveReader(), p)
-	if err != nil {
-		return "", err
-	}
+// successor returns the name of a Topic in p's namespace that names its topic, or "".
+func (r *Reconciler) successor(ctx context.Context, list topicLister, reader client.Reader, p *hwv1alpha1.Partition) (string, error) {
+	topics, err := r.topicsNaming(ctx, list, reader, p)
 	if i := slices.IndexFunc(topics, func(t *hwv1alpha1.Topic) bool { return t.DeletionTimestamp.IsZero() }); i >= 0 {
 		return topics[i].Name, nil
 	}
-	ofTenant, err := tenants.Successor(ctx, r.liveReader(), set, p.EffectiveTopic())
-	if ofTenant == nil {
-		return "", err
-	}
-	return tenancy.Name(ofTenant), err
+	return "", err
 }

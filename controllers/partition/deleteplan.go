@@ -61,7 +61,17 @@ func (d deletion) rule() topicplan.Deletion {
 
 // ownedPartitions returns the size of the topic that the Partitions may delete, or 0.
 func (d deletion) ownedPartitions() int32 {
-	if owned := d.p.Status.OwnedPartitions; owned != nil {
+	var owned *int32
+	for _, m := range d.members {
+		if m.Spec.Index == 0 && m.Status.TopicID == d.p.Status.TopicID { // It has yet to hand over.
+			owned = m.Status.OwnedPartitions
+			break
+		}
+		if m.UID == d.p.UID {
+			owned = m.Status.OwnedPartitions
+		}
+	}
+	if owned != nil {
 		return *owned
 	}
 	// p may have been deleted between the CreateTopics request and the status that records the ID.

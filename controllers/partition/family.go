@@ -6,6 +6,7 @@ import (
 	"slices"
 	"time"
 
+	"k8s.io/apimachinery/pkg/api/meta"
 	"k8s.io/apimachinery/pkg/types"
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
@@ -15,7 +16,7 @@ import (
 	"github.com/highwater-io/highwater/pkg/metadata"
 )
 
-// family is the Partitions of one topic. It is made anew in every pass and asks nobody.
+// family holds the Partitions of one topic that siblings has selected. Each reconciliation builds it without I/O.
 type family struct {
 	topic   string
 	members topicMembers
@@ -135,18 +136,33 @@ func (f family) judge(p *hwv1alpha1.Partition, image *metadata.Image) verdict {
 	return verdict{}
 }
 
-// judgeMissing is for a partition that does not exist: it can be made when all lower ones exist or can be made.
+// judgeMissing is for a partition that does not exist: it can be created if all lower ones exist or can be. It checks the
+// first missing index and the one before p, whose status covers those in between.
 func (f family) judgeMissing(p *hwv1alpha1.Partition, image *metadata.Image) verdict {
-	for index := f.count(); index < p.Spec.Index; index++ {
-		claim := f.claims[index]
-		if claim == nil {
-			return deny(hwv1alpha1.ReasonWaitingForLowerIndex, "topic %s has no Partition for index %d: indexes must be contiguous", f.topic, index)
-		}
-		if v := f.offline(claim); !v.accepted() || f.vanished(claim, image) {
-			return deny(hwv1alpha1.ReasonWaitingForLowerIndex, "index %d of topic %s, Partition %s, is not accepted: indexes must be contiguous", index, f.topic, claim.Name)
+	const reason = hwv1alpha1.ReasonWaitingForLowerIndex
+	first := f.count()
+	if p.Spec.Index <= first {
+		return verdict{}
+	}
+	for _, index := range []int32{first, p.Spec.Index - 1} {
+		switch lower := f.claims[index]; {
+		case lower == nil:
+			return deny(reason, "topic %s has no Partition for index %d: indexes must be contiguous", f.topic, index)
+		case !f.offline(lower).accepted() || f.vanished(lower, image):
+			return deny(reason, "index %d of topic %s, Partition %s, is not accepted: indexes must be contiguous", index, f.topic, lower.Name)
+		case index > first && reportedGap(lower) != "":
+			return verdict{reason, reportedGap(lower)}
 		}
 	}
 	return verdict{}
+}
+
+// reportedGap returns the message of a Partition that waits for a lower index, or "".
+func reportedGap(p *hwv1alpha1.Partition) string {
+	if c := meta.FindStatusCondition(p.Status.Conditions, hwv1alpha1.PartitionAccepted); c != nil && c.Reason == hwv1alpha1.ReasonWaitingForLowerIndex {
+		return c.Message
+	}
+	return ""
 }
 
 // vanished says whether the topic that p once had is no more. One of the same name with another id is another topic.

@@ -8,7 +8,7 @@ import (
 	"github.com/highwater-io/highwater/controllers/topicplan"
 )
 
-// topicMembers are all Partitions that name one topic, including those that are terminating or not accepted.
+// topicMembers are Partitions that name one topic, including those that are terminating or not accepted.
 type topicMembers []*hwv1alpha1.Partition
 
 // membersOf returns the members of p's topic among all.
@@ -62,6 +62,12 @@ func inheritedPolicy(p, sibling *hwv1alpha1.Partition) hwv1alpha1.DeletionPolicy
 		return policy
 	}
 	return recorded
+}
+
+// handsOver reports whether the deleted Partition p knows something that its siblings may lack. A policy that p has
+// inherited has reached them too.
+func handsOver(p *hwv1alpha1.Partition) bool {
+	return !p.IsView() && (p.Spec.Index == 0 || bindingPolicy(p) != p.Status.InheritedDeletionPolicy)
 }
 
 // retainReason explains why the topic must outlive its Partitions. It is empty if the policies allow deletion.
@@ -122,6 +128,12 @@ func (f facts) retainReason(next *hwv1alpha1.PartitionStatus) string {
 	p := *f.p
 	p.Status = *next
 	return f.family.members.with(&p).retainReason()
+}
+
+// retainedByFirst reports whether p's index 0, which reads all Partitions of the topic, has found a reason to retain it.
+func (f facts) retainedByFirst() bool {
+	first := f.family.claims[0]
+	return f.p.Spec.Index > 0 && first != nil && first.Status.DeletionPolicy == hwv1alpha1.DeletionRetain
 }
 
 // Retains reports whether p is a standalone Partition whose policy keeps clients from deleting its topic.

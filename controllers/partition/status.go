@@ -128,7 +128,7 @@ func status(f facts) hwv1alpha1.PartitionStatus {
 		next.ManagedConfigKeys = topicplan.ManagedKeys(next.ManagedConfigKeys, next.Origin, before.TopicID == "" || before.ObservedGeneration != f.p.Generation)
 	}
 	next.DeletionPolicy = hwv1alpha1.DeletionRetain
-	if f.retainReason(&next) == "" {
+	if f.retainReason(&next) == "" && !f.retainedByFirst() {
 		next.DeletionPolicy = hwv1alpha1.DeletionDelete
 	}
 	setCaughtUp(conditions, f, partition)
@@ -235,14 +235,17 @@ func refusedThis(p *hwv1alpha1.Partition) bool {
 	return refusedLast(p) && c.ObservedGeneration == p.Generation
 }
 
-// owned says of how many partitions the topic consists while each of them has, or had until it was deleted, a
-// Partition that made it. It is kept when a sibling goes, so that the last one knows.
+// owned returns the topic's partition count if each partition has, or had until it was deleted, a Partition that created it,
+// or if index 0 confirms the deletion. Only index 0 checks that. It hands the result to the others when it is deleted.
 func owned(f facts, next *hwv1alpha1.PartitionStatus) *int32 {
 	if !standalone(f.p) {
 		return nil
 	}
+	if f.p.Spec.Index > 0 {
+		return f.p.Status.OwnedPartitions
+	}
 	n := f.family.count()
-	if before := f.p.Status.OwnedPartitions; f.family.members.confirm(next.TopicID) || f.family.claims[0] == nil && before != nil && *before == n {
+	if f.family.members.confirm(next.TopicID) {
 		return &n
 	}
 	whole := true

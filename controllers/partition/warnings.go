@@ -37,7 +37,7 @@ func specWarnings(f *facts, next *hwv1alpha1.PartitionStatus) []report.Event {
 		stalled := meta.FindStatusCondition(next.Conditions, hwv1alpha1.ConditionStalled)
 		warn(hwv1alpha1.EventSpecNotApplied, hwv1alpha1.ReasonOmissionHeld, "%s", stalled.Message)
 	}
-	if specifiedPolicy(f.p) == hwv1alpha1.DeletionDelete && next.DeletionPolicy != hwv1alpha1.DeletionDelete && !f.awaitsConfirmation(next) &&
+	if specifiedPolicy(f.p) == hwv1alpha1.DeletionDelete && f.retainReason(next) != "" && !f.awaitsConfirmation(next) &&
 		(changed || before.DeletionPolicy != next.DeletionPolicy) {
 		warn(hwv1alpha1.EventSpecNotApplied, "deletionPolicy", "deletionPolicy Delete has no effect on topic %s: %s", next.Topic, f.retainReason(next))
 	}

@@ -2,7 +2,6 @@ package partition
 
 import (
 	"context"
-	"time"
 
 	"k8s.io/apimachinery/pkg/api/equality"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -34,7 +33,9 @@ func (r *Reconciler) ofPartition() handler.EventHandler {
 		CreateFunc: func(ctx context.Context, e event.CreateEvent, q queue) {
 			p := e.Object.(*hwv1alpha1.Partition)
 			if needsFinalizer(p) {
-				r.arrivals.note(p, time.Now())
+				r.arrivals.note(p, func() {
+					r.enqueueTopics(context.WithoutCancel(ctx), p.ReplicaSetKey(), metav1.NamespaceAll, q, p.EffectiveTopic())
+				})
 			}
 			q.Add(requestFor(p))
 			if !e.IsInInitialList {
@@ -46,7 +47,7 @@ func (r *Reconciler) ofPartition() handler.EventHandler {
 			p := e.Object.(*hwv1alpha1.Partition)
 			r.shrinks.drop(p.UID)
 			r.Statuses.Forget(p.UID)
-			r.arrivals.forget(p)
+			r.survivors.CompareAndDelete(topicKeyOf(p), p.Spec.Index)
 			r.unseen.count(tenants.QueueKey(r.Client, p), r.cacheIsCurrent) // It may have been the ReplicaSet's last Partition.
 			r.enqueueSiblings(ctx, p, q)
 			if !tenancy.IsTenant(p) { // It may have outranked a tenant's Partitions for longer than its Topic did.
@@ -75,25 +76,14 @@ type judged struct {
 	origin     hwv1alpha1.Origin
 	topicID    string
 	confirmed  string
+	policy     hwv1alpha1.DeletionPolicy
+	gap        string
 }
 
 func judgedBy(p *hwv1alpha1.Partition) judged {
-	return judged{p.Generation, !p.DeletionTimestamp.IsZero(), standalone(p), p.Status.Origin, p.Status.TopicID, p.Annotations[hwv1alpha1.ConfirmDeleteAnnotation]}
-}
-
-func (r *Reconciler) enqueueSiblings(ctx context.Context, p *hwv1alpha1.Partition, q queue) {
-	// The Partitions of a Topic or Mirror do not depend on each other, and nothing depends on a tenant's standalone one.
-	if standalone(p) && !tenancy.IsTenant(p) {
-		r.enqueueTopics(ctx, p.ReplicaSetKey(), metav1.NamespaceAll, q, p.EffectiveTopic())
-		return
-	}
-	// A view depends on the other Partitions of its index.
-	others, _ := caches.PartitionsAt(ctx, caches.In(r.Client, p.Namespace), p.ReplicaSetKey(), p.EffectiveTopic(),
-		p.Spec.Index)
-	for i := range others {
-		if others[i].IsView() {
-			q.Add(requestFor(&others[i]))
-		}
+	return judged{
+		p.Generation, !p.DeletionTimestamp.IsZero(), standalone(p), p.Status.Origin, p.Status.TopicID,
+		p.Annotations[hwv1alpha1.ConfirmDeleteAnnotation], p.Status.DeletionPolicy, reportedGap(p),
 	}
 }
 
