@@ -144,7 +144,8 @@ var _ = Describe("A Partition", func() {
 			Expect(f.getPartition(ctx, "b-second").Status.Leader).To(BeNil())
 			remove(ctx, "a-first")
 			gone(ctx, "a-first")
-			Expect(ready(ctx, "b-second").Status.Origin).To(Equal(hwv1alpha1.OriginAdopted))
+			f.eventuallyPartition(ctx, "b-second", hwv1alpha1.PartitionAccepted, metav1.ConditionTrue, hwv1alpha1.ReasonOmissionHeld) // for its Delete
+			Expect(f.getPartition(ctx, "b-second").Status.Origin).To(Equal(hwv1alpha1.OriginAdopted))
 			Expect(calls()).NotTo(ContainElement(HavePrefix("delete")))
 		})
 

@@ -204,7 +204,7 @@ func mirror(f facts, partition *metadata.Partition, next *hwv1alpha1.PartitionSt
 }
 
 // origin says who made a partition that is seen for the first time. It was made for p only when the intent was on
-// record and the controller did not refuse it since. In doubt it was adopted: an adopted topic is never deleted.
+// record and the controller did not refuse it since. In doubt it was adopted: deleting an adopted topic takes a confirmation.
 func origin(f facts) hwv1alpha1.Origin {
 	switch {
 	case f.p.IsView():

@@ -16,7 +16,7 @@ func (o observed) clusterReplaced() bool {
 }
 
 // startOver deletes the Partitions, which describe the replaced cluster, and then drops the claim from o.t. The Topic
-// continues as a new one, so it adopts a topic that exists, and never deletes it. It returns 0 once it is done.
+// continues as a new one, so it adopts a topic that exists. It returns 0 once it is done.
 func (r *Reconciler) startOver(ctx context.Context, o *observed) (again time.Duration, err error) {
 	if again, err := r.deleteChildren(ctx, *o); err != nil || again > 0 {
 		return again, err

@@ -52,7 +52,10 @@ func Send(ctx context.Context, admin cluster.Admin, topic string, requests ...to
 	for _, request := range requests {
 		again := AfterRequest
 		err := Do(ctx, admin, topic, request)
-		_, refused := errors.AsType[*cluster.RefusedError](err)
+		refusal, refused := errors.AsType[*cluster.RefusedError](err)
+		if refused {
+			err = refusal // A status shows it without the name of the request.
+		}
 		switch {
 		case request == topicplan.Request{}:
 			continue
