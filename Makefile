@@ -65,7 +65,7 @@ e2e: ## Run the end-to-end suite; LABEL=smoke, BACKEND=local|kubelet|kubeconfig 
 .PHONY: lint
 lint: ## golangci-lint with the rules of .golangci.yml.
 	$(LINT) golangci-lint run ./...
-	lint=$$($(LINT) -n golangci-lint) && cd hack/dist && "$$lint" run ./...
+	lint=$$($(LINT) -n golangci-lint) && for module in hack/dist test/flux; do (cd $$module && "$$lint" run ./...) || exit; done
 
 .PHONY: help
 help:
@@ -266,6 +266,7 @@ generated-clean: generate manifests docs # Fail when generated files differ from
 	go -C hack/dist mod tidy -diff
 	go -C hack/etcdload mod tidy -diff
 	go -C examples/envtest mod tidy -diff
+	go -C test/flux mod tidy -diff
 	go -C test/compat/clients/go mod tidy -diff
 
 .PHONY: e2e-versions

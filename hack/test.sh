@@ -56,6 +56,7 @@ test_all() {
   # shellcheck disable=SC2086 # one package per word
   test_with_own_flags >"$logs/own" 2>&1 | go test "${flags[@]}" $others || failed=1
   cat "$logs/own"
+  go -C test/flux test "${flags[@]}" ./... || failed=1
   # This needs the machine to itself.
   $short || go test "${flags[@]}" ./internal/node -run TestISRsAreFullAFewRoundsAfterARestart -isr-partitions=2000 || failed=1
   return $failed
