@@ -127,8 +127,8 @@ const (
 	// Remedy: create the ReplicaSet, correct replicaSetRef, or get a grant. See docs/tenants.md.
 	ReasonReplicaSetNotFound = "ReplicaSetNotFound"
 	// ReasonOutsideGrant: a tenant's object has a name outside its prefix, or exceeds a limit in the ReplicaSet's
-	// spec.tenants.
-	// Remedy: use the tenant's prefix and stay within its limits. See docs/tenants.md.
+	// spec.tenants. On the ReplicaSet, a tenant's namespace was recreated.
+	// Remedy: use the tenant's prefix and stay within its limits; confirm a recreated namespace with namespaceUID. See docs/tenants.md.
 	ReasonOutsideGrant = "OutsideGrant"
 	// ReasonAlreadyClaimed: another object manages the topic or partition: a Topic, or an older Partition with the same
 	// index. A Topic also has this reason while standalone Partitions name its Kafka topic, and a User while an older

@@ -139,6 +139,7 @@ var ConditionTable = append([]ConditionRow{
 	{KindReplicaSet, ReplicaSetProgressing, yes, ReasonResourceRejected},
 	{KindReplicaSet, ReplicaSetProgressing, yes, ReasonInvalidSpec},
 	{KindReplicaSet, ReplicaSetProgressing, yes, ReasonOmissionHeld},
+	{KindReplicaSet, ReplicaSetProgressing, yes, ReasonOutsideGrant},
 	{KindReplicaSet, ReplicaSetProgressing, yes, ReasonSpecNotApplied},
 	{KindReplicaSet, ReplicaSetProgressing, yes, ReasonAddressPending},
 	{KindReplicaSet, ReplicaSetProgressing, yes, ReasonRouteNotAccepted},

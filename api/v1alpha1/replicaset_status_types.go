@@ -503,6 +503,12 @@ type ReplicaSetStatus struct {
 	// +optional
 	Guarded *GuardedStatus `json:"guarded,omitempty"`
 
+	// tenants identifies the namespaces that the grants in spec.tenants belong to. The PVCs have a copy.
+	// +optional
+	// +listType=atomic
+	// +kubebuilder:validation:MaxItems=256
+	Tenants []TenantStatus `json:"tenants,omitempty"`
+
 	// volumes describes the bound volumes, which limit how the storage settings can change.
 	// +optional
 	Volumes *VolumesStatus `json:"volumes,omitempty"`

@@ -1,6 +1,9 @@
 package v1alpha1
 
-import "k8s.io/apimachinery/pkg/api/resource"
+import (
+	"k8s.io/apimachinery/pkg/api/resource"
+	"k8s.io/apimachinery/pkg/types"
+)
 
 // MaxTenantACLs is the maximum number of ACLs of a tenant's User. Each operation of a rule counts.
 const MaxTenantACLs = 256
@@ -12,6 +15,13 @@ type Tenant struct {
 	// +kubebuilder:validation:MaxLength=63
 	// +kubebuilder:validation:Pattern=`^[a-z0-9]([-a-z0-9]*[a-z0-9])?$`
 	Namespace string `json:"namespace"`
+
+	// namespaceUID confirms the grant for the namespace with this metadata.uid, and for no other. Set it after the namespace
+	// was recreated. Defaults to the namespace that last had the grant, or else to the first with that name.
+	// +optional
+	// +kubebuilder:validation:MinLength=1
+	// +kubebuilder:validation:MaxLength=64
+	NamespaceUID string `json:"namespaceUID,omitempty"`
 
 	// prefix starts the name of each of the tenant's topics, groups, transactional ids and users. It starts with a
 	// letter or digit and ends with . _ or -, such as "shop.". It must not start with another tenant's prefix; . and _
@@ -30,6 +40,27 @@ type Tenant struct {
 	// have no access.
 	// +optional
 	Users *TenantUsers `json:"users,omitempty"`
+}
+
+// TenantStatus identifies the namespace of a tenant.
+type TenantStatus struct {
+	// namespace is the name in spec.tenants.
+	// +required
+	// +kubebuilder:validation:MaxLength=63
+	Namespace string `json:"namespace"`
+
+	// uid is that of the last namespace that the operator has found under this name.
+	// +required
+	// +kubebuilder:validation:Type=string
+	// +kubebuilder:validation:MaxLength=64
+	UID types.UID `json:"uid"`
+
+	// grantedUID is that of the last namespace that had the grant. If it differs from uid, the grant is suspended until
+	// the tenant's namespaceUID confirms it.
+	// +optional
+	// +kubebuilder:validation:Type=string
+	// +kubebuilder:validation:MaxLength=64
+	GrantedUID types.UID `json:"grantedUID,omitempty"`
 }
 
 // TenantTopics limits a tenant's topics. Lowering a limit changes no topic.

@@ -23,7 +23,10 @@ func init() {
 		{rule: "all fields", spec: partition + "username: Orders_App@example.com, authentication: {type: Password, passwordSecretRef: {name: a, key: b}}, " +
 			"acls: [{resource: {type: Topic, name: a, patternType: Prefixed}, operations: [Read, Write], permission: Deny, host: '2001:db8::1'}], " +
 			"quotas: {producerByteRate: 1Mi, consumerByteRate: 2048}, secret: {name: s, listener: tls, labels: {a: b}, annotations: {c: d}}"},
-		{rule: "authentication is required", spec: partition, wantError: "authentication: Required"},
+		{rule: "a password is the default", spec: partition, updated: passwordUser},
+		{rule: "a source implies a password", spec: partition + "authentication: {passwordSecretRef: {name: a}}", updated: passwordUser},
+		{rule: "the default replaces no type", spec: certificateUser, updated: partition, wantError: "type is immutable"},
+		{rule: "an account needs its type", spec: partition + "authentication: {serviceAccountRef: {name: a}}", wantError: "the type ServiceAccount"},
 		{rule: "not anonymous", spec: passwordUser + "username: ANONYMOUS", wantError: "must not be ANONYMOUS"},
 		{rule: "not everyone", spec: externalUser + "username: '*'", wantError: "must not be ANONYMOUS or *"},
 		{rule: "not a node", spec: externalUser + "username: 'Node:0'", wantError: "principal type"},

@@ -24,7 +24,7 @@ const (
 //
 // +kubebuilder:validation:XValidation:rule="has(self.username) == has(oldSelf.username) && (!has(self.username) || self.username == oldSelf.username)",message="username is immutable: create another User, move the clients to it and delete this one"
 // +kubebuilder:validation:XValidation:rule="!has(self.username) || self.authentication.type != 'ServiceAccount'",fieldPath=".username",message="the ServiceAccount determines the principal: remove username"
-// +kubebuilder:validation:XValidation:rule="!has(self.username) || self.authentication.type == 'External' || self.username.matches('^[a-zA-Z0-9_][a-zA-Z0-9_.@/-]*$')",fieldPath=".username",message="username must consist of letters, digits and _ . @ / -, and start with a letter, a digit or _; for the subject of a certificate from another CA, use the authentication type External"
+// +kubebuilder:validation:XValidation:rule="!has(self.username) || self.authentication.type == 'External' || self.username.matches('^[a-zA-Z0-9_][a-zA-Z0-9_.@/-]*$')",fieldPath=".username",message="username must consist of letters, digits and _ . @ / -, and start with a letter, a digit or _; for a group or the subject of a certificate from another CA, use the authentication type External"
 // +kubebuilder:validation:XValidation:rule="!has(self.username) || self.authentication.type != 'Password' || size(self.username) <= 255",fieldPath=".username",message="a SCRAM user name has at most 255 characters"
 // +kubebuilder:validation:XValidation:rule="!has(self.secret) || self.authentication.type != 'External'",fieldPath=".secret",message="a User of type External has no Secret: remove secret"
 // +kubebuilder:validation:XValidation:rule="!has(self.secret) || !has(self.secret.tokenPath) || self.authentication.type == 'ServiceAccount'",fieldPath=".secret.tokenPath",message="tokenPath requires the authentication type ServiceAccount"
@@ -50,9 +50,10 @@ type UserSpec struct {
 	// +kubebuilder:validation:XValidation:rule="self != 'Group:' && self != 'Group:*'",message="username must name 1 group, such as Group:sso/analysts"
 	Username string `json:"username,omitempty"`
 
-	// authentication selects the credentials.
-	// +required
-	Authentication UserAuthentication `json:"authentication"`
+	// authentication selects the credentials. Defaults to a generated password.
+	// +optional
+	// +kubebuilder:default={type: Password}
+	Authentication UserAuthentication `json:"authentication,omitzero"`
 
 	// acls is the complete list of the principal's ACLs; the operator removes any others. A principal without any may
 	// do nothing. If the field is omitted, its denials stay in force until it is set to [].
@@ -83,13 +84,14 @@ type UserSpec struct {
 // +kubebuilder:validation:XValidation:rule="!has(self.passwordSecretRef) || self.type == 'Password'",message="passwordSecretRef requires the type Password"
 // +kubebuilder:validation:XValidation:rule="!has(self.rotation) || self.type == 'Password'",message="rotation requires the type Password"
 // +kubebuilder:validation:XValidation:rule="!has(self.rotation) || !has(self.rotation.requestedAt) || !has(self.passwordSecretRef)",message="the operator generates no password for a User with passwordSecretRef: remove rotation.requestedAt, and change that Secret to rotate"
-// +kubebuilder:validation:XValidation:rule="has(self.serviceAccountRef) == (self.type == 'ServiceAccount')",message="set serviceAccountRef for the type ServiceAccount, and for no other type"
+// +kubebuilder:validation:XValidation:rule="has(self.serviceAccountRef) == (self.type == 'ServiceAccount')",message="set serviceAccountRef and the type ServiceAccount together"
 type UserAuthentication struct {
 	// type is Password (SCRAM-SHA-512, SCRAM-SHA-256 and PLAIN), Certificate (issued by the operator), ServiceAccount
 	// (OAUTHBEARER with a Kubernetes token), or External to manage only ACLs and quotas. Immutable.
-	// +required
+	// +optional
+	// +kubebuilder:default=Password
 	// +kubebuilder:validation:XValidation:rule="self == oldSelf",message="type is immutable: create another User, move the clients to it and delete this one"
-	Type UserAuthenticationType `json:"type"`
+	Type UserAuthenticationType `json:"type,omitempty"`
 
 	// passwordSecretRef references the password. The Secret must be in the same namespace and have the label
 	// replication.highwater.dev/password-source=true. Without it, the operator generates a password.

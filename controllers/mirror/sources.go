@@ -12,7 +12,6 @@ import (
 
 	corev1 "k8s.io/api/core/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
@@ -156,7 +155,7 @@ func (r *Reconciler) writeSecret(ctx context.Context, set *resolved.ReplicaSet, 
 		err = r.Live.Get(ctx, key, existing)
 	}
 	// A restored backup and an orphaning deletion leave it without an owner.
-	orphaned := metav1.GetControllerOf(existing) == nil && specs.CreatedFor(set, existing)
+	orphaned := specs.IsOrphanOf(set, existing)
 	switch {
 	case err != nil:
 		return nil, client.IgnoreNotFound(err)

@@ -109,6 +109,7 @@ func (r *Reconciler) ofReplicaSet() handler.EventHandler {
 		UpdateFunc: func(ctx context.Context, e event.UpdateEvent, q queue) {
 			if e.ObjectOld.GetGeneration() != e.ObjectNew.GetGeneration() || runningFlushChanged(e.ObjectOld, e.ObjectNew) ||
 				apiview.Hibernated(omission.InForce(e.ObjectOld.(*hwv1alpha1.ReplicaSet))) != apiview.Hibernated(omission.InForce(e.ObjectNew.(*hwv1alpha1.ReplicaSet))) ||
+				!equality.Semantic.DeepEqual(e.ObjectOld.(*hwv1alpha1.ReplicaSet).Status.Tenants, e.ObjectNew.(*hwv1alpha1.ReplicaSet).Status.Tenants) ||
 				!equality.Semantic.DeepEqual(e.ObjectOld.GetDeletionTimestamp(), e.ObjectNew.GetDeletionTimestamp()) {
 				all(ctx, e.ObjectNew, q)
 			}

@@ -146,6 +146,7 @@ func (r *Reconciler) SetUp(mgr ctrl.Manager, changes <-chan event.TypedGenericEv
 		Watches(&corev1.PersistentVolumeClaim{}, byLabel).
 		Watches(&corev1.Secret{}, byLabel).
 		Watches(&hwv1alpha1.Partition{}, r.managed.watch(r.enqueueRoutine)).
+		Watches(&hwv1alpha1.Partition{}, r.onNewTenantObject()).
 		WatchesRawSource(source.TypedChannel(changes, handler.TypedFuncs[cluster.Change, reconcile.Request]{
 			GenericFunc: func(_ context.Context, e event.TypedGenericEvent[cluster.Change], q queue) {
 				q.AddAfter(reconcile.Request{NamespacedName: e.Object.ReplicaSet}, r.changeDelay(e.Object, time.Now()))
@@ -159,8 +160,12 @@ func (r *Reconciler) SetUp(mgr ctrl.Manager, changes <-chan event.TypedGenericEv
 	return nil
 }
 
-// WatchUsers reacts to a deleted or edited admin User. Call it after SetUp, once the API server serves Users.
+// WatchUsers reacts to a deleted or edited admin User, and to a tenant's new one. Call it after SetUp, once the API server
+// serves Users.
 func (r *Reconciler) WatchUsers(informers cache.Cache) error {
+	if err := r.controller.Watch(source.Kind[client.Object](informers, &hwv1alpha1.User{}, r.onNewTenantObject())); err != nil {
+		return err
+	}
 	return r.controller.Watch(source.Kind(informers, &hwv1alpha1.User{}, handler.TypedFuncs[*hwv1alpha1.User, reconcile.Request]{
 		UpdateFunc: func(_ context.Context, e event.TypedUpdateEvent[*hwv1alpha1.User], q queue) {
 			if u := e.ObjectNew; u.Generation != e.ObjectOld.Generation && len(u.OwnerReferences) > 0 {

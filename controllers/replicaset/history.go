@@ -43,6 +43,8 @@ type history struct {
 	tiering     tiering.Memory
 	// sizes is shared by volume replacements, scale-downs and rebalances.
 	sizes moves.Sizes
+	// namespaces is the only part that watches also use.
+	namespaces namespaceUIDs
 }
 
 // histories holds the history of each ReplicaSet. The zero value is ready for concurrent use.
@@ -67,6 +69,16 @@ func (h *histories) of(rs *resolved.ReplicaSet) *history {
 		}
 	}
 	return h.all[key]
+}
+
+// forgetNamespace reports whether a ReplicaSet had read the UID of a namespace.
+func (h *histories) forgetNamespace(key types.NamespacedName, namespace string) (known bool) {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	if past := h.all[key]; past != nil {
+		_, known = past.namespaces.reads.LoadAndDelete(namespace)
+	}
+	return known
 }
 
 func (h *histories) forget(key types.NamespacedName) {

@@ -3,6 +3,7 @@ package replicaset
 import (
 	"context"
 	"fmt"
+	"slices"
 	"sync"
 	"sync/atomic"
 
@@ -54,8 +55,9 @@ type managedCache struct {
 
 type managedEntry struct {
 	partitions *observed.Managed
-	// generation is that of the ReplicaSet, whose grants decide which tenants' Partitions count.
+	// generation and tenants are those of the ReplicaSet, whose grants decide which tenants' Partitions count.
 	generation int64
+	tenants    []hwv1alpha1.TenantStatus
 }
 
 // get must not be called concurrently for one ReplicaSet. Do not modify the result.
@@ -67,12 +69,12 @@ func (c *managedCache) get(ctx context.Context, reader client.Reader, set types.
 	if err := reader.Get(ctx, set, rs, client.UnsafeDisableDeepCopy); client.IgnoreNotFound(err) != nil {
 		return nil, fmt.Errorf("read ReplicaSet %s: %w", set, err)
 	}
-	if entry.partitions == nil || entry.generation != rs.Generation {
+	if entry.partitions == nil || entry.generation != rs.Generation || !slices.Equal(entry.tenants, rs.Status.Tenants) {
 		partitions, err := c.read(ctx, reader, omission.InForce(rs))
 		if err != nil {
 			return nil, err
 		}
-		entry.partitions, entry.generation = partitions, rs.Generation
+		entry.partitions, entry.generation, entry.tenants = partitions, rs.Generation, rs.Status.Tenants
 	}
 	return entry.partitions, nil
 }
@@ -154,6 +156,9 @@ func (r *Reconciler) WatchTopics(informers cache.Cache) error {
 				}
 			},
 		}))
+	if err == nil {
+		err = r.controller.Watch(source.Kind[client.Object](informers, &hwv1alpha1.Topic{}, r.onNewTenantObject()))
+	}
 	if err != nil {
 		return fmt.Errorf("watch Topics for the ReplicaSet controller: %w", err)
 	}

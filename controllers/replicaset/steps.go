@@ -29,7 +29,6 @@ import (
 	"github.com/highwater-io/highwater/controllers/replicaset/internal/volumes"
 	"github.com/highwater-io/highwater/controllers/replicaset/internal/voters"
 	"github.com/highwater-io/highwater/controllers/specs"
-	"github.com/highwater-io/highwater/controllers/tenancy"
 )
 
 // runSteps observes the ReplicaSet, runs the steps in order and returns their results for the status. A step depends on
@@ -84,8 +83,9 @@ func (r *Reconciler) prepare(ctx context.Context, api *kube.API, stored *hwv1alp
 	if snap.ClusterID.IsZero() {
 		return prepared{Input: status.Input{Snapshot: snap, Tiering: evaluateTiering(api.Notes, snap, missing)}}, nil
 	}
-	for _, problem := range tenancy.Problems(snap.RS, r.WatchedNamespaces) {
-		api.Notes.Skip("%s", problem)
+	tenants, err := r.bindTenants(ctx, api, &past.namespaces, snap)
+	if err != nil {
+		return none, err
 	}
 	if err := upgrade.SecurePeers(ctx, api, snap); err != nil {
 		return none, err
@@ -134,6 +134,10 @@ func (r *Reconciler) prepare(ctx context.Context, api *kube.API, stored *hwv1alp
 		}
 	}
 	if p.Claims, err = volumes.RecordGuarded(ctx, api, p.Snapshot, guarded); err != nil {
+		return none, err
+	}
+	p.Tenants = tenants
+	if p.Claims, err = volumes.RecordTenants(ctx, api, p.Snapshot, tenants); err != nil {
 		return none, err
 	}
 	// The location of the bucket is pinned before a pod can get another one.

@@ -77,3 +77,14 @@ func CreatedFor(rs metav1.Object, object metav1.Object) bool {
 	labels := object.GetLabels()
 	return labels[labelManagedBy] == ManagedBy && labels[LabelReplicaSet] == rs.GetName()
 }
+
+// IsOrphan reports whether the operator created an object that no owner controls, as after a restore from a backup or an
+// orphaning deletion. An owner adopts such an object if it was created for an owner of the same identity, and no other object.
+func IsOrphan(object metav1.Object) bool {
+	return object.GetLabels()[labelManagedBy] == ManagedBy && metav1.GetControllerOfNoCopy(object) == nil
+}
+
+// IsOrphanOf reports whether an object is an orphan that rs may adopt.
+func IsOrphanOf(rs, object metav1.Object) bool {
+	return IsOrphan(object) && CreatedFor(rs, object)
+}

@@ -109,7 +109,7 @@ func CASecret(rs *resolved.ReplicaSet, name string, data map[string][]byte) *cor
 
 // OwnsCASecret reports whether the operator created the Secret for a ReplicaSet with the name of rs.
 func OwnsCASecret(rs metav1.Object, secret *corev1.Secret) bool {
-	return CreatedFor(rs, secret) && metav1.GetControllerOf(secret) == nil
+	return IsOrphanOf(rs, secret)
 }
 
 // CAConfigMap builds the ConfigMap with the CAs that clients trust.

@@ -33,7 +33,8 @@ func Name(object Object) string {
 func NotFound(object Object) string {
 	key := object.ReplicaSetKey()
 	if IsTenant(object) {
-		return fmt.Sprintf("ReplicaSet %s does not exist, is not watched by the operator, or does not list namespace %s in spec.tenants", key, object.GetNamespace())
+		return fmt.Sprintf("ReplicaSet %s does not exist, is not watched by the operator, or does not list namespace %s in spec.tenants; "+
+			"if the namespace was recreated, the ReplicaSet's administrator must confirm its grant", key, object.GetNamespace())
 	}
 	return fmt.Sprintf("ReplicaSet %s does not exist in namespace %s or is being deleted: create it, or correct the name or namespace in spec.replicaSetRef", key.Name, key.Namespace)
 }
@@ -71,7 +72,7 @@ type Grant struct {
 	shared []string
 }
 
-// For returns the grant of a namespace, if it has one. set may be nil.
+// For returns the grant of a namespace, if it has one. A recreated namespace has none until it is confirmed. set may be nil.
 func For(set *resolved.ReplicaSet, namespace string) (_ Grant, found bool) {
 	switch {
 	case set == nil:
@@ -80,7 +81,7 @@ func For(set *resolved.ReplicaSet, namespace string) (_ Grant, found bool) {
 		return Grant{set: set, own: true}, true
 	}
 	for _, tenant := range declared(set) {
-		if tenant.Namespace == namespace {
+		if tenant.Namespace == namespace && !unconfirmed(tenant, set.Status.Tenants) {
 			return Grant{set: set, tenant: tenant}, true
 		}
 	}

@@ -116,6 +116,9 @@ func (r *Reconciler) reconcile(ctx context.Context, t *hwv1alpha1.Topic) (again 
 		rejected = o.judge()
 	}
 	if rejected.reason == "" && tenancy.IsTenant(t) && o.plan() != (request{}) {
+		if granted, err := tenants.InGrantedNamespace(ctx, r.Live, t, o.set); err != nil || !granted {
+			return afterRequest, err
+		}
 		// The lock lasts until the metadata has the new partitions, which the next Topic then counts.
 		unlock := r.tenantLocks.TryLock(t)
 		if unlock == nil {

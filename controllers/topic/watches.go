@@ -120,7 +120,8 @@ func topicChanged(e event.UpdateEvent) bool {
 func replicaSetChanged(e event.UpdateEvent) bool {
 	before, after := omission.InForce(e.ObjectOld.(*hwv1alpha1.ReplicaSet)), omission.InForce(e.ObjectNew.(*hwv1alpha1.ReplicaSet))
 	return before.UID != after.UID || !before.DeletionTimestamp.Equal(after.DeletionTimestamp) || report.Settled(before) != report.Settled(after) ||
-		before.Generation != after.Generation || apiview.Hibernated(before) != apiview.Hibernated(after)
+		before.Generation != after.Generation || apiview.Hibernated(before) != apiview.Hibernated(after) ||
+		!slices.Equal(before.Status.Tenants, after.Status.Tenants)
 }
 
 // noteOrphaning remembers an orphan finalizer, which can be gone before the Topic is reconciled. It lets the event pass.

@@ -130,6 +130,12 @@ func readStored(image *metadata.Image, principal string) stored {
 
 func (s stored) heldBy(u *hwv1alpha1.User) bool { return slices.Contains(s.holders, holderOf(u)) }
 
+// hasPassword reports whether the principal's current password is the one of a verifier, which may be nil.
+func (s stored) hasPassword(verify verifier) bool {
+	credential := s.credentials[access.SHA512]
+	return credential != nil && verify != nil && verify(credential)
+}
+
 // managesCredentials reports whether a User controls, or controlled, the principal's SCRAM credentials.
 func (s stored) managesCredentials() bool {
 	return slices.ContainsFunc(s.holders, func(h holder) bool { return h.kind != hwv1alpha1.UserExternal })

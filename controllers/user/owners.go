@@ -11,6 +11,8 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
+	"github.com/highwater-io/highwater/controllers/pki"
+	"github.com/highwater-io/highwater/controllers/specs"
 )
 
 func refersToUser(owner metav1.OwnerReference) bool {
@@ -44,6 +46,34 @@ func (r *Reconciler) inherits(ctx context.Context, o *observed, u *hwv1alpha1.Us
 		return false, fmt.Errorf("read User %s: %w", owner.Name, err)
 	}
 	return previous.UID != owner.UID, nil
+}
+
+// annotationIssuedFor records on a Secret what issuedFor returned when it was written.
+const annotationIssuedFor = "replication.highwater.dev/issued-for"
+
+// issuedFor identifies a User's Secret without a UID, so that it survives a restore. A copy of the Secret does not match.
+func issuedFor(u *hwv1alpha1.User, secret string) string {
+	return fmt.Sprintf("%s of ReplicaSet %s, in Secret %s/%s", u.Principal(), u.ReplicaSetKey(), u.Namespace, secret)
+}
+
+// isOrphanOf reports whether the operator wrote a Secret for u's principal, and the Secret has lost its owner.
+func isOrphanOf(u *hwv1alpha1.User, secret *corev1.Secret) bool {
+	if !specs.IsOrphan(secret) || secret.Labels[hwv1alpha1.UserTypeLabel] != string(u.Spec.Authentication.Type) {
+		return false
+	}
+	if recorded, found := secret.Annotations[annotationIssuedFor]; found {
+		return recorded == issuedFor(u, secret.Name)
+	}
+	// In a backup of release 0.5.0 or earlier, only the credentials name the principal.
+	switch u.Spec.Authentication.Type {
+	case hwv1alpha1.UserPassword:
+		return string(secret.Data[hwv1alpha1.UserKeyUsername]) == u.EffectiveUsername()
+	case hwv1alpha1.UserCertificate:
+		pair, err := pki.ParseKeyPair(secret.Data)
+		return err == nil && pair.Certificate().Subject.CommonName == u.EffectiveUsername()
+	default: // The Secret of a ServiceAccount has none.
+		return true
+	}
 }
 
 // setOwners makes u the controller of its Secret. The successors that name the same Secret become owners too, because the

@@ -157,6 +157,15 @@ func (r *Reconciler) findSecrets(ctx context.Context, o *observed, u *hwv1alpha1
 	switch owner := owningUser(&existing); {
 	case inherited || metav1.IsControlledBy(&existing, u):
 		owned = slices.Insert(owned, 0, existing)
+	case isOrphanOf(u, &existing) && len(owned) == 0:
+		if !o.reachable() || o.state.AwaitsImport {
+			return nil, reject(hwv1alpha1.ReasonPending, "waiting for the cluster's metadata, to check the restored Secret %s", name), nil
+		}
+		// The backup may have a password that was revoked since.
+		if !o.stored.hasPassword(r.derivations.verifier(string(existing.Data[hwv1alpha1.UserKeyPassword]))) {
+			delete(existing.Data, hwv1alpha1.UserKeyPassword)
+		}
+		owned = append(owned, existing)
 	case owner != nil && owner.Name == u.Name:
 		obstacle = reject(hwv1alpha1.ReasonPending, "waiting for Kubernetes to delete Secret %s of the previous User with this name", name)
 	default:
@@ -176,6 +185,7 @@ func wantedSecret(u *hwv1alpha1.User, name string, current *corev1.Secret, data 
 	labels, labelKeys := merge(next.Labels, next.Annotations[annotationOwnLabels], spec.Labels)
 	annotations, annotationKeys := merge(next.Annotations, next.Annotations[annotationOwnAnnotations], spec.Annotations)
 	labels["app.kubernetes.io/managed-by"], labels[hwv1alpha1.UserTypeLabel] = specs.ManagedBy, string(u.Spec.Authentication.Type)
+	annotations[annotationIssuedFor] = issuedFor(u, name)
 	for annotation, keys := range map[string]string{annotationOwnLabels: labelKeys, annotationOwnAnnotations: annotationKeys} {
 		if annotations[annotation] = keys; keys == "" {
 			delete(annotations, annotation)

@@ -14,6 +14,8 @@ import (
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
 	"github.com/highwater-io/highwater/controllers/caches"
+	"github.com/highwater-io/highwater/controllers/internal/tenants"
+	"github.com/highwater-io/highwater/controllers/resolved"
 	"github.com/highwater-io/highwater/controllers/tenancy"
 )
 
@@ -31,6 +33,9 @@ func (r *Reconciler) observeShared(ctx context.Context, o *observed, users []hwv
 			if err != nil && !meta.IsNoMatchError(err) { // The Topic CRD is optional.
 				return err
 			}
+			if topics, err = r.inGrantedNamespaces(ctx, o.set, topics); err != nil {
+				return err
+			}
 			partitions, err := caches.PartitionsOfTopic(ctx, r.client, u.ReplicaSetKey(), name)
 			if err != nil {
 				return err
@@ -41,6 +46,21 @@ func (r *Reconciler) observeShared(ctx context.Context, o *observed, users []hwv
 		}
 	}
 	return nil
+}
+
+// inGrantedNamespaces omits the Topics of a recreated namespace, which must not share the records of its predecessor.
+func (r *Reconciler) inGrantedNamespaces(ctx context.Context, set *resolved.ReplicaSet, topics []*hwv1alpha1.Topic) (granted []*hwv1alpha1.Topic, _ error) {
+	for _, t := range topics {
+		if !tenancy.Includes(set, t) {
+			continue
+		}
+		if ok, err := tenants.InGrantedNamespace(ctx, r.live, t, set); err != nil {
+			return nil, err
+		} else if ok {
+			granted = append(granted, t)
+		}
+	}
+	return granted, nil
 }
 
 // grantOf returns the grant of a namespace, with the topics that are shared with it.

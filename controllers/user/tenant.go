@@ -15,6 +15,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/log"
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
+	"github.com/highwater-io/highwater/controllers/internal/tenants"
 	"github.com/highwater-io/highwater/controllers/specs"
 	"github.com/highwater-io/highwater/controllers/tenancy"
 	"github.com/highwater-io/highwater/pkg/kafka/access"
@@ -95,6 +96,10 @@ func (r *Reconciler) reportDenials(ctx context.Context, o *observed) {
 func (r *Reconciler) admit(ctx context.Context, o *observed, u *hwv1alpha1.User, grant tenancy.Grant) (rejection, error) {
 	if o.readMetadata(); !o.reachable() {
 		return rejection{}, errTenantBusy
+	}
+	if granted, err := tenants.InGrantedNamespace(ctx, r.live, u, o.set); err != nil || !granted {
+		o.recheckAfter(afterFailure)
+		return reject(hwv1alpha1.ReasonPending, "waiting for ReplicaSet %s to identify this namespace", u.ReplicaSetKey()), err
 	}
 	// A predecessor in the same namespace is being renamed: it has used the limit, and written the ACLs.
 	if !o.stored.heldIn(u.Namespace) {

@@ -3,6 +3,7 @@ package user
 import (
 	"context"
 	"fmt"
+	"slices"
 
 	"github.com/go-logr/logr"
 	corev1 "k8s.io/api/core/v1"
@@ -92,6 +93,7 @@ func userChanged(e event.UpdateEvent) bool {
 func replicaSetChanged(e event.UpdateEvent) bool {
 	before, after := e.ObjectOld.(*hwv1alpha1.ReplicaSet), e.ObjectNew.(*hwv1alpha1.ReplicaSet)
 	return before.UID != after.UID || before.Generation != after.Generation || !equality.Semantic.DeepEqual(before.Status.Listeners, after.Status.Listeners) ||
+		before.Status.ClusterID != after.Status.ClusterID || !slices.Equal(before.Status.Tenants, after.Status.Tenants) ||
 		omission.InForce(before).Spec.Image != omission.InForce(after).Spec.Image
 }
 

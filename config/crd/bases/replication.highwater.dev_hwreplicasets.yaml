@@ -4415,6 +4415,13 @@ spec:
                       maxLength: 63
                       pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?$
                       type: string
+                    namespaceUID:
+                      description: |-
+                        namespaceUID confirms the grant for the namespace with this metadata.uid, and for no other. Set it after the namespace
+                        was recreated. Defaults to the namespace that last had the grant, or else to the first with that name.
+                      maxLength: 64
+                      minLength: 1
+                      type: string
                     prefix:
                       description: |-
                         prefix starts the name of each of the tenant's topics, groups, transactional ids and users. It starts with a
@@ -6345,6 +6352,34 @@ spec:
                 description: selector is the label selector of the broker pods.
                 maxLength: 512
                 type: string
+              tenants:
+                description: tenants identifies the namespaces that the grants in
+                  spec.tenants belong to. The PVCs have a copy.
+                items:
+                  description: TenantStatus identifies the namespace of a tenant.
+                  properties:
+                    grantedUID:
+                      description: |-
+                        grantedUID is that of the last namespace that had the grant. If it differs from uid, the grant is suspended until
+                        the tenant's namespaceUID confirms it.
+                      maxLength: 64
+                      type: string
+                    namespace:
+                      description: namespace is the name in spec.tenants.
+                      maxLength: 63
+                      type: string
+                    uid:
+                      description: uid is that of the last namespace that the operator
+                        has found under this name.
+                      maxLength: 64
+                      type: string
+                  required:
+                  - namespace
+                  - uid
+                  type: object
+                maxItems: 256
+                type: array
+                x-kubernetes-list-type: atomic
               tls:
                 description: tls describes mutual TLS among the nodes. It is absent
                   if no node uses it.

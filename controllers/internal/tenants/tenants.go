@@ -8,6 +8,7 @@ import (
 	"slices"
 	"sync"
 
+	corev1 "k8s.io/api/core/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"k8s.io/apimachinery/pkg/api/meta"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -37,14 +38,43 @@ func ReplicaSet(ctx context.Context, reader client.Reader, object tenancy.Object
 	return set, nil
 }
 
-// GrantIsCurrent reports whether the API server still has the cached ReplicaSet that allows a tenant's request. Call it
-// before a request that can delete records.
+// GrantIsCurrent reports whether the API server still has the cached ReplicaSet that allows a tenant's request, and
+// the namespace that the grant belongs to. Call it before a request that can delete or expose records.
 func GrantIsCurrent(ctx context.Context, live client.Reader, object tenancy.Object, cached *resolved.ReplicaSet) (bool, error) {
 	if !tenancy.IsTenant(object) {
 		return true, nil
 	}
 	latest, err := ReplicaSet(ctx, live, object)
-	return latest != nil && latest.UID == cached.UID && latest.Generation == cached.Generation, err
+	if latest == nil || latest.UID != cached.UID || latest.Generation != cached.Generation {
+		return false, err
+	}
+	return InGrantedNamespace(ctx, live, object, cached)
+}
+
+// InGrantedNamespace reports whether an object is in the namespace that its grant belongs to. The ReplicaSet's status shows
+// a recreation only after a delay, so call it before an object gains access.
+func InGrantedNamespace(ctx context.Context, live client.Reader, object tenancy.Object, set *resolved.ReplicaSet) (bool, error) {
+	if !tenancy.IsTenant(object) {
+		return true, nil
+	}
+	uid, err := NamespaceUID(ctx, live, object.GetNamespace())
+	switch {
+	case apierrors.IsNotFound(err): // No namespace has replaced the object's.
+		return true, nil
+	case err != nil && !apierrors.IsForbidden(err):
+		return false, err
+	}
+	// A ReplicaSet that adopts volumes has their tenants in its status once it has the cluster ID.
+	return set.Status.ClusterID != "" && tenancy.Admits(set, object.GetNamespace(), uid), nil
+}
+
+// NamespaceUID reads the UID of a namespace.
+func NamespaceUID(ctx context.Context, live client.Reader, name string) (types.UID, error) {
+	var namespace corev1.Namespace
+	if err := live.Get(ctx, client.ObjectKey{Name: name}, &namespace); err != nil {
+		return "", fmt.Errorf("read namespace %s: %w", name, err)
+	}
+	return namespace.UID, nil
 }
 
 // QueueKey returns the share of the work queue for an object. An object without a grant cannot delay a ReplicaSet's own.
@@ -85,6 +115,9 @@ func Outranked(ctx context.Context, cache client.Reader, set types.NamespacedNam
 // Successor returns a tenant's Topic that is waiting to take over a Kafka topic, or nil.
 func Successor(ctx context.Context, live client.Reader, set *resolved.ReplicaSet, topic string) (*hwv1alpha1.Topic, error) {
 	for _, namespace := range tenancy.NamespacesOf(set, topic) {
+		if _, granted := tenancy.For(set, namespace); !granted {
+			continue
+		}
 		topics, err := caches.TopicsOf(ctx, caches.In(live, namespace), set.Key(), topic)
 		// The operator's Role is deleted with the tenant's namespace, and the Topic CRD is optional.
 		if err != nil && !apierrors.IsForbidden(err) && !apierrors.IsNotFound(err) && !meta.IsNoMatchError(err) {

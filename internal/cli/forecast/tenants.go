@@ -101,13 +101,15 @@ func BeyondUserLimit(set *resolved.ReplicaSet, stored []hwv1alpha1.User, users [
 	return blockers
 }
 
-// grantVersions returns each namespace's entry in spec.tenants before and after a change. A missing entry is zero.
+// grantVersions returns each namespace's entry in spec.tenants before and after a change. One that is missing or unconfirmed is zero.
 func grantVersions(before, after *resolved.ReplicaSet) map[string][2]hwv1alpha1.Tenant {
 	versions := map[string][2]hwv1alpha1.Tenant{}
 	for i, set := range []*resolved.ReplicaSet{before, after} {
 		for _, tenant := range tenancy.Tenants(set) {
 			pair := versions[tenant.Namespace]
-			pair[i] = tenant
+			if _, granted := tenancy.For(set, tenant.Namespace); granted {
+				pair[i] = tenant
+			}
 			versions[tenant.Namespace] = pair
 		}
 	}

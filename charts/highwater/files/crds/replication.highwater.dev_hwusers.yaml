@@ -199,7 +199,10 @@ spec:
                 type: array
                 x-kubernetes-list-type: atomic
               authentication:
-                description: authentication selects the credentials.
+                default:
+                  type: Password
+                description: authentication selects the credentials. Defaults to a
+                  generated password.
                 properties:
                   passwordSecretRef:
                     description: |-
@@ -274,6 +277,7 @@ spec:
                         move the clients to it and delete this one'
                       rule: self == oldSelf
                   type:
+                    default: Password
                     description: |-
                       type is Password (SCRAM-SHA-512, SCRAM-SHA-256 and PLAIN), Certificate (issued by the operator), ServiceAccount
                       (OAUTHBEARER with a Kubernetes token), or External to manage only ACLs and quotas. Immutable.
@@ -287,8 +291,6 @@ spec:
                     - message: 'type is immutable: create another User, move the clients
                         to it and delete this one'
                       rule: self == oldSelf
-                required:
-                - type
                 type: object
                 x-kubernetes-validations:
                 - message: passwordSecretRef requires the type Password
@@ -299,8 +301,7 @@ spec:
                     remove rotation.requestedAt, and change that Secret to rotate'
                   rule: '!has(self.rotation) || !has(self.rotation.requestedAt) ||
                     !has(self.passwordSecretRef)'
-                - message: set serviceAccountRef for the type ServiceAccount, and
-                    for no other type
+                - message: set serviceAccountRef and the type ServiceAccount together
                   rule: has(self.serviceAccountRef) == (self.type == 'ServiceAccount')
               groups:
                 description: |-
@@ -486,7 +487,6 @@ spec:
                 - message: username must name 1 group, such as Group:sso/analysts
                   rule: self != 'Group:' && self != 'Group:*'
             required:
-            - authentication
             - replicaSetRef
             type: object
             x-kubernetes-validations:
@@ -499,8 +499,8 @@ spec:
               rule: '!has(self.username) || self.authentication.type != ''ServiceAccount'''
             - fieldPath: .username
               message: username must consist of letters, digits and _ . @ / -, and
-                start with a letter, a digit or _; for the subject of a certificate
-                from another CA, use the authentication type External
+                start with a letter, a digit or _; for a group or the subject of a
+                certificate from another CA, use the authentication type External
               rule: '!has(self.username) || self.authentication.type == ''External''
                 || self.username.matches(''^[a-zA-Z0-9_][a-zA-Z0-9_.@/-]*$'')'
             - fieldPath: .username

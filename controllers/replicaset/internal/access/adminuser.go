@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"k8s.io/apimachinery/pkg/api/equality"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"sigs.k8s.io/controller-runtime/pkg/client"
@@ -30,6 +31,14 @@ func EnsureAdminUser(ctx context.Context, api *kube.API, snap observed.Snapshot)
 	existing := &hwv1alpha1.User{ObjectMeta: metav1.ObjectMeta{Namespace: snap.RS.Namespace, Name: snap.RS.AdminUserName()}}
 	wanted := AdminUser(snap.RS)
 	switch err := api.Client.Get(ctx, client.ObjectKeyFromObject(existing), existing); {
+	case err == nil && wanted != nil && existing.Generation == 1 && specs.IsOrphanOf(snap.RS, existing) && equality.Semantic.DeepEqual(existing.Spec, wanted.Spec):
+		// A restore resets the generation, so only the spec shows whether the User was edited.
+		if !existing.DeletionTimestamp.IsZero() {
+			return nil
+		}
+		adopted := existing.DeepCopy()
+		adopted.OwnerReferences = append(adopted.OwnerReferences, wanted.OwnerReferences...)
+		return patchOwners(ctx, api, existing, adopted)
 	case err == nil:
 		return releaseIfEdited(ctx, api, existing)
 	case wanted == nil: // An open cluster works without the CRD of Users.
@@ -53,8 +62,12 @@ func releaseIfEdited(ctx context.Context, api *kube.API, u *hwv1alpha1.User) err
 	}
 	released := u.DeepCopy()
 	released.OwnerReferences = slices.DeleteFunc(released.OwnerReferences, func(o metav1.OwnerReference) bool { return o.UID == api.Owner.UID })
+	return patchOwners(ctx, api, u, released)
+}
+
+func patchOwners(ctx context.Context, api *kube.API, u, changed *hwv1alpha1.User) error {
 	_, err := api.Attempt(findings.Update, u, func() error {
-		return api.Client.Patch(ctx, released, client.MergeFromWithOptions(u, client.MergeFromWithOptimisticLock{}))
+		return api.Client.Patch(ctx, changed, client.MergeFromWithOptions(u, client.MergeFromWithOptimisticLock{}))
 	})
 	return err
 }

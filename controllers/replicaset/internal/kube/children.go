@@ -96,7 +96,7 @@ func (api *API) AdoptChild(ctx context.Context, wanted, existing client.Object) 
 	case !existing.GetDeletionTimestamp().IsZero(), owner != nil && specs.IsReplicaSetReference(owner) && owner.Name == api.Owner.Name:
 		api.Notes.AwaitDeletion(existing)
 		return false, nil
-	case owner != nil || !specs.CreatedFor(api.Owner, existing):
+	case !specs.IsOrphanOf(api.Owner, existing):
 		api.Notes.NameTaken(existing)
 		return false, nil
 	}

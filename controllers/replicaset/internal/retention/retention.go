@@ -106,7 +106,7 @@ func orphansChildren(ctx context.Context, api *kube.API, rs *resolved.ReplicaSet
 	if err := api.Live.Get(ctx, client.ObjectKeyFromObject(config), config); err != nil {
 		return false, kube.Describe(client.IgnoreNotFound(err), "read", config)
 	}
-	return specs.CreatedFor(rs, config) && metav1.GetControllerOf(config) == nil, nil
+	return specs.IsOrphanOf(rs, config), nil
 }
 
 // DeleteClaim is the only function that deletes a PVC. It first confirms that the caller decided on the live spec.

@@ -42,6 +42,7 @@ var progressOrder = []string{
 	hwv1alpha1.ReasonVolumeExpansionRefused,
 	hwv1alpha1.ReasonVolumesGrowing,
 	hwv1alpha1.ReasonOmissionHeld,
+	hwv1alpha1.ReasonOutsideGrant,
 	hwv1alpha1.ReasonAddressPending,
 	hwv1alpha1.ReasonRebalancing,
 	hwv1alpha1.ReasonSpecNotApplied,

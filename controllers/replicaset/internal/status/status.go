@@ -42,6 +42,8 @@ type Input struct {
 	Releases   features.Releases
 	// Guarded is nil if the settings were not compared.
 	Guarded *hwv1alpha1.GuardedStatus
+	// Tenants is the next status.tenants, if the cluster ID is known.
+	Tenants []hwv1alpha1.TenantStatus
 	// Hibernating is true while spec.hibernate is in force.
 	Hibernating bool
 	// Outdated lists the nodes whose pods do not match the spec.
@@ -86,6 +88,7 @@ func Compute(in Input) hwv1alpha1.ReplicaSetStatus {
 		ACLHostRanges:      in.ACLHostRanges(),
 		Config:             brokerconfigs.Status(in.Snapshot),
 		Guarded:            cmp.Or(in.Guarded, before.Guarded),
+		Tenants:            before.Tenants,
 		Bucket:             in.Tiering.Bucket,
 		Backup:             in.Tiering.Backup,
 		Restore:            in.Tiering.Restore,
@@ -101,7 +104,7 @@ func Compute(in Input) hwv1alpha1.ReplicaSetStatus {
 	in.Routes.AddTo(in.Snapshot, next.Listeners)
 	in.Probes.AddTo(next.Listeners)
 	if !in.ClusterID.IsZero() {
-		next.ClusterID = in.ClusterID.String()
+		next.ClusterID, next.Tenants = in.ClusterID.String(), in.Tenants
 	}
 	for _, node := range in.Nodes {
 		if node.Role.HoldsData() && in.Pods[node.ID] != nil {

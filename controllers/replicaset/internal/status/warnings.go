@@ -37,7 +37,7 @@ func Warnings(in Input) []report.Event {
 		case hwv1alpha1.ReasonScaleDownBlocked, hwv1alpha1.ReasonRollStalled, hwv1alpha1.ReasonPodStalled, hwv1alpha1.ReasonNodeUnreachable,
 			hwv1alpha1.ReasonVolumeReplacementBlocked, hwv1alpha1.ReasonInvalidSpec, hwv1alpha1.ReasonRollbackRefused, hwv1alpha1.ReasonFullRestartRequired:
 			notApplied(p.Reason, "", p.Message)
-		case hwv1alpha1.ReasonOmissionHeld:
+		case hwv1alpha1.ReasonOmissionHeld, hwv1alpha1.ReasonOutsideGrant:
 			notApplied(p.Reason, p.Message, p.Message)
 		case hwv1alpha1.ReasonVolumeTerminating:
 			warn(hwv1alpha1.EventVolumeTerminating, p.Subject, p.Message)
