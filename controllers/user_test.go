@@ -214,15 +214,24 @@ var _ = Describe("A User", func() {
 		eventuallyUser(ctx, u, hwv1alpha1.UserAccepted, hwv1alpha1.ReasonNameTaken)
 	}, Entry("from another tool", false), Entry("from a User that still exists", true))
 
-	It("keeps the host of an Allow while its list is omitted", func(ctx SpecContext) {
+	It("holds the omitted host of an Allow only while that is in force", func(ctx SpecContext) {
 		u := eventuallyGranted(ctx, f.createUser(ctx, "orders", func(s *hwv1alpha1.UserSpec) { s.ACLs[0].Host = "192.0.2.1" }))
-		rule := u.Spec.ACLs[0]
+		change(ctx, u, func(u *hwv1alpha1.User) { u.Spec.ACLs[0].Host = "" })
+		acls := eventuallyUser(ctx, u, hwv1alpha1.UserAccepted, hwv1alpha1.ReasonOmissionHeld).DeepCopy().Spec.ACLs
 		change(ctx, u, func(u *hwv1alpha1.User) { u.Spec.ACLs = nil })
-		Eventually(f.aclsOf).WithArguments("User:orders").Should(Equal([]string{"grant", "hwhost_2_192.0.2.1_orders"}))
-		rule.Host = ""
-		change(ctx, u, func(u *hwv1alpha1.User) { u.Spec.ACLs = []hwv1alpha1.ACLRule{rule} })
-		eventuallyUser(ctx, u, hwv1alpha1.UserAccepted, hwv1alpha1.ReasonOmissionHeld)
-		Expect(f.aclsOf("User:orders")).To(Equal([]string{"grant", "orders"}))
+		Eventually(f.aclsOf).WithArguments("User:orders").Should(Equal([]string{"grant"}))
+		change(ctx, u, func(u *hwv1alpha1.User) { u.Spec.ACLs = acls })
+		eventuallyUser(ctx, u, hwv1alpha1.UserAccepted, hwv1alpha1.ReasonAccepted)
+	})
+
+	It("applies its denials while it is rejected, until it is deleted", func(ctx SpecContext) {
+		u := f.createUser(ctx, "orders", func(s *hwv1alpha1.UserSpec) {
+			s.ACLs[0].Permission, s.Authentication.PasswordSecretRef = hwv1alpha1.PermissionDeny, &hwv1alpha1.PasswordSecretReference{Name: "missing"}
+		})
+		eventuallyUser(ctx, u, hwv1alpha1.UserAccepted, hwv1alpha1.ReasonPasswordUnavailable)
+		Eventually(f.aclsOf).WithArguments("User:orders").Should(Equal([]string{"hwrejected_" + f.namespace, "orders"}))
+		deleteUser(ctx, u)
+		Expect(f.aclsOf("User:orders")).To(BeEmpty())
 	})
 
 	It("follows a corrected replicaSetRef", func(ctx SpecContext) {

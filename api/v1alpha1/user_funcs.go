@@ -2,6 +2,7 @@ package v1alpha1
 
 import (
 	"cmp"
+	"encoding/json"
 	"slices"
 	"strings"
 	"time"
@@ -66,4 +67,20 @@ func (u *User) RotationRequest() string {
 		return r.RequestedAt.UTC().Format(time.RFC3339)
 	}
 	return ""
+}
+
+// RotationCommand returns the User's RotationAnnotation, if that is valid.
+func (u *User) RotationCommand() (command RotationCommand, found bool) {
+	text, found := u.Annotations[RotationAnnotation]
+	if !found || u.Spec.Authentication.Type != UserPassword || json.Unmarshal([]byte(text), &command) != nil {
+		return RotationCommand{}, false
+	}
+	overlap, err := command.Overlap.Parse()
+	return command, err == nil && overlap >= 0 && overlap <= 30*24*time.Hour && !command.RequestedAt.IsZero()
+}
+
+// Observed reports whether the status reflects the spec and the RotationCommand.
+func (u *User) Observed() bool {
+	command, found := u.RotationCommand()
+	return u.Status.ObservedGeneration == u.Generation && (!found || command.RequestedAt.Equal(u.Status.ObservedRotation))
 }

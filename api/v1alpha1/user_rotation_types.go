@@ -1,6 +1,10 @@
 package v1alpha1
 
-import metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+import (
+	"time"
+
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+)
 
 // PasswordRotation configures the replacement of a User's password.
 type PasswordRotation struct {
@@ -11,10 +15,27 @@ type PasswordRotation struct {
 
 	// overlap is how long the old password stays valid after requestedAt or the Secret in passwordSecretRef has changed, up
 	// to 30d. A change also applies to the overlap in progress, so 0s revokes the old password. So do the next rotation
-	// and, for a generated password, deleting the User's Secret.
+	// and, for a generated password, deleting the User's Secret. If rotation is removed, the overlap in progress runs out.
 	// +required
 	// +kubebuilder:validation:XValidation:rule="self.matches('^([0-9]{1,2}d)?([0-9]{1,7}(s|m|h))*$') && duration(self.replace('d', 'h')).getSeconds() + (self.contains('d') ? int(self.split('d')[0]) : 0) * 23 * 3600 <= 30 * 86400",message="overlap must be between 0s and 30d: write a duration like 90m, 7d or 1d12h (whole numbers with the units s, m, h and d)"
 	Overlap Duration `json:"overlap"`
+}
+
+// RotationAnnotation on a User has a RotationCommand as JSON. kubectl highwater rotate sets it.
+const RotationAnnotation = "replication.highwater.dev/rotate"
+
+// RotationCommandValidity is how long a RotationCommand waits for a change of the Secret in passwordSecretRef.
+const RotationCommandValidity = 24 * time.Hour
+
+// RotationCommand requests one rotation without a change of the spec. Its overlap applies to no other.
+// +kubebuilder:object:generate=false
+type RotationCommand struct {
+	// RequestedAt identifies the command.
+	RequestedAt metav1.Time `json:"requestedAt"`
+	// Overlap replaces the spec's. 0s also ends the overlap in progress.
+	Overlap Duration `json:"overlap"`
+	// Finish only ends the overlap in progress.
+	Finish bool `json:"finish,omitempty"`
 }
 
 // OldPasswordStatus describes the use of a replaced password.

@@ -257,6 +257,10 @@ type UserStatus struct {
 	// +optional
 	OldPassword *OldPasswordStatus `json:"oldPassword,omitempty"`
 
+	// observedRotation is the time of the last kubectl highwater rotate that the operator has applied.
+	// +optional
+	ObservedRotation *metav1.Time `json:"observedRotation,omitempty"`
+
 	// accessDigest identifies the credentials and ACLs that the operator last applied, and reveals nothing of them. Brokers
 	// that start on volumes or a backup with other ones admit the principal only after the operator has replaced those.
 	// +optional

@@ -17,12 +17,15 @@ func User(before, after *hwv1alpha1.User) (l List) {
 	if overlap > 0 {
 		when = fmt.Sprint(" after ", after.Spec.Authentication.Rotation.Overlap)
 	}
-	rotates := after.RotationRequest() != "" && after.RotationRequest() != before.RotationRequest()
+	rotates := after.RotationRequest() > before.RotationRequest()
 	was, is := passwordSource(before), passwordSource(after)
 	l.add(is != "" && is != was, AccessCut, "the password comes from another source; if it differs, clients with the old one are rejected%s", when)
 	l.add(rotates, AccessCut, "the password is replaced; clients with the old one are rejected%s", when)
 	if old := before.Status.OldPassword; old != nil {
-		l.add(rotates || overlap < before.PasswordOverlap(), AccessCut,
+		// An overlap runs out if the spec omits the rotation, or keeps its length.
+		resized := after.Spec.Authentication.Rotation != nil && (before.Spec.Authentication.Rotation == nil || overlap != before.PasswordOverlap())
+		// The status has whole seconds, and its end is rounded up.
+		l.add(rotates || resized && old.ReplacedAt.Add(overlap+time.Second).Before(old.ValidUntil.Time), AccessCut,
 			"the password of the last rotation expires earlier than %s (open connections: %d)", old.ValidUntil.UTC().Format(time.RFC3339), old.Connections)
 	}
 	return l

@@ -26,14 +26,14 @@ type Hosts func(hwv1alpha1.ACLRule, hwv1alpha1.ACLOperation) []string
 
 // ACLs returns the rules of a User with the omitted fields that stay in force: a Deny stays one and keeps its prefix, and an
 // Allow keeps its hosts. The list is one value, so a rule that leaves it is not an omission.
-//
-// withdrawn has the Allows that were removed without a change of the list. They only narrow a rule that omits its host.
-func ACLs(rules []hwv1alpha1.ACLRule, committed, withdrawn Hosts) (inForce []hwv1alpha1.ACLRule, held []Held) {
+// A hold never allows what the rule itself would not.
+func ACLs(rules []hwv1alpha1.ACLRule, committed Hosts) (inForce []hwv1alpha1.ACLRule, held []Held) {
 	// earlier returns the committed ACLs that a rule had for an operation before a field was removed from it.
 	earlier := func(index int, operation hwv1alpha1.ACLOperation) (found []hwv1alpha1.ACLRule) {
 		rule := rules[index]
 		forms := narrowerForms(rule)
-		if slices.Contains(committed(rule, operation), hostOf(rule)) {
+		applied := slices.Contains(committed(rule, operation), hostOf(rule))
+		if applied && rule.Permission != hwv1alpha1.PermissionDeny {
 			if !repeats(rules, index, operation) {
 				return nil
 			}
@@ -42,15 +42,16 @@ func ACLs(rules []hwv1alpha1.ACLRule, committed, withdrawn Hosts) (inForce []hwv
 		}
 		for _, candidate := range forms {
 			candidate.Operations = []hwv1alpha1.ACLOperation{operation}
-			live := committed(candidate, operation)
-			for _, host := range slices.Concat(live, withdrawn(candidate, operation)) {
+			for _, host := range committed(candidate, operation) {
 				acl := candidate
 				acl.Host = host
-				narrower := acl.Permission == hwv1alpha1.PermissionDeny || host != "*"
-				if !narrower || slices.ContainsFunc(rules, func(other hwv1alpha1.ACLRule) bool { return includes(other, acl) }) {
+				denies := acl.Permission == hwv1alpha1.PermissionDeny
+				switch {
+				case !denies && host == "*", slices.ContainsFunc(rules, func(other hwv1alpha1.ACLRule) bool { return includes(other, acl) }):
 					continue
-				}
-				if !slices.Contains(live, host) { // The other names with a withdrawn prefix may have been revoked.
+				case applied && rule.Permission == hwv1alpha1.PermissionDeny && covers(acl, rule):
+					continue // A hold would not have applied the rule, so both were listed.
+				case !denies:
 					acl.Resource.PatternType = rule.Resource.PatternType
 				}
 				found = append(found, acl)
@@ -66,7 +67,10 @@ func ACLs(rules []hwv1alpha1.ACLRule, committed, withdrawn Hosts) (inForce []hwv
 		rule.Operations = slices.DeleteFunc(slices.Clone(rule.Operations), func(operation hwv1alpha1.ACLOperation) bool {
 			found := earlier(i, operation)
 			kept = append(kept, found...)
-			return len(found) > 0
+			// A Deny for other hosts than the held ones applies too.
+			return slices.ContainsFunc(found, func(acl hwv1alpha1.ACLRule) bool {
+				return rule.Permission != hwv1alpha1.PermissionDeny || covers(acl, rule)
+			})
 		})
 		if len(kept) > 0 {
 			held = append(held, heldACL(i, rule, kept[0]))
@@ -126,6 +130,9 @@ func includes(rule, like hwv1alpha1.ACLRule) bool {
 	return rule.Resource.Type == like.Resource.Type && rule.Resource.Name == like.Resource.Name && prefixed(rule) == prefixed(like) &&
 		denies(rule) == denies(like) && slices.Contains(rule.Operations, like.Operations[0]) && hostOf(rule) == like.Host
 }
+
+// covers reports whether an ACL applies to the host of a rule.
+func covers(acl, rule hwv1alpha1.ACLRule) bool { return acl.Host == "*" || acl.Host == hostOf(rule) }
 
 func hostOf(rule hwv1alpha1.ACLRule) string {
 	if rule.Host == "" {

@@ -100,6 +100,9 @@ func (g Grant) overlap() (other hwv1alpha1.Tenant, found bool) {
 	return other, false
 }
 
+// Overlaps reports whether the grant is suspended, because another tenant could have its names.
+func (g Grant) Overlaps() bool { return g.checkOverlap() != nil }
+
 func overlaps(a, b string) bool {
 	for i := range min(len(a), len(b)) {
 		if x, y := a[i], b[i]; x != y && (x != '.' || y != '_') && (x != '_' || y != '.') {

@@ -6,11 +6,14 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"math"
 	"slices"
 
+	"github.com/twmb/franz-go/pkg/kmsg"
 	"k8s.io/apimachinery/pkg/api/resource"
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
+	"github.com/highwater-io/highwater/pkg/metadata"
 )
 
 // adminOperations let a client create, grow or configure topics without a Topic.
@@ -167,4 +170,19 @@ func (g Grant) CheckUserCount(others int) error {
 		return nil
 	}
 	return errors.New("this namespace has reached its limit of Users: delete one, or have users.maxUsers raised in the ReplicaSet's spec.tenants")
+}
+
+// RoomForDenials returns how many more denials the namespace's rejected Users may add. Those do not count towards
+// maxUsers, so the prefix is limited to the denials that its accepted Users could have.
+func (g Grant) RoomForDenials(image *metadata.Image) int {
+	if g.own {
+		return math.MaxInt
+	}
+	room := hwv1alpha1.MaxTenantACLs * max(1, int(g.tenant.Users.MaxUsers))
+	for e := range image.ACLs() {
+		if e.PermissionType == int8(kmsg.ACLPermissionTypeDeny) && g.covers(e.ResourceName) {
+			room--
+		}
+	}
+	return room
 }

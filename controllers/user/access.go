@@ -40,15 +40,16 @@ func entriesOf(principal string, rules ...[]rule) (all []access.ACLEntry) {
 // rules are the ACLs of a principal, grouped by the effect of adding one.
 type rules struct {
 	grants, allows, denies []rule
-	// notes record the hosts of withdrawn Allows; see access.HostNotes.
+	// notes authorize nothing, and a User that manages the principal removes them: see rejectedNote. Release 0.5.0 also
+	// wrote notes for the hosts of withdrawn Allows.
 	notes []rule
 }
 
 func (rs *rules) add(e *access.ACLEntry) {
 	_, isGrant := access.LoginGrantOf(e)
-	_, isNote := access.NotedAllow(e)
+	isNote := strings.HasPrefix(e.ResourceName, rejectedNotePrefix) || strings.HasPrefix(e.ResourceName, "hwhost_")
 	switch {
-	case isNote:
+	case isNote && e.ResourceType == int8(kmsg.ACLResourceTypeUser):
 		rs.notes = append(rs.notes, ruleOf(e))
 	case isGrant:
 		rs.grants = append(rs.grants, ruleOf(e))
@@ -57,15 +58,6 @@ func (rs *rules) add(e *access.ACLEntry) {
 	default:
 		rs.allows = append(rs.allows, ruleOf(e))
 	}
-}
-
-// notesFor returns the host notes that the principal needs once it has only the remaining Allows.
-func (rs *rules) notesFor(remaining []rule) (notes []rule) {
-	const anyone = "User:*" // A rule has no principal.
-	for _, note := range access.HostNotes(entriesOf(anyone, remaining), entriesOf(anyone, rs.allows, rs.notes)) {
-		notes = append(notes, ruleOf(&note))
-	}
-	return notes
 }
 
 // without returns the rules of a that are not in b, each once.
@@ -163,10 +155,10 @@ var (
 	}
 )
 
-// wantedRules returns the User's grant and the ACLs of its spec.
-func wantedRules(u *hwv1alpha1.User) (wanted rules) {
-	wanted.add(new(access.LoginGrant{Credential: holderOf(u).credential()}.ACL()))
-	for _, r := range u.Spec.ACLs {
+// rulesOf returns the grant of a holder and some ACLs.
+func rulesOf(h holder, acls []hwv1alpha1.ACLRule) (wanted rules) {
+	wanted.add(new(access.LoginGrant{Credential: h.credential()}.ACL()))
+	for _, r := range acls {
 		for _, operation := range r.Operations {
 			wanted.add(entryOf(r, operation))
 		}
@@ -192,9 +184,9 @@ func entryOf(r hwv1alpha1.ACLRule, operation hwv1alpha1.ACLOperation) *access.AC
 	return &e
 }
 
-func wantedQuotas(u *hwv1alpha1.User) map[string]float64 {
+func quotasOf(q *hwv1alpha1.UserQuotas) map[string]float64 {
 	wanted := map[string]float64{}
-	if q := u.Spec.Quotas; q != nil {
+	if q != nil {
 		if q.ProducerByteRate != nil {
 			wanted[access.ProducerByteRate] = float64(q.ProducerByteRate.Value())
 		}

@@ -92,6 +92,9 @@ func (r *Reconciler) Reconcile(ctx context.Context, request Request) (ctrl.Resul
 	if err == nil {
 		err = r.reconcile(ctx, request, o)
 		narrowErr := r.narrow(ctx, o)
+		if !lostRace(err) { // Otherwise the User may not be rejected at all.
+			narrowErr = errors.Join(narrowErr, r.restrict(ctx, o))
+		}
 		r.reportDenials(ctx, o)
 		r.forgetDeletions(ctx, o)
 		if narrowErr != nil || err != nil && o.outdated { // The backoff after an error could leave access in force for minutes.
@@ -193,12 +196,7 @@ func (r *Reconciler) manage(ctx context.Context, o *observed, u *hwv1alpha1.User
 			return result, err
 		}
 	}
-	planner := planApply
-	if u.Spec.ACLs == nil || ignored.reason != "" {
-		planner = planWithoutList
-	}
 	if violation != nil {
-		planner = planConfine
 		result.rejected = reject(hwv1alpha1.ReasonOutsideGrant, "%v", violation)
 	}
 	if o.state.AwaitsImport {
@@ -209,26 +207,15 @@ func (r *Reconciler) manage(ctx context.Context, o *observed, u *hwv1alpha1.User
 		result.unreachable = true
 		return result, nil
 	}
-	confined, result.held = withHeldACLs(o.stored, confined)
-	if violation != nil {
-		if _, omitted := addedDenials(o.stored, confined); omitted != nil {
-			result.rejected = reject(hwv1alpha1.ReasonOutsideGrant, "%v; %v", violation, omitted)
-		}
-	} else if ignored.reason != "" { // Its credentials and quotas still follow the spec.
-		confined = confined.DeepCopy()
-		confined.Spec.ACLs = nil
-		result.rejected = ignored
-	} else if _, problem := unenforceable(o.stored, confined); problem != nil {
-		planner, result.rejected = planHold, reject(hwv1alpha1.ReasonRefused, "%v", problem)
+	want := resolveAccess(o.stored, u, grant)
+	if ignored.reason != "" && violation == nil { // Its credentials and quotas still follow the spec.
+		want.allows, want.denies, want.rejected = nil, nil, ignored
 	}
+	result.rejected, result.held = cmp.Or(want.rejected, result.rejected), want.held
 	// The groups go first, because a queue's first fetch fixes where it starts. A failure must not delay a revocation.
 	groupRejected, err := r.applyGroups(ctx, o, u, grant, &result)
 	result.rejected = cmp.Or(result.rejected, groupRejected)
-	if whole := planner; len(u.Spec.Groups) > 0 && (err != nil || groupRejected.reason != "") {
-		planner = func(have stored, u *hwv1alpha1.User, verify verifier) plan {
-			return whole(have, u, verify).withoutGroupAccess(have.allows)
-		}
-	}
+	groupsWait := len(u.Spec.Groups) > 0 && (err != nil || groupRejected.reason != "")
 	if err != nil {
 		log.FromContext(ctx).Info("failed to configure the groups of a User; retrying", "user", u.Name, "error", err.Error())
 		result.pending = "the cluster has not confirmed the configs of the groups; if this lasts, check the operator's log"
@@ -245,7 +232,11 @@ func (r *Reconciler) manage(ctx context.Context, o *observed, u *hwv1alpha1.User
 	}
 	verify := r.derivations.verifier(result.password)
 	sent, err := o.converge(ctx, result.password, func(have stored) plan {
-		return append(planOverlap(have, o.now, u.PasswordOverlap(), result.endedOverlap), planner(have, confined, verify)...)
+		steps := planApply(have, want, verify)
+		if groupsWait {
+			steps = steps.withoutGroupAccess(have.allows)
+		}
+		return append(planOverlap(have, o.now, result.overlapLength, result.endedOverlap), steps...)
 	})
 	result.events = append(result.events, accessEvents(u, before, sent)...)
 	var refused *cluster.RefusedError

@@ -23,16 +23,16 @@ type chosenCredentials struct {
 	issued   string
 	rejected rejection
 
-	// request is the rotation.requestedAt that the password has served.
-	request string
+	// served is the record of rotations that goes with the password.
+	served served
 	// replaced is the password that stays valid for the overlap, if there is to be one.
 	replaced string
 	// waiting is why a rotation has not begun.
 	waiting string
 }
 
-// resolve is given the User's Secret, which is empty if it has none.
-func (r *Reconciler) resolve(ctx context.Context, o *observed, u *hwv1alpha1.User, current *corev1.Secret) (chosenCredentials, error) {
+// resolveCredentials is given the User's Secret, which is empty if it has none.
+func (r *Reconciler) resolveCredentials(ctx context.Context, o *observed, u *hwv1alpha1.User, current *corev1.Secret, requested rotation) (chosenCredentials, error) {
 	switch u.Spec.Authentication.Type {
 	case hwv1alpha1.UserPassword:
 		var source map[string][]byte
@@ -42,7 +42,8 @@ func (r *Reconciler) resolve(ctx context.Context, o *observed, u *hwv1alpha1.Use
 				return chosenCredentials{}, err
 			}
 		}
-		return o.rotate(u, choosePassword(u, o.stored, string(current.Data[hwv1alpha1.UserKeyPassword]), source, r.derivations), current), nil
+		password := string(current.Data[hwv1alpha1.UserKeyPassword])
+		return o.rotate(u, choosePassword(u, o.stored, password, source, r.derivations), password, requested), nil
 	case hwv1alpha1.UserCertificate:
 		return r.resolveCertificate(ctx, o, u, current.Data)
 	default:

@@ -45,8 +45,11 @@ func (r *Reconciler) finalize(ctx context.Context, o *observed, u *hwv1alpha1.Us
 	}
 	revoked := o.reachable()
 	var events []report.Event
-	if revoked && o.stored.heldBy(u) {
+	switch {
+	case revoked && o.stored.heldBy(u):
 		events, revoked = o.revoke(ctx, "deleted User "+u.Name, planRevoke)
+	case revoked && o.stored.restrictedFrom(u.Namespace) && len(o.restrictors()) == 0:
+		events, revoked = o.revoke(ctx, "deleted User "+u.Name, planUnrestrict)
 	}
 	if !revoked && o.set != nil {
 		if !o.set.Spec.Hibernate && r.mayWait(u) {

@@ -17,7 +17,7 @@ func accessDigest(u *hwv1alpha1.User, result outcome) string {
 	switch {
 	case result.digest != "":
 		return result.digest
-	case result.rejected.reason == hwv1alpha1.ReasonOutsideGrant, waiting && u.Status.ObservedGeneration != u.Generation:
+	case result.rejected.reason == hwv1alpha1.ReasonOutsideGrant, waiting && !u.Observed():
 		return access.Unknown
 	}
 	return u.Status.AccessDigest

@@ -16,7 +16,7 @@ func accessEvents(u *hwv1alpha1.User, before stored, sent plan) []report.Event {
 		return nil
 	}
 	event := report.Event{Reason: hwv1alpha1.EventAccessChanged, Key: before.position, Message: fmt.Sprintf("%s: %s", u.Principal(), sent)}
-	existed := len(before.allows)+len(before.denies)+len(before.quotas) > 0 ||
+	existed := len(before.allows)+len(before.quotas) > 0 || len(before.denies) > 0 && !before.restrictedFrom(u.Namespace) ||
 		len(before.credentials) > 0 && u.Spec.Authentication.Type != hwv1alpha1.UserExternal
 	if existed && !before.heldBy(u) {
 		event.Reason, event.Warning = hwv1alpha1.EventPrincipalAdopted, true

@@ -68,11 +68,11 @@ func (r *Reconciler) observe(ctx context.Context, request Request) (*observed, e
 	outranked := slices.ContainsFunc(users, func(u hwv1alpha1.User) bool { return !tenancy.IsTenant(&u) && u.DeletionTimestamp.IsZero() })
 	for i := range users {
 		u := &users[i]
-		switch rejected := o.deny(u, outranked); {
-		case rejected.reason != "":
-			o.denied = append(o.denied, denial{u, rejected})
-		case r.released(ctx, u):
-			o.denied = append(o.denied, denial{u, reject(hwv1alpha1.ReasonOutsideGrant, "the namespace is being deleted")})
+		switch denied := o.deny(u, outranked); {
+		case (denied.rejected.reason == "" || denied.restricts) && r.released(ctx, u):
+			o.denied = append(o.denied, denial{user: u, rejected: reject(hwv1alpha1.ReasonOutsideGrant, "the namespace is being deleted")})
+		case denied.rejected.reason != "":
+			o.denied = append(o.denied, denied)
 		case u.DeletionTimestamp.IsZero():
 			o.users = append(o.users, u)
 		default:
@@ -104,6 +104,9 @@ func (o *observed) readMetadata() {
 func (o *observed) reachable() bool {
 	return o.state.Image != nil && o.state.Reach == cluster.Following
 }
+
+// knowsMetadata is false also while a restore still imports it.
+func (o *observed) knowsMetadata() bool { return o.reachable() && !o.state.AwaitsImport }
 
 // precedence orders Users by age. Timestamps have a resolution of 1 s, so a User that already manages the principal goes
 // first in any case.

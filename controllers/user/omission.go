@@ -8,7 +8,6 @@ import (
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
 	"github.com/highwater-io/highwater/controllers/omission"
-	"github.com/highwater-io/highwater/pkg/kafka/access"
 	"github.com/highwater-io/highwater/pkg/metadata"
 )
 
@@ -26,29 +25,20 @@ func PreviewACLs(image *metadata.Image, previous, u *hwv1alpha1.User) ACLChange 
 	if image != nil {
 		have = readStored(image, u.Principal())
 	} else if previous != nil {
-		have.rules = wantedRules(previous)
+		have.rules = rulesOf(holderOf(previous), previous.Spec.ACLs)
 	}
-	inForce, held := withHeldACLs(have, u)
-	want := wantedRules(inForce)
-	return ACLChange{Before: specOf(slices.Concat(have.allows, have.denies)), After: specOf(slices.Concat(want.allows, want.denies)), Held: held}
+	acls, held := heldACLs(have, u.Spec.ACLs)
+	want := rulesOf(holderOf(u), acls)
+	return ACLChange{Before: specOf(slices.Concat(have.allows, have.denies)), After: specOf(slices.Concat(want.allows, want.denies)), Held: omission.Message(held)}
 }
 
-// withHeldACLs returns u with the omitted fields of its ACLs that stay in force, and the message that names them. It
-// compares with the principal's committed ACLs and host notes, so it also covers a new User.
-func withHeldACLs(have stored, u *hwv1alpha1.User) (_ *hwv1alpha1.User, held string) {
-	inForce := *u
-	var omitted []omission.Held
-	if u.Spec.ACLs == nil {
-		inForce.Spec.ACLs, omitted = omission.Denials(specOf(have.denies))
-		return &inForce, omission.Message(omitted)
+// heldACLs returns a spec's ACLs with the omitted fields that stay in force. It compares with the principal's committed
+// ACLs, so it also covers a new User.
+func heldACLs(have stored, specified []hwv1alpha1.ACLRule) ([]hwv1alpha1.ACLRule, []omission.Held) {
+	if specified == nil {
+		return omission.Denials(specOf(have.denies))
 	}
-	var withdrawn []rule
-	for _, note := range have.notesFor(have.allows) {
-		allow, _ := access.NotedAllow(new(note.entry("")))
-		withdrawn = append(withdrawn, ruleOf(&allow))
-	}
-	inForce.Spec.ACLs, omitted = omission.ACLs(u.Spec.ACLs, hostsIn(slices.Concat(have.allows, have.denies)), hostsIn(withdrawn))
-	return &inForce, omission.Message(omitted)
+	return omission.ACLs(specified, hostsIn(slices.Concat(have.allows, have.denies)))
 }
 
 func hostsIn(rules []rule) omission.Hosts {

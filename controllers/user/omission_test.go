@@ -8,6 +8,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
+	"github.com/highwater-io/highwater/controllers/omission"
 )
 
 // mayRead evaluates ACLs as Kafka does.
@@ -17,6 +18,13 @@ func mayRead(rs rules, topic, host string) bool {
 		return (prefixed || r.name == topic || r.name == "*") && (r.host == "*" || r.host == host)
 	}
 	return slices.ContainsFunc(rs.allows, matches) && !slices.ContainsFunc(rs.denies, matches)
+}
+
+func withHeldACLs(have stored, u *hwv1alpha1.User) (inForce *hwv1alpha1.User, held string) {
+	acls, omitted := heldACLs(have, u.Spec.ACLs)
+	inForce = u.DeepCopy()
+	inForce.Spec.ACLs = acls
+	return inForce, omission.Message(omitted)
 }
 
 func TestNoOmissionInARuleGrantsAccess(t *testing.T) {
@@ -46,11 +54,16 @@ func TestNoOmissionInARuleGrantsAccess(t *testing.T) {
 		for full := range 8 {
 			for removed := range 8 {
 				before := wantedRules(userWith(full, others))
-				inForce, _ := withHeldACLs(stored{rules: before}, userWith(full&^removed, others))
+				short := userWith(full&^removed, others)
+				inForce, held := withHeldACLs(stored{rules: before}, short)
 				after := wantedRules(inForce)
+				if again, stillHeld := withHeldACLs(stored{rules: after}, short); (held == "") != (stillHeld == "") ||
+					len(without(after.denies, wantedRules(again).denies))+len(without(wantedRules(again).allows, after.allows)) > 0 {
+					t.Errorf("removing %03b from %03b is held only once", removed, full)
+				}
 				for _, topic := range []string{"pay", "payroll"} {
 					for _, host := range []string{"192.0.2.1", "192.0.2.2"} {
-						if mayRead(after, topic, host) && !mayRead(before, topic, host) {
+						if mayRead(after, topic, host) && (!mayRead(before, topic, host) || !mayRead(wantedRules(short), topic, host)) {
 							t.Errorf("removing %03b from %03b lets %s read %s", removed, full, host, topic)
 						}
 					}

@@ -13,10 +13,8 @@ import (
 // step is one admin call. The steps of a plan are sent in order, and the first failure ends the plan.
 type step struct {
 	create, remove []rule
-	// note is like create, but the plan continues if the cluster rejects it.
-	note         []rule
-	setQuotas    map[string]float64
-	removeQuotas []string
+	setQuotas      map[string]float64
+	removeQuotas   []string
 	// setCredential and removeCredential are SCRAM mechanisms.
 	setCredential, removeCredential int8
 	overlap                         *overlapStep
@@ -34,14 +32,6 @@ func (p *plan) remove(rules ...[]rule) {
 	if all := slices.Concat(rules...); len(all) > 0 {
 		*p = append(*p, step{remove: all})
 	}
-}
-
-// withdraw removes the Allows that are not wanted. The notes of their hosts go first, so that no interruption loses one.
-func (p *plan) withdraw(have, want rules) {
-	if added := without(want.notes, have.notes); len(added) > 0 {
-		*p = append(*p, step{note: added})
-	}
-	p.remove(without(have.allows, want.allows))
 }
 
 func (p *plan) alterQuotas(have stored, want map[string]float64) {
@@ -69,71 +59,56 @@ func (p *plan) removeCredentials(have stored) {
 // verifier reports whether a stored credential was derived from the User's password.
 type verifier func(*metadata.UserScramCredentialRecord) bool
 
-// planApply returns the steps that make the cluster match u. verify is nil if the password is unknown, which leaves the
+// planApply returns the steps that give the principal the desired access. verify is nil if the password is unknown, which leaves the
 // stored one in force.
 //
 // After every step, a request is allowed only if the old or the new ACLs allow it, and is allowed if both do. A replaced
 // credential never gains a permission. The grant is part of the first step, so that the operator finds everything that it
-// has written even if the User disappears. The User's list replaces the host notes.
-func planApply(have stored, u *hwv1alpha1.User, verify verifier) plan {
-	return planRules(have, wantedRules(u), u, verify)
-}
-
-// planWithoutList is planApply for a User whose list of ACLs is omitted or ignored.
-func planWithoutList(have stored, u *hwv1alpha1.User, verify verifier) plan {
-	return planPartly(have, wantedRules(u), u, verify)
-}
-
-// planPartly is planRules for ACLs that are not the User's whole list. It keeps the hosts of the Allows that it withdraws.
-func planPartly(have stored, want rules, u *hwv1alpha1.User, verify verifier) plan {
-	want.notes = have.notesFor(want.allows)
-	return planRules(have, want, u, verify)
-}
-
-func planRules(have stored, want rules, u *hwv1alpha1.User, verify verifier) (p plan) {
+// has written even if the User disappears.
+func planApply(have stored, want desired, verify verifier) (p plan) {
 	p.create(without(want.denies, have.denies), without(want.grants, have.grants))
-	p.alterQuotas(have, wantedQuotas(u))
-	switch kind := u.Spec.Authentication.Type; {
-	case kind == hwv1alpha1.UserPassword:
+	p.alterQuotas(have, want.quotas)
+	switch {
+	case want.kind == hwv1alpha1.UserPassword:
 		for _, mechanism := range mechanisms {
 			if credential := have.credentials[mechanism]; verify != nil && (credential == nil || !verify(credential)) {
 				p = append(p, step{setCredential: mechanism})
 			}
 		}
-	case kind != hwv1alpha1.UserExternal || have.managesCredentials():
+	case want.kind != hwv1alpha1.UserExternal || have.managesCredentials():
 		// A SCRAM user with the name of a subject or a ServiceAccount would share its principal.
 		p.removeCredentials(have)
 	}
 	p.remove(without(have.grants, want.grants))
 	p.create(without(want.allows, have.allows))
-	p.withdraw(have.rules, want)
-	p.remove(without(have.denies, want.denies), without(have.notes, want.notes))
+	p.remove(without(have.allows, want.allows))
+	p.remove(without(have.denies, want.denies), have.notes)
 	return p
 }
 
 // planRevoke returns the steps that end the access of a deleted User's principal, and leave nothing of it.
-func planRevoke(have stored) plan { return planRevokeExcept(have, rules{}) }
-
-// planRevokeMissing is planRevoke for a User that may yet be applied, as after a restore. The principal keeps its
-// denials and the hosts of its Allows, so that neither that User's omissions nor a copy of a topic escape them. An
-// External principal can still log in, so it also keeps its quotas.
-func planRevokeMissing(have stored) plan {
-	if !have.managesCredentials() {
-		have.quotas = nil
-	}
-	return planRevokeExcept(have, rules{denies: have.denies, notes: have.notesFor(nil)})
-}
-
-// planRevokeExcept removes the grant in the last step, so that an interrupted revocation is resumed. The denials follow
-// it, because they restrict what ACLs for User:* allow.
-func planRevokeExcept(have stored, kept rules) (p plan) {
+//
+// It removes the grant in the last step, so that an interrupted revocation is resumed. The denials follow it, because
+// they restrict what ACLs for User:* allow.
+func planRevoke(have stored) (p plan) {
 	if have.managesCredentials() {
 		p.removeCredentials(have)
 	}
-	p.withdraw(have.rules, kept)
+	p.remove(have.allows)
 	p.alterQuotas(have, nil)
-	p.remove(have.grants, without(have.denies, kept.denies), without(have.notes, kept.notes))
+	p.remove(have.grants, have.denies, have.notes)
 	return p
+}
+
+// planRevokeMissing is planRevoke for a User that may yet be applied, as after a restore. The principal keeps its
+// denials, so that neither that User's omissions nor a copy of a topic escape them. An External principal can still log
+// in, so it also keeps its quotas.
+func planRevokeMissing(have stored) plan {
+	have.denies = nil
+	if !have.managesCredentials() {
+		have.quotas = nil
+	}
+	return planRevoke(have)
 }
 
 // String summarizes the plan for an event.
@@ -141,7 +116,7 @@ func (p plan) String() string {
 	var total step
 	var parts []string
 	for _, s := range p {
-		total.create, total.remove = slices.Concat(total.create, s.create, s.note), append(total.remove, s.remove...)
+		total.create, total.remove = append(total.create, s.create...), append(total.remove, s.remove...)
 		switch {
 		case s.setCredential != 0:
 			parts = append(parts, "set the password")
@@ -168,7 +143,7 @@ func (p plan) String() string {
 			parts = append(parts, fmt.Sprintf("%s ACLs (%d)", change.verb, n))
 		}
 		if n := len(grouped.notes); n > 0 {
-			parts = append(parts, fmt.Sprintf("%s host notes (%d)", change.verb, n))
+			parts = append(parts, fmt.Sprintf("%s notes (%d)", change.verb, n))
 		}
 	}
 	return strings.Join(slices.Compact(parts), ", ")

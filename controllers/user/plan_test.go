@@ -38,6 +38,9 @@ func allowRead(topic string) hwv1alpha1.ACLRule {
 	return topicRule(hwv1alpha1.PermissionAllow, topic, hwv1alpha1.OperationRead)
 }
 
+// wantedRules returns the rules of a spec without any hold.
+func wantedRules(u *hwv1alpha1.User) rules { return rulesOf(holderOf(u), u.Spec.ACLs) }
+
 // bench applies plans to an in-memory cluster.
 type bench struct {
 	t *testing.T
@@ -61,7 +64,7 @@ func (b bench) run(principal, password string, p plan, check func()) string {
 }
 
 func (b bench) plan(u *hwv1alpha1.User, password string) plan {
-	return planApply(b.stored(u), u, b.verifier(password))
+	return planApply(b.stored(u), desired{rules: wantedRules(u), kind: u.Spec.Authentication.Type, quotas: quotasOf(u.Spec.Quotas)}, b.verifier(password))
 }
 
 func (b bench) apply(u *hwv1alpha1.User, password string) string {

@@ -9,7 +9,6 @@ import (
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
-	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
@@ -21,31 +20,22 @@ import (
 	"github.com/highwater-io/highwater/pkg/release"
 )
 
-// The annotations of a User's Secret.
-const (
-	// annotationRotation has the last rotation.requestedAt that has been served.
-	annotationRotation = "replication.highwater.dev/rotation-requested-at"
-	// annotationEnded has the start of the last overlap that has ended, in Unix milliseconds. Older volumes and backups
-	// still have that overlap.
-	annotationEnded = "replication.highwater.dev/ended-overlap"
-)
-
-// rotate applies spec.authentication.rotation to the result of choosePassword. It is the only origin of an overlap, so every
-// other change of a password, such as the deletion of the Secret, revokes the old one.
-func (o *observed) rotate(u *hwv1alpha1.User, c chosenCredentials, secret *corev1.Secret) chosenCredentials {
-	current := string(secret.Data[hwv1alpha1.UserKeyPassword])
-	c.request = secret.Annotations[annotationRotation]
-	if c.rejected.reason != "" {
+// rotate applies a rotation to the result of choosePassword, given the password in the Secret. It is the only origin of an
+// overlap, so every other change of a password, such as the deletion of the Secret, revokes the old one.
+func (o *observed) rotate(u *hwv1alpha1.User, c chosenCredentials, current string, r rotation) chosenCredentials {
+	c.served = r.ifKept
+	if r.generate && c.rejected.reason == "" {
+		c.password, c.issued = rand.Text(), "a generated password"
+	}
+	if c.issued == "" {
 		return c
 	}
-	held := chosenCredentials{credentials: credentials{password: current}, request: c.request}
-	if request := u.RotationRequest(); isNewRequest(request, c.request, o.now) {
-		c.request, c.password, c.issued = request, rand.Text(), "a generated password"
-	}
+	c.served = r.ifReplaced
+	held := chosenCredentials{credentials: credentials{password: current}, served: r.ifKept}
 	switch {
-	case c.issued == "" || u.PasswordOverlap() == 0 || checkPassword(current) != nil:
+	case r.overlap == 0 || checkPassword(current) != nil:
 		return c
-	case !o.reachable() || o.state.AwaitsImport:
+	case !o.knowsMetadata():
 		held.waiting = "the rotation waits for the cluster's metadata; see the ReplicaSet"
 	case !o.stored.heldBy(u) || len(o.predecessors()) > 0:
 		if u.Spec.Authentication.PasswordSecretRef != nil {
@@ -53,20 +43,13 @@ func (o *observed) rotate(u *hwv1alpha1.User, c chosenCredentials, secret *corev
 		}
 		held.waiting = "the rotation waits until the User manages its principal"
 	case !release.PasswordOverlaps.Enabled(o.state.Image):
-		held.waiting = "the rotation waits until the ReplicaSet has format version 5 or later; raise or remove its spec.formatVersion, or set rotation.overlap to 0s to revoke the old password instead"
+		held.waiting = "the rotation waits until the ReplicaSet has format version 5 or later; raise or remove its spec.formatVersion, or use an overlap of 0s to revoke the old password instead"
 		o.recheckAfter(afterRejection)
 	default:
 		c.replaced = current
 		return c
 	}
 	return held
-}
-
-// isNewRequest compares times in RFC 3339 and UTC. A reverted manifest must not rotate again, which would revoke the password
-// that clients use. A mistyped date in the future must not prevent later rotations.
-func isNewRequest(request, served string, now time.Time) bool {
-	mistyped := served > now.Add(time.Hour).UTC().Format(time.RFC3339)
-	return request > served || mistyped && request != "" && request != served
 }
 
 // overlapStep changes a credential under its present salt.
@@ -113,17 +96,20 @@ func planRotation(have stored, replaced, next verifier, now time.Time, overlap t
 	return p
 }
 
-// planOverlap moves the end of an overlap in progress. It removes the keys of an expired password, so that neither a longer
-// overlap nor a clock that is set back revives it. ended is the result of endedOverlap.
-func planOverlap(have stored, now time.Time, overlap time.Duration, ended string) (p plan) {
+// planOverlap gives an overlap in progress a length, unless that is nil. It removes the keys of an expired password, so that
+// neither a longer overlap nor a clock that is set back revives it. ended is the result of endedOverlap.
+func planOverlap(have stored, now time.Time, length *time.Duration, ended string) (p plan) {
 	for _, mechanism := range mechanisms {
 		credential := have.credentials[mechanism]
 		if !access.Overlaps(credential) {
 			continue
 		}
 		r := credential.Rotation
-		want := access.Overlap{AtMs: r.AtMs}
-		if until := r.AtMs + overlap.Milliseconds(); overlap > 0 && now.UnixMilli() < min(until, r.UntilMs) && ended != fmt.Sprint(r.AtMs) {
+		want, until := access.Overlap{AtMs: r.AtMs}, r.UntilMs
+		if length != nil {
+			until = r.AtMs + length.Milliseconds()
+		}
+		if until > r.AtMs && now.UnixMilli() < min(until, r.UntilMs) && ended != fmt.Sprint(r.AtMs) {
 			want.StoredKey, want.UntilMs = r.StoredKey, until
 		}
 		if want.UntilMs != r.UntilMs || !bytes.Equal(want.StoredKey, r.StoredKey) {
@@ -133,9 +119,9 @@ func planOverlap(have stored, now time.Time, overlap time.Duration, ended string
 	return p
 }
 
-// endedOverlap returns the next value of annotationEnded, which is stored before the old password is revoked.
-func endedOverlap(have stored, now time.Time, overlap time.Duration, recorded string) string {
-	for _, s := range planOverlap(have, now, overlap, recorded) {
+// endedOverlap returns the next served.ended, which is stored before the old password is revoked.
+func endedOverlap(have stored, now time.Time, length *time.Duration, recorded string) string {
+	for _, s := range planOverlap(have, now, length, recorded) {
 		if len(s.overlap.StoredKey) == 0 {
 			return fmt.Sprint(s.overlap.AtMs)
 		}
@@ -145,9 +131,9 @@ func endedOverlap(have stored, now time.Time, overlap time.Duration, recorded st
 
 // beginOverlap makes the brokers accept the new password, and returns a remark for the event. It precedes the write of the
 // Secret, so that no client reads a password that the cluster does not have.
-func (r *Reconciler) beginOverlap(ctx context.Context, o *observed, u *hwv1alpha1.User, c chosenCredentials) (string, error) {
+func (r *Reconciler) beginOverlap(ctx context.Context, o *observed, c chosenCredentials, overlap time.Duration) (string, error) {
 	replaced, next := r.derivations.verifier(c.replaced), r.derivations.verifier(c.password)
-	sent, err := o.converge(ctx, c.password, func(have stored) plan { return planRotation(have, replaced, next, o.now, u.PasswordOverlap()) })
+	sent, err := o.converge(ctx, c.password, func(have stored) plan { return planRotation(have, replaced, next, o.now, overlap) })
 	return ifSet(sent.String(), "; "+sent.String()), err
 }
 

@@ -46,14 +46,14 @@ func TestRotationKeepsTheSecretsPasswordUntilTheOverlapEnds(t *testing.T) {
 		}
 	}
 	resize := func(after, overlap time.Duration) {
-		b.run(u.Principal(), "", planOverlap(b.stored(u), rotatedAt.Add(after), overlap, ""), func() {})
+		b.run(u.Principal(), "", planOverlap(b.stored(u), rotatedAt.Add(after), &overlap, ""), func() {})
 	}
 	original := b.Image()
 	b.rotate(u, "first", "lost") // The operator ends before it writes the Secret.
 	b.rotate(u, "first", "second")
 	expect(0, "first", "second")
 	expect(time.Hour, "second")
-	if p := append(b.plan(u, "second"), planOverlap(b.stored(u), rotatedAt, time.Hour, "")...); len(p) > 0 {
+	if p := append(b.plan(u, "second"), planOverlap(b.stored(u), rotatedAt, new(time.Hour), "")...); len(p) > 0 {
 		t.Errorf("the rotation does not converge: %s", p)
 	}
 
@@ -80,12 +80,12 @@ func TestOlderVolumesDoNotReviveARevokedPassword(t *testing.T) {
 	b, u := newRotationBench(t)
 	b.rotate(u, "first", "second")
 	snapshot := b.stored(u)
-	if ended := endedOverlap(snapshot, rotatedAt, time.Hour, ""); ended != "" {
+	if ended := endedOverlap(snapshot, rotatedAt, new(time.Hour), ""); ended != "" {
 		t.Errorf("the overlap in progress is recorded as ended: %s", ended)
 	}
-	ended := endedOverlap(snapshot, rotatedAt, 0, "")
+	ended := endedOverlap(snapshot, rotatedAt, new(time.Duration(0)), "")
 	// The spec has its overlap again, and the cluster starts on the snapshot.
-	b.run(u.Principal(), "", planOverlap(snapshot, rotatedAt, time.Hour, endedOverlap(snapshot, rotatedAt, time.Hour, ended)), func() {})
+	b.run(u.Principal(), "", planOverlap(snapshot, rotatedAt, nil, endedOverlap(snapshot, rotatedAt, nil, ended)), func() {})
 	for _, credential := range b.stored(u).credentials {
 		if valid := access.ValidPasswords(credential, rotatedAt); len(valid) != 1 || !b.verifier("second")(valid[0]) {
 			t.Errorf("mechanism %d accepts %d passwords, want only the current one", credential.Mechanism, len(valid))
@@ -107,7 +107,7 @@ func TestOnlyARotationWithAnOverlapKeepsTheOldPassword(t *testing.T) {
 		want string
 	}{
 		"requested":                   {func(setup) {}, "overlap"},
-		"served":                      {func(s setup) { s.secret.Annotations[annotationRotation] = "2030-01-01T00:00:00Z" }, "unchanged"},
+		"served":                      {func(s setup) { (&served{request: "2030-01-01T00:00:00Z"}).writeTo(s.secret.Annotations) }, "unchanged"},
 		"no overlap":                  {func(s setup) { s.auth.Rotation.Overlap = "0s" }, "revocation"},
 		"deleted Secret":              {func(s setup) { *s.secret = corev1.Secret{} }, "revocation"},
 		"changed source":              {supplied, "overlap"},
@@ -122,11 +122,12 @@ func TestOnlyARotationWithAnOverlapKeepsTheOldPassword(t *testing.T) {
 		o := &observed{users: []*hwv1alpha1.User{u}, state: cluster.State{Image: b.Image(), Reach: cluster.Following}, stored: b.stored(u)}
 		secret := &corev1.Secret{ObjectMeta: metav1.ObjectMeta{Annotations: map[string]string{}}, Data: map[string][]byte{"password": []byte("first")}}
 		test.edit(setup{o, &u.Spec.Authentication, secret})
-		c := o.rotate(u, choosePassword(u, o.stored, string(secret.Data["password"]), map[string][]byte{"password": []byte("second")}, b.derivations), secret)
+		current, requested := string(secret.Data["password"]), resolveRotation(u, readServed(secret.Annotations), rotatedAt, o.knowsMetadata())
+		c := o.rotate(u, choosePassword(u, o.stored, current, map[string][]byte{"password": []byte("second")}, b.derivations), current, requested)
 		var got []string
 		for outcome, is := range map[string]bool{
 			"overlap": c.password != "first" && c.replaced == "first", "revocation": c.password != "first" && c.replaced == "",
-			"waiting": c.password == "first" && c.waiting != "" && c.request == "", "unchanged": c.password == "first" && c.waiting == "",
+			"waiting": c.password == "first" && c.waiting != "" && c.served.request == "", "unchanged": c.password == "first" && c.waiting == "",
 		} {
 			if is {
 				got = append(got, outcome)

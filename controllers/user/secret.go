@@ -40,13 +40,16 @@ func (r *Reconciler) reconcileSecret(ctx context.Context, o *observed, u *hwv1al
 	if len(owned) > 0 {
 		current = &owned[0]
 	}
+	past := readServed(current.Annotations)
+	requested := resolveRotation(u, past, o.now, o.knowsMetadata())
+	result.overlapLength, result.endedOverlap = requested.length, past.ended
 	if result.rejected = obstacle; obstacle.reason != "" {
 		o.recheckAfter(afterRejection) // Other Secrets are not watched.
 		if name = current.Name; name == "" {
 			return result, nil
 		}
 	}
-	c, err := r.resolve(ctx, o, u, current)
+	c, err := r.resolveCredentials(ctx, o, u, current, requested)
 	if err != nil {
 		return result, err
 	}
@@ -64,18 +67,16 @@ func (r *Reconciler) reconcileSecret(ctx context.Context, o *observed, u *hwv1al
 	}
 	next := wantedSecret(u, name, current, secretData(u, c.credentials, e))
 	setOwners(next, u, o.users[1:])
-	if c.request != "" {
-		next.Annotations[annotationRotation] = c.request
+	c.served.ended = endedOverlap(o.stored, o.now, requested.length, past.ended)
+	if c.replaced != "" { // The new overlap replaces the one in progress, which may be that of an interrupted attempt.
+		result.overlapLength, c.served.ended = nil, past.ended
 	}
-	ended := endedOverlap(o.stored, o.now, u.PasswordOverlap(), current.Annotations[annotationEnded])
-	if ended != "" {
-		next.Annotations[annotationEnded] = ended
-	}
+	c.served.writeTo(next.Annotations)
 	var overlap string
 	if c.replaced != "" {
 		// An outdated copy of the Secret, or a write that is not admitted, would rotate again and displace a password in use.
 		if err = writeSecret(ctx, client.NewDryRunClient(r.client), current, next.DeepCopy()); err == nil {
-			if overlap, err = r.beginOverlap(ctx, o, u, c); err != nil {
+			if overlap, err = r.beginOverlap(ctx, o, c, requested.overlap); err != nil {
 				o.recheckAfter(afterFailure)
 				return unchanged(u, reject(hwv1alpha1.ReasonPending, "the cluster has not confirmed the rotation: %v", err)), nil
 			}
@@ -86,11 +87,16 @@ func (r *Reconciler) reconcileSecret(ctx context.Context, o *observed, u *hwv1al
 	}
 	if err != nil {
 		rejected, err := o.writeFailed(err, "write", name)
-		return unchanged(u, rejected), err
+		failed := unchanged(u, rejected)
+		failed.overlapLength, failed.endedOverlap = result.overlapLength, past.ended
+		return failed, err
 	}
 	result.secretName, result.listener, result.noEndpoint, result.notAfter = name, e.listener, problem, c.notAfter
 	result.password, result.newPassword = c.password, c.password != "" && c.issued != ""
-	result.pending, result.endedOverlap = c.waiting, ended
+	result.pending, result.endedOverlap = c.waiting, c.served.ended
+	if command, found := u.RotationCommand(); found && c.waiting == "" {
+		result.command = &command.RequestedAt
+	}
 	if c.issued != "" {
 		result.events = append(result.events, report.Event{
 			Reason: hwv1alpha1.EventCredentialsIssued, Key: next.ResourceVersion, Message: fmt.Sprintf("wrote %s to Secret %s%s", c.issued, name, overlap),
@@ -158,7 +164,7 @@ func (r *Reconciler) findSecrets(ctx context.Context, o *observed, u *hwv1alpha1
 	case inherited || metav1.IsControlledBy(&existing, u):
 		owned = slices.Insert(owned, 0, existing)
 	case isOrphanOf(u, &existing) && len(owned) == 0:
-		if !o.reachable() || o.state.AwaitsImport {
+		if !o.knowsMetadata() {
 			return nil, reject(hwv1alpha1.ReasonPending, "waiting for the cluster's metadata, to check the restored Secret %s", name), nil
 		}
 		// The backup may have a password that was revoked since.

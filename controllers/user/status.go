@@ -2,6 +2,7 @@ package user
 
 import (
 	"fmt"
+	"time"
 
 	"k8s.io/apimachinery/pkg/api/meta"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -42,8 +43,11 @@ type outcome struct {
 	// password is the one in the Secret. newPassword means that this reconciliation put it there.
 	password    string
 	newPassword bool
-	// endedOverlap is the Secret's annotationEnded.
-	endedOverlap string
+	// overlapLength is rotation.length, and endedOverlap the Secret's served.ended.
+	overlapLength *time.Duration
+	endedOverlap  string
+	// command is the time of the RotationCommand that the Secret reflects.
+	command *metav1.Time
 
 	events []report.Event
 }
@@ -71,7 +75,7 @@ func status(u *hwv1alpha1.User, result outcome, now metav1.Time) hwv1alpha1.User
 		c.Set(hwv1alpha1.UserAccepted, metav1.ConditionUnknown, reason, message)
 		c.Set(hwv1alpha1.UserReady, metav1.ConditionUnknown, reason, message)
 	}
-	applied := u.Status.ObservedGeneration == u.Generation && meta.IsStatusConditionTrue(u.Status.Conditions, hwv1alpha1.UserAccepted)
+	applied := u.Observed() && meta.IsStatusConditionTrue(u.Status.Conditions, hwv1alpha1.UserAccepted)
 	switch {
 	case result.rejected.reason == hwv1alpha1.ReasonPending:
 		undecided(hwv1alpha1.ReasonPending, result.rejected.message)
@@ -96,9 +100,12 @@ func status(u *hwv1alpha1.User, result outcome, now metav1.Time) hwv1alpha1.User
 	if result.groups == nil {
 		result.groups = u.Status.Groups
 	}
+	if result.command == nil || result.digest == "" { // The cluster has not confirmed it.
+		result.command = u.Status.ObservedRotation
+	}
 	return hwv1alpha1.UserStatus{
 		ObservedGeneration: u.Generation, Conditions: c.Done(), Principal: u.Principal(),
 		SecretName: result.secretName, Listener: result.listener, CertificateNotAfter: result.notAfter,
-		AccessDigest: accessDigest(u, result), Groups: result.groups,
+		AccessDigest: accessDigest(u, result), Groups: result.groups, ObservedRotation: result.command,
 	}
 }

@@ -16,6 +16,7 @@ import (
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
 	"github.com/highwater-io/highwater/controllers/internal/tenants"
+	"github.com/highwater-io/highwater/controllers/salvage"
 	"github.com/highwater-io/highwater/controllers/specs"
 	"github.com/highwater-io/highwater/controllers/tenancy"
 	"github.com/highwater-io/highwater/pkg/kafka/access"
@@ -29,29 +30,36 @@ var errTenantBusy = errors.New("another User of the tenant is being admitted")
 type denial struct {
 	user     *hwv1alpha1.User
 	rejected rejection
+	// restricts is set if only its spec keeps the User from the principal, so that its denials apply.
+	restricts bool
 }
 
-// deny returns why a User may not have the principal. outranked means that a User in the ReplicaSet's namespace has it.
-func (o *observed) deny(u *hwv1alpha1.User, outranked bool) rejection {
+// deny returns a denial with a reason if a User may not have the principal. outranked means that a User in the ReplicaSet's
+// namespace has it.
+func (o *observed) deny(u *hwv1alpha1.User, outranked bool) denial {
+	d := denial{user: u}
 	if !tenancy.IsTenant(u) {
-		return rejection{}
+		return d
 	}
 	grant, found := o.grantOf(u.Namespace)
 	if !found {
-		return reject(hwv1alpha1.ReasonReplicaSetNotFound, "%s", tenancy.NotFound(u))
+		d.rejected = reject(hwv1alpha1.ReasonReplicaSetNotFound, "%s", tenancy.NotFound(u))
+		return d
 	}
 	err := grant.CheckPrincipal(u)
-	if err == nil && !o.stored.heldBy(u) { // A User that has access keeps the part that is within the grant.
+	// A User that has access keeps the part that is within the grant, and a deleted one takes its denials with it.
+	if err == nil && !o.stored.heldBy(u) && u.DeletionTimestamp.IsZero() {
 		_, err = o.confine(u, grant)
+		d.restricts = err != nil && !outranked && !grant.Overlaps() && salvage.Problem(u) == nil
 	}
 	switch {
 	case err != nil:
-		return reject(hwv1alpha1.ReasonOutsideGrant, "%v", err)
+		d.rejected = reject(hwv1alpha1.ReasonOutsideGrant, "%v", err)
 	case outranked:
-		return reject(hwv1alpha1.ReasonAlreadyClaimed,
+		d.rejected = reject(hwv1alpha1.ReasonAlreadyClaimed,
 			"a User in the ReplicaSet's namespace manages the principal %s; this one takes over when the administrator deletes that", o.principal)
 	}
-	return rejection{}
+	return d
 }
 
 // confine returns the part of a User that is within the grant. While the principal's ACLs are unknown, nothing is
@@ -69,16 +77,19 @@ func (r *Reconciler) released(ctx context.Context, u *hwv1alpha1.User) bool {
 	return tenancy.IsTenant(u) && apierrors.IsNotFound(r.client.Get(ctx, client.ObjectKeyFromObject(u), &hwv1alpha1.User{}, client.UnsafeDisableDeepCopy))
 }
 
-// reportDenials removes the finalizers of the denied Users and writes their status. It returns no error, whose backoff
-// would delay the User that has the principal.
+// reportDenials writes the status of the denied Users, and leaves a finalizer only on those whose denials end with them. It
+// returns no error, whose backoff would delay the User that has the principal.
 func (r *Reconciler) reportDenials(ctx context.Context, o *observed) {
 	for _, d := range o.denied {
 		var err error
-		switch u := d.user; {
+		switch u, has := d.user, controllerutil.ContainsFinalizer(d.user, finalizer); {
 		case r.statuses.Behind(u):
 			o.recheckAfter(afterRace)
-		case controllerutil.ContainsFinalizer(u, finalizer): // The watch delivers the change.
+		case has && !d.restricts: // The watch delivers the change.
 			err = r.editFinalizers(ctx, u, controllerutil.RemoveFinalizer)
+		case !has && d.restricts && o.stored.restrictedFrom(u.Namespace):
+			err = r.editFinalizers(ctx, u, controllerutil.AddFinalizer)
+			o.recheckAfter(afterRace)
 		case u.DeletionTimestamp.IsZero():
 			err = r.writeStatus(ctx, o, u, unchanged(u, d.rejected))
 		}
@@ -130,12 +141,16 @@ func (s stored) heldIn(namespace string) bool {
 // checkKeptBy describes a stored ACL that u would remove, or a quota that it would raise. A tenant takes over no such principal:
 // it would delete an administrator's ACLs, and could use them until then. Removing a Deny can expose an Allow for User:*.
 func (s stored) checkKeptBy(u *hwv1alpha1.User) error {
-	inForce, _ := withHeldACLs(s, u)
-	if unlisted := slices.Concat(without(s.allows, wantedRules(u).allows), without(s.denies, wantedRules(inForce).denies)); len(unlisted) > 0 {
+	held, _ := heldACLs(s, u.Spec.ACLs)
+	unlisted := without(s.allows, rulesOf(holderOf(u), u.Spec.ACLs).allows)
+	if !s.restrictedFrom(u.Namespace) {
+		unlisted = append(unlisted, without(s.denies, rulesOf(holderOf(u), held).denies)...)
+	}
+	if len(unlisted) > 0 {
 		e := unlisted[0].entry(u.Principal())
 		return fmt.Errorf("this User would remove the existing ACL %s from host %s", access.ACLSummary(&e), e.Host)
 	}
-	quotas := wantedQuotas(u)
+	quotas := quotasOf(u.Spec.Quotas)
 	for _, key := range slices.Sorted(maps.Keys(s.quotas)) {
 		if wanted, set := quotas[key]; !set || wanted > s.quotas[key] {
 			return fmt.Errorf("this User would remove or raise the existing quota %s=%.10g of %s", key, s.quotas[key], u.Principal())
@@ -153,35 +168,4 @@ func countPrincipals(image *metadata.Image, namespace string) int {
 		}
 	}
 	return len(principals)
-}
-
-// planConfine is planApply for a User whose spec exceeds its grant, given the part that does not. The principal loses the
-// permissions outside that part, gains none, and loses no denial. It gains the denials that addedDenials returns.
-func planConfine(have stored, confined *hwv1alpha1.User, verify verifier) plan {
-	want := wantedRules(confined)
-	added, _ := addedDenials(have, confined)
-	want.allows, want.denies = without(have.allows, without(have.allows, want.allows)), slices.Concat(have.denies, added)
-	return planPartly(have, want, confined, verify)
-}
-
-// addedDenials returns the new denials in the confined part of a User whose spec exceeds its grant, and describes any
-// that it leaves out. Their number is limited, because they accumulate until the spec complies.
-func addedDenials(have stored, u *hwv1alpha1.User) (added []rule, omitted error) {
-	wanted := without(wantedRules(u).denies, have.denies)
-	for _, r := range wanted {
-		e := r.entry(u.Principal())
-		err := access.CheckEnforceable(&e, have.hostRanges)
-		if err == nil && len(have.denies)+len(added) >= hwv1alpha1.MaxTenantACLs {
-			err = fmt.Errorf("the principal has reached the limit of %d denials", hwv1alpha1.MaxTenantACLs)
-		}
-		if err == nil {
-			added = append(added, r)
-		} else if omitted == nil {
-			omitted = fmt.Errorf("%s: %w", access.ACLSummary(&e), err)
-		}
-	}
-	if omitted != nil {
-		omitted = fmt.Errorf("%d of its Deny ACLs cannot be enforced, starting with %w", len(wanted)-len(added), omitted)
-	}
-	return added, omitted
 }

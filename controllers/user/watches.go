@@ -87,6 +87,7 @@ func (r *Reconciler) SetUp(ctx context.Context, mgr ctrl.Manager, changes <-chan
 // userChanged ignores updates of the status. A rejection whose text varies would otherwise trigger its own retry.
 func userChanged(e event.UpdateEvent) bool {
 	return e.ObjectOld.GetUID() != e.ObjectNew.GetUID() || e.ObjectOld.GetGeneration() != e.ObjectNew.GetGeneration() ||
+		e.ObjectOld.GetAnnotations()[hwv1alpha1.RotationAnnotation] != e.ObjectNew.GetAnnotations()[hwv1alpha1.RotationAnnotation] ||
 		len(e.ObjectNew.GetFinalizers()) < len(e.ObjectOld.GetFinalizers())
 }
 

@@ -231,7 +231,7 @@ spec:
                         description: |-
                           overlap is how long the old password stays valid after requestedAt or the Secret in passwordSecretRef has changed, up
                           to 30d. A change also applies to the overlap in progress, so 0s revokes the old password. So do the next rotation
-                          and, for a generated password, deleting the User's Secret.
+                          and, for a generated password, deleting the User's Secret. If rotation is removed, the overlap in progress runs out.
                         maxLength: 32
                         minLength: 2
                         type: string
@@ -625,6 +625,12 @@ spec:
                   status reflects.
                 format: int64
                 type: integer
+              observedRotation:
+                description: observedRotation is the time of the last kubectl highwater
+                  rotate that the operator has applied.
+                format: date-time
+                pattern: ^[0-9]{4}-[0-9]{2}-[0-9]{2}T[0-9]{2}:[0-9]{2}:[0-9]{2}([.,][0-9]+)?(Z|[+-]([01][0-9]|2[0-3]):[0-5][0-9])$
+                type: string
               oldPassword:
                 description: oldPassword is set while the brokers also accept the
                   password that a rotation has replaced.

@@ -1,6 +1,7 @@
 package operate
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"io"
@@ -16,7 +17,6 @@ import (
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
 	"github.com/highwater-io/highwater/internal/cli/session"
-	"github.com/highwater-io/highwater/pkg/kafka/access"
 )
 
 // userPollInterval is short because the operator applies a User within milliseconds.
@@ -36,10 +36,11 @@ brokers reject it and close its connections. --finish ends the overlap early.
 
 If a password has leaked, pass --overlap 0s, which revokes the old passwords immediately.
 
-For a User with passwordSecretRef, the command replaces no password. It sets the overlap for every later change of that
-Secret; change the password there afterwards.
+For a User with passwordSecretRef, the command replaces no password. Change the password in that Secret within 24
+hours. The overlap applies to that one change.
 
-The command sets spec.authentication.rotation, so it needs only the permission to get and patch the User.
+The command annotates the User and leaves its spec alone, so it works with GitOps tools, and needs only the permission to
+get and patch the User.
 
 The exit code is 4 if the operator has not applied the change within --timeout.`,
 		Example: fmt.Sprintf(`  %[1]s rotate billing --overlap 7d
@@ -108,55 +109,34 @@ func (r rotation) run(ctx context.Context, s *session.Session, name string, dryR
 		return report, fmt.Errorf("namespace %s has no User %q; list them with kubectl get hwu -n %[1]s", namespace, name)
 	case err != nil:
 		return report, fmt.Errorf("cannot rotate the password of User %s: %w", name, err)
-	case u.Spec.Authentication.Rotation == nil:
-		return report, fmt.Errorf("the API server dropped the rotation of User %s, so its password is unchanged; upgrade the CRDs and the operator", name)
 	}
 	report = r.report(u)
 	if report.DryRun = dryRun; dryRun {
 		return report, nil
 	}
-	if err := awaitUser(ctx, kube, u, &report); err != nil || !r.finish || report.State != Complete {
-		return report, err
-	}
-	return report, restoreOverlap(ctx, kube, u, before.Spec.Authentication.Rotation)
+	err = awaitUser(ctx, kube, u, &report)
+	return report, err
 }
 
-// restoreOverlap undoes the overlap of 0s with which --finish has revoked the old password. The next change of the password
-// would otherwise cut off the User's clients.
-func restoreOverlap(ctx context.Context, kube client.Writer, u *hwv1alpha1.User, previous *hwv1alpha1.PasswordRotation) error {
-	if previous == nil {
-		return nil
-	}
-	patch := client.MergeFrom(u.DeepCopy())
-	u.Spec.Authentication.Rotation.Overlap = previous.Overlap
-	if err := kube.Patch(ctx, u, patch); err != nil {
-		return fmt.Errorf("the old password of User %s is revoked, but its overlap is still 0s: %w\nSet spec.authentication.rotation.overlap to %s", u.Name, err, previous.Overlap)
-	}
-	return nil
-}
-
-// awaitUser waits until the operator has applied a User's spec, or ctx has expired.
+// awaitUser waits until the operator has applied a User's command, or ctx has expired.
 func awaitUser(ctx context.Context, kube client.Reader, requested *hwv1alpha1.User, report *RotationReport) error {
-	report.State, report.Message = TimedOut, "the operator has not observed the change"
+	report.State, report.Message = TimedOut, "the operator has not observed the request; check that it runs, and is not older than this plugin"
 	err := wait.PollUntilContextCancel(ctx, userPollInterval, true, func(ctx context.Context) (bool, error) {
 		var u hwv1alpha1.User
 		if err := kube.Get(ctx, client.ObjectKeyFromObject(requested), &u); err != nil {
 			return false, err
 		}
-		if u.UID != requested.UID || u.RotationRequest() != requested.RotationRequest() || u.PasswordOverlap() != requested.PasswordOverlap() {
-			return false, errReverted
+		if u.UID != requested.UID || u.Annotations[hwv1alpha1.RotationAnnotation] != requested.Annotations[hwv1alpha1.RotationAnnotation] {
+			return false, errReplaced
 		}
-		accepted := meta.FindStatusCondition(u.Status.Conditions, hwv1alpha1.UserAccepted)
-		switch {
-		case accepted == nil || u.Status.ObservedGeneration < requested.Generation:
-		case accepted.Status != metav1.ConditionTrue:
-			report.Message = accepted.Reason + ": " + accepted.Message
-			// The operator still applies the credentials of a User that it partly rejects, and the digest covers them.
-			if digest := u.Status.AccessDigest; digest != requested.Status.AccessDigest && digest != access.Unknown && accepted.Status == metav1.ConditionFalse {
-				report.State, report.OldPassword = Complete, u.Status.OldPassword
-			}
-		default:
-			report.State, report.Message, report.OldPassword = Complete, "", u.Status.OldPassword
+		// The operator still applies the credentials of a User that it partly rejects.
+		var problem string
+		if accepted := meta.FindStatusCondition(u.Status.Conditions, hwv1alpha1.UserAccepted); accepted != nil && accepted.Status != metav1.ConditionTrue {
+			problem = accepted.Reason + ": " + accepted.Message
+		}
+		report.Message = cmp.Or(problem, report.Message)
+		if u.Observed() {
+			report.State, report.Message, report.OldPassword = Complete, problem, u.Status.OldPassword
 		}
 		return report.State == Complete, nil
 	})

@@ -2,6 +2,7 @@ package operate
 
 import (
 	"cmp"
+	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
@@ -15,7 +16,7 @@ import (
 	"github.com/highwater-io/highwater/pkg/kafka/access"
 )
 
-var errReverted = errors.New("another client has changed spec.authentication.rotation since; if a GitOps tool manages the User, set it in the manifest")
+var errReplaced = errors.New("another client has replaced or removed the request; check the User's status.oldPassword, and try again")
 
 // rotation has the flags of the rotate command.
 type rotation struct {
@@ -48,15 +49,14 @@ func (r rotation) overlapFor(u *hwv1alpha1.User) hwv1alpha1.Duration {
 	return cmp.Or(r.overlap, defaultOverlap)
 }
 
-// apply returns the User with the rotation in its spec, or why that would cut off clients.
+// apply returns the User with the command in its annotation, or why that would cut off clients.
 func (r rotation) apply(u *hwv1alpha1.User, now time.Time) (*hwv1alpha1.User, error) {
 	old, generated := u.Status.OldPassword, u.Spec.Authentication.PasswordSecretRef == nil
-	overlap, _ := r.overlapFor(u).Parse()
 	switch {
 	case u.Spec.Authentication.Type != hwv1alpha1.UserPassword:
 		return nil, fmt.Errorf("it has the type %s; the operator renews certificates itself, and deleting the User revokes its access", u.Spec.Authentication.Type)
 	case r.force, r.overlap == noOverlap && !r.finish:
-	case u.Status.ObservedGeneration != u.Generation:
+	case !u.Observed():
 		return nil, errors.New("the operator has not applied its last change yet; check that the operator runs, or pass --force")
 	case r.finish && old == nil:
 		return nil, errors.New("no rotation is in progress, so only the current password is valid; omit --finish to start one")
@@ -67,17 +67,15 @@ func (r rotation) apply(u *hwv1alpha1.User, now time.Time) (*hwv1alpha1.User, er
 	case !r.finish && old != nil && generated:
 		return nil, fmt.Errorf("the last rotation overlaps until %s, and another would revoke its old password; run --finish first, or pass --force",
 			old.ValidUntil.UTC().Format(time.RFC3339))
-	case !r.finish && old != nil && overlap < u.PasswordOverlap():
-		return nil, fmt.Errorf("the last rotation overlaps until %s, and a shorter overlap would revoke its old password earlier; run --finish first, or pass --force",
-			old.ValidUntil.UTC().Format(time.RFC3339))
 	}
+	last := u.Status.ObservedRotation
+	if previous, found := u.RotationCommand(); found {
+		last = &previous.RequestedAt
+	}
+	command := hwv1alpha1.RotationCommand{RequestedAt: metav1.NewTime(NextTimestamp(last, now)), Overlap: r.overlapFor(u), Finish: r.finish}
+	text, _ := json.Marshal(command) // Its fields always encode.
 	u = u.DeepCopy()
-	spec := cmp.Or(u.Spec.Authentication.Rotation, &hwv1alpha1.PasswordRotation{})
-	spec.Overlap = r.overlapFor(u)
-	if generated && !r.finish {
-		spec.RequestedAt = new(metav1.NewTime(NextTimestamp(spec.RequestedAt, now)))
-	}
-	u.Spec.Authentication.Rotation = spec
+	metav1.SetMetaDataAnnotation(&u.ObjectMeta, hwv1alpha1.RotationAnnotation, string(text))
 	return u, nil
 }
 
@@ -106,13 +104,13 @@ type RotationReport struct {
 	Message     string                        `json:"message,omitempty"`
 	OldPassword *hwv1alpha1.OldPasswordStatus `json:"oldPassword,omitempty"`
 
-	// finish is set for --finish, after which the User has its previous overlap again.
+	// finish is set for --finish.
 	finish bool
 }
 
 func (r rotation) report(u *hwv1alpha1.User) RotationReport {
 	report := RotationReport{
-		Namespace: u.Namespace, User: u.Name, Principal: u.Principal(), Secret: u.SecretName(), Overlap: u.Spec.Authentication.Rotation.Overlap,
+		Namespace: u.Namespace, User: u.Name, Principal: u.Principal(), Secret: u.SecretName(), Overlap: r.overlapFor(u),
 		OldPassword: u.Status.OldPassword,
 	}
 	if ref := u.Spec.Authentication.PasswordSecretRef; ref != nil {
@@ -128,9 +126,6 @@ func (r RotationReport) write(w io.Writer, suggest func(...string) string) {
 	case r.State == TimedOut:
 		line("The change of User %s is requested, but not confirmed: %s.", r.User, r.Message)
 		line("Assume that its old password is still valid, and check it with kubectl describe hwu %s -n %s", r.User, r.Namespace)
-		if r.finish {
-			line("Its spec.authentication.rotation.overlap stays 0s; set it again once the old password is revoked.")
-		}
 		return
 	case r.DryRun:
 		line("Dry run; nothing has changed. The result would be:")
@@ -157,8 +152,8 @@ func (r RotationReport) write(w io.Writer, suggest func(...string) string) {
 	switch {
 	case r.Source == "", r.finish:
 	case r.Overlap == noOverlap:
-		line("To replace the current password, change Secret %s. Each change now revokes the old one immediately.", r.Source)
+		line("To replace the current password, change Secret %s within 24h. That change revokes the old one immediately.", r.Source)
 	default:
-		line("To replace the current password, change Secret %s. Each change now leaves the old one valid for %s.", r.Source, r.Overlap)
+		line("To replace the current password, change Secret %s within 24h. That change leaves the old one valid for %s.", r.Source, r.Overlap)
 	}
 }

@@ -201,7 +201,7 @@ var _ = Describe("A password rotation", Ordered, label, Label("daily", "password
 		Eventually(ctx, oldPassword).WithArguments(u).Should(BeNil())
 	}, Entry("without an overlap", "leaked", "highwater rotate --overlap 0s"), Entry("after the Secret is deleted", "deleted", "delete secret"))
 
-	It("follows a source Secret once the User has an overlap", limit, func(ctx SpecContext) {
+	It("follows a source Secret, with an overlap for one change", limit, func(ctx SpecContext) {
 		source := &corev1.Secret{
 			ObjectMeta: metav1.ObjectMeta{Namespace: c.Namespace, Name: "vault", Labels: map[string]string{hwv1alpha1.PasswordSourceLabel: "true"}},
 			StringData: map[string]string{"password": "first"},
@@ -224,12 +224,12 @@ var _ = Describe("A password rotation", Ordered, label, Label("daily", "password
 		Eventually(ctx, c.Events).WithArguments(hwv1alpha1.EventCredentialsIssued).Should(ContainElement(And(
 			HaveField("Regarding.UID", u.UID), HaveField("Note", ContainSubstring("the old password stays valid until")))))
 
-		By("keeping the overlap for the next change after --finish")
+		By("revoking the password of the next change immediately")
 		Expect(plugin(ctx, "rotate supplied --finish --force")).To(fw.ExitWith(0))
 		Eventually(ctx, second.connects).Should(rejected)
 		third := loginFrom(ctx, c.Cluster, u.Name)
 		change(third, "fourth")
-		Expect(third.connects(ctx)).To(Succeed())
+		Eventually(ctx, third.connects).Should(rejected)
 	})
 
 	It("needs only a tenant's own namespace, and does not reach another", limit, func(ctx SpecContext) {

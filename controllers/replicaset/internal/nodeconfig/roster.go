@@ -82,7 +82,7 @@ func readRoster(ctx context.Context, cache client.Reader, rs *resolved.ReplicaSe
 // its password was not kept current then.
 func expectedAccess(u *hwv1alpha1.User) string {
 	accepted := meta.FindStatusCondition(u.Status.Conditions, hwv1alpha1.UserAccepted)
-	if u.Status.ObservedGeneration != u.Generation || accepted == nil || accepted.Reason == hwv1alpha1.ReasonReplicaSetNotFound {
+	if !u.Observed() || accepted == nil || accepted.Reason == hwv1alpha1.ReasonReplicaSetNotFound {
 		return access.Unknown
 	}
 	return u.Status.AccessDigest

@@ -1,0 +1,98 @@
+package user
+
+import (
+	"fmt"
+	"testing"
+
+	. "github.com/onsi/gomega"
+
+	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
+	"github.com/highwater-io/highwater/controllers/resolved"
+	"github.com/highwater-io/highwater/controllers/tenancy"
+	"github.com/highwater-io/highwater/pkg/metadata"
+)
+
+// resolveFor resolves a User of the ReplicaSet's namespace, or of the tenant shop.
+func resolveFor(have stored, u *hwv1alpha1.User) desired {
+	set := &resolved.ReplicaSet{}
+	set.Namespace, set.Spec.Tenants = "kafka", &[]hwv1alpha1.Tenant{{Namespace: "shop", Prefix: "shop.", Users: &hwv1alpha1.TenantUsers{}}}
+	grant, _ := tenancy.For(set, u.Namespace)
+	return resolveAccess(have, u, grant)
+}
+
+func tenantUser(acls ...hwv1alpha1.ACLRule) *hwv1alpha1.User {
+	u := newUser(hwv1alpha1.UserExternal, "1", acls...)
+	u.Namespace, u.Spec.ReplicaSetRef.Namespace = "shop", "kafka"
+	return u
+}
+
+func fromRange(r hwv1alpha1.ACLRule) hwv1alpha1.ACLRule {
+	r.Host = "10.0.0.0/8"
+	return r
+}
+
+func TestARejectedSpecOnlyNarrows(t *testing.T) {
+	for reason, offending := range map[string]hwv1alpha1.ACLRule{
+		hwv1alpha1.ReasonOutsideGrant: allowRead("bank.pay"),
+		hwv1alpha1.ReasonRefused:      fromRange(allowRead("shop.moved")),
+	} {
+		g := NewWithT(t)
+		before := tenantUser(allowRead("shop.kept"), allowRead("shop.withdrawn"), allowRead("shop.moved"), denyRead("shop.dropped"))
+		want := resolveFor(stored{rules: wantedRules(before)}, tenantUser(offending, allowRead("shop.kept"), allowRead("shop.new"), denyRead("shop.secret")))
+		g.Expect(want.rejected.reason).To(Equal(reason))
+		g.Expect(want.rules).To(Equal(wantedRules(tenantUser(allowRead("shop.kept"), denyRead("shop.dropped"), denyRead("shop.secret")))))
+	}
+}
+
+func TestARangeIsAcceptedOnceTheClusterEnforcesIt(t *testing.T) {
+	g, b := NewWithT(t), newBench(t)
+	u := newUser(hwv1alpha1.UserExternal, "1", fromRange(denyRead("ranged")), denyRead("secret"))
+	g.Expect(resolveFor(b.stored(u), u).denies).To(HaveLen(1))
+	b.Commit(&metadata.FeatureLevelRecord{Name: metadata.FeatureACL, FeatureLevel: 1})
+	want := resolveFor(b.stored(u), u)
+	g.Expect(want.rejected).To(BeZero())
+	g.Expect(want.denies).To(HaveLen(2))
+}
+
+func TestTheDenialsOfAUserOutsideItsGrantAreLimited(t *testing.T) {
+	g, earlier := NewWithT(t), tenantUser()
+	for i := range hwv1alpha1.MaxTenantACLs - 1 {
+		earlier.Spec.ACLs = append(earlier.Spec.ACLs, denyRead(fmt.Sprint("shop.", i)))
+	}
+	have, u := stored{rules: wantedRules(earlier)}, tenantUser(allowRead("*"), denyRead("shop.a"), denyRead("shop.b"), denyRead("shop.c"))
+	for range 2 {
+		want := resolveFor(have, u)
+		g.Expect(want.denies).To(HaveLen(hwv1alpha1.MaxTenantACLs))
+		g.Expect(want.rejected.message).To(MatchRegexp("2 of its Deny ACLs.*limit"))
+		have.denies = want.denies
+	}
+}
+
+func TestApplyingOrRevokingAUserRemovesTheHostNotesOfRelease050(t *testing.T) {
+	u := newUser(hwv1alpha1.UserExternal, "1", allowRead("pay"))
+	note := rejectedNote("")
+	note.name = "hwhost_2_192.0.2.1_pay"
+	apply := func(have stored) plan { return planApply(have, resolveFor(have, u), nil) }
+	for _, planner := range []func(stored) plan{apply, planRevoke, planRevokeMissing} {
+		g, b := NewWithT(t), newBench(t)
+		b.run(u.Principal(), "", plan{{create: []rule{note}}}, func() {})
+		g.Expect(b.stored(u).rules).To(Equal(rules{notes: []rule{note}}))
+		b.run(u.Principal(), "", planner(b.stored(u)), func() {})
+		g.Expect(b.stored(u).notes).To(BeEmpty())
+	}
+}
+
+func TestOnlyTheFirstDenialsBelongToARejectedUser(t *testing.T) {
+	u := tenantUser(denyRead("shop.pay"))
+	for _, foreign := range []bool{false, true} {
+		g, b := NewWithT(t), newBench(t)
+		if foreign {
+			b.run(u.Principal(), "", plan{{create: wantedRules(tenantUser(denyRead("shop.other"))).denies}}, func() {})
+		}
+		b.run(u.Principal(), "", planRestrict(b.stored(u), u.Namespace, wantedRules(u).denies), func() {})
+		have := b.stored(u)
+		g.Expect(have.denies).To(ContainElements(wantedRules(u).denies))
+		g.Expect(have.restrictedFrom("bank")).To(BeFalse())
+		g.Expect(have.checkKeptBy(tenantUser(allowRead("shop.pay"))) != nil).To(Equal(foreign))
+	}
+}
