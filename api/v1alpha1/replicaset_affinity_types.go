@@ -86,7 +86,7 @@ type NodeSelectorRequirement struct {
 	// +kubebuilder:validation:Enum=In;NotIn;Exists;DoesNotExist;Gt;Lt
 	Operator corev1.NodeSelectorOperator `json:"operator"`
 
-	// values to compare with.
+	// values to compare.
 	// +optional
 	// +listType=atomic
 	// +kubebuilder:validation:MaxItems=128
@@ -134,14 +134,14 @@ type PodAffinityTerm struct {
 	// +optional
 	LabelSelector *LabelSelector `json:"labelSelector,omitempty"`
 
-	// namespaces lists the namespaces of the pods. Defaults to the ReplicaSet's, unless namespaceSelector is set.
+	// namespaces of the pods. Defaults to the ReplicaSet's, unless namespaceSelector is set.
 	// +optional
 	// +listType=atomic
 	// +kubebuilder:validation:MaxItems=16
 	// +kubebuilder:validation:items:MaxLength=63
 	Namespaces []string `json:"namespaces,omitempty"`
 
-	// namespaceSelector selects further namespaces. An empty selector matches all.
+	// namespaceSelector adds namespaces. An empty one matches all.
 	// +optional
 	NamespaceSelector *LabelSelector `json:"namespaceSelector,omitempty"`
 
@@ -162,7 +162,7 @@ type PodAffinityTerm struct {
 
 // LabelSelector selects the objects that meet all of its requirements.
 type LabelSelector struct {
-	// matchLabels lists required labels.
+	// matchLabels must all match.
 	// +optional
 	// +kubebuilder:validation:MaxProperties=32
 	MatchLabels map[string]LabelText `json:"matchLabels,omitempty"`
@@ -189,7 +189,7 @@ type LabelSelectorRequirement struct {
 	// +kubebuilder:validation:Enum=In;NotIn;Exists;DoesNotExist
 	Operator metav1.LabelSelectorOperator `json:"operator"`
 
-	// values to compare with.
+	// values to compare.
 	// +optional
 	// +listType=atomic
 	// +kubebuilder:validation:MaxItems=128

@@ -503,7 +503,7 @@ type ReplicaSetStatus struct {
 	// +optional
 	Guarded *GuardedStatus `json:"guarded,omitempty"`
 
-	// tenants identifies the namespaces that the grants in spec.tenants belong to. The PVCs have a copy.
+	// tenants identifies the namespaces of the grants. The PVCs have a copy.
 	// +optional
 	// +listType=atomic
 	// +kubebuilder:validation:MaxItems=256

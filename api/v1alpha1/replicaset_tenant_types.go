@@ -16,8 +16,8 @@ type Tenant struct {
 	// +kubebuilder:validation:Pattern=`^[a-z0-9]([-a-z0-9]*[a-z0-9])?$`
 	Namespace string `json:"namespace"`
 
-	// namespaceUID confirms the grant for the namespace with this metadata.uid, and for no other. Set it after the namespace
-	// was recreated. Defaults to the namespace that last had the grant, or else to the first with that name.
+	// namespaceUID confirms the grant for a recreated namespace, by its metadata.uid.
+	// Defaults to the last one that had the grant, or else the first.
 	// +optional
 	// +kubebuilder:validation:MinLength=1
 	// +kubebuilder:validation:MaxLength=64
@@ -49,14 +49,14 @@ type TenantStatus struct {
 	// +kubebuilder:validation:MaxLength=63
 	Namespace string `json:"namespace"`
 
-	// uid is that of the last namespace that the operator has found under this name.
+	// uid is that of the last namespace with this name.
 	// +required
 	// +kubebuilder:validation:Type=string
 	// +kubebuilder:validation:MaxLength=64
 	UID types.UID `json:"uid"`
 
-	// grantedUID is that of the last namespace that had the grant. If it differs from uid, the grant is suspended until
-	// the tenant's namespaceUID confirms it.
+	// grantedUID is that of the last one with the grant.
+	// If it differs, the grant is suspended.
 	// +optional
 	// +kubebuilder:validation:Type=string
 	// +kubebuilder:validation:MaxLength=64

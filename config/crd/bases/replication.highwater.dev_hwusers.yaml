@@ -430,7 +430,7 @@ spec:
                       rule: self.all(k, size(k) <= 317 && !k.startsWith('replication.highwater.dev/'))
                   labels:
                     additionalProperties:
-                      description: LabelText is a label value.
+                      description: LabelText is a value.
                       maxLength: 63
                       pattern: ^(([A-Za-z0-9][-A-Za-z0-9_.]*)?[A-Za-z0-9])?$
                       type: string

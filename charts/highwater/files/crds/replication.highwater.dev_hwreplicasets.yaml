@@ -370,7 +370,7 @@ spec:
                           type: string
                         labels:
                           additionalProperties:
-                            description: LabelText is a label value.
+                            description: LabelText is a value.
                             maxLength: 63
                             pattern: ^(([A-Za-z0-9][-A-Za-z0-9_.]*)?[A-Za-z0-9])?$
                             type: string
@@ -435,7 +435,7 @@ spec:
                             type: integer
                           labels:
                             additionalProperties:
-                              description: LabelText is a label value.
+                              description: LabelText is a value.
                               maxLength: 63
                               pattern: ^(([A-Za-z0-9][-A-Za-z0-9_.]*)?[A-Za-z0-9])?$
                               type: string
@@ -593,9 +593,9 @@ spec:
                                       - DoesNotExist
                                       type: string
                                     values:
-                                      description: values to compare with.
+                                      description: values to compare.
                                       items:
-                                        description: LabelText is a label value.
+                                        description: LabelText is a value.
                                         maxLength: 63
                                         pattern: ^(([A-Za-z0-9][-A-Za-z0-9_.]*)?[A-Za-z0-9])?$
                                         type: string
@@ -616,11 +616,11 @@ spec:
                                 x-kubernetes-list-type: atomic
                               matchLabels:
                                 additionalProperties:
-                                  description: LabelText is a label value.
+                                  description: LabelText is a value.
                                   maxLength: 63
                                   pattern: ^(([A-Za-z0-9][-A-Za-z0-9_.]*)?[A-Za-z0-9])?$
                                   type: string
-                                description: matchLabels lists required labels.
+                                description: matchLabels must all match.
                                 maxProperties: 32
                                 type: object
                             type: object
@@ -648,9 +648,9 @@ spec:
                                       - DoesNotExist
                                       type: string
                                     values:
-                                      description: values to compare with.
+                                      description: values to compare.
                                       items:
-                                        description: LabelText is a label value.
+                                        description: LabelText is a value.
                                         maxLength: 63
                                         pattern: ^(([A-Za-z0-9][-A-Za-z0-9_.]*)?[A-Za-z0-9])?$
                                         type: string
@@ -671,11 +671,11 @@ spec:
                                 x-kubernetes-list-type: atomic
                               matchLabels:
                                 additionalProperties:
-                                  description: LabelText is a label value.
+                                  description: LabelText is a value.
                                   maxLength: 63
                                   pattern: ^(([A-Za-z0-9][-A-Za-z0-9_.]*)?[A-Za-z0-9])?$
                                   type: string
-                                description: matchLabels lists required labels.
+                                description: matchLabels must all match.
                                 maxProperties: 32
                                 type: object
                             type: object
@@ -933,7 +933,7 @@ spec:
                           type: string
                         labels:
                           additionalProperties:
-                            description: LabelText is a label value.
+                            description: LabelText is a value.
                             maxLength: 63
                             pattern: ^(([A-Za-z0-9][-A-Za-z0-9_.]*)?[A-Za-z0-9])?$
                             type: string
@@ -1116,9 +1116,9 @@ spec:
                                     - DoesNotExist
                                     type: string
                                   values:
-                                    description: values to compare with.
+                                    description: values to compare.
                                     items:
-                                      description: LabelText is a label value.
+                                      description: LabelText is a value.
                                       maxLength: 63
                                       pattern: ^(([A-Za-z0-9][-A-Za-z0-9_.]*)?[A-Za-z0-9])?$
                                       type: string
@@ -1139,11 +1139,11 @@ spec:
                               x-kubernetes-list-type: atomic
                             matchLabels:
                               additionalProperties:
-                                description: LabelText is a label value.
+                                description: LabelText is a value.
                                 maxLength: 63
                                 pattern: ^(([A-Za-z0-9][-A-Za-z0-9_.]*)?[A-Za-z0-9])?$
                                 type: string
-                              description: matchLabels lists required labels.
+                              description: matchLabels must all match.
                               maxProperties: 32
                               type: object
                           type: object
@@ -1171,9 +1171,9 @@ spec:
                                     - DoesNotExist
                                     type: string
                                   values:
-                                    description: values to compare with.
+                                    description: values to compare.
                                     items:
-                                      description: LabelText is a label value.
+                                      description: LabelText is a value.
                                       maxLength: 63
                                       pattern: ^(([A-Za-z0-9][-A-Za-z0-9_.]*)?[A-Za-z0-9])?$
                                       type: string
@@ -1194,11 +1194,11 @@ spec:
                               x-kubernetes-list-type: atomic
                             matchLabels:
                               additionalProperties:
-                                description: LabelText is a label value.
+                                description: LabelText is a value.
                                 maxLength: 63
                                 pattern: ^(([A-Za-z0-9][-A-Za-z0-9_.]*)?[A-Za-z0-9])?$
                                 type: string
-                              description: matchLabels lists required labels.
+                              description: matchLabels must all match.
                               maxProperties: 32
                               type: object
                           type: object
@@ -1270,9 +1270,9 @@ spec:
                                     - DoesNotExist
                                     type: string
                                   values:
-                                    description: values to compare with.
+                                    description: values to compare.
                                     items:
-                                      description: LabelText is a label value.
+                                      description: LabelText is a value.
                                       maxLength: 63
                                       pattern: ^(([A-Za-z0-9][-A-Za-z0-9_.]*)?[A-Za-z0-9])?$
                                       type: string
@@ -1293,11 +1293,11 @@ spec:
                               x-kubernetes-list-type: atomic
                             matchLabels:
                               additionalProperties:
-                                description: LabelText is a label value.
+                                description: LabelText is a value.
                                 maxLength: 63
                                 pattern: ^(([A-Za-z0-9][-A-Za-z0-9_.]*)?[A-Za-z0-9])?$
                                 type: string
-                              description: matchLabels lists required labels.
+                              description: matchLabels must all match.
                               maxProperties: 32
                               type: object
                           type: object
@@ -1325,9 +1325,9 @@ spec:
                                     - DoesNotExist
                                     type: string
                                   values:
-                                    description: values to compare with.
+                                    description: values to compare.
                                     items:
-                                      description: LabelText is a label value.
+                                      description: LabelText is a value.
                                       maxLength: 63
                                       pattern: ^(([A-Za-z0-9][-A-Za-z0-9_.]*)?[A-Za-z0-9])?$
                                       type: string
@@ -1348,11 +1348,11 @@ spec:
                               x-kubernetes-list-type: atomic
                             matchLabels:
                               additionalProperties:
-                                description: LabelText is a label value.
+                                description: LabelText is a value.
                                 maxLength: 63
                                 pattern: ^(([A-Za-z0-9][-A-Za-z0-9_.]*)?[A-Za-z0-9])?$
                                 type: string
-                              description: matchLabels lists required labels.
+                              description: matchLabels must all match.
                               maxProperties: 32
                               type: object
                           type: object
@@ -1418,9 +1418,9 @@ spec:
                                     - DoesNotExist
                                     type: string
                                   values:
-                                    description: values to compare with.
+                                    description: values to compare.
                                     items:
-                                      description: LabelText is a label value.
+                                      description: LabelText is a value.
                                       maxLength: 63
                                       pattern: ^(([A-Za-z0-9][-A-Za-z0-9_.]*)?[A-Za-z0-9])?$
                                       type: string
@@ -1441,11 +1441,11 @@ spec:
                               x-kubernetes-list-type: atomic
                             matchLabels:
                               additionalProperties:
-                                description: LabelText is a label value.
+                                description: LabelText is a value.
                                 maxLength: 63
                                 pattern: ^(([A-Za-z0-9][-A-Za-z0-9_.]*)?[A-Za-z0-9])?$
                                 type: string
-                              description: matchLabels lists required labels.
+                              description: matchLabels must all match.
                               maxProperties: 32
                               type: object
                           type: object
@@ -1473,9 +1473,9 @@ spec:
                                     - DoesNotExist
                                     type: string
                                   values:
-                                    description: values to compare with.
+                                    description: values to compare.
                                     items:
-                                      description: LabelText is a label value.
+                                      description: LabelText is a value.
                                       maxLength: 63
                                       pattern: ^(([A-Za-z0-9][-A-Za-z0-9_.]*)?[A-Za-z0-9])?$
                                       type: string
@@ -1496,11 +1496,11 @@ spec:
                               x-kubernetes-list-type: atomic
                             matchLabels:
                               additionalProperties:
-                                description: LabelText is a label value.
+                                description: LabelText is a value.
                                 maxLength: 63
                                 pattern: ^(([A-Za-z0-9][-A-Za-z0-9_.]*)?[A-Za-z0-9])?$
                                 type: string
-                              description: matchLabels lists required labels.
+                              description: matchLabels must all match.
                               maxProperties: 32
                               type: object
                           type: object
@@ -1561,7 +1561,7 @@ spec:
                                             - Lt
                                             type: string
                                           values:
-                                            description: values to compare with.
+                                            description: values to compare.
                                             items:
                                               maxLength: 253
                                               type: string
@@ -1605,7 +1605,7 @@ spec:
                                             - Lt
                                             type: string
                                           values:
-                                            description: values to compare with.
+                                            description: values to compare.
                                             items:
                                               maxLength: 253
                                               type: string
@@ -1672,7 +1672,7 @@ spec:
                                             - Lt
                                             type: string
                                           values:
-                                            description: values to compare with.
+                                            description: values to compare.
                                             items:
                                               maxLength: 253
                                               type: string
@@ -1716,7 +1716,7 @@ spec:
                                             - Lt
                                             type: string
                                           values:
-                                            description: values to compare with.
+                                            description: values to compare.
                                             items:
                                               maxLength: 253
                                               type: string
@@ -1783,10 +1783,9 @@ spec:
                                                 - DoesNotExist
                                                 type: string
                                               values:
-                                                description: values to compare with.
+                                                description: values to compare.
                                                 items:
-                                                  description: LabelText is a label
-                                                    value.
+                                                  description: LabelText is a value.
                                                   maxLength: 63
                                                   pattern: ^(([A-Za-z0-9][-A-Za-z0-9_.]*)?[A-Za-z0-9])?$
                                                   type: string
@@ -1809,12 +1808,11 @@ spec:
                                           x-kubernetes-list-type: atomic
                                         matchLabels:
                                           additionalProperties:
-                                            description: LabelText is a label value.
+                                            description: LabelText is a value.
                                             maxLength: 63
                                             pattern: ^(([A-Za-z0-9][-A-Za-z0-9_.]*)?[A-Za-z0-9])?$
                                             type: string
-                                          description: matchLabels lists required
-                                            labels.
+                                          description: matchLabels must all match.
                                           maxProperties: 32
                                           type: object
                                       type: object
@@ -1838,8 +1836,8 @@ spec:
                                       type: array
                                       x-kubernetes-list-type: atomic
                                     namespaceSelector:
-                                      description: namespaceSelector selects further
-                                        namespaces. An empty selector matches all.
+                                      description: namespaceSelector adds namespaces.
+                                        An empty one matches all.
                                       properties:
                                         matchExpressions:
                                           description: matchExpressions tests labels.
@@ -1862,10 +1860,9 @@ spec:
                                                 - DoesNotExist
                                                 type: string
                                               values:
-                                                description: values to compare with.
+                                                description: values to compare.
                                                 items:
-                                                  description: LabelText is a label
-                                                    value.
+                                                  description: LabelText is a value.
                                                   maxLength: 63
                                                   pattern: ^(([A-Za-z0-9][-A-Za-z0-9_.]*)?[A-Za-z0-9])?$
                                                   type: string
@@ -1888,19 +1885,18 @@ spec:
                                           x-kubernetes-list-type: atomic
                                         matchLabels:
                                           additionalProperties:
-                                            description: LabelText is a label value.
+                                            description: LabelText is a value.
                                             maxLength: 63
                                             pattern: ^(([A-Za-z0-9][-A-Za-z0-9_.]*)?[A-Za-z0-9])?$
                                             type: string
-                                          description: matchLabels lists required
-                                            labels.
+                                          description: matchLabels must all match.
                                           maxProperties: 32
                                           type: object
                                       type: object
                                     namespaces:
-                                      description: namespaces lists the namespaces
-                                        of the pods. Defaults to the ReplicaSet's,
-                                        unless namespaceSelector is set.
+                                      description: namespaces of the pods. Defaults
+                                        to the ReplicaSet's, unless namespaceSelector
+                                        is set.
                                       items:
                                         maxLength: 63
                                         type: string
@@ -1961,9 +1957,9 @@ spec:
                                             - DoesNotExist
                                             type: string
                                           values:
-                                            description: values to compare with.
+                                            description: values to compare.
                                             items:
-                                              description: LabelText is a label value.
+                                              description: LabelText is a value.
                                               maxLength: 63
                                               pattern: ^(([A-Za-z0-9][-A-Za-z0-9_.]*)?[A-Za-z0-9])?$
                                               type: string
@@ -1985,11 +1981,11 @@ spec:
                                       x-kubernetes-list-type: atomic
                                     matchLabels:
                                       additionalProperties:
-                                        description: LabelText is a label value.
+                                        description: LabelText is a value.
                                         maxLength: 63
                                         pattern: ^(([A-Za-z0-9][-A-Za-z0-9_.]*)?[A-Za-z0-9])?$
                                         type: string
-                                      description: matchLabels lists required labels.
+                                      description: matchLabels must all match.
                                       maxProperties: 32
                                       type: object
                                   type: object
@@ -2012,8 +2008,8 @@ spec:
                                   type: array
                                   x-kubernetes-list-type: atomic
                                 namespaceSelector:
-                                  description: namespaceSelector selects further namespaces.
-                                    An empty selector matches all.
+                                  description: namespaceSelector adds namespaces.
+                                    An empty one matches all.
                                   properties:
                                     matchExpressions:
                                       description: matchExpressions tests labels.
@@ -2036,9 +2032,9 @@ spec:
                                             - DoesNotExist
                                             type: string
                                           values:
-                                            description: values to compare with.
+                                            description: values to compare.
                                             items:
-                                              description: LabelText is a label value.
+                                              description: LabelText is a value.
                                               maxLength: 63
                                               pattern: ^(([A-Za-z0-9][-A-Za-z0-9_.]*)?[A-Za-z0-9])?$
                                               type: string
@@ -2060,18 +2056,18 @@ spec:
                                       x-kubernetes-list-type: atomic
                                     matchLabels:
                                       additionalProperties:
-                                        description: LabelText is a label value.
+                                        description: LabelText is a value.
                                         maxLength: 63
                                         pattern: ^(([A-Za-z0-9][-A-Za-z0-9_.]*)?[A-Za-z0-9])?$
                                         type: string
-                                      description: matchLabels lists required labels.
+                                      description: matchLabels must all match.
                                       maxProperties: 32
                                       type: object
                                   type: object
                                 namespaces:
-                                  description: namespaces lists the namespaces of
-                                    the pods. Defaults to the ReplicaSet's, unless
-                                    namespaceSelector is set.
+                                  description: namespaces of the pods. Defaults to
+                                    the ReplicaSet's, unless namespaceSelector is
+                                    set.
                                   items:
                                     maxLength: 63
                                     type: string
@@ -2130,10 +2126,9 @@ spec:
                                                 - DoesNotExist
                                                 type: string
                                               values:
-                                                description: values to compare with.
+                                                description: values to compare.
                                                 items:
-                                                  description: LabelText is a label
-                                                    value.
+                                                  description: LabelText is a value.
                                                   maxLength: 63
                                                   pattern: ^(([A-Za-z0-9][-A-Za-z0-9_.]*)?[A-Za-z0-9])?$
                                                   type: string
@@ -2156,12 +2151,11 @@ spec:
                                           x-kubernetes-list-type: atomic
                                         matchLabels:
                                           additionalProperties:
-                                            description: LabelText is a label value.
+                                            description: LabelText is a value.
                                             maxLength: 63
                                             pattern: ^(([A-Za-z0-9][-A-Za-z0-9_.]*)?[A-Za-z0-9])?$
                                             type: string
-                                          description: matchLabels lists required
-                                            labels.
+                                          description: matchLabels must all match.
                                           maxProperties: 32
                                           type: object
                                       type: object
@@ -2185,8 +2179,8 @@ spec:
                                       type: array
                                       x-kubernetes-list-type: atomic
                                     namespaceSelector:
-                                      description: namespaceSelector selects further
-                                        namespaces. An empty selector matches all.
+                                      description: namespaceSelector adds namespaces.
+                                        An empty one matches all.
                                       properties:
                                         matchExpressions:
                                           description: matchExpressions tests labels.
@@ -2209,10 +2203,9 @@ spec:
                                                 - DoesNotExist
                                                 type: string
                                               values:
-                                                description: values to compare with.
+                                                description: values to compare.
                                                 items:
-                                                  description: LabelText is a label
-                                                    value.
+                                                  description: LabelText is a value.
                                                   maxLength: 63
                                                   pattern: ^(([A-Za-z0-9][-A-Za-z0-9_.]*)?[A-Za-z0-9])?$
                                                   type: string
@@ -2235,19 +2228,18 @@ spec:
                                           x-kubernetes-list-type: atomic
                                         matchLabels:
                                           additionalProperties:
-                                            description: LabelText is a label value.
+                                            description: LabelText is a value.
                                             maxLength: 63
                                             pattern: ^(([A-Za-z0-9][-A-Za-z0-9_.]*)?[A-Za-z0-9])?$
                                             type: string
-                                          description: matchLabels lists required
-                                            labels.
+                                          description: matchLabels must all match.
                                           maxProperties: 32
                                           type: object
                                       type: object
                                     namespaces:
-                                      description: namespaces lists the namespaces
-                                        of the pods. Defaults to the ReplicaSet's,
-                                        unless namespaceSelector is set.
+                                      description: namespaces of the pods. Defaults
+                                        to the ReplicaSet's, unless namespaceSelector
+                                        is set.
                                       items:
                                         maxLength: 63
                                         type: string
@@ -2308,9 +2300,9 @@ spec:
                                             - DoesNotExist
                                             type: string
                                           values:
-                                            description: values to compare with.
+                                            description: values to compare.
                                             items:
-                                              description: LabelText is a label value.
+                                              description: LabelText is a value.
                                               maxLength: 63
                                               pattern: ^(([A-Za-z0-9][-A-Za-z0-9_.]*)?[A-Za-z0-9])?$
                                               type: string
@@ -2332,11 +2324,11 @@ spec:
                                       x-kubernetes-list-type: atomic
                                     matchLabels:
                                       additionalProperties:
-                                        description: LabelText is a label value.
+                                        description: LabelText is a value.
                                         maxLength: 63
                                         pattern: ^(([A-Za-z0-9][-A-Za-z0-9_.]*)?[A-Za-z0-9])?$
                                         type: string
-                                      description: matchLabels lists required labels.
+                                      description: matchLabels must all match.
                                       maxProperties: 32
                                       type: object
                                   type: object
@@ -2359,8 +2351,8 @@ spec:
                                   type: array
                                   x-kubernetes-list-type: atomic
                                 namespaceSelector:
-                                  description: namespaceSelector selects further namespaces.
-                                    An empty selector matches all.
+                                  description: namespaceSelector adds namespaces.
+                                    An empty one matches all.
                                   properties:
                                     matchExpressions:
                                       description: matchExpressions tests labels.
@@ -2383,9 +2375,9 @@ spec:
                                             - DoesNotExist
                                             type: string
                                           values:
-                                            description: values to compare with.
+                                            description: values to compare.
                                             items:
-                                              description: LabelText is a label value.
+                                              description: LabelText is a value.
                                               maxLength: 63
                                               pattern: ^(([A-Za-z0-9][-A-Za-z0-9_.]*)?[A-Za-z0-9])?$
                                               type: string
@@ -2407,18 +2399,18 @@ spec:
                                       x-kubernetes-list-type: atomic
                                     matchLabels:
                                       additionalProperties:
-                                        description: LabelText is a label value.
+                                        description: LabelText is a value.
                                         maxLength: 63
                                         pattern: ^(([A-Za-z0-9][-A-Za-z0-9_.]*)?[A-Za-z0-9])?$
                                         type: string
-                                      description: matchLabels lists required labels.
+                                      description: matchLabels must all match.
                                       maxProperties: 32
                                       type: object
                                   type: object
                                 namespaces:
-                                  description: namespaces lists the namespaces of
-                                    the pods. Defaults to the ReplicaSet's, unless
-                                    namespaceSelector is set.
+                                  description: namespaces of the pods. Defaults to
+                                    the ReplicaSet's, unless namespaceSelector is
+                                    set.
                                   items:
                                     maxLength: 63
                                     type: string
@@ -2614,7 +2606,7 @@ spec:
                     x-kubernetes-list-type: map
                   labels:
                     additionalProperties:
-                      description: LabelText is a label value.
+                      description: LabelText is a value.
                       maxLength: 63
                       pattern: ^(([A-Za-z0-9][-A-Za-z0-9_.]*)?[A-Za-z0-9])?$
                       type: string
@@ -2629,7 +2621,7 @@ spec:
                         && !k.startsWith('replication.highwater.dev/') && k != 'pod-template-hash')
                   nodeSelector:
                     additionalProperties:
-                      description: LabelText is a label value.
+                      description: LabelText is a value.
                       maxLength: 63
                       pattern: ^(([A-Za-z0-9][-A-Za-z0-9_.]*)?[A-Za-z0-9])?$
                       type: string
@@ -2955,7 +2947,7 @@ spec:
                                                 - Lt
                                                 type: string
                                               values:
-                                                description: values to compare with.
+                                                description: values to compare.
                                                 items:
                                                   maxLength: 253
                                                   type: string
@@ -3000,7 +2992,7 @@ spec:
                                                 - Lt
                                                 type: string
                                               values:
-                                                description: values to compare with.
+                                                description: values to compare.
                                                 items:
                                                   maxLength: 253
                                                   type: string
@@ -3068,7 +3060,7 @@ spec:
                                                 - Lt
                                                 type: string
                                               values:
-                                                description: values to compare with.
+                                                description: values to compare.
                                                 items:
                                                   maxLength: 253
                                                   type: string
@@ -3113,7 +3105,7 @@ spec:
                                                 - Lt
                                                 type: string
                                               values:
-                                                description: values to compare with.
+                                                description: values to compare.
                                                 items:
                                                   maxLength: 253
                                                   type: string
@@ -3183,11 +3175,10 @@ spec:
                                                     - DoesNotExist
                                                     type: string
                                                   values:
-                                                    description: values to compare
-                                                      with.
+                                                    description: values to compare.
                                                     items:
                                                       description: LabelText is a
-                                                        label value.
+                                                        value.
                                                       maxLength: 63
                                                       pattern: ^(([A-Za-z0-9][-A-Za-z0-9_.]*)?[A-Za-z0-9])?$
                                                       type: string
@@ -3210,13 +3201,11 @@ spec:
                                               x-kubernetes-list-type: atomic
                                             matchLabels:
                                               additionalProperties:
-                                                description: LabelText is a label
-                                                  value.
+                                                description: LabelText is a value.
                                                 maxLength: 63
                                                 pattern: ^(([A-Za-z0-9][-A-Za-z0-9_.]*)?[A-Za-z0-9])?$
                                                 type: string
-                                              description: matchLabels lists required
-                                                labels.
+                                              description: matchLabels must all match.
                                               maxProperties: 32
                                               type: object
                                           type: object
@@ -3241,9 +3230,8 @@ spec:
                                           type: array
                                           x-kubernetes-list-type: atomic
                                         namespaceSelector:
-                                          description: namespaceSelector selects further
-                                            namespaces. An empty selector matches
-                                            all.
+                                          description: namespaceSelector adds namespaces.
+                                            An empty one matches all.
                                           properties:
                                             matchExpressions:
                                               description: matchExpressions tests
@@ -3267,11 +3255,10 @@ spec:
                                                     - DoesNotExist
                                                     type: string
                                                   values:
-                                                    description: values to compare
-                                                      with.
+                                                    description: values to compare.
                                                     items:
                                                       description: LabelText is a
-                                                        label value.
+                                                        value.
                                                       maxLength: 63
                                                       pattern: ^(([A-Za-z0-9][-A-Za-z0-9_.]*)?[A-Za-z0-9])?$
                                                       type: string
@@ -3294,20 +3281,18 @@ spec:
                                               x-kubernetes-list-type: atomic
                                             matchLabels:
                                               additionalProperties:
-                                                description: LabelText is a label
-                                                  value.
+                                                description: LabelText is a value.
                                                 maxLength: 63
                                                 pattern: ^(([A-Za-z0-9][-A-Za-z0-9_.]*)?[A-Za-z0-9])?$
                                                 type: string
-                                              description: matchLabels lists required
-                                                labels.
+                                              description: matchLabels must all match.
                                               maxProperties: 32
                                               type: object
                                           type: object
                                         namespaces:
-                                          description: namespaces lists the namespaces
-                                            of the pods. Defaults to the ReplicaSet's,
-                                            unless namespaceSelector is set.
+                                          description: namespaces of the pods. Defaults
+                                            to the ReplicaSet's, unless namespaceSelector
+                                            is set.
                                           items:
                                             maxLength: 63
                                             type: string
@@ -3369,10 +3354,9 @@ spec:
                                                 - DoesNotExist
                                                 type: string
                                               values:
-                                                description: values to compare with.
+                                                description: values to compare.
                                                 items:
-                                                  description: LabelText is a label
-                                                    value.
+                                                  description: LabelText is a value.
                                                   maxLength: 63
                                                   pattern: ^(([A-Za-z0-9][-A-Za-z0-9_.]*)?[A-Za-z0-9])?$
                                                   type: string
@@ -3395,12 +3379,11 @@ spec:
                                           x-kubernetes-list-type: atomic
                                         matchLabels:
                                           additionalProperties:
-                                            description: LabelText is a label value.
+                                            description: LabelText is a value.
                                             maxLength: 63
                                             pattern: ^(([A-Za-z0-9][-A-Za-z0-9_.]*)?[A-Za-z0-9])?$
                                             type: string
-                                          description: matchLabels lists required
-                                            labels.
+                                          description: matchLabels must all match.
                                           maxProperties: 32
                                           type: object
                                       type: object
@@ -3424,8 +3407,8 @@ spec:
                                       type: array
                                       x-kubernetes-list-type: atomic
                                     namespaceSelector:
-                                      description: namespaceSelector selects further
-                                        namespaces. An empty selector matches all.
+                                      description: namespaceSelector adds namespaces.
+                                        An empty one matches all.
                                       properties:
                                         matchExpressions:
                                           description: matchExpressions tests labels.
@@ -3448,10 +3431,9 @@ spec:
                                                 - DoesNotExist
                                                 type: string
                                               values:
-                                                description: values to compare with.
+                                                description: values to compare.
                                                 items:
-                                                  description: LabelText is a label
-                                                    value.
+                                                  description: LabelText is a value.
                                                   maxLength: 63
                                                   pattern: ^(([A-Za-z0-9][-A-Za-z0-9_.]*)?[A-Za-z0-9])?$
                                                   type: string
@@ -3474,19 +3456,18 @@ spec:
                                           x-kubernetes-list-type: atomic
                                         matchLabels:
                                           additionalProperties:
-                                            description: LabelText is a label value.
+                                            description: LabelText is a value.
                                             maxLength: 63
                                             pattern: ^(([A-Za-z0-9][-A-Za-z0-9_.]*)?[A-Za-z0-9])?$
                                             type: string
-                                          description: matchLabels lists required
-                                            labels.
+                                          description: matchLabels must all match.
                                           maxProperties: 32
                                           type: object
                                       type: object
                                     namespaces:
-                                      description: namespaces lists the namespaces
-                                        of the pods. Defaults to the ReplicaSet's,
-                                        unless namespaceSelector is set.
+                                      description: namespaces of the pods. Defaults
+                                        to the ReplicaSet's, unless namespaceSelector
+                                        is set.
                                       items:
                                         maxLength: 63
                                         type: string
@@ -3547,11 +3528,10 @@ spec:
                                                     - DoesNotExist
                                                     type: string
                                                   values:
-                                                    description: values to compare
-                                                      with.
+                                                    description: values to compare.
                                                     items:
                                                       description: LabelText is a
-                                                        label value.
+                                                        value.
                                                       maxLength: 63
                                                       pattern: ^(([A-Za-z0-9][-A-Za-z0-9_.]*)?[A-Za-z0-9])?$
                                                       type: string
@@ -3574,13 +3554,11 @@ spec:
                                               x-kubernetes-list-type: atomic
                                             matchLabels:
                                               additionalProperties:
-                                                description: LabelText is a label
-                                                  value.
+                                                description: LabelText is a value.
                                                 maxLength: 63
                                                 pattern: ^(([A-Za-z0-9][-A-Za-z0-9_.]*)?[A-Za-z0-9])?$
                                                 type: string
-                                              description: matchLabels lists required
-                                                labels.
+                                              description: matchLabels must all match.
                                               maxProperties: 32
                                               type: object
                                           type: object
@@ -3605,9 +3583,8 @@ spec:
                                           type: array
                                           x-kubernetes-list-type: atomic
                                         namespaceSelector:
-                                          description: namespaceSelector selects further
-                                            namespaces. An empty selector matches
-                                            all.
+                                          description: namespaceSelector adds namespaces.
+                                            An empty one matches all.
                                           properties:
                                             matchExpressions:
                                               description: matchExpressions tests
@@ -3631,11 +3608,10 @@ spec:
                                                     - DoesNotExist
                                                     type: string
                                                   values:
-                                                    description: values to compare
-                                                      with.
+                                                    description: values to compare.
                                                     items:
                                                       description: LabelText is a
-                                                        label value.
+                                                        value.
                                                       maxLength: 63
                                                       pattern: ^(([A-Za-z0-9][-A-Za-z0-9_.]*)?[A-Za-z0-9])?$
                                                       type: string
@@ -3658,20 +3634,18 @@ spec:
                                               x-kubernetes-list-type: atomic
                                             matchLabels:
                                               additionalProperties:
-                                                description: LabelText is a label
-                                                  value.
+                                                description: LabelText is a value.
                                                 maxLength: 63
                                                 pattern: ^(([A-Za-z0-9][-A-Za-z0-9_.]*)?[A-Za-z0-9])?$
                                                 type: string
-                                              description: matchLabels lists required
-                                                labels.
+                                              description: matchLabels must all match.
                                               maxProperties: 32
                                               type: object
                                           type: object
                                         namespaces:
-                                          description: namespaces lists the namespaces
-                                            of the pods. Defaults to the ReplicaSet's,
-                                            unless namespaceSelector is set.
+                                          description: namespaces of the pods. Defaults
+                                            to the ReplicaSet's, unless namespaceSelector
+                                            is set.
                                           items:
                                             maxLength: 63
                                             type: string
@@ -3733,10 +3707,9 @@ spec:
                                                 - DoesNotExist
                                                 type: string
                                               values:
-                                                description: values to compare with.
+                                                description: values to compare.
                                                 items:
-                                                  description: LabelText is a label
-                                                    value.
+                                                  description: LabelText is a value.
                                                   maxLength: 63
                                                   pattern: ^(([A-Za-z0-9][-A-Za-z0-9_.]*)?[A-Za-z0-9])?$
                                                   type: string
@@ -3759,12 +3732,11 @@ spec:
                                           x-kubernetes-list-type: atomic
                                         matchLabels:
                                           additionalProperties:
-                                            description: LabelText is a label value.
+                                            description: LabelText is a value.
                                             maxLength: 63
                                             pattern: ^(([A-Za-z0-9][-A-Za-z0-9_.]*)?[A-Za-z0-9])?$
                                             type: string
-                                          description: matchLabels lists required
-                                            labels.
+                                          description: matchLabels must all match.
                                           maxProperties: 32
                                           type: object
                                       type: object
@@ -3788,8 +3760,8 @@ spec:
                                       type: array
                                       x-kubernetes-list-type: atomic
                                     namespaceSelector:
-                                      description: namespaceSelector selects further
-                                        namespaces. An empty selector matches all.
+                                      description: namespaceSelector adds namespaces.
+                                        An empty one matches all.
                                       properties:
                                         matchExpressions:
                                           description: matchExpressions tests labels.
@@ -3812,10 +3784,9 @@ spec:
                                                 - DoesNotExist
                                                 type: string
                                               values:
-                                                description: values to compare with.
+                                                description: values to compare.
                                                 items:
-                                                  description: LabelText is a label
-                                                    value.
+                                                  description: LabelText is a value.
                                                   maxLength: 63
                                                   pattern: ^(([A-Za-z0-9][-A-Za-z0-9_.]*)?[A-Za-z0-9])?$
                                                   type: string
@@ -3838,19 +3809,18 @@ spec:
                                           x-kubernetes-list-type: atomic
                                         matchLabels:
                                           additionalProperties:
-                                            description: LabelText is a label value.
+                                            description: LabelText is a value.
                                             maxLength: 63
                                             pattern: ^(([A-Za-z0-9][-A-Za-z0-9_.]*)?[A-Za-z0-9])?$
                                             type: string
-                                          description: matchLabels lists required
-                                            labels.
+                                          description: matchLabels must all match.
                                           maxProperties: 32
                                           type: object
                                       type: object
                                     namespaces:
-                                      description: namespaces lists the namespaces
-                                        of the pods. Defaults to the ReplicaSet's,
-                                        unless namespaceSelector is set.
+                                      description: namespaces of the pods. Defaults
+                                        to the ReplicaSet's, unless namespaceSelector
+                                        is set.
                                       items:
                                         maxLength: 63
                                         type: string
@@ -3873,7 +3843,7 @@ spec:
                         type: object
                       nodeSelector:
                         additionalProperties:
-                          description: LabelText is a label value.
+                          description: LabelText is a value.
                           maxLength: 63
                           pattern: ^(([A-Za-z0-9][-A-Za-z0-9_.]*)?[A-Za-z0-9])?$
                           type: string
@@ -4350,7 +4320,7 @@ spec:
                         type: object
                       labels:
                         additionalProperties:
-                          description: LabelText is a label value.
+                          description: LabelText is a value.
                           maxLength: 63
                           pattern: ^(([A-Za-z0-9][-A-Za-z0-9_.]*)?[A-Za-z0-9])?$
                           type: string
@@ -4417,8 +4387,8 @@ spec:
                       type: string
                     namespaceUID:
                       description: |-
-                        namespaceUID confirms the grant for the namespace with this metadata.uid, and for no other. Set it after the namespace
-                        was recreated. Defaults to the namespace that last had the grant, or else to the first with that name.
+                        namespaceUID confirms the grant for a recreated namespace, by its metadata.uid.
+                        Defaults to the last one that had the grant, or else the first.
                       maxLength: 64
                       minLength: 1
                       type: string
@@ -6353,15 +6323,15 @@ spec:
                 maxLength: 512
                 type: string
               tenants:
-                description: tenants identifies the namespaces that the grants in
-                  spec.tenants belong to. The PVCs have a copy.
+                description: tenants identifies the namespaces of the grants. The
+                  PVCs have a copy.
                 items:
                   description: TenantStatus identifies the namespace of a tenant.
                   properties:
                     grantedUID:
                       description: |-
-                        grantedUID is that of the last namespace that had the grant. If it differs from uid, the grant is suspended until
-                        the tenant's namespaceUID confirms it.
+                        grantedUID is that of the last one with the grant.
+                        If it differs, the grant is suspended.
                       maxLength: 64
                       type: string
                     namespace:
@@ -6369,8 +6339,7 @@ spec:
                       maxLength: 63
                       type: string
                     uid:
-                      description: uid is that of the last namespace that the operator
-                        has found under this name.
+                      description: uid is that of the last namespace with this name.
                       maxLength: 64
                       type: string
                   required:
