@@ -333,17 +333,17 @@ var _ = Describe("A tenant's User", func() {
 		Eventually(f.aclsOf).WithArguments("User:shop.app").Should(Equal([]string{"grant", "shop.own"}))
 	})
 
-	It("keeps its denials while it has no grant, and is within the grant that returns", func(ctx SpecContext) {
+	It("keeps its denials and hosts while it has no grant, and is within the grant that returns", func(ctx SpecContext) {
 		u := eventuallyGranted(ctx, shop.user(ctx, "shop.app", reads("shop.a", "shop.denied"), func(s *hwv1alpha1.UserSpec) {
-			s.ACLs[1].Permission = hwv1alpha1.PermissionDeny
+			s.ACLs[0].Host, s.ACLs[1].Permission = "192.0.2.1", hwv1alpha1.PermissionDeny
 		}))
-		change(ctx, u, func(u *hwv1alpha1.User) { u.Spec.ACLs[1].Permission = "" })
+		change(ctx, u, func(u *hwv1alpha1.User) { u.Spec.ACLs[0].Host, u.Spec.ACLs[1].Permission = "", "" })
 		f.grant(ctx)
-		Eventually(f.aclsOf).WithArguments("User:shop.app").Should(Equal([]string{"shop.denied"}))
+		Eventually(f.aclsOf).WithArguments("User:shop.app").Should(Equal([]string{"hwhost_2_192.0.2.1_shop.a", "shop.denied"}))
 		f.grant(ctx, shop.entry(users))
 		Eventually(f.aclsOf).WithArguments("User:shop.app").Should(Equal([]string{"grant", "shop.a", "shop.denied"}))
 		held := eventuallyUser(ctx, u, hwv1alpha1.UserAccepted, hwv1alpha1.ReasonOmissionHeld)
-		Expect(held.Status.Conditions).To(ContainElement(HaveField("Message", ContainSubstring("permission was Deny"))))
+		Expect(held.Status.Conditions).To(ContainElement(HaveField("Message", And(ContainSubstring("host was 192.0.2.1"), ContainSubstring("permission was Deny")))))
 	})
 
 	It("applies its denials even if it is rejected from the start", core, func(ctx SpecContext) {
@@ -351,10 +351,10 @@ var _ = Describe("A tenant's User", func() {
 			reads("shop.pay", "rates", "shop.own", "bank.pay")(s)
 			s.Authentication.Type, s.ACLs[0].Permission, s.ACLs[3].Permission = hwv1alpha1.UserExternal, hwv1alpha1.PermissionDeny, hwv1alpha1.PermissionDeny
 		}
-		restricted := []string{"hwrejected_" + shop.namespace, "shop.pay"}
+		restricted := ConsistOf(HavePrefix("hwrejected_"+shop.namespace), "shop.pay")
 		u := shop.user(ctx, "shop.intern", intern)
 		rejected(ctx, u, hwv1alpha1.ReasonOutsideGrant)
-		Expect(f.aclsOf(u.Principal())).To(Equal(restricted))
+		Expect(f.aclsOf(u.Principal())).To(restricted)
 
 		By("ending them with the User")
 		deleteUser(ctx, u)
@@ -362,7 +362,7 @@ var _ = Describe("A tenant's User", func() {
 
 		By("replacing them once the spec is corrected")
 		u = shop.user(ctx, "shop.intern", intern)
-		Eventually(f.aclsOf).WithArguments(u.Principal()).Should(Equal(restricted))
+		Eventually(f.aclsOf).WithArguments(u.Principal()).Should(restricted)
 		change(ctx, u, func(u *hwv1alpha1.User) { reads("shop.own")(&u.Spec) })
 		eventuallyGranted(ctx, u)
 		Expect(f.aclsOf(u.Principal())).To(Equal([]string{"grant", "shop.own"}))

@@ -74,6 +74,29 @@ var _ = Describe("A namespace that is restored with all its objects", func() {
 		Eventually(func() bool { return metav1.IsControlledBy(eventuallyGranted(ctx, users[1]), f.getSet(ctx)) }).Should(BeTrue())
 	})
 
+	It("gives the password of a narrowed admin no other permissions before its User is restored", func(ctx SpecContext) {
+		admin := eventuallyGranted(ctx, &hwv1alpha1.User{ObjectMeta: metav1.ObjectMeta{Namespace: f.namespace, Name: "logs-admin"}})
+		change(ctx, admin, func(u *hwv1alpha1.User) { u.Spec.ACLs = []hwv1alpha1.ACLRule{} })
+		Eventually(f.aclsOf).WithArguments(admin.Principal()).Should(Equal([]string{"grant"}))
+		backup := f.userSecret(ctx, admin.Name)
+		f.deleteSet(ctx)
+		deleteUser(ctx, admin.DeepCopy())
+		Expect(api.Delete(ctx, backup)).To(Succeed())
+		restoreObject(ctx, backup)
+		for _, child := range f.children(ctx) {
+			change(ctx, child, func(o client.Object) { o.SetOwnerReferences(nil) })
+		}
+		Expect(api.Create(ctx, f.set(shortest))).To(Succeed())
+		Eventually(f.cluster.Connections).Should(Equal(1))
+		f.cluster.Follow(1000, 2)
+		Eventually(func() []metav1.Condition { return f.getSet(ctx).Status.Conditions }).
+			Should(ContainElement(HaveField("Message", ContainSubstring("restored Secret logs-admin"))))
+
+		restoreObject(ctx, admin)
+		eventuallyGranted(ctx, admin)
+		Expect(f.aclsOf(admin.Principal())).To(Equal([]string{"grant"}))
+	})
+
 	It("revives no password that was revoked after the backup", func(ctx SpecContext) {
 		u := eventuallyGranted(ctx, f.createUser(ctx, "app"))
 		backup, leaked := f.userSecret(ctx, "app"), f.credentialOf("app")

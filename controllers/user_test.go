@@ -214,7 +214,7 @@ var _ = Describe("A User", func() {
 		eventuallyUser(ctx, u, hwv1alpha1.UserAccepted, hwv1alpha1.ReasonNameTaken)
 	}, Entry("from another tool", false), Entry("from a User that still exists", true))
 
-	It("holds the omitted host of an Allow only while that is in force", func(ctx SpecContext) {
+	It("holds the omitted host of an Allow until the manifest removes that", func(ctx SpecContext) {
 		u := eventuallyGranted(ctx, f.createUser(ctx, "orders", func(s *hwv1alpha1.UserSpec) { s.ACLs[0].Host = "192.0.2.1" }))
 		change(ctx, u, func(u *hwv1alpha1.User) { u.Spec.ACLs[0].Host = "" })
 		acls := eventuallyUser(ctx, u, hwv1alpha1.UserAccepted, hwv1alpha1.ReasonOmissionHeld).DeepCopy().Spec.ACLs
@@ -229,7 +229,7 @@ var _ = Describe("A User", func() {
 			s.ACLs[0].Permission, s.Authentication.PasswordSecretRef = hwv1alpha1.PermissionDeny, &hwv1alpha1.PasswordSecretReference{Name: "missing"}
 		})
 		eventuallyUser(ctx, u, hwv1alpha1.UserAccepted, hwv1alpha1.ReasonPasswordUnavailable)
-		Eventually(f.aclsOf).WithArguments("User:orders").Should(Equal([]string{"hwrejected_" + f.namespace, "orders"}))
+		Eventually(f.aclsOf).WithArguments("User:orders").Should(ConsistOf(HavePrefix("hwrejected_"+f.namespace), "orders"))
 		deleteUser(ctx, u)
 		Expect(f.aclsOf("User:orders")).To(BeEmpty())
 	})

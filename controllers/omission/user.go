@@ -27,7 +27,9 @@ type Hosts func(hwv1alpha1.ACLRule, hwv1alpha1.ACLOperation) []string
 // ACLs returns the rules of a User with the omitted fields that stay in force: a Deny stays one and keeps its prefix, and an
 // Allow keeps its hosts. The list is one value, so a rule that leaves it is not an omission.
 // A hold never allows what the rule itself would not.
-func ACLs(rules []hwv1alpha1.ACLRule, committed Hosts) (inForce []hwv1alpha1.ACLRule, held []Held) {
+//
+// withdrawn has the Allows that were removed without a change of the list. They only narrow a rule that omits its host.
+func ACLs(rules []hwv1alpha1.ACLRule, committed, withdrawn Hosts) (inForce []hwv1alpha1.ACLRule, held []Held) {
 	// earlier returns the committed ACLs that a rule had for an operation before a field was removed from it.
 	earlier := func(index int, operation hwv1alpha1.ACLOperation) (found []hwv1alpha1.ACLRule) {
 		rule := rules[index]
@@ -42,7 +44,7 @@ func ACLs(rules []hwv1alpha1.ACLRule, committed Hosts) (inForce []hwv1alpha1.ACL
 		}
 		for _, candidate := range forms {
 			candidate.Operations = []hwv1alpha1.ACLOperation{operation}
-			for _, host := range committed(candidate, operation) {
+			for _, host := range slices.Concat(committed(candidate, operation), withdrawn(candidate, operation)) {
 				acl := candidate
 				acl.Host = host
 				denies := acl.Permission == hwv1alpha1.PermissionDeny

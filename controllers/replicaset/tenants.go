@@ -19,8 +19,8 @@ import (
 )
 
 // namespaceUIDs remembers the UIDs of the tenants' namespaces, which the operator may not list, and so cannot cache. A
-// recreated namespace matters only once it has an object, so the creation of one discards the entry. It is safe for
-// concurrent use, and the zero value is ready.
+// recreated namespace matters only once it has an object, so the creation of one discards the entry. A change of the spec
+// discards all, with the history. It is safe for concurrent use, and the zero value is ready.
 type namespaceUIDs struct {
 	// reads maps a name to the function that returns its UID.
 	reads sync.Map

@@ -52,7 +52,8 @@ func Unconfirmed(set *resolved.ReplicaSet, bound []hwv1alpha1.TenantStatus) (pro
 	for _, tenant := range Tenants(set) {
 		if unconfirmed(tenant, bound) {
 			problems = append(problems, fmt.Sprintf("spec.tenants[%s] is suspended, because it belongs to another namespace of that name: to give the present "+
-				"one everything with the prefix %q, including existing records, set namespaceUID: %s; otherwise remove the grant",
+				"one everything with the prefix %q, including existing records, set namespaceUID: %s; otherwise remove the grant. "+
+				"With any prefix, it can read the topics whose Topics list that name in spec.readers, so check those first",
 				tenant.Namespace, tenant.Prefix, statusOf(bound, tenant.Namespace).UID))
 		}
 	}

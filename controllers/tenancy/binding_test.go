@@ -1,6 +1,7 @@
 package tenancy
 
 import (
+	"strings"
 	"testing"
 
 	"k8s.io/apimachinery/pkg/types"
@@ -45,6 +46,8 @@ func TestAGrantStaysWithTheNamespaceThatHadIt(t *testing.T) {
 		_, granted := For(set, "shop")
 		if problems := Unconfirmed(set, set.Status.Tenants); granted != step.granted || (len(problems) == 0) != (granted || step.removed) {
 			t.Errorf("%s: granted is %t, with the problems %q", step.name, granted, problems)
+		} else if len(problems) > 0 && !strings.Contains(problems[0], "spec.readers") {
+			t.Errorf("%s: %q does not warn of shared topics", step.name, problems[0])
 		}
 	}
 }

@@ -40,16 +40,15 @@ func entriesOf(principal string, rules ...[]rule) (all []access.ACLEntry) {
 // rules are the ACLs of a principal, grouped by the effect of adding one.
 type rules struct {
 	grants, allows, denies []rule
-	// notes authorize nothing, and a User that manages the principal removes them: see rejectedNote. Release 0.5.0 also
-	// wrote notes for the hosts of withdrawn Allows.
+	// notes authorize nothing, and an accepted User removes them: see rejectedNote and access.HostNotes.
 	notes []rule
 }
 
 func (rs *rules) add(e *access.ACLEntry) {
 	_, isGrant := access.LoginGrantOf(e)
-	isNote := strings.HasPrefix(e.ResourceName, rejectedNotePrefix) || strings.HasPrefix(e.ResourceName, "hwhost_")
+	_, isHostNote := access.NotedAllow(e)
 	switch {
-	case isNote && e.ResourceType == int8(kmsg.ACLResourceTypeUser):
+	case isHostNote, strings.HasPrefix(e.ResourceName, rejectedNotePrefix) && e.ResourceType == int8(kmsg.ACLResourceTypeUser):
 		rs.notes = append(rs.notes, ruleOf(e))
 	case isGrant:
 		rs.grants = append(rs.grants, ruleOf(e))
@@ -58,6 +57,15 @@ func (rs *rules) add(e *access.ACLEntry) {
 	default:
 		rs.allows = append(rs.allows, ruleOf(e))
 	}
+}
+
+// hostNotes returns the host notes that the principal needs once it has only the remaining Allows.
+func (rs *rules) hostNotes(remaining []rule) (notes []rule) {
+	const anyone = "User:*" // A rule has no principal.
+	for _, note := range access.HostNotes(entriesOf(anyone, remaining), entriesOf(anyone, rs.allows, rs.notes)) {
+		notes = append(notes, ruleOf(&note))
+	}
+	return notes
 }
 
 // without returns the rules of a that are not in b, each once.

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"k8s.io/apimachinery/pkg/util/wait"
+	"sigs.k8s.io/controller-runtime/pkg/log"
 
 	"github.com/highwater-io/highwater/controllers/cluster"
 )
@@ -48,6 +49,13 @@ func send(ctx context.Context, admin cluster.Access, d derivations, principal, p
 	switch name := nameOf(principal); {
 	case len(s.create) > 0:
 		return admin.CreateACLs(ctx, entriesOf(principal, s.create))
+	case len(s.note) > 0:
+		err := admin.CreateACLs(ctx, entriesOf(principal, s.note))
+		if _, refused := errors.AsType[*cluster.RefusedError](err); refused { // The limit on ACLs must not prevent a revocation.
+			log.FromContext(ctx).Info("failed to record the hosts of withdrawn ACLs", "error", err.Error())
+			return nil
+		}
+		return err
 	case len(s.remove) > 0:
 		return admin.DeleteACLs(ctx, entriesOf(principal, s.remove))
 	case s.setCredential != 0:

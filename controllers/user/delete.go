@@ -49,7 +49,7 @@ func (r *Reconciler) finalize(ctx context.Context, o *observed, u *hwv1alpha1.Us
 	case revoked && o.stored.heldBy(u):
 		events, revoked = o.revoke(ctx, "deleted User "+u.Name, planRevoke)
 	case revoked && o.stored.restrictedFrom(u.Namespace) && len(o.restrictors()) == 0:
-		events, revoked = o.revoke(ctx, "deleted User "+u.Name, planUnrestrict)
+		events, revoked = o.revoke(ctx, "deleted User "+u.Name, func(have stored) plan { return planUnrestrict(have, u.Namespace) })
 	}
 	if !revoked && o.set != nil {
 		if !o.set.Spec.Hibernate && r.mayWait(u) {

@@ -68,31 +68,26 @@ func TestTheDenialsOfAUserOutsideItsGrantAreLimited(t *testing.T) {
 	}
 }
 
-func TestApplyingOrRevokingAUserRemovesTheHostNotesOfRelease050(t *testing.T) {
-	u := newUser(hwv1alpha1.UserExternal, "1", allowRead("pay"))
-	note := rejectedNote("")
-	note.name = "hwhost_2_192.0.2.1_pay"
-	apply := func(have stored) plan { return planApply(have, resolveFor(have, u), nil) }
-	for _, planner := range []func(stored) plan{apply, planRevoke, planRevokeMissing} {
+func TestOnlyItsOwnDenialsEndWithARejectedUser(t *testing.T) {
+	u, foreign := tenantUser(denyRead("shop.pay"), denyRead("shop.salaries")), wantedRules(tenantUser(denyRead("shop.salaries"))).denies
+	for _, foreignFirst := range []bool{false, true} {
 		g, b := NewWithT(t), newBench(t)
-		b.run(u.Principal(), "", plan{{create: []rule{note}}}, func() {})
-		g.Expect(b.stored(u).rules).To(Equal(rules{notes: []rule{note}}))
-		b.run(u.Principal(), "", planner(b.stored(u)), func() {})
-		g.Expect(b.stored(u).notes).To(BeEmpty())
-	}
-}
-
-func TestOnlyTheFirstDenialsBelongToARejectedUser(t *testing.T) {
-	u := tenantUser(denyRead("shop.pay"))
-	for _, foreign := range []bool{false, true} {
-		g, b := NewWithT(t), newBench(t)
-		if foreign {
-			b.run(u.Principal(), "", plan{{create: wantedRules(tenantUser(denyRead("shop.other"))).denies}}, func() {})
+		restrict := func(denies []rule) {
+			b.converge(func(have stored) plan { return planRestrict(have, u.Namespace, denies) })
 		}
-		b.run(u.Principal(), "", planRestrict(b.stored(u), u.Namespace, wantedRules(u).denies), func() {})
+		if !foreignFirst {
+			restrict(without(wantedRules(u).denies, foreign))
+			g.Expect(b.stored(u).checkKeptBy(tenantUser(allowRead("shop.pay")))).To(Succeed())
+		}
+		b.run(u.Principal(), "", plan{{create: foreign}}, func() {})
+		restrict(wantedRules(u).denies)
 		have := b.stored(u)
-		g.Expect(have.denies).To(ContainElements(wantedRules(u).denies))
+		g.Expect(have.denies).To(ConsistOf(wantedRules(u).denies))
 		g.Expect(have.restrictedFrom("bank")).To(BeFalse())
-		g.Expect(have.checkKeptBy(tenantUser(allowRead("shop.pay"))) != nil).To(Equal(foreign))
+		g.Expect(have.checkKeptBy(tenantUser(allowRead("shop.pay")))).To(MatchError(ContainSubstring("shop.salaries")))
+		g.Expect(have.checkKeptBy(tenantUser(allowRead("shop.pay"), denyRead("shop.salaries")))).To(Succeed())
+
+		b.converge(func(have stored) plan { return planUnrestrict(have, u.Namespace) })
+		g.Expect(b.stored(u).rules).To(Equal(rules{denies: foreign}))
 	}
 }

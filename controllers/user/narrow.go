@@ -34,13 +34,14 @@ func (r *Reconciler) narrow(ctx context.Context, o *observed) error {
 
 // planNarrow returns the steps that bring the stored ACLs and quotas within a grant that allows Users.
 func planNarrow(have stored, grant tenancy.Grant) (p plan) {
-	p.remove(slices.DeleteFunc(slices.Clone(have.allows), func(r rule) bool {
+	kept := slices.DeleteFunc(slices.Clone(have.allows), func(r rule) bool {
 		resource := hwv1alpha1.ACLResource{Type: keyOf(resourceTypes, kmsg.ACLResourceType(r.resourceType)), Name: r.name}
 		if r.patternType == int8(kmsg.ACLResourcePatternTypePrefixed) {
 			resource.PatternType = hwv1alpha1.PatternPrefixed
 		}
-		return grant.Allows(resource, keyOf(operations, kmsg.ACLOperation(r.operation)))
-	}))
+		return !grant.Allows(resource, keyOf(operations, kmsg.ACLOperation(r.operation)))
+	})
+	p.withdraw(have, kept, have.hostNotes(kept))
 	atLimits, _ := grant.Confine(&hwv1alpha1.User{}, nil)
 	quotas := quotasOf(atLimits.Spec.Quotas)
 	for key, limit := range quotas {

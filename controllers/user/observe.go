@@ -89,7 +89,8 @@ func (r *Reconciler) observe(ctx context.Context, request Request) (*observed, e
 			return nil, err
 		}
 		if departing { // The same as once the cache shows the ReplicaSet's deletion.
-			o.set, o.connection, o.state, o.stored = nil, nil, cluster.State{}, stored{}
+			o.set = nil
+			o.disconnect()
 		}
 	}
 	return o, nil
@@ -100,6 +101,9 @@ func (o *observed) readMetadata() {
 		o.stored = readStored(o.state.Image, o.principal)
 	}
 }
+
+// disconnect makes the reconciliation continue as if the operator had no connection, so that it changes no access.
+func (o *observed) disconnect() { o.connection, o.state, o.stored = nil, cluster.State{}, stored{} }
 
 func (o *observed) reachable() bool {
 	return o.state.Image != nil && o.state.Reach == cluster.Following

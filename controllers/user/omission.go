@@ -8,6 +8,7 @@ import (
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
 	"github.com/highwater-io/highwater/controllers/omission"
+	"github.com/highwater-io/highwater/pkg/kafka/access"
 	"github.com/highwater-io/highwater/pkg/metadata"
 )
 
@@ -33,12 +34,17 @@ func PreviewACLs(image *metadata.Image, previous, u *hwv1alpha1.User) ACLChange 
 }
 
 // heldACLs returns a spec's ACLs with the omitted fields that stay in force. It compares with the principal's committed
-// ACLs, so it also covers a new User.
+// ACLs and host notes, so it also covers a new User.
 func heldACLs(have stored, specified []hwv1alpha1.ACLRule) ([]hwv1alpha1.ACLRule, []omission.Held) {
 	if specified == nil {
 		return omission.Denials(specOf(have.denies))
 	}
-	return omission.ACLs(specified, hostsIn(slices.Concat(have.allows, have.denies)))
+	var withdrawn []rule
+	for _, note := range have.hostNotes(have.allows) {
+		allow, _ := access.NotedAllow(new(note.entry("")))
+		withdrawn = append(withdrawn, ruleOf(&allow))
+	}
+	return omission.ACLs(specified, hostsIn(slices.Concat(have.allows, have.denies)), hostsIn(withdrawn))
 }
 
 func hostsIn(rules []rule) omission.Hosts {

@@ -13,8 +13,10 @@ import (
 // step is one admin call. The steps of a plan are sent in order, and the first failure ends the plan.
 type step struct {
 	create, remove []rule
-	setQuotas      map[string]float64
-	removeQuotas   []string
+	// note is like create, but the plan continues if the cluster rejects it.
+	note         []rule
+	setQuotas    map[string]float64
+	removeQuotas []string
 	// setCredential and removeCredential are SCRAM mechanisms.
 	setCredential, removeCredential int8
 	overlap                         *overlapStep
@@ -32,6 +34,14 @@ func (p *plan) remove(rules ...[]rule) {
 	if all := slices.Concat(rules...); len(all) > 0 {
 		*p = append(*p, step{remove: all})
 	}
+}
+
+// withdraw removes the Allows that are not kept. The notes go first, so that no interruption loses a host.
+func (p *plan) withdraw(have stored, kept, notes []rule) {
+	if added := without(notes, have.notes); len(added) > 0 {
+		*p = append(*p, step{note: added})
+	}
+	p.remove(without(have.allows, kept))
 }
 
 func (p *plan) alterQuotas(have stored, want map[string]float64) {
@@ -81,34 +91,38 @@ func planApply(have stored, want desired, verify verifier) (p plan) {
 	}
 	p.remove(without(have.grants, want.grants))
 	p.create(without(want.allows, have.allows))
-	p.remove(without(have.allows, want.allows))
-	p.remove(without(have.denies, want.denies), have.notes)
+	var notes []rule
+	if want.rejected.reason != "" { // The spec may still have the Allows that the principal loses.
+		notes = have.hostNotes(want.allows)
+	}
+	p.withdraw(have, want.allows, notes)
+	p.remove(without(have.denies, want.denies), without(have.notes, notes))
 	return p
 }
 
 // planRevoke returns the steps that end the access of a deleted User's principal, and leave nothing of it.
-//
-// It removes the grant in the last step, so that an interrupted revocation is resumed. The denials follow it, because
-// they restrict what ACLs for User:* allow.
-func planRevoke(have stored) (p plan) {
-	if have.managesCredentials() {
-		p.removeCredentials(have)
-	}
-	p.remove(have.allows)
-	p.alterQuotas(have, nil)
-	p.remove(have.grants, have.denies, have.notes)
-	return p
-}
+func planRevoke(have stored) plan { return planRevokeExcept(have, rules{}) }
 
 // planRevokeMissing is planRevoke for a User that may yet be applied, as after a restore. The principal keeps its
-// denials, so that neither that User's omissions nor a copy of a topic escape them. An External principal can still log
-// in, so it also keeps its quotas.
+// denials and the hosts of its Allows, so that neither that User's omissions nor a copy of a topic escape them. An
+// External principal can still log in, so it also keeps its quotas.
 func planRevokeMissing(have stored) plan {
-	have.denies = nil
 	if !have.managesCredentials() {
 		have.quotas = nil
 	}
-	return planRevoke(have)
+	return planRevokeExcept(have, rules{denies: have.denies, notes: have.hostNotes(nil)})
+}
+
+// planRevokeExcept removes the grant in the last step, so that an interrupted revocation is resumed. The denials follow
+// it, because they restrict what ACLs for User:* allow.
+func planRevokeExcept(have stored, kept rules) (p plan) {
+	if have.managesCredentials() {
+		p.removeCredentials(have)
+	}
+	p.withdraw(have, nil, kept.notes)
+	p.alterQuotas(have, nil)
+	p.remove(have.grants, without(have.denies, kept.denies), without(have.notes, kept.notes))
+	return p
 }
 
 // String summarizes the plan for an event.
@@ -116,7 +130,7 @@ func (p plan) String() string {
 	var total step
 	var parts []string
 	for _, s := range p {
-		total.create, total.remove = append(total.create, s.create...), append(total.remove, s.remove...)
+		total.create, total.remove = slices.Concat(total.create, s.create, s.note), append(total.remove, s.remove...)
 		switch {
 		case s.setCredential != 0:
 			parts = append(parts, "set the password")

@@ -77,21 +77,24 @@ func resolveRotation(u *hwv1alpha1.User, past served, now time.Time, metadataKno
 
 	command, found := u.RotationCommand()
 	id, generated := commandID(command.RequestedAt), u.Spec.Authentication.PasswordSecretRef == nil
-	if !found || id == past.command {
+	if !found || !isNewRequest(id, past.command, now) {
 		return r
 	}
 	r.ifReplaced.command = id
-	switch overlap, _ := command.Overlap.Parse(); {
-	case command.Finish:
+	overlap, _ := command.Overlap.Parse()
+	revokes := overlap == 0 || command.Finish
+	if revokes { // A revocation does not expire.
 		r.length = new(time.Duration(0))
+	}
+	// The source may have changed while the operator was down, and the password that it replaces has leaked.
+	missed := revokes && !command.RequestedAt.Equal(u.Status.ObservedRotation)
+	switch {
+	case command.Finish:
 		if metadataKnown {
 			r.ifKept.command = id
 		}
-	case generated || now.Before(command.RequestedAt.Add(hwv1alpha1.RotationCommandValidity)):
+	case generated || missed || now.Before(command.RequestedAt.Add(hwv1alpha1.RotationCommandValidity)):
 		r.generate, r.overlap, r.ifReplaced.overridden = generated, overlap, specified
-		if overlap == 0 {
-			r.length = &overlap
-		}
 	}
 	return r
 }

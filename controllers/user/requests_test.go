@@ -12,7 +12,7 @@ func TestACommandAppliesToOneRotation(t *testing.T) {
 	const id = "2030-01-01T00:00:00Z"
 	for name, c := range map[string]struct {
 		command, specified string
-		supplied           bool
+		supplied, observed bool
 		past               served
 		after              time.Duration
 		// want has whether a password is generated, the overlap of a change, and the length of the overlap in progress.
@@ -28,6 +28,10 @@ func TestACommandAppliesToOneRotation(t *testing.T) {
 		"supplied":                    {command: `"overlap":"2h"`, supplied: true, want: "false 2h0m0s <nil>"},
 		"supplied, never used":        {command: `"overlap":"2h"`, supplied: true, after: 24 * time.Hour, want: "false 0s <nil>"},
 		"supplied, leaked":            {command: `"overlap":"0s"`, specified: "1h", supplied: true, want: "false 0s 0s"},
+		"leaked, seen much later":     {command: `"overlap":"0s"`, specified: "1h", supplied: true, after: 99 * time.Hour, want: "false 0s 0s"},
+		"leaked, never replaced":      {command: `"overlap":"0s"`, specified: "1h", supplied: true, observed: true, after: 99 * time.Hour, want: "false 1h0m0s 0s"},
+		"older than the served one":   {command: `"overlap":"0s"`, past: served{command: "2030-01-01T00:05:00Z"}, after: time.Hour, want: "false 0s <nil>"},
+		"after a mistyped date":       {command: `"overlap":"2h"`, past: served{command: "2300-01-01T00:00:00Z"}, want: "true 2h0m0s <nil>"},
 		"finish":                      {command: `"overlap":"0s","finish":true`, specified: "1h", want: "false 1h0m0s 0s"},
 		"too long":                    {command: `"overlap":"31d"`, want: "false 0s <nil>"},
 		"malformed":                   {command: `"overlap":`, want: "false 0s <nil>"},
@@ -41,6 +45,9 @@ func TestACommandAppliesToOneRotation(t *testing.T) {
 		}
 		if c.supplied {
 			u.Spec.Authentication.PasswordSecretRef = &hwv1alpha1.PasswordSecretReference{Name: "source"}
+		}
+		if command, _ := u.RotationCommand(); c.observed {
+			u.Status.ObservedRotation = &command.RequestedAt
 		}
 		r := resolveRotation(u, c.past, rotatedAt.Add(c.after), true)
 		if got := fmt.Sprint(r.generate, r.overlap, r.length); got != c.want {

@@ -2,6 +2,7 @@ package user
 
 import (
 	"context"
+	"crypto/sha256"
 	"fmt"
 	"slices"
 	"time"
@@ -18,27 +19,35 @@ import (
 // A User that is rejected from the start gets no login grant. Its principal may log in anyway, and have the permissions
 // of a group or of User:*, so the User's denials apply nevertheless.
 //
-// A note records that all of a principal's denials came from the rejected Users of a namespace. Such denials end with
-// those Users, and do not keep a corrected one from taking over.
+// A note records each denial that came from the rejected Users of a namespace. Such denials end with those Users, and do
+// not keep a corrected one from taking over. Any other denial is the administrator's.
 
-// rejectedNotePrefix starts the resource name of that note, which continues with the namespace.
+// rejectedNotePrefix starts the resource name of that note, which continues with the namespace and a hash of the denial.
 const rejectedNotePrefix = "hwrejected_"
 
 // afterLimit is the delay before denials that were left out are tried again. Each attempt reads all ACLs.
 const afterLimit = time.Minute
 
 // rejectedNote is a Deny on the resource type User, which affects no request.
-func rejectedNote(namespace string) rule {
+func rejectedNote(namespace string, r rule) rule {
+	sum := sha256.Sum256(fmt.Appendf(nil, "%d %d %d %s %s", r.resourceType, r.patternType, r.operation, r.host, r.name))
+	name := fmt.Sprintf("%s%s_%x", rejectedNotePrefix, namespace, sum[:16])
 	return ruleOf(&access.ACLEntry{
-		ResourceType: int8(kmsg.ACLResourceTypeUser), PatternType: int8(kmsg.ACLResourcePatternTypeLiteral), ResourceName: rejectedNotePrefix + namespace,
+		ResourceType: int8(kmsg.ACLResourceTypeUser), PatternType: int8(kmsg.ACLResourcePatternTypeLiteral), ResourceName: name,
 		Host: metadata.ACLWildcard, Operation: int8(kmsg.ACLOperationDescribe), PermissionType: int8(kmsg.ACLPermissionTypeDeny),
 	})
 }
 
-// restrictedFrom reports whether the principal's denials are those of a namespace's rejected Users.
-func (s stored) restrictedFrom(namespace string) bool {
-	return len(s.holders) == 0 && slices.Contains(s.notes, rejectedNote(namespace))
+// restrictions returns the denials that a namespace's rejected Users have added to a principal that no User manages.
+func (s stored) restrictions(namespace string) []rule {
+	if len(s.holders) > 0 {
+		return nil
+	}
+	return slices.DeleteFunc(slices.Clone(s.denies), func(r rule) bool { return !slices.Contains(s.notes, rejectedNote(namespace, r)) })
 }
+
+// restrictedFrom reports whether the principal has any restrictions from a namespace.
+func (s stored) restrictedFrom(namespace string) bool { return len(s.restrictions(namespace)) > 0 }
 
 // restrictors returns the Users whose denials apply while no User manages the principal.
 func (o *observed) restrictors() []*hwv1alpha1.User {
@@ -87,18 +96,23 @@ func (r *Reconciler) restrict(ctx context.Context, o *observed) error {
 	return nil
 }
 
-// planRestrict adds denials, and the note if they are the principal's first.
+func rejectedNotes(namespace string, denies []rule) (notes []rule) {
+	for _, r := range denies {
+		notes = append(notes, rejectedNote(namespace, r))
+	}
+	return notes
+}
+
+// planRestrict adds the denials that the principal lacks, with their notes.
 func planRestrict(have stored, namespace string, denies []rule) (p plan) {
 	added := without(denies, have.denies)
-	if len(added) > 0 && len(have.denies) == 0 {
-		added = append(without([]rule{rejectedNote(namespace)}, have.notes), added...)
-	}
-	p.create(added)
+	p.create(added, without(rejectedNotes(namespace, added), have.notes))
 	return p
 }
 
-// planUnrestrict removes the denials of rejected Users.
-func planUnrestrict(have stored) (p plan) {
-	p.remove(have.denies, have.notes)
+// planUnrestrict removes the denials of a namespace's rejected Users.
+func planUnrestrict(have stored, namespace string) (p plan) {
+	denies := have.restrictions(namespace)
+	p.remove(denies, rejectedNotes(namespace, denies))
 	return p
 }

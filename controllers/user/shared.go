@@ -15,7 +15,6 @@ import (
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
 	"github.com/highwater-io/highwater/controllers/caches"
 	"github.com/highwater-io/highwater/controllers/internal/tenants"
-	"github.com/highwater-io/highwater/controllers/resolved"
 	"github.com/highwater-io/highwater/controllers/tenancy"
 )
 
@@ -33,7 +32,7 @@ func (r *Reconciler) observeShared(ctx context.Context, o *observed, users []hwv
 			if err != nil && !meta.IsNoMatchError(err) { // The Topic CRD is optional.
 				return err
 			}
-			if topics, err = r.inGrantedNamespaces(ctx, o.set, topics); err != nil {
+			if topics, err = r.inGrantedNamespaces(ctx, o, topics); err != nil {
 				return err
 			}
 			partitions, err := caches.PartitionsOfTopic(ctx, r.client, u.ReplicaSetKey(), name)
@@ -49,12 +48,18 @@ func (r *Reconciler) observeShared(ctx context.Context, o *observed, users []hwv
 }
 
 // inGrantedNamespaces omits the Topics of a recreated namespace, which must not share the records of its predecessor.
-func (r *Reconciler) inGrantedNamespaces(ctx context.Context, set *resolved.ReplicaSet, topics []*hwv1alpha1.Topic) (granted []*hwv1alpha1.Topic, _ error) {
+//
+// A ReplicaSet identifies its tenants' namespaces along with its cluster ID, which triggers another reconciliation. Until
+// then a tenant's Topic may or may not share, so the principal's access stays as it is.
+func (r *Reconciler) inGrantedNamespaces(ctx context.Context, o *observed, topics []*hwv1alpha1.Topic) (granted []*hwv1alpha1.Topic, _ error) {
 	for _, t := range topics {
-		if !tenancy.Includes(set, t) {
+		if !tenancy.Includes(o.set, t) {
 			continue
 		}
-		if ok, err := tenants.InGrantedNamespace(ctx, r.live, t, set); err != nil {
+		if tenancy.IsTenant(t) && o.set.Status.ClusterID == "" {
+			o.disconnect()
+			granted = append(granted, t)
+		} else if ok, err := tenants.InGrantedNamespace(ctx, r.live, t, o.set); err != nil {
 			return nil, err
 		} else if ok {
 			granted = append(granted, t)

@@ -142,10 +142,8 @@ func (s stored) heldIn(namespace string) bool {
 // it would delete an administrator's ACLs, and could use them until then. Removing a Deny can expose an Allow for User:*.
 func (s stored) checkKeptBy(u *hwv1alpha1.User) error {
 	held, _ := heldACLs(s, u.Spec.ACLs)
-	unlisted := without(s.allows, rulesOf(holderOf(u), u.Spec.ACLs).allows)
-	if !s.restrictedFrom(u.Namespace) {
-		unlisted = append(unlisted, without(s.denies, rulesOf(holderOf(u), held).denies)...)
-	}
+	foreign := without(s.denies, s.restrictions(u.Namespace))
+	unlisted := slices.Concat(without(s.allows, rulesOf(holderOf(u), u.Spec.ACLs).allows), without(foreign, rulesOf(holderOf(u), held).denies))
 	if len(unlisted) > 0 {
 		e := unlisted[0].entry(u.Principal())
 		return fmt.Errorf("this User would remove the existing ACL %s from host %s", access.ACLSummary(&e), e.Host)

@@ -32,7 +32,10 @@ func TestAUserIsComparedWithTheCommittedACLs(t *testing.T) {
 		change    outcome
 		want      []string
 	}{
-		"an omitted host":            {limited, outcome{before: reader, after: reader}, []string{"OmissionHeld: spec.acls[0].host was 192.0.2.1"}},
+		"an omitted host": {limited, outcome{before: reader, after: reader}, []string{"OmissionHeld: spec.acls[0].host was 192.0.2.1"}},
+		"a withdrawn host": {access.HostNotes(nil, limited), outcome{after: reader}, []string{
+			"OmissionHeld: spec.acls[0].host was 192.0.2.1", "AccessOpened: its ACLs allow Read on Topic pay from 192.0.2.1",
+		}},
 		"a rename":                   {limited, outcome{after: renamed}, []string{"OmissionHeld: once it replaces User shop.app, spec.acls[0].host", "AccessCut", "AccessCut"}},
 		"a new User's held Deny":     {denied, outcome{after: omitted}, []string{"OmissionHeld: spec.acls was a list with a Deny"}},
 		"an empty list after a hold": {denied, outcome{before: omitted, after: empty}, []string{"AccessOpened: its ACLs no longer deny Read on Topic pay"}},

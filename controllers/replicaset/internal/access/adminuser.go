@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/api/equality"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -50,8 +51,29 @@ func EnsureAdminUser(ctx context.Context, api *kube.API, snap observed.Snapshot)
 		api.Notes.RecheckAfter(findings.BlockedPoll) // A change of ACLs triggers no reconciliation.
 		return nil
 	}
+	if restored, err := hasRestoredSecret(ctx, api.Live, wanted); err != nil {
+		return err
+	} else if restored {
+		api.Notes.Skip("the admin User %s is not created, because it would give all permissions to the credentials in the restored Secret %s: "+
+			"restore that User too, or delete the Secret", wanted.Name, wanted.SecretName())
+		api.Notes.RecheckAfter(findings.BlockedPoll)
+		return nil
+	}
 	_, err := api.Create(ctx, wanted)
 	return client.IgnoreAlreadyExists(err)
+}
+
+// hasRestoredSecret reports whether a User's Secret exists without an owner. A restore creates it before the User, which may
+// have been narrowed, and skips a User that exists.
+func hasRestoredSecret(ctx context.Context, live client.Reader, u *hwv1alpha1.User) (bool, error) {
+	secret := &corev1.Secret{ObjectMeta: metav1.ObjectMeta{Namespace: u.Namespace, Name: u.SecretName()}}
+	switch err := live.Get(ctx, client.ObjectKeyFromObject(secret), secret); {
+	case apierrors.IsNotFound(err):
+		return false, nil
+	case err != nil:
+		return false, kube.Describe(err, "read", secret)
+	}
+	return specs.IsOrphan(secret), nil
 }
 
 // releaseIfEdited lets an edited admin User outlive the ReplicaSet. A ReplicaSet that is recreated on the same volumes
