@@ -31,8 +31,9 @@ var _ = Describe("A Topic's manifest", Label("topic"), func() {
 	It("neither compacts nor expires after a revert of compact, until it chooses", core, func(ctx SpecContext) {
 		t := createTopic(ctx, f.newTopic("orders", 1, compacts))
 		edit(ctx, t, func(s *hwv1alpha1.TopicSpec) { s.Config = nil })
-		Expect(eventuallyStalled(ctx, t)).To(And(ContainSubstring("write 7d"), ContainSubstring("restore cleanup.policy")))
-		Expect(t.Status.Config).To(Equal(map[string]string{"retention.ms": "-1"}))
+		Expect(eventuallyStalled(ctx, t)).To(ContainSubstring("spec.config[cleanup.policy] was compact"))
+		const century = "3153600000000"
+		Expect(t.Status.Config).To(Equal(map[string]string{"cleanup.policy": "compact", "min.compaction.lag.ms": century, "max.compaction.lag.ms": century}))
 
 		edit(ctx, t, compacts)
 		eventuallyApplied(ctx, t)

@@ -66,7 +66,8 @@ func Resolve(rs *hwv1alpha1.ReplicaSet, recorded string, image *metadata.Image) 
 		}
 	}
 	if image != nil {
-		result.Released = append(result.Released, suspendedDelays(image.Config(metadata.ResourceBroker, metadata.ClusterDefault))...)
+		// The record lacks a suspension, whose hold may have been that of a deleted ReplicaSet.
+		result.Released = append(result.Released, defaultDelays.suspended(image.Config(metadata.ResourceBroker, metadata.ClusterDefault).Get)...)
 	}
 	suspendHeldCompaction(inForce, result.Held) // After the record, so that nothing remains when the hold ends.
 	return result

@@ -247,7 +247,7 @@ func TestTheEndOfAHeldCleanupPolicyResumesCompaction(t *testing.T) {
 	const compact, lag = "config: {log.cleanup.policy: compact}", "log.cleaner.min.compaction.lag.ms"
 	rs := applied(t, compact, "", compact)
 	rs.Status.Config = &hwv1alpha1.ConfigStatus{ManagedKeys: []string{lag}}
-	got := Resolve(rs, rs.Status.Guarded.Settings, imageWith(lag+"="+suspended))
+	got := Resolve(rs, rs.Status.Guarded.Settings, imageWith(lag+"="+suspended+" log.cleaner.max.compaction.lag.ms="+suspended))
 	if configs := got.ReplicaSet.Spec.DeclaredConfig(); len(got.Held) > 0 || len(configs) != 1 {
 		t.Errorf("holds %v with the configs %v", got.Held, configs)
 	}

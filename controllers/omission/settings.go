@@ -42,9 +42,10 @@ func setConfig(s *spec, name, value string) {
 // addCommitted adds the committed configs that follow the spec and that the record lacks: those of a spec that was edited
 // while the operator was upgraded, and those that a restore has imported, if they decide what is deleted or durable.
 func (r *record) addCommitted(rs replicaSet, committed metadata.Config) {
+	suspended := defaultDelays.suspended(committed.Get)
 	for name, value := range committed.All() {
 		_, recorded := r.spec.DeclaredConfig()[name]
-		if recorded || name == brokerconfig.ClientZones || value == suspended {
+		if recorded || name == brokerconfig.ClientZones || slices.Contains(suspended, name) {
 			continue
 		}
 		if slices.Contains(managedDefaults(rs), name) || specs.RestoreSource(rs) != nil && affectsRecords(rs, name, value) {
@@ -84,18 +85,11 @@ func suspendHeldCompaction(s *spec, held []Held) {
 		return
 	}
 	held[i].Effect += "; compaction is suspended until then"
-	for _, name := range defaultCompactionDelays {
-		setConfig(s, name, suspended)
+	declared := func(name string) (string, bool) {
+		value, set := s.DeclaredConfig()[name]
+		return string(value), set
 	}
-}
-
-var defaultCompactionDelays = []string{"log.cleaner.max.compaction.lag.ms", "log.cleaner.min.compaction.lag.ms"}
-
-// suspendedDelays names the committed configs by which a hold has suspended compaction. The record lacks them, and the hold
-// may have been that of a deleted ReplicaSet.
-func suspendedDelays(committed metadata.Config) []string {
-	return slices.DeleteFunc(slices.Clone(defaultCompactionDelays), func(name string) bool {
-		value, _ := committed.Get(name)
-		return value != suspended
-	})
+	for name, value := range defaultDelays.suspend(declared) {
+		setConfig(s, name, value)
+	}
 }

@@ -23,12 +23,6 @@ var tieringDetails = []string{
 	topicconfig.LocalRetentionBytes, topicconfig.LocalRetentionMs, topicconfig.RemoteLogCopyDisable, topicconfig.RemoteLogDeleteOnDisable,
 }
 
-// suspended is the value, 100 years in milliseconds, by which a hold suspends compaction. No manifest is expected to have it.
-const suspended = "3153600000000"
-
-// compactionDelays are the configs that suspend compaction.
-var compactionDelays = []string{topicconfig.MaxCompactionLagMs, topicconfig.MinCompactionLagMs}
-
 // TopicChange is what becomes of a topic's omitted configs.
 type TopicChange struct {
 	// Reset are the configs that return to their defaults.
@@ -42,33 +36,38 @@ type TopicChange struct {
 // the result of InForce.
 //
 // It goes by the defaults that rs specifies, so that one commit can move a setting from the topics to the ReplicaSet.
-// CheckInherited delays the reset until those are in force.
+// CheckInherited delays the reset until those are in force. It ignores a suspension of compaction, on the topic or in the
+// defaults, because a config that is harmless to reset during one would be missing after it.
 func TopicConfigs(rs *resolved.ReplicaSet, committed topicconfig.Set, specified map[string]string, omitted []string) (change TopicChange) {
 	if len(omitted) == 0 {
 		return change
 	}
-	next := topicconfig.Set{Cluster: specifiedDefaults(rs, committed.Cluster)}
-	next.Topic = overlay(committed.Topic, specified, nil)
+	change.Set = map[string]string{}
+	own := topicDelays.resume(committed.Topic)
+	next := topicconfig.Set{Cluster: defaultDelays.resume(specifiedDefaults(rs, committed.Cluster)), Topic: overlay(own, specified, nil)}
 	keepsTiering := false
 	for _, name := range slices.SortedStableFunc(slices.Values(omitted), byDependency) {
 		if keepsTiering && slices.Contains(tieringDetails, name) {
 			continue
 		}
-		was, _ := committed.Topic(name)
+		was, _ := own(name)
 		without := topicconfig.Set{Cluster: next.Cluster, Topic: overlay(next.Topic, nil, []string{name})}
 		effect := harm(rs, next, without)
-		if effect == "" || was == suspended && slices.Contains(compactionDelays, name) {
+		if effect == "" {
 			change.Reset = append(change.Reset, name)
 			next = without
 			continue
 		}
 		key, _ := topicconfig.Lookup(name)
 		inherited, _ := loss.NodeDefaults(rs).Value(key, without)
-		change.Held = append(change.Held, heldConfig(name, strings.TrimSpace(was), inherited, effect))
 		keepsTiering = keepsTiering || name == topicconfig.RemoteStorageEnable
-		if name == topicconfig.CleanupPolicy && harm(rs, without, next) != "" {
-			change.Set = suspendCleanup(rs, next, specified)
+		if stored, _ := committed.Topic(name); stored != was { // The lag outlasts its suspension.
+			change.Set[name] = was
 		}
+		if name == topicconfig.CleanupPolicy && harm(rs, without, next) != "" {
+			maps.Copy(change.Set, suspendCleanup(rs, next, specified))
+		}
+		change.Held = append(change.Held, heldConfig(name, strings.TrimSpace(was), inherited, effect))
 	}
 	change.Reset = slices.DeleteFunc(change.Reset, func(name string) bool { return change.Set[name] != "" })
 	return change
@@ -82,22 +81,17 @@ func harm(rs *resolved.ReplicaSet, from, to topicconfig.Set) string {
 // suspendCleanup returns the configs under which a topic neither compacts nor expires. Unlike the other configs,
 // cleanup.policy has no safer side: compact and delete each remove records that the other keeps.
 //
-// The result is the policy delete without limits, which also accepts records without a key. Those limits are then held
-// like any omitted ones. If the spec has a limit, the topic stays compacted instead, with delays that never pass.
+// The policy itself stays, because clients such as Kafka Connect check it. A limit that the spec has stays too.
 func suspendCleanup(rs *resolved.ReplicaSet, held topicconfig.Set, specified map[string]string) map[string]string {
 	values := loss.Effective(rs, held)
-	set := map[string]string{topicconfig.CleanupPolicy: "delete"}
+	if values.Compact {
+		return topicDelays.suspend(held.Topic)
+	}
+	set := map[string]string{}
 	for name, limit := range map[string]int64{topicconfig.RetentionMs: values.RetentionMs, topicconfig.RetentionBytes: values.RetentionBytes} {
 		if _, explicit := specified[name]; !explicit && limit >= 0 {
 			set[name] = "-1"
 		}
-	}
-	if harm(rs, held, topicconfig.Set{Cluster: held.Cluster, Topic: overlay(held.Topic, set, nil)}) == "" {
-		return set
-	}
-	clear(set)
-	for _, name := range compactionDelays {
-		set[name] = suspended
 	}
 	return set
 }
@@ -115,9 +109,6 @@ func heldConfig(name, was, inherited, effect string) Held {
 	switch name {
 	case topicconfig.RetentionMs:
 		h.Field, h.Was, h.Confirm = "spec.retention.time", retentionTime(was), retentionTime(inherited)
-		if was == "-1" { // See suspendCleanup.
-			h.Effect += "; if the topic was compacted, restore cleanup.policy instead"
-		}
 	case topicconfig.RetentionBytes:
 		h.Field = "spec.retention.size"
 	case topicconfig.MinInsyncReplicas:
@@ -130,7 +121,7 @@ func heldConfig(name, was, inherited, effect string) Held {
 	return h
 }
 
-// TopicFactor resolves the replication factor of a Topic that omits it. existing is the lowest one of its partitions, or 0.
+// TopicFactor resolves the replication factor of a Topic that omits it. existing is the highest one of its partitions, or 0.
 func TopicFactor(byDefault, existing int32) (factor int32, held []Held) {
 	if existing <= byDefault {
 		return byDefault, nil

@@ -45,7 +45,7 @@ func TestATopicKeepsOnlyTheOmittedConfigsWhoseResetWouldHarmIt(t *testing.T) {
 		{committed: "retention.ms=86400000", replicaSet: "config: {log.retention.hours: 1}", message: "write 1h"},
 		{committed: "retention.bytes=-1", replicaSet: "config: {log.retention.bytes: 5000}", message: "spec.retention.size was -1"},
 		{committed: "cleanup.policy=compact", message: "spec.config[cleanup.policy] was compact and stays in force; restore it, or write delete"},
-		{committed: "cleanup.policy=compact retention.ms=-1", message: "cleanup.policy"},
+		{committed: "cleanup.policy=compact retention.ms=-1", reset: "retention.ms", message: "write delete to confirm that the topic loses the records that are older than 7d"},
 		{committed: "cleanup.policy=compact retention.ms=-1", specified: "cleanup.policy=delete", message: "spec.retention.time"},
 		{committed: "cleanup.policy=compact,delete", reset: "cleanup.policy"},
 		{committed: "cleanup.policy=delete", replicaSet: "config: {log.cleanup.policy: compact}", message: "all records but the latest"},
@@ -75,36 +75,82 @@ func TestATopicKeepsOnlyTheOmittedConfigsWhoseResetWouldHarmIt(t *testing.T) {
 	}
 }
 
+// suspended is a lag of 0 while compaction is suspended.
+const suspended = "3153600000000"
+
+// settle applies a spec's configs to the committed ones until they no longer change.
+func settle(t *testing.T, rs *resolved.ReplicaSet, configs, specified map[string]string) []Held {
+	t.Helper()
+	for range 3 {
+		before := maps.Clone(configs)
+		omitted := slices.DeleteFunc(slices.Sorted(maps.Keys(configs)), func(name string) bool { return specified[name] != "" })
+		change := TopicConfigs(rs, topicconfig.Set{Topic: topicconfig.From(configs), Cluster: topicconfig.From(nil)}, specified, omitted)
+		maps.Copy(configs, specified)
+		maps.Copy(configs, change.Set)
+		maps.DeleteFunc(configs, func(name, _ string) bool { return slices.Contains(change.Reset, name) })
+		if maps.Equal(configs, before) {
+			return change.Held
+		}
+	}
+	t.Fatalf("the configs %v do not converge", configs)
+	return nil
+}
+
 func TestAHeldPolicyDeletesOnlyWhatBothPoliciesWould(t *testing.T) {
-	const delays = "max.compaction.lag.ms=" + suspended + " min.compaction.lag.ms=" + suspended
+	const (
+		delays  = "max.compaction.lag.ms=" + suspended + " min.compaction.lag.ms=" + suspended
+		forever = "cleanup.policy=compact min.compaction.lag.ms=9223372036854775807"
+		ownLag  = "cleanup.policy=compact min.compaction.lag.ms=3155760000000"
+	)
 	for _, c := range []struct {
 		replicaSet, committed, specified, want string
 		held                                   bool
 	}{
-		{"", "cleanup.policy=compact", "", "retention.ms=-1", true},
-		{"", "cleanup.policy=compact retention.ms=5000 min.compaction.lag.ms=1", "", "retention.ms=-1", true},
-		{"config: {log.retention.bytes: 5000}", "cleanup.policy=compact", "", "retention.ms=-1 retention.bytes=-1", true},
+		{"", "cleanup.policy=compact", "", "cleanup.policy=compact " + delays, true},
+		{"", "cleanup.policy=compact retention.ms=5000", "", "cleanup.policy=compact " + delays, true},
+		{"config: {log.retention.bytes: 5000}", "cleanup.policy=compact", "retention.ms=-1", "cleanup.policy=compact retention.ms=-1 " + delays, true},
 		{"", "cleanup.policy=compact", "retention.ms=-1", "retention.ms=-1", false},
 		{"", "cleanup.policy=compact", "retention.ms=5000 max.compaction.lag.ms=1", "cleanup.policy=compact retention.ms=5000 " + delays, true},
 		{"config: {log.cleanup.policy: compact}", "cleanup.policy=delete", "", "cleanup.policy=delete retention.ms=-1", true},
 		{"config: {log.cleanup.policy: 'compact,delete'}", "cleanup.policy=compact", "", "cleanup.policy=compact", true},
+		// A topic's own lag of a century or more is no suspension.
+		{"", forever, "", forever, true},
+		{"", ownLag, "cleanup.policy=compact", ownLag, true},
 		// Either choice ends the hold, and leaves nothing behind.
-		{"", "retention.ms=-1", "cleanup.policy=compact", "cleanup.policy=compact", false},
 		{"", "cleanup.policy=compact " + delays, "cleanup.policy=compact", "cleanup.policy=compact", false},
 		{"", "cleanup.policy=compact " + delays, "cleanup.policy=delete", "cleanup.policy=delete", false},
 	} {
-		rs := &resolved.ReplicaSet{Spec: *specOf(t, c.replicaSet)}
-		configs, specified := configsOf(c.committed), configsOf(c.specified)
-		var change TopicChange
-		for range 3 {
-			omitted := slices.DeleteFunc(slices.Sorted(maps.Keys(configs)), func(name string) bool { return specified[name] != "" })
-			change = TopicConfigs(rs, topicconfig.Set{Topic: topicconfig.From(configs), Cluster: topicconfig.From(nil)}, specified, omitted)
-			maps.Copy(configs, specified)
-			maps.Copy(configs, change.Set)
-			maps.DeleteFunc(configs, func(name, _ string) bool { return slices.Contains(change.Reset, name) })
+		configs := configsOf(c.committed)
+		held := settle(t, &resolved.ReplicaSet{Spec: *specOf(t, c.replicaSet)}, configs, configsOf(c.specified))
+		if !maps.Equal(configs, configsOf(c.want)) || (len(held) > 0) != c.held {
+			t.Errorf("%+v: ends with %v and %+v", c, configs, held)
 		}
-		if !maps.Equal(configs, configsOf(c.want)) || (len(change.Held) > 0) != c.held || len(change.Reset) > 0 {
-			t.Errorf("%+v: ends with %v and %+v", c, configs, change)
+	}
+}
+
+func TestTheOtherCompactionConfigsOutlastAHeldPolicy(t *testing.T) {
+	const original = "cleanup.policy=compact min.compaction.lag.ms=2592000000 delete.retention.ms=864000000"
+	rs := &resolved.ReplicaSet{Spec: *specOf(t, "")}
+	for _, meanwhile := range []string{"", "retention.ms=5000", "min.compaction.lag.ms=2592000000"} {
+		configs := configsOf(original)
+		settle(t, rs, configs, configsOf(meanwhile))
+		if got := configs[topicconfig.MinCompactionLagMs]; got != "3156192000000" {
+			t.Errorf("with %q: the suspended lag is %q", meanwhile, got)
+		}
+		held := settle(t, rs, configs, configsOf("cleanup.policy=compact"))
+		if !maps.Equal(configs, configsOf(original)) || len(held) != 2 || held[1].Was != "2592000000" {
+			t.Errorf("with %q: ends with %v and %+v", meanwhile, configs, held)
+		}
+	}
+}
+
+func TestAnOmittedLagIsComparedWithTheDefaultFromBeforeItsSuspension(t *testing.T) {
+	for byDefault, held := range map[string]bool{"0": true, "2592000000": false} {
+		lag := "log.cleaner.min.compaction.lag.ms: " + byDefault
+		rs := InForce(applied(t, "config: {log.cleanup.policy: compact, "+lag+"}", "config: {"+lag+"}"))
+		configs := configsOf("min.compaction.lag.ms=2592000000")
+		if got := settle(t, rs, configs, configsOf("cleanup.policy=compact")); (len(got) > 0) != held {
+			t.Errorf("with the default %s: ends with %v and %+v", byDefault, configs, got)
 		}
 	}
 }
