@@ -1,7 +1,6 @@
 package topicplan
 
 import (
-	"cmp"
 	"slices"
 	"strings"
 	"time"
@@ -51,10 +50,9 @@ type Owner struct {
 func DefaultFactor(byDefault int32, topic *metadata.Topic) (factor int32, held []omission.Held) {
 	var existing int32
 	if topic != nil {
-		// The lowest one counts, so that a reassignment of one partition does not change the others.
+		// The highest one counts, so that no partition loses a replica.
 		for _, p := range topic.Partitions() {
-			replicas := int32(len(p.Target())) //nolint:gosec // at most the number of brokers
-			existing = min(cmp.Or(existing, replicas), replicas)
+			existing = max(existing, int32(len(p.Target()))) //nolint:gosec // at most the number of brokers
 		}
 	}
 	return omission.TopicFactor(byDefault, existing)
