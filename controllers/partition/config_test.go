@@ -79,17 +79,45 @@ func TestAdoptionNeverLowersMinISR(t *testing.T) {
 	}
 }
 
+// setConfigs changes the topic as a Kafka client does.
+func (h *harness) setConfigs(configs map[string]string) {
+	for name, value := range configs {
+		h.cluster.Commit(&metadata.ConfigRecord{ResourceType: metadata.ResourceTopic, ResourceName: "t", Name: name, Value: &value})
+	}
+}
+
+func TestAdoptionKeepsThePolicyOfACompactedTopic(t *testing.T) {
+	h, g := newHarness(t), NewWithT(t)
+	h.cluster.MakeTopic(existingTopic(map[string]string{"cleanup.policy": "compact"}))
+	h.apply(0, "")
+	h.expectCondition(hwv1alpha1.PartitionAccepted, metav1.ConditionTrue, hwv1alpha1.ReasonOmissionHeld)
+	g.Expect(h.status().Config).To(And(HaveKeyWithValue("cleanup.policy", "compact"), HaveKeyWithValue("min.compaction.lag.ms", "3153600000000")))
+}
+
+func TestAnUpgradeKeepsAClientsConfigOnAPromotedTopic(t *testing.T) {
+	link := mirrorlink.Link{
+		Serial: 1, Mirror: "dr", State: mirrorlink.Promoted, PromotedAtMs: 1,
+		Retention: mirrorlink.Retention{Policy: "delete", Ms: "604800000", Bytes: "-1"},
+	}
+	for _, origin := range []hwv1alpha1.Origin{hwv1alpha1.OriginCreated, hwv1alpha1.OriginAdopted} {
+		h, g := withPartition(t, "")
+		h.api.edit("t-0", func(p *hwv1alpha1.Partition) { p.Status.Origin, p.Status.ManagedConfigKeys = origin, nil })
+		h.setConfigs(map[string]string{mirrorlink.ConfigName: link.String(), "retention.ms": "3600000"})
+		h.settle()
+		g.Expect(h.expectReady().Config).To(Equal(map[string]string{"retention.ms": "3600000"}), "origin %s", origin)
+	}
+}
+
 func TestAnUpgradeKeepsTheConfigsOfAnAdoptedTopicUntilItsSpecChanges(t *testing.T) {
 	h, g := newHarness(t), NewWithT(t)
 	h.cluster.MakeTopic(existingTopic(nil))
 	h.apply(0, "")
 	h.api.edit("t-0", func(p *hwv1alpha1.Partition) { p.Status.ManagedConfigKeys = nil }) // as release 0.5.0 wrote it
-	kept := map[string]string{"max.message.bytes": "9000000", "segment.ms": "1000"}
-	for name, value := range kept {
-		h.cluster.Commit(&metadata.ConfigRecord{ResourceType: metadata.ResourceTopic, ResourceName: "t", Name: name, Value: &value})
-	}
+	kept := map[string]string{"max.message.bytes": "9000000", "retention.ms": "604800000", "segment.ms": "1000"}
+	h.setConfigs(kept)
+	h.setConfigs(map[string]string{"min.insync.replicas": "1", "unclean.leader.election.enable": "true"}) // These are always reverted.
 	held := h.expectCondition(hwv1alpha1.PartitionAccepted, metav1.ConditionTrue, hwv1alpha1.ReasonOmissionHeld)
-	g.Expect(held.Message).To(HavePrefix("the topic has kept max.message.bytes=9000000, segment.ms=1000 since its adoption"))
+	g.Expect(held.Message).To(HavePrefix("the topic has kept max.message.bytes=9000000, retention.ms=604800000, segment.ms=1000 since its adoption"))
 	g.Expect(h.status().Config).To(Equal(kept))
 	h.changeSpec("config: {max.message.bytes: 9000000}")
 	g.Expect(h.expectReady().Config).To(Equal(map[string]string{"max.message.bytes": "9000000"}))

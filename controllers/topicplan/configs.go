@@ -5,6 +5,8 @@ import (
 	"errors"
 	"maps"
 	"slices"
+	"strconv"
+	"strings"
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
 	"github.com/highwater-io/highwater/controllers/apiview"
@@ -38,8 +40,12 @@ func ManagedKeys(stored []string, origin hwv1alpha1.Origin, fresh bool) []string
 // manages reports whether a config follows the spec. One with another writer does only if the spec has set it:
 // kafka-reassign-partitions sets and removes the replication throttles, and a Mirror copies the configs of its source.
 func (o Owner) manages(link mirrorlink.Link, key string) bool {
-	all := o.Origin == hwv1alpha1.OriginCreated || slices.Contains(o.ManagedKeys, allConfigs)
-	return all && !hasOtherWriter(link, key) || slices.Contains(o.ManagedKeys, key)
+	return o.managesAll() && !hasOtherWriter(link, key) || slices.Contains(o.ManagedKeys, key)
+}
+
+// managesAll is false while an object keeps the configs that an earlier release left alone; see allConfigs.
+func (o Owner) managesAll() bool {
+	return o.Origin == hwv1alpha1.OriginCreated || slices.Contains(o.ManagedKeys, allConfigs)
 }
 
 func hasOtherWriter(link mirrorlink.Link, key string) bool {
@@ -63,10 +69,9 @@ func (d Desired) omittedConfigs(image *metadata.Image) (o omissions) {
 		_, specified := d.Configs[key]
 		switch managed := d.Owner.manages(link, key); {
 		case specified, followsSource(link, key), undone[key] != "", managed && d.hasSourceValue(image, key, value):
-		// A Mirror also copies its source's defaults, which must not detach the topic from those of the ReplicaSet.
-		case managed, repeatsDefault(image, key, value), d.departsFromSource(image, key, value):
+		case managed, d.reclaims(image, key, value):
 			omitted = append(omitted, key)
-		case topicconfig.IsThrottle(key):
+		case topicconfig.IsThrottle(key), hasOtherWriter(link, key) && repeatsDefault(image, key, value):
 		case hasOtherWriter(link, key):
 			o.copied = append(o.copied, key+"="+value)
 		default:
@@ -75,6 +80,33 @@ func (d Desired) omittedConfigs(image *metadata.Image) (o omissions) {
 	}
 	o.TopicChange = omission.TopicConfigs(d.replicaSet(), topicconfig.In(image, d.Name), d.Configs, omitted)
 	return o
+}
+
+// reclaims reports whether a config that the object does not manage counts as omitted anyway.
+func (d Desired) reclaims(image *metadata.Image, key, value string) bool {
+	switch {
+	case d.Owner.managesAll() && repeatsDefault(image, key, value):
+		return true // A Mirror also copies its source's defaults, which must not detach the topic from those of the ReplicaSet.
+	case slices.Contains(d.Owner.ManagedKeys, allConfigs) && d.departsFromSource(image, key, value):
+		return true // Only an adopted topic can have the configs of an earlier object.
+	}
+	return enforcesDurability(image, key, value)
+}
+
+// enforcesDurability reports whether a config is the min ISR or unclean election, and its default is at least as durable.
+// Only the spec may weaken those, on any topic.
+func enforcesDurability(image *metadata.Image, key, value string) bool {
+	defaults := image.Config(metadata.ResourceBroker, metadata.ClusterDefault)
+	switch key {
+	case topicconfig.UncleanLeaderElectionEnable:
+		byDefault, _ := defaults.Get(key)
+		return topicconfig.IsTrue(value) || !topicconfig.IsTrue(byDefault)
+	case topicconfig.MinInsyncReplicas:
+		// A value equal to the default stays, because a restored ReplicaSet may be about to lower the default.
+		minISR, err := strconv.Atoi(strings.TrimSpace(value))
+		return err == nil && (minISR == 1 || minISR < topicconfig.Defaults{}.MinISR(topicconfig.Set{Cluster: defaults.Get}))
+	}
+	return false
 }
 
 func (d Desired) replicaSet() *resolved.ReplicaSet { return cmp.Or(d.Set, &resolved.ReplicaSet{}) }
