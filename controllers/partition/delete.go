@@ -14,7 +14,6 @@ import (
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
 	"github.com/highwater-io/highwater/controllers/caches"
-	"github.com/highwater-io/highwater/controllers/cluster"
 	"github.com/highwater-io/highwater/controllers/internal/finalizers"
 	"github.com/highwater-io/highwater/controllers/internal/tenants"
 	"github.com/highwater-io/highwater/controllers/internal/topicadmin"
@@ -52,12 +51,17 @@ func (r *Reconciler) finish(ctx context.Context, cached *hwv1alpha1.Partition, s
 		if siblings, err = r.partitionsOfTopic(ctx, p); err != nil {
 			return ctrl.Result{}, err
 		}
-		if err := r.handOver(ctx, p, membersOf(p, siblings).with(p)[1:]); err != nil {
+	}
+	d := r.observeDeletion(p, set, membersOf(p, siblings).with(p))
+	if handsOver(p) {
+		if delay := d.handOverDelay(); delay > 0 {
+			return ctrl.Result{RequeueAfter: delay}, nil
+		}
+		if err := r.handOver(ctx, p, d.members[1:], d.ownedPartitions()); err != nil {
 			return ctrl.Result{}, err
 		}
 	}
-	members := membersOf(p, siblings).with(p)
-	result, err := r.deleteTopic(ctx, p, set, members)
+	result, err := r.deleteTopic(ctx, d)
 	if err != nil || result.RetryAfter > 0 {
 		return ctrl.Result{RequeueAfter: result.RetryAfter}, err
 	}
@@ -82,12 +86,14 @@ func (r *Reconciler) liveReader() client.Reader {
 
 // handOver records p's final policy on its siblings, where it outlives p, and from index 0 also the size of the topic that it
 // may delete. A stale sibling causes a conflict, but only after the others have been written.
-func (r *Reconciler) handOver(ctx context.Context, p *hwv1alpha1.Partition, siblings topicMembers) (conflict error) {
+func (r *Reconciler) handOver(ctx context.Context, p *hwv1alpha1.Partition, siblings topicMembers, owned int32) (conflict error) {
 	for _, sibling := range siblings {
 		next := sibling.Status
 		next.InheritedDeletionPolicy = inheritedPolicy(p, sibling)
 		if p.Spec.Index == 0 && p.Status.TopicID != "" && p.Status.TopicID == next.TopicID && next.InheritedDeletionPolicy == hwv1alpha1.DeletionDelete {
-			next.OwnedPartitions = p.Status.OwnedPartitions
+			if next.OwnedPartitions = nil; owned > 0 {
+				next.OwnedPartitions = &owned
+			}
 		}
 		if reflect.DeepEqual(next, sibling.Status) || sibling.OwningTopic() != nil {
 			continue
@@ -116,18 +122,22 @@ func (r *Reconciler) noteSurvivor(members topicMembers) {
 	}
 }
 
-// deleteTopic applies the deletion rule, first to the few members that it is given, then to all in the cache, and then to
-// the live ones. Each step can keep the topic, but only the last can delete it.
-func (r *Reconciler) deleteTopic(ctx context.Context, p *hwv1alpha1.Partition, set *resolved.ReplicaSet, members topicMembers) (_ topicplan.Verdict, err error) {
+func (r *Reconciler) observeDeletion(p *hwv1alpha1.Partition, set *resolved.ReplicaSet, members topicMembers) deletion {
 	started, _ := r.deletionStarts.LoadOrStore(p.UID, time.Now())
 	d := deletion{p: p, members: members, set: set, waited: time.Since(started.(time.Time))}
-	var connection cluster.Connection
 	if set != nil {
-		connection, d.clusterID, _ = r.Clusters.Lookup(set.Key(), set.UID)
+		d.connection, d.clusterID, _ = r.Clusters.Lookup(set.Key(), set.UID)
 	}
-	if connection != nil {
-		d.state = connection.State()
+	if d.connection != nil {
+		d.state = d.connection.State()
 	}
+	return d
+}
+
+// deleteTopic applies the deletion rule, first to the few members that it is given, then to all in the cache, and then to
+// the live ones. Each step can keep the topic, but only the last can delete it.
+func (r *Reconciler) deleteTopic(ctx context.Context, d deletion) (_ topicplan.Verdict, err error) {
+	p := d.p
 	if d.successor, err = r.successor(ctx, caches.CachedTopicsOf, r.Client, p); err != nil {
 		return topicplan.Verdict{}, err
 	}
@@ -153,7 +163,7 @@ func (r *Reconciler) deleteTopic(ctx context.Context, p *hwv1alpha1.Partition, s
 	if d.successor, err = r.successor(ctx, caches.TopicsOf, r.liveReader(), p); err != nil {
 		return topicplan.Verdict{}, err
 	}
-	switch ofTenant, err := tenants.Successor(ctx, r.liveReader(), set, p.EffectiveTopic()); {
+	switch ofTenant, err := tenants.Successor(ctx, r.liveReader(), d.set, p.EffectiveTopic()); {
 	case err != nil:
 		return topicplan.Verdict{}, err
 	case ofTenant != nil:
@@ -163,7 +173,7 @@ func (r *Reconciler) deleteTopic(ctx context.Context, p *hwv1alpha1.Partition, s
 	if verdict.Delete == nil {
 		return verdict, nil
 	}
-	return topicadmin.Delete(ctx, connection.Admin(), r.liveReader(), d.rule(), verdict.Delete.ID)
+	return topicadmin.Delete(ctx, d.connection.Admin(), r.liveReader(), d.rule(), verdict.Delete.ID)
 }
 
 // successor returns the name of a Topic in p's namespace that names its topic, or "".

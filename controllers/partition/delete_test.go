@@ -166,6 +166,53 @@ func TestOperatorDowntimeDoesNotCancelADeletion(t *testing.T) {
 	}
 }
 
+// confirmedTopic has an adopted topic of 3 partitions, and Partitions for the first few. t-0 confirms its deletion.
+func confirmedTopic(t *testing.T, objects int32) *harness {
+	h := newHarness(t)
+	h.cluster.MakeTopic(cluster.NewTopic{Name: "t", Partitions: 3, ReplicationFactor: 3})
+	for index := range objects {
+		h.apply(index, "deletionPolicy: Delete")
+	}
+	h.api.edit("t-0", func(p *hwv1alpha1.Partition) {
+		p.Annotations = map[string]string{hwv1alpha1.ConfirmDeleteAnnotation: h.cluster.TopicID("t").String()}
+	})
+	h.settle()
+	return h
+}
+
+func TestAWithdrawnConfirmationDeletesNothing(t *testing.T) {
+	for _, order := range [][]string{{"t-0"}, {"t-0", "t-1"}, {"t-1", "t-0"}} {
+		for _, withdrawn := range []bool{false, true} {
+			h := confirmedTopic(t, int32(len(order)))
+			if withdrawn {
+				h.api.edit("t-0", func(p *hwv1alpha1.Partition) { p.Annotations = nil })
+			}
+			for _, name := range order {
+				h.remove(name)
+				h.settle()
+			}
+			if h.topicExists() != withdrawn || len(h.api.latest()) > 0 {
+				t.Errorf("order %v, withdrawn %t: the topic exists: %t; %d Partitions remain", order, withdrawn, h.topicExists(), len(h.api.latest()))
+			}
+		}
+	}
+}
+
+func TestOperatorDowntimeDoesNotCancelAConfirmation(t *testing.T) {
+	h := confirmedTopic(t, 2)
+	h.remove("t-0")
+	h.restart()
+	h.cluster.Lose(cluster.Starting, time.Time{})
+	h.settle()
+	h.cluster.Follow(1000, 1)
+	h.settle()
+	h.remove("t-1")
+	h.settle()
+	if h.topicExists() {
+		t.Error("the topic was kept")
+	}
+}
+
 func TestAnIntentCountsOnlyInTheClusterWhereItWasRecorded(t *testing.T) {
 	h := deletableTopic(t)
 	topic, _ := h.cluster.Image().Topic("t")

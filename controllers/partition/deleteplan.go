@@ -17,11 +17,12 @@ type deletion struct {
 	p       *hwv1alpha1.Partition
 	members topicMembers
 	// successor is the name of a Topic that is about to adopt the topic, or empty.
-	successor string
-	set       *resolved.ReplicaSet
-	clusterID string // of the ReplicaSet, empty without a connection
-	state     cluster.State
-	waited    time.Duration
+	successor  string
+	set        *resolved.ReplicaSet
+	connection cluster.Connection
+	clusterID  string // of the ReplicaSet, empty without a connection
+	state      cluster.State
+	waited     time.Duration
 }
 
 const reasonNotOwned = "the operator cannot confirm that it created all of its partitions"
@@ -59,8 +60,21 @@ func (d deletion) rule() topicplan.Deletion {
 	return rule
 }
 
+// handOverDelay is how long index 0 waits for the metadata, which has the size of a topic whose deletion it confirms.
+func (d deletion) handOverDelay() time.Duration {
+	if d.set == nil || d.state.Image != nil || bindingPolicy(d.p) != hwv1alpha1.DeletionDelete || !d.members.confirm(d.p.Status.TopicID) {
+		return 0
+	}
+	return d.rule().Retry().RetryAfter
+}
+
 // ownedPartitions returns the size of the topic that the Partitions may delete, or 0.
 func (d deletion) ownedPartitions() int32 {
+	if d.members.confirm(d.p.Status.TopicID) && d.state.Image != nil {
+		if topic, found := d.state.Image.Topic(d.p.EffectiveTopic()); found && topic.ID.String() == d.p.Status.TopicID {
+			return int32(topic.NumPartitions()) //nolint:gosec // Kafka counts partitions in 32 bits
+		}
+	}
 	var owned *int32
 	for _, m := range d.members {
 		if m.Spec.Index == 0 && m.Status.TopicID == d.p.Status.TopicID { // It has yet to hand over.

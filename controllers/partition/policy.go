@@ -103,7 +103,8 @@ func (members topicMembers) confirm(topicID string) bool {
 
 // awaitsConfirmation reports whether p, with the status next, requests the deletion of a topic that is not all its Partitions' own.
 func (f facts) awaitsConfirmation(next *hwv1alpha1.PartitionStatus) bool {
-	return f.p.Spec.Index == 0 && specifiedPolicy(f.p) == hwv1alpha1.DeletionDelete && next.OwnedPartitions == nil
+	return f.p.Spec.Index == 0 && specifiedPolicy(f.p) == hwv1alpha1.DeletionDelete && next.OwnedPartitions == nil &&
+		!f.family.members.confirm(next.TopicID)
 }
 
 // deletionRequested reports whether any member specifies or inherited Delete.

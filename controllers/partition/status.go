@@ -235,8 +235,9 @@ func refusedThis(p *hwv1alpha1.Partition) bool {
 	return refusedLast(p) && c.ObservedGeneration == p.Generation
 }
 
-// owned returns the topic's partition count if each partition has, or had until it was deleted, a Partition that created it,
-// or if index 0 confirms the deletion. Only index 0 checks that. It hands the result to the others when it is deleted.
+// owned returns the topic's partition count if each partition has, or had until it was deleted, a Partition that created it.
+// Only index 0 checks that. It hands the result to the others when it is deleted. A confirmation does not count here,
+// because the result would outlast its withdrawal.
 func owned(f facts, next *hwv1alpha1.PartitionStatus) *int32 {
 	if !standalone(f.p) {
 		return nil
@@ -245,9 +246,6 @@ func owned(f facts, next *hwv1alpha1.PartitionStatus) *int32 {
 		return f.p.Status.OwnedPartitions
 	}
 	n := f.family.count()
-	if f.family.members.confirm(next.TopicID) {
-		return &n
-	}
 	whole := true
 	for index := range n {
 		claim := f.family.claims[index]
