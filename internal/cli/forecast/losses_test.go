@@ -62,7 +62,7 @@ func TestARemovedReplicaIsALossAndARemovedFieldABlocker(t *testing.T) {
 		"DurabilityLowered: the min ISR of topic orders falls from 2 to 1 in 1 partition",
 	}, lossTexts(plan.Losses))
 	f.expectText(lossTexts(plan.Blockers), "OmissionHeld: spec.config[flush.messages] was 1 and stays in force")
-	f.expectText(lossTexts(plan.Blockers), "write 7d to confirm that the topic loses the records that are older than 7d")
+	f.expectText(lossTexts(plan.Blockers), "write delete to confirm that the topic loses the records that are older than 7d")
 	f.equal("Partition/orders", plan.Losses[0].Object)
 }
 
