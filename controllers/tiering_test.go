@@ -245,7 +245,8 @@ var _ = Describe("Tiered storage", func() {
 
 		f.cluster.Commit(marks.RestoreProgress{Source: source, Done: true}.Record())
 		f.eventuallySet(ctx, restored, metav1.ConditionFalse, hwv1alpha1.ReasonRecovering)
-		eventuallyTopic(ctx, t, hwv1alpha1.TopicAccepted, metav1.ConditionTrue, hwv1alpha1.ReasonOmissionHeld) // for the unlimited retention
+		Expect(eventuallyTopic(ctx, t, hwv1alpha1.TopicAccepted, metav1.ConditionTrue, hwv1alpha1.ReasonOmissionHeld)).To(
+			ContainSubstring("spec.retention.time was unlimited"))
 		Expect(t.Status.Origin).To(Equal(hwv1alpha1.OriginAdopted))
 		f.eventuallyPartition(ctx, "audit", hwv1alpha1.PartitionReady, metav1.ConditionTrue, hwv1alpha1.ReasonLeaderElected)
 		eventuallyGranted(ctx, u)
@@ -257,7 +258,7 @@ var _ = Describe("Tiered storage", func() {
 			return f.eventuallyPartition(ctx, first, hwv1alpha1.PartitionReady, metav1.ConditionUnknown, hwv1alpha1.ReasonPending).Message
 		}).Should(ContainSubstring("broker 1 is restoring"))
 		f.cluster.Commit(&metadata.PartitionChangeRecord{TopicID: id, Leader: metadata.NoLeaderChange, LeaderRecoveryState: metadata.Recovered}, marks.RestoreRemoval(id))
-		eventuallyApplied(ctx, t)
+		eventuallyTopic(ctx, t, hwv1alpha1.TopicReady, metav1.ConditionTrue, hwv1alpha1.ReasonLeaderElected)
 		f.eventuallySet(ctx, restored, metav1.ConditionFalse, hwv1alpha1.ReasonCopying)
 		Expect(f.claim(ctx, 0).Annotations).To(ContainElement("S3:acme/old"))
 		f.cluster.Commit(&metadata.PartitionChangeRecord{TopicID: id, Leader: metadata.NoLeaderChange, ISR: []ident.NodeID{0, 1, 2}})
@@ -268,6 +269,13 @@ var _ = Describe("Tiered storage", func() {
 		f.reconcilePrincipal("User:shop.app")
 		Eventually(f.aclsOf).WithArguments("User:shop.app").Should(BeEmpty(), "its namespace is not in spec.tenants")
 		Expect(f.claim(ctx, 0).Annotations).NotTo(ContainElement("S3:acme/old"))
+
+		By("ending the holds of the adopted topic")
+		change(ctx, t, func(t *hwv1alpha1.Topic) {
+			t.Spec.Config = map[string]hwv1alpha1.ConfigValue{topicconfig.RetentionMs: "-1"}
+			metav1.SetMetaDataAnnotation(&t.ObjectMeta, hwv1alpha1.ConfirmDeleteAnnotation, id.String())
+		})
+		eventuallyApplied(ctx, t)
 
 		f.edit(ctx, func(spec *hwv1alpha1.ReplicaSetSpec) { spec.TieredStorage.Restore = nil })
 		f.eventuallySet(ctx, hwv1alpha1.ReplicaSetProgressing, metav1.ConditionFalse, hwv1alpha1.ReasonSettled)
