@@ -17,7 +17,7 @@ func TestAReplicaSetStallsOnlyWhenAUserMustAct(t *testing.T) {
 		hwv1alpha1.ReasonScaleDownBlocked, hwv1alpha1.ReasonVolumeExpansionRefused,
 		hwv1alpha1.ReasonVolumeIdentityMismatch, hwv1alpha1.ReasonVolumeLost, hwv1alpha1.ReasonNameTaken, hwv1alpha1.ReasonInvalidSpec,
 		hwv1alpha1.ReasonPodStalled, hwv1alpha1.ReasonVolumeReplacementBlocked, hwv1alpha1.ReasonForeignBucket,
-		hwv1alpha1.ReasonRouteNotAccepted, hwv1alpha1.ReasonOmissionHeld,
+		hwv1alpha1.ReasonRouteNotAccepted, hwv1alpha1.ReasonOmissionHeld, hwv1alpha1.ReasonOutsideGrant,
 	}
 	for _, row := range hwv1alpha1.ConditionTable {
 		if row.Kind != hwv1alpha1.KindReplicaSet || row.Type != hwv1alpha1.ReplicaSetReady && row.Type != hwv1alpha1.ReplicaSetProgressing {
