@@ -19,7 +19,7 @@ import (
 
 var _ = Describe("The rotation of a password", func() {
 	var f *fixture
-	var commands time.Duration
+	var ahead time.Duration
 	BeforeEach(func(ctx SpecContext) {
 		f = newUserFixture(ctx)
 		f.cluster.Commit(&metadata.FeatureLevelRecord{Name: metadata.FeatureFormat, FeatureLevel: release.PasswordOverlaps.Level})
@@ -28,8 +28,8 @@ var _ = Describe("The rotation of a password", func() {
 	// rotate does what the plugin does.
 	rotate := func(ctx context.Context, u *hwv1alpha1.User, command hwv1alpha1.RotationCommand) {
 		GinkgoHelper()
-		commands++
-		command.RequestedAt = metav1.NewTime(time.Now().Add(commands * time.Second))
+		ahead += time.Second
+		command.RequestedAt = metav1.NewTime(time.Now().Add(ahead))
 		text, err := json.Marshal(command)
 		Expect(err).NotTo(HaveOccurred())
 		change(ctx, u, func(u *hwv1alpha1.User) {

@@ -30,6 +30,7 @@ import (
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
 	"github.com/highwater-io/highwater/controllers/caches"
 	"github.com/highwater-io/highwater/controllers/report"
+	"github.com/highwater-io/highwater/internal/testkit/virtualtime"
 )
 
 // countingAPI is an API server and its cache for one topic. It counts the Partitions that the operator reads and writes,
@@ -135,7 +136,7 @@ func (a *countingAPI) add(ctx context.Context, p hwv1alpha1.Partition) {
 
 // write has a resourceVersion precondition, and counts as the operator's, unless version is empty.
 func (a *countingAPI) write(ctx context.Context, name, version string, change func(*hwv1alpha1.Partition)) error {
-	time.Sleep(time.Millisecond)
+	virtualtime.Sleep(time.Millisecond)
 	a.mu.Lock()
 	if version != "" {
 		a.work.writes++

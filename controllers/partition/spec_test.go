@@ -143,7 +143,11 @@ func TestAnAdoptedTopicIsDeletedOnlyWithAConfirmationOfItsID(t *testing.T) {
 		h.api.edit("t-0", func(p *hwv1alpha1.Partition) {
 			metav1.SetMetaDataAnnotation(&p.ObjectMeta, hwv1alpha1.ConfirmDeleteAnnotation, id)
 		})
-		g.Expect(h.status().DeletionPolicy == hwv1alpha1.DeletionDelete).To(Equal(confirmed))
+		want := hwv1alpha1.DeletionRetain
+		if confirmed {
+			want = hwv1alpha1.DeletionDelete
+		}
+		g.Expect(h.status().DeletionPolicy).To(Equal(want))
 		for _, name := range []string{"t-0", "t-1"} {
 			h.remove(name)
 			h.settle()

@@ -183,7 +183,7 @@ func (w *world) delete(manifests ...manifest) {
 		o := objectOf(m)
 		for start := time.Now(); w.api.Get(w.ctx, client.ObjectKeyFromObject(o), o) == nil; w.settle() {
 			if time.Since(start) > settleLimit {
-				w.report(m.subject.String() + " still has a finalizer after " + settleLimit.String())
+				w.report(m.String() + " still has a finalizer after " + settleLimit.String())
 				return
 			}
 		}

@@ -47,6 +47,7 @@ func Intends(p *hwv1alpha1.Partition) bool {
 	return p.Status.Origin == hwv1alpha1.OriginCreated && p.Status.TopicID == ""
 }
 
+// HasIntentAnnotation reports whether p has an IntentAnnotation with its own UID. A copied annotation does not count.
 func HasIntentAnnotation(p *hwv1alpha1.Partition) bool {
 	uid, annotated := p.Annotations[IntentAnnotation]
 	return annotated && uid == string(p.UID)
