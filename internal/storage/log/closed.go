@@ -2,6 +2,7 @@ package log
 
 import (
 	"bytes"
+	"cmp"
 	"errors"
 	"fmt"
 	"hash/crc32"
@@ -9,16 +10,18 @@ import (
 	"path/filepath"
 	"slices"
 
+	"github.com/highwater-io/highwater/internal/storage/log/internal/logfile"
 	"github.com/highwater-io/highwater/internal/storage/vfs"
 	"github.com/highwater-io/highwater/pkg/epoch"
 	"github.com/highwater-io/highwater/pkg/ident"
 )
 
-// SegmentCheckpointFile describes a log at its last clean shutdown, in the format of Kafka's checkpoints: "0", the
-// number of entries, "<base offset> <bytes>" for each sealed segment, then "epochs <CRC-32 of the leader epochs>". If
-// the directory still matches, no file is missing or truncated and the leader epochs are intact, so Open need not check
-// that. If the checksum differs, Open trusts batches that contradict the epochs. A difference proves nothing alone,
-// because Apache Kafka ignores the file and release 0.2.0 may leave it behind.
+// SegmentCheckpointFile describes a log at its last clean shutdown or compaction, in the format of Kafka's checkpoints:
+// "0", the number of entries, "<base offset> <bytes>" for each sealed segment, and a last line. After a compaction, that is
+// "compacted". After a clean shutdown, it is "epochs <CRC-32 of the leader epochs>". If the directory then still
+// matches, no file is missing or truncated and the leader epochs are intact, so Open need not check that. If the checksum
+// differs, Open trusts batches that contradict the epochs. A difference proves nothing alone, because Apache Kafka ignores
+// the file and release 0.2.0 may leave it behind.
 const SegmentCheckpointFile = "segment-checkpoint"
 
 // minDescribedBytes is the size below which a log of one segment gets no file. Checking it costs less than the syncs.
@@ -45,32 +48,57 @@ func (st *store) readSegments() ([]byte, error) {
 	return data, err
 }
 
-// closedSizes returns the sizes of the sealed segments in the file, or nil unless it lists exactly those of the log.
-func (st *store) closedSizes() ([]int64, error) {
+// listedSegment is a sealed segment in the file.
+type listedSegment struct {
+	base ident.Offset
+	size int64
+}
+
+// listedSegments are in offset order.
+type listedSegments []listedSegment
+
+// readListed returns the sealed segments in the file, or none if that is missing or malformed.
+func (st *store) readListed() (listed listedSegments, err error) {
 	data, err := st.readSegments()
-	var bases []ident.Offset
-	var sizes []int64
 	malformed := parseCheckpoint(data, func(fields []string) error {
 		if n, err := parseInts(fields, 63, 63); err == nil {
-			bases = append(bases, ident.Offset(n[0]))
-			sizes = append(sizes, n[1])
+			listed = append(listed, listedSegment{ident.Offset(n[0]), n[1]})
 		}
 		return nil
 	})
-	sealed := st.segments[:len(st.segments)-1]
-	if malformed != nil || !slices.EqualFunc(sealed, bases, func(s *segment, base ident.Offset) bool { return s.base == base }) {
+	if malformed != nil {
 		return nil, err
 	}
-	return sizes, nil
+	return listed, err
 }
 
-// writeSegments durably describes the log for the next start.
-func (st *store) writeSegments() error {
+// sizeOf returns the size that a sealed segment had, unless it has since been merged, split or sealed.
+func (l listedSegments) sizeOf(s *segment) (size int64, known bool) {
+	i, found := slices.BinarySearchFunc(l, s.base, func(e listedSegment, base ident.Offset) int { return cmp.Compare(e.base, base) })
+	if !found || i+1 < len(l) && l[i+1].base < s.next {
+		return 0, false
+	}
+	return l[i].size, true
+}
+
+// writeClosed durably describes the log for the start after a clean shutdown.
+func (st *store) writeClosed() error { return st.writeSegments(describeEpochs(st.epochs)) }
+
+// writeCompacted durably describes the log for the start after a crash. It must precede each advance of the clean offset:
+// the listed sizes are then exact below that offset, which falls before a segment can gain records.
+func (st *store) writeCompacted() error { return st.writeSegments([]byte("compacted\n")) }
+
+func (st *store) writeSegments(lastLine []byte) error {
 	old, err := st.readSegments()
-	now := append(st.describeSegments(), describeEpochs(st.epochs)...)
+	now := append(st.describeSegments(), lastLine...)
 	small := len(st.segments) == 1 && st.view.Load().size() < minDescribedBytes
 	if err != nil || bytes.Equal(old, now) || old == nil && small {
 		return err
 	}
 	return vfs.WriteFileAtomic(st.fsys, filepath.Join(st.dir, SegmentCheckpointFile), now)
+}
+
+// forgetSegments removes the file before a change that would contradict it. The caller syncs the directory.
+func (st *store) forgetSegments() error {
+	return logfile.RemoveIfThere(st.fsys, filepath.Join(st.dir, SegmentCheckpointFile))
 }

@@ -188,6 +188,9 @@ func (k *compactor) commit(c *Clean, install func(*Clean, *cleanedGroup) error) 
 					return k.poison("exchange compacted segments", err)
 				}
 			}
+			if err := k.writeCompacted(); err != nil {
+				return k.poison("write "+SegmentCheckpointFile, err)
+			}
 			k.committed(c, g)
 		}
 	}

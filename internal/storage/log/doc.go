@@ -59,7 +59,7 @@
 //	reader                  fetches and lookups without the lock      nothing; it sees only the view
 //	compactor               compaction                                clean offset, the run, tombstone-checkpoint
 //	gapRules                tells compaction from lost records        the file "gaps", N.contiguous.deleted
-//	replayer                rebuilds producer state, abort indexes    N.skipped.deleted
+//	replayer                rebuilds producer state, abort indexes    N.skipped.deleted, N.spliced.deleted
 //	corruption              scans segments, tracks corrupt ranges     scan progress, damage-checkpoint
 //	recovery                repairs a directory during Open           what it learns until Open returns
 //	sealQueue               completes sealed segments                 their unwritten indexes and snapshots

@@ -100,19 +100,36 @@ func (g *gapRules) markContiguous() error {
 	if g.contiguous.exists {
 		return nil
 	}
-	if err := errors.Join(g.contiguous.set(g.foreignBelow), g.fsys.SyncDir(g.dir)); err != nil {
+	return g.setMark(g.foreignBelow)
+}
+
+// markMissing makes the gap of a segment that is known to have existed count as a loss, like any later one.
+func (g *gapRules) markMissing(base ident.Offset) error {
+	if base >= g.gapsBelow() {
+		return nil
+	}
+	return g.setMark(base)
+}
+
+func (g *gapRules) setMark(o ident.Offset) error {
+	// The mark vouches for the checkpoint too, which may be older than another program's compaction.
+	if err := errors.Join(g.forgetSegments(), g.contiguous.set(o), g.fsys.SyncDir(g.dir)); err != nil {
 		return g.poison("mark the segments as contiguous", err)
 	}
 	return nil
 }
 
+// gapsBelow returns the highest base offset that may follow a gap between 2 segments.
+func (g *gapRules) gapsBelow() ident.Offset {
+	if g.contiguous.exists {
+		return g.contiguous.offset
+	}
+	return g.cfg.CleanOffset
+}
+
 // mayBegin reports whether a segment may begin at base after one that ends at end.
 func (g *gapRules) mayBegin(base, end ident.Offset) bool {
-	gapsBelow := g.cfg.CleanOffset
-	if g.contiguous.exists {
-		gapsBelow = g.contiguous.offset
-	}
-	return base == end || base > end && !g.cfg.StopOnCorruption && base <= gapsBelow
+	return base == end || base > end && !g.cfg.StopOnCorruption && base <= g.gapsBelow()
 }
 
 // mayEnd is mayBegin that also checks the earlier segment's time index. If Kafka's cleaner dropped the end, the index

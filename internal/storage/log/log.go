@@ -41,7 +41,7 @@ func assemble(fsys vfs.FS, dir string, cfg Config) *Log {
 	l.reader = reader{name: dir, wallMillis: cfg.WallMillis, published: &st.view}
 	l.compactor = compactor{store: st}
 	l.gaps = gapRules{store: st, compactor: &l.compactor, contiguous: mark(contiguousMark)}
-	l.replayer = replayer{store: st, compactor: &l.compactor, gaps: &l.gaps, skipped: mark(skippedMark)}
+	l.replayer = replayer{store: st, compactor: &l.compactor, gaps: &l.gaps, skipped: mark(skippedMark), spliced: mark(splicedMark)}
 	l.corruption = corruption{store: st, gaps: &l.gaps, guessed: mark(guessedMark)}
 	l.seals = sealQueue{store: st}
 	l.flusher = flusher{store: st, seals: &l.seals}
@@ -97,7 +97,7 @@ func (l *Log) closeCleanly() error {
 		return l.poison("write index", err)
 	}
 	l.dirDirty = true
-	if err := l.writeSegments(); err != nil {
+	if err := l.writeClosed(); err != nil {
 		return l.poison("write "+SegmentCheckpointFile, err)
 	}
 	if err := l.producers.WriteSnapshot(a.next); err != nil {

@@ -22,6 +22,8 @@ const (
 	contiguousMark
 	// skippedMark has the first corrupt offset that the producer state and the abort indexes were derived without.
 	skippedMark
+	// splicedMark has the first offset of a repair's copy until the producer state and the abort indexes include it.
+	splicedMark
 	// guessedMark has the offset from which the leader epochs of corrupt records are unknown, because their file was
 	// lost or outdated.
 	guessedMark
@@ -33,6 +35,7 @@ var markSuffixes = [...]string{
 	startMark:      ".start" + deletedSuffix,
 	contiguousMark: ".contiguous" + deletedSuffix,
 	skippedMark:    ".skipped" + deletedSuffix,
+	splicedMark:    ".spliced" + deletedSuffix,
 	guessedMark:    ".guessed" + deletedSuffix,
 }
 

@@ -22,32 +22,38 @@ type replayer struct {
 	compactor *compactor
 	gaps      *gapRules
 
-	skipped offsetMark
+	skipped, spliced offsetMark
 }
 
 // rebuild derives the producers' state from a snapshot and the batches after it. On the way, it rebuilds the abort
 // indexes that are stale.
 func (rp *replayer) rebuild(rec *Recovery) error {
-	if rp.outdated() {
-		return rp.rebuildRepaired(rec)
+	if rp.spliced.exists || rp.outdated() {
+		return rp.rebuildSpliced(rec)
 	}
 	return rp.replayFromSnapshot(rec, false)
 }
 
-// skippedBelow reports whether a replay may have skipped records below an offset.
-func (rp *replayer) skippedBelow(o ident.Offset) bool {
-	return rp.skipped.exists && rp.skipped.offset < o
+// beforeSplice precedes the insertion of a copy of the offsets from one up to another, and marks it if a replay may have
+// skipped them. The mark of the first skipped offset does not show that, because its own may still be corrupt, or deleted.
+func (rp *replayer) beforeSplice(from, below ident.Offset) error {
+	if !rp.skipped.exists || rp.skipped.offset >= below {
+		return nil
+	}
+	return rp.spliced.set(from)
 }
 
-// rebuildSpliced is rebuild after a copy of the offsets from one up to another has joined the log. The mark alone does not
-// show that a replay has skipped them, because its own offset may still be corrupt, or deleted.
-func (rp *replayer) rebuildSpliced(from, below ident.Offset) error {
-	if rp.skippedBelow(below) {
-		if err := rp.discardFrom(from); err != nil {
+// rebuildSpliced is rebuild after a copy has joined the log.
+func (rp *replayer) rebuildSpliced(rec *Recovery) error {
+	if rp.spliced.exists {
+		if err := rp.discardFrom(rp.spliced.offset); err != nil {
 			return err
 		}
 	}
-	return rp.rebuildRepaired(nil)
+	if err := rp.rebuildRepaired(rec); err != nil {
+		return err
+	}
+	return rp.spliced.clear()
 }
 
 // rebuildRepaired is rebuild for a log that has regained records.

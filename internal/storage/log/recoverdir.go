@@ -48,7 +48,7 @@ func (r *recovery) list() (unused bool, err error) {
 			return false, err
 		}
 	}
-	for _, mark := range []*offsetMark{&r.decided, &r.gaps.contiguous, &r.replayer.skipped, &r.corruption.guessed} {
+	for _, mark := range []*offsetMark{&r.decided, &r.gaps.contiguous, &r.replayer.skipped, &r.replayer.spliced, &r.corruption.guessed} {
 		if err := mark.load(names); err != nil {
 			return false, err
 		}
@@ -59,18 +59,6 @@ func (r *recovery) list() (unused bool, err error) {
 			bases = append(bases, base)
 		} else if o, ok := parseFileName(name, snapshotSuffix); ok {
 			r.producers.FoundSnapshot(o)
-		}
-	}
-	for _, name := range names {
-		base, ofSegment := segmentFile(name)
-		_, hasLog := slices.BinarySearch(bases, base)
-		if isLeftover(name) || ofSegment && !hasLog {
-			if err := r.fsys.Remove(filepath.Join(r.dir, name)); err != nil {
-				return false, err
-			}
-			if !strings.HasSuffix(name, deletedSuffix) && name != nextSegmentFile { // any crash can leave these
-				r.report.note("removed leftover file %s", name)
-			}
 		}
 	}
 	for _, base := range bases {
@@ -90,6 +78,21 @@ func (r *recovery) list() (unused bool, err error) {
 	}
 	for i, s := range r.segments[:max(0, len(r.segments)-1)] {
 		s.next = r.segments[i+1].base
+	}
+	if err := r.markFirstMissing(names); err != nil {
+		return false, err
+	}
+	for _, name := range names {
+		base, ofSegment := segmentFile(name)
+		_, hasLog := slices.BinarySearch(bases, base)
+		if isLeftover(name) || ofSegment && !hasLog {
+			if err := r.fsys.Remove(filepath.Join(r.dir, name)); err != nil {
+				return false, err
+			}
+			if !strings.HasSuffix(name, deletedSuffix) && name != nextSegmentFile { // any crash can leave these
+				r.report.note("removed leftover file %s", name)
+			}
+		}
 	}
 	return len(entries) == 0 || len(entries) == 1 && entries[0].Name() == PartitionMetadataFile, nil
 }

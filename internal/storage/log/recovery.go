@@ -78,10 +78,7 @@ func (r *recovery) run(discarded *epoch.Table) error {
 	if err != nil {
 		return err
 	}
-	if err := r.setOlderCopiesAside(); err != nil {
-		return err
-	}
-	if err := r.setUnmergedCopiesAside(); err != nil {
+	if err := r.setOutdatedCopiesAside(); err != nil {
 		return err
 	}
 	if err := r.noteMissingHead(table); err != nil {

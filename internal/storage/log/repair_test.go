@@ -93,9 +93,17 @@ func TestDeletionThatWasNotCheckpointedIsNoCorruption(t *testing.T) {
 // compactedTwice returns a closed log whose first segment had a=old, and whose tombstone for it is gone. older is that
 // segment before compaction.
 func compactedTwice(t *testing.T) (m *vfs.Mem, cfg Config, segments []ident.Offset, older []byte) {
+	l, m, cfg, older := openCompactedTwice(t)
+	segments = l.Segments()
+	mustClose(t, l)
+	cfg.CleanShutdown = true
+	return m, cfg, segments, older
+}
+
+func openCompactedTwice(t *testing.T) (l *Log, m *vfs.Mem, cfg Config, older []byte) {
 	cfg = Config{Settings: cleanSettings(10)}
 	cfg.SegmentBytes = 200
-	l, m := newLog(t, cfg)
+	l, m = newLog(t, cfg)
 	pad := string(make([]byte, 110))
 	for _, record := range [][2]string{{"a", "old"}, {"b", pad}, {"a", ""}, {"c", pad}, {"d", pad}, {"e", pad}} {
 		b := batch.NewBuilder(0, -1, 1000)
@@ -120,10 +128,8 @@ func compactedTwice(t *testing.T) (m *vfs.Mem, cfg Config, segments []ident.Offs
 	if l.TombstonesRemovedBelow() == 0 {
 		t.Fatalf("no tombstone was removed: %v", keysAt(t, l))
 	}
-	cfg.RecoveryPoint, cfg.CleanOffset, cfg.CleanShutdown = l.EndOffset(), l.CleanOffset(), true
-	segments = l.Segments()
-	mustClose(t, l)
-	return m, cfg, segments, older
+	cfg.RecoveryPoint, cfg.CleanOffset = l.EndOffset(), l.CleanOffset()
+	return l, m, cfg, older
 }
 
 func TestMissingSegmentOfACompactedLogIsNoCompactionGap(t *testing.T) {
@@ -140,19 +146,50 @@ func TestMissingSegmentOfACompactedLogIsNoCompactionGap(t *testing.T) {
 	}
 }
 
+func TestMissingSegmentOfACompactedLogIsDetectedAtTheFirstStartAfterAnUpgrade(t *testing.T) {
+	whole, cfg, segments, _ := compactedTwice(t)
+	for i, base := range segments[:len(segments)-1] {
+		for _, evidence := range []string{SegmentCheckpointFile, timeIndexSuffix} {
+			m := whole.CrashClone(nil, 100)
+			err := m.Remove("/data/t-0/" + logfile.Name(0, markSuffixes[contiguousMark]))
+			if evidence == SegmentCheckpointFile {
+				removeSegment(t, m, base)
+			} else {
+				err = errors.Join(err, m.Remove("/data/t-0/"+SegmentCheckpointFile), m.Remove("/data/t-0/"+logfile.Name(base, logSuffix)))
+			}
+			if err != nil {
+				t.Fatal(err)
+			}
+			for _, cfg.CleanShutdown = range []bool{evidence == SegmentCheckpointFile, false} {
+				l, _ := mustOpen(t, m, cfg)
+				if d := l.Damage(); len(d) != 1 || d[0].From != base || d[0].To != segments[i+1] {
+					t.Errorf("without segment %d of %v, with its %s: %v", base, segments, evidence, d)
+				}
+			}
+		}
+	}
+}
+
 func TestSegmentFromBeforeACompactionBringsNoKeyBack(t *testing.T) {
-	m, cfg, segments, older := compactedTwice(t)
-	source, _ := mustOpen(t, m.CrashClone(nil, 100), cfg)
-	if err := vfs.WriteFile(m, "/data/t-0/"+logfile.Name(0, logSuffix), older, true); err != nil {
-		t.Fatal(err)
-	}
-	l, _ := mustOpen(t, m, cfg)
-	if d := l.Damage(); len(d) != 1 || d[0].From != 0 || d[0].To != segments[1] {
-		t.Fatalf("corrupt: %v, want the first of the segments %v", d, segments)
-	}
-	mustRepair(t, l, Copy{Batches: readAll(t, source, 1<<20), Compaction: new(source.CompactionState())})
-	if kept, err := l.QuarantinedBytes(); err != nil || kept > 0 || !maps.Equal(keysAt(t, l), keysAt(t, source)) {
-		t.Fatalf("the log has %v, and keeps %d bytes aside: %v", keysAt(t, l), kept, err)
+	for _, clean := range []bool{false, true} {
+		l, m, cfg, older := openCompactedTwice(t)
+		segments := l.Segments()
+		if cfg.CleanShutdown = clean; clean {
+			mustClose(t, l)
+		}
+		m = m.CrashClone(nil, 100)
+		source, _ := mustOpen(t, m.CrashClone(nil, 100), cfg)
+		if err := vfs.WriteFile(m, "/data/t-0/"+logfile.Name(0, logSuffix), older, true); err != nil {
+			t.Fatal(err)
+		}
+		l, _ = mustOpen(t, m, cfg)
+		if d := l.Damage(); len(d) != 1 || d[0].From != 0 || d[0].To != segments[1] {
+			t.Fatalf("clean %v: corrupt: %v, want the first of the segments %v", clean, d, segments)
+		}
+		mustRepair(t, l, Copy{Batches: readAll(t, source, 1<<20), Compaction: new(source.CompactionState())})
+		if kept, err := l.QuarantinedBytes(); err != nil || kept > 0 || !maps.Equal(keysAt(t, l), keysAt(t, source)) {
+			t.Fatalf("clean %v: the log has %v, and keeps %d bytes aside: %v", clean, keysAt(t, l), kept, err)
+		}
 	}
 }
 

@@ -159,6 +159,9 @@ func (r *Repair) install() error {
 	if err := l.seals.complete(r.run.end); err != nil {
 		return err
 	}
+	if err := l.replayer.beforeSplice(r.base, r.next); err != nil {
+		return err
+	}
 	copied, err := r.swap()
 	if err != nil {
 		return err
@@ -252,10 +255,10 @@ func (r *Repair) deriveAborts(copied *segment) error {
 	if r.transactional {
 		copied.aborts.MarkStale()
 	}
-	if !l.replayer.skippedBelow(r.next) && !slices.ContainsFunc(l.segments, hasStaleAborts) {
+	if !l.replayer.spliced.exists && !slices.ContainsFunc(l.segments, hasStaleAborts) {
 		return nil
 	}
-	err := l.abortFinder.replay(func() error { return l.replayer.rebuildSpliced(r.base, r.next) })
+	err := l.abortFinder.replay(func() error { return l.replayer.rebuildSpliced(nil) })
 	if err != nil || !r.transactional {
 		return err
 	}

@@ -2,6 +2,7 @@ package log
 
 import (
 	"errors"
+	"math/rand/v2"
 	"strings"
 	"testing"
 
@@ -41,24 +42,66 @@ func accepting(t *testing.T, l *Log, from ident.Offset, c Copy) *Repair {
 	return r
 }
 
-func TestRepairedRecordsOfAnAbortedTransactionStayHiddenAlthoughEarlierOnesAreLost(t *testing.T) {
-	for _, deleteFirst := range []bool{false, true} {
-		source, m := newLog(t, Config{})
-		for _, b := range []*batch.Builder{outside("lost", "0"), outside("a", "1"), inTransaction(1, 0, 0, "aborted", "2"), outside("b", "3")} {
-			put(t, source, b)
-			mustRoll(t, source)
+// abortedAfterLoss returns a log that lacks the offsets 0 and 2, and has replayed the abort marker of offset 2 without it.
+func abortedAfterLoss(t *testing.T, fault func(op, path string) error) (l, source *Log, m *vfs.Mem) {
+	t.Helper()
+	source, m = newLog(t, Config{})
+	for _, b := range []*batch.Builder{outside("lost", "0"), outside("a", "1"), inTransaction(1, 0, 0, "aborted", "2"), outside("b", "3")} {
+		put(t, source, b)
+		mustRoll(t, source)
+	}
+	mustFlush(t, source)
+	m = m.CrashClone(nil, 100)
+	removeSegment(t, m, 0)
+	removeSegment(t, m, 2)
+	for _, base := range []ident.Offset{1, 3, 4} {
+		if err := m.Remove("/data/t-0/" + logfile.Name(base, snapshotSuffix)); err != nil {
+			t.Fatal(err)
 		}
-		mustFlush(t, source)
-		m = m.CrashClone(nil, 100)
-		removeSegment(t, m, 0)
-		removeSegment(t, m, 2)
-		for _, base := range []ident.Offset{1, 3, 4} {
-			if err := m.Remove("/data/t-0/" + logfile.Name(base, snapshotSuffix)); err != nil {
+	}
+	l, _ = mustOpen(t, vfs.Inject(m, fault), Config{RecoveryPoint: 4})
+	mustMark(t, l, batch.Marker{ProducerID: 1})
+	return l, source, m
+}
+
+func TestNoCrashOfARepairExposesAbortedRecordsAlthoughEarlierOnesAreLost(t *testing.T) {
+	for crashAt, done := 0, false; !done; crashAt++ {
+		opsLeft := -1
+		l, source, m := abortedAfterLoss(t, func(op, _ string) error {
+			switch {
+			case op == vfs.OpRead || op == vfs.OpStat || op == vfs.OpReadDir || opsLeft < 0:
+			case opsLeft == 0:
+				return errPowerLost
+			default:
+				opsLeft--
+			}
+			return nil
+		})
+		mustRoll(t, l)
+		put(t, l, outside("c", "5"))
+		mustRoll(t, l)
+		r := accepting(t, l, 2, copyFrom(t, source, 2))
+		opsLeft = crashAt
+		done, _ = r.End(r.Write())
+		for _, keptPercent := range []int{0, 50, 100} {
+			l, _ := mustOpen(t, m.CrashClone(rand.New(rand.NewPCG(uint64(crashAt), 1)), keptPercent), Config{RecoveryPoint: 6})
+			if err := l.SetStartOffset(1); err != nil {
 				t.Fatal(err)
 			}
+			if l.Damaged() {
+				r := accepting(t, l, 2, copyFrom(t, source, 2))
+				if done, err := r.End(r.Write()); !done {
+					t.Fatal(err)
+				}
+			}
+			expectCommitted(t, l, "a=1", "b=3", "c=5")
 		}
-		l, _ := mustOpen(t, m, Config{RecoveryPoint: 4})
-		mustMark(t, l, batch.Marker{ProducerID: 1})
+	}
+}
+
+func TestRepairedRecordsOfAnAbortedTransactionStayHiddenAlthoughEarlierOnesAreLost(t *testing.T) {
+	for _, deleteFirst := range []bool{false, true} {
+		l, source, _ := abortedAfterLoss(t, func(string, string) error { return nil })
 		deleteLost := func() {
 			if err := l.SetStartOffset(1); err != nil {
 				t.Fatal(err)

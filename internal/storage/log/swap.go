@@ -19,6 +19,12 @@ import (
 
 // swap replaces a group's sources with its new segment, on the disk and in the log.
 func (k *compactor) swap(g *cleanedGroup) error {
+	// Delete horizons can enlarge a segment, and so can a merge. After a crash, it would look like an older copy.
+	if g.extent.size > g.sources[0].size {
+		if err := k.forgetSegments(); err != nil {
+			return err
+		}
+	}
 	s, err := k.stage(g)
 	if err != nil {
 		return err
