@@ -81,10 +81,21 @@ type watchedConsumer struct {
 	offsets chan int64
 }
 
-// consumersAtFollower returns consumers of each kind that read from broker 1.
-func (c *cuttableCluster) consumersAtFollower() (consumers []watchedConsumer) {
+func (c *cuttableCluster) watchConsumer(name string, opts []kgo.Opt) watchedConsumer {
+	w := watchedConsumer{name, &fetchedFrom{bytes: map[int32]int{}}, make(chan int64, 1<<16)}
 	// franz-go's default interval between refreshes. With this seed, its retries cannot miss the healthy broker.
 	common := []kgo.Opt{kgo.MetadataMinAge(5 * time.Second), kgo.SeedBrokers(c.nodes[2].config.AdvertisedExternal), kgo.ConsumeTopics("orders")}
+	client := c.client(slices.Concat(common, opts, []kgo.Opt{kgo.WithHooks(w.from)})...)
+	go func() {
+		for ctx := c.t.Context(); ctx.Err() == nil; {
+			client.PollFetches(ctx).EachRecord(func(r *kgo.Record) { w.offsets <- r.Offset })
+		}
+	}()
+	return w
+}
+
+// consumersAtFollower returns consumers of each kind that read from broker 1.
+func (c *cuttableCluster) consumersAtFollower() (consumers []watchedConsumer) {
 	for name, opts := range map[string][]kgo.Opt{
 		"client.rack":       {kgo.Rack("rack-1"), kgo.FetchMaxWait(time.Minute)},
 		"without a session": {kgo.Rack("rack-1"), kgo.FetchMaxWait(500 * time.Millisecond), kgo.DisableFetchSessions()},
@@ -92,14 +103,7 @@ func (c *cuttableCluster) consumersAtFollower() (consumers []watchedConsumer) {
 			kgo.Dialer(dialerIn(c.t, 1).DialContext), kgo.SoftwareNameAndVersion("kgo", redirectableKgo), kgo.FetchMaxWait(time.Second),
 		},
 	} {
-		w := watchedConsumer{name, &fetchedFrom{bytes: map[int32]int{}}, make(chan int64, 1<<16)}
-		client := c.client(slices.Concat(common, opts, []kgo.Opt{kgo.WithHooks(w.from)})...)
-		go func() {
-			for ctx := c.t.Context(); ctx.Err() == nil; {
-				client.PollFetches(ctx).EachRecord(func(r *kgo.Record) { w.offsets <- r.Offset })
-			}
-		}()
-		consumers = append(consumers, w)
+		consumers = append(consumers, c.watchConsumer(name, opts))
 	}
 	producer := c.client()
 	c.eventually("the consumers read from the follower", func() error {
@@ -280,5 +284,27 @@ func TestConsumersOfAnIsolatedFollowerFindANewLeader(t *testing.T) {
 	c.writeRecord(producer) // It is committed once the follower is fenced.
 	c.mustStop(0)
 	c.awaitRecord(consumers, c.writeRecord(producer), began.Add(wait.Scaled(10*time.Second)))
+	t.Logf("took %v", time.Since(began).Round(100*time.Millisecond))
+}
+
+func TestConsumersOfAnIsolatedLeaderFindItsSuccessor(t *testing.T) {
+	t.Parallel()
+	c := newCuttableCluster(t)
+	healthy := kgo.SeedBrokers(c.nodes[2].config.AdvertisedExternal)
+	var consumers []watchedConsumer
+	for name, opts := range map[string][]kgo.Opt{"in a session": nil, "without a session": {kgo.DisableFetchSessions()}} {
+		consumers = append(consumers, c.watchConsumer(name, append(opts, kgo.Rack("rack-0"), kgo.FetchMaxWait(500*time.Millisecond))))
+	}
+	c.awaitRecord(consumers, c.writeRecord(c.client()), time.Now().Add(time.Minute))
+	c.network.Cut("0", fault.Any, fault.Any, false)
+	began := time.Now()
+	c.eventually("another broker leads", func() error {
+		response, err := kmsg.NewPtrMetadataRequest().RequestWith(c.deadline(), c.client(healthy).SeedBrokers()[0])
+		if err == nil && response.Topics[0].Partitions[0].Leader <= 0 {
+			err = errors.New("there is no new leader")
+		}
+		return err
+	})
+	c.awaitRecord(consumers, c.writeRecord(c.client(healthy)), began.Add(wait.Scaled(20*time.Second)))
 	t.Logf("took %v", time.Since(began).Round(100*time.Millisecond))
 }

@@ -34,6 +34,8 @@ type conn struct {
 
 	observation observation
 
+	accepted time.Time
+
 	mutedUntil atomic.Pointer[time.Time] // see Request.Mute
 
 	// ctx ends when the connection is gone; readCtx also when the server drains.
@@ -75,7 +77,7 @@ type exchange struct {
 func newConn(s *Server, nc net.Conn) *conn {
 	c := &conn{
 		server: s, net: nc, socket: nc, in: nc, log: s.cfg.Log.With("remote", nc.RemoteAddr().String()), principal: Anonymous,
-		slots: make(chan struct{}, s.cfg.MaxInFlight), wake: make(chan struct{}, 1),
+		slots: make(chan struct{}, s.cfg.MaxInFlight), wake: make(chan struct{}, 1), accepted: time.Now(),
 	}
 	c.ctx, c.cancel = context.WithCancelCause(context.WithValue(context.Background(), socketKey{}, nc))
 	c.readCtx, c.stopRead = context.WithCancel(c.ctx)

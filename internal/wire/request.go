@@ -253,6 +253,14 @@ func (r *Request) OnMemoryPressure(complete func()) {
 	}
 }
 
+// ConnectionAge returns how long ago the request's connection was accepted, or 0 if it has none.
+func (r *Request) ConnectionAge() time.Duration {
+	if r.conn == nil {
+		return 0
+	}
+	return time.Since(r.conn.accepted)
+}
+
 // Abort closes the connection without waiting, while the handler is blocked. The handler must still end the request.
 func (r *Request) Abort(cause error) {
 	if c := r.conn; c != nil {

@@ -1,6 +1,7 @@
 package replication
 
 import (
+	"slices"
 	"time"
 
 	"github.com/highwater-io/highwater/pkg/ident"
@@ -61,6 +62,14 @@ func (l *ReadLease) currentEnd() ident.Instant {
 		return l.end
 	}
 	return max(l.end, confirmed.Add(ReadLeaseDuration))
+}
+
+// MayBeDeposed reports whether this replica leads, and an in-sync follower has stopped fetching from it. That follower
+// may lead by now. Until it leaves the ISR, this replica can commit no record.
+func (r *Replica) MayBeDeposed(now ident.Instant) bool {
+	return r.role == Leader && slices.ContainsFunc(r.leader.isr.followers, func(p progress) bool {
+		return r.partition.inISR(p.id) && now.Sub(p.lastSeen()) > ReadLeaseDuration/2
+	})
 }
 
 // holdsLease reports whether a leader can expect a follower's lease to be valid. The leader sees a request later than the

@@ -125,6 +125,7 @@ func NewBroker(o BrokerOptions) *Broker {
 		confirmer      = newLeaderConfirmer(o)
 		priority       = new(producerPriority)
 		readAsFollower = new(atomic.Bool)
+		isolated       = &isolation{clock: o.Clock, reachesQuorum: o.ReachesQuorum}
 	)
 	return &Broker{
 		produce: &produceHandler{
@@ -134,12 +135,13 @@ func NewBroker(o BrokerOptions) *Broker {
 		fetch: &fetchHandler{
 			replicas: o.Replicas, followers: o.Followers, remote: o.Remote, confirmer: confirmer, clock: o.Clock,
 			tenancy: tenancy, memory: o.Memory, quotas: quotas, metrics: o.Metrics, zones: zones,
-			self: cfg.NodeID, sessions: newFetchSessions(o.Clock), producers: priority, relay: o.Relay, readAsFollower: readAsFollower,
+			self: cfg.NodeID, sessions: newFetchSessions(o.Clock), producers: priority, relay: o.Relay,
+			readAsFollower: readAsFollower, isolation: isolated,
 		},
 		offsets: &offsetHandler{replicas: o.Replicas, confirmer: confirmer, clock: o.Clock, tenancy: tenancy},
 		logs:    &logHandler{replicas: o.Replicas, clock: o.Clock, metrics: o.Metrics},
 		metadata: &metadataHandler{
-			clusterID: cfg.ClusterID, nodeID: cfg.NodeID, image: image, unreachable: o.Unreachable, reachesQuorum: o.ReachesQuorum,
+			clusterID: cfg.ClusterID, nodeID: cfg.NodeID, image: image, unreachable: o.Unreachable, isolation: isolated,
 			readAsFollower: readAsFollower, settings: settings, creator: newTopicCreator(o),
 			queries: &queryHandler{
 				clusterID: cfg.ClusterID, replicas: o.Replicas, image: image, meter: o.Meter, policy: o.Access,

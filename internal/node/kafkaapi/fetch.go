@@ -38,6 +38,7 @@ type fetchHandler struct {
 	followers FollowerObserver
 	remote    RemoteReader // nil without a bucket
 	confirmer *leaderConfirmer
+	isolation *isolation
 	clock     loop.Clock
 	tenancy   tenancy
 	memory    *membudget.Budget
@@ -342,6 +343,9 @@ func (op *fetchOp) finish(enough bool, in *loop.Inline) {
 	if r.consumer {
 		op.countUsage(resp.ErrorCode)
 		op.recordRedirects()
+		if bytes == 0 && !op.withheld {
+			op.disconnectIfDeposed()
+		}
 	} else {
 		r.handler.metrics.copied(r.handler.replicas.Image(), r.replica, op.listed)
 	}

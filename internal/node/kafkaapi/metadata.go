@@ -22,7 +22,7 @@ type metadataHandler struct {
 	nodeID         ident.NodeID
 	image          func() *metadata.Image
 	unreachable    *UnreachableLeaders
-	reachesQuorum  func() bool
+	isolation      *isolation
 	readAsFollower *atomic.Bool // see fetchHandler
 
 	// For automatic topic creation.

@@ -95,11 +95,11 @@ func (m *UnreachableLeaders) wait(image *metadata.Image, body *kmsg.MetadataRequ
 	return atMost, m.changed
 }
 
-// doubtFor covers the time in which the consumers that a follower has sent back look for the leader. It is limited, because an
+// doubtFor covers the time in which the consumers that this broker has sent away look for the leader. It is limited, because an
 // isolated broker cannot tell whether the quorum is lost, and clients must then get their metadata from it.
 const doubtFor = 2 * replication.ReadLeaseDuration
 
-var errDoubtfulMetadata = errors.New("this broker reaches neither a requested partition's leader nor the quorum; the client will query another broker")
+var errDoubtfulMetadata = errors.New("this broker does not reach the quorum, and may name a former leader; the client will query another broker")
 
 // handle serves Metadata. It delays the response while a requested partition's leader is unreachable.
 func (h *metadataHandler) handle(req *wire.Request) {
@@ -122,14 +122,14 @@ func (h *metadataHandler) handle(req *wire.Request) {
 	}()
 }
 
-// doubts reports whether a response may name a former leader to the consumers that this broker has just sent back. franz-go would
+// doubts reports whether a response may name a former leader to the consumers that this broker has just sent away. franz-go would
 // keep that for 5 s, whereas it repeats a failed request at another broker immediately.
 func (h *metadataHandler) doubts(body *kmsg.MetadataRequest) bool {
-	if !h.readAsFollower.Load() || h.reachesQuorum() {
+	if !h.isolation.active() {
 		return false
 	}
 	remaining, _ := h.unreachable.wait(h.image(), body, doubtFor)
-	return remaining > 0
+	return h.isolation.doubtsLeadership() || h.readAsFollower.Load() && remaining > 0
 }
 
 // awaitLeaders blocks until a Metadata response need no longer be delayed, or ctx ends.

@@ -31,6 +31,12 @@ func (r *Replica) route() fetcher.Route {
 	return route
 }
 
+// MayBeDeposed reports whether the replica leads without hearing from an in-sync follower.
+func (r *Replica) MayBeDeposed() (yes bool) {
+	r.ifOpen(func() { yes = r.partition.Core().MayBeDeposed(r.env.Clock.Now()) })
+	return yes
+}
+
 // Lease returns the lease under which the replica serves consumers as a follower. It does not take the mutex.
 func (r *Replica) Lease() *fetcher.Lease { return &r.lease }
 
