@@ -128,7 +128,7 @@ var isrMutants = []overlay{
 	},
 	{
 		name: "lost-segment-as-gap", mistake: "a missing segment of a compacted log counts as a compaction gap", within: 30000,
-		file: "internal/storage/log/gaps.go", from: "gapsBelow = g.contiguous.offset", to: "",
+		file: "internal/storage/log/gaps.go", from: "return g.contiguous.offset", to: "return g.cfg.CleanOffset",
 	},
 	{
 		name: "repair-from-leader-only", mistake: "corrupt records are copied only from the leader", within: 3000,

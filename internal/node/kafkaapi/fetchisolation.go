@@ -10,11 +10,11 @@ import (
 	"github.com/highwater-io/highwater/pkg/replication"
 )
 
-// A leader that hears from neither the quorum nor an in-sync follower may have a successor. Its consumers would see no new
+// A leader that has lost both the quorum and one of its in-sync followers may have a successor. Its consumers would see no new
 // records until their next metadata refresh, minutes later. It therefore disconnects those that have read everything, which
 // makes them refresh now. If the quorum is lost instead, they return and have missed nothing, because no record can be committed.
 
-var errIsolatedLeader = errors.New("this leader reaches neither the quorum nor an in-sync follower; the consumer will look for a new leader")
+var errIsolatedLeader = errors.New("this leader has lost the quorum and an in-sync follower; the consumer will look for a new leader")
 
 // isolation tracks this broker's current loss of the quorum. It is safe for concurrent use.
 type isolation struct {

@@ -131,7 +131,7 @@ func TestAnIsolatedFollowerWithholdsMetadataOnlyWhileItsConsumersLookForTheLeade
 		b.options.Unreachable.FetchFailed(2, io.EOF)
 		b.fetch.readAsFollower.Store(true)
 		expect("with the quorum", "theirs", false)
-		b.metadata.reachesQuorum = func() bool { return false }
+		b.metadata.isolation.reachesQuorum = func() bool { return false }
 		expect("isolated", "theirs", true)
 		expect("isolated", "own", false)
 		b.fetch.readAsFollower.Store(false)

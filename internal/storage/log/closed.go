@@ -85,7 +85,7 @@ func (l listedSegments) sizeOf(s *segment) (size int64, known bool) {
 func (st *store) writeClosed() error { return st.writeSegments(describeEpochs(st.epochs)) }
 
 // writeCompacted durably describes the log for the start after a crash. It must precede each advance of the clean offset:
-// the listed sizes are then exact below that offset, which falls before a segment can gain records.
+// the listed sizes are then exact below that offset, which is lowered before a segment can gain records.
 func (st *store) writeCompacted() error { return st.writeSegments([]byte("compacted\n")) }
 
 func (st *store) writeSegments(lastLine []byte) error {

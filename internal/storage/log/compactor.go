@@ -37,6 +37,7 @@ type compactor struct {
 // kind after a leader change.
 func (k *compactor) truncated(end ident.Offset) {
 	k.restart(min(k.dirtyFrom(), end), min(k.clean, end))
+	k.cfg.CleanOffset = min(k.cfg.CleanOffset, end) // as the checkpoint was, so that soil never raises that
 	if k.run == nil {
 		return
 	}

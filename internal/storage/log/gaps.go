@@ -112,7 +112,7 @@ func (g *gapRules) markMissing(base ident.Offset) error {
 }
 
 func (g *gapRules) setMark(o ident.Offset) error {
-	// The mark vouches for the checkpoint too, which may be older than another program's compaction.
+	// Recovery trusts the checkpoint once there is a mark, but another program may have compacted the log since it was written.
 	if err := errors.Join(g.forgetSegments(), g.contiguous.set(o), g.fsys.SyncDir(g.dir)); err != nil {
 		return g.poison("mark the segments as contiguous", err)
 	}

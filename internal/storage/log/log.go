@@ -41,7 +41,7 @@ func assemble(fsys vfs.FS, dir string, cfg Config) *Log {
 	l.reader = reader{name: dir, wallMillis: cfg.WallMillis, published: &st.view}
 	l.compactor = compactor{store: st}
 	l.gaps = gapRules{store: st, compactor: &l.compactor, contiguous: mark(contiguousMark)}
-	l.replayer = replayer{store: st, compactor: &l.compactor, gaps: &l.gaps, skipped: mark(skippedMark), spliced: mark(splicedMark)}
+	l.replayer = replayer{store: st, compactor: &l.compactor, gaps: &l.gaps, skipped: mark(skippedMark)}
 	l.corruption = corruption{store: st, gaps: &l.gaps, guessed: mark(guessedMark)}
 	l.seals = sealQueue{store: st}
 	l.flusher = flusher{store: st, seals: &l.seals}

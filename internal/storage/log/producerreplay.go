@@ -22,38 +22,39 @@ type replayer struct {
 	compactor *compactor
 	gaps      *gapRules
 
-	skipped, spliced offsetMark
+	skipped offsetMark
 }
 
 // rebuild derives the producers' state from a snapshot and the batches after it. On the way, it rebuilds the abort
 // indexes that are stale.
 func (rp *replayer) rebuild(rec *Recovery) error {
-	if rp.spliced.exists || rp.outdated() {
-		return rp.rebuildSpliced(rec)
+	if rp.outdated() {
+		return rp.rebuildRepaired(rec)
 	}
 	return rp.replayFromSnapshot(rec, false)
 }
 
 // beforeSplice precedes the insertion of a copy of the offsets from one up to another, and marks it if a replay may have
 // skipped them. The mark of the first skipped offset does not show that, because its own may still be corrupt, or deleted.
-func (rp *replayer) beforeSplice(from, below ident.Offset) error {
-	if !rp.skipped.exists || rp.skipped.offset >= below {
-		return nil
+func (rp *replayer) beforeSplice(from, below ident.Offset) (spliced offsetMark, err error) {
+	spliced = offsetMark{log: rp.store, kind: splicedMark}
+	if rp.skipped.exists && rp.skipped.offset < below {
+		err = spliced.set(from)
 	}
-	return rp.spliced.set(from)
+	return spliced, err
 }
 
-// rebuildSpliced is rebuild after a copy has joined the log.
-func (rp *replayer) rebuildSpliced(rec *Recovery) error {
-	if rp.spliced.exists {
-		if err := rp.discardFrom(rp.spliced.offset); err != nil {
+// rebuildSpliced is rebuild after a copy has joined the log. It clears the mark of beforeSplice.
+func (rp *replayer) rebuildSpliced(spliced *offsetMark, rec *Recovery) error {
+	if spliced.exists {
+		if err := rp.discardFrom(spliced.offset); err != nil {
 			return err
 		}
 	}
 	if err := rp.rebuildRepaired(rec); err != nil {
 		return err
 	}
-	return rp.spliced.clear()
+	return spliced.clear()
 }
 
 // rebuildRepaired is rebuild for a log that has regained records.

@@ -48,7 +48,8 @@ func (r *recovery) list() (unused bool, err error) {
 			return false, err
 		}
 	}
-	for _, mark := range []*offsetMark{&r.decided, &r.gaps.contiguous, &r.replayer.skipped, &r.replayer.spliced, &r.corruption.guessed} {
+	r.spliced = offsetMark{log: r.store, kind: splicedMark}
+	for _, mark := range []*offsetMark{&r.decided, &r.gaps.contiguous, &r.replayer.skipped, &r.spliced, &r.corruption.guessed} {
 		if err := mark.load(names); err != nil {
 			return false, err
 		}

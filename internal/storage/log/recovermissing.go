@@ -37,7 +37,7 @@ func (r *recovery) noteMissingHead(table *epoch.Table) error {
 }
 
 // markFirstMissing handles a compacted log whose gaps have not been surveyed. The survey would take a missing segment for
-// the work of Kafka's cleaner, so the mark is set before it if there is evidence that it existed: its time index, or its line
+// the work of Kafka's cleaner, unless the mark is set first. The evidence for such a segment is its time index, or its line
 // in a checkpoint that describes all other sealed segments. names are the files of the directory.
 func (r *recovery) markFirstMissing(names []string) error {
 	if r.gaps.surveyed() || r.cfg.StopOnCorruption || len(r.segments) == 0 {

@@ -27,6 +27,8 @@ type recovery struct {
 	closedAt  ident.Offset // the log was closed there, or noOffset if that is unknown
 	// exchanged is the end of the compacted segments that finishSwaps has installed. They were synced before the crash.
 	exchanged ident.Offset
+	// spliced exists if a crash has interrupted a repair.
+	spliced offsetMark
 
 	unindexed map[*segment]bool // segments that were found without an offset index
 	reindexed []*segment        // those of them whose abort index is rebuilt for that reason
@@ -236,7 +238,7 @@ func (r *recovery) finish(clean bool, table *epoch.Table) error {
 	if err := r.loadAbortIndexes(clean); err != nil {
 		return err
 	}
-	if err := r.corruption.examineAnd(func() error { return r.replayer.rebuild(r.report) }); err != nil {
+	if err := r.corruption.examineAnd(r.replay); err != nil {
 		return err
 	}
 	if !clean {
@@ -261,4 +263,11 @@ func (r *recovery) finish(clean bool, table *epoch.Table) error {
 		r.remaining = stepFlush
 	}
 	return nil
+}
+
+func (r *recovery) replay() error {
+	if r.spliced.exists {
+		return r.replayer.rebuildSpliced(&r.spliced, r.report)
+	}
+	return r.replayer.rebuild(r.report)
 }

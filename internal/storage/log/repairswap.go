@@ -159,7 +159,8 @@ func (r *Repair) install() error {
 	if err := l.seals.complete(r.run.end); err != nil {
 		return err
 	}
-	if err := l.replayer.beforeSplice(r.base, r.next); err != nil {
+	spliced, err := l.replayer.beforeSplice(r.base, r.next)
+	if err != nil {
 		return err
 	}
 	copied, err := r.swap()
@@ -169,7 +170,7 @@ func (r *Repair) install() error {
 	if err := l.corruption.save(); err != nil {
 		return err
 	}
-	if err := r.deriveAborts(copied); err != nil {
+	if err := r.deriveAborts(copied, &spliced); err != nil {
 		return err
 	}
 	if i := slices.Index(l.segments, copied); i > 0 && copied.base <= l.start {
@@ -250,15 +251,15 @@ func dropAll(segments []*segment, except *segment) {
 }
 
 // deriveAborts replays the copy if it can change an abort index or the producer state.
-func (r *Repair) deriveAborts(copied *segment) error {
+func (r *Repair) deriveAborts(copied *segment, spliced *offsetMark) error {
 	l := r.log
 	if r.transactional {
 		copied.aborts.MarkStale()
 	}
-	if !l.replayer.spliced.exists && !slices.ContainsFunc(l.segments, hasStaleAborts) {
+	if !spliced.exists && !slices.ContainsFunc(l.segments, hasStaleAborts) {
 		return nil
 	}
-	err := l.abortFinder.replay(func() error { return l.replayer.rebuildSpliced(nil) })
+	err := l.abortFinder.replay(func() error { return l.replayer.rebuildSpliced(spliced, nil) })
 	if err != nil || !r.transactional {
 		return err
 	}
