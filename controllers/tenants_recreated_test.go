@@ -85,6 +85,44 @@ var _ = Describe("A tenant's recreated namespace", func() {
 		deleteAndWait(ctx, undo)
 	})
 
+	Context("with a topic that was shared with its predecessor", func() {
+		var rates *hwv1alpha1.Topic
+		readRates := func(s *hwv1alpha1.UserSpec) {
+			s.ACLs = []hwv1alpha1.ACLRule{{
+				Resource: hwv1alpha1.ACLResource{Type: hwv1alpha1.ResourceTopic, Name: "rates"}, Operations: []hwv1alpha1.ACLOperation{hwv1alpha1.OperationRead},
+			}}
+		}
+		confirmed := func(e *hwv1alpha1.Tenant) { e.NamespaceUID = string(uid) }
+		BeforeEach(func(ctx SpecContext) {
+			rates = createTopic(ctx, f.newTopic("rates", 1, single, func(s *hwv1alpha1.TopicSpec) {
+				s.Readers = []hwv1alpha1.TopicReader{{Namespace: shop.namespace}}
+			}))
+		})
+
+		It("reads it as the same tenant", func(ctx SpecContext) {
+			u := shop.user(ctx, "shop.reader", readRates)
+			f.grant(ctx, shop.entry(users, confirmed))
+			eventuallyGranted(ctx, u)
+			Expect(f.aclsOf(u.Principal())).To(ConsistOf("grant", "rates"))
+		})
+
+		It("reads it as another tenant only once the owner names its UID", core, func(ctx SpecContext) {
+			ads := func(e *hwv1alpha1.Tenant) { e.Prefix = "ads." }
+			f.grant(ctx)
+			u := shop.user(ctx, "ads.reader", readRates)
+			f.grant(ctx, shop.entry(users, ads))
+			expectSuspended(ctx)
+			f.grant(ctx, shop.entry(users, ads, confirmed))
+			rejected := eventuallyUser(ctx, u, hwv1alpha1.UserAccepted, hwv1alpha1.ReasonOutsideGrant)
+			Expect(rejected.Status.Conditions).To(ContainElement(HaveField("Message", ContainSubstring("namespaceUID: %s} to spec.readers", uid))))
+			Expect(f.aclsOf(u.Principal())).To(BeEmpty())
+
+			change(ctx, rates, func(t *hwv1alpha1.Topic) { t.Spec.Readers[0].NamespaceUID = string(uid) })
+			eventuallyGranted(ctx, u)
+			Expect(f.aclsOf(u.Principal())).To(ConsistOf("grant", "rates"))
+		})
+	})
+
 	It("gains no access from a ReplicaSet that is recreated on its volumes", func(ctx SpecContext) {
 		f.deleteSet(ctx)
 		for _, child := range f.children(ctx) {

@@ -503,10 +503,10 @@ type ReplicaSetStatus struct {
 	// +optional
 	Guarded *GuardedStatus `json:"guarded,omitempty"`
 
-	// tenants identifies the namespaces of the grants. The PVCs have a copy.
+	// tenants identifies the namespaces of present and past grants. The PVCs have a copy.
 	// +optional
 	// +listType=atomic
-	// +kubebuilder:validation:MaxItems=256
+	// +kubebuilder:validation:MaxItems=512
 	Tenants []TenantStatus `json:"tenants,omitempty"`
 
 	// volumes describes the bound volumes, which limit how the storage settings can change.

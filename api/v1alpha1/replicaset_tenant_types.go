@@ -8,6 +8,9 @@ import (
 // MaxTenantACLs is the maximum number of ACLs of a tenant's User. Each operation of a rule counts.
 const MaxTenantACLs = 256
 
+// MaxTenantStatuses is the maximum length of status.tenants.
+const MaxTenantStatuses = 512
+
 // Tenant grants another namespace the right to create Topics and Users for the ReplicaSet.
 type Tenant struct {
 	// namespace is the tenant's namespace. The operator must watch it.
@@ -61,6 +64,17 @@ type TenantStatus struct {
 	// +kubebuilder:validation:Type=string
 	// +kubebuilder:validation:MaxLength=64
 	GrantedUID types.UID `json:"grantedUID,omitempty"`
+
+	// prefix is the first that grantedUID had.
+	// +optional
+	// +kubebuilder:validation:MaxLength=48
+	Prefix string `json:"prefix,omitempty"`
+
+	// readerUID is the namespaceUID that a Topic's readers need.
+	// +optional
+	// +kubebuilder:validation:Type=string
+	// +kubebuilder:validation:MaxLength=64
+	ReaderUID types.UID `json:"readerUID,omitempty"`
 }
 
 // TenantTopics limits a tenant's topics. Lowering a limit changes no topic.

@@ -115,6 +115,13 @@ type TopicReader struct {
 	// +kubebuilder:validation:MaxLength=63
 	// +kubebuilder:validation:Pattern=`^[a-z0-9]([-a-z0-9]*[a-z0-9])?$`
 	Namespace string `json:"namespace"`
+
+	// namespaceUID is the metadata.uid of the namespace. It is needed once the name has passed to another tenant.
+	// Defaults to the first tenant with that name.
+	// +optional
+	// +kubebuilder:validation:MinLength=1
+	// +kubebuilder:validation:MaxLength=64
+	NamespaceUID string `json:"namespaceUID,omitempty"`
 }
 
 // TopicStatus is the observed state of a topic. It summarizes the committed state of its partitions.

@@ -72,7 +72,11 @@ func aclTexts(rules []hwv1alpha1.ACLRule, deny bool) (all []string) {
 func Readers(before, after []hwv1alpha1.TopicReader) (l List) {
 	names := func(readers []hwv1alpha1.TopicReader) (all []string) {
 		for _, r := range readers {
-			all = append(all, "namespace "+r.Namespace)
+			name := "namespace " + r.Namespace
+			if r.NamespaceUID != "" {
+				name += " with the UID " + r.NamespaceUID
+			}
+			all = append(all, name)
 		}
 		return all
 	}

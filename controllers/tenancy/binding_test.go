@@ -1,6 +1,8 @@
 package tenancy
 
 import (
+	"slices"
+	"strconv"
 	"strings"
 	"testing"
 
@@ -33,7 +35,8 @@ func TestAGrantStaysWithTheNamespaceThatHadIt(t *testing.T) {
 		{name: "the confirmation is removed", uid: "3", granted: true},
 		{name: "another recreation", uid: "4"},
 		{name: "the grant is removed", uid: "4", removed: true},
-		{name: "it is added again", uid: "4", granted: true},
+		{name: "that is reverted", uid: "4"},
+		{name: "it is confirmed", uid: "4", confirmed: "4", granted: true},
 	} {
 		set.Spec.Tenants = &[]hwv1alpha1.Tenant{{Namespace: "shop", NamespaceUID: step.confirmed, Prefix: "shop."}}
 		if step.removed {
@@ -46,8 +49,65 @@ func TestAGrantStaysWithTheNamespaceThatHadIt(t *testing.T) {
 		_, granted := For(set, "shop")
 		if problems := Unconfirmed(set, set.Status.Tenants); granted != step.granted || (len(problems) == 0) != (granted || step.removed) {
 			t.Errorf("%s: granted is %t, with the problems %q", step.name, granted, problems)
-		} else if len(problems) > 0 && !strings.Contains(problems[0], "spec.readers") {
-			t.Errorf("%s: %q does not warn of shared topics", step.name, problems[0])
 		}
+	}
+}
+
+func TestAShareStaysWithTheTenantThatItWasGivenTo(t *testing.T) {
+	set, topic := &resolved.ReplicaSet{}, &hwv1alpha1.Topic{}
+	set.Namespace, set.Name = "kafka", "logs"
+	topic.Namespace, topic.Name, topic.Spec.ReplicaSetRef.Name = "kafka", "rates", "logs"
+	// sharedBy returns the values of a reader's namespaceUID that share the topic.
+	sharedBy := func() (uids []string) {
+		for _, uid := range []string{"", "1", "2", "3", "4"} {
+			topic.Spec.Readers = []hwv1alpha1.TopicReader{{Namespace: "shop", NamespaceUID: uid}}
+			if Shares(set, []*hwv1alpha1.Topic{topic}, nil, "shop") {
+				uids = append(uids, uid)
+			}
+		}
+		return uids
+	}
+	for _, step := range []struct {
+		name, uid, confirmed, prefix string
+		want                         []string
+		problem                      string
+	}{
+		{name: "the first tenant", uid: "1", prefix: "shop.", want: []string{"", "1"}},
+		{name: "it is restored", uid: "2", prefix: "shop.", problem: "and the topics that others share"},
+		{name: "that is confirmed", uid: "2", confirmed: "2", prefix: "shop.", want: []string{"", "2"}},
+		{name: "the prefix is prepared for another team", uid: "2", prefix: "ads.", want: []string{"", "2"}},
+		{name: "the grant is removed"},
+		{name: "another team gets a grant", uid: "3", prefix: "ads.", problem: "and none of the topics"},
+		{name: "that is confirmed", uid: "3", confirmed: "3", prefix: "ads.", want: []string{"3"}},
+		{name: "the confirmation is removed", uid: "3", prefix: "ads.", want: []string{"3"}},
+		{name: "the second team is restored", uid: "4", prefix: "ads.", problem: "and the topics that others share"},
+		{name: "that is confirmed", uid: "4", confirmed: "4", prefix: "ads.", want: []string{"3", "4"}},
+	} {
+		set.Spec.Tenants = &[]hwv1alpha1.Tenant{{Namespace: "shop", NamespaceUID: step.confirmed, Prefix: step.prefix}}
+		if step.prefix == "" {
+			set.Spec.Tenants = nil
+		}
+		if got := sharedBy(); step.confirmed != "" && !slices.Equal(got, step.want) {
+			t.Errorf("%s: before the status is written, %q share the topic", step.name, got)
+		}
+		set.Status.Tenants = Bind(set, set.Status.Tenants, map[string]types.UID{"shop": types.UID(step.uid)})
+		if got := sharedBy(); !slices.Equal(got, step.want) {
+			t.Errorf("%s: %q share the topic, want %q", step.name, got, step.want)
+		}
+		if problems := strings.Join(Unconfirmed(set, set.Status.Tenants), "; "); !strings.Contains(problems, step.problem) {
+			t.Errorf("%s: %q lacks %q", step.name, problems, step.problem)
+		}
+	}
+}
+
+func TestTheOldestRemovedGrantIsForgottenFirst(t *testing.T) {
+	set := &resolved.ReplicaSet{}
+	for i := range hwv1alpha1.MaxTenantStatuses + 1 {
+		name := strconv.Itoa(i)
+		set.Spec.Tenants = &[]hwv1alpha1.Tenant{{Namespace: name, Prefix: "a."}}
+		set.Status.Tenants = Bind(set, set.Status.Tenants, map[string]types.UID{name: "uid"})
+	}
+	if all := set.Status.Tenants; len(all) != hwv1alpha1.MaxTenantStatuses || all[len(all)-1].Namespace != "1" {
+		t.Errorf("the status has %d tenants, and ends with %+v", len(all), all[len(all)-1])
 	}
 }

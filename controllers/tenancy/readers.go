@@ -74,5 +74,6 @@ func Shares(set *resolved.ReplicaSet, topics []*hwv1alpha1.Topic, partitions []h
 	owner := slices.MinFunc(owners, func(a, b *hwv1alpha1.Topic) int {
 		return cmp.Or(rank(a)-rank(b), a.CreationTimestamp.Compare(b.CreationTimestamp.Time), strings.Compare(a.Name, b.Name))
 	})
-	return slices.Contains(owner.Spec.Readers, hwv1alpha1.TopicReader{Namespace: namespace})
+	grant, granted := For(set, namespace)
+	return granted && slices.ContainsFunc(owner.Spec.Readers, grant.isReader)
 }

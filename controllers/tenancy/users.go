@@ -124,7 +124,7 @@ func (g Grant) checkACL(rule hwv1alpha1.ACLRule, operation hwv1alpha1.ACLOperati
 	case !g.covers(resource.Name) && asksToRead(rule, operation):
 		if !slices.Contains(g.shared, resource.Name) {
 			return fmt.Errorf("names Topic %q: use a name that starts with this namespace's prefix %q, "+
-				"or have the topic's owner add namespace %s to spec.readers of its Topic", resource.Name, g.tenant.Prefix, g.tenant.Namespace)
+				"or have the topic's owner add %s to spec.readers of its Topic", resource.Name, g.tenant.Prefix, g.readerEntry())
 		}
 	case resource.Type == hwv1alpha1.ResourceTopic && slices.Contains(g.shared, resource.Name):
 		return fmt.Errorf("names Topic %q, which is shared only for reading: allow just Read, Describe or DescribeConfigs, on the Literal name", resource.Name)

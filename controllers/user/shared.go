@@ -50,13 +50,13 @@ func (r *Reconciler) observeShared(ctx context.Context, o *observed, users []hwv
 // inGrantedNamespaces omits the Topics of a recreated namespace, which must not share the records of its predecessor.
 //
 // A ReplicaSet identifies its tenants' namespaces along with its cluster ID, which triggers another reconciliation. Until
-// then a tenant's Topic may or may not share, so the principal's access stays as it is.
+// then either side of a share may be a recreated namespace, so the principal's access stays as it is.
 func (r *Reconciler) inGrantedNamespaces(ctx context.Context, o *observed, topics []*hwv1alpha1.Topic) (granted []*hwv1alpha1.Topic, _ error) {
 	for _, t := range topics {
 		if !tenancy.Includes(o.set, t) {
 			continue
 		}
-		if tenancy.IsTenant(t) && o.set.Status.ClusterID == "" {
+		if o.set.Status.ClusterID == "" {
 			o.disconnect()
 			granted = append(granted, t)
 		} else if ok, err := tenants.InGrantedNamespace(ctx, r.live, t, o.set); err != nil {

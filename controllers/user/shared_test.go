@@ -10,15 +10,15 @@ import (
 	"github.com/highwater-io/highwater/controllers/resolved"
 )
 
-func TestAReaderIsUnchangedUntilTheOwnersNamespaceIsIdentified(t *testing.T) {
+func TestAReaderIsUnchangedUntilTheNamespacesAreIdentified(t *testing.T) {
 	set := &resolved.ReplicaSet{}
 	set.Namespace, set.Name = "kafka", "logs"
 	set.Spec.Tenants = &[]hwv1alpha1.Tenant{{Namespace: "shop", Prefix: "shop.", Topics: &hwv1alpha1.TenantTopics{}}}
-	for owner, applies := range map[string]bool{"shop": false, "kafka": true} {
+	for _, owner := range []string{"shop", "kafka"} {
 		g, topic := NewWithT(t), &hwv1alpha1.Topic{}
 		topic.Namespace, topic.Name, topic.Spec.ReplicaSetRef = owner, "shop.orders", hwv1alpha1.ReplicaSetReference{Namespace: "kafka", Name: "logs"}
 		o := &observed{set: set, state: cluster.State{Image: newBench(t).Image(), Reach: cluster.Following}}
 		g.Expect(new(Reconciler).inGrantedNamespaces(t.Context(), o, []*hwv1alpha1.Topic{topic})).To(ConsistOf(topic))
-		g.Expect(o.reachable()).To(Equal(applies), owner)
+		g.Expect(o.reachable()).To(BeFalse(), owner)
 	}
 }
