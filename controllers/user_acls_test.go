@@ -10,7 +10,7 @@ import (
 )
 
 var _ = Describe("A User with ACLs", func() {
-	It("is refused while the cluster ignores ACLs, unless it had them before", func(ctx SpecContext) {
+	It("stalls while the cluster ignores ACLs, and keeps only the access that it had", func(ctx SpecContext) {
 		f := newUserFixture(ctx)
 		setMode := func(mode hwv1alpha1.AuthorizationMode) {
 			change(ctx, f.getSet(ctx), func(rs *hwv1alpha1.ReplicaSet) {
@@ -24,23 +24,32 @@ var _ = Describe("A User with ACLs", func() {
 		earlier := eventuallyGranted(ctx, f.createUser(ctx, "earlier"))
 		setMode(hwv1alpha1.AuthorizationDisabled)
 
+		expectIgnored := func(u *hwv1alpha1.User) {
+			GinkgoHelper()
+			eventuallyUser(ctx, u, hwv1alpha1.UserAccepted, hwv1alpha1.ReasonACLsIgnored)
+			eventuallyUser(ctx, u, hwv1alpha1.ConditionStalled, hwv1alpha1.ReasonActionRequired)
+			eventuallyUser(ctx, u, hwv1alpha1.UserReady, hwv1alpha1.ReasonAccessGranted)
+			Expect(f.credentialOf(u.Name)).NotTo(BeNil())
+		}
+		expectIgnored(earlier)
+
 		app := eventuallyUser(ctx, f.createUser(ctx, "app"), hwv1alpha1.UserAccepted, hwv1alpha1.ReasonRefused)
 		Expect(app.Status.Conditions).To(ContainElement(HaveField("Message", ContainSubstring("spec.authorization.mode"))))
 		Expect(f.credentialOf("app")).To(BeNil())
 		Expect(api.Get(ctx, client.ObjectKeyFromObject(app), &corev1.Secret{})).NotTo(Succeed())
 
 		change(ctx, earlier, func(u *hwv1alpha1.User) { u.Spec.ACLs[0].Resource.Name = "changed" })
-		eventuallyGranted(ctx, earlier)
+		Eventually(f.aclsOf).WithArguments("User:earlier").Should(ContainElement("changed"))
 
 		By("adding the first ACL to a User, which keeps its password")
 		plain := eventuallyGranted(ctx, f.createUser(ctx, "plain", func(s *hwv1alpha1.UserSpec) { s.ACLs = nil }))
 		change(ctx, plain, func(u *hwv1alpha1.User) { u.Spec.ACLs = app.Spec.ACLs })
-		eventuallyUser(ctx, plain, hwv1alpha1.UserAccepted, hwv1alpha1.ReasonRefused)
-		Expect(f.aclsOf("User:plain")).To(Equal([]string{"grant"}))
-		Expect(f.credentialOf("plain")).NotTo(BeNil())
+		expectIgnored(plain)
 
 		setMode(hwv1alpha1.AuthorizationAudit)
-		eventuallyGranted(ctx, app)
-		eventuallyGranted(ctx, plain)
+		for _, u := range []*hwv1alpha1.User{earlier, app, plain} {
+			eventuallyUser(ctx, u, hwv1alpha1.UserAccepted, hwv1alpha1.ReasonAccepted)
+			eventuallyUser(ctx, u, hwv1alpha1.ConditionStalled, hwv1alpha1.ReasonNotStalled)
+		}
 	})
 })

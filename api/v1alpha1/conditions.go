@@ -160,6 +160,10 @@ const (
 	// or remove another broker. That setting stays in force, and the rest of the spec is applied.
 	// Remedy: restore the setting, or write the value that the message names. See docs/omissions.md.
 	ReasonOmissionHeld = "OmissionHeld"
+	// ReasonACLsIgnored: the User keeps its access, but its ACLs have no effect, because the cluster ignores ACLs or no
+	// token can have its group.
+	// Remedy: set the ReplicaSet's field that the message names, or remove spec.acls.
+	ReasonACLsIgnored = "ACLsIgnored"
 	// ReasonMetadataUnavailable: the operator cannot read the metadata because the quorum has no leader or is
 	// unreachable.
 	// Remedy: check the ReplicaSet's QuorumAvailable condition.

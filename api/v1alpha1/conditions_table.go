@@ -281,6 +281,7 @@ var ConditionTable = append([]ConditionRow{
 
 	{KindUser, UserAccepted, yes, ReasonAccepted},
 	{KindUser, UserAccepted, yes, ReasonOmissionHeld},
+	{KindUser, UserAccepted, yes, ReasonACLsIgnored},
 	{KindUser, UserAccepted, no, ReasonInvalidSpec},
 	{KindUser, UserAccepted, no, ReasonReplicaSetNotFound},
 	{KindUser, UserAccepted, no, ReasonOutsideGrant},

@@ -20,6 +20,7 @@ var stallingReasons = []string{
 	hwv1alpha1.ReasonOutsideGrant,
 	hwv1alpha1.ReasonConflictingConfig,
 	hwv1alpha1.ReasonOmissionHeld,
+	hwv1alpha1.ReasonACLsIgnored,
 	hwv1alpha1.ReasonTooManyPartitions,
 	hwv1alpha1.ReasonTopicDeletedElsewhere,
 	hwv1alpha1.ReasonTopicExists,

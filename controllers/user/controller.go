@@ -186,9 +186,10 @@ func (r *Reconciler) manage(ctx context.Context, o *observed, u *hwv1alpha1.User
 			return unchanged(u, rejected), err
 		}
 	}
-	ignored := o.checkACLsApply(u)
-	if ignored.reason != "" && !o.stored.heldBy(u) {
-		return unchanged(u, ignored), nil
+	// Ineffective ACLs stall every User. One that has access keeps it, also if it is renamed, and any other gets none.
+	ineffective := o.checkACLsApply(u)
+	if ineffective != nil && o.reachable() && !o.stored.heldBy(u) && !slices.ContainsFunc(o.deleted, o.stored.heldBy) {
+		return unchanged(u, reject(hwv1alpha1.ReasonRefused, "%v", ineffective)), nil
 	}
 	// Only the metadata can confirm a new User's claim, but an existing Secret is kept current without it.
 	if u.SecretName() != "" && (o.reachable() || u.Status.SecretName != "") {
@@ -208,10 +209,7 @@ func (r *Reconciler) manage(ctx context.Context, o *observed, u *hwv1alpha1.User
 		return result, nil
 	}
 	want := resolveAccess(o.stored, u, grant)
-	if ignored.reason != "" && violation == nil { // Its credentials and quotas still follow the spec.
-		want.allows, want.denies, want.rejected = nil, nil, ignored
-	}
-	result.rejected, result.held = cmp.Or(want.rejected, result.rejected), want.held
+	result.rejected, result.held, result.ineffective = cmp.Or(want.rejected, result.rejected), want.held, ineffective
 	// The groups go first, because a queue's first fetch fixes where it starts. A failure must not delay a revocation.
 	groupRejected, err := r.applyGroups(ctx, o, u, grant, &result)
 	result.rejected = cmp.Or(result.rejected, groupRejected)

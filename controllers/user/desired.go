@@ -8,6 +8,7 @@ import (
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
 	"github.com/highwater-io/highwater/controllers/omission"
+	"github.com/highwater-io/highwater/controllers/specs"
 	"github.com/highwater-io/highwater/controllers/tenancy"
 	"github.com/highwater-io/highwater/pkg/kafka/access"
 )
@@ -83,16 +84,14 @@ func addedDenials(have stored, u *hwv1alpha1.User, denies []rule, room int) (add
 	return added, omitted
 }
 
-// checkACLsApply rejects the first ACLs of a User whose cluster ignores them. One that has had ACLs since they were
-// enforced, or since an earlier release, stays accepted, also if it is renamed.
-func (o *observed) checkACLsApply(u *hwv1alpha1.User) rejection {
-	held := o.stored.heldBy(u) || slices.ContainsFunc(o.deleted, o.stored.heldBy)
-	if !o.reachable() || len(u.Spec.ACLs) == 0 || held && len(o.stored.allows)+len(o.stored.denies) > 0 {
-		return rejection{}
+// checkACLsApply returns an error if a User's ACLs can have no effect. The operator's admin User is meant to do everything.
+func (o *observed) checkACLsApply(u *hwv1alpha1.User) error {
+	switch {
+	case len(u.Spec.ACLs) == 0, specs.IsOwner(o.set, u):
+		return nil
+	case o.set.EffectiveAuthorization().Mode == hwv1alpha1.AuthorizationDisabled:
+		return fmt.Errorf("ReplicaSet %s ignores ACLs, so this User could do everything; "+
+			"set its spec.authorization.mode to Enforce or Audit, or remove spec.acls", o.set.Name)
 	}
-	if o.set.EffectiveAuthorization().Mode != hwv1alpha1.AuthorizationDisabled {
-		return o.checkTokenGroup(u)
-	}
-	return reject(hwv1alpha1.ReasonRefused, "ReplicaSet %s ignores ACLs, so this User could do everything; "+
-		"set its spec.authorization.mode to Enforce or Audit, or remove spec.acls", o.set.Name)
+	return o.checkTokenGroup(u)
 }

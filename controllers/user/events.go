@@ -29,7 +29,7 @@ func accessEvents(u *hwv1alpha1.User, before stored, sent plan) []report.Event {
 func statusEvents(u *hwv1alpha1.User, next *hwv1alpha1.UserStatus) []report.Event {
 	before := meta.FindStatusCondition(u.Status.Conditions, hwv1alpha1.UserAccepted)
 	accepted := meta.FindStatusCondition(next.Conditions, hwv1alpha1.UserAccepted)
-	notApplied := accepted.Status == metav1.ConditionFalse || accepted.Reason == hwv1alpha1.ReasonOmissionHeld
+	notApplied := accepted.Status != metav1.ConditionUnknown && accepted.Reason != hwv1alpha1.ReasonAccepted
 	if !notApplied || accepted.Reason == hwv1alpha1.ReasonReplicaSetNotFound ||
 		before != nil && before.Reason == accepted.Reason && before.ObservedGeneration == u.Generation {
 		return nil

@@ -29,6 +29,8 @@ type outcome struct {
 	pending string
 	// held describes the omitted fields that stay in force.
 	held string
+	// ineffective is why the ACLs, although they are applied, have no effect.
+	ineffective error
 	// unreachable means that the cluster could not be compared with the spec.
 	unreachable bool
 	// digest is set if the principal's credentials and ACLs are now the intended ones.
@@ -60,6 +62,8 @@ func unchanged(u *hwv1alpha1.User, rejected rejection) outcome {
 func accept(c *report.Conditions, result outcome) {
 	switch {
 	case result.unreachable && c.Keep(hwv1alpha1.UserAccepted):
+	case result.ineffective != nil:
+		c.Set(hwv1alpha1.UserAccepted, metav1.ConditionTrue, hwv1alpha1.ReasonACLsIgnored, result.ineffective.Error())
 	case result.held != "":
 		c.Set(hwv1alpha1.UserAccepted, metav1.ConditionTrue, hwv1alpha1.ReasonOmissionHeld, result.held)
 	default:

@@ -82,12 +82,13 @@ func TestKnownHistories(t *testing.T) {
 		return step{verb: set, subject: s, choices: choices{option: s.options[option][alternative]}}
 	}
 	for name, h := range map[string]history{
-		"a reverted Open":                       {commit(replicaSet, "access", 0), {verb: revert, subject: replicaSet}},
-		"a reverted compact":                    {commit(topic, "cleanup", 0), {verb: revert, subject: topic}},
-		"a short retention and a reapplication": {commit(topic, "retention.time", 0), {verb: remove, subject: topic}, {verb: revert, subject: topic}},
-		"a reverted rotation":                   {commit(user, "rotation", 0), {verb: revert, subject: user}},
-		"an earlier rotate":                     {{verb: rotateAndFinish, subject: userWithOwnPassword}},
-		"Delete and a reinstallation":           {commit(topic, "deletion", 0), {verb: reinstall}},
+		"a reverted Open":                         {commit(replicaSet, "access", 0), {verb: revert, subject: replicaSet}},
+		"a reverted compact":                      {commit(topic, "cleanup", 0), {verb: revert, subject: topic}},
+		"a short retention and a reapplication":   {commit(topic, "retention.time", 0), {verb: remove, subject: topic}, {verb: revert, subject: topic}},
+		"a reverted rotation":                     {commit(user, "rotation", 0), {verb: revert, subject: user}},
+		"an earlier rotate":                       {{verb: rotateAndFinish, subject: userWithOwnPassword}},
+		"Delete and a reinstallation":             {commit(topic, "deletion", 0), {verb: reinstall}},
+		"ACLs from before the cluster was opened": {commit(user, "acls", 0), commit(replicaSet, "access", 0)},
 		"a restored compact in a recreated ReplicaSet": {
 			commit(replicaSet, "cleanup", 0), {verb: revert, subject: replicaSet}, {verb: remove, subject: replicaSet}, {verb: revert, subject: replicaSet},
 		},

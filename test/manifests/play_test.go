@@ -193,8 +193,8 @@ func (p *player) checkOmissions() {
 // compare checks property 1. A stalled ReplicaSet explains a topic's settings too, because it holds their defaults.
 func (p *player) compare(final, fresh map[*subject]*effects) {
 	for _, s := range subjects {
-		if fresh[s].stalled != "" { // The manifest has no settings to compare with.
-			continue
+		if fresh[s].stalled != "" && final[s].stalled == "" {
+			p.violated(s, "is not Stalled, unlike in a fresh cluster", []string{fresh[s].stalled})
 		}
 		p.violated(s, "does more harm than in a fresh cluster", addedHarms(fresh[s], final[s]))
 		inherits := s == topic || s == partition
