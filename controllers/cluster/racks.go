@@ -8,6 +8,7 @@ import (
 	corev1 "k8s.io/api/core/v1"
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
+	"github.com/highwater-io/highwater/controllers/resolved"
 	"github.com/highwater-io/highwater/pkg/metadata"
 )
 
@@ -16,8 +17,8 @@ type Racks map[int32]string
 
 // RacksOf returns the racks that the brokers have registered. If the voters have no racks, it returns the zones that
 // Kubernetes has copied to the pods' labels instead. image may be nil.
-func RacksOf(spec *hwv1alpha1.ReplicaSetSpec, image *metadata.Image, pods map[int32]*corev1.Pod) Racks {
-	racks, byRack := Racks{}, spec.Rack != nil && spec.Quorum.Mode == hwv1alpha1.QuorumCombined
+func RacksOf(rs *resolved.ReplicaSet, image *metadata.Image, pods map[int32]*corev1.Pod) Racks {
+	racks, byRack := Racks{}, rs.Spec.Rack != nil && rs.Spec.Quorum.Mode == hwv1alpha1.QuorumCombined
 	for id, pod := range pods {
 		if zone := pod.Labels[corev1.LabelTopologyZone]; zone != "" && !byRack {
 			racks[id] = zone

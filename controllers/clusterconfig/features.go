@@ -4,19 +4,20 @@ import (
 	"k8s.io/utils/ptr"
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
+	"github.com/highwater-io/highwater/controllers/resolved"
 	"github.com/highwater-io/highwater/pkg/release"
 )
 
 // RequestedLevel returns the level that the field of one of release.Optional requests. It returns false if the spec
 // leaves the feature as it is.
-func RequestedLevel(spec *hwv1alpha1.ReplicaSetSpec, f release.Format) (level int16, requested bool) {
+func RequestedLevel(rs *resolved.ReplicaSet, f release.Format) (level int16, requested bool) {
 	switch f {
 	case release.Transactions:
-		return f.Level, spec.Transactions != nil && spec.Transactions.Version != nil
+		return f.Level, rs.Spec.Transactions != nil && rs.Spec.Transactions.Version != nil
 	case release.ACLHostRanges:
-		return f.Level, spec.Authorization != nil && spec.Authorization.HostRanges
+		return f.Level, rs.Spec.Authorization != nil && rs.Spec.Authorization.HostRanges
 	case release.Queues:
-		return levelIf(spec.Queues != nil && spec.Queues.Enabled, f), spec.Queues != nil
+		return levelIf(rs.Spec.Queues != nil && rs.Spec.Queues.Enabled, f), rs.Spec.Queues != nil
 	}
 	return 0, false
 }

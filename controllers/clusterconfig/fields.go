@@ -10,14 +10,15 @@ import (
 	"k8s.io/utils/ptr"
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
+	"github.com/highwater-io/highwater/controllers/resolved"
 	"github.com/highwater-io/highwater/pkg/kafka/brokerconfig"
 	"github.com/highwater-io/highwater/pkg/kafka/clientzone"
 	"github.com/highwater-io/highwater/pkg/topicconfig"
 )
 
 // Defaults returns spec.defaults with the unset fields taken from the valid entries of spec.config.
-func Defaults(spec *hwv1alpha1.ReplicaSetSpec) hwv1alpha1.Defaults {
-	d, c := ptr.Deref(spec.Defaults, hwv1alpha1.Defaults{}), config(spec.DeclaredConfig())
+func Defaults(rs *resolved.ReplicaSet) hwv1alpha1.Defaults {
+	d, c := ptr.Deref(rs.Spec.Defaults, hwv1alpha1.Defaults{}), config(rs.Spec.DeclaredConfig())
 	d.MinInSyncReplicas = cmp.Or(d.MinInSyncReplicas, c.count(topicconfig.MinInsyncReplicas))
 	d.Partitions = cmp.Or(d.Partitions, c.count(brokerconfig.NumPartitions))
 	d.ReplicationFactor = cmp.Or(d.ReplicationFactor, c.count(brokerconfig.DefaultReplicationFactor))
@@ -27,20 +28,20 @@ func Defaults(spec *hwv1alpha1.ReplicaSetSpec) hwv1alpha1.Defaults {
 }
 
 // Transactions does the same for spec.transactions.
-func Transactions(spec *hwv1alpha1.ReplicaSetSpec) hwv1alpha1.TransactionsSpec {
-	t, c := ptr.Deref(spec.Transactions, hwv1alpha1.TransactionsSpec{}), config(spec.DeclaredConfig())
+func Transactions(rs *resolved.ReplicaSet) hwv1alpha1.TransactionsSpec {
+	t, c := ptr.Deref(rs.Spec.Transactions, hwv1alpha1.TransactionsSpec{}), config(rs.Spec.DeclaredConfig())
 	t.MaxTimeout = cmp.Or(t.MaxTimeout, c.duration(brokerconfig.TransactionMaxTimeout))
 	t.IDExpiration = cmp.Or(t.IDExpiration, c.duration(brokerconfig.TransactionalIDExpiration))
 	return t
 }
 
 // clientZones returns the value of brokerconfig.ClientZones, which does not depend on the order of the ranges.
-func clientZones(spec *hwv1alpha1.ReplicaSetSpec) string {
-	if spec.Rack == nil {
+func clientZones(rs *resolved.ReplicaSet) string {
+	if rs.Spec.Rack == nil {
 		return ""
 	}
 	var entries []string
-	for _, z := range ptr.Deref(spec.Rack.ClientZones, nil) {
+	for _, z := range ptr.Deref(rs.Spec.Rack.ClientZones, nil) {
 		entries = append(entries, clientzone.Entry(z.CIDR, z.Zone))
 	}
 	slices.Sort(entries)

@@ -9,6 +9,7 @@ import (
 	"k8s.io/utils/ptr"
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
+	"github.com/highwater-io/highwater/controllers/resolved"
 	"github.com/highwater-io/highwater/pkg/kafka/brokerconfig"
 	"github.com/highwater-io/highwater/pkg/kafka/coordinatortopic"
 	"github.com/highwater-io/highwater/pkg/nodeapi"
@@ -23,36 +24,36 @@ const (
 // Resolve interprets spec.config, and adds the config for spec.rack.clientZones. After an error, which names each problem
 // and its remedy, nothing in spec.config, spec.defaults or the limits of spec.transactions may be applied: a setting that has
 // moved into a rejected spec.config would otherwise return to its default.
-func Resolve(spec *hwv1alpha1.ReplicaSetSpec) (brokerconfig.Resolved, error) {
-	texts := make(map[string]string, len(spec.DeclaredConfig()))
-	for name, value := range spec.DeclaredConfig() {
+func Resolve(rs *resolved.ReplicaSet) (brokerconfig.Resolved, error) {
+	texts := make(map[string]string, len(rs.Spec.DeclaredConfig()))
+	for name, value := range rs.Spec.DeclaredConfig() {
 		texts[name] = string(value)
 	}
-	resolved, err := brokerconfig.Resolve(texts)
+	configs, err := brokerconfig.Resolve(texts)
 	if err != nil {
-		return resolved, err
+		return configs, err
 	}
-	if zones := clientZones(spec); zones != "" {
+	if zones := clientZones(rs); zones != "" {
 		if err := brokerconfig.Validate(brokerconfig.ClientZones, zones); err != nil { // The schema has the same rules.
-			return resolved, fmt.Errorf("%s: %w", brokerconfig.ClientZonesField, err)
+			return configs, fmt.Errorf("%s: %w", brokerconfig.ClientZonesField, err)
 		}
-		resolved.Cluster[brokerconfig.ClientZones] = zones
+		configs.Cluster[brokerconfig.ClientZones] = zones
 	}
-	if problems := append(conflicts(spec, resolved), misfits(spec)...); len(problems) > 0 {
-		return resolved, errors.New(strings.Join(problems, "; "))
+	if problems := append(conflicts(rs, configs), misfits(rs)...); len(problems) > 0 {
+		return configs, errors.New(strings.Join(problems, "; "))
 	}
-	return resolved, nil
+	return configs, nil
 }
 
 // Valid reports whether Resolve accepts a spec.
-func Valid(spec *hwv1alpha1.ReplicaSetSpec) bool {
-	_, err := Resolve(spec)
+func Valid(rs *resolved.ReplicaSet) bool {
+	_, err := Resolve(rs)
 	return err == nil
 }
 
 // conflicts describes the configs that disagree with their fields.
-func conflicts(spec *hwv1alpha1.ReplicaSetSpec, resolved brokerconfig.Resolved) (problems []string) {
-	c, d, t := config(spec.DeclaredConfig()), Defaults(spec), Transactions(spec)
+func conflicts(rs *resolved.ReplicaSet, configs brokerconfig.Resolved) (problems []string) {
+	c, d, t := config(rs.Spec.DeclaredConfig()), Defaults(rs), Transactions(rs)
 	check := func(name, field string, agree bool) {
 		if value, set := c[name]; set && !agree {
 			problems = append(problems, fmt.Sprintf("%s is %s, which contradicts spec.%s; remove one of them", name, strings.TrimSpace(string(value)), field))
@@ -69,20 +70,20 @@ func conflicts(spec *hwv1alpha1.ReplicaSetSpec, resolved brokerconfig.Resolved) 
 	duration(brokerconfig.ReplicaLagTimeMax, "defaults.replicaLagTimeMax", d.ReplicaLagTimeMax)
 	duration(brokerconfig.TransactionMaxTimeout, "transactions.maxTimeout", t.MaxTimeout)
 	duration(brokerconfig.TransactionalIDExpiration, "transactions.idExpiration", t.IDExpiration)
-	check(brokerconfig.AutoCreateTopics, "defaults.autoCreateTopics", d.AutoCreateTopics == topicconfig.IsTrue(resolved.Fields[brokerconfig.AutoCreateTopics]))
+	check(brokerconfig.AutoCreateTopics, "defaults.autoCreateTopics", d.AutoCreateTopics == topicconfig.IsTrue(configs.Fields[brokerconfig.AutoCreateTopics]))
 	check(flushMessages, "defaults.flush", d.Flush == nil ||
 		(*d.Flush == hwv1alpha1.FlushAlways) == (ptr.Deref(c.count(flushMessages), 0) == 1))
 	return problems
 }
 
 // misfits describes the configs that the cluster cannot meet.
-func misfits(spec *hwv1alpha1.ReplicaSetSpec) (problems []string) {
-	if factor := config(spec.DeclaredConfig()).count(brokerconfig.DefaultReplicationFactor); factor != nil && *factor > spec.Replicas {
+func misfits(rs *resolved.ReplicaSet) (problems []string) {
+	if factor := config(rs.Spec.DeclaredConfig()).count(brokerconfig.DefaultReplicationFactor); factor != nil && *factor > rs.Spec.Replicas {
 		problems = append(problems, fmt.Sprintf("%s is %d, which exceeds spec.replicas; lower it, or add brokers", brokerconfig.DefaultReplicationFactor, *factor))
 	}
-	if value, set := spec.DeclaredConfig()[transactionMinISR]; set {
-		replicas := min(int(spec.Replicas), coordinatortopic.ReplicationFactor)
-		minISR := int(ptr.Deref(Defaults(spec).MinInSyncReplicas, nodeapi.DefaultMinInSyncReplicas))
+	if value, set := rs.Spec.DeclaredConfig()[transactionMinISR]; set {
+		replicas := min(int(rs.Spec.Replicas), coordinatortopic.ReplicationFactor)
+		minISR := int(ptr.Deref(Defaults(rs).MinInSyncReplicas, nodeapi.DefaultMinInSyncReplicas))
 		if wanted, err := strconv.Atoi(strings.TrimSpace(string(value))); err != nil || min(wanted, replicas) > minISR {
 			problems = append(problems, fmt.Sprintf("%s is %.64q, but %s gets a min ISR of %d; raise %s, or remove it",
 				transactionMinISR, value, coordinatortopic.Transactions, minISR, topicconfig.MinInsyncReplicas))

@@ -9,15 +9,16 @@ import (
 	"sigs.k8s.io/yaml"
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
+	"github.com/highwater-io/highwater/controllers/resolved"
 )
 
-func specOf(t *testing.T, fields string) *hwv1alpha1.ReplicaSetSpec {
+func specOf(t *testing.T, fields string) *resolved.ReplicaSet {
 	t.Helper()
 	spec := &hwv1alpha1.ReplicaSetSpec{Replicas: 3}
 	if err := yaml.UnmarshalStrict([]byte("{"+fields+"}"), spec); err != nil {
 		t.Fatal(err)
 	}
-	return spec
+	return &resolved.ReplicaSet{Spec: *spec}
 }
 
 func TestConfigAndFieldAreTwoSpellingsThatMustAgree(t *testing.T) {
@@ -35,8 +36,8 @@ func TestConfigAndFieldAreTwoSpellingsThatMustAgree(t *testing.T) {
 		if !reflect.DeepEqual(Defaults(typed), Defaults(untyped)) || !reflect.DeepEqual(Transactions(typed), Transactions(untyped)) {
 			t.Errorf("%s does not mean %s", config(c.same), c.field)
 		}
-		if resolved, err := Resolve(specOf(t, c.field+", "+config(c.same))); err != nil || len(resolved.Cluster) > 0 {
-			t.Errorf("%s in both places: got %v, %v", c.name, resolved.Cluster, err)
+		if configs, err := Resolve(specOf(t, c.field+", "+config(c.same))); err != nil || len(configs.Cluster) > 0 {
+			t.Errorf("%s in both places: got %v, %v", c.name, configs.Cluster, err)
 		}
 		if _, err := Resolve(specOf(t, c.field+", "+config(c.other))); err == nil || !strings.Contains(err.Error(), "contradicts") {
 			t.Errorf("%s with %s: got %v, want a contradiction", c.field, config(c.other), err)
@@ -62,8 +63,8 @@ func TestResolveRejectsWhatWouldWeakenDurability(t *testing.T) {
 }
 
 func TestClientZonesComeOnlyFromTheirField(t *testing.T) {
-	resolved, err := Resolve(specOf(t, "rack: {clientZones: [{cidr: '2001:db8::/56', zone: b}, {cidr: 10.0.0.0/8, zone: a}]}"))
-	if got := resolved.Cluster["highwater.client.zones"]; err != nil || got != "10.0.0.0/8=a,2001:db8::/56=b" {
+	configs, err := Resolve(specOf(t, "rack: {clientZones: [{cidr: '2001:db8::/56', zone: b}, {cidr: 10.0.0.0/8, zone: a}]}"))
+	if got := configs.Cluster["highwater.client.zones"]; err != nil || got != "10.0.0.0/8=a,2001:db8::/56=b" {
 		t.Errorf("got %q, %v", got, err)
 	}
 	for _, fields := range []string{"config: {highwater.client.zones: 10.0.0.0/8=a}", "rack: {clientZones: [{cidr: 10.0.0.1/8, zone: a}]}"} {

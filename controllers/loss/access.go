@@ -95,7 +95,7 @@ func (l *List) compareRoutes(rs *resolved.ReplicaSet, from, to hwv1alpha1.Listen
 	}
 	name := "listener " + to.Name
 	l.compareGrants(texts(from.ParentRefs), texts(to.ParentRefs), name+" is reachable through %s", name+" is no longer reachable through %s")
-	for _, id := range append([]int32{specs.Bootstrap}, rs.Spec.BrokerIDs()...) {
+	for _, id := range append([]int32{specs.Bootstrap}, rs.BrokerIDs()...) {
 		service := specs.ExternalService(rs, to, id)
 		was := specs.JoinAddress(specs.ExternalAddress(from, id, service))
 		if is := specs.JoinAddress(specs.ExternalAddress(to, id, service)); is != "" && is != was {

@@ -30,7 +30,7 @@ func Effective(rs *resolved.ReplicaSet, set topicconfig.Set) topicconfig.Values 
 
 // Specified returns the cluster-wide broker configs in the spec of rs. Of an invalid spec, it has the valid entries.
 func Specified(rs *resolved.ReplicaSet) topicconfig.Get {
-	resolved, _ := clusterconfig.Resolve(&rs.Spec)
+	resolved, _ := clusterconfig.Resolve(rs)
 	return topicconfig.From(resolved.Cluster)
 }
 

@@ -54,7 +54,7 @@ func (l *List) compareSources(rs *resolved.ReplicaSet, name string, from, to hwv
 
 // serviceIDs returns specs.Bootstrap and the brokers of rs, including those that a scale-down has yet to remove.
 func serviceIDs(rs *resolved.ReplicaSet) []int32 {
-	ids := append([]int32{specs.Bootstrap}, rs.Spec.BrokerIDs()...)
+	ids := append([]int32{specs.Bootstrap}, rs.BrokerIDs()...)
 	for _, node := range rs.Status.Nodes {
 		if !slices.Contains(ids, node.ID) {
 			ids = append(ids, node.ID)

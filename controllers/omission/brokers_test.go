@@ -28,13 +28,13 @@ func TestNoManifestSwapsABrokerThatItDoesNotName(t *testing.T) {
 				inForce.RemovedBrokers = &removed
 				confirmed := spec{Replicas: after.Replicas}
 				err := json.Unmarshal([]byte(held.Confirm), &confirmed.RemovedBrokers)
-				if again, _ := holdRemovedBrokers(recorded, &confirmed); err != nil || again != nil || !slices.Equal(confirmed.BrokerIDs(), after.BrokerIDs()) {
-					t.Fatalf("from %v to %v: %s does not confirm the change", before.BrokerIDs(), after.BrokerIDs(), held.Confirm)
+				if again, _ := holdRemovedBrokers(recorded, &confirmed); err != nil || again != nil || !slices.Equal(brokerIDs(confirmed), brokerIDs(after)) {
+					t.Fatalf("from %v to %v: %s does not confirm the change", brokerIDs(before), brokerIDs(after), held.Confirm)
 				}
 			}
-			was, is := sets.New(before.BrokerIDs()...), sets.New(inForce.BrokerIDs()...)
+			was, is := sets.New(brokerIDs(before)...), sets.New(brokerIDs(inForce)...)
 			if unnamed := was.Difference(is).Delete(*after.RemovedBrokers...); len(unnamed) > 0 && len(is.Difference(was)) > 0 {
-				t.Fatalf("from %v to %v: the brokers become %v", before.BrokerIDs(), after.BrokerIDs(), inForce.BrokerIDs())
+				t.Fatalf("from %v to %v: the brokers become %v", brokerIDs(before), brokerIDs(after), brokerIDs(inForce))
 			}
 		}
 	}

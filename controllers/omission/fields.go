@@ -189,7 +189,7 @@ func backupInterval(rs replicaSet) time.Duration { return rs.Spec.TieredStorage.
 func backupKeep(rs replicaSet) time.Duration { return rs.Spec.TieredStorage.BackupKeep() }
 
 func idExpiration(rs replicaSet) time.Duration {
-	return durationOr(clusterconfig.Transactions(&rs.Spec).IDExpiration, brokerconfig.DefaultTransactionalIDExpiration)
+	return durationOr(clusterconfig.Transactions(rs).IDExpiration, brokerconfig.DefaultTransactionalIDExpiration)
 }
 
 func durationOr(specified *hwv1alpha1.Duration, byDefault time.Duration) time.Duration {

@@ -66,8 +66,8 @@ func (r record) next(rs *hwv1alpha1.ReplicaSet, inForce spec) record {
 		next.spec.TieredStorage = new(*t)
 		next.spec.TieredStorage.Backup = &hwv1alpha1.BackupSpec{Interval: t.Backup.Interval, Keep: t.Backup.Keep}
 	}
-	if inForce.SkipsBrokerIDs() {
-		next.brokers = inForce.BrokerIDs()
+	if slices.ContainsFunc(inForce.DeclaredRemovedBrokers(), func(id int32) bool { return id < inForce.Replicas }) {
+		next.brokers = brokerIDs(inForce)
 	}
 	return next
 }

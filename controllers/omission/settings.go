@@ -6,6 +6,7 @@ import (
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
 	"github.com/highwater-io/highwater/controllers/clusterconfig"
+	"github.com/highwater-io/highwater/controllers/resolved"
 	"github.com/highwater-io/highwater/controllers/specs"
 	"github.com/highwater-io/highwater/pkg/kafka/brokerconfig"
 	"github.com/highwater-io/highwater/pkg/metadata"
@@ -17,12 +18,13 @@ type configs = map[string]hwv1alpha1.ConfigValue
 // withoutAliases returns s with one spelling for each setting of spec.config, spec.defaults and spec.transactions. An
 // invalid spec.config keeps the operator from applying any of them, so the result then has the recorded ones.
 func (r record) withoutAliases(s spec) spec {
-	applied, err := clusterconfig.Resolve(&s)
+	rs := &resolved.ReplicaSet{Spec: s}
+	applied, err := clusterconfig.Resolve(rs)
 	if err != nil {
 		s.Defaults, s.Transactions, s.Config = r.spec.Defaults, r.spec.Transactions, r.spec.Config
 		return s
 	}
-	s.Defaults, s.Transactions, s.Config = new(clusterconfig.Defaults(&s)), new(clusterconfig.Transactions(&s)), nil
+	s.Defaults, s.Transactions, s.Config = new(clusterconfig.Defaults(rs)), new(clusterconfig.Transactions(rs)), nil
 	for name, value := range applied.Cluster {
 		if name != brokerconfig.ClientZones { // It is never held, and can be long.
 			setConfig(&s, name, value)

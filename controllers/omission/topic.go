@@ -154,7 +154,7 @@ func managedDefaults(rs *resolved.ReplicaSet) []string {
 
 // specifiedDefaults returns the cluster-wide configs as they are once the spec of rs is applied.
 func specifiedDefaults(rs *resolved.ReplicaSet, committed topicconfig.Get) topicconfig.Get {
-	resolved, err := clusterconfig.Resolve(&rs.Spec)
+	resolved, err := clusterconfig.Resolve(rs)
 	if err != nil {
 		return committed
 	}
@@ -187,7 +187,7 @@ func CheckInherited(rs *resolved.ReplicaSet, committed topicconfig.Set, set map[
 
 // defaultsInForce reports whether the cluster has the configs of the spec, and none that the operator has yet to reset.
 func defaultsInForce(rs *resolved.ReplicaSet, committed topicconfig.Get) bool {
-	resolved, err := clusterconfig.Resolve(&rs.Spec)
+	resolved, err := clusterconfig.Resolve(rs)
 	for _, name := range slices.AppendSeq(slices.Clone(managedDefaults(rs)), maps.Keys(resolved.Cluster)) {
 		wanted, specified := resolved.Cluster[name]
 		if value, set := committed(name); set != specified || set && value != wanted {

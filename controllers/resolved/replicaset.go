@@ -5,6 +5,8 @@
 package resolved
 
 import (
+	"slices"
+
 	"k8s.io/apimachinery/pkg/types"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
@@ -26,4 +28,15 @@ func (rs *ReplicaSet) Object() client.Object { return (*hwv1alpha1.ReplicaSet)(r
 // DeepCopy returns a copy that shares no memory with rs.
 func (rs *ReplicaSet) DeepCopy() *ReplicaSet {
 	return (*ReplicaSet)((*hwv1alpha1.ReplicaSet)(rs).DeepCopy())
+}
+
+// BrokerIDs returns the IDs of the wanted brokers, in ascending order: the lowest ones that are not in removedBrokers, as
+// many as replicas. status.nodes has those that exist.
+func (rs *ReplicaSet) BrokerIDs() (ids []int32) {
+	for id := int32(0); len(ids) < int(rs.Spec.Replicas); id++ {
+		if !slices.Contains(rs.Spec.DeclaredRemovedBrokers(), id) {
+			ids = append(ids, id)
+		}
+	}
+	return ids
 }

@@ -66,7 +66,7 @@ func ConfigMap(rs *resolved.ReplicaSet, clusterID ident.UUID, voters []Identity)
 	if r := rs.Spec.Reassignment; r != nil && r.MaxBytesPerSecond != nil {
 		content.Reassignment = &nodeapi.ReassignmentSettings{MaxBytesPerSecond: r.MaxBytesPerSecond.Value()}
 	}
-	t := clusterconfig.Transactions(&rs.Spec)
+	t := clusterconfig.Transactions(rs)
 	content.Transactions = nodeTransactions{nodeDuration(ptr.Deref(t.MaxTimeout, "")), nodeDuration(ptr.Deref(t.IDExpiration, ""))}
 	for _, v := range voters {
 		content.Voters = append(content.Voters, nodeapi.VoterSetting{
@@ -86,11 +86,11 @@ func ConfigMap(rs *resolved.ReplicaSet, clusterID ident.UUID, voters []Identity)
 
 // ReplicationFactor is that of topics that clients create without specifying one.
 func ReplicationFactor(rs *resolved.ReplicaSet) int32 {
-	return ptr.Deref(clusterconfig.Defaults(&rs.Spec).ReplicationFactor, min(3, rs.Spec.Replicas))
+	return ptr.Deref(clusterconfig.Defaults(rs).ReplicationFactor, min(3, rs.Spec.Replicas))
 }
 
 func (n *nodeDefaults) setTopicCreation(rs *resolved.ReplicaSet) {
-	d := clusterconfig.Defaults(&rs.Spec)
+	d := clusterconfig.Defaults(rs)
 	n.AutoCreateTopics = d.AutoCreateTopics
 	if d.Partitions != nil {
 		n.Partitions = *d.Partitions
@@ -121,12 +121,12 @@ func snapshots(s *hwv1alpha1.SnapshotsSpec) *nodeSnapshots {
 
 // ReplicaLagTimeMax is the effective default of the set.
 func ReplicaLagTimeMax(rs *resolved.ReplicaSet) string {
-	return string(ptr.Deref(clusterconfig.Defaults(&rs.Spec).ReplicaLagTimeMax, "30s"))
+	return string(ptr.Deref(clusterconfig.Defaults(rs).ReplicaLagTimeMax, "30s"))
 }
 
 // MinInSyncReplicas is the effective default of the set.
 func MinInSyncReplicas(rs *resolved.ReplicaSet) int32 {
-	return ptr.Deref(clusterconfig.Defaults(&rs.Spec).MinInSyncReplicas, nodeapi.DefaultMinInSyncReplicas)
+	return ptr.Deref(clusterconfig.Defaults(rs).MinInSyncReplicas, nodeapi.DefaultMinInSyncReplicas)
 }
 
 // Flush is the effective default of the set.

@@ -87,7 +87,7 @@ type Node struct {
 func Nodes(rs *resolved.ReplicaSet) []Node {
 	var nodes []Node
 	combined := rs.Spec.Quorum.Mode == hwv1alpha1.QuorumCombined
-	for i, id := range rs.Spec.BrokerIDs() {
+	for i, id := range rs.BrokerIDs() {
 		role := hwv1alpha1.RoleData
 		if combined && i < int(rs.Spec.Quorum.Voters) {
 			role = hwv1alpha1.RoleCombined

@@ -88,7 +88,7 @@ func (s *simulation) upgradeWithoutMetadata() bool {
 	changed := rs.DeepCopy()
 	for _, f := range release.Optional() {
 		from := clusterconfig.ReportedLevel(&rs.Status, f)
-		if to, requested := clusterconfig.RequestedLevel(&rs.Spec, f); requested && to != from {
+		if to, requested := clusterconfig.RequestedLevel(s.inForce(), f); requested && to != from {
 			clusterconfig.ReportLevel(&changed.Status, f, to)
 			s.rec.changeFeature(f.Feature, from, to)
 			s.api.write(rs, changed)

@@ -13,7 +13,7 @@ import (
 // compares the specs, and reports the losses of topics as those of their defaults.
 func (l *losses) compareBrokerConfigs(s *simulation, old *metadata.Image) {
 	before, after := s.current, s.inForce()
-	if before.Status.Quorum == nil || !clusterconfig.Valid(&after.Spec) {
+	if before.Status.Quorum == nil || !clusterconfig.Valid(after) {
 		return // The cluster has never run, or nothing changes.
 	}
 	oldConfigs, newConfigs := loss.Specified(before), loss.Specified(after)

@@ -24,8 +24,8 @@ func (s *simulation) reportVoterRacks(plan *Plan, in Input) {
 		}
 	}
 	rs := s.inForce()
-	racks := cluster.RacksOf(&rs.Spec, in.Observed.Image, pods)
-	maps.Copy(racks, cluster.RacksOf(&rs.Spec, s.kafka.controller.Image(), pods))
+	racks := cluster.RacksOf(rs, in.Observed.Image, pods)
+	maps.Copy(racks, cluster.RacksOf(rs, s.kafka.controller.Image(), pods))
 	notice := Notice{Object: idOf(rs.Object(), rs.Name), Reason: DurabilityLowered, Message: racks.Majority(is)}
 	switch {
 	case notice.Message == "":

@@ -19,8 +19,8 @@ const ZoneWithoutBrokers = "ZoneWithoutBrokers"
 // zone. That blocks nothing, because clients can run where no broker does. image is the metadata before the change: the
 // simulation only guesses the racks of new brokers.
 func (s *simulation) reportClientZones(image *metadata.Image) {
-	before, after := &s.current.Spec, &s.inForce().Spec
-	oldRack, newRack := ptr.Deref(before.Rack, hwv1alpha1.RackSpec{}), ptr.Deref(after.Rack, hwv1alpha1.RackSpec{})
+	before, after := s.current, s.inForce()
+	oldRack, newRack := ptr.Deref(before.Spec.Rack, hwv1alpha1.RackSpec{}), ptr.Deref(after.Spec.Rack, hwv1alpha1.RackSpec{})
 	ranges := ptr.Deref(newRack.ClientZones, nil)
 	if len(ranges) == 0 {
 		return

@@ -14,6 +14,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
+	"github.com/highwater-io/highwater/controllers/omission"
 	"github.com/highwater-io/highwater/internal/cli/plan"
 	"github.com/highwater-io/highwater/internal/cli/session"
 )
@@ -127,7 +128,7 @@ func (op operation) submit(ctx context.Context, kube client.Writer, before *hwv1
 // patchOf locks only a change of the brokers, which depends on the rest of the spec. A lock also conflicts with every write
 // of the status.
 func patchOf(before, after *hwv1alpha1.ReplicaSet) client.Patch {
-	if slices.Equal(before.Spec.BrokerIDs(), after.Spec.BrokerIDs()) {
+	if slices.Equal(omission.InForce(before).BrokerIDs(), omission.InForce(after).BrokerIDs()) {
 		return client.MergeFrom(before)
 	}
 	return client.MergeFromWithOptions(before, client.MergeFromWithOptimisticLock{})

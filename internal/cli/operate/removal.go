@@ -39,7 +39,7 @@ func (r removal) operation() operation {
 	return operation{
 		name: "broker removal", verb: "remove a broker from", request: r.request, blockedBy: hwv1alpha1.ReasonScaleDownBlocked,
 		requested: func(rs *hwv1alpha1.ReplicaSet) bool {
-			return !sets.New(omission.InForce(rs).Spec.BrokerIDs()...).HasAny(r.brokers...)
+			return !sets.New(omission.InForce(rs).BrokerIDs()...).HasAny(r.brokers...)
 		},
 		done: func(rs *hwv1alpha1.ReplicaSet) bool {
 			remains := func(node hwv1alpha1.NodeStatus) bool { return slices.Contains(r.brokers, node.ID) }
@@ -53,8 +53,8 @@ func (r removal) request(rs *hwv1alpha1.ReplicaSet, report *Report) error {
 	if rs.PredatesClientAccess() {
 		return errors.New("its operator would remove the highest ID instead; upgrade the operator first")
 	}
-	was := omission.InForce(rs).Spec
-	current, removed := sets.New(was.BrokerIDs()...), sets.New(was.DeclaredRemovedBrokers()...)
+	was := omission.InForce(rs)
+	current, removed := sets.New(was.BrokerIDs()...), sets.New(was.Spec.DeclaredRemovedBrokers()...)
 	chosen := sets.New(r.brokers...).Difference(removed)
 	if unknown := chosen.Difference(current); len(unknown) > 0 {
 		return fmt.Errorf("its spec has no %s; choose %s", session.Brokers(sets.List(unknown), "or"), session.Brokers(was.BrokerIDs(), "or"))
@@ -72,7 +72,8 @@ func (r removal) request(rs *hwv1alpha1.ReplicaSet, report *Report) error {
 	}
 	report.Spec = &BrokerSpec{Replicas: spec.Replicas, RemovedBrokers: *spec.RemovedBrokers}
 	if len(chosen) > 0 { // A replacement leaves again only if it is named.
-		report.Undo = &BrokerSpec{Replicas: was.Replicas, RemovedBrokers: sets.List(removed.Union(sets.New(spec.BrokerIDs()...).Difference(current)))}
+		added := sets.New(omission.InForce(rs).BrokerIDs()...).Difference(current)
+		report.Undo = &BrokerSpec{Replicas: was.Spec.Replicas, RemovedBrokers: sets.List(removed.Union(added))}
 	}
 	return nil
 }
@@ -85,7 +86,7 @@ func completeBrokers(s *session.Session) cobra.CompletionFunc {
 			if err != nil {
 				return nil, err
 			}
-			for _, id := range rs.Spec.BrokerIDs() {
+			for _, id := range rs.BrokerIDs() {
 				ids = append(ids, strconv.Itoa(int(id)))
 			}
 			return ids, nil

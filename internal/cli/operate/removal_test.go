@@ -7,6 +7,7 @@ import (
 	"sigs.k8s.io/yaml"
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
+	"github.com/highwater-io/highwater/controllers/omission"
 )
 
 func TestARemovalRemovesOnlyTheChosenBrokers(t *testing.T) {
@@ -34,7 +35,7 @@ func TestARemovalRemovesOnlyTheChosenBrokers(t *testing.T) {
 		}
 		var report Report
 		err := c.removal.request(&rs, &report)
-		got := fmt.Sprintf("%v, undo %v", rs.Spec.BrokerIDs(), report.Undo)
+		got := fmt.Sprintf("%v, undo %v", omission.InForce(&rs).BrokerIDs(), report.Undo)
 		if err != nil {
 			got = err.Error()
 		}

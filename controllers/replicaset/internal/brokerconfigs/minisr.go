@@ -31,7 +31,7 @@ type MinISRMemory struct {
 // on it, and the nodes' configuration no longer counts. At an older metadata level only that configuration exists, and
 // Settle does nothing. Nor does it while spec.config is invalid.
 func SettleMinISR(ctx context.Context, notes *findings.Log, memory *MinISRMemory, snap observed.Snapshot) (again bool) {
-	if snap.State.Reach != cluster.Following || snap.State.Image == nil || !clusterconfig.Valid(&snap.RS.Spec) {
+	if snap.State.Reach != cluster.Following || snap.State.Image == nil || !clusterconfig.Valid(snap.RS) {
 		return false
 	}
 	want := strconv.Itoa(int(specs.MinInSyncReplicas(snap.RS)))

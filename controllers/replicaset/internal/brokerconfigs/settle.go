@@ -25,7 +25,7 @@ import (
 // returned.
 func Settle(ctx context.Context, api *kube.API, snap observed.Snapshot) error {
 	notes, stored, image := api.Notes, storedStatus(snap), snap.State.Image
-	resolved, err := clusterconfig.Resolve(&snap.RS.Spec)
+	resolved, err := clusterconfig.Resolve(snap.RS)
 	if err != nil {
 		notes.Report(hwv1alpha1.ReasonInvalidSpec, "", "spec.config: %s. Until it is corrected, no broker config changes and no pod restarts", err)
 		return nil

@@ -19,7 +19,7 @@ func storedStatus(snap observed.Snapshot) hwv1alpha1.ConfigStatus {
 
 // Status returns the next status.config, or nil if it is empty. An invalid spec leaves it as it is.
 func Status(snap observed.Snapshot) *hwv1alpha1.ConfigStatus {
-	resolved, err := clusterconfig.Resolve(&snap.RS.Spec)
+	resolved, err := clusterconfig.Resolve(snap.RS)
 	if err != nil {
 		return snap.RS.Status.Config
 	}

@@ -29,7 +29,7 @@ type change struct {
 func pendingChanges(snap observed.Snapshot, releases Releases) (pending []change) {
 	for _, f := range release.Optional() {
 		c := change{feature: f.Feature, from: snap.FeatureLevel(f), field: f.Field}
-		to, requested := clusterconfig.RequestedLevel(&snap.RS.Spec, f)
+		to, requested := clusterconfig.RequestedLevel(snap.RS, f)
 		if f == release.Queues && snap.Queues().Pending && snap.KnowsFeatures() {
 			to, requested, c.byDefault, c.field = f.Level, true, true, "the default of spec.queues"
 		}
@@ -69,12 +69,11 @@ func Settle(ctx context.Context, api *kube.API, snap observed.Snapshot, releases
 
 // reportIneffective reports the fields that no change of a level can bring into force.
 func reportIneffective(notes *findings.Log, snap observed.Snapshot) {
-	spec := &snap.RS.Spec
-	_, requested := clusterconfig.RequestedLevel(spec, release.Transactions)
-	if t := snap.Transactions(); t != nil && !t.Enabled && !requested && clusterconfig.Transactions(spec) != (hwv1alpha1.TransactionsSpec{}) {
+	_, requested := clusterconfig.RequestedLevel(snap.RS, release.Transactions)
+	if t := snap.Transactions(); t != nil && !t.Enabled && !requested && clusterconfig.Transactions(snap.RS) != (hwv1alpha1.TransactionsSpec{}) {
 		notes.Skip("the limits of transactions have no effect, because transactions are not enabled; set spec.transactions.version to 2, or remove them")
 	}
-	switch want, current := release.Version(spec.FormatVersion), snap.FormatVersion(); {
+	switch want, current := release.Version(snap.RS.Spec.FormatVersion), snap.FormatVersion(); {
 	case want > release.Current:
 		notes.Skip("spec.formatVersion is %d, but this operator supports at most %d; upgrade the operator, or lower the field", want, release.Current)
 	case want != 0 && want < current:

@@ -79,7 +79,7 @@ func planGrowth(pool Pool, factor int) (planned []rebalance.Move, activity strin
 		return nil, "waiting for a quorum leader"
 	}
 	// New brokers start one by one. Without this wait, the first of them would receive all the replicas.
-	wanted := snap.RS.Spec.BrokerIDs()
+	wanted := snap.RS.BrokerIDs()
 	for _, id := range wanted {
 		if !pool.View.Available(id) && snap.Starting(id) {
 			return nil, fmt.Sprintf("waiting for broker %d to become available", id)

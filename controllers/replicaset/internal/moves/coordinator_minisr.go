@@ -21,7 +21,7 @@ const legacyMinISR = "2"
 // SettleCoordinatorMinISR removes legacyMinISR from the topics if the spec has another default, and reports whether to try again. It
 // waits until the cluster's default has that value, so that a topic never passes through a lower one.
 func SettleCoordinatorMinISR(ctx context.Context, notes *findings.Log, snap observed.Snapshot) (again bool) {
-	if snap.State.Reach != cluster.Following || snap.State.Image == nil || !clusterconfig.Valid(&snap.RS.Spec) {
+	if snap.State.Reach != cluster.Following || snap.State.Image == nil || !clusterconfig.Valid(snap.RS) {
 		return false
 	}
 	want := fmt.Sprint(specs.MinInSyncReplicas(snap.RS))

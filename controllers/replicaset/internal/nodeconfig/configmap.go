@@ -32,7 +32,7 @@ type Result struct {
 func Ensure(ctx context.Context, api *kube.API, keys *tokenkeys.Source, snap observed.Snapshot) (Result, error) {
 	current, err := ownConfigMap(ctx, api, snap.RS)
 	voters, complete := volumes.VoterIdentities(snap.Nodes, snap.Claims)
-	valid := clusterconfig.Valid(&snap.RS.Spec)
+	valid := clusterconfig.Valid(snap.RS)
 	if !complete || err != nil || !valid && current == nil && len(snap.Pods) == 0 {
 		return Result{Exists: current != nil}, err
 	}

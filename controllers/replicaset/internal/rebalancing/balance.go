@@ -29,7 +29,7 @@ func (b *BalanceCheck) Imbalance(snap observed.Snapshot) string {
 	if snap.State.Image == nil {
 		return ""
 	}
-	wanted := sets.New(snap.RS.Spec.BrokerIDs()...).Has
+	wanted := sets.New(snap.RS.BrokerIDs()...).Has
 	input := moves.PlacementInput(snap, nil, wanted, func(r gate.Replica) bool {
 		return slices.ContainsFunc(moves.TargetOf(r.Partition), func(id ident.NodeID) bool { return !wanted(int32(id)) })
 	})

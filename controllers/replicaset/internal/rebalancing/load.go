@@ -63,7 +63,7 @@ func (o *operation) measureSizes(ctx context.Context) {
 // stay, because a new leader interrupts their groups and transactions.
 func (o *operation) loadInput(fixed func(gate.Replica) bool) rebalance.Cluster {
 	snap, m := o.Snapshot, &o.memory.measurement
-	wanted := snap.RS.Spec.BrokerIDs()
+	wanted := snap.RS.BrokerIDs()
 	receives := func(id int32) bool {
 		_, slow := snap.Book.LeaderSlow(ident.NodeID(id))
 		return !slow && slices.Contains(wanted, id)

@@ -89,7 +89,7 @@ func pins(snap observed.Snapshot) map[int32]string {
 // remainingRacks returns the racks of the registered brokers in the spec, with "" for one that has none.
 func remainingRacks(snap observed.Snapshot) (racks sets.Set[string], allRegistered bool) {
 	racks, allRegistered = sets.New[string](), true
-	for _, id := range snap.RS.Spec.BrokerIDs() {
+	for _, id := range snap.RS.BrokerIDs() {
 		if _, registered := snap.State.Image.Broker(ident.NodeID(id)); registered {
 			racks.Insert(observed.RackOf(snap.State.Image, id))
 		} else {

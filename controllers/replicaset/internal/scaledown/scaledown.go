@@ -191,7 +191,7 @@ func (o *operation) awaitedReplacement(removed int32) string {
 	if !isNamed(snap, removed) {
 		return ""
 	}
-	for _, id := range snap.RS.Spec.BrokerIDs() {
+	for _, id := range snap.RS.BrokerIDs() {
 		if _, registered := snap.State.Image.Broker(ident.NodeID(id)); !registered || !o.View.Available(id) && snap.Starting(id) {
 			return fmt.Sprintf("waiting for broker %d to become available", id)
 		}

@@ -90,5 +90,5 @@ func spread(count int, eligible map[int32]priority, racks cluster.Racks, fresh m
 }
 
 func racksOf(snap observed.Snapshot) cluster.Racks {
-	return cluster.RacksOf(&snap.RS.Spec, snap.State.Image, snap.Pods)
+	return cluster.RacksOf(snap.RS, snap.State.Image, snap.Pods)
 }

@@ -8,6 +8,7 @@ import (
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
 	"github.com/highwater-io/highwater/controllers/clusterconfig"
+	"github.com/highwater-io/highwater/controllers/omission"
 	"github.com/highwater-io/highwater/pkg/kafka/brokerconfig"
 	"github.com/highwater-io/highwater/pkg/topicconfig"
 )
@@ -92,14 +93,15 @@ func (c *converter) convertConfig(f field) {
 		values[name] = hwv1alpha1.ConfigValue(value)
 	}
 	c.spec.Config = &values
-	if _, err := clusterconfig.Resolve(&c.spec); err != nil {
+	rs := omission.InForce(&hwv1alpha1.ReplicaSet{Spec: c.spec})
+	if _, err := clusterconfig.Resolve(rs); err != nil {
 		f.warn("must be corrected before the operator applies any of it: %v", err)
 		return
 	}
 	// Some configs have no effect only if the others already give as much protection.
-	with := c.spec.DeepCopy()
+	with := rs.DeepCopy()
 	for _, name := range ignored {
-		with.DeclaredConfig()[name] = take[hwv1alpha1.ConfigValue](f.at(name))
+		with.Spec.DeclaredConfig()[name] = take[hwv1alpha1.ConfigValue](f.at(name))
 	}
 	if _, err := clusterconfig.Resolve(with); err != nil {
 		f.warn("has a config that was dropped although it matters: %v", err)
