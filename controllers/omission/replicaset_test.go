@@ -11,6 +11,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
+	"github.com/highwater-io/highwater/controllers/loss"
 	"github.com/highwater-io/highwater/pkg/metadata"
 )
 
@@ -167,6 +168,24 @@ func TestAReplicaSetKeepsOnlyTheOmittedFieldsWhoseRemovalWouldHarmIt(t *testing.
 				}
 			}
 		})
+	}
+}
+
+// An export has the Open that an upgrade wrote, but not its field manager.
+func TestAnExportedOpenEndsWithTheFirstManifestThatOmitsIt(t *testing.T) {
+	variants := []string{
+		"", "authorization: {}", "networkPolicy: {}",
+		"listeners: [{name: a, port: 9097, tls: true}]",
+		"listeners: [{name: a, port: 9097, tls: true, type: LoadBalancer, authentication: [Certificate]}]",
+	}
+	for _, exported := range variants {
+		for _, manifest := range variants {
+			got := InForce(applied(t, upgraded+exported, "clientAccess: Open, "+exported, manifest))
+			exposed := slices.DeleteFunc(Losses(InForce(applied(t, manifest)), got), func(l loss.Loss) bool { return l.Reason != loss.AccessOpened })
+			if got.IsOpen() || len(exposed) > 0 {
+				t.Errorf("{%s} after an export of {%s}: open is %t, and it exposes %v", manifest, exported, got.IsOpen(), exposed)
+			}
+		}
 	}
 }
 
