@@ -127,22 +127,16 @@ func (r *Reconciler) prepare(ctx context.Context, api *kube.API, stored *hwv1alp
 		Input:   status.Input{Snapshot: snap, Addresses: addresses, Routes: routeProblems, HeldRoutes: plan.HeldRoutes, TLS: security, Hibernating: hibernating},
 		missing: missing, access: plan,
 	}
-	p.Guarded = guarded
+	p.Guarded, p.Tenants = guarded, tenants
 	if !hibernating {
 		if err := r.prepareCluster(ctx, api, past, &p); err != nil {
 			return none, err
 		}
 	}
-	if p.Claims, err = volumes.RecordGuarded(ctx, api, p.Snapshot, guarded); err != nil {
-		return none, err
-	}
-	p.Tenants = tenants
-	if p.Claims, err = volumes.RecordTenants(ctx, api, p.Snapshot, tenants); err != nil {
-		return none, err
-	}
 	// The location of the bucket is pinned before a pod can get another one.
 	p.Tiering = evaluateTiering(api.Notes, p.Snapshot, missing)
-	if p.Claims, err = volumes.RecordBucket(ctx, api, p.Snapshot, p.Tiering.Bucket, p.Tiering.Restore); err != nil {
+	record := volumes.Record{Guarded: guarded, Tenants: tenants, Bucket: p.Tiering.Bucket, Restore: p.Tiering.Restore}
+	if p.Claims, err = record.Write(ctx, api, p.Snapshot); err != nil {
 		return none, err
 	}
 	return p, tiering.Record(ctx, api, &past.tiering, p.Snapshot, p.Tiering.Marks)

@@ -1,39 +1,14 @@
 package volumes
 
 import (
-	"context"
 	"fmt"
-	"maps"
-	"slices"
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
-	"github.com/highwater-io/highwater/controllers/replicaset/internal/kube"
 	"github.com/highwater-io/highwater/controllers/replicaset/internal/observed"
 	"github.com/highwater-io/highwater/controllers/resolved"
 )
 
-// RecordBucket copies to the PVCs the locations that their records depend on, because the status is deleted with the
-// ReplicaSet. bucket and restore are those of the next status. It returns the PVCs as they are afterwards.
-func RecordBucket(ctx context.Context, api *kube.API, snap observed.Snapshot, bucket *hwv1alpha1.Bucket, restore *hwv1alpha1.RestoreStatus) (map[int32]observed.Claim, error) {
-	if bucket == nil && restore == nil {
-		return snap.Claims, nil
-	}
-	edit := func(annotations map[string]string) { setLocations(annotations, bucket, restore) }
-	snap.Claims = maps.Clone(snap.Claims)
-	for _, id := range slices.Sorted(maps.Keys(snap.Claims)) {
-		c := snap.Claims[id]
-		wanted := maps.Clone(c.Annotations)
-		if edit(wanted); maps.Equal(wanted, c.Annotations) || !c.DeletionTimestamp.IsZero() {
-			continue
-		}
-		if err := annotateClaim(ctx, api, snap, id, edit); err != nil {
-			return nil, err
-		}
-	}
-	return snap.Claims, nil
-}
-
-// setLocations keeps what a recreated ReplicaSet does not know yet.
+// setLocations records the locations that a volume depends on. It keeps what a recreated ReplicaSet does not know yet.
 func setLocations(annotations map[string]string, bucket *hwv1alpha1.Bucket, restore *hwv1alpha1.RestoreStatus) {
 	if bucket != nil {
 		annotations[observed.AnnotationBucket] = bucket.Location()
