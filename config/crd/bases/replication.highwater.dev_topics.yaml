@@ -144,6 +144,13 @@ spec:
                       maxLength: 63
                       pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?$
                       type: string
+                    namespaceUID:
+                      description: |-
+                        namespaceUID is the metadata.uid of the namespace. It is needed once the name has passed to another tenant.
+                        Defaults to the first tenant with that name.
+                      maxLength: 64
+                      minLength: 1
+                      type: string
                   required:
                   - namespace
                   type: object

@@ -6323,8 +6323,8 @@ spec:
                 maxLength: 512
                 type: string
               tenants:
-                description: tenants identifies the namespaces of the grants. The
-                  PVCs have a copy.
+                description: tenants identifies the namespaces of present and past
+                  grants. The PVCs have a copy.
                 items:
                   description: TenantStatus identifies the namespace of a tenant.
                   properties:
@@ -6338,6 +6338,15 @@ spec:
                       description: namespace is the name in spec.tenants.
                       maxLength: 63
                       type: string
+                    prefix:
+                      description: prefix is the first that grantedUID had.
+                      maxLength: 48
+                      type: string
+                    readerUID:
+                      description: readerUID is the namespaceUID that a Topic's readers
+                        need.
+                      maxLength: 64
+                      type: string
                     uid:
                       description: uid is that of the last namespace with this name.
                       maxLength: 64
@@ -6346,7 +6355,7 @@ spec:
                   - namespace
                   - uid
                   type: object
-                maxItems: 256
+                maxItems: 512
                 type: array
                 x-kubernetes-list-type: atomic
               tls:
