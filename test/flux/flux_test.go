@@ -122,7 +122,7 @@ func TestFlux(t *testing.T) {
 
 	t.Log("The revert of a harmful commit applies.")
 	secured := func() bool { return meta.IsStatusConditionTrue(logs.Status.Conditions, hwv1alpha1.ReplicaSetSecured) }
-	const open = "clientAccess: Open, listeners: [{name: anonymous, port: 9092, tls: false, authentication: [None]}, " +
+	const open = "clientAccess: Open, authorization: {mode: Audit}, listeners: [{name: anonymous, port: 9092, tls: false, authentication: [None]}, " +
 		"{name: apps, port: 9096, tls: true, authentication: [ScramSHA512]}]"
 	deploy(files{replicaSet: open, topic: "retention: {time: 1h}"})
 	g.Expect(secured()).To(BeFalse())
