@@ -503,7 +503,7 @@ type ReplicaSetStatus struct {
 	// +optional
 	Guarded *GuardedStatus `json:"guarded,omitempty"`
 
-	// tenants identifies the namespaces of present and past grants. The PVCs have a copy.
+	// tenants identifies present and past tenants. The PVCs have a copy.
 	// +optional
 	// +listType=atomic
 	// +kubebuilder:validation:MaxItems=512

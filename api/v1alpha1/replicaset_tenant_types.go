@@ -19,7 +19,7 @@ type Tenant struct {
 	// +kubebuilder:validation:Pattern=`^[a-z0-9]([-a-z0-9]*[a-z0-9])?$`
 	Namespace string `json:"namespace"`
 
-	// namespaceUID confirms the grant for a recreated namespace, by its metadata.uid.
+	// namespaceUID confirms a recreated namespace by its metadata.uid.
 	// Defaults to the last one that had the grant, or else the first.
 	// +optional
 	// +kubebuilder:validation:MinLength=1

@@ -4387,7 +4387,7 @@ spec:
                       type: string
                     namespaceUID:
                       description: |-
-                        namespaceUID confirms the grant for a recreated namespace, by its metadata.uid.
+                        namespaceUID confirms a recreated namespace by its metadata.uid.
                         Defaults to the last one that had the grant, or else the first.
                       maxLength: 64
                       minLength: 1
@@ -6323,8 +6323,8 @@ spec:
                 maxLength: 512
                 type: string
               tenants:
-                description: tenants identifies the namespaces of present and past
-                  grants. The PVCs have a copy.
+                description: tenants identifies present and past tenants. The PVCs
+                  have a copy.
                 items:
                   description: TenantStatus identifies the namespace of a tenant.
                   properties:
