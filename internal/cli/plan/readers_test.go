@@ -38,7 +38,7 @@ func (s storedTopics) List(_ context.Context, list client.ObjectList, _ ...clien
 
 func TestAdministratorsPartitionEndsTheSharingOfATenantsTopic(t *testing.T) {
 	set := &hwv1alpha1.ReplicaSet{ObjectMeta: metav1.ObjectMeta{Namespace: "kafka", Name: "logs"}}
-	set.Spec.Tenants = &[]hwv1alpha1.Tenant{{Namespace: "bank", Prefix: "bank.", Topics: &hwv1alpha1.TenantTopics{}}}
+	set.Spec.Tenants = &[]hwv1alpha1.Tenant{{Namespace: "bank", Prefix: "bank.", Topics: &hwv1alpha1.TenantTopics{}}, {Namespace: "shop", Prefix: "shop."}}
 	topic := hwv1alpha1.Topic{ObjectMeta: metav1.ObjectMeta{Namespace: "bank", Name: "bank.rates"}}
 	topic.Spec.ReplicaSetRef = hwv1alpha1.ReplicaSetReference{Namespace: "kafka", Name: "logs"}
 	topic.Spec.Readers = []hwv1alpha1.TopicReader{{Namespace: "shop"}}
