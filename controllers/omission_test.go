@@ -110,7 +110,7 @@ var _ = Describe("An omission", Label("omission"), func() {
 
 		f.edit(ctx, func(s *spec) { s.Config = nil })
 		f.eventuallyProgress(ctx, hwv1alpha1.ReasonOmissionHeld, "compaction is suspended")
-		Eventually(committed).Should(And(HaveKeyWithValue(policy, "compact"), HaveKeyWithValue(lag, "3153600000000")))
+		Eventually(committed).Should(And(HaveKeyWithValue(policy, "compact"), HaveKeyWithValue(lag, "6999999999999999999")))
 
 		f.edit(ctx, func(s *spec) { s.Config = &config{policy: "compact"} })
 		Eventually(committed).Should(And(HaveKeyWithValue(policy, "compact"), Not(HaveKey(lag))))

@@ -32,8 +32,9 @@ var _ = Describe("A Topic's manifest", Label("topic"), func() {
 		t := createTopic(ctx, f.newTopic("orders", 1, compacts))
 		edit(ctx, t, func(s *hwv1alpha1.TopicSpec) { s.Config = nil })
 		Expect(eventuallyStalled(ctx, t)).To(ContainSubstring("spec.config[cleanup.policy] was compact"))
-		const century = "3153600000000"
-		Expect(t.Status.Config).To(Equal(map[string]string{"cleanup.policy": "compact", "min.compaction.lag.ms": century, "max.compaction.lag.ms": century}))
+		Expect(t.Status.Config).To(Equal(map[string]string{
+			"cleanup.policy": "compact", "min.compaction.lag.ms": "6999999999999999999", "max.compaction.lag.ms": "8000000000000000000",
+		}))
 
 		edit(ctx, t, compacts)
 		eventuallyApplied(ctx, t)

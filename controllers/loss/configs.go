@@ -11,6 +11,7 @@ import (
 	"github.com/highwater-io/highwater/controllers/specs"
 	"github.com/highwater-io/highwater/pkg/kafka/brokerconfig"
 	"github.com/highwater-io/highwater/pkg/topicconfig"
+	"github.com/highwater-io/highwater/pkg/topicconfig/suspension"
 )
 
 // NodeDefaults returns the topic defaults that the nodes of rs have in their configuration.
@@ -24,7 +25,7 @@ func NodeDefaults(rs *resolved.ReplicaSet) topicconfig.Defaults {
 
 // Effective completes a topic's configs with the defaults of rs.
 func Effective(rs *resolved.ReplicaSet, set topicconfig.Set) topicconfig.Values {
-	values, _ := NodeDefaults(rs).Values(set) // Brokers also ignore an invalid value.
+	values, _ := suspension.Values(NodeDefaults(rs), set) // Brokers also ignore an invalid value.
 	return values
 }
 

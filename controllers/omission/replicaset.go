@@ -21,6 +21,8 @@ type Result struct {
 	Status *hwv1alpha1.GuardedStatus
 	// Released names the cluster-wide configs that were in force and that return to their defaults.
 	Released []string
+	// SuspendsCompaction means that the default cleanup.policy is held, and must not take effect; see package suspension.
+	SuspendsCompaction bool
 }
 
 // InForce is Resolve by the record in the status. rs is not modified, and shares memory with the result.
@@ -65,11 +67,11 @@ func Resolve(rs *hwv1alpha1.ReplicaSet, recorded string, image *metadata.Image) 
 			result.Released = append(result.Released, name)
 		}
 	}
-	if image != nil {
-		// The record lacks a suspension, whose hold may have been that of a deleted ReplicaSet.
-		result.Released = append(result.Released, defaultDelays.suspended(image.Config(metadata.ResourceBroker, metadata.ClusterDefault).Get)...)
+	// A default policy is held only if it is compact, which deletes records that delete would keep.
+	if i := slices.Index(result.Status.Held, "spec.config[log.cleanup.policy]"); i >= 0 {
+		result.Held[i].Effect += "; compaction is suspended until then"
+		result.SuspendsCompaction = true
 	}
-	suspendHeldCompaction(inForce, result.Held) // After the record, so that nothing remains when the hold ends.
 	return result
 }
 

@@ -142,7 +142,7 @@ func TestAReplicaSetKeepsOnlyTheOmittedFieldsWhoseRemovalWouldHarmIt(t *testing.
 		{"config: {log.retention.hours: 720}", "config: {log.retention.minutes: 1}", "", ""},
 		{"config: {log.retention.ms: -1, log.cleanup.policy: compact}", "config: {log.cleanup.policy: compact}", "config[log.retention.ms]", "config: {log.retention.ms: -1, log.cleanup.policy: compact}"},
 		{"config: {log.retention.ms: -1, log.cleanup.policy: compact}", "config: {log.retention.ms: -1}", "config[log.cleanup.policy]",
-			"config: {log.retention.ms: -1, log.cleanup.policy: compact, log.cleaner.min.compaction.lag.ms: " + suspended + ", log.cleaner.max.compaction.lag.ms: " + suspended + "}"},
+			"config: {log.retention.ms: -1, log.cleanup.policy: compact}"},
 		{"config: {log.cleanup.policy: 'compact,delete', log.retention.ms: 5000}", "", "", ""},
 		{"config: {highwater.topic.deletion.grace.ms: 259200000}", "", "config[highwater.topic.deletion.grace.ms]", "config: {highwater.topic.deletion.grace.ms: 259200000}"},
 		{"config: {highwater.topic.deletion.grace.ms: 0}", "", "", ""},
@@ -262,13 +262,15 @@ func imageWith(configs string) *metadata.Image {
 	return delta.Image(1, 1)
 }
 
-func TestTheEndOfAHeldCleanupPolicyResumesCompaction(t *testing.T) {
-	const compact, lag = "config: {log.cleanup.policy: compact}", "log.cleaner.min.compaction.lag.ms"
-	rs := applied(t, compact, "", compact)
-	rs.Status.Config = &hwv1alpha1.ConfigStatus{ManagedKeys: []string{lag}}
-	got := Resolve(rs, rs.Status.Guarded.Settings, imageWith(lag+"="+suspended+" log.cleaner.max.compaction.lag.ms="+suspended))
-	if configs := got.ReplicaSet.Spec.DeclaredConfig(); len(got.Held) > 0 || len(configs) != 1 {
-		t.Errorf("holds %v with the configs %v", got.Held, configs)
+func TestOnlyAHeldCleanupPolicySuspendsCompaction(t *testing.T) {
+	const compact = "config: {log.cleanup.policy: compact}"
+	committed := imageWith("log.cleanup.policy=compact log.cleaner.min.compaction.lag.ms=" + unsetMin + " log.cleaner.max.compaction.lag.ms=" + unsetMax)
+	for last, suspends := range map[string]bool{"": true, compact: false} {
+		rs := applied(t, compact, "", last)
+		got := Resolve(rs, rs.Status.Guarded.Settings, committed)
+		if configs := got.ReplicaSet.Spec.DeclaredConfig(); got.SuspendsCompaction != suspends || len(configs) != 1 {
+			t.Errorf("with %q: holds %v with the configs %v", last, got.Held, configs)
+		}
 	}
 }
 

@@ -11,6 +11,7 @@ import (
 	"github.com/highwater-io/highwater/pkg/kafka/brokerconfig"
 	"github.com/highwater-io/highwater/pkg/metadata"
 	"github.com/highwater-io/highwater/pkg/topicconfig"
+	"github.com/highwater-io/highwater/pkg/topicconfig/suspension"
 )
 
 type configs = map[string]hwv1alpha1.ConfigValue
@@ -44,10 +45,9 @@ func setConfig(s *spec, name, value string) {
 // addCommitted adds the committed configs that follow the spec and that the record lacks: those of a spec that was edited
 // while the operator was upgraded, and those that a restore has imported, if they decide what is deleted or durable.
 func (r *record) addCommitted(rs replicaSet, committed metadata.Config) {
-	suspended := defaultDelays.suspended(committed.Get)
-	for name, value := range committed.All() {
-		_, recorded := r.spec.DeclaredConfig()[name]
-		if recorded || name == brokerconfig.ClientZones || slices.Contains(suspended, name) {
+	for name := range committed.All() {
+		value, set := suspension.Cluster.Resume(committed.Get)(name)
+		if _, recorded := r.spec.DeclaredConfig()[name]; recorded || !set || name == brokerconfig.ClientZones {
 			continue
 		}
 		if slices.Contains(managedDefaults(rs), name) || specs.RestoreSource(rs) != nil && affectsRecords(rs, name, value) {
@@ -76,22 +76,5 @@ func fitSettings(was, is *spec) {
 	}
 	if factor := was.Defaults.ReplicationFactor; factor != nil {
 		*factor = min(*factor, is.Replicas)
-	}
-}
-
-// suspendHeldCompaction makes a held default of cleanup.policy as safe as both sides. It is held if it is compact, which
-// deletes records that delete would keep. The policy cannot be empty, so compaction gets delays that never pass.
-func suspendHeldCompaction(s *spec, held []Held) {
-	i := slices.IndexFunc(held, func(h Held) bool { return h.Field == "spec.config[log.cleanup.policy]" })
-	if i < 0 {
-		return
-	}
-	held[i].Effect += "; compaction is suspended until then"
-	declared := func(name string) (string, bool) {
-		value, set := s.DeclaredConfig()[name]
-		return string(value), set
-	}
-	for name, value := range defaultDelays.suspend(declared) {
-		setConfig(s, name, value)
 	}
 }

@@ -16,6 +16,7 @@ import (
 	"github.com/highwater-io/highwater/controllers/resolved"
 	"github.com/highwater-io/highwater/controllers/specs"
 	"github.com/highwater-io/highwater/pkg/topicconfig"
+	"github.com/highwater-io/highwater/pkg/topicconfig/suspension"
 )
 
 // tieringDetails stay for as long as remote.storage.enable is held, or the whole log would accumulate on the volumes.
@@ -43,8 +44,8 @@ func TopicConfigs(rs *resolved.ReplicaSet, committed topicconfig.Set, specified 
 		return change
 	}
 	change.Set = map[string]string{}
-	own := topicDelays.resume(committed.Topic)
-	next := topicconfig.Set{Cluster: defaultDelays.resume(specifiedDefaults(rs, committed.Cluster)), Topic: overlay(own, specified, nil)}
+	own := suspension.Topic.Resume(committed.Topic)
+	next := topicconfig.Set{Cluster: specifiedDefaults(rs, suspension.Cluster.Resume(committed.Cluster)), Topic: overlay(own, specified, nil)}
 	keepsTiering := false
 	for _, name := range slices.SortedStableFunc(slices.Values(omitted), byDependency) {
 		if keepsTiering && slices.Contains(tieringDetails, name) {
@@ -80,12 +81,11 @@ func harm(rs *resolved.ReplicaSet, from, to topicconfig.Set) string {
 
 // suspendCleanup returns the configs under which a topic neither compacts nor expires. Unlike the other configs,
 // cleanup.policy has no safer side: compact and delete each remove records that the other keeps.
-//
-// The policy itself stays, because clients such as Kafka Connect check it. A limit that the spec has stays too.
+// A limit that the spec has stays.
 func suspendCleanup(rs *resolved.ReplicaSet, held topicconfig.Set, specified map[string]string) map[string]string {
 	values := loss.Effective(rs, held)
 	if values.Compact {
-		return topicDelays.suspend(held.Topic)
+		return suspension.Topic.Suspend(held.Topic)
 	}
 	set := map[string]string{}
 	for name, limit := range map[string]int64{topicconfig.RetentionMs: values.RetentionMs, topicconfig.RetentionBytes: values.RetentionBytes} {
@@ -168,7 +168,7 @@ var errDefaultsPending = errors.New("the new configs wait until the ReplicaSet's
 // CheckInherited fails if a change of a topic's configs would cause a loss under committed defaults that the spec of rs is
 // about to replace or reset.
 func CheckInherited(rs *resolved.ReplicaSet, committed topicconfig.Set, set map[string]string, remove []string) error {
-	if defaultsInForce(rs, committed.Cluster) {
+	if defaultsInForce(rs, suspension.Cluster.Resume(committed.Cluster)) {
 		return nil
 	}
 	next := topicconfig.Set{Cluster: committed.Cluster, Topic: overlay(committed.Topic, set, remove)}

@@ -75,8 +75,8 @@ func TestATopicKeepsOnlyTheOmittedConfigsWhoseResetWouldHarmIt(t *testing.T) {
 	}
 }
 
-// suspended is a lag of 0 while compaction is suspended.
-const suspended = "3153600000000"
+// The lags that a suspension of compaction stores in place of unset ones.
+const unsetMin, unsetMax = "6999999999999999999", "8000000000000000000"
 
 // settle applies a spec's configs to the committed ones until they no longer change.
 func settle(t *testing.T, rs *resolved.ReplicaSet, configs, specified map[string]string) []Held {
@@ -98,7 +98,7 @@ func settle(t *testing.T, rs *resolved.ReplicaSet, configs, specified map[string
 
 func TestAHeldPolicyDeletesOnlyWhatBothPoliciesWould(t *testing.T) {
 	const (
-		delays  = "max.compaction.lag.ms=" + suspended + " min.compaction.lag.ms=" + suspended
+		delays  = "max.compaction.lag.ms=" + unsetMax + " min.compaction.lag.ms=" + unsetMin
 		forever = "cleanup.policy=compact min.compaction.lag.ms=9223372036854775807"
 		ownLag  = "cleanup.policy=compact min.compaction.lag.ms=3155760000000"
 	)
@@ -110,10 +110,11 @@ func TestAHeldPolicyDeletesOnlyWhatBothPoliciesWould(t *testing.T) {
 		{"", "cleanup.policy=compact retention.ms=5000", "", "cleanup.policy=compact " + delays, true},
 		{"config: {log.retention.bytes: 5000}", "cleanup.policy=compact", "retention.ms=-1", "cleanup.policy=compact retention.ms=-1 " + delays, true},
 		{"", "cleanup.policy=compact", "retention.ms=-1", "retention.ms=-1", false},
-		{"", "cleanup.policy=compact", "retention.ms=5000 max.compaction.lag.ms=1", "cleanup.policy=compact retention.ms=5000 " + delays, true},
+		{"", "cleanup.policy=compact", "retention.ms=5000 max.compaction.lag.ms=1",
+			"cleanup.policy=compact retention.ms=5000 max.compaction.lag.ms=7000000000000000001 min.compaction.lag.ms=" + unsetMin, true},
 		{"config: {log.cleanup.policy: compact}", "cleanup.policy=delete", "", "cleanup.policy=delete retention.ms=-1", true},
 		{"config: {log.cleanup.policy: 'compact,delete'}", "cleanup.policy=compact", "", "cleanup.policy=compact", true},
-		// A topic's own lag of a century or more is no suspension.
+		// A topic's own lag that never passes is no suspension.
 		{"", forever, "", forever, true},
 		{"", ownLag, "cleanup.policy=compact", ownLag, true},
 		// Either choice ends the hold, and leaves nothing behind.
@@ -134,7 +135,7 @@ func TestTheOtherCompactionConfigsOutlastAHeldPolicy(t *testing.T) {
 	for _, meanwhile := range []string{"", "retention.ms=5000", "min.compaction.lag.ms=2592000000"} {
 		configs := configsOf(original)
 		settle(t, rs, configs, configsOf(meanwhile))
-		if got := configs[topicconfig.MinCompactionLagMs]; got != "3156192000000" {
+		if got := configs[topicconfig.MinCompactionLagMs]; got != "7000000002592000000" {
 			t.Errorf("with %q: the suspended lag is %q", meanwhile, got)
 		}
 		held := settle(t, rs, configs, configsOf("cleanup.policy=compact"))

@@ -91,7 +91,7 @@ func TestAdoptionKeepsThePolicyOfACompactedTopic(t *testing.T) {
 	h.cluster.MakeTopic(existingTopic(map[string]string{"cleanup.policy": "compact"}))
 	h.apply(0, "")
 	h.expectCondition(hwv1alpha1.PartitionAccepted, metav1.ConditionTrue, hwv1alpha1.ReasonOmissionHeld)
-	g.Expect(h.status().Config).To(And(HaveKeyWithValue("cleanup.policy", "compact"), HaveKeyWithValue("min.compaction.lag.ms", "3153600000000")))
+	g.Expect(h.status().Config).To(And(HaveKeyWithValue("cleanup.policy", "compact"), HaveKeyWithValue("min.compaction.lag.ms", "6999999999999999999")))
 }
 
 func TestAnUpgradeKeepsAClientsConfigOnAPromotedTopic(t *testing.T) {

@@ -12,7 +12,7 @@ import (
 // status.guarded.
 func resolve(notes *findings.Log, stored *hwv1alpha1.ReplicaSet, snap *observed.Snapshot) *hwv1alpha1.GuardedStatus {
 	result := omission.Resolve(stored, volumes.RecordedSettings(*snap), snap.State.Image)
-	snap.RS.Spec, snap.ReleasedConfigs = result.ReplicaSet.Spec, result.Released
+	snap.RS.Spec, snap.ReleasedConfigs, snap.SuspendsCompaction = result.ReplicaSet.Spec, result.Released, result.SuspendsCompaction
 	for _, held := range result.Held {
 		notes.Report(hwv1alpha1.ReasonOmissionHeld, "", "%s", held)
 	}

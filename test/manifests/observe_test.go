@@ -28,6 +28,7 @@ import (
 	"github.com/highwater-io/highwater/pkg/metadata"
 	"github.com/highwater-io/highwater/pkg/nodeapi"
 	"github.com/highwater-io/highwater/pkg/topicconfig"
+	"github.com/highwater-io/highwater/pkg/topicconfig/suspension"
 )
 
 const day = 24 * time.Hour
@@ -153,7 +154,7 @@ func (w *world) observeTopicConfigs(e *effects, name string) {
 	if node["flush"] == "Always" {
 		defaults[topicconfig.FlushMessages] = "1"
 	}
-	c := must(defaults.Values(topicconfig.In(w.nodes.Image(), name)))
+	c := must(suspension.Values(defaults, topicconfig.In(w.nodes.Image(), name)))
 	for field, value := range reflect.ValueOf(c).Fields() {
 		e.set(field.Name, value)
 	}

@@ -15,6 +15,7 @@ import (
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
 	"github.com/highwater-io/highwater/internal/cli/session"
 	"github.com/highwater-io/highwater/pkg/topicconfig"
+	"github.com/highwater-io/highwater/pkg/topicconfig/suspension"
 )
 
 const (
@@ -137,10 +138,10 @@ func (t *topic) config(ctx context.Context) (topicconfig.Values, error) {
 	if err := cmp.Or(err, missing, resource.Err); err != nil {
 		return topicconfig.Values{}, fmt.Errorf("read the configs of topic %s: %w", t.name, err)
 	}
-	effective := topicconfig.Defaults{}
+	effective := map[string]string{}
 	for _, config := range resource.Configs {
 		effective[config.Key] = config.MaybeValue()
 	}
-	values, _ := effective.Values(topicconfig.Set{}) // As on the brokers, the default replaces an invalid value.
+	values, _ := suspension.Values(nil, topicconfig.Set{Topic: topicconfig.From(effective)}) // As on the brokers, the default replaces an invalid value.
 	return values, nil
 }

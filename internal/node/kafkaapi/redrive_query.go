@@ -8,6 +8,7 @@ import (
 	"github.com/highwater-io/highwater/pkg/kafka/coordinatortopic"
 	"github.com/highwater-io/highwater/pkg/share"
 	"github.com/highwater-io/highwater/pkg/topicconfig"
+	"github.com/highwater-io/highwater/pkg/topicconfig/suspension"
 )
 
 // redriveTarget reveals to a topic's writers how many groups read it, but not the names that they may not describe.
@@ -18,7 +19,7 @@ func (h *queryHandler) redriveTarget(req *wire.Request, r share.Redrive) (share.
 	} else if _, exists := image.Topic(r.Topic); !exists {
 		return share.Target{}, kerr.UnknownTopicOrPartition
 	}
-	values, _ := h.topicDefaults.Values(topicconfig.In(image, r.Topic)) // an invalid value yields its default
+	values, _ := suspension.Values(h.topicDefaults, topicconfig.In(image, r.Topic)) // an invalid value yields its default
 	target := share.Target{Compacted: values.Compact, MaxMessageBytes: values.MaxMessageBytes}
 	if offsets, exists := image.Topic(coordinatortopic.Offsets); exists {
 		target.Shards = offsets.NumPartitions()

@@ -21,6 +21,8 @@ import (
 	"github.com/highwater-io/highwater/pkg/ident"
 	"github.com/highwater-io/highwater/pkg/metadata"
 	"github.com/highwater-io/highwater/pkg/nodeapi"
+	"github.com/highwater-io/highwater/pkg/topicconfig"
+	"github.com/highwater-io/highwater/pkg/topicconfig/suspension"
 )
 
 func topicConfigs(topic string, pairs ...string) []metadata.Record {
@@ -51,6 +53,50 @@ func TestCompactedTopicRejectsRecordsWithoutAKey(t *testing.T) {
 	}
 	b.Apply(topicConfigs("orders", "cleanup.policy", "delete")...)
 	b.MustWrite("orders", 0, nodetest.OrdersID, "keyless")
+}
+
+func TestSuspendedCompactionKeepsEveryRecordAndNeedsNoKey(t *testing.T) {
+	own := map[string]string{"max.compaction.lag.ms": "1", "min.compaction.lag.ms": "0", "delete.retention.ms": "0", "retention.ms": "1"}
+	for name, c := range map[string]struct {
+		resource metadata.ConfigRecord
+		policy   string
+		lags     suspension.Lags
+	}{
+		"topic":   {metadata.ConfigRecord{ResourceType: metadata.ResourceTopic, ResourceName: "orders"}, "cleanup.policy", suspension.Topic},
+		"default": {metadata.ConfigRecord{ResourceType: metadata.ResourceBroker}, "log.cleanup.policy", suspension.Cluster},
+	} {
+		t.Run(name, func(t *testing.T) {
+			b := newTestBroker(t, vfs.NewMem())
+			b.Register()
+			b.Apply(nodetest.TopicRecords("orders", nodetest.OrdersID, 1, nil)...)
+			set := func(configs map[string]string) {
+				for name, value := range configs {
+					record := c.resource
+					record.Name, record.Value = name, &value
+					b.Apply(&record)
+				}
+			}
+			set(map[string]string{c.policy: "compact"})
+			for name, value := range own {
+				b.Apply(topicConfigs("orders", name, value)...)
+			}
+			r := b.hostedReplica(nodetest.OrdersID, 0)
+			tombstone := batch.NewBuilder(0, -1, 1000)
+			tombstone.Append([]byte("gone"), nil)
+			b.WriteBatch("orders", 0, nodetest.OrdersID, keyedBatch("gone", "v"))
+			b.WriteBatch("orders", 0, nodetest.OrdersID, tombstone.Build())
+			b.compactDue() // The tombstone's delete horizon has passed after this run.
+
+			set(c.lags.Suspend(topicconfig.From(own)))
+			b.WriteBatch("orders", 0, nodetest.OrdersID, keyedBatch("k", "1", "k", "2"))
+			b.MustWrite("orders", 0, nodetest.OrdersID, "keyless")
+			b.compactDue()
+			b.maintenance.retain(t.Context(), r)
+			if got, want := b.records(r), (map[ident.Offset]string{1: "gone=", 2: "k=1", 3: "k=2", 4: "=keyless"}); !maps.Equal(got, want) {
+				t.Errorf("the log has %v", got)
+			}
+		})
+	}
 }
 
 // records reads a replica's log.

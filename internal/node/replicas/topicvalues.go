@@ -11,6 +11,7 @@ import (
 	"github.com/highwater-io/highwater/pkg/kafka/mirrorlink"
 	"github.com/highwater-io/highwater/pkg/metadata"
 	"github.com/highwater-io/highwater/pkg/topicconfig"
+	"github.com/highwater-io/highwater/pkg/topicconfig/suspension"
 )
 
 // maxCachedValues limits valuesCache to about 500 KB. A full cache starts again empty.
@@ -45,7 +46,7 @@ type topicSettings struct {
 func (t *topicSettings) measureVolume() { t.volumeBytes.Store(t.env.Dir.VolumeBytes()) }
 
 // values returns the configs on which this broker acts for a topic. They differ from those that are set while a
-// Mirror copies the topic, and for mirrorlink.RetentionDelay afterwards, and after a restore.
+// Mirror copies the topic, and for mirrorlink.RetentionDelay afterwards, after a restore, and while compaction is suspended.
 // applyPartition logs invalid ones.
 func (t *topicSettings) values(image *metadata.Image, topic string) topicconfig.Values {
 	values, _ := t.parse(image, topic)
@@ -55,7 +56,7 @@ func (t *topicSettings) values(image *metadata.Image, topic string) topicconfig.
 // parse is values with the error of the first invalid config, whose default applies.
 func (t *topicSettings) parse(image *metadata.Image, topic string) (topicconfig.Values, error) {
 	entry := t.cache.get(brokerconfig.SourcesOf(image, t.env.Config.NodeID, topic), func() parsedValues {
-		values, invalid := t.env.Config.TopicDefaults.Values(t.sources(image, topic))
+		values, invalid := suspension.Values(t.env.Config.TopicDefaults, t.sources(image, topic))
 		link := mirrorlink.Of(image, topic)
 		return parsedValues{link.Effective(values), invalid, link.RetentionStartsAtMs(), link.Compaction}
 	})

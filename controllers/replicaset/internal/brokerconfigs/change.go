@@ -8,6 +8,8 @@ import (
 
 	"github.com/highwater-io/highwater/pkg/kafka/brokerconfig"
 	"github.com/highwater-io/highwater/pkg/metadata"
+	"github.com/highwater-io/highwater/pkg/topicconfig"
+	"github.com/highwater-io/highwater/pkg/topicconfig/suspension"
 )
 
 func clusterDefault(image *metadata.Image) metadata.Config {
@@ -22,20 +24,24 @@ type change struct {
 
 // changeOf removes only managed configs: the others belong to whichever client has set them. The zones of clients always
 // follow the spec, because retained volumes can bring those of another network.
-func changeOf(wanted map[string]string, managed []string, committed metadata.Config) change {
-	c := change{set: map[string]string{}}
-	for name, value := range wanted {
-		if current, set := committed.Get(name); !set || current != value {
+//
+// A suspension of compaction is applied on top of the result, so it changes neither the owner nor the original value of a lag.
+func changeOf(wanted map[string]string, managed []string, suspend bool, committed metadata.Config) change {
+	c, resumed := change{set: map[string]string{}}, suspension.Cluster.Resume(committed.Get)
+	for name := range committed.All() {
+		if value, set := resumed(name); set && name != brokerconfig.ClientZones && !slices.Contains(managed, name) {
 			c.set[name] = value
 		}
 	}
-	if !slices.Contains(managed, brokerconfig.ClientZones) {
-		managed = append(slices.Clip(managed), brokerconfig.ClientZones)
+	maps.Copy(c.set, wanted)
+	if suspend {
+		maps.Copy(c.set, suspension.Cluster.Suspend(topicconfig.From(c.set)))
 	}
-	for _, name := range managed {
-		_, set := committed.Get(name)
-		if _, kept := wanted[name]; set && !kept {
+	for name, current := range committed.All() {
+		if value, stays := c.set[name]; !stays {
 			c.remove = append(c.remove, name)
+		} else if value == current {
+			delete(c.set, name)
 		}
 	}
 	return c

@@ -35,13 +35,16 @@ func Settle(ctx context.Context, api *kube.API, snap observed.Snapshot) error {
 		return nil
 	}
 	reportOverrides(notes, image, resolved.Cluster)
-	c := changeOf(resolved.Cluster, stored.ManagedKeys, clusterDefault(image))
+	c := changeOf(resolved.Cluster, stored.ManagedKeys, snap.SuspendsCompaction, clusterDefault(image))
 	names := c.names()
 	if len(names) == 0 {
 		return nil
 	}
 	// A key is recorded before it is set, so that a crash in between cannot leave it unmanaged.
-	recorded := !slices.ContainsFunc(names, func(name string) bool { return !slices.Contains(stored.ManagedKeys, name) })
+	recorded := !slices.ContainsFunc(names, func(name string) bool {
+		_, specified := resolved.Cluster[name]
+		return specified && !slices.Contains(stored.ManagedKeys, name)
+	})
 	if recorded && snap.Confirmed() {
 		if err := api.CheckCurrent(ctx); err != nil { // An outdated spec could shorten retention.
 			return err

@@ -27,8 +27,9 @@ func Status(snap observed.Snapshot) *hwv1alpha1.ConfigStatus {
 	next := hwv1alpha1.ConfigStatus{AppliedGeneration: stored.AppliedGeneration, WithoutEffect: slices.Sorted(maps.Keys(withoutEffect(snap, resolved)))}
 	resetting := slices.Concat(stored.ManagedKeys, snap.ReleasedConfigs) // Only current metadata shows that a removed key has been reset.
 	if snap.Confirmed() {
-		pending := changeOf(resolved.Cluster, resetting, clusterDefault(snap.State.Image))
-		if resetting = pending.remove; len(pending.names()) == 0 {
+		pending := changeOf(resolved.Cluster, resetting, snap.SuspendsCompaction, clusterDefault(snap.State.Image)).names()
+		resetting = slices.DeleteFunc(resetting, func(name string) bool { return !slices.Contains(pending, name) })
+		if len(pending) == 0 {
 			next.AppliedGeneration = snap.RS.Generation
 		}
 	}

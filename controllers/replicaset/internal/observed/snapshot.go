@@ -26,6 +26,8 @@ type Snapshot struct {
 	// ReleasedConfigs names the cluster-wide configs that an earlier spec had, possibly that of another ReplicaSet, and that
 	// return to their defaults.
 	ReleasedConfigs []string
+	// SuspendsCompaction means that the default cleanup.policy in RS is held, and must not take effect.
+	SuspendsCompaction bool
 	// Now is when the reconciliation started. All steps use it, so that they agree on deadlines.
 	Now time.Time
 	// MinReady is how long a pod must have been ready to count as available.
