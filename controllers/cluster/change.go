@@ -22,18 +22,9 @@ type Change struct {
 	// Partitions is the number of partitions that changed, or are about to because their broker was unfenced. One
 	// partition can count more than once.
 	Partitions int
-	// Compaction lists the partitions whose compaction problems changed. The rest of their topics is not affected.
-	Compaction []PartitionRef
-	// Transactions lists the partitions whose overdue transactions changed, likewise.
-	Transactions []PartitionRef
-	// Queues lists the partitions whose blocked queues changed, likewise.
-	Queues []PartitionRef
-	// Full lists the partitions that have reached or left their tenant's size limit, likewise.
-	Full []PartitionRef
-	// Mirrored lists the mirrored partitions whose verdicts changed, likewise.
-	Mirrored []PartitionRef
-	// Uploads lists the partitions whose entries in a tiering report changed, likewise.
-	Uploads []PartitionRef
+	// Single lists the partitions whose metadata, or whose state as the nodes report it, changed. The rest of their topics is
+	// not affected.
+	Single []PartitionRef
 	// Principals are those whose ACLs, credentials, quotas or uses of a previous password changed. The list may contain repetitions.
 	Principals []string
 	// Groups are those whose configs changed, likewise.
@@ -55,10 +46,7 @@ func (c *Change) Merge(later Change) {
 			c.Topics = slices.Insert(c.Topics, i, topic)
 		}
 	}
-	c.Compaction, c.Transactions = mergeRefs(c.Compaction, later.Compaction), mergeRefs(c.Transactions, later.Transactions)
-	c.Mirrored, c.Uploads = mergeRefs(c.Mirrored, later.Mirrored), mergeRefs(c.Uploads, later.Uploads)
-	c.Queues = mergeRefs(c.Queues, later.Queues)
-	c.Full = mergeRefs(c.Full, later.Full)
+	c.Single = mergeRefs(c.Single, later.Single)
 	c.Groups = append(c.Groups, later.Groups...)
 	if c.Principals = append(c.Principals, later.Principals...); c.Everything {
 		c.Principals, c.Groups = nil, nil
@@ -83,9 +71,13 @@ func ChangeOf(replicaSet types.NamespacedName, s observer.Step) (Change, bool) {
 		ReplicaSet: replicaSet, Partitions: len(partitions) + rejoining(s), Principals: s.Delta.ChangedPrincipals(),
 		Everything: len(s.Delta.ChangedBrokers()) > 0 || slices.Contains(s.Delta.ChangedFeatures(), metadata.FeatureACL),
 	}
+	indexes := map[ident.UUID][]int32{}
+	for _, p := range partitions {
+		indexes[p.Topic] = append(indexes[p.Topic], p.Index)
+	}
 	for _, id := range s.Delta.ChangedTopics() {
 		if topic, found := s.New.TopicByID(id); found {
-			change.Topics = append(change.Topics, topic.Name)
+			change.addPartitions(s.Delta.Base(), topic, indexes[id])
 		}
 	}
 	for _, topic := range s.Delta.DeletedTopics() {
@@ -108,6 +100,25 @@ func ChangeOf(replicaSet types.NamespacedName, s observer.Step) (Change, bool) {
 		return existed
 	})
 	return change, s.Delta.Changed() || s.VotersChanged
+}
+
+// singleShare decides how a change is reported: if 1 in this many partitions of a topic changed, its name is cheaper than a list.
+const singleShare = 8
+
+// addPartitions adds the changed partitions of a topic, so that the work for them is proportional to their number.
+func (c *Change) addPartitions(before *metadata.Image, topic *metadata.Topic, indexes []int32) {
+	old, existed := before.TopicByID(topic.ID)
+	if !existed || len(indexes) == 0 || len(indexes)*singleShare >= topic.NumPartitions() {
+		c.Topics = append(c.Topics, topic.Name)
+		return
+	}
+	if count := topic.NumPartitions(); count != old.NumPartitions() {
+		// The size of a topic concerns the Partition of index 0, and that of the first missing index.
+		indexes = append(indexes, 0, int32(count)) //nolint:gosec // Kafka counts partitions in 32 bits
+	}
+	for _, index := range indexes {
+		c.Single = append(c.Single, PartitionRef{Topic: topic.Name, Index: index})
+	}
 }
 
 // restorableChanged returns the names of the deleted topics whose replicas were reported or have expired.

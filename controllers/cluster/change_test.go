@@ -1,6 +1,7 @@
 package cluster
 
 import (
+	"slices"
 	"testing"
 
 	"k8s.io/apimachinery/pkg/types"
@@ -98,5 +99,34 @@ func TestChangeOfAnExistingPartitionIsNeverRoutine(t *testing.T) {
 		if merged.Merge(step.change); merged.Routine != step.routine {
 			t.Errorf("after change %d, routine is %t", i, merged.Routine)
 		}
+	}
+}
+
+func TestAChangeNamesSinglePartitionsOnlyOfALargeTopic(t *testing.T) {
+	topic, image := ident.UUID{1}, metadata.Empty()
+	grow := func(from, to int32, records ...metadata.Record) Change {
+		for index := from; index < to; index++ {
+			records = append(records, &metadata.PartitionRecord{
+				TopicID: topic, PartitionID: index, Replicas: []ident.NodeID{0}, ISR: []ident.NodeID{0}, Directories: make([]ident.UUID, 1),
+			})
+		}
+		old, delta := image, metadata.NewDelta(image)
+		for _, record := range records {
+			metadata.Pinned.Stamp(record)
+			if err := delta.Replay(record); err != nil {
+				t.Fatal(err)
+			}
+		}
+		image = delta.Image(ident.Offset(to), 1)
+		change, _ := ChangeOf(types.NamespacedName{}, observer.Step{Old: old, New: image, Delta: delta})
+		return change
+	}
+	for _, change := range []Change{grow(0, 2, &metadata.TopicRecord{Name: "t", TopicID: topic}), grow(2, 3), grow(3, 50)} {
+		if !slices.Equal(change.Topics, []string{"t"}) || change.Single != nil {
+			t.Errorf("got %+v", change)
+		}
+	}
+	if change := grow(50, 51); change.Topics != nil || !slices.Equal(change.Single, []PartitionRef{{"t", 50}, {"t", 0}, {"t", 51}}) {
+		t.Errorf("got %+v", change)
 	}
 }

@@ -37,7 +37,7 @@ func (l *live) MirrorSource(ctx context.Context, broker ident.NodeID, mirror str
 
 func (l *live) PublishMirrored(verdicts map[PartitionRef]nodeapi.MirrorProblem) {
 	if changed := l.facts.SetMirrored(verdicts); len(changed) > 0 {
-		l.notify(Change{ReplicaSet: l.replicaSet, Mirrored: changed})
+		l.notify(Change{ReplicaSet: l.replicaSet, Single: changed})
 	}
 }
 

@@ -105,9 +105,7 @@ func (l *live) watchEvents(id ident.NodeID, address string) *watchedNode {
 		},
 		take: func(incarnation ident.UUID, facts []nodeapi.Fact) { l.takeFacts(id, incarnation, facts) },
 		settled: func(asOf ident.Offset, left []nodeapi.Leftover) {
-			for _, partition := range l.facts.Settled(id, asOf, left) {
-				l.concerns(partition.Topic)
-			}
+			l.notifyPartitions(l.facts.Settled(id, asOf, left)...)
 		},
 	}
 	l.running.Go(func() { n.acknowledger.run(ctx) })
@@ -133,17 +131,14 @@ func (l *live) takeFacts(node ident.NodeID, incarnation ident.UUID, facts []node
 		case fact.TopicID.IsZero(): // It concerns no Partition.
 			l.notify(Change{ReplicaSet: l.replicaSet})
 		default:
-			l.concerns(fact.TopicID)
+			l.notifyPartitions(ident.TopicPartition{Topic: fact.TopicID, Index: fact.Index})
 		}
 	}
 }
 
-// concerns announces a change of a topic.
-func (l *live) concerns(topicID ident.UUID) {
-	if image := l.State().Image; image != nil {
-		if topic, found := image.TopicByID(topicID); found {
-			l.notify(Change{ReplicaSet: l.replicaSet, Topics: []string{topic.Name}})
-		}
+func (l *live) notifyPartitions(partitions ...ident.TopicPartition) {
+	if refs := refsOf(l.State().Image, partitions); len(refs) > 0 {
+		l.notify(Change{ReplicaSet: l.replicaSet, Single: refs})
 	}
 }
 

@@ -57,21 +57,15 @@ func (now byPartition[T]) changedSince(before byPartition[T]) (changed []ident.T
 // ReportChange is the difference between 2 reports of a node.
 type ReportChange struct {
 	// node is set for a change that concerns no partition.
-	node                                   bool
-	compaction, transactions, queues, full []ident.TopicPartition
-	principals                             []string
+	node       bool
+	partitions []ident.TopicPartition
+	principals []string
 }
 
 // In returns the Change to announce, without its ReplicaSet.
 func (c ReportChange) In(image *metadata.Image) (change Change, changed bool) {
-	named := func(partitions []ident.TopicPartition) []PartitionRef {
-		refs := refsOf(image, partitions)
-		changed = changed || len(refs) > 0
-		return refs
-	}
-	change = Change{Compaction: named(c.compaction), Transactions: named(c.transactions), Queues: named(c.queues), Full: named(c.full)}
-	change.Principals = c.principals
-	return change, changed || c.node || len(c.principals) > 0
+	change = Change{Single: refsOf(image, c.partitions), Principals: c.principals}
+	return change, c.node || len(change.Single)+len(change.Principals) > 0
 }
 
 // refsOf names partitions. It skips a topic that is not in the image yet, because the topic's arrival causes a notification.
@@ -104,15 +98,14 @@ func (b *FactBook) SetReport(node ident.NodeID, report nodeapi.Report) ReportCha
 	defer b.mu.Unlock()
 	before := b.reports[node]
 	b.reports[node] = now
+	transactions := now.transactions.changedSince(before.transactions)
 	change := ReportChange{
 		node: !before.responded || now.Version != before.Version || now.Defaults != before.Defaults || now.Clock != before.Clock ||
 			!ptr.Equal(now.Throttle, before.Throttle) || !slices.Equal(now.OIDC, before.OIDC),
-		compaction:   now.compaction.changedSince(before.compaction),
-		transactions: now.transactions.changedSince(before.transactions),
-		queues:       now.queues.changedSince(before.queues),
-		full:         now.full.changedSince(before.full),
+		partitions: slices.Concat(
+			transactions, now.compaction.changedSince(before.compaction), now.queues.changedSince(before.queues), now.full.changedSince(before.full)),
 	}
-	for _, partition := range change.transactions {
+	for _, partition := range transactions {
 		delete(b.unreported, partition)
 	}
 	for _, overlaps := range []map[string]nodeapi.PasswordOverlap{before.overlaps, now.overlaps} {

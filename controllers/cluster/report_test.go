@@ -62,7 +62,7 @@ func TestCompactionNotifiesOnlyAboutChangedPartitions(t *testing.T) {
 			t.Fatalf("%s: error %v", step.name, err)
 		}
 		var changed, listed []int32
-		for _, ref := range change.Compaction {
+		for _, ref := range change.Single {
 			changed = append(changed, ref.Index)
 		}
 		for index := range int32(4) {
@@ -76,12 +76,12 @@ func TestCompactionNotifiesOnlyAboutChangedPartitions(t *testing.T) {
 	}
 }
 
-func TestMergeListsEachCompactionChangeOnce(t *testing.T) {
+func TestMergeListsEachPartitionOnce(t *testing.T) {
 	var c Change
-	c.Merge(Change{Compaction: []PartitionRef{{"b", 0}, {"a", 1}}})
-	c.Merge(Change{Compaction: []PartitionRef{{"a", 1}, {"a", 0}}})
-	if want := []PartitionRef{{"a", 0}, {"a", 1}, {"b", 0}}; !slices.Equal(c.Compaction, want) {
-		t.Errorf("got %v, want %v", c.Compaction, want)
+	c.Merge(Change{Single: []PartitionRef{{"b", 0}, {"a", 1}}})
+	c.Merge(Change{Single: []PartitionRef{{"a", 1}, {"a", 0}}})
+	if want := []PartitionRef{{"a", 0}, {"a", 1}, {"b", 0}}; !slices.Equal(c.Single, want) {
+		t.Errorf("got %v, want %v", c.Single, want)
 	}
 }
 

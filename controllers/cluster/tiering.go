@@ -172,6 +172,6 @@ func (l *live) readTiering(ctx context.Context, n *watchedNode) {
 	}
 	nodeChanged, changed := l.facts.SetTiering(n.id, NewNodeTiering(pod, report))
 	if refs := refsOf(l.State().Image, changed); nodeChanged || len(refs) > 0 || l.awaitsRestorePoint(time.Now()) {
-		l.notify(Change{ReplicaSet: l.replicaSet, Uploads: refs})
+		l.notify(Change{ReplicaSet: l.replicaSet, Single: refs})
 	}
 }

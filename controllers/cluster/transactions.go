@@ -67,7 +67,7 @@ func (l *live) settleTransactions(ctx context.Context, n *watchedNode) {
 			return
 		}
 		if len(view.Replicas) == 1 && l.facts.SettleTransaction(&view.Replicas[0]) {
-			l.notify(Change{ReplicaSet: l.replicaSet, Transactions: []PartitionRef{ref}})
+			l.notify(Change{ReplicaSet: l.replicaSet, Single: []PartitionRef{ref}})
 		}
 	}
 }

@@ -34,7 +34,7 @@ func TestOnlyTheLeaderIsAskedAboutAnUnreportedTransaction(t *testing.T) {
 	var notified []PartitionRef
 	l := &live{
 		facts: NewFactBook(), state: State{Image: delta.Image(1, 1)},
-		notify: func(c Change) { notified = append(notified, c.Transactions...) },
+		notify: func(c Change) { notified = append(notified, c.Single...) },
 	}
 	poll := func(id ident.NodeID) {
 		l.settleTransactions(t.Context(), watched(id, node))

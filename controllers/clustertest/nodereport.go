@@ -48,7 +48,7 @@ func (c *Cluster) EndTransaction(topic string, index int32) bool {
 	c.mu.Lock()
 	awaited := c.facts.SettleTransaction(view)
 	c.mu.Unlock()
-	c.broadcast(cluster.Change{Transactions: []cluster.PartitionRef{{Topic: topic, Index: index}}})
+	c.broadcast(cluster.Change{Single: []cluster.PartitionRef{{Topic: topic, Index: index}}})
 	return awaited
 }
 

@@ -60,7 +60,7 @@ func (k *connection) PublishMirrored(verdicts map[cluster.PartitionRef]nodeapi.M
 		k.cluster.mu.Lock()
 		set := k.target.ReplicaSet
 		k.cluster.mu.Unlock()
-		k.notify(cluster.Change{ReplicaSet: set, Mirrored: changed})
+		k.notify(cluster.Change{ReplicaSet: set, Single: changed})
 	}
 }
 

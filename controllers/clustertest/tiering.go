@@ -25,7 +25,7 @@ func (c *Cluster) ReportTiering(node ident.NodeID, report nodeapi.TieringReport)
 		}
 	}
 	c.mu.Unlock()
-	c.broadcast(cluster.Change{Uploads: refs})
+	c.broadcast(cluster.Change{Single: refs})
 	return true
 }
 

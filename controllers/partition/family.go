@@ -137,14 +137,14 @@ func (f family) judge(p *hwv1alpha1.Partition, image *metadata.Image) verdict {
 }
 
 // judgeMissing is for a partition that does not exist: it can be created if all lower ones exist or can be. It checks the
-// first missing index and the one before p, whose status covers those in between.
+// index before p, whose status covers the lower ones, and then the first missing one, which that status may not show yet.
 func (f family) judgeMissing(p *hwv1alpha1.Partition, image *metadata.Image) verdict {
 	const reason = hwv1alpha1.ReasonWaitingForLowerIndex
 	first := f.count()
 	if p.Spec.Index <= first {
 		return verdict{}
 	}
-	for _, index := range []int32{first, p.Spec.Index - 1} {
+	for _, index := range []int32{p.Spec.Index - 1, first} {
 		switch lower := f.claims[index]; {
 		case lower == nil:
 			return deny(reason, "topic %s has no Partition for index %d: indexes must be contiguous", f.topic, index)

@@ -279,3 +279,40 @@ func TestWorkIsLinearInTheNumberOfStandalonePartitions(t *testing.T) {
 		}
 	}
 }
+
+// The Partitions arrive, and their reassignments complete, so slowly that the operator can batch nothing.
+func TestAChangeOfOnePartitionReconcilesFewOthers(t *testing.T) {
+	const n, limit = 200, 20
+	synctest.Test(t, func(t *testing.T) {
+		a, h := startOperator(t)
+		ctx := t.Context()
+		for index := range int32(n) {
+			a.add(ctx, member(index, func(p *hwv1alpha1.Partition) { p.Spec.ReplicationFactor = nil }))
+			if index == 0 {
+				_ = a.write(ctx, "t-0", "", func(p *hwv1alpha1.Partition) { p.Spec.ReplicationFactor = new(int32(2)) })
+			}
+			synctest.Sleep(5 * time.Second)
+		}
+		expect := func(stage string, factor int) {
+			done := a.settle()
+			t.Logf("%s: %+v", stage, done)
+			if done.reconciliations > limit*n {
+				t.Errorf("%s: %d reconciliations for %d Partitions", stage, done.reconciliations, n)
+			}
+			for _, p := range a.objects {
+				if len(p.Status.ISR) != factor || !meta.IsStatusConditionTrue(p.Status.Conditions, hwv1alpha1.PartitionReady) {
+					t.Fatalf("%s: %s has the status %+v", stage, p.Name, p.Status)
+				}
+			}
+		}
+		expect("add", 2)
+
+		_ = a.write(ctx, "t-0", "", func(p *hwv1alpha1.Partition) { p.Generation, p.Spec.ReplicationFactor = 2, new(int32(3)) })
+		for index := range int32(n) {
+			synctest.Sleep(5 * time.Second)
+			p, _ := h.cluster.Partition("t", index)
+			h.cluster.Join("t", index, p.Adding[0])
+		}
+		expect("raise the replication factor", 3)
+	})
+}

@@ -33,9 +33,7 @@ func (r *Reconciler) ofPartition() handler.EventHandler {
 		CreateFunc: func(ctx context.Context, e event.CreateEvent, q queue) {
 			p := e.Object.(*hwv1alpha1.Partition)
 			if needsFinalizer(p) {
-				r.arrivals.note(p, func() {
-					r.enqueueTopics(context.WithoutCancel(ctx), p.ReplicaSetKey(), metav1.NamespaceAll, q, p.EffectiveTopic())
-				})
+				r.arrivals.note(p, func() { r.enqueueWaiting(context.WithoutCancel(ctx), p, q) })
 			}
 			q.Add(requestFor(p))
 			if !e.IsInInitialList {
@@ -85,6 +83,18 @@ func judgedBy(p *hwv1alpha1.Partition) judged {
 		p.Generation, !p.DeletionTimestamp.IsZero(), standalone(p), p.Status.Origin, p.Status.TopicID,
 		p.Annotations[hwv1alpha1.ConfirmDeleteAnnotation], p.Status.DeletionPolicy, reportedGap(p),
 	}
+}
+
+// enqueueWaiting enqueues the Partitions of p's topic that have waited for its arrivals: the new ones, and those without a partition.
+func (r *Reconciler) enqueueWaiting(ctx context.Context, p *hwv1alpha1.Partition, q queue) {
+	members, _ := r.partitionsOfTopic(ctx, p) // The cache fails only at shutdown.
+	b := r.newBatch(p.ReplicaSetKey())
+	for i := range members {
+		if m := &members[i]; m.Status.TopicID == "" || needsFinalizer(m) {
+			b.add(m)
+		}
+	}
+	b.enqueue(q)
 }
 
 // enqueueTenants enqueues the Partitions of p's Kafka topic in the namespaces whose grants cover it.
@@ -138,10 +148,7 @@ func (r *Reconciler) enqueueChange(ctx context.Context, change cluster.Change, q
 		if change.Everything {
 			r.enqueueAll(ctx, change.ReplicaSet, q, change.Topics...)
 		}
-		r.enqueuePartitions(ctx, change.ReplicaSet, q, change.Compaction)
-		r.enqueuePartitions(ctx, change.ReplicaSet, q, change.Transactions)
-		r.enqueuePartitions(ctx, change.ReplicaSet, q, change.Mirrored)
-		r.enqueuePartitions(ctx, change.ReplicaSet, q, change.Uploads)
+		r.enqueuePartitions(ctx, change.ReplicaSet, q, change.Single)
 	})
 }
 

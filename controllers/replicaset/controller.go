@@ -192,7 +192,7 @@ func (r *Reconciler) changeDelay(change cluster.Change, now time.Time) time.Dura
 
 // batchingDelay returns how long a change can wait for more. Only a few partitions at a time are worth batching.
 func batchingDelay(change cluster.Change) time.Duration {
-	if change.Everything || len(change.Topics) == 0 || change.Partitions > report.MassChange {
+	if change.Everything || len(change.Topics)+len(change.Single) == 0 || change.Partitions > report.MassChange {
 		return 0
 	}
 	return partitionDelay

@@ -97,7 +97,7 @@ func (r *Reconciler) classify(request reconcile.Request) (types.NamespacedName, 
 func (r *Reconciler) clusterChanged(ctx context.Context, e event.TypedGenericEvent[cluster.Change], q queue) {
 	change := e.Object
 	topics := sets.New(change.Topics...)
-	for _, ref := range slices.Concat(change.Compaction, change.Transactions, change.Queues, change.Full, change.Uploads) {
+	for _, ref := range change.Single {
 		topics.Insert(ref.Topic)
 	}
 	change.Topics = sets.List(topics)

@@ -71,7 +71,7 @@ func TestChangesOfReportsAreDelayed(t *testing.T) {
 		work, began := workqueue.NewTypedRateLimitingQueue(
 			workqueue.DefaultTypedControllerRateLimiter[reconcile.Request]()), time.Now()
 		defer work.ShutDown()
-		change := cluster.Change{ReplicaSet: orders.ReplicaSetKey(), Uploads: []cluster.PartitionRef{{Topic: "orders"}}}
+		change := cluster.Change{ReplicaSet: orders.ReplicaSetKey(), Single: []cluster.PartitionRef{{Topic: "orders"}}}
 		r.clusterChanged(t.Context(), event.TypedGenericEvent[cluster.Change]{Object: change}, work)
 		if work.Get(); time.Since(began) != childDelay {
 			t.Errorf("the Topic was enqueued after %s, want %s", time.Since(began), childDelay)
