@@ -5,6 +5,7 @@ import (
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
 	"github.com/highwater-io/highwater/controllers/internal/ownership"
+	"github.com/highwater-io/highwater/controllers/omission"
 	"github.com/highwater-io/highwater/controllers/topicplan"
 	"github.com/highwater-io/highwater/pkg/ident"
 	"github.com/highwater-io/highwater/pkg/metadata"
@@ -30,9 +31,10 @@ func (f family) planFor(p *hwv1alpha1.Partition, image *metadata.Image, mayHold 
 // desired returns what p requires of an existing topic.
 func (f family) desired(p *hwv1alpha1.Partition, image *metadata.Image) topicplan.Desired {
 	index, stored := p.Spec.Index, &p.Status
+	factor, _ := f.wantedFactor(p, image)
 	d := topicplan.Desired{
 		Name: f.topic, Set: f.set, Now: f.now,
-		Factor: f.wantedFactor(p, image), Indexes: []int32{index}, Assignments: map[int32][]int32{index: p.Spec.Assignment},
+		Factor: factor, Indexes: []int32{index}, Assignments: map[int32][]int32{index: p.Spec.Assignment},
 	}
 	if index == 0 && standalone(p) {
 		d.Configs = f.settings.configs
@@ -41,14 +43,22 @@ func (f family) desired(p *hwv1alpha1.Partition, image *metadata.Image) topicpla
 	return d
 }
 
-// wantedFactor returns the number of replicas for p, or 0 to leave them. It is inherited only from an index 0 that is accepted
-// and specifies a factor: an assignment is about its own partition, and must not delete the replicas of others.
-func (f family) wantedFactor(p *hwv1alpha1.Partition, image *metadata.Image) int32 {
+// wantedFactor returns the number of replicas for p, or 0 to leave them. It is inherited only from an index 0 that is accepted.
+// An assignment there is about its own partition, so it raises the factor of the others, but does not delete their replicas.
+func (f family) wantedFactor(p *hwv1alpha1.Partition, image *metadata.Image) (int32, []omission.Held) {
 	own, first := p.WantedReplicationFactor(), f.claims[0]
-	if own != 0 || p.IsView() || first == nil || first.Spec.ReplicationFactor == nil || !f.judge(first, image).accepted() {
-		return own
+	if own != 0 || p.IsView() || first == nil || !f.judge(first, image).accepted() {
+		return own, nil
 	}
-	return *first.Spec.ReplicationFactor
+	inherited := first.WantedReplicationFactor()
+	if topic, found := image.Topic(f.topic); found && first.Spec.ReplicationFactor == nil && inherited > 0 {
+		if partition, found := topic.Partition(p.Spec.Index); found {
+			if _, held := omission.TopicFactor(inherited, int32(len(partition.Target()))); held != nil { //nolint:gosec // at most the number of brokers
+				return 0, held
+			}
+		}
+	}
+	return inherited, nil
 }
 
 // planMissing creates the consecutive partitions from the first that is missing, as long as all or none of them are pinned.

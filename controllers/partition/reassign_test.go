@@ -392,6 +392,22 @@ func TestOnlyTheFactorOfAnAcceptedIndexZeroMovesOthers(t *testing.T) {
 	}
 }
 
+func TestTheAssignmentOfIndexZeroRaisesTheFactorOfOthersAndHoldsAHigherOne(t *testing.T) {
+	im := image(2, nil)
+	topic, _ := im.Topic("t")
+	partition, _ := topic.Partition(1)
+	for size := 1; size <= len(partition.Replicas)+1; size++ {
+		assign := func(p *hwv1alpha1.Partition) {
+			p.Spec.ReplicationFactor, p.Spec.Assignment = nil, []int32{0, 1, 2, 3}[:size]
+		}
+		all := []hwv1alpha1.Partition{member(0, assign), member(1, nil)}
+		factor, held := newFamily("t", all, im).wantedFactor(&all[1], im)
+		if lower := size < len(partition.Replicas); lower && (factor != 0 || len(held) != 1) || !lower && (int(factor) != size || held != nil) {
+			t.Errorf("an assignment of %d beside %d replicas: factor %d, held %v", size, len(partition.Replicas), factor, held)
+		}
+	}
+}
+
 // Scripts wait for Reassigning=False and then take the old node away.
 func TestReassigningIsNotFalseBetweenTheSpecAndItsMove(t *testing.T) {
 	for name, known := range map[string]*metadata.Image{"metadata is known": image(1, nil), "it is not": nil} {

@@ -10,6 +10,7 @@ import (
 	"github.com/highwater-io/highwater/controllers/cluster"
 	"github.com/highwater-io/highwater/controllers/internal/brokerlist"
 	"github.com/highwater-io/highwater/controllers/internal/ownership"
+	"github.com/highwater-io/highwater/controllers/omission"
 	"github.com/highwater-io/highwater/controllers/report"
 	"github.com/highwater-io/highwater/controllers/resolved"
 	"github.com/highwater-io/highwater/controllers/tenancy"
@@ -307,6 +308,10 @@ func setAccepted(c *report.Conditions, f facts, partition *metadata.Partition, n
 		if f.awaitsConfirmation(next) {
 			config.Held = topicplan.Sentences(config.Held, topicplan.UnconfirmedText("hwp", f.p.Namespace, f.p.Name, next.TopicID))
 		}
+	}
+	if partition != nil && f.p.Spec.Index > 0 && standalone(f.p) {
+		_, held := f.family.wantedFactor(f.p, f.state.Image)
+		config.Held = omission.Message(held)
 	}
 	switch {
 	case !f.verdict.accepted():
