@@ -37,14 +37,14 @@ type TopicChange struct {
 // the result of InForce.
 //
 // It goes by the defaults that rs specifies, so that one commit can move a setting from the topics to the ReplicaSet.
-// CheckInherited delays the reset until those are in force. It ignores a suspension of compaction, on the topic or in the
+// CheckInherited delays the reset until those are in force. It ignores a suspension of the policy, on the topic or in the
 // defaults, because a config that is harmless to reset during one would be missing after it.
 func TopicConfigs(rs *resolved.ReplicaSet, committed topicconfig.Set, specified map[string]string, omitted []string) (change TopicChange) {
 	if len(omitted) == 0 {
 		return change
 	}
 	change.Set = map[string]string{}
-	own := suspension.Topic.Resume(committed.Topic)
+	own := suspension.ResumeRetention(suspension.Topic.Resume(committed.Topic))
 	next := topicconfig.Set{Cluster: specifiedDefaults(rs, suspension.Cluster.Resume(committed.Cluster)), Topic: overlay(own, specified, nil)}
 	keepsTiering := false
 	for _, name := range slices.SortedStableFunc(slices.Values(omitted), byDependency) {
@@ -62,7 +62,7 @@ func TopicConfigs(rs *resolved.ReplicaSet, committed topicconfig.Set, specified 
 		key, _ := topicconfig.Lookup(name)
 		inherited, _ := loss.NodeDefaults(rs).Value(key, without)
 		keepsTiering = keepsTiering || name == topicconfig.RemoteStorageEnable
-		if stored, _ := committed.Topic(name); stored != was { // The lag outlasts its suspension.
+		if stored, _ := committed.Topic(name); stored != was { // The value outlasts its suspension.
 			change.Set[name] = was
 		}
 		if name == topicconfig.CleanupPolicy && harm(rs, without, next) != "" {
@@ -90,7 +90,7 @@ func suspendCleanup(rs *resolved.ReplicaSet, held topicconfig.Set, specified map
 	set := map[string]string{}
 	for name, limit := range map[string]int64{topicconfig.RetentionMs: values.RetentionMs, topicconfig.RetentionBytes: values.RetentionBytes} {
 		if _, explicit := specified[name]; !explicit && limit >= 0 {
-			set[name] = "-1"
+			set[name] = suspension.SuspendRetention(held.Topic, name)
 		}
 	}
 	return set
@@ -116,7 +116,7 @@ func heldConfig(name, was, inherited, effect string) Held {
 	case topicconfig.UncleanLeaderElectionEnable:
 		h.Field = "spec.uncleanLeaderElection"
 	case topicconfig.RemoteStorageEnable:
-		h.Field, h.Was, h.Confirm = "spec.tiering", "", "{mode: DeleteRemoteData}"
+		h.Field, h.Was, h.Confirm = "spec.tiering", "enabled", "{mode: DeleteRemoteData}"
 	}
 	return h
 }

@@ -9,6 +9,7 @@ import (
 	"sigs.k8s.io/yaml"
 
 	hwv1alpha1 "github.com/highwater-io/highwater/api/v1alpha1"
+	"github.com/highwater-io/highwater/controllers/loss"
 	"github.com/highwater-io/highwater/controllers/resolved"
 	"github.com/highwater-io/highwater/pkg/topicconfig"
 )
@@ -60,7 +61,7 @@ func TestATopicKeepsOnlyTheOmittedConfigsWhoseResetWouldHarmIt(t *testing.T) {
 		{committed: "flush.ms=1000", message: "no longer fsync within 1s"},
 		{committed: "unclean.leader.election.enable=true", reset: "unclean.leader.election.enable"},
 		{committed: "unclean.leader.election.enable=false", replicaSet: "config: {unclean.leader.election.enable: true}", message: "write true"},
-		{committed: "remote.storage.enable=true local.retention.ms=1000", message: "spec.tiering was omitted and stays in force; restore it, or write {mode: DeleteRemoteData}"},
+		{committed: "remote.storage.enable=true local.retention.ms=1000", message: "spec.tiering was enabled and stays in force; restore it, or write {mode: DeleteRemoteData}"},
 		{committed: "remote.storage.enable=true", specified: "remote.log.delete.on.disable=true", message: "spec.tiering"},
 		{committed: "local.retention.ms=1000", specified: "remote.storage.enable=true", reset: "local.retention.ms"},
 	} {
@@ -112,7 +113,7 @@ func TestAHeldPolicyDeletesOnlyWhatBothPoliciesWould(t *testing.T) {
 		{"", "cleanup.policy=compact", "retention.ms=-1", "retention.ms=-1", false},
 		{"", "cleanup.policy=compact", "retention.ms=5000 max.compaction.lag.ms=1",
 			"cleanup.policy=compact retention.ms=5000 max.compaction.lag.ms=7000000000000000001 min.compaction.lag.ms=" + unsetMin, true},
-		{"config: {log.cleanup.policy: compact}", "cleanup.policy=delete", "", "cleanup.policy=delete retention.ms=-1", true},
+		{"config: {log.cleanup.policy: compact}", "cleanup.policy=delete", "", "cleanup.policy=delete retention.ms=6999999999999999999", true},
 		{"config: {log.cleanup.policy: 'compact,delete'}", "cleanup.policy=compact", "", "cleanup.policy=compact", true},
 		// A topic's own lag that never passes is no suspension.
 		{"", forever, "", forever, true},
@@ -152,6 +153,22 @@ func TestAnOmittedLagIsComparedWithTheDefaultFromBeforeItsSuspension(t *testing.
 		configs := configsOf("min.compaction.lag.ms=2592000000")
 		if got := settle(t, rs, configs, configsOf("cleanup.policy=compact")); (len(got) > 0) != held {
 			t.Errorf("with the default %s: ends with %v and %+v", byDefault, configs, got)
+		}
+	}
+}
+
+func TestAHeldDeletePolicyLeavesNoRetentionBehind(t *testing.T) {
+	compacting := &resolved.ReplicaSet{Spec: *specOf(t, "config: {log.cleanup.policy: compact}")}
+	for retention, want := range map[string]string{"604800000": "", "1000": "", "2592000000": "2592000000", "-1": "-1"} {
+		configs := configsOf("cleanup.policy=delete")
+		configs[topicconfig.RetentionMs] = retention
+		held := settle(t, compacting, configs, nil)
+		if values := loss.Effective(compacting, topicconfig.Set{Topic: topicconfig.From(configs)}); len(held) == 0 || values.RetentionMs != -1 {
+			t.Errorf("retention %s: the hold %+v has %v", retention, held, configs)
+		}
+		held = settle(t, &resolved.ReplicaSet{Spec: *specOf(t, "")}, configs, nil)
+		if configs[topicconfig.RetentionMs] != want || (len(held) > 0) != (want != "") {
+			t.Errorf("retention %s: ends with %v and %+v", retention, configs, held)
 		}
 	}
 }

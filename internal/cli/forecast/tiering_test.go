@@ -146,7 +146,7 @@ func TestLossesOfATieredTopicCountTheBucket(t *testing.T) {
 	// Without the leader's report, the local size would understate the loss.
 	f.equal([]string{"RecordsDeleted: topic orders loses the records that are older than 1m"}, lossTexts(f.plan(edit("retention: {time: 1m}")).Losses))
 	plan := f.plan(edited(f, "orders", func(p *hwv1alpha1.Partition) { p.Spec.Tiering = nil }))
-	f.expectText(lossTexts(plan.Blockers), "OmissionHeld: spec.tiering was omitted and stays in force")
+	f.expectText(lossTexts(plan.Blockers), "OmissionHeld: spec.tiering was enabled and stays in force")
 }
 
 func TestARestoreIsAStepAndItsTopicsAreNotCreated(t *testing.T) {

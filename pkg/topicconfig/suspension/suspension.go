@@ -5,10 +5,13 @@
 // Kafka Connect check it. The original lags can be recovered, and a broker, a Mirror or a restore that does not know
 // this encoding still sees a lag that never passes.
 //
+// A held cleanup.policy=delete is suspended in the same way, in retention.ms and retention.bytes.
+//
 // For example, min.compaction.lag.ms=60000 becomes 7000000000000060000, and an unset max.compaction.lag.ms becomes 8e18.
 package suspension
 
 import (
+	"slices"
 	"strconv"
 	"strings"
 
@@ -48,12 +51,31 @@ func (l Lags) Suspend(configs topicconfig.Get) map[string]string {
 }
 
 // Resume returns configs as they were before a suspension, if they have one.
-func (l Lags) Resume(configs topicconfig.Get) topicconfig.Get {
+func (l Lags) Resume(configs topicconfig.Get) topicconfig.Get { return resume(configs, l.min, l.max) }
+
+// SuspendRetention returns the value that lifts a topic's retention.ms or retention.bytes, which must not be -1.
+func SuspendRetention(configs topicconfig.Get, name string) string {
+	value, set := millis(configs, name)
+	switch {
+	case !set:
+		value = unsetMin
+	case value < limit:
+		value += offset
+	}
+	return strconv.FormatInt(value, 10)
+}
+
+// ResumeRetention returns a topic's configs as they were before SuspendRetention.
+func ResumeRetention(configs topicconfig.Get) topicconfig.Get {
+	return resume(configs, topicconfig.RetentionMs, topicconfig.RetentionBytes)
+}
+
+func resume(configs topicconfig.Get, names ...string) topicconfig.Get {
 	if configs == nil {
 		return nil
 	}
 	return func(name string) (string, bool) {
-		if name != l.min && name != l.max {
+		if !slices.Contains(names, name) {
 			return configs(name)
 		}
 		switch lag, _ := millis(configs, name); {
@@ -68,8 +90,10 @@ func (l Lags) Resume(configs topicconfig.Get) topicconfig.Get {
 
 func (l Lags) suspended(configs topicconfig.Get) bool {
 	lag, _ := millis(configs, l.min)
-	return unsetMin <= lag && lag < unsetMax
+	return raised(lag)
 }
+
+func raised(value int64) bool { return unsetMin <= value && value < unsetMax }
 
 // Values is defaults.Values with the effect of a suspension. That of the cluster applies to the topics that inherit its
 // policy, whatever their own lags are, and to no others.
@@ -83,6 +107,11 @@ func Values(defaults topicconfig.Defaults, set topicconfig.Set) (topicconfig.Val
 	set.Topic, set.Cluster = Topic.Resume(set.Topic), Cluster.Resume(set.Cluster)
 	values, err := defaults.Values(set)
 	values.Compact = values.Compact && !suspended
+	for _, retention := range []*int64{&values.RetentionMs, &values.RetentionBytes} {
+		if raised(*retention) {
+			*retention = -1
+		}
+	}
 	return values, err
 }
 
