@@ -89,6 +89,10 @@ func TestKnownHistories(t *testing.T) {
 		"an earlier rotate":                       {{verb: rotateAndFinish, subject: userWithOwnPassword}},
 		"Delete and a reinstallation":             {commit(topic, "deletion", 0), {verb: reinstall}},
 		"ACLs from before the cluster was opened": {commit(user, "acls", 0), commit(replicaSet, "access", 0)},
+		"a held lag under a held default of compact": {
+			commit(topic, "cleanup", 3), {verb: revert, subject: topic},
+			commit(replicaSet, "cleanup", 0), {verb: revert, subject: replicaSet}, commit(replicaSet, "retention", 1),
+		},
 		"a restored compact in a recreated ReplicaSet": {
 			commit(replicaSet, "cleanup", 0), {verb: revert, subject: replicaSet}, {verb: remove, subject: replicaSet}, {verb: revert, subject: replicaSet},
 		},
