@@ -102,7 +102,7 @@ func ChangeOf(replicaSet types.NamespacedName, s observer.Step) (Change, bool) {
 	return change, s.Delta.Changed() || s.VotersChanged
 }
 
-// singleShare decides how a change is reported: if 1 in this many partitions of a topic changed, its name is cheaper than a list.
+// singleShare decides how a change is reported: if at least 1 in this many partitions of a topic changed, its name is cheaper than a list.
 const singleShare = 8
 
 // addPartitions adds the changed partitions of a topic, so that the work for them is proportional to their number.

@@ -16,6 +16,7 @@ import (
 	"github.com/highwater-io/highwater/pkg/metadata"
 	"github.com/highwater-io/highwater/pkg/nodeapi"
 	"github.com/highwater-io/highwater/pkg/topicconfig"
+	"github.com/highwater-io/highwater/pkg/topicconfig/suspension"
 )
 
 // compactionReasons are the reasons of Compacted=False, most severe first. Brokers report them under the same names.
@@ -50,7 +51,7 @@ func setCompacted(c *report.Conditions, o Observed) {
 }
 
 func isCompacted(image *metadata.Image, topic string) bool {
-	values, _ := topicconfig.Defaults{}.Values(topicconfig.In(image, topic)) // An invalid value counts as unset.
+	values, _ := suspension.Values(nil, topicconfig.In(image, topic)) // An invalid value counts as unset.
 	return values.Compact
 }
 

@@ -14,6 +14,7 @@ import (
 	"github.com/highwater-io/highwater/pkg/kafka/topicname"
 	"github.com/highwater-io/highwater/pkg/membudget"
 	"github.com/highwater-io/highwater/pkg/metadata"
+	"github.com/highwater-io/highwater/pkg/topicconfig/suspension"
 )
 
 // configHandler serves DescribeConfigs and ListConfigResources. The controller serves the APIs that change configs.
@@ -91,7 +92,8 @@ func (h *configHandler) describeResource(req *wire.Request, image *metadata.Imag
 		if _, ok := image.Topic(name); !ok {
 			return rejectedResource(asked, kerr.UnknownTopicOrPartition, "the topic does not exist")
 		}
-		described.Configs = h.cfg.TopicDefaults.Describe(brokerconfig.TopicSet(image, h.cfg.NodeID, name), query.Names, query.Synonyms, query.Documentation)
+		set := suspension.Flatten(brokerconfig.TopicSet(image, h.cfg.NodeID, name))
+		described.Configs = h.cfg.TopicDefaults.Describe(set, query.Names, query.Synonyms, query.Documentation)
 		described.Configs = append(described.Configs, describeUpstream(image, name, query.Names)...)
 	case kind == kmsg.ConfigResourceTypeBroker && name == metadata.ClusterDefault:
 		described.Configs = query.Cluster(image, h.cfg.TopicDefaults)

@@ -19,6 +19,7 @@ import (
 	"github.com/highwater-io/highwater/pkg/nodeapi"
 	"github.com/highwater-io/highwater/pkg/share"
 	"github.com/highwater-io/highwater/pkg/topicconfig"
+	"github.com/highwater-io/highwater/pkg/topicconfig/suspension"
 )
 
 const (
@@ -129,7 +130,7 @@ func (p *partition) destination(name string) (destination, error) {
 		return destination{}, fmt.Errorf("the dead-letter topic %s does not exist; create it with %s=true",
 			name, topicconfig.DeadLetterQueueEnable)
 	}
-	values, _ := p.o.TopicDefaults.Values(topicconfig.In(image, name)) // an invalid value yields its default
+	values, _ := suspension.Values(p.o.TopicDefaults, topicconfig.In(image, name)) // an invalid value yields its default
 	index := p.id.Index % int32(max(topic.NumPartitions(), 1))
 	state, exists := topic.Partition(index)
 	switch {

@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"github.com/highwater-io/highwater/pkg/topicconfig"
+	"github.com/highwater-io/highwater/pkg/topicconfig/suspension"
 )
 
 // Override is a config with which a copy keeps less than its source did when it was last reachable.
@@ -64,7 +65,7 @@ func DropContradictions(topic topicconfig.Set, wanted map[string]string) {
 
 // Contradicts reports whether the controller would reject a config, once the topic has the wanted ones.
 func Contradicts(topic topicconfig.Set, wanted map[string]string, config string) bool {
-	after := topicconfig.Set{Cluster: topic.Cluster, Topic: func(name string) (string, bool) {
+	after := topicconfig.Set{Cluster: suspension.Cluster.Resume(topic.Cluster), Topic: func(name string) (string, bool) {
 		if value, changed := wanted[name]; changed {
 			return value, true
 		}

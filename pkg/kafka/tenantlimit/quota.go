@@ -7,6 +7,7 @@ import (
 	"github.com/highwater-io/highwater/pkg/ident"
 	"github.com/highwater-io/highwater/pkg/metadata"
 	"github.com/highwater-io/highwater/pkg/topicconfig"
+	"github.com/highwater-io/highwater/pkg/topicconfig/suspension"
 )
 
 // MarksResourceName is the name of the resource of type metadata.ResourceBroker that has, by topic id, the size limit
@@ -27,14 +28,14 @@ func QuotaOf(image *metadata.Image, topic *metadata.Topic, values topicconfig.Va
 	if limit == 0 {
 		return Quota{}
 	}
-	size, sized := retentionBytes(topicconfig.In(image, topic.Name).Topic)
+	size, sized := retentionBytes(suspension.ResumeRetention(topicconfig.In(image, topic.Name).Topic))
 	text, marked := quotaMarks(image).Get(topic.ID.String())
 	if !marked && (values.Delete || !sized) {
 		return Quota{}
 	}
 	granted, _ := strconv.ParseInt(text, 10, 64)
 	bytes := max(limit, granted, size)
-	trimmed := values.Delete && (sized || 0 <= values.RetentionBytes && values.RetentionBytes <= bytes)
+	trimmed := values.Delete && 0 <= values.RetentionBytes && (sized || values.RetentionBytes <= bytes)
 	return Quota{Bytes: bytes, RejectsWrites: !trimmed}
 }
 

@@ -14,6 +14,7 @@ import (
 	"github.com/highwater-io/highwater/pkg/kafka/topicname"
 	"github.com/highwater-io/highwater/pkg/metadata"
 	"github.com/highwater-io/highwater/pkg/topicconfig"
+	"github.com/highwater-io/highwater/pkg/topicconfig/suspension"
 )
 
 // configTarget is a topic, a group, a broker or the cluster default, with its current configs.
@@ -95,7 +96,7 @@ func (t configTarget) validateTogether(changed map[string]*string) error {
 		case t.Type == metadata.ResourceGroup:
 			err = brokerconfig.GroupsIn(t.image).ValidateGroup(t.after(changed))
 		case ofTopics:
-			err = t.defaults.ValidateChanged(t.with(changed), func(other string) bool { return other == key.Name })
+			err = t.defaults.ValidateChanged(suspension.ResumeCluster(t.with(changed)), func(other string) bool { return other == key.Name })
 		case brokerconfig.IsGroupSetting(name):
 			err = brokerconfig.Groups{Cluster: t.after(changed)}.Validate()
 		}

@@ -13,6 +13,7 @@ import (
 	"github.com/highwater-io/highwater/pkg/kafka/topicname"
 	"github.com/highwater-io/highwater/pkg/metadata"
 	"github.com/highwater-io/highwater/pkg/topicconfig"
+	"github.com/highwater-io/highwater/pkg/topicconfig/suspension"
 )
 
 // ErrTopicMismatch means that RestoreTopic cannot create the requested topic, or that it could not keep or protect the records.
@@ -98,8 +99,8 @@ func (t *tx) restoreTopic(b TopicBackup) (id ident.UUID, err error) {
 		return id, errors.New(why.message)
 	}
 	defaults := t.c.cfg.TopicDefaults
-	had, _ := defaults.Values(topicconfig.In(b.Image, source.Name)) // An invalid value counts as unset.
-	gets, _ := defaults.Values(topicconfig.In(t.state().image, request.Name))
+	had, _ := defaults.Values(suspension.Flatten(topicconfig.In(b.Image, source.Name))) // An invalid value counts as unset.
+	gets, _ := defaults.Values(suspension.Flatten(topicconfig.In(t.state().image, request.Name)))
 	if changes := changesThatLoseRecords(had, gets); len(changes) > 0 {
 		return id, lossyConfigs(changes)
 	}

@@ -13,6 +13,7 @@ import (
 	"github.com/highwater-io/highwater/pkg/kafka/marks"
 	"github.com/highwater-io/highwater/pkg/metadata"
 	"github.com/highwater-io/highwater/pkg/topicconfig"
+	"github.com/highwater-io/highwater/pkg/topicconfig/suspension"
 )
 
 // A refusal is an error for one topic or resource of a request.
@@ -192,7 +193,8 @@ func (t *tx) newTopicConfigs(topic *kmsg.CreateTopicsRequestTopic) ([]metadata.C
 		}
 		return "", false
 	}
-	if err := cmp.Or(t.c.cfg.checkTieringSwitch(topic.Topic, topicconfig.Set{}, set), s.defaults.ValidateTogether(set)); err != nil {
+	invalid := s.defaults.ValidateTogether(suspension.ResumeCluster(set))
+	if err := cmp.Or(t.c.cfg.checkTieringSwitch(topic.Topic, topicconfig.Set{}, set), invalid); err != nil {
 		return nil, set, refuse(kerr.InvalidConfig, err.Error())
 	}
 	return configs, set, nil

@@ -17,6 +17,7 @@ import (
 	"github.com/highwater-io/highwater/pkg/metadata"
 	"github.com/highwater-io/highwater/pkg/release"
 	"github.com/highwater-io/highwater/pkg/topicconfig"
+	"github.com/highwater-io/highwater/pkg/topicconfig/suspension"
 )
 
 // forgetInterval is how often the deleted topics are checked for their expiry.
@@ -32,7 +33,7 @@ func (t *tx) keepDeleted(topic *metadata.Topic) {
 		return
 	}
 	deleted, partitions := deletedtopic.Describe(image, topic)
-	values, _ := cfg.TopicDefaults.Values(topicconfig.In(image, topic.Name)) // An invalid value counts as unset.
+	values, _ := cfg.TopicDefaults.Values(suspension.Flatten(topicconfig.In(image, topic.Name))) // An invalid value counts as unset.
 	deleted.Offset, deleted.DeletedAtMs = t.nextOffset(), cfg.Time().Ms
 	deleted.Cleanup = deletedtopic.Cleanup{
 		Compact: values.Compact, Delete: values.Delete, Tiered: values.RemoteStorage,
@@ -130,7 +131,7 @@ func (t *tx) recreate(request marks.TopicRestore, deleted deletedtopic.Topic, pl
 		return errors.New(why.message)
 	}
 	had := deleted.Cleanup
-	gets, _ := c.cfg.TopicDefaults.Values(set)
+	gets, _ := c.cfg.TopicDefaults.Values(suspension.Flatten(set))
 	changes := changesThatLoseRecords(topicconfig.Values{
 		Compact: had.Compact, Delete: had.Delete, RetentionMs: had.RetentionMs, RetentionBytes: had.RetentionBytes,
 		DeleteRetentionMs: had.DeleteRetentionMs, MinCompactionLagMs: had.MinCompactionLagMs,

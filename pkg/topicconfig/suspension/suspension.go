@@ -2,8 +2,8 @@
 // it holds a policy that a manifest omits. A topic with a suspended policy is not compacted, and accepts records without a key.
 //
 // A suspension is stored in the 2 compaction lags, which it raises by 7e18 ms. The policy stays, because clients such as
-// Kafka Connect check it. The original lags can be recovered, and a broker, a Mirror or a restore that does not know
-// this encoding still sees a lag that never passes.
+// Kafka Connect check it. The original lags can be recovered, and a Mirror or a restore that does not know
+// this encoding sees, after Flatten, a lag that never passes.
 //
 // A held cleanup.policy=delete is suspended in the same way, in retention.ms and retention.bytes.
 //
@@ -95,16 +95,49 @@ func (l Lags) suspended(configs topicconfig.Get) bool {
 
 func raised(value int64) bool { return unsetMin <= value && value < unsetMax }
 
-// Values is defaults.Values with the effect of a suspension. That of the cluster applies to the topics that inherit its
-// policy, whatever their own lags are, and to no others.
-func Values(defaults topicconfig.Defaults, set topicconfig.Set) (topicconfig.Values, error) {
-	inherits := true
-	if set.Topic != nil {
-		_, own := set.Topic(topicconfig.CleanupPolicy)
-		inherits = !own
+// Flatten turns a suspension of the cluster into one of the topic. It applies to the topics that inherit the cluster's policy,
+// whatever their own lags are, and to no others. The result means the same to a reader that does not know this encoding.
+func Flatten(set topicconfig.Set) topicconfig.Set {
+	if !Cluster.suspended(set.Cluster) {
+		return set
 	}
-	suspended := Topic.suspended(set.Topic) || inherits && Cluster.suspended(set.Cluster)
-	set.Topic, set.Cluster = Topic.Resume(set.Topic), Cluster.Resume(set.Cluster)
+	set = ResumeCluster(set)
+	stored := set.Topic
+	if stored == nil {
+		stored = topicconfig.From(nil)
+	}
+	if _, own := stored(topicconfig.CleanupPolicy); own {
+		return set
+	}
+	effective := map[string]string{}
+	for name, synonym := range map[string]string{Topic.min: Cluster.min, Topic.max: Cluster.max} {
+		if lag, own := Topic.Resume(stored)(name); own {
+			effective[name] = lag
+		} else if lag, inherited := set.Cluster(synonym); inherited {
+			effective[name] = lag
+		}
+	}
+	lags := Topic.Suspend(topicconfig.From(effective))
+	set.Topic = func(name string) (string, bool) {
+		if lag, found := lags[name]; found {
+			return lag, true
+		}
+		return stored(name)
+	}
+	return set
+}
+
+// ResumeCluster returns a set without a suspension of the cluster, whose lags would contradict valid ones of a topic.
+func ResumeCluster(set topicconfig.Set) topicconfig.Set {
+	set.Cluster = Cluster.Resume(set.Cluster)
+	return set
+}
+
+// Values is defaults.Values with the effect of a suspension.
+func Values(defaults topicconfig.Defaults, set topicconfig.Set) (topicconfig.Values, error) {
+	set = Flatten(set)
+	suspended := Topic.suspended(set.Topic)
+	set.Topic = Topic.Resume(set.Topic)
 	values, err := defaults.Values(set)
 	values.Compact = values.Compact && !suspended
 	for _, retention := range []*int64{&values.RetentionMs, &values.RetentionBytes} {

@@ -51,9 +51,20 @@ func TestASuspensionAppliesWhereItsPolicyDoes(t *testing.T) {
 		"of the default, own lag":     {configs{Topic.min: "7"}, cluster, false, 7},
 		"of the default, own compact": {compact, cluster, true, 5},
 	} {
-		v, err := Values(nil, topicconfig.Set{Topic: topicconfig.From(c.topic), Cluster: topicconfig.From(c.cluster)})
+		set := topicconfig.Set{Topic: topicconfig.From(c.topic), Cluster: topicconfig.From(c.cluster)}
+		if seen, err := (topicconfig.Defaults{}).Values(Flatten(set)); err != nil || (seen.MinCompactionLagMs < limit) != c.compacts {
+			t.Errorf("%s: a reader that does not know suspensions sees the lag %d: %v", name, seen.MinCompactionLagMs, err)
+		}
+		v, err := Values(nil, set)
 		if err != nil || v.Compact != c.compacts || v.Delete || v.MinCompactionLagMs != c.lag {
 			t.Errorf("%s: got %+v, %v", name, v, err)
 		}
+	}
+}
+
+func TestASuspensionOfTheClusterRejectsNoLagOfATopic(t *testing.T) {
+	set := topicconfig.Set{Topic: topicconfig.From(configs{Topic.max: "1000"}), Cluster: topicconfig.From(with(Cluster, configs{"log.cleanup.policy": "compact"}))}
+	if err := (topicconfig.Defaults{}).ValidateTogether(ResumeCluster(set)); err != nil {
+		t.Error(err)
 	}
 }

@@ -17,6 +17,7 @@ import (
 	"github.com/highwater-io/highwater/pkg/metadata"
 	"github.com/highwater-io/highwater/pkg/nodeapi"
 	"github.com/highwater-io/highwater/pkg/topicconfig"
+	"github.com/highwater-io/highwater/pkg/topicconfig/suspension"
 )
 
 // A Draft is a point in the making. Call Pin until no partition is pending or time is up, and then Commit. After an
@@ -83,7 +84,7 @@ func (k Keeper) Begin(ctx context.Context, backup MetadataBackup) (*Draft, error
 }
 
 func cleanupOf(image *metadata.Image, name string) string {
-	v, _ := topicconfig.Defaults{}.Values(topicconfig.In(image, name)) // An invalid value counts as unset.
+	v, _ := suspension.Values(nil, topicconfig.In(image, name)) // An invalid value counts as unset.
 	return fmt.Sprint(v.Compact, v.Delete, v.RetentionMs, v.RetentionBytes)
 }
 
