@@ -59,7 +59,8 @@ func acceptLoss(ctx context.Context, s *session.Session, arg string, yes, dryRun
 		return fmt.Errorf("no offsets of %s are known to be lost; that needs a leader, and a response from every replica and the bucket; see %s", key, inspect)
 	}
 	fmt.Fprintf(s.Out, "Offsets %s of %s are lost: no replica or bucket has them.\n"+
-		"If they held a key's latest value or tombstone, its earlier value can return. If they held a transaction marker, its outcome can change.\n",
+		"If they held a key's latest value or tombstone, its earlier value can return. If they held a transaction marker, its outcome can change.\n"+
+		"Accepting also deletes the partition's *.quarantine files: outdated copies of compacted segments, which can hold some of these records.\n",
 		lost, session.Text(key.String()))
 	if dryRun {
 		return nil
