@@ -78,8 +78,8 @@ func (g Grant) isReader(reader hwv1alpha1.TopicReader) bool {
 
 // readerEntry returns the entry of a Topic's readers that shares it with the tenant.
 func (g Grant) readerEntry() string {
-	if uid := g.binding().ReaderUID; uid != "" {
-		return fmt.Sprintf("{namespace: %s, namespaceUID: %s}", g.tenant.Namespace, uid)
+	if bound := g.binding(); bound.ReaderUID != "" {
+		return fmt.Sprintf("{namespace: %s, namespaceUID: %s}", g.tenant.Namespace, bound.GrantedUID)
 	}
 	return "namespace " + g.tenant.Namespace
 }
@@ -95,7 +95,8 @@ func Unconfirmed(set *resolved.ReplicaSet, bound []hwv1alpha1.TenantStatus) (pro
 			shares = fmt.Sprintf("none of the topics that others shared with the tenant of the prefix %q", status.Prefix)
 		}
 		problems = append(problems, fmt.Sprintf("spec.tenants[%s] is suspended, because it belongs to another namespace of that name: to give the present "+
-			"one everything with the prefix %q, including existing records, and %s, set namespaceUID: %s; otherwise change the prefix or remove the grant",
+			"one everything with the prefix %q, including existing records, and %s, set namespaceUID: %s. "+
+			"For another team, set that together with another prefix, or remove the grant",
 			tenant.Namespace, tenant.Prefix, shares, status.UID))
 	}
 	return problems
