@@ -59,8 +59,13 @@ func (c undoCluster) awaitForgotten(deleted deletedtopic.Topic) {
 // awaitExpiryCheck returns once the controller has checked all grace periods, which it does when it applies an erasure.
 func (c undoCluster) awaitExpiryCheck() {
 	c.t.Helper()
-	c.createOn("witness", 0)
-	witness := c.delete("witness")
+	var witness deletedtopic.Topic
+	// A leader that has read only one other clock stamps a deletion with the later of the 2.
+	c.eventually("a deletion has the true time", wait.True(func() bool {
+		c.createOn("witness", 0)
+		witness = c.delete("witness")
+		return time.Until(time.UnixMilli(witness.DeletedAtMs)) < clustertime.Tolerance
+	}))
 	erasure := marks.Backup{Erasures: []marks.Erasure{{Topic: "witness", BeforeMs: witness.DeletedAtMs}}}
 	c.alterRecords(erasure.ChangesFrom(marks.Backup{}).Request())
 	c.awaitForgotten(witness)
